@@ -23,11 +23,11 @@ func (c *Core) onAnswered(ev *contract.Event) {
 	c.Frame = ev.Frame
 	switch whose := call.Then.Whose; call.Then.Kind {
 	case env.CallVoter:
-		c.metadata.OnVoterAnswered(quorum.Call{To: call.To, Body: call.Body}, resp)
+		c.metadata.OnVoterAnswered(quorum.Call{To: call.To, At: whose.(quorum.Address), Body: call.Body}, resp)
 	case env.CallSnapshot:
 		c.metadata.OnSnapshotPiece(whose, resp)
 	case env.CallWhose:
-		c.joining.OnWhose(call.To, resp)
+		c.joining.OnWhose(whose.(string), resp)
 	case env.CallRegister:
 		c.lifecycle.OnRegistered(whose.(uint64), resp)
 	case env.CallHeartbeat:

@@ -1,8 +1,11 @@
 package core
 
 import (
+	"slices"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/quorum"
@@ -59,11 +62,11 @@ func (c *Core) describeQuorum(req *kmsg.DescribeQuorumRequest) kmsg.Response {
 		s := kmsg.NewDescribeQuorumResponseTopicPartitionReplicaState()
 		s.ReplicaID, s.LogEndOffset = int32(state.ID), int64(state.End)
 		s.LastFetchTimestamp, s.LastCaughtUpTimestamp = c.wallOf(state.Fetched), c.wallOf(state.CaughtUp)
-		if state.Voter {
+		if s.ReplicaDirectoryID = state.Directory; state.Voter {
 			p.CurrentVoters = append(p.CurrentVoters, s)
 		} else {
-			// Where the metadata log lies. Static voters have none in Kafka, either.
-			if b, ok := c.Committed.Broker(state.ID); ok && len(b.LogDirs) > 0 {
+			// Where the metadata log lies, of a node that does not say it.
+			if b, ok := c.Committed.Broker(state.ID); ok && len(b.LogDirs) > 0 && state.Directory.IsZero() {
 				s.ReplicaDirectoryID = b.LogDirs[0]
 			}
 			p.Observers = append(p.Observers, s)
@@ -71,16 +74,55 @@ func (c *Core) describeQuorum(req *kmsg.DescribeQuorumRequest) kmsg.Response {
 	}
 	resp.Topics = []kmsg.DescribeQuorumResponseTopic{{Topic: stream.MetadataName,
 		Partitions: []kmsg.DescribeQuorumResponseTopicPartition{p}}}
-	for _, v := range c.Config.Quorum.Voters {
-		if len(c.Config.Controllers) == 0 {
-			break // alone: it is reached nowhere but here
-		}
-		node, l := kmsg.NewDescribeQuorumResponseNode(), kmsg.NewDescribeQuorumResponseNodeListener()
-		l.Name, l.Host, l.Port = c.Config.Controllers[0].Name, v.Host, uint16(v.Port)
-		node.NodeID, node.Listeners = int32(v.ID), []kmsg.DescribeQuorumResponseNodeListener{l}
-		resp.Nodes = append(resp.Nodes, node)
-	}
+	resp.Nodes = c.quorumNodes(p.Observers)
 	return resp
+}
+
+// quorumNodes are the endpoints of the voters, and of the controllers among the observers of a
+// dynamic quorum: who adds one needs them.
+func (c *Core) quorumNodes(observers []kmsg.DescribeQuorumResponseTopicPartitionReplicaState) (
+	nodes []kmsg.DescribeQuorumResponseNode) {
+	if len(c.Config.Controllers) == 0 {
+		return nil // alone: it is reached nowhere but here
+	}
+	q := c.metadata.Quorum
+	for _, v := range q.Voters() {
+		node := kmsg.DescribeQuorumResponseNode{NodeID: int32(v.ID)}
+		for _, e := range v.Endpoints {
+			node.Listeners = append(node.Listeners,
+				kmsg.DescribeQuorumResponseNodeListener{Name: e.Name, Host: e.Host, Port: e.Port})
+		}
+		nodes = append(nodes, node)
+	}
+	for r := range c.Committed.Controllers() {
+		observes := slices.ContainsFunc(observers, func(s kmsg.DescribeQuorumResponseTopicPartitionReplicaState) bool {
+			return s.ReplicaID == int32(r.ControllerID)
+		})
+		if q.KRaftVersion() == 0 || !observes || slices.Contains(q.VoterIDs(), r.ControllerID) {
+			continue
+		}
+		node := kmsg.DescribeQuorumResponseNode{NodeID: int32(r.ControllerID)}
+		for _, e := range r.EndPoints {
+			node.Listeners = append(node.Listeners,
+				kmsg.DescribeQuorumResponseNodeListener{Name: e.Name, Host: e.Host, Port: e.Port})
+		}
+		nodes = append(nodes, node)
+	}
+	return nodes
+}
+
+// controllers are the voters, and the leader where it is none, as this node reaches them.
+func (c *Core) controllers() (list []config.Voter) {
+	q := c.metadata.Quorum
+	ids := q.VoterIDs()
+	if leader := q.LeaderID(); leader != record.NoNode && !slices.Contains(ids, leader) {
+		ids = append(slices.Clone(ids), leader)
+	}
+	for _, id := range ids {
+		at, _ := q.Address(id)
+		list = append(list, config.Voter{ID: id, Host: at.Host, Port: int32(at.Port)})
+	}
+	return list
 }
 
 // wallOf turns a time of the node's own clock into one for people; −1 stays unknown.

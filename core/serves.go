@@ -8,12 +8,14 @@ import (
 type Trouble struct {
 	Uncontrolled bool // no controller leads: nothing can be created, elected or configured
 	Fenced       bool // the controller counts this broker as gone: it leads nothing
+	Waits        bool // the metadata stand still just now: trouble if that lasts
 	Full         bool // a log directory is full: records are refused
 }
 
 // Trouble looks at this node. It is called between Steps.
 func (c *Core) Trouble() Trouble {
 	t := Trouble{Uncontrolled: c.metadata.Quorum != nil && !c.metadata.Quorum.Led()}
+	t.Waits = c.metadata.Quorum != nil && c.metadata.Quorum.Waits()
 	if c.Config.Broker && c.Stage == env.StageReady {
 		b, ok := c.Committed.Broker(c.Self)
 		t.Fenced = !ok || b.Fenced

@@ -40,7 +40,7 @@ func (c *Core) tellTakenOver() {
 	add(&held, "group-configs", img.ConfigCount(image.ResourceGroup))
 	add(&held, "client-metrics-configs", img.ConfigCount(image.ResourceClientMetrics))
 	for b := range img.Brokers() {
-		if b.ID != c.Self && c.Config.Alone() && b.Fenced {
+		if b.ID != c.Self && c.metadata.Quorum.Alone() && b.Fenced {
 			held = append(held, env.Text("broker", fmt.Sprintf("%d is registered and does not take part", b.ID)))
 		}
 	}

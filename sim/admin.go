@@ -120,7 +120,7 @@ func (a *admin) create() kmsg.Request {
 	req.SetVersion(7)
 	req.TimeoutMillis = a.opt.TimeoutMs
 	t := kmsg.NewCreateTopicsRequestTopic()
-	t.Topic, t.NumPartitions, t.ReplicationFactor = a.topicName(a.topic), int32(between(&a.rng, 1, 3)), int16(between(&a.rng, 1, min(3, len(a.w.nodes))))
+	t.Topic, t.NumPartitions, t.ReplicationFactor = a.topicName(a.topic), int32(between(&a.rng, 1, 3)), int16(between(&a.rng, 1, min(3, len(a.w.bootstrap()))))
 	if a.w.phase != phaseSafety { // it must be made, however few brokers serve
 		t.ReplicationFactor = 1
 	}

@@ -141,7 +141,11 @@ func (n *node) identity() []contract.KeyValue {
 	if o.Voter {
 		listeners = append(listeners, "CONTROLLER://"+n.address(true))
 	}
-	return append(list, contract.KeyValue{Key: "process.roles", Value: o.roles()}, contract.KeyValue{Key: "controller.quorum.voters", Value: strings.Join(voters, ",")},
+	quorum := []contract.KeyValue{{Key: "controller.quorum.voters", Value: strings.Join(voters, ",")}}
+	if n.w.voting != nil {
+		quorum = n.w.voting.identity(n, voters)
+	}
+	return append(append(list, quorum...), contract.KeyValue{Key: "process.roles", Value: o.roles()},
 		contract.KeyValue{Key: "listeners", Value: strings.Join(listeners, ",")}, contract.KeyValue{Key: "controller.listener.names", Value: "CONTROLLER"})
 }
 

@@ -44,6 +44,9 @@ func (w *World) healWays() {
 			}
 		}
 	}
+	if w.voting != nil {
+		w.voting.heal()
+	}
 	for _, a := range w.admins {
 		a.done = 0
 		a.poke()
@@ -125,6 +128,10 @@ func (w *World) checkHealed() {
 		}
 	}
 	if w.phase != phaseDrain {
+		return
+	}
+	if w.voting != nil {
+		w.voting.checkHealed()
 		return
 	}
 	if w.partLater {

@@ -21,20 +21,21 @@ const (
 	Duel    = "duel"   // two or three brokers for some seconds, and faults aimed at what is under way: replication in little time
 	Groups  = "groups" // consumers that share partitions and commit offsets, on one broker or several, for some seconds
 	Txns    = "txn"    // groups whose members write transactions
+	Voters  = "voters" // a metadata quorum whose voters are added and removed, and whose disks are replaced
 	Usual   = "usual"
 	Low     = "low" // few records and faults, long silences
 )
 
 // ProfileNames are all profiles.
-var ProfileNames = []string{Single, Brief, Quorum, Cluster, Duel, Groups, Txns}
+var ProfileNames = []string{Single, Brief, Quorum, Cluster, Duel, Groups, Txns, Voters}
 
-// All stands for every profile but txn, one seed after another.
+// All stands for every profile before txn, one seed after another.
 const All = "all"
 
 // Of is the profile in which a seed is run: of all, each has its turn.
 func (p Profile) Of(seed uint64) Profile {
 	if p.Name == All {
-		inTurn := ProfileNames[:len(ProfileNames)-1] // but the last
+		inTurn := ProfileNames[:slices.Index(ProfileNames, Txns)]
 		p.Name = inTurn[seed%uint64(len(inTurn))]
 	}
 	return p

@@ -77,6 +77,9 @@ func (n *node) recoverDirs() ([]contract.Event, error) {
 	if boot.QuorumState, err = p.dirs[0].dir.ReadSlot(contract.QuorumStateSlot.Name); err != nil && !errors.Is(err, vfs.ErrNotExist) {
 		return nil, err
 	}
+	if n.w.voting != nil {
+		boot.Quorum = n.w.voting.start(n)
+	}
 	for _, d := range p.dirs {
 		n.logs.CheckEntries(d.known(), events[1:])
 	}

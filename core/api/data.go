@@ -71,6 +71,7 @@ const (
 type FetchRequest struct {
 	ReplicaID    record.NodeID // NoNode for a consumer
 	ReplicaEpoch int64         // broker epoch of the replica (KIP-903); −1: a consumer, or a version below 15
+	Directory    record.UUID   // of a replica of the metadata log (KIP-853); zero: not said
 	MaxWaitMs    int32
 	MinBytes     int32
 	MaxBytes     int32

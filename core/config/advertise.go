@@ -10,7 +10,7 @@ const machineKey = "machine.name"
 
 // WantsMachine returns the entry that says what this machine is called, if others are to connect to it by that name; ok is false if each listener has a host, or it is said already.
 func (n *Node) WantsMachine(name string) (e Entry, ok bool) {
-	return Entry{machineKey, name}, n.machine == "" && slices.ContainsFunc(n.advertised(), func(l Listener) bool { return nowhere(l.Host) })
+	return Entry{machineKey, name}, n.machine == "" && slices.ContainsFunc(slices.Concat(n.advertised(), n.ControllerEndpoints()), func(l Listener) bool { return nowhere(l.Host) })
 }
 
 func (n *Node) advertised() []Listener {

@@ -24,7 +24,7 @@ func (n *Node) setVoters(text string) error {
 		}
 		n.Quorum.Voters = append(n.Quorum.Voters, Voter{record.NodeID(id), strings.Trim(address[:colon], "[]"), int32(port)})
 	}
-	if len(n.Quorum.Voters) == 0 && n.Controller {
+	if n.Quorum.Static = len(n.Quorum.Voters) > 0; !n.Quorum.Static && n.Controller {
 		n.Quorum.Voters = []Voter{{ID: n.NodeID}}
 	}
 	slices.SortFunc(n.Quorum.Voters, func(a, b Voter) int { return int(a.ID - b.ID) })
@@ -36,8 +36,9 @@ func (n *Node) setVoters(text string) error {
 		named = named || v.ID == n.NodeID
 	}
 	switch {
-	case len(n.Quorum.Voters) == 0:
-		return wrong(key, "%s is empty: a broker must know the controllers, as ID@HOST:PORT", key)
+	case len(n.Quorum.Voters) == 0 && len(n.Quorum.Bootstrap) == 0:
+		return wrong(key, "%s is empty: a broker must know the controllers, as ID@HOST:PORT, or as HOST:PORT in %s", key,
+			bootstrapKey)
 	case n.Controller && !named:
 		return wrong(key, "%s does not name node %d, which is a controller by process.roles", key, n.NodeID)
 	case !n.Controller && named:
@@ -64,7 +65,7 @@ func (n *Node) Voter(id record.NodeID) (addr string, ok bool) {
 	return "", false
 }
 
-// Alone reports whether this node is the only controller.
+// Alone reports whether this node is a controller, and its configuration names no other voter. The log may.
 func (n *Node) Alone() bool { return n.Controller && len(n.Quorum.Voters) == 1 }
 
 // ControllerListener reports whether a listener of that name is one of the controller's.

@@ -81,6 +81,8 @@ func (n *Node) checkAdvertised() error {
 func (n *Node) addController(key string, l Listener) {
 	if key == "listeners" && n.Controller {
 		n.Controllers = append(n.Controllers, l)
+	} else if n.Controller {
+		n.controllersAt = append(n.controllersAt, l)
 	}
 }
 

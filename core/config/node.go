@@ -19,7 +19,10 @@ type Metadata struct {
 
 // Quorum is what holds among the controllers.
 type Quorum struct {
-	Voters        []Voter // rising ids; never empty
+	Voters        []Voter // rising ids; without controller.quorum.voters a controller itself, else nobody
+	Static        bool    // controller.quorum.voters names them
+	Bootstrap     []Voter // controller.quorum.bootstrap.servers, without ids
+	AutoJoin      bool    // controller.quorum.auto.join.enable
 	ElectionMs    int64
 	FetchMs       int64
 	BackoffMs     int64
@@ -139,6 +142,7 @@ type Node struct {
 	machine         string              // machineKey
 	protocols       map[string]Protocol // listener.security.protocol.map
 	controllerNames []string            // controller.listener.names
+	controllersAt   []Listener          // of advertised.listeners, those of the controller
 	given           []Entry             // as ParseNode got them
 	dynamic         dynamic             // as At found it
 }
@@ -285,6 +289,9 @@ func (n *Node) identify(v *values) error {
 			return wrong("broker.id", "broker.id=%d and node.id=%d are two names of one number: leave broker.id out", old, v.long("node.id"))
 		}
 		n.NodeID = record.NodeID(old)
+	}
+	if err := n.setBootstrap(v); err != nil {
+		return err
 	}
 	if err := n.setVoters(v.text("controller.quorum.voters")); err != nil {
 		return err

@@ -106,6 +106,7 @@ type Boot struct {
 	Absent      []string                           // paths of the directories that are configured and given up already
 	Streams     int                                // how many Opened events follow
 	QuorumState []byte                             // the quorum-state file, nil if there is none
+	Quorum      QuorumStart                        // what the node was started with, beside its configuration
 	Metadata    Opened                             // the metadata log
 	Snapshots   []Snapshot                         // of the metadata log, by rising end
 	Users       []*image.UserScramCredentialRecord // whom a new cluster begins with

@@ -16,7 +16,7 @@ import (
 var kafkaFeatures = []string{image.EligibleLeaders, image.GroupVersion, kraftVersion, "share.version", "streams.version", image.TransactionVersion}
 
 // kraftVersion is the level of the quorum's own protocol. The quorum keeps it, not the image.
-const kraftVersion = "kraft.version"
+const kraftVersion = image.KRaftFeature
 
 // What a request may do to a level.
 const (
@@ -101,6 +101,8 @@ func (s *State) updateFeature(img *image.Image, u *kmsg.UpdateFeaturesRequestFea
 		return invalid("Can't downgrade the version of this feature.")
 	case level == current:
 		return nil, ""
+	case name == kraftVersion && s.Quorum != nil && s.Quorum.WhyStatic() != "":
+		return invalid("%s", s.Quorum.WhyStatic())
 	}
 	set := &image.FeatureLevelRecord{Name: name, Level: level}
 	if name != image.EligibleLeaders {
@@ -115,11 +117,11 @@ func (s *State) updateFeature(img *image.Image, u *kmsg.UpdateFeaturesRequestFea
 // ofRelease reports whether a feature is passed over: no release here runs it, and it is asked for
 // beside metadata.version. kafka-features upgrade --release-version names all features of a release
 // in one request, and would fail for all of them. Who asks for that feature alone hears that it is
-// not there.
+// not there. So is kraft.version: there is no way back from it, and so it is raised by itself.
 func ofRelease(name string, proposed map[string]int16) bool {
 	_, whole := proposed[image.MetadataVersion]
 	runs := slices.ContainsFunc(image.Supported(), func(f image.FeatureRange) bool { return f.Name == name })
-	return whole && !runs && slices.Contains(kafkaFeatures, name)
+	return whole && (!runs || name == kraftVersion) && slices.Contains(kafkaFeatures, name)
 }
 
 // switchElr returns what goes before the record that turns eligible leader replicas on or off, or why that cannot be.
@@ -184,7 +186,7 @@ func (s *State) whoLacks(img *image.Image, feature string, level int16) string {
 		}
 		found = append(found, c.ControllerID)
 	}
-	for _, id := range s.Config.Voters() {
+	for _, id := range s.voters() {
 		if !slices.Contains(found, id) {
 			return fmt.Sprintf("controller %d has not registered, and may not support this feature", id)
 		}

@@ -73,7 +73,7 @@ func TestUpdateFeatures(t *testing.T) {
 		{29, upgrade, []any{"group.version", 1}, ""},
 		{29, upgrade, []any{"share.version", 1}, "Invalid update version 1 for feature share.version. Local controller 1 does not support this feature."},
 		{29, safeDowngrade, []any{"group.version", 0}, ""},
-		{29, upgrade, []any{"kraft.version", 1}, "Invalid update version 1 for feature kraft.version. Local controller 1 does not support this feature."},
+		{29, upgrade, []any{"kraft.version", 1}, ""},
 		{29, upgrade, []any{"kraft.version", 0}, ""},
 		{29, upgrade, []any{"fluff", 0}, "Invalid update version 0 for feature fluff. Feature fluff not found."},
 		{29, upgrade, []any{metadata, 30, "fluff", 1}, "Invalid update version 1 for feature fluff. Local controller 1 does not support this feature."},

@@ -211,6 +211,9 @@ func TestRegistration(t *testing.T) {
 		&image.FeatureLevelRecord{Name: image.TransactionVersion, Level: 2}})
 	for i := range image.Supported() { // they come first
 		older := req.Features[i]
+		if older.Name == image.KRaftFeature { // who lacks it is admitted, and keeps the voters from changing
+			continue
+		}
 		req.Features[i].MaxSupportedVersion = w.img.Feature(older.Name) - 1
 		if _, r := w.s.RegisterBroker(w.img, req); errcode.Code(r.ErrorCode) != errcode.UnsupportedVersion {
 			t.Fatalf("of a release with an older %s: %v", older.Name, errcode.Code(r.ErrorCode))

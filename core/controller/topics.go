@@ -29,6 +29,7 @@ type State struct {
 	Random       *prng.Source
 	Sessions     *Sessions
 	KRaftVersion int16         // level of kraft.version, which the quorum keeps
+	Quorum       Quorum        // nil: the voters are those of Config
 	Now          int64         // monotonic time
 	Next         record.Offset // of the record that is written next
 }

@@ -112,6 +112,7 @@ const (
 	InvalidRegistration          Code = 119
 	TransactionAbortable         Code = 120
 	InvalidVoterKey              Code = 125
+	DuplicateVoter               Code = 126
 	VoterNotFound                Code = 127
 	InvalidRegularExpression     Code = 128
 )
@@ -159,6 +160,7 @@ var codeNames = map[Code]string{
 	UnsupportedAssignor:       "UNSUPPORTED_ASSIGNOR",
 	StaleMemberEpoch:          "STALE_MEMBER_EPOCH",
 	PrincipalDeserialization:  "PRINCIPAL_DESERIALIZATION_FAILURE",
+	DuplicateVoter:            "DUPLICATE_VOTER",
 	VoterNotFound:             "VOTER_NOT_FOUND",
 	InvalidRegularExpression:  "INVALID_REGULAR_EXPRESSION",
 	InvalidProducerIDMapping:  "INVALID_PRODUCER_ID_MAPPING",

@@ -36,6 +36,7 @@ type Image struct {
 	credentials    table[credentialKey, *UserScramCredentialRecord]
 	tokens         table[nameKey, *DelegationTokenRecord]
 	nextProducerID record.ProducerID
+	kraft          int16 // level of kraft.version
 }
 
 // Empty returns the image before the first record.

@@ -13,13 +13,14 @@ type Replayer struct {
 	// draft takes records; open: it holds a transaction, and base is what is to be seen meanwhile.
 	draft   *Draft
 	open    bool
-	applied At   // the last record taken
-	dirty   bool // something was applied that base does not hold
+	applied At    // the last record taken
+	kraft   int16 // level of kraft.version
+	dirty   bool  // something was applied that base does not hold
 }
 
 // NewReplayer returns a Replayer that goes on from img: Empty(), or that of a snapshot.
 func NewReplayer(img *Image) *Replayer {
-	return &Replayer{base: img, draft: img.Draft(), applied: img.At()}
+	return &Replayer{base: img, draft: img.Draft(), applied: img.At(), kraft: img.kraft}
 }
 
 // Apply takes the record at at. After an error (ErrInconsistent, naming the record and its offset) the Replayer is of no more use.
@@ -70,6 +71,7 @@ func (p *Replayer) Image() (*Image, error) {
 	if p.open || !p.dirty {
 		return p.base, nil
 	}
+	p.draft.img.kraft = p.kraft
 	img, err := p.draft.Freeze(p.applied)
 	if err != nil {
 		return nil, err

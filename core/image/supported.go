@@ -15,7 +15,8 @@ const TransactionRaises int16 = 2
 
 // Supported are the levels that a node of this release can run.
 func Supported() []FeatureRange {
-	return []FeatureRange{{Name: EligibleLeaders, Min: 0, Max: 1}, {Name: GroupVersion, Min: 0, Max: 1}, {Name: MetadataVersion, Min: MetadataVersionMin, Max: MetadataVersionLatest},
+	return []FeatureRange{{Name: EligibleLeaders, Min: 0, Max: 1}, {Name: GroupVersion, Min: 0, Max: 1},
+		{Name: KRaftFeature, Min: 0, Max: KRaftDynamic}, {Name: MetadataVersion, Min: MetadataVersionMin, Max: MetadataVersionLatest},
 		{Name: TransactionVersion, Min: 0, Max: TransactionRaises}}
 }
 

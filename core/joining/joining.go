@@ -3,16 +3,19 @@ package joining
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/api"
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/errcode"
 	"odradek/core/image"
+	"odradek/core/quorum"
 	"odradek/core/record"
 )
 
@@ -20,10 +23,12 @@ import (
 type Joining struct {
 	*env.Env
 
+	Quorum *quorum.Quorum // is only looked at
+
 	told   map[string]bool
-	asking bool                     // a controller is asked whose it is
-	last   map[record.NodeID]string // how each controller last took what it was asked
-	taken  int64                    // since when another process has this broker's number, in ms; 0: none has
+	asking bool              // a controller is asked whose it is
+	last   map[string]string // how each controller, by its name, last took what it was asked
+	taken  int64             // since when another process has this broker's number, in ms; 0: none has
 }
 
 // New returns a Joining on the parts below it.
@@ -46,31 +51,66 @@ func (j *Joining) cannotJoin(cause, reason, remedy string) {
 }
 
 // AskedVoter looks at what another controller made of a request of the quorum's machine.
-func (j *Joining) AskedVoter(id record.NodeID, resp kmsg.Response) {
+func (j *Joining) AskedVoter(call quorum.Call, resp kmsg.Response) {
+	if key := api.Key(call.Body.Key()); key != api.Vote && key != api.BeginQuorumEpoch && key != api.Fetch {
+		return
+	}
 	code, leader, outcome := errcode.None, record.NoNode, "no answer"
 	if resp != nil {
 		code, leader = judged(resp)
 		outcome = code.String()
 	}
+	q, id := j.Quorum, call.To
+	static := j.Config.Quorum.Static && q.KRaftVersion() == 0
 	if j.Stage < env.StageReady {
 		if j.last == nil {
-			j.last = map[record.NodeID]string{}
+			j.last = map[string]string{}
 		}
-		j.last[id] = outcome
+		j.last[named(call)] = outcome
 	}
-	addr, _ := j.Config.Voter(id)
-	_, known := j.Config.Voter(leader)
 	switch {
 	case code == errcode.InconsistentClusterID || code == errcode.InconsistentVoterSet:
-		j.askWhose(id, addr)
-	case leader != record.NoNode && !known:
-		j.cannotJoin("voters", fmt.Sprintf("controller %d at %s says that node %d leads, and "+
-			"controller.quorum.voters names the nodes %v here", id, addr, leader, j.Config.Voters()),
+		j.askWhose(call)
+	case !static:
+	case leader != record.NoNode && !slices.Contains(q.VoterIDs(), leader) && (q.Current() || !placed(resp)):
+		// Until this node has read the log, that may yet make the leader a voter.
+		j.cannotJoin("voters", fmt.Sprintf("controller %s says that node %d leads, and "+
+			"controller.quorum.voters names the nodes %v here", named(call), leader, j.Config.Voters()),
 			"name all controllers in controller.quorum.voters, each with its own address")
 	case code == errcode.InvalidVoterKey:
 		j.cannotJoin("address", fmt.Sprintf("controller.quorum.voters has node %d at %s, and another node answers "+
-			"there", id, addr), "correct the addresses in controller.quorum.voters")
+			"there", id, address(call.At)), "correct the addresses in controller.quorum.voters")
 	}
+}
+
+func address(at quorum.Address) string { return config.Address(at.Host, int32(at.Port)) }
+
+// named is how operators are told whom a call was for. Of a bootstrap server only the address is
+// known.
+func named(call quorum.Call) string {
+	if call.To < 0 {
+		return "at " + address(call.At)
+	}
+	return fmt.Sprintf("%d at %s", call.To, address(call.At))
+}
+
+// placed reports whether an answer says where the leader is.
+func placed(resp kmsg.Response) bool {
+	switch r := resp.(type) {
+	case *kmsg.VoteResponse:
+		return len(r.NodeEndpoints) > 0
+	case *kmsg.BeginQuorumEpochResponse:
+		return len(r.NodeEndpoints) > 0
+	case *kmsg.FetchResponse:
+		return len(r.Brokers) > 0
+	}
+	return false
+}
+
+// NotAdded tells why the leader refuses to make this node a voter.
+func (j *Joining) NotAdded(why string) {
+	j.cannotJoin("voter", "the leader does not make this controller a voter: "+why,
+		"it stays an observer, and asks again, while controller.quorum.auto.join.enable is true")
 }
 
 // judged is the error of an answer, of the whole or of the metadata log, and the leader that it
@@ -99,38 +139,37 @@ func judged(resp kmsg.Response) (errcode.Code, record.NodeID) {
 
 // askWhose asks a controller that has refused this node for its cluster and its voters: operators
 // need both sides.
-func (j *Joining) askWhose(id record.NodeID, addr string) {
+func (j *Joining) askWhose(call quorum.Call) {
 	if j.asking || j.told["cluster"] && j.told["voters"] {
 		return
 	}
 	j.asking = true
 	req := kmsg.NewPtrDescribeClusterRequest()
 	req.Version, req.EndpointType = 1, 2 // controllers
-	j.Call(id, addr, contract.LaneControl, req, env.Continuation{Kind: env.CallWhose})
+	j.Call(call.To, address(call.At), contract.LaneControl, req, env.Continuation{Kind: env.CallWhose, Whose: named(call)})
 }
 
 // OnWhose compares what a controller says of itself with what this node has.
-func (j *Joining) OnWhose(id record.NodeID, resp kmsg.Response) {
+func (j *Joining) OnWhose(who string, resp kmsg.Response) {
 	j.asking = false
-	addr, _ := j.Config.Voter(id)
 	r, ok := resp.(*kmsg.DescribeClusterResponse)
 	if !ok || r.ErrorCode != 0 {
 		return
 	}
 	if r.ClusterID != j.ClusterID {
-		j.cannotJoin("cluster", fmt.Sprintf("controller %d at %s is of cluster %s, and the log directories of "+
-			"this node are of cluster %s", id, addr, r.ClusterID, j.ClusterID),
+		j.cannotJoin("cluster", fmt.Sprintf("controller %s is of cluster %s, and the log directories of "+
+			"this node are of cluster %s", who, r.ClusterID, j.ClusterID),
 			"to join that cluster start this node on new log directories with CLUSTER_ID="+r.ClusterID+
-				"; to go on with its own correct controller.quorum.voters")
+				"; to go on with its own correct "+j.key())
 		return
 	}
 	var theirs []record.NodeID
 	for i := range r.Brokers {
 		theirs = append(theirs, record.NodeID(r.Brokers[i].NodeID))
 	}
-	if slices.Sort(theirs); !slices.Equal(theirs, j.Config.Voters()) {
+	if slices.Sort(theirs); j.Config.Quorum.Static && !slices.Equal(theirs, j.Config.Voters()) {
 		j.cannotJoin("voters", fmt.Sprintf("controller.quorum.voters names the nodes %v here, and %v at "+
-			"controller %d, %s", j.Config.Voters(), theirs, id, addr),
+			"controller %s", j.Config.Voters(), theirs, strings.Replace(who, " at ", ", ", 1)),
 			"give all nodes the same controller.quorum.voters")
 	}
 }
@@ -177,22 +216,44 @@ func (j *Joining) Due(leader record.NodeID) {
 	if j.Stage != env.StageRegistering || len(j.told) > 0 || j.taken != 0 {
 		return
 	}
-	if leader != record.NoNode {
-		addr, _ := j.Config.Voter(leader)
+	if at, _ := j.Quorum.Address(leader); leader != record.NoNode {
 		j.cannotJoin("unregistered", fmt.Sprintf("controller %d leads, and does not take this broker's registration "+
-			"at %s", leader, addr),
-			"see that controller.quorum.voters names each controller with its own port, of a listener in its "+
+			"at %s", leader, address(at)),
+			"see that "+j.key()+" names each controller with its own port, of a listener in its "+
 				"controller.listener.names")
 		return
 	}
 	var said []string
-	for _, id := range j.Config.Voters() {
-		if outcome, asked := j.last[id]; asked && id != j.Self {
-			addr, _ := j.Config.Voter(id)
-			said = append(said, fmt.Sprintf("%d at %s: %s", id, addr, outcome))
-		}
+	for _, who := range slices.Sorted(maps.Keys(j.last)) {
+		said = append(said, who+": "+j.last[who])
 	}
-	j.cannotJoin("quorum", "no controller leads, as far as this node hears: "+
-		strings.Join(said, ", "), fmt.Sprintf("%d of the %d controllers must run and reach one another",
-		len(j.Config.Voters())/2+1, len(j.Config.Voters())))
+	j.cannotJoin("quorum", "no controller leads, as far as this node hears: "+strings.Join(said, ", "), j.majority())
+}
+
+// key is the one by which this node finds the controllers.
+func (j *Joining) key() string {
+	if j.Config.Quorum.Static {
+		return "controller.quorum.voters"
+	}
+	return "controller.quorum.bootstrap.servers"
+}
+
+// majority says who must run for a leader to be elected.
+func (j *Joining) majority() string {
+	q := j.Quorum
+	voters := q.Voters()
+	if len(voters) == 0 {
+		return "one of controller.quorum.bootstrap.servers must run, and follow a leader; a new cluster begins with " +
+			"one node that is started with --standalone, or with --initial-controllers on each voter"
+	}
+	remedy := fmt.Sprintf("%d of the %d controllers must run and reach one another", len(voters)/2+1, len(voters))
+	i := slices.Index(q.VoterIDs(), j.Self)
+	switch {
+	case q.Abstains():
+		remedy += ", without this one: it was started with --replace, and votes when it has caught up"
+	case i >= 0 && q.Observer() && j.Config.Controller:
+		remedy += fmt.Sprintf(", without this one: voter %d is the directory %v, and this node has another", j.Self,
+			voters[i].DirectoryID)
+	}
+	return remedy
 }

@@ -45,10 +45,10 @@ func TestRefusedForLevels(t *testing.T) {
 		&image.FeatureLevelRecord{Name: "share.version", Level: 1},
 		&image.FeatureLevelRecord{Name: image.GroupVersion, Level: 9},
 		&image.FeatureLevelRecord{Name: "queue.version", Level: 2})
-	j.RegistrationRefused(errcode.UnsupportedVersion, 1)
+	j.RegistrationRefused(errcode.UnsupportedVersion, 2)
 	said := j.remedy()
 	for _, want := range []string{"group.version 9 (this release has 0 to 1)", "queue.version 2 (this release has none)",
-		"kraft.version 1 (this release has none)"} {
+		"kraft.version 2 (this release has 0 to 1)"} {
 		if !strings.Contains(said, want) {
 			t.Errorf("%q is not in %q", want, said)
 		}

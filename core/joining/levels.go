@@ -8,11 +8,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/controller"
+	"odradek/core/image"
 	"odradek/core/record"
 )
-
-// kraftVersion is the feature whose level says whether the voters stand in the metadata log.
-const kraftVersion = "kraft.version"
 
 // levelsRemedy says which finalized levels this release lacks, and what to do about each.
 func (j *Joining) levelsRemedy(kraft int16) string {
@@ -34,7 +32,7 @@ func (j *Joining) levelsRemedy(kraft int16) string {
 		look(name, level)
 	}
 	if kraft > 0 {
-		look(kraftVersion, kraft)
+		look(image.KRaftFeature, kraft)
 	}
 	if len(lacks) == 0 {
 		return fmt.Sprintf("this release has all levels that the cluster has finalized (%s): the log of the active "+

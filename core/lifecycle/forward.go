@@ -22,7 +22,7 @@ func (l *Lifecycle) AskController(body kmsg.Request, then env.Continuation) (ask
 
 func (l *Lifecycle) ask(lane contract.Lane, timeoutMs int32, body kmsg.Request, then env.Continuation) (asked bool) {
 	leader := l.metadata.Quorum.LeaderID()
-	addr, ok := l.Config.Voter(leader)
+	addr, ok := l.metadata.Address(leader)
 	if leader == record.NoNode || !ok {
 		return false
 	}
@@ -136,7 +136,7 @@ func notController(resp kmsg.Response) bool {
 		return errcode.Code(r.ErrorCode) == errcode.NotLeaderOrFollower
 	}
 	o, ok := controller.Operations[api.Key(resp.Key())]
-	return ok && o.FirstCode(resp) == errcode.NotController
+	return ok && o.FirstCode(resp) == controller.NotLeader(api.Key(resp.Key()))
 }
 
 // Observed is what any node can say of a request that the controller decides. Only the active one
@@ -144,7 +144,8 @@ func notController(resp kmsg.Response) bool {
 func (l *Lifecycle) Observed() *controller.State {
 	return &controller.State{Self: l.Self, Incarnation: l.Incarnation, ClusterID: l.ClusterID, Config: l.NodeConfig(),
 		NewID: l.NewUUID, Random: &l.Random,
-		Now: int64(l.Now.Mono), Next: l.metadata.Quorum.Ends.Log, KRaftVersion: l.metadata.Quorum.KRaftVersion()}
+		Now: int64(l.Now.Mono), Next: l.metadata.Quorum.Ends.Log, KRaftVersion: l.metadata.Quorum.KRaftVersion(),
+		Quorum: l.metadata.Quorum}
 }
 
 // Refusal answers a request that this node cannot decide: each part of the reply says why.

@@ -13,16 +13,17 @@ import (
 func (l *Log) Boot(b *contract.Boot) (reads bool) {
 	o := &b.Metadata
 	log := recoveredLog(o, o.Durable)
-	l.users = b.Users
+	l.users, l.leaves = b.Users, b.Quorum.Leaves
 	l.Replayer = image.NewReplayer(l.Committed)
 	l.loadedTo, l.Point = log.Start, min(o.RecoveryPoint, o.LogEnd)
 	var f quorum.Facts
 	var err error
-	if l.Quorum, err = quorum.Boot(l.quorumConfig(), log, b.QuorumState, newestEpoch(b.Snapshots), l.Random.Split(),
+	if l.Quorum, err = quorum.Boot(l.quorumConfig(b), log, b.QuorumState, newestEpoch(b.Snapshots), l.Random.Split(),
 		int64(l.Now.Mono), &f); err != nil {
 		l.Halt("quorum-state: " + err.Error())
 		return false
 	}
+	l.joining.Quorum = l.Quorum
 	sync := contract.DiskOp{Kind: contract.DiskSync, Stream: stream.Metadata, Generation: l.Quorum.Generation}
 	switch {
 	case !o.Exists:

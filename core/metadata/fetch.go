@@ -42,8 +42,8 @@ func (l *Log) OnFetch(r *contract.Request) {
 	}
 	p := &r.Fetch.Partitions[0]
 	w := &delayedFetch{request: r, max: min(p.MaxBytes, r.Fetch.MaxBytes),
-		asked: quorum.Asked{Replica: r.Fetch.ReplicaID, Epoch: p.CurrentEpoch, Offset: p.Offset,
-			LastEpoch: p.LastFetchedEpoch}}
+		asked: quorum.Asked{Replica: r.Fetch.ReplicaID, Directory: r.Fetch.Directory, Epoch: p.CurrentEpoch,
+			Offset: p.Offset, LastEpoch: p.LastFetchedEpoch}}
 	var f quorum.Facts
 	v := l.judgeMetadataFetch(w, &f)
 	if v.Err == errcode.None && !v.Now && r.Fetch.MaxWaitMs > 0 {
@@ -75,7 +75,7 @@ func (l *Log) CompleteFetches() {
 	q := l.Quorum
 	var ready []*delayedFetch
 	l.delayedFetches = slices.DeleteFunc(l.delayedFetches, func(w *delayedFetch) bool {
-		if q.Role() == quorum.Leader && q.Epoch() == w.asked.Epoch && !q.Behind(w.asked.Replica, w.asked.Offset) {
+		if q.Role() == quorum.Leader && q.Epoch() == w.asked.Epoch && !q.Behind(w.asked) {
 			return false
 		}
 		ready = append(ready, w)
@@ -109,7 +109,8 @@ func (l *Log) answerMetadataFetch(w *delayedFetch, v quorum.Verdict) {
 	q, p := l.Quorum, &w.request.Fetch.Partitions[0]
 	result := api.FetchResult{Topic: stream.MetadataName, TopicID: stream.MetadataTopic, Partition: p.Partition,
 		Err: v.Err, HighWatermark: record.NoOffset, LastStable: record.NoOffset,
-		LogStart: record.NoOffset, CurrentLeader: q.LeaderID(), CurrentEpoch: q.Epoch()}
+		LogStart: record.NoOffset, CurrentEpoch: q.Epoch()}
+	result.CurrentLeader, _ = q.Named()
 	if v.Err == errcode.None {
 		result.LogStart = q.Start
 		// What a new leader knew as a follower may be less than others know, and a node of Kafka's ends
@@ -117,7 +118,7 @@ func (l *Log) answerMetadataFetch(w *delayedFetch, v quorum.Verdict) {
 		if q.Ready() {
 			result.HighWatermark, result.LastStable = q.HighWatermark(), q.HighWatermark()
 		}
-		q.Told(w.asked.Replica)
+		q.Told(w.asked)
 	}
 	switch {
 	case v.Err != errcode.None:
@@ -162,5 +163,8 @@ func (l *Log) OnLocated(id contract.JobID, located *contract.Located) {
 func (l *Log) replyMetadataFetch(w *delayedFetch, result api.FetchResult) {
 	response := &api.FetchResponse{ByID: w.request.Fetch.ByID, Isolation: w.request.Fetch.Isolation,
 		Partitions: []api.FetchResult{result}}
+	if at, _ := l.Quorum.Address(result.CurrentLeader); at.Host != "" {
+		response.Nodes = []api.Node{{ID: result.CurrentLeader, Host: at.Host, Port: int32(at.Port)}}
+	}
 	l.Reply(contract.Reply{Conn: w.request.Conn, Correlation: w.request.Correlation, Key: api.Fetch, Fetch: response})
 }

@@ -32,6 +32,9 @@ type Log struct {
 	ended    bool // leadership has ended, and the active controller does not know yet
 	Replayer *image.Replayer
 
+	leaves, left bool         // a Leave takes this node out of the voters; it has, and the root does not know yet
+	toldVoters   *image.Voter // the first of those that operators heard of last
+
 	// The tail is what lies above the high watermark, by rising end.
 	Tail      []TailBatch
 	Applied   int        // batches of the tail that the working image holds
@@ -114,6 +117,7 @@ func (l *Log) decode(b *record.Batch) error {
 		t.Back = true
 		l.snaps.bytes += t.bytes
 		l.Tail = append(l.Tail, t)
+		l.Quorum.Take(t.at.Offset, t.controls)
 	}
 	return err
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/errcode"
@@ -13,25 +14,22 @@ import (
 	"odradek/core/stream"
 )
 
-func (l *Log) quorumConfig() quorum.Config {
-	return quorum.Config{Self: l.Self, Voters: l.Config.Voters(), ClusterID: l.ClusterID,
-		ElectionMs: l.Config.Quorum.ElectionMs, FetchMs: l.Config.Quorum.FetchMs,
-		BackoffMs: l.Config.Quorum.BackoffMs, RetryMs: l.Config.Quorum.RetryMs, MaxBytes: l.Config.Quorum.FetchMaxBytes,
-		Limits: stream.RollLimits{Bytes: l.Config.Metadata.SegmentBytes, Ms: l.Config.Metadata.SegmentMs}}
-}
-
-// callQuorum sends what the quorum's machine asks of another voter.
+// callQuorum sends what the quorum's machine asks of another node. What waits for a commit must not
+// stand before the fetch that brings it about.
 func (l *Log) callQuorum(call quorum.Call) {
-	addr, ok := l.Config.Voter(call.To)
-	if !ok {
-		panic(fmt.Sprintf("invariant: a call to node %d, which is no voter", call.To))
+	lane := contract.LaneQuorum
+	switch call.Body.(type) {
+	case *kmsg.AddRaftVoterRequest, *kmsg.RemoveRaftVoterRequest, *kmsg.UpdateRaftVoterRequest,
+		*kmsg.DescribeQuorumRequest:
+		lane = contract.LaneForward
 	}
-	l.Call(call.To, addr, contract.LaneQuorum, call.Body, env.Continuation{Kind: env.CallVoter})
+	l.Call(call.To, config.Address(call.At.Host, int32(call.At.Port)), lane, call.Body,
+		env.Continuation{Kind: env.CallVoter, Whose: call.At})
 }
 
 // OnVoterAnswered takes the answer to that.
 func (l *Log) OnVoterAnswered(call quorum.Call, resp kmsg.Response) {
-	l.joining.AskedVoter(call.To, resp)
+	l.joining.AskedVoter(call, resp)
 	l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.Answered(now, call, resp, f) })
 }
 
@@ -65,7 +63,11 @@ func (l *Log) carryOutQuorum(f *quorum.Facts) {
 	if l.Halted {
 		return
 	}
+	if f.Write != nil {
+		l.appendControls(f.Write)
+	}
 	l.Quorum.Learn(f)
+	l.carryOutMembership(f)
 	for i := range f.Calls {
 		l.callQuorum(f.Calls[i])
 	}
@@ -146,6 +148,7 @@ func (l *Log) acceptMetadata(bytes []byte) {
 		}
 		l.storeMetadata(&b, rolled)
 		l.Tail = append(l.Tail, t)
+		l.take(&t)
 	}
 }
 
@@ -203,7 +206,7 @@ func (l *Log) OnTruncated(g stream.Generation, o *contract.Opened) {
 	})
 }
 
-// OnPeerRequest takes what another node of the quorum asks of this one's machine.
+// OnPeerRequest takes what another node, or an operator, asks of the quorum's machine.
 func (l *Log) OnPeerRequest(r *contract.Request) {
 	token := l.NewID()
 	if l.peers == nil {
@@ -218,6 +221,12 @@ func (l *Log) OnPeerRequest(r *contract.Request) {
 			q.BeginEpoch(now, token, req, f)
 		case *kmsg.EndQuorumEpochRequest:
 			q.EndEpoch(now, token, req, f)
+		case *kmsg.AddRaftVoterRequest:
+			q.AddVoter(now, token, req, l.lacking(), f)
+		case *kmsg.RemoveRaftVoterRequest:
+			q.RemoveVoter(now, token, req, l.lacking(), f)
+		case *kmsg.UpdateRaftVoterRequest:
+			q.UpdateVoter(token, req, f)
 		}
 	})
 }

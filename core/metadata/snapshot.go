@@ -8,6 +8,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/errcode"
 	"odradek/core/image"
+	"odradek/core/quorum"
 	"odradek/core/record"
 	"odradek/core/stream"
 )
@@ -46,8 +47,9 @@ type snapshotReader struct {
 	last      record.UnixMillis // by the header
 	header    bool
 	footer    bool
-	later     bool           // it has a metadata.version of a later release
-	records   []image.Record // of a bootstrap file
+	later     bool            // it has a metadata.version of a later release
+	records   []image.Record  // of a bootstrap file
+	controls  []image.Control // that say who votes
 }
 
 var errSnapshotEnd = errors.New("it ends without a footer")
@@ -58,12 +60,13 @@ var errSnapshotEnd = errors.New("it ends without a footer")
 func (l *Log) bootSources(b *contract.Boot) bool {
 	s, log := &l.snaps, &l.Quorum.Log
 	s.since = l.Now.Mono
+	alone := l.Config.Alone() && l.Quorum.LedLast()
 	var newer *contract.Snapshot
 	for i, snapshot := range b.Snapshots {
 		switch {
-		case !l.Config.Alone() && i == len(b.Snapshots)-1 && outdated(log, snapshot):
+		case !alone && i == len(b.Snapshots)-1 && outdated(log, snapshot):
 			newer = &b.Snapshots[i]
-		case l.Config.Alone() && snapshot.End > log.Ends.Log:
+		case alone && snapshot.End > log.Ends.Log:
 			l.Halt(fmt.Sprintf("metadata log ends at offset %d, and the snapshot %s goes up to %d: the log has lost "+
 				"records", log.Ends.Log, snapshot.Name(), snapshot.End))
 			return false
@@ -171,7 +174,7 @@ func (r *snapshotReader) take(l *Log, b *record.Batch) error {
 	for records.Next() {
 		var err error
 		if b.Control() {
-			err = r.control(l, &records.Record)
+			err = r.control(&records.Record)
 		} else {
 			err = r.data(l, records.Record.Value)
 		}
@@ -182,7 +185,7 @@ func (r *snapshotReader) take(l *Log, b *record.Batch) error {
 	return records.Err()
 }
 
-func (r *snapshotReader) control(l *Log, rec *record.Record) error {
+func (r *snapshotReader) control(rec *record.Record) error {
 	control, err := parseControl(rec)
 	if err != nil {
 		return err
@@ -196,7 +199,8 @@ func (r *snapshotReader) control(l *Log, rec *record.Record) error {
 	case *image.SnapshotFooter:
 		r.footer = true
 	default:
-		err = l.Quorum.Take(h)
+		err = quorum.Check(h)
+		r.controls, r.later = append(r.controls, h), err != nil
 	}
 	if err == nil && !r.header {
 		err = errors.New("it does not begin with a header")
@@ -260,6 +264,8 @@ func (l *Log) snapshotFailed(err error) {
 func (l *Log) snapshotRead() {
 	m, r := l, l.snaps.reading
 	l.snaps.reading = nil
+	m.Quorum.Restore(r.snapshot.End, r.controls)
+	m.Replayer.Controls(r.controls)
 	if r.snapshot.End > 0 {
 		m.Replayer.Skip(r.at())
 	}

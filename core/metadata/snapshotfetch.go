@@ -48,9 +48,9 @@ func (l *Log) wantSnapshot(id quorum.SnapshotID) {
 
 func (l *Log) fetchSnapshotPiece() {
 	w := l.snaps.fetching
-	addr, ok := l.Config.Voter(w.leader)
+	addr, ok := l.Address(w.leader)
 	if !ok {
-		l.abandonSnapshot("its leader is no voter")
+		l.abandonSnapshot("the address of its leader is not known")
 		return
 	}
 	req := kmsg.NewPtrFetchSnapshotRequest()

@@ -43,7 +43,8 @@ func (l *Log) MaybeSnapshot(timeUp bool) {
 		// lose. When it has it, too, it comes here again.
 		return
 	}
-	if n := len(s.kept); n > 0 && s.kept[n-1].End >= end {
+	// A controller is ready before it has read anything, and knows no voters then.
+	if n := len(s.kept); end == 0 || n > 0 && s.kept[n-1].End >= end {
 		return
 	}
 	s.writing = &snapshotWriter{snapshot: contract.Snapshot{End: end, Epoch: at.Epoch, Last: at.Timestamp},
@@ -52,7 +53,7 @@ func (l *Log) MaybeSnapshot(timeUp bool) {
 	s.bytes, s.since = 0, l.Now.Mono
 	l.appendSnapshot(record.AttrControl,
 		slices.Concat([]image.Control{&image.SnapshotHeader{LastContainedTimestamp: at.Timestamp}},
-			l.Quorum.SnapshotControls()), nil)
+			l.Quorum.SnapshotControls(end)), nil)
 }
 
 // SnapshotDue is the deadline of the interval.

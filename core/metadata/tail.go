@@ -6,6 +6,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/controller"
 	"odradek/core/image"
+	"odradek/core/quorum"
 	"odradek/core/record"
 	"odradek/core/stream"
 )
@@ -19,6 +20,9 @@ type ConfigResource struct {
 // AppendAll appends records that need not be one atomic batch, and returns the offset whose commit
 // commits the last.
 func (l *Log) AppendAll(records []image.Record) (end record.Offset) {
+	if slices.ContainsFunc(records, raises) {
+		end, records = l.appendControls(l.Quorum.Raise()), slices.DeleteFunc(slices.Clone(records), raises)
+	}
 	for len(records) > 0 {
 		n := min(len(records), controller.MaxRecords)
 		end = l.Append(records[:n])
@@ -70,6 +74,8 @@ type TailBatch struct {
 	Brokers bool
 	// Levels says that it finalizes other levels of features.
 	Levels bool
+
+	controls []image.Control // of a control batch
 }
 
 // decodeBatch decodes a batch whose CRC is known to be good, from an offset on.
@@ -87,7 +93,7 @@ func (l *Log) decodeBatch(b *record.Batch, from record.Offset) (TailBatch, error
 		if b.Control() { // of LeaderChange the epoch cache knows
 			control, err := parseControl(r)
 			if err == nil {
-				err = l.Quorum.Take(control)
+				t.controls, err = append(t.controls, control), quorum.Check(control)
 			}
 			if err != nil {
 				return t, err
@@ -164,6 +170,7 @@ func (l *Log) ApplySlice(n int) bool {
 		n -= max(k, 1)
 		if l.within += k; l.within == len(t.Records) {
 			if len(t.Records) == 0 {
+				l.Replayer.Controls(t.controls)
 				l.Replayer.Skip(t.at)
 			}
 			t.holds(l.Working())
@@ -252,9 +259,7 @@ func (l *Log) MaybeLead() {
 // commit commits everything before it.
 func (l *Log) lead() {
 	l.Lead = false
-	l.builder.Reset(record.PlainSpec(record.AttrControl))
-	l.builder.Append(l.Now.Wall, record.AppendControlKey(nil, record.ControlLeaderChange), l.Quorum.LeaderChange(), nil)
-	l.appendMetadataBatch(nil)
+	l.appendControls(l.Quorum.FirstControls())
 }
 
 // Append makes one atomic batch of records, appends it and replays it into the working image. It

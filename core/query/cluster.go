@@ -4,6 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
+	"odradek/core/config"
 	"odradek/core/errcode"
 	"odradek/core/record"
 )
@@ -33,7 +34,7 @@ func wrongEndpoint(req *kmsg.DescribeClusterRequest, here int8) *kmsg.DescribeCl
 }
 
 // DescribeControllers answers DescribeCluster at a listener of the controller's: the voters, and which of them is the active controller.
-func DescribeControllers(v *View, req *kmsg.DescribeClusterRequest, active record.NodeID) *kmsg.DescribeClusterResponse {
+func DescribeControllers(v *View, req *kmsg.DescribeClusterRequest, active record.NodeID, voters []config.Voter) *kmsg.DescribeClusterResponse {
 	if wrong := wrongEndpoint(req, controllerEndpoints); wrong != nil {
 		return wrong
 	}
@@ -42,7 +43,7 @@ func DescribeControllers(v *View, req *kmsg.DescribeClusterRequest, active recor
 	if req.IncludeClusterAuthorizedOperations {
 		response.ClusterAuthorizedOperations = clusterOperations
 	}
-	for _, voter := range v.Config.Quorum.Voters {
+	for _, voter := range voters {
 		out := kmsg.NewDescribeClusterResponseBroker()
 		out.NodeID, out.Host, out.Port = int32(voter.ID), voter.Host, voter.Port
 		response.Brokers = append(response.Brokers, out)

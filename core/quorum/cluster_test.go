@@ -387,7 +387,7 @@ func (c *cluster) fetch(i int, req *kmsg.FetchRequest, back func(kmsg.Response),
 		out.DivergingEpoch.Epoch, out.DivergingEpoch.EndOffset = int32(v.Epoch), int64(v.End)
 	} else if v.Err == errcode.None {
 		out.HighWatermark = int64(m.q.HighWatermark())
-		m.q.Told(asked.Replica)
+		m.q.Told(asked)
 		var sent bytes.Buffer
 		for _, b := range m.log {
 			if b.BaseOffset >= asked.Offset {

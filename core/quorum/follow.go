@@ -18,7 +18,8 @@ type pull struct {
 	heard  bool          // the leader has answered in this epoch, and not said that it stops
 	retry  int64         // no fetch before
 	known  record.Offset // high watermark by the leader's last answer
-	silent int64         // of an observer: answers that did not come, one after another
+	to     record.NodeID // of busy
+	failed bool          // the last fetch came to nothing
 }
 
 // fetchWaitMs is how long a leader may park a fetch at most.
@@ -29,7 +30,7 @@ func (q *Quorum) fetchWait() int32 { return int32(max(min(fetchWaitMs, q.cfg.Fet
 
 // follows reports whether this node is to fetch: from its leader, or as an observer from any voter that may know who leads.
 func (q *Quorum) follows() bool {
-	return q.loaded && !q.cutting && !q.failed && !q.stopping && (q.role == Follower || !q.voter && q.role != Leader)
+	return q.loaded && !q.cutting && !q.failed && !q.stopping && (q.role == Follower || !q.stands() && q.role != Leader)
 }
 
 // maybeFetch asks for what comes next, from the durable end on: the offset of a fetch is a claim.
@@ -37,16 +38,22 @@ func (q *Quorum) maybeFetch(now int64, f *Facts) {
 	if !q.follows() || q.pull.busy || now < q.pull.retry || q.Ends.Durable < q.Ends.Log {
 		return
 	}
-	to := q.leader
-	if to == record.NoNode { // an observer: one of the voters knows
-		to = q.cfg.Voters[q.asked%len(q.cfg.Voters)]
-		q.asked++
+	if q.role != Follower { // an observer: one of the others knows who leads
+		if voters, servers := q.informants(); len(voters)+len(servers) > 0 {
+			q.pull.busy, q.pull.to = true, q.askWhoLeads(append(voters, servers...), f)
+		} else {
+			q.pull.retry = now + q.cfg.FetchMs*1_000_000
+		}
+		return
 	}
-	q.pull.busy = true
-	q.call(f, to, q.fetchRequest())
+	if !q.stands() && !q.pull.failed { // the time that its own disk took is not the leader's
+		q.wait(now, q.fetchTime())
+	}
+	q.pull.busy, q.pull.to = true, q.leader
+	q.call(f, q.leader, q.fetchRequest())
 }
 
-func (q *Quorum) fetchRequest() kmsg.Request {
+func (q *Quorum) fetchRequest() *kmsg.FetchRequest {
 	req := kmsg.NewPtrFetchRequest()
 	req.Version = 17
 	req.ClusterID = &q.cfg.ClusterID
@@ -56,32 +63,35 @@ func (q *Quorum) fetchRequest() kmsg.Request {
 	t.TopicID = stream.MetadataTopic
 	p.CurrentLeaderEpoch, p.FetchOffset, p.LastFetchedEpoch = int32(q.epoch), int64(q.Ends.Log), int32(q.lastEpoch())
 	p.LogStartOffset, p.PartitionMaxBytes = int64(q.Start), q.cfg.MaxBytes
+	p.ReplicaDirectoryID = q.cfg.Directory
 	t.Partitions = []kmsg.FetchRequestTopicPartition{p}
 	req.Topics = []kmsg.FetchRequestTopic{t}
 	return req
 }
 
 // onFetched takes the answer to a fetch. It counts only if this node is still where it asked from.
-func (q *Quorum) onFetched(now int64, from record.NodeID, req *kmsg.FetchRequest, resp kmsg.Response, f *Facts) {
-	asked := &req.Topics[0].Partitions[0]
-	if !q.follows() || !q.pull.busy || record.Epoch(asked.CurrentLeaderEpoch) != q.epoch || q.leader != record.NoNode && q.leader != from {
+func (q *Quorum) onFetched(now int64, call Call, req *kmsg.FetchRequest, resp kmsg.Response, f *Facts) {
+	asked, server := &req.Topics[0].Partitions[0], call.To <= firstServer
+	q.seeking = q.seeking && !server
+	awaited := q.follows() && q.pull.busy && q.pull.to == call.To && record.Epoch(asked.CurrentLeaderEpoch) == q.epoch
+	if !awaited && !server {
 		return
 	}
-	q.pull.busy = false
 	r, ok := resp.(*kmsg.FetchResponse)
-	if !ok || errcode.Code(r.ErrorCode) != errcode.None || len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 {
+	ok = ok && errcode.Code(r.ErrorCode) == errcode.None && len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1
+	if ok && q.observeFetched(now, call, r, f) || !awaited {
+		return
+	}
+	if q.pull.busy = false; !ok {
 		q.backOff(now)
 		return
 	}
 	p := &r.Topics[0].Partitions[0]
-	if q.observe(now, record.Epoch(p.CurrentLeader.LeaderEpoch), record.NodeID(p.CurrentLeader.LeaderID), f) {
-		return
-	}
 	if errcode.Code(p.ErrorCode) != errcode.None || q.role != Follower || record.Offset(asked.FetchOffset) != q.Ends.Log {
 		q.backOff(now)
 		return
 	}
-	q.pull.heard = true
+	q.pull.heard, q.pull.failed = true, false
 	q.wait(now, q.fetchTime())
 	switch {
 	case p.SnapshotID.EndOffset >= 0 && p.SnapshotID.Epoch >= 0:
@@ -93,28 +103,47 @@ func (q *Quorum) onFetched(now int64, from record.NodeID, req *kmsg.FetchRequest
 		if len(p.RecordBatches) > 0 {
 			f.Records = p.RecordBatches
 		}
+		q.refused = false
 		q.pull.known = max(q.pull.known, record.Offset(p.HighWatermark))
 	}
 }
 
+// observeFetched takes note of the leader that an answer names.
+func (q *Quorum) observeFetched(now int64, call Call, r *kmsg.FetchResponse, f *Facts) bool {
+	p := &r.Topics[0].Partitions[0]
+	var at Address
+	if p.ErrorCode == 0 { // only the leader answers so
+		at = call.At
+	}
+	for _, e := range r.Brokers {
+		if e.NodeID == p.CurrentLeader.LeaderID {
+			at = Address{e.Host, uint16(e.Port)}
+		}
+	}
+	return q.observe(now, record.Epoch(p.CurrentLeader.LeaderEpoch), record.NodeID(p.CurrentLeader.LeaderID), at, f)
+}
+
 // Refused has the follower ask again, after a while, for what it did not accept.
-func (q *Quorum) Refused(now int64) { q.backOff(now) }
+func (q *Quorum) Refused(now int64) {
+	q.refused = true
+	q.pull.retry = now + max(q.cfg.RetryMs, 1)*1_000_000
+}
+
+// Waits reports whether this node does not get on with the log of its leader just now: it has
+// refused what that sent, or its disk has yet to take it.
+func (q *Quorum) Waits() bool { return q.role != Leader && (q.refused || q.Ends.Durable < q.Ends.Log) }
 
 // Learn moves a follower's high watermark to what its leader said, as far as its log goes. It is called when the records of the answer are accepted.
 func (q *Quorum) Learn(f *Facts) {
 	if hw := min(q.pull.known, q.Ends.Log); q.role != Leader && hw > q.hw {
 		q.hw, f.Moved = hw, true
 	}
+	q.noteServed()
+	q.maybeVoteAgain(f)
 }
 
 func (q *Quorum) backOff(now int64) {
-	q.pull.retry = now + max(q.cfg.RetryMs, 1)*1_000_000
-	if !q.voter && q.role == Follower { // its leader may be gone: an observer asks the others
-		q.pull.silent++
-		if q.pull.silent*max(q.cfg.RetryMs, 1) > q.cfg.FetchMs {
-			q.leader, q.role, q.pull.silent = record.NoNode, Unattached, 0
-		}
-	}
+	q.pull.retry, q.pull.failed = now+max(q.cfg.RetryMs, 1)*1_000_000, true
 }
 
 // diverged has the log cut where it parts from the leader's: at the end of the leader's epoch, or of this log's epochs up to that one if they end before. Below the high
@@ -150,7 +179,7 @@ func (q *Quorum) Hears(now int64) {
 
 // Abandoned ends a wish for a snapshot that could not be had: the log stays as it is.
 func (q *Quorum) Abandoned(now int64, f *Facts) {
-	q.cutting = false
+	q.cutting, q.refused = false, true
 	q.backOff(now)
 }
 
@@ -161,5 +190,7 @@ func (q *Quorum) Reopened(now int64, log stream.Log, below record.Epoch, f *Fact
 	q.Log, q.below = log, below
 	q.hw = max(q.hw, log.Start)
 	q.cutting = false
+	q.takeBack(log.Ends.Log)
+	q.Settle(now, f)
 	q.maybeFetch(now, f)
 }

@@ -1,6 +1,9 @@
 package quorum
 
 import (
+	"bytes"
+	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -19,21 +22,55 @@ type peer struct {
 	caughtUp int64         // when it last fetched what was the log end then
 	asking   bool          // a BeginQuorumEpoch is under way
 	begin    int64         // when the next one is due
+
+	leaderEnd record.Offset // the log end when it last fetched
+	directory record.UUID   // with which it did
+	said      *image.Voter  // what a static voter has told of itself
 }
 
-// observersMax bounds whom DescribeQuorum tells of.
-const observersMax = 1000
+// observersMax bounds whom DescribeQuorum tells of. Who has been silent for observerMs makes room,
+// and so does a disk in whose place the node has another.
+const (
+	observersMax = 1000
+	observerMs   = 300_000
+)
+
+// peerOf returns what a leader knows of another voter; nil: it is none.
+func (q *Quorum) peerOf(id record.NodeID) *peer {
+	if v := q.set().find(id); v != nil {
+		return q.peers[keyOf(v)]
+	}
+	return nil
+}
+
+// peerKey is the name under which a replica that fetches is known.
+func (q *Quorum) peerKey(k Key) Key {
+	if q.set().has(k) {
+		return keyOf(q.set().find(k.ID))
+	}
+	return k
+}
+
+// meetVoters has a leader know each other voter. Who has not fetched lately is told who leads.
+func (q *Quorum) meetVoters(now int64) {
+	for i := range q.set().voters {
+		k := keyOf(&q.set().voters[i])
+		switch p := q.peers[k]; {
+		case k.ID == q.cfg.Self:
+		case p == nil:
+			q.peers[k] = &peer{end: record.NoOffset, told: record.NoOffset, fetched: -1, caughtUp: -1, begin: now}
+		default:
+			p.asking, p.begin = false, min(p.begin, now+q.cfg.FetchMs/2*1_000_000)
+		}
+	}
+}
 
 func (q *Quorum) becomeLeader(now int64, f *Facts) {
 	q.turn(Leader, q.epoch, q.cfg.Self, q.voted, f)
 	q.due = never
 	q.checked = now
-	q.peers = map[record.NodeID]*peer{}
-	for _, id := range q.cfg.Voters {
-		if id != q.cfg.Self {
-			q.peers[id] = &peer{end: record.NoOffset, told: record.NoOffset, fetched: -1, caughtUp: -1, begin: now}
-		}
-	}
+	q.peers = map[Key]*peer{}
+	q.meetVoters(now)
 	q.maybeBegin(now, f)
 	q.leaderTimeout(now, f)
 }
@@ -50,19 +87,23 @@ func (q *Quorum) maybeBegin(now int64, f *Facts) {
 	f.Began = true
 }
 
-// LeaderChange returns the value of the control record that begins this epoch.
-func (q *Quorum) LeaderChange() []byte {
-	change := &image.LeaderChange{Leader: q.cfg.Self, Voters: q.cfg.Voters}
-	for _, id := range q.cfg.Voters {
+// FirstControls returns the records of the batch that begins this epoch: LeaderChange, and the
+// voters where the log does not have them yet, or has this one otherwise than it is.
+func (q *Quorum) FirstControls() []image.Control {
+	s := q.set()
+	change := &image.LeaderChange{Leader: q.cfg.Self, Voters: s.ids}
+	for _, id := range s.ids {
 		if id == q.cfg.Self || q.granted[id] {
 			change.Granting = append(change.Granting, id)
 		}
 	}
-	value, err := image.AppendControl(nil, change)
-	if err != nil {
-		panic("invariant: LeaderChange cannot be written: " + err.Error())
+	voters := s.voters
+	if q.outdated() {
+		voters = newSet(0, 0, append(s.without(q.cfg.Self), q.own())).voters
+	} else if s.level == 0 || s.at >= 0 {
+		return []image.Control{change}
 	}
-	return value
+	return []image.Control{change, &image.KRaftVersion{Level: s.level}, &image.Voters{Voters: voters}}
 }
 
 // OnDurable is the completion of a sync.
@@ -80,9 +121,9 @@ func (q *Quorum) advance(f *Facts) {
 	if !q.leading {
 		return
 	}
-	ends := make([]record.Offset, 0, len(q.cfg.Voters))
-	for _, id := range q.cfg.Voters {
-		switch p := q.peers[id]; {
+	ends := make([]record.Offset, 0, len(q.set().ids))
+	for _, id := range q.set().ids {
+		switch p := q.peerOf(id); {
 		case id == q.cfg.Self:
 			ends = append(ends, q.Ends.Durable)
 		case p != nil:
@@ -92,19 +133,29 @@ func (q *Quorum) advance(f *Facts) {
 	slices.Sort(ends)
 	if agreed := ends[len(ends)-q.majority()]; agreed > q.start && agreed > q.hw {
 		q.hw, f.Moved = agreed, true
+		q.changeCommitted(f)
 	}
 }
 
 // resignTime is how long a leader goes on without a majority (KAFKA-15489).
 func (q *Quorum) resignTime() int64 { return q.cfg.FetchMs * 3 / 2 * 1_000_000 }
 
+// removed reports whether the removal of this leader is committed: it has led until then.
+func (q *Quorum) removed() bool { return !q.voter && q.hw > q.set().at }
+
 func (q *Quorum) leaderDue() int64 {
 	at := int64(never)
-	if !q.alone() {
+	if q.removed() {
+		return 0
+	}
+	if !q.Alone() {
 		at = q.checked + q.resignTime()
 	}
-	for _, id := range q.cfg.Voters {
-		if p := q.peers[id]; p != nil && !p.asking {
+	if q.change != nil {
+		at = min(at, q.change.until)
+	}
+	for _, id := range q.set().ids {
+		if p := q.peerOf(id); p != nil && !p.asking {
 			at = min(at, p.begin)
 		}
 	}
@@ -113,15 +164,22 @@ func (q *Quorum) leaderDue() int64 {
 
 // leaderTimeout tells voters that have not fetched who leads, and resigns when a majority has not fetched for too long: another one may lead a later epoch already.
 func (q *Quorum) leaderTimeout(now int64, f *Facts) {
-	if q.alone() {
+	if q.change != nil && now >= q.change.until {
+		q.endChange(f, refuse(errcode.RequestTimedOut, "The change was not committed in time, and may still be."))
+	}
+	if q.removed() {
+		q.handOver(now, f)
+		return
+	}
+	if q.Alone() {
 		return
 	}
 	if now >= q.checked+q.resignTime() {
 		q.resign(now, f)
 		return
 	}
-	for _, id := range q.cfg.Voters {
-		p := q.peers[id]
+	for _, id := range q.set().ids {
+		p := q.peerOf(id)
 		if p == nil || p.asking || now < p.begin {
 			continue
 		}
@@ -140,7 +198,11 @@ func (q *Quorum) beginRequest(to record.NodeID) kmsg.Request {
 	req.Version = 1
 	req.ClusterID, req.VoterID = &q.cfg.ClusterID, int32(to)
 	p := kmsg.NewBeginQuorumEpochRequestTopicPartition()
-	p.LeaderID, p.LeaderEpoch = int32(q.cfg.Self), int32(q.epoch)
+	p.LeaderID, p.LeaderEpoch, p.VoterDirectoryID = int32(q.cfg.Self), int32(q.epoch), q.set().find(to).DirectoryID
+	for _, e := range q.cfg.Endpoints {
+		req.LeaderEndpoints = append(req.LeaderEndpoints,
+			kmsg.BeginQuorumEpochRequestLeaderEndpoint{Name: e.Name, Host: e.Host, Port: e.Port})
+	}
 	req.Topics = []kmsg.BeginQuorumEpochRequestTopic{{Topic: stream.MetadataName, Partitions: []kmsg.BeginQuorumEpochRequestTopicPartition{p}}}
 	return req
 }
@@ -150,19 +212,20 @@ func (q *Quorum) Stop(now int64, f *Facts) {
 	if q.stopping {
 		return
 	}
-	wasLeader := q.role == Leader && !q.alone()
-	q.stopping = true
-	if !wasLeader {
-		return
+	if q.stopping = true; q.role == Leader && !q.Alone() {
+		q.handOver(now, f)
 	}
+}
+
+// handOver resigns, and tells the voters who should follow.
+func (q *Quorum) handOver(now int64, f *Facts) {
 	var successors []record.NodeID
-	for _, id := range q.cfg.Voters {
+	for _, id := range q.set().ids {
 		if id != q.cfg.Self {
 			successors = append(successors, id)
 		}
 	}
-	peers := q.peers
-	slices.SortStableFunc(successors, func(a, b record.NodeID) int { return int(peers[b].end - peers[a].end) })
+	slices.SortStableFunc(successors, func(a, b record.NodeID) int { return int(q.peerOf(b).end - q.peerOf(a).end) })
 	epoch := q.epoch
 	q.resign(now, f)
 	for _, id := range successors {
@@ -186,10 +249,13 @@ func (q *Quorum) endRequest(epoch record.Epoch, successors []record.NodeID) kmsg
 // Asked is what a replica asks of the leader in a Fetch or FetchSnapshot.
 type Asked struct {
 	Replica   record.NodeID
+	Directory record.UUID  // zero: not said
 	Epoch     record.Epoch // that it believes in
 	Offset    record.Offset
 	LastEpoch record.Epoch // of the record before Offset
 }
+
+func (a *Asked) key() Key { return Key{a.Replica, a.Directory} }
 
 // Verdict is the answer to a Fetch, but for its records.
 type Verdict struct {
@@ -207,24 +273,21 @@ func (q *Quorum) Fetch(now int64, a Asked, oldest, newest *SnapshotID, f *Facts)
 	if v := q.checkAsked(a); v.Err != errcode.None {
 		return v
 	}
-	_, knows := q.peers[a.Replica]
-	isVoter := slices.Contains(q.cfg.Voters, a.Replica)
 	// What lies just below the log start only the snapshot that ends there can vouch for; and of a log that ends in an epoch before that of the oldest snapshot nobody knows
 	// here any more where it parts from this one (Kafka's validateOffsetAndEpoch).
 	if a.Offset < q.Start || oldest != nil && q.Start > 0 && a.LastEpoch < oldest.Epoch || a.Offset == q.Start && q.Start > 0 && (oldest == nil || oldest.End != q.Start || oldest.Epoch != a.LastEpoch) {
 		if newest == nil {
 			return Verdict{Err: errcode.UnknownServerError}
 		}
-		q.note(now, a, isVoter, knows, record.NoOffset, f)
+		q.note(now, a, record.NoOffset, f)
 		return Verdict{Snapshot: newest, Now: true}
 	}
 	if epoch, end, same := q.agrees(a, oldest); !same {
-		q.note(now, a, isVoter, knows, record.NoOffset, f)
+		q.note(now, a, record.NoOffset, f)
 		return Verdict{Diverges: true, Epoch: epoch, End: end, Now: true}
 	}
-	q.note(now, a, isVoter, knows, a.Offset, f)
-	p := q.peers[a.Replica]
-	return Verdict{Now: a.Offset < q.Written || p != nil && p.told < q.hw}
+	q.note(now, a, a.Offset, f)
+	return Verdict{Now: q.Behind(a)}
 }
 
 // checkAsked returns the error of a question that this node cannot answer in its epoch.
@@ -266,19 +329,23 @@ func (q *Quorum) agrees(a Asked, oldest *SnapshotID) (record.Epoch, record.Offse
 
 // note takes down that a replica fetched. Only a voter's end counts for the high watermark; an end does not fall within an epoch unless the replica lost its disk:
 // then what it had is not there any more, and the watermark just does not move for its sake.
-func (q *Quorum) note(now int64, a Asked, isVoter, knows bool, end record.Offset, f *Facts) {
-	if a.Replica < 0 || !knows && len(q.peers) >= observersMax {
-		return
-	}
-	p := q.peers[a.Replica]
+func (q *Quorum) note(now int64, a Asked, end record.Offset, f *Facts) {
+	k, isVoter := q.peerKey(a.key()), q.set().has(a.key())
+	p := q.peers[k]
 	if p == nil {
-		p = &peer{told: record.NoOffset, caughtUp: -1, begin: never}
-		q.peers[a.Replica] = p
+		if q.forgetObservers(now); a.Replica < 0 || len(q.peers) >= observersMax {
+			return
+		}
+		p = &peer{told: record.NoOffset, fetched: -1, caughtUp: -1, begin: never}
+		q.peers[k] = p
 	}
-	p.end, p.fetched = end, now
 	if end >= q.Ends.Log {
 		p.caughtUp = now
+	} else if end >= p.leaderEnd {
+		p.caughtUp = max(p.caughtUp, p.fetched)
 	}
+	p.end, p.fetched = end, now
+	p.leaderEnd, p.directory = q.Ends.Log, a.Directory
 	if isVoter {
 		p.begin = now + q.cfg.FetchMs/2*1_000_000
 		q.countMajority()
@@ -286,36 +353,50 @@ func (q *Quorum) note(now int64, a Asked, isVoter, knows bool, end record.Offset
 	}
 }
 
-// countMajority moves the time at which a majority was last known to fetch: the leader itself, and the latest of the others.
+// forgetObservers makes room where there is none.
+func (q *Quorum) forgetObservers(now int64) {
+	if len(q.peers) >= observersMax {
+		maps.DeleteFunc(q.peers, func(k Key, p *peer) bool { return !q.set().has(k) && p.silent(now) })
+	}
+}
+
+func (p *peer) silent(now int64) bool { return now-p.fetched > observerMs*1_000_000 }
+
+// countMajority moves the time at which a majority was last known to fetch: the leader itself,
+// unless it is being removed, and the latest of the others.
 func (q *Quorum) countMajority() {
 	var times []int64
-	for _, id := range q.cfg.Voters {
-		if p := q.peers[id]; p != nil {
+	for _, id := range q.set().ids {
+		if p := q.peerOf(id); p != nil {
 			times = append(times, p.fetched)
 		}
 	}
 	slices.Sort(times)
-	if need := q.majority() - 1; need > 0 {
+	need := q.majority()
+	if q.voter {
+		need--
+	}
+	if need > 0 {
 		q.checked = max(q.checked, times[len(times)-need])
 	}
 }
 
 // Told says what high watermark an answer to a replica carries.
-func (q *Quorum) Told(replica record.NodeID) {
-	if p := q.peers[replica]; p != nil {
+func (q *Quorum) Told(a Asked) {
+	if p := q.peers[q.peerKey(a.key())]; p != nil {
 		p.told = q.hw
 	}
 }
 
 // Behind reports whether a replica has something to hear of: records, or a higher watermark.
-func (q *Quorum) Behind(replica record.NodeID, offset record.Offset) bool {
-	p := q.peers[replica]
-	return offset < q.Written || p != nil && p.told < q.hw
+func (q *Quorum) Behind(a Asked) bool {
+	p := q.peers[q.peerKey(a.key())]
+	return a.Offset < q.Written || p != nil && p.told < q.hw
 }
 
 // ReplicaState is what a leader knows of a replica. Times are monotonic, −1 if unknown.
 type ReplicaState struct {
-	ID                record.NodeID
+	Key
 	End               record.Offset
 	Fetched, CaughtUp int64
 	Voter             bool
@@ -323,14 +404,18 @@ type ReplicaState struct {
 
 // Replicas returns the voters and observers by rising id, as the leader knows them.
 func (q *Quorum) Replicas(now int64) (out []ReplicaState) {
-	for _, id := range q.cfg.Voters {
-		if id == q.cfg.Self {
-			out = append(out, ReplicaState{id, q.Ends.Log, now, now, true})
+	out = append(out, ReplicaState{q.peerKey(q.self()), q.Ends.Log, now, now, q.voter})
+	latest := map[record.NodeID]int64{}
+	for k, p := range q.peers { // any order: the greatest
+		latest[k.ID] = max(latest[k.ID], p.fetched)
+	}
+	for k, p := range q.peers { // any order: sorted below
+		if voter := q.set().has(k); voter || p.fetched == latest[k.ID] || !p.silent(now) {
+			out = append(out, ReplicaState{k, p.end, p.fetched, p.caughtUp, voter})
 		}
 	}
-	for id, p := range q.peers { // any order: sorted below
-		out = append(out, ReplicaState{id, p.end, p.fetched, p.caughtUp, slices.Contains(q.cfg.Voters, id)})
-	}
-	slices.SortFunc(out, func(a, b ReplicaState) int { return int(a.ID - b.ID) })
+	slices.SortFunc(out, func(a, b ReplicaState) int {
+		return cmp.Or(cmp.Compare(a.ID, b.ID), bytes.Compare(a.Directory[:], b.Directory[:]))
+	})
 	return out
 }

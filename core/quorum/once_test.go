@@ -13,7 +13,7 @@ func TestFetchesOnWhenItIsDurable(t *testing.T) {
 	q := machine(t, 1, follows)
 	var f Facts
 	q.maybeFetch(ms, &f)
-	q.pull.busy = true
+	q.pull.busy, q.pull.to = true, 2
 	resp, p := kmsg.NewPtrFetchResponse(), kmsg.NewFetchResponseTopicPartition()
 	p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch, p.HighWatermark, p.RecordBatches = 2, 4, 9, []byte{1}
 	resp.Topics = []kmsg.FetchResponseTopic{{Partitions: []kmsg.FetchResponseTopicPartition{p}}}

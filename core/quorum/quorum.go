@@ -1,5 +1,6 @@
-// Package quorum is a node's part in the metadata quorum: KRaft, which is Raft by pull (KIP-595), with static voters and pre-votes (KIP-996). A node whose id is
-// not among the voters is an observer: it follows and counts for nothing.
+// Package quorum is a node's part in the metadata quorum: KRaft, which is Raft by pull (KIP-595), with pre-votes (KIP-996) and voters that are
+// configured, or stand in the log (KIP-853). A node that is not among them is an observer: it
+// follows and counts for nothing.
 //
 //	unattached ──timeout──▶ prospective ──pre-votes──▶ candidate ──votes──▶ leader ──no majority──▶ resigned
 //	     └──────────── told of a leader ──▶ follower ──no answer──▶ prospective
@@ -12,9 +13,7 @@
 package quorum
 
 import (
-	"fmt"
 	"math"
-	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -27,7 +26,16 @@ import (
 // Config is what holds for an incarnation.
 type Config struct {
 	Self       record.NodeID
-	Voters     []record.NodeID // rising
+	Directory  record.UUID               // of the metadata log
+	BrokerOnly bool                      // this node is no controller, whatever the log says
+	Voters     []record.NodeID           // the static ones, rising; none: only the log can say who votes
+	Addresses  map[record.NodeID]Address // of these
+	Bootstrap  []Address                 // where to ask who leads
+	Listener   string                    // by which controllers are reached; "": their first
+	Endpoints  []image.VoterEndpoint     // of this node's controller
+	Founds     Founding
+	AutoJoin   bool // controller.quorum.auto.join.enable
+	Replaces   bool // the disk stands in for a lost one, and has never caught up
 	ClusterID  string
 	ElectionMs int64 // controller.quorum.election.timeout.ms
 	FetchMs    int64 // controller.quorum.fetch.timeout.ms
@@ -59,13 +67,16 @@ func (r Role) String() string {
 type Quorum struct {
 	stream.Log
 	cfg    Config
-	voter  bool
+	sets   []voterSet // by rising offset; never empty
+	voter  bool       // by the last of them
 	random prng.Source
 
 	role     Role
 	epoch    record.Epoch
 	leader   record.NodeID // of epoch, as far as known
+	leaderAt Address       // where it is, as far as known
 	voted    record.NodeID // in epoch
+	votedFor record.UUID   // its directory
 	schema   int16         // of quorum-state: the level of kraft.version
 	due      int64         // when the role's time is up; never: math.MaxInt64
 	granted  map[record.NodeID]bool
@@ -81,13 +92,18 @@ type Quorum struct {
 	hw       record.Offset
 	failed   bool
 	stopping bool
-	kraft    int16 // level of kraft.version; 1: the voters are in the log
-	voters   *image.Voters
+	abstains bool // it neither votes nor stands: see maybeVoteAgain
+	ledLast  bool
+	booted   int64
+	member   membership
 
-	peers   map[record.NodeID]*peer // of a leader: voters and observers
-	checked int64                   // of a leader: when a majority was last known to fetch
+	peers   map[Key]*peer // of a leader: voters and observers
+	change  *change       // of a leader; nil: none is under way
+	checked int64         // of a leader: when a majority was last known to fetch
 	pull    pull
-	asked   int          // of an observer: how many voters it has asked who leads
+	asked   int          // how many nodes it has asked who leads
+	seeking bool         // a bootstrap server is being asked, beside an election
+	refused bool         // what the leader sent last was not taken
 	cutting bool         // the log is being cut or replaced: Reopened ends it
 	below   record.Epoch // of the last record that only a snapshot has
 }
@@ -97,22 +113,28 @@ const never = math.MaxInt64
 
 // Facts are what a change asks for. The caller passes an empty one and carries it out after the call, in the order of the fields.
 type Facts struct {
-	Store   []byte // quorum-state to be stored, as Version; nil: none
-	Version uint64
-	Ended   bool          // this node's leadership has ended: the working image goes
-	Cut     bool          // the log must be cut to To: what lies there and above is not the leader's
-	To      record.Offset // of Cut
-	Records []byte        // fetched from the leader: to be checked, accepted and appended
-	Empty   *SnapshotID   // the log must be replaced by this snapshot
-	Began   bool          // leadership began: the tail is to be applied, then LeaderChange appended
-	Moved   bool          // the high watermark moved, or who leads
-	Calls   []Call
-	Replies []Reply
+	Store     []byte // quorum-state to be stored, as Version; nil: none
+	Version   uint64
+	Ended     bool            // this node's leadership has ended: the working image goes
+	Cut       bool            // the log must be cut to To: what lies there and above is not the leader's
+	To        record.Offset   // of Cut
+	Records   []byte          // fetched from the leader: to be checked, accepted and appended
+	Empty     *SnapshotID     // the log must be replaced by this snapshot
+	Began     bool            // leadership began: the tail is to be applied, then LeaderChange appended
+	Write     []image.Control // a leader's change of the voters: one batch to be appended, and taken
+	Replaced  bool            // this node has caught up for a lost disk: the next start need not abstain
+	Left      bool            // Leave has come to its end
+	Stays     string          // of Left: why this node is a voter still; "": it is none
+	NotJoined string          // why the leader will not make this node a voter
+	Moved     bool            // the high watermark moved, or who leads
+	Calls     []Call
+	Replies   []Reply
 }
 
 // Call is a request to another node of the quorum. Answered ends it.
 type Call struct {
-	To   record.NodeID
+	To   record.NodeID // below NoNode: a bootstrap server
+	At   Address
 	Body kmsg.Request
 }
 
@@ -133,89 +155,6 @@ type held struct {
 	version uint64
 	call    Call
 	reply   Reply
-}
-
-// Boot takes up the log that recovery found and the quorum-state file, nil if there is none. facts get the state to store. A node whose log was written in a
-// later epoch than its state file says has lost the file: it must not reuse that epoch either. snapshot is the epoch of its newest snapshot, NoEpoch without one.
-// A state that names other voters than the configuration is refused.
-func Boot(cfg Config, log stream.Log, state []byte, snapshot record.Epoch, random prng.Source, now int64, f *Facts) (*Quorum, error) {
-	q := &Quorum{Log: log, cfg: cfg, voter: slices.Contains(cfg.Voters, cfg.Self), random: random, hw: log.Start, leader: record.NoNode, voted: record.NoNode, due: never, below: snapshot}
-	if state != nil {
-		s, err := image.ParseQuorumState(state)
-		if err != nil {
-			return nil, err
-		}
-		if len(s.Voters) > 0 && !slices.Equal(s.Voters, cfg.Voters) {
-			return nil, otherVoters(s.Voters, cfg.Voters)
-		}
-		q.epoch, q.schema, q.leader, q.voted = s.Epoch, s.Version, s.Leader, s.Voted
-	}
-	if known := max(log.Epochs.Latest(), snapshot); known > q.epoch {
-		q.epoch, q.leader, q.voted = known, record.NoNode, cfg.Self // as if it had voted: it may have
-	}
-	if !slices.Contains(cfg.Voters, q.leader) { // the voters were configured otherwise
-		q.leader = record.NoNode
-	}
-	if q.epoch == math.MaxInt32 {
-		return nil, fmt.Errorf("epoch %d is the last there is: nobody can lead the metadata log again", q.epoch)
-	}
-	switch {
-	case q.alone():
-		q.epoch++
-		q.role, q.leader, q.voted = Leader, cfg.Self, record.NoNode
-		q.peers = map[record.NodeID]*peer{}
-	case q.leader == cfg.Self: // it led; its working image and who fetched are forgotten
-		q.role = Resigned
-		q.wait(now, q.electionTime())
-	case q.leader != record.NoNode:
-		q.role = Follower
-		q.wait(now, q.fetchTime())
-	default:
-		q.role = Unattached
-		q.wait(now, q.electionTime())
-	}
-	q.save(f)
-	return q, nil
-}
-
-func otherVoters(has, configured []record.NodeID) error {
-	return fmt.Errorf("the metadata quorum has the voters %v, and controller.quorum.voters names %v: they must be the same", has, configured)
-}
-
-// alone reports whether this node is the only voter: it leads without asking anybody.
-func (q *Quorum) alone() bool { return q.voter && len(q.cfg.Voters) == 1 }
-
-// Take notes a control record that was read back or fetched. An error: other voters than configured.
-func (q *Quorum) Take(r image.Control) error {
-	switch r := r.(type) {
-	case *image.KRaftVersion:
-		q.kraft = r.Level
-	case *image.Voters:
-		q.voters = r
-		var ids []record.NodeID
-		for i := range r.Voters {
-			ids = append(ids, r.Voters[i].ID)
-		}
-		slices.Sort(ids)
-		if !slices.Equal(ids, q.cfg.Voters) {
-			return otherVoters(ids, q.cfg.Voters)
-		}
-	}
-	return nil
-}
-
-// KRaftVersion returns the level of kraft.version: 1 if the voters are in the log.
-func (q *Quorum) KRaftVersion() int16 { return q.kraft }
-
-// SnapshotControls returns what a snapshot's first batch holds behind its header: the voters, where kraft.version keeps them in the log.
-func (q *Quorum) SnapshotControls() (controls []image.Control) {
-	if q.kraft > 0 {
-		controls = append(controls, &image.KRaftVersion{Level: q.kraft})
-		if q.voters != nil {
-			controls = append(controls, q.voters)
-		}
-	}
-	return controls
 }
 
 // Epoch returns the epoch that this node is in.
@@ -256,6 +195,7 @@ func (q *Quorum) Deadline() int64 {
 	if q.role == Leader {
 		at = min(at, q.leaderDue())
 	}
+	at = min(at, q.memberDue())
 	if q.follows() && !q.pull.busy && q.Ends.Durable == q.Ends.Log {
 		at = min(at, q.pull.retry)
 	}
@@ -269,18 +209,10 @@ func (q *Quorum) wait(now, ms int64) { q.due = now + ms*1_000_000 }
 
 // electionTime is drawn anew for each wait, so that voters do not all wake at once (Raft §9.3).
 func (q *Quorum) electionTime() int64 {
-	if !q.voter {
-		return never / 2_000_000
-	}
 	return q.cfg.ElectionMs + int64(q.random.N(uint64(max(q.cfg.ElectionMs, 1))))
 }
 
-func (q *Quorum) fetchTime() int64 {
-	if !q.voter {
-		return never / 2_000_000
-	}
-	return q.cfg.FetchMs
-}
+func (q *Quorum) fetchTime() int64 { return q.cfg.FetchMs }
 
 // save has the state stored. What is added to facts from here on waits for it.
 func (q *Quorum) save(f *Facts) {
@@ -288,6 +220,8 @@ func (q *Quorum) save(f *Facts) {
 	s := image.QuorumState{Version: q.schema, Leader: q.leader, Epoch: q.epoch, Voted: q.voted}
 	if s.Version == 0 {
 		s.Voters = q.cfg.Voters
+	} else if q.voted != record.NoNode {
+		s.VotedDirectory = q.votedFor
 	}
 	f.Store, f.Version = s.Append(nil), q.version
 }
@@ -308,13 +242,19 @@ func (q *Quorum) Stored(now int64, version uint64, f *Facts) {
 	q.maybeFetch(now, f)
 }
 
-// call and reply are the only ways out: they wait for the state that they rest on.
+// call asks a voter or the leader.
 func (q *Quorum) call(f *Facts, to record.NodeID, body kmsg.Request) {
+	at, _ := q.Address(to)
+	q.send(f, Call{To: to, At: at, Body: body})
+}
+
+// send and reply are the only ways out: they wait for the state that they rest on.
+func (q *Quorum) send(f *Facts, c Call) {
 	if q.stored < q.version {
-		q.held = append(q.held, held{version: q.version, call: Call{To: to, Body: body}})
+		q.held = append(q.held, held{version: q.version, call: c})
 		return
 	}
-	f.Calls = append(f.Calls, Call{To: to, Body: body})
+	f.Calls = append(f.Calls, c)
 }
 
 func (q *Quorum) reply(f *Facts, token uint64, body kmsg.Response) {
@@ -323,13 +263,6 @@ func (q *Quorum) reply(f *Facts, token uint64, body kmsg.Response) {
 		return
 	}
 	f.Replies = append(f.Replies, Reply{Token: token, Body: body})
-}
-
-// Loaded tells that the log is read back up to its recovered end.
-func (q *Quorum) Loaded(now int64, f *Facts) {
-	q.loaded = true
-	q.maybeBegin(now, f)
-	q.maybeFetch(now, f)
 }
 
 // lastEpoch is that of the log's last record; 0 of an empty one.

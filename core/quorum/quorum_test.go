@@ -22,6 +22,7 @@ func boot(state string) (*Quorum, image.QuorumState, error) {
 	if err != nil {
 		return nil, image.QuorumState{}, err
 	}
+	q.Loaded(0, &f)
 	s, err := image.ParseQuorumState(f.Store)
 	return q, s, err
 }
@@ -44,31 +45,10 @@ func TestBootKeepsWhatKafkaWrote(t *testing.T) {
 	}
 }
 
-// TestOtherVotersAreRefused: to lead alone where others vote would give the cluster two histories.
+// TestOtherVotersAreRefused: to lead alone where others vote by their configuration would give the cluster two histories.
 func TestOtherVotersAreRefused(t *testing.T) {
 	if _, _, err := boot(`{"clusterId":"","leaderId":1,"leaderEpoch":8,"votedId":-1,"appliedOffset":0,"currentVoters":[{"voterId":1},{"voterId":2}],"data_version":0}`); err == nil {
 		t.Error("two voters in quorum-state")
-	}
-	q, _, err := boot("")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if controls := q.SnapshotControls(); len(controls) > 0 {
-		t.Errorf("kraft.version 0 puts %v into a snapshot", controls)
-	}
-	alone := &image.Voters{Voters: []image.Voter{{ID: 1}}}
-	for _, r := range []image.Control{&image.LeaderChange{}, &image.KRaftVersion{Level: 1}, alone} {
-		if err := q.Take(r); err != nil {
-			t.Error(err)
-		}
-	}
-	if controls := q.SnapshotControls(); len(controls) != 2 || controls[1] != image.Control(alone) {
-		t.Errorf("a snapshot gets %v", controls)
-	}
-	for _, voters := range [][]image.Voter{{{ID: 1}, {ID: 2}}, {{ID: 2}}, nil} {
-		if q.Take(&image.Voters{Voters: voters}) == nil {
-			t.Errorf("voters %v", voters)
-		}
 	}
 }
 

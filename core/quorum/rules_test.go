@@ -146,7 +146,7 @@ func TestLateAnswers(t *testing.T) {
 // leader's the leader does not know any more, and a diverging epoch would have it cut what is committed.
 func TestFetchFromBeforeTheOldestSnapshot(t *testing.T) {
 	q := machine(t, 2, `{"leaderId":-1,"leaderEpoch":4,"votedId":2,"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA","data_version":1}`)
-	q.Start, q.role, q.leading, q.peers = 7, Leader, true, map[record.NodeID]*peer{}
+	q.Start, q.role, q.leading, q.peers = 7, Leader, true, map[Key]*peer{}
 	oldest, newest := &SnapshotID{End: 7, Epoch: 4}, &SnapshotID{End: 8, Epoch: 4}
 	for _, c := range []struct {
 		offset    record.Offset
@@ -166,7 +166,7 @@ func TestFetchFromBeforeTheOldestSnapshot(t *testing.T) {
 func TestDivergenceAtTheOldestSnapshot(t *testing.T) {
 	leader, follower := machine(t, 2, `{"leaderId":-1,"leaderEpoch":4,"votedId":2,"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA","data_version":1}`), machine(t, 3, follows)
 	log := stream.NewLog(stream.Metadata, 0, 7, 9, 9, []stream.Segment{{Base: 7}}, []stream.EpochStart{{Epoch: 5, Start: 7}})
-	leader.Log, leader.epoch, leader.role, leader.leading, leader.peers = log, 5, Leader, true, map[record.NodeID]*peer{}
+	leader.Log, leader.epoch, leader.role, leader.leading, leader.peers = log, 5, Leader, true, map[Key]*peer{}
 	oldest := &SnapshotID{End: 7, Epoch: 4}
 	var f Facts
 	v := leader.Fetch(0, Asked{Replica: 3, Epoch: 5, Offset: 9, LastEpoch: 4}, oldest, oldest, &f)
@@ -182,6 +182,8 @@ func TestDivergenceAtTheOldestSnapshot(t *testing.T) {
 func TestVoteWhileTheLogIsCut(t *testing.T) {
 	for _, cutting := range []bool{true, false} {
 		q := &Quorum{cfg: Config{Self: 1, Voters: []record.NodeID{1, 2, 3}}, voter: true, epoch: 4, leader: record.NoNode, voted: record.NoNode, cutting: cutting, random: prng.FromNumber(1, 1)}
+		q.Restore(0, nil)
+		q.loaded = true
 		q.becomeProspective(0, record.NoNode, &Facts{})
 		req, resp := q.voteRequest(2, 4, true).(*kmsg.VoteRequest), kmsg.NewPtrVoteResponse()
 		p := kmsg.NewVoteResponseTopicPartition()
@@ -198,7 +200,7 @@ func TestVoteWhileTheLogIsCut(t *testing.T) {
 func TestFetchWaitsLessThanItsFollower(t *testing.T) {
 	for fetchMs, want := range map[int64]int32{2000: 500, 1000: 500, 500: 250, 3: 1, 1: 1} {
 		q := &Quorum{cfg: Config{FetchMs: fetchMs}}
-		if got := q.fetchRequest().(*kmsg.FetchRequest).MaxWaitMillis; got != want {
+		if got := q.fetchRequest().MaxWaitMillis; got != want {
 			t.Errorf("controller.quorum.fetch.timeout.ms=%d: a fetch may wait %d ms, want %d", fetchMs, got, want)
 		}
 	}

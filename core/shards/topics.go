@@ -47,7 +47,7 @@ func (h *Host) coordinatorReplicas(configured int16, defaults bool) int16 {
 	for range h.Committed.Brokers() {
 		brokers++
 	}
-	if defaults && len(h.Config.Quorum.Voters) == 1 && brokers == 1 {
+	if defaults && len(h.lifecycle.Observed().Quorum.VoterIDs()) == 1 && brokers == 1 {
 		return 1
 	}
 	return configured

@@ -127,7 +127,7 @@ func featuresOf(img *image.Image) Features {
 		supported := kmsg.NewApiVersionsResponseSupportedFeature()
 		supported.Name, supported.MinVersion, supported.MaxVersion = own.Name, own.Min, own.Max
 		f.Supported = append(f.Supported, supported)
-		if level := img.Feature(own.Name); level > 0 {
+		if level := img.Finalized(own.Name); level > 0 {
 			finalized := kmsg.NewApiVersionsResponseFinalizedFeature()
 			finalized.Name, finalized.MinVersionLevel, finalized.MaxVersionLevel = own.Name, level, level
 			f.Finalized = append(f.Finalized, finalized)

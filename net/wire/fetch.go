@@ -97,7 +97,11 @@ func decodeFetchTopic(c *cursor, req *api.FetchRequest, version int16, names *na
 			p.LogStart = record.Offset(c.i64())
 		}
 		p.MaxBytes = c.i32()
-		c.tags(nil) // ReplicaDirectoryId (v17) and HighWatermark (v18) are for replicas
+		c.tags(func(tag uint32, data []byte) { // HighWatermark (v18) is passed over
+			if tag == 0 && version >= 17 && len(data) == len(req.Directory) {
+				req.Directory = record.UUID(data)
+			}
+		})
 		req.Partitions = append(req.Partitions, p)
 	}
 	c.tags(nil)

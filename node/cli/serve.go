@@ -2,6 +2,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,6 +41,7 @@ type serveFlags struct {
 	cluster string
 	set     []string
 	users   []string
+	quorum  quorumFlags
 	beside  Beside
 }
 
@@ -92,6 +94,7 @@ An acknowledged record is on the disk: flush.messages is 1 unless you say otherw
 		},
 	}
 	f.add(cmd)
+	f.quorum.add(cmd)
 	return cmd
 }
 
@@ -109,6 +112,19 @@ func (f *serveFlags) gather() (*settings.Settings, *config.Node, error) {
 		cfg.LogDirs = []string{f.data}
 	}
 	return given, cfg, nil
+}
+
+// options are what the node is started with, but for its directories.
+func (f *serveFlags) options(given *settings.Settings, cfg *config.Node, log *slog.Logger) (runtime.Options, error) {
+	o := runtime.Options{ClusterID: cmp.Or(f.cluster, given.ClusterID), Log: log}
+	for _, e := range given.Entries() {
+		o.Config = append(o.Config, contract.KeyValue{Key: e.Key, Value: e.Value})
+	}
+	var err error
+	if o.Quorum, err = f.quorum.options(cfg); err == nil {
+		o.Users, err = firstUsers(f.users, cfg, log)
+	}
+	return o, err
 }
 
 func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
@@ -132,15 +148,9 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	}
 	defer adm.Close()
 	tellGiven(log, given, cfg)
-	options := runtime.Options{ClusterID: given.ClusterID, Log: log}
-	if f.cluster != "" {
-		options.ClusterID = f.cluster
-	}
-	if options.Users, err = firstUsers(f.users, cfg, log); err != nil {
+	options, err := f.options(given, cfg, log)
+	if err != nil {
 		return UsageError{err}
-	}
-	for _, e := range given.Entries() {
-		options.Config = append(options.Config, contract.KeyValue{Key: e.Key, Value: e.Value})
 	}
 	if err := openDirs(&options, cfg.LogDirs, log); err != nil {
 		return err

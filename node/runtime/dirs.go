@@ -48,18 +48,18 @@ func (n *Node) openDirs(o Options, entries []config.Entry) (*contract.Boot, erro
 	if err := n.eachDir(func(d *logDir) error { return n.identify(d, boot) }); err != nil {
 		return nil, err
 	}
-	if err := n.beginsAlone(entries, boot.ClusterID == ""); err != nil {
+	if err := n.planQuorum(&o.Quorum, entries, boot); err != nil {
 		return nil, err
 	}
 	isNew := boot.ClusterID == ""
 	if err := n.nameCluster(boot, o.ClusterID); err != nil {
 		return nil, err
 	}
-	if err := n.eachDir(func(d *logDir) error { return n.claim(d, boot) }); err != nil {
+	if err := n.eachDir(func(d *logDir) error { return n.claim(d, boot, &o.Quorum) }); err != nil {
 		return nil, err
 	}
 	if isNew {
-		n.tellNew(boot.ClusterID)
+		n.tellNew(boot)
 	}
 	return boot, nil
 }
@@ -72,7 +72,7 @@ func (n *Node) nameCluster(boot *contract.Boot, given string) error {
 			return err
 		}
 		boot.ClusterID = given
-	case boot.ClusterID == "" && !n.cfg.Alone():
+	case boot.ClusterID == "" && !n.alone(boot):
 		return fmt.Errorf("the log directories are new, and no cluster is named: nodes that start as one cluster "+
 			"need the same id. Give each CLUSTER_ID or --cluster-id, such as %s, or format the directories "+
 			"(kafka-storage format)", newUUID())
@@ -103,16 +103,16 @@ func checkClusterID(id string) error {
 
 // tellNew warns that there was nothing in the directories: who expected records hears at once that
 // they lie elsewhere.
-func (n *Node) tellNew(cluster string) {
+func (n *Node) tellNew(boot *contract.Boot) {
 	var paths []string
 	for _, d := range n.dirs {
 		paths = append(paths, d.path)
 	}
 	what := "a new cluster begins: the log directories were empty"
-	if !n.cfg.Alone() {
+	if !n.alone(boot) {
 		what = "this node begins anew, as one of a new cluster or for a lost one: its log directories were empty"
 	}
-	n.log.Warn(what, "cluster", cluster, "directories", strings.Join(paths, ","), "hint",
+	n.log.Warn(what, "cluster", boot.ClusterID, "directories", strings.Join(paths, ","), "hint",
 		"if there should be records, stop this node, and look whether their disk is mounted and log.dirs names it")
 }
 
@@ -183,10 +183,16 @@ func (n *Node) identify(d *logDir, boot *contract.Boot) (err error) {
 }
 
 // claim makes a directory the node's own, and takes the clean mark away before anything is written.
-func (n *Node) claim(d *logDir, boot *contract.Boot) (err error) {
+func (n *Node) claim(d *logDir, boot *contract.Boot, given *Quorum) (err error) {
 	dir := segment.OpenDir(d.fs, 0)
 	if d.props.ClusterID == "" || d.props.DirectoryID.IsZero() {
-		d.props = segment.Properties{ClusterID: boot.ClusterID, NodeID: n.cfg.NodeID, DirectoryID: newUUID()}
+		id := newUUID()
+		if d == n.dirs[0] && d.props.ClusterID == "" {
+			if id, err = n.formatQuorum(dir, given); err != nil {
+				return err
+			}
+		}
+		d.props = segment.Properties{ClusterID: boot.ClusterID, NodeID: n.cfg.NodeID, DirectoryID: id}
 		if err := dir.WriteProperties(d.props); err != nil {
 			return err
 		}
@@ -227,11 +233,7 @@ func (n *Node) recover(boot *contract.Boot) ([]store.Recovered, error) {
 					n.log.Warn("left alone in a log directory", "path", filepath.Join(d.path, left.Name), "reason", left.Why)
 				}
 			}
-			boot.QuorumState, err = dirs[0].ReadSlot(contract.QuorumStateSlot.Name)
-			if errors.Is(err, vfs.ErrNotExist) {
-				err = nil
-			}
-			return found, err
+			return found, n.readQuorum(dirs[0], boot)
 		case !errors.As(err, &failed) || failed.Dir == 0 || !broken(failed.Err):
 			return nil, err
 		}

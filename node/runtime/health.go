@@ -13,6 +13,9 @@ import (
 // electionRoom is how long a quorum may be without a leader before that is trouble: an election takes less.
 const electionRoom = 3 * time.Second
 
+// stillRoom is how long the metadata may stand still before that is trouble: a slow disk takes less.
+const stillRoom = 10 * time.Second
+
 // health is the node's trouble as the last turn left it.
 type health struct {
 	last  core.Trouble              // of whoever attends the mailbox
@@ -20,6 +23,7 @@ type health struct {
 	gone  atomic.Pointer[time.Time] // since when the broker is fenced; nil: it is not
 	lost  atomic.Pointer[[]string]  // paths of directories given up since the start
 	alone atomic.Pointer[time.Time] // since when no controller leads; nil: one does
+	still atomic.Pointer[time.Time] // since when the leader's metadata are not taken; nil: they are
 }
 
 // follow takes what a turn has left.
@@ -31,7 +35,8 @@ func (h *health) follow(t core.Trouble) {
 	for _, of := range []struct {
 		since   *atomic.Pointer[time.Time]
 		was, is bool
-	}{{&h.alone, h.last.Uncontrolled, t.Uncontrolled}, {&h.gone, h.last.Fenced, t.Fenced}, {&h.full, h.last.Full, t.Full}} {
+	}{{&h.alone, h.last.Uncontrolled, t.Uncontrolled}, {&h.gone, h.last.Fenced, t.Fenced}, {&h.full, h.last.Full, t.Full},
+		{&h.still, h.last.Waits, t.Waits}} {
 		switch {
 		case of.is && !of.was:
 			of.since.Store(&now)
@@ -64,8 +69,10 @@ func (n *Node) Troubles() (list []string) {
 	if t := n.uncontrolled(); t != nil {
 		list = append(list, t.Line())
 	}
-	if t := n.fenced(); t != nil {
-		list = append(list, t.Line())
+	for _, t := range []*trouble.Trouble{n.standsStill(), n.fenced()} {
+		if t != nil {
+			list = append(list, t.Line())
+		}
 	}
 	if text := n.returning(); text != "" {
 		list = append(list, text)
@@ -89,7 +96,7 @@ func (n *Node) Troubles() (list []string) {
 // odradek cluster health has for it. It never waits for the core.
 func (n *Node) Assess() (list []trouble.Trouble) {
 	_, behind := n.behind()
-	for _, t := range []*trouble.Trouble{n.uncontrolled(), n.fenced(), behind} {
+	for _, t := range []*trouble.Trouble{n.uncontrolled(), n.standsStill(), n.fenced(), behind} {
 		if t != nil {
 			list = append(list, *t)
 		}
@@ -103,6 +110,16 @@ func (n *Node) uncontrolled() *trouble.Trouble {
 		return nil
 	}
 	t := trouble.Uncontrolled()
+	t.Since = *since
+	return &t
+}
+
+func (n *Node) standsStill() *trouble.Trouble {
+	since := n.health.still.Load()
+	if since == nil || time.Since(*since) <= stillRoom {
+		return nil
+	}
+	t := trouble.StandsStill(int32(n.cfg.NodeID))
 	t.Since = *since
 	return &t
 }

@@ -1,8 +1,9 @@
 package runtime
 
 import (
+	"slices"
+
 	"odradek/core/contract"
-	"odradek/core/record"
 	"odradek/node/runtime/trouble"
 )
 
@@ -12,19 +13,14 @@ func (n *Node) waits() string {
 		return "the node starts: it recovers its logs"
 	}
 	var silent []int32
+	voters := n.cfg.Voters()
+	if known := n.voters.Load(); known != nil {
+		voters = *known
+	}
 	for _, p := range n.Peers() {
-		if p.Lane == contract.LaneQuorum && !p.Up && p.Lost > 0 && n.votes(p.Node) {
+		if p.Lane == contract.LaneQuorum && !p.Up && p.Lost > 0 && slices.Contains(voters, p.Node) {
 			silent = append(silent, int32(p.Node))
 		}
 	}
-	return trouble.Waits(silent, len(n.cfg.Quorum.Voters))
-}
-
-func (n *Node) votes(id record.NodeID) bool {
-	for _, v := range n.cfg.Quorum.Voters {
-		if v.ID == id {
-			return true
-		}
-	}
-	return false
+	return trouble.Waits(silent, len(voters))
 }

@@ -42,6 +42,13 @@ const (
 	LeaderChanged
 	MetadataCut
 	VoterWiped
+	VoterAdded
+	VoterRemoved
+	LeaderRemoved
+	VotersRaised
+	VotersCut
+	DiskPutBack
+	StaticReplaced
 	ReplicaCut
 	SnapshotFetched
 	ISRJoined
@@ -112,6 +119,13 @@ var Names = [Kinds]string{
 	LeaderChanged:      "another node led the metadata quorum",
 	MetadataCut:        "a metadata log was cut",
 	VoterWiped:         "a node's disk was wiped",
+	VoterAdded:         "a voter was added",
+	VoterRemoved:       "a voter was removed",
+	LeaderRemoved:      "the leader of the quorum removed itself",
+	VotersRaised:       "a static quorum became a dynamic one",
+	VotersCut:          "a change of the voters was cut from a log",
+	DiskPutBack:        "a controller got an old disk back",
+	StaticReplaced:     "a static voter began with an empty disk, and abstained",
 	ReplicaCut:         "a replica was cut",
 	SnapshotFetched:    "a metadata log began anew with a fetched snapshot",
 	ISRJoined:          "a replica joined an ISR",

@@ -24,19 +24,22 @@ type Quorum struct {
 	controls  map[Batch]bool // batches that only say who leads, or where a snapshot begins
 	latest    record.Offset  // in images
 	text      []byte
+	changing  *changing // nil: the voters never change
 }
 
 // quorumNode is a node with its metadata log as its core has it, and how far the node says that it
 // is committed.
 type quorumNode struct {
 	Node
-	batches []Batch       // rising
-	start   record.Offset // what lies below only a snapshot has
-	hw      record.Offset
-	checked int // of batches: those below hw
-	epoch   record.Epoch
-	leads   bool
-	asked   map[voteRequest]candidacy // requests for votes without an answer
+	directory record.UUID              // of its disk, where voters change
+	seeks     map[contract.CallID]bool // fetches that only ask a bootstrap server who leads
+	batches   []Batch                  // rising
+	start     record.Offset            // what lies below only a snapshot has
+	hw        record.Offset
+	checked   int // of batches: those below hw
+	epoch     record.Epoch
+	leads     bool
+	asked     map[voteRequest]candidacy // requests for votes without an answer
 
 	lastState struct { // what quorum-state said when it was read last
 		text  []byte
@@ -81,7 +84,8 @@ func (q *Quorum) EndOf(id record.NodeID) record.Offset {
 // Recovered reads what recovery has left of a node's metadata log.
 func (q *Quorum) Recovered(id record.NodeID) {
 	n := q.node(id)
-	*n = quorumNode{Node: n.Node, asked: map[voteRequest]candidacy{}}
+	*n = quorumNode{Node: n.Node, directory: n.directory, asked: map[voteRequest]candidacy{},
+		seeks: map[contract.CallID]bool{}}
 	folder := n.Disk.Root(0) + metadataFolder
 	names, err := n.Disk.Names(folder)
 	if err != nil {
@@ -124,6 +128,9 @@ func (q *Quorum) logChanged(n *quorumNode, op *contract.DiskOp, epoch record.Epo
 			q.broken("Q3", "%s appends offset %d of epoch %d to a log that ends at %d in epoch %d", n.Name, b.Base,
 				b.Epoch, n.batches[k-1].Next, n.batches[k-1].Epoch)
 		}
+		if q.changing != nil {
+			q.checkChangeOfVoters(n, &op.Batch)
+		}
 		n.batches = append(n.batches, b)
 		if op.Batch.Control() {
 			q.controls[b] = true
@@ -131,8 +138,11 @@ func (q *Quorum) logChanged(n *quorumNode, op *contract.DiskOp, epoch record.Epo
 	case contract.DiskTruncate:
 		for k := len(n.batches); k > 0 && (op.All || n.batches[k-1].Next > op.To); k-- {
 			if b := n.batches[k-1]; !op.All && q.committedBy(b, epoch) {
-				q.broken("Q3", "%s cuts its log to %d, and its batch at %d of epoch %d is committed", n.Name, op.To,
+				q.broken(q.rule("Q3", "V3"), "%s cuts its log to %d, and its batch at %d of epoch %d is committed", n.Name, op.To,
 					b.Base, b.Epoch)
+			}
+			if q.changing != nil && !op.All && q.changing.written[n.batches[k-1]] != nil {
+				q.reach(mark.VotersCut)
 			}
 			n.batches = n.batches[:k-1]
 		}
@@ -178,7 +188,10 @@ func (q *Quorum) checkLeader(n *quorumNode, now *QuorumState) {
 		return
 	}
 	if other, known := q.leaders[n.epoch]; known && other != n.ID {
-		q.broken("Q1", "nodes %d and %d lead in epoch %d", other, n.ID, n.epoch)
+		q.broken(q.rule("Q1", "V1"), "nodes %d and %d lead in epoch %d", other, n.ID, n.epoch)
+	}
+	if q.changing != nil {
+		q.checkElected(n)
 	}
 	q.leaders[n.epoch] = n.ID
 	q.epoch = max(q.epoch, n.epoch)
@@ -186,8 +199,8 @@ func (q *Quorum) checkLeader(n *quorumNode, now *QuorumState) {
 		q.reach(mark.LeaderChanged)
 	}
 	if b, ok := q.missing(n, n.epoch); ok {
-		q.broken("Q3", "%s leads in epoch %d, and has not the batch at %d of epoch %d, which is committed", n.Name,
-			n.epoch, b.Base, b.Epoch)
+		q.broken(q.rule("Q3", "V3"), "%s leads in epoch %d, and has not the batch at %d of epoch %d, which is committed",
+			n.Name, n.epoch, b.Base, b.Epoch)
 	}
 }
 
@@ -217,7 +230,7 @@ func (q *Quorum) missing(n *quorumNode, epoch record.Epoch) (Batch, bool) {
 // It is never unsaid.
 func (q *Quorum) checkCommitted(n *quorumNode, now *QuorumState) {
 	if now.HighWatermark < n.hw {
-		q.broken("Q3", "the high watermark of %s falls from %d to %d", n.Name, n.hw, now.HighWatermark)
+		q.broken(q.rule("Q3", "V4"), "the high watermark of %s falls from %d to %d", n.Name, n.hw, now.HighWatermark)
 	}
 	n.hw = now.HighWatermark
 	for n.checked < len(n.batches) && n.batches[n.checked].Next <= n.hw {
@@ -230,18 +243,12 @@ func (q *Quorum) checkCommitted(n *quorumNode, now *QuorumState) {
 			continue
 		}
 		q.committed, q.in = append(q.committed, b), append(q.in, now.Epoch)
-		have, voters := 0, 0
-		for _, v := range q.nodes {
-			if !v.Voter {
-				continue
-			}
-			if voters++; v.keeps(b) {
-				have++
-			}
+		if q.changing != nil && q.changing.written[b] != nil {
+			q.changing.committed = append(q.changing.committed, b)
 		}
-		if have < voters/2+1 {
-			q.broken("Q3", "%s says that offset %d is committed, and %d of %d voters have it on disk", n.Name, b.Base,
-				have, voters)
+		if voters := q.votersOf(n); !voters.Majority(func(v Voter) bool { return q.voterKeeps(v, b) }) {
+			q.broken(q.rule("Q3", "V3"), "%s says that offset %d is committed, and no majority of the voters %v has it "+
+				"on disk", n.Name, b.Base, voters)
 		}
 		if last := n.batches[n.checked-1]; n.leads && last.Next == n.hw && last.Epoch != n.epoch {
 			q.broken("Q5", "%s leads in epoch %d and says that offset %d of epoch %d is committed, and none of its own",

@@ -17,7 +17,7 @@ import (
 
 // vote is who votes, and in which epoch.
 type vote struct {
-	by    record.NodeID
+	by    Voter
 	epoch record.Epoch
 }
 
@@ -50,6 +50,10 @@ func (q *Quorum) checkMessages(n *quorumNode, s *Step) {
 // checkTold: no leader tells a high watermark below that which a replica knows (Q9). A node of Kafka's
 // that hears of one ends.
 func (q *Quorum) checkTold(n *quorumNode, ev *contract.Event, epoch record.Epoch) {
+	if ev.Kind == contract.EvAnswered && n.seeks[ev.Call] { // it may be overtaken, and tells only who leads
+		delete(n.seeks, ev.Call)
+		return
+	}
 	r, ok := ev.Answer.(*kmsg.FetchResponse)
 	if !ok || len(r.Topics) != 1 || r.Topics[0].TopicID != stream.MetadataTopic || len(r.Topics[0].Partitions) != 1 {
 		return
@@ -59,8 +63,8 @@ func (q *Quorum) checkTold(n *quorumNode, ev *contract.Event, epoch record.Epoch
 		return
 	}
 	if told := record.Offset(p.HighWatermark); told < n.hw {
-		q.broken("Q9", "node %d, which leads in epoch %d, tells %s the high watermark %d, and that one knows %d",
-			p.CurrentLeader.LeaderID, epoch, n.Name, told, n.hw)
+		q.broken(q.rule("Q9", "V4"), "node %d, which leads in epoch %d, tells %s the high watermark %d, and that "+
+			"one knows %d", p.CurrentLeader.LeaderID, epoch, n.Name, told, n.hw)
 	}
 }
 
@@ -103,6 +107,9 @@ func (q *Quorum) checkCall(n *quorumNode, c *contract.Call) {
 		if !n.Voter {
 			q.broken("Q1", "%s asks for votes, and is no voter", n.Name)
 		}
+		if q.changing != nil {
+			q.checkAsked(n, b)
+		}
 		if p := &b.Topics[0].Partitions[0]; !p.PreVote {
 			q.checkVote(n, record.Epoch(p.CandidateEpoch), n.ID)
 		}
@@ -111,6 +118,9 @@ func (q *Quorum) checkCall(n *quorumNode, c *contract.Call) {
 	case *kmsg.FetchRequest:
 		if c.Lane == contract.LaneQuorum && len(b.Topics) == 1 {
 			p := &b.Topics[0].Partitions[0]
+			if c.Node < 0 {
+				n.seeks[c.ID] = true
+			}
 			q.checkEpoch(n, record.Epoch(p.CurrentLeaderEpoch), "fetches")
 			q.checkFetchOffset(n, record.Offset(p.FetchOffset))
 		}
@@ -120,7 +130,7 @@ func (q *Quorum) checkCall(n *quorumNode, c *contract.Call) {
 // checkVote enters a vote that leaves a node. It gives one in an epoch, whatever happens to it, and
 // its disk knows of it (Q2).
 func (q *Quorum) checkVote(n *quorumNode, epoch record.Epoch, candidate record.NodeID) {
-	v := vote{n.ID, epoch}
+	v := vote{n.disk(), epoch}
 	if was, given := q.votes[v]; given && was != candidate {
 		q.broken("Q2", "%s votes for node %d in epoch %d, in which it voted for %d", n.Name, candidate, epoch, was)
 	}
@@ -138,7 +148,7 @@ func (q *Quorum) checkVote(n *quorumNode, epoch record.Epoch, candidate record.N
 // again.
 func (q *Quorum) DiskLost(id record.NodeID) {
 	for v := range q.votes { // any order: each by itself
-		if v.by == id {
+		if v.by.ID == id {
 			delete(q.votes, v)
 		}
 	}
@@ -193,6 +203,9 @@ func (q *Quorum) checkSnapshot(n *quorumNode, s *contract.Store) {
 	if _, err := fmt.Sscanf(name, "%d-", &end); err != nil {
 		q.broken("Q7", "%s: %v", s.Slot.Name, err)
 		return
+	}
+	if q.changing != nil {
+		q.checkSnapshotVoters(n, end, s.Bytes)
 	}
 	want, seen := q.images[end-1]
 	if !seen {

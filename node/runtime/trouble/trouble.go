@@ -67,6 +67,14 @@ func Uncontrolled() Trouble {
 		Effect: "nothing can be created, elected or configured"}
 }
 
+// StandsStill is a node that has a leader, and does not get on with its metadata.
+func StandsStill(id int32) Trouble {
+	return Trouble{Urgency: Now, Broker: id, Key: fmt.Sprint("metadata ", id),
+		Text: fmt.Sprintf("the metadata of node %d stand still: it refuses what the controller sends (its log says "+
+			"why, as fetch-refused), or its disk does not take it", id),
+		Effect: "it does not hear of new topics, leaders or rights"}
+}
+
 // Waits says what a node waits for that has recovered its logs: silent are the controllers that do not answer it.
 func Waits(silent []int32, controllers int) string {
 	switch {

@@ -1,0 +1,152 @@
+package metadata
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"odradek/core/config"
+	"odradek/core/contract"
+	"odradek/core/env"
+	"odradek/core/image"
+	"odradek/core/quorum"
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+// quorumConfig is what the quorum's machine goes by until the log says who votes.
+func (l *Log) quorumConfig(b *contract.Boot) quorum.Config {
+	given := &l.Config.Quorum
+	cfg := quorum.Config{Self: l.Self, Directory: l.logdir.Dirs[contract.MetadataDir].ID, BrokerOnly: !l.Config.Controller,
+		ClusterID: l.ClusterID, Listener: l.Config.ControllersListener(), AutoJoin: given.AutoJoin,
+		Replaces: b.Quorum.Replaces, Addresses: map[record.NodeID]quorum.Address{},
+		ElectionMs: given.ElectionMs, FetchMs: given.FetchMs, BackoffMs: given.BackoffMs, RetryMs: given.RetryMs,
+		MaxBytes: given.FetchMaxBytes,
+		Limits:   stream.RollLimits{Bytes: l.Config.Metadata.SegmentBytes, Ms: l.Config.Metadata.SegmentMs}}
+	for _, e := range l.Config.ControllerEndpoints() {
+		cfg.Endpoints = append(cfg.Endpoints, image.VoterEndpoint{Name: e.Name, Host: e.Host, Port: uint16(e.Port)})
+	}
+	for _, v := range slices.Concat(given.Bootstrap, given.Voters) {
+		at := quorum.Address{Host: v.Host, Port: uint16(v.Port)}
+		if at.Host == "" {
+			continue
+		}
+		if !slices.Contains(cfg.Bootstrap, at) {
+			cfg.Bootstrap = append(cfg.Bootstrap, at)
+		}
+		if v.ID != record.NoNode {
+			cfg.Addresses[v.ID] = at
+		}
+	}
+	if given.Static || !b.Quorum.Joins {
+		cfg.Voters = l.Config.Voters()
+	}
+	switch {
+	case given.Static || len(cfg.Endpoints) == 0: // without a listener no other voter could come
+	case !b.Quorum.Joins:
+		cfg.Founds = quorum.FoundsAtOnce
+	case b.Quorum.Founds:
+		cfg.Founds = quorum.FoundsIfUnknown
+	}
+	return cfg
+}
+
+// Address returns where a voter or the leader is reached.
+func (l *Log) Address(id record.NodeID) (addr string, ok bool) {
+	at, ok := l.Quorum.Address(id)
+	return config.Address(at.Host, int32(at.Port)), ok
+}
+
+// take enters the voters of a batch that the log has got.
+func (l *Log) take(t *TailBatch) {
+	if l.Quorum.Take(t.at.Offset, t.controls) {
+		l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.Settle(now, f) })
+	}
+}
+
+// appendControls has the leader append one batch of control records.
+func (l *Log) appendControls(controls []image.Control) record.Offset {
+	l.builder.Reset(record.PlainSpec(record.AttrControl))
+	for _, r := range controls {
+		value, err := image.AppendControl(nil, r)
+		if err != nil {
+			panic("invariant: a control record cannot be written: " + err.Error())
+		}
+		l.builder.Append(l.Now.Wall, record.AppendControlKey(nil, r.ControlType()), value, nil)
+	}
+	l.Replayer.Controls(controls)
+	end := l.appendMetadataBatch(nil)
+	t := &l.Tail[len(l.Tail)-1]
+	t.controls = controls
+	l.take(t)
+	return end
+}
+
+// raises reports whether a record is the controller's decision to raise kraft.version, which stands
+// in control records instead.
+func raises(r image.Record) bool {
+	f, ok := r.(*image.FeatureLevelRecord)
+	return ok && f.Name == image.KRaftFeature
+}
+
+// lacking names a broker that would stop reading the metadata when the voters change; "": none.
+func (l *Log) lacking() string {
+	knows := func(f image.FeatureRange) bool { return f.Name == image.KRaftFeature && f.Max > 0 }
+	for b := range l.Committed.Brokers() {
+		if !slices.ContainsFunc(b.Features, knows) {
+			return fmt.Sprintf("Broker %d", b.ID)
+		}
+	}
+	return ""
+}
+
+// Leave begins to take this node out of the voters, if it was started so. It reports whether a stop
+// has to wait for HasLeft.
+func (l *Log) Leave() bool {
+	if !l.leaves || l.Stop != env.Serving {
+		return false
+	}
+	l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.Leave(now, f) })
+	return true
+}
+
+// HasLeft reports whether Leave has come to its end since that was asked last.
+func (l *Log) HasLeft() bool {
+	left := l.left
+	l.left = false
+	return left
+}
+
+// carryOutMembership carries out the facts that are about this node's own place in the quorum.
+func (l *Log) carryOutMembership(f *quorum.Facts) {
+	if f.Replaced {
+		l.Effects.Stores = append(l.Effects.Stores,
+			contract.Store{Slot: contract.ReplacesSlot, Version: snapshotRemoved, Remove: true})
+		l.Note(contract.NoteVotesAgain, env.Number("committed", l.Quorum.HighWatermark()))
+	}
+	if f.NotJoined != "" {
+		l.joining.NotAdded(f.NotJoined)
+	}
+	if l.left = l.left || f.Left; f.Left && f.Stays == "" {
+		l.Note(contract.NoteLeftQuorum)
+	} else if f.Left {
+		l.Note(contract.NoteStaysVoter, env.Text("reason", f.Stays))
+	}
+	l.tellVoters()
+}
+
+// tellVoters names the voters of a dynamic quorum when they are others than operators have heard,
+// in the form of --initial-controllers.
+func (l *Log) tellVoters() {
+	voters := l.Quorum.Voters()
+	if l.Stage != env.StageReady || l.Quorum.KRaftVersion() == 0 || len(voters) == 0 || l.toldVoters == &voters[0] {
+		return
+	}
+	l.toldVoters = &voters[0]
+	var list []string
+	for _, v := range voters {
+		addr, _ := l.Address(v.ID)
+		list = append(list, fmt.Sprintf("%d@%s:%v", v.ID, addr, v.DirectoryID))
+	}
+	l.Note(contract.NoteVoters, env.Text("voters", strings.Join(list, ",")))
+}

@@ -1,0 +1,234 @@
+package quorum
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+// membership is what a controller asks of the leader for itself: to be written down as it is now,
+// to become a voter, to be one no more. One request is under way at a time.
+type membership struct {
+	busy    bool
+	due     int64        // no request before
+	told    record.Epoch // whose leader knows this static voter's directory and endpoints
+	served  bool         // this incarnation was a voter: who removes it means it
+	leaveBy int64        // it leaves the quorum, and tries until then; 0: it does not
+	rival   rival
+}
+
+// rival is the voter that has this node's number and another directory.
+type rival struct {
+	directory record.UUID
+	fetched   int64 // when it last did, by the leader's clock
+	since     int64 // when this node saw that change
+}
+
+const (
+	// rivalSilentMs is how long a rival must not fetch before it is removed: two machines with one
+	// number would throw each other out for ever.
+	rivalSilentMs = 60_000
+	leaveMs       = 8000
+)
+
+// wish is what a controller wants of the leader.
+type wish uint8
+
+const (
+	wishNothing wish = iota
+	wishUpdate
+	wishJoin
+	wishLook // at the leader's voters, before one is removed
+)
+
+// Current reports whether this node follows a leader, and has all that it says to be committed.
+func (q *Quorum) Current() bool {
+	return q.role == Follower && q.pull.heard && q.pull.known > 0 && q.hw >= q.pull.known
+}
+
+func (q *Quorum) wish() wish {
+	m := &q.member
+	switch {
+	case m.busy || q.stopping || q.failed || len(q.cfg.Endpoints) == 0 || !q.Current() && !q.Ready():
+	case m.leaveBy > 0:
+		return wishLook
+	case q.role == Leader:
+	case q.outdated() || q.voter && q.set().level == 0 && m.told != q.epoch && !q.abstains:
+		return wishUpdate
+	case q.voter || !q.cfg.AutoJoin || m.served || q.set().level == 0:
+	case q.set().find(q.cfg.Self) != nil:
+		return wishLook
+	default:
+		return wishJoin
+	}
+	return wishNothing
+}
+
+func (q *Quorum) memberDue() int64 {
+	at := int64(never)
+	if q.member.leaveBy > 0 {
+		at = q.member.leaveBy
+	}
+	if q.wish() != wishNothing {
+		at = min(at, q.member.due)
+	}
+	return at
+}
+
+// noteServed is called when the high watermark may have moved.
+func (q *Quorum) noteServed() {
+	if !q.member.served && (q.Current() || q.Ready()) {
+		s := &q.sets[q.placeAt(q.hw)]
+		q.member.served = s.level > 0 && s.has(q.self())
+	}
+}
+
+func (q *Quorum) memberTimeout(now int64, f *Facts) {
+	if m := &q.member; m.leaveBy > 0 && now >= m.leaveBy {
+		q.endLeave(f, "no leader has removed it in time, or the other voters have no majority without it")
+	}
+	if now < q.member.due {
+		return
+	}
+	switch q.wish() {
+	case wishUpdate:
+		q.askLeader(f, q.updateRequest())
+	case wishJoin:
+		q.askLeader(f, q.joinRequest())
+	case wishLook:
+		req := kmsg.NewPtrDescribeQuorumRequest()
+		req.Version = 2
+		req.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: stream.MetadataName,
+			Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
+		q.askLeader(f, req)
+	}
+}
+
+func (q *Quorum) askLeader(f *Facts, body kmsg.Request) {
+	q.member.busy = true
+	at, _ := q.Address(q.leader)
+	q.send(f, Call{To: q.leader, At: at, Body: body})
+}
+
+func (q *Quorum) updateRequest() kmsg.Request {
+	req, own := kmsg.NewPtrUpdateRaftVoterRequest(), q.own()
+	req.ClusterID, req.CurrentLeaderEpoch = &q.cfg.ClusterID, int32(q.epoch)
+	req.VoterID, req.VoterDirectoryID = int32(own.ID), own.DirectoryID
+	req.KRaftVersionFeature.MinSupportedVersion, req.KRaftVersionFeature.MaxSupportedVersion = own.Min, own.Max
+	for _, e := range own.Endpoints {
+		req.Listeners = append(req.Listeners, kmsg.UpdateRaftVoterRequestListener{Name: e.Name, Host: e.Host, Port: e.Port})
+	}
+	return req
+}
+
+func (q *Quorum) joinRequest() kmsg.Request {
+	req := kmsg.NewPtrAddRaftVoterRequest()
+	req.ClusterID, req.TimeoutMillis = &q.cfg.ClusterID, changeMs
+	req.VoterID, req.VoterDirectoryID = int32(q.cfg.Self), q.cfg.Directory
+	for _, e := range q.cfg.Endpoints {
+		req.Listeners = append(req.Listeners, kmsg.AddRaftVoterRequestListener{Name: e.Name, Host: e.Host, Port: e.Port})
+	}
+	return req
+}
+
+func (q *Quorum) removeRequest(k Key) kmsg.Request {
+	req := kmsg.NewPtrRemoveRaftVoterRequest()
+	req.ClusterID, req.VoterID, req.VoterDirectoryID = &q.cfg.ClusterID, int32(k.ID), k.Directory
+	return req
+}
+
+// onWishAnswered takes what the leader says to a request of this node for itself.
+func (q *Quorum) onWishAnswered(now int64, body kmsg.Request, resp kmsg.Response, f *Facts) {
+	m := &q.member
+	m.busy, m.due = false, now+max(q.cfg.FetchMs/2, 1)*1_000_000
+	if m.leaveBy > 0 { // others may leave at the same time, one after the other
+		m.due = now + max(q.cfg.FetchMs/10, 1)*1_000_000
+	}
+	switch r := resp.(type) {
+	case *kmsg.UpdateRaftVoterResponse:
+		if code := errcode.Code(r.ErrorCode); code != errcode.RequestTimedOut && code != errcode.NotLeaderOrFollower {
+			m.told = record.Epoch(body.(*kmsg.UpdateRaftVoterRequest).CurrentLeaderEpoch)
+		}
+	case *kmsg.AddRaftVoterResponse:
+		if errcode.Code(r.ErrorCode) == errcode.InvalidRequest && r.ErrorMessage != nil {
+			f.NotJoined = *r.ErrorMessage
+		}
+	case *kmsg.RemoveRaftVoterResponse:
+		if r.ErrorCode == 0 && body.(*kmsg.RemoveRaftVoterRequest).VoterDirectoryID == q.cfg.Directory {
+			q.endLeave(f, "")
+		}
+	case *kmsg.DescribeQuorumResponse:
+		if r.ErrorCode != 0 || len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 || q.wish() != wishLook {
+			return
+		}
+		if p := &r.Topics[0].Partitions[0]; p.ErrorCode == 0 && m.leaveBy > 0 {
+			q.leaveIfSpared(p, f)
+		} else if p.ErrorCode == 0 {
+			q.removeRival(now, p, f)
+		}
+	}
+}
+
+// removeRival has the voter with this node's number removed when it has been silent for long.
+func (q *Quorum) removeRival(now int64, p *kmsg.DescribeQuorumResponseTopicPartition, f *Facts) {
+	for _, v := range p.CurrentVoters {
+		if record.NodeID(v.ReplicaID) != q.cfg.Self || v.ReplicaDirectoryID == q.cfg.Directory {
+			continue
+		}
+		r := &q.member.rival
+		switch {
+		case r.directory != v.ReplicaDirectoryID || v.LastFetchTimestamp >= 0 && v.LastFetchTimestamp != r.fetched:
+			*r = rival{v.ReplicaDirectoryID, v.LastFetchTimestamp, now}
+		case now-r.since >= rivalSilentMs*1_000_000:
+			q.askLeader(f, q.removeRequest(Key{q.cfg.Self, r.directory}))
+		}
+	}
+}
+
+// Leave has this node removed from the voters before it stops. Facts.Left tells of the end.
+func (q *Quorum) Leave(now int64, f *Facts) {
+	m := &q.member
+	if m.leaveBy > 0 {
+		return
+	}
+	m.served, m.leaveBy, m.due = true, now+leaveMs*1_000_000, now
+	switch {
+	case q.set().level == 0 && q.voter:
+		q.endLeave(f, "the voters are static, since kraft.version is 0")
+	case q.set().level == 0 || len(q.cfg.Endpoints) == 0 && !q.voter:
+		q.endLeave(f, "")
+	case q.Alone() && q.role == Leader:
+		q.endLeave(f, "it is the last voter")
+	}
+}
+
+// leaveIfSpared asks for this node's removal if a majority of the others fetches.
+func (q *Quorum) leaveIfSpared(p *kmsg.DescribeQuorumResponseTopicPartition, f *Facts) {
+	latest, named, others, alive := int64(-1), false, 0, 0
+	for _, v := range p.CurrentVoters {
+		latest = max(latest, v.LastFetchTimestamp)
+	}
+	for _, v := range p.CurrentVoters {
+		if (Key{record.NodeID(v.ReplicaID), v.ReplicaDirectoryID}) == q.self() {
+			named = true
+		} else if others++; v.LastFetchTimestamp >= 0 && latest-v.LastFetchTimestamp <= q.cfg.FetchMs {
+			alive++
+		}
+	}
+	switch {
+	case !named && !q.stands():
+		q.endLeave(f, "")
+	case named && others == 0:
+		q.endLeave(f, "it is the last voter")
+	case named && alive > others/2:
+		q.askLeader(f, q.removeRequest(q.self()))
+	}
+}
+
+func (q *Quorum) endLeave(f *Facts, stays string) {
+	if q.member.leaveBy > 0 {
+		q.member.leaveBy, f.Left, f.Stays = 0, true, stays
+	}
+}

@@ -1,0 +1,108 @@
+package quorum
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
+	"odradek/core/image"
+	"odradek/core/record"
+)
+
+// UpdateVoter takes what a voter says of its endpoints and levels. Of static voters the leader only
+// remembers it, for the day when kraft.version is raised.
+func (q *Quorum) UpdateVoter(token uint64, req *kmsg.UpdateRaftVoterRequest, f *Facts) {
+	v := image.Voter{ID: record.NodeID(req.VoterID), DirectoryID: req.VoterDirectoryID,
+		Min: req.KRaftVersionFeature.MinSupportedVersion, Max: req.KRaftVersionFeature.MaxSupportedVersion}
+	for _, l := range req.Listeners {
+		v.Endpoints = append(v.Endpoints, image.VoterEndpoint{Name: strings.ToUpper(l.Name), Host: l.Host, Port: l.Port})
+	}
+	code := q.judgeUpdate(req, &v)
+	switch {
+	case code != errcode.None:
+	case q.set().level == 0:
+		if p := q.peers[Key{ID: v.ID}]; p != nil {
+			p.said = &v
+		}
+	case !sameVoter(&v, q.set().find(v.ID)):
+		f.Write = []image.Control{&image.Voters{Voters: append(q.set().without(v.ID), v)}}
+	}
+	resp := req.ResponseKind().(*kmsg.UpdateRaftVoterResponse)
+	leader, at := q.Named()
+	resp.ErrorCode = int16(code)
+	resp.CurrentLeader.LeaderID, resp.CurrentLeader.LeaderEpoch = int32(leader), int32(q.epoch)
+	resp.CurrentLeader.Host, resp.CurrentLeader.Port = at.Host, int32(at.Port)
+	q.reply(f, token, resp)
+}
+
+// judgeUpdate checks in Kafka's order.
+func (q *Quorum) judgeUpdate(req *kmsg.UpdateRaftVoterRequest, v *image.Voter) errcode.Code {
+	epoch, level := record.Epoch(req.CurrentLeaderEpoch), q.set().level
+	switch {
+	case req.ClusterID != nil && *req.ClusterID != q.cfg.ClusterID:
+		return errcode.InconsistentClusterID
+	case epoch < q.epoch:
+		return errcode.FencedLeaderEpoch
+	case epoch > q.epoch:
+		return errcode.UnknownLeaderEpoch
+	case !q.Active():
+		return errcode.NotLeaderOrFollower
+	case v.ID < 0 || v.DirectoryID.IsZero() || len(v.Endpoints) == 0 || v.Min < 0 || v.Max < v.Min:
+		return errcode.InvalidRequest
+	case q.unsettled() != "":
+		return errcode.RequestTimedOut
+	case v.Min > level || v.Max < level || level > 0 && q.unreachable(v.Endpoints) != "":
+		return errcode.InvalidRequest
+	case !q.set().has(keyOf(v)):
+		return errcode.VoterNotFound
+	}
+	return errcode.None
+}
+
+// described returns the static voters as they have described themselves, or why one has not.
+func (q *Quorum) described() (voters []image.Voter, why string) {
+	for _, id := range q.set().ids {
+		v := q.own()
+		if id != q.cfg.Self {
+			p := q.peers[Key{ID: id}]
+			if p == nil || p.said == nil || p.said.DirectoryID != p.directory {
+				return nil, fmt.Sprintf("Controller %d has not told the leader its directory and endpoints: it must "+
+					"run, in a release that knows kraft.version 1.", id)
+			}
+			v = *p.said
+		}
+		if v.Max < image.KRaftDynamic {
+			return nil, fmt.Sprintf("Controller %d does not support this feature.", id)
+		}
+		if len(v.Endpoints) == 0 || q.unreachable(v.Endpoints) != "" {
+			return nil, fmt.Sprintf("Controller %d has no listener at which other voters could reach it: the first of "+
+				"controller.listener.names must be the same on all, and be in listeners.", id)
+		}
+		voters = append(voters, v)
+	}
+	return voters, ""
+}
+
+// WhyStatic says why this leader cannot raise kraft.version to 1; "": it can.
+func (q *Quorum) WhyStatic() string {
+	_, why := q.described()
+	return why
+}
+
+// Raise returns the records, for one batch, that raise kraft.version to 1. WhyStatic has nothing
+// against it.
+func (q *Quorum) Raise() []image.Control {
+	voters, why := q.described()
+	if why != "" {
+		panic("invariant: kraft.version is raised: " + why)
+	}
+	for i := range voters {
+		if was := (Key{ID: voters[i].ID}); q.peers[was] != nil {
+			q.peers[keyOf(&voters[i])] = q.peers[was]
+			delete(q.peers, was)
+		}
+	}
+	return []image.Control{&image.KRaftVersion{Level: image.KRaftDynamic}, &image.Voters{Voters: voters}}
+}

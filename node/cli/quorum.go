@@ -1,0 +1,102 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"odradek/core/config"
+	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/node/runtime"
+)
+
+// quorumFlags say how a node takes part in the metadata quorum.
+type quorumFlags struct {
+	standalone, replace, leave bool
+	initial, first             string
+}
+
+func (f *quorumFlags) add(cmd *cobra.Command) {
+	flags := cmd.Flags()
+	flags.BoolVar(&f.standalone, "standalone", false,
+		"with new directories: be the first voter of a dynamic quorum, as after kafka-storage format --standalone")
+	flags.StringVar(&f.initial, "initial-controllers", "",
+		"with new directories: the first voters of a dynamic quorum, as ID@HOST:PORT:DIRECTORY-ID,…; the same on each")
+	flags.StringVar(&f.first, "first-voter", "",
+		"with new directories: the node of this id begins the quorum, unless a bootstrap server knows of one")
+	flags.BoolVar(&f.replace, "replace", false,
+		"with new directories, for a lost disk: vote for nobody until the metadata are copied")
+	flags.BoolVar(&f.leave, "leave-quorum", false, "at a clean stop, have this node removed from the voters first")
+}
+
+// options checks the flags against the node that they are for.
+func (f *quorumFlags) options(cfg *config.Node) (q runtime.Quorum, err error) {
+	q = runtime.Quorum{Standalone: f.standalone, Replaces: f.replace, Leaves: f.leave}
+	given := slices.DeleteFunc([]bool{f.standalone, f.initial != "", f.first != "", f.replace},
+		func(is bool) bool { return !is })
+	switch {
+	case len(given) > 1:
+		return q, errors.New("--standalone, --initial-controllers, --first-voter and --replace each say how new " +
+			"directories begin: give one of them")
+	case (f.standalone || f.initial != "") && !cfg.Controller:
+		return q, errors.New("--standalone and --initial-controllers are for voters, and this node is no controller " +
+			"by process.roles")
+	case f.initial != "":
+		q.Initial, err = parseInitial(f.initial, cfg)
+	case f.first != "":
+		id, bad := strconv.ParseUint(strings.TrimSpace(f.first), 10, 31)
+		if bad != nil {
+			return q, fmt.Errorf("--first-voter is %q: want the node.id of a controller", f.first)
+		}
+		q.First = cfg.Controller && record.NodeID(id) == cfg.NodeID
+	}
+	return q, err
+}
+
+// initialMax is how many voters a quorum may have.
+const initialMax = 32
+
+// parseInitial reads ID@HOST:PORT:DIRECTORY-ID, … as kafka-storage format does.
+func parseInitial(text string, cfg *config.Node) (voters []image.Voter, err error) {
+	for part := range strings.SplitSeq(strings.Trim(strings.TrimSpace(text), `"'`), ",") {
+		if part = strings.TrimSpace(part); part == "" {
+			continue
+		}
+		v, ok := parseVoter(part, cfg.ControllersListener())
+		if !ok {
+			return nil, fmt.Errorf("--initial-controllers: %q is not ID@HOST:PORT:DIRECTORY-ID, such as "+
+				"1@node-1:9093:JEXY6aqzQY-32P5TStzaFg", part)
+		}
+		if slices.ContainsFunc(voters, func(o image.Voter) bool { return o.ID == v.ID || o.DirectoryID == v.DirectoryID }) {
+			return nil, fmt.Errorf("--initial-controllers: %s has the id or the directory of another entry", part)
+		}
+		voters = append(voters, v)
+	}
+	if len(voters) > initialMax {
+		return nil, fmt.Errorf("--initial-controllers names %d voters: a quorum has %d at most", len(voters), initialMax)
+	}
+	if !slices.ContainsFunc(voters, func(v image.Voter) bool { return v.ID == cfg.NodeID }) {
+		return nil, fmt.Errorf("--initial-controllers does not name node %d: one that is added later needs only "+
+			"controller.quorum.bootstrap.servers", cfg.NodeID)
+	}
+	return voters, nil
+}
+
+func parseVoter(text, listener string) (v image.Voter, ok bool) {
+	number, rest, _ := strings.Cut(text, "@")
+	colon := max(strings.LastIndexByte(rest, ':'), 0)
+	host, portText, badAddress := net.SplitHostPort(rest[:colon])
+	id, badID := strconv.ParseUint(number, 10, 31)
+	port, badPort := strconv.ParseUint(portText, 10, 16)
+	directory, badDirectory := record.ParseUUID(strings.TrimPrefix(rest[colon:], ":"))
+	return image.Voter{ID: record.NodeID(id), DirectoryID: directory, Max: image.KRaftDynamic,
+			Endpoints: []image.VoterEndpoint{{Name: listener, Host: host, Port: uint16(port)}}},
+		errors.Join(badAddress, badID, badPort, badDirectory) == nil && host != "" && len(host) <= 255 &&
+			!directory.IsZero()
+}

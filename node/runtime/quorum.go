@@ -1,0 +1,100 @@
+package runtime
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"odradek/core/config"
+	"odradek/core/contract"
+	"odradek/core/image"
+	"odradek/core/metadata"
+	"odradek/core/record"
+	"odradek/disk/segment"
+	"odradek/disk/vfs"
+)
+
+// Quorum says how a node takes part in the metadata quorum, beside its configuration. All but
+// Leaves is for directories that are new, and is passed over where they are not.
+type Quorum struct {
+	Standalone bool          // it is the first voter of a dynamic quorum
+	First      bool          // likewise, unless a bootstrap server knows of a quorum
+	Initial    []image.Voter // the first voters, with this one among them
+	Replaces   bool          // it stands in for a lost disk of a static voter
+	Leaves     bool          // Stop takes it out of the voters
+}
+
+// planQuorum settles whether this controller is a quorum by itself. Where the configuration tells
+// of other controllers it is not: each of them would begin a cluster, too.
+func (n *Node) planQuorum(given *Quorum, entries []config.Entry, boot *contract.Boot) error {
+	others := n.cfg.OtherControllers(entries, isHere)
+	boot.Quorum = contract.QuorumStart{Joins: len(others) > 0 && !given.Standalone || len(given.Initial) > 1,
+		Founds: given.First, Leaves: given.Leaves}
+	n.others = others
+	if boot.ClusterID != "" {
+		return nil
+	}
+	switch static := n.cfg.Quorum.Static; {
+	case static && (given.Standalone || given.First || given.Initial != nil):
+		return errors.New("controller.quorum.voters makes a static quorum, and --standalone, --first-voter and " +
+			"--initial-controllers a dynamic one: name the controllers in controller.quorum.bootstrap.servers instead")
+	case given.Replaces && n.cfg.Controller && !boot.Quorum.Joins && len(n.cfg.Quorum.Voters) < 2:
+		return errors.New("--replace: this node is the only voter, and there is nobody to copy the metadata from: " +
+			"restore its directory from a backup")
+	case len(others) > 0 && len(n.cfg.Quorum.Bootstrap) == 0:
+		return config.BadServer(others[0])
+	case (boot.Quorum.Joins || given.Standalone || given.Initial != nil) && len(n.cfg.Controllers) == 0:
+		return errors.New("a voter of a dynamic quorum is a controller that others reach: name a listener of " +
+			"listeners in controller.listener.names, such as CONTROLLER://HOST:9093")
+	}
+	return nil
+}
+
+// alone reports whether a node that is new begins a cluster by itself.
+func (n *Node) alone(boot *contract.Boot) bool { return n.cfg.Alone() && !boot.Quorum.Joins }
+
+// formatQuorum writes what the metadata directory begins with, before it is claimed: whatever
+// interrupts that, it is never there without. It returns the id of the directory.
+func (n *Node) formatQuorum(dir *segment.Dir, given *Quorum) (record.UUID, error) {
+	if i := slices.IndexFunc(given.Initial, func(v image.Voter) bool { return v.ID == n.cfg.NodeID }); i >= 0 {
+		if err := dir.WriteFirstFile(metadata.FirstVoters(given.Initial, wall())); err != nil {
+			return record.UUID{}, err
+		}
+		return given.Initial[i].DirectoryID, nil
+	}
+	if !given.Replaces || !n.cfg.Controller {
+		return newUUID(), nil
+	}
+	text := "This directory stands in for a lost one. Its node votes when it has caught up, and removes this file.\n"
+	return newUUID(), dir.WriteFirstFile(contract.Store{Slot: contract.ReplacesSlot, Bytes: []byte(text)})
+}
+
+// readQuorum reads the files beside the metadata log.
+func (n *Node) readQuorum(dir *segment.Dir, boot *contract.Boot) (err error) {
+	boot.QuorumState, err = dir.ReadSlot(contract.QuorumStateSlot.Name)
+	if err != nil && !errors.Is(err, vfs.ErrNotExist) {
+		return err
+	}
+	if s, _ := image.ParseQuorumState(boot.QuorumState); len(n.others) > 0 &&
+		slices.Equal(s.Voters, []record.NodeID{n.cfg.NodeID}) {
+		n.log.Warn("this node is a cluster of its own", "reason", fmt.Sprintf("controller.quorum.bootstrap.servers "+
+			"names other controllers (%s), and its directory has a static quorum of this node alone",
+			strings.Join(n.others, ", ")))
+	}
+	_, err = dir.ReadSlot(contract.ReplacesSlot.Name)
+	if boot.Quorum.Replaces = err == nil; errors.Is(err, vfs.ErrNotExist) {
+		return nil
+	}
+	return err
+}
+
+// followVoters keeps who votes for those who cannot wait for the core. It is called by whoever
+// attends the mailbox.
+func (n *Node) followVoters() {
+	ids := n.core.VoterIDs()
+	if known := n.voters.Load(); known == nil || !slices.Equal(*known, ids) {
+		kept := ids
+		n.voters.Store(&kept)
+	}
+}
