@@ -105,5 +105,6 @@ func (n *Node) replicate(v *values) {
 		BackoffMs:        v.long("replica.fetch.backoff.ms"),
 		Rebalance:        v.flag("auto.leader.rebalance.enable"),
 		RebalanceSeconds: min(v.long("leader.imbalance.check.interval.seconds"), imbalanceMost),
+		NearestReplica:   v.text("replica.selector.class") == RackAwareSelector,
 	}
 }

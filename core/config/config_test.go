@@ -124,7 +124,7 @@ func TestTopicConfigsThatDoNotActAreRefused(t *testing.T) {
 		{"segment.bytes", "1048575", "must lie between 1048576 and"},
 		{"internal.segment.bytes", "100", ""},
 		{"remote.storage.enable", "true", "tiered storage is not served"},
-		{"leader.replication.throttled.replicas", "0:1", "nothing is replicated yet"},
+		{"leader.replication.throttled.replicas", "0:1,2", `"2" is neither`},
 		{"flush.message", "1", `did you mean "flush.messages"?`},
 		{"cleanup.policy", "compact", ""},
 		{"cleanup.policy", "compact,delete", ""},

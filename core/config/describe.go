@@ -100,7 +100,8 @@ func TopicSettings(node *Node, entries []Entry) []Setting {
 func NodeSettings(node *Node) []Setting {
 	out := make([]Setting, 0, len(NodeKeys))
 	for i := range NodeKeys {
-		if k := &NodeKeys[i]; !k.Internal || slices.ContainsFunc(node.given, func(e Entry) bool { return e.Key == k.Name }) {
+		if k := &NodeKeys[i]; !k.Internal || node.dynamic.names(k.Name) ||
+			slices.ContainsFunc(node.given, func(e Entry) bool { return e.Key == k.Name }) {
 			out = append(out, node.setting(k))
 		}
 	}

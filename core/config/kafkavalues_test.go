@@ -50,7 +50,8 @@ func kafkaVerdicts(t *testing.T) (out []verdict) {
 }
 
 // alone is a node that is its cluster's only one: what the verdicts were asked of.
-var alone = []Entry{{"process.roles", "broker,controller"}, {"node.id", "1"}, {"listeners", "PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093"},
+var alone = []Entry{{"process.roles", "broker,controller"}, {"node.id", "1"}, {"log.dir", "/data"},
+	{"listeners", "PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093"},
 	{"controller.listener.names", "CONTROLLER"}, {"controller.quorum.voters", "1@localhost:9093"}}
 
 // explained returns the names of keys that docs/COMPATIBILITY.md has under a heading, where the reason stands; * is any rest.

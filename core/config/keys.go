@@ -36,7 +36,7 @@ type Key struct {
 	Optional bool     // without a default: no value is a value
 	Fixed    string   // why no other value than the default is accepted; empty: others are
 	Kept     int64    // Int: a value from here on still acts where an earlier version stored it, though it is below Min; 0: none does
-	Internal bool     // for tests alone: told of only where it is set
+	Internal bool     // not among the keys that Kafka lists: told of only where it is set
 	Doc      string
 }
 

@@ -6,6 +6,7 @@ import "slices"
 var liveKeys = [...]string{
 	"log.cleaner.backoff.ms", "log.cleaner.dedupe.buffer.size", "log.cleaner.io.max.bytes.per.second",
 	"max.connection.creation.rate", "max.connections", "max.connections.per.ip", "producer.id.expiration.ms",
+	CordonedLogDirs, LeaderThrottledRate, FollowerThrottledRate, AlterLogDirsRate,
 }
 
 // idleKeys are those of Kafka's that it changes while it runs, and that have no effect here. None
@@ -22,6 +23,7 @@ var idleKeys = [...]string{
 
 // Live is what the metadata log may change while the node runs, beside topics' defaults.
 type Live struct {
+	Moves
 	Cleaner              Cleaner
 	MaxConnections       int
 	MaxConnectionsPerIP  int
@@ -31,6 +33,7 @@ type Live struct {
 
 func readLive(v *values) Live {
 	return Live{
+		Moves: readMoves(v),
 		Cleaner: Cleaner{Enabled: v.flag("log.cleaner.enable"), BackoffMs: max(v.long("log.cleaner.backoff.ms"), 1),
 			MapBytes: v.long("log.cleaner.dedupe.buffer.size"),
 			Rate:     max(v.decimal("log.cleaner.io.max.bytes.per.second", 0), 1)},

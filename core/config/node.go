@@ -46,6 +46,7 @@ type Replication struct {
 	BackoffMs        int64 // replica.fetch.backoff.ms
 	Rebalance        bool  // auto.leader.rebalance.enable
 	RebalanceSeconds int64 // leader.imbalance.check.interval.seconds
+	NearestReplica   bool  // replica.selector.class: consumers read from their rack
 }
 
 // Cleaner is what holds for compaction.
@@ -295,7 +296,7 @@ func (n *Node) identify(v *values) error {
 	if dir := v.text("metadata.log.dir"); dir != "" && (len(n.LogDirs) == 0 || n.LogDirs[0] != dir) {
 		return wrong("metadata.log.dir", "metadata.log.dir=%s is not the first of log.dirs: the metadata log lies there, name it first", dir)
 	}
-	return nil
+	return n.CheckCordoned(v.text(CordonedLogDirs))
 }
 
 // defaults are what topics get by the node's own configuration, each from the key that gives it.

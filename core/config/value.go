@@ -35,9 +35,10 @@ func (k *Key) Read(value string) string {
 		}
 	case List:
 		var parts []string
+		seen := map[string]bool{}
 		for part := range strings.SplitSeq(value, ",") {
-			if part = trim(part); part == "" || !slices.Contains(parts, part) {
-				parts = append(parts, part)
+			if part = trim(part); part == "" || !seen[part] {
+				parts, seen[part] = append(parts, part), true
 			}
 		}
 		return strings.Join(parts, ",")
@@ -66,6 +67,9 @@ func (k *Key) Check(value string) error {
 	case String:
 		return k.oneOf(value)
 	case List:
+		if throttles(k.Name) {
+			return checkThrottled(k.Name, value)
+		}
 		return k.checkList(value)
 	}
 	return nil

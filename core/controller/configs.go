@@ -23,6 +23,11 @@ type change struct {
 	value *string
 }
 
+// sets reports whether a change brings a value in.
+func (c *change) sets() bool {
+	return c.value != nil && (c.op == kmsg.IncrementalAlterConfigOpSet || c.op == kmsg.IncrementalAlterConfigOpAppend)
+}
+
 // resource names what a request configures.
 type resource struct {
 	kind kmsg.ConfigResourceType

@@ -26,6 +26,7 @@ type ask struct {
 	unclean     bool            // anyone may lead
 	recovered   bool            // the leader has finished its recovery
 	directories []record.UUID   // nil: as they are
+	target      []record.NodeID // the replicas to move to; nil: as they are
 }
 
 // newElection begins decisions over img as it is when records, which are of brokers, are applied.
@@ -49,6 +50,9 @@ func (e *election) configs(t *image.Topic) *config.Topic {
 // draft is a partition in the making.
 type draft struct {
 	p         *image.Partition
+	replicas  []record.NodeID
+	adding    []record.NodeID
+	removing  []record.NodeID
 	dirs      []record.UUID
 	isr, elr  []record.NodeID
 	leader    record.NodeID
@@ -62,6 +66,10 @@ type draft struct {
 func (e *election) change(t *image.Topic, partition int, a ask) *image.PartitionChangeRecord {
 	p := t.Partitions[partition]
 	d := &draft{p: p, dirs: p.Directories, isr: p.Isr, elr: p.Elr, leader: p.Leader, recovery: p.RecoveryState, lastKnown: p.LastKnownElr}
+	d.replicas, d.adding, d.removing = p.Replicas, p.Adding, p.Removing
+	if a.target != nil {
+		e.retarget(d, a.target)
+	}
 	if a.directories != nil {
 		d.dirs = a.directories
 	}
@@ -75,6 +83,9 @@ func (e *election) change(t *image.Topic, partition int, a ask) *image.Partition
 		e.leave(d, a)
 	}
 	e.elect(t, d, a)
+	if d.leader != record.NoNode && e.finish(t, d) {
+		e.elect(t, d, a) // the leader may be one that goes
+	}
 	e.settleElr(t, d, a)
 	settleUnflushed(d, a)
 
@@ -88,7 +99,10 @@ func (e *election) change(t *image.Topic, partition int, a ask) *image.Partition
 	}
 	c.Isr, c.Elr, c.LastKnownElr = differs(p.Isr, d.isr), differs(p.Elr, d.elr), differs(p.LastKnownElr, d.lastKnown)
 	c.Unflushed = differs(p.Unflushed, d.unflushed)
-	if c.Leader == image.LeaderSame && c.RecoveryState == image.RecoverySame && c.Isr == nil && c.Elr == nil && c.LastKnownElr == nil && c.Directories == nil && c.Unflushed == nil {
+	e.describeMove(d, c)
+	if c.Leader == image.LeaderSame && c.RecoveryState == image.RecoverySame && c.Isr == nil && c.Elr == nil &&
+		c.LastKnownElr == nil && c.Directories == nil && c.Unflushed == nil && c.Replicas == nil &&
+		c.AddingReplicas == nil && c.RemovingReplicas == nil {
 		return nil
 	}
 	return c
@@ -124,20 +138,23 @@ func (e *election) elect(t *image.Topic, d *draft, a ask) {
 	serves := func(id record.NodeID) bool { return e.serves(d, id) }
 	can := func(id record.NodeID) bool { return slices.Contains(eligible, id) && serves(id) }
 	first := func(can func(record.NodeID) bool) bool {
-		if i := slices.IndexFunc(d.p.Replicas, can); i >= 0 {
-			d.leader = d.p.Replicas[i]
+		if i := slices.IndexFunc(d.replicas, can); i >= 0 {
+			d.leader = d.replicas[i]
 			return true
 		}
 		return false
 	}
 	switch {
-	case a.prefer && len(d.p.Replicas) > 0 && can(d.p.Replicas[0]):
-		d.leader = d.p.Replicas[0]
+	case a.prefer && len(d.replicas) > 0 && can(d.replicas[0]):
+		d.leader = d.replicas[0]
 	case can(d.leader) || first(can):
 	case e.elr && len(eligible) == 0 && len(d.lastKnown) == 1 && serves(d.lastKnown[0]):
 		d.leader, d.isr, d.recovery, d.unclean = d.lastKnown[0], []record.NodeID{d.lastKnown[0]}, 1, true
-	case slices.ContainsFunc(d.p.Replicas, serves) && (a.unclean || e.configs(t).UncleanElection):
-		first(serves)
+	case slices.ContainsFunc(d.replicas, serves) && (a.unclean || e.configs(t).UncleanElection):
+		// One that is being added may have nothing yet.
+		if !first(func(id record.NodeID) bool { return serves(id) && !slices.Contains(d.adding, id) }) {
+			first(serves)
+		}
 		d.isr, d.recovery, d.unclean = []record.NodeID{d.leader}, 1, true
 	default:
 		d.leader = record.NoNode
@@ -153,12 +170,12 @@ func (e *election) settleElr(t *image.Topic, d *draft, a ask) {
 	if !e.elr {
 		return
 	}
-	if len(d.isr) > 0 && len(d.isr) >= min(int(e.configs(t).MinInsync), len(d.p.Replicas)) {
+	if len(d.isr) > 0 && len(d.isr) >= min(int(e.configs(t).MinInsync), len(d.replicas)-len(d.adding)) {
 		d.elr, d.lastKnown = nil, nil
 		return
 	}
 	var elr []record.NodeID
-	for _, id := range slices.Concat(d.p.Elr, d.p.Isr) {
+	for _, id := range common(slices.Concat(d.p.Elr, d.p.Isr), common(d.replicas, d.p.Replicas)) {
 		if lost := a.lost && id == *a.leaves; !lost && !slices.Contains(d.isr, id) && !slices.Contains(elr, id) {
 			elr = append(elr, id)
 		}
@@ -168,7 +185,7 @@ func (e *election) settleElr(t *image.Topic, d *draft, a ask) {
 	}
 	if d.elr = elr; len(d.isr) > 0 {
 		d.lastKnown = nil
-	} else if d.p.Leader != record.NoNode {
+	} else if slices.Contains(d.replicas, d.p.Leader) {
 		d.lastKnown = []record.NodeID{d.p.Leader}
 	} else if a.leaves != nil && len(elr) == 0 && len(d.lastKnown) == 0 { // it had lost its leader before the feature was on
 		d.lastKnown = []record.NodeID{*a.leaves}
@@ -186,7 +203,7 @@ func settleUnflushed(d *draft, a ask) {
 
 // serves reports whether a broker may lead what lies in its directory.
 func (e *election) serves(d *draft, id record.NodeID) bool {
-	i := slices.Index(d.p.Replicas, id)
+	i := slices.Index(d.replicas, id)
 	if i < 0 {
 		return false
 	}
@@ -205,12 +222,13 @@ func without(list []record.NodeID, id record.NodeID) []record.NodeID {
 	return slices.DeleteFunc(slices.Clone(list), func(other record.NodeID) bool { return other == id })
 }
 
-// leaderless returns the records that give partitions without a leader one, where somebody can lead.
+// leaderless returns the records that give partitions without a leader one, where somebody can lead,
+// and end the moves that a controller with other rules has left standing.
 func (e *election) leaderless() (records []image.Record) {
 	for t := range e.img.Topics() {
 		for i, p := range t.Partitions {
-			if p.Leader == record.NoNode {
-				if c := e.change(t, i, ask{}); c != nil && c.Leader != image.LeaderSame {
+			if p.Leader == record.NoNode || p.Moving() {
+				if c := e.change(t, i, ask{}); c != nil && (c.Leader != image.LeaderSame || c.AddingReplicas != nil) {
 					records = append(records, c)
 				}
 			}
@@ -253,7 +271,7 @@ func (s *State) settleConfigs(img *image.Image, records []image.Record) []image.
 	e := s.newElection(img, records...)
 	for t := range e.img.Topics() {
 		for i, p := range t.Partitions {
-			if !(elrs && len(p.Elr) > 0) && !(leaders && p.Leader == record.NoNode) {
+			if !(elrs && (len(p.Elr) > 0 || p.Moving())) && !(leaders && p.Leader == record.NoNode) {
 				continue
 			}
 			if c := e.change(t, i, ask{}); c != nil {

@@ -51,7 +51,7 @@ func (s *State) Foreign(body kmsg.Request) (rest kmsg.Request, refused *Refused)
 		}
 		for i, r := range req.Resources {
 			of := resource{r.ResourceType, r.ResourceName}
-			p := s.foreign(of)
+			p := s.foreign(of, incremental(r.Configs))
 			// The controller refuses it for another reason
 			if p == nil || seen[of] > 1 || checkChanges(incremental(r.Configs)) != nil {
 				kept.Resources = append(kept.Resources, r)
@@ -76,7 +76,7 @@ func (s *State) Foreign(body kmsg.Request) (rest kmsg.Request, refused *Refused)
 		}
 		for i, r := range req.Resources {
 			of := resource{r.ResourceType, r.ResourceName}
-			p := s.foreign(of)
+			p := s.foreign(of, whole(r.Configs))
 			if p == nil || seen[of] > 1 || checkChanges(whole(r.Configs)) != nil {
 				kept.Resources = append(kept.Resources, r)
 				continue
@@ -110,15 +110,16 @@ func merge[T any](answers []T, refused []placed[T]) []T {
 	return answers
 }
 
-// foreign says what is wrong with the configs of a broker that is not this one.
-func (s *State) foreign(of resource) *Problem {
+// foreign says what this broker finds wrong with configs: they are of another one, or cordon
+// directories that it has not.
+func (s *State) foreign(of resource, changes []change) *Problem {
 	if of.kind != kmsg.ConfigResourceTypeBroker || of.name == "" {
-		return nil
+		return s.checkCordons(of, changes)
 	}
 	if id, err := strconv.ParseInt(of.name, 10, 32); err != nil || record.NodeID(id) != s.Self ||
 		strconv.Itoa(int(id)) != of.name {
 		return problem(errcode.InvalidRequest, "Unexpected broker id, expected %d or empty string, but received %s",
 			s.Self, of.name)
 	}
-	return nil
+	return s.checkCordons(of, changes)
 }

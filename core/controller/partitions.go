@@ -64,7 +64,7 @@ func (s *State) createPartitions(img *image.Image, asked *kmsg.CreatePartitionsR
 
 // morePartitions makes the partitions behind those that a topic has, with as many replicas each.
 func (s *State) morePartitions(img *image.Image, t *image.Topic, asked *kmsg.CreatePartitionsRequestTopic) ([]image.Record, *Problem) {
-	now, factor := int32(len(t.Partitions)), len(t.Partitions[0].Replicas)
+	now, factor := int32(len(t.Partitions)), len(t.Partitions[0].Target())
 	records := make([]image.Record, 0, asked.Count-now)
 	for i := range asked.Assignment {
 		replicas := asked.Assignment[i].Replicas

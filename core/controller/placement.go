@@ -19,6 +19,8 @@ type placer struct {
 	epoch  int // partitions placed since the last shuffle
 	usable int // brokers that do not shut down
 	able   int // of them unfenced
+
+	cordoned bool // some broker was passed over for that
 }
 
 type rack struct {
@@ -39,7 +41,8 @@ func newPlacer(img *image.Image, random *prng.Source) *placer {
 		if b.InControlledShutdown && !b.Fenced { // one that has ended counts again: it is expected back
 			continue
 		}
-		if b.TakesNothing() {
+		if takesNothing(img, b) {
+			w.cordoned = true
 			continue
 		}
 		name := ""
@@ -76,12 +79,19 @@ func (w *placer) draw(n int) int {
 // check refuses a replication factor that cannot be had.
 func (w *placer) check(factor int16) *Problem {
 	const prefix = "Unable to replicate the partition %d time(s): "
+	or := func(cordoned string) string {
+		if w.cordoned {
+			return cordoned + "."
+		}
+		return "."
+	}
 	switch {
 	case w.able == 0:
-		return problem(errcode.InvalidReplicationFactor, prefix+"All brokers are currently fenced.", factor)
+		return problem(errcode.InvalidReplicationFactor, prefix+"All brokers are currently fenced"+
+			or(", or have all their log directories cordoned"), factor)
 	case int(factor) > w.usable:
-		return problem(errcode.InvalidReplicationFactor, prefix+"The target replication factor of %d cannot be reached because only %d broker(s) are registered.",
-			factor, factor, w.usable)
+		return problem(errcode.InvalidReplicationFactor, prefix+"The target replication factor of %d cannot be reached because only %d broker(s) are registered"+
+			or(" or some brokers have all their log directories cordoned"), factor, factor, w.usable)
 	}
 	return nil
 }
@@ -166,11 +176,7 @@ func partitionRecord(img *image.Image, topic record.UUID, index int32, replicas 
 			p.Isr = append(p.Isr, id)
 		}
 		if level >= image.MetadataVersionDirectories {
-			dir := image.DirUnassigned
-			if ok && len(b.LogDirs) == 1 { // where else
-				dir = b.LogDirs[0]
-			}
-			p.Directories = append(p.Directories, dir)
+			p.Directories = append(p.Directories, firstDirectory(img, id))
 		}
 	}
 	if len(p.Isr) == 0 {
@@ -178,6 +184,14 @@ func partitionRecord(img *image.Image, topic record.UUID, index int32, replicas 
 	}
 	p.Leader = p.Isr[0]
 	return p, true
+}
+
+// firstDirectory is where a broker keeps a new replica, as far as that is known before it says so.
+func firstDirectory(img *image.Image, id record.NodeID) record.UUID {
+	if b, ok := img.Broker(id); ok && len(b.LogDirs) == 1 { // where else
+		return b.LogDirs[0]
+	}
+	return image.DirUnassigned
 }
 
 // checkReplicas checks the replicas that a request gives to one partition, in Kafka's order: from the smallest number on. factor is that of the partitions
@@ -204,11 +218,7 @@ func checkReplicas(img *image.Image, replicas []int32, factor int) *Problem {
 
 // assigned makes a partition with the replicas that a request gives it.
 func assigned(img *image.Image, topic record.UUID, index int32, replicas []int32) (*image.PartitionRecord, *Problem) {
-	ids := make([]record.NodeID, len(replicas))
-	for i, id := range replicas {
-		ids[i] = record.NodeID(id)
-	}
-	r, ok := partitionRecord(img, topic, index, ids)
+	r, ok := partitionRecord(img, topic, index, nodeIDs(replicas))
 	if !ok {
 		return nil, problem(errcode.InvalidReplicaAssignment, "All brokers specified in the manual partition assignment for partition %d are fenced or in controlled shutdown.", index)
 	}

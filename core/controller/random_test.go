@@ -31,6 +31,10 @@ func sound(before, after *image.Image) error {
 					return problem("ISR and ELR")
 				}
 			}
+			if len(except(slices.Concat(p.Adding, p.Removing, p.LastKnownElr, p.Unflushed), p.Replicas)) > 0 ||
+				len(common(p.Adding, p.Removing)) > 0 || len(p.Directories) != len(p.Replicas) {
+				return problem("its lists do not fit its replicas")
+			}
 			if len(p.Isr)+len(p.Elr)+len(p.LastKnownElr) == 0 {
 				return problem("nobody is known who has the records")
 			}
@@ -81,7 +85,8 @@ func TestImagesStaySound(t *testing.T) {
 // something is one request, drawn, and the records that it makes.
 func (w *world) something(r *rapid.T, id record.NodeID, step int) (what string, records []image.Record) {
 	b, known := w.img.Broker(id)
-	what = rapid.SampledFrom([]string{"registration", "heartbeat", "heartbeat", "heartbeat", "fence", "isr", "isr", "topic", "elect", "rebalance", "leave", "directory", "assign", "config", "unregister", "levels"}).Draw(r, "what")
+	what = rapid.SampledFrom([]string{"registration", "heartbeat", "heartbeat", "heartbeat", "fence", "isr", "isr", "topic", "elect", "rebalance", "leave", "directory", "assign", "config", "unregister", "levels",
+		"move", "move", "move", "isr"}).Draw(r, "what")
 	beat := kmsg.NewPtrBrokerHeartbeatRequest()
 	if beat.Version, beat.BrokerID, beat.CurrentMetadataOffset = 1, int32(id), int64(w.s.Next); known {
 		beat.BrokerEpoch = b.Epoch
@@ -108,6 +113,8 @@ func (w *world) something(r *rapid.T, id record.NodeID, step int) (what string, 
 		records, _ = w.s.CreateTopics(w.img, create(req))
 	case "isr":
 		records = w.drawIsr(r, id)
+	case "move":
+		records = w.drawMove(r)
 	case "config":
 		key, value := "unclean.leader.election.enable", rapid.SampledFrom([]string{"true", "false"}).Draw(r, "value")
 		if rapid.Bool().Draw(r, "min") {

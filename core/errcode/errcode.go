@@ -81,6 +81,7 @@ const (
 	FencedInstanceID             Code = 82
 	EligibleLeadersNotAvailable  Code = 83
 	ElectionNotNeeded            Code = 84
+	NoReassignmentInProgress     Code = 85
 	GroupSubscribedToTopic       Code = 86
 	InvalidRecord                Code = 87
 	UnstableOffsetCommit         Code = 88
@@ -137,6 +138,7 @@ var codeNames = map[Code]string{
 	UnsupportedCompressionType: "UNSUPPORTED_COMPRESSION_TYPE", OffsetNotAvailable: "OFFSET_NOT_AVAILABLE", InvalidRecord: "INVALID_RECORD",
 	StaleBrokerEpoch: "STALE_BROKER_EPOCH", InconsistentVoterSet: "INCONSISTENT_VOTER_SET", InvalidUpdateVersion: "INVALID_UPDATE_VERSION", SnapshotNotFound: "SNAPSHOT_NOT_FOUND", PositionOutOfRange: "POSITION_OUT_OF_RANGE", DuplicateBrokerRegistration: "DUPLICATE_BROKER_REGISTRATION", BrokerIDNotRegistered: "BROKER_ID_NOT_REGISTERED", InconsistentClusterID: "INCONSISTENT_CLUSTER_ID", IneligibleReplica: "INELIGIBLE_REPLICA", NewLeaderElected: "NEW_LEADER_ELECTED", InvalidRegistration: "INVALID_REGISTRATION", InvalidVoterKey: "INVALID_VOTER_KEY", ReplicaNotAvailable: "REPLICA_NOT_AVAILABLE",
 	PreferredLeaderNotAvailable: "PREFERRED_LEADER_NOT_AVAILABLE", EligibleLeadersNotAvailable: "ELIGIBLE_LEADERS_NOT_AVAILABLE", ElectionNotNeeded: "ELECTION_NOT_NEEDED",
+	NoReassignmentInProgress: "NO_REASSIGNMENT_IN_PROGRESS",
 	UnsupportedSaslMechanism: "UNSUPPORTED_SASL_MECHANISM", IllegalSaslState: "ILLEGAL_SASL_STATE", ResourceNotFound: "RESOURCE_NOT_FOUND", DuplicateResource: "DUPLICATE_RESOURCE",
 	UnacceptableCredential:  "UNACCEPTABLE_CREDENTIAL",
 	ThrottlingQuotaExceeded: "THROTTLING_QUOTA_EXCEEDED", UnknownTopicID: "UNKNOWN_TOPIC_ID", MismatchedEndpointType: "MISMATCHED_ENDPOINT_TYPE", UnsupportedEndpointType: "UNSUPPORTED_ENDPOINT_TYPE", InconsistentTopicID: "INCONSISTENT_TOPIC_ID",

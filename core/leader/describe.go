@@ -25,7 +25,7 @@ func (l *Leader) OnDescribeLogDirs(r *contract.Request) {
 		if d.Failed {
 			out.ErrorCode = int16(errcode.KafkaStorageError)
 		} else {
-			out.UsableBytes = max(d.Free, 0)
+			out.UsableBytes, out.IsCordoned = max(d.Free, 0), l.NodeConfig().Cordoned(d.Path)
 			if d.Total > 0 {
 				out.TotalBytes = d.Total
 			}

@@ -100,7 +100,8 @@ func (l *Lifecycle) brokerRegistration() kmsg.Request {
 
 func (l *Lifecycle) brokerHeartbeat() kmsg.Request {
 	req := kmsg.NewPtrBrokerHeartbeatRequest()
-	req.Version = 1
+	req.Version = 2
+	req.CordonedLogDirs = l.cordoned()
 	req.BrokerID, req.BrokerEpoch = int32(l.Self), l.Epoch
 	req.CurrentMetadataOffset = int64(l.Committed.Offset())
 	req.WantFence, req.WantShutdown = l.Stage < env.StageUnfencing, l.shuttingDown
@@ -110,6 +111,27 @@ func (l *Lifecycle) brokerHeartbeat() kmsg.Request {
 		}
 	}
 	return req
+}
+
+// cordoned lists the directories that take no new partitions. The controller hears nothing of them
+// as long as there never were any.
+func (l *Lifecycle) cordoned() (dirs [][16]byte) {
+	for i := range l.logdir.Dirs {
+		if d := &l.logdir.Dirs[i]; l.NodeConfig().Cordoned(d.Path) {
+			dirs = append(dirs, d.ID)
+		}
+	}
+	if b, ok := l.Committed.Broker(l.Self); dirs == nil && ok && len(b.CordonedLogDirs) > 0 {
+		return [][16]byte{}
+	}
+	return dirs
+}
+
+// ConfigsChanged tells the controller at once where directories may be cordoned, or no longer.
+func (l *Lifecycle) ConfigsChanged() {
+	if l.Epoch != 0 && l.cordoned() != nil {
+		l.Communicate()
+	}
 }
 
 // OnRegistered takes the answer to a registration. That it is registered the broker learns from the

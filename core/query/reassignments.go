@@ -6,7 +6,7 @@ import (
 	"odradek/core/image"
 )
 
-// ListPartitionReassignments lists the partitions whose replicas are to change: those that a directory of Kafka's says so of. None moves here.
+// ListPartitionReassignments lists the partitions that move.
 func ListPartitionReassignments(v *View, req *kmsg.ListPartitionReassignmentsRequest) *kmsg.ListPartitionReassignmentsResponse {
 	response := req.ResponseKind().(*kmsg.ListPartitionReassignmentsResponse)
 	moving := func(t *image.Topic, list []int32) {
@@ -16,7 +16,7 @@ func ListPartitionReassignments(v *View, req *kmsg.ListPartitionReassignmentsReq
 			if i < 0 || int(i) >= len(t.Partitions) {
 				continue
 			}
-			if p := t.Partitions[i]; len(p.Adding)+len(p.Removing) > 0 {
+			if p := t.Partitions[i]; p.Moving() {
 				out := kmsg.NewListPartitionReassignmentsResponseTopicPartition()
 				out.Partition, out.Replicas = i, nodeNumbers(p.Replicas)
 				out.AddingReplicas, out.RemovingReplicas = nodeNumbers(p.Adding), nodeNumbers(p.Removing)

@@ -1,0 +1,50 @@
+package controller
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"odradek/core/config"
+	"odradek/core/errcode"
+	"odradek/core/image"
+	"odradek/core/record"
+)
+
+// takesNothing reports whether new partitions pass a broker over. Its configuration counts before
+// its heartbeat tells of it, and under a metadata.version that does not write heartbeats down.
+func takesNothing(img *image.Image, b *image.Broker) bool {
+	value, _ := img.ConfigValue(image.ResourceBroker, strconv.Itoa(int(b.ID)), config.CordonedLogDirs)
+	return b.TakesNothing() || strings.TrimSpace(value) == config.All
+}
+
+// checkCordons checks what is asked of this broker's cordoned.log.dirs: only it knows its paths.
+func (s *State) checkCordons(of resource, changes []change) *Problem {
+	for _, c := range changes {
+		if image.ResourceType(of.kind) != image.ResourceBroker || c.name != config.CordonedLogDirs || !c.sets() {
+			continue
+		}
+		if of.name == "" {
+			return problem(errcode.InvalidRequest, "Cannot update these configs at default cluster level, "+
+				"broker id must be specified: [%s]", c.name)
+		}
+		if err := s.Config.CheckCordoned(*c.value); err != nil {
+			return problem(errcode.InvalidRequest, "%v", err)
+		}
+	}
+	return nil
+}
+
+// forgetDrain returns the records that take away what a drain has set for a broker: the next one
+// of its number shall not come cordoned and throttled.
+func forgetDrain(img *image.Image, id record.NodeID) (records []image.Record) {
+	name := strconv.Itoa(int(id))
+	keys := []string{config.CordonedLogDirs, config.LeaderThrottledRate, config.FollowerThrottledRate}
+	for _, e := range img.Config(image.ResourceBroker, name) {
+		if slices.Contains(keys, e.Name) {
+			records = append(records, &image.ConfigRecord{ResourceType: image.ResourceBroker, ResourceName: name,
+				Name: e.Name})
+		}
+	}
+	return records
+}

@@ -1,0 +1,184 @@
+package controller
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
+	"odradek/core/image"
+	"odradek/core/record"
+)
+
+// AlterPartitionReassignments returns the records that begin, change and cancel moves, and the
+// answer for each partition. What moves stands in the metadata alone, so any controller ends it.
+func (s *State) AlterPartitionReassignments(img *image.Image,
+	req *kmsg.AlterPartitionAssignmentsRequest) ([]image.Record, *kmsg.AlterPartitionAssignmentsResponse) {
+	response := req.ResponseKind().(*kmsg.AlterPartitionAssignmentsResponse)
+	response.AllowReplicationFactorChange = req.Version == 0 || req.AllowReplicationFactorChange
+	w := reassigner{election: s.newElection(img), anyFactor: response.AllowReplicationFactorChange,
+		seen: map[place]bool{}}
+	for i := range req.Topics {
+		topic := kmsg.NewAlterPartitionAssignmentsResponseTopic()
+		topic.Topic = req.Topics[i].Topic
+		for _, asked := range req.Topics[i].Partitions {
+			out := kmsg.NewAlterPartitionAssignmentsResponseTopicPartition()
+			out.Partition = asked.Partition
+			if wrong := w.reassign(topic.Topic, asked.Partition, asked.Replicas); wrong != nil {
+				out.ErrorCode, out.ErrorMessage = int16(wrong.Code), &wrong.Message
+			}
+			topic.Partitions = append(topic.Partitions, out)
+		}
+		response.Topics = append(response.Topics, topic)
+	}
+	return w.records, response
+}
+
+// reassigner decides the partitions of one request.
+type reassigner struct {
+	*election
+	anyFactor bool // the number of replicas may change
+	seen      map[place]bool
+	records   []image.Record
+}
+
+// reassign decides one partition, with Kafka's checks in Kafka's order. Without replicas it cancels.
+func (w *reassigner) reassign(topic string, partition int32, replicas []int32) *Problem {
+	t, ok := w.img.Topic(topic)
+	switch {
+	case !ok:
+		return problem(errcode.UnknownTopicOrPartition, "Unable to find a topic named %s.", topic)
+	case partition < 0 || int(partition) >= len(t.Partitions):
+		return problem(errcode.UnknownTopicOrPartition, "Unable to find partition %s:%d.", topic, partition)
+	case w.seen[place{t.ID, partition}]:
+		return problem(errcode.InvalidRequest, "Partition %s:%d is named twice.", topic, partition)
+	case len(w.records) == MaxRecords:
+		return problem(errcode.PolicyViolation, "one request may move at most %d partitions: split it", MaxRecords)
+	}
+	p := t.Partitions[partition]
+	target, wrong := w.targetOf(p, replicas)
+	if wrong != nil {
+		return wrong
+	}
+	c := w.change(t, int(partition), ask{target: target})
+	// What is no longer wanted of an earlier target goes at once, and may have records that nobody
+	// else has.
+	if have := holders(p); len(have) > 0 && len(common(have, slices.Concat(target, p.Former()))) == 0 &&
+		(!w.configs(t).UncleanElection || c == nil || c.Leader == record.NoNode) {
+		return problem(errcode.InvalidReplicaAssignment, "Unable to revert partition assignment for %s:%d because "+
+			"it would require an unclean leader election.", topic, partition)
+	}
+	w.seen[place{t.ID, partition}] = true
+	if c != nil {
+		w.records = append(w.records, c)
+	}
+	return nil
+}
+
+// targetOf returns the replicas that a partition is to have.
+func (w *reassigner) targetOf(p *image.Partition, replicas []int32) ([]record.NodeID, *Problem) {
+	if replicas == nil {
+		if !p.Moving() {
+			return nil, problem(errcode.NoReassignmentInProgress, "No partition reassignment is in progress.")
+		}
+		return p.Former(), nil
+	}
+	if wrong := checkReplicas(w.img, replicas, 0); wrong != nil {
+		return nil, wrong
+	}
+	if now := len(p.Target()); !w.anyFactor && now != len(replicas) {
+		return nil, problem(errcode.InvalidReplicationFactor, "The replication factor is changed from %d to %d",
+			now, len(replicas))
+	}
+	return nodeIDs(replicas), nil
+}
+
+// holders are the replicas that are the best to lead a partition: they have all that is committed,
+// or were the last to have it.
+func holders(p *image.Partition) []record.NodeID {
+	switch {
+	case len(p.Isr) > 0:
+		return p.Isr
+	case len(p.Elr) > 0:
+		return p.Elr
+	}
+	return p.LastKnownElr
+}
+
+// retarget has a partition move to other replicas, from those that it had before it began to move.
+// So a cancel leads back to them, however often the target has changed.
+func (e *election) retarget(d *draft, target []record.NodeID) {
+	former := d.p.Former()
+	d.adding, d.removing = slices.Sorted(slices.Values(except(target, former))),
+		slices.Sorted(slices.Values(except(former, target)))
+	e.setReplicas(d, slices.Concat(target, d.removing))
+}
+
+// finish ends a move whose target can do without the replicas that go, and reports whether it did.
+// One that stays and is behind holds nothing up, unless the target needs it for min.insync.replicas
+// or is smaller than the former set.
+func (e *election) finish(t *image.Topic, d *draft) bool {
+	if len(d.adding)+len(d.removing) == 0 {
+		return false
+	}
+	target := except(d.replicas, d.removing)
+	need := min(int(e.configs(t).MinInsync), len(target))
+	if len(target) < len(d.replicas)-len(d.adding) {
+		need = len(target)
+	}
+	inSync := common(d.isr, target)
+	if len(inSync) < max(need, 1) || len(except(common(d.adding, target), inSync)) > 0 {
+		return false
+	}
+	d.adding, d.removing = nil, nil
+	e.setReplicas(d, target)
+	return true
+}
+
+// setReplicas gives a partition other replicas. Who is none, or was none until now, is on no list of
+// those that may lead.
+func (e *election) setReplicas(d *draft, replicas []record.NodeID) {
+	dirs := make([]record.UUID, len(replicas))
+	for i, id := range replicas {
+		if at := slices.Index(d.replicas, id); at >= 0 && at < len(d.dirs) {
+			dirs[i] = d.dirs[at]
+		} else {
+			dirs[i] = firstDirectory(e.img, id)
+		}
+	}
+	stay := common(replicas, d.replicas)
+	d.replicas, d.dirs = replicas, dirs
+	d.isr, d.elr, d.lastKnown = common(d.isr, stay), common(d.elr, stay), common(d.lastKnown, stay)
+}
+
+// describeMove enters in a record what has become of a partition's replicas.
+func (e *election) describeMove(d *draft, c *image.PartitionChangeRecord) {
+	c.Replicas = differs(d.p.Replicas, d.replicas)
+	c.AddingReplicas, c.RemovingReplicas = differs(d.p.Adding, d.adding), differs(d.p.Removing, d.removing)
+	if c.Replicas == nil {
+		return
+	}
+	if e.img.Feature(image.MetadataVersion) >= image.MetadataVersionDirectories {
+		c.Directories = d.dirs
+	}
+	if len(except(d.p.Replicas, d.replicas)) > 0 {
+		c.Leader = d.leader // the epoch rises: what a former replica claimed counts no more
+	}
+}
+
+// common returns those of a list that are in another one, too, and except those that are not.
+func common(list, other []record.NodeID) []record.NodeID {
+	return slices.DeleteFunc(slices.Clone(list), func(id record.NodeID) bool { return !slices.Contains(other, id) })
+}
+
+func except(list, other []record.NodeID) []record.NodeID {
+	return slices.DeleteFunc(slices.Clone(list), func(id record.NodeID) bool { return slices.Contains(other, id) })
+}
+
+func nodeIDs(numbers []int32) []record.NodeID {
+	ids := make([]record.NodeID, len(numbers))
+	for i, n := range numbers {
+		ids[i] = record.NodeID(n)
+	}
+	return ids
+}
