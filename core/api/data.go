@@ -136,6 +136,9 @@ type FetchResult struct {
 	DivergingEpoch record.Epoch
 	DivergingEnd   record.Offset
 
+	Redirects bool // the consumer is to read from another replica, which is nearer (KIP-392)
+	Preferred record.NodeID
+
 	// Of the metadata log: what is below the log start is in this snapshot.
 	HasSnapshot   bool
 	SnapshotEnd   record.Offset

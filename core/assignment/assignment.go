@@ -27,6 +27,8 @@ type Assigner struct {
 
 	placed  map[stream.ID]stream.DirID // partitions that have a directory and are not made yet
 	removed map[record.UUID]bool       // topics that a committed record deletes, until their partitions are gone
+	left    map[stream.ID]bool         // replicas that a committed record has moved away, until they are dropped
+	dropped stream.Generation          // the highest of all replicas that were dropped and may come again
 
 	// RecoveryApplied says that what recovery found is assigned: checkpoint files are written anew.
 	RecoveryApplied bool
@@ -54,7 +56,32 @@ func (a *Assigner) TopicChanged(old *image.Image, id record.UUID) {
 		p := stream.ID{Topic: id, Partition: int32(i)}
 		a.replica.MarkSessions(p)
 		a.replica.QueueChanges(p)
+		a.noteLeft(old, p)
 	}
+}
+
+// noteLeft remembers a replica that was moved away: it may be back before it is looked at. Of a
+// snapshot only the directory tells, which is not assigned any more.
+func (a *Assigner) noteLeft(old *image.Image, id stream.ID) {
+	was, is := partitionOf(old, id), partitionOf(a.Committed, id)
+	if _, here := a.replica.Replicas[id]; !here || was == nil || is == nil {
+		return
+	}
+	if !slices.Contains(is.Replicas, a.Self) ||
+		is.DirectoryOf(a.Self) == image.DirUnassigned && was.DirectoryOf(a.Self) != image.DirUnassigned {
+		if a.left == nil {
+			a.left = map[stream.ID]bool{}
+		}
+		a.left[id] = true
+	}
+}
+
+// partitionOf is what an image says of a partition; nil: nothing.
+func partitionOf(img *image.Image, id stream.ID) *image.Partition {
+	if t, ok := img.TopicByID(id.Topic); ok && int(id.Partition) < len(t.Partitions) {
+		return t.Partitions[id.Partition]
+	}
+	return nil
 }
 
 // HasWork reports whether there are local changes that can be applied: this broker is registered,
@@ -78,6 +105,8 @@ func (a *Assigner) ApplyLocalChanges(n int) bool {
 
 // applyChange makes one partition what the committed image says it is: here or not, led or not.
 func (a *Assigner) applyChange(id stream.ID) {
+	left := a.left[id]
+	delete(a.left, id)
 	t, ok := a.Committed.TopicByID(id.Topic)
 	if !ok || int(id.Partition) >= len(t.Partitions) {
 		a.dropReplica(id, errcode.UnknownTopicOrPartition)
@@ -87,6 +116,9 @@ func (a *Assigner) applyChange(id stream.ID) {
 	if !slices.Contains(p.Replicas, a.Self) { // it has moved: whoever writes here would write for nobody
 		a.dropReplica(id, errcode.NotLeaderOrFollower)
 		return
+	}
+	if left && a.replica.Replaceable(p) { // away and back: it begins anew
+		a.dropReplica(id, errcode.NotLeaderOrFollower)
 	}
 	rep := a.getOrCreate(id, t, p)
 	if rep == nil {
@@ -105,8 +137,8 @@ func (a *Assigner) applyChange(id stream.ID) {
 	}
 	var facts partition.Facts
 	role := rep.Assign(partition.Assignment{Leader: p.Leader, LeaderEpoch: p.LeaderEpoch,
-		PartitionEpoch: p.PartitionEpoch,
-		Replicas:       p.Replicas, ISR: p.Isr, Unflushed: len(p.Unflushed) > 0}, a.NowMs(), &facts)
+		PartitionEpoch: p.PartitionEpoch, Replicas: p.Replicas, ISR: p.Isr, Adding: p.Adding,
+		Eligible: len(p.Elr) > 0, Unflushed: len(p.Unflushed) > 0}, a.NowMs(), &facts)
 	if role != partition.Unchanged {
 		a.beginRole(rep)
 		a.leader.TryCompleteDeletes()
@@ -123,6 +155,8 @@ func (a *Assigner) applyChange(id stream.ID) {
 		a.leader.MaybeAlterISR(rep)
 	case role != partition.Unchanged || !a.replica.Fetchers.Copies(id):
 		a.follower.CopyFromLeader(rep)
+	default:
+		a.replica.Fetchers.Count(rep.Position()) // when its move ends, what is written may count
 	}
 	a.follower.Repair(rep, p)
 }
@@ -131,7 +165,7 @@ func (a *Assigner) applyChange(id stream.ID) {
 // page cache only, and completions of appends in flight count no more. A relaxed partition syncs
 // what is written when it would sync what was just appended.
 func (a *Assigner) beginRole(rep *replica.Replica) {
-	if rep.Durable() && rep.Ends.Durable < rep.Ends.Log || rep.Written < rep.Ends.Log {
+	if rep.Syncs() && rep.Ends.Durable < rep.Ends.Log || rep.Written < rep.Ends.Log {
 		a.Disk(contract.DiskOp{Kind: contract.DiskSync, Stream: rep.ID, Generation: rep.Generation})
 	}
 	if !rep.Durable() {
@@ -156,6 +190,7 @@ func (a *Assigner) dropReplica(id stream.ID, why errcode.Code) {
 	a.replica.Remove(rep)
 	a.follower.Forget(id)
 	if _, known := a.Committed.TopicByID(id.Topic); known { // it is made anew, or elsewhere
+		a.dropped = max(a.dropped, rep.Generation)
 		a.Disk(contract.DiskOp{Kind: contract.DiskDelete, Stream: id, Dir: rep.Dir, All: true})
 	} else {
 		a.dropFolder(id, rep.Topic, rep.Dir)
@@ -193,11 +228,26 @@ func (a *Assigner) ForgetRemoved() {
 func (a *Assigner) dropStrays() {
 	for _, id := range replica.SortedIDs(a.replica.Opened) {
 		o, _ := a.replica.TakeOpened(id)
+		if a.movedAway(id, o) {
+			a.Note(contract.NoteStrayDeleted, env.Text("topic", o.Topic), env.Text("id", id.String()),
+				env.Text("meaning", "it has moved to other brokers while this one was away"))
+			a.Disk(contract.DiskOp{Kind: contract.DiskDelete, Stream: id, Dir: o.Dir, All: true})
+			continue
+		}
 		if a.removed[id.Topic] {
 			a.Note(contract.NoteStrayDeleted, env.Text("topic", o.Topic), env.Text("id", id.String()))
 		}
 		a.dropFolder(id, o.Topic, o.Dir)
 	}
+}
+
+// movedAway reports whether a log that recovery found is of a partition that others have now. A
+// replica leaves in a new leader epoch: a log that has this one already is newer than the metadata,
+// which may have been restored from an older copy.
+func (a *Assigner) movedAway(id stream.ID, o *contract.Opened) bool {
+	p := partitionOf(a.Committed, id)
+	epochs := stream.NewEpochs(o.Epochs)
+	return p != nil && !slices.Contains(p.Replicas, a.Self) && epochs.Latest() < p.LeaderEpoch
 }
 
 // dropFolder deletes a partition that the metadata does not know, if a record says that its topic

@@ -1,11 +1,13 @@
 package assignment
 
 import (
+	"math"
 	"slices"
 
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/image"
+	"odradek/core/logdir"
 	"odradek/core/partition"
 	"odradek/core/replica"
 	"odradek/core/stream"
@@ -50,12 +52,18 @@ func (a *Assigner) ForgetPlaced() {
 	a.logdir.ExpectNone()
 }
 
-// nextLogDir returns the standing directory with the fewest partitions, the first of several. The
-// metadata directory stands as long as the node does.
+// nextLogDir returns the standing directory with the fewest partitions, the first of several; a
+// cordoned one only where all are. The metadata directory stands as long as the node does.
 func (a *Assigner) nextLogDir() stream.DirID {
+	load := func(d *logdir.DirState) int {
+		if a.NodeConfig().Cordoned(d.Path) {
+			return math.MaxInt32/2 + d.Load()
+		}
+		return d.Load()
+	}
 	best := contract.MetadataDir
 	for i := range a.logdir.Dirs {
-		if d := &a.logdir.Dirs[i]; !d.Failed && d.Load() < a.logdir.Dirs[best].Load() {
+		if d := &a.logdir.Dirs[i]; !d.Failed && load(d) < load(&a.logdir.Dirs[best]) {
 			best = stream.DirID(i)
 		}
 	}
@@ -101,6 +109,7 @@ func (a *Assigner) getOrCreate(id stream.ID, t *image.Topic, p *image.Partition)
 	a.replica.SetOffline(id, false)
 	a.unplace(id)
 	rep := a.replica.Open(id, t, o, found)
+	rep.Succeed(a.dropped)
 	a.follower.ReportDirectory(id)
 	return rep
 }

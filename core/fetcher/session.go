@@ -20,17 +20,22 @@ type Broker struct {
 	Config    *config.Replication
 }
 
+func (by *Broker) request() *kmsg.FetchRequest {
+	req := kmsg.NewPtrFetchRequest()
+	req.Version = 17
+	req.ClusterID = &by.ClusterID
+	req.ReplicaState.ID, req.ReplicaState.Epoch = int32(by.ID), by.Epoch
+	req.MaxWaitMillis, req.MinBytes, req.MaxBytes = by.Config.WaitMs, by.Config.MinBytes, by.Config.ResponseMaxBytes
+	return req
+}
+
 // partitionsPerFetch bounds the partitions that one fetch names.
 const partitionsPerFetch = 1000
 
 // Fetch begins a fetch and returns its request. It names what has changed since the last one.
 func (s *Fetchers) Fetch(f *Fetcher, by *Broker, position func(stream.ID) Position) *kmsg.FetchRequest {
 	f.fetching = true
-	req := kmsg.NewPtrFetchRequest()
-	req.Version = 17
-	req.ClusterID = &by.ClusterID
-	req.ReplicaState.ID, req.ReplicaState.Epoch = int32(by.ID), by.Epoch
-	req.MaxWaitMillis, req.MinBytes, req.MaxBytes = by.Config.WaitMs, by.Config.MinBytes, by.Config.ResponseMaxBytes
+	req := by.request()
 	req.SessionID, req.SessionEpoch = f.session, f.epoch
 	n := min(len(f.changed), partitionsPerFetch)
 	slices.SortFunc(f.changed[:n], stream.ID.Compare)

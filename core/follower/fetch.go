@@ -1,10 +1,16 @@
 package follower
 
 import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/contract"
 	"odradek/core/env"
+	"odradek/core/errcode"
 	"odradek/core/fetcher"
+	"odradek/core/quota"
+	"odradek/core/record"
 	"odradek/core/replica"
+	"odradek/core/stream"
 )
 
 // CopyFromLeader has a replica copy from the leader that it was assigned.
@@ -17,22 +23,86 @@ func (f *Follower) FetchSlice() {
 	if len(f.replica.LocalChanges) > 0 || f.Halted || f.Stop != env.Serving {
 		return
 	}
-	for _, from := range f.replica.Fetchers.Due() {
-		addr, ok := f.BrokerAddress(from.Leader)
-		if !ok {
-			f.setFetcherTimer(f.replica.Fetchers.DelayAll(from))
-			continue
+	for due := f.replica.Fetchers.Due(); len(due) > 0; due = f.replica.Fetchers.Due() {
+		for _, from := range due { // one that catches up may make another due
+			f.fetch(from)
 		}
-		by := fetcher.Broker{ClusterID: f.ClusterID, ID: f.Self, Epoch: f.BrokerEpoch(), Config: &f.Config.Replication}
-		req := f.replica.Fetchers.Fetch(from, &by, f.replica.Position)
-		f.Call(from.Leader, addr, contract.LaneFetch+contract.Lane(from.Dir), req,
-			env.Continuation{Kind: env.CallFetch, Whose: from})
 	}
+}
+
+func (f *Follower) fetch(from *fetcher.Fetcher) {
+	addr, ok := f.BrokerAddress(from.Leader)
+	if !ok {
+		f.setFetcherTimer(f.replica.Fetchers.DelayAll(from))
+		return
+	}
+	by := fetcher.Broker{ClusterID: f.ClusterID, ID: f.Self, Epoch: f.BrokerEpoch(), Config: &f.Config.Replication}
+	then := env.Continuation{Kind: env.CallFetch, Whose: from}
+	if !from.CatchingUp {
+		req := f.replica.Fetchers.Fetch(from, &by, f.replica.Position)
+		f.Call(from.Leader, addr, contract.LaneFetch+contract.Lane(from.Dir), req, then)
+		return
+	}
+	throttle, wait := f.throttle()
+	switch req, held := f.replica.Fetchers.CatchUp(from, &by, f.replica.Position, throttle); {
+	case req != nil:
+		f.Call(from.Leader, addr, contract.LaneCatchUp|contract.Lane(from.Dir), req, then)
+	case held:
+		f.replica.Fetchers.DelayAll(from)
+		f.After(env.Key(env.TimerFetcher, from.Timer()), wait)
+	}
+}
+
+// throttle returns what throttled replicas may fetch now, and how long they wait if that is nothing.
+func (f *Follower) throttle() (t fetcher.Throttle, waitMs int64) {
+	rate := f.NodeConfig().FollowerRate
+	if waitMs = f.pace.Wait(f.NowMs(), rate); rate == 0 {
+		return t, 0
+	}
+	if waitMs == 0 {
+		t.Bytes = quota.Share(rate)
+	}
+	t.Holds = func(id stream.ID) bool { return f.isThrottled(f.replica.Replicas[id]) }
+	return t, waitMs
+}
+
+func (f *Follower) isThrottled(rep *replica.Replica) bool {
+	return f.throttled.Has(f.Committed, rep.Topic, rep.ID.Partition, f.Self)
+}
+
+// progress enters what an answer has brought a replica.
+func (f *Follower) progress(rep *replica.Replica, p *kmsg.FetchResponseTopicPartition) {
+	at := rep.Position()
+	if at.InSync {
+		return
+	}
+	if f.isThrottled(rep) {
+		f.pace.Spend(f.NowMs(), f.NodeConfig().FollowerRate, int64(len(p.RecordBatches)))
+	}
+	f.replica.Fetchers.Progress(at, record.Offset(p.HighWatermark), len(p.RecordBatches) > 0)
 }
 
 // delayFetch has a replica ask again after a while.
 func (f *Follower) delayFetch(rep *replica.Replica) {
 	f.setFetcherTimer(f.replica.Fetchers.Delay(rep.ID))
+}
+
+// leaderLags reports whether a leader's refusal means that it has not read the metadata as far as
+// this node has.
+func leaderLags(code errcode.Code) bool {
+	switch code {
+	case errcode.NotLeaderOrFollower, errcode.UnknownLeaderEpoch, errcode.UnknownTopicID,
+		errcode.UnknownTopicOrPartition:
+		return true
+	}
+	return false
+}
+
+// retrySoon has a replica ask such a leader again in moments, and then less and less often:
+// acknowledgements wait for it.
+func (f *Follower) retrySoon(rep *replica.Replica) {
+	timer, waitMs := f.replica.Fetchers.DelayBriefly(rep.ID)
+	f.After(env.Key(env.TimerFetcher, timer), min(waitMs, f.Config.Replication.BackoffMs))
 }
 
 func (f *Follower) setFetcherTimer(id uint64) {

@@ -16,6 +16,15 @@ func readEnd(req *api.FetchRequest, rep *replica.Replica) record.Offset {
 	return consumerEnd(req.Isolation, rep)
 }
 
+// gets reports whether a partition of a fetch is to be given records now.
+func (l *Leader) gets(req *api.FetchRequest, rep *replica.Replica, p *api.FetchPartition) bool {
+	if diverges(req, rep, p) || p.Offset >= readEnd(req, rep) {
+		return false
+	}
+	_, elsewhere := l.nearer(req, rep, p)
+	return !elsewhere && l.throttleWait(req, rep, p) == 0
+}
+
 func consumerEnd(isolation api.Isolation, rep *replica.Replica) record.Offset {
 	if isolation == api.ReadCommitted {
 		return rep.LastStable()
@@ -40,14 +49,15 @@ func (l *Leader) parkedFetch(id uint64) (w *fetch.Waiter, ok bool) {
 }
 
 // copyable tells the followers of a partition how far it can be copied now. moved: the high
-// watermark has moved, of which they hear with whatever comes next.
+// watermark has moved, of which they hear with whatever comes next, or at once where consumers read
+// from them.
 func (l *Leader) copyable(rep *replica.Replica, moved bool, ready []*fetch.Waiter) []*fetch.Waiter {
 	if len(rep.Assigned().Replicas) < 2 {
 		return ready
 	}
 	end, from := rep.UpdateCopyable()
 	switch {
-	case !rep.Leading() || end > from && !rep.Ring.Covers(from):
+	case !rep.Leading() || end > from && !rep.Ring.Covers(from) || moved && l.Config.Replication.NearestReplica:
 		return l.replica.Followers.All(rep.ID, ready)
 	case end > from:
 		return l.replica.Followers.Moved(rep.ID, rep.Ring.Bytes(from, end), ready)

@@ -3,11 +3,13 @@
 package leader
 
 import (
+	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/lifecycle"
 	"odradek/core/logdir"
 	"odradek/core/partition"
+	"odradek/core/quota"
 	"odradek/core/record"
 	"odradek/core/replica"
 	"odradek/core/stream"
@@ -31,6 +33,9 @@ type Leader struct {
 	newLeaderUntil map[record.NodeID]contract.Instant // followers whose fetches wait briefly, until then
 	facts          partition.Facts                    // of onWritten and onDurable, used again
 
+	throttled quota.Replicas
+	pace      quota.Pace // of what is sent of them
+
 	// Facts, which the root carries on.
 	unreadable []Damage    // places that reads have found damaged
 	givenUp    []stream.ID // replicas that an error of the code has cost
@@ -40,7 +45,7 @@ type Leader struct {
 func New(env *env.Env, logdir *logdir.Dirs, lifecycle *lifecycle.Lifecycle, replica *replica.Logs) *Leader {
 	return &Leader{Env: env, logdir: logdir, lifecycle: lifecycle, replica: replica,
 		delayedProduces: map[uint64]*delayedProduce{}, reads: map[contract.JobID]*pendingRead{},
-		alterPartition: newAltering()}
+		alterPartition: newAltering(), throttled: quota.Replicas{Key: config.LeaderThrottledReplicas}}
 }
 
 // TakeUnreadable returns the damage that reads have found since that was asked last.

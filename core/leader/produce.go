@@ -207,6 +207,9 @@ func (l *Leader) OnDurable(id stream.ID, g stream.Generation, upTo record.Offset
 // appendEnded carries on that an end of a log has moved.
 func (l *Leader) appendEnded(rep *replica.Replica) {
 	l.CompleteDelayed(rep, &l.facts)
+	if l.followerServes(rep) {
+		l.readable(rep) // it may have heard of the high watermark before
+	}
 	if rep.Following() && rep.Settled() {
 		l.replica.Fetchers.Settled(rep.ID)
 	}

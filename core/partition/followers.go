@@ -111,6 +111,18 @@ func (p *Partition) LowWatermark(alive func(record.NodeID) bool) record.Offset {
 	return low
 }
 
+// Furthest returns the follower in sync that has come furthest, of those that are near and can be read
+// at an offset.
+func (p *Partition) Furthest(offset record.Offset, near func(record.NodeID) bool) (id record.NodeID, ok bool) {
+	id, end := record.NoNode, offset-1
+	for i := range p.followers {
+		if f := &p.followers[i]; f.start <= offset && f.end > end && slices.Contains(p.assigned.ISR, f.id) && near(f.id) {
+			id, end = f.id, f.end
+		}
+	}
+	return id, id != record.NoNode
+}
+
 // Eligible says of a broker what membership in an ISR asks for: it is unfenced, not shutting down, and its registered epoch is this.
 type Eligible func(id record.NodeID) (brokerEpoch int64, ok bool)
 

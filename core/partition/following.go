@@ -2,6 +2,7 @@ package partition
 
 import (
 	"fmt"
+	"slices"
 
 	"odradek/core/record"
 	"odradek/core/stream"
@@ -14,6 +15,9 @@ func (p *Partition) Settled() bool { return !p.cutting && p.ownEnd() == p.Ends.L
 func (p *Partition) Following() bool {
 	return !p.leading && p.failed == 0 && p.assigned.Leader != p.self && p.assigned.Leader != record.NoNode
 }
+
+// InSync reports whether this replica is in the ISR.
+func (p *Partition) InSync() bool { return slices.Contains(p.assigned.ISR, p.self) }
 
 // Accept takes a batch that was fetched from the leader. An error: it does not go on from the log's end, or is of an epoch that it cannot have. rolled
 // says that the disk must Roll to the batch's base offset first.

@@ -2,7 +2,6 @@ package replica
 
 import (
 	"odradek/core/api"
-	"odradek/core/errcode"
 	"odradek/core/fetch"
 	"odradek/core/record"
 	"odradek/core/stream"
@@ -52,11 +51,11 @@ func (l *Logs) MarkSessions(id stream.ID) {
 }
 
 // Consumable tells an audience of consumers that it can read a partition from one offset up to
-// another now. marked: the high watermark has moved.
-func (a *audience) Consumable(rep *Replica, from, end record.Offset, marked bool,
+// another now. serves: it may be read here at all; marked: the high watermark has moved.
+func (a *audience) Consumable(rep *Replica, from, end record.Offset, serves, marked bool,
 	ready []*fetch.Waiter) []*fetch.Waiter {
 	switch {
-	case rep.Failed() != errcode.None || !rep.Leading() || end > from && !rep.Ring.Covers(from):
+	case !serves || end > from && !rep.Ring.Covers(from):
 		return a.All(rep.ID, ready)
 	case end > from:
 		return a.Moved(rep.ID, rep.Ring.Bytes(from, end), ready)

@@ -203,8 +203,11 @@ func appendFetchResult(dst []byte, p *api.FetchResult, isolation api.Isolation, 
 	} else {
 		dst = appendLength(dst, -1, flex)
 	}
-	if version >= 11 {
-		dst = appendI32(dst, int32(record.NoNode)) // preferred read replica
+	if preferred := record.NoNode; version >= 11 {
+		if p.Redirects {
+			preferred = p.Preferred
+		}
+		dst = appendI32(dst, int32(preferred))
 	}
 	// Empty, not null: old clients do not expect null records.
 	return appendLength(dst, int(min(p.Size(), math.MaxInt32)), flex)

@@ -1,0 +1,61 @@
+package leader
+
+import (
+	"odradek/core/api"
+	"odradek/core/errcode"
+	"odradek/core/record"
+	"odradek/core/replica"
+)
+
+// A consumer that names its rack reads from a replica there (KIP-392), where replica.selector.class
+// says so: the leader sends it to one that is in sync, and that one serves what it knows to be
+// committed. Whatever a follower cannot vouch for is NOT_LEADER_OR_FOLLOWER, which sends the consumer
+// back: only a leader says that an offset is out of range, or that logs have parted.
+
+// byRack reports whether a fetch is one of such a consumer.
+func (l *Leader) byRack(req *api.FetchRequest) bool {
+	return l.Config.Replication.NearestReplica && req.ReplicaID < 0 && req.Rack != ""
+}
+
+// nearer returns the follower from which a consumer is to read a partition that this node leads.
+func (l *Leader) nearer(req *api.FetchRequest, rep *replica.Replica, p *api.FetchPartition) (record.NodeID, bool) {
+	if !l.byRack(req) || req.Rack == l.Config.Rack || !rep.Leading() {
+		return record.NoNode, false
+	}
+	return rep.Furthest(p.Offset, func(id record.NodeID) bool {
+		b, ok := l.Committed.Broker(id)
+		return ok && b.Rack != nil && *b.Rack == req.Rack && !b.Fenced && !b.InControlledShutdown
+	})
+}
+
+// followerServes reports whether consumers may read from a replica that does not lead. One that has
+// fallen behind, or would not hear of it, lets them go: they would wait there for minutes.
+func (l *Leader) followerServes(rep *replica.Replica) bool {
+	return l.Config.Replication.NearestReplica && rep.Following() && !rep.Cutting() &&
+		rep.InSync() && !l.lifecycle.Isolated()
+}
+
+// followerCode is what a replica that does not lead says to a partition of a fetch.
+func (l *Leader) followerCode(req *api.FetchRequest, rep *replica.Replica, p *api.FetchPartition) errcode.Code {
+	if !l.byRack(req) || !l.followerServes(rep) || p.CurrentEpoch >= 0 && p.CurrentEpoch != rep.Assigned().LeaderEpoch ||
+		p.Offset < rep.Start || p.Offset > rep.Ends.Log || rep.IsLost(p.Offset) ||
+		p.LastFetchedEpoch > rep.Epochs.Latest() || diverges(req, rep, p) {
+		return errcode.NotLeaderOrFollower
+	}
+	return errcode.None
+}
+
+// lagsWatermark reports whether a follower's fetch is to be answered though there are no records:
+// its consumers wait for the high watermark that it has not heard yet.
+func (l *Leader) lagsWatermark(a *fetching) bool {
+	if !l.Config.Replication.NearestReplica || a.ReplicaID < 0 || a.session == nil {
+		return false
+	}
+	for i := range a.Partitions {
+		rep, code := l.fetchable(a.FetchRequest, &a.Partitions[i])
+		if code == errcode.None && a.parts[i].Told() < rep.HighWatermark() {
+			return true
+		}
+	}
+	return false
+}
