@@ -138,7 +138,8 @@ func (a *Assigner) applyChange(id stream.ID) {
 	var facts partition.Facts
 	role := rep.Assign(partition.Assignment{Leader: p.Leader, LeaderEpoch: p.LeaderEpoch,
 		PartitionEpoch: p.PartitionEpoch, Replicas: p.Replicas, ISR: p.Isr, Adding: p.Adding,
-		Eligible: len(p.Elr) > 0, Unflushed: len(p.Unflushed) > 0}, a.NowMs(), &facts)
+		Leaves: slices.Contains(p.Removing, a.Self), Eligible: len(p.Elr) > 0, Unflushed: len(p.Unflushed) > 0},
+		a.NowMs(), &facts)
 	if role != partition.Unchanged {
 		a.beginRole(rep)
 		a.leader.TryCompleteDeletes()
