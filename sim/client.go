@@ -87,6 +87,9 @@ func (c *client) start() {
 	if c == c.w.clients[0] {
 		c.addCrews()
 	}
+	if c == c.w.clients[0] && c.w.opt.Moves.Every > 0 {
+		c.addMover()
+	}
 	c.poke()
 }
 

@@ -58,6 +58,7 @@ func (w *World) found() {
 	w.idle = oracle.NewIdle(run)
 	w.images = oracle.NewImages(run, w.nodes[0].self())
 	w.replicas = oracle.NewReplicas(run, nodes, w.opt.rules(), run)
+	w.moves = oracle.NewMoves(run, w.replicas)
 	if len(w.nodes) > 1 {
 		ids := w.source(forCluster)
 		var id record.UUID
@@ -134,6 +135,9 @@ func (n *node) identity() []contract.KeyValue {
 	}
 	if f := n.w.opt.BrokerFlush; f > 0 && o.Broker && n.id > 0 {
 		list = append(list, contract.KeyValue{Key: "log.flush.interval.messages", Value: fmt.Sprint(f)})
+	}
+	if rack := n.w.opt.Moves.rack(n.id); rack != "" {
+		list = append(list, contract.KeyValue{Key: "broker.rack", Value: rack})
 	}
 	if o.Broker {
 		listeners = append(listeners, "PLAINTEXT://"+n.address(false))
@@ -236,6 +240,7 @@ func (w *World) publishes(img *image.Image) {
 	if w.newest = img; !w.cfg.BlackBox {
 		w.checkFenced(before)
 		w.replicas.Published(img)
+		w.moves.Published(img)
 	}
 }
 

@@ -114,6 +114,9 @@ func drawCluster(seed uint64, p Profile) Options {
 	drawGroups(&o)
 	drawKeeper(&o)
 	drawKafkas(&o)
+	if moves := source(seed, forChange); moves.IntN(4) == 0 {
+		drawMoves(&moves, &o, pick(&moves, Second, 4*Second))
+	}
 	format := source(seed, forFormat)
 	o.Eligible = format.IntN(3) > 0
 	if !o.Topics[0].Durable() { // not all nodes know what the topic inherits at its brokers

@@ -54,6 +54,8 @@ func (n *node) observe(ev *contract.Event) {
 			w.publishes(n.p.fx.Publish)
 		}
 		w.replicas.Observe(n.lastStep())
+		w.moves.Observe(n.lastStep())
+		n.catchUp.Observe(n.lastStep(), w.now)
 	}
 	if w.groups != nil {
 		w.groups.Observe(n.lastStep(), w.newest)
@@ -111,6 +113,7 @@ func (n *node) observeStart(opened []contract.Event) {
 	if !w.alone() {
 		w.quorum.Recovered(n.self())
 		w.replicas.Started(n.self())
+		n.catchUp = oracle.NewCopies(findings{w}, w.opt.Moves.FollowerRate)
 	}
 	if w.cfg.BlackBox {
 		return

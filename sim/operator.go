@@ -122,7 +122,8 @@ func (o *operator) answered(_ kmsg.Request, resp kmsg.Response) {
 
 // unregisters reports whether an operator has brokers register again that live: until they have, they lead nothing.
 func (w *World) unregisters() bool {
-	return slices.ContainsFunc(w.opt.Clients, func(c ClientOptions) bool { return c.Elects > 0 })
+	return w.opt.Moves.Every > 0 ||
+		slices.ContainsFunc(w.opt.Clients, func(c ClientOptions) bool { return c.Elects > 0 })
 }
 
 func (o *operator) lost() { o.busy = false }

@@ -21,20 +21,21 @@ const (
 	Duel    = "duel"   // two or three brokers for some seconds, and faults aimed at what is under way: replication in little time
 	Groups  = "groups" // consumers that share partitions and commit offsets, on one broker or several, for some seconds
 	Txns    = "txn"    // groups whose members write transactions
+	Change  = "change" // two to four brokers for some seconds, among which partitions move
 	Usual   = "usual"
 	Low     = "low" // few records and faults, long silences
 )
 
 // ProfileNames are all profiles.
-var ProfileNames = []string{Single, Brief, Quorum, Cluster, Duel, Groups, Txns}
+var ProfileNames = []string{Single, Brief, Quorum, Cluster, Duel, Groups, Txns, Change}
 
-// All stands for every profile but txn, one seed after another.
+// All stands for the first six profiles, one seed after another.
 const All = "all"
 
 // Of is the profile in which a seed is run: of all, each has its turn.
 func (p Profile) Of(seed uint64) Profile {
 	if p.Name == All {
-		inTurn := ProfileNames[:len(ProfileNames)-1] // but the last
+		inTurn := ProfileNames[:6]
 		p.Name = inTurn[seed%uint64(len(inTurn))]
 	}
 	return p
@@ -65,7 +66,7 @@ func (p Profile) clients() int {
 }
 
 func (p Profile) safety(rng *prng.Source) Time {
-	if p.Name == Duel {
+	if p.Name == Duel || p.Name == Change {
 		return pick(rng, 2*Second, 3*Second, 5*Second)
 	}
 	if p.Name == Brief || p.Name == Groups || p.Name == Txns {
@@ -86,7 +87,7 @@ func (p Profile) batches(rng *prng.Source) int {
 	if p.Name == Single {
 		n = between(rng, 40, 120)
 	}
-	if p.Name == Duel || p.Name == Groups || p.Name == Txns {
+	if p.Name == Duel || p.Name == Groups || p.Name == Txns || p.Name == Change {
 		n = pick(rng, between(rng, 2, 8), between(rng, 10, 40))
 	}
 	if p.Rate == Low {
@@ -102,7 +103,7 @@ func (p Profile) waitMs(rng *prng.Source) int32 {
 		return pick[int32](rng, 5000, 10_000)
 	case p.Name == Single:
 		return pick[int32](rng, 200, 500, 500, 1000, 1000, 2000)
-	case p.Name == Cluster:
+	case p.Name == Cluster || p.Name == Change:
 		return pick[int32](rng, 100, 200, 300, 500)
 	}
 	return pick[int32](rng, 0, 50, 200)
@@ -111,7 +112,7 @@ func (p Profile) waitMs(rng *prng.Source) int32 {
 // minBytes draws for how much a reader has the broker wait. One that waits for nothing asks all the time, which fills a minute with nothing else: those of the
 // brief profile do.
 func (p Profile) minBytes(rng *prng.Source) int32 {
-	if p.Name == Single {
+	if p.Name == Single || p.Name == Change {
 		return pick[int32](rng, 1, 1, 1, 1, 1, 300, 5000)
 	}
 	return pick[int32](rng, 0, 1, 1, 300, 5000)
@@ -127,5 +128,5 @@ func (p Profile) rare() Time {
 
 // replicates reports whether a world of the profile has replicated partitions.
 func (p Profile) replicates() bool {
-	return p.Name == Cluster || p.Name == Duel || p.Name == Groups || p.Name == Txns
+	return p.Name == Cluster || p.Name == Duel || p.Name == Groups || p.Name == Txns || p.Name == Change
 }

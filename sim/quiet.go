@@ -72,9 +72,11 @@ func (w *World) checkQuiet() {
 	if waits == "" {
 		waits = w.differ()
 	}
-	switch {
-	case waits == "":
+	switch left := w.moves.Leftovers(); {
+	case waits == "" && left == "":
 		w.enter(phaseStop)
+	case left != "" && w.now > w.quietSince+quietBound:
+		w.fail(Liveness, "M5", fmt.Sprintf("%s after the last client has gone: %s", w.now-w.quietSince, left))
 	case w.now > w.quietSince+quietBound:
 		w.fail(Liveness, "L6", fmt.Sprintf("%s after the last client has gone: %s", w.now-w.quietSince, waits))
 	default:

@@ -73,7 +73,7 @@ func newReading(c *client) *reading {
 	o := c.opt
 	r := &reading{c: c, edit: c.edit(), rng: source(c.w.opt.Seed, forReads+purpose(c.id)), reset: o.Reset}
 	r.k = c.m.NewConsumer(proto.ConsumerConfig{MinBytes: o.MinBytes, MaxBytes: o.MaxBytes, PartitionMaxBytes: o.MaxBytes, MaxWait: int64(o.MaxWaitMs+1) * int64(Millisecond),
-		Reset: o.Reset, NoSessions: !o.Sessions})
+		Reset: o.Reset, NoSessions: !o.Sessions, Rack: c.w.opt.Moves.rack(c.id)})
 	return r
 }
 

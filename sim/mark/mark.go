@@ -72,6 +72,12 @@ const (
 	TxnLate
 	EpochsUsedUp
 	IndexMade
+	MoveEnded
+	MoveCancelled
+	MoveRetargeted
+	BrokerDrained
+	Throttled
+	FollowerRead
 	Kinds
 )
 
@@ -142,4 +148,10 @@ var Names = [Kinds]string{
 	TxnLate:            "a request of a transaction arrived when the producer's next one had begun",
 	EpochsUsedUp:       "a producer had used up its epochs, and got another id",
 	IndexMade:          "a start made index files anew that somebody had removed",
+	MoveEnded:          "a partition moved to other brokers",
+	MoveCancelled:      "a move was cancelled",
+	MoveRetargeted:     "a move got another target on its way",
+	BrokerDrained:      "a broker was emptied and taken out",
+	Throttled:          "a throttled replica fetched",
+	FollowerRead:       "a consumer read from a follower",
 }

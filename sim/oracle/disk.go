@@ -56,6 +56,18 @@ func (d *Disk) FolderOf(partition string) string {
 	return d.Root(0) + partition
 }
 
+// hasFolder reports whether a log directory has a partition's folder, in use or set aside.
+func (d *Disk) hasFolder(partition string, topic record.UUID) bool {
+	aside := fmt.Sprintf("%s.%x", partition, topic[:])
+	for i := range d.dirs {
+		names, _ := d.Names(strings.TrimSuffix(d.Root(i), "/"))
+		if slices.ContainsFunc(names, func(name string) bool { return name == partition || strings.HasPrefix(name, aside) }) {
+			return true
+		}
+	}
+	return false
+}
+
 // Keeps reports whether a log's folder would have a whole batch after a power loss; below: the log
 // is there, and begins behind the batch.
 func (d *Disk) Keeps(folder string, b Batch) (has, below bool) {

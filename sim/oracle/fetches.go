@@ -77,6 +77,9 @@ func (a *Answers) answeredFetch(c *Conn, m *Moment, r *contract.Reply, extents [
 		if p.Err != errcode.None || !a.logs.served(id, p, bytes, at, m.Now) {
 			continue
 		}
+		if len(bytes) > 0 && t.Partitions[p.Partition].Leader != a.logs.node.ID {
+			a.reach(mark.FollowerRead)
+		}
 		// The answer is then in the order of the request, and has no error to tell.
 		if empty && !failed && q.SessionEpoch == api.FinalSessionEpoch && a.alone {
 			a.logs.servedNothing(m.Core, id, q.Partitions[i].Offset)
@@ -123,6 +126,9 @@ func (a *Answers) CheckParked(m *Moment, s *Step) {
 		if q.Isolation == api.ReadCommitted && a.txns != nil {
 			end = a.txns.stable(s.Node, id, end)
 		}
+		if q.ReplicaID >= 0 && configOf(m.Image, now.Topic, leaderThrottled) != "" {
+			continue
+		}
 		if ok && now.Leading && !now.Failed && p.Offset >= now.LogStart && p.Offset < end {
 			a.stuck("L4", "%s-%d: a fetch at %d waits, and offsets below %d can be read", now.Topic, p.Partition,
 				p.Offset, end)
@@ -158,7 +164,7 @@ func (a *Answers) checkSession(m *Moment, q *api.FetchRequest, r *api.FetchRespo
 			key.name = ""
 		}
 		was, known := a.sessions[key]
-		news := p.Err != errcode.None || len(p.Extents) > 0 || p.Diverges || !known || was != now
+		news := p.Err != errcode.None || len(p.Extents) > 0 || p.Diverges || p.Redirects || !known || was != now
 		if q.SessionEpoch > api.InitialSessionEpoch && !news {
 			a.broken("session", "%s-%d is told of again, without records: high watermark %d, log start %d as before",
 				p.Topic, p.Partition, now.watermark, now.start)

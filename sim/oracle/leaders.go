@@ -57,7 +57,7 @@ func (r *Replicas) checkISR(img *image.Image, t *image.Topic, i int) {
 }
 
 // checkEpochs: a leader is elected anew where its topic becomes durable, since what followers claim
-// is durable from the next epoch on, and else never: each epoch has all followers ask where their
+// is durable from the next epoch on, or a replica leaves, and else never: each epoch has all followers ask where their
 // logs part, and all clients ask who leads.
 func (r *Replicas) checkEpochs(was, img *image.Image) {
 	for t := range img.Topics() {
@@ -80,13 +80,19 @@ func (r *Replicas) checkEpochs(was, img *image.Image) {
 			case epochs == 0 && from != "1" && to == "1" && len(p.Replicas) > 1:
 				r.broken("epochs", "%s-%d: the topic has become durable, and %d still leads in epoch %d", t.Name, i,
 					p.Leader, p.LeaderEpoch)
-			case epochs == 1 && from == to && before.Incarnation == after.Incarnation && !toggled:
+			case epochs == 1 && from == to && before.Incarnation == after.Incarnation && !toggled &&
+				len(but(old.Partitions[i].Replicas, p.Replicas)) == 0 && !r.mayHaveDropped(old.Partitions[i], p):
 				// Of two elections, the first may have had another one lead.
 				r.broken("epochs", "%s-%d: %d leads in epoch %d, and did in the one before", t.Name, i, p.Leader,
 					p.LeaderEpoch)
 			}
 		}
 	}
+}
+
+// mayHaveDropped reports whether a replica may have come and gone between two states of a partition.
+func (r *Replicas) mayHaveDropped(was, is *image.Partition) bool {
+	return r.rules.Moves && is.PartitionEpoch > was.PartitionEpoch+1
 }
 
 func flushMessages(img *image.Image, topic string) string { return configOf(img, topic, FlushMessages) }

@@ -38,6 +38,7 @@ type log struct {
 	durable    record.Offset // what the host has told to be durable, or recovery to be committed
 	behind     clock.Time    // since when it tells less than was acknowledged; 0: it does not
 	producers  map[record.ProducerID]sequence
+	generation stream.Generation // the latest that the disk has heard of
 	truncating bool
 	truncated  stream.Generation // that a truncation began: what is told of earlier ones does not count
 
@@ -121,7 +122,7 @@ func (l *Logs) Observe(s *Step, newest *image.Image) {
 		}
 		switch op.Kind {
 		case contract.DiskCreate:
-			o.root = l.node.Disk.Root(int(op.Dir))
+			o.root, o.deleted = l.node.Disk.Root(int(op.Dir)), false
 		case contract.DiskAppend:
 			if op.Copied {
 				o.forgets(&op.Batch)
@@ -132,9 +133,12 @@ func (l *Logs) Observe(s *Step, newest *image.Image) {
 		case contract.DiskTruncate:
 			o.truncate(op)
 		case contract.DiskDelete:
-			o.deleted = o.deleted || op.All
-			l.checkDeleted(s, op, o)
+			if l.checkDeleted(s, op, o); op.All {
+				o.drop()
+				continue
+			}
 		}
+		o.generation = max(o.generation, op.Generation)
 		l.checkEnds(s, op.Stream, o)
 	}
 }
@@ -175,6 +179,12 @@ func (o *log) truncate(op *contract.DiskOp) {
 	if !o.isDurable() {
 		o.batches = nil // who leads now has lost some of what this node served, as one of a relaxed topic may
 	}
+}
+
+// drop takes note that a log goes. It may come again, as a new one.
+func (o *log) drop() {
+	*o = log{name: o.name, partition: o.partition, topic: o.topic, part: o.part, root: o.root, powers: o.powers,
+		deleted: true, generation: o.generation, truncated: o.generation + 1}
 }
 
 // isDurable reports whether a log is of a client's topic of which nothing acknowledged is lost.

@@ -23,6 +23,7 @@ type Recovery struct {
 func (l *Logs) Started() {
 	for _, o := range l.logs { // any order: each by itself
 		o.hw, o.start, o.durable, o.behind, o.producers, o.truncating, o.truncated = 0, 0, 0, 0, nil, false, 0
+		o.generation = 0
 	}
 }
 

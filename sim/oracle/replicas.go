@@ -29,6 +29,7 @@ type Rules struct {
 	Topics   []Topic // of clients: others are not judged
 	Eligible bool    // eligible leader replicas are on, at least at first
 	Deletes  bool    // somebody deletes records
+	Moves    bool    // somebody moves partitions
 	Fill     int64   // zeros that a durable log's file is given at a time
 }
 
@@ -59,6 +60,8 @@ type replicaNode struct {
 	logs    []*replica
 	newDisk bool     // a disk or a directory of it came back empty
 	remade  []string // partitions of which its replica was damaged, and is copied anew
+
+	dropped map[stream.ID][]Batch // what replicas had that have moved away
 }
 
 // replica is a replica on one node.
@@ -254,6 +257,10 @@ func (r *Replicas) logChanged(n *replicaNode, op *contract.DiskOp) {
 		r.reach(mark.ReplicaCut)
 	case contract.DiskDelete:
 		if op.All {
+			if n.dropped == nil {
+				n.dropped = map[stream.ID][]Batch{}
+			}
+			n.dropped[l.id] = append(n.dropped[l.id], l.batches...)
 			n.logs = slices.DeleteFunc(n.logs, func(o *replica) bool { return o == l })
 		}
 	}
@@ -344,7 +351,8 @@ func (r *Replicas) checkMembers(id stream.ID, p *partition, b Batch, isr []recor
 	have := 0
 	for _, n := range r.nodes {
 		has, may := r.mustKeep(n, id, p, b), r.mayLead(id, n.ID)
-		if has {
+		// A leader that has not heard of the end of a move counts what a replica had before it went.
+		if has || !may && slices.Contains(n.dropped[id], b) {
 			have++
 			continue
 		}

@@ -1,0 +1,95 @@
+package oracle
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/contract"
+	"odradek/core/stream"
+	"odradek/sim/clock"
+	"odradek/sim/mark"
+)
+
+// Topic configs that list throttled replicas. The simulator's operators name all of them, or none.
+const (
+	leaderThrottled   = "leader.replication.throttled.replicas"
+	followerThrottled = "follower.replication.throttled.replicas"
+)
+
+// Copies judges how the replicas of one process catch up.
+type Copies struct {
+	findings
+	rate  int64                    // follower.replication.throttled.rate; 0: none
+	apart map[stream.ID]bool       // replicas that were asked for on a lane of those that catch up, or in sync
+	calls map[contract.CallID]bool // such fetches under way
+	paid  clock.Time               // when the rate has paid for all that throttled replicas were given
+}
+
+// NewCopies returns the judge of a process.
+func NewCopies(run Run, rate int64) *Copies {
+	return &Copies{findings: findings{run}, rate: rate, apart: map[stream.ID]bool{}, calls: map[contract.CallID]bool{}}
+}
+
+// savedMost is how much time a throttle may save up, with the rounding of its clock.
+const savedMost = 102 * clock.Millisecond
+
+// Observe is shown each Step.
+func (c *Copies) Observe(s *Step, now clock.Time) {
+	if s.Event.Kind == contract.EvAnswered && c.calls[s.Event.Call] {
+		delete(c.calls, s.Event.Call)
+		for i := range s.Effects.Disk {
+			if op := &s.Effects.Disk[i]; op.Kind == contract.DiskAppend && op.Copied && c.throttled(s, op.Stream) &&
+				op.Batch.Count > 0 { // a follower fills gaps with empty batches of its own
+				c.paid = max(c.paid, now-savedMost) + clock.Time(int64(op.Batch.Size)*int64(clock.Second)/c.rate)
+			}
+		}
+	}
+	for i := range s.Effects.Calls {
+		if call := &s.Effects.Calls[i]; call.Lane >= contract.LaneFetch {
+			c.checkFetch(s, call, now)
+		}
+	}
+}
+
+// throttled reports whether the follower's rate holds for a replica.
+func (c *Copies) throttled(s *Step, id stream.ID) bool {
+	t, ok := s.image().TopicByID(id.Topic)
+	return ok && c.rate > 0 && configOf(s.image(), t.Name, followerThrottled) != "" &&
+		!slices.Contains(t.Partitions[id.Partition].Isr, s.Node)
+}
+
+// checkFetch: acknowledgements wait for the fetches of replicas in sync, so a copy does not begin in
+// one of those, and none of them is asked for beside copies. A throttled one is asked for only when
+// what came before is paid for.
+func (c *Copies) checkFetch(s *Step, call *contract.Call, now clock.Time) {
+	req, ok := call.Body.(*kmsg.FetchRequest)
+	if !ok || req.ReplicaState.ID < 0 {
+		return
+	}
+	catchesUp := call.Lane >= contract.LaneCatchUp
+	if catchesUp {
+		c.calls[call.ID] = true
+	}
+	for _, t := range req.Topics {
+		for _, asked := range t.Partitions {
+			id := stream.ID{Topic: t.TopicID, Partition: asked.Partition}
+			p := partitionIn(s.image(), id)
+			if p == nil {
+				continue
+			}
+			inSync := slices.Contains(p.Isr, s.Node)
+			switch {
+			case catchesUp && inSync:
+				c.broken("copies", "%s: node %d is in sync, and fetches beside those that catch up", id, s.Node)
+			case !catchesUp && !inSync && slices.Contains(p.Adding, s.Node) && !c.apart[id]:
+				c.broken("copies", "%s: node %d begins its copy in the fetch of those that are in sync", id, s.Node)
+			case catchesUp && c.throttled(s, id) && now < c.paid-2*clock.Millisecond:
+				c.broken("throttle", "%s: node %d fetches %s before its rate allows", id, s.Node, c.paid-now)
+			case catchesUp && c.throttled(s, id):
+				c.reach(mark.Throttled)
+			}
+			c.apart[id] = c.apart[id] || catchesUp || inSync
+		}
+	}
+}

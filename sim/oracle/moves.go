@@ -1,0 +1,227 @@
+package oracle
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/core/contract"
+	"odradek/core/errcode"
+	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/sim/mark"
+)
+
+// Moves judges partitions that move: by what operators have asked for, what the metadata say, and
+// what Replicas knows to be committed.
+type Moves struct {
+	findings
+	replicas *Replicas
+	newest   *image.Image
+	parts    map[stream.ID]*moves
+}
+
+// moves is what is known of one partition.
+type moves struct {
+	asked   [][]record.NodeID // every target; nil: a cancel. A request may take effect long after it was sent
+	pending bool              // the last one has not been seen in the metadata
+	old     Batch             // of a relaxed topic: the last that was committed when the move began
+}
+
+// NewMoves returns a judge of moves.
+func NewMoves(run Run, replicas *Replicas) *Moves {
+	return &Moves{findings: findings{run}, replicas: replicas, parts: map[stream.ID]*moves{}}
+}
+
+func (m *Moves) part(id stream.ID) *moves {
+	if m.parts[id] == nil {
+		m.parts[id] = &moves{}
+	}
+	return m.parts[id]
+}
+
+// Asked is told that an operator asks for a target, or without one for a cancel.
+func (m *Moves) Asked(id stream.ID, target []record.NodeID) {
+	k := m.part(id)
+	k.asked = append(k.asked, target)
+	p := partitionIn(m.newest, id)
+	k.pending = p != nil && !fulfils(p, target)
+}
+
+// Granted is told that the last request was answered without an error: the metadata have said so (M3).
+func (m *Moves) Granted(id stream.ID) {
+	if k := m.part(id); k.pending {
+		m.broken("M3", "%s: a move to %v is granted, and the metadata say %+v", id, k.asked[len(k.asked)-1],
+			partitionIn(m.newest, id))
+	}
+}
+
+func fulfils(p *image.Partition, target []record.NodeID) bool {
+	if target == nil {
+		return len(p.Adding)+len(p.Removing) == 0
+	}
+	return slices.Equal(but(p.Replicas, p.Removing), target)
+}
+
+// Published is shown each image that is newer than all before, after Replicas.
+func (m *Moves) Published(img *image.Image) {
+	was := m.newest
+	m.newest = img
+	for t := range img.Topics() {
+		for i, p := range t.Partitions {
+			id := stream.ID{Topic: t.ID, Partition: int32(i)}
+			if old := partitionIn(was, id); old != nil && old != p {
+				m.changed(fmt.Sprintf("%s-%d", t.Name, i), id, old, p)
+			}
+		}
+	}
+}
+
+func (m *Moves) changed(name string, id stream.ID, was, is *image.Partition) {
+	named := slices.Concat(is.Isr, is.Elr, is.LastKnownElr, is.Adding, is.Removing)
+	if others := but(named, is.Replicas); len(others) > 0 || len(but(is.Adding, is.Removing)) < len(is.Adding) {
+		m.broken("M2", "%s: its lists do not fit its replicas: %+v", name, is)
+	}
+	k, oneRecord := m.part(id), is.PartitionEpoch == was.PartitionEpoch+1
+	if k.pending && (!oneRecord || fulfils(is, k.asked[len(k.asked)-1])) {
+		k.pending = false
+	}
+	if len(but(was.Replicas, is.Replicas)) > 0 {
+		m.checkKept(name, id, is)
+	}
+	if !oneRecord {
+		k.old = Batch{}
+		return
+	}
+	m.checkStep(name, id, was, is)
+	if p := m.replicas.part(id); len(was.Adding) == 0 && len(is.Adding) > 0 && p != nil && len(p.relaxed) > 0 {
+		k.old = p.relaxed[len(p.relaxed)-1].Batch
+	}
+}
+
+// checkStep judges one record. The former replicas stay what they were for as long as a partition
+// moves. It ends on them by a cancel, and else on exactly a target that was asked for (M3).
+func (m *Moves) checkStep(name string, id stream.ID, was, is *image.Partition) {
+	k := m.part(id)
+	former, target := but(was.Replicas, was.Adding), but(was.Replicas, was.Removing)
+	moved, moves := len(was.Adding)+len(was.Removing) > 0, len(is.Adding)+len(is.Removing) > 0
+	asked := func(target []record.NodeID) bool {
+		return slices.ContainsFunc(k.asked, func(t []record.NodeID) bool { return slices.Equal(t, target) })
+	}
+	now := but(is.Replicas, is.Removing)
+	back := sameSet(is.Replicas, former)
+	switch {
+	case moves && !sameSet(but(is.Replicas, is.Adding), former):
+		m.broken("M3", "%s: it was on %v before it moved, and now it is %+v", name, former, is)
+	case moved && back && asked(nil):
+		m.reach(mark.MoveCancelled)
+	case !slices.Equal(now, target) && !asked(now):
+		m.broken("M3", "%s: nobody has asked for %v: %+v follows upon %+v", name, now, is, was)
+	case moves && moved && !slices.Equal(now, target):
+		m.reach(mark.MoveRetargeted)
+	case !moves && !back:
+		m.checkEnd(name, id, former, is)
+	}
+}
+
+// checkEnd: the replicas that a move ends on can do without the others (M1).
+func (m *Moves) checkEnd(name string, id stream.ID, former []record.NodeID, is *image.Partition) {
+	m.reach(mark.MoveEnded)
+	added := but(is.Replicas, former)
+	p, least := m.replicas.part(id), 1
+	if p != nil {
+		least = max(min(p.topic.MinInsync, len(is.Replicas)), 1)
+	}
+	if len(is.Replicas) < len(former) {
+		least = len(is.Replicas)
+	}
+	if len(is.Isr) < least || len(but(added, is.Isr)) > 0 {
+		m.broken("M1", "%s: its move from %v ends on %v, of which %v are in sync", name, former, is.Replicas, is.Isr)
+	}
+	old := m.part(id).old
+	for _, who := range added {
+		if n := m.replicas.node(who); p != nil && slices.Contains(n.log(id).batches, old) && !p.overrun &&
+			!m.replicas.mustKeep(n, id, p, old) {
+			m.broken("M1", "%s: its move ends, and %s has not on disk the batch at %d, which was committed before it "+
+				"began", name, n.Name, old.Base)
+		}
+	}
+}
+
+// checkKept: when replicas have gone, whoever may lead has every committed record, and somebody
+// may (M1).
+func (m *Moves) checkKept(name string, id stream.ID, is *image.Partition) {
+	if len(is.Isr)+len(is.Elr)+len(is.LastKnownElr) == 0 {
+		m.broken("M1", "%s: replicas have gone, and none of the others is known to have its records: %+v", name, is)
+	}
+	p := m.replicas.part(id)
+	if p == nil || !p.topic.Durable {
+		return
+	}
+	for _, who := range slices.Concat(is.Isr, is.Elr) {
+		for _, b := range p.committed {
+			if n := m.replicas.node(who); !m.replicas.mustKeep(n, id, p, b) {
+				m.broken("M1", "%s: replicas have gone, and %s, which may lead, has not the batch at %d, which is "+
+					"committed", name, n.Name, b.Base)
+				return
+			}
+		}
+	}
+}
+
+// Observe: nobody deletes a replica that may come to lead (M1), and a node that knows itself to be
+// no replica acknowledges nothing (M5).
+func (m *Moves) Observe(s *Step) {
+	for i := range s.Effects.Disk {
+		if op := &s.Effects.Disk[i]; op.Kind == contract.DiskDelete && op.All && m.replicas.mayLead(op.Stream, s.Node) {
+			m.broken("M1", "%s: node %d deletes its replica, and may come to lead", op.Stream, s.Node)
+		}
+	}
+	for i := range s.Effects.Replies {
+		r := s.Effects.Replies[i].Produce
+		for j := 0; r != nil && j < len(r.Partitions); j++ {
+			p := &r.Partitions[j]
+			if t, ok := s.Image.Topic(p.Topic); ok && p.Err == errcode.None && int(p.Partition) < len(t.Partitions) &&
+				!slices.Contains(t.Partitions[p.Partition].Replicas, s.Node) && s.Effects.Publish == nil {
+				m.broken("M5", "%s-%d: node %d acknowledges offset %d, and the replicas are %v", p.Topic, p.Partition,
+					s.Node, p.BaseOffset, t.Partitions[p.Partition].Replicas)
+			}
+		}
+	}
+}
+
+// Leftovers names the folders that nodes keep of partitions which are not theirs; "": none does (M5).
+func (m *Moves) Leftovers() (text string) {
+	if m.newest == nil {
+		return ""
+	}
+	for t := range m.newest.Topics() {
+		for i, p := range t.Partitions {
+			name := fmt.Sprintf("%s-%d", t.Name, i)
+			for _, n := range m.replicas.nodes {
+				if !slices.Contains(p.Replicas, n.ID) && n.Disk.hasFolder(name, t.ID) {
+					text += fmt.Sprintf("%s keeps a folder of %s, whose replicas are %v; ", n.Name, name, p.Replicas)
+				}
+			}
+		}
+	}
+	return text
+}
+
+// partitionIn is what an image says of a partition; nil: nothing.
+func partitionIn(img *image.Image, id stream.ID) *image.Partition {
+	if img == nil {
+		return nil
+	}
+	if t, ok := img.TopicByID(id.Topic); ok && int(id.Partition) < len(t.Partitions) {
+		return t.Partitions[id.Partition]
+	}
+	return nil
+}
+
+// but returns a list without some nodes.
+func but(list, these []record.NodeID) []record.NodeID {
+	return slices.DeleteFunc(slices.Clone(list), func(id record.NodeID) bool { return slices.Contains(these, id) })
+}
+
+func sameSet(a, b []record.NodeID) bool { return len(a) == len(b) && len(but(a, b)) == 0 }
