@@ -1,0 +1,117 @@
+package fetcher
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/config"
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+var (
+	inSync    = Key{Leader: 2}
+	catchesUp = Key{Leader: 2, CatchingUp: true}
+)
+
+// adds has a move add partitions.
+func (n *node) adds(count int32) (ids []stream.ID) {
+	for i := range count {
+		id := stream.ID{Topic: record.UUID{1}, Partition: i}
+		n.at[id] = Position{ID: id, Adding: true}
+		ids = append(ids, n.add(i, 2))
+	}
+	return ids
+}
+
+// round makes one fetch of those that catch up, has its leader say how far each is committed, and
+// returns what was asked for.
+func (n *node) round(throttle Throttle, committed func(partition int32) record.Offset) (asked []int32, bytes int32) {
+	f := n.fetchers[catchesUp]
+	by := Broker{Config: &config.Replication{WaitMs: 500, MaxBytes: 100, ResponseMaxBytes: 10_000}}
+	req, _ := n.CatchUp(f, &by, n.position, throttle)
+	if req == nil {
+		return nil, 0
+	}
+	for _, t := range req.Topics {
+		for _, p := range t.Partitions {
+			asked, bytes = append(asked, p.Partition), bytes+p.PartitionMaxBytes
+			n.Progress(n.at[stream.ID{Topic: t.TopicID, Partition: p.Partition}], committed(p.Partition), true)
+		}
+	}
+	n.answer(f, kmsg.NewPtrFetchResponse())
+	return asked, bytes
+}
+
+func TestTenCatchUpAtATime(t *testing.T) {
+	n := newNode()
+	ids := n.adds(13)
+	committed := func(partition int32) record.Offset { return 100 - record.Offset(partition) }
+	if asked, _ := n.round(Throttle{}, committed); len(asked) != 13 {
+		t.Fatalf("while nobody knows how much there is: %v", asked)
+	}
+	if asked, bytes := n.round(Throttle{}, committed); !slices.Equal(asked, []int32{12, 11, 10, 9, 8, 7, 6, 5, 4, 3}) ||
+		bytes != 10_000 {
+		t.Fatalf("%v are asked for, %d bytes; want the ten smallest, and a whole answer", asked, bytes)
+	}
+	n.at[ids[12]] = Position{ID: ids[12], Adding: true, End: 88}
+	n.round(Throttle{}, committed)
+	if asked, _ := n.round(Throttle{}, committed); asked[9] != 2 || n.partitions[ids[12]].by.Key != inSync {
+		t.Fatalf("when one has caught up: %v, and it is with %+v", asked, n.partitions[ids[12]].by.Key)
+	}
+}
+
+func TestOnlyThrottledReplicasWait(t *testing.T) {
+	n := newNode()
+	n.adds(3)
+	throttle := Throttle{Holds: func(id stream.ID) bool { return id.Partition > 0 }}
+	behind := func(int32) record.Offset { return 100 }
+	if asked, _ := n.round(throttle, behind); !slices.Equal(asked, []int32{0}) {
+		t.Errorf("while the throttle has nothing to give: %v", asked)
+	}
+	throttle = Throttle{Holds: func(stream.ID) bool { return true }, Bytes: 60}
+	if asked, bytes := n.round(throttle, behind); len(asked) != 3 || bytes != 60 {
+		t.Errorf("when it has 60 bytes: %v, %d bytes", asked, bytes)
+	}
+}
+
+// A replica that is behind after a restart leaves the fetch of those in sync, and is given more
+// answers there each time it comes back. One in sync stays, however far behind it is.
+func TestWhoIsBehindFetchesApart(t *testing.T) {
+	n := newNode()
+	id := n.add(0, 2)
+	answers := func() (count int) {
+		for ; n.partitions[id].by.Key == inSync && count < 50; count++ {
+			n.Progress(n.at[id], 100, true)
+		}
+		return count
+	}
+	for _, want := range []int{1, 5, 13} {
+		if got := answers(); got != want {
+			t.Fatalf("it leaves after %d answers, want %d", got, want)
+		}
+		n.round(Throttle{}, func(int32) record.Offset { return 0 })
+		n.round(Throttle{}, nil)
+	}
+	n.at[id] = Position{ID: id, InSync: true}
+	if got := answers(); got != 50 {
+		t.Fatalf("a member of the ISR leaves after %d answers", got)
+	}
+}
+
+func TestRefusalsOfALeaderThatLagsAreTriedSoon(t *testing.T) {
+	n := newNode()
+	id := n.add(0, 2)
+	slow := n.Delay(id)
+	for _, want := range []int64{2, 4, 8} {
+		if timer, wait := n.DelayBriefly(id); timer != slow || wait != want {
+			t.Fatalf("timer %d in %d ms, want %d in %d", timer, wait, slow, want)
+		}
+	}
+	n.add(0, 2) // in another epoch
+	if _, wait := n.DelayBriefly(id); wait != 2 {
+		t.Fatalf("the next leader is asked again after %d ms", wait)
+	}
+}
