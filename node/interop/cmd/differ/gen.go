@@ -88,6 +88,7 @@ var kinds = []kind{
 	{"DescribeProducers", 25, (*generator).describeProducers},
 	{"ElectLeaders", 10, (*generator).electLeaders},
 	{"UpdateFeatures", 10, (*generator).updateFeatures},
+	{"AlterPartitionReassignments", 10, (*generator).alterReassignments},
 	{"ListPartitionReassignments", 10, (*generator).listReassignments},
 	{"DescribeCluster", 10, (*generator).describeCluster},
 	{"FindCoordinator", 10, (*generator).findCoordinator},

@@ -38,8 +38,6 @@ var rules = []rule{
 	{name: "group-heartbeats", kafka: []rewrite{re(`(group\.consumer\.heartbeat\.interval\.ms=)5000`, "${1}2000"), re(`(group\.consumer\.min\.heartbeat\.interval\.ms=)5000`, "${1}1000")}},
 	{name: "unknown-broker-key", kafka: []rewrite{gone(`Completed updating config for broker 1\.`), gone(`exit status 0`)},
 		ours: []rewrite{gone(`.*Cannot update these configs dynamically: \[nonsense\]`), gone(`Error while executing config command .*`), gone(`exit status 1`)}},
-	{name: "no-throttles", kafka: []rewrite{gone(`Completed updating config for topic a\.`), gone(`exit status 0`), gone(`  leader\.replication\.throttled\.replicas=.*`)},
-		ours: []rewrite{gone(`.*leader\.replication\.throttled\.replicas can only be .*`), gone(`Error while executing config command .*`), gone(`exit status 1`)}},
 	{name: "own-words",
 		kafka: []rewrite{re(`Unknown topic config name: (\w+)$`, "unknown $1"), re(`( or some brokers have all their log directories cordoned)\.`, "."),
 			re(`RecordTooLargeException: The request included a message .*`, "RecordTooLargeException")},
