@@ -36,7 +36,9 @@ func consumerEnd(isolation api.Isolation, rep *replica.Replica) record.Offset {
 func (l *Leader) FetchDue(id uint64) {
 	if w, ok := l.parkedFetch(id); ok {
 		l.wake(w)
+		return
 	}
+	l.earlyDue(id)
 }
 
 func (l *Leader) parkedFetch(id uint64) (w *fetch.Waiter, ok bool) {

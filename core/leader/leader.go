@@ -28,6 +28,7 @@ type Leader struct {
 	delayedDeletes  []*delayedDelete
 	reads           map[contract.JobID]*pendingRead // for the disk
 	verifying       verifications                   // for coordinators of transactions
+	early           []earlyFetch                    // for the metadata
 
 	alterPartition altering
 	newLeaderUntil map[record.NodeID]contract.Instant // followers whose fetches wait briefly, until then

@@ -118,3 +118,30 @@ func TestFollowerServesWhatItCanVouchFor(t *testing.T) {
 		t.Error("it serves when it has not heard from the controller for a minute")
 	}
 }
+
+func TestFetchOfKafkasFollowerWaitsForItsEpoch(t *testing.T) {
+	n, rep := newNode(t)
+	n.commit(t, &image.RegisterBrokerRecord{BrokerID: 2, BrokerEpoch: 5})
+	n.assign(rep, 3, 3, 2, n.Self)
+	early := func() {
+		*n.Effects = contract.Effects{}
+		n.leader.OnFetch(&contract.Request{Key: api.Fetch, Fetch: &api.FetchRequest{ReplicaID: 2, ReplicaEpoch: 5,
+			MaxWaitMs: 500, SessionEpoch: api.FinalSessionEpoch, Partitions: []api.FetchPartition{{Topic: rep.Topic,
+				Offset: rep.Ends.Log, CurrentEpoch: rep.Assigned().LeaderEpoch + 1, LastFetchedEpoch: record.NoEpoch}}}})
+		if n.leader.ServeEarly(); len(n.Effects.Replies) > 0 {
+			t.Fatalf("it is refused: %+v", n.Effects.Replies[0].Fetch)
+		}
+	}
+	early()
+	n.assign(rep, n.Self, n.Self, 2)
+	n.leader.ServeEarly()
+	if r := n.Effects.Replies; len(r) != 1 || r[0].Fetch.Partitions[0].Err != errcode.None ||
+		rep.HighWatermark() != rep.Ends.Log {
+		t.Fatalf("when this node leads: %+v, and the high watermark is %d", r, rep.HighWatermark())
+	}
+	early()
+	n.leader.FetchDue(n.leader.early[0].timer)
+	if r := n.Effects.Replies; len(r) != 1 || r[0].Fetch.Partitions[0].Err != errcode.UnknownLeaderEpoch {
+		t.Fatalf("when its time is up: %+v", r)
+	}
+}

@@ -26,6 +26,7 @@ func (l *Leader) Owns(key env.TimerKey) (ok bool) {
 		_, ok = l.delayedMarkers[key.ID]
 	case env.TimerFetch:
 		_, ok = l.parkedFetch(key.ID)
+		ok = ok || l.earlyAt(key.ID) >= 0
 	case env.TimerDelete:
 		ok = slices.ContainsFunc(l.delayedDeletes, func(d *delayedDelete) bool { return d.id == key.ID })
 	case env.TimerVerify:

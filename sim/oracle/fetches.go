@@ -126,8 +126,9 @@ func (a *Answers) CheckParked(m *Moment, s *Step) {
 		if q.Isolation == api.ReadCommitted && a.txns != nil {
 			end = a.txns.stable(s.Node, id, end)
 		}
-		if q.ReplicaID >= 0 && configOf(m.Image, now.Topic, leaderThrottled) != "" {
-			continue
+		if b, ok := m.Image.Broker(q.ReplicaID); ok && !b.Ours() ||
+			q.ReplicaID >= 0 && configOf(m.Image, now.Topic, leaderThrottled) != "" {
+			continue // a follower of Kafka's may wait for its leader to hear of an epoch, any for a throttle
 		}
 		if ok && now.Leading && !now.Failed && p.Offset >= now.LogStart && p.Offset < end {
 			a.stuck("L4", "%s-%d: a fetch at %d waits, and offsets below %d can be read", now.Topic, p.Partition,
