@@ -109,8 +109,8 @@ func (l *Log) answerMetadataFetch(w *delayedFetch, v quorum.Verdict) {
 	q, p := l.Quorum, &w.request.Fetch.Partitions[0]
 	result := api.FetchResult{Topic: stream.MetadataName, TopicID: stream.MetadataTopic, Partition: p.Partition,
 		Err: v.Err, HighWatermark: record.NoOffset, LastStable: record.NoOffset,
-		LogStart: record.NoOffset, CurrentEpoch: q.Epoch()}
-	result.CurrentLeader, _ = q.Named()
+		LogStart: record.NoOffset}
+	result.CurrentLeader, result.CurrentEpoch = q.Hint()
 	if v.Err == errcode.None {
 		result.LogStart = q.Start
 		// What a new leader knew as a follower may be less than others know, and a node of Kafka's ends

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/image"
 	"odradek/core/record"
 )
@@ -55,6 +57,16 @@ func (q *Quorum) Named() (record.NodeID, Address) {
 	return record.NoNode, Address{}
 }
 
+// Hint returns the leader and the epoch that the answer to a fetch tells of. It does not wait for
+// the disk, and so it is silent about a leadership that a crash would take back.
+func (q *Quorum) Hint() (record.NodeID, record.Epoch) {
+	if q.role == Leader && !q.leading {
+		return record.NoNode, q.epoch - 1
+	}
+	leader, _ := q.Named()
+	return leader, q.epoch
+}
+
 // firstServer is the number by which the first of the bootstrap servers is called, whose own is not
 // known; the next has one less.
 const firstServer record.NodeID = -2
@@ -89,8 +101,8 @@ func (q *Quorum) seek(f *Facts) {
 	q.askWhoLeads(servers, f)
 }
 
-// askWhoLeads sends a fetch to the next of some nodes, and returns whom.
-func (q *Quorum) askWhoLeads(nodes []Call, f *Facts) record.NodeID {
+// askWhoLeads sends a fetch to the next of some nodes, and returns it.
+func (q *Quorum) askWhoLeads(nodes []Call, f *Facts) kmsg.Request {
 	c := nodes[q.asked%len(nodes)]
 	q.asked++
 	req := q.fetchRequest()
@@ -99,5 +111,5 @@ func (q *Quorum) askWhoLeads(nodes []Call, f *Facts) record.NodeID {
 	}
 	c.Body = req
 	q.send(f, c)
-	return c.To
+	return req
 }

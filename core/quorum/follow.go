@@ -18,7 +18,7 @@ type pull struct {
 	heard  bool          // the leader has answered in this epoch, and not said that it stops
 	retry  int64         // no fetch before
 	known  record.Offset // high watermark by the leader's last answer
-	to     record.NodeID // of busy
+	asked  kmsg.Request  // which one
 	failed bool          // the last fetch came to nothing
 }
 
@@ -40,7 +40,7 @@ func (q *Quorum) maybeFetch(now int64, f *Facts) {
 	}
 	if q.role != Follower { // an observer: one of the others knows who leads
 		if voters, servers := q.informants(); len(voters)+len(servers) > 0 {
-			q.pull.busy, q.pull.to = true, q.askWhoLeads(append(voters, servers...), f)
+			q.pull.busy, q.pull.asked = true, q.askWhoLeads(append(voters, servers...), f)
 		} else {
 			q.pull.retry = now + q.cfg.FetchMs*1_000_000
 		}
@@ -49,8 +49,8 @@ func (q *Quorum) maybeFetch(now int64, f *Facts) {
 	if !q.stands() && !q.pull.failed { // the time that its own disk took is not the leader's
 		q.wait(now, q.fetchTime())
 	}
-	q.pull.busy, q.pull.to = true, q.leader
-	q.call(f, q.leader, q.fetchRequest())
+	q.pull.busy, q.pull.asked = true, q.fetchRequest()
+	q.call(f, q.leader, q.pull.asked)
 }
 
 func (q *Quorum) fetchRequest() *kmsg.FetchRequest {
@@ -73,16 +73,20 @@ func (q *Quorum) fetchRequest() *kmsg.FetchRequest {
 func (q *Quorum) onFetched(now int64, call Call, req *kmsg.FetchRequest, resp kmsg.Response, f *Facts) {
 	asked, server := &req.Topics[0].Partitions[0], call.To <= firstServer
 	q.seeking = q.seeking && !server
-	awaited := q.follows() && q.pull.busy && q.pull.to == call.To && record.Epoch(asked.CurrentLeaderEpoch) == q.epoch
-	if !awaited && !server {
+	if q.pull.asked == req {
+		q.pull.busy, q.pull.asked = false, nil
+	}
+	// One that was given up for too slow counts, too: the next may be no faster.
+	counts := q.follows() && record.Epoch(asked.CurrentLeaderEpoch) == q.epoch && (q.role != Follower || call.To == q.leader)
+	if !counts && !server {
 		return
 	}
 	r, ok := resp.(*kmsg.FetchResponse)
 	ok = ok && errcode.Code(r.ErrorCode) == errcode.None && len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1
-	if ok && q.observeFetched(now, call, r, f) || !awaited {
+	if ok && q.observeFetched(now, call, r, f) || !counts {
 		return
 	}
-	if q.pull.busy = false; !ok {
+	if !ok {
 		q.backOff(now)
 		return
 	}

@@ -31,10 +31,10 @@ type Quorum struct {
 // is committed.
 type quorumNode struct {
 	Node
-	directory record.UUID              // of its disk, where voters change
-	seeks     map[contract.CallID]bool // fetches that only ask a bootstrap server who leads
-	batches   []Batch                  // rising
-	start     record.Offset            // what lies below only a snapshot has
+	directory record.UUID                       // of its disk, where voters change
+	knew      map[contract.CallID]record.Offset // the high watermark, when each fetch without an answer left
+	batches   []Batch                           // rising
+	start     record.Offset                     // what lies below only a snapshot has
 	hw        record.Offset
 	checked   int // of batches: those below hw
 	epoch     record.Epoch
@@ -85,7 +85,7 @@ func (q *Quorum) EndOf(id record.NodeID) record.Offset {
 func (q *Quorum) Recovered(id record.NodeID) {
 	n := q.node(id)
 	*n = quorumNode{Node: n.Node, directory: n.directory, asked: map[voteRequest]candidacy{},
-		seeks: map[contract.CallID]bool{}}
+		knew: map[contract.CallID]record.Offset{}}
 	folder := n.Disk.Root(0) + metadataFolder
 	names, err := n.Disk.Names(folder)
 	if err != nil {

@@ -50,10 +50,11 @@ func (q *Quorum) checkMessages(n *quorumNode, s *Step) {
 // checkTold: no leader tells a high watermark below that which a replica knows (Q9). A node of Kafka's
 // that hears of one ends.
 func (q *Quorum) checkTold(n *quorumNode, ev *contract.Event, epoch record.Epoch) {
-	if ev.Kind == contract.EvAnswered && n.seeks[ev.Call] { // it may be overtaken, and tells only who leads
-		delete(n.seeks, ev.Call)
+	if ev.Kind != contract.EvAnswered {
 		return
 	}
+	knew := n.knew[ev.Call] // an answer that was given up may be overtaken
+	delete(n.knew, ev.Call)
 	r, ok := ev.Answer.(*kmsg.FetchResponse)
 	if !ok || len(r.Topics) != 1 || r.Topics[0].TopicID != stream.MetadataTopic || len(r.Topics[0].Partitions) != 1 {
 		return
@@ -62,9 +63,9 @@ func (q *Quorum) checkTold(n *quorumNode, ev *contract.Event, epoch record.Epoch
 	if p.ErrorCode != 0 || record.Epoch(p.CurrentLeader.LeaderEpoch) != epoch || p.HighWatermark < 0 {
 		return
 	}
-	if told := record.Offset(p.HighWatermark); told < n.hw {
+	if told := record.Offset(p.HighWatermark); told < knew {
 		q.broken(q.rule("Q9", "V4"), "node %d, which leads in epoch %d, tells %s the high watermark %d, and that "+
-			"one knows %d", p.CurrentLeader.LeaderID, epoch, n.Name, told, n.hw)
+			"one knows %d", p.CurrentLeader.LeaderID, epoch, n.Name, told, knew)
 	}
 }
 
@@ -118,9 +119,7 @@ func (q *Quorum) checkCall(n *quorumNode, c *contract.Call) {
 	case *kmsg.FetchRequest:
 		if c.Lane == contract.LaneQuorum && len(b.Topics) == 1 {
 			p := &b.Topics[0].Partitions[0]
-			if c.Node < 0 {
-				n.seeks[c.ID] = true
-			}
+			n.knew[c.ID] = n.hw
 			q.checkEpoch(n, record.Epoch(p.CurrentLeaderEpoch), "fetches")
 			q.checkFetchOffset(n, record.Offset(p.FetchOffset))
 		}
