@@ -14,6 +14,7 @@ import (
 	"odradek/clientlib/proto"
 	"odradek/core/api"
 	"odradek/core/errcode"
+	"odradek/core/record"
 )
 
 // Quorum is the metadata quorum as its leader knows it.
@@ -23,7 +24,12 @@ type Quorum struct {
 	HighWatermark int64
 	Voters        []QuorumReplica // by id
 	Observers     []QuorumReplica // by id
+	// Endpoints are those of the voters by id, and of controllers that observe if the leader tells them.
+	Endpoints map[int32][]ControllerEndpoint
 }
+
+// Dynamic reports whether the voters stand in the metadata log, and can change (kraft.version 1).
+func (q *Quorum) Dynamic() bool { return len(q.Voters) > 0 && q.Voters[0].Directory != "" }
 
 // QuorumReplica is one node's copy of the metadata log. Times are in milliseconds since 1970; −1: unknown.
 type QuorumReplica struct {
@@ -31,6 +37,7 @@ type QuorumReplica struct {
 	End          int64 // of its log, as it last fetched; −1: unknown
 	LastFetch    int64
 	LastCaughtUp int64
+	Directory    string // id of the directory that holds it; empty: not told, as of static voters
 }
 
 // metadataLog is the name of the metadata log, whose quorum this is.
@@ -62,15 +69,26 @@ func (a *Admin) Quorum(ctx context.Context) (Quorum, error) {
 	if err := refusal("DescribeQuorum", metadataLog, p.Partition, broker, p.ErrorCode, p.ErrorMessage); err != nil {
 		return Quorum{}, err
 	}
-	return Quorum{p.LeaderID, p.LeaderEpoch, p.HighWatermark, quorumReplicas(p.CurrentVoters), quorumReplicas(p.Observers)}, nil
+	endpoints := map[int32][]ControllerEndpoint{}
+	for _, n := range resp.Nodes {
+		for _, l := range n.Listeners {
+			endpoints[n.NodeID] = append(endpoints[n.NodeID],
+				ControllerEndpoint{l.Name, net.JoinHostPort(l.Host, strconv.Itoa(int(l.Port)))})
+		}
+	}
+	return Quorum{p.LeaderID, p.LeaderEpoch, p.HighWatermark, quorumReplicas(p.CurrentVoters), quorumReplicas(p.Observers), endpoints}, nil
 }
 
 func quorumReplicas(told []kmsg.DescribeQuorumResponseTopicPartitionReplicaState) (out []QuorumReplica) {
 	for i := range told {
 		r := &told[i]
-		out = append(out, QuorumReplica{r.ReplicaID, r.LogEndOffset, r.LastFetchTimestamp, r.LastCaughtUpTimestamp})
+		directory := ""
+		if id := record.UUID(r.ReplicaDirectoryID); !id.IsZero() {
+			directory = id.String()
+		}
+		out = append(out, QuorumReplica{r.ReplicaID, r.LogEndOffset, r.LastFetchTimestamp, r.LastCaughtUpTimestamp, directory})
 	}
-	slices.SortFunc(out, func(a, b QuorumReplica) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortStableFunc(out, func(a, b QuorumReplica) int { return cmp.Compare(a.ID, b.ID) })
 	return out
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
+	"odradek/core/image"
 )
 
 type featuresJSON struct {
@@ -62,15 +63,16 @@ func featuresUpgrade() *cobra.Command {
 	var wanted []string
 	var dry bool
 	cmd := onCluster(&cobra.Command{
-		Use: "upgrade", Short: "Raise the levels of features",
-		Long: `Raises the features that are named, all or none; without --feature, each one to the highest level that every broker can run. Prints what was raised, from which level and to which.
+		Use: "upgrade [NAME=LEVEL...]", Short: "Raise the levels of features",
+		Long: `Raises the features that are named, all or none; without any, each one but kraft.version to the highest level that every broker can run. Prints what was raised, from which level and to which.
 Do this when all nodes run the new release and will keep it: an older one cannot read a metadata log of a level that it does not know, and many levels cannot be lowered again.`,
 		Example: `  odradek cluster features upgrade --dry-run                       # what would be raised, and whether it can be
   odradek cluster features upgrade
-  odradek cluster features upgrade --feature metadata.version=30`,
-		Args: args(cobra.NoArgs, "no arguments"),
-	}, func(ctx context.Context, s *session, _ []string) error {
-		levels, err := featureLevels(wanted)
+  odradek cluster features upgrade --feature metadata.version=30
+  odradek cluster features upgrade kraft.version=1                 # the voters can change from now on; there is no way back`,
+		Args: cobra.ArbitraryArgs,
+	}, func(ctx context.Context, s *session, named []string) error {
+		levels, err := featureLevels(slices.Concat(wanted, named))
 		if err != nil {
 			return err
 		}
@@ -112,6 +114,9 @@ func featureLevels(wanted []string) (map[string]int16, error) {
 		}
 		levels[name] = int16(n)
 	}
+	if _, named := levels[image.KRaftFeature]; named && len(levels) > 1 {
+		return nil, usagef("%s is raised by itself: there is no way back from it", image.KRaftFeature)
+	}
 	return levels, nil
 }
 
@@ -129,7 +134,7 @@ func raises(has []clientlib.Feature, wanted map[string]int16) (out []raisedJSON)
 		}
 	}
 	for _, f := range has {
-		if len(wanted) == 0 && f.Max > f.Level {
+		if len(wanted) == 0 && f.Max > f.Level && f.Name != image.KRaftFeature {
 			out = append(out, raisedJSON{f.Name, f.Level, f.Max})
 		}
 	}

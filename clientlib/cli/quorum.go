@@ -12,7 +12,8 @@ import (
 )
 
 func quorumCommand() *cobra.Command {
-	return group("quorum", "Look at the metadata quorum", quorumStatus())
+	return group("quorum", "Look at the metadata quorum, and change its voters", quorumStatus(), quorumAdd(), quorumRemove(),
+		quorumReplace())
 }
 
 type quorumJSON struct {
@@ -29,6 +30,7 @@ type quorumReplicaJSON struct {
 	Lag          int64  `json:"lag"`  // -1: unknown
 	LastFetch    int64  `json:"lastFetch"`
 	LastCaughtUp int64  `json:"lastCaughtUp"`
+	Directory    string `json:"directory,omitempty"` // in a dynamic quorum
 }
 
 func quorumStatus() *cobra.Command {
@@ -45,14 +47,19 @@ many records it lacks, and how long ago it fetched and was caught up.`,
 			return err
 		}
 		told := quorumOf(&q)
+		headings := []string{"NODE", "ROLE", "LOG END", "LAG", "FETCHED", "CAUGHT UP"}
+		if q.Dynamic() && terminal(s.cmd.OutOrStdout()) { // scripts get the same columns of every quorum
+			headings = append(headings, "DIRECTORY")
+		}
 		var lines [][]string
 		for _, r := range told.Replicas {
-			lines = append(lines, []string{strconv.Itoa(int(r.ID)), r.Role, known(r.End), known(r.Lag), ago(r.LastFetch), ago(r.LastCaughtUp)})
+			line := []string{strconv.Itoa(int(r.ID)), r.Role, known(r.End), known(r.Lag), ago(r.LastFetch), ago(r.LastCaughtUp), r.Directory}
+			lines = append(lines, line[:len(headings)])
 		}
 		if out := s.cmd.OutOrStdout(); terminal(out) && !s.json() {
 			fmt.Fprintf(out, "leader %d, epoch %d, committed up to %d\n\n", q.Leader, q.Epoch, q.HighWatermark)
 		}
-		return s.show(told, []string{"NODE", "ROLE", "LOG END", "LAG", "FETCHED", "CAUGHT UP"}, lines, nil)
+		return s.show(told, headings, lines, nil)
 	})
 }
 
@@ -66,8 +73,11 @@ func quorumOf(q *clientlib.Quorum) quorumJSON {
 	}
 	add := func(role string, replicas []clientlib.QuorumReplica) {
 		for _, r := range replicas {
-			out := quorumReplicaJSON{r.ID, role, r.End, -1, r.LastFetch, r.LastCaughtUp}
-			if r.ID == q.Leader {
+			out := quorumReplicaJSON{r.ID, role, r.End, -1, r.LastFetch, r.LastCaughtUp, ""}
+			if q.Dynamic() {
+				out.Directory = r.Directory
+			}
+			if r.ID == q.Leader && role == "voter" {
 				out.Role = "leader"
 			}
 			if r.End >= 0 && end >= 0 {

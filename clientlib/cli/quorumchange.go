@@ -1,0 +1,268 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"odradek/clientlib"
+	"odradek/clientlib/proto"
+	"odradek/core/errcode"
+)
+
+const (
+	// fetchesWithin is how long before the leader's own time a replica has fetched that counts as
+	// running. Fetches wait half a second at most.
+	fetchesWithin = 2000
+	voterLook     = 200 * time.Millisecond
+)
+
+// voterChange is what is asked for one node.
+type voterChange struct {
+	id        int32
+	directory string
+	address   string
+	force     bool
+	endpoints []clientlib.ControllerEndpoint // that the voter had, before its directory was removed
+	done      []voterJSON
+}
+
+type voterJSON struct {
+	ID        int32  `json:"id"`
+	Directory string `json:"directory"`
+	Change    string `json:"change"` // added, removed
+}
+
+// notYet is why a change has to wait.
+type notYet string
+
+func (n notYet) Error() string { return string(n) }
+
+// voterStep looks at the quorum and does what is next; nil: all is done.
+type voterStep func(*voterChange, context.Context, *session, *clientlib.Quorum) error
+
+func quorumAdd() *cobra.Command {
+	c := new(voterChange)
+	cmd := c.command(&cobra.Command{
+		Use: "add NODE", Short: "Make a controller a voter",
+		Long: `Makes a controller a voter of a dynamic quorum. Start it first, with controller.quorum.bootstrap.servers: it follows as an observer, and so its directory and its
+address are known. The command waits until it has caught up, for --timeout at most. Of a node that is a voter already it changes nothing.`,
+		Example: `  odradek quorum add 4
+  odradek quorum add 4 --address node-4:9093      # while a node of Apache Kafka leads, which does not tell it`,
+	}, (*voterChange).add)
+	c.newVoterFlags(cmd)
+	return cmd
+}
+
+func quorumRemove() *cobra.Command {
+	c := new(voterChange)
+	cmd := c.command(&cobra.Command{
+		Use: "remove NODE", Short: "Make a voter an observer, so that it can go",
+		Long: `Removes a voter from a dynamic quorum, also the leader; stop its process afterwards. It is refused where the other voters have no majority that answers, and for
+the last one. Of a node that is no voter it changes nothing.`,
+		Example: `  odradek quorum remove 2`,
+	}, (*voterChange).remove)
+	cmd.Flags().BoolVar(&c.force, "force", false, "also where the others have no majority: nothing is decided until they have")
+	return cmd
+}
+
+func quorumReplace() *cobra.Command {
+	c := new(voterChange)
+	cmd := c.command(&cobra.Command{
+		Use: "replace NODE", Short: "Take a voter's new disk in the place of its lost one",
+		Long: `For a voter of a dynamic quorum that has lost its disk, and runs again with an empty one: removes the old directory from the voters, and adds the new one when it
+has caught up. If it is interrupted, run it again. In a static quorum start the node with serve --replace instead.`,
+		Example: `  odradek quorum replace 2`,
+	}, (*voterChange).replace)
+	c.newVoterFlags(cmd)
+	return cmd
+}
+
+func (c *voterChange) newVoterFlags(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&c.address, "address", "", "HOST:PORT of its controller listener, if the leader does not know it")
+	cmd.Flags().StringVar(&c.directory, "directory", "", "its directory.id, where two processes have its number")
+}
+
+// command has a step taken, again and again while it has to wait.
+func (c *voterChange) command(cmd *cobra.Command, step voterStep) *cobra.Command {
+	cmd.Args = args(cobra.ExactArgs(1), "the node.id of a controller")
+	return onCluster(cmd, func(ctx context.Context, s *session, given []string) error {
+		id, err := strconv.ParseUint(strings.TrimSpace(given[0]), 10, 31)
+		if err != nil {
+			return usagef("%q is no node.id: want a number, such as 4", given[0])
+		}
+		c.id, c.done = int32(id), []voterJSON{}
+		c.address, c.directory = strings.TrimSpace(c.address), strings.TrimSpace(c.directory)
+		if _, _, err := net.SplitHostPort(c.address); err != nil && c.address != "" {
+			return usagef("--address %s: want HOST:PORT, such as node-4:9093", c.address)
+		}
+		if err = c.carryOut(ctx, s, step); err != nil && len(c.done) == 0 {
+			return err
+		}
+		var lines [][]string
+		for _, v := range c.done {
+			lines = append(lines, []string{strconv.Itoa(int(v.ID)), v.Directory, v.Change})
+		}
+		return s.show(c.done, []string{"NODE", "DIRECTORY", "CHANGE"}, lines, err)
+	})
+}
+
+func (c *voterChange) carryOut(ctx context.Context, s *session, step voterStep) error {
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(s.config.client.Timeout, defaultTimeout))
+	defer cancel()
+	var waited error
+	for {
+		q, err := s.admin().Quorum(ctx)
+		if err == nil && !q.Dynamic() {
+			return errors.New("the voters are static, as controller.quorum.voters names them: odradek cluster features " +
+				"upgrade kraft.version=1 lets them change. A static voter with an empty disk starts with serve --replace")
+		}
+		if err == nil {
+			err = step(c, ctx, s, &q)
+		}
+		switch {
+		case err != nil && ctx.Err() != nil && waited != nil:
+			return waited
+		case !passes(err):
+			return err
+		}
+		waited = err
+		select {
+		case <-ctx.Done():
+			return waited
+		case <-time.After(voterLook):
+		}
+	}
+}
+
+// passes reports whether another look at the quorum may end an error. That a voter is there already,
+// or gone, may be the doing of an earlier try whose answer was lost.
+func passes(err error) bool {
+	var refused *proto.Error
+	return errors.As(err, new(notYet)) || errors.As(err, &refused) && slices.Contains([]errcode.Code{
+		errcode.RequestTimedOut, errcode.DuplicateVoter, errcode.VoterNotFound, errcode.NotLeaderOrFollower}, refused.Code)
+}
+
+func (c *voterChange) voter(q *clientlib.Quorum) (clientlib.QuorumReplica, bool) {
+	if i := slices.IndexFunc(q.Voters, func(r clientlib.QuorumReplica) bool { return r.ID == c.id }); i >= 0 {
+		return q.Voters[i], true
+	}
+	return clientlib.QuorumReplica{}, false
+}
+
+// fetches reports whether a replica has fetched just now, by the leader's clock.
+func fetches(q *clientlib.Quorum, r clientlib.QuorumReplica) bool {
+	now := r.LastFetch
+	for _, other := range slices.Concat(q.Voters, q.Observers) {
+		now = max(now, other.LastFetch)
+	}
+	return r.LastFetch >= 0 && now-r.LastFetch <= fetchesWithin
+}
+
+// observers returns the directories with which the node follows, and does not vote.
+func (c *voterChange) observers(q *clientlib.Quorum) (directories []string) {
+	for _, r := range q.Observers {
+		if r.ID == c.id && r.Directory != "" && fetches(q, r) && (c.directory == "" || c.directory == r.Directory) {
+			directories = append(directories, r.Directory)
+		}
+	}
+	return directories
+}
+
+// candidate returns the directory that is to vote, and where its node is reached.
+func (c *voterChange) candidate(q *clientlib.Quorum) (string, []clientlib.ControllerEndpoint, error) {
+	directories, endpoints := c.observers(q), q.Endpoints[c.id]
+	if len(endpoints) == 0 {
+		endpoints = c.endpoints
+	}
+	if known := q.Endpoints[q.Leader]; c.address != "" && len(known) > 0 {
+		endpoints = []clientlib.ControllerEndpoint{{Listener: known[0].Listener, Address: c.address}}
+	}
+	switch {
+	case len(directories) == 0:
+		return "", nil, notYet(fmt.Sprintf("node %d does not follow the leader as an observer: start it as a controller, "+
+			"with controller.quorum.bootstrap.servers and the id of this cluster; odradek quorum status shows who does", c.id))
+	case len(directories) > 1:
+		return "", nil, notYet(fmt.Sprintf("processes with the directories %s all have the number %d: stop those that "+
+			"should not, or name one with --directory", strings.Join(directories, " and "), c.id))
+	case len(endpoints) == 0:
+		return "", nil, notYet(fmt.Sprintf("the leader does not tell where node %d is reached as a controller: see that "+
+			"its process.roles has controller; where Apache Kafka leads, give --address HOST:PORT", c.id))
+	}
+	return directories[0], endpoints, nil
+}
+
+func (c *voterChange) add(ctx context.Context, s *session, q *clientlib.Quorum) error {
+	if v, votes := c.voter(q); votes {
+		if others := c.observers(q); len(others) > 0 && !fetches(q, v) {
+			return fmt.Errorf("node %d is a voter with the directory %s, and runs with %s: if the first is lost, odradek "+
+				"quorum replace %d", c.id, v.Directory, others[0], c.id)
+		}
+		s.say("node %d is a voter", c.id)
+		return nil
+	}
+	directory, endpoints, err := c.candidate(q)
+	if err == nil {
+		err = s.admin().AddVoter(ctx, c.id, directory, endpoints...)
+	}
+	if err == nil {
+		c.done = append(c.done, voterJSON{c.id, directory, "added"})
+	}
+	return err
+}
+
+func (c *voterChange) remove(ctx context.Context, s *session, q *clientlib.Quorum) error {
+	v, votes := c.voter(q)
+	if !votes {
+		s.say("node %d is no voter", c.id)
+		return nil
+	}
+	var silent []string
+	for _, r := range q.Voters {
+		if r.ID != c.id && !fetches(q, r) {
+			silent = append(silent, strconv.Itoa(int(r.ID)))
+		}
+	}
+	switch rest := len(q.Voters) - 1; {
+	case rest == 0:
+		return fmt.Errorf("node %d is the last voter: add another one first", c.id)
+	case rest-len(silent) <= rest/2 && !c.force:
+		return fmt.Errorf("without node %d the %d other voters have no majority that answers (silent: %s): bring those "+
+			"back, or remove them first", c.id, rest, strings.Join(silent, ", "))
+	}
+	err := s.admin().RemoveVoter(ctx, c.id, v.Directory)
+	if err == nil {
+		c.done = append(c.done, voterJSON{c.id, v.Directory, "removed"})
+	}
+	return err
+}
+
+func (c *voterChange) replace(ctx context.Context, s *session, q *clientlib.Quorum) error {
+	v, votes := c.voter(q)
+	switch {
+	case !votes:
+		return c.add(ctx, s, q)
+	case fetches(q, v) && len(c.observers(q)) == 0:
+		s.say("node %d is a voter with the directory that it has", c.id)
+		return nil
+	case fetches(q, v):
+		return notYet(fmt.Sprintf("voter %d still runs with the directory %s: stop that process, or give the other one "+
+			"another node.id", c.id, v.Directory))
+	}
+	_, endpoints, err := c.candidate(q)
+	if err == nil {
+		c.endpoints, err = endpoints, c.remove(ctx, s, q)
+	}
+	if err == nil {
+		err = notYet(fmt.Sprintf("the old directory of node %d is removed, and the new one not added: run this again", c.id))
+	}
+	return err
+}
