@@ -27,7 +27,7 @@ func (c *Client) Compare(ctx context.Context, r *Running, n *Node) []doctor.Find
 	if n.Config != nil {
 		out = append(out, r.directories(n)...)
 		out = append(out, r.number(n)...)
-		out = append(out, c.controllers(ctx, n)...)
+		out = append(out, c.controllers(ctx, r, n)...)
 		out = append(out, r.internalTopics(n)...)
 		out = append(out, r.listeners(n)...)
 		out = append(out, r.order(n)...)

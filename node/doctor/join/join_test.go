@@ -97,7 +97,11 @@ func TestTroubles(t *testing.T) {
 		"metadata": {func(w *world) { w.r.Levels["metadata.version"] = 99 }, "features", "metadata.version 99, and this release has", "downgrade --feature metadata.version="},
 		"feature":  {func(w *world) { w.r.Levels["queue.version"] = 1 }, "features", "queue.version 1, which this release lacks", "queue.version=0"},
 		"old":      {func(w *world) { w.r.Levels["metadata.version"] = 1 }, "features", "begins at", "upgrade --feature metadata.version="},
-		"dynamic":  {func(w *world) { w.r.Levels[kraftVersion] = 1 }, "quorum", "the quorum is dynamic", "mirror-maker"},
+		"dynamic": {func(w *world) { // a new broker that is told of nobody
+			w.r.Levels[kraftVersion], w.lines["node.id"] = 1, "4"
+			w.lines["process.roles"], w.lines["listeners"], w.meta = "broker", "PLAINTEXT://127.0.0.1:9094", ""
+			delete(w.lines, votersKey)
+		}, "quorum", "names none of its voters", serversKey + "=127.0.0.1:"},
 		"share": {func(w *world) { w.r.Levels["share.version"] = 1; w.r.Brokers[2].Groups = []Group{{"share", "workers"}} },
 			"groups", "share groups are in use (workers)", "downgrade --feature share.version=0"},
 		"streams": {func(w *world) { w.r.Levels["streams.version"] = 1; w.r.Brokers[0].Groups = []Group{{"streams", "app"}} },
@@ -172,8 +176,7 @@ func TestEveryRefusedKey(t *testing.T) {
 }
 
 // A controller that cannot be reached from here is named. What is only finalized is no trouble, and has
-// its advice. A broker alone finds the controllers where its configuration, made for a dynamic quorum,
-// names none.
+// its advice. A broker alone is told the controllers where its configuration names none.
 func TestBesideTroubles(t *testing.T) {
 	w := newWorld(t)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -202,5 +205,20 @@ func TestBesideTroubles(t *testing.T) {
 	w.lines["node.id"] = "3" // which is a controller of the quorum
 	if list := inTheWay(w.compare(t)); len(list) != 1 || !strings.Contains(list[0].Found, "no controller by process.roles") {
 		t.Errorf("it says %+v", list)
+	}
+}
+
+// A dynamic quorum is no obstacle: to a voter on its own directory, nor to a broker that names one.
+func TestDynamicQuorum(t *testing.T) {
+	w := newWorld(t)
+	w.r.Levels[kraftVersion] = 1
+	delete(w.lines, votersKey)
+	if list := inTheWay(w.compare(t)); len(list) > 0 {
+		t.Errorf("to a voter it says %+v", list)
+	}
+	w.lines["node.id"], w.lines["process.roles"], w.lines["listeners"], w.meta = "4", "broker", "PLAINTEXT://127.0.0.1:9094", ""
+	w.lines[serversKey] = w.r.Voters[1].Address
+	if list := inTheWay(w.compare(t)); len(list) > 0 {
+		t.Errorf("to a broker it says %+v", list)
 	}
 }

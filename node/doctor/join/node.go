@@ -28,8 +28,11 @@ type Dir struct {
 	Err             error
 }
 
-// votersKey names the controllers.
-const votersKey = "controller.quorum.voters"
+// The keys that name the controllers: of a static quorum, and of a dynamic one.
+const (
+	votersKey  = "controller.quorum.voters"
+	serversKey = "controller.quorum.bootstrap.servers"
+)
 
 // ReadNode reads the configuration. What serve would refuse is taken out, key by key, so that all of it
 // is told at once. An error is a mistake of another kind. data is the directory where log.dirs names none.

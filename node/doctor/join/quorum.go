@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strconv"
 	"strings"
 
 	"odradek/core/config"
+	"odradek/core/record"
 	"odradek/node/doctor"
 )
 
@@ -16,11 +18,11 @@ const behindMost = 10_000
 
 // quorumOf compares controller.quorum.voters with the voters that the quorum has.
 func (r *Running) quorumOf(ctx context.Context, n *Node) []doctor.Finding {
-	if r.Levels[kraftVersion] > 0 {
-		return []doctor.Finding{r.dynamic(n)}
-	}
 	if len(r.Voters) == 0 || n.Config == nil {
 		return nil // it is told why
+	}
+	if r.Levels[kraftVersion] > 0 || !n.Config.Quorum.Static && !n.Config.Controller {
+		return []doctor.Finding{r.found(ctx, n)}
 	}
 	set := "odradek serve … --set " + votersKey + "=" + r.voters()
 	origin := n.Given.Origin(votersKey)
@@ -28,7 +30,7 @@ func (r *Running) quorumOf(ctx context.Context, n *Node) []doctor.Finding {
 		if r.only(n) {
 			return []doctor.Finding{well("voters", "this node is the only one")}
 		}
-		return []doctor.Finding{wrong("voters", set, "%s is not set, and this release looks for the controllers there",
+		return []doctor.Finding{wrong("voters", set, "%s is not set, and the quorum is static: its voters stand there",
 			votersKey)}
 	}
 	here := n.Config.Quorum.Voters
@@ -47,16 +49,28 @@ func (r *Running) quorumOf(ctx context.Context, n *Node) []doctor.Finding {
 	return []doctor.Finding{well("voters", "%s, as in the quorum", r.voters())}
 }
 
-// dynamic tells of a quorum whose voters stand in its log. Only a node that is all of the cluster can
-// do without following them.
-func (r *Running) dynamic(n *Node) doctor.Finding {
-	if r.only(n) {
-		return well("quorum", "it is dynamic (kraft.version 1), and this node is all of it: no other controller can "+
-			"join it here")
+// found looks whether a node that takes the voters from the metadata log finds one of them.
+func (r *Running) found(ctx context.Context, n *Node) doctor.Finding {
+	kind := "dynamic (kraft.version 1)"
+	if r.Levels[kraftVersion] == 0 {
+		kind = "static"
 	}
-	return wrong("quorum", "connect-mirror-maker.sh mm2.properties    # copies topics and groups into a cluster of its "+
-		"own; or wait for a release that follows dynamic quorums", "the quorum is dynamic (kraft.version 1): its voters "+
-		"stand in the metadata log, and this release follows only those of %s. Kafka cannot take this back", votersKey)
+	named := n.Config.Quorum.Bootstrap
+	if n.Given.Origin(votersKey) != ofCluster {
+		named = slices.Concat(named, n.Config.Quorum.Voters)
+	}
+	var servers []string
+	for _, v := range r.Voters {
+		servers = append(servers, v.Address)
+		own := n.Config.Controller && v.ID == int32(n.Config.NodeID) && len(n.Dirs) > 0 && n.Dirs[0].Cluster != ""
+		if own || slices.ContainsFunc(named, func(at config.Voter) bool {
+			return at.Host != "" && (v.Address == "" || sameAddress(ctx, config.Address(at.Host, at.Port), v.Address))
+		}) {
+			return well("quorum", "it is %s, with the voters %s, and this node finds it", kind, r.voters())
+		}
+	}
+	return wrong("quorum", "odradek serve … --set "+serversKey+"="+strings.Join(servers, ","),
+		"the quorum is %s, and %s names none of its voters, %s", kind, serversKey, r.voters())
 }
 
 // only reports whether the cluster is one node, and this is it.
@@ -80,9 +94,19 @@ func sameAddress(ctx context.Context, a, b string) bool {
 	return slices.ContainsFunc(first, func(ip string) bool { return slices.Contains(second, ip) })
 }
 
-// controllers connects to each other controller that the configuration names.
-func (c *Client) controllers(ctx context.Context, n *Node) (out []doctor.Finding) {
-	for _, v := range n.Config.Quorum.Voters {
+// controllers connects to each other controller that this node is to reach.
+func (c *Client) controllers(ctx context.Context, r *Running, n *Node) (out []doctor.Finding) {
+	others := slices.Clone(n.Config.Quorum.Voters)
+	if r.Levels[kraftVersion] > 0 || !n.Config.Quorum.Static { // the configuration only says whom to ask first
+		others = nil
+		for _, v := range r.Voters {
+			host, text, _ := net.SplitHostPort(v.Address)
+			if port, err := strconv.ParseUint(text, 10, 16); err == nil {
+				others = append(others, config.Voter{ID: record.NodeID(v.ID), Host: host, Port: int32(port)})
+			}
+		}
+	}
+	for _, v := range others {
 		if v.ID == n.Config.NodeID {
 			continue
 		}
@@ -97,7 +121,7 @@ func (c *Client) controllers(ctx context.Context, n *Node) (out []doctor.Finding
 		}
 		_ = conn.Close()
 	}
-	if len(out) == 0 && len(n.Config.Quorum.Voters) > 1 {
+	if len(out) == 0 && len(others) > 1 {
 		out = append(out, well("controllers", "the others can be reached from here"))
 	}
 	return out
