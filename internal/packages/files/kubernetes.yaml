@@ -1,41 +1,54 @@
-# Three nodes on Kubernetes: kubectl apply -f kubernetes.yaml. Before that: give the cluster an id of its own (22 characters, see OPERATING.md), the image the name that it has in your
-# registry, and the disks their size. Clients within the cluster connect to odradek:9092.
+# Three controllers and three brokers on Kubernetes 1.31 or later: kubectl apply -f kubernetes.yaml. Before that: give the cluster an id of its own (22 characters, see OPERATING.md), the
+# image the name that it has in your registry, and the disks their size. Clients within the cluster connect to odradek-broker:9092.
+# The quorum follows kubectl scale statefulset odradek-controller --replicas=N: see VOTERS.md.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: odradek
+data:
+  CLUSTER_ID: 4L6g3nShT-eMCtK--X86sw
+  KAFKA_NODE_ID: hostname # the number at its end
+  KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
+  KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: odradek-controller-0.odradek-controller:9093,odradek-controller-1.odradek-controller:9093,odradek-controller-2.odradek-controller:9093
+  KAFKA_DEFAULT_REPLICATION_FACTOR: "3"
+  KAFKA_MIN_INSYNC_REPLICAS: "2"
+  KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: "3"
+---
 apiVersion: v1
 kind: Service
 metadata:
-  name: odradek
-  labels: {app: odradek}
+  name: odradek-controller
+  labels: {app: odradek-controller}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true # nodes have to find one another before they are ready
-  selector: {app: odradek}
+  selector: {app: odradek-controller}
   ports:
-    - {name: clients, port: 9092}
     - {name: controllers, port: 9093}
     - {name: admin, port: 9644}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: odradek
+  name: odradek-controller
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: {app: odradek}
+    matchLabels: {app: odradek-controller}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: odradek
+  name: odradek-controller
 spec:
-  serviceName: odradek
+  serviceName: odradek-controller
   replicas: 3
   podManagementPolicy: Parallel
   selector:
-    matchLabels: {app: odradek}
+    matchLabels: {app: odradek-controller}
   template:
     metadata:
-      labels: {app: odradek}
+      labels: {app: odradek-controller}
       annotations: {prometheus.io/scrape: "true", prometheus.io/port: "9644", prometheus.io/path: /metrics/detail}
     spec:
       terminationGracePeriodSeconds: 60
@@ -47,24 +60,101 @@ spec:
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
-                  matchLabels: {app: odradek}
+                  matchLabels: {app: odradek-controller}
       containers:
         - name: odradek
           image: odradek:VERSION
+          # Pod 0 begins the quorum, unless another one knows of it. Each pod makes itself a voter, and gives that up when it is told to stop.
+          args: [serve, --first-voter=0, --leave-quorum]
+          envFrom: [{configMapRef: {name: odradek}}]
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-            - {name: CLUSTER_ID, value: 4L6g3nShT-eMCtK--X86sw}
-            - {name: KAFKA_NODE_ID, value: hostname} # the number at its end: 0, 1, 2
-            - {name: KAFKA_CONTROLLER_QUORUM_VOTERS, value: "0@odradek-0.odradek:9093,1@odradek-1.odradek:9093,2@odradek-2.odradek:9093"}
-            - {name: KAFKA_CONTROLLER_LISTENER_NAMES, value: CONTROLLER}
-            - {name: KAFKA_LISTENERS, value: "PLAINTEXT://:9092,CONTROLLER://:9093"}
-            - {name: KAFKA_ADVERTISED_LISTENERS, value: "PLAINTEXT://$(POD).odradek:9092"}
-            - {name: KAFKA_DEFAULT_REPLICATION_FACTOR, value: "3"}
-            - {name: KAFKA_MIN_INSYNC_REPLICAS, value: "2"}
-            - {name: KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR, value: "3"}
+            - {name: KAFKA_PROCESS_ROLES, value: controller}
+            - {name: KAFKA_CONTROLLER_QUORUM_AUTO_JOIN_ENABLE, value: "true"}
+            - {name: KAFKA_LISTENERS, value: "CONTROLLER://:9093"}
+            - {name: KAFKA_ADVERTISED_LISTENERS, value: "CONTROLLER://$(POD).odradek-controller:9093"}
+          ports:
+            - {name: controllers, containerPort: 9093}
+            - {name: admin, containerPort: 9644}
+          readinessProbe: # ready when it follows a leader
+            httpGet: {path: /readyz, port: admin}
+            periodSeconds: 5
+          livenessProbe:
+            httpGet: {path: /livez, port: admin}
+            initialDelaySeconds: 10
+          resources:
+            requests: {cpu: 100m, memory: 128Mi}
+            limits: {memory: 512Mi}
+          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/odradek}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 2Gi}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: odradek-broker
+  labels: {app: odradek-broker}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true # nodes have to find one another before they are ready
+  selector: {app: odradek-broker}
+  ports:
+    - {name: clients, port: 9092}
+    - {name: admin, port: 9644}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: odradek-broker
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: odradek-broker}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: odradek-broker
+spec:
+  serviceName: odradek-broker
+  replicas: 3
+  ordinals: {start: 100} # brokers and controllers must not share a number
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels: {app: odradek-broker}
+  template:
+    metadata:
+      labels: {app: odradek-broker}
+      annotations: {prometheus.io/scrape: "true", prometheus.io/port: "9644", prometheus.io/path: /metrics/detail}
+    spec:
+      terminationGracePeriodSeconds: 60
+      securityContext: {runAsNonRoot: true, runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532}
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 1
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: {app: odradek-broker}
+      containers:
+        - name: odradek
+          image: odradek:VERSION
+          envFrom: [{configMapRef: {name: odradek}}]
+          env:
+            - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: KAFKA_PROCESS_ROLES, value: broker}
+            - {name: KAFKA_LISTENERS, value: "PLAINTEXT://:9092"}
+            - {name: KAFKA_ADVERTISED_LISTENERS, value: "PLAINTEXT://$(POD).odradek-broker:9092"}
           ports:
             - {name: clients, containerPort: 9092}
-            - {name: controllers, containerPort: 9093}
             - {name: admin, containerPort: 9644}
           readinessProbe: # ready when its replicas are in sync again: an update goes on to the next node then
             httpGet: {path: /readyz, port: admin}

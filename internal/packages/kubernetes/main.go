@@ -20,7 +20,7 @@ func main() {
 }
 
 var types = map[string]func() any{"Service": func() any { return new(core.Service) }, "PodDisruptionBudget": func() any { return new(policy.PodDisruptionBudget) },
-	"StatefulSet": func() any { return new(apps.StatefulSet) }}
+	"StatefulSet": func() any { return new(apps.StatefulSet) }, "ConfigMap": func() any { return new(core.ConfigMap) }}
 
 func check(path string) error {
 	text, err := os.ReadFile(path)

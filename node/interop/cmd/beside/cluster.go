@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/core/record"
 	"odradek/node/interop/brokers"
 	"odradek/node/process"
 )
@@ -33,6 +34,7 @@ type cluster struct {
 	members []*member
 	guard   *guard      // nil: nobody logs in
 	client  *kgo.Client // may do everything; it looks, and is no part of the load
+	initial []string    // what kafka-storage is told of the voters of the node that it formats
 	waited  string      // what was missing last until all was in sync
 }
 
@@ -46,6 +48,7 @@ func (c *cluster) formats(class string, args ...string) *exec.Cmd {
 	if c.release != "" {
 		args = append(args, "--release-version", c.release)
 	}
+	args = append(args, c.initial...)
 	return c.kafka(class, args...)
 }
 
@@ -102,12 +105,28 @@ func (c *cluster) format() error {
 			"transaction.state.log.min.isr=2", "offsets.topic.num.partitions=3", "transaction.state.log.num.partitions=3",
 			"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
 		}, c.guard.settings(m, between[i].Clients))
+		if c.dynamic {
+			settings = append(settings, c.dynamically(m, voters)...)
+		}
 		if m.config, err = process.FormatKafka(c.formats, filepath.Join(c.dir, fmt.Sprintf("n%d", p.ID)), p, voters, settings...); err != nil {
 			return err
 		}
 		c.members = append(c.members, m)
 	}
 	return nil
+}
+
+// dynamically has a node formatted for a dynamic quorum, and returns its settings for that.
+func (c *cluster) dynamically(m *member, voters []process.Place) []string {
+	var initial, servers []string
+	for _, v := range voters {
+		initial = append(initial, fmt.Sprintf("%d@%s:%v", v.ID, v.Controllers, record.UUID{0: 7, 15: byte(v.ID)}))
+		servers = append(servers, v.Controllers)
+	}
+	if c.initial = nil; m.serves("controller") {
+		c.initial = []string{"--initial-controllers", strings.Join(initial, ",")}
+	}
+	return []string{"controller.quorum.voters=", "controller.quorum.bootstrap.servers=" + strings.Join(servers, ",")}
 }
 
 // brokers are the members that clients talk to.

@@ -30,6 +30,8 @@ type plan struct {
 	dir                 string
 	binary              string
 	classpath, versions string // of clients and tools, and of Kafka's nodes
+	story, example      string // of a quorum whose voters change, and the example for Kubernetes
+	dynamic             bool
 	release             string // that the cluster is formatted for
 }
 
@@ -45,6 +47,9 @@ func main() {
 	flag.StringVar(&p.dir, "dir", "", "where the cluster lives, and stays; nothing: a temporary directory")
 	flag.StringVar(&p.versions, "of", "", "the file with the class path of Kafka's nodes, if that is another version's")
 	flag.StringVar(&p.release, "release", "", "the release whose metadata the cluster has; nothing: the newest that its Kafka knows")
+	flag.BoolVar(&p.dynamic, "dynamic", false, "the quorum is formatted with --initial-controllers")
+	flag.StringVar(&p.story, "story", "", "instead of a roll, what happens to the voters: see scripts/voters-check")
+	flag.StringVar(&p.example, "example", "", "the kubernetes.yaml of a story")
 	flag.Parse()
 	if flag.NArg() != 2 || p.nodes < 0 || p.nodes > 6 {
 		fmt.Fprintln(os.Stderr, "usage: beside [options] BINARY CLASSPATH-FILE")
@@ -82,6 +87,9 @@ func run(ctx context.Context, p plan) (err error) {
 				fmt.Fprintln(os.Stderr, "kept:", p.dir)
 			}
 		}()
+	}
+	if p.story != "" {
+		return tell(ctx, p)
 	}
 	c, err := startKafka(ctx, p)
 	defer c.end()

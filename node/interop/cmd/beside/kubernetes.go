@@ -1,0 +1,132 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+)
+
+// statefulSet is what the example for Kubernetes says of the pods of one.
+type statefulSet struct {
+	name  string
+	first int // ordinal
+	args  []string
+	env   []string // NAME=value
+	grace time.Duration
+}
+
+// The example is read by its lines; scripts/package-check reads it as Kubernetes does.
+var (
+	sharedLine = regexp.MustCompile(`(?m)^  ([A-Z_]+): "?([^"\s]+)`)
+	envLine    = regexp.MustCompile(`(?m)^ +- \{name: ([A-Z_]+), value: "?([^"}]+)"?\}`)
+	podAddress = regexp.MustCompile(`odradek-\w+-(\d+)\.odradek-\w+:(\d+)`)
+)
+
+// readExample returns the StatefulSets of the example by name.
+func readExample(path string) (map[string]*statefulSet, error) {
+	text, err := os.ReadFile(path)
+	sets := map[string]*statefulSet{}
+	var shared []string
+	for doc := range strings.SplitSeq(string(text), "\n---\n") {
+		field := func(pattern string) string {
+			return append(regexp.MustCompile(pattern).FindStringSubmatch(doc), "", "")[1]
+		}
+		switch field(`(?m)^kind: (\w+)`) {
+		case "ConfigMap":
+			for _, m := range sharedLine.FindAllStringSubmatch(doc, -1) {
+				shared = append(shared, m[1]+"="+m[2])
+			}
+		case "StatefulSet":
+			s := &statefulSet{name: field(`serviceName: (\S+)`), args: []string{"serve"}, env: append([]string{}, shared...)}
+			s.first, _ = strconv.Atoi(field(`ordinals: \{start: (\d+)`))
+			s.grace, _ = time.ParseDuration(field(`terminationGracePeriodSeconds: (\d+)`) + "s")
+			if args := field(`args: \[(.*)\]`); args != "" {
+				s.args = strings.Split(args, ", ")
+			}
+			for _, m := range envLine.FindAllStringSubmatch(doc, -1) {
+				s.env = append(s.env, m[1]+"="+m[2])
+			}
+			sets[s.name] = s
+		}
+	}
+	return sets, err
+}
+
+// pod starts the process of a pod. Only its name, its addresses and its volume are this machine's.
+func (q *quorum) pod(s *statefulSet, ordinal int) error {
+	m := q.all[ordinal]
+	line := exec.Command(q.binary, s.args...)
+	line.Env = []string{"KAFKA_LOG_DIRS=" + q.data(ordinal), "KAFKA_ADMIN_LISTENER=" + m.place.Admin}
+	own := strings.NewReplacer("$(POD)", fmt.Sprintf("%s-%d", s.name, ordinal), "=hostname", fmt.Sprint("=", ordinal),
+		"://:9093", "://"+m.place.Controllers, "://:9092", "://"+m.place.Clients)
+	for _, variable := range s.env {
+		line.Env = append(line.Env, podAddress.ReplaceAllStringFunc(own.Replace(variable), func(address string) string {
+			parts := podAddress.FindStringSubmatch(address)
+			id, _ := strconv.Atoi(parts[1])
+			return map[string]string{"9092": q.all[id].place.Clients, "9093": q.all[id].place.Controllers}[parts[2]]
+		}))
+	}
+	return q.run(m, line)
+}
+
+// scale does what a StatefulSet with the policy Parallel does: it starts all pods that are missing
+// and waits for their readiness probes, or sends SIGTERM to all that are too many.
+func (q *quorum) scale(ctx context.Context, s *statefulSet, from, to int) error {
+	for i := from; i < to; i++ {
+		if err := q.pod(s, s.first+i); err != nil {
+			return err
+		}
+	}
+	errs := make([]error, max(from, to))
+	var all sync.WaitGroup
+	for i := from; i < to; i++ {
+		m := q.all[s.first+i]
+		all.Go(func() { errs[i] = m.Await(ctx, healTime, m.place.Ready) })
+	}
+	for i := to; i < from; i++ {
+		m := q.gone(s.first + i)
+		all.Go(func() { errs[i] = m.Stop(s.grace) })
+	}
+	all.Wait()
+	return errors.Join(errs...)
+}
+
+// scales has the controllers of the example go from one to three and five and back; or it has three
+// begin at once, of which the first loses its volume.
+func (q *quorum) scales(ctx context.Context, loses bool) error {
+	sets, err := readExample(q.example)
+	controllers, brokers := sets["odradek-controller"], sets["odradek-broker"]
+	if err != nil || controllers == nil || brokers == nil {
+		return fmt.Errorf("%s does not have both StatefulSets: %v", q.example, err)
+	}
+	replicas, ordinals := 0, []int{0, 1, 2, 3, 4}
+	scaled := func(to int) step {
+		return step{fmt.Sprint("kubectl scale --replicas=", to), func() error {
+			from := replicas
+			replicas = to
+			return q.scale(ctx, controllers, from, to)
+		}, ordinals[:to]}
+	}
+	applied := func(n int) step {
+		return step{fmt.Sprint("kubectl apply, with replicas: ", n), inTurn(scaled(n).do,
+			func() error { return q.scale(ctx, brokers, 0, 3) }, func() error { return q.load(ctx) }), ordinals[:n]}
+	}
+	if loses {
+		return q.take(ctx, new(int), applied(3), step{"pod 0 loses its volume", inTurn(func() error { return q.loseDisk(0) },
+			func() error { return q.scale(ctx, controllers, 0, 1) }), ordinals[:3]})
+	}
+	restart := step{"kubectl rollout restart", func() (err error) {
+		for i := 2; i >= 0 && err == nil; i-- {
+			err = errors.Join(q.scale(ctx, controllers, i+1, i), q.scale(ctx, controllers, i, i+1))
+		}
+		return err
+	}, ordinals[:3]}
+	return q.take(ctx, new(int), applied(1), scaled(3), scaled(5), scaled(3), restart, scaled(1), scaled(5), scaled(1))
+}
