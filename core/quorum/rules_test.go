@@ -65,7 +65,9 @@ func TestObserversDoNotStand(t *testing.T) {
 		}
 	}
 	var f Facts
-	q.Vote(1, 7, machine(t, 3, follows).voteRequest(9, 5, false).(*kmsg.VoteRequest), &f)
+	req := machine(t, 3, follows).voteRequest(1, 5, false).(*kmsg.VoteRequest)
+	req.VoterID = 9
+	q.Vote(1, 7, req, &f)
 	if r := f.Replies[0].Body.(*kmsg.VoteResponse); r.ErrorCode == 0 {
 		t.Error("an observer votes")
 	}

@@ -64,8 +64,13 @@ func (q *Quorum) checkTold(n *quorumNode, ev *contract.Event, epoch record.Epoch
 		return
 	}
 	if told := record.Offset(p.HighWatermark); told < knew {
-		q.broken(q.rule("Q9", "V4"), "node %d, which leads in epoch %d, tells %s the high watermark %d, and that "+
-			"one knows %d", p.CurrentLeader.LeaderID, epoch, n.Name, told, knew)
+		found := fmt.Sprintf("node %d, which leads in epoch %d, tells %s the high watermark %d, and that one knows %d",
+			p.CurrentLeader.LeaderID, epoch, n.Name, told, knew)
+		if q.changing != nil {
+			q.broken("V4", "%s", found)
+		} else {
+			q.broken("Q9", "%s", found)
+		}
 	}
 }
 
