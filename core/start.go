@@ -66,6 +66,7 @@ func (c *Core) ready() {
 		c.joining.ComparePartitions()
 	}
 	c.replica.StartCheckpoints()
+	c.metadata.TellVoters()
 	c.metadata.ArmSnapshot()
 	c.metadata.DeleteOld()
 	c.metadata.MaybeSnapshot(false)

@@ -52,7 +52,7 @@ const (
 	evSettled                   // network and disk become what the seed has drawn
 	evProgram                   // who: program: something may be due
 	evDeposed                   // a leader stays cut off, or comes back
-	evVoters                    // who: an operator of the voters; n: 1 if the leader is to fall
+	evVoters                    // who: an operator of the voters; n: what for
 	evSwap                      // life: the next step of a compacted file to its place
 )
 

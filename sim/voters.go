@@ -70,6 +70,9 @@ func (w *World) beginVoting() {
 	for i := range 2 {
 		c.operators = append(c.operators, newVoterOperator(c, int32(i)))
 	}
+	if c.opt.Away > 0 {
+		w.after(c.opt.Away, event{kind: evVoters, n: goesAway})
+	}
 }
 
 // formatted returns a new disk as a first start leaves it, with one file beside its metadata log.
@@ -212,16 +215,16 @@ func (c *voting) canElect() bool {
 const electsBound = 40 * Second
 
 // heal begins the end. In every second world as many controllers stay cut off as the quorum can do
-// without, and disks that are out stay out.
+// without, and disks that are out stay out. Who was away for long comes back to that.
 func (c *voting) heal() {
 	c.since = c.w.now
-	if c.rng.IntN(2) == 0 {
+	if c.rng.IntN(2) == 0 && c.opt.Away == 0 {
 		return
 	}
 	voters, first := c.w.voters(), c.rng.IntN(len(c.w.nodes))
 	for k := range voters {
 		n := voters[(first+k)%len(voters)]
-		if c.apart = append(c.apart, n); !c.canElect() {
+		if c.apart = append(c.apart, n); !c.canElect() || c.opt.Away > 0 && n.id == 0 {
 			c.apart = c.apart[:len(c.apart)-1]
 			continue
 		}

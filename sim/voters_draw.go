@@ -15,6 +15,7 @@ type VoterOptions struct {
 	AutoJoin bool
 	Leaves   bool // a controller that stops in order leaves the quorum
 	Changes  int  // that each operator asks for in the time of faults
+	Away     Time // from then on one of the first voters is cut off, until faults stop; 0: none is
 	Aimed    int  // in percent: how often the leader falls just when it changes the voters
 }
 
@@ -22,8 +23,8 @@ func (o *VoterOptions) lines() []string {
 	if o.First == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("voters first=%d static=%t raised=%t asks=%t auto-join=%t leaves=%t changes=%d aimed=%d",
-		o.First, o.Static, o.Raised, o.Asks, o.AutoJoin, o.Leaves, o.Changes, o.Aimed)}
+	return []string{fmt.Sprintf("voters first=%d static=%t raised=%t asks=%t auto-join=%t leaves=%t changes=%d aimed=%d "+
+		"away=%s", o.First, o.Static, o.Raised, o.Asks, o.AutoJoin, o.Leaves, o.Changes, o.Aimed, o.Away)}
 }
 
 // forVoters draws what concerns voters that change: the options, + 1 the disks, + 2 on the operators.
@@ -41,8 +42,11 @@ func drawVoters(seed uint64, p Profile) Options {
 	if v.Static && !v.Raised {
 		v.First = 3
 	}
+	if v.First == 3 && rng.IntN(3) == 0 {
+		v.Away, v.Changes = Time(between(&rng, 300, 2000))*Millisecond, 100
+	}
 	o.Voters = v
-	for range pick(&rng, 3, 3, 4, 4, 5) {
+	for range pick(&rng, 3, 4, 4, 5, 5) {
 		o.Nodes = append(o.Nodes, NodeOptions{Voter: true, SkewMs: int64(between(&rng, -30_000, 30_000))})
 	}
 	if at := rng.IntN(2 * len(o.Nodes)); at < len(o.Nodes) && (!v.Static || v.Raised) {

@@ -81,7 +81,7 @@ func (a *voterOperator) poll(now Time) kmsg.Request {
 	a.seen = a.w.quorum.Changed()
 	if a.rng.IntN(100) < a.opt.Aimed {
 		a.w.after(Time(a.rng.N(uint64(6*a.w.opt.Network.Usual)+uint64(4*a.w.opt.Disk.Usual))),
-			event{kind: evVoters, who: a.id, n: 1})
+			event{kind: evVoters, who: a.id, n: leaderFalls})
 	}
 	n := nodes[a.rng.IntN(len(nodes))]
 	a.voter = a.disks[n.id][0].Voter
@@ -166,11 +166,22 @@ func (a *voterOperator) deadline(now Time) (Time, bool) { return a.again, a.agai
 
 func (a *voterOperator) unfinished() string { return "" }
 
-// handle lets an event of an operator happen.
+// What an evVoters is for.
+const (
+	operatorWakes uint64 = iota
+	leaderFalls
+	goesAway
+)
+
+// handle lets one happen.
 func (c *voting) handle(e *event) {
-	if a := c.operators[e.who]; e.n == 0 {
-		a.wake()
-	} else {
-		a.fells()
+	switch w := c.w; {
+	case e.n == operatorWakes:
+		c.operators[e.who].wake()
+	case e.n == leaderFalls:
+		c.operators[e.who].fells()
+	case w.phase == phaseSafety:
+		w.isolate(w.nodes[0], w.opt.Safety-w.now)
+		w.struck(isolateNode, w.nodes[0].name)
 	}
 }

@@ -19,10 +19,12 @@ import (
 )
 
 const (
-	// fetchesWithin is how long before the leader's own time a replica has fetched that counts as
-	// running. Fetches wait half a second at most.
-	fetchesWithin = 2000
-	voterLook     = 200 * time.Millisecond
+	// fetchWaitMs is how long a leader keeps a fetch waiting. At its end it counts as a sign of life,
+	// also of a node that has died meanwhile.
+	fetchWaitMs = 500
+	// silentMs is how long a replica that runs is not heard of at most.
+	silentMs  = 2000
+	voterLook = 200 * time.Millisecond
 )
 
 // voterChange is what is asked for one node.
@@ -33,6 +35,8 @@ type voterChange struct {
 	force     bool
 	endpoints []clientlib.ControllerEndpoint // that the voter had, before its directory was removed
 	done      []voterJSON
+	epoch     int32 // of the leader that is watched
+	since     int64 // by its clock: who fetches from then on has run since the command began
 }
 
 type voterJSON struct {
@@ -126,6 +130,9 @@ func (c *voterChange) carryOut(ctx context.Context, s *session, step voterStep) 
 				"upgrade kraft.version=1 lets them change. A static voter with an empty disk starts with serve --replace")
 		}
 		if err == nil {
+			err = c.watch(&q)
+		}
+		if err == nil {
 			err = step(c, ctx, s, &q)
 		}
 		switch {
@@ -158,19 +165,36 @@ func (c *voterChange) voter(q *clientlib.Quorum) (clientlib.QuorumReplica, bool)
 	return clientlib.QuorumReplica{}, false
 }
 
-// fetches reports whether a replica has fetched just now, by the leader's clock.
-func fetches(q *clientlib.Quorum, r clientlib.QuorumReplica) bool {
-	now := r.LastFetch
-	for _, other := range slices.Concat(q.Voters, q.Observers) {
-		now = max(now, other.LastFetch)
+// leaderTime is the leader's clock: it has always just fetched.
+func leaderTime(q *clientlib.Quorum) (now int64) {
+	for _, r := range slices.Concat(q.Voters, q.Observers) {
+		now = max(now, r.LastFetch)
 	}
-	return r.LastFetch >= 0 && now-r.LastFetch <= fetchesWithin
+	return now
+}
+
+// fetches reports whether a replica runs.
+func (c *voterChange) fetches(q *clientlib.Quorum, r clientlib.QuorumReplica) bool {
+	return r.LastFetch >= max(c.since, leaderTime(q)-silentMs)
+}
+
+// watch waits until it is known of each voter whether it runs: one that was killed a moment ago
+// looks like the others.
+func (c *voterChange) watch(q *clientlib.Quorum) error {
+	if c.epoch != q.Epoch {
+		c.epoch, c.since = q.Epoch, leaderTime(q)+fetchWaitMs+1
+	}
+	silent := func(r clientlib.QuorumReplica) bool { return !c.fetches(q, r) }
+	if leaderTime(q) < c.since+silentMs && slices.ContainsFunc(q.Voters, silent) {
+		return notYet("the time is up before it is known which voters run: give a longer --timeout")
+	}
+	return nil
 }
 
 // observers returns the directories with which the node follows, and does not vote.
 func (c *voterChange) observers(q *clientlib.Quorum) (directories []string) {
 	for _, r := range q.Observers {
-		if r.ID == c.id && r.Directory != "" && fetches(q, r) && (c.directory == "" || c.directory == r.Directory) {
+		if r.ID == c.id && r.Directory != "" && c.fetches(q, r) && (c.directory == "" || c.directory == r.Directory) {
 			directories = append(directories, r.Directory)
 		}
 	}
@@ -202,7 +226,7 @@ func (c *voterChange) candidate(q *clientlib.Quorum) (string, []clientlib.Contro
 
 func (c *voterChange) add(ctx context.Context, s *session, q *clientlib.Quorum) error {
 	if v, votes := c.voter(q); votes {
-		if others := c.observers(q); len(others) > 0 && !fetches(q, v) {
+		if others := c.observers(q); len(others) > 0 && !c.fetches(q, v) {
 			return fmt.Errorf("node %d is a voter with the directory %s, and runs with %s: if the first is lost, odradek "+
 				"quorum replace %d", c.id, v.Directory, others[0], c.id)
 		}
@@ -227,7 +251,7 @@ func (c *voterChange) remove(ctx context.Context, s *session, q *clientlib.Quoru
 	}
 	var silent []string
 	for _, r := range q.Voters {
-		if r.ID != c.id && !fetches(q, r) {
+		if r.ID != c.id && !c.fetches(q, r) {
 			silent = append(silent, strconv.Itoa(int(r.ID)))
 		}
 	}
@@ -250,10 +274,10 @@ func (c *voterChange) replace(ctx context.Context, s *session, q *clientlib.Quor
 	switch {
 	case !votes:
 		return c.add(ctx, s, q)
-	case fetches(q, v) && len(c.observers(q)) == 0:
+	case c.fetches(q, v) && len(c.observers(q)) == 0:
 		s.say("node %d is a voter with the directory that it has", c.id)
 		return nil
-	case fetches(q, v):
+	case c.fetches(q, v):
 		return notYet(fmt.Sprintf("voter %d still runs with the directory %s: stop that process, or give the other one "+
 			"another node.id", c.id, v.Directory))
 	}

@@ -132,12 +132,12 @@ func (l *Log) carryOutMembership(f *quorum.Facts) {
 	} else if f.Left {
 		l.Note(contract.NoteStaysVoter, env.Text("reason", f.Stays))
 	}
-	l.tellVoters()
+	l.TellVoters()
 }
 
-// tellVoters names the voters of a dynamic quorum when they are others than operators have heard,
+// TellVoters names the voters of a dynamic quorum when they are others than operators have heard,
 // in the form of --initial-controllers.
-func (l *Log) tellVoters() {
+func (l *Log) TellVoters() {
 	voters := l.Quorum.Voters()
 	if l.Stage != env.StageReady || l.Quorum.KRaftVersion() == 0 || len(voters) == 0 || l.toldVoters == &voters[0] {
 		return

@@ -209,15 +209,15 @@ func (q *Quorum) hasVotedFor(id record.NodeID, directory record.UUID) bool {
 	return q.voted == id && (q.votedFor.IsZero() || q.votedFor == directory)
 }
 
-// byConfiguration reports whether both sides of a request go by static voters. Who has them from
-// its log names the directory of the one that it asks.
+// byConfiguration reports whether a request is of a static voter, to a node that knows who votes.
+// Who has the voters from its log names the directory of the one that it asks.
 func (q *Quorum) byConfiguration(directory record.UUID) bool {
-	return q.loaded && q.set().level == 0 && len(q.set().ids) > 0 && directory.IsZero()
+	return q.loaded && len(q.set().ids) > 0 && directory.IsZero()
 }
 
 // stranger reports whether a node that asks for votes, or says that it leads, cannot be a voter.
 func (q *Quorum) stranger(id record.NodeID, directory record.UUID) bool {
-	return id < 0 || q.byConfiguration(directory) && !q.static(id)
+	return id < 0 || q.byConfiguration(directory) && q.set().find(id) == nil
 }
 
 // otherDisk reports whether a request is meant for a disk that this node does not have.
@@ -308,7 +308,7 @@ func (q *Quorum) checkRequest(cluster *string, voter int32, version int16, direc
 		return errcode.InconsistentClusterID
 	case version >= 1 && voter >= 0 && record.NodeID(voter) != q.cfg.Self:
 		return errcode.InvalidVoterKey
-	case q.cfg.BrokerOnly || q.byConfiguration(directory) && !q.voter:
+	case q.cfg.BrokerOnly || q.byConfiguration(directory) && q.set().level == 0 && !q.voter:
 		return errcode.InconsistentVoterSet
 	}
 	return errcode.None
@@ -376,7 +376,7 @@ func (q *Quorum) EndEpoch(now int64, token uint64, req *kmsg.EndQuorumEpochReque
 	epoch, leader := record.Epoch(p.LeaderEpoch), record.NodeID(p.LeaderID)
 	if epoch < q.epoch {
 		out.ErrorCode = int16(errcode.FencedLeaderEpoch)
-	} else if !q.stranger(leader, record.UUID{}) && leader != q.cfg.Self {
+	} else if (leader == q.leader || !q.stranger(leader, record.UUID{})) && leader != q.cfg.Self {
 		q.observe(now, epoch, leader, Address{}, f)
 		if q.role == Follower && q.leader == leader && q.epoch == epoch {
 			q.pull.heard = false // it hears no more of it

@@ -118,15 +118,23 @@ func (c *cluster) format() error {
 
 // dynamically has a node formatted for a dynamic quorum, and returns its settings for that.
 func (c *cluster) dynamically(m *member, voters []process.Place) []string {
-	var initial, servers []string
+	var servers []string
 	for _, v := range voters {
-		initial = append(initial, fmt.Sprintf("%d@%s:%v", v.ID, v.Controllers, record.UUID{0: 7, 15: byte(v.ID)}))
 		servers = append(servers, v.Controllers)
 	}
 	if c.initial = nil; m.serves("controller") {
-		c.initial = []string{"--initial-controllers", strings.Join(initial, ",")}
+		c.initial = initialControllers(voters)
 	}
 	return []string{"controller.quorum.voters=", "controller.quorum.bootstrap.servers=" + strings.Join(servers, ",")}
+}
+
+// initialControllers is the flag that names the first voters of a dynamic quorum.
+func initialControllers(voters []process.Place) []string {
+	var list []string
+	for _, v := range voters {
+		list = append(list, fmt.Sprintf("%d@%s:%v", v.ID, v.Controllers, record.UUID{0: 7, 15: byte(v.ID)}))
+	}
+	return []string{"--initial-controllers", strings.Join(list, ",")}
 }
 
 // brokers are the members that clients talk to.

@@ -33,14 +33,16 @@ const firstBroker = 100
 
 // stories are what may happen to a quorum.
 var stories = map[string]func(*quorum, context.Context) error{
-	"ours":        func(q *quorum, ctx context.Context) error { return q.grows(ctx) },
-	"kafka-first": func(q *quorum, ctx context.Context) error { return q.grows(ctx, 1, 4, firstBroker) },
-	"ours-first":  func(q *quorum, ctx context.Context) error { return q.grows(ctx, 2, 5, firstBroker) },
-	"formats":     (*quorum).formats,
-	"static":      func(q *quorum, ctx context.Context) error { return q.raised(ctx) },
-	"static-mix":  func(q *quorum, ctx context.Context) error { return q.raised(ctx, 3) },
-	"kubernetes":  func(q *quorum, ctx context.Context) error { return q.scales(ctx, false) },
-	"lost-volume": func(q *quorum, ctx context.Context) error { return q.scales(ctx, true) },
+	"ours":          func(q *quorum, ctx context.Context) error { return q.grows(ctx) },
+	"kafka-first":   func(q *quorum, ctx context.Context) error { return q.grows(ctx, 1, 4, firstBroker) },
+	"ours-first":    func(q *quorum, ctx context.Context) error { return q.grows(ctx, 2, 5, firstBroker) },
+	"formats":       (*quorum).formats,
+	"static":        func(q *quorum, ctx context.Context) error { return q.raised(ctx) },
+	"static-mix":    func(q *quorum, ctx context.Context) error { return q.raised(ctx, 3) },
+	"lost-majority": (*quorum).losesMajority,
+	"elections":     (*quorum).elects,
+	"kubernetes":    func(q *quorum, ctx context.Context) error { return q.scales(ctx, false) },
+	"lost-volume":   func(q *quorum, ctx context.Context) error { return q.scales(ctx, true) },
 }
 
 // tell has a story happen, and checks what is left of the load.

@@ -6,10 +6,13 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
-	"odradek/core/record"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/node/process"
 )
 
 // step is something that is done to a quorum, and the voters that it leaves.
@@ -120,14 +123,75 @@ func (q *quorum) described(voters ...int) error {
 	return err
 }
 
+// initially is the flag that names the first voters.
+func (q *quorum) initially(ids ...int) []string {
+	var places []process.Place
+	for _, id := range ids {
+		places = append(places, q.all[id].place)
+	}
+	return initialControllers(places)
+}
+
+// begin is the step by which several voters begin a quorum.
+func (q *quorum) begin(ctx context.Context, ids ...int) step {
+	return step{"voters begin, with --initial-controllers", func() error {
+		err := q.configure(q.servers(0, 1, 2, 3, 4, 5))
+		for _, id := range ids {
+			err = errors.Join(err, q.start(id, q.initially(ids...)...))
+		}
+		return errors.Join(err, q.startBrokers(ctx))
+	}, ids}
+}
+
+// losesMajority does what the manual says when two disks of three are gone.
+func (q *quorum) losesMajority(ctx context.Context) error {
+	return q.take(ctx, new(int), q.begin(ctx, 1, 2, 3),
+		step{"two disks are lost: --initial-controllers, quorum replace", func() error {
+			said := regexp.MustCompile(`msg=voters voters=(\S+)`).FindAllStringSubmatch(q.all[3].Said(), -1)
+			if len(said) == 0 {
+				return fmt.Errorf("node 3 has not named the voters:\n%s", q.all[3].Tail())
+			}
+			return inTurn(func() error { return errors.Join(q.loseDisk(1), q.loseDisk(2)) },
+				q.starts(1, "--initial-controllers", said[len(said)-1][1]), q.starts(2), q.types("quorum", "replace", "2"))()
+		}, []int{1, 2, 3}})
+}
+
+// elects compares how long elections take among five voters that have never changed, and among
+// five that have.
+func (q *quorum) elects(ctx context.Context) error {
+	var leader int
+	var medians []time.Duration
+	for _, s := range []step{q.begin(ctx, 1, 2, 3, 4, 5), {"one voter is added, one removed",
+		inTurn(q.joins(ctx, 0, false), q.types("quorum", "remove", "5"), q.stops(5)), []int{0, 1, 2, 3, 4}}} {
+		if err := q.take(ctx, &leader, s); err != nil {
+			return err
+		}
+		var took []time.Duration
+		for range 15 {
+			begun, killed := time.Now(), leader
+			if err := q.take(ctx, &leader, step{"the leader is killed", func() error {
+				err := q.gone(killed).Kill()
+				_, none := q.await(ctx, "another one leads", func(p *kmsg.DescribeQuorumResponseTopicPartition) bool {
+					return int(p.LeaderID) != killed
+				})
+				took = append(took, time.Since(begun))
+				return errors.Join(err, none, q.start(killed))
+			}, s.voters}); err != nil {
+				return err
+			}
+		}
+		slices.Sort(took)
+		medians = append(medians, took[len(took)/2])
+	}
+	fmt.Printf("until a broker hears of the next leader, median of 15: %.2f s, after a change %.2f s, ratio %.2f\n",
+		medians[0].Seconds(), medians[1].Seconds(), medians[1].Seconds()/medians[0].Seconds())
+	return nil
+}
+
 // formats has nodes of each make begin on what the other has formatted: one with --standalone,
 // three with --initial-controllers.
 func (q *quorum) formats(ctx context.Context) error {
-	var initial []string
-	for id := 1; id <= 3; id++ {
-		initial = append(initial, fmt.Sprintf("%d@%s:%v", id, q.all[id].place.Controllers, record.UUID{0: 7, 15: byte(id)}))
-	}
-	several := []string{"--initial-controllers", strings.Join(initial, ",")}
+	several := q.initially(1, 2, 3)
 	for i, c := range []struct {
 		byKafka bool
 		how     []string

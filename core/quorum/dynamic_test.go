@@ -1,0 +1,179 @@
+package quorum
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
+	"odradek/core/image"
+	"odradek/core/prng"
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+// disk is the directory that a node of these tests has.
+func disk(id record.NodeID) record.UUID { return record.UUID{1, byte(id)} }
+
+func voter(id record.NodeID) image.Voter {
+	return image.Voter{ID: id, DirectoryID: disk(id), Max: 1,
+		Endpoints: []image.VoterEndpoint{{Name: "C", Host: fmt.Sprint("h", id), Port: 9093}}}
+}
+
+func votersOf(ids ...record.NodeID) []image.Control {
+	set := new(image.Voters)
+	for _, id := range ids {
+		set.Voters = append(set.Voters, voter(id))
+	}
+	return []image.Control{&image.KRaftVersion{Level: 1}, set}
+}
+
+func configOf(self record.NodeID) Config {
+	return Config{Self: self, Directory: disk(self), Listener: "C", Endpoints: voter(self).Endpoints, ClusterID: "c",
+		ElectionMs: 100, FetchMs: 200, BackoffMs: 50, RetryMs: 5, MaxBytes: 1 << 20, Limits: stream.RollLimits{Bytes: 1 << 20}}
+}
+
+// driven is a machine whose disk is done at once.
+type driven struct {
+	*Quorum
+	t   *testing.T
+	now int64
+}
+
+// dynamic boots a node that followed node 2 in epoch 4, on a log of 9 offsets that names voters at
+// offset 2.
+func dynamic(t *testing.T, cfg Config, ids ...record.NodeID) *driven {
+	t.Helper()
+	log := stream.NewLog(stream.Metadata, 0, 0, 9, 9, []stream.Segment{{}}, []stream.EpochStart{{Epoch: 4}})
+	d := booted(t, cfg, log, []byte(follows))
+	d.Take(2, votersOf(ids...))
+	d.do(func(f *Facts) { d.Loaded(0, f) })
+	return d
+}
+
+func booted(t *testing.T, cfg Config, log stream.Log, state []byte) *driven {
+	t.Helper()
+	var f Facts
+	q, err := Boot(cfg, log, state, record.NoEpoch, prng.FromNumber(1, 1), 0, &f)
+	if err != nil {
+		t.Fatal(err)
+	}
+	q.Stored(0, f.Version, &f)
+	return &driven{Quorum: q, t: t}
+}
+
+func emptyLog() stream.Log { return stream.NewLog(stream.Metadata, 0, 0, 0, 0, nil, nil) }
+
+// do carries out what the machine wants of its disk, and returns all facts.
+func (d *driven) do(something func(*Facts)) *Facts {
+	f := new(Facts)
+	if something(f); f.Write != nil {
+		d.write(f.Write, f)
+	}
+	if f.Store != nil {
+		d.Stored(d.now, f.Version, f)
+	}
+	d.Learn(f)
+	return f
+}
+
+func (d *driven) write(controls []image.Control, f *Facts) {
+	b := record.Batch{Size: 100, Count: 1}
+	d.Append(&b)
+	if d.Take(b.BaseOffset, controls) {
+		d.Settle(d.now, f)
+	}
+	d.OnWritten(d.Generation, d.Ends.Log)
+	d.OnDurable(d.now, d.Generation, d.Ends.Log, f)
+}
+
+func (d *driven) after(passed int64) *Facts {
+	d.now += passed * ms
+	return d.do(func(f *Facts) { d.Timeout(d.now, f) })
+}
+
+// leading returns node 1 as the leader of epoch 5, with its first batch appended.
+func leading(t *testing.T, ids ...record.NodeID) *driven {
+	d := dynamic(t, configOf(1), ids...)
+	if len(ids) > 1 {
+		elect(t, d.Quorum)
+	}
+	d.now = 1000 * ms
+	d.write(d.FirstControls(), new(Facts))
+	return d
+}
+
+// fetches has replicas say that they have all of the log.
+func (d *driven) fetches(keys ...Key) *Facts {
+	return d.do(func(f *Facts) {
+		for _, k := range keys {
+			d.Fetch(d.now, Asked{Replica: k.ID, Directory: k.Directory, Epoch: 5, Offset: d.Ends.Log, LastEpoch: 5}, nil, nil, f)
+		}
+	})
+}
+
+func key(id record.NodeID) Key { return Key{id, disk(id)} }
+
+func addition(id record.NodeID) *kmsg.AddRaftVoterRequest {
+	return (&Quorum{cfg: configOf(id)}).joinRequest().(*kmsg.AddRaftVoterRequest)
+}
+
+// adds asks for a voter. versions is what that answers if it is asked; nil: nothing.
+func (d *driven) adds(req *kmsg.AddRaftVoterRequest, versions kmsg.Response) *Facts {
+	f := d.do(func(f *Facts) { d.AddVoter(d.now, 1, req, "", f) })
+	if len(f.Calls) == 0 {
+		return f
+	}
+	return d.do(func(next *Facts) { d.Answered(d.now, f.Calls[0], versions, next) })
+}
+
+func (d *driven) removes(k Key) *Facts {
+	return d.do(func(f *Facts) { d.RemoveVoter(d.now, 1, d.removeRequest(k).(*kmsg.RemoveRaftVoterRequest), "", f) })
+}
+
+var runsDynamic = &kmsg.ApiVersionsResponse{SupportedFeatures: []kmsg.ApiVersionsResponseSupportedFeature{
+	{Name: image.KRaftFeature, MaxVersion: 1}}}
+
+const unanswered errcode.Code = -2
+
+func (d *driven) wants(what string, f *Facts, want errcode.Code) {
+	d.t.Helper()
+	got := unanswered
+	for _, r := range f.Replies {
+		switch r := r.Body.(type) {
+		case *kmsg.AddRaftVoterResponse:
+			got = errcode.Code(r.ErrorCode)
+		case *kmsg.RemoveRaftVoterResponse:
+			got = errcode.Code(r.ErrorCode)
+		}
+	}
+	if got != want {
+		d.t.Errorf("%s: %v, want %v", what, got, want)
+	}
+}
+
+func (d *driven) votersAre(ids ...record.NodeID) {
+	d.t.Helper()
+	if !slices.Equal(d.VoterIDs(), ids) {
+		d.t.Fatalf("the voters are %v, want %v", d.VoterIDs(), ids)
+	}
+}
+
+// sent returns the first call of a kind.
+func sent[R kmsg.Request](f *Facts) (Call, bool) {
+	i := slices.IndexFunc(f.Calls, func(c Call) bool { _, is := c.Body.(R); return is })
+	if i < 0 {
+		return Call{}, false
+	}
+	return f.Calls[i], true
+}
+
+// hears has a follower told by node 2 that all of its log is committed.
+func (d *driven) hears() *Facts {
+	p := kmsg.NewFetchResponseTopicPartition()
+	p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch, p.HighWatermark = 2, 4, int64(d.Ends.Log)
+	resp := &kmsg.FetchResponse{Topics: []kmsg.FetchResponseTopic{{Partitions: []kmsg.FetchResponseTopicPartition{p}}}}
+	return d.do(func(f *Facts) { d.Answered(d.now, Call{To: 2, Body: d.fetchRequest()}, resp, f) })
+}

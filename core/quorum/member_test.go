@@ -1,0 +1,189 @@
+package quorum
+
+import (
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/record"
+)
+
+func joining(t *testing.T, self record.NodeID, directory record.UUID) *driven {
+	cfg := configOf(self)
+	cfg.AutoJoin, cfg.Directory = true, directory
+	d := dynamic(t, cfg, 1, 2, 3)
+	d.hears()
+	return d
+}
+
+// Who was removed on purpose does not join again before a restart (KAFKA-19850).
+func TestJoinsOnce(t *testing.T) {
+	d := joining(t, 4, disk(4))
+	call, asks := sent[*kmsg.AddRaftVoterRequest](d.after(1))
+	if !asks || call.To != 2 || call.At.Host != "h2" {
+		t.Fatalf("it asks: %t, %+v", asks, call)
+	}
+	d.do(func(f *Facts) { d.Answered(d.now, call, new(kmsg.AddRaftVoterResponse), f) })
+	d.Take(7, votersOf(1, 2, 3, 4))
+	d.hears()
+	d.Take(8, votersOf(1, 2, 3))
+	for range 20 {
+		d.hears()
+		if _, again := sent[*kmsg.AddRaftVoterRequest](d.after(100)); again {
+			t.Fatal("it joins again")
+		}
+	}
+}
+
+// looks answers a question for the voters with when each has fetched, and returns the voter whose
+// removal follows.
+func (d *driven) looks(fetched ...int64) (removed Key, asks bool) {
+	d.hears()
+	call, looks := sent[*kmsg.DescribeQuorumRequest](d.after(150))
+	if !looks {
+		d.t.Fatal("it does not ask for the voters")
+	}
+	var p kmsg.DescribeQuorumResponseTopicPartition
+	for i, at := range fetched {
+		p.CurrentVoters = append(p.CurrentVoters, kmsg.DescribeQuorumResponseTopicPartitionReplicaState{
+			ReplicaID: int32(i + 1), ReplicaDirectoryID: disk(record.NodeID(i + 1)), LastFetchTimestamp: at})
+	}
+	resp := &kmsg.DescribeQuorumResponse{Topics: []kmsg.DescribeQuorumResponseTopic{{
+		Partitions: []kmsg.DescribeQuorumResponseTopicPartition{p}}}}
+	call, asks = sent[*kmsg.RemoveRaftVoterRequest](d.do(func(f *Facts) { d.Answered(d.now, call, resp, f) }))
+	if asks {
+		req := call.Body.(*kmsg.RemoveRaftVoterRequest)
+		removed = Key{record.NodeID(req.VoterID), req.VoterDirectoryID}
+	}
+	return removed, asks
+}
+
+// Of two machines with one number the second waits as long as the first fetches, and a minute more.
+func TestTwoNodesWithOneNumber(t *testing.T) {
+	d := joining(t, 3, disk(9))
+	for d.now < 3*rivalSilentMs*ms {
+		if _, asks := d.looks(d.now, d.now, d.now); asks {
+			t.Fatal("it has a voter removed that fetches")
+		}
+	}
+	for last := d.now; d.now < 5*rivalSilentMs*ms; {
+		if removed, asks := d.looks(d.now, d.now, -1); asks { // a new leader has never heard of it
+			if silent := (d.now - last) / ms; removed != key(3) || silent < rivalSilentMs {
+				t.Errorf("after %d ms it has %v removed", silent, removed)
+			}
+			return
+		}
+	}
+	t.Error("a silent voter stays")
+}
+
+func TestLeavesWhereTheOthersCanDoWithout(t *testing.T) {
+	d := joining(t, 1, disk(1))
+	d.do(func(f *Facts) { d.Leave(d.now, f) })
+	if _, asks := d.looks(5000, 5000, 1000); asks {
+		t.Error("it leaves two voters of which one is silent")
+	}
+	if removed, _ := d.looks(5000, 5000, 4900); removed != key(1) {
+		t.Errorf("it has %v removed", removed)
+	}
+	if f := d.after(leaveMs); !f.Left || f.Stays == "" {
+		t.Errorf("without an answer: it has ended: %t, and says %q", f.Left, f.Stays)
+	}
+}
+
+func (d *driven) grants(candidate record.NodeID, directory record.UUID) bool {
+	req := dynamic(d.t, configOf(candidate), candidate, d.cfg.Self).voteRequest(d.cfg.Self, d.epoch+5, false).(*kmsg.VoteRequest)
+	req.Topics[0].Partitions[0].VoterDirectoryID = directory
+	resp := d.do(func(f *Facts) { d.Vote(d.now, 1, req, f) }).Replies[0].Body.(*kmsg.VoteResponse)
+	return resp.ErrorCode == 0 && resp.Topics[0].Partitions[0].VoteGranted
+}
+
+func TestWhoGetsAVote(t *testing.T) {
+	if !dynamic(t, configOf(4), 1, 2, 3).grants(7, disk(4)) {
+		t.Error("not a candidate whose log is ahead, and names both")
+	}
+	if dynamic(t, configOf(1), 1, 2, 3).grants(2, disk(9)) {
+		t.Error("a candidate that asks another disk")
+	}
+	if dynamic(t, configOf(1), 1).grants(2, record.UUID{}) {
+		t.Error("a candidate of a static quorum that somebody has configured beside this one")
+	}
+	joins := booted(t, configOf(3), emptyLog(), nil)
+	if joins.do(func(f *Facts) { joins.Loaded(0, f) }); joins.grants(2, record.UUID{}) {
+		t.Error("a static candidate, of an empty disk that has a voter's number")
+	}
+}
+
+// An empty disk of a static voter neither votes nor leads before it has caught up, not even as the
+// only voter that its configuration names (seed 4 of voters).
+func TestReplacedDiskAbstains(t *testing.T) {
+	cfg := configOf(1)
+	cfg.Voters, cfg.Replaces = []record.NodeID{1}, true
+	d := booted(t, cfg, emptyLog(), nil)
+	if d.do(func(f *Facts) { d.Loaded(0, f) }); d.Role() == Leader {
+		t.Error("it leads")
+	}
+	cfg.Voters = []record.NodeID{1, 2, 3}
+	for _, caughtUp := range []bool{false, true} {
+		d = booted(t, cfg, machine(t, 1, follows).Log, []byte(follows))
+		d.do(func(f *Facts) { d.Loaded(0, f) })
+		if caughtUp && !d.hears().Replaced {
+			t.Error("its file stays")
+		}
+		if _, stands := sent[*kmsg.VoteRequest](d.after(1000)); stands != caughtUp || d.grants(3, record.UUID{}) != caughtUp {
+			t.Errorf("it has caught up: %t; it stands: %t, or votes", caughtUp, stands)
+		}
+	}
+}
+
+// The first node of a quorum that has grown does not lead by its configuration.
+func TestAloneByTheLog(t *testing.T) {
+	cfg := configOf(1)
+	cfg.Voters, cfg.Founds = []record.NodeID{1}, FoundsAtOnce
+	if d := dynamic(t, cfg, 1, 2, 3); d.Role() == Leader || d.Epoch() != 4 {
+		t.Errorf("of three it is %v in epoch %d", d.Role(), d.Epoch())
+	}
+	if d := dynamic(t, cfg, 1); !d.Active() || d.Epoch() != 5 {
+		t.Errorf("alone it is %v in epoch %d", d.Role(), d.Epoch())
+	}
+}
+
+// A founder asks first. Of its epoch it tells nobody before its disk has it: else it would hear of
+// it after a crash, and take it for another quorum's (seed 1761 of voters).
+func TestFounder(t *testing.T) {
+	for _, known := range []int32{0, 3} {
+		cfg := configOf(1)
+		cfg.Founds, cfg.Bootstrap = FoundsIfUnknown, []Address{{"h1", 9093}, {"h2", 9093}}
+		d := booted(t, cfg, emptyLog(), nil)
+		p := kmsg.NewFetchResponseTopicPartition()
+		p.ErrorCode, p.CurrentLeader.LeaderEpoch = 6, known
+		resp := &kmsg.FetchResponse{Topics: []kmsg.FetchResponseTopic{{Partitions: []kmsg.FetchResponseTopicPartition{p}}}}
+		calls := d.do(func(f *Facts) { d.Loaded(0, f) }).Calls
+		for d.now < 5000*ms && d.Role() != Leader {
+			for _, call := range calls {
+				d.Quorum.Answered(d.now, call, resp, new(Facts))
+			}
+			f := new(Facts)
+			d.Stored(d.now, d.version, f)
+			d.now += 50 * ms
+			d.Timeout(d.now, f)
+			calls = f.Calls
+		}
+		if leader, epoch := d.Hint(); (d.Role() == Leader) != (known == 0) || leader != record.NoNode || epoch != record.Epoch(known) {
+			t.Errorf("another node knows of epoch %d: it is %v, and tells of leader %d in epoch %d", known, d.Role(), leader, epoch)
+		}
+	}
+}
+
+// An observer gives a silent leader up as soon as a voter would. The answer that comes after all
+// does not make two fetches of one (seed 1042 of voters).
+func TestObserverLooksAgain(t *testing.T) {
+	d := dynamic(t, configOf(4), 1, 2, 3)
+	if call, asks := sent[*kmsg.FetchRequest](d.after(d.cfg.FetchMs)); !asks || call.To != 1 || d.Led() {
+		t.Fatalf("it asks another voter: %t, %+v", asks, call)
+	}
+	d.do(func(f *Facts) { d.observe(d.now, 4, 2, Address{}, f) })
+	if f := d.hears(); !d.Led() || len(f.Calls) > 0 {
+		t.Errorf("the late answer counts: %t; it makes %d calls", d.Led(), len(f.Calls))
+	}
+}
