@@ -58,6 +58,9 @@ const (
 	EvCompacted                         // Job, Compacted
 	EvSwapped                           // Stream, Swapped
 	EvLeave                             // nothing: a Stop is to come, others may take over what this broker leads; Note left follows
+	EvMoved                             // Stream, Moved
+	EvScrubbed                          // Stream, Scrubbed
+	EvMended                            // Stream, Mended
 )
 
 // Event is one input of the core: plain data, printed by Append as one stable line. Two events are equal when their lines are.
@@ -80,6 +83,9 @@ type Event struct {
 	Loaded     *Loaded
 	Compacted  *Compacted
 	Swapped    *Swapped
+	Moved      *Moved
+	Scrubbed   *Scrubbed
+	Mended     *Mended
 	Call       CallID
 	Answer     kmsg.Response  // of Call; nil: none will come. The core owns it and what it aliases, but for what lies in Frame
 	Frame      record.FrameID // pooled buffer that the records in Answer alias
@@ -105,6 +111,7 @@ type Boot struct {
 	Dirs        []Dir
 	Absent      []string                           // paths of the directories that are configured and given up already
 	Streams     int                                // how many Opened events follow
+	Futures     []Future                           // copies that moves have left
 	QuorumState []byte                             // the quorum-state file, nil if there is none
 	Metadata    Opened                             // the metadata log
 	Snapshots   []Snapshot                         // of the metadata log, by rising end

@@ -103,6 +103,14 @@ func (ev *Event) answered(l *line) {
 	}
 }
 
+func (x *Located) print(l *line, job JobID) {
+	l.word("Located")
+	l.num("job", int64(job))
+	for i := range x.Partitions {
+		x.Partitions[i].print(l)
+	}
+}
+
 // Append writes ev as one stable line without newline. Two events are equal when their lines are.
 func (ev *Event) Append(dst []byte) []byte {
 	l := line(dst)
@@ -126,11 +134,7 @@ func (ev *Event) Append(dst []byte) []byte {
 		ev.Slot.print(&l)
 		l.num("version", int64(ev.Version))
 	case EvLocated:
-		l.word("Located")
-		l.num("job", int64(ev.Job))
-		for i := range ev.Located.Partitions {
-			ev.Located.Partitions[i].print(&l)
-		}
+		ev.Located.print(&l, ev.Job)
 	case EvLoaded:
 		l.word("Loaded")
 		l.num("job", int64(ev.Job))
@@ -163,6 +167,12 @@ func (ev *Event) Append(dst []byte) []byte {
 		ev.Compacted.print(&l, ev.Job)
 	case EvSwapped:
 		ev.Swapped.print(&l, ev.Stream)
+	case EvMoved:
+		ev.Moved.print(&l, ev.Stream)
+	case EvScrubbed:
+		ev.Scrubbed.print(&l, ev.Stream)
+	case EvMended:
+		ev.Mended.print(&l, ev.Stream)
 	case EvTruncated:
 		l.word("Truncated")
 		l.stream(ev.Stream)

@@ -117,12 +117,7 @@ func (d *Dir) createAhead(op *contract.DiskOp) (bool, error) {
 	}
 	l := &Log{id: op.Stream, topic: op.Topic, folder: f.folder}
 	d.logs[l.id], d.folders[l.folder] = l, l
-	d.list.mu.Lock()
-	defer d.list.mu.Unlock()
-	if d.list.known {
-		d.list.streams[l.id] = l.topic
-	}
-	return true, d.enlist(appendStreamLine(nil, "+", l.id, l.topic), 1)
+	return true, d.listNew(l)
 }
 
 // strike takes the streams of the Deletes out of the list.

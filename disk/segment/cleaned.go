@@ -254,7 +254,7 @@ func (d *Dir) Keep(job contract.JobID, c *Cleaning, events []contract.Event) []c
 			out.Err, out.Why = errcode.KafkaStorageError, fmt.Sprintf("%s: the log has gone", c.folder)
 		} else {
 			l := d.logs[c.id]
-			l.cleaned = append(l.cleaned, cleaned{segment: f.segment, last: c.sources[f.to-1].base})
+			l.cleaned = append(l.cleaned, cleaned{segment: f.segment, last: c.sources[f.to-1].base, suffix: cleanedSuffix})
 			out.File, out.Done = f.segment.base, false
 		}
 	}
@@ -265,4 +265,5 @@ func (d *Dir) Keep(job contract.JobID, c *Cleaning, events []contract.Event) []c
 type cleaned struct {
 	segment segment
 	last    record.Offset // base of the last segment that it replaces
+	suffix  string        // behind the names of its files
 }

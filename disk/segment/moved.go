@@ -21,6 +21,11 @@ func AllFolders(dirs []*Dir) ([][]Folder, error) {
 			return nil, &DirError{d.id, err}
 		}
 	}
+	for _, d := range dirs {
+		if err := d.finishMoves(dirs); err != nil {
+			return nil, err
+		}
+	}
 	for i, d := range dirs {
 		var err error
 		if all[i], err = d.Folders(); err != nil {

@@ -28,7 +28,7 @@ import (
 // coming is a file whose Swap was asked for.
 type coming struct {
 	log  *Log
-	base record.Offset
+	file cleaned
 }
 
 // Swap is a file on its way to its place.
@@ -47,11 +47,17 @@ type Swap struct {
 var errBeside = errors.New("the directory has failed")
 
 // askSwap has the file for the segment at base take its place, behind those that were asked for before.
-func (d *Dir) askSwap(l *Log, base record.Offset) error {
-	if !slices.ContainsFunc(l.cleaned, func(c cleaned) bool { return c.segment.base == base }) {
-		return fmt.Errorf("%s: nothing was written to take the place of segment %d", l.folder, base)
+func (d *Dir) askSwap(l *Log, op *contract.DiskOp) error {
+	at := slices.IndexFunc(l.cleaned, func(c cleaned) bool { return c.segment.base == op.Base })
+	switch {
+	case op.Mended && l.mended != nil:
+		d.coming, l.mended = append(d.coming, coming{l, *l.mended}), nil
+	case !op.Mended && at >= 0:
+		d.coming = append(d.coming, coming{l, l.cleaned[at]})
+		l.cleaned = slices.Delete(l.cleaned, at, at+1)
+	default:
+		return fmt.Errorf("%s: nothing was written to take the place of segment %d", l.folder, op.Base)
 	}
-	d.coming = append(d.coming, coming{l, base})
 	return nil
 }
 
@@ -71,21 +77,19 @@ func (d *Dir) BeginSwap() *Swap {
 	if d.fenced != nil || d.failed.Load() || d.swap != nil || len(d.coming) == 0 {
 		return nil
 	}
-	l, base := d.coming[0].log, d.coming[0].base
+	l, file := d.coming[0].log, d.coming[0].file
 	if l.unsealed || d.round.syncsIndexes(l) {
 		return nil
 	}
 	d.coming = d.coming[1:]
-	at := slices.IndexFunc(l.cleaned, func(c cleaned) bool { return c.segment.base == base })
-	s := &Swap{dir: d, log: l, folder: l.folder, file: l.cleaned[at]}
-	l.cleaned = slices.Delete(l.cleaned, at, at+1)
+	s := &Swap{dir: d, log: l, folder: l.folder, file: file}
 	from, to := l.replacedBy(&s.file)
 	s.old = slices.Clone(l.segs[from:to])
 	for i := range s.old {
 		l.forgetIndexes(&s.old[i]) // they go, and the new ones are durable
 	}
 	if from == to || to == len(l.segs) {
-		s.err = fmt.Errorf("%s: a file for segments %d to %d has none to replace", l.folder, base, s.file.last)
+		s.err = fmt.Errorf("%s: a file for segments %d to %d has none to replace", l.folder, file.segment.base, file.last)
 	}
 	d.swap = s
 	return s
@@ -123,7 +127,7 @@ func (s *Swap) next() error {
 	names := s.file.names()
 	switch s.step {
 	case 0:
-		return s.dir.renameAll(s.folder, names, cleanedSuffix, swapSuffix)
+		return s.dir.renameAll(s.folder, names, s.file.suffix, swapSuffix)
 	case 1:
 		for i := range s.old {
 			if err := s.dir.removeSegment(s.folder, &s.old[i]); err != nil {
@@ -207,7 +211,7 @@ func (d *Dir) dropCleaned(l *Log) error {
 		return err
 	}
 	for _, name := range names {
-		if strings.HasSuffix(name, cleanedSuffix) {
+		if strings.HasSuffix(name, cleanedSuffix) && !strings.HasSuffix(name, mendedSuffix) {
 			if err := d.fs.Remove(l.folder + "/" + name); err != nil {
 				return err
 			}

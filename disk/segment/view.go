@@ -18,6 +18,7 @@ import (
 // may take bytes from under it, which then reads as an error. Its files must not be closed while it is used.
 type View struct {
 	id     stream.ID
+	dir    stream.DirID
 	folder string
 	sealed []segment // all but the last
 	last   segment   // if any
@@ -33,7 +34,7 @@ func (d *Dir) View(id stream.ID) (v View, ok bool) {
 	if l == nil {
 		return View{}, false
 	}
-	v = View{id: id, folder: l.folder, next: l.next, replaced: l.replaced}
+	v = View{id: id, dir: d.id, folder: l.folder, next: l.next, replaced: l.replaced}
 	if n := len(l.segs); n > 0 {
 		v.sealed, v.last, v.any = l.segs[:n-1:n-1], l.segs[n-1], true
 	}

@@ -11,7 +11,7 @@ import (
 	"odradek/disk/vfs"
 )
 
-// held is what the Store lends of one stream. Guarded by Store.mu, but for the constant lane.
+// held is what the Store lends of one stream. Guarded by Store.mu; lane changes with a move, during which nobody compacts.
 type held struct {
 	lane    *lane
 	view    segment.View
@@ -145,8 +145,10 @@ func (l *lane) publish(ids []stream.ID) {
 		case ok && of == nil: // recovered, without segments
 			s.streams[id] = &held{lane: l, view: v, any: true, files: map[fileKey]*handle{}}
 		case ok:
-			of.view, of.any = v, true
-		case of != nil && l.dir.Err() == nil: // deleted: an id is never used again
+			if of.view, of.any = v, true; of.lane != l {
+				of.lane = l
+			}
+		case of != nil && l.dir.Err() == nil: // deleted
 			delete(s.streams, id)
 		}
 	}

@@ -194,6 +194,7 @@ func (l *lane) write(ops []contract.DiskOp, events []contract.Event) (int, []con
 		}
 	}
 	l.publishOps(ops[:done])
+	l.endHolds(ops[:done])
 	l.queueMu.Lock()
 	defer l.queueMu.Unlock()
 	for i := range ops[:done] {

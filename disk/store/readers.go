@@ -68,6 +68,10 @@ func (s *Store) read() {
 			s.compact(&job)
 			continue
 		}
+		if segment.IsUpkeep(&job) {
+			s.complete(s.upkeep.Do(&job))
+			continue
+		}
 		if job.Slot.Name != "" {
 			s.complete([]contract.Event{s.laneOfSlot(&job.Slot).dir.LoadSlot(&job)})
 			continue

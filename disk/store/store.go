@@ -13,7 +13,7 @@
 //	   ├─ folders → folder stage, which makes them beside all this
 //	   └─ small files → store stage → Stored
 //
-// Locks, in the order they may be taken: lane.dirMu (a segment.Dir), lane.queueMu, Store.mu (files and views; never held over a system call but munmap).
+// Locks, in the order they may be taken: lane.dirMu (a segment.Dir), Store.routeMu, lane.queueMu, Store.mu (files and views; never held over a system call but munmap).
 // Queues are not bounded here, because Do must not block: what bounds them is the bytes in flight and the requests that the connections admit
 // ; each queued append holds bytes of that budget.
 package store
@@ -35,8 +35,8 @@ import (
 	"odradek/disk/vfs"
 )
 
-// readersCount is how many Locates and Loads run at once, or one less while a log is compacted.
-const readersCount = 5
+// readersCount is how many jobs run at once. One each may compact, move, scrub and mend a log.
+const readersCount = 8
 
 // Options say what a Store runs on.
 type Options struct {
@@ -63,6 +63,12 @@ type Store struct {
 	handles map[vfs.File]*handle
 	janitor *janitor
 
+	routeMu sync.Mutex
+	router  segment.Router
+	holds   sync.WaitGroup // operations behind which the router keeps others back
+	upkeep  *segment.Upkeep
+	futures []contract.Future
+
 	jobs    jobQueue
 	readers sync.WaitGroup
 	lanesWG sync.WaitGroup
@@ -88,7 +94,7 @@ func (s *Store) Stats() Stats {
 func Open(o Options) (*Store, []Recovered, error) {
 	s := &Store{complete: o.Complete, codec: o.Codec, release: o.Release, streams: map[stream.ID]*held{}, handles: map[vfs.File]*handle{}}
 	s.jobs.init()
-	found, err := recoverAll(o.Dirs)
+	found, err := s.recoverAll(o.Dirs)
 	if err != nil {
 		for _, d := range o.Dirs {
 			d.CloseFiles()
@@ -99,7 +105,11 @@ func Open(o Options) (*Store, []Recovered, error) {
 	s.metadata = newLane(s, o.Dirs[0].Part(stream.Metadata))
 	for _, d := range o.Dirs {
 		s.dirs = append(s.dirs, newLane(s, d))
+		for _, id := range d.Streams() {
+			s.router.Found(id, d.ID())
+		}
 	}
+	s.upkeep = segment.NewUpkeep(host{s})
 	s.lanes = append([]*lane{s.metadata}, s.dirs...)
 	for _, l := range s.lanes {
 		l.publish(l.dir.Streams())
@@ -120,7 +130,7 @@ func Open(o Options) (*Store, []Recovered, error) {
 type DirError = segment.DirError
 
 // recoverAll recovers every folder of every directory in parallel and adds the logs in order of directory and name.
-func recoverAll(dirs []*segment.Dir) ([]Recovered, error) {
+func (s *Store) recoverAll(dirs []*segment.Dir) ([]Recovered, error) {
 	type task struct {
 		dir    *segment.Dir
 		folder segment.Folder
@@ -173,6 +183,9 @@ func recoverAll(dirs []*segment.Dir) ([]Recovered, error) {
 		return nil, err
 	}
 	segment.Moved(dirs)
+	if s.futures, err = segment.Futures(dirs); err != nil {
+		return nil, err
+	}
 	for _, d := range dirs {
 		lost, err := d.Enlist()
 		if err != nil {
@@ -185,10 +198,13 @@ func recoverAll(dirs []*segment.Dir) ([]Recovered, error) {
 
 // Do takes what a Step wants done. It copies what it keeps and blocks for no queue; appends that need no sync may be written before it returns.
 func (s *Store) Do(ops []contract.DiskOp, stores []contract.Store, jobs []contract.Job) {
+	s.routeMu.Lock()
 	for i := range ops {
-		l := s.laneOf(&ops[i])
-		l.fresh = append(l.fresh, ops[i])
+		if l := s.laneOf(&ops[i]); l != nil {
+			l.fresh = append(l.fresh, ops[i])
+		}
 	}
+	s.routeMu.Unlock()
 	for i := range stores {
 		l := s.laneOfSlot(&stores[i].Slot)
 		l.freshStores = append(l.freshStores, stores[i])
@@ -199,23 +215,6 @@ func (s *Store) Do(ops []contract.DiskOp, stores []contract.Store, jobs []contra
 		}
 	}
 	s.jobs.add(jobs)
-}
-
-// laneOf finds the directory of an operation's stream.
-func (s *Store) laneOf(op *contract.DiskOp) *lane {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	h := s.streams[op.Stream]
-	if h == nil {
-		h = &held{lane: s.dirs[op.Dir], files: map[fileKey]*handle{}}
-		if op.Stream == stream.Metadata {
-			h.lane = s.metadata
-		}
-		if op.Kind == contract.DiskCreate {
-			s.streams[op.Stream] = h
-		}
-	}
-	return h.lane
 }
 
 // laneOfSlot finds who replaces a small file: what lies in the metadata log's folder goes with it.
@@ -255,11 +254,12 @@ func (s *Store) PollFree(ctx context.Context, interval time.Duration) {
 // pins. Do must not be called any more. A directory that has failed is a DirError. If ctx ends first, the goroutines are left to end by themselves and nothing is closed.
 func (s *Store) Close(ctx context.Context) error {
 	s.jobs.close()
-	for _, l := range s.lanes {
-		l.close()
-	}
 	done := make(chan struct{})
 	go func() {
+		s.holds.Wait() // what they keep back needs the lanes
+		for _, l := range s.lanes {
+			l.close()
+		}
 		s.lanesWG.Wait()
 		s.readers.Wait()
 		close(done)
@@ -269,6 +269,7 @@ func (s *Store) Close(ctx context.Context) error {
 	case <-ctx.Done():
 		return fmt.Errorf("closing the store: %w: not everything was synced", ctx.Err())
 	}
+	s.upkeep.Close()
 	var errs []error
 	for _, l := range s.lanes {
 		l.publish(nil)

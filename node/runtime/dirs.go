@@ -220,7 +220,7 @@ func (n *Node) recover(boot *contract.Boot) ([]store.Recovered, error) {
 		var failed *store.DirError
 		switch {
 		case err == nil:
-			n.store, boot.Absent = s, n.absent
+			n.store, boot.Absent, boot.Futures = s, n.absent, s.Futures()
 			for i, d := range n.dirs {
 				boot.Dirs = append(boot.Dirs, d.dir)
 				for _, left := range dirs[i].LeftAlone() {

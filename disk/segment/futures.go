@@ -1,0 +1,127 @@
+package segment
+
+import (
+	"encoding/hex"
+	"errors"
+	"slices"
+	"strings"
+
+	"odradek/core/contract"
+	"odradek/core/stream"
+	"odradek/disk/vfs"
+)
+
+// What a start makes of moves that were interrupted. The folder with a partition's name counts. A
+// copy gets that name only where the old folder says that it has handed over to this very copy.
+
+// copies lists the folders of a directory that have the names of copies with a suffix. Their topic
+// id is zero where the folder does not say it.
+func (d *Dir) copies(suffix string) (list []contract.Future, err error) {
+	names, err := d.fs.List("")
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range names {
+		rest, is := strings.CutSuffix(name, suffix)
+		if !is || !isDeletedName(rest+deleteSuffix) {
+			continue
+		}
+		f, dot := contract.Future{Dir: d.id}, strings.LastIndexByte(rest, '.')
+		f.Topic, f.Stream.Partition, _ = parseFolder(rest[:dot])
+		_, _ = hex.Decode(f.Name[:], []byte(rest[dot+1:])) // they are 32 digits
+		if _, err := d.fs.List(name); errors.Is(err, vfs.ErrNotDir) {
+			continue
+		}
+		if f.Stream, err = d.streamIn(name, f.Stream.Partition); err != nil {
+			return nil, err
+		}
+		list = append(list, f)
+	}
+	return list, nil
+}
+
+// streamIn returns whose a folder says that it is; without a topic id if it does not, or is none.
+func (d *Dir) streamIn(folder string, partition int32) (stream.ID, error) {
+	id := stream.ID{Partition: partition}
+	text, err := readSmall(d.fs, folder+"/"+metadataFile, false)
+	if errors.Is(err, vfs.ErrNotExist) || errors.Is(err, vfs.ErrNotDir) {
+		return id, nil
+	}
+	if topic, bad := parsePartitionMetadata(text); bad == nil {
+		id.Topic = topic
+	}
+	return id, err
+}
+
+// finishMoves ends the handovers that have begun in a directory. Its errors are DirErrors.
+func (d *Dir) finishMoves(dirs []*Dir) error {
+	moved, err := d.copies(movedSuffix)
+	if err == nil && len(moved) > 0 {
+		err = d.fs.SyncDir("") // the process may have ended before it did
+	}
+	if err != nil {
+		return &DirError{d.id, err}
+	}
+	for i := range moved {
+		f, arrived := &moved[i], false
+		for _, to := range dirs {
+			has, err := to.finishMove(f)
+			if err != nil {
+				return &DirError{to.id, err}
+			}
+			arrived = arrived || has
+		}
+		if !arrived {
+			d.leave(copyName(f, movedSuffix), "its partition has moved to a log directory that is not there: if that "+
+				"one is lost for good and no other broker has the records, name this folder "+
+				folderName(f.Topic, f.Stream.Partition)+"; else remove it")
+		} else if err := d.discard(f, movedSuffix); err != nil {
+			return &DirError{d.id, err}
+		}
+	}
+	return nil
+}
+
+// finishMove gives a copy its name, if it is here, and reports whether the directory has the log.
+func (d *Dir) finishMove(f *contract.Future) (bool, error) {
+	name := folderName(f.Topic, f.Stream.Partition)
+	if _, err := d.fs.List(name); errors.Is(err, vfs.ErrNotExist) {
+		if err := d.fs.Rename(copyName(f, futureSuffix), name); err != nil && !errors.Is(err, vfs.ErrNotExist) {
+			return false, err
+		}
+	}
+	id, err := d.streamIn(name, f.Stream.Partition)
+	if err != nil || id != f.Stream || id.Topic.IsZero() {
+		return false, err
+	}
+	return true, d.fs.SyncDir("")
+}
+
+// Futures returns the copies that are left. Call it after Moved and before the first Enlist.
+//
+// A copy whose log no directory has or misses is all that tells of that log: the metadata may name
+// the copy's directory already, and the partition would be made anew there, empty and in sync. So
+// its directory takes the stream for one whose folder is lost.
+func Futures(dirs []*Dir) (all []contract.Future, err error) {
+	for _, d := range dirs {
+		list, err := d.copies(futureSuffix)
+		if err != nil {
+			return nil, &DirError{d.id, err}
+		}
+		for _, f := range list {
+			if f.Stream.Topic.IsZero() { // its making was interrupted
+				if err := d.discard(&f, futureSuffix); err != nil {
+					return nil, &DirError{d.id, err}
+				}
+				continue
+			}
+			knows := func(d *Dir) bool { return d.logs[f.Stream] != nil || d.list.streams[f.Stream] != "" }
+			if all = append(all, f); !slices.ContainsFunc(dirs, knows) {
+				d.list.streams[f.Stream], d.list.torn = f.Topic, true
+				d.leave(copyName(&f, futureSuffix), "it is a part of a partition that was being moved, and the log "+
+					"directory that has all of it is not there: bring that one back, or have other brokers lead")
+			}
+		}
+	}
+	return all, nil
+}

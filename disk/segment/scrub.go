@@ -1,0 +1,34 @@
+package segment
+
+import (
+	"odradek/core/contract"
+	"odradek/core/stream"
+)
+
+// scrub reads on in a sealed segment, up to the first damage.
+func (u *Upkeep) scrub(id stream.ID, plan *contract.Scrub) *contract.Scrubbed {
+	v, done, ok := u.host.View(id)
+	if !ok {
+		return &contract.Scrubbed{Done: true}
+	}
+	defer done()
+	s, _ := v.sealedAt(plan.Base)
+	if s == nil || s.number != plan.File {
+		return &contract.Scrubbed{Done: true}
+	}
+	out := &contract.Scrubbed{}
+	w := walk{s: s, path: v.path(s), pos: int64(plan.Pos), next: plan.Next, buf: &u.scrubBuf}
+	for out.Read < plan.Bytes && !w.ended() {
+		batches, h, err := w.piece(plan.Bytes - out.Read)
+		if h != nil {
+			out.Lost = h.lost()
+			w.skip(h)
+		}
+		if h != nil || err != nil {
+			break
+		}
+		out.Read += int64(len(batches))
+	}
+	out.Pos, out.Next, out.Done = stream.Pos(w.pos), w.next, w.ended()
+	return out
+}

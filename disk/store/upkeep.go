@@ -1,0 +1,88 @@
+package store
+
+import (
+	"odradek/core/contract"
+	"odradek/core/stream"
+	"odradek/disk/segment"
+)
+
+// host lends the directories to whoever moves, scrubs and mends.
+type host struct{ *Store }
+
+func (h host) View(id stream.ID) (segment.View, func(), bool) { return h.viewed(id) }
+
+func (h host) Dir(id stream.DirID) *segment.Dir { return h.dirs[id].dir }
+
+func (h host) With(dir stream.DirID, id stream.ID, do func(*segment.Dir)) {
+	l := h.dirs[dir]
+	l.dirMu.Lock()
+	defer l.dirMu.Unlock()
+	do(l.dir)
+	if _, here := l.dir.View(id); here {
+		l.publish([]stream.ID{id})
+	} else {
+		l.publish(nil)
+	}
+}
+
+// Futures returns the copies that Open has found of moves between directories.
+func (s *Store) Futures() []contract.Future { return s.futures }
+
+// laneOf finds the directory of an operation's stream; nil: the operation is kept back. Caller
+// holds routeMu.
+func (s *Store) laneOf(op *contract.DiskOp) *lane {
+	if op.Stream == stream.Metadata {
+		return s.metadata
+	}
+	dir, ok := s.router.Route(op)
+	if !ok {
+		return nil
+	}
+	if segment.Holds(op) {
+		s.holds.Add(1)
+	}
+	return s.dirs[dir]
+}
+
+// endHolds goes on behind those of ops that keep others back. They are carried out. Caller holds
+// dirMu.
+func (l *lane) endHolds(ops []contract.DiskOp) {
+	for i := range ops {
+		switch op := &ops[i]; {
+		case op.Kind == contract.DiskMove:
+			go l.store.handOver(l.dir.HandOver(op))
+		case op.Returns:
+			l.store.resume(op.Stream)
+			l.store.holds.Done()
+		}
+	}
+}
+
+// handOver has a copy take over from its log, beside all that is written to others meanwhile.
+func (s *Store) handOver(h *segment.Handover) {
+	defer s.holds.Done()
+	for h.Step(s.upkeep) {
+	}
+	id, dir, events := h.End()
+	s.routeMu.Lock()
+	s.router.Found(id, dir)
+	s.routeMu.Unlock()
+	s.resume(id)
+	s.complete(events)
+}
+
+// resume queues what was kept back of a stream.
+func (s *Store) resume(id stream.ID) {
+	s.routeMu.Lock()
+	defer s.routeMu.Unlock()
+	ops := s.router.Release(id)
+	for i := range ops {
+		if l := s.laneOf(&ops[i]); l != nil {
+			l.queueMu.Lock()
+			l.push(&ops[i])
+			l.wake.Signal()
+			l.making.Signal()
+			l.queueMu.Unlock()
+		}
+	}
+}
