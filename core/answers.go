@@ -38,6 +38,8 @@ func (c *Core) onAnswered(ev *contract.Event) {
 		c.forwarded(c.lifecycle.OnForwarded(whose.(uint64), resp))
 	case env.CallFetch:
 		c.follower.Fetched(whose.(*fetcher.Fetcher), resp)
+	case env.CallMend:
+		c.follower.OnMendFetched(resp)
 	case env.CallDirectories:
 		c.follower.OnReported(resp)
 	case env.CallAlterPartition:

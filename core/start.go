@@ -62,6 +62,7 @@ func (c *Core) ready() {
 		c.replica.StartRetention()
 		c.replica.StartExpiry()
 		c.replica.StartCleaning()
+		c.replica.StartScrub()
 		c.tellTakenOver()
 		c.joining.ComparePartitions()
 	}

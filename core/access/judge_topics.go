@@ -11,6 +11,7 @@ import (
 var judgings = map[api.Key]judging{
 	api.ListOffsets: listOffsets, api.Metadata: metadata, api.OffsetForLeaderEpoch: offsetForLeaderEpoch, api.DeleteRecords: deleteRecords, api.DescribeProducers: describeProducers,
 	api.DescribeTopicPartitions: describeTopicPartitions, api.DescribeCluster: describeCluster, api.DescribeLogDirs: describeLogDirs,
+	api.AlterReplicaLogDirs: alterReplicaLogDirs,
 	api.CreateTopics: createTopics, api.DeleteTopics: deleteTopics, api.CreatePartitions: createPartitions,
 	api.DescribeConfigs: describesConfigs, api.AlterConfigs: altersConfigsOf, api.IncrementalAlterConfigs: incrementalAlterConfigs,
 
@@ -147,6 +148,14 @@ func describeCluster(j *Judge, _ []Need, _ kmsg.Request) (kmsg.Response, After) 
 func describeLogDirs(j *Judge, needs []Need, r kmsg.Request) (kmsg.Response, After) {
 	refused, _, _ := j.whole(needs, r, "")
 	return refused, nil
+}
+
+// alterReplicaLogDirs tells of each partition, since its answer has no code of its own.
+func alterReplicaLogDirs(j *Judge, needs []Need, r kmsg.Request) (kmsg.Response, After) {
+	if j.has(&needs[0], "") {
+		return nil, nil
+	}
+	return Refuse(r, needs[0].Code), nil
 }
 
 func offsetForLeaderEpoch(j *Judge, needs []Need, r kmsg.Request) (kmsg.Response, After) {

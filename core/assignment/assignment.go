@@ -191,7 +191,7 @@ func (a *Assigner) dropReplica(id stream.ID, why errcode.Code) {
 	a.follower.Forget(id)
 	if _, known := a.Committed.TopicByID(id.Topic); known { // it is made anew, or elsewhere
 		a.dropped = max(a.dropped, rep.Generation)
-		a.Disk(contract.DiskOp{Kind: contract.DiskDelete, Stream: id, Dir: rep.Dir, All: true})
+		a.Disk(contract.DiskOp{Kind: contract.DiskDelete, Stream: id, Dir: rep.Dir, All: true, Returns: true})
 	} else {
 		a.dropFolder(id, rep.Topic, rep.Dir)
 	}
@@ -231,7 +231,7 @@ func (a *Assigner) dropStrays() {
 		if a.movedAway(id, o) {
 			a.Note(contract.NoteStrayDeleted, env.Text("topic", o.Topic), env.Text("id", id.String()),
 				env.Text("meaning", "it has moved to other brokers while this one was away"))
-			a.Disk(contract.DiskOp{Kind: contract.DiskDelete, Stream: id, Dir: o.Dir, All: true})
+			a.Disk(contract.DiskOp{Kind: contract.DiskDelete, Stream: id, Dir: o.Dir, All: true, Returns: true})
 			continue
 		}
 		if a.removed[id.Topic] {

@@ -95,6 +95,9 @@ func (a *Assigner) getOrCreate(id stream.ID, t *image.Topic, p *image.Partition)
 	o, found := a.replica.TakeOpened(id)
 	if !found {
 		dir, stands := a.directoryOf(p)
+		if wished, ok := a.replica.WishedDir(t.Name, id.Partition); ok && p.DirectoryOf(a.Self) == image.DirUnassigned {
+			dir = wished
+		}
 		if !stands {
 			a.unplace(id)
 			a.replica.SetOffline(id, true)

@@ -128,6 +128,7 @@ type Node struct {
 	Groups               Groups
 	Transactions         Transactions
 	RetentionCheckMs     int64
+	ScrubMs              int64 // log.scrub.days; 0: nothing is scrubbed
 	RecoveryPointMs      int64 // log.flush.offset.checkpoint.interval.ms
 	HighWatermarkMs      int64 // replica.high.watermark.checkpoint.interval.ms
 	AdminListener        string
@@ -178,6 +179,7 @@ func ParseNode(entries []Entry) (*Node, error) {
 		AllowEveryone:     v.flag("allow.everyone.if.no.acl.found"),
 		FetchSessions:     int(v.long("max.incremental.fetch.session.cache.slots")),
 		RetentionCheckMs:  v.long("log.retention.check.interval.ms"),
+		ScrubMs:           scrubMs(&v),
 		ProducerCheckMs:   v.long("producer.id.expiration.check.interval.ms"),
 		RecoveryPointMs:   max(v.long("log.flush.offset.checkpoint.interval.ms"), 1),
 		HighWatermarkMs:   v.long("replica.high.watermark.checkpoint.interval.ms"),
@@ -256,6 +258,15 @@ func queuedMost(v *values) int64 {
 		return max(n, v.long("socket.request.max.bytes"))
 	}
 	return -1
+}
+
+// scrubMs is log.scrub.days, from a millisecond to a hundred years where it is on.
+func scrubMs(v *values) int64 {
+	billionths := min(v.decimal("log.scrub.days", 9), 36_500e9)
+	if billionths <= 0 {
+		return 0
+	}
+	return max(billionths*864/10_000, 1)
 }
 
 // unbounded is a time where a negative one means for ever.

@@ -99,6 +99,8 @@ var NodeKeys = []Key{
 	{Name: "log.roll.jitter.hours", Type: Int, Default: "0", Min: 0, Max: math.MaxInt32, Doc: "log.roll.jitter.ms in hours, if that is not set."},
 	{Name: "log.roll.jitter.ms", Type: Long, Default: "0", Min: 0, Max: math.MaxInt64, Doc: "Default of segment.jitter.ms."},
 	{Name: "log.roll.ms", Type: Long, Default: "604800000", Min: 1, Max: math.MaxInt64, Doc: "Default of segment.ms."},
+	{Name: "log.scrub.days", Type: Number, Default: "14", Internal: true,
+		Doc: "Every sealed segment is read and checked once in so many days; 0: never."},
 	{Name: "log.segment.bytes", Type: Int, Default: "1073741824", Min: segmentLeast, Kept: 1, Max: math.MaxInt32, Doc: "Default of segment.bytes."},
 	{Name: "log.segment.delete.delay.ms", Type: Long, Default: "0", Min: 0, Max: math.MaxInt64, Doc: "Default of file.delete.delay.ms."},
 	{Name: "max.connection.creation.rate", Type: Int, Default: "2147483647", Min: 1, Max: math.MaxInt32, Doc: "Most new connections in a second; more wait."},

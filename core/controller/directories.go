@@ -93,5 +93,9 @@ func (e *election) assign(b *image.Broker, at place, dir record.UUID, again bool
 	if a.lost = dir == image.DirLost; a.lost && !othersEligible(p, b.ID) {
 		return nil, errcode.EligibleLeadersNotAvailable // what is left of it is all that there is
 	}
-	return e.change(t, int(at.partition), a), errcode.None
+	c := e.change(t, int(at.partition), a)
+	if a.lost && c.Leader == image.LeaderSame && p.Leader != record.NoNode {
+		c.Leader = p.Leader // the epoch rises: the replica may be emptied, and what it has claimed counts no more
+	}
+	return c, errcode.None
 }

@@ -33,6 +33,7 @@ const (
 	CallProducerIDs                                // a block of producer ids
 	CallVerify                                     // whether transactions are open, by bundle
 	CallMarkers                                    // markers of transactions, by bundle
+	CallMend                                       // batches that are damaged here
 )
 
 // Bytes that were loaded.

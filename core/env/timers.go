@@ -40,6 +40,9 @@ const (
 	TimerCleaning                         // the next look for a log to compact
 	TimerProducers                        // the next look for producers that are silent
 	TimerPurge                            // file.delete.delay.ms of a deletion
+	TimerMoves                            // moves between directories that could not go on
+	TimerScrub                            // the next piece to read, or the next look for one
+	TimerMend                             // a mend has paused
 )
 
 // OfOne reports whether a deadline is that of one request, log or client. The others come again and

@@ -62,6 +62,7 @@ const (
 	SecurityDisabled             Code = 54
 	OperationNotAttempted        Code = 55
 	KafkaStorageError            Code = 56
+	LogDirNotFound               Code = 57
 	SaslAuthenticationFailed     Code = 58
 	UnknownProducerID            Code = 59
 	NonEmptyGroup                Code = 68
@@ -132,6 +133,7 @@ var codeNames = map[Code]string{
 	OutOfOrderSequenceNumber: "OUT_OF_ORDER_SEQUENCE_NUMBER", DuplicateSequenceNumber: "DUPLICATE_SEQUENCE_NUMBER",
 	InvalidProducerEpoch: "INVALID_PRODUCER_EPOCH", InvalidTxnState: "INVALID_TXN_STATE", TransactionCoordinatorFenced: "TRANSACTION_COORDINATOR_FENCED", TxnIDAuthorizationFailed: "TRANSACTIONAL_ID_AUTHORIZATION_FAILED", SecurityDisabled: "SECURITY_DISABLED", KafkaStorageError: "KAFKA_STORAGE_ERROR", UnknownProducerID: "UNKNOWN_PRODUCER_ID",
 	FetchSessionIDNotFound: "FETCH_SESSION_ID_NOT_FOUND", InvalidFetchSessionEpoch: "INVALID_FETCH_SESSION_EPOCH",
+	LogDirNotFound:           "LOG_DIR_NOT_FOUND",
 	ListenerNotFound:         "LISTENER_NOT_FOUND",
 	FetchSessionTopicIDError: "FETCH_SESSION_TOPIC_ID_ERROR",
 	TopicDeletionDisabled:    "TOPIC_DELETION_DISABLED", FencedLeaderEpoch: "FENCED_LEADER_EPOCH", UnknownLeaderEpoch: "UNKNOWN_LEADER_EPOCH",

@@ -173,6 +173,25 @@ var forms = map[api.Key]form{
 	api.UnregisterBroker: one(func(r *kmsg.UnregisterBrokerResponse, v Visit) { v(&r.ErrorCode, &r.ErrorMessage) }),
 
 	// What the committed metadata or the broker answers.
+	api.AlterReplicaLogDirs: several(
+		func(q *kmsg.AlterReplicaLogDirsRequest, r *kmsg.AlterReplicaLogDirsResponse) {
+			for i := range q.Dirs {
+				for _, asked := range q.Dirs[i].Topics {
+					t := kmsg.AlterReplicaLogDirsResponseTopic{Topic: asked.Topic}
+					for _, p := range asked.Partitions {
+						t.Partitions = append(t.Partitions, kmsg.AlterReplicaLogDirsResponseTopicPartition{Partition: p})
+					}
+					r.Topics = append(r.Topics, t)
+				}
+			}
+		},
+		func(r *kmsg.AlterReplicaLogDirsResponse, visit Visit) {
+			for i := range r.Topics {
+				for j := range r.Topics[i].Partitions {
+					visit(&r.Topics[i].Partitions[j].ErrorCode, nil)
+				}
+			}
+		}, nil),
 	api.DescribeLogDirs:     one(func(r *kmsg.DescribeLogDirsResponse, v Visit) { v(&r.ErrorCode, nil) }),
 	api.ListConfigResources: one(func(r *kmsg.ListConfigResourcesResponse, v Visit) { v(&r.ErrorCode, nil) }),
 	api.DescribeClientQuotas: one(func(r *kmsg.DescribeClientQuotasResponse, v Visit) {

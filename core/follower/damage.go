@@ -18,7 +18,7 @@ import (
 const readTries = 3
 
 // FoundDamaged notes damage that came while the node runs, as a start would have found it: where
-// others have all of it, one of them leads, and this log is copied anew.
+// others have all of it, one of them leads, and this log is mended.
 func (f *Follower) FoundDamaged(rep *replica.Replica, at record.Offset) {
 	s := f.state(rep.ID)
 	if s.unread != at {
@@ -28,7 +28,16 @@ func (f *Follower) FoundDamaged(rep *replica.Replica, at record.Offset) {
 		return
 	}
 	why := fmt.Sprintf("it was not read as a batch %d times", readTries)
-	f.replica.AddLost(rep, contract.OffsetRange{From: at, To: at + 1, Why: why})
+	f.Damaged(rep, contract.OffsetRange{From: at, To: at + 1, Why: why})
+}
+
+// Damaged enters a range that a reader, a scrub or a move has found damaged.
+func (f *Follower) Damaged(rep *replica.Replica, lost contract.OffsetRange) {
+	if !rep.IsNews(lost) || f.Stop != env.Serving {
+		return
+	}
+	f.replica.AddLost(rep, lost)
+	f.replica.Fetchers.Leave(rep.ID) // it claims nothing any more
 	if p := f.replica.CommittedPartition(rep); p != nil {
 		f.Repair(rep, p)
 	}
@@ -49,21 +58,38 @@ func (f *Follower) leavesForLost(rep *replica.Replica, p *image.Partition) bool 
 	return p.DirectoryOf(f.Self) == image.DirLost && (len(rep.Lost) == 0 || !lastKnown)
 }
 
-// Repair copies a damaged replica anew once others have all that it ever acknowledged. Before that
-// the controller hears of the damage.
+// Repair mends a damaged replica once others have all that it ever acknowledged; where that cannot
+// be done it is copied anew. Before either the controller has written the damage down: that ends
+// what the replica has claimed, and what its leader has proposed for it.
 func (f *Follower) Repair(rep *replica.Replica, p *image.Partition) {
-	switch {
-	case len(rep.Lost) == 0:
-	case f.replica.Fetchers.Copies(rep.ID) && f.replica.Replaceable(p):
-		x := truncation{all: true, base: rep.Start}
-		meaning := "the damaged segments go: the copy needs their space"
-		if f.logdir.Dirs[rep.Dir].Free-rep.Bytes() >= logdir.DiskReserve {
-			x.aside, meaning = rep.Lost, "the damaged segments stay in its folder, as *.log.damaged"
-		}
-		f.Note(contract.NoteDamagedCopied, env.Text("topic", rep.Topic), env.Number("partition", rep.ID.Partition),
-			env.Number("from", rep.Lost[0].From), env.Text("meaning", meaning))
-		f.truncate(rep, x)
-	default:
-		f.ReportDirectory(rep.ID)
+	f.directoryRecorded(rep.ID, p)
+	if len(rep.Lost) == 0 {
+		return
 	}
+	_, unsure := f.directoryToReport(rep.ID)
+	recorded := !f.recordsDirectories() || p.DirectoryOf(f.Self) == image.DirLost && !unsure
+	switch {
+	case !recorded || rep.Cutting() || !f.replica.Fetchers.Copies(rep.ID) || !f.replica.Replaceable(p):
+		f.ReportDirectory(rep.ID)
+	case f.state(rep.ID).unmendable == "":
+		f.mends.Add(rep.ID)
+	default:
+		f.copyAnew(rep)
+	}
+}
+
+// copyAnew empties a damaged replica.
+func (f *Follower) copyAnew(rep *replica.Replica) {
+	x := truncation{all: true, base: rep.Start}
+	meaning := "the damaged segments go: the copy needs their space"
+	if f.logdir.Dirs[rep.Dir].Free-rep.Bytes() >= logdir.DiskReserve {
+		x.aside, meaning = rep.Lost, "the damaged segments stay in its folder, as *.log.damaged"
+	}
+	s := f.state(rep.ID)
+	f.replica.Upkeep.CopiedAnew++
+	f.Note(contract.NoteDamagedCopied, env.Text("topic", rep.Topic), env.Number("partition", rep.ID.Partition),
+		env.Number("from", rep.Lost[0].From), env.Text("notMended", s.unmendable), env.Text("meaning", meaning))
+	s.unmendable = ""
+	f.voidMend(rep.ID)
+	f.truncate(rep, x)
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/env"
+	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/lifecycle"
 	"odradek/core/record"
@@ -42,18 +43,42 @@ func (f *Follower) ReportDirectory(ids ...stream.ID) {
 // AllReported reports whether the controller knows where each partition lies.
 func (f *Follower) AllReported() bool { return len(f.unreported) == 0 }
 
-// directoryToReport returns where a partition lies if the committed image says something else.
+// recordsDirectories reports whether the metadata name directories at all.
+func (f *Follower) recordsDirectories() bool {
+	return f.Committed.Feature(image.MetadataVersion) >= image.MetadataVersionDirectories
+}
+
+// directoryRecorded looks at what the committed image says. Where that has changed to something else
+// than the controller was told last, a request that got no answer may have come late.
+func (f *Follower) directoryRecorded(id stream.ID, p *image.Partition) {
+	s, dir := f.states[id], p.DirectoryOf(f.Self)
+	if s == nil || s.recorded == dir {
+		return
+	}
+	if s.recorded = dir; s.reported != (record.UUID{}) && s.reported != dir && !s.unsure {
+		s.unsure = true
+		f.ReportDirectory(id)
+	}
+}
+
+// directoryToReport returns where a partition lies, or is about to, if the committed image says
+// something else.
 func (f *Follower) directoryToReport(id stream.ID) (dir record.UUID, differs bool) {
 	rep, here := f.replica.Replicas[id]
-	if !here || f.Committed.Feature(image.MetadataVersion) < image.MetadataVersionDirectories {
+	if !here || !f.recordsDirectories() {
 		return dir, false
 	}
 	p := f.replica.CommittedPartition(rep)
 	if p == nil {
 		return dir, false
 	}
-	if dir = f.logdir.Dirs[rep.Dir].ID; f.leavesForLost(rep, p) {
+	switch m := f.replica.Moves.Of(id); {
+	case f.leavesForLost(rep, p):
 		dir = image.DirLost
+	case m.Bound() && rep.Failed() == errcode.None:
+		dir = f.logdir.Dirs[m.Dir].ID
+	default:
+		dir = f.logdir.Dirs[rep.Dir].ID
 	}
 	switch s := f.states[id]; {
 	case s != nil && s.unsure:
@@ -78,6 +103,9 @@ func (f *Follower) directoriesReported(sent map[stream.ID]record.UUID, r *kmsg.A
 				if s.unsure = false; p.ErrorCode == 0 {
 					s.reported = sent[id]
 				}
+				if p.ErrorCode == 0 && sent[id] == image.DirLost && f.Stop == env.Serving {
+					f.replica.QueueChanges(id) // its repair has waited for that
+				}
 			}
 		}
 	}
@@ -97,7 +125,9 @@ func (f *Follower) SendReports() {
 	sent := map[stream.ID]record.UUID{}
 	for _, id := range f.unreported[:n] {
 		if dir, ok := f.directoryToReport(id); ok && sent[id] == (record.UUID{}) {
-			sent[id], f.state(id).unsure = dir, true
+			s := f.state(id)
+			sent[id], s.unsure = dir, true
+			s.recorded = f.replica.CommittedPartition(f.replica.Replicas[id]).DirectoryOf(f.Self)
 			addAssignment(req, dir, id)
 		}
 	}

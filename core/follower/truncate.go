@@ -48,7 +48,8 @@ func (f *Follower) truncate(rep *replica.Replica, x truncation) {
 		x.needs[checkpoint.Cleaned] = f.logdir.Files.Want(rep.Dir, checkpoint.Cleaned)
 	}
 	f.state(rep.ID).waits = &x
-	if below || x.needs != (checkpoint.Versions{}) {
+	f.replica.WantLogStartOfCopy(rep.ID)
+	if below || x.needs != (checkpoint.Versions{}) || f.replica.Moves.Of(rep.ID).Swaps() {
 		x.needs[checkpoint.RecoveryPoints] = f.logdir.Files.Want(rep.Dir, checkpoint.RecoveryPoints)
 		x.needs[checkpoint.HighWatermarks] = f.logdir.Files.Want(rep.Dir, checkpoint.HighWatermarks)
 		f.delayedTruncations = append(f.delayedTruncations, rep.ID)
@@ -66,13 +67,23 @@ func (f *Follower) ResumeTruncations() {
 			continue
 		}
 		rep := f.replica.Replicas[id]
-		if !f.logdir.Files.AreStored(rep.Dir, x.needs) {
+		if !f.logdir.Files.AreStored(rep.Dir, x.needs) || f.replica.Moves.Of(id).Swaps() {
 			left = append(left, id)
 			continue
 		}
 		f.issueTruncate(rep)
 	}
 	f.delayedTruncations = left
+}
+
+// truncateAfterSwap has a truncation that came during a swap wait for the files of the directory in
+// which the log lies now.
+func (f *Follower) truncateAfterSwap(rep *replica.Replica) {
+	if x := f.delayed(rep.ID); x != nil {
+		for k := range checkpoint.Kinds {
+			x.needs[k] = f.logdir.Files.Want(rep.Dir, k)
+		}
+	}
 }
 
 // delayed returns the truncation of a log that waits for its directory's files; nil: none does.
@@ -177,7 +188,8 @@ func (f *Follower) notTruncated(rep *replica.Replica, o *contract.Opened) {
 	}
 }
 
-// Waits counts truncations that have not begun.
+// Waits counts truncations that have not begun, and moves that have not ended.
 func (f *Follower) Waits() []env.Waiting {
-	return []env.Waiting{{Count: len(f.delayedTruncations), What: "cuts that wait for files"}}
+	return []env.Waiting{{Count: len(f.delayedTruncations), What: "cuts that wait for files"},
+		{Count: len(f.replica.Moves.All()), What: "moves between directories"}}
 }

@@ -13,7 +13,7 @@ import (
 
 // OnDescribeLogDirs answers DescribeLogDirs: what each directory holds of the partitions asked for,
 // all if none are named. A directory that is given up answers KAFKA_STORAGE_ERROR. The metadata log
-// is not listed, as in Kafka.
+// is not listed, as in Kafka. A replica that moves is in both directories.
 func (l *Leader) OnDescribeLogDirs(r *contract.Request) {
 	req := r.Body.(*kmsg.DescribeLogDirsRequest)
 	response := req.ResponseKind().(*kmsg.DescribeLogDirsResponse)
@@ -33,7 +33,11 @@ func (l *Leader) OnDescribeLogDirs(r *contract.Request) {
 	}
 	for _, id := range l.logDirPartitions(req) {
 		if rep, ok := l.replica.Replicas[id]; ok && !l.logdir.Dirs[rep.Dir].Failed {
-			addToDir(&response.Dirs[rep.Dir], rep)
+			addToDir(&response.Dirs[rep.Dir], rep).Size = rep.Bytes()
+			if m := l.replica.Moves.Of(id); m != nil && !l.logdir.Dirs[m.Dir].Failed {
+				p := addToDir(&response.Dirs[m.Dir], rep)
+				p.IsFuture, p.Size, p.OffsetLag = true, m.Size, int64(max(rep.Ends.Log-max(m.End, rep.Start), 0))
+			}
 		}
 	}
 	for _, path := range l.logdir.Absent {
@@ -69,8 +73,10 @@ func (l *Leader) logDirPartitions(req *kmsg.DescribeLogDirsRequest) []stream.ID 
 	return ids
 }
 
+type describedPartition = kmsg.DescribeLogDirsResponseDirTopicPartition
+
 // addToDir lists a replica in its directory. Topics come one after another.
-func addToDir(out *kmsg.DescribeLogDirsResponseDir, rep *replica.Replica) {
+func addToDir(out *kmsg.DescribeLogDirsResponseDir, rep *replica.Replica) *describedPartition {
 	if n := len(out.Topics); n == 0 || out.Topics[n-1].Topic != rep.Topic {
 		t := kmsg.NewDescribeLogDirsResponseDirTopic()
 		t.Topic = rep.Topic
@@ -78,9 +84,9 @@ func addToDir(out *kmsg.DescribeLogDirsResponseDir, rep *replica.Replica) {
 	}
 	p := kmsg.NewDescribeLogDirsResponseDirTopicPartition()
 	p.Partition = rep.ID.Partition
-	p.Size = rep.Bytes()
 	t := &out.Topics[len(out.Topics)-1]
 	t.Partitions = append(t.Partitions, p)
+	return &t.Partitions[len(t.Partitions)-1]
 }
 
 // OnOffsetForLeaderEpoch answers where leader epochs end: a consumer or replica compares it with

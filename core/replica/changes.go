@@ -64,7 +64,7 @@ func (l *Logs) SetOffline(id stream.ID, offline bool) {
 // StopUpkeep ends the upkeep of logs: the next incarnation goes on with it. Passes end with what
 // the disk was asked for.
 func (l *Logs) StopUpkeep() {
-	l.LocalChanges, l.retentionQueue = nil, nil
+	l.LocalChanges, l.retentionQueue, l.scrub.left = nil, nil, nil
 	for i := range l.logdir.Dirs {
 		l.logdir.Dirs[i].Pass.Shorten()
 		l.logdir.Files.TakeDeferred(stream.DirID(i)) // nothing is made any more
@@ -85,8 +85,8 @@ func (l *Logs) Truncating() bool {
 
 // HasWork reports whether a slice of upkeep is left.
 func (l *Logs) HasWork() bool {
-	return len(l.retentionQueue)+len(l.expiryQueue) > 0 || len(l.cleaning.left) > 0 && l.Stop == env.Serving ||
-		l.passesPending || l.canStore()
+	return len(l.retentionQueue)+len(l.expiryQueue)+len(l.scrub.left) > 0 ||
+		len(l.cleaning.left) > 0 && l.Stop == env.Serving || l.passesPending || l.canStore()
 }
 
 // Owns reports whether a deadline is that of a log.

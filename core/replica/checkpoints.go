@@ -23,6 +23,14 @@ func (l *Logs) add(rep *Replica) {
 func (l *Logs) Remove(rep *Replica) {
 	delete(l.Replicas, rep.ID)
 	delete(l.LogStartCheckpoints, rep.ID)
+	if m := l.Moves.Of(rep.ID); m != nil {
+		l.WithdrawMove(m)
+	}
+	l.leaveDir(rep)
+}
+
+// leaveDir takes a replica out of its directory.
+func (l *Logs) leaveDir(rep *Replica) {
 	d := &l.logdir.Dirs[rep.Dir]
 	if moved, ok := d.Remove(rep.place); ok {
 		l.Replicas[moved].place = rep.place
@@ -35,17 +43,18 @@ func (l *Logs) Remove(rep *Replica) {
 }
 
 // MustWait reports whether a partition that is not here yet cannot be made now, because a file may
-// name one of its name, or nothing of the metadata is durable here: others may have committed it,
-// and a power loss would leave the folder beside an empty metadata log. It is made later.
+// name one of its name, a folder of that name is changing its place, or nothing of the metadata is
+// durable here: others may have committed it, and a power loss would leave the folder beside an
+// empty metadata log. It is made later.
 func (l *Logs) MustWait(id stream.ID, t *image.Topic, dir stream.DirID) bool {
-	wait := l.logdir.Files.MayName(dir, t.Name) || !l.metadata.SurvivesStart()
+	wait := l.logdir.Files.MayName(dir, t.Name) || !l.metadata.SurvivesStart() || l.Moves.Renames(t.Name)
 	if wait {
 		l.logdir.Files.Defer(dir, id)
 	}
 	return wait
 }
 
-// RetryDeferred looks again at partitions that waited for metadata to be durable.
+// RetryDeferred looks again at partitions that waited for something else than a file.
 func (l *Logs) RetryDeferred() {
 	for i := range l.logdir.Dirs {
 		l.QueueChanges(l.logdir.Files.TakeDeferred(stream.DirID(i))...)
@@ -89,7 +98,11 @@ func (l *Logs) build(b *checkpoint.Build, n int) int {
 			continue
 		}
 		rep, ok := l.Replicas[id]
-		if !ok || rep.Dir != b.Dir {
+		if !ok {
+			continue
+		}
+		if rep.Dir != b.Dir {
+			l.listCopy(b, rep)
 			continue
 		}
 		if at, ok := l.checkpointed(rep, b.Kind); ok {

@@ -8,6 +8,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/record"
+	"odradek/core/repair"
 )
 
 // Damage that recovery found below what was durable once is never truncated: its offsets are lost,
@@ -23,15 +24,31 @@ func (l *Logs) TakeLost(rep *Replica, o *contract.Opened, compacted bool) {
 	for _, r := range rep.Lost {
 		l.noteDamage(rep, r)
 	}
+	rep.Incomplete = len(rep.Lost) > 0
 	rep.forgetLost()
+}
+
+// IsNews reports whether damage that was found is of a log as it is now, and not known yet.
+func (r *Replica) IsNews(lost contract.OffsetRange) bool {
+	return r.stands() && !r.Cutting() && lost.To > r.Start && lost.From < r.Ends.Log &&
+		!slices.ContainsFunc(r.Lost, func(x contract.OffsetRange) bool {
+			return x.From <= max(lost.From, r.Start) && lost.To <= x.To
+		})
 }
 
 // AddLost enters damage that came while the node runs.
 func (l *Logs) AddLost(rep *Replica, lost contract.OffsetRange) {
-	i, _ := slices.BinarySearchFunc(rep.Lost, lost.From, func(r contract.OffsetRange, at record.Offset) int {
-		return cmp.Compare(r.From, at)
+	lost.From = max(lost.From, rep.Start)
+	all := lost
+	rep.Lost = slices.DeleteFunc(slices.Clone(rep.Lost), func(x contract.OffsetRange) bool {
+		overlaps := x.From < lost.To && lost.From < x.To
+		if overlaps {
+			all.From, all.To = min(all.From, x.From), max(all.To, x.To)
+		}
+		return overlaps
 	})
-	rep.Lost = slices.Insert(slices.Clone(rep.Lost), i, lost)
+	rep.Lost = append(rep.Lost, all)
+	slices.SortFunc(rep.Lost, func(a, b contract.OffsetRange) int { return cmp.Compare(a.From, b.From) })
 	if sound := rep.sound(rep.Point); sound < rep.Point { // the next start is to look at it, too
 		rep.Point = sound
 		l.logdir.Files.Want(rep.Dir, checkpoint.RecoveryPoints)
@@ -39,7 +56,24 @@ func (l *Logs) AddLost(rep *Replica, lost contract.OffsetRange) {
 	l.noteDamage(rep, lost)
 }
 
+// Mended forgets what was lost of the segment at base: it has all its offsets again.
+func (l *Logs) Mended(rep *Replica, base record.Offset) {
+	segments := rep.Segments()
+	bound := segments[repair.Holding(segments, base)+1].Base
+	var left []contract.OffsetRange
+	for _, x := range rep.Lost {
+		if x.From >= base {
+			x.From = max(x.From, bound)
+		}
+		if x.From < x.To {
+			left = append(left, x)
+		}
+	}
+	rep.Lost, rep.Incomplete = left, rep.Incomplete && len(left) > 0
+}
+
 func (l *Logs) noteDamage(rep *Replica, lost contract.OffsetRange) {
+	l.Upkeep.DamagedRanges++
 	l.Note(contract.NoteDamaged, env.Text("topic", rep.Topic), env.Number("partition", rep.ID.Partition),
 		env.Number("from", lost.From), env.Number("to", lost.To), env.Text("why", lost.Why))
 }
@@ -81,6 +115,7 @@ func (r *Replica) LostAbove(end record.Offset) {
 	r.Lost = slices.DeleteFunc(slices.Clone(r.Lost), func(x contract.OffsetRange) bool {
 		return x.From >= end || r.Start >= end
 	})
+	r.Incomplete = r.Incomplete && len(r.Lost) > 0
 }
 
 // forgetLost drops the ranges that the log start has left behind.

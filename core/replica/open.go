@@ -47,6 +47,9 @@ func (l *Logs) Open(id stream.ID, t *image.Topic, o *contract.Opened, found bool
 		rep.Fail(errcode.KafkaStorageError, &partition.Facts{})
 	}
 	l.add(rep)
+	if _, wished := l.Moves.Wished(rep.Name()); wished {
+		l.wished, l.MovesDue = append(l.wished, id), true
+	}
 	return rep
 }
 

@@ -62,7 +62,7 @@ func (l *Logs) PassSlice(n int) {
 	for i := range l.logdir.Dirs {
 		p := &l.logdir.Dirs[i].Pass
 		for n > 0 && !p.Done() {
-			n -= 1 + l.maybeCheckpoint(p)/checkpointProducers
+			n -= 1 + l.maybeCheckpoint(stream.DirID(i))/checkpointProducers
 		}
 		if !p.Done() {
 			l.passesPending = true
@@ -74,10 +74,11 @@ func (l *Logs) PassSlice(n int) {
 
 // maybeCheckpoint asks for a Checkpoint of the pass's next partition if that moves its recovery
 // point, and returns how many producers its state holds.
-func (l *Logs) maybeCheckpoint(p *logdir.Pass) (producers int) {
+func (l *Logs) maybeCheckpoint(dir stream.DirID) (producers int) {
+	p := &l.logdir.Dirs[dir].Pass
 	id, _ := p.Next()
 	rep, ok := l.Replicas[id]
-	if !ok || !p.Closing && !rep.pointMoves() || !rep.stands() {
+	if !ok || !p.Closing && !rep.pointMoves() || !rep.stands() || rep.Dir != dir || l.Moves.Of(id).Swaps() {
 		return 0
 	}
 	op := contract.DiskOp{Kind: contract.DiskCheckpoint, Stream: id, Generation: rep.Generation, State: rep.state(),

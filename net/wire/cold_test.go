@@ -148,6 +148,9 @@ func adminRequests() []kmsg.Request {
 	epochs.Topics = []kmsg.OffsetForLeaderEpochRequestTopic{{}, {Topic: "a", Partitions: []kmsg.OffsetForLeaderEpochRequestTopicPartition{{LeaderEpoch: 3}, {}}}}
 	dirs := kmsg.NewPtrDescribeLogDirsRequest()
 	dirs.Topics = []kmsg.DescribeLogDirsRequestTopic{{Topic: "a", Partitions: []int32{1, 2}}, {}}
+	relocate := kmsg.NewPtrAlterReplicaLogDirsRequest()
+	relocate.Dirs = []kmsg.AlterReplicaLogDirsRequestDir{{}, {Dir: "/d",
+		Topics: []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: "a", Partitions: []int32{1, 2}}, {}}}}
 	producers := kmsg.NewPtrDescribeProducersRequest()
 	producers.Topics = []kmsg.DescribeProducersRequestTopic{{Topic: "a", Partitions: []int32{1, 2}}, {}}
 	resources := kmsg.NewPtrListConfigResourcesRequest()
@@ -172,7 +175,7 @@ func adminRequests() []kmsg.Request {
 	voter.Listeners = []kmsg.AddRaftVoterRequestListener{{Name: "C", Host: "h", Port: 9093}, {}}
 	markers := kmsg.NewPtrWriteTxnMarkersRequest()
 	markers.Markers = []kmsg.WriteTxnMarkersRequestMarker{{ProducerID: 7, Committed: true, Topics: []kmsg.WriteTxnMarkersRequestMarkerTopic{{Topic: "a", Partitions: []int32{1, 2}}, {}}}, {}}
-	return append(transactionRequests(), describe, alter, step, grow, epochs, dirs, producers, resources, topics, first, elect, features, moves, gone, markers, move, quotas, voter, kmsg.NewPtrRemoveRaftVoterRequest())
+	return append(transactionRequests(), describe, alter, step, grow, epochs, dirs, relocate, producers, resources, topics, first, elect, features, moves, gone, markers, move, quotas, voter, kmsg.NewPtrRemoveRaftVoterRequest())
 }
 
 func transactionRequests() []kmsg.Request {

@@ -19,7 +19,8 @@ var fuzzed = map[api.Key]func(*testing.F){
 	api.FindCoordinator: FuzzFindCoordinator, api.ApiVersions: FuzzApiVersions, api.CreateTopics: FuzzCreateTopics, api.DeleteTopics: FuzzDeleteTopics,
 	api.DeleteRecords: FuzzDeleteRecords, api.InitProducerID: FuzzInitProducerID, api.OffsetForLeaderEpoch: FuzzOffsetForLeaderEpoch,
 	api.DescribeConfigs: FuzzDescribeConfigs, api.AlterConfigs: FuzzAlterConfigs, api.DescribeLogDirs: FuzzDescribeLogDirs,
-	api.CreatePartitions: FuzzCreatePartitions, api.ElectLeaders: FuzzElectLeaders, api.UpdateFeatures: FuzzUpdateFeatures, api.IncrementalAlterConfigs: FuzzIncrementalAlterConfigs,
+	api.AlterReplicaLogDirs: FuzzAlterReplicaLogDirs,
+	api.CreatePartitions:    FuzzCreatePartitions, api.ElectLeaders: FuzzElectLeaders, api.UpdateFeatures: FuzzUpdateFeatures, api.IncrementalAlterConfigs: FuzzIncrementalAlterConfigs,
 	api.ListPartitionReassignments: FuzzListPartitionReassignments, api.DescribeCluster: FuzzDescribeCluster,
 	api.DescribeProducers: FuzzDescribeProducers, api.ListConfigResources: FuzzListConfigResources,
 	api.DescribeTopicPartitions: FuzzDescribeTopicPartitions, api.OffsetCommit: FuzzOffsetCommit, api.OffsetFetch: FuzzOffsetFetch, api.JoinGroup: FuzzJoinGroup, api.Heartbeat: FuzzHeartbeat, api.LeaveGroup: FuzzLeaveGroup, api.SyncGroup: FuzzSyncGroup, api.DescribeGroups: FuzzDescribeGroups, api.ListGroups: FuzzListGroups, api.DeleteGroups: FuzzDeleteGroups, api.OffsetDelete: FuzzOffsetDelete, api.DescribeACLs: FuzzDescribeACLs, api.CreateACLs: FuzzCreateACLs, api.DeleteACLs: FuzzDeleteACLs,
@@ -66,6 +67,7 @@ func FuzzInitProducerID(f *testing.F)             { fuzzCold(f, api.InitProducer
 func FuzzOffsetForLeaderEpoch(f *testing.F)       { fuzzCold(f, api.OffsetForLeaderEpoch) }
 func FuzzDescribeConfigs(f *testing.F)            { fuzzCold(f, api.DescribeConfigs) }
 func FuzzAlterConfigs(f *testing.F)               { fuzzCold(f, api.AlterConfigs) }
+func FuzzAlterReplicaLogDirs(f *testing.F)        { fuzzCold(f, api.AlterReplicaLogDirs) }
 func FuzzDescribeLogDirs(f *testing.F)            { fuzzCold(f, api.DescribeLogDirs) }
 func FuzzCreatePartitions(f *testing.F)           { fuzzCold(f, api.CreatePartitions) }
 func FuzzElectLeaders(f *testing.F)               { fuzzCold(f, api.ElectLeaders) }

@@ -123,7 +123,7 @@ func answerMax(cfg *config.Node, l contract.Lane) int {
 	switch {
 	case l == contract.LaneQuorum:
 		asked = int(cfg.Quorum.FetchMaxBytes)
-	case l >= contract.LaneFetch:
+	case l >= contract.LaneFetch, l == contract.LaneMend:
 		asked = int(cfg.Replication.ResponseMaxBytes) + int(cfg.RequestMaxBytes)
 	}
 	return asked + answerRoom

@@ -1,0 +1,73 @@
+package follower
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/contract"
+	"odradek/core/errcode"
+	"odradek/core/logdir"
+	"odradek/core/record"
+	"odradek/core/relocate"
+	"odradek/core/stream"
+)
+
+// OnAlterReplicaLogDirs has replicas move to other directories of this broker. The answer does not
+// wait for them. Of a partition that is named twice the last directory counts.
+func (f *Follower) OnAlterReplicaLogDirs(r *contract.Request) {
+	req := r.Body.(*kmsg.AlterReplicaLogDirsRequest)
+	var asked []relocate.Partition
+	paths := map[relocate.Partition]string{}
+	for i := range req.Dirs {
+		for _, t := range req.Dirs[i].Topics {
+			for _, number := range t.Partitions {
+				p := relocate.Partition{Topic: t.Topic, Number: number}
+				if _, again := paths[p]; !again {
+					asked = append(asked, p)
+				}
+				paths[p] = req.Dirs[i].Dir
+			}
+		}
+	}
+	slices.SortStableFunc(asked, func(a, b relocate.Partition) int { return strings.Compare(a.Topic, b.Topic) })
+	response := req.ResponseKind().(*kmsg.AlterReplicaLogDirsResponse)
+	for _, p := range asked {
+		if n := len(response.Topics); n == 0 || response.Topics[n-1].Topic != p.Topic {
+			response.Topics = append(response.Topics, kmsg.AlterReplicaLogDirsResponseTopic{Topic: p.Topic})
+		}
+		t := &response.Topics[len(response.Topics)-1]
+		t.Partitions = append(t.Partitions, kmsg.AlterReplicaLogDirsResponseTopicPartition{Partition: p.Number,
+			ErrorCode: int16(f.alterLogDir(p, paths[p]))})
+	}
+	f.Answer(r, response)
+}
+
+// alterLogDir checks in Kafka's order.
+func (f *Follower) alterLogDir(p relocate.Partition, path string) errcode.Code {
+	same := func(other string) bool { return strings.TrimRight(other, "/") == strings.TrimRight(path, "/") }
+	dir := slices.IndexFunc(f.logdir.Dirs, func(d logdir.DirState) bool { return same(d.Path) })
+	switch {
+	case !p.Fits():
+		return errcode.InvalidTopicException
+	case dir < 0 && !slices.ContainsFunc(f.logdir.Absent, same):
+		return errcode.LogDirNotFound
+	case dir < 0 || f.logdir.Dirs[dir].Failed:
+		return errcode.KafkaStorageError
+	case f.NodeConfig().Cordoned(path):
+		return errcode.InvalidReplicaAssignment
+	}
+	rep, code := f.replica.ReplicaFor(p.Topic, record.UUID{}, p.Number)
+	if code == errcode.KafkaStorageError || rep != nil && rep.Failed() != errcode.None {
+		return errcode.KafkaStorageError
+	}
+	f.replica.Moves.Wish(p, stream.DirID(dir))
+	switch code {
+	case errcode.None:
+		f.grantWish(rep)
+	case errcode.NotLeaderOrFollower:
+		return errcode.ReplicaNotAvailable
+	}
+	return code
+}

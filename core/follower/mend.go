@@ -1,0 +1,198 @@
+package follower
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/contract"
+	"odradek/core/env"
+	"odradek/core/errcode"
+	"odradek/core/logdir"
+	"odradek/core/repair"
+	"odradek/core/replica"
+	"odradek/core/stream"
+)
+
+// A damaged segment is written anew, with the leader's batches in place of those that are lost
+// (decision 23). Its replica does not lead meanwhile, and nobody counts on it.
+
+const (
+	mendBytes   = 4 << 20 // of its own batches, that one step copies
+	mendPauseMs = 250
+	// After so many answers that bring nothing another log has its turn. What is still not committed
+	// may wait for this very replica.
+	mendRefusals = 12
+)
+
+// mendable reports whether a replica is to be mended now.
+func (f *Follower) mendable(rep *replica.Replica) bool {
+	if rep == nil || len(rep.Lost) == 0 || rep.Cutting() || !f.replica.Fetchers.Copies(rep.ID) {
+		return false
+	}
+	p := f.replica.CommittedPartition(rep)
+	return p != nil && f.replica.Replaceable(p) && f.state(rep.ID).unmendable == ""
+}
+
+// MendDue goes on after a pause.
+func (f *Follower) MendDue() {
+	if m := f.mends.Now; m != nil && m.Stage == repair.Pausing {
+		m.Stage = repair.Idle
+	}
+}
+
+// MendSlice makes the next step of a mend that waits for nothing.
+func (f *Follower) MendSlice() {
+	if f.Stop != env.Serving {
+		return
+	}
+	for id, ok := f.mends.Next(); ok; id, ok = f.mends.Next() {
+		if rep := f.replica.Replicas[id]; f.mendable(rep) {
+			f.beginMend(rep)
+		}
+	}
+	m := f.mends.Now
+	if m == nil || m.Stage != repair.Idle {
+		return
+	}
+	rep := f.replica.Replicas[m.Stream]
+	switch {
+	case m.Void || !f.mendable(rep) || !rep.Names(stream.Extent{Base: m.Segment.Base, File: m.Segment.File}):
+		f.mendStep(m, repair.Dropping, &contract.Mend{Drop: true})
+	case rep.Compacting() || f.replica.Moves.Of(rep.ID).Swaps():
+		f.pauseMend(m)
+	case m.Written:
+		m.Stage = repair.Swapping
+		f.Disk(contract.DiskOp{Kind: contract.DiskSwap, Stream: rep.ID, Base: m.Segment.Base, Mended: true})
+	case m.Wants.From < m.Wants.To && m.Batches == nil:
+		f.askLeader(m, rep)
+	default:
+		f.mendStep(m, repair.Writing, &contract.Mend{Base: m.Segment.Base, Batches: m.Batches, Bytes: mendBytes,
+			Index: rep.Roll.Index})
+	}
+}
+
+// beginMend begins with the segment of a replica's first damage. One that grows is sealed first.
+func (f *Follower) beginMend(rep *replica.Replica) {
+	segments := rep.Segments()
+	i := repair.Holding(segments, rep.Lost[0].From)
+	switch {
+	case i < 0 || segments[i].Base == rep.Ends.Log:
+		f.cannotMend(rep, "no segment is left of them")
+	case f.logdir.Dirs[rep.Dir].Free-int64(segments[i].Size) < logdir.DiskReserve:
+		f.cannotMend(rep, "the log directory has no room to write their segment anew")
+	default:
+		f.mends.Now = &repair.Mend{Stream: rep.ID, Segment: segments[i]}
+		f.replica.VoidCleaning(rep.ID)
+		if i == len(segments)-1 {
+			rep.Rest(f.Now.Wall, rep.Roll.Index)
+			f.replica.Roll(rep, rep.Ends.Log)
+		}
+	}
+}
+
+// cannotMend has a replica copied whole.
+func (f *Follower) cannotMend(rep *replica.Replica, why string) {
+	f.state(rep.ID).unmendable = why
+	f.replica.QueueChanges(rep.ID)
+}
+
+func (f *Follower) pauseMend(m *repair.Mend) {
+	m.Stage = repair.Pausing
+	f.After(env.Key(env.TimerMend, 0), mendPauseMs)
+}
+
+func (f *Follower) mendStep(m *repair.Mend, stage repair.Stage, step *contract.Mend) {
+	m.Stage, m.Batches = stage, nil
+	f.Effects.Jobs = append(f.Effects.Jobs, contract.Job{Kind: contract.JobMend, ID: contract.JobID(f.NewID()),
+		Stream: m.Stream, Mend: step})
+}
+
+// OnMended takes what came of the disk's step.
+func (f *Follower) OnMended(done *contract.Mended) {
+	m := f.mends.Now
+	stage := m.Stage
+	m.Stage, m.Wants, m.Written = repair.Idle, done.Wants, done.Done
+	switch {
+	case stage == repair.Dropping:
+		f.mends.Now = nil
+		f.mends.Add(m.Stream)
+	case m.Void || done.Err == errcode.None:
+	case done.Err == errcode.OffsetNotAvailable && m.Taken == 0 && m.Refused < 10*mendRefusals:
+		m.Refused++
+		f.pauseMend(m)
+	default:
+		f.cannotMend(f.replica.Replicas[m.Stream], done.Why)
+	}
+}
+
+func (f *Follower) askLeader(m *repair.Mend, rep *replica.Replica) {
+	of := rep.Assigned()
+	addr, ok := f.BrokerAddress(of.Leader)
+	if !ok {
+		f.pauseMend(m)
+		return
+	}
+	m.Stage = repair.Asking
+	f.Call(of.Leader, addr, contract.LaneMend, repair.Request(rep.ID, m.Wants.From, of.LeaderEpoch),
+		env.Continuation{Kind: env.CallMend})
+}
+
+// OnMendFetched takes the leader's answer.
+func (f *Follower) OnMendFetched(resp kmsg.Response) {
+	m := f.mends.Now
+	if m.Stage = repair.Idle; m.Void {
+		return
+	}
+	rep := f.replica.Replicas[m.Stream]
+	log := repair.Log{Epochs: &rep.Epochs, Producers: &rep.Producers, Cleaned: rep.Cleaned, Incomplete: rep.Incomplete}
+	batches, err := log.Take(resp, m.Wants)
+	if err == nil {
+		m.Batches, m.Taken, m.Refused = batches, m.Taken+int64(len(batches)), 0
+		return
+	}
+	m.Refused++
+	waits := m.Refused < mendRefusals
+	switch {
+	case errors.Is(err, repair.ErrNoAnswer) && !waits && f.mends.Waiting() > 0:
+		m.Void = true
+	case errors.Is(err, repair.ErrNoAnswer), errors.Is(err, repair.ErrNotCommitted) && waits:
+		f.pauseMend(m)
+	default:
+		f.cannotMend(rep, fmt.Sprintf("offsets %d to %d: %v", m.Wants.From, m.Wants.To-1, err))
+	}
+}
+
+// OnSwapped ends a mend whose file has taken its place.
+func (f *Follower) OnSwapped(id stream.ID, s *contract.Swapped) {
+	m := f.mends.Now
+	if !f.mends.Of(id) || m.Stage != repair.Swapping {
+		return
+	}
+	f.mends.Now = nil
+	rep := f.replica.Replicas[id]
+	f.replica.Mended(rep, s.Segment.Base)
+	f.replica.Upkeep.MendedSegments++
+	f.replica.Upkeep.MendedBytes += m.Taken
+	f.Note(contract.NoteMended, env.Text("topic", rep.Topic), env.Number("partition", id.Partition),
+		env.Number("segment", s.Segment.Base), env.Number("leader", rep.Assigned().Leader),
+		env.Number("bytesFetched", m.Taken), env.Number("rangesLeft", len(rep.Lost)))
+	f.mends.Add(id)
+	f.ReportDirectory(id)
+	if f.replica.Fetchers.Copies(id) {
+		f.replica.Fetchers.Advance(rep.Position())
+	}
+}
+
+// voidMend has what was written for a replica not count any more. A file on its way to its place is
+// the log's, and goes with it.
+func (f *Follower) voidMend(id stream.ID) {
+	switch m := f.mends.Now; {
+	case !f.mends.Of(id):
+	case m.Stage == repair.Swapping:
+		f.mends.Now = nil
+	default:
+		m.Void = true
+	}
+}

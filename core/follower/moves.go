@@ -1,0 +1,225 @@
+package follower
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/core/checkpoint"
+	"odradek/core/contract"
+	"odradek/core/env"
+	"odradek/core/errcode"
+	"odradek/core/fetcher"
+	"odradek/core/logdir"
+	"odradek/core/partition"
+	"odradek/core/relocate"
+	"odradek/core/replica"
+	"odradek/core/stream"
+)
+
+// Replicas move between the directories of this broker, whoever leads them. core/relocate decides;
+// here the disk and the controller hear of it.
+
+// grantWish has a replica move where somebody has asked it to lie. During a swap the wish waits.
+func (f *Follower) grantWish(rep *replica.Replica) {
+	moves := &f.replica.Moves
+	dir, wished := moves.Wished(rep.Name())
+	m := moves.Of(rep.ID)
+	if !wished || m.Swaps() {
+		return
+	}
+	if moves.Forget(rep.Name()); m != nil && m.Dir == dir {
+		return
+	}
+	if m != nil {
+		f.giveUpMove(m, "it was asked to lie in "+f.logdir.Dirs[dir].Path)
+	}
+	if dir != rep.Dir {
+		future := contract.Future{Stream: rep.ID, Topic: rep.Topic, Dir: dir, Name: f.NewUUID()}
+		f.moveBegun(moves.Begin(future, rep.Dir))
+	}
+}
+
+func (f *Follower) moveBegun(m *relocate.Move) {
+	f.replica.VoidCleaning(m.Stream)
+	f.replica.MovesDue = true
+	f.noteMove(contract.NoteMoveBegun, m, env.Number("bytes", f.replica.Replicas[m.Stream].Bytes()))
+}
+
+func (f *Follower) noteMove(kind contract.NoteKind, m *relocate.Move, more ...contract.KeyValue) {
+	f.Note(kind, append([]contract.KeyValue{env.Text("topic", m.Topic), env.Number("partition", m.Stream.Partition),
+		env.Text("from", f.logdir.Dirs[m.From].Path), env.Text("to", f.logdir.Dirs[m.Dir].Path)}, more...)...)
+}
+
+func (f *Follower) giveUpMove(m *relocate.Move, why string) {
+	f.replica.WithdrawMove(m)
+	f.replica.Upkeep.MovesGivenUp++
+	f.noteMove(contract.NoteMoveGivenUp, m, env.Text("reason", why))
+	f.ReportDirectory(m.Stream)
+}
+
+// MovesDue has the moves looked at.
+func (f *Follower) MovesDue() { f.replica.MovesDue = true }
+
+// DirectoryFailed tells the controller where the replicas lie that were about to leave it, and
+// ends a mend there.
+func (f *Follower) DirectoryFailed(dir stream.DirID) {
+	if m := f.mends.Now; m != nil && !m.Void && f.replica.Replicas[m.Stream].Dir == dir {
+		f.voidMend(m.Stream)
+	}
+	for _, m := range f.replica.Moves.All() {
+		f.ReportDirectory(m.Stream)
+	}
+}
+
+// MoveSlice has the disk make the next step of a move, if one is due.
+func (f *Follower) MoveSlice() {
+	f.joinFetchers()
+	logs := f.replica
+	if !logs.MovesDue || f.Stage != env.StageReady {
+		return
+	}
+	logs.MovesDue = false
+	if f.Stop == env.Serving {
+		f.reviewMoves()
+	}
+	if step := logs.Moves.Next(f.NowMs(), f.NodeConfig().AlterLogDirsRate, f.Stop != env.Serving, f.look); step != nil {
+		f.Effects.Jobs = append(f.Effects.Jobs, contract.Job{Kind: contract.JobMove, ID: contract.JobID(f.NewID()),
+			Stream: step.Stream, Move: step})
+	} else if len(logs.Moves.All()) > 0 {
+		f.After(env.Key(env.TimerMoves, 0), relocate.PauseMs)
+	}
+}
+
+// reviewMoves begins what was wished for replicas that have come, goes on with what a start has
+// found, and gives up what cannot be done.
+func (f *Follower) reviewMoves() {
+	logs := f.replica
+	for _, m := range logs.Moves.All() {
+		rep := logs.Replicas[m.Stream]
+		switch {
+		case m.Stage == relocate.Found && rep != nil && rep.Dir != m.Dir && logs.Moves.Of(m.Stream) == nil:
+			logs.Moves.Resume(m, rep.Dir)
+			f.moveBegun(m)
+		case m.Stage == relocate.Found:
+			logs.Moves.Withdraw(m)
+		case m.Stage == relocate.Copying || m.Stage == relocate.Announced:
+			if why := f.hopeless(m, rep); why != "" {
+				f.giveUpMove(m, why)
+			}
+		}
+	}
+	for _, id := range logs.TakeWished() {
+		if rep := logs.Replicas[id]; rep != nil {
+			f.grantWish(rep)
+		}
+	}
+}
+
+// hopeless says why a move cannot come to its end; "": it may.
+func (f *Follower) hopeless(m *relocate.Move, rep *replica.Replica) string {
+	to := &f.logdir.Dirs[m.Dir]
+	switch {
+	case to.Failed:
+		return "the log directory " + to.Path + " has failed"
+	case rep.Failed() != errcode.None && m.Stage == relocate.Copying:
+		return "the replica is offline"
+	case rep.Failed() != errcode.None:
+		return "" // it may have handed over: a start tells
+	case len(rep.Lost) > 0 && len(rep.Assigned().Replicas) == 1:
+		return "the log is damaged, and no other broker has it: move its folder while this node is stopped"
+	case to.Free-(rep.Bytes()-m.Size) < 2*logdir.DiskReserve:
+		return fmt.Sprintf("%s has %d bytes free, and the copy lacks %d: make room there", to.Path, to.Free,
+			rep.Bytes()-m.Size)
+	}
+	return ""
+}
+
+// look tells how things stand with the replica that a move is of.
+func (f *Follower) look(m *relocate.Move) relocate.Log {
+	rep := f.replica.Replicas[m.Stream]
+	if rep == nil {
+		return relocate.Log{}
+	}
+	log := relocate.Log{Generation: rep.Generation, Bytes: rep.Bytes(), Index: rep.Roll.Index,
+		Failed: rep.Failed() != errcode.None, Damaged: len(rep.Lost) > 0}
+	p, files := f.replica.CommittedPartition(rep), &f.logdir.Files
+	if p == nil {
+		return log
+	}
+	_, unsure := f.directoryToReport(rep.ID)
+	recorded := p.DirectoryOf(f.Self) == f.logdir.Dirs[m.Dir].ID
+	log.Named = unsure || recorded && rep.Dir != m.Dir
+	log.Ready = m.Stage == relocate.Announced && !unsure && (recorded || !f.recordsDirectories()) &&
+		rep.Steady() && !f.mends.Of(rep.ID) && f.Stop == env.Serving && !f.logdir.Dirs[m.Dir].Failed &&
+		!files.MayName(m.Dir, m.Topic) && files.IsStored(m.Dir, checkpoint.LogStarts, m.Starts)
+	return log
+}
+
+// OnMoved takes what came of a step.
+func (f *Follower) OnMoved(done *contract.Moved) {
+	logs := f.replica
+	m := logs.Moves.Stepping()
+	log, rep, swapping := f.look(m), logs.Replicas[m.Stream], m.Swaps()
+	f.logdir.Dirs[m.Dir].Spend(done.Copied)
+	logs.Upkeep.MovedBytes += done.Copied
+	logs.MovesDue = true
+	switch logs.Moves.Done(f.NowMs(), f.NodeConfig().AlterLogDirsRate, done, log) {
+	case relocate.CaughtUp:
+		logs.WantLogStartOfCopy(m.Stream)
+		f.ReportDirectory(m.Stream)
+	case relocate.Swap:
+		f.Disk(contract.DiskOp{Kind: contract.DiskMove, Stream: m.Stream, Move: logs.Moves.Swap(m, log)})
+	case relocate.Swapped:
+		f.arrived(m, rep)
+	case relocate.Damaged:
+		if done.Lost.To <= rep.Start {
+			f.giveUpMove(m, done.Why+": it is deleted, and the log can move when its segment has gone")
+		}
+		f.Damaged(rep, done.Lost)
+	case relocate.Failed:
+		f.giveUpMove(m, done.Why)
+	}
+	if f.Stop == env.Serving {
+		logs.RetryDeferred()
+	}
+	if swapping && rep != nil {
+		f.truncateAfterSwap(rep)
+		f.grantWish(rep)
+	}
+}
+
+// arrived goes on with a replica in its new directory; nil: it has gone meanwhile.
+func (f *Follower) arrived(m *relocate.Move, rep *replica.Replica) {
+	if rep == nil {
+		return
+	}
+	f.replica.Arrive(rep, m.Dir)
+	f.replica.Upkeep.Moved++
+	f.noteMove(contract.NoteMoved, m, env.Number("bytes", rep.Bytes()))
+	if f.logdir.Dirs[m.Dir].Failed && rep.Failed() == errcode.None {
+		f.replica.Fetchers.Remove(rep.ID)
+		var facts partition.Facts
+		rep.Fail(errcode.KafkaStorageError, &facts)
+		f.leader.CompleteDelayed(rep, &facts)
+		f.replica.RoleChanged(rep)
+	}
+	f.moved = append(f.moved, rep.ID)
+	f.ReportDirectory(rep.ID)
+}
+
+// joinFetchers gives followers that have moved to the fetcher of their new directory, between two
+// of its fetches: one that waits at the leader does not name them, and acknowledgements would wait
+// as long. Until then the old one goes on.
+func (f *Follower) joinFetchers() {
+	f.moved = slices.DeleteFunc(f.moved, func(id stream.ID) bool {
+		rep := f.replica.Replicas[id]
+		if rep == nil || !f.replica.Fetchers.Copies(id) {
+			return true
+		}
+		if f.replica.Fetchers.Fetching(fetcher.Key{Leader: rep.Assigned().Leader, Dir: rep.Dir}) {
+			return false
+		}
+		f.CopyFromLeader(rep)
+		return true
+	})
+}

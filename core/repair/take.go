@@ -1,0 +1,115 @@
+package repair
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/api"
+	"odradek/core/contract"
+	"odradek/core/errcode"
+	"odradek/core/producer"
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+// fetchBytes is how much is asked for at a time.
+const fetchBytes = 1 << 20
+
+// Request asks a leader for lost offsets as a consumer does. A replica's fetch would claim all that
+// lies below, and would be given what is not committed.
+func Request(id stream.ID, from record.Offset, leaderEpoch record.Epoch) *kmsg.FetchRequest {
+	req := kmsg.NewPtrFetchRequest()
+	req.Version, req.SessionEpoch, req.MaxBytes = 17, api.FinalSessionEpoch, fetchBytes
+	p := kmsg.NewFetchRequestTopicPartition()
+	p.Partition, p.FetchOffset, p.PartitionMaxBytes = id.Partition, int64(from), fetchBytes
+	p.CurrentLeaderEpoch = int32(leaderEpoch)
+	t := kmsg.NewFetchRequestTopic()
+	t.TopicID, t.Partitions = id.Topic, []kmsg.FetchRequestTopicPartition{p}
+	req.Topics = append(req.Topics, t)
+	return req
+}
+
+// Log is what a damaged replica knows, by which it judges its leader's batches.
+type Log struct {
+	Epochs    *stream.Epochs
+	Producers *producer.State
+	Cleaned   record.Offset // everything below is compacted
+	// Incomplete: a start has made producers and transactions of the log without what is lost.
+	Incomplete bool
+}
+
+// Why an answer has brought nothing, though another one may. After any other error of Take the
+// range cannot be mended.
+var (
+	ErrNoAnswer     = errors.New("the leader does not serve them now")
+	ErrNotCommitted = errors.New("they are not committed")
+)
+
+// Take returns a copy of the batches in a leader's answer with which a lost range begins.
+// resp is nil if none came.
+func (l *Log) Take(resp kmsg.Response, wants contract.OffsetRange) ([]byte, error) {
+	r, ok := resp.(*kmsg.FetchResponse)
+	if !ok || len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 {
+		return nil, ErrNoAnswer
+	}
+	p := &r.Topics[0].Partitions[0]
+	switch code := errcode.Code(p.ErrorCode); {
+	case code == errcode.OffsetOutOfRange:
+		return nil, errors.New("the leader's log does not have them")
+	case code == errcode.TopicAuthorizationFailed:
+		return nil, errors.New("this broker has not the right to read the topic, which takes super.users or an ACL")
+	case code != errcode.None:
+		return nil, ErrNoAnswer
+	case record.Offset(p.HighWatermark) < wants.To:
+		return nil, ErrNotCommitted
+	}
+	size, next := 0, wants.From
+	for it := record.Batches(p.RecordBatches); next < wants.To && it.Next() && it.Batch.CheckCRC() == nil; {
+		if err := l.fits(&it.Batch, next, wants.To); err != nil {
+			return nil, fmt.Errorf("the leader's batch at offset %d %w", it.Batch.BaseOffset, err)
+		}
+		size, next = size+int(it.Batch.Size), it.Batch.NextOffset()
+	}
+	if size == 0 {
+		return nil, ErrNoAnswer // a whole copy would end at the same place, with less than there is
+	}
+	return bytes.Clone(p.RecordBatches[:size]), nil
+}
+
+// fits judges whether a batch is the very one that was lost at an offset, in a range up to another.
+// Replicas compact each at their own time: a part of one's log may lack the tombstone for a value
+// that the other has, or have a value whose tombstone has gone there.
+func (l *Log) fits(b *record.Batch, at, to record.Offset) error {
+	_, horizon := b.Horizon()
+	switch {
+	case at < l.Cleaned || horizon || b.Count != b.LastOffsetDelta+1 || b.BaseOffset > at:
+		return errors.New("lies where one of the logs is compacted")
+	case b.BaseOffset < at || b.NextOffset() > to:
+		return fmt.Errorf("does not lie within offsets %d to %d", at, to)
+	case b.LeaderEpoch != l.Epochs.At(at):
+		return fmt.Errorf("is of epoch %d, and this log has %d there", b.LeaderEpoch, l.Epochs.At(at))
+	case l.Incomplete && !l.knowsWithout(b):
+		return errors.New("tells of its producer what the last start could not know")
+	}
+	return nil
+}
+
+// knowsWithout reports whether producers and transactions are the same with a batch as without.
+func (l *Log) knowsWithout(b *record.Batch) bool {
+	if b.Attributes&record.AttrTransactional != 0 || b.Control() {
+		return false
+	}
+	if !b.Idempotent() {
+		return true
+	}
+	e, known := l.Producers.Lookup(b.ProducerID)
+	remembered := slices.ContainsFunc(e.Batches[:e.Count], func(a producer.Appended) bool {
+		return a.BaseOffset == b.BaseOffset
+	})
+	forgotten := int(e.Count) == producer.Window && e.Batches[0].BaseOffset > b.BaseOffset
+	return known && (e.Epoch > b.ProducerEpoch || remembered || forgotten)
+}
