@@ -61,6 +61,7 @@ type LogDir struct {
 	FreeBytes  int64 // -1: not told
 	Replicas   []Replica
 	Err        error // the directory cannot be used
+	Cordoned   bool  // it takes no new replicas (cordoned.log.dirs)
 }
 
 // Replica is a replica's log in a LogDir.
@@ -103,6 +104,7 @@ func (a *Admin) LogDirs(ctx context.Context, brokers ...int32) ([]LogDir, error)
 
 func logDir(id int32, broker string, told *kmsg.DescribeLogDirsResponseDir) LogDir {
 	d := LogDir{Broker: id, Path: told.Dir, TotalBytes: told.TotalBytes, FreeBytes: told.UsableBytes, Err: refusal("DescribeLogDirs", "", -1, broker, told.ErrorCode, nil)}
+	d.Cordoned = told.IsCordoned
 	for i := range told.Topics {
 		t := &told.Topics[i]
 		for j := range t.Partitions {

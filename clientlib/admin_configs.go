@@ -125,17 +125,7 @@ func (a *Admin) AlterConfigs(ctx context.Context, of Resource, validateOnly bool
 	}
 	req := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	req.ValidateOnly = validateOnly
-	r := kmsg.NewIncrementalAlterConfigsRequestResource()
-	r.ResourceType, r.ResourceName = of.wire(), of.Name
-	for i := range changes {
-		c := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
-		c.Name, c.Op = changes[i].Name, kmsg.IncrementalAlterConfigOp(changes[i].Op)
-		if changes[i].Op != ConfigDelete {
-			c.Value = &changes[i].Value
-		}
-		r.Configs = append(r.Configs, c)
-	}
-	req.Resources = append(req.Resources, r)
+	req.Resources = append(req.Resources, altered(of, changes))
 	resp, broker, err := ask(ctx, a, req, to, func(r *kmsg.IncrementalAlterConfigsResponse) errcode.Code {
 		if len(r.Resources) == 1 {
 			return moved(r.Resources[0].ErrorCode)
@@ -151,4 +141,18 @@ func (a *Admin) AlterConfigs(ctx context.Context, of Resource, validateOnly bool
 		}
 	}
 	return nil
+}
+
+func altered(of Resource, changes []ConfigChange) kmsg.IncrementalAlterConfigsRequestResource {
+	r := kmsg.NewIncrementalAlterConfigsRequestResource()
+	r.ResourceType, r.ResourceName = of.wire(), of.Name
+	for i := range changes {
+		c := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
+		c.Name, c.Op = changes[i].Name, kmsg.IncrementalAlterConfigOp(changes[i].Op)
+		if changes[i].Op != ConfigDelete {
+			c.Value = &changes[i].Value
+		}
+		r.Configs = append(r.Configs, c)
+	}
+	return r
 }

@@ -273,14 +273,17 @@ func (a *Admin) leaders(ctx context.Context, partitions []TopicPartition) (group
 	if err != nil && Code(err) == errcode.None {
 		return nil, nil, err
 	}
+	leaders := make(map[TopicPartition]int32, len(partitions))
+	for i := range topics {
+		for j := range topics[i].Partitions {
+			leaders[TopicPartition{topics[i].Name, topics[i].Partitions[j].Partition}] = topics[i].Partitions[j].Leader
+		}
+	}
 	for _, tp := range partitions {
-		leader, code := int32(-1), errcode.UnknownTopicOrPartition
-		for i := range topics {
-			if t := &topics[i]; t.Name == tp.Topic {
-				if j := slices.IndexFunc(t.Partitions, func(p Partition) bool { return p.Partition == tp.Partition }); j >= 0 {
-					leader, code = t.Partitions[j].Leader, errcode.LeaderNotAvailable
-				}
-			}
+		leader, known := leaders[tp]
+		code := errcode.LeaderNotAvailable
+		if !known {
+			leader, code = -1, errcode.UnknownTopicOrPartition
 		}
 		if leader < 0 {
 			unled = append(unled, decided{tp, code, refusal("Metadata", tp.Topic, tp.Partition, "", int16(code), nil)})

@@ -28,10 +28,19 @@ type Partition struct {
 	Replicas    []int32
 	ISR         []int32
 	Offline     []int32 // replicas whose broker or directory is gone
+	Adding      []int32 // replicas that a move brings; only TopicsMoving tells them
 }
 
-// Healthy reports whether a partition has a leader and every replica is in sync.
-func (p *Partition) Healthy() bool { return p.Leader >= 0 && len(p.ISR) == len(p.Replicas) }
+// Settled are the replicas without those that a move is still copying.
+func (p *Partition) Settled() []int32 {
+	if len(p.Adding) == 0 {
+		return p.Replicas
+	}
+	return except(p.Replicas, except(p.Adding, p.ISR))
+}
+
+// Healthy reports whether a partition has a leader and every settled replica is in sync.
+func (p *Partition) Healthy() bool { return p.Leader >= 0 && len(p.ISR) == len(p.Settled()) }
 
 // Topics describes the named topics, in that order, or all of them by name if none is named. Asking never creates a topic.
 func (a *Admin) Topics(ctx context.Context, names ...string) ([]Topic, error) {
@@ -66,11 +75,12 @@ func (a *Admin) Topics(ctx context.Context, names ...string) ([]Topic, error) {
 		}
 		out = append(out, topicOf(name, told))
 	}
+	places := make(map[string]int, len(names))
+	for i, name := range slices.Backward(names) {
+		places[name] = i
+	}
 	slices.SortStableFunc(out, func(a, b Topic) int {
-		if len(names) > 0 {
-			return cmp.Compare(slices.Index(names, a.Name), slices.Index(names, b.Name))
-		}
-		return cmp.Compare(a.Name, b.Name)
+		return cmp.Or(cmp.Compare(places[a.Name], places[b.Name]), cmp.Compare(a.Name, b.Name))
 	})
 	return out, errors.Join(failed...)
 }
@@ -79,7 +89,7 @@ func topicOf(name string, told *kmsg.MetadataResponseTopic) Topic {
 	t := Topic{Name: name, ID: told.TopicID, Internal: told.IsInternal}
 	for i := range told.Partitions {
 		p := &told.Partitions[i]
-		t.Partitions = append(t.Partitions, Partition{p.Partition, p.Leader, p.LeaderEpoch, p.Replicas, p.ISR, p.OfflineReplicas})
+		t.Partitions = append(t.Partitions, Partition{p.Partition, p.Leader, p.LeaderEpoch, p.Replicas, p.ISR, p.OfflineReplicas, nil})
 	}
 	slices.SortFunc(t.Partitions, func(a, b Partition) int { return cmp.Compare(a.Partition, b.Partition) })
 	return t
@@ -186,10 +196,19 @@ func (a *Admin) DeleteTopics(ctx context.Context, names ...string) ([]string, er
 
 // CreatePartitions gives a topic more partitions: count is how many it has afterwards. Records with a key may go to other partitions than before.
 func (a *Admin) CreatePartitions(ctx context.Context, topic string, count int32) error {
+	return a.CreatePartitionsOn(ctx, topic, count, nil)
+}
+
+// CreatePartitionsOn is CreatePartitions with the brokers of each new partition, the preferred
+// leader first; nil: the controller chooses.
+func (a *Admin) CreatePartitionsOn(ctx context.Context, topic string, count int32, brokers [][]int32) error {
 	req := kmsg.NewPtrCreatePartitionsRequest()
 	req.TimeoutMillis = a.brokerTimeout(ctx)
 	t := kmsg.NewCreatePartitionsRequestTopic()
 	t.Topic, t.Count = topic, count
+	for _, replicas := range brokers {
+		t.Assignment = append(t.Assignment, kmsg.CreatePartitionsRequestTopicAssignment{Replicas: replicas})
+	}
 	req.Topics = append(req.Topics, t)
 	resp, broker, err := ask(ctx, a, req, proto.Controller(), func(r *kmsg.CreatePartitionsResponse) errcode.Code {
 		if len(r.Topics) == 1 {

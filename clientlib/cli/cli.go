@@ -24,7 +24,7 @@ import (
 func Commands(extra ...*cobra.Command) []*cobra.Command {
 	configs := configCommand()
 	configs.AddCommand(extra...)
-	return []*cobra.Command{topicCommand(), produceCommand(), consumeCommand(), groupCommand(), txnCommand(), configs, clusterCommand(), quorumCommand(), userCommand(), aclCommand(),
+	return []*cobra.Command{topicCommand(), produceCommand(), consumeCommand(), groupCommand(), txnCommand(), configs, clusterCommand(), brokerCommand(), quorumCommand(), userCommand(), aclCommand(),
 		profileCommand(), versionCommand()}
 }
 

@@ -14,7 +14,8 @@ import (
 )
 
 func clusterCommand() *cobra.Command {
-	return group("cluster", "Look at a cluster, or run a local one", clusterInfo(), clusterStatus(), clusterHealth(), clusterFeatures())
+	return group("cluster", "Look at a cluster, balance it, or run a local one", clusterInfo(), clusterStatus(),
+		clusterHealth(), clusterFeatures(), clusterBalance(), clusterMoves())
 }
 
 type clusterJSON struct {

@@ -31,7 +31,7 @@ type partitionJSON struct {
 	HighWatermark int64   `json:"highWatermark"`   // -1: nobody could say
 	ELR           []int32 `json:"elr"`             // may lead besides the ISR
 	Offline       []int32 `json:"offline"`         // replicas whose broker or directory is gone
-	State         string  `json:"state"`           // ok, under-replicated, no-leader
+	State         string  `json:"state"`           // ok, moving, under-replicated, no-leader
 	Kafka         []int32 `json:"kafka,omitempty"` // replicas on brokers of Apache Kafka, beside nodes of Odradek
 }
 
@@ -46,7 +46,7 @@ In a pipe each partition is a line that begins with the topic's name; the config
   odradek topic describe orders -o json`,
 		Args: args(cobra.MinimumNArgs(1), "the names of topics"), ValidArgsFunction: completeTopics(true),
 	}, func(ctx context.Context, s *session, names []string) error {
-		topics, err := s.admin().Topics(ctx, names...)
+		topics, err := s.admin().TopicsMoving(ctx, names...)
 		kafkas := s.kafkas(ctx)
 		list := []describedJSON{}
 		for i := range topics {
@@ -126,6 +126,8 @@ func stateOf(p *clientlib.Partition) string {
 		return "no-leader"
 	case !p.Healthy():
 		return "under-replicated"
+	case len(p.Adding) > 0:
+		return "moving"
 	}
 	return "ok"
 }

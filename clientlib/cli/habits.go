@@ -167,7 +167,7 @@ var elsewhere = map[string]string{
 	"port":                          "--set listeners=PLAINTEXT://127.0.0.1:9092 says where a node listens",
 	"override":                      "--set key=value",
 	"replica-assignment":            "odradek places replicas itself: -r says how many",
-	"reassignment-json-file":        "the replicas of a partition cannot be moved yet",
+	"reassignment-json-file":        "odradek cluster balance --apply FILE takes such a file",
 	"disable-rack-aware-assignment": "odradek places replicas itself",
 }
 
@@ -213,11 +213,13 @@ func nearFlag(cmd *cobra.Command, typed string) string {
 // kafkaCommands are words that people know from Apache Kafka's tools, and what does it here.
 var kafkaCommands = map[string]string{
 	"list": "odradek topic list", "create": "odradek topic create NAME", "delete": "odradek topic delete NAME", "describe": "odradek topic describe NAME", "alter": "odradek topic alter NAME",
-	"start": "odradek serve", "server": "odradek serve", "broker": "odradek serve", "format": "odradek serve needs no format step",
+	"start": "odradek serve", "server": "odradek serve", "format": "odradek serve needs no format step",
 	"storage": "odradek serve needs no format step", "kafka-storage": "odradek serve needs no format step", "kafka-server-start": "odradek serve --config FILE",
 	"kafka-topics": "odradek topic", "kafka-console-producer": "odradek produce", "kafka-console-consumer": "odradek consume", "kafka-configs": "odradek config",
 	"kafka-metadata-quorum": "odradek quorum status", "kafka-cluster": "odradek cluster info", "kafka-broker-api-versions": "odradek version --apis", "kafka-dump-log": "odradek dump",
-	"kafka-log-dirs": "odradek cluster health looks at them", "kafka-producer-perf-test": "go run ./bench", "kafka-consumer-groups": "odradek group",
+	"kafka-log-dirs": "odradek broker dirs", "kafka-producer-perf-test": "go run ./bench", "kafka-consumer-groups": "odradek group",
+	"kafka-reassign-partitions": "odradek cluster balance, and odradek cluster moves", "drain": "odradek broker drain ID",
+	"decommission": "odradek broker drain ID", "balance": "odradek cluster balance", "rebalance": "odradek cluster balance",
 }
 
 // NoCommand is the error of a word that is no command of root.

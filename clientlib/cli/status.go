@@ -125,12 +125,12 @@ func (t *statusJSON) addTopics(topics []clientlib.Topic) {
 			} else {
 				of(p.Leader).Leads++
 			}
-			if len(p.ISR) < len(p.Replicas) {
+			if len(p.ISR) < len(p.Settled()) {
 				t.UnderReplicated++
 			}
 			for _, r := range p.Replicas {
 				of(r).Has++
-				if !slices.Contains(p.ISR, r) {
+				if !slices.Contains(p.ISR, r) && !slices.Contains(p.Adding, r) {
 					of(r).Behind++
 				}
 			}

@@ -20,7 +20,11 @@ type brokerRow struct {
 	Dirs                    []clientlib.LogDir
 	Quorum                  string // leader, voter, observer, or nothing
 	Silent, Troubled        bool
+	Cordoned                bool
 }
+
+// Ill reports whether something is wrong with a broker.
+func (b *brokerRow) Ill() bool { return b.Fenced || b.Silent || b.Troubled }
 
 // State is a broker's state in a word.
 func (b *brokerRow) State() string {
@@ -31,6 +35,10 @@ func (b *brokerRow) State() string {
 		return "no answer"
 	case b.Troubled:
 		return "in trouble"
+	case b.Cordoned && b.Replicas == 0:
+		return "drained"
+	case b.Cordoned:
+		return "cordoned"
 	}
 	return "online"
 }
@@ -70,7 +78,7 @@ func (s *session) cluster(ctx context.Context) (*state, error) {
 	s.troubles.Note(found)
 	out := &state{Report: found}
 	for _, b := range found.Brokers {
-		row := brokerRow{Registered: b, Silent: found.Silent[b.ID] != nil}
+		row := brokerRow{Registered: b, Silent: found.Silent[b.ID] != nil, Cordoned: found.Cordoned(b.ID)}
 		for _, d := range found.Dirs {
 			if d.Broker == b.ID {
 				row.Dirs = append(row.Dirs, d)
@@ -99,7 +107,7 @@ func (s *state) count(p *clientlib.Partition) {
 	}
 	for _, r := range p.Replicas {
 		b := s.broker(r)
-		if b.Replicas++; !slices.Contains(p.ISR, r) {
+		if b.Replicas++; !slices.Contains(p.ISR, r) && !slices.Contains(p.Adding, r) {
 			b.Behind++
 		}
 	}

@@ -54,7 +54,9 @@ type view struct {
 
 // done are the words for what was done. An address names one of them, so that a link cannot have this console say anything else.
 var done = map[string]string{"created": "The topic is created.", "deleted": "It is deleted.", "grown": "The topic has more partitions.", "configured": "The configuration is changed.",
-	"reset": "The group goes on at these offsets.", "sent": "The record is written."}
+	"reset": "The group goes on at these offsets.", "sent": "The record is written.",
+	"draining": "The drain has begun.", "undrained": "The broker takes replicas again.",
+	"cancelled": "The moves are cancelled.", "throttled": "The throttle is changed."}
 
 // alarming is a page that people leave open to see when something goes wrong.
 type alarming interface{ alarms() int }
@@ -193,18 +195,7 @@ func spaced(n any) template.HTML {
 	return template.HTML(first + `<span class="k">` + strings.ReplaceAll(groups, "\u202f", `</span><span class="k">`) + `</span>`)
 }
 
-func size(n int64) string {
-	units := []string{"B", "KiB", "MiB", "GiB", "TiB", "PiB"}
-	value, unit := float64(n), 0
-	for value >= 1024 && unit < len(units)-1 {
-		value, unit = value/1024, unit+1
-	}
-	digits := 0
-	if unit > 0 && value < 10 {
-		digits = 1
-	}
-	return strconv.FormatFloat(value, 'f', digits, 64) + " " + units[unit]
-}
+func size(n int64) string { return units.Size(n) }
 
 // layout is a time as pages show it and as forms take it.
 const layout = "2006-01-02 15:04:05.000"
@@ -231,20 +222,7 @@ func ago(t time.Time) string {
 	return wait(time.Since(t).Seconds())
 }
 
-// wait writes how long something has waited, as people say it; a negative one is not known.
-func wait(seconds float64) string {
-	switch {
-	case seconds < 0:
-		return "?"
-	case seconds < 120:
-		return strconv.Itoa(int(seconds)) + " s"
-	case seconds < 2*3600:
-		return strconv.Itoa(int(seconds/60)) + " min"
-	case seconds < 48*3600:
-		return strconv.Itoa(int(seconds/3600)) + " h"
-	}
-	return strconv.Itoa(int(seconds/86400)) + " days"
-}
+func wait(seconds float64) string { return units.Seconds(seconds) }
 
 // waited is wait of a group or a partition; longer: nobody knows how much longer.
 func waited(seconds float64, longer bool) string {

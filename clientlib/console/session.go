@@ -14,6 +14,7 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/health"
 	"odradek/clientlib/lag"
+	"odradek/clientlib/moves"
 	"odradek/core/security"
 )
 
@@ -47,6 +48,8 @@ type session struct {
 
 	troubles health.Memory
 	rates    rates
+	watcher  moves.Watcher
+	drains   sync.Map      // by the id of a broker, what ends following its drain
 	search   chan struct{} // holds one while this user searches; nil: all use this session
 
 	began time.Time

@@ -49,7 +49,7 @@ func (s *session) named(ctx context.Context, name string) (*clientlib.Topic, err
 	}
 	asking, cancel := context.WithTimeout(ctx, brokerPatience)
 	defer cancel()
-	topics, err := s.admin().Topics(asking, name)
+	topics, err := s.admin().TopicsMoving(asking, name)
 	if asking.Err() != nil && ctx.Err() == nil { // that broker hangs: another one knows it, too
 		topics, err = s.admin().Topics(ctx, name)
 	}
@@ -228,7 +228,7 @@ func (c *Console) growTopic(w http.ResponseWriter, r *http.Request, s *session) 
 	if err != nil {
 		return err
 	}
-	if err := s.admin().CreatePartitions(r.Context(), name, int32(partitions)); err != nil {
+	if err := s.mover().Grow(r.Context(), name, int32(partitions)); err != nil {
 		return err
 	}
 	s.changed()

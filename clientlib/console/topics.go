@@ -37,7 +37,7 @@ func (s *session) allTopics(ctx context.Context) ([]clientlib.Topic, error) {
 	if time.Since(c.at) < topicsFresh {
 		return c.list, nil
 	}
-	list, err := s.admin().Topics(ctx)
+	list, err := s.admin().TopicsMoving(ctx)
 	if err != nil && len(list) == 0 {
 		return nil, err
 	}
@@ -133,7 +133,7 @@ func rowOf(t *clientlib.Topic) topicRow {
 	row := topicRow{Name: t.Name, Internal: t.Internal, Partitions: len(t.Partitions), Records: -1, Lag: -1}
 	for i := range t.Partitions {
 		p := &t.Partitions[i]
-		row.Replicas = max(row.Replicas, len(p.Replicas))
+		row.Replicas = max(row.Replicas, len(p.Replicas)-len(p.Adding))
 		if p.Leader < 0 {
 			row.Leaderless++
 		} else if !p.Healthy() {

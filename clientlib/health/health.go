@@ -77,6 +77,7 @@ type State struct {
 	Silent     map[int32]error            // brokers that did not tell of their directories
 	Unseen     int                        // topics that this user may not describe
 	MinInSync  map[string]int             // min.insync.replicas of the topics that lack replicas
+	Throttled  bool                       // a broker has a throttle that a command has set for moves
 	Groups     []clientlib.DescribedGroup // that are in a rebalance
 
 	Transactions []clientlib.DescribedTransaction // that are open
@@ -90,6 +91,7 @@ func (s *State) Assess() *Report {
 	a.directories()
 	a.partitions()
 	a.followers()
+	a.moves()
 	a.groups()
 	a.transactions()
 	slices.SortStableFunc(a.report.Troubles, func(a, b Trouble) int { return cmp.Compare(a.Urgency, b.Urgency) })

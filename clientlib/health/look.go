@@ -5,11 +5,13 @@ import (
 	"errors"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
+	"odradek/clientlib/moves"
 	"odradek/clientlib/proto"
 	"odradek/core/errcode"
 )
@@ -57,7 +59,7 @@ func (l *Looker) topics(ctx context.Context, s *State) {
 	if l.Topics != nil {
 		s.Topics, s.TopicsErr = l.Topics(ctx)
 	} else {
-		s.Topics, s.TopicsErr = l.Client.Admin().Topics(ctx)
+		s.Topics, s.TopicsErr = l.Client.Admin().TopicsMoving(ctx)
 	}
 	var lacking []string
 	for i := range s.Topics {
@@ -131,14 +133,19 @@ func (l *Looker) registered(ctx context.Context, s *State) {
 func (l *Looker) directories(ctx context.Context, s *State) map[string]bool {
 	dirs, errs := make([][]clientlib.LogDir, len(s.Cluster.Brokers)), make([]error, len(s.Cluster.Brokers))
 	var asking sync.WaitGroup
+	var throttled atomic.Bool
 	for i := range s.Cluster.Brokers {
 		asking.Go(func() {
 			ctx, cancel := context.WithTimeout(ctx, l.Patience)
 			defer cancel()
 			dirs[i], errs[i] = l.dirsOf(ctx, s.Cluster.Brokers[i].ID)
+			if errs[i] == nil && (&moves.Mover{Admin: l.Client.Admin()}).HasThrottle(ctx, s.Cluster.Brokers[i].ID) {
+				throttled.Store(true)
+			}
 		})
 	}
 	asking.Wait()
+	s.Throttled = throttled.Load()
 	stored := map[string]bool{}
 	for i := range dirs {
 		if errs[i] != nil {
@@ -172,7 +179,8 @@ func (l *Looker) dirsOf(ctx context.Context, broker int32) (out []clientlib.LogD
 		return nil, &proto.Error{Op: "DescribeLogDirs", Partition: -1, Code: code}
 	}
 	for _, d := range resp.Dirs {
-		dir := clientlib.LogDir{Broker: broker, Path: d.Dir, TotalBytes: d.TotalBytes, FreeBytes: d.UsableBytes}
+		dir := clientlib.LogDir{Broker: broker, Path: d.Dir, TotalBytes: d.TotalBytes, FreeBytes: d.UsableBytes,
+			Cordoned: d.IsCordoned}
 		if code := errcode.Code(d.ErrorCode); code != errcode.None {
 			dir.Err = &proto.Error{Op: "DescribeLogDirs", Partition: -1, Code: code}
 		}

@@ -31,7 +31,7 @@ func (a *assessment) partitions() {
 			} else if p.Leader >= 0 {
 				a.report.Led++
 			}
-			seen := trouble.Partition{Topic: t.Name, Partition: p.Partition, Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR,
+			seen := trouble.Partition{Topic: t.Name, Partition: p.Partition, Leader: p.Leader, Replicas: p.Settled(), ISR: p.ISR,
 				Least: a.MinInSync[t.Name]}
 			for _, id := range seen.Missing() {
 				a.lacks[id]++
@@ -88,7 +88,7 @@ func (s *State) Singly() (out []string) {
 				out = append(out, fmt.Sprintf("%s-%d has no leader", t.Name, p.Partition))
 			} else if !p.Healthy() {
 				out = append(out, fmt.Sprintf("%s-%d has %d of %d replicas in sync", t.Name, p.Partition, len(p.ISR),
-					len(p.Replicas)))
+					len(p.Settled())))
 			}
 		}
 	}

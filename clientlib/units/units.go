@@ -72,3 +72,47 @@ func Tell(key, value string) string {
 	}
 	return text + " " + u.name
 }
+
+// Size writes bytes.
+func Size(n int64) string {
+	names := []string{"B", "KiB", "MiB", "GiB", "TiB", "PiB"}
+	value, unit := float64(n), 0
+	for value >= 1024 && unit < len(names)-1 {
+		value, unit = value/1024, unit+1
+	}
+	digits := 0
+	if unit > 0 && value < 10 {
+		digits = 1
+	}
+	return strconv.FormatFloat(value, 'f', digits, 64) + " " + names[unit]
+}
+
+// Seconds writes a time as people say it; a negative one is not known.
+func Seconds(seconds float64) string {
+	switch {
+	case seconds < 0:
+		return "?"
+	case seconds < 120:
+		return strconv.Itoa(int(seconds)) + " s"
+	case seconds < 2*3600:
+		return strconv.Itoa(int(seconds/60)) + " min"
+	case seconds < 48*3600:
+		return strconv.Itoa(int(seconds/3600)) + " h"
+	}
+	return strconv.Itoa(int(seconds/86400)) + " days"
+}
+
+// Rate reads bytes a second, such as 50MB, 1.5 GiB/s or 1000000.
+func Rate(typed string) (perSecond int64, ok bool) {
+	text := strings.TrimSuffix(strings.ToLower(strings.Join(strings.Fields(strings.Trim(typed, `"' `)), "")), "/s")
+	number := strings.TrimRight(text, "abcdefghijklmnopqrstuvwxyz")
+	n, err := strconv.ParseFloat(number, 64)
+	if name := text[len(number):]; name != "" {
+		i := slices.IndexFunc(sizes, func(u unit) bool { return slices.Contains(u.typed, name) })
+		if i < 0 {
+			return 0, false
+		}
+		n *= float64(sizes[i].of)
+	}
+	return int64(n), err == nil && n >= 0 && n < 1<<50
+}

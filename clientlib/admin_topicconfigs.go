@@ -1,0 +1,69 @@
+package clientlib
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/clientlib/proto"
+	"odradek/core/errcode"
+)
+
+// topicsAtOnce is for how many topics one request about configurations asks.
+const topicsAtOnce = 500
+
+// TopicValues tells the values of some keys for many topics: by topic, then by key.
+func (a *Admin) TopicValues(ctx context.Context, topics []string, keys ...string) (map[string]map[string]string, error) {
+	out := map[string]map[string]string{}
+	var failed []error
+	for some := range slices.Chunk(topics, topicsAtOnce) {
+		req := kmsg.NewPtrDescribeConfigsRequest()
+		for _, name := range some {
+			req.Resources = append(req.Resources, kmsg.DescribeConfigsRequestResource{
+				ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name, ConfigNames: keys})
+		}
+		resp, broker, err := ask[*kmsg.DescribeConfigsResponse](ctx, a, req, proto.Any(), nil)
+		if err != nil {
+			return out, errors.Join(append(failed, err)...)
+		}
+		for _, r := range resp.Resources {
+			err := configRefusal("DescribeConfigs", TopicResource(r.ResourceName), broker, r.ErrorCode, r.ErrorMessage)
+			if err != nil {
+				failed = append(failed, err)
+				continue
+			}
+			out[r.ResourceName] = map[string]string{}
+			for _, c := range r.Configs {
+				if c.Value != nil {
+					out[r.ResourceName][c.Name] = *c.Value
+				}
+			}
+		}
+	}
+	return out, errors.Join(failed...)
+}
+
+// AlterTopics is AlterConfigs for many topics, by their names.
+func (a *Admin) AlterTopics(ctx context.Context, changes map[string][]ConfigChange) error {
+	var failed []error
+	for some := range slices.Chunk(slices.Sorted(maps.Keys(changes)), topicsAtOnce) {
+		req := kmsg.NewPtrIncrementalAlterConfigsRequest()
+		for _, name := range some {
+			req.Resources = append(req.Resources, altered(TopicResource(name), changes[name]))
+		}
+		resp, broker, err := ask(ctx, a, req, proto.Any(), func(r *kmsg.IncrementalAlterConfigsResponse) errcode.Code {
+			return anyMoved(len(r.Resources), func(i int) int16 { return r.Resources[i].ErrorCode })
+		})
+		if err != nil {
+			return errors.Join(append(failed, err)...)
+		}
+		for _, r := range resp.Resources {
+			failed = append(failed,
+				configRefusal("IncrementalAlterConfigs", TopicResource(r.ResourceName), broker, r.ErrorCode, r.ErrorMessage))
+		}
+	}
+	return errors.Join(failed...)
+}

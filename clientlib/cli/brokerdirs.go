@@ -1,0 +1,135 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"odradek/clientlib"
+)
+
+type dirJSON struct {
+	Broker   int32        `json:"broker"`
+	Path     string       `json:"path"`
+	State    string       `json:"state"` // online, cordoned, offline
+	Bytes    int64        `json:"bytes"` // of its replicas
+	Free     int64        `json:"freeBytes"`
+	Total    int64        `json:"totalBytes"`
+	Replicas []storedJSON `json:"replicas"`
+}
+
+type storedJSON struct {
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	Bytes     int64  `json:"bytes"`
+	Future    bool   `json:"future"` // it is being copied here
+}
+
+func dirsOf(d *clientlib.LogDir) dirJSON {
+	told := dirJSON{d.Broker, d.Path, "online", 0, d.FreeBytes, d.TotalBytes, []storedJSON{}}
+	if d.Err != nil {
+		told.State = "offline"
+	} else if d.Cordoned {
+		told.State = "cordoned"
+	}
+	for _, r := range d.Replicas {
+		told.Bytes += r.Bytes
+		told.Replicas = append(told.Replicas, storedJSON{r.Topic, r.Partition, r.Bytes, r.Future})
+	}
+	slices.SortStableFunc(told.Replicas, func(a, b storedJSON) int { return int(min(max(b.Bytes-a.Bytes, -1), 1)) })
+	return told
+}
+
+func brokerDirs() *cobra.Command {
+	var replicas bool
+	cmd := onCluster(&cobra.Command{
+		Use: "dirs [ID...]", Short: "Show the log directories of brokers, and what lies in them",
+		Long: `Shows each log directory: whether it takes new replicas, how many it has, their size, and what is
+free on its disk. With --replicas each replica instead, the largest of a directory first.`,
+		Example: `  odradek broker dirs
+  odradek broker dirs 3 --replicas`,
+	}, func(ctx context.Context, s *session, given []string) error {
+		look, brokers, err := s.lookAt(ctx, given, "")
+		if err != nil {
+			return err
+		}
+		told := []dirJSON{}
+		for i := range look.Brokers {
+			b := &look.Brokers[i]
+			if len(brokers) > 0 && !slices.Contains(brokers, b.ID) {
+				continue
+			}
+			if b.Away() {
+				err = errors.Join(err, coded{fmt.Errorf("broker %d is away, and tells nothing", b.ID), exitUnreachable})
+			}
+			for j := range b.Dirs {
+				told = append(told, dirsOf(&b.Dirs[j]))
+			}
+		}
+		headings, lines := s.dirLines(told, replicas)
+		return s.show(told, headings, lines, err)
+	})
+	cmd.Flags().BoolVar(&replicas, "replicas", false, "a line for each replica")
+	return cmd
+}
+
+func (s *session) dirLines(dirs []dirJSON, replicas bool) (headings []string, lines [][]string) {
+	for _, d := range dirs {
+		if !replicas {
+			lines = append(lines, []string{fmt.Sprint(d.Broker), d.Path, d.State, fmt.Sprint(len(d.Replicas)),
+				s.bytes(d.Bytes), s.bytes(d.Free), s.bytes(d.Total)})
+			continue
+		}
+		for _, r := range d.Replicas {
+			state := map[bool]string{true: "arriving", false: "here"}[r.Future]
+			lines = append(lines, []string{fmt.Sprint(d.Broker), d.Path, named(r.Topic, r.Partition), s.bytes(r.Bytes), state})
+		}
+	}
+	if replicas {
+		return []string{"BROKER", "DIRECTORY", "PARTITION", "SIZE", "STATE"}, lines
+	}
+	return []string{"BROKER", "DIRECTORY", "STATE", "REPLICAS", "SIZE", "FREE", "OF"}, lines
+}
+
+func brokerMove() *cobra.Command {
+	var f moving
+	var to string
+	cmd := onMoves(&cobra.Command{
+		Use: "move ID TOPIC-PARTITION... --to DIR", Short: "Move replicas to another log directory of their broker",
+		Long: "Moves replicas of one broker to another of its log directories. Clients go on meanwhile.",
+		Example: `  odradek broker dirs 3 --replicas
+  odradek broker move 3 orders-7 logs-0 --to /disk2/odradek --throttle 100MB`,
+		Args: args(cobra.MinimumNArgs(2), "the id of a broker, and partitions such as orders-7"),
+	}, &f, func(ctx context.Context, s *session, given []string) error {
+		partitions, err := partitionsNamed(given[1:])
+		if err != nil {
+			return err
+		}
+		if to == "" {
+			return usagef("want --to DIR: odradek broker dirs %s lists them", given[0])
+		}
+		look, brokers, err := s.lookAt(ctx, given[:1], to)
+		if err != nil {
+			return err
+		}
+		b, path, err := dirOf(look, brokers[0], to)
+		if err != nil {
+			return err
+		}
+		c, err := look.Relocate(b, path, partitions...)
+		if err == nil {
+			err = s.carryOut(ctx, &f, look, c)
+		}
+		if err == nil && c.Empty() {
+			s.say("nothing to move: they lie in %s", path)
+		} else if err == nil && !f.dry && !f.noWait {
+			s.verdict("moved", brokers, path)
+		}
+		return err
+	})
+	cmd.Flags().StringVar(&to, "to", "", "the log directory, as log.dirs has it")
+	return cmd
+}

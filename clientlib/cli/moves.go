@@ -1,0 +1,189 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"odradek/clientlib"
+	"odradek/clientlib/moves"
+	"odradek/clientlib/units"
+)
+
+type moveJSON struct {
+	Topic     string  `json:"topic"`
+	Partition int32   `json:"partition"`
+	From      []int32 `json:"from"`
+	To        []int32 `json:"to"`
+	FromDir   string  `json:"fromDir,omitempty"`
+	ToDir     string  `json:"toDir,omitempty"`
+	Left      int64   `json:"bytesLeft"`
+	Rate      int64   `json:"bytesPerSecond"` // -1: not known
+	Seconds   int64   `json:"secondsLeft"`    // -1: not known
+	WaitsFor  string  `json:"waitsFor,omitempty"`
+	Blocked   bool    `json:"blocked"` // it does not end unless something else changes
+}
+
+// rateSample is between the two looks from which the rates of moves are taken.
+const rateSample = time.Second
+
+func clusterMoves() *cobra.Command {
+	var cancel, wait bool
+	var throttle string
+	cmd := onCluster(&cobra.Command{
+		Use: "moves [TOPIC-PARTITION...]", Short: "Show what moves and whom it waits for; cancel it, or throttle it",
+		Long: `Shows the replicas that move between brokers, or between the directories of one, whoever has begun
+that: bytes left, rate, time left, and what each waits for. Those that cannot go on come first.
+Throttles that these commands have set for moves that are over are taken away.
+
+--cancel leaves partitions on their former brokers; those that have arrived stay.`,
+		Example: `  odradek cluster moves
+  odradek cluster moves --throttle 200MB
+  odradek cluster moves --wait
+  odradek cluster moves --cancel orders-7`,
+	}, func(ctx context.Context, s *session, names []string) error {
+		only, err := partitionsNamed(names)
+		if err != nil {
+			return err
+		}
+		rate, err := moves.ReadThrottle(throttle)
+		switch throttling := s.cmd.Flags().Changed("throttle"); {
+		case err != nil:
+			return usagef("--%w", err)
+		case cancel && (wait || throttling):
+			return usagef("--cancel goes with neither --wait nor --throttle")
+		case len(only) > 0 && (wait || throttling):
+			return usagef("--wait and --throttle are for all moves: name no partitions")
+		}
+		look, err := s.mover().Look(ctx)
+		if err == nil && s.cmd.Flags().Changed("throttle") {
+			err = s.mover().Throttle(ctx, look, rate)
+		}
+		switch {
+		case err != nil:
+			return err
+		case cancel:
+			return s.cancelMoves(ctx, look, only)
+		case wait:
+			if err := s.mover().Wait(ctx, look.UnderWay(), s.reporter()); err != nil {
+				return err
+			}
+			s.say("all moves have ended")
+			return nil
+		}
+		return s.showMoves(ctx, look, only)
+	})
+	cmd.Flags().BoolVar(&cancel, "cancel", false, "end the moves of the named partitions, or all, where they began")
+	cmd.Flags().BoolVar(&wait, "wait", false, "until what moves now has arrived")
+	cmd.Flags().StringVar(&throttle, "throttle", "", throttleHelp+"; off takes it away")
+	return cmd
+}
+
+// partitionsNamed reads names such as orders-7.
+func partitionsNamed(names []string) (out []clientlib.TopicPartition, err error) {
+	for _, name := range names {
+		name = strings.TrimSpace(name)
+		at := strings.LastIndexAny(name, "-:")
+		n, err := strconv.ParseInt(name[at+1:], 10, 32)
+		if at < 1 || err != nil {
+			return nil, usagef("%q: want a topic and the number of a partition, such as orders-7", name)
+		}
+		if tp := (clientlib.TopicPartition{Topic: name[:at], Partition: int32(n)}); !slices.Contains(out, tp) {
+			out = append(out, tp)
+		}
+	}
+	return out, nil
+}
+
+func (s *session) showMoves(ctx context.Context, look *moves.Survey, only []clientlib.TopicPartition) (err error) {
+	var w moves.Watcher
+	m := s.mover()
+	list := w.Progress(ctx, m, look)
+	if len(list) > 0 {
+		time.Sleep(rateSample)
+		if look, err = m.Look(ctx); err != nil {
+			return err
+		}
+		list = w.Progress(ctx, m, look)
+	}
+	list = slices.DeleteFunc(list, func(p moves.Progress) bool {
+		return len(only) > 0 && !slices.Contains(only, p.TopicPartition)
+	})
+	if err := s.printMoves(list); err != nil {
+		return err
+	}
+	if len(list) > 0 {
+		s.say("%s", moves.Sum(list))
+	} else {
+		s.say("nothing moves")
+	}
+	if err := s.tidy(ctx); err != nil { // who only looks may lack the right
+		s.say("odradek: %v", err)
+	}
+	return nil
+}
+
+func (s *session) printMoves(list []moves.Progress) error {
+	told := []moveJSON{}
+	var lines [][]string
+	for _, p := range list {
+		told = append(told, moveJSON{p.Topic, p.Partition, some(p.From), some(p.To), p.FromDir, p.ToDir, p.Left, p.Rate,
+			p.Seconds, p.WaitsFor, p.Blocked})
+		from, to, rate, left := ids(p.From), ids(p.To), s.bytes(p.Rate), known(p.Seconds)
+		if p.ToDir != "" {
+			from, to = inDir(p.From[0], p.FromDir), inDir(p.To[0], p.ToDir)
+		}
+		if terminal(s.cmd.OutOrStdout()) && p.Rate > 0 {
+			rate += "/s"
+		}
+		if terminal(s.cmd.OutOrStdout()) && p.Seconds >= 0 {
+			left = units.Seconds(float64(p.Seconds))
+		}
+		lines = append(lines, []string{named(p.Topic, p.Partition), from, to, s.bytes(p.Left), rate, left, p.WaitsFor})
+	}
+	if s.json() {
+		return writeJSON(s.cmd.OutOrStdout(), told)
+	}
+	return s.someOf([]string{"PARTITION", "FROM", "TO", "LEFT", "RATE", "TIME", "WAITS FOR"}, lines)
+}
+
+// tidy takes the throttles of moves away that are over.
+func (s *session) tidy(ctx context.Context) error {
+	removed, err := s.mover().Tidy(ctx)
+	if err != nil {
+		return fmt.Errorf("throttles of moves that are over may be left: %w", err)
+	}
+	if removed {
+		s.say("the throttles of moves that are over are taken away")
+	}
+	return nil
+}
+
+func (s *session) cancelMoves(ctx context.Context, look *moves.Survey, only []clientlib.TopicPartition) error {
+	done, err := s.mover().Cancel(ctx, look, only...)
+	names := []string{}
+	var lines [][]string
+	for _, tp := range done {
+		names, lines = append(names, named(tp.Topic, tp.Partition)), append(lines, []string{named(tp.Topic, tp.Partition)})
+	}
+	for _, tp := range only {
+		if err == nil && !slices.Contains(done, tp) {
+			s.say("odradek: %s does not move", named(tp.Topic, tp.Partition))
+		}
+	}
+	if err == nil && len(done)+len(only) == 0 {
+		s.say("nothing moves")
+	}
+	for i := range look.Brokers {
+		if b := &look.Brokers[i]; len(done) > 0 && b.Cordoned() {
+			s.say("broker %d still takes no new replicas: odradek broker undrain %d lets it", b.ID, b.ID)
+		}
+	}
+	return s.show(names, []string{"CANCELLED"}, lines, errors.Join(err, s.tidy(ctx)))
+}

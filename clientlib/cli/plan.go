@@ -1,0 +1,292 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"odradek/clientlib/balance"
+	"odradek/clientlib/moves"
+	"odradek/clientlib/units"
+)
+
+// moving are the flags of every command that moves replicas.
+type moving struct {
+	throttle string
+	undo     string
+	noWait   bool
+	dry      bool
+
+	rate int64 // of throttle
+}
+
+const movingHelp = `
+
+The brokers carry the moves out. The command waits for their end, elects the planned leaders and takes
+its throttles away. If it is interrupted the moves go on: odradek cluster moves shows them, and takes
+the throttles away when they are over. Before anything moves, the former assignment is written to a
+file: odradek cluster balance --apply FILE undoes the change.`
+
+const throttleHelp = "bytes a second that each broker may send and take for moves, such as 50MB"
+
+// onMoves gives a command the flags of moving.
+func onMoves(cmd *cobra.Command, f *moving, run func(context.Context, *session, []string) error) *cobra.Command {
+	cmd.Long += movingHelp
+	cmd.Flags().StringVar(&f.throttle, "throttle", "", throttleHelp)
+	cmd.Flags().StringVar(&f.undo, "undo-file", "", "where the former assignment is written; nothing: before-TIME.json")
+	cmd.Flags().BoolVar(&f.noWait, "no-wait", false, "end when the moves have begun")
+	cmd.Flags().BoolVar(&f.dry, "dry-run", false, "only print the plan")
+	return onCluster(cmd, func(ctx context.Context, s *session, args []string) (err error) {
+		if f.rate, err = moves.ReadThrottle(f.throttle); err != nil {
+			return usagef("--%w", err)
+		}
+		return notFound(run(ctx, s, args))
+	})
+}
+
+// notFound gives the error of what there is not its exit code.
+func notFound(err error) error {
+	if errors.Is(err, moves.ErrNotFound) {
+		return coded{err, exitNotFound}
+	}
+	return err
+}
+
+func (s *session) mover() *moves.Mover {
+	return &moves.Mover{Admin: s.admin(), Note: func(text string) { s.say("odradek: %s", text) }}
+}
+
+// planJSON is a file for --apply, and for kafka-reassign-partitions.
+type planJSON struct {
+	*moves.File
+	Bytes     int64       `json:"bytes"`
+	Seconds   int64       `json:"seconds"` // at the throttle; -1: there is none
+	Brokers   []loadsJSON `json:"brokers"`
+	Unmovable []stuckJSON `json:"unmovable"`
+}
+
+type loadsJSON struct {
+	ID     int32    `json:"id"`
+	Before loadJSON `json:"before"`
+	After  loadJSON `json:"after"`
+}
+
+type loadJSON struct {
+	Bytes    int64 `json:"bytes"`
+	Rate     int64 `json:"bytesPerSecond"`
+	Replicas int   `json:"replicas"`
+	Leaders  int   `json:"leaders"`
+}
+
+type stuckJSON struct {
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	Broker    int32  `json:"broker"`
+	Why       string `json:"why"`
+}
+
+func planOf(look *moves.Survey, c *moves.Change, throttle int64) planJSON {
+	told := planJSON{c.File(look), c.Copied(), -1, []loadsJSON{}, []stuckJSON{}}
+	if throttle > 0 {
+		told.Seconds = c.Takes(throttle)
+	}
+	load := func(l balance.Load) loadJSON { return loadJSON{l.Bytes, l.Rate, l.Replicas, l.Leaders} }
+	for i := range c.Before {
+		told.Brokers = append(told.Brokers, loadsJSON{c.Before[i].Broker, load(c.Before[i]), load(c.After[i])})
+	}
+	for _, stuck := range c.Stuck {
+		told.Unmovable = append(told.Unmovable, stuckJSON{stuck.Topic, stuck.Partition, stuck.Broker, stuck.Why.String()})
+	}
+	return told
+}
+
+// linesShown is how many moves a person is shown; a pipe gets all.
+const linesShown = 20
+
+// someOf writes a table of which a person needs only the beginning.
+func (s *session) someOf(headings []string, lines [][]string) error {
+	more := len(lines) - linesShown
+	if out := s.cmd.OutOrStdout(); terminal(out) && more > 0 {
+		lines = lines[:linesShown]
+		defer fmt.Fprintf(out, "… and %d more: | cat or -o json shows all\n", more)
+	}
+	return s.show(nil, headings, lines, nil)
+}
+
+// bytes writes a size for a person, or as a number for a pipe.
+func (s *session) bytes(n int64) string {
+	if n < 0 || !terminal(s.cmd.OutOrStdout()) {
+		return known(n)
+	}
+	return units.Size(n)
+}
+
+func named(topic string, partition int32) string { return topic + "-" + strconv.Itoa(int(partition)) }
+
+func inDir(broker int32, dir string) string {
+	if dir == "" {
+		return "-"
+	}
+	return fmt.Sprintf("%d:%s", broker, dir)
+}
+
+// printPlan writes the moves as data, and says what they amount to, and what cannot move.
+func (s *session) printPlan(look *moves.Survey, c *moves.Change, throttle int64) (err error) {
+	if s.json() {
+		err = writeJSON(s.cmd.OutOrStdout(), planOf(look, c, throttle))
+	} else {
+		err = s.drawPlan(c)
+	}
+	for _, warning := range c.Warnings {
+		s.say("odradek: %s", warning)
+	}
+	s.sayStuck(c.Stuck)
+	if n := len(c.Moves) + len(c.Dirs); n > 0 {
+		takes := "as fast as the brokers can: --throttle slows that down"
+		if throttle > 0 {
+			takes = fmt.Sprintf("about %s at %s/s for each broker", units.Seconds(float64(c.Takes(throttle))),
+				units.Size(throttle))
+		}
+		s.say("%s, %s to copy, %s", count(int64(n), "move"), units.Size(c.Copied()), takes)
+	}
+	return err
+}
+
+func (s *session) sayStuck(list []balance.Stuck) {
+	for _, stuck := range list {
+		s.say("odradek: %s cannot move from broker %d: %v", named(stuck.Topic, stuck.Partition), stuck.Broker, stuck.Why)
+	}
+}
+
+func (s *session) drawPlan(c *moves.Change) error {
+	var lines [][]string
+	for _, m := range c.Moves {
+		lines = append(lines, []string{named(m.Topic, m.Partition), ids(m.From), ids(m.To), s.bytes(m.Bytes)})
+	}
+	for _, d := range c.Dirs {
+		lines = append(lines,
+			[]string{named(d.Topic, d.Partition), inDir(d.Broker, d.Dir), inDir(d.Broker, d.To), s.bytes(d.Bytes)})
+	}
+	out := s.cmd.OutOrStdout()
+	if err := s.someOf([]string{"PARTITION", "FROM", "TO", "COPIES"}, lines); err != nil || !terminal(out) {
+		return err
+	}
+	if len(lines) > 0 {
+		fmt.Fprintln(out)
+	}
+	headings := []string{"BROKER", "SIZE", "REPLICAS", "LEADERS"}
+	busy := slices.ContainsFunc(c.Before, func(l balance.Load) bool { return l.Rate > 0 })
+	if lines = nil; busy {
+		headings = append(headings, "IN")
+	}
+	for i, was := range c.Before {
+		is := c.After[i]
+		lines = append(lines, []string{fmt.Sprint(was.Broker), becomes(units.Size(was.Bytes), units.Size(is.Bytes)),
+			becomes(was.Replicas, is.Replicas), becomes(was.Leaders, is.Leaders),
+			becomes(units.Size(was.Rate)+"/s", units.Size(is.Rate)+"/s")}[:len(headings)])
+	}
+	if len(lines) > 0 {
+		defer fmt.Fprintln(out)
+	}
+	return s.show(nil, headings, lines, nil)
+}
+
+func becomes[T comparable](was, is T) string {
+	if was == is {
+		return fmt.Sprint(was)
+	}
+	return fmt.Sprint(was, " → ", is)
+}
+
+// saveUndo writes the plan that takes a change back. It never writes over a file.
+func (s *session) saveUndo(look *moves.Survey, c *moves.Change, path string) error {
+	if len(c.Moves)+len(c.Dirs) == 0 {
+		return nil
+	}
+	create := func(path string) (*os.File, error) {
+		return os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	}
+	stem := "before-" + time.Now().UTC().Format("20060102-150405")
+	chosen := path != ""
+	if !chosen {
+		path = stem + ".json"
+	}
+	file, err := create(path)
+	for n := 2; !chosen && errors.Is(err, fs.ErrExist); n++ {
+		path = fmt.Sprintf("%s-%d.json", stem, n)
+		file, err = create(path)
+	}
+	if err == nil {
+		err = errors.Join(writeJSON(file, c.Undo(look)), file.Sync(), file.Close())
+	}
+	if err != nil {
+		return fmt.Errorf("nothing is moved, since the former assignment cannot be kept: %w; --undo-file names "+
+			"a new file elsewhere", err)
+	}
+	if strings.ContainsAny(path, " \t'\"$&;()*?<>|\\`#~{}[]!") {
+		path = "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
+	}
+	s.say("to undo it: odradek cluster balance --apply %s", path)
+	return nil
+}
+
+// carryOut prints a plan and, unless that is all that is wanted, carries it out.
+func (s *session) carryOut(ctx context.Context, f *moving, look *moves.Survey, c *moves.Change) error {
+	if err := s.printPlan(look, c, f.rate); err != nil || f.dry || c.Empty() {
+		return err
+	}
+	if err := s.saveUndo(look, c, f.undo); err != nil {
+		return err
+	}
+	return s.move(ctx, f, look, c, func() error { return s.mover().Wait(ctx, c, s.reporter()) })
+}
+
+// move begins the moves of a change, and waits for their end.
+func (s *session) move(ctx context.Context, f *moving, look *moves.Survey, c *moves.Change, wait func() error) error {
+	if c.Empty() {
+		return s.tidy(ctx) // of an earlier run, which was interrupted
+	}
+	goesOn := "the moves go on: odradek cluster moves shows them"
+	if f.rate > 0 {
+		goesOn += ", and takes their throttles away when they are over"
+	}
+	err := s.mover().Apply(ctx, look, c, f.rate)
+	if err == nil && !f.noWait {
+		err = wait()
+	}
+	if err == nil && f.noWait || ctx.Err() != nil {
+		s.say("%s", goesOn)
+	}
+	return err
+}
+
+// reportPause is between two lines about how moves get on.
+const reportPause = 10 * time.Second
+
+// reporter tells who waits how it goes, and at once what stands in the way.
+func (s *session) reporter() func([]moves.Progress) {
+	last, told := time.Now(), map[string]bool{}
+	return func(list []moves.Progress) {
+		blocked := map[string]bool{}
+		for _, p := range list {
+			cause, _, _ := strings.Cut(p.WaitsFor, ", for ") // how long is no news
+			cause, _, _ = strings.Cut(cause, ": in ")
+			if p.Blocked && !blocked[cause] && !told[cause] {
+				s.say("odradek: %s waits: %s", named(p.Topic, p.Partition), p.WaitsFor)
+			}
+			blocked[cause] = blocked[cause] || p.Blocked
+		}
+		if told = blocked; time.Since(last) >= reportPause && len(list) > 0 {
+			last = time.Now()
+			s.say("%s", moves.Sum(list))
+		}
+	}
+}

@@ -1,0 +1,60 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/clientlib"
+	"odradek/node/runtime/trouble"
+)
+
+// moves tells of partitions that move, and of brokers that are drained. Neither is trouble: somebody
+// wanted it. A move to a broker that is away is part of that broker's trouble.
+func (a *assessment) moves() {
+	moving, waiting, has := 0, map[int32]int{}, map[int32]int{}
+	for i := range a.Topics {
+		for j := range a.Topics[i].Partitions {
+			p := &a.Topics[i].Partitions[j]
+			for _, id := range p.Replicas {
+				if has[id]++; !slices.Contains(p.Settled(), id) {
+					waiting[id]++
+				}
+			}
+			if len(p.Adding) > 0 {
+				moving++
+			}
+		}
+	}
+	if moving > 0 {
+		a.tell(Trouble{Urgency: Watch, Broker: -1, Key: "moves", Next: "odradek cluster moves",
+			Text: trouble.Plural(moving, "move") + " of replicas under way"})
+	}
+	for i := range a.Brokers {
+		id := a.Brokers[i].ID
+		if t := a.of(id); t != nil && waiting[id] > 0 && t.Effect == "" {
+			t.Effect, t.Next = "it holds up "+trouble.Plural(waiting[id], "move"), "odradek cluster moves"
+		} else if t != nil && has[id] == 0 && a.fenced(id) && t.Effect == "" && a.TopicsErr == nil && a.Unseen == 0 {
+			t.Next = fmt.Sprintf("it has no replicas: if it has gone for good, odradek broker remove %d", id)
+		}
+		if a.Cordoned(id) {
+			t := Trouble{Urgency: Watch, Broker: id, Key: fmt.Sprint("cordoned ", id),
+				Next: fmt.Sprintf("odradek broker drain %d, or odradek broker undrain %d", id, id),
+				Text: fmt.Sprintf("broker %d takes no new replicas, and has %d", id, has[id])}
+			if has[id] == 0 {
+				t.Text = fmt.Sprintf("broker %d is drained", id)
+				t.Next = fmt.Sprintf("stop it, then odradek broker remove %d; or odradek broker undrain %d", id, id)
+			}
+			a.tell(t)
+		}
+	}
+	if moving == 0 && a.Throttled {
+		a.tell(Trouble{Urgency: Watch, Broker: -1, Key: "throttles", Next: "odradek cluster moves takes them away",
+			Text: "throttles are left of moves that are over"})
+	}
+}
+
+// Cordoned reports whether no directory of a broker takes new replicas.
+func (s *State) Cordoned(id int32) bool {
+	own := slices.DeleteFunc(slices.Clone(s.Dirs), func(d clientlib.LogDir) bool { return d.Broker != id })
+	return len(own) > 0 && !slices.ContainsFunc(own, func(d clientlib.LogDir) bool { return !d.Cordoned })
+}

@@ -1,0 +1,127 @@
+package moves
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"odradek/clientlib"
+	"odradek/clientlib/balance"
+	"odradek/node/runtime/trouble"
+)
+
+// ErrNotFound is in the errors of a broker, a directory or a replica that there is not.
+var ErrNotFound = errors.New("there is no")
+
+// Known fails unless a broker is registered, or partitions name it.
+func (s *Survey) Known(id int32) error {
+	if s.Broker(id) != nil || len(s.On(id)) > 0 {
+		return nil
+	}
+	return fmt.Errorf("%w broker %d: odradek cluster status lists them", ErrNotFound, id)
+}
+
+// Serving returns a broker that answers.
+func (s *Survey) Serving(id int32) (*Broker, error) {
+	if b := s.Broker(id); b != nil && !b.Away() {
+		return b, nil
+	}
+	if err := s.Known(id); err != nil {
+		return nil, err
+	}
+	return nil, fmt.Errorf("broker %d is away: start it first", id)
+}
+
+// Dir finds a log directory by its path, as people type it.
+func (b *Broker) Dir(typed string) (*clientlib.LogDir, error) {
+	var paths []string
+	for i := range b.Dirs {
+		if path.Clean(b.Dirs[i].Path) == path.Clean(strings.TrimSpace(typed)) {
+			return &b.Dirs[i], nil
+		}
+		paths = append(paths, b.Dirs[i].Path)
+	}
+	return nil, fmt.Errorf("%w log directory %s on broker %d: it has %s", ErrNotFound, typed, b.ID,
+		strings.Join(paths, ", "))
+}
+
+// Relocate plans that replicas of a broker go to one of its directories.
+func (s *Survey) Relocate(b *Broker, typed string, partitions ...clientlib.TopicPartition) (*Change, error) {
+	c := &Change{}
+	for _, tp := range partitions {
+		if _, ok := s.current[replica{tp, b.ID}]; !ok {
+			return nil, fmt.Errorf("%w replica of %s on broker %d: odradek broker dirs %d --replicas lists them",
+				ErrNotFound, nameOf(tp), b.ID, b.ID)
+		}
+		if err := s.into(c, replica{tp, b.ID}, typed); err != nil {
+			return nil, err
+		}
+	}
+	if d, err := b.Dir(typed); err == nil && d.TotalBytes > 0 && c.Copied() > d.FreeBytes {
+		return nil, fmt.Errorf("that does not fit into %s: %s", d.Path,
+			(&trouble.Directory{Free: d.FreeBytes, Total: d.TotalBytes}).Room())
+	}
+	return c, nil
+}
+
+// into adds to a change that a replica lies in a directory, unless it does.
+func (s *Survey) into(c *Change, r replica, typed string) error {
+	b, err := s.Serving(r.broker)
+	if err != nil {
+		return err
+	}
+	d, err := b.Dir(typed)
+	if err != nil {
+		return err
+	}
+	at := s.current[r]
+	_, leaving := s.future[r]
+	switch {
+	case at.dir == d.Path && !leaving:
+		return nil
+	case d.Err != nil:
+		return fmt.Errorf("broker %d cannot use %s: %w", b.ID, d.Path, d.Err)
+	case d.Cordoned:
+		return fmt.Errorf("%s of broker %d takes no replicas: odradek broker undrain %d lets it", d.Path, b.ID, b.ID)
+	}
+	c.Dirs = append(c.Dirs, balance.DirMove{Broker: b.ID, To: d.Path,
+		Stored: balance.Stored{Topic: r.Topic, Partition: r.Partition, Dir: at.dir, Bytes: at.bytes}})
+	return nil
+}
+
+// Remove ends the registration of a broker that has no replicas, and has stopped.
+func (m *Mover) Remove(ctx context.Context, s *Survey, id int32) error {
+	if err := errors.Join(s.Known(id), m.SeesAll(ctx, s)); err != nil {
+		return err
+	}
+	if has := s.On(id); len(has) > 0 {
+		var names []string
+		for _, tp := range has {
+			names = append(names, nameOf(tp))
+		}
+		return fmt.Errorf("broker %d has replicas of %s: odradek broker drain %d moves them", id, trouble.Which(names), id)
+	}
+	if !s.Broker(id).Fenced {
+		return fmt.Errorf("broker %d still runs, and would register again: stop it first", id)
+	}
+	return m.Admin.Unregister(ctx, id)
+}
+
+// growMost is how many new partitions are placed here: no cluster makes more at once.
+const growMost = 10_000
+
+// Grow gives a topic so many partitions in all, the new ones on the emptiest brokers. Where this
+// user cannot see enough for that, or too few brokers have room, the controller places them.
+func (m *Mover) Grow(ctx context.Context, topic string, count int32) error {
+	var brokers [][]int32
+	if s, err := m.Look(ctx); err == nil {
+		i := slices.IndexFunc(s.Topics, func(t clientlib.Topic) bool { return t.Name == topic })
+		if i >= 0 && int(count) > len(s.Topics[i].Partitions) && int(count)-len(s.Topics[i].Partitions) <= growMost {
+			brokers = balance.Grow(s.Cluster(), topic, int(count)-len(s.Topics[i].Partitions))
+		}
+	}
+	return m.Admin.CreatePartitionsOn(ctx, topic, count, brokers)
+}

@@ -1,0 +1,178 @@
+package moves
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"odradek/clientlib"
+	"odradek/clientlib/balance"
+	"odradek/core/errcode"
+)
+
+// cordonKey names the directories of a broker that take no new replicas.
+const cordonKey = "cordoned.log.dirs"
+
+// Drain says what is to be emptied.
+type Drain struct {
+	Brokers    []int32
+	Dir        string // only this directory of the one broker, into its others; nothing: all
+	FewerRacks bool   // partitions may come to lie in fewer racks, where there is no other way
+}
+
+// Plan is what is left to do of a drain. Nothing, with nothing stuck: it is drained.
+func (d *Drain) Plan(ctx context.Context, m *Mover, s *Survey) (*Change, error) {
+	if err := m.SeesAll(ctx, s); err != nil {
+		return nil, err
+	}
+	if d.Dir != "" {
+		return s.drainDir(d.Brokers[0], d.Dir)
+	}
+	cluster := s.Cluster()
+	cluster.FewerRacks = d.FewerRacks
+	c := &Change{Plan: balance.Drain(cluster, d.Brokers...)}
+	for _, r := range s.Moving {
+		if len(without(r.Removing, d.Brokers)) < len(r.Removing) {
+			c.Joined = append(c.Joined, r)
+		}
+	}
+	return c, nil
+}
+
+func (s *Survey) drainDir(id int32, dir string) (*Change, error) {
+	b, err := s.Serving(id)
+	if err != nil {
+		return nil, err
+	}
+	var has []balance.Stored
+	for _, d := range b.Dirs {
+		if d.Path == dir && d.Err != nil {
+			return nil, fmt.Errorf("broker %d cannot read %s: put an empty disk in its place and restart the broker, "+
+				"which then copies from the others", id, dir)
+		}
+		for _, r := range d.Replicas {
+			tp := partition{Topic: r.Topic, Partition: r.Partition}
+			to, copying := s.future[replica{tp, id}]
+			if copying && to.dir == dir {
+				return nil, fmt.Errorf("%s is being moved into %s: odradek cluster moves --cancel %s ends that",
+					nameOf(tp), dir, nameOf(tp))
+			}
+			if !r.Future && s.parts[tp] != nil {
+				has = append(has, balance.Stored{Topic: r.Topic, Partition: r.Partition, Dir: d.Path, Bytes: r.Bytes})
+			}
+		}
+	}
+	c, picture := &Change{}, b.picture()
+	c.Dirs, c.Stuck = balance.EmptyDir(&picture, has, dir)
+	for i := range c.Dirs { // a copy that has begun is not begun again elsewhere
+		if to, ok := s.future[replicaOf(&c.Dirs[i])]; ok {
+			c.Dirs[i].To = to.dir
+		}
+	}
+	return c, nil
+}
+
+// Cordon keeps new replicas from what is drained. It is no error that a broker is away, or too old
+// for that: a person is told.
+func (d *Drain) Cordon(ctx context.Context, m *Mover, s *Survey) error {
+	for _, id := range d.Brokers {
+		b := s.Broker(id)
+		if b == nil || b.Away() {
+			m.note("broker %d is away, and cannot be cordoned: if it comes back, it may get new partitions", id)
+			continue
+		}
+		list := items(b.value(cordonKey))
+		if slices.Contains(list, everything) || slices.Contains(list, d.Dir) {
+			continue
+		}
+		if list = append(list, d.Dir); d.Dir == "" {
+			list = []string{everything}
+		}
+		err := m.Admin.AlterConfigs(ctx, clientlib.BrokerResource(id), false,
+			clientlib.ConfigChange{Name: cordonKey, Value: strings.Join(list, ",")})
+		if code := clientlib.Code(err); code == errcode.InvalidConfig || code == errcode.InvalidRequest {
+			m.note("broker %d cannot be cordoned, and may get new partitions: %v", id, err)
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Follow waits for the moves of a drain that has begun, and then plans again: partitions may have
+// been made there before the cordon counted, and obstacles have gone. It returns what is stuck in
+// the end; nothing: it is drained.
+func (d *Drain) Follow(
+	ctx context.Context, m *Mover, c *Change, throttle int64, watch func([]Progress),
+) ([]balance.Stuck, error) {
+	for !c.Empty() {
+		if err := m.Wait(ctx, c, watch); err != nil {
+			return nil, err
+		}
+		s, err := m.Look(ctx)
+		if err == nil {
+			c, err = d.Plan(ctx, m, s)
+		}
+		if err == nil && !c.Empty() {
+			err = m.Apply(ctx, s, c, throttle)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return c.Stuck, nil
+}
+
+// Undrain lets a directory of a broker take new replicas again, or, with none named, all of them.
+// It cancels the moves that empty them, and returns whose these were.
+func (m *Mover) Undrain(ctx context.Context, s *Survey, b *Broker, dir string) ([]clientlib.TopicPartition, error) {
+	var opened, rest []string
+	for _, d := range b.Dirs {
+		if d.Cordoned && (dir == "" || d.Path == dir) {
+			opened = append(opened, d.Path)
+		} else if d.Cordoned {
+			rest = append(rest, d.Path)
+		}
+	}
+	if len(opened) == 0 {
+		m.note("broker %d was not cordoned: nothing is changed", b.ID)
+		return nil, nil
+	}
+	if err := m.uncordon(ctx, b, rest); err != nil {
+		return nil, err
+	}
+	emptying := &Survey{current: s.current, future: map[replica]stored{}}
+	for _, r := range s.Moving {
+		if dir == "" && b.Cordoned() && slices.Contains(r.Removing, b.ID) {
+			emptying.Moving = append(emptying.Moving, r)
+		}
+	}
+	for r, to := range s.future { // any order: each by itself
+		if r.broker == b.ID && slices.Contains(opened, s.current[r].dir) {
+			emptying.future[r] = to
+		}
+	}
+	return m.Cancel(ctx, emptying)
+}
+
+// uncordon leaves only some directories of a broker cordoned, and waits until it has heard that.
+func (m *Mover) uncordon(ctx context.Context, b *Broker, rest []string) error {
+	change := clientlib.ConfigChange{Name: cordonKey, Value: strings.Join(rest, ",")}
+	if len(rest) == 0 && b.configs[cordonKey].Source != "STATIC_BROKER_CONFIG" {
+		change.Op = clientlib.ConfigDelete
+	}
+	if err := m.Admin.AlterConfigs(ctx, clientlib.BrokerResource(b.ID), false, change); err != nil {
+		return err
+	}
+	for range settleTime / shortestPause {
+		open := slices.DeleteFunc(m.describe(ctx, b.Registered).Dirs, func(d clientlib.LogDir) bool { return d.Cordoned })
+		if len(open) >= len(b.Dirs)-len(rest) {
+			return nil
+		}
+		if err := pause(ctx, shortestPause); err != nil {
+			return err
+		}
+	}
+	return fmt.Errorf("broker %d is still cordoned: take %s out of its configuration file, and restart it", b.ID, cordonKey)
+}

@@ -1,0 +1,147 @@
+package moves
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"odradek/clientlib/balance"
+)
+
+// File is a plan as kafka-reassign-partitions takes it with --reassignment-json-file.
+type File struct {
+	Version    int     `json:"version"`
+	Partitions []Entry `json:"partitions"`
+}
+
+// Entry says where a partition is to lie.
+type Entry struct {
+	Topic     string   `json:"topic"`
+	Partition *int32   `json:"partition"`
+	Replicas  []int32  `json:"replicas"`
+	LogDirs   []string `json:"log_dirs,omitempty"` // one for each replica, or anyDir
+	// From and Bytes are ours; Kafka's tool passes over them.
+	From  []int32 `json:"from,omitempty"` // where it lay when the plan was made
+	Bytes int64   `json:"bytes,omitempty"`
+}
+
+// anyDir leaves the directory to the broker.
+const anyDir = "any"
+
+// FileMost is how large the file of a plan may be: that holds some hundred thousand partitions.
+const FileMost = 64 << 20
+
+const fileForm = `{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[1,2,3]}]}`
+
+// ReadFile reads a plan.
+func ReadFile(text string) (*File, error) {
+	f := &File{Version: 1}
+	err := json.Unmarshal([]byte(text), f)
+	var syntax *json.SyntaxError
+	var kind *json.UnmarshalTypeError
+	switch {
+	case errors.As(err, &syntax):
+		line := 1 + strings.Count(text[:min(int(syntax.Offset), len(text))], "\n")
+		return nil, fmt.Errorf("line %d is no JSON (%w): want one plan such as %s", line, err, fileForm)
+	case errors.As(err, &kind) && kind.Field != "":
+		return nil, fmt.Errorf("%s cannot be a %s: want a plan such as %s", kind.Field, kind.Value, fileForm)
+	case err != nil || f.Partitions == nil:
+		return nil, fmt.Errorf("it has no list of partitions: want a plan such as %s", fileForm)
+	case f.Version != 1:
+		return nil, fmt.Errorf("it is of version %d: want 1", f.Version)
+	}
+	for i, e := range f.Partitions {
+		if e.Topic == "" || e.Partition == nil {
+			return nil, fmt.Errorf("entry %d lacks its topic or its partition: want a plan such as %s", i+1, fileForm)
+		}
+		if len(e.LogDirs) > 0 && len(e.LogDirs) != len(e.Replicas) {
+			return nil, fmt.Errorf("%s-%d has %d replicas and %d log_dirs: want a path or %q for each", e.Topic,
+				*e.Partition, len(e.Replicas), len(e.LogDirs), anyDir)
+		}
+	}
+	return f, nil
+}
+
+// Given is the change that a file asks of the cluster as it is.
+func (s *Survey) Given(f *File) (*Change, error) {
+	var wanted []balance.Move
+	for _, e := range f.Partitions {
+		wanted = append(wanted, balance.Move{Topic: e.Topic, Partition: *e.Partition, To: e.Replicas})
+	}
+	c := &Change{}
+	var err error
+	if c.Plan, c.Warnings, err = balance.Given(s.Cluster(), wanted); err != nil {
+		return nil, err
+	}
+	for _, e := range f.Partitions {
+		tp := partition{Topic: e.Topic, Partition: *e.Partition}
+		now := s.target(tp)
+		if e.From != nil && !sameSet(now, e.From) && !sameSet(now, e.Replicas) {
+			return nil, fmt.Errorf("the plan is out of date: %s lay on %v then, and lies on %v now; make a new one",
+				nameOf(tp), e.From, now)
+		}
+		if r := s.moving[tp]; r != nil && slices.Equal(now, e.Replicas) {
+			c.Joined = append(c.Joined, *r)
+		}
+		for i, dir := range e.LogDirs {
+			if strings.EqualFold(dir, anyDir) {
+				continue
+			}
+			if err := s.into(c, replica{tp, e.Replicas[i]}, dir); err != nil {
+				return nil, fmt.Errorf("%s: %w", nameOf(tp), err)
+			}
+		}
+	}
+	return c, nil
+}
+
+// target are the replicas that a partition has, or moves to.
+func (s *Survey) target(tp partition) []int32 {
+	if r := s.moving[tp]; r != nil {
+		return r.Target()
+	}
+	if p := s.parts[tp]; p != nil {
+		return p.Replicas
+	}
+	return nil
+}
+
+// File is the plan of a change.
+func (c *Change) File(s *Survey) *File { return c.file(s, false) }
+
+// Undo is the plan that takes a change back.
+func (c *Change) Undo(s *Survey) *File { return c.file(s, true) }
+
+func (c *Change) file(s *Survey, back bool) *File {
+	f := &File{Version: 1, Partitions: []Entry{}}
+	places := map[partition]int{}
+	for i := range c.Moves {
+		m := &c.Moves[i]
+		e := Entry{Topic: m.Topic, Partition: &m.Partition, Replicas: m.To, From: m.From, Bytes: m.Bytes}
+		if back {
+			e = Entry{Topic: m.Topic, Partition: &m.Partition, Replicas: m.From}
+		}
+		places[partitionOf(m)], f.Partitions = len(f.Partitions), append(f.Partitions, e)
+	}
+	for i := range c.Dirs {
+		d := &c.Dirs[i]
+		tp, dir := replicaOf(d).partition, d.To
+		if back {
+			dir = d.Dir
+		}
+		if _, ok := places[tp]; !ok {
+			places[tp] = len(f.Partitions)
+			f.Partitions = append(f.Partitions, Entry{Topic: d.Topic, Partition: &d.Partition, Replicas: s.target(tp)})
+		}
+		e := &f.Partitions[places[tp]]
+		if at := slices.Index(e.Replicas, d.Broker); at >= 0 && dir != "" {
+			if e.LogDirs == nil {
+				e.LogDirs = slices.Repeat([]string{anyDir}, len(e.Replicas))
+			}
+			e.LogDirs[at] = dir
+		}
+	}
+	return f
+}
