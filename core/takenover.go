@@ -35,7 +35,6 @@ func (c *Core) tellTakenOver() {
 			held = append(held, env.Text(internal.name, fmt.Sprintf("%d offsets of %s", n, internal.holds)))
 		}
 	}
-	add(&held, "client-quotas", count(img.Quotas()))
 	add(&held, "broker-configs", config.IgnoredBroker(c.Config, img))
 	add(&held, "group-configs", img.ConfigCount(image.ResourceGroup))
 	add(&held, "client-metrics-configs", img.ConfigCount(image.ResourceClientMetrics))

@@ -8,6 +8,7 @@ type Subject struct {
 	Principal Principal
 	Host      string // address of the client, without its port
 	Listener  string // by which it came: its name in listeners
+	ByToken   bool   // it has logged in with a delegation token of the principal's
 }
 
 // Principal is who a client is by its login. In ACLs it reads Type:Name.

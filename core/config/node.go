@@ -131,6 +131,8 @@ type Node struct {
 	ScrubMs              int64 // log.scrub.days; 0: nothing is scrubbed
 	RecoveryPointMs      int64 // log.flush.offset.checkpoint.interval.ms
 	HighWatermarkMs      int64 // replica.high.watermark.checkpoint.interval.ms
+	QuotaWindowMs        int64 // quota.window.size.seconds
+	MutationBurstMs      int64 // controller.quota.window.num times controller.quota.window.size.seconds
 	AdminListener        string
 	Metadata             Metadata
 	Topic                Topic // what a topic without entries of its own gets
@@ -193,6 +195,8 @@ func ParseNode(entries []Entry) (*Node, error) {
 			RetentionMs:    max(v.long("metadata.max.retention.ms"), -1),
 		},
 	}
+	n.QuotaWindowMs = v.long("quota.window.size.seconds") * 1000
+	n.MutationBurstMs = min(v.long("controller.quota.window.num")*v.long("controller.quota.window.size.seconds"), 3600) * 1000
 	n.Live = readLive(&v)
 	n.ownLive = n.Live
 	n.replicate(&v)

@@ -19,7 +19,12 @@ func (l *Loopback) Request(call *Call) Event {
 	l.last++
 	kept := *call
 	l.calls[l.last] = &kept
-	return Event{Kind: EvRequest, Request: &Request{Conn: LoopbackConn, Correlation: l.last, Key: api.Key(call.Body.Key()), Version: call.Body.GetVersion(), Body: call.Body}}
+	r := &Request{Conn: LoopbackConn, Correlation: l.last, Key: api.Key(call.Body.Key()),
+		Version: call.Body.GetVersion(), Body: call.Body}
+	if call.For != nil {
+		r.Subject, r.ClientID, r.Enveloped = call.For.Subject, call.For.ClientID, true
+	}
+	return Event{Kind: EvRequest, Request: r}
 }
 
 // Answer returns the event that ends the call which a reply on LoopbackConn answers. A call whose time is up has no reply yet: it stays until there is one, and

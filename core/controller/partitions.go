@@ -27,6 +27,9 @@ func (s *State) CreatePartitions(img *image.Image, req *kmsg.CreatePartitionsReq
 			made, p = nil, problem(errcode.InvalidRequest, "Duplicate topic name.")
 			counts[asked.Topic] = 0
 		}
+		if p == nil && !req.ValidateOnly {
+			p = s.overQuota(len(made))
+		}
 		if p != nil {
 			out.ErrorCode, out.ErrorMessage = int16(p.Code), &p.Message
 		} else if !req.ValidateOnly {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/access"
 	"odradek/core/config"
 	"odradek/core/errcode"
 	"odradek/core/image"
@@ -28,9 +29,11 @@ type State struct {
 	NewID        func() record.UUID // from the core's own randomness
 	Random       *prng.Source
 	Sessions     *Sessions
-	KRaftVersion int16         // level of kraft.version, which the quorum keeps
-	Now          int64         // monotonic time
-	Next         record.Offset // of the record that is written next
+	KRaftVersion int16          // level of kraft.version, which the quorum keeps
+	Asker        access.Subject // of the request that is decided
+	Mutations    Mutations      // its quota; nil: it has none
+	Now          int64          // monotonic time
+	Next         record.Offset  // of the record that is written next
 }
 
 // CreateTopics returns the records that make the topics of req and the reply that holds once they are committed. Topics with an error get no records.
@@ -52,6 +55,9 @@ func (s *State) CreateTopics(img *image.Image, req *kmsg.CreateTopicsRequest) ([
 		if counts[t.Topic] > 1 {
 			made, problem = nil, &Problem{errcode.InvalidRequest, "Duplicate topic name."}
 			counts[t.Topic] = 0
+		}
+		if problem == nil && !req.ValidateOnly {
+			problem = s.overQuota(int(out.NumPartitions))
 		}
 		if problem != nil {
 			out = kmsg.NewCreateTopicsResponseTopic()
@@ -232,6 +238,11 @@ func (s *State) DeleteTopics(img *image.Image, req *kmsg.DeleteTopicsRequest) ([
 		}
 		if !s.Config.DeleteTopics && out.ErrorCode == int16(errcode.None) {
 			out.ErrorCode = int16(errcode.TopicDeletionDisabled)
+		}
+		if t, ok := img.TopicByID(out.TopicID); ok && out.ErrorCode == int16(errcode.None) {
+			if over := s.overQuota(len(t.Partitions)); over != nil {
+				out.ErrorCode, out.ErrorMessage = int16(over.Code), &over.Message
+			}
 		}
 		if out.ErrorCode == int16(errcode.None) {
 			records = append(records, &image.RemoveTopicRecord{TopicID: out.TopicID})

@@ -218,6 +218,15 @@ func (img *Image) NextProducerID() record.ProducerID { return img.nextProducerID
 // Quotas yields all client quotas in a stable order.
 func (img *Image) Quotas() iter.Seq[*Quota] { return values(&img.quotas) }
 
+// Quota finds the quotas of an entity, whose parts are sorted by type.
+func (img *Image) Quota(entity []QuotaEntity) (*Quota, bool) { return img.quotas.get(quotaKey(entity)) }
+
+// QuotaKey returns a text that is the same for equal entities alone.
+func QuotaKey(entity []QuotaEntity) string { return string(quotaKey(entity)) }
+
+// SameQuotas reports whether two images share their quotas: none changed in between.
+func (img *Image) SameQuotas(other *Image) bool { return img.quotas.same(&other.quotas) }
+
 // SameACLs reports whether two images share their access control entries: nothing about them changed in between.
 func (img *Image) SameACLs(other *Image) bool { return img.acls.same(&other.acls) }
 

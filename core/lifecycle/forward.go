@@ -31,8 +31,6 @@ func (l *Lifecycle) ask(lane contract.Lane, timeoutMs int32, body kmsg.Request, 
 }
 
 // Forwarded is something that the active controller is asked for on behalf of a client's request.
-// A request that it decides goes to it as it is. Kafka's brokers wrap it, for the sake of
-// principals.
 type Forwarded struct {
 	Then    env.Continuation
 	Request *contract.Request
@@ -111,9 +109,17 @@ func (l *Lifecycle) SendAgain(id uint64) (*Forwarded, kmsg.Response) {
 		delete(l.forwards, id)
 		return f, l.Refusal(f.body, errcode.RequestTimedOut)
 	}
-	if !l.ask(contract.LaneForward, int32(min(f.left, controller.RequestTimeoutMs)), f.body,
+	body, named := f.body, f.Then.Kind == env.ForwardReply && l.needsAsker(f.Request)
+	toSelf := l.metadata.Quorum.LeaderID() == l.Self
+	if named && !toSelf {
+		body = wrap(f.Request, body)
+	}
+	if !l.ask(contract.LaneForward, int32(min(f.left, controller.RequestTimeoutMs)), body,
 		env.Continuation{Kind: env.CallForward, Whose: id}) {
 		return l.OnForwarded(id, nil)
+	}
+	if named && toSelf {
+		l.Effects.Calls[len(l.Effects.Calls)-1].For = f.Request
 	}
 	return nil, nil
 }
@@ -121,6 +127,9 @@ func (l *Lifecycle) SendAgain(id uint64) (*Forwarded, kmsg.Response) {
 // OnForwarded takes the controller's answer, and returns what that decides.
 func (l *Lifecycle) OnForwarded(id uint64, resp kmsg.Response) (*Forwarded, kmsg.Response) {
 	f := l.forwards[id]
+	if e, ok := resp.(*kmsg.EnvelopeResponse); ok {
+		resp = l.unwrap(f.body, e)
+	}
 	if resp == nil || notController(resp) {
 		l.After(env.Key(env.TimerForward, id), min(retryForwardMs, f.left))
 		return nil, nil

@@ -8,12 +8,13 @@ import (
 
 	"odradek/core/errcode"
 	"odradek/core/image"
+	"odradek/core/quota"
 )
 
 // quotaTypes are the kinds of names that a quota can be for.
-var quotaTypes = []string{"user", "client-id", "ip"}
+var quotaTypes = []string{quota.User, quota.ClientID, quota.IP}
 
-// DescribeClientQuotas lists the quotas that the metadata log holds. They do not act here; tools ask for them beside the passwords of users.
+// DescribeClientQuotas lists the quotas that the metadata log holds.
 func DescribeClientQuotas(v *View, req *kmsg.DescribeClientQuotasRequest) *kmsg.DescribeClientQuotasResponse {
 	response := req.ResponseKind().(*kmsg.DescribeClientQuotasResponse)
 	if code, message := checkQuotaFilter(req.Components); code != errcode.None {

@@ -1,46 +1,63 @@
-// Package quota keeps streams of bytes within their rates.
+// Package quota keeps what clients and replicas use within their rates.
 package quota
 
-// Pace spreads bytes evenly over time. What is spent is a debt that time pays off at the rate, and
-// nothing more is spent meanwhile. A pause saves up for one Share, so there is no burst after it.
+// bucket spreads what is used evenly over time. What is spent is a debt that time pays off at the
+// rate; a pause saves up, to a bound. The debt is kept as an amount, not as a time, so that another
+// rate acts at once.
 //
-// Times are milliseconds, rates bytes a second. A rate of 0 is no bound.
-type Pace struct {
-	debt int64 // in thousandths of a byte; below 0: saved
+// Times are milliseconds, rates are units a second.
+type bucket struct {
+	debt int64 // in thousandths of a unit; below 0: saved
 	at   int64
 }
 
+// Bounds that keep products of time and rate, and sums of amounts, within 63 bits.
 const (
-	// ShareMs is the time whose bytes are best spent at once, and the longest wait that is told:
-	// the rate may be another one by then.
-	ShareMs = 100
-
-	// Bounds that keep the product of time and rate within 63 bits.
-	rateMost  = 1 << 40
+	rateMost  = 1 << 39
 	pauseMost = 1 << 22
+	debtMost  = 1 << 61
 )
+
+// pay lets time pass. savedMs is the time for which a pause can save up.
+func (b *bucket) pay(now, rate, savedMs int64) {
+	rate = min(rate, rateMost)
+	pause := min(max(now-b.at, 0), pauseMost)
+	b.debt, b.at = max(b.debt-pause*rate, -rate*min(savedMs, pauseMost)), max(now, b.at)
+}
+
+func (b *bucket) spend(amount int64) { b.debt = min(b.debt+min(amount, debtMost/1000)*1000, debtMost) }
+
+// wait is how long it takes to pay the debt.
+func (b *bucket) wait(rate int64) int64 {
+	if b.debt <= 0 {
+		return 0
+	}
+	return (b.debt-1)/min(rate, rateMost) + 1
+}
+
+// Pace keeps a copy within a throttle, without bursts: nothing is spent while there is a debt, and a
+// pause saves up for one Share. Rates are bytes a second; 0 is no bound.
+type Pace struct{ bucket }
+
+// ShareMs is the time whose bytes are best spent at once, and the longest wait that is told: the
+// rate may be another one by then.
+const ShareMs = 100
 
 // Share returns how many bytes are best spent at once.
 func Share(rate int64) int64 { return max(min(rate, rateMost)*ShareMs/1000, 1) }
 
 // Wait returns in how many milliseconds it is worth asking again; 0: bytes may be spent now.
 func (p *Pace) Wait(now, rate int64) int64 {
-	if p.pay(now, rate); p.debt <= 0 {
-		return 0
-	}
-	return min((p.debt-1)/rate+1, ShareMs)
+	p.Spend(now, rate, 0)
+	return min(p.wait(rate), ShareMs)
 }
 
 // Spend enters bytes that were sent.
 func (p *Pace) Spend(now, rate, bytes int64) {
-	if p.pay(now, rate); rate > 0 {
-		p.debt += bytes * 1000
+	if rate == 0 {
+		p.bucket = bucket{at: now}
+		return
 	}
-}
-
-func (p *Pace) pay(now, rate int64) {
-	if rate = min(rate, rateMost); rate == 0 {
-		p.debt = 0
-	}
-	p.debt, p.at = max(p.debt-min(now-p.at, pauseMost)*rate, -rate*ShareMs), now
+	p.pay(now, rate, ShareMs)
+	p.spend(bytes)
 }

@@ -26,6 +26,12 @@ func (c *checker) purity(f *ast.File) {
 			if call, ok := n.Value.(*ast.CallExpr); ok && types.ExprString(call.Fun) == "math.Float64frombits" { // bits of a message, passed on: nothing is computed
 				return false
 			}
+		case *ast.CallExpr:
+			if types.ExprString(n.Fun) == "math.Float64bits" && len(n.Args) == 1 { // likewise, of a message's field
+				if _, field := n.Args[0].(*ast.SelectorExpr); field {
+					return false
+				}
+			}
 		case *ast.BasicLit:
 			if n.Kind == token.STRING && strings.Contains(n.Value, "%p") {
 				c.add(n.Pos(), "purity", "no %p in a pure package: addresses differ from run to run")

@@ -236,7 +236,7 @@ func (c *conn) light(f wire.Frame) bool {
 
 // decide decodes a request and begins it. It returns what the core must get, if so.
 func (c *conn) decide(f wire.Frame, arrived time.Time) (ev contract.Event, submit bool, err error) {
-	v, err := c.machine.Decode(c.s.broker.Env(), f)
+	v, _, err := c.decode(f, false)
 	if err != nil {
 		c.drop(f.ID)
 		return ev, false, err
@@ -409,6 +409,9 @@ func (c *conn) flush() {
 		}
 		if out.MuteMs > 0 {
 			c.muted = time.Now().Add(time.Duration(out.MuteMs) * time.Millisecond)
+		}
+		if len(out.Pieces) == 0 {
+			continue
 		}
 		if err := c.send(out); err != nil {
 			c.closeLocked(*err)

@@ -202,7 +202,7 @@ func (l *loop) take(c *conn, now time.Time) bool {
 		var v wire.Verdict
 		later := !c.light(f)
 		if !later {
-			v, later, err = c.machine.DecodeLight(l.s.broker.Env(), f)
+			v, later, err = c.decode(f, true)
 		}
 		switch {
 		case err != nil:

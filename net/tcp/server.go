@@ -64,6 +64,7 @@ type Config struct {
 	UnreadMax           int64                // the same, of all connections together [256 MiB]
 	Heavy               *Turn                // for requests that cost much: shared with whatever else does [its own]
 	Security            map[string]*Security // of listeners, by name; none: plain
+	Quotas              Quotas               // [nobody has any]
 	Log                 *slog.Logger         // [slog.Default()]
 }
 
@@ -86,6 +87,7 @@ type Server struct {
 	lastID        atomic.Uint64
 	loops         []*loop
 	heavies       atomic.Uint64 // connections that have become heavy
+	held          atomic.Int64  // connections that are about to be closed for their address's rate
 	refusedLogins atomic.Int64
 	denied        atomic.Int64   // requests, of which something was refused by the ACLs
 	conns         sync.WaitGroup // connections, and goroutines that write what is left

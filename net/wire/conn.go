@@ -14,6 +14,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/prng"
+	"odradek/core/quota"
 	"odradek/core/record"
 	"odradek/core/security"
 )
@@ -50,6 +51,8 @@ type Env struct {
 	Features func() Features                                   // nil: none
 	Rules    *access.Rules                                     // nil: everybody may do everything
 	Self     string                                            // number of this broker
+	Quotas   *quota.Table                                      // nil: nobody has one
+	Meter    Meter                                             // counts by them
 	Creates  bool                                              // Metadata makes topics that do not exist
 }
 
@@ -78,6 +81,7 @@ type slot struct {
 	audit       *access.Act          // what is told to operators with the answer; nil: nothing
 	ends        string               // why the connection closes behind the answer; empty: it does not
 	envelope    *envelope            // in which the request came; nil: it came as it is
+	bill        bill                 // what quotas count of it; zero: nothing
 	reply       contract.Reply
 }
 
@@ -186,7 +190,9 @@ func (c *Conn) Decode(env *Env, f Frame) (Verdict, error) {
 	if err != nil {
 		return Verdict{}, c.errorf(f, err)
 	}
-	c.number++
+	if c.number++; env.Quotas != nil {
+		c.meter(env, f, &v)
+	}
 	if c.denied != nil {
 		v.slot.audit, c.denied = c.denied, nil
 	}
@@ -353,7 +359,7 @@ func (c *Conn) Reply(r *contract.Reply) error {
 
 // Outgoing is one response. What it names is valid until the next call of Next.
 type Outgoing struct {
-	Pieces []Piece
+	Pieces []Piece     // none: there is only MuteMs, for a Produce with acks=0
 	Audit  *access.Act // what is told of it to operators; nil: nothing
 	MuteMs int32       // read nothing for so long, after sending (KIP-219)
 	Close  bool        // nothing to send: close the connection, because of Reason
@@ -373,6 +379,9 @@ func (c *Conn) Next() (Outgoing, bool) {
 		c.slots[c.head] = slot{} // its reply is not kept alive
 		c.head++
 		c.ends = s.ends
+		if s.bill.table != nil {
+			s.reply.ThrottleMs = s.charge()
+		}
 		if !s.silent {
 			c.encode(&s)
 			return Outgoing{Pieces: c.pieces, MuteMs: s.reply.ThrottleMs, Audit: s.audit}, true
@@ -380,6 +389,9 @@ func (c *Conn) Next() (Outgoing, bool) {
 		if reason := failure(s.reply.Produce); reason != "" {
 			c.closed = true
 			return Outgoing{Close: true, Reason: reason}, true
+		}
+		if s.reply.ThrottleMs > 0 {
+			return Outgoing{MuteMs: s.reply.ThrottleMs}, true
 		}
 	}
 	return Outgoing{}, false

@@ -14,7 +14,7 @@ import (
 
 // Brokers of Apache Kafka wrap what their clients ask of the controller in an Envelope (KIP-590), which
 // says who asks: that client's rights count, not the broker's. Brokers of this release judge a request
-// themselves, and send it on as it is.
+// themselves, and wrap it only where the controller must know who asks.
 
 // envelope is how the answer to a wrapped request is wrapped.
 type envelope struct {
@@ -63,7 +63,7 @@ func (c *Conn) decodeEnvelope(env *Env, f Frame, v *Verdict) error {
 
 // unwrap makes req the request that an envelope holds, of who it says has asked.
 func (c *Conn) unwrap(e *kmsg.EnvelopeRequest, req *contract.Request, v *Verdict) errcode.Code {
-	principal, ok := readPrincipal(e.RequestPrincipal)
+	principal, byToken, ok := readPrincipal(e.RequestPrincipal)
 	if !ok {
 		return errcode.PrincipalDeserialization
 	}
@@ -93,8 +93,9 @@ func (c *Conn) unwrap(e *kmsg.EnvelopeRequest, req *contract.Request, v *Verdict
 	if err != nil {
 		return errcode.UnsupportedVersion
 	}
-	req.Key, req.Version, req.Body, req.ClientID = key, version, body, string(clientID)
-	req.Subject = access.Subject{Principal: principal, Host: host.Unmap().String(), Listener: c.info.Listener}
+	req.Key, req.Version, req.Body, req.ClientID, req.Enveloped = key, version, body, string(clientID), true
+	req.Subject = access.Subject{Principal: principal, Host: host.Unmap().String(), Listener: c.info.Listener,
+		ByToken: byToken}
 	v.slot.key, v.slot.version = key, version
 	v.slot.envelope = &envelope{correlation, responseTags(key, flex)}
 	return errcode.None
@@ -102,13 +103,13 @@ func (c *Conn) unwrap(e *kmsg.EnvelopeRequest, req *contract.Request, v *Verdict
 
 // readPrincipal reads who a client is as Kafka's brokers write it down (DefaultPrincipalData): its type,
 // its name, and whether a delegation token stood for it.
-func readPrincipal(data []byte) (who access.Principal, ok bool) {
+func readPrincipal(data []byte) (who access.Principal, byToken, ok bool) {
 	cur := cursor{b: data, flex: true}
 	version := cur.i16()
 	who = access.Principal{Type: string(cur.str()), Name: string(cur.str())}
-	cur.i8()
+	byToken = cur.i8() != 0
 	cur.tags(nil)
-	return who, cur.err == nil && version == 0 && len(cur.b) == 0 && who.Type != ""
+	return who, byToken, cur.err == nil && version == 0 && len(cur.b) == 0 && who.Type != ""
 }
 
 // wrap puts an answer into the envelope that its request came in. One of a node that does not control

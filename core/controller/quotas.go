@@ -1,0 +1,151 @@
+package controller
+
+import (
+	"cmp"
+	"math"
+	"net/netip"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
+	"odradek/core/image"
+	"odradek/core/quota"
+)
+
+// AlterClientQuotas returns the records of the quotas that change, and an answer for each entity.
+func (s *State) AlterClientQuotas(img *image.Image,
+	req *kmsg.AlterClientQuotasRequest) ([]image.Record, *kmsg.AlterClientQuotasResponse) {
+	var records []image.Record
+	response := req.ResponseKind().(*kmsg.AlterClientQuotasResponse)
+	seen := map[string]bool{}
+	for i := range req.Entries {
+		asked, out := &req.Entries[i], kmsg.NewAlterClientQuotasResponseEntry()
+		var entity []image.QuotaEntity
+		for _, e := range asked.Entity {
+			entity = append(entity, image.QuotaEntity{Type: e.Type, Name: e.Name})
+			out.Entity = append(out.Entity, kmsg.AlterClientQuotasResponseEntryEntity{Type: e.Type, Name: e.Name})
+		}
+		slices.SortStableFunc(entity, func(a, b image.QuotaEntity) int { return cmp.Compare(a.Type, b.Type) })
+		made, wrong := alterQuotas(img, entity, asked.Ops)
+		switch key := image.QuotaKey(entity); {
+		case wrong != nil:
+		case seen[key]:
+			wrong = problem(errcode.InvalidRequest, "Ignoring duplicate entity")
+		case len(records)+len(made) > MaxRecords:
+			wrong = problem(errcode.PolicyViolation, "one request may change at most %d quotas: split it", MaxRecords)
+		default:
+			seen[key] = true
+		}
+		if wrong != nil {
+			out.ErrorCode, out.ErrorMessage = int16(wrong.Code), &wrong.Message
+		} else if !req.ValidateOnly {
+			records = append(records, made...)
+		}
+		response.Entries = append(response.Entries, out)
+	}
+	return records, response
+}
+
+// alterQuotas returns the records for one entity, whose parts are sorted.
+func alterQuotas(img *image.Image, entity []image.QuotaEntity,
+	ops []kmsg.AlterClientQuotasRequestEntryOp) (records []image.Record, _ *Problem) {
+	if wrong := checkEntity(entity); wrong != nil {
+		return nil, wrong
+	}
+	var has []image.QuotaValue
+	if q, ok := img.Quota(entity); ok {
+		has = q.Values
+	}
+	seen := make(map[string]bool, len(ops))
+	for _, op := range ops {
+		if seen[op.Key] {
+			return nil, problem(errcode.InvalidRequest, "Duplicate quota key %s not updating quota for this entity", op.Key)
+		}
+		seen[op.Key] = true
+		r := &image.ClientQuotaRecord{Entity: entity, Key: op.Key, Remove: op.Remove}
+		if !op.Remove {
+			r.ValueBits = math.Float64bits(op.Value)
+			if wrong := checkQuota(entity[0].Type == quota.IP, r.Key, r.ValueBits); wrong != nil {
+				return nil, wrong
+			}
+		}
+		at := slices.IndexFunc(has, func(v image.QuotaValue) bool { return v.Key == r.Key })
+		if r.Remove && at >= 0 || !r.Remove && (at < 0 || has[at].ValueBits != r.ValueBits) {
+			records = append(records, r)
+		}
+	}
+	return records, nil
+}
+
+// quotaNameMost bounds a name, as a string of the metadata log is bounded.
+const quotaNameMost = maxConfigValue
+
+// checkEntity says what is wrong with whom a quota is for, in Kafka's words.
+func checkEntity(entity []image.QuotaEntity) *Problem {
+	invalid := func(format string, args ...any) *Problem { return problem(errcode.InvalidRequest, format, args...) }
+	if len(entity) == 0 {
+		return invalid("Invalid empty client quota entity")
+	}
+	for i, e := range entity {
+		switch {
+		case i > 0 && entity[i-1].Type == e.Type:
+			return invalid("Invalid client quota entity, duplicate entity entry %s", e.Type)
+		case e.Type != quota.User && e.Type != quota.ClientID && e.Type != quota.IP:
+			return invalid("Unhandled client quota entity type: %.100s", e.Type)
+		case e.Name != nil && *e.Name == "":
+			return invalid("Empty %s not supported", e.Type)
+		case e.Name != nil && len(*e.Name) > quotaNameMost:
+			return invalid("The name of a %s has at most %d bytes", e.Type, quotaNameMost)
+		}
+	}
+	for _, e := range entity {
+		if e.Type != quota.IP {
+			continue
+		}
+		if len(entity) > 1 {
+			return invalid("Invalid quota entity combination, IP entity should not be combined with User or ClientId")
+		}
+		if e.Name != nil {
+			if _, err := netip.ParseAddr(*e.Name); err != nil {
+				return invalid("%s is not a valid IP. Names of hosts are not looked up: give the address.", *e.Name)
+			}
+		}
+	}
+	return nil
+}
+
+// checkQuota says what is wrong with a value, given as the bits of a double.
+func checkQuota(ofAddress bool, key string, value uint64) *Problem {
+	kind := slices.Index(quota.Keys[:], key)
+	if kind < 0 || ofAddress != (quota.Kind(kind) == quota.Connection) {
+		return problem(errcode.InvalidRequest, "Invalid configuration key %.100s", key)
+	}
+	number, whole, ok := quota.Scale(value, 1)
+	switch kind := quota.Kind(kind); {
+	case !ok:
+		return problem(errcode.InvalidRequest, "Quota %s must be greater than 0", key)
+	case kind == quota.Request || kind == quota.Mutation:
+	case kind == quota.Connection && number > math.MaxInt32:
+		return problem(errcode.InvalidRequest, "Proposed value for %s is too large for an INT.", key)
+	case value > twoToThe63:
+		return problem(errcode.InvalidRequest, "Proposed value for %s is too large for a LONG.", key)
+	case !whole:
+		return problem(errcode.InvalidRequest, "%s cannot be a fractional value.", key)
+	}
+	return nil
+}
+
+// twoToThe63 is the largest long as a double. Doubles above 0 are in the order of their bits.
+const twoToThe63 = 0x43e0 << 48
+
+// Mutations says whether who asks may make or delete so many partitions now, and counts them if so.
+type Mutations func(partitions int) bool
+
+// overQuota is what a topic hears whose partitions controller_mutation_rate does not allow now.
+func (s *State) overQuota(partitions int) *Problem {
+	if s.Mutations == nil || s.Mutations(partitions) {
+		return nil
+	}
+	return problem(errcode.ThrottlingQuotaExceeded, "The throttling quota has been exceeded.")
+}

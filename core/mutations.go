@@ -1,0 +1,50 @@
+package core
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/api"
+	"odradek/core/contract"
+	"odradek/core/controller"
+	"odradek/core/image"
+	"odradek/core/quota"
+)
+
+// mutations keeps clients within controller_mutation_rate. It is the active controller's: a client
+// may ask any broker.
+type mutations struct {
+	meter quota.Meter
+	table *quota.Table
+	of    *image.Image // that table was read from
+}
+
+// refusesSince are the versions whose clients understand THROTTLING_QUOTA_EXCEEDED. What older ones
+// ask for is done, and they wait afterwards.
+var refusesSince = map[api.Key]int16{api.CreateTopics: 6, api.DeleteTopics: 5, api.CreatePartitions: 3}
+
+// decide has the controller decide a request, within the quota of who asks.
+func (c *Core) decide(o *controller.Operation, r *contract.Request) ([]image.Record, kmsg.Response) {
+	s, m := c.controller(), &c.ctl.mutations
+	s.Asker = r.Subject
+	since, mutates := refusesSince[r.Key]
+	if mutates && (m.of == nil || !m.of.SameQuotas(c.Committed)) {
+		m.table, m.of = quota.NewTable(c.Committed, c.Config.QuotaWindowMs, c.Config.MutationBurstMs), c.Committed
+	}
+	var throttleMs int32
+	if who := (quota.Who{User: r.Principal.Name, ClientID: r.ClientID}); mutates && who.User != "" &&
+		(c.lifecycle.FromClient(r) || r.Enveloped) {
+		s.Mutations = func(partitions int) (ok bool) {
+			if r.Version < since {
+				throttleMs = m.meter.Charge(m.table, quota.Mutation, who, int64(partitions)*1000, c.NowMs())
+				return true
+			}
+			throttleMs, ok = m.meter.Admit(m.table, quota.Mutation, who, int64(partitions)*1000, c.NowMs())
+			return ok
+		}
+	}
+	records, response := o.Decide(s, c.metadata.Working(), r.Body)
+	if throttleMs > 0 {
+		response.(kmsg.SetThrottleResponse).SetThrottle(throttleMs)
+	}
+	return records, response
+}
