@@ -22,12 +22,13 @@ const (
 	Groups  = "groups" // consumers that share partitions and commit offsets, on one broker or several, for some seconds
 	Txns    = "txn"    // groups whose members write transactions
 	Change  = "change" // two to four brokers for some seconds, among which partitions move
+	Voters  = "voters" // a metadata quorum whose voters are added and removed, and whose disks are replaced
 	Usual   = "usual"
 	Low     = "low" // few records and faults, long silences
 )
 
 // ProfileNames are all profiles.
-var ProfileNames = []string{Single, Brief, Quorum, Cluster, Duel, Groups, Txns, Change}
+var ProfileNames = []string{Single, Brief, Quorum, Cluster, Duel, Groups, Txns, Change, Voters}
 
 // All stands for the first six profiles, one seed after another.
 const All = "all"

@@ -30,6 +30,7 @@ type State struct {
 	Random       *prng.Source
 	Sessions     *Sessions
 	KRaftVersion int16          // level of kraft.version, which the quorum keeps
+	Quorum       Quorum         // nil: the voters are those of Config
 	Asker        access.Subject // of the request that is decided
 	Mutations    Mutations      // its quota; nil: it has none
 	Now          int64          // monotonic time

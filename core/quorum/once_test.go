@@ -13,12 +13,12 @@ func TestFetchesOnWhenItIsDurable(t *testing.T) {
 	q := machine(t, 1, follows)
 	var f Facts
 	q.maybeFetch(ms, &f)
-	q.pull.busy = true
+	q.pull.busy, q.pull.asked = true, q.fetchRequest()
 	resp, p := kmsg.NewPtrFetchResponse(), kmsg.NewFetchResponseTopicPartition()
 	p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch, p.HighWatermark, p.RecordBatches = 2, 4, 9, []byte{1}
 	resp.Topics = []kmsg.FetchResponseTopic{{Partitions: []kmsg.FetchResponseTopicPartition{p}}}
 	var got Facts
-	q.Answered(2*ms, Call{To: 2, Body: q.fetchRequest()}, resp, &got)
+	q.Answered(2*ms, Call{To: 2, Body: q.pull.asked}, resp, &got)
 	if got.Records == nil || len(got.Calls) != 0 {
 		t.Fatalf("with the answer it makes %d calls", len(got.Calls))
 	}
