@@ -273,3 +273,25 @@ func (w *world) drawMove(r *rapid.T) []image.Record {
 	}
 	return nil
 }
+
+func TestListPartitionReassignments(t *testing.T) {
+	w := moving(t, "1", 1, 2)
+	w.topic("still", on(1))
+	req := kmsg.NewPtrListPartitionReassignmentsRequest()
+	if _, resp := w.s.ListPartitionReassignments(w.img, req); len(resp.Topics) != 0 {
+		t.Errorf("while nothing moves: %+v", resp)
+	}
+	w.move(3, 2)
+	req.Topics = []kmsg.ListPartitionReassignmentsRequestTopic{{Topic: "t", Partitions: []int32{0, 7, -1}},
+		{Topic: "none", Partitions: []int32{0}}, {Topic: "still", Partitions: []int32{0}}}
+	for range 2 {
+		_, resp := w.s.ListPartitionReassignments(w.img, req)
+		if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
+			t.Fatalf("%+v", resp)
+		}
+		if p := resp.Topics[0].Partitions[0]; fmt.Sprint(p.Replicas, p.AddingReplicas, p.RemovingReplicas) != "[3 2 1] [3] [1]" {
+			t.Errorf("%+v", p)
+		}
+		req.Topics = nil
+	}
+}

@@ -27,8 +27,7 @@ type earlyFetch struct {
 func (l *Leader) isEarly(req *api.FetchRequest) bool {
 	for i := range req.Partitions {
 		p := &req.Partitions[i]
-		rep, code := l.fetchedReplica(req, p)
-		if code == errcode.UnknownTopicID || code == errcode.None && p.CurrentEpoch > rep.Assigned().LeaderEpoch {
+		if rep, code := l.fetchedReplica(req, p); code == errcode.None && p.CurrentEpoch > rep.Assigned().LeaderEpoch {
 			return true
 		}
 	}

@@ -114,8 +114,11 @@ func (l *Lifecycle) brokerHeartbeat() kmsg.Request {
 }
 
 // cordoned lists the directories that take no new partitions. The controller hears nothing of them
-// as long as there never were any.
+// as long as there never were any, or the cluster may have controllers that do not know the field.
 func (l *Lifecycle) cordoned() (dirs [][16]byte) {
+	if l.Committed.Feature(image.MetadataVersion) < image.MetadataVersionCordoned {
+		return nil
+	}
 	for i := range l.logdir.Dirs {
 		if d := &l.logdir.Dirs[i]; l.NodeConfig().Cordoned(d.Path) {
 			dirs = append(dirs, d.ID)

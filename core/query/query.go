@@ -43,8 +43,6 @@ func Answer(v *View, body kmsg.Request, at api.Reached) (kmsg.Response, bool) {
 		return DescribeTopicPartitions(v, req, at), true
 	case *kmsg.ListConfigResourcesRequest:
 		return ListConfigResources(v, req), true
-	case *kmsg.ListPartitionReassignmentsRequest:
-		return ListPartitionReassignments(v, req), true
 	case *kmsg.FindCoordinatorRequest:
 		if MissingCoordinators(v, req) != "" {
 			return nil, false

@@ -28,6 +28,11 @@ const fetchWaitMs = 500
 // fetchWait is how long the leader may park this node's fetches: the answer comes well before the node gives its leader up. Else it would ask for votes each time, and drop the answer.
 func (q *Quorum) fetchWait() int32 { return int32(max(min(fetchWaitMs, q.cfg.FetchMs/2), 1)) }
 
+// commitWaitMs is the wait of a fetch while this node has records that it does not know to be
+// committed. A leader of Apache Kafka's does not end the wait for a high watermark that has moved
+// before the fetch came: this node would hear of a new leader of its partitions half a second late.
+const commitWaitMs = 10
+
 // follows reports whether this node is to fetch: from its leader, or as an observer from any voter that may know who leads.
 func (q *Quorum) follows() bool {
 	return q.loaded && !q.cutting && !q.failed && !q.stopping && (q.role == Follower || !q.stands() && q.role != Leader)
@@ -59,6 +64,9 @@ func (q *Quorum) fetchRequest() *kmsg.FetchRequest {
 	req.ClusterID = &q.cfg.ClusterID
 	req.ReplicaState.ID = int32(q.cfg.Self)
 	req.MaxWaitMillis, req.MinBytes, req.MaxBytes, req.SessionEpoch = q.fetchWait(), 0, q.cfg.MaxBytes, -1
+	if q.hw < q.Ends.Log {
+		req.MaxWaitMillis = min(req.MaxWaitMillis, commitWaitMs)
+	}
 	t, p := kmsg.NewFetchRequestTopic(), kmsg.NewFetchRequestTopicPartition()
 	t.TopicID = stream.MetadataTopic
 	p.CurrentLeaderEpoch, p.FetchOffset, p.LastFetchedEpoch = int32(q.epoch), int64(q.Ends.Log), int32(q.lastEpoch())

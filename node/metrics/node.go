@@ -62,17 +62,19 @@ func (s *scrape) node() {
 // replicas tells of the replicas of this node. What is wrong with a partition is told by its leader
 // alone: boards add the nodes up.
 func (s *scrape) replicas() {
-	var leaders, failed int64
+	var leaders, failed, moving int64
 	var sum partitionSeries
 	for id, state := range s.states { // any order: sums
 		leaders += flag(state.Leading)
 		failed += flag(state.Failed)
 		if t, ok := s.img.TopicByID(id.Topic); ok && int(id.Partition) < len(t.Partitions) {
 			sum.add(s.series(t, int(id.Partition)))
+			moving += flag(state.Leading && t.Partitions[id.Partition].Moving())
 		}
 	}
 	s.gauge("kafka_server_replicamanager_partitioncount", "Replicas on this node.", int64(len(s.states)))
 	s.gauge("kafka_server_replicamanager_leadercount", "Replicas that this node leads.", leaders)
+	s.gauge("kafka_server_replicamanager_reassigningpartitions", "Partitions that this node leads, and that move.", moving)
 	s.gauge("kafka_server_replicamanager_underreplicatedpartitions",
 		"Partitions that this node leads with fewer in-sync replicas than replicas.", sum.underLed)
 	s.gauge("kafka_server_replicamanager_underminisrpartitioncount",

@@ -105,9 +105,10 @@ func (s *scrape) traffic(topic string, t runtime.Traffic) {
 
 func (s *scrape) series(t *image.Topic, i int) partitionSeries {
 	p := t.Partitions[i]
-	n := partitionSeries{replicas: int64(len(p.Replicas)), inSync: int64(len(p.Isr)), under: flag(len(p.Isr) < len(p.Replicas))}
+	factor := len(p.Replicas) - len(p.Adding) // as in Kafka: a copy that is being made is no lack
+	n := partitionSeries{replicas: int64(len(p.Replicas)), inSync: int64(len(p.Isr)), under: flag(len(p.Isr) < factor)}
 	if state, ok := s.states[stream.ID{Topic: t.ID, Partition: int32(i)}]; ok {
-		least := min(int(state.MinInsync), len(p.Replicas)) // as it acts
+		least := min(int(state.MinInsync), factor) // as it acts
 		if state.Leading {
 			n.underLed, n.underMin, n.atMin = n.under, flag(len(p.Isr) < least), flag(len(p.Isr) == least)
 		}

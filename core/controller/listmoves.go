@@ -1,0 +1,50 @@
+package controller
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/image"
+	"odradek/core/record"
+)
+
+// ListPartitionReassignments lists the partitions that move. The controller answers, not the broker
+// that is asked: tools take a move that is not listed for one that has ended, and a broker may not
+// have heard of it yet.
+func (s *State) ListPartitionReassignments(img *image.Image,
+	req *kmsg.ListPartitionReassignmentsRequest) ([]image.Record, *kmsg.ListPartitionReassignmentsResponse) {
+	response := req.ResponseKind().(*kmsg.ListPartitionReassignmentsResponse)
+	list := func(t *image.Topic, i int32) {
+		if i < 0 || int(i) >= len(t.Partitions) || !t.Partitions[i].Moving() {
+			return
+		}
+		if n := len(response.Topics); n == 0 || response.Topics[n-1].Topic != t.Name {
+			response.Topics = append(response.Topics, kmsg.ListPartitionReassignmentsResponseTopic{Topic: t.Name})
+		}
+		p, topic := t.Partitions[i], &response.Topics[len(response.Topics)-1]
+		topic.Partitions = append(topic.Partitions, kmsg.ListPartitionReassignmentsResponseTopicPartition{Partition: i,
+			Replicas: numbers(p.Replicas), AddingReplicas: numbers(p.Adding), RemovingReplicas: numbers(p.Removing)})
+	}
+	if req.Topics == nil {
+		for t := range img.Topics() {
+			for i := range t.Partitions {
+				list(t, int32(i))
+			}
+		}
+	}
+	for _, asked := range req.Topics {
+		if t, ok := img.Topic(asked.Topic); ok {
+			for _, i := range asked.Partitions {
+				list(t, i)
+			}
+		}
+	}
+	return nil, response
+}
+
+func numbers(ids []record.NodeID) []int32 {
+	out := make([]int32, len(ids))
+	for i, id := range ids {
+		out[i] = int32(id)
+	}
+	return out
+}
