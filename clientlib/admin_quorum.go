@@ -24,7 +24,8 @@ type Quorum struct {
 	HighWatermark int64
 	Voters        []QuorumReplica // by id
 	Observers     []QuorumReplica // by id
-	// Endpoints are those of the voters by id, and of controllers that observe if the leader tells them.
+	// Endpoints are those of the voters by id, and of controllers that observe if the leader tells
+	// them.
 	Endpoints map[int32][]ControllerEndpoint
 }
 
@@ -76,7 +77,8 @@ func (a *Admin) Quorum(ctx context.Context) (Quorum, error) {
 				ControllerEndpoint{l.Name, net.JoinHostPort(l.Host, strconv.Itoa(int(l.Port)))})
 		}
 	}
-	return Quorum{p.LeaderID, p.LeaderEpoch, p.HighWatermark, quorumReplicas(p.CurrentVoters), quorumReplicas(p.Observers), endpoints}, nil
+	return Quorum{p.LeaderID, p.LeaderEpoch, p.HighWatermark, quorumReplicas(p.CurrentVoters),
+		quorumReplicas(p.Observers), endpoints}, nil
 }
 
 func quorumReplicas(told []kmsg.DescribeQuorumResponseTopicPartitionReplicaState) (out []QuorumReplica) {
@@ -86,7 +88,8 @@ func quorumReplicas(told []kmsg.DescribeQuorumResponseTopicPartitionReplicaState
 		if id := record.UUID(r.ReplicaDirectoryID); !id.IsZero() {
 			directory = id.String()
 		}
-		out = append(out, QuorumReplica{r.ReplicaID, r.LogEndOffset, r.LastFetchTimestamp, r.LastCaughtUpTimestamp, directory})
+		out = append(out, QuorumReplica{r.ReplicaID, r.LogEndOffset, r.LastFetchTimestamp, r.LastCaughtUpTimestamp,
+			directory})
 	}
 	slices.SortStableFunc(out, func(a, b QuorumReplica) int { return cmp.Compare(a.ID, b.ID) })
 	return out

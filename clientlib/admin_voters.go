@@ -35,7 +35,8 @@ func (a *Admin) AddVoter(ctx context.Context, id int32, directory string, endpoi
 		if err != nil {
 			return fmt.Errorf("endpoint of voter %d: %q is not HOST:PORT", id, e.Address)
 		}
-		req.Listeners = append(req.Listeners, kmsg.AddRaftVoterRequestListener{Name: e.Listener, Host: host, Port: uint16(port)})
+		req.Listeners = append(req.Listeners,
+			kmsg.AddRaftVoterRequestListener{Name: e.Listener, Host: host, Port: uint16(port)})
 	}
 	resp, broker, err := ask(ctx, a, req, proto.Any(),
 		func(r *kmsg.AddRaftVoterResponse) errcode.Code { return notLeading(r.ErrorCode) })

@@ -176,7 +176,8 @@ func (c *voting) staticSpares(n *node, static bool) bool {
 				return false
 			}
 		}
-		if static && c.disks[v.id][0].static && (v.abstains() || w.quorum.StoredEpoch(v.self()) < w.quorum.StoredEpoch(n.self())) {
+		if static && c.disks[v.id][0].static && (v.abstains() ||
+			w.quorum.StoredEpoch(v.self()) < w.quorum.StoredEpoch(n.self())) {
 			return false
 		}
 	}
@@ -257,7 +258,8 @@ func (c *voting) checkHealed() {
 		}
 	}
 	if why != "" && w.now > c.since+electsBound {
-		w.fail(Liveness, "V5", fmt.Sprintf("a majority of %v has lived for %s: %s", w.quorum.InQuestion(), w.now-c.since,
+		w.fail(Liveness, "V5", fmt.Sprintf("a majority of %v has lived for %s: %s", w.quorum.InQuestion(),
+			w.now-c.since,
 			why))
 	}
 }

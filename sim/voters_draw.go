@@ -23,11 +23,13 @@ func (o *VoterOptions) lines() []string {
 	if o.First == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("voters first=%d static=%t raised=%t asks=%t auto-join=%t leaves=%t changes=%d aimed=%d "+
-		"away=%s", o.First, o.Static, o.Raised, o.Asks, o.AutoJoin, o.Leaves, o.Changes, o.Aimed, o.Away)}
+	return []string{fmt.Sprintf("voters first=%d static=%t raised=%t asks=%t auto-join=%t leaves=%t "+
+		"changes=%d aimed=%d away=%s", o.First, o.Static, o.Raised, o.Asks, o.AutoJoin, o.Leaves,
+		o.Changes, o.Aimed, o.Away)}
 }
 
-// forVoters draws what concerns voters that change: the options, + 1 the disks, + 2 on the operators.
+// forVoters draws what concerns voters that change: the options, + 1 the disks, + 2 on the
+// operators.
 const forVoters purpose = 0x8530
 
 // drawVoters draws a world of controllers that are added to the quorum and removed, and whose disks
@@ -36,7 +38,8 @@ func drawVoters(seed uint64, p Profile) Options {
 	rng := source(seed, forVoters)
 	o := Options{Seed: seed, Profile: p, Dirs: 1, SyncAll: 16, Eligible: true, Journal: drawJournal(seed),
 		Index: Indexing{Bytes: 1000, Interval: 300}}
-	v := VoterOptions{First: pick(&rng, 1, 3), Static: rng.IntN(3) == 0, Raised: rng.IntN(3) > 0, Asks: rng.IntN(3) == 0,
+	v := VoterOptions{First: pick(&rng, 1, 3), Static: rng.IntN(3) == 0, Raised: rng.IntN(3) > 0,
+		Asks:     rng.IntN(3) == 0,
 		AutoJoin: rng.IntN(4) == 0, Changes: between(&rng, 10, 40), Aimed: pick(&rng, 0, 20, 50)}
 	v.Leaves = v.AutoJoin && rng.IntN(2) == 0
 	if v.Static && !v.Raised {

@@ -12,8 +12,8 @@ import (
 	"odradek/sim/oracle"
 )
 
-// voterOperator is an operator who adds and removes voters without care: also those that are down, the
-// leader, and while another does the same.
+// voterOperator is an operator who adds and removes voters without care: also those that are down,
+// the leader, and while another does the same.
 type voterOperator struct {
 	*voting
 	id    int32

@@ -69,9 +69,12 @@ Do this when all nodes run the new release and will keep it: an older one cannot
 		Example: `  odradek cluster features upgrade --dry-run                       # what would be raised, and whether it can be
   odradek cluster features upgrade
   odradek cluster features upgrade --feature metadata.version=30
-  odradek cluster features upgrade kraft.version=1                 # the voters can change from now on; there is no way back`,
+  odradek cluster features upgrade kraft.version=1                 # voters can change; there is no way back`,
 		Args: cobra.ArbitraryArgs,
 	}, func(ctx context.Context, s *session, named []string) error {
+		if i := slices.IndexFunc(named, func(w string) bool { return !strings.Contains(w, "=") }); i >= 0 {
+			return usagef("%s: want NAME=LEVEL, such as kraft.version=1, or no arguments", named[i])
+		}
 		levels, err := featureLevels(slices.Concat(wanted, named))
 		if err != nil {
 			return err

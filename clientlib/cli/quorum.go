@@ -12,8 +12,8 @@ import (
 )
 
 func quorumCommand() *cobra.Command {
-	return group("quorum", "Look at the metadata quorum, and change its voters", quorumStatus(), quorumAdd(), quorumRemove(),
-		quorumReplace())
+	return group("quorum", "Look at the metadata quorum, and change its voters", quorumStatus(), quorumAdd(),
+		quorumRemove(), quorumReplace())
 }
 
 type quorumJSON struct {
@@ -53,7 +53,8 @@ many records it lacks, and how long ago it fetched and was caught up.`,
 		}
 		var lines [][]string
 		for _, r := range told.Replicas {
-			line := []string{strconv.Itoa(int(r.ID)), r.Role, known(r.End), known(r.Lag), ago(r.LastFetch), ago(r.LastCaughtUp), r.Directory}
+			line := []string{strconv.Itoa(int(r.ID)), r.Role, known(r.End), known(r.Lag), ago(r.LastFetch),
+				ago(r.LastCaughtUp), r.Directory}
 			lines = append(lines, line[:len(headings)])
 		}
 		if out := s.cmd.OutOrStdout(); terminal(out) && !s.json() {

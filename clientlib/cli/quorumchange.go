@@ -57,8 +57,10 @@ func quorumAdd() *cobra.Command {
 	c := new(voterChange)
 	cmd := c.command(&cobra.Command{
 		Use: "add NODE", Short: "Make a controller a voter",
-		Long: `Makes a controller a voter of a dynamic quorum. Start it first, with controller.quorum.bootstrap.servers: it follows as an observer, and so its directory and its
-address are known. The command waits until it has caught up, for --timeout at most. Of a node that is a voter already it changes nothing.`,
+		Long: `Makes a controller a voter of a dynamic quorum. Start it first, with
+controller.quorum.bootstrap.servers: it follows as an observer, and so its directory and its address are known.
+The command waits until it has caught up, for --timeout at most.
+Of a node that is a voter already it changes nothing.`,
 		Example: `  odradek quorum add 4
   odradek quorum add 4 --address node-4:9093      # while a node of Apache Kafka leads, which does not tell it`,
 	}, (*voterChange).add)
@@ -70,11 +72,13 @@ func quorumRemove() *cobra.Command {
 	c := new(voterChange)
 	cmd := c.command(&cobra.Command{
 		Use: "remove NODE", Short: "Make a voter an observer, so that it can go",
-		Long: `Removes a voter from a dynamic quorum, also the leader; stop its process afterwards. It is refused where the other voters have no majority that answers, and for
-the last one. Of a node that is no voter it changes nothing.`,
+		Long: `Removes a voter from a dynamic quorum, also the leader; stop its process afterwards. It is refused
+where the other voters have no majority that answers, and for the last one.
+Of a node that is no voter it changes nothing.`,
 		Example: `  odradek quorum remove 2`,
 	}, (*voterChange).remove)
-	cmd.Flags().BoolVar(&c.force, "force", false, "also where the others have no majority: nothing is decided until they have")
+	cmd.Flags().BoolVar(&c.force, "force", false,
+		"also where the others have no majority: nothing is decided until they have")
 	return cmd
 }
 
@@ -82,8 +86,9 @@ func quorumReplace() *cobra.Command {
 	c := new(voterChange)
 	cmd := c.command(&cobra.Command{
 		Use: "replace NODE", Short: "Take a voter's new disk in the place of its lost one",
-		Long: `For a voter of a dynamic quorum that has lost its disk, and runs again with an empty one: removes the old directory from the voters, and adds the new one when it
-has caught up. If it is interrupted, run it again. In a static quorum start the node with serve --replace instead.`,
+		Long: `For a voter of a dynamic quorum that has lost its disk, and runs again with an empty one: removes
+the old directory from the voters, and adds the new one when it has caught up. If it is interrupted, run it again.
+In a static quorum start the node with serve --replace instead.`,
 		Example: `  odradek quorum replace 2`,
 	}, (*voterChange).replace)
 	c.newVoterFlags(cmd)
@@ -91,7 +96,8 @@ has caught up. If it is interrupted, run it again. In a static quorum start the 
 }
 
 func (c *voterChange) newVoterFlags(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&c.address, "address", "", "HOST:PORT of its controller listener, if the leader does not know it")
+	cmd.Flags().StringVar(&c.address, "address", "",
+		"HOST:PORT of its controller listener, if the leader does not know it")
 	cmd.Flags().StringVar(&c.directory, "directory", "", "its directory.id, where two processes have its number")
 }
 
@@ -126,8 +132,9 @@ func (c *voterChange) carryOut(ctx context.Context, s *session, step voterStep) 
 	for {
 		q, err := s.admin().Quorum(ctx)
 		if err == nil && !q.Dynamic() {
-			return errors.New("the voters are static, as controller.quorum.voters names them: odradek cluster features " +
-				"upgrade kraft.version=1 lets them change. A static voter with an empty disk starts with serve --replace")
+			return errors.New("the voters are static, as controller.quorum.voters names them: odradek cluster " +
+				"features upgrade kraft.version=1 lets them change. " +
+				"A static voter with an empty disk starts with serve --replace")
 		}
 		if err == nil {
 			err = c.watch(&q)
@@ -150,12 +157,13 @@ func (c *voterChange) carryOut(ctx context.Context, s *session, step voterStep) 
 	}
 }
 
-// passes reports whether another look at the quorum may end an error. That a voter is there already,
-// or gone, may be the doing of an earlier try whose answer was lost.
+// passes reports whether another look at the quorum may end an error. That a voter is there
+// already, or gone, may be the doing of an earlier try whose answer was lost.
 func passes(err error) bool {
 	var refused *proto.Error
 	return errors.As(err, new(notYet)) || errors.As(err, &refused) && slices.Contains([]errcode.Code{
-		errcode.RequestTimedOut, errcode.DuplicateVoter, errcode.VoterNotFound, errcode.NotLeaderOrFollower}, refused.Code)
+		errcode.RequestTimedOut, errcode.DuplicateVoter, errcode.VoterNotFound, errcode.NotLeaderOrFollower},
+		refused.Code)
 }
 
 func (c *voterChange) voter(q *clientlib.Quorum) (clientlib.QuorumReplica, bool) {
@@ -212,14 +220,15 @@ func (c *voterChange) candidate(q *clientlib.Quorum) (string, []clientlib.Contro
 	}
 	switch {
 	case len(directories) == 0:
-		return "", nil, notYet(fmt.Sprintf("node %d does not follow the leader as an observer: start it as a controller, "+
-			"with controller.quorum.bootstrap.servers and the id of this cluster; odradek quorum status shows who does", c.id))
+		return "", nil, notYet(fmt.Sprintf("node %d does not follow the leader as an observer: start it as a "+
+			"controller, with controller.quorum.bootstrap.servers and the id of this cluster; "+
+			"odradek quorum status shows who does", c.id))
 	case len(directories) > 1:
 		return "", nil, notYet(fmt.Sprintf("processes with the directories %s all have the number %d: stop those that "+
 			"should not, or name one with --directory", strings.Join(directories, " and "), c.id))
 	case len(endpoints) == 0:
-		return "", nil, notYet(fmt.Sprintf("the leader does not tell where node %d is reached as a controller: see that "+
-			"its process.roles has controller; where Apache Kafka leads, give --address HOST:PORT", c.id))
+		return "", nil, notYet(fmt.Sprintf("the leader does not tell where node %d is reached as a controller: "+
+			"see that its process.roles has controller; where Apache Kafka leads, give --address HOST:PORT", c.id))
 	}
 	return directories[0], endpoints, nil
 }
@@ -227,8 +236,8 @@ func (c *voterChange) candidate(q *clientlib.Quorum) (string, []clientlib.Contro
 func (c *voterChange) add(ctx context.Context, s *session, q *clientlib.Quorum) error {
 	if v, votes := c.voter(q); votes {
 		if others := c.observers(q); len(others) > 0 && !c.fetches(q, v) {
-			return fmt.Errorf("node %d is a voter with the directory %s, and runs with %s: if the first is lost, odradek "+
-				"quorum replace %d", c.id, v.Directory, others[0], c.id)
+			return fmt.Errorf("node %d is a voter with the directory %s, and runs with %s: if the first is lost, "+
+				"odradek quorum replace %d", c.id, v.Directory, others[0], c.id)
 		}
 		s.say("node %d is a voter", c.id)
 		return nil
@@ -259,8 +268,8 @@ func (c *voterChange) remove(ctx context.Context, s *session, q *clientlib.Quoru
 	case rest == 0:
 		return fmt.Errorf("node %d is the last voter: add another one first", c.id)
 	case rest-len(silent) <= rest/2 && !c.force:
-		return fmt.Errorf("without node %d the %d other voters have no majority that answers (silent: %s): bring those "+
-			"back, or remove them first", c.id, rest, strings.Join(silent, ", "))
+		return fmt.Errorf("without node %d the %d other voters have no majority that answers (silent: %s): bring "+
+			"those back, or remove them first", c.id, rest, strings.Join(silent, ", "))
 	}
 	err := s.admin().RemoveVoter(ctx, c.id, v.Directory)
 	if err == nil {
@@ -278,15 +287,16 @@ func (c *voterChange) replace(ctx context.Context, s *session, q *clientlib.Quor
 		s.say("node %d is a voter with the directory that it has", c.id)
 		return nil
 	case c.fetches(q, v):
-		return notYet(fmt.Sprintf("voter %d still runs with the directory %s: stop that process, or give the other one "+
-			"another node.id", c.id, v.Directory))
+		return notYet(fmt.Sprintf("voter %d still runs with the directory %s: stop that process, or give the "+
+			"other one another node.id", c.id, v.Directory))
 	}
 	_, endpoints, err := c.candidate(q)
 	if err == nil {
 		c.endpoints, err = endpoints, c.remove(ctx, s, q)
 	}
 	if err == nil {
-		err = notYet(fmt.Sprintf("the old directory of node %d is removed, and the new one not added: run this again", c.id))
+		err = notYet(fmt.Sprintf("the old directory of node %d is removed, and the new one not added: run "+
+			"this again", c.id))
 	}
 	return err
 }

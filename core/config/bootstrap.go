@@ -11,8 +11,8 @@ import (
 const bootstrapKey = "controller.quorum.bootstrap.servers"
 
 // setBootstrap reads where a quorum is found whose voters stand in the log. Beside
-// controller.quorum.voters, or on a controller, which may be a quorum by itself, an entry that is no
-// address is passed over.
+// controller.quorum.voters, or on a controller, which may be a quorum by itself, an entry that is
+// no address is passed over.
 func (n *Node) setBootstrap(v *values) error {
 	n.Quorum.AutoJoin = v.flag("controller.quorum.auto.join.enable")
 	for _, part := range splitList(v.text(bootstrapKey)) {
@@ -39,8 +39,8 @@ func BadServer(entry string) error {
 }
 
 // ControllerEndpoints are the controller's listeners as other nodes reach them: as advertised, else
-// as controller.quorum.voters has this node, else as they listen, with this machine's name for every
-// address.
+// as controller.quorum.voters has this node, else as they listen, with this machine's name for
+// every address.
 func (n *Node) ControllerEndpoints() []Listener {
 	out := slices.Clone(n.Controllers)
 	own := slices.IndexFunc(n.Quorum.Voters, func(v Voter) bool { return v.ID == n.NodeID && v.Host != "" })

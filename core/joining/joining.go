@@ -3,7 +3,6 @@ package joining
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -23,8 +22,7 @@ import (
 type Joining struct {
 	*env.Env
 
-	Quorum *quorum.Quorum // is only looked at
-
+	quorum *quorum.Quorum // is only looked at
 	told   map[string]bool
 	asking bool              // a controller is asked whose it is
 	last   map[string]string // how each controller, by its name, last took what it was asked
@@ -33,6 +31,9 @@ type Joining struct {
 
 // New returns a Joining on the parts below it.
 func New(env *env.Env) *Joining { return &Joining{Env: env} }
+
+// Watch names the quorum that this node is to join.
+func (j *Joining) Watch(q *quorum.Quorum) { j.quorum = q }
 
 // JoinPatienceMs is how long a start may wait for others before operators hear of it: longer than a
 // broker's session, by Kafka's default, too.
@@ -60,7 +61,7 @@ func (j *Joining) AskedVoter(call quorum.Call, resp kmsg.Response) {
 		code, leader = judged(resp)
 		outcome = code.String()
 	}
-	q, id := j.Quorum, call.To
+	q, id := j.quorum, call.To
 	static := j.Config.Quorum.Static && q.KRaftVersion() == 0
 	if j.Stage < env.StageReady {
 		if j.last == nil {
@@ -146,7 +147,8 @@ func (j *Joining) askWhose(call quorum.Call) {
 	j.asking = true
 	req := kmsg.NewPtrDescribeClusterRequest()
 	req.Version, req.EndpointType = 1, 2 // controllers
-	j.Call(call.To, address(call.At), contract.LaneControl, req, env.Continuation{Kind: env.CallWhose, Whose: named(call)})
+	j.Call(call.To, address(call.At), contract.LaneControl, req, env.Continuation{Kind: env.CallWhose,
+		Whose: named(call)})
 }
 
 // OnWhose compares what a controller says of itself with what this node has.
@@ -216,7 +218,7 @@ func (j *Joining) Due(leader record.NodeID) {
 	if j.Stage != env.StageRegistering || len(j.told) > 0 || j.taken != 0 {
 		return
 	}
-	if at, _ := j.Quorum.Address(leader); leader != record.NoNode {
+	if at, _ := j.quorum.Address(leader); leader != record.NoNode {
 		j.cannotJoin("unregistered", fmt.Sprintf("controller %d leads, and does not take this broker's registration "+
 			"at %s", leader, address(at)),
 			"see that "+j.key()+" names each controller with its own port, of a listener in its "+
@@ -224,9 +226,10 @@ func (j *Joining) Due(leader record.NodeID) {
 		return
 	}
 	var said []string
-	for _, who := range slices.Sorted(maps.Keys(j.last)) {
-		said = append(said, who+": "+j.last[who])
+	for who, outcome := range j.last { // any order: sorted below
+		said = append(said, who+": "+outcome)
 	}
+	slices.Sort(said)
 	j.cannotJoin("quorum", "no controller leads, as far as this node hears: "+strings.Join(said, ", "), j.majority())
 }
 
@@ -240,7 +243,7 @@ func (j *Joining) key() string {
 
 // majority says who must run for a leader to be elected.
 func (j *Joining) majority() string {
-	q := j.Quorum
+	q := j.quorum
 	voters := q.Voters()
 	if len(voters) == 0 {
 		return "one of controller.quorum.bootstrap.servers must run, and follow a leader; a new cluster begins with " +

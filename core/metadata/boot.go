@@ -23,7 +23,7 @@ func (l *Log) Boot(b *contract.Boot) (reads bool) {
 		l.Halt("quorum-state: " + err.Error())
 		return false
 	}
-	l.joining.Quorum = l.Quorum
+	l.joining.Watch(l.Quorum)
 	sync := contract.DiskOp{Kind: contract.DiskSync, Stream: stream.Metadata, Generation: l.Quorum.Generation}
 	switch {
 	case !o.Exists:

@@ -17,8 +17,9 @@ import (
 // quorumConfig is what the quorum's machine goes by until the log says who votes.
 func (l *Log) quorumConfig(b *contract.Boot) quorum.Config {
 	given := &l.Config.Quorum
-	cfg := quorum.Config{Self: l.Self, Directory: l.logdir.Dirs[contract.MetadataDir].ID, BrokerOnly: !l.Config.Controller,
-		ClusterID: l.ClusterID, Listener: l.Config.ControllersListener(), AutoJoin: given.AutoJoin,
+	cfg := quorum.Config{Self: l.Self, Directory: l.logdir.Dirs[contract.MetadataDir].ID,
+		BrokerOnly: !l.Config.Controller,
+		ClusterID:  l.ClusterID, Listener: l.Config.ControllersListener(), AutoJoin: given.AutoJoin,
 		Replaces: b.Quorum.Replaces, Addresses: map[record.NodeID]quorum.Address{},
 		ElectionMs: given.ElectionMs, FetchMs: given.FetchMs, BackoffMs: given.BackoffMs, RetryMs: given.RetryMs,
 		MaxBytes: given.FetchMaxBytes,

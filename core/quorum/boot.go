@@ -98,7 +98,8 @@ func (q *Quorum) LedLast() bool { return q.ledLast }
 
 // found makes this node the only voter of a dynamic quorum. Its first batch writes that down.
 func (q *Quorum) found() {
-	q.sets, q.schema = []voterSet{newSet(record.NoOffset, image.KRaftDynamic, []image.Voter{q.own()})}, image.KRaftDynamic
+	q.sets, q.schema = []voterSet{newSet(record.NoOffset, image.KRaftDynamic, []image.Voter{q.own()})},
+		image.KRaftDynamic
 	q.findSelf()
 }
 

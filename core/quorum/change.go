@@ -58,7 +58,8 @@ func (q *Quorum) answer(f *Facts, token uint64, req kmsg.Request, r refusal) {
 func (q *Quorum) AddVoter(now int64, token uint64, req *kmsg.AddRaftVoterRequest, lacking string, f *Facts) {
 	v := image.Voter{ID: record.NodeID(req.VoterID), DirectoryID: req.VoterDirectoryID}
 	for _, l := range req.Listeners {
-		v.Endpoints = append(v.Endpoints, image.VoterEndpoint{Name: strings.ToUpper(l.Name), Host: l.Host, Port: l.Port})
+		v.Endpoints = append(v.Endpoints,
+			image.VoterEndpoint{Name: strings.ToUpper(l.Name), Host: l.Host, Port: l.Port})
 	}
 	if r := q.judgeAddition(req.ClusterID, &v, lacking); r.code != errcode.None {
 		q.answer(f, token, req, r)
@@ -121,8 +122,8 @@ func (q *Quorum) unreachable(endpoints []image.VoterEndpoint) string {
 	for i, e := range endpoints {
 		twice := slices.ContainsFunc(endpoints[:i], func(o image.VoterEndpoint) bool { return o.Name == e.Name })
 		if twice || e.Name == "" || len(e.Name) > nameMax || len(e.Host) > nameMax {
-			return fmt.Sprintf("Each endpoint needs a listener's name of its own; names and hosts have %d bytes at most.",
-				nameMax)
+			return fmt.Sprintf("Each endpoint needs a listener's name of its own; names and hosts have %d "+
+				"bytes at most.", nameMax)
 		}
 	}
 	if q.reach(endpoints).Host == "" {
@@ -149,7 +150,8 @@ func (q *Quorum) mayChange(lacking string) refusal {
 	case why != "":
 		return refusal{errcode.RequestTimedOut, why}
 	case q.set().level == 0:
-		return refuse(errcode.UnsupportedVersion, "The voters are static, since kraft.version is 0: raise it to 1 first.")
+		return refuse(errcode.UnsupportedVersion,
+			"The voters are static, since kraft.version is 0: raise it to 1 first.")
 	case lacking != "":
 		return refuse(errcode.InvalidRequest, "%s cannot follow voters that change: upgrade it first.", lacking)
 	}

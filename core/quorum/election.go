@@ -192,7 +192,8 @@ func (q *Quorum) vote(now int64, p *kmsg.VoteRequestTopicPartition, f *Facts) (e
 	if pre {
 		return errcode.None, current && !q.hears()
 	}
-	if !current || q.leader != record.NoNode || q.voted != record.NoNode && !q.hasVotedFor(candidate, p.CandidateDirectoryID) {
+	if !current || q.leader != record.NoNode || q.voted != record.NoNode && !q.hasVotedFor(candidate,
+		p.CandidateDirectoryID) {
 		return errcode.None, false
 	}
 	if q.voted == record.NoNode {
@@ -247,7 +248,8 @@ func (q *Quorum) onVote(now int64, from record.NodeID, req *kmsg.VoteRequest, re
 			at = Address{e.Host, e.Port}
 		}
 	}
-	if (!p.VoteGranted || record.Epoch(p.LeaderEpoch) > q.epoch) && q.observe(now, record.Epoch(p.LeaderEpoch), record.NodeID(p.LeaderID), at, f) {
+	if (!p.VoteGranted || record.Epoch(p.LeaderEpoch) > q.epoch) && q.observe(now, record.Epoch(p.LeaderEpoch),
+		record.NodeID(p.LeaderID), at, f) {
 		return
 	}
 	counts := q.role == Prospective && asked.PreVote || q.role == Candidate && !asked.PreVote
@@ -269,7 +271,8 @@ func (q *Quorum) tally(now int64, f *Facts) {
 		q.becomeCandidate(now, f)
 	case len(q.granted) >= q.majority():
 		q.becomeLeader(now, f)
-	case len(q.set().ids)-len(q.rejected) < q.majority(): // lost: try again after a while that differs from node to node
+	case len(q.set().ids)-len(q.rejected) < q.majority():
+		// Lost: try again after a while that differs from node to node.
 		q.wait(now, 1+int64(q.random.N(uint64(max(q.cfg.BackoffMs, 1)))))
 	}
 }
@@ -351,7 +354,8 @@ func (q *Quorum) BeginEpoch(now int64, token uint64, req *kmsg.BeginQuorumEpochR
 	}
 	named, at := q.Named()
 	if at.Host != "" {
-		resp.NodeEndpoints = []kmsg.BeginQuorumEpochResponseNodeEndpoint{{NodeID: int32(named), Host: at.Host, Port: at.Port}}
+		resp.NodeEndpoints = []kmsg.BeginQuorumEpochResponseNodeEndpoint{
+			{NodeID: int32(named), Host: at.Host, Port: at.Port}}
 	}
 	out.LeaderID, out.LeaderEpoch = int32(named), int32(q.epoch)
 	resp.Topics = []kmsg.BeginQuorumEpochResponseTopic{{Topic: stream.MetadataName, Partitions: []kmsg.BeginQuorumEpochResponseTopicPartition{out}}}
@@ -393,7 +397,8 @@ func (q *Quorum) EndEpoch(now int64, token uint64, req *kmsg.EndQuorumEpochReque
 	}
 	named, at := q.Named()
 	if at.Host != "" {
-		resp.NodeEndpoints = []kmsg.EndQuorumEpochResponseNodeEndpoint{{NodeID: int32(named), Host: at.Host, Port: at.Port}}
+		resp.NodeEndpoints = []kmsg.EndQuorumEpochResponseNodeEndpoint{
+			{NodeID: int32(named), Host: at.Host, Port: at.Port}}
 	}
 	out.LeaderID, out.LeaderEpoch = int32(named), int32(q.epoch)
 	resp.Topics = []kmsg.EndQuorumEpochResponseTopic{{Topic: stream.MetadataName, Partitions: []kmsg.EndQuorumEpochResponseTopicPartition{out}}}
@@ -412,7 +417,8 @@ func (q *Quorum) Answered(now int64, call Call, resp kmsg.Response, f *Facts) {
 		}
 	case *kmsg.BeginQuorumEpochRequest:
 		if r, ok := resp.(*kmsg.BeginQuorumEpochResponse); ok && len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 {
-			q.observe(now, record.Epoch(r.Topics[0].Partitions[0].LeaderEpoch), record.NodeID(r.Topics[0].Partitions[0].LeaderID), Address{}, f)
+			q.observe(now, record.Epoch(r.Topics[0].Partitions[0].LeaderEpoch),
+				record.NodeID(r.Topics[0].Partitions[0].LeaderID), Address{}, f)
 		}
 		if p := q.peerOf(call.To); p != nil {
 			p.asking = false
@@ -421,7 +427,8 @@ func (q *Quorum) Answered(now int64, call Call, resp kmsg.Response, f *Facts) {
 		q.onFetched(now, call, req, resp, f)
 	case *kmsg.ApiVersionsRequest:
 		q.onVersions(now, req, resp, f)
-	case *kmsg.UpdateRaftVoterRequest, *kmsg.AddRaftVoterRequest, *kmsg.RemoveRaftVoterRequest, *kmsg.DescribeQuorumRequest:
+	case *kmsg.UpdateRaftVoterRequest, *kmsg.AddRaftVoterRequest, *kmsg.RemoveRaftVoterRequest,
+		*kmsg.DescribeQuorumRequest:
 		q.onWishAnswered(now, req, resp, f)
 	}
 	if f.Records == nil { // else when they are durable, or refused

@@ -85,7 +85,8 @@ func (q *Quorum) onFetched(now int64, call Call, req *kmsg.FetchRequest, resp km
 		q.pull.busy, q.pull.asked = false, nil
 	}
 	// One that was given up for too slow counts, too: the next may be no faster.
-	counts := q.follows() && record.Epoch(asked.CurrentLeaderEpoch) == q.epoch && (q.role != Follower || call.To == q.leader)
+	counts := q.follows() && record.Epoch(asked.CurrentLeaderEpoch) == q.epoch && (q.role != Follower ||
+		call.To == q.leader)
 	if !counts && !server {
 		return
 	}

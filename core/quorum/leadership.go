@@ -3,7 +3,6 @@ package quorum
 import (
 	"bytes"
 	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -355,8 +354,13 @@ func (q *Quorum) note(now int64, a Asked, end record.Offset, f *Facts) {
 
 // forgetObservers makes room where there is none.
 func (q *Quorum) forgetObservers(now int64) {
-	if len(q.peers) >= observersMax {
-		maps.DeleteFunc(q.peers, func(k Key, p *peer) bool { return !q.set().has(k) && p.silent(now) })
+	if len(q.peers) < observersMax {
+		return
+	}
+	for k, p := range q.peers { // any order: each by itself
+		if !q.set().has(k) && p.silent(now) {
+			delete(q.peers, k)
+		}
 	}
 }
 

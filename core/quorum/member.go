@@ -118,7 +118,8 @@ func (q *Quorum) updateRequest() kmsg.Request {
 	req.VoterID, req.VoterDirectoryID = int32(own.ID), own.DirectoryID
 	req.KRaftVersionFeature.MinSupportedVersion, req.KRaftVersionFeature.MaxSupportedVersion = own.Min, own.Max
 	for _, e := range own.Endpoints {
-		req.Listeners = append(req.Listeners, kmsg.UpdateRaftVoterRequestListener{Name: e.Name, Host: e.Host, Port: e.Port})
+		req.Listeners = append(req.Listeners,
+			kmsg.UpdateRaftVoterRequestListener{Name: e.Name, Host: e.Host, Port: e.Port})
 	}
 	return req
 }
@@ -128,7 +129,8 @@ func (q *Quorum) joinRequest() kmsg.Request {
 	req.ClusterID, req.TimeoutMillis = &q.cfg.ClusterID, changeMs
 	req.VoterID, req.VoterDirectoryID = int32(q.cfg.Self), q.cfg.Directory
 	for _, e := range q.cfg.Endpoints {
-		req.Listeners = append(req.Listeners, kmsg.AddRaftVoterRequestListener{Name: e.Name, Host: e.Host, Port: e.Port})
+		req.Listeners = append(req.Listeners,
+			kmsg.AddRaftVoterRequestListener{Name: e.Name, Host: e.Host, Port: e.Port})
 	}
 	return req
 }

@@ -1,6 +1,6 @@
-// Package quorum is a node's part in the metadata quorum: KRaft, which is Raft by pull (KIP-595), with pre-votes (KIP-996) and voters that are
-// configured, or stand in the log (KIP-853). A node that is not among them is an observer: it
-// follows and counts for nothing.
+// Package quorum is a node's part in the metadata quorum: KRaft, which is Raft by pull (KIP-595),
+// with pre-votes (KIP-996) and voters that are configured, or stand in the log (KIP-853). A node
+// that is not among them is an observer: it follows and counts for nothing.
 //
 //	unattached ──timeout──▶ prospective ──pre-votes──▶ candidate ──votes──▶ leader ──no majority──▶ resigned
 //	     └──────────── told of a leader ──▶ follower ──no answer──▶ prospective

@@ -17,7 +17,8 @@ func (q *Quorum) UpdateVoter(token uint64, req *kmsg.UpdateRaftVoterRequest, f *
 	v := image.Voter{ID: record.NodeID(req.VoterID), DirectoryID: req.VoterDirectoryID,
 		Min: req.KRaftVersionFeature.MinSupportedVersion, Max: req.KRaftVersionFeature.MaxSupportedVersion}
 	for _, l := range req.Listeners {
-		v.Endpoints = append(v.Endpoints, image.VoterEndpoint{Name: strings.ToUpper(l.Name), Host: l.Host, Port: l.Port})
+		v.Endpoints = append(v.Endpoints,
+			image.VoterEndpoint{Name: strings.ToUpper(l.Name), Host: l.Host, Port: l.Port})
 	}
 	code := q.judgeUpdate(req, &v)
 	switch {

@@ -242,6 +242,7 @@ func wantFetch(k *kmsg.FetchRequest) *api.FetchRequest {
 		for _, p := range topic.Partitions {
 			x := api.FetchPartition{Partition: p.Partition, CurrentEpoch: -1, LastFetchedEpoch: -1, LogStart: -1, MaxBytes: p.PartitionMaxBytes,
 				Offset: record.Offset(p.FetchOffset)}
+			w.Directory = p.ReplicaDirectoryID
 			if v >= 13 {
 				x.TopicID = topic.TopicID
 			} else {

@@ -73,13 +73,17 @@ func parseInitial(text string, cfg *config.Node) (voters []image.Voter, err erro
 			return nil, fmt.Errorf("--initial-controllers: %q is not ID@HOST:PORT:DIRECTORY-ID, such as "+
 				"1@node-1:9093:JEXY6aqzQY-32P5TStzaFg", part)
 		}
-		if slices.ContainsFunc(voters, func(o image.Voter) bool { return o.ID == v.ID || o.DirectoryID == v.DirectoryID }) {
+		if slices.ContainsFunc(voters, func(o image.Voter) bool {
+			return o.ID == v.ID ||
+				o.DirectoryID == v.DirectoryID
+		}) {
 			return nil, fmt.Errorf("--initial-controllers: %s has the id or the directory of another entry", part)
 		}
 		voters = append(voters, v)
 	}
 	if len(voters) > initialMax {
-		return nil, fmt.Errorf("--initial-controllers names %d voters: a quorum has %d at most", len(voters), initialMax)
+		return nil, fmt.Errorf("--initial-controllers names %d voters: a quorum has %d at most", len(voters),
+			initialMax)
 	}
 	if !slices.ContainsFunc(voters, func(v image.Voter) bool { return v.ID == cfg.NodeID }) {
 		return nil, fmt.Errorf("--initial-controllers does not name node %d: one that is added later needs only "+

@@ -138,7 +138,8 @@ func (q *Quorum) logChanged(n *quorumNode, op *contract.DiskOp, epoch record.Epo
 	case contract.DiskTruncate:
 		for k := len(n.batches); k > 0 && (op.All || n.batches[k-1].Next > op.To); k-- {
 			if b := n.batches[k-1]; !op.All && q.committedBy(b, epoch) {
-				q.broken(q.rule("Q3", "V3"), "%s cuts its log to %d, and its batch at %d of epoch %d is committed", n.Name, op.To,
+				q.broken(q.rule("Q3", "V3"),
+					"%s cuts its log to %d, and its batch at %d of epoch %d is committed", n.Name, op.To,
 					b.Base, b.Epoch)
 			}
 			if q.changing != nil && !op.All && q.changing.written[n.batches[k-1]] != nil {
@@ -199,7 +200,8 @@ func (q *Quorum) checkLeader(n *quorumNode, now *QuorumState) {
 		q.reach(mark.LeaderChanged)
 	}
 	if b, ok := q.missing(n, n.epoch); ok {
-		q.broken(q.rule("Q3", "V3"), "%s leads in epoch %d, and has not the batch at %d of epoch %d, which is committed",
+		q.broken(q.rule("Q3", "V3"),
+			"%s leads in epoch %d, and has not the batch at %d of epoch %d, which is committed",
 			n.Name, n.epoch, b.Base, b.Epoch)
 	}
 }
@@ -247,8 +249,9 @@ func (q *Quorum) checkCommitted(n *quorumNode, now *QuorumState) {
 			q.changing.committed = append(q.changing.committed, b)
 		}
 		if voters := q.votersOf(n); !voters.Majority(func(v Voter) bool { return q.voterKeeps(v, b) }) {
-			q.broken(q.rule("Q3", "V3"), "%s says that offset %d is committed, and no majority of the voters %v has it "+
-				"on disk", n.Name, b.Base, voters)
+			q.broken(q.rule("Q3", "V3"),
+				"%s says that offset %d is committed, and no majority of the voters %v has it "+
+					"on disk", n.Name, b.Base, voters)
 		}
 		if last := n.batches[n.checked-1]; n.leads && last.Next == n.hw && last.Epoch != n.epoch {
 			q.broken("Q5", "%s leads in epoch %d and says that offset %d of epoch %d is committed, and none of its own",

@@ -183,9 +183,9 @@ func votersIn(b *record.Batch) (voters Voters) {
 	return voters
 }
 
-// checkChangeOfVoters looks at a batch before it enters a log. New voters differ by one at most from
-// those before, which are committed; and who changes them has committed a record of its own epoch
-// (V2). Else two majorities may not meet.
+// checkChangeOfVoters looks at a batch before it enters a log. New voters differ by one at most
+// from those before, which are committed; and who changes them has committed a record of its own
+// epoch (V2). Else two majorities may not meet.
 func (q *Quorum) checkChangeOfVoters(n *quorumNode, batch *record.Batch) {
 	b, next := BatchOf(batch), votersIn(batch)
 	if _, known := q.changing.written[b]; next == nil || known {
@@ -235,7 +235,8 @@ func (q *Quorum) checkElected(n *quorumNode) {
 		}
 		return v.Is(n.disk())
 	}) {
-		q.broken("V1", "%s leads in epoch %d, and no majority of its voters %v has voted for it", n.Name, n.epoch, voters)
+		q.broken("V1", "%s leads in epoch %d, and no majority of its voters %v has voted for it", n.Name,
+			n.epoch, voters)
 	}
 }
 
@@ -255,7 +256,8 @@ func (q *Quorum) checkSnapshotVoters(n *quorumNode, end record.Offset, file []by
 	}
 	has, want := votersIn(&it.Batch), q.changing.committedBelow(end)
 	if !slices.Equal(has, want) && !(has == nil && want.Static()) {
-		q.broken("V2", "%s stores a snapshot up to offset %d with the voters %v, and there they are %v", n.Name, end, has,
+		q.broken("V2", "%s stores a snapshot up to offset %d with the voters %v, and there they are %v", n.Name,
+			end, has,
 			want)
 	}
 }

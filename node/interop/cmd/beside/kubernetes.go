@@ -44,7 +44,8 @@ func readExample(path string) (map[string]*statefulSet, error) {
 				shared = append(shared, m[1]+"="+m[2])
 			}
 		case "StatefulSet":
-			s := &statefulSet{name: field(`serviceName: (\S+)`), args: []string{"serve"}, env: append([]string{}, shared...)}
+			s := &statefulSet{name: field(`serviceName: (\S+)`), args: []string{"serve"},
+				env: append([]string{}, shared...)}
 			s.first, _ = strconv.Atoi(field(`ordinals: \{start: (\d+)`))
 			s.grace, _ = time.ParseDuration(field(`terminationGracePeriodSeconds: (\d+)`) + "s")
 			if args := field(`args: \[(.*)\]`); args != "" {
@@ -119,7 +120,8 @@ func (q *quorum) scales(ctx context.Context, loses bool) error {
 			func() error { return q.scale(ctx, brokers, 0, 3) }, func() error { return q.load(ctx) }), ordinals[:n]}
 	}
 	if loses {
-		return q.take(ctx, new(int), applied(3), step{"pod 0 loses its volume", inTurn(func() error { return q.loseDisk(0) },
+		return q.take(ctx, new(int), applied(3), step{"pod 0 loses its volume", inTurn(
+			func() error { return q.loseDisk(0) },
 			func() error { return q.scale(ctx, controllers, 0, 1) }), ordinals[:3]})
 	}
 	restart := step{"kubectl rollout restart", func() (err error) {

@@ -194,8 +194,14 @@ func (q *quorum) odradek(args ...string) error {
 
 const quorumTool = "org.apache.kafka.tools.MetadataQuorumCommand"
 
+// What the leader says of the quorum, and of each replica.
+type (
+	description  = kmsg.DescribeQuorumResponseTopicPartition
+	replicaState = kmsg.DescribeQuorumResponseTopicPartitionReplicaState
+)
+
 // describe asks who leads, who votes and who follows.
-func (q *quorum) describe(ctx context.Context) (*kmsg.DescribeQuorumResponseTopicPartition, error) {
+func (q *quorum) describe(ctx context.Context) (*description, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	req := kmsg.NewPtrDescribeQuorumRequest()
@@ -213,7 +219,7 @@ func (q *quorum) describe(ctx context.Context) (*kmsg.DescribeQuorumResponseTopi
 
 // await waits until the leader describes the quorum so.
 func (q *quorum) await(ctx context.Context, what string,
-	is func(*kmsg.DescribeQuorumResponseTopicPartition) bool) (*kmsg.DescribeQuorumResponseTopicPartition, error) {
+	is func(*description) bool) (*description, error) {
 	for until := time.Now().Add(healTime); ; time.Sleep(100 * time.Millisecond) {
 		p, err := q.describe(ctx)
 		if err == nil && is(p) {
@@ -239,7 +245,7 @@ func (q *quorum) directory(id int) string {
 }
 
 // has reports whether a replica is a node with the directory that it has now, or a static voter.
-func (q *quorum) has(id int, r kmsg.DescribeQuorumResponseTopicPartitionReplicaState) bool {
+func (q *quorum) has(id int, r replicaState) bool {
 	directory := record.UUID(r.ReplicaDirectoryID)
 	return int(r.ReplicaID) == id && (directory.IsZero() || directory.String() == q.directory(id))
 }
@@ -248,12 +254,13 @@ func (q *quorum) has(id int, r kmsg.DescribeQuorumResponseTopicPartitionReplicaS
 // acknowledged, and topics are made, changed and deleted through each broker.
 func (q *quorum) voters(ctx context.Context, after string, ids ...int) (leader int, err error) {
 	p, err := q.await(ctx, fmt.Sprintf("after %q the voters are %v", after, ids),
-		func(p *kmsg.DescribeQuorumResponseTopicPartition) bool {
+		func(p *description) bool {
 			lacks := func(id int) bool {
 				return !slices.ContainsFunc(p.CurrentVoters,
-					func(r kmsg.DescribeQuorumResponseTopicPartitionReplicaState) bool { return q.has(id, r) })
+					func(r replicaState) bool { return q.has(id, r) })
 			}
-			return len(p.CurrentVoters) == len(ids) && !slices.ContainsFunc(ids, lacks) && slices.Contains(ids, int(p.LeaderID))
+			return len(p.CurrentVoters) == len(ids) && !slices.ContainsFunc(ids, lacks) &&
+				slices.Contains(ids, int(p.LeaderID))
 		})
 	if err != nil {
 		return 0, err
@@ -273,8 +280,8 @@ func (q *quorum) voters(ctx context.Context, after string, ids ...int) (leader i
 
 // add makes a controller that runs a voter: by Kafka's tool, or by ours.
 func (q *quorum) add(ctx context.Context, id int, kafkas bool) error {
-	p, err := q.await(ctx, fmt.Sprintf("node %d has caught up", id), func(p *kmsg.DescribeQuorumResponseTopicPartition) bool {
-		return !kafkas || slices.ContainsFunc(p.Observers, func(r kmsg.DescribeQuorumResponseTopicPartitionReplicaState) bool {
+	p, err := q.await(ctx, fmt.Sprintf("node %d has caught up", id), func(p *description) bool {
+		return !kafkas || slices.ContainsFunc(p.Observers, func(r replicaState) bool {
 			return q.has(id, r) && r.LastCaughtUpTimestamp > 0
 		})
 	})

@@ -10,8 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"odradek/node/process"
 )
 
@@ -112,7 +110,8 @@ func (q *quorum) described(voters ...int) error {
 	}
 	for _, id := range voters {
 		if !regexp.MustCompile(fmt.Sprintf(`(?m)^%d\s+%s\s.*(Leader|Follower)`, id, q.directory(id))).MatchString(out) {
-			return fmt.Errorf("describe --replication lacks voter %d with the directory %s:\n%s", id, q.directory(id), out)
+			return fmt.Errorf("describe --replication lacks voter %d with the directory %s:\n%s", id,
+				q.directory(id), out)
 		}
 	}
 	fmt.Print(out)
@@ -152,7 +151,8 @@ func (q *quorum) losesMajority(ctx context.Context) error {
 				return fmt.Errorf("node 3 has not named the voters:\n%s", q.all[3].Tail())
 			}
 			return inTurn(func() error { return errors.Join(q.loseDisk(1), q.loseDisk(2)) },
-				q.starts(1, "--initial-controllers", said[len(said)-1][1]), q.starts(2), q.types("quorum", "replace", "2"))()
+				q.starts(1, "--initial-controllers", said[len(said)-1][1]), q.starts(2),
+				q.types("quorum", "replace", "2"))()
 		}, []int{1, 2, 3}})
 }
 
@@ -171,7 +171,7 @@ func (q *quorum) elects(ctx context.Context) error {
 			begun, killed := time.Now(), leader
 			if err := q.take(ctx, &leader, step{"the leader is killed", func() error {
 				err := q.gone(killed).Kill()
-				_, none := q.await(ctx, "another one leads", func(p *kmsg.DescribeQuorumResponseTopicPartition) bool {
+				_, none := q.await(ctx, "another one leads", func(p *description) bool {
 					return int(p.LeaderID) != killed
 				})
 				took = append(took, time.Since(begun))
@@ -206,7 +206,10 @@ func (q *quorum) formats(ctx context.Context) error {
 		if err := q.configure(q.servers(1, 2, 3)); err != nil {
 			return err
 		}
-		what := map[bool]string{true: "ours on kafka-storage format ", false: "Kafka on odradek serve "}[c.byKafka] + c.how[0]
+		what := "Kafka on odradek serve " + c.how[0]
+		if c.byKafka {
+			what = "ours on kafka-storage format " + c.how[0]
+		}
 		if err := q.take(ctx, new(int), step{what, func() error {
 			return inTurn(func() error { return q.crossed(ctx, c.byKafka, c.how, c.voters) },
 				func() error { return q.startBrokers(ctx) })()
@@ -272,7 +275,19 @@ func (q *quorum) raised(ctx context.Context, kafkas ...int) error {
 					return strings.Contains(q.all[2].Said(), "votes-again")
 				})
 			}), []int{1, 2, 3}},
-		q.leaderKilled(&leader, 1, 2, 3),
+		q.leaderKilled(&leader, 1, 2, 3))
+	// Kafka's is to hear what ours say of themselves, and to raise the level.
+	for tries := 0; err == nil && len(kafkas) > 0 && q.all[leader].ours; tries++ {
+		if tries == 30 {
+			return errors.New("no controller of Kafka's comes to lead")
+		}
+		err = q.take(ctx, &leader, step{"the leader stops, and starts again", inTurn(q.stops(leader), q.starts(leader)),
+			[]int{1, 2, 3}})
+	}
+	if err != nil {
+		return err
+	}
+	err = q.take(ctx, &leader,
 		step{"odradek cluster features upgrade kraft.version=1", func() error {
 			if err := q.odradek("quorum", "remove", "1"); err == nil || !strings.Contains(err.Error(), "are static") {
 				return fmt.Errorf("the removal of a static voter: %v", err)
