@@ -31,12 +31,12 @@ func TestBesideKafka(t *testing.T) {
 	control := v.controller()
 	v.mustCreate(control, "a", 1)
 
-	// Brokers send on what the controller decides, also what only one of Kafka's can.
+	// Brokers send on what the controller decides.
 	quotas := kmsg.NewPtrAlterClientQuotasRequest()
 	quotas.Entries = []kmsg.AlterClientQuotasRequestEntry{{}}
 	told := v.answer(v.other(control), quotas).(*kmsg.AlterClientQuotasResponse).Entries[0]
-	if errcode.Code(told.ErrorCode) != errcode.UnsupportedVersion || told.ErrorMessage == nil ||
-		!strings.Contains(*told.ErrorMessage, "cannot set quotas") {
+	if errcode.Code(told.ErrorCode) != errcode.InvalidRequest || told.ErrorMessage == nil ||
+		!strings.Contains(*told.ErrorMessage, "empty client quota entity") {
 		t.Errorf("quotas are answered %+v", told)
 	}
 

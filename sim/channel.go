@@ -50,6 +50,7 @@ type serverConn struct {
 	extents [][]byte // of the Fetch reply that is next: a Fetch is alone in flight
 	sums    []produceSum
 	asked   oracle.Conn
+	throttling
 }
 
 // produceSum is what an oracle remembers of a Produce in flight: the batches as they were decoded.
@@ -254,7 +255,7 @@ func (c *serverConn) arrived(piece []byte) {
 
 // pump reads on as far as the machine admits requests.
 func (c *serverConn) pump() {
-	for c.n.p != nil && c.n.p.conns[c.id] == c {
+	for c.n.p != nil && c.n.p.conns[c.id] == c && c.n.w.now >= c.mutedUntil {
 		if !c.holds {
 			if !c.machine.CanRead() {
 				return
@@ -294,6 +295,7 @@ func (c *serverConn) serve(f wire.Frame) {
 		c.refuse("request", err)
 		return
 	}
+	c.begins(v.Request, len(f.Data))
 	if v.Batches == 0 && f.ID != record.NoFrame {
 		p.pool.Release(f.ID)
 		if v.Request != nil {
@@ -376,6 +378,7 @@ func (c *serverConn) reply(r *contract.Reply, extents [][]byte) {
 	if !c.n.w.cfg.BlackBox {
 		c.n.p.answers.Answered(&c.asked, c.n.moment(), r, extents)
 	}
+	c.brings(r)
 	if err := c.machine.Reply(r); err != nil {
 		c.n.w.fail(Crash, "reply", "the core and the connection disagree: "+err.Error())
 		return
@@ -443,6 +446,9 @@ func (c *serverConn) flush() {
 			} else {
 				bytes = append(bytes, piece.Bytes...)
 			}
+		}
+		if c.leaves(bytes, out.MuteMs); len(bytes) == 0 {
+			continue
 		}
 		if c.ch.losesReply && !c.ch.broken {
 			c.n.w.struck(replyLost, c.ch.name)

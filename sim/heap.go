@@ -40,6 +40,7 @@ const (
 	evClog                      // who: connection, n: Time until which it delivers nothing
 	evMend                      // n: what of the node's ailments ends
 	evFetchDue                  // who: connection, n: correlation, life: it must be answered by now
+	evUnmute                    // who: connection, life: its throttle is over
 	evRoom                      // life: the process is to be told of its room
 	evTopUp                     // faults are counted
 	evAim                       // who, n: nodes: an aimed blow falls at the first

@@ -30,6 +30,9 @@ func (ch *channel) user() access.Principal {
 	if l, ok := ch.end.(*line); ok && strings.HasSuffix(l.name, guestLine) {
 		return access.Principal{Type: "User", Name: guestLine}
 	}
+	if l, ok := ch.end.(*line); ok && tenantOf(l) {
+		return access.Principal{Type: "User", Name: tenantLine}
+	}
 	return access.Anonymous()
 }
 

@@ -220,6 +220,9 @@ func (c *Client) Deadline() (at int64, ok bool) {
 	}
 	for _, p := range c.peers {
 		soonest(p.deadline(c))
+		if p.link != nil {
+			soonest(p.link.muted, p.link.muted > c.now)
+		}
 	}
 	for _, p := range c.parts {
 		if p != nil {

@@ -59,7 +59,7 @@ func (k *Consumer) fetch(c *Client) {
 		}
 	}
 	for _, s := range k.sessions {
-		if s.asked == 0 && c.now >= s.since && s.at.ready() {
+		if s.asked == 0 && c.now >= s.since && s.at.takes(c) {
 			k.fetchFrom(c, s)
 		}
 	}

@@ -27,6 +27,7 @@ type Link struct {
 	logins   wire.Logins
 	greeting bool  // ApiVersions, or a login behind it, is under way: nothing else is sent
 	again    int64 // when the login must be renewed; 0: never
+	muted    int64 // until then the broker reads nothing: the client is above a quota
 }
 
 // asked is a request without an answer.
@@ -103,7 +104,7 @@ func (l *Link) send(now int64, req kmsg.Request, t tag, timeout int64) {
 	if p, ok := req.(*kmsg.ProduceRequest); ok && p.Acks == 0 {
 		return
 	}
-	l.asked = append(l.asked, asked{l.last, req, now + timeout, t})
+	l.asked = append(l.asked, asked{l.last, req, max(now, l.muted) + timeout, t})
 }
 
 // produceSize is about what a Produce takes, so that its records are copied once.
@@ -195,7 +196,26 @@ func (l *Link) frame(now int64, frame []byte, out []reply) ([]reply, error) {
 	case *kmsg.SASLHandshakeRequest, *kmsg.SASLAuthenticateRequest:
 		return out, l.loggedIn(now, resp)
 	}
+	l.throttled(now, resp)
 	return append(out, reply{a.tag, a.req, resp}), nil
+}
+
+// throttled takes up for how long the broker reads nothing after an answer (KIP-219). The answers
+// that are still due may come so much later.
+func (l *Link) throttled(now int64, resp kmsg.Response) {
+	r, ok := resp.(kmsg.ThrottleResponse)
+	if !ok {
+		return
+	}
+	ms, afterwards := r.Throttle()
+	more := now + int64(ms)*millisecond - max(l.muted, now)
+	if !afterwards || more <= 0 {
+		return
+	}
+	l.muted = now + int64(ms)*millisecond
+	for i := range l.asked {
+		l.asked[i].until += more
+	}
 }
 
 // handshaken takes the answer to ApiVersions. A broker that does not know our version answers in version 0 with what it serves: then that is asked for.

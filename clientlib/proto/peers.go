@@ -36,6 +36,10 @@ type peer struct {
 
 func (p *peer) ready() bool { return p.link != nil && p.link.ready() }
 
+// takes reports whether a request is worth sending now. A producer that waits out its throttle fills
+// its batches meanwhile, and knows of them that the broker has none.
+func (p *peer) takes(c *Client) bool { return p.ready() && c.now >= p.link.muted }
+
 // deadline returns when the peer's connection must be looked at.
 func (p *peer) deadline(c *Client) (at int64, ok bool) {
 	switch {
@@ -45,7 +49,7 @@ func (p *peer) deadline(c *Client) (at int64, ok bool) {
 		return p.since + c.cfg.ConnectTimeout, true
 	}
 	if at, ok = p.link.late(); !ok {
-		at = p.used + c.cfg.ConnectionIdle
+		at = max(p.used, p.link.muted) + c.cfg.ConnectionIdle
 	}
 	if p.renews() {
 		at = min(at, p.link.again)
@@ -70,7 +74,7 @@ func (c *Client) tidy() {
 			i--
 		case !ok || c.now < at || p.id == 0:
 		case p.renews() && c.now >= p.link.again:
-			p.since = c.now
+			p.since = max(c.now, p.link.muted)
 			p.link.logIn(c.now)
 		case !p.ready():
 			c.close(p, fmt.Errorf("%w: not connected within %d ms", ErrTimeout, c.cfg.ConnectTimeout/millisecond))
@@ -156,7 +160,7 @@ func (c *Client) reach(p *peer) bool {
 		p.id, p.since, p.used = c.last, c.now, c.now
 		c.fx.Dial = append(c.fx.Dial, Dial{p.id, p.address})
 	}
-	return p.ready()
+	return p.takes(c)
 }
 
 // anyPeer returns a peer that requests can be sent to; nil while there is none. It prefers the one with the fewest requests under way, and else connects to one

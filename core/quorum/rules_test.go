@@ -196,6 +196,15 @@ func TestVoteWhileTheLogIsCut(t *testing.T) {
 	}
 }
 
+// A leader of Apache Kafka's parks a fetch although its high watermark has moved.
+func TestFetchHardlyWaitsForACommit(t *testing.T) {
+	q := &Quorum{cfg: Config{FetchMs: 2000}}
+	q.Ends.Log = 1
+	if got := q.fetchRequest().MaxWaitMillis; got != commitWaitMs {
+		t.Errorf("with a record that is not known to be committed a fetch may wait %d ms", got)
+	}
+}
+
 // A parked fetch is answered before its follower gives the leader up, however soon that is.
 func TestFetchWaitsLessThanItsFollower(t *testing.T) {
 	for fetchMs, want := range map[int64]int32{2000: 500, 1000: 500, 500: 250, 3: 1, 1: 1} {

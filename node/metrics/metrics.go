@@ -17,6 +17,7 @@ import (
 	"odradek/core/api"
 	"odradek/core/fetch"
 	"odradek/core/image"
+	"odradek/core/quota"
 	"odradek/core/stream"
 	"odradek/disk/store"
 	"odradek/net/tcp"
@@ -38,6 +39,7 @@ type Source interface {
 	FetchSessions() fetch.SessionStats
 	CertificateEnds() map[string]time.Time
 	Refusals() (logins, requests int64)
+	Throttled(entities int) ([quota.Kinds]int64, []quota.Wait)
 	Stats() store.Stats
 	Spaces() []runtime.Space
 	OfflineDirs() []string
@@ -108,6 +110,7 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 	s.groups(&look.Groups, c.whole)
 	s.transactions(&look.Transactions)
 	s.topics(c.whole)
+	s.quotas(c.whole)
 }
 
 // sample sends one sample; labels are names and values in turn.

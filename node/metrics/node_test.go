@@ -11,6 +11,7 @@ import (
 	"odradek/core/api"
 	"odradek/core/fetch"
 	"odradek/core/image"
+	"odradek/core/quota"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/store"
@@ -31,8 +32,16 @@ func (s *still) Traffic() runtime.Traffic                      { return runtime.
 func (s *still) TopicTraffic() (map[string]runtime.Traffic, runtime.Traffic) {
 	return nil, runtime.Traffic{}
 }
-func (s *still) FetchSessions() fetch.SessionStats        { return fetch.SessionStats{} }
-func (s *still) CertificateEnds() map[string]time.Time    { return nil }
+func (s *still) FetchSessions() fetch.SessionStats     { return fetch.SessionStats{} }
+func (s *still) CertificateEnds() map[string]time.Time { return nil }
+
+func (s *still) Throttled(entities int) (sums [quota.Kinds]int64, worst []quota.Wait) {
+	for _, id := range []string{"\xff", "\xfe"}[:min(entities, 2)] {
+		worst = append(worst, quota.Wait{Entity: quota.Entity{Who: quota.Who{ClientID: id}}, Ms: 1})
+	}
+	return sums, worst
+}
+
 func (s *still) Refusals() (int64, int64)                 { return 0, 0 }
 func (s *still) Stats() store.Stats                       { return store.Stats{} }
 func (s *still) Spaces() []runtime.Space                  { return nil }

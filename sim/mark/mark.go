@@ -85,6 +85,7 @@ const (
 	BrokerDrained
 	Throttled
 	FollowerRead
+	ClientThrottled
 	Kinds
 )
 
@@ -167,5 +168,6 @@ var Names = [Kinds]string{
 	MoveRetargeted:     "a move got another target on its way",
 	BrokerDrained:      "a broker was emptied and taken out",
 	Throttled:          "a throttled replica fetched",
+	ClientThrottled:    "a client was above its quota",
 	FollowerRead:       "a consumer read from a follower",
 }

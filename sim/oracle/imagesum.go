@@ -46,6 +46,13 @@ func (q *Quorum) sum(img *image.Image) uint64 {
 			}
 		}
 	}
+	for quota := range img.Quotas() {
+		b.string(image.QuotaKey(quota.Entity))
+		for _, v := range quota.Values {
+			b.string(v.Key)
+			b.number(int64(v.ValueBits))
+		}
+	}
 	q.text = b
 	return xxhash.Sum64(b)
 }

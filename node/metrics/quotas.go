@@ -1,0 +1,31 @@
+package metrics
+
+import (
+	"strings"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"odradek/core/quota"
+)
+
+// throttledMax is how many entities have a series of their own.
+const throttledMax = 100
+
+// quotas tells for how long clients were told to wait. With whole, those that waited longest are named.
+func (s *scrape) quotas(whole bool) {
+	sums, worst := s.source.Throttled(throttledMax * int(flag(whole)))
+	for kind := range quota.Kinds {
+		s.sample(prometheus.CounterValue, "odradek_throttled_seconds_total",
+			"Time that clients above a quota were told to wait.", float64(sums[kind])/1000, "kind", kind.String())
+	}
+	// Clients choose their ids: those that are no text may become the same one.
+	waits := map[[3]string]int64{}
+	for _, w := range worst {
+		waits[[3]string{w.Kind.String(), strings.ToValidUTF8(w.User, "?"), strings.ToValidUTF8(w.ClientID, "?")}] += w.Ms
+	}
+	for of, ms := range waits { // any order: Prometheus sorts
+		s.sample(prometheus.CounterValue, "odradek_throttled_entity_seconds_total",
+			"The same for the hundred that waited longest; of connections, user is the address.", float64(ms)/1000,
+			"kind", of[0], "user", of[1], "client_id", of[2])
+	}
+}

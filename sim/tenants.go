@@ -1,0 +1,155 @@
+package sim
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
+	"odradek/core/prng"
+	"odradek/core/quota"
+)
+
+// QuotaOptions say who shares a world with its clients, and how often their quotas change.
+type QuotaOptions struct {
+	Every   Time // longest time between two changes; 0: there are no quotas
+	Tenants int
+}
+
+func (q *QuotaOptions) lines() []string {
+	if q.Every == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("quotas every<=%s tenants=%d", q.Every, q.Tenants)}
+}
+
+// drawQuotas gives a third of the worlds quotas.
+func drawQuotas(o *Options) {
+	if rng := source(o.Seed, forQuotas); rng.IntN(3) == 0 {
+		o.Quotas = QuotaOptions{Every: pick(&rng, 200*Millisecond, 2*Second), Tenants: between(&rng, 1, 3)}
+	}
+}
+
+// tenantLine is in the names of the tenants' lines, and the name of the user that they share.
+const tenantLine = "tenant"
+
+// tenantOf reports whether a line is a tenant's.
+func tenantOf(l *line) bool { return strings.Contains(l.name, tenantLine) }
+
+func (c *client) addTenants() {
+	landlord := &landlord{c: c, rng: source(c.w.opt.Seed, forQuotas+1)}
+	c.add("q", landlord).to = func() string { return pick(&landlord.rng, c.w.bootstrap()...) }
+	for i := range c.w.opt.Quotas.Tenants {
+		t := &tenant{c: c, rng: source(c.w.opt.Seed, forQuotas+2+purpose(i))}
+		t.reads, t.heeds = t.rng.IntN(2) == 0, t.rng.IntN(2) == 0
+		l := c.add(fmt.Sprint(tenantLine, i), t)
+		l.to = func() string { return pick(&t.rng, c.w.bootstrap()...) }
+		l.patient += tenantWaits
+		landlord.clients = append(landlord.clients, l.name)
+	}
+}
+
+// landlord sets quotas, changes them and takes them away.
+type landlord struct {
+	c       *client
+	rng     prng.Source
+	clients []string // of the tenants
+	again   Time
+	busy    bool
+}
+
+func (l *landlord) poll(now Time) kmsg.Request {
+	if l.busy || now < l.again || l.c.w.phase != phaseSafety {
+		return nil
+	}
+	l.busy, l.again = true, now+1+Time(l.rng.N(uint64(l.c.w.opt.Quotas.Every)))
+	req := kmsg.NewPtrAlterClientQuotasRequest()
+	req.Version = int16(l.rng.IntN(2))
+	user := kmsg.AlterClientQuotasRequestEntryEntity{Type: quota.User, Name: pick(&l.rng, kmsg.StringPtr(tenantLine), nil)}
+	client := kmsg.AlterClientQuotasRequestEntryEntity{Type: quota.ClientID,
+		Name: pick(&l.rng, kmsg.StringPtr(pick(&l.rng, l.clients...)), &l.c.name, nil)}
+	e := kmsg.AlterClientQuotasRequestEntry{
+		Entity: pick(&l.rng, [][]kmsg.AlterClientQuotasRequestEntryEntity{{user}, {client}, {user, client}}...)}
+	rate := pick(&l.rng, 20_000.0, 100_000) // the world's own clients must come to an end
+	if e.Entity[0].Name != nil && strings.Contains(*e.Entity[0].Name, tenantLine) {
+		rate = pick(&l.rng, 2000.0, 5000, 20_000)
+	}
+	for _, key := range quota.Keys[:quota.Request] {
+		e.Ops = append(e.Ops, kmsg.AlterClientQuotasRequestEntryOp{Key: key, Value: rate, Remove: l.rng.IntN(5) == 0})
+	}
+	req.Entries = append(req.Entries, e)
+	return req
+}
+
+func (l *landlord) answered(_ kmsg.Request, resp kmsg.Response) {
+	l.busy = false
+	code := errcode.Code(resp.(*kmsg.AlterClientQuotasResponse).Entries[0].ErrorCode)
+	if code != errcode.None && code != errcode.NotController && code != errcode.RequestTimedOut {
+		l.c.w.fail(Correctness, "metadata", fmt.Sprintf("a change of quotas is answered %v", code))
+	}
+}
+
+func (l *landlord) lost() { l.busy = false }
+
+func (l *landlord) deadline(now Time) (Time, bool) { return l.again, l.again > now }
+
+func (l *landlord) unfinished() string { return "" }
+
+// tenant takes all it can get. It reads a topic from the start again and again, or sends bytes to a
+// topic that there is not: they count, and no judge of records is troubled.
+type tenant struct {
+	c      *client
+	rng    prng.Source
+	reads  bool
+	heeds  bool // it waits when it is told to
+	again  Time
+	busy   bool
+	healed int // answers since the faults have ended
+}
+
+const (
+	// tenantWaits is how much longer than others a tenant waits for an answer.
+	tenantWaits = 20 * Second
+	// tenantGetsOn is how many answers each must get when the faults are over (U3).
+	tenantGetsOn = 2
+)
+
+func (t *tenant) poll(now Time) kmsg.Request {
+	if t.busy || now < t.again || t.healed >= tenantGetsOn {
+		return nil
+	}
+	t.busy = true
+	if t.reads {
+		p := kmsg.NewFetchRequestTopicPartition()
+		p.PartitionMaxBytes = 3000
+		req := kmsg.NewPtrFetchRequest()
+		req.Version, req.SessionEpoch = 11, -1
+		req.Topics = []kmsg.FetchRequestTopic{{Topic: t.c.topic.Name, Partitions: []kmsg.FetchRequestTopicPartition{p}}}
+		return req
+	}
+	return &kmsg.ProduceRequest{Version: 8, Acks: 1, TimeoutMillis: 1000, Topics: []kmsg.ProduceRequestTopic{{
+		Topic:      tenantLine,
+		Partitions: []kmsg.ProduceRequestTopicPartition{{Records: make([]byte, between(&t.rng, 100, 3000))}}}}}
+}
+
+func (t *tenant) answered(_ kmsg.Request, resp kmsg.Response) {
+	t.busy, t.again = false, t.c.w.now+Time(t.rng.N(uint64(100*Millisecond)))
+	if ms, _ := resp.(kmsg.ThrottleResponse).Throttle(); t.heeds {
+		t.again += Time(ms) * Millisecond
+	}
+	if t.c.w.phase > phaseSafety {
+		t.healed++
+	}
+}
+
+func (t *tenant) lost() { t.busy = false }
+
+func (t *tenant) deadline(now Time) (Time, bool) { return t.again, t.again > now }
+
+func (t *tenant) unfinished() string {
+	if t.healed < tenantGetsOn {
+		return "U3: it does not get on within its quota"
+	}
+	return ""
+}
