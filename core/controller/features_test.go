@@ -73,7 +73,6 @@ func TestUpdateFeatures(t *testing.T) {
 		{29, upgrade, []any{"group.version", 1}, ""},
 		{29, upgrade, []any{"share.version", 1}, "Invalid update version 1 for feature share.version. Local controller 1 does not support this feature."},
 		{29, safeDowngrade, []any{"group.version", 0}, ""},
-		{29, upgrade, []any{"kraft.version", 1}, ""},
 		{29, upgrade, []any{"kraft.version", 0}, ""},
 		{29, upgrade, []any{"fluff", 0}, "Invalid update version 0 for feature fluff. Feature fluff not found."},
 		{29, upgrade, []any{metadata, 30, "fluff", 1}, "Invalid update version 1 for feature fluff. Local controller 1 does not support this feature."},
@@ -212,4 +211,30 @@ func (w *world) amend(id record.NodeID) (int64, errcode.Code) {
 	records, resp := w.s.RegisterBroker(w.img, BrokerRegistration(&cfg, "c", record.UUID{byte(id), 1}, []record.UUID{{8, byte(id)}}, -1))
 	w.take(records)
 	return resp.BrokerEpoch, errcode.Code(resp.ErrorCode)
+}
+
+// staticVoters is a quorum that has something against kraft.version 1, or nothing.
+type staticVoters string
+
+func (staticVoters) VoterIDs() []record.NodeID { return []record.NodeID{1} }
+func (why staticVoters) WhyStatic() string     { return string(why) }
+
+// kraft.version is raised where the quorum can, and never as a part of a release.
+func TestKRaftVersionIsRaisedByItself(t *testing.T) {
+	for _, c := range []struct {
+		quorum  staticVoters
+		levels  []any
+		records int
+	}{
+		{"", []any{image.KRaftFeature, 1}, 1},
+		{"Controller 2 is silent.", []any{image.KRaftFeature, 1}, 0},
+		{"", []any{image.KRaftFeature, 1, image.MetadataVersion, 29}, 0},
+	} {
+		w := featured(t, 29)
+		w.s.Quorum = c.quorum
+		records, why := w.update(upgrade, c.levels...)
+		if len(records) != c.records || (why == "") != (c.quorum == "") || !strings.HasSuffix(why, string(c.quorum)) {
+			t.Errorf("%v: %d records, %q", c.levels, len(records), why)
+		}
+	}
 }

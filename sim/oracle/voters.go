@@ -192,6 +192,9 @@ func (q *Quorum) checkChangeOfVoters(n *quorumNode, batch *record.Batch) {
 		return
 	}
 	before, differ := q.votersOf(n), 0
+	open := slices.ContainsFunc(n.batches, func(earlier Batch) bool {
+		return q.changing.written[earlier] != nil && !slices.Contains(q.changing.committed, earlier)
+	})
 	q.changing.written[b] = next
 	for _, v := range next {
 		if !before.Has(v) {
@@ -215,9 +218,9 @@ func (q *Quorum) checkChangeOfVoters(n *quorumNode, batch *record.Batch) {
 	switch {
 	case differ > 1:
 		q.broken("V2", "%s changes the voters from %v to %v at offset %d", n.Name, before, next, b.Base)
-	case differ == 1 && !slices.Equal(before, q.Committed()):
-		q.broken("V2", "%s changes the voters from %v to %v at offset %d, and committed are %v", n.Name, before, next,
-			b.Base, q.Committed())
+	case differ == 1 && open:
+		q.broken("V2", "%s changes the voters from %v, which are not committed, to %v at offset %d", n.Name, before,
+			next, b.Base)
 	case differ == 1 && (last < 0 || q.committed[last].Epoch < b.Epoch):
 		q.broken("V2", "%s changes the voters from %v to %v at offset %d, and nothing of its epoch %d is committed",
 			n.Name, before, next, b.Base, b.Epoch)

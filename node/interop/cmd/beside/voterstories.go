@@ -281,8 +281,9 @@ func (q *quorum) raised(ctx context.Context, kafkas ...int) error {
 		if tries == 30 {
 			return errors.New("no controller of Kafka's comes to lead")
 		}
-		err = q.take(ctx, &leader, step{"the leader stops, and starts again", inTurn(q.stops(leader), q.starts(leader)),
-			[]int{1, 2, 3}})
+		other := 3 - leader // of ours, whose log is no longer than Kafka's then
+		err = q.take(ctx, &leader, step{"ours stop, and start again",
+			inTurn(q.stops(other), q.stops(leader), q.starts(other), q.starts(leader)), []int{1, 2, 3}})
 	}
 	if err != nil {
 		return err
