@@ -163,7 +163,7 @@ func (w *World) unmended() (text string) {
 			}
 		}
 	}
-	return text
+	return text + w.unscrubbed()
 }
 
 // sparesCopies reports whether no partition is damaged of which a node may have the good copy.

@@ -71,6 +71,7 @@ func drawChange(seed uint64, p Profile) Options {
 	}
 	o.Eligible = rng.IntN(3) > 0
 	drawMoves(&rng, &o, pick(&rng, 100*Millisecond, 400*Millisecond, Second))
+	drawDisks(&o, 2)
 	if !o.Nodes[brokers-1].Voter && o.Groups.Partitions == 0 && rng.IntN(3) == 0 {
 		o.Moves.Newcomer = o.Settles + Time(rng.N(uint64(Second)))
 	}

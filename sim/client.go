@@ -90,6 +90,9 @@ func (c *client) start() {
 	if c == c.w.clients[0] && c.w.opt.Moves.Every > 0 {
 		c.addMover()
 	}
+	if c == c.w.clients[0] && c.w.opt.Disks.Every > 0 {
+		c.addShifter()
+	}
 	c.poke()
 }
 

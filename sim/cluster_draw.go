@@ -117,6 +117,7 @@ func drawCluster(seed uint64, p Profile) Options {
 	if moves := source(seed, forChange); moves.IntN(4) == 0 {
 		drawMoves(&moves, &o, pick(&moves, Second, 4*Second))
 	}
+	drawDisks(&o, 4)
 	format := source(seed, forFormat)
 	o.Eligible = format.IntN(3) > 0
 	if !o.Topics[0].Durable() { // not all nodes know what the topic inherits at its brokers

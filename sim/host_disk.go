@@ -91,14 +91,9 @@ func (n *node) queueDisk() {
 		case contract.DiskAppend:
 			n.w.epochs.Appended(n.lastStep(), op)
 		case contract.DiskCreate:
-			p.where[op.Stream] = p.dirs[op.Dir]
 			n.logs.CheckCreated(p.dirs[op.Dir].known(), op)
 		}
-		d := p.where[op.Stream]
-		if d == nil { // recovery found no log of it, and the core deletes it
-			d = p.dirs[op.Dir]
-		}
-		d.queue = append(d.queue, *op)
+		n.route(op)
 	}
 	for i := range p.fx.Stores {
 		d := p.dirs[p.fx.Stores[i].Slot.Dir]
@@ -170,8 +165,9 @@ func (d *logDir) write() {
 	}
 	d.takeChanges()
 	d.checkPassedOver()
+	d.endHolds(ops[:done])
 	if !n.w.cfg.BlackBox {
-		n.logs.CheckMirror(d.known(), coreView{n.p.core}, ops[:done], d.queue, n.p.swapping)
+		n.logs.CheckMirror(d.known(), coreView{n.p.core}, slices.DeleteFunc(slices.Clone(ops[:done]), n.isBehind), d.queue, n.p.swapping)
 	}
 	for i := range events {
 		ev := events[i]
@@ -340,6 +336,10 @@ func (n *node) job(id contract.JobID) {
 		var ev contract.Event
 		if job.Kind == contract.JobCompact {
 			n.compact(&job)
+			return
+		}
+		if segment.IsUpkeep(&job) {
+			n.upkeep(&job)
 			return
 		}
 		if job.Slot.Name != "" {

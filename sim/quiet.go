@@ -72,9 +72,11 @@ func (w *World) checkQuiet() {
 	if waits == "" {
 		waits = w.differ()
 	}
-	switch left := w.moves.Leftovers(); {
-	case waits == "" && left == "":
+	switch left, misplaced := w.moves.Leftovers(), w.misplaced(); {
+	case waits == "" && left == "" && misplaced == "":
 		w.enter(phaseStop)
+	case misplaced != "" && w.now > w.quietSince+quietBound:
+		w.fail(Liveness, "M6", fmt.Sprintf("%s after the last client has gone: %s", w.now-w.quietSince, misplaced))
 	case left != "" && w.now > w.quietSince+quietBound:
 		w.fail(Liveness, "M5", fmt.Sprintf("%s after the last client has gone: %s", w.now-w.quietSince, left))
 	case w.now > w.quietSince+quietBound:

@@ -65,6 +65,9 @@ func (n *node) recoverDirs() ([]contract.Event, error) {
 		}
 	}
 	segment.Moved(all)
+	if boot.Futures, err = segment.Futures(all); err != nil {
+		return nil, err
+	}
 	for _, d := range p.dirs {
 		if events, err = d.enlist(boot, events); err != nil {
 			return nil, err
@@ -164,7 +167,7 @@ func (n *node) claim(dir *segment.Dir, props segment.Properties, boot *contract.
 	if clean {
 		n.w.reach(mark.CleanStart)
 	}
-	boot.Dirs = append(boot.Dirs, contract.Dir{ID: props.DirectoryID, Path: "disk", Clean: clean, Epoch: epoch, Free: free})
+	boot.Dirs = append(boot.Dirs, contract.Dir{ID: props.DirectoryID, Path: dirPath(int(dir.ID())), Clean: clean, Epoch: epoch, Free: free})
 	return err
 }
 
@@ -197,8 +200,11 @@ func (d *logDir) recover(folders []segment.Folder, boot *contract.Boot, events [
 // enlist ends the recovery of a directory. It appends Opened for each stream that has lost its folder.
 func (d *logDir) enlist(boot *contract.Boot, events []contract.Event) ([]contract.Event, error) {
 	lost, err := d.dir.Enlist()
+	for _, id := range d.dir.Streams() {
+		d.n.p.router.Found(id, d.dir.ID())
+	}
 	for _, f := range lost {
-		if r := d.n.w.refusal; r != nil && r.lacksName(f.Opened.Topic, f.Stream.Partition) {
+		if r := d.n.w.refusal; d.n.mayLack(f.Stream) || r != nil && r.lacksName(f.Opened.Topic, f.Stream.Partition) {
 			if f.Stream == stream.Metadata {
 				boot.Metadata = *f.Opened
 				continue

@@ -12,7 +12,7 @@ var judgings = map[api.Key]judging{
 	api.ListOffsets: listOffsets, api.Metadata: metadata, api.OffsetForLeaderEpoch: offsetForLeaderEpoch, api.DeleteRecords: deleteRecords, api.DescribeProducers: describeProducers,
 	api.DescribeTopicPartitions: describeTopicPartitions, api.DescribeCluster: describeCluster, api.DescribeLogDirs: describeLogDirs,
 	api.AlterReplicaLogDirs: alterReplicaLogDirs,
-	api.CreateTopics: createTopics, api.DeleteTopics: deleteTopics, api.CreatePartitions: createPartitions,
+	api.CreateTopics:        createTopics, api.DeleteTopics: deleteTopics, api.CreatePartitions: createPartitions,
 	api.DescribeConfigs: describesConfigs, api.AlterConfigs: altersConfigsOf, api.IncrementalAlterConfigs: incrementalAlterConfigs,
 
 	api.OffsetCommit: offsetCommit, api.OffsetFetch: offsetFetch, api.OffsetDelete: offsetDelete, api.DescribeGroups: describeGroups, api.DeleteGroups: deleteGroups,

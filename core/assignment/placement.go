@@ -106,7 +106,7 @@ func (a *Assigner) getOrCreate(id stream.ID, t *image.Topic, p *image.Partition)
 		if a.replica.MustWait(id, t, dir) {
 			return nil
 		}
-		a.Disk(contract.DiskOp{Kind: contract.DiskCreate, Stream: id, Dir: dir, Topic: t.Name})
+		a.Disk(contract.DiskOp{Kind: contract.DiskCreate, Stream: id, Dir: dir, Topic: t.Name, Made: p.PartitionEpoch})
 		o = &contract.Opened{Dir: dir}
 	}
 	a.replica.SetOffline(id, false)

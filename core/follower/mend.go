@@ -172,7 +172,7 @@ func (f *Follower) OnSwapped(id stream.ID, s *contract.Swapped) {
 	}
 	f.mends.Now = nil
 	rep := f.replica.Replicas[id]
-	f.replica.Mended(rep, s.Segment.Base)
+	f.replica.Mended(rep, s)
 	f.replica.Upkeep.MendedSegments++
 	f.replica.Upkeep.MendedBytes += m.Taken
 	f.Note(contract.NoteMended, env.Text("topic", rep.Topic), env.Number("partition", id.Partition),

@@ -56,9 +56,10 @@ func (l *Logs) AddLost(rep *Replica, lost contract.OffsetRange) {
 	l.noteDamage(rep, lost)
 }
 
-// Mended forgets what was lost of the segment at base: it has all its offsets again.
-func (l *Logs) Mended(rep *Replica, base record.Offset) {
-	segments := rep.Segments()
+// Mended enters a segment that was written anew, and forgets what was lost of it.
+func (l *Logs) Mended(rep *Replica, s *contract.Swapped) {
+	l.swapIn(rep, s)
+	segments, base := rep.Segments(), s.Segment.Base
 	bound := segments[repair.Holding(segments, base)+1].Base
 	var left []contract.OffsetRange
 	for _, x := range rep.Lost {

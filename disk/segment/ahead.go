@@ -23,6 +23,7 @@ type Ahead struct {
 type madeFolder struct {
 	folder string
 	id     stream.ID
+	made   int32
 	err    error
 }
 
@@ -42,7 +43,7 @@ func (d *Dir) Ahead(ops []contract.DiskOp) *Ahead {
 			folder := folderName(op.Topic, op.Stream.Partition)
 			_, tried := d.ahead[op.Stream] // its Create had to wait: an error is not forgotten because a second try succeeds
 			if !tried && d.folders[folder] == nil && !named[folder] {
-				a.list = append(a.list, madeFolder{folder: folder, id: op.Stream})
+				a.list = append(a.list, madeFolder{folder: folder, id: op.Stream, made: op.Made})
 			}
 			named[folder] = true
 		}
@@ -80,6 +81,7 @@ func (a *Ahead) make(f *madeFolder) {
 		func() error {
 			return a.dir.writeMetadata(f.folder+"/"+metadataFile, partitionMetadata(f.id.Topic))
 		},
+		func() error { return a.dir.markMade(f.folder, f.made) },
 		func() error { return a.dir.fs.SyncDir(f.folder) },
 		func() error { return a.dir.fs.SyncDir("") },
 	} {

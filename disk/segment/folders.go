@@ -159,7 +159,7 @@ func (d *Dir) identify(folder Folder, names []string) (id stream.ID, exists bool
 		}
 		return id, false, nil
 	}
-	if slices.ContainsFunc(names, func(n string) bool { return n != metadataFile }) {
+	if slices.ContainsFunc(names, func(n string) bool { return n != metadataFile && !isMade(n) }) {
 		d.leave(folder.Name, "it has the name of a partition, and files of another kind")
 		return id, false, nil
 	}

@@ -1,9 +1,10 @@
 package segment
 
 import (
-	"encoding/hex"
+	"encoding/binary"
 	"errors"
 	"slices"
+	"strconv"
 	"strings"
 
 	"odradek/core/contract"
@@ -28,7 +29,10 @@ func (d *Dir) copies(suffix string) (list []contract.Future, err error) {
 		}
 		f, dot := contract.Future{Dir: d.id}, strings.LastIndexByte(rest, '.')
 		f.Topic, f.Stream.Partition, _ = parseFolder(rest[:dot])
-		_, _ = hex.Decode(f.Name[:], []byte(rest[dot+1:])) // they are 32 digits
+		for half := range 2 {
+			n, _ := strconv.ParseUint(rest[dot+1+16*half:][:16], 16, 64) // they are 32 digits
+			binary.BigEndian.PutUint64(f.Name[8*half:], n)
+		}
 		if _, err := d.fs.List(name); errors.Is(err, vfs.ErrNotDir) {
 			continue
 		}

@@ -110,6 +110,13 @@ func (h *Handover) complete(u *Upkeep, f *future) error {
 	if err != nil {
 		return err
 	}
+	names, err := h.from.fs.List(l.folder)
+	if err != nil {
+		return unread(l.folder, err)
+	}
+	if err := f.dir.markMade(f.folder, madeIn(names)); err != nil {
+		return err
+	}
 	if n := len(f.segs); n > 0 {
 		err = f.segs[n-1].end(l.last(), false, paths...)
 	} else {

@@ -32,6 +32,9 @@ func AllFolders(dirs []*Dir) ([][]Folder, error) {
 			return nil, &DirError{d.id, err}
 		}
 	}
+	if err := dropTwins(dirs, all); err != nil {
+		return nil, err
+	}
 	for i, d := range dirs {
 		for j := range all[i] {
 			if err := d.takeStart(dirs, &all[i][j]); err != nil {

@@ -44,6 +44,9 @@ func (r *Router) Route(op *contract.DiskOp) (stream.DirID, bool) {
 	return dir, true
 }
 
+// Holding reports whether operations of a stream are kept back.
+func (r *Router) Holding(id stream.ID) bool { return len(r.held[id]) > 0 }
+
 // Release returns what was kept back of a stream, to be routed again before anything else of it:
 // when its Delete is carried out, or its Handover has ended and Found knows where.
 func (r *Router) Release(id stream.ID) []contract.DiskOp {

@@ -1,6 +1,7 @@
 package oracle
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -53,7 +54,7 @@ func (d *Disk) FolderOf(partition string) string {
 			return d.Root(i) + partition
 		}
 	}
-	return d.Root(0) + partition
+	return cmp.Or(d.handingOver(partition), d.Root(0)+partition)
 }
 
 // hasFolder reports whether a log directory has a partition's folder, in use or set aside.

@@ -41,7 +41,11 @@ func (a *Answers) Acknowledged(m *Moment, k *Acknowledgement, d *Directory) {
 		return // what was hit may hide it from a simple look
 	}
 	folder, file := fmt.Sprintf("%s%s-%d", d.Root, r.Topic, r.Partition), ""
-	names, _ := l.node.Disk.DurableNames(folder)
+	names, there := l.node.Disk.DurableNames(folder)
+	if !there { // it is changing its place
+		folder = l.node.Disk.FolderOf(folder[len(d.Root):])
+		names, _ = l.node.Disk.DurableNames(folder)
+	}
 	for _, path := range LogFiles(folder, names) {
 		if BaseOffset(path) <= r.BaseOffset {
 			file = path

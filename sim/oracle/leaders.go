@@ -81,7 +81,8 @@ func (r *Replicas) checkEpochs(was, img *image.Image) {
 				r.broken("epochs", "%s-%d: the topic has become durable, and %d still leads in epoch %d", t.Name, i,
 					p.Leader, p.LeaderEpoch)
 			case epochs == 1 && from == to && before.Incarnation == after.Incarnation && !toggled &&
-				len(but(old.Partitions[i].Replicas, p.Replicas)) == 0 && !r.mayHaveDropped(old.Partitions[i], p):
+				len(but(old.Partitions[i].Replicas, p.Replicas)) == 0 && !r.mayHaveDropped(old.Partitions[i], p) &&
+				!cameToBeLost(old.Partitions[i], p):
 				// Of two elections, the first may have had another one lead.
 				r.broken("epochs", "%s-%d: %d leads in epoch %d, and did in the one before", t.Name, i, p.Leader,
 					p.LeaderEpoch)

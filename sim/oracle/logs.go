@@ -23,7 +23,8 @@ type Logs struct {
 	ledger Ledger
 	codec  record.Codec
 	logs   map[stream.ID]*log
-	powers int // power losses so far
+	powers int            // power losses so far
+	dirs   []contract.Dir // of the last start
 }
 
 // log is what is known of one log.
@@ -111,6 +112,7 @@ func (l *Logs) damaged(o *log) bool {
 func (l *Logs) Observe(s *Step, newest *image.Image) {
 	l.checkRefused(s)
 	l.observeEvent(s)
+	l.checkHandovers(s)
 	for i := range s.Effects.Disk {
 		op := &s.Effects.Disk[i]
 		if op.Kind == contract.DiskAppend {

@@ -215,6 +215,7 @@ func goodBatches(data []byte) (list []Batch) {
 // Observe is shown each Step of a node. What it publishes is shown to Published before.
 func (r *Replicas) Observe(s *Step) {
 	n := r.node(s.Node)
+	r.checkMends(n, s)
 	for i := range s.Effects.Disk {
 		if op := &s.Effects.Disk[i]; op.Stream != stream.Metadata {
 			r.logChanged(n, op)
