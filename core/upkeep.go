@@ -2,6 +2,7 @@ package core
 
 import (
 	"odradek/core/contract"
+	"odradek/core/follower"
 	"odradek/core/replica"
 )
 
@@ -24,5 +25,14 @@ func (c *Core) onUpkeep(ev *contract.Event) {
 	}
 }
 
-// Upkeep returns what was moved, scrubbed and mended since the start. It is called between Steps.
-func (c *Core) Upkeep() replica.Upkeep { return c.replica.Upkeep }
+// Upkeep is what was scrubbed, mended and moved between directories since the start.
+type Upkeep struct {
+	replica.Findings
+	follower.Repairs
+	Moving int // moves between directories that have not ended
+}
+
+// Upkeep returns that. It is called between Steps.
+func (c *Core) Upkeep() Upkeep {
+	return Upkeep{c.replica.Findings, c.follower.Repairs, len(c.replica.Moves.All())}
+}

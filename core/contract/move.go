@@ -39,6 +39,7 @@ type Move struct {
 	From  stream.DirID
 	Bytes int64
 	Index stream.IndexLimits
+	Keeps bool // Clear: the old folder stays, by which a start will finish the move
 }
 
 // Moved is what came of a step.

@@ -167,12 +167,8 @@ func (ev *Event) Append(dst []byte) []byte {
 		ev.Compacted.print(&l, ev.Job)
 	case EvSwapped:
 		ev.Swapped.print(&l, ev.Stream)
-	case EvMoved:
-		ev.Moved.print(&l, ev.Stream)
-	case EvScrubbed:
-		ev.Scrubbed.print(&l, ev.Stream)
-	case EvMended:
-		ev.Mended.print(&l, ev.Stream)
+	case EvMoved, EvScrubbed, EvMended:
+		ev.printUpkeep(&l)
 	case EvTruncated:
 		l.word("Truncated")
 		l.stream(ev.Stream)

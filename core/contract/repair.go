@@ -102,3 +102,15 @@ func (j *Job) printUpkeep(l *line) bool {
 	}
 	return true
 }
+
+// printUpkeep prints what came of such a job.
+func (ev *Event) printUpkeep(l *line) {
+	switch ev.Kind {
+	case EvMoved:
+		ev.Moved.print(l, ev.Stream)
+	case EvScrubbed:
+		ev.Scrubbed.print(l, ev.Stream)
+	default:
+		ev.Mended.print(l, ev.Stream)
+	}
+}

@@ -86,7 +86,7 @@ func (f *Follower) copyAnew(rep *replica.Replica) {
 		x.aside, meaning = rep.Lost, "the damaged segments stay in its folder, as *.log.damaged"
 	}
 	s := f.state(rep.ID)
-	f.replica.Upkeep.CopiedAnew++
+	f.Repairs.CopiedAnew++
 	f.Note(contract.NoteDamagedCopied, env.Text("topic", rep.Topic), env.Number("partition", rep.ID.Partition),
 		env.Number("from", rep.Lost[0].From), env.Text("notMended", s.unmendable), env.Text("meaning", meaning))
 	s.unmendable = ""

@@ -79,7 +79,7 @@ func TestDamagedSegmentsAreKept(t *testing.T) {
 		p.Replicas, p.Leader, p.Isr, p.Directories = []record.NodeID{c.Self, other}, other, []record.NodeID{other},
 			[]record.UUID{image.DirLost, c.logdir.Dirs[rep.Dir].ID}
 		rep.Lost = []contract.OffsetRange{{From: 1, To: 2, Why: "its CRC"}}
-		c.logdir.Dirs[rep.Dir].Free = x.free
+		c.logdir.Dirs[rep.Dir].Free, c.follower.state(rep.ID).unmendable = x.free, "it is compacted"
 		if c.follower.Repair(rep, p); c.follower.delayed(rep.ID) == nil || len(c.Effects.Disk) > 0 {
 			t.Fatalf("it is cut before the files of its directory say less: %+v", c.Effects.Disk)
 		}
@@ -99,7 +99,7 @@ func TestDamageFoundByReads(t *testing.T) {
 	other := c.Self + 1
 	p := c.replica.CommittedPartition(rep)
 	p.Replicas, p.Leader, p.Isr = []record.NodeID{c.Self, other}, c.Self, []record.NodeID{c.Self, other}
-	rep.Point = 5
+	rep.Point, rep.Ends.Log = 5, 5
 	c.follower.FoundDamaged(rep, 3)
 	c.follower.FoundDamaged(rep, 3)
 	c.follower.FoundDamaged(rep, 1)

@@ -173,8 +173,8 @@ func (f *Follower) OnSwapped(id stream.ID, s *contract.Swapped) {
 	f.mends.Now = nil
 	rep := f.replica.Replicas[id]
 	f.replica.Mended(rep, s)
-	f.replica.Upkeep.MendedSegments++
-	f.replica.Upkeep.MendedBytes += m.Taken
+	f.Repairs.MendedSegments++
+	f.Repairs.MendedBytes += m.Taken
 	f.Note(contract.NoteMended, env.Text("topic", rep.Topic), env.Number("partition", id.Partition),
 		env.Number("segment", s.Segment.Base), env.Number("leader", rep.Assigned().Leader),
 		env.Number("bytesFetched", m.Taken), env.Number("rangesLeft", len(rep.Lost)))

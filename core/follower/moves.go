@@ -11,6 +11,7 @@ import (
 	"odradek/core/fetcher"
 	"odradek/core/logdir"
 	"odradek/core/partition"
+	"odradek/core/quota"
 	"odradek/core/relocate"
 	"odradek/core/replica"
 	"odradek/core/stream"
@@ -41,7 +42,6 @@ func (f *Follower) grantWish(rep *replica.Replica) {
 
 func (f *Follower) moveBegun(m *relocate.Move) {
 	f.replica.VoidCleaning(m.Stream)
-	f.replica.MovesDue = true
 	f.noteMove(contract.NoteMoveBegun, m, env.Number("bytes", f.replica.Replicas[m.Stream].Bytes()))
 }
 
@@ -52,13 +52,10 @@ func (f *Follower) noteMove(kind contract.NoteKind, m *relocate.Move, more ...co
 
 func (f *Follower) giveUpMove(m *relocate.Move, why string) {
 	f.replica.WithdrawMove(m)
-	f.replica.Upkeep.MovesGivenUp++
+	f.Repairs.MovesGivenUp++
 	f.noteMove(contract.NoteMoveGivenUp, m, env.Text("reason", why))
 	f.ReportDirectory(m.Stream)
 }
-
-// MovesDue has the moves looked at.
-func (f *Follower) MovesDue() { f.replica.MovesDue = true }
 
 // DirectoryFailed tells the controller where the replicas lie that were about to leave it, and
 // ends a mend there.
@@ -75,18 +72,24 @@ func (f *Follower) DirectoryFailed(dir stream.DirID) {
 func (f *Follower) MoveSlice() {
 	f.joinFetchers()
 	logs := f.replica
-	if !logs.MovesDue || f.Stage != env.StageReady {
+	if f.Stage != env.StageReady || !logs.Moves.Woken() {
 		return
 	}
-	logs.MovesDue = false
 	if f.Stop == env.Serving {
 		f.reviewMoves()
 	}
-	if step := logs.Moves.Next(f.NowMs(), f.NodeConfig().AlterLogDirsRate, f.Stop != env.Serving, f.look); step != nil {
+	bytes, wait := int64(relocate.StepBytes), int64(relocate.PauseMs)
+	if rate := f.NodeConfig().AlterLogDirsRate; rate > 0 {
+		bytes = min(bytes, quota.Share(rate))
+		if debt := f.movePace.Wait(f.NowMs(), rate); debt > 0 {
+			bytes, wait = 0, debt
+		}
+	}
+	if step := logs.Moves.Next(f.NowMs(), bytes, f.Stop != env.Serving, f.look); step != nil {
 		f.Effects.Jobs = append(f.Effects.Jobs, contract.Job{Kind: contract.JobMove, ID: contract.JobID(f.NewID()),
 			Stream: step.Stream, Move: step})
 	} else if len(logs.Moves.All()) > 0 {
-		f.After(env.Key(env.TimerMoves, 0), relocate.PauseMs)
+		f.After(env.Key(env.TimerMoves, 0), wait)
 	}
 }
 
@@ -161,9 +164,9 @@ func (f *Follower) OnMoved(done *contract.Moved) {
 	m := logs.Moves.Stepping()
 	log, rep, swapping := f.look(m), logs.Replicas[m.Stream], m.Swaps()
 	f.logdir.Dirs[m.Dir].Spend(done.Copied)
-	logs.Upkeep.MovedBytes += done.Copied
-	logs.MovesDue = true
-	switch logs.Moves.Done(f.NowMs(), f.NodeConfig().AlterLogDirsRate, done, log) {
+	f.Repairs.MovedBytes += done.Copied
+	f.movePace.Spend(f.NowMs(), f.NodeConfig().AlterLogDirsRate, done.Copied)
+	switch logs.Moves.Done(f.NowMs(), done, log) {
 	case relocate.CaughtUp:
 		logs.WantLogStartOfCopy(m.Stream)
 		f.ReportDirectory(m.Stream)
@@ -194,7 +197,7 @@ func (f *Follower) arrived(m *relocate.Move, rep *replica.Replica) {
 		return
 	}
 	f.replica.Arrive(rep, m.Dir)
-	f.replica.Upkeep.Moved++
+	f.Repairs.Moved++
 	f.noteMove(contract.NoteMoved, m, env.Number("bytes", rep.Bytes()))
 	if f.logdir.Dirs[m.Dir].Failed && rep.Failed() == errcode.None {
 		f.replica.Fetchers.Remove(rep.ID)

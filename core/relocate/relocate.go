@@ -12,7 +12,6 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/errcode"
-	"odradek/core/quota"
 	"odradek/core/record"
 	"odradek/core/stream"
 )
@@ -33,8 +32,8 @@ const (
 const (
 	// PauseMs is how long a move waits that cannot go on now.
 	PauseMs = 50
-	// stepBytes is the most that a step copies.
-	stepBytes = 4 << 20
+	// StepBytes is the most that a step is to copy.
+	StepBytes = 4 << 20
 	// restMost is the most that a copy may lack when appends begin to wait for it.
 	restMost = 4 << 20
 	// failuresMost is how many steps of a move may come to nothing.
@@ -54,6 +53,7 @@ type Move struct {
 	told     bool // the metadata may name the copy's directory
 	made     bool // its folder is there
 	gone     bool // its log has gone while it was Swapping
+	unsure   bool // the new directory has failed while it took the log
 	failures int
 	due      int64 // no step before
 	began    Log   // when the step under way did
@@ -78,12 +78,21 @@ type Moves struct {
 	live     map[stream.ID]*Move // Copying, Announced or Swapping: at most one of a log
 	stepping *Move
 	step     contract.MoveStep
-	pace     quota.Pace
+	due      bool // something has changed since they were looked at
 	wishes   map[Partition]stream.DirID
 }
 
 // All returns the moves, in whichever stage. The caller must not change the list.
 func (s *Moves) All() []*Move { return s.list }
+
+// Wake has the moves looked at.
+func (s *Moves) Wake() { s.due = true }
+
+// Woken reports whether they are to be, and takes it that they are now.
+func (s *Moves) Woken() (due bool) {
+	due, s.due = s.due, false
+	return due
+}
 
 // Of returns the move of a log; nil: it has none.
 func (s *Moves) Of(id stream.ID) *Move { return s.live[id] }
@@ -107,6 +116,7 @@ func (s *Moves) Busy() bool { return s.stepping != nil || slices.ContainsFunc(s.
 
 // Boot enters the copies that a start has found.
 func (s *Moves) Boot(found []contract.Future) {
+	s.due = len(found) > 0
 	for _, f := range found {
 		s.list = append(s.list, &Move{Future: f, Stage: Found, told: true})
 	}
@@ -125,12 +135,12 @@ func (s *Moves) Resume(m *Move, from stream.DirID) {
 	if s.live == nil {
 		s.live = map[stream.ID]*Move{}
 	}
-	m.From, m.Stage, s.live[m.Stream] = from, Copying, m
+	m.From, m.Stage, s.live[m.Stream], s.due = from, Copying, m, true
 }
 
 // Withdraw gives a move up. One that is Swapping ends as the disk says, and its log must be gone.
 func (s *Moves) Withdraw(m *Move) {
-	if s.live[m.Stream] == m {
+	if s.due = true; s.live[m.Stream] == m {
 		delete(s.live, m.Stream)
 	}
 	if m.gone = m.Stage == Swapping; !m.gone {
@@ -138,10 +148,10 @@ func (s *Moves) Withdraw(m *Move) {
 	}
 }
 
-// Next returns the step that the disk is to make now, in milliseconds; nil: none. rate is in bytes
-// a second, 0 for no bound. What gives room back comes first, then folders that are to be made:
-// without one a move does not outlive the process.
-func (s *Moves) Next(now, rate int64, stopping bool, look func(*Move) Log) *contract.Move {
+// Next returns the step that the disk is to make now, in milliseconds; nil: none. bytes is what the
+// throttle allows. What gives room back comes first, then folders that are to be made: without one a
+// move does not outlive the process.
+func (s *Moves) Next(now, bytes int64, stopping bool, look func(*Move) Log) *contract.Move {
 	if s.stepping != nil {
 		return nil
 	}
@@ -162,12 +172,8 @@ func (s *Moves) Next(now, rate int64, stopping bool, look func(*Move) Log) *cont
 			return s.begin(i, contract.MoveCopy, look(m), 0)
 		}
 	}
-	bytes := int64(stepBytes)
-	if rate > 0 {
-		bytes = min(bytes, quota.Share(rate))
-	}
 	for i, m := range s.list {
-		if m.Stage != Copying && m.Stage != Announced || m.due > now || s.pace.Wait(now, rate) > 0 {
+		if m.Stage != Copying && m.Stage != Announced || m.due > now || bytes == 0 {
 			continue
 		}
 		if log := look(m); !log.Failed && !log.Damaged {
@@ -182,7 +188,8 @@ func (s *Moves) begin(i int, step contract.MoveStep, log Log, bytes int64) *cont
 	m := s.list[i]
 	s.list = append(slices.Delete(s.list, i, i+1), m)
 	s.stepping, s.step, m.began = m, step, log
-	return &contract.Move{Future: m.Future, Step: step, From: m.From, Bytes: bytes, Index: log.Index}
+	return &contract.Move{Future: m.Future, Step: step, From: m.From, Bytes: bytes, Index: log.Index,
+		Keeps: m.unsure}
 }
 
 // Outcome is what a step has come to.
@@ -203,17 +210,16 @@ const (
 func (s *Moves) Stepping() *Move { return s.stepping }
 
 // Done takes the disk's answer. log is how things stand now.
-func (s *Moves) Done(now, rate int64, done *contract.Moved, log Log) Outcome {
+func (s *Moves) Done(now int64, done *contract.Moved, log Log) Outcome {
 	m := s.stepping
-	s.stepping = nil
-	s.pace.Spend(now, rate, done.Copied)
+	s.stepping, s.due = nil, true
 	switch {
 	case s.step == contract.MoveClear || s.step == contract.MoveDrop:
 		s.list = slices.DeleteFunc(s.list, func(other *Move) bool { return other == m })
 		return Ended
 	case done.Swapped:
 		delete(s.live, m.Stream) // no other one was made meanwhile: see Renames
-		m.Stage = Arrived
+		m.Stage, m.unsure = Arrived, done.Err != errcode.None
 		return Swapped
 	case m.gone:
 		m.Stage = Withdrawn

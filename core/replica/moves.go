@@ -51,7 +51,6 @@ func (l *Logs) WithdrawMove(m *relocate.Move) {
 		l.logdir.Files.Removed(m.Dir, m.Topic, listed)
 	}
 	l.Moves.Withdraw(m)
-	l.MovesDue = true
 }
 
 // Steady reports whether a log's files stay as they are, but for what is appended and deleted.

@@ -48,7 +48,8 @@ func (l *Logs) Open(id stream.ID, t *image.Topic, o *contract.Opened, found bool
 	}
 	l.add(rep)
 	if _, wished := l.Moves.Wished(rep.Name()); wished {
-		l.wished, l.MovesDue = append(l.wished, id), true
+		l.wished = append(l.wished, id)
+		l.Moves.Wake()
 	}
 	return rep
 }

@@ -7,14 +7,11 @@ import (
 	"odradek/core/stream"
 )
 
-// Upkeep counts, since the start, what was done to keep logs whole and where they are to lie.
-type Upkeep struct {
+// Findings counts, since the start, what was read to find damage, and what was found.
+type Findings struct {
 	ScrubbedBytes, ScrubbedSegments int64
 	ScrubFindings                   int64 // ranges of which nobody knew
 	DamagedRanges                   int64 // whoever has found them
-	MendedSegments, MendedBytes     int64 // the bytes are those of peers
-	CopiedAnew                      int64 // damaged logs that could not be mended
-	Moved, MovesGivenUp, MovedBytes int64
 }
 
 // scrubbing is the reading of sealed segments that nobody has asked for.
@@ -22,7 +19,7 @@ type scrubbing struct {
 	repair.Scrubber
 	left       []stream.ID // logs that a look has not come to
 	othersRead bool        // since the last piece
-	told       Upkeep      // as operators last heard
+	told       Findings    // as operators last heard
 	toldAt     int64
 }
 
@@ -91,10 +88,10 @@ func (l *Logs) OnScrubbed(id stream.ID, done *contract.Scrubbed) (damaged *Repli
 	// A cut may have taken the bytes from under the reader.
 	if rep != nil && rep.Generation == x.Generation && done.Lost.From < done.Lost.To && rep.IsNews(done.Lost) {
 		damaged = rep
-		l.Upkeep.ScrubFindings++
+		l.Findings.ScrubFindings++
 	}
-	if l.Upkeep.ScrubbedBytes += done.Read; done.Done {
-		l.Upkeep.ScrubbedSegments++
+	if l.Findings.ScrubbedBytes += done.Read; done.Done {
+		l.Findings.ScrubbedSegments++
 	}
 	wait := x.Done(done, l.Config.ScrubMs, x.othersRead)
 	if _, more := x.First(); more {
@@ -103,7 +100,7 @@ func (l *Logs) OnScrubbed(id stream.ID, done *contract.Scrubbed) (damaged *Repli
 		l.StartScrub()
 	}
 	x.othersRead = false
-	if now := &l.Upkeep; l.NowMs()-x.toldAt >= min(l.Config.ScrubMs, scrubToldMs) {
+	if now := &l.Findings; l.NowMs()-x.toldAt >= min(l.Config.ScrubMs, scrubToldMs) {
 		l.Note(contract.NoteScrubbed, env.Number("segments", now.ScrubbedSegments-x.told.ScrubbedSegments),
 			env.Number("bytes", now.ScrubbedBytes-x.told.ScrubbedBytes),
 			env.Number("damaged", now.ScrubFindings-x.told.ScrubFindings),

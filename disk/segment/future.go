@@ -51,7 +51,7 @@ func (u *Upkeep) move(plan *contract.Move) (*contract.Moved, []contract.Event) {
 	case contract.MoveCopy:
 		return out, u.tell(out, plan, u.copyOn(plan, out))
 	case contract.MoveClear:
-		if err := u.host.Dir(plan.From).clear(&plan.Future); err != nil {
+		if err := u.host.Dir(plan.From).clear(plan); err != nil {
 			out.Err, out.Why = errcode.KafkaStorageError, err.Error()
 			return out, u.giveUp(plan.From, plan.Stream, err)
 		}

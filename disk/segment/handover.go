@@ -187,12 +187,12 @@ func (h *Handover) arrive(u *Upkeep, f *future) {
 }
 
 // clear removes what a log has left that has moved.
-func (d *Dir) clear(f *contract.Future) error {
+func (d *Dir) clear(m *contract.Move) error {
 	if d.failed.Load() {
 		return nil
 	}
-	if err := d.strike(&Log{id: f.Stream, topic: f.Topic}); err != nil {
+	if err := d.strike(&Log{id: m.Stream, topic: m.Topic}); err != nil || m.Keeps {
 		return err
 	}
-	return d.discard(f, movedSuffix)
+	return d.discard(&m.Future, movedSuffix)
 }
