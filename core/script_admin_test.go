@@ -14,6 +14,8 @@ func (n *testNode) admin(words []string, f fields) {
 	switch words[0] {
 	case "alter": // alter topic=t key=value key= (deleted)
 		n.alter(words, f)
+	case "movedir", "moved":
+		n.moveDirs(words[0], f)
 	case "partitions":
 		req := kmsg.NewPtrCreatePartitionsRequest()
 		req.TimeoutMillis = 1000

@@ -180,6 +180,8 @@ func expand(args []string) (files []string, closed []unread, err error) {
 				closed = append(closed, unread{path, err})
 			case d.IsDir() && strings.HasSuffix(d.Name(), "-delete"): // its removal has begun: any part of it may be gone
 				return fs.SkipDir
+			case d.IsDir() && path != arg && strings.HasSuffix(d.Name(), "-future"): // a copy that is not whole yet
+				return fs.SkipDir
 			case !d.IsDir() && kindOf(d.Name()) != "":
 				below = append(below, path)
 			}

@@ -79,6 +79,7 @@ type scrape struct {
 	states map[stream.ID]core.PartitionState // of this node's replicas
 	quorum core.QuorumState
 	isr    core.ISRChanges
+	upkept core.Upkeep
 	out    chan<- prometheus.Metric
 }
 
@@ -96,12 +97,14 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 	}
 	s := scrape{source: c.source, img: c.source.Image(),
 		states: make(map[stream.ID]core.PartitionState, len(look.Partitions)), quorum: look.Quorum, isr: look.ISR,
-		out: out}
+		upkept: look.Upkeep,
+		out:    out}
 	for i := range look.Partitions {
 		s.states[look.Partitions[i].Stream] = look.Partitions[i] // the look took several turns: a replica may be there twice
 	}
 	s.node()
 	s.disks()
+	s.upkeep()
 	s.metadataLog()
 	s.peers()
 	c.recent.send(&s)

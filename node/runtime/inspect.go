@@ -34,6 +34,7 @@ type Look struct {
 	Partitions []core.PartitionState
 	Quorum     core.QuorumState
 	ISR        core.ISRChanges
+	Upkeep     core.Upkeep
 	Groups     core.GroupsState
 
 	Transactions core.TransactionsState
@@ -84,7 +85,7 @@ func (n *Node) inspect() {
 		i.txns, more = n.core.InspectTransactions(i.txns, groupsPerTurn, &i.out.Transactions)
 	}
 	if !more {
-		i.out.Quorum, i.out.ISR = n.core.Quorum(), n.core.ISRChanges()
+		i.out.Quorum, i.out.ISR, i.out.Upkeep = n.core.Quorum(), n.core.ISRChanges(), n.core.Upkeep()
 		i.done <- i.out
 		n.inspecting = nil
 	}

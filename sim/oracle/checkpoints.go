@@ -139,7 +139,7 @@ func (l *Logs) checkKept(d *Directory, name string, entries []contract.Checkpoin
 	}
 	for _, id := range d.Files.Streams() {
 		o := l.logs[id]
-		if o == nil || o.deleted || l.damaged(o) {
+		if o == nil || o.deleted || o.root != d.Root || l.damaged(o) {
 			continue
 		}
 		topic := strings.TrimSuffix(o.name, fmt.Sprintf("-%d", id.Partition))

@@ -1,0 +1,153 @@
+package repair
+
+import (
+	"bytes"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/contract"
+	"odradek/core/errcode"
+	"odradek/core/producer"
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+// batchAt has two records of epoch 3.
+func batchAt(t *testing.T, base record.Offset, change func(*record.Spec)) record.Batch {
+	var b record.Builder
+	spec := record.PlainSpec(0)
+	if spec.BaseOffset, spec.LeaderEpoch = base, 3; change != nil {
+		change(&spec)
+	}
+	b.Reset(spec)
+	b.Append(1, nil, []byte("a"), nil)
+	b.Append(1, nil, []byte("b"), nil)
+	built, err := b.Build(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return built
+}
+
+func answer(code errcode.Code, hw int64, batches ...record.Batch) kmsg.Response {
+	p := kmsg.FetchResponseTopicPartition{ErrorCode: int16(code), HighWatermark: hw}
+	for _, b := range batches {
+		p.RecordBatches = append(p.RecordBatches, b.Data...)
+	}
+	return &kmsg.FetchResponse{Topics: []kmsg.FetchResponseTopic{{Partitions: []kmsg.FetchResponseTopicPartition{p}}}}
+}
+
+func TestTake(t *testing.T) {
+	at := func(base record.Offset) record.Batch { return batchAt(t, base, nil) }
+	of := func(id record.ProducerID, attributes record.Attributes) func(*record.Spec) {
+		return func(s *record.Spec) {
+			s.ProducerID, s.ProducerEpoch, s.BaseSequence, s.Attributes = id, 0, 0, attributes
+		}
+	}
+	rotten := at(10)
+	rotten.Data[len(rotten.Data)-2] ^= 1
+	var producers producer.State
+	for i := range producer.Window { // producer 7 has gone on, and 8 has but one more batch
+		b := batchAt(t, record.Offset(20+2*i), of(7, 0))
+		producers.Appended(&b, 1)
+	}
+	later := batchAt(t, 40, of(8, 0))
+	producers.Appended(&later, 1)
+	epochs := stream.NewEpochs([]stream.EpochStart{{Epoch: 3, Start: 0}})
+	for name, x := range map[string]struct {
+		resp       kmsg.Response
+		cleaned    record.Offset
+		incomplete bool
+		taken      int    // batches
+		waits      error  // for another answer
+		why        string // it cannot be mended
+	}{
+		"the range, and no more": {resp: answer(0, 99, at(10), at(12), at(14)), taken: 2},
+		"its beginning":          {resp: answer(0, 14, at(10)), taken: 1},
+		"no answer":              {waits: ErrNoAnswer},
+		"damaged there, too":     {resp: answer(errcode.CorruptMessage, -1), waits: ErrNoAnswer},
+		"a bad CRC":              {resp: answer(0, 99, rotten, at(12)), waits: ErrNoAnswer},
+		"not committed":          {resp: answer(0, 13, at(10), at(12)), waits: ErrNotCommitted},
+		"deleted there":          {resp: answer(errcode.OffsetOutOfRange, -1), why: "does not have"},
+		"no right":               {resp: answer(errcode.TopicAuthorizationFailed, -1), why: "super.users"},
+		"another beginning":      {resp: answer(0, 99, at(9)), why: "within"},
+		"compacted here":         {resp: answer(0, 99, at(10)), cleaned: 11, why: "compacted"},
+		"compacted there":        {resp: answer(0, 99, at(12)), why: "compacted"},
+		"emptied there":          {resp: answer(0, 99, record.Gap(10, 14, 3)), why: "compacted"},
+		"another epoch": {resp: answer(0, 99, batchAt(t, 10, func(s *record.Spec) { s.LeaderEpoch = 4 })),
+			why: "epoch 4"},
+		"a transaction": {resp: answer(0, 99, batchAt(t, 10, of(7, record.AttrTransactional))), taken: 1},
+		"a transaction that a start has not seen": {resp: answer(0, 99, batchAt(t, 10, of(7, record.AttrTransactional))),
+			incomplete: true, why: "last start"},
+		"forgotten anyway":    {resp: answer(0, 99, batchAt(t, 10, of(7, 0))), incomplete: true, taken: 1},
+		"not to be forgotten": {resp: answer(0, 99, batchAt(t, 10, of(8, 0))), incomplete: true, why: "last start"},
+		"of nobody known":     {resp: answer(0, 99, batchAt(t, 10, of(9, 0))), incomplete: true, why: "last start"},
+	} {
+		log := Log{Epochs: &epochs, Producers: &producers, Cleaned: x.cleaned, Incomplete: x.incomplete}
+		got, err := log.Take(x.resp, contract.OffsetRange{From: 10, To: 14})
+		switch {
+		case x.waits != nil && !errors.Is(err, x.waits), x.why != "" && (err == nil || !strings.Contains(err.Error(), x.why)):
+			t.Errorf("%s: %v", name, err)
+		case x.taken > 0 && (err != nil ||
+			!bytes.Equal(got, x.resp.(*kmsg.FetchResponse).Topics[0].Partitions[0].RecordBatches[:x.taken*int(rotten.Size)])):
+			t.Errorf("%s: %d bytes are taken, want %d batches: %v", name, len(got), x.taken, err)
+		}
+	}
+}
+
+// Each sealed segment is read once in a period, evenly over it, and at least once though the process
+// is another one every few hours and away for a while between them.
+func TestEverySegmentHasItsTurn(t *testing.T) {
+	const period, hour = 14 * 24 * 3600_000, 3600_000
+	segments := make([]stream.Segment, 1401)
+	for i := range segments {
+		segments[i].Base = record.Offset(i * 1000)
+	}
+	for _, restarts := range []bool{false, true} {
+		var s Scrubber
+		read, ofDay := map[record.Offset]int{}, map[int64]int{}
+		const begin = 1_800_000_000_000
+		s.BeginLook(begin, period)
+		for passed := int64(hour); passed <= period; passed += hour {
+			if restarts && passed%(7*hour) == 0 {
+				s = Scrubber{}
+				continue
+			}
+			s.BeginLook(record.UnixMillis(begin+passed), period)
+			s.Offer(stream.ID{Partition: 3}, segments, period)
+			for due, ok := s.First(); ok; due, ok = s.First() {
+				read[due.Base]++
+				ofDay[(passed-1)/(24*hour)]++
+				s.Skip()
+			}
+		}
+		for i, x := range segments {
+			if n, sealed := read[x.Base], i < 1400; !restarts && (n > 1 || (n == 1) != sealed) || n > 2 {
+				t.Fatalf("restarts: %t; segment %d is read %d times", restarts, i, n)
+			}
+		}
+		if len(read) < 1390 { // the last hour is one in which the node is away
+			t.Errorf("restarts: %t; %d segments are read", restarts, len(read))
+		}
+		for day, n := range ofDay {
+			if !restarts && (n < 60 || n > 140) {
+				t.Errorf("%d of 1400 segments are read on day %d", n, day)
+			}
+		}
+	}
+}
+
+// A terabyte is read in four fifths of the period while others read, and eight times as fast else.
+func TestScrubPace(t *testing.T) {
+	const period = 100_000_000
+	var s Scrubber
+	s.BeginLook(1, period)
+	s.Offer(stream.ID{}, []stream.Segment{{Size: 1_000_000_000_000}, {Base: 1}}, period)
+	piece := &contract.Scrubbed{Read: 1_000_000}
+	if busy, idle := s.Done(piece, period, true), s.Done(piece, period, false); busy != 80 || idle != 10 {
+		t.Errorf("after a millionth it waits for %d ms, and %d where nobody reads", busy, idle)
+	}
+}

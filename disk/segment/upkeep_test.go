@@ -1,0 +1,426 @@
+package segment
+
+import (
+	"bytes"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"odradek/core/contract"
+	"odradek/core/errcode"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/disk/vfs"
+	"odradek/sim/simdisk"
+)
+
+// twoDirs is a node with two disks, on which the partition orders-0 is made in the first.
+type twoDirs struct {
+	t      *testing.T
+	disks  [2]*simdisk.Disk
+	dirs   []*Dir
+	upkeep *Upkeep
+	in     stream.DirID // has the partition
+	all    []byte       // its batches
+	next   record.Offset
+}
+
+func (n *twoDirs) View(id stream.ID) (View, func(), bool) {
+	v, ok := n.dirs[n.in].View(id)
+	return v, func() {}, ok
+}
+
+func (n *twoDirs) Dir(id stream.DirID) *Dir { return n.dirs[id] }
+
+func (n *twoDirs) With(dir stream.DirID, _ stream.ID, do func(*Dir)) { do(n.dirs[dir]) }
+
+func newTwoDirs(t *testing.T) *twoDirs {
+	n := &twoDirs{t: t, disks: [2]*simdisk.Disk{simdisk.New(), simdisk.New()}}
+	n.start()
+	n.do(contract.DiskOp{Kind: contract.DiskCreate, Topic: "orders"})
+	for range 3 {
+		n.append(4)
+		n.do(contract.DiskOp{Kind: contract.DiskRoll, Base: n.next, State: &contract.LogState{
+			Epochs: []stream.EpochStart{{Epoch: 0, Start: 0}}}})
+	}
+	n.append(2)
+	return n
+}
+
+// start recovers both directories, and returns what they have of the partition and of copies.
+func (n *twoDirs) start() (found []*contract.Opened, futures []contract.Future) {
+	n.t.Helper()
+	n.dirs, n.upkeep = nil, NewUpkeep(n)
+	for i, disk := range n.disks {
+		disk.Before = nil
+		disk.Crash()
+		n.dirs = append(n.dirs, OpenDirWith(disk.Mount(), stream.DirID(i),
+			Options{IndexInterval: 400, IndexBytes: 8000, JournalLeast: 1, JournalPart: 4096}))
+	}
+	folders, err := AllFolders(n.dirs)
+	check(n.t, err)
+	for i, d := range n.dirs {
+		for _, f := range folders[i] {
+			l, o, err := d.Recover(f, &Scratch{})
+			if check(n.t, err); l != nil {
+				check(n.t, d.Add(l))
+				found, n.in = append(found, o), d.id
+			}
+		}
+	}
+	Moved(n.dirs)
+	futures, err = Futures(n.dirs)
+	check(n.t, err)
+	for _, d := range n.dirs {
+		lost, err := d.Enlist()
+		check(n.t, err)
+		for _, f := range lost {
+			found = append(found, f.Opened)
+		}
+	}
+	return found, futures
+}
+
+func (n *twoDirs) do(op contract.DiskOp) {
+	op.Stream = sid("a")
+	n.dirs[n.in].writeAll([]contract.DiskOp{op})
+	n.dirs[n.in].syncAll()
+}
+
+// append appends so many batches of three records, each durably.
+func (n *twoDirs) append(batches int) {
+	for range batches {
+		s := spec{base: n.next, n: 3, pid: -1, pad: 40, ts: record.UnixMillis(1000 + len(n.all))}
+		n.do(contract.DiskOp{Kind: contract.DiskAppend, Batch: build(s), Sync: true})
+		n.all, n.next = append(n.all, stamped(s)...), n.next+3
+	}
+}
+
+// batchBytes is the size of each.
+var batchBytes = len(stamped(spec{n: 3, pid: -1, pad: 40}))
+
+func (n *twoDirs) cut(to record.Offset) {
+	n.do(contract.DiskOp{Kind: contract.DiskTruncate, To: to})
+	n.all, n.next = n.all[:int(to)/3*batchBytes], to
+}
+
+func (n *twoDirs) plan(step contract.MoveStep) *contract.Move {
+	return &contract.Move{Future: contract.Future{Stream: sid("a"), Topic: "orders", Dir: 1, Name: record.UUID{7}},
+		Step: step, Bytes: 500}
+}
+
+func (n *twoDirs) step(step contract.MoveStep) *contract.Moved {
+	events := n.upkeep.Do(&contract.Job{Kind: contract.JobMove, Stream: sid("a"), Move: n.plan(step)})
+	return events[len(events)-1].Moved
+}
+
+func (n *twoDirs) catchUp() {
+	n.t.Helper()
+	for done := n.step(contract.MoveCopy); done.Behind; done = n.step(contract.MoveCopy) {
+		if done.Err != errcode.None {
+			n.t.Fatal(done.Why)
+		}
+	}
+}
+
+func (n *twoDirs) handOver() *contract.Moved {
+	op := contract.DiskOp{Kind: contract.DiskMove, Stream: sid("a"), Move: n.plan(contract.MoveSwap)}
+	n.dirs[0].writeAll([]contract.DiskOp{op})
+	h := n.dirs[0].HandOver(&op)
+	for h.Step(n.upkeep) {
+	}
+	_, in, events := h.End()
+	n.in = in
+	return events[len(events)-1].Moved
+}
+
+// whole demands that the log has all that was appended, and nothing else.
+func (n *twoDirs) whole(when string) {
+	n.t.Helper()
+	v, _, _ := n.View(sid("a"))
+	if got := v.Load(0, 1<<20); !bytes.Equal(got.Bytes, n.all) {
+		n.t.Fatalf("%s: directory %d has %d bytes (%v), want the %d that were appended", when, n.in, len(got.Bytes),
+			got.Err, len(n.all))
+	}
+}
+
+// folders are the names of the partition's folders, without their digits.
+func (n *twoDirs) folders() (names []string) {
+	for i, disk := range n.disks {
+		all, _ := disk.Names("")
+		for _, name := range all {
+			if rest, is := strings.CutPrefix(name, testFolder); is {
+				names = append(names, "01"[i:i+1]+rest[min(len(rest), 33):])
+			}
+		}
+	}
+	return names
+}
+
+// failAt has the nth operation from now on, of either disk, meet a blow.
+func (n *twoDirs) failAt(nth int, blow func() error) (struck *bool) {
+	struck = new(bool)
+	for _, disk := range n.disks {
+		disk.Before = func(simdisk.Op) error {
+			if nth--; nth != -1 {
+				return nil
+			}
+			*struck = true
+			return blow()
+		}
+	}
+	return struck
+}
+
+func (n *twoDirs) losePower(seed int) func() error {
+	return func() error {
+		rng := rand.New(rand.NewPCG(uint64(seed), 1))
+		for _, disk := range n.disks {
+			disk.PowerLoss(rng.IntN)
+		}
+		return nil
+	}
+}
+
+// A copy follows its log through appends, cuts and rolls, and the log goes on in it.
+func TestCopyFollowsItsLog(t *testing.T) {
+	n := newTwoDirs(t)
+	n.catchUp()
+	n.cut(18)
+	n.append(5)
+	n.catchUp()
+	n.append(1)
+	if done := n.handOver(); !done.Swapped || done.End != n.next || done.Copied != int64(batchBytes) {
+		t.Fatalf("%+v, want one batch to be left for the handover", done)
+	}
+	n.append(3)
+	n.whole("moved")
+	n.step(contract.MoveClear)
+	if found, futures := n.start(); len(found) != 1 || len(futures) > 0 || !slices.Equal(n.folders(), []string{"1"}) {
+		t.Fatalf("a start finds %d logs and %d copies in %v", len(found), len(futures), n.folders())
+	}
+	n.whole("after a start")
+}
+
+// Whichever operation of a handover the power fails at, or fails itself, a start finds one folder
+// with all records. A copy that has not taken over is told of.
+func TestHandoverInterrupted(t *testing.T) {
+	in := map[stream.DirID]int{}
+	for at, struck := 0, new(true); *struck; at++ {
+		for seed := range 4 {
+			n := newTwoDirs(t)
+			n.catchUp()
+			n.append(2)
+			blow := n.losePower(seed)
+			if seed == 0 {
+				blow = func() error { return vfs.ErrIO }
+			}
+			struck = n.failAt(at, blow)
+			if done := n.handOver(); done.Err == errcode.None {
+				n.step(contract.MoveClear)
+			}
+			found, futures := n.start()
+			if want := [][]string{{"0", "1-future"}, {"1"}}[n.in]; len(found) != 1 || found[0].Damage != "" ||
+				!slices.Equal(n.folders(), want) || len(futures) != len(want)-1 {
+				t.Fatalf("at operation %d: %d logs and %d copies in %v", at, len(found), len(futures), n.folders())
+			}
+			n.whole("interrupted")
+			in[n.in]++
+		}
+	}
+	if in[0] < 40 || in[1] < 40 {
+		t.Errorf("the log was found so often in each directory: %v", in)
+	}
+}
+
+// Where a disk is lost at any operation of a handover, the log is whole on the other one, or lost.
+// What is a part of it never counts as the log, and a copy alone keeps the partition from being made
+// anew as if it had never been.
+func TestHandoverLosesADirectory(t *testing.T) {
+	for lost := range 2 {
+		for at, struck := 0, new(true); *struck; at++ {
+			n := newTwoDirs(t)
+			n.catchUp()
+			n.append(2)
+			struck = n.failAt(at, n.losePower(at))
+			n.handOver()
+			n.disks[lost] = simdisk.New()
+			found, _ := n.start()
+			switch {
+			case len(found) != 1:
+				t.Fatalf("directory %d lost at operation %d: %d logs in %v", lost, at, len(found), n.folders())
+			case found[0].Damage == "":
+				n.whole("one directory lost")
+			case !slices.Equal(n.folders(), [][]string{{"1-future"}, {"0-moved"}}[lost]):
+				t.Fatalf("directory %d lost at operation %d: the log is lost, in %v", lost, at, n.folders())
+			}
+		}
+	}
+}
+
+// What the journal has of a log is not written into its successor: the one that has moved and was
+// cut, or one that was made anew.
+func TestJournalForgetsALogThatGoes(t *testing.T) {
+	for _, moves := range []bool{true, false} {
+		n := newTwoDirs(t)
+		n.append(2)
+		if n.dirs[0].logs[sid("a")].entered == 0 {
+			t.Fatal("the journal has nothing")
+		}
+		if moves {
+			n.catchUp()
+			n.handOver()
+			n.step(contract.MoveClear)
+			n.cut(39)
+		} else {
+			n.do(contract.DiskOp{Kind: contract.DiskDelete, All: true, Returns: true})
+			n.do(contract.DiskOp{Kind: contract.DiskCreate, Topic: "orders"})
+			n.all, n.next = nil, 36
+			n.append(1)
+		}
+		if found, _ := n.start(); found[0].LogEnd != 39 || len(found[0].Lost) > 0 {
+			t.Errorf("moved: %t; a start finds %s", moves, printOpened(found[0]))
+		}
+	}
+}
+
+// Of two folders of one stream the later one stays, in whichever directory, also when it has moved.
+func TestLaterTwinStays(t *testing.T) {
+	for later := range stream.DirID(2) {
+		n := newTwoDirs(t)
+		n.do(contract.DiskOp{Kind: contract.DiskDelete, All: true, Returns: true})
+		for _, dir := range []stream.DirID{1 - later, later} {
+			n.in, n.all, n.next = dir, nil, 0
+			made, batches := int32(9), 5
+			if dir == later {
+				made, batches = 12, 1
+			}
+			n.do(contract.DiskOp{Kind: contract.DiskCreate, Topic: "orders", Made: made})
+			n.append(batches)
+		}
+		if found, _ := n.start(); len(found) != 1 || n.in != later || len(n.folders()) != 1 {
+			t.Fatalf("%d logs in %v, want the one in %d", len(found), n.folders(), later)
+		}
+		if n.whole("twins"); later == 0 {
+			n.catchUp()
+			n.handOver()
+			if names, _ := n.disks[1].Names(testFolder); madeIn(names) != 12 {
+				t.Errorf("moved, it has %v", names)
+			}
+		}
+	}
+}
+
+const secondSegment = testFolder + "/00000000000000000012.log"
+
+// scrub reads the second segment, and returns what is lost of it.
+func (n *twoDirs) scrub() (lost [][2]record.Offset) {
+	v, _, _ := n.View(sid("a"))
+	plan := contract.Scrub{Base: 12, File: v.sealed[1].number, Next: 12, Bytes: 300}
+	for {
+		done := n.upkeep.Do(&contract.Job{Kind: contract.JobScrub, Stream: sid("a"), Scrub: &plan})[0].Scrubbed
+		if done.Lost.From < done.Lost.To {
+			lost = append(lost, [2]record.Offset{done.Lost.From, done.Lost.To})
+		}
+		if plan.Pos, plan.Next = done.Pos, done.Next; done.Done {
+			return lost
+		}
+	}
+}
+
+// mend writes the second segment anew, and returns how many bytes it has asked for.
+func (n *twoDirs) mend() (taken int) {
+	for plan := (contract.Mend{Base: 12, Bytes: 300}); ; {
+		events := n.upkeep.Do(&contract.Job{Kind: contract.JobMend, Stream: sid("a"), Mend: &plan})
+		done := events[len(events)-1].Mended
+		if done.Err != errcode.None {
+			return taken
+		}
+		if done.Done {
+			break
+		}
+		if plan.Batches = nil; done.Wants.From < done.Wants.To { // one at a time
+			plan.Batches = n.all[int(done.Wants.From)/3*batchBytes:][:batchBytes]
+		}
+		taken += len(plan.Batches)
+	}
+	n.do(contract.DiskOp{Kind: contract.DiskSwap, Base: 12, Mended: true})
+	if s := n.dirs[0].BeginSwap(); s != nil {
+		for s.Step() {
+		}
+		n.dirs[0].EndSwap(s, nil)
+	}
+	return taken
+}
+
+// Whichever byte of a batch turns, a scrub finds that batch and no other, a copy does not take it,
+// and a mend asks for it alone. No CRC covers the leader epoch.
+func TestEveryByteIsFoundAndMended(t *testing.T) {
+	for at := range 4 * batchBytes {
+		in := at % batchBytes
+		if in >= 12 && in < 16 || in > 70 && at%16 != 0 {
+			continue
+		}
+		n := newTwoDirs(t)
+		check(t, n.disks[0].Flip(secondSegment, int64(at), at%8))
+		from := 12 + 3*record.Offset(at/batchBytes)
+		if lost := n.scrub(); !slices.Equal(lost, [][2]record.Offset{{from, from + 3}}) {
+			t.Fatalf("byte %d of the batch at %d: %v is found", in, from, lost)
+		}
+		done := n.step(contract.MoveCopy)
+		for done.Behind && done.Err == errcode.None {
+			done = n.step(contract.MoveCopy)
+		}
+		if done.Err != errcode.CorruptMessage || done.Lost.From != from {
+			t.Fatalf("byte %d of the batch at %d: a copy ends with %+v", in, from, done)
+		}
+		if taken := n.mend(); taken != batchBytes || len(n.scrub()) > 0 {
+			t.Fatalf("byte %d of the batch at %d: %d bytes are asked for, and %v is left", in, from, taken, n.scrub())
+		}
+		n.whole("mended")
+	}
+}
+
+// A read that goes wrong twice is no damage. A place that the disk cannot read is, up to where the
+// index leads on.
+func TestScrubOfBadReads(t *testing.T) {
+	n := newTwoDirs(t)
+	bad := func(times int) {
+		n.disks[0].Before = func(op simdisk.Op) error {
+			if at := int64(batchBytes + 100); op.Kind != simdisk.OpRead || op.Off > at || op.Off+op.Len <= at {
+				return nil
+			}
+			if times--; times < 0 {
+				return nil
+			}
+			return vfs.ErrIO
+		}
+	}
+	if bad(2); len(n.scrub()) > 0 {
+		t.Error("two reads that failed count as damage")
+	}
+	bad(1000)
+	if lost := n.scrub(); !slices.Equal(lost, [][2]record.Offset{{15, 18}}) {
+		t.Errorf("%v is found of a bad sector in the batch at 15", lost)
+	}
+	if taken := n.mend(); taken != batchBytes {
+		t.Errorf("%d bytes are asked for", taken)
+	}
+}
+
+// Wherever the power fails in a mend, the segment is as damaged as it was, or whole.
+func TestMendInterrupted(t *testing.T) {
+	for at, struck := 0, new(true); *struck; at++ {
+		n := newTwoDirs(t)
+		check(t, n.disks[0].Flip(secondSegment, int64(batchBytes+100), 1))
+		struck = n.failAt(at, n.losePower(at))
+		n.mend()
+		found, _ := n.start()
+		if lost := found[0].Lost; len(lost) == 0 {
+			n.whole("mended")
+		} else if len(lost) != 1 || lost[0].From != 15 || lost[0].To != 18 || !*struck {
+			t.Fatalf("at operation %d: %s", at, printOpened(found[0]))
+		}
+	}
+}
