@@ -70,6 +70,9 @@ func (n *node) mayHurt(topic int, partition int32, batches []oracle.Batch) bool 
 	if !ok || len(part.harms) > 0 && part.hurtBy != n {
 		return false
 	}
+	if n.rotsTail {
+		return !slices.ContainsFunc(batches, func(b oracle.Batch) bool { return !w.replicas.Spare(id, b, n.self()) })
+	}
 	all := n.batchesOf(n.logPaths(w.opt.Topics[topic].Name, partition))
 	last := batches[len(batches)-1]
 	if !slices.ContainsFunc(all, func(s stored) bool {

@@ -10,6 +10,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/prng"
 	"odradek/core/record"
+	"odradek/sim/oracle"
 )
 
 const (
@@ -23,7 +24,7 @@ type DiskOptions struct {
 	Rate    int64 // of copies between directories, in bytes a second; 0: no bound
 	ScrubMs int64 // 0: as long as by default, so never
 	Rots    bool  // the shifter has batches rot, too
-	Aims    bool  // blows are aimed at handovers
+	Aims    bool  // blows are aimed at handovers, and at what a follower has not claimed yet
 }
 
 func (d *DiskOptions) lines() []string {
@@ -144,6 +145,34 @@ func (n *node) handoverBlow() {
 	if n.w.phase == phaseSafety && (n.rng.IntN(2) == 0 || !n.losesDir()) {
 		n.strike(processCrash)
 	}
+}
+
+// aimAtTail has a batch rot that a follower has just synced and not claimed yet, now and then, and
+// the power fail. Where records need that follower, the batch is not committed when it comes back.
+func (n *node) aimAtTail(ev *contract.Event) (struck bool) {
+	w := n.w
+	if ev.Kind != contract.EvDurable || !w.opt.Disks.Rots || !w.opt.Disks.Aims || w.phase != phaseSafety ||
+		w.cfg.Edit != nil {
+		return false
+	}
+	log, here := n.p.core.Look(ev.Stream)
+	topic := slices.IndexFunc(w.opt.Topics, func(t TopicOptions) bool { return t.Name == log.Topic && t.Durable() })
+	if !here || log.Leading || topic < 0 || n.rng.IntN(2) == 0 {
+		return false
+	}
+	all := n.batchesOf(n.logPaths(log.Topic, ev.Stream.Partition))
+	if len(all) < 2 || w.replicas.Committed(ev.Stream, oracle.BatchOf(&all[len(all)-2].batch)) {
+		return false
+	}
+	v := &all[len(all)-2]
+	data, _ := n.disk.DurableData(v.path)
+	n.rotsTail = true
+	struck = n.overwrite(topic, ev.Stream.Partition, v, v.end-2, []byte{^data[v.end-2]})
+	if n.rotsTail = false; struck {
+		w.struck(bitRot, n.name)
+		n.strike(powerLoss)
+	}
+	return struck
 }
 
 // unscrubbed names damage that a scrub must come to find and have mended: it lies in a sealed

@@ -120,7 +120,7 @@ func (f *Follower) reviewMoves() {
 
 // hopeless says why a move cannot come to its end; "": it may.
 func (f *Follower) hopeless(m *relocate.Move, rep *replica.Replica) string {
-	to := &f.logdir.Dirs[m.Dir]
+	to, p := &f.logdir.Dirs[m.Dir], f.replica.CommittedPartition(rep)
 	switch {
 	case to.Failed:
 		return "the log directory " + to.Path + " has failed"
@@ -128,8 +128,8 @@ func (f *Follower) hopeless(m *relocate.Move, rep *replica.Replica) string {
 		return "the replica is offline"
 	case rep.Failed() != errcode.None:
 		return "" // it may have handed over: a start tells
-	case len(rep.Lost) > 0 && len(rep.Assigned().Replicas) == 1:
-		return "the log is damaged, and no other broker has it: move its folder while this node is stopped"
+	case len(rep.Lost) > 0 && p != nil && !f.leavesForLost(rep, p):
+		return "the log is damaged, and no other broker has all of it: move its folder while this node is stopped"
 	case to.Free-(rep.Bytes()-m.Size) < 2*logdir.DiskReserve:
 		return fmt.Sprintf("%s has %d bytes free, and the copy lacks %d: make room there", to.Path, to.Free,
 			rep.Bytes()-m.Size)

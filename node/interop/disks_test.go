@@ -78,7 +78,7 @@ func TestMoveBetweenDirectories(t *testing.T) {
 			req.Add(dir, kadm.TopicsSet{"t": {p: {}}})
 		}
 		told, err := kadm.NewClient(c).AlterAllReplicaLogDirs(deadline(t, time.Minute), req)
-		if err != nil || len(told["t"]) != partitions ||
+		if err != nil || len(told.Sorted()) != partitions ||
 			slices.ContainsFunc(told.Sorted(), func(r kadm.AlterReplicaLogDirsResponse) bool { return r.Err != nil }) {
 			t.Fatal(told, err)
 		}
