@@ -136,7 +136,7 @@ func (n *node) aimAtHandover() {
 	case draw == 3:
 		n.armDisk(pick(&n.rng, writeError, syncError), pick(&n.rng, "d0/", "d1/", "d1/"), 0)
 	case draw == 4:
-		n.w.after(1, event{kind: evHandoverBlow, who: n.id, life: n.life})
+		n.w.after(1, event{kind: evCutShort, who: n.id, life: n.life})
 	}
 }
 

@@ -136,7 +136,7 @@ func (n *node) leftOfMoves() (folders []string) {
 func (n *node) markMoves() {
 	left := n.leftOfMoves()
 	if slices.ContainsFunc(left, func(name string) bool { return strings.HasSuffix(name, "-moved") }) {
-		n.w.reach(mark.HandoverInterrupted)
+		n.w.reach(mark.HandoverCut)
 	}
 	n.moveCut = n.moveCut || len(left) > 0
 }

@@ -19,7 +19,10 @@ type Metadata struct {
 
 // Quorum is what holds among the controllers.
 type Quorum struct {
-	Voters        []Voter // rising ids; never empty
+	Voters        []Voter // rising ids; without controller.quorum.voters a controller itself, else nobody
+	Static        bool    // controller.quorum.voters names them
+	Bootstrap     []Voter // controller.quorum.bootstrap.servers, without ids
+	AutoJoin      bool    // controller.quorum.auto.join.enable
 	ElectionMs    int64
 	FetchMs       int64
 	BackoffMs     int64
@@ -131,6 +134,8 @@ type Node struct {
 	ScrubMs              int64 // log.scrub.days; 0: nothing is scrubbed
 	RecoveryPointMs      int64 // log.flush.offset.checkpoint.interval.ms
 	HighWatermarkMs      int64 // replica.high.watermark.checkpoint.interval.ms
+	QuotaWindowMs        int64 // quota.window.size.seconds
+	MutationBurstMs      int64 // controller.quota.window.num times controller.quota.window.size.seconds
 	AdminListener        string
 	Metadata             Metadata
 	Topic                Topic // what a topic without entries of its own gets
@@ -141,6 +146,7 @@ type Node struct {
 	machine         string              // machineKey
 	protocols       map[string]Protocol // listener.security.protocol.map
 	controllerNames []string            // controller.listener.names
+	controllersAt   []Listener          // of advertised.listeners, those of the controller
 	given           []Entry             // as ParseNode got them
 	dynamic         dynamic             // as At found it
 }
@@ -193,6 +199,8 @@ func ParseNode(entries []Entry) (*Node, error) {
 			RetentionMs:    max(v.long("metadata.max.retention.ms"), -1),
 		},
 	}
+	n.QuotaWindowMs = v.long("quota.window.size.seconds") * 1000
+	n.MutationBurstMs = min(v.long("controller.quota.window.num")*v.long("controller.quota.window.size.seconds"), 3600) * 1000
 	n.Live = readLive(&v)
 	n.ownLive = n.Live
 	n.replicate(&v)
@@ -297,6 +305,9 @@ func (n *Node) identify(v *values) error {
 			return wrong("broker.id", "broker.id=%d and node.id=%d are two names of one number: leave broker.id out", old, v.long("node.id"))
 		}
 		n.NodeID = record.NodeID(old)
+	}
+	if err := n.setBootstrap(v); err != nil {
+		return err
 	}
 	if err := n.setVoters(v.text("controller.quorum.voters")); err != nil {
 		return err

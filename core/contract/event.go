@@ -113,6 +113,7 @@ type Boot struct {
 	Streams     int                                // how many Opened events follow
 	Futures     []Future                           // copies that moves have left
 	QuorumState []byte                             // the quorum-state file, nil if there is none
+	Quorum      QuorumStart                        // what the node was started with, beside its configuration
 	Metadata    Opened                             // the metadata log
 	Snapshots   []Snapshot                         // of the metadata log, by rising end
 	Users       []*image.UserScramCredentialRecord // whom a new cluster begins with
@@ -168,6 +169,7 @@ type Request struct {
 	Key         api.Key
 	Version     int16
 	ClientID    string
+	Enveloped   bool                // a broker has sent it on, and says who asks
 	Address     string              // host:port at which the client reached us: advertised where no listener says otherwise
 	Frame       record.FrameID      // pooled buffer that Produce batches alias
 	Produce     *api.ProduceRequest // Produce
