@@ -93,6 +93,9 @@ func (c *client) start() {
 	if c == c.w.clients[0] && c.w.opt.Quotas.Every > 0 {
 		c.addTenants()
 	}
+	if c == c.w.clients[0] && c.w.opt.Disks.Every > 0 {
+		c.addShifter()
+	}
 	c.poke()
 }
 

@@ -110,6 +110,13 @@ func (h *Handover) complete(u *Upkeep, f *future) error {
 	if err != nil {
 		return err
 	}
+	names, err := h.from.fs.List(l.folder)
+	if err != nil {
+		return unread(l.folder, err)
+	}
+	if err := f.dir.markMade(f.folder, madeIn(names)); err != nil {
+		return err
+	}
 	if n := len(f.segs); n > 0 {
 		err = f.segs[n-1].end(l.last(), false, paths...)
 	} else {
@@ -180,12 +187,12 @@ func (h *Handover) arrive(u *Upkeep, f *future) {
 }
 
 // clear removes what a log has left that has moved.
-func (d *Dir) clear(f *contract.Future) error {
+func (d *Dir) clear(m *contract.Move) error {
 	if d.failed.Load() {
 		return nil
 	}
-	if err := d.strike(&Log{id: f.Stream, topic: f.Topic}); err != nil {
+	if err := d.strike(&Log{id: m.Stream, topic: m.Topic}); err != nil || m.Keeps {
 		return err
 	}
-	return d.discard(f, movedSuffix)
+	return d.discard(&m.Future, movedSuffix)
 }
