@@ -19,6 +19,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/security"
 	"odradek/net/codec"
+	"odradek/net/oauth"
 )
 
 // Config is what a Client is made from.
@@ -83,9 +84,13 @@ func New(cfg Config) (*Client, error) {
 			return nil, &proto.Error{Op: "login", Partition: -1, Cause: err}
 		}
 		own := *cfg.Login
+		if err := oauth.Equip(&own); err != nil {
+			return nil, &proto.Error{Op: "login", Partition: -1, Cause: err}
+		}
 		p.Login = &own
 	}
-	c := &Client{refused: cfg.Refused, timeout: cfg.Timeout, dial: dialer(cfg.TLS, cfg.Dial), began: time.Now(), machine: proto.NewClient(p), conns: map[proto.LinkID]*conn{},
+	c := &Client{refused: cfg.Refused, timeout: cfg.Timeout, dial: oauth.Before(p.Login, dialer(cfg.TLS, cfg.Dial)),
+		began: time.Now(), machine: proto.NewClient(p), conns: map[proto.LinkID]*conn{},
 		waiting: map[uint64]chan proto.Completion{}}
 	if cfg.Login != nil {
 		c.login = cfg.Login.Mechanism

@@ -65,7 +65,8 @@ func (c *Core) tellUnprotected() {
 		{"acls", count(c.Committed.ACLs()), rights != nil,
 			"authorizer.class.name is not set, so every client may do everything"},
 		{"scram-credentials", count(c.Committed.ScramCredentials()), login, "no listener has SASL, so nobody logs in"},
-		{"delegation-tokens", count(c.Committed.Tokens()), false, "delegation tokens are not served"},
+		{"delegation-tokens", count(c.Committed.Tokens()), c.Config.Delegation != nil,
+			"delegation.token.secret.key is not set, so no token lets anybody in"},
 	} {
 		if kind.n > 0 && !kind.acts {
 			fields, why = append(fields, env.Text(kind.name, fmt.Sprint(kind.n))), append(why, kind.why)

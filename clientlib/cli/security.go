@@ -8,6 +8,7 @@ import (
 
 	"odradek/core/config"
 	"odradek/core/security"
+	"odradek/net/oauth"
 	"odradek/net/secure"
 )
 
@@ -16,6 +17,18 @@ type securityKey struct{ name, rdkafka, doc string }
 
 var securityKeys = []securityKey{
 	{"sasl.jaas.config", "", `a login module of Kafka's with username="…" password="…"`},
+	{"https.ca.location", "", "file with the certificates to trust at the identity provider; nothing: the system's"},
+	{"sasl.login.callback.handler.class", "", "not needed; only Kafka's own is taken"},
+	{"sasl.login.read.timeout.ms", "", "how long the identity provider may take to answer"},
+	{"sasl.login.retry.backoff.max.ms", "", "longest pause after it has given no token"},
+	{"sasl.login.retry.backoff.ms", "", "the first one"},
+	{"sasl.oauthbearer.client.credentials.client.id", "sasl.oauthbearer.client.id", "who asks it for tokens"},
+	{"sasl.oauthbearer.client.credentials.client.secret", "sasl.oauthbearer.client.secret",
+		"its secret; better in a file, as sasl.password"},
+	{"sasl.oauthbearer.jwt.retriever.class", "", "not needed; only those of client credentials and files are taken"},
+	{"sasl.oauthbearer.method", "", "not needed: librdkafka's oidc"},
+	{"sasl.oauthbearer.scope", "", "that is asked for"},
+	{"sasl.oauthbearer.token.endpoint.url", "", "where tokens are got; file:/PATH: a file that holds one"},
 	{"sasl.mechanism", "sasl.mechanisms", strings.Join(security.Mechanisms, ", ")},
 	{"sasl.password", "", "of sasl.username; better in a file (--config, --password-file): others see a command line"},
 	{"sasl.username", "", "who logs in"},
@@ -60,7 +73,7 @@ func shownAs(key string) *config.Key {
 	if k, _ := config.Known(key); k != nil {
 		return k
 	}
-	if key == "sasl.password" || strings.HasSuffix(key, ".pem") {
+	if key == "sasl.password" || strings.HasSuffix(key, ".secret") || strings.HasSuffix(key, ".pem") {
 		return &config.Key{Name: key, Type: config.Password}
 	}
 	return &config.Key{Name: key, Type: config.String}
@@ -129,37 +142,20 @@ func (c *clientConfig) separateFiles() error {
 
 // readLogin reads as whom the client logs in.
 func (c *clientConfig) readLogin(get security.Lookup) error {
-	mechanism, ok := get("sasl.mechanism")
-	if !ok {
+	if _, ok := get("sasl.mechanism"); !ok {
 		return fmt.Errorf("-X sasl.mechanism is missing: want one of %s", strings.Join(security.Mechanisms, ", "))
 	}
-	login := &security.Credentials{Mechanism: strings.ToUpper(mechanism)}
-	if text, ok := get("sasl.jaas.config"); ok {
-		modules, err := security.ParseJaas(text)
-		if err != nil {
-			return fmt.Errorf("-X sasl.jaas.config: %w", err)
-		}
-		if len(modules) > 1 {
-			return fmt.Errorf("-X sasl.jaas.config has %d login modules: leave the one that is meant", len(modules))
-		}
-		login.User, login.Password = string(modules[0].Get("username")), modules[0].Get("password")
+	login, err := security.ReadCredentials(get)
+	if err != nil {
+		return fmt.Errorf("-X %w", err)
 	}
-	if user, ok := get("sasl.username"); ok {
-		login.User = user
-	}
-	if password, ok := get("sasl.password"); ok {
-		login.Password = security.Secret(password)
-	}
-	if err := login.Check(); err != nil {
-		return fmt.Errorf("-X sasl.…: %w", err)
-	}
-	if login.Password == "" || c.passwordFile { // which is typed, and what a file of settings says may be old
+	if login.Missing() || c.passwordFile { // which is typed, and what a file of settings says may be old
 		password, err := c.askPassword(login.User)
 		if err != nil {
 			return err
 		}
-		login.Password = password
+		login.Tell(password)
 	}
 	c.client.Login = login
-	return nil
+	return oauth.Equip(login) // once for all clients of a command
 }

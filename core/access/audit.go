@@ -1,10 +1,13 @@
 package access
 
 import (
+	"cmp"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
 	"odradek/core/errcode"
+	"odradek/core/errorresponse"
 )
 
 // Act is what somebody has changed, or wanted to, as operators are told.
@@ -95,6 +98,20 @@ func ActOf(who *Subject, req kmsg.Request) *Act {
 		}
 	case *kmsg.OffsetDeleteRequest:
 		a.on(r.Group)
+	case *kmsg.CreateDelegationTokenRequest:
+		a.on(TokenOwner(r, who).String())
+	case *kmsg.AlterClientQuotasRequest:
+		for i := range r.Entries {
+			for _, e := range r.Entries[i].Entity {
+				a.on(e.Type + " " + *cmp.Or(e.Name, kmsg.StringPtr("<default>")))
+			}
+		}
+	case *kmsg.AlterPartitionAssignmentsRequest:
+		for i := range r.Topics {
+			a.on(r.Topics[i].Topic)
+		}
+	case *kmsg.RenewDelegationTokenRequest, *kmsg.ExpireDelegationTokenRequest: // they name a token by its password
+	case *kmsg.AddRaftVoterRequest, *kmsg.RemoveRaftVoterRequest:
 	case *kmsg.DeleteACLsRequest, *kmsg.ElectLeadersRequest, *kmsg.UpdateFeaturesRequest, *kmsg.UnregisterBrokerRequest:
 	default:
 		return nil
@@ -144,8 +161,10 @@ func (a *Act) Outcome(resp kmsg.Response) {
 		note(r.ErrorCode)
 	case *kmsg.UpdateFeaturesResponse:
 		note(r.ErrorCode)
-	case *kmsg.UnregisterBrokerResponse:
-		note(r.ErrorCode)
+	case *kmsg.UnregisterBrokerResponse, *kmsg.CreateDelegationTokenResponse, *kmsg.RenewDelegationTokenResponse,
+		*kmsg.ExpireDelegationTokenResponse, *kmsg.AlterClientQuotasResponse, *kmsg.AlterPartitionAssignmentsResponse,
+		*kmsg.AddRaftVoterResponse, *kmsg.RemoveRaftVoterResponse:
+		errorresponse.Parts(resp, func(code *int16, _ **string) { note(*code) })
 	}
 }
 

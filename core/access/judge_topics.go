@@ -14,6 +14,7 @@ var judgings = map[api.Key]judging{
 	api.AlterReplicaLogDirs: alterReplicaLogDirs,
 	api.CreateTopics:        createTopics, api.DeleteTopics: deleteTopics, api.CreatePartitions: createPartitions,
 	api.DescribeConfigs: describesConfigs, api.AlterConfigs: altersConfigsOf, api.IncrementalAlterConfigs: incrementalAlterConfigs,
+	api.CreateDelegationToken: createToken, api.DescribeDelegationToken: describeTokens,
 
 	api.OffsetCommit: offsetCommit, api.OffsetFetch: offsetFetch, api.OffsetDelete: offsetDelete, api.DescribeGroups: describeGroups, api.DeleteGroups: deleteGroups,
 	api.ListGroups: listGroups, api.FindCoordinator: findCoordinator, api.InitProducerID: initProducerID,

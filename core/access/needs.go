@@ -55,11 +55,14 @@ const (
 	describeConfigs = kmsg.ACLOperationDescribeConfigs
 	alterConfigs    = kmsg.ACLOperationAlterConfigs
 	idempotentWrite = kmsg.ACLOperationIdempotentWrite
+	createTokens    = kmsg.ACLOperationCreateTokens
 
 	topic   = kmsg.ACLResourceTypeTopic
 	group   = kmsg.ACLResourceTypeGroup
 	cluster = kmsg.ACLResourceTypeCluster
 	txn     = kmsg.ACLResourceTypeTransactionalId
+	token   = kmsg.ACLResourceTypeDelegationToken
+	user    = kmsg.ACLResourceTypeUser
 
 	noTopic   = errcode.TopicAuthorizationFailed
 	noGroup   = errcode.GroupAuthorizationFailed
@@ -111,6 +114,13 @@ var Needs = map[api.Key][]Need{
 	api.AlterClientQuotas:    {{Always, []Right{{alterConfigs, cluster}}, Whole, noCluster}},
 	api.DescribeUserSCRAM:    describesCluster,
 	api.AlterUserSCRAM:       altersCluster,
+
+	// Owners and renewers need no right, and nobody else renews or ends a token.
+	api.CreateDelegationToken: {{Others, []Right{{createTokens, user}}, Whole, errcode.TokenAuthorizationFailed}},
+	api.RenewDelegationToken:  {},
+	api.ExpireDelegationToken: {},
+	api.DescribeDelegationToken: {{Others, []Right{{describe, token}}, Filter, errcode.None},
+		{Others, []Right{{kmsg.ACLOperationDescribeTokens, user}}, Filter, errcode.None}},
 
 	api.FindCoordinator: {{Always, []Right{{describe, group}}, Each, noGroup}, {Always, []Right{{describe, txn}}, Each, noTxn},
 		{Others, []Right{{clusterAction, cluster}}, Whole, noCluster}}, // share partitions

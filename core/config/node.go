@@ -137,6 +137,7 @@ type Node struct {
 	QuotaWindowMs        int64 // quota.window.size.seconds
 	MutationBurstMs      int64 // controller.quota.window.num times controller.quota.window.size.seconds
 	AdminListener        string
+	Delegation           *Delegation // nil: there are no delegation tokens
 	Metadata             Metadata
 	Topic                Topic // what a topic without entries of its own gets
 
@@ -201,6 +202,7 @@ func ParseNode(entries []Entry) (*Node, error) {
 	}
 	n.QuotaWindowMs = v.long("quota.window.size.seconds") * 1000
 	n.MutationBurstMs = min(v.long("controller.quota.window.num")*v.long("controller.quota.window.size.seconds"), 3600) * 1000
+	n.Delegation = readDelegation(&v)
 	n.Live = readLive(&v)
 	n.ownLive = n.Live
 	n.replicate(&v)

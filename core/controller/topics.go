@@ -33,8 +33,10 @@ type State struct {
 	Quorum       Quorum         // nil: the voters are those of Config
 	Asker        access.Subject // of the request that is decided
 	Mutations    Mutations      // its quota; nil: it has none
-	Now          int64          // monotonic time
-	Next         record.Offset  // of the record that is written next
+	Tokens       *TokenIndex
+	Wall         record.UnixMillis
+	Now          int64         // monotonic time
+	Next         record.Offset // of the record that is written next
 }
 
 // CreateTopics returns the records that make the topics of req and the reply that holds once they are committed. Topics with an error get no records.

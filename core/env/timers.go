@@ -26,6 +26,7 @@ const (
 	TimerLeave                            // a stop waits no longer for others to lead
 	TimerSessions                         // a broker's session is over
 	TimerRebalance                        // leaderships go back to first replicas
+	TimerTokens                           // delegation tokens that have expired are removed
 	TimerForward                          // a forwarded request is sent again
 	TimerAutoCreated                      // topics are made and not seen here
 	TimerFetcher                          // a fetcher's next try

@@ -65,6 +65,13 @@ const (
 	LogDirNotFound               Code = 57
 	SaslAuthenticationFailed     Code = 58
 	UnknownProducerID            Code = 59
+	TokenAuthDisabled            Code = 61
+	TokenNotFound                Code = 62
+	TokenOwnerMismatch           Code = 63
+	TokenRequestNotAllowed       Code = 64
+	TokenAuthorizationFailed     Code = 65
+	TokenExpired                 Code = 66
+	InvalidPrincipalType         Code = 67
 	NonEmptyGroup                Code = 68
 	GroupIDNotFound              Code = 69
 	FetchSessionIDNotFound       Code = 70
@@ -152,6 +159,13 @@ var codeNames = map[Code]string{
 	UnknownMemberID:           "UNKNOWN_MEMBER_ID",
 	InvalidSessionTimeout:     "INVALID_SESSION_TIMEOUT",
 	RebalanceInProgress:       "REBALANCE_IN_PROGRESS",
+	TokenAuthDisabled:         "DELEGATION_TOKEN_AUTH_DISABLED",
+	TokenNotFound:             "DELEGATION_TOKEN_NOT_FOUND",
+	TokenOwnerMismatch:        "DELEGATION_TOKEN_OWNER_MISMATCH",
+	TokenRequestNotAllowed:    "DELEGATION_TOKEN_REQUEST_NOT_ALLOWED",
+	TokenAuthorizationFailed:  "DELEGATION_TOKEN_AUTHORIZATION_FAILED",
+	TokenExpired:              "DELEGATION_TOKEN_EXPIRED",
+	InvalidPrincipalType:      "INVALID_PRINCIPAL_TYPE",
 	NonEmptyGroup:             "NON_EMPTY_GROUP",
 	GroupIDNotFound:           "GROUP_ID_NOT_FOUND",
 	MemberIDRequired:          "MEMBER_ID_REQUIRED",

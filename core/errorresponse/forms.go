@@ -235,6 +235,11 @@ var forms = map[api.Key]form{
 				visit(&r.Entries[i].ErrorCode, &r.Entries[i].ErrorMessage)
 			}
 		}, nil),
+	api.CreateDelegationToken:   one(func(r *kmsg.CreateDelegationTokenResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	api.RenewDelegationToken:    one(func(r *kmsg.RenewDelegationTokenResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	api.ExpireDelegationToken:   one(func(r *kmsg.ExpireDelegationTokenResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	api.DescribeDelegationToken: one(func(r *kmsg.DescribeDelegationTokenResponse, v Visit) { v(&r.ErrorCode, nil) }),
+
 	api.AddRaftVoter:    one(func(r *kmsg.AddRaftVoterResponse, v Visit) { v(&r.ErrorCode, &r.ErrorMessage) }),
 	api.RemoveRaftVoter: one(func(r *kmsg.RemoveRaftVoterResponse, v Visit) { v(&r.ErrorCode, &r.ErrorMessage) }),
 	api.ListPartitionReassignments: several(

@@ -9,8 +9,8 @@ import (
 
 // A consumer that names its rack reads from a replica there (KIP-392), where replica.selector.class
 // says so: the leader sends it to one that is in sync, and that one serves what it knows to be
-// committed. Whatever a follower cannot vouch for is NOT_LEADER_OR_FOLLOWER, which sends the consumer
-// back: only a leader says that an offset is out of range, or that logs have parted.
+// committed. Whatever a follower cannot vouch for sends the consumer back to the leader:
+// only a leader says that an offset is out of range, or that logs have parted.
 
 // byRack reports whether a fetch is one of such a consumer.
 func (l *Leader) byRack(req *api.FetchRequest) bool {
@@ -43,6 +43,14 @@ func (l *Leader) followerCode(req *api.FetchRequest, rep *replica.Replica, p *ap
 		return errcode.NotLeaderOrFollower
 	}
 	return errcode.None
+}
+
+// sendsBack reports whether a follower that does not serve a consumer names the leader as the replica
+// to read from. After an error franz-go and old versions of librdkafka see the same leader in the
+// metadata, and ask the same follower again, for minutes.
+func (l *Leader) sendsBack(req *api.FetchRequest, rep *replica.Replica, p *api.FetchPartition) bool {
+	return rep != nil && l.byRack(req) && rep.Following() && rep.Assigned().Leader != record.NoNode &&
+		(p.CurrentEpoch < 0 || p.CurrentEpoch == rep.Assigned().LeaderEpoch)
 }
 
 // lagsWatermark reports whether a follower's fetch is to be answered though there are no records:

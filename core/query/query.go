@@ -52,6 +52,8 @@ func Answer(v *View, body kmsg.Request, at api.Reached) (kmsg.Response, bool) {
 		return DescribeClientQuotas(v, req), true
 	case *kmsg.DescribeUserSCRAMCredentialsRequest:
 		return DescribeUserSCRAM(v, req), true
+	case *kmsg.DescribeDelegationTokenRequest:
+		return DescribeDelegationToken(v, req), true
 	case *kmsg.DescribeACLsRequest:
 		return DescribeACLs(v, req), true
 	case *kmsg.CreateACLsRequest:

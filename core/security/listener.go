@@ -109,8 +109,8 @@ func (l *Listener) readLogins(n *config.Node, get Lookup) error {
 		switch {
 		case !slices.Contains(Mechanisms, mechanism):
 			return wrong(enabled, "listener %s: %s has %q, which is not served: set it to some of %s", l.Name, enabled, mechanism, strings.Join(Mechanisms, ", "))
-		case controllers && mechanism != Plain:
-			return wrong(enabled, "listener %s is the controllers', and %s asks for %s: its users stand in the log that the controllers have yet to agree on. Use PLAIN there, or SSL with ssl.client.auth=required", l.Name, enabled, mechanism)
+		case controllers && scramOf(mechanism) != nil:
+			return wrong(enabled, "listener %s is the controllers', and %s asks for %s: its users stand in the log that the controllers have yet to agree on. Use PLAIN or OAUTHBEARER there, or SSL with ssl.client.auth=required", l.Name, enabled, mechanism)
 		}
 		l.Logins.Mechanisms = append(l.Logins.Mechanisms, mechanism)
 		ms, err := l.sessionMs(mechanism, get)
@@ -128,6 +128,11 @@ func (l *Listener) readLogins(n *config.Node, get Lookup) error {
 	l.Logins.MessageMax = max(most, loginLeast)
 	if err := l.readUsers(get); err != nil {
 		return err
+	}
+	if slices.Contains(l.Logins.Mechanisms, OAuthBearer) {
+		if l.Logins.Issuer, err = l.readIssuer(get); err != nil {
+			return err
+		}
 	}
 	return l.readOwn(n, get, controllers)
 }
@@ -205,6 +210,14 @@ func (l *Listener) readOwn(n *config.Node, get Lookup, controllers bool) error {
 	if err != nil {
 		return err
 	}
+	if own.Mechanism == OAuthBearer {
+		l.Own = own
+		if own.Provider, err = ReadProvider(ofOAuth(get), module); err != nil || !own.Missing() {
+			return err
+		}
+		const secret = oauthKeys + "client.credentials.client.secret"
+		return wrong(secret, "listener %s is how nodes reach one another: this node needs its %s", l.Name, secret)
+	}
 	if module != nil {
 		own.User, own.Password = string(module.Get("username")), module.Get("password")
 	}
@@ -238,8 +251,11 @@ func (l *Listener) module(mechanism string, get Lookup) (m *Module, key string, 
 		return nil, shown, wrong(shown, "%s cannot be read: %w", shown, err)
 	}
 	class := "ScramLoginModule"
-	if mechanism == Plain {
+	switch mechanism {
+	case Plain:
 		class = "PlainLoginModule"
+	case OAuthBearer:
+		class = "OAuthBearerLoginModule"
 	}
 	for i := range modules {
 		if !strings.HasSuffix(modules[i].Class, "."+class) && modules[i].Class != class {

@@ -17,6 +17,8 @@ type Logins struct {
 	users      map[string][32]byte // of PLAIN: the hashes of their passwords
 	sessions   map[string]int64    // by mechanism: connections.max.reauth.ms
 	MessageMax int                 // sasl.server.max.receive.size: bytes of a request until it has
+	Issuer     *Issuer             // of the tokens of OAUTHBEARER; nil: that is not enabled
+	Verify     Verifier            // looks at them: who runs the listener sets it
 }
 
 // SessionMs is after how long who has logged in by a mechanism must do so again; 0: never.
@@ -33,6 +35,7 @@ type Login struct {
 	by        *Logins
 	Mechanism string
 	User      string // whom the client says it is, as far as that is known
+	HoldsMs   int64  // for how long its token does; 0: it has shown none
 	scram     *scramServer
 }
 
@@ -45,17 +48,22 @@ func (l *Logins) Begin(mechanism string) *Login {
 }
 
 // Next takes a message of the client's. The login is over where done is set; an error refuses it, and says why for our log alone.
-func (l *Login) Next(message []byte, nonce string, find Finder) (answer []byte, done bool, err error) {
+func (l *Login) Next(message []byte, nonce string, k Known) (answer []byte, done bool, err error) {
 	switch {
 	case l.Mechanism == Plain:
 		return []byte{}, true, l.plain(message)
+	case l.Mechanism == OAuthBearer:
+		return []byte{}, true, l.bearer(message)
 	case l.scram == nil:
 		l.scram = &scramServer{scram: scramOf(l.Mechanism)}
-		answer, err = l.scram.begin(message, nonce, find)
+		answer, err = l.scram.begin(message, nonce, k)
 		l.User = l.scram.user
 		return answer, false, err
 	default:
 		answer, err = l.scram.end(message)
+		if t := l.scram.token; t != nil && err == nil {
+			l.User, l.HoldsMs = strings.TrimPrefix(t.Owner, userType), max(int64(Ends(t)-k.Wall), 1)
+		}
 		return answer, true, err
 	}
 }
@@ -63,7 +71,7 @@ func (l *Login) Next(message []byte, nonce string, find Finder) (answer []byte, 
 // Credential is what the metadata log keeps of the password with which a client logs in by SCRAM;
 // nil: nothing.
 func (l *Login) Credential() *image.UserScramCredentialRecord {
-	if l.scram == nil {
+	if l.scram == nil || l.scram.token != nil {
 		return nil
 	}
 	return l.scram.credential
@@ -92,8 +100,12 @@ func (l *Login) plain(message []byte) error {
 	return nil
 }
 
-// Refusal is what a client is told, whatever the cause: Kafka's words.
-func Refusal(mechanism string) string {
+// Refusal is what a client is told. Of a password that is the same whatever the cause, in Kafka's
+// words. Nobody learns by guessing what is wrong with a token of a provider's, so that is said.
+func Refusal(mechanism string, cause error) string {
+	if mechanism == OAuthBearer {
+		return "Authentication failed: invalid_token: " + cause.Error()
+	}
 	if mechanism == Plain {
 		return "Authentication failed: Invalid username or password"
 	}
@@ -105,6 +117,9 @@ type Credentials struct {
 	Mechanism string
 	User      string
 	Password  Secret
+	Delegated bool      // User and Password are the id and the HMAC, in base64, of a delegation token
+	Provider  *Provider // of OAUTHBEARER: where tokens are got, unless there is
+	Tokens    Tokens
 
 	salted []salted
 }
@@ -139,7 +154,10 @@ func (c *Credentials) Check() error {
 	if !slices.Contains(Mechanisms, c.Mechanism) {
 		return fmt.Errorf("the SASL mechanism %q is none of %s", c.Mechanism, strings.Join(Mechanisms, ", "))
 	}
-	if c.User == "" {
+	if c.Mechanism == OAuthBearer && c.Provider == nil && c.Tokens == nil {
+		return errors.New("no identity provider is named")
+	}
+	if c.Mechanism != OAuthBearer && c.User == "" {
 		return errors.New("no user is named")
 	}
 	return nil
@@ -163,10 +181,14 @@ func (l *ClientLogin) Next(message []byte, nonce string) (answer []byte, err err
 	switch {
 	case l.step == 1 && l.by.Mechanism == Plain:
 		return []byte("\x00" + l.by.User + "\x00" + string(l.by.Password)), nil
-	case l.by.Mechanism == Plain:
+	case l.step == 1 && l.by.Mechanism == OAuthBearer:
+		return l.by.showToken()
+	case l.by.Mechanism == OAuthBearer && len(message) > 0: // as Kafka refuses a token
+		return nil, fmt.Errorf("%.200q", message)
+	case l.by.Mechanism == Plain || l.by.Mechanism == OAuthBearer:
 		return nil, nil
 	case l.step == 1:
-		return l.scram.begin(l.by.User, nonce), nil
+		return l.scram.begin(l.by, nonce), nil
 	case l.step == 2:
 		return l.scram.prove(message, l.by.salt)
 	default:

@@ -25,7 +25,7 @@ const (
 )
 
 // Mechanisms are those that a listener may enable.
-var Mechanisms = []string{Plain, ScramSHA256, ScramSHA512}
+var Mechanisms = []string{Plain, ScramSHA256, ScramSHA512, OAuthBearer}
 
 // scram is one mechanism of SCRAM (RFC 5802, RFC 7677). Its number is Kafka's, as credentials have it.
 type scram struct {
@@ -147,13 +147,27 @@ type scramServer struct {
 	bare       string // the client's first message without what concerns channels
 	first      string // ours
 	nonce      string // our part of it
+
+	token    *image.DelegationTokenRecord // that user names; nil: it names a user
+	password Secret                       // of the token
 }
 
-// Finder finds the credential of a user.
-type Finder func(user string, mechanism int8) (*image.UserScramCredentialRecord, bool)
+// findUser finds what a user must prove.
+func (s *scramServer) findUser(k Known) error {
+	credential, ok := k.Image.ScramCredential(s.user, s.number)
+	if !ok {
+		return errors.New("there is no such user, or it has no password for this mechanism")
+	}
+	if credential.Iterations < IterationsMin {
+		return fmt.Errorf("the user's password is kept with %d iterations, fewer than %d: set it anew",
+			credential.Iterations, IterationsMin)
+	}
+	s.credential = credential
+	return nil
+}
 
 // begin takes the client's first message, and answers with salt and iterations.
-func (s *scramServer) begin(message []byte, nonce string, find Finder) ([]byte, error) {
+func (s *scramServer) begin(message []byte, nonce string, k Known) ([]byte, error) {
 	parts := strings.SplitN(string(message), ",", 3)
 	if len(parts) < 3 || parts[0] != "n" && parts[0] != "y" {
 		return nil, errors.New("the first message of SCRAM is not in order, or wants channel binding")
@@ -167,17 +181,15 @@ func (s *scramServer) begin(message []byte, nonce string, find Finder) ([]byte, 
 	if authorise, ok := strings.CutPrefix(parts[1], "a="); ok && unescaped(authorise) != s.user || parts[1] != "" && !ok {
 		return nil, errors.New("the client wants to act as another user")
 	}
-	if strings.Contains(s.bare, ",tokenauth=true") {
-		return nil, errors.New("delegation tokens are not served")
+	find := s.findUser
+	if strings.Contains(s.bare+",", ","+tokenAuth+",") {
+		find = s.findToken
 	}
-	credential, ok := find(s.user, s.number)
-	if !ok {
-		return nil, errors.New("there is no such user, or it has no password for this mechanism")
+	if err := find(k); err != nil {
+		return nil, err
 	}
-	if credential.Iterations < IterationsMin {
-		return nil, fmt.Errorf("the user's password is kept with %d iterations, fewer than %d: set it anew", credential.Iterations, IterationsMin)
-	}
-	s.credential, s.nonce = credential, nonce
+	credential := s.credential
+	s.nonce = nonce
 	s.first = "r=" + of[1] + nonce + ",s=" + base64.StdEncoding.EncodeToString(credential.Salt) + ",i=" + strconv.Itoa(int(credential.Iterations))
 	return []byte(s.first), nil
 }
@@ -200,6 +212,11 @@ func (s *scramServer) end(message []byte) ([]byte, error) {
 	if err != nil || len(proof) != s.size {
 		return nil, errors.New("the proof is not in order")
 	}
+	if s.token != nil {
+		if s.credential, err = NewCredential(s.user, s.name, s.password, s.credential.Salt, IterationsMin); err != nil {
+			return nil, err
+		}
+	}
 	signed := []string{s.bare, ",", s.first, ",", text[:at]}
 	clientKey := make([]byte, s.size)
 	subtle.XORBytes(clientKey, proof, s.hmac(s.credential.StoredKey, signed...))
@@ -217,9 +234,14 @@ type scramClient struct {
 	expected string // the server's proof
 }
 
-func (s *scramClient) begin(user, nonce string) []byte {
+// tokenAuth is Kafka's extension by which a client says that its name is that of a delegation token.
+const tokenAuth = "tokenauth=true"
+
+func (s *scramClient) begin(by *Credentials, nonce string) []byte {
 	s.nonce = nonce
-	s.bare = "n=" + escaped(user) + ",r=" + nonce
+	if s.bare = "n=" + escaped(by.User) + ",r=" + nonce; by.Delegated {
+		s.bare += "," + tokenAuth
+	}
 	return []byte("n,," + s.bare)
 }
 

@@ -78,7 +78,7 @@ func (s *Server) newConn(listener string, p place, fd int, nc net.Conn, user acc
 		Control: slices.Contains(s.cfg.Controllers, listener)}
 	by := s.cfg.Security[listener]
 	if by != nil && by.Logins != nil {
-		info.Logins, info.Random, info.Now = by.Logins, newRandom(), now
+		info.Logins, info.Random, info.Now, info.Wall = by.Logins, newRandom(), now, wall
 	}
 	c := &conn{by: by, s: s, id: id, place: p, name: listener, fd: fd, frames: frames,
 		in: wire.NewFrameReader(frames, s.cfg.FrameMax), machine: wire.NewConn(info), done: make(chan struct{}), interest: unix.EPOLLIN, users: 1}

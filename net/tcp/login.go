@@ -8,6 +8,7 @@ import (
 	"odradek/core/access"
 	"odradek/core/errcode"
 	"odradek/core/prng"
+	"odradek/core/record"
 )
 
 // loginMax is how long a client may take until it has logged in.
@@ -17,6 +18,8 @@ const loginMax = 30 * time.Second
 var began = time.Now()
 
 func now() int64 { return int64(time.Since(began)) }
+
+func wall() record.UnixMillis { return record.UnixMillis(time.Now().UnixMilli()) }
 
 func newRandom() prng.Source {
 	var seed [32]byte

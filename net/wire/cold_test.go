@@ -175,7 +175,11 @@ func adminRequests() []kmsg.Request {
 	voter.Listeners = []kmsg.AddRaftVoterRequestListener{{Name: "C", Host: "h", Port: 9093}, {}}
 	markers := kmsg.NewPtrWriteTxnMarkersRequest()
 	markers.Markers = []kmsg.WriteTxnMarkersRequestMarker{{ProducerID: 7, Committed: true, Topics: []kmsg.WriteTxnMarkersRequestMarkerTopic{{Topic: "a", Partitions: []int32{1, 2}}, {}}}, {}}
-	return append(transactionRequests(), describe, alter, step, grow, epochs, dirs, relocate, producers, resources, topics, first, elect, features, moves, gone, markers, move, quotas, voter, kmsg.NewPtrRemoveRaftVoterRequest())
+	tokens := []kmsg.Request{&kmsg.CreateDelegationTokenRequest{OwnerPrincipalName: kmsg.StringPtr("a"),
+		Renewers: []kmsg.CreateDelegationTokenRequestRenewer{{PrincipalType: "User", PrincipalName: "b"}, {}}},
+		&kmsg.RenewDelegationTokenRequest{HMAC: []byte("h")}, &kmsg.ExpireDelegationTokenRequest{HMAC: []byte("h")},
+		&kmsg.DescribeDelegationTokenRequest{Owners: []kmsg.DescribeDelegationTokenRequestOwner{{PrincipalName: "a"}}}}
+	return append(append(transactionRequests(), tokens...), describe, alter, step, grow, epochs, dirs, relocate, producers, resources, topics, first, elect, features, moves, gone, markers, move, quotas, voter, kmsg.NewPtrRemoveRaftVoterRequest())
 }
 
 func transactionRequests() []kmsg.Request {

@@ -10,6 +10,7 @@ import (
 
 	"odradek/core/access"
 	"odradek/core/api"
+	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/image"
@@ -36,24 +37,26 @@ type Info struct {
 	Address string // host:port at which the client reached us
 	Peer    string // host:port of the client
 
-	Logins *security.Logins // how the client must log in; nil: it is who Subject says
-	Random prng.Source      // of the nonces of logins
-	Now    func() int64     // nanoseconds; for logins that end
+	Logins *security.Logins         // how the client must log in; nil: it is who Subject says
+	Random prng.Source              // of the nonces of logins
+	Now    func() int64             // nanoseconds; for logins that end
+	Wall   func() record.UnixMillis // for delegation tokens
 }
 
 // Env is what a connection decides by, besides the bytes: the committed image, the time, and the functions that need them.
 type Env struct {
-	Image    *image.Image
-	Wall     record.UnixMillis
-	Prepare  Prepare
-	Light    Light                                             // nil: DecodeLight is Decode
-	Query    func(req *contract.Request) (kmsg.Response, bool) // true: answered by the image alone. Nil: never
-	Features func() Features                                   // nil: none
-	Rules    *access.Rules                                     // nil: everybody may do everything
-	Self     string                                            // number of this broker
-	Quotas   *quota.Table                                      // nil: nobody has one
-	Meter    Meter                                             // counts by them
-	Creates  bool                                              // Metadata makes topics that do not exist
+	Image      *image.Image
+	Wall       record.UnixMillis
+	Prepare    Prepare
+	Light      Light                                             // nil: DecodeLight is Decode
+	Query      func(req *contract.Request) (kmsg.Response, bool) // true: answered by the image alone. Nil: never
+	Features   func() Features                                   // nil: none
+	Rules      *access.Rules                                     // nil: everybody may do everything
+	Self       string                                            // number of this broker
+	Quotas     *quota.Table                                      // nil: nobody has one
+	Meter      Meter                                             // counts by them
+	Delegation *config.Delegation                                // nil: there are no delegation tokens
+	Creates    bool                                              // Metadata makes topics that do not exist
 }
 
 // Verdict is what became of a frame. Batches of its Produce alias the frame; it is 0 for frames in ordinary memory.
@@ -304,6 +307,10 @@ func (c *Conn) decodeCold(env *Env, f Frame, v *Verdict) error {
 
 // take judges a request other than Produce and Fetch, and answers it if the image can.
 func (c *Conn) take(env *Env, req *contract.Request, v *Verdict) error {
+	if access.BarredFromTokens(req.Key, &req.Subject) {
+		v.Request, v.slot.done, v.slot.reply.Body = req, true, access.Refuse(req.Body, errcode.TokenRequestNotAllowed)
+		return nil
+	}
 	v.Request, v.Submit = req, true
 	if env.Rules != nil {
 		if done, err := c.judge(env, req, v); done || err != nil {

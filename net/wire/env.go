@@ -29,9 +29,10 @@ func NewEnv(committed *query.View, prepare PrepareBatch, light PrepareLight) *En
 	current.Config = committed.Config.At(committed.Image)
 	view := &current
 	env := &Env{
-		Image:   view.Image,
-		Creates: view.Config.AutoCreateTopics,
-		Self:    strconv.Itoa(int(view.Self)),
+		Image:      view.Image,
+		Delegation: view.Config.Delegation,
+		Creates:    view.Config.AutoCreateTopics,
+		Self:       strconv.Itoa(int(view.Self)),
 		Query: func(r *contract.Request) (kmsg.Response, bool) {
 			return query.Answer(view, r.Body, r.Reached())
 		},

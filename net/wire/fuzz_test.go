@@ -30,6 +30,8 @@ var fuzzed = map[api.Key]func(*testing.F){
 	api.Vote:            FuzzVote, api.BeginQuorumEpoch: FuzzBeginQuorumEpoch, api.EndQuorumEpoch: FuzzEndQuorumEpoch, api.DescribeQuorum: FuzzDescribeQuorum,
 	api.AddPartitionsToTxn: FuzzAddPartitionsToTxn, api.AddOffsetsToTxn: FuzzAddOffsetsToTxn, api.EndTxn: FuzzEndTxn, api.TxnOffsetCommit: FuzzTxnOffsetCommit, api.DescribeTransactions: FuzzDescribeTransactions, api.ListTransactions: FuzzListTransactions,
 	api.AlterReassignments: FuzzAlterPartitionReassignments, api.AlterClientQuotas: FuzzAlterClientQuotas,
+	api.CreateDelegationToken: FuzzCreateDelegationToken, api.RenewDelegationToken: FuzzRenewDelegationToken,
+	api.ExpireDelegationToken: FuzzExpireDelegationToken, api.DescribeDelegationToken: FuzzDescribeDelegationToken,
 	api.AddRaftVoter: FuzzAddRaftVoter, api.RemoveRaftVoter: FuzzRemoveRaftVoter,
 	api.UpdateRaftVoter: FuzzUpdateRaftVoter, api.Envelope: FuzzEnvelope,
 	api.AlterPartition: FuzzAlterPartition, api.FetchSnapshot: FuzzFetchSnapshot, api.BrokerRegistration: FuzzBrokerRegistration,
@@ -42,6 +44,10 @@ func FuzzBeginQuorumEpoch(f *testing.F)            { fuzzCold(f, api.BeginQuorum
 func FuzzEndQuorumEpoch(f *testing.F)              { fuzzCold(f, api.EndQuorumEpoch) }
 func FuzzAlterPartitionReassignments(f *testing.F) { fuzzCold(f, api.AlterReassignments) }
 func FuzzAlterClientQuotas(f *testing.F)           { fuzzCold(f, api.AlterClientQuotas) }
+func FuzzCreateDelegationToken(f *testing.F)       { fuzzCold(f, api.CreateDelegationToken) }
+func FuzzRenewDelegationToken(f *testing.F)        { fuzzCold(f, api.RenewDelegationToken) }
+func FuzzExpireDelegationToken(f *testing.F)       { fuzzCold(f, api.ExpireDelegationToken) }
+func FuzzDescribeDelegationToken(f *testing.F)     { fuzzCold(f, api.DescribeDelegationToken) }
 func FuzzAddRaftVoter(f *testing.F)                { fuzzCold(f, api.AddRaftVoter) }
 func FuzzRemoveRaftVoter(f *testing.F)             { fuzzCold(f, api.RemoveRaftVoter) }
 func FuzzUpdateRaftVoter(f *testing.F)             { fuzzCold(f, api.UpdateRaftVoter) }

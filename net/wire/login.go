@@ -26,7 +26,8 @@ type login struct {
 	since     int64                            // when it last did
 	ends      int64                            // when it must have done so again; 0: never
 	looked    *image.Image                     // in which its credential was last seen
-	by        *image.UserScramCredentialRecord // that credential; nil: the login was by PLAIN
+	by        *image.UserScramCredentialRecord // that credential; nil: the login was not by a user of SCRAM
+	token     *image.DelegationTokenRecord     // with which it has logged in; nil: none
 }
 
 // ErrLogin is wrapped by the errors of clients that are not served since they have not logged in.
@@ -47,10 +48,18 @@ func (c *Conn) gate(env *Env, key api.Key) error {
 	case l.mechanism == "" || l.under != nil:
 		return ErrLogin
 	case l.ends != 0 && c.info.Now() > l.ends:
-		return fmt.Errorf("%w again within connections.max.reauth.ms", ErrLogin)
+		return fmt.Errorf("%w again within connections.max.reauth.ms, or before its token expired", ErrLogin)
+	case l.looked != env.Image && l.token != nil:
+		l.looked = env.Image
+		now, ok := env.Image.Token(l.token.TokenID)
+		if !ok {
+			return fmt.Errorf("%w: its delegation token has been ended", ErrLogin)
+		}
+		left := min(int64(security.Ends(now)-c.info.Wall()), sessionMostMs)
+		l.ends = min(l.ends, c.info.Now()+max(left, 0)*1_000_000)
 	case l.looked != env.Image && l.by != nil:
 		l.looked = env.Image
-		switch now, ok := env.credential(l.by.Name, l.by.Mechanism); {
+		switch now, ok := env.Image.ScramCredential(l.by.Name, l.by.Mechanism); {
 		case !ok:
 			return fmt.Errorf("%w: its user %q has been deleted", ErrLogin, l.by.Name)
 		case !bytes.Equal(now.StoredKey, l.by.StoredKey):
@@ -118,27 +127,40 @@ func (c *Conn) authenticate(env *Env, req *kmsg.SASLAuthenticateRequest) (*kmsg.
 		}
 		return resp, ""
 	}
-	answer, done, err := l.under.Next(req.SASLAuthBytes, c.nonce(), env.credential)
+	known := security.Known{Image: env.Image, Delegation: env.Delegation}
+	if known.Delegation != nil {
+		known.Wall = c.info.Wall()
+	}
+	answer, done, err := l.under.Next(req.SASLAuthBytes, c.nonce(), known)
 	if err == nil && done && l.mechanism != "" && l.under.User != c.subject.Principal.Name {
 		err = errors.New("it logs in again as another user")
 	}
 	if err != nil {
-		refuse(errcode.SaslAuthenticationFailed, security.Refusal(l.under.Mechanism))
+		refuse(errcode.SaslAuthenticationFailed, security.Refusal(l.under.Mechanism, err))
 		return resp, fmt.Sprintf("login refused: %v (user %.100q, %s)", err, l.under.User, l.under.Mechanism)
 	}
 	resp.SASLAuthBytes = answer
 	if done {
-		c.subject.Principal = access.Principal{Type: "User", Name: l.under.User}
-		l.mechanism, l.by, l.under, l.looked = l.under.Mechanism, l.under.Credential(), nil, env.Image
-		if ms := c.info.Logins.SessionMs(l.mechanism); ms > 0 {
-			l.since = c.info.Now()
-			l.ends = l.since + ms*1_000_000
-			resp.SessionLifetimeMillis = ms
-		}
+		resp.SessionLifetimeMillis = c.admit()
 	}
 	return resp, ""
 }
 
-func (env *Env) credential(user string, mechanism int8) (*image.UserScramCredentialRecord, bool) {
-	return env.Image.ScramCredential(user, mechanism)
+// sessionMostMs keeps the end of a session within 63 bits of nanoseconds.
+const sessionMostMs = 1 << 40
+
+// admit ends a login that has succeeded. It returns for how long that holds; 0: for good.
+func (c *Conn) admit() (sessionMs int64) {
+	l := &c.login
+	by := l.under
+	c.subject.Principal, c.subject.ByToken = access.Principal{Type: "User", Name: by.User}, by.Token() != nil
+	*l = login{mechanism: by.Mechanism, by: by.Credential(), token: by.Token()}
+	if sessionMs = c.info.Logins.SessionMs(l.mechanism); sessionMs == 0 || by.HoldsMs > 0 && by.HoldsMs < sessionMs {
+		sessionMs = by.HoldsMs
+	}
+	if sessionMs = min(sessionMs, sessionMostMs); sessionMs > 0 {
+		l.since = c.info.Now()
+		l.ends = l.since + sessionMs*1_000_000
+	}
+	return sessionMs
 }

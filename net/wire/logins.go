@@ -60,6 +60,9 @@ func (l *Logins) Next(answer kmsg.Response) (kmsg.Request, error) {
 	var b [18]byte
 	l.Random.Bytes(b[:])
 	ours, err := l.under.Next(message, base64.StdEncoding.EncodeToString(b[:]))
+	if errors.Is(err, security.ErrNoToken) {
+		return nil, err
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrRefused, err)
 	}

@@ -12,6 +12,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/security"
+	"odradek/net/oauth"
 	"odradek/net/secure"
 	"odradek/net/tcp"
 )
@@ -23,6 +24,7 @@ type guard struct {
 	own       map[string]*security.Credentials // with which this node logs in to others
 	alone     *security.Credentials            // aloneLogin
 	rights    *access.Settings                 // nil: everybody may do everything
+	issuers   []*oauth.Keys                    // of the listeners that take tokens
 	warned    sync.Map                         // listener → days ahead of which its owner was told last
 	visitors  visitors
 }
@@ -42,6 +44,9 @@ func (g *guard) read(cfg *config.Node, entries []config.Entry, log *slog.Logger)
 	for _, l := range listeners {
 		by := &tcp.Security{Names: l.TLS.Names, Logins: l.Logins, RefusedAfter: time.Duration(cfg.RefusedLoginMs) * time.Millisecond}
 		g.own[l.Name] = l.Own
+		if err := g.readProviders(l); err != nil {
+			return fmt.Errorf("listener %s: %w", l.Name, err)
+		}
 		if l.Protocol.TLS() {
 			if by.TLS, err = secure.Read(&l.TLS); err != nil {
 				return fmt.Errorf("listener %s: %w", l.Name, err)
@@ -55,6 +60,19 @@ func (g *guard) read(cfg *config.Node, entries []config.Entry, log *slog.Logger)
 	return g.knowsItself(cfg)
 }
 
+// readProviders sees to the tokens that a listener takes, and to those that this node shows at others'.
+// No provider is asked yet: a node starts without.
+func (g *guard) readProviders(l *security.Listener) error {
+	if l.Logins != nil && l.Logins.Issuer != nil {
+		keys, err := oauth.NewKeys(l.Logins.Issuer, g.log.With("listener", l.Name))
+		if err != nil {
+			return err
+		}
+		l.Logins.Verify, g.issuers = keys.Verify, append(g.issuers, keys)
+	}
+	return oauth.Equip(l.Own)
+}
+
 // listenerOf is the listener of other nodes that a lane goes to.
 func listenerOf(cfg *config.Node, lane contract.Lane) string {
 	if lane < contract.LaneVerify {
@@ -65,18 +83,21 @@ func listenerOf(cfg *config.Node, lane contract.Lane) string {
 
 // dialer returns what connects a lane to another node: as the listener of this node is protected that has the same name.
 func (g *guard) dialer(cfg *config.Node, lane contract.Lane) func(ctx context.Context, addr string) (net.Conn, error) {
-	by := g.listeners[listenerOf(cfg, lane)]
-	if by == nil || by.TLS == nil {
-		return nil
+	name, dial := listenerOf(cfg, lane), tcp.Dial
+	if by := g.listeners[name]; by != nil && by.TLS != nil {
+		dial = func(ctx context.Context, addr string) (net.Conn, error) { return by.TLS.Dial(ctx, addr, tcp.Dial) }
 	}
-	return func(ctx context.Context, addr string) (net.Conn, error) { return by.TLS.Dial(ctx, addr, tcp.Dial) }
+	return oauth.Before(g.own[name], dial)
 }
 
 // renewEvery is how often files of certificates are looked at. Who swaps a symbolic link, as Kubernetes does, is seen by that too.
 const renewEvery = 30 * time.Second
 
-// watch reads certificates anew when their files change.
+// watch reads certificates anew when their files change, and keeps the keys of identity providers current.
 func (g *guard) watch(ctx context.Context) {
+	for _, keys := range g.issuers {
+		go keys.Run(ctx)
+	}
 	tick := time.NewTicker(renewEvery)
 	defer tick.Stop()
 	for {

@@ -18,6 +18,8 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/prng"
 	"odradek/core/security"
+	"odradek/net/oauth"
+	"odradek/net/tcp"
 	"odradek/net/wire"
 )
 
@@ -53,7 +55,7 @@ type link struct {
 func (c *Client) connect(ctx context.Context, address string) (*link, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	conn, err := oauth.Before(c.Login, tcp.Dial)(ctx, address)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", address, plainly(err))
 	}

@@ -12,6 +12,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/properties"
 	"odradek/core/security"
+	"odradek/net/oauth"
 	"odradek/net/secure"
 )
 
@@ -27,11 +28,12 @@ type Settings struct {
 const fileMax = 4 << 20
 
 // clientKeys are those that count here. librdkafka has other names for some.
-var clientKeys = []string{"sasl.jaas.config", "sasl.mechanism", "sasl.password", "sasl.username", "security.protocol",
+var clientKeys = append([]string{"sasl.jaas.config", "sasl.mechanism", "sasl.password", "sasl.username",
+	"security.protocol",
 	"ssl.cipher.suites", "ssl.enabled.protocols", "ssl.endpoint.identification.algorithm", "ssl.key.password",
 	"ssl.keystore.certificate.chain", "ssl.keystore.key", "ssl.keystore.location", "ssl.keystore.password",
 	"ssl.keystore.type", "ssl.truststore.certificates", "ssl.truststore.location", "ssl.truststore.password",
-	"ssl.truststore.type"}
+	"ssl.truststore.type"}, security.ProviderKeys...)
 
 var rdkafkas = map[string]string{"sasl.mechanisms": "sasl.mechanism", "ssl.ca.location": "ssl.truststore.location",
 	"ssl.ca.pem": "ssl.truststore.certificates", "ssl.certificate.pem": "ssl.keystore.certificate.chain",
@@ -122,40 +124,23 @@ func (s *Settings) read(given map[string]string) error {
 
 // login reads as whom the client logs in.
 func (c *Client) login(get security.Lookup, passwordFile string) error {
-	mechanism, _ := get("sasl.mechanism")
-	by := &security.Credentials{Mechanism: strings.ToUpper(mechanism)}
-	if text, ok := get("sasl.jaas.config"); ok {
-		modules, err := security.ParseJaas(text)
-		if err != nil {
-			return fmt.Errorf("sasl.jaas.config: %w", err)
-		}
-		if len(modules) != 1 {
-			return fmt.Errorf("sasl.jaas.config has %d login modules: leave the one that is meant", len(modules))
-		}
-		by.User, by.Password = string(modules[0].Get("username")), modules[0].Get("password")
-	}
-	if user, ok := get("sasl.username"); ok {
-		by.User = user
-	}
-	if password, ok := get("sasl.password"); ok {
-		by.Password = security.Secret(password)
+	by, err := security.ReadCredentials(get)
+	if err != nil {
+		return err
 	}
 	if passwordFile != "" {
 		text, err := readText(passwordFile)
 		if err != nil {
 			return fmt.Errorf("--password-file: %w", err)
 		}
-		by.Password = security.Secret(strings.TrimRight(text, "\r\n"))
+		by.Tell(security.Secret(strings.TrimRight(text, "\r\n")))
 	}
-	if err := by.Check(); err != nil {
-		return fmt.Errorf("sasl.…: %w", err)
-	}
-	if by.Password == "" {
+	if by.Missing() {
 		return fmt.Errorf("%s has no password: set sasl.password in the file of --config, or name a file that holds it "+
 			"alone (--password-file)", by.User)
 	}
 	c.Login = by
-	return nil
+	return oauth.Equip(by)
 }
 
 // readText reads a file in the encodings that editors write.

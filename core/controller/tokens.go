@@ -1,0 +1,150 @@
+package controller
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/access"
+	"odradek/core/errcode"
+	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/core/security"
+)
+
+// Bounds of delegation tokens: every node keeps them all in memory, and everybody may make some.
+const (
+	tokensMost    = 100_000
+	renewersMost  = 100
+	principalMost = 1024 // bytes
+)
+
+// TokenIndex finds delegation tokens by their HMAC, which no record has. It is the active
+// controller's, who makes all new ones. The zero value is ready.
+type TokenIndex struct{ ids map[string]string }
+
+func (s *State) tokenIDs(img *image.Image) map[string]string {
+	if s.Tokens.ids == nil {
+		s.Tokens.ids = map[string]string{}
+		for t := range img.Tokens() {
+			s.Tokens.ids[string(s.Config.Delegation.HMAC(t.TokenID))] = t.TokenID
+		}
+	}
+	return s.Tokens.ids
+}
+
+// CreateDelegationToken makes a token. The connection has seen to it that the asker may.
+func (s *State) CreateDelegationToken(img *image.Image,
+	req *kmsg.CreateDelegationTokenRequest) ([]image.Record, *kmsg.CreateDelegationTokenResponse) {
+	resp := req.ResponseKind().(*kmsg.CreateDelegationTokenResponse)
+	asker, owner, d := s.Asker.Principal, access.TokenOwner(req, &s.Asker), s.Config.Delegation
+	resp.PrincipalType, resp.PrincipalName = owner.Type, owner.Name
+	resp.TokenRequesterPrincipalType, resp.TokenRequesterPrincipalName = asker.Type, asker.Name
+	t := &image.DelegationTokenRecord{Owner: owner.String(), Requester: asker.String(), IssueTimestamp: s.Wall}
+	named := []access.Principal{owner}
+	for _, r := range req.Renewers {
+		named = append(named, access.Principal{Type: r.PrincipalType, Name: r.PrincipalName})
+		t.Renewers = append(t.Renewers, named[len(named)-1].String())
+	}
+	code := errcode.None
+	switch {
+	case slices.ContainsFunc(named, func(p access.Principal) bool { return p.Type != "User" }):
+		code = errcode.InvalidPrincipalType
+	case d == nil:
+		code = errcode.TokenAuthDisabled
+	case img.Feature(image.MetadataVersion) < tokensSince:
+		code = errcode.UnsupportedVersion
+	case len(t.Renewers) > renewersMost || len(s.tokenIDs(img)) >= tokensMost ||
+		slices.ContainsFunc(named, func(p access.Principal) bool { return len(p.Name) > principalMost }):
+		code = errcode.PolicyViolation
+	}
+	if resp.ErrorCode = int16(code); code != errcode.None {
+		return nil, resp
+	}
+	t.TokenID, t.MaxTimestamp = s.NewID().String(), s.after(req.MaxLifetimeMillis, d.LifetimeMs)
+	t.ExpirationTimestamp = min(t.MaxTimestamp, s.after(0, d.ExpiryMs))
+	resp.TokenID, resp.HMAC = t.TokenID, d.HMAC(t.TokenID)
+	resp.IssueTimestamp, resp.ExpiryTimestamp = int64(t.IssueTimestamp), int64(t.ExpirationTimestamp)
+	resp.MaxTimestamp = int64(t.MaxTimestamp)
+	s.tokenIDs(img)[string(resp.HMAC)] = t.TokenID
+	return []image.Record{t}, resp
+}
+
+// tokensSince is the metadata.version that has their records: 3.6-IV2.
+const tokensSince = 14
+
+// after is the time after what was asked for, or after the most if nothing or more was.
+func (s *State) after(askedMs, mostMs int64) record.UnixMillis {
+	if askedMs > 0 {
+		mostMs = min(askedMs, mostMs)
+	}
+	return s.Wall + record.UnixMillis(mostMs)
+}
+
+// ownToken finds a token that the asker may renew and end.
+func (s *State) ownToken(img *image.Image, hmac []byte) (*image.DelegationTokenRecord, errcode.Code) {
+	if s.Config.Delegation == nil {
+		return nil, errcode.TokenAuthDisabled
+	}
+	t, ok := img.Token(s.tokenIDs(img)[string(hmac)])
+	switch asker := s.Asker.Principal.String(); {
+	case !ok:
+		return nil, errcode.TokenNotFound
+	case t.Owner != asker && !slices.Contains(t.Renewers, asker):
+		return nil, errcode.TokenOwnerMismatch
+	}
+	return t, errcode.None
+}
+
+// lastUntil has a token that has not expired last until a time, or as long as it can.
+func (s *State) lastUntil(t *image.DelegationTokenRecord, until record.UnixMillis) ([]image.Record, int16, int64) {
+	if security.Ends(t) < s.Wall {
+		return nil, int16(errcode.TokenExpired), 0
+	}
+	next := *t
+	if next.ExpirationTimestamp = min(until, t.MaxTimestamp); next.ExpirationTimestamp == t.ExpirationTimestamp {
+		return nil, 0, int64(t.ExpirationTimestamp)
+	}
+	return []image.Record{&next}, 0, int64(next.ExpirationTimestamp)
+}
+
+// RenewDelegationToken has a token last for another period.
+func (s *State) RenewDelegationToken(img *image.Image,
+	req *kmsg.RenewDelegationTokenRequest) (records []image.Record, resp *kmsg.RenewDelegationTokenResponse) {
+	resp = req.ResponseKind().(*kmsg.RenewDelegationTokenResponse)
+	t, code := s.ownToken(img, req.HMAC)
+	if resp.ErrorCode = int16(code); code == errcode.None {
+		records, resp.ErrorCode, resp.ExpiryTimestamp = s.lastUntil(t,
+			s.after(req.RenewTimeMillis, s.Config.Delegation.ExpiryMs))
+	}
+	return records, resp
+}
+
+// ExpireDelegationToken ends a token after a time; at once, if that is negative.
+func (s *State) ExpireDelegationToken(img *image.Image,
+	req *kmsg.ExpireDelegationTokenRequest) (records []image.Record, resp *kmsg.ExpireDelegationTokenResponse) {
+	resp = req.ResponseKind().(*kmsg.ExpireDelegationTokenResponse)
+	t, code := s.ownToken(img, req.HMAC)
+	switch resp.ErrorCode = int16(code); {
+	case code != errcode.None:
+	case req.ExpiryPeriodMillis < 0:
+		delete(s.Tokens.ids, string(req.HMAC))
+		records, resp.ExpiryTimestamp = []image.Record{&image.RemoveDelegationTokenRecord{TokenID: t.TokenID}}, int64(s.Wall)
+	default:
+		left := int64(t.MaxTimestamp - s.Wall)
+		records, resp.ErrorCode, resp.ExpiryTimestamp = s.lastUntil(t,
+			s.Wall+record.UnixMillis(min(req.ExpiryPeriodMillis, left)))
+	}
+	return records, resp
+}
+
+// ExpiredTokens returns the records that remove tokens which have expired, as many as one batch holds.
+func (s *State) ExpiredTokens(img *image.Image) (records []image.Record) {
+	for t := range img.Tokens() {
+		if security.Ends(t) < s.Wall && len(records) < MaxRecords {
+			records = append(records, &image.RemoveDelegationTokenRecord{TokenID: t.TokenID})
+			delete(s.Tokens.ids, string(s.Config.Delegation.HMAC(t.TokenID)))
+		}
+	}
+	return records
+}

@@ -1,0 +1,57 @@
+package security
+
+import (
+	"fmt"
+	"strings"
+)
+
+// ReadCredentials reads as whom a client logs in, by the keys of Java's clients and of librdkafka. Its
+// password, or its secret at a provider, may be missing: see Missing.
+func ReadCredentials(get Lookup) (*Credentials, error) {
+	c := &Credentials{Mechanism: strings.ToUpper(get.text("sasl.mechanism", ""))}
+	m := &Module{}
+	if text, ok := get(allModules); ok {
+		modules, err := ParseJaas(text)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", allModules, err)
+		}
+		if len(modules) != 1 {
+			return nil, fmt.Errorf("%s has %d login modules: leave the one that is meant", allModules, len(modules))
+		}
+		m = &modules[0]
+	}
+	c.User, c.Password = string(m.Get("username")), m.Get("password")
+	c.Delegated = strings.EqualFold(string(m.Get("tokenauth")), "true")
+	if user, ok := get("sasl.username"); ok {
+		c.User = user
+	}
+	if password, ok := get("sasl.password"); ok {
+		c.Password = Secret(password)
+	}
+	if c.Mechanism == OAuthBearer {
+		var err error
+		if c.Provider, err = ReadProvider(get, m); err != nil {
+			return nil, err
+		}
+		c.User = c.Provider.ClientID
+	}
+	if err := c.Check(); err != nil {
+		return nil, fmt.Errorf("sasl.…: %w", err)
+	}
+	return c, nil
+}
+
+// Missing reports whether the password, or the secret at a provider, is yet to be told.
+func (c *Credentials) Missing() bool {
+	if c.Provider != nil {
+		return c.Provider.Secret == "" && !c.Provider.FromFile()
+	}
+	return c.Password == ""
+}
+
+// Tell gives it.
+func (c *Credentials) Tell(password Secret) {
+	if c.Password = password; c.Provider != nil {
+		c.Provider.Secret = password
+	}
+}

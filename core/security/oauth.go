@@ -1,0 +1,246 @@
+package security
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+
+	"odradek/core/config"
+)
+
+// OAuthBearer is the mechanism by which a client shows a token of an identity provider (RFC 7628).
+const OAuthBearer = "OAUTHBEARER"
+
+// TokenMax bounds a token. Those that list a person's groups have a few kilobytes.
+const TokenMax = 64 << 10
+
+// Issuer says whose tokens a listener takes.
+type Issuer struct {
+	KeysURL   string   // sasl.oauthbearer.jwks.endpoint.url
+	Name      string   // that tokens must name; empty: any
+	Audiences []string // one of which they must name; none: they must name none
+	UserClaim string
+	SkewMs    int64
+	RefreshMs int64 // of the keys
+	Endpoint
+}
+
+// Endpoint says how an identity provider is asked.
+type Endpoint struct {
+	TLS                     TLS
+	BackoffMs, BackoffMaxMs int64
+	TimeoutMs               int64
+}
+
+// Verifier looks at a token. It returns whose it is, and for how long it holds. An error says why it
+// does not, in words that its bearer may hear.
+type Verifier func(token Secret) (user string, holdsMs int64, err error)
+
+// Provider says where a client gets its tokens: by the client credentials grant, or from a file.
+type Provider struct {
+	URL      string // sasl.oauthbearer.token.endpoint.url
+	ClientID string
+	Secret   Secret
+	Scope    string
+	Endpoint
+}
+
+// Tokens gives a client's token. It does not wait.
+type Tokens interface{ Token() (Secret, error) }
+
+// ErrNoToken is wrapped by the error of a login that has no token to show. The next one may have.
+var ErrNoToken = errors.New("the client has no token")
+
+const oauthKeys = "sasl.oauthbearer."
+
+// numbers reads whole numbers into their places, which hold their defaults.
+func (l Lookup) numbers(keys []string, into ...*int64) error {
+	for i, key := range keys {
+		if text := l.text(key, ""); text != "" {
+			n, err := strconv.ParseInt(text, 10, 64)
+			if err != nil || n < 0 || n > 1<<40 {
+				return wrong(key, "%s must be a whole number that is not negative, not %q", key, text)
+			}
+			*into[i] = n
+		}
+	}
+	return nil
+}
+
+// readEndpoint reads how a provider is asked. As in Kafka, whom to trust there stands among the
+// options of the login module: ssl.truststore.location and its like.
+func readEndpoint(get Lookup, backoff string, m *Module) (e Endpoint, err error) {
+	e = Endpoint{BackoffMs: 100, BackoffMaxMs: 10_000, TimeoutMs: 10_000}
+	if err := get.numbers([]string{backoff + ".ms", backoff + ".max.ms", "sasl.login.read.timeout.ms"},
+		&e.BackoffMs, &e.BackoffMaxMs, &e.TimeoutMs); err != nil {
+		return e, err
+	}
+	e.TLS, err = ReadTLS(func(key string) (string, bool) {
+		if key == "ssl.truststore.location" && m.Get(key) == "" {
+			return get("https.ca.location") // librdkafka's
+		}
+		return string(m.Get(key)), m.Get(key) != ""
+	})
+	return e, err
+}
+
+// readURL reads where a provider is.
+func (l Lookup) readURL(key, what string) (string, error) {
+	url := strings.Trim(l.text(key, ""), `"'`)
+	scheme, _, _ := strings.Cut(url, ":")
+	if !slices.Contains([]string{"https", "http", "file"}, strings.ToLower(scheme)) {
+		return "", wrong(key, "%s needs %s: %s, as https://… or file:/…", OAuthBearer, key, what)
+	}
+	return url, nil
+}
+
+// kafkasHandlers are the classes of Kafka's whose work is done here. Another one may ask more of a
+// token, and to pass over it would let in whom it keeps out.
+var kafkasHandlers = []string{"OAuthBearerValidatorCallbackHandler", "OAuthBearerLoginCallbackHandler",
+	"DefaultJwtValidator", "BrokerJwtValidator", "ClientJwtValidator", "DefaultJwtRetriever",
+	"ClientCredentialsJwtRetriever", "FileJwtRetriever"}
+
+func (l Lookup) checkHandlers(keys ...string) error {
+	for _, key := range keys {
+		class := l.text(key, "")
+		if class != "" && (!strings.HasPrefix(class, "org.apache.kafka.") ||
+			!slices.Contains(kafkasHandlers, class[strings.LastIndexByte(class, '.')+1:])) {
+			return wrong(key, "%s names %s, which cannot be run here: leave it out; tokens are got by client "+
+				"credentials or from a file, and checked by the keys of their issuer", key, config.Legible(class))
+		}
+	}
+	return nil
+}
+
+// ofOAuth returns the values for the mechanism: oauthbearer.KEY of a listener comes before KEY.
+func ofOAuth(get Lookup) Lookup {
+	return func(key string) (string, bool) {
+		if value, ok := get("oauthbearer." + key); ok {
+			return value, true
+		}
+		return get(key)
+	}
+}
+
+// readIssuer reads whose tokens a listener takes.
+func (l *Listener) readIssuer(get Lookup) (*Issuer, error) {
+	m, _, err := l.module(OAuthBearer, get)
+	if err != nil {
+		return nil, err
+	}
+	get = ofOAuth(get)
+	if err := get.checkHandlers("sasl.server.callback.handler.class", oauthKeys+"jwt.validator.class"); err != nil {
+		return nil, err
+	}
+	i := &Issuer{Name: get.text(oauthKeys+"expected.issuer", ""), RefreshMs: 3_600_000,
+		UserClaim: cmp.Or(get.text(oauthKeys+"sub.claim.name", ""), "sub")}
+	i.KeysURL, err = get.readURL(oauthKeys+"jwks.endpoint.url", "tokens without a signature are not taken, so say "+
+		"where the provider's keys are")
+	if err != nil {
+		return nil, err
+	}
+	for name := range strings.SplitSeq(get.text(oauthKeys+"expected.audience", ""), ",") {
+		if name = strings.TrimSpace(name); name != "" {
+			i.Audiences = append(i.Audiences, name)
+		}
+	}
+	if i.Audiences == nil {
+		l.note(oauthKeys+"expected.audience", "it is empty: every token that names an audience is refused, and "+
+			"others are taken whatever they were meant for")
+	}
+	if i.Name == "" {
+		l.note(oauthKeys+"expected.issuer", "it is empty: where tenants of a provider share its keys, all of them get in")
+	}
+	skew := int64(30)
+	if err := get.numbers([]string{oauthKeys + "clock.skew.seconds", oauthKeys + "jwks.endpoint.refresh.ms"},
+		&skew, &i.RefreshMs); err != nil {
+		return nil, err
+	}
+	i.SkewMs = min(skew, 1<<30) * 1000
+	i.Endpoint, err = readEndpoint(get, oauthKeys+"jwks.endpoint.retry.backoff", cmp.Or(m, &Module{}))
+	return i, err
+}
+
+// ProviderKeys are the keys of a client that ReadProvider reads, as Java and librdkafka have them.
+var ProviderKeys = []string{"https.ca.location", "sasl.login.callback.handler.class", "sasl.login.read.timeout.ms",
+	"sasl.login.retry.backoff.max.ms", "sasl.login.retry.backoff.ms", oauthKeys + "client.credentials.client.id",
+	oauthKeys + "client.credentials.client.secret", oauthKeys + "client.id", oauthKeys + "client.secret",
+	oauthKeys + "jwt.retriever.class", oauthKeys + "method", oauthKeys + "scope", oauthKeys + "token.endpoint.url"}
+
+// ReadProvider reads where a client gets its tokens. m is its login module, and may be nil. The
+// secret may be missing: it can be asked for.
+func ReadProvider(get Lookup, m *Module) (*Provider, error) {
+	m = cmp.Or(m, &Module{})
+	if err := get.checkHandlers("sasl.login.callback.handler.class", oauthKeys+"jwt.retriever.class"); err != nil {
+		return nil, err
+	}
+	first := func(option string, keys ...string) Secret {
+		for _, key := range keys {
+			if value := get.secret(oauthKeys + key); value != "" {
+				return value
+			}
+		}
+		return m.Get(option)
+	}
+	p := &Provider{ClientID: string(first("clientId", "client.credentials.client.id", "client.id")),
+		Secret: first("clientSecret", "client.credentials.client.secret", "client.secret"),
+		Scope:  string(first("scope", "scope"))}
+	var err error
+	if p.URL, err = get.readURL(oauthKeys+"token.endpoint.url", "where tokens are got"); err != nil {
+		return nil, err
+	}
+	if key := oauthKeys + "client.credentials.client.id"; p.ClientID == "" && !p.FromFile() {
+		return nil, wrong(key, "%s needs %s and its client.secret: who asks the provider", OAuthBearer, key)
+	}
+	p.Endpoint, err = readEndpoint(get, "sasl.login.retry.backoff", m)
+	return p, err
+}
+
+// FromFile reports whether somebody else puts the token into a file.
+func (p *Provider) FromFile() bool { return strings.HasPrefix(strings.ToLower(p.URL), "file:") }
+
+// bearer takes a client's only message: n,[a=USER],^Aauth=Bearer TOKEN^A[KEY=VALUE^A]…^A
+func (l *Login) bearer(message []byte) (err error) {
+	head, rest, _ := strings.Cut(string(message), "\x01")
+	as, header := strings.CutPrefix(head, "n,")
+	as, comma := strings.CutSuffix(as, ",")
+	pairs, ends := strings.CutSuffix(rest, "\x01\x01")
+	var token string
+	for pair := range strings.SplitSeq(pairs, "\x01") {
+		if value, ok := strings.CutPrefix(pair, "auth="); ok {
+			scheme, after, _ := strings.Cut(value, " ")
+			if token = ""; strings.EqualFold(scheme, "bearer") {
+				token = strings.TrimLeft(after, " ")
+			}
+		}
+	}
+	switch {
+	case !header || !comma || !ends || token == "" || as != "" && !strings.HasPrefix(as, "a="):
+		return errors.New("the message of OAUTHBEARER is not in order")
+	case len(token) > TokenMax:
+		return errors.New("the token has more than " + strconv.Itoa(TokenMax) + " bytes")
+	case l.by.Verify == nil:
+		return errors.New("nobody looks at tokens here")
+	}
+	if l.User, l.HoldsMs, err = l.by.Verify(Secret(token)); err != nil {
+		return err
+	}
+	if as != "" && unescaped(as[len("a="):]) != l.User {
+		return errors.New("the client wants to act as another user")
+	}
+	return nil
+}
+
+// showToken is the client's message.
+func (c *Credentials) showToken() ([]byte, error) {
+	if c.Tokens == nil {
+		return nil, ErrNoToken
+	}
+	token, err := c.Tokens.Token()
+	if err != nil {
+		return nil, errors.Join(ErrNoToken, err)
+	}
+	return []byte("n,,\x01auth=Bearer " + string(token) + "\x01\x01"), nil
+}

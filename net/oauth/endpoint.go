@@ -1,0 +1,79 @@
+// Package oauth speaks to identity providers: it checks their tokens for a listener, and gets tokens
+// for a client. No error and no line of the log repeats a token or a secret.
+package oauth
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"time"
+
+	"odradek/core/properties"
+	"odradek/core/security"
+	"odradek/net/secure"
+)
+
+// answerMax bounds what a provider says, and a file that stands for it.
+const answerMax = 1 << 20
+
+// Client returns what asks a provider. It follows no redirect, which would take a secret elsewhere.
+func Client(e *security.Endpoint) (*http.Client, error) {
+	certificates, err := secure.Read(&e.TLS)
+	if err != nil {
+		return nil, err
+	}
+	return &http.Client{Timeout: milliseconds(cmp.Or(e.TimeoutMs, 10_000)),
+		Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: certificates.Client(""),
+			DisableKeepAlives: true},
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}, nil
+}
+
+func milliseconds(n int64) time.Duration { return time.Duration(n) * time.Millisecond }
+
+// backoff is the pause after so many failures in a row.
+func backoff(e *security.Endpoint, failures int) time.Duration {
+	return milliseconds(min(max(e.BackoffMs, 10)<<min(failures-1, 20), max(cmp.Or(e.BackoffMaxMs, 10_000), 10)))
+}
+
+// parse reads an address.
+func parse(key, address string) (*url.URL, error) {
+	u, err := url.Parse(address)
+	if err != nil || u.Scheme != "file" && u.Host == "" {
+		return nil, fmt.Errorf("%s is no address: want https://HOST/PATH or file:/PATH", key)
+	}
+	return u, nil
+}
+
+// readFile reads the text that a file: address names.
+func readFile(u *url.URL) (string, error) {
+	file, err := os.Open(cmp.Or(u.Path, u.Opaque))
+	if err != nil {
+		return "", err
+	}
+	defer file.Close()
+	content, err := readAll(file)
+	if err != nil {
+		return "", err
+	}
+	return properties.Decode(content)
+}
+
+func readAll(r io.Reader) ([]byte, error) {
+	content, err := io.ReadAll(io.LimitReader(r, answerMax+1))
+	if len(content) > answerMax {
+		return nil, fmt.Errorf("it has more than %d bytes", answerMax)
+	}
+	return content, err
+}
+
+// plainly leaves the address out of an error: who tells it has that, without its password.
+func plainly(err error) error {
+	if of := (*url.Error)(nil); errors.As(err, &of) {
+		return of.Err
+	}
+	return err
+}

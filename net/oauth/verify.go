@@ -1,0 +1,112 @@
+package oauth
+
+import (
+	"crypto/rsa"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/go-jose/go-jose/v4"
+	"github.com/go-jose/go-jose/v4/jwt"
+
+	"odradek/core/access"
+	"odradek/core/security"
+)
+
+// algorithms are those with a public key. With a shared one, whoever checks tokens can make them.
+var algorithms = []jose.SignatureAlgorithm{jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512,
+	jose.ES256, jose.ES384, jose.ES512, jose.EdDSA}
+
+const (
+	userMax    = 1024 // bytes of a name
+	rsaBitsMin = 2048
+)
+
+// Verify is the security.Verifier of the issuer's tokens. It may wait some seconds for keys.
+func (k *Keys) Verify(token security.Secret) (user string, holdsMs int64, err error) {
+	var std jwt.Claims
+	var all map[string]any
+	if err := k.open(token, &std, &all); err != nil {
+		return "", 0, err
+	}
+	now, skew := time.Now(), milliseconds(k.of.SkewMs)
+	if err := k.check(&std, now, skew); err != nil {
+		return "", 0, err
+	}
+	user, _ = all[k.of.UserClaim].(string)
+	switch user = strings.TrimSpace(user); {
+	case user == "":
+		return "", 0, fmt.Errorf("the token names nobody in its claim %q (sasl.oauthbearer.sub.claim.name)", k.of.UserClaim)
+	case len(user) > userMax || strings.ContainsFunc(user, unicode.IsControl) || user == access.Anonymous().Name:
+		return "", 0, fmt.Errorf("the token's claim %q is no name of a user", k.of.UserClaim)
+	}
+	holds := std.Expiry.Time().Sub(now)
+	if holds < time.Second { // by the issuer's clock it may hold on
+		holds += skew
+	}
+	return user, max(holds.Milliseconds(), 1), nil
+}
+
+// open looks at the signature, and then reads the claims.
+func (k *Keys) open(token security.Secret, claims ...any) error {
+	parsed, err := jwt.ParseSigned(string(token), algorithms)
+	if other := (*jose.ErrUnexpectedSignatureAlgorithm)(nil); errors.As(err, &other) {
+		return errors.New("the token is not signed with a public key: its alg is none of RS, PS, ES and EdDSA")
+	}
+	if err != nil {
+		return errors.New("the token is no signed JSON Web Token")
+	}
+	header := parsed.Headers[0]
+	if header.KeyID == "" {
+		return errors.New("the token does not say which key has signed it (kid)")
+	}
+	for _, fresh := range []bool{false, true} { // the issuer may have a new key
+		keys, known := k.find(header.KeyID, fresh)
+		for _, key := range keys {
+			if of, ok := key.Key.(*rsa.PublicKey); ok && of.N.BitLen() < rsaBitsMin ||
+				key.Algorithm != "" && key.Algorithm != header.Algorithm || parsed.Claims(key.Key) != nil {
+				continue
+			}
+			if parsed.UnsafeClaimsWithoutVerification(claims...) != nil { // it was verified just now
+				return errors.New("a claim of the token is not of its type")
+			}
+			return nil
+		}
+		switch {
+		case !known:
+			err = errors.New("the node has not got the identity provider's keys yet: its log says why")
+		case keys == nil:
+			err = errors.New("the token is signed by a key that the identity provider does not list")
+		default:
+			err = errors.New("the token's signature is wrong, or its key is not fit for it")
+		}
+	}
+	return err
+}
+
+// check looks at who has issued a token, for whom, and for when.
+func (k *Keys) check(c *jwt.Claims, now time.Time, skew time.Duration) error {
+	const clocks = ": are the clocks right? (sasl.oauthbearer.clock.skew.seconds)"
+	switch {
+	case c.Expiry == nil || c.IssuedAt == nil:
+		return errors.New("the token does not say when it was issued, or when it expires (iat, exp)")
+	case len(k.of.Audiences) == 0 && len(c.Audience) > 0:
+		return errors.New("the token names an audience, and the node expects none (sasl.oauthbearer.expected.audience)")
+	}
+	err := c.ValidateWithLeeway(jwt.Expected{Issuer: k.of.Name, AnyAudience: k.of.Audiences, Time: now}, skew)
+	switch {
+	case errors.Is(err, jwt.ErrInvalidIssuer):
+		return errors.New("the token is of another issuer (sasl.oauthbearer.expected.issuer)")
+	case errors.Is(err, jwt.ErrInvalidAudience):
+		return errors.New("the token is for another audience (sasl.oauthbearer.expected.audience)")
+	case errors.Is(err, jwt.ErrExpired):
+		return fmt.Errorf("the token has expired %v ago", now.Sub(c.Expiry.Time()).Round(time.Second))
+	case errors.Is(err, jwt.ErrNotValidYet):
+		return errors.New("the token does not hold yet" + clocks)
+	case errors.Is(err, jwt.ErrIssuedInTheFuture):
+		return errors.New("the token was issued in the future" + clocks)
+	}
+	return err
+}
