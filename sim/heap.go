@@ -55,6 +55,8 @@ const (
 	evDeposed                   // a leader stays cut off, or comes back
 	evVoters                    // who: an operator of the voters; n: what for
 	evSwap                      // life: the next step of a compacted file to its place
+	evHandover                  // life: the next step of a copy that takes over from its log
+	evCutShort                  // life: the process ends between two of them
 )
 
 // event is one entry of the heap.
