@@ -361,6 +361,8 @@ func leastVersion(body kmsg.Request) int16 {
 		}
 	case *kmsg.FetchSnapshotRequest:
 		return 0
+	case *kmsg.BrokerHeartbeatRequest:
+		return 1 // who does not take version 2 has no metadata.version at which directories are cordoned
 	case *kmsg.WriteTxnMarkersRequest:
 		return 1 // who does not take the version of transactions checks less, and writes the same
 	}
