@@ -146,8 +146,8 @@ func (l *Log) TellVoters() {
 	l.toldVoters = &voters[0]
 	var list []string
 	for _, v := range voters {
-		addr, _ := l.Address(v.ID)
-		list = append(list, fmt.Sprintf("%d@%s:%v", v.ID, addr, v.DirectoryID))
+		at := l.Quorum.Reach(v.Endpoints)
+		list = append(list, fmt.Sprintf("%d@%s:%v", v.ID, config.Address(at.Host, int32(at.Port)), v.DirectoryID))
 	}
 	l.Note(contract.NoteVoters, env.Text("voters", strings.Join(list, ",")))
 }

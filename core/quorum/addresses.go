@@ -16,9 +16,9 @@ type Address struct {
 	Port uint16
 }
 
-// reach returns the endpoint of the listener by which this node asks controllers. Where the
+// Reach returns the endpoint of the listener by which this node asks controllers. Where the
 // configuration names none it is the first.
-func (q *Quorum) reach(endpoints []image.VoterEndpoint) Address {
+func (q *Quorum) Reach(endpoints []image.VoterEndpoint) Address {
 	for _, e := range endpoints {
 		if q.cfg.Listener == "" || strings.EqualFold(e.Name, q.cfg.Listener) {
 			return Address{e.Host, e.Port}
@@ -37,13 +37,13 @@ func (q *Quorum) static(id record.NodeID) bool {
 func (q *Quorum) Address(id record.NodeID) (at Address, ok bool) {
 	switch v := q.set().find(id); {
 	case q.static(id):
-		return q.reach(v.Endpoints), true
+		return q.Reach(v.Endpoints), true
 	case id == q.cfg.Self:
-		return q.reach(q.cfg.Endpoints), true
+		return q.Reach(q.cfg.Endpoints), true
 	case id == q.leader && q.leaderAt != Address{}:
 		return q.leaderAt, true
 	case v != nil:
-		at = q.reach(v.Endpoints)
+		at = q.Reach(v.Endpoints)
 	}
 	return at, at != Address{}
 }
@@ -74,7 +74,7 @@ const firstServer record.NodeID = -2
 // informants returns whom this node can ask who leads: the other voters, and behind them the
 // bootstrap servers that are none.
 func (q *Quorum) informants() (voters, servers []Call) {
-	known := []Address{q.reach(q.cfg.Endpoints)}
+	known := []Address{q.Reach(q.cfg.Endpoints)}
 	for _, id := range q.set().ids {
 		if at, ok := q.Address(id); ok {
 			if known = append(known, at); id != q.cfg.Self {

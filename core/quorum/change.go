@@ -73,7 +73,7 @@ func (q *Quorum) AddVoter(now int64, token uint64, req *kmsg.AddRaftVoterRequest
 	}
 	q.change = &change{token: token, request: req, voter: v, asked: ask, until: now + waitMs*1_000_000,
 		atAppend: req.Version >= 1 && !req.AckWhenCommitted}
-	q.send(f, Call{To: v.ID, At: q.reach(v.Endpoints), Body: ask})
+	q.send(f, Call{To: v.ID, At: q.Reach(v.Endpoints), Body: ask})
 }
 
 // judgeAddition checks in Kafka's order.
@@ -126,7 +126,7 @@ func (q *Quorum) unreachable(endpoints []image.VoterEndpoint) string {
 				"bytes at most.", nameMax)
 		}
 	}
-	if q.reach(endpoints).Host == "" {
+	if q.Reach(endpoints).Host == "" {
 		return fmt.Sprintf("The voter has no endpoint of the listener %s, by which controllers reach one another.",
 			q.cfg.Listener)
 	}
@@ -167,7 +167,7 @@ func (q *Quorum) onVersions(now int64, asked kmsg.Request, resp kmsg.Response, f
 	c.asked = nil
 	r, ok := resp.(*kmsg.ApiVersionsResponse)
 	if !ok || r.ErrorCode != 0 {
-		at := q.reach(c.voter.Endpoints)
+		at := q.Reach(c.voter.Endpoints)
 		q.endChange(f, refuse(errcode.RequestTimedOut, "Node %d does not answer at host %s, port %d.", c.voter.ID,
 			at.Host, at.Port))
 		return

@@ -347,7 +347,7 @@ func (q *Quorum) BeginEpoch(now int64, token uint64, req *kmsg.BeginQuorumEpochR
 		for _, e := range req.LeaderEndpoints {
 			endpoints = append(endpoints, image.VoterEndpoint{Name: e.Name, Host: e.Host, Port: e.Port})
 		}
-		at := q.reach(endpoints)
+		at := q.Reach(endpoints)
 		if q.observe(now, epoch, leader, at, f); q.leader == leader && at.Host != "" {
 			q.leaderAt = at // it knows best
 		}
