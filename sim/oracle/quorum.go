@@ -184,7 +184,8 @@ func (q *Quorum) checkLeader(n *quorumNode, now *QuorumState) {
 		q.broken("Q1", "%s goes back from epoch %d to %d", n.Name, n.epoch, now.Epoch)
 	}
 	led := n.leads && n.epoch == now.Epoch
-	n.epoch, n.leads = now.Epoch, now.Leads
+	// Who needs no vote but its own leads when its disk knows of it: until then nobody has heard.
+	n.epoch, n.leads = now.Epoch, now.Leads && (led || now.Active || q.durableState(n).Epoch >= now.Epoch)
 	if !n.leads || led {
 		return
 	}
