@@ -1,6 +1,7 @@
 package runtime
 
 import (
+	"cmp"
 	"bytes"
 	"context"
 	"crypto/tls"
@@ -159,6 +160,19 @@ func aloneLogin(cfg *config.Node, entries []config.Entry) *security.Credentials 
 	mechanism := get("sasl.mechanism.inter.broker.protocol")
 	if !cfg.Protocol(cfg.InterBroker).SASL() || !slices.Contains(security.Mechanisms, mechanism) {
 		return nil
+	}
+	if mechanism == security.OAuthBearer {
+		own, err := security.ReadCredentials(func(key string) (string, bool) {
+			if key == "sasl.mechanism" {
+				return mechanism, true
+			}
+			value := cmp.Or(get("oauthbearer."+key), get(key))
+			return value, value != ""
+		})
+		if err != nil || own.Missing() {
+			return nil
+		}
+		return own
 	}
 	for _, key := range []string{strings.ToLower(mechanism) + ".sasl.jaas.config", "sasl.jaas.config"} {
 		modules, err := security.ParseJaas(get(key))

@@ -28,11 +28,17 @@ func Java(classpath, class string, args ...string) *exec.Cmd {
 // StartKafka formats a directory and runs Apache Kafka on it: broker and controller in one process,
 // unless set says that it is a broker only and names the quorum.
 func StartKafka(classpath, dir string, set map[string]string) (*Broker, error) {
+	return StartKafkaAt(classpath, dir, FreeAddress(), set)
+}
+
+// StartKafkaAt is StartKafka with the address of its clients, and options of the virtual machine.
+func StartKafkaAt(classpath, dir, address string, set map[string]string, options ...string) (*Broker, error) {
 	places, err := process.Places(1)
 	if err != nil {
 		return nil, err
 	}
-	b := &Broker{Address: places[0].Clients}
+	places[0].Clients = address
+	b := &Broker{Address: address}
 	b.Name = "Apache Kafka"
 	if set["process.roles"] == "broker" {
 		set = maps.Clone(set)
@@ -43,5 +49,5 @@ func StartKafka(classpath, dir string, set map[string]string) (*Broker, error) {
 	if err != nil {
 		return nil, err
 	}
-	return b, b.run(dir, Java(classpath, "kafka.Kafka", config).Args...)
+	return b, b.run(dir, slices.Insert(Java(classpath, "kafka.Kafka", config).Args, 1, options...)...)
 }

@@ -1,0 +1,185 @@
+// Package idp is an identity provider for tests, on loopback. The protocol is zitadel/oidc's: here
+// are only its accounts and keys.
+package idp
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/rsa"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/go-jose/go-jose/v4"
+	"github.com/zitadel/oidc/v3/pkg/oidc"
+	"github.com/zitadel/oidc/v3/pkg/op"
+)
+
+// Audience is that of all its tokens.
+const Audience = "kafka"
+
+// Provider is one that runs.
+type Provider struct {
+	*httptest.Server
+	Away atomic.Bool // it answers everything with 503
+
+	life   time.Duration
+	mu     sync.Mutex
+	keys   []*key // the last one signs
+	closed map[string]bool
+	issued map[string]int
+}
+
+// Start starts a provider whose tokens live so long. Every name has an account, with the secret
+// that Secret returns.
+func Start(life time.Duration) (*Provider, error) {
+	p := &Provider{life: life, closed: map[string]bool{}, issued: map[string]int{}}
+	if err := p.Rotate(); err != nil {
+		return nil, err
+	}
+	p.Server = httptest.NewUnstartedServer(nil)
+	handler, err := op.NewProvider(&op.Config{}, &storage{p: p}, op.StaticIssuer("http://"+p.Listener.Addr().String()),
+		op.WithAllowInsecure(), op.WithLogger(slog.New(slog.DiscardHandler)))
+	if err != nil {
+		p.Close()
+		return nil, err
+	}
+	p.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if p.Away.Load() {
+			http.Error(w, "away", http.StatusServiceUnavailable)
+			return
+		}
+		handler.ServeHTTP(w, r)
+	})
+	p.Server.Start()
+	return p, nil
+}
+
+// Secret is that of an account.
+func Secret(account string) string { return "planted-secret-of-" + account }
+
+// TokenURL is where tokens are got.
+func (p *Provider) TokenURL() string { return p.URL + "/oauth/token" }
+
+// KeysURL is where the public keys are.
+func (p *Provider) KeysURL() string { return p.URL + "/keys" }
+
+// Rotate has another key sign from now on. The one before is listed still.
+func (p *Provider) Rotate() error {
+	private, err := rsa.GenerateKey(rand.Reader, 2048)
+	if err != nil {
+		return err
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.keys = append(p.keys, &key{fmt.Sprint("key-", len(p.keys)), private})
+	return nil
+}
+
+// Signer returns the key that signs, for tokens that a provider would not make.
+func (p *Provider) Signer() (id string, private *rsa.PrivateKey) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	last := p.keys[len(p.keys)-1]
+	return last.id, last.private
+}
+
+// CloseAccount has an account get no more tokens.
+func (p *Provider) CloseAccount(account string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.closed[account] = true
+}
+
+// Issued counts the tokens of an account.
+func (p *Provider) Issued(account string) int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.issued[account]
+}
+
+type key struct {
+	id      string
+	private *rsa.PrivateKey
+}
+
+func (k *key) ID() string                                  { return k.id }
+func (k *key) Key() any                                    { return k.private }
+func (k *key) SignatureAlgorithm() jose.SignatureAlgorithm { return jose.RS256 }
+
+type publicKey struct{ *key }
+
+func (k publicKey) Key() any                           { return &k.private.PublicKey }
+func (k publicKey) Algorithm() jose.SignatureAlgorithm { return jose.RS256 }
+func (k publicKey) Use() string                        { return "sig" }
+
+// storage has what the grant of client credentials needs. Nothing else of op.Storage is called.
+type storage struct {
+	op.Storage
+	p *Provider
+}
+
+func (s *storage) SigningKey(context.Context) (op.SigningKey, error) {
+	id, private := s.p.Signer()
+	return &key{id, private}, nil
+}
+
+func (s *storage) SignatureAlgorithms(context.Context) ([]jose.SignatureAlgorithm, error) {
+	return []jose.SignatureAlgorithm{jose.RS256}, nil
+}
+
+func (s *storage) KeySet(context.Context) (keys []op.Key, _ error) {
+	s.p.mu.Lock()
+	defer s.p.mu.Unlock()
+	for _, k := range s.p.keys[max(len(s.p.keys)-2, 0):] {
+		keys = append(keys, publicKey{k})
+	}
+	return keys, nil
+}
+
+func (s *storage) ClientCredentials(_ context.Context, id, secret string) (op.Client, error) {
+	s.p.mu.Lock()
+	defer s.p.mu.Unlock()
+	if secret != Secret(id) || s.p.closed[id] {
+		return nil, errors.New("no such account")
+	}
+	return &account{id: id}, nil
+}
+
+func (s *storage) ClientCredentialsTokenRequest(_ context.Context, id string, scopes []string) (op.TokenRequest, error) {
+	return &oidc.JWTTokenRequest{Subject: id, Audience: []string{Audience}, Scopes: scopes}, nil
+}
+
+func (s *storage) CreateAccessToken(_ context.Context, r op.TokenRequest) (string, time.Time, error) {
+	s.p.mu.Lock()
+	defer s.p.mu.Unlock()
+	s.p.issued[r.GetSubject()]++
+	return rand.Text(), time.Now().Add(s.p.life), nil
+}
+
+func (s *storage) GetPrivateClaimsFromScopes(context.Context, string, string, []string) (map[string]any, error) {
+	return nil, nil
+}
+
+// account is a client of the provider's, likewise.
+type account struct {
+	op.Client
+	id string
+}
+
+func (a *account) GetID() string                       { return a.id }
+func (a *account) AccessTokenType() op.AccessTokenType { return op.AccessTokenTypeJWT }
+func (a *account) ClockSkew() time.Duration            { return 0 }
+func (a *account) GrantTypes() []oidc.GrantType {
+	return []oidc.GrantType{oidc.GrantTypeClientCredentials}
+}
+
+func (a *account) RestrictAdditionalAccessTokenScopes() func([]string) []string {
+	return slices.Clone[[]string]
+}
