@@ -182,6 +182,7 @@ func (m *Mover) Cancel(ctx context.Context, s *Survey, only ...clientlib.TopicPa
 	}
 	done, err := m.Admin.Reassign(ctx, false, list...)
 	failed := []error{but(err, errcode.NoReassignmentInProgress, errcode.UnknownTopicOrPartition)}
+	m.awaitUnlisted(ctx, done)
 	for _, r := range s.futures() {
 		at, ok := s.current[r]
 		if !ok || !meant(r.partition) {
@@ -198,4 +199,22 @@ func (m *Mover) Cancel(ctx context.Context, s *Survey, only ...clientlib.TopicPa
 	}
 	slices.SortFunc(done, byName)
 	return slices.Compact(done), but(errors.Join(failed...))
+}
+
+// awaitUnlisted gives brokers time to hear that moves are cancelled: their throttles would else
+// still seem needed.
+func (m *Mover) awaitUnlisted(ctx context.Context, cancelled []partition) {
+	slices.SortFunc(cancelled, byName)
+	for began := time.Now(); len(cancelled) > 0 && time.Since(began) < settleTime; {
+		if pause(ctx, shortestPause) != nil {
+			return
+		}
+		list, err := m.Admin.Reassignments(ctx)
+		if err != nil || !slices.ContainsFunc(list, func(r clientlib.Reassignment) bool {
+			_, listed := slices.BinarySearchFunc(cancelled, r.TopicPartition, byName)
+			return listed
+		}) {
+			return
+		}
+	}
 }
