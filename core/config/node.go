@@ -128,8 +128,11 @@ type Node struct {
 	Groups               Groups
 	Transactions         Transactions
 	RetentionCheckMs     int64
+	ScrubMs              int64 // log.scrub.days; 0: nothing is scrubbed
 	RecoveryPointMs      int64 // log.flush.offset.checkpoint.interval.ms
 	HighWatermarkMs      int64 // replica.high.watermark.checkpoint.interval.ms
+	QuotaWindowMs        int64 // quota.window.size.seconds
+	MutationBurstMs      int64 // controller.quota.window.num times controller.quota.window.size.seconds
 	AdminListener        string
 	Metadata             Metadata
 	Topic                Topic // what a topic without entries of its own gets
@@ -178,6 +181,7 @@ func ParseNode(entries []Entry) (*Node, error) {
 		AllowEveryone:     v.flag("allow.everyone.if.no.acl.found"),
 		FetchSessions:     int(v.long("max.incremental.fetch.session.cache.slots")),
 		RetentionCheckMs:  v.long("log.retention.check.interval.ms"),
+		ScrubMs:           scrubMs(&v),
 		ProducerCheckMs:   v.long("producer.id.expiration.check.interval.ms"),
 		RecoveryPointMs:   max(v.long("log.flush.offset.checkpoint.interval.ms"), 1),
 		HighWatermarkMs:   v.long("replica.high.watermark.checkpoint.interval.ms"),
@@ -191,6 +195,8 @@ func ParseNode(entries []Entry) (*Node, error) {
 			RetentionMs:    max(v.long("metadata.max.retention.ms"), -1),
 		},
 	}
+	n.QuotaWindowMs = v.long("quota.window.size.seconds") * 1000
+	n.MutationBurstMs = min(v.long("controller.quota.window.num")*v.long("controller.quota.window.size.seconds"), 3600) * 1000
 	n.Live = readLive(&v)
 	n.ownLive = n.Live
 	n.replicate(&v)
@@ -256,6 +262,15 @@ func queuedMost(v *values) int64 {
 		return max(n, v.long("socket.request.max.bytes"))
 	}
 	return -1
+}
+
+// scrubMs is log.scrub.days, from a millisecond to a hundred years where it is on.
+func scrubMs(v *values) int64 {
+	billionths := min(v.decimal("log.scrub.days", 9), 36_500e9)
+	if billionths <= 0 {
+		return 0
+	}
+	return max(billionths*864/10_000, 1)
 }
 
 // unbounded is a time where a negative one means for ever.
