@@ -164,3 +164,26 @@ func TestMemory(t *testing.T) {
 		t.Errorf("away again: since %d", got)
 	}
 }
+
+// A replica that a move still copies is not missed; one that was there before is.
+func TestMoves(t *testing.T) {
+	s := cluster()
+	p := &s.Topics[1].Partitions[0]
+	p.Replicas, p.Adding, s.Dirs[2].Cordoned, s.Throttled = []int32{1, 3}, []int32{1}, true, true
+	texts := func() (out []string) {
+		for _, found := range s.Assess().Troubles {
+			out = append(out, found.Urgency.String()+" "+found.Text)
+		}
+		return out
+	}
+	want := "[watch 1 move under way watch broker 3 takes no new replicas, and has 100]"
+	if got := fmt.Sprint(texts()); got != want || !s.Assess().Healthy() || len(s.Singly()) > 0 {
+		t.Errorf("%s, %q", got, s.Singly())
+	}
+	p.Adding, s.Dirs[2].Cordoned = nil, false
+	want = "[soon broker 1 is behind: 1 of 100 partitions lacks its replica, which it copies " +
+		"watch throttles are left of moves that are over]"
+	if got := fmt.Sprint(texts()); got != want {
+		t.Error(got)
+	}
+}

@@ -27,7 +27,7 @@ func (a *assessment) moves() {
 	}
 	if moving > 0 {
 		a.tell(Trouble{Urgency: Watch, Broker: -1, Key: "moves", Next: "odradek cluster moves",
-			Text: trouble.Plural(moving, "move") + " of replicas under way"})
+			Text: trouble.Plural(moving, "move") + " under way"})
 	}
 	for i := range a.Brokers {
 		id := a.Brokers[i].ID

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -26,9 +27,7 @@ var consumers = []string{"java", "librdkafka", "franz-go", "odradek"}
 // racksPart has consumers of rack b read partitions that broker 1 leads in rack a, and broker 2
 // follows in rack b. Then broker 2 falls behind, and at the second time it dies.
 func racksPart(r *run) {
-	if _, err := exec.LookPath("kcat"); err != nil {
-		fail("kcat stands for librdkafka: get it with: apt-get install kcat")
-	}
+	fmt.Println("  kcat with librdkafka", librdkafka())
 	between := r.gate(brokers.FreeAddress())
 	c := r.cluster(layout{nodes: 2, voters: []int32{1}, set: func(n *node) []string {
 		set := []string{selector, "replica.lag.time.max.ms=3000", "inter.broker.listener.name=BETWEEN",
@@ -48,11 +47,16 @@ func racksPart(r *run) {
 	for _, trouble := range []struct {
 		name string
 		do   func()
-	}{{"falls behind", between.shut}, {"dies", func() { c.kill(2) }}} {
+		opts []kgo.Opt
+	}{
+		{"falls behind", between.shut, nil},
+		// Nothing else takes franz-go away from a dead replica, and by default it asks every 30 minutes.
+		{"dies", func() { c.kill(2) }, []kgo.Opt{kgo.RecheckPreferredReplicaInterval(5 * time.Second)}},
+	} {
 		var readers []*rackReader
 		for i, name := range consumers {
 			c.awaitReplicas(name, 0, 1, 2)
-			readers = append(readers, c.consume(name, ledgers[i]))
+			readers = append(readers, c.consume(name, ledgers[i], trouble.opts))
 		}
 		for _, k := range readers {
 			k.readsFrom(2)
@@ -69,6 +73,21 @@ func racksPart(r *run) {
 	}
 }
 
+// librdkafka is the version that kcat has.
+func librdkafka() string {
+	said, err := exec.Command("kcat", "-V").Output()
+	m := regexp.MustCompile(`librdkafka (\d\S*)`).FindSubmatch(said)
+	if err != nil || m == nil {
+		fail("kcat stands for librdkafka: get it with: apt-get install kcat")
+	}
+	version := string(m[1])
+	if strings.HasPrefix(version, "1.") || strings.HasPrefix(version, "2.0.") {
+		fail("librdkafka %s stays with a replica that has died: give kcat a newer one, such as conda-forge's, with "+
+			"LD_LIBRARY_PATH", version)
+	}
+	return version
+}
+
 // rackReader is a consumer that prints the values of a ledger.
 type rackReader struct {
 	*ledger
@@ -76,7 +95,7 @@ type rackReader struct {
 	end func()
 }
 
-func (c *cluster) consume(name string, l *ledger) *rackReader {
+func (c *cluster) consume(name string, l *ledger, opts []kgo.Opt) *rackReader {
 	at := c.node(1).place.Clients
 	var k *command
 	switch name {
@@ -89,7 +108,8 @@ func (c *cluster) consume(name string, l *ledger) *rackReader {
 		k = c.odradek("consume odradek --follow -X client.rack=b")
 	default:
 		out := new(process.Output)
-		client := c.client(kgo.Rack("b"), kgo.ConsumeTopics(name), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
+		client := c.client(append(opts, kgo.Rack("b"), kgo.ConsumeTopics(name),
+			kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))...)
 		go func() {
 			for f := (kgo.Fetches{}); !f.IsClientClosed(); f = client.PollFetches(context.Background()) {
 				f.EachRecord(func(r *kgo.Record) { fmt.Fprintf(out, "%s\n", r.Value) })

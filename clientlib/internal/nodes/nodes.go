@@ -1,0 +1,102 @@
+// Package nodes runs a cluster within the process of a test.
+package nodes
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"log/slog"
+	"strings"
+	"testing"
+	"time"
+
+	"odradek/clientlib"
+	"odradek/clientlib/proto"
+	"odradek/core/contract"
+	"odradek/disk/vfs"
+	"odradek/disk/vfs/osfs"
+	"odradek/node/process"
+	"odradek/node/runtime"
+)
+
+// Start runs so many brokers until the test ends, the first of them the controller, and returns
+// the address of that one.
+func Start(t *testing.T, brokers int) string {
+	t.Helper()
+	places, err := process.Places(brokers)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, at := range places {
+		roles, listeners := "broker", "PLAINTEXT://"+at.Clients
+		if at.ID == 1 {
+			roles, listeners = "broker,controller", listeners+",CONTROLLER://"+at.Controllers
+		}
+		dir := t.TempDir()
+		n, err := runtime.Start(context.Background(), runtime.Options{ClusterID: process.ClusterID,
+			FS: []vfs.FS{osfs.New(dir)}, Paths: []string{dir}, Log: slog.New(slog.DiscardHandler),
+			Config: []contract.KeyValue{{Key: "node.id", Value: fmt.Sprint(at.ID)}, {Key: "process.roles", Value: roles},
+				{Key: "listeners", Value: listeners}, {Key: "controller.listener.names", Value: "CONTROLLER"},
+				{Key: "controller.quorum.voters", Value: "1@" + places[0].Controllers}}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() {
+			ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+			defer cancel()
+			_ = n.Stop(ctx) // what is tested is the client
+		})
+	}
+	client := Client(t, places[0].Clients)
+	Await(t, func() string {
+		if told, err := client.Admin().Cluster(t.Context()); len(told.Brokers) < brokers {
+			return fmt.Sprint(told.Brokers, err)
+		}
+		return ""
+	})
+	return places[0].Clients
+}
+
+// Client is one that is closed when the test ends.
+func Client(t *testing.T, at string) *clientlib.Client {
+	t.Helper()
+	client, err := clientlib.New(clientlib.Config{Bootstrap: at})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(client.Close)
+	return client
+}
+
+// Fill makes a topic with one partition of 2 MiB: at the lowest throttles it moves for minutes.
+func Fill(t *testing.T, client *clientlib.Client, topic string, replicas ...int32) {
+	t.Helper()
+	_, err := client.Admin().CreateTopics(t.Context(), false, clientlib.NewTopic{Name: topic, Assignment: [][]int32{replicas}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	cluster, _ := client.Admin().Cluster(t.Context())
+	own := Client(t, cluster.Brokers[0].Address) // a client has one producer
+	p, err := own.Producer(proto.ProducerConfig{})
+	value := []byte(strings.Repeat(rand.Text(), 1260))
+	for i := 0; err == nil && i < 64; i++ {
+		_, err = p.SendWait(t.Context(), proto.Record{Topic: topic, Value: value})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// Await waits until nothing is missing.
+func Await(t *testing.T, missing func() string) {
+	t.Helper()
+	for began := time.Now(); ; time.Sleep(20 * time.Millisecond) {
+		why := missing()
+		if why == "" {
+			return
+		}
+		if time.Since(began) > time.Minute {
+			t.Fatal(why)
+		}
+	}
+}

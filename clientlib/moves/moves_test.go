@@ -1,0 +1,205 @@
+package moves
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"odradek/clientlib"
+	"odradek/clientlib/balance"
+	"odradek/clientlib/internal/nodes"
+)
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+// three is a cluster in which topics a and b have one partition each, on broker 1.
+func three(t *testing.T) *Mover {
+	client := nodes.Client(t, nodes.Start(t, 3))
+	nodes.Fill(t, client, "a", 1)
+	nodes.Fill(t, client, "b", 1)
+	return &Mover{Admin: client.Admin()}
+}
+
+func begin(t *testing.T, m *Mover, topic string, throttle int64, to ...int32) *Change {
+	t.Helper()
+	s := must(m.Look(t.Context()))
+	c := must(s.Given(&File{Partitions: []Entry{{Topic: topic, Partition: new(int32), Replicas: to}}}))
+	if err := m.Apply(t.Context(), s, c, throttle); err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+// wantThrottles waits until just these are set.
+func wantThrottles(t *testing.T, m *Mover, want string) {
+	t.Helper()
+	nodes.Await(t, func() string {
+		var got []string
+		for _, b := range must(m.Look(t.Context())).Brokers {
+			if b.rate(leaderRate)+b.rate(followerRate) > 0 {
+				got = append(got, fmt.Sprintf("%d=%d/%d", b.ID, b.rate(leaderRate), b.rate(followerRate)))
+			}
+		}
+		lists := must(m.Admin.TopicValues(t.Context(), []string{"a", "b"}, leaderList, followerList))
+		for _, topic := range []string{"a", "b"} {
+			got = append(got, topic+"="+lists[topic][leaderList]+"/"+lists[topic][followerList])
+		}
+		if text := strings.ReplaceAll(strings.Join(got, " "), "2147483647", "M"); text != want {
+			return fmt.Sprintf("throttles are %s, want %s", text, want)
+		}
+		return ""
+	})
+}
+
+// Throttles stay while they are needed, go afterwards, and leave those of others alone.
+func TestThrottles(t *testing.T) {
+	m, ctx := three(t), t.Context()
+	var notes []string
+	m.Note = func(text string) { notes = append(notes, text) }
+	if err := errors.Join(
+		m.Admin.AlterConfigs(ctx, clientlib.BrokerResource(3), false, clientlib.ConfigChange{Name: leaderRate, Value: "5000000"}),
+		m.Admin.AlterConfigs(ctx, clientlib.TopicResource("b"), false, clientlib.ConfigChange{Name: leaderList, Value: "*"},
+			clientlib.ConfigChange{Name: followerList, Value: "7:1"})); err != nil {
+		t.Fatal(err)
+	}
+	wantThrottles(t, m, "3=5000000/0 a=/ b=*/7:1")
+	begin(t, m, "a", 20_000, 2)
+	second := begin(t, m, "b", 20_000, 3)
+	wantThrottles(t, m, "1=20747/20747 2=20747/20747 3=5000000/20747 a=0:1,0:M/0:2,0:M b=*/7:1,0:3,0:M")
+	if len(notes) != 1 || !strings.Contains(notes[0], "broker 3 keeps its own "+leaderRate) {
+		t.Errorf("it says %q", notes)
+	}
+	if done := must(m.Cancel(ctx, must(m.Look(ctx)), partition{Topic: "a"})); len(done) != 1 || !must(m.Tidy(ctx)) {
+		t.Fatalf("cancelled: %v", done)
+	}
+	wantThrottles(t, m, "1=20747/20747 2=20747/20747 3=5000000/20747 a=/ b=*/7:1,0:3,0:M")
+	if err := errors.Join(m.Throttle(ctx, must(m.Look(ctx)), 1<<30), m.Wait(ctx, second, func([]Progress) {})); err != nil {
+		t.Fatal(err)
+	}
+	wantThrottles(t, m, "3=5000000/0 a=/ b=*/7:1")
+	if on := must(m.Look(ctx)).On(3); !slices.Equal(on, []partition{{Topic: "b"}}) {
+		t.Errorf("broker 3 has %v", on)
+	}
+}
+
+// The undo of a move that is under way ends it, and new partitions go where there is least.
+func TestUndoAndGrow(t *testing.T) {
+	m, ctx := three(t), t.Context()
+	begin(t, m, "a", 20_000, 2)
+	nodes.Await(t, func() string { return map[int]string{0: "nothing moves"}[len(must(m.Look(ctx)).Moving)] })
+	if err := m.Wait(ctx, begin(t, m, "a", 0, 1), func([]Progress) {}); err != nil {
+		t.Fatal(err)
+	}
+	wantThrottles(t, m, "a=/ b=/")
+	if err := m.Grow(ctx, "a", 5); err != nil {
+		t.Fatal(err)
+	}
+	nodes.Await(t, func() string {
+		s := must(m.Look(ctx))
+		return strings.TrimPrefix(fmt.Sprint(len(s.On(1)), len(s.On(2)), len(s.On(3))), "2 2 2")
+	})
+}
+
+// moving is a survey in which t-0 goes from brokers 1 and 2 to 2 and 3, which has so many bytes.
+func moving(at time.Duration, copied int64, change func(*Survey)) *Survey {
+	s := &Survey{At: time.Unix(0, 0).Add(at), Topics: []clientlib.Topic{{Name: "t", Partitions: []clientlib.Partition{
+		{Leader: 1, Replicas: []int32{2, 3, 1}, ISR: []int32{1, 2}}}}},
+		Moving: []clientlib.Reassignment{{TopicPartition: partition{Topic: "t"}, Replicas: []int32{2, 3, 1},
+			Adding: []int32{3}, Removing: []int32{1}}}}
+	for id, bytes := range []int64{1000, 1000, copied} {
+		b := Broker{Dirs: []clientlib.LogDir{{Broker: int32(id + 1), Path: "/d", FreeBytes: 1 << 40, TotalBytes: 1 << 41,
+			Replicas: []clientlib.Replica{{Topic: "t", Bytes: bytes}}}}}
+		b.ID = int32(id + 1)
+		s.Brokers = append(s.Brokers, b)
+	}
+	change(s)
+	s.index(nil)
+	return s
+}
+
+func TestWhoWaitsForWhom(t *testing.T) {
+	rate := "2048"
+	for want, change := range map[string]func(*Survey){
+		"false ":                           func(*Survey) {},
+		"true broker 3 is fenced, for 4 min": func(s *Survey) { s.Brokers[2].Fenced = true },
+		"true broker 3 is not registered":  func(s *Survey) { s.Brokers = s.Brokers[:2] },
+		"true broker 1 does not answer":    func(s *Survey) { s.Brokers[0].Silent = errors.New("late") },
+		"true broker 3 has no room: in /d 0 bytes of 2.0 TiB are free (100 % used)": func(s *Survey) {
+			s.Brokers[2].Dirs[0].FreeBytes = 0
+		},
+		"true a leader: its records are on brokers 2 and 1": func(s *Survey) { s.Topics[0].Partitions[0].Leader = -1 },
+		"false broker 2 to be in sync": func(s *Survey) { s.Topics[0].Partitions[0].ISR = []int32{1, 3} },
+		"false the throttle of broker 1, 2.0 KiB/s": func(s *Survey) {
+			s.Brokers[0].configs = map[string]clientlib.ConfigEntry{leaderRate: {Value: &rate}}
+		},
+	} {
+		var w Watcher
+		w.note(moving(0, 100, change))
+		j := judge{Survey: moving(2*time.Second, 300, change), taking: map[int32]int64{}, quorum: clientlib.Quorum{Leader: 1,
+			Voters: []clientlib.QuorumReplica{{ID: 1, LastFetch: 250_000}, {ID: 3, LastFetch: 1}}}}
+		j.then, j.now = w.note(j.Survey)
+		p := j.all()[0]
+		if got := fmt.Sprint(p.Blocked, " ", p.WaitsFor); got != want {
+			t.Errorf("%s, want %s", got, want)
+		}
+		if want == "false " && (p.Left != 700 || p.Rate != 100 || p.Seconds != 8) {
+			t.Errorf("%+v", p)
+		}
+	}
+}
+
+// A partition that moves is planned with as it will be, and its undo leads to that.
+func TestPicture(t *testing.T) {
+	s := moving(0, 100, func(*Survey) {})
+	if p := s.Cluster().Partitions[0]; !slices.Equal(p.Replicas, []int32{2, 3}) || !p.Unsettled || p.Bytes != 1000 {
+		t.Errorf("%+v", p)
+	}
+	c := must((&Drain{Brokers: []int32{1}}).Plan(t.Context(), nil, s))
+	if len(c.Moves) > 0 || len(c.Joined) != 1 {
+		t.Errorf("the drain of a broker that is being left: %+v", c)
+	}
+	c = &Change{Dirs: []balance.DirMove{{Stored: balance.Stored{Topic: "t", Dir: "/d"}, Broker: 3, To: "/e"}}}
+	if got := fmt.Sprint(c.File(s).Partitions[0].LogDirs, c.Undo(s).Partitions[0].LogDirs); got != "[any /e] [any /d]" {
+		t.Error(got)
+	}
+}
+
+func TestFilesThatAreWrong(t *testing.T) {
+	s := moving(0, 100, func(*Survey) {})
+	entry := func(rest string) string { return `{"partitions":[{"topic":"t","partition":0,` + rest + `}]}` }
+	for text, want := range map[string]string{
+		"": "line 1 is no JSON", "{\n\"version\": 1,\n]": "line 3 is no JSON", "[]": "no list", `{"topics":[]}`: "no list",
+		`{"version":2,"partitions":[]}`: "version 2", `{"partitions":[{"topic":"t"}]}`: "entry 1 lacks",
+		entry(`"replicas":["1"]`): "partitions.replicas cannot be a string", entry(`"replicas":[4294967297]`): "cannot be",
+		entry(`"replicas":[1],"log_dirs":["a","b"]`): "1 replicas and 2 log_dirs",
+		entry(`"replicas":[1],"log_dirs":["/x"]`):    "no log directory /x on broker 1: it has /d",
+		entry(`"replicas":[1,3],"from":[1,2]`):       "out of date",
+	} {
+		f, err := ReadFile(text)
+		if err == nil {
+			_, err = s.Given(f)
+		}
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %s", text, err, want)
+		}
+	}
+}
+
+func TestReadThrottle(t *testing.T) {
+	for typed, want := range map[string]int64{
+		"50MB": 50 << 20, " 50 mib/s ": 50 << 20, `"1.5G"`: 3 << 29, "1000000": 1e6, "": 0, "0": 0, "OFF": 0,
+		"50": -1, "-5MB": -1, "50Mbit": -1, "NaN": -1, "inf": -1, "1e30": -1, "MB": -1, "1,5MB": -1,
+	} {
+		if got, err := ReadThrottle(typed); (err != nil) != (want < 0) || err == nil && got != want {
+			t.Errorf("%q: %d, %v", typed, got, err)
+		}
+	}
+}
