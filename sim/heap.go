@@ -40,6 +40,7 @@ const (
 	evClog                      // who: connection, n: Time until which it delivers nothing
 	evMend                      // n: what of the node's ailments ends
 	evFetchDue                  // who: connection, n: correlation, life: it must be answered by now
+	evUnmute                    // who: connection, life: its throttle is over
 	evRoom                      // life: the process is to be told of its room
 	evTopUp                     // faults are counted
 	evAim                       // who, n: nodes: an aimed blow falls at the first
@@ -52,6 +53,7 @@ const (
 	evSettled                   // network and disk become what the seed has drawn
 	evProgram                   // who: program: something may be due
 	evDeposed                   // a leader stays cut off, or comes back
+	evVoters                    // who: an operator of the voters; n: 1 if the leader is to fall
 	evSwap                      // life: the next step of a compacted file to its place
 )
 

@@ -113,6 +113,7 @@ type Boot struct {
 	Streams     int                                // how many Opened events follow
 	Futures     []Future                           // copies that moves have left
 	QuorumState []byte                             // the quorum-state file, nil if there is none
+	Quorum      QuorumStart                        // what the node was started with, beside its configuration
 	Metadata    Opened                             // the metadata log
 	Snapshots   []Snapshot                         // of the metadata log, by rising end
 	Users       []*image.UserScramCredentialRecord // whom a new cluster begins with
