@@ -128,15 +128,15 @@ func moving(at time.Duration, copied int64, change func(*Survey)) *Survey {
 func TestWhoWaitsForWhom(t *testing.T) {
 	rate := "2048"
 	for want, change := range map[string]func(*Survey){
-		"false ":                           func(*Survey) {},
+		"false ":                             func(*Survey) {},
 		"true broker 3 is fenced, for 4 min": func(s *Survey) { s.Brokers[2].Fenced = true },
-		"true broker 3 is not registered":  func(s *Survey) { s.Brokers = s.Brokers[:2] },
-		"true broker 1 does not answer":    func(s *Survey) { s.Brokers[0].Silent = errors.New("late") },
+		"true broker 3 is not registered":    func(s *Survey) { s.Brokers = s.Brokers[:2] },
+		"true broker 1 does not answer":      func(s *Survey) { s.Brokers[0].Silent = errors.New("late") },
 		"true broker 3 has no room: in /d 0 bytes of 2.0 TiB are free (100 % used)": func(s *Survey) {
 			s.Brokers[2].Dirs[0].FreeBytes = 0
 		},
 		"true a leader: its records are on brokers 2 and 1": func(s *Survey) { s.Topics[0].Partitions[0].Leader = -1 },
-		"false broker 2 to be in sync": func(s *Survey) { s.Topics[0].Partitions[0].ISR = []int32{1, 3} },
+		"false broker 2 to be in sync":                      func(s *Survey) { s.Topics[0].Partitions[0].ISR = []int32{1, 3} },
 		"false the throttle of broker 1, 2.0 KiB/s": func(s *Survey) {
 			s.Brokers[0].configs = map[string]clientlib.ConfigEntry{leaderRate: {Value: &rate}}
 		},

@@ -80,7 +80,7 @@ func Fill(t *testing.T, client *clientlib.Client, topic string, replicas ...int3
 	p, err := own.Producer(proto.ProducerConfig{})
 	value := []byte(strings.Repeat(rand.Text(), 1260))
 	for i := 0; err == nil && i < 64; i++ {
-		_, err = p.SendWait(t.Context(), proto.Record{Topic: topic, Value: value})
+		_, err = p.SendWait(t.Context(), &clientlib.Record{Topic: topic, Value: value})
 	}
 	if err != nil {
 		t.Fatal(err)
