@@ -127,7 +127,7 @@ var volatile = []struct {
 func TestScripts(t *testing.T) {
 	t.Setenv("NO_COLOR", "1")
 	t.Setenv("TERM", "xterm")
-	for _, name := range []string{"topic", "records", "config", "cluster", "group", "quota", "usage"} {
+	for _, name := range []string{"topic", "records", "config", "cluster", "moves", "group", "quota", "usage"} {
 		t.Run(name, func(t *testing.T) {
 			at, path := startNode(t), "testdata/"+name+".txt"
 			if name == "group" {

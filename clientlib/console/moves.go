@@ -202,7 +202,9 @@ func (c *Console) drain(w http.ResponseWriter, r *http.Request, s *session) erro
 		c.render(w, r, s, http.StatusBadRequest, "drain", fmt.Sprint("Drain broker ", page.Broker), page)
 		return nil
 	}
-	if err := d.Cordon(r.Context(), s.mover(), look); err != nil {
+	m, said := s.mover(), "draining"
+	m.Note = func(string) { said = "draining-open" }
+	if err := d.Cordon(r.Context(), m, look); err != nil {
 		return err
 	}
 	s.changed()
@@ -210,7 +212,7 @@ func (c *Console) drain(w http.ResponseWriter, r *http.Request, s *session) erro
 		return err
 	}
 	s.follow(d, page.Change, page.rate)
-	return back(w, r, "/moves", "draining")
+	return back(w, r, "/moves", said)
 }
 
 // follow sees a drain to its end, as long as the session lasts; one for each broker. If it does not

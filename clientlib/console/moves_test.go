@@ -48,6 +48,7 @@ func TestDrain(t *testing.T) {
 	}
 	for _, end := range []string{"/undrain", "/moves/throttle"} {
 		p.wants(p.post(http.StatusOK, "/drain", "broker", "2", "typed", " 2", "throttle", "20KB"), "The drain has begun")
+		p.awaits("/moves", "Broker 2 takes no new replicas")
 		p.awaits("/moves", "the throttle of broker 1, 20 KiB/s")
 		p.awaits("/", "1 move under way")
 		p.wants(p.get("/"), "All is well")

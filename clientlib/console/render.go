@@ -56,7 +56,8 @@ type view struct {
 var done = map[string]string{"created": "The topic is created.", "deleted": "It is deleted.", "grown": "The topic has more partitions.", "configured": "The configuration is changed.",
 	"reset": "The group goes on at these offsets.", "sent": "The record is written.",
 	"draining": "The drain has begun.", "undrained": "The broker takes replicas again.",
-	"cancelled": "The moves are cancelled.", "throttled": "The throttle is changed."}
+	"draining-open": "The drain has begun. The broker cannot be cordoned: it may get new partitions.",
+	"cancelled":     "The moves are cancelled.", "throttled": "The throttle is changed."}
 
 // alarming is a page that people leave open to see when something goes wrong.
 type alarming interface{ alarms() int }

@@ -136,20 +136,18 @@ func (m *Mover) Undrain(ctx context.Context, s *Survey, b *Broker, dir string) (
 		}
 	}
 	if len(opened) == 0 {
-		m.note("broker %d was not cordoned: nothing is changed", b.ID)
-		return nil, nil
-	}
-	if err := m.uncordon(ctx, b, rest); err != nil {
+		m.note("broker %d was not cordoned", b.ID) // older clusters drain without that
+	} else if err := m.uncordon(ctx, b, rest); err != nil {
 		return nil, err
 	}
 	emptying := &Survey{current: s.current, future: map[replica]stored{}}
 	for _, r := range s.Moving {
-		if dir == "" && b.Cordoned() && slices.Contains(r.Removing, b.ID) {
+		if dir == "" && slices.Contains(r.Removing, b.ID) {
 			emptying.Moving = append(emptying.Moving, r)
 		}
 	}
 	for r, to := range s.future { // any order: each by itself
-		if r.broker == b.ID && slices.Contains(opened, s.current[r].dir) {
+		if r.broker == b.ID && (slices.Contains(opened, s.current[r].dir) || s.current[r].dir == dir) {
 			emptying.future[r] = to
 		}
 	}
