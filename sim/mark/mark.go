@@ -86,6 +86,12 @@ const (
 	Throttled
 	FollowerRead
 	ClientThrottled
+	DirMoveEnded
+	DirMoveGivenUp
+	HandoverCut
+	ScrubFound
+	RangeMended
+	NotMended
 	Kinds
 )
 
@@ -140,7 +146,7 @@ var Names = [Kinds]string{
 	Dark:               "the power of all nodes failed at once",
 	RelaxedGone:        "a power loss took batches of a replica of a relaxed topic",
 	RelaxedOverrun:     "a leader of a relaxed topic lacked what more replicas had lost than may",
-	ReplicaMended:      "a damaged replica was copied anew",
+	ReplicaMended:      "a damaged replica was whole again",
 	HurtLeads:          "a damaged replica led, for want of another",
 	DirReplaced:        "a log directory came back empty",
 	UnclearBatch:       "a batch of unclear fate was refused as out of order to the end",
@@ -170,4 +176,10 @@ var Names = [Kinds]string{
 	Throttled:          "a throttled replica fetched",
 	ClientThrottled:    "a client was above its quota",
 	FollowerRead:       "a consumer read from a follower",
+	DirMoveEnded:       "a replica moved to another log directory",
+	DirMoveGivenUp:     "such a move was given up",
+	HandoverCut:        "a start found a folder that had handed over to its copy",
+	ScrubFound:         "a scrub found damage",
+	RangeMended:        "a damaged segment was mended from its leader",
+	NotMended:          "a damaged replica could not be mended, and was emptied",
 }
