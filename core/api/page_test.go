@@ -165,6 +165,8 @@ var remarks = map[Key]string{
 	DescribeGroups:          "A tagged field of our own (10 000) tells what caused the last rebalance and who is waited for: `odradek group describe` shows it.",
 	ListConfigResources:     "Client metrics and groups are listed as they are stored; they do not act.",
 	AlterReassignments:      "A cancel always leads back to the replicas of before the move; a move does not end below min.insync.replicas.",
+	AddRaftVoter:            "A quorum has at most 32 voters. The new one must have caught up within five fetch timeouts, and every broker must know `kraft.version` 1 ([VOTERS](VOTERS.md)).",
+	RemoveRaftVoter:         "The last voter is not removed: INVALID_REQUEST.",
 	AlterClientQuotas:       "An `ip` is an address: names of hosts are not looked up.",
 	UnregisterBroker:        "A broker that lives registers again.",
 	ConsumerGroupHeartbeat:  "Needs `group.version` 1, which new clusters have. Topics of a pattern are looked for at most every 10 s.",

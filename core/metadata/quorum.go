@@ -29,6 +29,9 @@ func (l *Log) callQuorum(call quorum.Call) {
 
 // OnVoterAnswered takes the answer to that.
 func (l *Log) OnVoterAnswered(call quorum.Call, resp kmsg.Response) {
+	if _, adds := resp.(*kmsg.ApiVersionsResponse); adds && l.Stop != env.Serving {
+		return // a leader that is alone does not resign as it stops, and its log may be closed by now
+	}
 	l.joining.AskedVoter(call, resp)
 	l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.Answered(now, call, resp, f) })
 }

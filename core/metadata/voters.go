@@ -17,8 +17,9 @@ import (
 // quorumConfig is what the quorum's machine goes by until the log says who votes.
 func (l *Log) quorumConfig(b *contract.Boot) quorum.Config {
 	given := &l.Config.Quorum
-	cfg := quorum.Config{Self: l.Self, Directory: l.logdir.Dirs[contract.MetadataDir].ID, BrokerOnly: !l.Config.Controller,
-		ClusterID: l.ClusterID, Listener: l.Config.ControllersListener(), AutoJoin: given.AutoJoin,
+	cfg := quorum.Config{Self: l.Self, Directory: l.logdir.Dirs[contract.MetadataDir].ID,
+		BrokerOnly: !l.Config.Controller,
+		ClusterID:  l.ClusterID, Listener: l.Config.ControllersListener(), AutoJoin: given.AutoJoin,
 		Replaces: b.Quorum.Replaces, Addresses: map[record.NodeID]quorum.Address{},
 		ElectionMs: given.ElectionMs, FetchMs: given.FetchMs, BackoffMs: given.BackoffMs, RetryMs: given.RetryMs,
 		MaxBytes: given.FetchMaxBytes,
@@ -132,12 +133,12 @@ func (l *Log) carryOutMembership(f *quorum.Facts) {
 	} else if f.Left {
 		l.Note(contract.NoteStaysVoter, env.Text("reason", f.Stays))
 	}
-	l.tellVoters()
+	l.TellVoters()
 }
 
-// tellVoters names the voters of a dynamic quorum when they are others than operators have heard,
+// TellVoters names the voters of a dynamic quorum when they are others than operators have heard,
 // in the form of --initial-controllers.
-func (l *Log) tellVoters() {
+func (l *Log) TellVoters() {
 	voters := l.Quorum.Voters()
 	if l.Stage != env.StageReady || l.Quorum.KRaftVersion() == 0 || len(voters) == 0 || l.toldVoters == &voters[0] {
 		return

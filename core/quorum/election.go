@@ -192,7 +192,8 @@ func (q *Quorum) vote(now int64, p *kmsg.VoteRequestTopicPartition, f *Facts) (e
 	if pre {
 		return errcode.None, current && !q.hears()
 	}
-	if !current || q.leader != record.NoNode || q.voted != record.NoNode && !q.hasVotedFor(candidate, p.CandidateDirectoryID) {
+	if !current || q.leader != record.NoNode || q.voted != record.NoNode && !q.hasVotedFor(candidate,
+		p.CandidateDirectoryID) {
 		return errcode.None, false
 	}
 	if q.voted == record.NoNode {
@@ -209,15 +210,15 @@ func (q *Quorum) hasVotedFor(id record.NodeID, directory record.UUID) bool {
 	return q.voted == id && (q.votedFor.IsZero() || q.votedFor == directory)
 }
 
-// byConfiguration reports whether both sides of a request go by static voters. Who has them from
-// its log names the directory of the one that it asks.
+// byConfiguration reports whether a request is of a static voter, to a node that knows who votes.
+// Who has the voters from its log names the directory of the one that it asks.
 func (q *Quorum) byConfiguration(directory record.UUID) bool {
-	return q.loaded && q.set().level == 0 && len(q.set().ids) > 0 && directory.IsZero()
+	return q.loaded && len(q.set().ids) > 0 && directory.IsZero()
 }
 
 // stranger reports whether a node that asks for votes, or says that it leads, cannot be a voter.
 func (q *Quorum) stranger(id record.NodeID, directory record.UUID) bool {
-	return id < 0 || q.byConfiguration(directory) && !q.static(id)
+	return id < 0 || q.byConfiguration(directory) && q.set().find(id) == nil
 }
 
 // otherDisk reports whether a request is meant for a disk that this node does not have.
@@ -247,7 +248,8 @@ func (q *Quorum) onVote(now int64, from record.NodeID, req *kmsg.VoteRequest, re
 			at = Address{e.Host, e.Port}
 		}
 	}
-	if (!p.VoteGranted || record.Epoch(p.LeaderEpoch) > q.epoch) && q.observe(now, record.Epoch(p.LeaderEpoch), record.NodeID(p.LeaderID), at, f) {
+	if (!p.VoteGranted || record.Epoch(p.LeaderEpoch) > q.epoch) && q.observe(now, record.Epoch(p.LeaderEpoch),
+		record.NodeID(p.LeaderID), at, f) {
 		return
 	}
 	counts := q.role == Prospective && asked.PreVote || q.role == Candidate && !asked.PreVote
@@ -269,7 +271,8 @@ func (q *Quorum) tally(now int64, f *Facts) {
 		q.becomeCandidate(now, f)
 	case len(q.granted) >= q.majority():
 		q.becomeLeader(now, f)
-	case len(q.set().ids)-len(q.rejected) < q.majority(): // lost: try again after a while that differs from node to node
+	case len(q.set().ids)-len(q.rejected) < q.majority():
+		// Lost: try again after a while that differs from node to node.
 		q.wait(now, 1+int64(q.random.N(uint64(max(q.cfg.BackoffMs, 1)))))
 	}
 }
@@ -308,7 +311,7 @@ func (q *Quorum) checkRequest(cluster *string, voter int32, version int16, direc
 		return errcode.InconsistentClusterID
 	case version >= 1 && voter >= 0 && record.NodeID(voter) != q.cfg.Self:
 		return errcode.InvalidVoterKey
-	case q.cfg.BrokerOnly || q.byConfiguration(directory) && !q.voter:
+	case q.cfg.BrokerOnly || q.byConfiguration(directory) && q.set().level == 0 && !q.voter:
 		return errcode.InconsistentVoterSet
 	}
 	return errcode.None
@@ -351,7 +354,8 @@ func (q *Quorum) BeginEpoch(now int64, token uint64, req *kmsg.BeginQuorumEpochR
 	}
 	named, at := q.Named()
 	if at.Host != "" {
-		resp.NodeEndpoints = []kmsg.BeginQuorumEpochResponseNodeEndpoint{{NodeID: int32(named), Host: at.Host, Port: at.Port}}
+		resp.NodeEndpoints = []kmsg.BeginQuorumEpochResponseNodeEndpoint{
+			{NodeID: int32(named), Host: at.Host, Port: at.Port}}
 	}
 	out.LeaderID, out.LeaderEpoch = int32(named), int32(q.epoch)
 	resp.Topics = []kmsg.BeginQuorumEpochResponseTopic{{Topic: stream.MetadataName, Partitions: []kmsg.BeginQuorumEpochResponseTopicPartition{out}}}
@@ -376,7 +380,7 @@ func (q *Quorum) EndEpoch(now int64, token uint64, req *kmsg.EndQuorumEpochReque
 	epoch, leader := record.Epoch(p.LeaderEpoch), record.NodeID(p.LeaderID)
 	if epoch < q.epoch {
 		out.ErrorCode = int16(errcode.FencedLeaderEpoch)
-	} else if !q.stranger(leader, record.UUID{}) && leader != q.cfg.Self {
+	} else if (leader == q.leader || !q.stranger(leader, record.UUID{})) && leader != q.cfg.Self {
 		q.observe(now, epoch, leader, Address{}, f)
 		if q.role == Follower && q.leader == leader && q.epoch == epoch {
 			q.pull.heard = false // it hears no more of it
@@ -393,7 +397,8 @@ func (q *Quorum) EndEpoch(now int64, token uint64, req *kmsg.EndQuorumEpochReque
 	}
 	named, at := q.Named()
 	if at.Host != "" {
-		resp.NodeEndpoints = []kmsg.EndQuorumEpochResponseNodeEndpoint{{NodeID: int32(named), Host: at.Host, Port: at.Port}}
+		resp.NodeEndpoints = []kmsg.EndQuorumEpochResponseNodeEndpoint{
+			{NodeID: int32(named), Host: at.Host, Port: at.Port}}
 	}
 	out.LeaderID, out.LeaderEpoch = int32(named), int32(q.epoch)
 	resp.Topics = []kmsg.EndQuorumEpochResponseTopic{{Topic: stream.MetadataName, Partitions: []kmsg.EndQuorumEpochResponseTopicPartition{out}}}
@@ -412,7 +417,8 @@ func (q *Quorum) Answered(now int64, call Call, resp kmsg.Response, f *Facts) {
 		}
 	case *kmsg.BeginQuorumEpochRequest:
 		if r, ok := resp.(*kmsg.BeginQuorumEpochResponse); ok && len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 {
-			q.observe(now, record.Epoch(r.Topics[0].Partitions[0].LeaderEpoch), record.NodeID(r.Topics[0].Partitions[0].LeaderID), Address{}, f)
+			q.observe(now, record.Epoch(r.Topics[0].Partitions[0].LeaderEpoch),
+				record.NodeID(r.Topics[0].Partitions[0].LeaderID), Address{}, f)
 		}
 		if p := q.peerOf(call.To); p != nil {
 			p.asking = false
@@ -421,7 +427,8 @@ func (q *Quorum) Answered(now int64, call Call, resp kmsg.Response, f *Facts) {
 		q.onFetched(now, call, req, resp, f)
 	case *kmsg.ApiVersionsRequest:
 		q.onVersions(now, req, resp, f)
-	case *kmsg.UpdateRaftVoterRequest, *kmsg.AddRaftVoterRequest, *kmsg.RemoveRaftVoterRequest, *kmsg.DescribeQuorumRequest:
+	case *kmsg.UpdateRaftVoterRequest, *kmsg.AddRaftVoterRequest, *kmsg.RemoveRaftVoterRequest,
+		*kmsg.DescribeQuorumRequest:
 		q.onWishAnswered(now, req, resp, f)
 	}
 	if f.Records == nil { // else when they are durable, or refused
