@@ -85,6 +85,7 @@ const (
 	BrokerDrained
 	Throttled
 	FollowerRead
+	ClientThrottled
 	DirMoveEnded
 	DirMoveGivenUp
 	HandoverCut
@@ -173,6 +174,7 @@ var Names = [Kinds]string{
 	MoveRetargeted:     "a move got another target on its way",
 	BrokerDrained:      "a broker was emptied and taken out",
 	Throttled:          "a throttled replica fetched",
+	ClientThrottled:    "a client was above its quota",
 	FollowerRead:       "a consumer read from a follower",
 	DirMoveEnded:       "a replica moved to another log directory",
 	DirMoveGivenUp:     "such a move was given up",
