@@ -70,6 +70,9 @@ func (n *node) mayHurt(topic int, partition int32, batches []oracle.Batch) bool 
 	if !ok || len(part.harms) > 0 && part.hurtBy != n {
 		return false
 	}
+	if n.swaps(id) {
+		return false // judges look at the new file when the core hears of it
+	}
 	if n.rotsTail {
 		return !slices.ContainsFunc(batches, func(b oracle.Batch) bool { return !w.replicas.Spare(id, b, n.self()) })
 	}

@@ -119,6 +119,11 @@ func (n *node) noteUpkeep(note *contract.Note) {
 	}
 }
 
+// swaps reports whether a file is taking the place of a log's segments, as far as the core knows.
+func (n *node) swaps(id stream.ID) bool {
+	return n.p != nil && (n.p.swapping[id] > 0 || n.p.where[id] != nil && n.p.where[id].dir.Swapping(id))
+}
+
 // leftOfMoves lists the folders that moves have left in a node's directories, with their roots.
 func (n *node) leftOfMoves() (folders []string) {
 	for i := range n.w.opt.Dirs {

@@ -161,6 +161,7 @@ var remarks = map[Key]string{
 	WriteTxnMarkers:      "For brokers among themselves, and for administrators: it ends a transaction that hangs in a partition.",
 	IncrementalAlterConfigs: "Topics and groups; of brokers what Kafka changes while it runs, but for what protects a node. Defaults of topics, compaction, the expiry of producers and limits of connections act at once; the others have no effect here. Other keys of a broker, and other resources, are INVALID_REQUEST. A value that asks for " +
 		"what is not done is INVALID_CONFIG.",
+	AlterReplicaLogDirs:     "After a restart a copy begins again at its first byte. One that has no room, or whose log is damaged and has no other copy, is given up with a line in the log.",
 	DescribeLogDirs:         "The metadata log is not listed.",
 	DescribeGroups:          "A tagged field of our own (10 000) tells what caused the last rebalance and who is waited for: `odradek group describe` shows it.",
 	ListConfigResources:     "Client metrics and groups are listed as they are stored; they do not act.",

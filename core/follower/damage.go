@@ -64,6 +64,9 @@ func (f *Follower) leavesForLost(rep *replica.Replica, p *image.Partition) bool 
 func (f *Follower) Repair(rep *replica.Replica, p *image.Partition) {
 	f.directoryRecorded(rep.ID, p)
 	if len(rep.Lost) == 0 {
+		if p.DirectoryOf(f.Self) == image.DirLost { // of the replica that was here before, maybe
+			f.ReportDirectory(rep.ID)
+		}
 		return
 	}
 	_, unsure := f.directoryToReport(rep.ID)
