@@ -152,12 +152,17 @@ func (n *node) handoverBlow() {
 func (n *node) aimAtTail(ev *contract.Event) (struck bool) {
 	w := n.w
 	if ev.Kind != contract.EvDurable || !w.opt.Disks.Rots || !w.opt.Disks.Aims || w.phase != phaseSafety ||
-		w.cfg.Edit != nil {
+		w.cfg.Edit != nil || w.newest == nil {
 		return false
 	}
 	log, here := n.p.core.Look(ev.Stream)
 	topic := slices.IndexFunc(w.opt.Topics, func(t TopicOptions) bool { return t.Name == log.Topic && t.Durable() })
-	if !here || log.Leading || topic < 0 || n.rng.IntN(2) == 0 {
+	if !here || log.Leading || topic < 0 || !w.opt.Eligible {
+		return false
+	}
+	// Nothing can be committed without this one, so the others stay eligible.
+	if t, ok := w.newest.TopicByID(ev.Stream.Topic); !ok ||
+		len(t.Partitions[ev.Stream.Partition].Isr) > w.opt.Topics[topic].MinInsync || w.opt.Topics[topic].MinInsync < 2 {
 		return false
 	}
 	all := n.batchesOf(n.logPaths(log.Topic, ev.Stream.Partition))

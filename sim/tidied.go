@@ -54,7 +54,9 @@ func (n *node) tidied() {
 		if strings.HasPrefix(moved, n.disk.Root(0)) {
 			to = n.disk.Root(1) + name
 		}
-		if err = fs.Rename(moved, to); err == nil {
+		if _, twin := n.disk.DurableNames(to); twin {
+			n.w.note(n.name, moved+" is in both directories")
+		} else if err = fs.Rename(moved, to); err == nil {
 			n.w.note(n.name, fmt.Sprintf("%s is moved to %s", moved, to))
 			n.w.reach(mark.FolderMoved)
 		}

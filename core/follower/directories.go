@@ -48,14 +48,13 @@ func (f *Follower) recordsDirectories() bool {
 	return f.Committed.Feature(image.MetadataVersion) >= image.MetadataVersionDirectories
 }
 
-// directoryRecorded looks at what the committed image says. Where that has changed to something else
-// than the controller was told last, a request that got no answer may have come late.
+// directoryRecorded tells the controller again where a partition has changed since it was told, and
+// the committed image says something else: a request that got no answer may have come late, or the
+// replica was moved away and back unnoticed.
 func (f *Follower) directoryRecorded(id stream.ID, p *image.Partition) {
-	s, dir := f.states[id], p.DirectoryOf(f.Self)
-	if s == nil || s.recorded == dir {
-		return
-	}
-	if s.recorded = dir; s.reported != (record.UUID{}) && s.reported != dir && !s.unsure {
+	s := f.states[id]
+	if s != nil && p != nil && !s.unsure && s.reported != (record.UUID{}) && s.toldIn != p.PartitionEpoch &&
+		s.reported != p.DirectoryOf(f.Self) {
 		s.unsure = true
 		f.ReportDirectory(id)
 	}
@@ -127,7 +126,7 @@ func (f *Follower) SendReports() {
 		if dir, ok := f.directoryToReport(id); ok && sent[id] == (record.UUID{}) {
 			s := f.state(id)
 			sent[id], s.unsure = dir, true
-			s.recorded = f.replica.CommittedPartition(f.replica.Replicas[id]).DirectoryOf(f.Self)
+			s.toldIn = f.replica.CommittedPartition(f.replica.Replicas[id]).PartitionEpoch
 			addAssignment(req, dir, id)
 		}
 	}
@@ -160,7 +159,13 @@ func (f *Follower) OnReported(resp kmsg.Response) {
 	f.directoriesReported(sent.dirs, r)
 	// What was refused by itself is gone, or not this broker's, or nobody else has what is lost
 	// here.
+	named := f.unreported[:sent.named]
 	f.unreported = f.unreported[sent.named:]
+	for _, id := range named {
+		if rep := f.replica.Replicas[id]; rep != nil {
+			f.directoryRecorded(id, f.replica.CommittedPartition(rep))
+		}
+	}
 	f.SendReports()
 }
 

@@ -35,6 +35,11 @@ func (f *Follower) mendable(rep *replica.Replica) bool {
 	return p != nil && f.replica.Replaceable(p) && f.state(rep.ID).unmendable == ""
 }
 
+// Swapping reports whether a file or a folder is changing its place: a stop waits for that.
+func (f *Follower) Swapping() bool {
+	return f.replica.Moves.Busy() || f.mends.Now != nil && f.mends.Now.Stage == repair.Swapping
+}
+
 // MendDue goes on after a pause.
 func (f *Follower) MendDue() {
 	if m := f.mends.Now; m != nil && m.Stage == repair.Pausing {

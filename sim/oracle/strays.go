@@ -26,6 +26,8 @@ func (l *Logs) Strays() (text string) {
 			case isStray(name, nil):
 				text += name + ", "
 				continue
+			case strings.HasSuffix(name, "-moved"): // each start tells of it
+				continue
 			case strings.HasPrefix(name, "archive"): // somebody's copy, as it was when it was made
 				continue
 			}
