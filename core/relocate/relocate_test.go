@@ -66,7 +66,8 @@ func TestSwapWaits(t *testing.T) {
 	b := &broker{t: t}
 	m := b.announced()
 	b.step(contract.MoveCopy, contract.Moved{}, GoesOn)
-	for _, during := range []Log{{Ready: true}, {Ready: true, Generation: 1}, {Ready: true, Generation: 1, Bytes: restMost + 1}} {
+	for _, during := range []Log{{Ready: true}, {Ready: true, Generation: 1},
+		{Ready: true, Generation: 1, Bytes: restMost + 1}} {
 		b.next()
 		if b.log = during; b.Done(b.now, &contract.Moved{}, b.log) != GoesOn {
 			t.Fatalf("it goes on when the log has come to be %+v", during)

@@ -86,7 +86,8 @@ func (h *Handover) End() (stream.ID, stream.DirID, []contract.Event) {
 	if h.out.Swapped {
 		in = h.plan.Dir
 	}
-	return h.plan.Stream, in, append(h.events, contract.Event{Kind: contract.EvMoved, Stream: h.plan.Stream, Moved: &h.out})
+	moved := contract.Event{Kind: contract.EvMoved, Stream: h.plan.Stream, Moved: &h.out}
+	return moved.Stream, in, append(h.events, moved)
 }
 
 func (d *Dir) renameFolder(from, to string) error {

@@ -123,7 +123,7 @@ func (k *sink) durable(id stream.ID, gen stream.Generation, upTo record.Offset) 
 
 func sid(n int) stream.ID { return stream.ID{Topic: record.UUID{15: byte(n + 10)}} }
 
-func batch(t *testing.T, base record.Offset, n int) record.Batch {
+func batch(t testing.TB, base record.Offset, n int) record.Batch {
 	var b record.Builder
 	b.Reset(record.PlainSpec(0))
 	for range n {

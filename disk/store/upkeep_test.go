@@ -2,9 +2,12 @@ package store
 
 import (
 	"bytes"
+	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
+	"time"
 
 	"odradek/core/contract"
 	"odradek/core/record"
@@ -92,4 +95,52 @@ func TestStreamReturnsElsewhere(t *testing.T) {
 	if len(found) != 1 || found[0].Opened.Dir != 1 || found[0].Opened.LogEnd != 2 {
 		t.Errorf("found %+v", found[0].Opened)
 	}
+}
+
+// BenchmarkHandover tells how long an append waits that comes right behind a DiskMove, as a multiple
+// of what a durable append takes else.
+func BenchmarkHandover(b *testing.B) {
+	events := make(chan contract.Event, 1024)
+	dirs := []*segment.Dir{segment.OpenDir(osfs.New(b.TempDir()), 0), segment.OpenDir(osfs.New(b.TempDir()), 1)}
+	s, _, err := Open(Options{Dirs: dirs, Complete: func(told []contract.Event) {
+		for _, ev := range told {
+			events <- ev
+		}
+	}})
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer s.Close(context.Background())
+	id, next := sid(0), record.Offset(0)
+	do := func(ops []contract.DiskOp, jobs []contract.Job, kinds ...contract.EventKind) (durable time.Duration) {
+		began := time.Now()
+		for s.Do(ops, nil, jobs); len(kinds) > 0; {
+			ev := <-events
+			kinds = slices.DeleteFunc(kinds, func(k contract.EventKind) bool { return k == ev.Kind })
+			if ev.Kind == contract.EvDurable {
+				durable = time.Since(began)
+			}
+		}
+		return durable
+	}
+	one := func() contract.DiskOp {
+		next++
+		return contract.DiskOp{Kind: contract.DiskAppend, Stream: id, Batch: batch(b, next-1, 1), Sync: true}
+	}
+	do([]contract.DiskOp{createOp(id, "orders"), one()}, nil, contract.EvDurable)
+	var plain, behind time.Duration
+	for round := 0; b.Loop(); round++ {
+		from := stream.DirID(round % 2)
+		m := contract.Move{Future: contract.Future{Stream: id, Topic: "orders", Dir: 1 - from}, From: from,
+			Step: contract.MoveCopy, Bytes: 1 << 30}
+		job := []contract.Job{{Kind: contract.JobMove, Stream: id, Move: &m}}
+		do(nil, job, contract.EvMoved)
+		plain += do([]contract.DiskOp{one()}, nil, contract.EvDurable)
+		behind += do([]contract.DiskOp{{Kind: contract.DiskMove, Stream: id, Move: &m}, one()}, nil, contract.EvDurable,
+			contract.EvMoved)
+		m.Step = contract.MoveClear
+		do(nil, job, contract.EvMoved)
+	}
+	b.ReportMetric(float64(behind)/float64(plain), "appends")
+	b.ReportMetric(behind.Seconds()*1000/float64(b.N), "ms-waited")
 }

@@ -48,7 +48,8 @@ func described(t *testing.T, c *kgo.Client, topic string) (current, future []kad
 func unthrottle(t *testing.T, c *kgo.Client) {
 	t.Helper()
 	set := []kadm.AlterConfig{{Name: moveRate, Value: kmsg.StringPtr("1000000000")}}
-	if told, err := kadm.NewClient(c).AlterBrokerConfigs(deadline(t, time.Minute), set, 1); err != nil || told[0].Err != nil {
+	told, err := kadm.NewClient(c).AlterBrokerConfigs(deadline(t, time.Minute), set, 1)
+	if err != nil || told[0].Err != nil {
 		t.Fatal(told, err)
 	}
 }
