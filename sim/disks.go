@@ -51,6 +51,9 @@ func drawDisks(o *Options, oneOf int) {
 		d.ScrubMs = 2592 // so that it is a whole number of 1E-5 days
 		o.Node = append(o.Node, contract.KeyValue{Key: "log.scrub.days", Value: "0.00003"})
 	}
+	if t := &o.Topics[0]; d.Rots && d.Aims && o.Profile.Name == Change && t.Replicas > 1 {
+		t.MinInsync, o.Eligible = t.Replicas, true // see aimAtTail
+	}
 	o.Disks = d
 }
 
@@ -112,7 +115,7 @@ func (s *shifter) answered(_ kmsg.Request, resp kmsg.Response) {
 			switch code := errcode.Code(p.ErrorCode); code {
 			case errcode.None, errcode.ReplicaNotAvailable, errcode.UnknownTopicOrPartition, errcode.KafkaStorageError:
 			default:
-				s.w.fail(Correctness, "M6", fmt.Sprintf("a move of %s between directories is answered %v", t.Topic, code))
+				s.w.fail(Correctness, "M6", fmt.Sprintf("a new directory for %s is answered %v", t.Topic, code))
 			}
 		}
 	}
@@ -160,9 +163,10 @@ func (n *node) aimAtTail(ev *contract.Event) (struck bool) {
 	if !here || log.Leading || topic < 0 || !w.opt.Eligible {
 		return false
 	}
+	least := w.opt.Topics[topic].MinInsync
 	// Nothing can be committed without this one, so the others stay eligible.
 	if t, ok := w.newest.TopicByID(ev.Stream.Topic); !ok ||
-		len(t.Partitions[ev.Stream.Partition].Isr) > w.opt.Topics[topic].MinInsync || w.opt.Topics[topic].MinInsync < 2 {
+		len(t.Partitions[ev.Stream.Partition].Isr) > least || least < 2 {
 		return false
 	}
 	all := n.batchesOf(n.logPaths(log.Topic, ev.Stream.Partition))

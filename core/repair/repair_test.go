@@ -80,7 +80,8 @@ func TestTake(t *testing.T) {
 		"another epoch": {resp: answer(0, 99, batchAt(t, 10, func(s *record.Spec) { s.LeaderEpoch = 4 })),
 			why: "epoch 4"},
 		"a transaction": {resp: answer(0, 99, batchAt(t, 10, of(7, record.AttrTransactional))), taken: 1},
-		"a transaction that a start has not seen": {resp: answer(0, 99, batchAt(t, 10, of(7, record.AttrTransactional))),
+		"a transaction that a start has not seen": {
+			resp:       answer(0, 99, batchAt(t, 10, of(7, record.AttrTransactional))),
 			incomplete: true, why: "last start"},
 		"forgotten anyway":    {resp: answer(0, 99, batchAt(t, 10, of(7, 0))), incomplete: true, taken: 1},
 		"not to be forgotten": {resp: answer(0, 99, batchAt(t, 10, of(8, 0))), incomplete: true, why: "last start"},
@@ -89,10 +90,11 @@ func TestTake(t *testing.T) {
 		log := Log{Epochs: &epochs, Producers: &producers, Cleaned: x.cleaned, Incomplete: x.incomplete}
 		got, err := log.Take(x.resp, contract.OffsetRange{From: 10, To: 14})
 		switch {
-		case x.waits != nil && !errors.Is(err, x.waits), x.why != "" && (err == nil || !strings.Contains(err.Error(), x.why)):
+		case x.waits != nil && !errors.Is(err, x.waits),
+			x.why != "" && (err == nil || !strings.Contains(err.Error(), x.why)):
 			t.Errorf("%s: %v", name, err)
-		case x.taken > 0 && (err != nil ||
-			!bytes.Equal(got, x.resp.(*kmsg.FetchResponse).Topics[0].Partitions[0].RecordBatches[:x.taken*int(rotten.Size)])):
+		case x.taken > 0 && (err != nil || len(got) != x.taken*int(rotten.Size) ||
+			!bytes.HasPrefix(x.resp.(*kmsg.FetchResponse).Topics[0].Partitions[0].RecordBatches, got)):
 			t.Errorf("%s: %d bytes are taken, want %d batches: %v", name, len(got), x.taken, err)
 		}
 	}

@@ -137,7 +137,9 @@ func (f *future) copyState(l *Log, from *Dir) ([]string, error) {
 		return nil, err
 	}
 	f.snapshots = slices.DeleteFunc(f.snapshots, func(at record.Offset) bool {
-		i, is := slices.BinarySearchFunc(f.segs, at, func(r *rewritten, at record.Offset) int { return int(r.base - at) })
+		i, is := slices.BinarySearchFunc(f.segs, at, func(r *rewritten, at record.Offset) int {
+			return int(r.base - at)
+		})
 		return !is || !f.segs[i].ended() || !slices.Contains(l.snapshots, at)
 	})
 	for _, name := range names {
@@ -148,7 +150,9 @@ func (f *future) copyState(l *Log, from *Dir) ([]string, error) {
 		}
 	}
 	have := f.snapshots
-	lacks := slices.DeleteFunc(slices.Clone(l.snapshots), func(at record.Offset) bool { return slices.Contains(have, at) })
+	lacks := slices.DeleteFunc(slices.Clone(l.snapshots), func(at record.Offset) bool {
+		return slices.Contains(have, at)
+	})
 	paths, err := f.copySnapshots(from, l.folder, lacks...)
 	if f.snapshots = have; err != nil || l.epochs == nil { // a handover that fails does not count these
 		return paths, err

@@ -115,7 +115,8 @@ func (w *walk) check(sc *scanner, p []byte) (record.Batch, error) {
 		behind, err = sc.header(w.pos + int64(b.Size))
 	}
 	if err == nil && behind.BaseOffset < b.NextOffset() && behind.BaseOffset >= w.next {
-		return b, flaw(fmt.Sprintf("base offset %d leaps ahead of the next batch's %d", b.BaseOffset, behind.BaseOffset))
+		return b, flaw(fmt.Sprintf("base offset %d leaps ahead of the next batch's %d", b.BaseOffset,
+			behind.BaseOffset))
 	}
 	return b, nil
 }

@@ -136,7 +136,8 @@ func TestOutsideJavaLogDirs(t *testing.T) {
 		}
 	}
 	plan := filepath.Join(t.TempDir(), "plan.json")
-	text := fmt.Sprintf(`{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1],"log_dirs":[%q]}]}`, dirs[1])
+	text := fmt.Sprintf(`{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1],"log_dirs":[%q]}]}`,
+		dirs[1])
 	if err := os.WriteFile(plan, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}

@@ -17,6 +17,6 @@ func (s *scrape) upkeep() {
 	s.gauge("odradek_directory_moves", "Moves between the log directories of this node that have not ended.",
 		int64(u.Moving))
 	s.counter("odradek_directory_moves_completed_total", "Replicas that have moved to another log directory.", u.Moved)
-	s.counter("odradek_directory_moves_given_up_total", "Such moves that were cancelled or have failed.", u.MovesGivenUp)
+	s.counter("odradek_directory_moves_given_up_total", "Such moves that were cancelled or failed.", u.MovesGivenUp)
 	s.counter("odradek_directory_moves_bytes_total", "Bytes that were copied between log directories.", u.MovedBytes)
 }

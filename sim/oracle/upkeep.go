@@ -162,7 +162,8 @@ func (r *Replicas) checkMended(n *replicaNode, id stream.ID, base record.Offset)
 		next = b.Next
 	}
 	if end := BaseOffset(files[at+1]); next != end && !Compacts(r.newest, p.topic.Name) {
-		r.broken("M7", "%s: %s has mended %s, which is whole up to offset %d of %d", p.name, n.Name, files[at], next, end)
+		r.broken("M7", "%s: %s has mended %s, which is whole up to offset %d of %d", p.name, n.Name, files[at],
+			next, end)
 	}
 }
 
