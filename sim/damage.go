@@ -190,7 +190,7 @@ func (n *node) overwrite(topic int, partition int32, v *stored, at int64, bad []
 	if at+int64(len(bad)) > end { // what follows was not written yet, or was hit before
 		return false
 	}
-	if !n.mayHurt(topic, partition, batches) {
+	if strings.Contains(v.path, "-future/") || !n.mayHurt(topic, partition, batches) { // harms go by their paths
 		return false
 	}
 	if err := n.disk.Corrupt(v.path, at, bad); err != nil {
