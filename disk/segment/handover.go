@@ -86,7 +86,8 @@ func (h *Handover) End() (stream.ID, stream.DirID, []contract.Event) {
 	if h.out.Swapped {
 		in = h.plan.Dir
 	}
-	return h.plan.Stream, in, append(h.events, contract.Event{Kind: contract.EvMoved, Stream: h.plan.Stream, Moved: &h.out})
+	moved := contract.Event{Kind: contract.EvMoved, Stream: h.plan.Stream, Moved: &h.out}
+	return moved.Stream, in, append(h.events, moved)
 }
 
 func (d *Dir) renameFolder(from, to string) error {
@@ -136,7 +137,9 @@ func (f *future) copyState(l *Log, from *Dir) ([]string, error) {
 		return nil, err
 	}
 	f.snapshots = slices.DeleteFunc(f.snapshots, func(at record.Offset) bool {
-		i, is := slices.BinarySearchFunc(f.segs, at, func(r *rewritten, at record.Offset) int { return int(r.base - at) })
+		i, is := slices.BinarySearchFunc(f.segs, at, func(r *rewritten, at record.Offset) int {
+			return int(r.base - at)
+		})
 		return !is || !f.segs[i].ended() || !slices.Contains(l.snapshots, at)
 	})
 	for _, name := range names {
@@ -147,7 +150,9 @@ func (f *future) copyState(l *Log, from *Dir) ([]string, error) {
 		}
 	}
 	have := f.snapshots
-	lacks := slices.DeleteFunc(slices.Clone(l.snapshots), func(at record.Offset) bool { return slices.Contains(have, at) })
+	lacks := slices.DeleteFunc(slices.Clone(l.snapshots), func(at record.Offset) bool {
+		return slices.Contains(have, at)
+	})
 	paths, err := f.copySnapshots(from, l.folder, lacks...)
 	if f.snapshots = have; err != nil || l.epochs == nil { // a handover that fails does not count these
 		return paths, err

@@ -48,7 +48,8 @@ func described(t *testing.T, c *kgo.Client, topic string) (current, future []kad
 func unthrottle(t *testing.T, c *kgo.Client) {
 	t.Helper()
 	set := []kadm.AlterConfig{{Name: moveRate, Value: kmsg.StringPtr("1000000000")}}
-	if told, err := kadm.NewClient(c).AlterBrokerConfigs(deadline(t, time.Minute), set, 1); err != nil || told[0].Err != nil {
+	told, err := kadm.NewClient(c).AlterBrokerConfigs(deadline(t, time.Minute), set, 1)
+	if err != nil || told[0].Err != nil {
 		t.Fatal(told, err)
 	}
 }
@@ -135,7 +136,8 @@ func TestOutsideJavaLogDirs(t *testing.T) {
 		}
 	}
 	plan := filepath.Join(t.TempDir(), "plan.json")
-	text := fmt.Sprintf(`{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1],"log_dirs":[%q]}]}`, dirs[1])
+	text := fmt.Sprintf(`{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1],"log_dirs":[%q]}]}`,
+		dirs[1])
 	if err := os.WriteFile(plan, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
