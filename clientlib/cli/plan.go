@@ -240,7 +240,7 @@ func (s *session) saveUndo(look *moves.Survey, c *moves.Change, path string) err
 
 // carryOut prints a plan and, unless that is all that is wanted, carries it out.
 func (s *session) carryOut(ctx context.Context, f *moving, look *moves.Survey, c *moves.Change) error {
-	if err := s.printPlan(look, c, f.rate); err != nil || f.dry || c.Empty() {
+	if err := s.printPlan(look, c, f.rate); err != nil || f.dry {
 		return err
 	}
 	if err := s.saveUndo(look, c, f.undo); err != nil {

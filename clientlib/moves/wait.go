@@ -45,7 +45,7 @@ func (m *Mover) Wait(ctx context.Context, c *Change, watch func([]Progress)) err
 			left, astray := c.left(s)
 			if left {
 				active = time.Now()
-				watch(c.own(w.Progress(ctx, m, s)))
+				watch(append(c.own(w.Progress(ctx, m, s)), c.unseen(s)...))
 			} else if len(astray) == 0 || time.Since(active) > settleTime {
 				return m.finish(ctx, s, c, astray)
 			}
@@ -103,6 +103,19 @@ func (c *Change) own(all []Progress) []Progress {
 		_, ours := targets[p.TopicPartition]
 		return !ours
 	})
+}
+
+// unseen are the moves between directories of brokers that are away: nobody else knows of them.
+func (c *Change) unseen(s *Survey) (out []Progress) {
+	for i := range c.Dirs {
+		d := &c.Dirs[i]
+		if b := s.Broker(d.Broker); b != nil && b.Away() {
+			out = append(out, Progress{TopicPartition: replicaOf(d).partition, From: []int32{b.ID}, To: []int32{b.ID},
+				FromDir: d.Dir, ToDir: d.To, Rate: -1, Seconds: -1, Blocked: true,
+				WaitsFor: fmt.Sprintf("broker %d is away", b.ID)})
+		}
+	}
+	return out
 }
 
 func (m *Mover) finish(ctx context.Context, s *Survey, c *Change, astray []string) error {
