@@ -155,7 +155,7 @@ var remarks = map[Key]string{
 	FindCoordinator:      "Of a group or a transactional id. For a share group it answers UNSUPPORTED_VERSION: there are none yet.",
 	AddPartitionsToTxn:   "4 and 5 are for brokers among themselves.",
 	SASLHandshake:        "PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512. Version 0, whose tokens come without a header, closes the connection.",
-	DescribeClientQuotas: "Quotas are listed as they are stored; they do not act.",
+	CreateDelegationToken: "At most 100 000 tokens, with 100 renewers each; above that POLICY_VIOLATION.",
 	DescribeConfigs:      "Topics, this broker, every broker's default, client metrics and groups (as stored). A broker has no loggers of its own levels.",
 	AlterConfigs:         "As IncrementalAlterConfigs.",
 	WriteTxnMarkers:      "For brokers among themselves, and for administrators: it ends a transaction that hangs in a partition.",

@@ -227,7 +227,7 @@ func TestOAuthBetweenNodes(t *testing.T) {
 	cluster, err := brokers.StartCluster(path, dir, brokers.Loopback(3, dir), set)
 	defer cluster.End()
 	if err != nil {
-		t.Fatal(err)
+		t.Fatalf("%v\n%s", err, tail(cluster.Nodes[0].Said(), 3000))
 	}
 	c := client(t, &node{address: cluster.Nodes[0].Address}, franzLogin(p, "alice"))
 	until(t, "a topic is made", func() bool {

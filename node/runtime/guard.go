@@ -73,6 +73,13 @@ func (g *guard) readProviders(l *security.Listener) error {
 	return oauth.Equip(l.Own)
 }
 
+// getKeys keeps the keys of identity providers current until the context ends.
+func (g *guard) getKeys(ctx context.Context) {
+	for _, keys := range g.issuers {
+		go keys.Run(ctx)
+	}
+}
+
 // listenerOf is the listener of other nodes that a lane goes to.
 func listenerOf(cfg *config.Node, lane contract.Lane) string {
 	if lane < contract.LaneVerify {
@@ -93,11 +100,8 @@ func (g *guard) dialer(cfg *config.Node, lane contract.Lane) func(ctx context.Co
 // renewEvery is how often files of certificates are looked at. Who swaps a symbolic link, as Kubernetes does, is seen by that too.
 const renewEvery = 30 * time.Second
 
-// watch reads certificates anew when their files change, and keeps the keys of identity providers current.
+// watch reads certificates anew when their files change.
 func (g *guard) watch(ctx context.Context) {
-	for _, keys := range g.issuers {
-		go keys.Run(ctx)
-	}
 	tick := time.NewTicker(renewEvery)
 	defer tick.Stop()
 	for {

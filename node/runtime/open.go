@@ -22,7 +22,13 @@ func (g *guard) tellOpen(cfg *config.Node, img *image.Image) {
 				open = append(open, l.Name)
 			}
 			continue
-		case by.Logins.HasUsers() || by.Logins.Issuer != nil:
+		case by.Logins.Issuer != nil:
+			if outside && !p.TLS() {
+				g.log.Warn("tokens cross the network as they are: who sees one can log in with it", "listener", l.Name,
+					"hint", "set listener.security.protocol.map to SASL_SSL for it")
+			}
+			continue
+		case by.Logins.HasUsers():
 			if outside && !p.TLS() {
 				bare = append(bare, l.Name)
 			}
@@ -35,7 +41,7 @@ func (g *guard) tellOpen(cfg *config.Node, img *image.Image) {
 			"hint", "set listener.security.protocol.map to SASL_SSL or SSL for them, and authorizer.class.name; or keep strangers away with a firewall")
 	}
 	if len(bare) > 0 {
-		g.log.Warn("passwords of PLAIN, or tokens, cross the network as they are", "listeners", strings.Join(bare, ","), "hint", "set listener.security.protocol.map to SASL_SSL for them")
+		g.log.Warn("passwords of PLAIN cross the network as they are", "listeners", strings.Join(bare, ","), "hint", "set listener.security.protocol.map to SASL_SSL for them")
 	}
 	for range img.ScramCredentials() {
 		return
