@@ -121,7 +121,8 @@ func (a *Admin) MoveReplicas(ctx context.Context, broker int32, dir string, part
 	into := kmsg.AlterReplicaLogDirsRequestDir{Dir: dir}
 	topics, numbers := byTopic(partitions)
 	for i := range topics {
-		into.Topics = append(into.Topics, kmsg.AlterReplicaLogDirsRequestDirTopic{Topic: topics[i], Partitions: numbers[i]})
+		into.Topics = append(into.Topics, kmsg.AlterReplicaLogDirsRequestDirTopic{Topic: topics[i],
+			Partitions: numbers[i]})
 	}
 	req := kmsg.NewPtrAlterReplicaLogDirsRequest()
 	req.Dirs = append(req.Dirs, into)
@@ -159,7 +160,8 @@ func (a *Admin) ElectPreferred(ctx context.Context, partitions ...TopicPartition
 		for _, t := range resp.Topics {
 			for _, p := range t.Partitions {
 				if errcode.Code(p.ErrorCode) != errcode.ElectionNotNeeded {
-					failed = append(failed, refusal("ElectLeaders", t.Topic, p.Partition, broker, p.ErrorCode, p.ErrorMessage))
+					failed = append(failed, refusal("ElectLeaders", t.Topic, p.Partition, broker, p.ErrorCode,
+						p.ErrorMessage))
 				}
 			}
 		}

@@ -16,7 +16,9 @@ import (
 const topicsAtOnce = 500
 
 // TopicValues tells the values of some keys for many topics: by topic, then by key.
-func (a *Admin) TopicValues(ctx context.Context, topics []string, keys ...string) (map[string]map[string]string, error) {
+func (a *Admin) TopicValues(
+	ctx context.Context, topics []string, keys ...string,
+) (map[string]map[string]string, error) {
 	out := map[string]map[string]string{}
 	var failed []error
 	for some := range slices.Chunk(topics, topicsAtOnce) {
@@ -62,7 +64,8 @@ func (a *Admin) AlterTopics(ctx context.Context, changes map[string][]ConfigChan
 		}
 		for _, r := range resp.Resources {
 			failed = append(failed,
-				configRefusal("IncrementalAlterConfigs", TopicResource(r.ResourceName), broker, r.ErrorCode, r.ErrorMessage))
+				configRefusal("IncrementalAlterConfigs", TopicResource(r.ResourceName), broker, r.ErrorCode,
+					r.ErrorMessage))
 		}
 	}
 	return errors.Join(failed...)

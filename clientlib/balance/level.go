@@ -125,7 +125,8 @@ func above(list []held, bytes int64) int {
 }
 
 // shiftBytes moves a replica that is not more than is wanted, of a size that evens the numbers of
-// replicas out along the way; else the smallest of the others, if the two brokers come closer by it.
+// replicas out along the way; else the smallest of the others, if the two brokers come closer by
+// it.
 func (s *state) shiftBytes(from, to int32, gap, want int64) bool {
 	list := s.nodes[from].held
 	want = min(want, s.nodes[to].room)

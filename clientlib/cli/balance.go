@@ -14,7 +14,8 @@ import (
 const sampleMost = time.Hour
 
 func sampleFlag(cmd *cobra.Command, into *time.Duration) *cobra.Command {
-	cmd.Flags().DurationVar(into, "sample", 10*time.Second, "for how long it is measured what partitions get; 0: not at all")
+	cmd.Flags().DurationVar(into, "sample", 10*time.Second,
+		"for how long it is measured what partitions get; 0: not at all")
 	return cmd
 }
 
@@ -36,7 +37,8 @@ func (s *session) sampled(ctx context.Context, sample time.Duration) (*moves.Sur
 		}
 	}
 	if n := len(look.Moving); n > 0 {
-		s.say("odradek: %s under way already, counted as ended: odradek cluster moves shows them", count(int64(n), "move"))
+		s.say("odradek: %s under way already, counted as ended: odradek cluster moves shows them",
+			count(int64(n), "move"))
 	}
 	return look, nil
 }

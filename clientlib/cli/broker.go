@@ -232,7 +232,8 @@ be running. Nothing is copied between the others.`,
 
 func brokerRemove() *cobra.Command {
 	return onCluster(&cobra.Command{
-		Use: "remove ID...", Aliases: []string{"rm"}, Short: "Have the cluster forget brokers that are drained and stopped",
+		Use: "remove ID...", Aliases: []string{"rm"},
+		Short: "Have the cluster forget brokers that are drained and stopped",
 		Long: `Ends the registration of brokers that go for good, so that nothing misses them any more. It refuses
 while one has replicas, or runs. Exit code 5: there is no such broker.`,
 		Example: `  odradek broker drain 3
@@ -252,7 +253,7 @@ while one has replicas, or runs. Exit code 5: there is no such broker.`,
 			s.verdict("removed", []int32{id}, "")
 			if slices.ContainsFunc(q.Voters, func(v clientlib.QuorumReplica) bool { return v.ID == id }) {
 				s.say("odradek: node %d is still a voter of the metadata quorum, which misses it: run it as a "+
-					"controller alone, or see odradek quorum --help", id)
+					"controller alone, or take it out with odradek quorum remove %d", id, id)
 			}
 		}
 		return nil

@@ -85,7 +85,8 @@ func (s *session) dirLines(dirs []dirJSON, replicas bool) (headings []string, li
 		}
 		for _, r := range d.Replicas {
 			state := map[bool]string{true: "arriving", false: "here"}[r.Future]
-			lines = append(lines, []string{fmt.Sprint(d.Broker), d.Path, named(r.Topic, r.Partition), s.bytes(r.Bytes), state})
+			lines = append(lines, []string{fmt.Sprint(d.Broker), d.Path, named(r.Topic, r.Partition),
+				s.bytes(r.Bytes), state})
 		}
 	}
 	if replicas {

@@ -170,7 +170,8 @@ func (s *session) cancelMoves(ctx context.Context, look *moves.Survey, only []cl
 	names := []string{}
 	var lines [][]string
 	for _, tp := range done {
-		names, lines = append(names, named(tp.Topic, tp.Partition)), append(lines, []string{named(tp.Topic, tp.Partition)})
+		names, lines = append(names, named(tp.Topic, tp.Partition)),
+			append(lines, []string{named(tp.Topic, tp.Partition)})
 	}
 	for _, tp := range only {
 		if err == nil && !slices.Contains(done, tp) {

@@ -103,7 +103,8 @@ func planOf(look *moves.Survey, c *moves.Change, throttle int64) planJSON {
 		told.Brokers = append(told.Brokers, loadsJSON{c.Before[i].Broker, load(c.Before[i]), load(c.After[i])})
 	}
 	for _, stuck := range c.Stuck {
-		told.Unmovable = append(told.Unmovable, stuckJSON{stuck.Topic, stuck.Partition, stuck.Broker, stuck.Why.String()})
+		told.Unmovable = append(told.Unmovable, stuckJSON{stuck.Topic, stuck.Partition, stuck.Broker,
+			stuck.Why.String()})
 	}
 	return told
 }
@@ -162,7 +163,8 @@ func (s *session) printPlan(look *moves.Survey, c *moves.Change, throttle int64)
 
 func (s *session) sayStuck(list []balance.Stuck) {
 	for _, stuck := range list {
-		s.say("odradek: %s cannot move from broker %d: %v", named(stuck.Topic, stuck.Partition), stuck.Broker, stuck.Why)
+		s.say("odradek: %s cannot move from broker %d: %v", named(stuck.Topic, stuck.Partition), stuck.Broker,
+			stuck.Why)
 	}
 }
 

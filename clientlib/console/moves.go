@@ -153,7 +153,8 @@ func (p *drainPage) Listed() []balance.Move { return p.Moves[:min(len(p.Moves), 
 // Staying are the replicas that cannot move, as far as the page has room.
 func (p *drainPage) Staying() []balance.Stuck { return p.Stuck[:min(len(p.Stuck), movesShown)] }
 
-// offeredThrottle stands in the form at first: a button must not let copies take all that disks give.
+// offeredThrottle stands in the form at first: a button must not let copies take all that disks
+// give.
 const offeredThrottle = "50MB"
 
 // planDrain makes the plan that a request is about.

@@ -39,7 +39,8 @@ func TestDrain(t *testing.T) {
 	for _, path := range []string{"/drain", "/undrain", "/moves/cancel", "/moves/throttle"} {
 		reader.post(http.StatusForbidden, path, "broker", "2", "typed", "2")
 	}
-	if said := words(p.get("/moves")); !strings.Contains(said, "Nothing moves") || strings.Contains(said, "no new replicas") {
+	if said := words(p.get("/moves")); !strings.Contains(said, "Nothing moves") ||
+		strings.Contains(said, "no new replicas") {
 		t.Fatalf("something was changed: %s", said)
 	}
 
@@ -47,7 +48,8 @@ func TestDrain(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, end := range []string{"/undrain", "/moves/throttle"} {
-		p.wants(p.post(http.StatusOK, "/drain", "broker", "2", "typed", " 2", "throttle", "20KB"), "The drain has begun")
+		p.wants(p.post(http.StatusOK, "/drain", "broker", "2", "typed", " 2", "throttle", "20KB"),
+			"The drain has begun")
 		p.awaits("/moves", "Broker 2 takes no new replicas")
 		p.awaits("/moves", "the throttle of broker 1, 20 KiB/s")
 		p.awaits("/", "1 move under way")

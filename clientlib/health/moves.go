@@ -8,8 +8,8 @@ import (
 	"odradek/node/runtime/trouble"
 )
 
-// moves tells of partitions that move, and of brokers that are drained. Neither is trouble: somebody
-// wanted it. A move to a broker that is away is part of that broker's trouble.
+// moves tells of partitions that move, and of brokers that are drained. Neither is trouble:
+// somebody wanted it. A move to a broker that is away is part of that broker's trouble.
 func (a *assessment) moves() {
 	moving, waiting, has := 0, map[int32]int{}, map[int32]int{}
 	for i := range a.Topics {

@@ -74,7 +74,8 @@ func (c *Change) copies(s *Survey) throttles {
 		}
 		if adding := without(m.To, former); len(adding) > 0 {
 			all.copies = append(all.copies,
-				clientlib.Reassignment{TopicPartition: partitionOf(m), Replicas: slices.Concat(former, adding), Adding: adding})
+				clientlib.Reassignment{TopicPartition: partitionOf(m), Replicas: slices.Concat(former, adding),
+					Adding: adding})
 		}
 	}
 	for _, d := range c.Dirs {
@@ -172,7 +173,9 @@ func (m *Mover) settleInside(ctx context.Context, list []balance.DirMove) error 
 
 // Cancel ends the moves of some partitions, or of all if none is named, where they began. It
 // returns whose it has ended.
-func (m *Mover) Cancel(ctx context.Context, s *Survey, only ...clientlib.TopicPartition) ([]clientlib.TopicPartition, error) {
+func (m *Mover) Cancel(
+	ctx context.Context, s *Survey, only ...clientlib.TopicPartition,
+) ([]clientlib.TopicPartition, error) {
 	meant := func(tp partition) bool { return len(only) == 0 || slices.Contains(only, tp) }
 	var list []clientlib.Assignment
 	for _, r := range s.Moving {

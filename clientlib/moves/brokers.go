@@ -102,7 +102,8 @@ func (m *Mover) Remove(ctx context.Context, s *Survey, id int32) error {
 		for _, tp := range has {
 			names = append(names, nameOf(tp))
 		}
-		return fmt.Errorf("broker %d has replicas of %s: odradek broker drain %d moves them", id, trouble.Which(names), id)
+		return fmt.Errorf("broker %d has replicas of %s: odradek broker drain %d moves them", id,
+			trouble.Which(names), id)
 	}
 	if !s.Broker(id).Fenced {
 		return fmt.Errorf("broker %d still runs, and would register again: stop it first", id)

@@ -164,7 +164,9 @@ func (m *Mover) uncordon(ctx context.Context, b *Broker, rest []string) error {
 		return err
 	}
 	for range settleTime / shortestPause {
-		open := slices.DeleteFunc(m.describe(ctx, b.Registered).Dirs, func(d clientlib.LogDir) bool { return d.Cordoned })
+		open := slices.DeleteFunc(m.describe(ctx, b.Registered).Dirs, func(d clientlib.LogDir) bool {
+			return d.Cordoned
+		})
 		if len(open) >= len(b.Dirs)-len(rest) {
 			return nil
 		}
@@ -172,5 +174,6 @@ func (m *Mover) uncordon(ctx context.Context, b *Broker, rest []string) error {
 			return err
 		}
 	}
-	return fmt.Errorf("broker %d is still cordoned: take %s out of its configuration file, and restart it", b.ID, cordonKey)
+	return fmt.Errorf("broker %d is still cordoned: take %s out of its configuration file, and restart it", b.ID,
+		cordonKey)
 }

@@ -65,8 +65,10 @@ func TestThrottles(t *testing.T) {
 	var notes []string
 	m.Note = func(text string) { notes = append(notes, text) }
 	if err := errors.Join(
-		m.Admin.AlterConfigs(ctx, clientlib.BrokerResource(3), false, clientlib.ConfigChange{Name: leaderRate, Value: "5000000"}),
-		m.Admin.AlterConfigs(ctx, clientlib.TopicResource("b"), false, clientlib.ConfigChange{Name: leaderList, Value: "*"},
+		m.Admin.AlterConfigs(ctx, clientlib.BrokerResource(3), false,
+			clientlib.ConfigChange{Name: leaderRate, Value: "5000000"}),
+		m.Admin.AlterConfigs(ctx, clientlib.TopicResource("b"), false,
+			clientlib.ConfigChange{Name: leaderList, Value: "*"},
 			clientlib.ConfigChange{Name: followerList, Value: "7:1"})); err != nil {
 		t.Fatal(err)
 	}
@@ -81,7 +83,8 @@ func TestThrottles(t *testing.T) {
 		t.Fatalf("cancelled: %v", done)
 	}
 	wantThrottles(t, m, "1=20747/20747 2=20747/20747 3=5000000/20747 a=/ b=*/7:1,0:3,0:M")
-	if err := errors.Join(m.Throttle(ctx, must(m.Look(ctx)), 1<<30), m.Wait(ctx, second, func([]Progress) {})); err != nil {
+	if err := errors.Join(m.Throttle(ctx, must(m.Look(ctx)), 1<<30),
+		m.Wait(ctx, second, func([]Progress) {})); err != nil {
 		t.Fatal(err)
 	}
 	wantThrottles(t, m, "3=5000000/0 a=/ b=*/7:1")
@@ -115,8 +118,9 @@ func moving(at time.Duration, copied int64, change func(*Survey)) *Survey {
 		Moving: []clientlib.Reassignment{{TopicPartition: partition{Topic: "t"}, Replicas: []int32{2, 3, 1},
 			Adding: []int32{3}, Removing: []int32{1}}}}
 	for id, bytes := range []int64{1000, 1000, copied} {
-		b := Broker{Dirs: []clientlib.LogDir{{Broker: int32(id + 1), Path: "/d", FreeBytes: 1 << 40, TotalBytes: 1 << 41,
-			Replicas: []clientlib.Replica{{Topic: "t", Bytes: bytes}}}}}
+		b := Broker{Dirs: []clientlib.LogDir{{Broker: int32(id + 1), Path: "/d", FreeBytes: 1 << 40,
+			TotalBytes: 1 << 41,
+			Replicas:   []clientlib.Replica{{Topic: "t", Bytes: bytes}}}}}
 		b.ID = int32(id + 1)
 		s.Brokers = append(s.Brokers, b)
 	}
@@ -136,15 +140,18 @@ func TestWhoWaitsForWhom(t *testing.T) {
 			s.Brokers[2].Dirs[0].FreeBytes = 0
 		},
 		"true a leader: its records are on brokers 2 and 1": func(s *Survey) { s.Topics[0].Partitions[0].Leader = -1 },
-		"false broker 2 to be in sync":                      func(s *Survey) { s.Topics[0].Partitions[0].ISR = []int32{1, 3} },
+		"false broker 2 to be in sync": func(s *Survey) {
+			s.Topics[0].Partitions[0].ISR = []int32{1, 3}
+		},
 		"false the throttle of broker 1, 2.0 KiB/s": func(s *Survey) {
 			s.Brokers[0].configs = map[string]clientlib.ConfigEntry{leaderRate: {Value: &rate}}
 		},
 	} {
 		var w Watcher
 		w.note(moving(0, 100, change))
-		j := judge{Survey: moving(2*time.Second, 300, change), taking: map[int32]int64{}, quorum: clientlib.Quorum{Leader: 1,
-			Voters: []clientlib.QuorumReplica{{ID: 1, LastFetch: 250_000}, {ID: 3, LastFetch: 1}}}}
+		j := judge{Survey: moving(2*time.Second, 300, change), taking: map[int32]int64{},
+			quorum: clientlib.Quorum{Leader: 1,
+				Voters: []clientlib.QuorumReplica{{ID: 1, LastFetch: 250_000}, {ID: 3, LastFetch: 1}}}}
 		j.then, j.now = w.note(j.Survey)
 		p := j.all()[0]
 		if got := fmt.Sprint(p.Blocked, " ", p.WaitsFor); got != want {
@@ -176,9 +183,11 @@ func TestFilesThatAreWrong(t *testing.T) {
 	s := moving(0, 100, func(*Survey) {})
 	entry := func(rest string) string { return `{"partitions":[{"topic":"t","partition":0,` + rest + `}]}` }
 	for text, want := range map[string]string{
-		"": "line 1 is no JSON", "{\n\"version\": 1,\n]": "line 3 is no JSON", "[]": "no list", `{"topics":[]}`: "no list",
+		"": "line 1 is no JSON", "{\n\"version\": 1,\n]": "line 3 is no JSON", "[]": "no list",
+		`{"topics":[]}`:                 "no list",
 		`{"version":2,"partitions":[]}`: "version 2", `{"partitions":[{"topic":"t"}]}`: "entry 1 lacks",
-		entry(`"replicas":["1"]`): "partitions.replicas cannot be a string", entry(`"replicas":[4294967297]`): "cannot be",
+		entry(`"replicas":["1"]`):                    "partitions.replicas cannot be a string",
+		entry(`"replicas":[4294967297]`):             "cannot be",
 		entry(`"replicas":[1],"log_dirs":["a","b"]`): "1 replicas and 2 log_dirs",
 		entry(`"replicas":[1],"log_dirs":["/x"]`):    "no log directory /x on broker 1: it has /d",
 		entry(`"replicas":[1,3],"from":[1,2]`):       "out of date",

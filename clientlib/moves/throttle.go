@@ -133,9 +133,11 @@ func (m *Mover) listReplicas(ctx context.Context, copies []clientlib.Reassignmen
 			}
 			if len(has[topic][key])+len(more) >= valueMost {
 				return fmt.Errorf("too many partitions of %s move to name them in a throttle: throttle them all with "+
-					"odradek config alter --topic %s '%s=*' '%s=*', and try again", topic, topic, leaderList, followerList)
+					"odradek config alter --topic %s '%s=*' '%s=*', and try again", topic, topic, leaderList,
+					followerList)
 			}
-			changes[topic] = append(changes[topic], clientlib.ConfigChange{Name: key, Op: clientlib.ConfigAppend, Value: more})
+			changes[topic] = append(changes[topic],
+				clientlib.ConfigChange{Name: key, Op: clientlib.ConfigAppend, Value: more})
 		}
 	}
 	return but(m.Admin.AlterTopics(ctx, changes), errcode.UnknownTopicOrPartition)

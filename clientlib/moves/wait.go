@@ -34,7 +34,8 @@ func (m *Mover) Wait(ctx context.Context, c *Change, watch func([]Progress)) err
 		switch code := clientlib.Code(err); {
 		case ctx.Err() != nil:
 			return ctx.Err()
-		case code == errcode.ClusterAuthorizationFailed, errors.Is(err, proto.ErrClosed), errors.Is(err, proto.ErrLogin):
+		case code == errcode.ClusterAuthorizationFailed, errors.Is(err, proto.ErrClosed),
+			errors.Is(err, proto.ErrLogin):
 			return err
 		case err != nil:
 			if active = time.Now(); said != err.Error() {
@@ -125,7 +126,8 @@ func (m *Mover) finish(ctx context.Context, s *Survey, c *Change, astray []strin
 			elect = append(elect, tp)
 		}
 	}
-	err := but(m.Admin.ElectPreferred(ctx, elect...), errcode.PreferredLeaderNotAvailable, errcode.UnknownTopicOrPartition)
+	err := but(m.Admin.ElectPreferred(ctx, elect...), errcode.PreferredLeaderNotAvailable,
+		errcode.UnknownTopicOrPartition)
 	if err != nil {
 		m.note("the planned leaders are not elected: %v", err)
 	}

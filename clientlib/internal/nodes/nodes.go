@@ -35,7 +35,8 @@ func Start(t *testing.T, brokers int) string {
 		dir := t.TempDir()
 		n, err := runtime.Start(context.Background(), runtime.Options{ClusterID: process.ClusterID,
 			FS: []vfs.FS{osfs.New(dir)}, Paths: []string{dir}, Log: slog.New(slog.DiscardHandler),
-			Config: []contract.KeyValue{{Key: "node.id", Value: fmt.Sprint(at.ID)}, {Key: "process.roles", Value: roles},
+			Config: []contract.KeyValue{{Key: "node.id", Value: fmt.Sprint(at.ID)},
+				{Key: "process.roles", Value: roles},
 				{Key: "listeners", Value: listeners}, {Key: "controller.listener.names", Value: "CONTROLLER"},
 				{Key: "controller.quorum.voters", Value: "1@" + places[0].Controllers}}})
 		if err != nil {
@@ -71,7 +72,8 @@ func Client(t *testing.T, at string) *clientlib.Client {
 // Fill makes a topic with one partition of 2 MiB: at the lowest throttles it moves for minutes.
 func Fill(t *testing.T, client *clientlib.Client, topic string, replicas ...int32) {
 	t.Helper()
-	_, err := client.Admin().CreateTopics(t.Context(), false, clientlib.NewTopic{Name: topic, Assignment: [][]int32{replicas}})
+	_, err := client.Admin().CreateTopics(t.Context(), false,
+		clientlib.NewTopic{Name: topic, Assignment: [][]int32{replicas}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -58,7 +58,8 @@ public class JavaCruise {
         partitions().forEach((tp, p) -> {
             List<Integer> replicas = ids(p.replicas());
             if (replicas.contains(broker)) {
-                replicas.set(replicas.indexOf(broker), brokers.stream().filter(b -> !replicas.contains(b)).findFirst().get());
+                replicas.set(replicas.indexOf(broker), brokers.stream().filter(b -> !replicas.contains(b))
+                    .findFirst().get());
                 out.put(tp, replicas);
             }
         });
@@ -137,7 +138,8 @@ public class JavaCruise {
             Set<Integer> brokers = new TreeSet<>(replicas);
             brokers.addAll(ids(now.get(tp).replicas()));
             for (int broker : brokers) {
-                out.put(new ConfigResource(ConfigResource.Type.BROKER, "" + broker), Map.of(RATES[0], rate, RATES[1], rate));
+                out.put(new ConfigResource(ConfigResource.Type.BROKER, "" + broker),
+                    Map.of(RATES[0], rate, RATES[1], rate));
                 for (String key : LISTS) {
                     out.computeIfAbsent(new ConfigResource(ConfigResource.Type.TOPIC, tp.topic()), r -> new HashMap<>())
                         .merge(key, tp.partition() + ":" + broker, (a, b) -> a + "," + b);
@@ -185,7 +187,8 @@ public class JavaCruise {
 
     private static void inUse(int broker) throws Exception {
         long named = partitions().values().stream().filter(p -> ids(p.replicas()).contains(broker)).count();
-        Collection<LogDirDescription> dirs = admin.describeLogDirs(List.of(broker)).allDescriptions().get().get(broker).values();
+        Collection<LogDirDescription> dirs = admin.describeLogDirs(List.of(broker)).allDescriptions().get()
+            .get(broker).values();
         long stored = dirs.stream().mapToLong(d -> d.replicaInfos().size()).sum();
         System.out.println("replicas: " + (named == 0 ? "none" : named) + "; in its directories: "
             + (stored == 0 ? "none" : stored) + "; cordoned: " + dirs.stream().allMatch(LogDirDescription::isCordoned));
@@ -193,7 +196,8 @@ public class JavaCruise {
 
     private static void unregister(int broker) throws Exception {
         Callable<Set<Integer>> registered = () ->
-            new TreeSet<>(ids(admin.describeCluster(new DescribeClusterOptions().includeFencedBrokers(true)).nodes().get()));
+            new TreeSet<>(ids(admin.describeCluster(new DescribeClusterOptions().includeFencedBrokers(true)).nodes()
+                .get()));
         if (!registered.call().contains(broker)) {
             throw new IllegalStateException("broker " + broker + " is not registered");
         }

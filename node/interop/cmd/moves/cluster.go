@@ -219,7 +219,8 @@ func (c *cluster) assignment() map[string][]int32 {
 // folders are those of partitions in a log directory, as its disk has them.
 func folders(dir string) (out []string) {
 	for _, entry := range must(os.ReadDir(dir)) {
-		if entry.IsDir() && strings.Contains(entry.Name(), "-") && !strings.HasPrefix(entry.Name(), "__cluster_metadata") {
+		if entry.IsDir() && strings.Contains(entry.Name(), "-") &&
+			!strings.HasPrefix(entry.Name(), "__cluster_metadata") {
 			if logs, _ := filepath.Glob(filepath.Join(dir, entry.Name(), "*.log")); len(logs) > 0 {
 				out = append(out, entry.Name())
 			}

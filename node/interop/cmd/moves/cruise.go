@@ -26,7 +26,8 @@ func cruisePart(r *run) {
 	c.awaitSaying("cluster moves", "broker 2 is fenced")
 	l.goesOn()
 	c.start(2)
-	holds("remove_broker, while another broker is killed and comes back: %s", strings.TrimSpace(removal.ends(0, "moved 9")))
+	holds("remove_broker, while another broker is killed and comes back: %s",
+		strings.TrimSpace(removal.ends(0, "moved 9")))
 	c.awaitNoThrottles()
 	c.awaitEmpty(c.node(4).dirs[0])
 	holds("Strimzi's question: %s",
@@ -34,7 +35,8 @@ func cruisePart(r *run) {
 
 	c.odradek("config alter --broker 4 --delete cordoned.log.dirs").ends(0)
 	c.awaitHealthy()
-	holds("rebalance: %s", strings.TrimSpace(cruise("rebalance", "4", "50000000").ends(0, "leaders {1=3, 2=3, 3=3, 4=3}")))
+	holds("rebalance: %s", strings.TrimSpace(cruise("rebalance", "4", "50000000").
+		ends(0, "leaders {1=3, 2=3, 3=3, 4=3}")))
 	c.awaitNoThrottles()
 	if on := c.replicasOn(4); len(on) != 9 {
 		fail("broker 4 has %v", on)

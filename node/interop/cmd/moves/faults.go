@@ -45,7 +45,8 @@ func faultsPart(r *run) {
 	c.eligible(inSync)
 }
 
-// eligible moves the last replica that is in sync away, and brings its broker back with an empty disk.
+// eligible moves the last replica that is in sync away, and brings its broker back with an empty
+// disk.
 func (c *cluster) eligible(inSync func(topic string, ids ...int32)) {
 	const topic = "eligible"
 	c.create(topic, [][]int32{{1, 2, 3}}, "min.insync.replicas=2")
@@ -70,7 +71,9 @@ func (c *cluster) eligible(inSync func(topic string, ids ...int32)) {
 	holds("1,2,3 to 4,2,3 with 2 and 3 down: the move does not end with one copy, and says for whom it waits")
 
 	c.start(2)
-	c.awaitPartition(topic, 0, "leaves broker 1", func(p clientlib.Partition) bool { return !slices.Contains(p.Replicas, 1) })
+	c.awaitPartition(topic, 0, "leaves broker 1", func(p clientlib.Partition) bool {
+		return !slices.Contains(p.Replicas, 1)
+	})
 	c.kill(2)
 	among()
 	c.kill(1)
@@ -81,5 +84,6 @@ func (c *cluster) eligible(inSync func(topic string, ids ...int32)) {
 	among()
 	c.start(2, 3, 4)
 	c.awaitReplicas(topic, 0, 2, 3, 4)
-	holds("broker 1 comes back empty and 4 dies: 1 is neither eligible nor elected; all %d records are there", l.verify())
+	holds("broker 1 comes back empty and 4 dies: 1 is neither eligible nor elected; all %d records are there",
+		l.verify())
 }

@@ -23,7 +23,8 @@ func kafkaPart(r *run) {
 	l := c.ledger("ledger", 3)
 	before, uneven := c.assignment(), c.shares()
 
-	c.odradek("cluster balance --apply --sample 1s --throttle 20MB --undo-file before.json").ends(0, "all moves have ended")
+	c.odradek("cluster balance --apply --sample 1s --throttle 20MB --undo-file before.json").
+		ends(0, "all moves have ended")
 	c.awaitEven(uneven, "odradek cluster balance --apply")
 	c.awaitNoThrottles()
 	if again := planOf(c.odradek("cluster balance --sample 0 -o json").ends(0)); again.Bytes > 0 {

@@ -130,7 +130,8 @@ func (l *ledger) verify() (total int) {
 	})
 	ends.Each(func(o kadm.ListedOffset) {
 		if total += int(o.Offset); int(o.Offset) != want[o.Partition] {
-			fail("%s-%d ends at %d, and %d records were acknowledged", l.topic, o.Partition, o.Offset, want[o.Partition])
+			fail("%s-%d ends at %d, and %d records were acknowledged", l.topic, o.Partition, o.Offset,
+				want[o.Partition])
 		}
 	})
 	for next := make([]int, len(want)); !slices.Equal(next, want); {
@@ -139,7 +140,8 @@ func (l *ledger) verify() (total int) {
 		fetches.EachRecord(func(r *kgo.Record) {
 			n := next[r.Partition]
 			if next[r.Partition]++; string(r.Value) != fmt.Sprint(n) || r.Offset != l.acked[r.Partition][n] {
-				fail("%s-%d has record %s at offset %d, where number %d should be", l.topic, r.Partition, r.Value, r.Offset, n)
+				fail("%s-%d has record %s at offset %d, where number %d should be", l.topic, r.Partition, r.Value,
+					r.Offset, n)
 			}
 		})
 	}

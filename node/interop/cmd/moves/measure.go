@@ -36,9 +36,11 @@ const (
 // measurePart prints ratios of one run, each beside its goal.
 func measurePart(r *run) {
 	flags := brokers.JavaFlags
-	brokers.JavaFlags = []string{"-Xms1g", "-Xmx1g", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20"} // as Kafka's scripts have it
+	// As Kafka's scripts have it.
+	brokers.JavaFlags = []string{"-Xms1g", "-Xmx1g", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20"}
 	defer func() { brokers.JavaFlags = flags }()
-	fmt.Printf("  4 nodes; %d records a second with acks=all; %d MiB on the drained broker; throttle %d MiB/s\n", hotRate,
+	fmt.Printf("  4 nodes; %d records a second with acks=all; %d MiB on the drained broker; throttle %d MiB/s\n",
+		hotRate,
 		partitions*3/4*coldMiB, throttleMiB)
 	ours, kafka := r.drains(false), r.drains(true)
 	fmt.Printf("  %-24s %10s %22s %22s\n", "p99 of acks=all, ms", "no drain", "drain with throttle", "drain without")
@@ -110,7 +112,8 @@ func (c *cluster) measureDrains(p *producer, name string) drains {
 	syscall.Sync()
 	m.calm = p.during(func() { time.Sleep(calmTime) }).p99
 	// At 1 MiB a second a plan's seconds are the MiB of its busiest broker.
-	m.ideal = float64(planOf(c.odradek("broker drain 4 --dry-run --throttle 1MB -o json").ends(0)).Seconds) / throttleMiB
+	m.ideal = float64(planOf(c.odradek("broker drain 4 --dry-run --throttle 1MB -o json").ends(0)).
+		Seconds) / throttleMiB
 	m.throttled = drain(fmt.Sprintf(" --throttle %dMB", throttleMiB))
 	m.free = drain("")
 	return m

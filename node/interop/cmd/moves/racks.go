@@ -50,7 +50,8 @@ func racksPart(r *run) {
 		opts []kgo.Opt
 	}{
 		{"falls behind", between.shut, nil},
-		// Nothing else takes franz-go away from a dead replica, and by default it asks every 30 minutes.
+		// Nothing else takes franz-go away from a dead replica, and by default it asks every 30
+		// minutes.
 		{"dies", func() { c.kill(2) }, []kgo.Opt{kgo.RecheckPreferredReplicaInterval(5 * time.Second)}},
 	} {
 		var readers []*rackReader
@@ -65,7 +66,8 @@ func racksPart(r *run) {
 		for _, k := range readers {
 			c.awaitPartition(k.topic, 0, "loses broker 2", func(p clientlib.Partition) bool { return len(p.ISR) == 1 })
 			k.readsFrom(1)
-			holds("%s reads from its rack alone, and from the leader when that replica %s: %d records, each once", k.topic,
+			holds("%s reads from its rack alone, and from the leader when that replica %s: %d records, each once",
+				k.topic,
 				trouble.name, k.read())
 			k.end()
 		}
@@ -103,7 +105,8 @@ func (c *cluster) consume(name string, l *ledger, opts []kgo.Opt) *rackReader {
 		k = c.begin(c.java("org.apache.kafka.tools.consumer.ConsoleConsumer", "--bootstrap-server", at, "--topic", name,
 			"--partition", "0", "--offset", "earliest", "--command-property", "client.rack=b"))
 	case "librdkafka":
-		k = c.begin(exec.Command("kcat", "-C", "-u", "-E", "-q", "-b", at, "-t", name, "-o", "beginning", "-X", "client.rack=b"))
+		k = c.begin(exec.Command("kcat", "-C", "-u", "-E", "-q", "-b", at, "-t", name, "-o", "beginning", "-X",
+			"client.rack=b"))
 	case "odradek":
 		k = c.odradek("consume odradek --follow -X client.rack=b")
 	default:

@@ -12,7 +12,8 @@ import (
 
 const reassignTool = "org.apache.kafka.tools.reassign.ReassignPartitionsCommand"
 
-// toolStep is one call of kafka-reassign-partitions. In its file DISK-B-N is directory N of broker B.
+// toolStep is one call of kafka-reassign-partitions. In its file DISK-B-N is directory N of broker
+// B.
 type toolStep struct {
 	args, file string
 	says       string // words that it must print: the steps do what they are meant to
@@ -29,14 +30,17 @@ func toolSteps() []toolStep {
 	inside := planFile(`{"topic":"u","partition":0,"replicas":[1],"log_dirs":["DISK-1-2"]}`)
 	both := planFile(first, second)
 	return []toolStep{
-		{"--generate --broker-list 1,2,3 --topics-to-move-json-file", `{"version":1,"topics":[{"topic":"t"}]}`, "Proposed", false},
+		{"--generate --broker-list 1,2,3 --topics-to-move-json-file", `{"version":1,"topics":[{"topic":"t"}]}`,
+			"Proposed", false},
 		{"--list", "", "No partition reassignments found", false},
 		{"--execute", planFile(`{"topic":"t","partition":0,"replicas":[9]}`), "Unknown broker id 9", false},
 		{"--execute", planFile(`{"topic":"t","partition":7,"replicas":[1]}`), "t-7", false},
-		{"--execute --disallow-replication-factor-change", planFile(`{"topic":"t","partition":0,"replicas":[1]}`), "t-0", false},
+		{"--execute --disallow-replication-factor-change", planFile(`{"topic":"t","partition":0,"replicas":[1]}`),
+			"t-0", false},
 		{"--execute --throttle 10000", planFile(first), "Successfully started", false},
 		{"--execute", planFile(second), "--additional", false},
-		{"--execute --additional --throttle 10000", planFile(strings.Replace(second, "DISK-1-2", "any", 1)), "Successfully started", false},
+		{"--execute --additional --throttle 10000", planFile(strings.Replace(second, "DISK-1-2", "any", 1)),
+			"Successfully started", false},
 		{"--list", "", "t-1: replicas: 2,1,3. adding: 1. removing: 3.", false},
 		{"--verify", planFile(first), "still in progress", false},
 		{"--cancel --preserve-throttles", planFile(first), "Successfully cancelled", false},
@@ -48,16 +52,19 @@ func toolSteps() []toolStep {
 		{"--verify", planFile(first), "Clearing topic-level throttles", true},
 		{"--execute", both, "Successfully started moving log directory", false},
 		{"--verify", both, "Clearing topic-level throttles", true},
-		{"--execute --replica-alter-log-dirs-throttle 10000", inside, "Successfully started moving log directory", false},
+		{"--execute --replica-alter-log-dirs-throttle 10000", inside, "Successfully started moving log directory",
+			false},
 		{"--verify", inside, "still in progress", false},
 		{"--cancel", inside, "Clearing", false},
 		{"--execute", strings.Replace(inside, "DISK-1-2", "/nowhere", 1), "u-0", false},
-		{"--execute --replica-alter-log-dirs-throttle 100000000", inside, "Successfully started moving log directory", false},
+		{"--execute --replica-alter-log-dirs-throttle 100000000", inside, "Successfully started moving log directory",
+			false},
 		{"--verify", inside, "completed successfully", true},
 	}
 }
 
-// toolPart has kafka-reassign-partitions do its job on a cluster of each make. It must print the same.
+// toolPart has kafka-reassign-partitions do its job on a cluster of each make. It must print the
+// same.
 func toolPart(r *run) {
 	var sides [2]*cluster
 	for i := range sides {
@@ -111,7 +118,8 @@ var (
 	logged   = regexp.MustCompile(`(?m)^(SLF4J|\[\d{4}-|\d{4}-\d\d-\d\dT).*\n`)
 )
 
-// tool calls the tool, and returns its exit code and what it printed, without what is this cluster's own.
+// tool calls the tool, and returns its exit code and what it printed, without what is this
+// cluster's own.
 func (c *cluster) tool(n int, step toolStep) string {
 	var mask, fill []string
 	for _, node := range c.all {
