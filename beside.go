@@ -22,7 +22,8 @@ func through(d *runtime.Door) clientlib.Config {
 func consoleOf(p node.Pages) (http.Handler, func(), error) {
 	cfg := through(&p.Door)
 	cfg.ClientID = "odradek-console"
-	c, err := console.New(console.Options{Cluster: cfg, Mechanisms: p.Door.Mechanisms, ReadOnly: p.ReadOnly, Bootstrap: p.Door.Address, Refuse: p.Refuse})
+	c, err := console.New(console.Options{Cluster: cfg, Mechanisms: p.Door.Mechanisms, ReadOnly: p.ReadOnly,
+		Provider: p.Provider, URL: p.URL, Bootstrap: p.Door.Address, Refuse: p.Refuse})
 	if err != nil {
 		return nil, nil, err
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"odradek/clientlib"
+	"odradek/net/oauth"
 )
 
 // Options say what a console shows and allows.
@@ -18,7 +19,10 @@ type Options struct {
 	Cluster clientlib.Config // how the cluster is reached
 	// Mechanisms are those of which a user's name and password may be; none: nobody logs in here, and all have the rights of Cluster.Login.
 	Mechanisms []string
-	ReadOnly   bool
+	// Provider is where people log in with their browser, if Mechanisms has OAUTHBEARER; nil: nowhere.
+	Provider *oauth.CodeFlow
+	URL      string // by which browsers reach the console; nothing: as their requests say
+	ReadOnly bool
 	// Bootstrap is the address that commands are shown with; nothing: their default.
 	Bootstrap string
 	// Name and Color tell this cluster's pages from those of another; nothing: as its nodes say, in cluster.name and cluster.color, else by its id.
@@ -100,6 +104,10 @@ func (c *Console) routes(mux *http.ServeMux) {
 	}
 	mux.HandleFunc("GET /login", c.loginForm)
 	mux.HandleFunc("POST /login", c.login)
+	if c.options.Provider != nil {
+		mux.HandleFunc("GET /login/provider", c.toProvider)
+		mux.HandleFunc("GET "+callbackPath, c.fromProvider)
+	}
 	mux.HandleFunc("POST /logout", c.logout)
 	mux.HandleFunc("GET /console.css", file("console.css", "text/css; charset=utf-8"))
 	mux.HandleFunc("GET /icon.svg", icon)

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -64,6 +65,15 @@ func newSession(cfg *clientlib.Config, user string) (*session, error) {
 	return &session{user: user, config: *cfg, client: client, lags: lag.New(client, nil), began: time.Now(), used: time.Now()}, nil
 }
 
+// lapsed reports whether the identity provider has not renewed the session's token.
+func (s *session) lapsed() bool {
+	if s.config.Login == nil || s.config.Login.Tokens == nil {
+		return false
+	}
+	_, err := s.config.Login.Tokens.Token()
+	return err != nil
+}
+
 func (s *session) admin() *clientlib.Admin { return s.client.Admin() }
 func (s *session) close()                  { s.client.Close() }
 
@@ -93,7 +103,7 @@ func (l *logins) find(r *http.Request) *session {
 // expire ends sessions whose time is over. The caller holds mu.
 func (l *logins) expire() {
 	for key, s := range l.sessions { // any order: each by itself
-		if time.Since(s.used) > idleMax || time.Since(s.began) > sessionMax {
+		if time.Since(s.used) > idleMax || time.Since(s.began) > sessionMax || s.lapsed() {
 			delete(l.sessions, key)
 			go s.close()
 		}
@@ -164,14 +174,16 @@ func (l *logins) refused(address string) {
 }
 
 type loginPage struct {
-	Mechanisms []string
+	Mechanisms []string // that take a password
+	Provider   bool
 	User, Next string
 	Error      string
 }
 
 // next is where a login leads: a page of ours, never another host's.
-func next(r *http.Request) string {
-	to := r.FormValue("next")
+func next(r *http.Request) string { return ours(r.FormValue("next")) }
+
+func ours(to string) string {
 	u, err := url.Parse(to) // refuses control characters, which browsers pass over
 	if err != nil || u.IsAbs() || u.Host != "" || !strings.HasPrefix(to, "/") || strings.HasPrefix(to, "//") || strings.Contains(to, "\\") {
 		return "/"
@@ -179,12 +191,24 @@ func next(r *http.Request) string {
 	return to
 }
 
+func (c *Console) loginPage(next string) *loginPage {
+	return &loginPage{Next: next, Provider: c.options.Provider != nil, Mechanisms: slices.DeleteFunc(
+		slices.Clone(c.options.Mechanisms), func(m string) bool { return m == security.OAuthBearer })}
+}
+
+func (c *Console) refuseLogin(w http.ResponseWriter, r *http.Request, form *loginPage, status int, text string) {
+	form.Error = text
+	c.render(w, r, nil, status, "login", "Log in", form)
+}
+
+const tooManyRefused = "too many logins were refused: wait a minute"
+
 func (c *Console) loginForm(w http.ResponseWriter, r *http.Request) {
 	if c.everyone != nil {
 		http.Redirect(w, r, "/", http.StatusSeeOther)
 		return
 	}
-	c.render(w, r, nil, http.StatusOK, "login", "Log in", &loginPage{Mechanisms: c.options.Mechanisms, Next: next(r)})
+	c.render(w, r, nil, http.StatusOK, "login", "Log in", c.loginPage(next(r)))
 }
 
 func (c *Console) login(w http.ResponseWriter, r *http.Request) {
@@ -192,24 +216,27 @@ func (c *Console) login(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, "/", http.StatusSeeOther)
 		return
 	}
-	form := &loginPage{Mechanisms: c.options.Mechanisms, User: r.FormValue("user"), Next: next(r)}
-	refuse := func(status int, text string) {
-		form.Error = text
-		c.render(w, r, nil, status, "login", "Log in", form)
-	}
-	address, _, _ := net.SplitHostPort(r.RemoteAddr)
-	if !c.logins.mayTry(address) {
-		refuse(http.StatusTooManyRequests, "too many logins were refused: wait a minute")
+	form := c.loginPage(next(r))
+	form.User = r.FormValue("user")
+	if address, _, _ := net.SplitHostPort(r.RemoteAddr); !c.logins.mayTry(address) {
+		c.refuseLogin(w, r, form, http.StatusTooManyRequests, tooManyRefused)
 		return
 	}
+	c.enter(w, r, form, &security.Credentials{Mechanism: r.FormValue("mechanism"), User: form.User,
+		Password: security.Secret(r.FormValue("password"))})
+}
+
+// enter begins a session, if the cluster takes the login.
+func (c *Console) enter(w http.ResponseWriter, r *http.Request, form *loginPage, login *security.Credentials) {
+	address, _, _ := net.SplitHostPort(r.RemoteAddr)
 	cfg := c.options.Cluster
-	cfg.Login = &security.Credentials{Mechanism: r.FormValue("mechanism"), User: form.User, Password: security.Secret(r.FormValue("password"))}
+	cfg.Login = login
 	ctx, cancel := context.WithTimeoutCause(r.Context(), requestTimeout, context.DeadlineExceeded)
 	defer cancel()
 	ctx, giveUp := context.WithCancelCause(ctx)
 	defer giveUp(nil)
 	cfg.Refused = func(err error) { giveUp(err) }
-	s, err := newSession(&cfg, form.User)
+	s, err := newSession(&cfg, login.User)
 	if err == nil {
 		if _, err = s.admin().Cluster(ctx); err != nil {
 			s.close()
@@ -221,17 +248,17 @@ func (c *Console) login(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		c.logins.refused(address)
 		text := err.Error()
-		if strings.Contains(text, "Authentication failed") { // so Kafka's brokers say it, and ours
+		if login.Tokens == nil && strings.Contains(text, "Authentication failed") { // so Kafka's brokers say it, and ours
 			text = "Name or password is wrong."
 		}
-		refuse(http.StatusForbidden, text)
+		c.refuseLogin(w, r, form, http.StatusForbidden, text)
 		return
 	}
 	s.search = make(chan struct{}, 1)
 	name := c.logins.begin(s)
 	if name == "" {
 		s.close()
-		refuse(http.StatusServiceUnavailable, "too many people are logged in: try again later")
+		c.refuseLogin(w, r, form, http.StatusServiceUnavailable, "too many people are logged in: try again later")
 		return
 	}
 	// Lax, not Strict: a link from a chat would else show this page to who is logged in.

@@ -4,6 +4,7 @@ package oauth
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -60,6 +61,23 @@ func readFile(u *url.URL) (string, error) {
 		return "", err
 	}
 	return properties.Decode(content)
+}
+
+// get returns a document of a provider's.
+func get(ctx context.Context, client *http.Client, address string) ([]byte, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
+	if err != nil {
+		return nil, plainly(err)
+	}
+	resp, err := client.Do(req)
+	if err != nil {
+		return nil, plainly(err)
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("it answers with status %d", resp.StatusCode)
+	}
+	return readAll(resp.Body)
 }
 
 func readAll(r io.Reader) ([]byte, error) {

@@ -119,19 +119,7 @@ func (k *Keys) fetch(ctx context.Context) (map[string][]jose.JSONWebKey, error) 
 		}
 		return parseKeys([]byte(text))
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, k.url.String(), nil)
-	if err != nil {
-		return nil, plainly(err)
-	}
-	resp, err := k.client.Do(req)
-	if err != nil {
-		return nil, plainly(err)
-	}
-	defer resp.Body.Close()
-	if resp.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("it answers with status %d", resp.StatusCode)
-	}
-	content, err := readAll(resp.Body)
+	content, err := get(ctx, k.client, k.url.String())
 	if err != nil {
 		return nil, err
 	}

@@ -22,9 +22,9 @@ import (
 // Source keeps a client's token. It gets the next one before that expires, for as long as tokens are
 // asked for, so nobody has to close it.
 type Source struct {
-	of     security.Provider
-	url    *url.URL
-	client *http.Client
+	of  security.Provider
+	url *url.URL
+	ask func() (*oauth2.Token, error)
 
 	mu       sync.Mutex
 	token    security.Secret
@@ -46,10 +46,21 @@ func Equip(c *security.Credentials) error {
 		return err
 	}
 	client, err := Client(&c.Provider.Endpoint)
-	if err == nil {
-		c.Tokens = &Source{of: *c.Provider, url: u, client: client}
+	if err != nil {
+		return err
 	}
-	return err
+	s := &Source{of: *c.Provider, url: u}
+	grant := clientcredentials.Config{ClientID: s.of.ClientID, ClientSecret: string(s.of.Secret), TokenURL: u.String(),
+		Scopes: strings.Fields(s.of.Scope)}
+	s.ask = func() (*oauth2.Token, error) {
+		if u.Scheme == "file" {
+			text, err := readFile(u)
+			return &oauth2.Token{AccessToken: text}, err
+		}
+		return grant.Token(context.WithValue(context.Background(), oauth2.HTTPClient, client))
+	}
+	c.Tokens = s
+	return nil
 }
 
 // Dial opens a connection.
@@ -148,16 +159,7 @@ const unknownLife = 5 * time.Minute
 
 // get asks the provider, or reads the file.
 func (s *Source) get() (security.Secret, time.Time, error) {
-	var t *oauth2.Token
-	var err error
-	if s.url.Scheme == "file" {
-		t = new(oauth2.Token)
-		t.AccessToken, err = readFile(s.url)
-	} else {
-		c := clientcredentials.Config{ClientID: s.of.ClientID, ClientSecret: string(s.of.Secret), TokenURL: s.url.String(),
-			Scopes: strings.Fields(s.of.Scope)}
-		t, err = c.Token(context.WithValue(context.Background(), oauth2.HTTPClient, s.client))
-	}
+	t, err := s.ask()
 	if err != nil {
 		return "", time.Time{}, s.explain(err)
 	}

@@ -1,4 +1,4 @@
-// Package admin serves a node's HTTP endpoints for people and supervisors: /livez, /readyz, /metrics, /metrics/detail, /debug/pprof,
+// Package admin serves a node's HTTP endpoints for people and supervisors: /livez, /healthz, /readyz, /metrics, /metrics/detail, /debug/pprof,
 // /debug/stats; what is left is the console's.
 package admin
 
@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
+	"log"
 	"net"
 	"net/http"
 	"net/http/pprof"
@@ -13,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"odradek/net/secure"
 	"odradek/node/runtime"
 )
 
@@ -33,17 +36,32 @@ type Server struct {
 	strangers atomic.Pointer[strangers] // nil: everybody may ask for everything
 	visit     atomic.Pointer[func(user, password, host string) error]
 	places    places
+
+	certificates  *secure.Certificates // nil: it speaks plain text
+	consoleLogins atomic.Bool          // people log in to the console itself
 }
 
 // Listen binds the address and serves. The node is alive from here on, and ready when told so.
-func Listen(address string) (*Server, error) {
+func Listen(address string) (*Server, error) { return ListenGuarded(address, nil, Guard{}) }
+
+// ListenGuarded is Listen with TLS, unless certificates is nil, and with what strangers must show.
+func ListenGuarded(address string, certificates *secure.Certificates, guard Guard) (*Server, error) {
 	l, err := net.Listen("tcp", address)
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{listener: l, places: places{open: map[net.Conn]time.Time{}}}
+	if certificates != nil {
+		l = overTLS(l, certificates)
+	}
+	s := &Server{listener: l, certificates: certificates, places: places{open: map[net.Conn]time.Time{}}}
+	s.Protect(guard)
+	if certificates != nil {
+		s.http.ErrorLog = log.New(io.Discard, "", 0) // else each stranger's failed handshake is a line
+	}
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
+	for _, path := range []string{"/livez", "/healthz"} {
+		mux.HandleFunc("GET "+path, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
+	}
 	mux.HandleFunc("GET /readyz", s.readyz)
 	mux.HandleFunc("GET /debug/stats", s.debugStats)
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) { s.serveMetrics(w, r, 0) })

@@ -39,8 +39,7 @@ func (s *Server) serveConsole(w http.ResponseWriter, r *http.Request) {
 func (s *Server) namedHosts(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		hosts := s.hosts.Load()
-		open := r.URL.Path == "/livez" || r.URL.Path == "/readyz" || r.URL.Path == "/metrics"
-		if hosts != nil && !open && !weborigin.Named(r, *hosts) {
+		if hosts != nil && !public(r.URL.Path) && !weborigin.Named(r, *hosts) {
 			http.Error(w, "this address is for this machine alone: ask for localhost or 127.0.0.1, or add the name to console.hosts on the node", http.StatusMisdirectedRequest)
 			return
 		}

@@ -40,7 +40,7 @@ func TestStarting(t *testing.T) {
 	s.Waits(func() string { return "the node waits for a majority: 2 and 3 do not answer" })
 	wants(near, "Node 1 starts", "The node waits for a majority: 2 and 3 do not answer.", "Since ")
 	wants(far, "2 and 3 do not answer")
-	s.Protect(slog.New(slog.DiscardHandler))
+	s.Protect(Guard{Log: slog.New(slog.DiscardHandler), Logins: true})
 	if _, page := ask(far, "/", browser); strings.Contains(page, "2 and 3") || strings.Contains(page, "Node 1") {
 		t.Errorf("strangers are told which nodes there are:\n%s", page)
 	}

@@ -19,12 +19,35 @@ import (
 // Where clients log in to the node, strangers learn here whether it lives and is ready, and its
 // numbers without names: topics, groups and profiles are for who is at the machine, or logs in.
 
-// Protect has who comes from another machine log in. visit says why somebody may not look; until
-// Admit it is nobody.
-func (s *Server) Protect(log *slog.Logger) {
-	if s != nil {
-		s.strangers.Store(&strangers{log: log, refused: map[string][]time.Time{}})
+// Guard says what strangers must show. With neither they may ask for everything but why the node is
+// not ready.
+type Guard struct {
+	Log    *slog.Logger
+	Logins bool              // that of a user; until Admit nobody is one
+	Token  func(string) bool // or a token that this takes; nil: there is none
+}
+
+// Protect has who comes from another machine show what a guard says.
+func (s *Server) Protect(g Guard) {
+	if g.Logins || g.Token != nil {
+		s.strangers.Store(&strangers{Guard: g, refused: map[string][]time.Time{}})
 	}
+}
+
+// ConsoleHasLogins says that people log in to the console itself. Else it takes the token, if there is one.
+func (s *Server) ConsoleHasLogins() { s.consoleLogins.Store(true) }
+
+// public reports whether strangers get some answer at a path.
+func public(path string) bool {
+	return path == "/livez" || path == "/healthz" || path == "/readyz" || path == "/metrics"
+}
+
+// shown returns what a request shows: a name and a password, or a token alone.
+func shown(r *http.Request) (user, secret string, given bool) {
+	if scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " "); strings.EqualFold(scheme, "bearer") {
+		return "", strings.TrimSpace(token), true
+	}
+	return r.BasicAuth()
 }
 
 // Admit sets who judges logins.
@@ -43,7 +66,7 @@ const (
 
 // strangers are the addresses from which logins were refused lately.
 type strangers struct {
-	log *slog.Logger
+	Guard
 
 	mu      sync.Mutex
 	refused map[string][]time.Time
@@ -66,22 +89,25 @@ func (s *strangers) note(host, user string, reason error) {
 	s.mu.Lock()
 	s.refused[host] = append(s.refused[host], time.Now())
 	s.mu.Unlock()
-	s.log.Warn("login refused at admin.listener", "user", user, "host", host, "reason", reason.Error())
+	s.Log.Warn("login refused at admin.listener", "user", user, "host", host, "reason", reason.Error())
 }
 
 // guarded has strangers log in, where the node asks for logins.
 func (s *Server) guarded(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		by := s.strangers.Load()
-		if by == nil || weborigin.Loopback(r.RemoteAddr) && weborigin.Direct(r) {
+		path := r.URL.Path
+		if weborigin.Loopback(r.RemoteAddr) && weborigin.Direct(r) || by == nil && path != "/readyz" {
 			next.ServeHTTP(w, r)
 			return
 		}
-		path := r.URL.Path
-		user, password, given := r.BasicAuth()
-		private := path == "/metrics/detail" || strings.HasPrefix(path, "/debug/")
-		switch open := path == "/livez" || path == "/readyz" || path == "/metrics"; {
-		case !open && !private: // the console's, which has its own logins
+		user, password, given := shown(r)
+		private := path == "/metrics/detail" || strings.HasPrefix(path, "/debug/") ||
+			!public(path) && by.Token != nil && !s.consoleLogins.Load()
+		switch {
+		case by == nil:
+			silent(w, r, next)
+		case !public(path) && !private: // the console's, which has its own logins
 			next.ServeHTTP(w, r)
 		case given:
 			if status, why := s.judge(by, r, user, password); status != http.StatusOK {
@@ -91,8 +117,8 @@ func (s *Server) guarded(next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 		case private:
 			refuse(w, http.StatusUnauthorized,
-				"log in as a user who may DESCRIBE the cluster (HTTP basic), or ask from the machine itself; "+
-					"/metrics has the numbers without names")
+				"log in as a user who may DESCRIBE the cluster (HTTP basic), show a token (bearer, or as the password), "+
+					"or ask from the machine itself; /metrics has the numbers without names")
 		case path == "/metrics":
 			nameless(w, r, next)
 		case path == "/readyz":
@@ -107,11 +133,16 @@ func (s *Server) guarded(next http.Handler) http.Handler {
 func (s *Server) judge(by *strangers, r *http.Request, user, password string) (status int, why string) {
 	visit := s.visit.Load()
 	host := access.Host(r.RemoteAddr)
-	if visit == nil {
-		return http.StatusServiceUnavailable, "not ready"
-	}
-	if !by.mayTry(host) {
+	switch {
+	case !by.mayTry(host):
 		return http.StatusTooManyRequests, "too many logins were refused: wait a minute"
+	case by.Token != nil && by.Token(password):
+		return http.StatusOK, ""
+	case visit == nil:
+		if by.Token != nil { // a wrong one counts while the node starts, too
+			by.note(host, user, errors.New("the token is wrong, or the node does not know its users yet"))
+		}
+		return http.StatusServiceUnavailable, "not ready"
 	}
 	if err := (*visit)(user, password, host); err != nil {
 		by.note(host, user, err)
@@ -164,7 +195,7 @@ func plain(r *http.Request, next http.Handler) *page {
 // strangers.
 var (
 	label     = regexp.MustCompile(`[{,]([a-zA-Z_]+)="`)
-	ofTheNode = []string{"area", "current_state", "directory", "gc", "goversion", "lane", "le", "listener", "node",
+	ofTheNode = []string{"area", "current_state", "directory", "gc", "goversion", "kind", "lane", "le", "listener", "node",
 		"protocol", "quantile", "request", "revision", "state", "version"}
 )
 

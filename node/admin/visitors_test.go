@@ -55,7 +55,17 @@ func TestStrangers(t *testing.T) {
 	if code, text := ask(far, "/metrics/detail", ""); code != 200 || text != numbers {
 		t.Errorf("where nobody logs in: %d %s", code, text)
 	}
-	s.Protect(slog.New(slog.DiscardHandler))
+	if code, text := ask(far, "/readyz?verbose", ""); code != 503 || text != "not ready\n" {
+		t.Errorf("where nobody logs in, a stranger hears why: %d %s", code, text)
+	}
+	s.Console(http.NotFoundHandler())
+	s.Protect(Guard{Token: func(shown string) bool { return shown == "secret" }})
+	for user, want := range map[string]int{"": 401, "anybody": 404} { // any order: each by itself
+		if code, _ := ask(far, "/topics", user); code != want {
+			t.Errorf("a console without logins, as %q: %d", user, code)
+		}
+	}
+	s.Protect(Guard{Log: slog.New(slog.DiscardHandler), Logins: true})
 	if code, _ := ask(far, "/metrics/detail", "prometheus"); code != 503 {
 		t.Errorf("while the node starts: %d", code)
 	}

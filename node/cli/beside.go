@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"odradek/core/config"
+	"odradek/net/oauth"
 	"odradek/node/admin"
 	"odradek/node/metrics"
 	"odradek/node/runtime"
@@ -30,6 +31,8 @@ type Beside struct {
 type Pages struct {
 	Door     runtime.Door
 	ReadOnly bool
+	Provider *oauth.CodeFlow            // where people log in; nil: by their passwords
+	URL      string                     // console.url
 	Refuse   func(*http.Request) string // why a request is not served; nothing: it is
 }
 
@@ -62,7 +65,7 @@ func attach(b *Beside, node *runtime.Node, adm *admin.Server, given *settings.Se
 	case b.Groups == nil:
 	case !ok:
 		tellNoLag(cfg, log)
-	case own.Login != nil && errors.Is(node.Visit(own.Login.User, own.Login.Password, "127.0.0.1"),
+	case own.Login != nil && own.Login.Provider == nil && errors.Is(node.Visit(own.Login.User, own.Login.Password, "127.0.0.1"),
 		runtime.ErrVisitor): // it would try again and again
 		log.Warn("the lag of groups is not among the metrics: this node's own login is refused", "user", own.Login.User,
 			"listener", cfg.InterBroker,
@@ -94,13 +97,22 @@ func attach(b *Beside, node *runtime.Node, adm *admin.Server, given *settings.Se
 		return a
 	}
 	asked := given.Process("console.mode") != ""
-	pages, stop, err := b.Console(Pages{door, mode == "read", func(r *http.Request) string { return refusal(r, node, &door, local, asked) }})
+	var pages http.Handler
+	var stop func()
+	provider, err := codeFlow(given, &door)
+	if err == nil {
+		pages, stop, err = b.Console(Pages{door, mode == "read", provider, given.Process("console.url"),
+			func(r *http.Request) string { return refusal(r, node, &door, local, asked) }})
+	}
 	if err != nil {
 		log.Warn("there is no console", "reason", err.Error())
 		return a
 	}
+	if len(door.Mechanisms) > 0 {
+		adm.ConsoleHasLogins()
+	}
 	adm.Console(pages)
-	a.console, a.stops = "http://"+adm.Addr().String(), append(a.stops, stop)
+	a.console, a.stops = adm.URL(), append(a.stops, stop)
 	return a
 }
 
@@ -130,7 +142,7 @@ func refusal(r *http.Request, node *runtime.Node, door *runtime.Door, local, ask
 		return ""
 	}
 	if !local && r.TLS == nil {
-		return "passwords would cross the network as they are: " + elsewhere + ", or let admin.listener be on loopback and reach it with ssh -L"
+		return "passwords would cross the network as they are: " + elsewhere + ", or set admin.ssl=true"
 	}
 	for acl := range node.Image().ACLs() {
 		if acl.Host != "*" { // the broker would see the host of this console, not the browser's

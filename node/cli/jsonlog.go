@@ -24,7 +24,7 @@ func tellReady(out io.Writer, given *settings.Settings, log *slog.Logger, node *
 	said := []any{"clients", strings.Join(clients, ","), "controllers", strings.Join(controllers, ","), "data",
 		strings.Join(cfg.LogDirs, ","), "durable", cfg.Topic.Durable()}
 	if adm != nil {
-		said = append(said, "admin", "http://"+adm.Addr().String(), "console", console)
+		said = append(said, "admin", adm.URL(), "console", console)
 	}
 	log.Info("Odradek is ready", said...)
 }

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -142,7 +141,7 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	defer said.Close(time.Second)
 	out = said
 	log := logger(out, given, cfg)
-	adm, err := listenAdmin(cfg, given, log)
+	adm, err := listenAdmin(ctx, cfg, given, log)
 	if err != nil {
 		return err
 	}
@@ -189,27 +188,6 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	case reason := <-node.Halted():
 		return errors.New("the node gave itself up: " + reason)
 	}
-}
-
-// listenAdmin opens the admin listener; nil: there is none.
-func listenAdmin(cfg *config.Node, given *settings.Settings, log *slog.Logger) (*admin.Server, error) {
-	if cfg.AdminListener == "" {
-		return nil, nil
-	}
-	if _, _, err := net.SplitHostPort(cfg.AdminListener); err != nil {
-		return nil, UsageError{fmt.Errorf("admin.listener=%s: want HOST:PORT, such as 127.0.0.1:9644; nothing behind "+
-			"the equals sign turns it off", cfg.AdminListener)}
-	}
-	adm, err := admin.Listen(cfg.AdminListener)
-	if err != nil {
-		return nil, fmt.Errorf("admin.listener: %w (another node? choose a free address with --set "+
-			"admin.listener=HOST:PORT)", err)
-	}
-	if asksForLogins(cfg, given.Entries()) {
-		adm.Protect(log)
-	}
-	adm.Starting(cfg.NodeID)
-	return adm, nil
 }
 
 // logger writes log lines as log.format says; the first tells which release runs.
@@ -300,7 +278,7 @@ func banner(out io.Writer, node *runtime.Node, cfg *config.Node, adm *admin.Serv
 	line("data", strings.Join(cfg.LogDirs, ", "))
 	line("durability", durability)
 	if adm != nil {
-		line("admin", "http://"+adm.Addr().String())
+		line("admin", adm.URL())
 	}
 	line("console", console)
 	_, _ = out.Write(text)

@@ -42,14 +42,16 @@ func trusting(p *idp.Provider) map[string]string {
 		"sasl.oauthbearer.expected.issuer": p.URL, "sasl.oauthbearer.expected.audience": idp.Audience}
 }
 
-// startTrusting starts a node whose only listener takes a provider's tokens.
-func startTrusting(t *testing.T, p *idp.Provider, skewSeconds string) *node {
-	set := []string{"listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT", "inter.broker.listener.name=PLAINTEXT",
-		"sasl.oauthbearer.clock.skew.seconds=" + skewSeconds}
+// trustingNode are the settings of a node of ours whose only listener does.
+func trustingNode(p *idp.Provider, set ...string) []string {
 	for key, value := range trusting(p) { // any order: keys of their own
 		set = append(set, key+"="+value)
 	}
-	return start(t, set...)
+	return append(set, "listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT", "inter.broker.listener.name=PLAINTEXT")
+}
+
+func startTrusting(t *testing.T, p *idp.Provider, skewSeconds string, set ...string) *node {
+	return start(t, trustingNode(p, append(set, "sasl.oauthbearer.clock.skew.seconds="+skewSeconds)...)...)
 }
 
 func franzLogin(p *idp.Provider, account string) kgo.Opt {

@@ -1,8 +1,8 @@
 package runtime
 
 import (
-	"cmp"
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -22,6 +22,7 @@ type Door struct {
 	Address    string                // that the listener is bound to
 	Login      *security.Credentials // the node's own, of OwnDoor alone; nil: none
 	Mechanisms []string              // by which users log in; none: they need not
+	Issuer     *security.Issuer      // of the tokens that users may show; nil: none
 	ByLeaf     bool                  // who has no certificate is not let in
 	Dial       func(ctx context.Context, address string) (net.Conn, error)
 }
@@ -69,7 +70,7 @@ func (n *Node) UsersDoor() (d Door, ok bool) {
 	d.ByLeaf = rank(listeners[0]) == 2
 	by := n.guard.listeners[name]
 	if by != nil && by.Logins != nil && n.cfg.Protocol(name).SASL() {
-		d.Mechanisms = by.Logins.Mechanisms
+		d.Mechanisms, d.Issuer = by.Logins.Mechanisms, by.Logins.Issuer
 	}
 	if by != nil && by.TLS != nil {
 		plain := d.Dial

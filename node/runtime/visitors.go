@@ -33,9 +33,15 @@ var (
 
 // Visit reports why who gives this name and password may not look at the node as a whole; nil: he
 // may, as he may describe the cluster by Kafka's protocol. Users are those of SCRAM, whichever
-// mechanisms the listeners have, and those of PLAIN.
+// mechanisms the listeners have, and those of PLAIN. Without a name the password is a token of an
+// identity provider's.
 func (n *Node) Visit(user string, password security.Secret, host string) error {
-	if !n.knows(user, password) {
+	if user == "" {
+		var err error
+		if user, err = n.bearer(password); err != nil {
+			return err
+		}
+	} else if !n.knows(user, password) {
 		return ErrVisitor
 	}
 	who := &access.Subject{Principal: access.Principal{Type: "User", Name: user}, Host: host}
@@ -44,6 +50,17 @@ func (n *Node) Visit(user string, password security.Secret, host string) error {
 		return ErrMayNot
 	}
 	return nil
+}
+
+// bearer returns whose a token is.
+func (n *Node) bearer(token security.Secret) (user string, err error) {
+	err = errors.New("the token is wrong")
+	for _, keys := range n.guard.issuers {
+		if user, _, err = keys.Verify(token); err == nil {
+			break
+		}
+	}
+	return user, err
 }
 
 func (n *Node) knows(user string, password security.Secret) bool {

@@ -11,9 +11,19 @@ import (
 
 // ProcessKeys concern the process around a node, not what it decides: the core never sees them, nor does DescribeConfigs tell them.
 var ProcessKeys = []config.Key{
+	{Name: "admin.ssl", Type: config.String, Default: "false", Valid: []string{"false", "true"},
+		Doc: "Whether admin.listener speaks TLS, with the node's ssl.keystore.location."},
+	{Name: "admin.ssl.keystore.location", Type: config.String, Doc: "Another key and certificate for it, in PEM."},
+	{Name: "admin.token.file", Type: config.String,
+		Doc: "File with a token for which other machines get everything at admin.listener."},
 	{Name: "console.hosts", Type: config.List, Doc: "Names, beside those of loopback, by which browsers may ask a loopback admin.listener."},
 	{Name: "console.mode", Type: config.String, Valid: []string{"", "off", "read", "write"},
 		Doc: "What the console at admin.listener allows; empty: write on loopback, off elsewhere."},
+	{Name: "console.oidc.client.id", Type: config.String,
+		Doc: "The console's name at the identity provider of OAUTHBEARER, where people then log in."},
+	{Name: "console.oidc.client.secret.file", Type: config.String, Doc: "File with its secret; empty: it is a public client."},
+	{Name: "console.oidc.scope", Type: config.String, Default: "openid", Doc: "That it asks for, with blanks between."},
+	{Name: "console.url", Type: config.String, Doc: "By which browsers reach the console behind a proxy; empty: as they ask."},
 	{Name: "log.format", Type: config.String, Default: "text", Valid: []string{"text", "json"}, Doc: "How log lines are written."},
 }
 

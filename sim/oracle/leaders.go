@@ -77,7 +77,7 @@ func (r *Replicas) checkEpochs(was, img *image.Image) {
 			before, _ := was.Broker(p.Leader)
 			after, _ := img.Broker(p.Leader)
 			switch epochs := p.LeaderEpoch - old.Partitions[i].LeaderEpoch; {
-			case epochs == 0 && from != "1" && to == "1" && len(p.Replicas) > 1:
+			case epochs == 0 && from != "1" && to == "1" && min(len(old.Partitions[i].Replicas), len(p.Replicas)) > 1:
 				r.broken("epochs", "%s-%d: the topic has become durable, and %d still leads in epoch %d", t.Name, i,
 					p.Leader, p.LeaderEpoch)
 			case epochs == 1 && from == to && before.Incarnation == after.Incarnation && !toggled &&

@@ -178,9 +178,9 @@ func (m *Moves) Observe(s *Step) {
 		}
 	}
 	for i := range s.Effects.Replies {
-		r := s.Effects.Replies[i].Produce
-		for j := 0; r != nil && j < len(r.Partitions); j++ {
-			p := &r.Partitions[j]
+		// Of several partitions one may have been decided long before the answer leaves.
+		if r := s.Effects.Replies[i].Produce; r != nil && len(r.Partitions) == 1 {
+			p := &r.Partitions[0]
 			if t, ok := s.Image.Topic(p.Topic); ok && p.Err == errcode.None && int(p.Partition) < len(t.Partitions) &&
 				!slices.Contains(t.Partitions[p.Partition].Replicas, s.Node) && s.Effects.Publish == nil {
 				m.broken("M5", "%s-%d: node %d acknowledges offset %d, and the replicas are %v", p.Topic, p.Partition,

@@ -8,7 +8,6 @@ import (
 	"crypto/rsa"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -34,6 +33,8 @@ type Provider struct {
 	keys   []*key // the last one signs
 	closed map[string]bool
 	issued map[string]int
+
+	person, callback string // see SignIn
 }
 
 // Start starts a provider whose tokens live so long. Every name has an account, with the secret
@@ -44,8 +45,8 @@ func Start(life time.Duration) (*Provider, error) {
 		return nil, err
 	}
 	p.Server = httptest.NewUnstartedServer(nil)
-	handler, err := op.NewProvider(&op.Config{}, &storage{p: p}, op.StaticIssuer("http://"+p.Listener.Addr().String()),
-		op.WithAllowInsecure(), op.WithLogger(slog.New(slog.DiscardHandler)))
+	handler, err := op.NewProvider(&op.Config{CodeMethodS256: true, GrantTypeRefreshToken: true}, &storage{p: p}, op.StaticIssuer("http://"+p.Listener.Addr().String()),
+		op.WithAllowInsecure())
 	if err != nil {
 		p.Close()
 		return nil, err
@@ -119,10 +120,11 @@ func (k publicKey) Key() any                           { return &k.private.Publi
 func (k publicKey) Algorithm() jose.SignatureAlgorithm { return jose.RS256 }
 func (k publicKey) Use() string                        { return "sig" }
 
-// storage has what the grant of client credentials needs. Nothing else of op.Storage is called.
+// storage has what client credentials and the code flow need. Nothing else of op.Storage is called.
 type storage struct {
 	op.Storage
-	p *Provider
+	p      *Provider
+	visits sync.Map // of browsers
 }
 
 func (s *storage) SigningKey(context.Context) (op.SigningKey, error) {

@@ -1,0 +1,145 @@
+package cli
+
+import (
+	"context"
+	"crypto/sha256"
+	"crypto/subtle"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"os"
+	"strings"
+
+	"odradek/core/config"
+	"odradek/core/properties"
+	"odradek/core/security"
+	"odradek/net/oauth"
+	"odradek/net/secure"
+	"odradek/node/admin"
+	"odradek/node/runtime"
+	"odradek/node/settings"
+	"odradek/node/weborigin"
+)
+
+// listenAdmin opens the admin listener; nil: there is none.
+func listenAdmin(ctx context.Context, cfg *config.Node, given *settings.Settings, log *slog.Logger) (*admin.Server, error) {
+	if cfg.AdminListener == "" {
+		return nil, nil
+	}
+	if _, _, err := net.SplitHostPort(cfg.AdminListener); err != nil {
+		return nil, UsageError{fmt.Errorf("admin.listener=%s: want HOST:PORT, such as 127.0.0.1:9644; nothing behind "+
+			"the equals sign turns it off", cfg.AdminListener)}
+	}
+	certificates, err := adminCertificates(given)
+	if err != nil {
+		return nil, UsageError{fmt.Errorf("admin.ssl: %w", err)}
+	}
+	logins, token := asksForLogins(cfg, given.Entries()), given.Process("admin.token.file")
+	guard := admin.Guard{Log: log, Logins: logins}
+	if token != "" {
+		if _, err := readSecret(token, tokenLeast); err != nil {
+			return nil, UsageError{fmt.Errorf("admin.token.file: %w", err)}
+		}
+		guard.Token = func(shown string) bool { return isToken(token, shown) }
+	}
+	adm, err := admin.ListenGuarded(cfg.AdminListener, certificates, guard)
+	if err != nil {
+		return nil, fmt.Errorf("admin.listener: %w (another node? choose a free address with --set "+
+			"admin.listener=HOST:PORT)", err)
+	}
+	go adm.Renew(ctx, log)
+	tellAdminOpen(log, adm, logins || token != "", certificates != nil)
+	adm.Starting(cfg.NodeID)
+	return adm, nil
+}
+
+// tellAdminOpen says what others get who reach the admin listener, and the line that changes it.
+func tellAdminOpen(log *slog.Logger, adm *admin.Server, guarded, encrypted bool) {
+	switch {
+	case weborigin.Loopback(adm.Addr().String()):
+	case !guarded:
+		log.Warn("whoever reaches admin.listener reads all metrics and profiles; /readyz tells other machines yes or "+
+			"no alone", "hint", "admin.token.file=FILE asks them for a token, and with it /readyz says why")
+	case !encrypted:
+		log.Warn("passwords and tokens for admin.listener cross the network as they are", "hint", "admin.ssl=true")
+	}
+}
+
+// adminCertificates reads those of the admin listener: its own, else the node's; nil: it has no TLS.
+func adminCertificates(given *settings.Settings) (*secure.Certificates, error) {
+	own := given.Process("admin.ssl.keystore.location")
+	if given.Process("admin.ssl") != "true" {
+		if own != "" {
+			return nil, errors.New("admin.ssl.keystore.location is set, and protects nothing without admin.ssl=true")
+		}
+		return nil, nil
+	}
+	t, err := security.ReadTLS(func(key string) (value string, ok bool) {
+		if own != "" && strings.HasPrefix(key, "ssl.key") {
+			return own, key == "ssl.keystore.location"
+		}
+		for _, e := range given.Entries() {
+			if e.Key == key {
+				value, ok = e.Value, true
+			}
+		}
+		return value, ok
+	})
+	if err != nil {
+		return nil, err
+	}
+	if !t.Keys.Set() {
+		return nil, errors.New("there is no certificate: set admin.ssl.keystore.location or ssl.keystore.location")
+	}
+	return secure.Read(&t)
+}
+
+// tokenLeast keeps out a token that can be guessed: tries are counted by address alone.
+const tokenLeast = 16
+
+// readSecret reads a file that holds a secret of at least so many bytes, and nothing else.
+func readSecret(path string, least int) (string, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return "", err
+	}
+	defer file.Close()
+	content, err := io.ReadAll(io.LimitReader(file, security.TokenMax+1))
+	if err != nil {
+		return "", err
+	}
+	text, err := properties.Decode(content)
+	if text = strings.TrimSpace(text); err != nil || len(text) < least || len(content) > security.TokenMax ||
+		strings.ContainsAny(text, "\r\n") {
+		return "", fmt.Errorf("%s must hold one line of %d to %d characters, such as that of openssl rand -hex 20",
+			path, least, security.TokenMax)
+	}
+	return text, nil
+}
+
+// isToken reads the file each time: a new token counts at once.
+func isToken(path, shown string) bool {
+	token, err := readSecret(path, tokenLeast)
+	want, got := sha256.Sum256([]byte(token)), sha256.Sum256([]byte(shown))
+	return err == nil && subtle.ConstantTimeCompare(want[:], got[:]) == 1
+}
+
+// codeFlow is how the console's users log in at an identity provider; nil: they do not.
+func codeFlow(given *settings.Settings, door *runtime.Door) (*oauth.CodeFlow, error) {
+	id, secret := given.Process("console.oidc.client.id"), ""
+	if id == "" {
+		return nil, nil
+	}
+	if door.Issuer == nil {
+		return nil, errors.New("console.oidc.client.id is set, and the clients' listener does not take OAUTHBEARER")
+	}
+	if path := given.Process("console.oidc.client.secret.file"); path != "" {
+		var err error
+		if secret, err = readSecret(path, 1); err != nil {
+			return nil, fmt.Errorf("console.oidc.client.secret.file: %w", err)
+		}
+	}
+	return oauth.NewCodeFlow(door.Issuer, id, security.Secret(secret), given.Process("console.oidc.scope"))
+}
