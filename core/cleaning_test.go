@@ -36,6 +36,8 @@ func TestLocatedBeforeASwap(t *testing.T) {
 	if len(*jobs) != 1 {
 		t.Fatalf("%d jobs", len(*jobs))
 	}
+	n.command(strings.Fields("timeout after-ms=15000")) // a cleaner begins, and its file is asked to take its place
+	n.step(contract.Event{Kind: contract.EvCompacted, Job: (*jobs)[1].ID, Compacted: &contract.Compacted{File: 0}})
 	n.step(contract.Event{Kind: contract.EvSwapped, Stream: rep.ID,
 		Swapped: &contract.Swapped{Segment: stream.Segment{Base: 0, File: 1, Size: 50}, Last: 1}})
 	// And of no other file

@@ -12,8 +12,8 @@ import (
 )
 
 // A replica in which recovery found damage is written down as in a lost directory before its broker
-// is unfenced, so that nobody elects it; then its log is emptied, copied anew, and written down
-// where it lies.
+// is unfenced, so that nobody elects it. Its leader does not have the range: so its log is emptied,
+// copied anew, and written down where it lies.
 func TestDamagedReplicaIsCopiedAnew(t *testing.T) {
 	v := newVoters(t, 4)
 	v.allReady()

@@ -31,12 +31,12 @@ func (s *Store) Futures() []contract.Future { return s.futures }
 // laneOf finds the directory of an operation's stream; nil: the operation is kept back. Caller
 // holds routeMu.
 func (s *Store) laneOf(op *contract.DiskOp) *lane {
-	if op.Stream == stream.Metadata {
-		return s.metadata
-	}
 	dir, ok := s.router.Route(op)
 	if !ok {
 		return nil
+	}
+	if op.Stream == stream.Metadata && dir == contract.MetadataDir {
+		return s.metadata
 	}
 	if segment.Holds(op) {
 		s.holds.Add(1)
