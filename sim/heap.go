@@ -53,7 +53,7 @@ const (
 	evSettled                   // network and disk become what the seed has drawn
 	evProgram                   // who: program: something may be due
 	evDeposed                   // a leader stays cut off, or comes back
-	evVoters                    // who: an operator of the voters; n: 1 if the leader is to fall
+	evVoters                    // who: an operator of the voters; n: what for
 	evSwap                      // life: the next step of a compacted file to its place
 	evHandover                  // life: the next step of a copy that takes over from its log
 	evCutShort                  // life: the process ends between two of them

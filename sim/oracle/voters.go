@@ -183,15 +183,18 @@ func votersIn(b *record.Batch) (voters Voters) {
 	return voters
 }
 
-// checkChangeOfVoters looks at a batch before it enters a log. New voters differ by one at most from
-// those before, which are committed; and who changes them has committed a record of its own epoch
-// (V2). Else two majorities may not meet.
+// checkChangeOfVoters looks at a batch before it enters a log. New voters differ by one at most
+// from those before, which are committed; and who changes them has committed a record of its own
+// epoch (V2). Else two majorities may not meet.
 func (q *Quorum) checkChangeOfVoters(n *quorumNode, batch *record.Batch) {
 	b, next := BatchOf(batch), votersIn(batch)
 	if _, known := q.changing.written[b]; next == nil || known {
 		return
 	}
 	before, differ := q.votersOf(n), 0
+	open := slices.ContainsFunc(n.batches, func(earlier Batch) bool {
+		return q.changing.written[earlier] != nil && !slices.Contains(q.changing.committed, earlier)
+	})
 	q.changing.written[b] = next
 	for _, v := range next {
 		if !before.Has(v) {
@@ -215,9 +218,9 @@ func (q *Quorum) checkChangeOfVoters(n *quorumNode, batch *record.Batch) {
 	switch {
 	case differ > 1:
 		q.broken("V2", "%s changes the voters from %v to %v at offset %d", n.Name, before, next, b.Base)
-	case differ == 1 && !slices.Equal(before, q.Committed()):
-		q.broken("V2", "%s changes the voters from %v to %v at offset %d, and committed are %v", n.Name, before, next,
-			b.Base, q.Committed())
+	case differ == 1 && open:
+		q.broken("V2", "%s changes the voters from %v, which are not committed, to %v at offset %d", n.Name, before,
+			next, b.Base)
 	case differ == 1 && (last < 0 || q.committed[last].Epoch < b.Epoch):
 		q.broken("V2", "%s changes the voters from %v to %v at offset %d, and nothing of its epoch %d is committed",
 			n.Name, before, next, b.Base, b.Epoch)
@@ -235,7 +238,8 @@ func (q *Quorum) checkElected(n *quorumNode) {
 		}
 		return v.Is(n.disk())
 	}) {
-		q.broken("V1", "%s leads in epoch %d, and no majority of its voters %v has voted for it", n.Name, n.epoch, voters)
+		q.broken("V1", "%s leads in epoch %d, and no majority of its voters %v has voted for it", n.Name,
+			n.epoch, voters)
 	}
 }
 
@@ -255,7 +259,8 @@ func (q *Quorum) checkSnapshotVoters(n *quorumNode, end record.Offset, file []by
 	}
 	has, want := votersIn(&it.Batch), q.changing.committedBelow(end)
 	if !slices.Equal(has, want) && !(has == nil && want.Static()) {
-		q.broken("V2", "%s stores a snapshot up to offset %d with the voters %v, and there they are %v", n.Name, end, has,
+		q.broken("V2", "%s stores a snapshot up to offset %d with the voters %v, and there they are %v", n.Name,
+			end, has,
 			want)
 	}
 }
