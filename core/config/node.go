@@ -186,7 +186,6 @@ func ParseNode(entries []Entry) (*Node, error) {
 		AllowEveryone:     v.flag("allow.everyone.if.no.acl.found"),
 		FetchSessions:     int(v.long("max.incremental.fetch.session.cache.slots")),
 		RetentionCheckMs:  v.long("log.retention.check.interval.ms"),
-		ScrubMs:           scrubMs(&v),
 		ProducerCheckMs:   v.long("producer.id.expiration.check.interval.ms"),
 		RecoveryPointMs:   max(v.long("log.flush.offset.checkpoint.interval.ms"), 1),
 		HighWatermarkMs:   v.long("replica.high.watermark.checkpoint.interval.ms"),
@@ -314,6 +313,7 @@ func (n *Node) identify(v *values) error {
 	if err := n.setVoters(v.text("controller.quorum.voters")); err != nil {
 		return err
 	}
+	n.ScrubMs = scrubMs(v)
 	if n.LogDirs = splitList(v.text("log.dirs")); len(n.LogDirs) == 0 {
 		n.LogDirs = splitList(v.text("log.dir"))
 	}
