@@ -89,7 +89,7 @@ func (s *shifter) poll(now Time) kmsg.Request {
 	if !s.c.known || w.newest == nil || w.newest.TopicCount() == 0 {
 		return nil
 	}
-	if b := w.drawBlow(&s.rng); w.opt.Disks.Rots && w.cfg.Edit == nil && b.small%2 == 0 && b.n.rot(&b) {
+	if b := w.drawBlow(&s.rng); w.opt.Disks.Rots && b.small%2 == 0 && b.n.rot(&b) {
 		w.struck(bitRot, b.n.name)
 	}
 	if w.opt.Dirs == 1 {
@@ -130,7 +130,7 @@ func (s *shifter) unfinished() string { return "" }
 // aimAtHandover has a blow fall at one of the operations by which a copy takes over, now and then:
 // the power fails, or one of the two directories does.
 func (n *node) aimAtHandover() {
-	if w := n.w; w.phase != phaseSafety || !w.opt.Disks.Aims || w.cfg.Edit != nil {
+	if w := n.w; w.phase != phaseSafety || !w.opt.Disks.Aims {
 		return
 	}
 	switch draw := n.rng.IntN(12); {
@@ -155,7 +155,7 @@ func (n *node) handoverBlow() {
 func (n *node) aimAtTail(ev *contract.Event) (struck bool) {
 	w := n.w
 	if ev.Kind != contract.EvDurable || !w.opt.Disks.Rots || !w.opt.Disks.Aims || w.phase != phaseSafety ||
-		w.cfg.Edit != nil || w.newest == nil {
+		w.newest == nil {
 		return false
 	}
 	log, here := n.p.core.Look(ev.Stream)

@@ -120,7 +120,7 @@ func (m *mover) drain(topics []*image.Topic) kmsg.Request {
 		return nil
 	}
 	gone := m.drained
-	if m.drained = 0; named || m.w.cfg.Edit != nil || !m.w.nodes[gone-1].losesDisk() {
+	if m.drained = 0; named || !m.w.nodes[gone-1].losesDisk() {
 		return nil
 	}
 	m.w.reach(mark.BrokerDrained)

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"math"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -71,12 +72,13 @@ func (l *landlord) poll(now Time) kmsg.Request {
 		Name: pick(&l.rng, kmsg.StringPtr(pick(&l.rng, l.clients...)), &l.c.name, nil)}
 	e := kmsg.AlterClientQuotasRequestEntry{
 		Entity: pick(&l.rng, [][]kmsg.AlterClientQuotasRequestEntryEntity{{user}, {client}, {user, client}}...)}
-	rate := pick(&l.rng, 20_000.0, 100_000) // the world's own clients must come to an end
+	power := pick[uint64](&l.rng, 14, 17) // of two, in bytes a second: the world's own clients must come to an end
 	if e.Entity[0].Name != nil && strings.Contains(*e.Entity[0].Name, tenantLine) {
-		rate = pick(&l.rng, 2000.0, 5000, 20_000)
+		power = pick[uint64](&l.rng, 11, 12, 14)
 	}
 	for _, key := range quota.Keys[:quota.Request] {
-		e.Ops = append(e.Ops, kmsg.AlterClientQuotasRequestEntryOp{Key: key, Value: rate, Remove: l.rng.IntN(5) == 0})
+		e.Ops = append(e.Ops, kmsg.AlterClientQuotasRequestEntryOp{Key: key,
+			Value: math.Float64frombits((1023 + power) << 52), Remove: l.rng.IntN(5) == 0})
 	}
 	req.Entries = append(req.Entries, e)
 	return req

@@ -98,8 +98,17 @@ func ActOf(who *Subject, req kmsg.Request) *Act {
 		}
 	case *kmsg.OffsetDeleteRequest:
 		a.on(r.Group)
+	default:
+		return a.ofCluster(req)
+	}
+	return a
+}
+
+// ofCluster is ActOf for what concerns the cluster as a whole.
+func (a *Act) ofCluster(req kmsg.Request) *Act {
+	switch r := req.(type) {
 	case *kmsg.CreateDelegationTokenRequest:
-		a.on(TokenOwner(r, who).String())
+		a.on(TokenOwner(r, &a.Who).String())
 	case *kmsg.AlterClientQuotasRequest:
 		for i := range r.Entries {
 			for _, e := range r.Entries[i].Entity {

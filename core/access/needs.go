@@ -62,7 +62,7 @@ const (
 	cluster = kmsg.ACLResourceTypeCluster
 	txn     = kmsg.ACLResourceTypeTransactionalId
 	token   = kmsg.ACLResourceTypeDelegationToken
-	user    = kmsg.ACLResourceTypeUser
+	owner   = kmsg.ACLResourceTypeUser
 
 	noTopic   = errcode.TopicAuthorizationFailed
 	noGroup   = errcode.GroupAuthorizationFailed
@@ -116,11 +116,11 @@ var Needs = map[api.Key][]Need{
 	api.AlterUserSCRAM:       altersCluster,
 
 	// Owners and renewers need no right, and nobody else renews or ends a token.
-	api.CreateDelegationToken: {{Others, []Right{{createTokens, user}}, Whole, errcode.TokenAuthorizationFailed}},
+	api.CreateDelegationToken: {{Others, []Right{{createTokens, owner}}, Whole, errcode.TokenAuthorizationFailed}},
 	api.RenewDelegationToken:  {},
 	api.ExpireDelegationToken: {},
 	api.DescribeDelegationToken: {{Others, []Right{{describe, token}}, Filter, errcode.None},
-		{Others, []Right{{kmsg.ACLOperationDescribeTokens, user}}, Filter, errcode.None}},
+		{Others, []Right{{kmsg.ACLOperationDescribeTokens, owner}}, Filter, errcode.None}},
 
 	api.FindCoordinator: {{Always, []Right{{describe, group}}, Each, noGroup}, {Always, []Right{{describe, txn}}, Each, noTxn},
 		{Others, []Right{{clusterAction, cluster}}, Whole, noCluster}}, // share partitions

@@ -150,15 +150,15 @@ var kafkaController = []kafkaRow{
 
 // remarks says of keys what the versions do not.
 var remarks = map[Key]string{
-	Produce:              "Advertised from 0 since librdkafka wants it; who sends 0 to 2 loses the connection, as with Kafka. 12 and 13 are advertised where `transaction.version` is 2, as in new clusters.",
-	ListOffsets:          "Nothing is tiered: -4 is the log start, -5 and -6 have no offset.",
-	FindCoordinator:      "Of a group or a transactional id. For a share group it answers UNSUPPORTED_VERSION: there are none yet.",
-	AddPartitionsToTxn:   "4 and 5 are for brokers among themselves.",
-	SASLHandshake:        "PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512. Version 0, whose tokens come without a header, closes the connection.",
+	Produce:               "Advertised from 0 since librdkafka wants it; who sends 0 to 2 loses the connection, as with Kafka. 12 and 13 are advertised where `transaction.version` is 2, as in new clusters.",
+	ListOffsets:           "Nothing is tiered: -4 is the log start, -5 and -6 have no offset.",
+	FindCoordinator:       "Of a group or a transactional id. For a share group it answers UNSUPPORTED_VERSION: there are none yet.",
+	AddPartitionsToTxn:    "4 and 5 are for brokers among themselves.",
+	SASLHandshake:         "PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512. Version 0, whose tokens come without a header, closes the connection.",
 	CreateDelegationToken: "At most 100 000 tokens, with 100 renewers each; above that POLICY_VIOLATION.",
-	DescribeConfigs:      "Topics, this broker, every broker's default, client metrics and groups (as stored). A broker has no loggers of its own levels.",
-	AlterConfigs:         "As IncrementalAlterConfigs.",
-	WriteTxnMarkers:      "For brokers among themselves, and for administrators: it ends a transaction that hangs in a partition.",
+	DescribeConfigs:       "Topics, this broker, every broker's default, client metrics and groups (as stored). A broker has no loggers of its own levels.",
+	AlterConfigs:          "As IncrementalAlterConfigs.",
+	WriteTxnMarkers:       "For brokers among themselves, and for administrators: it ends a transaction that hangs in a partition.",
 	IncrementalAlterConfigs: "Topics and groups; of brokers what Kafka changes while it runs, but for what protects a node. Defaults of topics, compaction, the expiry of producers and limits of connections act at once; the others have no effect here. Other keys of a broker, and other resources, are INVALID_REQUEST. A value that asks for " +
 		"what is not done is INVALID_CONFIG.",
 	AlterReplicaLogDirs:     "After a restart a copy begins again at its first byte. One that has no room, or whose log is damaged and has no other copy, is given up with a line in the log.",

@@ -199,9 +199,7 @@ func ParseNode(entries []Entry) (*Node, error) {
 			RetentionMs:    max(v.long("metadata.max.retention.ms"), -1),
 		},
 	}
-	n.QuotaWindowMs = v.long("quota.window.size.seconds") * 1000
-	n.MutationBurstMs = min(v.long("controller.quota.window.num")*v.long("controller.quota.window.size.seconds"), 3600) * 1000
-	n.Delegation = readDelegation(&v)
+	n.readTenants(&v)
 	n.Live = readLive(&v)
 	n.ownLive = n.Live
 	n.replicate(&v)
@@ -365,4 +363,11 @@ func splitList(s string) []string {
 		}
 	}
 	return out
+}
+
+// readTenants reads the keys of quotas and delegation tokens.
+func (n *Node) readTenants(v *values) {
+	n.QuotaWindowMs = v.long("quota.window.size.seconds") * 1000
+	burst := v.long("controller.quota.window.num") * v.long("controller.quota.window.size.seconds")
+	n.MutationBurstMs, n.Delegation = min(burst, 3600)*1000, readDelegation(v)
 }

@@ -102,7 +102,10 @@ func TestFollowerServesWhatItCanVouchFor(t *testing.T) {
 	rep.Learn(rep.Ends.Log, &partition.Facts{})
 	refused := func(rack string, offset record.Offset) bool {
 		r := n.fetch(rep, record.NoNode, rack, offset)
-		return r != nil && r.Err == errcode.NotLeaderOrFollower
+		if rack == "" {
+			return r != nil && r.Err == errcode.NotLeaderOrFollower
+		}
+		return r != nil && r.Redirects && r.Preferred == 2 && len(r.Extents) == 0
 	}
 	if refused("a", 0) || len(n.Effects.Jobs) != 1 || refused("a", rep.Ends.Log) {
 		t.Error("what is committed is not served")

@@ -30,7 +30,7 @@ func TestFloodCannotFillTheLog(t *testing.T) {
 		c.closes()
 	}
 	c := dial(t, b.server)
-	c.send(1, kmsg.NewPtrDescribeDelegationTokenRequest())
+	c.send(1, kmsg.NewPtrGetTelemetrySubscriptionsRequest())
 	c.closes()
 	count := func(word string) (n int) {
 		for _, l := range log.all() {

@@ -46,7 +46,7 @@ func TestConfigShow(t *testing.T) {
 			t.Errorf("%q is not in\n%s", line, out)
 		}
 	}
-	if strings.Contains(out, "secret") {
+	if strings.Contains(out, "\tsecret") { // keys have that word, too
 		t.Error("a password is shown")
 	}
 	out, err = configShow(t, "--config", file, "--given", "-o", "json")

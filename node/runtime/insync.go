@@ -29,7 +29,8 @@ const (
 type comeback struct{ over atomic.Bool }
 
 // behind returns the replicas of this broker that are not in sync with a leader elsewhere. Those
-// without a leader, or on a lost disk, do not come back by waiting.
+// without a leader, or on a lost disk, do not come back by waiting, and nobody counts on one that a
+// move is adding.
 func (n *Node) behind() (ids []stream.ID, told *trouble.Trouble) {
 	var example string
 	all := 0
@@ -42,7 +43,8 @@ func (n *Node) behind() (ids []stream.ID, told *trouble.Trouble) {
 		all += len(t.Partitions)
 		for i, p := range t.Partitions {
 			if p.Leader == record.NoNode || p.Leader == self.ID || !slices.Contains(p.Replicas, self.ID) ||
-				slices.Contains(p.Isr, self.ID) || !image.DirOnline(p.DirectoryOf(self.ID), self.LogDirs) {
+				slices.Contains(p.Isr, self.ID) || slices.Contains(p.Adding, self.ID) ||
+				!image.DirOnline(p.DirectoryOf(self.ID), self.LogDirs) {
 				continue
 			}
 			if ids = append(ids, stream.ID{Topic: t.ID, Partition: int32(i)}); len(ids) == 1 {

@@ -1,9 +1,8 @@
 package oracle
 
 import (
-	"math"
-
 	"odradek/core/image"
+	"odradek/core/quota"
 	"odradek/sim/mark"
 )
 
@@ -73,7 +72,8 @@ func (u *Use) payer() (payer, int64) {
 			if entity[len(entity)-1].Type == "user" {
 				p.user = u.User
 			}
-			return p, int64(math.Float64frombits(q.Values[i].ValueBits))
+			rate, _, _ := quota.Scale(q.Values[i].ValueBits, 1)
+			return p, rate
 		}
 	}
 	return payer{}, 0

@@ -309,12 +309,10 @@ func (c *dirCase) saysWhatIsLeft(log string) error {
 	if c.release == "3.3-IV3" { // Kafka keeps credentials from 3.5 on
 		access = nil
 	}
-	for _, words := range [][]string{{"not-taken-over", "client-quotas=1"}, access} {
-		if !slices.ContainsFunc(strings.Split(log, "\n"), func(line string) bool {
-			return !slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(line, w) })
-		}) {
-			return fmt.Errorf("no line of the log has %q:\n%s", words, once(log))
-		}
+	if !slices.ContainsFunc(strings.Split(log, "\n"), func(line string) bool {
+		return !slices.ContainsFunc(access, func(w string) bool { return !strings.Contains(line, w) })
+	}) {
+		return fmt.Errorf("no line of the log has %q:\n%s", access, once(log))
 	}
 	return nil
 }
