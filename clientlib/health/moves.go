@@ -8,8 +8,8 @@ import (
 	"odradek/node/runtime/trouble"
 )
 
-// moves tells of partitions that move, and of brokers that are drained. Neither is trouble: somebody
-// wanted it. A move to a broker that is away is part of that broker's trouble.
+// moves tells of partitions that move, and of brokers that are drained. Neither is trouble:
+// somebody wanted it. A move to a broker that is away is part of that broker's trouble.
 func (a *assessment) moves() {
 	moving, waiting, has := 0, map[int32]int{}, map[int32]int{}
 	for i := range a.Topics {
@@ -27,7 +27,7 @@ func (a *assessment) moves() {
 	}
 	if moving > 0 {
 		a.tell(Trouble{Urgency: Watch, Broker: -1, Key: "moves", Next: "odradek cluster moves",
-			Text: trouble.Plural(moving, "move") + " of replicas under way"})
+			Text: trouble.Plural(moving, "move") + " under way"})
 	}
 	for i := range a.Brokers {
 		id := a.Brokers[i].ID

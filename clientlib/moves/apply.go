@@ -74,7 +74,8 @@ func (c *Change) copies(s *Survey) throttles {
 		}
 		if adding := without(m.To, former); len(adding) > 0 {
 			all.copies = append(all.copies,
-				clientlib.Reassignment{TopicPartition: partitionOf(m), Replicas: slices.Concat(former, adding), Adding: adding})
+				clientlib.Reassignment{TopicPartition: partitionOf(m), Replicas: slices.Concat(former, adding),
+					Adding: adding})
 		}
 	}
 	for _, d := range c.Dirs {
@@ -172,7 +173,9 @@ func (m *Mover) settleInside(ctx context.Context, list []balance.DirMove) error 
 
 // Cancel ends the moves of some partitions, or of all if none is named, where they began. It
 // returns whose it has ended.
-func (m *Mover) Cancel(ctx context.Context, s *Survey, only ...clientlib.TopicPartition) ([]clientlib.TopicPartition, error) {
+func (m *Mover) Cancel(
+	ctx context.Context, s *Survey, only ...clientlib.TopicPartition,
+) ([]clientlib.TopicPartition, error) {
 	meant := func(tp partition) bool { return len(only) == 0 || slices.Contains(only, tp) }
 	var list []clientlib.Assignment
 	for _, r := range s.Moving {
@@ -182,6 +185,7 @@ func (m *Mover) Cancel(ctx context.Context, s *Survey, only ...clientlib.TopicPa
 	}
 	done, err := m.Admin.Reassign(ctx, false, list...)
 	failed := []error{but(err, errcode.NoReassignmentInProgress, errcode.UnknownTopicOrPartition)}
+	m.awaitUnlisted(ctx, done)
 	for _, r := range s.futures() {
 		at, ok := s.current[r]
 		if !ok || !meant(r.partition) {
@@ -198,4 +202,22 @@ func (m *Mover) Cancel(ctx context.Context, s *Survey, only ...clientlib.TopicPa
 	}
 	slices.SortFunc(done, byName)
 	return slices.Compact(done), but(errors.Join(failed...))
+}
+
+// awaitUnlisted gives brokers time to hear that moves are cancelled: their throttles would else
+// still seem needed.
+func (m *Mover) awaitUnlisted(ctx context.Context, cancelled []partition) {
+	slices.SortFunc(cancelled, byName)
+	for began := time.Now(); len(cancelled) > 0 && time.Since(began) < settleTime; {
+		if pause(ctx, shortestPause) != nil {
+			return
+		}
+		list, err := m.Admin.Reassignments(ctx)
+		if err != nil || !slices.ContainsFunc(list, func(r clientlib.Reassignment) bool {
+			_, listed := slices.BinarySearchFunc(cancelled, r.TopicPartition, byName)
+			return listed
+		}) {
+			return
+		}
+	}
 }

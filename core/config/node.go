@@ -186,7 +186,6 @@ func ParseNode(entries []Entry) (*Node, error) {
 		AllowEveryone:     v.flag("allow.everyone.if.no.acl.found"),
 		FetchSessions:     int(v.long("max.incremental.fetch.session.cache.slots")),
 		RetentionCheckMs:  v.long("log.retention.check.interval.ms"),
-		ScrubMs:           scrubMs(&v),
 		ProducerCheckMs:   v.long("producer.id.expiration.check.interval.ms"),
 		RecoveryPointMs:   max(v.long("log.flush.offset.checkpoint.interval.ms"), 1),
 		HighWatermarkMs:   v.long("replica.high.watermark.checkpoint.interval.ms"),
@@ -200,9 +199,7 @@ func ParseNode(entries []Entry) (*Node, error) {
 			RetentionMs:    max(v.long("metadata.max.retention.ms"), -1),
 		},
 	}
-	n.QuotaWindowMs = v.long("quota.window.size.seconds") * 1000
-	n.MutationBurstMs = min(v.long("controller.quota.window.num")*v.long("controller.quota.window.size.seconds"), 3600) * 1000
-	n.Delegation = readDelegation(&v)
+	n.readTenants(&v)
 	n.Live = readLive(&v)
 	n.ownLive = n.Live
 	n.replicate(&v)
@@ -314,6 +311,7 @@ func (n *Node) identify(v *values) error {
 	if err := n.setVoters(v.text("controller.quorum.voters")); err != nil {
 		return err
 	}
+	n.ScrubMs = scrubMs(v)
 	if n.LogDirs = splitList(v.text("log.dirs")); len(n.LogDirs) == 0 {
 		n.LogDirs = splitList(v.text("log.dir"))
 	}
@@ -365,4 +363,11 @@ func splitList(s string) []string {
 		}
 	}
 	return out
+}
+
+// readTenants reads the keys of quotas and delegation tokens.
+func (n *Node) readTenants(v *values) {
+	n.QuotaWindowMs = v.long("quota.window.size.seconds") * 1000
+	burst := v.long("controller.quota.window.num") * v.long("controller.quota.window.size.seconds")
+	n.MutationBurstMs, n.Delegation = min(burst, 3600)*1000, readDelegation(v)
 }

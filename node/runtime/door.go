@@ -2,6 +2,7 @@ package runtime
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -21,6 +22,7 @@ type Door struct {
 	Address    string                // that the listener is bound to
 	Login      *security.Credentials // the node's own, of OwnDoor alone; nil: none
 	Mechanisms []string              // by which users log in; none: they need not
+	Issuer     *security.Issuer      // of the tokens that users may show; nil: none
 	ByLeaf     bool                  // who has no certificate is not let in
 	Dial       func(ctx context.Context, address string) (net.Conn, error)
 }
@@ -68,7 +70,7 @@ func (n *Node) UsersDoor() (d Door, ok bool) {
 	d.ByLeaf = rank(listeners[0]) == 2
 	by := n.guard.listeners[name]
 	if by != nil && by.Logins != nil && n.cfg.Protocol(name).SASL() {
-		d.Mechanisms = by.Logins.Mechanisms
+		d.Mechanisms, d.Issuer = by.Logins.Mechanisms, by.Logins.Issuer
 	}
 	if by != nil && by.TLS != nil {
 		plain := d.Dial
@@ -159,6 +161,19 @@ func aloneLogin(cfg *config.Node, entries []config.Entry) *security.Credentials 
 	mechanism := get("sasl.mechanism.inter.broker.protocol")
 	if !cfg.Protocol(cfg.InterBroker).SASL() || !slices.Contains(security.Mechanisms, mechanism) {
 		return nil
+	}
+	if mechanism == security.OAuthBearer {
+		own, err := security.ReadCredentials(func(key string) (string, bool) {
+			if key == "sasl.mechanism" {
+				return mechanism, true
+			}
+			value := cmp.Or(get("oauthbearer."+key), get(key))
+			return value, value != ""
+		})
+		if err != nil || own.Missing() {
+			return nil
+		}
+		return own
 	}
 	for _, key := range []string{strings.ToLower(mechanism) + ".sasl.jaas.config", "sasl.jaas.config"} {
 		modules, err := security.ParseJaas(get(key))

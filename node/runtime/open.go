@@ -22,6 +22,12 @@ func (g *guard) tellOpen(cfg *config.Node, img *image.Image) {
 				open = append(open, l.Name)
 			}
 			continue
+		case by.Logins.Issuer != nil:
+			if outside && !p.TLS() {
+				g.log.Warn("tokens cross the network as they are: who sees one can log in with it", "listener", l.Name,
+					"hint", "set listener.security.protocol.map to SASL_SSL for it")
+			}
+			continue
 		case by.Logins.HasUsers():
 			if outside && !p.TLS() {
 				bare = append(bare, l.Name)
