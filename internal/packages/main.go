@@ -1,4 +1,4 @@
-// Packages makes what people install: an archive, a Debian package, a container image and an example for Kubernetes. scripts/package runs it. Of one commit, one version of Go makes the same bytes on
+// Packages makes what people install: an archive, a Debian package, a container image, a Helm chart and an example for Kubernetes. scripts/package runs it. Of one commit, one version of Go makes the same bytes on
 // every machine: no tool of the system takes part, and every file has the time of the commit.
 package main
 
@@ -60,6 +60,7 @@ func run() error {
 		{fmt.Sprintf("odradek_%s_%s.deb", r.version, r.arch), r.deb},
 		{fmt.Sprintf("odradek-%s-%s.oci.tar", r.version, r.arch), r.image},
 		{"kubernetes.yaml", r.kubernetes},
+		{fmt.Sprintf("odradek-%s.tgz", r.chartVersion()), r.chart},
 	} {
 		content, err := p.make()
 		if err != nil {

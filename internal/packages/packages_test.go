@@ -13,7 +13,7 @@ import (
 // TestSameBytes: what is made of one release is the same each time, and Debian's own tool reads its package.
 func TestSameBytes(t *testing.T) {
 	r := &release{version: "1.2.3", arch: "amd64", at: time.Unix(1_700_000_000, 0).UTC(), binary: []byte("program"), bash: []byte("completion"), license: []byte("licence")}
-	for name, build := range map[string]func() ([]byte, error){"archive": r.archive, "deb": r.deb, "image": r.image} {
+	for name, build := range map[string]func() ([]byte, error){"archive": r.archive, "deb": r.deb, "image": r.image, "chart": r.chart} {
 		a, err := build()
 		if err != nil {
 			t.Fatal(err)
@@ -40,5 +40,15 @@ func TestSameBytes(t *testing.T) {
 	said, err = exec.Command("dpkg-deb", "--contents", path).CombinedOutput()
 	if err != nil || !strings.Contains(string(said), "-rw------- root/root") || !strings.Contains(string(said), "./usr/bin/odradek") {
 		t.Errorf("%v: %s", err, said)
+	}
+}
+
+// Helm takes semantic versions alone.
+func TestChartVersion(t *testing.T) {
+	for version, want := range map[string]string{"1.2.3": "1.2.3", "1.02.3": "0.0.0-v1-02-3", "1.2~rc1": "0.0.0-v1-2-rc1",
+		"0.20240101120000.0a1b": "0.0.0-v0-20240101120000-0a1b"} {
+		if got := (&release{version: version}).chartVersion(); got != want {
+			t.Errorf("%s: %s, want %s", version, got, want)
+		}
 	}
 }

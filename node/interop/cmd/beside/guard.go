@@ -27,7 +27,10 @@ const (
 )
 
 // guard is what a cluster needs where everybody logs in over TLS. Without one nobody does.
-type guard struct{ authority *testcerts.Authority }
+type guard struct {
+	authority *testcerts.Authority
+	onlyScram bool // the administrator, too
+}
 
 // folder lets certificates of tests be made where there is no test.
 type folder struct {
@@ -43,7 +46,7 @@ func newGuard(dir string) *guard {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		panic(err)
 	}
-	return &guard{testcerts.New(folder{path: dir})}
+	return &guard{authority: testcerts.New(folder{path: dir})}
 }
 
 // settings are what a node's server.properties says of it: three listeners, so that clients, brokers and
@@ -96,7 +99,7 @@ func (g *guard) login(as user) []kgo.Opt {
 	pool := x509.NewCertPool()
 	pool.AddCert(g.authority.Leaf)
 	how := scram.Auth{User: string(as), Pass: string(as)}.AsSha256Mechanism()
-	if as == administrator {
+	if as == administrator && !g.onlyScram {
 		how = plain.Auth{User: string(as), Pass: string(as)}.AsMechanism()
 	}
 	return []kgo.Opt{kgo.DialTLSConfig(&tls.Config{RootCAs: pool}), kgo.SASL(how)}

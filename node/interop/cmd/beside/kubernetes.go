@@ -25,8 +25,8 @@ type statefulSet struct {
 // The example is read by its lines; scripts/package-check reads it as Kubernetes does.
 var (
 	sharedLine = regexp.MustCompile(`(?m)^  ([A-Z_]+): "?([^"\s]+)`)
-	envLine    = regexp.MustCompile(`(?m)^ +- \{name: ([A-Z_]+), value: "?([^"}]+)"?\}`)
-	podAddress = regexp.MustCompile(`odradek-\w+-(\d+)\.odradek-\w+:(\d+)`)
+	envLine    = regexp.MustCompile(`(?m)^ +- \{name: ([A-Z_]+), value: (.*)\}$`)
+	podAddress = regexp.MustCompile(`odradek-\w+-(\d+)\.odradek-\w+(?:\.\w+\.svc)?:(\d+)`)
 )
 
 // readExample returns the StatefulSets of the example by name.
@@ -52,6 +52,9 @@ func readExample(path string) (map[string]*statefulSet, error) {
 				s.args = strings.Split(args, ", ")
 			}
 			for _, m := range envLine.FindAllStringSubmatch(doc, -1) {
+				if value, err := strconv.Unquote(m[2]); err == nil {
+					m[2] = value
+				}
 				s.env = append(s.env, m[1]+"="+m[2])
 			}
 			sets[s.name] = s
@@ -60,22 +63,28 @@ func readExample(path string) (map[string]*statefulSet, error) {
 	return sets, err
 }
 
-// pod starts the process of a pod. Only its name, its addresses and its volume are this machine's.
+// pod starts the process of a pod. Only its name, addresses, volumes and secrets are this machine's.
 func (q *quorum) pod(s *statefulSet, ordinal int) error {
 	m := q.all[ordinal]
 	line := exec.Command(q.binary, s.args...)
 	line.Env = []string{"KAFKA_LOG_DIRS=" + q.data(ordinal), "KAFKA_ADMIN_LISTENER=" + m.place.Admin}
 	own := strings.NewReplacer("$(POD)", fmt.Sprintf("%s-%d", s.name, ordinal), "=hostname", fmt.Sprint("=", ordinal),
-		"://:9093", "://"+m.place.Controllers, "://:9092", "://"+m.place.Clients)
+		"://:9093", "://"+m.place.Controllers, "://:9092", "://"+m.place.Clients,
+		"://:9094", "://"+q.between(ordinal), "$(NODE_PASSWORD)", "of-nodes", "/etc/odradek/", q.dir+"/")
 	for _, variable := range s.env {
 		line.Env = append(line.Env, podAddress.ReplaceAllStringFunc(own.Replace(variable), func(address string) string {
 			parts := podAddress.FindStringSubmatch(address)
 			id, _ := strconv.Atoi(parts[1])
-			return map[string]string{"9092": q.all[id].place.Clients, "9093": q.all[id].place.Controllers}[parts[2]]
+			return map[string]string{"9092": q.all[id].place.Clients, "9093": q.all[id].place.Controllers,
+				"9094": q.between(id)}[parts[2]]
 		}))
 	}
 	return q.run(m, line)
 }
+
+// between is where brokers reach one of three pods that has a listener for that: at the place of a
+// node that does not run.
+func (q *quorum) between(ordinal int) string { return q.all[3+ordinal%3].place.Clients }
 
 // scale does what a StatefulSet with the policy Parallel does: it starts all pods that are missing
 // and waits for their readiness probes, or sends SIGTERM to all that are too many.

@@ -40,6 +40,7 @@ var stories = map[string]func(*quorum, context.Context) error{
 	"static":        func(q *quorum, ctx context.Context) error { return q.raised(ctx) },
 	"static-mix":    func(q *quorum, ctx context.Context) error { return q.raised(ctx, 3) },
 	"lost-majority": (*quorum).losesMajority,
+	"helm":          (*quorum).upgraded,
 	"elections":     (*quorum).elects,
 	"kubernetes":    func(q *quorum, ctx context.Context) error { return q.scales(ctx, false) },
 	"lost-volume":   func(q *quorum, ctx context.Context) error { return q.scales(ctx, true) },
@@ -176,6 +177,9 @@ func (q *quorum) load(ctx context.Context) (err error) {
 	q.client, err = q.connect(administrator, kgo.MetadataMinAge(10*time.Millisecond), kgo.MetadataMaxAge(time.Second))
 	if err == nil {
 		err = q.create(ctx, topic, partitions)
+	}
+	if err == nil {
+		err = q.grant(ctx)
 	}
 	if err == nil {
 		q.ledger, err = startLedger(ctx, q.cluster)

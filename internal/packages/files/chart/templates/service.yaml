@@ -1,0 +1,14 @@
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}
+  labels: {app.kubernetes.io/name: odradek, app.kubernetes.io/instance: {{ quote .Release.Name }}}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true # nodes have to find one another before they are ready
+  selector: {app.kubernetes.io/name: odradek, app.kubernetes.io/instance: {{ quote .Release.Name }}}
+  ports:
+    - {name: clients, port: 9092}
+    - {name: controllers, port: 9093}
+    - {name: nodes, port: 9094}
+    - {name: admin, port: 9644}
