@@ -86,6 +86,10 @@ func TestEveryKeyIsJudged(t *testing.T) {
 					}
 					got := judgedCodes(t, &Judge{Rules: NewRules(settings, image.Empty(), true), Subject: user("alice"), Image: image.Empty(), AtController: atController}, req)
 					refused := !may && (!slices.Contains(open, row.Key) || row.Key == api.DescribeCluster && atController)
+					if row.Key >= api.CreateDelegationToken && row.Key <= api.DescribeDelegationToken {
+						// One's own tokens take no right, and only version 3 names another owner.
+						refused = !may && row.Key == api.CreateDelegationToken && version >= 3
+					}
 					if (len(got) > 0) != refused {
 						t.Errorf("%v version %d, at the controller %t, allowed %t: refused with %v", row.Key, version, atController, may, got)
 					}

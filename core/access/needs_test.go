@@ -51,6 +51,8 @@ func TestRefusalsNameWhatIsLacking(t *testing.T) {
 				want = errcode.None
 			case key == api.Fetch && n.When == Replicas:
 				want = errcode.TopicAuthorizationFailed
+			case key == api.CreateDelegationToken:
+				want = errcode.TokenAuthorizationFailed
 			case key == api.InitProducerID && n.When == Others:
 				want = errcode.ClusterAuthorizationFailed
 			}

@@ -41,7 +41,8 @@ func TestKeysAreKafkas(t *testing.T) {
 	ours := []string{LeaderThrottledRate, FollowerThrottledRate, AlterLogDirsRate, // Kafka has these in the metadata alone
 		"admin.listener", "cluster.color", "cluster.name", "log.scrub.days", machineKey, "allow.everyone.if.no.acl.found", "super.users", largeGroup, firstEpoch} // two are of Kafka's authorizer
 	differ := map[string]string{
-		"listeners": "only this machine unless told otherwise", "log.dir": "./odradek-data, by the command", "node.id": "a node needs no configuration",
+		"sasl.login.read.timeout.ms": "a provider that does not answer must not hold a login for ever",
+		"listeners":                  "only this machine unless told otherwise", "log.dir": "./odradek-data, by the command", "node.id": "a node needs no configuration",
 		"process.roles": "a node needs no configuration", "log.flush.interval.messages": "durable", "log.segment.delete.delay.ms": "see its key",
 		"queued.max.request.bytes": "everything has a limit", "socket.receive.buffer.bytes": "faster by a tenth, and the system bounds it", "socket.send.buffer.bytes": "readers get a third more, for less processor time",
 		"broker.heartbeat.interval.ms": "decision 8", "broker.session.timeout.ms": "decision 8",
