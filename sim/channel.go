@@ -295,7 +295,7 @@ func (c *serverConn) serve(f wire.Frame) {
 		c.refuse("request", err)
 		return
 	}
-	c.begins(v.Request, len(f.Data))
+	c.begins(v.Request, &f)
 	if v.Batches == 0 && f.ID != record.NoFrame {
 		p.pool.Release(f.ID)
 		if v.Request != nil {

@@ -40,14 +40,15 @@ func (n *node) meters(before *wire.Env) {
 type throttling struct {
 	mutedUntil Time
 	owed       oracle.Owed
-	uses       map[int32]oracle.Use // by correlation id
+	uses       map[int32]oracle.Use // by the client's correlation id
+	last       int32                // of these
 }
 
 // judged reports whether the oracle of quotas looks at a connection.
 func (c *serverConn) judged() bool { return c.n.w.opt.Quotas.Every > 0 && c.n.p.meter != nil }
 
-// begins shows the oracle a request that is taken from the connection. size is that of its frame.
-func (c *serverConn) begins(r *contract.Request, size int) {
+// begins shows the oracle a request that is taken from the connection.
+func (c *serverConn) begins(r *contract.Request, f *wire.Frame) {
 	if r == nil || !c.judged() {
 		return
 	}
@@ -56,7 +57,7 @@ func (c *serverConn) begins(r *contract.Request, size int) {
 	u := oracle.Use{User: r.Principal.Name, Client: r.ClientID, Image: c.n.p.env.Image}
 	switch {
 	case r.Produce != nil:
-		u.Key, u.Least, u.Most = quota.Keys[quota.Produce], int64(size), int64(size)+4
+		u.Key, u.Least, u.Most = quota.Keys[quota.Produce], int64(len(f.Data)), int64(len(f.Data))+4
 	case r.Fetch != nil && c.ch.from == nil:
 		u.Key = quota.Keys[quota.Fetch]
 	case r.Key == api.CreateTopics || r.Key == api.DeleteTopics || r.Key == api.CreatePartitions:
@@ -69,12 +70,12 @@ func (c *serverConn) begins(r *contract.Request, size int) {
 	if c.uses == nil {
 		c.uses = map[int32]oracle.Use{}
 	}
-	c.uses[r.Correlation] = u
+	c.uses[f.Correlation], c.last = u, f.Correlation
 }
 
 // brings enters the records of a fetch that is answered.
 func (c *serverConn) brings(r *contract.Reply) {
-	u, ok := c.uses[r.Correlation]
+	u, ok := c.uses[c.last] // a fetch is alone in flight
 	if !ok || r.Fetch == nil {
 		return
 	}
@@ -83,7 +84,7 @@ func (c *serverConn) brings(r *contract.Reply) {
 	}
 	const around = 64 // what an answer and a partition have beside records
 	u.Most = u.Least + around*int64(1+len(r.Fetch.Partitions))
-	c.uses[r.Correlation] = u
+	c.uses[c.last] = u
 }
 
 // leaves shows the oracle an answer, and reads nothing for as long as it says.

@@ -28,7 +28,7 @@ func (q *QuotaOptions) lines() []string {
 // drawQuotas gives a third of the worlds quotas.
 func drawQuotas(o *Options) {
 	if rng := source(o.Seed, forQuotas); rng.IntN(3) == 0 {
-		o.Quotas = QuotaOptions{Every: pick(&rng, 200*Millisecond, 2*Second), Tenants: between(&rng, 1, 3)}
+		o.Quotas = QuotaOptions{Every: pick(&rng, 200*Millisecond, 500*Millisecond), Tenants: between(&rng, 1, 3)}
 	}
 }
 
@@ -43,7 +43,7 @@ func (c *client) addTenants() {
 	c.add("q", landlord).to = func() string { return pick(&landlord.rng, c.w.bootstrap()...) }
 	for i := range c.w.opt.Quotas.Tenants {
 		t := &tenant{c: c, rng: source(c.w.opt.Seed, forQuotas+2+purpose(i))}
-		t.reads, t.heeds = t.rng.IntN(2) == 0, t.rng.IntN(2) == 0
+		t.reads, t.heeds = t.rng.IntN(3) == 0, t.rng.IntN(2) == 0
 		l := c.add(fmt.Sprint(tenantLine, i), t)
 		l.to = func() string { return pick(&t.rng, c.w.bootstrap()...) }
 		l.patient += tenantWaits
@@ -74,7 +74,7 @@ func (l *landlord) poll(now Time) kmsg.Request {
 		Entity: pick(&l.rng, [][]kmsg.AlterClientQuotasRequestEntryEntity{{user}, {client}, {user, client}}...)}
 	power := pick[uint64](&l.rng, 14, 17) // of two, in bytes a second: the world's own clients must come to an end
 	if e.Entity[0].Name != nil && strings.Contains(*e.Entity[0].Name, tenantLine) {
-		power = pick[uint64](&l.rng, 11, 12, 14)
+		power = pick[uint64](&l.rng, 12, 13, 14)
 	}
 	for _, key := range quota.Keys[:quota.Request] {
 		e.Ops = append(e.Ops, kmsg.AlterClientQuotasRequestEntryOp{Key: key,
@@ -132,11 +132,11 @@ func (t *tenant) poll(now Time) kmsg.Request {
 	}
 	return &kmsg.ProduceRequest{Version: 8, Acks: 1, TimeoutMillis: 1000, Topics: []kmsg.ProduceRequestTopic{{
 		Topic:      tenantLine,
-		Partitions: []kmsg.ProduceRequestTopicPartition{{Records: make([]byte, between(&t.rng, 100, 3000))}}}}}
+		Partitions: []kmsg.ProduceRequestTopicPartition{{Records: make([]byte, between(&t.rng, 100, 6000))}}}}}
 }
 
 func (t *tenant) answered(_ kmsg.Request, resp kmsg.Response) {
-	t.busy, t.again = false, t.c.w.now+Time(t.rng.N(uint64(100*Millisecond)))
+	t.busy, t.again = false, t.c.w.now+Time(t.rng.N(uint64(30*Millisecond)))
 	if ms, _ := resp.(kmsg.ThrottleResponse).Throttle(); t.heeds {
 		t.again += Time(ms) * Millisecond
 	}
