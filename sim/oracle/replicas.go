@@ -316,6 +316,9 @@ func (r *Replicas) checkReplica(n *replicaNode, l *replica, s *Step, now *LogSta
 		l.checked++
 		switch {
 		case p.has(b):
+		case b.Base < p.end() &&
+			!slices.ContainsFunc(p.committed, func(c Batch) bool { return c.Base < b.Next && b.Base < c.Next }):
+			// It had rotted on the leader before that committed what follows it.
 		case b.Base < p.end():
 			r.broken("R3", "%s: %s says that %+v is committed, and others have something else there", p.name, n.Name, b)
 		case !now.Leading:
