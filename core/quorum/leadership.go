@@ -234,12 +234,15 @@ func (q *Quorum) handOver(now int64, f *Facts) {
 
 func (q *Quorum) endRequest(epoch record.Epoch, successors []record.NodeID) kmsg.Request {
 	req := kmsg.NewPtrEndQuorumEpochRequest()
-	req.Version = 0
+	// Kafka's voters read the successors of version 1 alone. Without them all stand at once, and split the vote.
+	req.Version = 1
 	req.ClusterID = &q.cfg.ClusterID
 	p := kmsg.NewEndQuorumEpochRequestTopicPartition()
 	p.LeaderID, p.LeaderEpoch = int32(q.cfg.Self), int32(epoch)
 	for _, id := range successors {
 		p.PreferredSuccessors = append(p.PreferredSuccessors, int32(id))
+		p.PreferredCandidates = append(p.PreferredCandidates, kmsg.EndQuorumEpochRequestTopicPartitionPreferredCandidate{
+			CandidateID: int32(id), CandidateDirectoryID: q.set().find(id).DirectoryID})
 	}
 	req.Topics = []kmsg.EndQuorumEpochRequestTopic{{Topic: stream.MetadataName, Partitions: []kmsg.EndQuorumEpochRequestTopicPartition{p}}}
 	return req

@@ -198,6 +198,14 @@ func TestVoteWhileTheLogIsCut(t *testing.T) {
 	}
 }
 
+// Voters of Apache Kafka's that are not told their turn all stand at once.
+func TestResignationNamesCandidates(t *testing.T) {
+	req := machine(t, 1, follows).endRequest(1, []record.NodeID{3, 2}).(*kmsg.EndQuorumEpochRequest)
+	if c := req.Topics[0].Partitions[0].PreferredCandidates; req.Version < 1 || len(c) != 2 || c[0].CandidateID != 3 {
+		t.Errorf("version %d names %+v", req.Version, c)
+	}
+}
+
 // A leader of Apache Kafka's parks a fetch although its high watermark has moved.
 func TestFetchHardlyWaitsForACommit(t *testing.T) {
 	q := &Quorum{cfg: Config{FetchMs: 2000}}

@@ -353,7 +353,7 @@ func leastVersion(body kmsg.Request) int16 {
 			}
 		}
 		return 0
-	case *kmsg.BeginQuorumEpochRequest:
+	case *kmsg.BeginQuorumEpochRequest, *kmsg.EndQuorumEpochRequest:
 		return 0
 	case *kmsg.FetchRequest:
 		if r.Version >= 15 {
