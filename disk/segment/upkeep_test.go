@@ -424,3 +424,13 @@ func TestMendInterrupted(t *testing.T) {
 		}
 	}
 }
+
+// The round in flight may write a log's first entry into the journal. A start would put that over
+// the log that is made anew.
+func TestLogThatReturnsIsDeletedAfterTheRound(t *testing.T) {
+	id := stream.ID{Partition: 1}
+	d := &Dir{logs: map[stream.ID]*Log{id: {}}, round: &Round{}}
+	if !d.mustWait(&contract.DiskOp{Kind: contract.DiskDelete, Stream: id, All: true, Returns: true}) {
+		t.Error("it is deleted while the round is in flight")
+	}
+}
