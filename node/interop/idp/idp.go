@@ -45,8 +45,8 @@ func Start(life time.Duration) (*Provider, error) {
 		return nil, err
 	}
 	p.Server = httptest.NewUnstartedServer(nil)
-	handler, err := op.NewProvider(&op.Config{CodeMethodS256: true, GrantTypeRefreshToken: true}, &storage{p: p}, op.StaticIssuer("http://"+p.Listener.Addr().String()),
-		op.WithAllowInsecure())
+	handler, err := op.NewProvider(&op.Config{CodeMethodS256: true, GrantTypeRefreshToken: true}, &storage{p: p},
+		op.StaticIssuer("http://"+p.Listener.Addr().String()), op.WithAllowInsecure())
 	if err != nil {
 		p.Close()
 		return nil, err
