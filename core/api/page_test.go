@@ -224,7 +224,10 @@ func lists(b *strings.Builder, theirs []kafkaRow, find func(Key) (Range, bool)) 
 			served = append(served, k.name+" "+versions(r.Min, r.Max))
 		}
 	}
-	fmt.Fprintf(b, "%s.\n\nNot served: %s.\n\n", strings.Join(served, ", "), strings.Join(missing, ", "))
+	fmt.Fprintf(b, "%s.\n\n", strings.Join(served, ", "))
+	if len(missing) > 0 {
+		fmt.Fprintf(b, "Not served: %s.\n\n", strings.Join(missing, ", "))
+	}
 }
 
 func versions(min, max int16) string {
