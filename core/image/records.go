@@ -99,12 +99,15 @@ const (
 	MetadataVersionDirectories int16 = 17
 	MetadataVersionElr         int16 = 23
 	MetadataVersionCordoned    int16 = 30
-	MetadataVersionLatest      int16 = 30 // Kafka 4.3's 4.3-IV0
+	MetadataVersionCIDR        int16 = 32
+	MetadataVersionUnregister  int16 = 33 // of controllers
+	MetadataVersionLatest      int16 = 33 // Kafka 4.4's 4.4-IV2
 )
 
 // SameRecords reports whether two levels of metadata.version have the same records: it falls only between such (Kafka's didMetadataChange).
 func SameRecords(a, b int16) bool {
-	changed := [...]int16{8, MetadataVersionScram, MetadataVersionTransaction, MetadataVersionTokens, MetadataVersionControllers, MetadataVersionDirectories, MetadataVersionElr, MetadataVersionCordoned}
+	changed := [...]int16{8, MetadataVersionScram, MetadataVersionTransaction, MetadataVersionTokens, MetadataVersionControllers, MetadataVersionDirectories, MetadataVersionElr, MetadataVersionCordoned,
+		MetadataVersionCIDR, MetadataVersionUnregister}
 	return !slices.ContainsFunc(changed[:], func(level int16) bool { return min(a, b) < level && level <= max(a, b) })
 }
 

@@ -175,4 +175,6 @@ func (s *scrape) metadataLog() {
 	s.gauge("kafka_server_raftmetrics_current_epoch", "Epoch of the quorum.", int64(q.Epoch))
 	s.gauge("kafka_server_raftmetrics_high_watermark", "First offset of the metadata log that is not committed.", int64(q.HighWatermark))
 	s.gauge("kafka_server_raftmetrics_log_end_offset", "End of the metadata log.", int64(q.LogEnd))
+	s.gauge("kafka_server_broker_metadata_metrics_last_applied_record_offset",
+		"Last record of the metadata log that this node goes by.", int64(q.Applied))
 }

@@ -1,0 +1,95 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+)
+
+// A part is the tests of one of Kafka's jars.
+type part struct{ name, jar, title string }
+
+// parts are in the order in which they run.
+var parts = []part{
+	{"clients", "kafka-clients-integration-tests-", "clients"},
+	{"tools", "kafka-tools-", "tools"},
+	{"core", "kafka_2.13-", "requests, security, transactions"},
+	{"server", "kafka-server-", "server"},
+	{"storage", "kafka-storage-", "storage"},
+	{"connect", "connect-runtime-", "Connect"},
+	{"mirror", "connect-mirror-", "MirrorMaker"},
+	{"streams", "kafka-streams-integration-tests-", "Streams"},
+}
+
+// A class is one of Kafka's that starts servers.
+type class struct {
+	part, version string
+	full          string   // with its package
+	name          string   // without, unless two have the same
+	only          []string // patterns of the tests that are wanted; none: all
+}
+
+func (c class) wants(test string) bool {
+	return len(c.only) == 0 || slices.ContainsFunc(c.only, func(only string) bool { return matches(only, test) })
+}
+
+// readClasses reads what Prepare.java wrote: a jar and a class a line.
+func readClasses(path string) ([]class, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	var all []class
+	count := map[string]int{}
+	for _, p := range parts {
+		for _, line := range slices.Sorted(strings.Lines(string(text))) {
+			jar, full, _ := strings.Cut(strings.TrimSpace(line), "\t")
+			if version, ok := strings.CutPrefix(jar, p.jar); ok {
+				name := full[strings.LastIndex(full, ".")+1:]
+				all = append(all, class{p.name, strings.TrimSuffix(version, "-test.jar"), full, name, nil})
+				count[name]++
+			}
+		}
+	}
+	for i, c := range all {
+		if count[c.name] > 1 {
+			all[i].name = c.part + "/" + c.name
+		}
+	}
+	return all, nil
+}
+
+// choose returns what the names stand for, in their order: parts, Class or Class.test, with *.
+func choose(all []class, names []string) ([]class, error) {
+	if len(names) == 0 {
+		return all, nil
+	}
+	var chosen []class
+	for _, name := range names {
+		pattern, test, _ := strings.Cut(name, ".")
+		found := false
+		for _, c := range all {
+			if c.part != name && !matches(pattern, c.name) {
+				continue
+			}
+			found = true
+			at := slices.IndexFunc(chosen, func(have class) bool { return have.full == c.full })
+			if at < 0 {
+				at, chosen = len(chosen), append(chosen, c)
+			}
+			chosen[at].only = append(chosen[at].only, cmp.Or(test, "*"))
+		}
+		if !found {
+			return nil, fmt.Errorf("%q is no class that starts a server, and none of the parts: "+
+				"clients, tools, core, server, storage, connect, mirror, streams", name)
+		}
+	}
+	for i, c := range chosen {
+		if slices.Contains(c.only, "*") {
+			chosen[i].only = nil
+		}
+	}
+	return chosen, nil
+}

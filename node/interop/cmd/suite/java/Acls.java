@@ -1,0 +1,81 @@
+package suite;
+
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.internals.Plugin;
+import org.apache.kafka.common.message.CreateAclsRequestData;
+import org.apache.kafka.common.message.DeleteAclsRequestData;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.CreateAclsRequest;
+import org.apache.kafka.common.requests.DeleteAclsRequest;
+import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.requests.SaslAuthenticateRequest;
+import org.apache.kafka.common.requests.SaslHandshakeRequest;
+import org.apache.kafka.metadata.authorizer.StandardAcl;
+import org.apache.kafka.server.authorizer.AclCreateResult;
+import org.apache.kafka.server.authorizer.AclDeleteResult;
+import org.apache.kafka.server.authorizer.Authorizer;
+import scala.Option;
+
+/** A node's authorizer as far as tests use it: to see the ACLs, and to change them. */
+final class Acls {
+    private Acls() { }
+
+    static Option<Plugin<Authorizer>> plugin(Node node) {
+        if (!Logins.hasAuthorizer(node)) {
+            return Option.empty();
+        }
+        Authorizer authorizer = Hollow.of(Authorizer.class, Map.of(
+            "acls", args -> node.image.read().acls().acls().values().stream().map(StandardAcl::toBinding)
+                .filter(((AclBindingFilter) args[0])::matches).toList(),
+            "createAcls", args -> create(node, (List<?>) args[1]),
+            "deleteAcls", args -> delete(node, (List<?>) args[1])));
+        return Option.apply(Plugin.wrapInstance(authorizer, null, "authorizer.class.name"));
+    }
+
+    private static List<?> create(Node node, List<?> acls) throws IOException {
+        var creations = acls.stream().map(acl -> CreateAclsRequest.aclCreation((AclBinding) acl)).toList();
+        change(node, new CreateAclsRequest.Builder(new CreateAclsRequestData().setCreations(creations)).build());
+        return acls.stream().map(acl -> CompletableFuture.completedFuture(AclCreateResult.SUCCESS)).toList();
+    }
+
+    private static List<?> delete(Node node, List<?> filters) throws IOException {
+        var all = filters.stream().map(filter -> DeleteAclsRequest.deleteAclsFilter((AclBindingFilter) filter)).toList();
+        change(node, new DeleteAclsRequest.Builder(new DeleteAclsRequestData().setFilters(all)).build());
+        return filters.stream().map(f -> CompletableFuture.completedFuture(new AclDeleteResult(List.of()))).toList();
+    }
+
+    private static void change(Node controller, AbstractRequest request) throws IOException {
+        try (var socket = new Socket(InetAddress.getLoopbackAddress(), controller.ownPort)) {
+            socket.setSoTimeout(30_000);
+            byte[] token = ("\0" + Logins.USER + "\0" + Logins.PASSWORD).getBytes();
+            ask(socket, new SaslHandshakeRequest(new SaslHandshakeRequestData().setMechanism("PLAIN"), (short) 1));
+            ask(socket, new SaslAuthenticateRequest(new SaslAuthenticateRequestData().setAuthBytes(token), (short) 1));
+            ask(socket, request);
+        }
+    }
+
+    private static void ask(Socket socket, AbstractRequest request) throws IOException {
+        var header = new RequestHeader(request.apiKey(), request.version(), "suite", 1);
+        ByteBuffer bytes = request.serializeWithHeader(header);
+        var out = new DataOutputStream(socket.getOutputStream());
+        out.writeInt(bytes.remaining());
+        out.write(bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
+        var in = new DataInputStream(socket.getInputStream());
+        var answer = AbstractResponse.parseResponse(ByteBuffer.wrap(in.readNBytes(in.readInt())), header);
+        answer.errorCounts().keySet().forEach(Errors::maybeThrow);
+    }
+}

@@ -1,0 +1,76 @@
+package suite;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.image.MetadataDelta;
+import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.image.MetadataProvenance;
+import org.apache.kafka.metadata.KRaftMetadataCache;
+import org.apache.kafka.metadata.MetadataRecordSerde;
+import org.apache.kafka.server.common.KRaftVersion;
+
+/** What a node knows: Kafka's own classes replay its metadata log as far as it has applied it. */
+final class Image {
+    private static final String APPLIED = "kafka_server_broker_metadata_metrics_last_applied_record_offset";
+
+    private final Node node;
+    private MetadataImage image = MetadataImage.EMPTY;
+
+    Image(Node node) {
+        this.node = node;
+    }
+
+    /** The offset of the last record that the node has applied; -1 if it does not say. */
+    long applied() {
+        return node.metric("/metrics", APPLIED).orElse(-1L);
+    }
+
+    /** Of a node that is down, what it knew when it was last asked. */
+    synchronized MetadataImage read() throws IOException {
+        long applied = applied();
+        if (applied <= image.offset()) {
+            return image;
+        }
+        var delta = new MetadataDelta.Builder().setImage(image).build();
+        long next = image.offset() + 1;
+        for (Path segment : segments()) {
+            for (var batch : MemoryRecords.readableRecords(ByteBuffer.wrap(Files.readAllBytes(segment))).batches()) {
+                if (batch.baseOffset() > next) {
+                    throw new ReachesIntoKafka("metadata that only a snapshot holds");
+                }
+                if (batch.baseOffset() < next || batch.lastOffset() > applied) {
+                    continue;
+                }
+                for (var record : batch) {
+                    if (!batch.isControlBatch()) {
+                        var bytes = new ByteBufferAccessor(record.value());
+                        delta.replay(MetadataRecordSerde.INSTANCE.read(bytes, record.valueSize()).message());
+                    }
+                }
+                next = batch.nextOffset();
+            }
+        }
+        image = delta.apply(new MetadataProvenance(next - 1, 0, 0, true));
+        return image;
+    }
+
+    private List<Path> segments() throws IOException {
+        try (var files = Files.list(Path.of(node.config().metadataLogDir(), "__cluster_metadata-0"))) {
+            return files.filter(file -> file.toString().endsWith(".log")).sorted().toList();
+        }
+    }
+
+    /** A cache that is as new as the node at each call. */
+    KRaftMetadataCache cache() {
+        return Hollow.handled(KRaftMetadataCache.class, (method, args) -> {
+            var cache = new KRaftMetadataCache(node.id, () -> KRaftVersion.KRAFT_VERSION_0);
+            cache.setImage(read());
+            return method.invoke(cache, args);
+        });
+    }
+}

@@ -1,0 +1,237 @@
+package suite;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import kafka.server.KafkaConfig;
+import kafka.server.SharedServer;
+import org.apache.kafka.common.Endpoint;
+import scala.jdk.javaapi.CollectionConverters;
+
+/**
+ * One process of Odradek, in the place of a broker, a controller or both. Kafka's tests stop the
+ * broker of a node that is both and let its controller go on: that is a restart with one role.
+ */
+final class Node {
+    private static final AtomicInteger COUNT = new AtomicInteger();
+
+    final int id;
+    final Image image;
+    final Map<String, Integer> brokerPorts = new LinkedHashMap<>(); // by listener
+    final Map<String, Integer> controllerPorts = new LinkedHashMap<>();
+    final int ownPort = freePort(); // of the listener that Logins adds
+    volatile SharedServer shared;
+
+    private final int adminPort = freePort();
+    private final Path files;
+    private boolean brokerWanted;
+    private boolean controllerWanted;
+    private boolean ended; // with its cluster
+    private volatile boolean broker; // the roles of the process
+    private volatile boolean controller;
+    private volatile Process process;
+
+    Node(SharedServer shared) {
+        this.shared = shared;
+        id = shared.nodeId();
+        image = new Image(this);
+        files = Path.of(System.getProperty("suite.logs"), COUNT.incrementAndGet() + "-node" + id);
+    }
+
+    private static int freePort() {
+        try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            return socket.getLocalPort();
+        } catch (IOException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    KafkaConfig config() {
+        return shared.brokerConfig();
+    }
+
+    synchronized void addBroker(SharedServer newest) {
+        shared = newest;
+        brokerWanted = true;
+        ended = false;
+    }
+
+    synchronized void addController(SharedServer newest) {
+        shared = newest;
+        controllerWanted = true;
+        ended = false;
+    }
+
+    /** The test kit holds the ports open that it has chosen: they are taken over from it. */
+    private void takePorts(List<Endpoint> listeners, Map<String, Integer> ports) throws IOException {
+        for (Endpoint listener : listeners) {
+            var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), listener.port());
+            try (var socket = shared.socketFactory().openServerSocket(listener.listener(), address, -1, -1)) {
+                ports.put(listener.listener(), socket.socket().getLocalPort());
+            }
+        }
+    }
+
+    void startBroker() throws Exception {
+        synchronized (this) {
+            brokerWanted = true;
+            run();
+        }
+        await("serve", () -> {
+            var registered = image.read().cluster().broker(id);
+            return registered != null && !registered.fenced() && !registered.inControlledShutdown()
+                && listens(brokerPorts.values().iterator().next());
+        });
+    }
+
+    void startController() throws Exception {
+        synchronized (this) {
+            controllerWanted = true;
+            run();
+        }
+        await("listen", () -> listens(controllerPorts.values().iterator().next()));
+    }
+
+    synchronized void stopBroker() throws Exception {
+        brokerWanted = false;
+        run();
+    }
+
+    synchronized void stopController() throws Exception {
+        if (broker && alive()) {
+            throw new ReachesIntoKafka("a controller that ends inside a process");
+        }
+        controllerWanted = false;
+        run();
+    }
+
+    /** Brings the process to the roles that are wanted. */
+    private void run() throws Exception {
+        if (ended || alive() && broker == brokerWanted && controller == controllerWanted) {
+            return;
+        }
+        stop();
+        broker = brokerWanted;
+        controller = controllerWanted;
+        if (!broker && !controller) {
+            return;
+        }
+        if (controller && controllerPorts.isEmpty()) {
+            takePorts(CollectionConverters.asJava(config().controllerListeners()), controllerPorts);
+        }
+        if (broker) {
+            takePorts(CollectionConverters.asJava(config().dataPlaneListeners()), brokerPorts);
+        }
+        var properties = new Properties();
+        properties.putAll(Settings.of(this, broker, controller));
+        properties.put("admin.listener", "127.0.0.1:" + adminPort);
+        try (OutputStream out = Files.newOutputStream(file(".properties"))) {
+            properties.store(out, null);
+        }
+        System.err.println("starting " + files.getFileName());
+        Servers.use();
+        process = new ProcessBuilder(System.getProperty("suite.binary"), "serve", file(".properties").toString())
+            .redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.appendTo(file(".log").toFile())).start();
+        process.getOutputStream().close();
+    }
+
+    private void stop() throws InterruptedException {
+        Process old = process;
+        if (old == null || !old.isAlive()) {
+            return;
+        }
+        broker = controller = false;
+        old.destroy();
+        try {
+            if (!old.waitFor(60, TimeUnit.SECONDS)) {
+                throw new AssertionError("node " + id + " does not end within a minute of SIGTERM");
+            }
+        } finally {
+            old.destroyForcibly();
+        }
+    }
+
+    synchronized void kill() {
+        ended = true;
+        if (alive()) {
+            broker = controller = false;
+            process.destroyForcibly().onExit().join();
+        }
+    }
+
+    Path file(String ending) {
+        return Path.of(files + ending);
+    }
+
+    boolean alive() {
+        return process != null && process.isAlive();
+    }
+
+    boolean isBroker() {
+        return broker && alive();
+    }
+
+    /** Tells once how the process ended, if nobody had asked it to. */
+    synchronized Optional<String> died() {
+        if (process == null || alive() || !broker && !controller) {
+            return Optional.empty();
+        }
+        broker = controller = false;
+        try {
+            List<String> lines = Files.readAllLines(file(".log"));
+            return Optional.of("node " + id + " ended: " + lines.get(lines.size() - 1));
+        } catch (IOException | IndexOutOfBoundsException e) {
+            return Optional.of("node " + id + " ended without a word");
+        }
+    }
+
+    void await(String what, Callable<Boolean> condition) throws Exception {
+        long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+        for (long pause = 20; !condition.call(); pause = Math.min(200, pause + 10)) {
+            synchronized (this) { // not in the middle of a restart
+                if (!alive()) {
+                    throw new IllegalStateException(died().orElse("node " + id + " has ended"));
+                }
+            }
+            if (System.nanoTime() > end) {
+                throw new IllegalStateException("node " + id + " does not " + what + " within a minute");
+            }
+            Thread.sleep(pause);
+        }
+    }
+
+    private static boolean listens(int port) {
+        try (var socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+            return socket.isConnected();
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** The value of the first series of the page that begins with name and has all labels. */
+    Optional<Long> metric(String page, String name, String... labels) {
+        try (var socket = new Socket(InetAddress.getLoopbackAddress(), adminPort)) {
+            socket.setSoTimeout(10_000);
+            socket.getOutputStream().write(("GET " + page + " HTTP/1.0\r\nHost: localhost\r\n\r\n").getBytes());
+            return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8).lines()
+                .filter(line -> line.startsWith(name) && List.of(labels).stream().allMatch(line::contains))
+                .findFirst().map(line -> (long) Double.parseDouble(line.substring(line.lastIndexOf(' '))));
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
+}

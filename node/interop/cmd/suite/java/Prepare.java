@@ -1,0 +1,142 @@
+package suite;
+
+import java.io.DataInputStream;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Set;
+import java.util.jar.JarEntry;
+import java.util.jar.JarFile;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import javassist.ClassPool;
+import javassist.CtClass;
+import javassist.CtConstructor;
+import javassist.CtMethod;
+import javassist.Modifier;
+import javassist.NotFoundException;
+import javassist.bytecode.ClassFile;
+
+/**
+ * Prepare DIR JAR... writes to DIR/front the few classes of Kafka that are changed so that its
+ * servers are our processes, and to DIR/classes the test classes of the jars that start a server.
+ */
+public final class Prepare {
+    /** What a server answers as ever: it was given these, or they are for its logger. */
+    private static final Set<String> KEPT = Set.of("sharedServer", "config", "time", "clusterId", "logIdent", "logger",
+        "loggerName", "socketServerFirstBoundPortFuture", "bootstrapMetadata");
+
+    private static final Pattern STARTS_SERVERS = Pattern.compile("common/test/(api/ClusterTe(st|sts|mplate);"
+        + "|KafkaClusterTestKit|ClusterInstance)|/QuorumTestHarness|/Embedded(KafkaCluster|Connect)");
+
+    /** Jars of the release before are run with this one's, in which these classes lie elsewhere. */
+    private static final Map<String, String> MOVED = Stream.of("AppInfoParser", "Exit", "Exit$Procedure", "LogContext")
+        .collect(Collectors.toMap(name -> "org/apache/kafka/common/utils/" + name,
+            name -> "org/apache/kafka/common/utils/internals/" + name));
+
+    private static final ClassPool POOL = ClassPool.getDefault();
+
+    private Prepare() { }
+
+    public static void main(String[] args) throws Exception {
+        String front = args[0] + "/front";
+        server("kafka.server.BrokerServer").writeFile(front);
+        server("kafka.server.ControllerServer").writeFile(front);
+        for (CtClass changed : helpers()) {
+            changed.writeFile(front);
+        }
+        try (var out = new PrintWriter(args[0] + "/classes")) {
+            for (int i = 1; i < args.length; i++) {
+                list(Path.of(args[i]), out, front);
+            }
+        }
+    }
+
+    private static CtClass server(String name) throws Exception {
+        CtClass server = POOL.get(name);
+        for (CtMethod method : server.getDeclaredMethods()) {
+            int flags = method.getModifiers();
+            if (Modifier.isPublic(flags) && !Modifier.isStatic(flags) && !method.getName().contains("$")
+                && !KEPT.contains(method.getName())) {
+                divert(method);
+            }
+        }
+        for (CtConstructor constructor : server.getDeclaredConstructors()) {
+            constructor.insertAfter("suite.Servers.made(this);");
+        }
+        return server;
+    }
+
+    private static void divert(CtMethod method) throws Exception {
+        method.insertBefore("if (suite.Servers.has(this)) return ($r) suite.Servers.call(this, \""
+            + method.getName() + "\", $args);");
+    }
+
+    private static CtClass[] helpers() throws Exception {
+        CtClass shared = POOL.get("kafka.server.SharedServer");
+        divert(shared.getDeclaredMethod("loader"));
+        divert(shared.getDeclaredMethod("raftManager"));
+
+        CtClass kit = POOL.get("org.apache.kafka.common.test.KafkaClusterTestKit");
+        kit.getDeclaredMethod("close").insertBefore("suite.Servers.end(brokers.values(), controllers.values());");
+
+        // Tests begin with the level of the next release, which no node of this one has to know.
+        CtClass formatter = POOL.get("org.apache.kafka.metadata.storage.Formatter");
+        formatter.getDeclaredMethod("setReleaseVersion").insertBefore("if ($1 != null && !$1.isProduction()"
+            + " && suite.Servers.isAsked()) $1 = org.apache.kafka.server.common.MetadataVersion.latestProduction();");
+
+        CtClass versions = POOL.get("org.apache.kafka.clients.NodeApiVersions");
+        for (CtMethod method : versions.getDeclaredMethods("latestUsableVersion")) {
+            method.insertBefore("if (apiVersion($1) == null) suite.Worker.unserved($1.name());");
+        }
+
+        // These tests tell users apart by a class of their own. Here theirs is who does not log in.
+        CtClass users = POOL.get("kafka.api.AbstractAuthorizerIntegrationTest$");
+        users.getDeclaredMethod("ClientPrincipal")
+            .setBody("return org.apache.kafka.common.security.auth.KafkaPrincipal.ANONYMOUS;");
+        CtClass utils = POOL.get("kafka.utils.TestUtils$");
+        utils.getDeclaredMethod("createAdminClient").insertBefore("$3 = suite.Logins.ofAdmin($1, $2, $3);");
+
+        // To search the whole class path for plug-ins costs each worker of Connect half a minute.
+        CtClass connect = POOL.get("org.apache.kafka.connect.runtime.WorkerConfig");
+        connect.getDeclaredMethod("pluginDiscovery")
+            .setBody("return org.apache.kafka.connect.runtime.isolation.PluginDiscoveryMode.SERVICE_LOAD;");
+        return new CtClass[] {shared, kit, formatter, versions, users, utils, connect};
+    }
+
+    private static void list(Path path, PrintWriter out, String front) throws Exception {
+        try (var jar = new JarFile(path.toFile())) {
+            for (JarEntry entry : Collections.list(jar.entries())) {
+                if (!entry.getName().endsWith(".class")) {
+                    continue;
+                }
+                var file = new ClassFile(new DataInputStream(jar.getInputStream(entry)));
+                if (file.getName().matches("[^$]*Test") && !file.isAbstract() && startsServers(file)) {
+                    out.println(path.getFileName() + "\t" + file.getName());
+                }
+                if (MOVED.keySet().stream().anyMatch(file.getConstPool().getClassNames()::contains)) {
+                    file.renameClass(MOVED);
+                    POOL.makeClass(file, false).writeFile(front);
+                }
+            }
+        }
+    }
+
+    private static boolean startsServers(ClassFile file) {
+        var constants = file.getConstPool();
+        for (int i = 1; i < constants.getSize(); i++) {
+            boolean text = constants.getTag(i) == javassist.bytecode.ConstPool.CONST_Utf8;
+            if (text && STARTS_SERVERS.matcher(constants.getUtf8Info(i)).find()) {
+                return true;
+            }
+        }
+        try {
+            return !file.getSuperclass().startsWith("java.")
+                && startsServers(POOL.get(file.getSuperclass()).getClassFile2());
+        } catch (NotFoundException e) {
+            return true; // its run will say what is missing
+        }
+    }
+}

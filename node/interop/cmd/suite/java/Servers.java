@@ -1,0 +1,92 @@
+package suite;
+
+import java.util.Collection;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import kafka.server.BrokerServer;
+import kafka.server.ControllerServer;
+import kafka.server.SharedServer;
+
+/** Where the calls arrive that tests make of Kafka's servers. Prepare diverts them here. */
+public final class Servers {
+    private record View(Node node, Map<String, Hollow.Answer> answers) { }
+
+    private static final Map<Object, View> VIEWS = Collections.synchronizedMap(new IdentityHashMap<>());
+    private static final Map<String, Node> NODES = new ConcurrentHashMap<>(); // by metadata directory
+    private static volatile boolean used;
+
+    private Servers() { }
+
+    public static void made(Object server) {
+        SharedServer shared = server instanceof BrokerServer broker ? broker.sharedServer()
+            : ((ControllerServer) server).sharedServer();
+        Node node = NODES.computeIfAbsent(shared.brokerConfig().metadataLogDir(), dir -> new Node(shared));
+        if (server instanceof ControllerServer controller) {
+            node.addController(shared);
+            VIEWS.put(server, new View(node, ControllerView.of(node, controller)));
+        } else {
+            node.addBroker(shared);
+            VIEWS.put(server, new View(node, BrokerView.of(node)));
+        }
+        VIEWS.put(shared, new View(node, ControllerView.shared(node)));
+    }
+
+    public static boolean has(Object server) {
+        return VIEWS.containsKey(server);
+    }
+
+    public static Object call(Object server, String method, Object[] args) throws Exception {
+        Hollow.Answer answer = VIEWS.get(server).answers.get(method);
+        if (answer == null) {
+            throw new ReachesIntoKafka(server.getClass().getSimpleName() + "." + method);
+        }
+        return answer.to(args);
+    }
+
+    /** Whether it is a cluster for tests that is being formatted, and not a tool that is tested. */
+    public static boolean isAsked() {
+        return StackWalker.getInstance().walk(frames -> frames.anyMatch(frame ->
+            frame.getClassName().matches(".*\\.(KafkaClusterTestKit|QuorumTestHarness)")));
+    }
+
+    /** Ends a whole cluster at once. */
+    public static void end(Collection<?> brokers, Collection<?> controllers) {
+        Stream.concat(brokers.stream(), controllers.stream()).forEach(server -> node(server).kill());
+    }
+
+    static Node node(Object server) {
+        return VIEWS.get(server).node;
+    }
+
+    static Collection<Node> nodes() {
+        return NODES.values();
+    }
+
+    static void beginTest() {
+        used = NODES.values().stream().anyMatch(Node::alive);
+    }
+
+    static void use() {
+        used = true;
+    }
+
+    /** Whether a node ran during the test. */
+    static boolean used() {
+        return used;
+    }
+
+    /** Tells once of the nodes that ended without being asked to. */
+    static String died() {
+        return NODES.values().stream().flatMap(node -> node.died().stream()).collect(Collectors.joining("; "));
+    }
+
+    static void forget() {
+        NODES.values().forEach(Node::kill);
+        NODES.clear();
+        VIEWS.clear();
+    }
+}

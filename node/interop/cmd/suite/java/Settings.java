@@ -1,0 +1,84 @@
+package suite;
+
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.config.types.Password;
+
+/** The configuration that a test gave Kafka's server, as the file of a process. */
+final class Settings {
+    private Settings() { }
+
+    static Map<String, String> of(Node node, boolean broker, boolean controller) throws Exception {
+        Map<String, String> keys = new TreeMap<>();
+        node.config().originals().forEach((key, value) -> {
+            if (value != null) {
+                keys.put(key, text(value));
+            }
+        });
+        keys.put("process.roles", broker && controller ? "broker,controller" : broker ? "broker" : "controller");
+
+        // The metadata log lies in the first directory.
+        var directories = new LinkedHashSet<>(List.of(node.config().metadataLogDir()));
+        if (!node.brokerPorts.isEmpty()) {
+            directories.addAll(node.config().logDirs());
+        }
+        keys.put("log.dirs", String.join(",", directories));
+        keys.remove("log.dir");
+
+        Map<String, Integer> ports = new TreeMap<>(node.controllerPorts);
+        if (broker) {
+            ports.putAll(node.brokerPorts);
+        } else {
+            keys.remove("inter.broker.listener.name");
+        }
+        keys.putIfAbsent("listeners", "PLAINTEXT://:9092");
+        for (String key : List.of("listeners", "advertised.listeners")) {
+            keys.computeIfPresent(key, (k, listeners) -> withPorts(listeners, ports, key.equals("listeners")));
+        }
+        if (!keys.getOrDefault("controller.quorum.voters", "").isEmpty()) {
+            keys.put("controller.quorum.voters", voters(node));
+        }
+        Stores.convert(keys, node);
+        Logins.add(keys, node, broker, controller);
+        return keys;
+    }
+
+    private static String text(Object value) {
+        if (value instanceof Password password) {
+            return password.value();
+        }
+        if (value instanceof Collection<?> list) {
+            return list.stream().map(Settings::text).collect(Collectors.joining(","));
+        }
+        return value instanceof Class<?> type ? type.getName() : value.toString();
+    }
+
+    /** Gives each listener the port that was chosen for it. Nobody listens beyond loopback. */
+    private static String withPorts(String listeners, Map<String, Integer> ports, boolean bound) {
+        List<String> all = new ArrayList<>();
+        for (String listener : listeners.split("\\s*,\\s*")) {
+            String[] parts = listener.split("://|:(?=-?\\d+$)");
+            Integer port = ports.get(parts[0].toUpperCase());
+            if (port != null) {
+                String host = bound && !parts[1].startsWith("127.") ? "localhost" : parts[1];
+                all.add(parts[0] + "://" + host + ":" + (bound || parts[2].equals("0") ? port : parts[2]));
+            }
+        }
+        return all.isEmpty() ? null : String.join(",", all);
+    }
+
+    private static String voters(Node node) {
+        Map<Integer, InetSocketAddress> voters = node.shared.controllerQuorumVotersFuture().getNow(null);
+        if (voters == null) { // the only controller, before it has told its port
+            return node.id + "@localhost:" + node.controllerPorts.values().iterator().next();
+        }
+        return voters.entrySet().stream().map(voter -> voter.getKey() + "@localhost:" + voter.getValue().getPort())
+            .collect(Collectors.joining(","));
+    }
+}

@@ -1,0 +1,60 @@
+package suite;
+
+import java.io.File;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.config.types.Password;
+
+/** Turns into PKCS #12 what a node asks its operator to: JKS files, and PEM keys with a password. */
+final class Stores {
+    private Stores() { }
+
+    static void convert(Map<String, String> keys, Node node) throws Exception {
+        for (String key : List.copyOf(keys.keySet())) {
+            String store = key.replaceAll("\\.(location|key)$", "");
+            String keyPassword = store.replace("keystore", "key.password");
+            if (key.endsWith("store.location") && keys.getOrDefault(store + ".type", "JKS").equals("JKS")) {
+                String password = keys.getOrDefault(store + ".password", "");
+                KeyStore old = KeyStore.getInstance(new File(keys.get(key)), password.toCharArray());
+                write(keys, store, old, keys.getOrDefault(keyPassword, password), node);
+            } else if (key.endsWith("ssl.keystore.key") && keys.containsKey(keyPassword)) {
+                String password = keys.get(keyPassword);
+                write(keys, store, pem(keys.remove(store + ".certificate.chain"), keys.remove(key), password), password, node);
+            }
+        }
+    }
+
+    private static KeyStore pem(String chain, String key, String password) throws Exception {
+        var make = Class.forName("org.apache.kafka.common.security.ssl.DefaultSslEngineFactory$PemStore")
+            .getDeclaredConstructor(Password.class, Password.class, Password.class);
+        make.setAccessible(true);
+        Object store = make.newInstance(new Password(chain), new Password(key), new Password(password));
+        var get = store.getClass().getDeclaredMethod("get");
+        get.setAccessible(true);
+        return (KeyStore) get.invoke(store);
+    }
+
+    private static void write(Map<String, String> keys, String store, KeyStore old, String password, Node node)
+            throws Exception {
+        char[] secret = password.toCharArray();
+        KeyStore made = KeyStore.getInstance("PKCS12");
+        made.load(null, null);
+        for (String alias : Collections.list(old.aliases())) {
+            if (old.isKeyEntry(alias)) {
+                made.setKeyEntry(alias, old.getKey(alias, secret), secret, old.getCertificateChain(alias));
+            } else {
+                made.setCertificateEntry(alias, old.getCertificate(alias));
+            }
+        }
+        Path file = node.file("." + store + ".p12");
+        try (OutputStream out = Files.newOutputStream(file)) {
+            made.store(out, secret);
+        }
+        keys.putAll(Map.of(store + ".location", file.toString(), store + ".type", "PKCS12", store + ".password", password));
+    }
+}

@@ -1,0 +1,105 @@
+package main
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// counts are of the tests in which a node ran, or which failed before one could.
+type counts struct {
+	classes, whole int
+	tests, passed  int
+	byKind         map[string]int // a failure that is not listed is a fault
+	lacking        map[string]int // by reason
+}
+
+func count(classes []class, l list, results *results) counts {
+	n := counts{classes: len(classes), byKind: map[string]int{}, lacking: map[string]int{}}
+	for _, c := range classes {
+		if results.whole(c) {
+			n.whole++
+		}
+		for _, r := range results.of(c) {
+			switch e := l.find(r.name()); {
+			case r.outcome == passed:
+				n.passed++
+			case r.outcome != failed:
+				continue
+			case e == nil:
+				n.byKind["fault"]++
+			default:
+				if n.byKind[e.kind]++; e.kind == "lacks" {
+					n.lacking[e.reason]++
+				}
+			}
+			n.tests++
+		}
+	}
+	return n
+}
+
+func (n counts) row(title string) string {
+	classes := fmt.Sprint(n.classes)
+	if n.whole < n.classes {
+		classes = fmt.Sprintf("%d of %d", n.whole, n.classes)
+	}
+	row := fmt.Sprintf("| %s | %s | %d | %d |", title, classes, n.tests, n.passed)
+	for _, k := range kinds {
+		row += fmt.Sprintf(" %d |", n.byKind[k.name])
+	}
+	return row + "\n"
+}
+
+func table(classes []class, l list, results *results) string {
+	out := "| tests of | classes run | tests | pass |"
+	for _, k := range kinds {
+		out += " " + k.title + " |"
+	}
+	out += "\n|---" + strings.Repeat("|--:", 3+len(kinds)) + "|\n"
+	for _, p := range parts {
+		of := slices.DeleteFunc(slices.Clone(classes), func(c class) bool { return c.part != p.name })
+		if len(of) > 0 {
+			out += count(of, l, results).row(p.title + ", " + of[0].version)
+		}
+	}
+	return out + count(classes, l, results).row("all")
+}
+
+// wanted names what is asked for, the most wanted first.
+func (n counts) wanted() string {
+	reasons := slices.Sorted(maps.Keys(n.lacking))
+	slices.SortStableFunc(reasons, func(a, b string) int { return n.lacking[b] - n.lacking[a] })
+	for i, reason := range reasons {
+		reasons[i] = fmt.Sprintf("%s (%d)", reason, n.lacking[reason])
+	}
+	return "\nWhat they ask for: " + strings.Join(reasons, ", ") + ".\n"
+}
+
+func writeDocs(root string, all []class, l list, results *results) error {
+	n := count(all, l, results)
+	err := replace(filepath.Join(root, "docs/COMPATIBILITY.md"), `(?s)(<!-- suite: [^\n]*-->\n).*(<!-- suite: end -->)`,
+		table(all, l, results)+n.wanted())
+	if err != nil {
+		return err
+	}
+	return replace(filepath.Join(root, "README.md"), `(\[)\d+ of \d+( of Apache Kafka's own integration tests\])`,
+		fmt.Sprintf("%d of %d", n.passed, n.tests))
+}
+
+// replace puts text between the two groups of an expression.
+func replace(path, expression, text string) error {
+	old, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	at := regexp.MustCompile(expression).FindSubmatchIndex(old)
+	if at == nil {
+		return fmt.Errorf("%s has no place for the results: want %s", path, expression)
+	}
+	return os.WriteFile(path, slices.Concat(old[:at[3]], []byte(text), old[at[4]:]), 0o644)
+}

@@ -1,0 +1,199 @@
+package main
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+)
+
+// A worker is a JVM that runs classes one after the other: java/Worker.java.
+type worker struct {
+	cmd       *exec.Cmd
+	in        io.WriteCloser
+	lines     chan []string // what it says: a word, a test, a text
+	logs, tmp string
+	spoiled   bool // a test failed, and may have left threads and files
+}
+
+// loopbackOnly is put before a command to give it a network of its own, where the system allows
+// that: Kafka's tests name fixed ports, and hosts that they expect to be absent.
+var loopbackOnly = sync.OnceValue(func() []string {
+	prefix := []string{"unshare", "-rn", "sh", "-c", `ip link set lo up && exec "$@"`, "sh"}
+	if exec.Command(prefix[0], append(prefix[1:], "true")...).Run() != nil {
+		return nil
+	}
+	return prefix
+})
+
+func startWorker(o *options) (w *worker, err error) {
+	w = &worker{lines: make(chan []string)}
+	if w.logs, err = os.MkdirTemp(o.results, "jvm-"); err != nil {
+		return nil, err
+	}
+	if w.tmp, err = os.MkdirTemp("", "kafka-suite-"); err != nil {
+		return nil, err
+	}
+	log, err := os.Create(filepath.Join(w.logs, "tests.log"))
+	if err != nil {
+		return nil, err
+	}
+	defer log.Close()
+	path := o.built + "/suite:" + o.jars + "/*"
+	if !o.kafka {
+		path = o.built + "/front:" + path
+	}
+	logs, _ := filepath.Abs(w.logs)
+	args := append(append([]string{}, loopbackOnly()...), "java", "-Xmx1g", "-Xms128m", "-XX:+UseSerialGC",
+		"-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-XX:+UnlockDiagnosticVMOptions",
+		"-XX:-BytecodeVerificationRemote", "-Djava.io.tmpdir="+w.tmp, "-Dsuite.logs="+logs, "-Dsuite.binary="+o.binary,
+		"-Dsuite.kafka="+fmt.Sprint(o.kafka), "-Dlog4j2.configurationFile="+o.built+"/suite/log4j2.properties",
+		"-cp", path, "suite.Worker")
+	w.cmd = exec.Command(args[0], args[1:]...)
+	w.cmd.Dir, w.cmd.Stderr, w.cmd.SysProcAttr = w.tmp, log, &syscall.SysProcAttr{Setpgid: true}
+	w.in, _ = w.cmd.StdinPipe() // both fail only after Start
+	out, _ := w.cmd.StdoutPipe()
+	if err := w.cmd.Start(); err != nil {
+		return nil, err
+	}
+	go func() {
+		defer close(w.lines)
+		for r := bufio.NewReader(out); ; {
+			line, err := r.ReadString('\n')
+			if err != nil {
+				return
+			}
+			if f := strings.Split(strings.TrimSuffix(line, "\n"), "\t"); len(f) == 4 && f[0] == "suite" {
+				w.lines <- f[1:]
+			}
+		}
+	}()
+	return w, nil
+}
+
+// stop ends the JVM with its nodes. Its logs stay if a test failed.
+func (w *worker) stop() {
+	_ = syscall.Kill(-w.cmd.Process.Pid, syscall.SIGKILL)
+	for range w.lines {
+	}
+	_ = w.cmd.Wait()
+	os.RemoveAll(w.tmp)
+	if !w.spoiled {
+		os.RemoveAll(w.logs)
+	}
+}
+
+// grace is the time that an interrupted test has to clean up.
+const grace = 30 * time.Second
+
+// run runs the tests of a class that have no result. It returns false if the JVM ended or hung
+// over a test: a new one goes on with the others.
+func (w *worker) run(ctx context.Context, o *options, c class, l list, results *results) (ended bool) {
+	test, began, interrupted := "", time.Now(), false
+	timer := time.NewTimer(o.limit)
+	defer timer.Stop()
+	note := func(test, outcome, why string) {
+		w.spoiled = w.spoiled || outcome == failed
+		if c.wants(test) || test == "(class)" {
+			seconds := fmt.Sprintf("%.1f", time.Since(began).Seconds())
+			results.add(result{c.name, test, outcome, seconds, filepath.Base(w.logs), fmt.Sprintf("%.1000s", why)})
+		}
+	}
+	fmt.Fprintln(w.in, c.full)
+	for {
+		var said []string
+		select {
+		case <-ctx.Done():
+			return false
+		case said = <-w.lines:
+		case <-timer.C:
+			if !interrupted {
+				interrupted = true
+				fmt.Fprintln(w.in, "interrupt")
+				timer.Reset(grace)
+				continue
+			}
+		}
+		if said == nil {
+			note(cmp.Or(test, "(class)"), failed, "the JVM ended, or did not answer within its time")
+			return test == ""
+		}
+		timer.Reset(o.limit)
+		test, interrupted = "", false
+		switch what, name, why := said[0], said[1], said[2]; {
+		case what == done:
+			return true
+		case what != "wanted?":
+			if !results.has(c, name) {
+				note(name, what, why)
+			}
+		case results.has(c, name) || !c.wants(name):
+			fmt.Fprintln(w.in, "no")
+		default:
+			if test, began = name, time.Now(); l.find(c.name+"."+name) != nil {
+				timer.Reset(o.limit / 4)
+			}
+			fmt.Fprintln(w.in, "yes")
+		}
+	}
+}
+
+// runClasses runs, so many at a time, the classes that have not run whole.
+func runClasses(ctx context.Context, o *options, jobs int, classes []class, l list, results *results) error {
+	todo := make(chan class, len(classes))
+	for _, c := range classes {
+		if !results.whole(c) {
+			todo <- c
+		}
+	}
+	close(todo)
+	errs := make([]error, max(jobs, 1))
+	var all sync.WaitGroup
+	for i := range errs {
+		all.Go(func() { errs[i] = lane(ctx, o, todo, l, results) })
+	}
+	all.Wait()
+	return errors.Join(append(errs, ctx.Err(), results.err)...)
+}
+
+// lane keeps one JVM for as long as its tests pass: a start costs more than most classes do.
+func lane(ctx context.Context, o *options, todo <-chan class, l list, results *results) (err error) {
+	var w *worker
+	defer func() {
+		if w != nil {
+			w.stop()
+		}
+	}()
+	for c := range todo {
+		began := time.Now()
+		for ended := false; !ended; {
+			if w == nil {
+				if w, err = startWorker(o); err != nil {
+					return err
+				}
+			}
+			if ended = w.run(ctx, o, c, l, results); ctx.Err() != nil {
+				return nil
+			}
+			if w.spoiled {
+				w.stop()
+				w = nil
+			}
+		}
+		if len(c.only) == 0 {
+			results.add(result{class: c.name, outcome: done})
+		}
+		n := count([]class{c}, l, results)
+		fmt.Printf("%-64s %3d of %3d pass %5.0fs\n", c.name, n.passed, n.tests, time.Since(began).Seconds())
+	}
+	return nil
+}
