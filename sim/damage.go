@@ -10,9 +10,9 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/vfs/memory"
 	"odradek/sim/mark"
 	"odradek/sim/oracle"
-	"odradek/sim/simdisk"
 )
 
 // Damage is what a disk does to bytes that it had: rot, and writes of others that land on them. With one copy they are lost. The promise is that this is found
@@ -259,7 +259,7 @@ func readsUnwritten(data []byte, pos, end int64) bool {
 const misreadMost = 2
 
 // mayRead makes wrong what a process reads of a log once, if a reader is bound to notice.
-func (n *node) mayRead(op simdisk.Op, p []byte) {
+func (n *node) mayRead(op memory.Op, p []byte) {
 	k := staleRead
 	if n.armed[misdirectedRead] {
 		k = misdirectedRead

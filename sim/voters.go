@@ -11,9 +11,9 @@ import (
 	"odradek/core/prng"
 	"odradek/core/quorum"
 	"odradek/disk/segment"
+	"odradek/disk/vfs/memory"
 	"odradek/sim/mark"
 	"odradek/sim/oracle"
-	"odradek/sim/simdisk"
 )
 
 // voting is what a world has whose voters change: the disks that each controller has ever had,
@@ -77,7 +77,7 @@ func (w *World) beginVoting() {
 
 // formatted returns a new disk as a first start leaves it, with one file beside its metadata log.
 func (c *voting) formatted(d *controllerDisk, file *contract.Store) *oracle.Disk {
-	disk := oracle.NewDisk(simdisk.New(), 1, int(c.w.opt.Journal.Part))
+	disk := oracle.NewDisk(memory.New(), 1, int(c.w.opt.Journal.Part))
 	dir := segment.OpenDir(disk.Mount(), 0)
 	var err error
 	if file != nil {

@@ -5,16 +5,16 @@ import (
 
 	"odradek/core/contract"
 	"odradek/disk/vfs"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 // TestAheadOnce: a Create may have to wait after its folder was made ahead. What failed then is not tried again: the Create fails, and the directory is given up.
 func TestAheadOnce(t *testing.T) {
-	for _, kind := range []simdisk.OpKind{simdisk.OpMkdir, simdisk.OpSyncDir} {
-		disk := simdisk.New()
+	for _, kind := range []memory.OpKind{memory.OpMkdir, memory.OpSyncDir} {
+		disk := memory.New()
 		d := openDir(disk.Mount())
 		fails := true
-		disk.Before = func(op simdisk.Op) error {
+		disk.Before = func(op memory.Op) error {
 			if fails && op.Kind == kind {
 				fails = false
 				return vfs.ErrIO

@@ -7,12 +7,12 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/record"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 // A log that is emptied for damage keeps the files of the damaged segments, of the last repair alone, and recovery takes them for no part of the log. They go with their topic.
 func TestDamagedSegmentsStayAside(t *testing.T) {
-	disk := simdisk.New()
+	disk := memory.New()
 	d, id := openDir(disk.Mount()), sid("a")
 	fill := func(from record.Offset) {
 		var ops []contract.DiskOp

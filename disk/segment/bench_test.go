@@ -7,8 +7,8 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/record"
+	"odradek/disk/vfs/memory"
 	"odradek/disk/vfs/osfs"
-	"odradek/sim/simdisk"
 )
 
 // BenchmarkRecovery reads a log of 256 MiB whole, from the page cache.
@@ -48,7 +48,7 @@ func BenchmarkRecovery(b *testing.B) {
 // BenchmarkClean compacts a log of 300 000 records of 200 bytes over 60 000 keys. An operation is a record.
 func BenchmarkClean(b *testing.B) {
 	const records, keys = 300_000, 60_000
-	disk := simdisk.New()
+	disk := memory.New()
 	d, id := OpenDir(disk.Mount(), 0), sid("a")
 	random := rand.New(rand.NewPCG(1, 2))
 	d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "orders"}})

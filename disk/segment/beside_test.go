@@ -11,12 +11,12 @@ import (
 	"odradek/core/producer"
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 // besideLog makes a log of two segments of n batches, whose recovery point is its end: three epochs, one producer, times that rise in threes.
-func besideLog(t *testing.T, n int) (*simdisk.Disk, []laid) {
-	disk := simdisk.New()
+func besideLog(t *testing.T, n int) (*memory.Disk, []laid) {
+	disk := memory.New()
 	d := openDir(disk.Mount())
 	id := sid("a")
 	state := &contract.LogState{}

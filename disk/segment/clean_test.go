@@ -11,7 +11,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/record"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 // xorBoth is a codec both ways.
@@ -32,7 +32,7 @@ type kept struct {
 // cleanLog writes a log of few keys and remembers all of it.
 type cleanLog struct {
 	txnLog
-	disk    *simdisk.Disk
+	disk    *memory.Disk
 	dir     *Dir
 	records map[record.Offset]kept
 	ofTxn   map[record.ProducerID][]record.Offset
@@ -45,7 +45,7 @@ type cleanLog struct {
 }
 
 func newCleanLog() *cleanLog {
-	w := &cleanLog{txnLog: txnLog{opened: map[record.ProducerID]record.Offset{}}, disk: simdisk.New(), records: map[record.Offset]kept{}, ofTxn: map[record.ProducerID][]record.Offset{},
+	w := &cleanLog{txnLog: txnLog{opened: map[record.ProducerID]record.Offset{}}, disk: memory.New(), records: map[record.Offset]kept{}, ofTxn: map[record.ProducerID][]record.Offset{},
 		seq: map[record.ProducerID]int32{}, now: 1000, gone: map[record.Offset]record.UnixMillis{}}
 	w.dir = openDir(w.disk.Mount())
 	w.dir.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: sid("a"), Topic: "orders"}})
@@ -340,7 +340,7 @@ func TestPowerLossInASwap(t *testing.T) {
 			}
 			left := rapid.IntRange(0, 60).Draw(t, "operations")
 			off := false
-			w.disk.Before = func(simdisk.Op) error {
+			w.disk.Before = func(memory.Op) error {
 				if left--; left < 0 && !off {
 					off = true
 					w.disk.PowerLoss(random.IntN)

@@ -12,7 +12,7 @@ import (
 	"odradek/core/producer"
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 // model is what one stream must still have after any crash.
@@ -46,7 +46,7 @@ type world struct {
 	t      *testing.T
 	seed   uint64
 	rng    *rand.Rand
-	disk   *simdisk.Disk
+	disk   *memory.Disk
 	dir    *Dir
 	models []*model
 	made   byte
@@ -106,7 +106,7 @@ func TestPowerLossAtAnyOperation(t *testing.T) {
 	}
 	zeros := 0
 	for seed := range seeds {
-		w := &world{t: t, seed: seed, rng: rand.New(rand.NewPCG(seed, 3)), disk: simdisk.New(), points: map[string]record.Offset{}}
+		w := &world{t: t, seed: seed, rng: rand.New(rand.NewPCG(seed, 3)), disk: memory.New(), points: map[string]record.Offset{}}
 		for range 4 {
 			w.incarnation()
 		}
@@ -120,7 +120,7 @@ func TestPowerLossAtAnyOperation(t *testing.T) {
 func (w *world) incarnation() {
 	at := w.disk.Ops() + 1 + w.rng.IntN(150)
 	fired := false
-	w.disk.Before = func(op simdisk.Op) error {
+	w.disk.Before = func(op memory.Op) error {
 		if op.N >= at && !fired {
 			fired = true
 			if w.rng.IntN(4) == 0 {

@@ -6,13 +6,13 @@ import (
 	"testing"
 
 	"odradek/core/contract"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 // A start may give the last segment its name, and end before that is synced. The next start finds the name in the page cache and nothing to sync behind the recovery point, and what is written
 // there must not be called durable before the name is.
 func TestNameOfAnEmptySegment(t *testing.T) {
-	disk, id := simdisk.New(), sid("a")
+	disk, id := memory.New(), sid("a")
 	d := openDir(disk.Mount())
 	d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "orders"}, {Kind: contract.DiskAppend, Stream: id, Batch: build(spec{n: 5, pid: -1})}})
 	d.writeAll([]contract.DiskOp{{Kind: contract.DiskRoll, Stream: id, Base: 5, State: &contract.LogState{}}, {Kind: contract.DiskCheckpoint, Stream: id, State: &contract.LogState{}}})

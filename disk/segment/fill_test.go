@@ -9,20 +9,20 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 // filler is a log of kilobyte batches, each synced by itself, in a directory that fills its files by steps of 16 KiB.
 type filler struct {
 	t    *testing.T
-	disk *simdisk.Disk
+	disk *memory.Disk
 	dir  *Dir
 	id   stream.ID
 	next record.Offset
 }
 
 func newFiller(t *testing.T) *filler {
-	f := &filler{t: t, disk: simdisk.New(), id: sid("a")}
+	f := &filler{t: t, disk: memory.New(), id: sid("a")}
 	f.open()
 	f.do(contract.DiskOp{Kind: contract.DiskCreate, Stream: f.id, Topic: "orders"})
 	return f
@@ -180,8 +180,8 @@ func TestZerosAtRecovery(t *testing.T) {
 		if c.torn {
 			check(t, f.disk.Corrupt("orders-0/"+logName(0), int64(batches+100), []byte{1}))
 		}
-		f.disk.Before = func(op simdisk.Op) error {
-			if op.Kind == simdisk.OpSyncData && path.Ext(op.Path) == logSuffix || op.Kind == simdisk.OpSyncAll {
+		f.disk.Before = func(op memory.Op) error {
+			if op.Kind == memory.OpSyncData && path.Ext(op.Path) == logSuffix || op.Kind == memory.OpSyncAll {
 				syncs++
 			}
 			return nil

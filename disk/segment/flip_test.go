@@ -7,7 +7,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 // TestEveryByteFlipped flips one bit of each byte of a closed 64 KiB segment and of the last one, which is as long. Whoever recovers it, whether from the recovery
@@ -76,8 +76,8 @@ func sameBut(a, b []byte, from, to int) bool {
 }
 
 // twoSegments makes a log of two segments of n batches of a kilobyte, with or without a recovery point at its end.
-func twoSegments(t *testing.T, n int, point bool) (*simdisk.Disk, []laid) {
-	disk := simdisk.New()
+func twoSegments(t *testing.T, n int, point bool) (*memory.Disk, []laid) {
+	disk := memory.New()
 	d := openDir(disk.Mount())
 	id := sid("a")
 	state := &contract.LogState{Epochs: []stream.EpochStart{{Epoch: 3, Start: 0}}}

@@ -12,7 +12,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/vfs"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 	"pgregory.net/rapid"
 )
 
@@ -50,7 +50,7 @@ func rebuild(base record.Offset, log []byte, o Options, closed bool) (offsets, t
 
 // checkIndexes compares the index files of every segment with what a rebuild gives, and what the writer has in its hands with both. No index is there
 // without its log.
-func checkIndexes(disk *simdisk.Disk, d *Dir) error {
+func checkIndexes(disk *memory.Disk, d *Dir) error {
 	for _, id := range d.Streams() {
 		l := d.logs[id]
 		for i := range l.segs {
@@ -136,7 +136,7 @@ func isTrue(base record.Offset, log, entry []byte) bool {
 }
 
 // listQuietly lists a folder without an operation that a hook sees.
-func listQuietly(disk *simdisk.Disk, folder string) ([]string, error) {
+func listQuietly(disk *memory.Disk, folder string) ([]string, error) {
 	before := disk.Before
 	disk.Before = nil
 	defer func() { disk.Before = before }()
@@ -190,7 +190,7 @@ func drawBatches(t *rapid.T, d *Dir, id stream.ID) {
 func TestIndexLookups(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		o := Options{IndexInterval: rapid.Int64Range(1, 900).Draw(t, "interval"), IndexBytes: rapid.SampledFrom([]int64{30, 101, 400, 5000}).Draw(t, "bytes")}
-		disk := simdisk.New()
+		disk := memory.New()
 		d := OpenDirWith(disk.Mount(), 0, o)
 		id := sid("a")
 		drawBatches(t, d, id)
@@ -284,7 +284,7 @@ func checkSearches(t *rapid.T, s *segment, log []byte) {
 
 // A full disk fails a write, never a store to memory: each page of an index is written to before entries go there.
 func TestClaimedBeforeStored(t *testing.T) {
-	disk := simdisk.New()
+	disk := memory.New()
 	d := OpenDirWith(disk.Mount(), 0, Options{IndexInterval: 1, IndexBytes: 3 * indexPage})
 	id := sid("a")
 	d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "orders"}})
@@ -306,7 +306,7 @@ func TestClaimedBeforeStored(t *testing.T) {
 }
 
 func TestIndexOnAFullDisk(t *testing.T) {
-	disk := simdisk.New()
+	disk := memory.New()
 	d := OpenDirWith(disk.Mount(), 0, Options{IndexInterval: 1, IndexBytes: 3 * indexPage})
 	id := sid("a")
 	d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "orders"}})
@@ -323,7 +323,7 @@ func TestIndexOnAFullDisk(t *testing.T) {
 
 // A disk that fails when an index is finished at the end of a clean stop takes nothing from anybody: recovery makes the index anew.
 func TestIndexUnfinishedAtTheEnd(t *testing.T) {
-	disk := simdisk.New()
+	disk := memory.New()
 	d := openDir(disk.Mount())
 	id := sid("a")
 	d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "orders"}, {Kind: contract.DiskAppend, Stream: id, Batch: build(spec{n: 3, ts: 5, pid: -1})}})
@@ -355,7 +355,7 @@ func (unmappableFile) Map(int64) (vfs.Mapping, error) { return nil, vfs.ErrTooMa
 
 // TestNoMoreMappings: a log whose indexes cannot be mapped is written to, closed and recovered like any other.
 func TestNoMoreMappings(t *testing.T) {
-	disk := simdisk.New()
+	disk := memory.New()
 	options := Options{IndexInterval: 1, IndexBytes: 10 * indexPage}
 	id := sid("a")
 	d := OpenDirWith(unmappable{disk.Mount()}, 0, options)

@@ -8,7 +8,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 // TestCoreCountsIndexEntries drives a log of the core and the disk with the same batches, under limits of the log's own that change on the way, and compares after each batch what the
@@ -21,7 +21,7 @@ func TestCoreCountsIndexEntries(t *testing.T) {
 				Bytes: rapid.SampledFrom([]int32{4, 30, 101, 400, 5000}).Draw(t, "bytes")}}
 		}
 		limits := draw()
-		disk := simdisk.New()
+		disk := memory.New()
 		d := OpenDirWith(disk.Mount(), 0, Options{IndexInterval: 250, IndexBytes: 800})
 		id := stream.ID{Topic: record.UUID{9: 1}}
 		d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "t"}})

@@ -10,7 +10,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 // journalled is what one log of TestJournalAtAnyPowerLoss must have.
@@ -36,7 +36,7 @@ func TestJournalAtAnyPowerLoss(t *testing.T) {
 	var used, again, voided int
 	for seed := range seeds {
 		rng := rand.New(rand.NewPCG(seed, 19))
-		disk := simdisk.New()
+		disk := memory.New()
 		part := []int64{350, 500, 1500}[seed%3]
 		var logs []*journalledLog
 		for i := range 3 {
@@ -46,7 +46,7 @@ func TestJournalAtAnyPowerLoss(t *testing.T) {
 			lost := false
 			disk.Before = nil
 			at := disk.Ops() + 20 + rng.IntN(400)
-			disk.Before = func(op simdisk.Op) error {
+			disk.Before = func(op memory.Op) error {
 				if op.N >= at && !lost {
 					lost = true
 					disk.PowerLoss(rng.IntN)
@@ -139,7 +139,7 @@ func logsWork(d *Dir, logs []*journalledLog, rng *rand.Rand, lost *bool) {
 }
 
 // recovered compares a log with what it must have.
-func (l *journalledLog) recovered(t *testing.T, seed uint64, disk *simdisk.Disk, o *contract.Opened) {
+func (l *journalledLog) recovered(t *testing.T, seed uint64, disk *memory.Disk, o *contract.Opened) {
 	t.Helper()
 	if len(o.Lost) > 0 {
 		t.Fatalf("seed %d: %s has lost %+v", seed, l.topic, o.Lost)
@@ -181,7 +181,7 @@ func appendRound(d *Dir, offset record.Offset, records int, topics ...string) {
 
 // TestJournalOfAFolderWithoutIdentity: what is in the journal alone is not given up because the file is damaged that says whose a folder is. Somebody may restore it.
 func TestJournalOfAFolderWithoutIdentity(t *testing.T) {
-	disk := simdisk.New()
+	disk := memory.New()
 	d := OpenDir(disk.Mount(), 0)
 	if _, err := recoverAll(d); err != nil {
 		t.Fatal(err)
@@ -209,7 +209,7 @@ func TestJournalOfAFolderWithoutIdentity(t *testing.T) {
 
 // TestJournalAfterDeletes: logs that are deleted leave their entries' room to others.
 func TestJournalAfterDeletes(t *testing.T) {
-	d := OpenDirWith(simdisk.New().Mount(), 0, Options{JournalPart: 10_000})
+	d := OpenDirWith(memory.New().Mount(), 0, Options{JournalPart: 10_000})
 	if _, err := recoverAll(d); err != nil {
 		t.Fatal(err)
 	}
@@ -230,7 +230,7 @@ func TestJournalAfterDeletes(t *testing.T) {
 // TestJournalTakesSmallAppends: where few logs get much the round syncs their files.
 func TestJournalTakesSmallAppends(t *testing.T) {
 	for records, want := range map[int]bool{1: true, 4000: false} { // any order: each by itself
-		d := OpenDir(simdisk.New().Mount(), 0)
+		d := OpenDir(memory.New().Mount(), 0)
 		if _, err := recoverAll(d); err != nil {
 			t.Fatal(err)
 		}

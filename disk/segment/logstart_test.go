@@ -5,13 +5,13 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/record"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 // TestLogStart: recovery begins a log where the checkpoint says, and goes on there if the tail that held that offset is lost; a checkpoint that cannot be read
 // is an error, for without it deleted records would come back.
 func TestLogStart(t *testing.T) {
-	disk := simdisk.New()
+	disk := memory.New()
 	d := OpenDir(disk.Mount(), 0)
 	id := sid("a")
 	create := contract.DiskOp{Kind: contract.DiskCreate, Stream: id, Topic: "orders"}
@@ -55,7 +55,7 @@ func TestLogStart(t *testing.T) {
 
 // TestCleanMark: a mark of a clean stop is gone, durably, before anything is written.
 func TestCleanMark(t *testing.T) {
-	disk := simdisk.New()
+	disk := memory.New()
 	fs := disk.Mount()
 	if _, err := fs.Create(contract.CleanMark); err != nil {
 		t.Fatal(err)

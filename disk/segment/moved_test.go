@@ -5,11 +5,11 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/record"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 // openBoth opens two directories as a start does, and returns what it finds of the only partition.
-func openBoth(t *testing.T, disks [2]*simdisk.Disk) (in int, found *contract.Opened) {
+func openBoth(t *testing.T, disks [2]*memory.Disk) (in int, found *contract.Opened) {
 	t.Helper()
 	dirs := []*Dir{OpenDir(disks[0].Mount(), 0), OpenDir(disks[1].Mount(), 1)}
 	folders, err := AllFolders(dirs)
@@ -37,7 +37,7 @@ func openBoth(t *testing.T, disks [2]*simdisk.Disk) (in int, found *contract.Ope
 // A folder that somebody moved to another directory begins where deleted records say, also where a relaxed log has lost what came before that.
 func TestMovedFolderKeepsItsLogStart(t *testing.T) {
 	for _, start := range []record.Offset{1, 23} {
-		disks := [2]*simdisk.Disk{simdisk.New(), simdisk.New()}
+		disks := [2]*memory.Disk{memory.New(), memory.New()}
 		d := openDir(disks[0].Mount())
 		d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: sid("a"), Topic: "orders"},
 			{Kind: contract.DiskAppend, Stream: sid("a"), Batch: build(spec{n: 1, pid: -1})}, {Kind: contract.DiskAppend, Stream: sid("a"), Batch: build(spec{base: 1, n: 1, pid: -1})}})

@@ -7,7 +7,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/record"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 // Two writes that no sync covered, of which the power loss kept the second: this is a torn tail. The same hole in a segment that has a successor is damage, since
@@ -34,7 +34,7 @@ func TestHoleOfAnInterruptedWrite(t *testing.T) {
 // Before a segment begins, all before it is durable: a power loss that keeps the new one whole cannot have taken anything of the old one.
 func TestRollSealsWhatIsBefore(t *testing.T) {
 	for seed := range uint64(50) {
-		disk := simdisk.New()
+		disk := memory.New()
 		dir := openDir(disk.Mount())
 		id := sid("a")
 		appendOne := func(base record.Offset) contract.DiskOp {

@@ -15,7 +15,7 @@ import (
 	"odradek/core/producer"
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 // laid is a batch as it was before something happened to its file.
@@ -29,8 +29,8 @@ type laid struct {
 const testFolder = "orders-0"
 
 // lay writes files as they would lie after a crash and opens the directory.
-func lay(t rapid.TB, bases []record.Offset, files [][]byte) (*simdisk.Disk, *Dir) {
-	disk := simdisk.New()
+func lay(t rapid.TB, bases []record.Offset, files [][]byte) (*memory.Disk, *Dir) {
+	disk := memory.New()
 	fs := disk.Mount()
 	must := func(err error) {
 		if err != nil {
@@ -376,7 +376,7 @@ func FuzzRecovery(f *testing.F) {
 
 // Of batches that the recovery point covers headers are read, and of an index that is as long as it may become no more than its entries: not what lies between.
 func TestRecoveryReadsHeadersBelowItsPoint(t *testing.T) {
-	disk := simdisk.New()
+	disk := memory.New()
 	dir := OpenDirWith(disk.Mount(), 0, Options{IndexInterval: 4096, IndexBytes: 10 << 20})
 	id, batches := sid("a"), record.Offset(100)
 	dir.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "orders"}})
@@ -390,7 +390,7 @@ func TestRecoveryReadsHeadersBelowItsPoint(t *testing.T) {
 	disk.Crash()
 
 	read, reads := map[string]int64{}, 0
-	disk.Reads = func(op simdisk.Op, _ []byte) {
+	disk.Reads = func(op memory.Op, _ []byte) {
 		read[path.Ext(op.Path)] += op.Len
 		reads++
 	}

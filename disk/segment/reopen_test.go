@@ -7,13 +7,13 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 // A log is cut after a recovery that wrote a snapshot of what it had read: the file of epochs knows nothing of an epoch that began since the last checkpoint, and
 // the Truncated tells of it all the same.
 func TestTruncatedKnowsEpochsThatRecoveryRead(t *testing.T) {
-	disk := simdisk.New()
+	disk := memory.New()
 	d, id := openDir(disk.Mount()), sid("a")
 	at := func(base record.Offset, epoch record.Epoch) contract.DiskOp {
 		return contract.DiskOp{Kind: contract.DiskAppend, Stream: id, Batch: build(spec{base: base, n: 1, pid: -1, epoch: epoch})}
@@ -46,7 +46,7 @@ func TestCutOfADamagedLog(t *testing.T) {
 		to   byte
 		lost bool
 	}{"whole": {0, 0, false}, "last offset delta": {23, 0x7f, true}, "magic": {16, 9, true}, "size": {8, 0x7f, true}, "base offset": {0, 0xff, true}, "max timestamp": {40, 0x55, false}} { // any order: each by itself
-		disk := simdisk.New()
+		disk := memory.New()
 		d, id := openDir(disk.Mount()), sid("a")
 		ops := []contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "orders"}}
 		for base := range record.Offset(4) {

@@ -10,8 +10,8 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/vfs/memory"
 	"odradek/internal/golden"
-	"odradek/sim/simdisk"
 )
 
 // TestScripts runs testdata/*.txt: after each command its file operations (but for reads) and events.
@@ -24,7 +24,7 @@ func TestScripts(t *testing.T) {
 }
 
 type script struct {
-	disk  *simdisk.Disk
+	disk  *memory.Disk
 	dir   *Dir
 	round *Round
 	out   *strings.Builder
@@ -34,15 +34,15 @@ type script struct {
 }
 
 func newScript() *script {
-	s := &script{disk: simdisk.New(), end: map[string]record.Offset{}, gen: map[string]stream.Generation{}}
-	s.disk.Before = func(op simdisk.Op) error {
+	s := &script{disk: memory.New(), end: map[string]record.Offset{}, gen: map[string]stream.Generation{}}
+	s.disk.Before = func(op memory.Op) error {
 		switch op.Kind {
-		case simdisk.OpRead, simdisk.OpSize, simdisk.OpList:
-		case simdisk.OpWrite:
+		case memory.OpRead, memory.OpSize, memory.OpList:
+		case memory.OpWrite:
 			fmt.Fprintf(s.out, "  write %s @%d+%d\n", op.Path, op.Off, op.Len)
-		case simdisk.OpTruncate, simdisk.OpMap:
+		case memory.OpTruncate, memory.OpMap:
 			fmt.Fprintf(s.out, "  %s %s %d\n", op.Kind, op.Path, op.Off)
-		case simdisk.OpRename:
+		case memory.OpRename:
 			fmt.Fprintf(s.out, "  rename %s -> %s\n", op.Path, op.To)
 		default:
 			fmt.Fprintf(s.out, "  %s %s\n", op.Kind, op.Path)

@@ -8,7 +8,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/disk/vfs"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 func TestProperties(t *testing.T) {
@@ -27,7 +27,7 @@ func TestProperties(t *testing.T) {
 			t.Errorf("%q was read", bad)
 		}
 	}
-	d := openDir(simdisk.New().Mount())
+	d := openDir(memory.New().Mount())
 	if _, err := d.ReadProperties(); !errors.Is(err, vfs.ErrNotExist) {
 		t.Fatalf("unformatted: %v", err)
 	}
@@ -47,7 +47,7 @@ func TestProperties(t *testing.T) {
 func TestStoreIsAtomic(t *testing.T) {
 	for seed := range uint64(300) {
 		rng := rand.New(rand.NewPCG(seed, 5))
-		disk := simdisk.New()
+		disk := memory.New()
 		store := func(text string) bool {
 			ev, ok := openDir(disk.Mount()).Store(contract.Store{Slot: contract.Slot{Name: "meta-0/quorum-state"}, Version: 3, Bytes: []byte(text)})
 			return ok && ev.Kind == contract.EvStored && ev.Version == 3
@@ -56,7 +56,7 @@ func TestStoreIsAtomic(t *testing.T) {
 			t.Fatal("not stored")
 		}
 		at := disk.Ops() + 1 + rng.IntN(8)
-		disk.Before = func(op simdisk.Op) error {
+		disk.Before = func(op memory.Op) error {
 			if op.N == at && rng.IntN(2) == 0 {
 				disk.Crash()
 			} else if op.N == at {

@@ -11,7 +11,7 @@ import (
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/disk/vfs"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 // snapshotBytes is a file in a snapshot's layout, with a data batch for each size.
@@ -43,7 +43,7 @@ func snapshotBytes(t *testing.T, last record.UnixMillis, sizes ...int) (file []b
 // TestSnapshotsAreListed: whole ones by rising end, with the age that their header says; what interrupted writes left goes; a folder that kafka-storage format
 // made becomes a log's.
 func TestSnapshotsAreListed(t *testing.T) {
-	disk := simdisk.New()
+	disk := memory.New()
 	d := openDir(disk.Mount())
 	if found, bootstrap, err := d.Snapshots(); len(found) > 0 || bootstrap || err != nil {
 		t.Fatalf("of an empty directory: %v, %t, %v", found, bootstrap, err)
@@ -85,7 +85,7 @@ func TestSnapshotsAreListed(t *testing.T) {
 
 // TestLoadSlot: whole batches in pieces, a larger one by itself, nothing at the end; a file cut short comes up to its end.
 func TestLoadSlot(t *testing.T) {
-	d := openDir(simdisk.New().Mount())
+	d := openDir(memory.New().Mount())
 	file := snapshotBytes(t, 1, 30_000, 30_000, 100_000, 5)
 	slot := contract.Slot{Name: "x.checkpoint"}
 	for _, text := range [][]byte{file, file[:len(file)-3], file[:100_000]} {
@@ -124,7 +124,7 @@ func TestCopiedMetadataFolder(t *testing.T) {
 		if seed == 30 {
 			at, seed = at+1, 0
 		}
-		disk := simdisk.New()
+		disk := memory.New()
 		fs := disk.Mount()
 		check(t, fs.Mkdir(contract.SnapshotFolder))
 		for _, name := range []string{"00000000000000000009-0000000001.checkpoint", logName(9)} {
@@ -134,7 +134,7 @@ func TestCopiedMetadataFolder(t *testing.T) {
 		}
 		check(t, fs.SyncAll())
 		rng, fired, before := rand.New(rand.NewPCG(uint64(at), uint64(seed))), false, disk.Ops()
-		disk.Before = func(op simdisk.Op) error {
+		disk.Before = func(op memory.Op) error {
 			if op.N == before+at {
 				fired = true
 				disk.PowerLoss(rng.IntN)

@@ -10,7 +10,7 @@ import (
 	"odradek/core/producer"
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 // What a snapshot was given comes back, window and all; a flipped bit never does.
@@ -56,7 +56,7 @@ func TestEpochsFile(t *testing.T) {
 // A producer whose batches were all deleted is known after a power loss: the snapshot at the log's start is durable before the segments go.
 func TestDeletedProducersAreKnown(t *testing.T) {
 	for _, point := range []record.Offset{0, 3} {
-		disk := simdisk.New()
+		disk := memory.New()
 		d := openDir(disk.Mount())
 		id := sid("a")
 		state := &contract.LogState{Epochs: []stream.EpochStart{{Epoch: 0, Start: 0}}, Producers: []producer.Entry{{ID: 7, Count: 1,
@@ -83,7 +83,7 @@ func TestDeletedProducersAreKnown(t *testing.T) {
 
 // Where the file of epochs is not good all is read, and who has no batch there any more is known from the snapshot at the log's start alone, however new others are.
 func TestDeletedProducersWithoutEpochs(t *testing.T) {
-	disk := simdisk.New()
+	disk := memory.New()
 	d := openDir(disk.Mount())
 	id := sid("a")
 	state := &contract.LogState{Epochs: []stream.EpochStart{{Epoch: 0, Start: 0}}, Producers: []producer.Entry{{ID: 7, Count: 1,
@@ -104,7 +104,7 @@ func TestDeletedProducersWithoutEpochs(t *testing.T) {
 
 // After a checkpoint recovery reads what came behind it and no more; after a last one that closes, next to nothing, and changes no file.
 func TestRecoveryReadsFromThePoint(t *testing.T) {
-	disk := simdisk.New()
+	disk := memory.New()
 	d := openDir(disk.Mount())
 	id := sid("a")
 	d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "orders"}})
@@ -147,9 +147,9 @@ func TestRecoveryReadsFromThePoint(t *testing.T) {
 	reopen()
 	ops := disk.Ops()
 	before := disk.Before
-	disk.Before = func(op simdisk.Op) error {
+	disk.Before = func(op memory.Op) error {
 		switch op.Kind {
-		case simdisk.OpWrite, simdisk.OpTruncate, simdisk.OpCreate, simdisk.OpRename:
+		case memory.OpWrite, memory.OpTruncate, memory.OpCreate, memory.OpRename:
 			t.Errorf("recovery after a clean stop: %s %s", op.Kind, op.Path)
 		}
 		return nil
@@ -164,7 +164,7 @@ func TestRecoveryReadsFromThePoint(t *testing.T) {
 // A bad snapshot or file of epochs costs reading more, and nothing else.
 func TestBadStateFiles(t *testing.T) {
 	for _, name := range []string{"00000000000000000006.snapshot", "leader-epoch-checkpoint"} {
-		disk := simdisk.New()
+		disk := memory.New()
 		d := openDir(disk.Mount())
 		id := sid("a")
 		state := &contract.LogState{Epochs: []stream.EpochStart{{Epoch: 0, Start: 0}}, Producers: []producer.Entry{{ID: 7, Count: 1,
@@ -190,7 +190,7 @@ func TestBadStateFiles(t *testing.T) {
 // A power loss that leaves the name of a snapshot without its bytes takes nothing from the producers: it is written anew, before the segments go of which it tells.
 func TestTornSnapshotOfWhatGoes(t *testing.T) {
 	for _, torn := range []string{"torn", "missing"} {
-		disk := simdisk.New()
+		disk := memory.New()
 		d := openDir(disk.Mount())
 		id := sid("a")
 		state := &contract.LogState{Epochs: []stream.EpochStart{{Epoch: 0, Start: 0}}, Producers: []producer.Entry{{ID: 7, Count: 1,
@@ -224,7 +224,7 @@ func TestTornSnapshotOfWhatGoes(t *testing.T) {
 
 // Nor does one that has the name of the log's end: the log goes on from there, and a segment may begin with it.
 func TestTornSnapshotOfTheEnd(t *testing.T) {
-	disk := simdisk.New()
+	disk := memory.New()
 	d := openDir(disk.Mount())
 	id := sid("a")
 	state := &contract.LogState{Epochs: []stream.EpochStart{{Epoch: 0, Start: 0}}, Producers: []producer.Entry{{ID: 7, Count: 1,
@@ -250,7 +250,7 @@ func TestTornSnapshotOfTheEnd(t *testing.T) {
 // An epoch that seems to begin with what was deleted counts only if the log's first batch is of it: rot can move its start there.
 func TestEpochThatRotMovedBelowTheLogStart(t *testing.T) {
 	for start, want := range map[string]record.Offset{"4": 6, "0": 0} { // any order: each for itself
-		disk := simdisk.New()
+		disk := memory.New()
 		d := openDir(disk.Mount())
 		id := sid("a")
 		d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "orders"},

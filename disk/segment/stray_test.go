@@ -7,12 +7,12 @@ import (
 
 	"odradek/core/contract"
 	"odradek/disk/vfs"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 // A stray keeps all that was written, under a name that nobody opens. Put back, it is the stream that it was; as a stray once more it takes another name.
 func TestStrayIsKept(t *testing.T) {
-	disk := simdisk.New()
+	disk := memory.New()
 	d := openDir(disk.Mount())
 	d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: sid("a"), Topic: "orders"}, {Kind: contract.DiskAppend, Stream: sid("a"), Batch: build(spec{n: 6, pid: 7})}})
 	stray := contract.DiskOp{Kind: contract.DiskDelete, Stream: sid("a"), All: true, Stray: true}
@@ -51,7 +51,7 @@ func TestStrayIsKept(t *testing.T) {
 
 // What people keep in a log directory stays, whatever it is called; a new partition of its name sets it aside.
 func TestStrangersStay(t *testing.T) {
-	disk := simdisk.New()
+	disk := memory.New()
 	fs := disk.Mount()
 	put := func(path string) {
 		file, err := fs.Create(path)

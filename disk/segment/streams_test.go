@@ -5,13 +5,13 @@ import (
 	"testing"
 
 	"odradek/core/contract"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 // A stream that was made and whose folder is gone is damaged, not new; it can be deleted, and a new one of its name made.
 func TestLostFolder(t *testing.T) {
 	for _, lost := range []string{"folder", "metadata"} {
-		disk := simdisk.New()
+		disk := memory.New()
 		d := openDir(disk.Mount())
 		create := contract.DiskOp{Kind: contract.DiskCreate, Stream: sid("a"), Topic: "orders"}
 		d.writeAll([]contract.DiskOp{create, {Kind: contract.DiskAppend, Stream: sid("a"), Batch: build(spec{n: 6, pid: 7})}})
@@ -43,7 +43,7 @@ func TestLostFolder(t *testing.T) {
 
 // A folder whose partition.metadata names another topic than the list is damaged. Taken for what it says, it would be deleted as a stray of a topic that nobody knows.
 func TestFolderOfAnotherTopic(t *testing.T) {
-	disk := simdisk.New()
+	disk := memory.New()
 	d := openDir(disk.Mount())
 	d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: sid("a"), Topic: "orders"}, {Kind: contract.DiskAppend, Stream: sid("a"), Batch: build(spec{n: 6, pid: 7})}})
 	file, err := disk.Mount().Open("orders-0/" + metadataFile)

@@ -8,7 +8,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/record"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 // thorough bounds what the exhaustive tests of this package look at: crashes at one place, and bytes flipped. scripts/exhaustive sets it.
@@ -239,7 +239,7 @@ func TestEveryCrashSubset(t *testing.T) {
 
 // run plays a scene up to operation at of its second part; false if that has fewer.
 func (s *scene) run(t *testing.T, at int, choose func(int) int) bool {
-	w := &world{t: t, seed: uint64(at), rng: rand.New(rand.NewPCG(1, 1)), disk: simdisk.New(), points: map[string]record.Offset{}}
+	w := &world{t: t, seed: uint64(at), rng: rand.New(rand.NewPCG(1, 1)), disk: memory.New(), points: map[string]record.Offset{}}
 	w.dir = w.open()
 	_, err := recoverAll(w.dir)
 	check(t, err)
@@ -249,7 +249,7 @@ func (s *scene) run(t *testing.T, at int, choose func(int) int) bool {
 	check(t, w.settle())
 	fired := false
 	at += w.disk.Ops()
-	w.disk.Before = func(op simdisk.Op) error {
+	w.disk.Before = func(op memory.Op) error {
 		if op.N >= at && !fired {
 			fired = true
 			w.disk.PowerLoss(choose)

@@ -6,12 +6,12 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 // A round over many files is one call, unless much would have to be written besides, and what it covers survives a power loss that keeps nothing else.
 func TestWideRoundIsOneCall(t *testing.T) {
-	disk := simdisk.New()
+	disk := memory.New()
 	d := OpenDirWith(disk.Mount(), 0, Options{IndexInterval: 400, IndexBytes: 8000, SyncAllAbove: 3})
 	ids := make([]stream.ID, 5)
 	var ends [5]record.Offset

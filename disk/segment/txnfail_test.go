@@ -8,14 +8,14 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 // A disk may be full in the middle of an entry of .txnindex. The next start must not take its half for damage, and read the whole log.
 func TestHalfAnAbortedTransaction(t *testing.T) {
 	for kept := range int64(txnEntry) {
 		t.Run(fmt.Sprint(kept), func(t *testing.T) {
-			disk := simdisk.New()
+			disk := memory.New()
 			d, id := openDir(disk.Mount()), sid("a")
 			m := txnLog{opened: map[record.ProducerID]record.Offset{}}
 			d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "orders"}})

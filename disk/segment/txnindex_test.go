@@ -11,7 +11,7 @@ import (
 	"odradek/core/producer"
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 // txnLog is what a log is told of transactions, and what it must know of them after whatever happens.
@@ -51,7 +51,7 @@ func (m *txnLog) state() *contract.LogState {
 // Whatever is rolled, checkpointed and lost at a crash, a log knows its open and its aborted transactions, and finds those that concern a range.
 func TestTransactionsSurvive(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		disk := simdisk.New()
+		disk := memory.New()
 		d, id := openDir(disk.Mount()), sid("a")
 		m := txnLog{opened: map[record.ProducerID]record.Offset{}}
 		d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "orders"}})
@@ -133,7 +133,7 @@ func (m *txnLog) checkAborted(t *rapid.T, d *Dir) {
 
 // An index of Kafka's that has rotted is made anew from the log, not taken for one without transactions.
 func TestDamagedTxnIndex(t *testing.T) {
-	disk := simdisk.New()
+	disk := memory.New()
 	d, id := openDir(disk.Mount()), sid("a")
 	m := txnLog{opened: map[record.ProducerID]record.Offset{}}
 	d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "orders"}, m.append(build(spec{n: 1, pid: 7, attr: record.AttrTransactional})),
@@ -172,7 +172,7 @@ func TestZerosAreNoTransactions(t *testing.T) {
 		"zeros in the middle": {[][]byte{entry(1, 3), lost, entry(4, 6)}, 1, true},
 		"out of order":        {[][]byte{entry(4, 6), entry(1, 3)}, 1, true},
 	} {
-		file, err := simdisk.New().Mount().Create("x.txnindex")
+		file, err := memory.New().Mount().Create("x.txnindex")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -12,13 +12,13 @@ import (
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/vfs"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 // twoDirs is a node with two disks, on which the partition orders-0 is made in the first.
 type twoDirs struct {
 	t      *testing.T
-	disks  [2]*simdisk.Disk
+	disks  [2]*memory.Disk
 	dirs   []*Dir
 	upkeep *Upkeep
 	in     stream.DirID // has the partition
@@ -36,7 +36,7 @@ func (n *twoDirs) Dir(id stream.DirID) *Dir { return n.dirs[id] }
 func (n *twoDirs) With(dir stream.DirID, _ stream.ID, do func(*Dir)) { do(n.dirs[dir]) }
 
 func newTwoDirs(t *testing.T) *twoDirs {
-	n := &twoDirs{t: t, disks: [2]*simdisk.Disk{simdisk.New(), simdisk.New()}}
+	n := &twoDirs{t: t, disks: [2]*memory.Disk{memory.New(), memory.New()}}
 	n.start()
 	n.do(contract.DiskOp{Kind: contract.DiskCreate, Topic: "orders"})
 	for range 3 {
@@ -162,7 +162,7 @@ func (n *twoDirs) folders() (names []string) {
 func (n *twoDirs) failAt(nth int, blow func() error) (struck *bool) {
 	struck = new(bool)
 	for _, disk := range n.disks {
-		disk.Before = func(simdisk.Op) error {
+		disk.Before = func(memory.Op) error {
 			if nth--; nth != -1 {
 				return nil
 			}
@@ -245,7 +245,7 @@ func TestHandoverLosesADirectory(t *testing.T) {
 			n.append(2)
 			struck = n.failAt(at, n.losePower(at))
 			n.handOver()
-			n.disks[lost] = simdisk.New()
+			n.disks[lost] = memory.New()
 			found, _ := n.start()
 			switch {
 			case len(found) != 1:
@@ -387,8 +387,8 @@ func TestEveryByteIsFoundAndMended(t *testing.T) {
 func TestScrubOfBadReads(t *testing.T) {
 	n := newTwoDirs(t)
 	bad := func(times int) {
-		n.disks[0].Before = func(op simdisk.Op) error {
-			if at := int64(batchBytes + 100); op.Kind != simdisk.OpRead || op.Off > at || op.Off+op.Len <= at {
+		n.disks[0].Before = func(op memory.Op) error {
+			if at := int64(batchBytes + 100); op.Kind != memory.OpRead || op.Off > at || op.Off+op.Len <= at {
 				return nil
 			}
 			if times--; times < 0 {

@@ -5,13 +5,13 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/record"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 // What is durable here need not be on other replicas: a log is committed up to the stored high watermark, wherever its recovery point is.
 func TestRecoveryPointIsNotCommitted(t *testing.T) {
 	for _, watermark := range []record.Offset{0, 1, 3} {
-		disk := simdisk.New()
+		disk := memory.New()
 		d, id := openDir(disk.Mount()), sid("a")
 		d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "orders"}, {Kind: contract.DiskAppend, Stream: id, Batch: build(spec{n: 1, pid: -1})},
 			{Kind: contract.DiskAppend, Stream: id, Batch: build(spec{base: 1, n: 2, pid: -1})}, {Kind: contract.DiskCheckpoint, Stream: id, State: &contract.LogState{}}})

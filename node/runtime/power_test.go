@@ -9,13 +9,13 @@ import (
 
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/filecache"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 // powerDisk is a simulated disk for many goroutines, with a switch. Off, every operation fails at once, and what no sync has covered is lost in part.
 type powerDisk struct {
 	mu   sync.Mutex
-	disk *simdisk.Disk
+	disk *memory.Disk
 	off  bool
 	left int           // operations until the power goes off by itself; 0: it does not
 	gone chan struct{} // closed when the power goes off
@@ -24,7 +24,7 @@ type powerDisk struct {
 	free int           // calls of Free
 }
 
-func newPowerDisk() *powerDisk { return &powerDisk{disk: simdisk.New(), gone: make(chan struct{})} }
+func newPowerDisk() *powerDisk { return &powerDisk{disk: memory.New(), gone: make(chan struct{})} }
 
 var errOff = errors.New("the power is off")
 
@@ -72,7 +72,7 @@ func (d *powerDisk) restore(rng func(int) int) {
 }
 
 // with runs f on the bare disk.
-func (d *powerDisk) with(f func(*simdisk.Disk)) {
+func (d *powerDisk) with(f func(*memory.Disk)) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	f(d.disk)
@@ -87,7 +87,7 @@ func (d *powerDisk) mount() vfs.FS {
 
 type powerFS struct {
 	d  *powerDisk
-	fs *simdisk.FS
+	fs *memory.FS
 }
 
 // onPower runs one operation.

@@ -21,7 +21,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/disk/vfs"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 // produceAll sends a batch for each number and demands that all are acknowledged.
@@ -64,7 +64,7 @@ func TestStop(t *testing.T) {
 	}
 	produceAll(t, c, "durable", 0, 3)
 	produceAll(t, relaxed, "relaxed", 0, 300)
-	disk.with(func(d *simdisk.Disk) {
+	disk.with(func(d *memory.Disk) {
 		if d.Pending("index") == 0 {
 			t.Error("nothing of the relaxed topic is unsynced: the test shows nothing")
 		}
@@ -101,7 +101,7 @@ func TestStop(t *testing.T) {
 	if _, err := c.receive(); !errors.Is(err, io.EOF) {
 		t.Errorf("after the last answer: %v", err)
 	}
-	disk.with(func(d *simdisk.Disk) {
+	disk.with(func(d *memory.Disk) {
 		if p := d.Pending("index"); p != 0 {
 			t.Errorf("%d operations are not synced after a clean stop", p)
 		}
@@ -128,17 +128,17 @@ func TestStopMarks(t *testing.T) {
 	produceAll(t, c, "relaxed", 0, 7)
 	var late []string
 	marked := false
-	disk.with(func(d *simdisk.Disk) {
-		d.Before = func(op simdisk.Op) error {
-			if marked && (op.Kind == simdisk.OpSyncData || op.Kind == simdisk.OpWrite) && !strings.HasSuffix(op.Path, "index") {
+	disk.with(func(d *memory.Disk) {
+		d.Before = func(op memory.Op) error {
+			if marked && (op.Kind == memory.OpSyncData || op.Kind == memory.OpWrite) && !strings.HasSuffix(op.Path, "index") {
 				late = append(late, fmt.Sprint(op.Kind, " ", op.Path))
 			}
-			marked = marked || op.Kind == simdisk.OpRename && strings.HasPrefix(op.Path, contract.CleanMark)
+			marked = marked || op.Kind == memory.OpRename && strings.HasPrefix(op.Path, contract.CleanMark)
 			return nil
 		}
 	})
 	stop(t, n)
-	disk.with(func(d *simdisk.Disk) {
+	disk.with(func(d *memory.Disk) {
 		d.Before = nil
 		points, _ := d.DurableData(contract.RecoveryPointCheckpoint)
 		marks, _ := d.DurableData(contract.HighWatermarkCheckpoint)
@@ -159,7 +159,7 @@ func TestStopMarks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	disk.with(func(d *simdisk.Disk) {
+	disk.with(func(d *memory.Disk) {
 		if _, ok := d.DurableData(contract.CleanMark); ok {
 			t.Error("the mark is there while the node runs")
 		}
@@ -195,7 +195,7 @@ func TestStopWithDeafClient(t *testing.T) {
 	if err := n.Stop(ctx); err != nil {
 		t.Error(err)
 	}
-	disk.with(func(d *simdisk.Disk) {
+	disk.with(func(d *memory.Disk) {
 		if p := d.Pending("index"); p != 0 {
 			t.Errorf("%d operations are not synced", p)
 		}
@@ -213,10 +213,10 @@ func TestFailedSync(t *testing.T) {
 	produceAll(t, c, "broken", 0, 20)
 	const file = "broken-0/00000000000000000000.log"
 	syncs := 0
-	disk.with(func(d *simdisk.Disk) {
+	disk.with(func(d *memory.Disk) {
 		d.FailSync(file)
-		d.Before = func(op simdisk.Op) error {
-			if op.Kind == simdisk.OpSyncData && op.Path == file {
+		d.Before = func(op memory.Op) error {
+			if op.Kind == memory.OpSyncData && op.Path == file {
 				syncs++
 			}
 			return nil
@@ -254,7 +254,7 @@ func TestFailedSync(t *testing.T) {
 	}
 	n.Kill()
 	time.Sleep(20 * time.Millisecond)
-	disk.with(func(d *simdisk.Disk) {
+	disk.with(func(d *memory.Disk) {
 		if d.Before = nil; syncs != 1 {
 			t.Errorf("the file was synced %d times, want the one that failed", syncs)
 		}
@@ -350,10 +350,10 @@ func TestFailedStart(t *testing.T) {
 		t.Fatalf("listening where another node does: %v", err)
 	}
 	var ops int
-	disk.with(func(d *simdisk.Disk) { ops = d.Ops() })
+	disk.with(func(d *memory.Disk) { ops = d.Ops() })
 	polled := disk.frees()
 	time.Sleep(1200 * time.Millisecond)
-	disk.with(func(d *simdisk.Disk) {
+	disk.with(func(d *memory.Disk) {
 		if d.Ops() != ops {
 			t.Errorf("%d file operations after the failed start", d.Ops()-ops)
 		}

@@ -7,13 +7,13 @@ import (
 	"strings"
 
 	"odradek/core/record"
-	"odradek/sim/simdisk"
+	"odradek/disk/vfs/memory"
 )
 
 // Disk is a node's disk as an oracle looks at it: above all, what of a log would be there after a
 // power loss.
 type Disk struct {
-	*simdisk.Disk
+	*memory.Disk
 	Rotten      map[string]bool // files that rot has hit, as far as nobody has written them anew
 	dirs        int             // log directories
 	journalPart int             // bytes of a part of the journal
@@ -23,17 +23,17 @@ type Disk struct {
 // durableLog is what was found out of a log's folder. It counts until that changes: oracles ask for
 // the same batch again and again.
 type durableLog struct {
-	at    simdisk.Stamp // of the folder
+	at    memory.Stamp // of the folder
 	files []string
 	bases []record.Offset
 
-	file  simdisk.Stamp
+	file  memory.Stamp
 	batch Batch
 	has   bool // as it was answered for batch, which is to be in file
 }
 
 // NewDisk returns a disk with so many log directories, whose journals have parts of so many bytes.
-func NewDisk(disk *simdisk.Disk, dirs, journalPart int) *Disk {
+func NewDisk(disk *memory.Disk, dirs, journalPart int) *Disk {
 	return &Disk{Disk: disk, Rotten: map[string]bool{}, dirs: dirs, journalPart: journalPart,
 		logs: map[string]*durableLog{}}
 }

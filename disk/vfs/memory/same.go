@@ -1,6 +1,6 @@
 //go:build !race
 
-package simdisk
+package memory
 
 import "bytes"
 

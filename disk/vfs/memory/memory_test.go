@@ -1,4 +1,4 @@
-package simdisk
+package memory
 
 import (
 	"bytes"

@@ -1,4 +1,4 @@
-// Package simdisk is a disk in memory that forgets what was not synced, for the simulator and for tests of what lies on disks.
+// Package memory is a disk in memory that forgets what was not synced: for the simulator, for tests of what lies on disks, and for brokers in tests.
 //
 // There are two states: what processes see (the page cache) and what the platter has. Every change is applied to the first at once and kept as a
 // pending operation until a sync carries it to the second: SyncData those of one file, SyncDir those of one directory's names. At a power loss a
@@ -15,7 +15,7 @@
 // power loss, makes it pending, a run of changed sectors of a page as one write. A mapping of a process that has died is memory of its own.
 //
 // It is deterministic: the same calls and the same draws give the same outcome. It takes no lock: one goroutine at a time.
-package simdisk
+package memory
 
 import (
 	"errors"
