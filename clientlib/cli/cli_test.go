@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"net"
 	"os"
 	"os/signal"
 	"regexp"
@@ -17,7 +18,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/sys/unix"
 
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
@@ -74,27 +74,6 @@ func command(ctx context.Context, args []string, in io.Reader, out, say io.Write
 		return codeOf(err)
 	}
 	return 0
-}
-
-// pty returns the two ends of a terminal.
-func pty(t *testing.T) (person, process *os.File) {
-	t.Helper()
-	person, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
-	if err != nil {
-		t.Skip("no terminals here: ", err)
-	}
-	t.Cleanup(func() { person.Close() })
-	if err := unix.IoctlSetPointerInt(int(person.Fd()), unix.TIOCSPTLCK, 0); err != nil {
-		t.Fatal(err)
-	}
-	n, err := unix.IoctlGetInt(int(person.Fd()), unix.TIOCGPTN)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if process, err = os.OpenFile(fmt.Sprintf("/dev/pts/%d", n), os.O_RDWR|unix.O_NOCTTY, 0); err != nil {
-		t.Skip("no terminals here: ", err)
-	}
-	return person, process
 }
 
 // onTerminal runs a command whose stdout is a terminal, and returns what a person sees there.
@@ -252,7 +231,7 @@ func TestInterrupted(t *testing.T) {
 		for {
 			select {
 			case <-time.After(300 * time.Millisecond):
-				_ = unix.Kill(os.Getpid(), unix.SIGINT)
+				interrupt()
 			case <-over:
 				return
 			}
@@ -263,21 +242,20 @@ func TestInterrupted(t *testing.T) {
 	}
 }
 
+// interrupt is a person's Ctrl-C.
+func interrupt() {
+	self, _ := os.FindProcess(os.Getpid())
+	_ = self.Signal(os.Interrupt)
+}
+
 func TestSilentBroker(t *testing.T) {
-	silent, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM, 0)
+	silent, err := net.Listen("tcp", "127.0.0.1:0") // it accepts nobody
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer unix.Close(silent)
-	if err := errors.Join(unix.Bind(silent, &unix.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}}), unix.Listen(silent, 8)); err != nil {
-		t.Fatal(err)
-	}
-	bound, err := unix.Getsockname(silent)
-	if err != nil {
-		t.Fatal(err)
-	}
+	defer silent.Close()
 	var out, say bytes.Buffer
-	at := fmt.Sprintf("127.0.0.1:%d", bound.(*unix.SockaddrInet4).Port)
+	at := silent.Addr().String()
 	code := command(t.Context(), []string{"cluster", "info", "--timeout", "300ms", "--bootstrap", at}, nil, &out, &say)
 	if code != exitUnreachable || !strings.Contains(say.String(), "no answer in time from "+at) {
 		t.Errorf("exit code %d: %s", code, say.String())

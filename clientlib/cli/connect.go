@@ -6,13 +6,13 @@ import (
 	"net"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
+	"odradek/node/system"
 )
 
 // connect makes a client. Nothing is dialled yet.
@@ -101,7 +101,7 @@ func (f *firstContact) dial(ctx context.Context, address string) (net.Conn, erro
 		return conn, nil
 	}
 	var unknown *net.DNSError
-	if errors.Is(err, syscall.ECONNREFUSED) || errors.As(err, &unknown) && unknown.IsNotFound {
+	if system.Refused(err) || errors.As(err, &unknown) && unknown.IsNotFound {
 		delete(f.left, address)
 	}
 	if !f.met && len(f.left) == 0 && f.s.giveUp != nil && !f.s.waits {

@@ -13,6 +13,7 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
 	"odradek/core/record"
+	"odradek/node/system"
 )
 
 // groupReading is a consume as a member of a group.
@@ -78,7 +79,7 @@ func (s *session) consumeInGroup(ctx context.Context, f *consumeFlags, topics []
 	defer cancel()
 	err = errors.Join(err, r.g.Close(closing))
 	signal.Stop(broken)
-	if errors.Is(err, syscall.EPIPE) {
+	if system.BrokenPipe(err) {
 		_, _ = os.Stdout.Write([]byte("\n")) // ends the process by the signal, as it ends other commands
 	}
 	return err

@@ -11,6 +11,7 @@ import (
 
 	"odradek/core/properties"
 	"odradek/core/security"
+	"odradek/node/system"
 )
 
 // passwordMax bounds a file with a password.
@@ -53,14 +54,15 @@ var errNoTerminal = errors.New("there is no terminal")
 // typePassword asks on the terminal, and returns an answer for each question.
 func typePassword(questions ...string) ([]security.Secret, error) {
 	answers := make([]security.Secret, len(questions))
-	terminal, err := os.OpenFile("/dev/tty", os.O_RDWR, 0)
+	keys, terminal, err := system.Terminal()
 	if err != nil {
 		return answers, errNoTerminal
 	}
+	defer keys.Close()
 	defer terminal.Close()
 	for i, question := range questions {
 		fmt.Fprint(terminal, question)
-		typed, err := term.ReadPassword(int(terminal.Fd()))
+		typed, err := term.ReadPassword(int(keys.Fd()))
 		fmt.Fprintln(terminal)
 		if err != nil {
 			return answers, err

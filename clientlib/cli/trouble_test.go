@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
-	"golang.org/x/sys/unix"
 
 	"odradek/core/errcode"
 	"odradek/core/record"
@@ -273,7 +272,7 @@ func TestProduceInterrupted(t *testing.T) {
 	go func() {
 		_, _ = typing.Write([]byte("one\n"))
 		<-sent
-		_ = unix.Kill(os.Getpid(), unix.SIGINT)
+		interrupt()
 	}()
 	var out, say bytes.Buffer
 	began := time.Now()

@@ -8,8 +8,6 @@ import (
 	"net"
 	"slices"
 	"time"
-
-	"odradek/core/access"
 )
 
 // The pauses after a failed accept: out of descriptors, mostly, and trying at once would only burn a CPU.
@@ -112,18 +110,15 @@ func (s *Server) take(l listener, nc net.Conn) {
 	switch {
 	case err != nil:
 	case by != nil && by.TLS != nil:
-		go s.secure(l, nc, p, by)
+		go func() {
+			if err := s.secure(l, nc, p, by); err != nil {
+				s.refuseHandshake(l, nc, p, err)
+			}
+		}()
 		return
 	default:
-		var fd int
-		if fd, err = descriptor(nc); err == nil {
-			s.cfg.sizeBuffers(fd)
-			var c *conn
-			if c, err = s.newConn(l.name, p, fd, nc, access.Anonymous()); err == nil {
-				_ = nc.Close() // the connection has a descriptor of its own
-				c.join(c.home())
-				return
-			}
+		if err = s.plain(l, nc, p); err == nil {
+			return
 		}
 		k = kindLimit
 		s.vacate(p)
@@ -166,20 +161,6 @@ func (s *Server) admit(p place) (kind, error) {
 	}
 	s.conns.Add(1) // under mu, and Shutdown takes mu after closing stop: never beside its Wait
 	return "", nil
-}
-
-// widen gives a connection that has its place more descriptors.
-func (s *Server) widen(p *place, files int) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if !p.inside {
-		if s.files+files-p.files > s.cfg.MaxSockets {
-			return errSockets(s.outside)
-		}
-		s.files += files - p.files
-	}
-	p.files = files
-	return nil
 }
 
 func errSockets(n int) error {

@@ -2,17 +2,12 @@ package tcp
 
 import (
 	"errors"
-	"fmt"
 	"log/slog"
 	"net"
-	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"odradek/core/access"
 	"odradek/core/api"
@@ -34,7 +29,7 @@ type conn struct {
 	id contract.ConnID
 	place
 	name    string // of the listener
-	fd      int
+	socket  socket
 	frames  *Frames
 	in      *wire.FrameReader
 	machine *wire.Conn
@@ -48,17 +43,12 @@ type conn struct {
 	coming  atomic.Int64  // since when, in Unix nanoseconds; 0: none is
 	claimed atomic.Int64  // its size
 	heard   atomic.Int64  // when bytes came last, or when the loop got it back; in Unix nanoseconds
-	weight  time.Duration // what a request took to decode, of late
-	heavy   bool          // that is much: see weigh
-	round   uint64        // of the loop, in which it was read last
-	share   int           // bytes that it had of that round
+	inLoop
 
 	mu       sync.Mutex
 	turn     sync.Cond // broadcast when something changes that run may wait for
-	loop     *loop     // that has it, or will have it again
 	away     bool      // run owns it, not the loop
-	interest uint32    // what the poll set watches for
-	users    int       // of fd, besides those under mu: its owner, and writeQueue. The last one closes it
+	users    int       // of the socket, besides those under mu: its owner, and writeQueue. The last one closes it
 	closed   bool
 	draining bool
 	ending   atomic.Bool // closed or draining, for who cannot take mu
@@ -70,8 +60,27 @@ type conn struct {
 	sender
 }
 
-// newConn makes a connection of a socket, which it closes in the end, for a client that has its place. nc says where it comes from.
-func (s *Server) newConn(listener string, p place, fd int, nc net.Conn, user access.Principal) (*conn, error) {
+// socket is how the bytes of a connection travel: by a descriptor in a loop's poll set, or by a
+// stream. No call waits. All but write are called under the connection's mu.
+type socket interface {
+	// write writes until it is done or the socket is full, and returns the rest.
+	write(it item) (rest item, full bool, err error)
+	// awaitRoom has the connection's writable called when the socket takes more.
+	awaitRoom()
+	// resume has what comes told again, after the connection was away.
+	resume()
+	// endReading wakes who waits for bytes. The peer hears nothing of it.
+	endReading()
+	// end ends both directions; what write has taken is still sent.
+	end()
+	// release gives it back to the system. Nobody uses it any more.
+	release()
+}
+
+// newConn makes a connection for a client that has its place. nc says where it comes from. The
+// socket that open returns is released in the end, also after an error.
+func (s *Server) newConn(listener string, p place, nc net.Conn, user access.Principal,
+	open func(*conn) socket) (*conn, error) {
 	frames := s.broker.Frames()
 	id, peer := contract.ConnID(s.lastID.Add(1)), nc.RemoteAddr().String()
 	info := wire.Info{Conn: id, Subject: access.Subject{Principal: user, Host: access.Host(peer), Listener: listener}, Address: nc.LocalAddr().String(), Peer: peer,
@@ -80,51 +89,25 @@ func (s *Server) newConn(listener string, p place, fd int, nc net.Conn, user acc
 	if by != nil && by.Logins != nil {
 		info.Logins, info.Random, info.Now, info.Wall = by.Logins, newRandom(), now, wall
 	}
-	c := &conn{by: by, s: s, id: id, place: p, name: listener, fd: fd, frames: frames,
-		in: wire.NewFrameReader(frames, s.cfg.FrameMax), machine: wire.NewConn(info), done: make(chan struct{}), interest: unix.EPOLLIN, users: 1}
+	c := &conn{by: by, s: s, id: id, place: p, name: listener, frames: frames,
+		in: wire.NewFrameReader(frames, s.cfg.FrameMax), machine: wire.NewConn(info), done: make(chan struct{}), users: 1}
 	c.turn.L = &c.mu
+	c.socket = open(c)
 	c.heard.Store(clock(time.Now()))
 	c.awaitLogin()
 	if err := s.enter(c); err != nil {
 		if c.login != nil {
 			c.login.Stop()
 		}
-		_ = unix.Close(fd)
+		c.socket.release()
 		return nil, err
 	}
 	return c, nil
 }
 
-// sizeBuffers gives a socket the buffers that are configured. One that the system refuses keeps its own: it works.
-func (cfg *Config) sizeBuffers(fd int) {
-	if cfg.ReceiveBuffer > 0 {
-		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, cfg.ReceiveBuffer)
-	}
-	if cfg.SendBuffer > 0 {
-		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_SNDBUF, cfg.SendBuffer)
-	}
-}
-
-// descriptor returns one of our own for the same socket: that of nc is in the poll set of Go's runtime, which would wake up for everything that the loop does.
-func descriptor(nc net.Conn) (int, error) {
-	sc, ok := nc.(syscall.Conn)
-	if !ok {
-		return 0, fmt.Errorf("a %T has no descriptor", nc)
-	}
-	raw, err := sc.SyscallConn()
-	if err != nil {
-		return 0, err
-	}
-	var fd int
-	var failed error
-	if err := raw.Control(func(theirs uintptr) { fd, failed = unix.FcntlInt(theirs, unix.F_DUPFD_CLOEXEC, 0) }); err != nil {
-		return 0, err
-	}
-	return fd, os.NewSyscallError("fcntl", failed)
-}
-
 // run does what the loop must not wait for. When nothing is left of that the loop has the connection again, unless it is over: then the core is told.
-func (c *conn) run() {
+// It reports whether the connection goes on.
+func (c *conn) run() bool {
 	err := c.cause
 	if err == nil {
 		err = c.catchUp()
@@ -133,7 +116,7 @@ func (c *conn) run() {
 		c.close(faultFor(err))
 	}
 	if c.back() {
-		return
+		return true
 	}
 	defer c.s.conns.Done()
 	c.finish()
@@ -144,6 +127,7 @@ func (c *conn) run() {
 	c.account(false, time.Now())
 	c.s.forget(c)
 	c.s.broker.Submit([]contract.Event{{Kind: contract.EvConnClosed, Conn: c.id}})
+	return false
 }
 
 // faultFor says what an operator may do about a request that closed its connection.
@@ -192,6 +176,39 @@ func (c *conn) catchUp() error {
 }
 
 func (c *conn) over() bool { return c.ending.Load() }
+
+// take decodes the requests that are there whole, and adds them to events.
+// It reports false when the connection must go on elsewhere.
+func (c *conn) take(events *[]contract.Event, now time.Time) bool {
+	for {
+		f, ok, err := c.in.Next()
+		c.account(ok, now)
+		if err != nil {
+			c.cause = err // what came before it goes to the core first
+			return false
+		}
+		if !ok {
+			return true
+		}
+		var v wire.Verdict
+		later := !c.light(f)
+		if !later {
+			v, later, err = c.decode(f, true)
+		}
+		switch {
+		case err != nil:
+			c.drop(f.ID)
+			c.cause = err
+			return false
+		case later:
+			c.held, c.holds = f, true
+			return false
+		}
+		if ev, submit := c.enter(f, v, now); submit {
+			*events = append(*events, ev)
+		}
+	}
+}
 
 // serve takes one request through the machine to the core. It may wait.
 func (c *conn) serve(f wire.Frame) error {
@@ -431,7 +448,7 @@ func (c *conn) drain() {
 	c.draining = true
 	c.ending.Store(true)
 	if !c.closed {
-		_ = unix.Shutdown(c.fd, unix.SHUT_RD) // the peer hears nothing of it, but the loop finds something to read
+		c.socket.endReading()
 	}
 	c.turn.Broadcast()
 	c.mu.Unlock()
@@ -476,7 +493,7 @@ func (c *conn) closeLocked(f fault) {
 		c.charged = 0
 	}
 	// Others may be reading or writing: only the last of them may give the descriptor back, since the next connection may get the same one.
-	_ = unix.Shutdown(c.fd, unix.SHUT_RDWR)
+	c.socket.end()
 	close(c.done)
 	c.turn.Broadcast()
 	c.frames.wake()

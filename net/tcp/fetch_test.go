@@ -103,7 +103,7 @@ func countedExtents(fetches int64, noFd bool) (e Extents) {
 		switch n := fetches * int64(x[1]); {
 		case x[1] < sendfileMin:
 			e.Small += n
-		case noFd:
+		case noFd || !sendsFiles:
 			e.Large += n
 		default:
 			e.Kernel += n

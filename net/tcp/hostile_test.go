@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
-	"golang.org/x/sys/unix"
 
 	"odradek/core/api"
 	"odradek/core/contract"
@@ -92,23 +91,6 @@ func TestCreationRate(t *testing.T) {
 	if got := log.all(); len(got) == 0 || len(got) > 2*linesMax || !strings.Contains(got[0], "max.connection.creation.rate") {
 		t.Error(got)
 	}
-}
-
-// The kernel finds out about peers that are gone without a word.
-func TestKeepalive(t *testing.T) {
-	b, _ := start(t, Config{}, 0)
-	c := dial(t, b.server)
-	c.send(1, metadata())
-	if _, _, err := c.receive(metadata()); err != nil {
-		t.Fatal(err)
-	}
-	b.server.each(func(c *conn) {
-		on, err := unix.GetsockoptInt(c.fd, unix.SOL_SOCKET, unix.SO_KEEPALIVE)
-		idle, err2 := unix.GetsockoptInt(c.fd, unix.IPPROTO_TCP, unix.TCP_KEEPIDLE)
-		if on != 1 || idle > 60 || err != nil || err2 != nil {
-			t.Error(on, idle, err, err2)
-		}
-	})
 }
 
 // A byte now and then is traffic: the request is answered. Silence is not.

@@ -1,3 +1,5 @@
+//go:build linux && !portable
+
 package tcp
 
 import (
@@ -8,7 +10,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"odradek/core/contract"
-	"odradek/net/wire"
 )
 
 const (
@@ -120,7 +121,7 @@ func (l *loop) find(n int) {
 // serve does what a connection is ready for.
 func (l *loop) serve(c *conn, ready uint32) {
 	if ready&unix.EPOLLOUT != 0 {
-		c.writable()
+		c.roomy()
 	}
 	if ready&^unix.EPOLLOUT == 0 || !c.readable(l, ready) || c.round == l.rounds && c.share >= shareBytes/2 {
 		return // of what it has sent beyond its share of the round it is told again
@@ -162,7 +163,7 @@ func (l *loop) read(c *conn) bool {
 		now := time.Now()
 		c.heard.Store(clock(now))
 		before := len(l.events)
-		if !l.take(c, now) {
+		if !c.take(&l.events, now) {
 			return false
 		}
 		if requests := len(l.events) - before; requests > 0 && c.weigh(each(now, n, requests)) {
@@ -185,38 +186,6 @@ func each(read time.Time, n, requests int) time.Duration {
 		return took / time.Duration(requests)
 	}
 	return 0
-}
-
-// take decodes the requests that are there whole. It reports false when the connection must go on elsewhere.
-func (l *loop) take(c *conn, now time.Time) bool {
-	for {
-		f, ok, err := c.in.Next()
-		c.account(ok, now)
-		if err != nil {
-			c.cause = err // what came before it goes to the core first
-			return false
-		}
-		if !ok {
-			return true
-		}
-		var v wire.Verdict
-		later := !c.light(f)
-		if !later {
-			v, later, err = c.decode(f, true)
-		}
-		switch {
-		case err != nil:
-			c.drop(f.ID)
-			c.cause = err
-			return false
-		case later:
-			c.held, c.holds = f, true
-			return false
-		}
-		if ev, submit := c.enter(f, v, now); submit {
-			l.events = append(l.events, ev)
-		}
-	}
 }
 
 // endRound gives the core what the round brought.

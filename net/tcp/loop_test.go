@@ -6,12 +6,10 @@ import (
 	"net"
 	"runtime"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
-	"golang.org/x/sys/unix"
 
 	"odradek/core/api"
 	"odradek/core/contract"
@@ -19,111 +17,6 @@ import (
 	"odradek/core/record"
 	"odradek/net/wire"
 )
-
-// holdLoop stops the loop, where there is but one, in the middle of a round until release, so that more comes meanwhile. It takes one connection.
-func holdLoop(t *testing.T, b *fakeBroker) (release func()) {
-	t.Helper()
-	wired.Load()
-	answer := b.answer
-	stopped, goOn := make(chan struct{}), make(chan struct{})
-	var once sync.Once
-	b.answer = func(req *contract.Request) {
-		once.Do(func() { close(stopped); <-goOn })
-		answer(req)
-	}
-	c := dial(t, b.server)
-	c.send(1, produce(1, 1))
-	<-stopped
-	return func() {
-		close(goOn)
-		if _, _, err := c.receive(produce(0, 1)); err != nil {
-			t.Error(err)
-		}
-	}
-}
-
-// What has come on many connections goes to the core as one piece, which ends with the connection that fills it.
-func TestRounds(t *testing.T) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2)) // one loop
-	b, _ := start(t, Config{}, 0)
-	var mu sync.Mutex
-	var rounds [][]int32 // sizes of batches
-	b.saw = func(events []contract.Event) {
-		mu.Lock()
-		defer mu.Unlock()
-		var sizes []int32
-		for i := range events {
-			if req := events[i].Request; req != nil && req.Produce != nil {
-				sizes = append(sizes, req.Produce.Partitions[0].Batch.Size)
-			}
-		}
-		rounds = append(rounds, sizes)
-	}
-	release := holdLoop(t, b)
-	const n, size = 40, 20_000
-	var clients []*client
-	for i := range n {
-		c := dial(t, b.server)
-		c.send(int32(i), produce(size, 1))
-		clients = append(clients, c)
-	}
-	eventually(t, "connections", func() bool { return b.server.Connections()["PLAINTEXT"] == n+1 })
-	time.Sleep(20 * time.Millisecond) // the kernel has all of it
-	release()
-	for i, c := range clients {
-		if corr, _, err := c.receive(produce(0, 1)); err != nil || corr != int32(i) {
-			t.Fatal(i, corr, err)
-		}
-	}
-	mu.Lock()
-	defer mu.Unlock()
-	largest, served := 0, 0
-	for _, sizes := range rounds[1:] {
-		largest, served = max(largest, len(sizes)), served+len(sizes)
-	}
-	if most := (roundBytes+shareBytes)/size + 1; served != n || largest > most || largest < most/2 {
-		t.Errorf("%d requests in rounds of up to %d; want %d in rounds of up to %d, and no less than half of that", served, largest, n, most)
-	}
-}
-
-// A connection that sends without end has its share of a round, and no more: others are served meanwhile.
-func TestShareOfARound(t *testing.T) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2)) // one loop
-	b, _ := start(t, Config{}, 0)
-	var most atomic.Int64
-	b.saw = func(events []contract.Event) {
-		bytes := map[contract.ConnID]int64{}
-		for i := range events {
-			if req := events[i].Request; req != nil && req.Produce != nil {
-				bytes[req.Conn] += int64(req.Produce.Partitions[0].Batch.Size)
-			}
-		}
-		for _, n := range bytes { // any order: the largest
-			most.Store(max(most.Load(), n))
-		}
-	}
-	release := holdLoop(t, b)
-	flood := dial(t, b.server)
-	const n, size = 60, 10_000
-	sent := make(chan struct{})
-	go func() {
-		for i := range n {
-			flood.send(int32(i), produce(size, 1))
-		}
-		close(sent)
-	}()
-	time.Sleep(20 * time.Millisecond)
-	release()
-	<-sent
-	for i := range n {
-		if corr, _, err := flood.receive(produce(0, 1)); err != nil || corr != int32(i) {
-			t.Fatal(i, corr, err)
-		}
-	}
-	if got := most.Load(); got > shareBytes+2*size || got < shareBytes/2 {
-		t.Errorf("%d bytes of one connection in one round; its share is %d", got, shareBytes)
-	}
-}
 
 // Answers to pipelined requests that come together go out in one piece; and a full stop for something else sends what was gathered.
 func TestAnswersGather(t *testing.T) {
@@ -161,7 +54,7 @@ func TestAnswersGather(t *testing.T) {
 
 // A socket that is full in the middle of small answers: the rest is sent when the peer reads, byte for byte, and in order.
 func TestFullSocket(t *testing.T) {
-	b, log := start(t, Config{}, 0)
+	b, log := start(t, Config{SendBuffer: 32 << 10}, 0)
 	long := string(make([]byte, 20_000)) // an error message makes answers large
 	b.answer = func(req *contract.Request) {
 		b.frames.Release(req.Frame)
@@ -170,16 +63,15 @@ func TestFullSocket(t *testing.T) {
 	}
 	c := dial(t, b.server)
 	_ = c.nc.(*net.TCPConn).SetReadBuffer(64 << 10)
-	watched := func(bit uint32) (is bool) {
+	full := func() (is bool) {
 		b.server.each(func(c *conn) {
 			c.mu.Lock()
-			is = c.interest&bit != 0
+			is = c.full != 0
 			c.mu.Unlock()
 		})
 		return is
 	}
-	eventually(t, "connection", func() bool { return watched(unix.EPOLLIN) })
-	b.server.each(func(c *conn) { _ = unix.SetsockoptInt(c.fd, unix.SOL_SOCKET, unix.SO_SNDBUF, 32<<10) })
+	eventually(t, "connection", func() bool { return b.server.Connections()["PLAINTEXT"] == 1 })
 	const n = 200
 	go func() {
 		for i := range n {
@@ -188,14 +80,14 @@ func TestFullSocket(t *testing.T) {
 	}()
 	for i := range n {
 		if i%50 == 0 {
-			eventually(t, "full socket", func() bool { return watched(unix.EPOLLOUT) })
+			eventually(t, "full socket", full)
 		}
 		corr, resp, err := c.receive(produce(0, 1))
 		if err != nil || corr != int32(i) || resp.(*kmsg.ProduceResponse).Topics[0].Partitions[0].BaseOffset != int64(i) {
 			t.Fatal(i, corr, err, log.all())
 		}
 	}
-	eventually(t, "end of the watch", func() bool { return !watched(unix.EPOLLOUT) && watched(unix.EPOLLIN) })
+	eventually(t, "end of the watch", func() bool { return !full() && watchesForRequests(b.server) })
 	if n := b.server.unread.Load(); n != 0 {
 		t.Errorf("%d bytes are still counted as unread", n)
 	}
@@ -394,44 +286,6 @@ func TestNonsenseBehindARequest(t *testing.T) {
 	}
 	c.closes()
 	log.expect(t, "HTTP begins")
-}
-
-// While a connection waits, the loop is not told over and over of what it does not read; and a peer that resets the connection meanwhile is not waited for.
-func TestAwayIsNotTold(t *testing.T) {
-	b, _ := start(t, Config{}, 0)
-	arrived := make(chan *contract.Request, 10)
-	b.answer = func(req *contract.Request) { arrived <- req }
-	c := dial(t, b.server)
-	c.send(1, metadata())
-	c.send(2, produce(10, 1))
-	<-arrived
-	await := func(what string, ok func(c *conn) bool) {
-		t.Helper()
-		eventually(t, what, func() (is bool) {
-			b.server.each(func(c *conn) {
-				c.mu.Lock()
-				is = ok(c)
-				c.mu.Unlock()
-			})
-			return is
-		})
-	}
-	await("connection that waits", func(c *conn) bool { return c.away })
-	c.send(3, produce(10, 1))
-	await("end of the watch", func(c *conn) bool { return c.away && c.interest == 0 })
-	_ = c.nc.(*net.TCPConn).SetLinger(0)
-	_ = c.nc.Close()
-	eventually(t, "EvConnClosed", func() bool { _, ok := b.closed.Load(contract.ConnID(1)); return ok })
-}
-
-// What is told of a connection that has gone concerns nobody, not even the next one with its descriptor.
-func TestPollNumbers(t *testing.T) {
-	for _, id := range []contract.ConnID{1, 1 << 31, 1<<32 - 1, 1 << 32, 1<<63 + 5} {
-		entry := pollEntry(id, unix.EPOLLIN)
-		if got := pollID(&entry); got != id {
-			t.Errorf("connection %d is told of as %d", id, got)
-		}
-	}
 }
 
 // Connections that come, send and go in all ways, at once: nothing hangs, and each end reaches the core once, after everything else of it.

@@ -1,3 +1,5 @@
+//go:build linux && !portable
+
 package tcp
 
 import (
@@ -5,7 +7,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"io"
-	"log/slog"
 	"net"
 	"os"
 	"sync"
@@ -13,22 +14,7 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
-
-	"odradek/core/access"
-	"odradek/core/security"
-	"odradek/net/secure"
 )
-
-// Security protects the connections of a listener.
-type Security struct {
-	TLS          *secure.Certificates // nil: none
-	Names        security.NameRules   // of users, by their certificates
-	Logins       *security.Logins     // nil: nobody logs in
-	RefusedAfter time.Duration        // connection.failed.authentication.delay.ms: who guesses passwords waits for each answer
-}
-
-// handshakeMax bounds a TLS handshake. A load balancer that looks whether a port is open connects and says nothing: it must not keep a place for long.
-const handshakeMax = 10 * time.Second
 
 // securedFiles are the descriptors of a connection under TLS, once it has shaken hands: the client's socket, and a pair of sockets behind it.
 const securedFiles = 3
@@ -48,58 +34,59 @@ type secured struct {
 }
 
 // secure makes a plain connection for the loop of one that speaks TLS.
-func (s *Server) secure(l listener, nc net.Conn, p place, by *Security) {
-	user, t, err := s.shake(nc, by)
-	var theirs int
-	if err == nil {
-		err = s.widen(&p, securedFiles)
+func (s *Server) secure(l listener, nc net.Conn, p place, by *Security) error {
+	if len(s.loops) == 0 {
+		return s.secureStream(l, nc, p, by)
 	}
-	if err == nil {
-		theirs, err = t.open()
-	}
-	if err == nil {
-		var c *conn
-		if c, err = s.newConn(l.name, p, theirs, nc, user); err == nil {
-			s.conns.Add(1)
-			go t.in()
-			go func() {
-				defer s.conns.Done()
-				stop := context.AfterFunc(s.hurried, func() { _ = nc.Close() })
-				defer stop()
-				t.out()
-			}()
-			c.join(c.home())
-			return
-		}
-		_ = t.ours.Close()
-	}
-	_ = nc.Close()
-	s.vacate(p)
-	s.conns.Done()
-	if cause, hint := secure.Reason(err); !errors.Is(err, io.EOF) && !errors.Is(err, net.ErrClosed) { // who goes without a word has only looked
-		s.refusedLogins.Add(1)
-		s.lines.write(slog.LevelWarn, kindHandshake, "connection refused: "+cause, "peer", nc.RemoteAddr().String(), "listener", l.name, "hint", hint)
-	}
-}
-
-// shake does the handshake, and returns who the client is.
-func (s *Server) shake(nc net.Conn, by *Security) (access.Principal, *secured, error) {
-	stop := context.AfterFunc(s.stopping, func() { _ = nc.Close() })
-	defer stop()
-	_ = nc.SetDeadline(time.Now().Add(handshakeMax))
 	under := &tlsSocket{Conn: nc, waits: true}
 	t := &secured{tls: tls.Server(under, by.TLS.Server()), under: under, idle: s.cfg.Idle}
-	if err := t.tls.Handshake(); err != nil {
-		return access.Principal{}, nil, err
+	user, err := s.shake(nc, t.tls, by)
+	if err != nil {
+		return err
 	}
-	_ = nc.SetDeadline(time.Time{})
-	state := t.tls.ConnectionState()
-	user, err := secure.User(&state, by.Names)
+	under.waits = false
+	if under.raw, err = nc.(syscall.Conn).SyscallConn(); err != nil {
+		return err
+	}
+	narrow := p.files
+	if err := s.widen(&p, securedFiles); err != nil {
+		return err
+	}
+	theirs, err := t.open()
+	var c *conn
 	if err == nil {
-		under.waits = false
-		under.raw, err = nc.(syscall.Conn).SyscallConn()
+		if c, err = s.newConn(l.name, p, nc, user, polledAt(theirs)); err != nil {
+			_ = t.ours.Close()
+		}
 	}
-	return user, t, err
+	if err != nil {
+		_ = s.widen(&p, narrow) // as the caller knows it
+		return err
+	}
+	s.conns.Add(1)
+	go t.in()
+	go func() {
+		defer s.conns.Done()
+		stop := context.AfterFunc(s.hurried, func() { _ = nc.Close() })
+		defer stop()
+		t.out()
+	}()
+	c.join(c.home())
+	return nil
+}
+
+// widen gives a connection that has its place another number of descriptors.
+func (s *Server) widen(p *place, files int) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !p.inside {
+		if files > p.files && s.files+files-p.files > s.cfg.MaxSockets {
+			return errSockets(s.outside)
+		}
+		s.files += files - p.files
+	}
+	p.files = files
+	return nil
 }
 
 // open makes the pair, and returns the loop's end.

@@ -3,11 +3,8 @@ package tcp
 import (
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"odradek/net/wire"
 )
@@ -15,13 +12,9 @@ import (
 const (
 	// sendfileMin is the size from which an extent is sent from its file; smaller ones are read into the response and go with it in one write.
 	sendfileMin = 8 << 10
-	// copyStep is the piece in which a file without a descriptor is read and sent.
-	copyStep = 64 << 10
 	// inlineMax is the extent from which the sending is left to the connection's own goroutine: whoever brings a reply may be running the core's Steps, and a
 	// megabyte to copy, or a page to read from the disk, must not hold those up.
 	inlineMax = 128 << 10
-	// sendfileStep bounds one call of sendfile.
-	sendfileStep = 1 << 20
 	// gatherMax is how many bytes of responses to pipelined requests go out in one piece.
 	gatherMax = 16 << 10
 	// outKept is the largest response buffer that a connection keeps.
@@ -47,7 +40,7 @@ type sender struct {
 	out      []byte // response under construction
 	items    []item
 	gathered []byte // small responses that go out in one piece
-	full     int64  // since when the socket takes nothing, in Unix nanoseconds
+	full     int64  // since when the socket takes nothing, in Unix nanoseconds; 0: it takes more
 }
 
 // fault is why a connection must close: empty when the peer has just gone, or we are done with it.
@@ -89,7 +82,7 @@ func (c *conn) sendItems(items []item) *fault {
 	for i := range items {
 		full := false
 		if !c.writing && items[i].n < inlineMax {
-			rest, more, err := writeSome(c.fd, items[i])
+			rest, more, err := c.socket.write(items[i])
 			if err != nil {
 				unpin(items[i:])
 				return faultOf(rest, err)
@@ -196,67 +189,6 @@ func faultOf(it item, err error) *fault {
 
 var errShort = errors.New("the file ends before the extent does")
 
-// writeSome writes it until it is done or the socket is full, and returns the rest; full: the socket took no more.
-func writeSome(fd int, it item) (rest item, full bool, err error) {
-	for len(it.b) > 0 || it.n > 0 {
-		var n int
-		if it.n > 0 && len(it.b) == 0 {
-			n, err = writeFile(fd, &it)
-		} else {
-			if it.more {
-				n, err = unix.SendmsgN(fd, it.b, nil, nil, unix.MSG_NOSIGNAL|unix.MSG_MORE)
-			} else {
-				n, err = unix.Write(fd, it.b)
-			}
-			if n > 0 {
-				it.b = it.b[n:]
-			}
-		}
-		switch {
-		case err == unix.EINTR:
-		case err == unix.EAGAIN:
-			return it, true, nil
-		case err != nil:
-			return it, false, err
-		}
-	}
-	it.b = nil
-	return it, false, nil
-}
-
-// writeFile sends some of the file: with its descriptor, at an explicit offset, since the descriptor is shared with writers and other readers;
-// without one, by way of memory.
-func writeFile(fd int, it *item) (int, error) {
-	src, ok := it.pin.File().Hold()
-	if ok {
-		off := it.off
-		n, err := unix.Sendfile(fd, int(src), &off, int(min(it.n, sendfileStep)))
-		it.pin.File().Drop()
-		if err != nil {
-			return 0, err
-		}
-		if n <= 0 {
-			return 0, errShort
-		}
-		it.sent.kernel.Add(int64(n))
-		it.off += int64(n)
-		it.n -= int64(n)
-		return n, nil
-	}
-	it.b = make([]byte, min(it.n, copyStep))
-	n, err := it.pin.File().ReadAt(it.b, it.off)
-	if n < len(it.b) {
-		if err == nil || err == io.EOF {
-			err = errShort
-		}
-		return 0, err
-	}
-	it.sent.large.Add(int64(n))
-	it.off += int64(n)
-	it.n -= int64(n)
-	return n, nil
-}
-
 // enqueue leaves an item for later: for when the socket takes more, if it is full, else for a goroutine. The item's bytes are copied: the machine's buffer is
 // used again.
 func (c *conn) enqueue(it item, full bool) *fault {
@@ -285,20 +217,19 @@ func (c *conn) enqueue(it item, full bool) *fault {
 	return nil
 }
 
-// awaitRoom has the poll set watch for when the socket takes more. The caller holds mu.
+// awaitRoom has writable called when the socket takes more. The caller holds mu.
 func (c *conn) awaitRoom() {
 	c.full = clock(time.Now())
-	c.watch(c.interest | unix.EPOLLOUT)
+	c.socket.awaitRoom()
 }
 
-// writable is told by the loop that the socket takes more. What waits is written elsewhere: it may be megabytes, and come from a disk.
+// writable is told that the socket takes more. What waits is written elsewhere: it may be megabytes, and come from a disk.
+// The caller holds mu.
 func (c *conn) writable() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.closed || c.interest&unix.EPOLLOUT == 0 {
+	if c.closed || c.full == 0 {
 		return
 	}
-	c.watch(c.interest &^ unix.EPOLLOUT)
+	c.full = 0
 	c.goWrite()
 }
 
@@ -318,7 +249,7 @@ func (c *conn) writeQueue() {
 	for !c.closed && len(c.queue) > 0 {
 		it := c.next()
 		c.mu.Unlock()
-		rest, full, err := writeSome(c.fd, it)
+		rest, full, err := c.socket.write(it)
 		c.mu.Lock()
 		// A file without a descriptor leaves bytes in memory that were not there before.
 		taken := int64(len(it.b))

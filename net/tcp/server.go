@@ -5,6 +5,9 @@
 // must wait for something, and a request that may take long, are a goroutine's until nothing is left but to wait for bytes (see conn). Replies are written by
 // whoever brings them, as far as the socket takes them at once; the rest waits until the poll set tells that it takes more, and is written by a goroutine. While
 // responses wait, nothing more is read.
+//
+// Loops need Linux. Elsewhere, with the build tag portable, and for connections in memory a goroutine
+// reads each connection in the loop's place (see streamed).
 package tcp
 
 import (
@@ -14,7 +17,6 @@ import (
 	"log/slog"
 	"math"
 	"net"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -66,6 +68,9 @@ type Config struct {
 	Security            map[string]*Security // of listeners, by name; none: plain
 	Quotas              Quotas               // [nobody has any]
 	Log                 *slog.Logger         // [slog.Default()]
+
+	// Bind makes the listeners; their connections may be of any kind, and are streams [TCP].
+	Bind func(address string) (net.Listener, error)
 }
 
 const (
@@ -85,9 +90,7 @@ type Server struct {
 	extents       extents
 	listeners     []listener
 	lastID        atomic.Uint64
-	loops         []*loop
-	heavies       atomic.Uint64 // connections that have become heavy
-	held          atomic.Int64  // connections that are about to be closed for their address's rate
+	held          atomic.Int64 // connections that are about to be closed for their address's rate
 	refusedLogins atomic.Int64
 	denied        atomic.Int64   // requests, of which something was refused by the ACLs
 	conns         sync.WaitGroup // connections, and goroutines that write what is left
@@ -107,6 +110,7 @@ type Server struct {
 	files   int            // their descriptors
 	inside  int            // connections of nodes among themselves
 
+	poller
 	latencies [apiKeys]atomic.Pointer[Latency]
 }
 
@@ -136,28 +140,27 @@ func Listen(cfg Config, broker Broker) (*Server, error) {
 	s.lines.init(cfg.Log)
 	s.pace.rate, s.stallAfter = cfg.CreationRate, stallAfter
 	s.ended = make(chan struct{})
-	for range runtime.GOMAXPROCS(0) {
-		l, err := newLoop(s)
-		if err != nil {
-			s.closeLoops()
-			return nil, err
-		}
-		s.loops = append(s.loops, l)
+	err := s.openLoops()
+	if err == nil {
+		s.listeners, err = s.bind(cfg.Listeners)
 	}
-	var err error
-	if s.listeners, err = bind(cfg.Listeners); err != nil {
+	if err != nil {
 		s.closeLoops()
 		return nil, err
 	}
 	return s, nil
 }
 
-func bind(texts []string) (bound []listener, err error) {
+func (s *Server) bind(texts []string) (bound []listener, err error) {
+	listen := s.cfg.Bind
+	if listen == nil {
+		listen = func(address string) (net.Listener, error) { return net.Listen("tcp", address) }
+	}
 	for _, text := range texts {
 		name, address, err := ParseListener(text)
 		var l net.Listener
 		if err == nil {
-			l, err = net.Listen("tcp", address)
+			l, err = listen(address)
 		}
 		if err != nil {
 			closeAll(bound)
@@ -170,7 +173,7 @@ func bind(texts []string) (bound []listener, err error) {
 
 // Add binds further listeners and accepts there at once. It is called after Serve; an error leaves everything as it was.
 func (s *Server) Add(texts []string) error {
-	bound, err := bind(texts)
+	bound, err := s.bind(texts)
 	if err != nil {
 		return err
 	}
@@ -232,17 +235,9 @@ func (s *Server) Endpoints() []Endpoint {
 // Serve starts accepting and returns at once.
 func (s *Server) Serve() {
 	s.broker.Frames().onShort(s.relieve)
-	for _, l := range s.loops {
-		go l.run()
-	}
+	s.runLoops()
 	go s.watchIdle(s.ended)
 	s.acceptOn(s.bound())
-}
-
-func (s *Server) closeLoops() {
-	for _, l := range s.loops {
-		l.close()
-	}
 }
 
 func (s *Server) acceptOn(listeners []listener) {

@@ -181,6 +181,9 @@ func descriptors(t *testing.T) int {
 		t.Fatal(err)
 	}
 	_ = l.Close()
+	if runtime.GOOS != "linux" {
+		return 0
+	}
 	all, err := os.ReadDir("/proc/self/fd")
 	if err != nil {
 		t.Fatal(err)

@@ -10,7 +10,7 @@ import (
 // is over in a moment gets a quarter of a processor, what takes five milliseconds or more a hundredth, since whoever comes meanwhile waits for it and one in a
 // hundred is what others may notice.
 type Turn struct {
-	mu    sync.Mutex
+	taken chan struct{} // no mutex: under testing/synctest time stands still while somebody waits for one
 	once  sync.Once
 	ended chan struct{}
 
@@ -18,7 +18,7 @@ type Turn struct {
 }
 
 func (t *Turn) end() chan struct{} {
-	t.once.Do(func() { t.ended = make(chan struct{}) })
+	t.once.Do(func() { t.ended, t.taken = make(chan struct{}), make(chan struct{}, 1) })
 	return t.ended
 }
 
@@ -40,14 +40,15 @@ func restAfter(work time.Duration) time.Duration {
 
 // Do does the work in its turn. Whoever asked waits for the rest, too: that holds back those who ask again and again.
 func (t *Turn) Do(work func()) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+	ended := t.end()
+	t.taken <- struct{}{}
+	defer func() { <-t.taken }()
 	began := time.Now()
 	work()
 	rest := time.NewTimer(restAfter(time.Since(began)))
 	defer rest.Stop()
 	select {
 	case <-rest.C:
-	case <-t.end():
+	case <-ended:
 	}
 }

@@ -3,40 +3,8 @@ package tcp
 import (
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"odradek/core/api"
 )
-
-// readable is told by a loop that there is something to read, or that the peer has gone, and reports whether that is the loop's to deal with. While run owns
-// the connection it is not, and the poll set must not tell of it over and over. Nor is it if the connection has gone to another loop since the poll set was asked.
-func (c *conn) readable(by *loop, ready uint32) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.loop != by {
-		return false
-	}
-	if !c.away {
-		return true
-	}
-	if ready&(unix.EPOLLHUP|unix.EPOLLERR) != 0 { // told whatever is watched for
-		c.closeLocked(fault{})
-		if c.users > 0 {
-			_ = c.loop.control(unix.EPOLL_CTL_DEL, c, 0)
-		}
-		return false
-	}
-	c.watch(c.interest &^ unix.EPOLLIN)
-	return false
-}
-
-// watch sets what the poll set watches for. The caller holds mu.
-func (c *conn) watch(interest uint32) {
-	if interest != c.interest && !c.closed {
-		c.interest = interest
-		_ = c.loop.control(unix.EPOLL_CTL_MOD, c, interest)
-	}
-}
 
 // leave takes a connection from the loop.
 func (c *conn) leave() {
@@ -54,7 +22,7 @@ func (c *conn) back() bool {
 	}
 	c.away = false
 	c.heard.Store(clock(time.Now()))
-	c.watch(c.interest | unix.EPOLLIN)
+	c.socket.resume()
 	return true
 }
 
@@ -76,7 +44,7 @@ func (c *conn) admits(key api.Key) bool {
 // letGo gives the descriptor back with its last user. The caller holds mu.
 func (c *conn) letGo() {
 	if c.users--; c.users == 0 {
-		_ = unix.Close(c.fd)
+		c.socket.release()
 	}
 }
 
@@ -104,10 +72,10 @@ func (c *conn) checkIdle(now time.Time) {
 	defer c.mu.Unlock()
 	switch {
 	case c.closed:
-	case c.interest&unix.EPOLLOUT != 0 && long(c.full):
+	case c.full != 0 && long(c.full):
 		c.closeLocked(fault{}) // as if it had gone: no line
 	case c.away || c.draining || !long(c.heard.Load()):
-	case c.machine.InFlight() > 0:
+	case c.machine.InFlight() > 0 || c.writing:
 		c.heard.Store(clock(now))
 	default:
 		c.closeLocked(faultFor(errIdle))

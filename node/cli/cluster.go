@@ -15,6 +15,7 @@ import (
 	"odradek/core/record"
 	"odradek/node/freeport"
 	"odradek/node/settings"
+	"odradek/node/system"
 )
 
 // votersMax is how many nodes of a local cluster are voters: three outlive one's failure, and more make every change of metadata wait for more.
@@ -75,6 +76,9 @@ The same ports and data serve again on the same --data. A node that dies is told
 		}
 		if err := checkSet(set); err != nil {
 			return UsageError{err}
+		}
+		if err := system.KeepsLogs(); err != nil {
+			return err
 		}
 		p, err := planFor(data, nodes)
 		if err != nil {

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"odradek/node/system"
 )
 
 // clusterSocket is where the command that runs a local cluster hears others, in its directory. Who
@@ -51,7 +51,7 @@ func lockCluster(data string) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	if unix.Flock(int(dir.Fd()), unix.LOCK_EX|unix.LOCK_NB) == unix.EWOULDBLOCK {
+	if system.HeldByAnother(dir) {
 		dir.Close()
 		return nil, fmt.Errorf("the cluster in %s runs already: odradek cluster start%s starts those of its nodes that have "+
 			"ended; for another cluster choose another --data", data, dataFlag(data))
@@ -61,11 +61,8 @@ func lockCluster(data string) (*os.File, error) {
 
 // reachable is a short path to the socket: the kernel takes none of more than 107 bytes.
 func reachable(data string) (path string, done func(), err error) {
-	dir, err := os.Open(data)
-	if err != nil {
-		return "", nil, err
-	}
-	return fmt.Sprintf("/proc/self/fd/%d/%s", dir.Fd(), clusterSocket), func() { dir.Close() }, nil
+	dir, done, err := system.ShortPath(data)
+	return filepath.Join(dir, clusterSocket), done, err
 }
 
 // listen hears other commands until the returned function is called. A cluster runs without it, too.
@@ -148,7 +145,7 @@ func askCluster(ctx context.Context, data string, ask clusterAsk) (out clusterAn
 	}
 	defer done()
 	nc, err := (&net.Dialer{Timeout: askTime}).DialContext(ctx, "unix", path)
-	if errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, os.ErrNotExist) {
+	if system.Refused(err) || errors.Is(err, os.ErrNotExist) {
 		return out, errNoCluster
 	}
 	if err != nil {

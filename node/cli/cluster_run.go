@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"odradek/node/logpipe"
+	"odradek/node/system"
 )
 
 const (
@@ -71,7 +72,7 @@ func runCluster(ctx context.Context, c *clusterRun) error {
 	said := logpipe.New(c.log)
 	defer said.Close(time.Second)
 	c.log = said
-	// The kernel ends a node when the thread that started it ends (Pdeathsig): it must be one that lasts as long as this process runs the cluster.
+	// Linux ends a node when the thread that started it ends: it must be one that lasts as long as this process runs the cluster.
 	runtimego.LockOSThread()
 	defer runtimego.UnlockOSThread()
 	c.nodes, c.exits, c.asks = map[int]*clusterNode{}, make(chan *clusterNode, nodesMax), make(chan *clusterAsk)
@@ -185,7 +186,9 @@ func (c *clusterRun) start(n planNode) error {
 	args := append(append([]string(nil), c.command[1:]...), c.plan.arguments(n, c.data, c.set)...)
 	node.cmd = exec.Command(c.command[0], args...)
 	node.cmd.Stdout, node.cmd.Stderr = file, file
-	node.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM}
+	if err := system.Tie(node.cmd); err != nil {
+		return err
+	}
 	if err := node.cmd.Start(); err != nil {
 		return fmt.Errorf("node %d: %w", n.ID, err)
 	}

@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"odradek/node/system"
 )
 
 // clusterData is where a local cluster lies if nothing is said.
@@ -189,7 +191,7 @@ func (c *clusterCall) awaitStarted(ctx context.Context, answer clusterAnswer, wi
 			switch {
 			case ctx.Err() != nil:
 				return fmt.Errorf("interrupted: node %d starts, and does not serve yet", n.ID)
-			case !runs(process):
+			case !system.Runs(process):
 				return fmt.Errorf("node %d has ended again; its log is %s, which ends with\n%s", n.ID, log, tail(log))
 			case time.Now().After(until):
 				return fmt.Errorf("node %d runs, and does not serve after %v: %s", n.ID, within, whyNot(ctx, &client, n.Admin))
@@ -235,7 +237,7 @@ func (c *clusterCall) awaitStopped(ctx context.Context, answer clusterAnswer) er
 			}
 			continue
 		}
-		for runs(process) {
+		for system.Runs(process) {
 			if ctx.Err() != nil || time.Now().After(until) {
 				return fmt.Errorf("node %d was told to end, and still runs as process %d", id, process)
 			}
@@ -245,6 +247,3 @@ func (c *clusterCall) awaitStopped(ctx context.Context, answer clusterAnswer) er
 	}
 	return nil
 }
-
-// runs reports whether a process of this user is there.
-func runs(process int) bool { return syscall.Kill(process, 0) == nil }

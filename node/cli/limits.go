@@ -6,14 +6,13 @@ import (
 	"strconv"
 	"strings"
 
-	"golang.org/x/sys/unix"
-
 	"odradek/core/fetch"
 	"odradek/disk/store"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/filecache"
 	"odradek/net/tcp"
 	"odradek/node/runtime"
+	"odradek/node/system"
 )
 
 const (
@@ -29,16 +28,9 @@ const (
 // of mappings nine tenths, for without any the Go runtime cannot go on. sockets is what is left for connections; 0: nobody knows.
 func fileLimits(dirs int) (limits filecache.Limits, sockets int) {
 	files := openFilesMax
-	var r unix.Rlimit
-	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &r); err == nil {
-		if r.Cur < r.Max {
-			raised := unix.Rlimit{Cur: r.Max, Max: r.Max}
-			if unix.Setrlimit(unix.RLIMIT_NOFILE, &raised) == nil {
-				r = raised
-			}
-		}
-		files = int(min(r.Cur/3, openFilesMax))
-		sockets = int(min(r.Cur, math.MaxInt32)) - files - filesApart
+	if most := system.OpenFiles(); most > 0 {
+		files = int(min(most/3, openFilesMax))
+		sockets = int(min(most, math.MaxInt32)) - files - filesApart
 		sockets = max(sockets, fewestFiles)
 	}
 	return filecache.Limits{Files: max(files/dirs, fewestFiles), Maps: mapsMax() / 10 * 9 / dirs}, sockets

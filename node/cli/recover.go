@@ -10,6 +10,7 @@ import (
 	"odradek/disk/segment"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/osfs"
+	"odradek/node/system"
 )
 
 // Recover returns the command `odradek recover`.
@@ -22,6 +23,9 @@ which removes the journal and does not read it. A node that was only killed need
 		RunE: func(cmd *cobra.Command, dirs []string) error {
 			if len(dirs) == 0 {
 				return UsageError{errors.New("recover: which log directories? odradek recover --help has an example")}
+			}
+			if err := system.KeepsLogs(); err != nil {
+				return err
 			}
 			return recoverDirs(cmd.OutOrStdout(), dirs)
 		},

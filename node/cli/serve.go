@@ -28,6 +28,7 @@ import (
 	"odradek/node/logpipe"
 	"odradek/node/runtime"
 	"odradek/node/settings"
+	"odradek/node/system"
 )
 
 // stopTimeout bounds a clean stop.
@@ -131,8 +132,11 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	if err != nil {
 		return UsageError{err}
 	}
+	if err := system.KeepsLogs(); err != nil {
+		return err
+	}
 	tuneProcess(ctx)
-	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, os.Interrupt)
+	ctx, stop := signal.NotifyContext(system.Tied(ctx), syscall.SIGTERM, os.Interrupt)
 	defer stop()
 	hangup, endHangup := takeHangups()
 	defer endHangup()

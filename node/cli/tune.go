@@ -8,7 +8,7 @@ import (
 	"runtime/debug"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"odradek/node/system"
 )
 
 // limitsEvery is how often the process asks what it may use: somebody may give its container more or less while it runs.
@@ -55,9 +55,8 @@ func (t *tuner) tune() {
 	t.tuneGarbage()
 	limit := t.group.limits()
 	want := max(processorsLeast, runtime.GOMAXPROCS(0))
-	var set unix.CPUSet
-	if err := unix.SchedGetaffinity(unix.Getpid(), &set); err == nil && os.Getenv("GOMAXPROCS") == "" {
-		want = processors(set.Count(), limit.processors)
+	if may := system.Processors(); may > 0 && os.Getenv("GOMAXPROCS") == "" {
+		want = processors(may, limit.processors)
 	}
 	if !t.said || want != runtime.GOMAXPROCS(0) {
 		runtime.GOMAXPROCS(want)

@@ -10,9 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"odradek/disk/vfs/osfs"
+	"odradek/node/system"
 )
 
 const (
@@ -24,29 +23,16 @@ const (
 )
 
 func openFiles() Finding {
-	var r unix.Rlimit
-	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &r); err != nil {
+	most := system.OpenFiles()
+	if most == 0 {
 		return well("open files", "not known here")
 	}
-	if r.Max >= filesWanted {
-		return well("open files", fmt.Sprintf("%d may be open", r.Max))
+	if most >= filesWanted {
+		return well("open files", fmt.Sprintf("%d may be open", most))
 	}
-	return Finding{"open files", false, fmt.Sprintf("only %d files and connections may be open: clients are refused beyond that", r.Max),
+	return Finding{"open files", false, fmt.Sprintf("only %d files and connections may be open: clients are refused beyond that", most),
 		"ulimit -n 1048576    # in a unit of systemd: LimitNOFILE=1048576"}
 }
-
-// clock asks the kernel whether somebody keeps its clock right. Records and their retention go by it.
-func clock() Finding {
-	const unsynchronized = 0x40 // STA_UNSYNC
-	var t unix.Timex            // asks for no change
-	if _, err := unix.Adjtimex(&t); err != nil || t.Status&unsynchronized == 0 {
-		return well("clock", "is kept right")
-	}
-	return Finding{"clock", false, "nothing keeps the clock right: records get wrong times, and are deleted too early or too late", "timedatectl set-ntp true"}
-}
-
-// fileSystems are those on which logs are not safe, or not quick.
-var fileSystems = map[int64]string{0x6969: "NFS", 0xff534d42: "CIFS", 0x01021994: "tmpfs: it is gone after a restart", 0x794c7630: "overlay: a container's own, which goes with it"}
 
 func directory(dir string) (out []Finding) {
 	found := dir
@@ -56,12 +42,12 @@ func directory(dir string) (out []Finding) {
 		}
 		found = filepath.Dir(found)
 	}
-	var s unix.Statfs_t
-	if err := unix.Statfs(found, &s); err != nil {
+	unfit, err := unfitFileSystem(found)
+	if err != nil {
 		return []Finding{{"directory", false, dir + ": " + err.Error(), "ls -ld " + dir}}
 	}
-	if name, bad := fileSystems[int64(s.Type)]; bad {
-		out = append(out, Finding{"file system", false, dir + " lies on " + name, "log.dirs=/DISK/odradek    # on ext4 or xfs"})
+	if unfit != "" {
+		out = append(out, Finding{"file system", false, dir + " lies on " + unfit, "log.dirs=/DISK/odradek    # on ext4 or xfs"})
 	} else {
 		out = append(out, well("file system", dir))
 	}
@@ -78,21 +64,21 @@ func directory(dir string) (out []Finding) {
 
 // fsync measures how long the disk takes to make a page durable, with a file that has no name: nothing is left.
 func fsync(at, dir string) Finding {
-	fd, err := unix.Open(at, unix.O_TMPFILE|unix.O_WRONLY|unix.O_CLOEXEC, 0o600)
+	file, err := nameless(at)
 	if err != nil {
 		if os.IsPermission(err) {
 			return Finding{"fsync", false, dir + " cannot be written to by this user", "sudo -u odradek odradek doctor    # or: chown odradek: " + dir}
 		}
 		return well("fsync", "cannot be measured here: "+err.Error())
 	}
-	defer unix.Close(fd)
+	defer file.Close()
 	var took []time.Duration
 	for range syncs {
 		began := time.Now()
-		if _, err := unix.Write(fd, make([]byte, 4096)); err != nil {
+		if _, err := file.Write(make([]byte, 4096)); err != nil {
 			return Finding{"fsync", false, dir + ": " + err.Error(), "df -h " + dir}
 		}
-		if err := unix.Fdatasync(fd); err != nil {
+		if err := syncData(file); err != nil {
 			return Finding{"fsync", false, dir + ": " + err.Error(), "dmesg | tail"}
 		}
 		took = append(took, time.Since(began))

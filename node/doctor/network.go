@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"odradek/core/config"
 	"odradek/core/security"
 	"odradek/net/secure"
+	"odradek/node/system"
 	"odradek/node/weborigin"
 )
 
@@ -41,7 +41,7 @@ func addresses(cfg *config.Node) (out []Finding) {
 			out = append(out, well("address", l.Name+" answers at "+address))
 		case errors.As(err, &unknown):
 			out = append(out, Finding{"address", false, fmt.Sprintf("clients are told to connect to %s, a name that this machine does not know", address), "getent hosts " + host + "    # mend the name, or advertised.listeners"})
-		case errors.Is(err, syscall.ECONNREFUSED):
+		case system.Refused(err):
 			out = append(out, Finding{"address", false, fmt.Sprintf("nobody listens at %s, where clients are told to connect: does the node run?", address), "systemctl start odradek"})
 		default:
 			out = append(out, Finding{"address", false, fmt.Sprintf("clients are told to connect to %s: %v", address, err), "ip route get " + host + "    # and is a firewall between?"})

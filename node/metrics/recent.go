@@ -4,13 +4,13 @@ import (
 	goruntime "runtime"
 	"strconv"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"odradek/core/api"
 	"odradek/net/tcp"
+	"odradek/node/system"
 )
 
 // recent tells what held lately: quantiles of latency and how idle the node was. Kafka's meters weigh the last minutes; here it is the time since a look
@@ -35,9 +35,7 @@ type lately struct {
 func newRecent(s Source) *recent { return &recent{source: s, looks: []lately{{at: time.Now()}}} }
 
 func (r *recent) look() lately {
-	var usage syscall.Rusage
-	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage)
-	return lately{at: time.Now(), busy: r.source.Busy(), cpu: time.Duration(usage.Utime.Nano() + usage.Stime.Nano()), latencies: r.source.Latencies()}
+	return lately{at: time.Now(), busy: r.source.Busy(), cpu: system.ProcessorTime(), latencies: r.source.Latencies()}
 }
 
 // compare returns the present and the look to compare it with. Looks closer than a quarter of the window are not kept: there are at most six.

@@ -58,7 +58,7 @@ func (b *Broker) Run(cmd *exec.Cmd) error {
 	cmd.Stdout, cmd.Stderr = out, out
 	// An interrupt in the terminal is for this program, which ends the process itself; and no
 	// process outlives it.
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	cmd.SysProcAttr = apart()
 	if err := cmd.Start(); err != nil {
 		return errors.Join(err, file.Close())
 	}
@@ -121,27 +121,6 @@ func (b *Broker) Signal(s syscall.Signal) error {
 	return b.cmd.Process.Signal(s)
 }
 
-// Hold stops the process where it is, so that it costs nothing, and answers nobody.
-func (b *Broker) Hold() error {
-	if err := b.Signal(syscall.SIGSTOP); err != nil {
-		return err
-	}
-	for range 1000 { // the signal is sent; its threads stop when they come to see it
-		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", b.cmd.Process.Pid))
-		if err != nil {
-			return err
-		}
-		if _, after, ok := bytes.Cut(stat, []byte(") ")); ok && len(after) > 0 && after[0] == 'T' {
-			return nil
-		}
-		time.Sleep(time.Millisecond)
-	}
-	return fmt.Errorf("%s does not stand still", b.Name)
-}
-
-// Release lets it go on.
-func (b *Broker) Release() error { return b.Signal(syscall.SIGCONT) }
-
 // Pause holds it for so long, as a machine that stalls would.
 func (b *Broker) Pause(d time.Duration) error {
 	if err := b.Hold(); err != nil {
@@ -172,7 +151,7 @@ func (b *Broker) Stop(within time.Duration) error {
 		return nil
 	}
 	_ = b.cmd.Process.Signal(syscall.SIGTERM)
-	_ = b.cmd.Process.Signal(syscall.SIGCONT)
+	_ = b.Release()
 	select {
 	case <-b.ended:
 	case <-time.After(within):

@@ -12,6 +12,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/image"
 	"odradek/net/tcp"
+	"odradek/node/system"
 )
 
 // listen binds the controller's sockets: other nodes reach this one while it starts. The brokers' listeners are added when it serves, so clients that connect find a
@@ -41,10 +42,10 @@ func (n *Node) listen(sockets int) error {
 // unbound adds what to do where an address cannot be listened on.
 func unbound(err error) error {
 	switch {
-	case errors.Is(err, syscall.EADDRINUSE):
+	case system.AddressInUse(err):
 		return fmt.Errorf("%w (another node? stop it, or name a free port: --set listeners=PLAINTEXT://HOST:PORT, "+
 			"in a file listeners=…)", err)
-	case errors.Is(err, syscall.EADDRNOTAVAIL):
+	case system.NoSuchAddress(err):
 		return fmt.Errorf("%w: this machine has no such address. Name one of its own in listeners, or none "+
 			"(PLAINTEXT://:9092), and what clients connect to in advertised.listeners", err)
 	case errors.Is(err, syscall.EACCES):

@@ -5,10 +5,9 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"odradek/core/record"
 	"odradek/net/codec"
+	"odradek/node/system"
 )
 
 // smallMax is what a batch may decompress to on any number of connections at a time. One that needs more, up to record.MaxDecompressed, waits for its turn: a
@@ -96,7 +95,8 @@ func (l *large) init(c *codec.Codec) {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		if l.memory != nil {
-			_ = unix.Madvise(l.memory, unix.MADV_DONTNEED) // the system has it back; it reads as zeros next time
+			system.GiveBack(l.memory)
+			l.memory = nil
 		}
 	})
 }
@@ -106,7 +106,7 @@ func (l *large) prepare(p *record.Policy, data []byte, frame record.FrameID) (re
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.memory == nil {
-		l.memory, _ = unix.Mmap(-1, 0, largeBuffer, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANON) // without it the heap serves
+		l.memory = system.Reserve(largeBuffer) // without it the heap serves
 	}
 	l.work.Use(l.memory)
 	defer l.work.Use(nil)

@@ -465,6 +465,9 @@ func TestWhatIsNeverClosed(t *testing.T) {
 		t.Fatal(err)
 	}
 	m, err := mapped.Map(6)
+	if errors.Is(err, errors.ErrUnsupported) {
+		t.Skip("the portable build maps no files")
+	}
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,6 +1,9 @@
+//go:build linux && !portable
+
 package osfs
 
 import (
+	"errors"
 	"fmt"
 	"io"
 
@@ -19,6 +22,49 @@ type File struct {
 }
 
 var _ vfs.File = (*File)(nil)
+
+// syncers are what syncs many files at a time.
+type syncers struct {
+	sync syncAll
+	aio  aio
+}
+
+func (f *FS) open(path string, flags int, verb string) (*File, error) {
+	full := f.full(path)
+	fd, err := retry(func() (int, error) { return unix.Open(full, flags|unix.O_CLOEXEC, 0o644) })
+	if err != nil {
+		return nil, failed(verb, full, err)
+	}
+	return &File{fd: fd, path: full}, nil
+}
+
+// SyncDir makes the names in a directory durable.
+func (f *FS) SyncDir(path string) error {
+	full := f.full(path)
+	fd, err := retry(func() (int, error) { return unix.Open(full, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0) })
+	if err != nil {
+		return failed("open directory to sync", full, err)
+	}
+	// Never retried, not even after EINTR: what a failed fsync leaves behind is unknown.
+	syncErr := unix.Fsync(fd)
+	closeErr := unix.Close(fd)
+	if syncErr != nil {
+		return failed("fsync directory", full, syncErr)
+	}
+	return failed("close directory", full, closeErr)
+}
+
+// retry repeats a call that a signal interrupted.
+func retry(call func() (int, error)) (int, error) {
+	for {
+		n, err := call()
+		if !errors.Is(err, unix.EINTR) {
+			return n, err
+		}
+	}
+}
+
+func (f *File) descriptor() uintptr { return uintptr(f.fd) }
 
 // WriteAt writes all of bufs from off on: one pwritev for each 1024 buffers, more only after a short write. bufs is not changed.
 func (f *File) WriteAt(bufs [][]byte, off int64) (int64, error) {

@@ -1,3 +1,5 @@
+//go:build linux && !portable
+
 package osfs
 
 import (
@@ -10,8 +12,6 @@ import (
 	"sync"
 
 	"golang.org/x/sys/unix"
-
-	"odradek/disk/vfs"
 )
 
 // syncAll is what syncfs needs. Its descriptor stays open for good: the kernel tells of a failed write-back to descriptors that were open then.
@@ -107,5 +107,3 @@ func (s *syncAll) flush() error {
 	}
 	return unix.Fdatasync(int(s.flusher.Fd()))
 }
-
-var _ vfs.FS = (*FS)(nil)

@@ -1,3 +1,5 @@
+//go:build linux && !portable
+
 package osfs
 
 import (
@@ -72,15 +74,6 @@ func (f *FS) SyncFiles(files []vfs.File) []error {
 		syncBeside(files[from+begun:to], errs[from+begun:to])
 	}
 	return errs
-}
-
-// syncBeside has a goroutine sync each file.
-func syncBeside(files []vfs.File, errs []error) {
-	var wg sync.WaitGroup
-	for i, f := range files {
-		wg.Go(func() { errs[i] = f.SyncData() })
-	}
-	wg.Wait()
 }
 
 // sync has the kernel sync files and waits until it has. It returns how many of them, from the first on, the kernel took; nothing was done for the others.

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -21,6 +20,7 @@ import (
 	"odradek/net/oauth"
 	"odradek/net/tcp"
 	"odradek/net/wire"
+	"odradek/node/system"
 )
 
 // Client is how the brokers of a running cluster are asked.
@@ -176,11 +176,11 @@ func plainly(err error) error {
 	switch {
 	case errors.As(err, &unknown):
 		return fmt.Errorf("this machine does not know the name %s", unknown.Name)
-	case errors.Is(err, syscall.ECONNREFUSED):
+	case system.Refused(err):
 		return errors.New("nobody listens there")
 	case errors.As(err, &timeout) && timeout.Timeout(), errors.Is(err, context.DeadlineExceeded):
 		return errors.New("no answer in time")
-	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET):
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), system.Reset(err):
 		return errors.New("it closes the connection: does the listener want TLS or a login (--config client.properties)?")
 	}
 	return err

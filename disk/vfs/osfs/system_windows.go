@@ -1,0 +1,27 @@
+package osfs
+
+import (
+	"errors"
+
+	"golang.org/x/sys/windows"
+)
+
+// Space returns what is free for an unprivileged process where a directory lies, and what there is,
+// in bytes.
+func Space(dir string) (free, total int64, err error) {
+	var ours, all uint64
+	name, err := windows.UTF16PtrFromString(dir)
+	if err == nil {
+		err = windows.GetDiskFreeSpaceEx(name, &ours, &all, nil)
+	}
+	return int64(ours), int64(all), failed("ask for free space", dir, err)
+}
+
+func lock(fd uintptr) (taken bool, err error) {
+	const how = windows.LOCKFILE_EXCLUSIVE_LOCK | windows.LOCKFILE_FAIL_IMMEDIATELY
+	err = windows.LockFileEx(windows.Handle(fd), how, 0, 1, 0, new(windows.Overlapped))
+	if errors.Is(err, windows.ERROR_LOCK_VIOLATION) {
+		return false, nil
+	}
+	return err == nil, err
+}

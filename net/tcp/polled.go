@@ -1,0 +1,230 @@
+//go:build linux && !portable
+
+package tcp
+
+import (
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"runtime"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"odradek/core/access"
+)
+
+const (
+	// copyStep is the piece in which a file without a descriptor is read and sent.
+	copyStep = 64 << 10
+	// sendfileStep bounds one call of sendfile.
+	sendfileStep = 1 << 20
+)
+
+// poller is the loops of a server. It has none where its connections are streams.
+type poller struct {
+	loops   []*loop
+	heavies atomic.Uint64 // connections that have become heavy
+}
+
+func (s *Server) openLoops() error {
+	for s.cfg.Bind == nil && len(s.loops) < runtime.GOMAXPROCS(0) {
+		l, err := newLoop(s)
+		if err != nil {
+			return err
+		}
+		s.loops = append(s.loops, l)
+	}
+	return nil
+}
+
+func (s *Server) runLoops() {
+	for _, l := range s.loops {
+		go l.run()
+	}
+}
+
+func (s *Server) closeLoops() {
+	for _, l := range s.loops {
+		l.close()
+	}
+}
+
+// inLoop is what loops keep of a connection.
+type inLoop struct {
+	fd     int
+	weight time.Duration // what a request took to decode, of late
+	heavy  bool          // that is much: see weigh
+	round  uint64        // of the loop, in which it was read last
+	share  int           // bytes that it had of that round
+
+	// Under the connection's mu.
+	loop     *loop  // that has it, or will have it again
+	interest uint32 // what the poll set watches for
+}
+
+// plain begins to serve a connection without TLS.
+func (s *Server) plain(l listener, nc net.Conn, p place) error {
+	if len(s.loops) == 0 {
+		return s.plainStream(l, nc, p)
+	}
+	fd, err := descriptor(nc)
+	if err != nil {
+		return err
+	}
+	s.cfg.sizeBuffers(fd)
+	c, err := s.newConn(l.name, p, nc, access.Anonymous(), polledAt(fd))
+	if err != nil {
+		return err
+	}
+	_ = nc.Close() // the connection has a descriptor of its own
+	c.join(c.home())
+	return nil
+}
+
+// polled is the socket of a connection that a loop reads.
+type polled struct{ c *conn }
+
+func polledAt(fd int) func(*conn) socket {
+	return func(c *conn) socket {
+		c.fd, c.interest = fd, unix.EPOLLIN
+		return polled{c}
+	}
+}
+
+func (p polled) write(it item) (item, bool, error) { return writeSome(p.c.fd, it) }
+func (p polled) awaitRoom()                        { p.c.watch(p.c.interest | unix.EPOLLOUT) }
+func (p polled) resume()                           { p.c.watch(p.c.interest | unix.EPOLLIN) }
+func (p polled) endReading()                       { _ = unix.Shutdown(p.c.fd, unix.SHUT_RD) }
+func (p polled) end()                              { _ = unix.Shutdown(p.c.fd, unix.SHUT_RDWR) }
+func (p polled) release()                          { _ = unix.Close(p.c.fd) }
+
+// roomy is told by the loop that the socket takes more.
+func (c *conn) roomy() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.watch(c.interest &^ unix.EPOLLOUT)
+	c.writable()
+}
+
+// sizeBuffers gives a socket the buffers that are configured. One that the system refuses keeps its own: it works.
+func (cfg *Config) sizeBuffers(fd int) {
+	if cfg.ReceiveBuffer > 0 {
+		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, cfg.ReceiveBuffer)
+	}
+	if cfg.SendBuffer > 0 {
+		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_SNDBUF, cfg.SendBuffer)
+	}
+}
+
+// descriptor returns one of our own for the same socket: that of nc is in the poll set of Go's runtime, which would wake up for everything that the loop does.
+func descriptor(nc net.Conn) (int, error) {
+	sc, ok := nc.(syscall.Conn)
+	if !ok {
+		return 0, fmt.Errorf("a %T has no descriptor", nc)
+	}
+	raw, err := sc.SyscallConn()
+	if err != nil {
+		return 0, err
+	}
+	var fd int
+	var failed error
+	if err := raw.Control(func(theirs uintptr) { fd, failed = unix.FcntlInt(theirs, unix.F_DUPFD_CLOEXEC, 0) }); err != nil {
+		return 0, err
+	}
+	return fd, os.NewSyscallError("fcntl", failed)
+}
+
+// readable is told by a loop that there is something to read, or that the peer has gone, and reports whether that is the loop's to deal with. While run owns
+// the connection it is not, and the poll set must not tell of it over and over. Nor is it if the connection has gone to another loop since the poll set was asked.
+func (c *conn) readable(by *loop, ready uint32) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.loop != by {
+		return false
+	}
+	if !c.away {
+		return true
+	}
+	if ready&(unix.EPOLLHUP|unix.EPOLLERR) != 0 { // told whatever is watched for
+		c.closeLocked(fault{})
+		if c.users > 0 {
+			_ = c.loop.control(unix.EPOLL_CTL_DEL, c, 0)
+		}
+		return false
+	}
+	c.watch(c.interest &^ unix.EPOLLIN)
+	return false
+}
+
+// watch sets what the poll set watches for. The caller holds mu.
+func (c *conn) watch(interest uint32) {
+	if interest != c.interest && !c.closed {
+		c.interest = interest
+		_ = c.loop.control(unix.EPOLL_CTL_MOD, c, interest)
+	}
+}
+
+// writeSome writes it until it is done or the socket is full, and returns the rest; full: the socket took no more.
+func writeSome(fd int, it item) (rest item, full bool, err error) {
+	for len(it.b) > 0 || it.n > 0 {
+		var n int
+		if it.n > 0 && len(it.b) == 0 {
+			n, err = writeFile(fd, &it)
+		} else {
+			if it.more {
+				n, err = unix.SendmsgN(fd, it.b, nil, nil, unix.MSG_NOSIGNAL|unix.MSG_MORE)
+			} else {
+				n, err = unix.Write(fd, it.b)
+			}
+			if n > 0 {
+				it.b = it.b[n:]
+			}
+		}
+		switch {
+		case err == unix.EINTR:
+		case err == unix.EAGAIN:
+			return it, true, nil
+		case err != nil:
+			return it, false, err
+		}
+	}
+	it.b = nil
+	return it, false, nil
+}
+
+// writeFile sends some of the file: with its descriptor, at an explicit offset, since the descriptor is shared with writers and other readers;
+// without one, by way of memory.
+func writeFile(fd int, it *item) (int, error) {
+	src, ok := it.pin.File().Hold()
+	if ok {
+		off := it.off
+		n, err := unix.Sendfile(fd, int(src), &off, int(min(it.n, sendfileStep)))
+		it.pin.File().Drop()
+		if err != nil {
+			return 0, err
+		}
+		if n <= 0 {
+			return 0, errShort
+		}
+		it.sent.kernel.Add(int64(n))
+		it.off += int64(n)
+		it.n -= int64(n)
+		return n, nil
+	}
+	it.b = make([]byte, min(it.n, copyStep))
+	n, err := it.pin.File().ReadAt(it.b, it.off)
+	if n < len(it.b) {
+		if err == nil || err == io.EOF {
+			err = errShort
+		}
+		return 0, err
+	}
+	it.sent.large.Add(int64(n))
+	it.off += int64(n)
+	it.n -= int64(n)
+	return n, nil
+}

@@ -1,0 +1,22 @@
+//go:build !linux || portable
+
+package tcp
+
+import "net"
+
+// Without loops every connection is a stream.
+
+type (
+	poller struct{}
+	inLoop struct{}
+)
+
+func (poller) openLoops() error { return nil }
+func (poller) runLoops()        {}
+func (poller) closeLoops()      {}
+
+func (s *Server) plain(l listener, nc net.Conn, p place) error { return s.plainStream(l, nc, p) }
+
+func (s *Server) secure(l listener, nc net.Conn, p place, by *Security) error {
+	return s.secureStream(l, nc, p, by)
+}

@@ -1,0 +1,28 @@
+//go:build !linux
+
+package doctor
+
+import (
+	"cmp"
+	"os"
+
+	"odradek/node/system"
+)
+
+func clock() Finding { return well("clock", "not known here") }
+
+func unfitFileSystem(dir string) (string, error) {
+	_, err := os.Stat(dir)
+	return "", cmp.Or(system.KeepsLogs(), err)
+}
+
+func nameless(dir string) (*os.File, error) {
+	f, err := os.CreateTemp(dir, ".doctor")
+	if err == nil {
+		_ = os.Remove(f.Name())
+	}
+	return f, err
+}
+
+// syncData is F_FULLFSYNC on macOS, as a node's.
+func syncData(f *os.File) error { return f.Sync() }

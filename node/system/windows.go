@@ -1,0 +1,73 @@
+//go:build windows
+
+package system
+
+import (
+	"errors"
+	"os"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/windows"
+)
+
+const (
+	errRefused   = windows.WSAECONNREFUSED
+	errReset     = windows.WSAECONNRESET
+	errInUse     = windows.WSAEADDRINUSE
+	errNoAddress = windows.WSAEADDRNOTAVAIL
+)
+
+var errsPipe = []error{windows.ERROR_BROKEN_PIPE, windows.ERROR_NO_DATA}
+
+// KeepsLogs returns why this system cannot hold log directories.
+func KeepsLogs() error {
+	return errors.New("a node cannot keep records on Windows: it renames folders while their files are read, " +
+		"and syncs their names, and Windows does neither. odradek test-broker --port 9092 runs a broker that " +
+		"keeps records in memory; for one that keeps them on disk, run Odradek for Linux in WSL")
+}
+
+// Runs reports whether a process of this user is there.
+func Runs(process int) bool {
+	handle, err := windows.OpenProcess(windows.SYNCHRONIZE, false, uint32(process))
+	if err != nil {
+		return false
+	}
+	defer windows.CloseHandle(handle)
+	state, _ := windows.WaitForSingleObject(handle, 0)
+	return state == uint32(windows.WAIT_TIMEOUT)
+}
+
+// ProcessorTime is what this process has used.
+func ProcessorTime() time.Duration {
+	var began, ended, kernel, user windows.Filetime
+	_ = windows.GetProcessTimes(windows.CurrentProcess(), &began, &ended, &kernel, &user)
+	ticks := func(t windows.Filetime) int64 { return int64(t.HighDateTime)<<32 | int64(t.LowDateTime) }
+	return time.Duration(ticks(kernel)+ticks(user)) * 100 * time.Nanosecond
+}
+
+// OpenFiles returns 0: there is no limit to ask for.
+func OpenFiles() uint64 { return 0 }
+
+// HeldByAnother takes the lock of a file until it is closed, and reports whether another process
+// has it.
+func HeldByAnother(f *os.File) bool {
+	const how = windows.LOCKFILE_EXCLUSIVE_LOCK | windows.LOCKFILE_FAIL_IMMEDIATELY
+	err := windows.LockFileEx(windows.Handle(f.Fd()), how, 0, 1, 0, new(windows.Overlapped))
+	return err == windows.ERROR_LOCK_VIOLATION
+}
+
+// Terminal opens the console of the person who runs this, whatever the standard streams are.
+func Terminal() (in, out *os.File, err error) {
+	if in, err = os.OpenFile("CONIN$", os.O_RDWR, 0); err != nil {
+		return nil, nil, err
+	}
+	if out, err = os.OpenFile("CONOUT$", os.O_RDWR, 0); err != nil {
+		_ = in.Close()
+	}
+	return in, out, err
+}
+
+func ownGroup() *syscall.SysProcAttr {
+	return &syscall.SysProcAttr{CreationFlags: windows.CREATE_NEW_PROCESS_GROUP}
+}
