@@ -13,10 +13,28 @@ type Delegation struct {
 	key        *string
 }
 
-// readDelegation returns nil where delegation tokens are off.
+const delegationKey = "delegation.token.secret.key"
+
+// ParseDelegation reads what a node was given, with its passwords; nil: delegation tokens are off.
+func ParseDelegation(given []Entry) (*Delegation, error) {
+	entries := Hide(given)
+	for _, e := range given {
+		if e.Key == delegationKey {
+			entries = append(entries, e)
+		}
+	}
+	n, err := ParseNode(entries)
+	if err != nil {
+		return nil, err
+	}
+	return n.Delegation, nil
+}
+
+// readDelegation returns nil where delegation tokens are off. What stands for a hidden key is none:
+// everybody knows it.
 func readDelegation(v *values) *Delegation {
-	key := v.text("delegation.token.secret.key")
-	if key == "" {
+	key := v.text(delegationKey)
+	if key == "" || key == Hidden {
 		return nil
 	}
 	const most = 1 << 42 // ms: a century

@@ -5,6 +5,7 @@ import (
 
 	"odradek/core/access"
 	"odradek/core/api"
+	"odradek/core/config"
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/producer"
@@ -107,7 +108,8 @@ type Boot struct {
 	NodeID      record.NodeID
 	Incarnation record.UUID
 	Seed        [32]byte
-	Config      []KeyValue // the node's configuration, parsed by core/config
+	Config      []KeyValue         // the node's configuration, parsed by core/config
+	Delegation  *config.Delegation // with the key that Config hides; nil: as Config says
 	Dirs        []Dir
 	Absent      []string                           // paths of the directories that are configured and given up already
 	Streams     int                                // how many Opened events follow

@@ -1,6 +1,8 @@
 package interop
 
 import (
+	"crypto/hmac"
+	"crypto/sha512"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -69,6 +71,10 @@ func TestDelegationTokens(t *testing.T) {
 	wants("an ACL", err, nil)
 	token, err := alice.CreateDelegationToken(ctx, kadm.CreateDelegationToken{Renewers: []kadm.Principal{{Name: "bob"}}})
 	wants("her own token", err, nil)
+	keyed := hmac.New(sha512.New, []byte(delegationKey))
+	if keyed.Write([]byte(token.TokenID)); !hmac.Equal(token.HMAC, keyed.Sum(nil)) {
+		t.Fatal("the token's password is not made with delegation.token.secret.key")
+	}
 	_, err = eve.CreateDelegationToken(ctx, kadm.CreateDelegationToken{Owner: &kadm.Principal{Name: "alice"}})
 	wants("another's token", err, kerr.DelegationTokenAuthorizationFailed)
 

@@ -30,7 +30,7 @@ func (d *logDir) wrong(err error) error { return fmt.Errorf("log directory %s: %
 
 // openDirs locks the directories and identifies them: first those that say whose they are, so that a new one joins their cluster.
 func (n *Node) openDirs(o Options, entries []config.Entry) (*contract.Boot, error) {
-	boot := &contract.Boot{NodeID: n.cfg.NodeID, Incarnation: newUUID(), Users: o.Users}
+	boot := &contract.Boot{NodeID: n.cfg.NodeID, Incarnation: newUUID(), Users: o.Users, Delegation: n.cfg.Delegation}
 	for _, e := range entries {
 		boot.Config = append(boot.Config, contract.KeyValue{Key: e.Key, Value: e.Value})
 	}

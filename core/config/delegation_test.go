@@ -1,0 +1,28 @@
+package config
+
+import (
+	"bytes"
+	"testing"
+)
+
+func TestTokensNeedTheKeyItself(t *testing.T) {
+	password := func(key string) []byte {
+		d, err := ParseDelegation([]Entry{{delegationKey, key}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if d == nil {
+			return nil
+		}
+		return d.HMAC("id")
+	}
+	if one, other := password("one"), password("other"); one == nil || bytes.Equal(one, other) {
+		t.Errorf("two keys give the passwords %x and %x", one, other)
+	}
+	if password("") != nil {
+		t.Error("there are tokens with an empty key")
+	}
+	if n, err := ParseNode(Hide([]Entry{{delegationKey, "one"}})); err != nil || n.Delegation != nil {
+		t.Errorf("there are tokens with a hidden key, or %v", err)
+	}
+}
