@@ -20,7 +20,7 @@ func (c *Core) onAnswered(ev *contract.Event) {
 	if call == nil {
 		return
 	}
-	c.Frame = ev.Frame
+	c.Frame, c.Sound = ev.Frame, ev.Sound
 	switch whose := call.Then.Whose; call.Then.Kind {
 	case env.CallVoter:
 		c.metadata.OnVoterAnswered(quorum.Call{To: call.To, At: whose.(quorum.Address), Body: call.Body}, resp)
@@ -51,7 +51,7 @@ func (c *Core) onAnswered(ev *contract.Event) {
 	case env.CallMarkers:
 		c.shards.OnMarkersSent(whose.(uint64), resp)
 	}
-	c.Frame = record.NoFrame
+	c.Frame, c.Sound = record.NoFrame, false
 }
 
 // onLoaded takes stored bytes.

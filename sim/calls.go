@@ -64,8 +64,7 @@ func (l *peer) carryOut() {
 		spoil(fx.Write)
 	}
 	for _, a := range fx.Answers { // each comes when it likes
-		ev := contract.Event{Kind: contract.EvAnswered, Call: a.Call, Answer: a.Answer, Frame: a.Frame}
-		w.after(w.opt.Core.draw(&l.n.rng), event{kind: evCore, who: l.n.id, life: l.life, core: w.eventOf(ev)})
+		w.after(w.opt.Core.draw(&l.n.rng), event{kind: evCore, who: l.n.id, life: l.life, core: w.eventOf(a.Event())})
 	}
 	if due, ok := l.m.Due(); ok {
 		at := max(w.now, l.n.p.started+Time(due))

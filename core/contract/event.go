@@ -38,7 +38,7 @@ const LoopbackConn = ^ConnID(0)
 // EventKind says which fields of an Event count.
 type EventKind uint8
 
-// What the core is told.
+// What the core is told. Recordings have these numbers: a new kind comes last.
 const (
 	EvBoot         EventKind = iota + 1 // Boot
 	EvOpened                            // Stream, Opened
@@ -90,6 +90,7 @@ type Event struct {
 	Call       CallID
 	Answer     kmsg.Response  // of Call; nil: none will come. The core owns it and what it aliases, but for what lies in Frame
 	Frame      record.FrameID // pooled buffer that the records in Answer alias
+	Sound      bool           // the lane has checked the CRCs of the batches in Answer, and all are right
 }
 
 // Pooled returns the buffer that an event's batches alias, of which whoever brings the event has a reference; NoFrame: there is none. The core keeps nothing of it but

@@ -27,6 +27,7 @@ type Env struct {
 	Now     contract.Now
 	Effects *contract.Effects
 	Frame   record.FrameID // holds the answer that the Step takes
+	Sound   bool           // the CRCs in that answer are known to be right
 
 	// Committed is what broker, queries and policies read. It moves with the high watermark of the
 	// metadata log, and only to the end of whole transactions.

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -39,6 +40,31 @@ type PeerAnswer struct {
 	Call   contract.CallID
 	Answer kmsg.Response  // nil: none will come. It owns all that it names, but for what lies in Frame
 	Frame  record.FrameID // pooled buffer that its records lie in, with one reference; NoFrame: there is none
+	Sound  bool           // it has records, and their CRCs are right
+}
+
+// Event is how the core hears of it.
+func (a *PeerAnswer) Event() contract.Event {
+	return contract.Event{Kind: contract.EvAnswered, Call: a.Call, Answer: a.Answer, Frame: a.Frame, Sound: a.Sound}
+}
+
+// sound checks the batches that a follower is to copy. Lanes do so side by side, and the core has one
+// thread.
+func sound(answer kmsg.Response) bool {
+	r, ok := answer.(*kmsg.FetchResponse)
+	if !ok {
+		return false
+	}
+	for i := range r.Topics {
+		for j := range r.Topics[i].Partitions {
+			for it := record.Batches(r.Topics[i].Partitions[j].RecordBatches); it.Next(); {
+				if it.Batch.CheckCRC() != nil {
+					return false
+				}
+			}
+		}
+	}
+	return true
 }
 
 type peerState uint8
@@ -123,7 +149,7 @@ func (p *Peer) Connected(now contract.Instant, fx *PeerEffects) {
 // greet sends a request of the greeting.
 func (p *Peer) greet(req kmsg.Request, fx *PeerEffects) {
 	p.asked = req
-	p.write(req, fx)
+	p.write((p.number+1)&math.MaxInt32, req, fx)
 }
 
 func versionsRequest() kmsg.Request {
@@ -180,7 +206,8 @@ func (p *Peer) answered(now contract.Instant, answer *Answer, fx *PeerEffects) b
 			return false
 		}
 		p.end(resp, fx)
-		fx.Answers[len(fx.Answers)-1].Frame = answer.Frame
+		ended := &fx.Answers[len(fx.Answers)-1]
+		ended.Frame, ended.Sound = answer.Frame, p.pool != nil && sound(resp)
 		p.until = after(now, p.limits.IdleMs)
 		p.settle(now, fx)
 		return true
@@ -321,12 +348,15 @@ func (p *Peer) send(now contract.Instant, fx *PeerEffects) {
 			body.SetVersion(version)
 		}
 		p.sent = true
-		p.write(body, fx)
+		p.write(Correlation(p.queue[0].id), body, fx)
 	}
 }
 
-func (p *Peer) write(body kmsg.Request, fx *PeerEffects) {
-	p.number++
+// Correlation is the correlation id of a call: by it the recordings of two nodes are laid side by side.
+func Correlation(call contract.CallID) int32 { return int32(call & math.MaxInt32) }
+
+func (p *Peer) write(number int32, body kmsg.Request, fx *PeerEffects) {
+	p.number = number
 	fx.Write = AppendRequest(fx.Write, p.number, p.clientID, body)
 }
 

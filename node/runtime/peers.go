@@ -90,7 +90,7 @@ func (p *peers) call(call contract.Call) {
 func (n *Node) answered(answers []wire.PeerAnswer) {
 	events := make([]contract.Event, len(answers))
 	for i, a := range answers {
-		events[i] = contract.Event{Kind: contract.EvAnswered, Call: a.Call, Answer: a.Answer, Frame: a.Frame}
+		events[i] = a.Event()
 	}
 	if !n.mailbox.submit(events) {
 		n.release(events)

@@ -1,0 +1,35 @@
+package contract
+
+import (
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+// A core explains itself only when Effects.Explain is set, which a replay does and no node. So reasons
+// cost a branch, may be as long as is useful, and one that is added today explains a recording of last
+// month. They decide nothing.
+
+// Rule names what was decided.
+type Rule uint8
+
+// The rules that give reasons.
+const (
+	RuleRefused    Rule = iota + 1 // a batch: Stream
+	RuleLags                       // Node is to leave the ISR of Stream
+	RuleCaughtUp                   // Node is to enter it
+	RuleRebalances                 // Group; Member is who causes it
+	RuleElects                     // the active controller changes leaders or ISRs, because of Node if it is one
+	RuleTruncates                  // a follower cuts Stream at Offset, since Node has other records there
+	RuleDiskFull                   // the node takes no more records
+)
+
+// Reason is why a Step has decided something.
+type Reason struct {
+	Rule    Rule
+	Stream  stream.ID
+	Node    record.NodeID
+	Offset  record.Offset
+	Group   string
+	Member  string
+	Because string // in the words of the manual, with the numbers that decided
+}

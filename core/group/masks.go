@@ -1,0 +1,87 @@
+package group
+
+import (
+	"encoding/binary"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/mask"
+)
+
+// Masks are the rules for what a recording holds of groups.
+func Masks(m *mask.Masks) []mask.Rule {
+	return []mask.Rule{
+		mask.Of(func(s *storedMember) {
+			s.subscription, s.assignment = m.Subscription(s.subscription), m.Assignment(s.assignment)
+		}),
+		mask.Of(func(s *member) { s.assignment = m.Assignment(s.assignment) }),
+		mask.Of(func(p *protocol) { p.metadata = m.Subscription(p.metadata) }),
+		mask.Of(func(c *committedOffset) { c.metadata = mask.Text(c.metadata) }),
+		mask.Keep[otherGroup](),
+	}
+}
+
+// MaskStored writes over what a recording must not hold of a record of __consumer_offsets.
+func MaskStored(m *mask.Masks, key, value []byte) {
+	kind := int16(-1)
+	if len(key) >= 2 {
+		kind = int16(binary.BigEndian.Uint16(key))
+	}
+	switch {
+	case kind == keyMember:
+		maskMember(m, value)
+	case isConsumerKey(kind):
+	case otherKind(kind) != "":
+		clear(value)
+	case kind == keyOffset0 || kind == keyOffset:
+		var v kmsg.OffsetCommitValue
+		if err := v.ReadFrom(value); err != nil || v.Metadata != "" {
+			v.Metadata = mask.Text(v.Metadata)
+			writeOver(value, v.AppendTo(nil), err)
+		}
+	case kind == keyGroup:
+		var v kmsg.GroupMetadataValue
+		err := v.ReadFrom(value)
+		for i := range v.Members {
+			s := &v.Members[i]
+			s.Subscription, s.Assignment = m.Subscription(s.Subscription), m.Assignment(s.Assignment)
+		}
+		writeOver(value, v.AppendTo(nil), err)
+	default: // a client wrote it, while the topic was like any other
+		clear(key[min(len(key), 2):])
+		clear(value)
+	}
+}
+
+// writeOver replaces a value. Of one that cannot be read the version stays, and it still cannot.
+func writeOver(value, masked []byte, unreadable error) {
+	if unreadable == nil && len(masked) == len(value) {
+		copy(value, masked)
+		return
+	}
+	for i := 2; i < len(value); i++ {
+		value[i] = 0x7f
+	}
+}
+
+// maskMember finds the subscriptions of a member of the classic protocol, as replayMember does.
+func maskMember(m *mask.Masks, value []byte) {
+	v := &fields{b: value[min(len(value), 2):]}
+	_, _, _, _ = v.nullable(), v.nullable(), v.text(), v.text()
+	_, _, _, _ = v.texts(), v.nullable(), v.int32(), v.nullable()
+	v.tags(func(tag int, classic *fields) {
+		if tag != 0 || classic.uvarint() == 0 {
+			return
+		}
+		classic.int32()
+		for range classic.count(3) {
+			classic.text()
+			subscription := classic.bytes()
+			copy(subscription, m.Subscription(subscription))
+			classic.tags(nil)
+		}
+	})
+	if err := v.err(); err != nil {
+		writeOver(value, nil, err)
+	}
+}

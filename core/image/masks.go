@@ -1,0 +1,90 @@
+package image
+
+import "odradek/core/mask"
+
+// Mask replaces what a recording must not hold of a record. secret says which configs are passwords.
+// The record is the caller's own.
+func Mask(m *mask.Masks, r Record, secret func(name string) bool) {
+	for _, rule := range recordRules(m, secret) {
+		if q, ok := r.(*ClientQuotaRecord); ok {
+			for i := range q.Entity {
+				rule.Apply(&q.Entity[i])
+			}
+		}
+		rule.Apply(r)
+	}
+}
+
+// HoldsSecrets reports whether Mask may change a record of a type.
+func HoldsSecrets(t Type) bool {
+	switch t {
+	case TypeUserScramCredential, TypeRemoveUserScramCredential, TypeDelegationToken, TypeAccessControlEntry,
+		TypeClientQuota, TypeConfig:
+		return true
+	}
+	return false
+}
+
+// resourceUser is the type of an ACL's resource that is a user.
+const resourceUser = 7
+
+func recordRules(m *mask.Masks, secret func(name string) bool) []mask.Rule {
+	return []mask.Rule{
+		mask.Of(func(r *UserScramCredentialRecord) {
+			r.Name, r.Salt = m.User(r.Name), m.Zeros(r.Salt)
+			r.StoredKey, r.ServerKey = m.Zeros(r.StoredKey), m.Zeros(r.ServerKey)
+		}),
+		mask.Of(func(r *RemoveUserScramCredentialRecord) { r.Name = m.User(r.Name) }),
+		mask.Of(func(r *DelegationTokenRecord) {
+			r.Owner, r.Requester, r.Renewers = m.User(r.Owner), m.User(r.Requester), m.Users(r.Renewers)
+		}),
+		mask.Of(func(r *AccessControlEntryRecord) {
+			if r.Principal = m.User(r.Principal); r.ResourceType == resourceUser {
+				r.ResourceName = m.User(r.ResourceName)
+			}
+		}),
+		mask.Of(func(e *QuotaEntity) { e.Name = m.Entity(e.Type, e.Name) }),
+		mask.Of(func(r *ConfigRecord) {
+			if secret(r.Name) {
+				r.Value = mask.Nullable(r.Value, mask.Text)
+			}
+		}),
+	}
+}
+
+// Masks are the rules for records and images.
+func Masks(m *mask.Masks, secret func(name string) bool) []mask.Rule {
+	return append(recordRules(m, secret),
+		mask.Of(func(e *ConfigEntry) {
+			if secret(e.Name) {
+				e.Value = mask.Text(e.Value)
+			}
+		}),
+		// These keys have names of users in them. Restored makes them anew.
+		mask.Of(func(p *pair[credentialKey, *UserScramCredentialRecord]) { p.key = credentialKey{} }),
+		mask.Of(func(p *pair[nameKey, *Quota]) { p.key = "" }))
+}
+
+// Restored sorts what is kept by names of users under their stand-ins.
+func (img *Image) Restored() {
+	credentials, quotas := img.credentials.sorted(), img.quotas.sorted()
+	img.credentials, img.quotas = table[credentialKey, *UserScramCredentialRecord]{}, table[nameKey, *Quota]{}
+	var ownsCredentials, ownsQuotas owner
+	for _, p := range credentials {
+		img.credentials.put(&ownsCredentials, credentialKey{p.value.Name, p.value.Mechanism}, p.value)
+	}
+	for _, p := range quotas {
+		img.quotas.put(&ownsQuotas, quotaKey(p.value.Entity), p.value)
+	}
+}
+
+// Examples has a value of each kind of Record and Control.
+func Examples() []any {
+	all := []any{&LeaderChange{}, &SnapshotHeader{}, &SnapshotFooter{}, &KRaftVersion{}, &Voters{}}
+	for _, kind := range kinds {
+		if kind.make != nil {
+			all = append(all, kind.make())
+		}
+	}
+	return all
+}

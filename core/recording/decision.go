@@ -1,0 +1,171 @@
+package recording
+
+import (
+	"slices"
+
+	"odradek/core/api"
+	"odradek/core/contract"
+	"odradek/core/image"
+	"odradek/core/mask"
+	"odradek/core/record"
+	"odradek/core/recording/values"
+	"odradek/core/stream"
+)
+
+// Decision is what one Step has asked for, as far as it is the same in a replay.
+type Decision struct {
+	Metadata []image.Record // that it appends
+	Calls    []contract.Call
+	Replies  []contract.Reply
+	Notes    []contract.Note
+	Halts    []contract.Halt
+	Disk     []contract.DiskOp
+	Stores   []contract.Store
+	Jobs     []contract.Job
+}
+
+// Mark is how many effects there were before a Step.
+type Mark struct{ disk, stores, jobs, replies, calls, notes, halts int }
+
+// MarkOf counts effects.
+func MarkOf(fx *contract.Effects) Mark {
+	return Mark{len(fx.Disk), len(fx.Stores), len(fx.Jobs), len(fx.Replies), len(fx.Calls), len(fx.Notes), len(fx.Halts)}
+}
+
+// take makes d the decision of the effects behind a mark. It shares all but Disk and Metadata with them.
+func (d *Decision) take(fx *contract.Effects, from Mark) {
+	clear(d.Disk)
+	*d = Decision{Calls: fx.Calls[from.calls:], Replies: fx.Replies[from.replies:], Notes: fx.Notes[from.notes:],
+		Halts: fx.Halts[from.halts:], Disk: append(d.Disk[:0], fx.Disk[from.disk:]...),
+		Stores: fx.Stores[from.stores:], Jobs: fx.Jobs[from.jobs:]}
+	for i := range d.Disk {
+		b := &d.Disk[i].Batch
+		if d.Disk[i].Stream == stream.Metadata && b.Data != nil && !b.Control() {
+			d.Metadata = AppendRecords(d.Metadata, b)
+		}
+		b.Data, b.CRC = nil, 0 // what a core writes of stand-ins has another one
+	}
+}
+
+// AppendRecords decodes a batch of the metadata log, as far as it can be.
+func AppendRecords(dst []image.Record, b *record.Batch) []image.Record {
+	for it := b.Records(nil, nil); it.Next(); {
+		if r, _, err := image.ParseRecord(it.Record.Value); err == nil {
+			dst = append(dst, r)
+		}
+	}
+	return dst
+}
+
+// sum is seven bits that say what came of a Step. It is written for each one, so it looks at little.
+// Releases compare their sums: it stays as it is.
+func sum(fx *contract.Effects, from Mark) byte {
+	h := uint64(0)
+	add := func(n int64) { h = (h ^ uint64(n)) * 0x9e3779b97f4a7c15 }
+	to := MarkOf(fx)
+	for _, n := range [...]int{to.disk - from.disk, to.stores - from.stores, to.jobs - from.jobs,
+		to.replies - from.replies, to.calls - from.calls, to.halts - from.halts} {
+		add(int64(n))
+	}
+	for i := from.disk; i < to.disk; i++ {
+		add(int64(fx.Disk[i].Kind))
+		add(int64(fx.Disk[i].Batch.BaseOffset))
+	}
+	for i := from.replies; i < to.replies; i++ {
+		r := &fx.Replies[i]
+		add(int64(r.Correlation))
+		for j := 0; r.Produce != nil && j < len(r.Produce.Partitions); j++ {
+			add(int64(r.Produce.Partitions[j].Err))
+		}
+	}
+	return byte(h >> 57)
+}
+
+// Sum is that of the effects of one Step.
+func Sum(fx *contract.Effects) byte { return sum(fx, Mark{}) }
+
+// seldom reports whether a Step has done what few do. Those are written whole: they tell the story
+// where there is no replay, and another release most often differs in them.
+func seldom(fx *contract.Effects, from Mark) bool {
+	if len(fx.Notes) > from.notes || len(fx.Halts) > from.halts {
+		return true
+	}
+	for i := from.calls; i < len(fx.Calls); i++ {
+		if c := &fx.Calls[i]; c.Lane <= contract.LaneForward && api.Key(c.Body.Key()) != api.Fetch {
+			return true
+		}
+	}
+	for i := from.disk; i < len(fx.Disk); i++ {
+		if fx.Disk[i].Stream == stream.Metadata {
+			return true
+		}
+	}
+	return false
+}
+
+// decisionRules are Rules, and those for what only effects have.
+func decisionRules(m *mask.Masks) []mask.Rule {
+	return append(Rules(m), mask.Of(func(kv *contract.KeyValue) {
+		if m.Blank && kv.Key == "set" { // the values of configs, in a note
+			kv.Value = mask.Text(kv.Value)
+		}
+		if !m.Blank {
+			kv.Value = maskGiven(m, kv)
+		}
+	}))
+}
+
+// Comparer compares decisions. The zero value is ready.
+type Comparer struct {
+	form       values.Form[Decision]
+	encoders   [2]*values.Encoder // with the names of users, and without
+	decoders   [2]*values.Decoder
+	one, other Decision
+}
+
+// blank returns a decision as it is written.
+func (c *Comparer) blank(d *Decision, users bool) *Decision {
+	i := slices.Index([]bool{true, false}, users)
+	if c.encoders[i] == nil {
+		m := mask.New([32]byte{}, users)
+		m.Blank = true
+		c.encoders[i], c.decoders[i] = values.NewEncoder(decisionRules(m)), values.NewDecoder(types)
+	}
+	e, out := c.encoders[i], new(Decision)
+	e.Bytes = e.Bytes[:0]
+	c.form.Write(e, 0, d)
+	c.decoders[i].Bytes = e.Bytes
+	if err := c.form.Read(c.decoders[i], out); err != nil {
+		panic("invariant: a decision cannot be read back: " + err.Error())
+	}
+	return out
+}
+
+func ignoreNothing(string, string) bool { return false }
+
+// Effects returns how what a core did differs from what its replay did; nil: it does not.
+func (c *Comparer) Effects(done, replayed *contract.Effects) *values.Difference {
+	if c.form == (values.Form[Decision]{}) {
+		c.form = values.FormOf[Decision]()
+	}
+	c.one.take(done, Mark{})
+	c.other.take(replayed, Mark{})
+	if c.form.Differ(&c.one, &c.other, ignoreNothing) == nil {
+		return nil
+	}
+	return c.form.Differ(c.blank(&c.one, false), c.blank(&c.other, false), ignoreNothing)
+}
+
+// Recorded returns how a decision that a reader has read differs from what a replay did. What the
+// recording program did not know, and what it told its operators, is no decision.
+func (c *Comparer) Recorded(r *Reader, recorded *Decision, replayed *contract.Effects) *values.Difference {
+	c.form = r.forms.decision
+	c.other.take(replayed, Mark{})
+	ignored := func(typ, field string) bool {
+		return r.decoder.Lacks(typ, field) || field == "Notes" && typ == "recording.Decision"
+	}
+	if c.form.Differ(recorded, &c.other, ignored) == nil {
+		return nil
+	}
+	return c.form.Differ(recorded, c.blank(&c.other, r.Head.Users), ignored)
+}

@@ -1,0 +1,166 @@
+package recording
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/contract"
+	"odradek/core/recording/values"
+	"odradek/core/stream"
+)
+
+// Reader reads one piece.
+type Reader struct {
+	Head  Head
+	State []byte // for core.Restore; nil: the piece has none
+
+	forms   forms
+	decoder *values.Decoder
+}
+
+// Step is an event, and what is known of its outcome.
+type Step struct {
+	Now      contract.Now
+	Event    *contract.Event
+	Gap      bool      // of the event only the kind is known
+	Ended    bool      // the Step came to its end, and Sum counts
+	Sum      byte      // of its effects
+	Decision *Decision // nil: they were not written
+}
+
+// Errors of reading, besides values.ErrMalformed.
+var (
+	ErrNoRecording = errors.New("it is no recording of Odradek")
+	ErrLater       = errors.New("it is a recording in a later format: a newer release reads it")
+)
+
+// NewReader reads the beginning of a piece.
+func NewReader(piece []byte) (*Reader, error) {
+	r, err := readHead(piece)
+	if err != nil {
+		return nil, err
+	}
+	d := r.decoder
+	if len(d.Bytes) == 0 || d.Bytes[0] != tagState {
+		return r, nil
+	}
+	n, size := binary.Uvarint(d.Bytes[1:])
+	if size <= 0 || n > uint64(len(d.Bytes)-1-size) {
+		return nil, fmt.Errorf("%w: the node's state is cut short", values.ErrMalformed)
+	}
+	d.Bytes = d.Bytes[1+size:]
+	r.State, d.Bytes = d.Bytes[:n], d.Bytes[n:]
+	return r, nil
+}
+
+// HeadMost is how many bytes of a piece have its head, at most.
+const HeadMost = 4096
+
+// ReadHead reads the head of a piece, of which the beginning is enough.
+func ReadHead(piece []byte) (Head, error) {
+	r, err := readHead(piece)
+	if err != nil {
+		return Head{}, err
+	}
+	return r.Head, nil
+}
+
+func readHead(piece []byte) (*Reader, error) {
+	rest, ok := bytes.CutPrefix(piece, append([]byte(Magic), tagHead))
+	switch {
+	case !ok && bytes.HasPrefix(piece, []byte(Magic[:len(Magic)-2])) && !bytes.HasPrefix(piece, []byte(Magic)):
+		return nil, ErrLater
+	case !ok:
+		return nil, ErrNoRecording
+	}
+	r := &Reader{forms: newForms(), decoder: values.NewDecoder(types)}
+	r.decoder.Bytes = rest
+	return r, r.forms.head.Read(r.decoder, &r.Head)
+}
+
+// Feed gives a reader that has read all so far what was written since.
+func (r *Reader) Feed(more []byte) { r.decoder.Bytes = more }
+
+// Next reads a step; false: the piece has no more.
+func (r *Reader) Next(s *Step) (bool, error) {
+	d := r.decoder
+	if len(d.Bytes) == 0 {
+		return false, nil
+	}
+	tag := d.Bytes[0]
+	if d.Bytes = d.Bytes[1:]; tag != tagEvent && tag != tagGap {
+		return false, fmt.Errorf("%w: no event begins with %#x", values.ErrMalformed, tag)
+	}
+	var t told
+	if err := r.forms.told.Read(d, &t); err != nil {
+		return false, err
+	}
+	if t.Event == nil || tag == tagEvent && !complete(t.Event) {
+		return false, fmt.Errorf("%w: an event lacks what its kind has", values.ErrMalformed)
+	}
+	*s = Step{Now: t.Now, Event: t.Event, Gap: tag == tagGap}
+	if err := unpackAnswer(t.Event.Answer); err != nil {
+		return false, fmt.Errorf("%w: %w", values.ErrMalformed, err)
+	}
+	if len(d.Bytes) > 0 && d.Bytes[0] == tagDecision {
+		d.Bytes, s.Decision = d.Bytes[1:], new(Decision)
+		if err := r.forms.decision.Read(d, s.Decision); err != nil {
+			return false, err
+		}
+	}
+	if len(d.Bytes) > 0 && d.Bytes[0] >= tagSum {
+		s.Ended, s.Sum, d.Bytes = true, d.Bytes[0]&^tagSum, d.Bytes[1:]
+	}
+	return true, nil
+}
+
+// complete reports whether an event has what those rely on who look at its kind.
+func complete(ev *contract.Event) bool {
+	switch ev.Kind {
+	case contract.EvBoot:
+		return ev.Boot != nil
+	case contract.EvOpened, contract.EvTruncated:
+		return ev.Opened != nil
+	case contract.EvRequest:
+		r := ev.Request
+		return r != nil && (r.Produce != nil || r.Fetch != nil || r.Body != nil)
+	case contract.EvLocated:
+		return ev.Located != nil
+	case contract.EvLoaded:
+		return ev.Loaded != nil
+	case contract.EvCompacted:
+		return ev.Compacted != nil
+	case contract.EvSwapped:
+		return ev.Swapped != nil
+	case contract.EvMoved:
+		return ev.Moved != nil
+	case contract.EvScrubbed:
+		return ev.Scrubbed != nil
+	case contract.EvMended:
+		return ev.Mended != nil
+	}
+	return true
+}
+
+func unpackAnswer(answer kmsg.Response) (err error) {
+	r, ok := answer.(*kmsg.FetchResponse)
+	left := unpackedMost
+	for i := 0; ok && i < len(r.Topics); i++ {
+		t := &r.Topics[i]
+		if t.Topic == stream.MetadataName || t.TopicID == stream.MetadataTopic {
+			continue
+		}
+		for j := range t.Partitions {
+			if p := &t.Partitions[j]; len(p.RecordBatches) > 0 {
+				if p.RecordBatches, err = unpack(p.RecordBatches, &left); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,123 @@
+package values
+
+import (
+	"bytes"
+	"fmt"
+	"reflect"
+	"strconv"
+	"unsafe"
+)
+
+// Difference is the first place in which two values are not the same.
+type Difference struct {
+	Path       string // such as Calls[0](BrokerRegistrationRequest).Features
+	One, Other string
+}
+
+// Differ compares two trees, but for the fields that ignored names; nil: they are the same. An empty
+// list is as a missing one.
+func (f Form[T]) Differ(one, other *T, ignored func(typ, field string) bool) *Difference {
+	return differ(f.plan, unsafe.Pointer(one), unsafe.Pointer(other), ignored)
+}
+
+func differ(p *plan, a, b unsafe.Pointer, ignored func(typ, field string) bool) *Difference {
+	same := true
+	switch p.form {
+	case formStruct:
+		for i := range p.fields {
+			f := &p.fields[i]
+			d := differ(f.plan, unsafe.Add(a, f.offset), unsafe.Add(b, f.offset), ignored)
+			if d != nil && !ignored(p.name, f.name) {
+				return d.within("." + f.name)
+			}
+		}
+	case formArray:
+		return differEach(p.elem, a, b, p.count, ignored)
+	case formList:
+		one, other := (*slice)(a), (*slice)(b)
+		if one.len != other.len {
+			return &Difference{One: listed(p.at(a)), Other: listed(p.at(b))}
+		}
+		return differEach(p.elem, one.data, other.data, one.len, ignored)
+	case formPointer:
+		if same = absent(a) == absent(b); same && !absent(a) {
+			return differ(p.elem, *(*unsafe.Pointer)(a), *(*unsafe.Pointer)(b), ignored)
+		}
+	case formAny:
+		if same = absent(a) == absent(b); !same || absent(a) {
+			break
+		}
+		held, one := unbox(p, a)
+		otherHeld, other := unbox(p, b)
+		if same = held == otherHeld; same {
+			return differ(held, one, other, ignored).within("(" + word(p.at(a)) + ")")
+		}
+	case formBytes:
+		same = bytes.Equal(*(*[]byte)(a), *(*[]byte)(b))
+	case formMap:
+		same = p.at(a).Len()+p.at(b).Len() == 0 || reflect.DeepEqual(p.at(a).Interface(), p.at(b).Interface())
+	default:
+		same = p.at(a).Equal(p.at(b))
+	}
+	if same {
+		return nil
+	}
+	return &Difference{One: word(p.at(a)), Other: word(p.at(b))}
+}
+
+func differEach(p *plan, a, b unsafe.Pointer, n int, ignored func(typ, field string) bool) *Difference {
+	for i := range n {
+		at := uintptr(i) * p.size
+		if d := differ(p, unsafe.Add(a, at), unsafe.Add(b, at), ignored); d != nil {
+			return d.within("[" + strconv.Itoa(i) + "]")
+		}
+	}
+	return nil
+}
+
+func (d *Difference) within(step string) *Difference {
+	if d != nil {
+		d.Path = step + d.Path
+	}
+	return d
+}
+
+// listedMost is how many elements of a list are named.
+const listedMost = 12
+
+func listed(v reflect.Value) string {
+	var words []string
+	for i := range min(v.Len(), listedMost) {
+		words = append(words, word(v.Index(i)))
+	}
+	if len(words) == 0 {
+		return "none"
+	}
+	return fmt.Sprintf("%d: %v", v.Len(), words)
+}
+
+// word is short for a value: of a struct its first text, else its type.
+func word(v reflect.Value) string {
+	switch v.Kind() {
+	case reflect.Pointer, reflect.Interface:
+		if v.IsNil() {
+			return "none"
+		}
+		if held := reflect.Indirect(v.Elem()); v.Kind() == reflect.Interface && held.IsValid() {
+			return held.Type().Name()
+		}
+		return word(v.Elem())
+	case reflect.Struct:
+		for i := range v.NumField() {
+			if v.Field(i).Kind() == reflect.String && v.Field(i).Len() > 0 {
+				return word(v.Field(i))
+			}
+		}
+		return v.Type().Name()
+	case reflect.String:
+		return strconv.Quote(v.String())
+	case reflect.Slice, reflect.Map:
+		return strconv.Itoa(v.Len()) + " long"
+	}
+	return fmt.Sprint(v)
+}

@@ -1,0 +1,303 @@
+package values
+
+import (
+	"cmp"
+	"encoding/binary"
+	"reflect"
+	"slices"
+	"strings"
+	"unsafe"
+
+	"odradek/core/mask"
+)
+
+// Encoder writes one stream.
+type Encoder struct {
+	Bytes []byte // what is written; the caller may take it and cut it back
+
+	rules     map[reflect.Type]mask.Rule
+	described map[*plan]bool
+	formed    map[*plan]bool // types of whole values, or of objects, whose form is written
+	contexts  []*[]*memory
+	memories  *[]*memory // of the present context, by plan
+	texts     map[string]numbered
+	ids       map[[16]byte]uint64
+	graph     *graphWriter // nil: values are trees
+}
+
+type numbered struct {
+	n    uint64
+	text string
+}
+
+// memory is the last value of a struct.
+type memory struct {
+	last    []remembered
+	keeps   bool // it has a rule: its bytes are written as they are
+	apply   func(any)
+	copy    any // pointer to room for a copy
+	address unsafe.Pointer
+}
+
+type remembered struct {
+	n     int64
+	text  string
+	id    [16]byte
+	inner *memory // of a struct within: each field has its own
+}
+
+// NewEncoder begins a stream.
+func NewEncoder(rules []mask.Rule) *Encoder {
+	e := &Encoder{rules: make(map[reflect.Type]mask.Rule, len(rules)), described: map[*plan]bool{},
+		formed: map[*plan]bool{}, texts: map[string]numbered{}, ids: map[[16]byte]uint64{}}
+	for _, r := range rules {
+		e.rules[reflect.TypeOf(r.Of).Elem()] = r
+	}
+	return e
+}
+
+// Form is a struct's type, looked at once.
+type Form[T any] struct{ plan *plan }
+
+// FormOf looks at a struct's type.
+func FormOf[T any]() Form[T] { return Form[T]{planOf(reflect.TypeFor[T]())} }
+
+// Write appends a value. A context is a small number. Its values are of one type, and alike: each is
+// written as it differs from the last.
+func (f Form[T]) Write(e *Encoder, context int, v *T) {
+	e.number(uint64(context))
+	if context >= len(e.contexts) {
+		e.contexts = append(e.contexts, make([]*[]*memory, context+1-len(e.contexts))...)
+	}
+	if e.memories = e.contexts[context]; e.memories == nil {
+		e.memories = new([]*memory)
+		if e.contexts[context] = e.memories; !e.formed[f.plan] {
+			e.formed[f.plan] = true
+			e.form(f.plan)
+		}
+	}
+	e.value(f.plan, unsafe.Pointer(v), false)
+}
+
+func (e *Encoder) number(n uint64) { e.Bytes = binary.AppendUvarint(e.Bytes, n) }
+
+// Limits of what is written once.
+const (
+	sharedLong = 256
+	sharedMost = 1 << 16
+)
+
+// text writes a text, and returns an equal one that may be kept: the caller's may lie in a buffer.
+func (e *Encoder) text(s string) string {
+	if known, ok := e.texts[s]; ok {
+		e.number(known.n<<1 | 1)
+		return known.text
+	}
+	e.number(uint64(len(s)) << 1)
+	e.Bytes = append(e.Bytes, s...)
+	if s = strings.Clone(s); len(s) <= sharedLong && len(e.texts) < sharedMost {
+		e.texts[s] = numbered{uint64(len(e.texts)), s}
+	}
+	return s
+}
+
+func (e *Encoder) id(id *[16]byte) {
+	if n, ok := e.ids[*id]; ok {
+		e.number(n + 1)
+		return
+	}
+	e.Bytes = append(append(e.Bytes, 0), id[:]...)
+	if len(e.ids) < sharedMost {
+		e.ids[*id] = uint64(len(e.ids))
+	}
+}
+
+// bytes writes their length, and them unless they are zeros or stand for zeros.
+func (e *Encoder) bytes(b []byte, keeps bool) {
+	if keeps && slices.ContainsFunc(b, func(c byte) bool { return c != 0 }) {
+		e.number(uint64(len(b))<<1 | 1)
+		e.Bytes = append(e.Bytes, b...)
+		return
+	}
+	e.number(uint64(len(b)) << 1)
+}
+
+// form describes a type as far as to its structs. Each of them is described before its first value.
+func (e *Encoder) form(p *plan) {
+	e.Bytes = append(e.Bytes, byte(p.form))
+	switch p.form {
+	case formStruct:
+		e.text(p.name)
+	case formArray:
+		e.number(uint64(p.count))
+		e.form(p.elem)
+	case formMap:
+		e.form(p.key)
+		e.form(p.elem)
+	case formPointer, formList:
+		e.form(p.elem)
+	}
+}
+
+// remember begins a memory of a struct.
+func (e *Encoder) remember(p *plan) *memory {
+	if !e.described[p] {
+		e.described[p] = true
+		e.number(uint64(len(p.fields)))
+		for i := range p.fields {
+			e.text(p.fields[i].name)
+			e.form(p.fields[i].plan)
+		}
+	}
+	m := &memory{last: make([]remembered, len(p.fields))}
+	var r mask.Rule
+	if r, m.keeps = e.rules[p.typ]; r.Apply != nil {
+		room := reflect.New(p.typ)
+		m.apply, m.copy, m.address = r.Apply, room.Interface(), room.UnsafePointer()
+	}
+	return m
+}
+
+// value writes what is not nil. keeps says whether bytes in it are written as they are.
+func (e *Encoder) value(p *plan, at unsafe.Pointer, keeps bool) {
+	switch p.form {
+	case formNumber:
+		e.Bytes = binary.AppendVarint(e.Bytes, p.load(at))
+	case formText:
+		e.text(*(*string)(at))
+	case formID:
+		e.id((*[16]byte)(at))
+	case formBytes:
+		e.bytes(*(*[]byte)(at), keeps)
+	case formStruct:
+		if p.id >= len(*e.memories) {
+			*e.memories = append(*e.memories, make([]*memory, p.id+1-len(*e.memories))...)
+		}
+		if (*e.memories)[p.id] == nil {
+			(*e.memories)[p.id] = e.remember(p)
+		}
+		e.fields(p, (*e.memories)[p.id], at)
+	case formArray:
+		e.elements(p.elem, at, p.count, keeps)
+	case formPointer:
+		if to := *(*unsafe.Pointer)(at); !e.graph.refers(e, p.elem, to, 1) {
+			e.element(p.elem, to, keeps)
+		}
+	case formList:
+		s := (*slice)(at)
+		if e.number(uint64(s.len)); !e.graph.refers(e, p.elem, s.data, s.len) {
+			e.elements(p.elem, s.data, s.len, keeps)
+		}
+	case formMap:
+		e.entries(p, at, keeps)
+	case formAny:
+		held, address := unbox(p, at)
+		e.text(held.name)
+		e.form(held)
+		e.element(held, address, false)
+	default:
+		panic(failure{"a " + p.name + " cannot be written"})
+	}
+}
+
+// element writes what may be nil.
+func (e *Encoder) element(p *plan, at unsafe.Pointer, keeps bool) {
+	if p.form.nilable() {
+		if absent(at) {
+			e.Bytes = append(e.Bytes, 0)
+			return
+		}
+		e.Bytes = append(e.Bytes, 1)
+	}
+	e.value(p, at, keeps)
+}
+
+func (f form) nilable() bool { return f == formBytes || f >= formPointer && f != formArray }
+
+func (e *Encoder) elements(p *plan, at unsafe.Pointer, n int, keeps bool) {
+	for i := range n {
+		e.element(p, unsafe.Add(at, uintptr(i)*p.size), keeps)
+	}
+}
+
+// entries writes a map. In a tree its keys are numbers, and rise: equal values give equal bytes.
+func (e *Encoder) entries(p *plan, at unsafe.Pointer, keeps bool) {
+	if e.graph.knows(e, at) {
+		return
+	}
+	m := p.at(at)
+	e.number(uint64(m.Len()))
+	key, value := reflect.New(p.key.typ), reflect.New(p.elem.typ)
+	write := func() {
+		e.element(p.key, key.UnsafePointer(), keeps)
+		e.element(p.elem, value.UnsafePointer(), keeps)
+	}
+	if e.graph != nil {
+		for it := m.MapRange(); it.Next(); write() {
+			key.Elem().SetIterKey(it)
+			value.Elem().SetIterValue(it)
+			e.graph.bound(e)
+		}
+		return
+	}
+	keys := m.MapKeys()
+	slices.SortFunc(keys, func(a, b reflect.Value) int { return cmp.Compare(a.Uint(), b.Uint()) })
+	for _, k := range keys {
+		key.Elem().Set(k)
+		value.Elem().Set(m.MapIndex(k))
+		write()
+	}
+}
+
+// fields writes a struct, and reports whether it has anything but its last value's numbers and texts.
+func (e *Encoder) fields(p *plan, m *memory, at unsafe.Pointer) (differs bool) {
+	if m.apply != nil {
+		p.at(m.address).Set(p.at(at))
+		m.apply(m.copy)
+		at = m.address
+	}
+	bitmap := len(e.Bytes)
+	for range (len(p.fields) + 7) / 8 {
+		e.Bytes = append(e.Bytes, 0)
+	}
+	for i := range p.fields {
+		f, last := &p.fields[i], &m.last[i]
+		q := unsafe.Add(at, f.offset)
+		switch f.form {
+		case formNumber:
+			n := f.load(q)
+			if n == last.n {
+				continue
+			}
+			e.Bytes, last.n = binary.AppendVarint(e.Bytes, n-last.n), n
+		case formText:
+			if *(*string)(q) == last.text {
+				continue
+			}
+			last.text = e.text(*(*string)(q))
+		case formID:
+			if *(*[16]byte)(q) == last.id {
+				continue
+			}
+			last.id = *(*[16]byte)(q)
+			e.id(&last.id)
+		case formStruct:
+			from, first := len(e.Bytes), last.inner == nil
+			if first {
+				last.inner = e.remember(f.plan)
+			}
+			if !e.fields(f.plan, last.inner, q) && !first {
+				e.Bytes = e.Bytes[:from]
+				continue
+			}
+		default:
+			if f.form != formArray && absent(q) {
+				continue
+			}
+			e.value(f.plan, q, m.keeps)
+		}
+		e.Bytes[bitmap+i/8] |= 1 << (i % 8)
+		differs = true
+	}
+	return differs
+}

@@ -1,0 +1,362 @@
+package values
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"unsafe"
+
+	"odradek/core/mask"
+)
+
+// In a graph two pointers may lead to one value, or one into another. So a first walk finds the
+// objects: stretches of memory that lie within no other. Pointers and lists are then written as an
+// object's number and an offset, and each object once, behind what names it first.
+//
+// Texts, bytes, and what points to numbers or texts alone are copied: who shares them shares them no
+// longer. Only a program with the very same types reads a graph.
+
+// Graph is a kind of graph, with a T at its root.
+type Graph[T any] struct {
+	// Fixed are pointers to the program's tables, or slices of them. They are named, not written.
+	Fixed []any
+	Types *Types
+}
+
+// Restorer is a struct that its masks put out of order. It is called when the whole graph is read.
+type Restorer interface{ Restored() }
+
+// Errors of graphs.
+var (
+	ErrTooLarge     = errors.New("too large")
+	ErrOtherProgram = errors.New("written by a program with other types")
+	errUnwritable   = errors.New("cannot be written")
+)
+
+// object is n values of a type, side by side.
+type object struct {
+	plan   *plan
+	at     unsafe.Pointer
+	n      int
+	number int // from 1 on; 0: nothing has named it yet
+}
+
+func (o *object) start() uintptr { return uintptr(o.at) }
+func (o *object) end() uintptr   { return uintptr(o.at) + uintptr(o.n)*o.plan.size }
+
+// shared reports whether n values are an object, or part of one.
+func shared(p *plan, n int) bool { return n > 0 && p.size > 0 && p.form > formBytes }
+
+// holds reports whether n values of a type lie at an offset of count values of this one.
+func (p *plan) holds(count int, offset uintptr, inner *plan, n int) bool {
+	if p.size == 0 || offset/p.size >= uintptr(count) {
+		return false
+	}
+	if p == inner {
+		return offset%p.size == 0 && n <= count-int(offset/p.size)
+	}
+	if offset %= p.size; p.form == formArray {
+		return p.elem.holds(p.count, offset, inner, n)
+	}
+	for i := range p.fields {
+		if f := &p.fields[i]; offset >= f.offset && f.holds(1, offset-f.offset, inner, n) {
+			return true
+		}
+	}
+	return false
+}
+
+func fixedObjects(fixed []any) (objects []*object) {
+	for i, table := range fixed {
+		v := reflect.ValueOf(table)
+		o := &object{plan: planOf(v.Type().Elem()), at: v.UnsafePointer(), n: 1, number: i + 1}
+		if v.Kind() == reflect.Slice {
+			o.n = v.Len()
+		}
+		objects = append(objects, o)
+	}
+	return objects
+}
+
+type graphWriter struct {
+	objects []*object // by address
+	found   map[object]bool
+	maps    map[unsafe.Pointer]int
+	queue   []*object
+	named   int
+	left    int64 // bytes of memory that the first walk may still look at
+	most    int   // bytes that may be written
+}
+
+// tooLarge ends a walk.
+const tooLarge = "it has more than the limit"
+
+// memoryPerByte is about how many bytes of memory one written byte stands for.
+const memoryPerByte = 8
+
+// Append writes all that a root leads to, if that takes most bytes or fewer. The time that it takes
+// is bounded by most, too.
+func (g *Graph[T]) Append(dst []byte, root *T, rules []mask.Rule, most int) (out []byte, err error) {
+	w := &graphWriter{objects: fixedObjects(g.Fixed), found: map[object]bool{}, maps: map[unsafe.Pointer]int{},
+		named: len(g.Fixed), left: int64(most) * memoryPerByte, most: len(dst) + most}
+	defer func() {
+		if err != nil && w.left < 0 {
+			err = ErrTooLarge
+		}
+	}()
+	defer caught(&err, errUnwritable)
+	top := planOf(reflect.TypeFor[T]())
+	for w.find(top, unsafe.Pointer(root), 1); len(w.queue) > 0; {
+		o := w.queue[len(w.queue)-1]
+		w.queue = w.queue[:len(w.queue)-1]
+		w.walk(o.plan, o.at, o.n)
+	}
+	w.merge()
+	clear(w.maps)
+	e := NewEncoder(rules)
+	e.Bytes, e.graph, e.memories = dst, w, new([]*memory)
+	w.refers(e, top, unsafe.Pointer(root), 1)
+	for i := 0; i < len(w.queue); i++ {
+		e.elements(w.queue[i].plan, w.queue[i].at, w.queue[i].n, false)
+		w.bound(e)
+	}
+	return e.Bytes, nil
+}
+
+func (w *graphWriter) bound(e *Encoder) {
+	if len(e.Bytes) > w.most {
+		w.left = -1
+		panic(failure{tooLarge})
+	}
+}
+
+func (w *graphWriter) spend(bytes int64) {
+	if w.left -= bytes; w.left < 0 {
+		panic(failure{tooLarge})
+	}
+}
+
+func (w *graphWriter) find(p *plan, at unsafe.Pointer, n int) {
+	o := object{plan: p, at: at, n: n}
+	if !shared(p, n) || w.found[o] {
+		return
+	}
+	w.spend(int64(p.size)*int64(n) + int64(unsafe.Sizeof(o)))
+	w.found[o] = true
+	if w.objects = append(w.objects, &o); p.points {
+		w.queue = append(w.queue, &o)
+	}
+}
+
+// walk finds what n values point to.
+func (w *graphWriter) walk(p *plan, first unsafe.Pointer, n int) {
+	for i := 0; i < n && p.points; i++ {
+		at := unsafe.Add(first, uintptr(i)*p.size)
+		if p.form.nilable() && absent(at) {
+			continue
+		}
+		switch p.form {
+		case formStruct:
+			for j := range p.fields {
+				if f := &p.fields[j]; f.points {
+					w.walk(f.plan, unsafe.Add(at, f.offset), 1)
+				}
+			}
+		case formArray:
+			w.walk(p.elem, at, p.count)
+		case formPointer:
+			w.find(p.elem, *(*unsafe.Pointer)(at), 1)
+		case formList:
+			w.find(p.elem, (*slice)(at).data, (*slice)(at).len)
+		case formMap:
+			w.walkMap(p, at)
+		case formAny:
+			held, address := unbox(p, at)
+			w.walk(held, address, 1)
+		}
+	}
+}
+
+func (w *graphWriter) walkMap(p *plan, at unsafe.Pointer) {
+	if w.maps[*(*unsafe.Pointer)(at)] != 0 {
+		return
+	}
+	w.maps[*(*unsafe.Pointer)(at)] = 1
+	m := p.at(at)
+	if w.spend(int64(m.Len()) * int64(p.key.size+p.elem.size)); !p.key.points && !p.elem.points {
+		return
+	}
+	key, value := reflect.New(p.key.typ), reflect.New(p.elem.typ)
+	for it := m.MapRange(); it.Next(); {
+		key.Elem().SetIterKey(it)
+		value.Elem().SetIterValue(it)
+		w.walk(p.key, key.UnsafePointer(), 1)
+		w.walk(p.elem, value.UnsafePointer(), 1)
+	}
+}
+
+// merge leaves the objects that lie within no other. Lists that overlap become one.
+func (w *graphWriter) merge() {
+	slices.SortFunc(w.objects, func(a, b *object) int {
+		if a.at != b.at {
+			return cmp.Compare(a.start(), b.start())
+		}
+		order := cmp.Or(cmp.Compare(b.end(), a.end()), cmp.Compare(b.number, a.number))
+		if order != 0 || a.plan == b.plan {
+			return order
+		}
+		if a.plan.holds(a.n, 0, b.plan, b.n) {
+			return -1
+		}
+		return 1
+	})
+	outer := w.objects[:1]
+	for _, o := range w.objects[1:] {
+		switch last := outer[len(outer)-1]; {
+		case o.start() >= last.end():
+			outer = append(outer, o)
+		case o.end() <= last.end():
+		case o.plan == last.plan:
+			last.n = int((o.end() - last.start()) / last.plan.size)
+		default:
+			panic(failure{"a " + o.plan.name + " overlaps a " + last.plan.name})
+		}
+	}
+	w.objects = outer
+}
+
+// refers writes where n values lie; false: they are to be written here.
+func (w *graphWriter) refers(e *Encoder, p *plan, at unsafe.Pointer, n int) bool {
+	if w == nil || !shared(p, n) {
+		return false
+	}
+	i, found := slices.BinarySearchFunc(w.objects, uintptr(at), func(o *object, at uintptr) int {
+		return cmp.Compare(o.start(), at)
+	})
+	if !found {
+		i--
+	}
+	if i < 0 || uintptr(at) >= w.objects[i].end() {
+		panic(failure{"a rule has made a " + p.name})
+	}
+	o := w.objects[i]
+	if e.number(uint64(o.number)); o.number == 0 {
+		w.named++
+		o.number, w.queue = w.named, append(w.queue, o)
+		e.text(o.plan.name)
+		if e.number(uint64(o.n)); !e.formed[o.plan] {
+			e.formed[o.plan] = true
+			e.form(o.plan)
+		}
+	}
+	e.number(uint64(uintptr(at) - o.start()))
+	return true
+}
+
+// knows writes the number of a map that was written before; false: it is to be written here.
+func (w *graphWriter) knows(e *Encoder, at unsafe.Pointer) bool {
+	if w == nil {
+		return false
+	}
+	m := *(*unsafe.Pointer)(at)
+	number := w.maps[m]
+	if e.number(uint64(number)); number == 0 {
+		w.maps[m] = len(w.maps) + 1
+	}
+	return number != 0
+}
+
+type graphReader struct {
+	objects  []*object
+	maps     []reflect.Value
+	restorer map[*plan]bool
+	restore  []Restorer
+	other    string // a type that this program does not have so
+}
+
+// Read makes the graph again.
+func (g *Graph[T]) Read(b []byte) (root *T, err error) {
+	r := &graphReader{objects: fixedObjects(g.Fixed), restorer: map[*plan]bool{}}
+	defer func() {
+		if r.other != "" {
+			root, err = nil, fmt.Errorf("%w: %s", ErrOtherProgram, r.other)
+		}
+	}()
+	defer caught(&err, ErrMalformed)
+	d := NewDecoder(g.Types)
+	d.Bytes, d.graph, d.recalls, d.allowance = b, r, map[*described]*recalled{}, zerosMost
+	top, _ := r.referred(d, planOf(reflect.TypeFor[T]()), 1)
+	for i := len(g.Fixed); i < len(r.objects); i++ {
+		o := r.objects[i]
+		d.elements(d.tops[o.plan], o.plan, o.at, o.n)
+	}
+	for _, v := range r.restore {
+		v.Restored()
+	}
+	return (*T)(top), nil
+}
+
+// referred reads where n values lie; false: they are written here.
+func (r *graphReader) referred(d *Decoder, p *plan, n int) (unsafe.Pointer, bool) {
+	if r == nil || !shared(p, n) {
+		return nil, false
+	}
+	number := d.number()
+	if number == 0 {
+		name := d.text()
+		o := &object{plan: d.types.find(name), n: int(min(d.number(), zerosMost))}
+		if o.plan != nil && d.tops[o.plan] == nil {
+			d.tops[o.plan] = d.form()
+		}
+		if o.plan == nil || !d.tops[o.plan].fits(o.plan) {
+			r.other = name
+			panic(failure{"there is no such " + name})
+		}
+		o.at, r.objects = d.room(o.plan, o.n), append(r.objects, o)
+		number = uint64(len(r.objects))
+	}
+	offset := uintptr(d.number())
+	if number > uint64(len(r.objects)) || !r.objects[number-1].plan.holds(r.objects[number-1].n, offset, p, n) {
+		panic(failure{"no " + p.name + " lies where one is named"})
+	}
+	return unsafe.Add(r.objects[number-1].at, offset), true
+}
+
+// known reads the number of a map; false: it is written here.
+func (r *graphReader) known(d *Decoder, p *plan, at unsafe.Pointer) bool {
+	if r == nil {
+		return false
+	}
+	number := d.number()
+	if number == 0 {
+		return false
+	}
+	if number > uint64(len(r.maps)) || r.maps[number-1].Type() != p.typ {
+		panic(failure{"no " + p.name + " was written where one is named"})
+	}
+	p.at(at).Set(r.maps[number-1])
+	return true
+}
+
+func (r *graphReader) made(m reflect.Value) {
+	if r != nil {
+		r.maps = append(r.maps, m)
+	}
+}
+
+// read takes note of a struct that is to be put in order.
+func (r *graphReader) read(p *plan, at unsafe.Pointer) {
+	if r == nil {
+		return
+	}
+	is, known := r.restorer[p]
+	if !known {
+		is = reflect.PointerTo(p.typ).Implements(reflect.TypeFor[Restorer]())
+		r.restorer[p] = is
+	}
+	if is {
+		r.restore = append(r.restore, reflect.NewAt(p.typ, at).Interface().(Restorer))
+	}
+}

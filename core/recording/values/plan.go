@@ -1,0 +1,231 @@
+// Package values writes Go values as bytes, and reads them back, by their types alone.
+//
+// A stream describes each struct before its first value: its name, and its fields' names and forms.
+// A reader matches fields by name and passes over what it does not know, so that releases read each
+// other's. A struct is a bitmap and then the fields that differ from its last value; numbers are
+// differences, and short texts are written once.
+//
+// Events are trees. A core's state is a graph: see graph.go.
+//
+// The recorder runs on the core's thread, so fields are reached by their offsets. All uses of unsafe
+// follow a plan that was made of the very type.
+package values
+
+import (
+	"reflect"
+	"sync"
+	"unsafe"
+)
+
+// form is how a value is written. The numbers are in files.
+type form uint8
+
+const (
+	formNumber form = iota + 1 // and bool
+	formText
+	formID // 16 bytes
+	formBytes
+	formStruct
+	formPointer
+	formList
+	formArray
+	formMap
+	formAny  // an interface
+	formNone // functions: they cannot be written
+)
+
+// plan is what is known of a type.
+type plan struct {
+	typ    reflect.Type
+	name   string
+	id     int
+	form   form
+	size   uintptr
+	signed bool
+	count  int // of an array
+	key    *plan
+	elem   *plan
+	fields []field
+	points bool // it holds more than numbers and texts
+}
+
+type field struct {
+	name   string
+	offset uintptr
+	form   form
+	*plan
+}
+
+var plans = struct {
+	sync.Mutex
+	of   map[reflect.Type]*plan
+	done sync.Map // of them, those that are whole
+}{of: map[reflect.Type]*plan{}}
+
+func planOf(t reflect.Type) *plan {
+	if p, ok := plans.done.Load(t); ok {
+		return p.(*plan)
+	}
+	plans.Lock()
+	defer plans.Unlock()
+	p := makePlan(t)
+	plans.done.Store(t, p)
+	return p
+}
+
+func makePlan(t reflect.Type) *plan {
+	if p := plans.of[t]; p != nil {
+		return p
+	}
+	p := &plan{typ: t, name: t.String(), id: len(plans.of), size: t.Size(), form: formOf(t)}
+	p.points = p.form >= formPointer && p.form != formArray
+	plans.of[t] = p
+	switch p.form {
+	case formNumber:
+		p.signed = t.Kind() >= reflect.Int && t.Kind() <= reflect.Int64
+	case formPointer, formList:
+		p.elem = makePlan(t.Elem())
+	case formArray:
+		p.points = true // until it is known: the element may lead back here
+		p.elem, p.count = makePlan(t.Elem()), t.Len()
+		p.points = p.elem.points
+	case formMap:
+		p.key, p.elem = makePlan(t.Key()), makePlan(t.Elem())
+	case formStruct:
+		p.points = true
+		points := false
+		for i := range t.NumField() {
+			f := t.Field(i)
+			of := makePlan(f.Type)
+			p.fields, points = append(p.fields, field{f.Name, f.Offset, of.form, of}), points || of.points
+		}
+		p.points = points
+	}
+	return p
+}
+
+func formOf(t reflect.Type) form {
+	switch k := t.Kind(); {
+	case k >= reflect.Bool && k <= reflect.Float64:
+		return formNumber
+	case k == reflect.String:
+		return formText
+	case k == reflect.Array && t.Len() == 16 && t.Elem().Kind() == reflect.Uint8:
+		return formID
+	case k == reflect.Array:
+		return formArray
+	case k == reflect.Slice && t.Elem().Kind() == reflect.Uint8:
+		return formBytes
+	case k == reflect.Slice:
+		return formList
+	case k == reflect.Struct:
+		return formStruct
+	case k == reflect.Pointer:
+		return formPointer
+	case k == reflect.Map:
+		return formMap
+	case k == reflect.Interface:
+		return formAny
+	}
+	return formNone
+}
+
+// at is the value that lies at an address. It can be set, whether its field is exported or not.
+func (p *plan) at(address unsafe.Pointer) reflect.Value { return reflect.NewAt(p.typ, address).Elem() }
+
+// load reads a number.
+func (p *plan) load(address unsafe.Pointer) int64 {
+	switch {
+	case p.size == 8:
+		return *(*int64)(address)
+	case p.size == 4 && p.signed:
+		return int64(*(*int32)(address))
+	case p.size == 4:
+		return int64(*(*uint32)(address))
+	case p.size == 2 && p.signed:
+		return int64(*(*int16)(address))
+	case p.size == 2:
+		return int64(*(*uint16)(address))
+	case p.signed:
+		return int64(*(*int8)(address))
+	}
+	return int64(*(*uint8)(address))
+}
+
+// store sets a number.
+func (p *plan) store(address unsafe.Pointer, n int64) {
+	switch {
+	case p.size == 8:
+		*(*int64)(address) = n
+	case p.size == 4:
+		*(*int32)(address) = int32(n)
+	case p.size == 2:
+		*(*int16)(address) = int16(n)
+	case p.typ.Kind() == reflect.Bool:
+		*(*bool)(address) = n != 0
+	default:
+		*(*int8)(address) = int8(n)
+	}
+}
+
+// slice is any slice.
+type slice struct {
+	data     unsafe.Pointer
+	len, cap int
+}
+
+// absent reports whether a pointer, slice, map, interface or function is nil: each begins with a word
+// that says so.
+func absent(address unsafe.Pointer) bool { return *(*unsafe.Pointer)(address) == nil }
+
+// unbox returns what an interface holds, in memory of its own.
+func unbox(p *plan, address unsafe.Pointer) (*plan, unsafe.Pointer) {
+	v := p.at(address).Elem()
+	own := reflect.New(v.Type())
+	own.Elem().Set(v)
+	return planOf(v.Type()), own.UnsafePointer()
+}
+
+// Types are those that a reader may make for an interface, or in a graph.
+type Types struct {
+	// Examples are values of them. All that these are made of counts, too. They are looked at when the
+	// first reader needs a type.
+	Examples func() []any
+
+	once  sync.Once
+	named map[string]reflect.Type
+}
+
+func (ts *Types) find(name string) *plan {
+	ts.once.Do(func() {
+		ts.named = map[string]reflect.Type{}
+		for _, v := range ts.Examples() {
+			ts.add(reflect.TypeOf(v))
+		}
+	})
+	if t := ts.named[name]; t != nil {
+		return planOf(t)
+	}
+	return nil
+}
+
+func (ts *Types) add(t reflect.Type) {
+	if known, ok := ts.named[t.String()]; ok {
+		if known != t {
+			panic("invariant: two types are called " + t.String())
+		}
+		return
+	}
+	ts.named[t.String()] = t
+	switch t.Kind() {
+	case reflect.Map:
+		ts.add(t.Key())
+		ts.add(t.Elem())
+	case reflect.Pointer, reflect.Slice, reflect.Array:
+		ts.add(t.Elem())
+	case reflect.Struct:
+		for i := range t.NumField() {
+			ts.add(t.Field(i).Type)
+		}
+	}
+}

@@ -1,0 +1,256 @@
+package recording
+
+import (
+	"encoding/binary"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/api"
+	"odradek/core/config"
+	"odradek/core/contract"
+	"odradek/core/image"
+	"odradek/core/mask"
+	"odradek/core/recording/values"
+	"odradek/core/stream"
+)
+
+// Writer writes the pieces of one incarnation. Each method returns bytes that are its own again at
+// the next call.
+type Writer struct {
+	masks   *mask.Masks
+	forms   forms
+	rules   []mask.Rule
+	encoder *values.Encoder
+	told    told
+	decided Decision
+	steps   uint64
+
+	// What earlier effects say of the events to come.
+	image   *image.Image
+	loads   map[contract.JobID]stream.ID // of coordinators' logs
+	wrapped map[contract.CallID]int16    // envelopes that ask for a delegation token, with the version
+	tokens  tokens
+
+	loaded   int              // bytes of coordinators' logs, since there was a pause in them
+	loadedAt contract.Instant // the last of them
+
+	event    *contract.Event // that is being written
+	metadata bool            // the partitions that follow in it are the metadata log's
+	packed   []byte
+}
+
+const (
+	// sampled: the effects of one Step in so many are written, besides those that seldom names. It is
+	// odd, so that it does not fall in step with a request and its completions.
+	sampled = 31
+	// loadedMost bounds what is written of coordinators' logs, until they were not read for loadPause.
+	// They may have hundreds of megabytes, and would push all else out of the ring.
+	loadedMost = 32 << 20
+	loadPause  = 10_000_000_000
+)
+
+// NewWriter begins an incarnation.
+func NewWriter(m *mask.Masks) *Writer {
+	w := &Writer{masks: m, forms: newForms(), image: image.Empty(), loads: map[contract.JobID]stream.ID{},
+		wrapped: map[contract.CallID]int16{}}
+	m.Tokens = func(hmac []byte) []byte { return w.tokens.replayed(w.image, hmac) }
+	w.rules = append(decisionRules(m),
+		mask.Keep[contract.Boot](), // the quorum's state
+		mask.Of(func(l *contract.Loaded) { l.Bytes = w.maskLoaded(l.Bytes) }),
+		mask.Of(func(t *kmsg.FetchResponseTopic) {
+			w.metadata = t.Topic == stream.MetadataName || t.TopicID == stream.MetadataTopic
+		}),
+		mask.Of(func(p *kmsg.FetchResponseTopicPartition) { p.RecordBatches = w.maskFetched(p.RecordBatches) }),
+		mask.Of(func(p *kmsg.FetchSnapshotResponseTopicPartition) { p.Bytes = w.maskSnapshot(p.Bytes) }),
+		mask.Of(func(e *kmsg.EnvelopeResponse) { e.ResponseData = w.maskWrapped(e.ResponseData) }))
+	return w
+}
+
+// Begin begins a piece. state is what Core.AppendState has written; nil: none.
+func (w *Writer) Begin(head Head, state []byte) []byte {
+	w.encoder = values.NewEncoder(w.rules)
+	e := w.encoder
+	e.Bytes = append([]byte(Magic), tagHead)
+	head.Stands, head.Users = head.Piece == 0 || state != nil, w.masks.KeepsUsers()
+	if w.forms.head.Write(e, contextHead, &head); state != nil {
+		e.Bytes = append(binary.AppendUvarint(append(e.Bytes, tagState), uint64(len(state))), state...)
+	}
+	begun := e.Bytes
+	e.Bytes = nil
+	return begun
+}
+
+// Event writes an event that is about to be stepped. If it is not whole, no replay gets past it.
+func (w *Writer) Event(now contract.Now, ev *contract.Event) (b []byte, whole bool) {
+	context := contextEvents + int(ev.Kind)
+	switch ev.Kind {
+	case contract.EvRequest:
+		context = contextRequests + int(ev.Request.Key)
+	case contract.EvBoot:
+		w.tokens.key = ev.Boot.Delegation
+	case contract.EvLoaded:
+		if !w.mayLoad(now.Mono, ev) {
+			return w.Gap(now, ev), false
+		}
+	}
+	w.event = ev
+	return w.write(tagEvent, context, now, ev), true
+}
+
+// Gap writes of an event only that it was.
+func (w *Writer) Gap(now contract.Now, ev *contract.Event) []byte {
+	return w.write(tagGap, contextGap, now, &contract.Event{Kind: ev.Kind})
+}
+
+// bufferMost is the largest buffer that is kept from one item to the next.
+const bufferMost = 1 << 20
+
+func (w *Writer) write(tag byte, context int, now contract.Now, ev *contract.Event) []byte {
+	e := w.encoder
+	if cap(e.Bytes) > bufferMost {
+		e.Bytes = nil
+	}
+	e.Bytes, w.told = append(e.Bytes[:0], tag), told{now, ev}
+	w.forms.told.Write(e, context, &w.told)
+	return e.Bytes
+}
+
+func (w *Writer) mayLoad(now contract.Instant, ev *contract.Event) bool {
+	if _, ofCoordinator := w.loads[ev.Job]; !ofCoordinator {
+		return true
+	}
+	if now-w.loadedAt > loadPause {
+		w.loaded = 0
+	}
+	w.loaded, w.loadedAt = w.loaded+len(ev.Loaded.Bytes), now
+	return w.loaded <= loadedMost
+}
+
+// Outcome writes what came of the Step of an event: the effects behind a mark. It is called after each
+// Step, also while nothing is kept.
+func (w *Writer) Outcome(ev *contract.Event, fx *contract.Effects, from Mark) []byte {
+	w.Follow(ev, fx, from)
+	e := w.encoder
+	e.Bytes = e.Bytes[:0]
+	if w.steps++; w.steps%sampled == 0 || seldom(fx, from) {
+		e.Bytes = append(e.Bytes, tagDecision)
+		w.decided.take(fx, from)
+		w.masks.Blank = true
+		w.forms.decision.Write(e, contextDecision, &w.decided)
+		w.masks.Blank = false
+	}
+	e.Bytes = append(e.Bytes, tagSum|sum(fx, from))
+	return e.Bytes
+}
+
+// Follow takes note of what a Step has asked for. It stands in for Outcome while nothing is written.
+func (w *Writer) Follow(ev *contract.Event, fx *contract.Effects, from Mark) {
+	switch {
+	case ev.Kind == contract.EvLoaded:
+		delete(w.loads, ev.Job)
+	case ev.Kind == contract.EvAnswered && len(w.wrapped) > 0:
+		delete(w.wrapped, ev.Call)
+	}
+	if fx.Publish != nil {
+		w.image = fx.Publish
+	}
+	for i := from.jobs; i < len(fx.Jobs); i++ {
+		if j := &fx.Jobs[i]; j.Kind == contract.JobLoad && j.Slot.Name == "" && j.Stream != stream.Metadata {
+			w.loads[j.ID] = j.Stream
+		}
+	}
+	for i := from.calls; i < len(fx.Calls); i++ {
+		e, ok := fx.Calls[i].Body.(*kmsg.EnvelopeRequest)
+		if ok && len(e.RequestData) >= 4 && api.Key(binary.BigEndian.Uint16(e.RequestData)) == api.CreateDelegationToken {
+			w.wrapped[fx.Calls[i].ID] = int16(binary.BigEndian.Uint16(e.RequestData[2:]))
+		}
+	}
+}
+
+func maskGiven(m *mask.Masks, kv *contract.KeyValue) string {
+	return config.MaskValue(m, kv.Key, kv.Value)
+}
+
+func (w *Writer) maskLoaded(data []byte) []byte {
+	id, ofCoordinator := w.loads[w.event.Job]
+	if !ofCoordinator {
+		return MaskMetadata(w.masks, data)
+	}
+	if t, ok := w.image.TopicByID(id.Topic); ok && t.Name == config.TransactionsTopic {
+		return maskTransactions(data)
+	}
+	return maskGroups(w.masks, data)
+}
+
+func (w *Writer) maskFetched(data []byte) []byte {
+	switch {
+	case w.masks.Blank || len(data) == 0:
+		return w.masks.Zeros(data)
+	case w.metadata:
+		return MaskMetadata(w.masks, data)
+	}
+	w.packed = pack(w.packed[:0], data, w.event.Sound)
+	return w.packed
+}
+
+func (w *Writer) maskSnapshot(data []byte) []byte {
+	if w.masks.Blank {
+		return w.masks.Zeros(data)
+	}
+	return MaskMetadata(w.masks, data)
+}
+
+// maskWrapped masks the answer in an envelope. Only a new token has secrets.
+func (w *Writer) maskWrapped(data []byte) []byte {
+	version, ofToken := w.wrapped[w.event.Call]
+	if !ofToken {
+		return data
+	}
+	r := &kmsg.CreateDelegationTokenResponse{Version: version}
+	header := 4 // the correlation id
+	if r.IsFlexible() {
+		header++ // and no tagged field
+	}
+	if len(data) < header || r.ReadFrom(data[header:]) != nil {
+		return w.masks.Zeros(data)
+	}
+	maskToken(w.masks, r)
+	return r.AppendTo(make([]byte, header))
+}
+
+// tokens finds delegation tokens by their passwords.
+type tokens struct {
+	key *config.Delegation // nil: there are none
+	of  *image.Image       // that was looked through last
+	ids map[string]string  // by password
+	has map[string]bool    // by id
+}
+
+// replayed returns the password that a token has under the masked key.
+func (t *tokens) replayed(img *image.Image, hmac []byte) []byte {
+	if t.key == nil {
+		return nil
+	}
+	if _, known := t.ids[string(hmac)]; !known && t.of != img {
+		t.learn(img)
+	}
+	if id, known := t.ids[string(hmac)]; known {
+		return t.key.Masked().HMAC(id)
+	}
+	return nil
+}
+
+func (t *tokens) learn(img *image.Image) {
+	alive := 0
+	for range img.Tokens() {
+		alive++
+	}
+	if t.of = img; t.ids == nil || len(t.ids) > 2*alive+1000 {
+		t.ids, t.has = map[string]string{}, map[string]bool{}
+	}
+	for token := range img.Tokens() {
+		if !t.has[token.TokenID] {
+			t.ids[string(t.key.HMAC(token.TokenID))], t.has[token.TokenID] = token.TokenID, true
+		}
+	}
+}
