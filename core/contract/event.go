@@ -5,6 +5,7 @@ import (
 
 	"odradek/core/access"
 	"odradek/core/api"
+	"odradek/core/config"
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/producer"
@@ -37,7 +38,7 @@ const LoopbackConn = ^ConnID(0)
 // EventKind says which fields of an Event count.
 type EventKind uint8
 
-// What the core is told.
+// What the core is told. Recordings have these numbers: a new kind comes last.
 const (
 	EvBoot         EventKind = iota + 1 // Boot
 	EvOpened                            // Stream, Opened
@@ -89,6 +90,7 @@ type Event struct {
 	Call       CallID
 	Answer     kmsg.Response  // of Call; nil: none will come. The core owns it and what it aliases, but for what lies in Frame
 	Frame      record.FrameID // pooled buffer that the records in Answer alias
+	Sound      bool           // the lane has checked the CRCs of the batches in Answer, and all are right
 }
 
 // Pooled returns the buffer that an event's batches alias, of which whoever brings the event has a reference; NoFrame: there is none. The core keeps nothing of it but
@@ -107,7 +109,8 @@ type Boot struct {
 	NodeID      record.NodeID
 	Incarnation record.UUID
 	Seed        [32]byte
-	Config      []KeyValue // the node's configuration, parsed by core/config
+	Config      []KeyValue         // the node's configuration, parsed by core/config
+	Delegation  *config.Delegation // with the key that Config hides; nil: as Config says
 	Dirs        []Dir
 	Absent      []string                           // paths of the directories that are configured and given up already
 	Streams     int                                // how many Opened events follow
