@@ -70,3 +70,15 @@ func notLeading(code int16) errcode.Code {
 	}
 	return moved(code)
 }
+
+// UnregisterController has the cluster forget a controller that is gone for good.
+func (a *Admin) UnregisterController(ctx context.Context, id int32) error {
+	req := kmsg.NewPtrUnregisterControllerRequest()
+	req.ControllerID = id
+	resp, broker, err := ask(ctx, a, req, proto.Controller(),
+		func(r *kmsg.UnregisterControllerResponse) errcode.Code { return moved(r.ErrorCode) })
+	if err != nil {
+		return err
+	}
+	return refusal("UnregisterController", "", -1, broker, resp.ErrorCode, resp.ErrorMessage)
+}

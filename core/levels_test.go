@@ -77,3 +77,18 @@ func TestOldClusterIsRaised(t *testing.T) {
 		v.agree()
 	}
 }
+
+// A controller that is unregistered while it lives registers again.
+func TestLivingControllerRegistersAgain(t *testing.T) {
+	v := newVoters(t, 1, &image.FeatureLevelRecord{Name: image.MetadataVersion, Level: image.MetadataVersionUnregister})
+	v.allReady()
+	v.run(1000)
+	control := v.controller()
+	gone, before, code := v.other(control), v.nodes[control].core.Committed.Offset(), int16(-2)
+	v.ask(v.other(control, gone), &kmsg.UnregisterControllerRequest{ControllerID: int32(gone)},
+		func(r *contract.Reply) { code = r.Body.(*kmsg.UnregisterControllerResponse).ErrorCode })
+	v.run(1000)
+	if img := v.nodes[control].core.Committed; code != 0 || img.Offset() < before+2 || !img.HasController(record.NodeID(gone)) {
+		t.Errorf("error %d, %d records, registered: %t", code, img.Offset()-before, img.HasController(record.NodeID(gone)))
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/core/contract"
 	"odradek/core/image"
 )
 
@@ -74,5 +75,20 @@ func TestSnapshotOfLaterRelease(t *testing.T) {
 	n.command([]string{"boot"})
 	if said := n.out.String(); !n.core.Halted || !strings.Contains(said, names[len(names)-1]+": metadata.version") {
 		t.Errorf("halted %v:\n%s", n.core.Halted, said)
+	}
+}
+
+// Since Kafka 4.4 kafka-storage format writes what a cluster begins with into the snapshot at offset
+// 0. It must get into the log: the other nodes read nothing else.
+func TestFormattedSnapshotBeginsTheLog(t *testing.T) {
+	n := &testNode{t: t, held: map[string]bool{}, out: &strings.Builder{}, files: map[string][]byte{}}
+	name := contract.Snapshot{}.Slot().Name
+	n.files[name] = bootstrapFile(t, &image.FeatureLevelRecord{Name: image.MetadataVersion, Level: 25})
+	for range 2 {
+		n.command([]string{"boot"})
+		if level := n.core.Committed.Feature(image.MetadataVersion); level != 25 {
+			t.Fatalf("metadata.version is %d:\n%s", level, n.out)
+		}
+		delete(n.files, name)
 	}
 }

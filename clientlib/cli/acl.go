@@ -102,7 +102,7 @@ A DENY counts before every ALLOW. To read, write, delete or alter something incl
 	of.add(cmd, "literal")
 	cmd.Flags().StringArrayVar(&allow, "allow", nil, "a user that may; * is everybody; may be given again")
 	cmd.Flags().StringArrayVar(&deny, "deny", nil, "a user that may not, likewise")
-	cmd.Flags().StringVar(&host, "host", "*", "the address from which it holds")
+	cmd.Flags().StringVar(&host, "host", "*", "the address from which it holds, or a range such as 10.0.0.0/8")
 	cmd.Flags().BoolVar(&producer, "producer", false, "what a producer needs of each resource")
 	cmd.Flags().BoolVar(&consumer, "consumer", false, "what a consumer needs of each resource")
 	return cmd
@@ -129,7 +129,7 @@ func (r *resources) newACLs(cmd *cobra.Command, allow, deny []string, host strin
 	if deny, err = principals("deny", deny); err != nil {
 		return nil, err
 	}
-	if err := address("host", host); err != nil {
+	if err := address("host", host); err != nil && !access.Network(host).IsValid() {
 		return nil, err
 	}
 	for _, operation := range operations {

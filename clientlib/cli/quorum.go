@@ -13,7 +13,7 @@ import (
 
 func quorumCommand() *cobra.Command {
 	return group("quorum", "Look at the metadata quorum, and change its voters", quorumStatus(), quorumAdd(),
-		quorumRemove(), quorumReplace())
+		quorumRemove(), quorumReplace(), quorumUnregister())
 }
 
 type quorumJSON struct {

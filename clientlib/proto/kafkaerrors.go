@@ -8,7 +8,7 @@ type kafkaError struct {
 	retriable bool // its exception is a RetriableException
 }
 
-// kafkaErrors are all of them, as of Kafka 4.3.1. TestOutsideJavaErrorTable of node/interop compares them with Kafka's own.
+// kafkaErrors are all of them, as of Kafka 4.4.0. TestOutsideJavaErrorTable of node/interop compares them with Kafka's own.
 var kafkaErrors = map[errcode.Code]kafkaError{
 	-1:  {"UNKNOWN_SERVER_ERROR", false},
 	0:   {"NONE", false},
@@ -145,6 +145,9 @@ var kafkaErrors = map[errcode.Code]kafkaError{
 	131: {"STREAMS_INVALID_TOPOLOGY_EPOCH", false},
 	132: {"STREAMS_TOPOLOGY_FENCED", false},
 	133: {"SHARE_SESSION_LIMIT_REACHED", true},
+	134: {"GROUP_DELETION_FAILED", false},
+	135: {"STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED", false},
+	136: {"CONTROLLER_ID_NOT_REGISTERED", false},
 }
 
 // Retriable reports whether what a broker refuses with a code may succeed when it is asked again, perhaps of another broker: whether Kafka's clients try it again.

@@ -120,7 +120,7 @@ func (a *Act) ofCluster(req kmsg.Request) *Act {
 			a.on(r.Topics[i].Topic)
 		}
 	case *kmsg.RenewDelegationTokenRequest, *kmsg.ExpireDelegationTokenRequest: // they name a token by its password
-	case *kmsg.AddRaftVoterRequest, *kmsg.RemoveRaftVoterRequest:
+	case *kmsg.AddRaftVoterRequest, *kmsg.RemoveRaftVoterRequest, *kmsg.UnregisterControllerRequest:
 	case *kmsg.DeleteACLsRequest, *kmsg.ElectLeadersRequest, *kmsg.UpdateFeaturesRequest, *kmsg.UnregisterBrokerRequest:
 	default:
 		return nil
@@ -172,7 +172,7 @@ func (a *Act) Outcome(resp kmsg.Response) {
 		note(r.ErrorCode)
 	case *kmsg.UnregisterBrokerResponse, *kmsg.CreateDelegationTokenResponse, *kmsg.RenewDelegationTokenResponse,
 		*kmsg.ExpireDelegationTokenResponse, *kmsg.AlterClientQuotasResponse, *kmsg.AlterPartitionAssignmentsResponse,
-		*kmsg.AddRaftVoterResponse, *kmsg.RemoveRaftVoterResponse:
+		*kmsg.AddRaftVoterResponse, *kmsg.RemoveRaftVoterResponse, *kmsg.UnregisterControllerResponse:
 		errorresponse.Parts(resp, func(code *int16, _ **string) { note(*code) })
 	}
 }

@@ -103,6 +103,7 @@ var Needs = map[api.Key][]Need{
 	api.ElectLeaders:            altersCluster,
 	api.AlterReassignments:      altersCluster,
 	api.UnregisterBroker:        altersCluster,
+	api.UnregisterController:    altersCluster,
 	api.UpdateFeatures:          altersCluster,
 	api.AddRaftVoter:            altersCluster,
 	api.RemoveRaftVoter:         altersCluster,

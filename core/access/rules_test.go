@@ -144,3 +144,15 @@ func BenchmarkVerdict(b *testing.B) {
 		r.Allows(who, read, topic, "team-77-orders-of-the-year")
 	}
 }
+
+func TestRangesOfAddresses(t *testing.T) {
+	r := NewRules(&Settings{}, acls(t, "allow User:a read topic t from 10.1.2.3/16",
+		"deny User:a read topic t from 10.1.9.0/24", "allow User:a read topic t from 2001:db8::/32"), true)
+	for host, want := range map[string]bool{"10.1.0.0": true, "10.1.255.255": true, "10.2.0.0": false,
+		"10.1.9.7": false, "2001:db8::1": true, "2001:db8::1%eth0": true, "2001:db9::1": false, "": false} { // any order
+		who := &Subject{Principal: Principal{"User", "a"}, Host: host}
+		if r.Allows(who, read, topic, "t") != want || want && !r.AllowsAny(who, read, topic) {
+			t.Errorf("from %q: want %t", host, want)
+		}
+	}
+}

@@ -16,7 +16,7 @@ const (
 	ends   = "<!-- keys: end -->\n"
 )
 
-// kafkaRow is a key that Apache Kafka 4.2 advertises: name, first and last version.
+// kafkaRow is a key that Apache Kafka 4.4 advertises: name, first and last version.
 type kafkaRow struct {
 	key      Key
 	name     string
@@ -39,7 +39,7 @@ var kafka = []kafkaRow{
 	{15, "DescribeGroups", 0, 6},
 	{16, "ListGroups", 0, 5},
 	{17, "SaslHandshake", 0, 1},
-	{18, "ApiVersions", 0, 4},
+	{18, "ApiVersions", 0, 5},
 	{19, "CreateTopics", 2, 7},
 	{20, "DeleteTopics", 1, 6},
 	{21, "DeleteRecords", 0, 2},
@@ -49,7 +49,7 @@ var kafka = []kafkaRow{
 	{25, "AddOffsetsToTxn", 0, 4},
 	{26, "EndTxn", 0, 5},
 	{27, "WriteTxnMarkers", 1, 2},
-	{28, "TxnOffsetCommit", 0, 5},
+	{28, "TxnOffsetCommit", 0, 6},
 	{29, "DescribeAcls", 1, 3},
 	{30, "CreateAcls", 1, 3},
 	{31, "DeleteAcls", 1, 3},
@@ -63,7 +63,7 @@ var kafka = []kafkaRow{
 	{39, "RenewDelegationToken", 1, 2},
 	{40, "ExpireDelegationToken", 1, 2},
 	{41, "DescribeDelegationToken", 1, 3},
-	{42, "DeleteGroups", 0, 2},
+	{42, "DeleteGroups", 0, 3},
 	{43, "ElectLeaders", 0, 2},
 	{44, "IncrementalAlterConfigs", 0, 1},
 	{45, "AlterPartitionReassignments", 0, 1},
@@ -97,18 +97,20 @@ var kafka = []kafkaRow{
 	{85, "WriteShareGroupState", 0, 1},
 	{86, "DeleteShareGroupState", 0, 0},
 	{87, "ReadShareGroupStateSummary", 0, 1},
-	{88, "StreamsGroupHeartbeat", 0, 0},
-	{89, "StreamsGroupDescribe", 0, 0},
+	{88, "StreamsGroupHeartbeat", 0, 1},
+	{89, "StreamsGroupDescribe", 0, 1},
 	{90, "DescribeShareGroupOffsets", 0, 1},
 	{91, "AlterShareGroupOffsets", 0, 0},
 	{92, "DeleteShareGroupOffsets", 0, 0},
+	{93, "StreamsGroupTopologyDescriptionUpdate", 0, 0},
+	{94, "UnregisterController", 0, 0},
 }
 
 // kafkaController is what a controller listener advertises.
 var kafkaController = []kafkaRow{
 	{1, "Fetch", 4, 18},
 	{17, "SaslHandshake", 0, 1},
-	{18, "ApiVersions", 0, 4},
+	{18, "ApiVersions", 0, 5},
 	{19, "CreateTopics", 2, 7},
 	{20, "DeleteTopics", 1, 6},
 	{29, "DescribeAcls", 1, 3},
@@ -146,6 +148,7 @@ var kafkaController = []kafkaRow{
 	{80, "AddRaftVoter", 0, 1},
 	{81, "RemoveRaftVoter", 0, 0},
 	{82, "UpdateRaftVoter", 0, 0},
+	{94, "UnregisterController", 0, 0},
 }
 
 // remarks says of keys what the versions do not.
@@ -169,6 +172,9 @@ var remarks = map[Key]string{
 	AddRaftVoter:            "A quorum has at most 32 voters. The new one must have caught up within five fetch timeouts, and every broker must know `kraft.version` 1 ([VOTERS](VOTERS.md)).",
 	RemoveRaftVoter:         "The last voter is not removed: INVALID_REQUEST.",
 	AlterClientQuotas:       "An `ip` is an address: names of hosts are not looked up.",
+	ApiVersions:             "A client that names another cluster or broker than this one hears REBOOTSTRAP_REQUIRED, and starts over from its bootstrap servers (KIP-1242).",
+	CreateACLs:              "A host may be a range, such as `10.0.0.0/8`, from `metadata.version` 32 on.",
+	UnregisterController:    "Needs `metadata.version` 33. A controller that lives registers again ([VOTERS](VOTERS.md#add-remove-replace)).",
 	UnregisterBroker:        "A broker that lives registers again.",
 	ConsumerGroupHeartbeat:  "Needs `group.version` 1, which new clusters have. Topics of a pattern are looked for at most every 10 s.",
 	DescribeTopicPartitions: "At most 2000 partitions an answer.",
@@ -197,7 +203,7 @@ func TestPage(t *testing.T) {
 
 func render() string {
 	var b strings.Builder
-	b.WriteString("Served in the versions of Apache Kafka 4.2, unless others stand here: ")
+	b.WriteString("Served in the versions of Apache Kafka 4.4, unless others stand here: ")
 	lists(&b, kafka, Lookup)
 	b.WriteString("A client that reads ApiVersions never sends what is not advertised. Who sends it anyway loses the connection, as with Kafka.\n\n| | |\n|---|---|\n")
 	for _, k := range kafka {

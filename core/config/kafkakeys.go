@@ -1,6 +1,6 @@
 package config
 
-// kafkaKeys are the keys that a broker of Apache Kafka 4.3.1 knows, with their type, bounds and default, as its ConfigDef names them. Written by scripts/kafka-keys.
+// kafkaKeys are the keys that a broker of Apache Kafka 4.4.0 knows, with their type, bounds and default, as its ConfigDef names them. Written by scripts/kafka-keys.
 const kafkaKeys = `
 add.partitions.to.txn.retry.backoff.max.ms INT:0.. 100
 add.partitions.to.txn.retry.backoff.ms INT:1.. 20
@@ -53,10 +53,13 @@ delegation.token.secret.key PASSWORD null
 delete.records.purgatory.purge.interval.requests INT 1
 delete.topic.enable BOOLEAN true
 early.start.listeners LIST null
+errors.deadletterqueue.auto.create.topics.enable BOOLEAN false
+errors.deadletterqueue.topic.name.prefix STRING dlq.
 fetch.max.bytes INT:1024.. 57671680
 fetch.purgatory.purge.interval.requests INT 1000
 follower.fetch.last.tiered.offset.enable BOOLEAN false
 group.consumer.assignment.interval.ms INT:0.. 1000
+group.consumer.assignor.offload.enable BOOLEAN true
 group.consumer.assignors LIST uniform,range
 group.consumer.heartbeat.interval.ms INT:1.. 5000
 group.consumer.max.assignment.interval.ms INT:0.. 15000
@@ -79,8 +82,10 @@ group.max.session.timeout.ms INT 1800000
 group.max.size INT:1.. 2147483647
 group.min.session.timeout.ms INT 6000
 group.share.assignment.interval.ms INT:0.. 1000
+group.share.assignor.offload.enable BOOLEAN true
 group.share.assignors LIST simple
 group.share.delivery.count.limit INT:2..10 5
+group.share.dlq.manager.class.name STRING org.apache.kafka.server.share.dlq.DefaultShareGroupDLQManager
 group.share.heartbeat.interval.ms INT:1.. 5000
 group.share.initialize.retry.interval.ms INT:1.. 30000
 group.share.max.assignment.interval.ms INT:0.. 15000
@@ -101,7 +106,10 @@ group.share.partition.max.record.locks INT:100..10000 2000
 group.share.persister.class.name STRING org.apache.kafka.server.share.persister.DefaultStatePersister
 group.share.record.lock.duration.ms INT:1000..3600000 30000
 group.share.session.timeout.ms INT:1.. 45000
+group.streams.acceptable.recovery.lag LONG:0.. 10000
 group.streams.assignment.interval.ms INT:0.. 1000
+group.streams.assignor.offload.enable BOOLEAN true
+group.streams.assignors LIST sticky
 group.streams.heartbeat.interval.ms INT:1.. 5000
 group.streams.initial.rebalance.delay.ms INT:0.. 3000
 group.streams.max.assignment.interval.ms INT:0.. 15000
@@ -109,11 +117,17 @@ group.streams.max.heartbeat.interval.ms INT:1.. 15000
 group.streams.max.session.timeout.ms INT:1.. 60000
 group.streams.max.size INT:1.. 2147483647
 group.streams.max.standby.replicas INT:0.. 2
+group.streams.max.warmup.replicas INT:0.. 20
 group.streams.min.assignment.interval.ms INT:0.. 0
 group.streams.min.heartbeat.interval.ms INT:1.. 5000
 group.streams.min.session.timeout.ms INT:1.. 45000
+group.streams.min.task.offset.interval.ms INT:1.. 15000
 group.streams.num.standby.replicas INT:0.. 0
+group.streams.num.warmup.replicas INT:0.. 2
+group.streams.rack.aware.assignment.tags LIST
 group.streams.session.timeout.ms INT:1.. 45000
+group.streams.task.offset.interval.ms INT:1.. 60000
+group.streams.topology.description.plugin.class CLASS null
 initial.broker.registration.timeout.ms INT 60000
 inter.broker.listener.name STRING null
 internal.metadata.delete.delay.millis LONG 60000
@@ -153,6 +167,8 @@ log.message.timestamp.after.max.ms LONG:0.. 3600000
 log.message.timestamp.before.max.ms LONG:0.. 9223372036854775807
 log.message.timestamp.type STRING:CreateTime|LogAppendTime CreateTime
 log.preallocate BOOLEAN false
+log.remote.copy.lag.bytes LONG:-1.. -1
+log.remote.copy.lag.ms LONG:-1.. 0
 log.retention.bytes LONG -1
 log.retention.check.interval.ms LONG:1.. 300000
 log.retention.hours INT 168
@@ -168,6 +184,7 @@ max.connection.creation.rate INT:0.. 2147483647
 max.connections INT:0.. 2147483647
 max.connections.per.ip INT:0.. 2147483647
 max.connections.per.ip.overrides STRING
+max.decompressed.message.bytes INT:1..2147483639 2147483639
 max.incremental.fetch.session.cache.slots INT:0.. 1000
 max.request.partition.size.limit INT:1.. 2000
 message.max.bytes INT:0.. 1048588
@@ -272,6 +289,8 @@ sasl.login.retry.backoff.max.ms LONG 10000
 sasl.login.retry.backoff.ms LONG 100
 sasl.mechanism.controller.protocol STRING GSSAPI
 sasl.mechanism.inter.broker.protocol STRING GSSAPI
+sasl.oauthbearer.allow.unverified.audience BOOLEAN false
+sasl.oauthbearer.allow.unverified.issuer BOOLEAN false
 sasl.oauthbearer.assertion.algorithm STRING RS256
 sasl.oauthbearer.assertion.claim.aud STRING null
 sasl.oauthbearer.assertion.claim.exp.seconds INT:0..86400 300

@@ -26,7 +26,7 @@ func (s *State) CreateACLs(img *image.Image, req *kmsg.CreateACLsRequest) ([]ima
 	for i := range req.Creations {
 		c := &req.Creations[i]
 		out := kmsg.NewCreateACLsResponseResult()
-		p := checkACL(c)
+		p := checkACL(c, img.Feature(image.MetadataVersion))
 		if p == nil && len(records) == aclsMax {
 			p = problem(errcode.PolicyViolation, "A request may create %d ACLs at most", aclsMax)
 		}
@@ -55,7 +55,7 @@ func withoutID(a *image.AccessControlEntryRecord) image.AccessControlEntryRecord
 }
 
 // checkACL says what is wrong with an ACL, in Kafka's words.
-func checkACL(c *kmsg.CreateACLsRequestCreation) *Problem {
+func checkACL(c *kmsg.CreateACLsRequestCreation, level int16) *Problem {
 	invalid := func(format string, args ...any) *Problem { return problem(errcode.InvalidRequest, format, args...) }
 	switch {
 	case c.ResourceType == kmsg.ACLResourceTypeCluster && c.ResourceName != access.ClusterName:
@@ -72,6 +72,13 @@ func checkACL(c *kmsg.CreateACLsRequestCreation) *Problem {
 		return invalid("Invalid permissionType %v", c.PermissionType)
 	case !strings.Contains(c.Principal, ":"):
 		return invalid("Could not parse principal from `%s` (no colon is present separating the principal type from the principal name)", c.Principal)
+	case c.Host == "":
+		return invalid("Host pattern cannot be null or empty")
+	case strings.Contains(c.Host, "/") && level < image.MetadataVersionCIDR:
+		return problem(errcode.UnsupportedVersion, "CIDR-based ACL host patterns require metadata version 4.4-IV1 or "+
+			"higher. Raise it with: odradek cluster features upgrade")
+	case strings.Contains(c.Host, "/") && !access.Network(c.Host).IsValid():
+		return invalid("Invalid CIDR notation '%s': want an address, a slash and the number of its bits that count", c.Host)
 	}
 	return nil
 }

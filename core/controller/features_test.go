@@ -238,3 +238,44 @@ func TestKRaftVersionIsRaisedByItself(t *testing.T) {
 		}
 	}
 }
+
+// A controller that is gone holds the cluster at the levels that it knew, until it is unregistered.
+func TestUnregisterController(t *testing.T) {
+	gone := &image.RegisterControllerRecord{ControllerID: 7, Features: []image.FeatureRange{{Name: metadata, Min: 7, Max: 33}}}
+	for _, c := range []struct {
+		level int16
+		id    int32
+		want  errcode.Code
+	}{
+		{33, 7, errcode.None}, {32, 7, errcode.UnsupportedVersion}, {33, 8, errcode.ControllerIDNotRegistered},
+		{33, 1, errcode.InvalidRequest},
+	} {
+		w := featured(t, c.level)
+		w.take([]image.Record{gone})
+		records, resp := w.s.UnregisterController(w.img, &kmsg.UnregisterControllerRequest{ControllerID: c.id})
+		w.take(records)
+		_, why := w.update(upgrade, elr, 1)
+		if errcode.Code(resp.ErrorCode) != c.want || (why == "") != (c.want == errcode.None) {
+			t.Errorf("%+v: %v, and an upgrade is told %q", c, errcode.Code(resp.ErrorCode), why)
+		}
+	}
+}
+
+func TestRangesOfAddressesNeedTheirLevel(t *testing.T) {
+	for _, c := range []struct {
+		level int16
+		host  string
+		want  errcode.Code
+	}{
+		{32, "10.0.0.0/8", errcode.None}, {32, "2001:db8::/32", errcode.None}, {31, "10.0.0.1", errcode.None},
+		{31, "10.0.0.0/8", errcode.UnsupportedVersion}, {32, "10.0.0.0/33", errcode.InvalidRequest},
+		{32, "home/8", errcode.InvalidRequest}, {32, "", errcode.InvalidRequest},
+	} {
+		p := checkACL(&kmsg.CreateACLsRequestCreation{ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: "t",
+			ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral, Principal: "User:a", Host: c.host,
+			Operation: kmsg.ACLOperationRead, PermissionType: kmsg.ACLPermissionTypeAllow}, c.level)
+		if (p == nil) != (c.want == errcode.None) || p != nil && p.Code != c.want {
+			t.Errorf("%+v: %+v", c, p)
+		}
+	}
+}

@@ -218,6 +218,12 @@ func checkReplicas(img *image.Image, replicas []int32, factor int) *Problem {
 
 // assigned makes a partition with the replicas that a request gives it.
 func assigned(img *image.Image, topic record.UUID, index int32, replicas []int32) (*image.PartitionRecord, *Problem) {
+	for _, id := range nodeIDs(replicas) {
+		if b, ok := img.Broker(id); ok && b.TakesNothing() {
+			return nil, problem(errcode.InvalidReplicaAssignment,
+				"The manual partition assignment includes broker %d, but all its log directories are cordoned.", id)
+		}
+	}
 	r, ok := partitionRecord(img, topic, index, nodeIDs(replicas))
 	if !ok {
 		return nil, problem(errcode.InvalidReplicaAssignment, "All brokers specified in the manual partition assignment for partition %d are fenced or in controlled shutdown.", index)

@@ -124,6 +124,8 @@ const (
 	DuplicateVoter               Code = 126
 	VoterNotFound                Code = 127
 	InvalidRegularExpression     Code = 128
+	RebootstrapRequired          Code = 129
+	ControllerIDNotRegistered    Code = 136
 )
 
 var codeNames = map[Code]string{
@@ -152,6 +154,8 @@ var codeNames = map[Code]string{
 	UnsupportedSaslMechanism: "UNSUPPORTED_SASL_MECHANISM", IllegalSaslState: "ILLEGAL_SASL_STATE", ResourceNotFound: "RESOURCE_NOT_FOUND", DuplicateResource: "DUPLICATE_RESOURCE",
 	UnacceptableCredential:  "UNACCEPTABLE_CREDENTIAL",
 	ThrottlingQuotaExceeded: "THROTTLING_QUOTA_EXCEEDED", UnknownTopicID: "UNKNOWN_TOPIC_ID", MismatchedEndpointType: "MISMATCHED_ENDPOINT_TYPE", UnsupportedEndpointType: "UNSUPPORTED_ENDPOINT_TYPE", InconsistentTopicID: "INCONSISTENT_TOPIC_ID",
+	RebootstrapRequired:       "REBOOTSTRAP_REQUIRED",
+	ControllerIDNotRegistered: "CONTROLLER_ID_NOT_REGISTERED",
 	OffsetMetadataTooLarge:    "OFFSET_METADATA_TOO_LARGE",
 	IllegalGeneration:         "ILLEGAL_GENERATION",
 	InconsistentGroupProtocol: "INCONSISTENT_GROUP_PROTOCOL",

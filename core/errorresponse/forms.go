@@ -240,7 +240,10 @@ var forms = map[api.Key]form{
 	api.ExpireDelegationToken:   one(func(r *kmsg.ExpireDelegationTokenResponse, v Visit) { v(&r.ErrorCode, nil) }),
 	api.DescribeDelegationToken: one(func(r *kmsg.DescribeDelegationTokenResponse, v Visit) { v(&r.ErrorCode, nil) }),
 
-	api.AddRaftVoter:    one(func(r *kmsg.AddRaftVoterResponse, v Visit) { v(&r.ErrorCode, &r.ErrorMessage) }),
+	api.AddRaftVoter: one(func(r *kmsg.AddRaftVoterResponse, v Visit) { v(&r.ErrorCode, &r.ErrorMessage) }),
+	api.UnregisterController: one(func(r *kmsg.UnregisterControllerResponse, v Visit) {
+		v(&r.ErrorCode, &r.ErrorMessage)
+	}),
 	api.RemoveRaftVoter: one(func(r *kmsg.RemoveRaftVoterResponse, v Visit) { v(&r.ErrorCode, &r.ErrorMessage) }),
 	api.ListPartitionReassignments: several(
 		func(q *kmsg.ListPartitionReassignmentsRequest, r *kmsg.ListPartitionReassignmentsResponse) {

@@ -94,14 +94,14 @@ func (cg *consumerGroup) checkCommit(q *kmsg.OffsetCommitRequest, transaction bo
 	case !transaction && m.classic == nil && q.Version < 9:
 		return errcode.UnsupportedVersion
 	case q.Generation > m.epoch:
-		return m.notOf(transaction)
+		return m.notOf(transaction && q.Version < 10)
 	}
 	return errcode.None
 }
 
 // notOf refuses what is not of the member's epoch. Clients of the classic protocol and of transactions do not know the newer error.
-func (m *consumerMember) notOf(transaction bool) errcode.Code {
-	if m.classic != nil || transaction {
+func (m *consumerMember) notOf(oldRequest bool) errcode.Code {
+	if m.classic != nil || oldRequest {
 		return illegalGeneration
 	}
 	return staleMemberEpoch

@@ -42,7 +42,7 @@ type committedOffset struct {
 	at       record.Offset
 	time     record.UnixMillis
 	expires  record.UnixMillis // NoTimestamp: when the group's retention is over
-	topicID  record.UUID       // zero in old records and in those of transactions
+	topicID  record.UUID       // zero in old records
 	metadata string
 }
 

@@ -216,3 +216,19 @@ func TestCommitWithRetention(t *testing.T) {
 		t.Errorf("committed is %+v, want offset 5 and no leader epoch", p)
 	}
 }
+
+// From version 6 on a transaction's commit names topics by id, and hears that there is no such group.
+func TestCommitInTransactionByTopicID(t *testing.T) {
+	b := newBroker(t, Defaults())
+	send := func(id record.UUID, generation int32) errcode.Code {
+		return b.code(b.send(&kmsg.TxnOffsetCommitRequest{Version: 6, Group: "g", Generation: generation, ProducerID: 7,
+			Topics: []kmsg.TxnOffsetCommitRequestTopic{
+				{TopicID: id, Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: 9}}}}}))
+	}
+	got := []errcode.Code{send(record.UUID{9, 9}, -1), send(topicID("alpha"), 3), send(topicID("alpha"), -1)}
+	b.mark(7, true)
+	if !slices.Equal(got, []errcode.Code{errcode.UnknownTopicID, groupIDNotFound, errcode.None}) ||
+		b.committed("g", "alpha", 0) != 9 {
+		t.Errorf("answered %v, and %d is committed", got, b.committed("g", "alpha", 0))
+	}
+}

@@ -71,14 +71,18 @@ func (s *Shard) Mark(_ record.Offset, p coordinator.Producer, commit bool) []uin
 // its coordinator was asked before.
 func (s *Shard) commitInTransaction(in *coordinator.In, token uint64, q *kmsg.TxnOffsetCommitRequest,
 	out *coordinator.Out) {
-	// Version 8 has all that is needed, and the same error for an unknown group.
+	// Version 8 has all that is needed, and the same errors for an unknown group and an old epoch.
+	// With topic ids it is version 10.
 	plain := &kmsg.OffsetCommitRequest{Version: 8, Group: q.Group, Generation: q.Generation, MemberID: q.MemberID,
 		InstanceID: q.InstanceID, RetentionTimeMillis: -1}
+	if q.Version >= 6 {
+		plain.Version = 10
+	}
 	if q.Version < 3 {
 		plain.Generation = -1
 	}
 	for i := range q.Topics {
-		t := kmsg.OffsetCommitRequestTopic{Topic: q.Topics[i].Topic}
+		t := kmsg.OffsetCommitRequestTopic{Topic: q.Topics[i].Topic, TopicID: q.Topics[i].TopicID}
 		for _, p := range q.Topics[i].Partitions {
 			if q.Version < 2 {
 				p.LeaderEpoch = int32(record.NoEpoch)
@@ -97,7 +101,7 @@ func (s *Shard) commitInTransaction(in *coordinator.In, token uint64, q *kmsg.Tx
 	}
 	resp := &kmsg.TxnOffsetCommitResponse{Version: q.Version}
 	for _, t := range answer.Topics {
-		r := kmsg.TxnOffsetCommitResponseTopic{Topic: t.Topic}
+		r := kmsg.TxnOffsetCommitResponseTopic{Topic: t.Topic, TopicID: t.TopicID}
 		for _, p := range t.Partitions {
 			r.Partitions = append(r.Partitions, kmsg.TxnOffsetCommitResponseTopicPartition{Partition: p.Partition,
 				ErrorCode: p.ErrorCode})

@@ -40,6 +40,7 @@ func TestRecordBytes(t *testing.T) {
 		version int16
 		hex     string
 	}{
+		{&UnregisterControllerRecord{ControllerID: 3001}, 0, "01 1d 00 00000bb9 00"},
 		{&FeatureLevelRecord{Name: "metadata.version", Level: 29}, 0, "01 0c 00 11 6d657461646174612e76657273696f6e 001d 00"},
 		{&BeginTransactionRecord{Name: text("Bootstrap records")}, 0, "01 17 00 01 00 12 12 426f6f747374726170207265636f726473"},
 		{&EndTransactionRecord{}, 0, "01 18 00 00"},
@@ -111,7 +112,7 @@ func TestParseRecordIsStrict(t *testing.T) {
 		{"nothing", "", ErrMalformed},
 		{"frame version 2", "02 14 00 00", ErrUnknown},
 		{"type 6", "01 06 00 00", ErrUnknown},
-		{"type 29", "01 1d 00 00", ErrUnknown},
+		{"type 30", "01 1e 00 00", ErrUnknown},
 		{"type 2^21", "01 80808001 00 00", ErrUnknown},
 		{"version 1 of NoOp", "01 14 01 00", ErrUnknown},
 		{"a byte left over", "01 14 00 00 00", ErrMalformed},

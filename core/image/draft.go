@@ -115,6 +115,8 @@ func (d *Draft) replay(r Record) error {
 		return d.brokerChange(r)
 	case *RegisterControllerRecord:
 		d.img.controllers.put(&d.own.controllers, nodeKey(r.ControllerID), r)
+	case *UnregisterControllerRecord:
+		d.img.controllers.remove(&d.own.controllers, nodeKey(r.ControllerID))
 	case *FeatureLevelRecord:
 		return d.feature(r)
 	case *ProducerIDsRecord:

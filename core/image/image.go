@@ -157,6 +157,12 @@ func (img *Image) Broker(id record.NodeID) (*Broker, bool) { return img.brokers.
 // Brokers yields all registrations by rising id.
 func (img *Image) Brokers() iter.Seq[*Broker] { return values(&img.brokers) }
 
+// HasController reports whether a controller is registered.
+func (img *Image) HasController(id record.NodeID) bool {
+	_, ok := img.controllers.get(nodeKey(id))
+	return ok
+}
+
 // Controllers yields the registrations of controllers by rising id.
 func (img *Image) Controllers() iter.Seq[*RegisterControllerRecord] { return values(&img.controllers) }
 

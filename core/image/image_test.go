@@ -130,6 +130,9 @@ func (w world) drawBroker(t *rapid.T) Record {
 		return &BrokerRegistrationChangeRecord{BrokerID: id, BrokerEpoch: epoch, Fenced: int8(rapid.IntRange(-1, 1).Draw(t, "f")),
 			InControlledShutdown: int8(rapid.IntRange(0, 1).Draw(t, "s")), LogDirs: genDirs(t, 1), CordonedLogDirs: genDirs(t, 2)}
 	case 5:
+		if rapid.IntRange(0, 2).Draw(t, "gone") == 0 {
+			return &UnregisterControllerRecord{id}
+		}
 		return &RegisterControllerRecord{ControllerID: id, IncarnationID: uid(7)}
 	}
 	return &RegisterBrokerRecord{BrokerID: id, BrokerEpoch: epoch, Fenced: true, Rack: text("r"), LogDirs: genDirs(t, 2), CordonedLogDirs: genDirs(t, 1),

@@ -118,6 +118,8 @@ func (n *naive) line(r Record) error {
 		}
 	case *RegisterControllerRecord:
 		set(fmt.Sprintf("controller %d", r.ControllerID), fmt.Sprintf("%+v", *r))
+	case *UnregisterControllerRecord:
+		drop(fmt.Sprintf("controller %d", r.ControllerID))
 	case *FeatureLevelRecord:
 		if r.Name == "kraft.version" {
 			return nil

@@ -10,7 +10,7 @@ import (
 // Type is the type id of a metadata record, as Kafka stores it.
 type Type uint16
 
-// The metadata records of Kafka 4.3. 6, 13 and 16 are unused; 7, 8 and 21 are read and no longer written.
+// The metadata records of Kafka 4.4. 6, 13 and 16 are unused; 7, 8 and 21 are read and no longer written.
 const (
 	TypeRegisterBroker            Type = 0
 	TypeUnregisterBroker          Type = 1
@@ -38,6 +38,7 @@ const (
 	TypeRemoveDelegationToken     Type = 26
 	TypeRegisterController        Type = 27
 	TypeClearElr                  Type = 28
+	TypeUnregisterController      Type = 29
 )
 
 // Record is one metadata record: a pointer to one of the …Record structs of this package. Once appended or replayed it is never changed:
@@ -79,6 +80,7 @@ var kinds = [...]struct {
 	TypeRemoveDelegationToken:     {"RemoveDelegationToken", 0, func() Record { return &RemoveDelegationTokenRecord{} }},
 	TypeRegisterController:        {"RegisterController", 0, func() Record { return &RegisterControllerRecord{} }},
 	TypeClearElr:                  {"ClearElr", 0, func() Record { return &ClearElrRecord{} }},
+	TypeUnregisterController:      {"UnregisterController", 0, func() Record { return &UnregisterControllerRecord{} }},
 }
 
 // String returns Kafka's name of t, without "Record".
@@ -167,7 +169,7 @@ func AppendRecord(dst []byte, r Record, version int16) ([]byte, error) {
 }
 
 // ParseRecord reads the value of a metadata record; the result does not alias value. Errors: ErrUnknown for a type or version that
-// Kafka 4.3 does not know, ErrMalformed for everything else, bytes left over included.
+// Kafka 4.4 does not know, ErrMalformed for everything else, bytes left over included.
 func ParseRecord(value []byte) (Record, int16, error) {
 	c := coder{buf: value}
 	var frame, kind, version uint32

@@ -250,3 +250,16 @@ func (*AbortTransactionRecord) Type() Type { return TypeAbortTransaction }
 func (r *AbortTransactionRecord) code(c *coder, _ int16) {
 	c.tags(1, func(uint32) bool { c.optString(&r.Reason); return true })
 }
+
+// UnregisterControllerRecord forgets the registration of a controller.
+type UnregisterControllerRecord struct {
+	ControllerID record.NodeID
+}
+
+// Type returns TypeUnregisterController.
+func (*UnregisterControllerRecord) Type() Type { return TypeUnregisterController }
+
+func (r *UnregisterControllerRecord) code(c *coder, _ int16) {
+	int32s(c, &r.ControllerID)
+	c.end()
+}

@@ -48,7 +48,7 @@ type snapshotReader struct {
 	header    bool
 	footer    bool
 	later     bool            // it has a metadata.version of a later release
-	records   []image.Record  // of a bootstrap file
+	records   []image.Record  // of a bootstrap file, or of the snapshot at offset 0
 	controls  []image.Control // that say who votes
 }
 
@@ -219,7 +219,7 @@ func (r *snapshotReader) data(l *Log, value []byte) error {
 		return err
 	case !r.header:
 		return errors.New("it does not begin with a header")
-	case r.bootstrap:
+	case r.bootstrap || r.snapshot.End == 0: // no record of the log is in it: it says how the log begins
 		r.records = append(r.records, decoded)
 	default:
 		l.replay = append(l.replay, replayed{r.at(), decoded})
@@ -264,6 +264,9 @@ func (l *Log) snapshotFailed(err error) {
 func (l *Log) snapshotRead() {
 	m, r := l, l.snaps.reading
 	l.snaps.reading = nil
+	if len(r.records) > 0 {
+		l.bootstrap = r.records
+	}
 	m.Quorum.Restore(r.snapshot.End, r.controls)
 	m.Replayer.Controls(r.controls)
 	if r.snapshot.End > 0 {

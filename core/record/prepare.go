@@ -1,6 +1,7 @@
 package record
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
@@ -14,6 +15,7 @@ const CodecProducer CodecID = -1
 // Policy is what a topic demands of the batches produced to it.
 type Policy struct {
 	MaxMessageBytes      int32 // max.message.bytes: size of the batch as stored
+	MaxRecordBytes       int32 // max.decompressed.message.bytes: of one record of a compressed batch; 0: no bound
 	LogAppendTime        bool  // message.timestamp.type=LogAppendTime
 	TimestampBeforeMaxMs int64 // message.timestamp.before.max.ms; math.MaxInt64: no bound
 	TimestampAfterMaxMs  int64 // message.timestamp.after.max.ms
@@ -25,7 +27,8 @@ type Policy struct {
 // DefaultPolicy is that of a topic without configuration (Kafka 4.x defaults).
 func DefaultPolicy() Policy {
 	return Policy{
-		MaxMessageBytes: 1048588, TimestampBeforeMaxMs: math.MaxInt64, TimestampAfterMaxMs: 3600000,
+		MaxMessageBytes: 1048588, MaxRecordBytes: math.MaxInt32 - 8,
+		TimestampBeforeMaxMs: math.MaxInt64, TimestampAfterMaxMs: 3600000,
 		Compression: CodecProducer, Level: DefaultLevel,
 	}
 }
@@ -183,6 +186,9 @@ func (pr *Preparer) finish(p *Policy, wall UnixMillis, b Batch) (Batch, *Refusal
 	if refusal != nil {
 		return Batch{}, refusal
 	}
+	if refusal := checkSizes(p, &b, raw); refusal != nil {
+		return Batch{}, refusal
+	}
 	changed := false
 	attributes := b.Attributes &^ AttrLogAppendTime
 	if p.LogAppendTime {
@@ -277,6 +283,22 @@ func checkRecords(p *Policy, wall UnixMillis, b *Batch, raw []byte) (highest Uni
 		return 0, refuse(errcode.InvalidRecord, "%d bytes follow the last of %d records", len(raw)-pos, b.Count)
 	}
 	return highest, refusal
+}
+
+// checkSizes refuses a compressed batch with a record that is too large. checkRecords has read raw.
+func checkSizes(p *Policy, b *Batch, raw []byte) *Refusal {
+	if b.Attributes.Codec() == CodecNone || p.MaxRecordBytes == 0 {
+		return nil
+	}
+	for len(raw) > int(p.MaxRecordBytes) {
+		size, n := binary.Varint(raw)
+		if size > int64(p.MaxRecordBytes) {
+			return refuse(errcode.InvalidRecord, "Invalid record size: %d exceeds the configured maximum record size "+
+				"of %d. That is max.decompressed.message.bytes of the topic.", size, p.MaxRecordBytes)
+		}
+		raw = raw[n+int(size):]
+	}
+	return nil
 }
 
 // blame adds an offending record to r, which may be nil. One invalid timestamp makes the whole refusal one of timestamps (Kafka's

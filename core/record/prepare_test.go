@@ -358,3 +358,23 @@ func BenchmarkBuild(b *testing.B) {
 	}
 	b.SetBytes(int64(builder.Size()))
 }
+
+// max.decompressed.message.bytes is about each record of a compressed batch, not about their sum.
+func TestPrepareBoundsCompressedRecords(t *testing.T) {
+	small, large := drawn{timestamp: testWall, value: make([]byte, 90)}, drawn{timestamp: testWall, value: make([]byte, 100)}
+	p := DefaultPolicy()
+	p.MaxRecordBytes = 100
+	for i, c := range []struct {
+		codec   CodecID
+		records []drawn
+		taken   bool
+	}{
+		{CodecGzip, []drawn{small, small, small}, true}, {CodecGzip, []drawn{small, large}, false},
+		{CodecNone, []drawn{large}, true},
+	} {
+		_, refusal := Prepare(&p, testWall, fakeCodec{}, build(PlainSpec(Attributes(c.codec)), c.records).Data, 1)
+		if (refusal == nil) != c.taken || refusal != nil && refusal.Code != errcode.InvalidRecord {
+			t.Errorf("case %d: %v", i, refusal)
+		}
+	}
+}

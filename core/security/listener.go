@@ -196,7 +196,8 @@ func (l *Listener) readOwn(n *config.Node, get Lookup, controllers bool) error {
 	key := "sasl.mechanism.inter.broker.protocol"
 	if controllers {
 		key = "sasl.mechanism.controller.protocol"
-	} else if l.Name != n.InterBroker {
+	}
+	if controllers && l.Name != n.ControllersListener() || !controllers && l.Name != n.InterBroker {
 		return nil
 	}
 	if n.Alone() && len(n.Controllers) == 0 {

@@ -21,6 +21,7 @@ type Issuer struct {
 	KeysURL   string   // sasl.oauthbearer.jwks.endpoint.url
 	Name      string   // that tokens must name; empty: any
 	Audiences []string // one of which they must name; none: they must name none
+	ForAnyone bool     // without Audiences they may name any
 	UserClaim string
 	SkewMs    int64
 	RefreshMs int64 // of the keys
@@ -146,11 +147,14 @@ func (l *Listener) readIssuer(get Lookup) (*Issuer, error) {
 			i.Audiences = append(i.Audiences, name)
 		}
 	}
-	if i.Audiences == nil {
+	unverified := func(what string) bool {
+		return strings.EqualFold(get.text(oauthKeys+"allow.unverified."+what, ""), "true")
+	}
+	if i.ForAnyone = unverified("audience"); i.Audiences == nil && !i.ForAnyone {
 		l.note(oauthKeys+"expected.audience", "it is empty: every token that names an audience is refused, and "+
 			"others are taken whatever they were meant for")
 	}
-	if i.Name == "" {
+	if i.Name == "" && !unverified("issuer") {
 		l.note(oauthKeys+"expected.issuer", "it is empty: where tenants of a provider share its keys, all of them get in")
 	}
 	skew := int64(30)

@@ -92,7 +92,7 @@ func (k *Keys) check(c *jwt.Claims, now time.Time, skew time.Duration) error {
 	switch {
 	case c.Expiry == nil || c.IssuedAt == nil:
 		return errors.New("the token does not say when it was issued, or when it expires (iat, exp)")
-	case len(k.of.Audiences) == 0 && len(c.Audience) > 0:
+	case len(k.of.Audiences) == 0 && len(c.Audience) > 0 && !k.of.ForAnyone:
 		return errors.New("the token names an audience, and the node expects none (sasl.oauthbearer.expected.audience)")
 	}
 	err := c.ValidateWithLeeway(jwt.Expected{Issuer: k.of.Name, AnyAudience: k.of.Audiences, Time: now}, skew)

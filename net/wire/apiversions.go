@@ -2,6 +2,7 @@ package wire
 
 import (
 	"slices"
+	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -26,7 +27,7 @@ func (f *Features) raisesEpochs() bool {
 
 // apiVersions answers ApiVersions with what the listener serves. A version beyond ours gets the body of version 0 with UNSUPPORTED_VERSION and our range of this one key: the
 // client can read that whatever it speaks, and tries again within the range. The connection stays open.
-func apiVersions(version int16, body []byte, table []api.Range, features func() Features) (*kmsg.ApiVersionsResponse, error) {
+func apiVersions(version int16, body []byte, control bool, env *Env) (*kmsg.ApiVersionsResponse, error) {
 	own, _ := api.Lookup(api.ApiVersions)
 	resp := kmsg.NewPtrApiVersionsResponse()
 	if version < own.Min || version > own.Max {
@@ -41,11 +42,17 @@ func apiVersions(version int16, body []byte, table []api.Range, features func() 
 		return nil, err
 	}
 	asked := req.(*kmsg.ApiVersionsRequest)
-	if version >= 3 && !(softwareName(asked.ClientSoftwareName) && softwareName(asked.ClientSoftwareVersion)) {
+	if version >= 3 && !(softwareName(asked.ClientSoftwareName) && softwareName(asked.ClientSoftwareVersion)) ||
+		version >= 5 && (asked.ClusterID == nil) != (asked.NodeID == -1) {
 		resp.ErrorCode = int16(errcode.InvalidRequest)
 		return resp, nil
 	}
+	if !control && env.isAnother(asked) {
+		resp.ErrorCode = int16(errcode.RebootstrapRequired)
+		return resp, nil
+	}
 	var f Features
+	table, features := api.Table(control), env.Features
 	if features != nil {
 		f = features()
 	}
@@ -62,6 +69,12 @@ func apiVersions(version int16, body []byte, table []api.Range, features func() 
 		resp.FinalizedFeaturesEpoch = f.FinalizedEpoch
 	}
 	return resp, nil
+}
+
+// isAnother reports whether a client meant to reach another broker than this one (KIP-1242): its
+// metadata is old, and the address has gone to another node or cluster. It starts over then.
+func (env *Env) isAnother(asked *kmsg.ApiVersionsRequest) bool {
+	return asked.ClusterID != nil && (*asked.ClusterID != env.ClusterID || strconv.Itoa(int(asked.NodeID)) != env.Self)
 }
 
 func rangeOf(r api.Range) kmsg.ApiVersionsResponseApiKey {

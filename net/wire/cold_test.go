@@ -130,7 +130,8 @@ func brokerRequests() []kmsg.Request {
 	forwarded := kmsg.NewPtrCreateTopicsRequest()
 	forwarded.SetVersion(7)
 	wrapped := enveloped("alice", forwarded)
-	return []kmsg.Request{alter, register, beat, wrapped, controller, assign, kmsg.NewPtrUnregisterBrokerRequest(), kmsg.NewPtrAllocateProducerIDsRequest()}
+	return []kmsg.Request{&kmsg.UnregisterControllerRequest{ControllerID: 7},
+		alter, register, beat, wrapped, controller, assign, kmsg.NewPtrUnregisterBrokerRequest(), kmsg.NewPtrAllocateProducerIDsRequest()}
 }
 
 // adminRequests are those of coldRequests about configs and partitions.

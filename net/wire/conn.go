@@ -53,10 +53,11 @@ type Env struct {
 	Features   func() Features                                   // nil: none
 	Rules      *access.Rules                                     // nil: everybody may do everything
 	Self       string                                            // number of this broker
-	Quotas     *quota.Table                                      // nil: nobody has one
-	Meter      Meter                                             // counts by them
-	Delegation *config.Delegation                                // nil: there are no delegation tokens
-	Creates    bool                                              // Metadata makes topics that do not exist
+	ClusterID  string
+	Quotas     *quota.Table       // nil: nobody has one
+	Meter      Meter              // counts by them
+	Delegation *config.Delegation // nil: there are no delegation tokens
+	Creates    bool               // Metadata makes topics that do not exist
 }
 
 // Verdict is what became of a frame. Batches of its Produce alias the frame; it is 0 for frames in ordinary memory.
@@ -278,7 +279,7 @@ func (c *Conn) decodeApiVersions(env *Env, f Frame, v *Verdict) error {
 	if cur.err != nil {
 		return cur.err
 	}
-	resp, err := apiVersions(f.Version, cur.b, api.Table(c.info.Control), env.Features)
+	resp, err := apiVersions(f.Version, cur.b, c.info.Control, env)
 	if err != nil {
 		return err
 	}

@@ -201,18 +201,40 @@ func (s *script) show(o Outgoing) {
 // TestApiVersionsOfOlderTransactions: clients of a cluster that has not finalized transaction.version 2 are told of no version of Produce that needs it.
 func TestApiVersionsOfOlderTransactions(t *testing.T) {
 	for level, want := range map[int16]int16{0: 11, 1: 11, 2: 13} {
-		resp, err := apiVersions(0, nil, api.Served, func() Features {
+		resp, err := apiVersions(0, nil, false, &Env{Features: func() Features {
 			return Features{Finalized: []kmsg.ApiVersionsResponseFinalizedFeature{{Name: "transaction.version", MaxVersionLevel: level}}}
-		})
+		}})
 		if err != nil || resp.ApiKeys[0].ApiKey != int16(api.Produce) || resp.ApiKeys[0].MaxVersion != want {
 			t.Errorf("level %d: %v, %+v, want up to %d", level, err, resp.ApiKeys[0], want)
 		}
 	}
 }
 
+// A client that meant another broker is sent back to its bootstrap servers; a controller does not look.
+func TestApiVersionsOfAnotherBroker(t *testing.T) {
+	ours, other := "ours", "other"
+	for _, c := range []struct {
+		cluster *string
+		node    int32
+		control bool
+		want    errcode.Code
+	}{
+		{nil, -1, false, errcode.None}, {&ours, 2, false, errcode.None}, {&other, 3, true, errcode.None},
+		{&other, 2, false, errcode.RebootstrapRequired}, {&ours, 3, false, errcode.RebootstrapRequired},
+		{&ours, -1, false, errcode.InvalidRequest}, {nil, 2, false, errcode.InvalidRequest},
+	} {
+		req := kmsg.ApiVersionsRequest{Version: 5, ClientSoftwareName: "a", ClientSoftwareVersion: "1",
+			ClusterID: c.cluster, NodeID: c.node}
+		resp, err := apiVersions(5, req.AppendTo(nil), c.control, &Env{ClusterID: ours, Self: "2"})
+		if err != nil || errcode.Code(resp.ErrorCode) != c.want || (len(resp.ApiKeys) > 0) != (c.want == errcode.None) {
+			t.Errorf("%+v: %v, %+v", c, err, resp)
+		}
+	}
+}
+
 // ApiVersions in every version lists exactly the served table, and what comes back is what kmsg reads.
 func TestApiVersionsTable(t *testing.T) {
-	for version := int16(0); version <= 4; version++ {
+	for version := int16(0); version <= 5; version++ {
 		req := scriptRequest("apiversions", options{"name": "odradek", "v": fmt.Sprint(version)})
 		c := NewConn(Info{})
 		if _, err := c.Frame(&Env{Features: testFeatures}, frameOf(5, req)); err != nil {

@@ -33,6 +33,7 @@ func NewEnv(committed *query.View, prepare PrepareBatch, light PrepareLight) *En
 		Delegation: view.Config.Delegation,
 		Creates:    view.Config.AutoCreateTopics,
 		Self:       strconv.Itoa(int(view.Self)),
+		ClusterID:  view.ClusterID,
 		Query: func(r *contract.Request) (kmsg.Response, bool) {
 			return query.Answer(view, r.Body, r.Reached())
 		},

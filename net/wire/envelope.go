@@ -28,7 +28,7 @@ func forwarded(key api.Key) bool {
 	case api.CreateTopics, api.DeleteTopics, api.CreatePartitions, api.CreateACLs, api.DeleteACLs, api.AlterConfigs,
 		api.IncrementalAlterConfigs, api.ElectLeaders, api.AlterReassignments,
 		api.ListPartitionReassignments, api.AlterClientQuotas, api.AddRaftVoter, api.RemoveRaftVoter, api.AlterUserSCRAM,
-		api.DescribeQuorum, api.UpdateFeatures, api.UnregisterBroker, api.AllocateProducerIDs,
+		api.DescribeQuorum, api.UpdateFeatures, api.UnregisterBroker, api.UnregisterController, api.AllocateProducerIDs,
 		api.CreateDelegationToken, api.RenewDelegationToken, api.ExpireDelegationToken:
 		return true
 	}

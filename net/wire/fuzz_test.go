@@ -35,7 +35,8 @@ var fuzzed = map[api.Key]func(*testing.F){
 	api.AddRaftVoter: FuzzAddRaftVoter, api.RemoveRaftVoter: FuzzRemoveRaftVoter,
 	api.UpdateRaftVoter: FuzzUpdateRaftVoter, api.Envelope: FuzzEnvelope,
 	api.AlterPartition: FuzzAlterPartition, api.FetchSnapshot: FuzzFetchSnapshot, api.BrokerRegistration: FuzzBrokerRegistration,
-	api.BrokerHeartbeat: FuzzBrokerHeartbeat, api.UnregisterBroker: FuzzUnregisterBroker, api.AllocateProducerIDs: FuzzAllocateProducerIDs,
+	api.UnregisterController: FuzzUnregisterController,
+	api.BrokerHeartbeat:      FuzzBrokerHeartbeat, api.UnregisterBroker: FuzzUnregisterBroker, api.AllocateProducerIDs: FuzzAllocateProducerIDs,
 	api.ControllerRegistration: FuzzControllerRegistration, api.AssignReplicasToDirs: FuzzAssignReplicasToDirs,
 }
 
@@ -57,6 +58,7 @@ func FuzzAlterPartition(f *testing.F)              { fuzzCold(f, api.AlterPartit
 func FuzzFetchSnapshot(f *testing.F)               { fuzzCold(f, api.FetchSnapshot) }
 func FuzzBrokerRegistration(f *testing.F)          { fuzzCold(f, api.BrokerRegistration) }
 func FuzzBrokerHeartbeat(f *testing.F)             { fuzzCold(f, api.BrokerHeartbeat) }
+func FuzzUnregisterController(f *testing.F)        { fuzzCold(f, api.UnregisterController) }
 func FuzzUnregisterBroker(f *testing.F)            { fuzzCold(f, api.UnregisterBroker) }
 func FuzzAllocateProducerIDs(f *testing.F)         { fuzzCold(f, api.AllocateProducerIDs) }
 func FuzzControllerRegistration(f *testing.F)      { fuzzCold(f, api.ControllerRegistration) }

@@ -69,7 +69,7 @@ const (
 	topicsTool   = "org.apache.kafka.tools.TopicCommand"
 	quorumTool   = "org.apache.kafka.tools.MetadataQuorumCommand"
 	electionTool = "org.apache.kafka.tools.LeaderElectionCommand"
-	configsTool  = "kafka.admin.ConfigCommand"
+	configsTool  = "org.apache.kafka.tools.ConfigCommand"
 	offsetsTool  = "org.apache.kafka.tools.GetOffsetShell"
 	logDirsTool  = "org.apache.kafka.tools.LogDirsCommand"
 	dumpTool     = "org.apache.kafka.tools.DumpLogSegments"

@@ -105,7 +105,7 @@ status.storage.partitions=1
 	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	w.cmd = complains(brokers.Java(java(t), "org.apache.kafka.connect.cli.ConnectDistributed", file))
+	w.cmd = complains(brokers.Java(java(t, "-before"), "org.apache.kafka.connect.cli.ConnectDistributed", file))
 	w.cmd.Stdout, w.cmd.Stderr = &w.log, &w.log
 	if err := w.cmd.Start(); err != nil {
 		t.Fatal(err)

@@ -18,10 +18,10 @@ import (
 	"odradek/node/interop/brokers"
 )
 
-// java returns Kafka's class path, or skips the test.
-func java(t testing.TB) (classpath string) {
+// java returns Kafka's class path, or skips the test. The flags are those of scripts/kafka-jars.
+func java(t testing.TB, flags ...string) (classpath string) {
 	t.Helper()
-	path, err := os.ReadFile(tool(t, "kafka-jars"))
+	path, err := os.ReadFile(tool(t, "kafka-jars", flags...))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -41,8 +41,9 @@ func (g *guard) knowsItself(cfg *config.Node) error {
 			err = fmt.Errorf("this node is %s at listener %s of others, and they would refuse it: add %s to super.users on each node", who, name, who)
 		}
 		// A single controller lets everybody in as long as no ACL is about the cluster. Several
-		// cannot: they do not know the ACLs before they have agreed on them.
-		if name == cfg.ControllersListener() && !(g.rights.Everyone && len(cfg.Quorum.Voters) == 1) {
+		// cannot: they do not know the ACLs before they have agreed on them. A node that is only a
+		// broker is judged by the controllers' super.users, which may be others than its own.
+		if name == cfg.ControllersListener() && cfg.Controller && !(g.rights.Everyone && len(cfg.Quorum.Voters) == 1) {
 			return &config.KeyError{Key: "super.users", Err: err}
 		}
 		g.log.Warn("other nodes may refuse this one, unless an ACL gives it CLUSTER_ACTION", "listener", name, "reason",

@@ -35,6 +35,7 @@ var dirCases = []dirCase{
 	{name: "clean", snapshots: true, last: syscall.SIGTERM},
 	{name: "kill", dynamic: true, last: syscall.SIGKILL},
 	{name: "plain", last: syscall.SIGTERM},
+	{name: "4.3", release: "4.3-IV0", snapshots: true, last: syscall.SIGTERM},
 	{name: "4.2", release: "4.2-IV1", dynamic: true, snapshots: true, last: syscall.SIGKILL},
 	{name: "4.0", release: "4.0-IV3", last: syscall.SIGTERM},
 	{name: "3.3", release: "3.3-IV3", last: syscall.SIGKILL},

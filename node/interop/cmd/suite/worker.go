@@ -22,7 +22,8 @@ type worker struct {
 	in        io.WriteCloser
 	lines     chan []string // what it says: a word, a test, a text
 	logs, tmp string
-	spoiled   bool // a test failed, and may have left threads and files
+	spoiled   bool // a class has left threads: those after it would fail for them
+	failures  bool
 }
 
 // loopbackOnly is put before a command to give it a network of its own, where the system allows
@@ -57,7 +58,8 @@ func startWorker(o *options) (w *worker, err error) {
 		"-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-XX:+UnlockDiagnosticVMOptions",
 		"-XX:-BytecodeVerificationRemote", "-Djava.io.tmpdir="+w.tmp, "-Dsuite.logs="+logs, "-Dsuite.binary="+o.binary,
 		"-Dsuite.kafka="+fmt.Sprint(o.kafka), "-Dlog4j2.configurationFile="+o.built+"/suite/log4j2.properties",
-		"-cp", path, "suite.Worker")
+		"-Dkeystore.pkcs12.keyPbeIterationCount=1", "-Dkeystore.pkcs12.certPbeIterationCount=1",
+		"-Dkeystore.pkcs12.macIterationCount=1", "-cp", path, "suite.Worker")
 	w.cmd = exec.Command(args[0], args[1:]...)
 	w.cmd.Dir, w.cmd.Stderr, w.cmd.SysProcAttr = w.tmp, log, &syscall.SysProcAttr{Setpgid: true}
 	w.in, _ = w.cmd.StdinPipe() // both fail only after Start
@@ -87,7 +89,7 @@ func (w *worker) stop() {
 	}
 	_ = w.cmd.Wait()
 	os.RemoveAll(w.tmp)
-	if !w.spoiled {
+	if !w.failures {
 		os.RemoveAll(w.logs)
 	}
 }
@@ -102,7 +104,7 @@ func (w *worker) run(ctx context.Context, o *options, c class, l list, results *
 	timer := time.NewTimer(o.limit)
 	defer timer.Stop()
 	note := func(test, outcome, why string) {
-		w.spoiled = w.spoiled || outcome == failed
+		w.failures = w.failures || outcome == failed
 		if c.wants(test) || test == "(class)" {
 			seconds := fmt.Sprintf("%.1f", time.Since(began).Seconds())
 			results.add(result{c.name, test, outcome, seconds, filepath.Base(w.logs), fmt.Sprintf("%.1000s", why)})
@@ -125,12 +127,14 @@ func (w *worker) run(ctx context.Context, o *options, c class, l list, results *
 		}
 		if said == nil {
 			note(cmp.Or(test, "(class)"), failed, "the JVM ended, or did not answer within its time")
+			w.spoiled = true
 			return test == ""
 		}
 		timer.Reset(o.limit)
 		test, interrupted = "", false
 		switch what, name, why := said[0], said[1], said[2]; {
 		case what == done:
+			w.spoiled = why != ""
 			return true
 		case what != "wanted?":
 			if !results.has(c, name) {
@@ -165,7 +169,7 @@ func runClasses(ctx context.Context, o *options, jobs int, classes []class, l li
 	return errors.Join(append(errs, ctx.Err(), results.err)...)
 }
 
-// lane keeps one JVM for as long as its tests pass: a start costs more than most classes do.
+// lane keeps one JVM for as long as it can: a start costs more than most classes do.
 func lane(ctx context.Context, o *options, todo <-chan class, l list, results *results) (err error) {
 	var w *worker
 	defer func() {

@@ -28,12 +28,13 @@ var kafkaOnly = map[string]string{"log.initial.task.delay.ms": "86400000"}
 
 func main() {
 	verbose := flag.Bool("v", false, "print what each command prints")
+	rewrite := flag.Bool("rewrite", false, "write the table of requests in docs/COMPATIBILITY.md anew")
 	flag.Parse()
 	if flag.NArg() != 2 {
-		fmt.Fprintln(os.Stderr, "usage: toolscheck [-v] BINARY CLASSPATH-FILE")
+		fmt.Fprintln(os.Stderr, "usage: toolscheck [-v] [-rewrite] BINARY CLASSPATH-FILE")
 		os.Exit(2)
 	}
-	ok, err := check(flag.Arg(0), flag.Arg(1), *verbose)
+	ok, err := check(flag.Arg(0), flag.Arg(1), *verbose, *rewrite)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "toolscheck:", err)
 	}
@@ -43,7 +44,7 @@ func main() {
 }
 
 // check runs the script. It reports whether every difference is explained.
-func check(binary, classpathFile string, verbose bool) (bool, error) {
+func check(binary, classpathFile string, verbose, rewrite bool) (bool, error) {
 	commands, err := parse(script)
 	if err != nil {
 		return false, err
@@ -77,6 +78,9 @@ func check(binary, classpathFile string, verbose bool) (bool, error) {
 	for i := range commands {
 		c := &commands[i]
 		results, err := both(sides, c)
+		if err == nil && c.text == apisOfTool {
+			err = checkAPIs(results, rewrite)
+		}
 		if err != nil {
 			return false, fmt.Errorf("line %d, %s: %w", c.line, c.text, err)
 		}

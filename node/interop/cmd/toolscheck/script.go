@@ -10,7 +10,7 @@ import (
 var tools = map[string]string{
 	"kafka-topics":              "org.apache.kafka.tools.TopicCommand",
 	"kafka-acls":                "org.apache.kafka.tools.AclCommand",
-	"kafka-configs":             "kafka.admin.ConfigCommand",
+	"kafka-configs":             "org.apache.kafka.tools.ConfigCommand",
 	"kafka-get-offsets":         "org.apache.kafka.tools.GetOffsetShell",
 	"kafka-delete-records":      "org.apache.kafka.tools.DeleteRecordsCommand",
 	"kafka-log-dirs":            "org.apache.kafka.tools.LogDirsCommand",

@@ -5,6 +5,9 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.apache.kafka.common.metadata.BeginTransactionRecord;
+import org.apache.kafka.common.metadata.EndTransactionRecord;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.image.MetadataDelta;
@@ -40,16 +43,16 @@ final class Image {
         long next = image.offset() + 1;
         for (Path segment : segments()) {
             for (var batch : MemoryRecords.readableRecords(ByteBuffer.wrap(Files.readAllBytes(segment))).batches()) {
-                if (batch.baseOffset() > next) {
-                    throw new ReachesIntoKafka("metadata that only a snapshot holds");
-                }
                 if (batch.baseOffset() < next || batch.lastOffset() > applied) {
                     continue;
+                }
+                if (batch.baseOffset() > next) {
+                    throw new ReachesIntoKafka("metadata that only a snapshot holds");
                 }
                 for (var record : batch) {
                     if (!batch.isControlBatch()) {
                         var bytes = new ByteBufferAccessor(record.value());
-                        delta.replay(MetadataRecordSerde.INSTANCE.read(bytes, record.valueSize()).message());
+                        replay(delta, MetadataRecordSerde.INSTANCE.read(bytes, record.valueSize()).message());
                     }
                 }
                 next = batch.nextOffset();
@@ -57,6 +60,13 @@ final class Image {
         }
         image = delta.apply(new MetadataProvenance(next - 1, 0, 0, true));
         return image;
+    }
+
+    /** Transactions of metadata begin and end in one batch here. */
+    private static void replay(MetadataDelta delta, ApiMessage record) {
+        if (!(record instanceof BeginTransactionRecord || record instanceof EndTransactionRecord)) {
+            delta.replay(record);
+        }
     }
 
     private List<Path> segments() throws IOException {

@@ -103,7 +103,11 @@ public final class Prepare {
         CtClass connect = POOL.get("org.apache.kafka.connect.runtime.WorkerConfig");
         connect.getDeclaredMethod("pluginDiscovery")
             .setBody("return org.apache.kafka.connect.runtime.isolation.PluginDiscoveryMode.SERVICE_LOAD;");
-        return new CtClass[] {shared, kit, formatter, versions, users, utils, connect};
+
+        // Every cluster draws keys, also without TLS, and that costs more than the rest of most tests.
+        CtClass keys = POOL.get("org.apache.kafka.test.TestSslUtils");
+        keys.getDeclaredMethod("generateKeyPair").insertBefore("if ($1.equals(\"RSA\")) return suite.Stores.rsa();");
+        return new CtClass[] {shared, kit, formatter, versions, users, utils, connect, keys};
     }
 
     private static void list(Path path, PrintWriter out, String front) throws Exception {

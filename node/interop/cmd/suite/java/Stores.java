@@ -4,15 +4,32 @@ import java.io.File;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
 import java.security.KeyStore;
+import java.security.NoSuchAlgorithmException;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.config.types.Password;
 
 /** Turns into PKCS #12 what a node asks its operator to: JKS files, and PEM keys with a password. */
-final class Stores {
+public final class Stores {
+    private static final KeyPair[] KEYS = new KeyPair[16]; // more than one test uses
+    private static int drawn;
+
     private Stores() { }
+
+    /** A short key, which an earlier test may have had. */
+    public static synchronized KeyPair rsa() throws NoSuchAlgorithmException {
+        int next = drawn++ % KEYS.length;
+        if (KEYS[next] == null) {
+            var generator = KeyPairGenerator.getInstance("RSA");
+            generator.initialize(1024);
+            KEYS[next] = generator.generateKeyPair();
+        }
+        return KEYS[next];
+    }
 
     static void convert(Map<String, String> keys, Node node) throws Exception {
         for (String key : List.copyOf(keys.keySet())) {

@@ -50,7 +50,9 @@ public final class Worker implements TestExecutionListener, ExecutionCondition {
             }
             Servers.forget();
             Thread.interrupted();
-            say("done", "", "");
+            say("done", "", Thread.getAllStackTraces().keySet().stream().map(Thread::getName)
+                .filter(thread -> thread.matches("(?i).*(kafka|consumer|producer|stream|admin|connect|qtp).*"))
+                .findAny().orElse(""));
         }
     }
 
