@@ -699,8 +699,8 @@ func TestKafkasBrokers(t *testing.T) {
 				f.MinSupportedVersion)
 		}
 	}
-	for _, name := range []string{"share.version", "streams.version"} {
-		if ranges[name] != [2]int16{0, 1} {
+	for name, most := range map[string]int16{"share.version": 2, "streams.version": 1} { // any order: each by itself
+		if ranges[name] != [2]int16{0, most} {
 			t.Errorf("%s has the levels %v", name, ranges[name])
 		}
 	}

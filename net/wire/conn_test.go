@@ -255,7 +255,7 @@ func TestApiVersionsTable(t *testing.T) {
 				t.Errorf("v%d: %+v, want %+v", version, k, r)
 			}
 		}
-		if want := map[int16]int{3: 1, 4: 2}[version]; len(resp.SupportedFeatures) != want {
+		if want := map[int16]int{3: 1, 4: 2, 5: 2}[version]; len(resp.SupportedFeatures) != want {
 			t.Errorf("v%d: %d supported features, want %d", version, len(resp.SupportedFeatures), want)
 		}
 		if version >= 3 && (resp.FinalizedFeaturesEpoch != 4 || len(resp.FinalizedFeatures) != 2) {

@@ -142,7 +142,7 @@ func (c *Conn) judgeFetch(env *Env, req *api.FetchRequest, v *Verdict) (answered
 		return answer(errcode.InvalidFetchSessionEpoch)
 	}
 	kept := slices.DeleteFunc(req.Partitions, func(p api.FetchPartition) bool {
-		name, known := topicName(env.Image, &p)
+		name, known := topicName(env.Image, &p, req.ByID)
 		if !known || req.ReplicaID < 0 && c.mayRead(rules, name) {
 			return false
 		}
@@ -161,8 +161,8 @@ func (c *Conn) judgeFetch(env *Env, req *api.FetchRequest, v *Verdict) (answered
 }
 
 // topicName is what the rules know a topic by. One whose id nobody knows has none, and is answered as such.
-func topicName(img *image.Image, p *api.FetchPartition) (name string, known bool) {
-	if p.Topic != "" || p.TopicID == (record.UUID{}) {
+func topicName(img *image.Image, p *api.FetchPartition, byID bool) (name string, known bool) {
+	if p.Topic != "" || !byID {
 		return p.Topic, true
 	}
 	t, ok := img.TopicByID(p.TopicID)

@@ -15,7 +15,8 @@ type part struct{ name, jar, title string }
 var parts = []part{
 	{"clients", "kafka-clients-integration-tests-", "clients"},
 	{"tools", "kafka-tools-", "tools"},
-	{"core", "kafka_2.13-", "requests, security, transactions"},
+	{"core", "kafka_2.13-", "requests and security"},
+	{"transactions", "transactions-", "transactions"},
 	{"server", "kafka-server-", "server"},
 	{"storage", "kafka-storage-", "storage"},
 	{"connect", "connect-runtime-", "Connect"},
@@ -83,7 +84,7 @@ func choose(all []class, names []string) ([]class, error) {
 		}
 		if !found {
 			return nil, fmt.Errorf("%q is no class that starts a server, and none of the parts: "+
-				"clients, tools, core, server, storage, connect, mirror, streams", name)
+				"clients, tools, core, transactions, server, storage, connect, mirror, streams", name)
 		}
 	}
 	for i, c := range chosen {

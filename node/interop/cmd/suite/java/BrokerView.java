@@ -102,9 +102,13 @@ final class BrokerView {
                 : log((TopicPartition) args[0])));
     }
 
-    private Optional<Partition> partition(TopicPartition name) throws IOException {
-        var topic = node.image.read().topics().getTopic(name.topic());
-        PartitionRegistration state = topic == null ? null : topic.partitions().get(name.partition());
+    private PartitionRegistration state(TopicPartition partition) throws IOException {
+        var topic = node.image.read().topics().getTopic(partition.topic());
+        return topic == null ? null : topic.partitions().get(partition.partition());
+    }
+
+    private Optional<Partition> partition(TopicPartition name) throws Exception {
+        PartitionRegistration state = state(name);
         Optional<UnifiedLog> log = log(name);
         if (state == null || log.isEmpty()) {
             return Optional.empty();

@@ -36,6 +36,10 @@ public final class Logins {
         keys.put("listener.security.protocol.map", node.config().effectiveListenerSecurityProtocolMap().entrySet()
             .stream().map(e -> e.getKey().value() + ":" + e.getValue()).collect(Collectors.joining(",")));
         fromFile(keys, node);
+        if (!byListener(node) && keys.entrySet().stream()
+                .anyMatch(key -> key.getKey().endsWith("principal.builder.class") && key.getValue().contains("Test"))) {
+            throw new ReachesIntoKafka("principal.builder.class");
+        }
         if (!hasAuthorizer(node)) {
             return;
         }

@@ -4,13 +4,12 @@ import java.io.DataInputStream;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import javassist.ClassPool;
 import javassist.CtClass;
 import javassist.CtConstructor;
@@ -30,11 +29,6 @@ public final class Prepare {
 
     private static final Pattern STARTS_SERVERS = Pattern.compile("common/test/(api/ClusterTe(st|sts|mplate);"
         + "|KafkaClusterTestKit|ClusterInstance)|/QuorumTestHarness|/Embedded(KafkaCluster|Connect)");
-
-    /** Jars of the release before are run with this one's, in which these classes lie elsewhere. */
-    private static final Map<String, String> MOVED = Stream.of("AppInfoParser", "Exit", "Exit$Procedure", "LogContext")
-        .collect(Collectors.toMap(name -> "org/apache/kafka/common/utils/" + name,
-            name -> "org/apache/kafka/common/utils/internals/" + name));
 
     private static final ClassPool POOL = ClassPool.getDefault();
 
@@ -107,25 +101,43 @@ public final class Prepare {
         // Every cluster draws keys, also without TLS, and that costs more than the rest of most tests.
         CtClass keys = POOL.get("org.apache.kafka.test.TestSslUtils");
         keys.getDeclaredMethod("generateKeyPair").insertBefore("if ($1.equals(\"RSA\")) return suite.Stores.rsa();");
-        return new CtClass[] {shared, kit, formatter, versions, users, utils, connect, keys};
+
+        // Each test of rights ends with a look at the metrics in its own process.
+        CtClass rights = POOL.get("kafka.api.EndToEndAuthorizationTest");
+        rights.getDeclaredMethod("confirmReauthenticationMetrics").setBody("{ }");
+        return new CtClass[] {shared, kit, formatter, versions, users, utils, connect, keys, rights};
     }
 
     private static void list(Path path, PrintWriter out, String front) throws Exception {
+        // Of the older jar of core one class is wanted, with the helpers that it had.
+        boolean older = path.getFileName().toString().startsWith("transactions-");
+        String wanted = older ? "kafka/(api/TransactionsTest|utils/TestUtils\\$).*class" : ".*\\.class";
         try (var jar = new JarFile(path.toFile())) {
             for (JarEntry entry : Collections.list(jar.entries())) {
-                if (!entry.getName().endsWith(".class")) {
+                if (!entry.getName().matches(wanted)) {
                     continue;
                 }
                 var file = new ClassFile(new DataInputStream(jar.getInputStream(entry)));
                 if (file.getName().matches("[^$]*Test") && !file.isAbstract() && startsServers(file)) {
                     out.println(path.getFileName() + "\t" + file.getName());
                 }
-                if (MOVED.keySet().stream().anyMatch(file.getConstPool().getClassNames()::contains)) {
-                    file.renameClass(MOVED);
+                Map<String, String> moved = new HashMap<>();
+                for (String name : file.getConstPool().getClassNames()) {
+                    moved.put(name, newName(older ? name.replace("kafka/utils/TestUtils$", "kafka/utils/Older$") : name));
+                    moved.remove(name, name);
+                }
+                if (!moved.isEmpty()) {
+                    file.renameClass(moved);
                     POOL.makeClass(file, false).writeFile(front);
                 }
             }
         }
+    }
+
+    /** Jars of the release before run with this one's, in which some classes lie elsewhere. */
+    private static String newName(String name) {
+        return name.replaceAll("^(org/apache/kafka/common/utils/)(AppInfoParser|Exit|Exit.Procedure|LogContext)$",
+            "$1internals/$2").replaceAll("^kafka/coordinator/transaction/CoordinatorEpochAnd", "org/apache/$0");
     }
 
     private static boolean startsServers(ClassFile file) {
