@@ -129,6 +129,7 @@ var kafkaController = []kafkaRow{
 	{45, "AlterPartitionReassignments", 0, 1},
 	{46, "ListPartitionReassignments", 0, 0},
 	{49, "AlterClientQuotas", 0, 1},
+	{50, "DescribeUserScramCredentials", 0, 0},
 	{51, "AlterUserScramCredentials", 0, 0},
 	{52, "Vote", 0, 2},
 	{53, "BeginQuorumEpoch", 0, 1},

@@ -56,10 +56,10 @@ func CheckGroupChange(node *Node, before, after []Entry) error {
 		if n, err := strconv.ParseInt(e.Value, 10, 32); err != nil {
 			//lint:ignore ST1005 these are Kafka's words
 			return fmt.Errorf("Invalid value %s for configuration %s: Not a number of type INT", e.Value, e.Key)
-		} else if least := nodesKey("min.", e.Key); n < node.Groups.bounds[least] {
-			return fmt.Errorf("%s must be greater than or equal to %s", e.Key, least)
-		} else if most := nodesKey("max.", e.Key); n > node.Groups.bounds[most] {
-			return fmt.Errorf("%s must be less than or equal to %s", e.Key, most)
+		} else if least, most := node.Groups.bounds[nodesKey("min.", e.Key)],
+			node.Groups.bounds[nodesKey("max.", e.Key)]; n < least || n > most {
+			//lint:ignore ST1005 these are Kafka's words
+			return fmt.Errorf("%s must be in the range %d to %d inclusive.", e.Key, least, most)
 		}
 	}
 	return tooSilent(node, before, after)

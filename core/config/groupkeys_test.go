@@ -16,8 +16,8 @@ func TestGroupSettings(t *testing.T) {
 	}
 	for value, want := range map[string]string{
 		"70000": "",
-		"70001": "consumer.session.timeout.ms must be less than or equal to group.consumer.max.session.timeout.ms",
-		"44999": "consumer.session.timeout.ms must be greater than or equal to group.consumer.min.session.timeout.ms",
+		"70001": "consumer.session.timeout.ms must be in the range 45000 to 70000 inclusive.",
+		"44999": "consumer.session.timeout.ms must be in the range 45000 to 70000 inclusive.",
 		"soon":  "Invalid value soon for configuration consumer.session.timeout.ms: Not a number of type INT",
 	} {
 		got := ""

@@ -1,6 +1,8 @@
 package query
 
 import (
+	"cmp"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -195,7 +197,7 @@ func (v *View) endpoint(b *image.Broker, at api.Reached) (host string, port int3
 	i := slices.IndexFunc(b.Endpoints, func(e image.Endpoint) bool { return e.Name == at.Listener })
 	if b.ID == v.Self && (len(v.Config.Advertised) == 0 || i < 0) {
 		if host, port, ok := split(at.Address); ok {
-			return host, port, true
+			return cmp.Or(v.certifiedName(at.Listener), host), port, true
 		}
 	}
 	if i < 0 && len(b.Endpoints) > 0 && (b.ID == v.Self || at.Listener == "") {
@@ -205,6 +207,17 @@ func (v *View) endpoint(b *image.Broker, at api.Reached) (host string, port int3
 		return "", -1, false
 	}
 	return b.Endpoints[i].Host, int32(b.Endpoints[i].Port), true
+}
+
+// certifiedName is the name that a listener with TLS was told to listen at: clients hold what they
+// are told against the certificate, which seldom has addresses. It is empty for other listeners.
+func (v *View) certifiedName(listener string) string {
+	for _, l := range v.Config.Listeners {
+		if _, err := netip.ParseAddr(l.Host); l.Name == listener && err != nil && v.Config.Protocol(listener).TLS() {
+			return l.Host
+		}
+	}
+	return ""
 }
 
 // split takes host:port apart.

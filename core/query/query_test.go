@@ -1,6 +1,7 @@
 package query
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -249,5 +250,19 @@ func TestWhoseBrokers(t *testing.T) {
 	}
 	if !ours[7] || ours[8] {
 		t.Errorf("as ours are marked %v", ours)
+	}
+}
+
+// Clients hold what a broker says of itself against its certificate.
+func TestListenerWithTLSTellsItsName(t *testing.T) {
+	for listeners, want := range map[string]string{"SSL://one.example:9093": "one.example", "SSL://:9093": "10.0.0.1",
+		"SSL://0.0.0.0:9093": "10.0.0.1", "PLAINTEXT://one.example:9093": "10.0.0.1"} { // any order: each by itself
+		name := listeners[:strings.Index(listeners, ":")]
+		v := view(t, config.Entry{Key: "listeners", Value: listeners},
+			config.Entry{Key: "inter.broker.listener.name", Value: name})
+		self, _ := v.Image.Broker(v.Self)
+		if host, _, _ := v.endpoint(self, api.Reached{Listener: name, Address: "10.0.0.1:9093"}); host != want {
+			t.Errorf("%s tells %s, want %s", listeners, host, want)
+		}
 	}
 }

@@ -143,7 +143,9 @@ func (c *Certificates) Dial(ctx context.Context, address string, dial func(ctx c
 	if err != nil {
 		return nil, err
 	}
-	conn := tls.Client(plain, c.Client(host))
+	config := c.Client(host)
+	takeCommonName(config)
+	conn := tls.Client(plain, config)
 	if err := conn.HandshakeContext(ctx); err != nil {
 		plain.Close()
 		return nil, fmt.Errorf("TLS: %w", err)

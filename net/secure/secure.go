@@ -79,12 +79,20 @@ func load(t *security.TLS) (*pair, error) {
 
 // vouched verifies the chain of who was called, whatever its name.
 func vouched(state tls.ConnectionState, trusted *x509.CertPool) error {
+	_, err := chainsOf(state, trusted)
+	return err
+}
+
+func chainsOf(state tls.ConnectionState, trusted *x509.CertPool) ([][]*x509.Certificate, error) {
 	options := x509.VerifyOptions{Roots: trusted, Intermediates: x509.NewCertPool()}
 	for _, other := range state.PeerCertificates[1:] {
 		options.Intermediates.AddCert(other)
 	}
-	_, err := state.PeerCertificates[0].Verify(options)
-	return err
+	chains, err := state.PeerCertificates[0].Verify(options)
+	if err != nil {
+		err = &tls.CertificateVerificationError{UnverifiedCertificates: state.PeerCertificates, Err: err}
+	}
+	return chains, err
 }
 
 // cipherSuite returns the number of a suite of TLS 1.2; 0 for those of TLS 1.3, which are always on.

@@ -2,7 +2,7 @@ package main
 
 import "github.com/twmb/franz-go/pkg/kmsg"
 
-// updateFeatures asks for levels of features. What only Kafka runs is at most asked to be turned off, and not carried out. Ours begins with the metadata.version before Kafka's: levels between which
+// updateFeatures asks for levels of features. What only Kafka runs is at most asked to be turned off, and not carried out. Ours begins with an older metadata.version than Kafka's: levels between which
 // the answer depends on that are left out.
 func (g *generator) updateFeatures() *op {
 	req := kmsg.NewPtrUpdateFeaturesRequest()
@@ -11,12 +11,12 @@ func (g *generator) updateFeatures() *op {
 	// Of several mistakes Kafka names any. So only the last update may be one.
 	for i, n := 0, g.IntN(3); i <= n; i++ {
 		u := kmsg.NewUpdateFeaturesRequestFeatureUpdate()
-		u.Feature, u.MaxVersionLevel, u.UpgradeType = "metadata.version", 30, 1
+		u.Feature, u.MaxVersionLevel, u.UpgradeType = "metadata.version", 33, 1
 		if i == n {
 			u.Feature = pick(g, u.Feature, "eligible.leader.replicas.version", "eligible.leader.replicas.version", "transaction.version", "group.version", "fluff", "")
 			switch u.UpgradeType = pick(g, int8(1), 1, 2, 3, 0, 7); u.Feature {
 			case "metadata.version":
-				u.MaxVersionLevel = pick(g, int16(31), 22, 7, 6, 0, -1, 32767)
+				u.MaxVersionLevel = pick(g, int16(34), 22, 7, 6, 0, -1, 32767)
 			case "eligible.leader.replicas.version":
 				u.MaxVersionLevel = pick(g, int16(0), 1, 1, 2, -1)
 			default:

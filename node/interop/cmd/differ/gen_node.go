@@ -59,8 +59,11 @@ func (g *generator) apiVersions() *op {
 	if g.chance(5) {
 		req.ClientSoftwareName = pick(g, "", "bad name!", "-differ")
 	}
+	if req.Version >= 5 && g.chance(2) { // it meant another cluster, or says half of whom it meant
+		req.ClusterID, req.NodeID = pick(g, nil, kmsg.StringPtr("another")), pick(g, int32(-1), 1, 2)
+	}
 	if g.chance(4) {
-		unknown := pick(g, uint16(5), 99, 32767)
+		unknown := pick(g, uint16(6), 99, 32767)
 		o.spoil = func(frame []byte) []byte { // the body stays as it is: a broker cannot read it anyway
 			binary.BigEndian.PutUint16(frame[6:], unknown)
 			return frame

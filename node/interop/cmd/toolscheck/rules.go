@@ -34,7 +34,7 @@ var rules = []rule{
 	{name: "durable-default",
 		kafka: []rewrite{re(`((flush\.messages|log\.flush\.interval\.messages)=)9223372036854775807`, "${1}1"), re(`((file|log\.segment)\.delete\.delay\.ms=)60000`, "${1}0")}},
 	{name: "broker-configs", drop: brokerConfigs},
-	{name: "group-configs", kafka: []rewrite{gone(`  (share|streams)\..*`)}},
+	{name: "group-configs", kafka: []rewrite{gone(`  (share|streams|errors\.deadletterqueue)\..*`)}},
 	{name: "group-heartbeats", kafka: []rewrite{re(`(group\.consumer\.heartbeat\.interval\.ms=)5000`, "${1}2000"), re(`(group\.consumer\.min\.heartbeat\.interval\.ms=)5000`, "${1}1000")}},
 	{name: "unknown-broker-key", kafka: []rewrite{gone(`Completed updating config for broker 1\.`), gone(`exit status 0`)},
 		ours: []rewrite{gone(`.*Cannot update these configs dynamically: \[nonsense\]`), gone(`Error while executing config command .*`), gone(`exit status 1`)}},

@@ -4,6 +4,8 @@ import static java.util.Map.entry;
 
 import java.io.File;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,6 +23,7 @@ import org.apache.kafka.coordinator.group.Group;
 import org.apache.kafka.coordinator.group.GroupCoordinator;
 import org.apache.kafka.metadata.BrokerState;
 import org.apache.kafka.metadata.PartitionRegistration;
+import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.security.CredentialProvider;
 import org.apache.kafka.server.BrokerLifecycleManager;
 import org.apache.kafka.storage.internals.log.LogManager;
@@ -133,11 +136,27 @@ final class BrokerView {
             .map(dir -> Hollow.of(UnifiedLog.class, Map.of("dir", args -> dir, "parentDir", args -> dir.getParent())));
     }
 
-    private Optional<UnifiedLog> log(TopicPartition partition) {
-        return directories("\\Q" + partition + "\\E").stream().findFirst().map(dir -> Hollow.of(UnifiedLog.class, Map.of(
+    /** A node makes a replica's directory with its first record. The metadata says where. */
+    private Optional<File> directory(TopicPartition partition) throws IOException {
+        Optional<File> found = directories("\\Q" + partition + "\\E").stream().findFirst();
+        PartitionRegistration state = found.isPresent() ? null : state(partition);
+        if (state == null || !Replicas.contains(state.replicas, node.id)) {
+            return found;
+        }
+        String in = node.config().logDirs().get(0);
+        for (String dir : node.config().logDirs()) {
+            if (Files.readString(Path.of(dir, "meta.properties")).contains(state.directory(node.id).toString())) {
+                in = dir;
+            }
+        }
+        return Optional.of(new File(in, partition.toString()));
+    }
+
+    private Optional<UnifiedLog> log(TopicPartition partition) throws IOException {
+        return directory(partition).map(dir -> Hollow.of(UnifiedLog.class, Map.of(
             "dir", args -> dir,
             "parentDir", args -> dir.getParent(),
-            "numberOfSegments", args -> dir.list((d, name) -> name.endsWith(".log")).length,
+            "numberOfSegments", args -> !dir.exists() ? 1 : dir.list((d, name) -> name.endsWith(".log")).length,
             "logStartOffset", args -> figure("kafka_log_log_logstartoffset", partition),
             "logEndOffset", args -> figure("kafka_log_log_logendoffset", partition),
             "size", args -> figure("kafka_log_log_size", partition))));

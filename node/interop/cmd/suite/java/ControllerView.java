@@ -47,7 +47,7 @@ final class ControllerView {
         return Map.of(
             "raftManager", args -> raft(node),
             "loader", args -> !node.alive() ? null
-                : Hollow.of(MetadataLoader.class, Map.of("lastAppliedOffset", a -> node.image.carriedOut())));
+                : Hollow.of(MetadataLoader.class, Map.of("lastAppliedOffset", a -> node.image.applied())));
     }
 
     static Object raft(Node node) {

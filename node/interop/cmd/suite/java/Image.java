@@ -15,7 +15,6 @@ import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.MetadataProvenance;
 import org.apache.kafka.metadata.KRaftMetadataCache;
 import org.apache.kafka.metadata.MetadataRecordSerde;
-import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.server.common.KRaftVersion;
 
 /** What a node knows: Kafka's own classes replay its metadata log as far as it has applied it. */
@@ -30,23 +29,8 @@ final class Image {
     }
 
     /** The offset of the last record that the node has applied; -1 if it does not say. */
-    private long applied() {
+    long applied() {
         return node.metric("/metrics", APPLIED).orElse(-1L);
-    }
-
-    /** As applied, but -1 while a directory is missing: Kafka's broker has made them by then. */
-    long carriedOut() throws IOException {
-        MetadataImage known = read();
-        for (var topic : known.topics().topicsByName().values()) {
-            for (var partition : topic.partitions().entrySet()) {
-                String name = topic.name() + "-" + partition.getKey();
-                if (node.isBroker() && Replicas.contains(partition.getValue().replicas, node.id)
-                        && node.config().logDirs().stream().noneMatch(dir -> Files.exists(Path.of(dir, name)))) {
-                    return -1;
-                }
-            }
-        }
-        return known.offset();
     }
 
     /** Of a node that is down, what it knew when it was last asked. */

@@ -107,8 +107,15 @@ final class Node {
     }
 
     synchronized void stopBroker() throws Exception {
+        boolean served = isBroker();
         brokerWanted = false;
         run();
+        if (served && alive() && config().quorumConfig().voters().size() == 1) { // no other controller has seen it go
+            await("fence its broker", () -> {
+                var registered = image.read().cluster().broker(id);
+                return registered == null || registered.fenced();
+            });
+        }
     }
 
     synchronized void stopController() throws Exception {

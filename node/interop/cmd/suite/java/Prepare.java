@@ -5,6 +5,7 @@ import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.jar.JarEntry;
@@ -31,6 +32,7 @@ public final class Prepare {
         + "|KafkaClusterTestKit|ClusterInstance)|/QuorumTestHarness|/Embedded(KafkaCluster|Connect)");
 
     private static final ClassPool POOL = ClassPool.getDefault();
+    private static final Set<CtClass> CHANGED = new HashSet<>();
 
     private Prepare() { }
 
@@ -38,7 +40,9 @@ public final class Prepare {
         String front = args[0] + "/front";
         server("kafka.server.BrokerServer").writeFile(front);
         server("kafka.server.ControllerServer").writeFile(front);
-        for (CtClass changed : helpers()) {
+        helpers();
+        shortcuts();
+        for (CtClass changed : CHANGED) {
             changed.writeFile(front);
         }
         try (var out = new PrintWriter(args[0] + "/classes")) {
@@ -68,44 +72,50 @@ public final class Prepare {
             + method.getName() + "\", $args);");
     }
 
-    private static CtClass[] helpers() throws Exception {
-        CtClass shared = POOL.get("kafka.server.SharedServer");
-        divert(shared.getDeclaredMethod("loader"));
-        divert(shared.getDeclaredMethod("raftManager"));
-
-        CtClass kit = POOL.get("org.apache.kafka.common.test.KafkaClusterTestKit");
-        kit.getDeclaredMethod("close").insertBefore("suite.Servers.end(brokers.values(), controllers.values());");
+    /** What lets tests get along with servers in other processes. */
+    private static void helpers() throws Exception {
+        divert(method("kafka.server.SharedServer", "loader"));
+        divert(method("kafka.server.SharedServer", "raftManager"));
+        method("org.apache.kafka.common.test.KafkaClusterTestKit", "close")
+            .insertBefore("suite.Servers.end(brokers.values(), controllers.values());");
 
         // Tests begin with the level of the next release, which no node of this one has to know.
-        CtClass formatter = POOL.get("org.apache.kafka.metadata.storage.Formatter");
-        formatter.getDeclaredMethod("setReleaseVersion").insertBefore("if ($1 != null && !$1.isProduction()"
-            + " && suite.Servers.isAsked()) $1 = org.apache.kafka.server.common.MetadataVersion.latestProduction();");
-
-        CtClass versions = POOL.get("org.apache.kafka.clients.NodeApiVersions");
-        for (CtMethod method : versions.getDeclaredMethods("latestUsableVersion")) {
-            method.insertBefore("if (apiVersion($1) == null) suite.Worker.unserved($1.name());");
-        }
+        method("org.apache.kafka.metadata.storage.Formatter", "setReleaseVersion").insertBefore("if ($1 != null"
+            + " && !$1.isProduction() && suite.Servers.isAsked()) $1 = "
+            + "org.apache.kafka.server.common.MetadataVersion.latestProduction();");
 
         // These tests tell users apart by a class of their own. Here theirs is who does not log in.
-        CtClass users = POOL.get("kafka.api.AbstractAuthorizerIntegrationTest$");
-        users.getDeclaredMethod("ClientPrincipal")
+        method("kafka.api.AbstractAuthorizerIntegrationTest$", "ClientPrincipal")
             .setBody("return org.apache.kafka.common.security.auth.KafkaPrincipal.ANONYMOUS;");
-        CtClass utils = POOL.get("kafka.utils.TestUtils$");
-        utils.getDeclaredMethod("createAdminClient").insertBefore("$3 = suite.Logins.ofAdmin($1, $2, $3);");
-
-        // To search the whole class path for plug-ins costs each worker of Connect half a minute.
-        CtClass connect = POOL.get("org.apache.kafka.connect.runtime.WorkerConfig");
-        connect.getDeclaredMethod("pluginDiscovery")
-            .setBody("return org.apache.kafka.connect.runtime.isolation.PluginDiscoveryMode.SERVICE_LOAD;");
-
-        // Every cluster draws keys, also without TLS, and that costs more than the rest of most tests.
-        CtClass keys = POOL.get("org.apache.kafka.test.TestSslUtils");
-        keys.getDeclaredMethod("generateKeyPair").insertBefore("if ($1.equals(\"RSA\")) return suite.Stores.rsa();");
+        method("kafka.utils.TestUtils$", "createAdminClient").insertBefore("$3 = suite.Logins.ofAdmin($1, $2, $3);");
 
         // Each test of rights ends with a look at the metrics in its own process.
-        CtClass rights = POOL.get("kafka.api.EndToEndAuthorizationTest");
-        rights.getDeclaredMethod("confirmReauthenticationMetrics").setBody("{ }");
-        return new CtClass[] {shared, kit, formatter, versions, users, utils, connect, keys, rights};
+        method("kafka.api.EndToEndAuthorizationTest", "confirmReauthenticationMetrics").setBody("{ }");
+
+        // As TransactionsTest of the release before calls it.
+        CtClass harness = method("kafka.integration.KafkaServerTestHarness", "createTopic").getDeclaringClass();
+        harness.addMethod(CtMethod.make("public scala.collection.immutable.Map createTopic(String a, int b, int c,"
+            + " java.util.Properties d, org.apache.kafka.common.network.ListenerName e, java.util.Properties f) {"
+            + " return createTopic(a, b, c, (java.util.Map) d, e, f); }", harness));
+    }
+
+    /** What only saves time. */
+    private static void shortcuts() throws Exception {
+        for (CtMethod each : method("org.apache.kafka.clients.NodeApiVersions", "latestUsableVersion")
+                .getDeclaringClass().getDeclaredMethods("latestUsableVersion")) {
+            each.insertBefore("if (apiVersion($1) == null) suite.Worker.unserved($1.name());");
+        }
+        // To search the whole class path for plug-ins costs each worker of Connect half a minute.
+        method("org.apache.kafka.connect.runtime.WorkerConfig", "pluginDiscovery")
+            .setBody("return org.apache.kafka.connect.runtime.isolation.PluginDiscoveryMode.SERVICE_LOAD;");
+        // Every cluster draws keys, also without TLS, and that costs more than the rest of most tests.
+        method("org.apache.kafka.test.TestSslUtils", "generateKeyPair")
+            .insertBefore("if ($1.equals(\"RSA\")) return suite.Stores.rsa();");
+    }
+
+    private static CtMethod method(String of, String name) throws NotFoundException {
+        CHANGED.add(POOL.get(of));
+        return POOL.get(of).getDeclaredMethod(name);
     }
 
     private static void list(Path path, PrintWriter out, String front) throws Exception {

@@ -41,6 +41,9 @@ final class Settings {
         for (String key : List.of("listeners", "advertised.listeners")) {
             keys.computeIfPresent(key, (k, listeners) -> withPorts(listeners, ports, key.equals("listeners")));
         }
+        if (broker) { // else a node tells each client the address that it came by
+            keys.putIfAbsent("advertised.listeners", withPorts(keys.get("listeners"), node.brokerPorts, true));
+        }
         if (!keys.getOrDefault("controller.quorum.voters", "").isEmpty()) {
             keys.put("controller.quorum.voters", voters(node));
         }

@@ -1,0 +1,61 @@
+package main
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestPatterns(t *testing.T) {
+	for _, c := range []struct {
+		pattern, name string
+		want          bool
+	}{
+		{"A.b", "A.b", true}, {"A.b", "A.b[2]", true}, {"A.b", "A.bc", false}, {"A.b[1]", "A.b[12]", false},
+		{"A.*", "A.b[1]", true}, {"A.*", "AB.c", false}, {"*.*Share*", "A.testShareFetch", true}, {"A.*c", "A.cd", false},
+	} {
+		if matches(c.pattern, c.name) != c.want {
+			t.Errorf("%+v", c)
+		}
+	}
+}
+
+func TestListIsRead(t *testing.T) {
+	if l, err := readList("not-passing.txt"); err != nil || len(l) == 0 {
+		t.Errorf("%d entries, %v", len(l), err)
+	}
+	for _, text := range []string{"  A.b", "lacks\n  A.b", "maybe: so\n  A.b", "lacks: x\n  A", "lacks: x\n  A.b c"} {
+		if _, err := parseList(text); err == nil {
+			t.Errorf("%q is taken", text)
+		}
+	}
+}
+
+// Both kinds of surprise fail a run, and the results outlive it.
+func TestJudge(t *testing.T) {
+	dir, classes := t.TempDir(), []class{{part: "tools", version: "1", name: "A"}}
+	first, err := openResults(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range [][2]string{{"good", passed}, {"known", failed}, {"new", failed}, {"mended", passed},
+		{"unit", "no-server"}, {"again", failed}, {"again", forgotten}, {"", done}} {
+		first.add(result{class: "A", test: r[0], outcome: r[1]})
+	}
+	results, err := openResults(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	l, _ := parseList("lacks: wings\r\n  A.known\r\n  A.mended\r\n")
+	var got []string
+	for _, line := range slices.Concat(judge(classes, l, results), unused(classes, l, results)) {
+		said, _, _ := strings.Cut(line, ":")
+		got = append(got, said)
+	}
+	if want := []string{"PASSES A.mended", "FAILS A.new", "UNUSED A.mended"}; !slices.Equal(got, want) {
+		t.Errorf("%q, want %q", got, want)
+	}
+	if got := table(classes, l, results); !strings.HasSuffix(got, "| all | 1 | 4 | 2 | 1 | 0 | 0 | 1 |\n") {
+		t.Error(got)
+	}
+}
