@@ -61,7 +61,7 @@ func (r *Result) wants(t *testing.T, marks []mark.Mark, kinds []faultKind) {
 
 func TestQuorumSeeds(t *testing.T) {
 	t.Parallel()
-	r := sweepOf(t, Profile{Quorum, Usual}, 60)
+	r := sweepOf(t, Profile{Name: Quorum, Rate: Usual}, 60)
 	r.wants(t, []mark.Mark{
 		mark.LeaderChanged, mark.MetadataCut, mark.VoterWiped, mark.Snapshot, mark.SnapshotFetched, mark.Dark,
 		mark.ElrOff,
@@ -72,7 +72,7 @@ func TestQuorumSeeds(t *testing.T) {
 
 func TestClusterSeeds(t *testing.T) {
 	t.Parallel()
-	r := sweepOf(t, Profile{Cluster, Usual}, 50)
+	r := sweepOf(t, Profile{Name: Cluster, Rate: Usual}, 50)
 	r.wants(t, []mark.Mark{
 		mark.LeaderChanged, mark.ReplicaCut, mark.ISRJoined, mark.ReplicaWiped, mark.Dark, mark.RelaxedGone,
 		mark.ReplicaMended, mark.Retained, mark.DirLost,
@@ -87,7 +87,7 @@ func TestClusterSeeds(t *testing.T) {
 
 func TestDuelSeeds(t *testing.T) {
 	t.Parallel()
-	r := sweepOf(t, Profile{Duel, Usual}, 100)
+	r := sweepOf(t, Profile{Name: Duel, Rate: Usual}, 100)
 	r.wants(t, []mark.Mark{
 		mark.LeaderChanged, mark.ReplicaCut, mark.ISRJoined,
 	}, []faultKind{

@@ -9,7 +9,10 @@ import (
 )
 
 // Profile is the size of a world: how many clients, for how long, how busy.
-type Profile struct{ Name, Rate string }
+type Profile struct {
+	Name, Rate string
+	Like       *Incident // that worlds vary; nil: seeds draw all
+}
 
 // The profiles and rates.
 const (
@@ -43,7 +46,7 @@ func (p Profile) Of(seed uint64) Profile {
 }
 
 // Standard is the profile that counts.
-var Standard = Profile{Single, Usual}
+var Standard = Profile{Name: Single, Rate: Usual}
 
 // ParseProfile takes a profile and a rate as they are named on the command line.
 func ParseProfile(name, rate string) (Profile, error) {
@@ -53,7 +56,7 @@ func ParseProfile(name, rate string) (Profile, error) {
 	if rate != Usual && rate != Low {
 		return Profile{}, fmt.Errorf("--rate is %q: want %s or %s", rate, Usual, Low)
 	}
-	return Profile{name, rate}, nil
+	return Profile{Name: name, Rate: rate}, nil
 }
 
 func (p Profile) clients() int {

@@ -22,8 +22,8 @@ type shadow struct {
 	draws    prng.Source // its own: a world is the same with and without it
 	left     int         // steps, until the next piece begins
 	step     []byte
-	kept     int // place of the present piece in Config.Pieces
-	failed   bool
+	kept     int  // place of the present piece in Config.Pieces
+	off      bool // it is not wanted, or has failed
 }
 
 // Steps of a process's first piece, and of later ones, at most.
@@ -33,7 +33,13 @@ const (
 	stateMost      = 1 << 28
 )
 
+// OfShadow reports whether an oracle is one of the two that need Config.Shadow.
+func OfShadow(oracle string) bool { return oracle == "D1" || oracle == "D2" }
+
 func (n *node) newShadow() *shadow {
+	if !n.w.cfg.Shadow {
+		return &shadow{off: true}
+	}
 	s := &shadow{draws: prng.FromNumber(n.w.opt.Seed, 1<<32|uint64(n.id)<<24|uint64(n.life)),
 		head: recording.Head{Release: "simulated", Node: n.self(), Piece: -1}, player: replay.Player{Restores: true}}
 	var key [32]byte
@@ -46,7 +52,7 @@ func (n *node) newShadow() *shadow {
 // record writes an event down before its Step.
 func (n *node) record(now contract.Now, ev *contract.Event) {
 	s := n.p.shadow
-	if s.failed {
+	if s.off {
 		return
 	}
 	if s.left--; s.left < 0 {
@@ -77,7 +83,7 @@ func (n *node) beginPiece(now contract.Now, ev *contract.Event) {
 		err = fmt.Errorf("%v", s.player.Stop)
 	}
 	if err != nil {
-		s.failed = true
+		s.off = true
 		n.w.fail(Correctness, "D2", fmt.Sprintf("%s: its state is not written down and read back: %v", n.name, err))
 	}
 }
@@ -85,7 +91,7 @@ func (n *node) beginPiece(now contract.Now, ev *contract.Event) {
 // replay has the second core take the Step that the first one has taken.
 func (n *node) replay(ev *contract.Event) {
 	s := n.p.shadow
-	if s.failed {
+	if s.off {
 		return
 	}
 	s.step = append(s.step, s.writer.Outcome(ev, &n.p.fx, recording.Mark{})...)
@@ -105,11 +111,11 @@ func (n *node) replay(ev *contract.Event) {
 	} else {
 		return
 	}
-	s.failed = true
-	judge, from := "D1", "its start"
-	if s.head.Piece > 0 {
-		judge, from = "D2", "its state"
+	s.off = true
+	found := fmt.Sprintf("decides otherwise at %s: %s", ev.Brief(nil), why)
+	if s.head.Piece == 0 {
+		n.w.fail(Correctness, "D1", n.name+", replayed from its start, "+found)
+	} else {
+		n.w.fail(Correctness, "D2", n.name+", replayed from its state, "+found)
 	}
-	n.w.fail(Correctness, judge, fmt.Sprintf("%s, replayed from %s, decides otherwise at %s: %s", n.name, from,
-		ev.Brief(nil), why))
 }

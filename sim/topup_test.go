@@ -33,7 +33,7 @@ func TestFaultsOfEverySeed(t *testing.T) {
 	if least := Standard.faultsLeast(); faults[0] < least || least < 20 {
 		t.Errorf("a seed has %d faults, and each is to have %d", faults[0], least)
 	}
-	if quiet := (Profile{Single, Low}).faultsLeast(); quiet != 0 {
+	if quiet := (Profile{Name: Single, Rate: Low}).faultsLeast(); quiet != 0 {
 		t.Errorf("--rate low has %d faults or more in each seed", quiet)
 	}
 }

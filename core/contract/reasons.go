@@ -14,13 +14,11 @@ type Rule uint8
 
 // The rules that give reasons.
 const (
-	RuleRefused    Rule = iota + 1 // a batch: Stream
+	RuleRefuses    Rule = iota + 1 // a batch for Stream
 	RuleLags                       // Node is to leave the ISR of Stream
 	RuleCaughtUp                   // Node is to enter it
-	RuleRebalances                 // Group; Member is who causes it
-	RuleElects                     // the active controller changes leaders or ISRs, because of Node if it is one
-	RuleTruncates                  // a follower cuts Stream at Offset, since Node has other records there
-	RuleDiskFull                   // the node takes no more records
+	RuleRebalances                 // Group; Member is who causes it, if anybody does
+	RuleRemoves                    // Member from Group
 )
 
 // Reason is why a Step has decided something.
@@ -28,7 +26,6 @@ type Reason struct {
 	Rule    Rule
 	Stream  stream.ID
 	Node    record.NodeID
-	Offset  record.Offset
 	Group   string
 	Member  string
 	Because string // in the words of the manual, with the numbers that decided

@@ -85,6 +85,8 @@ type In struct {
 	MaxBatch int32             // largest batch that the topic takes
 	NextID   record.ProducerID // free to be taken; NoProducer: none at hand
 	Rules    Rules
+	// Explain takes why a group rebalances, or else loses a member; nil: nobody asks.
+	Explain func(group, member string, rebalances bool, because string)
 
 	// Whose is set by the machine where it works for several, or where nobody is named: the group, or
 	// the transactional id, whose state it looks at. An error in the code then costs nobody else the

@@ -38,6 +38,7 @@ func (g *group) note(in *coordinator.In, why progress.Cause) {
 	}
 	why.At = int64(in.Wall)
 	g.history.last = why
+	g.explainRebalance(in, &why)
 }
 
 // progress tells how far a rebalance is; nil if there has never been one here.

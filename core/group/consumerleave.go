@@ -101,6 +101,13 @@ func (s *Shard) consumerDue(in *coordinator.In, g *group, late int64, out *coord
 		}
 		return
 	}
+	for _, m := range gone {
+		if m.deadline <= in.Mono {
+			g.explainRemoval(in, m.id, missedSession, m.sessionMs(s.config.ConsumerSessionMs))
+		} else {
+			g.explainRemoval(in, m.id, missedRevoke, m.rebalanceMs)
+		}
+	}
 	if s.fenceAll(in, g, gone, out) != errcode.None {
 		s.wake(g, in.Mono+retryMs*millisecond, out)
 		return

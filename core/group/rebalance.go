@@ -72,6 +72,7 @@ func (s *Shard) completeJoin(in *coordinator.In, g *group, out *coordinator.Out)
 	ms.joinAt = 0
 	for i := len(ms.order) - 1; i >= 0; i-- {
 		if m := ms.order[i]; !m.join.on && m.instanceID == nil {
+			g.explainRemoval(in, m.id, missedJoin, m.rebalanceMs)
 			g.dismiss(m, out)
 		}
 	}

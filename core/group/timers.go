@@ -73,6 +73,7 @@ func (s *Shard) expireMembers(in *coordinator.In, g *group, out *coordinator.Out
 	for i := len(ms.order) - 1; i >= 0; i-- {
 		if m := ms.order[i]; m.deadline <= in.Mono && !m.satisfied() {
 			gone, first = true, m.client()
+			g.explainRemoval(in, m.id, missedSession, m.sessionMs)
 			g.dismiss(m, out)
 		}
 	}
@@ -92,6 +93,7 @@ func (s *Shard) syncDue(in *coordinator.In, g *group, out *coordinator.Out) {
 	for i := before - 1; i >= 0; i-- {
 		if m := ms.order[i]; !m.synced {
 			first = m.client()
+			g.explainRemoval(in, m.id, missedSync, m.rebalanceMs)
 			g.dismiss(m, out)
 		}
 	}

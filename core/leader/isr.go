@@ -202,6 +202,7 @@ func (l *Leader) propose() bool {
 		if members == nil {
 			continue
 		}
+		l.explainProposal(rep, members)
 		rep.Proposed(members)
 		addProposal(req, rep, members)
 	}

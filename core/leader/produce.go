@@ -155,6 +155,7 @@ func (l *Leader) refuseProduce(rep *replica.Replica, code errcode.Code, noBatch 
 		code, result.Message = errcode.NotLeaderOrFollower, ""
 	}
 	result.Err = code
+	l.explainRefusal(rep, code)
 	switch code {
 	case errcode.UnknownTopicOrPartition, errcode.InvalidTopicException, errcode.NotLeaderOrFollower,
 		errcode.MessageTooLarge, errcode.CorruptMessage, errcode.KafkaStorageError:

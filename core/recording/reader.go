@@ -17,6 +17,7 @@ import (
 type Reader struct {
 	Head  Head
 	State []byte // for core.Restore; nil: the piece has none
+	Lean  bool   // the batches in leaders' answers are not made again: no core is to take them
 
 	forms   forms
 	decoder *values.Decoder
@@ -103,8 +104,10 @@ func (r *Reader) Next(s *Step) (bool, error) {
 		return false, fmt.Errorf("%w: an event lacks what its kind has", values.ErrMalformed)
 	}
 	*s = Step{Now: t.Now, Event: t.Event, Gap: tag == tagGap}
-	if err := unpackAnswer(t.Event.Answer); err != nil {
-		return false, fmt.Errorf("%w: %w", values.ErrMalformed, err)
+	if !r.Lean {
+		if err := unpackAnswer(t.Event.Answer); err != nil {
+			return false, fmt.Errorf("%w: %w", values.ErrMalformed, err)
+		}
 	}
 	if len(d.Bytes) > 0 && d.Bytes[0] == tagDecision {
 		d.Bytes, s.Decision = d.Bytes[1:], new(Decision)
@@ -163,4 +166,12 @@ func unpackAnswer(answer kmsg.Response) (err error) {
 		}
 	}
 	return nil
+}
+
+// Append writes a step's event as one line, as a trace of the simulator has it.
+func (s *Step) Append(dst []byte) []byte {
+	if s.Gap {
+		return fmt.Appendf(dst, "Gap kind=%d", s.Event.Kind)
+	}
+	return s.Event.Brief(dst)
 }

@@ -126,10 +126,9 @@ func (w *Writer) mayLoad(now contract.Instant, ev *contract.Event) bool {
 	return w.loaded <= loadedMost
 }
 
-// Outcome writes what came of the Step of an event: the effects behind a mark. It is called after each
-// Step, also while nothing is kept.
+// Outcome writes what came of the Step of an event: the effects behind a mark.
 func (w *Writer) Outcome(ev *contract.Event, fx *contract.Effects, from Mark) []byte {
-	w.Follow(ev, fx, from)
+	w.follow(ev, fx, from)
 	e := w.encoder
 	e.Bytes = e.Bytes[:0]
 	if w.steps++; w.steps%sampled == 0 || seldom(fx, from) {
@@ -143,8 +142,8 @@ func (w *Writer) Outcome(ev *contract.Event, fx *contract.Effects, from Mark) []
 	return e.Bytes
 }
 
-// Follow takes note of what a Step has asked for. It stands in for Outcome while nothing is written.
-func (w *Writer) Follow(ev *contract.Event, fx *contract.Effects, from Mark) {
+// follow takes note of what a Step has asked for.
+func (w *Writer) follow(ev *contract.Event, fx *contract.Effects, from Mark) {
 	switch {
 	case ev.Kind == contract.EvLoaded:
 		delete(w.loads, ev.Job)

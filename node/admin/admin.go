@@ -1,5 +1,5 @@
 // Package admin serves a node's HTTP endpoints for people and supervisors: /livez, /healthz, /readyz, /metrics, /metrics/detail, /debug/pprof,
-// /debug/stats; what is left is the console's.
+// /debug/stats, /debug/recording; what is left is the console's.
 package admin
 
 import (
@@ -36,6 +36,7 @@ type Server struct {
 	strangers atomic.Pointer[strangers] // nil: everybody may ask for everything
 	visit     atomic.Pointer[func(user, password, host string) error]
 	places    places
+	ring      ring
 
 	certificates  *secure.Certificates // nil: it speaks plain text
 	consoleLogins atomic.Bool          // people log in to the console itself
@@ -64,6 +65,7 @@ func ListenGuarded(address string, certificates *secure.Certificates, guard Guar
 	}
 	mux.HandleFunc("GET /readyz", s.readyz)
 	mux.HandleFunc("GET /debug/stats", s.debugStats)
+	mux.HandleFunc("GET /debug/recording", s.serveRecording)
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) { s.serveMetrics(w, r, 0) })
 	mux.HandleFunc("GET /metrics/detail", func(w http.ResponseWriter, r *http.Request) { s.serveMetrics(w, r, 1) })
 	mux.HandleFunc("/debug/pprof/", pprof.Index)

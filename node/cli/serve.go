@@ -159,6 +159,10 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 		return err
 	}
 	options.Events = strings.TrimRight(cfg.LogDirs[0], "/") + ".halt.log" // beside the directory: it may be the disk that fails
+	if options.Recorder, err = given.Recorder(cfg.LogDirs[0]); err != nil {
+		return UsageError{err}
+	}
+	adm.Recording(options.Recorder)
 	serves := notifyStart(startPatience, watchStart(&options, adm).text)
 	node, err := runtime.Start(ctx, options)
 	if err != nil && ctx.Err() != nil {

@@ -25,6 +25,12 @@ var ProcessKeys = []config.Key{
 	{Name: "console.oidc.scope", Type: config.String, Default: "openid", Doc: "That it asks for, with blanks between."},
 	{Name: "console.url", Type: config.String, Doc: "By which browsers reach the console behind a proxy; empty: as they ask."},
 	{Name: "log.format", Type: config.String, Default: "text", Valid: []string{"text", "json"}, Doc: "How log lines are written."},
+	{Name: "recorder.max.bytes", Type: config.Long, Default: "268435456", Max: 4 << 30,
+		Doc: "Size of the flight recorder's ring, 1048576 at least; 0: nothing is recorded."},
+	{Name: "recorder.path", Type: config.String, Doc: "Its folder; empty: beside the first log directory, with the ending .recording."},
+	{Name: "recorder.state.max.bytes", Type: config.Long, Default: "2097152", Max: 8 << 20,
+		Doc: "The largest state that is recorded. The node stands still while it writes one."},
+	{Name: "recorder.users", Type: config.Bool, Default: "false", Doc: "Whether names of users are recorded."},
 }
 
 func ofProcess(name string) bool {
@@ -53,7 +59,8 @@ func (s *Settings) checkProcess() error {
 			return fmt.Errorf("%s: %s=%s: want one of %s", s.Origin(k.Name), k.Name, config.Legible(value), want)
 		}
 	}
-	return nil
+	_, err := s.Recorder("")
+	return err
 }
 
 // byHostname is the value of node.id that takes the number from the host's name, as pods of a StatefulSet have it.

@@ -31,11 +31,13 @@ oracle is kept. Prints what is left in order, and writes the decisions that give
 Exit codes: that of the failure (20, 21, 22); 1 if the seed does not fail.`,
 		Example: `  odradek sim shrink --seed 2471 --profile brief
   odradek sim shrink --seed 2471 --profile brief --html story.html`,
-		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			var err error
-			if f.drawn, err = sim.ParseProfile(f.profile, f.rate); err != nil {
-				return UsageError{err}
+		Args: cobra.ArbitraryArgs,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := f.choose(cmd, args); err != nil {
+				return err
+			}
+			if err := f.likeRecordings(cmd.ErrOrStderr()); err != nil {
+				return err
 			}
 			if f.jobs < 1 || f.most <= 0 {
 				return UsageError{fmt.Errorf("--jobs must be 1 or more and --most above 0, not %d and %s", f.jobs, f.most)}
@@ -51,6 +53,7 @@ Exit codes: that of the failure (20, 21, 22); 1 if the seed does not fail.`,
 	cmd.Flags().StringVar(&f.page, "html", "", "write a page with a timeline and Porcupine's picture to this file")
 	cmd.Flags().StringVar(&f.profile, "profile", sim.Standard.Name, "as of odradek sim")
 	cmd.Flags().StringVar(&f.rate, "rate", sim.Standard.Rate, "as of odradek sim")
+	cmd.Flags().StringArrayVar(&f.recordings, "recording", nil, "as of odradek sim")
 	cmd.Flags().BoolVar(&f.blackBox, "black-box", false, "as of odradek sim")
 	return cmd
 }
@@ -59,6 +62,9 @@ Exit codes: that of the failure (20, 21, 22); 1 if the seed does not fail.`,
 func (f *shrinkFlags) shrink(out, errOut io.Writer) error {
 	p := newProgress(errOut)
 	s := &shrink.Search{Config: sim.Config{Options: sim.Draw(f.seed, f.drawn.Of(f.seed)), BlackBox: f.blackBox}, Jobs: f.jobs, Most: f.most, Told: p.tell}
+	probe := s.Config // the shadow doubles the time of each try, so it is there only if it is what fails
+	probe.Options, probe.Shadow = sim.Draw(f.seed, f.drawn.Of(f.seed)), true
+	s.Config.Shadow = sim.OfShadow(sim.Run(probe).Oracle)
 	fails := s.Run()
 	p.end()
 	if !fails {

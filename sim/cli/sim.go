@@ -48,16 +48,22 @@ type flags struct {
 	edit     string
 	blackBox bool
 	judges   bool
+	shadow   bool
 	coverage bool
 	profile  string
 	rate     string
 	drawn    sim.Profile // of the two
+
+	recordings []string // that seeds vary, or that are judged
 }
 
 // again is the command that runs a seed of a sweep again.
 func (f *flags) again(seed uint64) string {
 	cmd := fmt.Sprintf("odradek sim --seed %d", seed)
-	if name := f.drawn.Of(seed).Name; name != sim.Standard.Name {
+	for _, path := range f.recordings {
+		cmd += " --recording " + quoted(path)
+	}
+	if name := f.drawn.Of(seed).Name; name != sim.Standard.Name && f.drawn.Like == nil {
 		cmd += " --profile " + name
 	}
 	if f.drawn.Rate != sim.Standard.Rate {
@@ -72,6 +78,31 @@ func (f *flags) again(seed uint64) string {
 	return cmd
 }
 
+// quoted is a path as a shell takes it.
+func quoted(path string) string {
+	if strings.Trim(path, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._/-") == "" {
+		return path
+	}
+	return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
+}
+
+// choose reads what says of which kind the worlds are. Files behind --recording belong to it: a shell
+// has made them of node-*.odr.
+func (f *flags) choose(cmd *cobra.Command, args []string) (err error) {
+	if len(f.recordings) == 0 {
+		if err := cobra.NoArgs(cmd, args); err != nil {
+			return err
+		}
+	} else if cmd.Flags().Changed("profile") {
+		return UsageError{errors.New("--recording says what the worlds are like: it goes without --profile")}
+	}
+	f.recordings = append(f.recordings, args...)
+	if f.drawn, err = sim.ParseProfile(f.profile, f.rate); err != nil {
+		return UsageError{err}
+	}
+	return nil
+}
+
 // Command returns `odradek sim`.
 func Command() *cobra.Command {
 	var f flags
@@ -83,12 +114,19 @@ The same seed gives the same run, event for event. Exit codes: 0 ok, 20 crash (a
 21 liveness (no progress after faults had stopped), 22 correctness (a promise was broken).`,
 		Example: `  odradek sim --seed 42
   odradek sim --seed 42 --trace story.txt
-  odradek sim --seeds 0-9999 --jobs 2`,
-		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			var err error
-			if f.drawn, err = sim.ParseProfile(f.profile, f.rate); err != nil {
-				return UsageError{err}
+  odradek sim --seeds 0-9999 --jobs 2
+  odradek sim --recording node-*.odr
+  odradek sim --recording node-*.odr --seeds 0-999`,
+		Args: cobra.ArbitraryArgs,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := f.choose(cmd, args); err != nil {
+				return err
+			}
+			if len(f.recordings) > 0 && f.seeds == "" && !cmd.Flags().Changed("seed") {
+				return judgeRecordings(cmd.OutOrStdout(), cmd.ErrOrStderr(), f.recordings)
+			}
+			if err := f.likeRecordings(cmd.ErrOrStderr()); err != nil {
+				return err
 			}
 			if f.seeds == "" {
 				return one(cmd.OutOrStdout(), &f)
@@ -117,6 +155,8 @@ The same seed gives the same run, event for event. Exit codes: 0 ok, 20 crash (a
 	cmd.Flags().StringVar(&f.edit, "edit", "", "a file of decisions, as odradek sim shrink writes it: faults and batches are what it says")
 	cmd.Flags().BoolVar(&f.blackBox, "black-box", false, "judge by what clients see alone, not by what the disk holds")
 	cmd.Flags().BoolVar(&f.judges, "judges", false, "judge promises by the clients' histories alone, as odradek check does: besides, only a crash or a standstill ends the run")
+	cmd.Flags().StringArrayVar(&f.recordings, "recording", nil, "recordings of real nodes: they are judged; with --seed or --seeds, worlds are like them")
+	cmd.Flags().BoolVar(&f.shadow, "shadow", true, "record each node, and have a second core replay it; without, seeds take half the time")
 	cmd.Flags().BoolVar(&f.coverage, "coverage", false, "of a sweep, on a terminal, too: which faults struck together, and which rare states no seed reached")
 	cmd.AddCommand(shrinkCommand())
 	return cmd
@@ -135,14 +175,15 @@ func parseSeeds(s string) (first, last uint64, err error) {
 
 // one runs one seed, and tells its options; if it fails, how, before them. Last of all is the line that sums it up.
 func one(out io.Writer, f *flags) error {
-	cfg := sim.Config{Options: sim.Draw(f.seed, f.drawn.Of(f.seed)), BlackBox: f.blackBox, JudgesOnly: f.judges}
+	cfg := sim.Config{Options: sim.Draw(f.seed, f.drawn.Of(f.seed)), BlackBox: f.blackBox, JudgesOnly: f.judges,
+		Shadow: f.shadow}
 	if f.edit != "" {
 		var err error
 		if cfg.Edit, err = shrink.Read(f.edit, &cfg.Options); err != nil {
 			return UsageError{fmt.Errorf("--edit: %w", err)}
 		}
 	}
-	var told story
+	var told telling
 	cfg.Trace = told.keep
 	closeTrace := func() error { return nil }
 	if f.trace != "" {

@@ -66,7 +66,7 @@ func TestUsage(t *testing.T) {
 // What a failing seed prints: the invariant, and the commands that run it again; then the faults and what touched the partition, in seconds; the options last.
 func TestStory(t *testing.T) {
 	f := &flags{seed: 3, drawn: sim.Profile{Name: sim.Brief, Rate: sim.Usual}}
-	var told story
+	var told telling
 	sim.Run(sim.Config{Options: sim.Draw(f.seed, f.drawn), Trace: told.keep})
 	var out bytes.Buffer
 	told.tell(&out, f, &sim.Config{Options: sim.Draw(f.seed, f.drawn)}, &sim.Result{Seed: 3, Oracle: "R4", Found: "t0-0: offset 7 was read as another record"})

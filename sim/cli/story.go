@@ -19,14 +19,14 @@ const (
 	touchedLines = 25 // of what the invariant is about
 )
 
-// story keeps of a running seed what is printed if it fails.
-type story struct {
+// telling keeps of a running seed what is printed if it fails.
+type telling struct {
 	ring     [lastLines]string
 	lines    int
 	schedule []string // faults, when they struck
 }
 
-func (s *story) keep(entry []byte) {
+func (s *telling) keep(entry []byte) {
 	for line := range traceLines(entry) {
 		s.ring[s.lines%lastLines] = line
 		s.lines++
@@ -55,7 +55,7 @@ func traceLines(entry []byte) iter.Seq[string] {
 }
 
 // tell prints how a seed failed: the finding and what to do next, the faults, what last touched the partition that the finding names, the trace's end, and the options.
-func (s *story) tell(out io.Writer, f *flags, cfg *sim.Config, r *sim.Result) {
+func (s *telling) tell(out io.Writer, f *flags, cfg *sim.Config, r *sim.Result) {
 	f.conclude(out, r)
 	fmt.Fprintf(out, "\nfaults:\n")
 	for _, line := range s.schedule {

@@ -99,15 +99,15 @@ func TestPlaces(t *testing.T) {
 
 func TestStages(t *testing.T) {
 	f := mutantFlags{seeds: 1000, single: 150, quorum: 30, cluster: 20}
-	if got, want := f.stages(), []seedRange{{"brief", 0, 100}, {"single", 0, 150}, {"quorum", 0, 30}, {"cluster", 0, 20}, {"brief", 100, 800}}; !reflect.DeepEqual(got, want) {
+	if got, want := f.stages(), []seedRange{{"brief", 0, 100, false}, {"single", 0, 150, false}, {"quorum", 0, 30, false}, {"cluster", 0, 20, false}, {"brief", 100, 800, false}}; !reflect.DeepEqual(got, want) {
 		t.Errorf("%v; want %v", got, want)
 	}
 	f = mutantFlags{seeds: 1200, duel: 1000, cluster: 200}
-	if got, want := f.stages(), []seedRange{{"duel", 0, 1000}, {"cluster", 0, 200}}; !reflect.DeepEqual(got, want) {
+	if got, want := f.stages(), []seedRange{{"duel", 0, 1000, false}, {"cluster", 0, 200, false}}; !reflect.DeepEqual(got, want) {
 		t.Errorf("duels first: %v, want %v", got, want)
 	}
 	f = mutantFlags{seeds: 40}
-	if got, want := f.stages(), []seedRange{{"brief", 0, 40}}; !reflect.DeepEqual(got, want) {
+	if got, want := f.stages(), []seedRange{{"brief", 0, 40, false}}; !reflect.DeepEqual(got, want) {
 		t.Errorf("%v; want %v", got, want)
 	}
 	for _, r := range (&mutantFlags{seeds: 400, single: 1, quorum: 1, cluster: 1}).stages() {

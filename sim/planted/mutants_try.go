@@ -30,7 +30,7 @@ func (f *mutantFlags) brief() int { return f.seeds - f.single - f.quorum - f.due
 // stages are the seeds that a mutant must live through: a quick look first, which kills most.
 func (f *mutantFlags) stages() []seedRange {
 	quick := min(100, f.brief())
-	list := []seedRange{{"brief", 0, quick}, {"single", 0, f.single}, {"quorum", 0, f.quorum}, {"duel", 0, f.duel}, {"cluster", 0, f.cluster}, {"brief", quick, f.brief()}}
+	list := []seedRange{{"brief", 0, quick, false}, {"single", 0, f.single, false}, {"quorum", 0, f.quorum, false}, {"duel", 0, f.duel, false}, {"cluster", 0, f.cluster, false}, {"brief", quick, f.brief(), false}}
 	return slices.DeleteFunc(list, func(r seedRange) bool { return r.from == r.end })
 }
 

@@ -52,7 +52,7 @@ func (t *tree) sweep(ctx context.Context, b *bug, f *flags) (v verdict) {
 	ctx, cancel := context.WithTimeout(ctx, f.patience)
 	defer cancel()
 	start := time.Now()
-	found, err := t.seeds(ctx, seedRange{b.profile, 0, v.seeds}, f.jobs, func(found finding) bool { return b.allowed(found.oracle) })
+	found, err := t.seeds(ctx, seedRange{b.profile, 0, v.seeds, b.allowed("D1") || b.allowed("D2")}, f.jobs, func(found finding) bool { return b.allowed(found.oracle) })
 	v.seconds = time.Since(start).Seconds()
 	v.judge(found)
 	v.err = err
@@ -66,11 +66,13 @@ func (t *tree) sweep(ctx context.Context, b *bug, f *flags) (v verdict) {
 type seedRange struct {
 	profile   string
 	from, end int
+	shadow    bool // it doubles the time
 }
 
 // seeds runs some seeds until stop says of a finding that it is enough, and returns what failed. A simulator that ends otherwise than a sweep does is an error.
 func (t *tree) seeds(ctx context.Context, r seedRange, jobs int, stop func(finding) bool) ([]finding, error) {
-	cmd := exec.CommandContext(ctx, filepath.Join(t.root, simulator), "sim", "--seeds", fmt.Sprintf("%d-%d", r.from, r.end-1), "--jobs", strconv.Itoa(jobs), "--profile", r.profile)
+	cmd := exec.CommandContext(ctx, filepath.Join(t.root, simulator), "sim", "--seeds", fmt.Sprintf("%d-%d", r.from, r.end-1), "--jobs", strconv.Itoa(jobs), "--profile", r.profile,
+		"--shadow="+strconv.FormatBool(r.shadow))
 	cmd.Env, cmd.WaitDelay = append(os.Environ(), t.env...), 10*time.Second
 	var said bytes.Buffer
 	cmd.Stderr = &said

@@ -24,6 +24,8 @@ type Player struct {
 
 	// Explain has the core give its reasons.
 	Explain bool
+	// Lenient has the core go on though a decision differs.
+	Lenient bool
 	// Restores has each piece that has a state begin from it, though the core could go on.
 	Restores bool
 
@@ -110,6 +112,9 @@ func (p *Player) run() *Stop {
 	p.Effects.Explain = p.Explain
 	if f := fault.Catch(func() { p.Core.Step(s.Now, s.Event, &p.Effects) }); f != nil {
 		return &Stop{Kind: Panics, Why: fmt.Sprintf("%s, in %s", f.Reason, f.Where)}
+	}
+	if p.Lenient {
+		return nil
 	}
 	if s.Decision != nil {
 		if d := p.comparer.Recorded(p.reader, s.Decision, &p.Effects); d != nil {

@@ -1,0 +1,231 @@
+package cli
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"odradek/clientlib"
+	"odradek/core/recording/archive"
+)
+
+type saveFlags struct {
+	last          time.Duration
+	out           string
+	admins, rings []string
+	token, ca     string
+	tls           bool
+}
+
+func recordingCommand() *cobra.Command {
+	var f saveFlags
+	save := onCluster(&cobra.Command{
+		Use: "save", Short: "Save the recording of each node, for odradek replay",
+		Long: "Saves what the flight recorders of a cluster have, one file for each node: node-ID.odr. It asks each\n" +
+			"broker for its admin.listener, and gets the recording there. A node that is down, or is a controller\n" +
+			"alone, is named by --ring or --admin. Recordings have no records' contents and no passwords.",
+		Example: `  odradek recording save --last 15m
+  odradek recording save --admin 10.0.0.7:9644 --token-file token --out incident
+  odradek recording save --ring /var/lib/odradek/data.recording`,
+		Args: args(cobra.NoArgs, "no argument"),
+	}, f.run)
+	flags := save.Flags()
+	flags.DurationVar(&f.last, "last", 0, "how much, counted back from a node's newest event; 0: all")
+	flags.StringVar(&f.out, "out", ".", "the folder for the files")
+	flags.StringSliceVar(&f.admins, "admin", nil, "admin.listener of nodes, HOST:PORT,…: the cluster is not asked")
+	flags.StringArrayVar(&f.rings, "ring", nil, "the ring of a node on this machine, running or not; may be given again")
+	flags.StringVar(&f.token, "token-file", "", "a file with the token of admin.token.file")
+	flags.BoolVar(&f.tls, "admin-ssl", false, "the nodes have admin.ssl=true")
+	flags.StringVar(&f.ca, "admin-ca", "", "a PEM file with the authority of their certificates; it implies --admin-ssl")
+	return group("recording", "Save what the flight recorders have", save)
+}
+
+// source is where the recording of a node comes from.
+type source struct {
+	name string
+	read func(ctx context.Context, to io.Writer) error
+}
+
+type savedJSON struct {
+	Node  int32     `json:"node"`
+	File  string    `json:"file"`
+	Bytes int64     `json:"bytes"`
+	From  time.Time `json:"from"`
+}
+
+func (f *saveFlags) run(ctx context.Context, s *session, _ []string) error {
+	if f.last < 0 {
+		return usagef("--last %s: want a length of time, such as 15m", f.last)
+	}
+	sources, err := f.sources(ctx, s)
+	if err == nil {
+		err = os.MkdirAll(f.out, 0o700)
+	}
+	if err != nil {
+		return err
+	}
+	saved, lines := []savedJSON{}, [][]string(nil)
+	for _, from := range sources {
+		one, err := f.save(ctx, from)
+		if err != nil {
+			s.say("%s: %v", from.name, err)
+			continue
+		}
+		saved = append(saved, one)
+		lines = append(lines, []string{fmt.Sprint(one.Node), one.File, s.bytes(one.Bytes), one.From.Format(time.RFC3339)})
+	}
+	if s.json() {
+		err = writeJSON(s.cmd.OutOrStdout(), saved)
+	} else if len(lines) > 0 {
+		err = s.table([]string{"NODE", "FILE", "SIZE", "FROM"}, lines)
+	}
+	if err == nil && len(saved) < len(sources) {
+		return fmt.Errorf("%d of %d recordings are not saved", len(sources)-len(saved), len(sources))
+	}
+	return err
+}
+
+func (f *saveFlags) sources(ctx context.Context, s *session) (sources []source, err error) {
+	for _, dir := range f.rings {
+		sources = append(sources, source{dir, func(_ context.Context, to io.Writer) error {
+			return archive.Save(to, dir, f.last)
+		}})
+	}
+	get, err := f.getter()
+	if err != nil {
+		return nil, err
+	}
+	for _, address := range f.admins {
+		if _, _, err := net.SplitHostPort(address); err != nil {
+			return nil, usagef("--admin %s: want HOST:PORT, such as 10.0.0.7:9644", address)
+		}
+		sources = append(sources, source{address, func(ctx context.Context, to io.Writer) error {
+			return get(ctx, address, to)
+		}})
+	}
+	if len(sources) > 0 {
+		return sources, nil
+	}
+	brokers, err := s.admin().Registered(ctx)
+	for _, b := range brokers {
+		sources = append(sources, source{fmt.Sprint("node ", b.ID), func(ctx context.Context, to io.Writer) error {
+			if b.Fenced {
+				return errors.New("it is down: on its machine, odradek recording save --ring DIRECTORY.recording")
+			}
+			address, err := adminOf(ctx, s, b.ID, b.Address)
+			if err != nil {
+				return err
+			}
+			return get(ctx, address, to)
+		}})
+	}
+	return sources, err
+}
+
+// adminOf asks a broker where its admin listener is.
+func adminOf(ctx context.Context, s *session, id int32, address string) (string, error) {
+	configs, err := s.admin().Configs(ctx, clientlib.BrokerResource(id), "admin.listener")
+	if err != nil {
+		return "", err
+	}
+	if len(configs) == 0 || configs[0].Value == nil || *configs[0].Value == "" {
+		return "", errors.New("it has no admin.listener: on its machine, odradek recording save --ring DIRECTORY.recording")
+	}
+	reached, _, _ := net.SplitHostPort(address)
+	host, port, err := net.SplitHostPort(*configs[0].Value)
+	switch {
+	case err != nil:
+		return "", fmt.Errorf("its admin.listener: %w", err)
+	case host == "" || net.ParseIP(host).IsUnspecified():
+		host = reached
+	case isLoopback(host) && !isLoopback(reached):
+		return "", fmt.Errorf("its admin.listener is %s: save it on its machine, with --admin %[1]s", *configs[0].Value)
+	}
+	return net.JoinHostPort(host, port), nil
+}
+
+func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
+
+// savePatience bounds how long one node may take.
+const savePatience = 15 * time.Minute
+
+// getter returns what gets a recording from an admin listener.
+func (f *saveFlags) getter() (func(ctx context.Context, address string, to io.Writer) error, error) {
+	transport := &http.Transport{DialContext: (&net.Dialer{Timeout: defaultTimeout}).DialContext,
+		TLSHandshakeTimeout: defaultTimeout, ResponseHeaderTimeout: time.Minute, DisableKeepAlives: true}
+	scheme, token := "http://", ""
+	if f.tls || f.ca != "" {
+		scheme = "https://"
+	}
+	if f.ca != "" {
+		pem, err := os.ReadFile(f.ca)
+		transport.TLSClientConfig = &tls.Config{RootCAs: x509.NewCertPool()}
+		if err != nil || !transport.TLSClientConfig.RootCAs.AppendCertsFromPEM(pem) {
+			return nil, usagef("--admin-ca %s: want a readable file with a certificate in PEM", f.ca)
+		}
+	}
+	if f.token != "" {
+		text, err := os.ReadFile(f.token)
+		if err != nil {
+			return nil, usagef("--token-file: %v", err)
+		}
+		token = strings.TrimSpace(strings.TrimPrefix(string(text), "\ufeff"))
+	}
+	client := &http.Client{Transport: transport, Timeout: savePatience,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	return func(ctx context.Context, address string, to io.Writer) error {
+		req, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+address+"/debug/recording?last="+f.last.String(), nil)
+		if err != nil {
+			return err
+		}
+		if token != "" {
+			req.Header.Set("Authorization", "Bearer "+token)
+		}
+		resp, err := client.Do(req)
+		if err != nil {
+			return err
+		}
+		defer resp.Body.Close()
+		if resp.StatusCode != http.StatusOK {
+			said, _ := io.ReadAll(io.LimitReader(resp.Body, 200))
+			return fmt.Errorf("%s answers %s: %q", address, resp.Status, strings.TrimSpace(string(said)))
+		}
+		_, err = io.Copy(to, io.LimitReader(resp.Body, archive.FileMost))
+		return err
+	}, nil
+}
+
+// save writes one file. It replaces none: that may be all there is of an earlier incident.
+func (f *saveFlags) save(ctx context.Context, from source) (saved savedJSON, err error) {
+	aside, err := os.CreateTemp(f.out, ".saving-")
+	if err != nil {
+		return saved, err
+	}
+	defer os.Remove(aside.Name())
+	err = from.read(ctx, aside)
+	saved.Bytes, _ = aside.Seek(0, io.SeekCurrent)
+	if err = errors.Join(err, aside.Close()); err != nil {
+		return saved, err
+	}
+	pieces, err := archive.Open(aside.Name())
+	if err != nil {
+		return saved, err
+	}
+	saved.Node, saved.From = int32(pieces[len(pieces)-1].Head.Node), time.UnixMilli(int64(pieces[0].Head.Began.Wall))
+	saved.File = filepath.Join(f.out, fmt.Sprintf("node-%d.odr", saved.Node))
+	if _, err := os.Lstat(saved.File); err == nil {
+		return saved, fmt.Errorf("%s is there already: choose another folder with --out", saved.File)
+	}
+	return saved, os.Rename(aside.Name(), saved.File)
+}

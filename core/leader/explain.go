@@ -1,0 +1,60 @@
+package leader
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/core/contract"
+	"odradek/core/errcode"
+	"odradek/core/logdir"
+	"odradek/core/partition"
+	"odradek/core/record"
+	"odradek/core/replica"
+)
+
+// explainRefusal says by which numbers a batch is refused.
+func (l *Leader) explainRefusal(rep *replica.Replica, code errcode.Code) {
+	if !l.Effects.Explain || rep == nil {
+		return
+	}
+	because, a := "", rep.Assigned()
+	switch dir := &l.logdir.Dirs[rep.Dir]; {
+	case code == errcode.NotEnoughReplicas:
+		because = "with acks=all: " + rep.ExplainISR()
+	case code == errcode.NotLeaderOrFollower && a.Leader == record.NoNode:
+		because = "the partition has no leader"
+	case code == errcode.NotLeaderOrFollower && a.Leader != l.Self:
+		because = fmt.Sprintf("node %d leads it, in epoch %d", a.Leader, a.LeaderEpoch)
+	case code == errcode.NotLeaderOrFollower:
+		because = "this node has not heard of the controller for a whole session, and may have a successor"
+	case code == errcode.KafkaStorageError && dir.Failed:
+		because = dir.Path + " is given up"
+	case code == errcode.KafkaStorageError && rep.Failed() == errcode.None:
+		because = fmt.Sprintf("%s has %d KiB free, and the last %d KiB are kept for metadata", dir.Path,
+			max(dir.Free, 0)>>10, logdir.DiskReserve>>10)
+	default:
+		return
+	}
+	l.Effects.Reasons = append(l.Effects.Reasons, contract.Reason{Rule: contract.RuleRefuses, Stream: rep.ID,
+		Because: because})
+}
+
+// explainProposal says why followers are to leave or enter the ISR.
+func (l *Leader) explainProposal(rep *replica.Replica, members []partition.Member) {
+	if !l.Effects.Explain {
+		return
+	}
+	for _, id := range rep.Assigned().Replicas {
+		is := slices.ContainsFunc(members, func(m partition.Member) bool { return m.ID == id })
+		if is == slices.Contains(rep.Assigned().ISR, id) {
+			continue
+		}
+		r := contract.Reason{Rule: contract.RuleCaughtUp, Stream: rep.ID, Node: id,
+			Because: rep.ExplainFollower(id, l.NowMs())}
+		if !is {
+			r.Rule = contract.RuleLags
+			r.Because += fmt.Sprintf("; replica.lag.time.max.ms is %d", l.Config.Replication.LagMs)
+		}
+		l.Effects.Reasons = append(l.Effects.Reasons, r)
+	}
+}

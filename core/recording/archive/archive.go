@@ -1,0 +1,134 @@
+// Package archive is recordings in files: the ring of a node, and what is saved of it.
+//
+// A saved recording is packed pieces, one behind the other, so that files can be joined:
+//
+//	packed = "ODR1", length of the frame (4 bytes, little-endian), a zstd frame with the piece
+//
+// A ring is a folder of numbered files: N.odr is one packed piece. N.open is one that is being written,
+// or was when its process ended: its length (8 bytes, little-endian), the piece, and zeros.
+package archive
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/klauspost/compress/zstd"
+
+	"odradek/core/recording"
+)
+
+const (
+	magic      = "ODR1"
+	packedHead = len(magic) + 4
+	// OpenHead is how many bytes come before the piece in an open file.
+	OpenHead = 8
+	// PieceMost is the size of the largest piece.
+	PieceMost = 16 << 20
+	// FileMost is that of the largest file that is read: it is held in memory.
+	FileMost = 4 << 30
+	window   = 256 << 10
+)
+
+// Pack appends a piece, packed.
+func Pack(dst, piece []byte) []byte {
+	z, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1),
+		zstd.WithWindowSize(window), zstd.WithLowerEncoderMem(true))
+	if err != nil {
+		panic("invariant: the options of zstd: " + err.Error())
+	}
+	at := len(dst)
+	dst = z.EncodeAll(piece, append(dst, magic+"\x00\x00\x00\x00"...))
+	binary.LittleEndian.PutUint32(dst[at+len(magic):], uint32(len(dst)-at-packedHead))
+	return dst
+}
+
+// Piece is a piece that is still packed.
+type Piece struct {
+	Head  recording.Head
+	frame []byte
+}
+
+// unpack returns the first bytes of a frame.
+func unpack(frame io.Reader, most int) ([]byte, error) {
+	z, err := zstd.NewReader(frame, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(PieceMost))
+	if err != nil {
+		return nil, err
+	}
+	defer z.Close()
+	return io.ReadAll(io.LimitReader(z, int64(most)))
+}
+
+// Bytes unpacks a piece.
+func (p *Piece) Bytes() ([]byte, error) {
+	b, err := unpack(bytes.NewReader(p.frame), PieceMost+1)
+	if err == nil && len(b) > PieceMost {
+		err = errors.New("it is larger than any that is written")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("piece %d of node %d is damaged: %w", p.Head.Piece, p.Head.Node, err)
+	}
+	return b, nil
+}
+
+func headOf(frame io.Reader) (recording.Head, error) {
+	begins, err := unpack(frame, recording.HeadMost)
+	if err != nil {
+		return recording.Head{}, fmt.Errorf("it is damaged: %w", err)
+	}
+	return recording.ReadHead(begins)
+}
+
+// ErrCutShort says that a file ends within a piece. Those before it are whole.
+var ErrCutShort = errors.New("it ends within a piece: it was not copied whole")
+
+// Split returns the pieces of a saved recording. With an error it returns those before that.
+func Split(data []byte) (pieces []Piece, err error) {
+	if len(data) == 0 {
+		return nil, errors.New("it is empty")
+	}
+	for len(data) > 0 {
+		if !bytes.HasPrefix(data, []byte(magic)) {
+			return pieces, recording.ErrNoRecording
+		}
+		if len(data) < packedHead || int(binary.LittleEndian.Uint32(data[len(magic):])) > len(data)-packedHead {
+			return pieces, ErrCutShort
+		}
+		end := packedHead + int(binary.LittleEndian.Uint32(data[len(magic):]))
+		p := Piece{frame: data[packedHead:end]}
+		if p.Head, err = headOf(bytes.NewReader(p.frame)); err != nil {
+			return pieces, err
+		}
+		pieces, data = append(pieces, p), data[end:]
+	}
+	return pieces, nil
+}
+
+// Open returns the pieces of a saved recording, or of a ring.
+func Open(path string) ([]Piece, error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil, err
+	}
+	if info.IsDir() {
+		var saved bytes.Buffer
+		if err := Save(&saved, path, 0); err != nil {
+			return nil, err
+		}
+		return Split(saved.Bytes())
+	}
+	if !info.Mode().IsRegular() || info.Size() > FileMost {
+		return nil, errors.New("it is no plain file of at most 4 GiB: save less, with --last")
+	}
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	return Split(data)
+}
+
+// Size is that of a piece as it is packed.
+func (p *Piece) Size() int { return len(p.frame) }

@@ -1,0 +1,87 @@
+package recorder
+
+import (
+	"bytes"
+	"path/filepath"
+	"strconv"
+
+	"odradek/core/recording"
+	"odradek/core/recording/archive"
+)
+
+const (
+	// historyEvents is how many events are told when a node halts.
+	historyEvents = 10_000
+	// historyLine is the most that one is told with: a request may name hundreds of partitions.
+	historyLine = 1 << 10
+)
+
+// History returns a function that gives the last events as lines, oldest first. That may take a second,
+// and any goroutine may call it while the node goes on.
+func (r *Recorder) History() func() []byte {
+	if r == nil || r.piece == nil {
+		return func() []byte { return nil }
+	}
+	before, file, inFile, dir := r.before, r.piece.file, r.piece.mapping != nil, r.options.Dir
+	var last []byte
+	if !inFile {
+		last = bytes.Clone(r.piece.bytes())
+	}
+	used, head := r.piece.used, r.head
+	return func() []byte {
+		if inFile {
+			last = ofRing(dir, file.Number, head)
+			last = last[:min(len(last), used)]
+		}
+		steps := lastSteps(last, historyEvents)
+		if len(steps) < historyEvents && before == nil && dir != "" {
+			head.Piece--
+			before = ofRing(dir, max(file.Number-1, 0), head)
+		}
+		return lines(append(lastSteps(before, historyEvents-len(steps)), steps...))
+	}
+}
+
+// ofRing reads a piece, if it is the one that a head names. The number 0 is the newest.
+func ofRing(dir string, number int64, head recording.Head) []byte {
+	if files, _ := archive.List(dir); number == 0 && len(files) > 0 {
+		number = files[len(files)-1].Number
+	}
+	piece, err := archive.ReadOpen(filepath.Join(dir, archive.File{Number: number, Open: true}.Name()))
+	if err != nil {
+		if packed, _ := archive.Open(filepath.Join(dir, archive.File{Number: number}.Name())); len(packed) == 1 {
+			piece, _ = packed[0].Bytes()
+		}
+	}
+	if has, err := recording.ReadHead(piece); err != nil || has.Incarnation != head.Incarnation || has.Piece != head.Piece {
+		return nil
+	}
+	return piece
+}
+
+func lastSteps(piece []byte, n int) (steps []recording.Step) {
+	r, err := recording.NewReader(piece)
+	if err != nil || n <= 0 {
+		return nil
+	}
+	r.Lean = true
+	var s recording.Step
+	for more, _ := r.Next(&s); more; more, _ = r.Next(&s) {
+		if steps = append(steps, s); len(steps) == 2*n {
+			steps = steps[:copy(steps, steps[n:])]
+		}
+	}
+	return steps[max(len(steps)-n, 0):]
+}
+
+func lines(steps []recording.Step) (text []byte) {
+	for _, s := range steps {
+		from := len(text)
+		text = append(strconv.AppendInt(text, int64(s.Now.Mono), 10), ' ')
+		if text = s.Append(text); len(text)-from >= historyLine {
+			text = append(text[:from+historyLine-4], "..."...)
+		}
+		text = append(text, '\n')
+	}
+	return text
+}

@@ -1,0 +1,235 @@
+package recorder
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"odradek/core/recording/archive"
+	"odradek/disk/vfs"
+	"odradek/disk/vfs/osfs"
+)
+
+const (
+	piecesOfRing = 16
+	pieceLeast   = 128 << 10
+	filesMost    = 1024 // a node that is started again and again leaves small ones
+	// leftFree is what a new piece leaves of the disk, at least: more than logs need to be taken.
+	leftFree   = 64 << 20
+	tryAgainIn = 10 * time.Second
+)
+
+// keeper is the goroutine that has the ring's files.
+type keeper struct {
+	dir      string
+	fs       vfs.FS
+	lock     vfs.File
+	log      *slog.Logger
+	maxBytes int64
+	size     int64 // of an open file
+	last     int64 // number of a file
+	inUse    []int64
+	failing  bool
+
+	wanted atomic.Bool // a file is asked for, or ready
+	asks   chan struct{}
+	ready  chan *piece
+	done   chan *piece
+	ended  chan struct{}
+}
+
+// startKeeper has the first file ready when it returns, if there can be one.
+func startKeeper(o Options, log *slog.Logger) *keeper {
+	k := &keeper{dir: o.Dir, fs: osfs.New(o.Dir), log: log, maxBytes: o.MaxBytes,
+		size: min(max(o.MaxBytes/piecesOfRing, pieceLeast), archive.PieceMost), asks: make(chan struct{}, 1),
+		ready: make(chan *piece, 1), done: make(chan *piece, 4), ended: make(chan struct{})}
+	k.wanted.Store(true)
+	k.prepare()
+	go k.run()
+	return k
+}
+
+// want asks for the next file.
+func (k *keeper) want() {
+	if !k.wanted.Load() {
+		k.wanted.Store(true)
+		k.asks <- struct{}{}
+	}
+}
+
+// take returns the next file; nil: none is ready.
+func (k *keeper) take() *piece {
+	if k == nil || len(k.ready) == 0 {
+		return nil
+	}
+	k.wanted.Store(false)
+	return <-k.ready
+}
+
+func (k *keeper) stop() {
+	close(k.done)
+	<-k.ended
+}
+
+func (k *keeper) run() {
+	defer close(k.ended)
+	again := time.NewTicker(tryAgainIn)
+	defer again.Stop()
+	for k.tidy(); ; {
+		select {
+		case p, open := <-k.done:
+			if !open {
+				k.end()
+				return
+			}
+			k.finish(p)
+		case <-k.asks:
+			for len(k.done) > 0 { // so that no more than two are ever under way
+				k.finish(<-k.done)
+			}
+			k.prepare()
+		case <-again.C:
+			if k.failing {
+				k.prepare()
+			}
+		}
+	}
+}
+
+func (k *keeper) end() {
+	if len(k.ready) > 0 {
+		k.finish(<-k.ready)
+	}
+	if k.lock != nil {
+		k.lock.Close()
+	}
+}
+
+func (k *keeper) finish(p *piece) {
+	_ = p.mapping.Unmap()
+	k.inUse = slices.DeleteFunc(k.inUse, func(n int64) bool { return n == p.file.Number })
+	k.tidy()
+}
+
+// prepare makes the next file ready, and tells operators when that ceases or begins to go well.
+func (k *keeper) prepare() {
+	p, err := k.makePiece()
+	switch {
+	case err != nil && !k.failing:
+		k.log.Warn("nothing more is recorded, and the node goes on", "path", k.dir, "reason", err.Error(),
+			"what-to-do", "make room there, or set recorder.path")
+	case err == nil && k.failing:
+		k.log.Info("the recording goes on", "path", k.dir)
+	}
+	if k.failing = err != nil; err == nil {
+		k.ready <- p
+	}
+}
+
+// own makes the ring this node's.
+func (k *keeper) own() error {
+	if err := os.MkdirAll(k.dir, 0o700); err != nil || k.lock != nil {
+		return err
+	}
+	lock, err := k.fs.Lock("lock")
+	if errors.Is(err, vfs.ErrLocked) {
+		return errors.New("another node records there")
+	}
+	if err != nil {
+		return err
+	}
+	k.lock = lock
+	files, err := archive.List(k.dir)
+	if len(files) > 0 {
+		k.last = files[len(files)-1].Number
+	}
+	return err
+}
+
+func (k *keeper) makePiece() (*piece, error) {
+	if err := k.own(); err != nil {
+		return nil, err
+	}
+	if free, err := k.fs.Free(); err == nil && free < k.size+leftFree {
+		return nil, fmt.Errorf("the disk has %d MiB free, and logs come first", free>>20)
+	}
+	k.last++
+	p := &piece{file: archive.File{Number: k.last, Open: true}}
+	f, err := k.fs.Create(p.file.Name())
+	if err != nil {
+		return nil, err
+	}
+	err = errors.Join(os.Chmod(filepath.Join(k.dir, p.file.Name()), 0o600), place(f, k.size))
+	if err == nil {
+		p.mapping, err = f.Map(k.size)
+	}
+	if f.Close(); err != nil {
+		_ = k.fs.Remove(p.file.Name())
+		return nil, err
+	}
+	p.room, k.inUse = p.mapping.Bytes(), append(k.inUse, k.last)
+	return p, nil
+}
+
+// place gives a file its length and its place on the disk: a store to a page without one fails.
+func place(f vfs.File, size int64) error {
+	if a, ok := f.(vfs.Allocator); ok && a.Allocate(0, size) == nil {
+		return f.Truncate(size)
+	}
+	_, err := f.WriteAt([][]byte{make([]byte, size)}, 0)
+	return err
+}
+
+// tidy packs the pieces that are ended, those of earlier processes too, and removes the oldest.
+func (k *keeper) tidy() {
+	if k.lock == nil {
+		return
+	}
+	files, _ := archive.List(k.dir)
+	for _, f := range files {
+		if f.Open && !slices.Contains(k.inUse, f.Number) {
+			k.pack(f)
+		}
+	}
+	files, _ = archive.List(k.dir)
+	size := 3 * k.size // the open one, the next, and one that is being packed
+	for i, f := range slices.Backward(files) {
+		if slices.Contains(k.inUse, f.Number) {
+			continue
+		}
+		if size += f.Size; size > k.maxBytes || len(files)-i > filesMost {
+			_ = k.fs.Remove(f.Name())
+		}
+	}
+}
+
+// pack replaces an open file by a packed one. Where that fails it stays as it is, and can be read.
+func (k *keeper) pack(f archive.File) {
+	piece, err := archive.ReadOpen(filepath.Join(k.dir, f.Name()))
+	if err == nil && len(piece) > 0 {
+		err = k.store(archive.File{Number: f.Number}.Name(), archive.Pack(nil, piece))
+	}
+	if err == nil {
+		_ = k.fs.Remove(f.Name())
+	}
+}
+
+// store writes a file whole or not at all. It is synced: what led to a power loss is wanted after it.
+func (k *keeper) store(name string, data []byte) error {
+	aside := filepath.Join(k.dir, "packing")
+	f, err := os.OpenFile(aside, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(data)
+	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
+		_ = os.Remove(aside)
+		return err
+	}
+	return os.Rename(aside, filepath.Join(k.dir, name))
+}

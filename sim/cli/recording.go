@@ -1,0 +1,132 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"time"
+
+	"odradek/core/record"
+	"odradek/sim"
+	"odradek/sim/replay"
+	"odradek/sim/story"
+)
+
+// judgeRecordings shows the replay of each node to the oracles that need no platter.
+func judgeRecordings(out, errOut io.Writer, paths []string) error {
+	pieces, err := openRecordings(paths, errOut)
+	if err != nil {
+		return err
+	}
+	var now, firstAt time.Time
+	var oracle, first string
+	found := 0
+	w := sim.Witness{Broken: func(by, text string) {
+		if found++; first == "" || now.Before(firstAt) {
+			oracle, first, firstAt = by, text, now
+		}
+	}}
+	s := story.Tell(pieces, story.Options{Slow: story.DefaultSlow, Watch: func(id record.NodeID, at time.Time, p *replay.Player) {
+		now = at
+		w.Observe(id, p)
+	}})
+	_, now = s.Span()
+	judged := w.End()
+	for _, line := range s.Summary() {
+		fmt.Fprintln(out, line)
+	}
+	for _, h := range s.Happenings {
+		if h.Kind == story.Replay {
+			h.Print(out)
+		}
+	}
+	switch {
+	case found > 0:
+		fmt.Fprintf(out, "%s  %s: %s\n%d acknowledgements judged, %d findings\n", story.Clock(firstAt), oracle, first, judged, found)
+		return Failure{sim.Correctness, "the recording shows a broken promise: " + oracle}
+	case s.Differs():
+		fmt.Fprintf(out, "%d acknowledgements judged until then, no promise broken\n", judged)
+		return differs{}
+	}
+	fmt.Fprintf(out, "%d acknowledgements judged, no promise broken\n", judged)
+	return nil
+}
+
+// likeRecordings has the seeds of f vary what its recordings show, if it names some.
+func (f *flags) likeRecordings(errOut io.Writer) error {
+	if len(f.recordings) == 0 {
+		return nil
+	}
+	pieces, err := openRecordings(f.recordings, errOut)
+	if err != nil {
+		return err
+	}
+	in, err := incidentOf(story.Tell(pieces, story.Options{Slow: story.DefaultSlow, Lenient: true}))
+	if f.drawn.Name, f.drawn.Like = sim.Brief, in; err == nil && len(in.Nodes) > 1 {
+		f.drawn.Name = sim.Cluster
+	}
+	return err
+}
+
+// mishaps are what each kind of happening stands for.
+var mishaps = map[story.Kind]sim.Mishaps{story.Ended: sim.Ends, story.Stopping: sim.Stops, story.StoodStill: sim.Pauses,
+	story.DiskFull: sim.FullDisks, story.DiskSlow: sim.SlowDisks, story.DiskFailed: sim.FailedDisk}
+
+func incidentOf(s *story.Story) (*sim.Incident, error) {
+	shape, in := &s.Shape, &sim.Incident{}
+	busiest := slices.SortedFunc(maps.Keys(shape.Producers), func(a, b string) int {
+		return cmp.Or(shape.Producers[b].Batches-shape.Producers[a].Batches, cmp.Compare(a, b))
+	})
+	for _, name := range busiest {
+		if t, ok := shape.Image.Topic(name); ok {
+			in.Topics = append(in.Topics, incidentTopic(shape.Producers[name], len(t.Partitions), len(t.Partitions[0].Replicas)))
+		}
+	}
+	if len(in.Topics) == 0 {
+		return nil, errors.New("--recording: nobody writes in what can be replayed of it, so there is nothing to vary")
+	}
+	roles := map[record.NodeID]sim.NodeOptions{}
+	for _, id := range shape.Voters {
+		roles[id] = sim.NodeOptions{Voter: true}
+	}
+	for b := range shape.Image.Brokers() {
+		roles[b.ID] = sim.NodeOptions{Voter: roles[b.ID].Voter, Broker: true}
+	}
+	for _, id := range slices.Sorted(maps.Keys(roles)) {
+		in.Nodes = append(in.Nodes, roles[id])
+	}
+	in.Nodes = fewest(in.Nodes)
+	for _, h := range s.Happenings {
+		if in.Mishap |= mishaps[h.Kind]; h.Kind == story.Unanswered && !h.Quiet && s.Why(h).BlamesNetwork() {
+			in.Mishap |= sim.Silences
+		}
+	}
+	return in, nil
+}
+
+// fewest leaves three voters and four other brokers at most.
+func fewest(all []sim.NodeOptions) (nodes []sim.NodeOptions) {
+	left := map[bool]int{true: 3, false: 4}
+	for _, n := range all {
+		if left[n.Voter]--; left[n.Voter] >= 0 {
+			nodes = append(nodes, n)
+		}
+	}
+	return nodes
+}
+
+func incidentTopic(p *story.Producers, partitions, replicas int) sim.IncidentTopic {
+	t := sim.IncidentTopic{Partitions: int32(partitions), Replicas: replicas, MinInsync: int(p.MinInsync), Durable: p.Durable}
+	if p.Idempotent {
+		t.Producers = append(t.Producers, sim.IncidentProducer{Acks: -1, Idempotent: true, Codec: p.Codec})
+	}
+	for _, acks := range slices.Sorted(maps.Keys(p.Acks)) {
+		if p.Plain {
+			t.Producers = append(t.Producers, sim.IncidentProducer{Acks: acks, Codec: p.Codec})
+		}
+	}
+	return t
+}

@@ -1,0 +1,178 @@
+package cli
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"odradek/core/recording/archive"
+	"odradek/sim/story"
+)
+
+type replayFlags struct {
+	at, from, to string
+	about        string
+	page         string
+	names        string
+	slow         time.Duration
+	all          bool
+}
+
+// Replay returns `odradek replay`.
+func Replay() *cobra.Command {
+	var f replayFlags
+	cmd := &cobra.Command{
+		Use:   "replay FILE... [why [SUBJECT] [WHAT]]",
+		Short: "Run the decisions of recorded nodes again, and tell what happened and why",
+		Long: `Runs the decisions of nodes again from their recordings, and tells the story of all of them side by side.
+A FILE is one of odradek recording save, or the ring of a node. why begins with what a client saw, and goes back
+to its cause. SUBJECT is a partition, a topic, a group or node-ID. WHAT is one of
+` + story.Asks + `.
+With --at alone it stops at that time, and takes commands. Exit code 3: this program decides something otherwise
+than the one that was recorded.`,
+		Example: `  odradek replay node-*.odr
+  odradek replay node-*.odr why
+  odradek replay node-*.odr why orders-5 refused --at 02:38:36
+  odradek replay node-1.odr --at 02:38:36.517
+  odradek replay node-*.odr --html story.html`,
+		RunE: f.run,
+	}
+	flags := cmd.Flags()
+	flags.StringVar(&f.at, "at", "", "a time, such as 02:38:36: of what why explains; else stop there and take commands")
+	flags.StringVar(&f.from, "from", "", "tell nothing before this time")
+	flags.StringVar(&f.to, "to", "", "tell nothing after this time")
+	flags.StringVar(&f.about, "about", "", "tell only of a partition, a topic, a group or node-ID")
+	flags.StringVar(&f.page, "html", "", "write the story to this file, for a browser")
+	flags.StringVar(&f.names, "names", "shown", "hidden: topics, groups, clients and hosts get other names")
+	flags.DurationVar(&f.slow, "slow", story.DefaultSlow, "an acknowledgement or a sync that takes so long is told")
+	flags.BoolVar(&f.all, "all", false, "tell the small things, too")
+	return cmd
+}
+
+// differs ends a replay in which a decision does.
+type differs struct{}
+
+func (differs) Error() string { return "this program decides otherwise than the one that was recorded" }
+func (differs) ExitCode() int { return 3 }
+
+// openRecordings reads files. One that is cut short is read as far as it goes.
+func openRecordings(paths []string, errOut io.Writer) (all []archive.Piece, err error) {
+	if len(paths) == 0 {
+		return nil, UsageError{errors.New("want the files of a recording: odradek recording save makes them")}
+	}
+	for _, path := range paths {
+		pieces, err := archive.Open(path)
+		var notThere *fs.PathError
+		switch {
+		case errors.As(err, &notThere):
+			return nil, err
+		case err != nil && len(pieces) == 0:
+			return nil, fmt.Errorf("%s: %w", path, err)
+		case err != nil:
+			fmt.Fprintf(errOut, "%s: %v; what is before that is read\n", path, err)
+		}
+		all = append(all, pieces...)
+	}
+	for _, p := range all {
+		if last := all[len(all)-1].Head; p.Head.Cluster != last.Cluster && p.Head.Node != last.Node &&
+			!slices.ContainsFunc(all, func(o archive.Piece) bool { return o.Head.Node == p.Head.Node && o.Head.Cluster == last.Cluster }) {
+			return nil, fmt.Errorf("node %d and node %d are of different clusters: replay each by itself", p.Head.Node, last.Node)
+		}
+	}
+	return all, nil
+}
+
+func (f *replayFlags) run(cmd *cobra.Command, args []string) error {
+	files, asks := args, slices.IndexFunc(args, func(word string) bool { return strings.EqualFold(word, "why") })
+	var q story.Question
+	var err error
+	if asks >= 0 {
+		files = args[:asks]
+		q, err = story.ParseQuestion(args[asks+1:])
+	}
+	hidden := strings.EqualFold(f.names, "hidden")
+	switch {
+	case err != nil:
+		return UsageError{err}
+	case !hidden && !strings.EqualFold(f.names, "shown"):
+		return UsageError{fmt.Errorf("--names %s: want shown or hidden", f.names)}
+	case f.slow <= 0:
+		return UsageError{fmt.Errorf("--slow %s: want a length of time, such as 100ms", f.slow)}
+	case hidden && f.at != "" && asks < 0 && f.page == "":
+		return UsageError{errors.New("--names hidden is for the story and for why: who steps sees the events as they are")}
+	}
+	pieces, err := openRecordings(files, cmd.ErrOrStderr())
+	if err != nil {
+		return err
+	}
+	s := story.Tell(pieces, story.Options{Slow: f.slow})
+	filter := story.Filter{Subject: f.about, All: f.all}
+	for flag, to := range map[*string]*time.Time{&f.at: &q.At, &f.from: &filter.From, &f.to: &filter.To} {
+		if *flag != "" {
+			if *to, err = s.ParseTime(*flag); err != nil {
+				return UsageError{err}
+			}
+		}
+	}
+	if hidden {
+		s.HideNames()
+	}
+	if err := f.tell(cmd, s, filter, q, asks >= 0); err != nil || !s.Differs() {
+		return err
+	}
+	return differs{}
+}
+
+// chainsMost is how many different things why explains at once.
+const chainsMost = 8
+
+func (f *replayFlags) tell(cmd *cobra.Command, s *story.Story, filter story.Filter, q story.Question, asks bool) error {
+	if f.page == "" && f.at != "" && !asks {
+		s.Step(cmd.InOrStdin(), cmd.OutOrStdout(), q.At)
+		return nil
+	}
+	out := bufio.NewWriter(cmd.OutOrStdout())
+	var err error
+	switch {
+	case f.page != "":
+		err = writePage(f.page, s, filter, q)
+	case asks:
+		chains := s.Answer(q)
+		for i, chain := range chains[:min(len(chains), chainsMost)] {
+			if i > 0 {
+				fmt.Fprintln(out)
+			}
+			chain.Print(out)
+		}
+		if len(chains) > chainsMost {
+			fmt.Fprintf(out, "\nand %d more: name a subject, or a time with --at\n", len(chains)-chainsMost)
+		}
+		if len(chains) == 0 {
+			err = errors.New("nothing of that kind is in the recordings: odradek replay without why tells what is")
+		}
+	default:
+		s.Print(out, filter)
+	}
+	err = errors.Join(err, out.Flush())
+	for _, line := range s.Summary() {
+		fmt.Fprintln(cmd.ErrOrStderr(), line)
+	}
+	return err
+}
+
+func writePage(path string, s *story.Story, filter story.Filter, q story.Question) error {
+	file, err := os.Create(path)
+	if err != nil {
+		return fmt.Errorf("--html: %w", err)
+	}
+	w := bufio.NewWriter(file)
+	return errors.Join(s.Page(w, filter, q), w.Flush(), file.Close())
+}

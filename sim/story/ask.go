@@ -1,0 +1,158 @@
+package story
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Question is what somebody has seen, and wants explained.
+type Question struct {
+	Subject string    // a partition, topic, group or node; "": anything
+	Kinds   []Kind    // nil: whatever clients have seen, else any change
+	At      time.Time // zero: the last time
+}
+
+// seen are the kinds that clients notice, the most telling first.
+var seen = []Kind{Missing, Refused, Rejected, Lost, Slow, Rebalances, Removed, JoinWaits, Leads, OutOfSync}
+
+// asks are the words by which somebody says what he saw.
+var asks = map[string][]Kind{
+	"refused": {Refused, Rejected}, "slow": {Slow, JoinWaits}, "leader": {Leads}, "isr": {OutOfSync},
+	"rebalance": {Rebalances, Removed}, "lost": {Missing, Lost, Cut}, "waited": {Slow, JoinWaits, Idle},
+	"fenced": {Fenced},
+}
+
+// Asks lists those words.
+const Asks = "refused, slow, waited, leader, isr, rebalance, lost, fenced"
+
+// ParseQuestion reads the words behind "why".
+func ParseQuestion(words []string) (q Question, err error) {
+	for i := 0; i < len(words); i++ {
+		word := strings.TrimSpace(words[i])
+		kinds, isAsk := asks[strings.ToLower(word)]
+		switch lower := strings.ToLower(word); {
+		case isAsk && q.Kinds == nil:
+			q.Kinds = kinds
+		case q.Subject != "":
+			return q, fmt.Errorf("why %s: want one partition, topic, group or node, and one of %s", plain(strings.Join(words, " ")), Asks)
+		case lower == "node" && i+1 < len(words):
+			i++
+			q.Subject = "node-" + words[i]
+		case (lower == "group" || lower == "topic") && i+1 < len(words):
+			i++
+			q.Subject = words[i]
+		default:
+			q.Subject = word
+		}
+	}
+	return q, nil
+}
+
+// About reports whether a happening names a partition, topic, group or node.
+func (h *Happening) About(subject string) bool {
+	if subject == "" || subject == h.Topic || subject == h.Group {
+		return true
+	}
+	at := strings.LastIndexByte(subject, '-')
+	number, err := strconv.ParseInt(subject[at+1:], 10, 32)
+	switch {
+	case at < 0 || err != nil:
+		return false
+	case strings.EqualFold(subject[:at], "node") && (int64(h.Node) == number || int64(h.Other) == number):
+		return true
+	}
+	return subject[:at] == h.Topic && slices.Contains(h.Partitions, int32(number))
+}
+
+// aroundAt is how far from the time that somebody names he may have seen it.
+const aroundAt = 2 * time.Second
+
+// Answer returns the chains that answer a question: one for each different thing that was seen, the
+// most telling first.
+func (s *Story) Answer(q Question) (chains []Chain) {
+	kinds := q.Kinds
+	if kinds == nil {
+		kinds = seen
+	}
+	found := s.find(q, kinds)
+	if len(found) == 0 && q.Kinds == nil {
+		found = s.find(q, []Kind{Fenced, Ended, Unanswered, StoodStill, DiskFull, DiskFailed, DiskSlow, Cut, InSync})
+	}
+	type end struct {
+		kind   Kind
+		detail string
+		at     time.Time
+	}
+	told, within := map[end]bool{}, map[*Happening]bool{}
+	for _, h := range found {
+		chain := s.Why(h)
+		last := chain[len(chain)-1]
+		key := end{h.Kind, h.Code.String() + h.Group + last.Text, last.At}
+		if len(chain) == 1 || last.Kind == 0 {
+			key.at = time.Time{}
+		}
+		if told[key] || within[h] {
+			continue
+		}
+		told[key], chains = true, append(chains, chain)
+		for _, link := range chain {
+			within[link] = true
+		}
+	}
+	return chains
+}
+
+// find returns what fits a question: near its time, or else the last before it.
+func (s *Story) find(q Question, kinds []Kind) (found []*Happening) {
+	var last *Happening
+	for _, h := range s.Happenings {
+		if !slices.Contains(kinds, h.Kind) || !h.About(q.Subject) || h.Quiet && q.Kinds == nil {
+			continue
+		}
+		if q.At.IsZero() || h.At.Before(q.At.Add(aroundAt)) && h.Until.After(q.At.Add(-aroundAt)) {
+			found = append(found, h)
+		}
+		if h.At.Before(q.At) {
+			last = h
+		}
+	}
+	if len(found) == 0 && last != nil {
+		return []*Happening{last}
+	}
+	slices.SortStableFunc(found, func(a, b *Happening) int {
+		internal := func(h *Happening) int { return len(h.Topic) - len(strings.TrimPrefix(h.Topic, "__")) }
+		return cmp.Or(slices.Index(kinds, a.Kind)-slices.Index(kinds, b.Kind), internal(a)-internal(b))
+	})
+	return found
+}
+
+// ParseTime reads a time as somebody finds it in a log or a story. One without a day lies on the last
+// day on which the recordings have it.
+func (s *Story) ParseTime(text string) (time.Time, error) {
+	text = strings.ToUpper(strings.Replace(strings.Trim(text, ` "'`), ",", ".", 1))
+	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05", time.DateTime, "2006-01-02 15:04"} {
+		if at, err := time.ParseInLocation(layout, text, time.Local); err == nil {
+			return at, nil
+		}
+	}
+	from, to := s.Span()
+	for _, layout := range []string{time.TimeOnly, "15:04"} {
+		clock, err := time.Parse(layout, text)
+		if err != nil {
+			continue
+		}
+		on := func(day time.Time) time.Time {
+			return time.Date(day.Year(), day.Month(), day.Day(), clock.Hour(), clock.Minute(), clock.Second(),
+				clock.Nanosecond(), time.Local)
+		}
+		if earlier := on(to.AddDate(0, 0, -1)); on(to).After(to) && !earlier.Before(from) {
+			return earlier, nil
+		}
+		return on(to), nil
+	}
+	return time.Time{}, fmt.Errorf("%q is no time: want 02:38:36.517, or 2026-03-14 02:38:36", text)
+}

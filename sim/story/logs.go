@@ -1,0 +1,234 @@
+package story
+
+import (
+	"fmt"
+	"time"
+
+	"odradek/core/api"
+	"odradek/core/contract"
+	"odradek/core/errcode"
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+// logs is what is known of a process's logs, and of those who wait for them.
+type logs struct {
+	of       map[stream.ID]*log
+	before   map[stream.ID]*log // of the process before it
+	produces map[asked]*produce
+	fetches  map[asked]fetch
+}
+
+type log struct {
+	written, synced record.Offset
+	acknowledged    record.Offset // by this node, as a leader
+	relaxed         bool
+	unsynced        []appended // by rising offset
+	followers       map[record.NodeID]record.Offset
+	waiting         []*batch
+}
+
+// appended is a batch that is to be synced.
+type appended struct {
+	end record.Offset
+	at  time.Time
+}
+
+// fetch is a consumer's that waits.
+type fetch struct {
+	at     time.Time
+	client string
+	*api.FetchRequest
+}
+
+func newLogs(before map[stream.ID]*log) logs {
+	return logs{map[stream.ID]*log{}, before, map[asked]*produce{}, map[asked]fetch{}}
+}
+
+func (r *reader) log(id stream.ID) *log {
+	if r.logs.of[id] == nil {
+		r.logs.of[id] = &log{followers: map[record.NodeID]record.Offset{}}
+	}
+	return r.logs.of[id]
+}
+
+func (r *reader) watchLogs() {
+	ev, fx := r.player.Step.Event, &r.player.Effects
+	switch ev.Kind {
+	case contract.EvOpened:
+		r.opened(ev.Stream, ev.Opened)
+	case contract.EvWritten:
+		r.log(ev.Stream).written = ev.UpTo
+	case contract.EvDurable, contract.EvCheckpointed:
+		r.synced(ev.Stream, ev.UpTo)
+	case contract.EvTruncated:
+		l := r.log(ev.Stream)
+		l.written, l.synced, l.unsynced = ev.Opened.LogEnd, ev.Opened.LogEnd, nil
+	case contract.EvRequest:
+		r.requested(ev.Request)
+	case contract.EvConnClosed:
+		for at := range r.logs.fetches {
+			if at.conn == ev.Conn {
+				delete(r.logs.fetches, at)
+			}
+		}
+	}
+	for i := range fx.Disk {
+		r.watchDisk(&fx.Disk[i])
+	}
+	for i := range fx.Replies {
+		if reply := &fx.Replies[i]; reply.Produce != nil {
+			r.produced(reply)
+		} else if reply.Fetch != nil && !reply.Fetch.Follower {
+			r.fetched(reply)
+		}
+	}
+	for _, why := range fx.Reasons {
+		if why.Rule == contract.RuleLags {
+			r.once(repeat{Lags, why.Stream, "", why.Node}, func() *Happening {
+				return r.about(why.Stream, &Happening{Kind: Lags, Other: why.Node, Quiet: true, Because: why.Because,
+					Text: fmt.Sprintf("asks that node %d leaves the in-sync replicas of %s", why.Node, r.name(why.Stream))})
+			})
+		}
+	}
+}
+
+func (r *reader) watchDisk(op *contract.DiskOp) {
+	switch l := r.log(op.Stream); {
+	case op.Kind == contract.DiskAppend:
+		if l.relaxed = !op.Sync; op.Sync {
+			l.unsynced = append(l.unsynced, appended{op.Batch.NextOffset(), r.now})
+		}
+	case op.Kind == contract.DiskTruncate && op.Stream != stream.Metadata:
+		h := &Happening{Kind: Cut, Other: r.leaderOf(op.Stream), Text: "empties " + r.name(op.Stream) + ", to copy it anew"}
+		if !op.All {
+			h.Text = fmt.Sprintf("drops %s from offset %d on", r.name(op.Stream), op.To)
+			h.Because = fmt.Sprintf("its leader, node %d, does not have these records", h.Other)
+		}
+		r.tell(r.about(op.Stream, h))
+	}
+}
+
+func (r *reader) leaderOf(id stream.ID) record.NodeID {
+	if t, ok := r.image.TopicByID(id.Topic); ok && int(id.Partition) < len(t.Partitions) {
+		return t.Partitions[id.Partition].Leader
+	}
+	return record.NoNode
+}
+
+// opened compares what a start finds with what the process before it had written.
+func (r *reader) opened(id stream.ID, o *contract.Opened) {
+	*r.log(id) = log{written: o.LogEnd, synced: o.Durable, followers: map[record.NodeID]record.Offset{}}
+	was := r.logs.before[id]
+	if was == nil || o.LogEnd >= was.written {
+		return
+	}
+	h := &Happening{Kind: Lost, Topic: o.Topic, cause: r.life.started,
+		Text: fmt.Sprintf("finds that %s-%d ends at offset %d: it had written up to %d", o.Topic, id.Partition,
+			o.LogEnd, was.written)}
+	if was.acknowledged > o.LogEnd {
+		h.Text += fmt.Sprintf(", and acknowledged up to %d", was.acknowledged)
+	}
+	switch {
+	case o.LogEnd < was.synced:
+		h.Because = fmt.Sprintf("the disk had reported all up to %d as synced: it has lost records, or was replaced", was.synced)
+	case was.relaxed:
+		h.Because = fmt.Sprintf("the topic is relaxed (flush.messages is not 1), and only up to %d was synced: a power "+
+			"loss takes the rest", was.synced)
+	default:
+		h.Because, h.Quiet = "these were not synced yet, and nobody had been promised them", true
+	}
+	r.tell(r.about(id, h))
+}
+
+func (r *reader) synced(id stream.ID, upTo record.Offset) {
+	l := r.log(id)
+	l.synced = upTo
+	for _, b := range l.waiting {
+		if b.end <= upTo && b.synced.IsZero() {
+			b.synced = r.now
+		}
+	}
+	took := time.Duration(0)
+	for ; len(l.unsynced) > 0 && l.unsynced[0].end <= upTo; l.unsynced = l.unsynced[1:] {
+		took = max(took, r.now.Sub(l.unsynced[0].at))
+	}
+	if took < r.story.options.Slow {
+		return
+	}
+	key := repeat{kind: DiskSlow}
+	h := r.again(key)
+	if h == nil {
+		h = r.tell(&Happening{Kind: DiskSlow, At: r.now.Add(-took)})
+		r.repeats[key] = h
+	}
+	if took > h.worst {
+		h.worst, h.Text = took, "its disk takes up to "+span(took)+" to write and sync"
+	}
+}
+
+func (r *reader) requested(q *contract.Request) {
+	switch f := q.Fetch; {
+	case q.Produce != nil:
+		r.producing(q)
+	case f != nil && f.ReplicaID >= 0:
+		for _, p := range f.Partitions {
+			r.log(stream.ID{Topic: p.TopicID, Partition: p.Partition}).followers[f.ReplicaID] = p.Offset
+		}
+	case f != nil:
+		r.logs.fetches[asked{q.Conn, q.Correlation}] = fetch{r.now, q.ClientID, f}
+	}
+}
+
+func (r *reader) streamOf(topic string, id record.UUID, partition int32) stream.ID {
+	if t, ok := r.image.Topic(topic); ok {
+		id = t.ID
+	}
+	return stream.ID{Topic: id, Partition: partition}
+}
+
+// fetched looks at what a consumer is answered.
+func (r *reader) fetched(reply *contract.Reply) {
+	f, ok := r.logs.fetches[asked{reply.Conn, reply.Correlation}]
+	if delete(r.logs.fetches, asked{reply.Conn, reply.Correlation}); !ok {
+		return
+	}
+	got := false
+	for i := range reply.Fetch.Partitions {
+		p := &reply.Fetch.Partitions[i]
+		got = got || len(p.Extents) > 0 || p.Err != errcode.None
+		if p.Err != errcode.OffsetOutOfRange && p.Err != errcode.CorruptMessage {
+			continue
+		}
+		id := r.streamOf(p.Topic, p.TopicID, p.Partition)
+		r.once(repeat{Missing, id, f.client, 0}, func() *Happening { return r.missing(id, &f, p.Err) })
+	}
+	for i := 0; !got && i < len(f.Partitions) && r.now.Sub(f.at) >= r.story.options.Slow; i++ {
+		p := &f.Partitions[i]
+		id := r.streamOf(p.Topic, p.TopicID, p.Partition)
+		r.once(repeat{Idle, id, f.client, 0}, func() *Happening {
+			return r.about(id, &Happening{Kind: Idle, Quiet: true,
+				Text: fmt.Sprintf("a fetch of %q waits %s for records of %s", f.client, span(r.now.Sub(f.at)), r.name(id)),
+				Because: fmt.Sprintf("it wants %s from offset %d on, and so many were not committed within its "+
+					"fetch.max.wait.ms", counted(int(f.MinBytes), "byte"), p.Offset)})
+		})
+	}
+}
+
+func (r *reader) missing(id stream.ID, f *fetch, code errcode.Code) *Happening {
+	h := &Happening{Kind: Missing, Code: code, Text: fmt.Sprintf("tells the consumer %q %v for %s", f.client, code, r.name(id))}
+	state, _ := r.player.Core.Look(id)
+	h.Because = fmt.Sprintf("the log has the offsets from %d to below %d", state.LogStart, state.LogEnd)
+	for _, p := range f.Partitions {
+		if r.streamOf(p.Topic, p.TopicID, p.Partition) == id {
+			h.Because = fmt.Sprintf("it asks for offset %d, and %s", p.Offset, h.Because)
+			if p.Offset < state.LogStart {
+				h.Member = belowStart
+			}
+		}
+	}
+	return r.about(id, h)
+}
+
+// belowStart is the Member of a Missing whose offset was deleted.
+const belowStart = "below"

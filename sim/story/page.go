@@ -1,0 +1,115 @@
+package story
+
+import (
+	_ "embed"
+	"fmt"
+	"html/template"
+	"io"
+	"slices"
+	"time"
+
+	"odradek/core/record"
+)
+
+//go:embed page.html
+var pageText string
+
+var pageTemplate = template.Must(template.New("page").Funcs(template.FuncMap{"clock": Clock}).Parse(pageText))
+
+// Limits of a page.
+const (
+	rowsMost    = 2000
+	answersMost = 6
+)
+
+type page struct {
+	Title   string
+	Day     string
+	Summary []string
+	Answers []Chain
+	More    int // answers that are left out
+	Lanes   []string
+	Rows    []row
+	Dropped int
+}
+
+// row is a happening in its node's lane, or an arrow across lanes.
+type row struct {
+	At       time.Time
+	Column   int // of the grid, in which the times are the first
+	Columns  int
+	Class    string
+	H        *Happening
+	Causes   Chain
+	From, To string // of an arrow
+	What     string
+}
+
+func classOf(h *Happening) string {
+	switch h.Kind {
+	case Ended, StoodStill, DiskFull, DiskFailed, DiskSlow, Lost, Unanswered, CannotCopy, Fenced:
+		return "trouble"
+	case Refused, Missing, Slow, Rejected, Rebalances, Removed, JoinWaits:
+		return "seen"
+	case Leads, OutOfSync, InSync, Controls, Cut:
+		return "change"
+	}
+	return "plain"
+}
+
+// lanes are the nodes that have a recording, and those that are only spoken of.
+func (s *Story) lanes() (ids []record.NodeID) {
+	for _, n := range s.Nodes {
+		ids = append(ids, n.ID)
+	}
+	for _, h := range s.Happenings {
+		if h.Other >= 0 && !slices.Contains(ids, h.Other) {
+			ids = append(ids, h.Other)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// Page writes the story as one file for a browser, which needs no other.
+func (s *Story) Page(w io.Writer, f Filter, q Question) error {
+	from, _ := s.Span()
+	p := page{Title: "What happened", Day: from.Format(dayLayout), Summary: s.Summary()}
+	for _, chain := range s.Answer(q) {
+		if f.within(chain[0].At, chain[0].Until) {
+			p.Answers = append(p.Answers, chain)
+		}
+	}
+	p.Answers, p.More = p.Answers[:min(len(p.Answers), answersMost)], max(len(p.Answers)-answersMost, 0)
+	lanes := s.lanes()
+	for _, id := range lanes {
+		name := fmt.Sprint("node ", id)
+		if s.NodeOf(id) == nil {
+			name += " (no recording)"
+		}
+		p.Lanes = append(p.Lanes, name)
+	}
+	column := func(id record.NodeID) int { return slices.Index(lanes, id) + 2 }
+	for _, h := range s.Happenings {
+		if f.Takes(h) {
+			p.Rows = append(p.Rows, row{At: h.At, Column: column(h.Node), Columns: 1, Class: classOf(h), H: h})
+		}
+	}
+	for _, a := range s.Arrows {
+		if f.Subject == "" && f.within(a.At, a.At) {
+			left, right := min(column(a.From), column(a.To)), max(column(a.From), column(a.To))
+			p.Rows = append(p.Rows, row{At: a.At, Column: left, Columns: right - left + 1, What: a.What,
+				Class: map[bool]string{true: "right", false: "left"}[a.From < a.To],
+				From:  fmt.Sprint("node ", a.From), To: fmt.Sprint("node ", a.To)})
+		}
+	}
+	slices.SortStableFunc(p.Rows, func(a, b row) int { return a.At.Compare(b.At) })
+	p.Dropped = max(len(p.Rows)-rowsMost, 0)
+	p.Rows = p.Rows[p.Dropped:]
+	for i := range p.Rows {
+		if r := &p.Rows[i]; r.H != nil {
+			r.Causes = s.Why(r.H)[1:]
+		}
+	}
+	return pageTemplate.Execute(w, p)
+}

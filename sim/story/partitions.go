@@ -1,0 +1,242 @@
+package story
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/contract"
+	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/core/recording"
+	"odradek/core/stream"
+)
+
+// partitions are the states of each partition that any node has published.
+type partitions map[stream.ID]*history
+
+type history struct {
+	topic     string
+	states    map[int32]*state // by partition epoch
+	decisions []decision
+}
+
+type state struct {
+	*image.Partition
+	offset record.Offset // of the first image that had it
+	seen   []sighting    // by nodes that took part at that time
+}
+
+type sighting struct {
+	run   *Run
+	at    time.Time
+	place Place
+}
+
+// decision is a change that the active controller has appended.
+type decision struct {
+	offset record.Offset
+	*Happening
+}
+
+func (p partitions) of(id stream.ID) *history {
+	if p[id] == nil {
+		p[id] = &history{states: map[int32]*state{}}
+	}
+	return p[id]
+}
+
+// published takes note of what an image has changed. live: the node is not reading old metadata.
+func (r *reader) published(img *image.Image, live bool) {
+	for t := range img.Topics() {
+		before, was := r.image.TopicByID(t.ID)
+		if before == t {
+			continue
+		}
+		for i, p := range t.Partitions {
+			if was && i < len(before.Partitions) && before.Partitions[i] == p {
+				continue
+			}
+			h := r.story.partitions.of(stream.ID{Topic: t.ID, Partition: int32(i)})
+			s := h.states[p.PartitionEpoch]
+			if h.topic = t.Name; s == nil {
+				s = &state{Partition: p, offset: img.Offset()}
+				h.states[p.PartitionEpoch] = s
+			}
+			if s.offset = min(s.offset, img.Offset()); live {
+				s.seen = append(s.seen, sighting{r.run, r.now, r.place})
+			}
+		}
+	}
+	r.image = img
+	r.story.Shape.published(img)
+}
+
+// watchController looks at what the active controller decides.
+func (r *reader) watchController() {
+	c, fx := r.player.Core, &r.player.Effects
+	began := c.Active && !r.life.controls
+	if c.Active != r.life.controls && !c.Halted && !c.Config.Alone() {
+		h := &Happening{Kind: Controls, Text: "is the active controller no more"}
+		if began {
+			h.Text = fmt.Sprintf("becomes the active controller, in epoch %d", c.Quorum().Epoch)
+		}
+		r.tell(h)
+	}
+	if r.life.controls = c.Active; !c.Active {
+		return
+	}
+	var decided *Happening
+	for i := range fx.Disk {
+		op := &fx.Disk[i]
+		if op.Stream != stream.Metadata || op.Kind != contract.DiskAppend || op.Batch.Control() {
+			continue
+		}
+		for _, rec := range recording.AppendRecords(nil, &op.Batch) {
+			if change, ok := rec.(*image.PartitionChangeRecord); ok {
+				if decided == nil {
+					decided = r.tell(r.whyDecided(began))
+				}
+				h := r.story.partitions.of(stream.ID{Topic: change.TopicID, Partition: change.PartitionID})
+				h.decisions = append(h.decisions, decision{op.Batch.BaseOffset, decided})
+			}
+		}
+	}
+}
+
+// whyDecided says what has had the controller change partitions in the present Step.
+func (r *reader) whyDecided(began bool) *Happening {
+	h := &Happening{Kind: Decided, Quiet: true, Other: record.NoNode,
+		Text:    "the controller gives leaderships back to first replicas",
+		Because: "auto.leader.rebalance.enable is set"}
+	for _, told := range slices.Backward(r.story.Happenings) {
+		if told.Place != r.place || told.run != r.run {
+			break
+		}
+		if told.Kind == Fenced {
+			h.cause = told
+		}
+	}
+	q := r.player.Step.Event.Request
+	if began || q != nil {
+		h.Text, h.Because = "the controller takes over, and finds leaders for partitions without one", ""
+	}
+	if q == nil || q.Body == nil {
+		return h
+	}
+	say := func(id int32, format string) { h.Other, h.Text = record.NodeID(id), fmt.Sprintf(format, id) }
+	switch b := q.Body.(type) {
+	case *kmsg.AlterPartitionRequest:
+		say(b.BrokerID, "the controller does as the leader, node %d, asks")
+		h.Code = byLeader
+	case *kmsg.BrokerRegistrationRequest:
+		say(b.BrokerID, "the controller hears that node %d has started anew")
+	case *kmsg.BrokerHeartbeatRequest:
+		switch {
+		case b.WantShutdown:
+			say(b.BrokerID, "the controller hears that node %d is about to stop")
+		case len(b.OfflineLogDirs) > 0:
+			say(b.BrokerID, "the controller hears that node %d has lost a log directory")
+		default:
+			say(b.BrokerID, "the controller hears that node %d serves again")
+		}
+	case *kmsg.AssignReplicasToDirsRequest:
+		say(b.BrokerID, "the controller hears that a replica of node %d is lost, or lies elsewhere")
+	default:
+		h.Text = fmt.Sprintf("the controller is asked to %v, by %q", q.Key, q.ClientID)
+	}
+	return h
+}
+
+// byLeader is the Code of a decision that a leader has asked for.
+const byLeader = 1
+
+// change is what makes the changes of several partitions one line.
+type change struct {
+	kind     Kind
+	topic    string
+	from, to record.NodeID
+	offset   record.Offset
+}
+
+// tellPartitions tells each change of a leader or an ISR once, where it was first seen.
+func (s *Story) tellPartitions() {
+	told := map[change]*Happening{}
+	for _, id := range slices.SortedFunc(maps.Keys(s.partitions), stream.ID.Compare) {
+		h := s.partitions[id]
+		epochs := slices.Sorted(maps.Keys(h.states))
+		for i := 1; i < len(epochs); i++ {
+			before, after := h.states[epochs[i-1]], h.states[epochs[i]]
+			for _, c := range changesOf(before, after, h.topic) {
+				if told[c] == nil {
+					told[c] = s.tellChange(c, after, h.decided(before, after))
+				}
+				told[c].Partitions = append(told[c].Partitions, id.Partition)
+			}
+		}
+	}
+	for c, h := range told {
+		name := partitionsOf(c.topic, h.Partitions)
+		switch {
+		case c.kind == OutOfSync:
+			h.Text = fmt.Sprintf("%s: node %d is in sync no more", name, c.from)
+		case c.kind == InSync:
+			h.Text = fmt.Sprintf("%s: node %d is in sync again", name, c.to)
+		case c.from < 0:
+			h.Text = fmt.Sprintf("%s: node %d leads, after nobody did", name, c.to)
+		default:
+			h.Text = fmt.Sprintf("%s: %s leads in place of node %d", name, nodeOrNobody(c.to), c.from)
+		}
+	}
+	s.partitions = nil
+}
+
+func changesOf(before, after *state, topic string) (list []change) {
+	if len(after.seen) == 0 {
+		return nil
+	}
+	if before.Leader != after.Leader {
+		list = append(list, change{Leads, topic, before.Leader, after.Leader, after.offset})
+	}
+	for _, id := range before.Isr {
+		if !slices.Contains(after.Isr, id) {
+			list = append(list, change{OutOfSync, topic, id, record.NoNode, after.offset})
+		}
+	}
+	for _, id := range after.Isr {
+		if !slices.Contains(before.Isr, id) {
+			list = append(list, change{InSync, topic, record.NoNode, id, after.offset})
+		}
+	}
+	return list
+}
+
+// decided is the first decision that lies between two states; nil: that controller's recording is not there.
+func (h *history) decided(before, after *state) (first *Happening) {
+	at := after.offset + 1
+	for _, d := range h.decisions {
+		// Of two at one offset the later one was committed.
+		if d.offset > before.offset && (d.offset < at || d.offset == at && first != nil && d.At.After(first.At)) {
+			first, at = d.Happening, d.offset
+		}
+	}
+	return first
+}
+
+func (s *Story) tellChange(c change, after *state, decided *Happening) *Happening {
+	first := slices.MinFunc(after.seen, func(a, b sighting) int { return a.run.Corrected(a.at).Compare(b.run.Corrected(b.at)) })
+	at := first.run.Corrected(first.at)
+	h := &Happening{At: at, Until: at, Node: first.run.node, Kind: c.kind, Topic: c.topic, Count: 1, cause: decided,
+		Other: c.from, Place: first.place, run: first.run}
+	if c.kind == InSync {
+		h.Other = c.to
+	}
+	if decided != nil {
+		h.Lines = decided.Lines
+	}
+	s.Happenings = append(s.Happenings, h)
+	return h
+}

@@ -1,0 +1,119 @@
+package story
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"odradek/core/api"
+	"odradek/core/contract"
+	"odradek/core/record"
+)
+
+// peers is what a process has asked of other nodes, and is asked by them.
+type peers struct {
+	calls    map[contract.CallID]exchange
+	requests map[asked]exchange
+	silent   map[record.NodeID]*Happening // who does not answer
+	heard    map[record.NodeID]time.Time  // when the newest call was sent that was answered
+}
+
+// asked is a request that the node has still to answer.
+type asked struct {
+	conn        contract.ConnID
+	correlation int32
+}
+
+// exchange is a call between two nodes, as one of them saw it.
+type exchange struct {
+	exchangeID
+	began, ended time.Time
+	lane         contract.Lane
+}
+
+type exchangeID struct {
+	from, to record.NodeID
+	number   int32
+	key      api.Key
+}
+
+func newPeers() peers {
+	return peers{map[contract.CallID]exchange{}, map[asked]exchange{}, map[record.NodeID]*Happening{},
+		map[record.NodeID]time.Time{}}
+}
+
+// kept says whether an exchange is remembered for the clocks. Of fetches there are millions.
+func (x *exchangeID) kept() bool { return x.key != api.Fetch || x.number%7 == 0 }
+
+// askerOf is the node that a client id names, as nodes and simulated nodes write it.
+func askerOf(client string) (record.NodeID, bool) {
+	if rest, ok := strings.CutPrefix(client, "node-"); ok {
+		number, _, _ := strings.Cut(rest, "-")
+		id, err := strconv.ParseInt(number, 10, 32)
+		return record.NodeID(id), err == nil
+	}
+	rest, ok := strings.CutPrefix(client, "n")
+	place, err := strconv.ParseInt(rest, 10, 16)
+	return record.NodeID(place + 1), ok && err == nil
+}
+
+func (r *reader) watchPeers() {
+	ev, fx, p := r.player.Step.Event, &r.player.Effects, &r.peers
+	if q := ev.Request; ev.Kind == contract.EvRequest {
+		from, ok := askerOf(q.ClientID)
+		if id := (exchangeID{from, r.node.ID, q.Correlation, q.Key}); ok && id.kept() {
+			p.requests[asked{q.Conn, q.Correlation}] = exchange{exchangeID: id, began: r.now}
+		}
+	}
+	if x, ok := p.calls[ev.Call]; ok && ev.Kind == contract.EvAnswered {
+		delete(p.calls, ev.Call)
+		if x.ended = r.now; ev.Answer == nil {
+			r.unanswered(&x)
+		} else {
+			r.answered(&x)
+		}
+	}
+	for i := 0; i < len(fx.Replies) && len(p.requests) > 0; i++ {
+		at := asked{fx.Replies[i].Conn, fx.Replies[i].Correlation}
+		if x, ok := p.requests[at]; ok {
+			delete(p.requests, at)
+			x.ended = r.now
+			r.run.served = append(r.run.served, x)
+		}
+	}
+	for i := range fx.Calls {
+		if c := &fx.Calls[i]; c.Node != r.node.ID && c.Node >= 0 {
+			id := exchangeID{r.node.ID, c.Node, int32(c.ID & (1<<31 - 1)), api.Key(c.Body.Key())}
+			p.calls[c.ID] = exchange{exchangeID: id, began: r.now, lane: c.Lane}
+		}
+	}
+}
+
+func (r *reader) unanswered(x *exchange) {
+	p := &r.peers
+	if p.silent[x.to] != nil || x.began.Before(p.heard[x.to]) { // a later call was answered
+		return
+	}
+	h := &Happening{Kind: Unanswered, Other: x.to, Text: fmt.Sprintf("gets no answer from node %d", x.to),
+		Because: "its connection is refused or has broken", Quiet: !r.life.ready, worst: x.ended.Sub(x.began)}
+	if h.worst > time.Second {
+		h.Because = fmt.Sprintf("its %v was not answered for %s", x.key, span(h.worst))
+	}
+	p.silent[x.to] = r.tell(h)
+}
+
+func (r *reader) answered(x *exchange) {
+	p := &r.peers
+	if x.kept() {
+		r.run.asked = append(r.run.asked, *x)
+	}
+	if x.began.After(p.heard[x.to]) {
+		p.heard[x.to] = x.began
+	}
+	if h := p.silent[x.to]; h != nil {
+		delete(p.silent, x.to)
+		r.tell(&Happening{Kind: Answered, Other: x.to, Quiet: h.Quiet,
+			Text: fmt.Sprintf("node %d answers it again, after %s", x.to, span(r.now.Sub(h.At)))})
+	}
+}

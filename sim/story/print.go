@@ -1,0 +1,120 @@
+package story
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"time"
+)
+
+// Filter says which happenings are told.
+type Filter struct {
+	From, To time.Time // zero: no bound
+	Subject  string
+	All      bool // the quiet ones, too
+}
+
+func (f *Filter) within(from, to time.Time) bool {
+	return !to.Before(f.From) && (f.To.IsZero() || !from.After(f.To))
+}
+
+// Takes reports whether a happening is told.
+func (f *Filter) Takes(h *Happening) bool {
+	return (f.All || !h.Quiet) && f.within(h.At, h.Until) && h.About(f.Subject)
+}
+
+// Summary says, a line for each process, what is recorded and how far it was replayed.
+func (s *Story) Summary() (lines []string) {
+	for _, n := range s.Nodes {
+		for _, r := range n.Runs {
+			line := fmt.Sprintf("node %d: %s from %s to %s", n.ID, counted(r.Events, "event"),
+				r.From.Format(time.DateTime), r.To.Format(time.DateTime+".000"))
+			switch {
+			case r.Differs:
+				line += fmt.Sprintf("; %d replayed, and then a decision differs", r.Ran)
+			case r.Ran == r.Events:
+				line += "; all replayed, no decision differs"
+			default:
+				line += fmt.Sprintf("; %d replayed, of which no decision differs", r.Ran)
+			}
+			if wrong := r.Wrong(); wrong.Abs() >= 10*time.Millisecond {
+				line += fmt.Sprintf("; its clock was %s %s", span(wrong.Abs()), map[bool]string{true: "behind", false: "ahead"}[wrong > 0])
+			}
+			lines = append(lines, line)
+		}
+	}
+	if lines = append(lines, s.Damage...); s.Dropped > 0 {
+		lines = append(lines, fmt.Sprintf("%d happenings are left out: save a shorter time, with --last", s.Dropped))
+	}
+	return lines
+}
+
+// Differs reports whether this program has decided anything otherwise than the recorded one.
+func (s *Story) Differs() bool {
+	for _, n := range s.Nodes {
+		for _, r := range n.Runs {
+			if r.Differs {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// Who is the node of a happening, in words.
+func (h *Happening) Who() string {
+	if h.Node < 0 {
+		return ""
+	}
+	return fmt.Sprint("node ", h.Node)
+}
+
+const dayLayout = "Monday, 2 January 2006 (MST)"
+
+// indent is where the text of a line begins.
+const indent = len("15:04:05.000  node 10  ")
+
+// Print writes one happening.
+func (h *Happening) Print(w io.Writer) {
+	head := fmt.Sprintf("%s  %s", Clock(h.At), h.Who())
+	if h.Node < 0 {
+		head = ""
+	}
+	fmt.Fprintf(w, "%-*s %s\n", indent-1, head, h.Line())
+	if h.Because != "" {
+		fmt.Fprintf(w, "%*s%s\n", indent+2, "", h.Reason())
+	}
+	for i := 0; h.Kind == Replay && i < len(h.Lines); i++ {
+		fmt.Fprintf(w, "%*s%s\n", indent+2, "", h.Lines[i])
+	}
+}
+
+// Print writes the story, and returns how many happenings that were.
+func (s *Story) Print(w io.Writer, f Filter) (told int) {
+	day := ""
+	for _, h := range s.Happenings {
+		if !f.Takes(h) {
+			continue
+		}
+		if d := h.At.Format(dayLayout); d != day {
+			day = d
+			fmt.Fprintln(w, d)
+		}
+		h.Print(w)
+		told++
+	}
+	return told
+}
+
+// Print writes a chain.
+func (c Chain) Print(w io.Writer) {
+	for i, h := range c {
+		if i > 0 {
+			fmt.Fprintln(w, strings.Repeat(" ", 4)+"because")
+		}
+		h.Print(w)
+	}
+	if chapter := c.Chapter(); chapter != "" {
+		fmt.Fprintln(w, "see "+chapter)
+	}
+}

@@ -1,0 +1,147 @@
+package story
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"odradek/core/contract"
+	"odradek/core/errcode"
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+// produce is a request that waits for its answer.
+type produce struct {
+	at      time.Time
+	client  string
+	acks    int16
+	batches []batch
+}
+
+// batch is one of its partitions.
+type batch struct {
+	id      stream.ID
+	records int32
+	end     record.Offset   // 0: it was not appended when it came
+	inSync  []record.NodeID // when it came
+	synced  time.Time
+}
+
+func (r *reader) producing(q *contract.Request) {
+	p := &produce{at: r.now, client: q.ClientID, acks: q.Produce.Acks, batches: make([]batch, len(q.Produce.Partitions))}
+	disk := r.player.Effects.Disk
+	for i := range q.Produce.Partitions {
+		given, b := &q.Produce.Partitions[i], &p.batches[i]
+		b.id, b.records = r.streamOf(given.Topic, given.TopicID, given.Partition), given.Batch.LastOffsetDelta+1
+		if t, ok := r.image.TopicByID(b.id.Topic); ok && b.id.Partition >= 0 && int(b.id.Partition) < len(t.Partitions) {
+			b.inSync = t.Partitions[b.id.Partition].Isr
+		}
+		if j := slices.IndexFunc(disk, func(op contract.DiskOp) bool {
+			return op.Kind == contract.DiskAppend && op.Stream == b.id
+		}); j >= 0 {
+			l := r.log(b.id)
+			b.end, disk, l.waiting = disk[j].Batch.NextOffset(), disk[j+1:], append(l.waiting, b)
+		}
+	}
+	r.logs.produces[asked{q.Conn, q.Correlation}] = p
+}
+
+// produced looks at what a producer is answered.
+func (r *reader) produced(reply *contract.Reply) {
+	p := r.logs.produces[asked{reply.Conn, reply.Correlation}]
+	delete(r.logs.produces, asked{reply.Conn, reply.Correlation})
+	if p == nil || len(p.batches) != len(reply.Produce.Partitions) {
+		return
+	}
+	var last *batch // that the answer has waited for
+	for i := range p.batches {
+		b, result := &p.batches[i], &reply.Produce.Partitions[i]
+		l := r.log(b.id)
+		l.waiting = slices.DeleteFunc(l.waiting, func(other *batch) bool { return other == b })
+		if result.Err != errcode.None {
+			r.once(repeat{Refused, b.id, p.client + " " + result.Err.String(), 0}, func() *Happening {
+				return r.refused(p, b, result.Topic, result.Err, result.Message)
+			})
+			continue
+		}
+		if p.acks != 0 {
+			l.acknowledged = max(l.acknowledged, result.BaseOffset+record.Offset(b.records))
+		}
+		if last == nil || r.concerns(b.id) {
+			last = b
+		}
+	}
+	if took := r.now.Sub(p.at); last != nil && took >= r.story.options.Slow {
+		r.slow(p, last, took)
+	}
+}
+
+// concerns reports whether the present event is about a partition.
+func (r *reader) concerns(id stream.ID) bool {
+	ev := r.player.Step.Event
+	if ev.Kind != contract.EvRequest || ev.Request.Fetch == nil {
+		return ev.Stream == id
+	}
+	for _, p := range ev.Request.Fetch.Partitions {
+		if p.TopicID == id.Topic && p.Partition == id.Partition {
+			return true
+		}
+	}
+	return false
+}
+
+func (r *reader) refused(p *produce, b *batch, topic string, code errcode.Code, message string) *Happening {
+	h := &Happening{Kind: Refused, Code: code, Topic: topic, Because: message, Other: record.NoNode,
+		Text: fmt.Sprintf("refuses a batch of %q for %s-%d: %v", p.client, topic, b.id.Partition, code)}
+	for _, why := range r.player.Effects.Reasons {
+		if why.Rule == contract.RuleRefuses && why.Stream == b.id {
+			h.Because = why.Because
+		}
+	}
+	if waited := r.now.Sub(p.at); waited > 0 {
+		h.Text = fmt.Sprintf("answers a batch of %q for %s-%d with %v, after %s", p.client, topic, b.id.Partition,
+			code, span(waited))
+		h.Other, h.Because = r.waitedFor(p, b)
+		h.worst = waited
+	}
+	return r.about(b.id, h)
+}
+
+// waitedFor says whom a batch has waited for until now: a follower, or else NoNode.
+func (r *reader) waitedFor(p *produce, b *batch) (record.NodeID, string) {
+	if b.end == 0 {
+		return record.NoNode, "it waited for the coordinator of its transaction, or for an earlier try of the same batch"
+	}
+	l, own := r.log(b.id), "the leader's disk had not synced it"
+	switch {
+	case !b.synced.IsZero():
+		own = "the leader's disk had synced it after " + span(b.synced.Sub(p.at))
+	case l.relaxed && l.written >= b.end:
+		own = "the leader had written it"
+	}
+	if q := r.player.Step.Event.Request; q != nil && q.Fetch != nil && q.Fetch.ReplicaID >= 0 && r.concerns(b.id) {
+		return q.Fetch.ReplicaID, fmt.Sprintf("%s; node %d was the last to have it, after %s", own, q.Fetch.ReplicaID,
+			span(r.now.Sub(p.at)))
+	}
+	for _, id := range b.inSync {
+		if p.acks == -1 && id != r.node.ID && l.followers[id] < b.end {
+			return id, fmt.Sprintf("%s; node %d was in sync when it came, and has not fetched it", own, id)
+		}
+	}
+	return record.NoNode, own
+}
+
+func (r *reader) slow(p *produce, b *batch, took time.Duration) {
+	other, because := r.waitedFor(p, b)
+	key := repeat{Slow, b.id, "", other}
+	h := r.again(key)
+	if h == nil {
+		h = r.tell(r.about(b.id, &Happening{Kind: Slow, Other: other}))
+		r.repeats[key] = h
+	}
+	if took > h.worst {
+		h.worst, h.Because = took, because
+		h.Text = fmt.Sprintf("acknowledges a batch of %q for %s only after %s", p.client, r.name(b.id), span(took))
+	}
+}

@@ -1,0 +1,325 @@
+package story
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"odradek/core/fault"
+	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/sim/replay"
+)
+
+// Session stands at one Step of one node, and moves as somebody says.
+type Session struct {
+	story  *Story
+	out    io.Writer
+	node   *Node
+	player replay.Player
+	place  Place // of the Step that was taken last; Step is -1 before a piece's first
+	clock  clock
+	now    time.Time
+	steps  []int // of the pieces that were read to their end, by piece; else 0
+}
+
+const sessionHelp = `step [N]     take the next event, or N
+next         go on to the next thing that the story tells of this node
+back [N]     go back an event, or N
+at TIME      go to a time
+node ID      go to the same time at another node
+show NAME    how a partition (orders-5) or a group stands
+watch NAME   go on until that changes
+why [WHAT]   explain what was seen last before now
+quit`
+
+var errEnd = errors.New("the recording of this node ends here")
+
+// Step lets somebody step through the story from a time on, until he quits or his input ends.
+func (s *Story) Step(in io.Reader, out io.Writer, at time.Time) {
+	x := &Session{story: s, out: out}
+	x.choose(s.Nodes[0])
+	if h := s.latest(time.Time{}, at.Add(time.Millisecond), func(h *Happening) bool { return !h.Quiet }); h != nil {
+		x.choose(s.NodeOf(h.Node))
+	}
+	x.do(func() error { return x.goTo(at) })
+	fmt.Fprintln(out, "step, next, back, at, node, show, watch, why, quit; help says more")
+	lines := bufio.NewScanner(in)
+	for fmt.Fprint(out, x.prompt()); lines.Scan(); fmt.Fprint(out, x.prompt()) {
+		words := strings.Fields(lines.Text())
+		if len(words) == 0 {
+			words = []string{"step"}
+		}
+		if verb := strings.ToLower(words[0]); verb == "quit" || verb == "q" || verb == "exit" {
+			return
+		}
+		x.do(func() error { return x.obey(strings.ToLower(words[0]), words[1:]) })
+	}
+	fmt.Fprintln(out)
+}
+
+func (x *Session) prompt() string { return fmt.Sprintf("node %d at %s> ", x.node.ID, Clock(x.now)) }
+
+func (x *Session) choose(n *Node) {
+	x.node, x.steps, x.place = n, make([]int, len(n.Pieces)), Place{Piece: -1}
+}
+
+func (x *Session) do(command func() error) {
+	var err error
+	if f := fault.Catch(func() { err = command() }); f != nil {
+		err = errors.New("the recording is damaged here: " + f.Reason)
+	}
+	if err != nil {
+		fmt.Fprintln(x.out, plain(err.Error()))
+	}
+}
+
+func (x *Session) obey(verb string, args []string) error {
+	arg, n := strings.Join(args, " "), 1
+	if given, err := strconv.Atoi(arg); err == nil {
+		n = given
+	} else if arg != "" && (verb == "step" || verb == "back" || verb == "node") {
+		return fmt.Errorf("%s %s: want a number", verb, arg)
+	}
+	switch verb {
+	case "step", "s":
+		return x.until(func() bool { n--; return n <= 0 })
+	case "next", "n":
+		return x.until(func() bool { return len(x.told()) > 0 })
+	case "back", "b":
+		return x.back(n)
+	case "at":
+		at, err := x.story.ParseTime(arg)
+		if err != nil {
+			return err
+		}
+		return x.goTo(at)
+	case "node":
+		if x.story.NodeOf(record.NodeID(n)) == nil {
+			return fmt.Errorf("there is no recording of node %d among the files", n)
+		}
+		x.choose(x.story.NodeOf(record.NodeID(n)))
+		return x.goTo(x.now)
+	case "show", "watch":
+		return x.show(arg, verb == "watch")
+	case "why":
+		return x.why(args)
+	}
+	fmt.Fprintln(x.out, sessionHelp)
+	return nil
+}
+
+func (x *Session) why(words []string) error {
+	q, err := ParseQuestion(words)
+	if told := x.told(); err == nil && len(words) == 0 && len(told) > 0 {
+		x.story.Why(told[len(told)-1]).Print(x.out)
+		return nil
+	}
+	if q.At = x.now; err != nil {
+		return err
+	}
+	chains := x.story.Answer(q)
+	if len(chains) == 0 {
+		return errors.New("nothing of that kind has happened until now")
+	}
+	chains[0].Print(x.out)
+	return nil
+}
+
+// told are the happenings of the present Step.
+func (x *Session) told() (list []*Happening) {
+	x.story.latest(x.now.Add(-sameTime), x.now.Add(sameTime), func(h *Happening) bool {
+		if h.Node == x.node.ID && h.Place == x.place && !h.Quiet {
+			list = append(list, h)
+		}
+		return false
+	})
+	slices.Reverse(list)
+	return list
+}
+
+func (x *Session) image() *image.Image {
+	if c := x.player.Core; c != nil && c.Committed != nil {
+		return c.Committed
+	}
+	return x.story.Shape.Image
+}
+
+// stepLinesMost is how many effects of a Step are printed.
+const stepLinesMost = 60
+
+func (x *Session) print() {
+	if x.place.Step < 0 {
+		return
+	}
+	for _, line := range Lines(&x.player, x.image(), stepLinesMost) {
+		fmt.Fprintln(x.out, line)
+	}
+	if !x.player.Ran {
+		fmt.Fprintln(x.out, "(this event is read, and not replayed)")
+	}
+	for _, h := range x.told() {
+		h.Print(x.out)
+	}
+}
+
+func (x *Session) begin(piece int) error {
+	b, err := x.node.Pieces[piece].Bytes()
+	if err == nil {
+		err = x.player.Begin(b)
+	}
+	x.place = Place{piece, -1}
+	return err
+}
+
+// timeOf is when a Step of the present piece was.
+func (x *Session) timeOf() time.Time {
+	at := x.clock.at(x.player.Step.Now)
+	for _, r := range x.node.Runs {
+		if r.Head.Incarnation == x.player.Head().Incarnation {
+			return r.Corrected(at)
+		}
+	}
+	return at
+}
+
+// advance takes one Step.
+func (x *Session) advance() error {
+	for {
+		more, err := x.player.Next()
+		if more {
+			x.place.Step++
+			x.now = x.timeOf()
+			return nil
+		}
+		if x.steps[x.place.Piece] = x.place.Step + 1; err == nil && x.place.Piece+1 == len(x.node.Pieces) {
+			err = errEnd
+		}
+		if err == nil {
+			err = x.begin(x.place.Piece + 1)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+func (x *Session) until(enough func() bool) error {
+	for {
+		if err := x.advance(); err != nil {
+			return err
+		}
+		if enough() {
+			x.print()
+			return nil
+		}
+	}
+}
+
+// rewind begins anew at the last piece from which a replay gets to one.
+func (x *Session) rewind(piece int) error {
+	for from := piece; ; from-- {
+		head := &x.node.Pieces[from].Head
+		if from > 0 && !head.Stands {
+			continue
+		}
+		x.player, x.clock = replay.Player{Explain: true}, clock{}
+		if err := x.begin(from); err != nil || x.player.Core != nil || from == 0 {
+			x.clock.at(head.Began)
+			return err
+		}
+	}
+}
+
+// seek goes to a Step, and prints nothing.
+func (x *Session) seek(to Place) error {
+	err := x.rewind(to.Piece)
+	for err == nil && (x.place.Piece < to.Piece || x.place.Piece == to.Piece && x.place.Step < to.Step) {
+		err = x.advance()
+	}
+	return err
+}
+
+func (x *Session) back(n int) error {
+	to := Place{x.place.Piece, x.place.Step - max(n, 0)}
+	for ; to.Step < 0 && to.Piece > 0; to.Piece-- {
+		if x.steps[to.Piece-1] == 0 {
+			_ = x.seek(Place{to.Piece - 1, math.MaxInt}) // to count its steps
+		}
+		to.Step += x.steps[to.Piece-1]
+	}
+	to.Step = max(to.Step, 0)
+	err := x.seek(to)
+	x.print()
+	return err
+}
+
+// goTo stops at the first Step from a time on; within its millisecond, at the first that the story tells of.
+func (x *Session) goTo(at time.Time) error {
+	if h := x.story.latest(at, at.Add(time.Millisecond), func(h *Happening) bool {
+		return h.Node == x.node.ID && !h.Quiet && h.Until.Equal(h.At) && h.Lines != nil
+	}); h != nil {
+		err := x.seek(h.Place)
+		x.print()
+		return err
+	}
+	piece := 0
+	for i, p := range x.node.Pieces {
+		if time.UnixMilli(int64(p.Head.Began.Wall)).Before(at.Add(-x.wrong())) {
+			piece = i
+		}
+	}
+	if err := x.rewind(piece); err != nil {
+		return err
+	}
+	return x.until(func() bool { return !x.now.Before(at) })
+}
+
+// wrong is how far the node's clock was ever moved.
+func (x *Session) wrong() (most time.Duration) {
+	for _, r := range x.node.Runs {
+		most = max(most, r.Wrong().Abs())
+	}
+	return most
+}
+
+// state is how a partition or a group stands; nil: the node does not have it.
+func (x *Session) state(name string) []string {
+	c := x.player.Core
+	if c == nil || c.Committed == nil {
+		return nil
+	}
+	at := strings.LastIndexByte(name, '-')
+	if number, err := strconv.ParseInt(name[at+1:], 10, 32); at > 0 && err == nil {
+		if t, ok := c.Committed.Topic(name[:at]); ok {
+			return c.ExplainPartition(stream.ID{Topic: t.ID, Partition: int32(number)})
+		}
+	}
+	return c.ExplainGroup(name)
+}
+
+func (x *Session) show(name string, watch bool) (err error) {
+	lines := x.state(name)
+	if name == "" || lines == nil && !watch {
+		return fmt.Errorf("node %d has no partition and no group %q just now: want one such as orders-5", x.node.ID, name)
+	}
+	if watch {
+		// Ages of fetches change with each event, and are no change.
+		steady := func(lines []string) []string {
+			return slices.DeleteFunc(slices.Clone(lines), func(l string) bool { return strings.HasPrefix(l, "node ") })
+		}
+		was := steady(lines)
+		err = x.until(func() bool { return !slices.Equal(was, steady(x.state(name))) })
+	}
+	for _, line := range x.state(name) {
+		fmt.Fprintln(x.out, plain("= "+line))
+	}
+	return err
+}

@@ -1,0 +1,81 @@
+package story
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+
+	"odradek/core/record"
+)
+
+// plain keeps what clients have chosen as names from moving a terminal's cursor.
+func plain(s string) string {
+	return strings.Map(func(r rune) rune {
+		if !unicode.IsGraphic(r) {
+			return '?'
+		}
+		return r
+	}, s)
+}
+
+// span is a length of time, as exact as a reader wants it.
+func span(d time.Duration) string {
+	switch {
+	case d < 10*time.Millisecond:
+		return fmt.Sprintf("%.1f ms", d.Seconds()*1000)
+	case d < time.Second:
+		return fmt.Sprintf("%d ms", d.Milliseconds())
+	case d < 2*time.Minute:
+		return fmt.Sprintf("%.1f s", d.Seconds())
+	}
+	return d.Round(time.Second).String()
+}
+
+// Clock is a time of day.
+func Clock(at time.Time) string { return at.Format("15:04:05.000") }
+
+func counted(n int, what string) string {
+	if n == 1 {
+		return "1 " + what
+	}
+	return fmt.Sprintf("%d %ss", n, what)
+}
+
+// partitionsMost is how many are named in a line.
+const partitionsMost = 8
+
+// partitionsOf names partitions of a topic.
+func partitionsOf(topic string, numbers []int32) string {
+	if len(numbers) == 1 {
+		return fmt.Sprintf("%s-%d", topic, numbers[0])
+	}
+	if len(numbers) > partitionsMost {
+		return fmt.Sprintf("%d partitions of %s", len(numbers), topic)
+	}
+	var words []string
+	for _, n := range slices.Sorted(slices.Values(numbers)) {
+		words = append(words, strconv.Itoa(int(n)))
+	}
+	return topic + " " + strings.Join(words, ",")
+}
+
+func nodeOrNobody(id record.NodeID) string {
+	if id < 0 {
+		return "nobody"
+	}
+	return fmt.Sprint("node ", id)
+}
+
+// Line is a happening in words, without its time and node.
+func (h *Happening) Line() string {
+	if h.Count > 1 {
+		return plain(fmt.Sprintf("%s (%d times, until %s)", h.Text, h.Count, Clock(h.Until)))
+	}
+	return plain(h.Text)
+}
+
+// Reason is Because, fit for a terminal.
+func (h *Happening) Reason() string { return plain(h.Because) }
