@@ -140,8 +140,12 @@ func (a *admin) allow() kmsg.Request {
 	return req
 }
 
-// raise has metadata.version rise, or turns eligible leader replicas on or off.
+// raise has metadata.version rise, or turns eligible leader replicas on or off. Now and then it
+// unregisters a controller, which lives: no level changes until that has registered again.
 func (a *admin) raise() kmsg.Request {
+	if a.levels.IntN(6) == 0 {
+		return &kmsg.UnregisterControllerRequest{ControllerID: int32(1 + a.levels.IntN(len(a.w.nodes)))}
+	}
 	req := kmsg.NewPtrUpdateFeaturesRequest()
 	req.SetVersion(2)
 	u := kmsg.NewUpdateFeaturesRequestFeatureUpdate()
@@ -180,6 +184,15 @@ func (a *admin) answered(req kmsg.Request, resp kmsg.Response) {
 			a.elsewhere()
 		default:
 			a.w.fail(Correctness, "metadata", fmt.Sprintf("levels of features: %v", code))
+		}
+	case *kmsg.UnregisterControllerResponse:
+		a.again = max(a.again, a.w.now+10*Millisecond)
+		switch code := errcode.Code(r.ErrorCode); code {
+		case errcode.None, errcode.UnsupportedVersion, errcode.ControllerIDNotRegistered, errcode.InvalidRequest:
+		case errcode.NotController, errcode.RequestTimedOut:
+			a.elsewhere()
+		default:
+			a.w.fail(Correctness, "metadata", fmt.Sprintf("unregistering a controller: %v", code))
 		}
 	case *kmsg.DeleteTopicsResponse:
 		a.settled(false, errcode.Code(r.Topics[0].ErrorCode), errcode.UnknownTopicOrPartition)

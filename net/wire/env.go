@@ -60,7 +60,7 @@ func NewEnv(committed *query.View, prepare PrepareBatch, light PrepareLight) *En
 func prepareFor(view *query.View, known *Policies, topic string, id record.UUID, partition int32, data []byte, version int16,
 	prepare func(*record.Policy) (record.Batch, *record.Refusal, bool)) (p api.ProducePartition, later bool) {
 	p = api.ProducePartition{Topic: topic, TopicID: id, Partition: partition}
-	if id != (record.UUID{}) {
+	if id != (record.UUID{}) || version >= produceByID && topic == "" {
 		t, ok := view.Image.TopicByID(id)
 		if !ok {
 			p.Err, p.NoBatch = errcode.UnknownTopicID, true

@@ -80,10 +80,8 @@ func (conn *Conn) readProduce(env *Env, c *cursor, call *produceCall, f Frame) (
 
 // prepare prepares the i-th batch of a frame, unless that has been done.
 func (conn *Conn) prepare(env *Env, i int, topic string, id record.UUID, partition int32, data []byte, f Frame) (p api.ProducePartition, later bool) {
-	if f.Version >= produceByID && id == (record.UUID{}) {
-		return api.ProducePartition{Partition: partition, Err: errcode.UnknownTopicID, NoBatch: true}, false
-	}
-	if env.Rules != nil && !conn.mayWriteTo(env, topic, id) {
+	noTopic := f.Version >= produceByID && id == record.UUID{} // it is answered as unknown
+	if env.Rules != nil && !noTopic && !conn.mayWriteTo(env, topic, id) {
 		return api.ProducePartition{Topic: topic, TopicID: id, Partition: partition, Err: errcode.TopicAuthorizationFailed, NoBatch: true}, false
 	}
 	switch {

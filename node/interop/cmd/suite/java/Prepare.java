@@ -147,7 +147,8 @@ public final class Prepare {
     /** Jars of the release before run with this one's, in which some classes lie elsewhere. */
     private static String newName(String name) {
         return name.replaceAll("^(org/apache/kafka/common/utils/)(AppInfoParser|Exit|Exit.Procedure|LogContext)$",
-            "$1internals/$2").replaceAll("^kafka/coordinator/transaction/CoordinatorEpochAnd", "org/apache/$0");
+            "$1internals/$2").replaceAll("^kafka/coordinator/transaction/CoordinatorEpochAnd", "org/apache/$0")
+            .replace("kafka/utils/Log4jControllerRegistration$", "scala/None$"); // it was only touched
     }
 
     private static boolean startsServers(ClassFile file) {
