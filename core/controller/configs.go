@@ -203,7 +203,7 @@ func checkResource(img *image.Image, of resource) *Problem {
 		case id < 0:
 			return problem(errcode.InvalidRequest, "Invalid negative broker ID.")
 		}
-		if _, ok := img.Broker(record.NodeID(id)); !ok {
+		if _, ok := img.Broker(record.NodeID(id)); !ok && !img.HasController(record.NodeID(id)) {
 			return problem(errcode.BrokerIDNotRegistered, "No broker with id %d found.", id)
 		}
 		return nil

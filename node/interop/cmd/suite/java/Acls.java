@@ -54,8 +54,11 @@ final class Acls {
 
     private static List<?> delete(Node node, List<?> filters) throws IOException {
         var all = filters.stream().map(filter -> DeleteAclsRequest.deleteAclsFilter((AclBindingFilter) filter)).toList();
+        var before = node.image.read().acls().acls().values();
         change(node, new DeleteAclsRequest.Builder(new DeleteAclsRequestData().setFilters(all)).build());
-        return filters.stream().map(f -> CompletableFuture.completedFuture(new AclDeleteResult(List.of()))).toList();
+        return filters.stream().map(filter -> before.stream().map(StandardAcl::toBinding)
+                .filter(((AclBindingFilter) filter)::matches).map(AclDeleteResult.AclBindingDeleteResult::new).toList())
+            .map(gone -> CompletableFuture.completedFuture(new AclDeleteResult(gone))).toList();
     }
 
     private static void change(Node controller, AbstractRequest request) throws IOException {
