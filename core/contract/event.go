@@ -168,7 +168,8 @@ type Request struct {
 	access.Subject // who asks
 
 	Conn        ConnID
-	Correlation int32
+	Correlation int32 // the connection's own count
+	Sent        int32 // the correlation id as it was sent: of another node, the number of its call
 	Key         api.Key
 	Version     int16
 	ClientID    string

@@ -52,18 +52,15 @@ func pack(dst, data []byte, sound bool) []byte {
 		}
 	}
 	rest := data[len(data)-it.Rest():]
-	return append(binary.AppendUvarint(append(dst, packedRest), uint64(len(rest))), beginning(rest, it.Err())...)
+	return append(binary.AppendUvarint(append(dst, packedRest), uint64(len(rest))), beginning(rest)...)
 }
 
-// beginning is what is kept of bytes that are no whole batch: the header of one that is cut short, and
-// of anything else the length and version at which a reader gives up.
-func beginning(rest []byte, err error) []byte {
-	kept := bytes.Clone(rest[:min(len(rest), record.HeaderSize)])
-	if err != nil {
-		kept = kept[:min(len(kept), crcAt)]
-		clear(kept[:min(len(kept), 8)])
-		clear(kept[min(len(kept), record.LogOverhead):min(len(kept), crcAt-1)])
-	}
+// beginning is what is kept of bytes that are no whole batch: the length and the version, at which a
+// reader gives up.
+func beginning(rest []byte) []byte {
+	kept := bytes.Clone(rest[:min(len(rest), crcAt)])
+	clear(kept[:min(len(kept), 8)])
+	clear(kept[min(len(kept), record.LogOverhead):min(len(kept), crcAt-1)])
 	return kept
 }
 
@@ -143,7 +140,7 @@ func maskRecords(data []byte, each func(key, value []byte)) []byte {
 		forge(b.Data, crc)
 	}
 	rest := data[len(data)-it.Rest():]
-	kept := beginning(rest, it.Err())
+	kept := beginning(rest)
 	clear(rest)
 	copy(rest, kept)
 	return data

@@ -225,7 +225,8 @@ func (c *Conn) fill(req *contract.Request, f Frame, clientID []byte) {
 	if string(clientID) != c.clientID {
 		c.clientID = string(clientID)
 	}
-	*req = contract.Request{Conn: c.info.Conn, Correlation: c.number, Key: f.Key, Version: f.Version, ClientID: c.clientID,
+	*req = contract.Request{Conn: c.info.Conn, Correlation: c.number, Sent: f.Correlation, Key: f.Key,
+		Version: f.Version, ClientID: c.clientID,
 		Subject: c.subject, Address: c.info.Address, Frame: f.ID}
 }
 

@@ -130,6 +130,7 @@ func markGroups(in *incident, cl *kgo.Client) {
 			return err == nil && joined.ErrorCode == 0
 		})
 		synced, err := (&kmsg.SyncGroupRequest{Group: group, Generation: joined.Generation, MemberID: join.MemberID,
+			ProtocolType: &group, Protocol: joined.Protocol,
 			GroupAssignment: []kmsg.SyncGroupRequestGroupAssignment{{MemberID: join.MemberID, MemberAssignment: said[1]}},
 		}).RequestWith(in.ctx, cl)
 		in.must(err)
@@ -186,7 +187,7 @@ func (in *incident) replaysWhole(m *brokers.Member) {
 	in.must(os.WriteFile(last, archive.Pack(nil, pieces[len(pieces)-1]), 0o600))
 	for _, path := range []string{m.Place.Data + ".recording", last} {
 		said, code := in.odradek("replay", path)
-		if code != 0 || strings.Count(said, "all replayed") != strings.Count(said, " events from ") || !strings.Contains(said, "all replayed") {
+		if code != 0 || strings.Count(said, "all replayed") != strings.Count(said, " from 20") || !strings.Contains(said, "all replayed") {
 			in.Errorf("the replay of %s ends with %d:\n%s", path, code, said)
 		}
 	}

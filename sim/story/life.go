@@ -98,7 +98,7 @@ func (r *reader) ofNote(n *contract.Note) *Happening {
 	name := field["topic"] + "-" + field["partition"]
 	switch n.Kind {
 	case contract.NoteReady:
-		h.Text = "is ready"
+		h.Kind, h.Text = Ready, "is ready"
 	case contract.NoteStopped:
 		h.Text, r.run.stopped = "has stopped", true
 	case contract.NoteLeft, contract.NoteVoters, contract.NoteScrubbed, contract.NoteCompacted:

@@ -173,7 +173,13 @@ func (r *reader) requested(q *contract.Request) {
 		r.producing(q)
 	case f != nil && f.ReplicaID >= 0:
 		for _, p := range f.Partitions {
-			r.log(stream.ID{Topic: p.TopicID, Partition: p.Partition}).followers[f.ReplicaID] = p.Offset
+			l := r.log(stream.ID{Topic: p.TopicID, Partition: p.Partition})
+			for _, b := range l.waiting {
+				if b.end <= p.Offset && b.end > l.followers[f.ReplicaID] {
+					b.last, b.copied = f.ReplicaID, r.now
+				}
+			}
+			l.followers[f.ReplicaID] = p.Offset
 		}
 	case f != nil:
 		r.logs.fetches[asked{q.Conn, q.Correlation}] = fetch{r.now, q.ClientID, f}
@@ -218,7 +224,7 @@ func (r *reader) fetched(reply *contract.Reply) {
 func (r *reader) missing(id stream.ID, f *fetch, code errcode.Code) *Happening {
 	h := &Happening{Kind: Missing, Code: code, Text: fmt.Sprintf("tells the consumer %q %v for %s", f.client, code, r.name(id))}
 	state, _ := r.player.Core.Look(id)
-	h.Because = fmt.Sprintf("the log has the offsets from %d to below %d", state.LogStart, state.LogEnd)
+	h.Because = fmt.Sprintf("the log begins at %d and ends at %d", state.LogStart, state.LogEnd)
 	for _, p := range f.Partitions {
 		if r.streamOf(p.Topic, p.TopicID, p.Partition) == id {
 			h.Because = fmt.Sprintf("it asks for offset %d, and %s", p.Offset, h.Because)

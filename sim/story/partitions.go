@@ -227,9 +227,9 @@ func (h *history) decided(before, after *state) (first *Happening) {
 }
 
 func (s *Story) tellChange(c change, after *state, decided *Happening) *Happening {
-	first := slices.MinFunc(after.seen, func(a, b sighting) int { return a.run.Corrected(a.at).Compare(b.run.Corrected(b.at)) })
-	at := first.run.Corrected(first.at)
-	h := &Happening{At: at, Until: at, Node: first.run.node, Kind: c.kind, Topic: c.topic, Count: 1, cause: decided,
+	first := slices.MinFunc(after.seen, func(a, b sighting) int { return a.run.node.Corrected(a.at).Compare(b.run.node.Corrected(b.at)) })
+	at := first.run.node.Corrected(first.at)
+	h := &Happening{At: at, Until: at, Node: first.run.node.ID, Kind: c.kind, Topic: c.topic, Count: 1, cause: decided,
 		Other: c.from, Place: first.place, run: first.run}
 	if c.kind == InSync {
 		h.Other = c.to

@@ -15,9 +15,17 @@ import (
 type peers struct {
 	calls    map[contract.CallID]exchange
 	requests map[asked]exchange
-	silent   map[record.NodeID]*Happening // who does not answer
-	heard    map[record.NodeID]time.Time  // when the newest call was sent that was answered
+	silent   map[listener]*Happening // who does not answer
+	heard    map[listener]time.Time  // when the newest call was sent that was answered
 }
+
+// listener is a node as a controller, or as a broker: one that starts is the first before it is both.
+type listener struct {
+	node   record.NodeID
+	broker bool
+}
+
+func (x *exchange) listener() listener { return listener{x.to, x.lane >= contract.LaneVerify} }
 
 // asked is a request that the node has still to answer.
 type asked struct {
@@ -39,8 +47,8 @@ type exchangeID struct {
 }
 
 func newPeers() peers {
-	return peers{map[contract.CallID]exchange{}, map[asked]exchange{}, map[record.NodeID]*Happening{},
-		map[record.NodeID]time.Time{}}
+	return peers{map[contract.CallID]exchange{}, map[asked]exchange{}, map[listener]*Happening{},
+		map[listener]time.Time{}}
 }
 
 // kept says whether an exchange is remembered for the clocks. Of fetches there are millions.
@@ -62,7 +70,7 @@ func (r *reader) watchPeers() {
 	ev, fx, p := r.player.Step.Event, &r.player.Effects, &r.peers
 	if q := ev.Request; ev.Kind == contract.EvRequest {
 		from, ok := askerOf(q.ClientID)
-		if id := (exchangeID{from, r.node.ID, q.Correlation, q.Key}); ok && id.kept() {
+		if id := (exchangeID{from, r.node.ID, q.Sent, q.Key}); ok && q.Sent != 0 && id.kept() {
 			p.requests[asked{q.Conn, q.Correlation}] = exchange{exchangeID: id, began: r.now}
 		}
 	}
@@ -91,28 +99,31 @@ func (r *reader) watchPeers() {
 }
 
 func (r *reader) unanswered(x *exchange) {
-	p := &r.peers
-	if p.silent[x.to] != nil || x.began.Before(p.heard[x.to]) { // a later call was answered
+	p, at := &r.peers, x.listener()
+	other := p.silent[listener{at.node, !at.broker}]
+	if p.silent[at] != nil || x.began.Before(p.heard[at]) { // a later call was answered
 		return
 	}
 	h := &Happening{Kind: Unanswered, Other: x.to, Text: fmt.Sprintf("gets no answer from node %d", x.to),
-		Because: "its connection is refused or has broken", Quiet: !r.life.ready, worst: x.ended.Sub(x.began)}
+		Because: "its connection is refused or has broken", worst: x.ended.Sub(x.began),
+		Quiet: !r.life.ready || other != nil && !other.Quiet}
 	if h.worst > time.Second {
-		h.Because = fmt.Sprintf("its %v was not answered for %s", x.key, span(h.worst))
+		h.At, h.Because = x.began, fmt.Sprintf("it has sent a %v, and gives up after %s", x.key, span(h.worst))
 	}
-	p.silent[x.to] = r.tell(h)
+	p.silent[at], h.lasts = r.tell(h), true
 }
 
 func (r *reader) answered(x *exchange) {
-	p := &r.peers
+	p, at := &r.peers, x.listener()
 	if x.kept() {
 		r.run.asked = append(r.run.asked, *x)
 	}
-	if x.began.After(p.heard[x.to]) {
-		p.heard[x.to] = x.began
+	if x.began.After(p.heard[at]) {
+		p.heard[at] = x.began
 	}
-	if h := p.silent[x.to]; h != nil {
-		delete(p.silent, x.to)
+	if h := p.silent[at]; h != nil {
+		delete(p.silent, at)
+		h.Until, h.lasts = r.now, false
 		r.tell(&Happening{Kind: Answered, Other: x.to, Quiet: h.Quiet,
 			Text: fmt.Sprintf("node %d answers it again, after %s", x.to, span(r.now.Sub(h.At)))})
 	}

@@ -37,10 +37,11 @@ func (s *Story) Summary() (lines []string) {
 			default:
 				line += fmt.Sprintf("; %d replayed, of which no decision differs", r.Ran)
 			}
-			if wrong := r.Wrong(); wrong.Abs() >= 10*time.Millisecond {
-				line += fmt.Sprintf("; its clock was %s %s", span(wrong.Abs()), map[bool]string{true: "behind", false: "ahead"}[wrong > 0])
-			}
 			lines = append(lines, line)
+		}
+		if wrong := n.Wrong(); wrong.Abs() >= 10*time.Millisecond {
+			way := map[bool]string{true: "behind", false: "ahead"}[wrong > 0]
+			lines = append(lines, fmt.Sprintf("node %d: its clock was %s %s", n.ID, span(wrong.Abs()), way))
 		}
 	}
 	if lines = append(lines, s.Damage...); s.Dropped > 0 {

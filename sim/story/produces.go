@@ -26,6 +26,8 @@ type batch struct {
 	end     record.Offset   // 0: it was not appended when it came
 	inSync  []record.NodeID // when it came
 	synced  time.Time
+	copied  time.Time     // by the follower that has fetched it last so far
+	last    record.NodeID // that one
 }
 
 func (r *reader) producing(q *contract.Request) {
@@ -120,14 +122,13 @@ func (r *reader) waitedFor(p *produce, b *batch) (record.NodeID, string) {
 	case l.relaxed && l.written >= b.end:
 		own = "the leader had written it"
 	}
-	if q := r.player.Step.Event.Request; q != nil && q.Fetch != nil && q.Fetch.ReplicaID >= 0 && r.concerns(b.id) {
-		return q.Fetch.ReplicaID, fmt.Sprintf("%s; node %d was the last to have it, after %s", own, q.Fetch.ReplicaID,
-			span(r.now.Sub(p.at)))
-	}
 	for _, id := range b.inSync {
 		if p.acks == -1 && id != r.node.ID && l.followers[id] < b.end {
 			return id, fmt.Sprintf("%s; node %d was in sync when it came, and has not fetched it", own, id)
 		}
+	}
+	if p.acks == -1 && b.copied.After(b.synced) && (l.relaxed || !b.synced.IsZero()) {
+		return b.last, fmt.Sprintf("%s; node %d was the last to have it, after %s", own, b.last, span(b.copied.Sub(p.at)))
 	}
 	return record.NoNode, own
 }

@@ -44,7 +44,8 @@ const jump = 20 * time.Millisecond
 
 func (c *clock) at(now contract.Now) time.Time {
 	at, wall := c.wall.Add(time.Duration(now.Mono-c.mono)), time.UnixMilli(int64(now.Wall))
-	if c.wall.IsZero() || at.Sub(wall).Abs() > jump {
+	// The wall clock is cut to milliseconds: the time lies behind it, and soon one has just begun.
+	if at.Before(wall) || at.Sub(wall) > jump {
 		c.wall, c.mono, at = wall, now.Mono, wall
 	}
 	return at
@@ -103,7 +104,7 @@ func (r *reader) readPiece(piece []byte) error {
 
 func (r *reader) beginRun(head *recording.Head) {
 	r.clock = clock{}
-	r.run = &Run{Head: *head, node: r.node.ID, From: r.clock.at(head.Began), To: r.clock.at(head.Began)}
+	r.run = &Run{Head: *head, node: r.node, From: r.clock.at(head.Began), To: r.clock.at(head.Began)}
 	r.node.Runs = append(r.node.Runs, r.run)
 	r.logs.before = r.logs.of
 	r.forget()

@@ -175,19 +175,10 @@ func (x *Session) begin(piece int) error {
 	if err == nil {
 		err = x.player.Begin(b)
 	}
-	x.place = Place{piece, -1}
-	return err
-}
-
-// timeOf is when a Step of the present piece was.
-func (x *Session) timeOf() time.Time {
-	at := x.clock.at(x.player.Step.Now)
-	for _, r := range x.node.Runs {
-		if r.Head.Incarnation == x.player.Head().Incarnation {
-			return r.Corrected(at)
-		}
+	if x.place = (Place{piece, -1}); x.node.Pieces[piece].Head.Piece == 0 {
+		x.clock = clock{} // of another process
 	}
-	return at
+	return err
 }
 
 // advance takes one Step.
@@ -196,7 +187,7 @@ func (x *Session) advance() error {
 		more, err := x.player.Next()
 		if more {
 			x.place.Step++
-			x.now = x.timeOf()
+			x.now = x.node.Corrected(x.clock.at(x.player.Step.Now))
 			return nil
 		}
 		if x.steps[x.place.Piece] = x.place.Step + 1; err == nil && x.place.Piece+1 == len(x.node.Pieces) {
@@ -272,7 +263,7 @@ func (x *Session) goTo(at time.Time) error {
 	}
 	piece := 0
 	for i, p := range x.node.Pieces {
-		if time.UnixMilli(int64(p.Head.Began.Wall)).Before(at.Add(-x.wrong())) {
+		if x.node.Corrected(time.UnixMilli(int64(p.Head.Began.Wall))).Before(at) {
 			piece = i
 		}
 	}
@@ -280,14 +271,6 @@ func (x *Session) goTo(at time.Time) error {
 		return err
 	}
 	return x.until(func() bool { return !x.now.Before(at) })
-}
-
-// wrong is how far the node's clock was ever moved.
-func (x *Session) wrong() (most time.Duration) {
-	for _, r := range x.node.Runs {
-		most = max(most, r.Wrong().Abs())
-	}
-	return most
 }
 
 // state is how a partition or a group stands; nil: the node does not have it.

@@ -25,6 +25,7 @@ type Kind uint8
 const (
 	Told       Kind = iota + 1 // a line of the node's log that no other kind stands for
 	Started                    // a process
+	Ready                      // it serves
 	Stopping                   // it was told to stop
 	Ended                      // without a stop, or by a halt
 	StoodStill                 // it did nothing, though it had to
@@ -77,6 +78,7 @@ type Happening struct {
 	run   *Run
 	cause *Happening // where the Step itself has it
 	worst time.Duration
+	lasts bool // it has not ended by Until
 }
 
 // Place is a Step of a node's recording.
@@ -87,6 +89,8 @@ type Node struct {
 	ID     record.NodeID
 	Pieces []archive.Piece
 	Runs   []*Run
+
+	shifts []shift
 }
 
 // Run is one process of a node, as far as it is recorded.
@@ -97,11 +101,10 @@ type Run struct {
 	Stops       []*Happening
 	Differs     bool // some decision does
 
-	node    record.NodeID
+	node    *Node
 	stopped bool // in order, or by a halt
 	asked   []exchange
 	served  []exchange
-	shifts  []shift
 }
 
 // Story is what some recordings tell.
@@ -202,7 +205,7 @@ func (s *Story) tellEnds() {
 		for i, r := range n.Runs {
 			missed := slices.ContainsFunc(s.Happenings, func(h *Happening) bool {
 				about := (h.Kind == Unanswered || h.Kind == Fenced) && h.Other == n.ID
-				return about && h.At.After(r.To.Add(-sameTime)) && h.At.Before(r.To.Add(time.Minute))
+				return about && h.At.Add(h.worst).After(r.To.Add(-sameTime)) && h.At.Before(r.To.Add(time.Minute))
 			})
 			if !r.stopped && (i+1 < len(n.Runs) || missed) {
 				s.Happenings = append(s.Happenings, &Happening{At: r.To, Until: r.To, Node: n.ID, Kind: Ended,

@@ -81,7 +81,7 @@ func (s *Story) causeOf(h *Happening) *Happening {
 	case Fenced, Lags:
 		return s.trouble(h.Other, h, recently)
 	case Unanswered:
-		return s.absence(h.Other, h, h.worst+time.Second)
+		return s.absence(h.Other, h)
 	case CannotCopy:
 		return s.atNode(h.Node, time.Time{}, h.At, DiskFull)
 	case Started:
@@ -200,32 +200,37 @@ func (s *Story) trouble(id record.NodeID, h *Happening, lasted time.Duration) *H
 	if failed := s.atNode(id, since, h.At, DiskFailed); failed != nil {
 		return failed
 	}
-	// Who is cut off hears of it only when its own time is up, which may be later.
-	if silence := s.silence(id, h.Node, since, h.Until.Add(recently/2)); silence != nil {
+	if silence := s.silence(id, h); silence != nil {
 		return silence
 	}
 	return s.during(id, since, h.Until, DiskSlow)
 }
 
-// silence is the first call between two nodes that was under way at some time, or before it, and got no
-// answer.
-func (s *Story) silence(a, b record.NodeID, since, until time.Time) (first *Happening) {
-	s.latest(since, until, func(h *Happening) bool {
-		if h.Kind == Unanswered && (h.Node == a && h.Other == b || h.Node == b && h.Other == a) && !h.Quiet {
-			first = h
-		}
-		return false
+// silence is a time without answers between a node and h's, in which h lies.
+func (s *Story) silence(id record.NodeID, h *Happening) *Happening {
+	return s.latest(time.Time{}, h.Until, func(o *Happening) bool {
+		between := o.Node == id && o.Other == h.Node || o.Node == h.Node && o.Other == id
+		return o.Kind == Unanswered && between && (o.lasts || o.Until.After(h.At.Add(-time.Second)))
 	})
-	return first
 }
 
 // absence is why a node did not answer.
-func (s *Story) absence(id record.NodeID, h *Happening, lasted time.Duration) *Happening {
-	if away := s.away(id, h, lasted); away != nil {
+func (s *Story) absence(id record.NodeID, h *Happening) *Happening {
+	given := *h // when the call was given up
+	if h.worst > time.Second {
+		given.At = h.At.Add(h.worst)
+	}
+	if away := s.away(id, &given, h.worst+time.Second); away != nil {
 		return away
 	}
-	if paused := s.pause(h.Node, h.At.Add(-lasted), h.At); paused != nil {
+	if paused := s.pause(h.Node, h.At, given.At); paused != nil {
 		return paused
+	}
+	// A node takes connections of brokers only when it is ready.
+	if life := s.atNode(id, time.Time{}, given.At.Add(-sameTime), Started, Ready); life == nil || life.Kind == Started {
+		if life = s.atNode(id, time.Time{}, given.At, Started); life != nil {
+			return life
+		}
 	}
 	return conclusion(h, fmt.Sprintf("the network between node %d and node %d has failed", h.Node, id),
 		"both were running at that time, as their recordings show")

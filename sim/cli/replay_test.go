@@ -1,0 +1,185 @@
+package cli
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"odradek/core/recording"
+	"odradek/core/recording/archive"
+	"odradek/sim"
+	"odradek/sim/story"
+)
+
+// recorded returns the pieces of all nodes of a seed.
+func recorded(t *testing.T, profile string, seed uint64, change func(*sim.Options)) (pieces [][]byte) {
+	t.Helper()
+	cfg := sim.Config{Options: sim.Draw(seed, sim.Profile{Name: profile, Rate: sim.Usual}), Shadow: true, Pieces: &pieces}
+	if change != nil {
+		change(&cfg.Options)
+	}
+	if r := sim.Run(cfg); r.Outcome != sim.OK {
+		t.Fatalf("seed %d: %s: %s", seed, r.Oracle, r.Found)
+	}
+	return pieces
+}
+
+func fileOf(t *testing.T, pieces [][]byte) string {
+	t.Helper()
+	var packed []byte
+	for _, piece := range pieces {
+		packed = archive.Pack(packed, piece)
+	}
+	path := filepath.Join(t.TempDir(), "all nodes.odr")
+	if err := os.WriteFile(path, packed, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// typed runs a command with some input, and returns all that it prints, and its exit code.
+func typed(cmd *cobra.Command, input string, args ...string) (string, int) {
+	var out bytes.Buffer
+	cmd.SetOut(&out)
+	cmd.SetErr(&out)
+	cmd.SetIn(strings.NewReader(input))
+	cmd.SetArgs(args)
+	cmd.SilenceUsage = true
+	var coded interface{ ExitCode() int }
+	switch err := cmd.Execute(); {
+	case errors.As(err, &coded):
+		return out.String(), coded.ExitCode()
+	case err != nil:
+		return out.String(), 1
+	}
+	return out.String(), 0
+}
+
+// crashes is a world of three nodes whose clocks are far apart, and whose processes end.
+func crashes(o *sim.Options) {
+	like := sim.Incident{Mishap: sim.Ends, Nodes: []sim.NodeOptions{{Voter: true, Broker: true},
+		{Voter: true, Broker: true, SkewMs: 20_000}, {Voter: true, Broker: true, SkewMs: -7000}},
+		Topics: []sim.IncidentTopic{{Partitions: 2, Replicas: 3, MinInsync: 3, Durable: true,
+			Producers: []sim.IncidentProducer{{Acks: -1, Idempotent: true}}}}}
+	o.Profile.Like = &like
+	*o = sim.Draw(o.Seed, o.Profile)
+}
+
+func TestReplay(t *testing.T) {
+	pieces := recorded(t, sim.Cluster, 1, crashes)
+	path := fileOf(t, pieces)
+	whole, code := typed(Replay(), "", path, path) // twice is as once
+	leads := regexp.MustCompile(`(?m)^(\S+) .* t0\S*( \S+)?: node \d leads in place`).FindStringSubmatch(whole)
+	if code != 0 || leads == nil || strings.Count(whole, "all replayed") != strings.Count(whole, " from 20") {
+		t.Fatalf("exit code %d:\n%s", code, whole)
+	}
+	page := filepath.Join(t.TempDir(), "story.html")
+	for _, c := range []struct {
+		args  []string
+		input string
+		code  int
+		want  string
+	}{
+		{nil, "", 0, `node 2: .*its clock was (19\.9|20\.0) s ahead`},
+		{nil, "", 0, `node 3: .*its clock was (6\.9|7\.0) s behind`},
+		{[]string{"WHY", "t0", "Leader", "--at", leads[1]}, "", 0, `leads in place.*because.*its recording ends here`},
+		{[]string{"why", "no-such-topic"}, "", 1, `nothing of that kind`},
+		{[]string{"why", "one", "two"}, "", 2, `want one partition`},
+		{[]string{"--at", "at night"}, "", 2, `is no time`},
+		{[]string{"--names", "hidden", "--about", "t0"}, "", 0, `topic1\S*( \S+)?: node \d leads`},
+		{[]string{"--html", page}, "", 0, `all replayed`},
+		{[]string{"--at", leads[1]}, "why\nshow t0-0\nwatch t0-0\nnode 9\nshow x\nnonsense\nquit\nwhy", 0,
+			`because.*= leader \d.*= log from.*no recording of node 9.*no partition and no group "x".*step \[N\]`},
+	} {
+		said, code := typed(Replay(), c.input, append([]string{path}, c.args...)...)
+		if code != c.code || !regexp.MustCompile("(?s)"+c.want).MatchString(said) {
+			t.Errorf("%v: exit code %d, want %d and %s:\n%s", c.args, code, c.code, c.want, said)
+		}
+	}
+	if hidden, _ := typed(Replay(), "", path, "--names", "hidden", "--all"); regexp.MustCompile(`\bt0\b|"c\d"`).MatchString(hidden) {
+		t.Errorf("names are shown:\n%s", hidden)
+	}
+	if text, err := os.ReadFile(page); err != nil || !bytes.Contains(text, []byte("leads in place of")) {
+		t.Errorf("the page: %v", err)
+	}
+	// Back is the way that was come, also from one piece into the one before.
+	walked, _ := typed(Replay(), "step 900\nback 900\n", path, "--at", leads[1])
+	if events := regexp.MustCompile(`(?m)^(node \d at \S+ )?> .*`).FindAllString(walked, -1); len(events) < 2 ||
+		!strings.Contains(walked, "ends here") && !strings.HasSuffix(events[len(events)-1], events[0]) {
+		t.Errorf("there and back:\n%s", walked)
+	}
+}
+
+func TestReplayOfBadFiles(t *testing.T) {
+	pieces := recorded(t, sim.Brief, 3, nil)
+	whole, _ := os.ReadFile(fileOf(t, pieces))
+	for want, data := range map[string][]byte{"is empty": {}, "no recording of Odradek": []byte("hello, world"),
+		"not copied whole": whole[:len(whole)-10]} {
+		path := filepath.Join(t.TempDir(), "bad.odr")
+		if err := os.WriteFile(path, data, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if said, _ := typed(Replay(), "", path); !strings.Contains(said, want) {
+			t.Errorf("want %q:\n%s", want, said)
+		}
+	}
+	// A power loss leaves zeros, and other things, anywhere in an open piece.
+	first := pieces[0]
+	for at := recording.HeadMost / 8; at < len(first); at += len(first) / 60 {
+		changed := slices.Clone(first)
+		clear(changed[at:min(at+at%40+1, len(first))])
+		if said, code := typed(Replay(), "", fileOf(t, [][]byte{changed})); code != 0 && code != 3 {
+			t.Fatalf("zeros at %d: exit code %d:\n%s", at, code, said)
+		}
+	}
+}
+
+// What a recording says was decided is changed, as if another program had made it.
+func TestReplaySaysWhichDecisionDiffers(t *testing.T) {
+	piece := recorded(t, sim.Brief, 3, nil)[0]
+	if !bytes.Contains(piece, []byte("metadata.version")) {
+		t.Fatal("no feature is named")
+	}
+	piece = bytes.Replace(piece, []byte("metadata.version"), []byte("metadata.edition"), 1)
+	said, code := typed(Replay(), "", fileOf(t, [][]byte{piece}))
+	if code != 3 || !strings.Contains(said, `was "metadata.edition", and is "metadata.version"`) {
+		t.Errorf("exit code %d:\n%s", code, said)
+	}
+}
+
+// The oracle for recordings finds nothing where all the others find nothing, and every story can be told.
+func TestRecordingsOfSeeds(t *testing.T) {
+	seeds := uint64(60)
+	if testing.Short() {
+		seeds = 6
+	}
+	for seed := range seeds {
+		profile := []string{sim.Duel, sim.Txns, sim.Change}[seed%3]
+		path := fileOf(t, recorded(t, profile, seed, nil))
+		if said, code := typed(Command(), "", "--recording", path); code != 0 {
+			t.Errorf("seed %d of %s: exit code %d:\n%s", seed, profile, code, said)
+		}
+		pieces, _ := archive.Open(path)
+		s := story.Tell(pieces, story.Options{Slow: story.DefaultSlow})
+		if err := s.Page(new(bytes.Buffer), story.Filter{All: true}, story.Question{}); err != nil || len(s.Damage) > 0 {
+			t.Errorf("seed %d of %s: %v %v", seed, profile, err, s.Damage)
+		}
+	}
+}
+
+func TestSeedsLikeARecording(t *testing.T) {
+	path := fileOf(t, recorded(t, sim.Cluster, 1, crashes))
+	said, code := typed(Command(), "", "--recording", path, "--seed", "5")
+	for _, want := range []string{"n2 ", "partitions=2 flush.messages=1 ", "replicas=3 min-insync=3", "idempotent=true", "power loss"} {
+		if code != 0 || !strings.Contains(said, want) {
+			t.Fatalf("exit code %d, want %q:\n%s", code, want, said)
+		}
+	}
+}
