@@ -57,6 +57,7 @@ func (c *Core) describeQuorum(req *kmsg.DescribeQuorumRequest) kmsg.Response {
 	q := c.metadata.Quorum
 	resp := req.ResponseKind().(*kmsg.DescribeQuorumResponse)
 	p := kmsg.NewDescribeQuorumResponseTopicPartition()
+	resp.ErrorMessage, p.ErrorMessage = kmsg.StringPtr(""), kmsg.StringPtr("")
 	p.LeaderID, p.LeaderEpoch, p.HighWatermark = int32(c.Self), int32(q.Epoch()), int64(q.HighWatermark())
 	for _, state := range q.Replicas(int64(c.Now.Mono)) {
 		s := kmsg.NewDescribeQuorumResponseTopicPartitionReplicaState()

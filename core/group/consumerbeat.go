@@ -356,7 +356,8 @@ func (s *Shard) storeMember(in *coordinator.In, id string, was *candidate, next 
 		used[next.pattern] = true
 		pairs = append(pairs, cg.unusedPatterns(id, used)...)
 	}
-	if !slices.Equal(next.topics, was.topics) || next.pattern != was.pattern || was.fresh {
+	if !slices.Equal(next.topics, was.topics) || next.pattern != was.pattern || was.fresh ||
+		s.changesAssignor(cg, was, &next) {
 		pairs = append(pairs, cg.epochPair(id, cg.epoch+1, cg.hash))
 	}
 	if code := in.Refusal(pairs...); code != errcode.None {
@@ -488,11 +489,24 @@ func (cg *consumerGroup) reads(m *consumerMember) []string {
 }
 
 // assignor is the one that most members ask for, the first of several.
-func (s *Shard) assignor(cg *consumerGroup) string {
+func (s *Shard) assignor(cg *consumerGroup) string { return s.assignorOf(cg.order) }
+
+// changesAssignor reports whether the group would have another assignor with a member as it is now.
+func (s *Shard) changesAssignor(cg *consumerGroup, was *candidate, next *consumerMember) bool {
+	if text(next.assignor) == text(was.assignor) {
+		return false
+	}
+	others := slices.DeleteFunc(slices.Clone(cg.order), func(m *consumerMember) bool {
+		return m.id == next.id || m == was.replaces
+	})
+	return s.assignorOf(append(others, next)) != s.assignor(cg)
+}
+
+func (s *Shard) assignorOf(members []*consumerMember) string {
 	best, most := s.config.Assignors[0], 0
 	for _, name := range s.config.Assignors {
 		n := 0
-		for _, m := range cg.order {
+		for _, m := range members {
 			if text(m.assignor) == name {
 				n++
 			}

@@ -1,6 +1,8 @@
 package group
 
 import (
+	"slices"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/coordinator"
@@ -108,4 +110,19 @@ func Merge(all, part kmsg.Response) {
 	default:
 		panic("invariant: only one shard answers " + kmsg.NameForKey(all.Key()))
 	}
+}
+
+// Order puts the groups of a merged answer to OffsetFetch in the order of the request, as Kafka does.
+func Order(request kmsg.Request, answer kmsg.Response) {
+	q, ok := request.(*kmsg.OffsetFetchRequest)
+	if !ok || len(q.Groups) < 2 {
+		return
+	}
+	at := make(map[string]int, len(q.Groups))
+	for i := range q.Groups {
+		at[q.Groups[i].Group] = i
+	}
+	slices.SortStableFunc(answer.(*kmsg.OffsetFetchResponse).Groups, func(a, b kmsg.OffsetFetchResponseGroup) int {
+		return at[a.Group] - at[b.Group]
+	})
 }

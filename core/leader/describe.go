@@ -128,12 +128,12 @@ func leads(rep *replica.Replica, current int32) errcode.Code {
 	switch {
 	case rep.Failed() != errcode.None:
 		return rep.Failed()
-	case !rep.Leading():
-		return errcode.NotLeaderOrFollower
 	case record.Epoch(current) != record.NoEpoch && record.Epoch(current) < epoch:
 		return errcode.FencedLeaderEpoch
 	case record.Epoch(current) > epoch:
 		return errcode.UnknownLeaderEpoch
+	case !rep.Leading():
+		return errcode.NotLeaderOrFollower
 	}
 	return errcode.None
 }

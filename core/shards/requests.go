@@ -10,6 +10,8 @@ import (
 	"odradek/core/coordinator"
 	"odradek/core/env"
 	"odradek/core/errcode"
+	"odradek/core/group"
+	"odradek/core/image"
 	"odradek/core/txn"
 )
 
@@ -37,6 +39,10 @@ func (h *Host) AskCoordinators(of *coordinators, r *contract.Request) {
 			if unknown := txn.Unknown(h.Committed, q); unknown != nil {
 				answer = unknown
 			}
+		}
+		off := h.Config.Groups.ClassicOnly || h.Committed.Feature(image.GroupVersion) == 0
+		if off && (r.Key == api.ConsumerGroupHeartbeat || r.Key == api.ConsumerGroupDescribe) {
+			answer = of.refuse(r.Body, errcode.UnsupportedVersion) // no coordinator would say otherwise
 		}
 		h.Answer(r, answer)
 		return
@@ -162,6 +168,7 @@ func (h *Host) answerPart(of *coordinators, token uint64, body kmsg.Response) {
 		of.merge(all.answer, body)
 	}
 	if r := all.request; all.left == 0 {
+		group.Order(r.Body, all.answer)
 		h.Answer(r, all.answer)
 	}
 }

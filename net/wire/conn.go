@@ -284,6 +284,10 @@ func (c *Conn) decodeApiVersions(env *Env, f Frame, v *Verdict) error {
 	if err != nil {
 		return err
 	}
+	if c.login.under != nil { // in the middle of a login
+		resp = &kmsg.ApiVersionsResponse{Version: resp.Version, ErrorCode: int16(errcode.IllegalSaslState),
+			FinalizedFeaturesEpoch: -1}
+	}
 	v.slot.version = resp.Version
 	v.slot.done, v.slot.reply.Body = true, resp
 	return nil

@@ -153,7 +153,7 @@ final class BrokerView {
     }
 
     private Optional<UnifiedLog> log(TopicPartition partition) throws IOException {
-        return directory(partition).map(dir -> Hollow.of(UnifiedLog.class, Map.of(
+        return directory(partition).map(File::getAbsoluteFile).map(dir -> Hollow.of(UnifiedLog.class, Map.of(
             "dir", args -> dir,
             "parentDir", args -> dir.getParent(),
             "numberOfSegments", args -> !dir.exists() ? 1 : dir.list((d, name) -> name.endsWith(".log")).length,

@@ -1,5 +1,6 @@
 package suite;
 
+import java.io.File;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -28,7 +29,8 @@ final class Settings {
         if (!node.brokerPorts.isEmpty()) {
             directories.addAll(node.config().logDirs());
         }
-        keys.put("log.dirs", String.join(",", directories));
+        keys.put("log.dirs", directories.stream().map(dir -> new File(dir).getAbsolutePath()).distinct()
+            .collect(Collectors.joining(",")));
         keys.remove("log.dir");
 
         Map<String, Integer> ports = new TreeMap<>(node.controllerPorts);
