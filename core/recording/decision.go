@@ -2,8 +2,10 @@ package recording
 
 import (
 	"slices"
+	"strings"
 
 	"odradek/core/api"
+	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/image"
 	"odradek/core/mask"
@@ -103,14 +105,22 @@ func seldom(fx *contract.Effects, from Mark) bool {
 	return false
 }
 
+// setsSecret looks at the configs that a note names, as "name=value,…".
+func setsSecret(list string) bool {
+	return slices.ContainsFunc(strings.Split(list, ","), func(part string) bool {
+		name, _, named := strings.Cut(part, "=")
+		return named && config.Secret(name)
+	})
+}
+
 // decisionRules are Rules, and those for what only effects have.
 func decisionRules(m *mask.Masks) []mask.Rule {
 	return append(Rules(m), mask.Of(func(kv *contract.KeyValue) {
-		if m.Blank && kv.Key == "set" { // the values of configs, in a note
+		if m.Blank && kv.Key == "set" && setsSecret(kv.Value) {
 			kv.Value = mask.Text(kv.Value)
 		}
 		if !m.Blank {
-			kv.Value = maskGiven(m, kv)
+			kv.Value = config.MaskValue(m, kv.Key, kv.Value)
 		}
 	}))
 }

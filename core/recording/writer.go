@@ -166,10 +166,6 @@ func (w *Writer) follow(ev *contract.Event, fx *contract.Effects, from Mark) {
 	}
 }
 
-func maskGiven(m *mask.Masks, kv *contract.KeyValue) string {
-	return config.MaskValue(m, kv.Key, kv.Value)
-}
-
 func (w *Writer) maskLoaded(data []byte) []byte {
 	id, ofCoordinator := w.loads[w.event.Job]
 	if !ofCoordinator {

@@ -50,7 +50,7 @@ func (s *Server) serveRecording(w http.ResponseWriter, r *http.Request) {
 		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(saveMost))
 		w.Header().Set("Content-Type", "application/octet-stream")
 		out := &counted{ResponseWriter: w}
-		if err := archive.Save(out, *dir, last); err != nil && out.begun {
+		if err := archive.SaveOwn(out, *dir, last); err != nil && out.begun {
 			panic(http.ErrAbortHandler) // the client must not take half for all
 		} else if err != nil {
 			http.Error(w, "nothing is recorded: the node's log says why", http.StatusNotFound)

@@ -117,7 +117,7 @@ func (r *reader) whyDecided(began bool) *Happening {
 			break
 		}
 		if told.Kind == Fenced {
-			h.cause = told
+			h.cause, h.Text, h.Because = told, "the controller takes the partitions from who is fenced", ""
 		}
 	}
 	q := r.player.Step.Event.Request

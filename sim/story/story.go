@@ -203,9 +203,10 @@ func (s *Story) Span() (from, to time.Time) {
 func (s *Story) tellEnds() {
 	for _, n := range s.Nodes {
 		for i, r := range n.Runs {
-			missed := slices.ContainsFunc(s.Happenings, func(h *Happening) bool {
+			missed := !n.Pieces[len(n.Pieces)-1].Live && slices.ContainsFunc(s.Happenings, func(h *Happening) bool {
 				about := (h.Kind == Unanswered || h.Kind == Fenced) && h.Other == n.ID
-				return about && h.At.Add(h.worst).After(r.To.Add(-sameTime)) && h.At.Before(r.To.Add(time.Minute))
+				return about && h.At.After(r.To.Add(-time.Second)) && h.At.Before(r.To.Add(time.Minute)) &&
+					h.At.Add(h.worst).After(r.To.Add(-sameTime))
 			})
 			if !r.stopped && (i+1 < len(n.Runs) || missed) {
 				s.Happenings = append(s.Happenings, &Happening{At: r.To, Until: r.To, Node: n.ID, Kind: Ended,

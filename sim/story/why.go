@@ -200,16 +200,20 @@ func (s *Story) trouble(id record.NodeID, h *Happening, lasted time.Duration) *H
 	if failed := s.atNode(id, since, h.At, DiskFailed); failed != nil {
 		return failed
 	}
-	if silence := s.silence(id, h); silence != nil {
+	if silence := s.silence(id, h, func(other record.NodeID) bool { return other == h.Node }); silence != nil {
 		return silence
 	}
-	return s.during(id, since, h.Until, DiskSlow)
+	if slow := s.during(id, since, h.Until, DiskSlow); slow != nil {
+		return slow
+	}
+	// Between these two no call may have been under way, or none for long enough.
+	return s.silence(id, h, func(record.NodeID) bool { return true })
 }
 
-// silence is a time without answers between a node and h's, in which h lies.
-func (s *Story) silence(id record.NodeID, h *Happening) *Happening {
+// silence is a time without answers between a node and some other, in which h lies.
+func (s *Story) silence(id record.NodeID, h *Happening, with func(record.NodeID) bool) *Happening {
 	return s.latest(time.Time{}, h.Until, func(o *Happening) bool {
-		between := o.Node == id && o.Other == h.Node || o.Node == h.Node && o.Other == id
+		between := o.Node == id && with(o.Other) || o.Other == id && with(o.Node)
 		return o.Kind == Unanswered && between && (o.lasts || o.Until.After(h.At.Add(-time.Second)))
 	})
 }

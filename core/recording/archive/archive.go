@@ -4,6 +4,8 @@
 //
 //	packed = "ODR1", length of the frame (4 bytes, little-endian), a zstd frame with the piece
 //
+// A piece that its node has saved while it was writing it begins with "ODR+".
+//
 // A ring is a folder of numbered files: N.odr is one packed piece. N.open is one that is being written,
 // or was when its process ended: its length (8 bytes, little-endian), the piece, and zeros.
 package archive
@@ -23,6 +25,7 @@ import (
 
 const (
 	magic      = "ODR1"
+	magicLive  = "ODR+"
 	packedHead = len(magic) + 4
 	// OpenHead is how many bytes come before the piece in an open file.
 	OpenHead = 8
@@ -49,6 +52,7 @@ func Pack(dst, piece []byte) []byte {
 // Piece is a piece that is still packed.
 type Piece struct {
 	Head  recording.Head
+	Live  bool // its node was running when it was saved
 	frame []byte
 }
 
@@ -91,14 +95,15 @@ func Split(data []byte) (pieces []Piece, err error) {
 		return nil, errors.New("it is empty")
 	}
 	for len(data) > 0 {
-		if !bytes.HasPrefix(data, []byte(magic)) {
+		live := bytes.HasPrefix(data, []byte(magicLive))
+		if !live && !bytes.HasPrefix(data, []byte(magic)) {
 			return pieces, recording.ErrNoRecording
 		}
 		if len(data) < packedHead || int(binary.LittleEndian.Uint32(data[len(magic):])) > len(data)-packedHead {
 			return pieces, ErrCutShort
 		}
 		end := packedHead + int(binary.LittleEndian.Uint32(data[len(magic):]))
-		p := Piece{frame: data[packedHead:end]}
+		p := Piece{Live: live, frame: data[packedHead:end]}
 		if p.Head, err = headOf(bytes.NewReader(p.frame)); err != nil {
 			return pieces, err
 		}

@@ -101,7 +101,12 @@ var ErrEmpty = errors.New("there is no recording in it: the ring of a node is be
 
 // Save writes the last of a ring as one file, and before it what a replay needs to get there. last is
 // counted back from the ring's newest event; 0: all of it. A node may be writing meanwhile.
-func Save(w io.Writer, dir string, last time.Duration) error {
+func Save(w io.Writer, dir string, last time.Duration) error { return save(w, dir, last, magic) }
+
+// SaveOwn is Save by the node that is writing.
+func SaveOwn(w io.Writer, dir string, last time.Duration) error { return save(w, dir, last, magicLive) }
+
+func save(w io.Writer, dir string, last time.Duration, newest string) error {
 	files, err := List(dir)
 	if err != nil {
 		return err
@@ -138,7 +143,11 @@ func Save(w io.Writer, dir string, last time.Duration) error {
 		if s := &held[i]; s.packed != nil {
 			_, err = io.Copy(w, s.packed)
 		} else {
-			_, err = w.Write(Pack(nil, s.piece))
+			packed := Pack(nil, s.piece)
+			if i == 0 {
+				copy(packed, newest)
+			}
+			_, err = w.Write(packed)
 		}
 	}
 	return err
