@@ -313,3 +313,5 @@ func (c *client) closes(t *testing.T) {
 		t.Fatalf("the connection was not closed: %v", err)
 	}
 }
+
+func wall() record.UnixMillis { return record.UnixMillis(time.Now().UnixMilli()) }

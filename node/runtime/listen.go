@@ -35,7 +35,7 @@ func (n *Node) listen(sockets int) error {
 		MaxConnections: n.cfg.MaxConnections, MaxConnectionsPerIP: perAddress(n.cfg), PerIP: perIP, MaxSockets: sockets,
 		CreationRate: n.cfg.ConnectionRate,
 		Idle:         time.Duration(min(n.cfg.MaxIdleMs, maxIdleMs)) * time.Millisecond, Security: n.guard.listeners,
-		Quotas: n, Log: n.log}, n)
+		Bind: n.around.Bind, Quotas: n, Log: n.log}, n)
 	return unbound(err)
 }
 

@@ -108,7 +108,7 @@ func (n *Node) newLane(id laneID) *peerLane {
 		Limits: wire.PeerLimits{QueueMax: laneCallsMax, AnswerMax: answerMax(n.cfg, id.lane), SetupMs: laneSetup.Milliseconds(), BackoffMs: laneBackoff.Milliseconds(),
 			BackoffMaxMs: laneBackoffMax.Milliseconds(), IdleMs: min(n.cfg.MaxIdleMs, maxIdleMs)},
 		Frames:  frames,
-		Dial:    n.guard.dialer(n.cfg, id.lane),
+		Dial:    n.dialer(id.lane),
 		Login:   n.guard.own[listenerOf(n.cfg, id.lane)],
 		Now:     func() contract.Instant { return n.now().Mono },
 		Answer:  n.answered,

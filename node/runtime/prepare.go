@@ -102,7 +102,7 @@ func (l *large) init(c *codec.Codec) {
 }
 
 // prepare prepares one batch.
-func (l *large) prepare(p *record.Policy, data []byte, frame record.FrameID) (record.Batch, *record.Refusal) {
+func (l *large) prepare(p *record.Policy, now record.UnixMillis, data []byte, frame record.FrameID) (record.Batch, *record.Refusal) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.memory == nil {
@@ -111,20 +111,20 @@ func (l *large) prepare(p *record.Policy, data []byte, frame record.FrameID) (re
 	l.work.Use(l.memory)
 	defer l.work.Use(nil)
 	defer l.drop.Reset(largeKept)
-	return l.work.Prepare(p, wall(), data, frame)
+	return l.work.Prepare(p, now, data, frame)
 }
 
 // prepare runs record.Prepare with a buffer of its own. A refusal leaves the data as it was, so it can be tried again.
 func (n *Node) prepare(p *record.Policy, data []byte, frame record.FrameID) (record.Batch, *record.Refusal) {
 	pr := n.prepares.Get().(*preparation)
 	pr.beyond = false
-	b, refusal := pr.Prepare(p, wall(), data, frame)
+	b, refusal := pr.Prepare(p, n.wall(), data, frame)
 	beyond := pr.beyond
 	n.prepares.Put(pr)
 	if !beyond {
 		return b, refusal
 	}
-	n.heavy.Do(func() { b, refusal = n.large.prepare(p, data, frame) })
+	n.heavy.Do(func() { b, refusal = n.large.prepare(p, n.wall(), data, frame) })
 	return b, refusal
 }
 
@@ -133,6 +133,6 @@ func (n *Node) prepareLight(p *record.Policy, data []byte, frame record.FrameID)
 	pr := n.lights.Get().(*preparation)
 	defer n.lights.Put(pr)
 	pr.beyond, pr.light = false, true
-	b, refusal = pr.Prepare(p, wall(), data, frame)
+	b, refusal = pr.Prepare(p, n.wall(), data, frame)
 	return b, refusal, pr.beyond
 }

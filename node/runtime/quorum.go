@@ -58,7 +58,7 @@ func (n *Node) alone(boot *contract.Boot) bool { return n.cfg.Alone() && !boot.Q
 // interrupts that, it is never there without. It returns the id of the directory.
 func (n *Node) formatQuorum(dir *segment.Dir, given *Quorum) (record.UUID, error) {
 	if i := slices.IndexFunc(given.Initial, func(v image.Voter) bool { return v.ID == n.cfg.NodeID }); i >= 0 {
-		if err := dir.WriteFirstFile(metadata.FirstVoters(given.Initial, wall())); err != nil {
+		if err := dir.WriteFirstFile(metadata.FirstVoters(given.Initial, n.wall())); err != nil {
 			return record.UUID{}, err
 		}
 		return given.Initial[i].DirectoryID, nil

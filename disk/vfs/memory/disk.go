@@ -165,7 +165,7 @@ func (n *node) unlock() {
 func (d *Disk) PowerLoss(rng func(n int) int) {
 	d.mount++
 	d.unmapAll()
-	chance := rng(9) // in eighths, so that all and nothing both come up
+	chance := rng(chances) // in eighths, so that all and nothing both come up
 	keepSome(d.naming, chance, rng)
 	for _, n := range d.dirty {
 		keepSome(n.waiting, chance, rng)
@@ -173,6 +173,16 @@ func (d *Disk) PowerLoss(rng func(n int) int) {
 	}
 	d.naming, d.dirty = nil, nil
 	d.root.forget()
+}
+
+const chances = 9
+
+// NothingReaches is the draws of a power loss that takes all that is pending.
+func NothingReaches(n int) int {
+	if n == chances {
+		return 0
+	}
+	return n - 1
 }
 
 // keepSome carries a dependency-closed part of changes over. What is carried over is done, so nothing that is not done may be waited for.
