@@ -112,6 +112,7 @@ type Node struct {
 	Rack                 string // empty: none
 	AutoCreateTopics     bool
 	DeleteTopics         bool // delete.topic.enable
+	IgnoreCase           bool // log.dirs.ignore.case
 	NumPartitions        int32
 	ReplicationFactor    int16
 	FetchMaxBytes        int32
@@ -171,6 +172,7 @@ func ParseNode(entries []Entry) (*Node, error) {
 		NodeID:            record.NodeID(v.long("node.id")),
 		Rack:              v.text("broker.rack"),
 		DeleteTopics:      v.flag("delete.topic.enable"),
+		IgnoreCase:        v.flag(IgnoreCase),
 		AutoCreateTopics:  v.flag("auto.create.topics.enable"),
 		NumPartitions:     int32(v.long("num.partitions")),
 		ReplicationFactor: int16(v.long("default.replication.factor")),

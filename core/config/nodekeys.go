@@ -94,6 +94,8 @@ var NodeKeys = []Key{
 	{Name: "log.cleanup.policy", Type: List, Default: "delete", Valid: []string{"compact", "delete"}, Doc: "Default of cleanup.policy."},
 	{Name: "log.dir", Type: List, Default: "", Doc: "The log directory, if log.dirs is not set."},
 	{Name: "log.dirs", Type: List, Default: "", Doc: "Log directories, separated by commas; the first holds the metadata log."},
+	{Name: IgnoreCase, Type: Bool, Default: "false", Internal: true,
+		Doc: "Whether a topic is refused whose name differs from another's in letter case alone. A node sets it where its disk takes them for the same."},
 	{Name: "log.flush.interval.messages", Type: Long, Default: "1", Min: 1, Max: math.MaxInt64, Doc: "Default of flush.messages: 1 fsyncs before acknowledging."},
 	{Name: "log.flush.interval.ms", Type: Long, Default: "9223372036854775807", Min: 0, Max: math.MaxInt64, Doc: "Default of flush.ms."},
 	{Name: "log.flush.offset.checkpoint.interval.ms", Type: Int, Default: "60000", Min: 0, Max: math.MaxInt32, Doc: "How often recovery points move: what lies above them is read at a start after a crash."},
@@ -264,3 +266,6 @@ var topicSynonyms = [][2]string{
 	{"segment.ms", "log.roll.ms"},
 	{"unclean.leader.election.enable", "unclean.leader.election.enable"},
 }
+
+// IgnoreCase is the key that says that folders cannot differ in letter case alone.
+const IgnoreCase = "log.dirs.ignore.case"

@@ -55,6 +55,9 @@ func (s *State) CreateTopics(img *image.Image, req *kmsg.CreateTopicsRequest) ([
 			continue // named before, and answered once
 		}
 		made, problem := s.createTopic(img, t, &out, len(records))
+		if problem == nil && s.Config.IgnoreCase {
+			problem = checkCase(img, records, t.Topic)
+		}
 		if counts[t.Topic] > 1 {
 			made, problem = nil, &Problem{errcode.InvalidRequest, "Duplicate topic name."}
 			counts[t.Topic] = 0

@@ -158,6 +158,7 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	if err := openDirs(&options, cfg.LogDirs, log); err != nil {
 		return err
 	}
+	mindCase(&options)
 	options.Events = strings.TrimRight(cfg.LogDirs[0], "/") + ".halt.log" // beside the directory: it may be the disk that fails
 	serves := notifyStart(startPatience, watchStart(&options, adm).text)
 	node, err := runtime.Start(ctx, options)

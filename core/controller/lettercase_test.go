@@ -1,0 +1,21 @@
+package controller
+
+import (
+	"testing"
+
+	"odradek/core/errcode"
+)
+
+func TestNamesThatDifferInCase(t *testing.T) {
+	for ignored, want := range map[bool]errcode.Code{false: errcode.None, true: errcode.InvalidTopicException} { // any order
+		s := state(t)
+		s.Config.IgnoreCase = ignored
+		records, _ := s.CreateTopics(brokers(t, 1), create(topic("orders")))
+		_, resp := s.CreateTopics(replay(t, brokers(t, 1), records), create(topic("Orders"), topic("a"), topic("A")))
+		for i, want := range []errcode.Code{want, errcode.None, want} {
+			if got := errcode.Code(resp.Topics[i].ErrorCode); got != want {
+				t.Errorf("case ignored: %v; %s gets %v, want %v", ignored, resp.Topics[i].Topic, got, want)
+			}
+		}
+	}
+}
