@@ -1,0 +1,80 @@
+package control
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"odradek/clientlib/odradektest/internal/rig"
+)
+
+// bodyMax bounds what a verb is sent.
+const bodyMax = 16 << 20
+
+// verb takes a JSON object and returns one; nil stands for an empty one.
+type verb func(ctx context.Context, body []byte) (any, error)
+
+// taking makes a verb of a function. A field that it does not know is a mistake: a rule with a
+// misspelt selector would strike everything.
+func taking[T any](do func(context.Context, *T) (any, error)) verb {
+	return func(ctx context.Context, body []byte) (any, error) {
+		args := new(T)
+		d := json.NewDecoder(bytes.NewReader(bytes.TrimPrefix(body, []byte("\ufeff"))))
+		d.DisallowUnknownFields()
+		if err := d.Decode(args); err != nil && err != io.EOF {
+			return nil, fmt.Errorf("want a JSON object with the verb's fields: %w", err)
+		}
+		return do(ctx, args)
+	}
+}
+
+type verbs map[string]verb
+
+// at serves the verbs below a path.
+func (vs verbs) at(path string) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		status, answer := vs.serve(path, w, r)
+		if err, failed := answer.(error); failed {
+			answer = map[string]string{"error": err.Error()}
+		} else if answer == nil {
+			answer = struct{}{}
+		}
+		w.Header().Set("Content-Type", "application/json")
+		w.WriteHeader(status)
+		_ = json.NewEncoder(w).Encode(answer)
+	})
+}
+
+func (vs verbs) serve(path string, w http.ResponseWriter, r *http.Request) (status int, answer any) {
+	name, below := strings.CutPrefix(r.URL.Path, path+"/")
+	switch {
+	case !below:
+		return http.StatusNotFound, errors.New("want the address that test-broker printed as control, and /VERB")
+	case vs[name] == nil:
+		return http.StatusNotFound, fmt.Errorf("no verb is called %q: want one of %s", name,
+			strings.Join(slices.Sorted(maps.Keys(vs)), ", "))
+	case r.Method != http.MethodPost:
+		w.Header().Set("Allow", http.MethodPost)
+		return http.StatusMethodNotAllowed, errors.New("want POST")
+	}
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, bodyMax))
+	if err != nil {
+		return http.StatusRequestEntityTooLarge, fmt.Errorf("%s: %w: want %d MiB at most", name, err, bodyMax>>20)
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), rig.Patience)
+	defer cancel()
+	answer, err = vs[name](ctx, body)
+	if errors.Is(err, rig.ErrElsewhere) {
+		return http.StatusConflict, fmt.Errorf("%s: %w", name, err)
+	} else if err != nil {
+		return http.StatusBadRequest, fmt.Errorf("%s: %w", name, err)
+	}
+	return http.StatusOK, answer
+}

@@ -1,0 +1,104 @@
+package control
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"odradek/clientlib/odradektest/internal/faults"
+	"odradek/clientlib/odradektest/internal/rig"
+)
+
+// rules are those of the present test, by their numbers. No number is used again.
+type rules struct {
+	c *rig.Cluster
+
+	mu   sync.Mutex
+	byID map[int]*faults.Rule
+	last int
+}
+
+// ruleText is a rule in JSON.
+type ruleText struct {
+	Request, Topic, Group, ClientID string
+	Partition                       *int32
+	Node                            int32
+	From                            int
+	Times                           *int
+	Optional                        bool
+	Action                          faults.Action
+	Code                            string
+	Ms                              millis
+}
+
+func (t *ruleText) spec() (s faults.Spec, err error) {
+	s = faults.Spec{Topic: t.Topic, Partition: t.Partition, Group: t.Group, ClientID: t.ClientID, Node: t.Node,
+		From: t.From, Optional: t.Optional, Action: t.Action, Duration: t.Ms.duration()}
+	if t.Times != nil {
+		if s.Times = *t.Times; s.Times < 1 {
+			return s, fmt.Errorf("%d times: want 1 or more", s.Times)
+		}
+	}
+	if s.Key, err = faults.ParseKey(t.Request); err == nil && t.Action == faults.Error {
+		s.Code, err = faults.ParseCode(t.Code)
+	}
+	return s, err
+}
+
+func (rs *rules) verbs() verbs {
+	return verbs{"on": taking(rs.on), "hits": taking(rs.hits), "remove": taking(rs.remove), "finish": taking(rs.finish)}
+}
+
+func (rs *rules) on(_ context.Context, t *ruleText) (any, error) {
+	spec, err := t.spec()
+	if err != nil {
+		return nil, err
+	}
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	r, err := rs.c.AddRule(spec)
+	if err != nil {
+		return nil, err
+	}
+	if rs.byID == nil {
+		rs.byID = map[int]*faults.Rule{}
+	}
+	rs.last++
+	rs.byID[rs.last] = r
+	return map[string]int{"rule": rs.last}, nil
+}
+
+func (rs *rules) find(id int) (*faults.Rule, error) {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	if r := rs.byID[id]; r != nil {
+		return r, nil
+	}
+	return nil, fmt.Errorf("there is no rule %d: rules end with their test", id)
+}
+
+func (rs *rules) hits(ctx context.Context, a *struct{ Rule, Least int }) (any, error) {
+	r, err := rs.find(a.Rule)
+	if err != nil {
+		return nil, err
+	}
+	err = r.Wait(ctx, a.Least)
+	return map[string]int{"hits": r.Hits()}, err
+}
+
+func (rs *rules) remove(_ context.Context, a *struct{ Rule int }) (any, error) {
+	r, err := rs.find(a.Rule)
+	if err == nil {
+		r.Remove()
+	}
+	return nil, err
+}
+
+// finish ends a test: its rules go, and it is told what to complain of, and what to print if it has failed.
+func (rs *rules) finish(context.Context, *struct{}) (any, error) {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	rs.byID = nil
+	report := rs.c.Report()
+	return map[string]any{"complaints": append([]string{}, rs.c.Rules.Finish()...), "report": report}, nil
+}

@@ -1,0 +1,67 @@
+package rig
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/clientlib"
+	"odradek/clientlib/proto"
+	"odradek/core/errcode"
+)
+
+// Committed returns the offset that a group has committed; -1: none.
+func (c *Cluster) Committed(ctx context.Context, group, topic string, partition int32) (offset int64, err error) {
+	offset = -1
+	err = c.ask(func(client *clientlib.Client) error {
+		all, err := client.Admin().GroupOffsets(ctx, group, clientlib.TopicPartition{Topic: topic, Partition: partition})
+		if len(all) > 0 {
+			offset = all[0].Offset
+		}
+		return err
+	})
+	return offset, err
+}
+
+// Expire takes members out of a group, as the end of their sessions would. member is the id of one,
+// or of its client; empty: all.
+func (c *Cluster) Expire(ctx context.Context, group, member string) error {
+	if c.options.Elsewhere != "" {
+		return ErrElsewhere
+	}
+	return c.ask(func(client *clientlib.Client) error {
+		found, err := client.Admin().DescribeGroups(ctx, group)
+		if err != nil {
+			return err
+		}
+		var others []string
+		for _, m := range found[0].Members {
+			if member != "" && member != m.ID && member != m.ClientID {
+				others = append(others, m.ClientID)
+				continue
+			}
+			c.log.add("member %q of group %q expires", m.ID, group)
+			if _, err := client.Do(ctx, leave(group, m.ID)); err != nil {
+				return err
+			}
+		}
+		if len(others) == len(found[0].Members) {
+			return fmt.Errorf("the group %s has no member %q: its clients are %q", group, member, others)
+		}
+		return nil
+	})
+}
+
+func leave(group, member string) clientlib.Operation {
+	req := kmsg.NewPtrLeaveGroupRequest()
+	req.Group, req.Members = group, []kmsg.LeaveGroupRequestMember{{MemberID: member}}
+	return clientlib.Operation{Request: req, Target: proto.Coordinator(proto.GroupCoordinator, group),
+		Refused: func(r kmsg.Response) errcode.Code {
+			resp := r.(*kmsg.LeaveGroupResponse)
+			if resp.ErrorCode == 0 && len(resp.Members) > 0 {
+				return errcode.Code(resp.Members[0].ErrorCode)
+			}
+			return errcode.Code(resp.ErrorCode)
+		}}
+}

@@ -1,0 +1,109 @@
+package rig
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"odradek/core/config"
+	"odradek/core/contract"
+)
+
+// The ports at which nodes listen in memory.
+const (
+	clientsPort     = 9092
+	controllersPort = 9093
+	brokersPort     = 9094
+)
+
+// replicasMax is how many replicas a partition has, where there are as many brokers.
+const replicasMax = 3
+
+// address is where a node listens in memory. No resolver knows that name.
+func address(node int32, port int) string { return fmt.Sprintf("node-%d.invalid:%d", node, port) }
+
+// forTests are the settings by which nobody waits.
+var forTests = map[string]string{
+	"log.flush.interval.messages":              "9223372036854775807",
+	"offsets.topic.num.partitions":             "1",
+	"transaction.state.log.num.partitions":     "1",
+	"group.min.session.timeout.ms":             "10",
+	"group.consumer.min.session.timeout.ms":    "10",
+	"group.consumer.min.heartbeat.interval.ms": "1",
+	"group.consumer.heartbeat.interval.ms":     "100",
+	"group.consumer.assignment.interval.ms":    "0",
+	"broker.heartbeat.interval.ms":             "100",
+	"replica.lag.time.max.ms":                  "3000",
+	"replica.fetch.backoff.ms":                 "50",
+	"auto.leader.rebalance.enable":             "false",
+}
+
+// fixed are the keys that say where a node is and what it is.
+var fixed = []string{"node.id", "broker.id", "process.roles", "listeners", "advertised.listeners",
+	"listener.security.protocol.map", "inter.broker.listener.name", "security.inter.broker.protocol",
+	"controller.listener.names", "controller.quorum.voters", "controller.quorum.bootstrap.servers", "log.dir",
+	"log.dirs", "metadata.log.dir"}
+
+// checkSettings refuses keys that would have no effect.
+func checkSettings(set map[string]string) error {
+	for _, key := range slices.Sorted(maps.Keys(set)) {
+		if slices.Contains(fixed, key) {
+			return fmt.Errorf("%s cannot be set: a broker in a test has its own addresses and disk", key)
+		}
+		if err := config.CheckKnown(key); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// settings are a node's configuration.
+func (c *Cluster) settings(n *node) (list []contract.KeyValue) {
+	all := map[string]string{
+		"node.id": fmt.Sprint(n.id), "process.roles": "broker", "inter.broker.listener.name": "BROKERS",
+		"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,BROKERS:PLAINTEXT,CONTROLLER:PLAINTEXT",
+		// A fetch of a session does not name its partitions, and rules select by them.
+		"max.incremental.fetch.session.cache.slots": "0",
+	}
+	brokers := "BROKERS://" + address(n.id, brokersPort)
+	all["listeners"] = "PLAINTEXT://" + address(n.id, clientsPort) + "," + brokers
+	all["advertised.listeners"] = "PLAINTEXT://" + n.public + "," + brokers
+	replicas := min(c.options.Nodes, replicasMax)
+	for _, key := range []string{"default", "offsets.topic", "transaction.state.log"} {
+		all[key+".replication.factor"] = fmt.Sprint(replicas)
+	}
+	all["transaction.state.log.min.isr"] = fmt.Sprint(max(replicas-1, 1))
+	if c.options.Nodes == 1 {
+		delete(all, "process.roles")
+	} else {
+		all["controller.listener.names"] = "CONTROLLER"
+		all["controller.quorum.voters"] = fmt.Sprintf("%d@%s", Controller, address(Controller, controllersPort))
+	}
+	if n.id == Controller {
+		all["process.roles"], all["listeners"] = "controller", "CONTROLLER://"+address(n.id, controllersPort)
+		delete(all, "advertised.listeners")
+		delete(all, "inter.broker.listener.name")
+	}
+	if !c.options.LikeProduction {
+		maps.Copy(all, forTests)
+	}
+	maps.Copy(all, c.options.Settings)
+	for _, key := range slices.Sorted(maps.Keys(all)) {
+		list = append(list, contract.KeyValue{Key: key, Value: all[key]})
+	}
+	return list
+}
+
+// Pairs reads settings that are written key=value.
+func Pairs(list []string) (map[string]string, error) {
+	pairs := map[string]string{}
+	for _, text := range list {
+		key, value, ok := strings.Cut(text, "=")
+		if !ok {
+			return nil, fmt.Errorf("%q is no setting: want key=value", text)
+		}
+		pairs[strings.TrimSpace(key)] = strings.TrimSpace(value)
+	}
+	return pairs, nil
+}

@@ -1,0 +1,128 @@
+package odradektest
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"odradek/clientlib"
+	"odradek/core/errcode"
+)
+
+func TestWhatAnEndLeaves(t *testing.T) {
+	for name, c := range map[string]struct { // any order: each by itself
+		options []Option
+		end     func(*Broker, int)
+		left    []string
+	}{
+		"Kill":                 {nil, (*Broker).Kill, []string{"book", "lamp"}},
+		"Stop":                 {nil, (*Broker).Stop, []string{"book", "lamp"}},
+		"PowerOff":             {nil, (*Broker).PowerOff, []string{"lamp"}},
+		"PowerOff, production": {[]Option{LikeProduction()}, (*Broker).PowerOff, []string{"book", "lamp"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			k := Start(t, append(c.options, Topic("orders", 1))...)
+			sell := seller(t, overTCP(t, k))
+			sell("book")
+			c.end(k, 1)
+			if _, err := k.Dial(t.Context(), "tcp", k.Addr()); err == nil {
+				t.Error("a node that has ended is reached")
+			}
+			k.Start(1)
+			sell("lamp") // the same client, at the same port
+			want(t, k.Records("orders"), c.left...)
+		})
+	}
+}
+
+func TestLeadersMove(t *testing.T) {
+	for name, end := range map[string]func(*Broker, int){ // any order: each by itself
+		"Kill": (*Broker).Kill, "PowerOff": (*Broker).PowerOff, "Stop": (*Broker).Stop,
+		"Cut":        func(k *Broker, node int) { k.Cut(node, Controller) },
+		"MoveLeader": func(k *Broker, _ int) { k.MoveLeader("orders", 0) },
+		"Pause":      func(k *Broker, node int) { k.Pause(node, 5*time.Second); time.Sleep(6 * time.Second) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				k := Start(t, Nodes(3), Topic("orders", 1))
+				sell, first := seller(t, k.Client()), k.Leader("orders", 0)
+				sell("book")
+				end(k, first)
+				if now := k.Leader("orders", 0); now == first || now < 1 {
+					t.Fatalf("node %d leads, and %d did", now, first)
+				}
+				k.Heal()
+				sell("lamp")
+				want(t, k.Records("orders"), "book", "lamp")
+			})
+		})
+	}
+}
+
+// A follower that is cut off from its leader leaves the ISR, and comes back.
+func TestCutFollower(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k := Start(t, Nodes(2), Topic("orders", 1, "min.insync.replicas=2"))
+		b := connect(t, k, k.Leader("orders", 0))
+		k.Cut(1, 2)
+		if first, next := b.code(), b.code(); first != errcode.NotEnoughReplicasAppend && first != errcode.RequestTimedOut ||
+			next != errcode.NotEnoughReplicas {
+			t.Fatal(first, next)
+		}
+		k.Heal()
+		eventually(t, "records are taken", func() bool { return b.code() == errcode.None })
+	})
+}
+
+func TestPause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k := Start(t, Topic("orders", 1))
+		b, began := connect(t, k, 1), time.Now()
+		k.Pause(1, 20*time.Second)
+		if code, took := b.code(), time.Since(began); code != errcode.None || took != 20*time.Second {
+			t.Error(code, took)
+		}
+		k.Pause(1, time.Hour) // the end of the test does not wait for it
+	})
+}
+
+func TestFillDisk(t *testing.T) {
+	k := Start(t, Topic("orders", 1))
+	b := connect(t, k, 1)
+	if k.FillDisk(1); b.code().String() != "KAFKA_STORAGE_ERROR" {
+		t.Error("a full disk takes records")
+	}
+	if k.FreeDisk(1); b.code() != errcode.None {
+		t.Error("a disk with room takes none")
+	}
+	want(t, k.Records("orders"), "x")
+}
+
+func TestGroupsInTrouble(t *testing.T) {
+	for _, protocol := range []clientlib.GroupProtocol{clientlib.Classic, clientlib.NextGen} {
+		synctest.Test(t, func(t *testing.T) {
+			k := Start(t, Nodes(3), Topic("orders", 1))
+			k.Send("orders", Message{Value: []byte("book")})
+			c := k.Client()
+			g := join(t, c, protocol)
+			got := poll(t, g)
+			describe := func() clientlib.DescribedGroup {
+				found, err := c.Admin().DescribeGroups(t.Context(), "billing")
+				check(t, err)
+				return found[0]
+			}
+			before := describe()
+			if to := k.MoveCoordinator("billing"); describe().Coordinator != k.Addrs()[to-1] ||
+				before.Coordinator == k.Addrs()[to-1] {
+				t.Errorf("node %d coordinates, and %s did", to, before.Coordinator)
+			}
+			k.Expire("billing", "odradek")
+			if err := g.Commit(t.Context(), clientlib.After(&got[0])); err == nil {
+				t.Error("a member that has expired commits")
+			}
+			if again := poll(t, g); again[0].Offset != 0 {
+				t.Errorf("it goes on at %d", again[0].Offset)
+			}
+		})
+	}
+}

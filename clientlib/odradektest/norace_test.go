@@ -1,0 +1,5 @@
+//go:build !race
+
+package odradektest
+
+const raced = false

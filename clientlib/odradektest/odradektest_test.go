@@ -1,0 +1,279 @@
+package odradektest
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"odradek/clientlib"
+	"odradek/clientlib/proto"
+)
+
+func TestMain(m *testing.M) {
+	os.Unsetenv("ODRADEKTEST_BOOTSTRAP") // these tests are about ours
+	os.Exit(m.Run())
+}
+
+func check(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// overTCP is a client as an application has one.
+func overTCP(t testing.TB, k *Broker) *clientlib.Client {
+	t.Helper()
+	c, err := clientlib.New(clientlib.Config{Bootstrap: k.Addr(), ClientID: "shop", Proto: proto.Config{RetryBackoff: 5}})
+	check(t, err)
+	t.Cleanup(c.Close)
+	return c
+}
+
+// seller sends values to partition 0 of orders, and waits for each.
+func seller(t testing.TB, c *clientlib.Client) func(values ...string) {
+	p, err := c.Producer(proto.ProducerConfig{})
+	check(t, err)
+	return func(values ...string) {
+		t.Helper()
+		for _, v := range values {
+			_, err := p.SendWait(t.Context(), &clientlib.Record{Topic: "orders", Value: []byte(v)})
+			check(t, err)
+		}
+	}
+}
+
+func want(t testing.TB, got []Message, values ...string) {
+	t.Helper()
+	var have []string
+	for _, r := range got {
+		have = append(have, string(r.Value))
+	}
+	if !slices.Equal(have, values) {
+		t.Fatalf("the topic holds %q, want %q", have, values)
+	}
+}
+
+func eventually(t testing.TB, what string, is func() bool) {
+	t.Helper()
+	for end := time.Now().Add(time.Minute); !is(); time.Sleep(2 * time.Millisecond) {
+		if time.Now().After(end) {
+			t.Fatal("still not so: ", what)
+		}
+	}
+}
+
+// watched is a test whose failures are looked at.
+type watched struct {
+	testing.TB
+	said            string
+	failed, skipped bool
+	cleanups        []func()
+}
+
+func (w *watched) Cleanup(f func())  { w.cleanups = append(w.cleanups, f) }
+func (w *watched) Failed() bool      { return w.failed }
+func (w *watched) Skipped() bool     { return w.skipped }
+func (w *watched) Log(args ...any)   { w.said += fmt.Sprintln(args...) }
+func (w *watched) Error(args ...any) { w.Log(args...); w.failed = true }
+
+func (w *watched) Fatalf(format string, args ...any) {
+	w.Error(fmt.Sprintf(format, args...))
+	runtime.Goexit()
+}
+
+func (w *watched) Skipf(format string, args ...any) {
+	w.Log(fmt.Sprintf(format, args...))
+	w.skipped = true
+	runtime.Goexit()
+}
+
+func watch(t *testing.T, test func(testing.TB)) *watched {
+	w, done := &watched{TB: t}, make(chan struct{})
+	go func() {
+		defer close(done)
+		test(w)
+	}()
+	<-done
+	for _, f := range slices.Backward(w.cleanups) {
+		f()
+	}
+	return w
+}
+
+func TestRecordsComeAndGo(t *testing.T) {
+	before := runtime.NumGoroutine()
+	t.Run("a test", func(t *testing.T) {
+		k := Start(t, Topic("orders", 3))
+		k.Send("orders", Message{Partition: 2, Key: []byte("k"), Value: []byte("pen"),
+			Headers: []clientlib.Header{{Key: "h", Value: []byte("v")}}})
+		seller(t, overTCP(t, k))("book", "lamp")
+		got := k.WaitRecords("orders", 3)
+		want(t, got, "book", "lamp", "pen")
+		if r := got[2]; r.Partition != 2 || r.Offset != 0 || string(r.Key) != "k" || r.Headers[0].Key != "h" {
+			t.Errorf("%+v", r)
+		}
+		want(t, k.Records("nothing"))
+		k.Send("made-by-use", Message{Value: []byte("x")})
+		want(t, k.Records("made-by-use"), "x")
+	})
+	eventually(t, "its goroutines have ended", func() bool { return runtime.NumGoroutine() <= before })
+}
+
+// Two hundred brokers are there at the same time, each with a client.
+func TestManyAtOnce(t *testing.T) {
+	n := 200
+	if testing.Short() || raced {
+		n = 20
+	}
+	var served, ended sync.WaitGroup
+	served.Add(n)
+	for i := range n {
+		ended.Go(func() {
+			t.Run(fmt.Sprint(i), func(t *testing.T) {
+				defer served.Wait()
+				defer served.Done()
+				k := Start(t, Topic("orders", 1))
+				k.On(Produce).Once().LoseAnswer()
+				seller(t, overTCP(t, k))(t.Name())
+				want(t, k.Records("orders"), t.Name())
+			})
+		})
+	}
+	ended.Wait()
+}
+
+func TestMistakesAreTold(t *testing.T) {
+	for words, test := range map[string]func(testing.TB){ // any order: each by itself
+		"10 nodes: want 1 to 9":                  func(t testing.TB) { Start(t, Nodes(10)) },
+		"listeners cannot be set":                func(t testing.TB) { Start(t, Set("listeners", "PLAINTEXT://:1")) },
+		"num.partitions":                         func(t testing.TB) { Start(t, Set("num.partitions", "many")) },
+		`did you mean "num.partitions"`:          func(t testing.TB) { Start(t, Set("num.partition", "2")) },
+		"want key=value":                         func(t testing.TB) { Start(t, Topic("a", 1, "compact")) },
+		"INVALID_TOPIC":                          func(t testing.TB) { Start(t, Topic("a b", 1)) },
+		"no error is known":                      func(t testing.TB) { Start(t).On(Produce).Error("BROKEN") },
+		"0 times":                                func(t testing.TB) { Start(t).On(Produce).Times(0).Close() },
+		"there is no broker 2":                   func(t testing.TB) { Start(t).Kill(2) },
+		"runs already":                           func(t testing.TB) { Start(t).Start(1) },
+		"start several nodes":                    func(t testing.TB) { Start(t, Topic("a", 1)).MoveLeader("a", 0) },
+		"it goes forward":                        func(t testing.TB) { Start(t).Advance(-time.Hour) },
+		"other tests use the shared":             func(t testing.TB) { Shared(t).Kill(1) },
+		"Fetch topic=ordres: close never struck": func(t testing.TB) { Start(t).On(Fetch).Topic("ordres").Close() },
+	} {
+		if w := watch(t, test); !w.failed || !strings.Contains(w.said, words) {
+			t.Errorf("failed: %v, and does not say %q: %s", w.failed, words, w.said)
+		}
+	}
+}
+
+func TestFailureTellsRequests(t *testing.T) {
+	w := watch(t, func(t testing.TB) {
+		k := Start(t, Topic("orders", 1))
+		k.On(Produce).Once().Error("not_leader_or_follower")
+		c := overTCP(t, k)
+		seller(t, c)("book")
+		_, _ = c.Admin().DeleteTopics(t.Context(), "none")
+		t.Error("the test's own complaint")
+	})
+	for _, words := range []string{`Produce  client="shop" orders-0  <- FAULT: error NOT_LEADER_OR_FOLLOWER`,
+		"none  -> UNKNOWN_TOPIC_OR_PARTITION", "COMPATIBILITY"} {
+		if !strings.Contains(w.said, words) {
+			t.Errorf("the log does not say %q: %s", words, w.said)
+		}
+	}
+	if w := watch(t, func(t testing.TB) { Start(t).On(Fetch).Optional().Close() }); w.said != "" {
+		t.Errorf("a test that passes is told: %s", w.said)
+	}
+}
+
+func TestOnAnotherBroker(t *testing.T) {
+	other := Start(t, Topic("theirs", 1))
+	t.Setenv("ODRADEKTEST_BOOTSTRAP", other.Addr())
+	for range 2 { // the topic of the first is gone
+		w := watch(t, func(t testing.TB) {
+			k := Start(t, Topic("orders", 1))
+			seller(t, overTCP(t, k))("book")
+			want(t, other.Records("orders"), "book")
+			want(t, k.Records("orders"), "book")
+			k.Kill(1)
+		})
+		if w.failed || !w.skipped || !strings.Contains(w.said, "Kill: it needs a broker that can be broken") {
+			t.Fatalf("failed: %v, skipped: %v: %s", w.failed, w.skipped, w.said)
+		}
+	}
+	other.Leader("theirs", 0)
+}
+
+func TestAdvance(t *testing.T) {
+	for _, nodes := range []int{1, 3} {
+		k := Start(t, Nodes(nodes), Topic("orders", 1, "retention.ms=3600000"), Topic("paid", 1))
+		k.Send("orders", Message{Value: []byte("old")})
+		p, err := k.Client().Producer(proto.ProducerConfig{TransactionalID: "till"})
+		check(t, err)
+		txn, err := p.Begin(t.Context())
+		check(t, err)
+		check(t, txn.Send(t.Context(), &clientlib.Record{Topic: "paid", Value: []byte("open")}, nil))
+		check(t, p.Flush(t.Context()))
+		k.Send("paid", Message{Value: []byte("behind it")})
+		want(t, k.Records("paid"))
+		k.Advance(30 * time.Minute)
+		want(t, k.WaitRecords("paid", 1), "behind it")
+		want(t, k.Records("orders"), "old")
+		k.Advance(time.Hour)
+		eventually(t, "retention has passed", func() bool { return len(k.Records("orders")) == 0 })
+		k.Send("orders", Message{Value: []byte("new")})
+		k.Advance(10 * time.Minute)
+		want(t, k.Records("orders"), "new")
+	}
+}
+
+// In a bubble a member's session of 45 seconds passes, and nobody waits for it.
+func TestFakeClock(t *testing.T) {
+	for _, nodes := range []int{1, 3} {
+		synctest.Test(t, func(t *testing.T) {
+			k := Start(t, Nodes(nodes), Topic("orders", 1))
+			k.Send("orders", Message{Value: []byte("book")})
+			c := k.Client()
+			g := join(t, c, clientlib.Classic)
+			poll(t, g)
+			c.Close() // without a word
+			members := func() int {
+				found, err := k.Client().Admin().DescribeGroups(t.Context(), "billing")
+				check(t, err)
+				return len(found[0].Members)
+			}
+			if time.Sleep(40 * time.Second); members() != 1 {
+				t.Error("the member is gone before its session is over")
+			}
+			if time.Sleep(6 * time.Second); members() != 0 {
+				t.Error("the member is there when its session is over")
+			}
+			k.Kill(1)
+			k.Start(1)
+			want(t, k.Records("orders"), "book")
+		})
+	}
+}
+
+func join(t testing.TB, c *clientlib.Client, protocol clientlib.GroupProtocol) *clientlib.Group {
+	g, err := c.Group(clientlib.GroupConfig{ID: "billing", Topics: []string{"orders"}, Protocol: protocol,
+		AutoCommit: -1, Consumer: proto.ConsumerConfig{Reset: proto.ResetEarliest}})
+	check(t, err)
+	return g
+}
+
+func poll(t testing.TB, g *clientlib.Group) []clientlib.Consumed {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	got, err := g.Poll(ctx)
+	check(t, err)
+	return got
+}
