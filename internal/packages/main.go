@@ -1,4 +1,4 @@
-// Packages makes what people install: an archive, a Debian package, a container image, a Helm chart and an example for Kubernetes. scripts/package runs it. Of one commit, one version of Go makes the same bytes on
+// Packages makes what people install: archives, a formula for Homebrew, the kits for tests, a Debian package, a container image, a Helm chart and an example for Kubernetes. scripts/package runs it. Of one commit, one version of Go makes the same bytes on
 // every machine: no tool of the system takes part, and every file has the time of the commit.
 package main
 
@@ -11,7 +11,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
-	"strconv"
 	"strings"
 	"time"
 )
@@ -21,13 +20,15 @@ var files embed.FS
 
 // release is what is packaged.
 type release struct {
-	version string
-	arch    string // as Go calls it
-	at      time.Time
-	binary  []byte
-	bash    []byte // completion
-	license []byte
-	roots   []byte // certificates that the image trusts
+	version  string
+	revision string
+	arch     string // as Go calls it
+	at       time.Time
+	binary   []byte
+	bash     []byte // completion
+	license  []byte
+	notice   []byte
+	roots    []byte // certificates that the image trusts
 }
 
 func main() {
@@ -39,40 +40,76 @@ func main() {
 
 func run() error {
 	version := flag.String("version", "", "of the release; without it 0, the time of the commit and its hash")
-	arch := flag.String("arch", runtime.GOARCH, "amd64 or arm64")
+	arch := flag.String("arch", runtime.GOARCH, "of the Debian package and the image: amd64 or arm64")
+	list := flag.String("for", "all", "platforms of archives and kits: all, here, or such as darwin-arm64,linux-amd64")
+	kits := flag.Bool("kits", false, "make the kits for tests, and nothing else")
+	classes := flag.String("classes", "", "folder with the classes of the kit for Java; without it there is none")
 	flag.Parse()
 	if flag.NArg() != 1 {
-		return errors.New("usage: scripts/package [-version 1.2.3] [-arch arm64] OUT")
+		return errors.New("usage: scripts/package [-version 1.2.3] [-arch arm64] [-for here] OUT")
+	}
+	chosen, err := choose(*list)
+	if err != nil {
+		return err
 	}
 	r := &release{version: *version, arch: *arch}
-	if err := r.build(); err != nil {
+	if err := r.read(); err != nil {
 		return err
 	}
-	out := flag.Arg(0)
-	if err := os.MkdirAll(out, 0o755); err != nil {
+	if *kits {
+		return r.writeKits(folder(flag.Arg(0)), chosen, *classes)
+	}
+	return r.writePackages(folder(flag.Arg(0)), chosen)
+}
+
+// folder is where things are written to.
+type folder string
+
+// put writes what make returns, and prints where.
+func (f folder) put(name string, make func() ([]byte, error)) error {
+	content, err := make()
+	if err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	path := filepath.Join(string(f), name)
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err
 	}
-	for _, p := range []struct {
-		name string
-		make func() ([]byte, error)
-	}{
-		{fmt.Sprintf("odradek-%s-linux-%s.tar.gz", r.version, r.arch), r.archive},
-		{fmt.Sprintf("odradek_%s_%s.deb", r.version, r.arch), r.deb},
-		{fmt.Sprintf("odradek-%s-%s.oci.tar", r.version, r.arch), r.image},
-		{"kubernetes.yaml", r.kubernetes},
-		{fmt.Sprintf("odradek-%s.tgz", r.chartVersion()), r.chart},
-	} {
-		content, err := p.make()
+	if err := os.WriteFile(path, content, 0o644); err != nil {
+		return err
+	}
+	fmt.Println(path)
+	return nil
+}
+
+func (r *release) writePackages(out folder, chosen []platform) error {
+	linux, err := choose("linux-" + r.arch)
+	if err != nil {
+		return fmt.Errorf("-arch %s: want amd64 or arm64", r.arch)
+	}
+	if r.binary, err = r.compile(linux[0]); err != nil {
+		return err
+	}
+	if r.bash, err = command(nil, "go", "run", "-trimpath", ".", "completion", "bash"); err != nil {
+		return err
+	}
+	r.roots, _ = os.ReadFile("/etc/ssl/certs/ca-certificates.crt") // without it the image trusts what it is told to
+	for _, p := range chosen {
+		binary, err := r.compile(p)
 		if err != nil {
-			return fmt.Errorf("%s: %w", p.name, err)
-		}
-		path := filepath.Join(out, p.name)
-		if err := os.WriteFile(path, content, 0o644); err != nil {
 			return err
 		}
-		fmt.Println(path)
+		name, content, err := r.archiveFor(p, binary)
+		if err := out.put(name, func() ([]byte, error) { return content, err }); err != nil {
+			return err
+		}
 	}
-	return nil
+	return errors.Join(
+		out.put(fmt.Sprintf("odradek_%s_%s.deb", r.version, r.arch), r.deb),
+		out.put(fmt.Sprintf("odradek-%s-%s.oci.tar", r.version, r.arch), r.image),
+		out.put("kubernetes.yaml", r.kubernetes),
+		out.put(fmt.Sprintf("odradek-%s.tgz", r.chartVersion()), r.chart),
+		out.put("odradek.rb", r.formula))
 }
 
 func command(env []string, name string, args ...string) ([]byte, error) {
@@ -86,52 +123,28 @@ func command(env []string, name string, args ...string) ([]byte, error) {
 	return out, nil
 }
 
-// build makes the binary, and reads what goes with it.
-func (r *release) build() error {
-	said, err := command(nil, "git", "log", "-1", "--format=%ct %h", "--abbrev=10")
+// read finds out what the release is, and reads what goes with every program.
+func (r *release) read() error {
+	said, err := command(nil, "git", "log", "-1", "--format=%ct %h %H", "--abbrev=10")
 	if err != nil {
 		return err
 	}
-	seconds, hash, _ := strings.Cut(strings.TrimSpace(string(said)), " ")
-	n, err := strconv.ParseInt(seconds, 10, 64)
-	if err != nil {
+	var seconds int64
+	var hash string
+	if _, err := fmt.Sscan(string(said), &seconds, &hash, &r.revision); err != nil {
 		return err
 	}
-	r.at = time.Unix(n, 0).UTC()
+	r.at = time.Unix(seconds, 0).UTC()
 	if r.version == "" {
 		r.version = "0." + r.at.Format("20060102150405") + "." + hash
 	}
 	if r.version[0] < '0' || r.version[0] > '9' || strings.Trim(r.version, "0123456789abcdefghijklmnopqrstuvwxyz.+~") != "" {
 		return fmt.Errorf("version %q: want one such as 1.2.3", r.version)
 	}
-	dir, err := os.MkdirTemp("", "odradek-package")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
-	build := func(path, arch string) error {
-		_, err := command([]string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + arch, "GOFLAGS=", "GOAMD64=v1"}, "go", "build", "-trimpath", "-buildvcs=false",
-			"-ldflags", "-s -w -buildid= -X odradek/node/buildinfo.release="+r.version, "-o", path, ".")
-		return err
-	}
-	path, own := filepath.Join(dir, "odradek"), filepath.Join(dir, "odradek")
-	if err := build(path, r.arch); err != nil {
-		return err
-	}
-	if r.arch != runtime.GOARCH { // one that runs here tells how it completes
-		own = filepath.Join(dir, "own")
-		if err := build(own, runtime.GOARCH); err != nil {
-			return err
-		}
-	}
-	if r.bash, err = command(nil, own, "completion", "bash"); err != nil {
-		return err
-	}
 	if r.license, err = os.ReadFile("LICENSE"); err != nil {
 		return err
 	}
-	r.roots, _ = os.ReadFile("/etc/ssl/certs/ca-certificates.crt") // without it the image trusts what it is told to
-	r.binary, err = os.ReadFile(path)
+	r.notice, err = notices()
 	return err
 }
 

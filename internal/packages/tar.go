@@ -66,6 +66,7 @@ func (r *release) archive() ([]byte, error) {
 	return compressed(r.at, []entry{
 		{top, 0o755, nil, 0},
 		{top + "LICENSE", 0o644, r.license, 0},
+		{top + "NOTICE", 0o644, r.notice, 0},
 		{top + "kubernetes.yaml", 0o644, r.file("kubernetes.yaml"), 0},
 		{top + "odradek", 0o755, r.binary, 0},
 		{top + "odradek.bash", 0o644, r.bash, 0},

@@ -1,0 +1,159 @@
+package main
+
+import (
+	"archive/zip"
+	"bytes"
+	"fmt"
+	"io/fs"
+	"net/url"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+)
+
+// platform is a system with a processor, and what others call the two.
+type platform struct {
+	os, arch string // as Go does
+	wheel    string // Python's tags
+	npm      string // process.platform and process.arch
+	maven    string // what activates a profile
+}
+
+// platforms are those that Odradek is built for. Its binary needs no C library.
+var platforms = []platform{
+	{"linux", "amd64", "manylinux2014_x86_64.musllinux_1_1_x86_64", "linux-x64", "<name>linux</name><arch>amd64</arch>"},
+	{"linux", "arm64", "manylinux2014_aarch64.musllinux_1_1_aarch64", "linux-arm64", "<name>linux</name><arch>aarch64</arch>"},
+	{"darwin", "amd64", "macosx_12_0_x86_64", "darwin-x64", "<family>mac</family><arch>x86_64</arch>"},
+	{"darwin", "arm64", "macosx_12_0_arm64", "darwin-arm64", "<family>mac</family><arch>aarch64</arch>"},
+	{"windows", "amd64", "win_amd64", "win32-x64", "<family>windows</family><arch>amd64</arch>"},
+}
+
+func (p platform) String() string { return p.os + "-" + p.arch }
+
+func (p platform) program() string {
+	if p.os == "windows" {
+		return "odradek.exe"
+	}
+	return "odradek"
+}
+
+// choose reads a list of platforms: all, here, or names with commas between them.
+func choose(list string) (chosen []platform, err error) {
+	if list == "all" {
+		return platforms, nil
+	}
+	for name := range strings.SplitSeq(strings.ToLower(list), ",") {
+		if name = strings.ReplaceAll(strings.TrimSpace(name), "/", "-"); name == "here" {
+			name = runtime.GOOS + "-" + runtime.GOARCH
+		}
+		i := slices.IndexFunc(platforms, func(p platform) bool { return p.String() == name })
+		if i < 0 {
+			return nil, fmt.Errorf("-for %s: want all, here, or some of %v", name, platforms)
+		}
+		chosen = append(chosen, platforms[i])
+	}
+	return chosen, nil
+}
+
+// compile returns the program for a platform.
+func (r *release) compile(p platform) ([]byte, error) {
+	dir, err := os.MkdirTemp("", "odradek-package")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	path := filepath.Join(dir, "odradek")
+	if _, err := command([]string{"CGO_ENABLED=0", "GOOS=" + p.os, "GOARCH=" + p.arch, "GOFLAGS=", "GOAMD64=v1"},
+		"go", "build", "-trimpath", "-buildvcs=false",
+		"-ldflags", "-s -w -buildid= -X odradek/node/buildinfo.release="+r.version, "-o", path, "."); err != nil {
+		return nil, err
+	}
+	return os.ReadFile(path)
+}
+
+// zipped writes entries in their order, each with the same time.
+func zipped(at time.Time, entries []entry) ([]byte, error) {
+	var out bytes.Buffer
+	w := zip.NewWriter(&out)
+	for _, e := range entries {
+		h := &zip.FileHeader{Name: e.name, Method: zip.Deflate, Modified: at}
+		h.SetMode(fs.FileMode(e.mode))
+		f, err := w.CreateHeader(h)
+		if err == nil {
+			_, err = f.Write(e.content)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	err := w.Close()
+	return out.Bytes(), err
+}
+
+// archiveFor is the archive of a platform, and its name.
+func (r *release) archiveFor(p platform, binary []byte) (name string, content []byte, err error) {
+	name, top := fmt.Sprintf("odradek-%s-%v", r.version, p), "odradek-"+r.version+"/"
+	entries := []entry{{top + "LICENSE", 0o644, r.license, 0}, {top + "NOTICE", 0o644, r.notice, 0},
+		{top + p.program(), 0o755, binary, 0}}
+	switch p.os {
+	case "windows":
+		content, err = zipped(r.at, entries)
+		return name + ".zip", content, err
+	case "linux":
+		linux := *r
+		linux.binary = binary
+		content, err = linux.archive()
+	default:
+		content, err = compressed(r.at, append(entries, entry{top + "odradek.bash", 0o644, r.bash, 0}))
+	}
+	return name + ".tar.gz", content, err
+}
+
+// formula is for Homebrew. It builds this commit of this checkout.
+func (r *release) formula() ([]byte, error) {
+	checkout, err := os.Getwd()
+	if err != nil {
+		return nil, err
+	}
+	at := url.URL{Scheme: "file", Path: filepath.ToSlash(checkout)} // which escapes what Ruby would read as code
+	return []byte(strings.NewReplacer("CHECKOUT", at.String(), "REVISION", r.revision).Replace(
+		string(r.file("odradek.rb")))), nil
+}
+
+// notices returns the licences of the libraries that are in the program, on any platform.
+func notices() ([]byte, error) {
+	var modules []string
+	for _, system := range []string{"linux", "darwin", "windows"} {
+		said, err := command([]string{"GOOS=" + system, "CGO_ENABLED=0"}, "go", "list", "-deps", "-f",
+			"{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}}\t{{.Dir}}{{end}}{{end}}", ".")
+		if err != nil {
+			return nil, err
+		}
+		modules = append(modules, strings.FieldsFunc(string(said), func(r rune) bool { return r == '\n' })...)
+	}
+	slices.Sort(modules)
+	out := []byte("Odradek is under the Apache License 2.0: see LICENSE. Its program contains Go's runtime and " +
+		"standard library,\nunder the licence of golang.org/x/sys, and these libraries.\n")
+	for _, line := range slices.Compact(modules) {
+		module, dir, _ := strings.Cut(line, "\t")
+		var found []string
+		for _, pattern := range []string{"*LICEN[CS]E*", "COPYING*", "NOTICE*"} {
+			more, _ := filepath.Glob(filepath.Join(dir, pattern))
+			found = append(found, more...)
+		}
+		if len(found) == 0 {
+			return nil, fmt.Errorf("%s has no file with its licence", module)
+		}
+		for _, path := range found {
+			text, err := os.ReadFile(path)
+			if err != nil {
+				return nil, err
+			}
+			out = fmt.Appendf(out, "\n==== %s: %s\n\n%s", module, filepath.Base(path), text)
+		}
+	}
+	return out, nil
+}
