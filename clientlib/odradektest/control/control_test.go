@@ -1,0 +1,102 @@
+package control
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+
+	"odradek/clientlib/odradektest"
+)
+
+// started runs the command until the test ends, by the end of its standard input.
+func started(t *testing.T, args ...string) (control string) {
+	stdin, held := io.Pipe()
+	line, stdout := io.Pipe()
+	cmd, ended := Command(), make(chan error)
+	cmd.SetArgs(append([]string{}, args...))
+	cmd.SetIn(stdin)
+	cmd.SetOut(stdout)
+	go func() { ended <- errors.Join(cmd.Execute(), stdout.Close()) }()
+	var said struct{ Bootstrap, Control string }
+	if err := json.NewDecoder(line).Decode(&said); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		held.Close()
+		if err := <-ended; err != nil {
+			t.Error(err)
+		}
+	})
+	return said.Control
+}
+
+// script posts each line's verb and body. The answer must have the status and hold the text.
+func script(t *testing.T, control, lines string) {
+	for line := range strings.Lines(strings.TrimSpace(lines)) {
+		asked, want, _ := strings.Cut(strings.TrimSpace(line), " => ")
+		verb, body, _ := strings.Cut(asked, " ")
+		resp, err := http.Post(control+"/"+verb, "", strings.NewReader(body))
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, _ := io.ReadAll(resp.Body)
+		resp.Body.Close()
+		if status, text, _ := strings.Cut(want, " "); fmt.Sprint(resp.StatusCode) != status || !strings.Contains(string(got), text) {
+			t.Errorf("%s: %d %s, want %s", asked, resp.StatusCode, got, want)
+		}
+	}
+}
+
+func TestVerbs(t *testing.T) {
+	t.Setenv("ODRADEKTEST_BOOTSTRAP", "")
+	control := started(t, "--nodes", "2", "--topic", "orders:2")
+	script(t, control, `
+		topic {"name":"paid","configs":{"retention.ms":"60000"}} => 200 {}
+		send {"topic":"paid","records":[{"value":"eA==","timestamp":5,"headers":[{"key":"h"}]}]} => 200
+		records {"topic":"paid","least":1} => 200 "offset":0,"timestamp":5,"key":null,"value":"eA==","headers":[{"key":"h","value":null}]
+		send {"topic":"orders","records":[{"partition":2}]} => 400 has no partition 2
+		committed {"group":"g","topic":"orders"} => 200 "offset":-1
+		stop {"node":2} => 200
+		leader {"topic":"orders","partition":1} => 200 "node":1
+		kill {"node":2} => 400 does not run
+		start {"node":2} => 200
+		moveLeader {"topic":"orders","partition":1} => 200 "node":2
+		advance {"ms":1e30} => 400 a hundred years
+		pause {"node":1} => 400 above 0
+		cut {"a":1,"b":7} => 400 no broker 7
+		on {"request":"produce","action":"error","code":"NotLeaderOrFollower","times":1} => 200 "rule":1
+		on {"request":"Produce","action":"close","topik":"orders"} => 400 topik
+		on {"request":"Produce","action":"explode"} => 400 want one of
+		on {"request":"Produce","action":"delay"} => 400 want 1ms
+		on [ => 400 want a JSON object
+		hits {"rule":1} => 200 "hits":0
+		finish => 200 error NOT_LEADER_OR_FOLLOWER never struck
+		hits {"rule":1} => 400 rules end with their test
+		explode => 404 want one of advance`)
+	script(t, control[:strings.LastIndex(control, "/")], `kill {"node":1} => 404 want the address`)
+}
+
+func TestElsewhere(t *testing.T) {
+	t.Setenv("ODRADEKTEST_BOOTSTRAP", "")
+	t.Setenv("ODRADEKTEST_BOOTSTRAP", odradektest.Start(t).Addr())
+	script(t, started(t, "--topic", "orders"), `
+		records {"topic":"orders"} => 200 "records":[]
+		on {"request":"Produce","action":"close"} => 409 ODRADEKTEST_BOOTSTRAP
+		kill {"node":1} => 409`)
+}
+
+func TestUsage(t *testing.T) {
+	for args, want := range map[string]string{"orders": "--topic orders", "--nodes 0": "want 1 to 9", // any order
+		"--port 65535 --nodes 2": "want 0 to 65534", "--topic a:x": "NAME:PARTITIONS", "--set a": "key=value"} {
+		cmd := Command()
+		cmd.SilenceUsage, cmd.SilenceErrors = true, true
+		cmd.SetArgs(strings.Fields(args))
+		if err := cmd.Execute(); !errors.As(err, new(usage)) || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", args, err)
+		}
+	}
+}

@@ -1,0 +1,29 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// What only Linux has is found, in a function and in a test.
+func TestFindsWhatAnotherSystemLacks(t *testing.T) {
+	dir := t.TempDir()
+	for name, text := range map[string]string{"go.mod": "module x\ngo 1.26\n", // any order
+		"x.go":      "package x\nimport \"syscall\"\nfunc f() { syscall.Fdatasync(1) }\n",
+		"x_test.go": "package x\nimport \"syscall\"\nfunc g() { _ = syscall.EPOLLIN }\n"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("GOOS", "linux")
+	if err := check(dir, []string{"."}); err != nil {
+		t.Error(err)
+	}
+	t.Setenv("GOOS", "darwin")
+	if said := fmt.Sprint(check(dir, []string{"."})); !strings.Contains(said, "Fdatasync") || !strings.Contains(said, "EPOLLIN") {
+		t.Error(said)
+	}
+}
