@@ -90,6 +90,9 @@ func Start(t testing.TB, options ...Option) *Broker {
 			return rig.ErrElsewhere
 		}
 		if err == nil {
+			o.Record, err = recordingOf(t)
+		}
+		if err == nil {
 			k.c, err = rig.Start(ctx, o)
 		}
 		return err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -14,6 +15,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
+	"odradek/core/recording/archive"
 )
 
 func TestMain(m *testing.M) {
@@ -161,6 +163,7 @@ func TestMistakesAreTold(t *testing.T) {
 		"no error is known":                      func(t testing.TB) { Start(t).On(Produce).Error("BROKEN") },
 		"0 times":                                func(t testing.TB) { Start(t).On(Produce).Times(0).Close() },
 		"there is no broker 2":                   func(t testing.TB) { Start(t).Kill(2) },
+		"call Record before Start":               func(t testing.TB) { Start(t); Record(t) },
 		"runs already":                           func(t testing.TB) { Start(t).Start(1) },
 		"start several nodes":                    func(t testing.TB) { Start(t, Topic("a", 1)).MoveLeader("a", 0) },
 		"it goes forward":                        func(t testing.TB) { Start(t).Advance(-time.Hour) },
@@ -276,4 +279,33 @@ func poll(t testing.TB, g *clientlib.Group) []clientlib.Consumed {
 	got, err := g.Poll(ctx)
 	check(t, err)
 	return got
+}
+
+func TestRecord(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("TMPDIR", dir)
+	t.Setenv("TMP", dir)
+	for _, fails := range []bool{false, true} {
+		w := watch(t, func(t testing.TB) {
+			Record(t)
+			k := Start(t, Topic("orders", 1))
+			k.Kill(1)
+			if k.Start(1); fails {
+				t.Error("the test's own complaint")
+			}
+		})
+		rings, _ := filepath.Glob(filepath.Join(dir, "*", "node-1"))
+		if !fails {
+			if len(rings) > 0 {
+				t.Errorf("a test that passes leaves %v", rings)
+			}
+			continue
+		}
+		if len(rings) != 1 || !strings.Contains(w.said, `odradek replay "`+rings[0]) {
+			t.Fatalf("%v: %s", rings, w.said)
+		}
+		if pieces, err := archive.Open(rings[0]); len(pieces) != 2 {
+			t.Errorf("%d pieces of two starts, %v", len(pieces), err)
+		}
+	}
 }

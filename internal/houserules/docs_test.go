@@ -10,7 +10,7 @@ import (
 )
 
 // pages are those of the manual, each for one reader. Who needs another one finds out first whose it is.
-var pages = []string{"ARCHITECTURE.md", "BENCHMARKS.md", "CHANGING.md", "VOTERS.md", "CLUSTER.md", "COMMANDS.md", "COMPATIBILITY.md", "FAULTS.md", "GO-CLIENT.md", "GUARANTEES.md", "KAFKA-DIRECTORIES.md", "MOVING-IN.md", "OPERATING.md", "SIMULATION.md"}
+var pages = []string{"ARCHITECTURE.md", "BENCHMARKS.md", "CHANGING.md", "VOTERS.md", "CLUSTER.md", "COMMANDS.md", "COMPATIBILITY.md", "FAULTS.md", "GO-CLIENT.md", "GUARANTEES.md", "KAFKA-DIRECTORIES.md", "MOVING-IN.md", "OPERATING.md", "SIMULATION.md", "TESTING.md"}
 
 var (
 	link    = regexp.MustCompile(`\]\(([^)\s]+)\)`)

@@ -166,7 +166,7 @@ func (k *keeper) makePiece() (*piece, error) {
 	}
 	err = errors.Join(os.Chmod(filepath.Join(k.dir, p.file.Name()), 0o600), place(f, k.size))
 	if err == nil {
-		p.mapping, err = f.Map(k.size)
+		p.mapping, err = osfs.MapUnsynced(f, k.size)
 	}
 	if f.Close(); err != nil {
 		_ = k.fs.Remove(p.file.Name())

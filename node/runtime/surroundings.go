@@ -15,17 +15,12 @@ import (
 type Surroundings struct {
 	Bind func(address string) (net.Listener, error)
 	Dial func(ctx context.Context, address string) (net.Conn, error) // to other nodes, without TLS or tokens
-	// Ahead is how far the node's clock is ahead of the machine's. It only grows; call ClockMoved then.
-	Ahead func() time.Duration
+	// Ahead is how far the node's clock is ahead of the machine's, until SetAhead.
+	Ahead time.Duration
 }
 
 // clock is the node's time.
-func (n *Node) clock() time.Time {
-	if n.around.Ahead == nil {
-		return time.Now()
-	}
-	return time.Now().Add(n.around.Ahead())
-}
+func (n *Node) clock() time.Time { return time.Now().Add(time.Duration(n.ahead.Load())) }
 
 // wall is the time that stamps records.
 func (n *Node) wall() record.UnixMillis { return record.UnixMillis(n.clock().UnixMilli()) }
@@ -37,8 +32,18 @@ func (n *Node) dialer(lane contract.Lane) func(context.Context, string) (net.Con
 	return n.guard.dialer(n.cfg, lane)
 }
 
-// ClockMoved has the core do what has become due.
-func (n *Node) ClockMoved() { n.timeUp() }
+// SetAhead moves the clock forward to so far ahead of the machine's. What becomes due by that comes
+// before any request: a heartbeat must not save a session that is over. It waits while the node is paused.
+func (n *Node) SetAhead(d time.Duration) {
+	defer n.Pause()()
+	n.mailbox.mu.Lock()
+	closed := n.mailbox.closed
+	n.mailbox.mu.Unlock()
+	if !closed && int64(d) > n.ahead.Load() {
+		n.ahead.Store(int64(d))
+		n.turn([]contract.Event{{Kind: contract.EvTimeout}})
+	}
+}
 
 // LookAtSpace tells the core now what it would hear within a second: how much room its directories have.
 func (n *Node) LookAtSpace() {

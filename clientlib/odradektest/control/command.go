@@ -31,7 +31,8 @@ in memory. Once it serves it prints one line:
 
 A test breaks it by POST to control/VERB: docs/TESTING.md has the verbs, and the kits for pytest, JUnit and Node.
 It ends when its standard input does, so a test run that is killed leaves nothing behind.
-With ODRADEKTEST_BOOTSTRAP=HOST:PORT it starts no broker: the verbs act on that one, and faults are refused.`
+With ODRADEKTEST_BOOTSTRAP=HOST:PORT it starts no broker: the verbs act on that one, and faults are refused.
+With ODRADEKTEST_RECORD=DIR its nodes record themselves below DIR, for odradek replay.`
 
 // usage is a mistake in how the command was called.
 type usage struct{ error }
@@ -95,8 +96,18 @@ func (f *flags) read(args []string) (err error) {
 		f.Topics = append(f.Topics, rig.Topic{Name: strings.TrimSpace(name), Partitions: int32(n)})
 	}
 	f.Elsewhere = rig.Elsewhere()
-	f.Settings, err = rig.Pairs(f.set)
-	return err
+	if f.Settings, err = rig.Pairs(f.set); err != nil {
+		return err
+	}
+	if dir := strings.TrimSpace(os.Getenv("ODRADEKTEST_RECORD")); dir != "" {
+		if err = os.MkdirAll(dir, 0o755); err == nil {
+			f.Record, err = os.MkdirTemp(dir, "broker-")
+		}
+		if err != nil {
+			return fmt.Errorf("ODRADEKTEST_RECORD: %w: name a folder that you may write to", err)
+		}
+	}
+	return nil
 }
 
 // headerTime bounds how long the head of a request may take to come.

@@ -46,6 +46,7 @@ type Options struct {
 	LikeProduction bool
 	Port           int    // of the first broker, the others' follow; 0: free ones
 	InMemory       bool   // there are no sockets: clients come by Dial
+	Record         string // folder in which each node records itself; empty: none does
 	Elsewhere      string // nothing is started: this is the bootstrap address
 }
 
@@ -176,6 +177,12 @@ func (c *Cluster) Report() string {
 	}
 	if lines := c.log.lines(); len(lines) > 0 {
 		text += "\nwhat happened to the nodes:\n  " + strings.Join(lines, "\n  ")
+	}
+	if c.options.Record != "" {
+		text += "\nwhat the nodes decided, and why: odradek replay"
+		for _, n := range c.nodes {
+			text += ` "` + n.recorder().Dir + `"`
+		}
 	}
 	return text + "\nwhere Odradek differs from Kafka on purpose: docs/COMPATIBILITY.md in its repository"
 }

@@ -133,7 +133,13 @@ func (c *Cluster) Advance(ctx context.Context, d time.Duration) error {
 	}
 	c.log.add("the clock advances by %v", d)
 	c.ahead.Add(int64(d))
-	c.eachServing((*runtime.Node).ClockMoved)
+	for _, n := range c.nodes {
+		n.busy <- struct{}{}
+		if r := n.runs.Load(); r != nil && n.paused.Load() == nil { // else it hears of it when it is back
+			r.SetAhead(time.Duration(c.ahead.Load()))
+		}
+		<-n.busy
+	}
 	for looks, calm, before := 0, 0, int64(0); calm < calmLooks && looks < calmMax; looks++ {
 		time.Sleep(time.Millisecond)
 		steps := int64(0)

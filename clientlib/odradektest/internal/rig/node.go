@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"odradek/clientlib/odradektest/internal/faults"
 	"odradek/disk/vfs"
+	"odradek/node/recorder"
 	"odradek/node/runtime"
 )
 
@@ -106,10 +108,10 @@ func (n *node) start(ctx context.Context) error {
 	c.network.plug(n.id, true)
 	r, err := runtime.Start(ctx, runtime.Options{ClusterID: clusterID, Config: c.settings(n),
 		FS: []vfs.FS{n.disk.mount()}, Paths: []string{fmt.Sprintf("/odradektest/node-%d", n.id)},
-		Log: slog.New(nodeLog{n}), Surroundings: runtime.Surroundings{
+		Log: slog.New(nodeLog{n}), Recorder: n.recorder(), Surroundings: runtime.Surroundings{
 			Bind:  func(at string) (net.Listener, error) { return c.network.listen(n.id, at) },
 			Dial:  func(ctx context.Context, to string) (net.Conn, error) { return c.network.dial(ctx, n.id, to) },
-			Ahead: func() time.Duration { return time.Duration(c.ahead.Load()) },
+			Ahead: time.Duration(c.ahead.Load()),
 		}})
 	if err != nil {
 		n.disk.crash(true)
@@ -139,10 +141,12 @@ func (n *node) stop(ctx context.Context) error {
 
 func (n *node) pause(d time.Duration) {
 	n.resume()
-	p, goOn := &pause{over: make(chan struct{})}, n.runs.Load().Pause()
+	r := n.runs.Load()
+	p, goOn := &pause{over: make(chan struct{})}, r.Pause()
 	p.end = sync.OnceFunc(func() {
-		n.paused.Store(nil)
 		goOn()
+		r.SetAhead(time.Duration(n.c.ahead.Load()))
+		n.paused.Store(nil)
 		close(p.over)
 	})
 	n.paused.Store(p)
@@ -167,4 +171,15 @@ func (n *node) serving() *runtime.Node {
 		return nil
 	}
 	return n.runs.Load()
+}
+
+// ringBytes is how much of a node's recording is kept.
+const ringBytes = 32 << 20
+
+func (n *node) recorder() (o recorder.Options) {
+	if dir := n.c.options.Record; dir != "" {
+		o = recorder.In(filepath.Join(dir, fmt.Sprintf("node-%d", n.id)))
+		o.MaxBytes = ringBytes
+	}
+	return o
 }
