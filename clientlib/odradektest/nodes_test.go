@@ -126,3 +126,30 @@ func TestGroupsInTrouble(t *testing.T) {
 		})
 	}
 }
+
+// However far the clock moves, a member that was silent for its session is gone, and no broker is.
+func TestAdvanceEndsSessions(t *testing.T) {
+	for _, protocol := range []clientlib.GroupProtocol{clientlib.Classic, clientlib.NextGen} {
+		for d, want := range map[time.Duration]int{20 * time.Second: 1, time.Minute: 0, 24 * time.Hour: 0} { // any order
+			synctest.Test(t, func(t *testing.T) {
+				k := Start(t, Nodes(2), Topic("orders", 1))
+				k.Send("orders", Message{Value: []byte("book")})
+				c, began := k.Client(), time.Now()
+				poll(t, join(t, c, protocol))
+				if took := time.Since(began); took >= 3*time.Second { // of the bubble
+					t.Errorf("the first rebalance waits for %v", took)
+				}
+				c.Close()
+				k.Advance(d)
+				found, err := k.Client().Admin().DescribeGroups(t.Context(), "billing")
+				if err != nil || len(found[0].Members) != want {
+					t.Errorf("after %v: %+v, %v", d, found, err)
+				}
+				topics, err := k.Client().Admin().Topics(t.Context(), "orders")
+				if err != nil || topics[0].Partitions[0].LeaderEpoch != 0 {
+					t.Errorf("after %v: %+v, %v", d, topics, err)
+				}
+			})
+		}
+	}
+}

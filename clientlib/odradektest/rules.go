@@ -140,8 +140,8 @@ func (s Selector) Throttle(d time.Duration) *Rule {
 	return s.add(faults.Throttle, d)
 }
 
-// LoseRequest lets the request vanish, and all that follows it on its connection. The client waits
-// until its own timeout.
+// LoseRequest lets the request vanish, and what follows it on its connection. The client waits
+// until its own timeout. If it sends more after a second the connection closes.
 func (s Selector) LoseRequest() *Rule {
 	s.k.t.Helper()
 	return s.add(faults.LoseRequest, 0)

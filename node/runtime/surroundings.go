@@ -39,8 +39,15 @@ func (n *Node) SetAhead(d time.Duration) {
 	n.mailbox.mu.Lock()
 	closed := n.mailbox.closed
 	n.mailbox.mu.Unlock()
-	if !closed && int64(d) > n.ahead.Load() {
-		n.ahead.Store(int64(d))
+	// A timer that is late by half a session tells the core that it was paused, and it forgives those
+	// who were silent. A controller is to do that for its brokers. A broker takes steps that grow by a
+	// third, so that no timer of a group is so late.
+	from := time.Duration(n.ahead.Load())
+	for step := time.Millisecond; !closed && time.Duration(n.ahead.Load()) < d; step += step / 3 {
+		if !n.cfg.Broker {
+			step = d - from
+		}
+		n.ahead.Store(int64(from + min(step, d-from)))
 		n.turn([]contract.Event{{Kind: contract.EvTimeout}})
 	}
 }

@@ -111,7 +111,7 @@ func (r *Relay) ask(ctx context.Context) {
 		}
 		if x.does(LoseRequest) {
 			x.done()
-			_, _ = io.Copy(io.Discard, r.client) // what follows must not overtake it
+			r.swallow()
 			return
 		}
 		select {
@@ -120,6 +120,20 @@ func (r *Relay) ask(ctx context.Context) {
 			return
 		}
 		if x.does(Close) || x.does(LoseAnswer) {
+			return
+		}
+	}
+}
+
+// silence is how long what follows a lost request is lost with it.
+const silence = time.Second
+
+// swallow loses what a client sends behind a lost request: it must not overtake that. It returns when
+// the client has gone, or sends more after the silence: some give up a request, and keep the connection.
+func (r *Relay) swallow() {
+	buf := make([]byte, 4<<10)
+	for began := time.Now(); ; {
+		if _, err := r.client.Read(buf); err != nil || time.Since(began) >= silence {
 			return
 		}
 	}

@@ -28,6 +28,7 @@ var forTests = map[string]string{
 	"log.flush.interval.messages":              "9223372036854775807",
 	"offsets.topic.num.partitions":             "1",
 	"transaction.state.log.num.partitions":     "1",
+	"group.initial.rebalance.delay.ms":         "0",
 	"group.min.session.timeout.ms":             "10",
 	"group.consumer.min.session.timeout.ms":    "10",
 	"group.consumer.min.heartbeat.interval.ms": "1",
