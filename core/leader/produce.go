@@ -134,6 +134,11 @@ func (l *Leader) tryAppend(rep *replica.Replica, pending *delayedProduce, b *rec
 		l.replica.AppendTo(rep, b)
 		result.BaseOffset, upTo = b.BaseOffset, b.NextOffset()
 	case producer.Duplicate:
+		if rep.LostWithin(v.Base, v.Last+1) { // nor is it appended again: the original may be mended
+			result.Message = "the batch was appended before, and the disk has damaged it"
+			l.refuseProduce(rep, errcode.KafkaStorageError, false, result)
+			return false
+		}
 		result.BaseOffset, upTo, appendTime = v.Base, v.Last+1, v.Timestamp
 	default:
 		result.Message = v.Message
