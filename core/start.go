@@ -47,6 +47,7 @@ func (c *Core) advanceStage() {
 	case c.Stage > env.StageRegistering && c.lifecycle.Epoch != b.Epoch:
 		c.lifecycle.RegisteredAs(b.Epoch)
 		c.lifecycle.Communicate()
+		c.follower.SendReports() // none could be sent without a registration
 	case c.Stage == env.StageRegistered:
 		c.maybeUnfence()
 	case c.Stage == env.StageUnfencing && !b.Fenced && len(c.replica.LocalChanges) == 0:

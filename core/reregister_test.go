@@ -1,0 +1,48 @@
+package core
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/contract"
+	"odradek/core/image"
+)
+
+// A broker that is unregistered while it has directories to tell of tells them when it is
+// registered again, at whichever moment that comes.
+func TestDirectoriesAreToldAfterARegistration(t *testing.T) {
+	for after := int64(0); after < 30; after += 5 {
+		v := newVoters(t, 3)
+		for i := range v.nodes {
+			v.kill(i)
+			n := v.nodes[i]
+			n.dirs, n.log, n.synced, n.state, n.exists = 2, nil, 0, nil, false
+		}
+		for i := range v.nodes {
+			v.start(i)
+		}
+		v.allReady()
+		control := v.controller()
+		v.createOf(control, "a", 2, 3)
+		v.run(after)
+		req := kmsg.NewPtrUnregisterBrokerRequest()
+		gone := v.other(control)
+		req.BrokerID = int32(gone)
+		v.ask(control, req, func(*contract.Reply) {})
+		for ms := 0; ms < 1000 && v.nodes[gone].core.lifecycle.Epoch != 0; ms++ {
+			v.run(1)
+		}
+		v.apart[NodePair{gone, control}], v.apart[NodePair{control, gone}] = true, true // so that it takes a while
+		v.run(200)
+		clear(v.apart)
+		v.run(10_000)
+		a, _ := v.nodes[control].core.Committed.Topic("a")
+		for i, p := range a.Partitions {
+			if slices.Contains(p.Directories, image.DirUnassigned) {
+				t.Fatalf("unregistered after %d ms: partition %d on %v lies in %v", after, i, p.Replicas, p.Directories)
+			}
+		}
+	}
+}
