@@ -4,6 +4,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/mark"
@@ -12,14 +13,15 @@ import (
 // A relaxed topic of several replicas may lose what a power loss takes of all who had it. The
 // promise is a budget: while fewer replicas than min.insync.replicas may have lost a committed
 // batch, nobody leads without it. Who did not stop in order may have, as far as a controller can
-// tell. That takes eligible leader replicas (KIP-966): else the last member of an ISR leads
-// whatever it has lost.
+// tell; so may who is written down as damaged, for a controller knows replicas and no ranges.
+// That takes eligible leader replicas (KIP-966): else the last member of an ISR leads whatever it
+// has lost.
 
 // relaxedBatch is a committed batch of a relaxed topic.
 type relaxedBatch struct {
 	Batch
 	in   record.Epoch // whose leader made it so
-	lost uint64       // nodes that had it and did not stop in order since, a bit each
+	lost uint64       // nodes that had it and did not stop in order since, or are damaged; a bit each
 }
 
 // checkRelaxed follows what leaders say to be committed, and judges who begins to lead.
@@ -40,7 +42,7 @@ func (r *Replicas) checkRelaxed(n *replicaNode, l *replica, s *Step, now *LogSta
 		}
 		c := relaxedBatch{Batch: b, in: epoch}
 		for _, m := range r.nodes {
-			if slices.Contains(isr, m.ID) && !slices.Contains(m.log(l.id).batches, b) {
+			if slices.Contains(isr, m.ID) && (!slices.Contains(m.log(l.id).batches, b) || r.writtenOff(m, l.id)) {
 				c.lost |= m.bit() // it had said to have it
 			}
 		}
@@ -94,16 +96,28 @@ func (r *Replicas) Overrun(id stream.ID) bool { return r.parts[id] != nil && r.p
 func (r *Replicas) EndedUnclean(id record.NodeID) {
 	n := r.node(id)
 	for _, l := range n.logs {
-		p := r.part(l.id)
-		if p == nil {
-			continue
-		}
-		for i := range p.relaxed {
-			if c := &p.relaxed[i]; slices.Contains(l.batches, c.Batch) {
-				c.lost |= n.bit()
-			}
+		r.mayHaveLost(n, l)
+	}
+}
+
+// mayHaveLost counts a replica against the budget of each batch that it has.
+func (r *Replicas) mayHaveLost(n *replicaNode, l *replica) {
+	p := r.part(l.id)
+	if p == nil {
+		return
+	}
+	for i := range p.relaxed {
+		if c := &p.relaxed[i]; slices.Contains(l.batches, c.Batch) {
+			c.lost |= n.bit()
 		}
 	}
+}
+
+// writtenOff reports whether a disk has damaged a replica, and the newest metadata say so.
+func (r *Replicas) writtenOff(n *replicaNode, id stream.ID) bool {
+	t, ok := r.newest.TopicByID(id.Topic)
+	return ok && int(id.Partition) < len(t.Partitions) && t.Partitions[id.Partition].DirectoryOf(n.ID) == image.DirLost &&
+		r.damage.IsDamaged(n.ID, t.Name, id.Partition)
 }
 
 // PowerLost takes from a node's replicas of relaxed topics what a power loss has taken.

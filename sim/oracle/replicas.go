@@ -439,6 +439,11 @@ func (r *Replicas) Published(img *image.Image) {
 		if there && (after == nil || after.Epoch != before.Epoch && after.Incarnation == before.Incarnation) {
 			r.EndedUnclean(n.ID) // unregistered while it lived: nobody need believe that it has kept anything
 		}
+		for _, l := range n.logs {
+			if r.writtenOff(n, l.id) {
+				r.mayHaveLost(n, l)
+			}
+		}
 	}
 	for t := range img.Topics() {
 		for i := range t.Partitions {
