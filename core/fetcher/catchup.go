@@ -41,7 +41,12 @@ func (s *Fetchers) Progress(at Position, committed record.Offset, brought bool) 
 		return
 	}
 	p.rest, p.refusals = max(committed-at.End, 0), 0
-	if p.by.CatchingUp || at.InSync || p.rest == 0 || !brought {
+	if p.by.CatchingUp {
+		p.answers.enter(at, committed)
+		s.Count(at)
+		return
+	}
+	if at.InSync || p.rest == 0 || !brought {
 		return
 	}
 	if p.behind++; p.behind > p.grace {

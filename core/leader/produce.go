@@ -217,6 +217,8 @@ func (l *Leader) appendEnded(rep *replica.Replica) {
 	}
 	if rep.Following() && rep.Settled() {
 		l.replica.Fetchers.Settled(rep.ID)
+	} else if rep.Following() && !rep.InSync() {
+		l.replica.Fetchers.Count(rep.Position()) // it may fetch ahead
 	}
 	if rep.Listener != nil {
 		rep.Listener.OnWritten()

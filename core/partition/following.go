@@ -11,6 +11,9 @@ import (
 // Settled reports whether everything that the log was given counts: a follower fetches only then, for the offset that it asks for is its claim.
 func (p *Partition) Settled() bool { return !p.cutting && p.ownEnd() == p.Ends.Log }
 
+// Counted returns how far that is so.
+func (p *Partition) Counted() record.Offset { return p.ownEnd() }
+
 // Following reports whether this replica is to fetch from a leader.
 func (p *Partition) Following() bool {
 	return !p.leading && p.failed == 0 && p.assigned.Leader != p.self && p.assigned.Leader != record.NoNode

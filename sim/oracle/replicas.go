@@ -221,6 +221,7 @@ func (r *Replicas) Observe(s *Step) {
 			r.logChanged(n, op)
 		}
 	}
+	r.checkClaims(n, s)
 	for _, l := range n.logs {
 		if now, here := s.Core.Look(l.id); here && !now.Failed {
 			r.checkReplica(n, l, s, &now)

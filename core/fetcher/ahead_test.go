@@ -1,0 +1,75 @@
+package fetcher
+
+import (
+	"testing"
+
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+// brings has an answer give a partition ten offsets more, of a leader that has committed so far.
+func (n *node) brings(id stream.ID, committed record.Offset) {
+	n.alter(id, func(at *Position) { at.End += 10 })
+	n.Advance(n.at[id])
+	n.Progress(n.at[id], committed, true)
+}
+
+func (n *node) alter(id stream.ID, how func(*Position)) {
+	at := n.at[id]
+	how(&at)
+	at.Pending = at.Counted < at.End
+	n.at[id] = at
+	n.Count(at)
+}
+
+func (n *node) mayFetch(id stream.ID) bool { return n.partitions[id].by.mayFetch() }
+
+func written(at *Position) { at.Written = at.End }
+
+func TestCopyFetchesAheadOfItsDisk(t *testing.T) {
+	n := newNode()
+	id := n.adds(1)[0]
+	for answer := range unsyncedMost {
+		if n.brings(id, 1000); !n.mayFetch(id) {
+			t.Fatalf("it waits for answer %d to be written", answer)
+		}
+		n.alter(id, written)
+	}
+	n.brings(id, 1000)
+	if n.alter(id, written); n.mayFetch(id) {
+		t.Fatalf("it fetches while %d answers are not synced", unsyncedMost+1)
+	}
+	if n.alter(id, func(at *Position) { at.Counted = 10 }); !n.mayFetch(id) {
+		t.Fatal("it waits though the oldest of them is synced")
+	}
+	n.alter(id, func(at *Position) { at.Counted = at.End })
+	for range unwrittenMost + 1 {
+		n.brings(id, 1000)
+	}
+	if n.mayFetch(id) {
+		t.Fatalf("it fetches while %d answers wait in memory", unwrittenMost+1)
+	}
+}
+
+// Wherever a leader may take the fetch offset for a claim, the fetch waits until all counts.
+func TestNoClaimAheadOfTheDisk(t *testing.T) {
+	for name, x := range map[string]struct {
+		committed record.Offset
+		then      func(*Position)
+	}{
+		"at the high watermark":    {10, written},
+		"above the high watermark": {5, written},
+		"in another leader epoch":  {1000, func(at *Position) { at.Generation++ }},
+		"in the ISR":               {1000, func(at *Position) { at.InSync = true }},
+	} {
+		n := newNode()
+		id := n.adds(1)[0]
+		n.brings(id, x.committed)
+		if n.alter(id, x.then); n.mayFetch(id) {
+			t.Errorf("%s: it fetches from an offset that is not durable", name)
+		}
+		if n.alter(id, func(at *Position) { at.Counted = at.End }); !n.mayFetch(id) {
+			t.Errorf("%s: it waits though all is durable", name)
+		}
+	}
+}

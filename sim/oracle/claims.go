@@ -1,0 +1,43 @@
+package oracle
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/contract"
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+// checkClaims: a replica that is not in sync asks for an offset that its disk does not have only
+// where that lies below the end of what is committed. From there on its leader lets it join the ISR.
+// What members claim is judged when it is committed (R5).
+func (r *Replicas) checkClaims(n *replicaNode, s *Step) {
+	for i := range s.Effects.Calls {
+		call := &s.Effects.Calls[i]
+		req, ok := call.Body.(*kmsg.FetchRequest)
+		if !ok || call.Lane < contract.LaneFetch || req.ReplicaState.ID < 0 {
+			continue
+		}
+		for _, t := range req.Topics {
+			for _, asked := range t.Partitions {
+				id := stream.ID{Topic: t.TopicID, Partition: asked.Partition}
+				if _, isr := leaderEpoch(s.image(), id); !slices.Contains(isr, n.ID) {
+					r.checkClaim(n, id, record.Offset(asked.FetchOffset))
+				}
+			}
+		}
+	}
+}
+
+func (r *Replicas) checkClaim(n *replicaNode, id stream.ID, offset record.Offset) {
+	p, batches := r.part(id), n.log(id).batches
+	if p == nil || !p.topic.Durable || offset < p.end() || len(batches) == 0 {
+		return
+	}
+	if last := batches[len(batches)-1]; last.Next == offset && !r.mustKeep(n, id, p, last) {
+		r.broken("copies", "%s: %s fetches from offset %d, which may bring it into the ISR, and has the batch at %d "+
+			"not on disk", p.name, n.Name, offset, last.Base)
+	}
+}
