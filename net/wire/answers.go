@@ -64,7 +64,7 @@ type AnswerReader struct {
 	frame  record.FrameID
 	size   int
 	have   int // of head, or of body
-	proven int // the largest answer that came whole, up to provenMax
+	proven int // the largest answer that came whole
 }
 
 // NewAnswerReader returns a reader of answers up to max bytes, which lie in buffers of pool, or in memory of their own if that is nil.
@@ -129,7 +129,7 @@ func (r *AnswerReader) Next() (answer Answer, ok bool, err error) {
 		return Answer{}, false, nil
 	}
 	answer = Answer{Data: r.body[:r.size:r.size], Frame: r.frame}
-	r.proven = max(r.proven, min(r.size, provenMax))
+	r.proven = max(r.proven, r.size)
 	r.body, r.frame, r.have = nil, record.NoFrame, 0
 	return answer, true, nil
 }
