@@ -91,7 +91,7 @@ func (e *election) change(t *image.Topic, partition int, a ask) *image.Partition
 
 	c := image.NewPartitionChange()
 	c.TopicID, c.PartitionID, c.Directories = t.ID, int32(partition), a.directories
-	if d.leader != p.Leader {
+	if d.leader != p.Leader || d.leader != record.NoNode && e.recallsConsumers(t, p, a) {
 		c.Leader = d.leader
 	}
 	if d.recovery != p.RecoveryState {

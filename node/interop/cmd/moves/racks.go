@@ -10,7 +10,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -47,17 +46,11 @@ func racksPart(r *run) {
 	for _, trouble := range []struct {
 		name string
 		do   func()
-		opts []kgo.Opt
-	}{
-		{"falls behind", between.shut, nil},
-		// Nothing else takes franz-go away from a dead replica, and by default it asks every 30
-		// minutes.
-		{"dies", func() { c.kill(2) }, []kgo.Opt{kgo.RecheckPreferredReplicaInterval(5 * time.Second)}},
-	} {
+	}{{"falls behind", between.shut}, {"dies", func() { c.kill(2) }}} {
 		var readers []*rackReader
 		for i, name := range consumers {
 			c.awaitReplicas(name, 0, 1, 2)
-			readers = append(readers, c.consume(name, ledgers[i], trouble.opts))
+			readers = append(readers, c.consume(name, ledgers[i]))
 		}
 		for _, k := range readers {
 			k.readsFrom(2)
@@ -97,7 +90,7 @@ type rackReader struct {
 	end func()
 }
 
-func (c *cluster) consume(name string, l *ledger, opts []kgo.Opt) *rackReader {
+func (c *cluster) consume(name string, l *ledger) *rackReader {
 	at := c.node(1).place.Clients
 	var k *command
 	switch name {
@@ -111,8 +104,8 @@ func (c *cluster) consume(name string, l *ledger, opts []kgo.Opt) *rackReader {
 		k = c.odradek("consume odradek --follow -X client.rack=b")
 	default:
 		out := new(process.Output)
-		client := c.client(append(opts, kgo.Rack("b"), kgo.ConsumeTopics(name),
-			kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))...)
+		client := must(kgo.NewClient(kgo.SeedBrokers(at), kgo.Rack("b"), kgo.ConsumeTopics(name))) // as it comes
+		c.atEnd(client.Close)
 		go func() {
 			for f := (kgo.Fetches{}); !f.IsClientClosed(); f = client.PollFetches(context.Background()) {
 				f.EachRecord(func(r *kgo.Record) { fmt.Fprintf(out, "%s\n", r.Value) })
