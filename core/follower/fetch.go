@@ -7,7 +7,6 @@ import (
 	"odradek/core/env"
 	"odradek/core/errcode"
 	"odradek/core/fetcher"
-	"odradek/core/quota"
 	"odradek/core/record"
 	"odradek/core/replica"
 	"odradek/core/stream"
@@ -60,7 +59,7 @@ func (f *Follower) throttle() (t fetcher.Throttle, waitMs int64) {
 		return t, 0
 	}
 	if waitMs == 0 {
-		t.Bytes = quota.Share(rate)
+		t.Bytes = f.pace.Portion(rate)
 	}
 	t.Holds = func(id stream.ID) bool { return f.isThrottled(f.replica.Replicas[id]) }
 	return t, waitMs

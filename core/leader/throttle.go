@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"odradek/core/api"
-	"odradek/core/quota"
 	"odradek/core/replica"
 )
 
@@ -31,7 +30,7 @@ func (l *Leader) throttleWait(req *api.FetchRequest, rep *replica.Replica, p *ap
 // maxBytes returns how much a partition of a fetch gets at once.
 func (l *Leader) maxBytes(req *api.FetchRequest, rep *replica.Replica, p *api.FetchPartition) int32 {
 	if rate := l.throttleOf(req, rep, p); rate > 0 {
-		return int32(min(int64(p.MaxBytes), quota.Share(rate)))
+		return int32(min(int64(p.MaxBytes), l.pace.Portion(rate)))
 	}
 	return p.MaxBytes
 }

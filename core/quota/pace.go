@@ -46,6 +46,14 @@ const ShareMs = 100
 // Share returns how many bytes are best spent at once.
 func Share(rate int64) int64 { return max(min(rate, rateMost)*ShareMs/1000, 1) }
 
+// portionMs is the time whose bytes a copy between brokers spends at once. Acknowledgements wait for
+// the sync of whatever has come with their records, so it is short.
+const portionMs = 10
+
+// Portion returns how many bytes such a copy is to spend now. One that portions cannot keep at its
+// rate, as over a long distance, saves up and gets more: a Share at most.
+func (p *Pace) Portion(rate int64) int64 { return max(Share(rate)*portionMs/ShareMs, -p.debt/1000, 1) }
+
 // Wait returns in how many milliseconds it is worth asking again; 0: bytes may be spent now.
 func (p *Pace) Wait(now, rate int64) int64 {
 	p.Spend(now, rate, 0)

@@ -1,0 +1,24 @@
+package quota
+
+import "testing"
+
+// A copy spends little at a time, and still has its rate where answers take long.
+func TestPortionsKeepTheRate(t *testing.T) {
+	const rate, seconds = 1_000_000, 20
+	for _, x := range []struct{ answerMs, largest int64 }{{1, 10_000}, {40, 50_000}, {90, 100_000}} {
+		var p Pace
+		var sum, largest int64
+		for now := int64(0); now < seconds*1000; {
+			if wait := p.Wait(now, rate); wait > 0 {
+				now += wait
+				continue
+			}
+			n := p.Portion(rate)
+			p.Spend(now, rate, n)
+			now, sum, largest = now+x.answerMs, sum+n, max(largest, n)
+		}
+		if sum < seconds*rate*98/100 || sum > seconds*rate*101/100 || largest > x.largest {
+			t.Errorf("answers take %d ms: %d bytes a second, %d at once", x.answerMs, sum/seconds, largest)
+		}
+	}
+}
