@@ -57,8 +57,9 @@ func (r *Replicas) checkISR(img *image.Image, t *image.Topic, i int) {
 }
 
 // checkEpochs: a leader is elected anew where its topic becomes durable, since what followers claim
-// is durable from the next epoch on, or a replica leaves, and else never: each epoch has all followers ask where their
-// logs part, and all clients ask who leads.
+// is durable from the next epoch on, or a replica leaves, or a follower that consumers may read from
+// leaves the ISR, and else never: each epoch has all followers ask where their logs part, and all
+// clients ask who leads.
 func (r *Replicas) checkEpochs(was, img *image.Image) {
 	for t := range img.Topics() {
 		old, ok := was.TopicByID(t.ID)
@@ -82,7 +83,7 @@ func (r *Replicas) checkEpochs(was, img *image.Image) {
 					p.Leader, p.LeaderEpoch)
 			case epochs == 1 && from == to && before.Incarnation == after.Incarnation && !toggled &&
 				len(but(old.Partitions[i].Replicas, p.Replicas)) == 0 && !r.mayHaveDropped(old.Partitions[i], p) &&
-				!cameToBeLost(old.Partitions[i], p):
+				!cameToBeLost(old.Partitions[i], p) && !r.recallsConsumers(old.Partitions[i], p):
 				// Of two elections, the first may have had another one lead.
 				r.broken("epochs", "%s-%d: %d leads in epoch %d, and did in the one before", t.Name, i, p.Leader,
 					p.LeaderEpoch)
@@ -94,6 +95,11 @@ func (r *Replicas) checkEpochs(was, img *image.Image) {
 // mayHaveDropped reports whether a replica may have come and gone between two states of a partition.
 func (r *Replicas) mayHaveDropped(was, is *image.Partition) bool {
 	return r.rules.Moves && is.PartitionEpoch > was.PartitionEpoch+1
+}
+
+// recallsConsumers reports whether a follower has left the ISR, where consumers read from followers.
+func (r *Replicas) recallsConsumers(was, is *image.Partition) bool {
+	return r.rules.Nearest && len(but(was.Isr, is.Isr)) > 0
 }
 
 func flushMessages(img *image.Image, topic string) string { return configOf(img, topic, FlushMessages) }

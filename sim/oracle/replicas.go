@@ -30,6 +30,7 @@ type Rules struct {
 	Eligible bool    // eligible leader replicas are on, at least at first
 	Deletes  bool    // somebody deletes records
 	Moves    bool    // somebody moves partitions
+	Nearest  bool    // consumers read from their rack
 	Fill     int64   // zeros that a durable log's file is given at a time
 }
 
