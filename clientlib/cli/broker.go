@@ -116,7 +116,7 @@ func (d *drain) run(ctx context.Context, s *session, look *moves.Survey) error {
 	if err != nil {
 		return err
 	}
-	if err := s.printPlan(look, c, d.rate); err != nil || d.dry || c.Empty() && len(c.Stuck) > 0 {
+	if err := s.printPlan(ctx, &d.moving, look, c); err != nil || d.dry || c.Empty() && len(c.Stuck) > 0 {
 		return errors.Join(err, unmovable(c.Stuck, "nothing is changed"))
 	}
 	if err := s.saveUndo(look, c, d.undo); err != nil {

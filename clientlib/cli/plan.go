@@ -40,7 +40,8 @@ const throttleHelp = "bytes a second that each broker may send and take for move
 // onMoves gives a command the flags of moving.
 func onMoves(cmd *cobra.Command, f *moving, run func(context.Context, *session, []string) error) *cobra.Command {
 	cmd.Long += movingHelp
-	cmd.Flags().StringVar(&f.throttle, "throttle", "", throttleHelp)
+	cmd.Flags().StringVar(&f.throttle, "throttle", "", throttleHelp+", or off; nothing: "+
+		units.Size(moves.LeastUsualThrottle)+", and more where producers write to what moves")
 	cmd.Flags().StringVar(&f.undo, "undo-file", "", "where the former assignment is written; nothing: before-TIME.json")
 	cmd.Flags().BoolVar(&f.noWait, "no-wait", false, "end when the moves have begun")
 	cmd.Flags().BoolVar(&f.dry, "dry-run", false, "only print the plan")
@@ -50,6 +51,14 @@ func onMoves(cmd *cobra.Command, f *moving, run func(context.Context, *session, 
 		}
 		return notFound(run(ctx, s, args))
 	})
+}
+
+// chooseThrottle gives a change the usual throttle, unless the command line has said what it wants.
+func (f *moving) chooseThrottle(ctx context.Context, s *session, look *moves.Survey, c *moves.Change) (err error) {
+	if strings.TrimSpace(f.throttle) == "" {
+		f.rate, err = s.mover().UsualThrottle(ctx, look, c)
+	}
+	return err
 }
 
 // notFound gives the error of what there is not its exit code.
@@ -139,8 +148,13 @@ func inDir(broker int32, dir string) string {
 	return fmt.Sprintf("%d:%s", broker, dir)
 }
 
-// printPlan writes the moves as data, and says what they amount to, and what cannot move.
-func (s *session) printPlan(look *moves.Survey, c *moves.Change, throttle int64) (err error) {
+// printPlan writes the moves as data, and says what they amount to at which throttle, and what cannot
+// move.
+func (s *session) printPlan(ctx context.Context, f *moving, look *moves.Survey, c *moves.Change) (err error) {
+	if err := f.chooseThrottle(ctx, s, look, c); err != nil {
+		return err
+	}
+	throttle := f.rate
 	if s.json() {
 		err = writeJSON(s.cmd.OutOrStdout(), planOf(look, c, throttle))
 	} else {
@@ -155,6 +169,9 @@ func (s *session) printPlan(look *moves.Survey, c *moves.Change, throttle int64)
 		if throttle > 0 {
 			takes = fmt.Sprintf("about %s at %s/s for each broker", units.Seconds(float64(c.Takes(throttle))),
 				units.Size(throttle))
+		}
+		if strings.TrimSpace(f.throttle) == "" {
+			takes += ": --throttle sets another rate, or off"
 		}
 		s.say("%s, %s to copy, %s", count(int64(n), "move"), units.Size(c.Copied()), takes)
 	}
@@ -242,7 +259,7 @@ func (s *session) saveUndo(look *moves.Survey, c *moves.Change, path string) err
 
 // carryOut prints a plan and, unless that is all that is wanted, carries it out.
 func (s *session) carryOut(ctx context.Context, f *moving, look *moves.Survey, c *moves.Change) error {
-	if err := s.printPlan(look, c, f.rate); err != nil || f.dry {
+	if err := s.printPlan(ctx, f, look, c); err != nil || f.dry {
 		return err
 	}
 	if err := s.saveUndo(look, c, f.undo); err != nil {
@@ -261,6 +278,9 @@ func (s *session) move(ctx context.Context, f *moving, look *moves.Survey, c *mo
 		goesOn += ", and takes their throttles away when they are over"
 	}
 	err := s.mover().Apply(ctx, look, c, f.rate)
+	if errors.Is(err, moves.ErrNoThrottle) {
+		err = fmt.Errorf("%w; --throttle off moves without", err)
+	}
 	if err == nil && !f.noWait {
 		err = wait()
 	}

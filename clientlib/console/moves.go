@@ -136,7 +136,7 @@ func (p *drainPage) command() string {
 	if p.rate > 0 {
 		return fmt.Sprintf("odradek broker drain %d --throttle %s", p.Broker, shell(p.Throttle))
 	}
-	return fmt.Sprintf("odradek broker drain %d", p.Broker)
+	return fmt.Sprintf("odradek broker drain %d --throttle off", p.Broker)
 }
 
 // Duration says how long the copies take; nothing: nobody knows.

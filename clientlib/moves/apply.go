@@ -84,6 +84,9 @@ func (c *Change) copies(s *Survey) throttles {
 	return all
 }
 
+// ErrNoThrottle is the error of a change whose throttle cannot be set.
+var ErrNoThrottle = errors.New("nothing is moved, since it cannot be throttled")
+
 // Apply begins all moves of a change, at a throttle for each broker; 0: it sets none. If it fails,
 // some may have begun, and the throttles of the others are gone.
 func (m *Mover) Apply(ctx context.Context, s *Survey, c *Change, throttle int64) (err error) {
@@ -96,7 +99,7 @@ func (m *Mover) Apply(ctx context.Context, s *Survey, c *Change, throttle int64)
 	}()
 	if throttle > 0 {
 		if err := m.throttle(ctx, s, c.copies(s), throttle); err != nil {
-			return fmt.Errorf("nothing is moved, since it cannot be throttled: %w", err)
+			return fmt.Errorf("%w: %w", ErrNoThrottle, err)
 		}
 	}
 	// First, so that replicas which are yet to come begin in the right place.
