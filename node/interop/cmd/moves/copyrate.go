@@ -1,0 +1,63 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
+)
+
+// The test of the copy rate.
+const (
+	copyMiB   = 1024
+	copyTimes = 5
+)
+
+func copyRatePart(r *run) {
+	goal("copy rate of a new replica ÷ cp with fsync", r.copyRate(), "≥", 0.7)
+}
+
+// copyRate gives a partition a second replica, and copies its folder with cp, in turns. It returns
+// the median of the ratios.
+func (r *run) copyRate() float64 {
+	c := r.cluster(layout{nodes: 2, voters: []int32{1}})
+	c.create("one", [][]int32{{1}})
+	c.fill("one", 512, copyMiB<<10)
+	timed := func(do func()) float64 {
+		syscall.Sync()
+		began := time.Now()
+		do()
+		return copyMiB / time.Since(began).Seconds()
+	}
+	var ratios []float64
+	for range copyTimes {
+		copied := filepath.Join(c.dir, "copied")
+		plain := timed(func() {
+			c.begin(exec.Command("sh", "-c", `cp -r --reflink=never "$0" "$1" && sync "$1"/* "$1"`,
+				filepath.Join(c.node(1).dirs[0], "one-0"), copied)).ends(0)
+		})
+		check(os.RemoveAll(copied))
+		ours := timed(func() {
+			c.reassign("one", 0, 1, 2)
+			c.awaitInSync("one", 2)
+		})
+		c.reassign("one", 0, 1)
+		c.awaitEmpty(c.node(2).dirs[0])
+		fmt.Printf("  %d MiB: a new replica %.0f MiB/s, cp with fsync %.0f MiB/s\n", copyMiB, ours, plain)
+		ratios = append(ratios, ours/plain)
+	}
+	slices.Sort(ratios)
+	return ratios[copyTimes/2]
+}
+
+// awaitInSync asks often: the time until then counts.
+func (c *cluster) awaitInSync(topic string, replicas int) {
+	for began := time.Now(); len(c.partition(topic, 0).ISR) < replicas; time.Sleep(5 * time.Millisecond) {
+		if time.Since(began) > patience {
+			fail("%s-0 has no %d replicas in sync after %v", topic, replicas, patience)
+		}
+	}
+}
