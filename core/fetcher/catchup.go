@@ -12,8 +12,8 @@ import (
 )
 
 // A replica that is not in sync and far behind catches up by a fetcher of its own: the next fetch
-// leaves when all of the last one is durable, and acknowledgements wait for the fetches of those in
-// sync. It goes over to the other fetcher before it makes the claim that brings it into the ISR, so
+// of those in sync leaves when all of the last one is durable, and acknowledgements wait for it.
+// It goes over to the other fetcher before it makes the claim that brings it into the ISR, so
 // nobody ever waits for this one. These fetches have no session: each names a few partitions.
 
 const (
