@@ -30,6 +30,7 @@ type Rules struct {
 	Eligible bool    // eligible leader replicas are on, at least at first
 	Deletes  bool    // somebody deletes records
 	Moves    bool    // somebody moves partitions
+	Nearest  bool    // consumers read from their rack
 	Fill     int64   // zeros that a durable log's file is given at a time
 }
 
@@ -221,6 +222,7 @@ func (r *Replicas) Observe(s *Step) {
 			r.logChanged(n, op)
 		}
 	}
+	r.checkClaims(n, s)
 	for _, l := range n.logs {
 		if now, here := s.Core.Look(l.id); here && !now.Failed {
 			r.checkReplica(n, l, s, &now)
@@ -438,6 +440,11 @@ func (r *Replicas) Published(img *image.Image) {
 		after, _ := img.Broker(n.ID)
 		if there && (after == nil || after.Epoch != before.Epoch && after.Incarnation == before.Incarnation) {
 			r.EndedUnclean(n.ID) // unregistered while it lived: nobody need believe that it has kept anything
+		}
+		for _, l := range n.logs {
+			if r.writtenOff(n, l.id) {
+				r.mayHaveLost(n, l)
+			}
 		}
 	}
 	for t := range img.Topics() {
