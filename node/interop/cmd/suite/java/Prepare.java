@@ -1,0 +1,169 @@
+package suite;
+
+import java.io.DataInputStream;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.jar.JarEntry;
+import java.util.jar.JarFile;
+import java.util.regex.Pattern;
+import javassist.ClassPool;
+import javassist.CtClass;
+import javassist.CtConstructor;
+import javassist.CtMethod;
+import javassist.Modifier;
+import javassist.NotFoundException;
+import javassist.bytecode.ClassFile;
+
+/**
+ * Prepare DIR JAR... writes to DIR/front the few classes of Kafka that are changed so that its
+ * servers are our processes, and to DIR/classes the test classes of the jars that start a server.
+ */
+public final class Prepare {
+    /** What a server answers as ever: it was given these, or they are for its logger. */
+    private static final Set<String> KEPT = Set.of("sharedServer", "config", "time", "clusterId", "logIdent", "logger",
+        "loggerName", "socketServerFirstBoundPortFuture", "bootstrapMetadata");
+
+    private static final Pattern STARTS_SERVERS = Pattern.compile("common/test/(api/ClusterTe(st|sts|mplate);"
+        + "|KafkaClusterTestKit|ClusterInstance)|/QuorumTestHarness|/Embedded(KafkaCluster|Connect)");
+
+    private static final ClassPool POOL = ClassPool.getDefault();
+    private static final Set<CtClass> CHANGED = new HashSet<>();
+
+    private Prepare() { }
+
+    public static void main(String[] args) throws Exception {
+        String front = args[0] + "/front";
+        server("kafka.server.BrokerServer").writeFile(front);
+        server("kafka.server.ControllerServer").writeFile(front);
+        helpers();
+        shortcuts();
+        for (CtClass changed : CHANGED) {
+            changed.writeFile(front);
+        }
+        try (var out = new PrintWriter(args[0] + "/classes")) {
+            for (int i = 1; i < args.length; i++) {
+                list(Path.of(args[i]), out, front);
+            }
+        }
+    }
+
+    private static CtClass server(String name) throws Exception {
+        CtClass server = POOL.get(name);
+        for (CtMethod method : server.getDeclaredMethods()) {
+            int flags = method.getModifiers();
+            if (Modifier.isPublic(flags) && !Modifier.isStatic(flags) && !method.getName().contains("$")
+                && !KEPT.contains(method.getName())) {
+                divert(method);
+            }
+        }
+        for (CtConstructor constructor : server.getDeclaredConstructors()) {
+            constructor.insertAfter("suite.Servers.made(this);");
+        }
+        return server;
+    }
+
+    private static void divert(CtMethod method) throws Exception {
+        method.insertBefore("if (suite.Servers.has(this)) return ($r) suite.Servers.call(this, \""
+            + method.getName() + "\", $args);");
+    }
+
+    /** What lets tests get along with servers in other processes. */
+    private static void helpers() throws Exception {
+        divert(method("kafka.server.SharedServer", "loader"));
+        divert(method("kafka.server.SharedServer", "raftManager"));
+        method("org.apache.kafka.common.test.KafkaClusterTestKit", "close")
+            .insertBefore("suite.Servers.end(brokers.values(), controllers.values());");
+
+        // Tests begin with the level of the next release, which no node of this one has to know.
+        method("org.apache.kafka.metadata.storage.Formatter", "setReleaseVersion").insertBefore("if ($1 != null"
+            + " && !$1.isProduction() && suite.Servers.isAsked()) $1 = "
+            + "org.apache.kafka.server.common.MetadataVersion.latestProduction();");
+
+        // These tests tell users apart by a class of their own. Here theirs is who does not log in.
+        method("kafka.api.AbstractAuthorizerIntegrationTest$", "ClientPrincipal")
+            .setBody("return org.apache.kafka.common.security.auth.KafkaPrincipal.ANONYMOUS;");
+        method("kafka.utils.TestUtils$", "createAdminClient").insertBefore("$3 = suite.Logins.ofAdmin($1, $2, $3);");
+
+        // Each test of rights ends with a look at the metrics in its own process.
+        method("kafka.api.EndToEndAuthorizationTest", "confirmReauthenticationMetrics").setBody("{ }");
+
+        // As TransactionsTest of the release before calls it.
+        CtClass harness = method("kafka.integration.KafkaServerTestHarness", "createTopic").getDeclaringClass();
+        harness.addMethod(CtMethod.make("public scala.collection.immutable.Map createTopic(String a, int b, int c,"
+            + " java.util.Properties d, org.apache.kafka.common.network.ListenerName e, java.util.Properties f) {"
+            + " return createTopic(a, b, c, (java.util.Map) d, e, f); }", harness));
+    }
+
+    /** What only saves time. */
+    private static void shortcuts() throws Exception {
+        for (CtMethod each : method("org.apache.kafka.clients.NodeApiVersions", "latestUsableVersion")
+                .getDeclaringClass().getDeclaredMethods("latestUsableVersion")) {
+            each.insertBefore("if (apiVersion($1) == null) suite.Worker.unserved($1.name());");
+        }
+        // To search the whole class path for plug-ins costs each worker of Connect half a minute.
+        method("org.apache.kafka.connect.runtime.WorkerConfig", "pluginDiscovery")
+            .setBody("return org.apache.kafka.connect.runtime.isolation.PluginDiscoveryMode.SERVICE_LOAD;");
+        // Every cluster draws keys, also without TLS, and that costs more than the rest of most tests.
+        method("org.apache.kafka.test.TestSslUtils", "generateKeyPair")
+            .insertBefore("if ($1.equals(\"RSA\")) return suite.Stores.rsa();");
+    }
+
+    private static CtMethod method(String of, String name) throws NotFoundException {
+        CHANGED.add(POOL.get(of));
+        return POOL.get(of).getDeclaredMethod(name);
+    }
+
+    private static void list(Path path, PrintWriter out, String front) throws Exception {
+        // Of the older jar of core one class is wanted, with the helpers that it had.
+        boolean older = path.getFileName().toString().startsWith("transactions-");
+        String wanted = older ? "kafka/(api/TransactionsTest|utils/TestUtils\\$).*class" : ".*\\.class";
+        try (var jar = new JarFile(path.toFile())) {
+            for (JarEntry entry : Collections.list(jar.entries())) {
+                if (!entry.getName().matches(wanted)) {
+                    continue;
+                }
+                var file = new ClassFile(new DataInputStream(jar.getInputStream(entry)));
+                if (file.getName().matches("[^$]*Test") && !file.isAbstract() && startsServers(file)) {
+                    out.println(path.getFileName() + "\t" + file.getName());
+                }
+                Map<String, String> moved = new HashMap<>();
+                for (String name : file.getConstPool().getClassNames()) {
+                    moved.put(name, newName(older ? name.replace("kafka/utils/TestUtils$", "kafka/utils/Older$") : name));
+                    moved.remove(name, name);
+                }
+                if (!moved.isEmpty()) {
+                    file.renameClass(moved);
+                    POOL.makeClass(file, false).writeFile(front);
+                }
+            }
+        }
+    }
+
+    /** Jars of the release before run with this one's, in which some classes lie elsewhere. */
+    private static String newName(String name) {
+        return name.replaceAll("^(org/apache/kafka/common/utils/)(AppInfoParser|Exit|Exit.Procedure|LogContext)$",
+            "$1internals/$2").replaceAll("^kafka/coordinator/transaction/CoordinatorEpochAnd", "org/apache/$0")
+            .replace("kafka/utils/Log4jControllerRegistration$", "scala/None$"); // it was only touched
+    }
+
+    private static boolean startsServers(ClassFile file) {
+        var constants = file.getConstPool();
+        for (int i = 1; i < constants.getSize(); i++) {
+            boolean text = constants.getTag(i) == javassist.bytecode.ConstPool.CONST_Utf8;
+            if (text && STARTS_SERVERS.matcher(constants.getUtf8Info(i)).find()) {
+                return true;
+            }
+        }
+        try {
+            return !file.getSuperclass().startsWith("java.")
+                && startsServers(POOL.get(file.getSuperclass()).getClassFile2());
+        } catch (NotFoundException e) {
+            return true; // its run will say what is missing
+        }
+    }
+}
