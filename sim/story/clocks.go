@@ -114,8 +114,11 @@ func (s *Story) setClocks() {
 			r.From, r.To, r.asked, r.served = n.Corrected(r.From), n.Corrected(r.To), nil, nil
 		}
 	}
+	drawn := map[exchangeID]time.Time{}
 	for _, p := range all {
-		if x := p.asked; x.key != api.Fetch && x.key != api.BrokerHeartbeat && x.lane <= contract.LaneForward {
+		x := p.asked
+		if same := (exchangeID{from: x.from, to: x.to, key: x.key}); !routine(x) && x.began.Sub(drawn[same]) > time.Second {
+			drawn[same] = x.began
 			s.Arrows = append(s.Arrows, Arrow{s.NodeOf(x.from).Corrected(x.began), x.from, x.to, x.key.String()})
 		}
 	}
@@ -123,6 +126,12 @@ func (s *Story) setClocks() {
 	for _, h := range s.Happenings {
 		h.At, h.Until = h.run.node.Corrected(h.At), h.run.node.Corrected(h.Until)
 	}
+}
+
+// routine reports whether a call says nothing to who reads a story.
+func routine(x *exchange) bool {
+	return x.lane > contract.LaneForward ||
+		slices.Contains([]api.Key{api.Fetch, api.BrokerHeartbeat, api.ControllerRegistration, api.UpdateRaftVoter}, x.key)
 }
 
 func middle(all []time.Duration) time.Duration {
