@@ -142,7 +142,8 @@ func TestAdvanceEndsSessions(t *testing.T) {
 				c.Close()
 				k.Advance(d)
 				found, err := k.Client().Admin().DescribeGroups(t.Context(), "billing")
-				if err != nil || len(found[0].Members) != want {
+				forgotten := want == 0 && clientlib.Code(err) == errcode.GroupIDNotFound // it has no offsets
+				if !forgotten && (err != nil || len(found[0].Members) != want) {
 					t.Errorf("after %v: %+v, %v", d, found, err)
 				}
 				topics, err := k.Client().Admin().Topics(t.Context(), "orders")
