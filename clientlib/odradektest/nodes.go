@@ -10,7 +10,8 @@ import (
 // What is here really happens to the nodes. Each method returns when the other nodes know of it, so
 // that leaders have moved. Clients find out as in life: their next request is refused.
 
-// Controller is the node that controls a cluster of several brokers. It can be cut off, and no more.
+// Controller is the node that controls a cluster of several brokers. It can be cut off, and no
+// more.
 const Controller = rig.Controller
 
 // Kill ends a broker as kill -9 does. What it has written stays.
@@ -75,9 +76,9 @@ func (k *Broker) Expire(group, member string) {
 	k.harm("Expire", func(ctx context.Context) error { return k.c.Expire(ctx, group, member) })
 }
 
-// Advance moves the brokers' clock. Clients do not know: members of groups have not been heard of for
-// that long, and records that they stamp from now on are that old. Retention and the timeouts of
-// transactions pass.
+// Advance moves the brokers' clock. Clients do not know: members of groups have not been heard of
+// for that long, and records that they stamp from now on are that old. Retention and the timeouts
+// of transactions pass.
 func (k *Broker) Advance(d time.Duration) {
 	k.t.Helper()
 	k.harm("Advance", func(ctx context.Context) error { return k.c.Advance(ctx, d) })

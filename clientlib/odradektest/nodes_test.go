@@ -65,7 +65,8 @@ func TestCutFollower(t *testing.T) {
 		k := Start(t, Nodes(2), Topic("orders", 1, "min.insync.replicas=2"))
 		b := connect(t, k, k.Leader("orders", 0))
 		k.Cut(1, 2)
-		if first, next := b.code(), b.code(); first != errcode.NotEnoughReplicasAppend && first != errcode.RequestTimedOut ||
+		if first, next := b.code(), b.code(); first != errcode.NotEnoughReplicasAppend &&
+			first != errcode.RequestTimedOut ||
 			next != errcode.NotEnoughReplicas {
 			t.Fatal(first, next)
 		}
@@ -130,7 +131,8 @@ func TestGroupsInTrouble(t *testing.T) {
 // However far the clock moves, a member that was silent for its session is gone, and no broker is.
 func TestAdvanceEndsSessions(t *testing.T) {
 	for _, protocol := range []clientlib.GroupProtocol{clientlib.Classic, clientlib.NextGen} {
-		for d, want := range map[time.Duration]int{20 * time.Second: 1, time.Minute: 0, 24 * time.Hour: 0} { // any order
+		left := map[time.Duration]int{20 * time.Second: 1, time.Minute: 0, 24 * time.Hour: 0}
+		for d, want := range left { // any order
 			synctest.Test(t, func(t *testing.T) {
 				k := Start(t, Nodes(2), Topic("orders", 1))
 				k.Send("orders", Message{Value: []byte("book")})

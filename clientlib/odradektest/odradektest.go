@@ -1,5 +1,5 @@
-// Package odradektest gives a test a Kafka-compatible broker of its own, within its process: the real
-// one, on a disk in memory, ready in milliseconds, and broken on demand.
+// Package odradektest gives a test a Kafka-compatible broker of its own, within its process: the
+// real one, on a disk in memory, ready in milliseconds, and broken on demand.
 //
 //	k := odradektest.Start(t, odradektest.Topic("orders", 3))
 //	shop := NewShop(k.Addr()) // any Kafka client
@@ -10,10 +10,11 @@
 //	}
 //
 // What goes wrong in a method ends the test, as t.Fatal does. So methods are for the test's own
-// goroutine, but for Addr, Dial and Rule.Hits. Whatever is waited for is waited for a minute at most.
+// goroutine, but for Addr, Dial and Rule.Hits. Whatever is waited for is waited for a minute at
+// most.
 //
-// With ODRADEKTEST_BOOTSTRAP=HOST:PORT nothing is started: tests run on that broker, and are skipped
-// where they come to a fault.
+// With ODRADEKTEST_BOOTSTRAP=HOST:PORT nothing is started: tests run on that broker, and are
+// skipped where they come to a fault.
 package odradektest
 
 import (
@@ -58,8 +59,8 @@ func Nodes(n int) Option { return option(func(o *rig.Options) { o.Nodes = n }) }
 // Set sets a key of the brokers' configuration, by Kafka's name.
 func Set(key, value string) Option { return option(func(o *rig.Options) { o.Settings[key] = value }) }
 
-// LikeProduction takes back the settings by which tests need not wait: records are synced before they
-// are acknowledged, and sessions and internal topics are those of odradek serve.
+// LikeProduction takes back the settings by which tests need not wait: records are synced before
+// they are acknowledged, and sessions and internal topics are those of odradek serve.
 func LikeProduction() Option { return option(func(o *rig.Options) { o.LikeProduction = true }) }
 
 func gather(options []Option) (rig.Options, error) {
@@ -166,7 +167,8 @@ func (k *Broker) Addr() string { return k.c.Addr() }
 // Addrs is Addr as a list.
 func (k *Broker) Addrs() []string { return strings.Split(k.Addr(), ",") }
 
-// Dial connects to a broker without a socket. It is what franz-go's Dialer and kafka-go's DialFunc take.
+// Dial connects to a broker without a socket. It is what franz-go's Dialer and kafka-go's DialFunc
+// take.
 func (k *Broker) Dial(ctx context.Context, _, address string) (net.Conn, error) {
 	return k.c.Dial(ctx, address)
 }

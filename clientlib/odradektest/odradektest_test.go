@@ -33,7 +33,8 @@ func check(t testing.TB, err error) {
 // overTCP is a client as an application has one.
 func overTCP(t testing.TB, k *Broker) *clientlib.Client {
 	t.Helper()
-	c, err := clientlib.New(clientlib.Config{Bootstrap: k.Addr(), ClientID: "shop", Proto: proto.Config{RetryBackoff: 5}})
+	c, err := clientlib.New(clientlib.Config{Bootstrap: k.Addr(), ClientID: "shop",
+		Proto: proto.Config{RetryBackoff: 5}})
 	check(t, err)
 	t.Cleanup(c.Close)
 	return c

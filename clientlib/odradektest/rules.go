@@ -119,7 +119,8 @@ func (s Selector) Optional() Selector {
 	return s
 }
 
-// Error answers with an error, by Kafka's name or number, as "NOT_LEADER_OR_FOLLOWER". Nothing is done.
+// Error answers with an error, by Kafka's name or number, as "NOT_LEADER_OR_FOLLOWER". Nothing is
+// done.
 func (s Selector) Error(code string) *Rule {
 	s.k.t.Helper()
 	var err error

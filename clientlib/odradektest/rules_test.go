@@ -77,7 +77,8 @@ func (b *bare) code() errcode.Code {
 func produceOf(partitions ...int32) *kmsg.ProduceRequest {
 	r := kmsg.Record{Length: 7, Value: []byte("x")}
 	batch := kmsg.RecordBatch{Length: 49 + 8, Magic: 2, ProducerID: -1, ProducerEpoch: -1, FirstSequence: -1,
-		FirstTimestamp: time.Now().UnixMilli(), MaxTimestamp: time.Now().UnixMilli(), NumRecords: 1, Records: r.AppendTo(nil)}
+		FirstTimestamp: time.Now().UnixMilli(), MaxTimestamp: time.Now().UnixMilli(), NumRecords: 1,
+		Records: r.AppendTo(nil)}
 	batch.CRC = int32(crc32.Checksum(batch.AppendTo(nil)[21:], crc32.MakeTable(crc32.Castagnoli)))
 	req := kmsg.NewPtrProduceRequest()
 	req.Version, req.Acks, req.TimeoutMillis, req.Topics = 11, -1, 30_000, []kmsg.ProduceRequestTopic{{Topic: "orders"}}
@@ -97,8 +98,10 @@ func TestActions(t *testing.T) {
 		after   time.Duration
 		written int
 	}{
-		"Error":       {rule: func(s Selector) *Rule { return s.Error("NotEnoughReplicas") }, code: errcode.NotEnoughReplicas},
-		"Delay":       {rule: func(s Selector) *Rule { return s.Delay(3 * time.Second) }, after: 3 * time.Second, written: 1},
+		"Error": {rule: func(s Selector) *Rule { return s.Error("NotEnoughReplicas") },
+			code: errcode.NotEnoughReplicas},
+		"Delay": {rule: func(s Selector) *Rule { return s.Delay(3 * time.Second) }, after: 3 * time.Second,
+			written: 1},
 		"LoseRequest": {rule: Selector.LoseRequest, err: os.ErrDeadlineExceeded, after: time.Minute},
 		"LoseAnswer":  {rule: Selector.LoseAnswer, err: io.EOF, written: 1},
 		"Close":       {rule: Selector.Close, err: io.EOF},
@@ -219,7 +222,8 @@ func TestAllVersions(t *testing.T) {
 // What is no request reaches the node, which closes the connection and says why.
 func TestNonsense(t *testing.T) {
 	k := Start(t)
-	lying := append(wire.AppendRequest(nil, 1, "bare", produceOf())[:19], 0, 0, 1, 0, 0, 0, 0, 1, 255, 255, 255, 255, 15)
+	lying := append(wire.AppendRequest(nil, 1, "bare", produceOf())[:19], 0, 0, 1, 0, 0, 0, 0, 1, 255, 255, 255,
+		255, 15)
 	lying[3] = byte(len(lying) - 4)
 	for _, sent := range []string{"GET / HTTP/1.1\r\n\r\n", "\x00\x00\x00\x00", string(lying)} {
 		nc, err := net.Dial("tcp", k.Addr())

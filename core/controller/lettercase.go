@@ -7,8 +7,8 @@ import (
 	"odradek/core/image"
 )
 
-// checkCase refuses a name that differs in letter case alone from that of a topic which is there, or
-// which records are about to make. On macOS both would have the same folders.
+// checkCase refuses a name that differs in letter case alone from that of a topic which is there,
+// or which records are about to make. On macOS both would have the same folders.
 func checkCase(img *image.Image, records []image.Record, name string) *Problem {
 	var taken []string
 	for t := range img.Topics() {

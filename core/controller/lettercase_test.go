@@ -7,7 +7,8 @@ import (
 )
 
 func TestNamesThatDifferInCase(t *testing.T) {
-	for ignored, want := range map[bool]errcode.Code{false: errcode.None, true: errcode.InvalidTopicException} { // any order
+	codes := map[bool]errcode.Code{false: errcode.None, true: errcode.InvalidTopicException}
+	for ignored, want := range codes { // any order
 		s := state(t)
 		s.Config.IgnoreCase = ignored
 		records, _ := s.CreateTopics(brokers(t, 1), create(topic("orders")))

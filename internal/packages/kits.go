@@ -30,7 +30,8 @@ func (r *release) kitVersion() string {
 	return "0.0." + r.at.Format("20060102150405")
 }
 
-// writeKits writes a folder for each platform with what pip and npm install, and a repository for Maven.
+// writeKits writes a folder for each platform with what pip and npm install, and a repository for
+// Maven.
 func (r *release) writeKits(out folder, chosen []platform, classes string) error {
 	v := r.kitVersion()
 	for _, p := range chosen {
@@ -64,7 +65,8 @@ func (r *release) writeKits(out folder, chosen []platform, classes string) error
 		r.deploy(out, "odradek-test", "-sources.jar", r.jar(kitsFolder+"/java", ".java")))
 }
 
-// tree reads the files below a folder that have one of the endings, and puts a prefix before their names.
+// tree reads the files below a folder that have one of the endings, and puts a prefix before their
+// names.
 func tree(dir, prefix string, endings ...string) (entries []entry, err error) {
 	root := os.DirFS(dir)
 	err = fs.WalkDir(root, ".", func(path string, _ fs.DirEntry, err error) error {
@@ -97,7 +99,8 @@ func (r *release) wheel(p platform, binary []byte) ([]byte, error) {
 	info := "odradek_test-" + r.kitVersion() + ".dist-info/"
 	entries = append(entries, entry{"odradek_test/bin/" + p.program(), 0o755, binary, 0},
 		text(info+"METADATA", "Metadata-Version: 2.1\nName: odradek-test\nVersion: %s\nSummary: %s\n"+
-			"License: Apache-2.0\nRequires-Python: >=3.8\nClassifier: Framework :: Pytest\n", r.kitVersion(), kitSummary),
+			"License: Apache-2.0\nRequires-Python: >=3.8\nClassifier: Framework :: Pytest\n", r.kitVersion(),
+			kitSummary),
 		text(info+"WHEEL", "Wheel-Version: 1.0\nGenerator: odradek\nRoot-Is-Purelib: false\nTag: py3-none-%s\n",
 			strings.ReplaceAll(p.wheel, ".", "\nTag: py3-none-")),
 		text(info+"entry_points.txt", "[pytest11]\nodradek = odradek_test.plugin\n"))
@@ -116,11 +119,12 @@ func (r *release) npm(manifest map[string]any, entries ...entry) ([]byte, error)
 	if err != nil {
 		return nil, err
 	}
-	return compressed(r.at, append(append(entries, text("package/package.json", "%s\n", content)), r.legal("package/")...))
+	return compressed(r.at, append(append(entries, text("package/package.json", "%s\n", content)),
+		r.legal("package/")...))
 }
 
-// npmKit names the programs as optional peers, which npm never fetches by itself: in a registry those
-// names may be a stranger's.
+// npmKit names the programs as optional peers, which npm never fetches by itself: in a registry
+// those names may be a stranger's.
 func (r *release) npmKit() ([]byte, error) {
 	entries, err := tree(kitsFolder+"/node", "package/", ".js", ".d.ts")
 	if err != nil {

@@ -1,6 +1,6 @@
-// Typecheck checks the types of packages and their tests for the system that GOOS and GOARCH name. It
-// finds what the compiler would refuse in a small part of its time, since it makes no code, and reads
-// no more of libraries than their declarations. scripts/cross runs it.
+// Typecheck checks the types of packages and their tests for the system that GOOS and GOARCH name.
+// It finds what the compiler would refuse in a small part of its time, since it makes no code, and
+// reads no more of libraries than their declarations. scripts/cross runs it.
 package main
 
 import (

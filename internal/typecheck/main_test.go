@@ -23,7 +23,8 @@ func TestFindsWhatAnotherSystemLacks(t *testing.T) {
 		t.Error(err)
 	}
 	t.Setenv("GOOS", "darwin")
-	if said := fmt.Sprint(check(dir, []string{"."})); !strings.Contains(said, "Fdatasync") || !strings.Contains(said, "EPOLLIN") {
+	if said := fmt.Sprint(check(dir, []string{"."})); !strings.Contains(said, "Fdatasync") ||
+		!strings.Contains(said, "EPOLLIN") {
 		t.Error(said)
 	}
 }

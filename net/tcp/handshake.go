@@ -22,7 +22,8 @@ type Security struct {
 	RefusedAfter time.Duration        // connection.failed.authentication.delay.ms: who guesses passwords waits for each answer
 }
 
-// handshakeMax bounds a TLS handshake. A load balancer that looks whether a port is open connects and says nothing: it must not keep a place for long.
+// handshakeMax bounds a TLS handshake. A load balancer that looks whether a port is open connects
+// and says nothing: it must not keep a place for long.
 const handshakeMax = 10 * time.Second
 
 // shake does the handshake of t, which lies over nc, and returns who the client is.

@@ -23,7 +23,8 @@ func TestKeepalive(t *testing.T) {
 	})
 }
 
-// Sockets have the buffers that are configured; where nothing is, the system decides. Linux doubles what it is asked for.
+// Sockets have the buffers that are configured; where nothing is, the system decides. Linux doubles
+// what it is asked for.
 func TestSocketBuffers(t *testing.T) {
 	const size = 50_000
 	for _, c := range []struct {

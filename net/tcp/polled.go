@@ -110,7 +110,8 @@ func (c *conn) roomy() {
 	c.writable()
 }
 
-// sizeBuffers gives a socket the buffers that are configured. One that the system refuses keeps its own: it works.
+// sizeBuffers gives a socket the buffers that are configured. One that the system refuses keeps its
+// own: it works.
 func (cfg *Config) sizeBuffers(fd int) {
 	if cfg.ReceiveBuffer > 0 {
 		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, cfg.ReceiveBuffer)
@@ -120,7 +121,8 @@ func (cfg *Config) sizeBuffers(fd int) {
 	}
 }
 
-// descriptor returns one of our own for the same socket: that of nc is in the poll set of Go's runtime, which would wake up for everything that the loop does.
+// descriptor returns one of our own for the same socket: that of nc is in the poll set of Go's
+// runtime, which would wake up for everything that the loop does.
 func descriptor(nc net.Conn) (int, error) {
 	sc, ok := nc.(syscall.Conn)
 	if !ok {
@@ -138,8 +140,10 @@ func descriptor(nc net.Conn) (int, error) {
 	return fd, os.NewSyscallError("fcntl", failed)
 }
 
-// readable is told by a loop that there is something to read, or that the peer has gone, and reports whether that is the loop's to deal with. While run owns
-// the connection it is not, and the poll set must not tell of it over and over. Nor is it if the connection has gone to another loop since the poll set was asked.
+// readable is told by a loop that there is something to read, or that the peer has gone, and
+// reports whether that is the loop's to deal with. While run owns the connection it is not, and the
+// poll set must not tell of it over and over. Nor is it if the connection has gone to another loop
+// since the poll set was asked.
 func (c *conn) readable(by *loop, ready uint32) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -168,7 +172,8 @@ func (c *conn) watch(interest uint32) {
 	}
 }
 
-// writeSome writes it until it is done or the socket is full, and returns the rest; full: the socket took no more.
+// writeSome writes it until it is done or the socket is full, and returns the rest; full: the
+// socket took no more.
 func writeSome(fd int, it item) (rest item, full bool, err error) {
 	for len(it.b) > 0 || it.n > 0 {
 		var n int
@@ -196,8 +201,8 @@ func writeSome(fd int, it item) (rest item, full bool, err error) {
 	return it, false, nil
 }
 
-// writeFile sends some of the file: with its descriptor, at an explicit offset, since the descriptor is shared with writers and other readers;
-// without one, by way of memory.
+// writeFile sends some of the file: with its descriptor, at an explicit offset, since the
+// descriptor is shared with writers and other readers; without one, by way of memory.
 func writeFile(fd int, it *item) (int, error) {
 	src, ok := it.pin.File().Hold()
 	if ok {

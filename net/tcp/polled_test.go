@@ -30,7 +30,8 @@ func watchesForRequests(s *Server) (is bool) {
 	return is
 }
 
-// holdLoop stops the loop, where there is but one, in the middle of a round until release, so that more comes meanwhile. It takes one connection.
+// holdLoop stops the loop, where there is but one, in the middle of a round until release, so that
+// more comes meanwhile. It takes one connection.
 func holdLoop(t *testing.T, b *fakeBroker) (release func()) {
 	t.Helper()
 	wired.Load()
@@ -52,7 +53,8 @@ func holdLoop(t *testing.T, b *fakeBroker) (release func()) {
 	}
 }
 
-// What has come on many connections goes to the core as one piece, which ends with the connection that fills it.
+// What has come on many connections goes to the core as one piece, which ends with the connection
+// that fills it.
 func TestRounds(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2)) // one loop
 	b, _ := start(t, Config{}, 0)
@@ -96,7 +98,8 @@ func TestRounds(t *testing.T) {
 	}
 }
 
-// A connection that sends without end has its share of a round, and no more: others are served meanwhile.
+// A connection that sends without end has its share of a round, and no more: others are served
+// meanwhile.
 func TestShareOfARound(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2)) // one loop
 	b, _ := start(t, Config{}, 0)
@@ -135,7 +138,8 @@ func TestShareOfARound(t *testing.T) {
 	}
 }
 
-// While a connection waits, the loop is not told over and over of what it does not read; and a peer that resets the connection meanwhile is not waited for.
+// While a connection waits, the loop is not told over and over of what it does not read; and a peer
+// that resets the connection meanwhile is not waited for.
 func TestAwayIsNotTold(t *testing.T) {
 	b, _ := start(t, Config{}, 0)
 	arrived := make(chan *contract.Request, 10)
@@ -163,7 +167,8 @@ func TestAwayIsNotTold(t *testing.T) {
 	eventually(t, "EvConnClosed", func() bool { _, ok := b.closed.Load(contract.ConnID(1)); return ok })
 }
 
-// What is told of a connection that has gone concerns nobody, not even the next one with its descriptor.
+// What is told of a connection that has gone concerns nobody, not even the next one with its
+// descriptor.
 func TestPollNumbers(t *testing.T) {
 	for _, id := range []contract.ConnID{1, 1 << 31, 1<<32 - 1, 1 << 32, 1<<63 + 5} {
 		entry := pollEntry(id, unix.EPOLLIN)

@@ -19,7 +19,8 @@ func mindCase(o *runtime.Options) {
 	}
 }
 
-// ignoresCase looks for a name of a directory in upper case. An empty one is asked for its own name.
+// ignoresCase looks for a name of a directory in upper case. An empty one is asked for its own
+// name.
 func ignoresCase(dir string) bool {
 	dir, _ = filepath.Abs(dir)
 	path := filepath.Join(dir, "meta.properties")

@@ -6,7 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// clock asks the kernel whether somebody keeps its clock right. Records and their retention go by it.
+// clock asks the kernel whether somebody keeps its clock right. Records and their retention go by
+// it.
 func clock() Finding {
 	const unsynchronized = 0x40 // STA_UNSYNC
 	var t unix.Timex            // asks for no change

@@ -219,7 +219,8 @@ func (k *keeper) pack(f archive.File) {
 	}
 }
 
-// store writes a file whole or not at all. It is synced: what led to a power loss is wanted after it.
+// store writes a file whole or not at all. It is synced: what led to a power loss is wanted after
+// it.
 func (k *keeper) store(name string, data []byte) error {
 	aside := filepath.Join(k.dir, "packing")
 	f, err := os.OpenFile(aside, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)

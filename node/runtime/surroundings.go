@@ -33,15 +33,16 @@ func (n *Node) dialer(lane contract.Lane) func(context.Context, string) (net.Con
 }
 
 // SetAhead moves the clock forward to so far ahead of the machine's. What becomes due by that comes
-// before any request: a heartbeat must not save a session that is over. It waits while the node is paused.
+// before any request: a heartbeat must not save a session that is over. It waits while the node is
+// paused.
 func (n *Node) SetAhead(d time.Duration) {
 	defer n.Pause()()
 	n.mailbox.mu.Lock()
 	closed := n.mailbox.closed
 	n.mailbox.mu.Unlock()
-	// A timer that is late by half a session tells the core that it was paused, and it forgives those
-	// who were silent. A controller is to do that for its brokers. A broker takes steps that grow by a
-	// third, so that no timer of a group is so late.
+	// A timer that is late by half a session tells the core that it was paused, and it forgives
+	// those who were silent. A controller is to do that for its brokers. A broker takes steps that
+	// grow by a third, so that no timer of a group is so late.
 	from := time.Duration(n.ahead.Load())
 	for step := time.Millisecond; !closed && time.Duration(n.ahead.Load()) < d; step += step / 3 {
 		if !n.cfg.Broker {
@@ -52,7 +53,8 @@ func (n *Node) SetAhead(d time.Duration) {
 	}
 }
 
-// LookAtSpace tells the core now what it would hear within a second: how much room its directories have.
+// LookAtSpace tells the core now what it would hear within a second: how much room its directories
+// have.
 func (n *Node) LookAtSpace() {
 	for i := range n.dirs {
 		if free, err := n.store.Free(stream.DirID(i)); err == nil {

@@ -15,7 +15,8 @@ import (
 const tiedVariable = "ODRADEK_TIED_TO_PARENT"
 
 // Tie prepares a command of this program: it gets a process group of its own, so that an interrupt
-// in the terminal does not reach it, and a pipe that nobody writes to, which ends with this process.
+// in the terminal does not reach it, and a pipe that nobody writes to, which ends with this
+// process.
 func Tie(cmd *exec.Cmd) error {
 	cmd.SysProcAttr = ownGroup()
 	cmd.Env = append(cmd.Environ(), tiedVariable+"=1")

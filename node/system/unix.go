@@ -47,8 +47,8 @@ func OpenFiles() uint64 {
 	return r.Cur
 }
 
-// HeldByAnother takes the lock of a file or directory until it is closed, and reports whether another
-// process has it.
+// HeldByAnother takes the lock of a file or directory until it is closed, and reports whether
+// another process has it.
 func HeldByAnother(f *os.File) bool {
 	return unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB) == unix.EWOULDBLOCK
 }

@@ -24,8 +24,8 @@ import (
 	"odradek/node/system"
 )
 
-const help = `Runs a broker for tests, or a cluster of them, in this process: on free ports of 127.0.0.1, with its records
-in memory. Once it serves it prints one line:
+const help = `Runs a broker for tests, or a cluster of them, in this process: on free ports of 127.0.0.1, with its
+records in memory. Once it serves it prints one line:
 
   {"bootstrap":"127.0.0.1:40123","control":"http://127.0.0.1:40125/SECRET"}
 
@@ -70,9 +70,11 @@ func Command() *cobra.Command {
 		},
 	}
 	cmd.Flags().IntVar(&f.Nodes, "nodes", 1, "so many brokers")
-	cmd.Flags().StringArrayVar(&f.topics, "topic", nil, "a topic to begin with, NAME or NAME:PARTITIONS; may be given again")
+	cmd.Flags().StringArrayVar(&f.topics, "topic", nil,
+		"a topic to begin with, NAME or NAME:PARTITIONS; may be given again")
 	cmd.Flags().StringArrayVar(&f.set, "set", nil, "configuration of the brokers, key=value; may be given again")
-	cmd.Flags().BoolVar(&f.LikeProduction, "like-production", false, "without the settings by which tests need not wait")
+	cmd.Flags().BoolVar(&f.LikeProduction, "like-production", false,
+		"without the settings by which tests need not wait")
 	cmd.Flags().IntVar(&f.Port, "port", 0, "port of the first broker, the others' follow; 0: free ones")
 	cmd.Flags().BoolVar(&f.ignoreStdin, "ignore-stdin", false, "run until a signal comes, whatever standard input does")
 	return cmd

@@ -45,7 +45,8 @@ func script(t *testing.T, control, lines string) {
 		}
 		got, _ := io.ReadAll(resp.Body)
 		resp.Body.Close()
-		if status, text, _ := strings.Cut(want, " "); fmt.Sprint(resp.StatusCode) != status || !strings.Contains(string(got), text) {
+		if status, text, _ := strings.Cut(want, " "); fmt.Sprint(resp.StatusCode) != status ||
+			!strings.Contains(string(got), text) {
 			t.Errorf("%s: %d %s, want %s", asked, resp.StatusCode, got, want)
 		}
 	}
@@ -57,7 +58,8 @@ func TestVerbs(t *testing.T) {
 	script(t, control, `
 		topic {"name":"paid","configs":{"retention.ms":"60000"}} => 200 {}
 		send {"topic":"paid","records":[{"value":"eA==","timestamp":5,"headers":[{"key":"h"}]}]} => 200
-		records {"topic":"paid","least":1} => 200 "offset":0,"timestamp":5,"key":null,"value":"eA==","headers":[{"key":"h","value":null}]
+		records {"topic":"paid","least":1} => 200 "offset":0,"timestamp":5,"key":null,"value":"eA=="
+		records {"topic":"paid"} => 200 "headers":[{"key":"h","value":null}]
 		send {"topic":"orders","records":[{"partition":2}]} => 400 has no partition 2
 		committed {"group":"g","topic":"orders"} => 200 "offset":-1
 		stop {"node":2} => 200

@@ -94,7 +94,8 @@ func (rs *rules) remove(_ context.Context, a *struct{ Rule int }) (any, error) {
 	return nil, err
 }
 
-// finish ends a test: its rules go, and it is told what to complain of, and what to print if it has failed.
+// finish ends a test: its rules go, and it is told what to complain of, and what to print if it has
+// failed.
 func (rs *rules) finish(context.Context, *struct{}) (any, error) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()

@@ -50,7 +50,9 @@ func nodeVerbs(c *rig.Cluster) verbs {
 		}) (any, error) {
 			return nil, c.Pause(ctx, a.Node, a.Ms.duration())
 		}),
-		"cut":  taking(func(ctx context.Context, a *struct{ A, B int32 }) (any, error) { return nil, c.Cut(ctx, a.A, a.B) }),
+		"cut": taking(func(ctx context.Context, a *struct{ A, B int32 }) (any, error) {
+			return nil, c.Cut(ctx, a.A, a.B)
+		}),
 		"heal": taking(func(ctx context.Context, _ *struct{}) (any, error) { return nil, c.Heal(ctx) }),
 		"advance": taking(func(ctx context.Context, a *struct{ Ms millis }) (any, error) {
 			return nil, c.Advance(ctx, a.Ms.duration())

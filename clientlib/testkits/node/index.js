@@ -133,7 +133,9 @@ class Broker {
     }
   }
 
-  async committed(group, topic, partition = 0) { return (await this.#ask('committed', { group, topic, partition })).offset }
+  async committed(group, topic, partition = 0) {
+    return (await this.#ask('committed', { group, topic, partition })).offset
+  }
   async leader(topic, partition = 0) { return (await this.#ask('leader', { topic, partition })).node }
   async moveLeader(topic, partition = 0) { return (await this.#ask('moveLeader', { topic, partition })).node }
   async moveCoordinator(group) { return (await this.#ask('moveCoordinator', { group })).node }

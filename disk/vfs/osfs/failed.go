@@ -9,7 +9,8 @@ import (
 	"odradek/disk/vfs"
 )
 
-// unusable is any failure that callers treat alike, as vfs.ErrIO. People read the system's own word for it: a missing right is no broken disk.
+// unusable is any failure that callers treat alike, as vfs.ErrIO. People read the system's own word
+// for it: a missing right is no broken disk.
 type unusable struct{ error }
 
 func (u unusable) Error() string {
@@ -22,7 +23,8 @@ func (u unusable) Error() string {
 func (u unusable) Is(target error) bool { return target == vfs.ErrIO }
 func (u unusable) Unwrap() error        { return u.error }
 
-// failed names the call and the file of err, and wraps the vfs error that it amounts to; nil stays nil.
+// failed names the call and the file of err, and wraps the vfs error that it amounts to; nil stays
+// nil.
 func failed(verb, path string, err error) error {
 	if err == nil {
 		return nil

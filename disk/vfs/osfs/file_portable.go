@@ -120,15 +120,15 @@ func (f *File) Modified() (int64, error) {
 	return info.ModTime().UnixMilli(), nil
 }
 
-// SyncData is fsync. On macOS package os makes that F_FULLFSYNC: fsync alone leaves the bytes in the
-// drive's cache there.
+// SyncData is fsync. On macOS package os makes that F_FULLFSYNC: fsync alone leaves the bytes in
+// the drive's cache there.
 func (f *File) SyncData() error { return failed("fsync", f.path, f.file.Sync()) }
 
 // Truncate sets the length.
 func (f *File) Truncate(size int64) error { return failed("truncate", f.path, f.file.Truncate(size)) }
 
-// Map maps nothing, so indexes stay on the heap: only Linux says that a sync of a file covers what was
-// stored through a mapping.
+// Map maps nothing, so indexes stay on the heap: only Linux says that a sync of a file covers what
+// was stored through a mapping.
 func (f *File) Map(int64) (vfs.Mapping, error) {
 	return nil, fmt.Errorf("map %s: %w (%w)", f.path, vfs.ErrTooMany, errors.ErrUnsupported)
 }

@@ -8,7 +8,8 @@ import (
 	"odradek/disk/vfs"
 )
 
-// A short write may end inside a buffer or at the end of one; what follows must start exactly there.
+// A short write may end inside a buffer or at the end of one; what follows must start exactly
+// there.
 func TestAdvance(t *testing.T) {
 	bufs := [][]byte{[]byte("abc"), nil, []byte("de"), []byte("f")}
 	for n := range 7 {

@@ -27,8 +27,9 @@ func spaceOf(st *unix.Statfs_t) (free, total int64) {
 	return int64(st.Bavail) * unit, int64(st.Blocks) * unit
 }
 
-// lock takes both locks of a file. Released nodes take flock's alone. Java knows fcntl's alone, which
-// the lock of an open file description conflicts with, but not with other descriptors of this process.
+// lock takes both locks of a file. Released nodes take flock's alone. Java knows fcntl's alone,
+// which the lock of an open file description conflicts with, but not with other descriptors of this
+// process.
 func lock(fd uintptr) (taken bool, err error) {
 	err = unix.Flock(int(fd), unix.LOCK_EX|unix.LOCK_NB)
 	if err == nil {

@@ -71,7 +71,8 @@ class FaultsTest {
         @Test
         void errorIsTold() {
             kafka.on("Produce").topic("orders").partition(0).error("INVALID_RECORD");
-            assertInstanceOf(InvalidRecordException.class, assertThrows(ExecutionException.class, sell("b")::get).getCause());
+            assertInstanceOf(InvalidRecordException.class, assertThrows(ExecutionException.class,
+                sell("b")::get).getCause());
             assertEquals("a", held());
         }
 
@@ -159,6 +160,7 @@ class FaultsTest {
         assertEquals(Arrays.asList(1, 0L, null, "\u00fc\"<\n"),
             Arrays.asList(r.partition(), r.offset(), r.text(), r.headers().get(0).getKey()));
         shared.on("Fetch").close();
-        assertTrue(assertThrows(AssertionError.class, () -> shared.finish(false)).getMessage().contains("never struck"));
+        assertTrue(assertThrows(AssertionError.class,
+            () -> shared.finish(false)).getMessage().contains("never struck"));
     }
 }

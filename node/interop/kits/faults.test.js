@@ -10,9 +10,11 @@ function scene(name, nodes, run) {
   test(name, { timeout: 60_000 }, async (t) => {
     const kafka = await odradek.start({ nodes, topics: { orders: 1 } })
     const client = new Kafka({ brokers: kafka.brokers, clientId: 'till', logLevel: logLevel.NOTHING,
-      requestTimeout: 1500, enforceRequestTimeout: true, retry: { initialRetryTime: 50, maxRetryTime: 500, retries: 50 } })
+      requestTimeout: 1500, enforceRequestTimeout: true, retry: { initialRetryTime: 50, maxRetryTime: 500,
+      retries: 50 } })
     const producer = client.producer({ createPartitioner: Partitioners.DefaultPartitioner })
-    const consumer = client.consumer({ groupId: 'billing', heartbeatInterval: 100, maxWaitTimeInMs: 100, sessionTimeout: 30_000 })
+    const consumer = client.consumer({ groupId: 'billing', heartbeatInterval: 100, maxWaitTimeInMs: 100,
+    sessionTimeout: 30_000 })
     t.after(async () => { await producer.disconnect(); await consumer.disconnect(); await kafka.close() })
     const sell = (value) => producer.send({ topic: 'orders', timeout: 1000, messages: [{ value }] })
     const held = async () => (await kafka.records('orders')).map((r) => r.value).join('')

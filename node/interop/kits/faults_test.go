@@ -1,5 +1,5 @@
-// Package kits has each fault of the test broker as clients of other makes see it: franz-go here, the
-// others in the files beside this one, which scripts/testkits-check runs with the kits.
+// Package kits has each fault of the test broker as clients of other makes see it: franz-go here,
+// the others in the files beside this one, which scripts/testkits-check runs with the kits.
 package kits
 
 import (

@@ -38,7 +38,8 @@ type entry struct {
 
 // note enters a request. Who gets no answer is silent.
 func (rs *Rules) note(req *Request, by *Rule, silent bool) *entry {
-	e := &entry{at: time.Now(), text: req.String(), times: 1, kind: kmsg.RequestForKey(int16(req.Key)), pending: !silent}
+	e := &entry{at: time.Now(), text: req.String(), times: 1, kind: kmsg.RequestForKey(int16(req.Key)),
+		pending: !silent}
 	e.kind.SetVersion(req.Body.GetVersion())
 	if by != nil {
 		e.fault = by.does()

@@ -73,7 +73,8 @@ func grow(list reflect.Value) reflect.Value {
 	return last
 }
 
-// only returns a request with those topics and partitions of req that keep wants; nil: none is left.
+// only returns a request with those topics and partitions of req that keep wants; nil: none is
+// left.
 func only(req kmsg.Request, names Names, keep func(string, int32) bool) kmsg.Request {
 	out := reflect.New(reflect.TypeOf(req).Elem())
 	out.Elem().Set(reflect.ValueOf(req).Elem())
@@ -82,7 +83,8 @@ func only(req kmsg.Request, names Names, keep func(string, int32) bool) kmsg.Req
 	topics.SetZero()
 	for _, t := range all {
 		name, partitions := names.topic(t), each(field(t, "Partitions"))
-		kept := slices.DeleteFunc(slices.Clone(partitions), func(p reflect.Value) bool { return !keep(name, number(p)) })
+		kept := slices.DeleteFunc(slices.Clone(partitions),
+			func(p reflect.Value) bool { return !keep(name, number(p)) })
 		if len(kept) == 0 && (len(partitions) > 0 || !keep(name, -1)) {
 			continue
 		}
@@ -97,7 +99,8 @@ func only(req kmsg.Request, names Names, keep func(string, int32) bool) kmsg.Req
 	return out.Interface().(kmsg.Request)
 }
 
-// divide returns the refusal of what a rule selects, and what the node is still asked; nil: nothing.
+// divide returns the refusal of what a rule selects, and what the node is still asked; nil:
+// nothing.
 func divide(s *Spec, req kmsg.Request, names Names) (refused kmsg.Response, rest kmsg.Request) {
 	key := api.Key(req.Key())
 	if s.Topic == "" && s.Partition == nil || !slices.Contains(mirrored, key) && !slices.Contains(divisible, key) {

@@ -128,8 +128,9 @@ func (r *Relay) ask(ctx context.Context) {
 // silence is how long what follows a lost request is lost with it.
 const silence = time.Second
 
-// swallow loses what a client sends behind a lost request: it must not overtake that. It returns when
-// the client has gone, or sends more after the silence: some give up a request, and keep the connection.
+// swallow loses what a client sends behind a lost request: it must not overtake that. It returns
+// when the client has gone, or sends more after the silence: some give up a request, and keep the
+// connection.
 func (r *Relay) swallow() {
 	buf := make([]byte, 4<<10)
 	for began := time.Now(); ; {

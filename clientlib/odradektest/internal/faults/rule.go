@@ -149,7 +149,8 @@ func (s *Spec) matches(r *Request) bool {
 		s.Group != "" && !slices.Contains(r.Groups, s.Group):
 		return false
 	case r.Key == api.Metadata && (s.Topic != "" || s.Action == Error): // it names no partitions
-		if !r.allTopics && !slices.ContainsFunc(r.Parts, func(p Part) bool { return s.Topic == "" || s.Topic == p.Topic }) {
+		named := func(p Part) bool { return s.Topic == "" || s.Topic == p.Topic }
+		if !r.allTopics && !slices.ContainsFunc(r.Parts, named) {
 			return false
 		}
 	case s.Topic != "" || s.Partition != nil:

@@ -21,8 +21,8 @@ import (
 )
 
 const (
-	// Controller is the id of the controller of several brokers. It is a node of its own, so that any
-	// number of them can be killed.
+	// Controller is the id of the controller of several brokers. It is a node of its own, so that
+	// any number of them can be killed.
 	Controller = 100
 	// NodesMax bounds the brokers of a cluster.
 	NodesMax = 9

@@ -22,7 +22,8 @@ func (c *Cluster) broker(id int32) (*node, error) {
 	return c.nodes[id-1], nil
 }
 
-// befall does something to a broker that runs, or to one that does not, and waits until the others know.
+// befall does something to a broker that runs, or to one that does not, and waits until the others
+// know.
 func (c *Cluster) befall(ctx context.Context, id int32, runs bool, what string, do func(*node) error) error {
 	n, err := c.broker(id)
 	if err != nil {
@@ -118,8 +119,8 @@ func (c *Cluster) Heal(ctx context.Context) error {
 const (
 	// aheadMax keeps the clock within what an instant holds.
 	aheadMax = 100 * 365 * 24 * time.Hour
-	// calmLooks is how often the nodes must be seen to have done nothing, and calmMax how often they
-	// are looked at: clients may never leave them alone.
+	// calmLooks is how often the nodes must be seen to have done nothing, and calmMax how often
+	// they are looked at: clients may never leave them alone.
 	calmLooks, calmMax = 5, 100
 )
 

@@ -15,7 +15,8 @@ import (
 func (c *Cluster) Committed(ctx context.Context, group, topic string, partition int32) (offset int64, err error) {
 	offset = -1
 	err = c.ask(func(client *clientlib.Client) error {
-		all, err := client.Admin().GroupOffsets(ctx, group, clientlib.TopicPartition{Topic: topic, Partition: partition})
+		all, err := client.Admin().GroupOffsets(ctx, group, clientlib.TopicPartition{Topic: topic,
+			Partition: partition})
 		if len(all) > 0 {
 			offset = all[0].Offset
 		}

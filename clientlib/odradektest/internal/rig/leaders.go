@@ -24,7 +24,8 @@ func (c *Cluster) Leader(ctx context.Context, topic string, partition int32) (le
 	return leader, err
 }
 
-func describe(ctx context.Context, admin *clientlib.Admin, topic string, partition int32) (p clientlib.Partition, err error) {
+func describe(ctx context.Context, admin *clientlib.Admin, topic string, partition int32,
+) (p clientlib.Partition, err error) {
 	found, err := admin.Topics(ctx, topic)
 	if err != nil {
 		return p, err
@@ -70,7 +71,8 @@ func (c *Cluster) successors(p *clientlib.Partition) []int32 {
 	return nil
 }
 
-func (c *Cluster) lead(ctx context.Context, admin *clientlib.Admin, tp clientlib.TopicPartition, replicas []int32) error {
+func (c *Cluster) lead(ctx context.Context, admin *clientlib.Admin, tp clientlib.TopicPartition,
+	replicas []int32) error {
 	to := record.NodeID(replicas[0])
 	until := func(what string, is func(*image.Partition) bool) error {
 		return c.agree(ctx, func(img *image.Image) string {

@@ -32,8 +32,8 @@ func (l *logLines) lines() []string {
 	return slices.Clone(l.last)
 }
 
-// nodeLog takes the warnings of a node while it serves. What it says of its start, or of a disk that
-// was taken from it, concerns no test.
+// nodeLog takes the warnings of a node while it serves. What it says of its start, or of a disk
+// that was taken from it, concerns no test.
 type nodeLog struct{ n *node }
 
 func (h nodeLog) WithAttrs([]slog.Attr) slog.Handler { return h }

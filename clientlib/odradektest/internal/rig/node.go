@@ -39,7 +39,8 @@ type pause struct {
 	end  func() // may be called again
 }
 
-// openDoor takes the node's port. It is kept while the node is down: another test could else get it.
+// openDoor takes the node's port. It is kept while the node is down: another test could else get
+// it.
 func (n *node) openDoor() (err error) {
 	o := &n.c.options
 	if o.InMemory {

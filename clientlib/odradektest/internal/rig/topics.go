@@ -34,8 +34,8 @@ type Record struct {
 	Headers    []clientlib.Header
 }
 
-// ask runs something with a client of the rig's own. It comes by the brokers' listener, where no rule
-// strikes; and it is new, so it knows nothing of the past.
+// ask runs something with a client of the rig's own. It comes by the brokers' listener, where no
+// rule strikes; and it is new, so it knows nothing of the past.
 func (c *Cluster) ask(do func(*clientlib.Client) error) error {
 	cfg := clientlib.Config{Bootstrap: c.options.Elsewhere, ClientID: "odradektest", Timeout: Patience,
 		Proto: proto.Config{RetryBackoff: 2, RetryBackoffMax: 100}}
@@ -263,10 +263,12 @@ func (c *Cluster) Send(ctx context.Context, topic string, records ...Record) err
 	})
 }
 
-// prepare sees to it that records have their topic. A producer would wait for it, or for a partition.
+// prepare sees to it that records have their topic. A producer would wait for it, or for a
+// partition.
 func (c *Cluster) prepare(ctx context.Context, admin *clientlib.Admin, topic string, records []Record) error {
 	if _, err := admin.Topics(ctx, topic); clientlib.Code(err) == errcode.UnknownTopicOrPartition {
-		if err := c.create(ctx, admin, Topic{Name: topic}); err != nil && clientlib.Code(err) != errcode.TopicAlreadyExists {
+		if err := c.create(ctx, admin, Topic{Name: topic}); err != nil &&
+			clientlib.Code(err) != errcode.TopicAlreadyExists {
 			return err
 		}
 	}

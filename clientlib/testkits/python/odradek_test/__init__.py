@@ -135,7 +135,8 @@ class Broker:
 
     def send(self, topic, value, key=None, partition=None, headers=()):
         """Puts a record into a topic. No rule strikes it."""
-        headers = [{"key": k, "value": _encode(v)} for k, v in (headers.items() if hasattr(headers, "items") else headers)]
+        pairs = headers.items() if hasattr(headers, "items") else headers
+        headers = [{"key": k, "value": _encode(v)} for k, v in pairs]
         record = {"key": _encode(key), "value": _encode(value), "partition": partition, "headers": headers}
         self._ask("send", topic=topic, records=[record])
 

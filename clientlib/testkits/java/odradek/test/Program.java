@@ -62,7 +62,8 @@ final class Program {
 
     Map<?, ?> ask(String verb, Map<String, Object> fields) {
         try {
-            HttpURLConnection c = (HttpURLConnection) URI.create(control + "/" + verb).toURL().openConnection(Proxy.NO_PROXY);
+            HttpURLConnection c = (HttpURLConnection) URI.create(control + "/" + verb).toURL()
+                .openConnection(Proxy.NO_PROXY);
             byte[] body = Json.write(fields).getBytes(UTF_8);
             c.setDoOutput(true);
             c.setFixedLengthStreamingMode(body.length); // else it may be sent twice
@@ -101,7 +102,8 @@ final class Program {
                 throw new OdradekException("the program for " + platform + " is not on the class path: add "
                     + "odradek:odradek-binary with that classifier, or name the program in ODRADEKTEST_BINARY");
             }
-            Path dir = Path.of(System.getProperty("user.home"), ".cache", "odradek-test", new String(sum.readAllBytes(), UTF_8));
+            Path dir = Path.of(System.getProperty("user.home"), ".cache", "odradek-test",
+                new String(sum.readAllBytes(), UTF_8));
             Path path = dir.resolve(name);
             if (Files.isExecutable(path)) return path;
             Path aside;

@@ -88,7 +88,8 @@ public class TestBroker implements AutoCloseable {
 
     /** Puts a record into a topic, as UTF-8. No rule strikes it. */
     public void send(String topic, String key, String value) {
-        send(topic, null, key == null ? null : key.getBytes(UTF_8), value == null ? null : value.getBytes(UTF_8), Map.of());
+        send(topic, null, key == null ? null : key.getBytes(UTF_8), value == null ? null : value.getBytes(UTF_8),
+            Map.of());
     }
 
     /** Puts a record into a topic. Without a partition its key chooses one. */
@@ -108,7 +109,9 @@ public class TestBroker implements AutoCloseable {
     public Selector on(String request) { return new Selector(program(), Json.object("request", request)); }
 
     /** The broker that leads a partition; -1: none does. */
-    public int leader(String topic, int partition) { return node(ask("leader", "topic", topic, "partition", partition)); }
+    public int leader(String topic, int partition) {
+        return node(ask("leader", "topic", topic, "partition", partition));
+    }
     /** Has another broker lead a partition, and returns which. */
     public int moveLeader(String topic, int partition) {
         return node(ask("moveLeader", "topic", topic, "partition", partition));
@@ -139,5 +142,7 @@ public class TestBroker implements AutoCloseable {
     private synchronized Program program() { return start().program; }
     private Map<?, ?> ask(String verb, Object... pairs) { return program().ask(verb, Json.object(pairs)); }
     private static int node(Map<?, ?> answer) { return ((Long) answer.get("node")).intValue(); }
-    private static String encode(byte[] bytes) { return bytes == null ? null : Base64.getEncoder().encodeToString(bytes); }
+    private static String encode(byte[] bytes) {
+        return bytes == null ? null : Base64.getEncoder().encodeToString(bytes);
+    }
 }
