@@ -2,6 +2,8 @@ package segment
 
 import (
 	"errors"
+	"slices"
+	"sync/atomic"
 
 	"odradek/core/contract"
 	"odradek/core/stream"
@@ -11,19 +13,22 @@ import (
 // To make or remove a partition durably takes several syncs, which would hold up who writes to other streams. So a part of it may be done ahead of the Create or Delete, beside the use
 // of the Dir.
 
-// Ahead is what can be done for Creates and Deletes to come: the folders of the first are made, and the streams of the others leave the list, all with one sync. What an interruption leaves
+// Ahead is what can be done for Creates and Deletes to come: the folders of the first are made and listed, and the streams of the others leave the list, with one sync. What an interruption leaves
 // of a Delete is found as a stream that the metadata do not know.
 type Ahead struct {
 	dir     *Dir // of which its list and file system are used
 	list    []madeFolder
 	deletes []contract.DiskOp
 	err     error
+	steps   atomic.Int32 // that are made
 }
 
 type madeFolder struct {
 	folder string
 	id     stream.ID
 	made   int32
+	topic  string
+	listed bool
 	err    error
 }
 
@@ -43,7 +48,7 @@ func (d *Dir) Ahead(ops []contract.DiskOp) *Ahead {
 			folder := folderName(op.Topic, op.Stream.Partition)
 			_, tried := d.ahead[op.Stream] // its Create had to wait: an error is not forgotten because a second try succeeds
 			if !tried && d.folders[folder] == nil && !named[folder] {
-				a.list = append(a.list, madeFolder{folder: folder, id: op.Stream, made: op.Made})
+				a.list = append(a.list, madeFolder{folder: folder, id: op.Stream, made: op.Made, topic: op.Topic})
 			}
 			named[folder] = true
 		}
@@ -66,9 +71,38 @@ func (a *Ahead) Steps() int {
 func (a *Ahead) Step(i int) {
 	if i < len(a.list) {
 		a.make(&a.list[i])
+	} else {
+		a.strike()
+	}
+	if int(a.steps.Add(1)) == a.Steps() && a.err == nil {
+		a.enlist()
+	}
+}
+
+// enlist enters the streams whose folders are durable in the list, all with one sync. Each Create
+// would else make one, while nobody can write to the directory.
+func (a *Ahead) enlist() {
+	l := a.dir.list
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !l.known || slices.ContainsFunc(a.list, func(f madeFolder) bool { return f.err != nil }) {
 		return
 	}
-	a.strike()
+	var lines []byte
+	var made []*madeFolder
+	for i := range a.list {
+		if f := &a.list[i]; f.folder != "" {
+			l.streams[f.id] = f.topic
+			lines, made = appendStreamLine(lines, "+", f.id, f.topic), append(made, f)
+		}
+	}
+	if len(made) == 0 {
+		return
+	}
+	err := a.dir.enlist(lines, len(made))
+	for _, f := range made {
+		f.listed, f.err = true, err
+	}
 }
 
 // make makes a folder. One that is there already is left to its Create.
@@ -119,6 +153,9 @@ func (d *Dir) createAhead(op *contract.DiskOp) (bool, error) {
 	}
 	l := &Log{id: op.Stream, topic: op.Topic, folder: f.folder}
 	d.logs[l.id], d.folders[l.folder] = l, l
+	if f.listed {
+		return true, nil
+	}
 	return true, d.listNew(l)
 }
 

@@ -37,3 +37,30 @@ func TestAheadOnce(t *testing.T) {
 		}
 	}
 }
+
+// Creates whose folders were made ahead sync nothing themselves: nobody can write meanwhile.
+func TestCreatesThatWereMadeAheadSyncNothing(t *testing.T) {
+	disk := memory.New()
+	d := openDir(disk.Mount())
+	_, err := recoverAll(d)
+	check(t, err)
+	_, err = d.Enlist()
+	check(t, err)
+	ops := []contract.DiskOp{{Kind: contract.DiskCreate, Stream: sid("a"), Topic: "a"},
+		{Kind: contract.DiskCreate, Stream: sid("b"), Topic: "b"}}
+	a := d.Ahead(ops)
+	for i := range a.Steps() {
+		a.Step(i)
+	}
+	d.Take(a, nil)
+	disk.Before = func(op memory.Op) error {
+		t.Errorf("a Create does %+v", op)
+		return nil
+	}
+	d.Write(ops, nil)
+	disk.Before = nil
+	list, _ := disk.DurableData(StreamsFile)
+	if listed, _, _, err := ParseStreams(list); err != nil || len(listed) != 2 || len(d.Streams()) != 2 {
+		t.Errorf("the disk lists %v (%v), and the directory has %v", listed, err, d.Streams())
+	}
+}
