@@ -177,10 +177,13 @@ func (f *Follower) OnTruncated(id stream.ID, g stream.Generation, o *contract.Op
 }
 
 // notTruncated goes on with a log that turned out to be damaged below where it was to be truncated:
-// it stands as it was. It is emptied and copied anew once the controller knows of the damage.
+// it stands as it was. It is mended or copied anew once the controller knows of the damage.
 func (f *Follower) notTruncated(rep *replica.Replica, o *contract.Opened) {
 	rep.NotCut()
-	f.replica.TakeLost(rep, o, false)
+	// Damage below the log start would be forgotten, and stand in the way of each further try.
+	lost := o.Lost[0]
+	lost.To = max(lost.To, rep.Start+1)
+	f.replica.TakeLost(rep, &contract.Opened{Lost: []contract.OffsetRange{lost}}, false)
 	f.state(rep.ID).reapply = false
 	if f.Stop == env.Serving {
 		f.delayFetch(rep)

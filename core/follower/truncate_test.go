@@ -52,6 +52,18 @@ func TestNotCut(t *testing.T) {
 	}
 }
 
+// Damage among deleted records keeps a log from being cut, too: it must not be forgotten.
+func TestNotCutForWhatIsDeleted(t *testing.T) {
+	c, rep, _ := copier(t)
+	rep.DeleteBelow(1)
+	rep.Cut(2)
+	c.follower.OnTruncated(rep.ID, rep.Generation, &contract.Opened{LogEnd: rep.Ends.Log,
+		Lost: []contract.OffsetRange{{From: 0, To: 1, Why: "magic 7"}}})
+	if !rep.IsLost(1) || rep.IsLost(2) {
+		t.Errorf("lost: %v", rep.Lost)
+	}
+}
+
 // A log that was emptied knows no epoch: what it would name as its last one its leader may have
 // deleted, and tell it to begin elsewhere, for ever (seed 2792 of cluster).
 func TestEmptiedLogKnowsNoEpoch(t *testing.T) {

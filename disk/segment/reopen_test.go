@@ -71,7 +71,7 @@ func TestCutOfADamagedLog(t *testing.T) {
 		after, err := disk.Data(path)
 		check(t, err)
 		switch {
-		case c.lost && (len(o.Lost) != 1 || o.Lost[0].From > 1 || o.Lost[0].To != 4 || o.LogEnd != 4 || len(after) != len(data)):
+		case c.lost && (len(o.Lost) != 1 || o.Lost[0].From != 0 || o.Lost[0].To != 1 || o.LogEnd != 4 || len(after) != len(data)):
 			t.Errorf("%s: %+v; %d bytes of %d", name, o, len(after), len(data))
 		case !c.lost && (len(o.Lost) != 0 || o.LogEnd != 2 || len(after) >= len(data)):
 			t.Errorf("%s: %+v; %d bytes of %d", name, o, len(after), len(data))

@@ -41,6 +41,7 @@ type log struct {
 	producers  map[record.ProducerID]sequence
 	generation stream.Generation // the latest that the disk has heard of
 	truncating bool
+	uncut      record.Offset     // what was durable before the last truncation
 	truncated  stream.Generation // that a truncation began: what is told of earlier ones does not count
 
 	// Of all processes.
@@ -157,7 +158,9 @@ func (l *Logs) observeEvent(s *Step) {
 	case o == nil:
 		return
 	case ev.Kind == contract.EvTruncated:
-		o.truncating = false
+		if o.truncating = false; len(ev.Opened.Lost) > 0 { // the disk has met damage, and cut nothing
+			o.durable = max(o.durable, o.uncut)
+		}
 		return
 	case ev.Kind == contract.EvWritten:
 	case ev.Generation < o.truncated:
@@ -176,6 +179,7 @@ func (o *log) truncate(op *contract.DiskOp) {
 	if op.All && o.part != nil {
 		o.part.AnewFrom = max(o.part.AnewFrom, op.Base)
 	}
+	o.uncut = o.durable
 	o.promised, o.durable = min(o.promised, op.To), min(o.durable, op.To)
 	o.producers, o.outlive, o.truncating, o.truncated = nil, nil, true, op.Generation
 	if !o.isDurable() {

@@ -69,6 +69,7 @@ type replicaNode struct {
 type replica struct {
 	id      stream.ID
 	batches []Batch // rising
+	uncut   []Batch // as they were before the last Truncate
 	hw      record.Offset
 	checked int // of batches: those below hw
 	leads   bool
@@ -217,6 +218,9 @@ func goodBatches(data []byte) (list []Batch) {
 func (r *Replicas) Observe(s *Step) {
 	n := r.node(s.Node)
 	r.checkMends(n, s)
+	if ev := s.Event; ev.Kind == contract.EvTruncated && ev.Stream != stream.Metadata && len(ev.Opened.Lost) > 0 {
+		n.notCut(ev.Stream)
+	}
 	for i := range s.Effects.Disk {
 		if op := &s.Effects.Disk[i]; op.Stream != stream.Metadata {
 			r.logChanged(n, op)
@@ -247,6 +251,7 @@ func (r *Replicas) logChanged(n *replicaNode, op *contract.DiskOp) {
 		}
 		p.batches[at] = b
 	case contract.DiskTruncate:
+		l.uncut = slices.Clone(l.batches)
 		for k := len(l.batches); k > 0 && (op.All || l.batches[k-1].Next > op.To); k-- {
 			b := l.batches[k-1]
 			below := op.All && b.Next <= op.Base // its leader's log start: there all may go
@@ -265,6 +270,15 @@ func (r *Replicas) logChanged(n *replicaNode, op *contract.DiskOp) {
 			}
 			n.dropped[l.id] = append(n.dropped[l.id], l.batches...)
 			n.logs = slices.DeleteFunc(n.logs, func(o *replica) bool { return o == l })
+		}
+	}
+}
+
+// notCut gives a replica its batches back: the disk has met damage, and cut nothing.
+func (n *replicaNode) notCut(id stream.ID) {
+	for _, l := range n.logs {
+		if l.id == id && l.uncut != nil {
+			l.batches, l.uncut = l.uncut, nil
 		}
 	}
 }
