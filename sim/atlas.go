@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strings"
 
 	"odradek/core/contract"
 	"odradek/core/record"
@@ -40,6 +41,13 @@ func (h *harm) liesIn(data []byte) bool {
 // hurtHere reports whether damage lies in a partition on a node.
 func (p *partLedger) hurtHere(n *node) bool {
 	return len(p.Damaged) > 0 && (n.w.alone() || p.hurtBy == n)
+}
+
+// hurtElsewhere reports whether all damage lies in other directories than one: in the folder that an
+// earlier replica has left, whose directory was down when it moved away.
+func (p *partLedger) hurtElsewhere(root string) bool {
+	here := func(h harm) bool { return strings.HasPrefix(h.path, root) }
+	return len(p.harms) > 0 && !slices.ContainsFunc(p.harms, here)
 }
 
 // streamOf finds a partition of a client's topic in the newest metadata.

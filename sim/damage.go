@@ -311,7 +311,7 @@ func (w *World) partOf(path string) (topic int, partition int32, ok bool) {
 }
 
 // checkLost compares what recovery calls lost with what was hit: nothing else may be, and of a durable topic no offset that was hit may be given out again.
-func (n *node) checkLost(folder string, o *contract.Opened) {
+func (n *node) checkLost(root, folder string, o *contract.Opened) {
 	topic, partition, ok := n.w.partOf(folder + "/")
 	if !ok {
 		if r := n.w.refusal; len(o.Lost) > 0 && (r == nil || !r.rotten) {
@@ -343,7 +343,7 @@ func (n *node) checkLost(folder string, o *contract.Opened) {
 	if n.w.alone() {
 		n.w.past.opened(topic, partition, o.LogStart, o.LogEnd)
 	}
-	if !n.w.opt.Topics[topic].Durable() || !p.hurtHere(n) {
+	if !n.w.opt.Topics[topic].Durable() || !p.hurtHere(n) || p.hurtElsewhere(root) {
 		return
 	}
 	for _, h := range p.Damaged {

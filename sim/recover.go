@@ -190,7 +190,7 @@ func (d *logDir) recover(folders []segment.Folder, boot *contract.Boot, events [
 			return nil, err
 		}
 		d.n.p.where[log.ID()] = d
-		d.n.checkLost(f.Name, opened)
+		d.n.checkLost(d.root, f.Name, opened)
 		if log.ID() == stream.Metadata {
 			boot.Metadata = *opened
 			continue
