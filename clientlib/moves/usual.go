@@ -7,7 +7,7 @@ import (
 
 // LeastUsualThrottle is the throttle of a change for which nobody has named one, where producers
 // write nothing to what moves.
-const LeastUsualThrottle = 50 << 20
+const LeastUsualThrottle = 10 << 20
 
 // writeSample is between the two looks that tell how much they write.
 const writeSample = time.Second

@@ -15,7 +15,7 @@ func TestUsualThrottleOutrunsProducers(t *testing.T) {
 	for _, x := range []struct {
 		leaderOfB, toOfB int32
 		want             int64
-	}{{3, 4, 130 << 20}, {1, 4, 190 << 20}, {3, 2, 190 << 20}} {
+	}{{3, 4, 90 << 20}, {1, 4, 150 << 20}, {3, 2, 150 << 20}} {
 		s := &Survey{rates: map[partition]int64{a: 40 << 20, b: 30 << 20, {Topic: "stays"}: 1 << 30},
 			parts: map[partition]*clientlib.Partition{a: {Leader: 1}, b: {Leader: x.leaderOfB}}}
 		c := &Change{Plan: balance.Plan{Moves: []balance.Move{{Topic: "a", From: []int32{1}, To: []int32{2}},

@@ -28,7 +28,7 @@ func drainPart(r *run) {
 	c, l := r.loaded(1)
 	before := c.assignment()
 	c.odradek("broker remove 4").ends(1, "has replicas", "odradek broker drain 4")
-	c.odradek("broker drain 4 --dry-run").ends(0, "at 50 MiB/s for each broker: --throttle sets another rate")
+	c.odradek("broker drain 4 --dry-run").ends(0, "at 10 MiB/s for each broker: --throttle sets another rate")
 	c.odradek("broker drain 4 --dry-run --throttle off").ends(0, "as fast as the brokers can")
 
 	first := c.odradek("broker drain 4 --throttle 64KB --undo-file before.json")
