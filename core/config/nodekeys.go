@@ -94,6 +94,8 @@ var NodeKeys = []Key{
 	{Name: "log.cleanup.policy", Type: List, Default: "delete", Valid: []string{"compact", "delete"}, Doc: "Default of cleanup.policy."},
 	{Name: "log.dir", Type: List, Default: "", Doc: "The log directory, if log.dirs is not set."},
 	{Name: "log.dirs", Type: List, Default: "", Doc: "Log directories, separated by commas; the first holds the metadata log."},
+	{Name: IgnoreCase, Type: Bool, Default: "false", Internal: true,
+		Doc: "Whether a topic is refused whose name differs from another's in letter case alone. A node sets it where its disk takes them for the same."},
 	{Name: "log.flush.interval.messages", Type: Long, Default: "1", Min: 1, Max: math.MaxInt64, Doc: "Default of flush.messages: 1 fsyncs before acknowledging."},
 	{Name: "log.flush.interval.ms", Type: Long, Default: "9223372036854775807", Min: 0, Max: math.MaxInt64, Doc: "Default of flush.ms."},
 	{Name: "log.flush.offset.checkpoint.interval.ms", Type: Int, Default: "60000", Min: 0, Max: math.MaxInt32, Doc: "How often recovery points move: what lies above them is read at a start after a crash."},
@@ -122,6 +124,8 @@ var NodeKeys = []Key{
 	{Name: "max.connections.per.ip", Type: Int, Default: "2147483647", Min: 0, Max: math.MaxInt32, Doc: "Most connections from one address."},
 	{Name: "max.connections.per.ip.overrides", Type: String, Default: "", Doc: "Most connections from these addresses, as in 10.0.0.7:200,loader.example:1000."},
 	{Name: "max.incremental.fetch.session.cache.slots", Type: Int, Default: "1000", Min: 0, Max: math.MaxInt32, Doc: "Most fetch sessions; a client that gets none asks for all of its partitions each time."},
+	{Name: "max.decompressed.message.bytes", Type: Int, Default: "2147483639", Min: 1, Max: math.MaxInt32 - 8,
+		Doc: "Default of a topic's max.decompressed.message.bytes."},
 	{Name: "message.max.bytes", Type: Int, Default: "1048588", Min: 0, Max: math.MaxInt32, Doc: "Default of max.message.bytes."},
 	{Name: "metadata.log.dir", Type: String, Doc: "Where the metadata log lies: the first of log.dirs."},
 	{Name: "metadata.log.max.record.bytes.between.snapshots", Type: Long, Default: "20971520", Min: 1, Max: math.MaxInt64, Doc: "Bytes of metadata log after which a snapshot is written."},
@@ -174,6 +178,10 @@ var NodeKeys = []Key{
 		Doc: "As whom this node asks the provider for its tokens."},
 	{Name: "sasl.oauthbearer.client.credentials.client.secret", Type: Password,
 		Doc: "Its secret."},
+	{Name: "sasl.oauthbearer.allow.unverified.audience", Type: Bool, Default: "false",
+		Doc: "Where no audience is expected, take tokens whatever audience they name."},
+	{Name: "sasl.oauthbearer.allow.unverified.issuer", Type: Bool, Default: "false",
+		Doc: "Says that no issuer is expected on purpose: there is no warning then."},
 	{Name: "sasl.oauthbearer.clock.skew.seconds", Type: Int, Default: "30", Min: math.MinInt32, Max: math.MaxInt32,
 		Doc: "By how much a token's times may be off."},
 	{Name: "sasl.oauthbearer.expected.audience", Type: List,
@@ -248,6 +256,7 @@ var topicSynonyms = [][2]string{
 	{"flush.ms", "log.flush.interval.ms"},
 	{"index.interval.bytes", "log.index.interval.bytes"},
 	{"max.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms"},
+	{"max.decompressed.message.bytes", "max.decompressed.message.bytes"},
 	{"max.message.bytes", "message.max.bytes"},
 	{"message.timestamp.after.max.ms", "log.message.timestamp.after.max.ms"},
 	{"message.timestamp.before.max.ms", "log.message.timestamp.before.max.ms"},
@@ -264,3 +273,6 @@ var topicSynonyms = [][2]string{
 	{"segment.ms", "log.roll.ms"},
 	{"unclean.leader.election.enable", "unclean.leader.election.enable"},
 }
+
+// IgnoreCase is the key that says that folders cannot differ in letter case alone.
+const IgnoreCase = "log.dirs.ignore.case"
