@@ -1,12 +1,14 @@
 package core
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
 	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/env"
+	"odradek/core/mask"
 	"odradek/core/record"
 	"odradek/core/stream"
 )
@@ -49,6 +51,26 @@ func BenchmarkProduce(b *testing.B) {
 		if len(fx.Replies) != 1 {
 			b.Fatal("not acknowledged")
 		}
+	}
+}
+
+// BenchmarkState is how long a node stands still while its state is recorded, and how large that is.
+func BenchmarkState(b *testing.B) {
+	for _, topics := range []int{1, 20, 100} {
+		b.Run(fmt.Sprint(100*topics, " partitions"), func(b *testing.B) {
+			n, m := readyCore(b), mask.New([32]byte{}, false)
+			for i := range topics {
+				n.command([]string{"create", fmt.Sprint("topic=t", i), "partitions=100"})
+			}
+			var state []byte
+			var err error
+			for b.Loop() {
+				if state, err = n.core.AppendState(nil, m, 1<<30); err != nil {
+					b.Fatal(err)
+				}
+			}
+			b.ReportMetric(float64(len(state)), "bytes")
+		})
 	}
 }
 

@@ -98,7 +98,7 @@ func TestDuelSeeds(t *testing.T) {
 // With all its decisions a seed is the same run.
 func TestClusterEdits(t *testing.T) {
 	t.Parallel()
-	for _, p := range []Profile{{Quorum, Usual}, {Duel, Usual}, {Cluster, Usual}} {
+	for _, p := range []Profile{{Name: Quorum, Rate: Usual}, {Name: Duel, Rate: Usual}, {Name: Cluster, Rate: Usual}} {
 		for seed := range fewer(4) {
 			whole := Run(Config{Options: Draw(seed, p)})
 			if again := Run(Config{Options: Draw(seed, p), Edit: &whole.Decisions}); again.Digest != whole.Digest {
@@ -110,7 +110,7 @@ func TestClusterEdits(t *testing.T) {
 
 // A node whose rounds end without their system calls, or that calls durable what is only written, is found out by the oracles of both profiles.
 func TestClusterOraclesFire(t *testing.T) {
-	for _, p := range []Profile{{Quorum, Usual}, {Duel, Usual}, {Cluster, Usual}} {
+	for _, p := range []Profile{{Name: Quorum, Rate: Usual}, {Name: Duel, Rate: Usual}, {Name: Cluster, Rate: Usual}} {
 		for name, b := range map[string]broken{"a round ends without its fsyncs": {durableUnsynced: true}, "written is reported as durable": {writtenDurable: true}} { // any order: each by itself
 			caught := ""
 			for seed := uint64(0); seed < 20 && caught == ""; seed++ {

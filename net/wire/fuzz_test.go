@@ -204,7 +204,7 @@ func fuzzCold(f *testing.F, key api.Key) {
 }
 
 // The shapes of the two requests that we decode by hand. Here only: the walk keeps kmsg from counts it would take for minutes.
-var hotShapes = map[api.Key][]field{
+var walkedShapes = map[api.Key][]field{
 	api.Produce: {text().since(3).orNull(3), fix(2), fix(4), arr(text().until(12), fix(16).since(13), arr(fix(4), field{kind: fieldBytes, to: forever}))},
 	api.Fetch: {fix(4).until(14), fix(4 + 4 + 4 + 1), fix(4 + 4).since(7),
 		arr(text().until(12), fix(16).since(13), arr(fix(4), fix(4).since(9), fix(8), fix(4).since(12), fix(8).since(5), fix(4))),
@@ -220,7 +220,7 @@ func judgeVerdict(t *testing.T, f Frame, ours error, k kmsg.Request) bool {
 	k.SetVersion(f.Version)
 	readHeader(&c, k.IsFlexible())
 	body := c.b
-	if walk(&c, hotShapes[f.Key], f.Version); c.err != nil {
+	if walk(&c, walkedShapes[f.Key], f.Version); c.err != nil {
 		if ours == nil {
 			t.Fatalf("%v v%d: taken, though its shape is wrong: %v", f.Key, f.Version, c.err)
 		}

@@ -2,6 +2,7 @@ package runtime
 
 import (
 	"encoding/binary"
+	goruntime "runtime"
 	"strconv"
 	"testing"
 	"time"
@@ -12,6 +13,14 @@ import (
 	"odradek/core/record"
 	"odradek/disk/vfs/osfs"
 )
+
+func heap() int64 {
+	goruntime.GC()
+	goruntime.GC()
+	var m goruntime.MemStats
+	goruntime.ReadMemStats(&m)
+	return int64(m.HeapAlloc)
+}
 
 // tenProduces sends ten requests in one piece and returns the sync rounds they took.
 func tenProduces(t *testing.T, n *Node) (rounds, fsyncs int64) {

@@ -165,8 +165,8 @@ func TestStopMarks(t *testing.T) {
 			t.Error("the mark is there while the node runs")
 		}
 	})
-	again.Kill() // from here on nobody writes its history
-	if text := string(again.history.text("")); !strings.Contains(text, " clean epoch=") {
+	again.Kill() // from here on nobody records
+	if text := string(again.recorder.History()()); !strings.Contains(text, " clean epoch=") {
 		t.Errorf("the core was not told that the stop was clean: %.400s", text)
 	}
 }
