@@ -166,7 +166,7 @@ func (k *keeper) makePiece() (*piece, error) {
 	}
 	err = errors.Join(os.Chmod(filepath.Join(k.dir, p.file.Name()), 0o600), place(f, k.size))
 	if err == nil {
-		p.mapping, err = f.Map(k.size)
+		p.mapping, err = osfs.MapUnsynced(f, k.size)
 	}
 	if f.Close(); err != nil {
 		_ = k.fs.Remove(p.file.Name())
@@ -219,7 +219,8 @@ func (k *keeper) pack(f archive.File) {
 	}
 }
 
-// store writes a file whole or not at all. It is synced: what led to a power loss is wanted after it.
+// store writes a file whole or not at all. It is synced: what led to a power loss is wanted after
+// it.
 func (k *keeper) store(name string, data []byte) error {
 	aside := filepath.Join(k.dir, "packing")
 	f, err := os.OpenFile(aside, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)

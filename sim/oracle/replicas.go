@@ -30,6 +30,7 @@ type Rules struct {
 	Eligible bool    // eligible leader replicas are on, at least at first
 	Deletes  bool    // somebody deletes records
 	Moves    bool    // somebody moves partitions
+	Nearest  bool    // consumers read from their rack
 	Fill     int64   // zeros that a durable log's file is given at a time
 }
 
@@ -68,6 +69,7 @@ type replicaNode struct {
 type replica struct {
 	id      stream.ID
 	batches []Batch // rising
+	uncut   []Batch // as they were before the last Truncate
 	hw      record.Offset
 	checked int // of batches: those below hw
 	leads   bool
@@ -216,11 +218,15 @@ func goodBatches(data []byte) (list []Batch) {
 func (r *Replicas) Observe(s *Step) {
 	n := r.node(s.Node)
 	r.checkMends(n, s)
+	if ev := s.Event; ev.Kind == contract.EvTruncated && ev.Stream != stream.Metadata && len(ev.Opened.Lost) > 0 {
+		n.notCut(ev.Stream)
+	}
 	for i := range s.Effects.Disk {
 		if op := &s.Effects.Disk[i]; op.Stream != stream.Metadata {
 			r.logChanged(n, op)
 		}
 	}
+	r.checkClaims(n, s)
 	for _, l := range n.logs {
 		if now, here := s.Core.Look(l.id); here && !now.Failed {
 			r.checkReplica(n, l, s, &now)
@@ -245,6 +251,7 @@ func (r *Replicas) logChanged(n *replicaNode, op *contract.DiskOp) {
 		}
 		p.batches[at] = b
 	case contract.DiskTruncate:
+		l.uncut = slices.Clone(l.batches)
 		for k := len(l.batches); k > 0 && (op.All || l.batches[k-1].Next > op.To); k-- {
 			b := l.batches[k-1]
 			below := op.All && b.Next <= op.Base // its leader's log start: there all may go
@@ -263,6 +270,15 @@ func (r *Replicas) logChanged(n *replicaNode, op *contract.DiskOp) {
 			}
 			n.dropped[l.id] = append(n.dropped[l.id], l.batches...)
 			n.logs = slices.DeleteFunc(n.logs, func(o *replica) bool { return o == l })
+		}
+	}
+}
+
+// notCut gives a replica its batches back: the disk has met damage, and cut nothing.
+func (n *replicaNode) notCut(id stream.ID) {
+	for _, l := range n.logs {
+		if l.id == id && l.uncut != nil {
+			l.batches, l.uncut = l.uncut, nil
 		}
 	}
 }
@@ -438,6 +454,11 @@ func (r *Replicas) Published(img *image.Image) {
 		after, _ := img.Broker(n.ID)
 		if there && (after == nil || after.Epoch != before.Epoch && after.Incarnation == before.Incarnation) {
 			r.EndedUnclean(n.ID) // unregistered while it lived: nobody need believe that it has kept anything
+		}
+		for _, l := range n.logs {
+			if r.writtenOff(n, l.id) {
+				r.mayHaveLost(n, l)
+			}
 		}
 	}
 	for t := range img.Topics() {
