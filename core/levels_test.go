@@ -88,7 +88,8 @@ func TestLivingControllerRegistersAgain(t *testing.T) {
 	v.ask(v.other(control, gone), &kmsg.UnregisterControllerRequest{ControllerID: int32(gone)},
 		func(r *contract.Reply) { code = r.Body.(*kmsg.UnregisterControllerResponse).ErrorCode })
 	v.run(1000)
-	if img := v.nodes[control].core.Committed; code != 0 || img.Offset() < before+2 || !img.HasController(record.NodeID(gone)) {
-		t.Errorf("error %d, %d records, registered: %t", code, img.Offset()-before, img.HasController(record.NodeID(gone)))
+	img := v.nodes[control].core.Committed
+	if registered := img.HasController(record.NodeID(gone)); code != 0 || img.Offset() < before+2 || !registered {
+		t.Errorf("error %d, %d records, registered: %t", code, img.Offset()-before, registered)
 	}
 }

@@ -241,7 +241,8 @@ func TestKRaftVersionIsRaisedByItself(t *testing.T) {
 
 // A controller that is gone holds the cluster at the levels that it knew, until it is unregistered.
 func TestUnregisterController(t *testing.T) {
-	gone := &image.RegisterControllerRecord{ControllerID: 7, Features: []image.FeatureRange{{Name: metadata, Min: 7, Max: 33}}}
+	gone := &image.RegisterControllerRecord{ControllerID: 7,
+		Features: []image.FeatureRange{{Name: metadata, Min: 7, Max: 33}}}
 	for _, c := range []struct {
 		level int16
 		id    int32

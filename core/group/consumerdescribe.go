@@ -63,7 +63,8 @@ func (s *Shard) describeConsumer(img *image.Image, id string, cg *consumerGroup)
 	for _, m := range cg.order {
 		o := kmsg.NewConsumerGroupDescribeResponseGroupMember()
 		o.MemberID, o.InstanceID, o.RackID, o.MemberEpoch = m.id, m.instanceID, m.rack, m.epoch
-		o.ClientID, o.ClientHost, o.SubscribedTopics, o.SubscribedTopicRegex = m.clientID, m.clientHost, m.topics, kmsg.StringPtr(m.pattern)
+		o.ClientID, o.ClientHost = m.clientID, m.clientHost
+		o.SubscribedTopics, o.SubscribedTopicRegex = m.topics, kmsg.StringPtr(m.pattern)
 		owned := sortedPlaces(slices.Concat(m.assigned.places, m.revoking.places)) // until it has given them up
 		o.Assignment, o.TargetAssignment = describedPlaces(img, owned), describedPlaces(img, m.target)
 		if o.MemberType = 1; m.classic != nil {

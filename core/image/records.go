@@ -108,7 +108,8 @@ const (
 
 // SameRecords reports whether two levels of metadata.version have the same records: it falls only between such (Kafka's didMetadataChange).
 func SameRecords(a, b int16) bool {
-	changed := [...]int16{8, MetadataVersionScram, MetadataVersionTransaction, MetadataVersionTokens, MetadataVersionControllers, MetadataVersionDirectories, MetadataVersionElr, MetadataVersionCordoned,
+	changed := [...]int16{8, MetadataVersionScram, MetadataVersionTransaction, MetadataVersionTokens,
+		MetadataVersionControllers, MetadataVersionDirectories, MetadataVersionElr, MetadataVersionCordoned,
 		MetadataVersionCIDR, MetadataVersionUnregister}
 	return !slices.ContainsFunc(changed[:], func(level int16) bool { return min(a, b) < level && level <= max(a, b) })
 }

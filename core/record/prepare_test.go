@@ -361,7 +361,8 @@ func BenchmarkBuild(b *testing.B) {
 
 // max.decompressed.message.bytes is about each record of a compressed batch, not about their sum.
 func TestPrepareBoundsCompressedRecords(t *testing.T) {
-	small, large := drawn{timestamp: testWall, value: make([]byte, 90)}, drawn{timestamp: testWall, value: make([]byte, 100)}
+	small := drawn{timestamp: testWall, value: make([]byte, 90)}
+	large := drawn{timestamp: testWall, value: make([]byte, 100)}
 	p := DefaultPolicy()
 	p.MaxRecordBytes = 100
 	for i, c := range []struct {

@@ -85,7 +85,7 @@ func (s stand) tool(user, client, class string, args ...string) (string, error) 
 }
 
 func (s stand) setQuota(entity, values string) error {
-	_, err := s.tool("admin", "admin", "org.apache.kafka.tools.ConfigCommand",
+	_, err := s.tool("admin", "admin", "kafka.admin.ConfigCommand",
 		append([]string{"--alter", "--add-config", values}, strings.Fields(entity)...)...)
 	return err
 }

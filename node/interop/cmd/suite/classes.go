@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"os"
+	"path"
 	"slices"
 	"strings"
 )
@@ -37,8 +38,8 @@ func (c class) wants(test string) bool {
 }
 
 // readClasses reads what Prepare.java wrote: a jar and a class a line.
-func readClasses(path string) ([]class, error) {
-	text, err := os.ReadFile(path)
+func readClasses(file string) ([]class, error) {
+	text, err := os.ReadFile(file)
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +73,7 @@ func choose(all []class, names []string) ([]class, error) {
 		pattern, test, _ := strings.Cut(name, ".")
 		found := false
 		for _, c := range all {
-			if c.part != name && !matches(pattern, c.name) {
+			if c.part != name && !matches(pattern, c.name) && !matches(pattern, path.Base(c.name)) {
 				continue
 			}
 			found = true

@@ -53,7 +53,8 @@ final class Acls {
     }
 
     private static List<?> delete(Node node, List<?> filters) throws IOException {
-        var all = filters.stream().map(filter -> DeleteAclsRequest.deleteAclsFilter((AclBindingFilter) filter)).toList();
+        var all = filters.stream().map(filter -> DeleteAclsRequest.deleteAclsFilter((AclBindingFilter) filter))
+            .toList();
         var before = node.image.read().acls().acls().values();
         change(node, new DeleteAclsRequest.Builder(new DeleteAclsRequestData().setFilters(all)).build());
         return filters.stream().map(filter -> before.stream().map(StandardAcl::toBinding)

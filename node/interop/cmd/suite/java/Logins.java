@@ -18,7 +18,8 @@ public final class Logins {
     private static final String LOGIN = "org.apache.kafka.common.security.plain.PlainLoginModule required username=\""
         + USER + "\" password=\"" + PASSWORD + "\"";
     private static final Map<String, List<String>> MECHANISMS = Map.of("PlainLoginModule", List.of("plain"),
-        "ScramLoginModule", List.of("scram-sha-256", "scram-sha-512"), "OAuthBearerLoginModule", List.of("oauthbearer"));
+        "ScramLoginModule", List.of("scram-sha-256", "scram-sha-512"),
+        "OAuthBearerLoginModule", List.of("oauthbearer"));
 
     private Logins() { }
 
@@ -95,7 +96,8 @@ public final class Logins {
             for (AppConfigurationEntry entry : entries) {
                 String module = entry.getLoginModuleName();
                 String options = entry.getOptions().entrySet().stream()
-                    .map(option -> " " + option.getKey() + "=\"" + option.getValue() + "\"").collect(Collectors.joining());
+                    .map(option -> " " + option.getKey() + "=\"" + option.getValue() + "\"")
+                    .collect(Collectors.joining());
                 for (String mechanism : MECHANISMS.getOrDefault(module.replaceAll(".*\\.", ""), List.of())) {
                     keys.putIfAbsent("listener.name." + name + "." + mechanism + ".sasl.jaas.config",
                         module + " required" + options + ";");

@@ -133,7 +133,7 @@ public final class Prepare {
                 }
                 Map<String, String> moved = new HashMap<>();
                 for (String name : file.getConstPool().getClassNames()) {
-                    moved.put(name, newName(older ? name.replace("kafka/utils/TestUtils$", "kafka/utils/Older$") : name));
+                    moved.put(name, newName(older ? name.replace("kafka/utils/TestUtils$", "kafka/utils/Old$") : name));
                     moved.remove(name, name);
                 }
                 if (!moved.isEmpty()) {

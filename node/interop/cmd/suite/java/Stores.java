@@ -41,7 +41,8 @@ public final class Stores {
                 write(keys, store, old, keys.getOrDefault(keyPassword, password), node);
             } else if (key.endsWith("ssl.keystore.key") && keys.containsKey(keyPassword)) {
                 String password = keys.get(keyPassword);
-                write(keys, store, pem(keys.remove(store + ".certificate.chain"), keys.remove(key), password), password, node);
+                KeyStore old = pem(keys.remove(store + ".certificate.chain"), keys.remove(key), password);
+                write(keys, store, old, password, node);
             }
         }
     }
@@ -72,6 +73,7 @@ public final class Stores {
         try (OutputStream out = Files.newOutputStream(file)) {
             made.store(out, secret);
         }
-        keys.putAll(Map.of(store + ".location", file.toString(), store + ".type", "PKCS12", store + ".password", password));
+        keys.putAll(Map.of(store + ".location", file.toString(), store + ".type", "PKCS12",
+            store + ".password", password));
     }
 }
