@@ -69,7 +69,7 @@ func TestMistakesWithACLs(t *testing.T) {
 		{"acl add --deny bob --operation read --topic logs- --resource-pattern-type match", exitUsage,
 			"want literal or prefixed", ""},
 		{"acl add --deny bob --operation read --topic orders --host web-1", exitUsage, "single address", ""},
-		{"acl add --deny bob --operation read --topic orders --host 10.0.0.0/8", exitUsage, "single address", ""},
+		{"acl add --deny bob --operation read --topic orders --host 10.0.0.0/33", exitUsage, "single address", ""},
 		{"acl add --deny bob --operation write --group g", exitUsage, "read, delete, describe", ""},
 		{"acl add --allow bob --producer --group g", exitUsage, "nothing is allowed or denied", ""},
 		{"acl explain bob read topic:logs-*", exitUsage, "no topic has such a name", ""},

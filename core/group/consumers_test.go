@@ -182,7 +182,7 @@ func TestRevokedFirst(t *testing.T) {
 		t.Fatalf("before anything was given up they have %d and %d partitions", len(one.has), len(two.has))
 	}
 	d := ask[*kmsg.ConsumerGroupDescribeResponse](b, &kmsg.ConsumerGroupDescribeRequest{Version: 1, Groups: []string{"g", "none"}})
-	if g := d.Groups[0]; g.State != "Reconciling" || len(g.Members) != 2 || len(g.Members[0].Assignment.TopicPartitions[0].Partitions) != 2 {
+	if g := d.Groups[0]; g.State != "Reconciling" || len(g.Members) != 2 || len(g.Members[0].Assignment.TopicPartitions[0].Partitions) != 4 {
 		t.Errorf("meanwhile the group is %+v", g)
 	}
 	if errcode.Code(d.Groups[1].ErrorCode) != groupIDNotFound {

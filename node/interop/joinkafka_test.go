@@ -66,7 +66,7 @@ func TestOutsideJoinKafka(t *testing.T) {
 	if code != 0 || len(wrong) > 0 {
 		t.Fatalf("of a fresh cluster it says %+v, exit code %d", wrong, code)
 	}
-	for check, want := range map[string]string{"features": "metadata.version 30", "directories": brokers.ClusterID,
+	for check, want := range map[string]string{"features": "metadata.version 33", "directories": brokers.ClusterID,
 		"node.id": kafka.Address, "groups": "share.version"} {
 		if !strings.Contains(all[check].Found, want) {
 			t.Errorf("%s: %q is not in %+v", check, want, all[check])

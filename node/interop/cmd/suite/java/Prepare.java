@@ -84,6 +84,9 @@ public final class Prepare {
             + " && !$1.isProduction() && suite.Servers.isAsked()) $1 = "
             + "org.apache.kafka.server.common.MetadataVersion.latestProduction();");
 
+        // Likewise they would send versions of requests that no release has yet.
+        method("kafka.server.GroupCoordinatorBaseRequestTest", "isUnstableApiEnabled").setBody("return false;");
+
         // These tests tell users apart by a class of their own. Here theirs is who does not log in.
         method("kafka.api.AbstractAuthorizerIntegrationTest$", "ClientPrincipal")
             .setBody("return org.apache.kafka.common.security.auth.KafkaPrincipal.ANONYMOUS;");
@@ -147,7 +150,8 @@ public final class Prepare {
     /** Jars of the release before run with this one's, in which some classes lie elsewhere. */
     private static String newName(String name) {
         return name.replaceAll("^(org/apache/kafka/common/utils/)(AppInfoParser|Exit|Exit.Procedure|LogContext)$",
-            "$1internals/$2").replaceAll("^kafka/coordinator/transaction/CoordinatorEpochAnd", "org/apache/$0")
+            "$1internals/$2")
+            .replaceAll("^kafka/(coordinator/transaction/CoordinatorEpochAnd|security/JaasTestUtils)", "org/apache/$0")
             .replace("kafka/utils/Log4jControllerRegistration$", "scala/None$"); // it was only touched
     }
 
