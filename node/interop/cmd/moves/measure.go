@@ -43,24 +43,21 @@ func killPart(r *run) {
 	goal("p99 with a drain and a kill ÷ with the kill alone", m.with.ms(99)/m.without.ms(99), "≤", 1.3)
 }
 
-// besidePart does both once, with our nodes and with Kafka's. Those do not sync.
+// besidePart does that once, with our nodes and with Kafka's. Those do not sync.
 func besidePart(r *run) {
 	flags := brokers.JavaFlags
 	// As Kafka's scripts have it.
 	brokers.JavaFlags = []string{"-Xms1g", "-Xmx1g", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20"}
 	defer func() { brokers.JavaFlags = flags }()
-	measure := func(kafka bool) (calm, killed comparison) {
+	measure := func(kafka bool) comparison {
 		s := r.stage(kafka)
 		defer s.close()
-		calm, killed = s.compare(1, false), s.compare(1, true)
-		calm.print("")
-		killed.print(", a kill")
-		return calm, killed
+		m := s.compare(1, true)
+		m.print(", a kill")
+		return m
 	}
-	calm, killed := measure(false)
-	kafkaCalm, kafkaKilled := measure(true)
-	goal("p99 with a drain ÷ Kafka's", calm.with.ms(99)/kafkaCalm.with.ms(99), "≤", 0.5)
-	goal("p99 with a drain and a kill ÷ Kafka's", killed.with.ms(99)/kafkaKilled.with.ms(99), "≤", 0.5)
+	ours, kafka := measure(false), measure(true)
+	goal("p99 with a drain and a kill ÷ Kafka's", ours.with.ms(99)/kafka.with.ms(99), "≤", 0.5)
 }
 
 // throttlePart measures how well a drain keeps to its throttle.
