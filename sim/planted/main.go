@@ -33,6 +33,7 @@ import (
 type flags struct {
 	jobs     int
 	only     string
+	node     bool
 	class    string
 	sample   int
 	profile  string // sweep this one, whatever the file says
@@ -65,11 +66,15 @@ func main() {
 	flag.IntVar(&f.seeds, "seeds", 0, "sweep no more seeds than so many, whatever the class allows; for a first look")
 	flag.StringVar(&f.profile, "profile", "", "sweep seeds of this profile, whatever the bug's file says")
 	flag.StringVar(&f.build, "build", "", "build the simulator with the bug of --only into this file, and sweep nothing")
+	flag.BoolVar(&f.node, "node", false, "with --build: the whole of odradek, for a real node with the bug")
 	flag.BoolVar(&f.compile, "compile", false, "see that each bug compiles, and sweep nothing")
 	oracles := flag.Bool("oracles", false, "print the name of every oracle, with a file that has it, and plant nothing")
 	page := flag.Bool("page", false, "write the table into sim/planted/results.md")
 	flag.DurationVar(&f.patience, "patience", 30*time.Minute, "after which a sweep is given up")
-	flag.Parse()
+	if flag.Parse(); flag.NArg() > 0 { // else a word that is no command would begin the sweep of all bugs
+		fmt.Fprintf(os.Stderr, "planted: no command %q: want sim, mutants, reach, or flags alone\n", flag.Arg(0))
+		os.Exit(2)
+	}
 	if *oracles {
 		if err := printOracles(os.Stdout); err != nil {
 			fmt.Fprintln(os.Stderr, "planted: "+err.Error())
@@ -124,7 +129,7 @@ func run(out io.Writer, f *flags, page bool) error {
 	}
 	switch {
 	case f.build != "":
-		err = buildOne(ctx, t, bugs, f.build)
+		err = buildOne(ctx, t, bugs, f.build, f.node)
 	case f.compile:
 		err = compileAll(ctx, out, t, bugs)
 	default:
@@ -204,14 +209,18 @@ func choose(all []bug, f *flags, root string) ([]bug, error) {
 }
 
 // buildOne builds the simulator with one bug.
-func buildOne(ctx context.Context, t *tree, bugs []bug, path string) error {
+func buildOne(ctx context.Context, t *tree, bugs []bug, path string, node bool) error {
 	if len(bugs) != 1 {
 		return fmt.Errorf("--build wants one bug, not %d: name it with --only", len(bugs))
 	}
 	if err := t.plant(&bugs[0]); err != nil {
 		return err
 	}
-	if err := t.build(ctx); err != nil {
+	build := t.build
+	if node {
+		build = func(ctx context.Context) error { return t.run(ctx, "build", "-trimpath", "-o", simulator, ".") }
+	}
+	if err := build(ctx); err != nil {
 		return err
 	}
 	built, err := os.ReadFile(filepath.Join(t.root, simulator))
