@@ -90,7 +90,9 @@ func (r *Replica) IsLost(offset record.Offset) bool {
 }
 
 // LostWithin reports whether those of any offset from one on and below another are.
-func (r *Replica) LostWithin(from, to record.Offset) bool { return r.IsLost(from) || r.Whole(from, to) < to }
+func (r *Replica) LostWithin(from, to record.Offset) bool {
+	return r.IsLost(from) || r.Whole(from, to) < to
+}
 
 // Whole returns end, or where the first lost range behind from begins: no extent reaches into one.
 func (r *Replica) Whole(from, end record.Offset) record.Offset {
