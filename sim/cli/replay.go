@@ -36,7 +36,7 @@ func Replay() *cobra.Command {
 A FILE is one of odradek recording save, or the ring of a node. why begins with what a client saw, and goes back
 to its cause. SUBJECT is a partition, a topic, a group or node-ID. WHAT is one of
 ` + story.Asks + `.
-With --at alone it stops at that time, and takes commands. Exit code 3: this program decides something otherwise
+With --at alone it stops at that time, and takes commands. Exit code 23: this program decides something otherwise
 than the one that was recorded.`,
 		Example: `  odradek replay node-*.odr
   odradek replay node-*.odr why
@@ -61,7 +61,7 @@ than the one that was recorded.`,
 type differs struct{}
 
 func (differs) Error() string { return "this program decides otherwise than the one that was recorded" }
-func (differs) ExitCode() int { return 3 }
+func (differs) ExitCode() int { return 23 }
 
 // openRecordings reads files. One that is cut short is read as far as it goes.
 func openRecordings(paths []string, errOut io.Writer) (all []archive.Piece, err error) {

@@ -135,7 +135,7 @@ func TestReplayOfBadFiles(t *testing.T) {
 	for at := recording.HeadMost / 8; at < len(first); at += len(first) / 60 {
 		changed := slices.Clone(first)
 		clear(changed[at:min(at+at%40+1, len(first))])
-		if said, code := typed(Replay(), "", fileOf(t, [][]byte{changed})); code != 0 && code != 3 {
+		if said, code := typed(Replay(), "", fileOf(t, [][]byte{changed})); code != 0 && code != 23 {
 			t.Fatalf("zeros at %d: exit code %d:\n%s", at, code, said)
 		}
 	}
@@ -149,7 +149,7 @@ func TestReplaySaysWhichDecisionDiffers(t *testing.T) {
 	}
 	piece = bytes.Replace(piece, []byte("metadata.version"), []byte("metadata.edition"), 1)
 	said, code := typed(Replay(), "", fileOf(t, [][]byte{piece}))
-	if code != 3 || !strings.Contains(said, `was "metadata.edition", and is "metadata.version"`) {
+	if code != 23 || !strings.Contains(said, `was "metadata.edition", and is "metadata.version"`) {
 		t.Errorf("exit code %d:\n%s", code, said)
 	}
 }

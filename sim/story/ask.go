@@ -103,6 +103,7 @@ func (s *Story) Answer(q Question) (chains []Chain) {
 			within[link] = true
 		}
 	}
+	slices.SortStableFunc(chains, func(a, b Chain) int { return min(len(b), 2) - min(len(a), 2) }) // those with a cause first
 	return chains
 }
 

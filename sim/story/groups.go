@@ -2,6 +2,7 @@ package story
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -23,7 +24,6 @@ type member struct {
 	client string
 	conn   contract.ConnID
 	heard  time.Time
-	usual  time.Duration // between its last two requests
 }
 
 // groupRequest is one that is not answered yet.
@@ -102,10 +102,10 @@ func (r *reader) memberAsks(q *contract.Request) {
 	g.waits[asked{q.Conn, q.Correlation}] = groupRequest{id, q.ClientID, r.now}
 	m := g.members[id]
 	if m == nil {
-		m = &member{heard: r.now}
+		m = &member{}
 		g.members[id] = m
 	}
-	m.client, m.conn, m.heard, m.usual, g.closed[q.Conn] = q.ClientID, q.Conn, r.now, r.now.Sub(m.heard), time.Time{}
+	m.client, m.conn, m.heard, g.closed[q.Conn] = q.ClientID, q.Conn, r.now, time.Time{}
 	// In the consumer protocol nothing stands still: a member comes or goes, and partitions follow.
 	if b, ok := q.Body.(*kmsg.ConsumerGroupHeartbeatRequest); ok && b.MemberEpoch <= 0 {
 		verb := map[bool]string{true: "joins", false: "leaves"}[b.MemberEpoch == 0]
@@ -129,7 +129,7 @@ func (r *reader) removed(why *contract.Reason) *Happening {
 		case !closed.IsZero():
 			silent.Because = fmt.Sprintf("its connection closed %s later: the program ended without leaving the group, "+
 				"or lost the connection", span(closed.Sub(m.heard)))
-		case r.now.Sub(m.heard) < 2*m.usual:
+		case !strings.Contains(why.Because, "session.timeout.ms"):
 			silent.Because = "it went on sending heartbeats: the program lives, and took too long between two polls"
 		}
 		r.tell(silent)

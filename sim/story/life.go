@@ -108,7 +108,8 @@ func (r *reader) ofNote(n *contract.Note) *Happening {
 			return nil
 		}
 	case contract.NoteTopicCreated:
-		h.Text, h.Other = fmt.Sprintf("topic %s is made, with %s partitions", h.Topic, field["partitions"]), everybody
+		partitions, _ := strconv.Atoi(field["partitions"])
+		h.Text, h.Other = fmt.Sprintf("topic %s is made, with %s", h.Topic, counted(partitions, "partition")), everybody
 	case contract.NoteTopicDeleted:
 		h.Text, h.Other = fmt.Sprintf("topic %s is deleted", h.Topic), everybody
 	case contract.NotePartitionsCreated, contract.NoteConfigChanged:

@@ -38,6 +38,7 @@ type exchange struct {
 	exchangeID
 	began, ended time.Time
 	lane         contract.Lane
+	patience     time.Duration
 }
 
 type exchangeID struct {
@@ -93,7 +94,8 @@ func (r *reader) watchPeers() {
 	for i := range fx.Calls {
 		if c := &fx.Calls[i]; c.Node != r.node.ID && c.Node >= 0 {
 			id := exchangeID{r.node.ID, c.Node, int32(c.ID & (1<<31 - 1)), api.Key(c.Body.Key())}
-			p.calls[c.ID] = exchange{exchangeID: id, began: r.now, lane: c.Lane}
+			p.calls[c.ID] = exchange{exchangeID: id, began: r.now, lane: c.Lane,
+				patience: time.Duration(c.TimeoutMs) * time.Millisecond}
 		}
 	}
 }
@@ -105,9 +107,10 @@ func (r *reader) unanswered(x *exchange) {
 		return
 	}
 	h := &Happening{Kind: Unanswered, Other: x.to, Text: fmt.Sprintf("gets no answer from node %d", x.to),
-		Because: "its connection is refused or has broken", worst: x.ended.Sub(x.began),
-		Quiet: !r.life.ready || other != nil && !other.Quiet}
-	if h.worst > time.Second {
+		Because: "its connection is refused or has broken",
+		Quiet:   !r.life.ready || other != nil && !other.Quiet}
+	if waited := x.ended.Sub(x.began); waited > min(x.patience*9/10, time.Second) {
+		h.worst = waited
 		h.At, h.Because = x.began, fmt.Sprintf("it has sent a %v, and gives up after %s", x.key, span(h.worst))
 	}
 	p.silent[at], h.lasts = r.tell(h), true

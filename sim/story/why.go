@@ -221,9 +221,7 @@ func (s *Story) silence(id record.NodeID, h *Happening, with func(record.NodeID)
 // absence is why a node did not answer.
 func (s *Story) absence(id record.NodeID, h *Happening) *Happening {
 	given := *h // when the call was given up
-	if h.worst > time.Second {
-		given.At = h.At.Add(h.worst)
-	}
+	given.At = h.At.Add(h.worst)
 	if away := s.away(id, &given, h.worst+time.Second); away != nil {
 		return away
 	}
