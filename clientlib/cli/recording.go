@@ -185,7 +185,8 @@ func (f *saveFlags) getter() (func(ctx context.Context, address string, to io.Wr
 	client := &http.Client{Transport: transport, Timeout: savePatience,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	return func(ctx context.Context, address string, to io.Writer) error {
-		req, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+address+"/debug/recording?last="+f.last.String(), nil)
+		url := scheme + address + "/debug/recording?last=" + f.last.String()
+		req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 		if err != nil {
 			return err
 		}

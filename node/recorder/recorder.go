@@ -9,6 +9,7 @@ package recorder
 import (
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"log/slog"
 	"runtime/debug"
 	"sync/atomic"
@@ -66,6 +67,7 @@ type Recorder struct {
 	stateAt  time.Time
 	lacking  int // pieces in a row without a state
 	tooLarge bool
+	broken   bool // by an error of its own code
 }
 
 // piece is one that is being written.
@@ -96,9 +98,10 @@ func Open(o Options, log *slog.Logger) *Recorder {
 
 // Event records an event that a core is about to take.
 func (r *Recorder) Event(c *core.Core, now contract.Now, ev *contract.Event) {
-	if r == nil {
+	if r == nil || r.broken {
 		return
 	}
+	defer r.survive()
 	if ev.Kind == contract.EvBoot {
 		r.head.Cluster, r.head.Node, r.head.Incarnation = ev.Boot.ClusterID, ev.Boot.NodeID, ev.Boot.Incarnation
 	}
@@ -124,8 +127,21 @@ func (r *Recorder) Event(c *core.Core, now contract.Now, ev *contract.Event) {
 
 // Outcome records what has come of the event: the effects behind a mark.
 func (r *Recorder) Outcome(ev *contract.Event, fx *contract.Effects, from recording.Mark) {
-	if r != nil && !r.piece.add(r.writer.Outcome(ev, fx, from)) {
+	if r == nil || r.broken {
+		return
+	}
+	defer r.survive()
+	if !r.piece.add(r.writer.Outcome(ev, fx, from)) {
 		r.piece.spoiled = true
+	}
+}
+
+// survive keeps an error of the recorder's own code from ending the node.
+func (r *Recorder) survive() {
+	if cause := recover(); cause != nil {
+		r.broken = true
+		r.log.Error("nothing more is recorded, and the node goes on", "reason", fmt.Sprint(cause),
+			"what-to-do", "an error of Odradek itself, please report it", "where", string(debug.Stack()))
 	}
 }
 

@@ -159,6 +159,14 @@ func TestFileThatIsCutKillsNobody(t *testing.T) {
 	}
 }
 
+func TestErrorOfItsOwnKillsNobody(t *testing.T) {
+	f := feed(Options{MaxBytes: LeastMaxBytes})
+	f.Event(f.core, contract.Now{}, &contract.Event{Kind: contract.EvRequest}) // without a request
+	if f.ask(1); strings.Count(f.said.String(), "nothing more is recorded") != 1 {
+		t.Errorf("it says %s", &f.said)
+	}
+}
+
 func TestHistory(t *testing.T) {
 	for name, o := range map[string]Options{"in memory": {MaxBytes: LeastMaxBytes},
 		"in a ring": {Dir: t.TempDir(), MaxBytes: 16 << 20}} {

@@ -29,10 +29,11 @@ func judgeRecordings(out, errOut io.Writer, paths []string) error {
 			oracle, first, firstAt = by, text, now
 		}
 	}}
-	s := story.Tell(pieces, story.Options{Slow: story.DefaultSlow, Watch: func(id record.NodeID, at time.Time, p *replay.Player) {
+	watch := func(id record.NodeID, at time.Time, p *replay.Player) {
 		now = at
 		w.Observe(id, p)
-	}})
+	}
+	s := story.Tell(pieces, story.Options{Slow: story.DefaultSlow, Watch: watch})
 	_, now = s.Span()
 	judged := w.End()
 	for _, line := range s.Summary() {
@@ -45,7 +46,8 @@ func judgeRecordings(out, errOut io.Writer, paths []string) error {
 	}
 	switch {
 	case found > 0:
-		fmt.Fprintf(out, "%s  %s: %s\n%d acknowledgements judged, %d findings\n", story.Clock(firstAt), oracle, first, judged, found)
+		fmt.Fprintf(out, "%s  %s: %s\n%d acknowledgements judged, %d findings\n", story.Clock(firstAt), oracle,
+			first, judged, found)
 		return Failure{sim.Correctness, "the recording shows a broken promise: " + oracle}
 	case s.Differs():
 		fmt.Fprintf(out, "%d acknowledgements judged until then, no promise broken\n", judged)
@@ -82,7 +84,8 @@ func incidentOf(s *story.Story) (*sim.Incident, error) {
 	})
 	for _, name := range busiest {
 		if t, ok := shape.Image.Topic(name); ok {
-			in.Topics = append(in.Topics, incidentTopic(shape.Producers[name], len(t.Partitions), len(t.Partitions[0].Replicas)))
+			replicas := len(t.Partitions[0].Replicas)
+			in.Topics = append(in.Topics, incidentTopic(shape.Producers[name], len(t.Partitions), replicas))
 		}
 	}
 	if len(in.Topics) == 0 {

@@ -13,6 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/core/record"
+	"odradek/core/recording"
 	"odradek/core/recording/archive"
 	"odradek/sim/story"
 )
@@ -81,13 +83,24 @@ func openRecordings(paths []string, errOut io.Writer) (all []archive.Piece, err 
 		}
 		all = append(all, pieces...)
 	}
-	for _, p := range all {
-		if last := all[len(all)-1].Head; p.Head.Cluster != last.Cluster && p.Head.Node != last.Node &&
-			!slices.ContainsFunc(all, func(o archive.Piece) bool { return o.Head.Node == p.Head.Node && o.Head.Cluster == last.Cluster }) {
-			return nil, fmt.Errorf("node %d and node %d are of different clusters: replay each by itself", p.Head.Node, last.Node)
+	return all, oneCluster(all)
+}
+
+// oneCluster refuses nodes that have nothing to do with one another. A ring may have older clusters, too.
+func oneCluster(pieces []archive.Piece) error {
+	newest := map[record.NodeID]recording.Head{}
+	for _, p := range pieces {
+		if p.Head.Began.Wall >= newest[p.Head.Node].Began.Wall {
+			newest[p.Head.Node] = p.Head
 		}
 	}
-	return all, nil
+	first := newest[pieces[0].Head.Node]
+	for _, p := range pieces {
+		if other := newest[p.Head.Node]; other.Cluster != first.Cluster {
+			return fmt.Errorf("nodes %d and %d are of different clusters: replay each by itself", first.Node, other.Node)
+		}
+	}
+	return nil
 }
 
 func (f *replayFlags) run(cmd *cobra.Command, args []string) error {

@@ -147,7 +147,8 @@ func (w *Witness) disk(s *Replayed, op *contract.DiskOp) {
 		w.broken("P2", "%s: producer %d appends sequence %d, and %d follows", l.reign.name, b.ProducerID,
 			b.BaseSequence, was.next)
 	}
-	l.producers[b.ProducerID] = heardOf{sequence{b.ProducerEpoch, record.AddSequence(b.LastSequence(), 1), b.LastOffset()}, s.Now}
+	next := record.AddSequence(b.LastSequence(), 1)
+	l.producers[b.ProducerID] = heardOf{sequence{b.ProducerEpoch, next, b.LastOffset()}, s.Now}
 }
 
 // begin takes the first batch that a leader is seen to append in its epoch.

@@ -38,7 +38,8 @@ func ParseQuestion(words []string) (q Question, err error) {
 		case isAsk && q.Kinds == nil:
 			q.Kinds = kinds
 		case q.Subject != "":
-			return q, fmt.Errorf("why %s: want one partition, topic, group or node, and one of %s", plain(strings.Join(words, " ")), Asks)
+			return q, fmt.Errorf("why %s: want one partition, topic, group or node, and one of %s",
+				plain(strings.Join(words, " ")), Asks)
 		case lower == "node" && i+1 < len(words):
 			i++
 			q.Subject = "node-" + words[i]

@@ -6,13 +6,15 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"odradek/core/config"
 )
 
 // quoted finds what the story has in quotes: names of clients and groups, and what clients have said.
 // places finds addresses and paths.
 var (
 	quoted = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
-	places = regexp.MustCompile(`[^\s="]*[/\\][^\s:;,]*|\b\d+\.\d+\.\d+\.\d+\b`)
+	places = regexp.MustCompile(`[^\s="]*[/\\][^\s;,]*|\b\d+\.\d+\.\d+\.\d+\b`)
 	words  = regexp.MustCompile(`[A-Za-z0-9._-]+`)
 	number = regexp.MustCompile(`-\d+$`)
 )
@@ -29,10 +31,12 @@ func (s *Story) HideNames() {
 	}
 	topics := map[string]bool{}
 	for _, h := range s.Happenings {
-		if h.Topic != "" && !strings.HasPrefix(h.Topic, "__") {
-			topics[h.Topic] = true
-		}
+		topics[h.Topic] = true
 	}
+	for t := range s.Shape.Image.Topics() {
+		topics[t.Name] = true
+	}
+	maps.DeleteFunc(topics, func(name string, _ bool) bool { return name == "" || config.InternalTopic(name) })
 	for _, topic := range slices.Sorted(maps.Keys(topics)) {
 		other(topic, "topic")
 	}

@@ -131,7 +131,8 @@ func (r *reader) opened(id stream.ID, o *contract.Opened) {
 	}
 	switch {
 	case o.LogEnd < was.synced:
-		h.Because = fmt.Sprintf("the disk had reported all up to %d as synced: it has lost records, or was replaced", was.synced)
+		h.Because = fmt.Sprintf("the disk had reported all up to %d as synced: it has lost records, or was replaced",
+			was.synced)
 	case was.relaxed:
 		h.Because = fmt.Sprintf("the topic is relaxed (flush.messages is not 1), and only up to %d was synced: a power "+
 			"loss takes the rest", was.synced)

@@ -227,8 +227,9 @@ func (h *history) decided(before, after *state) (first *Happening) {
 }
 
 func (s *Story) tellChange(c change, after *state, decided *Happening) *Happening {
-	first := slices.MinFunc(after.seen, func(a, b sighting) int { return a.run.node.Corrected(a.at).Compare(b.run.node.Corrected(b.at)) })
-	at := first.run.node.Corrected(first.at)
+	when := func(x sighting) time.Time { return x.run.node.Corrected(x.at) }
+	first := slices.MinFunc(after.seen, func(a, b sighting) int { return when(a).Compare(when(b)) })
+	at := when(first)
 	h := &Happening{At: at, Until: at, Node: first.run.node.ID, Kind: c.kind, Topic: c.topic, Count: 1, cause: decided,
 		Other: c.from, Place: first.place, run: first.run}
 	if c.kind == InSync {

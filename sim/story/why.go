@@ -85,7 +85,8 @@ func (s *Story) causeOf(h *Happening) *Happening {
 	case CannotCopy:
 		return s.atNode(h.Node, time.Time{}, h.At, DiskFull)
 	case Started:
-		if ended := s.atNode(h.Node, time.Time{}, h.At.Add(-1), Ended, Stopping, Started); ended != nil && ended.Kind != Started {
+		ended := s.atNode(h.Node, time.Time{}, h.At.Add(-1), Ended, Stopping, Started)
+		if ended != nil && ended.Kind != Started {
 			return ended
 		}
 	case Rejected:
