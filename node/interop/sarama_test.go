@@ -55,7 +55,6 @@ func saramaSend(t *testing.T, n *node, topic string, r run) {
 		for i := r.from; i < r.to; i++ {
 			producer.Input() <- toSarama(i, makeRecord(topic, 3, i))
 		}
-		producer.AsyncClose()
 	}()
 	acked := 0
 	successes, failures := producer.Successes(), producer.Errors()
@@ -69,7 +68,9 @@ func saramaSend(t *testing.T, n *node, topic string, r run) {
 			if i := m.Metadata.(int); m.Offset != int64(i/partitions) {
 				t.Fatalf("%v: record %d was acknowledged at %d", r, i, m.Offset)
 			}
-			acked++
+			if acked++; acked == r.to-r.from { // sarama refuses what it has not looked at when it is closed
+				producer.AsyncClose()
+			}
 		case err, ok := <-failures:
 			if !ok {
 				failures = nil
