@@ -111,6 +111,6 @@ func runAll(ctx context.Context, o *options, chosen []class, list list, results 
 	if err := runClasses(ctx, o, o.jobs, chosen, list, results); err != nil || o.once {
 		return err
 	}
-	results.forget(chosen, func(r result) bool { return r.outcome == failed && list.find(r.name()) == nil })
-	return runClasses(ctx, o, 1, chosen, list, results)
+	unforeseen := func(r result) bool { return r.outcome == failed && list.find(r.name()) == nil }
+	return runClasses(ctx, o, 1, results.forget(chosen, unforeseen), list, results)
 }

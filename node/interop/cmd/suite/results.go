@@ -96,12 +96,17 @@ func (rs *results) of(c class) (out []result) {
 	return out
 }
 
-func (rs *results) forget(classes []class, which func(result) bool) {
+// forget drops some results, and returns the classes that had one.
+func (rs *results) forget(classes []class, which func(result) bool) (of []class) {
 	for _, c := range classes {
+		if slices.ContainsFunc(rs.of(c), which) {
+			of = append(of, c)
+		}
 		for _, r := range rs.of(c) {
 			if which(r) {
 				rs.add(result{class: r.class, test: r.test, outcome: forgotten})
 			}
 		}
 	}
+	return of
 }
