@@ -90,6 +90,9 @@ An acknowledged record is on the disk: flush.messages is 1 unless you say otherw
 				}
 				f.config = args[0]
 			}
+			if err := system.KeepsLogs(); err != nil {
+				return err
+			}
 			return f.asLogged(serve(cmd.Context(), &f, cmd.ErrOrStderr()))
 		},
 	}
@@ -131,9 +134,6 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	given, cfg, err := f.gather()
 	if err != nil {
 		return UsageError{err}
-	}
-	if err := system.KeepsLogs(); err != nil {
-		return err
 	}
 	tuneProcess(ctx)
 	ctx, stop := signal.NotifyContext(system.Tied(ctx), syscall.SIGTERM, os.Interrupt)
