@@ -2,6 +2,8 @@
 
 /** The node that controls a cluster of several brokers. */
 export const CONTROLLER: number
+/** ODRADEKTEST_BOOTSTRAP names another broker: tests with faults are to be skipped. */
+export const elsewhere: boolean
 /** The broker could not do what it was asked. */
 export class OdradekError extends Error {}
 /** ODRADEKTEST_BOOTSTRAP names another broker, which cannot be broken. */

@@ -49,7 +49,7 @@ async function start({ nodes = 1, topics = {}, settings = {}, likeProduction = f
 }
 
 class Broker {
-  #control; #child; #ended; #test; #closed; #skipped
+  #control; #child; #ended; #test; #closed
 
   constructor({ bootstrap, control }, child, ended, test) {
     this.bootstrap = bootstrap
@@ -76,9 +76,7 @@ class Broker {
     const answer = JSON.parse(Buffer.concat(pieces))
     if (response.statusCode === 200) return answer
     if (response.statusCode !== 409) throw new OdradekError(answer.error)
-    this.#skipped = true
-    this.#test?.skip(answer.error)
-    throw new NeedsFaults(answer.error)
+    throw new NeedsFaults(`${answer.error}: give the test { skip: odradek.elsewhere }`)
   }
 
   finish() { return this.#ask('finish') }
@@ -88,7 +86,7 @@ class Broker {
     this.#closed = true
     try {
       const { complaints, report } = await this.finish()
-      if (this.#test?.passed === false && !this.#skipped) report.split('\n').forEach((l) => this.#test.diagnostic(l))
+      if (this.#test?.passed === false) report.split('\n').forEach((l) => this.#test.diagnostic(l))
       if (complaints.length > 0) throw new OdradekError([...complaints, report].join('\n'))
     } finally {
       this.#hold('ref')
@@ -153,5 +151,6 @@ class Broker {
 }
 
 const CONTROLLER = 100
+const elsewhere = (process.env.ODRADEKTEST_BOOTSTRAP || '').trim() !== ''
 
-module.exports = { start, CONTROLLER, OdradekError, NeedsFaults }
+module.exports = { start, elsewhere, CONTROLLER, OdradekError, NeedsFaults }
