@@ -85,7 +85,8 @@ func (s *Story) causeOf(h *Happening) *Happening {
 	case CannotCopy:
 		return s.atNode(h.Node, time.Time{}, h.At, DiskFull)
 	case Started:
-		if ended := s.atNode(h.Node, time.Time{}, h.At.Add(-1), Ended, Stopping, Started); ended != nil && ended.Kind != Started {
+		ended := s.atNode(h.Node, time.Time{}, h.At.Add(-1), Ended, Stopping, Started)
+		if ended != nil && ended.Kind != Started {
 			return ended
 		}
 	case Rejected:
@@ -221,9 +222,7 @@ func (s *Story) silence(id record.NodeID, h *Happening, with func(record.NodeID)
 // absence is why a node did not answer.
 func (s *Story) absence(id record.NodeID, h *Happening) *Happening {
 	given := *h // when the call was given up
-	if h.worst > time.Second {
-		given.At = h.At.Add(h.worst)
-	}
+	given.At = h.At.Add(h.worst)
 	if away := s.away(id, &given, h.worst+time.Second); away != nil {
 		return away
 	}
