@@ -178,7 +178,7 @@ func writeSome(fd int, it item) (rest item, full bool, err error) {
 	for len(it.b) > 0 || it.n > 0 {
 		var n int
 		if it.n > 0 && len(it.b) == 0 {
-			n, err = writeFile(fd, &it)
+			_, err = writeFile(fd, &it)
 		} else {
 			if it.more {
 				n, err = unix.SendmsgN(fd, it.b, nil, nil, unix.MSG_NOSIGNAL|unix.MSG_MORE)
