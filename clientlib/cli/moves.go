@@ -123,6 +123,9 @@ func (s *session) showMoves(ctx context.Context, look *moves.Survey, only []clie
 	} else {
 		s.say("nothing moves")
 	}
+	if !s.mover().HasLeftovers(ctx, look) {
+		return nil
+	}
 	if err := s.tidy(ctx); err != nil { // who only looks may lack the right
 		s.say("odradek: %v", err)
 	}

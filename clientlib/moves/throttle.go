@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"odradek/clientlib"
 	"odradek/clientlib/units"
@@ -196,6 +197,37 @@ func (m *Mover) Tidy(ctx context.Context) (bool, error) {
 	return m.untie(ctx, s, s.underWay())
 }
 
+// beginPatience is how long a command may take from its throttles to its moves.
+const beginPatience = 2 * time.Second
+
+// HasLeftovers reports whether throttles of ours have no move. If so it has waited a moment: they may
+// be those of another command, whose moves are about to begin.
+func (m *Mover) HasLeftovers(ctx context.Context, s *Survey) bool {
+	needed := s.underWay()
+	left := len(m.staleLists(ctx, s, needed)) > 0
+	for i := range s.Brokers {
+		left = left || len(staleRates(&s.Brokers[i], needed)) > 0
+	}
+	if left {
+		select {
+		case <-ctx.Done():
+		case <-time.After(beginPatience):
+		}
+	}
+	return left
+}
+
+// staleRates are the changes that take our rates from a broker.
+func staleRates(b *Broker, needed throttles) (gone []clientlib.ConfigChange) {
+	for _, key := range []string{leaderRate, followerRate, dirRate} {
+		used := key == dirRate && slices.Contains(needed.inside, b.ID) || key != dirRate && len(needed.copies) > 0
+		if _, ours := b.set(key); ours && !used {
+			gone = append(gone, clientlib.ConfigChange{Name: key, Op: clientlib.ConfigDelete})
+		}
+	}
+	return gone
+}
+
 // untie takes our throttles away but for those that something needs.
 func (m *Mover) untie(ctx context.Context, s *Survey, needed throttles) (bool, error) {
 	changes := m.staleLists(ctx, s, needed)
@@ -203,14 +235,7 @@ func (m *Mover) untie(ctx context.Context, s *Survey, needed throttles) (bool, e
 	failed := []error{but(m.Admin.AlterTopics(ctx, changes), errcode.UnknownTopicOrPartition)}
 	for i := range s.Brokers {
 		b := &s.Brokers[i]
-		var gone []clientlib.ConfigChange
-		for _, key := range []string{leaderRate, followerRate, dirRate} {
-			used := key == dirRate && slices.Contains(needed.inside, b.ID) || key != dirRate && len(needed.copies) > 0
-			if _, ours := b.set(key); ours && !used {
-				gone = append(gone, clientlib.ConfigChange{Name: key, Op: clientlib.ConfigDelete})
-			}
-		}
-		if len(gone) > 0 {
+		if gone := staleRates(b, needed); len(gone) > 0 {
 			removed = true
 			failed = append(failed, m.Admin.AlterConfigs(ctx, clientlib.BrokerResource(b.ID), false, gone...))
 		}
