@@ -5,6 +5,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -94,8 +95,9 @@ func TestServe(t *testing.T) {
 	if err := end(); err != nil {
 		t.Fatal(err)
 	}
-	if left, _ := os.ReadDir(filepath.Dir(data)); len(left) != 1 {
-		t.Errorf("a clean life leaves %d things beside the data", len(left))
+	left, _ := filepath.Glob(filepath.Join(filepath.Dir(data), "*"))
+	if !slices.Equal(left, []string{data, data + ".recording"}) {
+		t.Errorf("a clean life leaves %v, want the data and its recording", left)
 	}
 }
 

@@ -332,7 +332,7 @@ func (d *Decoder) room(p *plan, n int) unsafe.Pointer {
 }
 
 func (d *Decoder) pointer(w *written, p *plan, at unsafe.Pointer) {
-	to, refers := d.graph.referred(d, p.inner(), 1)
+	to, refers := d.graph.referred(d, p.inner(), pointed)
 	if !refers {
 		to = d.room(p.inner(), 1)
 		d.element(w.elem, p.inner(), to)

@@ -180,7 +180,7 @@ func (e *Encoder) value(p *plan, at unsafe.Pointer, keeps bool) {
 	case formArray:
 		e.elements(p.elem, at, p.count, keeps)
 	case formPointer:
-		if to := *(*unsafe.Pointer)(at); !e.graph.refers(e, p.elem, to, 1) {
+		if to := *(*unsafe.Pointer)(at); !e.graph.refers(e, p.elem, to, pointed) {
 			e.element(p.elem, to, keeps)
 		}
 	case formList:

@@ -15,8 +15,8 @@ import (
 // objects: stretches of memory that lie within no other. Pointers and lists are then written as an
 // object's number and an offset, and each object once, behind what names it first.
 //
-// Texts, bytes, and what points to numbers or texts alone are copied: who shares them shares them no
-// longer. Only a program with the very same types reads a graph.
+// Texts, bytes, pointers to those, and lists of numbers or texts are copied: who shares them shares
+// them no longer. Only a program with the very same types reads a graph.
 
 // Graph is a kind of graph, with a T at its root.
 type Graph[T any] struct {
@@ -46,8 +46,16 @@ type object struct {
 func (o *object) start() uintptr { return uintptr(o.at) }
 func (o *object) end() uintptr   { return uintptr(o.at) + uintptr(o.n)*o.plan.size }
 
-// shared reports whether n values are an object, or part of one.
-func shared(p *plan, n int) bool { return n > 0 && p.size > 0 && p.form > formBytes }
+// pointed stands for the number of values where a pointer leads to one.
+const pointed = -1
+
+// shared reports whether n values are an object, or part of one, and how many they are.
+func shared(p *plan, n int) (int, bool) {
+	if n == pointed { // who waits for a result may point to the number that takes it
+		return 1, p.size > 0 && (p.form > formBytes || p.form == formNumber)
+	}
+	return n, n > 0 && p.size > 0 && p.form > formBytes
+}
 
 // holds reports whether n values of a type lie at an offset of count values of this one.
 func (p *plan) holds(count int, offset uintptr, inner *plan, n int) bool {
@@ -139,8 +147,9 @@ func (w *graphWriter) spend(bytes int64) {
 }
 
 func (w *graphWriter) find(p *plan, at unsafe.Pointer, n int) {
+	n, is := shared(p, n)
 	o := object{plan: p, at: at, n: n}
-	if !shared(p, n) || w.found[o] {
+	if !is || w.found[o] {
 		return
 	}
 	w.spend(int64(p.size)*int64(n) + int64(unsafe.Sizeof(o)))
@@ -167,7 +176,7 @@ func (w *graphWriter) walk(p *plan, first unsafe.Pointer, n int) {
 		case formArray:
 			w.walk(p.elem, at, p.count)
 		case formPointer:
-			w.find(p.elem, *(*unsafe.Pointer)(at), 1)
+			w.find(p.elem, *(*unsafe.Pointer)(at), pointed)
 		case formList:
 			w.find(p.elem, (*slice)(at).data, (*slice)(at).len)
 		case formMap:
@@ -229,7 +238,10 @@ func (w *graphWriter) merge() {
 
 // refers writes where n values lie; false: they are to be written here.
 func (w *graphWriter) refers(e *Encoder, p *plan, at unsafe.Pointer, n int) bool {
-	if w == nil || !shared(p, n) {
+	if w == nil {
+		return false
+	}
+	if _, is := shared(p, n); !is {
 		return false
 	}
 	i, found := slices.BinarySearchFunc(w.objects, uintptr(at), func(o *object, at uintptr) int {
@@ -300,7 +312,11 @@ func (g *Graph[T]) Read(b []byte) (root *T, err error) {
 
 // referred reads where n values lie; false: they are written here.
 func (r *graphReader) referred(d *Decoder, p *plan, n int) (unsafe.Pointer, bool) {
-	if r == nil || !shared(p, n) {
+	if r == nil {
+		return nil, false
+	}
+	n, is := shared(p, n)
+	if !is {
 		return nil, false
 	}
 	number := d.number()

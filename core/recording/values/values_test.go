@@ -124,6 +124,7 @@ type web struct {
 	byName map[string]*inner
 	same   map[string]*inner // byName
 	whose  any
+	result *int32 // of all
 	table  []inner
 	secret []byte
 	do     func()
@@ -143,7 +144,7 @@ func newWeb() *web {
 	w.self, w.into, w.tail, w.second = w, &w.own, w.all[1:], &w.all[1]
 	w.all = w.all[:2] // it overlaps tail, and neither holds the other
 	w.byName = map[string]*inner{"b": w.second}
-	w.same, w.whose = w.byName, w.into
+	w.same, w.whose, w.result = w.byName, w.into, &w.all[1].N
 	return w
 }
 
@@ -162,6 +163,7 @@ func TestGraphKeepsWhatIsShared(t *testing.T) {
 		"a pointer into a struct":  w.into == &w.own && w.own == inner{7, "own"},
 		"lists that overlap":       &w.all[1] == &w.tail[0] && len(w.all) == 2 && w.tail[1].Text == "c",
 		"a pointer into a list":    w.second == &w.all[1] && w.byName["b"] == w.second,
+		"a pointer to a number":    w.result == &w.all[1].N,
 		"one map":                  len(w.byName) == 2,
 		"an interface":             w.whose == any(w.into),
 		"a table of the program":   &w.table[0] == &table[1],
