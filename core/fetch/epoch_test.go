@@ -5,6 +5,7 @@ import (
 
 	"odradek/core/api"
 	"odradek/core/errcode"
+	"odradek/core/stream"
 )
 
 // A follower of Kafka's begins to fetch before it knows its broker epoch. The fetch that has it names
@@ -24,6 +25,24 @@ func TestFollowerLearnsItsEpoch(t *testing.T) {
 			t.Errorf("fetch %d: %v, %+v", i, code, req.Partitions)
 		} else if x.named > 0 && req.Partitions[x.named-1].Offset != 5 {
 			t.Errorf("fetch %d claims %+v", i, req.Partitions)
+		}
+	}
+}
+
+// After a late fetch has claimed less, the follower's session says once more what it has.
+func TestDoubtedSessionNamesAll(t *testing.T) {
+	c := NewSessions(10)
+	full := &api.FetchRequest{ReplicaID: 2, ReplicaEpoch: 9, Partitions: []api.FetchPartition{{Topic: "a", Offset: 25}}}
+	s := c.Add(full, nil, 0, func(uint64) uint64 { return 6 })
+	var id stream.ID
+	c.Register(s.parts[partKey{topic: "a"}], id)
+	for i, named := range []int{0, 1, 0} {
+		if named > 0 {
+			c.Doubt(id)
+		}
+		req := &api.FetchRequest{ReplicaID: 2, ReplicaEpoch: 9, SessionID: s.ID, SessionEpoch: s.Epoch}
+		if _, code := c.Use(req, 0); code != errcode.None || len(req.Partitions) != named {
+			t.Errorf("fetch %d: %v, %+v", i, code, req.Partitions)
 		}
 	}
 }

@@ -272,6 +272,15 @@ func (c *Sessions) Mark(id stream.ID) {
 	}
 }
 
+// Doubt makes the followers' sessions of a stream name all their partitions with their next fetch.
+func (c *Sessions) Doubt(id stream.ID) {
+	for p := c.byStream[id]; p != nil; p = p.next {
+		if p.session.privileged {
+			p.session.replica = math.MinInt64 // no broker epoch
+		}
+	}
+}
+
 // Moved tells the sessions of a stream that so many bytes more can be read, and appends to ready the parked fetches that have enough.
 func (c *Sessions) Moved(id stream.ID, bytes int64, ready []*Waiter) []*Waiter {
 	for p := c.byStream[id]; p != nil; p = p.next {

@@ -51,6 +51,11 @@ func (l *Leader) updateFollowerFetchState(req *api.FetchRequest) {
 		if code != errcode.None || p.CurrentEpoch != rep.Assigned().LeaderEpoch || diverges(req, rep, p) {
 			continue
 		}
+		// A fetch may come late, on a connection that the follower has left. Its present session would
+		// not name an idle partition again.
+		if p.Offset < rep.Claimed(req.ReplicaID) {
+			l.replica.Followers.Sessions.Doubt(rep.ID)
+		}
 		var facts partition.Facts
 		if rep.Heard(req.ReplicaID, req.ReplicaEpoch, registered, p.Offset, p.LogStart, l.NowMs(), &facts) {
 			l.CompleteDelayed(rep, &facts)

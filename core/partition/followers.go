@@ -48,6 +48,14 @@ func (p *Partition) Heard(id record.NodeID, broker, registered int64, end, start
 	return true
 }
 
+// Claimed returns the end that a follower has claimed last; NoOffset: none.
+func (p *Partition) Claimed(id record.NodeID) record.Offset {
+	if f := p.followerOf(id); f != nil {
+		return max(f.end, f.claim)
+	}
+	return record.NoOffset
+}
+
 // Registered enters the claims that waited for their broker epochs to be known, and reports whether there were any, and whether some wait on.
 func (p *Partition) Registered(epochOf func(record.NodeID) int64, facts *Facts) (entered, waits bool) {
 	for i := range p.followers {
