@@ -11,9 +11,12 @@ import (
 var byLayout = map[byte]string{'a': "Mon", 'A': "Monday", 'b': "Jan", 'h': "Jan", 'B': "January", 'c': time.ANSIC, 'z': "-0700", 'Z': "MST", '+': "Mon Jan _2 15:04:05 MST 2006"}
 
 // byOthers are those made of others.
-var byOthers = map[byte]string{'D': "%m/%d/%y", 'r': "%I:%M:%S %p", 'R': "%H:%M", 'T': "%H:%M:%S", 'X': "%H:%M:%S", 'x': "%d/%m/%y", 'n': "\n", 't': "\t", '%': "%%"}
+var byOthers = map[byte]string{'D': "%m/%d/%y", 'r': "%I:%M:%S %p", 'R': "%H:%M", 'T': "%H:%M:%S", 'X': "%H:%M:%S", 'x': "%m/%d/%y", 'n': "\n", 't': "\t", '%': "%%"}
 
-// strftime writes a time as strftime(3) does in the C locale; with 12 hours noon is 00, as rpk writes it.
+// modified are the conversions that take a modifier. It changes nothing in the C locale.
+var modified = map[byte]string{'E': "cCxXyY", 'O': "deHImMSuUVwWy"}
+
+// strftime writes a time as strftime(3) does in the C locale, without flags and widths.
 func strftime(dst []byte, t time.Time, layout string) []byte {
 	for i := 0; i < len(layout); i++ {
 		if layout[i] != '%' || i == len(layout)-1 {
@@ -21,12 +24,11 @@ func strftime(dst []byte, t time.Time, layout string) []byte {
 			continue
 		}
 		i++
+		if i+1 < len(layout) && strings.Contains(modified[layout[i]], layout[i+1:i+2]) {
+			i++
+		}
 		c := layout[i]
 		switch {
-		case c == 'E' || c == 'O': // variants of what follows, which is left out with them
-			if i+1 < len(layout) && (layout[i+1]|0x20 >= 'a' && layout[i+1]|0x20 <= 'z') {
-				i++
-			}
 		case c == '%':
 			dst = append(dst, '%')
 		case byLayout[c] != "":
@@ -60,13 +62,13 @@ func strftimeNumber(dst []byte, t time.Time, c byte) []byte {
 	case 'H':
 		return two(t.Hour())
 	case 'I':
-		return two(t.Hour() % 12)
+		return two((t.Hour()+11)%12 + 1)
 	case 'j':
 		return fmt.Appendf(dst, "%03d", t.YearDay())
 	case 'k':
 		return fmt.Appendf(dst, "%2d", t.Hour())
 	case 'l':
-		return fmt.Appendf(dst, "%2d", t.Hour()%12)
+		return fmt.Appendf(dst, "%2d", (t.Hour()+11)%12+1)
 	case 'm':
 		return two(int(t.Month()))
 	case 'M':
@@ -82,13 +84,13 @@ func strftimeNumber(dst []byte, t time.Time, c byte) []byte {
 	case 'u':
 		return strconv.AppendInt(dst, int64((weekday+6)%7+1), 10)
 	case 'U':
-		return two((t.YearDay() - weekday + 7) / 7)
+		return two((t.YearDay() - weekday + 6) / 7)
 	case 'V':
 		return two(week)
 	case 'w':
 		return strconv.AppendInt(dst, int64(weekday), 10)
 	case 'W':
-		return two((t.YearDay() - (weekday+6)%7 + 7) / 7)
+		return two((t.YearDay() - (weekday+6)%7 + 6) / 7)
 	case 'y':
 		return two(t.Year() % 100)
 	case 'Y':
