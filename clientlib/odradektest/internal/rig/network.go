@@ -109,7 +109,8 @@ func (nw *network) dial(ctx context.Context, from int32, address string) (net.Co
 		}
 		_ = ours.Close()
 	}
-	return nil, fmt.Errorf("dial %s: %w", address, err)
+	// Clients know by this type that they may try again.
+	return nil, &net.OpError{Op: "dial", Net: "tcp", Err: fmt.Errorf("%s: %w", address, err)}
 }
 
 // ports is how many connections have ports that differ.
