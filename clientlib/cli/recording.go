@@ -18,6 +18,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/core/recording/archive"
+	"odradek/node/weborigin"
 )
 
 type saveFlags struct {
@@ -149,13 +150,11 @@ func adminOf(ctx context.Context, s *session, id int32, address string) (string,
 		return "", fmt.Errorf("its admin.listener: %w", err)
 	case host == "" || net.ParseIP(host).IsUnspecified():
 		host = reached
-	case isLoopback(host) && !isLoopback(reached):
+	case weborigin.Loopback(host) && !weborigin.Loopback(reached):
 		return "", fmt.Errorf("its admin.listener is %s: save it on its machine, with --admin %[1]s", *configs[0].Value)
 	}
 	return net.JoinHostPort(host, port), nil
 }
-
-func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
 
 // savePatience bounds how long one node may take.
 const savePatience = 15 * time.Minute
