@@ -150,7 +150,10 @@ func TestFileThatIsCutKillsNobody(t *testing.T) {
 	f := feed(o)
 	f.ask(1)
 	if err := os.Truncate(filepath.Join(o.Dir, f.piece.file.Name()), 0); err != nil {
-		t.Skip("this system does not cut a mapped file")
+		if runtime.GOOS == "windows" {
+			t.Skip("Windows does not cut a mapped file")
+		}
+		t.Fatal(err)
 	}
 	f.askSlowly(3, 1)
 	f.Close()
