@@ -19,7 +19,7 @@ var pieces = strings.Fields(`%t %T %k %K %v %V %H %p %o %e %i %x %y %[ %| %] %d 
 	%t{hex} %k{base64} %v{base64raw} %v{} %v{unpack[>bBhH]} %v{unpack{<iIqQ}} %k{unpack(c.s)} %v{unpack##x>h$##} %v{unpack[$]} %k{unpack[cccccccc]}
 	%o{hex} %o{hex64} %o{hex32} %p{hex16} %e{hex8} %e{hex4} %o{big64} %V{big32} %V{big16} %V{big8} %o{little64} %o{little32} %o{little16} %o{little8} %o{byte} %o{bool} %H{bool} %x{number} %y{ascii}
 	%d{hex} %d{big64} %d{go[2006-01-02T15:04:05.000Z07:00]} %d{go##Monday##} %d{strftime[%a%A%b%B%h%c%C]} %d{strftime[%d%D%e%F%G%g%H%I%j]} %d{strftime(%k%l%m%M%n%p%P%r%R)}
-	%d{strftime[%s%S%t%T%u%U%V%w%W%x%X%y%Y%z%Z%+%%%Ey%Od%q]}
+	%d{strftime[%s%S%t%T%u%U%V%w%W%x%X%y%Y%z%Z%+%%%Ey%Od%OY%q]}
 	%a{compression} %a{compression;number} %a{compression;hex8} %a{transactional-bit} %a{transactional-bit;bool} %a{control-bit} %a{control-bit;big16}
 	%h{%k=%v;} %h{%K%V%{%}%k{hex}} %h{} %h{%i}`)
 

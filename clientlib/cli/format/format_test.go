@@ -43,6 +43,31 @@ func TestRPK(t *testing.T) {
 	}
 }
 
+// The values are those of date -u in the C locale. The year 2022 begins on a Saturday, and 2023 on a Sunday.
+func TestStrftime(t *testing.T) {
+	for at, want := range map[string]string{ // any order: each by itself
+		"2022-01-01 00:30:00": "12 12 12:30:00 AM 01/01/22 00 00 22 01",
+		"2023-01-07 12:00:00": "12 12 12:00:00 PM 01/07/23 01 01 23 07",
+		"2023-01-01 13:00:00": "01  1 01:00:00 PM 01/01/23 01 00 23 01",
+	} {
+		when, _ := time.Parse(time.DateTime, at)
+		if got := string(strftime(nil, when, "%I %l %r %x %U %W %Ey %Od")); got != want {
+			t.Errorf("%s: %q, want %q", at, got, want)
+		}
+	}
+}
+
+// franz-go refuses other verbs than a header's own within %h. Layouts that have them go on working.
+func TestAnyVerbInHeaders(t *testing.T) {
+	w, err := RPK("%h{%t%i;}")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := string(w.Append(nil, &partition, &sample)); got != "1;1;" {
+		t.Errorf("it writes %q", got)
+	}
+}
+
 func TestKcat(t *testing.T) {
 	w, err := Kcat(`%t [%p] %o %k %K %S %T %h %%\n`)
 	if err != nil {
