@@ -64,16 +64,17 @@ func AppendRecords(dst []image.Record, b *record.Batch) []image.Record {
 func sum(fx *contract.Effects, from Mark) byte {
 	h := uint64(0)
 	add := func(n int64) { h = (h ^ uint64(n)) * 0x9e3779b97f4a7c15 }
-	to := MarkOf(fx)
-	for _, n := range [...]int{to.disk - from.disk, to.stores - from.stores, to.jobs - from.jobs,
-		to.replies - from.replies, to.calls - from.calls, to.halts - from.halts} {
-		add(int64(n))
-	}
-	for i := from.disk; i < to.disk; i++ {
+	add(int64(len(fx.Disk) - from.disk))
+	add(int64(len(fx.Stores) - from.stores))
+	add(int64(len(fx.Jobs) - from.jobs))
+	add(int64(len(fx.Replies) - from.replies))
+	add(int64(len(fx.Calls) - from.calls))
+	add(int64(len(fx.Halts) - from.halts))
+	for i := from.disk; i < len(fx.Disk); i++ {
 		add(int64(fx.Disk[i].Kind))
 		add(int64(fx.Disk[i].Batch.BaseOffset))
 	}
-	for i := from.replies; i < to.replies; i++ {
+	for i := from.replies; i < len(fx.Replies); i++ {
 		r := &fx.Replies[i]
 		add(int64(r.Correlation))
 		for j := 0; r.Produce != nil && j < len(r.Produce.Partitions); j++ {

@@ -21,6 +21,7 @@ type Reader struct {
 
 	forms   forms
 	decoder *values.Decoder
+	repeats repeats
 }
 
 // Step is an event, and what is known of its outcome.
@@ -72,6 +73,9 @@ func ReadHead(piece []byte) (Head, error) {
 
 func readHead(piece []byte) (*Reader, error) {
 	rest, ok := bytes.CutPrefix(piece, append([]byte(Magic), tagHead))
+	if !ok {
+		rest, ok = bytes.CutPrefix(piece, append([]byte(firstMagic), tagHead))
+	}
 	switch {
 	case !ok && bytes.HasPrefix(piece, []byte(Magic[:len(Magic)-2])) && !bytes.HasPrefix(piece, []byte(Magic)):
 		return nil, ErrLater
@@ -93,15 +97,10 @@ func (r *Reader) Next(s *Step) (bool, error) {
 		return false, nil
 	}
 	tag := d.Bytes[0]
-	if d.Bytes = d.Bytes[1:]; tag != tagEvent && tag != tagGap {
-		return false, fmt.Errorf("%w: no event begins with %#x", values.ErrMalformed, tag)
-	}
-	var t told
-	if err := r.forms.told.Read(d, &t); err != nil {
+	d.Bytes = d.Bytes[1:]
+	t, err := r.event(tag)
+	if err != nil {
 		return false, err
-	}
-	if t.Event == nil || tag == tagEvent && !complete(t.Event) {
-		return false, fmt.Errorf("%w: an event lacks what its kind has", values.ErrMalformed)
 	}
 	*s = Step{Now: t.Now, Event: t.Event, Gap: tag == tagGap}
 	if !r.Lean {
@@ -119,6 +118,27 @@ func (r *Reader) Next(s *Step) (bool, error) {
 		s.Ended, s.Sum, d.Bytes = true, d.Bytes[0]&^tagSum, d.Bytes[1:]
 	}
 	return true, nil
+}
+
+// event reads what follows a tag.
+func (r *Reader) event(tag byte) (t told, err error) {
+	switch tag {
+	case tagWritten, tagDurable, tagProduce:
+		return r.repeats.read(r.decoder, tag)
+	case tagEvent, tagGap:
+	default:
+		return t, fmt.Errorf("%w: no event begins with %#x", values.ErrMalformed, tag)
+	}
+	if err := r.forms.told.Read(r.decoder, &t); err != nil {
+		return t, err
+	}
+	if t.Event == nil || tag == tagEvent && !complete(t.Event) {
+		return t, fmt.Errorf("%w: an event lacks what its kind has", values.ErrMalformed)
+	}
+	if tag == tagEvent {
+		r.repeats.learn(t.Event)
+	}
+	return t, nil
 }
 
 // complete reports whether an event has what those rely on who look at its kind.

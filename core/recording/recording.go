@@ -6,8 +6,8 @@
 //	piece = Magic, head, [state], steps
 //	step  = event or gap, [outcome]
 //
-// Every item begins with a tag; what follows is written by core/recording/values. An event is written
-// before its Step, so the one that ends a process is there.
+// Every item begins with a tag; what follows is written by core/recording/values, or is a repeat of an
+// earlier event. An event is written before its Step, so the one that ends a process is there.
 package recording
 
 import (
@@ -19,16 +19,22 @@ import (
 	"odradek/core/recording/values"
 )
 
-// Magic begins a piece.
-const Magic = "odradek-recording-1\n"
+// Magic begins a piece. One that begins with firstMagic has no repeats.
+const (
+	Magic      = "odradek-recording-2\n"
+	firstMagic = "odradek-recording-1\n"
+)
 
 // The tags of items.
 const (
 	tagHead     = 1
 	tagState    = 2 // its length, then what Core.AppendState has written
 	tagEvent    = 3
-	tagGap      = 4    // an event of which only the kind was written
-	tagDecision = 5    // the effects of the Step; a sum follows
+	tagGap      = 4 // an event of which only the kind was written
+	tagDecision = 5 // the effects of the Step; a sum follows
+	tagWritten  = 6 // repeats
+	tagDurable  = 7
+	tagProduce  = 8
 	tagSum      = 0x80 // with the sum in its lower bits
 )
 

@@ -174,7 +174,7 @@ func TestLongLoadsLeaveAGap(t *testing.T) {
 }
 
 func TestOtherFiles(t *testing.T) {
-	for text, want := range map[string]error{"": ErrNoRecording, "hello": ErrNoRecording, "odradek-recording-2\n": ErrLater} {
+	for text, want := range map[string]error{"": ErrNoRecording, "hello": ErrNoRecording, "odradek-recording-3\n": ErrLater} {
 		if _, err := NewReader([]byte(text)); !errors.Is(err, want) {
 			t.Errorf("%q: %v", text, err)
 		}
@@ -186,7 +186,8 @@ func BenchmarkWriter(b *testing.B) {
 	w := NewWriter(mask.New([32]byte{}, false))
 	w.Begin(Head{}, nil)
 	id := stream.ID{Topic: record.UUID{9}}
-	p := &api.ProduceRequest{Acks: -1, Partitions: []api.ProducePartition{{Topic: "orders", TopicID: id.Topic}}}
+	p := &api.ProduceRequest{Acks: -1, Partitions: []api.ProducePartition{{Topic: "orders", TopicID: id.Topic,
+		Batch: record.Batch{Size: 100, Data: make([]byte, 100)}}}}
 	request := &contract.Request{Key: api.Produce, ClientID: "shop", Produce: p}
 	request.Principal.Name = "alice"
 	events := []contract.Event{{Kind: contract.EvRequest, Request: request}, {Kind: contract.EvWritten, Stream: id},

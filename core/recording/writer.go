@@ -22,6 +22,7 @@ type Writer struct {
 	rules   []mask.Rule
 	encoder *values.Encoder
 	told    told
+	repeats repeats
 	decided Decision
 	steps   uint64
 
@@ -68,7 +69,7 @@ func NewWriter(m *mask.Masks) *Writer {
 
 // Begin begins a piece. state is what Core.AppendState has written; nil: none.
 func (w *Writer) Begin(head Head, state []byte) []byte {
-	w.encoder = values.NewEncoder(w.rules)
+	w.encoder, w.repeats = values.NewEncoder(w.rules), repeats{}
 	e := w.encoder
 	e.Bytes = append([]byte(Magic), tagHead)
 	head.Stands, head.Users = head.Piece == 0 || state != nil, w.masks.KeepsUsers()
@@ -82,6 +83,10 @@ func (w *Writer) Begin(head Head, state []byte) []byte {
 
 // Event writes an event that is about to be stepped. If it is not whole, no replay gets past it.
 func (w *Writer) Event(now contract.Now, ev *contract.Event) (b []byte, whole bool) {
+	if b := w.repeats.append(w.encoder.Bytes[:0], now, ev); b != nil {
+		w.encoder.Bytes = b
+		return b, true
+	}
 	context := contextEvents + int(ev.Kind)
 	switch ev.Kind {
 	case contract.EvRequest:
@@ -94,6 +99,7 @@ func (w *Writer) Event(now contract.Now, ev *contract.Event) (b []byte, whole bo
 		}
 	}
 	w.event = ev
+	w.repeats.learn(ev)
 	return w.write(tagEvent, context, now, ev), true
 }
 

@@ -203,10 +203,19 @@ func (d *Decoder) bytes() []byte {
 	case d.graph != nil || size == 0: // a core writes to its buffers
 		d.spend(1, int(size))
 		return make([]byte, size)
-	case uint64(len(d.zeros)) < size:
+	}
+	return d.Zeros(n >> 1)
+}
+
+// Zeros stands for bytes that were not written; nil: they are more than any. Nobody may write to them.
+func (d *Decoder) Zeros(size uint64) []byte {
+	if size > zerosMost {
+		return nil
+	}
+	if uint64(len(d.zeros)) < size {
 		d.zeros = make([]byte, min(2*size, zerosMost))
 	}
-	return d.zeros[: n>>1 : n>>1]
+	return d.zeros[:size:size]
 }
 
 func (d *Decoder) form() *written {

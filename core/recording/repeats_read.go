@@ -1,0 +1,104 @@
+package recording
+
+import (
+	"encoding/binary"
+	"fmt"
+
+	"odradek/core/api"
+	"odradek/core/contract"
+	"odradek/core/record"
+	"odradek/core/recording/values"
+	"odradek/core/stream"
+)
+
+// numbers reads those of a repeat. After a failure all are 0.
+type numbers struct {
+	*values.Decoder
+	failed bool
+}
+
+func (in *numbers) next() int64 {
+	n, size := binary.Varint(in.Bytes)
+	if in.failed = in.failed || size <= 0; in.failed {
+		return 0
+	}
+	in.Bytes = in.Bytes[size:]
+	return n
+}
+
+// below reads a number from 0 up to a limit.
+func (in *numbers) below(limit int) int {
+	n := in.next()
+	if in.failed = in.failed || n < 0 || n >= int64(limit); in.failed {
+		return 0
+	}
+	return int(n)
+}
+
+func (in *numbers) crc() (crc uint32) {
+	if in.failed = in.failed || len(in.Bytes) < 4; !in.failed {
+		crc, in.Bytes = binary.LittleEndian.Uint32(in.Bytes), in.Bytes[4:]
+	}
+	return crc
+}
+
+func add[N integer](in *numbers, last *N) N {
+	*last += N(in.next())
+	return *last
+}
+
+// read reads what follows the tag of a repeat.
+func (rs *repeats) read(d *values.Decoder, tag byte) (t told, err error) {
+	in := &numbers{Decoder: d}
+	t.Now = contract.Now{Mono: add(in, &rs.now.Mono), Wall: add(in, &rs.now.Wall)}
+	switch tag {
+	case tagWritten:
+		t.Event = rs.readEnd(in, contract.EvWritten)
+	case tagDurable:
+		t.Event = rs.readEnd(in, contract.EvDurable)
+	default:
+		t.Event = rs.readProduce(in)
+	}
+	if t.Event == nil || in.failed {
+		err = fmt.Errorf("%w: an event is cut short, or repeats one that is not there", values.ErrMalformed)
+	}
+	return t, err
+}
+
+func (rs *repeats) readEnd(in *numbers, kind contract.EventKind) *contract.Event {
+	number := in.below(len(rs.logs))
+	if in.failed {
+		return nil
+	}
+	l := rs.logs[number]
+	return &contract.Event{Kind: kind, Stream: l.id, Generation: stream.Generation(in.next()), UpTo: add(in, &l.upTo)}
+}
+
+func (rs *repeats) readProduce(in *numbers) *contract.Event {
+	s := rs.senders[in.below(senderSlots)]
+	if s == nil {
+		return nil
+	}
+	r, q := s.request, s.produce
+	r.Correlation, r.Sent, r.Frame, r.Produce = add(in, &s.correlation), add(in, &s.sent), record.FrameID(in.next()), &q
+	for range in.below(len(in.Bytes)) {
+		number := in.below(len(rs.logs))
+		if in.failed {
+			return nil
+		}
+		l := rs.logs[number]
+		was := &l.batch
+		b := record.Batch{BaseOffset: add(in, &was.BaseOffset), LeaderEpoch: add(in, &was.LeaderEpoch),
+			LastOffsetDelta: add(in, &was.LastOffsetDelta), Count: add(in, &was.Count),
+			Attributes: add(in, &was.Attributes), BaseTimestamp: add(in, &was.BaseTimestamp),
+			MaxTimestamp: add(in, &was.MaxTimestamp), ProducerID: add(in, &was.ProducerID),
+			ProducerEpoch: add(in, &was.ProducerEpoch), BaseSequence: add(in, &was.BaseSequence),
+			Size: add(in, &was.Size), Frame: r.Frame + record.FrameID(in.next()), CRC: in.crc()}
+		if b.Data = in.Zeros(uint64(b.Size)); b.Data == nil {
+			return nil
+		}
+		q.Partitions = append(q.Partitions,
+			api.ProducePartition{Topic: l.topic, TopicID: l.id.Topic, Partition: l.id.Partition, Batch: b})
+	}
+	return &contract.Event{Kind: contract.EvRequest, Request: &r}
+}

@@ -1,0 +1,130 @@
+package recording
+
+import (
+	"reflect"
+	"testing"
+
+	"odradek/core/api"
+	"odradek/core/contract"
+	"odradek/core/mask"
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+func busyEvents() []*contract.Event {
+	id := stream.ID{Topic: record.UUID{9}}
+	request := &contract.Request{Key: api.Produce, Produce: &api.ProduceRequest{Partitions: []api.ProducePartition{
+		{Topic: "orders", TopicID: id.Topic, Batch: record.Batch{Size: 3, Data: []byte("abc")}}}}}
+	request.Principal.Name = "alice"
+	return []*contract.Event{{Kind: contract.EvRequest, Request: request}, {Kind: contract.EvWritten, Stream: id},
+		{Kind: contract.EvDurable, Stream: id}}
+}
+
+// changeField changes one field, at whatever depth. It counts down which, and returns its name.
+func changeField(v reflect.Value, name string, which *int) (found string) {
+	switch {
+	case v.Kind() == reflect.Struct:
+		for i := range v.NumField() {
+			found += changeField(v.Field(i), name+"."+v.Type().Field(i).Name, which)
+		}
+		return found
+	case v.Kind() == reflect.Pointer && !v.IsNil():
+		return changeField(v.Elem(), name, which)
+	case v.Kind() == reflect.Array || v.Kind() == reflect.Slice && v.Len() > 0:
+		return changeField(v.Index(0), name, which)
+	case v.Kind() == reflect.Interface || name == ".Kind":
+		return ""
+	}
+	if *which--; *which != -1 {
+		return ""
+	}
+	switch {
+	case v.CanInt():
+		v.SetInt(v.Int() + 7)
+	case v.CanUint():
+		v.SetUint(v.Uint() + 7)
+	case v.Kind() == reflect.Bool:
+		v.SetBool(true)
+	case v.Kind() == reflect.String:
+		v.SetString("other")
+	case v.Kind() == reflect.Slice:
+		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
+	default:
+		v.Set(reflect.New(v.Type().Elem()))
+	}
+	return name
+}
+
+func pieceOf(events ...*contract.Event) (piece []byte, lastTag byte) {
+	w := NewWriter(mask.New([32]byte{1}, false))
+	piece = w.Begin(Head{}, nil)
+	for i, ev := range events {
+		b, _ := w.Event(contract.Now{Mono: contract.Instant(len(events) - i), Wall: 5}, ev)
+		piece, lastTag = append(piece, b...), b[0]
+	}
+	return piece, lastTag
+}
+
+func lastOf(piece []byte) (last Step, err error) {
+	r, err := NewReader(piece)
+	for more := true; more && err == nil; {
+		more, err = r.Next(&last)
+	}
+	return last, err
+}
+
+// Whatever field differs from the events before, also one that is added some day, the event is read as
+// if it had been written alone.
+func TestRepeatsLoseNoField(t *testing.T) {
+	repeated := 0
+	for kind := range busyEvents() {
+		for which := 0; ; which++ {
+			ev, left := busyEvents()[kind], which
+			field := changeField(reflect.ValueOf(ev), "", &left)
+			if field == "" {
+				break
+			}
+			alone, _ := pieceOf(ev)
+			want, _ := lastOf(alone)
+			for _, last := range [][]*contract.Event{{ev}, {ev, busyEvents()[kind], ev}} {
+				piece, tag := pieceOf(append(append(busyEvents(), busyEvents()...), last...)...)
+				if got, err := lastOf(piece); err != nil || !reflect.DeepEqual(got, want) {
+					t.Errorf("%s: %v: read %s, want %s", field, err, got.Append(nil), want.Append(nil))
+				}
+				if tag != tagEvent {
+					repeated++
+				}
+			}
+		}
+	}
+	if repeated < 36 {
+		t.Errorf("only %d events were written as repeats", repeated)
+	}
+}
+
+func TestDamagedRepeatsAreRefused(t *testing.T) {
+	whole, _ := pieceOf(busyEvents()[0])
+	piece, tag := pieceOf(busyEvents()[0], busyEvents()[0])
+	if tag != tagProduce {
+		t.Fatalf("the second request has the tag %d", tag)
+	}
+	for end := len(whole) + 1; end < len(piece); end++ {
+		if _, err := lastOf(piece[:end]); err == nil {
+			t.Errorf("a piece that ends after %d of %d bytes is read", end, len(piece))
+		}
+	}
+	head, _ := pieceOf()
+	for _, tag := range []byte{tagWritten, tagDurable, tagProduce} {
+		if _, err := lastOf(append(append(head, tag), piece[len(whole)+1:]...)); err == nil {
+			t.Errorf("tag %d: a repeat of nothing is read", tag)
+		}
+	}
+}
+
+func TestFirstFormatIsRead(t *testing.T) {
+	piece, _ := pieceOf(busyEvents()[0])
+	piece[len(Magic)-2] = '1'
+	if step, err := lastOf(piece); err != nil || step.Event.Request.Produce.Partitions[0].Topic != "orders" {
+		t.Errorf("%v: read %+v", err, step)
+	}
+}
