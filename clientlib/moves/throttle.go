@@ -99,10 +99,28 @@ func (m *Mover) throttle(ctx context.Context, s *Survey, what throttles, rate in
 			changes = append(changes, clientlib.ConfigChange{Name: key, Value: fmt.Sprint(rate - rate%1000 + rateMark)})
 		}
 		if len(changes) > 0 && !b.Away() {
-			failed = append(failed, m.Admin.AlterConfigs(ctx, clientlib.BrokerResource(b.ID), false, changes...))
+			err := m.Admin.AlterConfigs(ctx, clientlib.BrokerResource(b.ID), false, changes...)
+			if err != nil && !m.hasLeft(ctx, b.ID) {
+				failed = append(failed, err)
+			}
 		}
 	}
 	return errors.Join(failed...)
+}
+
+// hasLeft reports whether a broker has gone away since the survey. It is passed over like one that
+// was away then: the other end of each copy keeps the rate.
+func (m *Mover) hasLeft(ctx context.Context, id int32) bool {
+	brokers, err := m.registered(ctx)
+	if err != nil {
+		return false
+	}
+	at := slices.IndexFunc(brokers, func(b clientlib.Registered) bool { return b.ID == id })
+	if at < 0 {
+		return true
+	}
+	b := m.describe(ctx, brokers[at])
+	return b.Away() && ctx.Err() == nil
 }
 
 // listReplicas enters copies in the lists of their topics: who may send, and who takes. It appends,

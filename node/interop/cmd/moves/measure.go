@@ -21,26 +21,27 @@ const (
 	warmTime    = 10 * time.Second
 	killAfter   = 2 * time.Second // of a drain: its copies have begun
 	rounds      = 3
+	calmRounds  = 7 // without a kill the tail is the disk's, which changes from minute to minute
 )
 
 // latencyPart measures what a plain drain costs producers.
 func latencyPart(r *run) {
 	s := r.stage(false)
-	m := s.compare(rounds, false)
+	m := s.compare(calmRounds, false)
 	var lifted phase
 	for range rounds {
 		lifted.add(s.drain(" --throttle off", false))
 	}
 	m.print("")
 	lifted.print("drain --throttle off", rounds)
-	goal("p99 with a drain ÷ with none", m.with.ms(99)/m.without.ms(99), "≤", 1.3)
+	goal("p99 with a drain ÷ with none", m.ratio(), "≤", 1.3)
 }
 
 // killPart does so while another broker is killed.
 func killPart(r *run) {
 	m := r.stage(false).compare(rounds, true)
 	m.print(", a kill")
-	goal("p99 with a drain and a kill ÷ with the kill alone", m.with.ms(99)/m.without.ms(99), "≤", 1.3)
+	goal("p99 with a drain and a kill ÷ with the kill alone", m.ratio(), "≤", 1.3)
 }
 
 // besidePart does that once, with our nodes and with Kafka's. Those do not sync.
@@ -114,6 +115,14 @@ func (s *stage) close() {
 type comparison struct {
 	with, without phase
 	times         int
+	ratios        []float64 // of the p99 in each round
+}
+
+// ratio is that of the middle round. Of all answers together, the worst minute would decide alone.
+func (m *comparison) ratio() float64 {
+	slices.Sort(m.ratios)
+	fmt.Printf("  p99 with ÷ without, round by round: %.2f\n", m.ratios)
+	return m.ratios[len(m.ratios)/2]
 }
 
 func (m *comparison) print(besides string) {
@@ -126,11 +135,13 @@ func (s *stage) compare(times int, kill bool) comparison {
 	m := comparison{times: times}
 	for range times {
 		seen := s.drain("", kill)
-		m.with.add(seen)
-		m.without.add(s.observe(kill, func() func() {
+		calm := s.observe(kill, func() func() {
 			end := time.Now().Add(seen.took)
 			return func() { time.Sleep(time.Until(end)) }
-		}))
+		})
+		m.with.add(seen)
+		m.without.add(calm)
+		m.ratios = append(m.ratios, seen.ms(99)/calm.ms(99))
 		s.settle()
 	}
 	return m
