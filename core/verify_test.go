@@ -333,7 +333,7 @@ func TestOffsetsOfTheFirstGroup(t *testing.T) {
 	}
 	commit.ProducerEpoch = 3
 	r := x.ask(commit).(*kmsg.TxnOffsetCommitResponse)
-	if errcode.Code(r.Topics[0].Partitions[0].ErrorCode) != errcode.ProducerFenced {
+	if errcode.Code(r.Topics[0].Partitions[0].ErrorCode) != errcode.InvalidProducerEpoch {
 		t.Errorf("of another epoch: %v", errcode.Code(r.Topics[0].Partitions[0].ErrorCode))
 	}
 }

@@ -1,6 +1,8 @@
 package query
 
 import (
+	"strconv"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
@@ -24,9 +26,15 @@ func wrongEndpoint(req *kmsg.DescribeClusterRequest, here int8) *kmsg.DescribeCl
 	if asked == here {
 		return nil
 	}
-	message, code := "The request was sent to an endpoint of the wrong type.", errcode.MismatchedEndpointType
-	if asked != brokerEndpoints && asked != controllerEndpoints {
-		message, code = "Unsupported endpoint type", errcode.UnsupportedEndpointType
+	names := map[int8]string{brokerEndpoints: "BROKER", controllerEndpoints: "CONTROLLER"}
+	message := "The request was sent to an endpoint of type " + names[here] + ", but we wanted an endpoint of type " +
+		names[asked]
+	code := errcode.MismatchedEndpointType
+	if names[asked] == "" {
+		message, code = "Unsupported endpoint type "+strconv.Itoa(int(asked)), errcode.UnsupportedEndpointType
+	}
+	if req.Version < 1 {
+		code = errcode.InvalidRequest
 	}
 	response := req.ResponseKind().(*kmsg.DescribeClusterResponse)
 	response.ErrorCode, response.ErrorMessage = int16(code), &message

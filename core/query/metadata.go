@@ -136,9 +136,24 @@ func (v *View) describeTopic(t *image.Topic, version int16, at api.Reached) kmsg
 		}
 		q.Replicas, q.ISR = nodeNumbers(p.Replicas), nodeNumbers(p.Isr)
 		q.OfflineReplicas = v.offline(p, at)
+		if version == 0 {
+			v.leaveOutAbsent(&q, at)
+		}
 		out.Partitions = append(out.Partitions, q)
 	}
 	return out
+}
+
+// leaveOutAbsent keeps the replicas whose brokers the answer names: clients of version 0 look each one up.
+func (v *View) leaveOutAbsent(q *kmsg.MetadataResponseTopicPartition, at api.Reached) {
+	absent := func(id int32) bool {
+		b, ok := v.Image.Broker(record.NodeID(id))
+		return !ok || b.Fenced || !v.listens(b, at)
+	}
+	if q.ErrorCode == 0 && slices.ContainsFunc(q.Replicas, absent) {
+		q.ErrorCode = int16(errcode.ReplicaNotAvailable)
+	}
+	q.Replicas, q.ISR = slices.DeleteFunc(q.Replicas, absent), slices.DeleteFunc(q.ISR, absent)
 }
 
 // offline returns the replicas whose broker is not there, or lacks their directory or the client's

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -263,6 +264,22 @@ func TestListenerWithTLSTellsItsName(t *testing.T) {
 		self, _ := v.Image.Broker(v.Self)
 		if host, _, _ := v.endpoint(self, api.Reached{Listener: name, Address: "10.0.0.1:9093"}); host != want {
 			t.Errorf("%s tells %s, want %s", listeners, host, want)
+		}
+	}
+}
+
+func TestFirstVersionNamesNoAbsentReplica(t *testing.T) {
+	v := view(t)
+	img, err := v.Image.Replay([]image.Record{&image.PartitionRecord{PartitionID: 2, TopicID: record.UUID{1},
+		Replicas: []record.NodeID{1, 2}, Isr: []record.NodeID{1}, Leader: 1}}, image.At{Offset: 6})
+	if err != nil {
+		t.Fatal(err)
+	}
+	v.Image = img
+	for version, want := range []string{"REPLICA_NOT_AVAILABLE [1]", "NONE [1 2]"} {
+		p := Metadata(v, metadata(int16(version), "t"), api.Reached{Listener: "PLAINTEXT"}).Topics[0].Partitions[2]
+		if got := fmt.Sprint(errcode.Code(p.ErrorCode), p.Replicas); got != want {
+			t.Errorf("version %d: %s, want %s", version, got, want)
 		}
 	}
 }

@@ -308,7 +308,7 @@ func (r *Refusal) blame(code errcode.Code, index int32, format string, args ...a
 		r = &Refusal{Code: code, Message: "records of the batch were refused; none was written"}
 	}
 	if code == errcode.InvalidTimestamp {
-		r.Code = code
+		r.Code, r.Message = code, "One or more records have been rejected due to invalid timestamp"
 	}
 	if len(r.Records) < maxRecordErrors {
 		r.Records = append(r.Records, RecordError{Index: index, Message: fmt.Sprintf(format, args...)})
