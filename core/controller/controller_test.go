@@ -140,6 +140,21 @@ func TestCreateTopicsRefuses(t *testing.T) {
 	}
 }
 
+func TestDeletionDisabled(t *testing.T) {
+	s := state(t)
+	records, _ := s.CreateTopics(brokers(t, 1), create(topic("a")))
+	img := replay(t, brokers(t, 1), records)
+	s.Config.DeleteTopics = false
+	for i, want := range []errcode.Code{errcode.InvalidRequest, errcode.TopicDeletionDisabled} {
+		records, resp := s.DeleteTopics(img,
+			&kmsg.DeleteTopicsRequest{Version: int16(2 + i), TopicNames: []string{"a", "never"}})
+		if len(records) > 0 || len(resp.Topics) != 2 || resp.Topics[0].ErrorCode != int16(want) ||
+			resp.Topics[1].ErrorCode != int16(want) {
+			t.Errorf("version %d: %d topics go, and the answer is %+v", 2+i, len(records), resp.Topics)
+		}
+	}
+}
+
 func TestDeleteTopics(t *testing.T) {
 	s := state(t)
 	records, created := s.CreateTopics(brokers(t, 1), create(topic("a"), topic("b")))

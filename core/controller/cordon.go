@@ -18,6 +18,11 @@ func takesNothing(img *image.Image, b *image.Broker) bool {
 	return b.TakesNothing() || strings.TrimSpace(value) == config.All
 }
 
+func allCordoned(id record.NodeID) *Problem {
+	return problem(errcode.InvalidReplicaAssignment,
+		"The manual partition assignment includes broker %d, but all its log directories are cordoned.", id)
+}
+
 // checkCordons checks what is asked of this broker's cordoned.log.dirs: only it knows its paths.
 func (s *State) checkCordons(of resource, changes []change) *Problem {
 	for _, c := range changes {

@@ -220,8 +220,7 @@ func checkReplicas(img *image.Image, replicas []int32, factor int) *Problem {
 func assigned(img *image.Image, topic record.UUID, index int32, replicas []int32) (*image.PartitionRecord, *Problem) {
 	for _, id := range nodeIDs(replicas) {
 		if b, ok := img.Broker(id); ok && b.TakesNothing() {
-			return nil, problem(errcode.InvalidReplicaAssignment,
-				"The manual partition assignment includes broker %d, but all its log directories are cordoned.", id)
+			return nil, allCordoned(id)
 		}
 	}
 	r, ok := partitionRecord(img, topic, index, nodeIDs(replicas))

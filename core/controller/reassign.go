@@ -86,6 +86,11 @@ func (w *reassigner) targetOf(p *image.Partition, replicas []int32) ([]record.No
 	if wrong := checkReplicas(w.img, replicas, 0); wrong != nil {
 		return nil, wrong
 	}
+	for _, id := range nodeIDs(replicas) {
+		if b, ok := w.img.Broker(id); ok && takesNothing(w.img, b) && !slices.Contains(p.Replicas, id) {
+			return nil, allCordoned(id)
+		}
+	}
 	if now := len(p.Target()); !w.anyFactor && now != len(replicas) {
 		return nil, problem(errcode.InvalidReplicationFactor, "The replication factor is changed from %d to %d",
 			now, len(replicas))

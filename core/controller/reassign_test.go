@@ -225,6 +225,10 @@ func TestNewPartitionsPassOverMovesAndCordons(t *testing.T) {
 	if got := slices.Sorted(slices.Values(records[0].(*image.PartitionRecord).Replicas)); !slices.Equal(got, nodes(6, 7)) {
 		t.Errorf("the new partition is on %v", got)
 	}
+	if code := w.reassign(moveOf("t", 0, []int32{3, 5})); code != errcode.InvalidReplicaAssignment {
+		t.Errorf("a move to a cordoned broker: %v", code)
+	}
+	w.move(3, 6) // what is there may stay
 	records, _ = w.s.UnregisterBroker(w.img, &kmsg.UnregisterBrokerRequest{BrokerID: 5})
 	if w.take(records); len(w.img.Config(image.ResourceBroker, "5")) > 0 {
 		t.Error("the next broker 5 would come cordoned")

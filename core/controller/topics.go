@@ -231,19 +231,33 @@ func (s *State) AutoCreate(img *image.Image, names []string) []image.Record {
 	return records
 }
 
+// deletionDisabled refuses each topic, whether it exists or not.
+func deletionDisabled(asked []kmsg.DeleteTopicsRequestTopic,
+	response *kmsg.DeleteTopicsResponse) *kmsg.DeleteTopicsResponse {
+	code := errcode.TopicDeletionDisabled
+	if response.Version < 3 { // their clients do not know that code
+		code = errcode.InvalidRequest
+	}
+	for _, t := range asked {
+		response.Topics = append(response.Topics, kmsg.DeleteTopicsResponseTopic{Topic: t.Topic, TopicID: t.TopicID,
+			ErrorCode: int16(code)})
+	}
+	return response
+}
+
 // DeleteTopics returns, where delete.topic.enable allows it, the records that remove the topics of req and the reply that holds once they are committed.
 func (s *State) DeleteTopics(img *image.Image, req *kmsg.DeleteTopicsRequest) ([]image.Record, *kmsg.DeleteTopicsResponse) {
 	var records []image.Record
 	response := req.ResponseKind().(*kmsg.DeleteTopicsResponse)
 	asked := namedTopics(req)
+	if !s.Config.DeleteTopics {
+		return nil, deletionDisabled(asked, response)
+	}
 	d := countDeletions(img, asked)
 	for i := range asked {
 		out := d.answer(img, &asked[i])
 		if out == nil {
 			continue
-		}
-		if !s.Config.DeleteTopics && out.ErrorCode == int16(errcode.None) {
-			out.ErrorCode = int16(errcode.TopicDeletionDisabled)
 		}
 		if t, ok := img.TopicByID(out.TopicID); ok && out.ErrorCode == int16(errcode.None) {
 			if over := s.overQuota(len(t.Partitions)); over != nil {

@@ -36,8 +36,13 @@ func (s *Shard) upgrade(in *coordinator.In, g *group, joins string, out *coordin
 	taken := map[place]bool{}
 	for _, m := range ms.order {
 		next, ok := upgraded(in.Image, m, ms)
-		if !ok {
-			return no("the embedded consumer protocol is malformed, or an assignor has data of its own")
+		switch a := kmsg.NewConsumerMemberAssignment(); {
+		case ok:
+		case a.ReadFrom(m.assignment) == nil && len(a.UserData) > 0:
+			return no("an unsupported custom assignor is in use. Please refer to the documentation or switch to a " +
+				"default assignor before re-attempting the upgrade")
+		default:
+			return no("the embedded consumer protocol is malformed")
 		}
 		for _, p := range next.target {
 			if taken[p] { // Kafka cannot load a group of which that is stored

@@ -35,7 +35,7 @@ func (h *Host) AskCoordinators(of *coordinators, r *contract.Request) {
 	parts := h.partsOf(of, all)
 	if len(parts) == 0 {
 		answer := of.nobody(r.Body)
-		if q, ok := r.Body.(*kmsg.AddPartitionsToTxnRequest); ok && q.Version < 4 {
+		if q, ok := r.Body.(*kmsg.AddPartitionsToTxnRequest); ok && (q.Version < 4 || len(q.Transactions) == 1) {
 			if unknown := txn.Unknown(h.Committed, q); unknown != nil {
 				answer = unknown
 			}
