@@ -28,6 +28,9 @@ import scala.jdk.javaapi.CollectionConverters;
  */
 final class Node {
     private static final AtomicInteger COUNT = new AtomicInteger();
+    private static final int FIRST_PORT = 20_000;
+    private static final int PORTS = 10_000;
+    private static final AtomicInteger LAST_PORT = new AtomicInteger((int) (Math.random() * PORTS));
 
     final int id;
     final Image image;
@@ -52,12 +55,17 @@ final class Node {
         files = Path.of(System.getProperty("suite.logs"), COUNT.incrementAndGet() + "-node" + id);
     }
 
+    /** Below those that the system hands out: else a client may get it before the node binds it. */
     private static int freePort() {
-        try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        } catch (IOException e) {
-            throw new IllegalStateException(e);
+        for (int tries = 0; tries < PORTS; tries++) {
+            int port = FIRST_PORT + LAST_PORT.incrementAndGet() % PORTS;
+            try (var socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+                return socket.getLocalPort();
+            } catch (IOException e) {
+                System.err.println("port " + port + " is taken");
+            }
         }
+        throw new IllegalStateException("no port is free");
     }
 
     KafkaConfig config() {

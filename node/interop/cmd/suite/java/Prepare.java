@@ -95,6 +95,9 @@ public final class Prepare {
         // Each test of rights ends with a look at the metrics in its own process.
         method("kafka.api.EndToEndAuthorizationTest", "confirmReauthenticationMetrics").setBody("{ }");
 
+        method("org.apache.kafka.server.UncleanLeaderElectionTest", "getLeaderElectionCount").setBody("return "
+            + "suite.Servers.sum(\"kafka_controller_controllerstats_uncleanleaderelections_total\");");
+
         // As TransactionsTest of the release before calls it.
         CtClass harness = method("kafka.integration.KafkaServerTestHarness", "createTopic").getDeclaringClass();
         harness.addMethod(CtMethod.make("public scala.collection.immutable.Map createTopic(String a, int b, int c,"
@@ -124,7 +127,7 @@ public final class Prepare {
     private static void list(Path path, PrintWriter out, String front) throws Exception {
         // Of the older jar of core one class is wanted, with the helpers that it had.
         boolean older = path.getFileName().toString().startsWith("transactions-");
-        String wanted = older ? "kafka/(api/TransactionsTest|utils/TestUtils\\$).*class" : ".*\\.class";
+        String wanted = older ? "kafka/(api/TransactionsTest|utils/TestUtils[$.]).*class" : ".*\\.class";
         try (var jar = new JarFile(path.toFile())) {
             for (JarEntry entry : Collections.list(jar.entries())) {
                 if (!entry.getName().matches(wanted)) {
@@ -135,8 +138,10 @@ public final class Prepare {
                     out.println(path.getFileName() + "\t" + file.getName());
                 }
                 Map<String, String> moved = new HashMap<>();
+                boolean helped = older || file.getName().endsWith(".ProducerIdExpirationTest");
                 for (String name : file.getConstPool().getClassNames()) {
-                    moved.put(name, newName(older ? name.replace("kafka/utils/TestUtils$", "kafka/utils/Old$") : name));
+                    moved.put(name, newName(helped ? name.replaceAll("^kafka/utils/TestUtils\\b", "kafka/utils/Old")
+                        : name));
                     moved.remove(name, name);
                 }
                 if (!moved.isEmpty()) {

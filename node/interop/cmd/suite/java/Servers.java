@@ -58,6 +58,12 @@ public final class Servers {
         Stream.concat(brokers.stream(), controllers.stream()).forEach(server -> node(server).kill());
     }
 
+    /** A metric of all nodes together. */
+    public static long sum(String metric) {
+        return NODES.values().stream().filter(Node::alive)
+            .mapToLong(node -> node.metric("/metrics", metric).orElse(0L)).sum();
+    }
+
     static Node node(Object server) {
         return VIEWS.get(server).node;
     }
