@@ -5,6 +5,7 @@ import (
 
 	"odradek/core/api"
 	"odradek/core/errcode"
+	"odradek/core/record"
 	"odradek/core/stream"
 )
 
@@ -43,6 +44,24 @@ func TestDoubtedSessionNamesAll(t *testing.T) {
 		req := &api.FetchRequest{ReplicaID: 2, ReplicaEpoch: 9, SessionID: s.ID, SessionEpoch: s.Epoch}
 		if _, code := c.Use(req, 0); code != errcode.None || len(req.Partitions) != named {
 			t.Errorf("fetch %d: %v, %+v", i, code, req.Partitions)
+		}
+	}
+}
+
+// A follower that names a partition again without having got further has dropped an answer. Were the
+// watermark not told again, its consumers would wait for the next record.
+func TestDroppedWatermarkIsToldAgain(t *testing.T) {
+	for _, x := range []struct {
+		replica record.NodeID
+		offset  record.Offset
+		told    bool
+	}{{2, 19, true}, {2, 16, true}, {2, 20, false}, {-1, 19, false}} {
+		c, result := NewSessions(10), api.FetchResult{Topic: "a", HighWatermark: 19}
+		req := &api.FetchRequest{ReplicaID: x.replica, Partitions: []api.FetchPartition{{Topic: "a", Offset: 19}}}
+		s := c.Add(req, []api.FetchResult{result}, 0, func(uint64) uint64 { return 6 })
+		req.SessionID, req.SessionEpoch, req.Partitions[0].Offset = s.ID, s.Epoch, x.offset
+		if _, code := c.Use(req, 0); code != errcode.None || s.Queue()[0].Answer(&result, true) != x.told {
+			t.Errorf("%+v: %v", x, code)
 		}
 	}
 }
