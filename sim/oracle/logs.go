@@ -157,6 +157,8 @@ func (l *Logs) observeEvent(s *Step) {
 	switch {
 	case o == nil:
 		return
+	case ev.Kind == contract.EvTruncated && ev.Generation < o.truncated:
+		return // of a replica that has moved away since, and come back
 	case ev.Kind == contract.EvTruncated:
 		if o.truncating = false; len(ev.Opened.Lost) > 0 { // the disk has met damage, and cut nothing
 			o.durable = max(o.durable, o.uncut)
