@@ -34,6 +34,23 @@ func TestGoodBatchBetweenDamagedOnes(t *testing.T) {
 	}
 }
 
+// A power loss has taken the write behind a good batch, and left later ones.
+func TestGoodBatchBetweenDamageAndALostWrite(t *testing.T) {
+	file := stamped(spec{base: 0, n: 2, pid: -1, pad: 5})
+	file[16] ^= 0x40
+	file = append(file, stamped(spec{base: 2, n: 2, pid: -1, pad: 5})...)
+	good := len(file)
+	file = append(file, stamped(spec{base: 4, n: 1, pid: -1, pad: sector})...)
+	clear(file[good:sector])
+	file = append(file, stamped(spec{base: 5, n: 1, pid: -1, pad: 5})...)
+	_, d := lay(t, []record.Offset{0}, [][]byte{file})
+	opened, err := recoverAll(d)
+	check(t, err)
+	if l := opened[0].Lost; len(l) != 1 || l[0].From != 0 || l[0].To != 2 || opened[0].LogEnd != 4 {
+		t.Fatalf("recovered: %s", printOpened(opened[0]))
+	}
+}
+
 // Damage that recovery has not met, because it lies below the recovery point or came later, hides no more than itself.
 func TestReadsBehindABadHeader(t *testing.T) {
 	file, at := fiveBatches()

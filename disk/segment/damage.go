@@ -269,8 +269,19 @@ func (r *recovery) behind(sc *scanner, pos int64) (int64, *record.Batch, error) 
 		if follows, err := startsAt(sc, end, b.NextOffset()); follows || err != nil {
 			return at, b, err
 		}
+		if torn, err := beforeLostWrite(sc, end); torn || err != nil {
+			return at, b, err
+		}
 	}
 	return first, firstBatch, err
+}
+
+// beforeLostWrite reports whether the rest of the sector at pos is zeros, where a header would stand: a
+// power loss has taken that write, and the log ends there, whatever was written back of later ones.
+func beforeLostWrite(sc *scanner, pos int64) (bool, error) {
+	rest := int(sector - pos%sector)
+	w, err := sc.window(pos, rest)
+	return err == nil && rest >= lengthEnd && len(w) >= rest && len(bytes.TrimLeft(w[:rest], "\x00")) == 0, err
 }
 
 // startsAt reports whether what stands at pos begins with the base offset next.
