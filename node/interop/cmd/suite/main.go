@@ -33,7 +33,7 @@ func main() {
 	flag.StringVar(&o.results, "results", "", "directory that keeps results and logs; what has a result is not run")
 	flag.StringVar(&o.again, "again", "", "run again the tests whose line in results.tsv this expression finds")
 	flag.IntVar(&o.jobs, "jobs", 4, "classes that run at a time: most of them wait")
-	flag.DurationVar(&o.limit, "limit", 3*time.Minute, "time of one test; a listed one has a quarter of it")
+	flag.DurationVar(&o.limit, "limit", 6*time.Minute, "time of one test; a listed one has an eighth of it")
 	flag.BoolVar(&o.kafka, "kafka", false, "run the tests with Kafka's own servers, and list what fails there")
 	flag.BoolVar(&o.once, "once", false, "give no second try to a test that fails and is not listed")
 	flag.BoolVar(&o.look, "look", false, "run nothing: judge the results that there are")

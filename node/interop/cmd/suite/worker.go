@@ -144,7 +144,7 @@ func (w *worker) run(ctx context.Context, o *options, c class, l list, results *
 			fmt.Fprintln(w.in, "no")
 		default:
 			if test, began = name, time.Now(); l.find(c.name+"."+name) != nil {
-				timer.Reset(o.limit / 4)
+				timer.Reset(o.limit / 8)
 			}
 			fmt.Fprintln(w.in, "yes")
 		}

@@ -3,6 +3,7 @@ package suite;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import kafka.network.SocketServer;
 import kafka.raft.KafkaRaftManager;
@@ -13,6 +14,8 @@ import org.apache.kafka.controller.Controller;
 import org.apache.kafka.controller.ResultOrError;
 import org.apache.kafka.image.loader.MetadataLoader;
 import org.apache.kafka.image.publisher.ControllerRegistrationsPublisher;
+import org.apache.kafka.raft.KafkaRaftClient;
+import org.apache.kafka.raft.LeaderAndEpoch;
 import org.apache.kafka.raft.LogOffsetMetadata;
 import org.apache.kafka.raft.RaftLog;
 
@@ -54,7 +57,14 @@ final class ControllerView {
         Hollow.Answer end = args ->
             new LogOffsetMetadata(node.metric("/metrics", "kafka_server_raftmetrics_log_end_offset").orElse(0L));
         return Hollow.of(KafkaRaftManager.class,
-            Map.of("raftLog", args -> Hollow.of(RaftLog.class, Map.of("endOffset", end))));
+            Map.of("raftLog", args -> Hollow.of(RaftLog.class, Map.of("endOffset", end)),
+                "client", args -> Hollow.of(KafkaRaftClient.class, Map.of("leaderAndEpoch", a -> leader(node)))));
+    }
+
+    private static LeaderAndEpoch leader(Node node) {
+        int id = node.metric("/metrics", "kafka_server_raftmetrics_current_leader").orElse(-1L).intValue();
+        return new LeaderAndEpoch(id < 0 ? OptionalInt.empty() : OptionalInt.of(id),
+            node.metric("/metrics", "kafka_server_raftmetrics_current_epoch").orElse(0L).intValue());
     }
 
     static boolean isActive(Node node) {

@@ -1,16 +1,20 @@
 package suite;
 
+import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.PrintWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
 import java.util.regex.Pattern;
+import javassist.CannotCompileException;
 import javassist.ClassPool;
 import javassist.CtClass;
 import javassist.CtConstructor;
@@ -18,6 +22,8 @@ import javassist.CtMethod;
 import javassist.Modifier;
 import javassist.NotFoundException;
 import javassist.bytecode.ClassFile;
+import javassist.expr.ExprEditor;
+import javassist.expr.MethodCall;
 
 /**
  * Prepare DIR JAR... writes to DIR/front the few classes of Kafka that are changed so that its
@@ -79,6 +85,9 @@ public final class Prepare {
         method("org.apache.kafka.common.test.KafkaClusterTestKit", "close")
             .insertBefore("suite.Servers.end(brokers.values(), controllers.values());");
 
+        CtClass raft = method("org.apache.kafka.raft.KafkaRaftClient", "leaderAndEpoch").getDeclaringClass();
+        raft.setModifiers(raft.getModifiers() & ~Modifier.FINAL); // so that there can be a hollow one
+
         // Tests begin with the level of the next release, which no node of this one has to know.
         method("org.apache.kafka.metadata.storage.Formatter", "setReleaseVersion").insertBefore("if ($1 != null"
             + " && !$1.isProduction() && suite.Servers.isAsked()) $1 = "
@@ -97,6 +106,21 @@ public final class Prepare {
 
         method("org.apache.kafka.server.UncleanLeaderElectionTest", "getLeaderElectionCount").setBody("return "
             + "suite.Servers.sum(\"kafka_controller_controllerstats_uncleanleaderelections_total\");");
+
+        // Tests of Streams set a config of streams groups also where their group is a classic one.
+        for (String name : List.of("setGroupStandbyReplicas", "setGroupStreamsInitialRebalanceDelay")) {
+            method("org.apache.kafka.streams.integration.utils.EmbeddedKafkaCluster", name).setBody("{ }");
+        }
+
+        // Cases that come in a new order each time could not be named in the list.
+        method("org.apache.kafka.streams.integration.IQv2StoreIntegrationTest", "data").instrument(new ExprEditor() {
+            @Override
+            public void edit(MethodCall call) throws CannotCompileException {
+                if (call.getMethodName().equals("shuffle")) {
+                    call.replace("{ }");
+                }
+            }
+        });
 
         // As TransactionsTest of the release before calls it.
         CtClass harness = method("kafka.integration.KafkaServerTestHarness", "createTopic").getDeclaringClass();
@@ -133,7 +157,9 @@ public final class Prepare {
                 if (!entry.getName().matches(wanted)) {
                     continue;
                 }
-                var file = new ClassFile(new DataInputStream(jar.getInputStream(entry)));
+                Path changed = Path.of(front, entry.getName());
+                var file = new ClassFile(new DataInputStream(!older && Files.exists(changed)
+                    ? new ByteArrayInputStream(Files.readAllBytes(changed)) : jar.getInputStream(entry)));
                 if (file.getName().matches("[^$]*Test") && !file.isAbstract() && startsServers(file)) {
                     out.println(path.getFileName() + "\t" + file.getName());
                 }

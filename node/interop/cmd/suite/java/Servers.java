@@ -55,7 +55,10 @@ public final class Servers {
 
     /** Ends a whole cluster at once. */
     public static void end(Collection<?> brokers, Collection<?> controllers) {
-        Stream.concat(brokers.stream(), controllers.stream()).forEach(server -> node(server).kill());
+        Stream.concat(brokers.stream(), controllers.stream()).map(Servers::node).forEach(node -> {
+            node.kill();
+            NODES.values().remove(node); // the next cluster in its directories has other ports
+        });
     }
 
     /** A metric of all nodes together. */
