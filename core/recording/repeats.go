@@ -34,6 +34,7 @@ type repeats struct {
 
 // sender is the last whole Produce request of a connection.
 type sender struct {
+	conn              contract.ConnID  // as the event has it
 	request           contract.Request // without what changes
 	produce           api.ProduceRequest
 	correlation, sent int32
@@ -62,7 +63,7 @@ func (rs *repeats) learn(ev *contract.Event) {
 		return
 	}
 	r := ev.Request
-	s := &sender{steady(r), *r.Produce, r.Correlation, r.Sent}
+	s := &sender{ev.Conn, steady(r), *r.Produce, r.Correlation, r.Sent}
 	s.produce.Partitions, rs.senders[r.Conn%senderSlots] = nil, s
 	for i := range r.Produce.Partitions {
 		if p := &r.Produce.Partitions[i]; p.Err == 0 {
@@ -135,9 +136,9 @@ func (rs *repeats) appendEnd(dst []byte, now contract.Now, ev *contract.Event) [
 func (rs *repeats) senderOf(ev *contract.Event) *sender {
 	r := ev.Request
 	s, q := rs.senders[r.Conn%senderSlots], r.Produce
-	if s == nil || q == nil || len(q.Partitions) == 0 || *ev != (contract.Event{Kind: ev.Kind, Request: r}) ||
-		steady(r) != s.request || q.Acks != s.produce.Acks || q.TimeoutMs != s.produce.TimeoutMs ||
-		q.TransactionalID != s.produce.TransactionalID {
+	if s == nil || q == nil || len(q.Partitions) == 0 || steady(r) != s.request ||
+		*ev != (contract.Event{Kind: ev.Kind, Conn: s.conn, Request: r}) || q.Acks != s.produce.Acks ||
+		q.TimeoutMs != s.produce.TimeoutMs || q.TransactionalID != s.produce.TransactionalID {
 		return nil
 	}
 	for i := range q.Partitions {

@@ -100,5 +100,5 @@ func (rs *repeats) readProduce(in *numbers) *contract.Event {
 		q.Partitions = append(q.Partitions,
 			api.ProducePartition{Topic: l.topic, TopicID: l.id.Topic, Partition: l.id.Partition, Batch: b})
 	}
-	return &contract.Event{Kind: contract.EvRequest, Request: &r}
+	return &contract.Event{Kind: contract.EvRequest, Conn: s.conn, Request: &r}
 }

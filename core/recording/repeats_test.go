@@ -15,9 +15,9 @@ func busyEvents() []*contract.Event {
 	id := stream.ID{Topic: record.UUID{9}}
 	request := &contract.Request{Key: api.Produce, Produce: &api.ProduceRequest{Partitions: []api.ProducePartition{
 		{Topic: "orders", TopicID: id.Topic, Batch: record.Batch{Size: 3, Data: []byte("abc")}}}}}
-	request.Principal.Name = "alice"
-	return []*contract.Event{{Kind: contract.EvRequest, Request: request}, {Kind: contract.EvWritten, Stream: id},
-		{Kind: contract.EvDurable, Stream: id}}
+	request.Conn, request.Principal.Name = 4, "alice"
+	return []*contract.Event{{Kind: contract.EvRequest, Conn: 4, Request: request},
+		{Kind: contract.EvWritten, Stream: id}, {Kind: contract.EvDurable, Stream: id}}
 }
 
 // changeField changes one field, at whatever depth. It counts down which, and returns its name.

@@ -27,7 +27,7 @@ const (
 	pairs    = 21
 	turn     = 400 * time.Millisecond
 	underWay = 8 // requests
-	profiled = 8 * time.Second
+	profiled = 30 * time.Second
 )
 
 // load is a topic, and the batches that it gets.
