@@ -119,7 +119,9 @@ func (d *drain) run(ctx context.Context, s *session, look *moves.Survey) error {
 	if err := s.printPlan(ctx, &d.moving, look, c); err != nil || d.dry || c.Empty() && len(c.Stuck) > 0 {
 		return errors.Join(err, unmovable(c.Stuck, "nothing is changed"))
 	}
-	if err := s.saveUndo(look, c, d.undo); err != nil {
+	undo := &undoFile{path: d.undo}
+	d.Planned = func(look *moves.Survey, c *moves.Change) error { return s.saveUndo(look, c, undo) }
+	if err := d.Planned(look, c); err != nil {
 		return err
 	}
 	if err := d.Cordon(ctx, m, look); err != nil {

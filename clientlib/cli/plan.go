@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -225,44 +223,12 @@ func becomes[T comparable](was, is T) string {
 	return fmt.Sprint(was, " → ", is)
 }
 
-// saveUndo writes the plan that takes a change back. It never writes over a file.
-func (s *session) saveUndo(look *moves.Survey, c *moves.Change, path string) error {
-	if len(c.Moves)+len(c.Dirs) == 0 {
-		return nil
-	}
-	create := func(path string) (*os.File, error) {
-		return os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
-	}
-	stem := "before-" + time.Now().UTC().Format("20060102-150405")
-	chosen := path != ""
-	if !chosen {
-		path = stem + ".json"
-	}
-	file, err := create(path)
-	for n := 2; !chosen && errors.Is(err, fs.ErrExist); n++ {
-		path = fmt.Sprintf("%s-%d.json", stem, n)
-		file, err = create(path)
-	}
-	if err == nil {
-		err = errors.Join(writeJSON(file, c.Undo(look)), file.Sync(), file.Close())
-	}
-	if err != nil {
-		return fmt.Errorf("nothing is moved, since the former assignment cannot be kept: %w; --undo-file names "+
-			"a new file elsewhere", err)
-	}
-	if strings.ContainsAny(path, " \t'\"$&;()*?<>|\\`#~{}[]!") {
-		path = "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
-	}
-	s.say("to undo it: odradek cluster balance --apply %s", path)
-	return nil
-}
-
 // carryOut prints a plan and, unless that is all that is wanted, carries it out.
 func (s *session) carryOut(ctx context.Context, f *moving, look *moves.Survey, c *moves.Change) error {
 	if err := s.printPlan(ctx, f, look, c); err != nil || f.dry {
 		return err
 	}
-	if err := s.saveUndo(look, c, f.undo); err != nil {
+	if err := s.saveUndo(look, c, &undoFile{path: f.undo}); err != nil {
 		return err
 	}
 	return s.move(ctx, f, look, c, func() error { return s.mover().Wait(ctx, c, s.reporter()) })

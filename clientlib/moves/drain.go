@@ -19,6 +19,8 @@ type Drain struct {
 	Brokers    []int32
 	Dir        string // only this directory of the one broker, into its others; nothing: all
 	FewerRacks bool   // partitions may come to lie in fewer racks, where there is no other way
+	// Planned, if set, is shown each later plan before it is applied: an undo has to cover it.
+	Planned func(*Survey, *Change) error
 }
 
 // Plan is what is left to do of a drain. Nothing, with nothing stuck: it is drained.
@@ -113,6 +115,9 @@ func (d *Drain) Follow(
 		s, err := m.Look(ctx)
 		if err == nil {
 			c, err = d.Plan(ctx, m, s)
+		}
+		if err == nil && !c.Empty() && d.Planned != nil {
+			err = d.Planned(s, c)
 		}
 		if err == nil && !c.Empty() {
 			err = m.Apply(ctx, s, c, throttle)

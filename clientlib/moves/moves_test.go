@@ -224,3 +224,17 @@ func TestBrokerThatLeavesStopsNoThrottle(t *testing.T) {
 		t.Error("broker 1 is there, and its refusal would be passed over")
 	}
 }
+
+func TestDrainShowsItsLaterPlans(t *testing.T) {
+	m, later := three(t), ""
+	d := &Drain{Brokers: []int32{1}, Planned: func(s *Survey, c *Change) error {
+		for _, e := range c.Undo(s).Partitions {
+			later += fmt.Sprint(e.Topic, e.Replicas)
+		}
+		return nil
+	}}
+	stuck, err := d.Follow(t.Context(), m, begin(t, m, "a", 0, 2), 0, func([]Progress) {})
+	if err != nil || len(stuck) > 0 || later != "b[1]" {
+		t.Errorf("%v; stuck: %v; the undo of later plans: %q", err, stuck, later)
+	}
+}

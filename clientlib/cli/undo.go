@@ -1,0 +1,87 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"odradek/clientlib/moves"
+)
+
+// undoFile keeps the plan that takes back all that a command has moved.
+type undoFile struct {
+	path string      // "": one is chosen
+	plan *moves.File // nil: nothing is written yet
+}
+
+// saveUndo writes the plan that takes a change back, or adds it to that of the command's earlier
+// changes. It never writes over another file.
+func (s *session) saveUndo(look *moves.Survey, c *moves.Change, u *undoFile) error {
+	if len(c.Moves)+len(c.Dirs) == 0 {
+		return nil
+	}
+	if u.plan != nil {
+		if err := u.add(c.Undo(look)); err != nil {
+			return fmt.Errorf("no more is moved, since the former assignment cannot be kept: %w; the same command "+
+				"with another --undo-file goes on", err)
+		}
+		return nil
+	}
+	if err := u.create(c.Undo(look)); err != nil {
+		return fmt.Errorf("nothing is moved, since the former assignment cannot be kept: %w; --undo-file names "+
+			"a new file elsewhere", err)
+	}
+	path := u.path
+	if strings.ContainsAny(path, " \t'\"$&;()*?<>|\\`#~{}[]!") {
+		path = "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
+	}
+	s.say("to undo it: odradek cluster balance --apply %s", path)
+	return nil
+}
+
+func (u *undoFile) create(plan *moves.File) error {
+	stem := "before-" + time.Now().UTC().Format("20060102-150405")
+	chosen := u.path != ""
+	if !chosen {
+		u.path = stem + ".json"
+	}
+	err := writeNewPlan(u.path, plan)
+	for n := 2; !chosen && errors.Is(err, fs.ErrExist); n++ {
+		u.path = fmt.Sprintf("%s-%d.json", stem, n)
+		err = writeNewPlan(u.path, plan)
+	}
+	u.plan = plan
+	return err
+}
+
+// add takes in the partitions that have not moved before. The file is replaced whole.
+func (u *undoFile) add(later *moves.File) error {
+	type partition struct {
+		topic  string
+		number int32
+	}
+	has := map[partition]bool{}
+	for _, e := range u.plan.Partitions {
+		has[partition{e.Topic, *e.Partition}] = true
+	}
+	u.plan.Partitions = append(u.plan.Partitions, slices.DeleteFunc(later.Partitions, func(e moves.Entry) bool {
+		return has[partition{e.Topic, *e.Partition}]
+	})...)
+	aside := fmt.Sprintf("%s.%d.tmp", u.path, os.Getpid())
+	if err := writeNewPlan(aside, u.plan); err != nil {
+		return err
+	}
+	return os.Rename(aside, u.path)
+}
+
+func writeNewPlan(path string, plan *moves.File) error {
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	if err != nil {
+		return err
+	}
+	return errors.Join(writeJSON(file, plan), file.Sync(), file.Close())
+}
