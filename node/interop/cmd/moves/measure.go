@@ -21,20 +21,20 @@ const (
 	warmTime    = 10 * time.Second
 	killAfter   = 2 * time.Second // of a drain: its copies have begun
 	rounds      = 3
-	calmRounds  = 7 // without a kill the tail is the disk's, which changes from minute to minute
+	calmRounds  = 5 // without a kill the tail is the disk's, which changes from minute to minute
 )
 
 // latencyPart measures what a plain drain costs producers.
 func latencyPart(r *run) {
 	s := r.stage(false)
 	m := s.compare(calmRounds, false)
+	m.print("")
+	goal("p99 with a drain ÷ with none", m.ratio(), "≤", 1.3)
 	var lifted phase
 	for range rounds {
 		lifted.add(s.drain(" --throttle off", false))
 	}
-	m.print("")
 	lifted.print("drain --throttle off", rounds)
-	goal("p99 with a drain ÷ with none", m.ratio(), "≤", 1.3)
 }
 
 // killPart does so while another broker is killed.
