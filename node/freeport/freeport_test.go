@@ -29,6 +29,21 @@ func TestPorts(t *testing.T) {
 	}
 }
 
+// A port is not given twice to one process, though nobody listens there yet.
+func TestPortsDifferBetweenCalls(t *testing.T) {
+	seen := map[int]bool{}
+	for range 1000 { // by chance alone some thirty would come twice
+		ports, err := Ports(1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if seen[ports[0]] {
+			t.Fatalf("port %d is given again", ports[0])
+		}
+		seen[ports[0]] = true
+	}
+}
+
 // TestRun: a row of ports is given whole, or not at all.
 func TestRun(t *testing.T) {
 	ports, err := Ports(1)
