@@ -49,3 +49,39 @@ func TestAlterActsBeforeItsTurn(t *testing.T) {
 		t.Fatal("the alter was not answered")
 	}
 }
+
+// A record waits for its write while its topic is made durable. It is answered when it is durable,
+// also in a partition whose turn has not come.
+func TestAlterActsOnWhatWaits(t *testing.T) {
+	n, _ := asking(t, "boot", "create topic=a partitions=300 flush.messages=1000")
+	last := stream.ID{Topic: n.topicID("a"), Partition: 299}
+	var own contract.Effects
+	batch := record.Batch{Count: 1, ProducerID: -1, Size: 100, Data: make([]byte, 100)}
+	n.core.Step(n.now, &contract.Event{Kind: contract.EvRequest,
+		Request: &contract.Request{Conn: 9, Key: api.Produce,
+			Produce: &api.ProduceRequest{Acks: -1, TimeoutMs: 1000,
+				Partitions: []api.ProducePartition{{Topic: "a", Partition: 299, Batch: batch}}}}}, &own)
+	probed := false
+	n.watch = func(fx *contract.Effects) {
+		if probed || fx.Publish == nil || len(fx.Replies) == 0 {
+			return
+		}
+		probed = true
+		rep := n.core.replica.Replicas[last]
+		if rep.FlushMessages != 1000 {
+			t.Fatal("the last partition had its turn: the test would show nothing")
+		}
+		n.core.Step(n.now, &contract.Event{Kind: contract.EvWritten, Stream: last, Generation: rep.Generation, UpTo: 1}, &own)
+		if len(own.Replies) > 0 {
+			t.Fatal("a record that is only written is acknowledged")
+		}
+		n.core.Step(n.now, &contract.Event{Kind: contract.EvDurable, Stream: last, Generation: rep.Generation, UpTo: 1}, &own)
+		if len(own.Replies) != 1 || own.Replies[0].Produce.Partitions[0].Err != errcode.None {
+			t.Errorf("replies %+v", own.Replies)
+		}
+	}
+	n.command([]string{"alter", "topic=a", "flush.messages=1"})
+	if !probed {
+		t.Fatal("the alter was not answered")
+	}
+}

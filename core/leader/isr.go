@@ -56,6 +56,7 @@ func (l *Leader) updateFollowerFetchState(req *api.FetchRequest) {
 		if p.Offset < rep.Claimed(req.ReplicaID) {
 			l.replica.Followers.Sessions.Doubt(rep.ID)
 		}
+		l.configureEarly(rep)
 		var facts partition.Facts
 		if rep.Heard(req.ReplicaID, req.ReplicaEpoch, registered, p.Offset, p.LogStart, l.NowMs(), &facts) {
 			l.CompleteDelayed(rep, &facts)

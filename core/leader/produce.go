@@ -84,8 +84,8 @@ func (l *Leader) producePartition(pending *delayedProduce, p *api.ProducePartiti
 	if code != errcode.UnknownTopicOrPartition && config.InternalTopic(p.Topic) {
 		code, result.Message = errcode.InvalidTopicException, "only coordinators write to internal topics"
 	}
-	if code == errcode.None && len(l.replica.LocalChanges) > 0 {
-		l.Configure(rep) // its turn may be some Steps away, and the change is answered
+	if code == errcode.None {
+		l.configureEarly(rep)
 	}
 	if code == errcode.None && p.Err != errcode.None {
 		code, result.Message, result.Errors = p.Err, p.Message, p.Errors
@@ -191,6 +191,7 @@ func (l *Leader) CompleteDelayed(rep *replica.Replica, facts *partition.Facts) {
 func (l *Leader) OnWritten(id stream.ID, g stream.Generation, upTo record.Offset) {
 	if rep, ok := l.replica.Replicas[id]; ok {
 		l.Guard(rep, func() {
+			l.configureEarly(rep)
 			rep.OnWritten(g, upTo, l.freshFacts())
 			l.appendEnded(rep)
 		})

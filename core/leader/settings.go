@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"odradek/core/env"
 	"odradek/core/partition"
 	"odradek/core/replica"
 )
@@ -9,11 +10,19 @@ import (
 // go on.
 //
 // Invariant: whoever was answered that a config is changed finds it in force. The change is
-// published before the answer, and a produce that comes before the partition has had its turn among
-// the local changes configures it first.
+// published before the answer, and what could acknowledge a record before the partition has had its
+// turn among the local changes configures it first.
 func (l *Leader) Configure(rep *replica.Replica) {
 	var facts partition.Facts
 	if l.replica.Configure(rep, &facts) {
 		l.CompleteDelayed(rep, &facts)
+	}
+}
+
+// configureEarly configures a leader whose turn may be some Steps away, or never come: a node that
+// stops applies no local changes.
+func (l *Leader) configureEarly(rep *replica.Replica) {
+	if (len(l.replica.LocalChanges) > 0 || l.Stop != env.Serving) && rep.Leading() {
+		l.Configure(rep)
 	}
 }
