@@ -128,7 +128,7 @@ func NodeSettings(node *Node) []Setting {
 func (n *Node) setting(k *Key) Setting {
 	s := Setting{Key: k, Synonyms: n.synonyms(k), ReadOnly: !k.Dynamic()}
 	if first := &s.Synonyms[0]; first.Source == FromDefault || first.Name != k.Name {
-		s.Null = nullDefault(k.Name)
+		s.Null = nullDefaults[k.Name]
 	}
 	if s.Null {
 		s.Synonyms[0].Unlisted = true

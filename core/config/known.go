@@ -113,12 +113,16 @@ var inertKeys = func() map[string]Key {
 	return keys
 }()
 
-// nullDefault reports whether Kafka's broker has no default for a key.
-func nullDefault(name string) bool {
-	_, rest, ok := strings.Cut(kafkaKeys, "\n"+name+" ")
-	line, _, _ := strings.Cut(rest, "\n")
-	return ok && strings.HasSuffix(line, " null")
-}
+// nullDefaults are the keys for which Kafka's broker has no default.
+var nullDefaults = func() map[string]bool {
+	keys := map[string]bool{}
+	for line := range strings.SplitSeq(kafkaKeys, "\n") {
+		if name, _, _ := strings.Cut(line, " "); strings.HasSuffix(line, " null") {
+			keys[name] = true
+		}
+	}
+	return keys
+}()
 
 var typesByName = map[string]Type{"BOOLEAN": Bool, "INT": Int, "LONG": Long, "SHORT": Short, "STRING": String, "LIST": List, "DOUBLE": Number, "CLASS": Class, "PASSWORD": Password}
 
