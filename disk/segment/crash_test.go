@@ -319,22 +319,21 @@ func (w *world) checkState(m *model, o *contract.Opened) {
 			w.fatalf("producer %d is known by %v, in the log are %v; %s", e.ID, got.Batches[:got.Count], all, printOpened(o))
 		}
 	}
-	var epochs []stream.EpochStart
-	for _, e := range want.Epochs {
-		if n := len(epochs); n > 0 && e.Start <= o.LogStart {
-			epochs[n-1] = e
-			continue
+	epochs := epochsFrom(o.LogStart, want.Epochs)
+	if o.LogEnd > o.LogStart && !slices.Equal(epochsFrom(o.LogStart, o.Epochs), epochs) {
+		w.fatalf("epochs are %v, appended were %v; %s", o.Epochs, epochs, printOpened(o))
+	}
+}
+
+// epochsFrom is what some epochs say of the offsets from start on.
+func epochsFrom(start record.Offset, all []stream.EpochStart) (epochs []stream.EpochStart) {
+	for _, e := range all {
+		if e.Start <= start {
+			epochs, e.Start = nil, start
 		}
 		epochs = append(epochs, e)
 	}
-	found := stream.NewEpochs(o.Epochs)
-	found.StartAt(o.LogStart)
-	if len(epochs) > 0 {
-		epochs[0].Start = max(epochs[0].Start, o.LogStart)
-	}
-	if o.LogEnd > o.LogStart && !slices.Equal(found.Entries(), epochs) {
-		w.fatalf("epochs are %v, appended were %v; %s", o.Epochs, epochs, printOpened(o))
-	}
+	return epochs
 }
 
 func (w *world) drop(m *model) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -381,4 +382,43 @@ func TestNoMoreMappings(t *testing.T) {
 		t.Fatalf("%d segments, %d bytes of entries in the first", len(s), len(s[0].index.offsets))
 	}
 	check(t, checkIndexes(disk, d))
+}
+
+// A start behind a clean stop changes no file of a small partition, and one behind further appends
+// gives no block of its time index back.
+func TestSmallSegmentKeepsItsFinalEntry(t *testing.T) {
+	disk, id := memory.New(), sid("a")
+	looks := []memory.OpKind{memory.OpOpen, memory.OpList, memory.OpSize, memory.OpRead}
+	var changes []string
+	start := func() *Dir {
+		disk.Crash()
+		changes, disk.Before = nil, func(op memory.Op) error {
+			if strings.HasPrefix(op.Path, "a-0") && !slices.Contains(looks, op.Kind) {
+				changes = append(changes, fmt.Sprint(op.Kind, " ", op.Path[strings.LastIndexByte(op.Path, '.')+1:]))
+			}
+			return nil
+		}
+		defer func() { disk.Before = nil }()
+		d := OpenDir(disk.Mount(), 0)
+		_, err := recoverAll(d)
+		check(t, err)
+		return d
+	}
+	add := func(base record.Offset, ts record.UnixMillis) contract.DiskOp {
+		return contract.DiskOp{Kind: contract.DiskAppend, Stream: id, Batch: build(spec{base: base, n: 1, pid: -1, ts: ts})}
+	}
+	d := start()
+	d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "a"}, add(0, 100),
+		{Kind: contract.DiskCheckpoint, Stream: id, Close: true,
+			State: &contract.LogState{Epochs: []stream.EpochStart{{}}}}})
+	d.syncAll()
+	d.Store(contract.Store{Slot: contract.Slot{Name: contract.RecoveryPointCheckpoint},
+		Bytes: contract.FormatCheckpoint([]contract.CheckpointEntry{{Topic: "a", Offset: 1}})})
+	if d = start(); len(changes) > 0 {
+		t.Errorf("the start does %q", changes)
+	}
+	d.writeAll([]contract.DiskOp{add(1, 200)})
+	if d = start(); slices.Contains(changes, "truncate timeindex") || d.logs[id].last().index.lastTime() != 200 {
+		t.Errorf("the start does %q, and the index ends at %d", changes, d.logs[id].last().index.lastTime())
+	}
 }

@@ -118,6 +118,26 @@ func (d *Dir) settleIndex(folder string, s *segment, keptOffsets, keptTimes int,
 	return err
 }
 
+// renewFinal keeps the final entry that a clean stop has given a segment without others, and brings it
+// up to date in its place. To cut the file to nothing would give its block back: that was most of the
+// start of a node with many small partitions.
+func (d *Dir) renewFinal(folder string, s *segment) error {
+	err := d.onFile(folder+"/"+timeIndexName(s.base), func(file vfs.File) error {
+		if size, err := file.Size(); err != nil || size < timeEntry {
+			return err
+		}
+		s.index.addTime(s.maxTS, s.maxAt)
+		if _, same, err := holds(file, s.index.times, 0); err != nil || same {
+			return err
+		}
+		return writeWhole(file, s.index.times, 0)
+	})
+	if errors.Is(err, vfs.ErrNotExist) {
+		return nil
+	}
+	return err
+}
+
 // heapIndex is the size in bytes up to which entries stay on the heap: a mapping takes a page anyway, and a process may have only so many.
 const heapIndex = 4096
 

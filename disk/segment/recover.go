@@ -377,10 +377,16 @@ func (r *recovery) settleIndexes(names []string) error {
 	}
 	for i := range l.segs {
 		s := &l.segs[i]
-		if i < len(l.segs)-1 && s.index.files == nil {
+		last, durable := i == len(l.segs)-1, s.next <= r.point
+		if !last && s.index.files == nil {
 			s.index.addTime(s.maxTS, s.maxAt)
 		}
-		durable := s.next <= r.point
+		if last && s.index.count() == 0 && s.index.files == nil {
+			durable = false // it is read whole at each start
+			if err := r.dir.renewFinal(l.folder, s); err != nil {
+				return err
+			}
+		}
 		if s.index.files == nil {
 			if err := r.dir.settleIndex(l.folder, s, r.kept[i].offsets, r.kept[i].times, durable); err != nil {
 				return err
