@@ -2,10 +2,7 @@ package segment
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
-	"fmt"
-	"hash/crc32"
 	"slices"
 
 	"odradek/core/record"
@@ -32,13 +29,13 @@ const (
 
 // Limits of a round that goes into the journal.
 const (
-	journalEach = 64 << 10 // of one log: with more of them its file's own sync costs no more
-	journalKept = 1 << 20  // the largest buffer that is used again
-
-	// Up to so many logs may have this much each, on average: with more, syncing their files takes no longer, and the journal would want its room back so often that rounds wait for large files.
-	journalFew     = 16
-	journalFewEach = 12 << 10
+	journalEach = 128 << 10 // of one log: with more of them its file's own sync costs no more
+	journalKept = 4 << 20   // the largest buffer that is used again
 )
+
+// journalStays is for how many rounds after one of several logs those of fewer go into the journal,
+// too. Their files have no zeros ahead, and hold what earlier rounds left unsynced.
+const journalStays = 16
 
 // journalParts is how many parts take turns. A log's file is synced once while all but one of them are filled.
 const journalParts = 4
@@ -56,15 +53,20 @@ const (
 
 // journal is that of one Dir. While a round is in flight it is the round's.
 type journal struct {
-	file  vfs.File             // nil until the first round needs it
-	seq   uint64               // of the next record
-	size  int64                // of a part
-	part  uint64               // the one that is written to: they are counted on, and each lies at its number modulo journalParts. None has the number 0
-	at    int64                // where the next record goes, within the part
-	last  int64                // bytes of the last one
-	voids int                  // entries that make others void
-	buf   []byte               // of the last record, unless it was large
-	live  [journalParts][]*Log // by the place of their Log.since
+	file    vfs.File             // nil until the first round needs it
+	seq     uint64               // of the next record
+	size    int64                // of a part
+	part    uint64               // the one that is written to: they are counted on, and each lies at its number modulo journalParts. None has the number 0
+	at      int64                // where the next record goes, within the part
+	last    int64                // bytes of the last one
+	head    []byte               // what its last block holds before at
+	length  int64                // of the file
+	step    int64                // zeros by which it grows
+	stays   int                  // rounds for which it takes few logs, too
+	voids   int                  // entries that make others void
+	buf     []byte               // of the last write, unless it was large
+	aligned func(int) []byte     // makes buffers where the file is written past the page cache
+	live    [journalParts][]*Log // by the place of their Log.since
 }
 
 // journalled is a log's part of a round that goes into the journal.
@@ -117,15 +119,18 @@ func (j *journal) room(size int64) bool {
 		return true
 	}
 	if next := j.part + 1; len(j.left(next)) == 0 {
-		j.part, j.at = next, 0
+		j.part, j.at, j.head = next, 0, j.head[:0]
 		return true
 	}
 	return false
 }
 
+// inUse reports whether small appends go into the journal these days.
+func (j *journal) inUse() bool { return j.stays > 0 }
+
 // journalRound says which logs of the next round go into the journal; none if that does not pay.
 func (d *Dir) journalRound() *journalWrite {
-	if d.options.JournalPart < 0 || d.closes || len(d.want) < d.options.JournalLeast {
+	if d.options.JournalPart < 0 || d.closes {
 		return nil
 	}
 	logs, size := 0, int64(recordHeader)
@@ -135,7 +140,10 @@ func (d *Dir) journalRound() *journalWrite {
 			size += part.size()
 		}
 	}
-	if logs < d.options.JournalLeast || logs <= journalFew && size > int64(logs)*journalFewEach || size > d.journal.size || !d.journal.room(size) {
+	if d.journal.stays = max(d.journal.stays-1, 0); logs >= d.options.JournalLeast {
+		d.journal.stays = journalStays
+	}
+	if logs == 0 || !d.journal.inUse() || size > d.journal.size || !d.journal.room(size) {
 		return nil
 	}
 	w := &journalWrite{journal: &d.journal, fs: d.fs, size: size, parts: make([]journalled, 0, logs)}
@@ -148,103 +156,6 @@ func (d *Dir) journalRound() *journalWrite {
 	return w
 }
 
-// journalWrite is the record of one round.
-type journalWrite struct {
-	journal *journal
-	fs      vfs.FS
-	parts   []journalled
-	size    int64
-	voids   bool
-}
-
-// write puts the record into the journal's file. Its sync is to follow.
-func (w *journalWrite) write() error {
-	j := w.journal
-	if j.file == nil {
-		if err := j.begin(w.fs); err != nil {
-			return err
-		}
-	}
-	b := slices.Grow(j.buf[:0], int(w.size))[:recordHeader]
-	if j.buf = b; cap(b) > journalKept {
-		j.buf = nil
-	}
-	for i := range w.parts {
-		b = w.appendEntry(b, &w.parts[i])
-	}
-	w.size = int64(len(b))
-	binary.BigEndian.PutUint32(b, journalMagic)
-	binary.BigEndian.PutUint32(b[8:], uint32(len(b)-recordHeader))
-	binary.BigEndian.PutUint64(b[12:], j.seq)
-	binary.BigEndian.PutUint32(b[4:], crc32.Checksum(b[8:], castagnoli))
-	n, err := j.file.WriteAt([][]byte{b}, int64(j.part%journalParts)*j.size+j.at)
-	if err == nil && n != int64(len(b)) {
-		err = fmt.Errorf("%s: %d of %d bytes written: %w", journalFile, n, len(b), vfs.ErrIO)
-	}
-	return err
-}
-
-// appendEntry adds a log's part. What was not copied is read back from its file: it was written just now, and is still in memory. One that does not read as it was written is left out.
-func (w *journalWrite) appendEntry(b []byte, p *journalled) []byte {
-	before := len(b)
-	b = append(b, p.id.Topic[:]...)
-	b = binary.BigEndian.AppendUint32(b, uint32(p.id.Partition))
-	b = binary.BigEndian.AppendUint64(b, uint64(p.base))
-	b = binary.BigEndian.AppendUint64(b, uint64(p.from))
-	if w.voids {
-		b = binary.BigEndian.AppendUint32(b, voidLength)
-	} else {
-		b = binary.BigEndian.AppendUint32(b, uint32(p.to-p.from))
-	}
-	b = binary.BigEndian.AppendUint16(b, uint16(len(p.folder)))
-	b = append(b, p.folder...)
-	if w.voids {
-		return b
-	}
-	if p.copied != nil {
-		b = append(b, p.copied.Bytes()...)
-		p.copied.Reset()
-		copies.Put(p.copied)
-		return b
-	}
-	at := len(b)
-	b = b[:at+int(p.to-p.from)]
-	if n, _ := p.file.ReadAt(b[at:], p.from); n < len(b)-at || !areBatches(b[at:]) {
-		p.unread = true
-		return b[:before]
-	}
-	return b
-}
-
-func areBatches(b []byte) bool {
-	left := len(b)
-	for it := record.Batches(b); it.Next(); left -= int(it.Batch.Size) {
-		if it.Batch.CheckCRC() != nil {
-			return false
-		}
-	}
-	return left == 0
-}
-
-// begin makes the journal's file, durably.
-func (j *journal) begin(fs vfs.FS) error {
-	if err := fs.Mkdir(journalFolder); err != nil && !errors.Is(err, vfs.ErrExist) {
-		return err
-	}
-	file, err := fs.Create(journalFile)
-	if errors.Is(err, vfs.ErrExist) { // an earlier try had no room for all of this
-		file, err = fs.Open(journalFile)
-	}
-	if err != nil {
-		return err
-	}
-	if err := errors.Join(fs.SyncDir(journalFolder), fs.SyncDir("")); err != nil {
-		return errors.Join(err, file.Close())
-	}
-	j.file = file
-	return nil
-}
-
 // ended notes that a record is durable.
 func (w *journalWrite) ended() {
 	j := w.journal
@@ -252,6 +163,7 @@ func (w *journalWrite) ended() {
 		w.parts[i].log.entered = j.part
 	}
 	j.at += w.size
+	j.head = append(j.head[:0], w.head...)
 	j.last = w.size
 	j.seq++
 }

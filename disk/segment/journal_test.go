@@ -10,6 +10,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/vfs"
 	"odradek/disk/vfs/memory"
 )
 
@@ -229,7 +230,7 @@ func TestJournalAfterDeletes(t *testing.T) {
 
 // TestJournalTakesSmallAppends: where few logs get much the round syncs their files.
 func TestJournalTakesSmallAppends(t *testing.T) {
-	for records, want := range map[int]bool{1: true, 4000: false} { // any order: each by itself
+	for records, want := range map[int]bool{1: true, 4000: true, 20_000: false} { // any order: each by itself
 		d := OpenDir(memory.New().Mount(), 0)
 		if _, err := recoverAll(d); err != nil {
 			t.Fatal(err)
@@ -240,5 +241,84 @@ func TestJournalTakesSmallAppends(t *testing.T) {
 		if got := d.journal.seq > before; got != want {
 			t.Errorf("%d records for each of two logs go into the journal: %t, want %t", records, got, want)
 		}
+	}
+}
+
+// A journal's writes are whole blocks within their part, and a record is read back whatever shares
+// its blocks.
+func TestJournalWritesWholeBlocks(t *testing.T) {
+	const part = 16 * vfs.Block
+	disk := memory.New()
+	d := OpenDirWith(disk.Mount(), 0, Options{JournalPart: part, FillStep: 3 * vfs.Block})
+	if _, err := recoverAll(d); err != nil {
+		t.Fatal(err)
+	}
+	appendRound(d, 0, 1, "a", "b")
+	writes := 0
+	disk.Before = func(op memory.Op) error {
+		if op.Kind != memory.OpWrite || op.Path != journalFile {
+			return nil
+		}
+		if writes++; op.Off%vfs.Block != 0 || op.Len%vfs.Block != 0 || op.Off/part != (op.Off+op.Len-1)/part {
+			t.Errorf("%d bytes are written at %d", op.Len, op.Off)
+		}
+		return nil
+	}
+	next, records := record.Offset(1), 0
+	for n := 1; d.journal.part < journalParts+2; n = n%97 + 13 {
+		before := d.journal.seq
+		appendRound(d, next, n, "a", "b")
+		next, records = next+record.Offset(n), records+int(d.journal.seq-before)
+	}
+	entries, err := d.readJournal()
+	if err != nil || len(entries) < records || entries[len(entries)-1].seq != uint64(records) || writes != records {
+		t.Fatalf("%d entries of %d records in %d writes: %v", len(entries), records, writes, err)
+	}
+	for i := 1; i < len(entries); i++ {
+		if entries[i].seq > entries[i-1].seq+1 {
+			t.Errorf("record %d is missing", entries[i-1].seq+1)
+		}
+	}
+}
+
+// While rounds go into the journal, those of one log do so too and its file gets no zeros. Once it has
+// been alone for a while it is synced by itself.
+func TestJournalStaysForAWhile(t *testing.T) {
+	d := OpenDirWith(memory.New().Mount(), 0, Options{FillStep: 2000})
+	if _, err := recoverAll(d); err != nil {
+		t.Fatal(err)
+	}
+	appendRound(d, 0, 1, "a", "b")
+	appendRound(d, 1, 1, "a", "b")
+	s := d.logs[sid("a")].last()
+	for i := range record.Offset(2 * journalStays) {
+		before := d.journal.seq
+		appendRound(d, 2+i, 1, "a")
+		if got, want := d.journal.seq > before, i < journalStays-1; got != want || want && s.filled > int64(s.size) {
+			t.Fatalf("round %d: in the journal: %t; %d bytes in a file of %d", i, got, s.size, s.filled)
+		}
+	}
+	if s.filled == 0 {
+		t.Error("the file of a log that is alone gets no zeros")
+	}
+}
+
+// A log whose bytes do not read back is left out of the record, which may be a small one then.
+func TestJournalLeavesOutWhatDoesNotReadBack(t *testing.T) {
+	disk := memory.New()
+	d := OpenDirWith(disk.Mount(), 0, Options{FillStep: 16 << 10, JournalLeast: 2})
+	if _, err := recoverAll(d); err != nil {
+		t.Fatal(err)
+	}
+	appendRound(d, 0, 1, "a", "b")
+	s := d.logs[sid("a")].last()
+	at := int64(s.size)
+	d.writeAll([]contract.DiskOp{
+		{Kind: contract.DiskAppend, Stream: sid("a"), Sync: true, Batch: build(spec{base: 1, n: 1, pid: -1, pad: 5000})},
+		{Kind: contract.DiskAppend, Stream: sid("b"), Sync: true, Batch: build(spec{base: 1, n: 1, pid: -1})}})
+	check(t, writeWhole(s.file, []byte("rot"), at+100))
+	d.syncAll()
+	if entries, err := d.readJournal(); err != nil || len(entries) != 1 || entries[0].id != sid("b") {
+		t.Errorf("the journal has %d entries: %v", len(entries), err)
 	}
 }

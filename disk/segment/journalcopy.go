@@ -5,15 +5,12 @@ import (
 	"sync"
 )
 
-// journalCopy is how many bytes of one log are kept for the journal, at most; more of them are read back from the file.
-const journalCopy = 8 << 10
-
 // copies lends buffers for Log.copied.
 var copies = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
 // copyFor keeps an append for the journal, which would have to read it back. The frames that it came in are given away.
 func (l *Log) copyFor(s *segment, size int64) {
-	if l.safeIn != s.file || size > journalCopy || l.copied != nil && int64(l.copied.Len())+size > journalCopy {
+	if l.safeIn != s.file || size > journalEach || l.copied != nil && int64(l.copied.Len())+size > journalEach {
 		return // what is copied is less than all behind safe now, and so of no use
 	}
 	if l.copied == nil {

@@ -12,7 +12,7 @@ import (
 // syncersMax bounds the goroutines that sync the folders and closed files of one round.
 const syncersMax = 16
 
-// lane is one directory, or the metadata log, with its queues and its three stages.
+// lane is one directory, or the metadata log, with its queues and its stages.
 type lane struct {
 	store *Store
 
@@ -35,7 +35,9 @@ type lane struct {
 	closing    bool
 	foldersEnd bool // the folder stage has ended
 
-	rounds chan *segment.Round
+	rounds    chan *segment.Round
+	unwritten chan Pin // for the write-behind stage
+	pinned    []Pin    // of the sync stage, on their way there
 
 	// Of Do's caller alone.
 	fresh       []contract.DiskOp
@@ -50,7 +52,8 @@ type lane struct {
 
 func newLane(s *Store, d *segment.Dir) *lane {
 	d.RemoveLater()
-	l := &lane{store: s, dir: d, pending: map[stream.ID]int{}, rounds: make(chan *segment.Round, 1)}
+	l := &lane{store: s, dir: d, pending: map[stream.ID]int{}, rounds: make(chan *segment.Round, 1),
+		unwritten: make(chan Pin, behindMost)}
 	l.wake, l.slots, l.making = sync.NewCond(&l.queueMu), sync.NewCond(&l.queueMu), sync.NewCond(&l.queueMu)
 	return l
 }
@@ -246,9 +249,11 @@ func (l *lane) take(r *segment.Round) {
 // syncStage runs rounds. When one has ended, the next begins at once over what was written meanwhile.
 func (l *lane) syncStage() {
 	defer l.store.lanesWG.Done()
+	defer close(l.unwritten)
 	for r := range l.rounds {
 		for r != nil {
 			runSteps(r)
+			l.pinUnwritten(r)
 			l.dirMu.Lock()
 			events := l.dir.EndSync(r, l.synced[:0])
 			l.inFly = false
@@ -261,6 +266,7 @@ func (l *lane) syncStage() {
 			l.publish(nil)
 			l.dirMu.Unlock()
 			l.synced = l.tell(events)
+			l.hasten()
 		}
 	}
 }

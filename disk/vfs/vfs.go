@@ -111,6 +111,24 @@ type Flusher interface {
 	Flush(off, length int64) error
 }
 
+// Hastener is a File whose bytes can be sent on their way to the disk, with nobody waiting.
+type Hastener interface {
+	// Hasten begins to write length bytes from off on. It makes nothing durable and tells of no
+	// failure: the next SyncData does both.
+	Hasten(off, length int64)
+}
+
+// Block is what writes past the page cache are multiples of.
+const Block = 4096
+
+// Uncacher is a File that can be written past the page cache, which saves a copy.
+type Uncacher interface {
+	// Uncache asks for that, of a file that holds nothing yet; it may leave a Block of zeros there.
+	// From then on each write is of one buffer that room has made, from its beginning, and begins and
+	// ends at a multiple of Block. Only SyncData makes bytes durable, as ever. nil: it cannot be done.
+	Uncache() (room func(size int) []byte)
+}
+
 // Mapping is memory that is a file's bytes: what is stored there reads from the file at once, and what is written to the file shows there. SyncData of
 // the file makes it durable like any write. While a file is mapped it may be cut, but then nobody may touch the memory behind the cut. No write may make
 // it longer; Truncate may, but what is stored or written afterwards need not show in mappings from before. A store to a page that no write has given a place on the disk kills the process if the disk is full: write there first.

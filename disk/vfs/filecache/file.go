@@ -158,6 +158,30 @@ func (f *File) Flush(off, length int64) error {
 	return nil
 }
 
+// Hasten has bytes sent to the disk, if the file below can.
+func (f *File) Hasten(off, length int64) {
+	under, err := f.use(false)
+	if err != nil {
+		return
+	}
+	defer f.done()
+	if h, ok := under.(vfs.Hastener); ok {
+		h.Hasten(off, length)
+	}
+}
+
+// Uncache has the file below written past the page cache, if it can. That ends when the descriptor
+// is closed for lack of use.
+func (f *File) Uncache() func(int) []byte {
+	room, _ := change(f, func(under vfs.File) (func(int) []byte, error) {
+		if u, ok := under.(vfs.Uncacher); ok {
+			return u.Uncache(), nil
+		}
+		return nil, nil
+	})
+	return room
+}
+
 // Truncate sets the length.
 func (f *File) Truncate(size int64) error {
 	_, err := change(f, func(under vfs.File) (struct{}, error) { return struct{}{}, under.Truncate(size) })

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 
@@ -162,6 +163,35 @@ func (f *File) Allocate(off, length int64) error {
 func (f *File) Flush(off, length int64) error {
 	const all = unix.SYNC_FILE_RANGE_WAIT_BEFORE | unix.SYNC_FILE_RANGE_WRITE | unix.SYNC_FILE_RANGE_WAIT_AFTER
 	return failed("flush", f.path, unix.SyncFileRange(f.fd, off, length, all))
+}
+
+// Hasten is sync_file_range without waiting, which takes no error away from the next fdatasync.
+func (f *File) Hasten(off, length int64) {
+	_ = unix.SyncFileRange(f.fd, off, length, unix.SYNC_FILE_RANGE_WRITE)
+}
+
+// Uncache sets O_DIRECT. Some file systems take the flag and refuse the writes, and some disks have
+// larger blocks: one write finds that out.
+func (f *File) Uncache() func(int) []byte {
+	flags, err := unix.FcntlInt(uintptr(f.fd), unix.F_GETFL, 0)
+	if err != nil {
+		return nil
+	}
+	if _, err := unix.FcntlInt(uintptr(f.fd), unix.F_SETFL, flags|unix.O_DIRECT); err != nil {
+		return nil
+	}
+	if _, err := f.WriteAt([][]byte{aligned(vfs.Block)}, 0); err != nil {
+		_, _ = unix.FcntlInt(uintptr(f.fd), unix.F_SETFL, flags) // if this fails, the next write says so
+		return nil
+	}
+	return aligned
+}
+
+// aligned returns n zeros that begin at a multiple of vfs.Block in memory.
+func aligned(n int) []byte {
+	b := make([]byte, n+vfs.Block-1)
+	skip := -int(uintptr(unsafe.Pointer(unsafe.SliceData(b)))) & (vfs.Block - 1)
+	return b[skip : skip+n : skip+n]
 }
 
 // Truncate sets the length.
