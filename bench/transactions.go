@@ -25,7 +25,8 @@ with a sync for each message, and as it comes, which is with none. Prints median
 
   transactions a second of one producer and of several, each with a transactional id and a partition of its own, one transaction after another
   the chain: how long a record takes from when it was due to be sent until a reader of committed records has what a member of a group made of it, which commits that together
-  with its offset`,
+  with its offset
+  plain records of one producer, one after another, for comparison`,
 		Args: oneOf(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if p.Producers < 2 || len(p.Records) == 0 || slices.Min(p.Records) < 1 || p.Size < 1 || p.Rate < 1 || p.Rounds < 1 || p.Length <= 0 || p.Warm < 0 {
@@ -89,7 +90,11 @@ func tellTransactions(entrants []*transactions.Entrant, figures [][][]transactio
 				fmt.Fprintf(table, "chain, %d records/s\t%s\t\t%.1f\t%.2f ms\t%.2f ms\t\n", p.Rate, e.Name, median(of, func(r int) float64 { return float64(of[r].P50) / float64(ours[r].P50) }), p50, p99)
 				continue
 			}
-			fmt.Fprintf(table, "%d × %d\t%s\t%.0f\t%.1f\t%.2f ms\t%.2f ms\t%.2f ms\n", c.Producers, c.Records, e.Name, median(of, func(r int) float64 { return of[r].PerSecond }),
+			load := fmt.Sprintf("%d × %d", c.Producers, c.Records)
+			if c.Records == 0 {
+				load = "a plain record"
+			}
+			fmt.Fprintf(table, "%s\t%s\t%.0f\t%.1f\t%.2f ms\t%.2f ms\t%.2f ms\n", load, e.Name, median(of, func(r int) float64 { return of[r].PerSecond }),
 				median(of, func(r int) float64 { return ours[r].PerSecond / of[r].PerSecond }), p50, p99, median(of, func(r int) float64 { return of[r].CPU.Seconds() * 1000 }))
 		}
 	}

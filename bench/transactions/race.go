@@ -23,7 +23,8 @@ type Plan struct {
 	Length    time.Duration // of a cell
 }
 
-// Cell is one load. Without producers it is the chain.
+// Cell is one load. Without producers it is the chain; with one and no records, plain records
+// one after another.
 type Cell struct{ Producers, Records int }
 
 // Cells are those of a plan.
@@ -31,7 +32,7 @@ func (p *Plan) Cells() (out []Cell) {
 	for _, records := range p.Records {
 		out = append(out, Cell{1, records}, Cell{p.Producers, records})
 	}
-	return append(out, Cell{})
+	return append(out, Cell{}, Cell{Producers: 1})
 }
 
 // Figures are what one run came to.

@@ -18,6 +18,7 @@ type writers struct {
 	clients   []*clientlib.Client
 	producers []*clientlib.Producer
 	value     []byte
+	plain     *clientlib.Producer // has no transactions
 }
 
 // written is the topic of the writers; each has a partition of its own.
@@ -36,6 +37,11 @@ func newWriters(ctx context.Context, address string, p *Plan) (*writers, error) 
 		}
 		w.clients, w.producers = append(w.clients, c), append(w.producers, producer)
 	}
+	c, plain, err := newProducer(address, proto.ProducerConfig{Linger: -1})
+	if err != nil {
+		return w, err
+	}
+	w.clients, w.plain = append(w.clients, c), plain
 	return w, nil
 }
 
@@ -46,8 +52,13 @@ func (w *writers) close() {
 	w.clients = nil
 }
 
-// write commits one transaction of a producer, to a partition that only it writes to.
+// write commits one transaction of a producer, to a partition that only it writes to. Without
+// records it sends one by itself instead.
 func (w *writers) write(ctx context.Context, i, records int) error {
+	if records == 0 {
+		_, err := w.plain.SendWait(ctx, &clientlib.Record{Topic: written, Value: w.value})
+		return err
+	}
 	txn, err := w.producers[i].Begin(ctx)
 	if err != nil {
 		return err
