@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -30,6 +31,10 @@ func latencyPart(r *run) {
 	m := s.compare(calmRounds, false)
 	m.print("")
 	goal("p99 with a drain ÷ with none", m.ratio(), "≤", 1.3)
+	floor := s.compareWith(calmRounds, false, func() phase { return s.plainCopy(m.with.took / calmRounds) })
+	floor.without.print("nothing", calmRounds)
+	floor.with.print("a plain copy", calmRounds)
+	fmt.Printf("  %-60s %6.2f\n", "p99 with a plain copy of as many bytes ÷ with none", floor.ratio())
 	var lifted phase
 	for range rounds {
 		lifted.add(s.drain(" --throttle off", false))
@@ -132,9 +137,13 @@ func (m *comparison) print(besides string) {
 
 // compare takes turns, since a machine's speed changes.
 func (s *stage) compare(times int, kill bool) comparison {
+	return s.compareWith(times, kill, func() phase { return s.drain("", kill) })
+}
+
+func (s *stage) compareWith(times int, kill bool, disturb func() phase) comparison {
 	m := comparison{times: times}
 	for range times {
-		seen := s.drain("", kill)
+		seen := disturb()
 		calm := s.observe(kill, func() func() {
 			end := time.Now().Add(seen.took)
 			return func() { time.Sleep(time.Until(end)) }
@@ -173,6 +182,27 @@ func (s *stage) drain(flags string, kill bool) phase {
 	s.odradek("cluster balance --throttle off --apply " + undo).ends(0)
 	s.settle()
 	return seen
+}
+
+// plainCopy writes and syncs as many bytes as a drain does, in as much time and in pieces of a
+// batch, and removes them. No broker has a part in it: this is what the machine makes a drain cost.
+func (s *stage) plainCopy(long time.Duration) phase {
+	const replicas, pieces = partitions * 3 / 4, 2 * coldMiB
+	piece := make([]byte, 512<<10)
+	return s.observe(false, func() func() {
+		tick := time.NewTicker(long / (replicas * pieces))
+		defer tick.Stop()
+		for range replicas {
+			f := must(os.CreateTemp(s.dir, "copy-"))
+			for range pieces {
+				<-tick.C
+				must(f.Write(piece))
+				check(f.Sync())
+			}
+			check(errors.Join(f.Close(), os.Remove(f.Name())))
+		}
+		return func() {}
+	})
 }
 
 // settle waits until all lies and is led as at first, and what has moved away is deleted.
