@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/contract"
+	"odradek/core/controller"
 	"odradek/core/image"
 	"odradek/core/record"
 )
@@ -91,5 +92,23 @@ func TestLivingControllerRegistersAgain(t *testing.T) {
 	img := v.nodes[control].core.Committed
 	if registered := img.HasController(record.NodeID(gone)); code != 0 || img.Offset() < before+2 || !registered {
 		t.Errorf("error %d, %d records, registered: %t", code, img.Offset()-before, registered)
+	}
+}
+
+// A request of a controller's dead predecessor comes late. The one that lives takes its place back, but
+// not for ever.
+func TestControllerTakesItsRegistrationBack(t *testing.T) {
+	v := newVoters(t, 1, &image.FeatureLevelRecord{Name: image.MetadataVersion, Level: image.MetadataVersionUnregister})
+	v.allReady()
+	v.run(1000)
+	control := v.controller()
+	lives := v.nodes[v.other(control)].core
+	for i := range 20 {
+		v.ask(control, controller.ControllerRegistration(lives.Config, record.UUID{1, byte(i)}), func(*contract.Reply) {})
+		v.run(500)
+		back := v.nodes[control].core.Committed.Controller(lives.Self).IncarnationID == lives.Incarnation
+		if i < 3 && !back || i == 19 && back {
+			t.Fatalf("after %d late requests it is registered: %t", i+1, back)
+		}
 	}
 }

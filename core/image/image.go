@@ -163,6 +163,12 @@ func (img *Image) HasController(id record.NodeID) bool {
 	return ok
 }
 
+// Controller returns the registration of a controller; nil: it has none.
+func (img *Image) Controller(id record.NodeID) *RegisterControllerRecord {
+	r, _ := img.controllers.get(nodeKey(id))
+	return r
+}
+
 // Controllers yields the registrations of controllers by rising id.
 func (img *Image) Controllers() iter.Seq[*RegisterControllerRecord] { return values(&img.controllers) }
 

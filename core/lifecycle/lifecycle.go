@@ -34,6 +34,7 @@ type Lifecycle struct {
 	communicateAgain bool   // something changed since it was sent
 	named            bool   // the controller knows this incarnation as a controller, or wants to hear nothing of it
 	naming           bool
+	displaced        int   // how often another incarnation's registration as a controller has replaced that
 	shuttingDown     bool  // until other brokers lead what this one led
 	shutdownBy       int64 // no longer than until then, in ms
 	lastHeartbeat    int64 // when the controller last answered a heartbeat
@@ -236,6 +237,18 @@ func (l *Lifecycle) OnNamed(asked record.NodeID, resp kmsg.Response) {
 // RegisteredAs takes over the epoch by which the committed image knows this broker; 0: it does not
 // know it any more.
 func (l *Lifecycle) RegisteredAs(epoch int64) { l.Epoch = epoch }
+
+// displacedMost bounds how often a controller takes its registration back: two that live and have one
+// id would fill the metadata log.
+const displacedMost = 16
+
+// Displaced notes that another incarnation has taken this controller's registration, and reports
+// whether to register again.
+func (l *Lifecycle) Displaced() bool {
+	l.displaced++
+	l.naming = false // the answer under way may be of before
+	return l.displaced <= displacedMost
+}
 
 // NameAgain has this node register as a controller again.
 func (l *Lifecycle) NameAgain() { l.named = false }
