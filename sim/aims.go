@@ -12,6 +12,7 @@ import (
 	"odradek/core/prng"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/sim/mark"
 )
 
 // occasion is something under way at which a blow can be aimed.
@@ -29,10 +30,15 @@ const (
 	onCheckpoint                   // a checkpoint file is stored
 	onVote                         // a controller asks for votes
 	onRegistration                 // a broker registers
+	onCoordinate                   // a coordinator writes to its log; this and what follows only where a world is about coordinators
+	onLoad                         // a coordinator reads its log
+	onVerify                       // a leader asks whether a transaction is open
+	onMarker                       // a coordinator sends markers
 	occasions
 )
 
-var occasionNames = [occasions]string{"fetch", "copy", "cut", "append", "acknowledge", "election", "members", "proposal", "checkpoint", "vote", "registration"}
+var occasionNames = [occasions]string{"fetch", "copy", "cut", "append", "acknowledge", "election", "members", "proposal", "checkpoint", "vote", "registration",
+	"coordinator's write", "load", "verification", "marker"}
 
 // Aim is a blow that falls when something is under way for the nth time: since the blow before it fell, or since the world began.
 type Aim struct {
@@ -73,7 +79,7 @@ type aiming struct {
 }
 
 func drawAim(rng *prng.Source) Aim {
-	a := Aim{at: occasion(rng.IntN(int(occasions))), nth: 1 + rng.IntN(3), then: rng.IntN(2) == 0, whom: whom(rng.IntN(int(whoms))),
+	a := Aim{at: occasion(rng.IntN(int(onCoordinate))), nth: 1 + rng.IntN(3), then: rng.IntN(2) == 0, whom: whom(rng.IntN(int(whoms))),
 		after: 1 + Time(rng.N(uint64(pick(rng, 10*Microsecond, Millisecond, 50*Millisecond, 300*Millisecond))))}
 	if frequent := a.at == onFetch || a.at == onAppend || a.at == onCopy || a.at == onAcknowledge || a.at == onCheckpoint; frequent && !a.then {
 		a.nth = 1 + rng.IntN(30)
@@ -104,6 +110,15 @@ func (n *node) takeAim() {
 			w.seize(onVote, n, call.Node)
 		case *kmsg.BrokerRegistrationRequest:
 			w.seize(onRegistration, n, call.Node)
+		case *kmsg.AddPartitionsToTxnRequest:
+			w.seize(onVerify, n, call.Node)
+		case *kmsg.WriteTxnMarkersRequest:
+			w.seize(onMarker, n, call.Node)
+		}
+	}
+	for i := range n.p.fx.Jobs {
+		if job := &n.p.fx.Jobs[i]; job.Kind == contract.JobLoad && n.coordinates(job.Stream) {
+			w.seize(onLoad, n, record.NoNode)
 		}
 	}
 	for i := range n.p.fx.Disk {
@@ -113,7 +128,9 @@ func (n *node) takeAim() {
 		case op.Kind == contract.DiskAppend && op.Copied:
 			w.seize(onCopy, n, n.leaderOf(op.Stream))
 		case op.Kind == contract.DiskAppend:
-			w.seize(onAppend, n, record.NoNode)
+			if w.seize(onAppend, n, record.NoNode); n.coordinates(op.Stream) {
+				w.seize(onCoordinate, n, record.NoNode)
+			}
 		case op.Kind == contract.DiskTruncate:
 			w.seize(onCut, n, n.leaderOf(op.Stream))
 		}
@@ -168,7 +185,9 @@ func (w *World) seize(at occasion, n *node, other record.NodeID) {
 		if w.aims[i].seen++; w.aims[i].seen < a.nth {
 			continue
 		}
-		w.aims[i].fell = true
+		if w.aims[i].fell = true; at >= onCoordinate {
+			w.reach(mark.CoordinatorStruck)
+		}
 		first, second := n.id, (n.id+1)%int32(len(w.nodes))
 		if other != record.NoNode && other != n.self() {
 			second = int32(other) - 1

@@ -86,6 +86,7 @@ func (c *client) start() {
 	}
 	if c == c.w.clients[0] {
 		c.addCrews()
+		c.addHardships()
 	}
 	if c == c.w.clients[0] && c.w.opt.Moves.Every > 0 {
 		c.addMover()

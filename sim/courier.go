@@ -85,6 +85,9 @@ func (r *courier) commit() kmsg.Request {
 	}
 	if req.Version < 5 && !m.c.w.groups.KeepsOffsets() && r.rng.IntN(4) > 0 {
 		req.RetentionTimeMillis = int64(r.rng.IntN(200_000))
+		if m.c.w.opt.Groups.WallSpeed == 0 && m.c.w.chain != nil {
+			req.RetentionTimeMillis /= 400 // within a transaction
+		}
 	}
 	for _, t := range byTopic(of[:1+r.rng.IntN(len(of))]) {
 		out := kmsg.NewOffsetCommitRequestTopic()
@@ -151,15 +154,18 @@ func (r *courier) answered(asked kmsg.Request, resp kmsg.Response) {
 			}
 		}
 	case *kmsg.OffsetFetchResponse:
-		r.fetched(a)
+		r.fetched(a, asked.(*kmsg.OffsetFetchRequest))
 	}
 }
 
-func (r *courier) fetched(a *kmsg.OffsetFetchResponse) {
+func (r *courier) fetched(a *kmsg.OffsetFetchResponse, q *kmsg.OffsetFetchRequest) {
 	look := func(topic string, partition int32, offset int64, code int16) {
 		if code == 0 {
 			r.told = r.m.c.w.phase == phaseDrain
 			r.m.c.w.groups.CheckFetched(&r.asked, topic, partition, offset)
+			if q.RequireStable && q.Version >= 7 {
+				r.m.c.w.groups.CheckStable(&r.asked, topic, partition)
+			}
 			if r.m.c.w.groups.Certain(&r.asked) {
 				r.enter(linearizability.Committed, "", topic, partition, offset)
 			}

@@ -57,6 +57,7 @@ const (
 	evSwap                      // life: the next step of a compacted file to its place
 	evHandover                  // life: the next step of a copy that takes over from its log
 	evCutShort                  // life: the process ends between two of them
+	evWatch                     // running processes are looked at
 )
 
 // event is one entry of the heap.

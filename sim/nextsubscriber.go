@@ -105,6 +105,7 @@ func (w *World) judgeGroups() {
 	o := &w.opt.Groups
 	w.groups = oracle.NewGroups(findings{w}, w.watchedNodes(), oracle.GroupRules{
 		Partitions: o.Partitions, RetentionMs: o.RetentionMs, Deletes: o.Deletes, Relaxed: w.opt.losesGroups(),
+		Transacts: w.opt.Txns.Version > 0,
 		TopicID: func(topic string) record.UUID {
 			id, _ := w.topicID(topic)
 			return id

@@ -102,7 +102,7 @@ func newTxnChain(w *World) *txnChain {
 // watchLogs has an oracle watch the logs that the programs' transactions are in.
 func (t *txnChain) watchLogs() *oracle.Txns {
 	rules := oracle.TxnRules{Topics: []string{t.w.opt.Topics[0].Name}, FirstEpoch: t.w.opt.Txns.FirstEpoch,
-		First: t.first(), Codec: t.w.codec}
+		First: t.first(), Forgets: t.w.opt.Hardships.Forgets, Codec: t.w.codec}
 	for _, s := range t.stages {
 		rules.Topics = append(rules.Topics, s.to)
 	}

@@ -38,12 +38,13 @@ type WorkerOptions struct {
 	Patience Time // for an answer
 	Aborts   int  // of so many transactions it aborts one; 0: none by itself
 	Thinks   Time // at most, between the records of a transaction, and before its offsets
+	Delivers Time // delivery.timeout.ms; 0: longer than any fault
 }
 
 // drawTxnWorld draws a world of groups whose members write transactions.
 func drawTxnWorld(seed uint64, p Profile) Options {
 	o := drawGroupWorld(seed, p)
-	o.Groups = GroupOptions{} // their judges know nothing of offsets that wait for the end of a transaction
+	o.Groups.Teams, o.Groups.WallSpeed = nil, 0
 	rng := source(seed, forTxns)
 	brokers := len(o.Nodes)
 	set := func(key, value string) { o.Node = append(o.Node, contract.KeyValue{Key: key, Value: value}) }
@@ -125,8 +126,8 @@ func (t *TxnOptions) lines() (out []string) {
 	out = append(out, fmt.Sprintf("transactions version=%d loses-ends=1/%d late=1/%d only-ends=%t", t.Version, t.LosesEnds, t.Lates, t.OnlyEnds))
 	for i, s := range t.Stages {
 		for k, w := range s.Workers {
-			out = append(out, fmt.Sprintf("stage %d worker %d partitions=%d next-gen=%t timeout=%s session=%s restless=%d max=%d linger=%s keeps-epoch=%t patience=%s thinks=%s aborts=1/%d", i, k, s.Partitions, s.NextGen, w.Timeout, w.Session, w.Restless,
-				w.MaxBytes, w.Linger, w.Keeps, w.Patience, w.Thinks, w.Aborts))
+			out = append(out, fmt.Sprintf("stage %d worker %d partitions=%d next-gen=%t timeout=%s session=%s restless=%d max=%d linger=%s keeps-epoch=%t patience=%s thinks=%s aborts=1/%d delivers=%s", i, k, s.Partitions, s.NextGen, w.Timeout, w.Session, w.Restless,
+				w.MaxBytes, w.Linger, w.Keeps, w.Patience, w.Thinks, w.Aborts, w.Delivers))
 		}
 	}
 	return out

@@ -37,9 +37,9 @@ type sums struct {
 	acked, read   int64
 	virtual       sim.Time
 	faults        []int64
-	least         int       // faults of the seed that had fewest
-	pairs         [][]int64 // seeds in which both kinds struck
-	marks         []bool
+	least         int                             // faults of the seed that had fewest
+	pairs         [][]int64                       // seeds in which both kinds struck
+	marks         []int                           // seeds that reached each
 	allowed       map[linearizability.Anomaly]int // found by the judges of histories where a client's settings allow it
 	judged        int64                           // operations that they judged
 	worst         sim.Outcome
@@ -56,7 +56,7 @@ func sweep(ctx context.Context, out, errOut io.Writer, f *flags, first, last uin
 	ctx, cancel := signal.NotifyContext(ctx, os.Interrupt)
 	defer cancel()
 	s := &sums{out: out, next: first, last: last, faults: make([]int64, len(sim.FaultNames())), least: math.MaxInt,
-		marks:   make([]bool, len(mark.Names)),
+		marks:   make([]int, len(mark.Names)),
 		allowed: map[linearizability.Anomaly]int{}}
 	for range s.faults {
 		s.pairs = append(s.pairs, make([]int64, len(s.faults)))
@@ -189,12 +189,14 @@ func (s *sums) count(r *sim.Result) {
 		}
 	}
 	for m, reached := range r.Marks {
-		s.marks[m] = s.marks[m] || reached
+		if reached {
+			s.marks[m]++
+		}
 	}
 }
 
-// coverage prints how often each kind of fault struck, in how many seeds each pair did, and which
-// marks were missed.
+// coverage prints how often each kind of fault struck, in how many seeds each pair did, and how
+// many reached each mark.
 func (s *sums) coverage(out io.Writer) {
 	names := sim.FaultNames()
 	var missing int64
@@ -215,8 +217,13 @@ func (s *sums) coverage(out io.Writer) {
 		fmt.Fprintln(out)
 	}
 	fmt.Fprintf(out, "pairs of kinds that no seed had: %d; the rarest in %d seeds: %s\n", missing, least, strings.Join(rarest, " and "))
-	for m, reached := range s.marks {
-		if !reached {
+	for m, seeds := range s.marks {
+		if seeds > 0 {
+			fmt.Fprintf(out, "reached by %d: %s\n", seeds, mark.Names[m])
+		}
+	}
+	for m, seeds := range s.marks {
+		if seeds == 0 {
 			fmt.Fprintf(out, "never reached: %s\n", mark.Names[m])
 		}
 	}

@@ -92,6 +92,16 @@ const (
 	ScrubFound
 	RangeMended
 	NotMended
+	StayedUp
+	LoadedCompacted
+	RecordGivenUp
+	HandsCrossed
+	TxnIDExpired
+	ProducerExpired
+	JoinedAmidWrites
+	CoordinatorStruck
+	SmallFileFailed
+	AnswerUnread
 	Kinds
 )
 
@@ -182,4 +192,14 @@ var Names = [Kinds]string{
 	ScrubFound:         "a scrub found damage",
 	RangeMended:        "a damaged segment was mended from its leader",
 	NotMended:          "a damaged replica could not be mended, and was emptied",
+	StayedUp:           "a process went on as it was when faults had stopped",
+	LoadedCompacted:    "a coordinator loaded a log that was compacted",
+	RecordGivenUp:      "a program lost patience with a record of its transaction",
+	HandsCrossed:       "a transaction was committed whose offset had been replaced or deleted",
+	TxnIDExpired:       "a transactional id expired",
+	ProducerExpired:    "a leader had forgotten a silent producer",
+	JoinedAmidWrites:   "a broker was let in while metadata were written without pause",
+	CoordinatorStruck:  "a fault fell at a step of a coordinator",
+	SmallFileFailed:    "a write or a sync of a small file failed",
+	AnswerUnread:       "a stranger hung up on requests that it had sent in no order",
 }

@@ -67,6 +67,9 @@ func (f *fold) read(at record.Offset, key, value []byte) (r storedRecord, err er
 		r.group, r.place, r.offset = k.Group, offsetPlace{k.Group, k.Topic, k.Partition}, true
 		if value == nil {
 			delete(f.offsets, r.place)
+			for _, held := range f.held { // any order: each by itself
+				delete(held, r.place)
+			}
 			return r, nil
 		}
 		o := foldedOffset{at: at}
@@ -101,9 +104,7 @@ func (f *fold) readBatch(b *record.Batch) error {
 		f.mark(b.ProducerID, m.Commit)
 		return nil
 	}
-	if f.within = record.NoProducer; b.Attributes&record.AttrTransactional != 0 {
-		f.within = b.ProducerID
-	}
+	f.begin(b)
 	records := b.Records(nil, nil)
 	for records.Next() {
 		r := &records.Record
@@ -112,6 +113,13 @@ func (f *fold) readBatch(b *record.Batch) error {
 		}
 	}
 	return records.Err()
+}
+
+// begin notes whose the records of a batch are.
+func (f *fold) begin(b *record.Batch) {
+	if f.within = record.NoProducer; b.Attributes&record.AttrTransactional != 0 {
+		f.within = b.ProducerID
+	}
 }
 
 // mark ends a transaction: of its offsets those count that nobody has committed a later one over.

@@ -36,7 +36,8 @@ type Groups struct {
 	commits   map[string]commitRecord // by the name that its client gave it
 	refused   map[string]errcode.Code // commits that clients were told to have failed
 	consumers map[string][]consumerVersion
-	forgetful bool // what was committed may be lost
+	held      map[heldPlace]int64 // since which event
+	forgetful bool                // what was committed may be lost
 }
 
 // GroupRules are what a run has of groups.
@@ -45,6 +46,7 @@ type GroupRules struct {
 	RetentionMs int64 // of offsets
 	Deletes     bool  // administrators delete offsets, too
 	Relaxed     bool  // brokers flush seldom: a power loss may take what was committed
+	Transacts   bool  // transactions commit offsets, too
 	TopicID     func(topic string) record.UUID
 }
 
@@ -65,7 +67,7 @@ type groupReign struct {
 
 // KeepsOffsets reports whether an offset stays until the next one is committed.
 func (l *Groups) KeepsOffsets() bool {
-	return l.rules.RetentionMs >= KeptMs && !l.rules.Deletes && !l.rules.Relaxed
+	return l.rules.RetentionMs >= KeptMs && !l.rules.Deletes && !l.rules.Relaxed && !l.rules.Transacts
 }
 
 // PowerLost is told that the power of a node has failed. Where brokers flush seldom, nobody can say
@@ -123,7 +125,7 @@ type commitRecord struct {
 func NewGroups(run Run, nodes []Node, rules GroupRules) *Groups {
 	l := &Groups{findings: findings{run}, rules: rules, nodes: nodes, offsets: map[offsetPlace][]offsetVersion{},
 		stored: map[string][]groupVersion{}, commits: map[string]commitRecord{},
-		refused: map[string]errcode.Code{}, consumers: map[string][]consumerVersion{}}
+		refused: map[string]errcode.Code{}, consumers: map[string][]consumerVersion{}, held: map[heldPlace]int64{}}
 	for range rules.Partitions {
 		l.parts = append(l.parts, &groupLog{has: map[record.NodeID][]record.Batch{}, fold: newFold()})
 	}
@@ -203,6 +205,11 @@ func (l *Groups) commit(s *Step, p *groupLog, id stream.ID) {
 }
 
 func (l *Groups) readCommitted(p *groupLog, b *record.Batch) error {
+	if m, ends := b.Marker(); ends {
+		l.endHeld(p.fold, b.ProducerID, m.Commit)
+		return nil
+	}
+	p.fold.begin(b)
 	var moved []string
 	records := b.Records(nil, nil)
 	for records.Next() {
@@ -218,6 +225,8 @@ func (l *Groups) readCommitted(p *groupLog, b *record.Batch) error {
 			if !slices.Contains(moved, got.group) {
 				moved = append(moved, got.group)
 			}
+		case got.offset && p.fold.within != record.NoProducer:
+			l.enterHeld(p.fold, &got)
 		case got.offset:
 			l.enterOffset(p.fold, &got)
 		case got.group != "":
@@ -238,29 +247,41 @@ func (l *Groups) enterOffset(f *fold, got *storedRecord) {
 	v := offsetVersion{l.event(), -1}
 	if o, ok := f.offsets[got.place]; ok {
 		v.offset = o.Offset
-		c := commitRecord{at: got.at, group: f.groups[got.group]}
-		if g := f.consumers[got.group]; g != nil {
-			topic := o.TopicID
-			if topic == (record.UUID{}) { // a record that says when it expires does not say it
-				topic = l.rules.TopicID(got.place.topic)
-			}
-			c.epochs, c.since = map[string]int32{}, map[string]int32{}
-			for id, m := range g.members { // any order: a copy
-				c.epochs[id] = m.epoch
-				if epoch, has := m.since[foldedPlace{topic, got.place.partition}]; has {
-					c.since[id] = epoch
-				}
-			}
-		}
-		l.commits[o.Metadata] = c
+		l.commits[o.Metadata] = l.commitRecord(f, got, &o)
 		if code, refused := l.refused[o.Metadata]; refused {
 			l.broken("G2", "%s: the commit %s is in the log at offset %d, and its client was told %s",
 				got.group, o.Metadata, got.at, code)
 		}
 	} else {
 		l.reach(mark.OffsetRemoved)
+		for at := range l.held { // any order: each by itself
+			if at.offsetPlace == got.place {
+				l.held[at] = 0 // it may be held anew
+			}
+		}
 	}
 	l.offsets[got.place] = append(l.offsets[got.place], v)
+}
+
+// commitRecord is what the log says of a group where one of its offsets lies.
+func (l *Groups) commitRecord(f *fold, got *storedRecord, o *foldedOffset) commitRecord {
+	c := commitRecord{at: got.at, group: f.groups[got.group]}
+	g := f.consumers[got.group]
+	if g == nil {
+		return c
+	}
+	topic := o.TopicID
+	if topic == (record.UUID{}) { // a record that says when it expires does not say it
+		topic = l.rules.TopicID(got.place.topic)
+	}
+	c.epochs, c.since = map[string]int32{}, map[string]int32{}
+	for id, m := range g.members { // any order: a copy
+		c.epochs[id] = m.epoch
+		if epoch, has := m.since[foldedPlace{topic, got.place.partition}]; has {
+			c.since[id] = epoch
+		}
+	}
+	return c
 }
 
 // checkGeneration: in one generation no partition is two members', and no instance is there twice
@@ -303,7 +324,12 @@ func (l *Groups) checkRemoval(f *fold, r *record.Record, now record.UnixMillis) 
 		l.rules.Deletes {
 		return
 	}
-	o, there := f.offsets[offsetPlace{k.Group, k.Topic, k.Partition}]
+	place := offsetPlace{k.Group, k.Topic, k.Partition}
+	if l.heldSince(place) != 0 {
+		l.broken("G4", "%s: the offset of %s-%d is removed while a transaction has one to commit", k.Group, k.Topic,
+			k.Partition)
+	}
+	o, there := f.offsets[place]
 	if !there {
 		return
 	}

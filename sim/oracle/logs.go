@@ -59,6 +59,7 @@ type sequence struct {
 	epoch int16
 	next  int32
 	last  record.Offset
+	open  bool // a transaction is: until its end the producer does not expire
 }
 
 // NewLogs returns a judge of the logs of one of so many nodes.

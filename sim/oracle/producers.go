@@ -19,6 +19,10 @@ type lastBatch struct {
 // (P1), no epoch after a later one (P3). leaps: the batch is copied from a log that compaction has
 // taken others from.
 func (l *Logs) checkAppended(o *log, b *record.Batch, leaps bool) {
+	if was, known := o.producers[b.ProducerID]; known && b.Control() {
+		was.open = false
+		o.producers[b.ProducerID] = was
+	}
 	// Coordinators write offsets of a transaction without a sequence.
 	if !b.Idempotent() || b.Control() || b.BaseSequence < 0 {
 		return
@@ -32,6 +36,7 @@ func (l *Logs) checkAppended(o *log, b *record.Batch, leaps bool) {
 	}
 	switch {
 	case !known || l.damaged(o) || o.part != nil && o.part.LedDamaged: // a leader that had lost some of it did not know
+	case l.rules.Forgets && !was.open:
 	case b.ProducerEpoch < was.epoch:
 		l.broken("P3", "%s: producer %d appends in epoch %d after %d", o.name, b.ProducerID, b.ProducerEpoch, was.epoch)
 	case !leaps && (b.ProducerEpoch > was.epoch && b.BaseSequence != 0 || b.ProducerEpoch == was.epoch && ahead > 0):
@@ -48,7 +53,8 @@ func (l *Logs) checkAppended(o *log, b *record.Batch, leaps bool) {
 	if next < b.BaseSequence {
 		l.reach(mark.SequenceWrapped)
 	}
-	o.producers[b.ProducerID] = sequence{b.ProducerEpoch, next, b.LastOffset()}
+	o.producers[b.ProducerID] = sequence{b.ProducerEpoch, next, b.LastOffset(),
+		b.Attributes&record.AttrTransactional != 0}
 	if o.outlive == nil {
 		o.outlive = map[record.ProducerID]lastBatch{}
 	}
@@ -75,7 +81,7 @@ func (l *Logs) checkRefused(s *Step) {
 				continue
 			}
 			was, known := o.producers[p.Batch.ProducerID]
-			if known && was.epoch == p.Batch.ProducerEpoch && was.next == p.Batch.BaseSequence {
+			if known && (was.open || !l.rules.Forgets) && was.epoch == p.Batch.ProducerEpoch && was.next == p.Batch.BaseSequence {
 				l.broken("P2", "%s: producer %d, epoch %d is refused sequence %d, which follows", o.name,
 					p.Batch.ProducerID, was.epoch, was.next)
 			}
@@ -121,7 +127,7 @@ func (l *Logs) checkOutlived(r *Recovery, o *log) {
 			delete(o.outlive, producer) // where it may be forgotten it stays so
 		}
 	}
-	if lost >= 0 && o.pointed == l.powers && !l.node.Disk.rotIn(r.Folder) {
+	if lost >= 0 && !l.rules.Forgets && o.pointed == l.powers && !l.node.Disk.rotIn(r.Folder) {
 		l.broken("P4", "%s: a producer's last batch was at offset %d, below %d, which is durable, and recovery does "+
 			"not know it", o.name, lost, o.promised)
 	}

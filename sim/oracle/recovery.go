@@ -51,7 +51,7 @@ func (l *Logs) Recovered(r *Recovery) {
 	for j := range opened.Producers {
 		if e := &opened.Producers[j]; e.Count > 0 {
 			last := &e.Batches[e.Count-1]
-			o.producers[e.ID] = sequence{e.Epoch, record.AddSequence(last.LastSequence, 1), last.LastOffset}
+			o.producers[e.ID] = sequence{e.Epoch, record.AddSequence(last.LastSequence, 1), last.LastOffset, e.Open}
 		}
 	}
 	if !l.damaged(o) {
@@ -193,7 +193,7 @@ func (l *Logs) checkProducers(r *Recovery, o *log, last map[record.ProducerID]re
 			lowest = at
 		}
 	}
-	if lowest >= 0 {
+	if lowest >= 0 && !l.rules.Forgets {
 		l.broken("P4", "%s: producers that the log has batches of are not known, such as that of the batch at %d",
 			o.name, lowest)
 	}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/contract"
 	"odradek/core/image"
 	"odradek/core/record"
@@ -31,6 +33,7 @@ type Rules struct {
 	Deletes  bool    // somebody deletes records
 	Moves    bool    // somebody moves partitions
 	Nearest  bool    // consumers read from their rack
+	Forgets  bool    // producer ids expire within the run
 	Fill     int64   // zeros that a durable log's file is given at a time
 }
 
@@ -63,6 +66,9 @@ type replicaNode struct {
 	remade  []string // partitions of which its replica was damaged, and is copied anew
 
 	dropped map[stream.ID][]Batch // what replicas had that have moved away
+
+	had      map[hadBatch]bool
+	proposal *kmsg.AlterPartitionRequest // its last one
 }
 
 // replica is a replica on one node.
@@ -100,7 +106,7 @@ type batchPlace struct {
 func NewReplicas(run Run, nodes []Node, rules Rules, damage Damage) *Replicas {
 	r := &Replicas{findings: findings{run}, rules: rules, damage: damage, parts: map[stream.ID]*partition{}}
 	for _, n := range nodes {
-		r.nodes = append(r.nodes, &replicaNode{Node: n})
+		r.nodes = append(r.nodes, &replicaNode{Node: n, had: map[hadBatch]bool{}})
 	}
 	return r
 }
@@ -227,6 +233,7 @@ func (r *Replicas) Observe(s *Step) {
 		}
 	}
 	r.checkClaims(n, s)
+	r.checkProposals(n, s)
 	for _, l := range n.logs {
 		if now, here := s.Core.Look(l.id); here && !now.Failed {
 			r.checkReplica(n, l, s, &now)
@@ -241,7 +248,7 @@ func (r *Replicas) logChanged(n *replicaNode, op *contract.DiskOp) {
 	switch op.Kind {
 	case contract.DiskAppend:
 		b := BatchOf(&op.Batch)
-		l.batches = append(l.batches, b)
+		l.batches, n.had[hadBatch{l.id, b}] = append(l.batches, b), true
 		if p == nil {
 			return
 		}

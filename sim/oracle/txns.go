@@ -31,6 +31,7 @@ type TxnRules struct {
 	Topics     []string // that programs read and write
 	FirstEpoch int16    // of a producer
 	First      bool     // they go by the first protocol, in which a late marker may end the next transaction
+	Forgets    bool     // producer ids expire: a marker that comes again may be taken for a new one
 	Codec      record.Codec
 }
 
@@ -207,6 +208,7 @@ const (
 func (l *Txns) step(id string, next *kmsg.TxnMetadataValue) {
 	last := l.last[id]
 	if l.last[id] = next; next == nil {
+		l.reach(mark.TxnIDExpired)
 		if last == nil || last.State != txnEmpty && last.State < txnCompleteCommit {
 			l.broken("T6", "%s is forgotten in %s", id, txnState(last))
 		}
@@ -316,7 +318,7 @@ func (l *Txns) readData(p *txnLog, b *record.Batch) {
 				l.reach(mark.TxnOverlap)
 				l.programs.EndedLate(open.name)
 			}
-		} else if p.ends[of] > len(l.decisions[of]) {
+		} else if p.ends[of] > len(l.decisions[of]) && (was || !l.rules.Forgets) {
 			l.broken("T5", "%s-%d has a second end of the transaction of producer %d epoch %d at offset %d", p.topic,
 				p.id.Partition, of.producer, of.epoch, b.BaseOffset)
 		}

@@ -148,7 +148,7 @@ func (w *Witness) disk(s *Replayed, op *contract.DiskOp) {
 			b.BaseSequence, was.next)
 	}
 	next := record.AddSequence(b.LastSequence(), 1)
-	l.producers[b.ProducerID] = heardOf{sequence{b.ProducerEpoch, next, b.LastOffset()}, s.Now}
+	l.producers[b.ProducerID] = heardOf{sequence{b.ProducerEpoch, next, b.LastOffset(), false}, s.Now}
 }
 
 // begin takes the first batch that a leader is seen to append in its epoch.

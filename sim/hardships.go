@@ -1,0 +1,113 @@
+package sim
+
+import (
+	"fmt"
+
+	"odradek/core/contract"
+	"odradek/core/prng"
+)
+
+// Hardships are what a world asks of coordinators and controllers besides its faults.
+type Hardships struct {
+	SegmentBytes int  // of the coordinators' topics, so that they are compacted; 0: as they are made
+	Hands        int  // programs whose transactions commit offsets of the first group
+	Strangers    int  // programs with one group and one transactional id, which keep to no order
+	Scribes      bool // metadata are written without pause while a broker joins or leaves
+	Forgets      bool // producer ids expire within the run
+}
+
+func (h *Hardships) lines() []string {
+	if *h == (Hardships{}) {
+		return nil
+	}
+	return []string{fmt.Sprintf("hardships coordinators' segment.bytes=%d hands=%d strangers=%d scribes=%t forgets=%t",
+		h.SegmentBytes, h.Hands, h.Strangers, h.Scribes, h.Forgets)}
+}
+
+// drawHardships adds them to a world that is drawn otherwise.
+func drawHardships(o *Options) {
+	rng, h := source(o.Seed, forHardships), &o.Hardships
+	switch o.Profile.Name {
+	case Duel, Cluster:
+		h.Scribes = rng.IntN(10) == 0
+		return
+	case Txns:
+		if o.Txns.OnlyEnds {
+			return
+		}
+		drawTxnHardships(&rng, o)
+	case Groups:
+	default:
+		return
+	}
+	if rng.IntN(3) == 0 {
+		h.SegmentBytes = between(&rng, 400, 3000)
+		o.set("log.cleaner.backoff.ms", pick(&rng, "200", "1000"))
+	}
+	if rng.IntN(5) == 0 {
+		h.Strangers = between(&rng, 1, 2)
+	}
+	if len(o.Nodes) > 1 && rng.IntN(3) == 0 {
+		aimAtCoordinators(&rng, o)
+	}
+}
+
+func (o *Options) set(key, value string) {
+	o.Node = append(o.Node, contract.KeyValue{Key: key, Value: value})
+}
+
+func drawTxnHardships(rng *prng.Source, o *Options) {
+	h := &o.Hardships
+	if h.Hands = pick(rng, 0, 0, 0, 2); h.Hands > 0 {
+		o.Groups.Teams = []TeamOptions{{Manual: true, Members: []SubscriberOptions{{Session: 600 * Millisecond}}}}
+	}
+	if rng.IntN(4) == 0 {
+		o.set("transactional.id.expiration.ms", pick(rng, "300", "1500", "4000"))
+		o.set("transaction.remove.expired.transaction.cleanup.interval.ms", "250")
+	}
+	if h.Forgets = rng.IntN(4) == 0; h.Forgets {
+		o.set("producer.id.expiration.ms", pick(rng, "200", "1000"))
+		o.set("producer.id.expiration.check.interval.ms", "250")
+		o.Clients[0].Idempotent = false // of one that is forgotten a repeated batch counts twice, as with Kafka
+	}
+	for i := range o.Txns.Stages {
+		for k := range o.Txns.Stages[i].Workers {
+			o.Txns.Stages[i].Workers[k].Delivers = pick(rng, 0, 0, 50*Millisecond, 250*Millisecond)
+		}
+	}
+}
+
+// aimAtCoordinators has blows fall at the steps of coordinators.
+func aimAtCoordinators(rng *prng.Source, o *Options) {
+	steps := []occasion{onCoordinate, onLoad}
+	if o.Txns.Version > 0 {
+		steps = append(steps, onVerify, onMarker)
+	}
+	for range between(rng, 2, 6) {
+		a := drawAim(rng)
+		if a.at, a.whom = pick(rng, steps...), pick(rng, whoActs, whoActs, whoElse, whoAgain); a.at != onLoad {
+			a.nth = between(rng, 1, 20)
+		}
+		o.Aims = append(o.Aims, a)
+	}
+	for _, k := range rotKinds { // a blow may wipe a disk, and what is damaged may be the only copy then
+		o.Faults[k] = 0
+	}
+}
+
+// addHardships gives the first client those who bring them about.
+func (c *client) addHardships() {
+	h := &c.w.opt.Hardships
+	if h.SegmentBytes > 0 {
+		c.addSteward()
+	}
+	for i := range h.Strangers {
+		c.addStranger(i)
+	}
+	if h.Scribes {
+		c.addScribes()
+	}
+	for i := range h.Hands {
+		c.w.launchHand(i, 1)
+	}
+}

@@ -1,0 +1,50 @@
+package oracle
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+// checkProposals: whom a leader proposes for the ISR has had all that the leader counts as committed,
+// in relaxed topics as well. What it may have lost since, the controller hears of by its broker epoch.
+func (r *Replicas) checkProposals(n *replicaNode, s *Step) {
+	for i := range s.Effects.Calls {
+		req, ok := s.Effects.Calls[i].Body.(*kmsg.AlterPartitionRequest)
+		if !ok || req == n.proposal {
+			continue // one that is sent again was judged when it was made
+		}
+		n.proposal = req
+		for _, t := range req.Topics {
+			for _, p := range t.Partitions {
+				for _, m := range p.NewEpochISR {
+					r.checkProposed(n, s, stream.ID{Topic: t.TopicID, Partition: p.Partition}, r.node(record.NodeID(m.BrokerID)))
+				}
+			}
+		}
+	}
+}
+
+func (r *Replicas) checkProposed(leader *replicaNode, s *Step, id stream.ID, member *replicaNode) {
+	p := r.part(id)
+	now, here := s.Core.Look(id)
+	if _, isr := leaderEpoch(s.image(), id); p == nil || !here || slices.Contains(isr, member.ID) ||
+		now.HighWatermark <= now.LogStart {
+		return
+	}
+	batches := leader.log(id).batches
+	i := slices.IndexFunc(batches, func(b Batch) bool { return b.Next == now.HighWatermark })
+	if i >= 0 && !member.had[hadBatch{id, batches[i]}] {
+		r.broken("joins", "%s: %s proposes %s for the ISR, which never had the batch at %d; that is committed", p.name,
+			leader.Name, member.Name, batches[i].Base)
+	}
+}
+
+// hadBatch is a batch that a node has appended to a log at some time.
+type hadBatch struct {
+	id stream.ID
+	Batch
+}
