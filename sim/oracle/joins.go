@@ -32,7 +32,7 @@ func (r *Replicas) checkProposed(leader *replicaNode, s *Step, id stream.ID, mem
 	p := r.part(id)
 	now, here := s.Core.Look(id)
 	if _, isr := leaderEpoch(s.image(), id); p == nil || !here || slices.Contains(isr, member.ID) ||
-		now.HighWatermark <= now.LogStart {
+		now.HighWatermark <= max(now.LogStart, member.anew[id]) {
 		return
 	}
 	batches := leader.log(id).batches

@@ -68,6 +68,7 @@ type replicaNode struct {
 	dropped map[stream.ID][]Batch // what replicas had that have moved away
 
 	had      map[hadBatch]bool
+	anew     map[stream.ID]record.Offset // where a log last began anew: an earlier leader had deleted the rest
 	proposal *kmsg.AlterPartitionRequest // its last one
 }
 
@@ -106,7 +107,7 @@ type batchPlace struct {
 func NewReplicas(run Run, nodes []Node, rules Rules, damage Damage) *Replicas {
 	r := &Replicas{findings: findings{run}, rules: rules, damage: damage, parts: map[stream.ID]*partition{}}
 	for _, n := range nodes {
-		r.nodes = append(r.nodes, &replicaNode{Node: n, had: map[hadBatch]bool{}})
+		r.nodes = append(r.nodes, &replicaNode{Node: n, had: map[hadBatch]bool{}, anew: map[stream.ID]record.Offset{}})
 	}
 	return r
 }
@@ -258,7 +259,9 @@ func (r *Replicas) logChanged(n *replicaNode, op *contract.DiskOp) {
 		}
 		p.batches[at] = b
 	case contract.DiskTruncate:
-		l.uncut = slices.Clone(l.batches)
+		if l.uncut = slices.Clone(l.batches); op.All {
+			n.anew[l.id] = op.Base
+		}
 		for k := len(l.batches); k > 0 && (op.All || l.batches[k-1].Next > op.To); k-- {
 			b := l.batches[k-1]
 			below := op.All && b.Next <= op.Base // its leader's log start: there all may go
