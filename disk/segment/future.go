@@ -91,6 +91,12 @@ func (u *Upkeep) copyOn(plan *contract.Move, out *contract.Moved) error {
 	if d.failed.Load() {
 		return errBeside
 	}
+	// Before the copy's folder is made: a start takes one without a log for the rest of a lost log.
+	v, done, ok := u.host.View(plan.Stream)
+	if !ok {
+		return fmt.Errorf("%w: the log is not there", errLater)
+	}
+	defer done()
 	f := u.futures[plan.Name]
 	if f == nil {
 		f = &future{dir: d, folder: copyName(&plan.Future, futureSuffix)}
@@ -99,11 +105,6 @@ func (u *Upkeep) copyOn(plan *contract.Move, out *contract.Moved) error {
 		}
 		u.futures[plan.Name] = f
 	}
-	v, done, ok := u.host.View(plan.Stream)
-	if !ok {
-		return fmt.Errorf("%w: the log is not there", errLater)
-	}
-	defer done()
 	err := f.follow(&v, u.host.Dir(v.dir), plan, &u.moveBuf, out)
 	for _, r := range f.segs {
 		out.Size, out.End = out.Size+int64(r.size), r.next

@@ -434,3 +434,16 @@ func TestLogThatReturnsIsDeletedAfterTheRound(t *testing.T) {
 		t.Error("it is deleted while the round is in flight")
 	}
 }
+
+// A move is asked for before the log's folder is made, and the process ends. The partition is made at
+// the next start: nothing is lost.
+func TestMoveOfALogThatIsNotMadeYet(t *testing.T) {
+	n := &twoDirs{t: t, disks: [2]*memory.Disk{memory.New(), memory.New()}}
+	n.start()
+	if done := n.step(contract.MoveCopy); done.Err == errcode.None {
+		t.Fatal("a log that is not there is copied")
+	}
+	if found, futures := n.start(); len(found)+len(futures) > 0 {
+		t.Errorf("a start finds %d logs and %d copies", len(found), len(futures))
+	}
+}
