@@ -3,6 +3,7 @@ package proto
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"odradek/core/errcode"
 	"odradek/core/record"
@@ -42,6 +43,9 @@ func (c *Client) obstacle(op, name string, partition int32) *Error {
 		if _, named := c.meta.brokers[l.broker]; !named {
 			e.Code, e.Message = errcode.LeaderNotAvailable, "the partition has no leader"
 			return e
+		}
+		if slices.ContainsFunc(c.peers, func(p *peer) bool { return p.broker == l.broker && p.ready() }) {
+			return nil // a connection that nobody has needed since it failed says nothing
 		}
 		for _, p := range c.peers {
 			if p.broker == l.broker && p.cause != nil && !p.ready() {

@@ -1,0 +1,21 @@
+package proto
+
+import (
+	"errors"
+	"io"
+	"testing"
+)
+
+// A connection that failed long ago is not why records are late while another one reaches the broker.
+func TestBrokerThatAnswersIsNoObstacle(t *testing.T) {
+	c := &Client{peers: []*peer{{broker: 1, cause: io.EOF}}}
+	c.meta.brokers = map[int32]broker{1: {}}
+	c.meta.topics = map[string]*topic{"a": {partitions: []leader{{broker: 1}}}}
+	if e := c.obstacle("Produce", "a", 0); e == nil || !errors.Is(e, ErrUnreachable) {
+		t.Fatalf("without a connection: %v", e)
+	}
+	c.peers = append(c.peers, &peer{broker: 1, link: &Link{versions: map[int16][2]int16{}}})
+	if e := c.obstacle("Produce", "a", 0); e != nil {
+		t.Errorf("with one: %v", e)
+	}
+}
