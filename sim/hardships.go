@@ -11,7 +11,7 @@ import (
 type Hardships struct {
 	SegmentBytes int  // of the coordinators' topics, so that they are compacted; 0: as they are made
 	Hands        int  // programs whose transactions commit offsets of the first group
-	Strangers    int  // programs with one group and one transactional id, which keep to no order
+	Meddlers     int  // programs with one group and one transactional id, which keep to no order
 	Scribes      bool // metadata are written without pause while a broker joins or leaves
 	Forgets      bool // producer ids expire within the run
 }
@@ -20,8 +20,8 @@ func (h *Hardships) lines() []string {
 	if *h == (Hardships{}) {
 		return nil
 	}
-	return []string{fmt.Sprintf("hardships coordinators' segment.bytes=%d hands=%d strangers=%d scribes=%t forgets=%t",
-		h.SegmentBytes, h.Hands, h.Strangers, h.Scribes, h.Forgets)}
+	return []string{fmt.Sprintf("hardships coordinators' segment.bytes=%d hands=%d meddlers=%d scribes=%t forgets=%t",
+		h.SegmentBytes, h.Hands, h.Meddlers, h.Scribes, h.Forgets)}
 }
 
 // drawHardships adds them to a world that is drawn otherwise.
@@ -45,7 +45,7 @@ func drawHardships(o *Options) {
 		o.set("log.cleaner.backoff.ms", pick(&rng, "200", "1000"))
 	}
 	if rng.IntN(5) == 0 {
-		h.Strangers = between(&rng, 1, 2)
+		h.Meddlers = between(&rng, 1, 2)
 	}
 	if len(o.Nodes) > 1 && rng.IntN(3) == 0 {
 		aimAtCoordinators(&rng, o)
@@ -101,8 +101,8 @@ func (c *client) addHardships() {
 	if h.SegmentBytes > 0 {
 		c.addSteward()
 	}
-	for i := range h.Strangers {
-		c.addStranger(i)
+	for i := range h.Meddlers {
+		c.addMeddler(i)
 	}
 	if h.Scribes {
 		c.addScribes()

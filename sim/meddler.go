@@ -9,11 +9,11 @@ import (
 	"odradek/sim/mark"
 )
 
-// stranger says to coordinators what members and producers say, in any version and in no order, with
+// meddler says to coordinators what members and producers say, in any version and in no order, with
 // what it was told last or nearly that. It sends several requests at once, and hangs up on some. Two
 // of them have the same group and the same transactional id. Nothing is asked of their answers: the
 // logs must stay right, the others get on, and in the end nothing waits.
-type stranger struct {
+type meddler struct {
 	c     *client
 	line  *line
 	rng   prng.Source
@@ -26,16 +26,16 @@ type stranger struct {
 	epoch      int16
 }
 
-// strangeName is their group, and their transactional id.
-const strangeName = "odd"
+// meddlersName is their group, and their transactional id.
+const meddlersName = "odd"
 
-func (c *client) addStranger(i int) {
-	s := &stranger{c: c, rng: source(c.w.opt.Seed, forStrangers+purpose(i)), generation: -1}
+func (c *client) addMeddler(i int) {
+	s := &meddler{c: c, rng: source(c.w.opt.Seed, forMeddlers+purpose(i)), generation: -1}
 	s.line = c.add(fmt.Sprint("x", i), s)
 	s.line.to = func() string { return pick(&s.rng, c.w.bootstrap()...) }
 }
 
-func (s *stranger) poll(now Time) kmsg.Request {
+func (s *meddler) poll(now Time) kmsg.Request {
 	w := s.c.w
 	if s.burst == 0 {
 		if now < s.again || !s.c.known || w.phase != phaseSafety {
@@ -54,37 +54,37 @@ func (s *stranger) poll(now Time) kmsg.Request {
 	return s.asMember()
 }
 
-func (s *stranger) version(least, most int) int16 { return int16(between(&s.rng, least, most)) }
+func (s *meddler) version(least, most int) int16 { return int16(between(&s.rng, least, most)) }
 
 // near is mostly nothing.
-func (s *stranger) near() int16 { return pick[int16](&s.rng, 0, 0, 0, 0, 0, 0, -1, 1) }
+func (s *meddler) near() int16 { return pick[int16](&s.rng, 0, 0, 0, 0, 0, 0, -1, 1) }
 
-func (s *stranger) asMember() kmsg.Request {
+func (s *meddler) asMember() kmsg.Request {
 	generation := s.generation + int32(s.near())
 	switch s.rng.IntN(7) {
 	case 0, 1:
 		meta := kmsg.NewConsumerMemberMetadata()
-		return &kmsg.JoinGroupRequest{Version: s.version(0, 9), Group: strangeName, MemberID: pick(&s.rng, s.member, s.member, ""),
+		return &kmsg.JoinGroupRequest{Version: s.version(0, 9), Group: meddlersName, MemberID: pick(&s.rng, s.member, s.member, ""),
 			SessionTimeoutMillis: 300, RebalanceTimeoutMillis: 300, ProtocolType: "consumer",
 			Protocols: []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: meta.AppendTo(nil)}}}
 	case 2:
-		return &kmsg.SyncGroupRequest{Version: s.version(0, 4), Group: strangeName, MemberID: s.member, Generation: generation}
+		return &kmsg.SyncGroupRequest{Version: s.version(0, 4), Group: meddlersName, MemberID: s.member, Generation: generation}
 	case 3:
-		return &kmsg.HeartbeatRequest{Version: s.version(0, 4), Group: strangeName, MemberID: s.member, Generation: generation}
+		return &kmsg.HeartbeatRequest{Version: s.version(0, 4), Group: meddlersName, MemberID: s.member, Generation: generation}
 	case 4:
-		return &kmsg.LeaveGroupRequest{Version: s.version(0, 5), Group: strangeName, MemberID: s.member,
+		return &kmsg.LeaveGroupRequest{Version: s.version(0, 5), Group: meddlersName, MemberID: s.member,
 			Members: []kmsg.LeaveGroupRequestMember{{MemberID: s.member}}}
 	case 5:
-		return &kmsg.OffsetFetchRequest{Version: s.version(2, 7), Group: strangeName}
+		return &kmsg.OffsetFetchRequest{Version: s.version(2, 7), Group: meddlersName}
 	}
-	return &kmsg.OffsetCommitRequest{Version: s.version(2, 9), Group: strangeName, MemberID: s.member, Generation: generation,
+	return &kmsg.OffsetCommitRequest{Version: s.version(2, 9), Group: meddlersName, MemberID: s.member, Generation: generation,
 		RetentionTimeMillis: -1, Topics: []kmsg.OffsetCommitRequestTopic{{Topic: s.c.topic.Name,
 			Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: int64(s.rng.IntN(100))}}}}}
 }
 
 // asProducer keeps to the protocol of the world's programs: the oracle of transactions knows one.
-func (s *stranger) asProducer() kmsg.Request {
-	id, epoch, version := strangeName, s.epoch+s.near(), s.version(0, 3)
+func (s *meddler) asProducer() kmsg.Request {
+	id, epoch, version := meddlersName, s.epoch+s.near(), s.version(0, 3)
 	if s.c.w.opt.Txns.Version > 1 {
 		version = 5
 	}
@@ -99,11 +99,11 @@ func (s *stranger) asProducer() kmsg.Request {
 	case 1:
 		if version < 5 {
 			return &kmsg.AddOffsetsToTxnRequest{Version: version, TransactionalID: id, ProducerID: s.producer,
-				ProducerEpoch: epoch, Group: strangeName}
+				ProducerEpoch: epoch, Group: meddlersName}
 		}
 		fallthrough
 	case 2, 3:
-		return &kmsg.TxnOffsetCommitRequest{Version: version, TransactionalID: id, Group: strangeName, ProducerID: s.producer,
+		return &kmsg.TxnOffsetCommitRequest{Version: version, TransactionalID: id, Group: meddlersName, ProducerID: s.producer,
 			ProducerEpoch: epoch, Generation: -1, Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: s.c.topic.Name,
 				Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: int64(s.rng.IntN(100))}}}}}
 	}
@@ -111,7 +111,7 @@ func (s *stranger) asProducer() kmsg.Request {
 		Commit: s.rng.IntN(2) == 0}
 }
 
-func (s *stranger) answered(_ kmsg.Request, resp kmsg.Response) {
+func (s *meddler) answered(_ kmsg.Request, resp kmsg.Response) {
 	switch a := resp.(type) {
 	case *kmsg.JoinGroupResponse:
 		if a.MemberID != "" {
@@ -128,8 +128,8 @@ func (s *stranger) answered(_ kmsg.Request, resp kmsg.Response) {
 	}
 }
 
-func (s *stranger) lost() { s.burst = 0 }
+func (s *meddler) lost() { s.burst = 0 }
 
-func (s *stranger) deadline(now Time) (Time, bool) { return s.again, s.again > now }
+func (s *meddler) deadline(now Time) (Time, bool) { return s.again, s.again > now }
 
-func (s *stranger) unfinished() string { return "" }
+func (s *meddler) unfinished() string { return "" }

@@ -201,5 +201,5 @@ var Names = [Kinds]string{
 	JoinedAmidWrites:   "a broker was let in while metadata were written without pause",
 	CoordinatorStruck:  "a fault fell at a step of a coordinator",
 	SmallFileFailed:    "a write or a sync of a small file failed",
-	AnswerUnread:       "a stranger hung up on requests that it had sent in no order",
+	AnswerUnread:       "a meddler hung up on requests that it had sent in no order",
 }
