@@ -137,7 +137,7 @@ func (n *node) aimAtHandover() {
 	case draw < 3:
 		n.cutAt = n.disk.Ops() + 1 + n.rng.IntN(12)
 	case draw == 3:
-		n.armDisk(pick(&n.rng, writeError, syncError), pick(&n.rng, "d0/", "d1/", "d1/"), 0)
+		n.armDisk(pick(&n.rng, writeError, syncError), pick(&n.rng, "d0/", "d1/", "d1/"), false, 0)
 	case draw == 4:
 		n.w.after(1, event{kind: evCutShort, who: n.id, life: n.life})
 	}
