@@ -73,7 +73,7 @@ func (l *Logs) producersOf(o *log, now *LogState) (list []Producer, end record.O
 			}
 			i := slices.IndexFunc(list, func(p Producer) bool { return p.ID == b.ProducerID })
 			if i < 0 {
-				i, list = len(list), append(list, Producer{ID: b.ProducerID, Epoch: -1})
+				i, list = len(list), append(list, Producer{ID: b.ProducerID, Last: record.NoOffset})
 			}
 			list[i].enter(b)
 		}
