@@ -241,6 +241,9 @@ func (w *World) publishes(img *image.Image) {
 		return
 	}
 	before := w.newest
+	if w.opt.Hardships.Scribes {
+		w.clients[0].poke()
+	}
 	if w.newest = img; !w.cfg.BlackBox {
 		w.checkFenced(before)
 		w.replicas.Published(img)

@@ -34,9 +34,13 @@ func (c *client) addScribes() {
 	}
 }
 
-// changesState reports whether a broker is on its way in or out.
+// changesState reports whether a broker is on its way out, or registered and on its way in.
 func (n *node) changesState() bool {
-	return n.w.opt.Nodes[n.id].Broker && n.p != nil && n.p.booted && (!n.p.ready || n.p.leaving)
+	if n.p == nil || n.w.newest == nil {
+		return false
+	}
+	b, ok := n.w.newest.Broker(n.self())
+	return ok && b.Incarnation == n.p.incarnation && (!n.p.ready || n.p.leaving)
 }
 
 func (s *scribe) poll(now Time) kmsg.Request {
@@ -45,8 +49,7 @@ func (s *scribe) poll(now Time) kmsg.Request {
 		return nil
 	}
 	if w.phase == phaseSafety && s.count >= scribeMost || !slices.ContainsFunc(w.nodes, (*node).changesState) {
-		s.again = now + 50*Millisecond
-		return nil
+		return nil // it is woken when metadata are committed
 	}
 	s.busy, s.count = true, s.count+1
 	w.scribing++
