@@ -90,15 +90,14 @@ func drawChange(seed uint64, p Profile) Options {
 func drawMoves(rng *prng.Source, o *Options, every Time) {
 	m := MoveOptions{Every: every, LeaderRate: pick[int64](rng, 0, 0, 4000, 50_000),
 		FollowerRate: pick[int64](rng, 0, 0, 4000, 50_000), Racks: pick(rng, 0, 2, 3)}
-	set := func(key, value string) { o.Node = append(o.Node, contract.KeyValue{Key: key, Value: value}) }
 	if m.LeaderRate > 0 {
-		set(config.LeaderThrottledRate, fmt.Sprint(m.LeaderRate))
+		o.set(config.LeaderThrottledRate, fmt.Sprint(m.LeaderRate))
 	}
 	if m.FollowerRate > 0 {
-		set(config.FollowerThrottledRate, fmt.Sprint(m.FollowerRate))
+		o.set(config.FollowerThrottledRate, fmt.Sprint(m.FollowerRate))
 	}
 	if m.Racks > 0 {
-		set("replica.selector.class", config.RackAwareSelector)
+		o.set("replica.selector.class", config.RackAwareSelector)
 	}
 	o.Moves = m
 }

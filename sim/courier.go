@@ -85,7 +85,7 @@ func (r *courier) commit() kmsg.Request {
 	}
 	if req.Version < 5 && !m.c.w.groups.KeepsOffsets() && r.rng.IntN(4) > 0 {
 		req.RetentionTimeMillis = int64(r.rng.IntN(200_000))
-		if m.c.w.opt.Groups.WallSpeed == 0 && m.c.w.chain != nil {
+		if m.c.w.chain != nil {
 			req.RetentionTimeMillis /= 400 // within a transaction
 		}
 	}

@@ -3,7 +3,6 @@ package sim
 import (
 	"fmt"
 
-	"odradek/core/contract"
 	"odradek/core/prng"
 	"odradek/sim/simnet"
 )
@@ -76,23 +75,22 @@ func drawDuel(seed uint64, p Profile) Options {
 
 // drawPatience draws how soon nodes of a small world give one another up: everything is quicker than in production.
 func drawPatience(rng *prng.Source, o *Options) {
-	set := func(key, value string) { o.Node = append(o.Node, contract.KeyValue{Key: key, Value: value}) }
-	set("auto.create.topics.enable", "false")
-	set("log.index.size.max.bytes", fmt.Sprint(o.Index.Bytes))
-	set("log.index.interval.bytes", fmt.Sprint(o.Index.Interval))
-	set("controller.quorum.election.timeout.ms", pick(rng, "200", "400"))
-	set("controller.quorum.fetch.timeout.ms", pick(rng, "500", "1000"))
-	set("controller.quorum.election.backoff.max.ms", "100")
-	set("controller.quorum.retry.backoff.ms", "20")
-	set("broker.session.timeout.ms", pick(rng, "500", "1000"))
-	set("broker.heartbeat.interval.ms", "100")
-	set("replica.lag.time.max.ms", pick(rng, "300", "1000", "5000"))
-	set("replica.fetch.wait.max.ms", pick(rng, "100", "300"))
-	set("replica.fetch.backoff.ms", pick(rng, "20", "100"))
-	set("replica.fetch.max.bytes", pick(rng, "100", "1048576"))
-	set("leader.imbalance.check.interval.seconds", pick(rng, "1", "1", "300"))
-	set("log.flush.offset.checkpoint.interval.ms", pick(rng, "60000", "1000", "100"))
-	set("replica.high.watermark.checkpoint.interval.ms", pick(rng, "5000", "1000", "100"))
+	o.set("auto.create.topics.enable", "false")
+	o.set("log.index.size.max.bytes", fmt.Sprint(o.Index.Bytes))
+	o.set("log.index.interval.bytes", fmt.Sprint(o.Index.Interval))
+	o.set("controller.quorum.election.timeout.ms", pick(rng, "200", "400"))
+	o.set("controller.quorum.fetch.timeout.ms", pick(rng, "500", "1000"))
+	o.set("controller.quorum.election.backoff.max.ms", "100")
+	o.set("controller.quorum.retry.backoff.ms", "20")
+	o.set("broker.session.timeout.ms", pick(rng, "500", "1000"))
+	o.set("broker.heartbeat.interval.ms", "100")
+	o.set("replica.lag.time.max.ms", pick(rng, "300", "1000", "5000"))
+	o.set("replica.fetch.wait.max.ms", pick(rng, "100", "300"))
+	o.set("replica.fetch.backoff.ms", pick(rng, "20", "100"))
+	o.set("replica.fetch.max.bytes", pick(rng, "100", "1048576"))
+	o.set("leader.imbalance.check.interval.seconds", pick(rng, "1", "1", "300"))
+	o.set("log.flush.offset.checkpoint.interval.ms", pick(rng, "60000", "1000", "100"))
+	o.set("replica.high.watermark.checkpoint.interval.ms", pick(rng, "5000", "1000", "100"))
 }
 
 // rough is how network and disk are to be when the nodes have found one another.

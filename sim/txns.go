@@ -5,7 +5,6 @@ import (
 	"math"
 	"slices"
 
-	"odradek/core/contract"
 	"odradek/core/prng"
 )
 
@@ -47,13 +46,12 @@ func drawTxnWorld(seed uint64, p Profile) Options {
 	o.Groups.Teams, o.Groups.WallSpeed = nil, 0
 	rng := source(seed, forTxns)
 	brokers := len(o.Nodes)
-	set := func(key, value string) { o.Node = append(o.Node, contract.KeyValue{Key: key, Value: value}) }
-	set("transaction.state.log.num.partitions", fmt.Sprint(between(&rng, 1, 3)))
-	set("transaction.state.log.replication.factor", fmt.Sprint(brokers))
-	set("transaction.state.log.min.isr", fmt.Sprint(min(brokers, between(&rng, 1, 2))))
+	o.set("transaction.state.log.num.partitions", fmt.Sprint(between(&rng, 1, 3)))
+	o.set("transaction.state.log.replication.factor", fmt.Sprint(brokers))
+	o.set("transaction.state.log.min.isr", fmt.Sprint(min(brokers, between(&rng, 1, 2))))
 	o.Txns = drawStages(&rng)
 	drawLates(seed, &o.Txns)
-	set("internal.transaction.first.epoch", fmt.Sprint(o.Txns.FirstEpoch))
+	o.set("internal.transaction.first.epoch", fmt.Sprint(o.Txns.FirstEpoch))
 	o.Settles = 3 * Second // until then the topics are made, and the groups have dealt their partitions
 	o.Safety = o.Settles + max(o.Safety, 5*Second)
 	if brokers < 3 || o.Faults[wipeNode] > 0 { // what is damaged may be the only copy, and then programs get no further
