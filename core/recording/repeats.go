@@ -45,7 +45,16 @@ type knownLog struct {
 	number int
 	topic  string
 	upTo   record.Offset
-	batch  record.Batch // without Data
+	header header // of the last batch
+}
+
+// header is the numbers of a batch that change little from one to the next.
+type header [11]int64
+
+func headerOf(b *record.Batch) header {
+	return header{int64(b.BaseOffset), int64(b.LeaderEpoch), int64(b.LastOffsetDelta), int64(b.Count),
+		int64(b.Attributes), int64(b.BaseTimestamp), int64(b.MaxTimestamp), int64(b.ProducerID),
+		int64(b.ProducerEpoch), int64(b.BaseSequence), int64(b.Size)}
 }
 
 func steady(r *contract.Request) contract.Request {
@@ -112,33 +121,48 @@ type integer interface {
 	~int16 | ~int32 | ~int64 | ~uint16 | ~uint32 | ~uint64
 }
 
-// delta appends how a number differs from the last one, which it becomes.
-func delta[N integer](dst []byte, last *N, now N) []byte {
+// delta returns how a number differs from the last one, which it becomes.
+func delta[N integer](last *N, now N) int64 {
 	d := int64(now) - int64(*last)
 	*last = now
-	return binary.AppendVarint(dst, d)
+	return d
 }
 
-func (rs *repeats) appendTime(dst []byte, now contract.Now) []byte {
-	return delta(delta(dst, &rs.now.Mono, now.Mono), &rs.now.Wall, now.Wall)
+// appendNumbers is one loop for all of them. A node comes here from the kernel, with cold caches: the
+// length of the code counts more than its steps.
+//
+//go:noinline
+func appendNumbers(dst []byte, numbers ...int64) []byte {
+	for _, n := range numbers {
+		dst = binary.AppendVarint(dst, n)
+	}
+	return dst
 }
 
 func (rs *repeats) appendEnd(dst []byte, now contract.Now, ev *contract.Event) []byte {
 	l := rs.find(ev.Stream)
-	if l == nil || *ev != (contract.Event{Kind: ev.Kind, Stream: ev.Stream, Generation: ev.Generation, UpTo: ev.UpTo}) {
+	if l == nil || ev.Conn != 0 || ev.Request != nil || hasMore(ev) {
 		return nil
 	}
-	dst = binary.AppendVarint(rs.appendTime(dst, now), int64(l.number))
-	return delta(binary.AppendVarint(dst, int64(ev.Generation)), &l.upTo, ev.UpTo)
+	return appendNumbers(dst, delta(&rs.now.Mono, now.Mono), delta(&rs.now.Wall, now.Wall), int64(l.number),
+		int64(ev.Generation), delta(&l.upTo, ev.UpTo))
+}
+
+// hasMore reports whether an event has a field that no repeat has. To compare it whole takes several
+// calls; a test sees to it that none is forgotten.
+func hasMore(ev *contract.Event) bool {
+	return ev.Slot.Dir != 0 || ev.Slot.Name != "" || ev.Version != 0 || ev.Job != 0 || ev.Dir != 0 || ev.Free != 0 ||
+		ev.Reason != "" || ev.Boot != nil || ev.Opened != nil || ev.Located != nil || ev.Loaded != nil ||
+		ev.Compacted != nil || ev.Swapped != nil || ev.Moved != nil || ev.Scrubbed != nil || ev.Mended != nil ||
+		ev.Call != 0 || ev.Answer != nil || ev.Frame != 0 || ev.Sound
 }
 
 // senderOf returns the sender whose request an event repeats; nil: it is no repeat.
 func (rs *repeats) senderOf(ev *contract.Event) *sender {
 	r := ev.Request
 	s, q := rs.senders[r.Conn%senderSlots], r.Produce
-	if s == nil || q == nil || len(q.Partitions) == 0 || steady(r) != s.request ||
-		*ev != (contract.Event{Kind: ev.Kind, Conn: s.conn, Request: r}) || q.Acks != s.produce.Acks ||
-		q.TimeoutMs != s.produce.TimeoutMs || q.TransactionalID != s.produce.TransactionalID {
+	if s == nil || q == nil || len(q.Partitions) == 0 || !s.asksAgain(r) || ev.Conn != s.conn || hasMore(ev) ||
+		ev.Stream != (stream.ID{}) || ev.Generation != 0 || ev.UpTo != 0 {
 		return nil
 	}
 	for i := range q.Partitions {
@@ -152,28 +176,29 @@ func (rs *repeats) senderOf(ev *contract.Event) *sender {
 	return s
 }
 
+// asksAgain reports whether a request is the sender's last one but for what changes.
+func (s *sender) asksAgain(r *contract.Request) bool {
+	was, q := &s.request, r.Produce
+	return r.Conn == was.Conn && r.Key == was.Key && r.Version == was.Version && r.Enveloped == was.Enveloped &&
+		r.Fetch == nil && was.Fetch == nil && r.Body == nil && was.Body == nil && r.ByToken == was.ByToken &&
+		q.Acks == s.produce.Acks && q.TimeoutMs == s.produce.TimeoutMs &&
+		q.TransactionalID == s.produce.TransactionalID && r.ClientID == was.ClientID &&
+		r.Address == was.Address && r.Host == was.Host && r.Listener == was.Listener &&
+		r.Principal.Type == was.Principal.Type && r.Principal.Name == was.Principal.Name
+}
+
 func (rs *repeats) appendProduce(dst []byte, now contract.Now, s *sender, r *contract.Request) []byte {
-	dst = binary.AppendVarint(rs.appendTime(dst, now), int64(r.Conn%senderSlots))
-	dst = delta(delta(dst, &s.correlation, r.Correlation), &s.sent, r.Sent)
-	dst = binary.AppendVarint(binary.AppendVarint(dst, int64(r.Frame)), int64(len(r.Produce.Partitions)))
+	dst = appendNumbers(dst, delta(&rs.now.Mono, now.Mono), delta(&rs.now.Wall, now.Wall), int64(r.Conn%senderSlots),
+		delta(&s.correlation, r.Correlation), delta(&s.sent, r.Sent), int64(r.Frame), int64(len(r.Produce.Partitions)))
 	for i := range r.Produce.Partitions {
 		p := &r.Produce.Partitions[i]
 		l := rs.find(stream.ID{Topic: p.TopicID, Partition: p.Partition})
-		was, b := &l.batch, &p.Batch
-		dst = binary.AppendVarint(dst, int64(l.number))
-		dst = delta(dst, &was.BaseOffset, b.BaseOffset)
-		dst = delta(dst, &was.LeaderEpoch, b.LeaderEpoch)
-		dst = delta(dst, &was.LastOffsetDelta, b.LastOffsetDelta)
-		dst = delta(dst, &was.Count, b.Count)
-		dst = delta(dst, &was.Attributes, b.Attributes)
-		dst = delta(dst, &was.BaseTimestamp, b.BaseTimestamp)
-		dst = delta(dst, &was.MaxTimestamp, b.MaxTimestamp)
-		dst = delta(dst, &was.ProducerID, b.ProducerID)
-		dst = delta(dst, &was.ProducerEpoch, b.ProducerEpoch)
-		dst = delta(dst, &was.BaseSequence, b.BaseSequence)
-		dst = delta(dst, &was.Size, b.Size)
-		dst = binary.AppendVarint(dst, int64(b.Frame-r.Frame))
-		dst = binary.LittleEndian.AppendUint32(dst, b.CRC)
+		var numbers [1 + len(header{}) + 1]int64
+		numbers[0], numbers[len(numbers)-1] = int64(l.number), int64(p.Batch.Frame-r.Frame)
+		for j, n := range headerOf(&p.Batch) {
+			numbers[1+j] = delta(&l.header[j], n)
+		}
+		dst = binary.LittleEndian.AppendUint32(appendNumbers(dst, numbers[:]...), p.Batch.CRC)
 	}
 	return dst
 }

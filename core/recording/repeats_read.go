@@ -87,13 +87,11 @@ func (rs *repeats) readProduce(in *numbers) *contract.Event {
 			return nil
 		}
 		l := rs.logs[number]
-		was := &l.batch
-		b := record.Batch{BaseOffset: add(in, &was.BaseOffset), LeaderEpoch: add(in, &was.LeaderEpoch),
-			LastOffsetDelta: add(in, &was.LastOffsetDelta), Count: add(in, &was.Count),
-			Attributes: add(in, &was.Attributes), BaseTimestamp: add(in, &was.BaseTimestamp),
-			MaxTimestamp: add(in, &was.MaxTimestamp), ProducerID: add(in, &was.ProducerID),
-			ProducerEpoch: add(in, &was.ProducerEpoch), BaseSequence: add(in, &was.BaseSequence),
-			Size: add(in, &was.Size), Frame: r.Frame + record.FrameID(in.next()), CRC: in.crc()}
+		for j := range l.header {
+			add(in, &l.header[j])
+		}
+		b := l.header.batch()
+		b.Frame, b.CRC = r.Frame+record.FrameID(in.next()), in.crc()
 		if b.Data = in.Zeros(uint64(b.Size)); b.Data == nil {
 			return nil
 		}
@@ -102,3 +100,21 @@ func (rs *repeats) readProduce(in *numbers) *contract.Event {
 	}
 	return &contract.Event{Kind: contract.EvRequest, Conn: s.conn, Request: &r}
 }
+
+// batch is the reverse of headerOf.
+func (h *header) batch() (b record.Batch) {
+	set(&b.BaseOffset, h[0])
+	set(&b.LeaderEpoch, h[1])
+	set(&b.LastOffsetDelta, h[2])
+	set(&b.Count, h[3])
+	set(&b.Attributes, h[4])
+	set(&b.BaseTimestamp, h[5])
+	set(&b.MaxTimestamp, h[6])
+	set(&b.ProducerID, h[7])
+	set(&b.ProducerEpoch, h[8])
+	set(&b.BaseSequence, h[9])
+	set(&b.Size, h[10])
+	return b
+}
+
+func set[N integer](field *N, n int64) { *field = N(n) }

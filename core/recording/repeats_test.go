@@ -4,6 +4,8 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/mask"
@@ -32,7 +34,7 @@ func changeField(v reflect.Value, name string, which *int) (found string) {
 		return changeField(v.Elem(), name, which)
 	case v.Kind() == reflect.Array || v.Kind() == reflect.Slice && v.Len() > 0:
 		return changeField(v.Index(0), name, which)
-	case v.Kind() == reflect.Interface || name == ".Kind":
+	case name == ".Kind":
 		return ""
 	}
 	if *which--; *which != -1 {
@@ -47,6 +49,12 @@ func changeField(v reflect.Value, name string, which *int) (found string) {
 		v.SetBool(true)
 	case v.Kind() == reflect.String:
 		v.SetString("other")
+	case v.Kind() == reflect.Interface:
+		body := reflect.ValueOf(&kmsg.MetadataRequest{})
+		if !body.Type().Implements(v.Type()) {
+			body = reflect.ValueOf(&kmsg.MetadataResponse{})
+		}
+		v.Set(body)
 	case v.Kind() == reflect.Slice:
 		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
 	default:
@@ -126,5 +134,22 @@ func TestFirstFormatIsRead(t *testing.T) {
 	piece[len(Magic)-2] = '1'
 	if step, err := lastOf(piece); err != nil || step.Event.Request.Produce.Partitions[0].Topic != "orders" {
 		t.Errorf("%v: read %+v", err, step)
+	}
+}
+
+func TestSamplesHaveAPause(t *testing.T) {
+	const steps = 100 * sampled
+	for apart, want := range map[contract.Instant]int{samplePause: 100, samplePause / sampled / 9: 10} {
+		w, ev, got := NewWriter(mask.New([32]byte{1}, false)), busyEvents()[1], 0
+		w.Begin(Head{}, nil)
+		for i := range contract.Instant(steps) {
+			w.Event(contract.Now{Mono: i * apart}, ev)
+			if w.Outcome(ev, &contract.Effects{}, Mark{})[0] == tagDecision {
+				got++
+			}
+		}
+		if got != want {
+			t.Errorf("%d of %d Steps that are %d ns apart are written whole, want %d", got, steps, apart, want)
+		}
 	}
 }

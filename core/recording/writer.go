@@ -17,14 +17,16 @@ import (
 // Writer writes the pieces of one incarnation. Each method returns bytes that are its own again at
 // the next call.
 type Writer struct {
-	masks   *mask.Masks
-	forms   forms
-	rules   []mask.Rule
-	encoder *values.Encoder
-	told    told
-	repeats repeats
-	decided Decision
-	steps   uint64
+	masks    *mask.Masks
+	forms    forms
+	rules    []mask.Rule
+	encoder  *values.Encoder
+	told     told
+	repeats  repeats
+	decided  Decision
+	steps    uint64
+	now      contract.Instant // of the last event
+	sampleAt contract.Instant // from when on the next one is taken
 
 	// What earlier effects say of the events to come.
 	image   *image.Image
@@ -42,8 +44,10 @@ type Writer struct {
 
 const (
 	// sampled: the effects of one Step in so many are written, besides those that seldom names. It is
-	// odd, so that it does not fall in step with a request and its completions.
-	sampled = 31
+	// odd, so that it does not fall in step with a request and its completions. Such a sample costs as
+	// much as twenty repeats, so a busy node takes none within samplePause of the last.
+	sampled     = 31
+	samplePause = 20_000_000
 	// loadedMost bounds what is written of coordinators' logs, until they were not read for loadPause.
 	// They may have hundreds of megabytes, and would push all else out of the ring.
 	loadedMost = 32 << 20
@@ -83,6 +87,7 @@ func (w *Writer) Begin(head Head, state []byte) []byte {
 
 // Event writes an event that is about to be stepped. If it is not whole, no replay gets past it.
 func (w *Writer) Event(now contract.Now, ev *contract.Event) (b []byte, whole bool) {
+	w.now = now.Mono
 	if b := w.repeats.append(w.encoder.Bytes[:0], now, ev); b != nil {
 		w.encoder.Bytes = b
 		return b, true
@@ -137,7 +142,7 @@ func (w *Writer) Outcome(ev *contract.Event, fx *contract.Effects, from Mark) []
 	w.follow(ev, fx, from)
 	e := w.encoder
 	e.Bytes = e.Bytes[:0]
-	if w.steps++; w.steps%sampled == 0 || seldom(fx, from) {
+	if w.samples() || seldom(fx, from) {
 		e.Bytes = append(e.Bytes, tagDecision)
 		w.decided.take(fx, from)
 		w.masks.Blank = true
@@ -146,6 +151,15 @@ func (w *Writer) Outcome(ev *contract.Event, fx *contract.Effects, from Mark) []
 	}
 	e.Bytes = append(e.Bytes, tagSum|sum(fx, from))
 	return e.Bytes
+}
+
+// samples counts a Step, and reports whether it is one of the sample.
+func (w *Writer) samples() bool {
+	if w.steps++; w.steps%sampled != 0 || w.now < w.sampleAt {
+		return false
+	}
+	w.sampleAt = w.now + samplePause
+	return true
 }
 
 // follow takes note of what a Step has asked for.

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"runtime"
 	"runtime/debug"
 	"sync/atomic"
 	"time"
@@ -222,10 +223,20 @@ func (p *piece) add(item []byte) (added bool) {
 		}
 	}()
 	copy(p.room[archive.OpenHead+p.used:], item)
-	// All systems that Odradek runs on are little-endian.
-	atomic.StoreUint64((*uint64)(unsafe.Pointer(&p.room[0])), uint64(p.used+len(item)))
 	p.used += len(item)
+	p.publish()
 	return true
+}
+
+// publish stores the piece's length, behind its bytes. All systems that Odradek runs on are
+// little-endian.
+func (p *piece) publish() {
+	length := (*uint64)(unsafe.Pointer(&p.room[0]))
+	if runtime.GOARCH == "amd64" {
+		*length = uint64(p.used) // its stores keep their order, and an atomic one would wait for all of them
+		return
+	}
+	atomic.StoreUint64(length, uint64(p.used))
 }
 
 func (p *piece) bytes() []byte { return p.room[archive.OpenHead : archive.OpenHead+p.used] }

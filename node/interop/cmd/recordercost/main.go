@@ -27,7 +27,8 @@ const (
 	pairs    = 21
 	turn     = 400 * time.Millisecond
 	underWay = 8 // requests
-	profiled = 30 * time.Second
+	// The share is some hundred samples, and a piece is packed about twice a minute.
+	profiled = 90 * time.Second
 )
 
 // load is a topic, and the batches that it gets.
