@@ -73,8 +73,10 @@ func ReadHead(piece []byte) (Head, error) {
 
 func readHead(piece []byte) (*Reader, error) {
 	rest, ok := bytes.CutPrefix(piece, append([]byte(Magic), tagHead))
-	if !ok {
-		rest, ok = bytes.CutPrefix(piece, append([]byte(firstMagic), tagHead))
+	for _, earlier := range []string{"odradek-recording-2\n", "odradek-recording-1\n"} {
+		if !ok {
+			rest, ok = bytes.CutPrefix(piece, append([]byte(earlier), tagHead))
+		}
 	}
 	switch {
 	case !ok && bytes.HasPrefix(piece, []byte(Magic[:len(Magic)-2])) && !bytes.HasPrefix(piece, []byte(Magic)):
@@ -123,7 +125,7 @@ func (r *Reader) Next(s *Step) (bool, error) {
 // event reads what follows a tag.
 func (r *Reader) event(tag byte) (t told, err error) {
 	switch tag {
-	case tagWritten, tagDurable, tagProduce:
+	case tagWritten, tagDurable, tagProduce, tagProduce2:
 		return r.repeats.read(r.decoder, tag)
 	case tagEvent, tagGap:
 	default:

@@ -19,11 +19,8 @@ import (
 	"odradek/core/recording/values"
 )
 
-// Magic begins a piece. One that begins with firstMagic has no repeats.
-const (
-	Magic      = "odradek-recording-2\n"
-	firstMagic = "odradek-recording-1\n"
-)
+// Magic begins a piece. Its digit is the format: 1 has no repeats, 2 no tagProduce.
+const Magic = "odradek-recording-3\n"
 
 // The tags of items.
 const (
@@ -34,7 +31,8 @@ const (
 	tagDecision = 5 // the effects of the Step; a sum follows
 	tagWritten  = 6 // repeats
 	tagDurable  = 7
-	tagProduce  = 8
+	tagProduce2 = 8 // of format 2, with all its numbers
+	tagProduce  = 9
 	tagSum      = 0x80 // with the sum in its lower bits
 )
 

@@ -174,7 +174,7 @@ func TestLongLoadsLeaveAGap(t *testing.T) {
 }
 
 func TestOtherFiles(t *testing.T) {
-	for text, want := range map[string]error{"": ErrNoRecording, "hello": ErrNoRecording, "odradek-recording-3\n": ErrLater} {
+	for text, want := range map[string]error{"": ErrNoRecording, "hello": ErrNoRecording, "odradek-recording-4\n": ErrLater} {
 		if _, err := NewReader([]byte(text)); !errors.Is(err, want) {
 			t.Errorf("%q: %v", text, err)
 		}

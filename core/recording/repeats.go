@@ -14,9 +14,10 @@ import (
 // they are written as those numbers alone, each as it differs from the last:
 //
 //	end     = time, log, generation, offset
-//	produce = time, connection, correlation, sent, frame, count, (log, the header of a batch)…
+//	produce = [time, connection, correlation, sent, frame, count], ([log, the header of a batch], CRC)…
 //
-// All else, every text among it, is that of an event that the piece has whole.
+// Of numbers in brackets most are 0: two bytes say which are not, and only those follow. All else,
+// every text among it, is that of an event that the piece has whole.
 
 const (
 	senderSlots = 1024
@@ -26,10 +27,11 @@ const (
 // repeats is what writer and reader both know of a piece.
 type repeats struct {
 	now     contract.Now
-	senders [senderSlots]*sender // by connection
+	frame   [2]uint32 // the halves of the last one: each changes little
+	last    *knownLog // that was looked up
 	numbers map[stream.ID]*knownLog
 	logs    []*knownLog
-	last    *knownLog // that was looked up
+	senders [senderSlots]*sender // by connection
 }
 
 // sender is the last whole Produce request of a connection.
@@ -148,6 +150,21 @@ func (rs *repeats) appendEnd(dst []byte, now contract.Now, ev *contract.Event) [
 		int64(ev.Generation), delta(&l.upTo, ev.UpTo))
 }
 
+// appendSparse appends which of 16 numbers at most are not 0, and those.
+//
+//go:noinline
+func appendSparse(dst []byte, numbers ...int64) []byte {
+	at, which := len(dst), uint16(0)
+	dst = append(dst, 0, 0)
+	for i, n := range numbers {
+		if n != 0 {
+			dst, which = binary.AppendVarint(dst, n), which|1<<(i&15)
+		}
+	}
+	binary.LittleEndian.PutUint16(dst[at:], which)
+	return dst
+}
+
 // hasMore reports whether an event has a field that no repeat has. To compare it whole takes several
 // calls; a test sees to it that none is forgotten.
 func hasMore(ev *contract.Event) bool {
@@ -188,8 +205,9 @@ func (s *sender) asksAgain(r *contract.Request) bool {
 }
 
 func (rs *repeats) appendProduce(dst []byte, now contract.Now, s *sender, r *contract.Request) []byte {
-	dst = appendNumbers(dst, delta(&rs.now.Mono, now.Mono), delta(&rs.now.Wall, now.Wall), int64(r.Conn%senderSlots),
-		delta(&s.correlation, r.Correlation), delta(&s.sent, r.Sent), int64(r.Frame), int64(len(r.Produce.Partitions)))
+	dst = appendSparse(dst, delta(&rs.now.Mono, now.Mono), delta(&rs.now.Wall, now.Wall), int64(r.Conn%senderSlots),
+		delta(&s.correlation, r.Correlation)-1, delta(&s.sent, r.Sent)-1, delta(&rs.frame[0], uint32(r.Frame>>32)),
+		delta(&rs.frame[1], uint32(r.Frame)), int64(len(r.Produce.Partitions)-1))
 	for i := range r.Produce.Partitions {
 		p := &r.Produce.Partitions[i]
 		l := rs.find(stream.ID{Topic: p.TopicID, Partition: p.Partition})
@@ -198,7 +216,7 @@ func (rs *repeats) appendProduce(dst []byte, now contract.Now, s *sender, r *con
 		for j, n := range headerOf(&p.Batch) {
 			numbers[1+j] = delta(&l.header[j], n)
 		}
-		dst = binary.LittleEndian.AppendUint32(appendNumbers(dst, numbers[:]...), p.Batch.CRC)
+		dst = binary.LittleEndian.AppendUint32(appendSparse(dst, numbers[:]...), p.Batch.CRC)
 	}
 	return dst
 }

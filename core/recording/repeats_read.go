@@ -15,9 +15,21 @@ import (
 type numbers struct {
 	*values.Decoder
 	failed bool
+	zeros  uint16 // which of the next ones are 0, and not written
+}
+
+// sparse begins so many numbers that appendSparse has written.
+func (in *numbers) sparse(count int) {
+	if in.failed = in.failed || len(in.Bytes) < 2; !in.failed {
+		in.zeros, in.Bytes = ^binary.LittleEndian.Uint16(in.Bytes)&(1<<count-1), in.Bytes[2:]
+	}
 }
 
 func (in *numbers) next() int64 {
+	zero := in.zeros&1 != 0
+	if in.zeros >>= 1; zero {
+		return 0
+	}
 	n, size := binary.Varint(in.Bytes)
 	if in.failed = in.failed || size <= 0; in.failed {
 		return 0
@@ -50,6 +62,9 @@ func add[N integer](in *numbers, last *N) N {
 // read reads what follows the tag of a repeat.
 func (rs *repeats) read(d *values.Decoder, tag byte) (t told, err error) {
 	in := &numbers{Decoder: d}
+	if tag == tagProduce {
+		in.sparse(8)
+	}
 	t.Now = contract.Now{Mono: add(in, &rs.now.Mono), Wall: add(in, &rs.now.Wall)}
 	switch tag {
 	case tagWritten:
@@ -57,7 +72,7 @@ func (rs *repeats) read(d *values.Decoder, tag byte) (t told, err error) {
 	case tagDurable:
 		t.Event = rs.readEnd(in, contract.EvDurable)
 	default:
-		t.Event = rs.readProduce(in)
+		t.Event = rs.readProduce(in, tag)
 	}
 	if t.Event == nil || in.failed {
 		err = fmt.Errorf("%w: an event is cut short, or repeats one that is not there", values.ErrMalformed)
@@ -74,14 +89,27 @@ func (rs *repeats) readEnd(in *numbers, kind contract.EventKind) *contract.Event
 	return &contract.Event{Kind: kind, Stream: l.id, Generation: stream.Generation(in.next()), UpTo: add(in, &l.upTo)}
 }
 
-func (rs *repeats) readProduce(in *numbers) *contract.Event {
+func (rs *repeats) readProduce(in *numbers, tag byte) *contract.Event {
 	s := rs.senders[in.below(senderSlots)]
 	if s == nil {
 		return nil
 	}
 	r, q := s.request, s.produce
-	r.Correlation, r.Sent, r.Frame, r.Produce = add(in, &s.correlation), add(in, &s.sent), record.FrameID(in.next()), &q
-	for range in.below(len(in.Bytes)) {
+	var count int
+	if tag == tagProduce {
+		s.correlation, s.sent = s.correlation+1, s.sent+1
+		r.Correlation, r.Sent = add(in, &s.correlation), add(in, &s.sent)
+		r.Frame = record.FrameID(add(in, &rs.frame[0]))<<32 | record.FrameID(add(in, &rs.frame[1]))
+		count = 1 + in.below(len(in.Bytes))
+	} else {
+		r.Correlation, r.Sent, r.Frame = add(in, &s.correlation), add(in, &s.sent), record.FrameID(in.next())
+		count = in.below(len(in.Bytes))
+	}
+	r.Produce = &q
+	for range count {
+		if tag == tagProduce {
+			in.sparse(1 + len(header{}) + 1)
+		}
 		number := in.below(len(rs.logs))
 		if in.failed {
 			return nil

@@ -1,7 +1,9 @@
 package recording
 
 import (
+	"os"
 	"reflect"
+	"slices"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -122,7 +124,7 @@ func TestDamagedRepeatsAreRefused(t *testing.T) {
 		}
 	}
 	head, _ := pieceOf()
-	for _, tag := range []byte{tagWritten, tagDurable, tagProduce} {
+	for _, tag := range []byte{tagWritten, tagDurable, tagProduce, tagProduce2} {
 		if _, err := lastOf(append(append(head, tag), piece[len(whole)+1:]...)); err == nil {
 			t.Errorf("tag %d: a repeat of nothing is read", tag)
 		}
@@ -151,5 +153,42 @@ func TestSamplesHaveAPause(t *testing.T) {
 		if got != want {
 			t.Errorf("%d of %d Steps that are %d ns apart are written whole, want %d", got, steps, apart, want)
 		}
+	}
+}
+
+// changedEvents repeat busyEvents with other numbers.
+func changedEvents() []*contract.Event {
+	events := busyEvents()
+	r := events[0].Request
+	r.Correlation, r.Sent, r.Frame = 2, 300, 7<<32|3
+	r.Produce.Partitions[0].Batch = record.Batch{BaseOffset: 1, LeaderEpoch: -1, LastOffsetDelta: 3, Count: 4,
+		Attributes: 5, BaseTimestamp: 6, MaxTimestamp: 7, ProducerID: 8, ProducerEpoch: 9, BaseSequence: 10, CRC: 11,
+		Size: 2, Data: []byte("ab"), Frame: r.Frame}
+	events[1].UpTo, events[2].Generation = 12, 13
+	return events
+}
+
+// The file has busyEvents and changedEvents, as the last program of format 2 wrote them.
+func TestSecondFormatIsRead(t *testing.T) {
+	old, err := os.ReadFile("testdata/format-2.piece")
+	if err != nil {
+		t.Fatal(err)
+	}
+	today, _ := pieceOf(append(busyEvents(), changedEvents()...)...)
+	var read [2][]string
+	for i, piece := range [][]byte{old, today} {
+		var step Step
+		r, err := NewReader(piece)
+		for more := true; more && err == nil; {
+			if more, err = r.Next(&step); more {
+				read[i] = append(read[i], string(step.Append(nil)))
+			}
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if len(read[0]) != 6 || !slices.Equal(read[0], read[1]) {
+		t.Errorf("read %q, want %q", read[0], read[1])
 	}
 }

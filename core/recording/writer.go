@@ -17,16 +17,19 @@ import (
 // Writer writes the pieces of one incarnation. Each method returns bytes that are its own again at
 // the next call.
 type Writer struct {
-	masks    *mask.Masks
-	forms    forms
-	rules    []mask.Rule
-	encoder  *values.Encoder
-	told     told
-	repeats  repeats
-	decided  Decision
+	// What each Step touches lies together.
+	summed   [1]byte // an outcome that is its sum alone
 	steps    uint64
 	now      contract.Instant // of the last event
-	sampleAt contract.Instant // from when on the next one is taken
+	sampleAt contract.Instant // from when on the next sample is taken
+	repeats  repeats
+
+	masks   *mask.Masks
+	encoder *values.Encoder
+	forms   forms
+	rules   []mask.Rule
+	told    told
+	decided Decision
 
 	// What earlier effects say of the events to come.
 	image   *image.Image
@@ -47,7 +50,7 @@ const (
 	// odd, so that it does not fall in step with a request and its completions. Such a sample costs as
 	// much as twenty repeats, so a busy node takes none within samplePause of the last.
 	sampled     = 31
-	samplePause = 20_000_000
+	samplePause = 100_000_000
 	// loadedMost bounds what is written of coordinators' logs, until they were not read for loadPause.
 	// They may have hundreds of megabytes, and would push all else out of the ring.
 	loadedMost = 32 << 20
@@ -87,8 +90,7 @@ func (w *Writer) Begin(head Head, state []byte) []byte {
 
 // Event writes an event that is about to be stepped. If it is not whole, no replay gets past it.
 func (w *Writer) Event(now contract.Now, ev *contract.Event) (b []byte, whole bool) {
-	w.now = now.Mono
-	if b := w.repeats.append(w.encoder.Bytes[:0], now, ev); b != nil {
+	if b := w.AppendRepeat(w.encoder.Bytes[:0], now, ev); b != nil {
 		w.encoder.Bytes = b
 		return b, true
 	}
@@ -106,6 +108,13 @@ func (w *Writer) Event(now contract.Now, ev *contract.Event) (b []byte, whole bo
 	w.event = ev
 	w.repeats.learn(ev)
 	return w.write(tagEvent, context, now, ev), true
+}
+
+// AppendRepeat is Event for one that repeats an earlier one, into memory of the caller's. Of any other
+// it returns nil, and Event is to follow.
+func (w *Writer) AppendRepeat(dst []byte, now contract.Now, ev *contract.Event) []byte {
+	w.now = now.Mono
+	return w.repeats.append(dst, now, ev)
 }
 
 // Gap writes of an event only that it was.
@@ -140,15 +149,16 @@ func (w *Writer) mayLoad(now contract.Instant, ev *contract.Event) bool {
 // Outcome writes what came of the Step of an event: the effects behind a mark.
 func (w *Writer) Outcome(ev *contract.Event, fx *contract.Effects, from Mark) []byte {
 	w.follow(ev, fx, from)
-	e := w.encoder
-	e.Bytes = e.Bytes[:0]
-	if w.samples() || seldom(fx, from) {
-		e.Bytes = append(e.Bytes, tagDecision)
-		w.decided.take(fx, from)
-		w.masks.Blank = true
-		w.forms.decision.Write(e, contextDecision, &w.decided)
-		w.masks.Blank = false
+	if !w.samples() && !seldom(fx, from) {
+		w.summed[0] = tagSum | sum(fx, from)
+		return w.summed[:]
 	}
+	e := w.encoder
+	e.Bytes = append(e.Bytes[:0], tagDecision)
+	w.decided.take(fx, from)
+	w.masks.Blank = true
+	w.forms.decision.Write(e, contextDecision, &w.decided)
+	w.masks.Blank = false
 	e.Bytes = append(e.Bytes, tagSum|sum(fx, from))
 	return e.Bytes
 }

@@ -54,30 +54,33 @@ const (
 // Recorder records one incarnation. A nil Recorder records nothing. All methods are for whoever runs
 // the core's Steps.
 type Recorder struct {
+	// What each Step touches lies together.
+	writer *recording.Writer
+	piece  *piece
+	gap    bool // no replay gets to the present event
+	broken bool // by an error of its own code
+
 	options Options
 	log     *slog.Logger
 	masks   *mask.Masks
-	writer  *recording.Writer
 	keeper  *keeper // nil: there is no ring
 	head    recording.Head
 
-	piece    *piece
 	before   []byte // the piece before it, if that was in memory
 	gapAt    contract.Instant
-	gap      bool // no replay gets to the present event
 	stateAt  time.Time
 	lacking  int // pieces in a row without a state
 	tooLarge bool
-	broken   bool // by an error of its own code
 }
 
 // piece is one that is being written.
 type piece struct {
 	room    []byte // length, and the piece
 	used    int
+	calm    int  // until so much is used, nothing is due
+	spoiled bool // a store to it has failed
 	file    archive.File
 	mapping vfs.Mapping // nil: it is in memory
-	spoiled bool        // a store to it has failed
 }
 
 // Open begins to record. Where the ring cannot be had it says so in the log, and records in memory.
@@ -99,7 +102,7 @@ func Open(o Options, log *slog.Logger) *Recorder {
 
 // Event records an event that a core is about to take.
 func (r *Recorder) Event(c *core.Core, now contract.Now, ev *contract.Event) {
-	if r == nil || r.broken {
+	if r == nil || r.broken || r.repeat(now, ev) {
 		return
 	}
 	defer r.survive()
@@ -126,6 +129,22 @@ func (r *Recorder) Event(c *core.Core, now contract.Now, ev *contract.Event) {
 	}
 }
 
+// repeat is the short way of most events: they go straight into a piece of which nothing is due.
+func (r *Recorder) repeat(now contract.Now, ev *contract.Event) (added bool) {
+	p := r.piece
+	if p == nil || p.spoiled || r.gap || p.used >= p.calm {
+		return false
+	}
+	defer p.guard(&added, debug.SetPanicOnFault(true))
+	free := p.room[archive.OpenHead+p.used:]
+	b := r.writer.AppendRepeat(free[:0:len(free)], now, ev)
+	if p.spoiled = len(b) > len(free); b == nil || p.spoiled { // the writer counts on what it has written
+		return false
+	}
+	p.publish(len(b))
+	return true
+}
+
 // Outcome records what has come of the event: the effects behind a mark.
 func (r *Recorder) Outcome(ev *contract.Event, fx *contract.Effects, from recording.Mark) {
 	if r == nil || r.broken {
@@ -149,15 +168,25 @@ func (r *Recorder) survive() {
 // due reports whether a new piece is to begin.
 func (r *Recorder) due(now contract.Instant) bool {
 	p := r.piece
-	if p == nil || p.spoiled || p.used > len(p.room)-len(p.room)/16 {
+	if p == nil || p.spoiled {
+		return true
+	}
+	full := len(p.room) - len(p.room)/16
+	if p.used > full {
 		return true
 	}
 	if r.keeper == nil {
 		return false
 	}
 	mends := r.gap && now-r.gapAt > gapPause
-	if mends || p.mapping == nil || p.used > len(p.room)/2 {
+	if p.mapping != nil {
+		p.calm = len(p.room) / 2
+	}
+	if mends || p.mapping == nil || p.used > p.calm {
 		r.keeper.want()
+	}
+	if p.mapping != nil && p.used > p.calm {
+		p.calm = full
 	}
 	return (mends || p.mapping == nil) && len(r.keeper.ready) > 0
 }
@@ -215,28 +244,30 @@ func (p *piece) add(item []byte) (added bool) {
 	if p.spoiled || archive.OpenHead+p.used+len(item) > len(p.room) {
 		return false
 	}
-	// A store fails where a file system copies on write and is full, or somebody has cut the file.
-	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
-	defer func() {
-		if !added {
-			p.spoiled = recover() != nil
-		}
-	}()
+	defer p.guard(&added, debug.SetPanicOnFault(true))
 	copy(p.room[archive.OpenHead+p.used:], item)
-	p.used += len(item)
-	p.publish()
+	p.publish(len(item))
 	return true
 }
 
-// publish stores the piece's length, behind its bytes. All systems that Odradek runs on are
+// guard ends stores to a piece. One fails where a file system copies on write and is full, or somebody
+// has cut the file.
+func (p *piece) guard(added *bool, panicked bool) {
+	if debug.SetPanicOnFault(panicked); !*added && recover() != nil {
+		p.spoiled = true
+	}
+}
+
+// publish adds what was stored to the piece's length. All systems that Odradek runs on are
 // little-endian.
-func (p *piece) publish() {
+func (p *piece) publish(size int) {
 	length := (*uint64)(unsafe.Pointer(&p.room[0]))
 	if runtime.GOARCH == "amd64" {
-		*length = uint64(p.used) // its stores keep their order, and an atomic one would wait for all of them
-		return
+		*length = uint64(p.used + size) // its stores keep their order, and an atomic one would wait for all
+	} else {
+		atomic.StoreUint64(length, uint64(p.used+size))
 	}
-	atomic.StoreUint64(length, uint64(p.used))
+	p.used += size
 }
 
 func (p *piece) bytes() []byte { return p.room[archive.OpenHead : archive.OpenHead+p.used] }

@@ -1,0 +1,76 @@
+package recorder
+
+import (
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"testing"
+
+	"odradek/core/api"
+	"odradek/core/contract"
+	"odradek/core/record"
+	"odradek/core/recording"
+)
+
+// produce gives a request of so many batches, which repeats the last one, and leaves the keeper time.
+func (f *feeder) produce(batches int) {
+	f.n++
+	batch := api.ProducePartition{Topic: "orders", Batch: record.Batch{Size: 1, Data: []byte{0}}}
+	ev := &contract.Event{Kind: contract.EvRequest, Request: &contract.Request{Correlation: f.n, Key: api.Produce,
+		Produce: &api.ProduceRequest{Partitions: slices.Repeat([]api.ProducePartition{batch}, batches)}}}
+	f.Event(f.core, contract.Now{Mono: contract.Instant(f.n)}, ev)
+	f.Outcome(ev, &contract.Effects{}, recording.Mark{})
+	for f.keeper.wanted.Load() && len(f.keeper.ready) == 0 {
+		runtime.Gosched()
+	}
+}
+
+// wantRequests wants the ring to have these, in their order.
+func wantRequests(t *testing.T, dir string, first, last int32) {
+	t.Helper()
+	for _, s := range stepsOf(t, piecesOf(t, dir, 0)) {
+		if s.Gap || s.Event.Request.Correlation != first || !s.Ended {
+			t.Fatalf("%s stands where request %d should", s.Event.Brief(nil), first)
+		}
+		first++
+	}
+	if first != last+1 {
+		t.Errorf("the ring ends before request %d, not with %d", first, last)
+	}
+}
+
+// Small ones fill a piece until the next is due; large ones meet its end.
+func TestRepeatsGoOnInTheNextPiece(t *testing.T) {
+	for batches, requests := range map[int]int32{1: 30_000, 3000: 20} {
+		dir := t.TempDir()
+		f := feed(Options{Dir: dir, MaxBytes: LeastMaxBytes, StateBytes: 1 << 20})
+		for range requests {
+			f.produce(batches)
+		}
+		if f.Close(); f.head.Piece < 2 {
+			t.Errorf("%d batches each: only %d pieces were filled", batches, f.head.Piece)
+		}
+		wantRequests(t, dir, 1, requests)
+	}
+}
+
+func TestRepeatThatMeetsACutFileIsKept(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("Windows does not cut a mapped file")
+	}
+	o := In(t.TempDir())
+	f := feed(o)
+	for range 3 {
+		f.produce(1)
+	}
+	f.keeper.want()
+	f.produce(1)
+	if err := os.Truncate(filepath.Join(o.Dir, f.piece.file.Name()), 0); err != nil {
+		t.Fatal(err)
+	}
+	f.produce(1)
+	f.produce(1)
+	f.Close()
+	wantRequests(t, o.Dir, 5, 6)
+}
