@@ -59,6 +59,17 @@ func wantThrottles(t *testing.T, m *Mover, want string) {
 	})
 }
 
+// Who waits looks at the brokers again as soon as the controller knows none of its moves any more.
+func TestGlanceSeesOwnMovesAlone(t *testing.T) {
+	m := three(t)
+	slow := begin(t, m, "a", 1000, 2)
+	other := must(must(m.Look(t.Context())).Given(&File{Partitions: []Entry{
+		{Topic: "b", Partition: new(int32), Replicas: []int32{3}}}}))
+	if !m.stillMoves(t.Context(), slow) || m.stillMoves(t.Context(), other) {
+		t.Error("a moves and b does not, but a glance says otherwise")
+	}
+}
+
 // Throttles stay while they are needed, go afterwards, and leave those of others alone.
 func TestThrottles(t *testing.T) {
 	m, ctx := three(t), t.Context()

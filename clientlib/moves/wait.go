@@ -19,6 +19,10 @@ const (
 	longestPause  = 2 * time.Second
 )
 
+// lookPause is the least time between two looks at all brokers, while the controller says that
+// partitions of a change still move. Producers feel each look.
+const lookPause = 2 * time.Second
+
 // settleTime is how long brokers may take to show that a move has ended as it should.
 const settleTime = 5 * time.Second
 
@@ -53,10 +57,21 @@ func (m *Mover) Wait(ctx context.Context, c *Change, watch func([]Progress)) err
 		}
 		// A large cluster is not kept busy with questions.
 		rest := min(max(time.Since(began)/20, shortestPause), longestPause) + min(2*time.Since(looked), longestPause)
-		if err := pause(ctx, rest); err != nil {
-			return err
+		for again := true; again; again = time.Since(looked) < lookPause && m.stillMoves(ctx, c) {
+			if err := pause(ctx, rest); err != nil {
+				return err
+			}
 		}
 	}
+}
+
+// stillMoves asks the controller alone whether a partition of a change moves.
+func (m *Mover) stillMoves(ctx context.Context, c *Change) bool {
+	moving, _ := m.Admin.Reassignments(ctx) // the next look tells of an error
+	targets := c.targets()
+	return slices.ContainsFunc(moving, func(r clientlib.Reassignment) bool {
+		return targets[r.TopicPartition] != nil
+	})
 }
 
 // targets are the replicas that the partitions of a change are to have.
