@@ -54,6 +54,12 @@ func (s *Fetchers) Progress(at Position, committed record.Offset, brought bool) 
 	}
 }
 
+// CatchesUp reports whether a partition is with a fetcher of those that do.
+func (s *Fetchers) CatchesUp(id stream.ID) bool {
+	p := s.partitions[id]
+	return p != nil && p.by.CatchingUp
+}
+
 // transfer gives a partition to the other fetcher of its leader and directory.
 func (s *Fetchers) transfer(at Position, catchingUp bool) {
 	old := s.partitions[at.ID]

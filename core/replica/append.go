@@ -22,7 +22,7 @@ func (l *Logs) Appended(rep *Replica, b *record.Batch) {
 	l.debit(rep.Dir, int64(b.Size))
 	l.Effects.Disk = append(l.Effects.Disk, contract.DiskOp{Kind: contract.DiskAppend, Stream: rep.ID,
 		Generation: rep.Generation, Batch: *b, Sync: rep.SyncNow(), Index: rep.Indexing(),
-		Copied: rep.Following(), Aborted: aborted})
+		Copied: rep.Following(), CatchesUp: !rep.InSync() && l.Fetchers.CatchesUp(rep.ID), Aborted: aborted})
 	l.FlushLater(rep)
 }
 

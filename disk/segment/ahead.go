@@ -14,11 +14,13 @@ import (
 // of the Dir.
 
 // Ahead is what can be done for Creates and Deletes to come: the folders of the first are made and listed, and the streams of the others leave the list, with one sync. What an interruption leaves
-// of a Delete is found as a stream that the metadata do not know.
+// of a Delete is found as a stream that the metadata do not know. And the batches of replicas that catch up
+// are written (catchup.go).
 type Ahead struct {
 	dir     *Dir // of which its list and file system are used
 	list    []madeFolder
 	deletes []contract.DiskOp
+	placed  []placing
 	err     error
 	steps   atomic.Int32 // that are made
 }
@@ -37,7 +39,7 @@ func (d *Dir) Ahead(ops []contract.DiskOp) *Ahead {
 	if d.fenced != nil {
 		return nil
 	}
-	a := &Ahead{dir: d}
+	a := &Ahead{dir: d, placed: d.placings(ops)}
 	named := map[string]bool{}
 	for i := range ops {
 		op := &ops[i]
@@ -54,6 +56,9 @@ func (d *Dir) Ahead(ops []contract.DiskOp) *Ahead {
 		}
 	}
 	if len(a.list) == 0 && len(a.deletes) < 2 { // a Delete alone syncs no less
+		a.deletes = nil
+	}
+	if a.Steps() == 0 {
 		return nil
 	}
 	return a
@@ -61,18 +66,20 @@ func (d *Dir) Ahead(ops []contract.DiskOp) *Ahead {
 
 // Steps returns how many steps that takes. They are made once each, in any order, or beside one another.
 func (a *Ahead) Steps() int {
-	if len(a.deletes) > 0 {
-		return len(a.list) + 1
-	}
-	return len(a.list)
+	return len(a.list) + min(len(a.deletes), 1) + min(len(a.placed), 1)
 }
 
-// Step makes one of them, durably. It touches nothing of the Dir.
+// Step makes one of them. It touches nothing of the Dir.
 func (a *Ahead) Step(i int) {
-	if i < len(a.list) {
+	switch {
+	case i < len(a.list):
 		a.make(&a.list[i])
-	} else {
+	case i == len(a.list) && len(a.deletes) > 0:
 		a.strike()
+	default:
+		for j := range a.placed {
+			a.placed[j].write()
+		}
 	}
 	if int(a.steps.Add(1)) == a.Steps() && a.err == nil {
 		a.enlist()
@@ -125,7 +132,8 @@ func (a *Ahead) make(f *madeFolder) {
 	}
 }
 
-// Take has the Creates find what was made. A list that could not be synced fences the directory.
+// Take has the operations find what was made. A list that could not be synced fences the directory, and
+// so do batches that could not be written.
 func (d *Dir) Take(a *Ahead, events []contract.Event) []contract.Event {
 	if d.ahead == nil {
 		d.ahead = map[stream.ID]madeFolder{}
@@ -137,6 +145,13 @@ func (d *Dir) Take(a *Ahead, events []contract.Event) []contract.Event {
 	}
 	if a.err != nil {
 		return d.fence(a.deletes[0].Stream, a.err, events)
+	}
+	for i := range a.placed {
+		p := &a.placed[i]
+		if p.err != nil {
+			return d.fence(p.log.id, p.err, events)
+		}
+		p.take()
 	}
 	return events
 }

@@ -14,13 +14,28 @@ const (
 
 // makeRoom sets a step aside for s, if bytes up to end would outgrow the one before.
 func (s *segment) makeRoom(end int64) {
+	if room := s.roomFor(end); room > 0 {
+		s.gotRoom(room, allocate(s.file, int64(s.size), room))
+	}
+}
+
+// roomFor returns how much is to be set aside behind the last batch of s; 0: nothing.
+func (s *segment) roomFor(end int64) int64 {
 	step := min(int64(s.size)/roomPart, roomMost)
 	if end <= s.room || s.room < 0 || step < roomLeast {
-		return
+		return 0
 	}
-	if a, ok := s.file.(vfs.Allocator); !ok || a.Allocate(int64(s.size), end+step-int64(s.size)) != nil {
+	return end + step - int64(s.size)
+}
+
+func allocate(file vfs.File, off, length int64) bool {
+	a, ok := file.(vfs.Allocator)
+	return ok && a.Allocate(off, length) == nil
+}
+
+// gotRoom notes whether room was set aside behind the last batch.
+func (s *segment) gotRoom(room int64, got bool) {
+	if s.room = int64(s.size) + room; !got {
 		s.room = -1 // no room, or no such call: it is not asked again
-		return
 	}
-	s.room = end + step
 }

@@ -13,6 +13,7 @@ const foldersMost = 16
 
 // folderQueue holds the operations that make and remove whole folders, and what is asked of their streams behind them. They have a stage of their own: each takes several syncs, and
 // whoever writes to another partition must not wait for them. Only the operations of one stream have an order.
+// The appends of replicas that catch up go the same way: they are large, and nobody waits for them.
 type folderQueue struct {
 	ops  []contract.DiskOp
 	head int               // those before it are taken
@@ -25,7 +26,7 @@ type folderQueue struct {
 
 // push takes an operation in if it belongs here.
 func (q *folderQueue) push(op *contract.DiskOp) bool {
-	if !ofFolder(op) && q.of[op.Stream] == 0 {
+	if !ofFolder(op) && !op.CatchesUp && q.of[op.Stream] == 0 {
 		return false
 	}
 	if q.of == nil {

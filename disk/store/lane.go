@@ -64,7 +64,7 @@ func (l *lane) submit() {
 	for i := range l.fresh {
 		op := &l.fresh[i]
 		// FIFO: nothing of the stream is queued or being carried out, so nothing can come after this that was asked before.
-		if op.Kind == contract.DiskAppend && !op.Sync && l.pending[op.Stream] == 0 && l.folders.of[op.Stream] == 0 {
+		if op.Kind == contract.DiskAppend && !op.Sync && !op.CatchesUp && l.pending[op.Stream] == 0 && l.folders.of[op.Stream] == 0 {
 			l.inline = append(l.inline, *op)
 			continue
 		}
