@@ -19,7 +19,7 @@ type peer struct {
 	place int // in process.peers
 	to    record.NodeID
 	lane  contract.Lane
-	m     *wire.Peer
+	m     Peer
 	ch    *channel
 	fx    wire.PeerEffects
 	armed Time // of the evPeer that is coming; 0: none
@@ -39,7 +39,8 @@ func (n *node) callPeer(call *contract.Call) {
 		if call.Lane >= contract.LaneFetch {
 			pool = p.pool
 		}
-		l = &peer{n: n, life: n.life, place: len(p.peers), to: call.Node, lane: call.Lane, m: wire.NewPeer(n.name, peerLimits, pool)}
+		l = &peer{n: n, life: n.life, place: len(p.peers), to: call.Node, lane: call.Lane,
+			m: p.core.NewPeer(n.name, peerLimits, pool)}
 		p.peers = append(p.peers, l)
 	}
 	l.m.Call(n.mono(), call, &l.fx)

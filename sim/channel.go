@@ -41,7 +41,7 @@ type serverConn struct {
 	n       *node
 	ch      *channel
 	id      contract.ConnID
-	machine *wire.Conn
+	machine Conn
 	reader  *wire.FrameReader
 	in      []byte // arrived, not yet read
 	out     []byte // memory of what was sent last
@@ -102,7 +102,8 @@ func (n *node) accept(ch *channel) {
 	p.last++
 	c := &serverConn{n: n, ch: ch, id: p.last, asked: oracle.Conn{Name: ch.name},
 		reader: wire.NewFrameReader(p.pool, wire.DefaultFrameMax)}
-	c.machine = wire.NewConn(wire.Info{Conn: c.id, Subject: access.Subject{Principal: ch.user(), Host: access.Host(ch.name), Listener: listenerName(ch.control)},
+	c.machine = p.core.NewConn(wire.Info{Conn: c.id,
+		Subject: access.Subject{Principal: ch.user(), Host: access.Host(ch.name), Listener: listenerName(ch.control)},
 		Control: ch.control, Address: n.address(ch.control), Peer: ch.name})
 	p.conns[c.id] = c
 	ch.server, ch.taken, ch.life, ch.powers, ch.since = c, true, n.life, n.powers, int64(n.w.events)
@@ -379,6 +380,9 @@ func (c *serverConn) reply(r *contract.Reply, extents [][]byte) {
 		c.n.p.answers.Answered(&c.asked, c.n.moment(), r, extents)
 	}
 	c.brings(r)
+	if c.n.w.mixed() {
+		c.markCopied(r, extents)
+	}
 	if err := c.machine.Reply(r); err != nil {
 		c.n.w.fail(Crash, "reply", "the core and the connection disagree: "+err.Error())
 		return

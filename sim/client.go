@@ -87,6 +87,9 @@ func (c *client) start() {
 	if c == c.w.clients[0] {
 		c.addCrews()
 		c.addHardships()
+		if c.w.opt.Upgrade.Finalizes {
+			c.addFinalizer()
+		}
 	}
 	if c == c.w.clients[0] && c.w.opt.Moves.Every > 0 {
 		c.addMover()

@@ -113,11 +113,13 @@ func drawCluster(seed uint64, p Profile) Options {
 	drawTrims(&o)
 	drawGroups(&o)
 	drawKeeper(&o)
-	drawKafkas(&o)
-	if moves := source(seed, forChange); moves.IntN(4) == 0 {
-		drawMoves(&moves, &o, pick(&moves, Second, 4*Second))
+	if p.Release == nil { // the released main has no brokers of Kafka's beside it, and moves no replicas
+		drawKafkas(&o)
+		if moves := source(seed, forChange); moves.IntN(4) == 0 {
+			drawMoves(&moves, &o, pick(&moves, Second, 4*Second))
+		}
+		drawDisks(&o, 4)
 	}
-	drawDisks(&o, 4)
 	format := source(seed, forFormat)
 	o.Eligible = format.IntN(3) > 0
 	if !o.Topics[0].Durable() { // not all nodes know what the topic inherits at its brokers

@@ -61,7 +61,8 @@ func drawTxnHardships(rng *prng.Source, o *Options) {
 	if h.Hands = pick(rng, 0, 0, 0, 2); h.Hands > 0 {
 		o.Groups.Teams = []TeamOptions{{Manual: true, Members: []SubscriberOptions{{Session: 600 * Millisecond}}}}
 	}
-	if rng.IntN(4) == 0 {
+	// An upgrade's restarts let an id expire under a zombie, which then takes it anew: no history says that.
+	if rng.IntN(4) == 0 && o.Profile.Release == nil {
 		o.set("transactional.id.expiration.ms", pick(rng, "300", "1500", "4000"))
 		o.set("transaction.remove.expired.transaction.cleanup.interval.ms", "250")
 	}

@@ -20,44 +20,46 @@ type kind uint8
 
 // The events of a world. who is a node where nothing else is said; life is the process for which the event is meant.
 const (
-	evStart     kind = iota + 1 // life: of the node, before the process
-	evCore                      // life, core: an event reaches the core
-	evTimer                     // life: the core's deadline
-	evWrite                     // life: the write stage takes what is queued
-	evSyncBegin                 // life
-	evSyncStep                  // life
-	evSyncEnd                   // life
-	evStore                     // life: the next Store
-	evJob                       // life, n: a Locate or Load is read
-	evClean                     // life: a compaction goes on
-	evArrive                    // who: connection, n: side
-	evConnect                   // who: connection: it reaches the node
-	evAnswered                  // who: connection: the client learns that it is accepted or refused
-	evLearn                     // who: connection, n: side: it learns of a reset
-	evClient                    // who: client: something may be due
-	evFault                     // n: faultKind
-	evPhase                     // n: phase that begins
-	evClog                      // who: connection, n: Time until which it delivers nothing
-	evMend                      // n: what of the node's ailments ends
-	evFetchDue                  // who: connection, n: correlation, life: it must be answered by now
-	evUnmute                    // who: connection, life: its throttle is over
-	evRoom                      // life: the process is to be told of its room
-	evTopUp                     // faults are counted
-	evAim                       // who, n: nodes: an aimed blow falls at the first
-	evReplay                    // n: a fault of the edit, by its place
-	evPeer                      // life, n: a lane to another node, by its place: something may be due
-	evAdmin                     // who: admin: something may be due
-	evRoll                      // a restart of several
-	evQuiet                     // what must be at rest when no client is left is looked at
-	evHealed                    // what must come to pass after faults is looked at
-	evSettled                   // network and disk become what the seed has drawn
-	evProgram                   // who: program: something may be due
-	evDeposed                   // a leader stays cut off, or comes back
-	evVoters                    // who: an operator of the voters; n: what for
-	evSwap                      // life: the next step of a compacted file to its place
-	evHandover                  // life: the next step of a copy that takes over from its log
-	evCutShort                  // life: the process ends between two of them
-	evWatch                     // running processes are looked at
+	evStart       kind = iota + 1 // life: of the node, before the process
+	evCore                        // life, core: an event reaches the core
+	evTimer                       // life: the core's deadline
+	evWrite                       // life: the write stage takes what is queued
+	evSyncBegin                   // life
+	evSyncStep                    // life
+	evSyncEnd                     // life
+	evStore                       // life: the next Store
+	evJob                         // life, n: a Locate or Load is read
+	evClean                       // life: a compaction goes on
+	evArrive                      // who: connection, n: side
+	evConnect                     // who: connection: it reaches the node
+	evAnswered                    // who: connection: the client learns that it is accepted or refused
+	evLearn                       // who: connection, n: side: it learns of a reset
+	evClient                      // who: client: something may be due
+	evFault                       // n: faultKind
+	evPhase                       // n: phase that begins
+	evClog                        // who: connection, n: Time until which it delivers nothing
+	evMend                        // n: what of the node's ailments ends
+	evFetchDue                    // who: connection, n: correlation, life: it must be answered by now
+	evUnmute                      // who: connection, life: its throttle is over
+	evRoom                        // life: the process is to be told of its room
+	evTopUp                       // faults are counted
+	evAim                         // who, n: nodes: an aimed blow falls at the first
+	evReplay                      // n: a fault of the edit, by its place
+	evPeer                        // life, n: a lane to another node, by its place: something may be due
+	evAdmin                       // who: admin: something may be due
+	evRoll                        // a restart of several
+	evQuiet                       // what must be at rest when no client is left is looked at
+	evHealed                      // what must come to pass after faults is looked at
+	evSettled                     // network and disk become what the seed has drawn
+	evProgram                     // who: program: something may be due
+	evDeposed                     // a leader stays cut off, or comes back
+	evVoters                      // who: an operator of the voters; n: what for
+	evInstall                     // n: an Install, by its place
+	evNewSessions                 // followers of released leaders begin new fetch sessions
+	evSwap                        // life: the next step of a compacted file to its place
+	evHandover                    // life: the next step of a copy that takes over from its log
+	evCutShort                    // life: the process ends between two of them
+	evWatch                       // running processes are looked at
 )
 
 // event is one entry of the heap.

@@ -82,6 +82,9 @@ func (m *subscriber) subscribe(restless bool) {
 	if m.pattern = pick(&m.rng, "", "t.*", "t[0-9]+", findsNothing); !restless && m.pattern == findsNothing {
 		m.pattern = ""
 	}
+	if m.pattern != "" && m.c.w.mixed() { // the released main panics at a topic that only an old pattern finds
+		m.pattern = "t.*"
+	}
 }
 
 // reads are the names of all topics.

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/core"
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/image"
@@ -18,7 +17,7 @@ import (
 // start has found.
 
 // coreView is what oracles see of a core.
-type coreView struct{ c *core.Core }
+type coreView struct{ c *machine }
 
 func (v coreView) Look(id stream.ID) (oracle.LogState, bool) {
 	s, here := v.c.Look(id)
@@ -45,7 +44,7 @@ func (n *node) lastStep() *oracle.Step { return &n.p.did }
 func (n *node) observe(ev *contract.Event) {
 	w := n.w
 	n.p.did = oracle.Step{Node: n.self(), Life: n.life, Event: ev, Effects: &n.p.fx, Core: coreView{n.p.core},
-		Image: n.p.view.Image}
+		Image: n.p.view.Image, Released: n.p.core.released()}
 	if !w.alone() && n.p.booted && !w.cfg.BlackBox {
 		if !n.halts() {
 			w.quorum.Observe(n.lastStep())
@@ -90,7 +89,7 @@ func (n *node) observe(ev *contract.Event) {
 func (n *node) moment() *oracle.Moment {
 	return &oracle.Moment{Now: n.w.now, Paused: n.pausedUntil, Slow: n.slowUntil + slowMost, Lossy: n.w.lossyUntil,
 		Stopping: n.p.stopping, Unheard: !n.w.alone() && n.w.now-n.p.answered > n.session/2,
-		Core: coreView{n.p.core}, Image: n.p.view.Image}
+		Released: n.p.core.released(), Core: coreView{n.p.core}, Image: n.p.view.Image}
 }
 
 // observeImage shows the oracles metadata that are about to be published.
@@ -146,6 +145,9 @@ func (n *node) observeStart(opened []contract.Event) {
 // checkCoordinators shows an oracle what each coordinator has, and the files of its log, which hold
 // all that was appended.
 func (n *node) checkCoordinators() {
+	if n.p.core.released() {
+		return
+	}
 	for _, at := range n.p.core.Coordinates() {
 		name := fmt.Sprintf("%s-%d", config.GroupsTopic, at.Stream.Partition)
 		folder := n.p.where[at.Stream].root + name

@@ -12,6 +12,7 @@ import (
 type Profile struct {
 	Name, Rate string
 	Like       *Incident // that worlds vary; nil: seeds draw all
+	Release    Release   // that nodes begin with, in Upgrade; else nil
 }
 
 // The profiles and rates.
@@ -26,12 +27,14 @@ const (
 	Txns    = "txn"    // groups whose members write transactions
 	Change  = "change" // two to four brokers for some seconds, among which partitions move
 	Voters  = "voters" // a metadata quorum whose voters are added and removed, and whose disks are replaced
+	// Upgrade is nodes of a released main that get today's code one by one; some go back.
+	Upgrade = "upgrade"
 	Usual   = "usual"
 	Low     = "low" // few records and faults, long silences
 )
 
 // ProfileNames are all profiles.
-var ProfileNames = []string{Single, Brief, Quorum, Cluster, Duel, Groups, Txns, Change, Voters}
+var ProfileNames = []string{Single, Brief, Quorum, Cluster, Duel, Groups, Txns, Change, Voters, Upgrade}
 
 // All stands for the first six profiles, one seed after another.
 const All = "all"
@@ -132,5 +135,6 @@ func (p Profile) rare() Time {
 
 // replicates reports whether a world of the profile has replicated partitions.
 func (p Profile) replicates() bool {
-	return p.Name == Cluster || p.Name == Duel || p.Name == Groups || p.Name == Txns || p.Name == Change
+	return p.Name == Cluster || p.Name == Duel || p.Name == Groups || p.Name == Txns || p.Name == Change ||
+		p.Name == Upgrade
 }

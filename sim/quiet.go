@@ -62,6 +62,7 @@ func (w *World) checkQuiet() {
 		}
 		// Where retention looks seldom nobody can tell.
 		looks := n.cfg.RetentionCheckMs*int64(Millisecond) <= int64(quietBound)/4
+		looks = looks && !n.p.core.released() // which keeps a last segment without records
 		if looks && !w.cfg.BlackBox && w.newest != nil {
 			waits += n.logs.DeletedKept(w.newest, coreView{n.p.core})
 		}

@@ -36,8 +36,8 @@ const (
 // OfShadow reports whether an oracle is one of the two that need Config.Shadow.
 func OfShadow(oracle string) bool { return oracle == "D1" || oracle == "D2" }
 
-func (n *node) newShadow() *shadow {
-	if !n.w.cfg.Shadow {
+func (n *node) newShadow(of *machine) *shadow {
+	if !n.w.cfg.Shadow || of.released() {
 		return &shadow{off: true}
 	}
 	s := &shadow{draws: prng.FromNumber(n.w.opt.Seed, 1<<32|uint64(n.id)<<24|uint64(n.life)),

@@ -39,6 +39,7 @@ func (w *World) watch() {
 	for _, n := range w.nodes {
 		switch {
 		case n.p == nil || n.p.view.Image == nil || n.p.ends() || !w.opt.Nodes[n.id].Broker:
+		case n.p.ready && n.p.core.released(): // it cannot be asked these
 		case n.p.ready:
 			n.checkServed()
 			n.checkMemory()

@@ -55,6 +55,6 @@ func summarize(out io.Writer, f *flags, failures []failure) {
 
 // shrinks is the command that makes a failing seed small, and tells it as a story.
 func (f *flags) shrinks(seed uint64) string {
-	again := strings.Replace(f.again(seed), "odradek sim", "odradek sim shrink", 1)
+	again := strings.Replace(f.again(seed), " --seed", " shrink --seed", 1)
 	return strings.Replace(again, " --judges", "", 1) + fmt.Sprintf(" --html seed-%d.html", seed)
 }

@@ -21,8 +21,8 @@ type shrinkFlags struct {
 }
 
 // shrinkCommand returns `odradek sim shrink`.
-func shrinkCommand() *cobra.Command {
-	var f shrinkFlags
+func shrinkCommand(release sim.Release) *cobra.Command {
+	f := shrinkFlags{flags: flags{release: release}}
 	cmd := &cobra.Command{
 		Use:   "shrink --seed N",
 		Short: "Leave out faults, clients, batches and time of a failing seed while the same oracle fires, and tell what is left",

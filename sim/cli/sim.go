@@ -54,16 +54,20 @@ type flags struct {
 	rate     string
 	drawn    sim.Profile // of the two
 
-	recordings []string // that seeds vary, or that are judged
+	recordings []string    // that seeds vary, or that are judged
+	release    sim.Release // that is built in; nil: none
 }
 
 // again is the command that runs a seed of a sweep again.
 func (f *flags) again(seed uint64) string {
 	cmd := fmt.Sprintf("odradek sim --seed %d", seed)
+	if f.drawn.Name == sim.Upgrade {
+		cmd = fmt.Sprintf("scripts/releases --seed %d", seed)
+	}
 	for _, path := range f.recordings {
 		cmd += " --recording " + quoted(path)
 	}
-	if name := f.drawn.Of(seed).Name; name != sim.Standard.Name && f.drawn.Like == nil {
+	if name := f.drawn.Of(seed).Name; name != sim.Standard.Name && name != sim.Upgrade && f.drawn.Like == nil {
 		cmd += " --profile " + name
 	}
 	if f.drawn.Rate != sim.Standard.Rate {
@@ -100,12 +104,21 @@ func (f *flags) choose(cmd *cobra.Command, args []string) (err error) {
 	if f.drawn, err = sim.ParseProfile(f.profile, f.rate); err != nil {
 		return UsageError{err}
 	}
+	if f.drawn.Name == sim.Upgrade {
+		if f.drawn.Release = f.release; f.release == nil {
+			return UsageError{errors.New("--profile upgrade needs a released main, and this program has none " +
+				"built in: in a clone of the sources, run scripts/releases with the other flags")}
+		}
+	}
 	return nil
 }
 
 // Command returns `odradek sim`.
-func Command() *cobra.Command {
-	var f flags
+func Command() *cobra.Command { return CommandWith(nil) }
+
+// CommandWith returns `odradek sim` of a program that has a released main built in.
+func CommandWith(release sim.Release) *cobra.Command {
+	f := flags{release: release}
 	cmd := &cobra.Command{
 		Use:   "sim [--seed N | --seeds A-B]",
 		Short: "Run the broker against a simulated world of faults; the same seed is the same run",
@@ -158,7 +171,7 @@ The same seed gives the same run, event for event. Exit codes: 0 ok, 20 crash (a
 	cmd.Flags().StringArrayVar(&f.recordings, "recording", nil, "recordings of real nodes: they are judged; with --seed or --seeds, worlds are like them")
 	cmd.Flags().BoolVar(&f.shadow, "shadow", true, "record each node, and have a second core replay it; without, seeds take half the time")
 	cmd.Flags().BoolVar(&f.coverage, "coverage", false, "of a sweep, on a terminal, too: which faults struck together, and which rare states no seed reached")
-	cmd.AddCommand(shrinkCommand())
+	cmd.AddCommand(shrinkCommand(release))
 	return cmd
 }
 

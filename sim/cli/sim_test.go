@@ -54,7 +54,8 @@ func TestSweep(t *testing.T) {
 }
 
 func TestUsage(t *testing.T) {
-	for _, args := range [][]string{{"--seeds", "5"}, {"--seeds", "9-3"}, {"--seeds", "0-1", "--seed", "3"}, {"--seeds", "0-1", "--jobs", "0"}} {
+	for _, args := range [][]string{{"--seeds", "5"}, {"--seeds", "9-3"}, {"--seeds", "0-1", "--seed", "3"},
+		{"--seeds", "0-1", "--jobs", "0"}, {"--profile", "upgrade"}, {"shrink", "--seed", "1", "--profile", "upgrade"}} {
 		_, err := run(args...)
 		var usage UsageError
 		if !errors.As(err, &usage) {

@@ -92,6 +92,14 @@ const (
 	ScrubFound
 	RangeMended
 	NotMended
+	TwoReleases
+	WentBack
+	ReleaseLeads
+	TodayLeads
+	ReleaseControls
+	TodayControls
+	LevelRefused
+	LevelRaised
 	StayedUp
 	LoadedCompacted
 	RecordGivenUp
@@ -192,6 +200,14 @@ var Names = [Kinds]string{
 	ScrubFound:         "a scrub found damage",
 	RangeMended:        "a damaged segment was mended from its leader",
 	NotMended:          "a damaged replica could not be mended, and was emptied",
+	TwoReleases:        "two releases ran together",
+	WentBack:           "a node went back to the release",
+	ReleaseLeads:       "a follower of today copied from a released leader",
+	TodayLeads:         "a released follower copied from a leader of today",
+	ReleaseControls:    "a node of today copied metadata from a released controller",
+	TodayControls:      "a released node copied metadata from a controller of today",
+	LevelRefused:       "today's metadata.version was refused during an upgrade",
+	LevelRaised:        "today's metadata.version was finalized after an upgrade",
 	StayedUp:           "a process went on as it was when faults had stopped",
 	LoadedCompacted:    "a coordinator loaded a log that was compacted",
 	RecordGivenUp:      "a program lost patience with a record of its transaction",

@@ -46,6 +46,7 @@ type Moment struct {
 	Paused, Slow, Lossy clock.Time
 	Stopping            bool
 	Unheard             bool // the controller has not answered it for long: others may lead what it leads
+	Released            bool // as of a Step
 	Core                Core
 	Image               *image.Image // that is published; nil: none is
 }

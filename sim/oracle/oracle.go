@@ -57,6 +57,8 @@ type Step struct {
 	Effects *contract.Effects
 	Core    Core         // behind the event
 	Image   *image.Image // that was published before; nil: none was
+
+	Released bool // the core is a released main's: what it is known to lack is not asked of it
 }
 
 // Core is what the core tells of its logs between two events.

@@ -15,6 +15,9 @@ func (a *Answers) checkPlacement(c *Conn, m *Moment, h *request, r *kmsg.CreateT
 	if !h.controls || !m.Core.Quorum().Active {
 		return // another node has decided
 	}
+	if m.Released {
+		return // it does not count a broker that has stopped
+	}
 	asked := h.request.Body.(*kmsg.CreateTopicsRequest)
 	for i := range r.Topics {
 		t := &r.Topics[i]

@@ -24,7 +24,8 @@ type Quorum struct {
 	controls  map[Batch]bool // batches that only say who leads, or where a snapshot begins
 	latest    record.Offset  // in images
 	text      []byte
-	changing  *changing // nil: the voters never change
+	released  map[record.Epoch]bool // in which a released main leads
+	changing  *changing             // nil: the voters never change
 }
 
 // quorumNode is a node with its metadata log as its core has it, and how far the node says that it
@@ -58,7 +59,8 @@ const metadataFolder = stream.MetadataName + "-0"
 // NewQuorum returns a judge of the quorum of some nodes, in the order of their ids from 1.
 func NewQuorum(run Run, nodes []Node) *Quorum {
 	q := &Quorum{findings: findings{run}, leaders: map[record.Epoch]record.NodeID{},
-		votes: map[vote]record.NodeID{}, images: map[record.Offset]imageSeen{}, controls: map[Batch]bool{}}
+		votes: map[vote]record.NodeID{}, images: map[record.Offset]imageSeen{}, controls: map[Batch]bool{},
+		released: map[record.Epoch]bool{}}
 	for _, n := range nodes {
 		q.nodes = append(q.nodes, &quorumNode{Node: n})
 	}
@@ -109,6 +111,9 @@ func (q *Quorum) Observe(s *Step) {
 		if op := &s.Effects.Disk[i]; op.Stream == stream.Metadata {
 			q.logChanged(n, op, now.Epoch)
 		}
+	}
+	if s.Released && now.Leads {
+		q.released[now.Epoch] = true
 	}
 	q.checkMessages(n, s)
 	q.checkTold(n, s.Event, now.Epoch)

@@ -48,7 +48,7 @@ func (q *Quorum) checkMessages(n *quorumNode, s *Step) {
 }
 
 // checkTold: no leader tells a high watermark below that which a replica knows (Q9). A node of Kafka's
-// that hears of one ends.
+// that hears of one ends. A released main begins to lead with what it knew as a follower.
 func (q *Quorum) checkTold(n *quorumNode, ev *contract.Event, epoch record.Epoch) {
 	if ev.Kind != contract.EvAnswered {
 		return
@@ -63,7 +63,7 @@ func (q *Quorum) checkTold(n *quorumNode, ev *contract.Event, epoch record.Epoch
 	if p.ErrorCode != 0 || record.Epoch(p.CurrentLeader.LeaderEpoch) != epoch || p.HighWatermark < 0 {
 		return
 	}
-	if told := record.Offset(p.HighWatermark); told < knew {
+	if told := record.Offset(p.HighWatermark); told < knew && !q.released[epoch] {
 		found := fmt.Sprintf("node %d, which leads in epoch %d, tells %s the high watermark %d, and that one knows %d",
 			p.CurrentLeader.LeaderID, epoch, n.Name, told, knew)
 		if q.changing != nil {

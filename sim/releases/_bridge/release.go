@@ -1,0 +1,81 @@
+package main
+
+import (
+	"fmt"
+
+	"odradek/core/contract"
+	"odradek/core/image"
+	"odradek/core/quorum"
+	"odradek/core/record"
+	"odradek/sim"
+	"odradek/sim/releases/translate"
+
+	oldcore "released/core"
+	oldcontract "released/core/contract"
+	oldimage "released/core/image"
+	oldquorum "released/core/quorum"
+	oldcodec "released/net/codec"
+)
+
+// Kinds are translated as numbers. If the last one of the release has another number today, one was put in
+// before it: then this does not compile, and the kind needs a Special as lanes have.
+var (
+	_ = [1]int{}[int(contract.EvLeave)-int(oldcontract.EvLeave)]
+	_ = [1]int{}[int(contract.DiskCheckpoint)-int(oldcontract.DiskCheckpoint)]
+	_ = [1]int{}[int(contract.JobCompact)-int(oldcontract.JobCompact)]
+	_ = [1]int{}[int(contract.HaltNode)-int(oldcontract.HaltNode)]
+	_ = [1]int{}[int(contract.LaneMarkers)-int(oldcontract.LaneMarkers)]
+	_ = [1]int{}[int(quorum.Resigned)-int(oldquorum.Resigned)]
+)
+
+// release is a sim.Release.
+type release struct {
+	types translate.Translator
+	codec oldcodec.Codec
+}
+
+func newRelease() *release {
+	r := &release{}
+	translate.Special(&r.types, todaysLane)
+	translate.Special(&r.types, refold)
+	return r
+}
+
+func (r *release) Commit() string { return commit }
+
+func (r *release) Start(wall func() record.UnixMillis) (sim.Core, sim.Wire) {
+	p := &process{types: &r.types, core: oldcore.New(), wall: wall}
+	p.preparer.Codec = &r.codec
+	return p, p
+}
+
+func todaysLane(l oldcontract.Lane) contract.Lane {
+	if l >= oldcontract.LaneFetch {
+		return contract.LaneFetch + contract.Lane(l-oldcontract.LaneFetch)
+	}
+	return contract.Lane(l)
+}
+
+// refold makes today's image of a released one, for oracles: the release writes its records as into a
+// snapshot, and today's code reads them.
+func refold(old *oldimage.Image) *image.Image {
+	draft, level := image.Empty().Draft(), old.Feature(oldimage.MetadataVersion)
+	for r := range old.Records() {
+		value, err := oldimage.AppendRecord(nil, r, oldimage.VersionFor(r, level))
+		must("the release writes its metadata", err)
+		read, _, err := image.ParseRecord(value)
+		must("today's code reads the release's metadata", err)
+		must("today's code replays the release's metadata", draft.Replay(read))
+	}
+	at := old.At()
+	img, err := draft.Freeze(image.At{Offset: record.Offset(at.Offset), Epoch: record.Epoch(at.Epoch),
+		Timestamp: record.UnixMillis(at.Timestamp)})
+	must("today's code replays the release's metadata", err)
+	return img
+}
+
+func must(what string, err error) {
+	if err != nil {
+		panic(fmt.Sprintf("invariant: %s: %v", what, err))
+	}
+}

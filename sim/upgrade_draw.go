@@ -1,0 +1,90 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/core/prng"
+)
+
+const (
+	forUpgrade   purpose = 0x1200 // of the options
+	forFinalizer purpose = 0x1201
+)
+
+// UpgradeOptions say how a world goes from a released main to today's code.
+type UpgradeOptions struct {
+	Like      string    // the profile that has drawn all else
+	Installs  []Install // by rising time
+	Finalizes bool      // an operator asks for today's metadata.version, too early as well
+}
+
+// Install puts another release on a machine, and ends the process that runs there.
+type Install struct {
+	At   Time
+	Node int32
+	Back bool // to the released main
+	ends faultKind
+}
+
+func (o *Options) upgradeLines() []string {
+	if o.Profile.Release == nil {
+		return nil
+	}
+	u := &o.Upgrade
+	out := []string{fmt.Sprintf("upgrade from=%s like=%s finalizes=%t", o.Profile.Release.Commit(), u.Like, u.Finalizes)}
+	for _, in := range u.Installs {
+		out = append(out, fmt.Sprintf("install at=%s n%d back=%t by %s", in.At, in.Node, in.Back,
+			faultTable[in.ends].name))
+	}
+	return out
+}
+
+// drawUpgrade draws a world of several nodes as another profile does, and who is upgraded in it when.
+func drawUpgrade(seed uint64, p Profile) Options {
+	if p.Release == nil {
+		panic("the profile upgrade needs a released main: scripts/releases builds a simulator that has one")
+	}
+	rng, like := source(seed, forUpgrade), p
+	like.Name = pick(&rng, Cluster, Duel, Groups, Txns)
+	o := Draw(seed, like)
+	if len(o.Nodes) == 1 {
+		like.Name = pick(&rng, Cluster, Duel)
+		o = Draw(seed, like)
+	}
+	o.Profile, o.Upgrade.Like = p, like.Name
+	o.Safety = max(o.Safety, o.Settles+Time(len(o.Nodes)+1)*Second)
+	drawInstalls(&rng, &o)
+	// A level keeps a release from coming back, and the controller asks only those who are registered.
+	o.Upgrade.Finalizes = !slices.ContainsFunc(o.Upgrade.Installs, func(in Install) bool { return in.Back }) &&
+		!slices.ContainsFunc(o.Clients, func(c ClientOptions) bool { return c.Elects > 0 })
+	return o
+}
+
+// drawInstalls upgrades the nodes in a drawn order. In half of the worlds some go back meanwhile, and in
+// half faults stop before all are upgraded.
+func drawInstalls(rng *prng.Source, o *Options) {
+	var released, upgraded []int32
+	for i := range o.Nodes {
+		released = append(released, int32(i))
+	}
+	backs, left := pick(rng, 0, between(rng, 1, 3)), pick(rng, 0, between(rng, 1, len(released)-1))
+	var list []Install
+	for len(released) > left || backs > 0 {
+		back := backs > 0 && len(upgraded) > 0 && (len(released) <= left || rng.IntN(3) == 0)
+		from, to := &released, &upgraded
+		if back {
+			from, to, backs = to, from, backs-1
+		}
+		i := rng.IntN(len(*from))
+		list = append(list, Install{Node: (*from)[i], Back: back,
+			ends: pick(rng, cleanRestart, cleanRestart, processCrash, powerLoss)})
+		*to, *from = append(*to, (*from)[i]), slices.Delete(*from, i, i+1)
+	}
+	first := max(o.Settles, Second)
+	gap := (o.Safety - first) / Time(len(list))
+	for i := range list {
+		list[i].At = first + Time(i)*gap + Time(rng.N(uint64(gap/2)))
+	}
+	o.Upgrade.Installs = list
+}

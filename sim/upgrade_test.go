@@ -1,0 +1,56 @@
+package sim
+
+import (
+	"slices"
+	"testing"
+
+	"odradek/core"
+	"odradek/core/record"
+	"odradek/sim/mark"
+)
+
+// sameRelease is today's code in the place of a released main: tests have no other.
+type sameRelease struct{}
+
+func (sameRelease) Commit() string { return "today" }
+
+func (sameRelease) Start(func() record.UnixMillis) (Core, Wire) { return core.New(), todaysWire{} }
+
+var upgradeProfile = Profile{Name: Upgrade, Rate: Usual, Release: sameRelease{}}
+
+// Only who runs the release is upgraded, only who was goes back, and a level is asked for only where none does.
+func TestInstallsAlternate(t *testing.T) {
+	for seed := range uint64(300) {
+		o := Draw(seed, upgradeProfile)
+		upgraded, last := make([]bool, len(o.Nodes)), Time(0)
+		for _, in := range o.Upgrade.Installs {
+			if in.Back != upgraded[in.Node] || in.At <= last || in.At >= o.Safety || in.Back && o.Upgrade.Finalizes {
+				t.Fatalf("seed %d: %+v of %+v, in %s", seed, in, o.Upgrade, o.Safety)
+			}
+			upgraded[in.Node], last = !in.Back, in.At
+		}
+		if len(o.Nodes) < 2 || last == 0 {
+			t.Fatalf("seed %d: %d nodes, %+v", seed, len(o.Nodes), o.Upgrade)
+		}
+	}
+}
+
+func TestReleasesMeet(t *testing.T) {
+	var sum Result
+	for seed, left := uint64(0), 3; left > 0; seed++ {
+		o := Draw(seed, upgradeProfile)
+		if o.Upgrade.Like != Duel || !slices.ContainsFunc(o.Upgrade.Installs, func(in Install) bool { return in.Back }) {
+			continue // duels are short
+		}
+		left--
+		r := Run(Config{Options: o})
+		if r.Outcome != OK {
+			t.Errorf("seed %d: %s: %s", seed, r.Oracle, r.Found)
+		}
+		for m, reached := range r.Marks {
+			sum.Marks[m] = sum.Marks[m] || reached
+		}
+	}
+	sum.wants(t, []mark.Mark{mark.TwoReleases, mark.WentBack, mark.ReleaseLeads, mark.TodayLeads, mark.ReleaseControls,
+		mark.TodayControls}, nil)
+}
