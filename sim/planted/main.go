@@ -216,7 +216,7 @@ func buildOne(ctx context.Context, t *tree, bugs []bug, path string, node bool) 
 	if err := t.plant(&bugs[0]); err != nil {
 		return err
 	}
-	build := t.build
+	build := func(ctx context.Context) error { return t.buildFor(ctx, &bugs[0]) }
 	if node {
 		build = func(ctx context.Context) error { return t.run(ctx, "build", "-trimpath", "-o", simulator, ".") }
 	}
@@ -262,7 +262,7 @@ func sweepAll(ctx context.Context, out io.Writer, t *tree, bugs []bug, f *flags)
 func try(ctx context.Context, t *tree, b *bug, f *flags) verdict {
 	err := t.plant(b)
 	if err == nil {
-		err = t.build(ctx)
+		err = t.buildFor(ctx, b)
 	}
 	v := verdict{bug: b, err: err}
 	if err == nil {

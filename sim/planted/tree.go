@@ -11,10 +11,13 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"odradek/sim"
 )
 
 // tree is a copy of the source. Bugs are planted in it one after another; the tree itself is never touched.
 type tree struct {
+	from     string // the clone
 	root     string
 	pristine map[string]string // files that a bug has changed, as they were
 	env      []string          // of the simulator, besides our own
@@ -32,7 +35,7 @@ func copyTree(from string) (*tree, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &tree{root: root, pristine: map[string]string{}}
+	t := &tree{from: from, root: root, pristine: map[string]string{}}
 	for name := range strings.SplitSeq(strings.TrimSuffix(string(list), "\x00"), "\x00") {
 		data, err := os.ReadFile(filepath.Join(from, name))
 		if errors.Is(err, fs.ErrNotExist) { // removed, and git not told yet
@@ -99,6 +102,19 @@ const simulator = "planted-simulator"
 // world has.
 func (t *tree) build(ctx context.Context) error {
 	return t.run(ctx, "build", "-trimpath", "-o", simulator, "./sim/planted")
+}
+
+// buildFor makes the simulator that can run a bug's profile.
+func (t *tree) buildFor(ctx context.Context, b *bug) error {
+	if b.profile != sim.Upgrade {
+		return t.build(ctx)
+	}
+	script := filepath.Join(t.from, "scripts", "releases")
+	out, err := exec.CommandContext(ctx, script, "--build", filepath.Join(t.root, simulator), t.root).CombinedOutput()
+	if err != nil {
+		return fmt.Errorf("scripts/releases: %w\n%s", err, bytes.TrimSpace(out))
+	}
+	return nil
 }
 
 // buildBare makes a simulator in which nothing says from which text it was made: two that do the same are the same, byte by byte.
