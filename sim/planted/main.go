@@ -5,6 +5,7 @@
 //	go run ./sim/planted --only lost-answer     one
 //	go run ./sim/planted --class E              those of a class
 //	go run ./sim/planted --sample 4             so many, of those that an earlier run caught fastest
+//	go run ./sim/planted --only X --alone       and no other oracle catches it than those that its file names
 //	go run ./sim/planted --compile              each compiles; no sweep
 //	go run ./sim/planted --only X --build FILE  the simulator with the bug, to run by hand: FILE sim --seed N
 //	go run ./sim/planted --oracles              no bug: the names of the oracles, and where each is
@@ -39,13 +40,15 @@ type flags struct {
 	profile  string // sweep this one, whatever the file says
 	seeds    int    // at most; 0: as many as the class allows
 	compile  bool
+	alone    bool
 	build    string                // where the simulator with the bug goes; "": it is swept
 	page     func([]verdict) error // writes the verdicts down; nil: nothing is to be written
 	patience time.Duration
 }
 
 // subcommands are those besides sim and the planting of bugs.
-var subcommands = map[string]func([]string) error{"mutants": mutantsCommand, "reach": reachCommand, "reached": runReached}
+var subcommands = map[string]func([]string) error{"mutants": mutantsCommand, "reach": reachCommand,
+	"reached": runReached, "silenced": runSilenced}
 
 func main() {
 	if len(os.Args) > 1 && os.Args[1] == "sim" {
@@ -68,6 +71,8 @@ func main() {
 	flag.StringVar(&f.build, "build", "", "build the simulator with the bug of --only into this file, and sweep nothing")
 	flag.BoolVar(&f.node, "node", false, "with --build: the whole of odradek, for a real node with the bug")
 	flag.BoolVar(&f.compile, "compile", false, "see that each bug compiles, and sweep nothing")
+	flag.BoolVar(&f.alone, "alone", false,
+		"silence the oracles that a bug names, and see that its seeds pass: 100 more, or as many as --seeds says")
 	oracles := flag.Bool("oracles", false, "print the name of every oracle, with a file that has it, and plant nothing")
 	page := flag.Bool("page", false, "write the table into sim/planted/results.md")
 	flag.DurationVar(&f.patience, "patience", 30*time.Minute, "after which a sweep is given up")
@@ -253,7 +258,8 @@ func sweepAll(ctx context.Context, out io.Writer, t *tree, bugs []bug, f *flags)
 		}
 	}
 	if failed > 0 {
-		return fmt.Errorf("%d of %d are missed, or caught only by oracles that their files do not name", failed, len(verdicts))
+		return fmt.Errorf("%d of %d are missed, or caught by oracles that their files do not name", failed,
+			len(verdicts))
 	}
 	return nil
 }
@@ -268,6 +274,9 @@ func try(ctx context.Context, t *tree, b *bug, f *flags) verdict {
 	if err == nil {
 		v = t.sweep(ctx, b, f)
 	}
+	if f.alone && v.err == nil && v.caught != nil {
+		v.alone, v.err = t.sweepSilenced(ctx, &v, f)
+	}
 	v.err = errors.Join(v.err, t.revert())
 	return v
 }
@@ -279,6 +288,9 @@ func (v *verdict) line() string {
 	if len(v.others) > 0 {
 		o := &v.others[0]
 		also = fmt.Sprintf(" (%d seeds before by others; %s in seed %d: %s)", len(v.others), o.oracle, o.seed, o.text)
+	}
+	if v.alone != nil {
+		also += "  " + v.alone.String()
 	}
 	switch {
 	case v.err != nil:

@@ -56,7 +56,7 @@ func rowOf(v *verdict) pageRow {
 	switch {
 	case v.bug.class == harmless && v.fine():
 		r.oracle = none
-	case v.fine():
+	case v.err == nil && v.caught != nil:
 		r.oracle, r.seed = v.caught.oracle, strconv.Itoa(v.caught.seed)
 	}
 	return r

@@ -29,6 +29,7 @@ type verdict struct {
 	bug     *bug
 	caught  *finding  // the first seed in which an oracle fired that its file names
 	others  []finding // seeds before it in which another one did
+	alone   *unaided  // nil: not asked
 	seeds   int       // of the sweep, at most
 	seconds float64   // of the sweep
 	err     error     // it did not come to a sweep, or the sweep did not come to an end
@@ -39,7 +40,7 @@ func (v *verdict) fine() bool {
 	if v.bug.class == harmless {
 		return v.err == nil && len(v.others) == 0
 	}
-	return v.err == nil && v.caught != nil
+	return v.err == nil && v.caught != nil && (v.alone == nil || v.alone.Oracle == "")
 }
 
 // sweep runs seeds from 0 on, up to as many as the class allows, until an oracle fires that the bug's file names. Seeds are handed out in order, and those

@@ -1,0 +1,32 @@
+package main
+
+import (
+	"testing"
+
+	"odradek/sim"
+)
+
+// A bug is its oracles' alone if no seed fails without them; else the lowest that does is told.
+func TestAlone(t *testing.T) {
+	for _, c := range []struct {
+		failsFrom int
+		want      string
+		fine      bool
+	}{
+		{20, "alone: 20 seeds pass without its oracles, which catch it in 4 of them", true},
+		{7, "NOT ALONE: T4 in seed 7, after 2 that only its own catch: it stands", false},
+	} {
+		for _, jobs := range []int{1, 3} {
+			u := tallySeeds(20, jobs, func(seed int, _ *sim.Codec) sim.Result {
+				if seed >= c.failsFrom {
+					return sim.Result{Outcome: sim.Liveness, Oracle: "T4", Found: "it stands"}
+				}
+				return sim.Result{Silenced: seed%5 == 0}
+			})
+			v := verdict{bug: &bug{class: easy}, caught: &finding{}, alone: &u}
+			if u.String() != c.want || v.fine() != c.fine {
+				t.Errorf("%d jobs: %q, fine: %t; want %q", jobs, u.String(), v.fine(), c.want)
+			}
+		}
+	}
+}
