@@ -21,7 +21,7 @@ import (
 type coreView struct{ c *core.Core }
 
 func (v coreView) Look(id stream.ID) (oracle.LogState, bool) {
-	s, here := v.c.Look(id)
+	s, here := v.c.LookAtLog(id)
 	return oracle.LogState{Topic: s.Topic, LogStart: s.LogStart, HighWatermark: s.HighWatermark, LogEnd: s.LogEnd,
 		Written: s.Written, Durable: s.Durable, Bytes: s.Bytes, Leading: s.Leading, Failed: s.Failed}, here
 }

@@ -122,12 +122,17 @@ func (l *Txns) log(s *Step, id stream.ID) *txnLog {
 
 // commit reads on where a node says that more is committed.
 func (l *Txns) commit(s *Step, p *txnLog) {
+	all := p.has[s.Node]
+	if len(all) == 0 || all[len(all)-1].BaseOffset < p.folded {
+		return // most Steps: the node has nothing that is not read yet
+	}
 	now, ok := s.Core.Look(p.id)
 	if !ok || now.HighWatermark <= p.folded {
 		return
 	}
-	for i := range p.has[s.Node] {
-		b := &p.has[s.Node][i]
+	first, _ := slices.BinarySearchFunc(all, p.folded, byBase)
+	for i := first; i < len(all); i++ {
+		b := &all[i]
 		if b.BaseOffset != p.folded || b.NextOffset() > now.HighWatermark {
 			continue
 		}
