@@ -242,6 +242,9 @@ func (w *World) fallAimed(n, other *node) {
 	default:
 		hit = w.hit(k, &b)
 	}
+	if n == other && w.chain != nil {
+		n.holdRequests(d)
+	}
 	if hit {
 		w.struck(k, n.name)
 	}

@@ -14,14 +14,15 @@ type Hardships struct {
 	Meddlers     int  // programs with one group and one transactional id, which keep to no order
 	Scribes      bool // metadata are written without pause while a broker joins or leaves
 	Forgets      bool // producer ids expire within the run
+	LateAnswers  int  // of so many answers to whether a transaction is open one is held up; 0: none by itself
 }
 
 func (h *Hardships) lines() []string {
 	if *h == (Hardships{}) {
 		return nil
 	}
-	return []string{fmt.Sprintf("hardships coordinators' segment.bytes=%d hands=%d meddlers=%d scribes=%t forgets=%t",
-		h.SegmentBytes, h.Hands, h.Meddlers, h.Scribes, h.Forgets)}
+	return []string{fmt.Sprintf("hardships coordinators' segment.bytes=%d hands=%d meddlers=%d scribes=%t forgets=%t "+
+		"late-answers=1/%d", h.SegmentBytes, h.Hands, h.Meddlers, h.Scribes, h.Forgets, h.LateAnswers)}
 }
 
 // drawHardships adds them to a world that is drawn otherwise.
@@ -50,6 +51,7 @@ func drawHardships(o *Options) {
 	if len(o.Nodes) > 1 && rng.IntN(3) == 0 {
 		aimAtCoordinators(&rng, o)
 	}
+	drawRaces(o)
 }
 
 func (o *Options) set(key, value string) {

@@ -59,9 +59,11 @@ func (n *node) observe(ev *contract.Event) {
 	}
 	if w.groups != nil {
 		w.groups.Observe(n.lastStep(), w.newest)
+		n.noteRaces(ev)
 	}
 	if w.txns != nil {
 		w.txns.Observe(n.lastStep())
+		n.noteMarkers(ev)
 	}
 	switch ev.Kind {
 	case contract.EvIOFailed:

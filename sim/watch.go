@@ -29,6 +29,8 @@ type watched struct {
 	registered Time               // since when it knows that it is; 0: it does not
 	cleans     Time               // when its cleaner last had something to do, or no reason to
 	next       int                // of its replicas: the one whose memory is looked at next
+	markers    []markerCall
+	races      races
 }
 
 func (w *World) watch() {
@@ -47,6 +49,7 @@ func (w *World) watch() {
 			n.checkLetIn()
 		}
 	}
+	w.checkStableOffsets()
 }
 
 // checkServed: who leads a partition of a coordinator's topic serves it within a bound, whatever

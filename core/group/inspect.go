@@ -8,6 +8,17 @@ import (
 	"odradek/core/record"
 )
 
+// Generation returns that of a group, or its epoch where the coordinator assigns; false: it has neither.
+func (s *Shard) Generation(id string) (int32, bool) {
+	switch g := s.groups[id]; {
+	case g != nil && g.consumer != nil:
+		return g.consumer.epoch, true
+	case g != nil && g.members != nil:
+		return g.members.generation, true
+	}
+	return 0, false
+}
+
 // AppendStored writes down all that is stored, a line for each fact, in an order that does not
 // depend on how it came about: two shards that have replayed the same log say the same.
 func (s *Shard) AppendStored(dst []byte) []byte {

@@ -102,6 +102,11 @@ const (
 	CoordinatorStruck
 	SmallFileFailed
 	AnswerUnread
+	StableAmidFaults
+	GenerationAmidQuestion
+	EpochAmidQuestion
+	LeadReturned
+	AskedAfterSuccessor
 	Kinds
 )
 
@@ -202,4 +207,10 @@ var Names = [Kinds]string{
 	CoordinatorStruck:  "a fault fell at a step of a coordinator",
 	SmallFileFailed:    "a write or a sync of a small file failed",
 	AnswerUnread:       "a meddler hung up on requests that it had sent in no order",
+
+	StableAmidFaults:       "a last stable offset passed a transaction while a replica was away",
+	GenerationAmidQuestion: "a group got a new generation while a transaction was asked about for its offsets",
+	EpochAmidQuestion:      "a partition got a new leader epoch while its leader asked about a transaction",
+	LeadReturned:           "a coordinator's partition went to another node, and was back within a second",
+	AskedAfterSuccessor:    "a request reached a coordinator whose successor had answered the same client",
 }

@@ -24,6 +24,7 @@ type Txns struct {
 	last      map[string]*kmsg.TxnMetadataValue
 	decisions map[txnEpoch][]txnDecision
 	ended     map[record.ProducerID][]txnDecision // the same, of all epochs
+	owners    map[record.ProducerID]string        // transactional ids
 }
 
 // TxnRules are what a run has of transactions.
@@ -78,7 +79,8 @@ const txnTopic = "__transaction_state"
 // NewTxns returns a judge of the transactions of some programs.
 func NewTxns(run Run, rules TxnRules, programs Programs) *Txns {
 	return &Txns{findings: findings{run}, rules: rules, programs: programs, last: map[string]*kmsg.TxnMetadataValue{},
-		decisions: map[txnEpoch][]txnDecision{}, ended: map[record.ProducerID][]txnDecision{}}
+		decisions: map[txnEpoch][]txnDecision{}, ended: map[record.ProducerID][]txnDecision{},
+		owners: map[record.ProducerID]string{}}
 }
 
 // Observe is shown each Step of a node.
@@ -219,6 +221,7 @@ func (l *Txns) step(id string, next *kmsg.TxnMetadataValue) {
 		}
 		return
 	}
+	l.owners[record.ProducerID(next.ProducerID)] = id
 	if why := l.wrongStep(last, next); why != "" {
 		l.broken("T6", "%s goes from %s to %s: %s", id, txnState(last), txnState(next), why)
 	}

@@ -90,6 +90,9 @@ func (c *Conn) Arrive(at Side, now int64) (p []byte, later int64) {
 // Stall holds up what one side receives until a time.
 func (c *Conn) Stall(to Side, until int64) { c.to[to].until = max(c.to[to].until, until) }
 
+// StalledUntil is when both sides receive again.
+func (c *Conn) StalledUntil() int64 { return max(c.to[Client].until, c.to[Server].until) }
+
 // Release ends the stall of what one side receives at a time, and returns how many pieces are to be fetched with Arrive then.
 func (c *Conn) Release(to Side, at int64) int {
 	s := &c.to[to]

@@ -1,0 +1,79 @@
+package sim
+
+import "odradek/core/contract"
+
+// What brings the races of races.go about, where faults that fall by time seldom do.
+
+// drawRaces adds it to some worlds of transactions with several nodes.
+func drawRaces(o *Options) {
+	if o.Txns.Version == 0 || len(o.Nodes) == 1 {
+		return
+	}
+	rng := source(o.Seed, forRaces)
+	o.Hardships.LateAnswers = pick(&rng, 0, 0, 6)
+	if len(o.Nodes) > 2 && rng.IntN(3) == 0 {
+		o.loseCoordinator(between(&rng, 1, 20))
+	}
+}
+
+// loseCoordinator makes a world in which a coordinator sleeps or is cut off for long, at its nth write.
+// The other nodes are left alone, so that they must get on without it.
+func (o *Options) loseCoordinator(nth int) {
+	for k := range o.Faults {
+		switch faultKind(k) {
+		case connReset, replyLost, clockJump, clockSkew:
+		default:
+			o.Faults[k] = 0
+		}
+	}
+	o.Aims = []Aim{{at: onCoordinate, nth: nth, whom: whoActs, after: 1, sleep: true}}
+}
+
+// offsetsLate is Hardships.LateAnswers for questions about offsets: a group moves on during few of them.
+const offsetsLate = 2
+
+// delayQuestion may hold up the answer to a question about a transaction. If it is asked for offsets,
+// their program stands still as long, and may lose its place in the group.
+func (n *node) delayQuestion(call *contract.Call, id string, offsets bool) {
+	w := n.w
+	every := w.opt.Hardships.LateAnswers
+	if every == 0 || w.phase != phaseSafety || w.now < w.opt.Settles {
+		return
+	}
+	if offsets {
+		every = offsetsLate
+	}
+	for _, l := range n.p.peers {
+		if l.to != call.Node || l.lane != call.Lane || l.ch == nil || w.lateAnswer.IntN(every) > 0 {
+			continue
+		}
+		d := 500*Millisecond + Time(w.lateAnswer.N(uint64(1500*Millisecond)))
+		w.note(n.name, "hears of the transaction of "+id+" in "+d.String())
+		l.ch.stall(true, d)
+		if a := w.chain.workerOf(id); a != nil && offsets {
+			a.p.holdUp(d)
+		}
+	}
+}
+
+// holdRequests keeps what clients send on their connections to a sleeping coordinator until its sleep
+// is as good as over: it is read then, though they have hung up and turned to its successor.
+func (n *node) holdRequests(d Time) {
+	for _, ch := range n.w.openLinks() {
+		if ch.node == n && ch.from == nil {
+			ch.stall(false, max(d-Millisecond, n.pausedUntil-n.w.now))
+		}
+	}
+}
+
+// workerOf returns the process that has a transactional id; nil if it is none of a stage.
+func (t *txnChain) workerOf(id string) *txnWorker {
+	for _, s := range t.stages {
+		for _, slot := range s.slots {
+			if slot.name == id {
+				return slot.now
+			}
+		}
+	}
+	return nil
+}
