@@ -72,6 +72,14 @@ func todays(c *core.Core) *machine { return &machine{c, todaysWire{}, today{c}} 
 
 func (m *machine) released() bool { return m.today.Core == nil }
 
+// lookAtLog is Look, by the short way where the core has one.
+func (m *machine) lookAtLog(id stream.ID) (core.PartitionState, bool) {
+	if m.released() {
+		return m.Look(id)
+	}
+	return m.LookAtLog(id)
+}
+
 type todaysWire struct{}
 
 func (todaysWire) NewConn(info wire.Info) Conn { return wire.NewConn(info) }

@@ -20,7 +20,7 @@ import (
 type coreView struct{ c *machine }
 
 func (v coreView) Look(id stream.ID) (oracle.LogState, bool) {
-	s, here := v.c.Look(id)
+	s, here := v.c.lookAtLog(id)
 	return oracle.LogState{Topic: s.Topic, LogStart: s.LogStart, HighWatermark: s.HighWatermark, LogEnd: s.LogEnd,
 		Written: s.Written, Durable: s.Durable, Bytes: s.Bytes, Leading: s.Leading, Failed: s.Failed}, here
 }
@@ -58,9 +58,11 @@ func (n *node) observe(ev *contract.Event) {
 	}
 	if w.groups != nil {
 		w.groups.Observe(n.lastStep(), w.newest)
+		n.noteRaces(ev)
 	}
 	if w.txns != nil {
 		w.txns.Observe(n.lastStep())
+		n.noteMarkers(ev)
 	}
 	switch ev.Kind {
 	case contract.EvIOFailed:
