@@ -15,7 +15,8 @@ import (
 func (s *State) AlterPartitionReassignments(img *image.Image,
 	req *kmsg.AlterPartitionAssignmentsRequest) ([]image.Record, *kmsg.AlterPartitionAssignmentsResponse) {
 	response := req.ResponseKind().(*kmsg.AlterPartitionAssignmentsResponse)
-	response.AllowReplicationFactorChange = req.Version == 0 || req.AllowReplicationFactorChange
+	// Kafka answers a request without topics with the defaults of all fields.
+	response.AllowReplicationFactorChange = req.Version == 0 || req.AllowReplicationFactorChange || len(req.Topics) == 0
 	w := reassigner{election: s.newElection(img), anyFactor: response.AllowReplicationFactorChange,
 		seen: map[place]bool{}}
 	for i := range req.Topics {

@@ -54,6 +54,18 @@ func moving(t *testing.T, minInsync string, replicas ...int32) *world {
 	return w
 }
 
+// As Apache Kafka 4.4.0 does: only the answer to a request with topics repeats what was asked.
+func TestMoveOfNothingIsAnsweredWithDefaults(t *testing.T) {
+	w, req := moving(t, "2", 1, 2, 3), moveOf("t", 0, []int32{3, 2, 1})
+	req.AllowReplicationFactorChange = false
+	for _, want := range []bool{false, true} {
+		if _, resp := w.s.AlterPartitionReassignments(w.img, req); resp.AllowReplicationFactorChange != want {
+			t.Errorf("with %d topics AllowReplicationFactorChange is %t", len(req.Topics), !want)
+		}
+		req.Topics = nil
+	}
+}
+
 func TestMoveEndsWithTheProposalThatMakesItTrue(t *testing.T) {
 	w := moving(t, "2", 1, 2, 3)
 	w.move(5, 4, 3)
