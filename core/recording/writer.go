@@ -48,7 +48,7 @@ type Writer struct {
 const (
 	// sampled: the effects of one Step in so many are written, besides those that seldom names. It is
 	// odd, so that it does not fall in step with a request and its completions. Such a sample costs as
-	// much as twenty repeats, so a busy node takes none within samplePause of the last.
+	// much as many repeats, so a busy node takes none within samplePause of the last.
 	sampled     = 31
 	samplePause = 100_000_000
 	// loadedMost bounds what is written of coordinators' logs, until they were not read for loadPause.

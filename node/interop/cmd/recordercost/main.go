@@ -27,7 +27,7 @@ const (
 	pairs    = 21
 	turn     = 400 * time.Millisecond
 	underWay = 8 // requests
-	// The share is some hundred samples, and a piece is packed about twice a minute.
+	// The share is some hundred samples, and a piece is packed about once a minute.
 	profiled = 90 * time.Second
 )
 
