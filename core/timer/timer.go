@@ -33,14 +33,15 @@ func (q *Queue[K]) All() iter.Seq[K] {
 
 // Set makes key due at the given monotonic time in nanoseconds.
 func (q *Queue[K]) Set(key K, at int64) {
-	q.Cancel(key)
-	if q.place == nil {
-		q.place = make(map[K]int)
+	i, ok := q.place[key]
+	if !ok {
+		if q.place == nil {
+			q.place = make(map[K]int)
+		}
+		i, q.heap = len(q.heap), append(q.heap, item[K]{})
 	}
 	q.next++
-	q.heap = append(q.heap, item[K]{at, q.next, key})
-	q.place[key] = len(q.heap) - 1
-	q.up(len(q.heap) - 1)
+	q.settle(i, item[K]{at, q.next, key})
 }
 
 // Cancel forgets key.
@@ -49,13 +50,10 @@ func (q *Queue[K]) Cancel(key K) {
 	if !ok {
 		return
 	}
-	last := len(q.heap) - 1
-	q.swap(i, last)
-	q.heap = q.heap[:last]
 	delete(q.place, key)
-	if i < last {
-		q.down(i)
-		q.up(i)
+	last := q.heap[len(q.heap)-1]
+	if q.heap = q.heap[:len(q.heap)-1]; i < len(q.heap) {
+		q.settle(i, last)
 	}
 }
 
@@ -77,40 +75,24 @@ func (q *Queue[K]) Pop(now int64) (key K, ok bool) {
 	return key, true
 }
 
-func (q *Queue[K]) less(i, j int) bool {
-	a, b := &q.heap[i], &q.heap[j]
-	return a.at < b.at || (a.at == b.at && a.seq < b.seq)
-}
+func (a *item[K]) before(b *item[K]) bool { return a.at < b.at || (a.at == b.at && a.seq < b.seq) }
 
-func (q *Queue[K]) swap(i, j int) {
-	q.heap[i], q.heap[j] = q.heap[j], q.heap[i]
-	q.place[q.heap[i].key], q.place[q.heap[j].key] = i, j
-}
-
-func (q *Queue[K]) up(i int) {
-	for i > 0 {
-		parent := (i - 1) / 2
-		if !q.less(i, parent) {
-			return
-		}
-		q.swap(i, parent)
-		i = parent
+// settle moves the hole at i to where an item belongs, and puts it there. That is one write to the map
+// for each item that moves, where swaps take two.
+func (q *Queue[K]) settle(i int, it item[K]) {
+	for ; i > 0 && it.before(&q.heap[(i-1)/2]); i = (i - 1) / 2 {
+		q.put(i, q.heap[(i-1)/2])
 	}
-}
-
-func (q *Queue[K]) down(i int) {
-	for {
-		child := 2*i + 1
-		if child >= len(q.heap) {
-			return
-		}
-		if child+1 < len(q.heap) && q.less(child+1, child) {
+	for child := 2*i + 1; child < len(q.heap); i, child = child, 2*child+1 {
+		if child+1 < len(q.heap) && q.heap[child+1].before(&q.heap[child]) {
 			child++
 		}
-		if !q.less(child, i) {
-			return
+		if !q.heap[child].before(&it) {
+			break
 		}
-		q.swap(i, child)
-		i = child
+		q.put(i, q.heap[child])
 	}
+	q.put(i, it)
 }
+
+func (q *Queue[K]) put(i int, it item[K]) { q.heap[i], q.place[it.key] = it, i }

@@ -20,6 +20,7 @@ package memory
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -89,6 +90,7 @@ type node struct {
 	lock    bool
 	path    string // as it was last named, for messages and faults
 	names   map[string]*node
+	listed  []string         // names, sorted; nil when they have changed
 	stable  map[string]*node // names on the platter
 	data    []byte
 	disk    []byte    // bytes on the platter
@@ -206,7 +208,7 @@ func (n *node) forget() {
 		n.data = slices.Clone(n.disk)
 		return
 	}
-	n.names = map[string]*node{}
+	n.names, n.listed = map[string]*node{}, nil
 	for name, child := range n.stable { // any order: a copy of a map
 		n.names[name] = child
 		child.forget()
@@ -242,7 +244,7 @@ func (d *Disk) Wipe(path string) error {
 	if len(d.naming)+len(d.dirty) > 0 || !n.dir {
 		return fmt.Errorf("wipe %s: changes are pending, or it is a file", path)
 	}
-	n.names, n.stable = map[string]*node{}, map[string]*node{}
+	n.names, n.listed, n.stable = map[string]*node{}, nil, map[string]*node{}
 	n.carried++
 	return nil
 }
@@ -287,12 +289,10 @@ func (d *Disk) Names(path string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	var names []string
-	for name := range n.names { // any order: sorted below
-		names = append(names, name)
+	if n.listed == nil {
+		n.listed = slices.Sorted(maps.Keys(n.names))
 	}
-	slices.Sort(names)
-	return names, nil
+	return slices.Clone(n.listed), nil
 }
 
 func (n *node) find(path string) (*node, error) {
@@ -300,7 +300,7 @@ func (n *node) find(path string) (*node, error) {
 	if path == "" {
 		return at, nil
 	}
-	for _, name := range strings.Split(path, "/") {
+	for name := range strings.SplitSeq(path, "/") {
 		if at = at.names[name]; at == nil {
 			return nil, fmt.Errorf("%s: %w", path, vfs.ErrNotExist)
 		}

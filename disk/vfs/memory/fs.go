@@ -64,7 +64,7 @@ func (f *FS) link(path string, n *node) (*node, error) {
 		return nil, fmt.Errorf("%s: %w", path, vfs.ErrExist)
 	}
 	f.disk.add(&change{kind: changeNames, links: []link{{dir, name, n}}, covers: dir})
-	dir.names[name] = n
+	dir.names[name], dir.listed = n, nil
 	return n, nil
 }
 
@@ -90,7 +90,7 @@ func (f *FS) Rename(from, to string) error {
 	}
 	f.disk.add(&change{kind: changeNames, links: []link{{fromDir, fromName, nil}, {toDir, toName, n}}, covers: toDir})
 	delete(fromDir.names, fromName)
-	toDir.names[toName] = n
+	toDir.names[toName], fromDir.listed, toDir.listed = n, nil, nil
 	n.rename(to)
 	return nil
 }
@@ -120,6 +120,7 @@ func (f *FS) Remove(path string) error {
 	}
 	f.disk.add(&change{kind: changeNames, links: []link{{dir, name, nil}}, covers: dir})
 	delete(dir.names, name)
+	dir.listed = nil
 	return nil
 }
 
