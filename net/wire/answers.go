@@ -12,10 +12,9 @@ import (
 
 // fetchAnswer is the shape of an answer to Fetch: the one that is large and comes all the time. kmsg allocates an array as soon as its length is below the number of bytes
 // left, which would let a few megabytes of nonsense cost gigabytes; see shapes.
-func fetchAnswer() []field {
-	return []field{fix(4), fix(2 + 4).since(7), arr(text().until(12), fix(16).since(13),
-		arr(fix(4), fix(2), fix(8), fix(8), fix(8).since(5), arr(fix(8), fix(8)).orNull(0), fix(4).since(11), field{kind: fieldBytes, to: forever}))}
-}
+var fetchAnswer = []field{fix(4), fix(2 + 4).since(7), arr(text().until(12), fix(16).since(13),
+	arr(fix(4), fix(2), fix(8), fix(8), fix(8).since(5), arr(fix(8), fix(8)).orNull(0), fix(4).since(11),
+		field{kind: fieldBytes, to: forever}))}
 
 const (
 	// versionsMax bounds an answer to ApiVersions, which comes before anything is known of the other node.
@@ -38,7 +37,7 @@ func DecodeAnswer(req kmsg.Request, frame []byte) (correlation int32, resp kmsg.
 		c.span(4)
 		c.flex = req.IsFlexible()
 		c.tags(nil)
-		if walk(&c, fetchAnswer(), req.GetVersion()); c.err != nil {
+		if walk(&c, fetchAnswer, req.GetVersion()); c.err != nil {
 			return 0, nil, fmt.Errorf("Fetch response v%d: %w", req.GetVersion(), c.err)
 		}
 	}
