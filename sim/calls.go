@@ -67,6 +67,9 @@ func (l *peer) carryOut() {
 	for _, a := range fx.Answers { // each comes when it likes
 		w.after(w.opt.Core.draw(&l.n.rng), event{kind: evCore, who: l.n.id, life: l.life, core: w.eventOf(a.Event())})
 	}
+	if l.fx.Write == nil && l.fx.Answers == nil { // their memory serves again
+		l.fx.Write, l.fx.Answers = fx.Write[:0], fx.Answers[:0]
+	}
 	if due, ok := l.m.Due(); ok {
 		at := max(w.now, l.n.p.started+Time(due))
 		if l.armed == 0 || at < l.armed {

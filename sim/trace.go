@@ -14,9 +14,10 @@ func (d Digest) String() string { return fmt.Sprintf("%016x%016x", d[0], d[1]) }
 
 // trace takes every line of a run: events and effects of cores, faults, what clients do. Each has the virtual time and who it happened to.
 type trace struct {
-	lanes [2]*xxhash.Digest
-	line  []byte
-	sink  func(line []byte) // nil: nobody reads it
+	lanes    [2]*xxhash.Digest
+	line     []byte
+	unsummed []byte
+	sink     func(line []byte) // nil: nobody reads it
 }
 
 func newTrace(sink func([]byte)) trace {
@@ -33,12 +34,25 @@ func (t *trace) begin(at Time, who string) {
 
 func (t *trace) end() {
 	t.line = append(t.line, '\n')
-	for _, lane := range t.lanes {
-		lane.Write(t.line) // never fails
+	if t.unsummed = append(t.unsummed, t.line...); len(t.unsummed) >= sumEvery {
+		t.sum()
 	}
 	if t.sink != nil {
 		t.sink(t.line)
 	}
 }
 
-func (t *trace) digest() Digest { return Digest{t.lanes[0].Sum64(), t.lanes[1].Sum64()} }
+// sumEvery is how many bytes of lines are hashed at once: a call for each line costs more than its bytes.
+const sumEvery = 2 << 10
+
+func (t *trace) sum() {
+	for _, lane := range t.lanes {
+		lane.Write(t.unsummed) // never fails
+	}
+	t.unsummed = t.unsummed[:0]
+}
+
+func (t *trace) digest() Digest {
+	t.sum()
+	return Digest{t.lanes[0].Sum64(), t.lanes[1].Sum64()}
+}

@@ -1,7 +1,9 @@
 package oracle
 
 import (
+	"encoding/binary"
 	"fmt"
+	"strconv"
 
 	"github.com/cespare/xxhash/v2"
 
@@ -102,12 +104,17 @@ func (l *Logs) sumBatches(id stream.ID, topic string, from, to record.Offset) ui
 // sumRecords sums up each record of a part of a log.
 func (l *Logs) sumRecords(id stream.ID, topic string, from, to record.Offset) map[record.Offset]uint64 {
 	sums := map[record.Offset]uint64{}
+	var text []byte
 	l.batchesOf(id, topic, func(b *record.Batch) {
 		for records := b.Records(l.codec, nil); records.Next(); {
 			r := &records.Record
 			if at := b.BaseOffset + record.Offset(r.OffsetDelta); at >= from && at < to {
-				text := fmt.Sprintf("%d %d %q %q %t", b.Timestamp(r), b.ProducerID, r.Key, r.Value, r.Value == nil)
-				sums[at] = xxhash.Sum64String(text)
+				text = text[:0]
+				for _, n := range [...]int64{int64(b.Timestamp(r)), int64(b.ProducerID), int64(len(r.Key))} {
+					text = binary.AppendVarint(text, n)
+				}
+				text = append(append(strconv.AppendBool(text, r.Value == nil), r.Key...), r.Value...)
+				sums[at] = xxhash.Sum64(text)
 			}
 		}
 	})

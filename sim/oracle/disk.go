@@ -18,6 +18,7 @@ type Disk struct {
 	dirs        int             // log directories
 	journalPart int             // bytes of a part of the journal
 	logs        map[string]*durableLog
+	journals    map[string]durableJournal // by root
 }
 
 // durableLog is what was found out of a log's folder. It counts until that changes: oracles ask for
@@ -35,7 +36,7 @@ type durableLog struct {
 // NewDisk returns a disk with so many log directories, whose journals have parts of so many bytes.
 func NewDisk(disk *memory.Disk, dirs, journalPart int) *Disk {
 	return &Disk{Disk: disk, Rotten: map[string]bool{}, dirs: dirs, journalPart: journalPart,
-		logs: map[string]*durableLog{}}
+		logs: map[string]*durableLog{}, journals: map[string]durableJournal{}}
 }
 
 // Root is where a log directory lies: nowhere else than the disk, if there is one, or in a folder

@@ -1,6 +1,7 @@
 package oracle
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
@@ -9,6 +10,7 @@ import (
 
 	"odradek/core/record"
 	"odradek/disk/segment"
+	"odradek/disk/vfs/memory"
 )
 
 // JournalFolder is where a log directory keeps what a power loss must not take, and what the logs'
@@ -41,28 +43,14 @@ func (d *Disk) DurableLog(path string) []byte {
 	}) {
 		return data // what is before the last segment stands for itself
 	}
-	text, there := d.DurableData(root + JournalFolder + "/journal.deleted")
-	if !there {
+	entries := d.journalOf(root)[path[len(root):]]
+	if len(entries) == 0 {
 		return data
 	}
-	var entries []journalBytes
-	for part := range slices.Chunk(text, d.journalPart) {
-		entries = append(entries, readJournalPart(part)...)
-	}
-	slices.SortStableFunc(entries, func(a, b journalBytes) int { return int(int64(a.seq - b.seq)) })
 	data = slices.Clone(data)
-	list, _ := d.DurableData(root + segment.StreamsFile)
-	listed, _, _, _ := segment.ParseStreams(list)
-	metadata, _ := d.DurableData(root + folder + "/partition.metadata")
-	for i, e := range entries {
-		topic := record.UUID([]byte(e.place[:16]))
-		if !slices.ContainsFunc(listed, func(s segment.ListedStream) bool { return s.ID.Topic == topic }) &&
-			!strings.Contains(string(metadata), topic.String()) {
+	for _, e := range entries {
+		if !d.hasTopic(root, folder, record.UUID([]byte(e.place[:16]))) {
 			continue // of an earlier topic of the name
-		}
-		if e.void || root+e.path != path ||
-			slices.ContainsFunc(entries[i:], func(o journalBytes) bool { return o.void && o.place == e.place }) {
-			continue
 		}
 		if end := e.pos + len(e.bytes); end > len(data) {
 			data = append(data, make([]byte, end-len(data))...)
@@ -72,7 +60,54 @@ func (d *Disk) DurableLog(path string) []byte {
 	return data
 }
 
-func readJournalPart(b []byte) (entries []journalBytes) {
+// hasTopic reports whether a folder's own file or the directory's list durably names a topic.
+func (d *Disk) hasTopic(root, folder string, topic record.UUID) bool {
+	metadata, _ := d.DurableData(root + folder + "/partition.metadata")
+	if bytes.Contains(metadata, []byte(topic.String())) {
+		return true
+	}
+	list, _ := d.DurableData(root + segment.StreamsFile)
+	listed, _, _, _ := segment.ParseStreams(list)
+	return slices.ContainsFunc(listed, func(s segment.ListedStream) bool { return s.ID.Topic == topic })
+}
+
+// durableJournal is what was read of a journal. It counts until the file changes.
+type durableJournal struct {
+	at    memory.Stamp
+	files map[string][]journalBytes
+}
+
+// journalOf returns what a directory's journal durably has of each file, oldest first, without what
+// a later entry makes void.
+func (d *Disk) journalOf(root string) map[string][]journalBytes {
+	path := root + JournalFolder + "/journal.deleted"
+	at := d.DurableStamp(path)
+	if j := d.journals[root]; j.at == at {
+		return j.files
+	}
+	text, _ := d.DurableData(path)
+	var entries []journalBytes
+	for part := range slices.Chunk(text, max(d.journalPart, 1)) {
+		entries = appendJournalPart(entries, part)
+	}
+	slices.SortStableFunc(entries, func(a, b journalBytes) int { return int(int64(a.seq - b.seq)) })
+	voided := map[string]int{} // behind the last void of each place
+	for i, e := range entries {
+		if e.void {
+			voided[e.place] = i + 1
+		}
+	}
+	files := map[string][]journalBytes{}
+	for i, e := range entries {
+		if i >= voided[e.place] {
+			files[e.path] = append(files[e.path], e)
+		}
+	}
+	d.journals[root] = durableJournal{at, files}
+	return files
+}
+
+func appendJournalPart(entries []journalBytes, b []byte) []journalBytes {
 	u32 := func(at int) int { return int(binary.BigEndian.Uint32(b[at:])) }
 	for last := uint64(0); len(b) >= 20 && u32(0) == 0x6f646a31 && u32(8) <= len(b)-20; {
 		end, seq := 20+u32(8), binary.BigEndian.Uint64(b[12:])

@@ -1,0 +1,20 @@
+package sim
+
+import "testing"
+
+// BenchmarkSeeds runs the first seeds of each profile. Compare two trees by the same -benchtime Nx.
+func BenchmarkSeeds(b *testing.B) {
+	for _, name := range ProfileNames {
+		if name == Upgrade { // needs a release
+			continue
+		}
+		b.Run(name, func(b *testing.B) {
+			shared, events := NewCodec(), 0
+			for seed := uint64(0); b.Loop(); seed++ {
+				events += int(Run(Config{Options: Draw(seed, Profile{Name: name, Rate: Usual}), Codec: shared}).Events)
+			}
+			b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "seeds/s")
+			b.ReportMetric(float64(events)/float64(b.N), "events/seed")
+		})
+	}
+}
