@@ -28,7 +28,8 @@ type voters struct {
 	events    []voterEvent
 	seq       int
 	apart     map[NodePair]bool
-	calls     func(from int, body kmsg.Request) // nil: nobody listens
+	calls     func(from int, body kmsg.Request)     // nil: nobody listens
+	late      func(to int, body kmsg.Request) int64 // ms that the answer to a call takes more; nil: none
 }
 
 // NodePair is one direction between two nodes.
@@ -384,7 +385,11 @@ func (v *voters) send(from int, call contract.Call) {
 		v.ask(to, call.Body, func(r *contract.Reply) {
 			body := v.answerOf(to, r)
 			if !v.apart[NodePair{to, from}] && v.nodes[from].life == life {
-				v.after(v.delay(), from, func() { answer(body) })
+				takes := v.delay()
+				if v.late != nil {
+					takes += v.late(from, call.Body)
+				}
+				v.after(takes, from, func() { answer(body) })
 			}
 		})
 	})

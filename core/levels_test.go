@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/controller"
 	"odradek/core/image"
@@ -110,5 +111,31 @@ func TestControllerTakesItsRegistrationBack(t *testing.T) {
 		if i < 3 && !back || i == 19 && back {
 			t.Fatalf("after %d late requests it is registered: %t", i+1, back)
 		}
+	}
+}
+
+// A controller is refused just before the level from which on controllers register, and hears of that behind the
+// new level. Unless it asks again, no level can be raised any more.
+func TestControllerThatWasRefusedRegisters(t *testing.T) {
+	v := newVoters(t, 1, &image.FeatureLevelRecord{Name: image.MetadataVersion, Level: image.MetadataVersionMin})
+	v.allReady()
+	control := v.controller()
+	starts := v.other(control)
+	v.kill(starts)
+	raise := kmsg.NewPtrUpdateFeaturesRequest()
+	raise.Version, raise.FeatureUpdates = 2, []kmsg.UpdateFeaturesRequestFeatureUpdate{
+		{Feature: image.MetadataVersion, MaxVersionLevel: image.MetadataVersionControllers, UpgradeType: 1}}
+	v.late = func(to int, body kmsg.Request) int64 {
+		if to != starts || api.Key(body.Key()) != api.ControllerRegistration {
+			return 0
+		}
+		v.late = nil
+		v.after(1, control, func() { v.ask(control, raise, func(*contract.Reply) {}) })
+		return 300
+	}
+	v.start(starts)
+	v.run(5000)
+	if img := v.nodes[control].core.Committed; !img.HasController(record.NodeID(starts)) {
+		t.Errorf("controller %d is not registered at level %d", starts, img.Feature(image.MetadataVersion))
 	}
 }
