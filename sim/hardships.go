@@ -13,6 +13,7 @@ type Hardships struct {
 	Hands        int  // programs whose transactions commit offsets of the first group
 	Meddlers     int  // programs with one group and one transactional id, which keep to no order
 	Scribes      bool // metadata are written without pause while a broker joins or leaves
+	Expires      bool // transactional ids do, within the run
 	Forgets      bool // producer ids expire within the run
 	LateAnswers  int  // of so many answers to whether a transaction is open one is held up; 0: none by itself
 }
@@ -21,8 +22,8 @@ func (h *Hardships) lines() []string {
 	if *h == (Hardships{}) {
 		return nil
 	}
-	return []string{fmt.Sprintf("hardships coordinators' segment.bytes=%d hands=%d meddlers=%d scribes=%t forgets=%t "+
-		"late-answers=1/%d", h.SegmentBytes, h.Hands, h.Meddlers, h.Scribes, h.Forgets, h.LateAnswers)}
+	return []string{fmt.Sprintf("hardships coordinators' segment.bytes=%d hands=%d meddlers=%d scribes=%t expires=%t "+
+		"forgets=%t late-answers=1/%d", h.SegmentBytes, h.Hands, h.Meddlers, h.Scribes, h.Expires, h.Forgets, h.LateAnswers)}
 }
 
 // drawHardships adds them to a world that is drawn otherwise.
@@ -63,8 +64,7 @@ func drawTxnHardships(rng *prng.Source, o *Options) {
 	if h.Hands = pick(rng, 0, 0, 0, 2); h.Hands > 0 {
 		o.Groups.Teams = []TeamOptions{{Manual: true, Members: []SubscriberOptions{{Session: 600 * Millisecond}}}}
 	}
-	// An upgrade's restarts let an id expire under a zombie, which then takes it anew: no history says that.
-	if rng.IntN(4) == 0 && o.Profile.Release == nil {
+	if h.Expires = rng.IntN(4) == 0; h.Expires {
 		o.set("transactional.id.expiration.ms", pick(rng, "300", "1500", "4000"))
 		o.set("transaction.remove.expired.transaction.cleanup.interval.ms", "250")
 	}

@@ -8,6 +8,19 @@ type txnTaken struct {
 	call, given int64
 }
 
+// noteTaken enters that a process has its transactional id, as one of its transactions begins. It takes the id
+// with its first. An id that has expired is nobody's, and whoever asks for a new epoch then takes it anew, also
+// a zombie: so it is with Kafka.
+func (a *txnWorker) noteTaken() {
+	t, w := a.slot.chain, a.p.w
+	if a.count == 0 {
+		t.taken = append(t.taken, txnTaken{a, a.begins, w.past.event()})
+	} else if a.asksID > 0 && w.opt.Hardships.Expires {
+		t.taken = append(t.taken, txnTaken{a, a.asksID, w.past.event()})
+	}
+	a.asksID = 0
+}
+
 // txnTimes is when a program went on with a transaction: numbers of events, 0 if it did not.
 type txnTimes struct {
 	began, asked, told, read int64

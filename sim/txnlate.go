@@ -41,6 +41,9 @@ const (
 
 // sends remembers for which transaction something is asked, and holds up some of it.
 func (a *txnWorker) sends(l *programLink, key api.Key, correlation int32) {
+	if key == api.InitProducerID && a.asksID == 0 {
+		a.asksID = a.p.w.past.event()
+	}
 	if a.attempt == nil || !slices.Contains(ofTransactions, key) {
 		return
 	}

@@ -45,7 +45,7 @@ func drawTxnWorld(seed uint64, p Profile) Options {
 	o := drawGroupWorld(seed, p)
 	o.Groups.Teams, o.Groups.WallSpeed = nil, 0
 	rng := source(seed, forTxns)
-	brokers := len(o.Nodes)
+	brokers := o.brokers()
 	o.set("transaction.state.log.num.partitions", fmt.Sprint(between(&rng, 1, 3)))
 	o.set("transaction.state.log.replication.factor", fmt.Sprint(brokers))
 	o.set("transaction.state.log.min.isr", fmt.Sprint(min(brokers, between(&rng, 1, 2))))
