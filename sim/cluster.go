@@ -47,7 +47,7 @@ const loneAddress = "odradek:9092"
 func (w *World) found() {
 	for i := range w.opt.Nodes {
 		n := newNode(w, int32(i))
-		if len(w.opt.Nodes) > 1 && !w.opt.Eligible || w.opt.Txns.Version == 1 {
+		if len(w.opt.Nodes) > 1 && !w.opt.Eligible || w.opt.Txns.Version == 1 || w.opt.Profile.Own != nil {
 			n.format()
 		}
 		w.nodes = append(w.nodes, n)

@@ -85,6 +85,9 @@ func drawCluster(seed uint64, p Profile) Options {
 			o.Nodes = append(o.Nodes, NodeOptions{Voter: true, SkewMs: skew})
 		}
 	}
+	if p.Own != nil {
+		o.Nodes, brokers = p.Own.nodes(&rng)
+	}
 	o.Node = append(o.Node, contract.KeyValue{Key: "auto.create.topics.enable", Value: "false"}, contract.KeyValue{Key: "log.index.size.max.bytes", Value: fmt.Sprint(o.Index.Bytes)},
 		contract.KeyValue{Key: "log.index.interval.bytes", Value: fmt.Sprint(o.Index.Interval)})
 	o.Node = append(o.Node, drawQuorumTimes(&rng)...)
@@ -113,7 +116,7 @@ func drawCluster(seed uint64, p Profile) Options {
 	drawTrims(&o)
 	drawGroups(&o)
 	drawKeeper(&o)
-	if p.Release == nil { // the released main has no brokers of Kafka's beside it, and moves no replicas
+	if !p.upgrades() { // the released main has no brokers of Kafka's beside it, and moves no replicas
 		drawKafkas(&o)
 		if moves := source(seed, forChange); moves.IntN(4) == 0 {
 			drawMoves(&moves, &o, pick(&moves, Second, 4*Second))

@@ -12,18 +12,24 @@ import (
 	"odradek/sim/mark"
 )
 
-// finalizer is an operator who asks for today's metadata.version, and does not wait until all nodes are
-// upgraded. Controllers must refuse while a release runs that lacks the level: else that one halts.
+// finalizer is an operator who asks for higher levels, and does not wait until all nodes are upgraded.
+// Controllers must refuse while a release runs that lacks a level: else that one halts.
 type finalizer struct {
 	w     *World
 	rng   prng.Source
+	wants []Level
 	again Time
 	busy  bool
 	done  bool
 }
 
 func (c *client) addFinalizer() {
-	f := &finalizer{w: c.w, rng: source(c.w.opt.Seed, forFinalizer)}
+	f := &finalizer{w: c.w, rng: source(c.w.opt.Seed, forFinalizer), again: c.w.opt.Upgrade.Asks,
+		wants: []Level{{Name: image.MetadataVersion, To: image.MetadataVersionLatest}}}
+	if own := c.w.opt.Profile.Own; own != nil {
+		f.wants = slices.DeleteFunc(slices.Clone(own.Levels), func(l Level) bool { return l.To == l.From })
+	}
+	f.done = len(f.wants) == 0
 	c.add("f", f).to = func() string { return pick(&f.rng, f.w.bootstrap()...) }
 }
 
@@ -37,13 +43,18 @@ func (f *finalizer) poll(now Time) kmsg.Request {
 	f.busy = true
 	req := kmsg.NewPtrUpdateFeaturesRequest()
 	req.Version, req.TimeoutMillis = 2, 1000
-	req.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{
-		{Feature: image.MetadataVersion, MaxVersionLevel: image.MetadataVersionLatest, UpgradeType: 1}}
+	for _, l := range f.wants {
+		req.FeatureUpdates = append(req.FeatureUpdates,
+			kmsg.UpdateFeaturesRequestFeatureUpdate{Feature: l.Name, MaxVersionLevel: l.To, UpgradeType: 1})
+	}
 	return req
 }
 
 // allRegistered reports whether the controller knows of every broker: it cannot ask one that it does not.
 func (f *finalizer) allRegistered() bool {
+	if f.w.alone() {
+		return true
+	}
 	return f.w.newest != nil && !slices.ContainsFunc(f.w.nodes, func(n *node) bool {
 		_, known := f.w.newest.Broker(n.self())
 		return f.w.opt.Nodes[n.id].Broker && !known
@@ -68,10 +79,23 @@ func (f *finalizer) lost() { f.busy = false }
 
 func (f *finalizer) deadline(now Time) (Time, bool) { return f.again, f.again > now }
 
-// unfinished: where all are upgraded the level is granted, once faults have stopped.
+// unfinished: where all are upgraded the levels are granted once faults have stopped, and every node has them.
 func (f *finalizer) unfinished() string {
-	if f.done || f.w.phase > phaseDrain || slices.ContainsFunc(f.w.nodes, func(n *node) bool { return !n.upgraded }) {
+	if f.w.phase > phaseDrain {
 		return ""
 	}
-	return "all nodes are upgraded, and metadata.version is not raised"
+	if !f.done {
+		if slices.ContainsFunc(f.w.nodes, func(n *node) bool { return !n.upgraded }) && f.w.mixed() {
+			return ""
+		}
+		return "all nodes are upgraded, and no level is raised"
+	}
+	for _, n := range f.w.nodes {
+		for _, l := range f.wants {
+			if n.serving() && n.p.view.Image != nil && n.p.view.Image.Feature(l.Name) != l.To {
+				return fmt.Sprintf("%s=%d was granted, and %s has %d", l.Name, l.To, n.name, n.p.view.Image.Feature(l.Name))
+			}
+		}
+	}
+	return ""
 }

@@ -58,17 +58,32 @@ func bootstrapFile(o *Options) (file []byte) {
 		batch(record.AttrControl, record.AppendControlKey(nil, c.ControlType()), value, err)
 	}
 	control(&image.SnapshotHeader{})
-	features := []*image.FeatureLevelRecord{{Name: image.MetadataVersion, Level: controller.MetadataVersion}, {Name: image.GroupVersion, Level: 1}}
-	if o.Txns.Version > 0 {
-		features = append(features, &image.FeatureLevelRecord{Name: image.TransactionVersion, Level: o.Txns.Version})
-	}
-	if o.Eligible {
-		features = append(features, &image.FeatureLevelRecord{Name: image.EligibleLeaders, Level: 1})
-	}
-	for _, r := range features {
-		value, err := image.AppendRecord(nil, r, image.VersionFor(r, controller.MetadataVersion))
+	levels := o.firstLevels()
+	for _, l := range levels {
+		r := &image.FeatureLevelRecord{Name: l.Name, Level: l.From}
+		value, err := image.AppendRecord(nil, r, image.VersionFor(r, levels[0].From))
 		batch(0, nil, value, err)
 	}
 	control(&image.SnapshotFooter{})
 	return file
+}
+
+// firstLevels are those that a disk is formatted with, metadata.version first.
+func (o *Options) firstLevels() (levels []Level) {
+	if own := o.Profile.Own; own != nil {
+		for _, name := range RehearsedFeatures {
+			if l := own.level(name); l.From > 0 {
+				levels = append(levels, l)
+			}
+		}
+		return levels
+	}
+	levels = []Level{{Name: image.MetadataVersion, From: controller.MetadataVersion}, {Name: image.GroupVersion, From: 1}}
+	if o.Txns.Version > 0 {
+		levels = append(levels, Level{Name: image.TransactionVersion, From: o.Txns.Version})
+	}
+	if o.Eligible {
+		levels = append(levels, Level{Name: image.EligibleLeaders, From: 1})
+	}
+	return levels
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/prng"
 	"odradek/core/record"
@@ -66,13 +65,26 @@ const (
 // drawKeeper has the first client of one seed in three keep a compacted topic.
 func drawKeeper(o *Options) {
 	rng := source(o.Seed, forKeeper)
-	n, memory, backoff := between(&rng, 30, 200), pick(&rng, "1024", "134217728"), pick(&rng, "100", "500", "2000")
-	if rng.IntN(3) > 0 || len(o.Clients) == 0 {
-		return
+	if k := drawKeeping(&rng); rng.IntN(3) == 0 && len(o.Clients) > 0 {
+		o.addKeeper(k)
 	}
-	o.Clients[0].Keeps = n
-	o.Node = append(o.Node, contract.KeyValue{Key: "log.cleaner.dedupe.buffer.size", Value: memory}, contract.KeyValue{Key: "log.cleaner.backoff.ms", Value: backoff},
-		contract.KeyValue{Key: "transaction.partition.verification.enable", Value: "false"})
+}
+
+// keeping is how much a keeper does, and how its nodes compact.
+type keeping struct {
+	deeds           int
+	memory, backoff string
+}
+
+func drawKeeping(rng *prng.Source) keeping {
+	return keeping{between(rng, 30, 200), pick(rng, "1024", "134217728"), pick(rng, "100", "500", "2000")}
+}
+
+func (o *Options) addKeeper(k keeping) {
+	o.Clients[0].Keeps = k.deeds
+	o.set("log.cleaner.dedupe.buffer.size", k.memory)
+	o.set("log.cleaner.backoff.ms", k.backoff)
+	o.set("transaction.partition.verification.enable", "false")
 }
 
 func newKeeper(c *client) *keeper {

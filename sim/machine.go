@@ -54,6 +54,7 @@ type Wire interface {
 // Release is a released main. Several worlds may use it at once.
 type Release interface {
 	Commit() string
+	Runs(feature string, level int16) bool
 	// Start returns the machines of a new process. wall stamps its batches.
 	Start(wall func() record.UnixMillis) (Core, Wire)
 }

@@ -11,8 +11,9 @@ import (
 // Profile is the size of a world: how many clients, for how long, how busy.
 type Profile struct {
 	Name, Rate string
-	Like       *Incident // that worlds vary; nil: seeds draw all
-	Release    Release   // that nodes begin with, in Upgrade; else nil
+	Like       *Incident  // that worlds vary; nil: seeds draw all
+	Release    Release    // that nodes begin with, in Upgrade and Rehearse; else nil
+	Own        *Rehearsal // the cluster of Rehearse; nil: each seed draws one
 }
 
 // The profiles and rates.
@@ -29,12 +30,14 @@ const (
 	Voters  = "voters" // a metadata quorum whose voters are added and removed, and whose disks are replaced
 	// Upgrade is nodes of a released main that get today's code one by one; some go back.
 	Upgrade = "upgrade"
-	Usual   = "usual"
-	Low     = "low" // few records and faults, long silences
+	// Rehearse is a given cluster whose nodes restart one by one, and whose features get higher levels.
+	Rehearse = "rehearsal"
+	Usual    = "usual"
+	Low      = "low" // few records and faults, long silences
 )
 
 // ProfileNames are all profiles.
-var ProfileNames = []string{Single, Brief, Quorum, Cluster, Duel, Groups, Txns, Change, Voters, Upgrade}
+var ProfileNames = []string{Single, Brief, Quorum, Cluster, Duel, Groups, Txns, Change, Voters, Upgrade, Rehearse}
 
 // All stands for the first six profiles, one seed after another.
 const All = "all"
@@ -136,5 +139,8 @@ func (p Profile) rare() Time {
 // replicates reports whether a world of the profile has replicated partitions.
 func (p Profile) replicates() bool {
 	return p.Name == Cluster || p.Name == Duel || p.Name == Groups || p.Name == Txns || p.Name == Change ||
-		p.Name == Upgrade
+		p.Name == Upgrade || p.Name == Rehearse && len(p.Own.Nodes) > 1
 }
+
+// upgrades reports whether the nodes of a world are restarted for another release or other levels.
+func (p Profile) upgrades() bool { return p.Release != nil || p.Own != nil }

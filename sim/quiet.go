@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"odradek/core/image"
 	"odradek/sim/oracle"
 )
 
@@ -27,8 +28,11 @@ func (w *World) growQuiet() {
 // unnamed tells of a controller that a broker does not know as it is now: tools list them by what is registered.
 func (w *World) unnamed() string {
 	for _, v := range w.voters() {
+		if v.p.core.released() && w.opt.firstLevels()[0].From < image.MetadataVersionControllers {
+			continue // it may have been refused, and does not ask again
+		}
 		for _, n := range w.nodes {
-			if n.p.view.Image == nil {
+			if n.p.view.Image == nil || n.p.view.Image.Feature(image.MetadataVersion) < image.MetadataVersionControllers {
 				continue
 			}
 			found := false

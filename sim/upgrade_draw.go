@@ -10,13 +10,15 @@ import (
 const (
 	forUpgrade   purpose = 0x1200 // of the options
 	forFinalizer purpose = 0x1201
+	forRehearsal purpose = 0x1202 // of the options
 )
 
 // UpgradeOptions say how a world goes from a released main to today's code.
 type UpgradeOptions struct {
 	Like      string    // the profile that has drawn all else
 	Installs  []Install // by rising time
-	Finalizes bool      // an operator asks for today's metadata.version, too early as well
+	Finalizes bool      // an operator asks for the levels that are to be, too early as well
+	Asks      Time      // not before
 }
 
 // Install puts another release on a machine, and ends the process that runs there.
@@ -28,11 +30,22 @@ type Install struct {
 }
 
 func (o *Options) upgradeLines() []string {
-	if o.Profile.Release == nil {
+	if !o.Profile.upgrades() {
 		return nil
 	}
-	u := &o.Upgrade
-	out := []string{fmt.Sprintf("upgrade from=%s like=%s finalizes=%t", o.Profile.Release.Commit(), u.Like, u.Finalizes)}
+	u, from := &o.Upgrade, "today"
+	if o.Profile.Release != nil {
+		from = o.Profile.Release.Commit()
+	}
+	out := []string{fmt.Sprintf("upgrade from=%s like=%s finalizes=%t", from, u.Like, u.Finalizes)}
+	if own := o.Profile.Own; own != nil {
+		for _, l := range own.Levels {
+			out = append(out, fmt.Sprintf("level %s=%d to %d, asked for after %s", l.Name, l.From, l.To, u.Asks))
+		}
+		for _, t := range o.Topics {
+			out = append(out, fmt.Sprintf("%s stands for %q", t.Name, t.StandsFor))
+		}
+	}
 	for _, in := range u.Installs {
 		out = append(out, fmt.Sprintf("install at=%s n%d back=%t by %s", in.At, in.Node, in.Back,
 			faultTable[in.ends].name))
@@ -55,10 +68,15 @@ func drawUpgrade(seed uint64, p Profile) Options {
 	o.Profile, o.Upgrade.Like = p, like.Name
 	o.Safety = max(o.Safety, o.Settles+Time(len(o.Nodes)+1)*Second)
 	drawInstalls(&rng, &o)
-	// A level keeps a release from coming back, and the controller asks only those who are registered.
-	o.Upgrade.Finalizes = !slices.ContainsFunc(o.Upgrade.Installs, func(in Install) bool { return in.Back }) &&
-		!slices.ContainsFunc(o.Clients, func(c ClientOptions) bool { return c.Elects > 0 })
+	o.Upgrade.Finalizes = o.mayFinalize()
 	return o
+}
+
+// mayFinalize reports whether levels can be raised. That keeps a release from coming back, and the controller
+// asks only the brokers that are registered.
+func (o *Options) mayFinalize() bool {
+	return o.Profile.Release == nil || !slices.ContainsFunc(o.Upgrade.Installs, func(in Install) bool { return in.Back }) &&
+		!slices.ContainsFunc(o.Clients, func(c ClientOptions) bool { return c.Elects > 0 })
 }
 
 // drawInstalls upgrades the nodes in a drawn order. In half of the worlds some go back meanwhile, and in
@@ -68,7 +86,11 @@ func drawInstalls(rng *prng.Source, o *Options) {
 	for i := range o.Nodes {
 		released = append(released, int32(i))
 	}
-	backs, left := pick(rng, 0, between(rng, 1, 3)), pick(rng, 0, between(rng, 1, len(released)-1))
+	backs, left := pick(rng, 0, between(rng, 1, 3)), pick(rng, 0, between(rng, 1, max(len(released)-1, 1)))
+	if o.Profile.Release == nil {
+		backs, left = 0, 0
+	}
+	left = min(left, len(released)-1)
 	var list []Install
 	for len(released) > left || backs > 0 {
 		back := backs > 0 && len(upgraded) > 0 && (len(released) <= left || rng.IntN(3) == 0)

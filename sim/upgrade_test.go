@@ -14,6 +14,8 @@ type sameRelease struct{}
 
 func (sameRelease) Commit() string { return "today" }
 
+func (sameRelease) Runs(string, int16) bool { return true }
+
 func (sameRelease) Start(func() record.UnixMillis) (Core, Wire) { return core.New(), todaysWire{} }
 
 var upgradeProfile = Profile{Name: Upgrade, Rate: Usual, Release: sameRelease{}}

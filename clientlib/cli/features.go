@@ -47,21 +47,32 @@ func clusterFeatures() *cobra.Command {
 		}
 		return s.show(told, []string{"FEATURE", "LEVEL", "SUPPORTED", "EPOCH"}, lines, nil)
 	})
-	cmd.AddCommand(featuresUpgrade())
+	cmd.AddCommand(featuresUpgrade(nil))
 	return cmd
 }
 
 func level(n int16) string { return strconv.Itoa(int(n)) }
 
-type raisedJSON struct {
+// Raised is a feature whose level is raised.
+type Raised struct {
 	Name string `json:"name"`
 	From int16  `json:"from"`
 	To   int16  `json:"to"`
 }
 
-func featuresUpgrade() *cobra.Command {
+var raisedHeadings = []string{"FEATURE", "FROM", "TO"}
+
+func raisedLines(list []Raised) (lines [][]string) {
+	for _, r := range list {
+		lines = append(lines, []string{r.Name, level(r.From), level(r.To)})
+	}
+	return lines
+}
+
+func featuresUpgrade(by Rehearser) *cobra.Command {
 	var wanted []string
 	var dry bool
+	rehearsal := rehearsing{by: by}
 	cmd := onCluster(&cobra.Command{
 		Use: "upgrade [NAME=LEVEL...]", Short: "Raise the levels of features",
 		Long: `Raises the features that are named, all or none; without any, each one but kraft.version to the highest level that every broker can run. Prints what was raised, from which level and to which.
@@ -79,27 +90,34 @@ Do this when all nodes run the new release and will keep it: an older one cannot
 		if err != nil {
 			return err
 		}
+		if err := rehearsal.check(s.cmd, dry); err != nil {
+			return err
+		}
+		if rehearsal.on {
+			return rehearsal.run(ctx, s, levels)
+		}
 		has, err := s.admin().Features(ctx)
 		if err != nil {
 			return err
 		}
-		list, lines := []raisedJSON{}, [][]string{}
+		list := []Raised{}
 		for _, r := range raises(has.List, levels) {
 			if r.To < r.From {
 				return fmt.Errorf("%s has level %d, and upgrade lowers none: kafka-features downgrade does, where no record of the metadata changed in between", r.Name, r.From)
 			}
 			levels[r.Name] = r.To
-			list, lines = append(list, r), append(lines, []string{r.Name, level(r.From), level(r.To)})
+			list = append(list, r)
 		}
 		if len(levels) == 0 {
 			s.say("every feature has the highest level that all brokers can run")
 		} else if err := s.admin().RaiseFeatures(ctx, dry, levels); err != nil {
 			return err
 		}
-		return s.show(list, []string{"FEATURE", "FROM", "TO"}, lines, nil)
+		return s.show(list, raisedHeadings, raisedLines(list), nil)
 	})
 	cmd.Flags().StringArrayVar(&wanted, "feature", nil, "a feature and its level, NAME=LEVEL; may be given again")
 	cmd.Flags().BoolVar(&dry, "dry-run", false, "only say whether it would be done")
+	rehearsal.flags(cmd)
 	return cmd
 }
 
@@ -124,7 +142,7 @@ func featureLevels(wanted []string) (map[string]int16, error) {
 }
 
 // raises says what changes: of all that can be raised if nothing is wanted.
-func raises(has []clientlib.Feature, wanted map[string]int16) (out []raisedJSON) {
+func raises(has []clientlib.Feature, wanted map[string]int16) (out []Raised) {
 	at := func(name string) (f clientlib.Feature) {
 		if i := slices.IndexFunc(has, func(f clientlib.Feature) bool { return f.Name == name }); i >= 0 {
 			f = has[i]
@@ -133,12 +151,12 @@ func raises(has []clientlib.Feature, wanted map[string]int16) (out []raisedJSON)
 	}
 	for _, name := range slices.Sorted(maps.Keys(wanted)) {
 		if f := at(name); f.Level != wanted[name] {
-			out = append(out, raisedJSON{name, f.Level, wanted[name]})
+			out = append(out, Raised{name, f.Level, wanted[name]})
 		}
 	}
 	for _, f := range has {
 		if len(wanted) == 0 && f.Max > f.Level && f.Name != image.KRaftFeature {
-			out = append(out, raisedJSON{f.Name, f.Level, f.Max})
+			out = append(out, Raised{f.Name, f.Level, f.Max})
 		}
 	}
 	return out

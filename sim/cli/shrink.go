@@ -54,6 +54,7 @@ Exit codes: that of the failure (20, 21, 22); 1 if the seed does not fail.`,
 	cmd.Flags().StringVar(&f.profile, "profile", sim.Standard.Name, "as of odradek sim")
 	cmd.Flags().StringVar(&f.rate, "rate", sim.Standard.Rate, "as of odradek sim")
 	cmd.Flags().StringArrayVar(&f.recordings, "recording", nil, "as of odradek sim")
+	cmd.Flags().StringVar(&f.rehearsal, "rehearsal", "", "as of odradek sim")
 	cmd.Flags().BoolVar(&f.blackBox, "black-box", false, "as of odradek sim")
 	return cmd
 }

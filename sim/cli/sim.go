@@ -55,19 +55,22 @@ type flags struct {
 	drawn    sim.Profile // of the two
 
 	recordings []string    // that seeds vary, or that are judged
+	rehearsal  string      // the file of a cluster that worlds are like
 	release    sim.Release // that is built in; nil: none
 }
 
 // again is the command that runs a seed of a sweep again.
 func (f *flags) again(seed uint64) string {
 	cmd := fmt.Sprintf("odradek sim --seed %d", seed)
-	if f.drawn.Name == sim.Upgrade {
+	if f.drawn.Release != nil {
 		cmd = fmt.Sprintf("scripts/releases --seed %d", seed)
 	}
 	for _, path := range f.recordings {
 		cmd += " --recording " + quoted(path)
 	}
-	if name := f.drawn.Of(seed).Name; name != sim.Standard.Name && name != sim.Upgrade && f.drawn.Like == nil {
+	if f.rehearsal != "" {
+		cmd += " --rehearsal " + quoted(f.rehearsal)
+	} else if name := f.drawn.Of(seed).Name; name != sim.Standard.Name && name != sim.Upgrade && f.drawn.Like == nil {
 		cmd += " --profile " + name
 	}
 	if f.drawn.Rate != sim.Standard.Rate {
@@ -103,6 +106,19 @@ func (f *flags) choose(cmd *cobra.Command, args []string) (err error) {
 	f.recordings = append(f.recordings, args...)
 	if f.drawn, err = sim.ParseProfile(f.profile, f.rate); err != nil {
 		return UsageError{err}
+	}
+	if f.rehearsal != "" {
+		if len(f.recordings) > 0 || cmd.Flags().Changed("profile") && f.drawn.Name != sim.Rehearse {
+			return UsageError{errors.New("--rehearsal says what the worlds are like: " +
+				"it goes without --profile and --recording")}
+		}
+		if f.drawn.Own, err = readRehearsal(f.rehearsal); err != nil {
+			return UsageError{fmt.Errorf("--rehearsal: %w", err)}
+		}
+		f.drawn.Name = sim.Rehearse
+	}
+	if f.drawn.Name == sim.Rehearse {
+		f.drawn.Release = f.release
 	}
 	if f.drawn.Name == sim.Upgrade {
 		if f.drawn.Release = f.release; f.release == nil {
@@ -169,6 +185,8 @@ The same seed gives the same run, event for event. Exit codes: 0 ok, 20 crash (a
 	cmd.Flags().BoolVar(&f.blackBox, "black-box", false, "judge by what clients see alone, not by what the disk holds")
 	cmd.Flags().BoolVar(&f.judges, "judges", false, "judge promises by the clients' histories alone, as odradek check does: besides, only a crash or a standstill ends the run")
 	cmd.Flags().StringArrayVar(&f.recordings, "recording", nil, "recordings of real nodes: they are judged; with --seed or --seeds, worlds are like them")
+	cmd.Flags().StringVar(&f.rehearsal, "rehearsal", "", "a cluster that worlds are like, "+
+		"as odradek cluster features upgrade --rehearse writes it")
 	cmd.Flags().BoolVar(&f.shadow, "shadow", true, "record each node, and have a second core replay it; without, seeds take half the time")
 	cmd.Flags().BoolVar(&f.coverage, "coverage", false, "of a sweep, on a terminal, too: which faults struck together, and which rare states no seed reached")
 	cmd.AddCommand(shrinkCommand(release))

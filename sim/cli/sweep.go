@@ -7,6 +7,7 @@ import (
 	"math"
 	"os"
 	"os/signal"
+	"runtime"
 	"runtime/debug"
 	"strings"
 	"sync"
@@ -46,10 +47,27 @@ type sums struct {
 	digest        sim.Digest // of all seeds, in whatever order they were run
 	next, last    uint64
 	done          bool
+	interrupted   bool
 }
 
-// sweep runs every seed from first to last, several at once. Failing seeds are told as they are found, with the command that runs each again.
+// sweep runs every seed from first to last, and sums them up.
 func sweep(ctx context.Context, out, errOut io.Writer, f *flags, first, last uint64) error {
+	start := time.Now()
+	s := runSeeds(ctx, out, errOut, f, first, last)
+	if f.coverage || !terminal(out) { // programs read it
+		s.coverage(out)
+	}
+	summarize(out, f, s.failures)
+	s.report(out, time.Since(start))
+	return s.verdict()
+}
+
+// idleHeap is memory that a sweep holds and never touches. Worlds are small and short: without it the
+// collector begins several times in each, which takes up to a fifth of the time.
+const idleHeap = 24 << 20
+
+// runSeeds runs several seeds at once. Failing ones are told as they are found, with the command that runs each again.
+func runSeeds(ctx context.Context, out, errOut io.Writer, f *flags, first, last uint64) *sums {
 	if ctx == nil {
 		ctx = context.Background()
 	}
@@ -65,10 +83,10 @@ func sweep(ctx context.Context, out, errOut io.Writer, f *flags, first, last uin
 	if progress != nil {
 		s.out = progress // above the bar
 	}
-	if os.Getenv("GOGC") == "" { // worlds are small and short: to collect them takes up to a fifth of the time
+	if os.Getenv("GOGC") == "" {
 		defer debug.SetGCPercent(debug.SetGCPercent(400))
+		defer runtime.KeepAlive(make([]byte, idleHeap))
 	}
-	start := time.Now()
 	var workers sync.WaitGroup
 	for range f.jobs {
 		workers.Go(func() {
@@ -89,15 +107,16 @@ func sweep(ctx context.Context, out, errOut io.Writer, f *flags, first, last uin
 			fmt.Fprint(out, line)
 		}
 	}
-	if f.coverage || !terminal(out) { // programs read it
-		s.coverage(out)
-	}
-	summarize(out, f, s.failures)
-	s.report(out, time.Since(start))
+	s.interrupted = ctx.Err() != nil
+	return s
+}
+
+// verdict is what a sweep ends with.
+func (s *sums) verdict() error {
 	if s.failed > 0 {
 		return Failure{s.worst, fmt.Sprintf("%d of %d seeds failed", s.failed, s.seeds)}
 	}
-	if ctx.Err() != nil {
+	if s.interrupted {
 		return fmt.Errorf("interrupted after %d seeds", s.seeds)
 	}
 	return nil

@@ -212,7 +212,7 @@ var Names = [Kinds]string{
 	ReleaseControls:    "a node of today copied metadata from a released controller",
 	TodayControls:      "a released node copied metadata from a controller of today",
 	LevelRefused:       "today's metadata.version was refused during an upgrade",
-	LevelRaised:        "today's metadata.version was finalized after an upgrade",
+	LevelRaised:        "higher levels were finalized after an upgrade",
 	StayedUp:           "a process went on as it was when faults had stopped",
 	LoadedCompacted:    "a coordinator loaded a log that was compacted",
 	RecordGivenUp:      "a program lost patience with a record of its transaction",

@@ -1,7 +1,10 @@
+// The files of this folder give odradek a released main. scripts/releases builds them, with the files of
+// the top folder, in the module "released"; the go command passes this folder over.
 package main
 
 import (
 	"fmt"
+	"slices"
 
 	"odradek/core/contract"
 	"odradek/core/image"
@@ -28,22 +31,33 @@ var (
 	_ = [1]int{}[int(quorum.Resigned)-int(oldquorum.Resigned)]
 )
 
-// release is a sim.Release.
-type release struct {
+// commit is the release's; the script sets it.
+var commit string
+
+func init() { release = newRelease() }
+
+// releasedMain is a sim.Release.
+type releasedMain struct {
 	types translate.Translator
 	codec oldcodec.Codec
 }
 
-func newRelease() *release {
-	r := &release{}
+func newRelease() *releasedMain {
+	r := &releasedMain{}
 	translate.Special(&r.types, todaysLane)
 	translate.Special(&r.types, refold)
 	return r
 }
 
-func (r *release) Commit() string { return commit }
+func (r *releasedMain) Commit() string { return commit }
 
-func (r *release) Start(wall func() record.UnixMillis) (sim.Core, sim.Wire) {
+func (r *releasedMain) Runs(feature string, level int16) bool {
+	return slices.ContainsFunc(oldimage.Supported(), func(f oldimage.FeatureRange) bool {
+		return f.Name == feature && f.Min <= level && level <= f.Max
+	})
+}
+
+func (r *releasedMain) Start(wall func() record.UnixMillis) (sim.Core, sim.Wire) {
 	p := &process{types: &r.types, core: oldcore.New(), wall: wall}
 	p.preparer.Codec = &r.codec
 	return p, p

@@ -1,0 +1,86 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	client "odradek/clientlib/cli"
+	"odradek/clientlib/odradektest"
+	"odradek/core/image"
+	"odradek/sim"
+)
+
+func run(t *testing.T, args ...string) (out, said string, err error) {
+	t.Helper()
+	var stdout, stderr bytes.Buffer
+	cmd := root()
+	cmd.SetArgs(args)
+	cmd.SetOut(&stdout)
+	cmd.SetErr(&stderr)
+	err = cmd.ExecuteContext(t.Context())
+	return stdout.String(), stderr.String(), err
+}
+
+// A running cluster is rehearsed: the worlds have what it says of itself, and it stays as it is.
+func TestRehearse(t *testing.T) {
+	k := odradektest.Start(t, odradektest.Nodes(3), odradektest.Set("replica.fetch.max.bytes", "4096"),
+		odradektest.Topic("orders", 5, "compression.type=lz4", "unclean.leader.election.enable=true"),
+		odradektest.Topic("alike", 1, "compression.type=lz4"), odradektest.Topic("users", 1, "cleanup.policy=compact"))
+	levels := func() string {
+		out, _, err := run(t, "cluster", "features", "upgrade", "--dry-run", "--bootstrap", k.Addr())
+		if err != nil {
+			t.Fatal(err)
+		}
+		return out
+	}
+	before, file := levels(), filepath.Join(t.TempDir(), "cluster.json")
+	out, said, err := run(t, "cluster", "features", "upgrade", "--rehearse", "--seeds", "0-1", "--save", file,
+		"-o", "json", "--bootstrap", k.Addr())
+	var told client.Rehearsed
+	if err != nil || json.Unmarshal([]byte(out), &told) != nil {
+		t.Fatalf("%v\n%s%s", err, out, said)
+	}
+	raised := []client.Raised{{Name: image.MetadataVersion, From: 29, To: image.MetadataVersionLatest}}
+	if told.Seeds != 2 || told.Raised != 2 || !slices.Equal(told.Levels, raised) ||
+		!slices.Contains(told.LeftOut, "unclean.leader.election.enable") {
+		t.Errorf("%+v", told)
+	}
+	if after := levels(); after != before || before == "" {
+		t.Errorf("what can be raised was %q, and is %q", before, after)
+	}
+	var own sim.Rehearsal
+	if text, err := os.ReadFile(file); err != nil || json.Unmarshal(text, &own) != nil {
+		t.Fatalf("%v: %s", err, text)
+	}
+	nodes := []sim.Roles{{Broker: true}, {Broker: true}, {Broker: true}, {Voter: true}}
+	if !slices.Equal(own.Nodes, nodes) || own.Settings["replica.fetch.max.bytes"] != "4096" || len(own.Topics) != 2 {
+		t.Errorf("%+v", own)
+	}
+	out, _, err = run(t, "sim", "--rehearsal", file, "--seed", "1", "--shadow=false")
+	if err != nil || !strings.Contains(out, "node replica.fetch.max.bytes=4096\n") || !strings.Contains(out, `"users"`) {
+		t.Errorf("%v\n%s", err, out)
+	}
+
+	for want, args := range map[string][]string{
+		"nothing was raised":   {"--seeds", "0-1"},
+		"give one of them":     {"--rehearse", "--dry-run"},
+		"want A-B":             {"--rehearse", "--seeds", "7"},
+		"--profile voters":     {"--rehearse", "kraft.version=1"},
+		"is no feature":        {"--rehearse", "fluff=1"},
+		"upgrade lowers none":  {"--rehearse", "metadata.version=20"},
+		"runs the levels 7-33": {"--rehearse", "metadata.version=99"},
+	} {
+		_, _, err := run(t, append([]string{"cluster", "features", "upgrade", "--bootstrap", k.Addr()}, args...)...)
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v: %v, want %q", args, err, want)
+		}
+	}
+	if after := levels(); after != before {
+		t.Errorf("what can be raised was %q, and is %q", before, after)
+	}
+}

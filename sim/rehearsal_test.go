@@ -1,0 +1,96 @@
+package sim
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"odradek/core/contract"
+	"odradek/core/image"
+	"odradek/sim/mark"
+)
+
+// kafkaLeft is a cluster as Apache Kafka 3.6 leaves it: five controllers, and six brokers apart from them.
+func kafkaLeft() *Rehearsal {
+	return &Rehearsal{
+		Nodes: slices.Concat(slices.Repeat([]Roles{{Voter: true}}, 5), slices.Repeat([]Roles{{Broker: true}}, 6)),
+		Dirs:  1,
+		Levels: []Level{{image.MetadataVersion, 14, 30}, {image.EligibleLeaders, 0, 1},
+			{image.TransactionVersion, 0, 2}},
+		Settings: map[string]string{"offsets.topic.replication.factor": "5", "auto.leader.rebalance.enable": "false"},
+		Topics: []RehearsedTopic{{Name: "orders", Partitions: 50, Replicas: 3, Configs: map[string]string{
+			"min.insync.replicas": "2", "flush.messages": "1000", "compression.type": "zstd", "cleanup.policy": "compact"}}},
+	}
+}
+
+func TestWorldsAreLikeTheCluster(t *testing.T) {
+	for seed := range uint64(100) {
+		o := Draw(seed, Profile{Name: Rehearse, Rate: Usual, Own: kafkaLeft()})
+		if o.voters() != rehearsedVoters || o.brokers() != rehearsedBrokers || len(o.Upgrade.Installs) != len(o.Nodes) {
+			t.Fatalf("seed %d: nodes %+v, restarts %+v", seed, o.Nodes, o.Upgrade.Installs)
+		}
+		for _, kv := range []contract.KeyValue{{Key: "offsets.topic.replication.factor", Value: "4"},
+			{Key: "auto.leader.rebalance.enable", Value: "false"}} {
+			if !slices.Contains(o.Node, kv) {
+				t.Fatalf("seed %d: %v is not among %v", seed, kv, o.Node)
+			}
+		}
+		topic := o.Topics[0]
+		if topic.StandsFor != "orders" || topic.Compression != "zstd" || o.Eligible || !o.Upgrade.Finalizes {
+			t.Fatalf("seed %d: %s", seed, strings.Join(o.Lines(), "\n"))
+		}
+		if o.Txns.Version == 0 && (topic.Replicas != 3 || topic.MinInsync != 2 || topic.Durable() || o.Clients[0].Keeps == 0) {
+			t.Fatalf("seed %d: %+v, and a keeper does %d things", seed, topic, o.Clients[0].Keeps)
+		}
+	}
+}
+
+// Nodes begin with the cluster's levels, and end with those that were asked for.
+func TestRehearsalRaisesTheClustersLevels(t *testing.T) {
+	o := Draw(1, Profile{Name: Rehearse, Rate: Usual, Own: kafkaLeft()})
+	r := Run(Config{Options: o})
+	if r.Outcome != OK {
+		t.Fatalf("%s: %s", r.Oracle, r.Found)
+	}
+	r.wants(t, []mark.Mark{mark.LevelRaised}, nil)
+	if first := o.firstLevels(); len(first) != 1 || first[0].From != 14 {
+		t.Errorf("disks are formatted with %+v", first)
+	}
+}
+
+// oldRelease runs metadata.version up to 13.
+type oldRelease struct{ sameRelease }
+
+func (oldRelease) Runs(_ string, level int16) bool { return level <= 13 }
+
+func TestReleaseTakesPartIfItRunsTheLevels(t *testing.T) {
+	for release, takesPart := range map[Release]bool{sameRelease{}: true, oldRelease{}: false} {
+		o := Draw(0, Profile{Name: Rehearse, Rate: Usual, Own: kafkaLeft(), Release: release})
+		if (o.Profile.Release != nil) != takesPart {
+			t.Errorf("%T: the world has %v", release, o.Profile.Release)
+		}
+	}
+}
+
+func TestRehearsalsThatCannotBe(t *testing.T) {
+	for want, spoil := range map[string]func(*Rehearsal){
+		"want a voter and a broker":  func(r *Rehearsal) { r.Nodes = r.Nodes[:5] },
+		"directories is 0":           func(r *Rehearsal) { r.Dirs = 0 },
+		"topics: want one":           func(r *Rehearsal) { r.Topics = nil },
+		"partitions and replicas":    func(r *Rehearsal) { r.Topics[0].Replicas = 0 },
+		"compression.type":           func(r *Rehearsal) { r.Topics[0].Configs["compression.type"] = "rar" },
+		"settings: want no other":    func(r *Rehearsal) { r.Settings["node.id"] = "1" },
+		"upgrade lowers none":        func(r *Rehearsal) { r.Levels[0].To = 13 },
+		"runs the levels 7-":         func(r *Rehearsal) { r.Levels[0].To = 99 },
+		"needs metadata.version 23":  func(r *Rehearsal) { r.Levels[0].To = 22 },
+		`"kraft.version" cannot be `: func(r *Rehearsal) { r.Levels[1].Name = image.KRaftFeature },
+	} {
+		r := kafkaLeft()
+		if err := r.Check(); err != nil {
+			t.Fatal(err)
+		}
+		if spoil(r); r.Check() == nil || !strings.Contains(r.Check().Error(), want) {
+			t.Errorf("%v, want %q", r.Check(), want)
+		}
+	}
+}
