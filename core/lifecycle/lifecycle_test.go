@@ -1,0 +1,34 @@
+package lifecycle
+
+import (
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/config"
+	"odradek/core/env"
+	"odradek/core/errcode"
+	"odradek/core/image"
+)
+
+// A controller that is refused for the level asks again, unless it will see that level rise.
+func TestRefusedControllerAsksAgain(t *testing.T) {
+	for level, again := range map[int16]bool{0: true, 14: false, 15: true} { // any order: each by itself
+		draft := image.Empty().Draft()
+		if err := draft.Replay(&image.FeatureLevelRecord{Name: image.MetadataVersion, Level: max(level, 7)}); err != nil {
+			t.Fatal(err)
+		}
+		img, err := draft.Freeze(image.At{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if level == 0 { // it has read nothing yet
+			img = image.Empty()
+		}
+		l := New(&env.Env{Committed: img, Config: &config.Node{Broker: true, Controller: true}}, nil, nil, nil)
+		l.OnNamed(l.controller, &kmsg.ControllerRegistrationResponse{ErrorCode: int16(errcode.UnsupportedVersion)})
+		if l.named == again {
+			t.Errorf("at level %d it asks again: %t", level, !l.named)
+		}
+	}
+}
