@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"slices"
+
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/mark"
@@ -36,6 +38,13 @@ func (f findings) LeaderEpoch(topic string, partition int32) record.Epoch {
 
 // Deposed reports whether a node still leads a partition that another one leads by now.
 func (f findings) Deposed(topic string, partition int32) bool { return f.w.ledTwice(topic, partition) }
+
+// Overrun reports whether somebody has led a relaxed partition without committed batches.
+func (f findings) Overrun(topic string, partition int32) bool {
+	at := slices.IndexFunc(f.w.opt.Topics, func(t TopicOptions) bool { return t.Name == topic })
+	id, ok := f.w.streamOf(at, partition)
+	return ok && f.w.replicas.Overrun(id)
+}
 
 // LogStart is where a partition begins.
 func (f findings) LogStart(topic string, partition int32) record.Offset {

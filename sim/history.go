@@ -276,8 +276,12 @@ func (h *history) end(topic int, partition int32) {
 	if !ok {
 		return // given up with its directory, or never made
 	}
+	all := h.w.records.Last(topic, partition)
+	if later := min(h.w.beginning(h.w.opt.Topics[topic].Name, partition), end); len(all) == 0 || all[0].Offset >= later {
+		start = later
+	}
 	var r read
-	for _, last := range h.w.records.Last(topic, partition) {
+	for _, last := range all {
 		if last.Offset >= start {
 			r.got(h.w.records, last.Offset, last.Name)
 		}

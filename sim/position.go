@@ -142,8 +142,7 @@ func (r *reading) excused(i int) bool {
 	if r.parts[i].powers < w.records.Powers() || !w.alone() && w.cfg.BlackBox {
 		return true
 	}
-	id, ok := w.streamOf(r.c.opt.Topic, int32(i))
-	return ok && w.replicas.Overrun(id)
+	return findings{w}.Overrun(r.c.topic.Name, int32(i))
 }
 
 // oneLeader reports whether a partition has had one leader only: one that has not heard of its successor yet answers by what it has, and finds nothing of what that has acknowledged.

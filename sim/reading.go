@@ -308,6 +308,10 @@ func (r *reading) unfinished() string {
 			until = p.end
 		case r.c.opt.MinBytes > r.c.opt.MaxBytes || len(r.c.w.ledger.part(r.c.opt.Topic, int32(i)).Damaged) > 0:
 			continue // it waits for more than it takes, batch by batch; or there may be nothing that it can read
+		case p.at < until && findings{r.c.w}.Overrun(r.c.topic.Name, int32(i)): // what was acknowledged may be gone
+			if _, end, led := r.c.w.bounds(r.c.topic.Name, int32(i)); led {
+				until = min(until, end)
+			}
 		}
 		if p.at < until {
 			return fmt.Sprintf("partition %d is read up to %d of %d", i, p.at, until)

@@ -18,12 +18,10 @@ func (w *World) logStart(topic string, partition int32) (record.Offset, bool) {
 	return s.LogStart, ok
 }
 
-// beginning is logStart, or what a replica says while leadership passes on and nobody leads.
+// beginning is the latest start of a partition's replicas. A reader may have been sent there by the leader
+// of a moment ago, whose successor has not deleted as much yet.
 func (w *World) beginning(topic string, partition int32) record.Offset {
-	start, led := w.logStart(topic, partition)
-	if led {
-		return start
-	}
+	start, _ := w.logStart(topic, partition)
 	for _, n := range w.nodes {
 		if n.serving() && n.p.view.Image != nil {
 			s, _ := n.look(topic, partition)

@@ -47,6 +47,9 @@ type Cluster interface {
 	LeaderEpoch(topic string, partition int32) record.Epoch
 	// Deposed reports whether a node still leads a partition that another one leads by now.
 	Deposed(topic string, partition int32) bool
+	// Overrun reports whether somebody has led a relaxed partition without committed batches, as too many
+	// had lost them.
+	Overrun(topic string, partition int32) bool
 	// LogStart is where a partition begins.
 	LogStart(topic string, partition int32) record.Offset
 	// Unclear reports whether a client does not know what became of some batch.
@@ -121,6 +124,7 @@ type given struct {
 	refused   bool
 	offset    record.Offset // NoOffset: the client was not told
 	powers    int           // power losses before the process that acknowledged it
+	before    int           // and before it was given
 	safe      bool          // a clean stop has synced it
 	epoch     record.Epoch  // of the partition's leader when it was given, as far as anybody knew
 }
@@ -172,7 +176,7 @@ func (l *Records) Pending(client int, yield func(index int, partition int32)) {
 func (l *Records) Give(client int, id uint64, partition int32, m *proto.Message) {
 	t := l.topicOf(client)
 	g := given{partition: partition, name: nameOf(m.Key, m.Value), timestamp: m.Timestamp, offset: record.NoOffset,
-		hash: l.hash(t, m.Key, m.Value, m.Headers, m.Timestamp), epoch: l.cluster.LeaderEpoch(t.Name, partition)}
+		before: l.powers, hash: l.hash(t, m.Key, m.Value, m.Headers, m.Timestamp), epoch: l.cluster.LeaderEpoch(t.Name, partition)}
 	if l.cluster.Deposed(t.Name, partition) {
 		g.epoch = record.NoEpoch // with acks=1 it may go to the leader of before, and be lost with it
 	}

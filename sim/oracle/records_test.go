@@ -12,8 +12,9 @@ import (
 // watched is a run that remembers which oracle has fired first. It has one topic with one
 // partition.
 type watched struct {
-	fired string
-	part  Partition
+	fired   string
+	part    Partition
+	overrun bool
 }
 
 func (w *watched) Broken(oracle, _ string) {
@@ -32,6 +33,7 @@ func (w *watched) LeaderEpoch(string, int32) record.Epoch           { return rec
 func (w *watched) Deposed(string, int32) bool                       { return false }
 func (w *watched) LogStart(string, int32) record.Offset             { return 0 }
 func (w *watched) Unclear(int, int32) bool                          { return false }
+func (w *watched) Overrun(string, int32) bool                       { return w.overrun }
 func (w *watched) WasFull() bool                                    { return false }
 
 // book has the records of one client of one partition.
@@ -151,6 +153,27 @@ func TestDelivery(t *testing.T) {
 		}
 		if l.Delivered(0, id, partition, 1, errcode.None, 0); w.fired != "delivery" {
 			t.Errorf("partition %d: found %q", partition, w.fired)
+		}
+	}
+}
+
+// A repeat is acknowledged behind a power loss, and then somebody leads who has lost the batch with it. That
+// excuses no other record.
+func TestRepeatOfWhatWasLostElsewhere(t *testing.T) {
+	for _, c := range []struct {
+		givenBefore, idempotent, overrun bool
+		oracle                           string
+	}{{true, true, true, ""}, {false, true, true, "R9"}, {true, false, true, "R9"}, {true, true, false, "R9"}} {
+		w, l := book(false, c.idempotent, -1)
+		if w.overrun = c.overrun; !c.givenBefore {
+			l.PowerLost()
+		}
+		if l.Give(0, 1, 0, &proto.Message{Value: []byte("a")}); c.givenBefore {
+			l.PowerLost()
+		}
+		l.Delivered(0, 1, 0, 0, errcode.None, l.Powers())
+		if l.readsLast(); w.fired != c.oracle {
+			t.Errorf("%+v: found %q", c, w.fired)
 		}
 	}
 }

@@ -1,0 +1,21 @@
+package sim
+
+import "testing"
+
+// Seeds that sweeps have found. Each shows what stands beside it for as long as its world stays the same;
+// afterwards it is one more seed.
+func TestSeedsThatFailed(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		profile string
+		seed    uint64
+		shows   string
+	}{
+		{Cluster, 1957, "the last reader is sent to a start that the next leader has not come to"},
+		{Cluster, 2646, "a repeat is acknowledged, and a replica leads that has lost the batch with the power"},
+	} {
+		if r := Run(Config{Options: Draw(c.seed, Profile{Name: c.profile, Rate: Usual})}); r.Outcome != OK {
+			t.Errorf("%s %d, where %s: %s: %s", c.profile, c.seed, c.shows, r.Oracle, r.Found)
+		}
+	}
+}
