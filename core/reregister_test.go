@@ -46,3 +46,36 @@ func TestDirectoriesAreToldAfterARegistration(t *testing.T) {
 		}
 	}
 }
+
+// A controller that is a broker, too, places nothing in a directory that its registration does not have: the
+// replica would be in sync and offline. So it is when the process before had lost that directory.
+func TestOwnReplicasLieInRegisteredDirectories(t *testing.T) {
+	v := newVoters(t, 3)
+	for i := range v.nodes {
+		v.kill(i)
+		n := v.nodes[i]
+		n.dirs, n.log, n.synced, n.state, n.exists = 2, nil, 0, nil, false
+	}
+	for i := range v.nodes {
+		v.start(i)
+	}
+	v.allReady()
+	control := v.controller()
+	c := v.nodes[control].core
+	b, _ := c.Committed.Broker(c.Self)
+	v.write(control, &image.BrokerRegistrationChangeRecord{BrokerID: b.ID, BrokerEpoch: b.Epoch, LogDirs: b.LogDirs[:1]})
+	v.createOf(control, "a", 4, 3)
+	a, made := c.metadata.Working().Topic("a")
+	for ms := 0; ms < 1000 && !made; ms++ {
+		v.run(1)
+		a, made = c.metadata.Working().Topic("a")
+	}
+	if !made {
+		t.Fatal("the topic is not made")
+	}
+	for i, p := range a.Partitions {
+		if dir := p.DirectoryOf(b.ID); !image.DirOnline(dir, b.LogDirs[:1]) {
+			t.Errorf("partition %d has the ISR %v, and lies in %v of broker %d", i, p.Isr, dir, b.ID)
+		}
+	}
+}

@@ -16,7 +16,8 @@ import (
 // Place gives each new partition of this node a directory, before the records that make it are
 // appended. So the metadata log tells where a partition lives, and one whose directory is missing
 // is offline, never made anew elsewhere.
-func (a *Assigner) Place(records []image.Record) {
+func (a *Assigner) Place(img *image.Image, records []image.Record) {
+	registered, _ := img.Broker(a.Self)
 	for _, r := range records {
 		p, ok := r.(*image.PartitionRecord)
 		if !ok {
@@ -29,6 +30,11 @@ func (a *Assigner) Place(records []image.Record) {
 		dir := a.nextLogDir()
 		if len(p.Directories) > at { // an older metadata.version knows none, and Kafka has then but one directory
 			p.Directories[at] = a.logdir.Dirs[dir].ID
+			// By the registration of the process before, the directory may be offline: this one tells of it later.
+			if registered != nil && !image.DirOnline(p.Directories[at], registered.LogDirs) {
+				p.Directories[at] = image.DirUnassigned
+				continue
+			}
 		}
 		if a.placed == nil {
 			a.placed = map[stream.ID]stream.DirID{}
