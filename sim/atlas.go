@@ -20,6 +20,7 @@ import (
 type harm struct {
 	path string
 	at   int64
+	from int64 // where the first batch that it hit begins
 	bad  []byte
 	hit  []oracle.Batch
 	told bool // a start has found it
@@ -31,11 +32,13 @@ func (h *harm) liesIn(data []byte) bool {
 	if int64(len(data)) < end || bytes.Equal(data[h.at:end], h.bad) {
 		return int64(len(data)) >= end
 	}
-	pos := int64(0)
-	for it := record.Batches(data); pos < end && it.Next() && it.Batch.CheckCRC() == nil; {
-		pos += int64(it.Batch.Size)
+	badFrom := func(pos int64) bool {
+		for it := record.Batches(data[pos:]); pos < end && it.Next() && it.Batch.CheckCRC() == nil; {
+			pos += int64(it.Batch.Size)
+		}
+		return pos < end && len(bytes.Trim(data[pos:end], "\x00")) > 0
 	}
-	return pos < end && len(bytes.Trim(data[pos:end], "\x00")) > 0
+	return badFrom(0) && badFrom(h.from) // other damage may lie before it
 }
 
 // hurtHere reports whether damage lies in a partition on a node.

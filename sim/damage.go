@@ -169,12 +169,14 @@ func (n *node) overwrite(topic int, partition int32, v *stored, at int64, bad []
 	}
 	var hit, posed []oracle.Span
 	var batches []oracle.Batch
-	end := int64(0)
-	pos := int64(0)
+	var from, pos, end int64
 	for it := record.Batches(data); it.Next(); pos = end {
 		b := it.Batch
 		if end = pos + int64(b.Size); bytes.Equal(after[pos:end], data[pos:end]) {
 			continue
+		}
+		if len(hit) == 0 {
+			from = pos
 		}
 		length := !bytes.Equal(after[pos+8:pos+12], data[pos+8:pos+12])
 		unwritten := v.last && (length || readsUnwritten(after, pos, end))
@@ -196,7 +198,7 @@ func (n *node) overwrite(topic int, partition int32, v *stored, at int64, bad []
 	if err := n.disk.Corrupt(v.path, at, bad); err != nil {
 		return false // processes see another file under that name
 	}
-	n.harmed(topic, partition, harm{path: v.path, at: at, bad: slices.Clone(bad), hit: batches})
+	n.harmed(topic, partition, harm{path: v.path, at: at, from: from, bad: slices.Clone(bad), hit: batches})
 	part := n.w.ledger.part(topic, partition)
 	part.Posed = append(part.Posed, posed...)
 	for _, h := range hit {

@@ -13,6 +13,10 @@ func TestSeedsThatFailed(t *testing.T) {
 	}{
 		{Cluster, 1957, "the last reader is sent to a start that the next leader has not come to"},
 		{Cluster, 2646, "a repeat is acknowledged, and a replica leads that has lost the batch with the power"},
+		{Cluster, 6713, "a damaged log loses its end, and other producers write at those offsets"},
+		{Cluster, 7666, "a controller places a partition while its predecessor's registration lacks a directory"},
+		{Cluster, 8094, "the journal writes over damage that lies behind other damage"},
+		{Cluster, 11109, "a leader commits on the word of a follower that has crashed since"},
 	} {
 		if r := Run(Config{Options: Draw(c.seed, Profile{Name: c.profile, Rate: Usual})}); r.Outcome != OK {
 			t.Errorf("%s %d, where %s: %s: %s", c.profile, c.seed, c.shows, r.Oracle, r.Found)

@@ -51,7 +51,8 @@ func (r *Replicas) checkISR(img *image.Image, t *image.Topic, i int) {
 	for _, id := range p.Isr {
 		if !takesPart(img, p, id) {
 			b, _ := img.Broker(id)
-			r.broken("members", "%s-%d: replica %d is in the ISR %v, and its broker is %+v", t.Name, i, id, p.Isr, b)
+			r.broken("members", "%s-%d: replica %d is in the ISR %v, lies in %v, and its broker is %+v", t.Name, i, id,
+				p.Isr, p.DirectoryOf(id), b)
 		}
 	}
 }

@@ -120,7 +120,7 @@ func (l *Logs) checkOutlived(r *Recovery, o *log) {
 	lost := record.Offset(-1)
 	for producer, was := range o.outlive { // any order: a maximum, and each for itself
 		switch now, ok := known[producer]; {
-		case was.offset >= o.promised || was.offset >= r.Opened.LogEnd:
+		case was.offset >= o.promised:
 			delete(o.outlive, producer)
 		case !ok || now.epoch < was.epoch || now.epoch == was.epoch && now.offset < was.offset:
 			lost = max(lost, was.offset)

@@ -3,6 +3,7 @@ package oracle
 import (
 	"encoding/binary"
 	"fmt"
+	"maps"
 	"strings"
 
 	"odradek/core/contract"
@@ -47,6 +48,8 @@ func (l *Logs) Recovered(r *Recovery) {
 	if o.part != nil && !l.damaged(o) && opened.LogEnd < o.promised {
 		l.broken("S1", "%s: it ends at %d, and offsets below %d were durable", o.name, opened.LogEnd, o.promised)
 	}
+	// Also where damage keeps the log from being read here: other batches will come to these offsets.
+	maps.DeleteFunc(o.outlive, func(_ record.ProducerID, was lastBatch) bool { return was.offset >= opened.LogEnd })
 	o.producers = map[record.ProducerID]sequence{}
 	for j := range opened.Producers {
 		if e := &opened.Producers[j]; e.Count > 0 {

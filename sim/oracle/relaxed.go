@@ -42,7 +42,8 @@ func (r *Replicas) checkRelaxed(n *replicaNode, l *replica, s *Step, now *LogSta
 		}
 		c := relaxedBatch{Batch: b, in: epoch}
 		for _, m := range r.nodes {
-			if slices.Contains(isr, m.ID) && (!slices.Contains(m.log(l.id).batches, b) || r.writtenOff(m, l.id)) {
+			if slices.Contains(isr, m.ID) && (!slices.Contains(m.log(l.id).batches, b) || r.writtenOff(m, l.id) ||
+				m.spokeBeforeItsEnd(s.image())) {
 				c.lost |= m.bit() // it had said to have it
 			}
 		}
@@ -51,6 +52,13 @@ func (r *Replicas) checkRelaxed(n *replicaNode, l *replica, s *Step, now *LogSta
 			r.checkMembers(l.id, p, b, isr)
 		}
 	}
+}
+
+// spokeBeforeItsEnd reports whether a leader knows a broker by a process that has not stopped in order. What it
+// commits on that one's word, the next process may not have.
+func (n *replicaNode) spokeBeforeItsEnd(img *image.Image) bool {
+	b, known := img.Broker(n.ID)
+	return known && b.Epoch <= n.ended
 }
 
 func (n *replicaNode) bit() uint64 { return 1 << (n.ID - 1) }
@@ -95,6 +103,11 @@ func (r *Replicas) Overrun(id stream.ID) bool { return r.parts[id] != nil && r.p
 // EndedUnclean is told that a process did not stop in order: the next one may not have what it had.
 func (r *Replicas) EndedUnclean(id record.NodeID) {
 	n := r.node(id)
+	if r.newest != nil {
+		if b, known := r.newest.Broker(id); known {
+			n.ended = b.Epoch
+		}
+	}
 	for _, l := range n.logs {
 		r.mayHaveLost(n, l)
 	}

@@ -64,6 +64,7 @@ type replicaNode struct {
 	logs    []*replica
 	newDisk bool     // a disk or a directory of it came back empty
 	remade  []string // partitions of which its replica was damaged, and is copied anew
+	ended   int64    // the epoch of its broker when a process last did not stop in order
 
 	dropped map[stream.ID][]Batch // what replicas had that have moved away
 
