@@ -426,7 +426,9 @@ func (c *serverConn) acknowledges(r *api.ProduceResult, sent *record.Batch, acks
 		known = d.known()
 	}
 	if k.Durable = n.w.durable(r.Topic) || single && n.durableNow(r.Topic); k.Durable {
-		k.LogStart, _ = n.w.logStart(r.Topic, r.Partition)
+		led, _ := n.w.logStart(r.Topic, r.Partition)
+		own, _ := n.p.core.lookAtLog(k.ID) // another may lead by now, who has deleted less
+		k.LogStart = max(led, own.LogStart)
 	}
 	n.p.answers.Acknowledged(n.moment(), &k, known)
 }

@@ -17,6 +17,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{Cluster, 7666, "a controller places a partition while its predecessor's registration lacks a directory"},
 		{Cluster, 8094, "the journal writes over damage that lies behind other damage"},
 		{Cluster, 11109, "a leader commits on the word of a follower that has crashed since"},
+		{Cluster, 15352, "a leader that has a successor acknowledges a repeat of what it has deleted"},
 	} {
 		if r := Run(Config{Options: Draw(c.seed, Profile{Name: c.profile, Rate: Usual})}); r.Outcome != OK {
 			t.Errorf("%s %d, where %s: %s: %s", c.profile, c.seed, c.shows, r.Oracle, r.Found)
