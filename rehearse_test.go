@@ -11,7 +11,6 @@ import (
 
 	client "odradek/clientlib/cli"
 	"odradek/clientlib/odradektest"
-	"odradek/core/image"
 	"odradek/sim"
 )
 
@@ -45,7 +44,7 @@ func TestRehearse(t *testing.T) {
 	if err != nil || json.Unmarshal([]byte(out), &told) != nil {
 		t.Fatalf("%v\n%s%s", err, out, said)
 	}
-	raised := []client.Raised{{Name: image.MetadataVersion, From: 29, To: image.MetadataVersionLatest}}
+	raised := []client.Raised{{Name: "metadata.version", From: 29, To: 33}}
 	if told.Seeds != 2 || told.Raised != 2 || !slices.Equal(told.Levels, raised) ||
 		!slices.Contains(told.LeftOut, "unclean.leader.election.enable") {
 		t.Errorf("%+v", told)

@@ -3,7 +3,6 @@ package oracle
 import (
 	"encoding/binary"
 	"fmt"
-	"maps"
 	"strings"
 
 	"odradek/core/contract"
@@ -49,7 +48,11 @@ func (l *Logs) Recovered(r *Recovery) {
 		l.broken("S1", "%s: it ends at %d, and offsets below %d were durable", o.name, opened.LogEnd, o.promised)
 	}
 	// Also where damage keeps the log from being read here: other batches will come to these offsets.
-	maps.DeleteFunc(o.outlive, func(_ record.ProducerID, was lastBatch) bool { return was.offset >= opened.LogEnd })
+	for producer, was := range o.outlive { // any order: each for itself
+		if was.offset >= opened.LogEnd {
+			delete(o.outlive, producer)
+		}
+	}
 	o.producers = map[record.ProducerID]sequence{}
 	for j := range opened.Producers {
 		if e := &opened.Producers[j]; e.Count > 0 {

@@ -20,7 +20,6 @@ package memory
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -290,7 +289,10 @@ func (d *Disk) Names(path string) ([]string, error) {
 		return nil, err
 	}
 	if n.listed == nil {
-		n.listed = slices.Sorted(maps.Keys(n.names))
+		for name := range n.names { // any order: sorted below
+			n.listed = append(n.listed, name)
+		}
+		slices.Sort(n.listed)
 	}
 	return slices.Clone(n.listed), nil
 }
