@@ -61,7 +61,8 @@ func TestRehearse(t *testing.T) {
 		t.Errorf("%+v", own)
 	}
 	out, _, err = run(t, "sim", "--rehearsal", file, "--seed", "1", "--shadow=false")
-	if err != nil || !strings.Contains(out, "node replica.fetch.max.bytes=4096\n") || !strings.Contains(out, `"users"`) {
+	if err != nil || !strings.Contains(out, "node replica.fetch.max.bytes=4096\n") ||
+		!strings.Contains(out, `"users"`) {
 		t.Errorf("%v\n%s", err, out)
 	}
 

@@ -114,8 +114,8 @@ func TestControllerTakesItsRegistrationBack(t *testing.T) {
 	}
 }
 
-// A controller is refused just before the level from which on controllers register, and hears of that behind the
-// new level. Unless it asks again, no level can be raised any more.
+// A controller is refused just before the level from which on controllers register, and hears of
+// that behind the new level. Unless it asks again, no level can be raised any more.
 func TestControllerThatWasRefusedRegisters(t *testing.T) {
 	v := newVoters(t, 1, &image.FeatureLevelRecord{Name: image.MetadataVersion, Level: image.MetadataVersionMin})
 	v.allReady()

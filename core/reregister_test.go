@@ -47,8 +47,9 @@ func TestDirectoriesAreToldAfterARegistration(t *testing.T) {
 	}
 }
 
-// A controller that is a broker, too, places nothing in a directory that its registration does not have: the
-// replica would be in sync and offline. So it is when the process before had lost that directory.
+// A controller that is a broker, too, places nothing in a directory that its registration does not
+// have: the replica would be in sync and offline. So it is when the process before had lost that
+// directory.
 func TestOwnReplicasLieInRegisteredDirectories(t *testing.T) {
 	v := newVoters(t, 3)
 	for i := range v.nodes {
@@ -63,7 +64,8 @@ func TestOwnReplicasLieInRegisteredDirectories(t *testing.T) {
 	control := v.controller()
 	c := v.nodes[control].core
 	b, _ := c.Committed.Broker(c.Self)
-	v.write(control, &image.BrokerRegistrationChangeRecord{BrokerID: b.ID, BrokerEpoch: b.Epoch, LogDirs: b.LogDirs[:1]})
+	v.write(control, &image.BrokerRegistrationChangeRecord{BrokerID: b.ID, BrokerEpoch: b.Epoch,
+		LogDirs: b.LogDirs[:1]})
 	v.createOf(control, "a", 4, 3)
 	a, made := c.metadata.Working().Topic("a")
 	for ms := 0; ms < 1000 && !made; ms++ {

@@ -12,8 +12,8 @@ import (
 	"odradek/sim/mark"
 )
 
-// finalizer is an operator who asks for higher levels, and does not wait until all nodes are upgraded.
-// Controllers must refuse while a release runs that lacks a level: else that one halts.
+// finalizer is an operator who asks for higher levels, and does not wait until all nodes are
+// upgraded. Controllers must refuse while a release runs that lacks a level: else that one halts.
 type finalizer struct {
 	w     *World
 	rng   prng.Source
@@ -79,7 +79,8 @@ func (f *finalizer) lost() { f.busy = false }
 
 func (f *finalizer) deadline(now Time) (Time, bool) { return f.again, f.again > now }
 
-// unfinished: where all are upgraded the levels are granted once faults have stopped, and every node has them.
+// unfinished: where all are upgraded the levels are granted once faults have stopped, and every
+// node has them.
 func (f *finalizer) unfinished() string {
 	if f.w.phase > phaseDrain {
 		return ""
@@ -93,7 +94,8 @@ func (f *finalizer) unfinished() string {
 	for _, n := range f.w.nodes {
 		for _, l := range f.wants {
 			if n.serving() && n.p.view.Image != nil && n.p.view.Image.Feature(l.Name) != l.To {
-				return fmt.Sprintf("%s=%d was granted, and %s has %d", l.Name, l.To, n.name, n.p.view.Image.Feature(l.Name))
+				return fmt.Sprintf("%s=%d was granted, and %s has %d", l.Name, l.To, n.name,
+					n.p.view.Image.Feature(l.Name))
 			}
 		}
 	}

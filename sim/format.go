@@ -78,7 +78,8 @@ func (o *Options) firstLevels() (levels []Level) {
 		}
 		return levels
 	}
-	levels = []Level{{Name: image.MetadataVersion, From: controller.MetadataVersion}, {Name: image.GroupVersion, From: 1}}
+	levels = []Level{{Name: image.MetadataVersion, From: controller.MetadataVersion},
+		{Name: image.GroupVersion, From: 1}}
 	if o.Txns.Version > 0 {
 		levels = append(levels, Level{Name: image.TransactionVersion, From: o.Txns.Version})
 	}

@@ -23,7 +23,8 @@ func (h *Hardships) lines() []string {
 		return nil
 	}
 	return []string{fmt.Sprintf("hardships coordinators' segment.bytes=%d hands=%d meddlers=%d scribes=%t expires=%t "+
-		"forgets=%t late-answers=1/%d", h.SegmentBytes, h.Hands, h.Meddlers, h.Scribes, h.Expires, h.Forgets, h.LateAnswers)}
+		"forgets=%t late-answers=1/%d", h.SegmentBytes, h.Hands, h.Meddlers, h.Scribes, h.Expires, h.Forgets,
+		h.LateAnswers)}
 }
 
 // drawHardships adds them to a world that is drawn otherwise.

@@ -277,7 +277,8 @@ func (h *history) end(topic int, partition int32) {
 		return // given up with its directory, or never made
 	}
 	all := h.w.records.Last(topic, partition)
-	if later := min(h.w.beginning(h.w.opt.Topics[topic].Name, partition), end); len(all) == 0 || all[0].Offset >= later {
+	later := min(h.w.beginning(h.w.opt.Topics[topic].Name, partition), end)
+	if len(all) == 0 || all[0].Offset >= later {
 		start = later
 	}
 	var r read

@@ -30,7 +30,8 @@ const (
 	Voters  = "voters" // a metadata quorum whose voters are added and removed, and whose disks are replaced
 	// Upgrade is nodes of a released main that get today's code one by one; some go back.
 	Upgrade = "upgrade"
-	// Rehearse is a given cluster whose nodes restart one by one, and whose features get higher levels.
+	// Rehearse is a given cluster whose nodes restart one by one, and whose features get higher
+	// levels.
 	Rehearse = "rehearsal"
 	Usual    = "usual"
 	Low      = "low" // few records and faults, long silences

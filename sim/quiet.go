@@ -32,7 +32,7 @@ func (w *World) unnamed() string {
 			continue // it may have been refused, and does not ask again
 		}
 		for _, n := range w.nodes {
-			if n.p.view.Image == nil || n.p.view.Image.Feature(image.MetadataVersion) < image.MetadataVersionControllers {
+			if im := n.p.view.Image; im == nil || im.Feature(image.MetadataVersion) < image.MetadataVersionControllers {
 				continue
 			}
 			found := false

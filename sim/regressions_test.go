@@ -2,8 +2,8 @@ package sim
 
 import "testing"
 
-// Seeds that sweeps have found. Each shows what stands beside it for as long as its world stays the same;
-// afterwards it is one more seed.
+// Seeds that sweeps have found. Each shows what stands beside it for as long as its world stays the
+// same; afterwards it is one more seed.
 func TestSeedsThatFailed(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

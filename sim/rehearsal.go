@@ -9,8 +9,8 @@ import (
 	"odradek/core/image"
 )
 
-// Rehearsal is what a real cluster says of itself before the levels of its features are raised. The worlds
-// of the profile rehearsal have that, and draw clients, times and faults.
+// Rehearsal is what a real cluster says of itself before the levels of its features are raised. The
+// worlds of the profile rehearsal have that, and draw clients, times and faults.
 type Rehearsal struct {
 	Nodes    []Roles           `json:"nodes"`
 	Dirs     int               `json:"directories"` // of a broker
@@ -40,8 +40,8 @@ type RehearsedTopic struct {
 	Configs    map[string]string `json:"configs"` // those of RehearsedTopicKeys
 }
 
-// The keys that worlds take from the cluster. Times and sizes stay the simulator's: with those of production
-// no session would end within a seed, and no segment.
+// The keys that worlds take from the cluster. Times and sizes stay the simulator's: with those of
+// production no session would end within a seed, and no segment.
 var (
 	RehearsedNodeKeys = []string{"auto.leader.rebalance.enable", "fetch.max.bytes",
 		"max.incremental.fetch.session.cache.slots", "offsets.topic.replication.factor", "replica.fetch.max.bytes",
@@ -117,11 +117,13 @@ func (r *Rehearsal) checkLevels() error {
 		case l.To < l.From:
 			return fmt.Errorf("%s has level %d, and upgrade lowers none", l.Name, l.From)
 		case l.From < f.Min || l.To > f.Max:
-			return fmt.Errorf("%s from %d to %d: this program runs the levels %d-%d", l.Name, l.From, l.To, f.Min, f.Max)
+			return fmt.Errorf("%s from %d to %d: this program runs the levels %d-%d", l.Name, l.From, l.To,
+				f.Min, f.Max)
 		}
 	}
 	elr, metadata := r.level(image.EligibleLeaders), r.level(image.MetadataVersion)
-	if elr.From > 0 && metadata.From < image.MetadataVersionElr || elr.To > 0 && metadata.To < image.MetadataVersionElr {
+	if elr.From > 0 && metadata.From < image.MetadataVersionElr ||
+		elr.To > 0 && metadata.To < image.MetadataVersionElr {
 		return fmt.Errorf("%s needs %s %d or higher", elr.Name, metadata.Name, image.MetadataVersionElr)
 	}
 	return nil

@@ -21,8 +21,8 @@ const (
 	rehearsedDirs       = 2
 )
 
-// drawRehearsal draws a world as another profile does, with the nodes, levels, settings and topics of a
-// cluster. Its nodes start anew one by one, and an operator raises the levels.
+// drawRehearsal draws a world as another profile does, with the nodes, levels, settings and topics
+// of a cluster. Its nodes start anew one by one, and an operator raises the levels.
 func drawRehearsal(seed uint64, p Profile) Options {
 	rng := source(seed, forRehearsal)
 	if p.Own == nil {
@@ -66,7 +66,8 @@ func (r *Rehearsal) nodes(rng *prng.Source) (nodes []NodeOptions, brokers int) {
 			} else {
 				others++
 			}
-			nodes = append(nodes, NodeOptions{Voter: n.Voter, Broker: n.Broker, SkewMs: int64(between(rng, -20_000, 20_000))})
+			nodes = append(nodes, NodeOptions{Voter: n.Voter, Broker: n.Broker,
+				SkewMs: int64(between(rng, -20_000, 20_000))})
 		}
 		if broker {
 			brokers = len(nodes)
@@ -111,7 +112,8 @@ func numberOf(values map[string]string, key string, unset int64) int64 {
 	return unset
 }
 
-// takeSettings gives the nodes the cluster's. No topic has more replicas than the world has brokers.
+// takeSettings gives the nodes the cluster's. No topic has more replicas than the world has
+// brokers.
 func (o *Options) takeSettings() {
 	settings := o.Profile.Own.Settings
 	for _, key := range RehearsedNodeKeys {
@@ -145,7 +147,8 @@ func (o *Options) takeLevels() {
 	}
 }
 
-// drawOwn draws a cluster, for worlds that are given none: of this program's, or as Apache Kafka left it.
+// drawOwn draws a cluster, for worlds that are given none: of this program's, or as Apache Kafka
+// left it.
 func drawOwn(rng *prng.Source) *Rehearsal {
 	r := &Rehearsal{Dirs: pick(rng, 1, 1, 2)}
 	brokers, voters, apart := pick(rng, 1, 2, 3, 3, 3, 4), pick(rng, 1, 3), rng.IntN(3) == 0

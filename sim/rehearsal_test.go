@@ -10,7 +10,8 @@ import (
 	"odradek/sim/mark"
 )
 
-// kafkaLeft is a cluster as Apache Kafka 3.6 leaves it: five controllers, and six brokers apart from them.
+// kafkaLeft is a cluster as Apache Kafka 3.6 leaves it: five controllers, and six brokers apart
+// from them.
 func kafkaLeft() *Rehearsal {
 	return &Rehearsal{
 		Nodes: slices.Concat(slices.Repeat([]Roles{{Voter: true}}, 5), slices.Repeat([]Roles{{Broker: true}}, 6)),
@@ -19,7 +20,8 @@ func kafkaLeft() *Rehearsal {
 			{image.TransactionVersion, 0, 2}},
 		Settings: map[string]string{"offsets.topic.replication.factor": "5", "auto.leader.rebalance.enable": "false"},
 		Topics: []RehearsedTopic{{Name: "orders", Partitions: 50, Replicas: 3, Configs: map[string]string{
-			"min.insync.replicas": "2", "flush.messages": "1000", "compression.type": "zstd", "cleanup.policy": "compact"}}},
+			"min.insync.replicas": "2", "flush.messages": "1000", "compression.type": "zstd",
+			"cleanup.policy": "compact"}}},
 	}
 }
 
@@ -39,7 +41,8 @@ func TestWorldsAreLikeTheCluster(t *testing.T) {
 		if topic.StandsFor != "orders" || topic.Compression != "zstd" || o.Eligible || !o.Upgrade.Finalizes {
 			t.Fatalf("seed %d: %s", seed, strings.Join(o.Lines(), "\n"))
 		}
-		if o.Txns.Version == 0 && (topic.Replicas != 3 || topic.MinInsync != 2 || topic.Durable() || o.Clients[0].Keeps == 0) {
+		if o.Txns.Version == 0 &&
+			(topic.Replicas != 3 || topic.MinInsync != 2 || topic.Durable() || o.Clients[0].Keeps == 0) {
 			t.Fatalf("seed %d: %+v, and a keeper does %d things", seed, topic, o.Clients[0].Keeps)
 		}
 	}

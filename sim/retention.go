@@ -18,8 +18,8 @@ func (w *World) logStart(topic string, partition int32) (record.Offset, bool) {
 	return s.LogStart, ok
 }
 
-// beginning is the latest start of a partition's replicas. A reader may have been sent there by the leader
-// of a moment ago, whose successor has not deleted as much yet.
+// beginning is the latest start of a partition's replicas. A reader may have been sent there by the
+// leader of a moment ago, whose successor has not deleted as much yet.
 func (w *World) beginning(topic string, partition int32) record.Offset {
 	start, _ := w.logStart(topic, partition)
 	for _, n := range w.nodes {

@@ -42,7 +42,8 @@ func (t *trace) end() {
 	}
 }
 
-// sumEvery is how many bytes of lines are hashed at once: a call for each line costs more than its bytes.
+// sumEvery is how many bytes of lines are hashed at once: a call for each line costs more than its
+// bytes.
 const sumEvery = 2 << 10
 
 func (t *trace) sum() {

@@ -8,9 +8,9 @@ type txnTaken struct {
 	call, given int64
 }
 
-// noteTaken enters that a process has its transactional id, as one of its transactions begins. It takes the id
-// with its first. An id that has expired is nobody's, and whoever asks for a new epoch then takes it anew, also
-// a zombie: so it is with Kafka.
+// noteTaken enters that a process has its transactional id, as one of its transactions begins. It
+// takes the id with its first. An id that has expired is nobody's, and whoever asks for a new epoch
+// then takes it anew, also a zombie: so it is with Kafka.
 func (a *txnWorker) noteTaken() {
 	t, w := a.slot.chain, a.p.w
 	if a.count == 0 {

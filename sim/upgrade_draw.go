@@ -72,11 +72,12 @@ func drawUpgrade(seed uint64, p Profile) Options {
 	return o
 }
 
-// mayFinalize reports whether levels can be raised. That keeps a release from coming back, and the controller
-// asks only the brokers that are registered.
+// mayFinalize reports whether levels can be raised. That keeps a release from coming back, and the
+// controller asks only the brokers that are registered.
 func (o *Options) mayFinalize() bool {
-	return o.Profile.Release == nil || !slices.ContainsFunc(o.Upgrade.Installs, func(in Install) bool { return in.Back }) &&
-		!slices.ContainsFunc(o.Clients, func(c ClientOptions) bool { return c.Elects > 0 })
+	return o.Profile.Release == nil ||
+		!slices.ContainsFunc(o.Upgrade.Installs, func(in Install) bool { return in.Back }) &&
+			!slices.ContainsFunc(o.Clients, func(c ClientOptions) bool { return c.Elects > 0 })
 }
 
 // drawInstalls upgrades the nodes in a drawn order. In half of the worlds some go back meanwhile, and in

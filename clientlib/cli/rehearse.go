@@ -9,8 +9,8 @@ import (
 	"odradek/clientlib"
 )
 
-// Rehearser tries a raise of levels somewhere else than in the cluster. What it returns is shown, also beside
-// an error.
+// Rehearser tries a raise of levels somewhere else than in the cluster. What it returns is shown,
+// also beside an error.
 type Rehearser func(context.Context, Rehearsal) (*Rehearsed, error)
 
 // Rehearsal is what cluster features upgrade --rehearse asks for.
@@ -55,9 +55,10 @@ func (r *rehearsing) flags(cmd *cobra.Command) {
 	if r.by == nil {
 		return
 	}
-	cmd.Long += `
---rehearse changes nothing: the simulator makes worlds with this cluster's nodes, levels, topics and settings, restarts them one by one under faults, and raises the levels there. If a seed fails the exit code is that of odradek sim, and rehearsal.json has what runs it again.`
-	cmd.Example += "\n  odradek cluster features upgrade --rehearse                      # in the simulator, under faults"
+	cmd.Long += "\n--rehearse changes nothing: the simulator makes worlds with this cluster's nodes, levels, " +
+		"topics and settings, restarts them one by one under faults, and raises the levels there. If a seed fails " +
+		"the exit code is that of odradek sim, and rehearsal.json has what runs it again."
+	cmd.Example += "\n  odradek cluster features upgrade --rehearse                      # in the simulator"
 	cmd.Flags().BoolVar(&r.on, "rehearse", false, "do it in simulated worlds that are like the cluster, and only there")
 	cmd.Flags().StringVar(&r.seeds, "seeds", "0-99", "with --rehearse: the seeds of the worlds, as A-B")
 	cmd.Flags().StringVar(&r.save, "save", "", "with --rehearse: write what the cluster is like to this file, "+

@@ -30,7 +30,8 @@ func (a *Assigner) Place(img *image.Image, records []image.Record) {
 		dir := a.nextLogDir()
 		if len(p.Directories) > at { // an older metadata.version knows none, and Kafka has then but one directory
 			p.Directories[at] = a.logdir.Dirs[dir].ID
-			// By the registration of the process before, the directory may be offline: this one tells of it later.
+			// By the registration of the process before, the directory may be offline: this one
+			// tells of it later.
 			if registered != nil && !image.DirOnline(p.Directories[at], registered.LogDirs) {
 				p.Directories[at] = image.DirUnassigned
 				continue

@@ -229,7 +229,8 @@ func (l *Lifecycle) OnNamed(asked record.NodeID, resp kmsg.Response) {
 		code = errcode.Code(r.ErrorCode)
 	}
 	l.named = code != errcode.NotController && code != errcode.RequestTimedOut
-	// The level was too low. Who has seen such a level will see it rise, and is told to ask again then.
+	// The level was too low. Who has seen such a level will see it rise, and is told to ask again
+	// then.
 	if level := l.Committed.Feature(image.MetadataVersion); code == errcode.UnsupportedVersion {
 		l.named = level > 0 && level < image.MetadataVersionControllers
 	}

@@ -15,7 +15,8 @@ import (
 func TestRefusedControllerAsksAgain(t *testing.T) {
 	for level, again := range map[int16]bool{0: true, 14: false, 15: true} { // any order: each by itself
 		draft := image.Empty().Draft()
-		if err := draft.Replay(&image.FeatureLevelRecord{Name: image.MetadataVersion, Level: max(level, 7)}); err != nil {
+		feature := &image.FeatureLevelRecord{Name: image.MetadataVersion, Level: max(level, 7)}
+		if err := draft.Replay(feature); err != nil {
 			t.Fatal(err)
 		}
 		img, err := draft.Freeze(image.At{})

@@ -77,8 +77,8 @@ func (q *Queue[K]) Pop(now int64) (key K, ok bool) {
 
 func (a *item[K]) before(b *item[K]) bool { return a.at < b.at || (a.at == b.at && a.seq < b.seq) }
 
-// settle moves the hole at i to where an item belongs, and puts it there. That is one write to the map
-// for each item that moves, where swaps take two.
+// settle moves the hole at i to where an item belongs, and puts it there. That is one write to the
+// map for each item that moves, where swaps take two.
 func (q *Queue[K]) settle(i int, it item[K]) {
 	for ; i > 0 && it.before(&q.heap[(i-1)/2]); i = (i - 1) / 2 {
 		q.put(i, q.heap[(i-1)/2])

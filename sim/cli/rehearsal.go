@@ -60,8 +60,8 @@ type Rehearsed struct {
 	Failed                  []uint64
 }
 
-// Rehearse runs seeds, given as A-B, in worlds that are like a cluster. It writes the cluster to path, or
-// without one where a seed fails, and tells of each such seed how it is run again.
+// Rehearse runs seeds, given as A-B, in worlds that are like a cluster. It writes the cluster to
+// path, or without one where a seed fails, and tells of each such seed how it is run again.
 func Rehearse(
 	ctx context.Context, errOut io.Writer, own *sim.Rehearsal, release sim.Release, seeds, path string,
 ) (Rehearsed, error) {

@@ -62,11 +62,12 @@ func sweep(ctx context.Context, out, errOut io.Writer, f *flags, first, last uin
 	return s.verdict()
 }
 
-// idleHeap is memory that a sweep holds and never touches. Worlds are small and short: without it the
-// collector begins several times in each, which takes up to a fifth of the time.
+// idleHeap is memory that a sweep holds and never touches. Worlds are small and short: without it
+// the collector begins several times in each, which takes up to a fifth of the time.
 const idleHeap = 24 << 20
 
-// runSeeds runs several seeds at once. Failing ones are told as they are found, with the command that runs each again.
+// runSeeds runs several seeds at once. Failing ones are told as they are found, with the command
+// that runs each again.
 func runSeeds(ctx context.Context, out, errOut io.Writer, f *flags, first, last uint64) *sums {
 	if ctx == nil {
 		ctx = context.Background()

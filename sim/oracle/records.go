@@ -47,8 +47,8 @@ type Cluster interface {
 	LeaderEpoch(topic string, partition int32) record.Epoch
 	// Deposed reports whether a node still leads a partition that another one leads by now.
 	Deposed(topic string, partition int32) bool
-	// Overrun reports whether somebody has led a relaxed partition without committed batches, as too many
-	// had lost them.
+	// Overrun reports whether somebody has led a relaxed partition without committed batches, as
+	// too many had lost them.
 	Overrun(topic string, partition int32) bool
 	// LogStart is where a partition begins.
 	LogStart(topic string, partition int32) record.Offset
@@ -176,7 +176,8 @@ func (l *Records) Pending(client int, yield func(index int, partition int32)) {
 func (l *Records) Give(client int, id uint64, partition int32, m *proto.Message) {
 	t := l.topicOf(client)
 	g := given{partition: partition, name: nameOf(m.Key, m.Value), timestamp: m.Timestamp, offset: record.NoOffset,
-		before: l.powers, hash: l.hash(t, m.Key, m.Value, m.Headers, m.Timestamp), epoch: l.cluster.LeaderEpoch(t.Name, partition)}
+		before: l.powers, hash: l.hash(t, m.Key, m.Value, m.Headers, m.Timestamp),
+		epoch: l.cluster.LeaderEpoch(t.Name, partition)}
 	if l.cluster.Deposed(t.Name, partition) {
 		g.epoch = record.NoEpoch // with acks=1 it may go to the leader of before, and be lost with it
 	}

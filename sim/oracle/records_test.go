@@ -157,8 +157,8 @@ func TestDelivery(t *testing.T) {
 	}
 }
 
-// A repeat is acknowledged behind a power loss, and then somebody leads who has lost the batch with it. That
-// excuses no other record.
+// A repeat is acknowledged behind a power loss, and then somebody leads who has lost the batch with
+// it. That excuses no other record.
 func TestRepeatOfWhatWasLostElsewhere(t *testing.T) {
 	for _, c := range []struct {
 		givenBefore, idempotent, overrun bool

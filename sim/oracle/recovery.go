@@ -47,7 +47,8 @@ func (l *Logs) Recovered(r *Recovery) {
 	if o.part != nil && !l.damaged(o) && opened.LogEnd < o.promised {
 		l.broken("S1", "%s: it ends at %d, and offsets below %d were durable", o.name, opened.LogEnd, o.promised)
 	}
-	// Also where damage keeps the log from being read here: other batches will come to these offsets.
+	// Also where damage keeps the log from being read here: other batches will come to these
+	// offsets.
 	for producer, was := range o.outlive { // any order: each for itself
 		if was.offset >= opened.LogEnd {
 			delete(o.outlive, producer)

@@ -54,8 +54,8 @@ func (r *Replicas) checkRelaxed(n *replicaNode, l *replica, s *Step, now *LogSta
 	}
 }
 
-// spokeBeforeItsEnd reports whether a leader knows a broker by a process that has not stopped in order. What it
-// commits on that one's word, the next process may not have.
+// spokeBeforeItsEnd reports whether a leader knows a broker by a process that has not stopped in
+// order. What it commits on that one's word, the next process may not have.
 func (n *replicaNode) spokeBeforeItsEnd(img *image.Image) bool {
 	b, known := img.Broker(n.ID)
 	return known && b.Epoch <= n.ended

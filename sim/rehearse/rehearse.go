@@ -1,5 +1,5 @@
-// Package rehearse is `odradek cluster features upgrade --rehearse`: it asks a cluster what it is like, and
-// has the simulator raise its levels under faults.
+// Package rehearse is `odradek cluster features upgrade --rehearse`: it asks a cluster what it is
+// like, and has the simulator raise its levels under faults.
 package rehearse
 
 import (

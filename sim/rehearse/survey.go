@@ -20,7 +20,8 @@ import (
 type survey struct {
 	admin *clientlib.Admin
 	own   sim.Rehearsal
-	// leftOut has what is set in the cluster and in no world, by name alone: a value may be a secret.
+	// leftOut has what is set in the cluster and in no world, by name alone: a value may be a
+	// secret.
 	leftOut map[string]bool
 }
 
@@ -45,8 +46,8 @@ func (s *survey) take(ctx context.Context, wanted map[string]int16) error {
 	return s.own.Check()
 }
 
-// takeLevels raises what is wanted, or else all that this program can run: the cluster's nodes may not
-// have this program yet.
+// takeLevels raises what is wanted, or else all that this program can run: the cluster's nodes may
+// not have this program yet.
 func (s *survey) takeLevels(ctx context.Context, wanted map[string]int16) error {
 	for _, name := range slices.Sorted(maps.Keys(wanted)) {
 		if name == image.KRaftFeature {

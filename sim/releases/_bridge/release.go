@@ -1,5 +1,5 @@
-// The files of this folder give odradek a released main. scripts/releases builds them, with the files of
-// the top folder, in the module "released"; the go command passes this folder over.
+// The files of this folder give odradek a released main. scripts/releases builds them, with the
+// files of the top folder, in the module "released"; the go command passes this folder over.
 package main
 
 import (
