@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/core/contract"
 	"odradek/core/record"
 )
 
@@ -65,6 +66,26 @@ func TestEpochBeforeAGap(t *testing.T) {
 		check(t, err)
 		if o := all[0]; len(o.Lost) != 1 || !strings.HasPrefix(fmt.Sprintf("%d-%d", o.Lost[0].From, o.Lost[0].To), c.want) {
 			t.Errorf("%s: lost must be %s: %s", c.name, c.want, printOpened(o))
+		}
+	}
+}
+
+// A compacted log is cut behind a batch that follows a gap. A start finds it whole.
+func TestCutBehindAGap(t *testing.T) {
+	at := func(base record.Offset, pid record.ProducerID) []byte { return stamped(spec{base: base, n: 1, pid: pid}) }
+	for _, c := range []struct{ to, end record.Offset }{{6, 6}, {8, 6}, {10, 10}, {11, 11}, {4, 1}} {
+		disk, dir := lay(t, []record.Offset{0, 12},
+			[][]byte{slices.Concat(at(0, 7), at(5, -1), at(9, -1), at(10, -1), at(11, -1)), at(12, -1)})
+		_, err := recoverAll(dir)
+		check(t, err)
+		_, events := dir.Write([]contract.DiskOp{{Kind: contract.DiskTruncate, Stream: sid("a"), To: c.to}}, nil)
+		disk.Crash()
+		all, err := recoverAll(openDir(disk.Mount()))
+		check(t, err)
+		for _, o := range []*contract.Opened{events[0].Opened, all[0]} {
+			if o.LogEnd != c.end || len(o.Lost) > 0 || len(o.Producers) != 1 {
+				t.Errorf("cut to %d it must end at %d: %s", c.to, c.end, printOpened(o))
+			}
 		}
 	}
 }
