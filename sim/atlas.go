@@ -3,6 +3,7 @@ package sim
 import (
 	"bytes"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -118,7 +119,7 @@ func (w *World) mended(topic int, partition int32) {
 	}
 	part.harms = slices.DeleteFunc(part.harms, func(h harm) bool {
 		data, _ := part.hurtBy.disk.DurableData(h.path)
-		return !h.liesIn(data)
+		return !h.liesIn(data) && !part.hurtBy.movedAway(&h)
 	})
 	if len(part.harms) > 0 {
 		return
@@ -128,6 +129,21 @@ func (w *World) mended(topic int, partition int32) {
 	w.note(part.hurtBy.name, "no damage is left in "+name)
 	w.reach(mark.ReplicaMended)
 	part.Damaged, part.Posed, part.wasHurt, part.mendedAt, part.hurtBy = nil, nil, true, w.now, nil
+}
+
+// movedAway reports whether damage lies in a folder from which a copy in another directory has
+// taken over. Judges still compare the two.
+func (n *node) movedAway(h *harm) bool {
+	folder, file := path.Split(h.path)
+	root, name := path.Split(path.Clean(folder))
+	names, _ := n.disk.DurableNames(strings.TrimSuffix(root, "/"))
+	return slices.ContainsFunc(names, func(old string) bool {
+		if !strings.HasPrefix(old, name+".") || !strings.HasSuffix(old, "-moved") {
+			return false
+		}
+		data, _ := n.disk.DurableData(root + old + "/" + file)
+		return h.liesIn(data)
+	})
 }
 
 // mendedAll looks at all partitions.

@@ -18,6 +18,8 @@ func TestSeedsThatFailed(t *testing.T) {
 		{Cluster, 8094, "the journal writes over damage that lies behind other damage"},
 		{Cluster, 11109, "a leader commits on the word of a follower that has crashed since"},
 		{Cluster, 15352, "a leader that has a successor acknowledges a repeat of what it has deleted"},
+		{Cluster, 18747, "a follower is cut behind a gap that its cleaner has left"},
+		{Cluster, 19224, "a log rots between its last copy and the handover"},
 	} {
 		if r := Run(Config{Options: Draw(c.seed, Profile{Name: c.profile, Rate: Usual})}); r.Outcome != OK {
 			t.Errorf("%s %d, where %s: %s: %s", c.profile, c.seed, c.shows, r.Oracle, r.Found)
