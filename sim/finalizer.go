@@ -50,14 +50,19 @@ func (f *finalizer) poll(now Time) kmsg.Request {
 	return req
 }
 
-// allRegistered reports whether the controller knows of every broker: it cannot ask one that it does not.
+// allRegistered reports whether the controller knows of every node that may lack a level: it cannot
+// ask one that it does not. At low levels no controller registers, so the operator waits for those.
 func (f *finalizer) allRegistered() bool {
 	if f.w.alone() {
 		return true
 	}
 	return f.w.newest != nil && !slices.ContainsFunc(f.w.nodes, func(n *node) bool {
-		_, known := f.w.newest.Broker(n.self())
-		return f.w.opt.Nodes[n.id].Broker && !known
+		if f.w.opt.Nodes[n.id].Broker {
+			_, known := f.w.newest.Broker(n.self())
+			return !known
+		}
+		return f.w.newest.Feature(image.MetadataVersion) < image.MetadataVersionControllers &&
+			f.w.opt.Profile.Release != nil && (!n.upgraded || n.p != nil && n.p.core.released())
 	})
 }
 
