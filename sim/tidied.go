@@ -120,6 +120,9 @@ func (n *node) copyBack(fs vfs.FS, folder string) error {
 
 // isWhole reports whether nothing has hit a partition's files: each log is good to its end, and the next one goes on from there, and none is about to take the place of others.
 func (n *node) isWhole(folder string) bool {
+	if topic, partition, ok := n.w.partOf(folder + "/"); ok && n.w.ledger.part(topic, partition).hurtHere(n) {
+		return false // a write that went astray may have left a whole batch
+	}
 	names, _ := n.disk.Names(folder)
 	next := record.NoOffset
 	for _, name := range names { // sorted, so by base
