@@ -72,7 +72,9 @@ func TestEpochBeforeAGap(t *testing.T) {
 
 // A compacted log is cut behind a batch that follows a gap. A start finds it whole.
 func TestCutBehindAGap(t *testing.T) {
-	at := func(base record.Offset, pid record.ProducerID) []byte { return stamped(spec{base: base, n: 1, pid: pid}) }
+	at := func(base record.Offset, pid record.ProducerID) []byte {
+		return stamped(spec{base: base, n: 1, pid: pid})
+	}
 	for _, c := range []struct{ to, end record.Offset }{{6, 6}, {8, 6}, {10, 10}, {11, 11}, {4, 1}} {
 		disk, dir := lay(t, []record.Offset{0, 12},
 			[][]byte{slices.Concat(at(0, 7), at(5, -1), at(9, -1), at(10, -1), at(11, -1)), at(12, -1)})
