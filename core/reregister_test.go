@@ -10,20 +10,26 @@ import (
 	"odradek/core/image"
 )
 
+// votersOfTwoDirs starts three voters that have two log directories each.
+func votersOfTwoDirs(t *testing.T) *voters {
+	v := newVoters(t, 3)
+	for i := range v.nodes {
+		v.kill(i)
+		n := v.nodes[i]
+		n.dirs, n.log, n.synced, n.state, n.exists = 2, nil, 0, nil, false
+	}
+	for i := range v.nodes {
+		v.start(i)
+	}
+	v.allReady()
+	return v
+}
+
 // A broker that is unregistered while it has directories to tell of tells them when it is
 // registered again, at whichever moment that comes.
 func TestDirectoriesAreToldAfterARegistration(t *testing.T) {
 	for after := int64(0); after < 30; after += 5 {
-		v := newVoters(t, 3)
-		for i := range v.nodes {
-			v.kill(i)
-			n := v.nodes[i]
-			n.dirs, n.log, n.synced, n.state, n.exists = 2, nil, 0, nil, false
-		}
-		for i := range v.nodes {
-			v.start(i)
-		}
-		v.allReady()
+		v := votersOfTwoDirs(t)
 		control := v.controller()
 		v.createOf(control, "a", 2, 3)
 		v.run(after)
@@ -51,16 +57,7 @@ func TestDirectoriesAreToldAfterARegistration(t *testing.T) {
 // have: the replica would be in sync and offline. So it is when the process before had lost that
 // directory.
 func TestOwnReplicasLieInRegisteredDirectories(t *testing.T) {
-	v := newVoters(t, 3)
-	for i := range v.nodes {
-		v.kill(i)
-		n := v.nodes[i]
-		n.dirs, n.log, n.synced, n.state, n.exists = 2, nil, 0, nil, false
-	}
-	for i := range v.nodes {
-		v.start(i)
-	}
-	v.allReady()
+	v := votersOfTwoDirs(t)
 	control := v.controller()
 	c := v.nodes[control].core
 	b, _ := c.Committed.Broker(c.Self)
