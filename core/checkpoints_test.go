@@ -155,6 +155,7 @@ func TestCheckpointFiles(t *testing.T) {
 			"create topic=r flush.messages=100 flush.ms=200", "delete topic=a", "delete topic=b", "delete topic=r",
 			"produce topic=a", "produce topic=a partition=1", "produce topic=b n=3 pid=7", "produce topic=r n=2",
 			"deleterecords topic=b", "deleterecords topic=a",
+			"alter topic=r flush.messages=1", "alter topic=a flush.messages=100",
 			"timeout after-ms=100", "timeout after-ms=300", "timeout after-ms=300"}
 		fails := rapid.IntRange(0, 400).Draw(t, "fails at")
 		for i := range rapid.IntRange(1, 200).Draw(t, "commands") {

@@ -167,7 +167,7 @@ func (a *Assigner) applyChange(id stream.ID) {
 // what is written when it would sync what was just appended.
 func (a *Assigner) beginRole(rep *replica.Replica) {
 	if rep.Syncs() && rep.Ends.Durable < rep.Ends.Log || rep.Written < rep.Ends.Log {
-		a.Disk(contract.DiskOp{Kind: contract.DiskSync, Stream: rep.ID, Generation: rep.Generation})
+		a.replica.Sync(rep)
 	}
 	if !rep.Durable() {
 		a.replica.FlushLater(rep)

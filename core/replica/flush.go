@@ -25,6 +25,14 @@ func (l *Logs) FlushDue(id uint64) {
 	}
 	rep.flushing = false
 	if rep.Flush() {
+		l.Sync(rep)
+	}
+}
+
+// Sync asks the disk to make a partition durable. Once the logs are being closed, its last
+// Checkpoint does that, and nothing may follow it.
+func (l *Logs) Sync(rep *Replica) {
+	if l.Stop < env.StopClosing {
 		l.Disk(contract.DiskOp{Kind: contract.DiskSync, Stream: rep.ID, Generation: rep.Generation})
 	}
 }

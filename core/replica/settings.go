@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"odradek/core/config"
-	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/image"
 	"odradek/core/partition"
@@ -51,12 +50,11 @@ func (l *Logs) Configure(rep *Replica, facts *partition.Facts) (changed bool) {
 		return false
 	}
 	sooner := settings.FlushMs < rep.FlushMs
-	sync := contract.DiskOp{Kind: contract.DiskSync, Stream: rep.ID, Generation: rep.Generation}
 	if rep.Configure(settings, facts) {
-		l.Effects.Disk = append(l.Effects.Disk, sync)
+		l.Sync(rep)
 	}
 	if l.Fetchers.Copies(rep.ID) && !rep.Settled() && !rep.Cutting() { // what it claims next must be durable
-		l.Effects.Disk = append(l.Effects.Disk, sync)
+		l.Sync(rep)
 	}
 	l.Fetchers.Count(rep.Position())
 	if sooner {
