@@ -7,11 +7,16 @@ import (
 	"odradek/core/stream"
 )
 
-// brings has an answer give a partition ten offsets more, of a leader that has committed so far.
-func (n *node) brings(id stream.ID, committed record.Offset) {
+// brings has an answer give a partition ten offsets more, of a leader that has committed so far. It
+// is large enough for a sync of its own.
+func (n *node) brings(id stream.ID, committed record.Offset) { n.bringsBytes(id, committed, syncStep) }
+
+// bringsBytes does so with an answer of any size, and reports whether a sync is asked for.
+func (n *node) bringsBytes(id stream.ID, committed record.Offset, bytes int64) bool {
 	n.alter(id, func(at *Position) { at.End += 10 })
 	n.Advance(n.at[id])
 	n.Progress(n.at[id], committed, true)
+	return n.SyncsNow(n.at[id], bytes)
 }
 
 func (n *node) alter(id stream.ID, how func(*Position)) {
@@ -48,6 +53,23 @@ func TestCopyFetchesAheadOfItsDisk(t *testing.T) {
 	}
 	if n.mayFetch(id) {
 		t.Fatalf("it fetches while %d answers wait in memory", unwrittenMost+1)
+	}
+}
+
+func TestSmallAnswersShareASync(t *testing.T) {
+	n := newNode()
+	id := n.adds(1)[0]
+	const shares = 8
+	for answer := 1; answer <= 2*shares; answer++ {
+		if syncs := n.bringsBytes(id, 1000, syncStep/shares); syncs != (answer%shares == 0) {
+			t.Fatalf("a sync with answer %d: %t", answer, syncs)
+		}
+		if n.alter(id, written); !n.mayFetch(id) {
+			t.Fatalf("it waits after answer %d", answer)
+		}
+	}
+	if !n.bringsBytes(id, n.at[id].End+10, 1) {
+		t.Error("no sync of the answer that reaches the high watermark")
 	}
 }
 

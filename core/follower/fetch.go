@@ -79,6 +79,9 @@ func (f *Follower) progress(rep *replica.Replica, p *kmsg.FetchResponseTopicPart
 		f.pace.Spend(f.NowMs(), f.NodeConfig().FollowerRate, int64(len(p.RecordBatches)))
 	}
 	f.replica.Fetchers.Progress(at, record.Offset(p.HighWatermark), len(p.RecordBatches) > 0)
+	if rep.Syncs() && rep.Unsynced() && f.replica.Fetchers.SyncsNow(at, int64(len(p.RecordBatches))) && rep.Flush() {
+		f.replica.Sync(rep)
+	}
 }
 
 // delayFetch has a replica ask again after a while.

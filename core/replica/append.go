@@ -20,11 +20,19 @@ func (l *Logs) Appended(rep *Replica, b *record.Batch) {
 	l.expireProducers(rep)
 	aborted := rep.Transacted(rep.Producers.Appended(b, l.Now.Wall))
 	l.debit(rep.Dir, int64(b.Size))
-	l.Effects.Disk = append(l.Effects.Disk, contract.DiskOp{Kind: contract.DiskAppend, Stream: rep.ID,
-		Generation: rep.Generation, Batch: *b, Sync: rep.SyncNow(), Index: rep.Indexing(),
-		Copied: rep.Following(), CatchesUp: !rep.InSync() && l.Fetchers.CatchesUp(rep.ID), Aborted: aborted})
+	op := contract.DiskOp{Kind: contract.DiskAppend, Stream: rep.ID, Generation: rep.Generation, Batch: *b,
+		Index: rep.Indexing(), Copied: rep.Following(), CatchesUp: l.catchesUp(rep), Aborted: aborted}
+	if op.CatchesUp && rep.Syncs() {
+		l.syncCopyLater(rep)
+	} else {
+		op.Sync = rep.SyncNow()
+	}
+	l.Effects.Disk = append(l.Effects.Disk, op)
 	l.FlushLater(rep)
 }
+
+// catchesUp reports whether a replica is so far behind that nobody waits for it.
+func (l *Logs) catchesUp(rep *Replica) bool { return !rep.InSync() && l.Fetchers.CatchesUp(rep.ID) }
 
 // Roll has the disk begin a segment at base. All but a log's first come with the state of what lies
 // below: recovery need not read that again.
@@ -32,7 +40,8 @@ func (l *Logs) Roll(rep *Replica, base record.Offset) {
 	if most := min(rep.JitterMs, rep.Roll.Ms); most > 0 {
 		rep.SetJitter(int64(l.Random.N(uint64(most))))
 	}
-	op := contract.DiskOp{Kind: contract.DiskRoll, Stream: rep.ID, Base: base, Index: rep.Indexing()}
+	op := contract.DiskOp{Kind: contract.DiskRoll, Stream: rep.ID, Base: base, Index: rep.Indexing(),
+		CatchesUp: l.catchesUp(rep)}
 	if len(rep.Segments()) > 1 {
 		op.State = rep.state()
 	}

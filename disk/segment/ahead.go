@@ -78,11 +78,26 @@ func (a *Ahead) Step(i int) {
 		a.strike()
 	default:
 		for j := range a.placed {
-			a.placed[j].write()
+			a.placed[j].write(a.dir)
 		}
 	}
 	if int(a.steps.Add(1)) == a.Steps() && a.err == nil {
+		a.syncNames()
 		a.enlist()
+	}
+}
+
+// syncNames makes the names of all new folders durable, with one sync.
+func (a *Ahead) syncNames() {
+	isNew := func(f madeFolder) bool { return f.folder != "" && f.err == nil }
+	if !slices.ContainsFunc(a.list, isNew) {
+		return
+	}
+	err := a.dir.fs.SyncDir("")
+	for i := range a.list {
+		if isNew(a.list[i]) {
+			a.list[i].err = err
+		}
 	}
 }
 
@@ -124,7 +139,6 @@ func (a *Ahead) make(f *madeFolder) {
 		},
 		func() error { return a.dir.markMade(f.folder, f.made) },
 		func() error { return a.dir.fs.SyncDir(f.folder) },
-		func() error { return a.dir.fs.SyncDir("") },
 	} {
 		if f.err == nil {
 			f.err = step()
@@ -151,7 +165,7 @@ func (d *Dir) Take(a *Ahead, events []contract.Event) []contract.Event {
 		if p.err != nil {
 			return d.fence(p.log.id, p.err, events)
 		}
-		p.take()
+		p.take(d)
 	}
 	return events
 }

@@ -38,6 +38,22 @@ func TestAheadOnce(t *testing.T) {
 	}
 }
 
+func TestNewFoldersShareTheSyncOfTheirNames(t *testing.T) {
+	disk, syncs := memory.New(), 0
+	d := openDir(disk.Mount())
+	disk.Before = func(op memory.Op) error {
+		if op.Kind == memory.OpSyncDir && op.Path == "" {
+			syncs++
+		}
+		return nil
+	}
+	doAhead(d, []contract.DiskOp{{Kind: contract.DiskCreate, Stream: sid("a"), Topic: "a"},
+		{Kind: contract.DiskCreate, Stream: sid("b"), Topic: "b"}})
+	if syncs != 1 {
+		t.Errorf("the directory was synced %d times", syncs)
+	}
+}
+
 // Creates whose folders were made ahead sync nothing themselves: nobody can write meanwhile.
 func TestCreatesThatWereMadeAheadSyncNothing(t *testing.T) {
 	disk := memory.New()

@@ -1,16 +1,19 @@
 package segment
 
 import (
+	"errors"
 	"fmt"
 
 	"odradek/core/contract"
+	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/vfs"
 )
 
 // A replica that catches up brings megabytes, and nobody waits for them. So its batches are put into
 // their file ahead of their Appends, beside the use of the Dir, and sent to the disk. The Appends then
-// only enter them, and the round that acknowledgements share with them has little left to write.
+// only enter them, and the round that acknowledgements share with them has little left to write. The
+// files of its first segment are made ahead of their Roll in the same way.
 //
 // Invariant: up to Log.placed the last segment's file holds the batches of the Appends that come next,
 // and nothing else is written there. A power loss meanwhile meets an append that was not reported.
@@ -18,12 +21,25 @@ import (
 // placing is the next batches of one log.
 type placing struct {
 	log      *Log
+	first    *firstSegment // that is to be made for them; nil: the log has a segment
 	file     vfs.File
 	bufs     [][]byte
 	from, to int64
 	room     int64 // to be set aside from from on; 0: none
 	gotRoom  bool
 	err      error
+}
+
+// firstSegment is what the Roll of a log without segments makes.
+type firstSegment struct {
+	folder string
+	base   record.Offset
+	index  stream.IndexLimits
+}
+
+// beginsLog reports whether an operation is such a Roll, with nothing else to write.
+func (l *Log) beginsLog(op *contract.DiskOp) bool {
+	return op.Kind == contract.DiskRoll && op.State == nil && l.last() == nil && !l.missing && op.Base >= l.next
 }
 
 // placings finds the Appends of replicas that catch up which come first of their streams in ops.
@@ -34,7 +50,13 @@ func (d *Dir) placings(ops []contract.DiskOp) (found []placing) {
 		op := &ops[i]
 		at, seen := of[op.Stream]
 		l := d.logs[op.Stream]
-		if at == ended || !op.CatchesUp || l == nil || l.last() == nil || l.placed > 0 {
+		if !seen && op.CatchesUp && l != nil && l.beginsLog(op) {
+			of[op.Stream] = len(found)
+			found = append(found, placing{log: l, first: &firstSegment{l.folder, op.Base, op.Index}})
+			continue
+		}
+		placeable := op.CatchesUp && op.Kind == contract.DiskAppend && l != nil && l.placed == 0
+		if at == ended || !placeable || !seen && l.last() == nil {
 			of[op.Stream] = ended
 			continue
 		}
@@ -48,25 +70,50 @@ func (d *Dir) placings(ops []contract.DiskOp) (found []placing) {
 		found[at].to += int64(len(op.Batch.Data))
 	}
 	for i := range found {
-		found[i].room = found[i].log.last().roomFor(found[i].to)
+		if p := &found[i]; p.first == nil {
+			p.room = p.log.last().roomFor(p.to)
+		}
 	}
 	return found
 }
 
 // write puts the batches into the file. It touches nothing of the Dir.
-func (p *placing) write() {
+func (p *placing) write(d *Dir) {
+	if p.first != nil {
+		if p.file, p.err = p.first.create(d); p.err != nil || p.to == 0 {
+			return
+		}
+	}
 	p.gotRoom = p.room > 0 && allocate(p.file, p.from, p.room)
 	n, err := p.file.WriteAt(p.bufs, p.from)
 	if p.err = err; err == nil && n != p.to-p.from {
 		p.err = fmt.Errorf("%s at %d: %d of %d bytes written: %w", p.log.id, p.from, n, p.to-p.from, vfs.ErrIO)
 	}
-	if h, ok := p.file.(vfs.Hastener); ok && p.err == nil && n > journalEach { // less may go into the journal
-		h.Hasten(p.from, n)
+	from, to := p.from/hastenStep*hastenStep, p.to/hastenStep*hastenStep
+	if h, ok := p.file.(vfs.Hastener); ok && p.err == nil && from < to {
+		h.Hasten(from, to-from)
 	}
 }
 
+// create makes the segment's files, and returns that of its batches.
+func (s *firstSegment) create(d *Dir) (vfs.File, error) {
+	file, err := d.fs.Create(s.folder + "/" + logName(s.base))
+	if err != nil {
+		return nil, err
+	}
+	if err := d.createIndexFiles(s.folder, s.base); err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return file, nil
+}
+
 // take has the Appends find their batches.
-func (p *placing) take() {
+func (p *placing) take(d *Dir) {
+	if s := p.first; s != nil {
+		p.log.setLimits(s.index)
+		p.log.next = s.base
+		d.addSegment(p.log, s.base, p.file)
+	}
 	if p.log.placed = p.to; p.room > 0 {
 		p.log.last().gotRoom(p.room, p.gotRoom)
 	}

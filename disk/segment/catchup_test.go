@@ -75,6 +75,33 @@ func TestPlacedBatchesAreNotWrittenAgain(t *testing.T) {
 	}
 }
 
+// The Roll and the Appends with which a copy begins find their files, and the next round covers them.
+func TestFirstSegmentIsMadeAhead(t *testing.T) {
+	for appends := range 3 {
+		_, ops, all := catchingUp(t, memory.New())
+		want := all[len(all)/4:]
+		ops = slices.Insert(ops, 0, contract.DiskOp{Kind: contract.DiskRoll, Stream: sid("a"), Base: 1,
+			CatchesUp: true})
+		disk := memory.New()
+		d := openDir(disk.Mount())
+		d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: sid("a"), Topic: "a"}})
+		first, rest := ops[:1+appends], ops[1+appends:]
+		doAhead(d, first)
+		disk.Before = func(op memory.Op) error {
+			t.Errorf("with %d Appends, the directory does %+v", appends, op)
+			return nil
+		}
+		d.writeAll(first)
+		disk.Before = nil
+		d.writeAll(rest)
+		events := d.syncAll()
+		if got, _ := disk.DurableData("a-0/" + logName(1)); len(events) != 1 || events[0].UpTo != 4 ||
+			!bytes.Equal(got, want) {
+			t.Errorf("with %d Appends: told %v, and the file has %q", appends, events, got)
+		}
+	}
+}
+
 func TestNothingIsPlacedBehindAnotherOperation(t *testing.T) {
 	d, ops, _ := catchingUp(t, memory.New())
 	roll := contract.DiskOp{Kind: contract.DiskRoll, Stream: sid("a"), Base: 2}

@@ -4,13 +4,19 @@ import (
 	"bytes"
 	"errors"
 
+	"odradek/core/record"
 	"odradek/disk/vfs"
 )
 
 // placeIndex gives a segment that grows new, empty files. Its entries are on the heap.
 func (d *Dir) placeIndex(folder string, s *segment, o *Options) error {
 	s.index.files, s.limit = &indexFiles{grows: true}, o
-	for _, name := range []string{indexName(s.base), timeIndexName(s.base)} {
+	return d.createIndexFiles(folder, s.base)
+}
+
+// createIndexFiles makes them. It touches nothing of the Dir.
+func (d *Dir) createIndexFiles(folder string, base record.Offset) error {
+	for _, name := range []string{indexName(base), timeIndexName(base)} {
 		file, err := d.createNew(folder + "/" + name)
 		if err == nil {
 			err = file.Close()

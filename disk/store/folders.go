@@ -43,10 +43,14 @@ func ofFolder(op *contract.DiskOp) bool {
 
 func (q *folderQueue) len() int { return len(q.ops) - q.head }
 
-// take appends the next ones to ops, of so many folders at most.
+// take appends the next ones to ops, of so many folders at most. What a copy begins with is left
+// until its folder is there: then that can be done ahead, too.
 func (q *folderQueue) take(ops []contract.DiskOp) []contract.DiskOp {
 	for folders := 0; q.head < len(q.ops); q.head++ {
 		op := &q.ops[q.head]
+		if op.CatchesUp && op.Kind == contract.DiskRoll && folders > 0 {
+			return ops
+		}
 		if ofFolder(op) {
 			if folders++; folders > foldersMost {
 				return ops

@@ -1,0 +1,81 @@
+package follower
+
+import (
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/contract"
+	"odradek/core/partition"
+	"odradek/core/record"
+	"odradek/core/replica"
+)
+
+// arriving is a node whose one partition a move adds.
+func arriving(t *testing.T) (*node, *replica.Replica) {
+	c, rep := newNode(t)
+	rep.Assign(partition.Assignment{Leader: 2, LeaderEpoch: 1, PartitionEpoch: 1, Replicas: []record.NodeID{2, 1},
+		ISR: []record.NodeID{2}, Adding: []record.NodeID{1}}, 0, &partition.Facts{})
+	c.follower.CopyFromLeader(rep)
+	return c, rep
+}
+
+// brings has a leader that has committed so far answer with one record.
+func (c *node) brings(t *testing.T, rep *replica.Replica, committed record.Offset) {
+	t.Helper()
+	var build record.Builder
+	build.Reset(record.PlainSpec(0))
+	build.Append(1, nil, []byte("v"), nil)
+	b, err := build.Build(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	b.BaseOffset, b.LeaderEpoch = rep.Ends.Log, 1
+	b.Stamp()
+	p := kmsg.NewFetchResponseTopicPartition()
+	p.HighWatermark, p.RecordBatches = int64(committed), b.Data
+	if c.follower.processPartitionData(rep, &p); rep.Ends.Log != b.NextOffset() {
+		t.Fatalf("the record was not taken: %+v", c.Effects.Notes)
+	}
+}
+
+// syncs counts the syncs that were asked for since the last call.
+func (c *node) syncs() (n int) {
+	for i := range c.Effects.Disk {
+		if op := &c.Effects.Disk[i]; op.Sync || op.Kind == contract.DiskSync {
+			n++
+		}
+	}
+	c.Effects.Disk = nil
+	return n
+}
+
+func TestCopyIsSyncedWhenItHasCaughtUp(t *testing.T) {
+	c, rep := arriving(t)
+	committed := rep.Ends.Log + 3
+	for i, want := range []int{0, 0, 1} {
+		c.brings(t, rep, committed)
+		if got := c.syncs(); got != want {
+			t.Errorf("answer %d: %d syncs, want %d", i, got, want)
+		}
+	}
+}
+
+// No further answer may come, and others than the fetcher wait for the log to be durable.
+func TestCopyThatStandsStillIsSynced(t *testing.T) {
+	c, rep := arriving(t)
+	for round := range 2 {
+		before := c.Timers.Len()
+		c.brings(t, rep, 1000)
+		c.brings(t, rep, 1000)
+		if c.syncs() != 0 || c.Timers.Len() != before+1 {
+			t.Fatalf("round %d: a sync at once, or %d timers", round, c.Timers.Len()-before)
+		}
+		for key, ok := c.Timers.Pop(1 << 62); ok; key, ok = c.Timers.Pop(1 << 62) {
+			c.replica.FlushDue(key.ID)
+		}
+		if got := c.syncs(); got != 1 {
+			t.Errorf("round %d: %d syncs when the time has passed", round, got)
+		}
+	}
+}
