@@ -25,7 +25,7 @@ var parts = []part{
 	{"drain", false, drainPart}, {"manual", false, manualPart}, {"faults", false, faultsPart},
 	{"tool", true, toolPart}, {"cruise", true, cruisePart}, {"kafka", true, kafkaPart}, {"racks", true, racksPart},
 	{"latency", false, latencyPart}, {"kill", false, killPart}, {"beside", true, besidePart},
-	{"throttle", false, throttlePart}, {"copyrate", false, copyRatePart},
+	{"floor", false, floorPart}, {"throttle", false, throttlePart}, {"copyrate", false, copyRatePart},
 }
 
 // run is one part that is running. What goes wrong in it ends it: see fail.

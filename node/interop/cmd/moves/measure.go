@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"odradek/bench/measure"
 	"odradek/clientlib"
 	"odradek/node/interop/brokers"
 )
@@ -22,16 +23,21 @@ const (
 	warmTime    = 10 * time.Second
 	killAfter   = 2 * time.Second // of a drain: its copies have begun
 	rounds      = 3
-	calmRounds  = 5 // without a kill the tail is the disk's, which changes from minute to minute
+	calmRounds  = 15 // without a kill the tail is the machine's, which changes from minute to minute
 )
 
 // latencyPart measures what a plain drain costs producers.
 func latencyPart(r *run) {
-	s := r.stage(false)
-	m := s.compare(calmRounds, false)
+	m := r.stage(false).compare(calmRounds, false)
 	m.print("")
 	goal("p99 with a drain ÷ with none", m.ratio(), "≤", 1.3)
-	floor := s.compareWith(calmRounds, false, func() phase { return s.plainCopy(m.with.took / calmRounds) })
+}
+
+// floorPart measures what as many bytes cost them without a drain, and a drain without a throttle.
+func floorPart(r *run) {
+	s := r.stage(false)
+	long := s.drain("", false).took
+	floor := s.compareWith(calmRounds, false, func() phase { return s.plainCopy(long) })
 	floor.without.print("nothing", calmRounds)
 	floor.with.print("a plain copy", calmRounds)
 	fmt.Printf("  %-60s %6.2f\n", "p99 with a plain copy of as many bytes ÷ with none", floor.ratio())
@@ -55,14 +61,14 @@ func besidePart(r *run) {
 	// As Kafka's scripts have it.
 	brokers.JavaFlags = []string{"-Xms1g", "-Xmx1g", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20"}
 	defer func() { brokers.JavaFlags = flags }()
-	measure := func(kafka bool) comparison {
+	once := func(kafka bool) comparison {
 		s := r.stage(kafka)
 		defer s.close()
 		m := s.compare(1, true)
 		m.print(", a kill")
 		return m
 	}
-	ours, kafka := measure(false), measure(true)
+	ours, kafka := once(false), once(true)
 	goal("p99 with a drain and a kill ÷ Kafka's", ours.with.ms(99)/kafka.with.ms(99), "≤", 0.5)
 }
 
@@ -125,9 +131,9 @@ type comparison struct {
 
 // ratio is that of the middle round. Of all answers together, the worst minute would decide alone.
 func (m *comparison) ratio() float64 {
-	slices.Sort(m.ratios)
-	fmt.Printf("  p99 with ÷ without, round by round: %.2f\n", m.ratios)
-	return m.ratios[len(m.ratios)/2]
+	of := measure.Bootstrap(m.ratios)
+	fmt.Printf("  p99 with ÷ without: the median lies between %.2f and %.2f\n", of.Low, of.High)
+	return of.Median
 }
 
 func (m *comparison) print(besides string) {
@@ -151,6 +157,8 @@ func (s *stage) compareWith(times int, kill bool, disturb func() phase) comparis
 		m.with.add(seen)
 		m.without.add(calm)
 		m.ratios = append(m.ratios, seen.ms(99)/calm.ms(99))
+		fmt.Printf("  p99 %6.1f ÷ %6.1f ms = %5.2f; the host kept %2.0f and %2.0f %% of the processors' time\n",
+			seen.ms(99), calm.ms(99), seen.ms(99)/calm.ms(99), 100*seen.stolen, 100*calm.stolen)
 		s.settle()
 	}
 	return m

@@ -8,12 +8,15 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/bench/measure"
 )
 
 // phase is what producers saw while something was done, once or several times.
 type phase struct {
 	answers []time.Duration
 	took    time.Duration
+	stolen  float64 // part of the processors' time that the host kept, in the one time
 }
 
 func (p *phase) add(more phase) {
@@ -62,9 +65,9 @@ func (c *cluster) producer() *producer {
 
 // during returns how long the records took that were due while something was done.
 func (p *producer) during(do func()) phase {
-	began := time.Now()
+	began, steal := time.Now(), measure.WatchSteal()
 	do()
-	ended := time.Now()
+	ended, stolen := time.Now(), steal.Stolen()
 	var took []time.Duration
 	for want := int(ended.Sub(began).Seconds()*hotRate) - 1; len(took) < want; time.Sleep(100 * time.Millisecond) {
 		p.mu.Lock()
@@ -80,5 +83,5 @@ func (p *producer) during(do func()) phase {
 			}
 		}
 	}
-	return phase{took, ended.Sub(began)}
+	return phase{took, ended.Sub(began), stolen}
 }
