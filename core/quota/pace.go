@@ -46,9 +46,9 @@ const ShareMs = 100
 // Share returns how many bytes are best spent at once.
 func Share(rate int64) int64 { return max(min(rate, rateMost)*ShareMs/1000, 1) }
 
-// portionMs is the time whose bytes a copy between brokers spends at once. Acknowledgements wait for
-// the sync of whatever has come with their records, so it is short.
-const portionMs = 10
+// portionMs is the time whose bytes a copy between brokers spends at once. Producers' requests wait
+// behind a large answer, and many small ones take their processors.
+const portionMs = 30
 
 // Portion returns how many bytes such a copy is to spend now. One that portions cannot keep at its
 // rate, as over a long distance, saves up and gets more: a Share at most.

@@ -5,7 +5,7 @@ import "testing"
 // A copy spends little at a time, and still has its rate where answers take long.
 func TestPortionsKeepTheRate(t *testing.T) {
 	const rate, seconds = 1_000_000, 20
-	for _, x := range []struct{ answerMs, largest int64 }{{1, 10_000}, {40, 50_000}, {90, 100_000}} {
+	for _, x := range []struct{ answerMs, largest int64 }{{1, 30_000}, {40, 50_000}, {90, 100_000}} {
 		var p Pace
 		var sum, largest int64
 		for now := int64(0); now < seconds*1000; {
