@@ -223,7 +223,8 @@ func (j *journal) holdsAlone() bool {
 	return false
 }
 
-// EndJournal closes and removes the journal, unless a log's bytes are in it alone.
+// EndJournal closes and removes the journal, unless a log's bytes are in it alone. It comes before
+// CloseIndexes, after which the Dir removes nothing.
 func (d *Dir) EndJournal() error {
 	j := &d.journal
 	if j.file == nil {

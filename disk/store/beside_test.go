@@ -1,6 +1,7 @@
 package store
 
 import (
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -64,6 +65,25 @@ func TestAppendsPassACopy(t *testing.T) {
 	close(may)
 	k.durable(sid(1), 0, 2)
 	closeStore(t, s)
+}
+
+// The next start would write it into the logs again, and sync each of them.
+func TestCleanStopLeavesNoJournal(t *testing.T) {
+	root, k := t.TempDir(), newSink(t)
+	s, _ := open(t, osfs.New(root), k)
+	journals := func() int {
+		found, _ := filepath.Glob(filepath.Join(root, "odradek-journal-*"))
+		return len(found)
+	}
+	s.Do([]contract.DiskOp{createOp(sid(0), "a"), createOp(sid(1), "b")}, nil, nil)
+	for end := record.Offset(0); journals() == 0; end++ {
+		s.Do([]contract.DiskOp{appendOp(t, sid(0), end, 1, true), appendOp(t, sid(1), end, 1, true)}, nil, nil)
+		k.durable(sid(0), 0, end+1)
+		k.durable(sid(1), 0, end+1)
+	}
+	if closeStore(t, s); journals() != 0 {
+		t.Error("the journal is still there")
+	}
 }
 
 // What only the journal has made durable is sent to the disk, and no acknowledgement waits for that.

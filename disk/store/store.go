@@ -277,7 +277,7 @@ func (s *Store) Close(ctx context.Context) error {
 		if err := l.dir.Err(); err != nil {
 			errs = append(errs, &DirError{Dir: l.dir.ID(), Err: err})
 		}
-		errs = append(errs, l.dir.CloseIndexes(), l.dir.EndJournal())
+		errs = append(errs, l.dir.EndJournal(), l.dir.CloseIndexes())
 	}
 	errs = append(errs, s.closeHandles())
 	s.janitor.end()
