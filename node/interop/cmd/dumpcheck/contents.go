@@ -47,6 +47,16 @@ func recordLine(r *kgo.Record) string {
 
 // see reads everything, control records and what transactions aborted too. A broker of Apache Kafka is asked for configs besides.
 func see(ctx context.Context, address string, kafka bool) (*contents, error) {
+	return seeWith(ctx, address, func(c *contents, admin *kadm.Client) (err error) {
+		if c.offsets, err = committed(ctx, admin); err != nil || !kafka {
+			return err
+		}
+		return c.askConfigs(ctx, admin)
+	})
+}
+
+// seeWith reads all records, and has the rest asked for by more.
+func seeWith(ctx context.Context, address string, more func(*contents, *kadm.Client) error) (*contents, error) {
 	client, err := kgo.NewClient(kgo.SeedBrokers(address))
 	if err != nil {
 		return nil, err
@@ -78,10 +88,7 @@ func see(ctx context.Context, address string, kafka bool) (*contents, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.offsets, err = committed(ctx, admin); err != nil || !kafka {
-		return c, err
-	}
-	return c, c.askConfigs(ctx, admin)
+	return c, more(c, admin)
 }
 
 func (c *contents) ends(ctx context.Context, admin *kadm.Client, topics []string) error {

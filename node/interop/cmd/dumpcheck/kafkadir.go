@@ -29,6 +29,7 @@ type dirCase struct {
 	unused    bool // formatted, and Kafka never ran on it
 	ours      bool // a node of ours made the directory, and Kafka only opens it
 	journal   bool // likewise, and ours was killed while its journal held records
+	orders    bool // ours, released mains and Kafka follow one another
 }
 
 var dirCases = []dirCase{
@@ -45,11 +46,12 @@ var dirCases = []dirCase{
 	{name: "journal", ours: true, journal: true},
 	{name: "compacted", compact: true, last: syscall.SIGTERM},
 	{name: "swap", compact: true, swap: true, last: syscall.SIGKILL},
+	{name: "orders", orders: true},
 }
 
 // checkKafka runs cases: Kafka writes a directory, a node of ours opens it, writes to it and stops, and Kafka opens it again. At each step clients must see the
 // same topics, offsets and records.
-func checkKafka(binary string, tool *tool, keep, names string) error {
+func checkKafka(binary string, tool *tool, keep, released, names string) error {
 	root := keep
 	if root == "" {
 		var err error
@@ -70,7 +72,9 @@ func checkKafka(binary string, tool *tool, keep, names string) error {
 				err = os.MkdirAll(dir, 0o755)
 			}
 			started := time.Now()
-			if err == nil {
+			if err == nil && c.orders {
+				err = checkOrders(binary, released, tool, dir)
+			} else if err == nil {
 				err = c.run(binary, tool, dir)
 			}
 			if err != nil {

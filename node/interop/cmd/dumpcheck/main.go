@@ -18,9 +18,10 @@ import (
 func main() {
 	cases := flag.String("kafka", "", "check directories that Apache Kafka wrote: names of cases, separated by commas, or all")
 	keep := flag.String("dir", "", "with -kafka: keep the directories below this one")
+	released := flag.String("released", "", "with the case orders: the folder with the binaries of released mains")
 	flag.Parse()
 	if flag.NArg() != 2 {
-		fmt.Fprintln(os.Stderr, "usage: dumpcheck [-kafka CASES [-dir DIR]] BINARY CLASSPATH-FILE")
+		fmt.Fprintln(os.Stderr, "usage: dumpcheck [-kafka CASES [-dir DIR] [-released DIR]] BINARY CLASSPATH-FILE")
 		os.Exit(2)
 	}
 	classpath, err := os.ReadFile(flag.Arg(1))
@@ -28,7 +29,7 @@ func main() {
 	switch {
 	case err != nil:
 	case *cases != "":
-		err = checkKafka(flag.Arg(0), tool, *keep, *cases)
+		err = checkKafka(flag.Arg(0), tool, *keep, *released, *cases)
 	default:
 		err = check(flag.Arg(0), tool)
 	}

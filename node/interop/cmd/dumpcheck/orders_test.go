@@ -1,0 +1,15 @@
+package main
+
+import "testing"
+
+func TestWalkHasEachThreeInARow(t *testing.T) {
+	seen := map[[3]int]bool{}
+	for i := range len(succession) - 2 {
+		if three := [3]int(succession[i:]); three[0] != three[1] && three[1] != three[2] {
+			seen[three] = true
+		}
+	}
+	if want := 3 * 2 * 2; len(seen) != want {
+		t.Errorf("%d of %d orders: %v", len(seen), want, seen)
+	}
+}
