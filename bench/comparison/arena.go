@@ -115,6 +115,9 @@ func (a *Arena) on(ctx context.Context, side Side, nodes int) (target.Target, er
 
 // team describes brokers that are not started yet.
 func (a *Arena) team(side Side, nodes int) (held, error) {
+	if side == Bare {
+		return target.NewBare(a.Dir), nil
+	}
 	if nodes <= 1 {
 		return a.broker(side, []string{forHeld}, process.Place{}, nil)
 	}

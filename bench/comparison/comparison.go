@@ -22,6 +22,7 @@ type Side string
 const (
 	Odradek Side = "odradek"
 	Kafka   Side = "kafka"
+	Bare    Side = "bare" // for Limit alone
 )
 
 // Entrant is a broker with the way in which it makes records durable.
@@ -48,6 +49,8 @@ func (e Entrant) String() string {
 		return "odradek relaxed"
 	case KafkaFlushed:
 		return "kafka flush.messages=1"
+	case bare:
+		return "bare"
 	}
 	return "kafka"
 }

@@ -1,6 +1,7 @@
 package target
 
 import (
+	"cmp"
 	"encoding/binary"
 	"io"
 	"net"
@@ -23,6 +24,7 @@ type Fake struct {
 	keep     bool
 	echo     bool
 	delay    time.Duration
+	ring     *Ring
 	stalled  atomic.Int64 // until then nothing is handled, on the monotonic clock
 	records  atomic.Int64 // bytes of batches that came
 	stop     chan struct{}
@@ -42,16 +44,20 @@ type FakeOptions struct {
 	Keep  bool          // hold batches, so that they can be fetched
 	Echo  bool          // answer a Produce with the time on the monotonic clock as its base offset
 	Delay time.Duration // handle each Produce so long after it came
+	// Ring, if there is one, has the batches of a Produce before that is answered. Other requests of its
+	// connection do not wait for it.
+	Ring    *Ring
+	Address string // to listen on; "": a free port of this machine
 }
 
-// NewFake listens on a free port of this machine.
+// NewFake begins to listen.
 func NewFake(o FakeOptions) (*Fake, error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := net.Listen("tcp", cmp.Or(o.Address, "127.0.0.1:0"))
 	if err != nil {
 		return nil, err
 	}
 	f := &Fake{listener: l, port: int32(l.Addr().(*net.TCPAddr).Port), keep: o.Keep, echo: o.Echo, delay: o.Delay,
-		stop: make(chan struct{}), logs: map[string]*fakeLog{}}
+		ring: o.Ring, stop: make(chan struct{}), logs: map[string]*fakeLog{}}
 	f.cond = sync.NewCond(&f.mu)
 	go func() {
 		for {
@@ -173,8 +179,27 @@ func (f *Fake) handle(c net.Conn, a arrived) error {
 	out := append(make([]byte, 4, 256), correlation...)
 	out = resp.AppendTo(out)
 	binary.BigEndian.PutUint32(out, uint32(len(out)-4))
+	if produce, ok := req.(*kmsg.ProduceRequest); ok && f.ring != nil {
+		return f.makeDurable(produce, c, out)
+	}
 	_, err := c.Write(out)
 	return err
+}
+
+// makeDurable checks the batches of a request, and leaves them and the answer to the ring.
+func (f *Fake) makeDurable(req *kmsg.ProduceRequest, c net.Conn, answer []byte) error {
+	var batches [][]byte
+	for _, t := range req.Topics {
+		for _, p := range t.Partitions {
+			for it := record.Batches(p.Records); it.Next(); {
+				if err := it.Batch.CheckCRC(); err != nil {
+					return err
+				}
+			}
+			batches = append(batches, p.Records)
+		}
+	}
+	return f.ring.put(batches, c, answer)
 }
 
 // answer makes the response to what a benchmark asks.
@@ -186,6 +211,8 @@ func (f *Fake) answer(req kmsg.Request) kmsg.Response {
 		return f.fetch(req)
 	case *kmsg.MetadataRequest:
 		return f.metadata(req)
+	case *kmsg.ListOffsetsRequest:
+		return listOffsets(req)
 	}
 	return req.ResponseKind() // topics are neither made nor deleted here, and that always succeeds
 }
@@ -291,7 +318,7 @@ func (l *fakeLog) from(offset int64, most int) (out []byte) {
 }
 
 func (f *Fake) metadata(req *kmsg.MetadataRequest) kmsg.Response {
-	const partitions = 64
+	const partitions = 1000 // the most that a cell has
 	resp := req.ResponseKind().(*kmsg.MetadataResponse)
 	b := kmsg.NewMetadataResponseBroker()
 	b.NodeID, b.Host, b.Port = 1, "127.0.0.1", f.port
@@ -303,6 +330,19 @@ func (f *Fake) metadata(req *kmsg.MetadataRequest) kmsg.Response {
 			p := kmsg.NewMetadataResponseTopicPartition()
 			p.Partition, p.Leader = i, 1
 			rt.Partitions = append(rt.Partitions, p)
+		}
+		resp.Topics = append(resp.Topics, rt)
+	}
+	return resp
+}
+
+// listOffsets says that each partition is served.
+func listOffsets(req *kmsg.ListOffsetsRequest) kmsg.Response {
+	resp := req.ResponseKind().(*kmsg.ListOffsetsResponse)
+	for _, t := range req.Topics {
+		rt := kmsg.ListOffsetsResponseTopic{Topic: t.Topic}
+		for _, p := range t.Partitions {
+			rt.Partitions = append(rt.Partitions, kmsg.ListOffsetsResponseTopicPartition{Partition: p.Partition})
 		}
 		resp.Topics = append(resp.Topics, rt)
 	}

@@ -1,8 +1,10 @@
 package target
 
 import (
+	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -10,7 +12,10 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"odradek/bench/kafka"
+	"odradek/core/record"
 	"odradek/node/process"
 )
 
@@ -176,5 +181,46 @@ func TestClasspath(t *testing.T) {
 	path, version, err := Classpath(dir)
 	if err != nil || version != "4.3.1" || !strings.Contains(path, filepath.Join(dir, "jars-4.3.1", "*")) {
 		t.Errorf("%q %q %v", path, version, err)
+	}
+}
+
+// The bare program answers what its file holds, and nothing that fails its CRC.
+func TestRingHoldsWhatIsAcknowledged(t *testing.T) {
+	ring, err := NewRing(t.TempDir(), roundMost)
+	if errors.Is(err, unix.EINVAL) {
+		t.Skip("the temporary directory does not take O_DIRECT")
+	} else if err != nil {
+		t.Fatal(err)
+	}
+	defer ring.Close()
+	f, err := NewFake(FakeOptions{Ring: ring})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	c, err := kafka.Dial(f.Address(), time.Minute)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	var build record.Builder
+	build.Reset(record.PlainSpec(0))
+	build.Append(1, nil, []byte("spool"), nil)
+	b, err := build.Build(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const partitions = 3
+	reply, err := c.Exchange(kafka.Spread("t", partitions, -1, b.Data), time.Minute)
+	if err = errors.Join(err, kafka.Check(reply, partitions)); err != nil {
+		t.Fatal(err)
+	}
+	held, err := os.ReadFile(fmt.Sprint("/proc/self/fd/", ring.file.Fd()))
+	if err != nil || !bytes.HasPrefix(held, bytes.Repeat(b.Data, partitions)) {
+		t.Errorf("the file lacks the batches (%v)", err)
+	}
+	b.Data[len(b.Data)-2]++
+	if _, err := c.Exchange(kafka.Spread("t", 1, -1, b.Data), time.Minute); err == nil {
+		t.Error("a damaged batch is acknowledged")
 	}
 }
