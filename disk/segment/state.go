@@ -179,11 +179,8 @@ func (d *Dir) writeState(l *Log, at record.Offset, s *contract.LogState) error {
 	if s == nil {
 		return nil
 	}
-	if !slices.Equal(s.Epochs, l.epochs) {
-		if err := d.replace(l, epochsFile, formatEpochs(s.Epochs)); err != nil {
-			return err
-		}
-		l.epochs = s.Epochs
+	if err := d.writeEpochs(l, s.Epochs, at); err != nil {
+		return err
 	}
 	l.stateEnd = max(l.stateEnd, at)
 	if slices.Contains(l.snapshots, at) {
