@@ -118,6 +118,7 @@ func (n *node) openDirs(boot *contract.Boot) error {
 			SealAbove: n.w.opt.Seal, FillStep: n.w.opt.Fill, JournalPart: n.w.opt.Journal.Part, JournalLeast: n.w.opt.Journal.Least})
 		if n.w.opt.ahead() {
 			d.dir.RemoveLater()
+			d.dir.SpreadWrites(2, backwards)
 		}
 		n.p.dirs = append(n.p.dirs, d)
 		if _, err := d.dir.Lock(); err != nil {
@@ -262,4 +263,11 @@ func (n *node) topic(name string) (*image.Topic, bool) {
 		return nil, false
 	}
 	return n.p.view.Image.Topic(name)
+}
+
+// backwards is an order of writes beside one another that is not that of their appends.
+func backwards(n int, do func(i int)) {
+	for i := n - 1; i >= 0; i-- {
+		do(i)
+	}
 }

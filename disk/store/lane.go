@@ -52,6 +52,7 @@ type lane struct {
 
 func newLane(s *Store, d *segment.Dir) *lane {
 	d.RemoveLater()
+	d.SpreadWrites(2*spreadShare, spread)
 	l := &lane{store: s, dir: d, pending: map[stream.ID]int{}, rounds: make(chan *segment.Round, 1),
 		unwritten: make(chan Pin, behindMost)}
 	l.wake, l.slots, l.making = sync.NewCond(&l.queueMu), sync.NewCond(&l.queueMu), sync.NewCond(&l.queueMu)
