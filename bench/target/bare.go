@@ -43,7 +43,8 @@ func (b *Bare) Bootstrap(ctx context.Context) ([]string, error) {
 		return nil, err
 	}
 	addresses := []string{b.place.Clients}
-	if err := b.Await(ctx, readyMax, func(context.Context) bool { return kafka.Ready(addresses, 1) == nil }); err != nil {
+	ready := func(context.Context) bool { return kafka.Ready(addresses, 1) == nil }
+	if err := b.Await(ctx, readyMax, ready); err != nil {
 		_ = b.Close()
 		return nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}

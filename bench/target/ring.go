@@ -12,7 +12,7 @@ import (
 
 // Ring makes bytes durable in the cheapest way that is known here: all that has come goes into one
 // file that has its blocks already, by one write past the page cache and one fdatasync. It keeps no
-// log and no index, so no broker that syncs what it acknowledges is faster.
+// log and no index: a broker that syncs what it acknowledges has all this to do, and more.
 type Ring struct {
 	file *os.File
 	at   int64
