@@ -35,17 +35,19 @@ type keeper struct {
 	last     int64 // number of a file
 	inUse    []int64
 	failing  bool
+	sleep    func(time.Duration)
 
-	wanted atomic.Bool // a file is asked for, or ready
-	asks   chan struct{}
-	ready  chan *piece
-	done   chan *piece
-	ended  chan struct{}
+	stopping atomic.Bool
+	wanted   atomic.Bool // a file is asked for, or ready
+	asks     chan struct{}
+	ready    chan *piece
+	done     chan *piece
+	ended    chan struct{}
 }
 
 // startKeeper has the first file ready when it returns, if there can be one.
 func startKeeper(o Options, log *slog.Logger) *keeper {
-	k := &keeper{dir: o.Dir, fs: osfs.New(o.Dir), log: log, maxBytes: o.MaxBytes,
+	k := &keeper{dir: o.Dir, fs: osfs.New(o.Dir), log: log, maxBytes: o.MaxBytes, sleep: time.Sleep,
 		size: min(max(o.MaxBytes/piecesOfRing, pieceLeast), archive.PieceMost), asks: make(chan struct{}, 1),
 		ready: make(chan *piece, 1), done: make(chan *piece, 4), ended: make(chan struct{})}
 	k.wanted.Store(true)
@@ -72,6 +74,7 @@ func (k *keeper) take() *piece {
 }
 
 func (k *keeper) stop() {
+	k.stopping.Store(true)
 	close(k.done)
 	<-k.ended
 }
@@ -206,31 +209,4 @@ func (k *keeper) tidy() {
 			_ = k.fs.Remove(f.Name())
 		}
 	}
-}
-
-// pack replaces an open file by a packed one. Where that fails it stays as it is, and can be read.
-func (k *keeper) pack(f archive.File) {
-	piece, err := archive.ReadOpen(filepath.Join(k.dir, f.Name()))
-	if err == nil && len(piece) > 0 {
-		err = k.store(archive.File{Number: f.Number}.Name(), archive.Pack(nil, piece))
-	}
-	if err == nil {
-		_ = k.fs.Remove(f.Name())
-	}
-}
-
-// store writes a file whole or not at all. It is synced: what led to a power loss is wanted after
-// it.
-func (k *keeper) store(name string, data []byte) error {
-	aside := filepath.Join(k.dir, "packing")
-	f, err := os.OpenFile(aside, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(data)
-	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
-		_ = os.Remove(aside)
-		return err
-	}
-	return os.Rename(aside, filepath.Join(k.dir, name))
 }

@@ -36,17 +36,35 @@ const (
 	window   = 256 << 10
 )
 
-// Pack appends a piece, packed.
-func Pack(dst, piece []byte) []byte {
-	z, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1),
+func packer(to io.Writer) *zstd.Encoder {
+	z, err := zstd.NewWriter(to, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1),
 		zstd.WithWindowSize(window), zstd.WithLowerEncoderMem(true))
 	if err != nil {
 		panic("invariant: the options of zstd: " + err.Error())
 	}
+	return z
+}
+
+// Pack appends a piece, packed.
+func Pack(dst, piece []byte) []byte {
 	at := len(dst)
-	dst = z.EncodeAll(piece, append(dst, magic+"\x00\x00\x00\x00"...))
+	dst = packer(nil).EncodeAll(piece, append(dst, magic+"\x00\x00\x00\x00"...))
 	binary.LittleEndian.PutUint32(dst[at+len(magic):], uint32(len(dst)-at-packedHead))
 	return dst
+}
+
+// PackTo is Pack into an empty file, with the memory of a few blocks. It reads the piece a block at a
+// time, so its reader sets the pace.
+func PackTo(file io.WriterAt, piece io.Reader) error {
+	frame := io.NewOffsetWriter(file, int64(packedHead))
+	z := packer(frame)
+	_, err := z.ReadFrom(piece)
+	if err = errors.Join(err, z.Close()); err != nil {
+		return err
+	}
+	size, _ := frame.Seek(0, io.SeekCurrent) // it never fails
+	_, err = file.WriteAt(binary.LittleEndian.AppendUint32([]byte(magic), uint32(size)), 0)
+	return err
 }
 
 // Piece is a piece that is still packed.

@@ -53,20 +53,26 @@ func ReadOpen(path string) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
-	// The node sets the length after the bytes, and meanwhile a read may get halves of two lengths.
-	var head, again [OpenHead]byte
-	for try := 0; try == 0 || head != again && try < 1000; try++ {
-		if _, err := f.ReadAt(head[:], 0); err != nil {
-			return nil, nil
-		}
-		_, _ = f.ReadAt(again[:], 0)
-	}
-	piece := make([]byte, min(binary.LittleEndian.Uint64(head[:]), PieceMost))
-	n, err := f.ReadAt(piece, OpenHead)
+	within := PieceIn(f)
+	piece := make([]byte, within.Size())
+	n, err := within.ReadAt(piece, 0)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}
 	return piece[:n], nil
+}
+
+// PieceIn returns the part of an open file that its piece takes by now.
+func PieceIn(f io.ReaderAt) *io.SectionReader {
+	// The node sets the length after the bytes, and meanwhile a read may get halves of two lengths.
+	var head, again [OpenHead]byte
+	for try := 0; try == 0 || head != again && try < 1000; try++ {
+		if _, err := f.ReadAt(head[:], 0); err != nil {
+			return io.NewSectionReader(f, OpenHead, 0)
+		}
+		_, _ = f.ReadAt(again[:], 0)
+	}
+	return io.NewSectionReader(f, OpenHead, int64(min(binary.LittleEndian.Uint64(head[:]), PieceMost)))
 }
 
 // saved is a piece of a ring, held so that the node cannot take it away.
