@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"odradek/clientlib"
@@ -22,8 +23,9 @@ import (
 //go:embed pages
 var pages embed.FS
 
-// templates has a set for each page: the frame around it and what fills it.
-var templates = func() map[string]*template.Template {
+// templates has a set for each page: the frame around it and what fills it. They are parsed
+// when the first one is shown: else each command would take 5 ms longer.
+var templates = sync.OnceValue(func() map[string]*template.Template {
 	out := map[string]*template.Template{}
 	list, err := pages.ReadDir("pages")
 	if err != nil {
@@ -35,7 +37,7 @@ var templates = func() map[string]*template.Template {
 		}
 	}
 	return out
-}()
+})
 
 // view is what every page has.
 type view struct {
@@ -129,7 +131,7 @@ func (c *Console) render(w http.ResponseWriter, r *http.Request, s *session, sta
 		}
 	}
 	var out bytes.Buffer // a template that fails must not leave half a page
-	if err := templates[name].ExecuteTemplate(&out, "frame.html", &v); err != nil {
+	if err := templates()[name].ExecuteTemplate(&out, "frame.html", &v); err != nil {
 		http.Error(w, "this page cannot be shown: "+err.Error(), http.StatusInternalServerError)
 		return
 	}
