@@ -72,7 +72,7 @@ func (s *Fetchers) transfer(at Position, catchingUp bool) {
 }
 
 // CatchUp begins a fetch of partitions that catch up, and returns its request; nil if none is to be
-// asked for now. held: some wait for the throttle, and DelayAll must follow if nothing is fetched.
+// asked for now. held: some wait for the throttle, and Hold must follow if nothing is fetched.
 func (s *Fetchers) CatchUp(f *Fetcher, by *Broker, position func(stream.ID) Position,
 	throttle Throttle) (req *kmsg.FetchRequest, held bool) {
 	var chosen []stream.ID
@@ -86,10 +86,13 @@ func (s *Fetchers) CatchUp(f *Fetcher, by *Broker, position func(stream.ID) Posi
 			chosen = append(chosen, id)
 		}
 	}
-	if chosen = s.nextToCopy(chosen); len(chosen) == 0 {
+	if chosen = s.nextToCopy(chosen); len(chosen) > 0 || !held {
+		s.leaveLine(f)
+	}
+	if len(chosen) == 0 {
 		return nil, held
 	}
-	f.fetching = true
+	f.fetching, f.Granted = true, 0
 	req = by.request()
 	req.SessionEpoch, req.MaxWaitMillis = api.FinalSessionEpoch, min(req.MaxWaitMillis, catchUpWaitMs)
 	share := int64(min(len(chosen), catchUpMost))
@@ -97,6 +100,7 @@ func (s *Fetchers) CatchUp(f *Fetcher, by *Broker, position func(stream.ID) Posi
 		most := max(int64(by.Config.MaxBytes), int64(req.MaxBytes)/share)
 		if throttle.holds(id) {
 			most = min(most, max(throttle.Bytes/int64(len(chosen)), 1))
+			f.Granted += most
 		}
 		s.name(req, position(id), int32(most))
 	}

@@ -20,12 +20,13 @@ func arriving(t *testing.T) (*node, *replica.Replica) {
 	return c, rep
 }
 
-// brings has a leader that has committed so far answer with one record.
-func (c *node) brings(t *testing.T, rep *replica.Replica, committed record.Offset) {
+// answerOf is that of a leader that has committed so far: the next record, with a value of a size.
+func answerOf(t *testing.T, rep *replica.Replica, size int64,
+	committed record.Offset) kmsg.FetchResponseTopicPartition {
 	t.Helper()
 	var build record.Builder
 	build.Reset(record.PlainSpec(0))
-	build.Append(1, nil, []byte("v"), nil)
+	build.Append(1, nil, make([]byte, size), nil)
 	b, err := build.Build(nil)
 	if err != nil {
 		t.Fatal(err)
@@ -33,8 +34,15 @@ func (c *node) brings(t *testing.T, rep *replica.Replica, committed record.Offse
 	b.BaseOffset, b.LeaderEpoch = rep.Ends.Log, 1
 	b.Stamp()
 	p := kmsg.NewFetchResponseTopicPartition()
-	p.HighWatermark, p.RecordBatches = int64(committed), b.Data
-	if c.follower.processPartitionData(rep, &p); rep.Ends.Log != b.NextOffset() {
+	p.Partition, p.HighWatermark, p.RecordBatches = rep.ID.Partition, int64(committed), b.Data
+	return p
+}
+
+// brings has such a leader answer.
+func (c *node) brings(t *testing.T, rep *replica.Replica, committed record.Offset) {
+	t.Helper()
+	p, want := answerOf(t, rep, 1, committed), rep.Ends.Log+1
+	if c.follower.processPartitionData(rep, &p); rep.Ends.Log != want {
 		t.Fatalf("the record was not taken: %+v", c.Effects.Notes)
 	}
 }

@@ -42,20 +42,21 @@ func (f *Follower) fetch(from *fetcher.Fetcher) {
 		f.Call(from.Leader, addr, contract.LaneFetch+contract.Lane(from.Dir), req, then)
 		return
 	}
-	throttle, wait := f.throttle()
+	throttle, wait := f.throttle(from)
 	switch req, held := f.replica.Fetchers.CatchUp(from, &by, f.replica.Position, throttle); {
 	case req != nil:
+		f.pace.Ask(f.NowMs(), f.NodeConfig().FollowerRate, from.Granted)
 		f.Call(from.Leader, addr, contract.LaneCatchUp|contract.Lane(from.Dir), req, then)
 	case held:
-		f.replica.Fetchers.DelayAll(from)
-		f.After(env.Key(env.TimerFetcher, from.Timer()), wait)
+		f.After(env.Key(env.TimerFetcher, f.replica.Fetchers.Hold(from)), wait)
 	}
 }
 
-// throttle returns what throttled replicas may fetch now, and how long they wait if that is nothing.
-func (f *Follower) throttle() (t fetcher.Throttle, waitMs int64) {
+// throttle returns what the throttled replicas of a fetcher may fetch now, and how long they wait if
+// that is nothing.
+func (f *Follower) throttle(from *fetcher.Fetcher) (t fetcher.Throttle, waitMs int64) {
 	rate := f.NodeConfig().FollowerRate
-	if waitMs = f.pace.Wait(f.NowMs(), rate); rate == 0 {
+	if waitMs = f.pace.WaitBehind(f.NowMs(), rate, f.replica.Fetchers.Before(from)); rate == 0 {
 		return t, 0
 	}
 	if waitMs == 0 {

@@ -37,7 +37,10 @@ func (b *bucket) wait(rate int64) int64 {
 
 // Pace keeps a copy within a throttle, without bursts: nothing is spent while there is a debt, and a
 // pause saves up for one Share. Rates are bytes a second; 0 is no bound.
-type Pace struct{ bucket }
+type Pace struct {
+	bucket
+	nextAsk int64 // before this time nobody asks for more
+}
 
 // ShareMs is the time whose bytes are best spent at once, and the longest wait that is told: the
 // rate may be another one by then.
@@ -58,6 +61,19 @@ func (p *Pace) Portion(rate int64) int64 { return max(Share(rate)*portionMs/Shar
 func (p *Pace) Wait(now, rate int64) int64 {
 	p.Spend(now, rate, 0)
 	return min(p.wait(rate), ShareMs)
+}
+
+// Ask enters that bytes are asked for. They are spent when they come, and meanwhile others would find
+// no debt: so the next one waits for as long as they take, a portion's time at most.
+func (p *Pace) Ask(now, rate, bytes int64) {
+	if rate > 0 && bytes > 0 {
+		p.nextAsk = now + min(bytes*1000/rate, portionMs)
+	}
+}
+
+// WaitBehind is Wait for one that asks, and before whom so many others do.
+func (p *Pace) WaitBehind(now, rate int64, others int) int64 {
+	return min(max(p.Wait(now, rate), p.nextAsk-now)+int64(others)*portionMs, ShareMs)
 }
 
 // Spend enters bytes that were sent.

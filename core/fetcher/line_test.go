@@ -1,0 +1,60 @@
+package fetcher
+
+import (
+	"testing"
+
+	"odradek/core/config"
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+// Whatever becomes of the first in the line, the one behind it has its turn.
+func TestNobodyWaitsBehindOneThatDoesNotCome(t *testing.T) {
+	catchUp := func(n *node, bytes int64) {
+		for _, f := range n.Due() {
+			n.CatchUp(f, &Broker{Config: &config.Replication{}}, n.position,
+				Throttle{Holds: func(stream.ID) bool { return true }, Bytes: bytes})
+		}
+	}
+	for name, becomes := range map[string]func(n *node, f *Fetcher, id stream.ID, timer uint64){
+		"it fetches": func(n *node, _ *Fetcher, _ stream.ID, timer uint64) {
+			n.TimerDue(timer, n.position)
+			catchUp(n, 100)
+		},
+		"its partition goes": func(n *node, _ *Fetcher, id stream.ID, timer uint64) {
+			n.Remove(id)
+			n.TimerDue(timer, n.position)
+			n.Due()
+		},
+		"its partition is in sync": func(n *node, _ *Fetcher, id stream.ID, timer uint64) {
+			n.at[id] = Position{ID: id, InSync: true}
+			n.TimerDue(timer, n.position)
+			catchUp(n, 0)
+		},
+		"it waits for the disk": func(n *node, _ *Fetcher, id stream.ID, timer uint64) {
+			n.Count(Position{ID: id, Pending: true})
+			n.TimerDue(timer, n.position)
+		},
+		"its leader has no address": func(n *node, f *Fetcher, _ stream.ID, timer uint64) {
+			n.TimerDue(timer, n.position)
+			n.DelayAll(f)
+		},
+	} {
+		n := newNode()
+		var ids [2]stream.ID
+		for i := range ids {
+			ids[i] = stream.ID{Topic: record.UUID{1}, Partition: int32(i)}
+			n.at[ids[i]] = Position{ID: ids[i], Adding: true}
+			n.add(int32(i), record.NodeID(i+2))
+		}
+		due := n.Due()
+		timer := n.Hold(due[0])
+		n.Hold(due[1])
+		if n.Hold(due[0]); n.Before(due[0]) != 0 || n.Before(due[1]) != 1 {
+			t.Fatalf("the line is %v", n.line)
+		}
+		if becomes(n, due[0], ids[0], timer); n.Before(due[1]) != 0 || n.Before(due[0]) != 1 {
+			t.Errorf("%s: it is still the first", name)
+		}
+	}
+}
