@@ -12,7 +12,8 @@ import (
 const (
 	// sendfileMin is the size from which an extent is sent from its file; smaller ones are read into the response and go with it in one write.
 	sendfileMin = 8 << 10
-	// inlineMax is the extent from which the sending is left to the connection's own goroutine: whoever brings a reply may be running the core's Steps, and a
+	// inlineMax is how much the extents of a response have together when their sending is left to the
+	// connection's own goroutine: whoever brings a reply may be running the core's Steps, and a
 	// megabyte to copy, or a page to read from the disk, must not hold those up.
 	inlineMax = 128 << 10
 	// gatherMax is how many bytes of responses to pipelined requests go out in one piece.
@@ -79,9 +80,13 @@ func (c *conn) sendGathered() *fault {
 
 // sendItems writes items, or queues what the socket does not take.
 func (c *conn) sendItems(items []item) *fault {
+	inFiles := int64(0)
+	for i := range items {
+		inFiles += items[i].n
+	}
 	for i := range items {
 		full := false
-		if !c.writing && items[i].n < inlineMax {
+		if !c.writing && (items[i].n == 0 || inFiles < inlineMax) {
 			rest, more, err := c.socket.write(items[i])
 			if err != nil {
 				unpin(items[i:])
