@@ -25,7 +25,9 @@ func (q *jobQueue) add(jobs []contract.Job) {
 	q.mu.Lock()
 	q.jobs = append(q.jobs, jobs...)
 	q.mu.Unlock()
-	q.wake.Broadcast()
+	for range jobs { // not all readers for each: those that find nothing take others' processors
+		q.wake.Signal()
+	}
 }
 
 func (q *jobQueue) close() {
