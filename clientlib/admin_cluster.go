@@ -3,7 +3,9 @@ package clientlib
 import (
 	"cmp"
 	"context"
+	"encoding/binary"
 	"errors"
+	"math"
 	"net"
 	"slices"
 	"strconv"
@@ -12,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib/proto"
+	"odradek/core/api"
 	"odradek/core/errcode"
 )
 
@@ -71,6 +74,7 @@ type Replica struct {
 	Bytes     int64
 	Lag       int64 // records behind the high watermark
 	Future    bool  // it is being moved here
+	Reserve   int64 // bytes that it may take of the disk beyond Bytes, for records to come; Kafka tells none
 }
 
 // LogDirs describes the directories of the given brokers, of all if none is given.
@@ -109,13 +113,23 @@ func logDir(id int32, broker string, told *kmsg.DescribeLogDirsResponseDir) LogD
 		t := &told.Topics[i]
 		for j := range t.Partitions {
 			p := &t.Partitions[j]
-			d.Replicas = append(d.Replicas, Replica{t.Topic, p.Partition, p.Size, p.OffsetLag, p.IsFuture})
+			d.Replicas = append(d.Replicas, Replica{t.Topic, p.Partition, p.Size, p.OffsetLag, p.IsFuture,
+				reserveOf(&p.UnknownTags)})
 		}
 	}
 	slices.SortFunc(d.Replicas, func(a, b Replica) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
 	return d
+}
+
+func reserveOf(tags *kmsg.Tags) (bytes int64) {
+	tags.Each(func(tag uint32, value []byte) {
+		if told, n := binary.Uvarint(value); tag == api.TagReserve && n == len(value) && told <= math.MaxInt32 {
+			bytes = int64(told)
+		}
+	})
+	return bytes
 }
 
 // ActiveProducer is a producer id that a partition's leader remembers.

@@ -19,17 +19,19 @@ type dirJSON struct {
 	Free     int64        `json:"freeBytes"`
 	Total    int64        `json:"totalBytes"`
 	Replicas []storedJSON `json:"replicas"`
+	Reserve  int64        `json:"reserveBytes"` // of its replicas
 }
 
 type storedJSON struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
 	Bytes     int64  `json:"bytes"`
-	Future    bool   `json:"future"` // it is being copied here
+	Future    bool   `json:"future"`       // it is being copied here
+	Reserve   int64  `json:"reserveBytes"` // that it takes beyond its size, at most
 }
 
 func dirsOf(d *clientlib.LogDir) dirJSON {
-	told := dirJSON{d.Broker, d.Path, "online", 0, d.FreeBytes, d.TotalBytes, []storedJSON{}}
+	told := dirJSON{d.Broker, d.Path, "online", 0, d.FreeBytes, d.TotalBytes, []storedJSON{}, 0}
 	if d.Err != nil {
 		told.State = "offline"
 	} else if d.Cordoned {
@@ -37,7 +39,8 @@ func dirsOf(d *clientlib.LogDir) dirJSON {
 	}
 	for _, r := range d.Replicas {
 		told.Bytes += r.Bytes
-		told.Replicas = append(told.Replicas, storedJSON{r.Topic, r.Partition, r.Bytes, r.Future})
+		told.Reserve += r.Reserve
+		told.Replicas = append(told.Replicas, storedJSON{r.Topic, r.Partition, r.Bytes, r.Future, r.Reserve})
 	}
 	slices.SortStableFunc(told.Replicas, func(a, b storedJSON) int { return int(min(max(b.Bytes-a.Bytes, -1), 1)) })
 	return told
@@ -48,7 +51,8 @@ func brokerDirs() *cobra.Command {
 	cmd := onCluster(&cobra.Command{
 		Use: "dirs [ID...]", Short: "Show the log directories of brokers, and what lies in them",
 		Long: `Shows each log directory: whether it takes new replicas, how many it has, their size, and what is
-free on its disk. With --replicas each replica instead, the largest of a directory first.`,
+free on its disk. With --replicas each replica instead, the largest of a directory first.
+Sizes are those of the records. What a replica may have set aside beyond them is reserveBytes of -o json.`,
 		Example: `  odradek broker dirs
   odradek broker dirs 3 --replicas`,
 	}, func(ctx context.Context, s *session, given []string) error {

@@ -1,8 +1,11 @@
 package leader
 
 import (
+	"encoding/binary"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/api"
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/errcode"
@@ -33,7 +36,10 @@ func (l *Leader) OnDescribeLogDirs(r *contract.Request) {
 	}
 	for _, id := range l.logDirPartitions(req) {
 		if rep, ok := l.replica.Replicas[id]; ok && !l.logdir.Dirs[rep.Dir].Failed {
-			addToDir(&response.Dirs[rep.Dir], rep).Size = rep.Bytes()
+			here := addToDir(&response.Dirs[rep.Dir], rep)
+			if here.Size = rep.Bytes(); rep.Reserve() > 0 {
+				here.UnknownTags.Set(api.TagReserve, binary.AppendUvarint(nil, uint64(rep.Reserve())))
+			}
 			if m := l.replica.Moves.Of(id); m != nil && !l.logdir.Dirs[m.Dir].Failed {
 				p := addToDir(&response.Dirs[m.Dir], rep)
 				p.IsFuture, p.Size, p.OffsetLag = true, m.Size, int64(max(rep.Ends.Log-max(m.End, rep.Start), 0))

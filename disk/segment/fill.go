@@ -21,13 +21,13 @@ import (
 // A step is a quarter of what the segment holds, so that a partition of little use takes little room, from fillStep/fillLeast up to fillStep. An append of more than
 // fillStep/fillLarge makes none: it pays for its bytes, not for the length, and the zeros would be as many bytes again.
 const (
-	fillLeast = 16
+	fillLeast = stream.ZerosLeastPart
 	fillLarge = 4
 )
 
 // step is how many zeros go behind the last batch of a segment that has grown to size bytes by an append of wrote.
 func (o *Options) step(size, wrote int64) int64 {
-	n := min(o.FillStep, size/4)
+	n := min(o.FillStep, size/stream.ZerosPart)
 	if n < o.FillStep/fillLeast || wrote > o.FillStep/fillLarge || size+n > math.MaxInt32 { // no more than Kafka reads
 		return 0
 	}

@@ -1,16 +1,12 @@
 package segment
 
-import "odradek/disk/vfs"
+import (
+	"odradek/core/stream"
+	"odradek/disk/vfs"
+)
 
 // The last segment of a busy log has its place on the disk before its bytes come. An append then need not look for one: a sixth of its cost at 16 KB, a third at 1 MB;
 // and the places of a log lie together, however many logs grow at a time. Nothing is promised or recovered by it, so a disk that cannot do it does without.
-
-// A step is a part of what the segment holds, so that a partition of little use takes little room: from roomLeast to roomMost.
-const (
-	roomPart  = 16
-	roomLeast = 1 << 20
-	roomMost  = 16 << 20
-)
 
 // makeRoom sets a step aside for s, if bytes up to end would outgrow the one before.
 func (s *segment) makeRoom(end int64) {
@@ -21,8 +17,8 @@ func (s *segment) makeRoom(end int64) {
 
 // roomFor returns how much is to be set aside behind the last batch of s; 0: nothing.
 func (s *segment) roomFor(end int64) int64 {
-	step := min(int64(s.size)/roomPart, roomMost)
-	if end <= s.room || s.room < 0 || step < roomLeast {
+	step := stream.Room(int64(s.size))
+	if end <= s.room || s.room < 0 || step == 0 {
 		return 0
 	}
 	return end + step - int64(s.size)

@@ -3,12 +3,14 @@
 package segment
 
 import (
+	"slices"
 	"testing"
 
 	"golang.org/x/sys/unix"
 
 	"odradek/core/contract"
 	"odradek/core/record"
+	"odradek/core/stream"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/osfs"
 )
@@ -58,6 +60,32 @@ func TestRoomAhead(t *testing.T) {
 	check(t, d.logs[id].trim())
 	if got := ahead(t, second); got > 64<<10 {
 		t.Errorf("after a stop %d bytes are ahead", got)
+	}
+}
+
+// What log dirs tells of a log is no less than its file takes, after small appends and large ones.
+func TestReserveIsNoMoreThanTheCoreTells(t *testing.T) {
+	d := OpenDirWith(osfs.New(t.TempDir()), 0, Options{})
+	_, err := recoverAll(d)
+	check(t, err)
+	id, next, most := sid("a"), record.Offset(0), int64(0)
+	d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "orders"}})
+	for _, pad := range slices.Concat(slices.Repeat([]int{20 << 10}, 100), slices.Repeat([]int{1 << 20, 20 << 10}, 30)) {
+		b := build(spec{base: next, n: 1, pid: -1, pad: pad})
+		next = b.NextOffset()
+		d.writeAll([]contract.DiskOp{{Kind: contract.DiskAppend, Stream: id, Batch: b, Sync: true}})
+		d.syncAll()
+		s := d.logs[id].last()
+		length, err := s.file.Size()
+		check(t, err)
+		const rounding = 3 * vfs.Block // the last block, and those that list the others
+		beyond := length + ahead(t, s.file) - int64(s.size)
+		if most = max(most, beyond); beyond > stream.Reserve(int64(s.size))+rounding {
+			t.Fatalf("a log of %d bytes takes %d more, and tells %d", s.size, beyond, stream.Reserve(int64(s.size)))
+		}
+	}
+	if most < stream.ZerosMost {
+		t.Errorf("it never took more than %d bytes beyond its batches", most)
 	}
 }
 
