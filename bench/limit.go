@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 
 	"github.com/spf13/cobra"
@@ -26,7 +25,10 @@ bare program. That one checks each batch, writes all to one file, syncs it and a
 			if rounds < 1 || plan.Warm < 0 {
 				return usageError{errors.New("--rounds must be at least 1, and --warm not negative")}
 			}
-			return limit(cmd.Context(), dir, kafkaDir, plan, rounds, cmd.OutOrStdout(), cmd.ErrOrStderr())
+			a := &comparison.Arena{Plan: plan, Cells: comparison.LimitCells(), Says: cmd.ErrOrStderr()}
+			return inScratch(cmd.Context(), a, dir, kafkaDir, func() error {
+				return comparison.Limit(cmd.Context(), a, rounds, cmd.OutOrStdout())
+			})
 		},
 	}
 	f := cmd.Flags()
@@ -37,23 +39,19 @@ bare program. That one checks each batch, writes all to one file, syncs it and a
 	return cmd
 }
 
-func limit(ctx context.Context, dir, kafkaDir string, plan comparison.Plan, rounds int, out, says io.Writer) error {
-	classpath, _, err := target.Classpath(kafkaDir)
-	if err != nil {
+// inScratch gives an arena Kafka, a node of this tree and a temporary directory, for one race.
+func inScratch(ctx context.Context, a *comparison.Arena, dir, kafkaDir string, race func() error) (err error) {
+	if a.Classpath, _, err = target.Classpath(kafkaDir); err != nil {
 		return usageError{err}
 	}
-	scratch, err := os.MkdirTemp(dir, "bench-limit-")
-	if err != nil {
+	if a.Dir, err = os.MkdirTemp(dir, "bench-race-"); err != nil {
 		return err
 	}
-	defer os.RemoveAll(scratch)
-	binary, err := target.Build(ctx, scratch)
-	if err != nil {
+	defer os.RemoveAll(a.Dir)
+	if a.Binary, err = target.Build(ctx, a.Dir); err != nil {
 		return err
 	}
-	a := &comparison.Arena{Binary: binary, Classpath: classpath, Dir: scratch, Plan: plan,
-		Cells: comparison.LimitCells(), Says: says}
-	err = comparison.Limit(ctx, a, rounds, out)
+	err = race()
 	return errors.Join(err, a.Close())
 }
 

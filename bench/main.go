@@ -40,7 +40,7 @@ func main() {
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
 	root.AddCommand(sweepCommand(), compareCommand(), pageCommand(), reportCommand(), agreeCommand(),
 		calibrateCommand(), groupsCommand(), transactionsCommand(), compactCommand(),
-		restartCommand(), siegeCommand(), limitCommand(), fakeCommand(), bareCommand())
+		restartCommand(), siegeCommand(), limitCommand(), sinceCommand(), fakeCommand(), bareCommand())
 	if err := root.ExecuteContext(ctx); err != nil {
 		fmt.Fprintln(os.Stderr, "bench: "+err.Error())
 		os.Exit(exitCode(err))

@@ -22,6 +22,7 @@ import (
 // Arena is where brokers are raced: each is started once, warmed, and held still (SIGSTOP) while another is measured.
 type Arena struct {
 	Binary    string // of Odradek
+	Earlier   string // the binary of that side
 	Classpath string // of Kafka
 	Rdkafka   string // rdkafka_performance; empty: not here
 	Dir       string // on the disk to measure
@@ -76,6 +77,9 @@ func (a *Arena) broker(side Side, set []string, place process.Place, voters []pr
 	set = append([]string{common}, set...)
 	if side == Kafka {
 		return target.NewKafka(a.Classpath, dir, append(set, kafkaOnly), place, voters), nil
+	}
+	if side == Earlier {
+		return target.NewMember(a.Earlier, dir, set, place, voters), nil
 	}
 	return target.NewMember(a.Binary, dir, set, place, voters), nil
 }

@@ -22,7 +22,8 @@ type Side string
 const (
 	Odradek Side = "odradek"
 	Kafka   Side = "kafka"
-	Bare    Side = "bare" // for Limit alone
+	Bare    Side = "bare"    // for Limit alone
+	Earlier Side = "earlier" // another build of Odradek, for Since alone
 )
 
 // Entrant is a broker with the way in which it makes records durable.
@@ -51,6 +52,10 @@ func (e Entrant) String() string {
 		return "kafka flush.messages=1"
 	case bare:
 		return "bare"
+	case Entrant{Earlier, true}:
+		return "earlier durable"
+	case Entrant{Earlier, false}:
+		return "earlier relaxed"
 	}
 	return "kafka"
 }

@@ -22,24 +22,32 @@ func LimitCells() []*Cell { return []*Cell{produce()[0], produce()[1], spread()}
 func Limit(ctx context.Context, a *Arena, rounds int, out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
 	fmt.Fprintln(table, "cell\tOdradek synced : Kafka unsynced\tbare : Kafka unsynced\tOdradek synced : bare")
-	entrants := []Entrant{Durable, KafkaDefault, bare}
 	for _, c := range a.Cells {
-		speeds := map[Entrant][]float64{}
-		for range rounds {
-			for _, e := range entrants {
-				r := a.one(ctx, c, e, 0)
-				if r.Error != "" {
-					return errors.Join(ctx.Err(), fmt.Errorf("%s, %s: %s", c.Name, e, r.Error))
-				}
-				speeds[e] = append(speeds[e], speed(r.Values))
-				fmt.Fprintf(a.Says, "%s\t%s\t%.0f a second\n", c.Name, e, speed(r.Values))
-			}
-			slices.Reverse(entrants)
+		runs, err := a.byTurns(ctx, c, []Entrant{Durable, KafkaDefault, bare}, rounds)
+		if err != nil {
+			return err
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", c.Name, ratios(speeds[Durable], speeds[KafkaDefault]),
-			ratios(speeds[bare], speeds[KafkaDefault]), ratios(speeds[Durable], speeds[bare]))
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", c.Name, ratios(runs[Durable], runs[KafkaDefault], speed),
+			ratios(runs[bare], runs[KafkaDefault], speed), ratios(runs[Durable], runs[bare], speed))
 	}
 	return table.Flush()
+}
+
+// byTurns measures a cell on entrants, each round in the other order, and returns the figures of each.
+func (a *Arena) byTurns(ctx context.Context, c *Cell, entrants []Entrant, rounds int) (map[Entrant][]Values, error) {
+	runs := map[Entrant][]Values{}
+	for range rounds {
+		for _, e := range entrants {
+			r := a.one(ctx, c, e, 0)
+			if r.Failed() {
+				return nil, errors.Join(ctx.Err(), fmt.Errorf("%s, %s: %s%s", c.Name, e, r.Error, r.Unable))
+			}
+			runs[e] = append(runs[e], r.Values)
+			fmt.Fprintf(a.Says, "%s\t%s\t%.0f a second\n", c.Name, e, speed(r.Values))
+		}
+		slices.Reverse(entrants)
+	}
+	return runs, nil
 }
 
 // speed is records a second, or rounds where a cell times those.
@@ -50,11 +58,16 @@ func speed(v Values) float64 {
 	return v["records_rate"]
 }
 
-// ratios is the median of those of the rounds, with its interval.
-func ratios(of, to []float64) string {
-	each := make([]float64, len(of))
+// ratios is the median of a figure's in the rounds, with its interval. A round that lacks it is left out.
+func ratios(of, to []Values, figure func(Values) float64) string {
+	var each []float64
 	for i := range of {
-		each[i] = of[i] / to[i]
+		if above, below := figure(of[i]), figure(to[i]); above > 0 && below > 0 {
+			each = append(each, above/below)
+		}
+	}
+	if len(each) == 0 {
+		return "–"
 	}
 	m := measure.Bootstrap(each)
 	return fmt.Sprintf("%.2f (%.2f–%.2f)", m.Median, m.Low, m.High)

@@ -1,0 +1,64 @@
+package comparison
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"text/tabwriter"
+)
+
+// Since measures the arena's cells by turns on this build and an earlier one, and prints how many times
+// better each figure has become. In the cells of Limit, Kafka without a sync takes part.
+func Since(ctx context.Context, a *Arena, rounds int, out io.Writer) error {
+	for _, c := range a.Cells {
+		runs, err := a.byTurns(ctx, c, entrantsSince(c), c.repeated(rounds))
+		if err == nil {
+			err = printSince(out, c, runs)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func entrantsSince(c *Cell) (out []Entrant) {
+	for _, e := range c.Entrants {
+		if e.Side == Odradek {
+			out = append(out, e, Entrant{Earlier, e.Flushed})
+		}
+	}
+	if slices.ContainsFunc(LimitCells(), func(other *Cell) bool { return other.Name == c.Name }) {
+		out = slices.Insert(out, 2, KafkaDefault)
+	}
+	return out
+}
+
+// printSince prints a line for each figure that the cell asks for, and for the tail of its answers.
+func printSince(out io.Writer, c *Cell, runs map[Entrant][]Values) error {
+	table := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
+	fmt.Fprintf(table, "%s: times better than the earlier build\tdurable\trelaxed\n", c.Name)
+	var told []string
+	for _, q := range append(slices.Clone(c.Questions), Question{Metric: "ack_p99", Lower: true}) {
+		figure := func(v Values) float64 { return v[q.Metric] }
+		if slices.Contains(told, q.Metric) || c.Load == nil && q.Ours.Side == "" {
+			continue
+		}
+		told = append(told, q.Metric)
+		fmt.Fprintf(table, "  %s", q.Metric)
+		for _, e := range []Entrant{Durable, Relaxed} {
+			now, then := runs[e], runs[Entrant{Earlier, e.Flushed}]
+			if q.Lower {
+				now, then = then, now
+			}
+			fmt.Fprintf(table, "\t%s", ratios(now, then, figure))
+		}
+		fmt.Fprintln(table)
+	}
+	if kafka := runs[KafkaDefault]; kafka != nil {
+		fmt.Fprintf(table, "  speed : Kafka unsynced\t%s\n", ratios(runs[Durable], kafka, speed))
+		fmt.Fprintf(table, "  that of the earlier build\t%s\n", ratios(runs[Entrant{Earlier, true}], kafka, speed))
+	}
+	return table.Flush()
+}

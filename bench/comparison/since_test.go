@@ -1,0 +1,31 @@
+package comparison
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestSinceSaysHowManyTimesBetter(t *testing.T) {
+	c := produce()[0]
+	want := []Entrant{Durable, {Earlier, true}, KafkaDefault, Relaxed, {Earlier, false}}
+	if got := entrantsSince(c); !slices.Equal(got, want) {
+		t.Fatalf("%v take part, want %v", got, want)
+	}
+	runs := map[Entrant][]Values{}
+	for i, v := range []Values{{"records_rate": 300, "ack_p99": 1}, {"records_rate": 100, "ack_p99": 2},
+		{"records_rate": 200}, {"records_rate": 50, "ack_p99": 4}, {"records_rate": 100}} {
+		runs[want[i]] = []Values{v, v, v}
+	}
+	var out strings.Builder
+	if err := printSince(&out, c, runs); err != nil {
+		t.Fatal(err)
+	}
+	said := strings.Join(strings.Fields(out.String()), " ")
+	for _, line := range []string{"records_rate 3.00 (3.00–3.00) 0.50 (0.50–0.50)", "ack_p99 2.00 (2.00–2.00) –",
+		"Kafka unsynced 1.50", "of the earlier build 0.50"} {
+		if strings.Count(said, line) != 1 {
+			t.Errorf("want %q once in\n%s", line, &out)
+		}
+	}
+}
