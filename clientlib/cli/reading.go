@@ -18,6 +18,7 @@ type reading struct {
 	k       *clientlib.Consumer
 	print   func(dst []byte, p *clientlib.Fetched, r *clientlib.Consumed) []byte
 	out     *bufio.Writer
+	flushed time.Time
 	parts   int                                // that are read
 	ends    map[clientlib.TopicPartition]int64 // partitions that are not read to their end; nil: there is no end
 	left    int64
@@ -104,9 +105,15 @@ func (r *reading) show(f *clientlib.Fetched) (over bool, err error) {
 	return false, nil
 }
 
-// poll waits for records. What is written is shown before it waits.
+// poll waits for records. What is written is shown after a moment, also while more keep coming.
 func (r *reading) poll(ctx context.Context) (clientlib.Fetched, error) {
 	for {
+		if time.Since(r.flushed) >= settlePause {
+			if err := r.out.Flush(); err != nil {
+				return clientlib.Fetched{}, err
+			}
+			r.flushed = time.Now()
+		}
 		wait, cancel := context.WithTimeout(ctx, settlePause)
 		f, err := r.k.PollPartition(wait)
 		cancel()
