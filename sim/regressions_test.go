@@ -20,6 +20,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{Cluster, 15352, "a leader that has a successor acknowledges a repeat of what it has deleted"},
 		{Cluster, 18747, "a follower is cut behind a gap that its cleaner has left"},
 		{Cluster, 19224, "a log rots between its last copy and the handover"},
+		{Change, 8537, "a directory's report is refused while the replica is away, and it comes back unnoticed"},
 		{Brief, 11666, "a whole batch has gone astray into a folder that an operator would copy"},
 	} {
 		if r := Run(Config{Options: Draw(c.seed, Profile{Name: c.profile, Rate: Usual})}); r.Outcome != OK {

@@ -50,12 +50,15 @@ func (f *Follower) recordsDirectories() bool {
 
 // directoryRecorded tells the controller again where a partition has changed since it was told, and
 // the committed image says something else: a request that got no answer may have come late, or the
-// replica was moved away and back unnoticed.
+// replica was moved away and back unnoticed. While it was away, a report of it was refused.
 func (f *Follower) directoryRecorded(id stream.ID, p *image.Partition) {
 	s := f.states[id]
-	if s != nil && p != nil && !s.unsure && s.reported != (record.UUID{}) && s.toldIn != p.PartitionEpoch &&
-		s.reported != p.DirectoryOf(f.Self) {
-		s.unsure = true
+	if s == nil || p == nil || s.unsure || s.toldIn == p.PartitionEpoch {
+		return
+	}
+	accepted, recorded := s.reported != record.UUID{}, p.DirectoryOf(f.Self)
+	if accepted && s.reported != recorded || !accepted && recorded == image.DirUnassigned {
+		s.unsure = accepted // without such a report the image alone says what differs
 		f.ReportDirectory(id)
 	}
 }

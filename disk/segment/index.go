@@ -25,8 +25,8 @@ type Options struct {
 
 // DefaultOptions are Kafka's.
 func DefaultOptions() Options {
-	return Options{IndexInterval: 4096, IndexBytes: 10 << 20, SealAbove: 1 << 20, SyncAllAbove: 16, FillStep: stream.ZerosMost,
-		JournalPart: 16 << 20, JournalLeast: 2}
+	return Options{IndexInterval: 4096, IndexBytes: 10 << 20, SealAbove: 1 << 20, SyncAllAbove: 16,
+		FillStep: stream.ZerosMost, JournalPart: 16 << 20, JournalLeast: 2}
 }
 
 // Sizes of an entry of .index (relative offset i32, position i32) and of .timeindex (timestamp i64, relative offset i32), big-endian.
