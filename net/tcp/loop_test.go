@@ -88,9 +88,8 @@ func TestFullSocket(t *testing.T) {
 		}
 	}
 	eventually(t, "end of the watch", func() bool { return !full() && watchesForRequests(b.server) })
-	if n := b.server.unread.Load(); n != 0 {
-		t.Errorf("%d bytes are still counted as unread", n)
-	}
+	// The peer may have the last bytes before their write has returned.
+	eventually(t, "no bytes counted as unread", func() bool { return b.server.unread.Load() == 0 })
 }
 
 // A peer that takes nothing of what waits for it is given up after the idle time, without a line.
