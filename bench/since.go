@@ -16,7 +16,7 @@ func sinceCommand() *cobra.Command {
 	var aims []int
 	var names []string
 	rounds, plan := 0, comparison.Plan{Warmup: compareWarmup, Seed: 1, Messages: compareMessages,
-		Recover: 5 << 30, Backlog: 1 << 30, Reread: 1 << 30} // as compare has them
+		Recover: 5e9, Backlog: 1e9, Reread: 1e9} // as compare has them
 	cmd := &cobra.Command{
 		Use:   "since BINARY",
 		Short: "Measure what has become faster or slower since an earlier build",
