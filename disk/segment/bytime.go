@@ -3,7 +3,6 @@ package segment
 import (
 	"encoding/binary"
 	"fmt"
-	"hash/crc32"
 	"io"
 
 	"odradek/core/contract"
@@ -122,7 +121,7 @@ func checkAll(bytes []byte) error {
 		if err != nil {
 			return err
 		}
-		if sum := crc32.Checksum(bytes[crcFrom:b.Size], castagnoli); sum != b.CRC {
+		if sum := record.Checksum(bytes[crcFrom:b.Size]); sum != b.CRC {
 			return flaw(fmt.Sprintf("CRC of the batch at offset %d is %08x, the header says %08x", b.BaseOffset, sum, b.CRC))
 		}
 		bytes = bytes[b.Size:]

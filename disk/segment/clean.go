@@ -3,7 +3,6 @@ package segment
 import (
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"slices"
 
 	"odradek/core/contract"
@@ -178,7 +177,7 @@ func (c *Cleaning) read(s *source) error {
 		b, err := parseHeader(c.rest[:min(len(c.rest), record.HeaderSize)], int64(len(c.rest)))
 		if err == nil {
 			b.Data = c.rest[:b.Size]
-			if sum := crc32.Checksum(b.Data[crcFrom:], castagnoli); sum != b.CRC {
+			if sum := record.Checksum(b.Data[crcFrom:]); sum != b.CRC {
 				err = flaw(fmt.Sprintf("CRC is %08x, the header says %08x", sum, b.CRC))
 			}
 		}

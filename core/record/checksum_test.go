@@ -1,0 +1,38 @@
+package record
+
+import (
+	"hash/crc32"
+	"testing"
+)
+
+func TestChecksumInSteps(t *testing.T) {
+	data := make([]byte, 1<<20)
+	for i := range data {
+		data[i] = byte(i % 251)
+	}
+	whole := (cachedMost/checksumStep + 1) * checksumStep
+	for _, size := range []int{0, 1, cachedMost, cachedMost + 1, whole - 1, whole, whole + 1, len(data)} {
+		if got, want := Checksum(data[:size]), crc32.Checksum(data[:size], castagnoli); got != want {
+			t.Errorf("%d bytes: %08x, want %08x", size, got, want)
+		}
+	}
+}
+
+// BenchmarkChecksum takes batches of 1 MiB from more memory than a cache holds.
+func BenchmarkChecksum(b *testing.B) {
+	const batch, batches = 1 << 20, 256
+	data := make([]byte, batches*batch)
+	for i := range data {
+		data[i] = byte(i)
+	}
+	run := func(name string, sum func([]byte) uint32) {
+		b.Run(name, func(b *testing.B) {
+			b.SetBytes(batch)
+			for i := 0; b.Loop(); i++ {
+				sum(data[i%batches*batch:][:batch])
+			}
+		})
+	}
+	run("in steps", Checksum)
+	run("at once", func(p []byte) uint32 { return crc32.Checksum(p, castagnoli) })
+}
