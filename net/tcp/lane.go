@@ -220,6 +220,7 @@ func reasonOf(err error) string {
 func (l *Lane) read(k *link, conn net.Conn) error {
 	in := wire.NewAnswerReader(l.cfg.Limits.AnswerMax, l.cfg.pool())
 	defer in.Close()
+	low := lowWater{conn: conn}
 	for {
 		answer, ok, err := in.Next()
 		if err != nil {
@@ -233,6 +234,9 @@ func (l *Lane) read(k *link, conn net.Conn) error {
 				return nil
 			}
 			continue
+		}
+		if err := low.expect(len(in.Buffer())); err != nil {
+			return err
 		}
 		n, err := conn.Read(in.Buffer())
 		in.Filled(n)

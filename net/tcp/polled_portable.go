@@ -15,6 +15,11 @@ func (poller) openLoops() error { return nil }
 func (poller) runLoops()        {}
 func (poller) closeLoops()      {}
 
+// lowWater is left to the system.
+type lowWater struct{ conn net.Conn }
+
+func (*lowWater) expect(int) error { return nil }
+
 func (s *Server) plain(l listener, nc net.Conn, p place) error { return s.plainStream(l, nc, p) }
 
 func (s *Server) secure(l listener, nc net.Conn, p place, by *Security) error {
