@@ -8,6 +8,8 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"odradek/bench/measure"
 )
 
 // The test of the copy rate.
@@ -28,6 +30,8 @@ func (r *run) copyRate() float64 {
 	c.fill("one", 512, copyMiB<<10)
 	timed := func(do func()) float64 {
 		syscall.Sync()
+		// A virtual machine gives free memory away, and cp would spend most of its time getting it back.
+		check(must(measure.Hold(2 * copyMiB << 20)).Free())
 		began := time.Now()
 		do()
 		return copyMiB / time.Since(began).Seconds()
