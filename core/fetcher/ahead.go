@@ -30,12 +30,15 @@ type answers struct {
 	ends       [unwrittenMost + 1]record.Offset // of the log after each, the latest first
 	syncs      [unsyncedMost + 1]record.Offset  // and after each whose sync was asked for
 	bytes      int64                            // since the last of those
+	perOffset  int64                            // bytes, in the last answer
 }
 
-func (a *answers) enter(at Position, committed record.Offset) {
+func (a *answers) enter(at Position, committed record.Offset, bytes int64) {
 	if a.generation != at.Generation {
 		*a = answers{generation: at.Generation}
 	}
+	offsets := max(int64(at.End-a.ends[0]), 1) // too many in the first one: then others are asked for, too
+	a.perOffset = (bytes + offsets - 1) / offsets
 	if a.committed = committed; at.End != a.ends[0] {
 		copy(a.ends[1:], a.ends[:])
 		a.ends[0] = at.End

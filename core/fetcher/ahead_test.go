@@ -15,7 +15,7 @@ func (n *node) brings(id stream.ID, committed record.Offset) { n.bringsBytes(id,
 func (n *node) bringsBytes(id stream.ID, committed record.Offset, bytes int64) bool {
 	n.alter(id, func(at *Position) { at.End += 10 })
 	n.Advance(n.at[id])
-	n.Progress(n.at[id], committed, true)
+	n.Progress(n.at[id], committed, 1)
 	return n.SyncsNow(n.at[id], bytes)
 }
 

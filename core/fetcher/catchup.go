@@ -2,6 +2,7 @@ package fetcher
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -32,21 +33,21 @@ type Throttle struct {
 	Bytes int64                // all of them together; 0: they wait
 }
 
-// Progress enters an answer: the leader has committed so far, and it brought records, or none. A
+// Progress enters an answer: the leader has committed so far, and it brought so many bytes. A
 // partition that answers leave behind goes over to the fetcher of those that catch up. Each time it
 // comes back it is given longer, so that it comes to be in sync even where it has waited for long.
-func (s *Fetchers) Progress(at Position, committed record.Offset, brought bool) {
+func (s *Fetchers) Progress(at Position, committed record.Offset, bytes int64) {
 	p := s.partitions[at.ID]
 	if p == nil {
 		return
 	}
 	p.rest, p.refusals = max(committed-at.End, 0), 0
 	if p.by.CatchingUp {
-		p.answers.enter(at, committed)
+		p.answers.enter(at, committed, bytes)
 		s.Count(at)
 		return
 	}
-	if at.InSync || p.rest == 0 || !brought {
+	if at.InSync || p.rest == 0 || bytes == 0 {
 		return
 	}
 	if p.behind++; p.behind > p.grace {
@@ -86,7 +87,7 @@ func (s *Fetchers) CatchUp(f *Fetcher, by *Broker, position func(stream.ID) Posi
 			chosen = append(chosen, id)
 		}
 	}
-	if chosen = s.nextToCopy(chosen); len(chosen) > 0 || !held {
+	if chosen = s.nextToCopy(chosen, throttle); len(chosen) > 0 || !held {
 		s.leaveLine(f)
 	}
 	if len(chosen) == 0 {
@@ -111,13 +112,31 @@ func (s *Fetchers) CatchUp(f *Fetcher, by *Broker, position func(stream.ID) Posi
 func (t *Throttle) holds(id stream.ID) bool { return t.Holds != nil && t.Holds(id) }
 
 // nextToCopy picks those with the smallest rest, and before them those whose rest is not known yet.
-func (s *Fetchers) nextToCopy(ids []stream.ID) []stream.ID {
+// Of the throttled ones it takes no more than fill the portion: each further one is a file to be
+// found, written and synced, and producers feel that more than the bytes.
+func (s *Fetchers) nextToCopy(ids []stream.ID, throttle Throttle) []stream.ID {
 	slices.SortFunc(ids, func(a, b stream.ID) int {
 		return cmp.Or(cmp.Compare(s.partitions[a].rest, s.partitions[b].rest), a.Compare(b))
+	})
+	left := throttle.Bytes
+	ids = slices.DeleteFunc(ids, func(id stream.ID) bool {
+		if !throttle.holds(id) {
+			return false
+		}
+		if left <= 0 {
+			return true
+		}
+		left -= s.partitions[id].restBytes()
+		return false
 	})
 	unknown := 0
 	for unknown < len(ids) && s.partitions[ids[unknown]].rest == unknownRest {
 		unknown++
 	}
 	return ids[:min(len(ids), unknown+catchUpMost, partitionsPerFetch)]
+}
+
+// restBytes estimates how much is still to be copied; 0 if the last answer has brought nothing.
+func (p *partition) restBytes() int64 {
+	return min(max(int64(p.rest), 0), math.MaxInt32) * p.answers.perOffset
 }

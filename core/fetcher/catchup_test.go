@@ -38,7 +38,7 @@ func (n *node) round(throttle Throttle, committed func(partition int32) record.O
 	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
 			asked, bytes = append(asked, p.Partition), bytes+p.PartitionMaxBytes
-			n.Progress(n.at[stream.ID{Topic: t.TopicID, Partition: p.Partition}], committed(p.Partition), true)
+			n.Progress(n.at[stream.ID{Topic: t.TopicID, Partition: p.Partition}], committed(p.Partition), n.answerBytes)
 		}
 	}
 	n.answer(f, kmsg.NewPtrFetchResponse())
@@ -77,6 +77,33 @@ func TestOnlyThrottledReplicasWait(t *testing.T) {
 	}
 }
 
+func TestFewPartitionsFillAPortion(t *testing.T) {
+	n := newNode()
+	n.adds(6)
+	committed := func(partition int32) record.Offset { return 10 * record.Offset(partition+1) }
+	n.answerBytes = 100 // for each offset: the rests are 1 000 bytes, 2 000, and so on
+	for _, c := range []struct {
+		portion int64
+		want    []int32
+	}{
+		{1, []int32{0, 1, 2, 3, 4, 5}}, // nobody knows the rests yet
+		{1000, []int32{0, 5}},
+		{1001, []int32{0, 1, 5}},
+		{7000, []int32{0, 1, 2, 3, 5}},
+	} {
+		throttle := Throttle{Holds: func(id stream.ID) bool { return id.Partition < 5 }, Bytes: c.portion}
+		if asked, _ := n.round(throttle, committed); !slices.Equal(asked, c.want) {
+			t.Errorf("a portion of %d bytes: %v are asked for, want %v", c.portion, asked, c.want)
+		}
+	}
+	n.answerBytes = 0
+	throttle := Throttle{Holds: func(stream.ID) bool { return true }, Bytes: 1000}
+	n.round(throttle, committed)
+	if asked, _ := n.round(throttle, committed); !slices.Equal(asked, []int32{0, 1}) {
+		t.Errorf("behind one that its leader gives nothing of: %v", asked)
+	}
+}
+
 // A replica that is behind after a restart leaves the fetch of those in sync, and is given more
 // answers there each time it comes back. One in sync stays, however far behind it is.
 func TestWhoIsBehindFetchesApart(t *testing.T) {
@@ -84,7 +111,7 @@ func TestWhoIsBehindFetchesApart(t *testing.T) {
 	id := n.add(0, 2)
 	answers := func() (count int) {
 		for ; n.partitions[id].by.Key == inSync && count < 50; count++ {
-			n.Progress(n.at[id], 100, true)
+			n.Progress(n.at[id], 100, 1)
 		}
 		return count
 	}

@@ -79,7 +79,7 @@ func (f *Follower) progress(rep *replica.Replica, p *kmsg.FetchResponseTopicPart
 	if f.isThrottled(rep) {
 		f.pace.Spend(f.NowMs(), f.NodeConfig().FollowerRate, int64(len(p.RecordBatches)))
 	}
-	f.replica.Fetchers.Progress(at, record.Offset(p.HighWatermark), len(p.RecordBatches) > 0)
+	f.replica.Fetchers.Progress(at, record.Offset(p.HighWatermark), int64(len(p.RecordBatches)))
 	if rep.Syncs() && rep.Unsynced() && f.replica.Fetchers.SyncsNow(at, int64(len(p.RecordBatches))) && rep.Flush() {
 		f.replica.Sync(rep)
 	}
