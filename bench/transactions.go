@@ -85,18 +85,30 @@ func tellTransactions(entrants []*transactions.Entrant, figures [][][]transactio
 		for turn, e := range entrants {
 			of := figures[i][turn]
 			p50 := median(of, func(r int) float64 { return of[r].P50.Seconds() * 1000 })
-			p99 := median(of, func(r int) float64 { return of[r].P99.Seconds() * 1000 })
+			p99 := tailOf(of)
 			if c.Producers == 0 {
-				fmt.Fprintf(table, "chain, %d records/s\t%s\t\t%.1f\t%.2f ms\t%.2f ms\t\n", p.Rate, e.Name, median(of, func(r int) float64 { return float64(of[r].P50) / float64(ours[r].P50) }), p50, p99)
+				fmt.Fprintf(table, "chain, %d records/s\t%s\t\t%.1f\t%.2f ms\t%s\t\n", p.Rate, e.Name, median(of, func(r int) float64 { return float64(of[r].P50) / float64(ours[r].P50) }), p50, p99)
 				continue
 			}
 			load := fmt.Sprintf("%d × %d", c.Producers, c.Records)
 			if c.Records == 0 {
 				load = "a plain record"
 			}
-			fmt.Fprintf(table, "%s\t%s\t%.0f\t%.1f\t%.2f ms\t%.2f ms\t%.2f ms\n", load, e.Name, median(of, func(r int) float64 { return of[r].PerSecond }),
+			fmt.Fprintf(table, "%s\t%s\t%.0f\t%.1f\t%.2f ms\t%s\t%.2f ms\n", load, e.Name, median(of, func(r int) float64 { return of[r].PerSecond }),
 				median(of, func(r int) float64 { return ours[r].PerSecond / of[r].PerSecond }), p50, p99, median(of, func(r int) float64 { return of[r].CPU.Seconds() * 1000 }))
 		}
 	}
 	return table.Flush()
+}
+
+// tailOf is the median p99 of the rounds. One with too few transactions has none.
+func tailOf(rounds []transactions.Figures) string {
+	var ms []float64
+	for _, f := range rounds {
+		if f.P99 == 0 {
+			return "too few"
+		}
+		ms = append(ms, f.P99.Seconds()*1000)
+	}
+	return fmt.Sprintf("%.2f ms", measure.Bootstrap(ms).Median)
 }
