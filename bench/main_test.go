@@ -81,9 +81,19 @@ func TestTransactionsCommand(t *testing.T) {
 		t.Fatalf("standard output is\n%s", out.String())
 	}
 	for i, begin := range []string{"1 × 1 ", "3 × 1 ", "1 × 5 ", "3 × 5 ", "chain, 200 records/s "} {
-		if !strings.HasPrefix(lines[i+1], begin) || strings.Contains(lines[i+1], " 0.00 ms  0.00 ms") {
+		if !strings.HasPrefix(lines[i+1], begin) || strings.Contains(lines[i+1], " 0.00 ms") {
 			t.Errorf("line %d is %q, want figures of %s", i+1, lines[i+1], begin)
 		}
+	}
+}
+
+func TestNoTailOfTooFewTransactions(t *testing.T) {
+	rounds := []transactions.Figures{{P99: 3 * time.Millisecond}, {P99: time.Millisecond}, {P99: 2 * time.Millisecond}}
+	if got := tailOf(rounds); got != "2.00 ms" {
+		t.Errorf("the tail of three rounds is %q, want 2.00 ms", got)
+	}
+	if got := tailOf(append(rounds, transactions.Figures{})); got != "too few" {
+		t.Errorf("with a round that has none it is %q, want too few", got)
 	}
 }
 
