@@ -62,7 +62,12 @@ public class JavaMember {
                 consumer.subscribe(List.of(args[1]), listener);
             }
             while (true) {
-                process(consumer);
+                try {
+                    process(consumer);
+                } catch (UnknownMemberIdException e) {
+                    // poll throws it if the session ends while offsets are fetched, with Apache Kafka too.
+                    say("error: " + e.getClass().getSimpleName());
+                }
             }
         }
     }
