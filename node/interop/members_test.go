@@ -185,7 +185,7 @@ func (g *membership) take(m *member, line string) {
 	case "read":
 		if last, ok := m.last[p]; !ok || at != last+1 {
 			g.begun = append(g.begun, beginning{m.name, p, at})
-			if own := m.client == "kafka-go" && g.by[p] == m; at < g.committed[p] && !own && !m.slept { // it commits what it had in hand in the next generation, beside Apache Kafka too
+			if at < g.committed[p] && !g.committedLate(m, p, at) && !m.slept {
 				g.below[beginning{m.name, p, at}] = fmt.Sprintf("%s reads partition %d from %d on, and %d was committed", m.name, p, at, g.committed[p])
 			}
 		}
@@ -221,6 +221,14 @@ func (g *membership) take(m *member, line string) {
 			g.committed[p], g.by[p] = at, m
 		}
 	}
+}
+
+// committedLate tells whether the last commit may have come after m fetched its offset. kafka-go
+// commits the record that it has in hand in the next generation, whoever has the partition then.
+// Apache Kafka takes that commit too.
+func (g *membership) committedLate(m *member, p int32, at int64) bool {
+	by := g.by[p]
+	return by.client == "kafka-go" && (by == m || at == g.committed[p]-1)
 }
 
 func put(m map[int32]map[int64]bool, p int32, at int64) {
