@@ -187,11 +187,18 @@ func (fs *FS) Rename(from, to string) error {
 
 // Remove removes a file or an empty directory.
 func (fs *FS) Remove(path string) error {
-	defer fs.trim() // when names is free again
+	defer fs.trim()
 	fs.names.Lock()
-	defer fs.names.Unlock()
 	fs.orphan(path)
-	return fs.FS.Remove(path)
+	// A file's blocks go with its last descriptor, which takes long for a large one. So one is kept
+	// until others can open files again. What cannot be opened is removed all the same.
+	last, unopened := fs.FS.Open(path)
+	err := fs.FS.Remove(path)
+	fs.names.Unlock()
+	if unopened == nil {
+		_ = last.Close() // nothing was written through it
+	}
+	return err
 }
 
 // orphan takes the files of a path off the tree, each with a descriptor that stays: whatever comes of the name, they are what they are. If a descriptor cannot
