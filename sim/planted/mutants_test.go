@@ -148,13 +148,13 @@ func TestMutantsDie(t *testing.T) {
 		path, old, text string
 		fate, by        string
 	}{
-		{"core/replica/append.go", "Sync: rep.SyncNow()", "Sync: rep.SyncNow(/* now */)", fateSame, ""},
-		{"core/replica/append.go", "Sync: rep.SyncNow()", "Sync: !!rep.SyncNow() || len(l.Replicas) == 1<<40", fateUnseen, ""},
-		{"core/replica/append.go", "Sync: rep.SyncNow()", "Sync: true", fateSurvived, ""},
-		{"core/replica/append.go", "Sync: rep.SyncNow()", "Sync: false", fateDead, "any"},
-		{"core/replica/append.go", "Sync: rep.SyncNow()", "Sync: SyncNow()", fateNoBuild, ""},
-		{"core/replica/append.go", "Sync: rep.SyncNow()", "Sync: func() bool { var all [][]byte; for { all = append(all, make([]byte, 1<<24)); for i := range all[len(all)-1] { all[len(all)-1][i] = 1 } } }()", fateDead, "memory"},
-		{"core/replica/append.go", "Sync: rep.SyncNow()", "Sync: func() bool { for { } }()", fateDead, "time"},
+		{"core/replica/append.go", "op.Sync = rep.SyncNow()", "op.Sync = rep.SyncNow(/* now */)", fateSame, ""},
+		{"core/replica/append.go", "op.Sync = rep.SyncNow()", "op.Sync = !!rep.SyncNow() || len(l.Replicas) == 1<<40", fateUnseen, ""},
+		{"core/replica/append.go", "op.Sync = rep.SyncNow()", "op.Sync = true", fateSurvived, ""},
+		{"core/replica/append.go", "op.Sync = rep.SyncNow()", "op.Sync = false", fateDead, "any"},
+		{"core/replica/append.go", "op.Sync = rep.SyncNow()", "op.Sync = SyncNow()", fateNoBuild, ""},
+		{"core/replica/append.go", "op.Sync = rep.SyncNow()", "op.Sync = func() bool { var all [][]byte; for { all = append(all, make([]byte, 1<<24)); for i := range all[len(all)-1] { all[len(all)-1][i] = 1 } } }()", fateDead, "memory"},
+		{"core/replica/append.go", "op.Sync = rep.SyncNow()", "op.Sync = func() bool { for { } }()", fateDead, "time"},
 	} {
 		s.same, s.f.patience = same, 4
 		if c.by == "time" {
