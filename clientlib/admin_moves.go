@@ -141,10 +141,21 @@ func (a *Admin) MoveReplicas(ctx context.Context, broker int32, dir string, part
 
 // ElectPreferred has the first replicas of partitions lead. One that leads already is no error.
 func (a *Admin) ElectPreferred(ctx context.Context, partitions ...TopicPartition) error {
+	return a.elect(ctx, 0, partitions)
+}
+
+// ElectUnclean gives offline partitions a leader that may lack acknowledged records. A partition that
+// has a leader is no error.
+func (a *Admin) ElectUnclean(ctx context.Context, partitions ...TopicPartition) error {
+	return a.elect(ctx, 1, partitions)
+}
+
+// elect requests elections of a type: 0 is preferred, 1 is unclean.
+func (a *Admin) elect(ctx context.Context, electionType int8, partitions []TopicPartition) error {
 	var failed []error
 	for some := range slices.Chunk(partitions, partitionsAtOnce) {
 		req := kmsg.NewPtrElectLeadersRequest()
-		req.TimeoutMillis = a.brokerTimeout(ctx)
+		req.TimeoutMillis, req.ElectionType = a.brokerTimeout(ctx), electionType
 		topics, numbers := byTopic(some)
 		for i := range topics {
 			req.Topics = append(req.Topics, kmsg.ElectLeadersRequestTopic{Topic: topics[i], Partitions: numbers[i]})

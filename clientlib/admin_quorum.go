@@ -14,6 +14,7 @@ import (
 	"odradek/clientlib/proto"
 	"odradek/core/api"
 	"odradek/core/errcode"
+	"odradek/core/evidence"
 	"odradek/core/record"
 )
 
@@ -27,6 +28,8 @@ type Quorum struct {
 	// Endpoints are those of the voters by id, and of controllers that observe if the leader tells
 	// them.
 	Endpoints map[int32][]ControllerEndpoint
+	// CannotVote explains, by id, why voters cannot vote. Only a leader of Odradek reports it.
+	CannotVote map[int32]string
 }
 
 // Dynamic reports whether the voters stand in the metadata log, and can change (kraft.version 1).
@@ -78,7 +81,24 @@ func (a *Admin) Quorum(ctx context.Context) (Quorum, error) {
 		}
 	}
 	return Quorum{p.LeaderID, p.LeaderEpoch, p.HighWatermark, quorumReplicas(p.CurrentVoters),
-		quorumReplicas(p.Observers), endpoints}, nil
+		quorumReplicas(p.Observers), endpoints, inabilities(p.CurrentVoters)}, nil
+}
+
+func inabilities(voters []kmsg.DescribeQuorumResponseTopicPartitionReplicaState) (why map[int32]string) {
+	for i := range voters {
+		text := "it runs on a wiped or restored disk that has not rejoined yet, or without the controller role"
+		switch evidence.InabilityOf(&voters[i]) {
+		case evidence.CanVote:
+			continue
+		case evidence.Disconnected:
+			text = "it is not connected to the leader"
+		}
+		if why == nil {
+			why = map[int32]string{}
+		}
+		why[voters[i].ReplicaID] = text
+	}
+	return why
 }
 
 func quorumReplicas(told []kmsg.DescribeQuorumResponseTopicPartitionReplicaState) (out []QuorumReplica) {

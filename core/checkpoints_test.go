@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/core/contract"
+	"odradek/core/evidence"
 	"odradek/core/record"
 	"odradek/core/stream"
 )
@@ -71,6 +72,8 @@ func (f *files) stored(s *contract.Store) {
 	f.drop()
 	switch s.Slot.Name {
 	case contract.QuorumStateSlot.Name:
+		return
+	case evidence.HistoryFile:
 		return
 	case contract.CleanMark:
 		for i := range f.n.waiting {

@@ -11,6 +11,7 @@ import (
 	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/env"
+	"odradek/core/evidence"
 	"odradek/core/image"
 	"odradek/core/prng"
 	"odradek/core/record"
@@ -57,6 +58,7 @@ type voterNode struct {
 	self    contract.Loopback
 	appends []int32 // records of each batch of metadata
 	marks   map[string][]byte
+	history map[stream.DirID][]byte
 	stopped string
 	refuse  bool // a halt is expected
 	mayLose bool // so is the end of a directory
@@ -71,7 +73,7 @@ func newVoters(t *testing.T, seed uint64, bootstrap ...image.Record) *voters {
 		v.bootstrap = bootstrapFile(t, bootstrap...)
 	}
 	for i := range 3 {
-		v.nodes = append(v.nodes, &voterNode{id: i})
+		v.nodes = append(v.nodes, &voterNode{id: i, history: map[stream.DirID][]byte{}})
 		v.start(i)
 	}
 	return v
@@ -133,6 +135,9 @@ func (v *voters) start(i int) {
 	dirs := []contract.Dir{dir}
 	for k := 1; k < n.dirs; k++ {
 		dirs = append(dirs, contract.Dir{ID: record.UUID{14: byte(k), 15: byte(200 + i)}, Free: 1 << 40})
+	}
+	for k := range dirs {
+		dirs[k].History = n.history[stream.DirID(k)]
 	}
 	port := func(id int) string { return fmt.Sprintf("%d@h%d:9093", id, id) }
 	boot := &contract.Boot{ClusterID: "c", NodeID: record.NodeID(i), Incarnation: record.UUID{1, byte(i), byte(n.life)},
@@ -224,6 +229,8 @@ func (v *voters) carryOut(i int) {
 			switch s.Slot {
 			case contract.QuorumStateSlot:
 				n.state = s.Bytes
+			case contract.Slot{Dir: s.Slot.Dir, Name: evidence.HistoryFile}:
+				n.history[s.Slot.Dir] = s.Bytes
 			case contract.Slot{Name: contract.CleanMark}:
 				n.marks[contract.CleanMark] = s.Bytes
 			}

@@ -8,6 +8,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/errcode"
+	"odradek/core/evidence"
 	"odradek/core/quorum"
 	"odradek/core/record"
 	"odradek/core/stream"
@@ -64,6 +65,7 @@ func (c *Core) describeQuorum(req *kmsg.DescribeQuorumRequest) kmsg.Response {
 		s.ReplicaID, s.LogEndOffset = int32(state.ID), int64(state.End)
 		s.LastFetchTimestamp, s.LastCaughtUpTimestamp = c.wallOf(state.Fetched), c.wallOf(state.CaughtUp)
 		if s.ReplicaDirectoryID = state.Directory; state.Voter {
+			evidence.SetInability(&s, c.metadata.Inability(state.Key))
 			p.CurrentVoters = append(p.CurrentVoters, s)
 		} else {
 			// Where the metadata log lies, of a node that does not say it.

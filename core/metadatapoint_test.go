@@ -28,7 +28,7 @@ func TestMetadataPointIsCommitted(t *testing.T) {
 		t.Errorf("committed up to %d, and the point is %d", hw, c.metadata.Point)
 	}
 	c.metadata.QuorumStep(func(_ *quorum.Quorum, _ int64, f *quorum.Facts) { f.Cut, f.To = true, hw-1 })
-	if len(fx.Halts) != 1 || !strings.Contains(fx.Halts[0].Reason, "is committed up to") {
+	if len(fx.Disk) > 0 || !c.metadata.Diverged() {
 		t.Errorf("what is committed is cut: %+v", fx)
 	}
 }

@@ -43,6 +43,7 @@ func (c *Core) decide(o *controller.Operation, r *contract.Request) ([]image.Rec
 		}
 	}
 	records, response := o.Decide(s, c.metadata.Working(), r.Body)
+	c.noteStale(&s.Stale)
 	if throttleMs > 0 {
 		response.(kmsg.SetThrottleResponse).SetThrottle(throttleMs)
 	}

@@ -1,15 +1,15 @@
 package core
 
 import (
-	"strings"
 	"testing"
 
+	"odradek/core/contract"
 	"odradek/core/quorum"
 	"odradek/core/record"
 )
 
-// TestControllersLoseTheirDisks: a node whose leader has lost what is committed gives up and says
-// why; it cuts nothing.
+// TestControllersLoseTheirDisks: a node whose leader has lost committed metadata keeps running, logs
+// the conflict and truncates nothing.
 func TestControllersLoseTheirDisks(t *testing.T) {
 	c, _ := oneNode(t)
 	committed := c.metadata.Quorum.HighWatermark()
@@ -17,14 +17,14 @@ func TestControllersLoseTheirDisks(t *testing.T) {
 		c.metadata.QuorumStep(func(_ *quorum.Quorum, _ int64, f *quorum.Facts) { f.Cut, f.To = true, to })
 	}
 	cut(committed)
-	if c.Halted {
-		t.Fatalf("a cut at %d, where it is committed, gives the node up", committed)
+	if c.Halted || c.metadata.Diverged() {
+		t.Fatalf("a cut at %d, where it is committed, is refused", committed)
 	}
 	c.Effects.Disk = nil
 	cut(committed - 1)
-	if !c.Halted || len(c.Effects.Disk) > 0 || !strings.Contains(c.Effects.Halts[0].Reason,
-		"a majority of the controllers have lost their disks") {
+	if notes := c.Effects.Notes; c.Halted || len(c.Effects.Disk) > 0 || len(notes) == 0 ||
+		notes[len(notes)-1].Kind != contract.NoteMetadataConflict {
 		t.Fatalf("a cut at %d of a log that is committed up to %d: %+v, %v", committed-1, committed, c.Effects.Disk,
-			c.Effects.Halts)
+			c.Effects.Notes)
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/env"
+	"odradek/core/evidence"
 	"odradek/core/record"
 )
 
@@ -42,6 +43,9 @@ func (c *Core) advanceStage() {
 	case c.Stage == env.StageRegistering && mine:
 		c.Stage = env.StageRegistered
 		c.lifecycle.RegisteredAs(b.Epoch)
+		if evidence.Level(b.Features) == evidence.Unverified && !c.logdir.AnyUnverified() {
+			c.logdir.DoubtAll() // the controller knew this broker with other disks
+		}
 		c.replica.QueueAll(c.Committed)
 		c.maybeUnfence()
 	case c.Stage > env.StageRegistering && c.lifecycle.Epoch != b.Epoch:
@@ -65,6 +69,7 @@ func (c *Core) ready() {
 		c.replica.StartCleaning()
 		c.replica.StartScrub()
 		c.tellTakenOver()
+		c.assignment.NoteUnverified()
 		c.joining.ComparePartitions()
 	}
 	c.replica.StartCheckpoints()
@@ -90,5 +95,6 @@ func (c *Core) maybeUnfence() {
 		return
 	}
 	c.Stage = env.StageUnfencing
+	c.lifecycle.SetReports(c.assignment.Reports())
 	c.lifecycle.Communicate()
 }

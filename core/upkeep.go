@@ -2,6 +2,7 @@ package core
 
 import (
 	"odradek/core/contract"
+	"odradek/core/evidence"
 	"odradek/core/follower"
 	"odradek/core/replica"
 )
@@ -30,9 +31,11 @@ type Upkeep struct {
 	replica.Findings
 	follower.Repairs
 	Moving int // moves between directories that have not ended
+
+	Truncations evidence.Truncations
 }
 
 // Upkeep returns that. It is called between Steps.
 func (c *Core) Upkeep() Upkeep {
-	return Upkeep{c.replica.Findings, c.follower.Repairs, len(c.replica.Moves.All())}
+	return Upkeep{c.replica.Findings, c.follower.Repairs, len(c.replica.Moves.All()), c.follower.Truncations()}
 }

@@ -31,7 +31,7 @@ func (w *World) healWays() {
 		if oneWay == 3 { // nobody leads just now
 			w.partLater, w.partWhole, spare = true, rng.IntN(2) == 0, 0
 		}
-		for k := range spare {
+		for k := range spare - w.abstaining() {
 			n := voters[(first+k)%len(voters)]
 			w.note(n.name, fmt.Sprintf("stays cut off, %d", oneWay))
 			for i := range w.nodes {

@@ -8,6 +8,7 @@ import (
 	"odradek/core/access"
 	"odradek/core/config"
 	"odradek/core/contract"
+	"odradek/core/evidence"
 	"odradek/core/image"
 	"odradek/core/query"
 	"odradek/core/stream"
@@ -82,6 +83,9 @@ func (n *node) recoverDirs() ([]contract.Event, error) {
 	}
 	if n.w.voting != nil {
 		boot.Quorum = n.w.voting.start(n)
+	}
+	if boot.Quorum.Conflict, err = p.dirs[0].dir.ReadOptional(evidence.ConflictFile); err != nil {
+		return nil, err
 	}
 	for _, d := range p.dirs {
 		n.logs.CheckEntries(d.known(), events[1:])
@@ -167,11 +171,16 @@ func (n *node) claim(dir *segment.Dir, props segment.Properties, boot *contract.
 		return err
 	}
 	n.logs.CheckCleanMark(marked, lacks == nil, clean)
+	history, err := dir.ReadOptional(evidence.HistoryFile)
+	if err != nil {
+		return err
+	}
 	free, err := dir.FS().Free()
 	if clean {
 		n.w.reach(mark.CleanStart)
 	}
 	boot.Dirs = append(boot.Dirs, contract.Dir{ID: props.DirectoryID, Path: dirPath(int(dir.ID())), Clean: clean, Epoch: epoch, Free: free})
+	boot.Dirs[len(boot.Dirs)-1].History = history
 	return err
 }
 

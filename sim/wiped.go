@@ -3,6 +3,7 @@ package sim
 import (
 	"slices"
 
+	"odradek/core/evidence"
 	"odradek/sim/mark"
 	"odradek/sim/simnet"
 )
@@ -53,7 +54,7 @@ func (n *node) spared() bool {
 
 func (n *node) replaceDisk() {
 	n.w.quorum.DiskLost(n.self())
-	n.back = nil
+	n.back, n.wiped = nil, true
 	if err := n.disk.Wipe(""); err != nil {
 		n.w.fail(Crash, "wipe", err.Error())
 		return
@@ -140,4 +141,16 @@ func (w *World) spares(n *node) bool {
 		}
 	}
 	return leaders == 1 && others > 0 && others >= len(w.voters())/2+1
+}
+
+// abstaining counts the voters that got an empty disk and may not have caught up. They do not vote
+// once they learn that the cluster knew them, so a majority must exist without them.
+func (w *World) abstaining() (count int) {
+	for _, v := range w.voters() {
+		_, err := v.disk.Peek(evidence.ConflictFile)
+		if err == nil || v.wiped && w.newest != nil && w.quorum.EndOf(v.self()) <= w.newest.Offset() {
+			count++
+		}
+	}
+	return count
 }

@@ -15,7 +15,7 @@ import (
 
 func clusterCommand() *cobra.Command {
 	return group("cluster", "Look at a cluster, balance it, or run a local one", clusterInfo(), clusterStatus(),
-		clusterHealth(), clusterFeatures(), clusterBalance(), clusterMoves())
+		clusterHealth(), clusterFeatures(), clusterBalance(), clusterMoves(), clusterElect())
 }
 
 type clusterJSON struct {

@@ -2,6 +2,7 @@ package health
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -24,8 +25,19 @@ func (a *assessment) controllers() {
 	}
 	for _, v := range a.Quorum.Voters {
 		silent, follows := a.silence(v.ID)
-		if v.ID == a.Quorum.Leader || a.fenced(v.ID) || follows && silent <= silentVoter {
+		if v.ID == a.Quorum.Leader || a.fenced(v.ID) {
 			continue // a broker that is away is told as one
+		}
+		if why := a.Quorum.CannotVote[v.ID]; a.replaced(v) {
+			t := trouble.CannotVote(v.ID, "it runs with another metadata directory than the voter set has")
+			t.Next = fmt.Sprint("odradek quorum replace ", v.ID)
+			a.tell(t)
+			continue
+		} else if follows && silent <= silentVoter {
+			if why != "" && a.Silent[v.ID] == nil {
+				a.tell(trouble.CannotVote(v.ID, why))
+			}
+			continue
 		}
 		t := Trouble{Urgency: Soon, Broker: -1, Key: fmt.Sprint("controller ", v.ID), Next: trouble.LostNode,
 			Text: fmt.Sprintf("controller %d does not follow controller %d, which leads", v.ID, a.Quorum.Leader)}
@@ -33,6 +45,26 @@ func (a *assessment) controllers() {
 			t.Text, t.Since = fmt.Sprintf("controller %d is away", v.ID), a.At.Add(-silent)
 		}
 		a.tell(t)
+	}
+}
+
+// replaced reports whether a voter's node follows the leader as an observer, with another directory.
+func (a *assessment) replaced(v clientlib.QuorumReplica) bool {
+	return slices.ContainsFunc(a.Quorum.Observers, func(o clientlib.QuorumReplica) bool {
+		return o.ID == v.ID && o.Directory != v.Directory && o.LastFetch > v.LastFetch
+	})
+}
+
+// truncations reports brokers that have removed committed records, or that refuse to.
+func (a *assessment) truncations() {
+	for _, id := range slices.Sorted(maps.Keys(a.truncated)) {
+		t := a.truncated[id]
+		if t.Refused > 0 {
+			a.tell(trouble.KeepsCommitted(id, t.Example))
+		}
+		if t.Done > 0 {
+			a.tell(trouble.Truncated(id, t.Offsets, t.Latest, a.At.Add(-time.Duration(t.AgoMs)*time.Millisecond), a.At))
+		}
 	}
 }
 

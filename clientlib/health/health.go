@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"odradek/clientlib"
+	"odradek/core/evidence"
 	"odradek/node/runtime/trouble"
 )
 
@@ -81,6 +82,8 @@ type State struct {
 	Groups     []clientlib.DescribedGroup // that are in a rebalance
 
 	Transactions []clientlib.DescribedTransaction // that are open
+
+	truncated map[int32]evidence.Truncations // by broker
 }
 
 // Assess says what is wrong.
@@ -89,6 +92,7 @@ func (s *State) Assess() *Report {
 	a.controllers()
 	a.brokers()
 	a.directories()
+	a.truncations()
 	a.partitions()
 	a.followers()
 	a.moves()

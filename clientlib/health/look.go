@@ -14,6 +14,7 @@ import (
 	"odradek/clientlib/moves"
 	"odradek/clientlib/proto"
 	"odradek/core/errcode"
+	"odradek/core/evidence"
 )
 
 // Looker is how a cluster is looked at. Everything is asked for at the same time, so that several
@@ -132,13 +133,14 @@ func (l *Looker) registered(ctx context.Context, s *State) {
 // replicas, if that is looked for.
 func (l *Looker) directories(ctx context.Context, s *State) map[string]bool {
 	dirs, errs := make([][]clientlib.LogDir, len(s.Cluster.Brokers)), make([]error, len(s.Cluster.Brokers))
+	truncated := make([]evidence.Truncations, len(s.Cluster.Brokers))
 	var asking sync.WaitGroup
 	var throttled atomic.Bool
 	for i := range s.Cluster.Brokers {
 		asking.Go(func() {
 			ctx, cancel := context.WithTimeout(ctx, l.Patience)
 			defer cancel()
-			dirs[i], errs[i] = l.dirsOf(ctx, s.Cluster.Brokers[i].ID)
+			dirs[i], truncated[i], errs[i] = l.dirsOf(ctx, s.Cluster.Brokers[i].ID)
 			if errs[i] == nil && (&moves.Mover{Admin: l.Client.Admin()}).HasThrottle(ctx, s.Cluster.Brokers[i].ID) {
 				throttled.Store(true)
 			}
@@ -147,7 +149,9 @@ func (l *Looker) directories(ctx context.Context, s *State) map[string]bool {
 	asking.Wait()
 	s.Throttled = throttled.Load()
 	stored := map[string]bool{}
+	s.truncated = map[int32]evidence.Truncations{}
 	for i := range dirs {
+		s.truncated[s.Cluster.Brokers[i].ID] = truncated[i]
 		if errs[i] != nil {
 			s.Silent[s.Cluster.Brokers[i].ID] = errs[i]
 		}
@@ -164,19 +168,18 @@ func (l *Looker) directories(ctx context.Context, s *State) map[string]bool {
 
 // dirsOf describes a broker's log directories, without the replicas in them where nobody wants to
 // know: there may be many thousands.
-func (l *Looker) dirsOf(ctx context.Context, broker int32) (out []clientlib.LogDir, err error) {
-	if l.Hidden {
-		return l.Client.Admin().LogDirs(ctx, broker)
-	}
+func (l *Looker) dirsOf(ctx context.Context, broker int32) (out []clientlib.LogDir, t evidence.Truncations, err error) {
 	req := kmsg.NewPtrDescribeLogDirsRequest()
-	req.Topics = []kmsg.DescribeLogDirsRequestTopic{} // nil would be all
+	if !l.Hidden {
+		req.Topics = []kmsg.DescribeLogDirsRequestTopic{} // nil would be all
+	}
 	answer, err := l.Client.Do(ctx, clientlib.Operation{Request: req, Target: proto.Broker(broker)})
 	if err != nil {
-		return nil, err
+		return nil, t, err
 	}
 	resp := answer.(*kmsg.DescribeLogDirsResponse)
 	if code := errcode.Code(resp.ErrorCode); code != errcode.None {
-		return nil, &proto.Error{Op: "DescribeLogDirs", Partition: -1, Code: code}
+		return nil, t, &proto.Error{Op: "DescribeLogDirs", Partition: -1, Code: code}
 	}
 	for _, d := range resp.Dirs {
 		dir := clientlib.LogDir{Broker: broker, Path: d.Dir, TotalBytes: d.TotalBytes, FreeBytes: d.UsableBytes,
@@ -184,9 +187,12 @@ func (l *Looker) dirsOf(ctx context.Context, broker int32) (out []clientlib.LogD
 		if code := errcode.Code(d.ErrorCode); code != errcode.None {
 			dir.Err = &proto.Error{Op: "DescribeLogDirs", Partition: -1, Code: code}
 		}
+		for _, topic := range d.Topics {
+			dir.Replicas = append(dir.Replicas, clientlib.Replica{Topic: topic.Topic}) // only its name is needed
+		}
 		out = append(out, dir)
 	}
-	return out, nil
+	return out, evidence.TruncationsIn(resp), nil
 }
 
 // unseen counts topics that this user may not describe: brokers list what they store to whoever may

@@ -80,6 +80,7 @@ type FetchRequest struct {
 	SessionEpoch int32
 	Rack         string
 	Cluster      string // id of the cluster that a replica believes to be in; "": not said
+	Position     []byte // of a replica of the metadata log: an encoded evidence.Position; nil: not said
 	ByID         bool   // topics are named by id (version 13 on)
 	Partitions   []FetchPartition
 	Forgotten    []FetchForgotten // of an incremental fetch: partitions that leave its session

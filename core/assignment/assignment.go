@@ -30,6 +30,9 @@ type Assigner struct {
 	left    map[stream.ID]bool         // replicas that a committed record has moved away, until they are dropped
 	dropped stream.Generation          // the highest of all replicas that were dropped and may come again
 
+	withheld     map[stream.ID]*contract.Opened // recovered copies that may be outdated
+	verification verification
+
 	// RecoveryApplied says that what recovery found is assigned: checkpoint files are written anew.
 	RecoveryApplied bool
 }
@@ -99,6 +102,7 @@ func (a *Assigner) ApplyLocalChanges(n int) bool {
 	n = min(n, len(a.replica.LocalChanges))
 	for _, id := range a.replica.LocalChanges[:n] {
 		a.applyChange(id)
+		a.review(id)
 	}
 	return a.replica.ChangesApplied(n)
 }
@@ -178,6 +182,7 @@ func (a *Assigner) beginRole(rep *replica.Replica) {
 func (a *Assigner) dropReplica(id stream.ID, why errcode.Code) {
 	a.unplace(id)
 	a.replica.SetOffline(id, false)
+	a.dropWithheld(id)
 	rep, ok := a.replica.Replicas[id]
 	if !ok {
 		return

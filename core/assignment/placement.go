@@ -99,7 +99,12 @@ func (a *Assigner) getOrCreate(id stream.ID, t *image.Topic, p *image.Partition)
 	if rep, ok := a.replica.Replicas[id]; ok {
 		return rep
 	}
-	o, found := a.replica.TakeOpened(id)
+	o, usable := a.takeFound(id, p)
+	if !usable {
+		a.replica.SetOffline(id, true)
+		return nil
+	}
+	found := o != nil
 	if !found {
 		dir, stands := a.directoryOf(p)
 		if wished, ok := a.replica.WishedDir(t.Name, id.Partition); ok && p.DirectoryOf(a.Self) == image.DirUnassigned {

@@ -134,6 +134,8 @@ type Dir struct {
 	Epoch int64 // Clean: of the broker that stopped
 	Free  int64
 	Total int64 // bytes of its file system; 0: unknown
+
+	History []byte // the text of evidence.HistoryFile; nil: there is none
 }
 
 // Opened is what recovery found of one stream. The written end is LogEnd; the durable end is not known better than Durable.

@@ -26,6 +26,10 @@ type QuorumStart struct {
 	Founds   bool
 	Replaces bool // ReplacesSlot is there
 	Leaves   bool // a Leave takes it out of the voters first
+
+	Standalone  bool   // with Founds: it asks each bootstrap server only once
+	Conflict    []byte // the text of ConflictSlot; nil: there is none
+	AcceptsLoss bool   // the operator lets the node vote, lead and truncate although that can lose data
 }
 
 // What operators are told of the quorum.

@@ -6,6 +6,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/core/stream"
 )
 
 // election decides leaders, ISRs and ELRs as Kafka's PartitionChangeBuilder does, over an image in which brokers are already what they become.
@@ -15,6 +16,10 @@ type election struct {
 	elr   bool
 	topic string // whose configs are read
 	cfg   config.Topic
+
+	sessions *Sessions // nil on a node that is not the active controller
+	now      int64
+	stale    *StaleReplicas
 }
 
 // ask is what is to become of a partition. The zero value asks only for a leader where none can lead now.
@@ -22,6 +27,7 @@ type ask struct {
 	isr         []record.NodeID // the ISR to be; nil: as it is
 	leaves      *record.NodeID  // leaves the ISR; the last member stays, or goes to the ELR
 	lost        bool            // what leaves may have lost what it had: it leaves the ELR, too
+	stale       bool            // with lost: it is known to have lost records, and cannot lead as a last resort
 	prefer      bool            // the first replica leads if it can
 	unclean     bool            // anyone may lead
 	recovered   bool            // the leader has finished its recovery
@@ -35,7 +41,8 @@ func (s *State) newElection(img *image.Image, records ...image.Record) *election
 	if err != nil {
 		panic("invariant: own record of a broker does not replay: " + err.Error())
 	}
-	return &election{node: s.Config.At(next), img: next, elr: img.Feature(image.EligibleLeaders) > 0 && img.Feature(image.MetadataVersion) >= image.MetadataVersionElr}
+	return &election{node: s.Config.At(next), img: next, sessions: s.Sessions, now: s.Now, stale: &s.Stale,
+		elr: img.Feature(image.EligibleLeaders) > 0 && img.Feature(image.MetadataVersion) >= image.MetadataVersionElr}
 }
 
 // configs returns what a topic is configured to.
@@ -49,6 +56,7 @@ func (e *election) configs(t *image.Topic) *config.Topic {
 
 // draft is a partition in the making.
 type draft struct {
+	id        stream.ID
 	p         *image.Partition
 	replicas  []record.NodeID
 	adding    []record.NodeID
@@ -66,6 +74,7 @@ type draft struct {
 func (e *election) change(t *image.Topic, partition int, a ask) *image.PartitionChangeRecord {
 	p := t.Partitions[partition]
 	d := &draft{p: p, dirs: p.Directories, isr: p.Isr, elr: p.Elr, leader: p.Leader, recovery: p.RecoveryState, lastKnown: p.LastKnownElr}
+	d.id = stream.ID{Topic: t.ID, Partition: int32(partition)}
 	d.replicas, d.adding, d.removing = p.Replicas, p.Adding, p.Removing
 	if a.target != nil {
 		e.retarget(d, a.target)
@@ -82,11 +91,18 @@ func (e *election) change(t *image.Topic, partition int, a ask) *image.Partition
 	if a.leaves != nil {
 		e.leave(d, a)
 	}
+	if a.unclean {
+		if e.recreate(d); !slices.Equal(d.dirs, p.Directories) {
+			a.directories = d.dirs
+		}
+	}
 	e.elect(t, d, a)
 	if d.leader != record.NoNode && e.finish(t, d) {
 		e.elect(t, d, a) // the leader may be one that goes
 	}
-	e.settleElr(t, d, a)
+	if e.settleElr(t, d, a); a.stale {
+		d.lastKnown = without(d.lastKnown, *a.leaves)
+	}
 	settleUnflushed(d, a)
 
 	c := image.NewPartitionChange()
@@ -119,8 +135,11 @@ func differs(before, after []record.NodeID) []record.NodeID {
 // leave takes a broker out of the ISR. Without eligible leader replicas the last member stays: nobody else has every committed record.
 func (e *election) leave(d *draft, a ask) {
 	isr := without(d.isr, *a.leaves)
-	if len(isr) > 0 || e.elr {
+	if len(isr) > 0 || e.elr || a.stale {
 		d.isr = isr
+	}
+	if a.stale {
+		d.lastKnown = without(d.lastKnown, *a.leaves)
 	}
 	if a.lost {
 		d.elr = without(d.elr, *a.leaves)
@@ -130,13 +149,17 @@ func (e *election) leave(d *draft, a ask) {
 // elect chooses the leader: the present one as long as it can, else the first replica that can. Those in the ISR can or, if it is empty, in the ELR: they hold
 // every committed record. Without such a one, ISR and ELR being empty, the last known leader, if exactly one is known; else, where that is configured or
 // asked for, anyone: these may lack records, and the partition is marked as recovering.
+// An unverified replica leads only after a comparison with its witnesses.
 func (e *election) elect(t *image.Topic, d *draft, a ask) {
-	eligible := d.isr
+	eligible, lastResort := d.isr, false
 	if len(eligible) == 0 && e.elr {
-		eligible = d.elr
+		if eligible = d.elr; len(eligible) == 0 && len(d.lastKnown) == 1 {
+			eligible, lastResort = d.lastKnown, true
+		}
 	}
 	serves := func(id record.NodeID) bool { return e.serves(d, id) }
-	can := func(id record.NodeID) bool { return slices.Contains(eligible, id) && serves(id) }
+	candidate := func(id record.NodeID) bool { return slices.Contains(eligible, id) && serves(id) }
+	can := func(id record.NodeID) bool { return candidate(id) && !e.unverified(d, id) }
 	first := func(can func(record.NodeID) bool) bool {
 		if i := slices.IndexFunc(d.replicas, can); i >= 0 {
 			d.leader = d.replicas[i]
@@ -148,16 +171,23 @@ func (e *election) elect(t *image.Topic, d *draft, a ask) {
 	case a.prefer && len(d.replicas) > 0 && can(d.replicas[0]):
 		d.leader = d.replicas[0]
 	case can(d.leader) || first(can):
-	case e.elr && len(eligible) == 0 && len(d.lastKnown) == 1 && serves(d.lastKnown[0]):
-		d.leader, d.isr, d.recovery, d.unclean = d.lastKnown[0], []record.NodeID{d.lastKnown[0]}, 1, true
+	case !a.unclean && slices.ContainsFunc(d.replicas, candidate):
+		candidates := slices.DeleteFunc(slices.Clone(d.replicas), func(id record.NodeID) bool { return !candidate(id) })
+		if d.leader = e.verified(d, candidates, e.configs(t).UncleanElection); d.leader != record.NoNode {
+			d.isr = []record.NodeID{d.leader}
+		}
 	case slices.ContainsFunc(d.replicas, serves) && (a.unclean || e.configs(t).UncleanElection):
 		// One that is being added may have nothing yet.
-		if !first(func(id record.NodeID) bool { return serves(id) && !slices.Contains(d.adding, id) }) {
+		if d.leader = e.mostComplete(d); d.leader == record.NoNode &&
+			!first(func(id record.NodeID) bool { return serves(id) && !slices.Contains(d.adding, id) }) {
 			first(serves)
 		}
-		d.isr, d.recovery, d.unclean = []record.NodeID{d.leader}, 1, true
+		lastResort = true
 	default:
 		d.leader = record.NoNode
+	}
+	if d.leader != record.NoNode && lastResort {
+		d.isr, d.recovery, d.unclean = []record.NodeID{d.leader}, 1, true
 	}
 	if d.leader != record.NoNode && len(d.isr) == 0 {
 		d.isr = []record.NodeID{d.leader}
@@ -240,21 +270,28 @@ func (e *election) leaderless() (records []image.Record) {
 // departed returns the records that follow when a broker can lead and be in sync no more. lost tells of the partitions of which it may have lost what it had.
 func (e *election) departed(id record.NodeID, lost func(*image.Topic, *image.Partition) bool) (records []image.Record) {
 	for t := range e.img.Topics() {
-		for i, p := range t.Partitions {
-			inIsr, inElr := p.Leader == id || slices.Contains(p.Isr, id), slices.Contains(p.Elr, id)
-			if !inIsr && !inElr {
-				continue
-			}
-			a := ask{leaves: &id, lost: lost(t, p)}
-			if !inIsr && !a.lost {
-				continue
-			}
-			if c := e.change(t, i, a); c != nil {
+		for i := range t.Partitions {
+			if c := e.depart(t, i, id, lost); c != nil {
 				records = append(records, c)
 			}
 		}
 	}
 	return records
+}
+
+// depart returns the record of departed for one partition, or nil.
+func (e *election) depart(t *image.Topic, partition int, id record.NodeID,
+	lost func(*image.Topic, *image.Partition) bool) *image.PartitionChangeRecord {
+	p := t.Partitions[partition]
+	inIsr, inElr := p.Leader == id || slices.Contains(p.Isr, id), slices.Contains(p.Elr, id)
+	if !inIsr && !inElr {
+		return nil
+	}
+	a := ask{leaves: &id, lost: lost(t, p)}
+	if !inIsr && !a.lost {
+		return nil
+	}
+	return e.change(t, partition, a)
 }
 
 // settleConfigs adds to changes of configs what follows for partitions. With another min.insync.replicas an ISR may be large enough by now: records are committed that

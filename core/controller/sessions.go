@@ -12,6 +12,8 @@ type Sessions struct {
 	heard map[record.NodeID]session
 	// leaves holds for a broker that shuts down up to where others must have read the log: they know then what they lead in its place.
 	leaves map[record.NodeID]record.Offset
+
+	reports map[record.NodeID]reports
 }
 
 type session struct {
@@ -21,7 +23,8 @@ type session struct {
 
 // Begin gives every broker a whole session: a new controller knows of none since when it is silent, and one that is fenced may be starting.
 func (v *Sessions) Begin(img *image.Image, now int64) {
-	*v = Sessions{heard: map[record.NodeID]session{}, leaves: map[record.NodeID]record.Offset{}}
+	*v = Sessions{heard: map[record.NodeID]session{}, leaves: map[record.NodeID]record.Offset{},
+		reports: map[record.NodeID]reports{}}
 	for b := range img.Brokers() {
 		v.touch(b.ID, now, record.NoOffset)
 	}
@@ -34,6 +37,7 @@ func (v *Sessions) touch(id record.NodeID, now int64, offset record.Offset) {
 func (v *Sessions) forget(id record.NodeID) {
 	delete(v.heard, id)
 	delete(v.leaves, id)
+	delete(v.reports, id)
 }
 
 func (v *Sessions) lives(id record.NodeID, now, timeout int64) bool {

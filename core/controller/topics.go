@@ -37,6 +37,7 @@ type State struct {
 	Wall         record.UnixMillis
 	Now          int64         // monotonic time
 	Next         record.Offset // of the record that is written next
+	Stale        StaleReplicas // that the decision has found
 }
 
 // CreateTopics returns the records that make the topics of req and the reply that holds once they are committed. Topics with an error get no records.

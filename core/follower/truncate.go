@@ -37,10 +37,7 @@ func (f *Follower) truncate(rep *replica.Replica, x truncation) {
 	sure := min(to, rep.SegmentBefore(to)) // a batch that holds to goes as a whole
 	below := rep.Point > sure || rep.Floor > sure || min(rep.HighWatermark(), rep.Ends.Durable) > sure ||
 		len(rep.Lost) > 0 // its point stands before the damage, and the file may still say what it was
-	if lost := rep.Cut(max(to, rep.Start)); lost > 0 && !x.all {
-		f.Note(contract.NoteCommittedCut, env.Text("topic", rep.Topic), env.Number("partition", rep.ID.Partition),
-			env.Number("from", to), env.Number("offsets", lost))
-	}
+	rep.Cut(max(to, rep.Start))
 	f.replica.Fetchers.Count(rep.Position())
 	f.replica.VoidCleaning(rep.ID)
 	if rep.LowerPoints(sure) {

@@ -9,6 +9,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/errcode"
+	"odradek/core/evidence"
 	"odradek/core/record"
 	"odradek/core/replica"
 	"odradek/core/stream"
@@ -17,7 +18,7 @@ import (
 // OnDescribeLogDirs answers DescribeLogDirs: what each directory holds of the partitions asked for,
 // all if none are named. A directory that is given up answers KAFKA_STORAGE_ERROR. The metadata log
 // is not listed, as in Kafka. A replica that moves is in both directories.
-func (l *Leader) OnDescribeLogDirs(r *contract.Request) {
+func (l *Leader) OnDescribeLogDirs(r *contract.Request, truncations evidence.Truncations) {
 	req := r.Body.(*kmsg.DescribeLogDirsRequest)
 	response := req.ResponseKind().(*kmsg.DescribeLogDirsResponse)
 	response.Dirs = make([]kmsg.DescribeLogDirsResponseDir, len(l.logdir.Dirs), len(l.logdir.Dirs)+len(l.logdir.Absent))
@@ -51,6 +52,7 @@ func (l *Leader) OnDescribeLogDirs(r *contract.Request) {
 		out.Dir, out.ErrorCode = path, int16(errcode.KafkaStorageError)
 		response.Dirs = append(response.Dirs, out)
 	}
+	evidence.SetTruncations(response, truncations)
 	l.Answer(r, response)
 }
 

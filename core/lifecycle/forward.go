@@ -23,7 +23,7 @@ func (l *Lifecycle) AskController(body kmsg.Request, then env.Continuation) (ask
 func (l *Lifecycle) ask(lane contract.Lane, timeoutMs int32, body kmsg.Request, then env.Continuation) (asked bool) {
 	leader := l.metadata.Quorum.LeaderID()
 	addr, ok := l.metadata.Address(leader)
-	if leader == record.NoNode || !ok {
+	if leader == record.NoNode || !ok || l.metadata.Diverged() {
 		return false
 	}
 	l.CallWithin(leader, addr, lane, timeoutMs, body, then)

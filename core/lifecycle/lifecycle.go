@@ -11,6 +11,7 @@ import (
 	"odradek/core/controller"
 	"odradek/core/env"
 	"odradek/core/errcode"
+	"odradek/core/evidence"
 	"odradek/core/image"
 	"odradek/core/joining"
 	"odradek/core/logdir"
@@ -39,6 +40,8 @@ type Lifecycle struct {
 	shutdownBy       int64 // no longer than until then, in ms
 	lastHeartbeat    int64 // when the controller last answered a heartbeat
 	ShutdownGranted  bool  // they do, or were waited for long enough
+
+	reports []byte // of replicas, for heartbeats
 }
 
 // New returns a Lifecycle on the parts below it.
@@ -63,7 +66,7 @@ func (l *Lifecycle) LeaderChanged() {
 // Communicate tells the active controller what this node is and wants: at once, or when what is on
 // its way is answered.
 func (l *Lifecycle) Communicate() {
-	if l.Stage == env.StageBooting || l.Stop != env.Serving || l.ShutdownGranted ||
+	if l.Stage == env.StageBooting || l.Stop != env.Serving || l.ShutdownGranted || !l.logdir.HistoriesStored() ||
 		l.metadata.Quorum.LeaderID() == record.NoNode || l.metadata.Quorum.LeaderID() == l.Self && !l.Active {
 		return
 	}
@@ -94,15 +97,11 @@ func (l *Lifecycle) Communicate() {
 	}
 }
 
-func (l *Lifecycle) brokerRegistration() kmsg.Request {
-	return controller.BrokerRegistration(l.Config, l.ClusterID, l.Incarnation, l.logdir.Standing(),
-		l.logdir.CleanEpoch())
-}
-
 func (l *Lifecycle) brokerHeartbeat() kmsg.Request {
 	req := kmsg.NewPtrBrokerHeartbeatRequest()
 	req.Version = 2
 	req.CordonedLogDirs = l.cordoned()
+	evidence.SetReports(req, l.reports)
 	req.BrokerID, req.BrokerEpoch = int32(l.Self), l.Epoch
 	req.CurrentMetadataOffset = int64(l.Committed.Offset())
 	req.WantFence, req.WantShutdown = l.Stage < env.StageUnfencing, l.shuttingDown
@@ -183,7 +182,7 @@ func (l *Lifecycle) OnHeartbeat(turn uint64, resp kmsg.Response) {
 		}
 	}
 	if l.controller == l.Self && l.Stage == env.StageReady && wait == l.Config.Replication.HeartbeatMs &&
-		!l.communicateAgain {
+		!l.communicateAgain && len(l.reports) == 0 {
 		l.inFlight = false // while this node lives, so does its broker: only changes are worth telling
 		return
 	}
@@ -212,7 +211,7 @@ func (l *Lifecycle) nameController() {
 	}
 	l.naming = true
 	if !l.ask(contract.LaneForward, controller.RequestTimeoutMs,
-		controller.ControllerRegistration(l.Config, l.Incarnation),
+		l.controllerRegistration(),
 		env.Continuation{Kind: env.CallNameController, Whose: l.controller}) {
 		l.OnNamed(l.controller, nil)
 	}

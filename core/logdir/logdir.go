@@ -19,6 +19,8 @@ type Dirs struct {
 	Dirs   []DirState
 	Absent []string // paths of directories that were given up before this incarnation began
 	Files  checkpoint.Files
+
+	histories []history // of Dirs
 }
 
 // New returns the directories of a node before its Boot.

@@ -11,6 +11,9 @@ import (
 // lead is stored while they are read back. It returns false if there is nothing to read, or if the
 // node halts.
 func (l *Log) Boot(b *contract.Boot) (reads bool) {
+	if !l.bootConflict(b) {
+		return false
+	}
 	o := &b.Metadata
 	log := recoveredLog(o, o.Durable)
 	l.users, l.leaves = b.Users, b.Quorum.Leaves

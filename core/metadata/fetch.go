@@ -18,6 +18,8 @@ type delayedFetch struct {
 	request *contract.Request
 	asked   quorum.Asked
 	max     int32
+
+	conflict bool // the replica has committed records that this leader lacks
 }
 
 // metadataRead is one whose records the disk looks for.
@@ -44,6 +46,7 @@ func (l *Log) OnFetch(r *contract.Request) {
 	w := &delayedFetch{request: r, max: min(p.MaxBytes, r.Fetch.MaxBytes),
 		asked: quorum.Asked{Replica: r.Fetch.ReplicaID, Directory: r.Fetch.Directory, Epoch: p.CurrentEpoch,
 			Offset: p.Offset, LastEpoch: p.LastFetchedEpoch}}
+	w.conflict = l.onFetchPosition(r, w.asked)
 	var f quorum.Facts
 	v := l.judgeMetadataFetch(w, &f)
 	if v.Err == errcode.None && !v.Now && r.Fetch.MaxWaitMs > 0 {
@@ -60,6 +63,9 @@ func (l *Log) judgeMetadataFetch(w *delayedFetch, f *quorum.Facts) quorum.Verdic
 	q := l.Quorum
 	if p := &w.request.Fetch.Partitions[0]; p.Partition != 0 {
 		return quorum.Verdict{Err: errcode.UnknownTopicOrPartition}
+	}
+	if w.conflict && q.Active() && w.asked.Epoch == q.Epoch() {
+		return quorum.Verdict{Diverges: true, Now: true} // at offset 0: no record of the replica can be trusted to match
 	}
 	var oldest, newest *quorum.SnapshotID
 	if kept := l.snaps.kept; len(kept) > 0 {

@@ -53,6 +53,9 @@ type Log struct {
 	bootstrap []image.Record
 	users     []*image.UserScramCredentialRecord
 
+	stale stale
+	links map[record.NodeID]voterLink // of a leader
+
 	snaps           snapshots
 	deferredReplies []deferredReply              // wait for a commit
 	peers           map[uint64]*contract.Request // of other nodes' quorum machines, by token: one for each connection

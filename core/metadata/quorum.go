@@ -23,6 +23,7 @@ func (l *Log) callQuorum(call quorum.Call) {
 		*kmsg.DescribeQuorumRequest:
 		lane = contract.LaneForward
 	}
+	l.addPosition(&call)
 	l.Call(call.To, config.Address(call.At.Host, int32(call.At.Port)), lane, call.Body,
 		env.Continuation{Kind: env.CallVoter, Whose: call.At})
 }
@@ -51,7 +52,9 @@ func (l *Log) carryOutQuorum(f *quorum.Facts) {
 	if f.Ended {
 		l.leadershipEnded()
 	}
-	if f.Cut {
+	if f.Cut && (f.To < l.committedEnd() || f.Conflict) {
+		l.refuseCut(f.To)
+	} else if f.Cut {
 		l.truncate(f.To)
 	}
 	if f.Records != nil {
@@ -118,7 +121,7 @@ func (l *Log) OnDurable(g stream.Generation, upTo record.Offset) {
 // of may never be committed.
 func (l *Log) leadershipEnded() {
 	l.dropWorking()
-	l.ended = true
+	l.ended, l.links = true, nil
 	for len(l.deferredReplies) > 0 {
 		p := l.deferredReplies[0]
 		l.deferredReplies = l.deferredReplies[1:]
@@ -157,13 +160,6 @@ func (l *Log) acceptMetadata(bytes []byte) {
 
 // truncate drops what the leader does not have.
 func (l *Log) truncate(to record.Offset) {
-	if committed := max(l.Point, l.Quorum.HighWatermark()); to < committed {
-		l.Halt(fmt.Sprintf("the metadata log is committed up to %d, and its leader, node %d, has it part from that "+
-			"at %d: a majority of the controllers have lost their disks, or their metadata. "+
-			"Start them with the directories that they had; those of this node are as they were", committed,
-			l.Quorum.LeaderID(), to))
-		return
-	}
 	n := len(l.Tail)
 	for n > 0 && l.Tail[n-1].end > to {
 		n--
@@ -216,6 +212,7 @@ func (l *Log) OnPeerRequest(r *contract.Request) {
 		l.peers = map[uint64]*contract.Request{}
 	}
 	l.peers[token] = r
+	l.onPeerPosition(r.Body)
 	l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) {
 		switch req := r.Body.(type) {
 		case *kmsg.VoteRequest:

@@ -222,6 +222,7 @@ func (r *snapshotReader) data(l *Log, value []byte) error {
 	case r.bootstrap || r.snapshot.End == 0: // no record of the log is in it: it says how the log begins
 		r.records = append(r.records, decoded)
 	default:
+		l.noteRegistration(decoded)
 		l.replay = append(l.replay, replayed{r.at(), decoded})
 	}
 	return nil

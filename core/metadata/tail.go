@@ -107,6 +107,7 @@ func (l *Log) decodeBatch(b *record.Batch, from record.Offset) (TailBatch, error
 		if err != nil {
 			return t, err
 		}
+		l.noteRegistration(decoded)
 		t.Records = append(t.Records, replayed{at, decoded})
 	}
 	return t, records.Err()
@@ -258,7 +259,7 @@ func (l *Log) MaybeLead() {
 // lead begins this node's leadership of the metadata log: first of all its LeaderChange, whose
 // commit commits everything before it.
 func (l *Log) lead() {
-	l.Lead = false
+	l.Lead, l.stale.epochBegan = false, l.Now.Wall
 	l.appendControls(l.Quorum.FirstControls())
 }
 
@@ -275,7 +276,7 @@ func (l *Log) Append(records []image.Record) record.Offset {
 		if value, err = image.AppendRecord(value[:0], r, image.VersionFor(r, level)); err != nil {
 			panic("invariant: own metadata record cannot be written: " + err.Error())
 		}
-		l.builder.Append(l.Now.Wall, nil, value, nil)
+		l.builder.Append(max(l.Now.Wall, l.stale.epochBegan), nil, value, nil)
 	}
 	return l.appendMetadataBatch(records)
 }

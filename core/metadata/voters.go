@@ -8,6 +8,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/env"
+	"odradek/core/evidence"
 	"odradek/core/image"
 	"odradek/core/quorum"
 	"odradek/core/record"
@@ -20,7 +21,7 @@ func (l *Log) quorumConfig(b *contract.Boot) quorum.Config {
 	cfg := quorum.Config{Self: l.Self, Directory: l.logdir.Dirs[contract.MetadataDir].ID,
 		BrokerOnly: !l.Config.Controller,
 		ClusterID:  l.ClusterID, Listener: l.Config.ControllersListener(), AutoJoin: given.AutoJoin,
-		Replaces: b.Quorum.Replaces, Addresses: map[record.NodeID]quorum.Address{},
+		Replaces: b.Quorum.Replaces && !b.Quorum.AcceptsLoss, Addresses: map[record.NodeID]quorum.Address{},
 		ElectionMs: given.ElectionMs, FetchMs: given.FetchMs, BackoffMs: given.BackoffMs, RetryMs: given.RetryMs,
 		MaxBytes: given.FetchMaxBytes,
 		Limits:   stream.RollLimits{Bytes: l.Config.Metadata.SegmentBytes, Ms: l.Config.Metadata.SegmentMs}}
@@ -42,12 +43,12 @@ func (l *Log) quorumConfig(b *contract.Boot) quorum.Config {
 	if given.Static || !b.Quorum.Joins {
 		cfg.Voters = l.Config.Voters()
 	}
-	switch {
-	case given.Static || len(cfg.Endpoints) == 0: // without a listener no other voter could come
+	switch cfg.Copies = l.stale.conflict == evidence.Discarded; {
+	case cfg.Copies || given.Static || len(cfg.Endpoints) == 0: // without a listener no other voter could come
 	case !b.Quorum.Joins:
 		cfg.Founds = quorum.FoundsAtOnce
 	case b.Quorum.Founds:
-		cfg.Founds = quorum.FoundsIfUnknown
+		cfg.Founds, cfg.AsksOnce = quorum.FoundsIfUnknown, b.Quorum.Standalone
 	}
 	return cfg
 }
@@ -73,7 +74,7 @@ func (l *Log) appendControls(controls []image.Control) record.Offset {
 		if err != nil {
 			panic("invariant: a control record cannot be written: " + err.Error())
 		}
-		l.builder.Append(l.Now.Wall, record.AppendControlKey(nil, r.ControlType()), value, nil)
+		l.builder.Append(max(l.Now.Wall, l.stale.epochBegan), record.AppendControlKey(nil, r.ControlType()), value, nil)
 	}
 	l.Replayer.Controls(controls)
 	end := l.appendMetadataBatch(nil)
@@ -125,6 +126,7 @@ func (l *Log) carryOutMembership(f *quorum.Facts) {
 			contract.Store{Slot: contract.ReplacesSlot, Version: snapshotRemoved, Remove: true})
 		l.Note(contract.NoteVotesAgain, env.Number("committed", l.Quorum.HighWatermark()))
 	}
+	l.reviewConflict(f)
 	if f.NotJoined != "" {
 		l.joining.NotAdded(f.NotJoined)
 	}

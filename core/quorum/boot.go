@@ -106,11 +106,13 @@ func (q *Quorum) found() {
 // maybeFound begins a quorum when each bootstrap server was asked twice, for long enough, and none
 // knows of an epoch.
 func (q *Quorum) maybeFound(now int64, f *Facts) {
-	if q.cfg.Founds != FoundsIfUnknown || !q.loaded || q.epoch > 0 || !q.empty() || q.voter || q.stopping {
+	if q.cfg.Founds != FoundsIfUnknown || !q.loaded || q.epoch > 0 || !q.empty() || q.voter || q.stopping ||
+		q.foreign {
 		return
 	}
 	_, servers := q.informants()
-	if len(servers) == 0 || q.asked > 2*len(servers) && now-q.booted >= foundAfter*q.cfg.FetchMs*1_000_000 {
+	askedAll := q.cfg.AsksOnce && q.asked >= len(servers) && !q.pull.busy
+	if len(servers) == 0 || askedAll || q.asked > 2*len(servers) && now-q.booted >= foundAfter*q.cfg.FetchMs*1_000_000 {
 		q.found()
 		q.leadAlone(now, f)
 	}
@@ -148,7 +150,7 @@ func (q *Quorum) Abstains() bool { return q.abstains }
 // that a leader says to be committed. Before, it could help to elect somebody who lacks what the
 // lost disk had promised.
 func (q *Quorum) maybeVoteAgain(f *Facts) {
-	if q.abstains && q.Current() && q.Ends.Durable >= q.pull.known {
-		q.abstains, f.Replaced = false, true
+	if q.CaughtUp() {
+		q.abstains, q.distrusted, f.Replaced = false, false, f.Replaced || q.abstains
 	}
 }

@@ -24,7 +24,11 @@ func (q *Quorum) Timeout(now int64, f *Facts) {
 		case Unattached, Follower, Resigned, Candidate:
 			q.becomeProspective(now, q.leader, f)
 		case Prospective: // nobody could win: heard from nobody, or too many refused
-			q.becomeProspective(now, record.NoNode, f)
+			if q.wonPreVote(now) { // it has waited for a voter that does not respond
+				q.becomeCandidate(now, f)
+			} else {
+				q.becomeProspective(now, record.NoNode, f)
+			}
 		case Leader:
 			q.due = never
 		}
@@ -118,8 +122,10 @@ func (q *Quorum) becomeCandidate(now int64, f *Facts) {
 
 func (q *Quorum) askVotes(now int64, pre bool, f *Facts) {
 	q.granted, q.rejected = map[record.NodeID]bool{}, map[record.NodeID]bool{}
+	q.restart.pending = 0
 	for _, id := range q.set().ids {
 		if id != q.cfg.Self {
+			q.restart.pending++
 			q.call(f, id, q.voteRequest(id, q.epoch, pre))
 		} else if q.voter {
 			q.granted[id] = true
@@ -186,7 +192,7 @@ func (q *Quorum) vote(now int64, p *kmsg.VoteRequestTopicPartition, f *Facts) (e
 	current := lastEpoch > q.lastEpoch() || lastEpoch == q.lastEpoch() && end >= q.Ends.Log
 	// A static candidate takes this disk for whichever had its number, and knows nothing of what that
 	// one has promised.
-	if p.VoterDirectoryID == [16]byte{} && (q.abstains || !q.voter) {
+	if p.VoterDirectoryID == [16]byte{} && (q.abstains || !q.voter) || q.distrusted {
 		return errcode.None, false
 	}
 	if pre {
@@ -268,7 +274,9 @@ func (q *Quorum) onVote(now int64, from record.NodeID, req *kmsg.VoteRequest, re
 func (q *Quorum) tally(now int64, f *Facts) {
 	switch {
 	case len(q.granted) >= q.majority() && q.role == Prospective:
-		q.becomeCandidate(now, f)
+		if !q.hesitates(now) {
+			q.becomeCandidate(now, f)
+		}
 	case len(q.granted) >= q.majority():
 		q.becomeLeader(now, f)
 	case len(q.set().ids)-len(q.rejected) < q.majority():
@@ -414,6 +422,9 @@ func (q *Quorum) Answered(now int64, call Call, resp kmsg.Response, f *Facts) {
 	case *kmsg.VoteRequest:
 		if r, ok := resp.(*kmsg.VoteResponse); ok {
 			q.onVote(now, call.To, req, r, f)
+		}
+		if req.Topics[0].Partitions[0].PreVote {
+			q.preVoteEnded(now, f)
 		}
 	case *kmsg.BeginQuorumEpochRequest:
 		if r, ok := resp.(*kmsg.BeginQuorumEpochResponse); ok && len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 {

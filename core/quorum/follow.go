@@ -91,6 +91,7 @@ func (q *Quorum) onFetched(now int64, call Call, req *kmsg.FetchRequest, resp km
 		return
 	}
 	r, ok := resp.(*kmsg.FetchResponse)
+	q.foreign = q.foreign || ok && errcode.Code(r.ErrorCode) == errcode.InconsistentClusterID
 	ok = ok && errcode.Code(r.ErrorCode) == errcode.None && len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1
 	if ok && q.observeFetched(now, call, r, f) || !counts {
 		return
@@ -104,7 +105,7 @@ func (q *Quorum) onFetched(now int64, call Call, req *kmsg.FetchRequest, resp km
 		q.backOff(now)
 		return
 	}
-	q.pull.heard, q.pull.failed = true, false
+	q.pull.heard, q.pull.failed, q.restart.over = true, false, true
 	q.wait(now, q.fetchTime())
 	switch {
 	case p.SnapshotID.EndOffset >= 0 && p.SnapshotID.Epoch >= 0:
@@ -169,7 +170,7 @@ func (q *Quorum) diverged(epoch record.Epoch, end record.Offset, f *Facts) {
 	}
 	to = max(min(to, ownEnd), q.Start)
 	q.cutting = true
-	f.Cut, f.To = true, to
+	f.Cut, f.To, f.Conflict = true, to, end == 0 && q.hw > 0
 }
 
 // Accept takes a batch that was fetched. An error: it does not go on from the log's end, or is of an epoch that it cannot have.

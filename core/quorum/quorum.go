@@ -34,8 +34,10 @@ type Config struct {
 	Listener   string                    // by which controllers are reached; "": their first
 	Endpoints  []image.VoterEndpoint     // of this node's controller
 	Founds     Founding
+	AsksOnce   bool // FoundsIfUnknown asks each bootstrap server once, and does not wait for it
 	AutoJoin   bool // controller.quorum.auto.join.enable
 	Replaces   bool // the disk stands in for a lost one, and has never caught up
+	Copies     bool // its log was discarded: it must not lead while the log is empty
 	ClusterID  string
 	ElectionMs int64 // controller.quorum.election.timeout.ms
 	FetchMs    int64 // controller.quorum.fetch.timeout.ms
@@ -97,6 +99,10 @@ type Quorum struct {
 	booted   int64
 	member   membership
 
+	restart    restart
+	foreign    bool // a bootstrap server belongs to a cluster with another id
+	distrusted bool // it abstains in a dynamic quorum, too: see Distrust
+
 	peers   map[Key]*peer // of a leader: voters and observers
 	change  *change       // of a leader; nil: none is under way
 	checked int64         // of a leader: when a majority was last known to fetch
@@ -118,6 +124,7 @@ type Facts struct {
 	Ended     bool            // this node's leadership has ended: the working image goes
 	Cut       bool            // the log must be cut to To: what lies there and above is not the leader's
 	To        record.Offset   // of Cut
+	Conflict  bool            // of Cut: the leader says that it lacks records which are committed here
 	Records   []byte          // fetched from the leader: to be checked, accepted and appended
 	Empty     *SnapshotID     // the log must be replaced by this snapshot
 	Began     bool            // leadership began: the tail is to be applied, then LeaderChange appended

@@ -105,7 +105,7 @@ func (q *Quorum) Alone() bool { return q.voter && len(q.set().ids) == 1 }
 // committed: the others may lack the record, and cannot win against its longer log (Raft
 // dissertation §4.2.2).
 func (q *Quorum) stands() bool {
-	if q.abstains && q.set().level == 0 || q.cfg.BrokerOnly {
+	if q.abstains && q.set().level == 0 || q.cfg.BrokerOnly || q.distrusted || q.cfg.Copies && q.empty() {
 		return false
 	}
 	n := len(q.sets)

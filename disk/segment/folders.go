@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"odradek/core/contract"
+	"odradek/core/evidence"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/vfs"
@@ -27,7 +28,8 @@ type Folder struct {
 }
 
 // smallFiles are those at the root that are replaced as a whole.
-var smallFiles = []string{contract.LogStartCheckpoint, contract.RecoveryPointCheckpoint, contract.HighWatermarkCheckpoint, contract.CleanerCheckpoint, contract.CleanMark, StreamsFile}
+var smallFiles = []string{contract.LogStartCheckpoint, contract.RecoveryPointCheckpoint, contract.HighWatermarkCheckpoint, contract.CleanerCheckpoint, contract.CleanMark, StreamsFile,
+	evidence.HistoryFile, evidence.ConflictFile}
 
 // marks are what the checkpoint files of a directory say, by folder.
 type marks struct {

@@ -58,8 +58,9 @@ func New(t testing.TB) *Parts {
 	j := joining.New(e)
 	p.Metadata = metadata.New(e, p.Dirs, j)
 	p.Lifecycle = lifecycle.New(e, p.Dirs, j, p.Metadata)
-	p.Dirs.Boot([]contract.Dir{{ID: home, Free: 1 << 30}}, nil)
-	p.Metadata.Boot(&contract.Boot{NodeID: 1})
+	dirs := []contract.Dir{{ID: home, Free: 1 << 30}}
+	p.Dirs.Boot(dirs, nil)
+	p.Metadata.Boot(&contract.Boot{NodeID: 1, Dirs: dirs})
 	p.Lifecycle.RegisteredAs(1)
 	p.Topic, _ = img.TopicByID(topic)
 	p.ID.Topic = topic

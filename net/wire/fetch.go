@@ -1,11 +1,13 @@
 package wire
 
 import (
+	"bytes"
 	"math"
 
 	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/errcode"
+	"odradek/core/evidence"
 	"odradek/core/record"
 	"odradek/core/stream"
 )
@@ -57,6 +59,9 @@ func decodeFetch(c *cursor, call *fetchCall, version int16, names *names) {
 			if cluster.err != nil {
 				c.fail("ClusterId: %v", cluster.err)
 			}
+		}
+		if tag == evidence.Tag {
+			req.Position = bytes.Clone(data)
 		}
 		if tag == 1 && version >= 15 { // ReplicaState (KIP-903)
 			state := cursor{b: data, flex: true}

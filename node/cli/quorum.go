@@ -20,12 +20,13 @@ import (
 type quorumFlags struct {
 	standalone, replace, leave bool
 	initial, first             string
+	acceptLoss, discard        bool
 }
 
 func (f *quorumFlags) add(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.BoolVar(&f.standalone, "standalone", false,
-		"with new directories: be the first voter of a dynamic quorum, as after kafka-storage format --standalone")
+		"with new directories: be the first voter of a dynamic quorum, unless a bootstrap server knows of one")
 	flags.StringVar(&f.initial, "initial-controllers", "",
 		"with new directories: the first voters of a dynamic quorum, as ID@HOST:PORT:DIRECTORY-ID,…; the same on each")
 	flags.StringVar(&f.first, "first-voter", "",
@@ -33,11 +34,16 @@ func (f *quorumFlags) add(cmd *cobra.Command) {
 	flags.BoolVar(&f.replace, "replace", false,
 		"with new directories, for a lost disk: vote for nobody until the metadata are copied")
 	flags.BoolVar(&f.leave, "leave-quorum", false, "at a clean stop, have this node removed from the voters first")
+	flags.BoolVar(&f.acceptLoss, "accept-data-loss", false,
+		"after a restore or a lost disk: vote, lead and truncate even if committed data is lost")
+	flags.BoolVar(&f.discard, "discard-metadata", false,
+		"after a metadata-conflict: set this node's metadata log aside and copy the cluster's")
 }
 
 // options checks the flags against the node that they are for.
 func (f *quorumFlags) options(cfg *config.Node) (q runtime.Quorum, err error) {
-	q = runtime.Quorum{Standalone: f.standalone, Replaces: f.replace, Leaves: f.leave}
+	q = runtime.Quorum{Standalone: f.standalone, Replaces: f.replace, Leaves: f.leave, AcceptsLoss: f.acceptLoss,
+		Discards: f.discard}
 	given := slices.DeleteFunc([]bool{f.standalone, f.initial != "", f.first != "", f.replace},
 		func(is bool) bool { return !is })
 	switch {

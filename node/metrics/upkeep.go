@@ -14,6 +14,15 @@ func (s *scrape) upkeep() {
 	s.counter("odradek_mended_segments_total", "Damaged segments that are whole again.", u.MendedSegments)
 	s.counter("odradek_mended_bytes_total", "Bytes that were fetched for them.", u.MendedBytes)
 	s.counter("odradek_damaged_replicas_copied_total", "Damaged replicas that had to be copied whole.", u.CopiedAnew)
+	s.counter("odradek_committed_truncations_total",
+		"Times that a replica on this broker truncated committed records because its leader lacked them.",
+		u.Truncations.Done)
+	s.counter("odradek_committed_truncated_offsets_total",
+		"Committed offsets that replicas on this broker truncated because their leaders lacked them.",
+		u.Truncations.Offsets)
+	s.gauge("odradek_truncation_refused_replicas",
+		"Replicas on this broker that keep committed records which their leader lacks, and so cannot follow it.",
+		u.Truncations.Refused)
 	s.gauge("odradek_directory_moves", "Moves between the log directories of this node that have not ended.",
 		int64(u.Moving))
 	s.counter("odradek_directory_moves_completed_total", "Replicas that have moved to another log directory.", u.Moved)

@@ -1,6 +1,7 @@
 package runtime
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -24,7 +25,8 @@ const checksPatience = 3 * time.Second
 
 // Checks looks at the node, one thing after the other.
 func (n *Node) Checks() []Check {
-	out := []Check{{Name: "recovery", Well: true}, checked("quorum", n.uncontrolled())}
+	out := []Check{{Name: "recovery", Well: true}, checked("quorum", cmp.Or(n.uncontrolled(), n.diverged(),
+		n.cannotVote()))}
 	if n.cfg.Broker {
 		out = append(out, checked("registration", n.fenced()), n.checkInSync(), n.checkLeaders())
 	}
@@ -42,6 +44,9 @@ func checked(name string, t *trouble.Trouble) Check {
 // checkInSync tells of the replicas that follow. One that falls behind later is told, and is no
 // reason to send nobody here.
 func (n *Node) checkInSync() Check {
+	if t := n.keepsCommitted(); t != nil {
+		return checked("replicas", t)
+	}
 	_, told := n.behind()
 	c := Check{Name: "replicas", Well: n.returning() == "", Text: "all that follow are in sync"}
 	if told != nil {

@@ -10,6 +10,7 @@ import (
 
 	"odradek/core/config"
 	"odradek/core/contract"
+	"odradek/core/evidence"
 	"odradek/core/stream"
 	"odradek/disk/segment"
 	"odradek/disk/store"
@@ -57,6 +58,9 @@ func (n *Node) openDirs(o Options, entries []config.Entry) (*contract.Boot, erro
 	}
 	if err := n.eachDir(func(d *logDir) error { return n.claim(d, boot, &o.Quorum) }); err != nil {
 		return nil, err
+	}
+	if err := n.resolveConflict(&o.Quorum, boot); err != nil {
+		return nil, n.dirs[0].wrong(err)
 	}
 	if isNew {
 		n.tellNew(boot)
@@ -199,6 +203,9 @@ func (n *Node) claim(d *logDir, boot *contract.Boot, given *Quorum) (err error) 
 	}
 	d.dir = contract.Dir{ID: d.props.DirectoryID, Path: d.path}
 	if d.dir.Clean, d.dir.Epoch, err = dir.DropCleanMark(); err != nil {
+		return err
+	}
+	if d.dir.History, err = dir.ReadOptional(evidence.HistoryFile); err != nil {
 		return err
 	}
 	if d.dir.Free, err = d.fs.Free(); err != nil {

@@ -24,6 +24,8 @@ type health struct {
 	lost  atomic.Pointer[[]string]  // paths of directories given up since the start
 	alone atomic.Pointer[time.Time] // since when no controller leads; nil: one does
 	still atomic.Pointer[time.Time] // since when the leader's metadata are not taken; nil: they are
+
+	diverged, noVote, keeps atomic.Pointer[time.Time] // since when core.Trouble says so; nil: it does not
 }
 
 // follow takes what a turn has left.
@@ -36,7 +38,8 @@ func (h *health) follow(t core.Trouble) {
 		since   *atomic.Pointer[time.Time]
 		was, is bool
 	}{{&h.alone, h.last.Uncontrolled, t.Uncontrolled}, {&h.gone, h.last.Fenced, t.Fenced}, {&h.full, h.last.Full, t.Full},
-		{&h.still, h.last.Waits, t.Waits}} {
+		{&h.still, h.last.Waits, t.Waits}, {&h.diverged, h.last.Diverged, t.Diverged},
+		{&h.noVote, h.last.NoVote, t.NoVote}, {&h.keeps, h.last.Keeps, t.Keeps}} {
 		switch {
 		case of.is && !of.was:
 			of.since.Store(&now)
@@ -69,7 +72,7 @@ func (n *Node) Troubles() (list []string) {
 	if t := n.uncontrolled(); t != nil {
 		list = append(list, t.Line())
 	}
-	for _, t := range []*trouble.Trouble{n.standsStill(), n.fenced()} {
+	for _, t := range []*trouble.Trouble{n.standsStill(), n.cannotVote(), n.fenced(), n.keepsCommitted()} {
 		if t != nil {
 			list = append(list, t.Line())
 		}
@@ -96,7 +99,8 @@ func (n *Node) Troubles() (list []string) {
 // odradek cluster health has for it. It never waits for the core.
 func (n *Node) Assess() (list []trouble.Trouble) {
 	_, behind := n.behind()
-	for _, t := range []*trouble.Trouble{n.uncontrolled(), n.standsStill(), n.fenced(), behind} {
+	for _, t := range []*trouble.Trouble{n.uncontrolled(), n.standsStill(), n.cannotVote(), n.fenced(), behind,
+		n.keepsCommitted()} {
 		if t != nil {
 			list = append(list, *t)
 		}
@@ -115,6 +119,9 @@ func (n *Node) uncontrolled() *trouble.Trouble {
 }
 
 func (n *Node) standsStill() *trouble.Trouble {
+	if t := n.diverged(); t != nil {
+		return t
+	}
 	since := n.health.still.Load()
 	if since == nil || time.Since(*since) <= stillRoom {
 		return nil

@@ -15,22 +15,25 @@ import (
 	"odradek/disk/vfs"
 )
 
-// Quorum says how a node takes part in the metadata quorum, beside its configuration. All but
-// Leaves is for directories that are new, and is passed over where they are not.
+// Quorum says how a node takes part in the metadata quorum, beside its configuration. The first
+// four fields apply only to directories that are new.
 type Quorum struct {
 	Standalone bool          // it is the first voter of a dynamic quorum
 	First      bool          // likewise, unless a bootstrap server knows of a quorum
 	Initial    []image.Voter // the first voters, with this one among them
 	Replaces   bool          // it stands in for a lost disk of a static voter
 	Leaves     bool          // Stop takes it out of the voters
+
+	AcceptsLoss bool // it votes, leads and truncates although that can lose committed data
+	Discards    bool // it sets a metadata log aside that conflicts with the cluster's
 }
 
 // planQuorum settles whether this controller is a quorum by itself. Where the configuration tells
 // of other controllers it is not: each of them would begin a cluster, too.
 func (n *Node) planQuorum(given *Quorum, entries []config.Entry, boot *contract.Boot) error {
 	others := n.cfg.OtherControllers(entries, isHere)
-	boot.Quorum = contract.QuorumStart{Joins: len(others) > 0 && !given.Standalone || len(given.Initial) > 1,
-		Founds: given.First, Leaves: given.Leaves}
+	boot.Quorum = contract.QuorumStart{Joins: len(others) > 0 || len(given.Initial) > 1,
+		Founds: given.First || given.Standalone, Standalone: given.Standalone, Leaves: given.Leaves}
 	n.others = others
 	if boot.ClusterID != "" {
 		return nil
@@ -52,7 +55,9 @@ func (n *Node) planQuorum(given *Quorum, entries []config.Entry, boot *contract.
 }
 
 // alone reports whether a node that is new begins a cluster by itself.
-func (n *Node) alone(boot *contract.Boot) bool { return n.cfg.Alone() && !boot.Quorum.Joins }
+func (n *Node) alone(boot *contract.Boot) bool {
+	return n.cfg.Alone() && (!boot.Quorum.Joins || boot.Quorum.Standalone)
+}
 
 // formatQuorum writes what the metadata directory begins with, before it is claimed: whatever
 // interrupts that, it is never there without. It returns the id of the directory.

@@ -12,6 +12,9 @@ func (n *Node) waits() string {
 	if !n.recovered.Load() {
 		return "the node starts: it recovers its logs"
 	}
+	if t := n.diverged(); t != nil {
+		return t.Line()
+	}
 	var silent []int32
 	voters := n.cfg.Voters()
 	if known := n.voters.Load(); known != nil {

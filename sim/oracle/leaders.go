@@ -3,6 +3,7 @@ package oracle
 import (
 	"slices"
 
+	"odradek/core/evidence"
 	"odradek/core/image"
 	"odradek/core/record"
 )
@@ -28,6 +29,9 @@ func (r *Replicas) FirstPublished(img *image.Image) {
 			if len(able) == 0 {
 				able = p.Elr
 			}
+			if awaitsVerification(img, p) {
+				continue
+			}
 			for _, id := range p.Replicas {
 				if takesPart(img, p, id) && (unclean || slices.Contains(able, id)) {
 					r.broken("leaderless", "%s-%d has no leader, and replica %d may lead: replicas %v, ISR %v, ELR "+
@@ -36,6 +40,23 @@ func (r *Replicas) FirstPublished(img *image.Image) {
 			}
 		}
 	}
+}
+
+// awaitsVerification reports whether all replicas that may lead a partition, and serve, are on brokers
+// that started after a crash. The controller then compares the logs of the replicas first.
+func awaitsVerification(img *image.Image, p *image.Partition) (awaits bool) {
+	able := slices.Concat(p.Isr, p.Elr)
+	if len(able) == 0 {
+		able = p.LastKnownElr
+	}
+	for _, id := range able {
+		if b, _ := img.Broker(id); takesPart(img, p, id) {
+			if awaits = len(p.Replicas) > 1 && evidence.Level(b.Features) == evidence.Unverified; !awaits {
+				return false
+			}
+		}
+	}
+	return awaits
 }
 
 // takesPart reports whether a broker serves, and has the directory that its replica lies in.

@@ -1,6 +1,7 @@
 # Three controllers and three brokers on Kubernetes 1.31 or later: kubectl apply -f kubernetes.yaml. Before that: give the cluster an id of its own (22 characters, see OPERATING.md), the
 # image the name that it has in your registry, and the disks their size. Clients within the cluster connect to odradek-broker:9092.
-# The quorum follows kubectl scale statefulset odradek-controller --replicas=N: see VOTERS.md.
+# To add controllers, scale the StatefulSet odradek-controller. Before you scale it down, run odradek quorum remove: see
+# VOTERS.md.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -64,8 +65,9 @@ spec:
       containers:
         - name: odradek
           image: odradek:VERSION
-          # Pod 0 begins the quorum, unless another one knows of it. Each pod makes itself a voter, and gives that up when it is told to stop.
-          args: [serve, --first-voter=0, --leave-quorum]
+          # Pod 0 begins the quorum, unless another one knows of it. Each pod makes itself a voter, and stays one
+          # when it stops: a smaller voter set would not survive another failure during an eviction or a rollout.
+          args: [serve, --first-voter=0]
           envFrom: [{configMapRef: {name: odradek}}]
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
@@ -76,7 +78,7 @@ spec:
           ports:
             - {name: controllers, containerPort: 9093}
             - {name: admin, containerPort: 9644}
-          readinessProbe: # ready when it follows a leader
+          readinessProbe: # ready when it is a voter and has caught up
             httpGet: {path: /readyz, port: admin}
             periodSeconds: 5
           livenessProbe:

@@ -66,11 +66,11 @@ func (l *Partitions) Add(p *Partition, away func(broker int32) bool) {
 // Troubles has one for each cause.
 func (l *Partitions) Troubles() (out []Trouble) {
 	for _, c := range l.unled {
-		why := "no replica in sync is left"
+		why, next := "no replica in sync is left", Restore
 		if len(c.away) > 0 {
-			why = "the records are on " + Brokers(c.away)
+			why, next = "the records are on "+Brokers(c.away), unhealthy
 		}
-		out = append(out, Trouble{Urgency: Now, Broker: -1, Key: fmt.Sprint("unled ", c.away), Next: unhealthy,
+		out = append(out, Trouble{Urgency: Now, Broker: -1, Key: fmt.Sprint("unled ", c.away), Next: next,
 			Text: fmt.Sprintf("nobody can read or write %s: %s", Which(c.partitions), why)})
 	}
 	for _, c := range l.refused {

@@ -1,0 +1,94 @@
+package controller
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/evidence"
+	"odradek/core/image"
+	"odradek/core/record"
+)
+
+// A stale replica is one that is known to have lost records which it had acknowledged. It leaves the
+// ISR, the ELR and the last known leader, even if no other replica is eligible then. The partition
+// stays offline until the operator accepts the loss.
+
+// StaleReplicas counts the replicas that one decision has found stale.
+type StaleReplicas struct {
+	Count     int
+	Offline   int // of them, those whose partition has no other eligible replica
+	Broker    record.NodeID
+	Topic     string // an example
+	Partition int
+}
+
+// staleOn returns which replicas a registration shows to be stale. old is the broker's previous
+// registration, or nil.
+func staleOn(old *image.Broker, req *kmsg.BrokerRegistrationRequest) func(*image.Partition) bool {
+	dirs := evidence.Directories(req)
+	if old == nil || evidence.Level(old.Features) == 0 || dirs == nil {
+		// Without histories only the record of a clean shutdown tells. A late registration of a dead
+		// process makes that look old, too, so the last eligible replica keeps its place.
+		earlier := old != nil && req.PreviousBrokerEpoch > 0 && req.PreviousBrokerEpoch < old.Epoch
+		return func(p *image.Partition) bool { return earlier && othersEligible(p, old.ID) }
+	}
+	var stale []record.UUID
+	for i, d := range dirs {
+		used := slices.Contains(old.LogDirs, d.ID) || i == 0 && len(old.LogDirs) == 0
+		if used && !slices.Contains(d.Incarnations, old.Incarnation) {
+			stale = append(stale, d.ID)
+		}
+	}
+	return func(p *image.Partition) bool { return len(stale) > 0 && image.DirOnline(p.DirectoryOf(old.ID), stale) }
+}
+
+// electable reports whether a replica can become leader without catching up first.
+func electable(p *image.Partition, id record.NodeID) bool {
+	return slices.Contains(p.Isr, id) || slices.Contains(p.Elr, id) || slices.Contains(p.LastKnownElr, id)
+}
+
+// disqualify returns the record that takes a stale replica out of all sets that leaders come from.
+func (e *election) disqualify(t *image.Topic, partition int, id record.NodeID) *image.PartitionChangeRecord {
+	found := e.stale
+	found.Broker, found.Topic, found.Partition = id, t.Name, partition
+	if found.Count++; !othersEligible(t.Partitions[partition], id) {
+		found.Offline++
+	}
+	return e.change(t, partition, ask{leaves: &id, lost: true, stale: true})
+}
+
+// returned returns the records that follow when a broker registers again. stale and lost tell what
+// it is known to have lost, and what it may have lost.
+func (e *election) returned(id record.NodeID, stale func(*image.Partition) bool,
+	lost func(*image.Topic, *image.Partition) bool) (records []image.Record) {
+	for t := range e.img.Topics() {
+		for i, p := range t.Partitions {
+			var c *image.PartitionChangeRecord
+			if electable(p, id) && stale(p) {
+				c = e.disqualify(t, i, id)
+			} else {
+				c = e.depart(t, i, id, lost)
+			}
+			if c != nil {
+				records = append(records, c)
+			}
+		}
+	}
+	return records
+}
+
+// doubtUnknownDirectories registers a broker as unverified if its previous incarnation ran on other
+// disks. These may be the right ones coming back, or a backup, even after a clean shutdown.
+func doubtUnknownDirectories(r *image.RegisterBrokerRecord, old *image.Broker, req *kmsg.BrokerRegistrationRequest) {
+	if old == nil || slices.ContainsFunc(evidence.Directories(req), func(d evidence.Directory) bool {
+		return slices.Contains(old.LogDirs, d.ID) || len(old.LogDirs) == 0
+	}) {
+		return
+	}
+	for i := range r.Features {
+		if r.Features[i].Name == evidence.Feature {
+			r.Features[i].Max = evidence.Unverified
+		}
+	}
+}

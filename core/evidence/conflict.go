@@ -1,0 +1,38 @@
+package evidence
+
+import "strings"
+
+// ConflictFile is in the root of the metadata directory while the node's metadata log contradicts
+// the cluster. Its first line is a Conflict; the rest explains it to the operator.
+const ConflictFile = "odradek-metadata-conflict"
+
+// Conflict is how a node's metadata log relates to the cluster's.
+type Conflict string
+
+// The conflicts.
+const (
+	NoConflict Conflict = ""
+	// Behind: the directory was restored or wiped. The node does not vote until it has caught up.
+	Behind Conflict = "behind"
+	// Forked: the node started from older metadata and built on it. It does not start again.
+	Forked Conflict = "forked"
+	// Diverged: the quorum's leader lacks what this node has committed. The node does not follow it.
+	Diverged Conflict = "diverged"
+	// Discarded: the operator has set the log aside, and the node has not copied the cluster's yet.
+	Discarded Conflict = "discarded"
+)
+
+// ParseConflict reads a conflict file. It takes an unknown first line for Behind.
+func ParseConflict(text []byte) (c Conflict, explanation string) {
+	first, rest, _ := strings.Cut(string(text), "\n")
+	switch c = Conflict(strings.TrimSpace(first)); {
+	case len(text) == 0 || c == Forked || c == Diverged || c == Discarded:
+		return c, strings.TrimSpace(rest)
+	}
+	return Behind, strings.TrimSpace(rest)
+}
+
+// File returns the text of a conflict file.
+func (c Conflict) File(explanation string) []byte {
+	return []byte(string(c) + "\n" + explanation + "\n")
+}

@@ -1,0 +1,97 @@
+// Package evidence defines what nodes store and send to each other so that they can detect state
+// that is older than the cluster believes: a restored backup, a disk snapshot or a wiped disk.
+//
+// Everything that crosses the network is a tagged field or a feature name, which Apache Kafka and
+// earlier releases ignore. Decision 36 explains the design.
+package evidence
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"odradek/core/record"
+)
+
+// HistoryFile is in the root of each log directory. It holds a History as text.
+const HistoryFile = "odradek-incarnations"
+
+// historyKept is how many incarnations a history keeps when its node has registered. As many more
+// fit for starts that end before they register.
+const historyKept = 32
+
+// History lists the processes that have used a log directory. A process adds its incarnation id
+// before it registers. So a directory that lacks the registered incarnation is an earlier copy.
+type History struct {
+	Incarnations []record.UUID // oldest first
+	// MetadataEnd is an offset up to which the node's metadata log was committed and durable.
+	MetadataEnd record.Offset
+	// Unverified is set from a start after a crash until the replicas were compared with their
+	// peers. The directory is known to be at least as recent as the metadata offset Since.
+	Unverified bool
+	Since      record.Offset
+}
+
+// ParseHistory reads a history file. It skips lines that it cannot read: a lost line makes a
+// directory look older than it is, which is the safe error.
+func ParseHistory(text []byte) (h History) {
+	for line := range strings.Lines(string(text)) {
+		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
+		offset, err := strconv.ParseUint(value, 10, 63)
+		switch {
+		case key == "metadata.end" && err == nil:
+			h.MetadataEnd = record.Offset(offset)
+		case key == "unverified.since":
+			if h.Unverified, h.Since = true, 0; err == nil {
+				h.Since = record.Offset(offset)
+			}
+		case key == "incarnation":
+			if id, err := record.ParseUUID(value); err == nil {
+				h.Add(id)
+			}
+		}
+	}
+	return h
+}
+
+// Append formats the history as the text of its file.
+func (h *History) Append(dst []byte) []byte {
+	dst = fmt.Appendf(dst, "metadata.end=%d\n", h.MetadataEnd)
+	if h.Unverified {
+		dst = fmt.Appendf(dst, "unverified.since=%d\n", h.Since)
+	}
+	for _, id := range h.Incarnations {
+		dst = fmt.Appendf(dst, "incarnation=%v\n", id)
+	}
+	return dst
+}
+
+// Add appends an incarnation. A crash loop never evicts the last one that registered.
+func (h *History) Add(id record.UUID) {
+	if len(h.Incarnations) == 2*historyKept {
+		h.Incarnations = slices.Delete(h.Incarnations, historyKept, historyKept+1)
+	}
+	h.Incarnations = append(h.Incarnations, id)
+}
+
+// Registered records that the cluster has registered the last incarnation.
+func (h *History) Registered(metadataEnd record.Offset) {
+	h.Incarnations = h.Incarnations[max(len(h.Incarnations)-historyKept, 0):]
+	h.MetadataEnd = metadataEnd
+}
+
+// Last returns the latest incarnation, or zero if there is none.
+func (h *History) Last() (id record.UUID) {
+	if n := len(h.Incarnations); n > 0 {
+		id = h.Incarnations[n-1]
+	}
+	return id
+}
+
+// Doubt marks the directory as unverified since a metadata offset, unless an earlier mark remains.
+func (h *History) Doubt(since record.Offset) {
+	if !h.Unverified || since < h.Since {
+		h.Unverified, h.Since = true, since
+	}
+}

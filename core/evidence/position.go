@@ -1,0 +1,54 @@
+package evidence
+
+import (
+	"cmp"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/record"
+)
+
+// Point is the end of a batch of the metadata log. The zero value is the start of an empty log.
+type Point struct {
+	End   record.Offset
+	Epoch record.Epoch
+	Time  record.UnixMillis // when the leader appended the batch
+}
+
+// After reports whether a log that ends at this point is more recent than one that ends at other.
+func (p Point) After(other Point) bool {
+	return cmp.Or(cmp.Compare(p.Epoch, other.Epoch), cmp.Compare(p.End, other.End)) > 0
+}
+
+// Position is what a node tells a controller about its metadata log, in each Fetch, Vote and
+// BeginQuorumEpoch request.
+type Position struct {
+	Committed, Last Point
+	// Receiver is the incarnation under which the log last registered the receiving controller, and
+	// Directory the Fingerprint in that registration. Both are zero if the sender knows none.
+	Receiver  record.UUID
+	Directory int16
+	Abstains  bool // the sender does not vote, although it may be in the voter set
+}
+
+// Append encodes the position.
+func (p *Position) Append(dst []byte) []byte {
+	for _, at := range []Point{p.Committed, p.Last} {
+		dst = appendInts(dst, int64(at.End), int64(at.Epoch), int64(at.Time))
+	}
+	return appendInts(append(dst, p.Receiver[:]...), int64(p.Directory), flags(p.Abstains))
+}
+
+// ParsePosition decodes a position. It returns false if data is empty or malformed.
+func ParsePosition(data []byte) (p Position, ok bool) {
+	r := reader{rest: data}
+	for _, at := range []*Point{&p.Committed, &p.Last} {
+		*at = Point{record.Offset(r.int()), record.Epoch(r.int()), record.UnixMillis(r.int())}
+	}
+	p.Receiver, p.Directory = r.uuid(), int16(r.int())
+	r.flags(&p.Abstains)
+	return p, !r.bad
+}
+
+// PositionIn returns the position in the tagged fields of a request.
+func PositionIn(tags *kmsg.Tags) (Position, bool) { return ParsePosition(tagged(tags)) }

@@ -1,0 +1,72 @@
+package evidence
+
+import (
+	"hash/crc32"
+	"math"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/image"
+	"odradek/core/record"
+)
+
+// Feature is in the registration of a node whose directories have a History. Controllers store
+// features that they do not know, so it reaches the metadata log through any controller.
+//
+// The highest level of a broker is Verified or Unverified. That of a controller is the
+// Fingerprint of its metadata directory.
+const Feature = "odradek.history"
+
+// The levels of Feature in a broker's registration.
+const (
+	Verified   = 1 // the broker started after a clean shutdown
+	Unverified = 2 // it did not: a crash looks the same as a restored disk snapshot
+)
+
+// Level returns the level of Feature in a registration, or 0 if the node keeps no history.
+func Level(features []image.FeatureRange) int16 {
+	if i := slices.IndexFunc(features, func(f image.FeatureRange) bool { return f.Name == Feature }); i >= 0 {
+		return features[i].Max
+	}
+	return 0
+}
+
+// Fingerprint maps a directory id to a feature level above 0.
+func Fingerprint(dir record.UUID) int16 {
+	return int16(crc32.ChecksumIEEE(dir[:])%math.MaxInt16) + 1
+}
+
+// Directory is a log directory with the incarnations of its History.
+type Directory struct {
+	ID           record.UUID
+	Incarnations []record.UUID
+}
+
+// SetDirectories adds the histories of a broker's directories to its registration.
+func SetDirectories(req *kmsg.BrokerRegistrationRequest, dirs []Directory) {
+	var b []byte
+	for _, d := range dirs {
+		b = appendInts(append(b, d.ID[:]...), int64(len(d.Incarnations)))
+		for _, id := range d.Incarnations {
+			b = append(b, id[:]...)
+		}
+	}
+	req.UnknownTags.Set(Tag, b)
+}
+
+// Directories returns the histories in a registration, or nil if it has none.
+func Directories(req *kmsg.BrokerRegistrationRequest) (dirs []Directory) {
+	r := reader{rest: tagged(&req.UnknownTags)}
+	for r.more() {
+		d := Directory{ID: r.uuid()}
+		for n := r.count(); n > 0 && !r.bad; n-- {
+			d.Incarnations = append(d.Incarnations, r.uuid())
+		}
+		dirs = append(dirs, d)
+	}
+	if r.bad {
+		return nil
+	}
+	return dirs
+}

@@ -1,0 +1,106 @@
+package evidence
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+// ReportedEpochs is how many of a log's latest leader epochs a Report carries.
+const ReportedEpochs = 4
+
+// Report describes a replica to the controller. A broker's heartbeat has one for each replica that
+// is unverified, and for each replica of a partition that has no leader.
+type Report struct {
+	ID stream.ID
+	// LeaderEpoch is the epoch in which the partition has no leader and the log is at rest.
+	// With NoEpoch, the log may still change.
+	LeaderEpoch               record.Epoch
+	Start, HighWatermark, End record.Offset
+	Epochs                    []stream.EpochStart
+
+	// Unverified says that the replica must be compared with its Witnesses before it leads. They
+	// are the replicas that were in sync when its state ended, or later.
+	Unverified bool
+	Witnesses  []record.NodeID
+	Stale      bool // the broker knows that the replica lacks records that it had
+	Gone       bool // the directory of the replica was wiped or removed
+	Damaged    bool // the log has corrupt ranges
+	Relaxed    bool // the broker acknowledges without fsync, so a power loss may shorten the log
+}
+
+// LastEpoch returns the log's latest leader epoch, or NoEpoch.
+func (r *Report) LastEpoch() record.Epoch {
+	if len(r.Epochs) == 0 {
+		return record.NoEpoch
+	}
+	return r.Epochs[len(r.Epochs)-1].Epoch
+}
+
+// Ahead reports whether the log has a later last epoch than another one, or more of the same epoch.
+func (r *Report) Ahead(other *Report) bool {
+	return cmp.Or(cmp.Compare(r.LastEpoch(), other.LastEpoch()), cmp.Compare(r.End, other.End)) > 0
+}
+
+// Extends reports whether the log has all records of another one, and more. Being Ahead is not
+// enough: a leader commits records of earlier epochs without writing any of its own.
+func (r *Report) Extends(other *Report) bool {
+	if r.End <= other.End || r.Start < other.Start {
+		return false
+	}
+	if other.End == 0 {
+		return true
+	}
+	theirs, ours := stream.NewEpochs(other.Epochs), stream.NewEpochs(r.Epochs)
+	last := theirs.At(other.End - 1)
+	return last != record.NoEpoch && ours.At(other.End-1) == last
+}
+
+// AppendReport encodes a report.
+func AppendReport(dst []byte, r *Report) []byte {
+	dst = appendInts(append(dst, r.ID.Topic[:]...), int64(r.ID.Partition), int64(r.LeaderEpoch), int64(r.Start),
+		int64(r.HighWatermark), int64(r.End), flags(r.Unverified, r.Stale, r.Gone, r.Damaged, r.Relaxed),
+		int64(len(r.Epochs)))
+	for _, e := range r.Epochs {
+		dst = appendInts(dst, int64(e.Epoch), int64(e.Start))
+	}
+	dst = appendInts(dst, int64(len(r.Witnesses)))
+	for _, id := range r.Witnesses {
+		dst = appendInts(dst, int64(id))
+	}
+	return dst
+}
+
+// SetReports adds encoded reports to a heartbeat.
+func SetReports(req *kmsg.BrokerHeartbeatRequest, reports []byte) {
+	if len(reports) > 0 {
+		req.UnknownTags.Set(Tag, reports)
+	}
+}
+
+// Reports returns the reports of a heartbeat by rising partition. It returns false if they are
+// malformed.
+func Reports(req *kmsg.BrokerHeartbeatRequest) (reports []Report, ok bool) {
+	r := reader{rest: tagged(&req.UnknownTags)}
+	for r.more() {
+		x := Report{ID: stream.ID{Topic: r.uuid(), Partition: int32(r.int())}, LeaderEpoch: record.Epoch(r.int()),
+			Start: record.Offset(r.int()), HighWatermark: record.Offset(r.int()), End: record.Offset(r.int())}
+		r.flags(&x.Unverified, &x.Stale, &x.Gone, &x.Damaged, &x.Relaxed)
+		for n := r.count(); n > 0 && !r.bad; n-- {
+			x.Epochs = append(x.Epochs, stream.EpochStart{Epoch: record.Epoch(r.int()), Start: record.Offset(r.int())})
+		}
+		for n := r.count(); n > 0 && !r.bad; n-- {
+			x.Witnesses = append(x.Witnesses, record.NodeID(r.int()))
+		}
+		reports = append(reports, x)
+	}
+	if r.bad {
+		return nil, false
+	}
+	slices.SortFunc(reports, func(a, b Report) int { return a.ID.Compare(b.ID) })
+	return slices.CompactFunc(reports, func(a, b Report) bool { return a.ID == b.ID }), true
+}

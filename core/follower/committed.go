@@ -1,0 +1,123 @@
+package follower
+
+import (
+	"fmt"
+
+	"odradek/core/config"
+	"odradek/core/contract"
+	"odradek/core/env"
+	"odradek/core/evidence"
+	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/core/replica"
+	"odradek/core/stream"
+)
+
+// A leader that was elected cleanly has every committed record. If it asks a follower to truncate
+// below its high watermark, then it runs on a restored disk that nothing has detected. The follower
+// may have the only copy of these records, so it keeps them until the operator decides.
+
+// committed tracks the truncation of committed records.
+type committed struct {
+	acceptsLoss bool
+	skipped     bool                       // a snapshot may have hidden unclean elections
+	unclean     map[stream.ID]record.Epoch // the leader epoch by the latest unclean election
+	refused     map[stream.ID]record.Epoch // the leader epoch in which a replica refuses to truncate
+	done        evidence.Truncations
+	doneAt      int64 // monotonic time of the latest truncation, in ms
+}
+
+// AcceptLoss lets followers truncate committed records.
+func (f *Follower) AcceptLoss() { f.committed.acceptsLoss = true }
+
+// MetadataSkipped is called when the leader's snapshot replaces metadata that this node never saw.
+func (f *Follower) MetadataSkipped() { f.committed.skipped = true }
+
+// UncleanElection notes that a partition has got a leader that may lack committed records.
+func (f *Follower) UncleanElection(id stream.ID, epoch record.Epoch) {
+	if f.committed.unclean == nil {
+		f.committed.unclean = map[stream.ID]record.Epoch{}
+	}
+	f.committed.unclean[id] = epoch
+}
+
+// lossExpected reports whether the settings or the operator allow a leader to lack committed records.
+func (f *Follower) lossExpected(rep *replica.Replica) bool {
+	c, p := &f.committed, f.replica.CommittedPartition(rep)
+	if c.acceptsLoss || c.skipped || p == nil || !rep.Durable() || p.RecoveryState != 0 {
+		return true
+	}
+	if f.Committed.Feature(image.EligibleLeaders) == 0 {
+		return true // the last member of an ISR leads again without a mark, whatever it has lost
+	}
+	if epoch, ok := c.unclean[rep.ID]; ok && epoch > rep.Epochs.At(rep.HighWatermark()-1) {
+		return true
+	}
+	cfg, _ := config.StoredTopic(f.NodeConfig(), config.Entries(f.Committed, image.ResourceTopic, rep.Topic))
+	leader, ok := f.Committed.Broker(p.Leader)
+	return cfg.UncleanElection || !ok || !leader.Ours()
+}
+
+// keepsCommitted decides about a truncation to an offset. It returns true if the follower refuses.
+// Otherwise it logs and counts the committed records that the truncation removes.
+func (f *Follower) keepsCommitted(rep *replica.Replica, to record.Offset) bool {
+	c, lost := &f.committed, rep.HighWatermark()-max(to, rep.Start)
+	if lost <= 0 {
+		return false
+	}
+	fields := []contract.KeyValue{env.Text("topic", rep.Topic), env.Number("partition", rep.ID.Partition),
+		env.Number("from", to), env.Number("offsets", lost), env.Number("leader", rep.Assigned().Leader)}
+	if f.lossExpected(rep) {
+		delete(c.refused, rep.ID)
+		c.done.Done, c.done.Offsets = c.done.Done+1, c.done.Offsets+int64(lost)
+		c.done.Latest, c.doneAt = partitionName(rep), f.NowMs()
+		f.Note(contract.NoteCommittedCut, append(fields, env.Text("description",
+			"the leader lacks committed records, and this replica has truncated them: acknowledged data is lost"))...)
+		return false
+	}
+	if epoch, again := c.refused[rep.ID]; !again || epoch != rep.Assigned().LeaderEpoch {
+		if c.refused == nil {
+			c.refused = map[stream.ID]record.Epoch{}
+		}
+		c.refused[rep.ID] = rep.Assigned().LeaderEpoch
+		f.Note(contract.NoteTruncationRefused, append(fields, env.Text("description",
+			"the leader lacks committed records, so its disk was restored; this replica keeps them and does not follow"),
+			env.Text("remedy", "see Backup and restore in OPERATING.md; to give up these records, restart this "+
+				"broker once with --accept-data-loss"))...)
+	}
+	f.delayFetch(rep)
+	return true
+}
+
+func partitionName(rep *replica.Replica) string {
+	return fmt.Sprintf("%s-%d", rep.Topic, rep.ID.Partition)
+}
+
+// refuses reports whether a replica has refused a truncation by its present leader.
+func (f *Follower) refuses(id stream.ID) bool {
+	rep := f.replica.Replicas[id]
+	return rep != nil && rep.Following() && rep.Assigned().LeaderEpoch == f.committed.refused[id]
+}
+
+// KeepsCommitted reports whether any replica refuses to truncate committed records.
+func (f *Follower) KeepsCommitted() bool {
+	for id := range f.committed.refused { // any order: one is enough
+		if f.refuses(id) {
+			return true
+		}
+	}
+	return false
+}
+
+// Truncations summarizes the committed records that this broker has truncated, or refuses to.
+func (f *Follower) Truncations() evidence.Truncations {
+	c := &f.committed
+	t := c.done
+	t.AgoMs = f.NowMs() - c.doneAt
+	for _, id := range replica.SortedIDs(c.refused) {
+		if f.refuses(id) {
+			t.Refused, t.Example = t.Refused+1, partitionName(f.replica.Replicas[id])
+		}
+	}
+	return t
+}

@@ -1,0 +1,119 @@
+package logdir
+
+import (
+	"slices"
+
+	"odradek/core/contract"
+	"odradek/core/evidence"
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+// history is the evidence.History of one directory, with the state of its file.
+type history struct {
+	evidence.History
+	missed  bool   // the directory was not in use during the previous incarnation
+	version uint64 // of the latest Store
+	stored  bool   // the file has this incarnation
+}
+
+// BootHistories adds this incarnation to the history of each directory. metadataEnd is where the
+// node's metadata log ends. It returns true if a history shows that the log once went further.
+func (l *Dirs) BootHistories(dirs []contract.Dir, metadataEnd record.Offset) (metadataOlder bool) {
+	for i := range dirs {
+		h := evidence.ParseHistory(dirs[i].History)
+		l.histories = append(l.histories, history{History: h})
+		metadataOlder = metadataOlder || h.MetadataEnd > metadataEnd
+	}
+	previous := l.histories[contract.MetadataDir].Last()
+	anyClean := slices.ContainsFunc(dirs, func(d contract.Dir) bool { return d.Clean })
+	for i := range l.histories {
+		h := &l.histories[i]
+		h.missed = len(h.Incarnations) > 0 && h.Last() != previous
+		switch {
+		case !l.Config.Broker:
+		case metadataOlder || h.missed || anyClean && !dirs[i].Clean:
+			h.Doubt(0) // the metadata log does not tell how old this directory is
+		case !dirs[i].Clean:
+			h.Doubt(metadataEnd)
+		}
+		h.Add(l.Incarnation)
+	}
+	return metadataOlder
+}
+
+// StoreHistories writes the history of each working directory.
+func (l *Dirs) StoreHistories() {
+	for i := range l.histories {
+		if h := &l.histories[i]; !l.Dirs[i].Failed {
+			h.version++
+			l.Effects.Stores = append(l.Effects.Stores, contract.Store{
+				Slot: contract.Slot{Dir: stream.DirID(i), Name: evidence.HistoryFile}, Version: h.version,
+				Bytes: h.Append(nil)})
+		}
+	}
+}
+
+// HistoryStored is called when the history of a directory is on the disk.
+func (l *Dirs) HistoryStored(dir stream.DirID) { l.histories[dir].stored = true }
+
+// HistoriesStored reports whether each working directory has this incarnation on the disk. The node
+// must not register earlier.
+func (l *Dirs) HistoriesStored() bool {
+	for i := range l.histories {
+		if !l.histories[i].stored && !l.Dirs[i].Failed {
+			return false
+		}
+	}
+	return true
+}
+
+// Histories returns the histories of the working directories.
+func (l *Dirs) Histories() (dirs []evidence.Directory) {
+	for i := range l.histories {
+		if !l.Dirs[i].Failed {
+			dirs = append(dirs, evidence.Directory{ID: l.Dirs[i].ID, Incarnations: l.histories[i].Incarnations})
+		}
+	}
+	return dirs
+}
+
+// RanAs reports whether an incarnation has used the metadata directory.
+func (l *Dirs) RanAs(incarnation record.UUID) bool {
+	return len(l.histories) > 0 && slices.Contains(l.histories[contract.MetadataDir].Incarnations, incarnation)
+}
+
+// Missed reports whether a directory comes back after an incarnation that ran without it.
+func (l *Dirs) Missed(dir stream.DirID) bool { return l.histories[dir].missed }
+
+// Unverified reports whether the replicas of a directory may be older than the cluster believes.
+// They are at least as recent as the metadata offset since.
+func (l *Dirs) Unverified(dir stream.DirID) (since record.Offset, unverified bool) {
+	if int(dir) >= len(l.histories) {
+		return 0, false
+	}
+	return l.histories[dir].Since, l.histories[dir].Unverified
+}
+
+// AnyUnverified reports whether a directory is Unverified.
+func (l *Dirs) AnyUnverified() bool {
+	return slices.ContainsFunc(l.histories, func(h history) bool { return h.Unverified })
+}
+
+// UpdateHistories records that this incarnation is registered, and whether all replicas are verified.
+// metadataEnd must be committed and durable.
+func (l *Dirs) UpdateHistories(metadataEnd record.Offset, verified bool) {
+	for i := range l.histories {
+		h := &l.histories[i]
+		h.Registered(metadataEnd)
+		h.Unverified = h.Unverified && !verified
+	}
+	l.StoreHistories()
+}
+
+// DoubtAll marks all directories as unverified and of unknown age.
+func (l *Dirs) DoubtAll() {
+	for i := range l.histories {
+		l.histories[i].Doubt(0)
+	}
+}

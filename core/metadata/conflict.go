@@ -1,0 +1,236 @@
+package metadata
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/core/contract"
+	"odradek/core/env"
+	"odradek/core/evidence"
+	"odradek/core/image"
+	"odradek/core/quorum"
+	"odradek/core/record"
+)
+
+// Raft assumes that a voter keeps its disk. Controllers that start from a backup or an empty disk can
+// commit a second history. This file decides what a node does when it meets the other one: the node
+// that started from older state stops, and every other node keeps its log. See decision 36.
+
+// stale is what a node knows about the age of its own metadata.
+type stale struct {
+	acceptsLoss bool
+	conflict    evidence.Conflict // as in its file
+	version     uint64            // of the latest Store of that file
+	stopping    string            // why the node stops once that file is stored
+
+	booted         record.UnixMillis
+	bootEnd        evidence.Point    // of the log that the disk had at the start
+	caughtUp       bool              // since the start it has led, or had all that its leader had committed
+	older          bool              // another log directory shows that the log once went further
+	registered     []record.UUID     // incarnations of this controller that its log has registered
+	epochBegan     record.UnixMillis // of this node's leadership; no batch of it is older
+	voterCommitted evidence.Point    // by the latest request of a candidate or leader
+	suspicion      *suspicion
+	reported       []record.NodeID // peers whose conflict this leader has logged
+}
+
+// suspicion is a peer in a later epoch that has committed records which this leader lacks. That is
+// normal for a deposed leader. It is a conflict if this leader can still commit a record.
+type suspicion struct {
+	peer      record.NodeID
+	epoch     record.Epoch
+	committed evidence.Point
+	provenAt  record.Offset
+}
+
+const (
+	remedyForked = "To keep the newer metadata, start this node with the directories that it had. If they are " +
+		"lost and another controller has the newer metadata, start this node once with --discard-metadata " +
+		"--accept-data-loss. To continue with this node's older metadata, start it once with --accept-data-loss"
+	remedyDiverged = "if the controllers were restored or wiped by mistake, start them with the directories that " +
+		"they had; to give up this node's metadata and follow them, restart this node once with --discard-metadata"
+	remedyBehind = "start the other controllers; if a majority of them have lost their disks, restart this one " +
+		"once with --accept-data-loss"
+)
+
+// bootConflict takes over the conflict file. It returns false if the node must not start.
+func (l *Log) bootConflict(b *contract.Boot) bool {
+	end := b.Metadata.LogEnd
+	for _, s := range b.Snapshots {
+		end = max(end, s.End)
+	}
+	s := &l.stale
+	conflict, explanation := evidence.ParseConflict(b.Quorum.Conflict)
+	s.acceptsLoss, s.booted, s.conflict = b.Quorum.AcceptsLoss, l.Now.Wall, conflict
+	s.older = l.logdir.BootHistories(b.Dirs, end)
+	if s.acceptsLoss && (conflict == evidence.Forked || conflict == evidence.Behind) {
+		l.setConflict(evidence.NoConflict, "")
+	}
+	if s.conflict == evidence.Forked {
+		l.Halt(explanation)
+	}
+	return !l.Halted
+}
+
+// Loaded is called when the log has been read at a start, before the node takes part in the quorum.
+func (l *Log) Loaded() {
+	s := &l.stale
+	s.bootEnd = l.pointAt(l.Quorum.Ends.Log)
+	switch alone := l.Quorum.Alone(); {
+	case alone && s.conflict == evidence.Discarded && s.bootEnd.End == 0:
+		l.Halt("this node's metadata was discarded, and there is no other controller to copy it from. Rename the " +
+			"directory __cluster_metadata-0.*-stray back and remove " + evidence.ConflictFile + ", or restore a backup")
+	case s.acceptsLoss || !s.older || !l.Config.Controller:
+	case alone:
+		l.Halt("the metadata log is older than this node's log directories: it was restored without them. Start the " +
+			"node with the metadata directory that it had. To continue with the older metadata, start it once with " +
+			"--accept-data-loss")
+	default:
+		l.behind(l.Self)
+	}
+	if l.Halted {
+		return
+	}
+	l.logdir.StoreHistories()
+	if !s.acceptsLoss && l.Config.Controller && (s.conflict == evidence.Behind || s.conflict == evidence.Discarded) {
+		l.behind(l.Self)
+	}
+}
+
+func (l *Log) setConflict(c evidence.Conflict, explanation string) {
+	s := &l.stale
+	s.conflict, s.version = c, s.version+1
+	store := contract.Store{Slot: contract.ConflictSlot, Version: s.version, Remove: c == evidence.NoConflict}
+	if !store.Remove {
+		store.Bytes = c.File(explanation)
+	}
+	l.Effects.Stores = append(l.Effects.Stores, store)
+}
+
+// ConflictStored is called when a version of the conflict file is on the disk.
+func (l *Log) ConflictStored(version uint64) {
+	if s := &l.stale; s.stopping != "" && version == s.version {
+		l.Halt(s.stopping)
+	}
+}
+
+// Diverged reports whether this node must not talk to the active controller: their logs conflict.
+func (l *Log) Diverged() bool { return l.stale.conflict == evidence.Diverged || l.stale.stopping != "" }
+
+// behind makes this controller abstain until it has caught up. from is the node that had the proof.
+func (l *Log) behind(from record.NodeID) {
+	if l.stale.acceptsLoss || l.Quorum.Distrusted() {
+		return
+	}
+	const description = "this controller's disk was restored or wiped, so it does not vote until it has caught up"
+	l.Note(contract.NoteVoterBehind, env.Number("detectedBy", from), env.Text("description", description),
+		env.Text("remedy", remedyBehind))
+	if l.stale.conflict == evidence.NoConflict {
+		l.setConflict(evidence.Behind, description)
+	}
+	l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.Distrust(now, f) })
+}
+
+// startedBefore reports whether this process started from a disk that lacked a peer's record although
+// that record had been written already. Clocks decide only which side of a proven conflict is stale.
+func (l *Log) startedBefore(p evidence.Point) bool {
+	s := &l.stale
+	return !s.acceptsLoss && l.Config.Controller && p.After(s.bootEnd) && s.bootEnd.Time <= p.Time && p.Time < s.booted
+}
+
+// stopForked stops this node for good: it has built on metadata that was out of date.
+func (l *Log) stopForked(peer record.NodeID, p evidence.Point) {
+	if s := &l.stale; s.stopping == "" {
+		s.stopping = fmt.Sprintf("this controller started with outdated metadata, from a backup or an empty disk: its "+
+			"log ended at offset %d, and node %d has the cluster's log up to offset %d. %s", s.bootEnd.End, peer, p.End,
+			remedyForked)
+		l.setConflict(evidence.Forked, s.stopping)
+		l.Quorum.Fail()
+	}
+}
+
+// lacks reports whether this leader's log does not have a point of another log. A leader that started
+// from a backup can use an epoch a second time; then only the time of the batch tells.
+func (l *Log) lacks(p evidence.Point) bool {
+	q := l.Quorum
+	return p.End > 0 && (!q.Holds(p.End, p.Epoch) || p.Epoch == q.Epoch() && p.Time > 0 && p.Time < l.stale.epochBegan)
+}
+
+// contradicts reports whether a peer in some epoch has committed records that this leader lacks, and
+// acts on that.
+func (l *Log) contradicts(peer record.NodeID, epoch record.Epoch, p *evidence.Position) bool {
+	q, s := l.Quorum, &l.stale
+	switch {
+	case !q.Active() || l.Lead || l.Stop != env.Serving:
+	case !l.lacks(p.Committed):
+		// After a crash the peer may not know what is committed. It can still prove a restore.
+		if l.forgotten(p) && l.lacks(p.Last) && l.startedBefore(p.Last) {
+			l.stopForked(peer, p.Last)
+		}
+	case epoch <= q.Epoch():
+		l.onConflict(peer, p.Committed)
+		return true
+	case s.suspicion == nil && l.Active:
+		s.suspicion = &suspicion{peer, epoch, p.Committed, l.Append([]image.Record{&image.NoOpRecord{}})}
+	}
+	return false
+}
+
+// onConflict acts on a proven conflict, as the leader.
+func (l *Log) onConflict(peer record.NodeID, committed evidence.Point) {
+	s := &l.stale
+	if l.startedBefore(committed) {
+		l.stopForked(peer, committed)
+	} else if !slices.Contains(s.reported, peer) && len(s.reported) < conflictsReported {
+		s.reported = append(s.reported, peer)
+		l.Note(contract.NoteMetadataConflict, env.Number("node", peer), env.Number("committed", committed.End),
+			env.Text("description", "that node has committed metadata that this leader lacks, so it cannot follow"),
+			env.Text("remedy", "read the metadata-conflict line in the log of that node"))
+	}
+}
+
+// conflictsReported bounds for how many peers a leader logs a conflict.
+const conflictsReported = 1000
+
+// refuseCut keeps committed records that the leader lacks. The logs part at the offset at.
+func (l *Log) refuseCut(at record.Offset) {
+	q, s := l.Quorum, &l.stale
+	q.RefuseCut(int64(l.Now.Mono))
+	if !q.Observer() && l.startedBefore(s.voterCommitted) && l.pointAt(l.committedEnd()).Time >= s.booted {
+		l.stopForked(q.LeaderID(), s.voterCommitted)
+		return
+	}
+	description := fmt.Sprintf("this node has committed metadata up to offset %d that the leader, controller %d, "+
+		"lacks; it keeps its metadata and does not follow that leader", l.committedEnd(), q.LeaderID())
+	if !slices.Contains(s.reported, q.LeaderID()) {
+		s.reported = append(s.reported, q.LeaderID())
+		l.Note(contract.NoteMetadataConflict, env.Number("node", q.LeaderID()), env.Number("from", at),
+			env.Text("description", description), env.Text("remedy", remedyDiverged))
+	}
+	if s.conflict != evidence.Diverged {
+		l.setConflict(evidence.Diverged, description+"; "+remedyDiverged)
+	}
+}
+
+// reviewConflict ends a conflict that is over, and acts on a suspicion that is proven.
+func (l *Log) reviewConflict(f *quorum.Facts) {
+	q, s := l.Quorum, &l.stale
+	if x := s.suspicion; x != nil && q.Role() != quorum.Leader {
+		s.suspicion = nil
+	} else if x != nil && q.HighWatermark() >= x.provenAt {
+		s.suspicion = nil
+		if l.onConflict(x.peer, x.committed); s.stopping == "" {
+			l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.Overtake(now, x.epoch, f) })
+		}
+	}
+	if !q.CaughtUp() && !q.Ready() {
+		return
+	}
+	if s.caughtUp = true; s.conflict != evidence.NoConflict && s.stopping == "" {
+		if s.conflict == evidence.Behind && !f.Replaced {
+			l.Note(contract.NoteVotesAgain, env.Number("committed", q.HighWatermark()))
+		}
+		s.reported = nil
+		l.setConflict(evidence.NoConflict, "")
+	}
+}

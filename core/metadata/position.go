@@ -1,0 +1,170 @@
+package metadata
+
+import (
+	"slices"
+	"sort"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/contract"
+	"odradek/core/env"
+	"odradek/core/evidence"
+	"odradek/core/image"
+	"odradek/core/quorum"
+	"odradek/core/record"
+)
+
+// Each Fetch, Vote and BeginQuorumEpoch request says how far the sender's metadata log goes. From that
+// a controller learns that its own disk is older than the cluster believes, and the leader learns
+// which voters cannot vote.
+
+// voterLink is what the leader knows of the latest fetch of a node.
+type voterLink struct {
+	conn      contract.ConnID
+	directory record.UUID
+	why       evidence.Inability
+}
+
+// pointAt returns the end of the last batch that ends at or before an offset.
+func (l *Log) pointAt(end record.Offset) evidence.Point {
+	at := l.Committed.At()
+	if n := sort.Search(len(l.Tail), func(i int) bool { return l.Tail[i].end > end }); n > 0 {
+		at = l.Tail[n-1].at
+	}
+	if at.Offset < 0 {
+		return evidence.Point{}
+	}
+	return evidence.Point{End: at.Offset + 1, Epoch: at.Epoch, Time: at.Timestamp}
+}
+
+// committedEnd returns the offset below which this node knows the log to be committed.
+func (l *Log) committedEnd() record.Offset { return max(l.Point, l.Quorum.HighWatermark()) }
+
+// registration returns the latest registration of a controller in the log, committed or not.
+func (l *Log) registration(id record.NodeID) *image.RegisterControllerRecord {
+	for i := len(l.Tail) - 1; i >= 0; i-- {
+		for _, r := range slices.Backward(l.Tail[i].Records) {
+			if c, ok := r.Record.(*image.RegisterControllerRecord); ok && c.ControllerID == id {
+				return c
+			}
+		}
+	}
+	return l.Committed.Controller(id)
+}
+
+// addPosition adds this node's position to a request of the quorum.
+func (l *Log) addPosition(call *quorum.Call) {
+	var tags *kmsg.Tags
+	switch req := call.Body.(type) {
+	case *kmsg.FetchRequest:
+		tags = &req.UnknownTags
+	case *kmsg.VoteRequest:
+		tags = &req.UnknownTags
+	case *kmsg.BeginQuorumEpochRequest:
+		tags = &req.UnknownTags
+	}
+	if tags == nil || l.reading {
+		return
+	}
+	q := l.Quorum
+	p := evidence.Position{Committed: l.pointAt(l.committedEnd()), Last: l.pointAt(q.Ends.Log),
+		Abstains: !l.Config.Controller || q.Distrusted() || q.Abstains() && q.KRaftVersion() == 0 || l.Diverged()}
+	if r := l.registration(call.To); r != nil && evidence.Level(r.Features) > 0 {
+		p.Receiver, p.Directory = r.IncarnationID, evidence.Level(r.Features)
+	}
+	tags.Set(evidence.Tag, p.Append(nil))
+}
+
+// noteRegistration remembers a registration of this controller that has reached its log.
+func (l *Log) noteRegistration(r image.Record) {
+	c, ok := r.(*image.RegisterControllerRecord)
+	if s := &l.stale; ok && c.ControllerID == l.Self && !slices.Contains(s.registered, c.IncarnationID) {
+		s.registered = append(s.registered, c.IncarnationID)
+	}
+}
+
+// forgotten reports whether a peer knows an incarnation of this controller that has left no trace on
+// its disk. A dynamic quorum tells disks apart, so there only an incarnation on this directory counts.
+func (l *Log) forgotten(p *evidence.Position) bool {
+	own := evidence.Fingerprint(l.logdir.Dirs[contract.MetadataDir].ID)
+	return !p.Receiver.IsZero() && (p.Directory == own || l.Config.Quorum.Static && l.Quorum.KRaftVersion() == 0) &&
+		!l.logdir.RanAs(p.Receiver) && !slices.Contains(l.stale.registered, p.Receiver)
+}
+
+// onPeerPosition looks at the position in the request of a candidate or a new leader of this cluster.
+func (l *Log) onPeerPosition(body kmsg.Request) {
+	ours := func(cluster *string) bool { return cluster != nil && *cluster == l.ClusterID }
+	switch req := body.(type) {
+	case *kmsg.VoteRequest:
+		if ours(req.ClusterID) && req.VoterID == int32(l.Self) && len(req.Topics) == 1 &&
+			len(req.Topics[0].Partitions) == 1 {
+			p := &req.Topics[0].Partitions[0]
+			l.onVoterPosition(record.NodeID(p.CandidateID), record.Epoch(p.CandidateEpoch), &req.UnknownTags)
+		}
+	case *kmsg.BeginQuorumEpochRequest:
+		if ours(req.ClusterID) && req.VoterID == int32(l.Self) && len(req.Topics) == 1 &&
+			len(req.Topics[0].Partitions) == 1 {
+			p := &req.Topics[0].Partitions[0]
+			l.onVoterPosition(record.NodeID(p.LeaderID), record.Epoch(p.LeaderEpoch), &req.UnknownTags)
+		}
+	}
+}
+
+func (l *Log) onVoterPosition(from record.NodeID, epoch record.Epoch, tags *kmsg.Tags) {
+	p, ok := evidence.PositionIn(tags)
+	if !ok || l.reading || l.Stop != env.Serving {
+		return
+	}
+	l.stale.voterCommitted = p.Committed
+	if l.Quorum.Role() == quorum.Leader {
+		l.contradicts(from, epoch, &p)
+	} else if l.forgotten(&p) && !l.pointAt(l.Quorum.Ends.Log).After(p.Last) {
+		l.behind(from)
+	}
+}
+
+// onFetchPosition looks at the position in a fetch. It returns true if the fetcher has committed
+// records that this leader lacks.
+func (l *Log) onFetchPosition(r *contract.Request, asked quorum.Asked) (conflict bool) {
+	if l.Quorum.Role() != quorum.Leader {
+		return false
+	}
+	p, ok := evidence.ParsePosition(r.Fetch.Position)
+	if slices.Contains(l.Quorum.VoterIDs(), asked.Replica) {
+		link := voterLink{conn: r.Conn, directory: asked.Directory}
+		if ok && p.Abstains {
+			link.why = evidence.Abstaining
+		}
+		if l.links == nil {
+			l.links = map[record.NodeID]voterLink{}
+		}
+		l.links[asked.Replica] = link
+	}
+	return ok && l.contradicts(asked.Replica, asked.Epoch, &p)
+}
+
+// ConnectionClosed notes that a voter which fetched on a connection is gone.
+func (l *Log) ConnectionClosed(conn contract.ConnID) {
+	for id, link := range l.links { // any order: each is looked at by itself
+		if link.conn == conn {
+			link.why = evidence.Disconnected
+			l.links[id] = link
+		}
+	}
+}
+
+// Inability tells, on the leader, why a voter cannot vote.
+func (l *Log) Inability(voter quorum.Key) evidence.Inability {
+	link, ok := l.links[voter.ID]
+	if ok && !voter.Directory.IsZero() && !link.directory.IsZero() && link.directory != voter.Directory {
+		return evidence.Abstaining // the node runs with another disk
+	}
+	return link.why
+}
+
+// OwesVote reports whether the operator counts on this node as a voter although it cannot vote, or
+// has not caught up since its start.
+func (l *Log) OwesVote() bool {
+	q := l.Quorum
+	return q != nil && q.ShouldVote() && !(q.Votes() && l.stale.caughtUp)
+}

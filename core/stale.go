@@ -1,0 +1,92 @@
+package core
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/core/contract"
+	"odradek/core/controller"
+	"odradek/core/env"
+	"odradek/core/evidence"
+	"odradek/core/image"
+	"odradek/core/metadata"
+	"odradek/core/stream"
+)
+
+// The root connects the parts that detect restored and wiped state. See decision 36.
+
+// historyStage is how far the histories of the log directories are brought up to date.
+type historyStage uint8
+
+const (
+	historyStarted historyStage = iota
+	historyRegistered
+	historyVerified
+)
+
+// noteElections passes a committed batch to the parts that judge the age of replicas.
+func (c *Core) noteElections(old *image.Image, t *metadata.TailBatch) {
+	if !c.Config.Broker {
+		return
+	}
+	var changes []*image.PartitionChangeRecord
+	for i := range t.Records {
+		change, ok := t.Records[i].Record.(*image.PartitionChangeRecord)
+		if !ok {
+			continue
+		}
+		changes = append(changes, change)
+		if topic, ok := c.Committed.TopicByID(change.TopicID); ok && change.RecoveryState == 1 {
+			if p := topic.Partitions[change.PartitionID]; slices.Contains(p.Replicas, c.Self) {
+				c.follower.UncleanElection(stream.ID{Topic: topic.ID, Partition: change.PartitionID}, p.LeaderEpoch)
+			}
+		}
+	}
+	if c.Stage <= env.StageRegistering && c.logdir.AnyUnverified() {
+		c.assignment.MetadataReplayed(old, t.Back, changes)
+	}
+}
+
+// reviewEvidence keeps the histories and the reports for the controller up to date.
+func (c *Core) reviewEvidence() {
+	if c.Stop != env.Serving || c.Stage <= env.StageRegistering || len(c.replica.LocalChanges) > 0 {
+		return
+	}
+	if c.assignment.ReportsOutdated() && c.lifecycle.SetReports(c.assignment.Reports()) && c.Stage > env.StageRegistered {
+		c.lifecycle.Communicate()
+	}
+	if c.history == historyVerified {
+		return
+	}
+	stage := historyVerified
+	if c.Config.Broker && !c.assignment.AllVerified() {
+		stage = historyRegistered
+	}
+	if c.Config.Broker && !c.assignment.RecoveryApplied || stage == c.history || !c.Config.Broker && !c.named() {
+		return
+	}
+	c.history = stage
+	c.logdir.UpdateHistories(min(c.Committed.Offset()+1, c.metadata.Quorum.Ends.Durable), stage == historyVerified)
+}
+
+// named reports whether the committed image has this incarnation as a controller.
+func (c *Core) named() bool {
+	r := c.Committed.Controller(c.Self)
+	return r != nil && r.IncarnationID == c.Incarnation
+}
+
+// noteStale logs the replicas that a decision of the controller has found stale.
+func (c *Core) noteStale(found *controller.StaleReplicas) {
+	if found.Count == 0 {
+		return
+	}
+	remedy := "none is needed: the broker copies the partitions from their leaders"
+	if found.Offline > 0 {
+		remedy = "restart the broker with its newest log directories; if they are lost, start all other brokers and " +
+			"run: " + evidence.ElectCommand
+	}
+	c.Note(contract.NoteStaleReplicas, env.Number("broker", found.Broker), env.Number("partitions", found.Count),
+		env.Number("offline", found.Offline), env.Text("example", fmt.Sprintf("%s-%d", found.Topic, found.Partition)),
+		env.Text("description", "the broker's log directories were restored or wiped, so these replicas cannot lead; "+
+			"partitions without another complete replica stay offline"), env.Text("remedy", remedy))
+}

@@ -1,0 +1,68 @@
+package runtime
+
+import (
+	"path/filepath"
+	"time"
+
+	"odradek/core/contract"
+	"odradek/core/evidence"
+	"odradek/disk/segment"
+	"odradek/node/runtime/trouble"
+)
+
+// resolveConflict reads the conflict file of the metadata directory, and carries out
+// --discard-metadata. That flag acts only on a log that is missing or known to conflict, so it does
+// no harm if it stays in a unit file.
+func (n *Node) resolveConflict(given *Quorum, boot *contract.Boot) (err error) {
+	d := n.dirs[contract.MetadataDir]
+	dir := segment.OpenDir(d.fs, contract.MetadataDir)
+	if boot.Quorum.AcceptsLoss = given.AcceptsLoss; given.AcceptsLoss {
+		n.log.Warn("--accept-data-loss is set: this node votes, leads and truncates even if that loses committed data",
+			"hint", "remove the flag once the cluster has recovered")
+	}
+	if boot.Quorum.Conflict, err = dir.ReadOptional(evidence.ConflictFile); err != nil || !given.Discards {
+		return err
+	}
+	state, err := dir.ReadOptional(contract.QuorumStateSlot.Name)
+	if err != nil {
+		return err
+	}
+	conflict, _ := evidence.ParseConflict(boot.Quorum.Conflict)
+	if conflict != evidence.Forked && conflict != evidence.Diverged && state != nil {
+		n.log.Warn("--discard-metadata is ignored: this node has recorded no conflict with the cluster's metadata",
+			"hint", "remove the flag")
+		return nil
+	}
+	aside, err := dir.DiscardMetadata()
+	if err != nil {
+		return err
+	}
+	if aside != "" {
+		n.log.Warn("the metadata log is set aside; this node copies the metadata from the controllers",
+			"path", filepath.Join(d.path, aside))
+	}
+	boot.Quorum.Conflict = evidence.Discarded.File("The node removes this file when it has copied the metadata.")
+	return dir.WriteSlot(contract.Store{Slot: contract.ConflictSlot, Bytes: boot.Quorum.Conflict})
+}
+
+// troubleSince returns a trouble that began at a time, or nil if since is nil.
+func troubleSince(since *time.Time, t trouble.Trouble) *trouble.Trouble {
+	if since == nil {
+		return nil
+	}
+	t.Since = *since
+	return &t
+}
+
+func (n *Node) diverged() *trouble.Trouble {
+	return troubleSince(n.health.diverged.Load(), trouble.Diverged(int32(n.cfg.NodeID)))
+}
+
+func (n *Node) cannotVote() *trouble.Trouble {
+	return troubleSince(n.health.noVote.Load(), trouble.CannotVote(int32(n.cfg.NodeID),
+		"it has not caught up yet, or the voter set does not have its metadata directory"))
+}
+
+func (n *Node) keepsCommitted() *trouble.Trouble {
+	return troubleSince(n.health.keeps.Load(), trouble.KeepsCommitted(int32(n.cfg.NodeID), ""))
+}
