@@ -115,14 +115,16 @@ func (a *Assigner) review(id stream.ID) {
 	}
 }
 
-// doubt marks a replica as unverified if its directory is, and if there is anything to check.
+// doubt marks a replica as unverified if it may be old, and if there is anything to check.
 func (a *Assigner) doubt(id stream.ID, p *image.Partition) {
 	rep, dir := a.replica.Replicas[id], contract.MetadataDir
 	if rep != nil {
 		dir = rep.Dir
 	}
 	since, unverified := a.logdir.Unverified(dir)
-	if !unverified {
+	if rep != nil && len(rep.Lost) > 0 && rep.Lost[len(rep.Lost)-1].To == rep.Ends.Log {
+		since = 0 // the log is shorter than it was: an earlier copy of the partition's directory, perhaps
+	} else if !unverified {
 		return
 	}
 	d := doubt{witnesses: a.witnesses(id, p, since), stale: a.logdir.Missed(dir) && a.recordedElsewhere(p, dir)}
@@ -195,8 +197,8 @@ func (a *Assigner) NoteUnverified() {
 	}
 	if len(waiting) > 0 {
 		a.Note(contract.NoteUnverifiedReplicas, env.Number("partitions", len(waiting)), env.Text("example", waiting[0]),
-			env.Text("brokers", fmt.Sprint(peers)), env.Text("description", "this broker did not shut down cleanly, "+
-				"so these partitions stay offline until their logs are compared with the other replicas"),
+			env.Text("brokers", fmt.Sprint(peers)), env.Text("description", "this broker did not shut down cleanly or "+
+				"was restored, so these partitions stay offline until their logs are compared with the other replicas"),
 			env.Text("remedy", "start the listed brokers; if they are lost, run: "+evidence.ElectCommand))
 	}
 }

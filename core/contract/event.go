@@ -149,6 +149,7 @@ type Opened struct {
 	HighWatermark record.Offset // checkpointed; LogStart if unknown
 	Cleaned       record.Offset // checkpointed: below it a cleaner has been; 0 if unknown
 	RecoveryPoint record.Offset // everything below needs no reading at the next start, apart from what is Lost
+	Committed     record.Offset // of the metadata log: its stored recovery point, which covers only committed records
 	Scanned       int64         // bytes of batches that recovery read
 	Lost          []OffsetRange // offsets whose bytes are damaged: rising, apart from one another. They are below LogEnd
 	Segments      []stream.Segment

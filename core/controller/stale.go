@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"math"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -91,4 +92,18 @@ func doubtUnknownDirectories(r *image.RegisterBrokerRecord, old *image.Broker, r
 			r.Features[i].Max = evidence.Unverified
 		}
 	}
+}
+
+// lostProducerIDs is more than any lost part of the metadata log has allocated.
+const lostProducerIDs = 1 << 40
+
+// skipProducerIDs returns the record that skips the producer ids which lost metadata may have
+// allocated. A broker would drop the first batch of a new producer with such an id as a duplicate.
+func skipProducerIDs(img *image.Image, req *kmsg.BrokerRegistrationRequest) []image.Record {
+	lost := func(f kmsg.BrokerRegistrationRequestFeature) bool { return f.Name == evidence.MetadataLost }
+	if !slices.ContainsFunc(req.Features, lost) || img.NextProducerID() > math.MaxInt64/2 {
+		return nil
+	}
+	return []image.Record{&image.ProducerIDsRecord{BrokerID: record.NodeID(req.BrokerID), BrokerEpoch: -1,
+		NextProducerID: img.NextProducerID() + lostProducerIDs}}
 }

@@ -36,7 +36,7 @@ type reports struct {
 func (s *State) takeReports(b *image.Broker, req *kmsg.BrokerHeartbeatRequest) []evidence.Report {
 	v := s.Sessions
 	list, ok := evidence.Reports(req)
-	if !ok || req.WantFence {
+	if !ok || req.WantFence || evidence.Level(b.Features) == 0 {
 		delete(v.reports, b.ID)
 		return nil
 	}
@@ -85,14 +85,14 @@ func (e *election) unverified(d *draft, id record.NodeID) bool {
 	if len(d.isr) > 0 && d.p.Leader != record.NoNode {
 		return false // a leader has seen the members of its ISR catch up
 	}
-	if b, ok := e.img.Broker(id); !ok || evidence.Level(b.Features) != evidence.Unverified {
-		return false
-	}
 	r, heard := e.reportOf(d, id)
 	if len(d.replicas) == 1 { // it has no witnesses
 		return r != nil && r.LastEpoch() > d.p.LeaderEpoch
 	}
-	return !heard || r != nil && r.Unverified
+	if b, ok := e.img.Broker(id); ok && !heard {
+		return evidence.Level(b.Features) == evidence.Unverified
+	}
+	return r != nil && r.Unverified
 }
 
 // witnessed reports whether enough witnesses of an unverified replica have reported their logs: all
@@ -135,7 +135,7 @@ func (e *election) verified(d *draft, candidates []record.NodeID, unclean bool) 
 	for _, id := range d.replicas {
 		r := e.logOf(d, id)
 		if r != nil && !r.Damaged && e.serves(d, id) && !slices.Contains(d.adding, id) &&
-			r.Extends(&e.logOf(d, best).Report) {
+			r.Replaces(&e.logOf(d, best).Report) {
 			best = id
 		}
 	}

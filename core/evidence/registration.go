@@ -24,6 +24,10 @@ const (
 	Unverified = 2 // it did not: a crash looks the same as a restored disk snapshot
 )
 
+// MetadataLost is a feature in the registration of a broker whose logs may be newer than the
+// cluster's metadata. They can hold producer ids that the metadata has not allocated.
+const MetadataLost = "odradek.metadata.lost"
+
 // Level returns the level of Feature in a registration, or 0 if the node keeps no history.
 func Level(features []image.FeatureRange) int16 {
 	if i := slices.IndexFunc(features, func(f image.FeatureRange) bool { return f.Name == Feature }); i >= 0 {

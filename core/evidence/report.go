@@ -46,14 +46,16 @@ func (r *Report) Ahead(other *Report) bool {
 	return cmp.Or(cmp.Compare(r.LastEpoch(), other.LastEpoch()), cmp.Compare(r.End, other.End)) > 0
 }
 
-// Extends reports whether the log has all records of another one, and more. Being Ahead is not
+// Replaces reports whether the log has all records of another one, and more of them. Being Ahead is not
 // enough: a leader commits records of earlier epochs without writing any of its own.
-func (r *Report) Extends(other *Report) bool {
-	if r.End <= other.End || r.Start < other.Start {
+func (r *Report) Replaces(other *Report) bool {
+	switch {
+	case r.Start < other.Start:
 		return false
-	}
-	if other.End == 0 {
-		return true
+	case other.Damaged:
+		return r.HighWatermark >= other.End
+	case r.End <= other.End || other.End == 0:
+		return r.End > other.End
 	}
 	theirs, ours := stream.NewEpochs(other.Epochs), stream.NewEpochs(r.Epochs)
 	last := theirs.At(other.End - 1)

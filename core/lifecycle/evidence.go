@@ -20,6 +20,9 @@ func (l *Lifecycle) brokerRegistration() kmsg.Request {
 	}
 	req.Features = append(req.Features,
 		kmsg.BrokerRegistrationRequestFeature{Name: evidence.Feature, MaxSupportedVersion: level})
+	if l.metadata.Lost() {
+		req.Features = append(req.Features, kmsg.BrokerRegistrationRequestFeature{Name: evidence.MetadataLost})
+	}
 	evidence.SetDirectories(req, l.logdir.Histories())
 	return req
 }

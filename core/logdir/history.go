@@ -18,12 +18,12 @@ type history struct {
 }
 
 // BootHistories adds this incarnation to the history of each directory. metadataEnd is where the
-// node's metadata log ends. It returns true if a history shows that the log once went further.
-func (l *Dirs) BootHistories(dirs []contract.Dir, metadataEnd record.Offset) (metadataOlder bool) {
+// node's metadata log ends. It returns how far the histories know that log to be committed.
+func (l *Dirs) BootHistories(dirs []contract.Dir, metadataEnd record.Offset) (committed record.Offset) {
 	for i := range dirs {
 		h := evidence.ParseHistory(dirs[i].History)
 		l.histories = append(l.histories, history{History: h})
-		metadataOlder = metadataOlder || h.MetadataEnd > metadataEnd
+		committed = max(committed, h.MetadataEnd)
 	}
 	previous := l.histories[contract.MetadataDir].Last()
 	anyClean := slices.ContainsFunc(dirs, func(d contract.Dir) bool { return d.Clean })
@@ -32,14 +32,14 @@ func (l *Dirs) BootHistories(dirs []contract.Dir, metadataEnd record.Offset) (me
 		h.missed = len(h.Incarnations) > 0 && h.Last() != previous
 		switch {
 		case !l.Config.Broker:
-		case metadataOlder || h.missed || anyClean && !dirs[i].Clean:
+		case committed > metadataEnd || h.missed || anyClean && !dirs[i].Clean:
 			h.Doubt(0) // the metadata log does not tell how old this directory is
 		case !dirs[i].Clean:
 			h.Doubt(metadataEnd)
 		}
 		h.Add(l.Incarnation)
 	}
-	return metadataOlder
+	return committed
 }
 
 // StoreHistories writes the history of each working directory.

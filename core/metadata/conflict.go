@@ -19,17 +19,20 @@ import (
 // stale is what a node knows about the age of its own metadata.
 type stale struct {
 	acceptsLoss bool
+	keepsOwn    bool              // the operator has chosen this node's metadata over newer metadata
 	conflict    evidence.Conflict // as in its file
 	version     uint64            // of the latest Store of that file
 	stopping    string            // why the node stops once that file is stored
 
 	booted         record.UnixMillis
-	bootEnd        evidence.Point    // of the log that the disk had at the start
-	caughtUp       bool              // since the start it has led, or had all that its leader had committed
-	older          bool              // another log directory shows that the log once went further
-	registered     []record.UUID     // incarnations of this controller that its log has registered
-	epochBegan     record.UnixMillis // of this node's leadership; no batch of it is older
-	voterCommitted evidence.Point    // by the latest request of a candidate or leader
+	bootEnd        evidence.Point // of the log that the disk had at the start
+	caughtUp       bool           // since the start it has led, or had all that its leader had committed
+	committed      record.Offset  // of that log, by its recovery point and the histories
+	founded        bool           // this process has written the first record of the log
+	older          bool           // another log directory shows that the log once went further
+	registered     []record.UUID  // incarnations of this controller that its log has registered
+	times          epochTimes
+	voterCommitted evidence.Point // by the latest request of a candidate or leader
 	suspicion      *suspicion
 	reported       []record.NodeID // peers whose conflict this leader has logged
 }
@@ -45,10 +48,11 @@ type suspicion struct {
 
 const (
 	remedyForked = "To keep the newer metadata, start this node with the directories that it had. If they are " +
-		"lost and another controller has the newer metadata, start this node once with --discard-metadata " +
-		"--accept-data-loss. To continue with this node's older metadata, start it once with --accept-data-loss"
-	remedyDiverged = "if the controllers were restored or wiped by mistake, start them with the directories that " +
-		"they had; to give up this node's metadata and follow them, restart this node once with --discard-metadata"
+		"lost and another controller has the newer metadata, stop all restored or wiped controllers, then start " +
+		"each once with --discard-metadata --accept-data-loss. To continue with this node's older metadata, start " +
+		"it once with --accept-data-loss. See Backup and restore in OPERATING.md"
+	remedyDiverged = "if the leader was restored or wiped, stop it and see Backup and restore in OPERATING.md; to " +
+		"give up this node's metadata and follow the leader, restart this node once with --discard-metadata"
 	remedyBehind = "start the other controllers; if a majority of them have lost their disks, restart this one " +
 		"once with --accept-data-loss"
 )
@@ -62,7 +66,12 @@ func (l *Log) bootConflict(b *contract.Boot) bool {
 	s := &l.stale
 	conflict, explanation := evidence.ParseConflict(b.Quorum.Conflict)
 	s.acceptsLoss, s.booted, s.conflict = b.Quorum.AcceptsLoss, l.Now.Wall, conflict
-	s.older = l.logdir.BootHistories(b.Dirs, end)
+	s.keepsOwn = s.acceptsLoss && conflict != evidence.Discarded
+	s.committed = l.logdir.BootHistories(b.Dirs, end)
+	if s.older = s.committed > end; s.older {
+		s.committed = 0
+	}
+	s.committed = max(s.committed, b.Metadata.Committed)
 	if s.acceptsLoss && (conflict == evidence.Forked || conflict == evidence.Behind) {
 		l.setConflict(evidence.NoConflict, "")
 	}
@@ -114,6 +123,9 @@ func (l *Log) ConflictStored(version uint64) {
 	}
 }
 
+// Lost reports whether this node's log directories were written under newer metadata than it started with.
+func (l *Log) Lost() bool { return l.stale.older }
+
 // Diverged reports whether this node must not talk to the active controller: their logs conflict.
 func (l *Log) Diverged() bool { return l.stale.conflict == evidence.Diverged || l.stale.stopping != "" }
 
@@ -135,7 +147,7 @@ func (l *Log) behind(from record.NodeID) {
 // that record had been written already. Clocks decide only which side of a proven conflict is stale.
 func (l *Log) startedBefore(p evidence.Point) bool {
 	s := &l.stale
-	return !s.acceptsLoss && l.Config.Controller && p.After(s.bootEnd) && s.bootEnd.Time <= p.Time && p.Time < s.booted
+	return !s.keepsOwn && l.Config.Controller && p.After(s.bootEnd) && s.bootEnd.Time <= p.Time && p.Time < s.booted
 }
 
 // stopForked stops this node for good: it has built on metadata that was out of date.
@@ -145,15 +157,19 @@ func (l *Log) stopForked(peer record.NodeID, p evidence.Point) {
 			"log ended at offset %d, and node %d has the cluster's log up to offset %d. %s", s.bootEnd.End, peer, p.End,
 			remedyForked)
 		l.setConflict(evidence.Forked, s.stopping)
-		l.Quorum.Fail()
+		l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.Distrust(now, f) })
 	}
 }
 
-// lacks reports whether this leader's log does not have a point of another log. A leader that started
-// from a backup can use an epoch a second time; then only the time of the batch tells.
+// lacks reports whether this leader's log does not have a point of another log.
 func (l *Log) lacks(p evidence.Point) bool {
+	return p.End > 0 && (!l.Quorum.Holds(p.End, p.Epoch) || l.stale.times.excludes(p))
+}
+
+// reuses reports whether a point of another log proves that two leaders have written in one epoch.
+func (l *Log) reuses(p evidence.Point) bool {
 	q := l.Quorum
-	return p.End > 0 && (!q.Holds(p.End, p.Epoch) || p.Epoch == q.Epoch() && p.Time > 0 && p.Time < l.stale.epochBegan)
+	return l.lacks(p) && (p.Epoch == q.Epoch() || p.End > q.Start && q.Holds(p.End, p.Epoch))
 }
 
 // contradicts reports whether a peer in some epoch has committed records that this leader lacks, and
@@ -164,8 +180,9 @@ func (l *Log) contradicts(peer record.NodeID, epoch record.Epoch, p *evidence.Po
 	case !q.Active() || l.Lead || l.Stop != env.Serving:
 	case !l.lacks(p.Committed):
 		// After a crash the peer may not know what is committed. It can still prove a restore.
-		if l.forgotten(p) && l.lacks(p.Last) && l.startedBefore(p.Last) {
-			l.stopForked(peer, p.Last)
+		if l.reuses(p.Last) || l.lacks(p.Last) && l.forgotten(p) && (s.founded || l.startedBefore(p.Last)) {
+			l.onConflict(peer, p.Last)
+			return true
 		}
 	case epoch <= q.Epoch():
 		l.onConflict(peer, p.Committed)

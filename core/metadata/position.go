@@ -38,7 +38,9 @@ func (l *Log) pointAt(end record.Offset) evidence.Point {
 }
 
 // committedEnd returns the offset below which this node knows the log to be committed.
-func (l *Log) committedEnd() record.Offset { return max(l.Point, l.Quorum.HighWatermark()) }
+func (l *Log) committedEnd() record.Offset {
+	return max(l.Point, l.Quorum.HighWatermark(), l.stale.committed)
+}
 
 // registration returns the latest registration of a controller in the log, committed or not.
 func (l *Log) registration(id record.NodeID) *image.RegisterControllerRecord {
@@ -84,10 +86,12 @@ func (l *Log) noteRegistration(r image.Record) {
 }
 
 // forgotten reports whether a peer knows an incarnation of this controller that has left no trace on
-// its disk. A dynamic quorum tells disks apart, so there only an incarnation on this directory counts.
+// its disk. A dynamic quorum tells disks apart, so there only an incarnation on this directory counts,
+// unless this process has begun the log.
 func (l *Log) forgotten(p *evidence.Position) bool {
 	own := evidence.Fingerprint(l.logdir.Dirs[contract.MetadataDir].ID)
-	return !p.Receiver.IsZero() && (p.Directory == own || l.Config.Quorum.Static && l.Quorum.KRaftVersion() == 0) &&
+	anyDisk := l.stale.founded || l.Config.Quorum.Static && l.Quorum.KRaftVersion() == 0
+	return !p.Receiver.IsZero() && (p.Directory == own || anyDisk) &&
 		!l.logdir.RanAs(p.Receiver) && !slices.Contains(l.stale.registered, p.Receiver)
 }
 

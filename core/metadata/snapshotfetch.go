@@ -154,7 +154,7 @@ func (l *Log) fetchedSnapshotStored(w *snapshotFetch) {
 	}
 	w.stored, w.bytes = true, nil
 	l.dropWorking()
-	l.Tail = nil
+	l.Tail, l.stale.times = nil, nil
 	l.emptyMetadata(w.snapshot.End)
 }
 

@@ -259,7 +259,8 @@ func (l *Log) MaybeLead() {
 // lead begins this node's leadership of the metadata log: first of all its LeaderChange, whose
 // commit commits everything before it.
 func (l *Log) lead() {
-	l.Lead, l.stale.epochBegan = false, l.Now.Wall
+	l.Lead = false
+	l.stale.founded = l.stale.founded || l.Quorum.Ends.Log == 0
 	l.appendControls(l.Quorum.FirstControls())
 }
 
@@ -276,7 +277,7 @@ func (l *Log) Append(records []image.Record) record.Offset {
 		if value, err = image.AppendRecord(value[:0], r, image.VersionFor(r, level)); err != nil {
 			panic("invariant: own metadata record cannot be written: " + err.Error())
 		}
-		l.builder.Append(max(l.Now.Wall, l.stale.epochBegan), nil, value, nil)
+		l.builder.Append(l.Now.Wall, nil, value, nil)
 	}
 	return l.appendMetadataBatch(records)
 }
@@ -301,6 +302,7 @@ func (l *Log) appendMetadataBatch(records []image.Record) record.Offset {
 		if err := l.Replayer.Apply(r, at); err != nil {
 			panic("invariant: own metadata record does not replay: " + err.Error())
 		}
+		l.noteRegistration(r)
 		t.Records = append(t.Records, replayed{at, r})
 	}
 	t.holds(l.Working())
@@ -314,6 +316,7 @@ func (l *Log) storeMetadata(b *record.Batch, rolled bool) {
 	if rolled {
 		l.Disk(contract.DiskOp{Kind: contract.DiskRoll, Stream: stream.Metadata, Base: b.BaseOffset})
 	}
+	l.stale.times.add(b, l.Quorum.Start)
 	l.logdir.Dirs[contract.MetadataDir].Spend(int64(b.Size))
 	l.Effects.Disk = append(l.Effects.Disk, contract.DiskOp{Kind: contract.DiskAppend, Stream: stream.Metadata,
 		Generation: l.Quorum.Generation, Batch: *b, Sync: true})

@@ -74,7 +74,7 @@ func (l *Log) appendControls(controls []image.Control) record.Offset {
 		if err != nil {
 			panic("invariant: a control record cannot be written: " + err.Error())
 		}
-		l.builder.Append(max(l.Now.Wall, l.stale.epochBegan), record.AppendControlKey(nil, r.ControlType()), value, nil)
+		l.builder.Append(l.Now.Wall, record.AppendControlKey(nil, r.ControlType()), value, nil)
 	}
 	l.Replayer.Controls(controls)
 	end := l.appendMetadataBatch(nil)

@@ -8,33 +8,30 @@ import "odradek/core/record"
 
 // restart is the state of that caution.
 type restart struct {
-	over       bool  // this process has followed a leader, or has led
-	pending    int   // pre-vote requests of this round without a response
-	yieldUntil int64 // 0: no voter has rejected it yet
+	over    bool  // this process has followed a leader, or has led
+	pending int   // pre-vote requests of this round without a response
+	until   int64 // when the caution ends; 0: this node has not had a majority yet
 }
 
-// yields reports whether this node gives a voter that rejected it time to win the election. That
-// voter's election timeout is at most twice ElectionMs.
-func (q *Quorum) yields(now int64) bool {
+// cautious reports whether a node with a majority of pre-votes still gives the other voters time to
+// win the election. Their election timeout is at most twice ElectionMs.
+func (q *Quorum) cautious(now int64) bool {
 	r := &q.restart
-	if r.over || len(q.rejected) == 0 {
-		return false
+	if r.until == 0 {
+		r.until = now + q.cfg.ElectionMs*5/2*1_000_000
 	}
-	if r.yieldUntil == 0 {
-		r.yieldUntil = now + q.cfg.ElectionMs*5/2*1_000_000
-	}
-	return now < r.yieldUntil
+	return !r.over && now < r.until
 }
 
 // hesitates reports whether a prospective voter with a majority must not become candidate yet.
 func (q *Quorum) hesitates(now int64) bool {
-	return q.yields(now) || !q.restart.over && q.restart.pending > 0
+	return q.cautious(now) && (q.restart.pending > 0 || len(q.rejected) > 0)
 }
 
 // wonPreVote reports whether this node has a majority of pre-votes and no reason to yield.
 func (q *Quorum) wonPreVote(now int64) bool {
 	return q.role == Prospective && len(q.granted) >= q.majority() && !q.stopping && q.stands() && !q.cutting &&
-		!q.yields(now)
+		(len(q.rejected) == 0 || !q.cautious(now))
 }
 
 // preVoteEnded is called for each pre-vote request that has a response or has failed.
@@ -44,10 +41,10 @@ func (q *Quorum) preVoteEnded(now int64, f *Facts) {
 	}
 }
 
-// Distrust makes this node abstain until it has caught up. Its disk lacks what an earlier process of
-// this node has promised.
+// Distrust makes this node step down, and abstain until it has caught up. Its disk lacks what an earlier
+// process of this node has promised.
 func (q *Quorum) Distrust(now int64, f *Facts) {
-	if q.distrusted = true; q.role == Prospective || q.role == Candidate {
+	if q.distrusted = true; q.role == Prospective || q.role == Candidate || q.role == Leader {
 		q.becomeUnattached(now, q.epoch, f)
 	}
 }

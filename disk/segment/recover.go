@@ -421,6 +421,9 @@ func (r *recovery) opened() *contract.Opened {
 		o.LogStart = l.segs[0].base
 	}
 	o.Durable = min(r.point, l.next)
+	if l.id == stream.Metadata {
+		o.Committed = min(r.point, l.next)
+	}
 	o.Cleaned = min(r.cleaned, l.next)
 	if r.from == r.point {
 		o.RecoveryPoint = o.Durable // else the state that belongs to it is not on disk

@@ -11,8 +11,8 @@ import (
 )
 
 // resolveConflict reads the conflict file of the metadata directory, and carries out
-// --discard-metadata. That flag acts only on a log that is missing or known to conflict, so it does
-// no harm if it stays in a unit file.
+// --discard-metadata. Without --accept-data-loss that flag acts only on a log that is missing or known
+// to conflict.
 func (n *Node) resolveConflict(given *Quorum, boot *contract.Boot) (err error) {
 	d := n.dirs[contract.MetadataDir]
 	dir := segment.OpenDir(d.fs, contract.MetadataDir)
@@ -28,9 +28,9 @@ func (n *Node) resolveConflict(given *Quorum, boot *contract.Boot) (err error) {
 		return err
 	}
 	conflict, _ := evidence.ParseConflict(boot.Quorum.Conflict)
-	if conflict != evidence.Forked && conflict != evidence.Diverged && state != nil {
+	if conflict != evidence.Forked && conflict != evidence.Diverged && state != nil && !given.AcceptsLoss {
 		n.log.Warn("--discard-metadata is ignored: this node has recorded no conflict with the cluster's metadata",
-			"hint", "remove the flag")
+			"hint", "remove the flag, or add --accept-data-loss to discard the metadata regardless")
 		return nil
 	}
 	aside, err := dir.DiscardMetadata()

@@ -29,7 +29,7 @@ func (r *Replicas) FirstPublished(img *image.Image) {
 			if len(able) == 0 {
 				able = p.Elr
 			}
-			if awaitsVerification(img, p) {
+			if r.awaitsVerification(img, t, i) {
 				continue
 			}
 			for _, id := range p.Replicas {
@@ -42,16 +42,18 @@ func (r *Replicas) FirstPublished(img *image.Image) {
 	}
 }
 
-// awaitsVerification reports whether all replicas that may lead a partition, and serve, are on brokers
-// that started after a crash. The controller then compares the logs of the replicas first.
-func awaitsVerification(img *image.Image, p *image.Partition) (awaits bool) {
+// awaitsVerification reports whether all replicas that may lead a partition, and serve, are damaged
+// or on brokers that started after a crash. The controller then compares the logs of the replicas first.
+func (r *Replicas) awaitsVerification(img *image.Image, t *image.Topic, partition int) (awaits bool) {
+	p := t.Partitions[partition]
 	able := slices.Concat(p.Isr, p.Elr)
 	if len(able) == 0 {
 		able = p.LastKnownElr
 	}
 	for _, id := range able {
 		if b, _ := img.Broker(id); takesPart(img, p, id) {
-			if awaits = len(p.Replicas) > 1 && evidence.Level(b.Features) == evidence.Unverified; !awaits {
+			doubted := evidence.Level(b.Features) == evidence.Unverified || r.damage.IsDamaged(id, t.Name, int32(partition))
+			if awaits = doubted && len(p.Replicas) > 1; !awaits {
 				return false
 			}
 		}

@@ -121,6 +121,11 @@ func (q *quorum) scales(ctx context.Context, loses bool) error {
 		return step{fmt.Sprint("kubectl scale --replicas=", to), func() error {
 			from := replicas
 			replicas = to
+			for id := from - 1; id >= to; id-- {
+				if err := q.odradek("quorum", "remove", strconv.Itoa(id)); err != nil {
+					return err
+				}
+			}
 			return q.scale(ctx, controllers, from, to)
 		}, ordinals[:to]}
 	}
@@ -135,7 +140,11 @@ func (q *quorum) scales(ctx context.Context, loses bool) error {
 	}
 	restart := step{"kubectl rollout restart", func() (err error) {
 		for i := 2; i >= 0 && err == nil; i-- {
-			err = errors.Join(q.scale(ctx, controllers, i+1, i), q.scale(ctx, controllers, i, i+1))
+			err = q.scale(ctx, controllers, i+1, i)
+			if strings.Contains(q.all[i].Tail(), "msg=left-quorum") {
+				err = fmt.Errorf("pod %d has left the voter set at a routine stop", i)
+			}
+			err = errors.Join(err, q.scale(ctx, controllers, i, i+1))
 		}
 		return err
 	}, ordinals[:3]}

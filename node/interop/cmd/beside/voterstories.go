@@ -151,7 +151,7 @@ func (q *quorum) losesMajority(ctx context.Context) error {
 				return fmt.Errorf("node 3 has not named the voters:\n%s", q.all[3].Tail())
 			}
 			return inTurn(func() error { return errors.Join(q.loseDisk(1), q.loseDisk(2)) },
-				q.starts(1, "--initial-controllers", said[len(said)-1][1]), q.starts(2),
+				q.starts(1, "--initial-controllers", said[len(said)-1][1], "--accept-data-loss"), q.starts(2),
 				q.types("quorum", "replace", "2"))()
 		}, []int{1, 2, 3}})
 }
