@@ -39,11 +39,10 @@ func (s *State) AlterPartition(img *image.Image, req *kmsg.AlterPartitionRequest
 			}
 			seen[at] = true
 			if code == errcode.None {
-				c := e.change(t, int(asked.Partition), ask{isr: proposed(asked), recovered: asked.LeaderRecoveryState == 0})
-				if c == nil {
-					c = repeat(t, asked.Partition)
+				var c *image.PartitionChangeRecord
+				if c, code = e.alter(t, asked); c != nil {
+					records = append(records, c)
 				}
-				records = append(records, c)
 			}
 			p.ErrorCode = int16(code)
 			out.Partitions = append(out.Partitions, p)
@@ -60,6 +59,21 @@ func (s *State) AlterPartition(img *image.Image, req *kmsg.AlterPartitionRequest
 		}
 	}
 	return records, response
+}
+
+// alter returns the record for a valid proposal. Full replicas that it adds may be left out. If the
+// proposal has no other effect, it is rejected: a record would only make the leader propose again.
+func (e *election) alter(t *image.Topic,
+	asked *kmsg.AlterPartitionRequestTopicPartition) (*image.PartitionChangeRecord, errcode.Code) {
+	isr, p := proposed(asked), t.Partitions[asked.Partition]
+	c := e.change(t, int(asked.Partition), ask{isr: isr, recovered: asked.LeaderRecoveryState == 0})
+	switch {
+	case c != nil:
+		return c, errcode.None
+	case len(except(isr, p.Isr)) > 0:
+		return nil, errcode.IneligibleReplica
+	}
+	return repeat(t, asked.Partition), errcode.None
 }
 
 // repeat returns a record that changes nothing but the partition epoch. A leader asks for the ISR that there is when an earlier proposal had no answer and was refused

@@ -13,6 +13,7 @@ type election struct {
 	node  *config.Node // as img configures it
 	img   *image.Image
 	elr   bool
+	full  FullDirs
 	topic string // whose configs are read
 	cfg   config.Topic
 }
@@ -35,7 +36,8 @@ func (s *State) newElection(img *image.Image, records ...image.Record) *election
 	if err != nil {
 		panic("invariant: own record of a broker does not replay: " + err.Error())
 	}
-	return &election{node: s.Config.At(next), img: next, elr: img.Feature(image.EligibleLeaders) > 0 && img.Feature(image.MetadataVersion) >= image.MetadataVersionElr}
+	return &election{node: s.Config.At(next), img: next, full: s.Sessions.FullDirs(),
+		elr: img.Feature(image.EligibleLeaders) > 0 && img.Feature(image.MetadataVersion) >= image.MetadataVersionElr}
 }
 
 // configs returns what a topic is configured to.
@@ -62,11 +64,15 @@ type draft struct {
 	unclean   bool // the leader may lack committed records
 }
 
+func newDraft(p *image.Partition) *draft {
+	return &draft{p: p, replicas: p.Replicas, adding: p.Adding, removing: p.Removing, dirs: p.Directories, isr: p.Isr,
+		elr: p.Elr, leader: p.Leader, recovery: p.RecoveryState, lastKnown: p.LastKnownElr}
+}
+
 // change returns the record that gives a partition what is asked for and, as far as it follows, another leader; nil if nothing changes.
 func (e *election) change(t *image.Topic, partition int, a ask) *image.PartitionChangeRecord {
 	p := t.Partitions[partition]
-	d := &draft{p: p, dirs: p.Directories, isr: p.Isr, elr: p.Elr, leader: p.Leader, recovery: p.RecoveryState, lastKnown: p.LastKnownElr}
-	d.replicas, d.adding, d.removing = p.Replicas, p.Adding, p.Removing
+	d := newDraft(p)
 	if a.target != nil {
 		e.retarget(d, a.target)
 	}
@@ -83,6 +89,7 @@ func (e *election) change(t *image.Topic, partition int, a ask) *image.Partition
 		e.leave(d, a)
 	}
 	e.elect(t, d, a)
+	recall := e.shrinkFull(t, d)
 	if d.leader != record.NoNode && e.finish(t, d) {
 		e.elect(t, d, a) // the leader may be one that goes
 	}
@@ -91,7 +98,7 @@ func (e *election) change(t *image.Topic, partition int, a ask) *image.Partition
 
 	c := image.NewPartitionChange()
 	c.TopicID, c.PartitionID, c.Directories = t.ID, int32(partition), a.directories
-	if d.leader != p.Leader || d.leader != record.NoNode && e.recallsConsumers(t, p, a) {
+	if d.leader != p.Leader || recall || d.leader != record.NoNode && e.recallsConsumers(t, p, a) {
 		c.Leader = d.leader
 	}
 	if d.recovery != p.RecoveryState {
@@ -130,6 +137,7 @@ func (e *election) leave(d *draft, a ask) {
 // elect chooses the leader: the present one as long as it can, else the first replica that can. Those in the ISR can or, if it is empty, in the ELR: they hold
 // every committed record. Without such a one, ISR and ELR being empty, the last known leader, if exactly one is known; else, where that is configured or
 // asked for, anyone: these may lack records, and the partition is marked as recovering.
+// A replica in a full directory leads only if no eligible replica has free space.
 func (e *election) elect(t *image.Topic, d *draft, a ask) {
 	eligible := d.isr
 	if len(eligible) == 0 && e.elr {
@@ -137,6 +145,7 @@ func (e *election) elect(t *image.Topic, d *draft, a ask) {
 	}
 	serves := func(id record.NodeID) bool { return e.serves(d, id) }
 	can := func(id record.NodeID) bool { return slices.Contains(eligible, id) && serves(id) }
+	writable := func(id record.NodeID) bool { return can(id) && !e.isFull(d, id) }
 	first := func(can func(record.NodeID) bool) bool {
 		if i := slices.IndexFunc(d.replicas, can); i >= 0 {
 			d.leader = d.replicas[i]
@@ -145,9 +154,9 @@ func (e *election) elect(t *image.Topic, d *draft, a ask) {
 		return false
 	}
 	switch {
-	case a.prefer && len(d.replicas) > 0 && can(d.replicas[0]):
+	case a.prefer && len(d.replicas) > 0 && writable(d.replicas[0]):
 		d.leader = d.replicas[0]
-	case can(d.leader) || first(can):
+	case writable(d.leader) || first(writable) || can(d.leader) || first(can):
 	case e.elr && len(eligible) == 0 && len(d.lastKnown) == 1 && serves(d.lastKnown[0]):
 		d.leader, d.isr, d.recovery, d.unclean = d.lastKnown[0], []record.NodeID{d.lastKnown[0]}, 1, true
 	case slices.ContainsFunc(d.replicas, serves) && (a.unclean || e.configs(t).UncleanElection):
@@ -271,7 +280,7 @@ func (s *State) settleConfigs(img *image.Image, records []image.Record) []image.
 	e := s.newElection(img, records...)
 	for t := range e.img.Topics() {
 		for i, p := range t.Partitions {
-			if !(elrs && (len(p.Elr) > 0 || p.Moving())) && !(leaders && p.Leader == record.NoNode) {
+			if !(elrs && (len(p.Elr) > 0 || p.Moving() || e.fullInISR(p))) && !(leaders && p.Leader == record.NoNode) {
 				continue
 			}
 			if c := e.change(t, i, ask{}); c != nil {

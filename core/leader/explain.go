@@ -19,6 +19,8 @@ func (l *Leader) explainRefusal(rep *replica.Replica, code errcode.Code) {
 	}
 	because, a := "", rep.Assigned()
 	switch dir := &l.logdir.Dirs[rep.Dir]; {
+	case code == errcode.NotEnoughReplicas && len(a.ISR) >= rep.MinISR():
+		because = "with acks=all: too few in-sync replicas have free disk space"
 	case code == errcode.NotEnoughReplicas:
 		because = "with acks=all: " + rep.ExplainISR()
 	case code == errcode.NotLeaderOrFollower && a.Leader == record.NoNode:

@@ -157,14 +157,14 @@ func (l *Leader) BrokersChanged() {
 }
 
 // eligible says what the committed image knows of a broker, as one that may come to be in sync: it
-// takes part, and the directory stands in which it has the replica.
+// takes part, and the directory stands in which it has the replica, and is not excluded as full.
 func (l *Leader) eligible(rep *replica.Replica, id record.NodeID) (epoch int64, ok bool) {
 	b, known := l.Committed.Broker(id)
 	t, there := l.Committed.TopicByID(rep.ID.Topic)
 	if !known || !there || int(rep.ID.Partition) >= len(t.Partitions) {
 		return -1, false
 	}
-	return b.Epoch, !b.Fenced && !b.InControlledShutdown &&
+	return b.Epoch, !b.Fenced && !b.InControlledShutdown && !l.excludedAsFull(rep, id) &&
 		image.DirOnline(t.Partitions[rep.ID.Partition].DirectoryOf(id), b.LogDirs)
 }
 

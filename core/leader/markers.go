@@ -86,7 +86,7 @@ func (l *Leader) writeMarker(m *kmsg.WriteTxnMarkersRequestMarker, topic string,
 		code = rep.CanAppend(-1)
 	}
 	// Markers may take room that clients' records may not.
-	if code == errcode.None && l.logdir.Dirs[rep.Dir].Free < logdir.DiskReserve/2 {
+	if code == errcode.None && l.logdir.Dirs[rep.Dir].Free < logdir.TransactionFloor {
 		code = errcode.KafkaStorageError
 	}
 	if code == errcode.None && topic == config.GroupsTopic && (rep.Listener == nil || !rep.Listener.TakesMarkers()) {

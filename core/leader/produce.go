@@ -121,6 +121,10 @@ func (l *Leader) tryAppend(rep *replica.Replica, pending *delayedProduce, b *rec
 		code = errcode.KafkaStorageError
 		result.Message = "the log directory is nearly full: delete topics or add space"
 	}
+	if code == errcode.None && pending.acks == -1 && l.needsFullFollower(rep) {
+		code = errcode.NotEnoughReplicas
+		result.Message = "too few in-sync replicas have free disk space: delete topics or add space"
+	}
 	if n, _ := rep.OpenTransactions(); code == errcode.None && n >= producer.MaxIDs && rep.Producers.Opens(b) {
 		code, result.Message = errcode.InvalidTxnState, "the partition has too many open transactions: end some first"
 	}

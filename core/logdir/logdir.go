@@ -19,6 +19,8 @@ type Dirs struct {
 	Dirs   []DirState
 	Absent []string // paths of directories that were given up before this incarnation began
 	Files  checkpoint.Files
+
+	fullChanged bool // see TakeFullChanged
 }
 
 // New returns the directories of a node before its Boot.
@@ -30,7 +32,7 @@ type DirState struct {
 	Path   string
 	Total  int64 // bytes of its file system
 	Free   int64 // bytes; less with each append, and set right by Space
-	Full   bool  // operators know it
+	Full   bool  // it fell below DiskReserve, and has not had twice as much since
 	Failed bool
 	marked bool  // the clean mark is stored: nothing follows
 	clean  bool  // the last stop was clean
@@ -47,6 +49,7 @@ func (l *Dirs) Boot(dirs []contract.Dir, absent []string) {
 	for _, d := range dirs {
 		l.Dirs = append(l.Dirs, DirState{ID: d.ID, Path: d.Path, Total: d.Total, Free: d.Free,
 			clean: d.Clean, left: d.Epoch})
+		l.OnSpace(&l.Dirs[len(l.Dirs)-1], d.Free) // so that the first heartbeat reports a full one
 	}
 	l.Absent, l.Files = absent, checkpoint.New(len(l.Dirs))
 }

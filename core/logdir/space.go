@@ -32,10 +32,10 @@ func (l *Dirs) isFull(d *DirState) {
 	if d.Full {
 		return
 	}
-	d.Full = true
+	d.Full, l.fullChanged = true, true
 	l.Note(contract.NoteDiskFull, env.Text("path", d.Path), env.Number("free", d.Free),
-		env.Text("meaning", "produce is answered KAFKA_STORAGE_ERROR, the rest goes on: delete topics, shorten "+
-			"retention or add space"))
+		env.Text("meaning", "this directory accepts no more records from producers, and in-sync replicas on "+
+			"other brokers take over where possible: delete topics, shorten retention or add space"))
 }
 
 // OnSpace enters how much room a directory has. Operators hear when that becomes too little for
@@ -46,11 +46,20 @@ func (l *Dirs) OnSpace(d *DirState, free int64) {
 	case free < DiskReserve:
 		l.isFull(d)
 	case d.Full && free >= 2*DiskReserve:
-		d.Full = false
+		d.Full, l.fullChanged = false, true
 		l.Note(contract.NoteDiskRoom, env.Text("path", d.Path), env.Number("free", free))
 	}
 }
 
-// DiskReserve is the free space in bytes below which no client's record is appended: metadata,
-// votes and markers still fit.
+// TakeFullChanged reports whether a directory has become full, or recovered, since the last call.
+func (l *Dirs) TakeFullChanged() bool {
+	if !l.fullChanged {
+		return false
+	}
+	l.fullChanged = false
+	return true
+}
+
+// DiskReserve is the free space in bytes below which a leader rejects records from producers.
+// reserve.go lists the writes that may use the rest.
 const DiskReserve = 16 << 20

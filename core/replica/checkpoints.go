@@ -45,9 +45,10 @@ func (l *Logs) leaveDir(rep *Replica) {
 // MustWait reports whether a partition that is not here yet cannot be made now, because a file may
 // name one of its name, a folder of that name is changing its place, or nothing of the metadata is
 // durable here: others may have committed it, and a power loss would leave the folder beside an
-// empty metadata log. It is made later.
+// empty metadata log; or its directory lacks the space. It is made later.
 func (l *Logs) MustWait(id stream.ID, t *image.Topic, dir stream.DirID) bool {
-	wait := l.logdir.Files.MayName(dir, t.Name) || !l.metadata.SurvivesStart() || l.Moves.Renames(t.Name)
+	wait := l.logdir.Files.MayName(dir, t.Name) || !l.metadata.SurvivesStart() || l.Moves.Renames(t.Name) ||
+		!l.hasSpaceToCreate(t.Name, dir)
 	if wait {
 		l.logdir.Files.Defer(dir, id)
 	}

@@ -78,10 +78,11 @@ func (r *Replica) Name() relocate.Partition {
 	return relocate.Partition{Topic: r.Topic, Number: r.ID.Partition}
 }
 
-// WishedDir returns the directory in which somebody has asked a new replica to lie, if it stands.
+// WishedDir returns the directory in which somebody has asked a new replica to lie, if it stands
+// and is not full.
 func (l *Logs) WishedDir(topic string, partition int32) (stream.DirID, bool) {
 	dir, ok := l.Moves.Wished(relocate.Partition{Topic: topic, Number: partition})
-	return dir, ok && !l.logdir.Dirs[dir].Failed
+	return dir, ok && !l.logdir.Dirs[dir].Failed && !l.logdir.Dirs[dir].Full
 }
 
 // TakeWished returns the replicas that have come since the last call and have such a wish.

@@ -28,6 +28,8 @@ func (l *Logs) Open(id stream.ID, t *image.Topic, o *contract.Opened, found bool
 	rep.Cleaned = min(o.Cleaned, o.LogEnd)
 	if found {
 		rep.listed = checkpoint.All // as the last incarnation may have left them
+	} else {
+		l.logdir.Dirs[o.Dir].Spend(newPartitionBytes)
 	}
 	rep.Producers.Restore(o.Producers, l.Now.Wall)
 	rep.RestoreTransactions(o.Producers)

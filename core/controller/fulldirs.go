@@ -1,0 +1,204 @@
+package controller
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
+	"odradek/core/image"
+	"odradek/core/record"
+)
+
+// tagFullDirs is a tagged field of BrokerHeartbeat. The request lists the sender's full log
+// directories, and the response lists those of all brokers. An entry is a broker id (int32) and a
+// directory id. Apache Kafka and earlier releases ignore the field. If absent, the list is empty.
+const tagFullDirs uint32 = 10_010
+
+const fullDirBytes = 4 + len(record.UUID{})
+
+// FullDir identifies a full log directory. The id image.DirUnassigned means that all of the
+// broker's directories are full, so a replica is in a full one even if its directory is unknown.
+type FullDir struct {
+	Broker record.NodeID
+	Dir    record.UUID
+}
+
+// FullDirs is a list of full log directories. It is not stored in the metadata log: every heartbeat
+// repeats it, so it cannot become stale under a controller that does not maintain it (decision 39).
+type FullDirs []FullDir
+
+// ReadFullDirs returns the list in the tagged fields of a heartbeat or of its response.
+func ReadFullDirs(tags *kmsg.Tags) (dirs FullDirs) {
+	tags.Each(func(tag uint32, b []byte) {
+		if tag != tagFullDirs || len(b)%fullDirBytes != 0 {
+			return
+		}
+		for entry := range slices.Chunk(b, fullDirBytes) {
+			dirs = append(dirs, FullDir{record.NodeID(binary.BigEndian.Uint32(entry)), record.UUID(entry[4:])})
+		}
+	})
+	return dirs
+}
+
+// Tag adds the list to tagged fields, unless it is empty.
+func (f FullDirs) Tag(tags *kmsg.Tags) {
+	var b []byte
+	for _, d := range f {
+		b = append(binary.BigEndian.AppendUint32(b, uint32(d.Broker)), d.Dir[:]...)
+	}
+	if b != nil {
+		tags.Set(tagFullDirs, b)
+	}
+}
+
+// Contains reports whether a broker's directory is full.
+func (f FullDirs) Contains(broker record.NodeID, dir record.UUID) bool {
+	if dir == image.DirMigrating {
+		dir = image.DirUnassigned
+	}
+	return slices.Contains(f, FullDir{broker, dir})
+}
+
+// brokerFull reports whether all directories of a broker are full.
+func (f FullDirs) brokerFull(broker record.NodeID) bool {
+	return f.Contains(broker, image.DirUnassigned)
+}
+
+// FullDirs returns the full directories that brokers have reported to this controller.
+func (v *Sessions) FullDirs() FullDirs {
+	if v == nil {
+		return nil
+	}
+	return v.full
+}
+
+// directoriesFull processes the full directories in a heartbeat, and lists those of the cluster in
+// the response. If the broker's list has changed, it returns the records that move leadership and
+// shrink ISRs, and the image with these records applied.
+func (s *State) directoriesFull(img *image.Image, req *kmsg.BrokerHeartbeatRequest,
+	response *kmsg.BrokerHeartbeatResponse) ([]image.Record, *image.Image) {
+	id := record.NodeID(req.BrokerID)
+	reported := slices.DeleteFunc(ReadFullDirs(&req.UnknownTags), func(d FullDir) bool { return d.Broker != id })
+	var previous, others FullDirs
+	for _, d := range s.Sessions.full {
+		if d.Broker == id {
+			previous = append(previous, d)
+		} else if _, registered := img.Broker(d.Broker); registered {
+			others = append(others, d)
+		}
+	}
+	if slices.Equal(previous, reported) {
+		s.Sessions.full.Tag(&response.UnknownTags)
+		return nil, img
+	}
+	s.Sessions.full = append(others, reported...)
+	s.Sessions.full.Tag(&response.UnknownTags)
+	records := s.newElection(img).avoidFull()
+	return records, s.newElection(img, records...).img
+}
+
+// avoidFull returns the changes of all partitions that have a full replica in their ISR.
+func (e *election) avoidFull() (records []image.Record) {
+	for t := range e.img.Topics() {
+		for i, p := range t.Partitions {
+			if !e.fullInISR(p) {
+				continue
+			}
+			if c := e.change(t, i, ask{}); c != nil {
+				records = append(records, c)
+			}
+		}
+	}
+	return records
+}
+
+func (e *election) fullInISR(p *image.Partition) bool {
+	return slices.ContainsFunc(p.Isr, func(id record.NodeID) bool { return e.full.Contains(id, p.DirectoryOf(id)) })
+}
+
+// isFull reports whether a replica of a draft is in a full directory.
+func (e *election) isFull(d *draft, id record.NodeID) bool {
+	dir := image.DirUnassigned
+	if i := slices.Index(d.replicas, id); i >= 0 && i < len(d.dirs) {
+		dir = d.dirs[i]
+	}
+	return e.full.Contains(id, dir)
+}
+
+// shrinkFull removes the full replicas from the ISR if the others satisfy min.insync.replicas.
+// Otherwise they stay: removing them would not make the partition writable, and would block offset
+// commits and transaction markers, for which they still have space. So a full disk never moves a
+// replica to the ELR. It reports whether consumers must be recalled from a removed follower.
+func (e *election) shrinkFull(t *image.Topic, d *draft) (recall bool) {
+	if len(e.full) == 0 || d.leader == record.NoNode || e.isFull(d, d.leader) {
+		return false
+	}
+	rest := slices.DeleteFunc(slices.Clone(d.isr), func(id record.NodeID) bool { return e.isFull(d, id) })
+	if len(rest) < min(int(e.configs(t).MinInsync), len(d.replicas)-len(d.adding)) {
+		return false
+	}
+	for _, id := range except(d.isr, rest) {
+		recall = recall || e.recallsConsumers(t, d.p, ask{leaves: &id})
+	}
+	d.isr = rest
+	return recall
+}
+
+// checkSpace rejects a reassignment that adds a replica on a broker without free space. Such a
+// reassignment could not finish.
+func (e *election) checkSpace(p *image.Partition, target []record.NodeID) *Problem {
+	for _, id := range except(target, p.Replicas) {
+		if e.full.brokerFull(id) {
+			return problem(errcode.InvalidReplicaAssignment, "The manual partition assignment includes broker %d, "+
+				"but all its log directories are full. Free disk space there, or choose another broker.", id)
+		}
+	}
+	return nil
+}
+
+// avoidFull changes the placement of partitions with the given replication factor. It ignores full
+// brokers if the others provide enough replicas and racks. Otherwise it treats them like fenced
+// brokers: they come last in their rack, and are not preferred leaders. If all unfenced brokers are
+// full, nothing changes.
+func (w *placer) avoidFull(full FullDirs, factor int) {
+	able, racks := 0, 0
+	for _, r := range w.racks {
+		n := len(slices.DeleteFunc(slices.Clone(r.unfenced.ids), full.brokerFull))
+		able, racks = able+n, racks+min(n, 1)
+	}
+	if able == 0 || able == w.able {
+		return
+	}
+	needed := able < factor || racks < min(factor, len(w.racks))
+	for _, r := range w.racks {
+		for _, id := range r.unfenced.ids {
+			if needed && full.brokerFull(id) {
+				r.fenced.ids = append(r.fenced.ids, id)
+			}
+		}
+		r.unfenced.ids = slices.DeleteFunc(r.unfenced.ids, full.brokerFull)
+	}
+	w.able = able
+}
+
+// avoidFullInNew applies the rules for full replicas to the partitions that records create, before
+// these records are written. It changes them in place.
+func (s *State) avoidFullInNew(img *image.Image, records []image.Record) {
+	if len(s.Sessions.FullDirs()) == 0 {
+		return
+	}
+	e := s.newElection(img, records...)
+	for _, r := range records {
+		p, ok := r.(*image.PartitionRecord)
+		if !ok {
+			continue
+		}
+		t, _ := e.img.TopicByID(p.TopicID)
+		d := newDraft(t.Partitions[p.PartitionID])
+		e.elect(t, d, ask{})
+		e.shrinkFull(t, d)
+		p.Leader, p.Isr = d.leader, d.isr
+	}
+}

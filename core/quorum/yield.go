@@ -1,0 +1,9 @@
+package quorum
+
+// Yield makes a leader that cannot write its log resign in favor of the other voters. Unlike after
+// Stop, the node can be elected again, but only after it has stored its own vote.
+func (q *Quorum) Yield(now int64, f *Facts) {
+	if q.role == Leader && !q.Alone() {
+		q.handOver(now, f)
+	}
+}

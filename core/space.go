@@ -1,0 +1,32 @@
+package core
+
+import (
+	"odradek/core/contract"
+	"odradek/core/env"
+	"odradek/core/quorum"
+	"odradek/core/stream"
+)
+
+// onSpace processes a measurement of a directory's free space. Zero means that not even the
+// metadata log can grow.
+func (c *Core) onSpace(dir stream.DirID, free int64) {
+	c.logdir.OnSpace(&c.logdir.Dirs[dir], free)
+	c.replica.SpaceMeasured(dir)
+	if dir == contract.MetadataDir && free == 0 && c.Stop == env.Serving {
+		c.metadata.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.Yield(now, f) })
+	}
+}
+
+// followFullDirs reports changes of this broker's full directories to the controller, and lets
+// partition leaders react to changes of the cluster's.
+func (c *Core) followFullDirs() {
+	if c.logdir.TakeFullChanged() && c.lifecycle.Epoch != 0 {
+		c.lifecycle.Communicate()
+	}
+	if c.Active { // the active controller's own broker sends no periodic heartbeats
+		c.lifecycle.SetFullDirs(c.ctl.sessions.FullDirs())
+	}
+	if c.lifecycle.TakeFullDirsChanged() {
+		c.leader.BrokersChanged()
+	}
+}
