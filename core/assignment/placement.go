@@ -60,11 +60,15 @@ func (a *Assigner) ForgetPlaced() {
 }
 
 // nextLogDir returns the standing directory with the fewest partitions, the first of several; a
-// cordoned one only where all are. The metadata directory stands as long as the node does.
+// full one only if all are full or cordoned, and a cordoned one only where all are. The metadata
+// directory stands as long as the node does.
 func (a *Assigner) nextLogDir() stream.DirID {
 	load := func(d *logdir.DirState) int {
 		if a.NodeConfig().Cordoned(d.Path) {
 			return math.MaxInt32/2 + d.Load()
+		}
+		if d.Full {
+			return math.MaxInt32/4 + d.Load()
 		}
 		return d.Load()
 	}

@@ -37,6 +37,7 @@ func (s *State) CreatePartitions(img *image.Image, req *kmsg.CreatePartitionsReq
 		}
 		response.Topics = append(response.Topics, out)
 	}
+	s.avoidFullInNew(img, records)
 	return records, response
 }
 
@@ -87,6 +88,7 @@ func (s *State) morePartitions(img *image.Image, t *image.Topic, asked *kmsg.Cre
 	if wrong := placer.check(int16(factor)); wrong != nil {
 		return nil, wrong
 	}
+	placer.avoidFull(s.Sessions.FullDirs(), factor)
 	for i := now; i < asked.Count; i++ {
 		r, _ := partitionRecord(img, t.ID, i, placer.place(factor))
 		records = append(records, r)

@@ -96,7 +96,7 @@ func (w *reassigner) targetOf(p *image.Partition, replicas []int32) ([]record.No
 		return nil, problem(errcode.InvalidReplicationFactor, "The replication factor is changed from %d to %d",
 			now, len(replicas))
 	}
-	return nodeIDs(replicas), nil
+	return nodeIDs(replicas), w.checkSpace(p, nodeIDs(replicas))
 }
 
 // holders are the replicas that are the best to lead a partition: they have all that is committed,

@@ -12,6 +12,7 @@ type Sessions struct {
 	heard map[record.NodeID]session
 	// leaves holds for a broker that shuts down up to where others must have read the log: they know then what they lead in its place.
 	leaves map[record.NodeID]record.Offset
+	full   FullDirs
 }
 
 type session struct {

@@ -74,6 +74,7 @@ func (s *State) CreateTopics(img *image.Image, req *kmsg.CreateTopicsRequest) ([
 		}
 		response.Topics = append(response.Topics, out)
 	}
+	s.avoidFullInNew(img, records)
 	return records, response
 }
 
@@ -153,6 +154,7 @@ func (s *State) placeTopic(img *image.Image, t *kmsg.CreateTopicsRequestTopic, i
 	if wrong := placer.check(factor); wrong != nil {
 		return nil, wrong
 	}
+	placer.avoidFull(s.Sessions.FullDirs(), int(factor))
 	for i := range records {
 		records[i], _ = partitionRecord(img, id, int32(i), placer.place(int(factor)))
 	}

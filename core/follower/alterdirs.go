@@ -62,6 +62,9 @@ func (f *Follower) alterLogDir(p relocate.Partition, path string) errcode.Code {
 	if code == errcode.KafkaStorageError || rep != nil && rep.Failed() != errcode.None {
 		return errcode.KafkaStorageError
 	}
+	if f.logdir.Dirs[dir].Full && (rep == nil || rep.Dir != stream.DirID(dir)) {
+		return errcode.KafkaStorageError
+	}
 	f.replica.Moves.Wish(p, stream.DirID(dir))
 	switch code {
 	case errcode.None:

@@ -39,6 +39,7 @@ type Lifecycle struct {
 	shutdownBy       int64 // no longer than until then, in ms
 	lastHeartbeat    int64 // when the controller last answered a heartbeat
 	ShutdownGranted  bool  // they do, or were waited for long enough
+	full             fullDirs
 }
 
 // New returns a Lifecycle on the parts below it.
@@ -103,6 +104,7 @@ func (l *Lifecycle) brokerHeartbeat() kmsg.Request {
 	req := kmsg.NewPtrBrokerHeartbeatRequest()
 	req.Version = 2
 	req.CordonedLogDirs = l.cordoned()
+	l.ownFullDirs().Tag(&req.UnknownTags)
 	req.BrokerID, req.BrokerEpoch = int32(l.Self), l.Epoch
 	req.CurrentMetadataOffset = int64(l.Committed.Offset())
 	req.WantFence, req.WantShutdown = l.Stage < env.StageUnfencing, l.shuttingDown
@@ -174,6 +176,7 @@ func (l *Lifecycle) OnHeartbeat(turn uint64, resp kmsg.Response) {
 	if r, ok := resp.(*kmsg.BrokerHeartbeatResponse); ok && errcode.Code(r.ErrorCode) != errcode.NotController &&
 		errcode.Code(r.ErrorCode) != errcode.RequestTimedOut {
 		l.lastHeartbeat = l.NowMs()
+		l.SetFullDirs(controller.ReadFullDirs(&r.UnknownTags))
 		if wait = l.Config.Replication.HeartbeatMs; l.shuttingDown {
 			wait = RetryLifeMs
 		}
