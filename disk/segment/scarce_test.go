@@ -1,0 +1,116 @@
+package segment
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"odradek/core/contract"
+	"odradek/core/errcode"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/disk/vfs/memory"
+)
+
+func noneBusy(stream.ID) bool { return false }
+
+// The journal is removed and recreated at random between rounds, and then the power fails.
+func TestNoRecordIsLostWhenTheJournalIsReclaimed(t *testing.T) {
+	removed := 0
+	for seed := range uint64(300) {
+		rng, disk, lost := rand.New(rand.NewPCG(seed, 39)), memory.New(), false
+		options := Options{JournalPart: 1500, JournalLeast: 1}
+		d := OpenDirWith(disk.Mount(), 0, options)
+		if _, err := recoverAll(d); err != nil {
+			t.Fatal(err)
+		}
+		logs := map[string]*journalledLog{}
+		var list []*journalledLog
+		for i := range 3 {
+			list = append(list, &journalledLog{topic: fmt.Sprint("t", i), id: sid(fmt.Sprint(i))})
+			logs[list[i].topic] = list[i]
+		}
+		for range 5 + rng.IntN(30) {
+			logsWork(d, list, rng, &lost)
+			had := d.journal.file != nil
+			d.SetScarce(rng.IntN(3) == 0)
+			for range rng.IntN(3) {
+				d.syncAll()
+				d.Reclaim(noneBusy, nil)
+			}
+			if _, err := disk.Data(journalFile); had && err != nil {
+				removed++
+			}
+		}
+		if d.Err() != nil {
+			t.Fatalf("seed %d: %v", seed, d.Err())
+		}
+		disk.PowerLoss(rng.IntN)
+		all, err := recoverAll(OpenDirWith(disk.Mount(), 0, options))
+		if err != nil || len(all) != len(logs) {
+			t.Fatalf("seed %d: %d logs, %v", seed, len(all), err)
+		}
+		for _, o := range all {
+			logs[o.Topic].recovered(t, seed, disk, o)
+		}
+	}
+	if removed < 100 {
+		t.Errorf("the journal was removed only %d times", removed)
+	}
+}
+
+func TestZeroFilledStepsAreReclaimed(t *testing.T) {
+	disk := memory.New()
+	d := OpenDirWith(disk.Mount(), 0, Options{FillStep: 1024})
+	next := record.Offset(0)
+	zerosAfter := func(appends int) int {
+		for range appends {
+			appendRound(d, next, 1, "a")
+			next++
+		}
+		data, _ := disk.Data("a-0/" + logName(0))
+		return len(data) - int(d.logs[sid("a")].last().size)
+	}
+	if zerosAfter(50) == 0 {
+		t.Fatal("there are no zeros to begin with")
+	}
+	d.SetScarce(true)
+	if d.Reclaim(func(stream.ID) bool { return true }, nil); zerosAfter(0) == 0 {
+		t.Error("a log that is being written concurrently was truncated")
+	}
+	if d.Reclaim(noneBusy, nil); zerosAfter(0) != 0 || zerosAfter(1) != 0 {
+		t.Error("there are zeros while space is scarce")
+	}
+	if d.SetScarce(false); zerosAfter(1) == 0 {
+		t.Error("there are no zeros after space has returned")
+	}
+}
+
+// With any other error code, the core would not compact the log again before a restart.
+func TestCompactionWithoutSpaceCanBeRetried(t *testing.T) {
+	w := newCleanLog()
+	var builder record.Builder
+	builder.Reset(record.PlainSpec(0))
+	builder.Append(w.now, []byte("key"), []byte("old"), nil)
+	builder.Append(w.now, []byte("key"), []byte("new"), nil)
+	b, err := builder.Build(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.dir.writeAll([]contract.DiskOp{w.append(b)})
+	w.roll()
+	plan, _ := w.plan(0, 1<<20)
+	v, _ := w.dir.View(sid("a"))
+	c, err := w.dir.Clean(&v, plan, xorBoth{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.disk.SetQuota(w.disk.Used())
+	for tell := false; !tell; {
+		_, tell = c.Step()
+	}
+	events := w.dir.Keep(1, c, nil)
+	if got := events[len(events)-1].Compacted; got.Err != errcode.OffsetNotAvailable || w.dir.Err() != nil {
+		t.Errorf("the compaction ended with %+v, the directory with %v", got, w.dir.Err())
+	}
+}
