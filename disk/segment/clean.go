@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"odradek/core/contract"
+	"odradek/core/errcode"
 	"odradek/core/producer"
 	"odradek/core/record"
 	"odradek/core/stream"
@@ -125,6 +126,8 @@ func (c *Cleaning) Step() (bytes int64, tell bool) {
 		c.result.Err, c.result.Why = codeOf(err), err.Error()
 		if errors.Is(err, vfs.ErrIO) {
 			c.failed = err
+		} else if errors.Is(err, vfs.ErrNoSpace) {
+			c.result.Err = errcode.OffsetNotAvailable // the core tries again later
 		}
 		c.abandon()
 	}

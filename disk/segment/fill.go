@@ -38,7 +38,7 @@ func (o *Options) step(size, wrote int64) int64 {
 func (d *Dir) fill(l *Log, s *segment, wrote int64) error {
 	size := int64(s.size)
 	step := d.options.step(size, wrote)
-	if size < s.filled || step == 0 {
+	if size < s.filled || step == 0 || d.scarce {
 		return nil
 	}
 	if int64(len(d.zeros)) < step {

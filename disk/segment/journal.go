@@ -130,7 +130,7 @@ func (j *journal) inUse() bool { return j.stays > 0 }
 
 // journalRound says which logs of the next round go into the journal; none if that does not pay.
 func (d *Dir) journalRound() *journalWrite {
-	if d.options.JournalPart < 0 || d.closes {
+	if d.options.JournalPart < 0 || d.closes || d.scarce {
 		return nil
 	}
 	logs, size := 0, int64(recordHeader)

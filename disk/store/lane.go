@@ -35,6 +35,8 @@ type lane struct {
 	closing    bool
 	foldersEnd bool // the folder stage has ended
 
+	scarcity scarcity
+
 	rounds    chan *segment.Round
 	unwritten chan Pin // for the write-behind stage
 	pinned    []Pin    // of the sync stage, on their way there

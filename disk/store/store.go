@@ -240,6 +240,8 @@ func (s *Store) PollFree(ctx context.Context, interval time.Duration) {
 			var err error
 			if ev.Free, err = s.Free(dir); err != nil {
 				ev = contract.Event{Kind: contract.EvIOFailed, Dir: dir, Reason: err.Error()}
+			} else {
+				s.dirs[i].spaceMeasured(ev.Free)
 			}
 			s.complete([]contract.Event{ev})
 		}
