@@ -24,6 +24,8 @@ const (
 	tryAgainIn = 10 * time.Second
 )
 
+var errScarce = errors.New("the disk is almost full, and logs come first")
+
 // keeper is the goroutine that has the ring's files.
 type keeper struct {
 	dir      string
@@ -36,6 +38,9 @@ type keeper struct {
 	inUse    []int64
 	failing  bool
 	sleep    func(time.Duration)
+
+	wasScarce bool        // at the last measurement of free space
+	handBack  atomic.Bool // the recorder is to end the piece that it writes, to free its space
 
 	stopping atomic.Bool
 	wanted   atomic.Bool // a file is asked for, or ready
@@ -51,6 +56,9 @@ func startKeeper(o Options, log *slog.Logger) *keeper {
 		size: min(max(o.MaxBytes/piecesOfRing, pieceLeast), archive.PieceMost), asks: make(chan struct{}, 1),
 		ready: make(chan *piece, 1), done: make(chan *piece, 4), ended: make(chan struct{})}
 	k.wanted.Store(true)
+	if k.own() == nil { // prepare reports an error
+		k.freeSpace() // the node may need it to start
+	}
 	k.prepare()
 	go k.run()
 	return k
@@ -69,8 +77,13 @@ func (k *keeper) take() *piece {
 	if k == nil || len(k.ready) == 0 {
 		return nil
 	}
-	k.wanted.Store(false)
-	return <-k.ready
+	select {
+	case p := <-k.ready:
+		k.wanted.Store(false)
+		return p
+	default: // freeSpace has taken it back
+		return nil
+	}
 }
 
 func (k *keeper) stop() {
@@ -83,6 +96,8 @@ func (k *keeper) run() {
 	defer close(k.ended)
 	again := time.NewTicker(tryAgainIn)
 	defer again.Stop()
+	space := time.NewTicker(spaceInterval)
+	defer space.Stop()
 	for k.tidy(); ; {
 		select {
 		case p, open := <-k.done:
@@ -96,6 +111,8 @@ func (k *keeper) run() {
 				k.finish(<-k.done)
 			}
 			k.prepare()
+		case <-space.C:
+			k.watchSpace()
 		case <-again.C:
 			if k.failing {
 				k.prepare()
@@ -114,24 +131,40 @@ func (k *keeper) end() {
 }
 
 func (k *keeper) finish(p *piece) {
+	k.release(p)
+	if k.handBack.Load() {
+		k.freeSpace()
+	}
+	k.tidy()
+}
+
+func (k *keeper) release(p *piece) {
 	_ = p.mapping.Unmap()
 	k.inUse = slices.DeleteFunc(k.inUse, func(n int64) bool { return n == p.file.Number })
-	k.tidy()
 }
 
 // prepare makes the next file ready, and tells operators when that ceases or begins to go well.
 func (k *keeper) prepare() {
 	p, err := k.makePiece()
-	switch {
-	case err != nil && !k.failing:
-		k.log.Warn("nothing more is recorded, and the node goes on", "path", k.dir, "reason", err.Error(),
-			"what-to-do", "make room there, or set recorder.path")
-	case err == nil && k.failing:
+	if err != nil {
+		k.fail(err)
+		return
+	}
+	if k.failing {
 		k.log.Info("the recording goes on", "path", k.dir)
 	}
-	if k.failing = err != nil; err == nil {
-		k.ready <- p
+	k.failing = false
+	k.handBack.Store(false)
+	k.ready <- p
+}
+
+// fail records that a file is wanted and none is ready, so that run retries.
+func (k *keeper) fail(err error) {
+	if !k.failing {
+		k.log.Warn("nothing more is recorded, and the node goes on", "path", k.dir, "reason", err.Error(),
+			"what-to-do", "make room there, or set recorder.path")
 	}
+	k.failing = true
 }
 
 // own makes the ring this node's.

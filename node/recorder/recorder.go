@@ -132,7 +132,7 @@ func (r *Recorder) Event(c *core.Core, now contract.Now, ev *contract.Event) {
 // repeat is the short way of most events: they go straight into a piece of which nothing is due.
 func (r *Recorder) repeat(now contract.Now, ev *contract.Event) (added bool) {
 	p := r.piece
-	if p == nil || p.spoiled || r.gap || p.used >= p.calm {
+	if p == nil || p.spoiled || r.gap || p.used >= p.calm || r.keeper.handBack.Load() {
 		return false
 	}
 	defer p.guard(&added, debug.SetPanicOnFault(true))
@@ -177,6 +177,9 @@ func (r *Recorder) due(now contract.Instant) bool {
 	}
 	if r.keeper == nil {
 		return false
+	}
+	if p.mapping != nil && r.keeper.handBack.Load() {
+		return true
 	}
 	mends := r.gap && now-r.gapAt > gapPause
 	if p.mapping != nil {

@@ -1,0 +1,53 @@
+package recorder
+
+import (
+	"slices"
+	"time"
+
+	"odradek/core/logdir"
+	"odradek/core/recording/archive"
+)
+
+// spaceInterval is how often the keeper measures the free space of the recording's disk.
+const spaceInterval = time.Second
+
+func (k *keeper) scarce() bool {
+	free, err := k.fs.Free()
+	return err == nil && free < logdir.ScarceSpace
+}
+
+// watchSpace frees space if it was scarce at two measurements in a row. So a short dip, such as a
+// compaction that runs out of space, does not delete the recording.
+func (k *keeper) watchSpace() {
+	was := k.wasScarce
+	if k.wasScarce = k.scarce(); was && k.wasScarce {
+		k.freeSpace()
+	}
+}
+
+// freeSpace deletes the recording's files, oldest first, until space is no longer scarce. The file
+// that is being written goes last: the recorder hands it back, and continues in memory.
+func (k *keeper) freeSpace() {
+	if k.lock == nil || !k.scarce() {
+		return
+	}
+	select {
+	case p := <-k.ready:
+		k.release(p)
+		_ = k.fs.Remove(p.file.Name())
+		k.fail(errScarce)
+	default:
+	}
+	files, _ := archive.List(k.dir)
+	deleted := 0
+	for _, f := range files {
+		if !slices.Contains(k.inUse, f.Number) && k.scarce() && k.fs.Remove(f.Name()) == nil {
+			deleted++
+		}
+	}
+	if deleted > 0 {
+		k.log.Warn("flight recordings were deleted to free disk space", "path", k.dir, "files", deleted,
+			"hint", "set recorder.path to another disk to keep them")
+	}
+	k.handBack.Store(len(k.inUse) > 0 && k.scarce())
+}
