@@ -20,12 +20,12 @@ import (
 
 	"odradek/core/config"
 	"odradek/core/contract"
-	"odradek/disk/vfs"
 	"odradek/disk/vfs/filecache"
 	"odradek/disk/vfs/osfs"
 	"odradek/node/admin"
 	"odradek/node/buildinfo"
 	"odradek/node/logpipe"
+	"odradek/node/reserve"
 	"odradek/node/runtime"
 	"odradek/node/settings"
 	"odradek/node/system"
@@ -155,7 +155,7 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	if err != nil {
 		return UsageError{err}
 	}
-	if err := openDirs(&options, cfg.LogDirs, log); err != nil {
+	if err := openDirs(ctx, &options, cfg.LogDirs, log); err != nil {
 		return err
 	}
 	mindCase(&options)
@@ -163,6 +163,7 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	if options.Recorder, err = given.Recorder(cfg.LogDirs[0]); err != nil {
 		return UsageError{err}
 	}
+	watchHaltLog(ctx, options.Events, log)
 	adm.Recording(options.Recorder)
 	serves := notifyStart(startPatience, watchStart(&options, adm).text)
 	node, err := runtime.Start(ctx, options)
@@ -173,6 +174,7 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	if err != nil {
 		return err
 	}
+	maintainReserves(node, &options)
 	adm.Stats(func() any { return stats(node, options.FS) })
 	beside := attach(&f.beside, node, adm, given, cfg, log)
 	defer beside.stop()
@@ -214,7 +216,7 @@ func logger(out io.Writer, given *settings.Settings, cfg *config.Node) *slog.Log
 }
 
 // openDirs opens the directories. One that cannot be made or reached is given up while the others serve, but for the first, which holds the metadata log.
-func openDirs(o *runtime.Options, dirs []string, log *slog.Logger) error {
+func openDirs(ctx context.Context, o *runtime.Options, dirs []string, log *slog.Logger) error {
 	var seen []os.FileInfo
 	limits, sockets := fileLimits(len(dirs))
 	o.Sockets = sockets
@@ -232,13 +234,14 @@ func openDirs(o *runtime.Options, dirs []string, log *slog.Logger) error {
 				return fmt.Errorf("log.dirs: %s and %s are the same directory: name it once", o.Paths[j], dir)
 			}
 		}
-		o.FS, o.Paths, seen = append(o.FS, filecache.New(fs, limits)), append(o.Paths, dir), append(seen, info)
+		cache := filecache.New(reserve.New(ctx, fs, i == 0, log), limits)
+		o.FS, o.Paths, seen = append(o.FS, cache), append(o.Paths, dir), append(seen, info)
 	}
 	return nil
 }
 
 // openDir makes the directory if it is missing, synced into its parent, and opens it.
-func openDir(dir string) (vfs.FS, os.FileInfo, error) {
+func openDir(dir string) (*osfs.FS, os.FileInfo, error) {
 	path, err := filepath.Abs(dir)
 	if err != nil {
 		return nil, nil, err
