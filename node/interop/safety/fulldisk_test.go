@@ -384,6 +384,10 @@ func TestFullDiskReclaimsSpace(t *testing.T) {
 		eventually(t, name+" is deleted", func() bool { return used() == 0 })
 	}
 	disk.clear()
+	c.nodes[1].awaitLog("the recording goes on")
+	if n := strings.Count(c.nodes[1].log(), "nothing more is recorded"); n != 1 {
+		t.Errorf("the recorder logged %d times that it has stopped", n)
+	}
 	writeUntilJournal()
 	c.kill(1)
 	c.startAll()
