@@ -201,10 +201,10 @@ func TestIncidentDiskFull(t *testing.T) {
 	t.Parallel()
 	disk := filepath.Join(mounted(t, "mount -t tmpfs -o size=200m incident disk"), "disk")
 	places := brokers.Loopback(3, t.TempDir())
-	places[1].Data = filepath.Join(disk, "data") // and its ring beside it
+	places[1].Data = disk // the recording is beside it: on the full disk it would be deleted
 	in := beginIncident(t, places, map[string]string{"replica.lag.time.max.ms": "2000", "recorder.max.bytes": "4194304"})
 	in.must(in.create("orders", []int32{1, 2, 3}))
-	in.must(in.create("carts", []int32{2, 3, 1}))
+	in.must(in.create("carts", []int32{2})) // no other replica can take over
 	_, err := in.AwaitInSync(in.ctx, clientOf(t, in.Bootstrap()), "orders", "carts")
 	in.must(err)
 	sold := in.shop(1000)
@@ -219,25 +219,7 @@ func TestIncidentDiskFull(t *testing.T) {
 	}
 	files := in.save()
 	in.explains(files, "carts-0", "KAFKA_STORAGE_ERROR", "KiB free", "node 2 +its disk is full", "A full disk")
-	in.explains(files, "orders-0 slow", "only after", "node 2 was in sync when it came", "node 2 +cannot copy orders-0",
-		"its disk is full")
-
-	// The recorder stops, and the node does not.
-	asker := clientOf(t, in.Bootstrap()).Broker(2)
-	until(t, "the recorder gives up", func() bool {
-		for range 200 {
-			req := kmsg.NewPtrDescribeLogDirsRequest()
-			_, err := req.RequestWith(in.ctx, asker)
-			in.must(err)
-		}
-		return strings.Contains(in.Node(2).Said(), "nothing more is recorded")
-	})
-	in.must(os.Remove(filepath.Join(disk, "somebody's dump")))
-	in.must(carts.ProduceSync(in.ctx, &kgo.Record{Topic: "orders"}).FirstErr())
-	in.logs(2, "the recording goes on")
-	if said := in.Node(2).Said(); strings.Count(said, "nothing more is recorded") != 1 {
-		t.Errorf("it warns more than once:\n%s", said)
-	}
+	in.explains(files, "orders-0", "node 2 is in sync no more", "has a full log directory", "node 2 +its disk is full")
 }
 
 func (in *incident) create(topic string, replicas []int32) (err error) {

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/contract"
+	"odradek/core/controller"
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/recording"
@@ -140,6 +141,9 @@ func (r *reader) whyDecided(began bool) *Happening {
 			say(b.BrokerID, "the controller hears that node %d is about to stop")
 		case len(b.OfflineLogDirs) > 0:
 			say(b.BrokerID, "the controller hears that node %d has lost a log directory")
+		case len(controller.ReadFullDirs(&b.UnknownTags)) > 0:
+			say(b.BrokerID, "the controller receives a heartbeat from node %d, which has a full log directory")
+			h.Code = byFullBroker
 		default:
 			say(b.BrokerID, "the controller hears that node %d serves again")
 		}
@@ -153,6 +157,9 @@ func (r *reader) whyDecided(began bool) *Happening {
 
 // byLeader is the Code of a decision that a leader has asked for.
 const byLeader = 1
+
+// byFullBroker is the Code of a decision that follows a heartbeat with full directories.
+const byFullBroker = 2
 
 // change is what makes the changes of several partitions one line.
 type change struct {

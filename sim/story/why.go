@@ -97,6 +97,9 @@ func (s *Story) causeOf(h *Happening) *Happening {
 	case DiskSlow:
 		return s.pause(h.Node, h.At, h.Until)
 	case Decided:
+		if h.Code == byFullBroker {
+			return s.atNode(h.Other, time.Time{}, h.At.Add(sameTime), DiskFull)
+		}
 		if h.cause == nil && h.Other >= 0 {
 			return s.atNode(h.Other, h.At.Add(-recently), h.At, Started, Stopping, DiskFailed)
 		}
