@@ -14,6 +14,7 @@ type election struct {
 	node  *config.Node // as img configures it
 	img   *image.Image
 	elr   bool
+	full  FullDirs
 	topic string // whose configs are read
 	cfg   config.Topic
 
@@ -41,7 +42,8 @@ func (s *State) newElection(img *image.Image, records ...image.Record) *election
 	if err != nil {
 		panic("invariant: own record of a broker does not replay: " + err.Error())
 	}
-	return &election{node: s.Config.At(next), img: next, sessions: s.Sessions, now: s.Now, stale: &s.Stale,
+	return &election{node: s.Config.At(next), img: next, full: s.Sessions.FullDirs(),
+		sessions: s.Sessions, now: s.Now, stale: &s.Stale,
 		elr: img.Feature(image.EligibleLeaders) > 0 && img.Feature(image.MetadataVersion) >= image.MetadataVersionElr}
 }
 
@@ -70,12 +72,16 @@ type draft struct {
 	unclean   bool // the leader may lack committed records
 }
 
+func newDraft(p *image.Partition) *draft {
+	return &draft{p: p, replicas: p.Replicas, adding: p.Adding, removing: p.Removing, dirs: p.Directories, isr: p.Isr,
+		elr: p.Elr, leader: p.Leader, recovery: p.RecoveryState, lastKnown: p.LastKnownElr}
+}
+
 // change returns the record that gives a partition what is asked for and, as far as it follows, another leader; nil if nothing changes.
 func (e *election) change(t *image.Topic, partition int, a ask) *image.PartitionChangeRecord {
 	p := t.Partitions[partition]
-	d := &draft{p: p, dirs: p.Directories, isr: p.Isr, elr: p.Elr, leader: p.Leader, recovery: p.RecoveryState, lastKnown: p.LastKnownElr}
+	d := newDraft(p)
 	d.id = stream.ID{Topic: t.ID, Partition: int32(partition)}
-	d.replicas, d.adding, d.removing = p.Replicas, p.Adding, p.Removing
 	if a.target != nil {
 		e.retarget(d, a.target)
 	}
@@ -97,6 +103,7 @@ func (e *election) change(t *image.Topic, partition int, a ask) *image.Partition
 		}
 	}
 	e.elect(t, d, a)
+	recall := e.shrinkFull(t, d)
 	if d.leader != record.NoNode && e.finish(t, d) {
 		e.elect(t, d, a) // the leader may be one that goes
 	}
@@ -107,7 +114,7 @@ func (e *election) change(t *image.Topic, partition int, a ask) *image.Partition
 
 	c := image.NewPartitionChange()
 	c.TopicID, c.PartitionID, c.Directories = t.ID, int32(partition), a.directories
-	if d.leader != p.Leader || d.leader != record.NoNode && e.recallsConsumers(t, p, a) {
+	if d.leader != p.Leader || recall || d.leader != record.NoNode && e.recallsConsumers(t, p, a) {
 		c.Leader = d.leader
 	}
 	if d.recovery != p.RecoveryState {
@@ -149,6 +156,7 @@ func (e *election) leave(d *draft, a ask) {
 // elect chooses the leader: the present one as long as it can, else the first replica that can. Those in the ISR can or, if it is empty, in the ELR: they hold
 // every committed record. Without such a one, ISR and ELR being empty, the last known leader, if exactly one is known; else, where that is configured or
 // asked for, anyone: these may lack records, and the partition is marked as recovering.
+// A replica in a full directory leads only if no eligible replica has free space.
 // An unverified replica leads only after a comparison with its witnesses.
 func (e *election) elect(t *image.Topic, d *draft, a ask) {
 	eligible, lastResort := d.isr, false
@@ -160,6 +168,7 @@ func (e *election) elect(t *image.Topic, d *draft, a ask) {
 	serves := func(id record.NodeID) bool { return e.serves(d, id) }
 	candidate := func(id record.NodeID) bool { return slices.Contains(eligible, id) && serves(id) }
 	can := func(id record.NodeID) bool { return candidate(id) && !e.unverified(d, id) }
+	writable := func(id record.NodeID) bool { return can(id) && !e.isFull(d, id) }
 	first := func(can func(record.NodeID) bool) bool {
 		if i := slices.IndexFunc(d.replicas, can); i >= 0 {
 			d.leader = d.replicas[i]
@@ -168,9 +177,9 @@ func (e *election) elect(t *image.Topic, d *draft, a ask) {
 		return false
 	}
 	switch {
-	case a.prefer && len(d.replicas) > 0 && can(d.replicas[0]):
+	case a.prefer && len(d.replicas) > 0 && writable(d.replicas[0]):
 		d.leader = d.replicas[0]
-	case can(d.leader) || first(can):
+	case writable(d.leader) || first(writable) || can(d.leader) || first(can):
 	case !a.unclean && slices.ContainsFunc(d.replicas, candidate):
 		candidates := slices.DeleteFunc(slices.Clone(d.replicas), func(id record.NodeID) bool { return !candidate(id) })
 		if d.leader = e.verified(d, candidates, e.configs(t).UncleanElection); d.leader != record.NoNode {
@@ -308,7 +317,7 @@ func (s *State) settleConfigs(img *image.Image, records []image.Record) []image.
 	e := s.newElection(img, records...)
 	for t := range e.img.Topics() {
 		for i, p := range t.Partitions {
-			if !(elrs && (len(p.Elr) > 0 || p.Moving())) && !(leaders && p.Leader == record.NoNode) {
+			if !(elrs && (len(p.Elr) > 0 || p.Moving() || e.fullInISR(p))) && !(leaders && p.Leader == record.NoNode) {
 				continue
 			}
 			if c := e.change(t, i, ask{}); c != nil {
