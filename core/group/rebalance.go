@@ -46,7 +46,7 @@ func (s *Shard) rebalance(in *coordinator.In, g *group, why progress.Cause, out 
 }
 
 func (s *Shard) endJoinAt(g *group, at int64, out *coordinator.Out) {
-	g.members.joinAt = at
+	g.members.joinAt = max(at, soon) // 0 means no deadline, and is a possible time under a fake clock
 	s.wake(g, at, out)
 }
 
