@@ -169,7 +169,13 @@ func (d *Dir) identify(folder Folder, names []string) (id stream.ID, exists bool
 // finishCreate makes a folder durable that has no segments yet: the process may have ended inside Create, so that its file reads well from the page
 // cache only. A segment proves that Create returned.
 func (d *Dir) finishCreate(folder string) error {
-	if err := syncPath(d.fs, folder+"/"+metadataFile); err != nil {
+	path := folder + "/" + metadataFile
+	if err := d.onFile(path, func(file vfs.File) error {
+		if _, err := d.reconcile(file, path, 0); err != nil {
+			return err
+		}
+		return file.SyncData()
+	}); err != nil {
 		return err
 	}
 	if err := d.fs.SyncDir(folder); err != nil {

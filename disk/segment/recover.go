@@ -149,6 +149,9 @@ func (r *recovery) run(names []string) error {
 			return err
 		}
 	}
+	if err = r.reconcileState(names); err != nil {
+		return err
+	}
 	if err = r.settleIndexes(names); err != nil {
 		return err
 	}
@@ -207,6 +210,9 @@ func (r *recovery) takeIn(base, next record.Offset, names []string) error {
 		}
 	}
 	if err := r.resume(sc, next); err != nil {
+		return err
+	}
+	if err := r.reconcileTail(sc, next); err != nil {
 		return err
 	}
 	end := r.from

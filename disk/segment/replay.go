@@ -27,6 +27,7 @@ type replayed struct {
 // directory is read; it may be called again. It returns how many bytes it has written. Folders may have been moved to others of the node's directories since.
 func (d *Dir) Replay(others []*Dir) (bytes int64, err error) {
 	names, err := d.fs.List("")
+	d.clearErrors(names)
 	if err != nil || !slices.Contains(names, journalFolder) {
 		return 0, err
 	}
@@ -144,6 +145,9 @@ func (d *Dir) apply(entries []replayed, others []*Dir, listed map[stream.ID]stri
 			}
 			if files[path] = file; file != nil {
 				open = append(open, file)
+				if _, err := d.reconcile(file, path, e.pos); err != nil {
+					return bytes, err
+				}
 			}
 		}
 		if file == nil {

@@ -128,6 +128,11 @@ func (d *Dir) CheckFormat() error {
 
 // readList reads the file of streams. A directory without one is Kafka's, or new.
 func (d *Dir) readList() error {
+	if !d.clean {
+		if err := d.reconcilePath(StreamsFile); err != nil {
+			return err
+		}
+	}
 	text, err := d.ReadSlot(StreamsFile)
 	if errors.Is(err, vfs.ErrNotExist) {
 		d.list = &streamList{streams: map[stream.ID]string{}}

@@ -94,6 +94,9 @@ func (s *Store) Stats() Stats {
 func Open(o Options) (*Store, []Recovered, error) {
 	s := &Store{complete: o.Complete, codec: o.Codec, release: o.Release, streams: map[stream.ID]*held{}, handles: map[vfs.File]*handle{}}
 	s.jobs.init()
+	for _, d := range o.Dirs {
+		d.FS().SyncsAll() // before the first write, so that SyncAll hears of every later write-back error
+	}
 	found, err := s.recoverAll(o.Dirs)
 	if err != nil {
 		for _, d := range o.Dirs {

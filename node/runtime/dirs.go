@@ -217,6 +217,9 @@ func (n *Node) recover(boot *contract.Boot) ([]store.Recovered, error) {
 			if d.dir.Clean {
 				dirs[i].TakeUpClean()
 			}
+			dirs[i].OnWarning(func(w segment.Warning) {
+				n.log.Warn(w.Message, "path", filepath.Join(d.path, w.Path), "hint", w.Hint)
+			})
 		}
 		var err error
 		if boot.Snapshots, boot.Bootstrap, err = dirs[0].Snapshots(); err != nil {

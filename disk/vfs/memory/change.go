@@ -158,7 +158,7 @@ func (d *Disk) settle(n *node, carry bool) {
 		if carry {
 			c.apply()
 		}
-		c.done = true
+		c.done, n.failed = true, n.failed || !carry
 	}
 	n.waiting, n.dirty = nil, false
 	d.dirty = slices.DeleteFunc(d.dirty, func(o *node) bool { return o == n })

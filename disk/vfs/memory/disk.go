@@ -97,6 +97,7 @@ type node struct {
 	sorted  []string  // the names on the platter, as of sortedAt
 	waiting []*change // pending changes of bytes and length, in the order they were made
 	dirty   bool      // in Disk.dirty
+	failed  bool      // a failed sync has dropped pending changes
 
 	sortedAt int    // carried, when sorted was made
 	mappings int    // open ones; their memory is data
@@ -202,7 +203,7 @@ func keepSome(changes []*change, chance int, rng func(n int) int) {
 
 // forget makes what the platter has what processes see.
 func (n *node) forget() {
-	n.lock = false
+	n.lock, n.failed = false, false
 	if !n.dir {
 		n.data = slices.Clone(n.disk)
 		return

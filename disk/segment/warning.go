@@ -1,0 +1,18 @@
+package segment
+
+// Warning is something that the Dir has handled by itself and that an operator should know.
+type Warning struct {
+	Message string // constant for each kind of warning
+	Path    string // relative to the log directory
+	Hint    string
+}
+
+// OnWarning sets the function that receives warnings. Call it before anything else. The function
+// is called from several goroutines.
+func (d *Dir) OnWarning(report func(Warning)) { d.report = report }
+
+func (d *Dir) warn(w Warning) {
+	if d.report != nil {
+		d.report(w)
+	}
+}

@@ -1,0 +1,22 @@
+package memory
+
+import (
+	"slices"
+
+	"odradek/disk/vfs"
+)
+
+// Reconcile makes the length, and the bytes from an offset on, pending again if a sync of the file
+// has failed since the last power loss. It does not count as an operation.
+func (f *File) Reconcile(from int64) (vfs.Reconciled, error) {
+	n := f.node
+	if !n.failed || f.closed || f.fs.mount != f.fs.disk.mount {
+		return vfs.Reconciled{}, nil
+	}
+	size := int64(len(n.data))
+	f.fs.disk.add(&change{kind: changeLength, node: n, length: size, cut: size < int64(len(n.disk))})
+	if from < size {
+		f.write(slices.Clone(n.data[from:]), from)
+	}
+	return vfs.Reconciled{Written: true, Lost: true}, nil
+}

@@ -1,0 +1,106 @@
+//go:build linux && !portable
+
+package osfs
+
+import (
+	"bytes"
+	"os"
+	"slices"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+
+	"odradek/disk/vfs"
+)
+
+// evictChunk is the unit in which cached pages are compared with the disk. The kernel evicts only
+// whole folios, and no folio crosses a multiple of this size.
+const evictChunk = 8 << 20
+
+// Reconcile compares the cached pages of the file with the disk: it reads them, evicts them and
+// reads them again. Pages that are not cached cost no I/O, so it is cheap after a reboot.
+func (f *File) Reconcile(from int64) (done vfs.Reconciled, err error) {
+	size, err := f.Size()
+	if err != nil || from >= size {
+		return done, err
+	}
+	var st unix.Statfs_t
+	if err := unix.Fstatfs(f.fd, &st); err != nil {
+		return done, failed("statfs", f.path, err)
+	}
+	switch uint32(st.Type) {
+	case unix.TMPFS_MAGIC, unix.RAMFS_MAGIC: // the cache is the storage
+		return done, nil
+	case unix.FUSE_SUPER_MAGIC: // the daemon may have a cache that this process cannot evict
+		return vfs.Rewrite(f, from)
+	}
+	// Dirty pages cannot be evicted. If their write-back fails, now or under the previous process,
+	// the comparison finds them, and the next SyncData reports a disk that still fails.
+	_ = f.Flush(0, 0)
+	for from -= from % int64(os.Getpagesize()); from < size; {
+		to := min(from-from%evictChunk+evictChunk, size)
+		if err := f.reconcileChunk(from, to, &done); err != nil {
+			return done, err
+		}
+		from = to
+	}
+	return done, nil
+}
+
+// reconcileChunk handles a range within one evictChunk. from is a multiple of the page size.
+func (f *File) reconcileChunk(from, to int64, done *vfs.Reconciled) error {
+	from, to = f.cachedRange(from, to)
+	if from == to {
+		return nil
+	}
+	cached, stored := make([]byte, to-from), make([]byte, to-from)
+	if _, err := f.ReadAt(cached, from); err != nil {
+		return err
+	}
+	_ = unix.Fadvise(f.fd, from-from%evictChunk, evictChunk, unix.FADV_DONTNEED) // checked below
+	// A page stays cached while a process maps it or a socket still has to send it. Such a page
+	// cannot be compared, so it is written again.
+	if first, end := f.cachedRange(from, to); first == end {
+		_, err := f.ReadAt(stored, from)
+		if err == nil && bytes.Equal(cached, stored) {
+			return nil
+		}
+		done.Lost = true
+	}
+	done.Written = true
+	_, err := f.WriteAt([][]byte{cached}, from)
+	return err
+}
+
+// cachedRange narrows a range to the part from its first to its last cached page. The result is
+// empty if no page is cached, and unchanged if the kernel does not tell.
+func (f *File) cachedRange(from, to int64) (first, end int64) {
+	mapped, err := unix.Mmap(f.fd, from, int(to-from), unix.PROT_READ, unix.MAP_SHARED)
+	if err != nil {
+		return from, to
+	}
+	defer unix.Munmap(mapped)
+	page := os.Getpagesize()
+	states := make([]byte, (len(mapped)+page-1)/page)
+	if _, _, errno := unix.Syscall(unix.SYS_MINCORE, uintptr(unsafe.Pointer(&mapped[0])), uintptr(len(mapped)),
+		uintptr(unsafe.Pointer(&states[0]))); errno != 0 {
+		return from, to
+	}
+	isCached := func(state byte) bool { return state&1 != 0 }
+	lowest, count := slices.IndexFunc(states, isCached), len(states)
+	if lowest < 0 {
+		return from, from
+	}
+	for !isCached(states[count-1]) {
+		count--
+	}
+	return from + int64(lowest*page), min(from+int64(count*page), to)
+}
+
+// ClearErrors calls syncfs and ignores the result. The kernel keeps a write-back error for the
+// first syncfs that follows it, even if an fsync has reported it and that process has exited.
+func (f *FS) ClearErrors() {
+	if f.SyncsAll() {
+		_ = unix.Syncfs(int(f.sync.root.Fd()))
+	}
+}
