@@ -63,6 +63,8 @@ type journal struct {
 	length  int64                // of the file
 	step    int64                // zeros by which it grows
 	stays   int                  // rounds for which it takes few logs, too
+	marked  bool                 // journalLink exists
+	linked  bool                 // and is a hard link
 	voids   int                  // entries that make others void
 	buf     []byte               // of the last write, unless it was large
 	aligned func(int) []byte     // makes buffers where the file is written past the page cache
@@ -234,5 +236,5 @@ func (d *Dir) EndJournal() error {
 	if j.file = nil; err != nil || d.fenced != nil || j.holdsAlone() {
 		return err
 	}
-	return d.removeFolder(journalFolder)
+	return d.removeJournal(j.marked)
 }

@@ -151,6 +151,9 @@ func (j *journal) begin(fs vfs.FS) error {
 	if err != nil {
 		return err
 	}
+	if err := j.link(fs); err != nil {
+		return errors.Join(err, file.Close())
+	}
 	if err := errors.Join(fs.SyncDir(journalFolder), fs.SyncDir("")); err != nil {
 		return errors.Join(err, file.Close())
 	}

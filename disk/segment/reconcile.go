@@ -66,8 +66,13 @@ func (r *recovery) reconcileTail(sc *scanner, next record.Offset) error {
 func (r *recovery) reconcileState(names []string) error {
 	l := r.log
 	first := slices.IndexFunc(l.segs, func(s segment) bool { return s.next > r.point })
-	if r.dir.clean || first < 0 {
+	if first < 0 {
 		return nil
+	}
+	if s := l.last(); r.dir.clean { // the clean stop did not cover this log, and reconcileTail skipped it
+		if _, err := r.dir.reconcile(s.file, l.path(s.base), 0); err != nil {
+			return err
+		}
 	}
 	for _, name := range names {
 		digits, kind, _ := strings.Cut(name, ".")

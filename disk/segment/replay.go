@@ -1,6 +1,7 @@
 package segment
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -28,29 +29,35 @@ type replayed struct {
 func (d *Dir) Replay(others []*Dir) (bytes int64, err error) {
 	names, err := d.fs.List("")
 	d.clearErrors(names)
-	if err != nil || !slices.Contains(names, journalFolder) {
+	marked := slices.Contains(names, journalLink)
+	if err != nil || !marked && !slices.Contains(names, journalFolder) {
 		return 0, err
 	}
-	entries, err := d.readJournal()
-	if err != nil {
-		return 0, err
+	entries, unread := d.readJournalAt(journalFile)
+	if unread != nil && !errors.Is(unread, vfs.ErrNotExist) {
+		return 0, unread
 	}
 	text, err := readSmall(d.fs, StreamsFile, false)
 	if err != nil && !errors.Is(err, vfs.ErrNotExist) {
 		return 0, err
 	}
-	listed, _, _, _ := parseStreams(text) // one that is damaged stops the start later
-	if bytes, err = d.apply(entries, others, listed); err != nil {
+	logs := &journalTargets{dir: d, others: others}
+	logs.listed, _, _, _ = parseStreams(text) // one that is damaged stops the start later
+	// Without either name, its making was interrupted, or it is the removed one of an earlier release.
+	if unread != nil && marked {
+		if entries, err = d.orphanedEntries(names, logs); err != nil {
+			return 0, err
+		}
+	}
+	if bytes, err = logs.apply(entries); err != nil {
 		return bytes, err
 	}
-	return bytes, d.removeFolder(journalFolder)
+	return bytes, d.removeJournal(marked)
 }
 
-func (d *Dir) readJournal() ([]replayed, error) {
-	file, err := d.fs.Open(journalFile)
-	if errors.Is(err, vfs.ErrNotExist) { // its making was interrupted, or somebody else has removed it
-		return nil, nil
-	}
+// readJournalAt returns the entries of the journal at a path, oldest first.
+func (d *Dir) readJournalAt(path string) ([]replayed, error) {
+	file, err := d.fs.Open(path)
 	if err != nil {
 		return nil, err
 	}
@@ -61,14 +68,16 @@ func (d *Dir) readJournal() ([]replayed, error) {
 	}
 	data := make([]byte, size)
 	if _, err := file.ReadAt(data, 0); err != nil && size > 0 {
-		return nil, fmt.Errorf("%s: %w: what was acknowledged last may be in it alone", journalFile, err)
+		return nil, fmt.Errorf("%s: %w: what was acknowledged last may be in it alone", path, err)
 	}
-	var entries []replayed
+	var parts [][]replayed
 	for part := range slices.Chunk(data, int(d.journal.size)) {
-		entries = append(entries, parsePart(part)...)
+		if entries := parsePart(part); len(entries) > 0 {
+			parts = append(parts, entries)
+		}
 	}
-	slices.SortStableFunc(entries, func(a, b replayed) int { return int(int64(a.seq - b.seq)) })
-	return entries, nil
+	slices.SortStableFunc(parts, func(a, b []replayed) int { return cmp.Compare(a[0].seq, b[0].seq) })
+	return slices.Concat(parts...), nil
 }
 
 // parsePart reads the records from the beginning of a part on, up to the first that was not written after the one before it.
@@ -111,8 +120,18 @@ func parseRecord(seq uint64, b []byte) (entries []replayed, ok bool) {
 	return entries, true
 }
 
-// apply writes the entries that count into the files that they were read from, and syncs those.
-func (d *Dir) apply(entries []replayed, others []*Dir, listed map[stream.ID]string) (bytes int64, err error) {
+func (e *replayed) path() string { return e.folder + "/" + logName(e.base) }
+
+// journalTargets finds the segment files that the entries of a journal belong to.
+type journalTargets struct {
+	dir    *Dir
+	others []*Dir
+	listed map[stream.ID]string
+	open   []vfs.File
+}
+
+// each visits the entries that count, each with its open file. first is true once for each file.
+func (t *journalTargets) each(entries []replayed, visit func(e *replayed, file vfs.File, first bool) error) error {
 	void := map[stream.ID]uint64{}
 	for _, e := range entries {
 		if e.void {
@@ -120,45 +139,71 @@ func (d *Dir) apply(entries []replayed, others []*Dir, listed map[stream.ID]stri
 		}
 	}
 	files := map[string]vfs.File{} // nil: not there any more
-	var open []vfs.File
-	defer func() {
-		for _, file := range open {
-			_ = file.Close() // it was synced, or the error is told already
-		}
-	}()
 	for _, e := range entries {
 		if e.void || e.seq < void[e.id] {
 			continue
 		}
-		path := e.folder + "/" + logName(e.base)
-		file, known := files[path]
+		file, known := files[e.path()]
 		if !known {
 			var err error
-			for _, in := range append([]*Dir{d}, others...) {
-				topic, is := listed[e.id]
-				if file, err = in.journalled(&e, path, in == d && is && folderName(topic, e.id.Partition) == e.folder); file != nil || err != nil {
-					break
-				}
+			if file, err = t.find(&e); err != nil {
+				return err
 			}
-			if err != nil {
-				return bytes, err
-			}
-			if files[path] = file; file != nil {
-				open = append(open, file)
-				if _, err := d.reconcile(file, path, e.pos); err != nil {
-					return bytes, err
-				}
-			}
+			files[e.path()] = file
 		}
 		if file == nil {
 			continue
 		}
+		if err := visit(&e, file, !known); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// find opens the file of an entry in whichever directory has it; nil if none has.
+func (t *journalTargets) find(e *replayed) (vfs.File, error) {
+	topic, is := t.listed[e.id]
+	for _, in := range append([]*Dir{t.dir}, t.others...) {
+		file, err := in.journalled(e, e.path(), in == t.dir && is && folderName(topic, e.id.Partition) == e.folder)
+		if file != nil {
+			t.open = append(t.open, file)
+		}
+		if file != nil || err != nil {
+			return file, err
+		}
+	}
+	return nil, nil
+}
+
+func (t *journalTargets) close() {
+	for _, file := range t.open {
+		_ = file.Close() // it was synced or only read, or an error is returned already
+	}
+	t.open = nil
+}
+
+// apply writes the entries that count into the files that they were read from, and syncs those.
+func (t *journalTargets) apply(entries []replayed) (bytes int64, err error) {
+	defer t.close()
+	err = t.each(entries, func(e *replayed, file vfs.File, first bool) error {
+		if first {
+			if _, err := t.dir.reconcile(file, e.path(), e.pos); err != nil {
+				return err
+			}
+		}
 		if n, err := file.WriteAt([][]byte{e.bytes}, e.pos); err != nil || n != int64(len(e.bytes)) {
-			return bytes, fmt.Errorf("%s: %d of the journal's %d bytes written: %w", path, n, len(e.bytes), errors.Join(err, vfs.ErrIO))
+			return fmt.Errorf("%s: %d of the journal's %d bytes written: %w", e.path(), n, len(e.bytes),
+				errors.Join(err, vfs.ErrIO))
 		}
 		bytes += int64(len(e.bytes))
+		return nil
+	})
+	if err != nil {
+		return bytes, err
 	}
-	return bytes, errors.Join(vfs.SyncFiles(d.fs, open)...) // also those of another directory: a file knows where it lies
+	// Also those of another directory: a file knows where it lies.
+	return bytes, errors.Join(vfs.SyncFiles(t.dir.fs, t.open)...)
 }
 
 // journalled opens the file that an entry is of; nil if it is gone, or its folder another topic's. That is so if neither the list of streams nor the folder's own file says whose it is: the file

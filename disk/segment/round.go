@@ -148,7 +148,8 @@ func (r *Round) Write() bool {
 		return true
 	}
 	err := r.journal.write()
-	full := errors.Is(err, vfs.ErrNoSpace)
+	// A journal that was removed while it had no descriptor cannot be written either.
+	full := errors.Is(err, vfs.ErrNoSpace) || errors.Is(err, vfs.ErrNotExist)
 	for i, part := 0, 0; i < len(r.streams); i++ {
 		s := &r.streams[i]
 		if !s.journalled {

@@ -212,6 +212,9 @@ func (d *Dir) replace(l *Log, name string, text []byte) error {
 
 // checkpoint puts down what recovery would otherwise read again, for the next round to sync. With end, nothing is appended any more.
 func (d *Dir) checkpoint(l *Log, op *contract.DiskOp) error {
+	if err := d.checkSegment(l); err != nil {
+		return err
+	}
 	l.gen = op.Generation
 	l.checkpoint = true
 	d.wantSync(l)

@@ -22,6 +22,8 @@ type lane struct {
 	asked int64 // batches written that the next round will cover
 	flown int64 // batches of the round in flight
 
+	journalDue bool // the journal is to be checked when no round is in flight
+
 	queueMu    sync.Mutex
 	wake       *sync.Cond // for the write stage
 	queue      []contract.DiskOp
@@ -258,6 +260,7 @@ func (l *lane) syncStage() {
 			l.dirMu.Lock()
 			events := l.dir.EndSync(r, l.synced[:0])
 			l.inFly = false
+			events = l.checkJournal(events)
 			if l.unblock() {
 				r = nil // what waited for this round goes first; the write stage begins the next one behind it
 			} else if r = l.dir.BeginSync(); r != nil {

@@ -73,6 +73,10 @@ type Store struct {
 	readers sync.WaitGroup
 	lanesWG sync.WaitGroup
 
+	watcher   sync.WaitGroup
+	closing   context.Context // ends when Close begins
+	stopWatch context.CancelFunc
+
 	fsyncs, rounds, synced, widest atomic.Int64
 }
 
@@ -127,6 +131,9 @@ func Open(o Options) (*Store, []Recovered, error) {
 		s.readers.Add(1)
 		go s.read()
 	}
+	s.closing, s.stopWatch = context.WithCancel(context.Background())
+	s.watcher.Add(1)
+	go s.watch()
 	return s, found, nil
 }
 
@@ -258,8 +265,10 @@ func (s *Store) PollFree(ctx context.Context, interval time.Duration) {
 // pins. Do must not be called any more. A directory that has failed is a DirError. If ctx ends first, the goroutines are left to end by themselves and nothing is closed.
 func (s *Store) Close(ctx context.Context) error {
 	s.jobs.close()
+	s.stopWatch()
 	done := make(chan struct{})
 	go func() {
+		s.watcher.Wait()
 		s.holds.Wait() // what they keep back needs the lanes
 		for _, l := range s.lanes {
 			l.close()

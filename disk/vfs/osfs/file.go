@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"syscall"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -149,6 +151,14 @@ func (f *File) Links() (int, error) {
 		return 0, failed("stat", f.path, err)
 	}
 	return int(st.Nlink), nil
+}
+
+// is reports whether info describes this file.
+func (f *File) is(info fs.FileInfo) (bool, error) {
+	var st syscall.Stat_t
+	err := syscall.Fstat(f.fd, &st)
+	other := info.Sys().(*syscall.Stat_t)
+	return st.Dev == other.Dev && st.Ino == other.Ino, err
 }
 
 // SyncData is fdatasync: bytes and length. It is never retried, for a second call may succeed though the pages are lost.

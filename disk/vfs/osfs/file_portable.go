@@ -120,6 +120,12 @@ func (f *File) Modified() (int64, error) {
 	return info.ModTime().UnixMilli(), nil
 }
 
+// is reports whether info describes this file.
+func (f *File) is(info os.FileInfo) (bool, error) {
+	own, err := f.file.Stat()
+	return err == nil && os.SameFile(own, info), err
+}
+
 // SyncData is fsync. On macOS package os makes that F_FULLFSYNC: fsync alone leaves the bytes in
 // the drive's cache there.
 func (f *File) SyncData() error { return failed("fsync", f.path, f.file.Sync()) }

@@ -1,0 +1,153 @@
+package segment
+
+import (
+	"errors"
+	"fmt"
+
+	"odradek/core/contract"
+	"odradek/core/stream"
+	"odradek/disk/vfs"
+)
+
+// Writes and syncs of an open file keep succeeding after another process has removed or replaced
+// it, but a restart does not find the bytes. So the store checks the journal and the active
+// segments periodically, and the Dir checks a segment at each roll and checkpoint (decision 38).
+
+// replacedSuffix ends the name of a file that was found in the place of an active segment.
+const replacedSuffix = ".replaced"
+
+func displaced(file vfs.File, size int64) bool {
+	tracked, ok := file.(vfs.Tracked)
+	return ok && tracked.Displaced(size)
+}
+
+// AppendStreams appends the ids of all streams in no particular order.
+func (d *Dir) AppendStreams(ids []stream.ID) []stream.ID {
+	for id := range d.logs { // any order: each is checked by itself
+		ids = append(ids, id)
+	}
+	return ids
+}
+
+// CheckSegments fences the directory if the active segment of one of the streams is displaced.
+// Streams that are not in the directory are skipped.
+func (d *Dir) CheckSegments(ids []stream.ID, events []contract.Event) []contract.Event {
+	for _, id := range ids {
+		if l := d.logs[id]; l != nil && d.fenced == nil {
+			if err := d.checkSegment(l); err != nil {
+				events = d.fence(id, err, events)
+			}
+		}
+	}
+	return events
+}
+
+// checkSegment returns an error if the active segment of a log is displaced. The caller fences the
+// directory, which closes the last descriptors. So all displaced segments are first written back.
+func (d *Dir) checkSegment(l *Log) error {
+	if !l.displaced() {
+		return nil
+	}
+	outcome := "the broker has written it back from its open file: restart the node"
+	if err := d.writeBack(l); err != nil {
+		outcome = fmt.Sprintf("the broker could not write it back (%v): restart the node, which copies the "+
+			"partition from another replica or reports it as damaged", err)
+	}
+	for _, id := range d.Streams() {
+		if other := d.logs[id]; other != l && other.displaced() {
+			w := Warning{Message: "another process removed or replaced an active segment",
+				Path: other.path(other.last().base), Hint: "the broker has written it back from its open file"}
+			if err := d.writeBack(other); err != nil {
+				w.Hint = "the broker could not write it back: " + err.Error()
+			}
+			d.warn(w)
+		}
+	}
+	return fmt.Errorf("another process removed or replaced the active segment %s; %s", l.path(l.last().base), outcome)
+}
+
+func (l *Log) displaced() bool {
+	s := l.last()
+	return s != nil && displaced(s.file, int64(s.size))
+}
+
+// writeBack durably copies the open file of an active segment to its path. A file that is in the
+// way is kept under another name.
+func (d *Dir) writeBack(l *Log) error {
+	if id, err := d.streamIn(l.folder, l.id.Partition); err != nil || id != l.id {
+		return errors.Join(fmt.Errorf("the directory %s is gone or belongs to another topic", l.folder), err)
+	}
+	s := l.last()
+	path := l.path(s.base)
+	file, err := d.createNew(path + tmpSuffix)
+	if err != nil {
+		return err
+	}
+	buf := make([]byte, min(int64(s.size), recoverChunk))
+	for at := int64(0); at < int64(s.size) && err == nil; at += int64(len(buf)) {
+		buf = buf[:min(int64(len(buf)), int64(s.size)-at)]
+		if _, err = s.file.ReadAt(buf, at); err == nil {
+			err = writeWhole(file, buf, at)
+		}
+	}
+	if err := errors.Join(err, file.SyncData(), file.Close()); err != nil {
+		return err
+	}
+	if err := d.fs.Rename(path, path+replacedSuffix); err != nil && !errors.Is(err, vfs.ErrNotExist) {
+		return err
+	}
+	if err := d.fs.Rename(path+tmpSuffix, path); err != nil {
+		return err
+	}
+	return d.fs.SyncDir(l.folder)
+}
+
+// CheckJournal replaces a journal that has lost one of its names: it syncs the logs that depend on
+// the journal, and the next round creates a new one. No round may be in flight.
+func (d *Dir) CheckJournal(events []contract.Event) []contract.Event {
+	j := &d.journal
+	if j.file == nil || d.fenced != nil || !j.displaced() {
+		return events
+	}
+	if err := d.dropJournal(); err != nil {
+		return d.fence(stream.ID{}, err, events)
+	}
+	d.warn(Warning{Message: "another process removed or replaced the journal", Path: journalFolder,
+		Hint: "the broker has synced the logs and no records are lost; exclude odradek-journal* from cleanup jobs"})
+	return events
+}
+
+func (j *journal) displaced() bool {
+	if displaced(j.file, j.length) {
+		return true
+	}
+	file, ok := j.file.(vfs.Linked)
+	if !ok || !j.linked {
+		return false
+	}
+	links, err := file.Links()
+	return err == nil && links < 2
+}
+
+// dropJournal makes the journal unnecessary and removes it.
+func (d *Dir) dropJournal() error {
+	j := &d.journal
+	var logs []*Log
+	var files []vfs.File
+	for part := range uint64(journalParts) {
+		for _, l := range j.left(part) {
+			logs, files = append(logs, l), append(files, l.dirty...)
+		}
+	}
+	if err := errors.Join(vfs.SyncFiles(d.fs, files)...); err != nil {
+		return err
+	}
+	for _, l := range logs {
+		l.since = 0
+	}
+	_ = j.file.Close() // nothing depends on it any more
+	marked := j.marked
+	// Part numbers move on, so that no log counts as having entries in the new journal.
+	*j = journal{seq: j.seq, size: j.size, step: j.step, part: (j.part/journalParts + 3) * journalParts}
+	return d.removeJournal(marked)
+}

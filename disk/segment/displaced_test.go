@@ -1,0 +1,85 @@
+package segment
+
+import (
+	"strings"
+	"testing"
+
+	"odradek/core/contract"
+	"odradek/core/record"
+)
+
+// Whatever happens to the journal's names, the logs are synced and later records go into a journal
+// that a start finds.
+func TestJournalDisplacedWhileRunning(t *testing.T) {
+	for _, command := range append([]string{
+		"rm " + journalLink,
+		"rm -r odradek-journal*",
+		"mv " + journalFolder + " elsewhere",
+		"cp " + journalFile + " copy; mv copy " + journalFile,
+		": > " + journalFile,
+	}, cleanups...) {
+		t.Run(command, func(t *testing.T) {
+			d := newRealDir(t, cached)
+			if d.CheckJournal(nil); len(d.warnings) > 0 || !d.journal.holdsAlone() {
+				t.Fatalf("an intact journal is dropped: %+v", d.warnings)
+			}
+			d.sh(command)
+			if events := d.CheckJournal(nil); len(events) > 0 || d.journal.holdsAlone() {
+				t.Fatalf("logs still depend on the journal: %+v", events)
+			}
+			d.wantWarning("removed or replaced the journal")
+			d.sh("cp $A synced")
+			appendRound(d.Dir, 3, 1, "a", "b")
+			d.sh("cp synced $A") // a power loss
+			if end, err := d.restart(); end != 4 || err != nil {
+				t.Errorf("the log ends at %d: %v", end, err)
+			}
+		})
+	}
+}
+
+// A displaced active segment fences the directory, whichever check comes first. Its records survive
+// if the partition's directory is still there.
+func TestSegmentDisplacedWhileRunning(t *testing.T) {
+	op := func(kind contract.DiskKind) func(*Dir) []contract.Event {
+		return func(d *Dir) []contract.Event {
+			return d.writeAll([]contract.DiskOp{{Kind: kind, Stream: sid("a"), Base: 4}})
+		}
+	}
+	checks := map[string]func(*Dir) []contract.Event{
+		"periodic":   func(d *Dir) []contract.Event { return d.CheckSegments(d.AppendStreams(nil), nil) },
+		"roll":       op(contract.DiskRoll),
+		"checkpoint": op(contract.DiskCheckpoint),
+	}
+	for command, want := range map[string]record.Offset{ // any order: each by itself
+		"rm $A":                               4,
+		"rm ./*/*.log":                        4,
+		"mv $A elsewhere":                     4,
+		"cp $A copy; mv copy $A":              4,
+		"mv a-0 old.dir; cp -r old.dir a-0":   4,
+		"rm -r a-0":                           0,
+		"mv a-0 old.dir":                      0,
+		"rm -r a-0; mkdir a-0; cp b-0/* a-0/": 0,
+	} {
+		for name, run := range checks { // any order: each by itself
+			t.Run(command+"/"+name, func(t *testing.T) {
+				d := newRealDir(t, cached)
+				if events := checks["periodic"](d.Dir); len(events) > 0 {
+					t.Fatalf("intact segments: %+v", events)
+				}
+				d.sh(command)
+				appendRound(d.Dir, 3, 1, "a", "b") // acknowledged before the check
+				events := run(d.Dir)
+				if len(events) != 1 || events[0].Kind != contract.EvIOFailed ||
+					strings.Contains(events[0].Reason, "has written it back") != (want > 0) {
+					t.Fatalf("the check returns %+v", events)
+				}
+				end, err := d.restart()
+				check(t, err)
+				if end != want || d.logs[sid("a")].missing != (want == 0) || d.logs[sid("b")].next != 4 {
+					t.Errorf("a ends at %d, want %d; b ends at %d", end, want, d.logs[sid("b")].next)
+				}
+			})
+		}
+	}
+}

@@ -1,0 +1,140 @@
+package segment
+
+import (
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"odradek/core/contract"
+	"odradek/core/record"
+	"odradek/disk/vfs"
+	"odradek/disk/vfs/filecache"
+	"odradek/disk/vfs/osfs"
+)
+
+// realDir is a log directory on the real file system, with the logs a and b of three records each.
+// The last two records are in the journal.
+type realDir struct {
+	*Dir
+	t        *testing.T
+	root     string
+	warnings []Warning
+}
+
+func newRealDir(t *testing.T, wrap func(*osfs.FS) vfs.FS) *realDir {
+	d := &realDir{t: t, root: t.TempDir()}
+	_, err := d.open(wrap(osfs.New(d.root)))
+	check(t, err)
+	for offset := range record.Offset(3) {
+		appendRound(d.Dir, offset, 1, "a", "b")
+	}
+	return d
+}
+
+func cached(fs *osfs.FS) vfs.FS { return filecache.New(fs, filecache.Limits{}) }
+
+// open recovers the directory as a new process would, and returns the end of log a.
+func (d *realDir) open(fs vfs.FS) (record.Offset, error) {
+	d.Dir, d.warnings = OpenDir(fs, 0), nil
+	d.OnWarning(func(w Warning) { d.warnings = append(d.warnings, w) })
+	if _, err := recoverAll(d.Dir); err != nil || d.logs[sid("a")] == nil {
+		return 0, err
+	}
+	return d.logs[sid("a")].next, nil
+}
+
+func (d *realDir) restart() (record.Offset, error) { return d.open(cached(osfs.New(d.root))) }
+
+// sh runs a shell command in the directory. $A is the segment of log a.
+func (d *realDir) sh(command string) {
+	d.t.Helper()
+	cmd := exec.Command("sh", "-ec", command)
+	cmd.Dir, cmd.Env = d.root, append(os.Environ(), "A=a-0/"+logName(0))
+	if out, err := cmd.CombinedOutput(); err != nil {
+		d.t.Fatalf("%s: %v: %s", command, err, out)
+	}
+}
+
+// losePower leaves of log a what its own syncs have covered, followed by other bytes.
+func (d *realDir) losePower(more ...byte) {
+	first := stamped(spec{n: 1, pid: -1})
+	check(d.t, os.WriteFile(filepath.Join(d.root, "a-0", logName(0)), append(first, more...), 0o644))
+}
+
+func (d *realDir) wantWarning(text string) {
+	d.t.Helper()
+	has := func(w Warning) bool { return strings.Contains(w.Message+w.Hint, text) }
+	if text == "" && len(d.warnings) > 0 || text != "" && !slices.ContainsFunc(d.warnings, has) {
+		d.t.Errorf("warnings %+v, want %q", d.warnings, text)
+	}
+}
+
+var cleanups = []string{"rm -r ./*-delete", "find . -name '*.deleted' -delete"}
+
+// A cleanup after a power loss stops the start, and both commands of the error do what they say.
+func TestCleanupAfterPowerLoss(t *testing.T) {
+	for _, cleanup := range cleanups {
+		for choice, want := range []record.Offset{3, 1} {
+			d := newRealDir(t, cached)
+			d.losePower()
+			d.sh(cleanup)
+			var err error
+			for range 2 { // a supervisor's restart does not get past it
+				if _, err = d.restart(); !errors.Is(err, ErrJournalRemoved) || !strings.Contains(err.Error(), "of a-0 lack") {
+					t.Fatalf("%s: the start returns %v", cleanup, err)
+				}
+			}
+			d.sh(regexp.MustCompile("`(.*?)`").FindAllStringSubmatch(err.Error(), -1)[choice][1])
+			if end, err := d.restart(); err != nil || end != want {
+				t.Errorf("%s, command %d: the log ends at %d, want %d: %v", cleanup, choice, end, want, err)
+			}
+		}
+	}
+}
+
+// noLinks is a file system without hard links.
+type noLinks struct{ *osfs.FS }
+
+func (noLinks) Link(_, _ string) error { return vfs.ErrIO }
+
+// Other states in which a start finds the journal: it neither stops nor undoes another broker's work.
+func TestStartWithoutJournalDirectory(t *testing.T) {
+	foreign := stamped(spec{base: 1, n: 1, pid: -1, pad: 9})
+	for _, c := range []struct {
+		name    string
+		wrap    func(*osfs.FS) vfs.FS
+		cut     bool
+		more    []byte
+		command string
+		end     record.Offset
+		warning string
+	}{
+		{"cleanup after a kill", cached, false, nil, cleanups[0], 3, "no records are lost"},
+		{"only the link is removed", cached, true, nil, "rm " + journalLink, 3, ""},
+		{"written by an earlier release", cached, true, nil, "rm " + journalLink + " " + journalWitness, 3, ""},
+		{"an earlier release ran", cached, false, nil, "rm -r ./*-delete ./*.tmp", 3, ""},
+		{"an earlier release truncated", cached, true, nil, "rm -r ./*-delete ./*.tmp", 1, "another broker"},
+		{"Kafka truncated and stopped", cached, true, nil, cleanups[1] + "; touch " + contract.CleanMark, 1, "another broker"},
+		{"Kafka truncated and appended", cached, true, foreign, cleanups[1], 2, "another broker"},
+		{"no hard links", func(fs *osfs.FS) vfs.FS { return noLinks{fs} }, true, nil, cleanups[0], 1, "may be lost"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			d := newRealDir(t, c.wrap)
+			if c.cut {
+				d.losePower(c.more...)
+			}
+			d.sh(c.command)
+			if end, err := d.restart(); err != nil || end != c.end {
+				t.Errorf("the log ends at %d, want %d: %v", end, c.end, err)
+			}
+			d.warnings = slices.DeleteFunc(d.warnings, func(w Warning) bool { return w.Path != journalFolder })
+			d.wantWarning(c.warning)
+			d.sh("test -z \"$(ls | grep -e journal -e tmp)\"")
+		})
+	}
+}

@@ -1,0 +1,64 @@
+package store
+
+import (
+	"slices"
+	"time"
+
+	"odradek/core/contract"
+	"odradek/core/stream"
+)
+
+const (
+	// watchInterval is the time between two checks for files that another process has removed.
+	watchInterval = time.Second
+	// watchLogs is how many active segments of a directory are checked per interval, in turns.
+	watchLogs = 512
+	// watchBatch is how many are checked while appends wait for the directory's lock.
+	watchBatch = 8
+)
+
+// watch checks journals and active segments until the store closes.
+func (s *Store) watch() {
+	defer s.watcher.Done()
+	tick := time.NewTicker(watchInterval)
+	defer tick.Stop()
+	due := make([][]stream.ID, len(s.lanes))
+	for {
+		select {
+		case <-tick.C:
+		case <-s.closing.Done():
+			return
+		}
+		for i, l := range s.lanes {
+			due[i] = l.watch(due[i])
+		}
+	}
+}
+
+// watch checks the journal and the next streams that are due. It returns those that are left.
+func (l *lane) watch(due []stream.ID) []stream.ID {
+	l.dirMu.Lock()
+	if len(due) == 0 {
+		due = l.dir.AppendStreams(nil)
+	}
+	l.journalDue = true
+	events := l.checkJournal(nil)
+	l.dirMu.Unlock()
+	count := min(len(due), watchLogs)
+	for batch := range slices.Chunk(due[:count], watchBatch) {
+		l.dirMu.Lock()
+		events = l.dir.CheckSegments(batch, events)
+		l.dirMu.Unlock()
+	}
+	l.tell(events)
+	return due[count:]
+}
+
+// checkJournal checks the journal if that is due and no round is in flight. Caller holds dirMu.
+func (l *lane) checkJournal(events []contract.Event) []contract.Event {
+	if !l.journalDue || l.inFly {
+		return events
+	}
+	l.journalDue = false
+	return l.dir.CheckJournal(events)
+}

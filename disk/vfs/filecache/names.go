@@ -1,0 +1,33 @@
+package filecache
+
+import (
+	"errors"
+
+	"odradek/disk/vfs"
+)
+
+// Link forwards to the underlying file system.
+func (fs *FS) Link(from, to string) error {
+	if under, ok := fs.FS.(vfs.Linker); ok {
+		return under.Link(from, to)
+	}
+	return errors.ErrUnsupported
+}
+
+// Displaced reports whether the file's path no longer names it. Renames and removals through this
+// FS do not count. A file without a descriptor is not opened again, and is judged by its size.
+func (f *File) Displaced(size int64) bool {
+	under, ok := f.fs.FS.(vfs.Resolver)
+	if !ok {
+		return false
+	}
+	f.fs.names.RLock()
+	defer f.fs.names.RUnlock()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.node == nil {
+		return false
+	}
+	found, err := under.Resolve(f.node.path(), f.file)
+	return errors.Is(err, vfs.ErrNotExist) || errors.Is(err, vfs.ErrNotDir) || err == nil && found < size
+}
