@@ -77,7 +77,17 @@ func (d *Dir) readJournalAt(path string) ([]replayed, error) {
 		}
 	}
 	slices.SortStableFunc(parts, func(a, b []replayed) int { return cmp.Compare(a[0].seq, b[0].seq) })
-	return slices.Concat(parts...), nil
+	return slices.Concat(withoutTornPart(parts)...), nil
+}
+
+// withoutTornPart drops the oldest part if its reuse had begun. The blocks of that write reach the
+// disk in any order, so the part may keep an old entry and lose the later one that voids it. Such a
+// part ends before the next one begins. Its logs were synced before the reuse, and do not need it.
+func withoutTornPart(parts [][]replayed) [][]replayed {
+	if len(parts) == journalParts && parts[0][len(parts[0])-1].seq+1 < parts[1][0].seq {
+		return parts[1:]
+	}
+	return parts
 }
 
 // parsePart reads the records from the beginning of a part on, up to the first that was not written after the one before it.
