@@ -109,6 +109,7 @@ type Node struct {
 	InterBroker          string     // name of the listener that brokers use among themselves
 	Advertised           []Listener // empty: the address the client reached us at
 	LogDirs              []string
+	MetadataLogDir       string // empty: the first of LogDirs
 	Rack                 string // empty: none
 	AutoCreateTopics     bool
 	DeleteTopics         bool // delete.topic.enable
@@ -317,9 +318,7 @@ func (n *Node) identify(v *values) error {
 	if n.LogDirs = splitList(v.text("log.dirs")); len(n.LogDirs) == 0 {
 		n.LogDirs = splitList(v.text("log.dir"))
 	}
-	if dir := v.text("metadata.log.dir"); dir != "" && (len(n.LogDirs) == 0 || n.LogDirs[0] != dir) {
-		return wrong("metadata.log.dir", "metadata.log.dir=%s is not the first of log.dirs: the metadata log lies there, name it first", dir)
-	}
+	n.MetadataLogDir = strings.TrimSpace(v.text(MetadataLogDirKey))
 	return n.CheckCordoned(v.text(CordonedLogDirs))
 }
 

@@ -24,10 +24,11 @@ func well(check, found string) Finding { return Finding{Check: check, Well: true
 // Look looks at everything.
 func Look(p *Patient) []Finding {
 	out := []Finding{openFiles(), clock()}
-	for _, dir := range p.Config.LogDirs {
+	for _, dir := range p.Config.Directories() {
 		out = append(out, directory(dir)...)
 	}
-	out = append(out, maps(p.Config.LogDirs))
+	out = append(out, Layout(p.Config)...)
+	out = append(out, maps(p.Config.Directories()))
 	out = append(out, addresses(p.Config)...)
 	out = append(out, certificates(p)...)
 	return append(out, settings(p)...)

@@ -40,8 +40,9 @@ func (n *Node) openDirs(o Options, entries []config.Entry) (*contract.Boot, erro
 	for i, fs := range o.FS {
 		n.dirs = append(n.dirs, &logDir{fs: fs, path: o.Paths[i]})
 	}
-	for _, path := range n.cfg.LogDirs { // whoever opened them has left out those that cannot be reached
-		if len(o.Paths) < len(n.cfg.LogDirs) && !slices.Contains(o.Paths, path) {
+	configured := n.cfg.Directories()
+	for _, path := range configured { // whoever opened them has left out those that cannot be reached
+		if len(o.Paths) < len(configured) && !slices.Contains(o.Paths, path) {
 			n.absent = append(n.absent, path)
 		}
 	}
@@ -168,6 +169,10 @@ func (n *Node) identify(d *logDir, boot *contract.Boot) (err error) {
 	if err := dir.CheckFormat(); err != nil {
 		return err // before anything is changed
 	}
+	role := segment.Role{Metadata: d == n.dirs[0], Partitions: !n.cfg.MetadataOnly(d.path)}
+	if err := segment.CheckLayout(d.fs, role, n.dirs[0].path); err != nil {
+		return err
+	}
 	p, err := dir.ReadProperties()
 	if errors.Is(err, vfs.ErrNotExist) {
 		return nil
@@ -211,6 +216,10 @@ func (n *Node) claim(d *logDir, boot *contract.Boot, given *Quorum) (err error) 
 // recover opens the store on the directories. One that cannot be read is given up, as by eachDir.
 func (n *Node) recover(boot *contract.Boot) ([]store.Recovered, error) {
 	for {
+		if n.cfg.Broker && len(n.dirs) == 1 && n.cfg.MetadataOnly(n.dirs[0].path) {
+			return nil, fmt.Errorf("no directory of log.dirs is usable (%s): repair one of them, or add another",
+				strings.Join(n.absent, ", "))
+		}
 		var dirs []*segment.Dir
 		for i, d := range n.dirs {
 			dirs = append(dirs, segment.OpenDirWith(d.fs, stream.DirID(i), n.index))
@@ -237,6 +246,8 @@ func (n *Node) recover(boot *contract.Boot) ([]store.Recovered, error) {
 				}
 			}
 			return found, n.readQuorum(dirs[0], boot)
+		case errors.As(err, &failed) && errors.Is(err, segment.ErrJournalRemoved):
+			return nil, n.dirs[failed.Dir].wrong(err)
 		case !errors.As(err, &failed) || failed.Dir == 0 || !broken(failed.Err):
 			return nil, err
 		}

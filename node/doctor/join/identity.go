@@ -48,6 +48,9 @@ func (r *Running) directories(n *Node) (out []doctor.Finding) {
 			owned++
 		}
 	}
+	if len(out) == 0 {
+		out = doctor.Layout(n.Config)
+	}
 	switch {
 	case len(out) > 0:
 	case owned > 0:

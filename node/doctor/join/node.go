@@ -41,11 +41,9 @@ func ReadNode(given *settings.Settings, data string, r *Running) (*Node, error) 
 	for range len(given.Given) + 2 {
 		cfg, err := given.Parse()
 		if err == nil {
-			if len(cfg.LogDirs) == 0 {
-				cfg.LogDirs = []string{data}
-			}
+			settings.ResolveDirs(cfg, data)
 			n.Config = cfg
-			for _, dir := range cfg.LogDirs {
+			for _, dir := range cfg.Directories() {
 				n.Dirs = append(n.Dirs, readDir(dir))
 			}
 			return n, nil

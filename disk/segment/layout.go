@@ -1,0 +1,52 @@
+package segment
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"odradek/core/contract"
+	"odradek/disk/vfs"
+)
+
+// Role says what a directory of a node is configured to hold.
+type Role struct {
+	Metadata   bool // the metadata log
+	Partitions bool
+}
+
+// CheckLayout reports a directory that holds logs which its role excludes. metadataDir is the
+// configured place of the metadata log, for the message. It changes nothing.
+func CheckLayout(fs vfs.FS, role Role, metadataDir string) error {
+	if role.Metadata && role.Partitions {
+		return nil
+	}
+	names, err := fs.List("")
+	if errors.Is(err, vfs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	if !role.Metadata && slices.Contains(names, contract.SnapshotFolder) {
+		return fmt.Errorf("it holds the metadata log (%s), but the configuration puts that log in %s: set "+
+			"metadata.log.dir to this directory, or move %s there while the node is stopped",
+			contract.SnapshotFolder, metadataDir, contract.SnapshotFolder)
+	}
+	if role.Partitions {
+		return nil
+	}
+	partitions := slices.DeleteFunc(names, func(name string) bool {
+		if _, _, ok := parseFolder(name); !ok && !strings.HasSuffix(name, futureSuffix) {
+			return true
+		}
+		files, _ := fs.List(name)
+		return name == contract.SnapshotFolder || !slices.Contains(files, metadataFile)
+	})
+	if len(partitions) > 0 {
+		return fmt.Errorf("it holds partitions (%s), but it is metadata.log.dir and not in log.dirs: add it to "+
+			"log.dirs, or move the partition directories into one of log.dirs while the node is stopped",
+			someOf(partitions))
+	}
+	return nil
+}

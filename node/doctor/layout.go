@@ -1,0 +1,20 @@
+package doctor
+
+import (
+	"odradek/core/config"
+	"odradek/disk/segment"
+	"odradek/disk/vfs/osfs"
+)
+
+// Layout reports directories that hold logs which the configuration puts elsewhere. serve does not
+// start with them.
+func Layout(cfg *config.Node) (out []Finding) {
+	dirs := cfg.Directories()
+	for i, dir := range dirs {
+		role := segment.Role{Metadata: i == 0, Partitions: !cfg.MetadataOnly(dir)}
+		if err := segment.CheckLayout(osfs.New(dir), role, dirs[0]); err != nil {
+			out = append(out, Finding{"directory", false, dir + ": " + err.Error(), "ls " + dir})
+		}
+	}
+	return out
+}
