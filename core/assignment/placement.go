@@ -63,6 +63,9 @@ func (a *Assigner) ForgetPlaced() {
 // cordoned one only where all are. The metadata directory stands as long as the node does.
 func (a *Assigner) nextLogDir() stream.DirID {
 	load := func(d *logdir.DirState) int {
+		if a.Config.MetadataOnly(d.Path) { // the node halts when no other directory is left
+			return math.MaxInt32
+		}
 		if a.NodeConfig().Cordoned(d.Path) {
 			return math.MaxInt32/2 + d.Load()
 		}
@@ -86,7 +89,7 @@ func (a *Assigner) directoryOf(p *image.Partition) (stream.DirID, bool) {
 		return a.nextLogDir(), true
 	}
 	for i := range a.logdir.Dirs {
-		if a.logdir.Dirs[i].ID == id {
+		if a.logdir.Dirs[i].ID == id && !a.logdir.MetadataOnly(stream.DirID(i)) {
 			return stream.DirID(i), !a.logdir.Dirs[i].Failed
 		}
 	}

@@ -54,7 +54,6 @@ func TestRefusalsNameTheWayOut(t *testing.T) {
 		{"controller.quorum.voters", "2@a:9093", "does not name node 1"},
 		{"controller.quorum.voters", "1@a:9093,1@b:9093", "names node 1 twice"},
 		{"controller.quorum.voters", "1@a", "is not ID@HOST:PORT"},
-		{"metadata.log.dir", "/x", "is not the first of log.dirs"},
 		{"log.roll.hours", "0", "must lie between 1"},
 		{"listeners", "", "listeners is empty"},
 		{"process.roles", "worker", "is neither broker nor controller"},

@@ -25,9 +25,13 @@ func (n *Node) Risks() []Risk {
 	if factor, least := int(n.ReplicationFactor), int(n.Topic.MinInsync); factor > 1 && least == 1 && n.gave(MinInsync) {
 		add(MinInsync, "1", "acks=all is answered when one replica alone has a record: 2 outlive the loss of a disk")
 	}
-	for _, dir := range n.LogDirs {
+	for _, dir := range n.Directories() {
 		if slices.ContainsFunc([]string{"/tmp/", "/dev/shm/", "/run/"}, func(volatile string) bool { return strings.HasPrefix(dir+"/", volatile) }) {
-			add("log.dirs", dir, "many systems empty that directory when they start")
+			key := "log.dirs"
+			if n.MetadataOnly(dir) {
+				key = MetadataLogDirKey
+			}
+			add(key, dir, "many systems empty that directory when they start")
 		}
 	}
 	return out

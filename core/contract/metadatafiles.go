@@ -7,7 +7,7 @@ import (
 	"odradek/core/stream"
 )
 
-// MetadataDir holds the metadata log: the first log directory (Kafka's metadata.log.dir default).
+// MetadataDir holds the metadata log: metadata.log.dir, by default the first of log.dirs.
 const MetadataDir stream.DirID = 0
 
 // QuorumStateSlot holds the quorum's vote and epoch.

@@ -51,7 +51,7 @@ func (f *Follower) alterLogDir(p relocate.Partition, path string) errcode.Code {
 	switch {
 	case !p.Fits():
 		return errcode.InvalidTopicException
-	case dir < 0 && !slices.ContainsFunc(f.logdir.Absent, same):
+	case dir < 0 && !slices.ContainsFunc(f.logdir.Absent, same), dir >= 0 && f.logdir.MetadataOnly(stream.DirID(dir)):
 		return errcode.LogDirNotFound
 	case dir < 0 || f.logdir.Dirs[dir].Failed:
 		return errcode.KafkaStorageError

@@ -46,6 +46,7 @@ func (l *Leader) OnDescribeLogDirs(r *contract.Request) {
 			}
 		}
 	}
+	response.Dirs = response.Dirs[len(l.logdir.Dirs)-len(l.logdir.ForPartitions()):]
 	for _, path := range l.logdir.Absent {
 		out := kmsg.NewDescribeLogDirsResponseDir()
 		out.Dir, out.ErrorCode = path, int16(errcode.KafkaStorageError)

@@ -121,7 +121,7 @@ func (l *Lifecycle) cordoned() (dirs [][16]byte) {
 		return nil
 	}
 	for i := range l.logdir.Dirs {
-		if d := &l.logdir.Dirs[i]; l.NodeConfig().Cordoned(d.Path) {
+		if d := &l.logdir.Dirs[i]; l.NodeConfig().Cordoned(d.Path) && !l.Config.MetadataOnly(d.Path) {
 			dirs = append(dirs, d.ID)
 		}
 	}

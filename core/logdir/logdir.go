@@ -80,18 +80,17 @@ func (l *Dirs) AllMarked() bool {
 
 // CleanEpoch is the broker epoch that every directory was left with in order; -1: one was not.
 func (l *Dirs) CleanEpoch() int64 {
-	for i := range l.Dirs {
-		if !l.Dirs[i].clean || l.Dirs[i].left != l.Dirs[0].left {
-			return -1
-		}
+	dirs := l.ForPartitions() // Kafka marks no others
+	if len(dirs) == 0 || slices.ContainsFunc(dirs, func(d DirState) bool { return !d.clean || d.left != dirs[0].left }) {
+		return -1
 	}
-	return l.Dirs[0].left
+	return dirs[0].left
 }
 
-// Standing lists the ids of the directories that work.
+// Standing lists the ids of the directories of log.dirs that work.
 func (l *Dirs) Standing() (ids []record.UUID) {
 	for i := range l.Dirs {
-		if !l.Dirs[i].Failed {
+		if !l.Dirs[i].Failed && !l.MetadataOnly(stream.DirID(i)) {
 			ids = append(ids, l.Dirs[i].ID)
 		}
 	}

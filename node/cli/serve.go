@@ -111,9 +111,7 @@ func (f *serveFlags) gather() (*settings.Settings, *config.Node, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	if len(cfg.LogDirs) == 0 {
-		cfg.LogDirs = []string{f.data}
-	}
+	settings.ResolveDirs(cfg, f.data)
 	return given, cfg, nil
 }
 
@@ -122,6 +120,10 @@ func (f *serveFlags) options(given *settings.Settings, cfg *config.Node, log *sl
 	o := runtime.Options{ClusterID: cmp.Or(f.cluster, given.ClusterID), Log: log}
 	for _, e := range given.Entries() {
 		o.Config = append(o.Config, contract.KeyValue{Key: e.Key, Value: e.Value})
+	}
+	if cfg.MetadataLogDir != "" { // the core compares the two, so it needs them as resolved
+		o.Config = append(o.Config, contract.KeyValue{Key: config.MetadataLogDirKey, Value: cfg.MetadataLogDir},
+			contract.KeyValue{Key: "log.dirs", Value: strings.Join(cfg.LogDirs, ",")})
 	}
 	var err error
 	if o.Quorum, err = f.quorum.options(cfg); err == nil {
@@ -155,12 +157,12 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	if err != nil {
 		return UsageError{err}
 	}
-	if err := openDirs(&options, cfg.LogDirs, log); err != nil {
+	if err := openDirs(&options, cfg.Directories(), log); err != nil {
 		return err
 	}
 	mindCase(&options)
-	options.Events = strings.TrimRight(cfg.LogDirs[0], "/") + ".halt.log" // beside the directory: it may be the disk that fails
-	if options.Recorder, err = given.Recorder(cfg.LogDirs[0]); err != nil {
+	options.Events = strings.TrimRight(options.Paths[0], "/") + ".halt.log" // beside the directory: it may be the disk that fails
+	if options.Recorder, err = given.Recorder(options.Paths[0]); err != nil {
 		return UsageError{err}
 	}
 	adm.Recording(options.Recorder)
@@ -285,6 +287,7 @@ func banner(out io.Writer, node *runtime.Node, cfg *config.Node, adm *admin.Serv
 	line("clients", strings.Join(clients, ", "))
 	line("controllers", strings.Join(controllers, ", "))
 	line("data", strings.Join(cfg.LogDirs, ", "))
+	line("metadata", cfg.MetadataLogDir)
 	line("durability", durability)
 	if adm != nil {
 		line("admin", adm.URL())

@@ -32,7 +32,7 @@ func firstUsers(given []string, cfg *config.Node, log *slog.Logger) (
 	case !cfg.Controller:
 		log.Warn("users for a new cluster are given to its controllers: this node is none, and passes them over")
 		return nil, nil
-	case hasMetadata(cfg.LogDirs[0]):
+	case hasMetadata(cfg.Directories()[0]):
 		log.Info("users for a new cluster are passed over: this one has its own", "hint",
 			"odradek user add NAME makes another, or gives one a new password")
 		return nil, nil
