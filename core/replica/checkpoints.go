@@ -27,6 +27,9 @@ func (l *Logs) Remove(rep *Replica) {
 		l.WithdrawMove(m)
 	}
 	l.leaveDir(rep)
+	if l.Config.IgnoreCase {
+		l.RetryDeferred() // one of them may have collided with this replica
+	}
 }
 
 // leaveDir takes a replica out of its directory.
@@ -48,7 +51,7 @@ func (l *Logs) leaveDir(rep *Replica) {
 // empty metadata log. It is made later.
 func (l *Logs) MustWait(id stream.ID, t *image.Topic, dir stream.DirID) bool {
 	wait := l.logdir.Files.MayName(dir, t.Name) || !l.metadata.SurvivesStart() || l.Moves.Renames(t.Name)
-	if wait {
+	if wait = wait || l.collides(id, t); wait {
 		l.logdir.Files.Defer(dir, id)
 	}
 	return wait
