@@ -1,0 +1,131 @@
+package safety
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// thinDisk is a file system at $D/disk on a thin-provisioned loop device. While its pool is
+// exhausted, the write-back of new blocks fails, and the kernel keeps their pages as clean.
+type thinDisk struct{ *privateMounts }
+
+func newThinDisk(t *testing.T, fs string) thinDisk {
+	d := thinDisk{newPrivateMounts(t, "mkfs."+fs, "fstrim", "fallocate")}
+	d.needDevice("/dev/loop-control")
+	size, mkfs := 96, "mkfs.ext4 -q -b 4096 -E lazy_itable_init=0,lazy_journal_init=0"
+	if fs == "xfs" {
+		size, mkfs = 300, "mkfs.xfs -q"
+	}
+	d.sh(fmt.Sprintf(`cd $D; mkdir pool disk; mount -t tmpfs -o size=%dM pool pool; truncate -s %[2]dM pool/image
+		%s pool/image; fallocate -l %[2]dM pool/image`, size+1, size, mkfs))
+	if out, err := d.command("mount -o loop $D/pool/image $D/disk").CombinedOutput(); err != nil {
+		t.Skipf("cannot mount %s: %s", fs, out)
+	}
+	return d
+}
+
+func (d thinDisk) exhaust() {
+	d.sh("cd $D; sync -f disk; fstrim disk; cat /dev/zero > pool/filler 2>/dev/null || true")
+}
+
+func (d thinDisk) refill() { d.sh("rm $D/pool/filler") }
+
+// reboot empties the page cache. Dirty pages are written first.
+func (d thinDisk) reboot() { d.sh("umount $D/disk; mount -o loop $D/pool/image $D/disk") }
+
+// produceOnce sends one value to each of the first partitions of a topic in one request, without
+// retries.
+func (c *cluster) produceOnce(topic string, partitions int32, value string) error {
+	client := c.client(kgo.DisableIdempotentWrite(), kgo.RecordRetries(0), kgo.ManualFlushing(),
+		kgo.ProducerBatchCompression(kgo.NoCompression()))
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(c.t.Context(), patience)
+	defer cancel()
+	first := kgo.AbortingFirstErrPromise(client)
+	for p := range partitions {
+		client.Produce(ctx, &kgo.Record{Topic: topic, Partition: p, Value: []byte(value)}, first.Promise())
+	}
+	if err := client.Flush(ctx); err != nil {
+		return err
+	}
+	return first.Err()
+}
+
+func (n *node) awaitExit() {
+	n.t.Helper()
+	eventually(n.t, n.Name+" exits", func() bool { return !n.Running() })
+	n.kill()
+}
+
+func (n *node) startReady() {
+	n.t.Helper()
+	n.start()
+	n.awaitReady()
+}
+
+// An fsync fails, and the node restarts without a reboot. All that it acknowledges before and
+// afterwards is on the disk.
+func TestRestartAfterFailedFsync(t *testing.T) {
+	t.Parallel()
+	large := strings.Repeat(rand.Text(), 4000)
+	for _, f := range []struct {
+		name, fs   string
+		partitions int32
+		second     bool // the disk is the second log directory, so the node survives and stops gracefully
+		fail       func(c *cluster)
+	}{
+		{"segment", "ext4", 1, false, func(c *cluster) { _ = c.produceOnce("orders", 1, large) }},
+		{"segment on XFS", "xfs", 1, false, func(c *cluster) { _ = c.produceOnce("orders", 1, large) }},
+		{"second log directory", "ext4", 1, true, func(c *cluster) { _ = c.produceOnce("orders", 1, large) }},
+		{"journal", "ext4", 20, false, func(c *cluster) { _ = c.produceOnce("orders", 20, large) }},
+		{"metadata log", "ext4", 1, false, func(c *cluster) {
+			c.nodes[1].cli("topic", "create", "wide", "--timeout", "1s", "-c",
+				"leader.replication.throttled.replicas="+strings.Repeat("0:1,", 5000)+"0:1")
+		}},
+	} {
+		t.Run(f.name, func(t *testing.T) {
+			t.Parallel()
+			disk := newThinDisk(t, f.fs)
+			c := newCluster(t, layout{controllers: []int{1}, brokers: []int{1}})
+			n := c.nodes[1]
+			n.prefix = disk.enter
+			if n.set("log.dirs=" + disk.dir + "/disk/data"); f.second {
+				n.set("log.dirs="+n.data+","+disk.dir+"/disk/data", "cordoned.log.dirs="+n.data)
+			}
+			n.set("recorder.path=" + t.TempDir())
+			n.startReady()
+			n.mustCLI("topic", "create", "orders", "-p", fmt.Sprint(f.partitions))
+			for range 3 {
+				eventually(t, "a record is acknowledged", func() bool { return c.produceOnce("orders", f.partitions, "x") == nil })
+			}
+			c.produce("orders", "before")
+			disk.exhaust()
+			f.fail(c)
+			n.awaitLog("given up")
+			disk.refill()
+			if f.second {
+				n.stop()
+			} else {
+				n.awaitExit()
+			}
+			n.startReady()
+			c.createTopic("later", 1)
+			c.produce("orders", "after", "last")
+			c.produce("later", "a")
+			n.kill()
+			disk.reboot()
+			n.startReady()
+			got := slices.DeleteFunc(c.consume("orders"), func(v string) bool { return v == large || v == "x" })
+			if !slices.Equal(got, []string{"before", "after", "last"}) || strings.Contains(n.log(), "damaged") {
+				t.Errorf("orders holds %q", got)
+			}
+			c.expect("later", "a")
+		})
+	}
+}

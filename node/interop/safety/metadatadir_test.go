@@ -1,0 +1,148 @@
+package safety
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// newNodeWithDirs prepares a combined node whose directories are below its data directory.
+func newNodeWithDirs(t *testing.T, metadata string, dirs ...string) (*cluster, *node) {
+	c := newCluster(t, layout{controllers: []int{1}, brokers: []int{1}})
+	c.nodes[1].setDirs(metadata, dirs...)
+	return c, c.nodes[1]
+}
+
+func (n *node) setDirs(metadata string, dirs ...string) {
+	n.set("metadata.log.dir="+n.data+"/"+metadata, "log.dirs="+n.data+"/"+strings.Join(dirs, ","+n.data+"/"))
+}
+
+// holding returns the directories that have an entry which matches a pattern.
+func (n *node) holding(pattern string) (dirs []string) {
+	found, _ := filepath.Glob(filepath.Join(n.data, "*", pattern))
+	for _, path := range found {
+		dirs = append(dirs, filepath.Base(filepath.Dir(path)))
+	}
+	return slices.Compact(dirs)
+}
+
+// doctor returns the output of odradek doctor for the node's settings.
+func (n *node) doctor() string {
+	args := n.Serve(n.data, nil, n.settings...)
+	out, _ := exec.Command(binary, append([]string{"doctor"}, args[1:]...)...).CombinedOutput()
+	return string(out)
+}
+
+// registeredDirs returns the directories whose ids are in the broker's registration.
+func (n *node) registeredDirs(metadata string) (dirs []string) {
+	dump, err := exec.Command(binary, "dump", "--records", filepath.Join(n.data, metadata)).Output()
+	if err != nil {
+		n.t.Fatal(err)
+	}
+	registration := regexp.MustCompile(`(?i).*register_?broker.*`).Find(dump)
+	for _, dir := range n.holding("meta.properties") {
+		text, _ := os.ReadFile(filepath.Join(n.data, dir, "meta.properties"))
+		_, id, _ := strings.Cut(string(text), "directory.id=")
+		if strings.Contains(string(registration), strings.TrimSpace(id)) {
+			dirs = append(dirs, dir)
+		}
+	}
+	return dirs
+}
+
+func TestMetadataLogDir(t *testing.T) {
+	t.Parallel()
+	for _, metadata := range []string{"a", "b", "m"} {
+		t.Run(metadata, func(t *testing.T) {
+			t.Parallel()
+			c, n := newNodeWithDirs(t, metadata, "a", "b")
+			n.startReady()
+			n.mustCLI("topic", "create", "orders", "-p", "6")
+			c.produce("orders", "x")
+			n.kill()
+			n.startReady()
+			c.expect("orders", "x")
+			resp, err := n.ask(kmsg.NewPtrDescribeLogDirsRequest())
+			if err != nil {
+				t.Fatal(err)
+			}
+			var described []string
+			for _, d := range resp.(*kmsg.DescribeLogDirsResponse).Dirs {
+				described = append(described, filepath.Base(d.Dir))
+			}
+			slices.Sort(described)
+			move := kmsg.NewPtrAlterReplicaLogDirsRequest()
+			move.Dirs = []kmsg.AlterReplicaLogDirsRequestDir{{Dir: n.data + "/m",
+				Topics: []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: "orders", Partitions: []int32{0}}}}}
+			const logDirNotFound = 57
+			if resp, err = n.ask(move); err != nil ||
+				resp.(*kmsg.AlterReplicaLogDirsResponse).Topics[0].Partitions[0].ErrorCode != logDirNotFound {
+				t.Errorf("a move to m: %+v, %v", resp, err)
+			}
+			n.stop()
+			for what, dirs := range map[string][]string{"with partitions": n.holding("orders-*"),
+				"described": described, "registered": n.registeredDirs(metadata)} {
+				if !slices.Equal(dirs, []string{"a", "b"}) {
+					t.Errorf("directories %s: %v", what, dirs)
+				}
+			}
+			if dirs := n.holding("__cluster_metadata-0"); !slices.Equal(dirs, []string{metadata}) {
+				t.Errorf("the metadata log is in %v", dirs)
+			}
+			if out := n.doctor(); !strings.Contains(out, n.data+"/"+metadata+" has") {
+				t.Errorf("doctor does not check the metadata directory:\n%s", out)
+			}
+		})
+	}
+}
+
+// A changed metadata.log.dir never hides logs: serve and doctor explain, and the advice works.
+func TestMetadataLogDirChanged(t *testing.T) {
+	t.Parallel()
+	c, n := newNodeWithDirs(t, "a", "a")
+	n.startReady()
+	c.createTopic("orders", 1)
+	c.produce("orders", "x")
+	for _, step := range []struct{ metadata, dir, refusal, fix string }{
+		{"a", "b", "it holds partitions (orders-0)", "mkdir -p b; mv a/orders-0 b/"},
+		{"m", "b", "the metadata log is empty", "rm -r m/*; mv a/* m/"},
+		{"n", "m", "it holds the metadata log", ""},
+	} {
+		n.stop()
+		n.setDirs(step.metadata, step.dir)
+		if out := n.doctor(); strings.HasPrefix(step.refusal, "it holds") && !strings.Contains(out, step.refusal) {
+			t.Errorf("doctor does not report %q:\n%s", step.refusal, out)
+		}
+		n.start()
+		n.awaitLog(step.refusal)
+		if n.awaitExit(); step.fix != "" {
+			n.inData(step.fix)
+			n.startReady()
+			c.expect("orders", "x")
+		}
+	}
+}
+
+// Like Kafka, a broker halts when only its metadata directory is left, and does not start that way.
+func TestOnlyMetadataLogDirLeft(t *testing.T) {
+	t.Parallel()
+	c, n := newNodeWithDirs(t, "m", "a")
+	n.startReady()
+	c.createTopic("orders", 1)
+	c.produce("orders", "x")
+	n.inData("mv a gone; touch a")
+	n.awaitLog("all directories of log.dirs have failed")
+	n.awaitExit()
+	n.start()
+	n.awaitLog("no directory of log.dirs is usable")
+	n.awaitExit()
+	n.inData("rm a; mv gone a")
+	n.startReady()
+	c.expect("orders", "x")
+}

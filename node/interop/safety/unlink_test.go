@@ -1,0 +1,91 @@
+package safety
+
+import (
+	"os/exec"
+	"strings"
+	"testing"
+)
+
+// inData runs a shell script in the node's data directory.
+func (n *node) inData(script string) {
+	n.t.Helper()
+	cmd := exec.Command("sh", "-ec", script)
+	cmd.Dir = n.data
+	if out, err := cmd.CombinedOutput(); err != nil {
+		n.t.Fatalf("%s: %v: %s", script, err, out)
+	}
+}
+
+// writeThroughJournal writes to all partitions of orders until the node has a journal, and then once more.
+func writeThroughJournal(c *cluster, last string) {
+	c.t.Helper()
+	eventually(c.t, "the node has a journal", func() bool {
+		return c.produceOnce("orders", 8, "x") == nil &&
+			exec.Command("sh", "-c", `ls "$0"/*-delete/journal.deleted`, c.nodes[1].data).Run() == nil
+	})
+	c.produce("orders", last)
+}
+
+func startWithOrders(t *testing.T) (*cluster, *node) {
+	c := startCluster(t, layout{controllers: []int{1}, brokers: []int{1}})
+	c.nodes[1].mustCLI("topic", "create", "orders", "-p", "8")
+	return c, c.nodes[1]
+}
+
+func (c *cluster) expectLast(topic, value string) {
+	c.t.Helper()
+	if got := c.consume(topic); len(got) == 0 || got[len(got)-1] != value {
+		c.t.Fatalf("%s holds %q, want %q last", topic, got, value)
+	}
+}
+
+// A cleanup job removes *-delete: first while the node runs, then between a power loss and the restart.
+func TestJournalCleanup(t *testing.T) {
+	t.Parallel()
+	c, n := startWithOrders(t)
+	writeThroughJournal(c, "first")
+	n.inData("rm -r ./*-delete")
+	n.awaitLog("another process removed or replaced the journal")
+	writeThroughJournal(c, "second")
+	n.kill()
+	n.inData("truncate -s -10 orders-0/*.log; rm -r ./*-delete") // only the journal had synced the last record
+	n.start()
+	n.awaitExit()
+	_, advice, _ := strings.Cut(n.log(), "`")
+	restore, _, found := strings.Cut(advice, "`")
+	if !found || !strings.Contains(n.log(), n.data) {
+		t.Fatal("the error names no directory or no command")
+	}
+	n.inData(restore)
+	n.startReady()
+	c.expectLast("orders", "second")
+}
+
+// The node notices that an active segment is gone, and loses none of its records.
+func TestActiveSegmentRemoved(t *testing.T) {
+	t.Parallel()
+	c, n := startWithOrders(t)
+	c.produce("orders", "a", "b")
+	n.inData("rm orders-0/*.log")
+	n.awaitLog("another process removed or replaced the active segment orders-0/")
+	n.awaitExit()
+	n.startReady()
+	c.expect("orders", "a", "b")
+}
+
+// A broker whose partition directory is removed stops acknowledging, and copies it again at its restart.
+func TestPartitionDirectoryRemoved(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, layout{controllers: []int{1}, brokers: []int{1, 2},
+		settings: []string{"broker.session.timeout.ms=2000", "broker.heartbeat.interval.ms=200"}})
+	c.createTopic("orders", 2, 1)
+	c.produce("orders", "a", "b")
+	n := c.nodes[2]
+	n.inData("rm -r orders-0")
+	n.awaitLog("could not write it back")
+	n.awaitExit()
+	n.startReady()
+	c.produce("orders", "c")
+	n.awaitISR("orders", 1, 2)
+	c.expect("orders", "a", "b", "c")
+}
