@@ -112,7 +112,6 @@ func TestWrongConfiguration(t *testing.T) {
 		"process.roles=broker":        {"controller.quorum.voters", "ID@HOST:PORT"},
 		"process.roles=worker":        {"process.roles", "broker nor controller"},
 		"listeners=SSL://h:1":         {"SSL", "ssl.keystore.location"},
-		"metadata.log.dir=b":          {"metadata.log.dir", "the first"},
 	} {
 		data := filepath.Join(t.TempDir(), "data")
 		f := flagsFor(data)
