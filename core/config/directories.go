@@ -1,16 +1,13 @@
 package config
 
-import (
-	"path"
-	"slices"
-)
+import "slices"
 
 // MetadataLogDirKey names the directory of the metadata log.
 const MetadataLogDirKey = "metadata.log.dir"
 
 // metadataEntry returns the index of metadata.log.dir in log.dirs, or -1.
 func (n *Node) metadataEntry() int {
-	return slices.IndexFunc(n.LogDirs, func(dir string) bool { return path.Clean(dir) == path.Clean(n.MetadataLogDir) })
+	return slices.IndexFunc(n.LogDirs, func(dir string) bool { return namesDir([]string{dir}, n.MetadataLogDir) })
 }
 
 // Directories lists all directories of the node. The first holds the metadata log; the others

@@ -2,9 +2,7 @@ package vfs
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
-	"io"
 )
 
 // Reconciler is a File that can find bytes which are readable but will never reach the disk. After
@@ -44,7 +42,7 @@ func Rewrite(file File, from int64) (done Reconciled, err error) {
 	buf := make([]byte, min(size-from, rewriteChunk))
 	for ; from < size; from += rewriteChunk {
 		chunk := buf[:min(size-from, rewriteChunk)]
-		if n, err := file.ReadAt(chunk, from); n < len(chunk) || err != nil && !errors.Is(err, io.EOF) {
+		if n, err := file.ReadAt(chunk, from); n < len(chunk) {
 			return done, fmt.Errorf("read %d bytes at %d: %w", len(chunk), from, err)
 		}
 		if bytes.Count(chunk, []byte{0}) == len(chunk) {

@@ -6,9 +6,12 @@ import (
 	"odradek/disk/vfs/osfs"
 )
 
-// Layout reports directories that hold logs which the configuration puts elsewhere. serve does not
+// Layout reports directories that hold logs which metadata.log.dir puts elsewhere. serve does not
 // start with them.
 func Layout(cfg *config.Node) (out []Finding) {
+	if cfg.MetadataLogDir == "" {
+		return nil
+	}
 	dirs := cfg.Directories()
 	for i, dir := range dirs {
 		role := segment.Role{Metadata: i == 0, Partitions: !cfg.MetadataOnly(dir)}

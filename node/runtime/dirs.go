@@ -49,6 +49,9 @@ func (n *Node) openDirs(o Options, entries []config.Entry) (*contract.Boot, erro
 	if err := n.eachDir(func(d *logDir) error { return n.identify(d, boot) }); err != nil {
 		return nil, err
 	}
+	if err := n.eachDir(n.checkLayout); err != nil {
+		return nil, err
+	}
 	if err := n.planQuorum(&o.Quorum, entries, boot); err != nil {
 		return nil, err
 	}
@@ -169,10 +172,6 @@ func (n *Node) identify(d *logDir, boot *contract.Boot) (err error) {
 	if err := dir.CheckFormat(); err != nil {
 		return err // before anything is changed
 	}
-	role := segment.Role{Metadata: d == n.dirs[0], Partitions: !n.cfg.MetadataOnly(d.path)}
-	if err := segment.CheckLayout(d.fs, role, n.dirs[0].path); err != nil {
-		return err
-	}
 	p, err := dir.ReadProperties()
 	if errors.Is(err, vfs.ErrNotExist) {
 		return nil
@@ -184,6 +183,20 @@ func (n *Node) identify(d *logDir, boot *contract.Boot) (err error) {
 		return err
 	}
 	boot.ClusterID, d.props = p.ClusterID, p
+	return nil
+}
+
+// checkLayout rejects a directory that holds logs which metadata.log.dir puts elsewhere. Without that
+// key it only warns: earlier releases ran with the metadata log in any directory.
+func (n *Node) checkLayout(d *logDir) error {
+	role := segment.Role{Metadata: d == n.dirs[0], Partitions: !n.cfg.MetadataOnly(d.path)}
+	err := segment.CheckLayout(d.fs, role, n.dirs[0].path)
+	if err == nil || broken(err) || n.cfg.MetadataLogDir != "" {
+		return err
+	}
+	n.log.Warn("the metadata log is not in the first of log.dirs, and Apache Kafka cannot open this layout",
+		"path", filepath.Join(d.path, contract.SnapshotFolder), "hint", "stop the node, move all files there except "+
+			"quorum-state to "+filepath.Join(n.dirs[0].path, contract.SnapshotFolder)+", and remove the directory")
 	return nil
 }
 

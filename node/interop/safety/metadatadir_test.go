@@ -129,6 +129,27 @@ func TestMetadataLogDirChanged(t *testing.T) {
 	}
 }
 
+// A directory that is added in front of log.dirs does not stop a node that has no metadata.log.dir.
+func TestDirectoryAddedInFront(t *testing.T) {
+	t.Parallel()
+	c, n := newNodeWithDirs(t, "a", "a")
+	n.startReady()
+	c.createTopic("orders", 1)
+	c.produce("orders", "x")
+	n.stop()
+	n.setDirs("b", "b", "a")
+	n.set("metadata.log.dir=")
+	n.startReady()
+	n.awaitLog("the metadata log is not in the first of log.dirs")
+	n.stop()
+	n.inData("cd a/__cluster_metadata-0; rm quorum-state; mv ./* ../../b/__cluster_metadata-0; rmdir $PWD")
+	n.startReady()
+	c.expect("orders", "x")
+	if strings.Contains(n.log(), "not in the first") {
+		t.Error("the node still warns")
+	}
+}
+
 // Like Kafka, a broker halts when only its metadata directory is left, and does not start that way.
 func TestOnlyMetadataLogDirLeft(t *testing.T) {
 	t.Parallel()
