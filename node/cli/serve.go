@@ -161,7 +161,8 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 		return err
 	}
 	mindCase(&options)
-	options.Events = strings.TrimRight(options.Paths[0], "/") + ".halt.log" // beside the directory: it may be the disk that fails
+	// Beside the directory: it may be the disk that fails.
+	options.Events = strings.TrimRight(options.Paths[0], "/") + ".halt.log"
 	if options.Recorder, err = given.Recorder(options.Paths[0]); err != nil {
 		return UsageError{err}
 	}
