@@ -55,6 +55,9 @@ func (d *Dir) Folders() ([]Folder, error) {
 	}
 	var folders []Folder
 	for _, name := range names {
+		if name == journalWitness {
+			d.warnIfJournalLost()
+		}
 		if small, is := strings.CutSuffix(name, tmpSuffix); is && slices.Contains(smallFiles, small) { // a Store that never finished, and may not be asked for again
 			if err := d.fs.Remove(name); err != nil {
 				return nil, err

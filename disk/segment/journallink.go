@@ -63,7 +63,7 @@ func touch(fs vfs.FS, path string) error {
 // no second name.
 func (d *Dir) removeJournal(marked bool) error {
 	if marked {
-		for _, name := range []string{journalLink, journalWitness} {
+		for _, name := range []string{journalWitness, journalLink} {
 			if err := d.fs.Remove(name); err != nil && !errors.Is(err, vfs.ErrNotExist) {
 				return err
 			}
@@ -73,6 +73,16 @@ func (d *Dir) removeJournal(marked bool) error {
 		return err
 	}
 	return d.fs.SyncDir("")
+}
+
+// warnIfJournalLost is called if journalWitness is still there after the replay: both names of the
+// journal were removed then. The temporary file of the same name is not empty.
+func (d *Dir) warnIfJournalLost() {
+	if text, err := readSmall(d.fs, journalWitness, false); err == nil && len(text) == 0 {
+		d.warn(Warning{Message: "the journal was removed while the node was down", Path: journalLink,
+			Hint: "if the machine lost power or the disk failed, the last acknowledged records may be lost; " +
+				"exclude odradek-journal* from cleanup jobs"})
+	}
 }
 
 // orphanedEntries handles a journal of which only journalLink is left, given the names in the root.

@@ -85,7 +85,8 @@ func TestCleanupAfterPowerLoss(t *testing.T) {
 			d.sh(cleanup)
 			var err error
 			for range 2 { // a supervisor's restart does not get past it
-				if _, err = d.restart(); !errors.Is(err, ErrJournalRemoved) || !strings.Contains(err.Error(), "of a-0 lack") {
+				_, err = d.restart()
+				if !errors.Is(err, ErrJournalRemoved) || !strings.Contains(err.Error(), "of a-0 lack") {
 					t.Fatalf("%s: the start returns %v", cleanup, err)
 				}
 			}
@@ -102,7 +103,7 @@ type noLinks struct{ *osfs.FS }
 
 func (noLinks) Link(_, _ string) error { return vfs.ErrIO }
 
-// Other states in which a start finds the journal: it neither stops nor undoes another broker's work.
+// In other states of the journal, a start neither stops nor undoes another broker's work.
 func TestStartWithoutJournalDirectory(t *testing.T) {
 	foreign := stamped(spec{base: 1, n: 1, pid: -1, pad: 9})
 	for _, c := range []struct {
@@ -116,10 +117,12 @@ func TestStartWithoutJournalDirectory(t *testing.T) {
 	}{
 		{"cleanup after a kill", cached, false, nil, cleanups[0], 3, "no records are lost"},
 		{"only the link is removed", cached, true, nil, "rm " + journalLink, 3, ""},
+		{"both names are removed", cached, true, nil, "rm -r odradek-journal*", 1, "may be lost"},
 		{"written by an earlier release", cached, true, nil, "rm " + journalLink + " " + journalWitness, 3, ""},
 		{"an earlier release ran", cached, false, nil, "rm -r ./*-delete ./*.tmp", 3, ""},
 		{"an earlier release truncated", cached, true, nil, "rm -r ./*-delete ./*.tmp", 1, "another broker"},
-		{"Kafka truncated and stopped", cached, true, nil, cleanups[1] + "; touch " + contract.CleanMark, 1, "another broker"},
+		{"Kafka truncated and stopped", cached, true, nil, cleanups[1] + "; touch " + contract.CleanMark, 1,
+			"another broker"},
 		{"Kafka truncated and appended", cached, true, foreign, cleanups[1], 2, "another broker"},
 		{"no hard links", func(fs *osfs.FS) vfs.FS { return noLinks{fs} }, true, nil, cleanups[0], 1, "may be lost"},
 	} {
@@ -132,7 +135,8 @@ func TestStartWithoutJournalDirectory(t *testing.T) {
 			if end, err := d.restart(); err != nil || end != c.end {
 				t.Errorf("the log ends at %d, want %d: %v", end, c.end, err)
 			}
-			d.warnings = slices.DeleteFunc(d.warnings, func(w Warning) bool { return w.Path != journalFolder })
+			unrelated := func(w Warning) bool { return !strings.HasPrefix(w.Path, journalLink) }
+			d.warnings = slices.DeleteFunc(d.warnings, unrelated)
 			d.wantWarning(c.warning)
 			d.sh("test -z \"$(ls | grep -e journal -e tmp)\"")
 		})

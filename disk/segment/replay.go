@@ -43,7 +43,6 @@ func (d *Dir) Replay(others []*Dir) (bytes int64, err error) {
 	}
 	logs := &journalTargets{dir: d, others: others}
 	logs.listed, _, _, _ = parseStreams(text) // one that is damaged stops the start later
-	// Without either name, its making was interrupted, or it is the removed one of an earlier release.
 	if unread != nil && marked {
 		if entries, err = d.orphanedEntries(names, logs); err != nil {
 			return 0, err
@@ -52,7 +51,7 @@ func (d *Dir) Replay(others []*Dir) (bytes int64, err error) {
 	if bytes, err = logs.apply(entries); err != nil {
 		return bytes, err
 	}
-	return bytes, d.removeJournal(marked)
+	return bytes, d.removeJournal(marked || slices.Contains(names, journalWitness))
 }
 
 // readJournalAt returns the entries of the journal at a path, oldest first.

@@ -186,8 +186,8 @@ func (n *Node) identify(d *logDir, boot *contract.Boot) (err error) {
 	return nil
 }
 
-// checkLayout rejects a directory that holds logs which metadata.log.dir puts elsewhere. Without that
-// key it only warns: earlier releases ran with the metadata log in any directory.
+// checkLayout rejects a directory that holds logs which metadata.log.dir puts elsewhere. Without
+// that key it only warns: earlier releases ran with the metadata log in any directory.
 func (n *Node) checkLayout(d *logDir) error {
 	role := segment.Role{Metadata: d == n.dirs[0], Partitions: !n.cfg.MetadataOnly(d.path)}
 	err := segment.CheckLayout(d.fs, role, n.dirs[0].path)

@@ -37,7 +37,8 @@ func adminAddress(img *image.Image, self record.NodeID) (address string, secured
 				}
 			}
 			if rank > best {
-				best, address, secured = rank, net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))), e.SecurityProtocol != 0
+				best, secured = rank, e.SecurityProtocol != 0
+				address = net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port)))
 			}
 		}
 	}

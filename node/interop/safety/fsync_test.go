@@ -102,7 +102,9 @@ func TestRestartAfterFailedFsync(t *testing.T) {
 			n.startReady()
 			n.mustCLI("topic", "create", "orders", "-p", fmt.Sprint(f.partitions))
 			for range 3 {
-				eventually(t, "a record is acknowledged", func() bool { return c.produceOnce("orders", f.partitions, "x") == nil })
+				eventually(t, "a record is acknowledged", func() bool {
+					return c.produceOnce("orders", f.partitions, "x") == nil
+				})
 			}
 			c.produce("orders", "before")
 			disk.exhaust()

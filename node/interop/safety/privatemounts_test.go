@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// privateMounts is a mount namespace that ends with the test, together with all that is mounted in it.
+// privateMounts is a mount namespace that ends with the test, together with its mounts.
 type privateMounts struct {
 	t     *testing.T
 	dir   string   // an empty directory, which scripts know as $D

@@ -16,7 +16,7 @@ func (n *node) inData(script string) {
 	}
 }
 
-// writeThroughJournal writes to all partitions of orders until the node has a journal, and then once more.
+// writeThroughJournal writes to orders until the node has a journal, and then once more.
 func writeThroughJournal(c *cluster, last string) {
 	c.t.Helper()
 	eventually(c.t, "the node has a journal", func() bool {
@@ -39,7 +39,7 @@ func (c *cluster) expectLast(topic, value string) {
 	}
 }
 
-// A cleanup job removes *-delete: first while the node runs, then between a power loss and the restart.
+// A cleanup job removes *-delete: first while the node runs, then after a power loss.
 func TestJournalCleanup(t *testing.T) {
 	t.Parallel()
 	c, n := startWithOrders(t)
@@ -73,7 +73,7 @@ func TestActiveSegmentRemoved(t *testing.T) {
 	c.expect("orders", "a", "b")
 }
 
-// A broker whose partition directory is removed stops acknowledging, and copies it again at its restart.
+// A broker whose partition directory is removed halts, and copies it again after its restart.
 func TestPartitionDirectoryRemoved(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, layout{controllers: []int{1}, brokers: []int{1, 2},
