@@ -50,8 +50,12 @@ func (l *Logs) leaveDir(rep *Replica) {
 // durable here: others may have committed it, and a power loss would leave the folder beside an
 // empty metadata log. It is made later.
 func (l *Logs) MustWait(id stream.ID, t *image.Topic, dir stream.DirID) bool {
+	if l.collides(id, t) {
+		l.logdir.Files.Defer(dir, id)
+		return true
+	}
 	wait := l.logdir.Files.MayName(dir, t.Name) || !l.metadata.SurvivesStart() || l.Moves.Renames(t.Name)
-	if wait = wait || l.collides(id, t); wait {
+	if wait {
 		l.logdir.Files.Defer(dir, id)
 	}
 	return wait
