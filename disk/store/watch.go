@@ -12,7 +12,7 @@ const (
 	// watchInterval is the time between two checks for files that another process has removed.
 	watchInterval = time.Second
 	// watchLogs is how many active segments of a directory are checked per interval, in turns.
-	watchLogs = 512
+	watchLogs = 128
 	// watchBatch is how many are checked while appends wait for the directory's lock.
 	watchBatch = 8
 )

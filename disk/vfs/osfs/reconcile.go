@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"os"
 	"slices"
+	"sync"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -16,6 +17,8 @@ import (
 // evictChunk is the unit in which cached pages are compared with the disk. The kernel evicts only
 // whole folios, and no folio crosses a multiple of this size.
 const evictChunk = 8 << 20
+
+var compareBuffers = sync.Pool{New: func() any { return new([2][evictChunk]byte) }}
 
 // Reconcile compares the cached pages of the file with the disk: it reads them, evicts them and
 // reads them again. Pages that are not cached cost no I/O, so it is cheap after a reboot.
@@ -53,7 +56,9 @@ func (f *File) reconcileChunk(from, to int64, done *vfs.Reconciled) error {
 	if from == to {
 		return nil
 	}
-	cached, stored := make([]byte, to-from), make([]byte, to-from)
+	buffers := compareBuffers.Get().(*[2][evictChunk]byte)
+	defer compareBuffers.Put(buffers)
+	cached, stored := buffers[0][:to-from], buffers[1][:to-from]
 	if _, err := f.ReadAt(cached, from); err != nil {
 		return err
 	}
