@@ -27,6 +27,7 @@ func newThinDisk(t *testing.T, fs string) thinDisk {
 	if out, err := d.command("mount -o loop $D/pool/image $D/disk").CombinedOutput(); err != nil {
 		t.Skipf("cannot mount %s: %s", fs, out)
 	}
+	d.sh("fstrim $D/disk") // now, because a later fstrim skips blocks that are preallocated for files
 	return d
 }
 
