@@ -64,6 +64,9 @@ func (a *Assigner) ForgetPlaced() {
 // directory stands as long as the node does.
 func (a *Assigner) nextLogDir() stream.DirID {
 	load := func(d *logdir.DirState) int {
+		if a.Config.MetadataOnly(d.Path) { // the node halts when no other directory is left
+			return math.MaxInt32
+		}
 		if a.NodeConfig().Cordoned(d.Path) {
 			return math.MaxInt32/2 + d.Load()
 		}
@@ -90,7 +93,7 @@ func (a *Assigner) directoryOf(p *image.Partition) (stream.DirID, bool) {
 		return a.nextLogDir(), true
 	}
 	for i := range a.logdir.Dirs {
-		if a.logdir.Dirs[i].ID == id {
+		if a.logdir.Dirs[i].ID == id && !a.logdir.MetadataOnly(stream.DirID(i)) {
 			return stream.DirID(i), !a.logdir.Dirs[i].Failed
 		}
 	}

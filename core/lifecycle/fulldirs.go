@@ -16,8 +16,9 @@ type fullDirs struct {
 // ownFullDirs lists this broker's full directories for its heartbeat.
 func (l *Lifecycle) ownFullDirs() (dirs controller.FullDirs) {
 	all := true
-	for i := range l.logdir.Dirs {
-		switch d := &l.logdir.Dirs[i]; {
+	candidates := l.logdir.ForPartitions()
+	for i := range candidates {
+		switch d := &candidates[i]; {
 		case d.Failed:
 		case d.Full:
 			dirs = append(dirs, controller.FullDir{Broker: l.Self, Dir: d.ID})

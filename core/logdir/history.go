@@ -68,10 +68,10 @@ func (l *Dirs) HistoriesStored() bool {
 	return true
 }
 
-// Histories returns the histories of the working directories.
+// Histories returns the histories of the directories that the broker registers.
 func (l *Dirs) Histories() (dirs []evidence.Directory) {
 	for i := range l.histories {
-		if !l.Dirs[i].Failed {
+		if !l.Dirs[i].Failed && !l.MetadataOnly(stream.DirID(i)) {
 			dirs = append(dirs, evidence.Directory{ID: l.Dirs[i].ID, Incarnations: l.histories[i].Incarnations})
 		}
 	}

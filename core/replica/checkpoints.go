@@ -27,6 +27,9 @@ func (l *Logs) Remove(rep *Replica) {
 		l.WithdrawMove(m)
 	}
 	l.leaveDir(rep)
+	if l.Config.IgnoreCase {
+		l.RetryDeferred() // one of them may have collided with this replica
+	}
 }
 
 // leaveDir takes a replica out of its directory.
@@ -47,6 +50,10 @@ func (l *Logs) leaveDir(rep *Replica) {
 // durable here: others may have committed it, and a power loss would leave the folder beside an
 // empty metadata log; or its directory lacks the space. It is made later.
 func (l *Logs) MustWait(id stream.ID, t *image.Topic, dir stream.DirID) bool {
+	if l.collides(id, t) {
+		l.logdir.Files.Defer(dir, id)
+		return true
+	}
 	wait := l.logdir.Files.MayName(dir, t.Name) || !l.metadata.SurvivesStart() || l.Moves.Renames(t.Name) ||
 		!l.hasSpaceToCreate(t.Name, dir)
 	if wait {

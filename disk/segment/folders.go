@@ -57,6 +57,9 @@ func (d *Dir) Folders() ([]Folder, error) {
 	}
 	var folders []Folder
 	for _, name := range names {
+		if name == journalWitness {
+			d.warnIfJournalLost()
+		}
 		if small, is := strings.CutSuffix(name, tmpSuffix); is && slices.Contains(smallFiles, small) { // a Store that never finished, and may not be asked for again
 			if err := d.fs.Remove(name); err != nil {
 				return nil, err
@@ -171,7 +174,13 @@ func (d *Dir) identify(folder Folder, names []string) (id stream.ID, exists bool
 // finishCreate makes a folder durable that has no segments yet: the process may have ended inside Create, so that its file reads well from the page
 // cache only. A segment proves that Create returned.
 func (d *Dir) finishCreate(folder string) error {
-	if err := syncPath(d.fs, folder+"/"+metadataFile); err != nil {
+	path := folder + "/" + metadataFile
+	if err := d.onFile(path, func(file vfs.File) error {
+		if _, err := d.reconcile(file, path, 0); err != nil {
+			return err
+		}
+		return file.SyncData()
+	}); err != nil {
 		return err
 	}
 	if err := d.fs.SyncDir(folder); err != nil {

@@ -42,22 +42,19 @@ func (d *Dir) Reclaim(busy func(stream.ID) bool, events []contract.Event) []cont
 			return d.fence(id, err, events)
 		}
 	}
-	if err := d.dropJournal(); err != nil {
+	if err := d.dropIdleJournal(); err != nil {
 		return d.fence(stream.ID{}, err, events)
 	}
 	return events
 }
 
-// dropJournal removes the journal, unless a log or the round in flight still depends on it.
-func (d *Dir) dropJournal() error {
+// dropIdleJournal removes the journal, unless a log or the round in flight still depends on it.
+func (d *Dir) dropIdleJournal() error {
 	j := &d.journal
 	if j.file == nil || j.holdsAlone() || d.round != nil && d.round.journal != nil {
 		return nil
 	}
 	err := d.EndJournal()
-	// The next journal is written from the start of its file. Its part numbers are so much higher
-	// that no log counts as having entries in it.
-	j.part = (j.part/journalParts + 3) * journalParts
-	j.at, j.last, j.length, j.head, j.buf, j.aligned = 0, 0, 0, nil, nil, nil
+	j.reset()
 	return err
 }

@@ -41,12 +41,16 @@ func (n *Node) openDirs(o Options, entries []config.Entry) (*contract.Boot, erro
 	for i, fs := range o.FS {
 		n.dirs = append(n.dirs, &logDir{fs: fs, path: o.Paths[i]})
 	}
-	for _, path := range n.cfg.LogDirs { // whoever opened them has left out those that cannot be reached
-		if len(o.Paths) < len(n.cfg.LogDirs) && !slices.Contains(o.Paths, path) {
+	configured := n.cfg.Directories()
+	for _, path := range configured { // whoever opened them has left out those that cannot be reached
+		if len(o.Paths) < len(configured) && !slices.Contains(o.Paths, path) {
 			n.absent = append(n.absent, path)
 		}
 	}
 	if err := n.eachDir(func(d *logDir) error { return n.identify(d, boot) }); err != nil {
+		return nil, err
+	}
+	if err := n.eachDir(n.checkLayout); err != nil {
 		return nil, err
 	}
 	if err := n.planQuorum(&o.Quorum, entries, boot); err != nil {
@@ -186,6 +190,20 @@ func (n *Node) identify(d *logDir, boot *contract.Boot) (err error) {
 	return nil
 }
 
+// checkLayout rejects a directory that holds logs which metadata.log.dir puts elsewhere. Without
+// that key it only warns: earlier releases ran with the metadata log in any directory.
+func (n *Node) checkLayout(d *logDir) error {
+	role := segment.Role{Metadata: d == n.dirs[0], Partitions: !n.cfg.MetadataOnly(d.path)}
+	err := segment.CheckLayout(d.fs, role, n.dirs[0].path)
+	if err == nil || broken(err) || n.cfg.MetadataLogDir != "" {
+		return err
+	}
+	n.log.Warn("the metadata log is not in the first of log.dirs, and Apache Kafka cannot open this layout",
+		"path", filepath.Join(d.path, contract.SnapshotFolder), "hint", "stop the node, move all files there except "+
+			"quorum-state to "+filepath.Join(n.dirs[0].path, contract.SnapshotFolder)+", and remove the directory")
+	return nil
+}
+
 // claim makes a directory the node's own, and takes the clean mark away before anything is written.
 func (n *Node) claim(d *logDir, boot *contract.Boot, given *Quorum) (err error) {
 	dir := segment.OpenDir(d.fs, 0)
@@ -218,12 +236,19 @@ func (n *Node) claim(d *logDir, boot *contract.Boot, given *Quorum) (err error) 
 // recover opens the store on the directories. One that cannot be read is given up, as by eachDir.
 func (n *Node) recover(boot *contract.Boot) ([]store.Recovered, error) {
 	for {
+		if n.cfg.Broker && len(n.dirs) == 1 && n.cfg.MetadataOnly(n.dirs[0].path) {
+			return nil, fmt.Errorf("no directory of log.dirs is usable (%s): repair one of them, or add another",
+				strings.Join(n.absent, ", "))
+		}
 		var dirs []*segment.Dir
 		for i, d := range n.dirs {
 			dirs = append(dirs, segment.OpenDirWith(d.fs, stream.DirID(i), n.index))
 			if d.dir.Clean {
 				dirs[i].TakeUpClean()
 			}
+			dirs[i].OnWarning(func(w segment.Warning) {
+				n.log.Warn(w.Message, "path", filepath.Join(d.path, w.Path), "hint", w.Hint)
+			})
 		}
 		var err error
 		if boot.Snapshots, boot.Bootstrap, err = dirs[0].Snapshots(); err != nil {
@@ -241,6 +266,8 @@ func (n *Node) recover(boot *contract.Boot) ([]store.Recovered, error) {
 				}
 			}
 			return found, n.readQuorum(dirs[0], boot)
+		case errors.As(err, &failed) && errors.Is(err, segment.ErrJournalRemoved):
+			return nil, n.dirs[failed.Dir].wrong(err)
 		case !errors.As(err, &failed) || failed.Dir == 0 || !broken(failed.Err):
 			return nil, err
 		}

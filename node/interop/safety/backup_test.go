@@ -73,7 +73,7 @@ func (n *node) startOnceWith(flags ...string) {
 func (n *node) awaitExit(text string) {
 	n.t.Helper()
 	eventually(n.t, n.Name+" exits", func() bool { return !n.Running() })
-	if !strings.Contains(n.log(), text) {
+	if n.kill(); !strings.Contains(n.log(), text) {
 		n.t.Fatalf("%s has exited without logging %q", n.Name, text)
 	}
 }
