@@ -52,7 +52,8 @@ func (c *Core) reviewEvidence() {
 	if c.Stop != env.Serving || c.Stage <= env.StageRegistering || len(c.replica.LocalChanges) > 0 {
 		return
 	}
-	if c.assignment.ReportsOutdated() && c.lifecycle.SetReports(c.assignment.Reports()) && c.Stage > env.StageRegistered {
+	changed := c.assignment.ReportsOutdated() && c.lifecycle.SetReports(c.assignment.Reports())
+	if changed && c.Stage > env.StageRegistered {
 		c.lifecycle.Communicate()
 	}
 	if c.history == historyVerified {
@@ -66,7 +67,8 @@ func (c *Core) reviewEvidence() {
 		return
 	}
 	c.history = stage
-	c.logdir.UpdateHistories(min(c.Committed.Offset()+1, c.metadata.Quorum.Ends.Durable), stage == historyVerified)
+	verified := stage == historyVerified && c.Config.Broker // a node without that role has not looked at its replicas
+	c.logdir.UpdateHistories(min(c.Committed.Offset()+1, c.metadata.Quorum.Ends.Durable), verified)
 }
 
 // named reports whether the committed image has this incarnation as a controller.

@@ -31,7 +31,6 @@ func (l *Dirs) BootHistories(dirs []contract.Dir, metadataEnd record.Offset) (co
 		h := &l.histories[i]
 		h.missed = len(h.Incarnations) > 0 && h.Last() != previous
 		switch {
-		case !l.Config.Broker:
 		case committed > metadataEnd || h.missed || anyClean && !dirs[i].Clean:
 			h.Doubt(0) // the metadata log does not tell how old this directory is
 		case !dirs[i].Clean:

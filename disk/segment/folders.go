@@ -28,8 +28,9 @@ type Folder struct {
 }
 
 // smallFiles are those at the root that are replaced as a whole.
-var smallFiles = []string{contract.LogStartCheckpoint, contract.RecoveryPointCheckpoint, contract.HighWatermarkCheckpoint, contract.CleanerCheckpoint, contract.CleanMark, StreamsFile,
-	evidence.HistoryFile, evidence.ConflictFile}
+var smallFiles = []string{contract.LogStartCheckpoint, contract.RecoveryPointCheckpoint,
+	contract.HighWatermarkCheckpoint, contract.CleanerCheckpoint, contract.CleanMark, StreamsFile, evidence.HistoryFile,
+	evidence.ConflictFile}
 
 // marks are what the checkpoint files of a directory say, by folder.
 type marks struct {

@@ -18,8 +18,7 @@ const (
 	inSyncEvery = 250 * time.Millisecond
 	// copyEvery is how often it looks whether those that are not get on.
 	copyEvery = 5 * time.Second
-	// copyPatience is how long none of them may get on before the node counts as ready without
-	// them: what their leaders do not give is no fault of its own.
+	// copyPatience is how long none of them may make progress before the node logs a warning.
 	copyPatience = time.Minute
 )
 
@@ -29,7 +28,7 @@ const (
 type comeback struct{ over atomic.Bool }
 
 // behind returns the replicas of this broker that are not in sync with a leader elsewhere. Those
-// without a leader, or on a lost disk, do not come back by waiting, and nobody counts on one that a
+// without a leader, or on an offline disk, do not come back by waiting, and nobody counts on one that a
 // move is adding.
 func (n *Node) behind() (ids []stream.ID, told *trouble.Trouble) {
 	var example string
@@ -39,12 +38,13 @@ func (n *Node) behind() (ids []stream.ID, told *trouble.Trouble) {
 	if !ok || !n.cfg.Broker {
 		return nil, nil
 	}
+	offline := len(n.OfflineDirs()) > 0 // else a replica in a missing directory is about to be copied again
 	for t := range img.Topics() {
 		all += len(t.Partitions)
 		for i, p := range t.Partitions {
 			if p.Leader == record.NoNode || p.Leader == self.ID || !slices.Contains(p.Replicas, self.ID) ||
 				slices.Contains(p.Isr, self.ID) || slices.Contains(p.Adding, self.ID) ||
-				!image.DirOnline(p.DirectoryOf(self.ID), self.LogDirs) {
+				offline && !image.DirOnline(p.DirectoryOf(self.ID), self.LogDirs) {
 				continue
 			}
 			if ids = append(ids, stream.ID{Topic: t.ID, Partition: int32(i)}); len(ids) == 1 {
@@ -83,11 +83,10 @@ func (n *Node) comeBack(ctx context.Context) {
 		if now := time.Now(); !now.Before(next) {
 			next = now.Add(copyEvery)
 			if look, err := n.Inspect(ctx); err == nil && copying.stuck(now, n.ends(&look)) {
-				n.log.Warn("this node counts as ready, and replicas of it are not in sync: their leaders give them "+
-					"nothing", "reason", n.returning(),
+				n.log.Warn("this node is not ready: its replicas are not in sync and make no progress",
+					"reason", n.returning(),
 					"hint", "odradek cluster health names them; look at the logs of the nodes that lead them")
-				n.comeback.over.Store(true)
-				return
+				copying.since = now
 			}
 		}
 		select {

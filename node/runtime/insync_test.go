@@ -88,8 +88,12 @@ func TestComeback(t *testing.T) {
 		"it leads":              {partition(3, disk, 3), false},
 		"the others are down":   {partition(record.NoNode, disk, 1), false},
 		"its disk is not there": {partition(1, lost, 1), false},
+		"its disk was replaced": {partition(1, lost, 1), true},
 	} { // any order: each by itself
 		n := &Node{cfg: cfg}
+		if name == "its disk is not there" {
+			n.absent = []string{"/data"}
+		}
 		n.image.Store(c.img)
 		if got := n.returning(); (got != "") != c.waits || c.waits && !strings.Contains(got, "orders-0") {
 			t.Errorf("%s: %q", name, got)
@@ -101,7 +105,7 @@ func TestComeback(t *testing.T) {
 	}
 }
 
-// TestStuckCopies: replicas that get nothing from their leaders do not hold a node back for ever.
+// TestStuckCopies: the node notices when none of its replicas makes progress.
 func TestStuckCopies(t *testing.T) {
 	a, b := stream.ID{Partition: 1}, stream.ID{Partition: 2}
 	begin := time.Unix(1000, 0)

@@ -52,7 +52,8 @@ func (r *Replicas) awaitsVerification(img *image.Image, t *image.Topic, partitio
 	}
 	for _, id := range able {
 		if b, _ := img.Broker(id); takesPart(img, p, id) {
-			doubted := evidence.Level(b.Features) == evidence.Unverified || r.damage.IsDamaged(id, t.Name, int32(partition))
+			doubted := evidence.Level(b.Features) == evidence.Unverified ||
+				r.damage.IsDamaged(id, t.Name, int32(partition))
 			if awaits = doubted && len(p.Replicas) > 1; !awaits {
 				return false
 			}

@@ -128,7 +128,8 @@ func (n *node) cli(args ...string) (code int, output string) {
 	n.t.Helper()
 	ctx, cancel := context.WithTimeout(n.t.Context(), patience)
 	defer cancel()
-	out, err := exec.CommandContext(ctx, binary, append(slices.Clone(args), "--bootstrap", n.Clients)...).CombinedOutput()
+	args = append(slices.Clone(args), "--bootstrap", n.Clients)
+	out, err := exec.CommandContext(ctx, binary, args...).CombinedOutput()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		return exit.ExitCode(), string(out)
 	} else if err != nil {

@@ -1,0 +1,213 @@
+package controller
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/evidence"
+	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+// restart describes how a broker that keeps histories comes back.
+type restart struct {
+	level    int16
+	restored []record.UUID // directories that lack the previous incarnation
+	replaced bool          // it has other directories than before
+	lost     bool          // its metadata is older than its logs
+}
+
+// reregister registers a new incarnation of a broker, which stays fenced.
+func (w *world) reregister(id record.NodeID, r restart) {
+	w.t.Helper()
+	cfg, dirs := *w.s.Config, []record.UUID{{8, byte(id)}, {9, byte(id)}}
+	if cfg.NodeID = id; r.replaced {
+		dirs = []record.UUID{{7, byte(id)}}
+	}
+	req := BrokerRegistration(&cfg, "c", record.UUID{byte(id), byte(w.s.Next), 1}, dirs, -1)
+	req.Features = append(req.Features,
+		kmsg.BrokerRegistrationRequestFeature{Name: evidence.Feature, MaxSupportedVersion: r.level})
+	if r.lost {
+		req.Features = append(req.Features, kmsg.BrokerRegistrationRequestFeature{Name: evidence.MetadataLost})
+	}
+	var histories []evidence.Directory
+	for _, dir := range dirs {
+		h := evidence.Directory{ID: dir}
+		if old, ok := w.img.Broker(id); ok && !slices.Contains(r.restored, dir) {
+			h.Incarnations = append(h.Incarnations, old.Incarnation)
+		}
+		histories = append(histories, h)
+	}
+	evidence.SetDirectories(req, histories)
+	records, resp := w.s.RegisterBroker(w.img, req)
+	if w.take(records); resp.ErrorCode != 0 {
+		w.t.Fatalf("broker %d: error %d", id, resp.ErrorCode)
+	}
+}
+
+// offline returns a world in which topic t was on brokers 1, 2 and 3, and these stopped from 3 to 1.
+func offline(t *testing.T, elr bool, minISR int) *world {
+	w := newWorld(t, elr)
+	for _, id := range nodes(1, 2, 3) {
+		w.reregister(id, restart{level: evidence.Verified})
+		w.heartbeat(id, nil)
+	}
+	w.topic("t", on(1, 2, 3), set("min.insync.replicas", fmt.Sprint(minISR)))
+	for _, id := range nodes(1, 2, 3) {
+		w.assign("t", id, record.UUID{8, byte(id)})
+	}
+	for _, id := range nodes(3, 2, 1) {
+		w.silence(id)
+	}
+	return w
+}
+
+// report sends a heartbeat with a report of topic t, at rest in the partition's leader epoch.
+func (w *world) report(id record.NodeID, r evidence.Report) {
+	w.t.Helper()
+	t, _ := w.img.Topic("t")
+	r.ID, r.LeaderEpoch = stream.ID{Topic: t.ID}, t.Partitions[0].LeaderEpoch
+	w.heartbeat(id, func(req *kmsg.BrokerHeartbeatRequest) { evidence.SetReports(req, evidence.AppendReport(nil, &r)) })
+}
+
+func (w *world) electUnclean() {
+	req := kmsg.NewPtrElectLeadersRequest()
+	req.Version, req.ElectionType = 2, 1
+	records, _ := w.s.ElectLeaders(w.img, req)
+	w.take(records)
+}
+
+// logTo is a log of epoch 0.
+func logTo(end, hw record.Offset) evidence.Report {
+	return evidence.Report{End: end, HighWatermark: hw, Epochs: []stream.EpochStart{{}}}
+}
+
+func doubted(r evidence.Report, witnesses ...record.NodeID) evidence.Report {
+	r.Unverified, r.Witnesses = true, witnesses
+	return r
+}
+
+func TestRestoredBrokerNeverLeadsFirst(t *testing.T) {
+	for _, c := range []struct {
+		name     string
+		elr      bool
+		minISR   int
+		restored record.UUID
+		first    record.NodeID // leads when broker 1 is back
+		then     record.NodeID // leads when broker 2 is back, too
+	}{
+		{"another replica is eligible", true, 2, record.UUID{8, 1}, record.NoNode, 2},
+		{"no other is eligible", true, 1, record.UUID{8, 1}, record.NoNode, record.NoNode},
+		{"without ELR", false, 2, record.UUID{8, 1}, record.NoNode, record.NoNode},
+		{"another directory was restored", true, 1, record.UUID{9, 1}, 1, 1},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			w := offline(t, c.elr, c.minISR)
+			w.reregister(1, restart{level: evidence.Verified, restored: []record.UUID{c.restored}})
+			if w.report(1, logTo(5, 5)); w.partition("t").Leader != c.first {
+				t.Fatalf("with the restored broker alone, %d leads", w.partition("t").Leader)
+			}
+			w.silence(1) // the verdict survives a restart, after which the directory looks current
+			w.reregister(1, restart{level: evidence.Verified})
+			w.report(1, logTo(5, 5))
+			w.reregister(2, restart{level: evidence.Verified})
+			if w.report(2, logTo(10, 10)); w.partition("t").Leader != c.then {
+				t.Fatalf("with both brokers, %d leads", w.partition("t").Leader)
+			}
+			if w.electUnclean(); c.then == record.NoNode && w.partition("t").Leader != 2 {
+				t.Fatalf("an unclean election chooses %d, not the most complete log", w.partition("t").Leader)
+			}
+		})
+	}
+}
+
+// Broker 1 is the only eligible replica and comes back from a crash. 0 means that nobody leads.
+func TestUnverifiedReplicaWaitsForWitnesses(t *testing.T) {
+	diverged := evidence.Report{End: 9, Epochs: []stream.EpochStart{{}, {Epoch: 1, Start: 3}}}
+	damaged, relaxed, trimmed := logTo(5, 5), logTo(5, 5), logTo(5, 5)
+	damaged.Damaged, relaxed.Relaxed, trimmed.Start = true, true, 2
+	type reports = map[record.NodeID]evidence.Report
+	for _, c := range []struct {
+		name          string
+		own           evidence.Report
+		others        reports
+		atOnce, later record.NodeID
+	}{
+		{"verified", logTo(5, 5), nil, 1, 1},
+		{"no witness is back", doubted(logTo(5, 5), 2, 3), nil, 0, 0},
+		{"another replica is no witness", doubted(logTo(5, 5), 2), reports{3: logTo(5, 5)}, 0, 0},
+		{"a majority is back", doubted(logTo(5, 5), 2, 3), reports{2: logTo(4, 4)}, 0, 1},
+		{"all are back", doubted(logTo(5, 5), 2, 3), reports{2: logTo(5, 5), 3: logTo(4, 4)}, 1, 1},
+		{"a witness has more", doubted(logTo(5, 5), 2, 3), reports{2: logTo(7, 5), 3: logTo(9, 4)}, 3, 3},
+		{"a witness has other records", doubted(logTo(5, 5), 2), reports{2: diverged}, 1, 1},
+		{"a witness has deleted records", doubted(trimmed, 2), reports{2: logTo(9, 5)}, 1, 1},
+		{"a witness proves a loss", doubted(logTo(5, 5), 2), reports{2: logTo(9, 9)}, 0, 0},
+		{"a loss without fsync", doubted(relaxed, 2), reports{2: logTo(9, 9)}, 2, 2},
+		{"a witness has the damaged records", doubted(damaged, 2), reports{2: logTo(5, 5)}, 2, 2},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			w := offline(t, true, 1)
+			for _, id := range nodes(1, 2, 3) {
+				w.reregister(id, restart{level: evidence.Unverified})
+			}
+			for _, want := range nodes(c.atOnce, c.later) {
+				w.report(1, c.own)
+				for _, id := range nodes(2, 3) {
+					if r, back := c.others[id]; back {
+						w.report(id, r)
+					}
+				}
+				if leader := max(w.partition("t").Leader, 0); leader != want {
+					t.Fatalf("at %d ns, %d leads, want %d", w.s.Now, leader, want)
+				}
+				w.s.Now += witnessWaitMs * 1_000_000
+			}
+		})
+	}
+}
+
+func TestNewControllerWaitsForReports(t *testing.T) {
+	w := offline(t, true, 1)
+	w.reregister(1, restart{level: evidence.Unverified})
+	w.report(1, doubted(logTo(5, 5), 2))
+	w.s.Sessions.Begin(w.img, w.s.Now)
+	if w.take(w.s.Elect(w.img)); w.partition("t").Leader != record.NoNode {
+		t.Error("a controller that has no report elects an unverified replica")
+	}
+}
+
+func TestBrokerWithOtherDisksIsUnverified(t *testing.T) {
+	w := offline(t, true, 1)
+	w.reregister(1, restart{level: evidence.Verified, replaced: true})
+	if b, _ := w.img.Broker(1); evidence.Level(b.Features) != evidence.Unverified {
+		t.Errorf("the registration has the features %v", b.Features)
+	}
+}
+
+// After older metadata was restored, no leader epoch and no producer id is used a second time.
+func TestLogsNewerThanMetadata(t *testing.T) {
+	w := offline(t, true, 1)
+	next := w.img.NextProducerID()
+	w.reregister(1, restart{level: evidence.Unverified, lost: true})
+	newer := doubted(evidence.Report{End: 5, Epochs: []stream.EpochStart{{Epoch: 40}}})
+	w.report(1, newer)
+	w.report(1, newer)
+	if p := w.partition("t"); p.Leader != 1 || p.LeaderEpoch <= 40 || w.img.NextProducerID() < next+lostProducerIDs {
+		t.Errorf("leader %d in epoch %d, next producer id %d", p.Leader, p.LeaderEpoch, w.img.NextProducerID())
+	}
+}
+
+func TestWipedReplicaIsRecreatedOnlyOnRequest(t *testing.T) {
+	w := offline(t, true, 1)
+	w.reregister(1, restart{level: evidence.Unverified, replaced: true})
+	w.report(1, evidence.Report{Gone: true})
+	w.want("t", record.NoNode, nil, nodes(1))
+	w.electUnclean()
+	if p := w.partition("t"); p.Leader != 1 || p.DirectoryOf(1) != image.DirUnassigned {
+		t.Errorf("leader %d, directories %v", p.Leader, p.Directories)
+	}
+}

@@ -1,0 +1,38 @@
+package metadata
+
+import (
+	"testing"
+
+	"odradek/core/evidence"
+	"odradek/core/record"
+)
+
+func TestEpochTimesExcludeAnotherHistory(t *testing.T) {
+	var times epochTimes
+	add := func(offset record.Offset, epoch record.Epoch, at record.UnixMillis) {
+		var b record.Batch
+		b.BaseOffset, b.LeaderEpoch, b.BaseTimestamp, b.MaxTimestamp = offset, epoch, at, at
+		times.add(&b, 0)
+	}
+	add(10, 1, 200)
+	add(11, 1, 190) // the leader's clock was set back
+	add(12, 3, 500)
+	add(12, 2, 300) // the batch of epoch 3 was truncated
+	for _, c := range []struct {
+		point    evidence.Point
+		excluded bool
+	}{
+		{evidence.Point{End: 11, Epoch: 1, Time: 200}, false},
+		{evidence.Point{End: 12, Epoch: 1, Time: 190}, false},
+		{evidence.Point{End: 12, Epoch: 1, Time: 189}, true},
+		{evidence.Point{End: 12, Epoch: 1, Time: 201}, true},
+		{evidence.Point{End: 10, Epoch: 1, Time: 100}, false}, // before what this process has seen
+		{evidence.Point{End: 12, Epoch: 1}, false},
+		{evidence.Point{End: 13, Epoch: 2, Time: 500}, true},
+		{evidence.Point{End: 13, Epoch: 3, Time: 1}, false},
+	} {
+		if times.excludes(c.point) != c.excluded {
+			t.Errorf("%+v: excluded is %t", c.point, !c.excluded)
+		}
+	}
+}
