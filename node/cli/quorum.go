@@ -19,6 +19,7 @@ import (
 // quorumFlags say how a node takes part in the metadata quorum.
 type quorumFlags struct {
 	standalone, replace, leave bool
+	joins                      bool
 	initial, first             string
 }
 
@@ -28,6 +29,8 @@ func (f *quorumFlags) add(cmd *cobra.Command) {
 		"with new directories: be the first voter of a dynamic quorum, as after kafka-storage format --standalone")
 	flags.StringVar(&f.initial, "initial-controllers", "",
 		"with new directories: the first voters of a dynamic quorum, as ID@HOST:PORT:DIRECTORY-ID,…; the same on each")
+	flags.BoolVar(&f.joins, "no-initial-controllers", false,
+		"with new directories: join an existing quorum, and never start a new one")
 	flags.StringVar(&f.first, "first-voter", "",
 		"with new directories: the node of this id begins the quorum, unless a bootstrap server knows of one")
 	flags.BoolVar(&f.replace, "replace", false,
@@ -37,13 +40,18 @@ func (f *quorumFlags) add(cmd *cobra.Command) {
 
 // options checks the flags against the node that they are for.
 func (f *quorumFlags) options(cfg *config.Node) (q runtime.Quorum, err error) {
-	q = runtime.Quorum{Standalone: f.standalone, Replaces: f.replace, Leaves: f.leave}
+	q = runtime.Quorum{Standalone: f.standalone, Replaces: f.replace, Leaves: f.leave, Joins: f.joins}
 	given := slices.DeleteFunc([]bool{f.standalone, f.initial != "", f.first != "", f.replace},
 		func(is bool) bool { return !is })
 	switch {
 	case len(given) > 1:
 		return q, errors.New("--standalone, --initial-controllers, --first-voter and --replace each say how new " +
 			"directories begin: give one of them")
+	case f.joins && (f.standalone || f.initial != "" || f.first != ""):
+		return q, errors.New("--no-initial-controllers joins an existing quorum: remove it, or remove " +
+			"--standalone, --initial-controllers and --first-voter")
+	case f.joins && !cfg.Quorum.Static && len(cfg.Quorum.Bootstrap) == 0:
+		return q, errors.New("--no-initial-controllers needs a quorum to join: set controller.quorum.bootstrap.servers")
 	case (f.standalone || f.initial != "") && !cfg.Controller:
 		return q, errors.New("--standalone and --initial-controllers are for voters, and this node is no controller " +
 			"by process.roles")

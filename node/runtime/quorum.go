@@ -22,6 +22,7 @@ type Quorum struct {
 	First      bool          // likewise, unless a bootstrap server knows of a quorum
 	Initial    []image.Voter // the first voters, with this one among them
 	Replaces   bool          // it stands in for a lost disk of a static voter
+	Joins      bool          // it never begins a quorum, even if it finds no other controller
 	Leaves     bool          // Stop takes it out of the voters
 }
 
@@ -31,6 +32,7 @@ func (n *Node) planQuorum(given *Quorum, entries []config.Entry, boot *contract.
 	others := n.cfg.OtherControllers(entries, isHere)
 	boot.Quorum = contract.QuorumStart{Joins: len(others) > 0 && !given.Standalone || len(given.Initial) > 1,
 		Founds: given.First, Leaves: given.Leaves}
+	boot.Quorum.Joins = boot.Quorum.Joins || given.Joins && n.cfg.Controller && !n.cfg.Quorum.Static
 	n.others = others
 	if boot.ClusterID != "" {
 		return nil
