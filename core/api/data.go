@@ -79,6 +79,7 @@ type FetchRequest struct {
 	SessionID    int32
 	SessionEpoch int32
 	Rack         string
+	Listener     string // on which a request with a Rack arrived; the leader sets it
 	Cluster      string // id of the cluster that a replica believes to be in; "": not said
 	ByID         bool   // topics are named by id (version 13 on)
 	Partitions   []FetchPartition

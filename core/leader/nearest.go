@@ -1,43 +1,52 @@
 package leader
 
 import (
+	"slices"
+
 	"odradek/core/api"
 	"odradek/core/errcode"
+	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/replica"
 )
 
-// A consumer that names its rack reads from a replica there (KIP-392), where replica.selector.class
-// says so: the leader sends it to one that is in sync, and that one serves what it knows to be
-// committed. Whatever a follower cannot vouch for sends the consumer back to the leader:
+// A consumer that names its rack reads from a replica there (KIP-392) if the leader has
+// replica.selector.class: the leader sends it to a follower that is in sync. The follower serves
+// what it knows to be committed, with or without a selector of its own, as in Kafka.
+// Whatever a follower cannot vouch for sends the consumer back to the leader:
 // only a leader says that an offset is out of range, or that logs have parted.
 
 // byRack reports whether a fetch is one of such a consumer.
-func (l *Leader) byRack(req *api.FetchRequest) bool {
-	return l.Config.Replication.NearestReplica && req.ReplicaID < 0 && req.Rack != ""
-}
+func byRack(req *api.FetchRequest) bool { return req.ReplicaID < 0 && req.Rack != "" }
 
 // nearer returns the follower from which a consumer is to read a partition that this node leads.
+// A leader that has lost the controller names no follower: it would not learn of a follower's
+// failure, and followers that have lost the controller too send their consumers back.
 func (l *Leader) nearer(req *api.FetchRequest, rep *replica.Replica, p *api.FetchPartition) (record.NodeID, bool) {
-	if !l.byRack(req) || req.Rack == l.Config.Rack || !rep.Leading() {
+	if !byRack(req) || !l.Config.Replication.NearestReplica || req.Rack == l.Config.Rack || !rep.Leading() ||
+		l.lifecycle.Isolated() {
 		return record.NoNode, false
 	}
 	return rep.Furthest(p.Offset, func(id record.NodeID) bool {
 		b, ok := l.Committed.Broker(id)
-		return ok && b.Rack != nil && *b.Rack == req.Rack && !b.Fenced && !b.InControlledShutdown
+		if !ok || b.Rack == nil || *b.Rack != req.Rack {
+			return false
+		}
+		_, online := l.eligible(rep, id)
+		return online && (req.Listener == "" ||
+			slices.ContainsFunc(b.Endpoints, func(e image.Endpoint) bool { return e.Name == req.Listener }))
 	})
 }
 
 // followerServes reports whether consumers may read from a replica that does not lead. One that has
 // fallen behind, or would not hear of it, lets them go: they would wait there for minutes.
 func (l *Leader) followerServes(rep *replica.Replica) bool {
-	return l.Config.Replication.NearestReplica && rep.Following() && !rep.Cutting() &&
-		rep.InSync() && !l.lifecycle.Isolated()
+	return rep.Following() && !rep.Cutting() && rep.InSync() && !l.lifecycle.Isolated()
 }
 
 // followerCode is what a replica that does not lead says to a partition of a fetch.
 func (l *Leader) followerCode(req *api.FetchRequest, rep *replica.Replica, p *api.FetchPartition) errcode.Code {
-	if !l.byRack(req) || !l.followerServes(rep) || p.CurrentEpoch >= 0 && p.CurrentEpoch != rep.Assigned().LeaderEpoch ||
+	if !byRack(req) || !l.followerServes(rep) || p.CurrentEpoch >= 0 && p.CurrentEpoch != rep.Assigned().LeaderEpoch ||
 		p.Offset < rep.Start || p.Offset > rep.Ends.Log || rep.IsLost(p.Offset) ||
 		p.LastFetchedEpoch > rep.Epochs.Latest() || diverges(req, rep, p) {
 		return errcode.NotLeaderOrFollower
@@ -49,7 +58,7 @@ func (l *Leader) followerCode(req *api.FetchRequest, rep *replica.Replica, p *ap
 // to read from. After an error franz-go and old versions of librdkafka see the same leader in the
 // metadata, and ask the same follower again, for minutes.
 func (l *Leader) sendsBack(req *api.FetchRequest, rep *replica.Replica, p *api.FetchPartition) bool {
-	return rep != nil && l.byRack(req) && rep.Following() && rep.Assigned().Leader != record.NoNode &&
+	return rep != nil && byRack(req) && rep.Following() && rep.Assigned().Leader != record.NoNode &&
 		(p.CurrentEpoch < 0 || p.CurrentEpoch == rep.Assigned().LeaderEpoch)
 }
 
