@@ -97,7 +97,6 @@ func TestConsumersAreSentToTheirRack(t *testing.T) {
 
 func TestFollowerServesWhatItCanVouchFor(t *testing.T) {
 	n, rep := newNode(t)
-	n.Config.Replication.NearestReplica = true
 	n.assign(rep, 2, 2, n.Self)
 	rep.Learn(rep.Ends.Log, &partition.Facts{})
 	refused := func(rack string, offset record.Offset) bool {
