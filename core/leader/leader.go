@@ -25,6 +25,7 @@ type Leader struct {
 	// What waits, by its number.
 	delayedProduces map[uint64]*delayedProduce
 	delayedMarkers  map[uint64]*pendingMarkers
+	slowMarkers     slowMarkers
 	delayedDeletes  []*delayedDelete
 	reads           map[contract.JobID]*pendingRead // for the disk
 	verifying       verifications                   // for coordinators of transactions

@@ -107,6 +107,7 @@ func (l *Leader) appendMarker(rep *replica.Replica, m *kmsg.WriteTxnMarkersReque
 	// The copy that came before may not be committed: were it forgotten, nobody would send it
 	// again.
 	upTo := rep.Ends.Log
+	closes := rep.Producers.Continues(record.ProducerID(m.ProducerID), m.ProducerEpoch)
 	switch v := rep.Producers.CheckMarker(record.ProducerID(m.ProducerID), m.ProducerEpoch, marker,
 		m.TransactionVersion >= 2); v.Kind {
 	case producer.Append:
@@ -122,7 +123,7 @@ func (l *Leader) appendMarker(rep *replica.Replica, m *kmsg.WriteTxnMarkersReque
 	default:
 		return v.Code, false
 	}
-	return errcode.None, rep.Park(-1, upTo, id, index)
+	return errcode.None, l.parkMarker(rep, m, closes, upTo, id, index)
 }
 
 // markerAcked ends the wait of one marker.
@@ -155,6 +156,7 @@ func (l *Leader) MarkersTimedOut(id uint64) {
 
 func (l *Leader) finishMarkers(id uint64, w *pendingMarkers) {
 	delete(l.delayedMarkers, id)
+	l.slowMarkers.finish(id, w.waiting)
 	l.Timers.Cancel(env.Key(env.TimerMarkers, id))
 	l.replyMarkers(w)
 }
