@@ -32,8 +32,13 @@ var NodeKeys = []Key{
 	{Name: "controller.quorum.election.timeout.ms", Type: Int, Default: "1000", Min: 1, Max: math.MaxInt32, Doc: "Shortest wait for the outcome of an election; the longest is twice as long."},
 	{Name: "controller.quorum.fetch.max.bytes", Type: Int, Default: "1048576", Min: 1, Max: math.MaxInt32, Doc: "Most bytes of metadata log in one answer."},
 	{Name: "controller.quorum.fetch.timeout.ms", Type: Int, Default: "1000", Min: 1, Max: math.MaxInt32, Doc: "Silence of the leader after which a controller stands for election; a leader that no majority fetches from resigns after half as much more."},
+	{Name: "controller.quorum.request.timeout.ms", Type: Int, Default: "2000", Min: 0, Max: math.MaxInt32,
+		Doc: "Milliseconds without progress after which a vote, metadata fetch or snapshot request fails."},
 	{Name: "controller.quorum.retry.backoff.ms", Type: Int, Default: "20", Min: 0, Max: math.MaxInt32, Doc: "Wait before a request among controllers is sent again."},
 	{Name: "controller.quorum.voters", Type: List, Doc: "The voters of a static quorum, as id@host:port; empty: the metadata log has them."},
+	{Name: "controller.socket.timeout.ms", Type: Int, Default: "30000", Min: math.MinInt32, Max: math.MaxInt32,
+		Doc: "Milliseconds without progress after which a request to the active controller fails. " +
+			"If not set, a broker retries its own requests after 2 s and doubles the wait up to the default."},
 	{Name: "controller.quota.window.num", Type: Int, Default: "11", Min: 1, Max: math.MaxInt32,
 		Doc: "Windows of controller_mutation_rate that a client may save up, and use at once."},
 	{Name: "controller.quota.window.size.seconds", Type: Int, Default: "1", Min: 1, Max: math.MaxInt32,
@@ -162,6 +167,12 @@ var NodeKeys = []Key{
 	{Name: "replica.lag.time.max.ms", Type: Long, Default: "30000", Min: 1, Max: math.MaxInt64, Doc: "How long a follower may not have been caught up before it leaves the ISR."},
 	{Name: "replica.selector.class", Type: String,
 		Doc: RackAwareSelector + ": consumers read from a replica in their client.rack. Else from the leader."},
+	{Name: "replica.socket.timeout.ms", Type: Int, Default: "30000", Min: math.MinInt32, Max: math.MaxInt32,
+		Doc: "Milliseconds without progress after which a follower's fetch fails. " +
+			"If not set, the follower retries after 2 s and doubles the wait up to the default."},
+	{Name: "request.timeout.ms", Type: Int, Default: "30000", Min: math.MinInt32, Max: math.MaxInt32,
+		Doc: "Milliseconds without progress after which a transaction marker or verification request fails. " +
+			"If not set, the broker retries after 5 s and doubles the wait up to the default."},
 	{Name: "sasl.enabled.mechanisms", Type: List, Default: "GSSAPI", Doc: "How clients log in: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER. GSSAPI is not served: a listener with SASL needs this key."},
 	{Name: "sasl.jaas.config", Type: Password, Doc: "Users of PLAIN, and this node's own name and password, as Kafka's login modules take them."},
 	{Name: "sasl.login.callback.handler.class", Type: Class,
@@ -204,6 +215,11 @@ var NodeKeys = []Key{
 		Doc: "Where this node gets its tokens; file: where somebody puts them."},
 	{Name: "sasl.server.max.receive.size", Type: Int, Default: "524288", Min: math.MinInt32, Max: math.MaxInt32, Doc: "Largest request of a client that has not logged in."},
 	{Name: "security.inter.broker.protocol", Type: String, Default: "PLAINTEXT", Valid: protocolNames, Doc: "The listener that brokers use among themselves, by what it speaks."},
+	{Name: "socket.connection.setup.timeout.max.ms", Type: Long, Default: "5000", Min: math.MinInt64, Max: math.MaxInt64,
+		Doc: "Limit in milliseconds up to which socket.connection.setup.timeout.ms doubles after each timeout."},
+	{Name: "socket.connection.setup.timeout.ms", Type: Long, Default: "2000", Min: math.MinInt64, Max: math.MaxInt64,
+		Doc: "Milliseconds without progress after which an attempt to connect to another node fails, " +
+			"including the TLS and SASL handshakes."},
 	{Name: "socket.receive.buffer.bytes", Type: Int, Default: "-1", Min: -1, Max: math.MaxInt32, Doc: "SO_RCVBUF of clients' connections; -1: as the system sizes it."},
 	{Name: "socket.request.max.bytes", Type: Int, Default: "104857600", Min: 1, Max: math.MaxInt32, Doc: "Largest request."},
 	{Name: "socket.send.buffer.bytes", Type: Int, Default: "-1", Min: -1, Max: math.MaxInt32, Doc: "SO_SNDBUF of clients' connections; -1: as the system sizes it."},
