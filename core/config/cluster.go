@@ -88,6 +88,7 @@ const (
 
 // replicate sets what holds among nodes.
 func (n *Node) replicate(v *values) {
+	n.Timeouts = timeoutsOf(v)
 	n.Quorum = Quorum{
 		ElectionMs:    v.long("controller.quorum.election.timeout.ms"),
 		FetchMs:       v.long("controller.quorum.fetch.timeout.ms"),

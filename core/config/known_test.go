@@ -45,6 +45,7 @@ func TestKeysAreKafkas(t *testing.T) {
 		"listeners":                  "only this machine unless told otherwise", "log.dir": "./odradek-data, by the command", "node.id": "a node needs no configuration",
 		"process.roles": "a node needs no configuration", "log.flush.interval.messages": "durable", "log.segment.delete.delay.ms": "see its key",
 		"queued.max.request.bytes": "everything has a limit", "socket.receive.buffer.bytes": "faster by a tenth, and the system bounds it", "socket.send.buffer.bytes": "readers get a third more, for less processor time",
+		"socket.connection.setup.timeout.ms": "decision 8", "socket.connection.setup.timeout.max.ms": "decision 8",
 		"broker.heartbeat.interval.ms": "decision 8", "broker.session.timeout.ms": "decision 8",
 		"controller.quorum.fetch.timeout.ms": "decision 8", "group.consumer.heartbeat.interval.ms": "members hear of partitions with their next heartbeat", "group.consumer.min.heartbeat.interval.ms": "likewise",
 		"log.retention.ms": "log.retention.hours' default", "log.roll.ms": "log.roll.hours' default", "log.roll.jitter.ms": "log.roll.jitter.hours' default",

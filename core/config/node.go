@@ -122,6 +122,7 @@ type Node struct {
 	QueuedMaxBytes       int64
 	PerIP                []HostLimit // max.connections.per.ip.overrides
 	MaxIdleMs            int64
+	Timeouts             Timeouts
 	RefusedLoginMs       int64  // connection.failed.authentication.delay.ms
 	Authorizer           bool   // ACLs decide who may do what
 	SuperUsers           string // super.users
