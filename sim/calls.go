@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"odradek/core/contract"
+	"odradek/core/env"
 	"odradek/core/record"
 	"odradek/net/wire"
 	"odradek/sim/simnet"
@@ -40,11 +41,38 @@ func (n *node) callPeer(call *contract.Call) {
 			pool = p.pool
 		}
 		l = &peer{n: n, life: n.life, place: len(p.peers), to: call.Node, lane: call.Lane,
-			m: p.core.NewPeer(n.name, peerLimits, pool)}
+			m: n.newPeer(call, pool)}
 		p.peers = append(p.peers, l)
 	}
 	l.m.Call(n.mono(), call, &l.fx)
 	l.carryOut()
+}
+
+// newPeer returns the machine for a call's lane. Only today's core has timeouts that grow, and
+// verifies whom it reaches.
+func (n *node) newPeer(call *contract.Call, pool wire.Pool) Peer {
+	limits := peerLimits
+	if !n.p.core.released() {
+		limits.SetupMaxMs = int64(n.cfg.Timeouts.Setup.MaxMs)
+		limits.TimeoutMaxMs = env.LaneTimeoutMaxMs(n.cfg, call.Lane)
+	}
+	m := n.p.core.NewPeer(n.name, limits, pool)
+	if today, ok := m.(*wire.Peer); ok {
+		today.Expect(n.p.view.ClusterID, call.Node)
+	}
+	return m
+}
+
+// cancelCalls ends the calls that the core no longer waits for.
+func (n *node) cancelCalls(cancels []contract.Cancel) {
+	for _, c := range cancels {
+		for _, l := range n.p.peers {
+			if today, ok := l.m.(*wire.Peer); ok && l.to == c.Node && l.lane == c.Lane {
+				today.Cancel(n.mono(), c.ID, &l.fx)
+				l.carryOut()
+			}
+		}
+	}
 }
 
 // carryOut does what the machine wants.

@@ -27,6 +27,8 @@ type Joining struct {
 	asking bool              // a controller is asked whose it is
 	last   map[string]string // how each controller, by its name, last took what it was asked
 	taken  int64             // since when another process has this broker's number, in ms; 0: none has
+
+	misdirected *quorum.Call // the call that reached the wrong node, while that node is being asked
 }
 
 // New returns a Joining on the parts below it.
@@ -60,8 +62,10 @@ func (j *Joining) AskedVoter(call quorum.Call, resp kmsg.Response) {
 	if resp != nil {
 		code, leader = judged(resp)
 		outcome = code.String()
+	} else if j.WrongNode {
+		outcome = "another node answers there"
 	}
-	q, id := j.quorum, call.To
+	q := j.quorum
 	static := j.Config.Quorum.Static && q.KRaftVersion() == 0
 	if j.Stage < env.StageReady {
 		if j.last == nil {
@@ -70,7 +74,7 @@ func (j *Joining) AskedVoter(call quorum.Call, resp kmsg.Response) {
 		j.last[named(call)] = outcome
 	}
 	switch {
-	case code == errcode.InconsistentClusterID || code == errcode.InconsistentVoterSet:
+	case code == errcode.InconsistentClusterID || code == errcode.InconsistentVoterSet || j.WrongNode:
 		j.askWhose(call)
 	case !static:
 	case leader != record.NoNode && !slices.Contains(q.VoterIDs(), leader) && (q.Current() || !placed(resp)):
@@ -79,9 +83,14 @@ func (j *Joining) AskedVoter(call quorum.Call, resp kmsg.Response) {
 			"controller.quorum.voters names the nodes %v here", named(call), leader, j.Config.Voters()),
 			"name all controllers in controller.quorum.voters, each with its own address")
 	case code == errcode.InvalidVoterKey:
-		j.cannotJoin("address", fmt.Sprintf("controller.quorum.voters has node %d at %s, and another node answers "+
-			"there", id, address(call.At)), "correct the addresses in controller.quorum.voters")
+		j.wrongAddress(call)
 	}
+}
+
+// wrongAddress reports that another node of this cluster listens at a static voter's address.
+func (j *Joining) wrongAddress(call quorum.Call) {
+	j.cannotJoin("address", fmt.Sprintf("controller.quorum.voters has node %d at %s, and another node answers "+
+		"there", call.To, address(call.At)), "correct the addresses in controller.quorum.voters")
 }
 
 func address(at quorum.Address) string { return config.Address(at.Host, int32(at.Port)) }
@@ -144,10 +153,14 @@ func (j *Joining) askWhose(call quorum.Call) {
 	if j.asking || j.told["cluster"] && j.told["voters"] {
 		return
 	}
-	j.asking = true
+	j.asking, j.misdirected = true, nil
+	to := call.To
+	if j.WrongNode { // only a connection that names no node is accepted there
+		to, j.misdirected = record.NoNode, &quorum.Call{To: call.To, At: call.At}
+	}
 	req := kmsg.NewPtrDescribeClusterRequest()
 	req.Version, req.EndpointType = 1, 2 // controllers
-	j.Call(call.To, address(call.At), contract.LaneControl, req, env.Continuation{Kind: env.CallWhose,
+	j.Call(to, address(call.At), contract.LaneControl, req, env.Continuation{Kind: env.CallWhose,
 		Whose: named(call)})
 }
 
@@ -163,6 +176,12 @@ func (j *Joining) OnWhose(who string, resp kmsg.Response) {
 			"this node are of cluster %s", who, r.ClusterID, j.ClusterID),
 			"to join that cluster start this node on new log directories with CLUSTER_ID="+r.ClusterID+
 				"; to go on with its own correct "+j.key())
+		return
+	}
+	if j.misdirected != nil {
+		if j.Config.Quorum.Static && j.quorum.KRaftVersion() == 0 {
+			j.wrongAddress(*j.misdirected)
+		}
 		return
 	}
 	var theirs []record.NodeID

@@ -30,7 +30,7 @@ const handshakeMax = 10 * time.Second
 func (s *Server) shake(nc net.Conn, t *tls.Conn, by *Security) (access.Principal, error) {
 	stop := context.AfterFunc(s.stopping, func() { _ = nc.Close() })
 	defer stop()
-	_ = nc.SetDeadline(time.Now().Add(handshakeMax))
+	_ = nc.SetDeadline(time.Now().Add(max(handshakeMax, s.cfg.SetupMax)))
 	if err := t.Handshake(); err != nil {
 		return access.Principal{}, err
 	}

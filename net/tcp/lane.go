@@ -19,20 +19,31 @@ type LaneConfig struct {
 	Limits   wire.PeerLimits
 	Frames   *Frames // of answers, which go on with theirs; nil: they have memory of their own
 	Now      func() contract.Instant
-	// Dial connects to host:port; nil: TCP, in plain.
-	Dial  func(ctx context.Context, addr string) (net.Conn, error)
-	Login *security.Credentials // nil: the other node wants none
+	// ClusterID and Node identify the intended node; see wire.Peer.Expect.
+	ClusterID string
+	Node      record.NodeID
+	// Dial connects to host:port; nil: TCP, to the host's IP addresses in turn.
+	Dial DialFunc
+	// Protect adds what the listener needs to Dial, such as TLS; nil: nothing.
+	Protect func(DialFunc) DialFunc
+	Login   *security.Credentials // nil: the other node wants none
 	// Answer takes what ends calls. It may run Steps, and so Call, on this goroutine.
 	Answer func([]wire.PeerAnswer)
 	// Changed is told when the other node can be reached (reason is empty), and when it cannot. It is called under the lane's lock, in order.
 	Changed func(up bool, addr, reason string)
+	// Rejects is called, like Changed, when the other node keeps rejecting requests; nil: not at all.
+	Rejects func(addr, reason string)
 }
+
+// DialFunc connects to host:port.
+type DialFunc = func(ctx context.Context, addr string) (net.Conn, error)
 
 // Lane is a node's side of a connection to another one: it moves the bytes of a wire.Peer, which decides everything. While there is a connection it has two
 // goroutines: one connects and then reads, the other writes. Call never waits for the network.
 type Lane struct {
-	cfg  LaneConfig
-	idle sync.WaitGroup // of the goroutines
+	cfg       LaneConfig
+	idle      sync.WaitGroup // of the goroutines
+	addresses addressBook
 
 	mu      sync.Mutex
 	machine *wire.Peer
@@ -48,14 +59,16 @@ type link struct {
 	stop  context.CancelFunc // ends the attempt
 	conn  net.Conn           // nil while it is being made
 	write chan []byte
+	plain *watched // below conn, from when TCP is connected
 }
 
 // NewLane returns a lane that has no connection yet.
 func NewLane(cfg LaneConfig) *Lane {
-	if cfg.Dial == nil {
-		cfg.Dial = Dial
-	}
 	l := &Lane{cfg: cfg, machine: wire.NewPeer(cfg.ClientID, cfg.Limits, cfg.pool())}
+	l.machine.Expect(cfg.ClusterID, cfg.Node)
+	if cfg.Dial == nil {
+		l.cfg.Dial = l.addresses.dial
+	}
 	if cfg.Login != nil {
 		own := *cfg.Login // it keeps salted passwords, and other lanes have locks of their own
 		l.machine.LogIn(&own, newRandom())
@@ -89,6 +102,11 @@ func (l *Lane) Call(call *contract.Call) {
 	})
 }
 
+// Cancel ends a call without an answer, unless it has ended already.
+func (l *Lane) Cancel(id contract.CallID) {
+	l.do(func(now contract.Instant, fx *wire.PeerEffects) { l.machine.Cancel(now, id, fx) })
+}
+
 // Stop ends all calls without an answer and returns when nothing of the lane runs any more.
 func (l *Lane) Stop() {
 	l.do(func(_ contract.Instant, fx *wire.PeerEffects) {
@@ -96,11 +114,17 @@ func (l *Lane) Stop() {
 		l.machine.Stop(fx)
 	})
 	l.idle.Wait()
+	l.addresses.stop()
 }
 
 func (l *Lane) timeUp() {
 	l.do(func(now contract.Instant, fx *wire.PeerEffects) {
 		l.armed = 0
+		if l.link != nil && l.link.plain != nil {
+			if ago, ok := l.link.plain.lastProgress(); ok {
+				l.machine.Progress(now - contract.Instant(ago))
+			}
+		}
 		l.machine.Timeout(now, fx)
 	})
 }
@@ -131,7 +155,13 @@ func (l *Lane) doOn(k *link, step func(now contract.Instant, fx *wire.PeerEffect
 // carryOut does what the machine wants. The caller holds mu.
 func (l *Lane) carryOut(fx *wire.PeerEffects) {
 	if fx.Down != "" {
-		l.cfg.Changed(false, l.address(), fx.Down)
+		l.cfg.Changed(false, l.address(), fx.Down+l.remote())
+	}
+	if fx.Rejects != "" && l.cfg.Rejects != nil {
+		l.cfg.Rejects(l.address(), fx.Rejects+l.remote())
+	}
+	if fx.Avoid && l.link != nil && l.link.plain != nil {
+		l.addresses.avoid(l.link.plain.RemoteAddr())
 	}
 	if fx.Hangup {
 		l.hangUp()
@@ -159,6 +189,18 @@ func (l *Lane) address() string {
 	return l.link.addr
 }
 
+// remote returns a suffix for messages that says what a host name has led to.
+func (l *Lane) remote() string {
+	if k := l.link; k != nil && k.plain != nil {
+		if to, ok := k.plain.RemoteAddr().(*net.TCPAddr); ok && to.String() != k.addr {
+			return " (connected to " + to.String() + ")"
+		}
+	} else if l.addresses.resolving() {
+		return " (the name server has not responded)"
+	}
+	return ""
+}
+
 func (l *Lane) hangUp() {
 	k := l.link
 	if k == nil {
@@ -167,7 +209,7 @@ func (l *Lane) hangUp() {
 	l.link = nil
 	k.stop()
 	if k.conn != nil {
-		_ = k.conn.Close()
+		l.idle.Go(func() { _ = k.conn.Close() }) // TLS waits up to 5 s to send its alert
 		close(k.write)
 	}
 }
@@ -181,7 +223,7 @@ func (l *Lane) dial(addr string) {
 	l.link = k
 	l.idle.Go(func() {
 		defer cancel()
-		conn, err := l.cfg.Dial(ctx, addr)
+		conn, err := l.connect(ctx, k)
 		if err != nil {
 			l.lost(k, err)
 			return
@@ -197,6 +239,28 @@ func (l *Lane) dial(addr string) {
 		}
 		l.lost(k, l.read(k, conn))
 	})
+}
+
+// connect makes a link's connection, and has its progress reported from the first byte on.
+func (l *Lane) connect(ctx context.Context, k *link) (net.Conn, error) {
+	dial := func(ctx context.Context, addr string) (net.Conn, error) {
+		conn, err := l.cfg.Dial(ctx, addr)
+		if err != nil {
+			return nil, err
+		}
+		plain := &watched{Conn: conn,
+			reading: func() { l.doOn(k, l.machine.Reading) },
+			writing: func() { l.doOn(k, func(now contract.Instant, _ *wire.PeerEffects) { l.machine.Progress(now) }) }}
+		l.doOn(k, func(now contract.Instant, _ *wire.PeerEffects) {
+			k.plain = plain
+			l.machine.Progress(now)
+		})
+		return plain, nil
+	}
+	if l.cfg.Protect != nil {
+		dial = l.cfg.Protect(dial)
+	}
+	return dial(ctx, k.addr)
 }
 
 // lost tells the machine that a link came to nothing, if the machine has not given it up itself.
@@ -220,7 +284,10 @@ func reasonOf(err error) string {
 func (l *Lane) read(k *link, conn net.Conn) error {
 	in := wire.NewAnswerReader(l.cfg.Limits.AnswerMax, l.cfg.pool())
 	defer in.Close()
-	low := lowWater{conn: conn}
+	var low lowWater
+	if plain, ok := conn.(*watched); ok && l.cfg.Frames != nil { // other lanes must see every byte arrive
+		low.conn = plain.Conn
+	}
 	for {
 		answer, ok, err := in.Next()
 		if err != nil {

@@ -35,8 +35,10 @@ func (c *conn) awaitLogin() {
 		return
 	}
 	c.in.Limit(c.by.Logins.MessageMax, false)
-	c.login = time.AfterFunc(loginMax, func() {
-		c.close(fault{kindLogin, "the client has not logged in within " + loginMax.String(), "nothing, if it only looked whether the port is open"})
+	limit := max(loginMax, c.s.cfg.SetupMax)
+	c.login = time.AfterFunc(limit, func() {
+		c.close(fault{kindLogin, "the client has not logged in within " + limit.String(),
+			"nothing, if it only looked whether the port is open"})
 	})
 }
 

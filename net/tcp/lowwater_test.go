@@ -21,7 +21,7 @@ func lowWaterOf(t *testing.T, l *Lane) (mark int) {
 	if l.link == nil {
 		t.Fatal("the connection is given up")
 	}
-	raw, err := l.link.conn.(*net.TCPConn).SyscallConn()
+	raw, err := l.link.plain.Conn.(*net.TCPConn).SyscallConn()
 	if err == nil {
 		err = raw.Control(func(fd uintptr) { mark, _ = unix.GetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_RCVLOWAT) })
 	}

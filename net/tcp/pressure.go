@@ -37,6 +37,9 @@ func (s *Server) relieve() {
 		if began == 0 {
 			return
 		}
+		if c.inside { // a node's request stalls only when its bytes stop
+			began = max(began, c.heard.Load())
+		}
 		if since := time.Duration(clock(now) - began); since > s.stallAfter {
 			c.close(fault{kindMemory, fmt.Sprintf("a request of %d bytes has been coming for %s while others wait for memory", c.claimed.Load(), since.Round(time.Second)),
 				"look why the client stalls, or raise queued.max.request.bytes"})

@@ -62,6 +62,7 @@ type Config struct {
 	MaxSockets          int                  // what the process's limit of open files leaves for connections [no limit]
 	CreationRate        int                  // max.connection.creation.rate: connections taken in a second [no limit]
 	Idle                time.Duration        // connections.max.idle.ms [10 minutes]
+	SetupMax            time.Duration        // socket.connection.setup.timeout.max.ms, if handshakes need longer [0]
 	QueueMax            int64                // bytes of responses that a connection's peer may leave unread [16 MiB]
 	UnreadMax           int64                // the same, of all connections together [256 MiB]
 	Heavy               *Turn                // for requests that cost much: shared with whatever else does [its own]

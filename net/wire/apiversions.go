@@ -47,7 +47,7 @@ func apiVersions(version int16, body []byte, control bool, env *Env) (*kmsg.ApiV
 		resp.ErrorCode = int16(errcode.InvalidRequest)
 		return resp, nil
 	}
-	if !control && env.isAnother(asked) {
+	if env.isAnother(asked) {
 		resp.ErrorCode = int16(errcode.RebootstrapRequired)
 		return resp, nil
 	}
@@ -71,8 +71,9 @@ func apiVersions(version int16, body []byte, control bool, env *Env) (*kmsg.ApiV
 	return resp, nil
 }
 
-// isAnother reports whether a client meant to reach another broker than this one (KIP-1242): its
-// metadata is old, and the address has gone to another node or cluster. It starts over then.
+// isAnother reports whether a client meant to reach another node than this one (KIP-1242): its
+// metadata or DNS is outdated, and the address has gone to another node or cluster. Unlike Kafka's,
+// a controller's listener checks this too.
 func (env *Env) isAnother(asked *kmsg.ApiVersionsRequest) bool {
 	return asked.ClusterID != nil && (*asked.ClusterID != env.ClusterID || strconv.Itoa(int(asked.NodeID)) != env.Self)
 }

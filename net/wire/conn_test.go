@@ -210,7 +210,7 @@ func TestApiVersionsOfOlderTransactions(t *testing.T) {
 	}
 }
 
-// A client that meant another broker is sent back to its bootstrap servers; a controller does not look.
+// A client that meant another node is sent back to its bootstrap servers, on every listener.
 func TestApiVersionsOfAnotherBroker(t *testing.T) {
 	ours, other := "ours", "other"
 	for _, c := range []struct {
@@ -219,7 +219,8 @@ func TestApiVersionsOfAnotherBroker(t *testing.T) {
 		control bool
 		want    errcode.Code
 	}{
-		{nil, -1, false, errcode.None}, {&ours, 2, false, errcode.None}, {&other, 3, true, errcode.None},
+		{nil, -1, false, errcode.None}, {&ours, 2, false, errcode.None}, {&ours, 2, true, errcode.None},
+		{&other, 2, true, errcode.RebootstrapRequired}, {&ours, 3, true, errcode.RebootstrapRequired},
 		{&other, 2, false, errcode.RebootstrapRequired}, {&ours, 3, false, errcode.RebootstrapRequired},
 		{&ours, -1, false, errcode.InvalidRequest}, {nil, 2, false, errcode.InvalidRequest},
 	} {

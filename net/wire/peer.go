@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -9,25 +10,29 @@ import (
 
 	"odradek/core/api"
 	"odradek/core/contract"
-	"odradek/core/errcode"
 	"odradek/core/prng"
 	"odradek/core/record"
 	"odradek/core/security"
 )
 
-// PeerLimits bound a connection to another node. All are positive.
+// PeerLimits bound a connection to another node. All but the last two are positive.
 type PeerLimits struct {
 	QueueMax     int   // calls that wait or are under way; one more ends at once, without an answer
 	AnswerMax    int   // bytes of an answer
-	SetupMs      int64 // from Dial until the other node has said what it speaks
+	SetupMs      int64 // without progress, from Dial until the handshakes are complete
 	BackoffMs    int64 // after a connection that failed (reconnect.backoff.ms); doubles with each one after another
 	BackoffMaxMs int64 // up to this (reconnect.backoff.max.ms)
 	IdleMs       int64 // a connection without calls for so long is closed
+
+	SetupMaxMs   int64 // SetupMs doubles up to this, with each attempt in a row that times out
+	TimeoutMaxMs int64 // a call's timeout doubles up to this, with each request that times out
 }
 
 // PeerEffects is what a Peer wants done, in the order of its fields.
 type PeerEffects struct {
 	Down    string // why the connection, or the attempt to make one, has come to nothing; "": it has not, or was idle
+	Rejects string // how several connections in a row have rejected all requests; "": nothing to report
+	Avoid   bool   // the next connection should prefer another IP address of the host
 	Hangup  bool   // close the connection or end the attempt: the machine is told nothing more of it; then there is no Up and no Write
 	Dial    string // connect to this host:port; Connected or Lost says how it went. "": do not
 	Up      bool   // the other node has said what it speaks: calls can go out
@@ -35,16 +40,25 @@ type PeerEffects struct {
 	Answers []PeerAnswer
 }
 
-// PeerAnswer ends a call: EvAnswered of the core.
+// PeerAnswer ends a call, unless it is Receiving: EvAnswered of the core.
 type PeerAnswer struct {
 	Call   contract.CallID
 	Answer kmsg.Response  // nil: none will come. It owns all that it names, but for what lies in Frame
 	Frame  record.FrameID // pooled buffer that its records lie in, with one reference; NoFrame: there is none
 	Sound  bool           // it has records, and their CRCs are right
+
+	WrongNode bool // there is no answer because another node listens at the address
+	Receiving bool // the call continues: its answer is arriving slowly
 }
 
 // Event is how the core hears of it.
 func (a *PeerAnswer) Event() contract.Event {
+	switch {
+	case a.Receiving:
+		return contract.Event{Kind: contract.EvReceiving, Call: a.Call}
+	case a.WrongNode:
+		return contract.Event{Kind: contract.EvAnswered, Call: a.Call, Reason: contract.WrongNode}
+	}
 	return contract.Event{Kind: contract.EvAnswered, Call: a.Call, Answer: a.Answer, Frame: a.Frame, Sound: a.Sound}
 }
 
@@ -77,7 +91,8 @@ const (
 )
 
 // Peer is a node's side of a connection to another one: one lane. The connection is made when there is a call, calls go out in order and one at a time, and each
-// ends exactly once: with its answer, or without one when its time is up, the connection that it was sent on is lost, or none can be made.
+// ends exactly once: with its answer, or without one when it times out or is canceled, the
+// connection that it was sent on is lost, or none can be made.
 //
 //	Call ─▶ queue ─Dial, Connected─▶ ApiVersions ─▶ Write ─Received─▶ Answers
 //
@@ -101,13 +116,28 @@ type Peer struct {
 	logins  Logins
 	asked   kmsg.Request     // greeting: what is under way
 	again   contract.Instant // ready: when the login must be renewed before the next call; 0: never
+
+	moved         contract.Instant // when a connection last made progress
+	reported      contract.Instant // when the response under way began or was last reported; 0: it has not begun
+	timeouts      int              // requests that timed out since the last prompt response
+	setupTimeouts int              // attempts to connect that timed out in a row
+
+	cluster       string // of the intended node; "": it is not verified
+	node          record.NodeID
+	naming        bool             // the last ApiVersions request had the ids
+	loggedIn      bool             // greeting: SASL authentication is complete
+	rejectedUntil contract.Instant // the connection is left if it still rejects requests then; 0: it rejects none
+	rejections    int              // connections in a row that were left for that reason
 }
 
 type peerCall struct {
 	id   contract.CallID
 	addr string
-	due  contract.Instant
 	body kmsg.Request
+
+	began     contract.Instant
+	timeoutMs int64
+	reports   bool // the core is notified while the answer arrives
 }
 
 // NewPeer returns the machine of one lane to another node. clientID is how it names itself there. Answers lie in buffers of pool, if there is one.
@@ -132,7 +162,8 @@ func (p *Peer) Call(now contract.Instant, call *contract.Call, fx *PeerEffects) 
 		fx.Answers = append(fx.Answers, PeerAnswer{Call: call.ID})
 		return
 	}
-	p.queue = append(p.queue, peerCall{id: call.ID, addr: call.Addr, due: after(now, int64(call.TimeoutMs)), body: call.Body})
+	p.queue = append(p.queue, peerCall{id: call.ID, addr: call.Addr, body: call.Body, began: now,
+		timeoutMs: int64(call.TimeoutMs), reports: call.Lane == contract.LaneQuorum})
 	p.settle(now, fx)
 }
 
@@ -141,8 +172,11 @@ func (p *Peer) Connected(now contract.Instant, fx *PeerEffects) {
 	if p.state != peerDialing {
 		panic("invariant: a connection that nobody asked for")
 	}
+	if now < p.until {
+		p.Progress(now)
+	}
 	p.state, p.in = peerGreeting, NewAnswerReader(p.limits.AnswerMax, p.pool)
-	p.greet(versionsRequest(), fx)
+	p.greet(p.versionsRequest(true), fx)
 	p.settle(now, fx)
 }
 
@@ -150,12 +184,6 @@ func (p *Peer) Connected(now contract.Instant, fx *PeerEffects) {
 func (p *Peer) greet(req kmsg.Request, fx *PeerEffects) {
 	p.asked = req
 	p.write((p.number+1)&math.MaxInt32, req, fx)
-}
-
-func versionsRequest() kmsg.Request {
-	req := kmsg.NewPtrApiVersionsRequest()
-	req.Version, req.ClientSoftwareName, req.ClientSoftwareVersion = 3, "odradek", "1"
-	return req
 }
 
 // Lost tells that the connection broke, or could not be made. What was sent on it has no answer; if it could not be used at all nothing that waits has one, and the
@@ -170,6 +198,7 @@ func (p *Peer) Lost(now contract.Instant, reason string, fx *PeerEffects) {
 
 // Received takes bytes of the connection, cut anywhere; they are copied.
 func (p *Peer) Received(now contract.Instant, b []byte, fx *PeerEffects) {
+	p.Reading(now, fx)
 	for len(b) > 0 && (p.state == peerGreeting || p.state == peerReady) {
 		n := copy(p.in.Buffer(), b)
 		p.in.Filled(n)
@@ -186,6 +215,7 @@ func (p *Peer) Received(now contract.Instant, b []byte, fx *PeerEffects) {
 
 // Frame takes a whole answer, as an AnswerReader cuts it. It belongs to the machine.
 func (p *Peer) Frame(now contract.Instant, answer Answer, fx *PeerEffects) {
+	p.Progress(now)
 	if !p.answered(now, &answer, fx) && answer.Frame != record.NoFrame {
 		p.pool.Release(answer.Frame)
 	}
@@ -196,7 +226,11 @@ func (p *Peer) answered(now contract.Instant, answer *Answer, fx *PeerEffects) b
 	switch {
 	case p.state == peerGreeting:
 		if err := p.greeted(now, answer.Data, fx); err != nil {
+			from := len(fx.Answers)
 			p.hangUp(now, err.Error(), fx)
+			for i := range fx.Answers[from:] {
+				fx.Answers[from+i].WrongNode = errors.Is(err, errWrongNode)
+			}
 			return false
 		}
 	case p.state == peerReady && p.sent:
@@ -205,10 +239,14 @@ func (p *Peer) answered(now contract.Instant, answer *Answer, fx *PeerEffects) b
 			p.hangUp(now, err.Error(), fx)
 			return false
 		}
+		if call := &p.queue[0]; now < after(call.began, call.timeoutMs) {
+			p.timeouts = 0
+		}
 		p.end(resp, fx)
 		ended := &fx.Answers[len(fx.Answers)-1]
 		ended.Frame, ended.Sound = answer.Frame, p.pool != nil && sound(resp)
 		p.until = after(now, p.limits.IdleMs)
+		p.watchRejections(now, resp, fx)
 		p.settle(now, fx)
 		return true
 	default:
@@ -221,25 +259,33 @@ func (p *Peer) answered(now contract.Instant, answer *Answer, fx *PeerEffects) b
 
 // greeted takes an answer of the greeting: what the other node speaks, and then what it says to our login.
 func (p *Peer) greeted(now contract.Instant, frame []byte, fx *PeerEffects) error {
+	if p.namingUnsupported(frame) {
+		p.greet(p.versionsRequest(false), fx)
+		return nil
+	}
 	resp, err := p.decode(p.asked, frame)
 	if err != nil {
 		return err
 	}
 	var next kmsg.Request
 	if versions, ok := resp.(*kmsg.ApiVersionsResponse); ok {
-		if code := errcode.Code(versions.ErrorCode); code != errcode.None {
-			return fmt.Errorf("ApiVersions is answered %v", code)
+		if err := p.versionsError(versions); err != nil {
+			return err
 		}
-		p.offered = versions.ApiKeys
-		next = p.logins.Begin()
+		if p.offered = versions.ApiKeys; !p.loggedIn {
+			next = p.logins.Begin()
+		}
 	} else if next, err = p.logins.Next(resp); err != nil {
 		return err
+	} else if next == nil && p.naming && !p.loggedIn { // Kafka checks the ids only after authentication
+		next, p.loggedIn = p.versionsRequest(true), true
 	}
 	if next != nil {
 		p.greet(next, fx)
 		return nil
 	}
 	first := p.again == 0
+	p.setupTimeouts = 0
 	if p.again = 0; p.logins.SessionMs > 0 {
 		p.again = after(now, p.logins.SessionMs*9/10)
 	}
@@ -261,8 +307,8 @@ func (p *Peer) Timeout(now contract.Instant, fx *PeerEffects) { p.settle(now, fx
 // Due returns when Timeout must be called; false: not at all.
 func (p *Peer) Due() (at contract.Instant, ok bool) {
 	for i := range p.queue {
-		if !ok || p.queue[i].due < at {
-			at, ok = p.queue[i].due, true
+		if due := p.dueOf(&p.queue[i]); !ok || due < at {
+			at, ok = due, true
 		}
 	}
 	busy := p.state == peerReady && len(p.queue) > 0
@@ -289,12 +335,14 @@ func (p *Peer) settle(now contract.Instant, fx *PeerEffects) {
 	switch {
 	case p.state == peerOff:
 		if len(p.queue) > 0 && now >= p.until {
-			p.state, p.addr, p.until = peerDialing, p.queue[0].addr, after(now, p.limits.SetupMs)
+			p.state, p.addr, p.until = peerDialing, p.queue[0].addr, after(now, p.setupMs())
 			fx.Dial = p.addr
 		}
 	case p.state == peerDialing || p.state == peerGreeting:
 		if now >= p.until {
-			p.hangUp(now, fmt.Sprintf("no connection within %d ms", p.limits.SetupMs), fx)
+			reason := fmt.Sprintf("no connection within %d ms (socket.connection.setup.timeout.ms)", p.setupMs())
+			p.setupTimeouts++
+			p.hangUp(now, reason, fx)
 		}
 	case len(p.queue) == 0:
 		if now >= p.until {
@@ -312,12 +360,21 @@ func (p *Peer) leave(now contract.Instant, fx *PeerEffects) {
 
 // expire ends the calls whose time is up. One that was sent takes the connection with it: its answer may still come, and would be taken for another one's.
 func (p *Peer) expire(now contract.Instant, fx *PeerEffects) {
-	if p.sent && now >= p.queue[0].due {
+	if p.sent && now >= p.dueOf(&p.queue[0]) {
+		call := &p.queue[0]
+		reason := fmt.Sprintf("no answer to %v in time: the connection was silent for %d ms", api.Key(call.body.Key()),
+			doubled(call.timeoutMs, p.timeouts, p.limits.TimeoutMaxMs))
 		fx.Hangup = true
-		p.down(now, fmt.Sprintf("no answer to %v in time", api.Key(p.queue[0].body.Key())), fx)
+		p.down(now, reason, fx)
+		p.timeouts++
 	}
+	p.endQueued(fx, func(c peerCall) bool { return now >= p.dueOf(&c) })
+}
+
+// endQueued ends the matching calls without an answer. None of them may have been sent.
+func (p *Peer) endQueued(fx *PeerEffects, match func(peerCall) bool) {
 	p.queue = slices.DeleteFunc(p.queue, func(c peerCall) bool {
-		if now < c.due {
+		if !match(c) {
 			return false
 		}
 		fx.Answers = append(fx.Answers, PeerAnswer{Call: c.id})
@@ -340,14 +397,14 @@ func (p *Peer) send(now contract.Instant, fx *PeerEffects) {
 			continue
 		}
 		if p.again != 0 && now >= p.again {
-			p.state, p.until = peerGreeting, after(now, p.limits.SetupMs)
+			p.state, p.until = peerGreeting, after(now, p.setupMs())
 			p.greet(p.logins.Begin(), fx)
 			return
 		}
 		if version != body.GetVersion() {
 			body.SetVersion(version)
 		}
-		p.sent = true
+		p.sent, p.reported = true, 0
 		p.write(Correlation(p.queue[0].id), body, fx)
 	}
 }
@@ -421,7 +478,7 @@ func (p *Peer) hangUp(now contract.Instant, reason string, fx *PeerEffects) {
 
 // down takes note that the connection is gone. One that was never of use says that the node cannot be reached: nothing that waits goes out.
 func (p *Peer) down(now contract.Instant, reason string, fx *PeerEffects) {
-	fx.Down = reason
+	fx.Down, fx.Avoid = reason, p.state != peerReady || p.sent
 	switch {
 	case p.state != peerReady:
 		p.endAll(fx)
@@ -440,6 +497,7 @@ func (p *Peer) drop(fx *PeerEffects) {
 		p.in.Close()
 	}
 	p.state, p.addr, p.offered, p.in, p.asked, p.again = peerOff, "", nil, nil, nil, 0
+	p.loggedIn, p.rejectedUntil = false, 0
 	fx.Up, fx.Write = false, nil
 }
 

@@ -29,6 +29,7 @@ type peerWorld struct {
 	stream  []byte // from the other node, under way
 	last    contract.CallID
 	open    map[contract.CallID]contract.Instant // calls without an answer: when their time is up
+	spans   map[contract.CallID]int64            // their timeouts, in ms
 	order   []contract.CallID                    // open, as called
 	served  int                                  // calls answered with an answer
 	spoiled bool                                 // what comes on this connection is not what the other node means
@@ -39,7 +40,9 @@ type peerWorld struct {
 
 func newPeerWorld(t rapid.TB) *peerWorld {
 	pool := newTestPool()
-	return &peerWorld{t: t, pool: pool, peer: NewPeer("node-1", peerLimits, pool), open: map[contract.CallID]contract.Instant{}, addrs: map[contract.CallID]string{}}
+	return &peerWorld{t: t, pool: pool, peer: NewPeer("node-1", peerLimits, pool),
+		open: map[contract.CallID]contract.Instant{}, addrs: map[contract.CallID]string{},
+		spans: map[contract.CallID]int64{}}
 }
 
 // do lets the machine do something and carries out what it wants.
@@ -206,7 +209,7 @@ func (w *peerWorld) call(kind int, addr string, timeoutMs int32) {
 		body = kmsg.NewPtrBrokerHeartbeatRequest()
 	}
 	w.open[w.last] = w.now + contract.Instant(timeoutMs)*1_000_000
-	w.order = append(w.order, w.last)
+	w.order, w.spans[w.last] = append(w.order, w.last), int64(timeoutMs)
 	if w.addrs[w.last] = addr; kind > 1 {
 		w.addrs[w.last] = "" // never goes out
 	}
@@ -215,7 +218,15 @@ func (w *peerWorld) call(kind int, addr string, timeoutMs int32) {
 	})
 }
 
+// progress starts the timeouts of all calls again.
+func (w *peerWorld) progress() {
+	for id := range w.open { // any order: each by itself
+		w.open[id] = after(w.now, w.spans[id])
+	}
+}
+
 func (w *peerWorld) connected() {
+	w.progress()
 	w.dialing, w.linked = false, true
 	w.reader = NewFrameReader(newTestPool(), DefaultFrameMax)
 	w.do(func(fx *PeerEffects) { w.peer.Connected(w.now, fx) })
@@ -229,6 +240,7 @@ func (w *peerWorld) lost() {
 func (w *peerWorld) deliver(n int) {
 	b := bytes.Clone(w.stream[:n])
 	w.stream = w.stream[n:]
+	w.progress()
 	w.do(func(fx *PeerEffects) { w.peer.Received(w.now, b, fx) })
 	clear(b) // what was received is not kept
 }
@@ -250,7 +262,8 @@ func (w *peerWorld) pass(ms int64) {
 	w.now = end
 }
 
-// TestPeerProperty: whatever the network and the other node do, each call ends once and by its time, in order, with its own answer or none; there is one
+// TestPeerProperty: whatever the network and the other node do, each call ends once, at the latest
+// after its timeout of silence, in order, with its own answer or none; there is one
 // connection and one request on it; and a network that works again serves.
 func TestPeerProperty(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {

@@ -1,14 +1,18 @@
 package runtime
 
 import (
+	"context"
 	"fmt"
+	"net"
 	"slices"
 	"sync"
 	"time"
 
 	"odradek/core/config"
 	"odradek/core/contract"
+	"odradek/core/env"
 	"odradek/core/record"
+	"odradek/net/oauth"
 	"odradek/net/tcp"
 	"odradek/net/wire"
 )
@@ -17,9 +21,8 @@ import (
 const (
 	// laneCallsMax is how many calls may wait on a lane. The core asks for one thing at a time of most kinds; forwarded requests are what piles up.
 	laneCallsMax = 256
-	// laneSetup bounds how long a connection may take. It is shorter than Kafka's socket.connection.setup.timeout.ms (10 s): an attempt that a cut in the network swallowed
-	// must not hold up the calls of a time when the network works again.
-	laneSetup = 2 * time.Second
+	// laneReasonsMax is how many different reasons are logged during one outage of a lane.
+	laneReasonsMax = 8
 	// laneBackoff and laneBackoffMax are those of Kafka's own connections among nodes.
 	laneBackoff    = 50 * time.Millisecond
 	laneBackoffMax = 500 * time.Millisecond
@@ -44,10 +47,11 @@ type laneID struct {
 // peerLane is one connection and what is told of it.
 type peerLane struct {
 	*tcp.Lane
-	mu    sync.Mutex
-	known bool // up says how the last attempt went
-	up    bool
-	lost  int64
+	mu      sync.Mutex
+	known   bool // up says how the last attempt went
+	up      bool
+	lost    int64
+	reasons []string // logged since the lane was last up
 }
 
 // PeerState is one connection to another node, for operators.
@@ -66,6 +70,19 @@ func (n *Node) call() {
 		} else {
 			n.peers.call(*call)
 		}
+	}
+	for _, c := range n.fx.Cancels {
+		n.peers.cancel(c)
+	}
+}
+
+// cancel ends a call that the core no longer waits for.
+func (p *peers) cancel(c contract.Cancel) {
+	p.mu.Lock()
+	l := p.lanes[laneID{c.Node, c.Lane}]
+	p.mu.Unlock()
+	if l != nil {
+		l.Cancel(c.ID)
 	}
 }
 
@@ -104,17 +121,47 @@ func (n *Node) newLane(id laneID) *peerLane {
 		frames = n.frames
 	}
 	l.Lane = tcp.NewLane(tcp.LaneConfig{
-		ClientID: fmt.Sprintf("node-%d-%s", n.cfg.NodeID, id.lane),
-		Limits: wire.PeerLimits{QueueMax: laneCallsMax, AnswerMax: answerMax(n.cfg, id.lane), SetupMs: laneSetup.Milliseconds(), BackoffMs: laneBackoff.Milliseconds(),
-			BackoffMaxMs: laneBackoffMax.Milliseconds(), IdleMs: min(n.cfg.MaxIdleMs, maxIdleMs)},
-		Frames:  frames,
-		Dial:    n.dialer(id.lane),
-		Login:   n.guard.own[listenerOf(n.cfg, id.lane)],
-		Now:     func() contract.Instant { return n.now().Mono },
-		Answer:  n.answered,
-		Changed: func(up bool, addr, reason string) { n.laneChanged(id, l, up, addr, reason) },
+		ClientID:  fmt.Sprintf("node-%d-%s", n.cfg.NodeID, id.lane),
+		ClusterID: n.view.ClusterID,
+		Node:      id.node,
+		Limits:    laneLimits(n.cfg, id.lane),
+		Frames:    frames,
+		Dial:      n.around.Dial,
+		Protect:   n.protect(id.lane),
+		Login:     n.guard.own[listenerOf(n.cfg, id.lane)],
+		Now:       func() contract.Instant { return n.now().Mono },
+		Answer:    n.answered,
+		Changed:   func(up bool, addr, reason string) { n.laneChanged(id, l, up, addr, reason) },
+		Rejects: func(addr, reason string) {
+			n.log.Warn("node rejects requests", "node", int(id.node), "lane", id.lane.String(), "address", addr,
+				"reason", reason,
+				"hint", "unless an election is in progress, check that this address leads to that node")
+		},
 	})
 	return l
+}
+
+func laneLimits(cfg *config.Node, lane contract.Lane) wire.PeerLimits {
+	return wire.PeerLimits{QueueMax: laneCallsMax, AnswerMax: answerMax(cfg, lane),
+		SetupMs: int64(cfg.Timeouts.Setup.FirstMs), SetupMaxMs: int64(cfg.Timeouts.Setup.MaxMs),
+		TimeoutMaxMs: env.LaneTimeoutMaxMs(cfg, lane), IdleMs: min(cfg.MaxIdleMs, maxIdleMs),
+		BackoffMs: laneBackoff.Milliseconds(), BackoffMaxMs: laneBackoffMax.Milliseconds()}
+}
+
+// protect returns what secures a lane's connections in the same way as this node's listener of the
+// same name.
+func (n *Node) protect(lane contract.Lane) func(tcp.DialFunc) tcp.DialFunc {
+	if n.around.Dial != nil {
+		return nil
+	}
+	name := listenerOf(n.cfg, lane)
+	return func(plain tcp.DialFunc) tcp.DialFunc {
+		dial := plain
+		if by := n.guard.listeners[name]; by != nil && by.TLS != nil {
+			dial = func(ctx context.Context, addr string) (net.Conn, error) { return by.TLS.Dial(ctx, addr, plain) }
+		}
+		return oauth.Before(n.guard.own[name], dial)
+	}
 }
 
 // answerMax bounds an answer: what is asked for, and as much as a batch beyond that may have, which comes whole all the same.
@@ -129,13 +176,16 @@ func answerMax(cfg *config.Node, l contract.Lane) int {
 	return asked + answerRoom
 }
 
-// laneChanged writes a line when a connection comes or goes, not for each attempt that fails.
+// laneChanged writes a line when a connection comes or goes, or fails for a new reason; not for
+// each attempt that fails.
 func (n *Node) laneChanged(id laneID, l *peerLane, up bool, addr, reason string) {
 	l.mu.Lock()
 	changed := !l.known || l.up != up
 	l.known, l.up = true, up
-	if !up {
-		l.lost++
+	if up {
+		l.reasons = nil
+	} else if l.lost++; len(l.reasons) < laneReasonsMax && !slices.Contains(l.reasons, reason) {
+		changed, l.reasons = true, append(l.reasons, reason)
 	}
 	l.mu.Unlock()
 	switch {

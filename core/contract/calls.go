@@ -1,0 +1,32 @@
+package contract
+
+import "odradek/core/record"
+
+// LaneHeartbeat carries a broker's heartbeats and nothing else, so that no slow request costs the
+// broker its session. Recordings store lane numbers, and 0 is the free one among the lanes that
+// lead to controllers.
+const LaneHeartbeat Lane = 0
+
+// WrongNode is the Reason of an Answered event without an answer when another node than the
+// intended one listens at the call's address.
+const WrongNode = "wrong node"
+
+// Cancel asks the host to stop waiting for a call to another node. The call still ends with exactly
+// one Answered event, which has no answer unless the answer had already arrived. The other node may
+// or may not have carried out the request. The host handles a Step's Cancels after its Calls.
+type Cancel struct {
+	ID   CallID
+	Node record.NodeID
+	Lane Lane
+}
+
+func (c *Cancel) print(l *line) {
+	l.word("Cancel")
+	l.num("call", int64(c.ID))
+	l.word("\n")
+}
+
+func (ev *Event) receiving(l *line) {
+	l.word("Receiving")
+	l.num("call", int64(ev.Call))
+}

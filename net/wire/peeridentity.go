@@ -1,0 +1,159 @@
+package wire
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/api"
+	"odradek/core/contract"
+	"odradek/core/controller"
+	"odradek/core/errcode"
+	"odradek/core/record"
+)
+
+// An address can pass to another node while DNS or the metadata still has it. A Peer therefore
+// names the cluster and the node that it wants in ApiVersions (KIP-1242). Kafka's controllers and
+// older nodes do not check that, and a bootstrap server has no known id, so a Peer also leaves a
+// connection on which its requests keep being rejected.
+
+const (
+	// The versions of ApiVersions with and without the cluster id and the node id.
+	namingVersion    = 5
+	anonymousVersion = 3
+
+	// rejectedMs is how long one connection may reject all requests before another one is tried.
+	rejectedMs = 1000
+	// bootstrapRejectedMs is the same for a bootstrap server: its name may stand for many nodes.
+	bootstrapRejectedMs = 100
+	// rejectedReport is the number of such connections in a row that is reported.
+	rejectedReport = 5
+)
+
+var errWrongNode = errors.New("another node listens at this address")
+
+// Expect makes the Peer verify that it has reached this node of this cluster. A negative node id
+// stands for a bootstrap server, which can be any node.
+func (p *Peer) Expect(clusterID string, node record.NodeID) { p.cluster, p.node = clusterID, node }
+
+// versionsRequest returns the first request of a connection, with the ids if naming is set and they
+// are known.
+func (p *Peer) versionsRequest(naming bool) kmsg.Request {
+	req := kmsg.NewPtrApiVersionsRequest()
+	req.Version, req.ClientSoftwareName, req.ClientSoftwareVersion = anonymousVersion, "odradek", "1"
+	if p.naming = naming && p.cluster != "" && p.node >= 0; p.naming {
+		req.Version, req.ClusterID, req.NodeID = namingVersion, &p.cluster, int32(p.node)
+	}
+	return req
+}
+
+// namingUnsupported reports whether the frame rejects the version of ApiVersions that has the ids.
+// Such a response is encoded in version 0: a correlation id, then the error code.
+func (p *Peer) namingUnsupported(frame []byte) bool {
+	return p.naming && api.Key(p.asked.Key()) == api.ApiVersions && len(frame) >= 6 &&
+		errcode.Code(binary.BigEndian.Uint16(frame[4:])) == errcode.UnsupportedVersion
+}
+
+// versionsError returns the error that a response to ApiVersions reports.
+func (p *Peer) versionsError(resp *kmsg.ApiVersionsResponse) error {
+	switch code := errcode.Code(resp.ErrorCode); code {
+	case errcode.None:
+		return nil
+	case errcode.RebootstrapRequired:
+		return fmt.Errorf("%w, not node %d of cluster %s; check DNS and the addresses in advertised.listeners "+
+			"and controller.quorum.voters", errWrongNode, p.node, p.cluster)
+	default:
+		return fmt.Errorf("ApiVersions is answered %v", code)
+	}
+}
+
+// watchRejections closes a connection that has rejected all requests for a while.
+func (p *Peer) watchRejections(now contract.Instant, resp kmsg.Response, fx *PeerEffects) {
+	code, telling := rejection(resp)
+	switch {
+	case !telling:
+	case code == errcode.None:
+		p.rejectedUntil, p.rejections = 0, 0
+	case p.rejectedUntil == 0 && p.node < 0:
+		p.rejectedUntil = after(now, bootstrapRejectedMs)
+	case p.rejectedUntil == 0:
+		p.rejectedUntil = after(now, rejectedMs)
+	case now >= p.rejectedUntil:
+		p.leave(now, fx)
+		fx.Avoid = true
+		if p.rejections++; p.rejections == rejectedReport && p.node >= 0 {
+			fx.Rejects = fmt.Sprintf("%v requests keep failing with %v", api.Key(resp.Key()), code)
+		}
+	}
+}
+
+// rejection returns the code with which a response says that the request was meant for another
+// node, or None. telling is false if the response allows no conclusion.
+func rejection(resp kmsg.Response) (code errcode.Code, telling bool) {
+	switch r := resp.(type) {
+	case *kmsg.FetchResponse:
+		return fetchRejection(r)
+	case *kmsg.VoteResponse:
+		if code = errcode.Code(r.ErrorCode); len(r.Topics) > 0 && len(r.Topics[0].Partitions) > 0 {
+			code = errcode.Code(r.Topics[0].Partitions[0].ErrorCode)
+		}
+	case *kmsg.BeginQuorumEpochResponse:
+		if code = errcode.Code(r.ErrorCode); len(r.Topics) > 0 && len(r.Topics[0].Partitions) > 0 {
+			code = errcode.Code(r.Topics[0].Partitions[0].ErrorCode)
+		}
+	case *kmsg.EnvelopeResponse:
+		code = errcode.Code(r.ErrorCode)
+	case *kmsg.DescribeQuorumResponse:
+		code = errcode.Code(r.ErrorCode)
+	case *kmsg.UpdateRaftVoterResponse:
+		code = errcode.Code(r.ErrorCode)
+	case *kmsg.WriteTxnMarkersResponse:
+		if m := r.Markers; len(m) > 0 && len(m[0].Topics) > 0 && len(m[0].Topics[0].Partitions) > 0 {
+			code = errcode.Code(m[0].Topics[0].Partitions[0].ErrorCode)
+		}
+	case *kmsg.AddPartitionsToTxnResponse:
+		if t := r.Transactions; len(t) > 0 && len(t[0].Topics) > 0 && len(t[0].Topics[0].Partitions) > 0 {
+			code = errcode.Code(t[0].Topics[0].Partitions[0].ErrorCode)
+		}
+	default:
+		o, ok := controller.Operations[api.Key(resp.Key())]
+		if !ok {
+			return errcode.None, false
+		}
+		if code = o.FirstCode(resp); code == errcode.UnknownTopicID || code == errcode.UnknownTopicOrPartition {
+			code = errcode.None // the active controller has decided so
+		}
+	}
+	return misdirected(code), true
+}
+
+// fetchRejection is rejection for a fetch, which counts only if it rejects every partition.
+func fetchRejection(r *kmsg.FetchResponse) (code errcode.Code, telling bool) {
+	if r.ErrorCode != 0 {
+		return misdirected(errcode.Code(r.ErrorCode)), true
+	}
+	for i := range r.Topics {
+		for j := range r.Topics[i].Partitions {
+			if code = misdirected(errcode.Code(r.Topics[i].Partitions[j].ErrorCode)); code == errcode.None {
+				return code, true
+			}
+		}
+	}
+	return code, code != errcode.None
+}
+
+// misdirectedCodes are the errors with which a node responds to a request for another node.
+var misdirectedCodes = [...]errcode.Code{errcode.NotLeaderOrFollower, errcode.NotController, errcode.NotCoordinator,
+	errcode.FencedLeaderEpoch, errcode.UnknownLeaderEpoch, errcode.UnknownTopicID, errcode.UnknownTopicOrPartition,
+	errcode.InvalidVoterKey, errcode.InconsistentVoterSet, errcode.InconsistentClusterID}
+
+// misdirected returns code if it is one of misdirectedCodes, else None.
+func misdirected(code errcode.Code) errcode.Code {
+	if code != errcode.None && slices.Contains(misdirectedCodes[:], code) {
+		return code
+	}
+	return errcode.None
+}

@@ -1,0 +1,132 @@
+package wire
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/api"
+	"odradek/core/contract"
+)
+
+// offering is a response to ApiVersions that offers every request in every version.
+func offering(version int16) *kmsg.ApiVersionsResponse {
+	resp := &kmsg.ApiVersionsResponse{Version: version}
+	for key := range int16(kmsg.MaxKey + 1) {
+		resp.ApiKeys = append(resp.ApiKeys, kmsg.ApiVersionsResponseApiKey{ApiKey: key, MaxVersion: 99})
+	}
+	return resp
+}
+
+func (s *byHand) receive(b []byte) PeerEffects {
+	return s.do(func(now contract.Instant, fx *PeerEffects) { s.peer.Received(now, b, fx) })
+}
+
+// respond delivers the response to the request under way.
+func (s *byHand) respond(resp kmsg.Response) PeerEffects {
+	return s.receive(AppendResponse(nil, s.peer.number, resp))
+}
+
+// send makes a call, and completes the connection if there is none.
+func (s *byHand) send(call contract.Call) {
+	call.Addr = "a:1"
+	s.do(func(now contract.Instant, fx *PeerEffects) { s.peer.Call(now, &call, fx) })
+	if s.peer.state == peerOff {
+		s.at(int64(s.peer.until / 1_000_000))
+	}
+	if s.peer.state == peerDialing {
+		s.do(s.peer.Connected)
+		s.respond(offering(s.peer.asked.GetVersion()))
+	}
+}
+
+// silence lets time pass until the connection is given up, and returns how many ms that took.
+func (s *byHand) silence() int64 {
+	for from := s.now; ; {
+		if due, _ := s.peer.Due(); s.at(int64(due / 1_000_000)).Hangup {
+			return int64(s.now-from) / 1_000_000
+		}
+	}
+}
+
+// Neither the handshake, nor a response, nor a call behind them times out while bytes arrive. Only
+// the quorum's lane reports the arrival.
+func TestPeerProgress(t *testing.T) {
+	for _, lane := range []contract.Lane{contract.LaneQuorum, contract.LaneFetch} {
+		s := &byHand{peer: NewPeer("n", peerLimits, nil)}
+		for id := range contract.CallID(2) {
+			s.do(func(now contract.Instant, fx *PeerEffects) {
+				s.peer.Call(now, &contract.Call{ID: id, Addr: "a:1", Lane: lane, TimeoutMs: 800,
+					Body: &kmsg.AllocateProducerIDsRequest{}}, fx)
+			})
+		}
+		s.do(s.peer.Connected)
+		var answers, reports int
+		for _, resp := range []kmsg.Response{offering(3), &kmsg.AllocateProducerIDsResponse{}} {
+			for _, b := range AppendResponse(nil, s.peer.number, resp) {
+				if fx := s.at(int64(s.now/1_000_000) + 799); fx.Hangup || len(fx.Answers) > 0 {
+					t.Fatalf("%v: a timeout in the middle of %T: %+v", lane, resp, fx)
+				}
+				for _, a := range s.receive([]byte{b}).Answers {
+					if a.Event().Kind == contract.EvReceiving {
+						reports++
+					} else if a.Answer != nil {
+						answers++
+					}
+				}
+			}
+		}
+		if answers != 1 || (reports > 0) != (lane == contract.LaneQuorum) {
+			t.Errorf("%v: %d answers, %d reports", lane, answers, reports)
+		}
+		if ms := s.silence(); ms != 800 {
+			t.Errorf("%v: silence is noticed after %d ms, want 800", lane, ms)
+		}
+	}
+}
+
+// Timeouts double up to their limits, and a prompt response resets them.
+func TestPeerTimeoutsDouble(t *testing.T) {
+	limits := peerLimits
+	limits.TimeoutMaxMs, limits.SetupMaxMs = 7000, 3000
+	s := &byHand{peer: NewPeer("n", limits, nil)}
+	var waits []int64
+	for i := range 6 {
+		s.send(contract.Call{TimeoutMs: 2000, Body: &kmsg.AllocateProducerIDsRequest{}})
+		if i == 4 {
+			s.respond(&kmsg.AllocateProducerIDsResponse{})
+		} else {
+			waits = append(waits, s.silence())
+		}
+	}
+	for range 4 {
+		s.at(int64(s.peer.until / 1_000_000))
+		s.call(1, 60_000)
+		waits = append(waits, s.silence())
+	}
+	if got := fmt.Sprint(waits); got != "[2000 4000 7000 7000 2000 1000 2000 3000 3000]" {
+		t.Errorf("timeouts of five requests, then of four attempts to connect: %s", got)
+	}
+}
+
+// A canceled call ends once. The next one gets a new connection at once; nothing has failed.
+func TestPeerCancel(t *testing.T) {
+	s := &byHand{peer: NewPeer("n", peerLimits, nil)}
+	for id := range contract.CallID(3) {
+		s.send(contract.Call{ID: id, TimeoutMs: 2000, Body: kmsg.RequestForKey(int16(api.AllocateProducerIDs))})
+	}
+	cancel := func(id contract.CallID) PeerEffects {
+		return s.do(func(now contract.Instant, fx *PeerEffects) { s.peer.Cancel(now, id, fx) })
+	}
+	if fx := cancel(1); len(fx.Answers) != 1 || fx.Answers[0].Call != 1 || fx.Hangup {
+		t.Errorf("a queued call: %+v", fx)
+	}
+	if fx := cancel(0); len(fx.Answers) != 1 || fx.Answers[0].Call != 0 || !fx.Hangup || fx.Down != "" ||
+		fx.Dial == "" {
+		t.Errorf("a call that was sent: %+v", fx)
+	}
+	if fx := cancel(0); len(fx.Answers) != 0 || fx.Hangup || s.peer.Waiting() != 1 {
+		t.Errorf("a call that has ended: %+v", fx)
+	}
+}
