@@ -13,10 +13,7 @@ import (
 // little. What comes for a broker while it is asked goes out together with the next request: a disk
 // that takes long to commit makes requests larger, not more.
 
-const (
-	bundleMax       = 256  // of one request: a Step is bounded
-	bundleTimeoutMs = 5000 // an answer waits for commits that replicas have to confirm
-)
+const bundleMax = 256 // of one request: a Step is bounded
 
 // Bundles are what waits for brokers, and is under way to them.
 type Bundles[T any] struct {
@@ -41,6 +38,8 @@ type Bundled[T any] struct {
 	Pack     func([]T) (kmsg.Request, int)
 	Done     func([]T, kmsg.Response) // takes the answer for them, nil if none came
 	Together func(a, b T) bool        // reports whether one may wait for the other where neither has to
+	// Recipient returns the broker that an item must go to now; false if there is none.
+	Recipient func(T) (record.NodeID, bool)
 }
 
 // Add has something sent to a broker when the Step is over: then all that the Step has for it goes
@@ -110,7 +109,7 @@ func send[T any](e *Env, b *Bundles[T], to record.NodeID, how *Bundled[T], items
 		EndBundle(e, b, how, b.last, nil)
 		return
 	}
-	e.CallWithin(to, addr, how.Lane, bundleTimeoutMs, body, Continuation{how.Kind, b.last})
+	e.Call(to, addr, how.Lane, body, Continuation{how.Kind, b.last})
 }
 
 // EndBundle takes the answer to a bundle, nil if none came, and sends what waits for the same

@@ -4,7 +4,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/contract"
-	"odradek/core/controller"
 	"odradek/core/record"
 )
 
@@ -58,25 +57,32 @@ type Call struct {
 	Then Continuation
 	To   record.NodeID
 	Body kmsg.Request
+
+	lane        contract.Lane
+	brokerEpoch int64 // of To, when the call was made
+	canceled    bool
 }
 
 // Call asks another node, or this one, for something. There is exactly one answer in this
 // incarnation.
 func (e *Env) Call(node record.NodeID, addr string, lane contract.Lane, body kmsg.Request, then Continuation) {
-	e.CallWithin(node, addr, lane, controller.RequestTimeoutMs, body, then)
+	e.CallWithin(node, addr, lane, e.callTimeoutMs(lane, body), body, then)
 }
 
-// CallWithin is Call with a bound of its own.
+// CallWithin is Call with another timeout than the lane's.
 func (e *Env) CallWithin(node record.NodeID, addr string, lane contract.Lane, timeoutMs int32, body kmsg.Request,
 	then Continuation) {
 	id := contract.CallID(e.NewID())
 	if e.calls == nil {
 		e.calls = map[contract.CallID]*Call{}
 	}
-	e.calls[id] = &Call{then, node, body}
+	e.calls[id] = &Call{Then: then, To: node, Body: body, lane: lane, brokerEpoch: e.BrokerEpochOf(node)}
 	e.Effects.Calls = append(e.Effects.Calls, contract.Call{ID: id, Node: node, Addr: addr, Lane: lane,
 		TimeoutMs: timeoutMs, Body: body})
 }
+
+// PendingCall returns a call that has not ended, or nil.
+func (e *Env) PendingCall(id contract.CallID) *Call { return e.calls[id] }
 
 // EndCall returns the call that an event ends, and its answer; nil: none came. A call that is not
 // known is of an earlier incarnation.
@@ -85,6 +91,7 @@ func (e *Env) EndCall(ev *contract.Event) (call *Call, answer kmsg.Response) {
 		return nil, nil
 	}
 	delete(e.calls, ev.Call)
+	e.WrongNode = ev.Reason == contract.WrongNode
 	if ev.Answer != nil && ev.Answer.Key() == call.Body.Key() {
 		answer = ev.Answer
 	}

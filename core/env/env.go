@@ -28,6 +28,8 @@ type Env struct {
 	Effects *contract.Effects
 	Frame   record.FrameID // holds the answer that the Step takes
 	Sound   bool           // the CRCs in that answer are known to be right
+	// WrongNode reports whether the call that ended last reached another node than the intended one.
+	WrongNode bool
 
 	// Committed is what broker, queries and policies read. It moves with the high watermark of the
 	// metadata log, and only to the end of whole transactions.
@@ -40,6 +42,7 @@ type Env struct {
 	Timers      timer.Queue[TimerKey]
 	lastID      uint64 // of timers, calls and jobs, and of requests that wait
 	calls       map[contract.CallID]*Call
+	leadership  leadership // for which the calls were last checked
 	loads       map[contract.JobID]Continuation
 	faultsNoted map[string]contract.Instant // errors of the code that operators were told of, and when
 }

@@ -6,6 +6,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/coordinator"
 	"odradek/core/env"
+	"odradek/core/record"
 )
 
 // shardEvent is news for a coordinator: a write of its own is committed, or a call is answered. It
@@ -68,8 +69,19 @@ func (h *Host) SendMarkers() {
 
 func (h *Host) howToMark() *env.Bundled[*markerOut] {
 	return &env.Bundled[*markerOut]{Kind: env.CallMarkers, Lane: contract.LaneMarkers, Pack: packMarkers,
-		Done:     h.markersSent,
+		Done: h.markersSent, Recipient: h.markerRecipient,
 		Together: func(a, b *markerOut) bool { return a.marker.ProducerID == b.marker.ProducerID }}
+}
+
+// RerouteMarkers sends pending markers to their partitions' current leaders.
+func (h *Host) RerouteMarkers() { env.RerouteBundles(h.Env, &h.markersOut, h.howToMark()) }
+
+// markerRecipient returns the leader of a marker's partition. A marker has no recipient once this
+// node has stopped coordinating its transaction: the next coordinator sends its own.
+func (h *Host) markerRecipient(m *markerOut) (record.NodeID, bool) {
+	at := &m.marker.Topics[0]
+	leader, ok := h.ReachableLeader(at.Topic, at.Partitions[0])
+	return leader, ok && !m.of.ended
 }
 
 // OnMarkersSent takes the answer of partitions' leader to a bundle of markers.

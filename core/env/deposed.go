@@ -1,0 +1,69 @@
+package env
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/contract"
+	"odradek/core/record"
+)
+
+// leadership identifies the leaders that this node knows.
+type leadership struct {
+	controller record.NodeID
+	image      record.Offset
+}
+
+// CancelDeposed cancels the calls to nodes that no longer have the role in which they were called.
+// Such a node may be frozen, and its successor gets the request only after the call has ended.
+// controller is the quorum's leader. The result is false if no leader can have changed since the
+// last time.
+func (e *Env) CancelDeposed(controller record.NodeID) bool {
+	now := leadership{controller, e.Committed.Offset()}
+	if now == e.leadership {
+		return false
+	}
+	e.leadership = now
+	e.cancelCalls(func(c *Call) bool { return e.deposed(c, controller) })
+	return true
+}
+
+// deposed reports whether a call waits for a node that has lost its role.
+func (e *Env) deposed(c *Call, controller record.NodeID) bool {
+	switch c.lane {
+	case contract.LaneHeartbeat, contract.LaneControl, contract.LaneForward:
+		return c.To != controller && c.Then.Kind != CallWhose
+	case contract.LaneQuorum:
+		// While no leader is known, the former one may only be slow, and its response still counts.
+		_, fetch := c.Body.(*kmsg.FetchRequest)
+		return (fetch || c.Then.Kind == CallSnapshot) && c.To >= 0 && controller != record.NoNode && c.To != controller
+	}
+	if b, ok := e.Committed.Broker(c.To); !ok || b.Fenced || b.Epoch != c.brokerEpoch {
+		return true
+	}
+	return c.Then.Kind == CallMend && !e.leadsFetched(c.To, c.Body.(*kmsg.FetchRequest))
+}
+
+// leadsFetched reports whether a broker leads the only partition that a fetch names.
+func (e *Env) leadsFetched(id record.NodeID, req *kmsg.FetchRequest) bool {
+	t, ok := e.Committed.TopicByID(req.Topics[0].TopicID)
+	partition := int(req.Topics[0].Partitions[0].Partition)
+	return ok && partition < len(t.Partitions) && t.Partitions[partition].Leader == id
+}
+
+// cancelCalls cancels the matching calls to other nodes, oldest first.
+func (e *Env) cancelCalls(match func(*Call) bool) {
+	var ids []contract.CallID
+	for id, c := range e.calls { // any order: sorted below
+		if !c.canceled && c.To != e.Self && match(c) {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	for _, id := range ids {
+		c := e.calls[id]
+		c.canceled = true
+		e.Effects.Cancels = append(e.Effects.Cancels, contract.Cancel{ID: id, Node: c.To, Lane: c.lane})
+	}
+}

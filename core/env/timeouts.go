@@ -1,0 +1,73 @@
+package env
+
+import (
+	"math"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/config"
+	"odradek/core/contract"
+	"odradek/core/controller"
+	"odradek/core/record"
+)
+
+// LaneTimeout returns how long the node at the other end of a lane may be silent.
+func LaneTimeout(cfg *config.Node, lane contract.Lane) config.Timeout {
+	t := &cfg.Timeouts
+	switch lane {
+	case contract.LaneHeartbeat: // two lost heartbeats in a row must not cost the session
+		ms := min(int32(cfg.Replication.SessionMs/3), t.Controller.MaxMs)
+		return config.Timeout{FirstMs: ms, MaxMs: ms}
+	case contract.LaneQuorum:
+		return t.Quorum
+	case contract.LaneControl:
+		return t.Controller
+	case contract.LaneForward:
+		// The controller is silent until the change is committed, and a second attempt would find
+		// that the topic exists. The quorum detects a dead controller, and the call is canceled.
+		return config.Timeout{FirstMs: t.Controller.MaxMs, MaxMs: t.Controller.MaxMs}
+	case contract.LaneVerify, contract.LaneMarkers:
+		return t.Broker
+	}
+	return t.Replica
+}
+
+// LaneTimeoutMaxMs returns up to where a lane doubles the timeouts of its calls. It is 0 for
+// forwarded requests, whose timeouts are never longer than the client's.
+func LaneTimeoutMaxMs(cfg *config.Node, lane contract.Lane) int64 {
+	if lane == contract.LaneForward {
+		return 0
+	}
+	return int64(LaneTimeout(cfg, lane).MaxMs)
+}
+
+// HeartbeatLane returns the lane for heartbeats to a controller. Calls to this node itself use no
+// connection, so they need no lane of their own.
+func (e *Env) HeartbeatLane(controller record.NodeID) contract.Lane {
+	if controller == e.Self {
+		return contract.LaneControl
+	}
+	return contract.LaneHeartbeat
+}
+
+// CommitWaitMs returns how long the active controller lets a response wait for its commit. A node
+// gets as much time as it is configured to wait.
+func (e *Env) CommitWaitMs(o *controller.Operation, body kmsg.Request) int32 {
+	if o.Forwarded {
+		return o.TimeoutMs(body)
+	}
+	return max(o.TimeoutMs(body), e.Config.Timeouts.Controller.FirstMs)
+}
+
+// fetchMarginMs is the least time that a fetch waits beyond its max_wait_ms.
+const fetchMarginMs = 500
+
+// callTimeoutMs returns the timeout of a request's first attempt. A fetch never times out while
+// the leader may still be waiting for records.
+func (e *Env) callTimeoutMs(lane contract.Lane, body kmsg.Request) int32 {
+	ms := LaneTimeout(e.Config, lane).FirstMs
+	if fetch, ok := body.(*kmsg.FetchRequest); ok {
+		return max(ms, min(fetch.MaxWaitMillis, math.MaxInt32-fetchMarginMs)+fetchMarginMs)
+	}
+	return ms
+}

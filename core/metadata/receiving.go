@@ -1,0 +1,20 @@
+package metadata
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/contract"
+	"odradek/core/quorum"
+)
+
+// OnReceiving handles the report that more bytes of the response to a call have arrived.
+func (l *Log) OnReceiving(id contract.CallID) {
+	call := l.PendingCall(id)
+	if call == nil {
+		return
+	}
+	switch call.Body.(type) {
+	case *kmsg.FetchRequest, *kmsg.FetchSnapshotRequest:
+		l.QuorumStep(func(q *quorum.Quorum, now int64, _ *quorum.Facts) { q.Receiving(now, call.To) })
+	}
+}

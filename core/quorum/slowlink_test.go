@@ -1,0 +1,79 @@
+package quorum
+
+import (
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/record"
+)
+
+// A leader and a follower keep their roles exactly while a transfer makes progress.
+func TestTransferKeepsLeaderAndFollower(t *testing.T) {
+	leader, follower := machine(t, 2, follows), machine(t, 1, follows)
+	var f Facts
+	leader.becomeCandidate(0, &f)
+	leader.becomeLeader(0, &f)
+	leader.Stored(0, f.Version, &f)
+	now, calls := int64(0), f.Calls
+	run := func(until int64, receives bool) {
+		for ; now < until; now += 10 * ms {
+			for _, call := range calls {
+				if req, ok := call.Body.(*kmsg.BeginQuorumEpochRequest); ok && call.To == 1 {
+					var f Facts
+					follower.BeginEpoch(now, 1, req, &f)
+					follower.Stored(now, follower.version, &f)
+					leader.Answered(now, call, f.Replies[0].Body, &Facts{})
+				}
+			}
+			if receives {
+				follower.Receiving(now, 2)
+			}
+			var f Facts
+			follower.Timeout(now, &Facts{})
+			leader.Timeout(now, &f)
+			calls = f.Calls
+			if receives && (leader.role != Leader || follower.role != Follower) {
+				t.Fatalf("after %d ms of a transfer the roles are %v and %v", now/ms, leader.role, follower.role)
+			}
+		}
+	}
+	run(3000*ms, true)
+	if leader.hw != 0 {
+		t.Errorf("the transfer has moved the high watermark to %d", leader.hw)
+	}
+	if run(3520*ms, false); leader.role == Leader {
+		t.Error("the leader stays although the transfer has stalled")
+	}
+}
+
+// Bytes from a former leader, or from one that has resigned, do not put an election off.
+func TestTransferFromDeposedLeader(t *testing.T) {
+	q := machine(t, 1, follows)
+	due := q.due
+	if q.Receiving(100*ms, 3); q.due != due {
+		t.Error("another node than the leader puts the election off")
+	}
+	end := machine(t, 2, follows).endRequest(4, []record.NodeID{1, 3})
+	q.EndEpoch(100*ms, 1, end.(*kmsg.EndQuorumEpochRequest), &Facts{})
+	if q.Receiving(100*ms, 2); q.due != 100*ms || q.Led() {
+		t.Error("a leader that has resigned puts the election off")
+	}
+}
+
+// An observer asks all voters who leads although none of them responds, and each only once.
+func TestObserverDoesNotWaitForFrozenVoter(t *testing.T) {
+	q := machine(t, 9, follows)
+	q.forgetLeader(0, &Facts{})
+	asked := map[record.NodeID]int{}
+	for now := int64(0); now < 1000*ms; now += 10 * ms {
+		var f Facts
+		q.Timeout(now, &f)
+		for _, call := range f.Calls {
+			asked[call.To]++
+		}
+	}
+	if asked[1] != 1 || asked[2] != 1 || asked[3] != 1 {
+		t.Errorf("requests by voter: %v", asked)
+	}
+}
