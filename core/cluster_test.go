@@ -247,6 +247,9 @@ func (v *voters) carryOut(i int) {
 	for _, call := range fx.Calls {
 		v.send(i, call)
 	}
+	for _, c := range fx.Cancels { // the core ignores the answer that may follow
+		v.after(0, i, func() { v.step(i, contract.Event{Kind: contract.EvAnswered, Call: c.ID}) })
+	}
 }
 
 func (v *voters) disk(i int, op contract.DiskOp) {

@@ -54,7 +54,7 @@ const (
 	EvTimeout                           // nothing: time has passed
 	EvCheckpointed                      // Stream, Generation, UpTo: recovery may begin there
 	EvStop                              // nothing: end in order; Note stopped follows
-	EvAnswered                          // Call, Answer
+	EvAnswered                          // Call, Answer, Reason
 	EvTruncated                         // Stream, Generation, Opened: the log as recovery would find it; with Lost: nothing was cut, since the log is damaged below
 	EvCompacted                         // Job, Compacted
 	EvSwapped                           // Stream, Swapped
@@ -62,6 +62,7 @@ const (
 	EvMoved                             // Stream, Moved
 	EvScrubbed                          // Stream, Scrubbed
 	EvMended                            // Stream, Mended
+	EvReceiving                         // Call: its answer is arriving slowly; only on LaneQuorum
 )
 
 // Event is one input of the core: plain data, printed by Append as one stable line. Two events are equal when their lines are.

@@ -17,7 +17,7 @@ import (
 // AskController asks the active controller for something. It returns false if this node knows none:
 // then there is no answer.
 func (l *Lifecycle) AskController(body kmsg.Request, then env.Continuation) (asked bool) {
-	return l.ask(contract.LaneControl, controller.RequestTimeoutMs, body, then)
+	return l.ask(contract.LaneControl, l.Config.Timeouts.Controller.FirstMs, body, then)
 }
 
 func (l *Lifecycle) ask(lane contract.Lane, timeoutMs int32, body kmsg.Request, then env.Continuation) (asked bool) {
@@ -114,7 +114,8 @@ func (l *Lifecycle) SendAgain(id uint64) (*Forwarded, kmsg.Response) {
 	if named && !toSelf {
 		body = wrap(f.Request, body)
 	}
-	if !l.ask(contract.LaneForward, int32(min(f.left, controller.RequestTimeoutMs)), body,
+	timeoutMs := min(f.left, int64(env.LaneTimeout(l.Config, contract.LaneForward).FirstMs))
+	if !l.ask(contract.LaneForward, int32(timeoutMs), body,
 		env.Continuation{Kind: env.CallForward, Whose: id}) {
 		return l.OnForwarded(id, nil)
 	}

@@ -85,9 +85,8 @@ func (l *Lifecycle) Communicate() {
 			l.OnRegistered(turn, nil)
 		}
 	} else {
-		// One that is lost must not cost the session.
-		timeoutMs := int32(l.Config.Replication.SessionMs / 3)
-		if !l.ask(contract.LaneControl, timeoutMs, l.brokerHeartbeat(),
+		timeoutMs := env.LaneTimeout(l.Config, contract.LaneHeartbeat).FirstMs
+		if !l.ask(l.HeartbeatLane(l.controller), timeoutMs, l.brokerHeartbeat(),
 			env.Continuation{Kind: env.CallHeartbeat, Whose: turn}) {
 			l.OnHeartbeat(turn, nil)
 		}
@@ -211,7 +210,7 @@ func (l *Lifecycle) nameController() {
 		return
 	}
 	l.naming = true
-	if !l.ask(contract.LaneForward, controller.RequestTimeoutMs,
+	if !l.ask(contract.LaneForward, l.Config.Timeouts.Controller.FirstMs,
 		controller.ControllerRegistration(l.Config, l.Incarnation),
 		env.Continuation{Kind: env.CallNameController, Whose: l.controller}) {
 		l.OnNamed(l.controller, nil)

@@ -88,7 +88,7 @@ func (l *Log) OnSnapshotPiece(whose any, resp kmsg.Response) {
 		l.abandonSnapshot(fmt.Sprintf("%d bytes at %d of %d, asked at %d", len(p.Bytes), p.Position, p.Size,
 			len(w.bytes)))
 	default:
-		l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.Hears(now) })
+		l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.Receiving(now, w.leader) })
 		if w.bytes = append(w.bytes, p.Bytes...); int64(len(w.bytes)) < p.Size {
 			l.fetchSnapshotPiece()
 			return

@@ -358,6 +358,7 @@ func (q *Quorum) BeginEpoch(now int64, token uint64, req *kmsg.BeginQuorumEpochR
 			{NodeID: int32(named), Host: at.Host, Port: at.Port}}
 	}
 	out.LeaderID, out.LeaderEpoch = int32(named), int32(q.epoch)
+	q.reportReceiving(now, &out)
 	resp.Topics = []kmsg.BeginQuorumEpochResponseTopic{{Topic: stream.MetadataName, Partitions: []kmsg.BeginQuorumEpochResponseTopicPartition{out}}}
 	q.reply(f, token, resp)
 	q.maybeFetch(now, f)
@@ -383,7 +384,7 @@ func (q *Quorum) EndEpoch(now int64, token uint64, req *kmsg.EndQuorumEpochReque
 	} else if (leader == q.leader || !q.stranger(leader, record.UUID{})) && leader != q.cfg.Self {
 		q.observe(now, epoch, leader, Address{}, f)
 		if q.role == Follower && q.leader == leader && q.epoch == epoch {
-			q.pull.heard = false // it hears no more of it
+			q.pull.heard, q.pull.ended = false, true // it hears no more of it
 			successors := slices.Clone(p.PreferredSuccessors)
 			for _, c := range p.PreferredCandidates { // from version 1 on
 				successors = append(successors, c.CandidateID)
@@ -419,6 +420,7 @@ func (q *Quorum) Answered(now int64, call Call, resp kmsg.Response, f *Facts) {
 		if r, ok := resp.(*kmsg.BeginQuorumEpochResponse); ok && len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 {
 			q.observe(now, record.Epoch(r.Topics[0].Partitions[0].LeaderEpoch),
 				record.NodeID(r.Topics[0].Partitions[0].LeaderID), Address{}, f)
+			q.noteReceiving(now, call.To, &r.Topics[0].Partitions[0])
 		}
 		if p := q.peerOf(call.To); p != nil {
 			p.asking = false

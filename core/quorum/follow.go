@@ -20,6 +20,9 @@ type pull struct {
 	known  record.Offset // high watermark by the leader's last answer
 	asked  kmsg.Request  // which one
 	failed bool          // the last fetch came to nothing
+
+	ended          bool  // the leader has sent EndQuorumEpoch
+	receivingUntil int64 // until then, a transfer from the leader counts as making progress
 }
 
 // fetchWaitMs is how long a leader may park a fetch at most.
@@ -45,7 +48,7 @@ func (q *Quorum) maybeFetch(now int64, f *Facts) {
 	}
 	if q.role != Follower { // an observer: one of the others knows who leads
 		if voters, servers := q.informants(); len(voters)+len(servers) > 0 {
-			q.pull.busy, q.pull.asked = true, q.askWhoLeads(append(voters, servers...), f)
+			q.discover(now, append(voters, servers...), f)
 		} else {
 			q.pull.retry = now + q.cfg.FetchMs*1_000_000
 		}
@@ -81,6 +84,7 @@ func (q *Quorum) fetchRequest() *kmsg.FetchRequest {
 func (q *Quorum) onFetched(now int64, call Call, req *kmsg.FetchRequest, resp kmsg.Response, f *Facts) {
 	asked, server := &req.Topics[0].Partitions[0], call.To <= firstServer
 	q.seeking = q.seeking && !server
+	q.endProbe(call)
 	if q.pull.asked == req {
 		q.pull.busy, q.pull.asked = false, nil
 	}
@@ -181,13 +185,6 @@ func (q *Quorum) Accept(b *record.Batch) (rolled bool, err error) {
 		return false, fmt.Errorf("the leader sent a batch of epoch %d at offset %d; the log's last is %d, the leader's own %d", b.LeaderEpoch, b.BaseOffset, q.Epochs.Latest(), q.epoch)
 	}
 	return q.Log.Accept(b, q.cfg.Limits, b.MaxTimestamp), nil
-}
-
-// Hears notes that the leader has answered, by something other than a fetch.
-func (q *Quorum) Hears(now int64) {
-	if q.role == Follower {
-		q.wait(now, q.fetchTime())
-	}
 }
 
 // Abandoned ends a wish for a snapshot that could not be had: the log stays as it is.

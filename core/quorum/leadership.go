@@ -25,6 +25,7 @@ type peer struct {
 	leaderEnd record.Offset // the log end when it last fetched
 	directory record.UUID   // with which it did
 	said      *image.Voter  // what a static voter has told of itself
+	receiving int64         // when it last reported a transfer in progress
 }
 
 // observersMax bounds whom DescribeQuorum tells of. Who has been silent for observerMs makes room,
@@ -375,7 +376,7 @@ func (q *Quorum) countMajority() {
 	var times []int64
 	for _, id := range q.set().ids {
 		if p := q.peerOf(id); p != nil {
-			times = append(times, p.fetched)
+			times = append(times, max(p.fetched, p.receiving))
 		}
 	}
 	slices.Sort(times)

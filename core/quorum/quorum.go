@@ -102,6 +102,7 @@ type Quorum struct {
 	checked int64         // of a leader: when a majority was last known to fetch
 	pull    pull
 	asked   int          // how many nodes it has asked who leads
+	probes  []Call       // pending fetches by which an observer asks who leads
 	seeking bool         // a bootstrap server is being asked, beside an election
 	refused bool         // what the leader sent last was not taken
 	cutting bool         // the log is being cut or replaced: Reopened ends it

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"net"
 	"sync"
 	"time"
 
@@ -86,15 +85,6 @@ func listenerOf(cfg *config.Node, lane contract.Lane) string {
 		return cfg.ControllersListener()
 	}
 	return cfg.InterBroker
-}
-
-// dialer returns what connects a lane to another node: as the listener of this node is protected that has the same name.
-func (g *guard) dialer(cfg *config.Node, lane contract.Lane) func(ctx context.Context, addr string) (net.Conn, error) {
-	name, dial := listenerOf(cfg, lane), tcp.Dial
-	if by := g.listeners[name]; by != nil && by.TLS != nil {
-		dial = func(ctx context.Context, addr string) (net.Conn, error) { return by.TLS.Dial(ctx, addr, tcp.Dial) }
-	}
-	return oauth.Before(g.own[name], dial)
 }
 
 // renewEvery is how often files of certificates are looked at. Who swaps a symbolic link, as Kubernetes does, is seen by that too.

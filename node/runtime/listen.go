@@ -34,6 +34,7 @@ func (n *Node) listen(sockets int) error {
 		ReceiveBuffer: n.cfg.SocketReceive, SendBuffer: n.cfg.SocketSend,
 		MaxConnections: n.cfg.MaxConnections, MaxConnectionsPerIP: perAddress(n.cfg), PerIP: perIP, MaxSockets: sockets,
 		CreationRate: n.cfg.ConnectionRate,
+		SetupMax:     time.Duration(n.cfg.Timeouts.Setup.MaxMs) * time.Millisecond,
 		Idle:         time.Duration(min(n.cfg.MaxIdleMs, maxIdleMs)) * time.Millisecond, Security: n.guard.listeners,
 		Bind: n.around.Bind, Quotas: n, Log: n.log}, n)
 	return unbound(err)

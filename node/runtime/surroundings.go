@@ -25,13 +25,6 @@ func (n *Node) clock() time.Time { return time.Now().Add(time.Duration(n.ahead.L
 // wall is the time that stamps records.
 func (n *Node) wall() record.UnixMillis { return record.UnixMillis(n.clock().UnixMilli()) }
 
-func (n *Node) dialer(lane contract.Lane) func(context.Context, string) (net.Conn, error) {
-	if n.around.Dial != nil {
-		return n.around.Dial
-	}
-	return n.guard.dialer(n.cfg, lane)
-}
-
 // SetAhead moves the clock forward to so far ahead of the machine's. What becomes due by that comes
 // before any request: a heartbeat must not save a session that is over. It waits while the node is
 // paused.
