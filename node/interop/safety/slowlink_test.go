@@ -1,0 +1,147 @@
+package safety
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// metadataLeader returns the quorum's leader and epoch, as this broker's controller reports them.
+func (n *node) metadataLeader() (id int, epoch int32) {
+	n.t.Helper()
+	req := kmsg.NewPtrDescribeQuorumRequest()
+	req.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: "__cluster_metadata",
+		Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
+	eventually(n.t, n.Name+" describes the quorum", func() bool {
+		resp, err := n.ask(req)
+		r, _ := resp.(*kmsg.DescribeQuorumResponse)
+		if err != nil || r.ErrorCode != 0 || r.Topics[0].Partitions[0].ErrorCode != 0 {
+			return false
+		}
+		id, epoch = int(r.Topics[0].Partitions[0].LeaderID), r.Topics[0].Partitions[0].LeaderEpoch
+		return true
+	})
+	return id, epoch
+}
+
+// addMetadata commits about so many kilobytes of client quotas with one request.
+func (n *node) addMetadata(kilobytes int) {
+	n.t.Helper()
+	req := kmsg.NewPtrAlterClientQuotasRequest()
+	for i := range kilobytes {
+		name := fmt.Sprint(i, strings.Repeat("x", 950))
+		req.Entries = append(req.Entries, kmsg.AlterClientQuotasRequestEntry{
+			Entity: []kmsg.AlterClientQuotasRequestEntryEntity{{Type: "client-id", Name: &name}},
+			Ops:    []kmsg.AlterClientQuotasRequestEntryOp{{Key: "producer_byte_rate", Value: 1e6}}})
+	}
+	client, err := kgo.NewClient(kgo.SeedBrokers(n.Clients), kgo.RequestTimeoutOverhead(patience))
+	if err != nil {
+		n.t.Fatal(err)
+	}
+	defer client.Close()
+	resp, err := client.SeedBrokers()[0].Request(n.t.Context(), req)
+	if err != nil {
+		n.t.Fatal("alter client quotas:", err)
+	}
+	if code := resp.(*kmsg.AlterClientQuotasResponse).Entries[0].ErrorCode; code != 0 {
+		n.t.Fatal("alter client quotas: error code", code)
+	}
+}
+
+// One batch takes longer than the first attempt's timeout, both for a follower in the ISR and for
+// one that catches up.
+func TestSlowLinkReplication(t *testing.T) {
+	t.Parallel()
+	c, links := linkedCluster(t, layout{controllers: []int{1}, brokers: []int{1, 2, 3},
+		settings: []string{"broker.session.timeout.ms=6000", "replica.lag.time.max.ms=15000"}})
+	c.start(1, 2, 3)
+	c.awaitReady(1, 2, 3)
+	c.createTopic("orders", 1, 2, 3)
+	c.stop(3)
+	links[1].broker.rate.Store(300_000)
+	value := make([]byte, 900_000)
+	_, _ = rand.Read(value)
+	c.produce("orders", string(value))
+	c.nodes[2].neverLogged("no answer to Fetch")
+	c.start(3)
+	c.nodes[1].awaitISR("orders", 1, 2, 3)
+}
+
+// A metadata fetch takes longer than the followers' fetch timeout and the leader's check-quorum
+// timeout. The change commits without an election, and the broker that forwards it waits for it.
+func TestSlowLinkMetadata(t *testing.T) {
+	t.Parallel()
+	all := []int{1, 2, 3}
+	c, links := linkedCluster(t, layout{controllers: all, brokers: all,
+		settings: []string{"broker.session.timeout.ms=6000", "controller.quorum.fetch.timeout.ms=2500"}})
+	c.start(all...)
+	c.awaitReady(all...)
+	leader, epoch := c.nodes[1].metadataLeader()
+	for _, l := range links {
+		l.controller.rate.Store(100_000)
+	}
+	follower := c.nodes[leader%3+1]
+	follower.addMetadata(450)
+	if _, now := follower.metadataLeader(); now != epoch {
+		t.Errorf("the quorum's epoch has changed from %d to %d", epoch, now)
+	}
+	follower.neverLogged("no answer to AlterClientQuotas")
+}
+
+// A new broker fetches a snapshot whose pieces take longer than all of the quorum's timeouts.
+func TestSlowLinkSnapshot(t *testing.T) {
+	t.Parallel()
+	c, links := linkedCluster(t, layout{controllers: []int{1}, brokers: []int{1, 2},
+		settings: []string{"internal.metadata.log.segment.bytes=65536", "metadata.max.retention.bytes=1",
+			"metadata.log.max.record.bytes.between.snapshots=1000"}})
+	c.start(1)
+	c.awaitReady(1)
+	c.nodes[1].addMetadata(300)
+	c.createTopic("orders", 1)
+	c.nodes[1].addMetadata(100)
+	eventually(t, "the metadata log's first segment is deleted", func() bool {
+		_, err := os.Stat(filepath.Join(c.nodes[1].data, "__cluster_metadata-0", "00000000000000000000.log"))
+		return errors.Is(err, fs.ErrNotExist)
+	})
+	links[1].controller.rate.Store(100_000)
+	c.start(2)
+	c.nodes[2].awaitLog("snapshot-fetched")
+	c.awaitReady(2)
+	c.nodes[2].awaitISR("orders", 1)
+}
+
+// Each timeout key decides how long a node waits for a frozen peer.
+func TestTimeoutKeys(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, layout{controllers: []int{1}, brokers: []int{2, 3}, settings: append([]string{
+		"broker.session.timeout.ms=60000", "controller.quorum.fetch.timeout.ms=60000",
+		"replica.socket.timeout.ms=1101", "request.timeout.ms=1102", "controller.quorum.request.timeout.ms=1103",
+		"controller.socket.timeout.ms=1104", "socket.connection.setup.timeout.ms=505",
+		"socket.connection.setup.timeout.max.ms=906"}, oneTransactionLog...)})
+	x := c.newTransactions()
+	other := c.nodes[5-x.coordinator.ID]
+	c.createTopic("orders", int32(other.ID), int32(x.coordinator.ID))
+	x.write("orders")
+	x.commit()
+	x.write("orders")
+	other.freeze()
+	x.commit()
+	c.nodes[1].freeze()
+	for _, text := range []string{
+		"no answer to Fetch in time: the connection was silent for 1101 ms",
+		"no answer to WriteTxnMarkers in time: the connection was silent for 1102 ms",
+		"no answer to Fetch in time: the connection was silent for 1103 ms",
+		"no answer to BrokerHeartbeat in time: the connection was silent for 1104 ms",
+		"no connection within 505 ms", "no connection within 906 ms",
+	} {
+		x.coordinator.awaitLog(text)
+	}
+}
