@@ -45,3 +45,12 @@ func (q *Quorum) noteReceiving(now int64, from record.NodeID, in *kmsg.BeginQuor
 		}
 	})
 }
+
+// SnapshotRequested counts a voter that fetches a snapshot towards the same majority. Kafka's
+// followers and earlier releases give no other sign of life meanwhile.
+func (q *Quorum) SnapshotRequested(now int64, by Key) {
+	if p := q.peerOf(by.ID); q.role == Leader && p != nil && q.set().has(by) {
+		p.receiving = now
+		q.countMajority()
+	}
+}

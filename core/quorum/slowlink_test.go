@@ -77,3 +77,19 @@ func TestObserverDoesNotWaitForFrozenVoter(t *testing.T) {
 		t.Errorf("requests by voter: %v", asked)
 	}
 }
+
+// Requests for a snapshot keep the leader in office if they come from a voter.
+func TestSnapshotRequestsKeepLeader(t *testing.T) {
+	for by, stays := range map[record.NodeID]bool{1: true, 9: false} { // any order: each by itself
+		q := machine(t, 2, follows)
+		q.becomeCandidate(0, &Facts{})
+		q.becomeLeader(0, &Facts{})
+		for now := int64(0); now < 350*ms; now += 10 * ms {
+			q.SnapshotRequested(now, Key{ID: by})
+			q.Timeout(now, &Facts{})
+		}
+		if (q.role == Leader) != stays {
+			t.Errorf("with requests of node %d the leader is %v", by, q.role)
+		}
+	}
+}

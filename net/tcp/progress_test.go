@@ -16,7 +16,7 @@ import (
 )
 
 // A request and a response that each take twice the timeout succeed, although the request fits into
-// the socket's buffer and the response stays below the reader's low-water mark.
+// the socket's buffer.
 func TestLaneSlowTransfers(t *testing.T) {
 	const size, pieces, timeout = 400 << 10, 50, time.Second
 	for _, slowRequest := range []bool{false, true} {

@@ -100,18 +100,18 @@ func TestSlowLinkMetadata(t *testing.T) {
 func TestSlowLinkSnapshot(t *testing.T) {
 	t.Parallel()
 	c, links := linkedCluster(t, layout{controllers: []int{1}, brokers: []int{1, 2},
-		settings: []string{"internal.metadata.log.segment.bytes=65536", "metadata.max.retention.bytes=1",
+		settings: []string{"internal.metadata.log.segment.bytes=16384", "metadata.max.retention.bytes=1",
 			"metadata.log.max.record.bytes.between.snapshots=1000"}})
 	c.start(1)
 	c.awaitReady(1)
-	c.nodes[1].addMetadata(300)
+	c.nodes[1].addMetadata(70)
 	c.createTopic("orders", 1)
-	c.nodes[1].addMetadata(100)
+	c.nodes[1].addMetadata(10)
 	eventually(t, "the metadata log's first segment is deleted", func() bool {
 		_, err := os.Stat(filepath.Join(c.nodes[1].data, "__cluster_metadata-0", "00000000000000000000.log"))
 		return errors.Is(err, fs.ErrNotExist)
 	})
-	links[1].controller.rate.Store(100_000)
+	links[1].controller.rate.Store(20_000)
 	c.start(2)
 	c.nodes[2].awaitLog("snapshot-fetched")
 	c.awaitReady(2)
