@@ -220,6 +220,9 @@ func (l *Log) OnFetchSnapshot(r *contract.Request) {
 		l.Answer(r, response)
 		return
 	}
+	l.QuorumStep(func(q *quorum.Quorum, now int64, _ *quorum.Facts) {
+		q.SnapshotRequested(now, quorum.Key{ID: record.NodeID(req.ReplicaID), Directory: asked.ReplicaDirectoryID})
+	})
 	l.Load(contract.Job{Slot: snapshot.Slot(), Pos: asked.Position},
 		env.Continuation{Kind: env.LoadForOthers, Whose: &snapshotReply{r, response}})
 }
