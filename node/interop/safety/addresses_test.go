@@ -83,7 +83,8 @@ func TestNoInitialControllers(t *testing.T) {
 	c := newCluster(t, layout{controllers: []int{1}, brokers: []int{1}, dynamic: true})
 	n := c.nodes[1]
 	n.flags = []string{"--cluster-id", process.ClusterID, "--no-initial-controllers"}
+	n.set("controller.quorum.bootstrap.servers=" + strings.Replace(n.Controllers, "127.0.0.1", "localhost", 1))
 	n.start()
-	n.awaitLog("no controller leads")
+	n.awaitLog("node connected")
 	n.neverLogged("msg=voters")
 }

@@ -15,6 +15,7 @@ type link struct {
 	addr   string
 	target atomic.Value // host:port to which new connections are forwarded
 	rate   atomic.Int64 // bytes per second of each connection's responses; 0: unlimited
+	delay  atomic.Int64 // nanoseconds for which each piece of a response is held
 }
 
 func newLink(t *testing.T, target string) *link {
@@ -51,12 +52,13 @@ func (l *link) forward(t *testing.T, near net.Conn) {
 	}
 	defer far.Close()
 	ended := make(chan struct{}, 2)
-	pump := func(to, from net.Conn, rate *atomic.Int64) {
+	pump := func(to, from net.Conn, shape *link) {
 		defer func() { ended <- struct{}{} }()
 		buf := make([]byte, 8<<10)
 		for {
 			n, err := from.Read(buf)
-			if r := rate.Load(); r > 0 {
+			time.Sleep(time.Duration(shape.delay.Load()))
+			if r := shape.rate.Load(); r > 0 {
 				time.Sleep(time.Duration(n) * time.Second / time.Duration(r))
 			}
 			if _, failed := to.Write(buf[:n]); err != nil || failed != nil {
@@ -64,8 +66,8 @@ func (l *link) forward(t *testing.T, near net.Conn) {
 			}
 		}
 	}
-	go pump(far, near, new(atomic.Int64))
-	go pump(near, far, &l.rate)
+	go pump(far, near, new(link))
+	go pump(near, far, l)
 	select {
 	case <-ended:
 	case <-t.Context().Done():

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -73,6 +74,24 @@ func TestSlowLinkReplication(t *testing.T) {
 	c.nodes[2].neverLogged("no answer to Fetch")
 	c.start(3)
 	c.nodes[1].awaitISR("orders", 1, 2, 3)
+}
+
+// The handshakes of a connection together take longer than the connection setup timeout.
+func TestSlowLinkHandshake(t *testing.T) {
+	t.Parallel()
+	c, links := linkedCluster(t, layout{controllers: []int{1}, brokers: []int{1, 2}})
+	for _, n := range c.nodes {
+		n.set("listener.security.protocol.map=PLAINTEXT:PLAINTEXT,NODES:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
+			"sasl.enabled.mechanisms=PLAIN", "sasl.mechanism.inter.broker.protocol=PLAIN",
+			"broker.session.timeout.ms=6000", "min.insync.replicas=2",
+			"listener.name.nodes.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule "+
+				`required username="node" password="secret" user_node="secret";`)
+	}
+	links[1].broker.delay.Store(int64(750 * time.Millisecond))
+	c.start(1, 2)
+	c.awaitReady(1, 2)
+	c.createTopic("orders", 1, 2)
+	c.produce("orders", "a")
 }
 
 // A metadata fetch takes longer than the followers' fetch timeout and the leader's check-quorum
