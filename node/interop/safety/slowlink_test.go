@@ -91,6 +91,7 @@ func TestSlowLinkHandshake(t *testing.T) {
 	c.start(1, 2)
 	c.awaitReady(1, 2)
 	c.createTopic("orders", 1, 2)
+	c.nodes[2].awaitLog(`msg="node connected" node=1 lane=fetch`)
 	c.produce("orders", "a")
 }
 
