@@ -19,6 +19,7 @@ import (
 // quorumFlags say how a node takes part in the metadata quorum.
 type quorumFlags struct {
 	standalone, replace, leave bool
+	joins                      bool
 	initial, first             string
 	acceptLoss, discard        bool
 }
@@ -29,6 +30,8 @@ func (f *quorumFlags) add(cmd *cobra.Command) {
 		"with new directories: be the first voter of a dynamic quorum, unless a bootstrap server knows of one")
 	flags.StringVar(&f.initial, "initial-controllers", "",
 		"with new directories: the first voters of a dynamic quorum, as ID@HOST:PORT:DIRECTORY-ID,…; the same on each")
+	flags.BoolVar(&f.joins, "no-initial-controllers", false,
+		"with new directories: join an existing quorum, and never start a new one")
 	flags.StringVar(&f.first, "first-voter", "",
 		"with new directories: the node of this id begins the quorum, unless a bootstrap server knows of one")
 	flags.BoolVar(&f.replace, "replace", false,
@@ -42,14 +45,19 @@ func (f *quorumFlags) add(cmd *cobra.Command) {
 
 // options checks the flags against the node that they are for.
 func (f *quorumFlags) options(cfg *config.Node) (q runtime.Quorum, err error) {
-	q = runtime.Quorum{Standalone: f.standalone, Replaces: f.replace, Leaves: f.leave, AcceptsLoss: f.acceptLoss,
-		Discards: f.discard}
+	q = runtime.Quorum{Standalone: f.standalone, Replaces: f.replace, Leaves: f.leave, Joins: f.joins,
+		AcceptsLoss: f.acceptLoss, Discards: f.discard}
 	given := slices.DeleteFunc([]bool{f.standalone, f.initial != "", f.first != "", f.replace},
 		func(is bool) bool { return !is })
 	switch {
 	case len(given) > 1:
 		return q, errors.New("--standalone, --initial-controllers, --first-voter and --replace each say how new " +
 			"directories begin: give one of them")
+	case f.joins && (f.standalone || f.initial != "" || f.first != ""):
+		return q, errors.New("--no-initial-controllers joins an existing quorum: remove it, or remove " +
+			"--standalone, --initial-controllers and --first-voter")
+	case f.joins && !cfg.Quorum.Static && len(cfg.Quorum.Bootstrap) == 0:
+		return q, errors.New("--no-initial-controllers needs a quorum to join: set controller.quorum.bootstrap.servers")
 	case (f.standalone || f.initial != "") && !cfg.Controller:
 		return q, errors.New("--standalone and --initial-controllers are for voters, and this node is no controller " +
 			"by process.roles")
@@ -61,6 +69,8 @@ func (f *quorumFlags) options(cfg *config.Node) (q runtime.Quorum, err error) {
 			return q, fmt.Errorf("--first-voter is %q: want the node.id of a controller", f.first)
 		}
 		q.First = cfg.Controller && record.NodeID(id) == cfg.NodeID
+		// DNS may list only this node just now. It still must not begin a quorum in the first voter's place.
+		q.Joins = q.Joins || !q.First && len(cfg.Quorum.Bootstrap) > 0
 	}
 	return q, err
 }

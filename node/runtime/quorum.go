@@ -15,13 +15,14 @@ import (
 	"odradek/disk/vfs"
 )
 
-// Quorum says how a node takes part in the metadata quorum, beside its configuration. The first
-// four fields apply only to directories that are new.
+// Quorum says how a node takes part in the metadata quorum, beside its configuration. Leaves,
+// AcceptsLoss and Discards apply at every start, the others only to directories that are new.
 type Quorum struct {
 	Standalone bool          // it is the first voter of a dynamic quorum
 	First      bool          // likewise, unless a bootstrap server knows of a quorum
 	Initial    []image.Voter // the first voters, with this one among them
 	Replaces   bool          // it stands in for a lost disk of a static voter
+	Joins      bool          // it never begins a quorum, even if it finds no other controller
 	Leaves     bool          // Stop takes it out of the voters
 
 	AcceptsLoss bool // it votes, leads and truncates although that can lose committed data
@@ -34,6 +35,7 @@ func (n *Node) planQuorum(given *Quorum, entries []config.Entry, boot *contract.
 	others := n.cfg.OtherControllers(entries, isHere)
 	boot.Quorum = contract.QuorumStart{Joins: len(others) > 0 || len(given.Initial) > 1,
 		Founds: given.First || given.Standalone, Standalone: given.Standalone, Leaves: given.Leaves}
+	boot.Quorum.Joins = boot.Quorum.Joins || given.Joins && n.cfg.Controller && !n.cfg.Quorum.Static
 	n.others = others
 	if boot.ClusterID != "" {
 		return nil
