@@ -71,7 +71,7 @@ func (w *world) report(id record.NodeID, r evidence.Report) {
 	w.t.Helper()
 	t, _ := w.img.Topic("t")
 	r.ID, r.LeaderEpoch = stream.ID{Topic: t.ID}, t.Partitions[0].LeaderEpoch
-	w.heartbeat(id, func(req *kmsg.BrokerHeartbeatRequest) { evidence.SetReports(req, evidence.AppendReport(nil, &r)) })
+	w.heartbeat(id, evidence.EncodedReports{Bytes: evidence.AppendReport(nil, &r)}.AddTo)
 }
 
 func (w *world) electUnclean() {

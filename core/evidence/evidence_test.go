@@ -46,7 +46,7 @@ func TestTaggedFieldsRoundTrip(t *testing.T) {
 		HighWatermark: 2, End: 1 << 40, Epochs: []stream.EpochStart{{Epoch: 2, Start: 1}}, Unverified: true,
 		Witnesses: []record.NodeID{7, 8}, Gone: true, Relaxed: true}
 	heartbeat := kmsg.NewPtrBrokerHeartbeatRequest()
-	SetReports(heartbeat, AppendReport(nil, &report))
+	EncodedReports{AppendReport(nil, &report)}.AddTo(heartbeat)
 	if got, ok := Reports(heartbeat); !ok || !reflect.DeepEqual(got, []Report{report}) {
 		t.Errorf("reports: %+v", got)
 	}

@@ -77,10 +77,13 @@ func AppendReport(dst []byte, r *Report) []byte {
 	return dst
 }
 
-// SetReports adds encoded reports to a heartbeat.
-func SetReports(req *kmsg.BrokerHeartbeatRequest, reports []byte) {
-	if len(reports) > 0 {
-		req.UnknownTags.Set(Tag, reports)
+// EncodedReports holds reports as AppendReport has encoded them.
+type EncodedReports struct{ Bytes []byte }
+
+// AddTo adds the reports to a heartbeat.
+func (r EncodedReports) AddTo(req *kmsg.BrokerHeartbeatRequest) {
+	if len(r.Bytes) > 0 {
+		req.UnknownTags.Set(Tag, r.Bytes)
 	}
 }
 

@@ -37,7 +37,7 @@ func (l *Lifecycle) controllerRegistration() kmsg.Request {
 
 // SetReports sets the encoded reports that heartbeats carry. It returns true if they have changed.
 func (l *Lifecycle) SetReports(reports []byte) (changed bool) {
-	changed = !bytes.Equal(l.reports, reports)
-	l.reports = reports
+	changed = !bytes.Equal(l.reports.Bytes, reports)
+	l.reports.Bytes = reports
 	return changed
 }

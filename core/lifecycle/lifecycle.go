@@ -42,7 +42,7 @@ type Lifecycle struct {
 	ShutdownGranted  bool  // they do, or were waited for long enough
 	full             fullDirs
 
-	reports []byte // of replicas, for heartbeats
+	reports evidence.EncodedReports // of replicas, for heartbeats
 }
 
 // New returns a Lifecycle on the parts below it.
@@ -102,7 +102,7 @@ func (l *Lifecycle) brokerHeartbeat() kmsg.Request {
 	req.Version = 2
 	req.CordonedLogDirs = l.cordoned()
 	l.ownFullDirs().Tag(&req.UnknownTags)
-	evidence.SetReports(req, l.reports)
+	l.reports.AddTo(req)
 	req.BrokerID, req.BrokerEpoch = int32(l.Self), l.Epoch
 	req.CurrentMetadataOffset = int64(l.Committed.Offset())
 	req.WantFence, req.WantShutdown = l.Stage < env.StageUnfencing, l.shuttingDown
@@ -184,7 +184,7 @@ func (l *Lifecycle) OnHeartbeat(turn uint64, resp kmsg.Response) {
 		}
 	}
 	if l.controller == l.Self && l.Stage == env.StageReady && wait == l.Config.Replication.HeartbeatMs &&
-		!l.communicateAgain && len(l.reports) == 0 {
+		!l.communicateAgain && len(l.reports.Bytes) == 0 {
 		l.inFlight = false // while this node lives, so does its broker: only changes are worth telling
 		return
 	}

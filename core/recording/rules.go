@@ -6,7 +6,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/access"
+	"odradek/core/api"
 	"odradek/core/config"
+	"odradek/core/contract"
+	"odradek/core/evidence"
 	"odradek/core/image"
 	"odradek/core/mask"
 )
@@ -18,6 +21,9 @@ func Rules(m *mask.Masks) []mask.Rule {
 		rightRules(m), tokenRules(m), configRules(), []mask.Rule{
 			mask.Of(func(p *access.Principal) { p.Name = m.User(p.Name) }),
 			mask.Keep[kmsg.Tags](),
+			// Their bytes are evidence of restores: ids and offsets, no payload.
+			mask.Keep[contract.Dir](), mask.Keep[contract.QuorumStart](), mask.Keep[api.FetchRequest](),
+			mask.Keep[evidence.EncodedReports](),
 		})
 }
 
