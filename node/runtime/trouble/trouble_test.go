@@ -57,7 +57,8 @@ func TestAlarms(t *testing.T) {
 	for _, want := range []string{
 		fmt.Sprintf("odradek_storage_disk_free_bytes / odradek_storage_disk_total_bytes < %.1f`", 1-nearlyFull/100.0),
 		fmt.Sprintf("odradek_tls_certificate_expires_timestamp_seconds - time() < %d * 86400`", endsSoon/(24*time.Hour)),
-		fmt.Sprintf("Below %d MiB a node refuses records", leastRoom>>20), fmt.Sprintf("when there are %d MiB", scantRoom>>20),
+		fmt.Sprintf("is full when it has less than %d MiB free", leastRoom>>20),
+		fmt.Sprintf("appears at %d MiB of free space", scantRoom>>20), "\n## Backup and restore\n",
 	} {
 		if !strings.Contains(string(text), want) {
 			t.Errorf("OPERATING lacks %q", want)
