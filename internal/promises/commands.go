@@ -27,13 +27,15 @@ func checkCommands(ctx context.Context, r *run) error {
 	if err != nil {
 		return err
 	}
+	// commands.txt writes the history before it checks it. A README may check one without writing it.
+	list = slices.DeleteFunc(list, func(c command) bool { return c.Line == "./odradek check $HISTORY" })
 	list = append(list, further...)
 	program, err := r.released.program(ctx, ".")
 	if err != nil {
 		return err
 	}
 	dir := filepath.Join(r.work, "commands-released")
-	history := filepath.Join(dir, "h") // so the README has the simulator call it
+	history := filepath.Join(dir, "h") // as commands.txt has the simulator call it
 	before, err := transcribe(ctx, program, dir, history, list)
 	if errors.Is(err, errNoNamespace) {
 		fmt.Println("commands not run:", err)
