@@ -78,13 +78,7 @@ func (n *node) recoverDirs() ([]contract.Event, error) {
 		j := 1 + n.rng.IntN(i)
 		events[i], events[j] = events[j], events[i]
 	}
-	if boot.QuorumState, err = p.dirs[0].dir.ReadSlot(contract.QuorumStateSlot.Name); err != nil && !errors.Is(err, vfs.ErrNotExist) {
-		return nil, err
-	}
-	if n.w.voting != nil {
-		boot.Quorum = n.w.voting.start(n)
-	}
-	if boot.Quorum.Conflict, err = p.dirs[0].dir.ReadOptional(evidence.ConflictFile); err != nil {
+	if err := n.readQuorum(boot); err != nil {
 		return nil, err
 	}
 	for _, d := range p.dirs {
@@ -100,6 +94,19 @@ func (n *node) recoverDirs() ([]contract.Event, error) {
 	p.rights, _ = access.SettingsOf(cfg)
 	p.env.Authorize(p.rights, nil, false)
 	return events, nil
+}
+
+// readQuorum reads the files that say how the node takes part in the quorum.
+func (n *node) readQuorum(boot *contract.Boot) (err error) {
+	dir := n.p.dirs[0].dir
+	if boot.QuorumState, err = dir.ReadOptional(contract.QuorumStateSlot.Name); err != nil {
+		return err
+	}
+	if n.w.voting != nil {
+		boot.Quorum = n.w.voting.start(n)
+	}
+	boot.Quorum.Conflict, err = dir.ReadOptional(evidence.ConflictFile)
+	return err
 }
 
 // openDirs opens and identifies the directories: the whole disk if there is one, else a folder for each. Clean marks go before anything is written.

@@ -161,8 +161,7 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 		return err
 	}
 	mindCase(&options)
-	// Beside the directory: it may be the disk that fails.
-	options.Events = strings.TrimRight(options.Paths[0], "/") + ".halt.log"
+	options.Events = strings.TrimRight(options.Paths[0], "/") + ".halt.log" // outside it: its disk may fail
 	if options.Recorder, err = given.Recorder(options.Paths[0]); err != nil {
 		return UsageError{err}
 	}

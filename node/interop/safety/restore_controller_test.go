@@ -271,3 +271,44 @@ func TestMetadataDirectoryAloneRestored(t *testing.T) {
 	n.start()
 	c.expect("orders", append(slices.Clone(whole), "x")...)
 }
+
+// A node that starts on its own directory with another role never begins a second cluster, and returns
+// without loss when it gets its role back.
+func TestChangedRole(t *testing.T) {
+	t.Parallel()
+	for _, dynamic := range []bool{false, true} {
+		t.Run(fmt.Sprint("dynamic=", dynamic), func(t *testing.T) {
+			t.Parallel()
+			c := startCluster(t, layout{controllers: []int{1}, brokers: []int{1, 2}, dynamic: dynamic})
+			c.createTopic("orders", 2, 1)
+			c.produce("orders", early...)
+			broker := c.nodes[2]
+			settings := broker.settings
+
+			broker.stop() // a broker gets the defaults of a single-node cluster
+			broker.settings = []string{"node.id=2"}
+			broker.start()
+			c.produce("orders", late...)
+			c.createTopic("later", 1)
+			eventually(t, "the broker exits or follows the cluster", func() bool {
+				_, follows := broker.partition("later")
+				return follows || !broker.Running()
+			})
+			broker.kill()
+			broker.settings = settings
+			broker.start()
+			broker.awaitISR("orders", 1, 2)
+
+			c.stop(1) // a combined node runs as controller only
+			c.nodes[1].setRoles(false, true)
+			c.start(1)
+			c.produce("orders", "x")
+			c.stop(1)
+			c.nodes[1].setRoles(true, true)
+			c.start(1)
+			broker.awaitISR("orders", 1, 2)
+			c.expect("orders", append(slices.Clone(whole), "x")...)
+			c.expectIntact(1)
+		})
+	}
+}
