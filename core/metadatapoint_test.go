@@ -28,7 +28,10 @@ func TestMetadataPointIsCommitted(t *testing.T) {
 		t.Errorf("committed up to %d, and the point is %d", hw, c.metadata.Point)
 	}
 	c.metadata.QuorumStep(func(_ *quorum.Quorum, _ int64, f *quorum.Facts) { f.Cut, f.To = true, hw-1 })
-	if len(fx.Disk) > 0 || !c.metadata.Diverged() {
+	reported := slices.ContainsFunc(fx.Notes, func(n contract.Note) bool {
+		return n.Kind == contract.NoteMetadataConflict
+	})
+	if len(fx.Disk) > 0 || !reported {
 		t.Errorf("what is committed is cut: %+v", fx)
 	}
 }

@@ -273,7 +273,9 @@ func (r *reading) listed(i int, floor record.Offset, call int64, told *kmsg.List
 	switch code := errcode.Code(told.ErrorCode); {
 	case code == errcode.OffsetNotAvailable, code == errcode.LeaderNotAvailable,
 		// Of a replica whose disk is new, while nobody leads that it could be copied from.
-		code == errcode.KafkaStorageError && (w.mayLose() || w.marks[mark.ReplicaWiped]):
+		code == errcode.KafkaStorageError && (w.mayLose() || w.marks[mark.ReplicaWiped]),
+		// Of a partition that a full disk has no space to create: it has no records yet.
+		code == errcode.KafkaStorageError && findings{w}.WasFull() && max(floor, p.latest) <= 0:
 		return
 	case (code == errcode.NotLeaderOrFollower || code == errcode.UnknownTopicOrPartition || code == errcode.FencedLeaderEpoch || code == errcode.UnknownLeaderEpoch) && (!w.alone() || w.unregisters()): // it is asked again
 		return

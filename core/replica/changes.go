@@ -49,7 +49,7 @@ func (l *Logs) TakeOpened(id stream.ID) (o *contract.Opened, found bool) {
 	return o, found
 }
 
-// SetOffline notes whether the directory of a partition that is not here is missing or has failed.
+// SetOffline notes whether the directory of a partition that is not here is missing, full or has failed.
 func (l *Logs) SetOffline(id stream.ID, offline bool) {
 	switch {
 	case !offline:

@@ -54,8 +54,11 @@ func (l *Logs) MustWait(id stream.ID, t *image.Topic, dir stream.DirID) bool {
 		l.logdir.Files.Defer(dir, id)
 		return true
 	}
-	wait := l.logdir.Files.MayName(dir, t.Name) || !l.metadata.SurvivesStart() || l.Moves.Renames(t.Name) ||
-		!l.hasSpaceToCreate(t.Name, dir)
+	wait := l.logdir.Files.MayName(dir, t.Name) || !l.metadata.SurvivesStart() || l.Moves.Renames(t.Name)
+	if !wait && !l.hasSpaceToCreate(t.Name, dir) {
+		l.SetOffline(id, true) // clients get KAFKA_STORAGE_ERROR, which names the cause
+		wait = true
+	}
 	if wait {
 		l.logdir.Files.Defer(dir, id)
 	}
