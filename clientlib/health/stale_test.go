@@ -23,9 +23,12 @@ func TestVotersAndTruncations(t *testing.T) {
 			s.Quorum.Voters[1].Directory = "old"
 			s.Quorum.Observers = []clientlib.QuorumReplica{{ID: 2, Directory: "new", LastFetch: 900_001}}
 		}, "odradek quorum replace 2", false},
-		{truncated(evidence.Truncations{Done: 1, Offsets: 5, Latest: "orders-0"}), "truncated 5 committed offsets", false},
-		{truncated(evidence.Truncations{Done: 1, Offsets: 5, AgoMs: (2 * time.Hour).Milliseconds()}), "truncated 5", true},
-		{truncated(evidence.Truncations{Refused: 1, Example: "orders-0"}), "a leader lacks, for example in orders-0", false},
+		{truncated(evidence.Truncations{Done: 1, Offsets: 5, Latest: "orders-0"}),
+			"truncated 5 committed offsets", false},
+		{truncated(evidence.Truncations{Done: 1, Offsets: 5, AgoMs: (2 * time.Hour).Milliseconds()}),
+			"truncated 5", true},
+		{truncated(evidence.Truncations{Refused: 1, Example: "orders-0"}),
+			"a leader lacks, for example in orders-0", false},
 	} {
 		s := cluster()
 		c.change(s)

@@ -133,7 +133,8 @@ var NodeKeys = []Key{
 		Doc: "Default of a topic's max.decompressed.message.bytes."},
 	{Name: "message.max.bytes", Type: Int, Default: "1048588", Min: 0, Max: math.MaxInt32, Doc: "Default of max.message.bytes."},
 	{Name: "metadata.log.dir", Type: String,
-		Doc: "Directory of the metadata log; by default the first of log.dirs. Outside log.dirs it gets no partitions."},
+		Doc: "Directory of the metadata log; by default the first of log.dirs. " +
+			"Outside log.dirs it gets no partitions."},
 	{Name: "metadata.log.max.record.bytes.between.snapshots", Type: Long, Default: "20971520", Min: 1, Max: math.MaxInt64, Doc: "Bytes of metadata log after which a snapshot is written."},
 	{Name: "metadata.log.max.snapshot.interval.ms", Type: Long, Default: "3600000", Min: 0, Max: math.MaxInt64, Doc: "Time after which a snapshot is written if anything changed; 0: none by time."},
 	{Name: "metadata.log.segment.bytes", Type: Int, Default: "1073741824", Min: 8 << 20, Max: math.MaxInt32, Doc: "Size at which a segment of the metadata log is full."},
@@ -216,7 +217,8 @@ var NodeKeys = []Key{
 		Doc: "Where this node gets its tokens; file: where somebody puts them."},
 	{Name: "sasl.server.max.receive.size", Type: Int, Default: "524288", Min: math.MinInt32, Max: math.MaxInt32, Doc: "Largest request of a client that has not logged in."},
 	{Name: "security.inter.broker.protocol", Type: String, Default: "PLAINTEXT", Valid: protocolNames, Doc: "The listener that brokers use among themselves, by what it speaks."},
-	{Name: "socket.connection.setup.timeout.max.ms", Type: Long, Default: "5000", Min: math.MinInt64, Max: math.MaxInt64,
+	{Name: "socket.connection.setup.timeout.max.ms", Type: Long, Default: "5000",
+		Min: math.MinInt64, Max: math.MaxInt64,
 		Doc: "Limit in milliseconds up to which socket.connection.setup.timeout.ms doubles after each timeout."},
 	{Name: "socket.connection.setup.timeout.ms", Type: Long, Default: "2000", Min: math.MinInt64, Max: math.MaxInt64,
 		Doc: "Milliseconds without progress after which an attempt to connect to another node fails, " +

@@ -43,7 +43,8 @@ func TestEveryOverrideIsReported(t *testing.T) {
 			continue
 		}
 		static, stored := twoValues(t, k)
-		other, same := []image.ConfigEntry{{Name: name, Value: stored}}, []image.ConfigEntry{{Name: name, Value: static}}
+		other := []image.ConfigEntry{{Name: name, Value: stored}}
+		same := []image.ConfigEntry{{Name: name, Value: static}}
 		for _, c := range []struct {
 			d    dynamic
 			want []Override

@@ -36,7 +36,8 @@ func TestHistoryKeepsRegisteredIncarnation(t *testing.T) {
 func TestHistoryWithWindowsLineEnds(t *testing.T) {
 	id := record.UUID{1}
 	h := ParseHistory([]byte("metadata.end=5\r\nnonsense\r\nunverified.since=x\r\nincarnation=" + id.String() + "\r\n"))
-	if want := (History{Incarnations: []record.UUID{id}, MetadataEnd: 5, Unverified: true}); !reflect.DeepEqual(h, want) {
+	want := History{Incarnations: []record.UUID{id}, MetadataEnd: 5, Unverified: true}
+	if !reflect.DeepEqual(h, want) {
 		t.Errorf("got %+v", h)
 	}
 }

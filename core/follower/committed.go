@@ -81,7 +81,8 @@ func (f *Follower) keepsCommitted(rep *replica.Replica, to record.Offset) bool {
 		}
 		c.refused[rep.ID] = rep.Assigned().LeaderEpoch
 		f.Note(contract.NoteTruncationRefused, append(fields, env.Text("description",
-			"the leader lacks committed records, so its disk was restored; this replica keeps them and does not follow"),
+			"the leader lacks committed records, so its disk was restored; "+
+				"this replica keeps them and does not follow"),
 			env.Text("remedy", "see Backup and restore in OPERATING.md; to give up these records, restart this "+
 				"broker once with --accept-data-loss"))...)
 	}

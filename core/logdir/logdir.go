@@ -85,7 +85,8 @@ func (l *Dirs) AllMarked() bool {
 // CleanEpoch is the broker epoch that every directory was left with in order; -1: one was not.
 func (l *Dirs) CleanEpoch() int64 {
 	dirs := l.ForPartitions() // Kafka marks no others
-	if len(dirs) == 0 || slices.ContainsFunc(dirs, func(d DirState) bool { return !d.clean || d.left != dirs[0].left }) {
+	differs := func(d DirState) bool { return !d.clean || d.left != dirs[0].left }
+	if len(dirs) == 0 || slices.ContainsFunc(dirs, differs) {
 		return -1
 	}
 	return dirs[0].left

@@ -65,7 +65,7 @@ func (l *Log) judgeMetadataFetch(w *delayedFetch, f *quorum.Facts) quorum.Verdic
 		return quorum.Verdict{Err: errcode.UnknownTopicOrPartition}
 	}
 	if w.conflict && q.Active() && w.asked.Epoch == q.Epoch() {
-		return quorum.Verdict{Diverges: true, Now: true} // at offset 0: no record of the replica can be trusted to match
+		return quorum.Verdict{Diverges: true, Now: true} // at offset 0: no record of the replica is known to match
 	}
 	var oldest, newest *quorum.SnapshotID
 	if kept := l.snaps.kept; len(kept) > 0 {

@@ -25,10 +25,12 @@ func TestRestartedVoterHearsAllPreVotes(t *testing.T) {
 	}{
 		{"has not responded", func(*Quorum) {}, Prospective},
 		{"grants", func(q *Quorum) { answer(q, 2, 3, true) }, Candidate},
-		{"is down", func(q *Quorum) { q.Answered(2, Call{To: 3, Body: q.voteRequest(3, 4, true)}, nil, &Facts{}) }, Candidate},
+		{"is down", func(q *Quorum) { q.Answered(2, Call{To: 3, Body: q.voteRequest(3, 4, true)}, nil, &Facts{}) },
+			Candidate},
 		{"never responds", func(q *Quorum) { q.Timeout(2*second, &Facts{}) }, Candidate},
 		{"rejects", func(q *Quorum) { answer(q, 2, 3, false); q.Timeout(2*second, &Facts{}) }, Prospective},
-		{"rejects and does not win", func(q *Quorum) { answer(q, 2, 3, false); q.Timeout(3*second, &Facts{}) }, Candidate},
+		{"rejects and does not win", func(q *Quorum) { answer(q, 2, 3, false); q.Timeout(3*second, &Facts{}) },
+			Candidate},
 		{"proves a restore", func(q *Quorum) { q.Distrust(2, &Facts{}); q.Timeout(9*second, &Facts{}) }, Unattached},
 	} {
 		q := &Quorum{cfg: Config{Self: 1, Voters: []record.NodeID{1, 2, 3}, ElectionMs: 1000}, epoch: 4, loaded: true,

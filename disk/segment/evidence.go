@@ -47,7 +47,9 @@ func (d *Dir) forgetMetadataPoint() error {
 		return err
 	}
 	entries, _ := contract.ParseCheckpoint(text) // a damaged file counts as an empty one
-	entries = slices.DeleteFunc(entries, func(e contract.CheckpointEntry) bool { return e.Topic == stream.MetadataName })
+	entries = slices.DeleteFunc(entries, func(e contract.CheckpointEntry) bool {
+		return e.Topic == stream.MetadataName
+	})
 	return d.WriteSlot(contract.Store{Slot: contract.Slot{Dir: d.id, Name: contract.RecoveryPointCheckpoint},
 		Bytes: contract.FormatCheckpoint(entries)})
 }

@@ -45,7 +45,8 @@ func TestCutOfADamagedLog(t *testing.T) {
 		at   int // a byte of the first batch's header
 		to   byte
 		lost bool
-	}{"whole": {0, 0, false}, "last offset delta": {23, 0x7f, true}, "magic": {16, 9, true}, "size": {8, 0x7f, true}, "base offset": {0, 0xff, true}, "max timestamp": {40, 0x55, false},
+	}{"whole": {0, 0, false}, "last offset delta": {23, 0x7f, true}, "magic": {16, 9, true},
+		"size": {8, 0x7f, true}, "base offset": {0, 0xff, true}, "max timestamp": {40, 0x55, false},
 		"producer id": {43, 4, true}} { // any order: each by itself
 		disk := memory.New()
 		d, id := openDir(disk.Mount()), sid("a")

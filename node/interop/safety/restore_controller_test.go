@@ -111,7 +111,8 @@ func TestMajorityRestored(t *testing.T) {
 	for _, r := range cases {
 		t.Run(fmt.Sprintf("%s,first=%t,crash=%t", r.source, r.first, r.crash), func(t *testing.T) {
 			t.Parallel()
-			c := startCluster(t, layout{controllers: three, brokers: three, settings: []string{"min.insync.replicas=2"}})
+			c := startCluster(t, layout{controllers: three, brokers: three,
+				settings: []string{"min.insync.replicas=2"}})
 			c.createTopic("orders", 1, 2, 3)
 			c.produce("orders", early...)
 			copies := r.olderPair(c)
