@@ -293,14 +293,13 @@ func (e *election) depart(t *image.Topic, partition int, id record.NodeID,
 	lost func(*image.Topic, *image.Partition) bool) *image.PartitionChangeRecord {
 	p := t.Partitions[partition]
 	inIsr, inElr := p.Leader == id || slices.Contains(p.Isr, id), slices.Contains(p.Elr, id)
-	if !inIsr && !inElr {
-		return nil
+	if inIsr || inElr && lost(t, p) {
+		return e.change(t, partition, ask{leaves: &id, lost: lost(t, p)})
 	}
-	a := ask{leaves: &id, lost: lost(t, p)}
-	if !inIsr && !a.lost {
-		return nil
+	if p.Leader == record.NoNode && electable(p, id) { // the election may have waited for its verification
+		return e.change(t, partition, ask{})
 	}
-	return e.change(t, partition, a)
+	return nil
 }
 
 // settleConfigs adds to changes of configs what follows for partitions. With another min.insync.replicas an ISR may be large enough by now: records are committed that

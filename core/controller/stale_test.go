@@ -50,13 +50,13 @@ func (w *world) reregister(id record.NodeID, r restart) {
 }
 
 // offline returns a world in which topic t was on brokers 1, 2 and 3, and these stopped from 3 to 1.
-func offline(t *testing.T, elr bool, minISR int) *world {
+func offline(t *testing.T, elr bool, minISR int, more ...func(*kmsg.CreateTopicsRequestTopic)) *world {
 	w := newWorld(t, elr)
 	for _, id := range nodes(1, 2, 3) {
 		w.reregister(id, restart{level: evidence.Verified})
 		w.heartbeat(id, nil)
 	}
-	w.topic("t", on(1, 2, 3), set("min.insync.replicas", fmt.Sprint(minISR)))
+	w.topic("t", append(more, on(1, 2, 3), set("min.insync.replicas", fmt.Sprint(minISR)))...)
 	for _, id := range nodes(1, 2, 3) {
 		w.assign("t", id, record.UUID{8, byte(id)})
 	}
@@ -167,6 +167,20 @@ func TestUnverifiedReplicaWaitsForWitnesses(t *testing.T) {
 				w.s.Now += witnessWaitMs * 1_000_000
 			}
 		})
+	}
+}
+
+func TestUncleanElectionStopsWaitingForAFencedCandidate(t *testing.T) {
+	w := offline(t, true, 1, set("unclean.leader.election.enable", "true"))
+	w.reregister(1, restart{level: evidence.Unverified})
+	w.report(1, doubted(logTo(5, 5), 2, 3))
+	w.reregister(2, restart{level: evidence.Verified})
+	w.report(2, logTo(4, 4))
+	if leader := w.partition("t").Leader; leader != record.NoNode {
+		t.Fatalf("%d leads while the eligible replica waits for a witness", leader)
+	}
+	if w.silence(1); w.partition("t").Leader != 2 {
+		t.Errorf("%d leads after the eligible replica was fenced, want 2", w.partition("t").Leader)
 	}
 }
 
