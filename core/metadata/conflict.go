@@ -180,7 +180,7 @@ func (l *Log) contradicts(peer record.NodeID, epoch record.Epoch, p *evidence.Po
 	case !q.Active() || l.Lead || l.Stop != env.Serving:
 	case !l.lacks(p.Committed):
 		// After a crash the peer may not know what is committed. It can still prove a restore.
-		if l.reuses(p.Last) || l.lacks(p.Last) && l.forgotten(p) && (s.founded || l.startedBefore(p.Last)) {
+		if l.reuses(p.Last) || l.lacks(p.Last) && l.forgotten(p, false) && (s.founded || l.startedBefore(p.Last)) {
 			l.onConflict(peer, p.Last)
 			return true
 		}

@@ -87,10 +87,11 @@ func (l *Log) noteRegistration(r image.Record) {
 
 // forgotten reports whether a peer knows an incarnation of this controller that has left no trace on
 // its disk. A dynamic quorum tells disks apart, so there only an incarnation on this directory counts,
-// unless this process has begun the log.
-func (l *Log) forgotten(p *evidence.Position) bool {
+// unless this process has begun the log. named is true if the peer addresses this voter by its
+// directory: the quorum is dynamic, even if this node's log does not say so yet.
+func (l *Log) forgotten(p *evidence.Position, named bool) bool {
 	own := evidence.Fingerprint(l.logdir.Dirs[contract.MetadataDir].ID)
-	anyDisk := l.stale.founded || l.Config.Quorum.Static && l.Quorum.KRaftVersion() == 0
+	anyDisk := l.stale.founded || l.Config.Quorum.Static && l.Quorum.KRaftVersion() == 0 && !named
 	return !p.Receiver.IsZero() && (p.Directory == own || anyDisk) &&
 		!l.logdir.RanAs(p.Receiver) && !slices.Contains(l.stale.registered, p.Receiver)
 }
@@ -103,18 +104,20 @@ func (l *Log) onPeerPosition(body kmsg.Request) {
 		if ours(req.ClusterID) && req.VoterID == int32(l.Self) && len(req.Topics) == 1 &&
 			len(req.Topics[0].Partitions) == 1 {
 			p := &req.Topics[0].Partitions[0]
-			l.onVoterPosition(record.NodeID(p.CandidateID), record.Epoch(p.CandidateEpoch), &req.UnknownTags)
+			l.onVoterPosition(record.NodeID(p.CandidateID), record.Epoch(p.CandidateEpoch), p.VoterDirectoryID,
+				&req.UnknownTags)
 		}
 	case *kmsg.BeginQuorumEpochRequest:
 		if ours(req.ClusterID) && req.VoterID == int32(l.Self) && len(req.Topics) == 1 &&
 			len(req.Topics[0].Partitions) == 1 {
 			p := &req.Topics[0].Partitions[0]
-			l.onVoterPosition(record.NodeID(p.LeaderID), record.Epoch(p.LeaderEpoch), &req.UnknownTags)
+			l.onVoterPosition(record.NodeID(p.LeaderID), record.Epoch(p.LeaderEpoch), p.VoterDirectoryID,
+				&req.UnknownTags)
 		}
 	}
 }
 
-func (l *Log) onVoterPosition(from record.NodeID, epoch record.Epoch, tags *kmsg.Tags) {
+func (l *Log) onVoterPosition(from record.NodeID, epoch record.Epoch, directory record.UUID, tags *kmsg.Tags) {
 	p, ok := evidence.PositionIn(tags)
 	if !ok || l.reading || l.Stop != env.Serving {
 		return
@@ -122,7 +125,7 @@ func (l *Log) onVoterPosition(from record.NodeID, epoch record.Epoch, tags *kmsg
 	l.stale.voterCommitted = p.Committed
 	if l.Quorum.Role() == quorum.Leader {
 		l.contradicts(from, epoch, &p)
-	} else if l.forgotten(&p) && !l.pointAt(l.Quorum.Ends.Log).After(p.Last) {
+	} else if l.forgotten(&p, !directory.IsZero()) && !l.pointAt(l.Quorum.Ends.Log).After(p.Last) {
 		l.behind(from)
 	}
 }
