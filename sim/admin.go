@@ -15,14 +15,15 @@ import (
 // admin makes and deletes topics at the active controller, which it finds by trying one after another. Of each name it knows what may be: what was answered is so, what
 // was answered with an error may be so until something else is answered, and a request whose answer was lost may come to pass at any later time.
 type admin struct {
-	w      *World
+	w      *Driver
 	id     int32
 	name   string
 	opt    *AdminOptions
 	rng    prng.Source
 	levels prng.Source
 	line   *line
-	armed  Time // of the evAdmin that is coming; 0: none
+	actor  ActorID
+	armed  Time // of the evWake that is coming; 0: none
 	again  Time
 	at     int // the voter that it asks
 	left   int
@@ -43,9 +44,9 @@ type topicKnown struct {
 // adminTopics is how many names each has.
 const adminTopics = 4
 
-func newAdmin(w *World, id int32) *admin {
+func newAdmin(w *Driver, id int32) *admin {
 	a := &admin{w: w, id: id, name: fmt.Sprintf("a%d", id), opt: &w.opt.Admins[id], rng: source(w.opt.Seed, forAdmin+purpose(id)), levels: source(w.opt.Seed, forLevels+purpose(id))}
-	a.left = a.opt.Requests
+	a.actor, a.left = w.addActor(a), a.opt.Requests
 	for range adminTopics {
 		a.known = append(a.known, topicKnown{gone: true})
 	}
@@ -68,7 +69,7 @@ func (a *admin) poke() { a.arm(a.w.now) }
 func (a *admin) arm(at Time) {
 	if a.armed == 0 || at < a.armed {
 		a.armed = max(at, 1)
-		a.w.at(event{kind: evAdmin, at: a.armed, who: a.id})
+		a.w.wakeAt(a.armed, a.actor)
 	}
 }
 

@@ -92,8 +92,7 @@ var aimKinds = []faultKind{processCrash, processCrash, powerLoss, powerLoss, pow
 	splitNodes, connReset, darkness, wipeNode, slowDisk}
 
 // takeAim looks whether a Step begins something at which a blow is aimed.
-func (n *node) takeAim() {
-	w := n.w
+func (w *Injector) takeAim(n *node) {
 	if len(w.opt.Aims) == 0 || w.phase != phaseSafety || w.now < w.opt.Settles || w.cfg.Edit != nil {
 		return
 	}
@@ -126,13 +125,13 @@ func (n *node) takeAim() {
 		switch {
 		case op.Stream == stream.Metadata:
 		case op.Kind == contract.DiskAppend && op.Copied:
-			w.seize(onCopy, n, n.leaderOf(op.Stream))
+			w.seize(onCopy, n, leaderOf(n, op.Stream))
 		case op.Kind == contract.DiskAppend:
 			if w.seize(onAppend, n, record.NoNode); n.coordinates(op.Stream) {
 				w.seize(onCoordinate, n, record.NoNode)
 			}
 		case op.Kind == contract.DiskTruncate:
-			w.seize(onCut, n, n.leaderOf(op.Stream))
+			w.seize(onCut, n, leaderOf(n, op.Stream))
 		}
 	}
 	for i := range n.p.fx.Replies {
@@ -146,12 +145,12 @@ func (n *node) takeAim() {
 		}
 	}
 	if n.p.fx.Publish != nil && n.p.view.Image != nil {
-		n.hearsOfLeaders(n.p.view.Image, n.p.fx.Publish)
+		w.hearsOfLeaders(n, n.p.view.Image, n.p.fx.Publish)
 	}
 }
 
 // hearsOfLeaders compares what a node knew of leaders and ISRs with what it hears now.
-func (n *node) hearsOfLeaders(was, now *image.Image) {
+func (w *Injector) hearsOfLeaders(n *node, was, now *image.Image) {
 	for t := range now.Topics() {
 		old, known := was.TopicByID(t.ID)
 		for i, p := range t.Partitions {
@@ -159,15 +158,15 @@ func (n *node) hearsOfLeaders(was, now *image.Image) {
 				continue
 			}
 			if o := old.Partitions[i]; o.LeaderEpoch != p.LeaderEpoch {
-				n.w.seize(onElection, n, o.Leader)
+				w.seize(onElection, n, o.Leader)
 			} else if !slices.Equal(o.Isr, p.Isr) {
-				n.w.seize(onMembers, n, p.Leader)
+				w.seize(onMembers, n, p.Leader)
 			}
 		}
 	}
 }
 
-func (n *node) leaderOf(id stream.ID) record.NodeID {
+func leaderOf(n *node, id stream.ID) record.NodeID {
 	if img := n.p.view.Image; img != nil {
 		if t, ok := img.TopicByID(id.Topic); ok && int(id.Partition) < len(t.Partitions) {
 			return t.Partitions[id.Partition].Leader
@@ -177,7 +176,7 @@ func (n *node) leaderOf(id stream.ID) record.NodeID {
 }
 
 // seize has the blows fall that are aimed at what a node is at. other is who else has to do with it; NoNode: nobody.
-func (w *World) seize(at occasion, n *node, other record.NodeID) {
+func (w *Injector) seize(at occasion, n *node, other record.NodeID) {
 	for i, a := range w.opt.Aims {
 		if a.at != at || w.aims[i].fell || a.then && i > 0 && !w.aims[i-1].fell {
 			continue
@@ -213,7 +212,7 @@ func (w *World) seize(at occasion, n *node, other record.NodeID) {
 }
 
 // fallAimed lets a blow fall at a node that has to do with another one; with itself: it sleeps.
-func (w *World) fallAimed(n, other *node) {
+func (w *Injector) fallAimed(n, other *node) {
 	if w.phase != phaseSafety {
 		return
 	}
@@ -242,8 +241,8 @@ func (w *World) fallAimed(n, other *node) {
 	default:
 		hit = w.hit(k, &b)
 	}
-	if n == other && w.chain != nil {
-		n.holdRequests(d)
+	if n == other && w.txns != nil {
+		holdRequests(n, d)
 	}
 	if hit {
 		w.struck(k, n.name)

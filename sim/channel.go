@@ -307,7 +307,7 @@ func (c *serverConn) serve(f wire.Frame) {
 		c.n.w.fail(Correctness, "work", c.ch.name+": the core is asked for metadata that were published")
 	}
 	if v.Submit {
-		if l, ok := c.ch.end.(*programLink); ok {
+		if l, ok := c.ch.end.(RequestWatcher); ok {
 			l.arrives(f.Correlation)
 		}
 		c.remember(v.Request)
@@ -342,7 +342,7 @@ func (ch *channel) fetchDue(e *event) {
 
 // refuse closes the connection of a client that breaks the protocol; none of ours may.
 func (c *serverConn) refuse(what string, err error) {
-	if l, ok := c.ch.end.(*line); !ok || l.hears == nil {
+	if l, ok := c.ch.end.(Fuzzer); !ok || !l.sendsInvalid() {
 		c.n.w.fail(Correctness, "protocol", "a "+what+" of our client is refused: "+err.Error())
 		return
 	}

@@ -17,7 +17,7 @@ import (
 // client is one program that produces to a topic and reads it. Its machine is the one of clientlib: it dials, shakes hands, asks for metadata, batches and tries again
 // by itself; the client gives it records, takes what it reads, and does what it wants done.
 type client struct {
-	w      *World
+	w      *Driver
 	id     int32
 	name   string
 	opt    *ClientOptions
@@ -32,14 +32,17 @@ type client struct {
 	r      *reading
 	lines  []*line // what it says besides
 	ended  bool
-	armed  Time // of the evClient that is coming; 0: none
+	actor  ActorID
+	armed  Time // of the evWake that is coming; 0: none
 	known  bool // the topic is there
 
 	lostFetch bool // the last Fetch has no answer and will have none
 }
 
-func newClient(w *World, id int32, opt *ClientOptions) *client {
-	return &client{w: w, id: id, name: fmt.Sprintf("c%d", id), opt: opt, topic: &w.opt.Topics[opt.Topic], rng: source(w.opt.Seed, forClient+purpose(id))}
+func newClient(w *Driver, id int32, opt *ClientOptions) *client {
+	c := &client{w: w, id: id, name: fmt.Sprintf("c%d", id), opt: opt, topic: &w.opt.Topics[opt.Topic], rng: source(w.opt.Seed, forClient+purpose(id))}
+	c.actor = w.addActor(c)
+	return c
 }
 
 // begin gives the client its machine.
@@ -137,7 +140,7 @@ func (c *client) arm(at Time) {
 		return
 	}
 	c.armed = max(at, 1)
-	c.w.at(event{kind: evClient, at: c.armed, who: c.id})
+	c.w.wakeAt(c.armed, c.actor)
 }
 
 // wake does what is due.
@@ -156,7 +159,7 @@ func (c *client) wake() {
 		l.work()
 	}
 	c.sleep()
-	c.w.check()
+	c.w.phases.check()
 }
 
 // sleep has the client wake when there may be something to do.

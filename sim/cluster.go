@@ -146,8 +146,8 @@ func (n *node) identity() []contract.KeyValue {
 		listeners = append(listeners, "CONTROLLER://"+n.address(true))
 	}
 	quorum := []contract.KeyValue{{Key: "controller.quorum.voters", Value: strings.Join(voters, ",")}}
-	if n.w.voting != nil {
-		quorum = n.w.voting.identity(n, voters)
+	if n.w.membership != nil {
+		quorum = n.w.membership.identity(n, voters)
 	}
 	return append(append(list, quorum...), contract.KeyValue{Key: "process.roles", Value: o.roles()},
 		contract.KeyValue{Key: "listeners", Value: strings.Join(listeners, ",")}, contract.KeyValue{Key: "controller.listener.names", Value: "CONTROLLER"})
@@ -241,9 +241,7 @@ func (w *World) publishes(img *image.Image) {
 		return
 	}
 	before := w.newest
-	if w.opt.Hardships.Scribes {
-		w.clients[0].poke()
-	}
+	w.clientHooks.OnMetadata()
 	if w.newest = img; !w.cfg.BlackBox {
 		w.checkFenced(before)
 		w.replicas.Published(img)

@@ -8,14 +8,14 @@ import (
 )
 
 // cutBetween has nothing reach node b from node a before a time.
-func (w *World) cutBetween(a, b int, until Time) {
+func (w *Injector) cutBetween(a, b int, until Time) {
 	if a != b {
 		w.cuts[a][b] = max(w.cuts[a][b], until)
 	}
 }
 
 // isolate cuts a node off from all others; its clients reach it.
-func (w *World) isolate(n *node, d Time) bool {
+func (w *Injector) isolate(n *node, d Time) bool {
 	for i := range w.nodes {
 		w.cutBetween(int(n.id), i, w.now+d)
 		w.cutBetween(i, int(n.id), w.now+d)
@@ -25,7 +25,7 @@ func (w *World) isolate(n *node, d Time) bool {
 }
 
 // split parts the nodes into two halves that do not reach one another.
-func (w *World) split(rng *prng.Source, d Time) bool {
+func (w *Injector) split(rng *prng.Source, d Time) bool {
 	side := make([]int, len(w.nodes))
 	text := "split"
 	for i := range side {
@@ -45,7 +45,7 @@ func (w *World) split(rng *prng.Source, d Time) bool {
 }
 
 // cutOneWay has nothing reach one node from another; the other way all is well.
-func (w *World) cutOneWay(n *node, draw int, d Time) bool {
+func (w *Injector) cutOneWay(n *node, draw int, d Time) bool {
 	to := (int(n.id) + 1 + draw%(len(w.nodes)-1)) % len(w.nodes)
 	w.cutBetween(int(n.id), to, w.now+d)
 	w.note(n.name, fmt.Sprintf("does not reach n%d", to))
@@ -65,7 +65,7 @@ func (ch *channel) weather() *simnet.Weather {
 }
 
 // roll restarts one node after another in order.
-func (w *World) roll(b *blow) bool {
+func (w *Injector) roll(b *blow) bool {
 	gap := b.size + Time(b.small)*20*Millisecond
 	for i := range w.nodes {
 		n := w.nodes[(int(b.n.id)+i)%len(w.nodes)]
@@ -75,14 +75,14 @@ func (w *World) roll(b *blow) bool {
 }
 
 // rolls restarts a node, if faults still happen.
-func (n *node) rolls() {
+func rolls(n *node) {
 	if n.w.phase == phaseSafety {
 		n.strike(cleanRestart)
 	}
 }
 
 // mend ends all cuts. A connection that was to be held up for long breaks: nothing can tell it that the way is free.
-func (w *World) mendWays() {
+func (w *Injector) mendWays() {
 	for i := range w.cuts {
 		clear(w.cuts[i])
 	}

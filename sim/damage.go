@@ -33,7 +33,7 @@ type stored struct {
 }
 
 // partitionDraw draws a partition of a client's topic.
-func (w *World) partitionDraw(b *blow) (topic int, partition int32) {
+func (w *Injector) partitionDraw(b *blow) (topic int, partition int32) {
 	topic = b.rng.IntN(len(w.opt.Topics))
 	return topic, int32(b.rng.IntN(int(w.opt.Topics[topic].Partitions)))
 }
@@ -68,10 +68,10 @@ func (n *node) batchesOf(paths []string) (all []stored) {
 }
 
 // victim draws a batch of a partition that the platter has.
-func (n *node) victim(b *blow) (topic int, partition int32, v stored, ok bool) {
-	topic, partition = n.w.partitionDraw(b)
+func (w *Injector) victim(n *node, b *blow) (topic int, partition int32, v stored, ok bool) {
+	topic, partition = w.partitionDraw(b)
 	draw := b.rng.Uint64()
-	all := n.batchesOf(n.logPaths(n.w.opt.Topics[topic].Name, partition))
+	all := n.batchesOf(n.logPaths(w.opt.Topics[topic].Name, partition))
 	if len(all) == 0 {
 		return topic, partition, v, false
 	}
@@ -79,8 +79,8 @@ func (n *node) victim(b *blow) (topic int, partition int32, v stored, ok bool) {
 }
 
 // rot turns a few bits of a batch, or makes its part of a sector anything.
-func (n *node) rot(b *blow) bool {
-	topic, partition, v, ok := n.victim(b)
+func (w *Injector) rot(n *node, b *blow) bool {
+	topic, partition, v, ok := w.victim(n, b)
 	noise := prngBytes(b, sector)
 	at := uint64(b.size)
 	if !ok {
@@ -109,7 +109,7 @@ func (n *node) rot(b *blow) bool {
 			}
 		}
 	}
-	return n.overwrite(topic, partition, &v, v.pos, bad)
+	return overwrite(n, topic, partition, &v, v.pos, bad)
 }
 
 func prngBytes(b *blow, n int) []byte {
@@ -119,14 +119,14 @@ func prngBytes(b *blow, n int) []byte {
 }
 
 // misdirect has a sector of another file, or of elsewhere in the same, land on a sector of a log.
-func (n *node) misdirect(b *blow) bool {
-	topic, partition, v, ok := n.victim(b)
-	otherTopic, otherPartition := n.w.partitionDraw(b)
+func (w *Injector) misdirect(n *node, b *blow) bool {
+	topic, partition, v, ok := w.victim(n, b)
+	otherTopic, otherPartition := w.partitionDraw(b)
 	draw, at := b.rng.Uint64(), b.rng.Uint64()
 	if !ok {
 		return false
 	}
-	paths := n.logPaths(n.w.opt.Topics[otherTopic].Name, otherPartition)
+	paths := n.logPaths(w.opt.Topics[otherTopic].Name, otherPartition)
 	if len(paths) == 0 {
 		return false
 	}
@@ -140,7 +140,7 @@ func (n *node) misdirect(b *blow) bool {
 	if size <= 0 || holdsBatch(append(slices.Clone(from[src:src+size]), zeros...)) || bytes.Equal(from[src:src+size], data[to:to+size]) {
 		return false
 	}
-	return n.overwrite(topic, partition, &v, to, slices.Clone(from[src:src+size]))
+	return overwrite(n, topic, partition, &v, to, slices.Clone(from[src:src+size]))
 }
 
 // holdsBatch reports whether a whole batch lies anywhere in p.
@@ -159,7 +159,7 @@ func holdsBatch(p []byte) bool {
 
 // overwrite puts bad over a log's bytes and enters what it hit, if the format can tell: of every batch that changes, the CRC fails; and in the last segment none
 // reads as a write that was never made, but below the floor: there everything was written.
-func (n *node) overwrite(topic int, partition int32, v *stored, at int64, bad []byte) bool {
+func overwrite(n *node, topic int, partition int32, v *stored, at int64, bad []byte) bool {
 	t := n.w.opt.Topics[topic].Name
 	data, _ := n.disk.DurableData(v.path)
 	after := slices.Clone(data)
@@ -180,7 +180,7 @@ func (n *node) overwrite(topic int, partition int32, v *stored, at int64, bad []
 		}
 		length := !bytes.Equal(after[pos+8:pos+12], data[pos+8:pos+12])
 		unwritten := v.last && (length || readsUnwritten(after, pos, end))
-		if unwritten && b.NextOffset() > n.floor(t, partition) || b.CheckCRC() != nil {
+		if unwritten && b.NextOffset() > floor(n, t, partition) || b.CheckCRC() != nil {
 			return false
 		}
 		hit, batches = append(hit, oracle.Span{From: b.BaseOffset, To: b.NextOffset()}),
@@ -211,7 +211,7 @@ func (n *node) overwrite(topic int, partition int32, v *stored, at int64, bad []
 
 // floor is the offset below which the checkpoint files on the platter say that all of a partition was durable: what the next start goes by. Where those may rot it
 // says nothing.
-func (n *node) floor(topic string, partition int32) (floor record.Offset) {
+func floor(n *node, topic string, partition int32) (floor record.Offset) {
 	if n.w.opt.Faults[checkpointRot] > 0 {
 		return 0
 	}
@@ -261,7 +261,7 @@ func readsUnwritten(data []byte, pos, end int64) bool {
 const misreadMost = 2
 
 // mayRead makes wrong what a process reads of a log once, if a reader is bound to notice.
-func (n *node) mayRead(op memory.Op, p []byte) {
+func mayRead(n *node, op memory.Op, p []byte) {
 	k := staleRead
 	if n.armed[misdirectedRead] {
 		k = misdirectedRead
@@ -343,7 +343,7 @@ func (n *node) checkLost(root, folder string, o *contract.Opened) {
 		p.Damaged = append(p.Damaged, oracle.Span{From: x.From, To: x.To})
 	}
 	if n.w.alone() {
-		n.w.past.opened(topic, partition, o.LogStart, o.LogEnd)
+		n.w.clientHooks.OnLogRecovered(topic, partition, o.LogStart, o.LogEnd)
 	}
 	if !n.w.opt.Topics[topic].Durable() || !p.hurtHere(n) || p.hurtElsewhere(root) {
 		return

@@ -17,7 +17,7 @@ type deposed struct {
 const deposedStep = 10 * Millisecond
 
 // rules returns the node that leads in the latest epoch, by its own word; nil: none does.
-func (d *deposed) rules(w *World) (ruler *node) {
+func (d *deposed) rules(w *Injector) (ruler *node) {
 	if d.topic != "" {
 		ruler, _, _ = w.leads(d.topic, 0)
 		return ruler
@@ -35,7 +35,7 @@ func (d *deposed) rules(w *World) (ruler *node) {
 }
 
 // depose begins to cut a leader off: that of the quorum, or of a topic that clients write to.
-func (w *World) depose(b *blow) bool {
+func (w *Injector) depose(b *blow) bool {
 	d := deposed{ends: w.now + 6*Second, blow: *b}
 	if len(w.opt.Topics) > 0 && (b.small%2 == 0 || len(w.voters()) < 3) {
 		d.topic = w.opt.Topics[b.small/2%len(w.opt.Topics)].Name
@@ -49,7 +49,7 @@ func (w *World) depose(b *blow) bool {
 }
 
 // staysDeposed keeps the leader cut off until its successor falls.
-func (w *World) staysDeposed() {
+func (w *Injector) staysDeposed() {
 	d := &w.deposed
 	next := d.rules(w)
 	succeeded := next != nil && next != d.who
@@ -68,7 +68,7 @@ func (w *World) staysDeposed() {
 }
 
 // fallsToo has the successor fall.
-func (w *World) fallsToo(n *node) {
+func (w *Injector) fallsToo(n *node) {
 	switch b := &w.deposed.blow; {
 	case b.half:
 		w.isolate(n, 2*Second+b.size)

@@ -51,7 +51,7 @@ func drawDisks(o *Options, oneOf int) {
 		d.ScrubMs = 2592 // so that it is a whole number of 1E-5 days
 		o.Node = append(o.Node, contract.KeyValue{Key: "log.scrub.days", Value: "0.00003"})
 	}
-	if t := &o.Topics[0]; d.Rots && d.Aims && o.Profile.Name == Change && t.Replicas > 1 {
+	if t := &o.Topics[0]; d.Rots && d.Aims && o.Profile.spec().rotsTails && t.Replicas > 1 {
 		t.MinInsync, o.Eligible = t.Replicas, true // see aimAtTail
 	}
 	o.Disks = d
@@ -60,7 +60,7 @@ func drawDisks(o *Options, oneOf int) {
 // shifter is an operator who moves replicas between the directories of one broker after another,
 // and changes his mind on the way. In his time batches rot.
 type shifter struct {
-	w     *World
+	w     *Driver
 	c     *client
 	line  *line
 	rng   prng.Source
@@ -89,7 +89,7 @@ func (s *shifter) poll(now Time) kmsg.Request {
 	if !s.c.known || w.newest == nil || w.newest.TopicCount() == 0 {
 		return nil
 	}
-	if b := w.drawBlow(&s.rng); w.opt.Disks.Rots && b.small%2 == 0 && b.n.rot(&b) {
+	if b := w.drawBlow(&s.rng); w.opt.Disks.Rots && b.small%2 == 0 && s.w.rot(b.n, &b) {
 		w.struck(bitRot, b.n.name)
 	}
 	if w.opt.Dirs == 1 {
@@ -129,7 +129,7 @@ func (s *shifter) unfinished() string { return "" }
 
 // aimAtHandover has a blow fall at one of the operations by which a copy takes over, now and then:
 // the power fails, or one of the two directories does.
-func (n *node) aimAtHandover() {
+func aimAtHandover(n *node) {
 	if w := n.w; w.phase != phaseSafety || !w.opt.Disks.Aims {
 		return
 	}
@@ -137,22 +137,22 @@ func (n *node) aimAtHandover() {
 	case draw < 3:
 		n.cutAt = n.disk.Ops() + 1 + n.rng.IntN(12)
 	case draw == 3:
-		n.armDisk(pick(&n.rng, writeError, syncError), pick(&n.rng, "d0/", "d1/", "d1/"), false, 0)
+		armDisk(n, pick(&n.rng, writeError, syncError), pick(&n.rng, "d0/", "d1/", "d1/"), false, 0)
 	case draw == 4:
 		n.w.after(1, event{kind: evCutShort, who: n.id, life: n.life})
 	}
 }
 
 // handoverBlow ends the process between two steps of a handover.
-func (n *node) handoverBlow() {
-	if n.w.phase == phaseSafety && (n.rng.IntN(2) == 0 || !n.losesDir()) {
+func handoverBlow(n *node) {
+	if n.w.phase == phaseSafety && (n.rng.IntN(2) == 0 || !losesDir(n)) {
 		n.strike(processCrash)
 	}
 }
 
 // aimAtTail has a batch rot that a follower has just synced and not claimed yet, now and then, and
 // the power fail. Where records need that follower, the batch is not committed when it comes back.
-func (n *node) aimAtTail(ev *contract.Event) (struck bool) {
+func aimAtTail(n *node, ev *contract.Event) (struck bool) {
 	w := n.w
 	if ev.Kind != contract.EvDurable || !w.opt.Disks.Rots || !w.opt.Disks.Aims || w.phase != phaseSafety ||
 		w.newest == nil {
@@ -176,7 +176,7 @@ func (n *node) aimAtTail(ev *contract.Event) (struck bool) {
 	v := &all[len(all)-2]
 	data, _ := n.disk.DurableData(v.path)
 	n.rotsTail = true
-	struck = n.overwrite(topic, ev.Stream.Partition, v, v.end-2, []byte{^data[v.end-2]})
+	struck = overwrite(n, topic, ev.Stream.Partition, v, v.end-2, []byte{^data[v.end-2]})
 	if n.rotsTail = false; struck {
 		w.struck(bitRot, n.name)
 		n.strike(powerLoss)

@@ -99,14 +99,14 @@ type rough struct {
 	disk, core Delays
 }
 
-func (w *World) settle() {
+func (w *Injector) settle() {
 	o := w.opt
 	w.rough = rough{o.Network, o.Disk, o.Core}
 	o.calm()
 	w.after(o.Settles, event{kind: evSettled})
 }
 
-func (w *World) settled() {
+func (w *Injector) settled() {
 	if w.phase == phaseSafety {
 		w.opt.Network, w.opt.Disk, w.opt.Core = w.rough.network, w.rough.disk, w.rough.core
 	}

@@ -110,7 +110,7 @@ func (w *World) source(p purpose) prng.Source {
 }
 
 // edit changes the options as the edit says, and has its faults fall. The options are this run's own, but for what their slices hold.
-func (w *World) edit() {
+func (w *Injector) edit() {
 	e := w.cfg.Edit
 	if err := e.Check(w.opt); err != nil {
 		w.fail(Crash, "edit", err.Error())
@@ -136,7 +136,7 @@ func (w *World) edit() {
 }
 
 // ends is when faults stop.
-func (w *World) ends() Time {
+func (w *Injector) ends() Time {
 	if w.cfg.Edit == nil {
 		return w.opt.Safety
 	}
@@ -149,7 +149,7 @@ func (w *World) decided(k faultKind, from Origin, drawn uint64) {
 }
 
 // replay lets a fault of the edit fall as it did: from the same place of its generator, with the same draws.
-func (w *World) replay(b *Blow) {
+func (w *Injector) replay(b *Blow) {
 	k := faultKind(b.Kind)
 	switch {
 	case w.phase != phaseSafety:
@@ -177,7 +177,7 @@ func (c *client) edit() *ClientEdit {
 }
 
 // gives writes down that a client gives a batch.
-func (w *World) gives(c *client) {
+func (w *Driver) gives(c *client) {
 	d := &w.decisions.Clients[c.id]
 	d.Batches = append(d.Batches, Give{At: w.now, Drawn: c.rng.Drawn()})
 }

@@ -15,7 +15,7 @@ import (
 // finalizer is an operator who asks for higher levels, and does not wait until all nodes are
 // upgraded. Controllers must refuse while a release runs that lacks a level: else that one halts.
 type finalizer struct {
-	w     *World
+	w     *Driver
 	rng   prng.Source
 	wants []Level
 	again Time

@@ -16,7 +16,7 @@ type findings struct{ w *World }
 func (f findings) Broken(oracle, found string) { f.w.fail(Correctness, oracle, found) }
 func (f findings) Stuck(oracle, found string)  { f.w.fail(Liveness, oracle, found) }
 func (f findings) Reach(m mark.Mark)           { f.w.reach(m) }
-func (f findings) Event() int64                { return f.w.past.event() }
+func (f findings) Event() int64                { return int64(f.w.events) }
 
 // IsDamaged reports whether damage lies in a node's replica.
 func (f findings) IsDamaged(node record.NodeID, topic string, partition int32) bool {
@@ -53,8 +53,7 @@ func (f findings) LogStart(topic string, partition int32) record.Offset {
 
 // Unclear reports whether a client does not know what became of some batch.
 func (f findings) Unclear(client int, partition int32) bool {
-	c := f.w.clients[client]
-	return c.p.p.Unclear(c.topic.Name, partition) > 0
+	return f.w.clientHooks.HasUnknownOutcome(client, partition)
 }
 
 // WasFull reports whether a disk has had no room.
@@ -63,7 +62,7 @@ func (f findings) WasFull() bool { return f.w.counts[diskFull]+f.w.counts[noSpac
 // Retention says what of a node's replica is to be kept.
 func (f findings) Retention(node record.NodeID, topic string, partition int32) oracle.Retention {
 	n := f.w.nodes[node-1]
-	r := oracle.Retention{Asked: f.w.trimmed(topic, partition), Now: n.wall(), Ms: -1, Bytes: -1}
+	r := oracle.Retention{Asked: f.w.clientHooks.DeletedBelow(topic, partition), Now: n.wall(), Ms: -1, Bytes: -1}
 	r.LeaderStart, r.Led = f.w.logStart(topic, partition)
 	if n.p.view.Image != nil {
 		r.Ms, r.Bytes = n.retention(topic)

@@ -16,7 +16,7 @@ import (
 // stranger is a client that says whatever it is given to a node on which nothing fails.
 type stranger struct {
 	t     *testing.T
-	w     *World
+	w     *run
 	line  *line
 	heard []byte
 }
@@ -29,11 +29,10 @@ func newStranger(t *testing.T, shared *Codec) *stranger {
 		Disk: Delays{Least: 1000, Usual: 1000}, Core: Delays{Least: 0, Usual: 0}, SyncAll: 8, Journal: Journal{Part: 1 << 20, Least: 2},
 		Node: []contract.KeyValue{{Key: "max.incremental.fetch.session.cache.slots", Value: "2"},
 			{Key: "log.index.size.max.bytes", Value: "1000"}, {Key: "log.index.interval.bytes", Value: "300"}}}
-	w := &World{cfg: Config{Options: o}, trace: newTrace(nil), network: source(o.Seed, forNetwork), codec: shared}
-	w.opt = &w.cfg.Options
+	w := newRun(Config{Options: o, Codec: shared})
 	w.begin()
 	s := &stranger{t: t, w: w}
-	s.line = &line{w: w, c: &client{w: w, ended: true, rng: source(o.Seed, forClient)}, name: "stranger", talk: s, hears: func(p []byte) { s.heard = append(s.heard, p...) }}
+	s.line = &line{w: w.Driver, c: &client{w: w.Driver, ended: true, rng: source(o.Seed, forClient)}, name: "stranger", talk: s, hears: func(p []byte) { s.heard = append(s.heard, p...) }}
 	s.run(func() bool { return w.nodes[0].serving() })
 	s.line.ch = w.dial(s.line, s.line.name, loneAddress)
 	s.run(func() bool { return s.line.open })

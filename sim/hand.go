@@ -23,7 +23,7 @@ type hand struct {
 	aborts       bool
 }
 
-func (w *World) launchHand(number, life int) {
+func (w *Driver) launchHand(number, life int) {
 	name := fmt.Sprint("h", number)
 	h := &hand{number: number, life: life, rng: source(w.opt.Seed, forHands+purpose(life<<1|number)), again: w.opt.Settles}
 	h.p = w.launch(fmt.Sprintf("%s.%d", name, life), h.rng.Split(), proto.Config{RequestTimeout: int64(Second),

@@ -29,29 +29,32 @@ func (h *Hardships) lines() []string {
 
 // drawHardships adds them to a world that is drawn otherwise.
 func drawHardships(o *Options) {
-	rng, h := source(o.Seed, forHardships), &o.Hardships
-	switch o.Profile.Name {
-	case Duel, Cluster:
-		h.Scribes = rng.IntN(10) == 0
-		return
-	case Txns:
-		if o.Txns.OnlyEnds {
-			return
-		}
-		drawTxnHardships(&rng, o)
-	case Groups:
-	default:
-		return
+	if add := o.Profile.spec().hardships; add != nil {
+		rng := source(o.Seed, forHardships)
+		add(&rng, o)
 	}
+}
+
+func drawControllerHardships(rng *prng.Source, o *Options) { o.Hardships.Scribes = rng.IntN(10) == 0 }
+
+func drawTransactionHardships(rng *prng.Source, o *Options) {
+	if !o.Txns.OnlyEnds {
+		drawTxnHardships(rng, o)
+		drawCoordinatorHardships(rng, o)
+	}
+}
+
+func drawCoordinatorHardships(rng *prng.Source, o *Options) {
+	h := &o.Hardships
 	if rng.IntN(3) == 0 {
-		h.SegmentBytes = between(&rng, 400, 3000)
-		o.set("log.cleaner.backoff.ms", pick(&rng, "200", "1000"))
+		h.SegmentBytes = between(rng, 400, 3000)
+		o.set("log.cleaner.backoff.ms", pick(rng, "200", "1000"))
 	}
 	if rng.IntN(5) == 0 {
-		h.Meddlers = between(&rng, 1, 2)
+		h.Meddlers = between(rng, 1, 2)
 	}
 	if len(o.Nodes) > 1 && rng.IntN(3) == 0 {
-		aimAtCoordinators(&rng, o)
+		aimAtCoordinators(rng, o)
 	}
 	drawRaces(o)
 }

@@ -21,11 +21,11 @@ const (
 )
 
 // healWays ends the cuts between nodes, but for some.
-func (w *World) healWays() {
+func (w *Driver) healWays() {
 	w.mendWays()
 	voters := w.voters()
 	rng := w.source(forHeal)
-	if spare := (len(voters) - 1) / 2; spare > 0 && rng.IntN(2) == 0 && w.opt.Profile.Name == Quorum {
+	if spare := (len(voters) - 1) / 2; spare > 0 && rng.IntN(2) == 0 && w.opt.Profile.metadataOnly() {
 		w.frozen = true
 		first, oneWay := rng.IntN(len(voters)), rng.IntN(4)
 		if oneWay == 3 { // nobody leads just now
@@ -56,7 +56,7 @@ func (w *World) healWays() {
 
 // partFromLeader cuts a voter off from the leader alone, when there is one: all others hear that, and elect no other. Or it cuts the leader off from all: they elect another, and it
 // comes to know that it leads nobody.
-func (w *World) partFromLeader() {
+func (w *Driver) partFromLeader() {
 	leader, voters := w.quorumLeader(), w.voters()
 	if leader == nil || slices.ContainsFunc(voters, func(v *node) bool { return v.p == nil || !v.p.booted }) {
 		return
@@ -96,7 +96,7 @@ func (w *World) quorumLeader() *node {
 }
 
 // checkSteady: while all but one hear the leader, nobody is elected (KIP-996).
-func (w *World) checkSteady() (why string) {
+func (w *Driver) checkSteady() (why string) {
 	switch {
 	case w.partLater:
 		return "nobody leads: " + w.states()
@@ -118,7 +118,7 @@ func (w *World) checkSteady() (why string) {
 }
 
 // checkHealed: a leader is there within a bound and carries out what it is asked (L3); then all are healed, and all nodes come to agree.
-func (w *World) checkHealed() {
+func (w *run) checkHealed() {
 	w.after(healedLook, event{kind: evHealed})
 	if w.phase == phaseStop { // one that was starting stops when it can
 		for _, n := range w.nodes {
@@ -164,7 +164,7 @@ func (w *World) checkHealed() {
 
 // restartIdle has one broker stop in order and start again when everybody is done: nobody writes
 // while it comes back. It reports whether that is under way.
-func (w *World) restartIdle() bool {
+func (w *run) restartIdle() bool {
 	if w.restarted == nil {
 		rng := w.source(forIdle)
 		for w.restarted == nil {
@@ -180,7 +180,7 @@ func (w *World) restartIdle() bool {
 }
 
 // checkIdle shows an oracle the replicas while nobody writes.
-func (w *World) checkIdle() {
+func (w *run) checkIdle() {
 	if w.newest == nil || w.quorumLeader() == nil {
 		w.idle.Look(w.now, nil, nil)
 		return
@@ -197,7 +197,7 @@ func (w *World) checkIdle() {
 }
 
 // unsettled says why the quorum is not known to work; "": it is.
-func (w *World) unsettled() string {
+func (w *Driver) unsettled() string {
 	for _, a := range w.admins {
 		if !a.finished() {
 			return a.name + " waits: " + w.states()
@@ -256,7 +256,7 @@ func (w *World) disagree() string {
 }
 
 // judgeQuorum compares what all nodes agree on with what clients were told.
-func (w *World) judgeQuorum() {
+func (w *Driver) judgeQuorum() {
 	for _, a := range w.admins {
 		a.judge(w.nodes[0].p.view.Image)
 	}

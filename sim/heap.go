@@ -34,7 +34,7 @@ const (
 	evConnect                     // who: connection: it reaches the node
 	evAnswered                    // who: connection: the client learns that it is accepted or refused
 	evLearn                       // who: connection, n: side: it learns of a reset
-	evClient                      // who: client: something may be due
+	evWake                        // who: an ActorID
 	evFault                       // n: faultKind
 	evPhase                       // n: phase that begins
 	evClog                        // who: connection, n: Time until which it delivers nothing
@@ -46,12 +46,10 @@ const (
 	evAim                         // who, n: nodes: an aimed blow falls at the first
 	evReplay                      // n: a fault of the edit, by its place
 	evPeer                        // life, n: a lane to another node, by its place: something may be due
-	evAdmin                       // who: admin: something may be due
 	evRoll                        // a restart of several
 	evQuiet                       // what must be at rest when no client is left is looked at
 	evHealed                      // what must come to pass after faults is looked at
 	evSettled                     // network and disk become what the seed has drawn
-	evProgram                     // who: program: something may be due
 	evDeposed                     // a leader stays cut off, or comes back
 	evVoters                      // who: an operator of the voters; n: what for
 	evInstall                     // n: an Install, by its place

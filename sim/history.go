@@ -15,7 +15,7 @@ import (
 // history is what clients could write down: when they gave what, what they were told, and what they read. Judges that know nothing of the simulator look at it when
 // the run is over. Times are the numbers of events.
 type history struct {
-	w     *World
+	w     *Driver
 	ops   linearizability.History
 	sent  linearizability.History // produces, which go behind the rest
 	calls [][]int64               // by client and record: when it was given
@@ -23,7 +23,7 @@ type history struct {
 	there []bool                  // by topic: a client has seen it
 }
 
-func (h *history) init(w *World) {
+func (h *history) init(w *Driver) {
 	h.w = w
 	h.calls = make([][]int64, len(w.opt.Clients))
 	for i, c := range w.opt.Clients {

@@ -21,11 +21,9 @@ func TestLostBelowTheStart(t *testing.T) {
 		{"nothing is left", 2, 2, true},
 		{"the record is left", 1, 2, false},
 	} {
-		w := &World{trace: newTrace(nil), opt: &Options{Topics: []TopicOptions{{Name: "t", Partitions: 1}},
-			Clients: []ClientOptions{{Idempotent: true, Acks: -1, InFlight: 1}}}}
-		w.ledger.init(w)
-		w.judgeRecords()
-		w.past.init(w)
+		w := NewDriver(NewInjector(NewWorld(Config{Options: Options{Topics: []TopicOptions{{Name: "t", Partitions: 1}},
+			Clients: []ClientOptions{{Idempotent: true, Acks: -1, InFlight: 1}}}})))
+		w.beginHistory()
 		client := newClient(w, 0, &w.opt.Clients[0])
 		w.clients = append(w.clients, client)
 		w.nodes = []*node{{}}

@@ -103,13 +103,7 @@ func (n *node) hearLate(ev *contract.Event) {
 	}
 	key := laneOf(ev)
 	n.p.told[key] = max(n.p.told[key], n.w.now+Time(n.rng.N(uint64(swapUnheard))))
-	for _, c := range n.w.clients {
-		for _, l := range c.lines {
-			if k, ok := l.talk.(*keeper); ok {
-				k.compacted()
-			}
-		}
-	}
+	n.w.clientHooks.OnCompacted()
 }
 
 // aimAtSwap has the power fail at one of the operations by which a compacted file takes its place, now and then, in seeds where it fails at operations. They are few, and each must leave a log that is whole.

@@ -150,7 +150,7 @@ func (d *logDir) write() {
 	}
 	for i := range ops[:done] {
 		if op := &ops[i]; op.Kind == contract.DiskCreate {
-			n.w.past.created(op.Topic, op.Stream.Partition)
+			n.w.clientHooks.OnLogCreated(op.Topic, op.Stream.Partition)
 		}
 		if f := ops[i].Batch.Frame; f != record.NoFrame && !n.w.cfg.broken.releaseEarly && !n.w.cfg.broken.releaseNever {
 			n.p.pool.Release(f)

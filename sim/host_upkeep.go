@@ -64,7 +64,7 @@ func (n *node) resume(id stream.ID) {
 // handoverStep makes the next step of a handover, with other events between them.
 func (n *node) handoverStep() {
 	p := n.p
-	n.aimAtHandover()
+	n.w.faultHooks.BeforeHandoverStep(n)
 	more := p.handover.Step(p.upkeep)
 	if n.cut {
 		return

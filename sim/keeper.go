@@ -335,7 +335,7 @@ func (k *keeper) unfinished() string {
 }
 
 // notAt reports whether another node leads a partition than a line leads to: then the line goes there.
-func (w *World) notAt(l *line, topic string, partition int32) bool {
+func (w *Driver) notAt(l *line, topic string, partition int32) bool {
 	if w.alone() {
 		return false
 	}

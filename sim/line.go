@@ -28,7 +28,7 @@ type talker interface {
 
 // line is a connection on which a client says what its machine does not, one request after another. It is made anew whenever it breaks.
 type line struct {
-	w       *World
+	w       *Driver
 	c       speaker
 	name    string
 	talk    talker
@@ -184,3 +184,6 @@ func (l *line) due() (Time, bool) {
 	}
 	return at, ok
 }
+
+// sendsInvalid implements cluster.Fuzzer.
+func (l *line) sendsInvalid() bool { return l.hears != nil }

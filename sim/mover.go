@@ -18,7 +18,7 @@ import (
 // mover is an operator who moves partitions, changes his mind on the way, drains brokers and takes
 // them out. He knows the newest metadata, as one does who has just asked for them.
 type mover struct {
-	w       *World
+	w       *Driver
 	c       *client
 	rng     prng.Source
 	again   Time
@@ -120,7 +120,7 @@ func (m *mover) drain(topics []*image.Topic) kmsg.Request {
 		return nil
 	}
 	gone := m.drained
-	if m.drained = 0; named || !m.w.nodes[gone-1].losesDisk() {
+	if m.drained = 0; named || !losesDisk(m.w.nodes[gone-1]) {
 		return nil
 	}
 	m.w.reach(mark.BrokerDrained)

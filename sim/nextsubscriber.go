@@ -103,10 +103,10 @@ func (m *subscriber) forget() {
 }
 
 // judgeGroups has an oracle watch the groups of the world.
-func (w *World) judgeGroups() {
+func (w *Driver) judgeGroups() {
 	w.topicIDs = map[string][16]byte{}
 	o := &w.opt.Groups
-	w.groups = oracle.NewGroups(findings{w}, w.watchedNodes(), oracle.GroupRules{
+	w.groups = oracle.NewGroups(findings{w.World}, w.watchedNodes(), oracle.GroupRules{
 		Partitions: o.Partitions, RetentionMs: o.RetentionMs, Deletes: o.Deletes, Relaxed: w.opt.losesGroups(),
 		Transacts: w.opt.Txns.Version > 0,
 		TopicID: func(topic string) record.UUID {
@@ -116,14 +116,14 @@ func (w *World) judgeGroups() {
 }
 
 // askGroup notes that a node is about to be asked for a group.
-func (w *World) askGroup(n *node, group string) oracle.Asked {
+func (w *Driver) askGroup(n *node, group string) oracle.Asked {
 	if n.p == nil {
 		return w.groups.Ask(n.self(), group, nil, nil)
 	}
 	return w.groups.Ask(n.self(), group, n.p.view.Image, coreView{n.p.core}.Coordinates())
 }
 
-func (w *World) topicID(name string) (id [16]byte, ok bool) {
+func (w *Driver) topicID(name string) (id [16]byte, ok bool) {
 	for _, n := range w.nodes {
 		if n.p != nil && n.p.view.Image != nil {
 			if t, known := n.p.view.Image.Topic(name); known {

@@ -58,7 +58,7 @@ func (n *node) observe(ev *contract.Event) {
 	}
 	if w.groups != nil {
 		w.groups.Observe(n.lastStep(), w.newest)
-		n.noteRaces(ev)
+		w.faultHooks.AfterGroupStep(n, ev)
 	}
 	if w.txns != nil {
 		w.txns.Observe(n.lastStep())

@@ -121,7 +121,7 @@ func (o *operator) answered(_ kmsg.Request, resp kmsg.Response) {
 }
 
 // unregisters reports whether an operator has brokers register again that live: until they have, they lead nothing.
-func (w *World) unregisters() bool {
+func (w *Driver) unregisters() bool {
 	return w.opt.Moves.Every > 0 ||
 		slices.ContainsFunc(w.opt.Clients, func(c ClientOptions) bool { return c.Elects > 0 })
 }

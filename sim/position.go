@@ -142,7 +142,7 @@ func (r *reading) excused(i int) bool {
 	if r.parts[i].powers < w.records.Powers() || !w.alone() && w.cfg.BlackBox {
 		return true
 	}
-	return findings{w}.Overrun(r.c.topic.Name, int32(i))
+	return findings{w.World}.Overrun(r.c.topic.Name, int32(i))
 }
 
 // oneLeader reports whether a partition has had one leader only: one that has not heard of its successor yet answers by what it has, and finds nothing of what that has acknowledged.
@@ -198,7 +198,7 @@ func (r *reading) found(i int, at record.Offset) {
 }
 
 // bounds returns where a partition begins and ends; false while the node does not serve.
-func (w *World) bounds(topic string, partition int32) (start, end record.Offset, known bool) {
+func (w *Driver) bounds(topic string, partition int32) (start, end record.Offset, known bool) {
 	_, s, ok := w.leads(topic, partition)
 	return s.LogStart, s.LogEnd, ok
 }
@@ -297,7 +297,7 @@ func (r *reading) heard(resp *kmsg.FetchResponse, floors []record.Offset) {
 }
 
 // offline reports whether nobody serves a partition: its directory was given up, or no node is there.
-func (w *World) offline(topic string, partition int32) bool {
+func (w *Driver) offline(topic string, partition int32) bool {
 	n, _, ok := w.leads(topic, partition)
 	if !ok {
 		return true

@@ -38,7 +38,7 @@ const (
 )
 
 // ProfileNames are all profiles.
-var ProfileNames = []string{Single, Brief, Quorum, Cluster, Duel, Groups, Txns, Change, Voters, Upgrade, Rehearse}
+var ProfileNames = profileNames()
 
 // All stands for the first six profiles, one seed after another.
 const All = "all"
@@ -66,40 +66,15 @@ func ParseProfile(name, rate string) (Profile, error) {
 	return Profile{Name: name, Rate: rate}, nil
 }
 
-func (p Profile) clients() int {
-	if p.Name == Duel || p.Name == Groups || p.Name == Txns {
-		return 1
-	}
-	if p.Name == Brief || p.Name == Cluster {
-		return 2
-	}
-	return 4
-}
+func (p Profile) clients() int { return p.spec().clients }
 
-func (p Profile) safety(rng *prng.Source) Time {
-	if p.Name == Duel || p.Name == Change {
-		return pick(rng, 2*Second, 3*Second, 5*Second)
-	}
-	if p.Name == Brief || p.Name == Groups || p.Name == Txns {
-		return pick(rng, 2*Second, 5*Second, 12*Second)
-	}
-	if p.Name == Cluster {
-		return pick(rng, 8*Second, 12*Second, 20*Second)
-	}
-	if p.Name == Quorum {
-		return pick(rng, 10*Second, 20*Second, 30*Second)
-	}
-	return pick(rng, 50*Second, 55*Second, 58*Second)
-}
+func (p Profile) safety(rng *prng.Source) Time { return pick(rng, p.spec().faultPhase...) }
 
 // batches draws how many a client produces.
 func (p Profile) batches(rng *prng.Source) int {
 	n := between(rng, 10, 50)
-	if p.Name == Single {
-		n = between(rng, 40, 120)
-	}
-	if p.Name == Duel || p.Name == Groups || p.Name == Txns || p.Name == Change {
-		n = pick(rng, between(rng, 2, 8), between(rng, 10, 40))
+	if redraw := p.spec().batches; redraw != nil {
+		n = redraw(rng)
 	}
 	if p.Rate == Low {
 		n = between(rng, 5, 12)
@@ -109,25 +84,15 @@ func (p Profile) batches(rng *prng.Source) int {
 
 // waitMs draws how long a reader has the broker wait for something to read.
 func (p Profile) waitMs(rng *prng.Source) int32 {
-	switch {
-	case p.Rate == Low:
+	if p.Rate == Low {
 		return pick[int32](rng, 5000, 10_000)
-	case p.Name == Single:
-		return pick[int32](rng, 200, 500, 500, 1000, 1000, 2000)
-	case p.Name == Cluster || p.Name == Change:
-		return pick[int32](rng, 100, 200, 300, 500)
 	}
-	return pick[int32](rng, 0, 50, 200)
+	return pick(rng, p.spec().fetchWaitMs...)
 }
 
 // minBytes draws for how much a reader has the broker wait. One that waits for nothing asks all the time, which fills a minute with nothing else: those of the
 // brief profile do.
-func (p Profile) minBytes(rng *prng.Source) int32 {
-	if p.Name == Single || p.Name == Change {
-		return pick[int32](rng, 1, 1, 1, 1, 1, 300, 5000)
-	}
-	return pick[int32](rng, 0, 1, 1, 300, 5000)
-}
+func (p Profile) minBytes(rng *prng.Source) int32 { return pick(rng, p.spec().fetchMinBytes...) }
 
 // rare is how much less often each kind of fault strikes.
 func (p Profile) rare() Time {
@@ -139,8 +104,7 @@ func (p Profile) rare() Time {
 
 // replicates reports whether a world of the profile has replicated partitions.
 func (p Profile) replicates() bool {
-	return p.Name == Cluster || p.Name == Duel || p.Name == Groups || p.Name == Txns || p.Name == Change ||
-		p.Name == Upgrade || p.Name == Rehearse && len(p.Own.Nodes) > 1
+	return p.spec().replicated && (p.Own == nil || len(p.Own.Nodes) > 1 || p.spec().derive == nil)
 }
 
 // upgrades reports whether the nodes of a world are restarted for another release or other levels.

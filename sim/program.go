@@ -13,14 +13,15 @@ import (
 // program is a process that has a client's machine and does something with it: its application. It may be held up as a whole, for longer than others wait for it; what
 // comes meanwhile it finds when it goes on.
 type program struct {
-	w     *World
+	w     *Driver
 	id    int32
 	name  string
 	m     *proto.Client
 	app   application
 	rng   prng.Source
 	links []*programLink
-	armed Time // of the evProgram that is coming; 0: none
+	actor ActorID
+	armed Time // of the evWake that is coming; 0: none
 	until Time // it is held up
 	ended bool
 
@@ -47,12 +48,12 @@ type programLink struct {
 }
 
 // launch starts a program. Its application is set by who launches it, before the first event.
-func (w *World) launch(name string, rng prng.Source, cfg proto.Config) *program {
+func (w *Driver) launch(name string, rng prng.Source, cfg proto.Config) *program {
 	ms := int64(Millisecond)
 	p := &program{w: w, id: int32(len(w.programs)), name: name, rng: rng}
 	cfg.ClientID, cfg.Bootstrap, cfg.Codec, cfg.FrameMax, cfg.Seed = name, w.bootstrap(), w.codec, frameMax, p.rng.Uint64()
 	cfg.ReconnectBackoff, cfg.ReconnectBackoffMax, cfg.RetryBackoff, cfg.RetryBackoffMax = 10*ms, 100*ms, 10*ms, 200*ms
-	p.m = proto.NewClient(cfg)
+	p.actor, p.m = w.addActor(p), proto.NewClient(cfg)
 	w.programs = append(w.programs, p)
 	p.poke()
 	return p
@@ -67,7 +68,7 @@ func (p *program) arm(at Time) {
 		return
 	}
 	p.armed = max(at, 1)
-	p.w.at(event{kind: evProgram, at: p.armed, who: p.id})
+	p.w.wakeAt(p.armed, p.actor)
 }
 
 // holdUp has the program do nothing for a while.
@@ -104,7 +105,7 @@ func (p *program) wake() {
 	if at, ok := p.app.due(); ok {
 		p.arm(max(at, p.w.now+1))
 	}
-	p.w.check()
+	p.w.phases.check()
 }
 
 // end is that the process ends, without a word to anybody.

@@ -17,16 +17,14 @@ const (
 )
 
 // growQuiet ends all clients.
-func (w *World) growQuiet() {
+func (w *run) growQuiet() {
 	w.quietSince = w.now
-	for _, c := range w.clients {
-		c.stop()
-	}
+	w.stopClients()
 	w.after(quietLook, event{kind: evQuiet})
 }
 
 // unnamed tells of a controller that a broker does not know as it is now: tools list them by what is registered.
-func (w *World) unnamed() string {
+func (w *run) unnamed() string {
 	for _, v := range w.voters() {
 		if v.p.core.released() && w.opt.firstLevels()[0].From < image.MetadataVersionControllers {
 			continue // it may have been refused, and does not ask again
@@ -48,7 +46,7 @@ func (w *World) unnamed() string {
 }
 
 // checkQuiet goes on to the end when everything is at rest (L6).
-func (w *World) checkQuiet() {
+func (w *run) checkQuiet() {
 	if w.phase != phaseQuiet || w.failure != nil {
 		return
 	}
@@ -92,7 +90,7 @@ func (w *World) checkQuiet() {
 }
 
 // differ says which replicas do not have the records that their leader has; "": all do.
-func (w *World) differ() string {
+func (w *run) differ() string {
 	if w.alone() || w.cfg.BlackBox || w.newest == nil {
 		return ""
 	}

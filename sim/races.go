@@ -61,27 +61,27 @@ type reign struct {
 }
 
 // noteRaces looks at a Step. The node's metadata are still those of before it.
-func (n *node) noteRaces(ev *contract.Event) {
+func (w *Injector) noteRaces(n *node, ev *contract.Event) {
 	if n.p.view.Image == nil || n.p.core.released() {
 		return
 	}
-	if n.w.chain != nil {
-		n.noteQuestions(ev)
+	if w.txns != nil {
+		w.noteQuestions(n, ev)
 	}
-	if n.w.alone() {
+	if w.alone() {
 		return
 	}
 	if n.p.fx.Publish != nil {
-		n.noteLeads(n.p.view.Image, n.p.fx.Publish)
+		noteLeads(n, n.p.view.Image, n.p.fx.Publish)
 	}
 	if ev.Kind == contract.EvRequest && ev.Request.Body != nil {
-		n.noteRequest(ev.Request)
+		w.noteRequest(n, ev.Request)
 	}
-	n.noteAnswers()
+	w.noteAnswers(n)
 }
 
-// place finds a partition in the node's metadata.
-func (n *node) place(topic string, partition int32) (place, bool) {
+// placeFor finds a partition in the node's metadata.
+func placeFor(n *node, topic string, partition int32) (place, bool) {
 	t, ok := n.p.view.Image.Topic(topic)
 	if !ok || int(partition) >= len(t.Partitions) {
 		return place{}, false
@@ -90,7 +90,7 @@ func (n *node) place(topic string, partition int32) (place, bool) {
 }
 
 // noteQuestions compares how things stood when a transaction was asked about, and when the answer comes.
-func (n *node) noteQuestions(ev *contract.Event) {
+func (w *Injector) noteQuestions(n *node, ev *contract.Event) {
 	r := &n.p.watched.races
 	if ev.Kind == contract.EvRequest {
 		if q, ok := ev.Request.Body.(*kmsg.TxnOffsetCommitRequest); ok {
@@ -100,7 +100,7 @@ func (n *node) noteQuestions(ev *contract.Event) {
 	if ev.Kind == contract.EvAnswered {
 		r.questions = slices.DeleteFunc(r.questions, func(q question) bool {
 			if q.call == ev.Call && ev.Answer != nil {
-				n.noteAnswered(&q)
+				noteAnswered(n, &q)
 			}
 			return q.call == ev.Call
 		})
@@ -109,41 +109,41 @@ func (n *node) noteQuestions(ev *contract.Event) {
 		call := &n.p.fx.Calls[i]
 		if req, ok := call.Body.(*kmsg.AddPartitionsToTxnRequest); ok {
 			for k := range req.Transactions {
-				n.noteAsked(call, &req.Transactions[k])
+				w.noteAsked(n, call, &req.Transactions[k])
 			}
 		}
 	}
 }
 
-func (n *node) noteAsked(call *contract.Call, txn *kmsg.AddPartitionsToTxnRequestTransaction) {
+func (w *Injector) noteAsked(n *node, call *contract.Call, txn *kmsg.AddPartitionsToTxnRequestTransaction) {
 	r := &n.p.watched.races
 	for _, t := range txn.Topics {
-		at, ok := n.place(t.Topic, t.Partitions[0])
+		at, ok := placeFor(n, t.Topic, t.Partitions[0])
 		if !ok || at.Leader != n.self() {
 			continue
 		}
 		q := question{call: call.ID, at: at}
 		if name := r.commits[txn.TransactionalID]; t.Topic == config.GroupsTopic {
-			if q.generation, ok = n.generation(at.id, name); ok {
+			if q.generation, ok = generation(n, at.id, name); ok {
 				q.group = name
 			}
 		}
 		r.questions = append(r.questions, q)
-		n.delayQuestion(call, txn.TransactionalID, q.group != "")
+		w.delayQuestion(n, call, txn.TransactionalID, q.group != "")
 	}
 }
 
-func (n *node) noteAnswered(q *question) {
-	if now, ok := n.place(q.at.topic, q.at.id.Partition); ok && now.LeaderEpoch > q.at.LeaderEpoch {
+func noteAnswered(n *node, q *question) {
+	if now, ok := placeFor(n, q.at.topic, q.at.id.Partition); ok && now.LeaderEpoch > q.at.LeaderEpoch {
 		n.w.reach(mark.EpochAmidQuestion)
 	}
-	if now, ok := n.generation(q.at.id, q.group); ok && q.group != "" && now > q.generation {
+	if now, ok := generation(n, q.at.id, q.group); ok && q.group != "" && now > q.generation {
 		n.w.reach(mark.GenerationAmidQuestion)
 	}
 }
 
 // generation is that of a group which the node serves from a partition.
-func (n *node) generation(id stream.ID, name string) (int32, bool) {
+func generation(n *node, id stream.ID, name string) (int32, bool) {
 	for _, at := range n.p.core.Coordinates() {
 		if at.Stream == id {
 			return at.Machine.(*group.Shard).Generation(name)
@@ -153,7 +153,7 @@ func (n *node) generation(id stream.ID, name string) (int32, bool) {
 }
 
 // noteLeads looks for a partition of a coordinator's topic that is back from another leader.
-func (n *node) noteLeads(was, now *image.Image) {
+func noteLeads(n *node, was, now *image.Image) {
 	r := &n.p.watched.races
 	for _, name := range []string{config.GroupsTopic, config.TransactionsTopic} {
 		old, known := was.Topic(name)
@@ -176,7 +176,7 @@ func (n *node) noteLeads(was, now *image.Image) {
 }
 
 // noteRequest looks for a client that has had an answer from a later coordinator than this one.
-func (n *node) noteRequest(req *contract.Request) {
+func (w *Injector) noteRequest(n *node, req *contract.Request) {
 	topic, key := coordinatedBy(req.Body)
 	t, ok := n.p.view.Image.Topic(topic)
 	if !ok || len(t.Partitions) == 0 {
@@ -187,14 +187,14 @@ func (n *node) noteRequest(req *contract.Request) {
 		return
 	}
 	client := clientAt{req.ClientID, p.id}
-	if last, ok := n.w.answeredBy[client]; ok && last.by != n && last.epoch > p.LeaderEpoch {
-		n.w.reach(mark.AskedAfterSuccessor)
+	if last, ok := w.answeredBy[client]; ok && last.by != n && last.epoch > p.LeaderEpoch {
+		w.reach(mark.AskedAfterSuccessor)
 	}
 	put(&n.p.watched.races.requests, requestID{req.Conn, req.Correlation}, client)
 }
 
 // noteAnswers remembers the latest coordinator that has answered each client.
-func (n *node) noteAnswers() {
+func (w *Injector) noteAnswers(n *node) {
 	r := &n.p.watched.races
 	for i := 0; i < len(n.p.fx.Replies) && len(r.requests) > 0; i++ {
 		reply := &n.p.fx.Replies[i]
@@ -207,8 +207,8 @@ func (n *node) noteAnswers() {
 			continue
 		}
 		t, _ := n.p.view.Image.TopicByID(client.id.Topic)
-		if epoch := t.Partitions[client.id.Partition].LeaderEpoch; epoch >= n.w.answeredBy[client].epoch {
-			put(&n.w.answeredBy, client, reign{n, epoch})
+		if epoch := t.Partitions[client.id.Partition].LeaderEpoch; epoch >= w.answeredBy[client].epoch {
+			put(&w.answeredBy, client, reign{n, epoch})
 		}
 	}
 }

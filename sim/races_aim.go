@@ -34,8 +34,7 @@ const offsetsLate = 2
 
 // delayQuestion may hold up the answer to a question about a transaction. If it is asked for offsets,
 // their program stands still as long, and may lose its place in the group.
-func (n *node) delayQuestion(call *contract.Call, id string, offsets bool) {
-	w := n.w
+func (w *Injector) delayQuestion(n *node, call *contract.Call, id string, offsets bool) {
 	every := w.opt.Hardships.LateAnswers
 	if every == 0 || w.phase != phaseSafety || w.now < w.opt.Settles {
 		return
@@ -50,15 +49,15 @@ func (n *node) delayQuestion(call *contract.Call, id string, offsets bool) {
 		d := 500*Millisecond + Time(w.lateAnswer.N(uint64(1500*Millisecond)))
 		w.note(n.name, "hears of the transaction of "+id+" in "+d.String())
 		l.ch.stall(true, d)
-		if a := w.chain.workerOf(id); a != nil && offsets {
-			a.p.holdUp(d)
+		if offsets {
+			w.clientHooks.PauseProducer(id, d)
 		}
 	}
 }
 
 // holdRequests keeps what clients send on their connections to a sleeping coordinator until its sleep
 // is as good as over: it is read then, though they have hung up and turned to its successor.
-func (n *node) holdRequests(d Time) {
+func holdRequests(n *node, d Time) {
 	for _, ch := range n.w.openLinks() {
 		if ch.node == n && ch.from == nil {
 			ch.stall(false, max(d-Millisecond, n.pausedUntil-n.w.now))

@@ -78,7 +78,7 @@ func newReading(c *client) *reading {
 }
 
 // startReaders begins the last phase: for each topic somebody who reads all of it.
-func (w *World) startReaders() {
+func (w *Driver) startReaders() {
 	for i := range w.opt.Topics {
 		from := w.clientOf(i)
 		if from == nil {
@@ -93,7 +93,7 @@ func (w *World) startReaders() {
 	}
 }
 
-func (w *World) clientOf(topic int) *client {
+func (w *Driver) clientOf(topic int) *client {
 	for _, c := range w.clients {
 		if c.opt.Topic == topic {
 			return c
@@ -275,7 +275,7 @@ func (r *reading) listed(i int, floor record.Offset, call int64, told *kmsg.List
 		// Of a replica whose disk is new, while nobody leads that it could be copied from.
 		code == errcode.KafkaStorageError && (w.mayLose() || w.marks[mark.ReplicaWiped]),
 		// Of a partition that a full disk has no space to create: it has no records yet.
-		code == errcode.KafkaStorageError && findings{w}.WasFull() && max(floor, p.latest) <= 0:
+		code == errcode.KafkaStorageError && findings{w.World}.WasFull() && max(floor, p.latest) <= 0:
 		return
 	case (code == errcode.NotLeaderOrFollower || code == errcode.UnknownTopicOrPartition || code == errcode.FencedLeaderEpoch || code == errcode.UnknownLeaderEpoch) && (!w.alone() || w.unregisters()): // it is asked again
 		return
@@ -310,7 +310,7 @@ func (r *reading) unfinished() string {
 			until = p.end
 		case r.c.opt.MinBytes > r.c.opt.MaxBytes || len(r.c.w.ledger.part(r.c.opt.Topic, int32(i)).Damaged) > 0:
 			continue // it waits for more than it takes, batch by batch; or there may be nothing that it can read
-		case p.at < until && findings{r.c.w}.Overrun(r.c.topic.Name, int32(i)): // what was acknowledged may be gone
+		case p.at < until && findings{r.c.w.World}.Overrun(r.c.topic.Name, int32(i)): // what was acknowledged may be gone
 			if _, end, led := r.c.w.bounds(r.c.topic.Name, int32(i)); led {
 				until = min(until, end)
 			}

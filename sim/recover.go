@@ -102,8 +102,8 @@ func (n *node) readQuorum(boot *contract.Boot) (err error) {
 	if boot.QuorumState, err = dir.ReadOptional(contract.QuorumStateSlot.Name); err != nil {
 		return err
 	}
-	if n.w.voting != nil {
-		boot.Quorum = n.w.voting.start(n)
+	if n.w.membership != nil {
+		boot.Quorum = n.w.membership.start(n)
 	}
 	boot.Quorum.Conflict, err = dir.ReadOptional(evidence.ConflictFile)
 	return err

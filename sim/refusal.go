@@ -42,7 +42,7 @@ type refusal struct {
 const refusalTime = 20 * Second
 
 // beginRefusal has the last faults strike; false if there are none, or no node to strike.
-func (w *World) beginRefusal() bool {
+func (w *run) beginRefusal() bool {
 	n := w.nodes[0]
 	if !slices.ContainsFunc(lastFaults, func(k faultKind) bool { return w.opt.Faults[k] > 0 }) || !n.serving() || n.p.stopping {
 		return false
@@ -54,22 +54,20 @@ func (w *World) beginRefusal() bool {
 	for id, d := range n.p.where { // any order: into a map
 		r.inDir[id] = d.dir.ID()
 	}
-	for _, c := range w.clients {
-		c.stop()
-	}
-	r.before.image = n.settled()
+	w.stopClients()
+	r.before.image = settled(n)
 	w.phase, w.refusal = phaseRefuse, r
 	w.opt.calm()
 	n.heals()
 	n.pausedUntil = 0
 	n.losePower()
-	r.before.logs = n.logsHeld()
+	r.before.logs = logsHeld(n)
 	for _, k := range lastFaults {
 		if drawn := w.faults[k].Drawn(); w.opt.Faults[k] > 0 {
 			w.decided(k, FromEnd, drawn)
 		}
 		b := w.drawBlow(&w.faults[k])
-		if w.opt.Faults[k] > 0 && n.strikeLast(k, &b) {
+		if w.opt.Faults[k] > 0 && strikeLast(n, k, &b) {
 			w.struck(k, n.name)
 		}
 	}
@@ -78,14 +76,14 @@ func (w *World) beginRefusal() bool {
 	return true
 }
 
-func (n *node) strikeLast(k faultKind, b *blow) bool {
+func strikeLast(n *node, k faultKind, b *blow) bool {
 	switch k {
 	case metadataRot:
-		return n.rotMetadata(b)
+		return rotMetadata(n, b)
 	case wipe:
-		return n.wipe(b)
+		return wipeDisk(n, b)
 	}
-	file, hit := n.spoilNow(k, b)
+	file, hit := spoilNow(n, k, b)
 	if hit {
 		n.w.refusal.spoiled = append(n.w.refusal.spoiled, file)
 	}
@@ -93,7 +91,7 @@ func (n *node) strikeLast(k faultKind, b *blow) bool {
 }
 
 // rotMetadata turns a bit of a metadata record that the platter has.
-func (n *node) rotMetadata(b *blow) bool {
+func rotMetadata(n *node, b *blow) bool {
 	folder := n.disk.Root(0) + "__cluster_metadata-0"
 	names, _ := n.disk.DurableNames(folder)
 	all := n.batchesOf(oracle.LogFiles(folder, names))
@@ -105,7 +103,7 @@ func (n *node) rotMetadata(b *blow) bool {
 	at := v.pos + 21 + int64(b.size)%(v.end-v.pos-21) // what the CRC covers
 	err := n.disk.Corrupt(v.path, at, []byte{data[at] ^ 1<<(b.small%8)})
 	r := n.w.refusal
-	r.rotten, r.above, r.unread = err == nil, v.batch.NextOffset() > n.metadataPoint(), v.batch.NextOffset() <= n.newestSnapshot()
+	r.rotten, r.above, r.unread = err == nil, v.batch.NextOffset() > metadataPoint(n), v.batch.NextOffset() <= newestSnapshot(n)
 	if r.above { // it may be cut as an interrupted write, with the leader epochs that were committed behind it
 		n.w.epochs.DiskLost()
 	}
@@ -113,7 +111,7 @@ func (n *node) rotMetadata(b *blow) bool {
 }
 
 // metadataPoint is the recovery point of the metadata log, as the platter has it.
-func (n *node) metadataPoint() record.Offset {
+func metadataPoint(n *node) record.Offset {
 	text, _ := n.disk.DurableData(n.disk.Root(0) + contract.RecoveryPointCheckpoint)
 	list, _ := contract.ParseCheckpoint(text)
 	for _, e := range list {
@@ -125,7 +123,7 @@ func (n *node) metadataPoint() record.Offset {
 }
 
 // newestSnapshot is the end of the newest snapshot of the metadata on the platter.
-func (n *node) newestSnapshot() (end record.Offset) {
+func newestSnapshot(n *node) (end record.Offset) {
 	names, _ := n.disk.DurableNames(n.disk.Root(0) + contract.SnapshotFolder)
 	for _, name := range names {
 		var at, epoch record.Offset
@@ -136,8 +134,8 @@ func (n *node) newestSnapshot() (end record.Offset) {
 	return end
 }
 
-// wipe empties the disk, or one of two directories.
-func (n *node) wipe(b *blow) bool {
+// wipeDisk empties the disk, or one of two directories.
+func wipeDisk(n *node, b *blow) bool {
 	dir := b.small % n.w.opt.Dirs
 	n.w.refusal.wiped[dir] = true
 	if dir == 0 {
@@ -160,7 +158,7 @@ func (r *refusal) refuses(why string) bool {
 }
 
 // judgeRefusal compares what the node makes of its directories with what was done to them.
-func (w *World) judgeRefusal() {
+func (w *run) judgeRefusal() {
 	r, n := w.refusal, w.nodes[0]
 	switch {
 	case r.halted != "" && r.wiped[0]:
@@ -185,7 +183,7 @@ func (w *World) judgeRefusal() {
 }
 
 // judgeReason: who reads why the node does not start must learn which file it is.
-func (w *World) judgeReason() {
+func (w *run) judgeReason() {
 	r := w.refusal
 	for _, file := range r.spoiled {
 		if strings.Contains(r.halted, path.Base(file)) || imageRot.spoils(file) && strings.Contains(r.halted, "snapshot") {
@@ -204,7 +202,7 @@ func (r *refusal) lacksName(topic string, partition int32) bool {
 }
 
 // judgeServed: all topics are there, and of every partition either all that was acknowledged, or an error where its directory was wiped.
-func (w *World) judgeServed() {
+func (w *run) judgeServed() {
 	r, n := w.refusal, w.nodes[0]
 	for _, t := range w.opt.Topics {
 		if now, ok := n.p.view.Image.Topic(t.Name); r.topics[t.Name] != (record.UUID{}) && (!ok || now.ID != r.topics[t.Name]) {

@@ -16,7 +16,7 @@ type heldBefore struct {
 }
 
 // settled returns the metadata, if nothing that was asked for can still come or go.
-func (n *node) settled() *image.Image {
+func settled(n *node) *image.Image {
 	if q := n.p.core.Quorum(); q.HighWatermark < q.LogEnd {
 		return nil
 	}
@@ -24,7 +24,7 @@ func (n *node) settled() *image.Image {
 }
 
 // logsHeld lists the log files of clients' topics on the platter. Those topics are never deleted.
-func (n *node) logsHeld() map[string][]string {
+func logsHeld(n *node) map[string][]string {
 	held := map[string][]string{}
 	for _, t := range n.w.opt.Topics {
 		for p := range t.Partitions {
@@ -35,7 +35,7 @@ func (n *node) logsHeld() map[string][]string {
 }
 
 // judgeHeld compares what is there now with what was.
-func (w *World) judgeHeld() {
+func (w *run) judgeHeld() {
 	r, n := w.refusal, w.nodes[0]
 	for _, t := range w.opt.Topics {
 		for p := range t.Partitions {
@@ -57,7 +57,7 @@ func (w *World) judgeHeld() {
 }
 
 // judgeImage: a start changes nothing of the metadata but what it says of the node, and who leads a partition in which epoch.
-func (w *World) judgeImage(was, is *image.Image) {
+func (w *run) judgeImage(was, is *image.Image) {
 	before, after := lasting(was), lasting(is)
 	if is.NextProducerID() < was.NextProducerID() {
 		w.fail(Correctness, "metadata", fmt.Sprintf("the next producer id is %d, and was %d", is.NextProducerID(), was.NextProducerID()))

@@ -25,12 +25,12 @@ func drawRights(o *Options) {
 	}
 }
 
-// user is who speaks on a channel.
-func (ch *channel) user() access.Principal {
-	if l, ok := ch.end.(*line); ok && strings.HasSuffix(l.name, guestLine) {
+// user implements cluster.Authenticated.
+func (l *line) user() access.Principal {
+	if strings.HasSuffix(l.name, guestLine) {
 		return access.Principal{Type: "User", Name: guestLine}
 	}
-	if l, ok := ch.end.(*line); ok && tenantOf(l) {
+	if tenantOf(l) {
 		return access.Principal{Type: "User", Name: tenantLine}
 	}
 	return access.Anonymous()

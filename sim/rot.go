@@ -36,7 +36,7 @@ func (k faultKind) spoils(name string) bool {
 }
 
 // filesOf lists the files on the platter that a kind of rot can hit.
-func (n *node) filesOf(k faultKind) (paths []string) {
+func filesOf(n *node, k faultKind) (paths []string) {
 	for i := range n.w.opt.Dirs {
 		root := n.disk.Root(i)
 		names, _ := n.disk.DurableNames(strings.TrimSuffix(root, "/"))
@@ -55,13 +55,13 @@ func (n *node) filesOf(k faultKind) (paths []string) {
 	return paths
 }
 
-// spoil has a file rot: at rest, or when the power fails next.
-func (n *node) spoil(k faultKind, b *blow) bool {
+// spoilFile has a file rot: at rest, or when the power fails next.
+func spoilFile(n *node, k faultKind, b *blow) bool {
 	if b.small%3 == 0 {
 		n.awaitsLoss = append(n.awaitsLoss, awaited{k, *b})
 		return false
 	}
-	_, hit := n.spoilNow(k, b)
+	_, hit := spoilNow(n, k, b)
 	return hit
 }
 
@@ -72,10 +72,10 @@ type awaited struct {
 }
 
 // spoilAtLoss has files rot with which the power failed.
-func (n *node) spoilAtLoss() {
+func spoilAtLoss(n *node) {
 	for i := range n.awaitsLoss {
 		a := &n.awaitsLoss[i]
-		if _, hit := n.spoilNow(a.kind, &a.blow); hit {
+		if _, hit := spoilNow(n, a.kind, &a.blow); hit {
 			n.w.reach(mark.RotAtLoss)
 			n.w.struck(a.kind, n.name)
 		}
@@ -84,16 +84,16 @@ func (n *node) spoilAtLoss() {
 }
 
 // spoilNow turns a few bits of a file, or makes a sector's part of it zeros or anything.
-func (n *node) spoilNow(k faultKind, b *blow) (file string, hit bool) {
+func spoilNow(n *node, k faultKind, b *blow) (file string, hit bool) {
 	draw, at := b.rng.Uint64(), b.rng.Uint64()
 	noise := prngBytes(b, sector)
-	paths := n.filesOf(k)
+	paths := filesOf(n, k)
 	if len(paths) == 0 {
 		return file, false
 	}
 	file = paths[draw%uint64(len(paths))]
 	was, _ := n.disk.DurableData(file)
-	if len(was) == 0 || n.grows(file) {
+	if len(was) == 0 || grows(n, file) {
 		return file, false
 	}
 	is := slices.Clone(was)
@@ -108,7 +108,7 @@ func (n *node) spoilNow(k faultKind, b *blow) (file string, hit bool) {
 			}
 		}
 	}
-	if bytes.Equal(is, was) || !n.tells(file, was, is) || n.disk.Corrupt(file, 0, is) != nil {
+	if bytes.Equal(is, was) || !tells(n, file, was, is) || n.disk.Corrupt(file, 0, is) != nil {
 		return file, false
 	}
 	n.disk.Rotten[file] = true
@@ -128,7 +128,7 @@ func turn(p []byte, at int, bit uint64, text bool) {
 }
 
 // grows reports whether a process has an index mapped that it adds to. Its pages are dirty: what the platter has of them is not read again.
-func (n *node) grows(file string) bool {
+func grows(n *node, file string) bool {
 	if n.p == nil || !indexRot.spoils(file) {
 		return false
 	}
@@ -139,8 +139,8 @@ func (n *node) grows(file string) bool {
 }
 
 // tells reports whether the format can tell what a file has become from what it was, or it does no harm.
-func (n *node) tells(file string, was, is []byte) bool {
-	if strings.HasSuffix(file, ".snapshot") && n.alone(file) {
+func tells(n *node, file string, was, is []byte) bool {
+	if strings.HasSuffix(file, ".snapshot") && alone(n, file) {
 		return false
 	}
 	switch path.Base(file) {
@@ -166,7 +166,7 @@ func (n *node) tells(file string, was, is []byte) bool {
 }
 
 // alone reports whether a snapshot is all that tells of producers: what their batches were in is deleted.
-func (n *node) alone(snapshot string) bool {
+func alone(n *node, snapshot string) bool {
 	folder := path.Dir(snapshot)
 	names, _ := n.disk.DurableNames(folder)
 	logs := oracle.LogFiles(folder, names)

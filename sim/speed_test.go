@@ -5,7 +5,7 @@ import "testing"
 // BenchmarkSeeds runs the first seeds of each profile. Compare two trees by the same -benchtime Nx.
 func BenchmarkSeeds(b *testing.B) {
 	for _, name := range ProfileNames {
-		if name == Upgrade { // needs a release
+		if (Profile{Name: name}).NeedsRelease() {
 			continue
 		}
 		b.Run(name, func(b *testing.B) {

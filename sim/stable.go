@@ -34,7 +34,7 @@ type stall struct {
 }
 
 // checkStableOffsets looks at every partition that transactions write to.
-func (w *World) checkStableOffsets() {
+func (w *Driver) checkStableOffsets() {
 	img := w.newest
 	if n := w.nodes[0]; w.alone() && n.serving() {
 		img = n.p.view.Image
@@ -56,7 +56,7 @@ func (w *World) checkStableOffsets() {
 	}
 }
 
-func (w *World) checkStableOffset(img *image.Image, at place, stalls map[stream.ID]stall) {
+func (w *Driver) checkStableOffset(img *image.Image, at place, stalls map[stream.ID]stall) {
 	leader := w.leaderIn(at)
 	if leader == nil {
 		return

@@ -53,7 +53,7 @@ func alterTopic(topic string, set ...string) kmsg.Request {
 }
 
 // altered reports whether such a request was carried out. What cannot pass ends the run.
-func (w *World) altered(resp kmsg.Response) bool {
+func (w *Driver) altered(resp kmsg.Response) bool {
 	r := &resp.(*kmsg.IncrementalAlterConfigsResponse).Resources[0]
 	switch code := errcode.Code(r.ErrorCode); code {
 	case errcode.None:

@@ -74,7 +74,7 @@ func (n *node) finishStop(clean bool) {
 	n.ended = w.phase == phaseStop
 	n.down("stopped")
 	if n.ended && !slices.ContainsFunc(w.nodes, func(n *node) bool { return !n.ended }) {
-		w.enter(phaseDone)
+		w.phases.enter(phaseDone)
 	}
 }
 

@@ -20,7 +20,7 @@ type strangeTalk struct {
 	busy   kmsg.Request
 	since  Time
 	heard  map[api.Key]int
-	w      *World
+	w      *run
 }
 
 func (s *strangeTalk) poll(now Time) kmsg.Request {
@@ -70,7 +70,7 @@ func strangeWorld(t *testing.T, shared *Codec, seed uint64, heard map[api.Key]in
 	var lines []*line
 	for i := range 5 {
 		talk := &strangeTalk{drawer: drawer, left: &left, heard: heard, w: s.w}
-		lines = append(lines, &line{w: s.w, c: s.line.c, name: fmt.Sprint("stranger ", i), talk: talk, patient: 1 << 60})
+		lines = append(lines, &line{w: s.w.Driver, c: s.line.c, name: fmt.Sprint("stranger ", i), talk: talk, patient: 1 << 60})
 	}
 	rng := source(seed, forClient)
 	for rounds := 0; left > 0; rounds++ {

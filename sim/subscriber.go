@@ -395,7 +395,7 @@ func (t *crew) restless() string {
 }
 
 // partitions are those of all topics.
-func (w *World) partitions() (list []proto.TopicPartition) {
+func (w *Driver) partitions() (list []proto.TopicPartition) {
 	for i := range w.opt.Topics {
 		for p := range w.opt.Topics[i].Partitions {
 			list = append(list, proto.TopicPartition{Topic: w.opt.Topics[i].Name, Partition: p})

@@ -23,7 +23,7 @@ type putBack struct {
 }
 
 // isTidied ends a node whose directories somebody works in before it starts again.
-func (n *node) isTidied(b *blow) bool {
+func isTidied(n *node, b *blow) bool {
 	if n.p == nil || !n.p.booted {
 		return false
 	}
@@ -34,7 +34,7 @@ func (n *node) isTidied(b *blow) bool {
 }
 
 // tidied does the work. Nothing strikes meanwhile.
-func (n *node) tidied() {
+func tidied(n *node) {
 	draw := n.tidy - 1
 	if n.tidy = 0; draw < 0 || n.w.phase != phaseSafety || n.roomAt > 0 {
 		return
@@ -43,11 +43,11 @@ func (n *node) tidied() {
 	n.disk.Before = nil
 	defer func() { n.disk.Before = before }()
 	fs := n.disk.Mount()
-	folders := slices.DeleteFunc(n.partitionFolders(), func(f string) bool { return !n.isWhole(f) }) // the oracles know what has rotted by where it lay
+	folders := slices.DeleteFunc(partitionFolders(n), func(f string) bool { return !isWhole(n, f) }) // the oracles know what has rotted by where it lay
 	if len(folders) == 0 {
 		return
 	}
-	err := n.copyBack(fs, folders[draw%len(folders)])
+	err := copyBack(n, fs, folders[draw%len(folders)])
 	if moved := folders[draw/2%len(folders)]; err == nil && n.w.opt.Dirs > 1 {
 		name := moved[len(n.disk.Root(0)):]
 		to := n.disk.Root(0) + name
@@ -70,7 +70,7 @@ func (n *node) tidied() {
 }
 
 // partitionFolders are the folders of clients' partitions, with their roots.
-func (n *node) partitionFolders() (all []string) {
+func partitionFolders(n *node) (all []string) {
 	for i := range n.w.opt.Dirs {
 		names, _ := n.disk.Names(strings.TrimSuffix(n.disk.Root(i), "/"))
 		for _, name := range names {
@@ -84,7 +84,7 @@ func (n *node) partitionFolders() (all []string) {
 }
 
 // copyBack puts a copy of a folder beside it, of a topic that was never there.
-func (n *node) copyBack(fs vfs.FS, folder string) error {
+func copyBack(n *node, fs vfs.FS, folder string) error {
 	names, err := n.disk.Names(folder)
 	if err != nil {
 		return err
@@ -119,7 +119,7 @@ func (n *node) copyBack(fs vfs.FS, folder string) error {
 }
 
 // isWhole reports whether nothing has hit a partition's files: each log is good to its end, and the next one goes on from there, and none is about to take the place of others.
-func (n *node) isWhole(folder string) bool {
+func isWhole(n *node, folder string) bool {
 	if topic, partition, ok := n.w.partOf(folder + "/"); ok && n.w.ledger.part(topic, partition).hurtHere(n) {
 		return false // a write that went astray may have left a whole batch
 	}

@@ -5,8 +5,8 @@ package sim
 
 // faultsLeast is how many faults a seed of the profile has at least; --rate low is what it says.
 func (p Profile) faultsLeast() int {
-	if p.Name == Single && p.Rate == Usual {
-		return 20
+	if p.Rate == Usual {
+		return p.spec().minFaults
 	}
 	return 0
 }
@@ -15,7 +15,7 @@ func (p Profile) faultsLeast() int {
 const topUps = 100
 
 // topUp lets one fault more happen if fewer have than are due. All are due some time before the end: one that waits for its occasion may have to be made up for.
-func (w *World) topUp() {
+func (w *Injector) topUp() {
 	if w.phase != phaseSafety {
 		return
 	}
@@ -31,7 +31,7 @@ func (w *World) topUp() {
 }
 
 // fallBesides draws a fault of the kinds that are on.
-func (w *World) fallBesides() {
+func (w *Injector) fallBesides() {
 	var on []faultKind
 	for k := range w.faults {
 		if w.opt.Faults[k] > 0 && !faultKind(k).isLast() {

@@ -130,7 +130,7 @@ func (t *trimmer) unfinished() string {
 }
 
 // trimmed is below which offset clients have asked for the records of a partition to be deleted.
-func (w *World) trimmed(topic string, partition int32) (below record.Offset) {
+func (w *Driver) trimmed(topic string, partition int32) (below record.Offset) {
 	for _, c := range w.clients {
 		for _, l := range c.lines {
 			if t, ok := l.talk.(*trimmer); ok && c.topic.Name == topic && int(partition) < len(t.parts) {

@@ -15,7 +15,7 @@ import (
 // txnChain is the programs of a world about transactions. Each stage reads the topic of the one before, the first one that of the world's client. The chain itself is a reader of what is committed
 // in every topic that is written: it judges what it sees by what the programs did and were told.
 type txnChain struct {
-	w        *World
+	w        *Driver
 	stages   []*txnStage
 	attempts map[string]*txnAttempt
 	order    []*txnAttempt // the same, by their beginning
@@ -81,7 +81,7 @@ type standing struct {
 	since Time
 }
 
-func newTxnChain(w *World) *txnChain {
+func newTxnChain(w *Driver) *txnChain {
 	t := &txnChain{w: w, longest: w.opt.Txns.TimeoutMax, lates: source(w.opt.Seed, forTxns+0x12), attempts: map[string]*txnAttempt{}, stood: map[proto.TopicPartition]standing{}, stands: map[proto.TopicPartition]record.Offset{}}
 	from := w.opt.Topics[0].Name
 	for i := range w.opt.Txns.Stages {
@@ -106,7 +106,7 @@ func (t *txnChain) watchLogs() *oracle.Txns {
 	for _, s := range t.stages {
 		rules.Topics = append(rules.Topics, s.to)
 	}
-	return oracle.NewTxns(findings{t.w}, rules, t)
+	return oracle.NewTxns(findings{t.w.World}, rules, t)
 }
 
 func (t *txnChain) due() (Time, bool) { return t.again, t.again > t.p.w.now }

@@ -20,7 +20,7 @@ type installed struct {
 // mixed reports whether a released main takes part in the world.
 func (w *World) mixed() bool { return w.opt.Profile.Release != nil }
 
-func (w *World) beginUpgrade() {
+func (w *Injector) beginUpgrade() {
 	for i, in := range w.opt.Upgrade.Installs {
 		w.at(event{kind: evInstall, at: in.At, n: uint64(i)})
 	}
@@ -35,7 +35,7 @@ const sessionsEnd = 3 * Second
 // endReleasedSessions breaks the connections of followers to released leaders, once. Such a leader hears
 // of an idle partition only when a session begins, and forgets that if the follower registers anew or an
 // older fetch comes late. What is still out of sync afterwards has another cause, and is judged.
-func (w *World) endReleasedSessions() {
+func (w *Injector) endReleasedSessions() {
 	for _, ch := range w.openLinks() {
 		if l, ok := ch.end.(*peer); ok && l.lane >= contract.LaneFetch && ch.node.p != nil && ch.node.p.core.released() {
 			ch.reset(true)
@@ -44,7 +44,7 @@ func (w *World) endReleasedSessions() {
 }
 
 // install has a machine start with another release from now on. A process that is stopping stops first.
-func (w *World) install(in *Install) {
+func (w *Injector) install(in *Install) {
 	if w.phase != phaseSafety {
 		return
 	}

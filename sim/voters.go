@@ -19,7 +19,7 @@ import (
 // voting is what a world has whose voters change: the disks that each controller has ever had,
 // and the operators.
 type voting struct {
-	w         *World
+	w         *Driver
 	opt       *VoterOptions
 	rng       prng.Source
 	disks     [][]*controllerDisk // by node; the first is in it
@@ -39,9 +39,9 @@ type controllerDisk struct {
 }
 
 // beginVoting formats the disks, and sets the operators to work.
-func (w *World) beginVoting() {
+func (w *Driver) beginVoting() {
 	c := &voting{w: w, opt: &w.opt.Voters, rng: source(w.opt.Seed, forVoters+1)}
-	w.voting = c
+	w.voting, w.membership = c, c
 	var first oracle.Voters
 	var initial []image.Voter
 	for i, n := range w.nodes {
@@ -97,7 +97,7 @@ func (c *voting) formatted(d *controllerDisk, file *contract.Store) *oracle.Disk
 func (c *voting) insert(n *node, disk *oracle.Disk) (out *oracle.Disk) {
 	out = new(*n.disk)
 	*n.disk = *disk
-	n.disk.Before, n.disk.Full, n.disk.Reads = n.before, n.full, n.mayRead
+	n.hookDisk()
 	n.disk.SetQuota(-1)
 	return out
 }
@@ -181,7 +181,7 @@ func (c *voting) staticSpares(n *node, static bool) bool {
 			return false
 		}
 	}
-	return !static || !n.stillHeard() && len(w.quorum.InQuestion()) == 1
+	return !static || !stillHeard(n) && len(w.quorum.InQuestion()) == 1
 }
 
 func (c *voting) putBack(n *node, i int) {
@@ -254,7 +254,7 @@ func (c *voting) checkHealed() {
 		}
 		if why == "" {
 			w.judgeQuorum()
-			w.enter(phaseStop)
+			w.phases.enter(phaseStop)
 		}
 	}
 	if why != "" && w.now > c.since+electsBound {

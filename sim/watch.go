@@ -33,7 +33,7 @@ type watched struct {
 	races      races
 }
 
-func (w *World) watch() {
+func (w *run) watch() {
 	if w.phase > phaseDrain || w.cfg.BlackBox {
 		return
 	}
@@ -43,11 +43,11 @@ func (w *World) watch() {
 		case n.p == nil || n.p.view.Image == nil || n.p.ends() || !w.opt.Nodes[n.id].Broker:
 		case n.p.ready && n.p.core.released(): // it cannot be asked these
 		case n.p.ready:
-			n.checkServed()
-			n.checkMemory()
-			n.checkCleaned()
+			checkServed(n)
+			checkMemory(n)
+			checkCleaned(n)
 		default:
-			n.checkLetIn()
+			checkLetIn(n)
 		}
 	}
 	w.checkStableOffsets()
@@ -55,7 +55,7 @@ func (w *World) watch() {
 
 // checkServed: who leads a partition of a coordinator's topic serves it within a bound, whatever
 // happens to other nodes (L8).
-func (n *node) checkServed() {
+func checkServed(n *node) {
 	p, was := n.p, n.p.watched.unserved
 	p.watched.unserved = nil
 	for _, name := range []string{config.GroupsTopic, config.TransactionsTopic} {
@@ -85,7 +85,7 @@ func (n *node) checkServed() {
 
 // checkLetIn: a broker that has read its own registration is let in within a bound, whatever else is
 // written (L9).
-func (n *node) checkLetIn() {
+func checkLetIn(n *node) {
 	w, p := n.w, n.p
 	if b, ok := p.view.Image.Broker(n.self()); !ok || b.Incarnation != p.incarnation || w.phase != phaseDrain ||
 		!w.opt.Profile.replicates() {
@@ -101,7 +101,7 @@ func (n *node) checkLetIn() {
 }
 
 // checkMemory shows an oracle what one of the node's replicas knows of producers: each in its turn.
-func (n *node) checkMemory() {
+func checkMemory(n *node) {
 	p := n.p
 	var ids []stream.ID
 	for t := range p.view.Image.Topics() {
@@ -128,7 +128,7 @@ func (n *node) checkMemory() {
 
 // checkCleaned: a log that is committed to its end, and half of which nobody has compacted, has its
 // turn whatever other logs wait for (L10).
-func (n *node) checkCleaned() {
+func checkCleaned(n *node) {
 	w, p := n.w, n.p
 	dirty := ""
 	for t := range p.view.Image.Topics() {

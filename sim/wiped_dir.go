@@ -13,8 +13,8 @@ import (
 // The second log directory of a node comes back empty while the node is down, when the others can do without what it held. The first one has the metadata log.
 
 // losesDir ends a node whose second directory is to be replaced.
-func (n *node) losesDir() bool {
-	if n.p == nil || !n.p.booted || n.w.opt.Dirs < 2 || !n.spared() {
+func losesDir(n *node) bool {
+	if n.p == nil || !n.p.booted || n.w.opt.Dirs < 2 || !spared(n) {
 		return false
 	}
 	n.dirBy = n.w.now + diskWait
@@ -24,14 +24,13 @@ func (n *node) losesDir() bool {
 }
 
 // awaitsDir reports whether the node starts later, for want of a directory. If the others cannot do without the old one for too long, or faults have stopped, it keeps that.
-func (n *node) awaitsDir() bool {
-	w := n.w
+func (w *Injector) awaitsDir(n *node) bool {
 	switch {
 	case n.dirBy == 0:
 		return false
 	case w.phase != phaseSafety || w.now >= n.dirBy:
 	case w.sparesCopies(n) && w.sparesDir(n):
-		n.replaceDir()
+		replaceDir(n)
 	default:
 		w.after(diskLook, event{kind: evStart, who: n.id, life: n.life})
 		return true
@@ -41,8 +40,8 @@ func (n *node) awaitsDir() bool {
 }
 
 // sparesDir reports whether the others have all that a node's second directory has promised: its broker is fenced, and in no ISR or ELR of what lies there.
-func (w *World) sparesDir(n *node) bool {
-	if w.newest == nil || w.undecided() || n.stillHeard() {
+func (w *Injector) sparesDir(n *node) bool {
+	if w.newest == nil || w.undecided() || stillHeard(n) {
 		return false
 	}
 	if b, known := w.newest.Broker(n.self()); !known || !b.Fenced {
@@ -51,7 +50,7 @@ func (w *World) sparesDir(n *node) bool {
 	for t := range w.newest.Topics() {
 		for i, p := range t.Partitions {
 			promised := slices.Contains(p.Isr, n.self()) || slices.Contains(p.Elr, n.self()) || slices.Contains(p.LastKnownElr, n.self())
-			if promised && n.inDir(t, i, 1) {
+			if promised && inDir(n, t, i, 1) {
 				return false
 			}
 		}
@@ -60,7 +59,7 @@ func (w *World) sparesDir(n *node) bool {
 }
 
 // inDir reports whether a partition lies in a log directory of a node, on its platter, or may.
-func (n *node) inDir(t *image.Topic, partition, dir int) bool {
+func inDir(n *node, t *image.Topic, partition, dir int) bool {
 	name := fmt.Sprintf("%s-%d", t.Name, partition)
 	for i := range n.w.opt.Dirs {
 		if _, ok := n.disk.DurableNames(n.disk.Root(i) + name); ok {
@@ -70,11 +69,11 @@ func (n *node) inDir(t *image.Topic, partition, dir int) bool {
 	return true
 }
 
-func (n *node) replaceDir() {
+func replaceDir(n *node) {
 	var lost []stream.ID
 	for t := range n.w.newest.Topics() {
 		for i := range t.Partitions {
-			if id := (stream.ID{Topic: t.ID, Partition: int32(i)}); n.inDir(t, i, 1) {
+			if id := (stream.ID{Topic: t.ID, Partition: int32(i)}); inDir(n, t, i, 1) {
 				lost = append(lost, id)
 			}
 		}

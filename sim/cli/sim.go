@@ -70,8 +70,8 @@ func (f *flags) again(seed uint64) string {
 	}
 	if f.rehearsal != "" {
 		cmd += " --rehearsal " + quoted(f.rehearsal)
-	} else if name := f.drawn.Of(seed).Name; name != sim.Standard.Name && name != sim.Upgrade && f.drawn.Like == nil {
-		cmd += " --profile " + name
+	} else if p := f.drawn.Of(seed); p.Name != sim.Standard.Name && !p.NeedsRelease() && p.Like == nil {
+		cmd += " --profile " + p.Name
 	}
 	if f.drawn.Rate != sim.Standard.Rate {
 		cmd += " --rate " + f.drawn.Rate
@@ -120,7 +120,7 @@ func (f *flags) choose(cmd *cobra.Command, args []string) (err error) {
 	if f.drawn.Name == sim.Rehearse {
 		f.drawn.Release = f.release
 	}
-	if f.drawn.Name == sim.Upgrade {
+	if f.drawn.NeedsRelease() {
 		if f.drawn.Release = f.release; f.release == nil {
 			return UsageError{errors.New("--profile upgrade needs a released main, and this program has none " +
 				"built in: in a clone of the sources, run scripts/releases with the other flags")}
