@@ -21,7 +21,7 @@ type admin struct {
 	opt    *AdminOptions
 	rng    prng.Source
 	levels prng.Source
-	line   *line
+	line   *Line
 	actor  ActorID
 	armed  Time // of the evWake that is coming; 0: none
 	again  Time
@@ -45,12 +45,12 @@ type topicKnown struct {
 const adminTopics = 4
 
 func newAdmin(w *Driver, id int32) *admin {
-	a := &admin{w: w, id: id, name: fmt.Sprintf("a%d", id), opt: &w.opt.Admins[id], rng: source(w.opt.Seed, forAdmin+purpose(id)), levels: source(w.opt.Seed, forLevels+purpose(id))}
-	a.actor, a.left = w.addActor(a), a.opt.Requests
+	a := &admin{w: w, id: id, name: fmt.Sprintf("a%d", id), opt: &w.Opt.Admins[id], rng: Source(w.Opt.Seed, ForAdmin+Purpose(id)), levels: Source(w.Opt.Seed, ForLevels+Purpose(id))}
+	a.actor, a.left = w.AddActor(a), a.opt.Requests
 	for range adminTopics {
 		a.known = append(a.known, topicKnown{gone: true})
 	}
-	a.line = &line{w: w, c: a, name: a.name, talk: a, patient: a.opt.Patience, to: a.address}
+	a.line = &Line{W: w, C: a, Name: a.name, Talk: a, Patient: a.opt.Patience, to: a.address}
 	a.poke()
 	return a
 }
@@ -58,30 +58,30 @@ func newAdmin(w *Driver, id int32) *admin {
 func (a *admin) topicName(i int) string { return fmt.Sprintf("%s.%d", a.name, i) }
 
 func (a *admin) address() string {
-	voters := a.w.voters()
-	return voters[a.at%len(voters)].address(true)
+	voters := a.w.Voters()
+	return voters[a.at%len(voters)].Address(true)
 }
 
 func (a *admin) random() *prng.Source { return &a.rng }
 
-func (a *admin) poke() { a.arm(a.w.now) }
+func (a *admin) poke() { a.arm(a.w.Now) }
 
 func (a *admin) arm(at Time) {
 	if a.armed == 0 || at < a.armed {
 		a.armed = max(at, 1)
-		a.w.wakeAt(a.armed, a.actor)
+		a.w.WakeAt(a.armed, a.actor)
 	}
 }
 
-// wake does what is due.
-func (a *admin) wake() {
-	if a.w.now < a.armed || a.armed == 0 || a.w.phase > phaseDrain {
+// Wake does what is due.
+func (a *admin) Wake() {
+	if a.w.Now < a.armed || a.armed == 0 || a.w.Phase > PhaseDrain {
 		return
 	}
 	a.armed = 0
-	a.line.work()
+	a.line.Work()
 	if at, ok := a.line.due(); ok {
-		a.arm(max(at, a.w.now+1))
+		a.arm(max(at, a.w.Now+1))
 	}
 }
 
@@ -90,15 +90,15 @@ const doneAfter = 2
 
 func (a *admin) finished() bool { return a.done >= doneAfter && !a.busy }
 
-func (a *admin) poll(now Time) kmsg.Request {
-	if a.busy || now < a.again || a.w.phase == phaseSafety && a.left == 0 || a.w.phase == phaseDrain && a.done >= doneAfter {
+func (a *admin) Poll(now Time) kmsg.Request {
+	if a.busy || now < a.again || a.w.Phase == PhaseSafety && a.left == 0 || a.w.Phase == PhaseDrain && a.done >= doneAfter {
 		return nil
 	}
-	if a.w.phase == phaseSafety {
+	if a.w.Phase == PhaseSafety {
 		a.left--
-		a.again = now + Time(a.rng.N(2*uint64(a.w.opt.Safety)/uint64(a.opt.Requests)))
+		a.again = now + Time(a.rng.N(2*uint64(a.w.Opt.Safety)/uint64(a.opt.Requests)))
 	}
-	if a.opt.Levels && a.w.phase == phaseSafety && a.levels.IntN(4) == 0 {
+	if a.opt.Levels && a.w.Phase == PhaseSafety && a.levels.IntN(4) == 0 {
 		a.busy, a.alters = true, true
 		return a.raise()
 	}
@@ -107,7 +107,7 @@ func (a *admin) poll(now Time) kmsg.Request {
 	if a.makes {
 		return a.create()
 	}
-	if a.alters = a.w.phase == phaseSafety && a.rng.IntN(2) == 0; a.alters {
+	if a.alters = a.w.Phase == PhaseSafety && a.rng.IntN(2) == 0; a.alters {
 		return a.allow()
 	}
 	req := kmsg.NewPtrDeleteTopicsRequest()
@@ -121,8 +121,8 @@ func (a *admin) create() kmsg.Request {
 	req.SetVersion(7)
 	req.TimeoutMillis = a.opt.TimeoutMs
 	t := kmsg.NewCreateTopicsRequestTopic()
-	t.Topic, t.NumPartitions, t.ReplicationFactor = a.topicName(a.topic), int32(between(&a.rng, 1, 3)), int16(between(&a.rng, 1, min(3, len(a.w.bootstrap()))))
-	if a.w.phase != phaseSafety { // it must be made, however few brokers serve
+	t.Topic, t.NumPartitions, t.ReplicationFactor = a.topicName(a.topic), int32(Between(&a.rng, 1, 3)), int16(Between(&a.rng, 1, min(3, len(a.w.Bootstrap()))))
+	if a.w.Phase != PhaseSafety { // it must be made, however few brokers serve
 		t.ReplicationFactor = 1
 	}
 	req.Topics = append(req.Topics, t)
@@ -134,7 +134,7 @@ func (a *admin) allow() kmsg.Request {
 	req := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	req.SetVersion(1)
 	of, c := kmsg.NewIncrementalAlterConfigsRequestResource(), kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
-	value := pick(&a.rng, "true", "true", "false")
+	value := Pick(&a.rng, "true", "true", "false")
 	c.Name, c.Value = oracle.UncleanElection, &value
 	of.ResourceType, of.ResourceName, of.Configs = kmsg.ConfigResourceTypeTopic, a.topicName(a.topic), append(of.Configs, c)
 	req.Resources = append(req.Resources, of)
@@ -145,7 +145,7 @@ func (a *admin) allow() kmsg.Request {
 // unregisters a controller, which lives: no level changes until that has registered again.
 func (a *admin) raise() kmsg.Request {
 	if a.levels.IntN(6) == 0 {
-		return &kmsg.UnregisterControllerRequest{ControllerID: int32(1 + a.levels.IntN(len(a.w.nodes)))}
+		return &kmsg.UnregisterControllerRequest{ControllerID: int32(1 + a.levels.IntN(len(a.w.Nodes)))}
 	}
 	req := kmsg.NewPtrUpdateFeaturesRequest()
 	req.SetVersion(2)
@@ -159,41 +159,41 @@ func (a *admin) raise() kmsg.Request {
 	return req
 }
 
-func (a *admin) answered(req kmsg.Request, resp kmsg.Response) {
+func (a *admin) Answered(req kmsg.Request, resp kmsg.Response) {
 	a.busy = false
 	switch r := resp.(type) {
 	case *kmsg.CreateTopicsResponse:
 		a.settled(true, errcode.Code(r.Topics[0].ErrorCode), errcode.TopicAlreadyExists)
 	case *kmsg.IncrementalAlterConfigsResponse:
-		a.again = max(a.again, a.w.now+10*Millisecond)
+		a.again = max(a.again, a.w.Now+10*Millisecond)
 		switch code := errcode.Code(r.Resources[0].ErrorCode); code {
 		case errcode.None, errcode.UnknownTopicOrPartition:
 		case errcode.NotController, errcode.RequestTimedOut:
 			a.elsewhere()
 		default:
-			a.w.fail(Correctness, "metadata", fmt.Sprintf("configs of topic %s: %v", a.topicName(a.topic), code))
+			a.w.Fail(Correctness, "metadata", fmt.Sprintf("configs of topic %s: %v", a.topicName(a.topic), code))
 		}
 	case *kmsg.UpdateFeaturesResponse:
-		a.again = max(a.again, a.w.now+10*Millisecond)
+		a.again = max(a.again, a.w.Now+10*Millisecond)
 		switch code := errcode.Code(r.ErrorCode); code {
 		case errcode.None:
 			if req.(*kmsg.UpdateFeaturesRequest).FeatureUpdates[0].MaxVersionLevel == 0 {
-				a.w.reach(mark.ElrOff)
+				a.w.Reach(mark.ElrOff)
 			}
 		case errcode.InvalidUpdateVersion: // a node has not registered yet, or nobody in sync is left
 		case errcode.NotController, errcode.RequestTimedOut:
 			a.elsewhere()
 		default:
-			a.w.fail(Correctness, "metadata", fmt.Sprintf("levels of features: %v", code))
+			a.w.Fail(Correctness, "metadata", fmt.Sprintf("levels of features: %v", code))
 		}
 	case *kmsg.UnregisterControllerResponse:
-		a.again = max(a.again, a.w.now+10*Millisecond)
+		a.again = max(a.again, a.w.Now+10*Millisecond)
 		switch code := errcode.Code(r.ErrorCode); code {
 		case errcode.None, errcode.UnsupportedVersion, errcode.ControllerIDNotRegistered, errcode.InvalidRequest:
 		case errcode.NotController, errcode.RequestTimedOut:
 			a.elsewhere()
 		default:
-			a.w.fail(Correctness, "metadata", fmt.Sprintf("unregistering a controller: %v", code))
+			a.w.Fail(Correctness, "metadata", fmt.Sprintf("unregistering a controller: %v", code))
 		}
 	case *kmsg.DeleteTopicsResponse:
 		a.settled(false, errcode.Code(r.Topics[0].ErrorCode), errcode.UnknownTopicOrPartition)
@@ -210,33 +210,33 @@ func (a *admin) settled(there bool, code, already errcode.Code) {
 	switch code {
 	case errcode.None, already:
 		if code == errcode.None && !could || code == already && !can {
-			a.w.fail(Correctness, "metadata", fmt.Sprintf("topic %s is to be there: %t; it is answered %v; it may be there: %t, or gone: %t", a.topicName(a.topic), there, code, t.there || t.made, t.gone || t.wiped))
+			a.w.Fail(Correctness, "metadata", fmt.Sprintf("topic %s is to be there: %t; it is answered %v; it may be there: %t, or gone: %t", a.topicName(a.topic), there, code, t.there || t.made, t.gone || t.wiped))
 		}
 		t.there, t.gone = there, !there
-		if a.w.phase == phaseDrain && a.w.now > a.w.healed {
+		if a.w.Phase == PhaseDrain && a.w.Now > a.w.Healed {
 			a.done++
 		}
-		a.again = max(a.again, a.w.now+10*Millisecond)
+		a.again = max(a.again, a.w.Now+10*Millisecond)
 	case errcode.NotController, errcode.RequestTimedOut: // what was appended may yet be committed, before whatever is asked next
 		t.there, t.gone = t.there || there, t.gone || !there
 		a.elsewhere()
 	case errcode.InvalidReplicationFactor: // no broker serves
-		a.again = a.w.now + 100*Millisecond
+		a.again = a.w.Now + 100*Millisecond
 		a.elsewhere()
 	default:
-		a.w.fail(Correctness, "metadata", fmt.Sprintf("topic %s: %v", a.topicName(a.topic), code))
+		a.w.Fail(Correctness, "metadata", fmt.Sprintf("topic %s: %v", a.topicName(a.topic), code))
 	}
 }
 
 // elsewhere asks another voter next, after a while.
 func (a *admin) elsewhere() {
-	a.again = max(a.again, a.w.now+20*Millisecond)
-	if a.line.ch != nil {
+	a.again = max(a.again, a.w.Now+20*Millisecond)
+	if a.line.Ch != nil {
 		a.line.drop("another controller is asked")
 	}
 }
 
-func (a *admin) lost() {
+func (a *admin) Lost() {
 	a.at++
 	if t := &a.known[a.topic]; a.busy && !a.alters {
 		t.there, t.gone = t.there || a.makes, t.gone || !a.makes
@@ -245,15 +245,15 @@ func (a *admin) lost() {
 	a.busy = false
 }
 
-func (a *admin) deadline(now Time) (Time, bool) { return a.again, a.again > now }
+func (a *admin) Deadline(now Time) (Time, bool) { return a.again, a.again > now }
 
-func (a *admin) unfinished() string { return "" }
+func (a *admin) Unfinished() string { return "" }
 
 // judge: a topic is there, or not, as it was answered.
 func (a *admin) judge(img *image.Image) {
 	for i, t := range a.known {
 		if _, there := img.Topic(a.topicName(i)); there && !t.there && !t.made || !there && !t.gone && !t.wiped {
-			a.w.fail(Correctness, "metadata", fmt.Sprintf("topic %s is there: %t, and what was answered says otherwise", a.topicName(i), there))
+			a.w.Fail(Correctness, "metadata", fmt.Sprintf("topic %s is there: %t, and what was answered says otherwise", a.topicName(i), there))
 		}
 	}
 }

@@ -15,61 +15,61 @@ import (
 	"odradek/sim/mark"
 )
 
-// occasion is something under way at which a blow can be aimed.
-type occasion uint8
+// Occasion is something under way at which a blow can be aimed.
+type Occasion uint8
 
 const (
-	onFetch        occasion = iota // a follower asks its leader for records
-	onCopy                         // a follower appends what it was sent
-	onCut                          // a replica's log is cut
-	onAppend                       // a leader appends what a client sent
-	onAcknowledge                  // a client is told that its records are there
-	onElection                     // a node hears of another leader
-	onMembers                      // a node hears of another ISR
-	onProposal                     // a leader proposes an ISR
-	onCheckpoint                   // a checkpoint file is stored
-	onVote                         // a controller asks for votes
-	onRegistration                 // a broker registers
-	onCoordinate                   // a coordinator writes to its log; this and what follows only where a world is about coordinators
-	onLoad                         // a coordinator reads its log
-	onVerify                       // a leader asks whether a transaction is open
-	onMarker                       // a coordinator sends markers
-	occasions
+	OnFetch        Occasion = iota // a follower asks its leader for records
+	OnCopy                         // a follower appends what it was sent
+	OnCut                          // a replica's log is cut
+	OnAppend                       // a leader appends what a client sent
+	OnAcknowledge                  // a client is told that its records are there
+	OnElection                     // a node hears of another leader
+	OnMembers                      // a node hears of another ISR
+	OnProposal                     // a leader proposes an ISR
+	OnCheckpoint                   // a checkpoint file is stored
+	OnVote                         // a controller asks for votes
+	OnRegistration                 // a broker registers
+	OnCoordinate                   // a coordinator writes to its log; this and what follows only where a world is about coordinators
+	OnLoad                         // a coordinator reads its log
+	OnVerify                       // a leader asks whether a transaction is open
+	OnMarker                       // a coordinator sends markers
+	Occasions
 )
 
-var occasionNames = [occasions]string{"fetch", "copy", "cut", "append", "acknowledge", "election", "members", "proposal", "checkpoint", "vote", "registration",
+var occasionNames = [Occasions]string{"fetch", "copy", "cut", "append", "acknowledge", "election", "members", "proposal", "checkpoint", "vote", "registration",
 	"coordinator's write", "load", "verification", "marker"}
 
 // Aim is a blow that falls when something is under way for the nth time: since the blow before it fell, or since the world began.
 type Aim struct {
-	at    occasion
-	nth   int
-	then  bool // after the one before
-	whom  whom
-	after Time
-	sleep bool // it hears of nothing for long: others lead meanwhile, one after another
+	At    Occasion
+	Nth   int
+	Then  bool // after the one before
+	Whom  Whom
+	After Time
+	Sleep bool // it hears of nothing for long: others lead meanwhile, one after another
 }
 
-// whom a blow hits.
-type whom uint8
+// Whom a blow hits.
+type Whom uint8
 
 const (
-	whoActs  whom = iota // the node that is at it
-	whoElse              // the other side: who is asked, or led before
-	whoAgain             // who was hit last
-	whoLeads             // the leader of the first partition
-	whoms
+	WhoActs  Whom = iota // the node that is at it
+	WhoElse              // the other side: who is asked, or led before
+	WhoAgain             // who was hit last
+	WhoLeads             // the leader of the first partition
+	Whoms
 )
 
 func (a Aim) String() string {
 	since := ""
-	if a.then {
+	if a.Then {
 		since = "then "
 	}
-	if a.sleep {
+	if a.Sleep {
 		since += "for long, "
 	}
-	return fmt.Sprintf("%s%s %d, %s later, at %s", since, occasionNames[a.at], a.nth, a.after, [whoms]string{"who acts", "the other side", "who was hit last", "the leader"}[a.whom])
+	return fmt.Sprintf("%s%s %d, %s later, at %s", since, occasionNames[a.At], a.Nth, a.After, [Whoms]string{"who acts", "the other side", "who was hit last", "the leader"}[a.Whom])
 }
 
 // aiming is how far an aim has come.
@@ -79,78 +79,78 @@ type aiming struct {
 }
 
 func drawAim(rng *prng.Source) Aim {
-	a := Aim{at: occasion(rng.IntN(int(onCoordinate))), nth: 1 + rng.IntN(3), then: rng.IntN(2) == 0, whom: whom(rng.IntN(int(whoms))),
-		after: 1 + Time(rng.N(uint64(pick(rng, 10*Microsecond, Millisecond, 50*Millisecond, 300*Millisecond))))}
-	if frequent := a.at == onFetch || a.at == onAppend || a.at == onCopy || a.at == onAcknowledge || a.at == onCheckpoint; frequent && !a.then {
-		a.nth = 1 + rng.IntN(30)
+	a := Aim{At: Occasion(rng.IntN(int(OnCoordinate))), Nth: 1 + rng.IntN(3), Then: rng.IntN(2) == 0, Whom: Whom(rng.IntN(int(Whoms))),
+		After: 1 + Time(rng.N(uint64(Pick(rng, 10*Microsecond, Millisecond, 50*Millisecond, 300*Millisecond))))}
+	if frequent := a.At == OnFetch || a.At == OnAppend || a.At == OnCopy || a.At == OnAcknowledge || a.At == OnCheckpoint; frequent && !a.Then {
+		a.Nth = 1 + rng.IntN(30)
 	}
 	return a
 }
 
-// aimKinds are the faults that fall so.
-var aimKinds = []faultKind{processCrash, processCrash, powerLoss, powerLoss, powerLossAt, powerLossAt, cleanRestart, cleanRestart, nodePause, nodePause, isolateNode, isolateNode, isolateNode, cutWay, cutWay,
-	splitNodes, connReset, darkness, wipeNode, slowDisk}
+// AimKinds are the faults that fall so.
+var AimKinds = []FaultKind{ProcessCrash, ProcessCrash, PowerLoss, PowerLoss, PowerLossAt, PowerLossAt, CleanRestart, CleanRestart, NodePause, NodePause, IsolateNode, IsolateNode, IsolateNode, CutWay, CutWay,
+	SplitNodes, ConnReset, Darkness, WipeNode, SlowDisk}
 
 // takeAim looks whether a Step begins something at which a blow is aimed.
-func (w *Injector) takeAim(n *node) {
-	if len(w.opt.Aims) == 0 || w.phase != phaseSafety || w.now < w.opt.Settles || w.cfg.Edit != nil {
+func (w *Injector) takeAim(n *Node) {
+	if len(w.Opt.Aims) == 0 || w.Phase != PhaseSafety || w.Now < w.Opt.Settles || w.Cfg.Edit != nil {
 		return
 	}
-	for i := range n.p.fx.Calls {
-		call := &n.p.fx.Calls[i]
+	for i := range n.P.Fx.Calls {
+		call := &n.P.Fx.Calls[i]
 		switch call.Body.(type) {
 		case *kmsg.FetchRequest:
 			if call.Lane >= contract.LaneFetch {
-				w.seize(onFetch, n, call.Node)
+				w.seize(OnFetch, n, call.Node)
 			}
 		case *kmsg.AlterPartitionRequest:
-			w.seize(onProposal, n, call.Node)
+			w.seize(OnProposal, n, call.Node)
 		case *kmsg.VoteRequest:
-			w.seize(onVote, n, call.Node)
+			w.seize(OnVote, n, call.Node)
 		case *kmsg.BrokerRegistrationRequest:
-			w.seize(onRegistration, n, call.Node)
+			w.seize(OnRegistration, n, call.Node)
 		case *kmsg.AddPartitionsToTxnRequest:
-			w.seize(onVerify, n, call.Node)
+			w.seize(OnVerify, n, call.Node)
 		case *kmsg.WriteTxnMarkersRequest:
-			w.seize(onMarker, n, call.Node)
+			w.seize(OnMarker, n, call.Node)
 		}
 	}
-	for i := range n.p.fx.Jobs {
-		if job := &n.p.fx.Jobs[i]; job.Kind == contract.JobLoad && n.coordinates(job.Stream) {
-			w.seize(onLoad, n, record.NoNode)
+	for i := range n.P.Fx.Jobs {
+		if job := &n.P.Fx.Jobs[i]; job.Kind == contract.JobLoad && n.Coordinates(job.Stream) {
+			w.seize(OnLoad, n, record.NoNode)
 		}
 	}
-	for i := range n.p.fx.Disk {
-		op := &n.p.fx.Disk[i]
+	for i := range n.P.Fx.Disk {
+		op := &n.P.Fx.Disk[i]
 		switch {
 		case op.Stream == stream.Metadata:
 		case op.Kind == contract.DiskAppend && op.Copied:
-			w.seize(onCopy, n, leaderOf(n, op.Stream))
+			w.seize(OnCopy, n, leaderOf(n, op.Stream))
 		case op.Kind == contract.DiskAppend:
-			if w.seize(onAppend, n, record.NoNode); n.coordinates(op.Stream) {
-				w.seize(onCoordinate, n, record.NoNode)
+			if w.seize(OnAppend, n, record.NoNode); n.Coordinates(op.Stream) {
+				w.seize(OnCoordinate, n, record.NoNode)
 			}
 		case op.Kind == contract.DiskTruncate:
-			w.seize(onCut, n, leaderOf(n, op.Stream))
+			w.seize(OnCut, n, leaderOf(n, op.Stream))
 		}
 	}
-	for i := range n.p.fx.Replies {
-		if r := &n.p.fx.Replies[i]; r.Key == api.Produce {
-			w.seize(onAcknowledge, n, record.NoNode)
+	for i := range n.P.Fx.Replies {
+		if r := &n.P.Fx.Replies[i]; r.Key == api.Produce {
+			w.seize(OnAcknowledge, n, record.NoNode)
 		}
 	}
-	for i := range n.p.fx.Stores {
-		if s := &n.p.fx.Stores[i]; s.Slot.Name != contract.QuorumStateSlot.Name && !s.Remove {
-			w.seize(onCheckpoint, n, record.NoNode)
+	for i := range n.P.Fx.Stores {
+		if s := &n.P.Fx.Stores[i]; s.Slot.Name != contract.QuorumStateSlot.Name && !s.Remove {
+			w.seize(OnCheckpoint, n, record.NoNode)
 		}
 	}
-	if n.p.fx.Publish != nil && n.p.view.Image != nil {
-		w.hearsOfLeaders(n, n.p.view.Image, n.p.fx.Publish)
+	if n.P.Fx.Publish != nil && n.P.View.Image != nil {
+		w.hearsOfLeaders(n, n.P.View.Image, n.P.Fx.Publish)
 	}
 }
 
 // hearsOfLeaders compares what a node knew of leaders and ISRs with what it hears now.
-func (w *Injector) hearsOfLeaders(n *node, was, now *image.Image) {
+func (w *Injector) hearsOfLeaders(n *Node, was, now *image.Image) {
 	for t := range now.Topics() {
 		old, known := was.TopicByID(t.ID)
 		for i, p := range t.Partitions {
@@ -158,16 +158,16 @@ func (w *Injector) hearsOfLeaders(n *node, was, now *image.Image) {
 				continue
 			}
 			if o := old.Partitions[i]; o.LeaderEpoch != p.LeaderEpoch {
-				w.seize(onElection, n, o.Leader)
+				w.seize(OnElection, n, o.Leader)
 			} else if !slices.Equal(o.Isr, p.Isr) {
-				w.seize(onMembers, n, p.Leader)
+				w.seize(OnMembers, n, p.Leader)
 			}
 		}
 	}
 }
 
-func leaderOf(n *node, id stream.ID) record.NodeID {
-	if img := n.p.view.Image; img != nil {
+func leaderOf(n *Node, id stream.ID) record.NodeID {
+	if img := n.P.View.Image; img != nil {
 		if t, ok := img.TopicByID(id.Topic); ok && int(id.Partition) < len(t.Partitions) {
 			return t.Partitions[id.Partition].Leader
 		}
@@ -176,75 +176,75 @@ func leaderOf(n *node, id stream.ID) record.NodeID {
 }
 
 // seize has the blows fall that are aimed at what a node is at. other is who else has to do with it; NoNode: nobody.
-func (w *Injector) seize(at occasion, n *node, other record.NodeID) {
-	for i, a := range w.opt.Aims {
-		if a.at != at || w.aims[i].fell || a.then && i > 0 && !w.aims[i-1].fell {
+func (w *Injector) seize(at Occasion, n *Node, other record.NodeID) {
+	for i, a := range w.Opt.Aims {
+		if a.At != at || w.aims[i].fell || a.Then && i > 0 && !w.aims[i-1].fell {
 			continue
 		}
-		if w.aims[i].seen++; w.aims[i].seen < a.nth {
+		if w.aims[i].seen++; w.aims[i].seen < a.Nth {
 			continue
 		}
-		if w.aims[i].fell = true; at >= onCoordinate {
-			w.reach(mark.CoordinatorStruck)
+		if w.aims[i].fell = true; at >= OnCoordinate {
+			w.Reach(mark.CoordinatorStruck)
 		}
-		first, second := n.id, (n.id+1)%int32(len(w.nodes))
-		if other != record.NoNode && other != n.self() {
+		first, second := n.ID, (n.ID+1)%int32(len(w.Nodes))
+		if other != record.NoNode && other != n.Self() {
 			second = int32(other) - 1
 		}
-		switch a.whom {
-		case whoElse:
+		switch a.Whom {
+		case WhoElse:
 			first, second = second, first
-		case whoAgain:
+		case WhoAgain:
 			first = w.lastHit
-		case whoLeads:
-			if leader, _, ok := w.leads(w.opt.Topics[0].Name, 0); ok {
-				first = leader.id
+		case WhoLeads:
+			if leader, _, ok := w.Leads(w.Opt.Topics[0].Name, 0); ok {
+				first = leader.ID
 			}
 		}
 		if second == first {
-			second = (first + 1) % int32(len(w.nodes))
+			second = (first + 1) % int32(len(w.Nodes))
 		}
-		if w.lastHit = first; a.sleep {
+		if w.lastHit = first; a.Sleep {
 			second = first
 		}
-		w.after(a.after, event{kind: evAim, who: first, n: uint64(second)})
+		w.After(a.After, Event{Kind: EvAim, Who: first, N: uint64(second)})
 	}
 }
 
 // fallAimed lets a blow fall at a node that has to do with another one; with itself: it sleeps.
-func (w *Injector) fallAimed(n, other *node) {
-	if w.phase != phaseSafety {
+func (w *Injector) fallAimed(n, other *Node) {
+	if w.Phase != PhaseSafety {
 		return
 	}
 	rng := &w.aimed
 	drawn := rng.Drawn()
-	k, d := pick(rng, aimKinds...), Time(rng.N(uint64(pick(rng, 50*Millisecond, 500*Millisecond, 1500*Millisecond, 3*Second))))+Millisecond
+	k, d := Pick(rng, AimKinds...), Time(rng.N(uint64(Pick(rng, 50*Millisecond, 500*Millisecond, 1500*Millisecond, 3*Second))))+Millisecond
 	if n == other {
-		k, d = pick(rng, nodePause, isolateNode), w.opt.Safety/4+Time(rng.N(uint64(w.opt.Safety/2)))
+		k, d = Pick(rng, NodePause, IsolateNode), w.Opt.Safety/4+Time(rng.N(uint64(w.Opt.Safety/2)))
 	}
-	b := blow{rng: rng, n: n, size: min(d, Second), small: rng.IntN(12), half: rng.IntN(2) == 0}
-	w.decided(k, FromAim, drawn)
-	blown := &w.decisions.Faults[len(w.decisions.Faults)-1]
-	blown.Node, blown.Other = n.id, other.id
+	b := Strike{RNG: rng, N: n, Size: min(d, Second), Small: rng.IntN(12), Half: rng.IntN(2) == 0}
+	w.Decided(k, FromAim, drawn)
+	blown := &w.Decisions.Faults[len(w.Decisions.Faults)-1]
+	blown.Node, blown.Other = n.ID, other.ID
 	hit := true
 	switch k {
-	case nodePause:
-		n.pausedUntil = max(n.pausedUntil, w.now+d)
-	case isolateNode:
-		w.isolate(n, d)
-	case cutWay, splitNodes:
-		w.cutBetween(int(n.id), int(other.id), w.now+d)
-		if k == splitNodes {
-			w.cutBetween(int(other.id), int(n.id), w.now+d)
+	case NodePause:
+		n.PausedUntil = max(n.PausedUntil, w.Now+d)
+	case IsolateNode:
+		w.Isolate(n, d)
+	case CutWay, SplitNodes:
+		w.CutBetween(int(n.ID), int(other.ID), w.Now+d)
+		if k == SplitNodes {
+			w.CutBetween(int(other.ID), int(n.ID), w.Now+d)
 		}
-		w.holdUp()
+		w.HoldUp()
 	default:
 		hit = w.hit(k, &b)
 	}
-	if n == other && w.txns != nil {
+	if n == other && w.Txns != nil {
 		holdRequests(n, d)
 	}
 	if hit {
-		w.struck(k, n.name)
+		w.Struck(k, n.Name)
 	}
 }

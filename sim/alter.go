@@ -16,8 +16,8 @@ import (
 // what was answered is set until it is changed, over crashes too, and a topic never has fewer partitions than were answered. What a change does to
 // acknowledgements the oracle of durability sees: it goes by flush.messages as it is published when one leaves.
 type altering struct {
-	c      *client
-	line   *line
+	c      *Client
+	line   *Line
 	rng    prng.Source
 	left   int
 	again  Time
@@ -32,16 +32,16 @@ type altering struct {
 	asked, doubt uint32
 }
 
-func newAltering(c *client) *altering {
-	return &altering{c: c, rng: source(c.w.opt.Seed, forAlters+purpose(c.id)), left: c.opt.Alters, set: map[string]string{}, count: c.topic.Partitions, sure: true}
+func newAltering(c *Client) *altering {
+	return &altering{c: c, rng: Source(c.W.Opt.Seed, ForAlters+Purpose(c.id)), left: c.opt.Alters, set: map[string]string{}, count: c.topic.Partitions, sure: true}
 }
 
-func (a *altering) poll(now Time) kmsg.Request {
-	a.asked = a.line.ch.life
-	if a.busy || now < a.again || !a.c.known || a.left == 0 || a.c.w.phase != phaseSafety {
+func (a *altering) Poll(now Time) kmsg.Request {
+	a.asked = a.line.Ch.Life
+	if a.busy || now < a.again || !a.c.known || a.left == 0 || a.c.W.Phase != PhaseSafety {
 		return nil
 	}
-	a.busy, a.again = true, now+Time(a.rng.N(uint64(a.c.w.opt.Safety)/uint64(a.c.opt.Alters)))
+	a.busy, a.again = true, now+Time(a.rng.N(uint64(a.c.W.Opt.Safety)/uint64(a.c.opt.Alters)))
 	if a.asks {
 		a.asks = false
 		return a.describe()
@@ -58,24 +58,24 @@ func (a *altering) poll(now Time) kmsg.Request {
 func (a *altering) draw() (string, string) {
 	rng := &a.rng
 	keys := []string{"internal.segment.bytes", "segment.index.bytes", "index.interval.bytes", "flush.ms", "retention.ms", "retention.bytes", "compression.type", "flush.messages"}
-	switch key := pick(rng, keys...); key {
+	switch key := Pick(rng, keys...); key {
 	case "internal.segment.bytes":
-		return key, strconv.Itoa(between(rng, 300, 3000))
+		return key, strconv.Itoa(Between(rng, 300, 3000))
 	case "segment.index.bytes":
-		return key, strconv.Itoa(between(rng, 24, 1000))
+		return key, strconv.Itoa(Between(rng, 24, 1000))
 	case "index.interval.bytes":
-		return key, strconv.Itoa(between(rng, 0, 900))
+		return key, strconv.Itoa(Between(rng, 0, 900))
 	case "flush.ms":
-		return key, pick(rng, "1", "50", "1000", "")
+		return key, Pick(rng, "1", "50", "1000", "")
 	case "compression.type":
-		return key, pick(rng, "producer", "uncompressed", "lz4", "zstd", "")
+		return key, Pick(rng, "producer", "uncompressed", "lz4", "zstd", "")
 	case "flush.messages":
 		if !a.c.topic.Durable() {
-			return key, pick(rng, "1", "1", "3", "1000")
+			return key, Pick(rng, "1", "1", "3", "1000")
 		}
 		return key, "1"
 	default:
-		return key, pick(rng, "-1", "1000000000000000")
+		return key, Pick(rng, "-1", "1000000000000000")
 	}
 }
 
@@ -85,7 +85,7 @@ func (a *altering) alter() kmsg.Request {
 	of := kmsg.NewIncrementalAlterConfigsRequestResource()
 	of.ResourceType, of.ResourceName = kmsg.ConfigResourceTypeTopic, a.c.topic.Name
 	a.wants = map[string]string{}
-	for range between(&a.rng, 1, 3) {
+	for range Between(&a.rng, 1, 3) {
 		key, value := a.draw()
 		if _, twice := a.wants[key]; twice {
 			continue
@@ -118,9 +118,9 @@ func (a *altering) describe() kmsg.Request {
 	return req
 }
 
-func (a *altering) answered(_ kmsg.Request, resp kmsg.Response) {
+func (a *altering) Answered(_ kmsg.Request, resp kmsg.Response) {
 	a.busy = false
-	settled := a.line.ch.life > a.doubt
+	settled := a.line.Ch.Life > a.doubt
 	switch r := resp.(type) {
 	case *kmsg.IncrementalAlterConfigsResponse:
 		switch code := errcode.Code(r.Resources[0].ErrorCode); code {
@@ -132,7 +132,7 @@ func (a *altering) answered(_ kmsg.Request, resp kmsg.Response) {
 			}
 		case errcode.RequestTimedOut, errcode.NotController: // it may yet commit, before whatever is asked next
 		default:
-			a.c.w.fail(Correctness, "configs", fmt.Sprintf("topic %s: %v is refused: %v", a.c.topic.Name, a.wants, code))
+			a.c.W.Fail(Correctness, "configs", fmt.Sprintf("topic %s: %v is refused: %v", a.c.topic.Name, a.wants, code))
 		}
 	case *kmsg.CreatePartitionsResponse:
 		a.grown(errcode.Code(r.Topics[0].ErrorCode), settled)
@@ -145,7 +145,7 @@ func (a *altering) grown(code errcode.Code, settled bool) {
 	more := a.wanted > a.count
 	switch {
 	case code == errcode.None && !more, code == errcode.InvalidPartitions && more && a.sure:
-		a.c.w.fail(Correctness, "partitions", fmt.Sprintf("topic %s: %v to %d partitions, of which there are %d", a.c.topic.Name, code, a.wanted, a.count))
+		a.c.W.Fail(Correctness, "partitions", fmt.Sprintf("topic %s: %v to %d partitions, of which there are %d", a.c.topic.Name, code, a.wanted, a.count))
 	case code == errcode.None:
 		a.count, a.sure = a.wanted, settled
 	case code == errcode.InvalidPartitions && more: // a request whose answer was lost did it
@@ -154,7 +154,7 @@ func (a *altering) grown(code errcode.Code, settled bool) {
 	case code == errcode.RequestTimedOut, code == errcode.NotController:
 		a.sure = false
 	default:
-		a.c.w.fail(Correctness, "partitions", fmt.Sprintf("topic %s: %v", a.c.topic.Name, code))
+		a.c.W.Fail(Correctness, "partitions", fmt.Sprintf("topic %s: %v", a.c.topic.Name, code))
 	}
 }
 
@@ -167,22 +167,22 @@ var configTypes = map[string]kmsg.ConfigType{
 // described compares what is told with what was answered.
 func (a *altering) described(r *kmsg.DescribeConfigsResponseResource) {
 	if r.ErrorCode != 0 {
-		a.c.w.fail(Correctness, "configs", fmt.Sprintf("topic %s is not described: %v", a.c.topic.Name, errcode.Code(r.ErrorCode)))
+		a.c.W.Fail(Correctness, "configs", fmt.Sprintf("topic %s is not described: %v", a.c.topic.Name, errcode.Code(r.ErrorCode)))
 		return
 	}
 	for _, c := range r.Configs {
 		if want, ok := configTypes[c.Name]; ok && c.ConfigType != want {
-			a.c.w.fail(Correctness, "configs", fmt.Sprintf("topic %s: %s is described as of type %v, and is %v", a.c.topic.Name, c.Name, c.ConfigType, want))
+			a.c.W.Fail(Correctness, "configs", fmt.Sprintf("topic %s: %s is described as of type %v, and is %v", a.c.topic.Name, c.Name, c.ConfigType, want))
 		}
 		want, known := a.set[c.Name]
 		if own := c.Source == kmsg.ConfigSourceDynamicTopicConfig; known && (own != (want != "") || own && *c.Value != want) {
-			a.c.w.fail(Correctness, "configs", fmt.Sprintf("topic %s: %s was set to %q and is %q", a.c.topic.Name, c.Name, want, *c.Value))
+			a.c.W.Fail(Correctness, "configs", fmt.Sprintf("topic %s: %s was set to %q and is %q", a.c.topic.Name, c.Name, want, *c.Value))
 			return
 		}
 	}
 }
 
-func (a *altering) lost() {
+func (a *altering) Lost() {
 	if a.busy {
 		a.doubt, a.sure = a.asked, false
 		clear(a.set) // it may have come to pass, and may yet
@@ -190,27 +190,27 @@ func (a *altering) lost() {
 	a.busy = false
 }
 
-func (a *altering) deadline(now Time) (Time, bool) { return a.again, a.again > now && a.left > 0 }
+func (a *altering) Deadline(now Time) (Time, bool) { return a.again, a.again > now && a.left > 0 }
 
-func (a *altering) unfinished() string { return "" }
+func (a *altering) Unfinished() string { return "" }
 
 // durableNow reports whether acknowledgements of a topic that leave now are durable, by what is published: an alter may have made a relaxed topic so.
-func (n *node) durableNow(topic string) bool {
-	if n.w.durable(topic) {
+func (n *Node) durableNow(topic string) bool {
+	if n.W.Durable(topic) {
 		return true
 	}
-	img := n.p.view.Image
-	if topic == churnTopic || img == nil { // its records go again while retries of them are answered
+	img := n.P.View.Image
+	if topic == ChurnTopic || img == nil { // its records go again while retries of them are answered
 		return false
 	}
-	cfg, _ := config.StoredTopic(n.p.view.Config.At(img), config.Entries(img, image.ResourceTopic, topic))
+	cfg, _ := config.StoredTopic(n.P.View.Config.At(img), config.Entries(img, image.ResourceTopic, topic))
 	return cfg.Durable()
 }
 
-func (w *World) durable(topic string) bool {
-	for i := range w.opt.Topics {
-		if w.opt.Topics[i].Name == topic {
-			return w.opt.Topics[i].Durable()
+func (w *World) Durable(topic string) bool {
+	for i := range w.Opt.Topics {
+		if w.Opt.Topics[i].Name == topic {
+			return w.Opt.Topics[i].Durable()
 		}
 	}
 	return false

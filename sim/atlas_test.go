@@ -27,12 +27,12 @@ func TestHarmLies(t *testing.T) {
 		whole = append(whole, b.Data...)
 		ends = append(ends, len(whole))
 	}
-	h := harm{at: int64(ends[0] - 50), bad: bytes.Repeat([]byte{0xee}, ends[1]-ends[0]+100)} // the end of the first, the second, and what the third begins with
+	h := Harm{At: int64(ends[0] - 50), Bad: bytes.Repeat([]byte{0xee}, ends[1]-ends[0]+100)} // the end of the first, the second, and what the third begins with
 	hurt := slices.Clone(whole)
-	copy(hurt[h.at:], h.bad)
+	copy(hurt[h.At:], h.Bad)
 	half := slices.Clone(hurt)
 	copy(half[ends[1]:], whole[ends[1]:])
-	behind := int(h.at) + len(h.bad)
+	behind := int(h.At) + len(h.Bad)
 	for name, c := range map[string]struct {
 		data []byte
 		lies bool
@@ -52,7 +52,7 @@ func TestHarmLies(t *testing.T) {
 
 // TestEmptied: a start that finds damage has the log emptied. If the power fails meanwhile the next start may take all behind that damage for lost, and nothing else.
 func TestEmptied(t *testing.T) {
-	p := partLedger{harms: []harm{{hit: []oracle.Batch{{Base: 8, Next: 12}}}}}
+	p := partLedger{harms: []Harm{{Hit: []oracle.Batch{{Base: 8, Next: 12}}}}}
 	if p.emptied(contract.OffsetRange{From: 8, To: 100}) {
 		t.Error("no start has found the damage")
 	}

@@ -25,8 +25,8 @@ func (m *MoveOptions) lines() []string {
 		m.Every, m.LeaderRate, m.FollowerRate, m.Racks, m.Newcomer)}
 }
 
-// rack is where a node or a client stands; "": nowhere.
-func (m *MoveOptions) rack(id int32) string {
+// Rack is where a node or a client stands; "": nowhere.
+func (m *MoveOptions) Rack(id int32) string {
 	if m.Racks == 0 {
 		return ""
 	}
@@ -36,11 +36,11 @@ func (m *MoveOptions) rack(id int32) string {
 // drawChange draws a small world whose partitions move: there are more brokers than replicas, and
 // blows are aimed at what is under way.
 func drawChange(seed uint64, p Profile) Options {
-	rng := source(seed, forChange)
-	o := Options{Seed: seed, Profile: p, Dirs: pick(&rng, 1, 2), SyncAll: pick(&rng, 16, 1), Seal: drawSeal(seed),
-		Fill: drawFill(seed), Journal: drawJournal(seed), Index: Indexing{Bytes: 1000, Interval: pick[int32](&rng, 300, 1)}}
-	brokers := pick(&rng, 2, 3, 3, 4, 4)
-	voters := pick(&rng, 0, 1, 1, min(3, brokers-1+brokers%2))
+	rng := Source(seed, ForChange)
+	o := Options{Seed: seed, Profile: p, Dirs: Pick(&rng, 1, 2), SyncAll: Pick(&rng, 16, 1), Seal: drawSeal(seed),
+		Fill: drawFill(seed), Journal: drawJournal(seed), Index: Indexing{Bytes: 1000, Interval: Pick[int32](&rng, 300, 1)}}
+	brokers := Pick(&rng, 2, 3, 3, 4, 4)
+	voters := Pick(&rng, 0, 1, 1, min(3, brokers-1+brokers%2))
 	for i := range brokers {
 		o.Nodes = append(o.Nodes, NodeOptions{Voter: i < voters, Broker: true})
 	}
@@ -48,18 +48,18 @@ func drawChange(seed uint64, p Profile) Options {
 		o.Nodes = append(o.Nodes, NodeOptions{Voter: true})
 	}
 	drawPatience(&rng, &o)
-	o.Node = append(o.Node, contract.KeyValue{Key: "replica.fetch.response.max.bytes", Value: pick(&rng, "300", "10485760")})
+	o.Node = append(o.Node, contract.KeyValue{Key: "replica.fetch.response.max.bytes", Value: Pick(&rng, "300", "10485760")})
 	if rng.IntN(3) == 0 {
 		o.Node = append(o.Node, drawSnapshots(seed)...)
 	}
 	t := drawTopic(&rng, 0)
-	t.Partitions, t.Inherits, t.Replicas = int32(between(&rng, 1, 2)), false, between(&rng, 1, brokers-1)
-	t.MinInsync = between(&rng, 1, t.Replicas)
+	t.Partitions, t.Inherits, t.Replicas = int32(Between(&rng, 1, 2)), false, Between(&rng, 1, brokers-1)
+	t.MinInsync = Between(&rng, 1, t.Replicas)
 	c := drawClient(&rng, 0, p)
-	c.Churn, c.Elects = 0, pick(&rng, 0, 0, Second)
+	c.Churn, c.Elects = 0, Pick(&rng, 0, 0, Second)
 	o.Topics, o.Clients = []TopicOptions{t}, []ClientOptions{c}
 	drawDelays(&rng, &o)
-	o.Downtime, o.Settles = pick(&rng, 20*Millisecond, 200*Millisecond, Second), Second
+	o.Downtime, o.Settles = Pick(&rng, 20*Millisecond, 200*Millisecond, Second), Second
 	o.Safety = o.Settles + p.safety(&rng)
 	o.Node = append(o.Node, drawSessions(seed, o.Clients)...)
 	drawMachines(&o)
@@ -70,7 +70,7 @@ func drawChange(seed uint64, p Profile) Options {
 		drawKeeper(&o)
 	}
 	o.Eligible = rng.IntN(3) > 0
-	drawMoves(&rng, &o, pick(&rng, 100*Millisecond, 400*Millisecond, Second))
+	drawMoves(&rng, &o, Pick(&rng, 100*Millisecond, 400*Millisecond, Second))
 	drawQuotas(&o)
 	drawDisks(&o, 2)
 	if !o.Nodes[brokers-1].Voter && o.Groups.Partitions == 0 && rng.IntN(3) == 0 {
@@ -80,7 +80,7 @@ func drawChange(seed uint64, p Profile) Options {
 		drawFaults(&o)
 		return o
 	}
-	for range between(&rng, 0, 6) {
+	for range Between(&rng, 0, 6) {
 		o.Aims = append(o.Aims, drawAim(&rng))
 	}
 	return o
@@ -88,8 +88,8 @@ func drawChange(seed uint64, p Profile) Options {
 
 // drawMoves gives a world its mover, and maybe throttles and racks.
 func drawMoves(rng *prng.Source, o *Options, every Time) {
-	m := MoveOptions{Every: every, LeaderRate: pick[int64](rng, 0, 0, 4000, 50_000),
-		FollowerRate: pick[int64](rng, 0, 0, 4000, 50_000), Racks: pick(rng, 0, 2, 3)}
+	m := MoveOptions{Every: every, LeaderRate: Pick[int64](rng, 0, 0, 4000, 50_000),
+		FollowerRate: Pick[int64](rng, 0, 0, 4000, 50_000), Racks: Pick(rng, 0, 2, 3)}
 	if m.LeaderRate > 0 {
 		o.set(config.LeaderThrottledRate, fmt.Sprint(m.LeaderRate))
 	}
@@ -102,10 +102,10 @@ func drawMoves(rng *prng.Source, o *Options, every Time) {
 	o.Moves = m
 }
 
-// startsAfter is when a node's first process begins.
-func (n *node) startsAfter() Time {
-	o := n.w.opt
-	if last := int(n.id) + 1; o.Nodes[n.id].Broker && (last == len(o.Nodes) || !o.Nodes[last].Broker) {
+// StartsAfter is when a node's first process begins.
+func (n *Node) StartsAfter() Time {
+	o := n.W.Opt
+	if last := int(n.ID) + 1; o.Nodes[n.ID].Broker && (last == len(o.Nodes) || !o.Nodes[last].Broker) {
 		return o.Moves.Newcomer
 	}
 	return 0

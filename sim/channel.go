@@ -15,33 +15,33 @@ import (
 	"odradek/sim/simnet"
 )
 
-// channel is one connection between a client's line, or another node, and a node, from the first attempt on.
-type channel struct {
+// Channel is one connection between a client's line, or another node, and a node, from the first attempt on.
+type Channel struct {
 	w          *World
-	id         int32
-	name       string
-	end        clientEnd
-	node       *node
+	ID         int32
+	Name       string
+	End        clientEnd
+	Node       *Node
 	control    bool   // it leads to the node's controller
-	from       *node  // nil: a client's
+	From       *Node  // nil: a client's
 	fromLife   uint32 // of the process that dialled
-	net        simnet.Conn
-	server     *serverConn
-	life       uint32 // of the process that accepted it
-	powers     int    // power losses of the node before that process
-	since      int64  // the event in which it was accepted
-	taken      bool   // it was accepted
+	Net        simnet.Conn
+	Server     *serverConn
+	Life       uint32 // of the process that accepted it
+	Powers     int    // power losses of the node before that process
+	Since      int64  // the event in which it was accepted
+	Taken      bool   // it was accepted
 	broken     bool   // it was reset, or refused
-	losesReply bool   // it breaks when the next answer is about to be sent
+	LosesReply bool   // it breaks when the next answer is about to be sent
 	times      []int64
 }
 
 // serverConn is the node's end.
 type serverConn struct {
-	n       *node
-	ch      *channel
-	id      contract.ConnID
-	machine Conn
+	n       *Node
+	ch      *Channel
+	ID      contract.ConnID
+	Machine Conn
 	reader  *wire.FrameReader
 	in      []byte // arrived, not yet read
 	out     []byte // memory of what was sent last
@@ -62,31 +62,31 @@ type produceSum struct {
 
 // clientEnd is a client's end of channels.
 type clientEnd interface {
-	connected(ch *channel, ok bool)
-	arrived(ch *channel, p []byte)
-	lost(ch *channel)
+	Connected(ch *Channel, ok bool)
+	Arrived(ch *Channel, p []byte)
+	Lost(ch *Channel)
 }
 
-// dial begins a connection to an address.
-func (w *World) dial(end clientEnd, name, addr string) *channel {
+// Dial begins a connection to an address.
+func (w *World) Dial(end clientEnd, name, addr string) *Channel {
 	to, control := w.listens(addr)
 	if to == nil {
-		w.fail(Correctness, "metadata", name+" is told to connect to "+addr)
-		to = w.nodes[0]
+		w.Fail(Correctness, "metadata", name+" is told to connect to "+addr)
+		to = w.Nodes[0]
 	}
-	ch := &channel{w: w, id: int32(len(w.links)), end: end, node: to, control: control}
-	ch.name = fmt.Sprintf("%s/%d", name, ch.id)
-	w.links = append(w.links, ch)
-	w.after(Time(w.opt.Network.Delay(&w.network)), event{kind: evConnect, who: ch.id})
+	ch := &Channel{w: w, ID: int32(len(w.Links)), End: end, Node: to, control: control}
+	ch.Name = fmt.Sprintf("%s/%d", name, ch.ID)
+	w.Links = append(w.Links, ch)
+	w.After(Time(w.Opt.Network.Delay(&w.network)), Event{Kind: EvConnect, Who: ch.ID})
 	return ch
 }
 
 // connect reaches the node: it accepts once it is ready.
-func (ch *channel) connect(e *event) {
-	n := ch.node
-	if until := max(n.pausedUntil, ch.heldUp(simnet.Server)); ch.w.now < until {
-		e.at = until
-		ch.w.heap.push(*e)
+func (ch *Channel) connect(e *Event) {
+	n := ch.Node
+	if until := max(n.PausedUntil, ch.heldUp(simnet.Server)); ch.w.Now < until {
+		e.At = until
+		ch.w.Heap.Push(*e)
 		return
 	}
 	if n.listening(ch.control) && !ch.broken {
@@ -94,156 +94,156 @@ func (ch *channel) connect(e *event) {
 	} else {
 		ch.broken = true
 	}
-	ch.w.after(Time(ch.w.opt.Network.Delay(&ch.w.network)), event{kind: evAnswered, who: ch.id})
+	ch.w.After(Time(ch.w.Opt.Network.Delay(&ch.w.network)), Event{Kind: EvAnswered, Who: ch.ID})
 }
 
-func (n *node) accept(ch *channel) {
-	p := n.p
+func (n *Node) accept(ch *Channel) {
+	p := n.P
 	p.last++
-	c := &serverConn{n: n, ch: ch, id: p.last, asked: oracle.Conn{Name: ch.name},
+	c := &serverConn{n: n, ch: ch, ID: p.last, asked: oracle.Conn{Name: ch.Name},
 		reader: wire.NewFrameReader(p.pool, wire.DefaultFrameMax)}
-	c.machine = p.core.NewConn(wire.Info{Conn: c.id,
-		Subject: access.Subject{Principal: ch.user(), Host: access.Host(ch.name), Listener: listenerName(ch.control)},
-		Control: ch.control, Address: n.address(ch.control), Peer: ch.name})
-	p.conns[c.id] = c
-	ch.server, ch.taken, ch.life, ch.powers, ch.since = c, true, n.life, n.powers, int64(n.w.events)
-	if !n.w.alone() {
-		ch.powers = n.w.records.Powers() // what a node serves may have been on others' disks
+	c.Machine = p.Core.NewConn(wire.Info{Conn: c.ID,
+		Subject: access.Subject{Principal: ch.User(), Host: access.Host(ch.Name), Listener: ListenerName(ch.control)},
+		Control: ch.control, Address: n.Address(ch.control), Peer: ch.Name})
+	p.Conns[c.ID] = c
+	ch.Server, ch.Taken, ch.Life, ch.Powers, ch.Since = c, true, n.Life, n.powers, int64(n.W.Events)
+	if !n.W.Alone() {
+		ch.Powers = n.W.Records.Powers() // what a node serves may have been on others' disks
 	}
-	for side := range n.shut {
-		ch.net.Stall(simnet.Side(side), int64(ch.heldUp(simnet.Side(side))))
+	for side := range n.Shut {
+		ch.Net.Stall(simnet.Side(side), int64(ch.heldUp(simnet.Side(side))))
 	}
 }
 
 // answered tells the client how its attempt ended.
-func (ch *channel) answered(e *event) {
-	if until := max(ch.heldUp(simnet.Client), ch.sleeps()); ch.w.now < until {
-		e.at = until
-		ch.w.heap.push(*e)
+func (ch *Channel) answered(e *Event) {
+	if until := max(ch.heldUp(simnet.Client), ch.sleeps()); ch.w.Now < until {
+		e.At = until
+		ch.w.Heap.Push(*e)
 		return
 	}
 	if ch.orphaned() {
 		return
 	}
-	ch.end.connected(ch, ch.taken && !ch.net.Gone(simnet.Client))
+	ch.End.Connected(ch, ch.Taken && !ch.Net.Gone(simnet.Client))
 }
 
-// send takes bytes that one side sends.
-func (ch *channel) send(from simnet.Side, p []byte) {
+// Send takes bytes that one side sends.
+func (ch *Channel) Send(from simnet.Side, p []byte) {
 	w := ch.w
-	ch.times = ch.net.Send(from, int64(w.now), p, ch.weather(), &w.network, ch.times[:0])
+	ch.times = ch.Net.Send(from, int64(w.Now), p, ch.weather(), &w.network, ch.times[:0])
 	for _, at := range ch.times {
-		w.at(event{kind: evArrive, at: Time(at), who: ch.id, n: uint64(from.Other())})
+		w.At(Event{Kind: EvArrive, At: Time(at), Who: ch.ID, N: uint64(from.Other())})
 	}
 }
 
 // arrive brings the next piece to a side.
-func (ch *channel) arrive(e *event) {
-	side := simnet.Side(e.n)
-	if n := ch.node; side == simnet.Server {
-		if ch.life != n.life {
+func (ch *Channel) arrive(e *Event) {
+	side := simnet.Side(e.N)
+	if n := ch.Node; side == simnet.Server {
+		if ch.Life != n.Life {
 			return
 		}
-		if ch.w.now < n.pausedUntil {
-			e.at = n.pausedUntil
-			ch.w.heap.push(*e)
+		if ch.w.Now < n.PausedUntil {
+			e.At = n.PausedUntil
+			ch.w.Heap.Push(*e)
 			return
 		}
 	} else if ch.orphaned() {
 		return
-	} else if until := ch.sleeps(); ch.w.now < until {
-		e.at = until
-		ch.w.heap.push(*e)
+	} else if until := ch.sleeps(); ch.w.Now < until {
+		e.At = until
+		ch.w.Heap.Push(*e)
 		return
 	}
-	piece, later := ch.net.Arrive(side, int64(ch.w.now))
+	piece, later := ch.Net.Arrive(side, int64(ch.w.Now))
 	switch {
 	case later > 0:
-		e.at = Time(later)
-		ch.w.heap.push(*e)
+		e.At = Time(later)
+		ch.w.Heap.Push(*e)
 	case len(piece) == 0:
 	case side == simnet.Client:
-		if ch.life != ch.node.life {
-			ch.w.reach(mark.StaleAfterStop)
+		if ch.Life != ch.Node.Life {
+			ch.w.Reach(mark.StaleAfterStop)
 		}
-		ch.end.arrived(ch, piece)
+		ch.End.Arrived(ch, piece)
 	default:
-		ch.server.arrived(piece)
-		ch.node.settle()
+		ch.Server.arrived(piece)
+		ch.Node.settle()
 	}
 }
 
-// reset breaks the connection; both sides learn of it in time.
-func (ch *channel) reset(lose bool) {
+// Reset breaks the connection; both sides learn of it in time.
+func (ch *Channel) Reset(lose bool) {
 	if ch.broken {
 		return
 	}
 	ch.broken = true
-	learned := ch.net.Reset(int64(ch.w.now), lose, &ch.w.opt.Network, &ch.w.network)
+	learned := ch.Net.Reset(int64(ch.w.Now), lose, &ch.w.Opt.Network, &ch.w.network)
 	for side, at := range learned {
-		ch.w.at(event{kind: evLearn, at: Time(at), who: ch.id, n: uint64(side)})
+		ch.w.At(Event{Kind: EvLearn, At: Time(at), Who: ch.ID, N: uint64(side)})
 	}
 }
 
-// stall holds one direction up.
-func (ch *channel) stall(toClient bool, d Time) {
+// Stall holds one direction up.
+func (ch *Channel) Stall(toClient bool, d Time) {
 	to := simnet.Server
 	if toClient {
 		to = simnet.Client
 	}
-	ch.net.Stall(to, int64(ch.w.now+d))
+	ch.Net.Stall(to, int64(ch.w.Now+d))
 }
 
-// release ends a stall of what the node receives, after a while.
-func (ch *channel) release(d Time) {
-	at := ch.w.now + d
-	for range ch.net.Release(simnet.Server, int64(at)) {
-		ch.w.at(event{kind: evArrive, at: at, who: ch.id, n: uint64(simnet.Server)})
+// Release ends a stall of what the node receives, after a while.
+func (ch *Channel) Release(d Time) {
+	at := ch.w.Now + d
+	for range ch.Net.Release(simnet.Server, int64(at)) {
+		ch.w.At(Event{Kind: EvArrive, At: at, Who: ch.ID, N: uint64(simnet.Server)})
 	}
 }
 
 // clog has nothing arrive at either side before a time.
-func (ch *channel) clog(until Time) {
-	ch.net.Stall(simnet.Client, int64(until))
-	ch.net.Stall(simnet.Server, int64(until))
+func (ch *Channel) clog(until Time) {
+	ch.Net.Stall(simnet.Client, int64(until))
+	ch.Net.Stall(simnet.Server, int64(until))
 }
 
-// halfOpen breaks the connection; one side learns of it in time, the other after d if it does not find out by itself.
-func (ch *channel) halfOpen(clientLate bool, d Time) {
+// HalfOpen breaks the connection; one side learns of it in time, the other after d if it does not find out by itself.
+func (ch *Channel) HalfOpen(clientLate bool, d Time) {
 	late := simnet.Server
 	if clientLate {
 		late = simnet.Client
 	}
 	ch.broken = true
-	learned := ch.net.Reset(int64(ch.w.now), true, &ch.w.opt.Network, &ch.w.network)
+	learned := ch.Net.Reset(int64(ch.w.Now), true, &ch.w.Opt.Network, &ch.w.network)
 	learned[late] += int64(d)
 	for side, at := range learned {
-		ch.w.at(event{kind: evLearn, at: Time(at), who: ch.id, n: uint64(side)})
+		ch.w.At(Event{Kind: EvLearn, At: Time(at), Who: ch.ID, N: uint64(side)})
 	}
 }
 
 // learn tells one side that the connection is broken.
-func (ch *channel) learn(side simnet.Side) {
-	if ch.net.Gone(side) {
+func (ch *Channel) learn(side simnet.Side) {
+	if ch.Net.Gone(side) {
 		return
 	}
-	ch.net.Learn(side)
+	ch.Net.Learn(side)
 	if side == simnet.Client {
 		if !ch.orphaned() {
-			ch.end.lost(ch)
+			ch.End.Lost(ch)
 		}
 		return
 	}
-	if c := ch.server; c != nil && ch.life == ch.node.life {
-		c.close()
+	if c := ch.Server; c != nil && ch.Life == ch.Node.Life {
+		c.Close()
 	}
 }
 
 // breakLinks breaks every connection of a node whose process has ended.
-func (w *World) breakLinks(n *node) {
-	for _, ch := range w.links {
-		if ch.node == n && ch.taken || ch.from == n {
-			ch.reset(w.network.IntN(2) == 0)
+func (w *World) breakLinks(n *Node) {
+	for _, ch := range w.Links {
+		if ch.Node == n && ch.Taken || ch.From == n {
+			ch.Reset(w.network.IntN(2) == 0)
 		}
 	}
 }
@@ -256,9 +256,9 @@ func (c *serverConn) arrived(piece []byte) {
 
 // pump reads on as far as the machine admits requests.
 func (c *serverConn) pump() {
-	for c.n.p != nil && c.n.p.conns[c.id] == c && c.n.w.now >= c.mutedUntil {
+	for c.n.P != nil && c.n.P.Conns[c.ID] == c && c.n.W.Now >= c.mutedUntil {
 		if !c.holds {
-			if !c.machine.CanRead() {
+			if !c.Machine.CanRead() {
 				return
 			}
 			f, ok, err := c.reader.Next()
@@ -277,7 +277,7 @@ func (c *serverConn) pump() {
 			}
 			c.held, c.holds = f, true
 		}
-		if !c.machine.Admits(c.held.Key) {
+		if !c.Machine.Admits(c.held.Key) {
 			return
 		}
 		c.holds = false
@@ -287,8 +287,8 @@ func (c *serverConn) pump() {
 
 // serve takes one request through the machine to the core, as the production server does.
 func (c *serverConn) serve(f wire.Frame) {
-	p := c.n.p
-	v, err := c.machine.Frame(p.env, f)
+	p := c.n.P
+	v, err := c.Machine.Frame(p.env, f)
 	if err != nil {
 		if f.ID != record.NoFrame {
 			p.pool.Release(f.ID)
@@ -303,18 +303,18 @@ func (c *serverConn) serve(f wire.Frame) {
 			v.Request.Frame = record.NoFrame
 		}
 	}
-	if v.Submit && v.Request.Key == api.Metadata && !c.n.cfg.AutoCreateTopics {
-		c.n.w.fail(Correctness, "work", c.ch.name+": the core is asked for metadata that were published")
+	if v.Submit && v.Request.Key == api.Metadata && !c.n.Cfg.AutoCreateTopics {
+		c.n.W.Fail(Correctness, "work", c.ch.Name+": the core is asked for metadata that were published")
 	}
 	if v.Submit {
-		if l, ok := c.ch.end.(RequestWatcher); ok {
-			l.arrives(f.Correlation)
+		if l, ok := c.ch.End.(RequestWatcher); ok {
+			l.Arrives(f.Correlation)
 		}
 		c.remember(v.Request)
 		if v.Request.Fetch != nil {
 			c.expectFetch(v.Request)
 		}
-		c.n.tell(lane{kind: contract.EvRequest, conn: c.id}, contract.Event{Kind: contract.EvRequest, Conn: c.id, Request: v.Request})
+		c.n.Tell(Lane{Kind: contract.EvRequest, conn: c.ID}, contract.Event{Kind: contract.EvRequest, Conn: c.ID, Request: v.Request})
 	}
 	c.flush()
 }
@@ -322,32 +322,32 @@ func (c *serverConn) serve(f wire.Frame) {
 // expectFetch shows an oracle a Fetch that the core is about to get. One in eight is looked for
 // when it must long be answered.
 func (c *serverConn) expectFetch(r *contract.Request) {
-	w := c.n.w
-	if w.cfg.BlackBox || c.ch.from != nil { // replicas fetch by other rules
+	w := c.n.W
+	if w.Cfg.BlackBox || c.ch.From != nil { // replicas fetch by other rules
 		return
 	}
-	c.n.p.answers.Fetching(&c.asked, w.now, r)
+	c.n.P.answers.Fetching(&c.asked, w.Now, r)
 	if r.Correlation%8 == 0 {
-		w.after(Time(r.Fetch.MaxWaitMs)*Millisecond+oracle.FetchLate+1,
-			event{kind: evFetchDue, who: c.ch.id, n: uint64(r.Correlation), life: c.n.life})
+		w.After(Time(r.Fetch.MaxWaitMs)*Millisecond+oracle.FetchLate+1,
+			Event{Kind: EvFetchDue, Who: c.ch.ID, N: uint64(r.Correlation), Life: c.n.Life})
 	}
 }
 
 // fetchDue has an oracle look for a Fetch that must be answered by now.
-func (ch *channel) fetchDue(e *event) {
-	if n, c := ch.node, ch.server; e.life == n.life && n.p.conns[c.id] == c {
-		n.p.answers.FetchDue(&c.asked, n.moment(), int32(e.n))
+func (ch *Channel) fetchDue(e *Event) {
+	if n, c := ch.Node, ch.Server; e.Life == n.Life && n.P.Conns[c.ID] == c {
+		n.P.answers.FetchDue(&c.asked, n.moment(), int32(e.N))
 	}
 }
 
 // refuse closes the connection of a client that breaks the protocol; none of ours may.
 func (c *serverConn) refuse(what string, err error) {
-	if l, ok := c.ch.end.(Fuzzer); !ok || !l.sendsInvalid() {
-		c.n.w.fail(Correctness, "protocol", "a "+what+" of our client is refused: "+err.Error())
+	if l, ok := c.ch.End.(Fuzzer); !ok || !l.SendsInvalid() {
+		c.n.W.Fail(Correctness, "protocol", "a "+what+" of our client is refused: "+err.Error())
 		return
 	}
-	c.close()
-	c.ch.reset(false)
+	c.Close()
+	c.ch.Reset(false)
 }
 
 // remember keeps what the batches of a Produce say of themselves, for the oracles that look at the disk.
@@ -355,11 +355,11 @@ func (c *serverConn) remember(r *contract.Request) {
 	if r.Produce == nil {
 		return
 	}
-	l := &c.n.w.ledger
+	l := &c.n.W.Ledger
 	for i := range r.Produce.Partitions {
 		l.batchMost = max(l.batchMost, record.Offset(r.Produce.Partitions[i].Batch.Count))
 	}
-	if c.n.w.cfg.BlackBox {
+	if c.n.W.Cfg.BlackBox {
 		return
 	}
 	s := produceSum{correlation: r.Correlation, acks: r.Produce.Acks}
@@ -376,15 +376,15 @@ func (c *serverConn) reply(r *contract.Reply, extents [][]byte) {
 	if r.Produce != nil {
 		c.inspect(r)
 	}
-	if !c.n.w.cfg.BlackBox {
-		c.n.p.answers.Answered(&c.asked, c.n.moment(), r, extents)
+	if !c.n.W.Cfg.BlackBox {
+		c.n.P.answers.Answered(&c.asked, c.n.moment(), r, extents)
 	}
 	c.brings(r)
-	if c.n.w.mixed() {
+	if c.n.W.Mixed() {
 		c.markCopied(r, extents)
 	}
-	if err := c.machine.Reply(r); err != nil {
-		c.n.w.fail(Crash, "reply", "the core and the connection disagree: "+err.Error())
+	if err := c.Machine.Reply(r); err != nil {
+		c.n.W.Fail(Crash, "reply", "the core and the connection disagree: "+err.Error())
 		return
 	}
 	c.extents = append(c.extents, extents...)
@@ -403,9 +403,9 @@ func (c *serverConn) inspect(r *contract.Reply) {
 		for j := range r.Produce.Partitions {
 			switch r.Produce.Partitions[j].Err {
 			case errcode.OutOfOrderSequenceNumber:
-				c.n.w.reach(mark.OutOfOrder)
+				c.n.W.Reach(mark.OutOfOrder)
 			case errcode.KafkaStorageError:
-				c.n.w.reach(mark.RefusedFull)
+				c.n.W.Reach(mark.RefusedFull)
 			}
 			if res := &r.Produce.Partitions[j]; res.Err == errcode.None && s.acks != 0 {
 				c.acknowledges(res, &s.batches[j], s.acks, len(s.batches) == 1)
@@ -422,26 +422,26 @@ func (c *serverConn) acknowledges(r *api.ProduceResult, sent *record.Batch, acks
 	if t, ok := n.topic(r.Topic); ok {
 		k.ID, k.All = stream.ID{Topic: t.ID, Partition: r.Partition}, acks < 0
 	}
-	if d := n.dirOf(r.Topic, r.Partition); d != nil {
+	if d := n.DirOf(r.Topic, r.Partition); d != nil {
 		known = d.known()
 	}
-	if k.Durable = n.w.durable(r.Topic) || single && n.durableNow(r.Topic); k.Durable {
-		led, _ := n.w.logStart(r.Topic, r.Partition)
-		own, _ := n.p.core.lookAtLog(k.ID) // another may lead by now, who has deleted less
+	if k.Durable = n.W.Durable(r.Topic) || single && n.durableNow(r.Topic); k.Durable {
+		led, _ := n.W.LogStart(r.Topic, r.Partition)
+		own, _ := n.P.Core.lookAtLog(k.ID) // another may lead by now, who has deleted less
 		k.LogStart = max(led, own.LogStart)
 	}
-	n.p.answers.Acknowledged(n.moment(), &k, known)
+	n.P.answers.Acknowledged(n.moment(), &k, known)
 }
 
 // flush sends every response that is there, in order.
 func (c *serverConn) flush() {
 	for {
-		out, ok := c.machine.Next()
+		out, ok := c.Machine.Next()
 		if !ok {
 			return
 		}
 		if out.Close {
-			c.ch.reset(false)
+			c.ch.Reset(false)
 			return
 		}
 		bytes := c.out[:0]
@@ -456,29 +456,29 @@ func (c *serverConn) flush() {
 		if c.leaves(bytes, out.MuteMs); len(bytes) == 0 {
 			continue
 		}
-		if c.ch.losesReply && !c.ch.broken {
-			c.n.w.struck(replyLost, c.ch.name)
-			c.ch.reset(true)
+		if c.ch.LosesReply && !c.ch.broken {
+			c.n.W.Struck(ReplyLost, c.ch.Name)
+			c.ch.Reset(true)
 		}
-		c.ch.send(simnet.Server, bytes)
+		c.ch.Send(simnet.Server, bytes)
 		c.out = bytes
 	}
 }
 
-// close ends the node's end. The core hears of it after what it was told before.
-func (c *serverConn) close() {
-	p := c.n.p
-	if p == nil || p.conns[c.id] != c {
+// Close ends the node's end. The core hears of it after what it was told before.
+func (c *serverConn) Close() {
+	p := c.n.P
+	if p == nil || p.Conns[c.ID] != c {
 		return
 	}
-	if !c.n.w.cfg.BlackBox {
+	if !c.n.W.Cfg.BlackBox {
 		p.answers.Closed(&c.asked, c.n.moment())
 	}
-	c.machine.Close()
+	c.Machine.Close()
 	if c.holds && c.held.ID != record.NoFrame {
 		p.pool.Release(c.held.ID)
 	}
 	c.reader.Close()
-	delete(p.conns, c.id)
-	c.n.tell(lane{kind: contract.EvRequest, conn: c.id}, contract.Event{Kind: contract.EvConnClosed, Conn: c.id})
+	delete(p.Conns, c.ID)
+	c.n.Tell(Lane{Kind: contract.EvRequest, conn: c.ID}, contract.Event{Kind: contract.EvConnClosed, Conn: c.ID})
 }

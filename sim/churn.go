@@ -12,8 +12,8 @@ import (
 // churning makes a topic, produces a little to it and deletes it, again and again under one name, so that folders go while they are written and
 // synced. What was answered is durable whatever the topic is: a topic that was made must be there to be deleted, one that was deleted must not be.
 type churning struct {
-	c      *client
-	line   *line
+	c      *Client
+	line   *Line
 	there  bool        // believed
 	id     record.UUID // of the topic; zero: not known
 	sure   bool        // the belief rests on an answer, and nothing was asked since whose answer was lost
@@ -29,12 +29,12 @@ type churning struct {
 	trims        uint32 // likewise of the last DeleteRecords: it names no topic id, and may hit a later one of the name
 }
 
-// churnTopic is the name, with the first and the last of each kind of characters that a name may have. Invariant: no other client uses it.
-const churnTopic = "churn.aA_0-zZ9"
+// ChurnTopic is the name, with the first and the last of each kind of characters that a name may have. Invariant: no other client uses it.
+const ChurnTopic = "churn.aA_0-zZ9"
 
-func (r *churning) poll(now Time) kmsg.Request {
-	r.asked = r.line.ch.life
-	if r.busy || now < r.again || r.c.w.phase != phaseSafety || r.rounds >= r.c.opt.Churn {
+func (r *churning) Poll(now Time) kmsg.Request {
+	r.asked = r.line.Ch.Life
+	if r.busy || now < r.again || r.c.W.Phase != PhaseSafety || r.rounds >= r.c.opt.Churn {
 		return nil
 	}
 	switch {
@@ -46,7 +46,7 @@ func (r *churning) poll(now Time) kmsg.Request {
 		return r.produce()
 	case r.trim.steps > 0:
 		r.busy, r.trim.busy = true, true
-		return r.trim.request(&r.c.rng, r.c.opt.TimeoutMs)
+		return r.trim.request(&r.c.RNG, r.c.opt.TimeoutMs)
 	}
 	r.busy = true
 	return r.remove()
@@ -63,7 +63,7 @@ func (r *churning) remove() kmsg.Request {
 		return req
 	}
 	req.SetVersion(5)
-	req.TimeoutMillis, req.TopicNames = r.c.opt.TimeoutMs, []string{churnTopic}
+	req.TimeoutMillis, req.TopicNames = r.c.opt.TimeoutMs, []string{ChurnTopic}
 	return req
 }
 
@@ -73,14 +73,14 @@ func (r *churning) create() kmsg.Request {
 	r.id = record.UUID{}
 	req.TimeoutMillis = r.c.opt.TimeoutMs
 	t := kmsg.NewCreateTopicsRequestTopic()
-	t.Topic, t.NumPartitions, t.ReplicationFactor = churnTopic, 1, 1
+	t.Topic, t.NumPartitions, t.ReplicationFactor = ChurnTopic, 1, 1
 	size := "300"
 	t.Configs = append(t.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: "internal.segment.bytes", Value: &size})
 	req.Topics = append(req.Topics, t)
 	return req
 }
 
-func (r *churning) answered(_ kmsg.Request, resp kmsg.Response) {
+func (r *churning) Answered(_ kmsg.Request, resp kmsg.Response) {
 	r.busy, r.trim.busy = false, false
 	switch a := resp.(type) {
 	case *kmsg.CreateTopicsResponse:
@@ -94,11 +94,11 @@ func (r *churning) answered(_ kmsg.Request, resp kmsg.Response) {
 		r.settled(false, errcode.Code(a.Topics[0].ErrorCode), gone)
 	case *kmsg.DeleteRecordsResponse:
 		r.trim.deleted(&a.Topics[0].Partitions[0])
-		r.again = r.c.w.now + Millisecond
+		r.again = r.c.W.Now + Millisecond
 	case *kmsg.ListOffsetsResponse:
-		r.again = r.c.w.now + Millisecond
-		if found := r.trim.listed(&a.Topics[0].Partitions[0]); found != "" && r.sure && r.line.ch.life > max(r.doubt, r.trims) {
-			r.c.w.fail(Correctness, "start", found)
+		r.again = r.c.W.Now + Millisecond
+		if found := r.trim.listed(&a.Topics[0].Partitions[0]); found != "" && r.sure && r.line.Ch.Life > max(r.doubt, r.trims) {
+			r.c.W.Fail(Correctness, "start", found)
 		}
 	case *kmsg.ProduceResponse:
 		switch p := &a.Topics[0].Partitions[0]; errcode.Code(p.ErrorCode) {
@@ -106,9 +106,9 @@ func (r *churning) answered(_ kmsg.Request, resp kmsg.Response) {
 			r.left--
 			r.trim.end = max(r.trim.end, record.Offset(p.BaseOffset)+1)
 		case errcode.UnknownTopicOrPartition, errcode.NotLeaderOrFollower, errcode.RequestTimedOut, errcode.KafkaStorageError:
-			r.again = r.c.w.now + 100*Millisecond
+			r.again = r.c.W.Now + 100*Millisecond
 		default:
-			r.c.w.fail(Correctness, "churn", fmt.Sprintf("a batch is refused for good: %v", errcode.Code(p.ErrorCode)))
+			r.c.W.Fail(Correctness, "churn", fmt.Sprintf("a batch is refused for good: %v", errcode.Code(p.ErrorCode)))
 		}
 	}
 }
@@ -116,7 +116,7 @@ func (r *churning) answered(_ kmsg.Request, resp kmsg.Response) {
 // produce is one record in a batch of its own.
 func (r *churning) produce() kmsg.Request {
 	r.builder.Reset(record.PlainSpec(record.Attributes(record.CodecNone)))
-	r.builder.Append(wallBase, nil, make([]byte, r.c.rng.IntN(300)), nil)
+	r.builder.Append(WallBase, nil, make([]byte, r.c.RNG.IntN(300)), nil)
 	b, err := r.builder.Build(nil)
 	if err != nil {
 		panic("invariant: a batch cannot be built: " + err.Error())
@@ -125,7 +125,7 @@ func (r *churning) produce() kmsg.Request {
 	req.SetVersion(8)
 	req.Acks, req.TimeoutMillis = 1, r.c.opt.TimeoutMs
 	t := kmsg.NewProduceRequestTopic()
-	t.Topic = churnTopic
+	t.Topic = ChurnTopic
 	t.Partitions = append(t.Partitions, kmsg.ProduceRequestTopicPartition{Records: b.Data})
 	req.Topics = append(req.Topics, t)
 	return req
@@ -133,37 +133,37 @@ func (r *churning) produce() kmsg.Request {
 
 // settled takes the answer to Create (there) or Delete. already is the code that says it was so before.
 func (r *churning) settled(there bool, code, already errcode.Code) {
-	w := r.c.w
+	w := r.c.W
 	switch code {
 	case errcode.None, already:
 		if code == already && r.sure {
-			w.fail(Correctness, "metadata", fmt.Sprintf("topic %s: %v, though the last answer was that it is there: %t", churnTopic, code, r.there))
+			w.Fail(Correctness, "metadata", fmt.Sprintf("topic %s: %v, though the last answer was that it is there: %t", ChurnTopic, code, r.there))
 			return
 		}
 		if code == errcode.None && r.sure && r.there == there {
-			w.fail(Correctness, "metadata", fmt.Sprintf("topic %s changed by itself: it is there: %t", churnTopic, there))
+			w.Fail(Correctness, "metadata", fmt.Sprintf("topic %s changed by itself: it is there: %t", ChurnTopic, there))
 			return
 		}
-		r.there, r.sure = there, r.line.ch.life > r.doubt
+		r.there, r.sure = there, r.line.Ch.Life > r.doubt
 		if r.rounds++; there {
 			r.begin()
 		}
 	case errcode.RequestTimedOut, errcode.NotController: // it was appended and may yet commit, before whatever is asked next
 		r.sure = false
-		r.again = w.now + 50*Millisecond
+		r.again = w.Now + 50*Millisecond
 	default:
-		w.fail(Correctness, "metadata", fmt.Sprintf("topic %s: %v", churnTopic, code))
+		w.Fail(Correctness, "metadata", fmt.Sprintf("topic %s: %v", ChurnTopic, code))
 	}
 }
 
 // begin gives a new topic what it is to get.
 func (r *churning) begin() {
-	rng := &r.c.rng
+	rng := &r.c.RNG
 	r.left = rng.IntN(5)
-	r.trim = trimming{topic: churnTopic, steps: rng.IntN(5)}
+	r.trim = trimming{topic: ChurnTopic, steps: rng.IntN(5)}
 }
 
-func (r *churning) lost() {
+func (r *churning) Lost() {
 	if r.busy && (!r.there || r.left == 0 && !r.trim.busy) {
 		r.sure, r.doubt = false, r.asked // it may have come to pass, and may yet
 	}
@@ -173,6 +173,6 @@ func (r *churning) lost() {
 	r.busy, r.trim.busy = false, false
 }
 
-func (r *churning) deadline(now Time) (Time, bool) { return r.again, r.again > now }
+func (r *churning) Deadline(now Time) (Time, bool) { return r.again, r.again > now }
 
-func (r *churning) unfinished() string { return "" }
+func (r *churning) Unfinished() string { return "" }

@@ -14,15 +14,15 @@ import (
 	"odradek/sim/simnet"
 )
 
-// client is one program that produces to a topic and reads it. Its machine is the one of clientlib: it dials, shakes hands, asks for metadata, batches and tries again
+// Client is one program that produces to a topic and reads it. Its machine is the one of clientlib: it dials, shakes hands, asks for metadata, batches and tries again
 // by itself; the client gives it records, takes what it reads, and does what it wants done.
-type client struct {
-	w      *Driver
+type Client struct {
+	W      *Driver
 	id     int32
 	name   string
 	opt    *ClientOptions
 	topic  *TopicOptions
-	rng    prng.Source
+	RNG    prng.Source
 	m      *proto.Client
 	links  []*link
 	powers int                            // losses before the process that was heard last
@@ -30,8 +30,8 @@ type client struct {
 	ops    map[uint64]func(kmsg.Response) // operations under way
 	p      *producing                     // nil: it only reads
 	r      *reading
-	lines  []*line // what it says besides
-	ended  bool
+	lines  []*Line // what it says besides
+	Ended  bool
 	actor  ActorID
 	armed  Time // of the evWake that is coming; 0: none
 	known  bool // the topic is there
@@ -39,27 +39,27 @@ type client struct {
 	lostFetch bool // the last Fetch has no answer and will have none
 }
 
-func newClient(w *Driver, id int32, opt *ClientOptions) *client {
-	c := &client{w: w, id: id, name: fmt.Sprintf("c%d", id), opt: opt, topic: &w.opt.Topics[opt.Topic], rng: source(w.opt.Seed, forClient+purpose(id))}
-	c.actor = w.addActor(c)
+func newClient(w *Driver, id int32, opt *ClientOptions) *Client {
+	c := &Client{W: w, id: id, name: fmt.Sprintf("c%d", id), opt: opt, topic: &w.Opt.Topics[opt.Topic], RNG: Source(w.Opt.Seed, ForClient+Purpose(id))}
+	c.actor = w.AddActor(c)
 	return c
 }
 
 // begin gives the client its machine.
-func (c *client) begin() {
+func (c *Client) begin() {
 	o, v, ms := c.opt, c.opt.Versions, int64(Millisecond)
-	rng := source(c.w.opt.Seed, forWhole+0x80+purpose(c.id))
+	rng := Source(c.W.Opt.Seed, ForWhole+0x80+Purpose(c.id))
 	c.ops = map[uint64]func(kmsg.Response){}
 	reconnect := 100 * ms
-	if !c.w.alone() {
+	if !c.W.Alone() {
 		reconnect = 500 * ms // else a world with many brokers that are away is full of dialing
 	}
-	c.m = proto.NewClient(proto.Config{ClientID: c.name, Bootstrap: c.w.bootstrap(), RequestTimeout: int64(o.Timeout), ConnectTimeout: int64(o.Timeout),
-		ReconnectBackoff: 10 * ms, ReconnectBackoffMax: reconnect, RetryBackoff: 10 * ms, RetryBackoffMax: 200 * ms, Seed: rng.Uint64(), Codec: c.w.codec, FrameMax: frameMax,
+	c.m = proto.NewClient(proto.Config{ClientID: c.name, Bootstrap: c.W.Bootstrap(), RequestTimeout: int64(o.Timeout), ConnectTimeout: int64(o.Timeout),
+		ReconnectBackoff: 10 * ms, ReconnectBackoffMax: reconnect, RetryBackoff: 10 * ms, RetryBackoffMax: 200 * ms, Seed: rng.Uint64(), Codec: c.W.Codec, FrameMax: FrameMax,
 		MaxVersions: map[api.Key]int16{api.Produce: v.Produce, api.Fetch: v.Fetch, api.ListOffsets: v.ListOffsets, api.Metadata: v.Metadata}})
 }
 
-func (c *client) start() {
+func (c *Client) start() {
 	c.begin()
 	c.p, c.r = newProducing(c), newReading(c)
 	e := c.edit()
@@ -87,65 +87,65 @@ func (c *client) start() {
 		o.line = c.add("o", o)
 		o.line.to = o.anyBroker
 	}
-	if c == c.w.clients[0] {
+	if c == c.W.clients[0] {
 		c.addCrews()
 		c.addHardships()
-		if c.w.opt.Upgrade.Finalizes {
+		if c.W.Opt.Upgrade.Finalizes {
 			c.addFinalizer()
 		}
 	}
-	if c == c.w.clients[0] && c.w.opt.Moves.Every > 0 {
+	if c == c.W.clients[0] && c.W.Opt.Moves.Every > 0 {
 		c.addMover()
 	}
-	if c == c.w.clients[0] && c.w.opt.Quotas.Every > 0 {
+	if c == c.W.clients[0] && c.W.Opt.Quotas.Every > 0 {
 		c.addTenants()
 	}
-	if c == c.w.clients[0] && c.w.opt.Disks.Every > 0 {
+	if c == c.W.clients[0] && c.W.Opt.Disks.Every > 0 {
 		c.addShifter()
 	}
 	c.poke()
 }
 
-func (c *client) add(name string, t talker) *line {
-	l := &line{w: c.w, c: c, name: c.name + name, talk: t, patient: c.opt.Timeout}
+func (c *Client) add(name string, t talker) *Line {
+	l := &Line{W: c.W, C: c, Name: c.name + name, Talk: t, Patient: c.opt.Timeout}
 	c.lines = append(c.lines, l)
 	return l
 }
 
 // stop ends the client.
-func (c *client) stop() {
-	c.ended = true
+func (c *Client) stop() {
+	c.Ended = true
 	for _, l := range c.links {
-		l.ch.reset(true)
+		l.ch.Reset(true)
 	}
 	c.links = nil
 	for _, l := range c.lines {
-		if r, ok := l.talk.(*courier); ok {
-			r.lost() // a commit that is under way may have been carried out
+		if r, ok := l.Talk.(*courier); ok {
+			r.Lost() // a commit that is under way may have been carried out
 		}
-		if l.ch != nil {
-			l.ch.reset(true)
-			l.ch, l.open = nil, false
+		if l.Ch != nil {
+			l.Ch.Reset(true)
+			l.Ch, l.Open = nil, false
 		}
 	}
 }
 
 // poke has the client look around soon.
-func (c *client) poke() { c.arm(c.w.now) }
+func (c *Client) poke() { c.arm(c.W.Now) }
 
-func (c *client) random() *prng.Source { return &c.rng }
+func (c *Client) random() *prng.Source { return &c.RNG }
 
-func (c *client) arm(at Time) {
-	if c.ended || c.armed > 0 && c.armed <= at {
+func (c *Client) arm(at Time) {
+	if c.Ended || c.armed > 0 && c.armed <= at {
 		return
 	}
 	c.armed = max(at, 1)
-	c.w.wakeAt(c.armed, c.actor)
+	c.W.WakeAt(c.armed, c.actor)
 }
 
-// wake does what is due.
-func (c *client) wake() {
-	if c.ended || c.w.now < c.armed || c.armed == 0 {
+// Wake does what is due.
+func (c *Client) Wake() {
+	if c.Ended || c.W.Now < c.armed || c.armed == 0 {
 		return // another event has done it, or will
 	}
 	c.armed = 0
@@ -153,37 +153,37 @@ func (c *client) wake() {
 		c.p.work()
 	}
 	c.r.work()
-	c.m.Tick(int64(c.w.now))
+	c.m.Tick(int64(c.W.Now))
 	c.carryOut()
 	for _, l := range c.lines {
-		l.work()
+		l.Work()
 	}
 	c.sleep()
-	c.w.phases.check()
+	c.W.Phases.Check()
 }
 
 // sleep has the client wake when there may be something to do.
-func (c *client) sleep() {
+func (c *Client) sleep() {
 	if at, ok := c.m.Deadline(); ok {
-		c.arm(max(Time(at), c.w.now+1))
+		c.arm(max(Time(at), c.W.Now+1))
 	}
 	if at, ok := c.r.due(); ok {
-		c.arm(max(at, c.w.now+1))
+		c.arm(max(at, c.W.Now+1))
 	}
 	if c.p != nil {
 		if at, ok := c.p.due(); ok {
-			c.arm(max(at, c.w.now+1))
+			c.arm(max(at, c.W.Now+1))
 		}
 	}
 	for _, l := range c.lines {
 		if at, ok := l.due(); ok {
-			c.arm(max(at, c.w.now+1))
+			c.arm(max(at, c.W.Now+1))
 		}
 	}
 }
 
-func (c *client) unfinished() string {
-	if c.ended {
+func (c *Client) unfinished() string {
+	if c.Ended {
 		return ""
 	}
 	if c.p != nil {
@@ -195,8 +195,8 @@ func (c *client) unfinished() string {
 		return c.name + ": " + why
 	}
 	for _, l := range c.lines {
-		if why := l.talk.unfinished(); why != "" {
-			return l.name + ": " + why
+		if why := l.Talk.Unfinished(); why != "" {
+			return l.Name + ": " + why
 		}
 	}
 	return ""
@@ -206,20 +206,20 @@ func (c *client) unfinished() string {
 const operationTime = 24 * 3600 * Second
 
 // do begins an operation, whose answer then takes.
-func (c *client) do(o proto.Operation, then func(kmsg.Response)) {
+func (c *Client) do(o proto.Operation, then func(kmsg.Response)) {
 	o.Timeout = int64(operationTime)
-	c.ops[c.m.Do(int64(c.w.now), o)] = then
+	c.ops[c.m.Do(int64(c.W.Now), o)] = then
 }
 
 // carryOut does what the machine wants, until it wants nothing more.
-func (c *client) carryOut() {
-	for again := true; again && c.w.failure == nil; again = c.r.look() {
+func (c *Client) carryOut() {
+	for again := true; again && c.W.Failure == nil; again = c.r.look() {
 		fx := c.m.Take()
 		for _, id := range fx.Close {
 			if l := c.link(id); l != nil {
 				c.forget(l)
-				l.ch.reset(c.rng.IntN(2) == 0)
-				l.ch.net.Learn(simnet.Client)
+				l.ch.Reset(c.RNG.IntN(2) == 0)
+				l.ch.Net.Learn(simnet.Client)
 			}
 		}
 		for _, d := range fx.Dial {
@@ -229,7 +229,7 @@ func (c *client) carryOut() {
 			if l := c.link(out.Link); l != nil {
 				l.sends(out.Bytes)
 			}
-			c.m.Reuse(spoil(out.Bytes))
+			c.m.Reuse(Spoil(out.Bytes))
 		}
 		for i := range fx.Done {
 			c.done(&fx.Done[i])
@@ -243,29 +243,29 @@ func (c *client) carryOut() {
 	}
 }
 
-// spoil overwrites memory that the machine gets back, or has to give back: whoever still reads it finds bytes that fail every check.
-func spoil(p []byte) []byte {
+// Spoil overwrites memory that the machine gets back, or has to give back: whoever still reads it finds bytes that fail every check.
+func Spoil(p []byte) []byte {
 	for i := range p {
 		p[i] = poison
 	}
 	return p
 }
 
-func (c *client) dial(d *proto.Dial) {
+func (c *Client) dial(d *proto.Dial) {
 	l := &link{id: d.Link, c: c}
-	l.ch = c.w.dial(l, c.name, d.Address)
+	l.ch = c.W.Dial(l, c.name, d.Address)
 	c.links = append(c.links, l)
 }
 
-func (c *client) done(d *proto.Completion) {
+func (c *Client) done(d *proto.Completion) {
 	var refused *proto.Error
-	if errors.As(d.Err, &refused) && refused.Code == errcode.UnknownTopicOrPartition && !c.w.alone() { // it asked a broker that has not heard of the topic
+	if errors.As(d.Err, &refused) && refused.Code == errcode.UnknownTopicOrPartition && !c.W.Alone() { // it asked a broker that has not heard of the topic
 		delete(c.ops, d.ID)
 		c.r.asks = false
 		return
 	}
 	if d.Err != nil {
-		c.w.fail(Liveness, "operation", d.Err.Error())
+		c.W.Fail(Liveness, "operation", d.Err.Error())
 		return
 	}
 	then := c.ops[d.ID]
@@ -273,7 +273,7 @@ func (c *client) done(d *proto.Completion) {
 	then(d.Response)
 }
 
-func (c *client) link(id proto.LinkID) *link {
+func (c *Client) link(id proto.LinkID) *link {
 	for _, l := range c.links {
 		if l.id == id {
 			return l
@@ -283,7 +283,7 @@ func (c *client) link(id proto.LinkID) *link {
 }
 
 // forget drops a connection; false if it is dropped already.
-func (c *client) forget(gone *link) bool {
+func (c *Client) forget(gone *link) bool {
 	for i, l := range c.links {
 		if l == gone {
 			c.links = append(c.links[:i], c.links[i+1:]...)

@@ -22,14 +22,14 @@ type NodeOptions struct {
 }
 
 func (o *NodeOptions) line() string {
-	line := fmt.Sprintf("roles=%s skew=%dms", o.roles(), o.SkewMs)
+	line := fmt.Sprintf("roles=%s skew=%dms", o.Roles(), o.SkewMs)
 	if o.Kafkas {
 		line += " lives as Kafka's"
 	}
 	return line
 }
 
-func (o *NodeOptions) roles() string {
+func (o *NodeOptions) Roles() string {
 	var roles []string
 	if o.Broker {
 		roles = append(roles, "broker")
@@ -40,48 +40,48 @@ func (o *NodeOptions) roles() string {
 	return strings.Join(roles, ",")
 }
 
-// loneAddress is where clients reach the node of a world that has one.
-const loneAddress = "odradek:9092"
+// LoneAddress is where clients reach the node of a world that has one.
+const LoneAddress = "odradek:9092"
 
-// found makes the machines, all with empty disks, or with what kafka-storage format leaves there.
-func (w *World) found() {
-	for i := range w.opt.Nodes {
+// Found makes the machines, all with empty disks, or with what kafka-storage format leaves there.
+func (w *World) Found() {
+	for i := range w.Opt.Nodes {
 		n := newNode(w, int32(i))
-		if len(w.opt.Nodes) > 1 && !w.opt.Eligible || w.opt.Txns.Version == 1 || w.opt.Profile.Own != nil {
+		if len(w.Opt.Nodes) > 1 && !w.Opt.Eligible || w.Opt.Txns.Version == 1 || w.Opt.Profile.Own != nil {
 			n.format()
 		}
-		w.nodes = append(w.nodes, n)
-		w.cuts = append(w.cuts, make([]Time, len(w.opt.Nodes)))
+		w.Nodes = append(w.Nodes, n)
+		w.Cuts = append(w.Cuts, make([]Time, len(w.Opt.Nodes)))
 	}
-	run, nodes := findings{w}, w.watchedNodes()
-	w.quorum, w.epochs = oracle.NewQuorum(run, nodes), oracle.NewEpochs(run, len(nodes))
-	w.idle = oracle.NewIdle(run)
-	w.images = oracle.NewImages(run, w.nodes[0].self())
-	w.replicas = oracle.NewReplicas(run, nodes, w.opt.rules(), run)
-	w.moves = oracle.NewMoves(run, w.replicas)
-	if len(w.nodes) > 1 {
-		ids := w.source(forCluster)
+	run, nodes := findings{w}, w.WatchedNodes()
+	w.Quorum, w.Epochs = oracle.NewQuorum(run, nodes), oracle.NewEpochs(run, len(nodes))
+	w.Idle = oracle.NewIdle(run)
+	w.images = oracle.NewImages(run, w.Nodes[0].Self())
+	w.Replicas = oracle.NewReplicas(run, nodes, w.Opt.Rules(), run)
+	w.Moves = oracle.NewMoves(run, w.Replicas)
+	if len(w.Nodes) > 1 {
+		ids := w.Source(ForCluster)
 		var id record.UUID
 		ids.Bytes(id[:])
-		w.cluster = id.String()
+		w.Cluster = id.String()
 	}
 }
 
-// alone reports whether the world has one node, which is everything in one.
-func (w *World) alone() bool { return len(w.nodes) == 1 }
+// Alone reports whether the world has one node, which is everything in one.
+func (w *World) Alone() bool { return len(w.Nodes) == 1 }
 
-// address is where clients and brokers reach the node, or where controllers do.
-func (n *node) address(control bool) string {
+// Address is where clients and brokers reach the node, or where controllers do.
+func (n *Node) Address(control bool) string {
 	switch {
-	case n.w.alone():
-		return loneAddress
+	case n.W.Alone():
+		return LoneAddress
 	case control:
-		return n.name + ":9093"
+		return n.Name + ":9093"
 	}
-	return n.name + ":9092"
+	return n.Name + ":9092"
 }
 
-func listenerName(control bool) string {
+func ListenerName(control bool) string {
 	if control {
 		return "CONTROLLER"
 	}
@@ -89,33 +89,33 @@ func listenerName(control bool) string {
 }
 
 // listens returns the node that an address leads to, and whether to its controller; nil if there is none.
-func (w *World) listens(addr string) (_ *node, control bool) {
-	for i, n := range w.nodes {
-		o := &w.opt.Nodes[i]
+func (w *World) listens(addr string) (_ *Node, control bool) {
+	for i, n := range w.Nodes {
+		o := &w.Opt.Nodes[i]
 		switch {
-		case o.Broker && n.address(false) == addr:
+		case o.Broker && n.Address(false) == addr:
 			return n, false
-		case o.Voter && n.address(true) == addr:
+		case o.Voter && n.Address(true) == addr:
 			return n, true
 		}
 	}
 	return nil, false
 }
 
-// bootstrap is what clients know of the cluster.
-func (w *World) bootstrap() (list []string) {
-	for i, n := range w.nodes {
-		if w.opt.Nodes[i].Broker {
-			list = append(list, n.address(false))
+// Bootstrap is what clients know of the cluster.
+func (w *World) Bootstrap() (list []string) {
+	for i, n := range w.Nodes {
+		if w.Opt.Nodes[i].Broker {
+			list = append(list, n.Address(false))
 		}
 	}
 	return list
 }
 
-// voters are the nodes of the metadata quorum.
-func (w *World) voters() (list []*node) {
-	for i, n := range w.nodes {
-		if w.opt.Nodes[i].Voter {
+// Voters are the nodes of the metadata quorum.
+func (w *World) Voters() (list []*Node) {
+	for i, n := range w.Nodes {
+		if w.Opt.Nodes[i].Voter {
 			list = append(list, n)
 		}
 	}
@@ -123,94 +123,94 @@ func (w *World) voters() (list []*node) {
 }
 
 // identity is what a node's configuration says that no other's does.
-func (n *node) identity() []contract.KeyValue {
-	list := []contract.KeyValue{{Key: "node.id", Value: fmt.Sprint(n.self())}}
-	if n.w.alone() {
+func (n *Node) identity() []contract.KeyValue {
+	list := []contract.KeyValue{{Key: "node.id", Value: fmt.Sprint(n.Self())}}
+	if n.W.Alone() {
 		return list
 	}
-	o := &n.w.opt.Nodes[n.id]
+	o := &n.W.Opt.Nodes[n.ID]
 	var voters, listeners []string
-	for _, v := range n.w.voters() {
-		voters = append(voters, fmt.Sprintf("%d@%s", v.self(), v.address(true)))
+	for _, v := range n.W.Voters() {
+		voters = append(voters, fmt.Sprintf("%d@%s", v.Self(), v.Address(true)))
 	}
-	if f := n.w.opt.BrokerFlush; f > 0 && o.Broker && n.id > 0 {
+	if f := n.W.Opt.BrokerFlush; f > 0 && o.Broker && n.ID > 0 {
 		list = append(list, contract.KeyValue{Key: "log.flush.interval.messages", Value: fmt.Sprint(f)})
 	}
-	if rack := n.w.opt.Moves.rack(n.id); rack != "" {
+	if rack := n.W.Opt.Moves.Rack(n.ID); rack != "" {
 		list = append(list, contract.KeyValue{Key: "broker.rack", Value: rack})
 	}
 	if o.Broker {
-		listeners = append(listeners, "PLAINTEXT://"+n.address(false))
+		listeners = append(listeners, "PLAINTEXT://"+n.Address(false))
 	}
 	if o.Voter {
-		listeners = append(listeners, "CONTROLLER://"+n.address(true))
+		listeners = append(listeners, "CONTROLLER://"+n.Address(true))
 	}
 	quorum := []contract.KeyValue{{Key: "controller.quorum.voters", Value: strings.Join(voters, ",")}}
-	if n.w.membership != nil {
-		quorum = n.w.membership.identity(n, voters)
+	if n.W.Membership != nil {
+		quorum = n.W.Membership.Identity(n, voters)
 	}
-	return append(append(list, quorum...), contract.KeyValue{Key: "process.roles", Value: o.roles()},
+	return append(append(list, quorum...), contract.KeyValue{Key: "process.roles", Value: o.Roles()},
 		contract.KeyValue{Key: "listeners", Value: strings.Join(listeners, ",")}, contract.KeyValue{Key: "controller.listener.names", Value: "CONTROLLER"})
 }
 
 // heldUp is until when nothing reaches a side of a connection: because its node is cut off, or the way between two nodes is.
-func (ch *channel) heldUp(to simnet.Side) Time {
-	until := ch.node.shut[to]
-	if ch.from != nil {
-		until = max(until, ch.from.shut[to.Other()])
+func (ch *Channel) heldUp(to simnet.Side) Time {
+	until := ch.Node.Shut[to]
+	if ch.From != nil {
+		until = max(until, ch.From.Shut[to.Other()])
 		if to == simnet.Server {
-			until = max(until, ch.w.cuts[ch.from.id][ch.node.id])
+			until = max(until, ch.w.Cuts[ch.From.ID][ch.Node.ID])
 		} else {
-			until = max(until, ch.w.cuts[ch.node.id][ch.from.id])
+			until = max(until, ch.w.Cuts[ch.Node.ID][ch.From.ID])
 		}
 	}
 	return until
 }
 
-// holdUp has open connections obey the cuts that there are.
-func (w *World) holdUp() {
-	for _, ch := range w.openLinks() {
-		ch.net.Stall(simnet.Server, int64(ch.heldUp(simnet.Server)))
-		ch.net.Stall(simnet.Client, int64(ch.heldUp(simnet.Client)))
+// HoldUp has open connections obey the cuts that there are.
+func (w *World) HoldUp() {
+	for _, ch := range w.OpenLinks() {
+		ch.Net.Stall(simnet.Server, int64(ch.heldUp(simnet.Server)))
+		ch.Net.Stall(simnet.Client, int64(ch.heldUp(simnet.Client)))
 	}
 }
 
 // orphaned reports whether the process that dialled has ended.
-func (ch *channel) orphaned() bool { return ch.from != nil && ch.fromLife != ch.from.life }
+func (ch *Channel) orphaned() bool { return ch.From != nil && ch.fromLife != ch.From.Life }
 
 // sleeps is until when the node that dialled does nothing.
-func (ch *channel) sleeps() Time {
-	if ch.from == nil {
+func (ch *Channel) sleeps() Time {
+	if ch.From == nil {
 		return 0
 	}
-	return ch.from.pausedUntil
+	return ch.From.PausedUntil
 }
 
-// leads returns the node that leads a partition, and its state there: of several that believe so,
+// Leads returns the node that leads a partition, and its state there: of several that believe so,
 // the one in the latest epoch. A world of one node has but one.
-func (w *World) leads(topic string, partition int32) (leader *node, state core.PartitionState, ok bool) {
+func (w *World) Leads(topic string, partition int32) (leader *Node, state core.PartitionState, ok bool) {
 	latest := record.NoEpoch
-	for _, n := range w.nodes {
-		if !n.serving() || n.p.view.Image == nil {
+	for _, n := range w.Nodes {
+		if !n.Serving() || n.P.View.Image == nil {
 			continue
 		}
-		t, known := n.p.view.Image.Topic(topic)
+		t, known := n.P.View.Image.Topic(topic)
 		if !known || int(partition) >= len(t.Partitions) {
 			continue
 		}
-		s, here := n.p.core.Look(stream.ID{Topic: t.ID, Partition: partition})
+		s, here := n.P.Core.Look(stream.ID{Topic: t.ID, Partition: partition})
 		epoch := t.Partitions[partition].LeaderEpoch
-		if here && (w.alone() || s.Leading && epoch > latest) {
+		if here && (w.Alone() || s.Leading && epoch > latest) {
 			leader, state, ok, latest = n, s, true, epoch
 		}
 	}
 	return leader, state, ok
 }
 
-// epochOf is the latest leader epoch of a partition that anybody has published.
-func (w *World) epochOf(topic string, partition int32) record.Epoch {
-	if w.newest != nil {
-		if t, ok := w.newest.Topic(topic); ok && int(partition) < len(t.Partitions) {
+// EpochOf is the latest leader epoch of a partition that anybody has published.
+func (w *World) EpochOf(topic string, partition int32) record.Epoch {
+	if w.Newest != nil {
+		if t, ok := w.Newest.Topic(topic); ok && int(partition) < len(t.Partitions) {
 			return t.Partitions[partition].LeaderEpoch
 		}
 	}
@@ -219,16 +219,16 @@ func (w *World) epochOf(topic string, partition int32) record.Epoch {
 
 // ledTwice reports whether a node leads a partition in an earlier epoch than another one.
 func (w *World) ledTwice(topic string, partition int32) bool {
-	leader, _, ok := w.leads(topic, partition)
-	for _, n := range w.nodes {
-		if !ok || w.alone() || n == leader || !n.serving() || n.p.view.Image == nil {
+	leader, _, ok := w.Leads(topic, partition)
+	for _, n := range w.Nodes {
+		if !ok || w.Alone() || n == leader || !n.Serving() || n.P.View.Image == nil {
 			continue
 		}
-		t, known := n.p.view.Image.Topic(topic)
+		t, known := n.P.View.Image.Topic(topic)
 		if !known {
 			continue
 		}
-		if s, here := n.p.core.Look(stream.ID{Topic: t.ID, Partition: partition}); here && s.Leading {
+		if s, here := n.P.Core.Look(stream.ID{Topic: t.ID, Partition: partition}); here && s.Leading {
 			return true
 		}
 	}
@@ -237,25 +237,25 @@ func (w *World) ledTwice(topic string, partition int32) bool {
 
 // publishes takes note of committed metadata.
 func (w *World) publishes(img *image.Image) {
-	if w.newest != nil && w.newest.Offset() >= img.Offset() {
+	if w.Newest != nil && w.Newest.Offset() >= img.Offset() {
 		return
 	}
-	before := w.newest
-	w.clientHooks.OnMetadata()
-	if w.newest = img; !w.cfg.BlackBox {
+	before := w.Newest
+	w.ClientHooks.OnMetadata()
+	if w.Newest = img; !w.Cfg.BlackBox {
 		w.checkFenced(before)
-		w.replicas.Published(img)
-		w.moves.Published(img)
+		w.Replicas.Published(img)
+		w.Moves.Published(img)
 	}
 }
 
-// keeps reports whether all that is acknowledged of a topic stays, so that its clients' histories
+// Keeps reports whether all that is acknowledged of a topic stays, so that its clients' histories
 // can be judged: of one node that is said with each record; a cluster may lose what only a leader
 // had, or no disk.
-func (w *World) keeps(topic string) bool {
-	if w.alone() {
+func (w *World) Keeps(topic string) bool {
+	if w.Alone() {
 		return true
 	}
-	return w.durable(topic) && !slices.ContainsFunc(w.opt.Clients,
-		func(c ClientOptions) bool { return w.opt.Topics[c.Topic].Name == topic && c.Acks >= 0 })
+	return w.Durable(topic) && !slices.ContainsFunc(w.Opt.Clients,
+		func(c ClientOptions) bool { return w.Opt.Topics[c.Topic].Name == topic && c.Acks >= 0 })
 }

@@ -42,7 +42,7 @@ func sweepOf(t *testing.T, p Profile, seeds uint64) (sum Result) {
 }
 
 // wants demands that seeds have come to what is rare; the few of -short need not.
-func (r *Result) wants(t *testing.T, marks []mark.Mark, kinds []faultKind) {
+func (r *Result) wants(t *testing.T, marks []mark.Mark, kinds []FaultKind) {
 	t.Helper()
 	if testing.Short() {
 		return
@@ -54,7 +54,7 @@ func (r *Result) wants(t *testing.T, marks []mark.Mark, kinds []faultKind) {
 	}
 	for _, k := range kinds {
 		if r.Faults[k] == 0 {
-			t.Errorf("no fault of kind %s", faultTable[k].name)
+			t.Errorf("no fault of kind %s", FaultTable[k].Name)
 		}
 	}
 }
@@ -65,8 +65,8 @@ func TestQuorumSeeds(t *testing.T) {
 	r.wants(t, []mark.Mark{
 		mark.LeaderChanged, mark.MetadataCut, mark.VoterWiped, mark.Snapshot, mark.SnapshotFetched, mark.Dark,
 		mark.ElrOff,
-	}, []faultKind{
-		isolateNode, splitNodes, cutWay, lossyWays, rollingRestart, wipeNode, powerLoss, nodePause,
+	}, []FaultKind{
+		IsolateNode, SplitNodes, CutWay, LossyWays, RollingRestart, WipeNode, PowerLoss, NodePause,
 	})
 }
 
@@ -76,9 +76,9 @@ func TestClusterSeeds(t *testing.T) {
 	r.wants(t, []mark.Mark{
 		mark.LeaderChanged, mark.ReplicaCut, mark.ISRJoined, mark.ReplicaWiped, mark.Dark, mark.RelaxedGone,
 		mark.ReplicaMended, mark.Retained, mark.DirLost,
-	}, []faultKind{
-		bitRot, indexRot, checkpointRot, wipeNode, darkness, isolateNode, splitNodes, cutWay, lossyWays,
-		rollingRestart, powerLoss, syncError,
+	}, []FaultKind{
+		BitRot, IndexRot, CheckpointRot, WipeNode, Darkness, IsolateNode, SplitNodes, CutWay, LossyWays,
+		RollingRestart, PowerLoss, SyncError,
 	})
 	if !testing.Short() && (r.Acked < 2500 || r.Read < 5000) {
 		t.Errorf("only %d records were acknowledged and %d read", r.Acked, r.Read)
@@ -90,8 +90,8 @@ func TestDuelSeeds(t *testing.T) {
 	r := sweepOf(t, Profile{Name: Duel, Rate: Usual}, 100)
 	r.wants(t, []mark.Mark{
 		mark.LeaderChanged, mark.ReplicaCut, mark.ISRJoined,
-	}, []faultKind{
-		powerLoss, processCrash, cleanRestart, nodePause, isolateNode, cutWay,
+	}, []FaultKind{
+		PowerLoss, ProcessCrash, CleanRestart, NodePause, IsolateNode, CutWay,
 	})
 }
 
@@ -111,10 +111,10 @@ func TestClusterEdits(t *testing.T) {
 // A node whose rounds end without their system calls, or that calls durable what is only written, is found out by the oracles of both profiles.
 func TestClusterOraclesFire(t *testing.T) {
 	for _, p := range []Profile{{Name: Quorum, Rate: Usual}, {Name: Duel, Rate: Usual}, {Name: Cluster, Rate: Usual}} {
-		for name, b := range map[string]broken{"a round ends without its fsyncs": {durableUnsynced: true}, "written is reported as durable": {writtenDurable: true}} { // any order: each by itself
+		for name, b := range map[string]Broken{"a round ends without its fsyncs": {DurableUnsynced: true}, "written is reported as durable": {WrittenDurable: true}} { // any order: each by itself
 			caught := ""
 			for seed := uint64(0); seed < 20 && caught == ""; seed++ {
-				if r := Run(Config{Options: Draw(seed, p), broken: b}); r.Outcome == Correctness {
+				if r := Run(Config{Options: Draw(seed, p), Broken: b}); r.Outcome == Correctness {
 					caught = r.Oracle
 				}
 			}

@@ -15,7 +15,7 @@ import (
 // the group has gone on without the member.
 type courier struct {
 	m     *subscriber
-	line  *line
+	line  *Line
 	rng   prng.Source
 	found bool
 	busy  bool
@@ -26,9 +26,9 @@ type courier struct {
 	under *kmsg.OffsetCommitRequest // without an answer
 }
 
-func (r *courier) poll(now Time) kmsg.Request {
-	w := r.m.c.w
-	if r.busy || now < r.again || !r.m.c.known || w.phase > phaseDrain {
+func (r *courier) Poll(now Time) kmsg.Request {
+	w := r.m.c.W
+	if r.busy || now < r.again || !r.m.c.known || w.Phase > PhaseDrain {
 		return nil
 	}
 	r.again = now + Time(r.rng.N(uint64(r.m.opt.Session/2))) + Millisecond
@@ -37,7 +37,7 @@ func (r *courier) poll(now Time) kmsg.Request {
 	}
 	req := r.next()
 	if req != nil {
-		r.busy, r.asked = true, w.askGroup(r.line.ch.node, r.m.crew.group)
+		r.busy, r.asked = true, w.askGroup(r.line.Ch.Node, r.m.crew.group)
 		r.under, _ = req.(*kmsg.OffsetCommitRequest)
 	}
 	return req
@@ -53,9 +53,9 @@ func (r *courier) next() kmsg.Request {
 	case held != nil:
 		r.held = nil
 		return held
-	case r.rng.IntN(3) == 0, r.m.c.w.phase == phaseDrain && !r.told:
+	case r.rng.IntN(3) == 0, r.m.c.W.Phase == PhaseDrain && !r.told:
 		return r.ask()
-	case r.m.c.w.opt.Groups.Deletes && r.m.c.w.phase == phaseSafety && r.rng.IntN(30) == 0:
+	case r.m.c.W.Opt.Groups.Deletes && r.m.c.W.Phase == PhaseSafety && r.rng.IntN(30) == 0:
 		return r.remove()
 	}
 	req := r.commit()
@@ -70,11 +70,11 @@ func (r *courier) next() kmsg.Request {
 func (r *courier) commit() kmsg.Request {
 	m := r.m
 	req := kmsg.NewPtrOffsetCommitRequest()
-	req.SetVersion(int16(between(&r.rng, 2, 9)))
+	req.SetVersion(int16(Between(&r.rng, 2, 9)))
 	req.Group, req.MemberID, req.Generation, req.InstanceID = m.crew.group, m.id, m.generation, m.instance()
 	of := m.owned
 	if m.crew.opt.Manual || r.rng.IntN(12) == 0 {
-		req.MemberID, req.Generation, req.InstanceID, of = "", -1, nil, m.c.w.partitions()
+		req.MemberID, req.Generation, req.InstanceID, of = "", -1, nil, m.c.W.partitions()
 	} else if !m.synced || len(of) == 0 {
 		return nil
 	} else if m.opt.Instance != "" {
@@ -83,9 +83,9 @@ func (r *courier) commit() kmsg.Request {
 	if m.nextGen && req.Generation >= 0 {
 		req.SetVersion(9)
 	}
-	if req.Version < 5 && !m.c.w.groups.KeepsOffsets() && r.rng.IntN(4) > 0 {
+	if req.Version < 5 && !m.c.W.Groups.KeepsOffsets() && r.rng.IntN(4) > 0 {
 		req.RetentionTimeMillis = int64(r.rng.IntN(200_000))
-		if m.c.w.chain != nil {
+		if m.c.W.chain != nil {
 			req.RetentionTimeMillis /= 400 // within a transaction
 		}
 	}
@@ -106,11 +106,11 @@ func (r *courier) commit() kmsg.Request {
 
 func (r *courier) ask() kmsg.Request {
 	req := kmsg.NewPtrOffsetFetchRequest()
-	req.SetVersion(int16(between(&r.rng, 1, 9)))
+	req.SetVersion(int16(Between(&r.rng, 1, 9)))
 	req.RequireStable = r.rng.IntN(2) == 0
 	group := kmsg.NewOffsetFetchRequestGroup()
 	group.Group = r.m.crew.group
-	for _, t := range byTopic(r.m.c.w.partitions()) {
+	for _, t := range byTopic(r.m.c.W.partitions()) {
 		req.Topics = append(req.Topics, kmsg.OffsetFetchRequestTopic{Topic: t.Topic, Partitions: t.Partitions})
 		group.Topics = append(group.Topics, kmsg.OffsetFetchRequestGroupTopic{Topic: t.Topic, Partitions: t.Partitions})
 	}
@@ -128,7 +128,7 @@ func (r *courier) remove() kmsg.Request {
 	}
 	req := kmsg.NewPtrOffsetDeleteRequest()
 	req.Group = r.m.crew.group
-	for _, t := range byTopic(r.m.c.w.partitions()) {
+	for _, t := range byTopic(r.m.c.W.partitions()) {
 		out := kmsg.OffsetDeleteRequestTopic{Topic: t.Topic}
 		for _, p := range t.Partitions {
 			out.Partitions = append(out.Partitions, kmsg.OffsetDeleteRequestTopicPartition{Partition: p})
@@ -138,7 +138,7 @@ func (r *courier) remove() kmsg.Request {
 	return req
 }
 
-func (r *courier) answered(asked kmsg.Request, resp kmsg.Response) {
+func (r *courier) Answered(asked kmsg.Request, resp kmsg.Response) {
 	r.busy, r.under = false, nil
 	switch a := resp.(type) {
 	case *kmsg.FindCoordinatorResponse:
@@ -148,7 +148,7 @@ func (r *courier) answered(asked kmsg.Request, resp kmsg.Response) {
 		for i := range a.Topics {
 			for j, p := range a.Topics[i].Partitions {
 				part := &q.Topics[i].Partitions[j]
-				outcome := r.m.c.w.groups.CheckCommitted(q.Group, *part.Metadata, q.MemberID, q.Generation,
+				outcome := r.m.c.W.Groups.CheckCommitted(q.Group, *part.Metadata, q.MemberID, q.Generation,
 					errcode.Code(p.ErrorCode))
 				r.enter(linearizability.Commit, outcome, q.Topics[i].Topic, p.Partition, part.Offset)
 			}
@@ -161,12 +161,12 @@ func (r *courier) answered(asked kmsg.Request, resp kmsg.Response) {
 func (r *courier) fetched(a *kmsg.OffsetFetchResponse, q *kmsg.OffsetFetchRequest) {
 	look := func(topic string, partition int32, offset int64, code int16) {
 		if code == 0 {
-			r.told = r.m.c.w.phase == phaseDrain
-			r.m.c.w.groups.CheckFetched(&r.asked, topic, partition, offset)
+			r.told = r.m.c.W.Phase == PhaseDrain
+			r.m.c.W.Groups.CheckFetched(&r.asked, topic, partition, offset)
 			if q.RequireStable && q.Version >= 7 {
-				r.m.c.w.groups.CheckStable(&r.asked, topic, partition)
+				r.m.c.W.Groups.CheckStable(&r.asked, topic, partition)
 			}
-			if r.m.c.w.groups.Certain(&r.asked) {
+			if r.m.c.W.Groups.Certain(&r.asked) {
 				r.enter(linearizability.Committed, "", topic, partition, offset)
 			}
 		}
@@ -190,22 +190,22 @@ func (r *courier) fetched(a *kmsg.OffsetFetchResponse, q *kmsg.OffsetFetchReques
 
 // enter writes into the history what a group committed, or was told. Where offsets expire or are deleted nobody keeps one.
 func (r *courier) enter(op linearizability.Kind, outcome linearizability.Outcome, topic string, partition int32, offset int64) {
-	w := r.m.c.w
-	if !w.groups.KeepsOffsets() {
+	w := r.m.c.W
+	if !w.Groups.KeepsOffsets() {
 		return
 	}
-	w.past.ops = append(w.past.ops, r.operation(op, outcome, topic, partition, offset))
+	w.Past.ops = append(w.Past.ops, r.operation(op, outcome, topic, partition, offset))
 }
 
 func (r *courier) operation(op linearizability.Kind, outcome linearizability.Outcome, topic string, partition int32,
 	offset int64) linearizability.Operation {
 	return linearizability.Operation{Op: op, Process: int(r.m.c.id), Group: r.m.crew.group, Topic: topic,
-		Partition: partition, Call: r.asked.Call, Return: r.m.c.w.past.event(), Outcome: outcome, Offset: offset}
+		Partition: partition, Call: r.asked.Call, Return: r.m.c.W.Past.event(), Outcome: outcome, Offset: offset}
 }
 
 // pending are the commits that have no answer yet: nobody knows whether they count.
 func (r *courier) pending() (ops []linearizability.Operation) {
-	if r.under == nil || !r.m.c.w.groups.KeepsOffsets() {
+	if r.under == nil || !r.m.c.W.Groups.KeepsOffsets() {
 		return nil
 	}
 	for i := range r.under.Topics {
@@ -218,15 +218,15 @@ func (r *courier) pending() (ops []linearizability.Operation) {
 	return ops
 }
 
-func (r *courier) lost() {
-	past := &r.m.c.w.past
+func (r *courier) Lost() {
+	past := &r.m.c.W.Past
 	past.ops = append(past.ops, r.pending()...)
 	r.busy, r.under = false, nil
 }
 
-func (r *courier) deadline(now Time) (Time, bool) { return r.again, r.again > now }
+func (r *courier) Deadline(now Time) (Time, bool) { return r.again, r.again > now }
 
-func (r *courier) unfinished() string {
+func (r *courier) Unfinished() string {
 	if !r.told {
 		return "nobody says what the group " + r.m.crew.group + " has committed"
 	}

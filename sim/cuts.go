@@ -7,89 +7,89 @@ import (
 	"odradek/sim/simnet"
 )
 
-// cutBetween has nothing reach node b from node a before a time.
-func (w *Injector) cutBetween(a, b int, until Time) {
+// CutBetween has nothing reach node b from node a before a time.
+func (w *Injector) CutBetween(a, b int, until Time) {
 	if a != b {
-		w.cuts[a][b] = max(w.cuts[a][b], until)
+		w.Cuts[a][b] = max(w.Cuts[a][b], until)
 	}
 }
 
-// isolate cuts a node off from all others; its clients reach it.
-func (w *Injector) isolate(n *node, d Time) bool {
-	for i := range w.nodes {
-		w.cutBetween(int(n.id), i, w.now+d)
-		w.cutBetween(i, int(n.id), w.now+d)
+// Isolate cuts a node off from all others; its clients reach it.
+func (w *Injector) Isolate(n *Node, d Time) bool {
+	for i := range w.Nodes {
+		w.CutBetween(int(n.ID), i, w.Now+d)
+		w.CutBetween(i, int(n.ID), w.Now+d)
 	}
-	w.holdUp()
+	w.HoldUp()
 	return true
 }
 
 // split parts the nodes into two halves that do not reach one another.
 func (w *Injector) split(rng *prng.Source, d Time) bool {
-	side := make([]int, len(w.nodes))
+	side := make([]int, len(w.Nodes))
 	text := "split"
 	for i := range side {
 		side[i] = rng.IntN(2)
 		text += fmt.Sprintf(" n%d:%d", i, side[i])
 	}
-	for i := range w.nodes {
-		for j := range w.nodes {
+	for i := range w.Nodes {
+		for j := range w.Nodes {
 			if side[i] != side[j] {
-				w.cutBetween(i, j, w.now+d)
+				w.CutBetween(i, j, w.Now+d)
 			}
 		}
 	}
-	w.note("world", text)
-	w.holdUp()
+	w.Note("world", text)
+	w.HoldUp()
 	return true
 }
 
 // cutOneWay has nothing reach one node from another; the other way all is well.
-func (w *Injector) cutOneWay(n *node, draw int, d Time) bool {
-	to := (int(n.id) + 1 + draw%(len(w.nodes)-1)) % len(w.nodes)
-	w.cutBetween(int(n.id), to, w.now+d)
-	w.note(n.name, fmt.Sprintf("does not reach n%d", to))
-	w.holdUp()
+func (w *Injector) cutOneWay(n *Node, draw int, d Time) bool {
+	to := (int(n.ID) + 1 + draw%(len(w.Nodes)-1)) % len(w.Nodes)
+	w.CutBetween(int(n.ID), to, w.Now+d)
+	w.Note(n.Name, fmt.Sprintf("does not reach n%d", to))
+	w.HoldUp()
 	return true
 }
 
 // weather is how the network between two ends is: where packets are lost between nodes, what they carried comes when they are sent again.
-func (ch *channel) weather() *simnet.Weather {
+func (ch *Channel) weather() *simnet.Weather {
 	w := ch.w
-	if ch.from == nil || w.now >= w.lossyUntil {
-		return &w.opt.Network
+	if ch.From == nil || w.Now >= w.LossyUntil {
+		return &w.Opt.Network
 	}
-	lossy := w.opt.Network
+	lossy := w.Opt.Network
 	lossy.Slow, lossy.Most = max(lossy.Slow, 200_000), max(lossy.Most, int64(800*Millisecond))
 	return &lossy
 }
 
 // roll restarts one node after another in order.
-func (w *Injector) roll(b *blow) bool {
-	gap := b.size + Time(b.small)*20*Millisecond
-	for i := range w.nodes {
-		n := w.nodes[(int(b.n.id)+i)%len(w.nodes)]
-		w.after(Time(i)*gap, event{kind: evRoll, who: n.id})
+func (w *Injector) roll(b *Strike) bool {
+	gap := b.Size + Time(b.Small)*20*Millisecond
+	for i := range w.Nodes {
+		n := w.Nodes[(int(b.N.ID)+i)%len(w.Nodes)]
+		w.After(Time(i)*gap, Event{Kind: EvRoll, Who: n.ID})
 	}
 	return true
 }
 
 // rolls restarts a node, if faults still happen.
-func rolls(n *node) {
-	if n.w.phase == phaseSafety {
-		n.strike(cleanRestart)
+func rolls(n *Node) {
+	if n.W.Phase == PhaseSafety {
+		n.Strike(CleanRestart)
 	}
 }
 
 // mend ends all cuts. A connection that was to be held up for long breaks: nothing can tell it that the way is free.
-func (w *Injector) mendWays() {
-	for i := range w.cuts {
-		clear(w.cuts[i])
+func (w *Injector) MendWays() {
+	for i := range w.Cuts {
+		clear(w.Cuts[i])
 	}
-	w.lossyUntil = 0
-	for _, ch := range w.openLinks() {
-		if ch.from != nil {
-			ch.reset(true)
+	w.LossyUntil = 0
+	for _, ch := range w.OpenLinks() {
+		if ch.From != nil {
+			ch.Reset(true)
 		}
 	}
 }

@@ -25,31 +25,31 @@ import (
 const sector = 512
 
 // place of a batch on the platter.
-type stored struct {
-	path     string
-	pos, end int64
-	batch    record.Batch
-	last     bool // in the last file of its log
+type Stored struct {
+	Path     string
+	Pos, End int64
+	Batch    record.Batch
+	Last     bool // in the last file of its log
 }
 
 // partitionDraw draws a partition of a client's topic.
-func (w *Injector) partitionDraw(b *blow) (topic int, partition int32) {
-	topic = b.rng.IntN(len(w.opt.Topics))
-	return topic, int32(b.rng.IntN(int(w.opt.Topics[topic].Partitions)))
+func (w *Injector) partitionDraw(b *Strike) (topic int, partition int32) {
+	topic = b.RNG.IntN(len(w.Opt.Topics))
+	return topic, int32(b.RNG.IntN(int(w.Opt.Topics[topic].Partitions)))
 }
 
-// logPaths returns the paths of a partition's log files on the platter, in order of their offsets.
-func (n *node) logPaths(topic string, partition int32) []string {
-	folder := n.disk.FolderOf(fmt.Sprintf("%s-%d", topic, partition))
-	names, _ := n.disk.DurableNames(folder)
+// LogPaths returns the paths of a partition's log files on the platter, in order of their offsets.
+func (n *Node) LogPaths(topic string, partition int32) []string {
+	folder := n.Disk.FolderOf(fmt.Sprintf("%s-%d", topic, partition))
+	names, _ := n.Disk.DurableNames(folder)
 	return oracle.LogFiles(folder, names)
 }
 
-// batchesOf returns what the platter has of logs: whole batches, as processes see them, too.
-func (n *node) batchesOf(paths []string) (all []stored) {
+// BatchesOf returns what the platter has of logs: whole batches, as processes see them, too.
+func (n *Node) BatchesOf(paths []string) (all []Stored) {
 	for i, path := range paths {
-		data, _ := n.disk.DurableData(path)
-		seen, err := n.disk.Peek(path)
+		data, _ := n.Disk.DurableData(path)
+		seen, err := n.Disk.Peek(path)
 		if err != nil {
 			continue // its name is about to change
 		}
@@ -59,7 +59,7 @@ func (n *node) batchesOf(paths []string) (all []stored) {
 			end := pos + int64(b.Size)
 			if b.CheckCRC() == nil && end <= int64(len(seen)) && bytes.Equal(data[pos:end], seen[pos:end]) {
 				b.Data = nil
-				all = append(all, stored{path, pos, end, b, i == len(paths)-1})
+				all = append(all, Stored{path, pos, end, b, i == len(paths)-1})
 			}
 			pos = end
 		}
@@ -68,28 +68,28 @@ func (n *node) batchesOf(paths []string) (all []stored) {
 }
 
 // victim draws a batch of a partition that the platter has.
-func (w *Injector) victim(n *node, b *blow) (topic int, partition int32, v stored, ok bool) {
+func (w *Injector) victim(n *Node, b *Strike) (topic int, partition int32, v Stored, ok bool) {
 	topic, partition = w.partitionDraw(b)
-	draw := b.rng.Uint64()
-	all := n.batchesOf(n.logPaths(w.opt.Topics[topic].Name, partition))
+	draw := b.RNG.Uint64()
+	all := n.BatchesOf(n.LogPaths(w.Opt.Topics[topic].Name, partition))
 	if len(all) == 0 {
 		return topic, partition, v, false
 	}
 	return topic, partition, all[draw%uint64(len(all))], true
 }
 
-// rot turns a few bits of a batch, or makes its part of a sector anything.
-func (w *Injector) rot(n *node, b *blow) bool {
+// Rot turns a few bits of a batch, or makes its part of a sector anything.
+func (w *Injector) Rot(n *Node, b *Strike) bool {
 	topic, partition, v, ok := w.victim(n, b)
 	noise := prngBytes(b, sector)
-	at := uint64(b.size)
+	at := uint64(b.Size)
 	if !ok {
 		return false
 	}
-	data, _ := n.disk.DurableData(v.path)
-	bad := slices.Clone(data[v.pos:v.end])
-	if b.half {
-		for range 1 + b.small%4 {
+	data, _ := n.Disk.DurableData(v.Path)
+	bad := slices.Clone(data[v.Pos:v.End])
+	if b.Half {
+		for range 1 + b.Small%4 {
 			// The first four bytes are the upper half of the offset; epoch and the lower half lie outside the CRC and can rot into something good.
 			i := at % uint64(len(bad)-8)
 			if i >= 4 {
@@ -102,38 +102,38 @@ func (w *Injector) rot(n *node, b *blow) bool {
 			at = at*6364136223846793005 + 1442695040888963407
 		}
 	} else {
-		from := v.pos + int64(at%uint64(len(bad)))/sector*sector
+		from := v.Pos + int64(at%uint64(len(bad)))/sector*sector
 		for i := range bad {
-			if p := v.pos + int64(i); p/sector == from/sector && (i < 4 || i >= 16) {
+			if p := v.Pos + int64(i); p/sector == from/sector && (i < 4 || i >= 16) {
 				bad[i] = noise[p%sector]
 			}
 		}
 	}
-	return overwrite(n, topic, partition, &v, v.pos, bad)
+	return overwrite(n, topic, partition, &v, v.Pos, bad)
 }
 
-func prngBytes(b *blow, n int) []byte {
+func prngBytes(b *Strike, n int) []byte {
 	p := make([]byte, n)
-	b.rng.Bytes(p)
+	b.RNG.Bytes(p)
 	return p
 }
 
 // misdirect has a sector of another file, or of elsewhere in the same, land on a sector of a log.
-func (w *Injector) misdirect(n *node, b *blow) bool {
+func (w *Injector) misdirect(n *Node, b *Strike) bool {
 	topic, partition, v, ok := w.victim(n, b)
 	otherTopic, otherPartition := w.partitionDraw(b)
-	draw, at := b.rng.Uint64(), b.rng.Uint64()
+	draw, at := b.RNG.Uint64(), b.RNG.Uint64()
 	if !ok {
 		return false
 	}
-	paths := n.logPaths(w.opt.Topics[otherTopic].Name, otherPartition)
+	paths := n.LogPaths(w.Opt.Topics[otherTopic].Name, otherPartition)
 	if len(paths) == 0 {
 		return false
 	}
-	from, _ := n.disk.DurableData(paths[draw%uint64(len(paths))])
-	data, _ := n.disk.DurableData(v.path)
-	first := v.pos / sector
-	to := (first + int64(at%uint64((v.end-1)/sector-first+1))) * sector
+	from, _ := n.Disk.DurableData(paths[draw%uint64(len(paths))])
+	data, _ := n.Disk.DurableData(v.Path)
+	first := v.Pos / sector
+	to := (first + int64(at%uint64((v.End-1)/sector-first+1))) * sector
 	src := int64(draw>>32) % (int64(len(from))/sector + 1) * sector
 	size := min(sector, int64(len(from))-src, int64(len(data))-to)
 	zeros := make([]byte, record.HeaderSize) // what follows there may complete a batch whose last bytes are zeros, too
@@ -159,9 +159,9 @@ func holdsBatch(p []byte) bool {
 
 // overwrite puts bad over a log's bytes and enters what it hit, if the format can tell: of every batch that changes, the CRC fails; and in the last segment none
 // reads as a write that was never made, but below the floor: there everything was written.
-func overwrite(n *node, topic int, partition int32, v *stored, at int64, bad []byte) bool {
-	t := n.w.opt.Topics[topic].Name
-	data, _ := n.disk.DurableData(v.path)
+func overwrite(n *Node, topic int, partition int32, v *Stored, at int64, bad []byte) bool {
+	t := n.W.Opt.Topics[topic].Name
+	data, _ := n.Disk.DurableData(v.Path)
 	after := slices.Clone(data)
 	copy(after[at:], bad)
 	if makesBatch(data, after, int(at), len(bad)) {
@@ -179,7 +179,7 @@ func overwrite(n *node, topic int, partition int32, v *stored, at int64, bad []b
 			from = pos
 		}
 		length := !bytes.Equal(after[pos+8:pos+12], data[pos+8:pos+12])
-		unwritten := v.last && (length || readsUnwritten(after, pos, end))
+		unwritten := v.Last && (length || readsUnwritten(after, pos, end))
 		if unwritten && b.NextOffset() > floor(n, t, partition) || b.CheckCRC() != nil {
 			return false
 		}
@@ -192,36 +192,36 @@ func overwrite(n *node, topic int, partition int32, v *stored, at int64, bad []b
 	if at+int64(len(bad)) > end { // what follows was not written yet, or was hit before
 		return false
 	}
-	if strings.Contains(v.path, "-future/") || !n.mayHurt(topic, partition, batches) { // harms go by their paths
+	if strings.Contains(v.Path, "-future/") || !n.MayHurt(topic, partition, batches) { // harms go by their paths
 		return false
 	}
-	if err := n.disk.Corrupt(v.path, at, bad); err != nil {
+	if err := n.Disk.Corrupt(v.Path, at, bad); err != nil {
 		return false // processes see another file under that name
 	}
-	n.harmed(topic, partition, harm{path: v.path, at: at, from: from, bad: slices.Clone(bad), hit: batches})
-	part := n.w.ledger.part(topic, partition)
+	n.Harmed(topic, partition, Harm{Path: v.Path, At: at, From: from, Bad: slices.Clone(bad), Hit: batches})
+	part := n.W.Ledger.Part(topic, partition)
 	part.Posed = append(part.Posed, posed...)
 	for _, h := range hit {
-		n.w.ledger.hurt(topic, partition, h)
-		n.w.note(n.name, fmt.Sprintf("damaged: %s-%d offsets %d to %d (%s at %d)", t, partition, h.From, h.To,
-			v.path, at))
+		n.W.Ledger.Hurt(topic, partition, h)
+		n.W.Note(n.Name, fmt.Sprintf("damaged: %s-%d offsets %d to %d (%s at %d)", t, partition, h.From, h.To,
+			v.Path, at))
 	}
 	return len(hit) > 0
 }
 
 // floor is the offset below which the checkpoint files on the platter say that all of a partition was durable: what the next start goes by. Where those may rot it
 // says nothing.
-func floor(n *node, topic string, partition int32) (floor record.Offset) {
-	if n.w.opt.Faults[checkpointRot] > 0 {
+func floor(n *Node, topic string, partition int32) (floor record.Offset) {
+	if n.W.Opt.Faults[CheckpointRot] > 0 {
 		return 0
 	}
-	for i := range n.w.opt.Dirs {
-		root := n.disk.Root(i)
-		if _, here := n.disk.DurableNames(fmt.Sprintf("%s%s-%d", root, topic, partition)); !here {
+	for i := range n.W.Opt.Dirs {
+		root := n.Disk.Root(i)
+		if _, here := n.Disk.DurableNames(fmt.Sprintf("%s%s-%d", root, topic, partition)); !here {
 			continue
 		}
 		for _, name := range []string{contract.RecoveryPointCheckpoint, contract.HighWatermarkCheckpoint} {
-			text, _ := n.disk.DurableData(root + name)
+			text, _ := n.Disk.DurableData(root + name)
 			entries, _ := contract.ParseCheckpoint(text)
 			for _, e := range entries {
 				if e.Topic == topic && e.Partition == partition {
@@ -261,48 +261,48 @@ func readsUnwritten(data []byte, pos, end int64) bool {
 const misreadMost = 2
 
 // mayRead makes wrong what a process reads of a log once, if a reader is bound to notice.
-func mayRead(n *node, op memory.Op, p []byte) {
-	k := staleRead
-	if n.armed[misdirectedRead] {
-		k = misdirectedRead
+func mayRead(n *Node, op memory.Op, p []byte) {
+	k := StaleRead
+	if n.Armed[MisdirectedRead] {
+		k = MisdirectedRead
 	}
-	if !n.armed[k] || !n.serving() || n.recovers || !strings.HasSuffix(op.Path, ".log") || len(p) < record.HeaderSize {
+	if !n.Armed[k] || !n.Serving() || n.Recovers || !strings.HasSuffix(op.Path, ".log") || len(p) < record.HeaderSize {
 		return
 	}
-	topic, partition, ok := n.w.partOf(op.Path)
+	topic, partition, ok := n.W.PartOf(op.Path)
 	if !ok {
 		return
 	}
 	wrong := make([]byte, len(p)) // stale: as it was before anything was written
-	if k == misdirectedRead {
-		data, _ := n.disk.Peek(op.Path)
-		from := int64(n.keep) % int64(len(data)) / sector * sector
+	if k == MisdirectedRead {
+		data, _ := n.Disk.Peek(op.Path)
+		from := int64(n.Keep) % int64(len(data)) / sector * sector
 		copy(wrong, data[from:])
 	} else {
-		keep := int64(n.keep) % int64(len(p))
+		keep := int64(n.Keep) % int64(len(p))
 		copy(wrong, p[:max(keep-(op.Off+keep)%sector, 0)])
 	}
-	if it := record.Batches(wrong); bytes.Equal(wrong, p) || it.Next() && it.Batch.CheckCRC() == nil && k == misdirectedRead {
+	if it := record.Batches(wrong); bytes.Equal(wrong, p) || it.Next() && it.Batch.CheckCRC() == nil && k == MisdirectedRead {
 		return // a reader could take it for good
 	}
 	place := fmt.Sprintf("%s %d", op.Path, op.Off)
-	if n.misread[place] == misreadMost {
+	if n.Misread[place] == misreadMost {
 		return
 	}
-	n.misread[place]++
+	n.Misread[place]++
 	copy(p, wrong)
-	n.disarm(k)
-	n.w.ledger.part(topic, partition).Doubts++
+	n.Disarm(k)
+	n.W.Ledger.Part(topic, partition).Doubts++
 }
 
-// partOf finds whose log a path is.
-func (w *World) partOf(path string) (topic int, partition int32, ok bool) {
+// PartOf finds whose log a path is.
+func (w *World) PartOf(path string) (topic int, partition int32, ok bool) {
 	parts := strings.Split(path, "/")
 	if len(parts) < 2 {
 		return 0, 0, false
 	}
-	for i := range w.opt.Topics {
-		t := &w.opt.Topics[i]
+	for i := range w.Opt.Topics {
+		t := &w.Opt.Topics[i]
 		for p := range t.Partitions {
 			if parts[len(parts)-2] == fmt.Sprintf("%s-%d", t.Name, p) {
 				return i, p, true
@@ -313,44 +313,44 @@ func (w *World) partOf(path string) (topic int, partition int32, ok bool) {
 }
 
 // checkLost compares what recovery calls lost with what was hit: nothing else may be, and of a durable topic no offset that was hit may be given out again.
-func (n *node) checkLost(root, folder string, o *contract.Opened) {
-	topic, partition, ok := n.w.partOf(folder + "/")
+func (n *Node) checkLost(root, folder string, o *contract.Opened) {
+	topic, partition, ok := n.W.PartOf(folder + "/")
 	if !ok {
-		if r := n.w.refusal; len(o.Lost) > 0 && (r == nil || !r.rotten) {
-			n.w.fail(Correctness, "damage", fmt.Sprintf("%s: offsets %d to %d: %s", folder, o.Lost[0].From, o.Lost[0].To, o.Lost[0].Why))
+		if r := n.W.Refusal; len(o.Lost) > 0 && (r == nil || !r.Rotten) {
+			n.W.Fail(Correctness, "damage", fmt.Sprintf("%s: offsets %d to %d: %s", folder, o.Lost[0].From, o.Lost[0].To, o.Lost[0].Why))
 		}
 		return
 	}
-	p := n.w.ledger.part(topic, partition)
-	n.w.mended(topic, partition)
+	p := n.W.Ledger.Part(topic, partition)
+	n.W.mended(topic, partition)
 	known := slices.DeleteFunc(slices.Clone(o.Lost), func(x contract.OffsetRange) bool { return !p.emptied(x) })
-	if p.hurtHere(n) {
+	if p.HurtHere(n) {
 		p.foundLost(o.Lost)
 	}
 	for _, x := range o.Lost {
-		n.w.reach(mark.LostRange)
+		n.W.Reach(mark.LostRange)
 		if x.From >= x.To {
-			n.w.fail(Correctness, "damage", fmt.Sprintf("%s: offsets from %d to %d are called lost, which are none: %s", folder, x.From, x.To, x.Why))
+			n.W.Fail(Correctness, "damage", fmt.Sprintf("%s: offsets from %d to %d are called lost, which are none: %s", folder, x.From, x.To, x.Why))
 		}
 		if x.To == o.LogEnd {
-			n.w.reach(mark.LostAtEnd)
+			n.W.Reach(mark.LostAtEnd)
 		}
-		if at, bad := p.unexplained(x); bad && !slices.Contains(known, x) || !p.hurtHere(n) {
-			n.w.fail(Correctness, "damage", fmt.Sprintf("%s: offset %d is called lost, and nothing has hit it: %s", folder, at, x.Why))
+		if at, bad := p.unexplained(x); bad && !slices.Contains(known, x) || !p.HurtHere(n) {
+			n.W.Fail(Correctness, "damage", fmt.Sprintf("%s: offset %d is called lost, and nothing has hit it: %s", folder, at, x.Why))
 			return
 		}
 		// What was not hit was never acknowledged: a reader finds nothing there.
 		p.Damaged = append(p.Damaged, oracle.Span{From: x.From, To: x.To})
 	}
-	if n.w.alone() {
-		n.w.clientHooks.OnLogRecovered(topic, partition, o.LogStart, o.LogEnd)
+	if n.W.Alone() {
+		n.W.ClientHooks.OnLogRecovered(topic, partition, o.LogStart, o.LogEnd)
 	}
-	if !n.w.opt.Topics[topic].Durable() || !p.hurtHere(n) || p.hurtElsewhere(root) {
+	if !n.W.Opt.Topics[topic].Durable() || !p.HurtHere(n) || p.hurtElsewhere(root) {
 		return
 	}
 	for _, h := range p.Damaged {
 		if o.LogEnd < min(h.To, p.AckedEnd) {
-			n.w.fail(Correctness, "damage", fmt.Sprintf("%s: offsets %d to %d were hit, and the log now ends at "+
+			n.W.Fail(Correctness, "damage", fmt.Sprintf("%s: offsets %d to %d were hit, and the log now ends at "+
 				"%d: they will be given out again", folder, h.From, h.To, o.LogEnd))
 		}
 	}
@@ -368,9 +368,9 @@ func (p *partLedger) unexplained(x contract.OffsetRange) (record.Offset, bool) {
 	return 0, false
 }
 
-// hurt enters offsets that damage has hit.
-func (l *ledger) hurt(topic int, partition int32, s oracle.Span) {
-	p := l.part(topic, partition)
+// Hurt enters offsets that damage has hit.
+func (l *ledger) Hurt(topic int, partition int32, s oracle.Span) {
+	p := l.Part(topic, partition)
 	for _, h := range p.Damaged {
 		// One good batch between two damaged ones: where no header is left behind it, nothing tells it from the contents of a record.
 		for _, between := range []oracle.Span{{From: h.To, To: s.From}, {From: s.To, To: h.From}} {
@@ -382,21 +382,21 @@ func (l *ledger) hurt(topic int, partition int32, s oracle.Span) {
 	p.Damaged = append(p.Damaged, s)
 }
 
-// hurtFrom reports whether anything at or behind an offset was hit.
-func (p *partLedger) hurtFrom(offset record.Offset) bool {
+// HurtFrom reports whether anything at or behind an offset was hit.
+func (p *partLedger) HurtFrom(offset record.Offset) bool {
 	return slices.ContainsFunc(p.Damaged, func(h oracle.Span) bool { return h.To > offset })
 }
 
 // hurtIn reports whether a partition was hit.
-func (n *node) hurtIn(topic string, partition int32) bool {
-	p := n.w.ledger.named(topic, partition)
-	return p != nil && p.hurtHere(n)
+func (n *Node) hurtIn(topic string, partition int32) bool {
+	p := n.W.Ledger.Named(topic, partition)
+	return p != nil && p.HurtHere(n)
 }
 
-// named finds a partition; nil if no client's ledger has it.
-func (l *ledger) named(topic string, partition int32) *partLedger {
+// Named finds a partition; nil if no client's ledger has it.
+func (l *ledger) Named(topic string, partition int32) *partLedger {
 	for i := range l.topics {
-		if l.w.opt.Topics[i].Name == topic && int(partition) < len(l.topics[i]) {
+		if l.w.Opt.Topics[i].Name == topic && int(partition) < len(l.topics[i]) {
 			return &l.topics[i][partition]
 		}
 	}
@@ -404,13 +404,13 @@ func (l *ledger) named(topic string, partition int32) *partLedger {
 }
 
 // ledgerOf finds the partition of a stream; nil if no client's ledger has it.
-func (n *node) ledgerOf(id stream.ID) *partLedger {
-	if n.p.view.Image == nil {
+func (n *Node) ledgerOf(id stream.ID) *partLedger {
+	if n.P.View.Image == nil {
 		return nil
 	}
-	t, ok := n.p.view.Image.TopicByID(id.Topic)
+	t, ok := n.P.View.Image.TopicByID(id.Topic)
 	if !ok {
 		return nil
 	}
-	return n.w.ledger.named(t.Name, id.Partition)
+	return n.W.Ledger.Named(t.Name, id.Partition)
 }

@@ -6,28 +6,28 @@ import "odradek/core/record"
 // cut off soon after. So the first one comes back with a log that may be longer than the others',
 // and of an older epoch: elections and followers must tell the two apart.
 type deposed struct {
-	who   *node  // nil: nobody is
+	who   *Node  // nil: nobody is
 	topic string // of whose first partition; "": of the metadata quorum
 	ends  Time   // it comes back by then
 	falls Time   // when its successor does; 0: there is none yet
-	blow  blow
+	blow  Strike
 }
 
 // deposedStep is how long it is cut off at a time.
 const deposedStep = 10 * Millisecond
 
 // rules returns the node that leads in the latest epoch, by its own word; nil: none does.
-func (d *deposed) rules(w *Injector) (ruler *node) {
+func (d *deposed) rules(w *Injector) (ruler *Node) {
 	if d.topic != "" {
-		ruler, _, _ = w.leads(d.topic, 0)
+		ruler, _, _ = w.Leads(d.topic, 0)
 		return ruler
 	}
 	latest := record.NoEpoch
-	for _, n := range w.voters() {
-		if n.p == nil || !n.p.booted {
+	for _, n := range w.Voters() {
+		if n.P == nil || !n.P.Booted {
 			continue
 		}
-		if q := n.quorum(); leads(&q) && q.Epoch > latest {
+		if q := n.Quorum(); Leads(&q) && q.Epoch > latest {
 			ruler, latest = n, q.Epoch
 		}
 	}
@@ -35,10 +35,10 @@ func (d *deposed) rules(w *Injector) (ruler *node) {
 }
 
 // depose begins to cut a leader off: that of the quorum, or of a topic that clients write to.
-func (w *Injector) depose(b *blow) bool {
-	d := deposed{ends: w.now + 6*Second, blow: *b}
-	if len(w.opt.Topics) > 0 && (b.small%2 == 0 || len(w.voters()) < 3) {
-		d.topic = w.opt.Topics[b.small/2%len(w.opt.Topics)].Name
+func (w *Injector) depose(b *Strike) bool {
+	d := deposed{ends: w.Now + 6*Second, blow: *b}
+	if len(w.Opt.Topics) > 0 && (b.Small%2 == 0 || len(w.Voters()) < 3) {
+		d.topic = w.Opt.Topics[b.Small/2%len(w.Opt.Topics)].Name
 	}
 	if d.who = d.rules(w); w.deposed.who != nil || d.who == nil {
 		return false
@@ -53,28 +53,28 @@ func (w *Injector) staysDeposed() {
 	d := &w.deposed
 	next := d.rules(w)
 	succeeded := next != nil && next != d.who
-	if w.phase != phaseSafety || w.now >= d.ends || d.falls > 0 && w.now >= d.falls {
-		if w.phase == phaseSafety && succeeded {
+	if w.Phase != PhaseSafety || w.Now >= d.ends || d.falls > 0 && w.Now >= d.falls {
+		if w.Phase == PhaseSafety && succeeded {
 			w.fallsToo(next)
 		}
 		d.who = nil
 		return
 	}
 	if d.falls == 0 && succeeded {
-		d.falls = w.now + Time(1+d.blow.small)*deposedStep
+		d.falls = w.Now + Time(1+d.blow.Small)*deposedStep
 	}
-	w.isolate(d.who, 2*deposedStep)
-	w.after(deposedStep, event{kind: evDeposed})
+	w.Isolate(d.who, 2*deposedStep)
+	w.After(deposedStep, Event{Kind: EvDeposed})
 }
 
 // fallsToo has the successor fall.
-func (w *Injector) fallsToo(n *node) {
+func (w *Injector) fallsToo(n *Node) {
 	switch b := &w.deposed.blow; {
-	case b.half:
-		w.isolate(n, 2*Second+b.size)
-	case b.size%2 == 0:
-		n.strike(powerLoss)
+	case b.Half:
+		w.Isolate(n, 2*Second+b.Size)
+	case b.Size%2 == 0:
+		n.Strike(PowerLoss)
 	default:
-		n.strike(processCrash)
+		n.Strike(ProcessCrash)
 	}
 }

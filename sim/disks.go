@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	forDisks   purpose = 0x1100 // of the options
-	forShifter purpose = 0x1101
+	forDisks   Purpose = 0x1100 // of the options
+	ForShifter Purpose = 0x1101
 )
 
 // DiskOptions say how a world's replicas move between directories, rot, and are scrubbed.
@@ -37,11 +37,11 @@ func (d *DiskOptions) lines() []string {
 
 // drawDisks gives one world of so many its shifter.
 func drawDisks(o *Options, oneOf int) {
-	rng := source(o.Seed, forDisks)
+	rng := Source(o.Seed, forDisks)
 	if rng.IntN(oneOf) > 0 {
 		return
 	}
-	d := DiskOptions{Every: pick(&rng, o.Safety/20, o.Safety/5), Rate: pick[int64](&rng, 0, 0, 4000, 50_000),
+	d := DiskOptions{Every: Pick(&rng, o.Safety/20, o.Safety/5), Rate: Pick[int64](&rng, 0, 0, 4000, 50_000),
 		Rots: rng.IntN(2) == 0 || o.Dirs == 1, Aims: rng.IntN(2) == 0}
 	if d.Rate > 0 {
 		o.Node = append(o.Node, contract.KeyValue{Key: "replica.alter.log.dirs.io.max.bytes.per.second",
@@ -57,27 +57,27 @@ func drawDisks(o *Options, oneOf int) {
 	o.Disks = d
 }
 
-// shifter is an operator who moves replicas between the directories of one broker after another,
+// logDirMover is an operator who moves replicas between the directories of one broker after another,
 // and changes his mind on the way. In his time batches rot.
-type shifter struct {
+type logDirMover struct {
 	w     *Driver
-	c     *client
-	line  *line
+	c     *Client
+	line  *Line
 	rng   prng.Source
 	again Time
 	busy  bool
 	done  bool // with this broker
 }
 
-func (c *client) addShifter() {
-	s := &shifter{w: c.w, c: c, rng: source(c.w.opt.Seed, forShifter)}
+func (c *Client) addShifter() {
+	s := &logDirMover{w: c.W, c: c, rng: Source(c.W.Opt.Seed, ForShifter)}
 	s.line = c.add("s", s)
-	s.line.to = func() string { return pick(&s.rng, s.w.bootstrap()...) }
+	s.line.to = func() string { return Pick(&s.rng, s.w.Bootstrap()...) }
 }
 
-func (s *shifter) poll(now Time) kmsg.Request {
+func (s *logDirMover) Poll(now Time) kmsg.Request {
 	w := s.w
-	if s.busy || now < s.again || w.phase != phaseSafety {
+	if s.busy || now < s.again || w.Phase != PhaseSafety {
 		return nil
 	}
 	if s.done {
@@ -85,124 +85,124 @@ func (s *shifter) poll(now Time) kmsg.Request {
 		s.line.drop("for another broker")
 		return nil
 	}
-	s.again = now + 1 + Time(s.rng.N(uint64(w.opt.Disks.Every)))
-	if !s.c.known || w.newest == nil || w.newest.TopicCount() == 0 {
+	s.again = now + 1 + Time(s.rng.N(uint64(w.Opt.Disks.Every)))
+	if !s.c.known || w.Newest == nil || w.Newest.TopicCount() == 0 {
 		return nil
 	}
-	if b := w.drawBlow(&s.rng); w.opt.Disks.Rots && b.small%2 == 0 && s.w.rot(b.n, &b) {
-		w.struck(bitRot, b.n.name)
+	if b := w.DrawBlow(&s.rng); w.Opt.Disks.Rots && b.Small%2 == 0 && s.w.Rot(b.N, &b) {
+		w.Struck(BitRot, b.N.Name)
 	}
-	if w.opt.Dirs == 1 {
+	if w.Opt.Dirs == 1 {
 		return nil
 	}
-	req := &kmsg.AlterReplicaLogDirsRequest{Version: int16(between(&s.rng, 1, 2))}
-	t := pick(&s.rng, slices.Collect(w.newest.Topics())...)
+	req := &kmsg.AlterReplicaLogDirsRequest{Version: int16(Between(&s.rng, 1, 2))}
+	t := Pick(&s.rng, slices.Collect(w.Newest.Topics())...)
 	for i := range t.Partitions { // also those that the broker has not: it may come to
-		req.Dirs = append(req.Dirs, kmsg.AlterReplicaLogDirsRequestDir{Dir: dirPath(s.rng.IntN(w.opt.Dirs)),
+		req.Dirs = append(req.Dirs, kmsg.AlterReplicaLogDirsRequestDir{Dir: DirPath(s.rng.IntN(w.Opt.Dirs)),
 			Topics: []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: t.Name, Partitions: []int32{int32(i)}}}})
 	}
 	s.busy = true
 	return req
 }
 
-// dirPath is what a node calls a log directory.
-func dirPath(dir int) string { return fmt.Sprintf("/disk%d", dir) }
+// DirPath is what a node calls a log directory.
+func DirPath(dir int) string { return fmt.Sprintf("/disk%d", dir) }
 
-func (s *shifter) answered(_ kmsg.Request, resp kmsg.Response) {
+func (s *logDirMover) Answered(_ kmsg.Request, resp kmsg.Response) {
 	s.busy, s.done = false, s.rng.IntN(2) == 0
 	for _, t := range resp.(*kmsg.AlterReplicaLogDirsResponse).Topics {
 		for _, p := range t.Partitions {
 			switch code := errcode.Code(p.ErrorCode); code {
 			case errcode.None, errcode.ReplicaNotAvailable, errcode.UnknownTopicOrPartition, errcode.KafkaStorageError:
 			default:
-				s.w.fail(Correctness, "M6", fmt.Sprintf("a new directory for %s is answered %v", t.Topic, code))
+				s.w.Fail(Correctness, "M6", fmt.Sprintf("a new directory for %s is answered %v", t.Topic, code))
 			}
 		}
 	}
 }
 
-func (s *shifter) lost() { s.busy = false }
+func (s *logDirMover) Lost() { s.busy = false }
 
-func (s *shifter) deadline(now Time) (Time, bool) { return s.again, s.again > now }
+func (s *logDirMover) Deadline(now Time) (Time, bool) { return s.again, s.again > now }
 
-func (s *shifter) unfinished() string { return "" }
+func (s *logDirMover) Unfinished() string { return "" }
 
 // aimAtHandover has a blow fall at one of the operations by which a copy takes over, now and then:
 // the power fails, or one of the two directories does.
-func aimAtHandover(n *node) {
-	if w := n.w; w.phase != phaseSafety || !w.opt.Disks.Aims {
+func aimAtHandover(n *Node) {
+	if w := n.W; w.Phase != PhaseSafety || !w.Opt.Disks.Aims {
 		return
 	}
-	switch draw := n.rng.IntN(12); {
+	switch draw := n.RNG.IntN(12); {
 	case draw < 3:
-		n.cutAt = n.disk.Ops() + 1 + n.rng.IntN(12)
+		n.CutAt = n.Disk.Ops() + 1 + n.RNG.IntN(12)
 	case draw == 3:
-		armDisk(n, pick(&n.rng, writeError, syncError), pick(&n.rng, "d0/", "d1/", "d1/"), false, 0)
+		armDisk(n, Pick(&n.RNG, WriteError, SyncError), Pick(&n.RNG, "d0/", "d1/", "d1/"), false, 0)
 	case draw == 4:
-		n.w.after(1, event{kind: evCutShort, who: n.id, life: n.life})
+		n.W.After(1, Event{Kind: EvCutShort, Who: n.ID, Life: n.Life})
 	}
 }
 
 // handoverBlow ends the process between two steps of a handover.
-func handoverBlow(n *node) {
-	if n.w.phase == phaseSafety && (n.rng.IntN(2) == 0 || !losesDir(n)) {
-		n.strike(processCrash)
+func handoverBlow(n *Node) {
+	if n.W.Phase == PhaseSafety && (n.RNG.IntN(2) == 0 || !losesDir(n)) {
+		n.Strike(ProcessCrash)
 	}
 }
 
 // aimAtTail has a batch rot that a follower has just synced and not claimed yet, now and then, and
 // the power fail. Where records need that follower, the batch is not committed when it comes back.
-func aimAtTail(n *node, ev *contract.Event) (struck bool) {
-	w := n.w
-	if ev.Kind != contract.EvDurable || !w.opt.Disks.Rots || !w.opt.Disks.Aims || w.phase != phaseSafety ||
-		w.newest == nil {
+func aimAtTail(n *Node, ev *contract.Event) (struck bool) {
+	w := n.W
+	if ev.Kind != contract.EvDurable || !w.Opt.Disks.Rots || !w.Opt.Disks.Aims || w.Phase != PhaseSafety ||
+		w.Newest == nil {
 		return false
 	}
-	log, here := n.p.core.Look(ev.Stream)
-	topic := slices.IndexFunc(w.opt.Topics, func(t TopicOptions) bool { return t.Name == log.Topic && t.Durable() })
-	if !here || log.Leading || topic < 0 || !w.opt.Eligible {
+	log, here := n.P.Core.Look(ev.Stream)
+	topic := slices.IndexFunc(w.Opt.Topics, func(t TopicOptions) bool { return t.Name == log.Topic && t.Durable() })
+	if !here || log.Leading || topic < 0 || !w.Opt.Eligible {
 		return false
 	}
-	least := w.opt.Topics[topic].MinInsync
+	least := w.Opt.Topics[topic].MinInsync
 	// Nothing can be committed without this one, so the others stay eligible.
-	if t, ok := w.newest.TopicByID(ev.Stream.Topic); !ok ||
+	if t, ok := w.Newest.TopicByID(ev.Stream.Topic); !ok ||
 		len(t.Partitions[ev.Stream.Partition].Isr) > least || least < 2 {
 		return false
 	}
-	all := n.batchesOf(n.logPaths(log.Topic, ev.Stream.Partition))
-	if len(all) < 2 || w.replicas.Committed(ev.Stream, oracle.BatchOf(&all[len(all)-2].batch)) {
+	all := n.BatchesOf(n.LogPaths(log.Topic, ev.Stream.Partition))
+	if len(all) < 2 || w.Replicas.Committed(ev.Stream, oracle.BatchOf(&all[len(all)-2].Batch)) {
 		return false
 	}
 	v := &all[len(all)-2]
-	data, _ := n.disk.DurableData(v.path)
-	n.rotsTail = true
-	struck = overwrite(n, topic, ev.Stream.Partition, v, v.end-2, []byte{^data[v.end-2]})
-	if n.rotsTail = false; struck {
-		w.struck(bitRot, n.name)
-		n.strike(powerLoss)
+	data, _ := n.Disk.DurableData(v.Path)
+	n.RotsTail = true
+	struck = overwrite(n, topic, ev.Stream.Partition, v, v.End-2, []byte{^data[v.End-2]})
+	if n.RotsTail = false; struck {
+		w.Struck(BitRot, n.Name)
+		n.Strike(PowerLoss)
 	}
 	return struck
 }
 
-// unscrubbed names damage that a scrub must come to find and have mended: it lies in a sealed
+// Unscrubbed names damage that a scrub must come to find and have mended: it lies in a sealed
 // segment, and is not deleted (M7).
-func (w *World) unscrubbed() (text string) {
-	if w.opt.Disks.ScrubMs == 0 {
+func (w *World) Unscrubbed() (text string) {
+	if w.Opt.Disks.ScrubMs == 0 {
 		return ""
 	}
-	for i := range w.ledger.topics {
-		for p := range w.ledger.topics[i] {
-			part, name := &w.ledger.topics[i][p], w.opt.Topics[i].Name
+	for i := range w.Ledger.topics {
+		for p := range w.Ledger.topics[i] {
+			part, name := &w.Ledger.topics[i][p], w.Opt.Topics[i].Name
 			id, known := w.streamOf(i, int32(p))
-			if len(part.harms) == 0 || part.onlyHurt() || !known || !part.hurtBy.serving() {
+			if len(part.harms) == 0 || part.onlyHurt() || !known || !part.HurtBy.Serving() {
 				continue
 			}
-			log, here := part.hurtBy.p.core.Look(id)
-			paths := part.hurtBy.logPaths(name, int32(p))
+			log, here := part.HurtBy.P.Core.Look(id)
+			paths := part.HurtBy.LogPaths(name, int32(p))
 			for _, h := range part.harms {
-				at := slices.Index(paths, h.path)
-				if here && at >= 0 && at < len(paths)-1 && h.ends() > log.LogStart && !part.hurtBy.onlyCopy(id) {
-					text += fmt.Sprintf("%s has damage in %s, at %d; ", part.hurtBy.name, h.path, h.at)
+				at := slices.Index(paths, h.Path)
+				if here && at >= 0 && at < len(paths)-1 && h.ends() > log.LogStart && !part.HurtBy.onlyCopy(id) {
+					text += fmt.Sprintf("%s has damage in %s, at %d; ", part.HurtBy.Name, h.Path, h.At)
 				}
 			}
 		}
@@ -211,13 +211,13 @@ func (w *World) unscrubbed() (text string) {
 }
 
 // ends is the offset behind the last batch that was hit.
-func (h *harm) ends() record.Offset { return h.hit[len(h.hit)-1].Next }
+func (h *Harm) ends() record.Offset { return h.Hit[len(h.Hit)-1].Next }
 
-// misplaced tells of folders that do not lie where the metadata say (M6).
-func (w *World) misplaced() (text string) {
-	for _, n := range w.nodes {
-		if w.opt.Disks.Every > 0 && !w.cfg.BlackBox && w.newest != nil {
-			text += n.logs.Misplaced(w.newest)
+// Misplaced tells of folders that do not lie where the metadata say (M6).
+func (w *World) Misplaced() (text string) {
+	for _, n := range w.Nodes {
+		if w.Opt.Disks.Every > 0 && !w.Cfg.BlackBox && w.Newest != nil {
+			text += n.Logs.Misplaced(w.Newest)
 		}
 	}
 	return text

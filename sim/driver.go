@@ -11,41 +11,41 @@ type Driver struct {
 	*Injector
 
 	admins      []*admin
-	clients     []*client
+	clients     []*Client
 	programs    []*program
 	chain       *txnChain           // nil: the world is not about transactions
 	stalls      map[stream.ID]stall // at the last look
-	frozen      bool                // a minority of the voters stays cut off while the others must get on
-	partLater   bool                // one is to be cut off from the leader alone, when there is one
+	Frozen      bool                // a minority of the voters stays cut off while the others must get on
+	PartLater   bool                // one is to be cut off from the leader alone, when there is one
 	partWhole   bool                // the leader is to be cut off from all
 	nextEpoch   record.Epoch        // that somebody must come to lead in meanwhile
-	steadyFrom  Time                // from when nobody else is to be elected meanwhile; 0: somebody may
+	SteadyFrom  Time                // from when nobody else is to be elected meanwhile; 0: somebody may
 	steadyEpoch record.Epoch
 	handed      int // offsets that hands have sent
-	past        history
+	Past        history
 	allowed     map[linearizability.Anomaly]int
 	judged      int
 	topicIDs    map[string][16]byte
-	voting      *voting // nil: the voters never change
+	Voting      *voting // nil: the voters never change
 }
 
 // NewDriver returns the driver for the cluster of an injector, and installs its hooks.
 func NewDriver(injector *Injector) *Driver {
 	w := &Driver{Injector: injector, allowed: map[linearizability.Anomaly]int{}}
-	w.clientHooks = w
+	w.ClientHooks = w
 	return w
 }
 
-// beginHistory creates the ledger, the record oracle and the clients' history.
-func (w *Driver) beginHistory() {
-	w.ledger.init(w.World)
-	w.judgeRecords()
-	w.past.init(w)
+// BeginHistory creates the ledger, the record oracle and the clients' history.
+func (w *Driver) BeginHistory() {
+	w.Ledger.Init(w.World)
+	w.JudgeRecords()
+	w.Past.init(w)
 }
 
 // OnMetadata implements cluster.ClientHooks.
 func (w *Driver) OnMetadata() {
-	if w.opt.Hardships.Scribes {
+	if w.Opt.Hardships.Scribes {
 		w.clients[0].poke()
 	}
 }
@@ -54,7 +54,7 @@ func (w *Driver) OnMetadata() {
 func (w *Driver) OnCompacted() {
 	for _, c := range w.clients {
 		for _, l := range c.lines {
-			if k, ok := l.talk.(*keeper); ok {
+			if k, ok := l.Talk.(*keeper); ok {
 				k.compacted()
 			}
 		}
@@ -62,14 +62,14 @@ func (w *Driver) OnCompacted() {
 }
 
 // OnPowerLoss implements cluster.ClientHooks.
-func (w *Driver) OnPowerLoss() { w.past.powerLost() }
+func (w *Driver) OnPowerLoss() { w.Past.powerLost() }
 
 // OnLogCreated implements cluster.ClientHooks.
-func (w *Driver) OnLogCreated(topic string, partition int32) { w.past.created(topic, partition) }
+func (w *Driver) OnLogCreated(topic string, partition int32) { w.Past.created(topic, partition) }
 
 // OnLogRecovered implements cluster.ClientHooks.
 func (w *Driver) OnLogRecovered(topic int, partition int32, start, end record.Offset) {
-	w.past.opened(topic, partition, start, end)
+	w.Past.opened(topic, partition, start, end)
 }
 
 // PauseProducer implements cluster.ClientHooks.
@@ -90,11 +90,11 @@ func (w *Driver) DeletedBelow(topic string, partition int32) record.Offset {
 	return w.trimmed(topic, partition)
 }
 
-// report returns the anomalies that the clients' settings allow, the number of operations checked and
+// Report returns the anomalies that the clients' settings allow, the number of operations checked and
 // the known anomalies of transaction protocol 1. It also stores the history in Config.Record.
-func (w *Driver) report() (allowed map[linearizability.Anomaly]int, judged int, known []Known) {
-	if w.cfg.Record != nil {
-		w.cfg.Record.History = w.past.soFar()
+func (w *Driver) Report() (allowed map[linearizability.Anomaly]int, judged int, known []Known) {
+	if w.Cfg.Record != nil {
+		w.Cfg.Record.History = w.Past.SoFar()
 	}
 	if w.chain != nil {
 		known = w.chain.known
@@ -102,8 +102,8 @@ func (w *Driver) report() (allowed map[linearizability.Anomaly]int, judged int, 
 	return w.allowed, w.judged, known
 }
 
-// judgeHistory checks everything that the clients have produced and consumed.
-func (w *Driver) judgeHistory() {
-	w.records.Judge()
-	w.past.judge()
+// JudgeHistory checks everything that the clients have produced and consumed.
+func (w *Driver) JudgeHistory() {
+	w.Records.Judge()
+	w.Past.judge()
 }

@@ -10,10 +10,10 @@ import (
 // drawDuel draws a small world: two or three brokers, one or two partitions, few records, and blows aimed at what is under way. In little time it comes to what a large world
 // hardly does: logs that part in all their forms, leaders that come back within an epoch or two, elections where nobody writes.
 func drawDuel(seed uint64, p Profile) Options {
-	rng := source(seed, forDuel)
-	o := Options{Seed: seed, Profile: p, Dirs: 1, SyncAll: pick(&rng, 16, 1), Seal: drawSeal(seed), Fill: drawFill(seed), Journal: drawJournal(seed), Index: Indexing{Bytes: 1000, Interval: pick[int32](&rng, 300, 1)}}
-	brokers := pick(&rng, 2, 3, 3)
-	voters := pick(&rng, 1, brokers, brokers)
+	rng := Source(seed, ForDuel)
+	o := Options{Seed: seed, Profile: p, Dirs: 1, SyncAll: Pick(&rng, 16, 1), Seal: drawSeal(seed), Fill: drawFill(seed), Journal: drawJournal(seed), Index: Indexing{Bytes: 1000, Interval: Pick[int32](&rng, 300, 1)}}
+	brokers := Pick(&rng, 2, 3, 3)
+	voters := Pick(&rng, 1, brokers, brokers)
 	apart := rng.IntN(2) == 0 // the controller is a node of its own, which no blow at a leader hits
 	if apart {
 		voters = 0
@@ -29,16 +29,16 @@ func drawDuel(seed uint64, p Profile) Options {
 		o.Node = append(o.Node, drawSnapshots(seed)...)
 	}
 	t := drawTopic(&rng, 0)
-	t.Partitions, t.Inherits, t.Replicas, t.MinInsync = int32(between(&rng, 1, 2)), false, brokers, between(&rng, 1, brokers)
+	t.Partitions, t.Inherits, t.Replicas, t.MinInsync = int32(Between(&rng, 1, 2)), false, brokers, Between(&rng, 1, brokers)
 	switch rng.IntN(3) {
 	case 0:
 		t.FlushMessages, t.FlushMs = 1, 0
 	case 1:
-		t.FlushMessages = pick[int64](&rng, 5, 1000)
+		t.FlushMessages = Pick[int64](&rng, 5, 1000)
 	}
 	o.Topics = []TopicOptions{t}
 	c := drawClient(&rng, 0, p)
-	c.Churn, c.Elects = 0, pick(&rng, 0, 300*Millisecond, Second)
+	c.Churn, c.Elects = 0, Pick(&rng, 0, 300*Millisecond, Second)
 	o.Clients = []ClientOptions{c}
 	if rng.IntN(2) == 0 { // one writes to the leader of before while the other has heard of the new one
 		other := drawClient(&rng, 0, p)
@@ -50,15 +50,15 @@ func drawDuel(seed uint64, p Profile) Options {
 		o.Network.Usual, o.Network.Most, o.Network.Slow = int64(5*Millisecond), int64(Second), 200_000
 		o.Disk = Delays{Least: 10 * Microsecond, Usual: 5 * Millisecond, Most: Second / 2, Slow: 200_000}
 	}
-	o.Downtime = pick(&rng, 20*Millisecond, 200*Millisecond, Second)
+	o.Downtime = Pick(&rng, 20*Millisecond, 200*Millisecond, Second)
 	o.Settles = Second
 	o.Safety = o.Settles + p.safety(&rng)
-	o.Dirs = pick(&rng, 1, 1, 1, 2)
+	o.Dirs = Pick(&rng, 1, 1, 1, 2)
 	drawMachines(&o)
 	drawRetention(&o)
 	drawTrims(&o)
 	if !o.Deletes && rng.IntN(3) == 0 { // logs that begin at different offsets part, too
-		o.Clients[0].Trims, o.Deletes = between(&rng, 5, 30), true
+		o.Clients[0].Trims, o.Deletes = Between(&rng, 5, 30), true
 	}
 	drawGroups(&o)
 	drawKeeper(&o)
@@ -67,7 +67,7 @@ func drawDuel(seed uint64, p Profile) Options {
 		o.Aims = drawRally(&rng)
 		return o
 	}
-	for range between(&rng, 3, 10) {
+	for range Between(&rng, 3, 10) {
 		o.Aims = append(o.Aims, drawAim(&rng))
 	}
 	return o
@@ -78,19 +78,19 @@ func drawPatience(rng *prng.Source, o *Options) {
 	o.set("auto.create.topics.enable", "false")
 	o.set("log.index.size.max.bytes", fmt.Sprint(o.Index.Bytes))
 	o.set("log.index.interval.bytes", fmt.Sprint(o.Index.Interval))
-	o.set("controller.quorum.election.timeout.ms", pick(rng, "200", "400"))
-	o.set("controller.quorum.fetch.timeout.ms", pick(rng, "500", "1000"))
+	o.set("controller.quorum.election.timeout.ms", Pick(rng, "200", "400"))
+	o.set("controller.quorum.fetch.timeout.ms", Pick(rng, "500", "1000"))
 	o.set("controller.quorum.election.backoff.max.ms", "100")
 	o.set("controller.quorum.retry.backoff.ms", "20")
-	o.set("broker.session.timeout.ms", pick(rng, "500", "1000"))
+	o.set("broker.session.timeout.ms", Pick(rng, "500", "1000"))
 	o.set("broker.heartbeat.interval.ms", "100")
-	o.set("replica.lag.time.max.ms", pick(rng, "300", "1000", "5000"))
-	o.set("replica.fetch.wait.max.ms", pick(rng, "100", "300"))
-	o.set("replica.fetch.backoff.ms", pick(rng, "20", "100"))
-	o.set("replica.fetch.max.bytes", pick(rng, "100", "1048576"))
-	o.set("leader.imbalance.check.interval.seconds", pick(rng, "1", "1", "300"))
-	o.set("log.flush.offset.checkpoint.interval.ms", pick(rng, "60000", "1000", "100"))
-	o.set("replica.high.watermark.checkpoint.interval.ms", pick(rng, "5000", "1000", "100"))
+	o.set("replica.lag.time.max.ms", Pick(rng, "300", "1000", "5000"))
+	o.set("replica.fetch.wait.max.ms", Pick(rng, "100", "300"))
+	o.set("replica.fetch.backoff.ms", Pick(rng, "20", "100"))
+	o.set("replica.fetch.max.bytes", Pick(rng, "100", "1048576"))
+	o.set("leader.imbalance.check.interval.seconds", Pick(rng, "1", "1", "300"))
+	o.set("log.flush.offset.checkpoint.interval.ms", Pick(rng, "60000", "1000", "100"))
+	o.set("replica.high.watermark.checkpoint.interval.ms", Pick(rng, "5000", "1000", "100"))
 }
 
 // rough is how network and disk are to be when the nodes have found one another.
@@ -99,27 +99,27 @@ type rough struct {
 	disk, core Delays
 }
 
-func (w *Injector) settle() {
-	o := w.opt
+func (w *Injector) Settle() {
+	o := w.Opt
 	w.rough = rough{o.Network, o.Disk, o.Core}
-	o.calm()
-	w.after(o.Settles, event{kind: evSettled})
+	o.Calm()
+	w.After(o.Settles, Event{Kind: EvSettled})
 }
 
 func (w *Injector) settled() {
-	if w.phase == phaseSafety {
-		w.opt.Network, w.opt.Disk, w.opt.Core = w.rough.network, w.rough.disk, w.rough.core
+	if w.Phase == PhaseSafety {
+		w.Opt.Network, w.Opt.Disk, w.Opt.Core = w.rough.network, w.rough.disk, w.rough.core
 	}
 }
 
 // drawRally has leaders struck again and again as they begin to lead, or have something that others lack: so leadership goes to and fro, and logs part.
 func drawRally(rng *prng.Source) (aims []Aim) {
 	if rng.IntN(2) == 0 {
-		aims = append(aims, Aim{at: pick(rng, onCopy, onFetch), nth: between(rng, 1, 12), whom: whoActs, after: 1 + Time(rng.N(uint64(20*Millisecond))), sleep: true})
+		aims = append(aims, Aim{At: Pick(rng, OnCopy, OnFetch), Nth: Between(rng, 1, 12), Whom: WhoActs, After: 1 + Time(rng.N(uint64(20*Millisecond))), Sleep: true})
 	}
-	for range between(rng, 6, 16) {
-		aims = append(aims, Aim{at: pick(rng, onElection, onAppend), nth: between(rng, 1, 16), whom: pick(rng, whoLeads, whoLeads, whoActs, whoElse),
-			after: 1 + Time(rng.N(uint64(pick(rng, Millisecond, 20*Millisecond, 200*Millisecond))))})
+	for range Between(rng, 6, 16) {
+		aims = append(aims, Aim{At: Pick(rng, OnElection, OnAppend), Nth: Between(rng, 1, 16), Whom: Pick(rng, WhoLeads, WhoLeads, WhoActs, WhoElse),
+			After: 1 + Time(rng.N(uint64(Pick(rng, Millisecond, 20*Millisecond, 200*Millisecond))))})
 	}
 	return aims
 }

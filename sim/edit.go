@@ -44,7 +44,7 @@ const (
 	FromEnd   Origin = "end"   // faults stop: what one copy cannot replace
 )
 
-func (f Fault) String() string { return faultTable[f].name }
+func (f Fault) String() string { return FaultTable[f].Name }
 
 // MarshalText writes a kind as its name.
 func (f Fault) MarshalText() ([]byte, error) { return []byte(f.String()), nil }
@@ -94,90 +94,90 @@ func (e *Edit) Check(o *Options) error {
 		if !slices.Contains([]Origin{FromKind, FromTopUp, FromStart, FromAim, FromEnd}, b.From) {
 			return fmt.Errorf("fault %d comes from %q", i, b.From)
 		}
-		if faultKind(b.Kind).isLast() != (b.From == FromEnd) {
+		if FaultKind(b.Kind).IsLast() != (b.From == FromEnd) {
 			return fmt.Errorf("fault %d: %s cannot come from %q", i, b.Kind, b.From)
 		}
 	}
 	return nil
 }
 
-// source is that of a part of the world whose draws no decision names.
-func (w *World) source(p purpose) prng.Source {
-	if w.cfg.Edit != nil {
-		p |= purpose(w.cfg.Edit.Salt << 16)
+// Source is that of a part of the world whose draws no decision names.
+func (w *World) Source(p Purpose) prng.Source {
+	if w.Cfg.Edit != nil {
+		p |= Purpose(w.Cfg.Edit.Salt << 16)
 	}
-	return source(w.opt.Seed, p)
+	return Source(w.Opt.Seed, p)
 }
 
-// edit changes the options as the edit says, and has its faults fall. The options are this run's own, but for what their slices hold.
-func (w *Injector) edit() {
-	e := w.cfg.Edit
-	if err := e.Check(w.opt); err != nil {
-		w.fail(Crash, "edit", err.Error())
+// Edit changes the options as the edit says, and has its faults fall. The options are this run's own, but for what their slices hold.
+func (w *Injector) Edit() {
+	e := w.Cfg.Edit
+	if err := e.Check(w.Opt); err != nil {
+		w.Fail(Crash, "edit", err.Error())
 		return
 	}
 	if e.CalmNet {
-		w.opt.calmNetwork()
-		w.opt.Network.Cut = 0
+		w.Opt.CalmNetwork()
+		w.Opt.Network.Cut = 0
 	}
 	if e.CalmHD {
-		w.opt.calmDisk()
+		w.Opt.CalmDisk()
 	}
-	for _, k := range lastFaults {
-		if !slices.ContainsFunc(e.Faults, func(b Blow) bool { return faultKind(b.Kind) == k }) {
-			w.opt.Faults[k] = 0
+	for _, k := range LastFaults {
+		if !slices.ContainsFunc(e.Faults, func(b Blow) bool { return FaultKind(b.Kind) == k }) {
+			w.Opt.Faults[k] = 0
 		}
 	}
 	for i := range e.Faults {
 		if b := &e.Faults[i]; b.From != FromEnd {
-			w.at(event{kind: evReplay, at: b.At, n: uint64(i)})
+			w.At(Event{Kind: EvReplay, At: b.At, N: uint64(i)})
 		}
 	}
 }
 
-// ends is when faults stop.
-func (w *Injector) ends() Time {
-	if w.cfg.Edit == nil {
-		return w.opt.Safety
+// Ends is when faults stop.
+func (w *Injector) Ends() Time {
+	if w.Cfg.Edit == nil {
+		return w.Opt.Safety
 	}
-	return min(w.opt.Safety, w.cfg.Edit.Ends)
+	return min(w.Opt.Safety, w.Cfg.Edit.Ends)
 }
 
-// decided writes down that a fault falls, whose generator stood at drawn.
-func (w *World) decided(k faultKind, from Origin, drawn uint64) {
-	w.decisions.Faults = append(w.decisions.Faults, Blow{Kind: Fault(k), At: w.now, From: from, Drawn: drawn})
+// Decided writes down that a fault falls, whose generator stood at drawn.
+func (w *World) Decided(k FaultKind, from Origin, drawn uint64) {
+	w.Decisions.Faults = append(w.Decisions.Faults, Blow{Kind: Fault(k), At: w.Now, From: from, Drawn: drawn})
 }
 
 // replay lets a fault of the edit fall as it did: from the same place of its generator, with the same draws.
 func (w *Injector) replay(b *Blow) {
-	k := faultKind(b.Kind)
+	k := FaultKind(b.Kind)
 	switch {
-	case w.phase != phaseSafety:
+	case w.Phase != PhaseSafety:
 	case b.From == FromTopUp:
 		w.more.Seek(b.Drawn)
 		w.fallBesides()
 	case b.From == FromAim:
 		w.aimed.Seek(b.Drawn)
-		w.fallAimed(w.nodes[b.Node], w.nodes[b.Other])
+		w.fallAimed(w.Nodes[b.Node], w.Nodes[b.Other])
 	case b.From == FromStart:
-		w.faults[k].Seek(b.Drawn)
-		w.nodes[b.Node].cutSoon()
+		w.Faults[k].Seek(b.Drawn)
+		w.Nodes[b.Node].CutSoon()
 	default:
-		w.faults[k].Seek(b.Drawn)
+		w.Faults[k].Seek(b.Drawn)
 		w.fall(k)
 	}
 }
 
 // edit is what the edit says of a client; nil: there is none, or the client reads last of all.
-func (c *client) edit() *ClientEdit {
-	if e := c.w.cfg.Edit; e != nil && int(c.id) < len(e.Clients) {
+func (c *Client) edit() *ClientEdit {
+	if e := c.W.Cfg.Edit; e != nil && int(c.id) < len(e.Clients) {
 		return &e.Clients[c.id]
 	}
 	return nil
 }
 
 // gives writes down that a client gives a batch.
-func (w *Driver) gives(c *client) {
-	d := &w.decisions.Clients[c.id]
-	d.Batches = append(d.Batches, Give{At: w.now, Drawn: c.rng.Drawn()})
+func (w *Driver) gives(c *Client) {
+	d := &w.Decisions.Clients[c.id]
+	d.Batches = append(d.Batches, Give{At: w.Now, Drawn: c.RNG.Drawn()})
 }

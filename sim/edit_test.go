@@ -97,14 +97,14 @@ func TestEditMustFit(t *testing.T) {
 	for name, wrong := range map[string]Edit{ // any order: each for itself
 		"too few clients": {},
 		"origin":          {Clients: fits.Clients, Faults: []Blow{{From: "above"}}},
-		"a last fault":    {Clients: fits.Clients, Faults: []Blow{{Kind: Fault(wipe), From: FromKind}}},
+		"a last fault":    {Clients: fits.Clients, Faults: []Blow{{Kind: Fault(Wipe), From: FromKind}}},
 	} {
 		if wrong.Check(&o) == nil {
 			t.Errorf("%s is taken", name)
 		}
 	}
 	var f Fault
-	if text, _ := Fault(stateRot).MarshalText(); f.UnmarshalText(text) != nil || f != Fault(stateRot) || f.UnmarshalText([]byte("no such")) == nil {
+	if text, _ := Fault(StateRot).MarshalText(); f.UnmarshalText(text) != nil || f != Fault(StateRot) || f.UnmarshalText([]byte("no such")) == nil {
 		t.Error("kinds are not read as they are written")
 	}
 }

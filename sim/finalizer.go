@@ -23,18 +23,18 @@ type finalizer struct {
 	done  bool
 }
 
-func (c *client) addFinalizer() {
-	f := &finalizer{w: c.w, rng: source(c.w.opt.Seed, forFinalizer), again: c.w.opt.Upgrade.Asks,
+func (c *Client) addFinalizer() {
+	f := &finalizer{w: c.W, rng: Source(c.W.Opt.Seed, ForFinalizer), again: c.W.Opt.Upgrade.Asks,
 		wants: []Level{{Name: image.MetadataVersion, To: image.MetadataVersionLatest}}}
-	if own := c.w.opt.Profile.Own; own != nil {
+	if own := c.W.Opt.Profile.Own; own != nil {
 		f.wants = slices.DeleteFunc(slices.Clone(own.Levels), func(l Level) bool { return l.To == l.From })
 	}
 	f.done = len(f.wants) == 0
-	c.add("f", f).to = func() string { return pick(&f.rng, f.w.bootstrap()...) }
+	c.add("f", f).to = func() string { return Pick(&f.rng, f.w.Bootstrap()...) }
 }
 
-func (f *finalizer) poll(now Time) kmsg.Request {
-	if f.busy || f.done || now < f.again || f.w.phase > phaseDrain {
+func (f *finalizer) Poll(now Time) kmsg.Request {
+	if f.busy || f.done || now < f.again || f.w.Phase > PhaseDrain {
 		return nil
 	}
 	if f.again = now + 1 + Time(f.rng.N(uint64(Second))); !f.allRegistered() {
@@ -53,54 +53,54 @@ func (f *finalizer) poll(now Time) kmsg.Request {
 // allRegistered reports whether the controller knows of every node that may lack a level: it cannot
 // ask one that it does not. At low levels no controller registers, so the operator waits for those.
 func (f *finalizer) allRegistered() bool {
-	if f.w.alone() {
+	if f.w.Alone() {
 		return true
 	}
-	return f.w.newest != nil && !slices.ContainsFunc(f.w.nodes, func(n *node) bool {
-		if f.w.opt.Nodes[n.id].Broker {
-			_, known := f.w.newest.Broker(n.self())
+	return f.w.Newest != nil && !slices.ContainsFunc(f.w.Nodes, func(n *Node) bool {
+		if f.w.Opt.Nodes[n.ID].Broker {
+			_, known := f.w.Newest.Broker(n.Self())
 			return !known
 		}
-		return f.w.newest.Feature(image.MetadataVersion) < image.MetadataVersionControllers &&
-			f.w.opt.Profile.Release != nil && (!n.upgraded || n.p != nil && n.p.core.released())
+		return f.w.Newest.Feature(image.MetadataVersion) < image.MetadataVersionControllers &&
+			f.w.Opt.Profile.Release != nil && (!n.Upgraded || n.P != nil && n.P.Core.Released())
 	})
 }
 
-func (f *finalizer) answered(_ kmsg.Request, resp kmsg.Response) {
+func (f *finalizer) Answered(_ kmsg.Request, resp kmsg.Response) {
 	f.busy = false
 	switch code := errcode.Code(resp.(*kmsg.UpdateFeaturesResponse).ErrorCode); code {
 	case errcode.None:
 		f.done = true
-		f.w.reach(mark.LevelRaised)
+		f.w.Reach(mark.LevelRaised)
 	case errcode.InvalidUpdateVersion:
-		f.w.reach(mark.LevelRefused)
+		f.w.Reach(mark.LevelRefused)
 	case errcode.NotController, errcode.RequestTimedOut:
 	default:
-		f.w.fail(Correctness, "metadata", fmt.Sprintf("an operator's UpdateFeatures is answered %v", code))
+		f.w.Fail(Correctness, "metadata", fmt.Sprintf("an operator's UpdateFeatures is answered %v", code))
 	}
 }
 
-func (f *finalizer) lost() { f.busy = false }
+func (f *finalizer) Lost() { f.busy = false }
 
-func (f *finalizer) deadline(now Time) (Time, bool) { return f.again, f.again > now }
+func (f *finalizer) Deadline(now Time) (Time, bool) { return f.again, f.again > now }
 
-// unfinished: where all are upgraded the levels are granted once faults have stopped, and every
+// Unfinished: where all are upgraded the levels are granted once faults have stopped, and every
 // node has them.
-func (f *finalizer) unfinished() string {
-	if f.w.phase > phaseDrain {
+func (f *finalizer) Unfinished() string {
+	if f.w.Phase > PhaseDrain {
 		return ""
 	}
 	if !f.done {
-		if slices.ContainsFunc(f.w.nodes, func(n *node) bool { return !n.upgraded }) && f.w.mixed() {
+		if slices.ContainsFunc(f.w.Nodes, func(n *Node) bool { return !n.Upgraded }) && f.w.Mixed() {
 			return ""
 		}
 		return "all nodes are upgraded, and no level is raised"
 	}
-	for _, n := range f.w.nodes {
+	for _, n := range f.w.Nodes {
 		for _, l := range f.wants {
-			if n.serving() && n.p.view.Image != nil && n.p.view.Image.Feature(l.Name) != l.To {
-				return fmt.Sprintf("%s=%d was granted, and %s has %d", l.Name, l.To, n.name,
-					n.p.view.Image.Feature(l.Name))
+			if n.Serving() && n.P.View.Image != nil && n.P.View.Image.Feature(l.Name) != l.To {
+				return fmt.Sprintf("%s=%d was granted, and %s has %d", l.Name, l.To, n.Name,
+					n.P.View.Image.Feature(l.Name))
 			}
 		}
 	}

@@ -16,14 +16,14 @@ import (
 
 // drawKafkas has one broker in one seed of four live as Kafka's do.
 func drawKafkas(o *Options) {
-	rng := source(o.Seed, forKafkas)
+	rng := Source(o.Seed, ForKafkas)
 	if i := rng.IntN(len(o.Nodes)); rng.IntN(4) == 0 && o.Nodes[i].Broker {
 		o.Nodes[i].Kafkas = true
 	}
 }
 
-// kafkasTimes are Kafka's defaults.
-func kafkasTimes() []contract.KeyValue {
+// KafkasTimes are Kafka's defaults.
+func KafkasTimes() []contract.KeyValue {
 	return []contract.KeyValue{{Key: "broker.heartbeat.interval.ms", Value: "2000"},
 		{Key: "broker.session.timeout.ms", Value: "9000"}}
 }
@@ -37,15 +37,15 @@ func (w *World) checkFenced(was *image.Image) {
 	if was == nil {
 		return
 	}
-	for _, n := range w.nodes {
-		if !w.opt.Nodes[n.id].Kafkas || n.p == nil || n.p.answered == 0 || n.p.stopping {
+	for _, n := range w.Nodes {
+		if !w.Opt.Nodes[n.ID].Kafkas || n.P == nil || n.P.answered == 0 || n.P.Stopping {
 			continue
 		}
-		before, known := was.Broker(n.self())
-		if now, there := w.newest.Broker(n.self()); known && there && now.Fenced && !before.Fenced &&
-			now.Epoch == before.Epoch && !now.InControlledShutdown && w.now-n.p.answered < kafkasPatience {
-			w.fail(Correctness, "L7", fmt.Sprintf("%s, which lives as a broker of Kafka's does, is fenced %s after it was "+
-				"heard", n.name, w.now-n.p.answered))
+		before, known := was.Broker(n.Self())
+		if now, there := w.Newest.Broker(n.Self()); known && there && now.Fenced && !before.Fenced &&
+			now.Epoch == before.Epoch && !now.InControlledShutdown && w.Now-n.P.answered < kafkasPatience {
+			w.Fail(Correctness, "L7", fmt.Sprintf("%s, which lives as a broker of Kafka's does, is fenced %s after it was "+
+				"heard", n.Name, w.Now-n.P.answered))
 		}
 	}
 }

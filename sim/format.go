@@ -10,17 +10,17 @@ import (
 )
 
 // format leaves on a disk what kafka-storage format does: a bootstrap.checkpoint, here one that turns on groups whose coordinator assigns, and not eligible leader replicas, as a new cluster does by itself.
-func (n *node) format() {
-	fs := n.disk.Mount()
-	root := strings.TrimSuffix(n.disk.Root(0), "/")
+func (n *Node) format() {
+	fs := n.Disk.Mount()
+	root := strings.TrimSuffix(n.Disk.Root(0), "/")
 	if root != "" {
 		if err := fs.Mkdir(root); err != nil {
 			panic("the simulator cannot format a disk: " + err.Error())
 		}
 	}
-	f, err := fs.Create(n.disk.Root(0) + contract.BootstrapName)
+	f, err := fs.Create(n.Disk.Root(0) + contract.BootstrapName)
 	if err == nil {
-		_, err = f.WriteAt([][]byte{bootstrapFile(n.w.opt)}, 0)
+		_, err = f.WriteAt([][]byte{bootstrapFile(n.W.Opt)}, 0)
 	}
 	if err == nil {
 		err = f.SyncData()
@@ -46,7 +46,7 @@ func bootstrapFile(o *Options) (file []byte) {
 		spec := record.PlainSpec(attributes)
 		spec.BaseOffset, spec.LeaderEpoch = next, 0
 		b.Reset(spec)
-		b.Append(wallBase, key, value, nil)
+		b.Append(WallBase, key, value, nil)
 		built, err := b.Build(nil)
 		if err != nil {
 			panic("the simulator cannot write bootstrap.checkpoint: " + err.Error())
@@ -58,7 +58,7 @@ func bootstrapFile(o *Options) (file []byte) {
 		batch(record.AttrControl, record.AppendControlKey(nil, c.ControlType()), value, err)
 	}
 	control(&image.SnapshotHeader{})
-	levels := o.firstLevels()
+	levels := o.FirstLevels()
 	for _, l := range levels {
 		r := &image.FeatureLevelRecord{Name: l.Name, Level: l.From}
 		value, err := image.AppendRecord(nil, r, image.VersionFor(r, levels[0].From))
@@ -68,8 +68,8 @@ func bootstrapFile(o *Options) (file []byte) {
 	return file
 }
 
-// firstLevels are those that a disk is formatted with, metadata.version first.
-func (o *Options) firstLevels() (levels []Level) {
+// FirstLevels are those that a disk is formatted with, metadata.version first.
+func (o *Options) FirstLevels() (levels []Level) {
 	if own := o.Profile.Own; own != nil {
 		for _, name := range RehearsedFeatures {
 			if l := own.level(name); l.From > 0 {

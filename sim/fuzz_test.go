@@ -17,7 +17,7 @@ import (
 type stranger struct {
 	t     *testing.T
 	w     *run
-	line  *line
+	line  *Line
 	heard []byte
 }
 
@@ -32,49 +32,49 @@ func newStranger(t *testing.T, shared *Codec) *stranger {
 	w := newRun(Config{Options: o, Codec: shared})
 	w.begin()
 	s := &stranger{t: t, w: w}
-	s.line = &line{w: w.Driver, c: &client{w: w.Driver, ended: true, rng: source(o.Seed, forClient)}, name: "stranger", talk: s, hears: func(p []byte) { s.heard = append(s.heard, p...) }}
-	s.run(func() bool { return w.nodes[0].serving() })
-	s.line.ch = w.dial(s.line, s.line.name, loneAddress)
-	s.run(func() bool { return s.line.open })
+	s.line = &Line{W: w.Driver, C: &Client{W: w.Driver, Ended: true, RNG: Source(o.Seed, ForClient)}, Name: "stranger", Talk: s, Hears: func(p []byte) { s.heard = append(s.heard, p...) }}
+	s.run(func() bool { return w.Nodes[0].Serving() })
+	s.line.Ch = w.Dial(s.line, s.line.Name, LoneAddress)
+	s.run(func() bool { return s.line.Open })
 	return s
 }
 
 // A stranger says nothing by itself.
-func (s *stranger) poll(Time) kmsg.Request               { return nil }
-func (s *stranger) answered(kmsg.Request, kmsg.Response) {}
-func (s *stranger) lost()                                {}
-func (s *stranger) deadline(Time) (at Time, ok bool)     { return 0, false }
-func (s *stranger) unfinished() string                   { return "" }
+func (s *stranger) Poll(Time) kmsg.Request               { return nil }
+func (s *stranger) Answered(kmsg.Request, kmsg.Response) {}
+func (s *stranger) Lost()                                {}
+func (s *stranger) Deadline(Time) (at Time, ok bool)     { return 0, false }
+func (s *stranger) Unfinished() string                   { return "" }
 
 // run lets the world go on until something holds, or for as long as the node is given.
 func (s *stranger) run(until func() bool) {
-	end := s.w.now + strangerPatience
-	for !until() && s.w.failure == nil {
-		e, ok := s.w.heap.pop()
-		if !ok || e.at > end {
+	end := s.w.Now + strangerPatience
+	for !until() && s.w.Failure == nil {
+		e, ok := s.w.Heap.Pop()
+		if !ok || e.At > end {
 			if ok {
-				s.w.heap.push(e)
+				s.w.Heap.Push(e)
 			}
 			return
 		}
-		if s.w.events++; s.w.events > 100_000 {
+		if s.w.Events++; s.w.Events > 100_000 {
 			s.t.Fatal("the node goes in circles")
 		}
-		s.w.now = e.at
+		s.w.Now = e.At
 		s.w.handle(&e)
 	}
-	if f := s.w.failure; f != nil {
-		s.t.Fatalf("%v: %s: %s", f.outcome, f.oracle, f.found)
+	if f := s.w.Failure; f != nil {
+		s.t.Fatalf("%v: %s: %s", f.Outcome, f.Oracle, f.Found)
 	}
 }
 
 // ask sends a request of ours and returns the answer.
 func (s *stranger) ask(req kmsg.Request) kmsg.Response {
 	s.heard = nil
-	s.line.ch.send(simnet.Client, wire.AppendRequest(nil, 1, "stranger", req))
+	s.line.Ch.Send(simnet.Client, wire.AppendRequest(nil, 1, "stranger", req))
 	var frame []byte
 	s.run(func() (ok bool) {
-		frame, _, ok, _ = wire.Split(s.heard, frameMax)
+		frame, _, ok, _ = wire.Split(s.heard, FrameMax)
 		return ok
 	})
 	_, resp, err := wire.DecodeResponse(req, frame)
@@ -102,7 +102,7 @@ func (s *stranger) makeTopic() (id [16]byte) {
 func produceTo(topic string, version int16) *kmsg.ProduceRequest {
 	var b record.Builder
 	b.Reset(record.PlainSpec(0))
-	b.Append(wallBase, []byte("k"), []byte("value"), nil)
+	b.Append(WallBase, []byte("k"), []byte("value"), nil)
 	batch, _ := b.Build(nil)
 	req := kmsg.NewPtrProduceRequest()
 	req.SetVersion(version)
@@ -130,7 +130,7 @@ func checkAnswers(t *testing.T, sent, heard []byte) (unanswered []said) {
 		sent = sent[4+size:]
 	}
 	for len(heard) > 0 {
-		frame, rest, ok, err := wire.Split(heard, frameMax)
+		frame, rest, ok, err := wire.Split(heard, FrameMax)
 		if err != nil || !ok {
 			t.Fatalf("%d bytes are no answer: %v", len(heard), err)
 		}
@@ -160,26 +160,26 @@ func checkAnswers(t *testing.T, sent, heard []byte) (unanswered []said) {
 // converse says all of stream and checks how it ended: answered, or closed.
 func (s *stranger) converse(stream []byte) {
 	s.heard = nil
-	s.line.ch.send(simnet.Client, stream)
-	n := s.w.nodes[0]
-	server := s.line.ch.server
+	s.line.Ch.Send(simnet.Client, stream)
+	n := s.w.Nodes[0]
+	server := s.line.Ch.Server
 	s.run(func() bool { return false })
 	unanswered := checkAnswers(s.t, stream, s.heard)
-	if n.p.conns[server.id] == server { // still open
-		if server.machine.InFlight() > 0 && !server.machine.Fetching() {
+	if n.P.Conns[server.ID] == server { // still open
+		if server.Machine.InFlight() > 0 && !server.Machine.Fetching() {
 			s.t.Fatalf("a request waits for ever: %+v", unanswered)
 		}
 		for _, a := range unanswered {
-			if !server.machine.Fetching() && a.key != int16(api.Produce) {
+			if !server.Machine.Fetching() && a.key != int16(api.Produce) {
 				s.t.Fatalf("%+v is neither answered nor is its connection closed", a)
 			}
 		}
-		server.close()
+		server.Close()
 	}
 	s.run(func() bool { return false })
-	n.checkFrames()
-	if f := s.w.failure; f != nil {
-		s.t.Fatalf("%v: %s: %s", f.outcome, f.oracle, f.found)
+	n.CheckFrames()
+	if f := s.w.Failure; f != nil {
+		s.t.Fatalf("%v: %s: %s", f.Outcome, f.Oracle, f.Found)
 	}
 }
 

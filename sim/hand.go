@@ -9,10 +9,10 @@ import (
 	"odradek/core/record"
 )
 
-// hand commits offsets of the first group in transactions, as no member of it. Another one does so too,
+// txnOffsetSender commits offsets of the first group in transactions, as no member of it. Another one does so too,
 // and a courier commits them plainly, deletes them and asks for them. So transactions end in another
 // order than they wrote, and behind what has replaced their offsets. The oracle of groups judges it.
-type hand struct {
+type txnOffsetSender struct {
 	number, life int
 	p            *program
 	out          *proto.Producer
@@ -25,22 +25,22 @@ type hand struct {
 
 func (w *Driver) launchHand(number, life int) {
 	name := fmt.Sprint("h", number)
-	h := &hand{number: number, life: life, rng: source(w.opt.Seed, forHands+purpose(life<<1|number)), again: w.opt.Settles}
+	h := &txnOffsetSender{number: number, life: life, rng: Source(w.Opt.Seed, ForHands+Purpose(life<<1|number)), again: w.Opt.Settles}
 	h.p = w.launch(fmt.Sprintf("%s.%d", name, life), h.rng.Split(), proto.Config{RequestTimeout: int64(Second),
 		ConnectTimeout: int64(Second)})
 	h.p.app = h
 	h.out = h.p.m.NewProducer(proto.ProducerConfig{TransactionalID: name, TransactionTimeout: int64(Second)})
 }
 
-func (h *hand) due() (Time, bool) { return h.again, h.again > h.p.w.now }
+func (h *txnOffsetSender) due() (Time, bool) { return h.again, h.again > h.p.w.Now }
 
-func (h *hand) work() {
+func (h *txnOffsetSender) work() {
 	w, m, now := h.p.w, h.p.m, h.p.now()
-	if w.now < h.again || h.waits != 0 {
+	if w.Now < h.again || h.waits != 0 {
 		return
 	}
 	switch {
-	case h.does == workerPolls && w.phase == phaseSafety:
+	case h.does == workerPolls && w.Phase == PhaseSafety:
 		h.waits, h.aborts = h.out.Begin(m, now), h.rng.IntN(4) == 0
 	case h.does == workerWrites:
 		w.handed++ // each has an offset that no courier commits
@@ -55,13 +55,13 @@ func (h *hand) work() {
 	}
 }
 
-func (h *hand) done(d *proto.Completion) {
+func (h *txnOffsetSender) done(d *proto.Completion) {
 	if d.ID != h.waits {
 		return
 	}
 	w := h.p.w
 	if d.Err != nil && (h.does == workerPolls || !errors.Is(d.Err, proto.ErrAborted)) {
-		w.note(h.p.name, "goes no further: "+d.Err.Error())
+		w.Note(h.p.name, "goes no further: "+d.Err.Error())
 		h.p.end()
 		w.launchHand(h.number, h.life+1)
 		return
@@ -70,8 +70,8 @@ func (h *hand) done(d *proto.Completion) {
 		h.txn = d.ID
 	}
 	h.waits, h.does = 0, (h.does+1)%(workerEnds+1)
-	h.again = w.now + Time(h.rng.N(uint64(pick(&h.rng, 20*Millisecond, 600*Millisecond))))
+	h.again = w.Now + Time(h.rng.N(uint64(Pick(&h.rng, 20*Millisecond, 600*Millisecond))))
 	h.p.poke()
 }
 
-func (h *hand) delivered(*proto.Delivery) {}
+func (h *txnOffsetSender) delivered(*proto.Delivery) {}

@@ -30,7 +30,7 @@ func (h *Hardships) lines() []string {
 // drawHardships adds them to a world that is drawn otherwise.
 func drawHardships(o *Options) {
 	if add := o.Profile.spec().hardships; add != nil {
-		rng := source(o.Seed, forHardships)
+		rng := Source(o.Seed, ForHardships)
 		add(&rng, o)
 	}
 }
@@ -47,11 +47,11 @@ func drawTransactionHardships(rng *prng.Source, o *Options) {
 func drawCoordinatorHardships(rng *prng.Source, o *Options) {
 	h := &o.Hardships
 	if rng.IntN(3) == 0 {
-		h.SegmentBytes = between(rng, 400, 3000)
-		o.set("log.cleaner.backoff.ms", pick(rng, "200", "1000"))
+		h.SegmentBytes = Between(rng, 400, 3000)
+		o.set("log.cleaner.backoff.ms", Pick(rng, "200", "1000"))
 	}
 	if rng.IntN(5) == 0 {
-		h.Meddlers = between(rng, 1, 2)
+		h.Meddlers = Between(rng, 1, 2)
 	}
 	if len(o.Nodes) > 1 && rng.IntN(3) == 0 {
 		aimAtCoordinators(rng, o)
@@ -65,35 +65,35 @@ func (o *Options) set(key, value string) {
 
 func drawTxnHardships(rng *prng.Source, o *Options) {
 	h := &o.Hardships
-	if h.Hands = pick(rng, 0, 0, 0, 2); h.Hands > 0 {
+	if h.Hands = Pick(rng, 0, 0, 0, 2); h.Hands > 0 {
 		o.Groups.Teams = []TeamOptions{{Manual: true, Members: []SubscriberOptions{{Session: 600 * Millisecond}}}}
 	}
 	if h.Expires = rng.IntN(4) == 0; h.Expires {
-		o.set("transactional.id.expiration.ms", pick(rng, "300", "1500", "4000"))
+		o.set("transactional.id.expiration.ms", Pick(rng, "300", "1500", "4000"))
 		o.set("transaction.remove.expired.transaction.cleanup.interval.ms", "250")
 	}
 	if h.Forgets = rng.IntN(4) == 0; h.Forgets {
-		o.set("producer.id.expiration.ms", pick(rng, "200", "1000"))
+		o.set("producer.id.expiration.ms", Pick(rng, "200", "1000"))
 		o.set("producer.id.expiration.check.interval.ms", "250")
 		o.Clients[0].Idempotent = false // of one that is forgotten a repeated batch counts twice, as with Kafka
 	}
 	for i := range o.Txns.Stages {
 		for k := range o.Txns.Stages[i].Workers {
-			o.Txns.Stages[i].Workers[k].Delivers = pick(rng, 0, 0, 50*Millisecond, 250*Millisecond)
+			o.Txns.Stages[i].Workers[k].Delivers = Pick(rng, 0, 0, 50*Millisecond, 250*Millisecond)
 		}
 	}
 }
 
 // aimAtCoordinators has blows fall at the steps of coordinators.
 func aimAtCoordinators(rng *prng.Source, o *Options) {
-	steps := []occasion{onCoordinate, onLoad}
+	steps := []Occasion{OnCoordinate, OnLoad}
 	if o.Txns.Version > 0 {
-		steps = append(steps, onVerify, onMarker)
+		steps = append(steps, OnVerify, OnMarker)
 	}
-	for range between(rng, 2, 6) {
+	for range Between(rng, 2, 6) {
 		a := drawAim(rng)
-		if a.at, a.whom = pick(rng, steps...), pick(rng, whoActs, whoActs, whoElse, whoAgain); a.at != onLoad {
-			a.nth = between(rng, 1, 20)
+		if a.At, a.Whom = Pick(rng, steps...), Pick(rng, WhoActs, WhoActs, WhoElse, WhoAgain); a.At != OnLoad {
+			a.Nth = Between(rng, 1, 20)
 		}
 		o.Aims = append(o.Aims, a)
 	}
@@ -103,8 +103,8 @@ func aimAtCoordinators(rng *prng.Source, o *Options) {
 }
 
 // addHardships gives the first client those who bring them about.
-func (c *client) addHardships() {
-	h := &c.w.opt.Hardships
+func (c *Client) addHardships() {
+	h := &c.W.Opt.Hardships
 	if h.SegmentBytes > 0 {
 		c.addSteward()
 	}
@@ -115,6 +115,6 @@ func (c *client) addHardships() {
 		c.addScribes()
 	}
 	for i := range h.Hands {
-		c.w.launchHand(i, 1)
+		c.W.launchHand(i, 1)
 	}
 }

@@ -13,82 +13,82 @@ import (
 // When faults stop, a majority of the voters is whole. In every second world the others stay cut off until that has got on: whoever waits for them waits for ever.
 
 const (
-	leaderBound = 10 * Second // until somebody leads, and requests are carried out
-	agreedBound = 60 * Second // until every node has all that is committed, and nothing else
+	LeaderBound = 10 * Second // until somebody leads, and requests are carried out
+	AgreedBound = 60 * Second // until every node has all that is committed, and nothing else
 	steadyAfter = 5 * Second  // until a majority that hears its leader elects no other
 	steadyFor   = 4 * Second  // how long that is watched
-	healedLook  = 100 * Millisecond
+	HealedLook  = 100 * Millisecond
 )
 
-// healWays ends the cuts between nodes, but for some.
-func (w *Driver) healWays() {
-	w.mendWays()
-	voters := w.voters()
-	rng := w.source(forHeal)
-	if spare := (len(voters) - 1) / 2; spare > 0 && rng.IntN(2) == 0 && w.opt.Profile.metadataOnly() {
-		w.frozen = true
+// HealWays ends the cuts between nodes, but for some.
+func (w *Driver) HealWays() {
+	w.MendWays()
+	voters := w.Voters()
+	rng := w.Source(ForHeal)
+	if spare := (len(voters) - 1) / 2; spare > 0 && rng.IntN(2) == 0 && w.Opt.Profile.MetadataOnly() {
+		w.Frozen = true
 		first, oneWay := rng.IntN(len(voters)), rng.IntN(4)
 		if oneWay == 3 { // nobody leads just now
-			w.partLater, w.partWhole, spare = true, rng.IntN(2) == 0, 0
+			w.PartLater, w.partWhole, spare = true, rng.IntN(2) == 0, 0
 		}
-		for k := range spare - w.abstaining() {
+		for k := range spare - w.Abstaining() {
 			n := voters[(first+k)%len(voters)]
-			w.note(n.name, fmt.Sprintf("stays cut off, %d", oneWay))
-			for i := range w.nodes {
+			w.Note(n.Name, fmt.Sprintf("stays cut off, %d", oneWay))
+			for i := range w.Nodes {
 				if oneWay != 1 {
-					w.cutBetween(int(n.id), i, 1<<60)
+					w.CutBetween(int(n.ID), i, 1<<60)
 				}
 				if oneWay != 2 {
-					w.cutBetween(i, int(n.id), 1<<60)
+					w.CutBetween(i, int(n.ID), 1<<60)
 				}
 			}
 		}
 	}
-	if w.voting != nil {
-		w.voting.heal()
+	if w.Voting != nil {
+		w.Voting.heal()
 	}
 	for _, a := range w.admins {
 		a.done = 0
 		a.poke()
 	}
-	w.after(healedLook, event{kind: evHealed})
+	w.After(HealedLook, Event{Kind: EvHealed})
 }
 
-// partFromLeader cuts a voter off from the leader alone, when there is one: all others hear that, and elect no other. Or it cuts the leader off from all: they elect another, and it
+// PartFromLeader cuts a voter off from the leader alone, when there is one: all others hear that, and elect no other. Or it cuts the leader off from all: they elect another, and it
 // comes to know that it leads nobody.
-func (w *Driver) partFromLeader() {
-	leader, voters := w.quorumLeader(), w.voters()
-	if leader == nil || slices.ContainsFunc(voters, func(v *node) bool { return v.p == nil || !v.p.booted }) {
+func (w *Driver) PartFromLeader() {
+	leader, voters := w.QuorumLeader(), w.Voters()
+	if leader == nil || slices.ContainsFunc(voters, func(v *Node) bool { return v.P == nil || !v.P.Booted }) {
 		return
 	}
 	n := voters[(slices.Index(voters, leader)+1)%len(voters)]
-	w.partLater, w.healed = false, w.now
+	w.PartLater, w.Healed = false, w.Now
 	if w.partWhole {
-		w.note(leader.name, "leads, and is cut off")
-		w.nextEpoch = w.quorum.Epoch() + 1
-		w.isolate(leader, 1<<60)
+		w.Note(leader.Name, "leads, and is cut off")
+		w.nextEpoch = w.Quorum.Epoch() + 1
+		w.Isolate(leader, 1<<60)
 		return
 	}
-	w.note(n.name, "stays cut off from the leader, "+leader.name)
-	w.cutBetween(int(n.id), int(leader.id), 1<<60)
-	w.cutBetween(int(leader.id), int(n.id), 1<<60)
-	w.steadyFrom, w.steadyEpoch = w.now+steadyAfter, 0
-	w.holdUp()
+	w.Note(n.Name, "stays cut off from the leader, "+leader.Name)
+	w.CutBetween(int(n.ID), int(leader.ID), 1<<60)
+	w.CutBetween(int(leader.ID), int(n.ID), 1<<60)
+	w.SteadyFrom, w.steadyEpoch = w.Now+steadyAfter, 0
+	w.HoldUp()
 }
 
-// quorum is the state of the node's part in the quorum.
-func (n *node) quorum() core.QuorumState { return n.p.core.Quorum() }
+// Quorum is the state of the node's part in the quorum.
+func (n *Node) Quorum() core.QuorumState { return n.P.Core.Quorum() }
 
-// leads reports whether a node leads the quorum, by its own word.
-func leads(q *core.QuorumState) bool { return q.Role == quorum.Leader }
+// Leads reports whether a node leads the quorum, by its own word.
+func Leads(q *core.QuorumState) bool { return q.Role == quorum.Leader }
 
-// quorumLeader is the node that leads in the latest epoch; nil if none is known.
-func (w *World) quorumLeader() *node {
-	for _, n := range w.voters() {
-		if n.p == nil || !n.p.booted {
+// QuorumLeader is the node that leads in the latest epoch; nil if none is known.
+func (w *World) QuorumLeader() *Node {
+	for _, n := range w.Voters() {
+		if n.P == nil || !n.P.Booted {
 			continue
 		}
-		if q := n.quorum(); leads(&q) && q.Epoch == w.quorum.Epoch() {
+		if q := n.Quorum(); Leads(&q) && q.Epoch == w.Quorum.Epoch() {
 			return n
 		}
 	}
@@ -98,20 +98,20 @@ func (w *World) quorumLeader() *node {
 // checkSteady: while all but one hear the leader, nobody is elected (KIP-996).
 func (w *Driver) checkSteady() (why string) {
 	switch {
-	case w.partLater:
-		return "nobody leads: " + w.states()
-	case w.quorum.Epoch() < w.nextEpoch:
-		return "nobody else leads: " + w.states()
-	case w.steadyFrom == 0:
-	case w.now < w.steadyFrom:
+	case w.PartLater:
+		return "nobody leads: " + w.States()
+	case w.Quorum.Epoch() < w.nextEpoch:
+		return "nobody else leads: " + w.States()
+	case w.SteadyFrom == 0:
+	case w.Now < w.SteadyFrom:
 		return "all but one voter hear the leader"
 	case w.steadyEpoch == 0:
-		w.steadyEpoch = w.quorum.Epoch()
+		w.steadyEpoch = w.Quorum.Epoch()
 		return "all but one voter hear the leader"
-	case w.quorum.Epoch() > w.steadyEpoch:
-		w.fail(Liveness, "L3", fmt.Sprintf("a majority hears its leader, and in %s the epoch rises from %d to %d: %s",
-			w.now-w.steadyFrom, w.steadyEpoch, w.quorum.Epoch(), w.states()))
-	case w.now < w.steadyFrom+steadyFor:
+	case w.Quorum.Epoch() > w.steadyEpoch:
+		w.Fail(Liveness, "L3", fmt.Sprintf("a majority hears its leader, and in %s the epoch rises from %d to %d: %s",
+			w.Now-w.SteadyFrom, w.steadyEpoch, w.Quorum.Epoch(), w.States()))
+	case w.Now < w.SteadyFrom+steadyFor:
 		return "all but one voter hear the leader"
 	}
 	return ""
@@ -119,45 +119,45 @@ func (w *Driver) checkSteady() (why string) {
 
 // checkHealed: a leader is there within a bound and carries out what it is asked (L3); then all are healed, and all nodes come to agree.
 func (w *run) checkHealed() {
-	w.after(healedLook, event{kind: evHealed})
-	if w.phase == phaseStop { // one that was starting stops when it can
-		for _, n := range w.nodes {
-			if n.p != nil && n.p.booted {
-				n.strike(cleanRestart)
+	w.After(HealedLook, Event{Kind: EvHealed})
+	if w.Phase == PhaseStop { // one that was starting stops when it can
+		for _, n := range w.Nodes {
+			if n.P != nil && n.P.Booted {
+				n.Strike(CleanRestart)
 			}
 		}
 	}
-	if w.phase != phaseDrain {
+	if w.Phase != PhaseDrain {
 		return
 	}
-	if w.voting != nil {
-		w.voting.checkHealed()
+	if w.Voting != nil {
+		w.Voting.CheckHealed()
 		return
 	}
-	if w.partLater {
-		w.partFromLeader()
+	if w.PartLater {
+		w.PartFromLeader()
 	}
-	busy := w.unsettled()
-	if w.opt.Profile.replicates() {
+	busy := w.Unsettled()
+	if w.Opt.Profile.Replicates() {
 		w.checkFull()
 		w.checkIdle()
-		w.check()
+		w.Check()
 		return
 	}
 	switch {
-	case busy != "" && w.now > w.healed+leaderBound && w.frozen, busy != "" && w.now > w.healed+agreedBound:
-		w.fail(Liveness, "L3", fmt.Sprintf("%s after faults have stopped: %s", w.now-w.healed, busy))
+	case busy != "" && w.Now > w.Healed+LeaderBound && w.Frozen, busy != "" && w.Now > w.Healed+AgreedBound:
+		w.Fail(Liveness, "L3", fmt.Sprintf("%s after faults have stopped: %s", w.Now-w.Healed, busy))
 	case busy != "":
-	case w.frozen:
-		w.frozen, w.healed, w.steadyFrom = false, w.now, 0
-		w.mendWays()
-		w.note("world", "all is healed")
+	case w.Frozen:
+		w.Frozen, w.Healed, w.SteadyFrom = false, w.Now, 0
+		w.MendWays()
+		w.Note("world", "all is healed")
 	default:
-		if why := w.disagree(); why == "" {
-			w.judgeQuorum()
-			w.enter(phaseStop)
-		} else if w.now > w.healed+agreedBound {
-			w.fail(Liveness, "L3", fmt.Sprintf("%s after faults have stopped: %s", w.now-w.healed, why))
+		if why := w.Disagree(); why == "" {
+			w.JudgeQuorum()
+			w.Enter(PhaseStop)
+		} else if w.Now > w.Healed+AgreedBound {
+			w.Fail(Liveness, "L3", fmt.Sprintf("%s after faults have stopped: %s", w.Now-w.Healed, why))
 		}
 	}
 }
@@ -166,98 +166,98 @@ func (w *run) checkHealed() {
 // while it comes back. It reports whether that is under way.
 func (w *run) restartIdle() bool {
 	if w.restarted == nil {
-		rng := w.source(forIdle)
+		rng := w.Source(ForIdle)
 		for w.restarted == nil {
-			if i := rng.IntN(len(w.nodes)); w.opt.Nodes[i].Broker {
-				w.restarted = w.nodes[i]
+			if i := rng.IntN(len(w.Nodes)); w.Opt.Nodes[i].Broker {
+				w.restarted = w.Nodes[i]
 			}
 		}
-		w.note(w.restarted.name, "restarts, and nobody writes")
-		w.restartedLife, w.restartedAt = w.restarted.life, w.now
-		w.restarted.strike(cleanRestart)
+		w.Note(w.restarted.Name, "restarts, and nobody writes")
+		w.restartedLife, w.restartedAt = w.restarted.Life, w.Now
+		w.restarted.Strike(CleanRestart)
 	}
-	return w.restarted.life < w.restartedLife+2 || !w.restarted.serving()
+	return w.restarted.Life < w.restartedLife+2 || !w.restarted.Serving()
 }
 
 // checkIdle shows an oracle the replicas while nobody writes.
 func (w *run) checkIdle() {
-	if w.newest == nil || w.quorumLeader() == nil {
-		w.idle.Look(w.now, nil, nil)
+	if w.Newest == nil || w.QuorumLeader() == nil {
+		w.Idle.Look(w.Now, nil, nil)
 		return
 	}
 	var processes []oracle.Process
-	for _, n := range w.nodes {
-		p := oracle.Process{Serves: n.serving() && !n.p.ends()}
+	for _, n := range w.Nodes {
+		p := oracle.Process{Serves: n.Serving() && !n.P.Ends()}
 		if p.Serves {
-			p.Core = coreView{n.p.core}
+			p.Core = n.P.CoreView()
 		}
 		processes = append(processes, p)
 	}
-	w.idle.Look(w.now, w.newest, processes)
+	w.Idle.Look(w.Now, w.Newest, processes)
 }
 
-// unsettled says why the quorum is not known to work; "": it is.
-func (w *Driver) unsettled() string {
+// Unsettled says why the quorum is not known to work; "": it is.
+func (w *Driver) Unsettled() string {
 	for _, a := range w.admins {
 		if !a.finished() {
-			return a.name + " waits: " + w.states()
+			return a.name + " waits: " + w.States()
 		}
 	}
-	if !w.frozen {
+	if !w.Frozen {
 		return ""
 	}
-	for _, n := range w.voters() {
-		if n.p == nil || !n.p.booted {
+	for _, n := range w.Voters() {
+		if n.P == nil || !n.P.Booted {
 			continue
 		}
-		if q := n.quorum(); leads(&q) && q.Epoch < w.quorum.Epoch() {
-			return n.name + " leads on, and no majority hears it: " + w.states()
+		if q := n.Quorum(); Leads(&q) && q.Epoch < w.Quorum.Epoch() {
+			return n.Name + " leads on, and no majority hears it: " + w.States()
 		}
 	}
 	return w.checkSteady()
 }
 
-// states is what each node says of the quorum.
-func (w *World) states() (text string) {
-	for _, n := range w.nodes {
-		if n.p == nil || !n.p.booted {
-			text += n.name + " is down; "
+// States is what each node says of the quorum.
+func (w *World) States() (text string) {
+	for _, n := range w.Nodes {
+		if n.P == nil || !n.P.Booted {
+			text += n.Name + " is down; "
 			continue
 		}
-		q := n.quorum()
-		text += fmt.Sprintf("%s: leader %d epoch %d committed %d end %d; ", n.name, q.Leader, q.Epoch, q.HighWatermark, q.LogEnd)
+		q := n.Quorum()
+		text += fmt.Sprintf("%s: leader %d epoch %d committed %d end %d; ", n.Name, q.Leader, q.Epoch, q.HighWatermark, q.LogEnd)
 	}
 	return text
 }
 
-// disagree says how nodes differ; "": all have the same log, and all of it is committed.
-func (w *World) disagree() string {
+// Disagree says how nodes differ; "": all have the same log, and all of it is committed.
+func (w *World) Disagree() string {
 	leaders := 0
 	end := record.NoOffset
-	for _, n := range w.nodes {
-		if n.p == nil || !n.p.booted {
-			return w.states()
+	for _, n := range w.Nodes {
+		if n.P == nil || !n.P.Booted {
+			return w.States()
 		}
-		q := n.quorum()
-		if leads(&q) {
+		q := n.Quorum()
+		if Leads(&q) {
 			leaders++
 		}
 		if end < 0 {
 			end = q.LogEnd
 		}
-		if q.LogEnd != end || q.HighWatermark != end || n.p.view.Image == nil || n.p.view.Image.Offset() != end-1 {
-			return w.states()
+		if q.LogEnd != end || q.HighWatermark != end || n.P.View.Image == nil || n.P.View.Image.Offset() != end-1 {
+			return w.States()
 		}
 	}
 	if leaders != 1 {
-		return fmt.Sprintf("%d leaders: %s", leaders, w.states())
+		return fmt.Sprintf("%d leaders: %s", leaders, w.States())
 	}
 	return ""
 }
 
-// judgeQuorum compares what all nodes agree on with what clients were told.
-func (w *Driver) judgeQuorum() {
+// JudgeQuorum compares what all nodes agree on with what clients were told.
+func (w *Driver) JudgeQuorum() {
 	for _, a := range w.admins {
-		a.judge(w.nodes[0].p.view.Image)
+		a.judge(w.Nodes[0].P.View.Image)
 	}
 }

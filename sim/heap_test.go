@@ -10,13 +10,13 @@ import (
 func TestHeapOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var h heap
-		var model []event
+		var model []Event
 		seq := uint64(0)
 		for range rapid.IntRange(1, 200).Draw(t, "steps") {
 			if rapid.IntRange(0, 2).Draw(t, "step") > 0 {
 				seq++
-				e := event{at: Time(rapid.IntRange(0, 20).Draw(t, "at")), seq: seq}
-				h.push(e)
+				e := Event{At: Time(rapid.IntRange(0, 20).Draw(t, "at")), seq: seq}
+				h.Push(e)
 				model = append(model, e)
 				continue
 			}
@@ -26,7 +26,7 @@ func TestHeapOrder(t *testing.T) {
 					first = i
 				}
 			}
-			got, ok := h.pop()
+			got, ok := h.Pop()
 			if ok != (first >= 0) || ok && got != model[first] {
 				t.Fatalf("popped %v %v, of %v", got, ok, model)
 			}

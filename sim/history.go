@@ -25,8 +25,8 @@ type history struct {
 
 func (h *history) init(w *Driver) {
 	h.w = w
-	h.calls = make([][]int64, len(w.opt.Clients))
-	for i, c := range w.opt.Clients {
+	h.calls = make([][]int64, len(w.Opt.Clients))
+	for i, c := range w.Opt.Clients {
 		g := linearizability.ExactlyOnce
 		switch {
 		case c.Acks == 0:
@@ -36,17 +36,17 @@ func (h *history) init(w *Driver) {
 		}
 		h.ops = append(h.ops, linearizability.Operation{Op: linearizability.Client, Process: i, Guarantee: g})
 	}
-	for _, t := range w.opt.Topics {
+	for _, t := range w.Opt.Topics {
 		h.lost = append(h.lost, make([]int64, t.Partitions))
 	}
-	h.there = make([]bool, len(w.opt.Topics))
+	h.there = make([]bool, len(w.Opt.Topics))
 }
 
 // event is the number of the present event.
-func (h *history) event() int64 { return int64(h.w.events) }
+func (h *history) event() int64 { return int64(h.w.Events) }
 
 func (h *history) add(op linearizability.Operation, topic int, partition int32) {
-	op.Topic, op.Partition = h.w.opt.Topics[topic].Name, partition
+	op.Topic, op.Partition = h.w.Opt.Topics[topic].Name, partition
 	h.ops = append(h.ops, op)
 }
 
@@ -54,7 +54,7 @@ func (h *history) add(op linearizability.Operation, topic int, partition int32) 
 func valueOf(client int, id uint64) uint64 { return uint64(client+1)<<32 | id }
 
 // given enters that a client has given its next record.
-func (h *history) given(c *client) { h.calls[c.id] = append(h.calls[c.id], h.event()) }
+func (h *history) given(c *Client) { h.calls[c.id] = append(h.calls[c.id], h.event()) }
 
 // made enters that a client has seen a topic. Before the first one did nobody wrote to it, and nothing was lost.
 func (h *history) made(topic int) {
@@ -65,7 +65,7 @@ func (h *history) made(topic int) {
 }
 
 // delivered enters what a client was told of records. Those that were given one after the other, and lie so, are one produce, which began when the last was given.
-func (h *history) delivered(c *client, d *proto.Delivery, code errcode.Code) {
+func (h *history) delivered(c *Client, d *proto.Delivery, code errcode.Code) {
 	one := true
 	for i := 1; i < len(d.IDs); i++ {
 		one = one && d.IDs[i] == d.IDs[i-1]+1
@@ -106,19 +106,19 @@ func (r *read) got(l *oracle.Records, offset record.Offset, name string) {
 }
 
 // polled enters a read that cannot have been served before the event since, and has ended.
-func (h *history) polled(c *client, partition int32, since int64, from, next record.Offset, r *read) {
+func (h *history) polled(c *Client, partition int32, since int64, from, next record.Offset, r *read) {
 	h.add(linearizability.Operation{Op: linearizability.Poll, Process: int(c.id), Call: since, Return: h.event(), Offset: int64(from), Next: int64(next),
 		Offsets: r.offsets, Values: r.values}, c.opt.Topic, partition)
 	*r = read{}
 }
 
 // sought enters that a reader's position was set; NoOffset: it is not known yet.
-func (h *history) sought(c *client, partition int32, at record.Offset) {
+func (h *history) sought(c *Client, partition int32, at record.Offset) {
 	h.add(linearizability.Operation{Op: linearizability.Seek, Process: int(c.id), Call: h.event(), Return: h.event(), Offset: int64(at)}, c.opt.Topic, partition)
 }
 
 // latest enters a latest offset that was asked for at call, and answered on the present connection.
-func (h *history) latest(c *client, partition int32, call int64, at record.Offset) {
+func (h *history) latest(c *Client, partition int32, call int64, at record.Offset) {
 	h.add(linearizability.Operation{Op: linearizability.Latest, Process: int(c.id), Call: max(call, c.since), Return: h.event(), Offset: int64(at)}, c.opt.Topic, partition)
 }
 
@@ -126,7 +126,7 @@ func (h *history) latest(c *client, partition int32, call int64, at record.Offse
 func (h *history) powerLost() {
 	for i := range h.lost {
 		for p := range h.lost[i] {
-			if h.lost[i][p] == 0 && !h.w.opt.Topics[i].Durable() {
+			if h.lost[i][p] == 0 && !h.w.Opt.Topics[i].Durable() {
 				h.lost[i][p] = h.event()
 			}
 		}
@@ -136,7 +136,7 @@ func (h *history) powerLost() {
 // opened enters where a log begins and ends that was recovered: elsewhere, if its topic is relaxed and the power failed, or if it is damaged; but never, of a durable topic, below
 // what was acknowledged.
 func (h *history) opened(topic int, partition int32, start, end record.Offset) {
-	part := h.w.ledger.part(topic, partition)
+	part := h.w.Ledger.Part(topic, partition)
 	call := h.lost[topic][partition]
 	if call == 0 {
 		if len(part.Damaged) == 0 {
@@ -147,10 +147,10 @@ func (h *history) opened(topic int, partition int32, start, end record.Offset) {
 	h.lost[topic][partition] = 0
 	if lost := call < h.event(); lost && start == end && end > 0 {
 		// It ended below the start that DeleteRecords promised, or may have: whatever was there may be lost, with what was known of its producers, and the log goes on at start.
-		h.add(linearizability.Operation{Op: linearizability.End, Process: int(h.w.nodes[0].id), Call: call, Return: h.event(), Offset: 0}, topic, partition)
+		h.add(linearizability.Operation{Op: linearizability.End, Process: int(h.w.Nodes[0].ID), Call: call, Return: h.event(), Offset: 0}, topic, partition)
 		call = h.event()
 	}
-	h.add(linearizability.Operation{Op: linearizability.End, Process: int(h.w.nodes[0].id), Call: call, Return: h.event(), Offset: int64(end)}, topic, partition)
+	h.add(linearizability.Operation{Op: linearizability.End, Process: int(h.w.Nodes[0].ID), Call: call, Return: h.event(), Offset: int64(end)}, topic, partition)
 }
 
 // Record is what became of a run, for those who tell of it.
@@ -162,15 +162,15 @@ type Record struct {
 // At is when an event happened.
 func (r *Record) At(event int64) Time { return r.Times[max(0, min(event-1, int64(len(r.Times)-1)))] }
 
-// soFar is the history of a run that may have ended anywhere: of what was given and is not delivered nobody knows. Where the judges were not reached, nobody has read
+// SoFar is the history of a run that may have ended anywhere: of what was given and is not delivered nobody knows. Where the judges were not reached, nobody has read
 // everything at the end, either.
-func (h *history) soFar() linearizability.History {
+func (h *history) SoFar() linearizability.History {
 	sent := slices.Clone(h.sent)
-	for client := range h.w.opt.Clients {
-		o := &h.w.opt.Clients[client]
-		h.w.records.Pending(client, func(i int, partition int32) {
+	for client := range h.w.Opt.Clients {
+		o := &h.w.Opt.Clients[client]
+		h.w.Records.Pending(client, func(i int, partition int32) {
 			sent = append(sent, linearizability.Operation{Op: linearizability.Produce, Process: client,
-				Topic: h.w.opt.Topics[o.Topic].Name, Partition: partition, Acks: o.Acks,
+				Topic: h.w.Opt.Topics[o.Topic].Name, Partition: partition, Acks: o.Acks,
 				Call: h.calls[client][i], Return: -1, Outcome: linearizability.Unknown,
 				Offset: linearizability.NoOffset, Values: []uint64{valueOf(client, uint64(i)+1)}})
 		})
@@ -182,7 +182,7 @@ func (h *history) soFar() linearizability.History {
 	}
 	for _, c := range h.w.clients {
 		for _, l := range c.lines {
-			if r, ok := l.talk.(*courier); ok {
+			if r, ok := l.Talk.(*courier); ok {
 				sent = append(sent, r.pending()...)
 			}
 		}
@@ -193,7 +193,7 @@ func (h *history) soFar() linearizability.History {
 // created enters that a log is made: of one that was lost whole nothing is left.
 func (h *history) created(name string, partition int32) {
 	for i := range h.lost {
-		if h.w.opt.Topics[i].Name == name && int(partition) < len(h.lost[i]) && h.lost[i][partition] > 0 {
+		if h.w.Opt.Topics[i].Name == name && int(partition) < len(h.lost[i]) && h.lost[i][partition] > 0 {
 			h.opened(i, partition, 0, 0)
 		}
 	}
@@ -238,55 +238,55 @@ func withoutLost(all linearizability.History) (out linearizability.History) {
 
 // judge shows the history to the judges.
 func (h *history) judge() {
-	for topic := range h.w.opt.Topics {
-		for partition := range h.w.opt.Topics[topic].Partitions {
+	for topic := range h.w.Opt.Topics {
+		for partition := range h.w.Opt.Topics[topic].Partitions {
 			h.end(topic, partition)
 		}
 	}
 	// A leader that is cut off from the others, and has not heard that another one leads, answers with the latest offset that it knows: as Kafka's, it promises no more.
-	all := slices.DeleteFunc(h.soFar(), func(op linearizability.Operation) bool {
-		return op.ID != "" && !h.w.chain.judges(op.ID) || op.Topic != "" && op.Group == "" && (!h.w.keeps(op.Topic) || h.w.ledger.ledHurt(op.Topic, op.Partition)) || op.Op == linearizability.Latest && !h.w.alone()
+	all := slices.DeleteFunc(h.SoFar(), func(op linearizability.Operation) bool {
+		return op.ID != "" && !h.w.chain.judges(op.ID) || op.Topic != "" && op.Group == "" && (!h.w.Keeps(op.Topic) || h.w.Ledger.LedHurt(op.Topic, op.Partition)) || op.Op == linearizability.Latest && !h.w.Alone()
 	})
-	v, err := linearizability.Check(withoutLost(all), linearizability.Options{Draw: h.w.cfg.Draw})
+	v, err := linearizability.Check(withoutLost(all), linearizability.Options{Draw: h.w.Cfg.Draw})
 	if err != nil {
-		h.w.fail(Correctness, "page", err.Error())
+		h.w.Fail(Correctness, "page", err.Error())
 		return
 	}
 	h.w.judged = v.Operations
 	for a, n := range v.Allowed { // any order: sums
 		h.w.allowed[a] += n
 	}
-	if !v.Good() && h.w.failure == nil {
+	if !v.Good() && h.w.Failure == nil {
 		f := v.Findings[0]
-		h.w.failure = &failure{Correctness, string(f.Anomaly), fmt.Sprintf("%s: %s (%d findings)", f.Part, f.Text, len(v.Findings))}
-		h.w.note("world", h.w.failure.found)
+		h.w.Failure = &Failure{Outcome: Correctness, Oracle: string(f.Anomaly), Found: fmt.Sprintf("%s: %s (%d findings)", f.Part, f.Text, len(v.Findings))}
+		h.w.Note("world", h.w.Failure.Found)
 	}
 }
 
 // end enters what damage has hit in a partition, and what the last reader read of it.
 func (h *history) end(topic int, partition int32) {
-	part := h.w.ledger.part(topic, partition)
+	part := h.w.Ledger.Part(topic, partition)
 	at := linearizability.Operation{Op: linearizability.Damaged, Call: h.event(), Return: h.event()}
 	for _, s := range slices.Concat(part.Damaged, part.Passed) { // what was passed over may have been mended since
 		if at.Offset, at.Next = int64(s.From), int64(s.To); s.To > s.From {
 			h.add(at, topic, partition)
 		}
 	}
-	start, end, ok := h.w.bounds(h.w.opt.Topics[topic].Name, partition)
+	start, end, ok := h.w.bounds(h.w.Opt.Topics[topic].Name, partition)
 	if !ok {
 		return // given up with its directory, or never made
 	}
-	all := h.w.records.Last(topic, partition)
-	later := min(h.w.beginning(h.w.opt.Topics[topic].Name, partition), end)
+	all := h.w.Records.Last(topic, partition)
+	later := min(h.w.Beginning(h.w.Opt.Topics[topic].Name, partition), end)
 	if len(all) == 0 || all[0].Offset >= later {
 		start = later
 	}
 	var r read
 	for _, last := range all {
 		if last.Offset >= start {
-			r.got(h.w.records, last.Offset, last.Name)
+			r.got(h.w.Records, last.Offset, last.Name)
 		}
 	}
-	at.Op, at.Process, at.Offset, at.Next, at.Offsets, at.Values = linearizability.Final, len(h.w.opt.Clients)+topic, int64(start), int64(end), r.offsets, r.values
+	at.Op, at.Process, at.Offset, at.Next, at.Offsets, at.Values = linearizability.Final, len(h.w.Opt.Clients)+topic, int64(start), int64(end), r.offsets, r.values
 	h.add(at, topic, partition)
 }

@@ -23,22 +23,22 @@ func TestLostBelowTheStart(t *testing.T) {
 	} {
 		w := NewDriver(NewInjector(NewWorld(Config{Options: Options{Topics: []TopicOptions{{Name: "t", Partitions: 1}},
 			Clients: []ClientOptions{{Idempotent: true, Acks: -1, InFlight: 1}}}})))
-		w.beginHistory()
-		client := newClient(w, 0, &w.opt.Clients[0])
+		w.BeginHistory()
+		client := newClient(w, 0, &w.Opt.Clients[0])
 		w.clients = append(w.clients, client)
-		w.nodes = []*node{{}}
-		h := &w.past
-		w.events = 1
+		w.Nodes = []*Node{{}}
+		h := &w.Past
+		w.Events = 1
 		client.gives(1, 0, &proto.Message{Value: []byte("a")})
-		w.events = 2
+		w.Events = 2
 		h.polled(client, 0, 1, 1, 2, &read{offsets: []int64{1}, values: []uint64{valueOf(0, 1)}})
-		w.events = 3
+		w.Events = 3
 		h.powerLost()
-		w.events = 4
+		w.Events = 4
 		h.opened(0, 0, c.start, c.end)
-		w.events = 5
+		w.Events = 5
 		h.delivered(client, &proto.Delivery{IDs: []uint64{1}, Offset: 2}, errcode.None)
-		w.events = 6
+		w.Events = 6
 		h.polled(client, 0, 5, 2, 3, &read{offsets: []int64{2}, values: []uint64{valueOf(0, 1)}})
 		v, err := linearizability.Check(append(h.ops, h.sent...), linearizability.Options{})
 		if err != nil || v.Good() != c.good {

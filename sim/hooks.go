@@ -13,23 +13,23 @@ import (
 type FaultHooks interface {
 	// DelaysStart reports whether the node must wait for a replacement disk. If so, the injector
 	// schedules the next attempt to start.
-	DelaysStart(n *node) bool
+	DelaysStart(n *Node) bool
 	// BeforeRecovery is called when a process starts, before it reads its log directories.
-	BeforeRecovery(n *node)
+	BeforeRecovery(n *Node)
 	// Intercepts reports whether the injector ended the process instead of letting it see the event.
-	Intercepts(n *node, ev *contract.Event) bool
+	Intercepts(n *Node, ev *contract.Event) bool
 	// AfterStep is called after each step of a core, before the oracles see its effects.
-	AfterStep(n *node)
+	AfterStep(n *Node)
 	// AfterGroupStep is called after the group oracle has seen a step, in runs that have groups.
-	AfterGroupStep(n *node, ev *contract.Event)
+	AfterGroupStep(n *Node, ev *contract.Event)
 	// BeforeHandoverStep is called before each file operation that swaps in a moved replica.
-	BeforeHandoverStep(n *node)
+	BeforeHandoverStep(n *Node)
 	// InterruptHandover is called for the event that BeforeHandoverStep may schedule.
-	InterruptHandover(n *node)
+	InterruptHandover(n *Node)
 	// AfterPowerLoss is called when the disk has dropped what was not durable.
-	AfterPowerLoss(n *node)
+	AfterPowerLoss(n *Node)
 	// AfterRead may change the bytes that a read of the disk returns.
-	AfterRead(n *node, op memory.Op, p []byte)
+	AfterRead(n *Node, op memory.Op, p []byte)
 }
 
 // ClientHooks connects the cluster and its oracles with the simulated clients.
@@ -54,58 +54,58 @@ type ClientHooks interface {
 
 // Membership decides the quorum settings and the disks of controllers in runs whose voters change.
 type Membership interface {
-	// identity returns the quorum settings of a node. voters lists all controllers.
-	identity(n *node, voters []string) []contract.KeyValue
-	// start returns the quorum flags that a node is started with.
-	start(n *node) contract.QuorumStart
-	// swaps replaces the disk of a stopped node, and reports false if the quorum cannot afford that.
-	swaps(n *node) bool
+	// Identity returns the quorum settings of a node. voters lists all controllers.
+	Identity(n *Node, voters []string) []contract.KeyValue
+	// Start returns the quorum flags that a node is started with.
+	Start(n *Node) contract.QuorumStart
+	// Swaps replaces the disk of a stopped node, and reports false if the quorum cannot afford that.
+	Swaps(n *Node) bool
 }
 
 // Phases moves a run from one phase to the next.
 type Phases interface {
-	// enter begins a phase.
-	enter(p phase)
-	// check begins the next phase if the current one is complete, or fails the run if it is overdue.
-	check()
+	// Enter begins a phase.
+	Enter(p Phase)
+	// Check begins the next phase if the current one is complete, or fails the run if it is overdue.
+	Check()
 }
 
 // Actor is a simulated client or operator that sleeps until a time of its choice.
-type Actor interface{ wake() }
+type Actor interface{ Wake() }
 
 // ActorID identifies an Actor in events.
 type ActorID int32
 
-// addActor registers an actor, so that it can call wakeAt.
-func (w *World) addActor(a Actor) ActorID {
+// AddActor registers an actor, so that it can call wakeAt.
+func (w *World) AddActor(a Actor) ActorID {
 	w.actors = append(w.actors, a)
 	return ActorID(len(w.actors) - 1)
 }
 
-// wakeAt schedules a call of the actor.
-func (w *World) wakeAt(at Time, id ActorID) { w.at(event{kind: evWake, at: at, who: int32(id)}) }
+// WakeAt schedules a call of the actor.
+func (w *World) WakeAt(at Time, id ActorID) { w.At(Event{Kind: EvWake, At: at, Who: int32(id)}) }
 
 // The client's end of a connection may implement any of the next three interfaces.
 
 // Authenticated is a client that may connect as another user than the anonymous one.
-type Authenticated interface{ user() access.Principal }
+type Authenticated interface{ User() access.Principal }
 
 // Fuzzer is a client that may send invalid requests. The broker may then close its connection.
-type Fuzzer interface{ sendsInvalid() bool }
+type Fuzzer interface{ SendsInvalid() bool }
 
 // RequestWatcher is a client that must know when the core receives each of its requests.
-type RequestWatcher interface{ arrives(correlation int32) }
+type RequestWatcher interface{ Arrives(correlation int32) }
 
-// user returns the principal of the client on a connection.
-func (ch *channel) user() access.Principal {
-	if a, ok := ch.end.(Authenticated); ok {
-		return a.user()
+// User returns the principal of the client on a connection.
+func (ch *Channel) User() access.Principal {
+	if a, ok := ch.End.(Authenticated); ok {
+		return a.User()
 	}
 	return access.Anonymous()
 }
 
-// hookDisk connects the node's current disk with the faults that are pending for the node.
-func (n *node) hookDisk() {
-	n.disk.Before, n.disk.Full = n.before, n.full
-	n.disk.Reads = func(op memory.Op, p []byte) { n.w.faultHooks.AfterRead(n, op, p) }
+// HookDisk connects the node's current disk with the faults that are pending for the node.
+func (n *Node) HookDisk() {
+	n.Disk.Before, n.Disk.Full = n.before, n.full
+	n.Disk.Reads = func(op memory.Op, p []byte) { n.W.FaultHooks.AfterRead(n, op, p) }
 }

@@ -12,83 +12,83 @@ import (
 // cleaner is a compaction that a process has under way, piece by piece with other events between them.
 type cleaner struct {
 	job contract.JobID
-	dir *logDir
+	dir *LogDir
 	c   *segment.Cleaning
 }
 
 // compact begins a compaction of a stream as it is now.
-func (n *node) compact(job *contract.Job) {
-	d := n.p.where[job.Stream]
+func (n *Node) compact(job *contract.Job) {
+	d := n.P.Where[job.Stream]
 	v, ok := n.view(job.Stream)
 	failed := contract.Compacted{Err: errcode.OffsetNotAvailable, File: record.NoOffset, Why: "the log is not there any more"}
 	if ok {
-		c, err := d.dir.Clean(&v, job.Compact, n.codec())
-		if n.cut {
+		c, err := d.Dir.Clean(&v, job.Compact, n.codec())
+		if n.Cut {
 			return
 		}
 		if err == nil {
-			n.p.cleaner = &cleaner{job.ID, d, c}
-			n.later(evClean, 0)
+			n.P.Cleaner = &cleaner{job.ID, d, c}
+			n.later(EvClean, 0)
 			return
 		}
 		failed.Why = err.Error()
 	}
 	ev := contract.Event{Kind: contract.EvCompacted, Stream: job.Stream, Job: job.ID, Compacted: &failed}
-	n.tell(laneOf(&ev), ev)
+	n.Tell(laneOf(&ev), ev)
 }
 
 // cleanPiece carries the compaction on.
-func (n *node) cleanPiece() {
-	x := n.p.cleaner
+func (n *Node) cleanPiece() {
+	x := n.P.Cleaner
 	_, tell := x.c.Step()
-	if n.cut {
+	if n.Cut {
 		return
 	}
 	if tell {
-		events := x.dir.dir.Keep(x.job, x.c, nil)
+		events := x.dir.Dir.Keep(x.job, x.c, nil)
 		x.dir.checkPassedOver()
 		for i := range events {
-			n.tell(laneOf(&events[i]), events[i])
+			n.Tell(laneOf(&events[i]), events[i])
 		}
 		if last := events[len(events)-1].Compacted; last.Done || last.Err != errcode.None {
-			n.p.cleaner = nil
+			n.P.Cleaner = nil
 			return
 		}
 	}
-	n.later(evClean, 0)
+	n.later(EvClean, 0)
 }
 
 // armSwap has the next compacted file take its place, if one is to, step by step with other events between them.
-func (d *logDir) armSwap() {
-	if d.swap != nil {
+func (d *LogDir) armSwap() {
+	if d.Swap != nil {
 		return
 	}
-	if d.swap = d.dir.BeginSwap(); d.swap != nil {
+	if d.Swap = d.Dir.BeginSwap(); d.Swap != nil {
 		d.n.aimAtSwap()
-		d.later(evSwap)
+		d.later(EvSwap)
 	}
 }
 
 // swapStep makes the next step of a swap.
-func (d *logDir) swapStep() {
-	s := d.swap
+func (d *LogDir) swapStep() {
+	s := d.Swap
 	more := s.Step()
-	if d.n.cut {
+	if d.n.Cut {
 		return
 	}
 	if more {
-		d.later(evSwap)
+		d.later(EvSwap)
 		return
 	}
-	events := d.dir.EndSwap(s, nil)
+	events := d.Dir.EndSwap(s, nil)
 	d.checkPassedOver()
 	d.takeChanges()
 	for i := range events {
 		d.n.swapped(&events[i], 1)
 		d.n.hearLate(&events[i])
-		d.n.tell(laneOf(&events[i]), events[i])
+		d.n.Tell(laneOf(&events[i]), events[i])
 	}
-	d.swap, d.blocked = nil, false
+	d.Swap, d.blocked = nil, false
 	d.armSwap()
 	d.arm()
 }
@@ -97,35 +97,35 @@ func (d *logDir) swapStep() {
 const swapUnheard = 200 * Millisecond
 
 // hearLate has the core hear of a swap only after a while, now and then, and who keeps the log read it meanwhile: the answer must be what the replaced file holds at the place that the core names.
-func (n *node) hearLate(ev *contract.Event) {
-	if ev.Kind != contract.EvSwapped || n.rng.IntN(2) == 0 {
+func (n *Node) hearLate(ev *contract.Event) {
+	if ev.Kind != contract.EvSwapped || n.RNG.IntN(2) == 0 {
 		return
 	}
 	key := laneOf(ev)
-	n.p.told[key] = max(n.p.told[key], n.w.now+Time(n.rng.N(uint64(swapUnheard))))
-	n.w.clientHooks.OnCompacted()
+	n.P.told[key] = max(n.P.told[key], n.W.Now+Time(n.RNG.N(uint64(swapUnheard))))
+	n.W.ClientHooks.OnCompacted()
 }
 
 // aimAtSwap has the power fail at one of the operations by which a compacted file takes its place, now and then, in seeds where it fails at operations. They are few, and each must leave a log that is whole.
-func (n *node) aimAtSwap() {
-	w := n.w
-	if w.phase != phaseSafety || w.opt.Faults[powerLossAt] == 0 {
+func (n *Node) aimAtSwap() {
+	w := n.W
+	if w.Phase != PhaseSafety || w.Opt.Faults[PowerLossAt] == 0 {
 		return
 	}
-	if draw := n.rng.IntN(100); draw < 16 {
-		n.cutAt = n.disk.Ops() + 1 + draw
+	if draw := n.RNG.IntN(100); draw < 16 {
+		n.CutAt = n.Disk.Ops() + 1 + draw
 	}
 }
 
 // swapped notes that a compacted file has taken its place, of which the core hears by and by.
-func (n *node) swapped(ev *contract.Event, by int) {
+func (n *Node) swapped(ev *contract.Event, by int) {
 	if ev.Kind != contract.EvSwapped {
 		return
 	}
-	if n.p.swapping == nil {
-		n.p.swapping = map[stream.ID]int{}
+	if n.P.swapping == nil {
+		n.P.swapping = map[stream.ID]int{}
 	}
-	n.p.swapping[ev.Stream] += by
-	n.w.reach(mark.Swapped)
-	n.w.swaps++
+	n.P.swapping[ev.Stream] += by
+	n.W.Reach(mark.Swapped)
+	n.W.Swaps++
 }

@@ -10,29 +10,29 @@ import (
 	"odradek/disk/segment"
 )
 
-// lane names events that must not overtake one another: the Written of a stream, its Durable, the requests of a connection.
-type lane struct {
-	kind   contract.EventKind
+// Lane names events that must not overtake one another: the Written of a stream, its Durable, the requests of a connection.
+type Lane struct {
+	Kind   contract.EventKind
 	stream stream.ID
 	conn   contract.ConnID
 }
 
-func laneOf(ev *contract.Event) lane {
+func laneOf(ev *contract.Event) Lane {
 	switch ev.Kind {
 	case contract.EvWritten, contract.EvDurable, contract.EvCheckpointed:
-		return lane{kind: ev.Kind, stream: ev.Stream}
+		return Lane{Kind: ev.Kind, stream: ev.Stream}
 	case contract.EvSwapped, contract.EvTruncated:
-		return lane{kind: contract.EvTruncated, stream: ev.Stream}
+		return Lane{Kind: contract.EvTruncated, stream: ev.Stream}
 	}
-	return lane{kind: ev.Kind}
+	return Lane{Kind: ev.Kind}
 }
 
-// logDir is one log directory of a process, with what the production store keeps for each: a queue, a round in flight.
-type logDir struct {
-	n      *node
+// LogDir is one log directory of a process, with what the production store keeps for each: a queue, a round in flight.
+type LogDir struct {
+	n      *Node
 	root   string // where it lies on the node's disk: empty, or a folder with a slash
-	dir    *segment.Dir
-	lost   bool // the core has given it up
+	Dir    *segment.Dir
+	Lost   bool // the core has given it up
 	failed bool // at the end of a stop: it has failed, whether the core knows or not
 
 	queue    []contract.DiskOp
@@ -45,115 +45,115 @@ type logDir struct {
 	early    string        // likewise of a folder that was made ahead of its Create, which says so
 	steps    []int         // of the round, still to be made
 	syncing  bool          // an evSyncBegin is coming
-	swap     *segment.Swap // under way; an evSwap is coming
+	Swap     *segment.Swap // under way; an evSwap is coming
 	changes  []segment.FileChange
 }
 
 // later schedules an event of the directory after a drawn delay.
-func (d *logDir) later(k kind) { d.n.later(k, uint64(d.dir.ID())) }
+func (d *LogDir) later(k Kind) { d.n.later(k, uint64(d.Dir.ID())) }
 
-// slowMost is the longest that an operation of a slow disk takes: as much later than the disk is slow.
-const slowMost = 2 * Second
+// SlowMost is the longest that an operation of a slow disk takes: as much later than the disk is slow.
+const SlowMost = 2 * Second
 
 // later schedules an event of the disk after a drawn delay.
-func (n *node) later(k kind, number uint64) {
-	d := n.w.opt.Disk.draw(&n.rng)
-	if n.w.now < n.slowUntil {
-		d = min(d*n.slowBy, slowMost)
+func (n *Node) later(k Kind, number uint64) {
+	d := n.W.Opt.Disk.Draw(&n.RNG)
+	if n.W.Now < n.SlowUntil {
+		d = min(d*n.SlowBy, SlowMost)
 	}
-	n.w.after(d, event{kind: k, n: number, who: n.id, life: n.life})
+	n.W.After(d, Event{Kind: k, N: number, Who: n.ID, Life: n.Life})
 }
 
 // handle lets an event of a directory happen.
-func (d *logDir) handle(k kind) {
+func (d *LogDir) handle(k Kind) {
 	switch k {
-	case evWrite:
+	case EvWrite:
 		d.write()
-	case evSyncBegin:
+	case EvSyncBegin:
 		d.beginSync()
-	case evSyncStep:
+	case EvSyncStep:
 		d.syncStep()
-	case evSyncEnd:
+	case EvSyncEnd:
 		d.endSync()
-	case evStore:
+	case EvStore:
 		d.store()
-	case evSwap:
+	case EvSwap:
 		d.swapStep()
 	}
 }
 
 // queueDisk takes over what a Step wants of the disk.
-func (n *node) queueDisk() {
-	p := n.p
-	for i := range p.fx.Disk {
-		op := &p.fx.Disk[i]
+func (n *Node) queueDisk() {
+	p := n.P
+	for i := range p.Fx.Disk {
+		op := &p.Fx.Disk[i]
 		switch op.Kind {
 		case contract.DiskAppend:
-			n.w.epochs.Appended(n.lastStep(), op)
+			n.W.Epochs.Appended(n.lastStep(), op)
 		case contract.DiskCreate:
-			n.logs.CheckCreated(p.dirs[op.Dir].known(), op)
+			n.Logs.CheckCreated(p.Dirs[op.Dir].known(), op)
 		}
 		n.route(op)
 	}
-	for i := range p.fx.Stores {
-		d := p.dirs[p.fx.Stores[i].Slot.Dir]
-		d.stores = append(d.stores, p.fx.Stores[i])
+	for i := range p.Fx.Stores {
+		d := p.Dirs[p.Fx.Stores[i].Slot.Dir]
+		d.stores = append(d.stores, p.Fx.Stores[i])
 	}
-	p.jobs = append(p.jobs, p.fx.Jobs...)
-	for i := range p.fx.Jobs {
-		n.later(evJob, uint64(p.fx.Jobs[i].ID))
+	p.jobs = append(p.jobs, p.Fx.Jobs...)
+	for i := range p.Fx.Jobs {
+		n.later(EvJob, uint64(p.Fx.Jobs[i].ID))
 	}
-	for _, d := range p.dirs {
+	for _, d := range p.Dirs {
 		d.arm()
 	}
 }
 
 // arm has the stages run that have something to do.
-func (d *logDir) arm() {
+func (d *LogDir) arm() {
 	if len(d.queue) > 0 && !d.blocked && !d.writing {
 		d.writing = true
-		d.later(evWrite)
+		d.later(EvWrite)
 	}
 	if len(d.stores) > 0 && !d.storing {
 		d.storing = true
-		d.later(evStore)
+		d.later(EvStore)
 	}
 }
 
 // write carries out a drawn part of the queue, in order for each stream.
-func (d *logDir) write() {
+func (d *LogDir) write() {
 	n := d.n
 	d.writing = false
 	ops := d.choose()
 	var events []contract.Event
-	if a := d.dir.Ahead(ops); a != nil && n.w.opt.ahead() {
+	if a := d.Dir.Ahead(ops); a != nil && n.W.Opt.Ahead() {
 		other := n.injected
 		n.injected = ""
 		for i := range a.Steps() {
-			if a.Step(i); n.cut {
+			if a.Step(i); n.Cut {
 				return
 			}
 		}
 		d.early, n.injected = d.early+n.injected, other
-		events = d.dir.Take(a, nil)
+		events = d.Dir.Take(a, nil)
 	}
-	n.recovers = slices.ContainsFunc(ops, func(op contract.DiskOp) bool { return op.Kind == contract.DiskTruncate })
-	done, events := d.dir.Write(ops, events)
-	n.recovers = false
-	for _, name := range d.dir.Doomed() {
-		if err := d.dir.Remove(name); err != nil && !n.cut {
-			events = d.dir.GiveUp(ops[0].Stream, err, events)
+	n.Recovers = slices.ContainsFunc(ops, func(op contract.DiskOp) bool { return op.Kind == contract.DiskTruncate })
+	done, events := d.Dir.Write(ops, events)
+	n.Recovers = false
+	for _, name := range d.Dir.Doomed() {
+		if err := d.Dir.Remove(name); err != nil && !n.Cut {
+			events = d.Dir.GiveUp(ops[0].Stream, err, events)
 		}
 	}
-	if n.cut {
+	if n.Cut {
 		return
 	}
 	for i := range ops[:done] {
 		if op := &ops[i]; op.Kind == contract.DiskCreate {
-			n.w.clientHooks.OnLogCreated(op.Topic, op.Stream.Partition)
+			n.W.ClientHooks.OnLogCreated(op.Topic, op.Stream.Partition)
 		}
-		if f := ops[i].Batch.Frame; f != record.NoFrame && !n.w.cfg.broken.releaseEarly && !n.w.cfg.broken.releaseNever {
-			n.p.pool.Release(f)
+		if f := ops[i].Batch.Frame; f != record.NoFrame && !n.W.Cfg.Broken.ReleaseEarly && !n.W.Cfg.Broken.ReleaseNever {
+			n.P.pool.Release(f)
 		}
 	}
 	if done < len(ops) {
@@ -166,15 +166,15 @@ func (d *logDir) write() {
 	d.takeChanges()
 	d.checkPassedOver()
 	d.endHolds(ops[:done])
-	if !n.w.cfg.BlackBox {
-		n.logs.CheckMirror(d.known(), coreView{n.p.core}, slices.DeleteFunc(slices.Clone(ops[:done]), n.isBehind), d.queue, n.p.swapping)
+	if !n.W.Cfg.BlackBox {
+		n.Logs.CheckMirror(d.known(), CoreView{n.P.Core}, slices.DeleteFunc(slices.Clone(ops[:done]), n.isBehind), d.queue, n.P.swapping)
 	}
 	for i := range events {
 		ev := events[i]
-		n.tell(laneOf(&ev), ev)
-		if ev.Kind == contract.EvWritten && n.w.cfg.broken.writtenDurable {
+		n.Tell(laneOf(&ev), ev)
+		if ev.Kind == contract.EvWritten && n.W.Cfg.Broken.WrittenDurable {
 			ev.Kind = contract.EvDurable
-			n.tell(laneOf(&ev), ev)
+			n.Tell(laneOf(&ev), ev)
 		}
 	}
 	d.armSync()
@@ -183,8 +183,8 @@ func (d *logDir) write() {
 }
 
 // choose takes operations from the queue: all, the first few, or those of one stream.
-func (d *logDir) choose() []contract.DiskOp {
-	rng, queue := &d.n.rng, d.queue
+func (d *LogDir) choose() []contract.DiskOp {
+	rng, queue := &d.n.RNG, d.queue
 	switch rng.IntN(4) {
 	case 0:
 		k := 1 + rng.IntN(len(queue))
@@ -208,8 +208,8 @@ func (d *logDir) choose() []contract.DiskOp {
 }
 
 // takeChanges closes files and unmaps indexes that have left their log: nothing of them is lent out between events.
-func (d *logDir) takeChanges() {
-	d.changes = d.dir.TakeChanges(d.changes[:0])
+func (d *LogDir) takeChanges() {
+	d.changes = d.Dir.TakeChanges(d.changes[:0])
 	for i := range d.changes {
 		if d.changes[i].Gone {
 			_ = d.changes[i].File.Close() // nothing was promised of it
@@ -222,36 +222,36 @@ func (d *logDir) takeChanges() {
 
 // checkPassedOver has an oracle look at what the directory made of an operation that was made to
 // fail.
-func (d *logDir) checkPassedOver() {
+func (d *LogDir) checkPassedOver() {
 	n := d.n
 	if n.injected == "" || !strings.HasPrefix(n.injected, d.root) {
 		return
 	}
-	if !n.cut {
-		n.logs.CheckPassedOver(d.known(), n.injected)
+	if !n.Cut {
+		n.Logs.CheckPassedOver(d.known(), n.injected)
 	}
 	n.injected = ""
 }
 
-func (d *logDir) armSync() {
+func (d *LogDir) armSync() {
 	if d.round == nil && !d.syncing {
 		d.syncing = true
-		d.later(evSyncBegin)
+		d.later(EvSyncBegin)
 	}
 }
 
 // beginSync starts a round over what was written so far. Its steps are made one by one in drawn order, with writes between them.
-func (d *logDir) beginSync() {
+func (d *LogDir) beginSync() {
 	d.syncing = false
-	if d.round = d.dir.BeginSync(); d.round == nil {
+	if d.round = d.Dir.BeginSync(); d.round == nil {
 		return
 	}
 	d.steps = d.steps[:0]
 	other := d.n.injected
 	d.n.injected = ""
-	good := d.n.w.cfg.broken.durableUnsynced || d.round.Write()
+	good := d.n.W.Cfg.Broken.DurableUnsynced || d.round.Write()
 	d.unsynced, d.n.injected = d.unsynced+d.n.injected, other
-	if d.n.cut {
+	if d.n.Cut {
 		return
 	}
 	if !good {
@@ -260,42 +260,42 @@ func (d *logDir) beginSync() {
 	}
 	for i := range d.round.Steps() {
 		d.steps = append(d.steps, i)
-		j := d.n.rng.IntN(i + 1)
+		j := d.n.RNG.IntN(i + 1)
 		d.steps[i], d.steps[j] = d.steps[j], d.steps[i]
 	}
 	d.nextStep()
 }
 
-func (d *logDir) nextStep() {
+func (d *LogDir) nextStep() {
 	if len(d.steps) > 0 {
-		d.later(evSyncStep)
+		d.later(EvSyncStep)
 	} else {
-		d.later(evSyncEnd)
+		d.later(EvSyncEnd)
 	}
 }
 
-func (d *logDir) syncStep() {
+func (d *LogDir) syncStep() {
 	i := d.steps[len(d.steps)-1]
 	d.steps = d.steps[:len(d.steps)-1]
 	other := d.n.injected
 	d.n.injected = ""
-	if !d.n.w.cfg.broken.durableUnsynced && !d.round.Step(i) {
+	if !d.n.W.Cfg.Broken.DurableUnsynced && !d.round.Step(i) {
 		d.steps = d.steps[:0] // after a failure no further step is made
 	}
 	d.unsynced, d.n.injected = d.unsynced+d.n.injected, other // the end of the round says so
-	if !d.n.cut {
+	if !d.n.Cut {
 		d.nextStep()
 	}
 }
 
-func (d *logDir) endSync() {
-	events := d.dir.EndSync(d.round, nil)
+func (d *LogDir) endSync() {
+	events := d.Dir.EndSync(d.round, nil)
 	d.n.injected += d.unsynced
 	d.round, d.blocked, d.unsynced = nil, false, ""
 	d.checkPassedOver()
 	d.takeChanges()
 	for i := range events {
-		d.n.tell(laneOf(&events[i]), events[i])
+		d.n.Tell(laneOf(&events[i]), events[i])
 	}
 	d.armSync()
 	d.armSwap()
@@ -303,30 +303,30 @@ func (d *logDir) endSync() {
 }
 
 // store replaces one small file.
-func (d *logDir) store() {
+func (d *LogDir) store() {
 	s := d.stores[0]
 	d.stores = d.stores[1:]
 	d.storing = false
-	if !d.n.w.cfg.BlackBox {
-		d.n.logs.CheckStored(d.known(), &s, d.n.p.view.Image)
+	if !d.n.W.Cfg.BlackBox {
+		d.n.Logs.CheckStored(d.known(), &s, d.n.P.View.Image)
 	}
-	ev, ok := d.dir.Store(s)
-	if d.n.cut {
+	ev, ok := d.Dir.Store(s)
+	if d.n.Cut {
 		return
 	}
 	d.checkPassedOver()
 	if ok && ev.Kind == contract.EvStored {
-		delete(d.n.disk.Rotten, d.root+s.Slot.Name) // it is another file now
+		delete(d.n.Disk.Rotten, d.root+s.Slot.Name) // it is another file now
 	}
 	if ok {
-		d.n.tell(laneOf(&ev), ev)
+		d.n.Tell(laneOf(&ev), ev)
 	}
 	d.arm()
 }
 
 // job reads what a Locate or Load asks for, as it is now.
-func (n *node) job(id contract.JobID) {
-	p := n.p
+func (n *Node) job(id contract.JobID) {
+	p := n.P
 	for i := range p.jobs {
 		if p.jobs[i].ID != id {
 			continue
@@ -343,28 +343,28 @@ func (n *node) job(id contract.JobID) {
 			return
 		}
 		if job.Slot.Name != "" {
-			ev = p.dirs[job.Slot.Dir].dir.LoadSlot(&job)
+			ev = p.Dirs[job.Slot.Dir].Dir.LoadSlot(&job)
 		} else {
 			ev = segment.Answer(&job, n.viewed, n.codec())
 		}
-		if !n.cut {
-			n.w.after(n.w.opt.Core.draw(&n.rng), event{kind: evCore, who: n.id, life: n.life, core: n.w.eventOf(ev)})
+		if !n.Cut {
+			n.W.After(n.W.Opt.Core.Draw(&n.RNG), Event{Kind: EvCore, Who: n.ID, Life: n.Life, Core: n.W.eventOf(ev)})
 		}
 		return
 	}
 }
 
-func (n *node) viewed(id stream.ID) (segment.View, func(), bool) {
+func (n *Node) viewed(id stream.ID) (segment.View, func(), bool) {
 	v, ok := n.view(id)
 	return v, func() {}, ok
 }
 
 // view returns a stream's files as they are, wherever they lie.
-func (n *node) view(id stream.ID) (segment.View, bool) {
-	if d := n.p.where[id]; d != nil {
-		return d.dir.View(id)
+func (n *Node) view(id stream.ID) (segment.View, bool) {
+	if d := n.P.Where[id]; d != nil {
+		return d.Dir.View(id)
 	}
 	return segment.View{}, false
 }
 
-func (n *node) codec() *Codec { return n.w.codec }
+func (n *Node) codec() *Codec { return n.W.Codec }

@@ -46,8 +46,8 @@ const (
 )
 
 // mishapKinds are the faults that may have been each mishap.
-var mishapKinds = [...][]faultKind{{processCrash, powerLoss, powerLossAt}, {cleanRestart, rollingRestart}, {nodePause},
-	{isolateNode, splitNodes, cutWay}, {diskFull, noSpace}, {slowDisk}, {writeError, syncError}}
+var mishapKinds = [...][]FaultKind{{ProcessCrash, PowerLoss, PowerLossAt}, {CleanRestart, RollingRestart}, {NodePause},
+	{IsolateNode, SplitNodes, CutWay}, {DiskFull, NoSpace}, {SlowDisk}, {WriteError, SyncError}}
 
 // Limits of a world that is like an incident: seeds have to be short.
 const (
@@ -57,7 +57,7 @@ const (
 
 // drawIncident takes a world of the profile for all that a recording does not say.
 func drawIncident(seed uint64, p Profile) Options {
-	in, rng := p.Like, source(seed, forIncident)
+	in, rng := p.Like, Source(seed, ForIncident)
 	p.Like = nil
 	o := draw(seed, p)
 	like := Options{Seed: seed, Profile: p, Dirs: 1, SyncAll: o.SyncAll, Seal: o.Seal, Fill: o.Fill, Journal: o.Journal,
@@ -95,11 +95,11 @@ func drawIncident(seed uint64, p Profile) Options {
 	for bit, kinds := range mishapKinds {
 		for _, k := range kinds {
 			if in.Mishap&(1<<bit) != 0 && k.strikes(&like) {
-				like.Faults[k] = like.Safety / pick[Time](&rng, 1, 3, 6)
+				like.Faults[k] = like.Safety / Pick[Time](&rng, 1, 3, 6)
 			}
 		}
 	}
-	like.Faults[connReset] = like.Safety / 3 // each incident has them
+	like.Faults[ConnReset] = like.Safety / 3 // each incident has them
 	drawMachines(&like)
 	return like
 }

@@ -10,7 +10,7 @@ import (
 type Injector struct {
 	*World
 
-	answeredBy map[clientAt]reign
+	answeredBy map[ClientAt]reign
 	lateAnswer prng.Source
 	more       prng.Source // topUp
 	aimed      prng.Source
@@ -23,48 +23,48 @@ type Injector struct {
 // NewInjector returns the injector of a cluster, and installs its hooks.
 func NewInjector(world *World) *Injector {
 	w := &Injector{World: world}
-	w.faultHooks = w
+	w.FaultHooks = w
 	return w
 }
 
-// startFaults schedules the first fault of each kind, unless the run replays an edit.
-func (w *Injector) startFaults() {
-	o := w.opt
-	w.lateAnswer = source(o.Seed, forRaces+1)
-	w.aimed, w.aims = source(o.Seed, forAims), make([]aiming, len(o.Aims))
-	for k := range w.faults {
-		w.faults[k] = source(o.Seed, forFault+purpose(k))
-		if w.cfg.Edit == nil {
-			w.nextFault(faultKind(k))
+// StartFaults schedules the first fault of each kind, unless the run replays an edit.
+func (w *Injector) StartFaults() {
+	o := w.Opt
+	w.lateAnswer = Source(o.Seed, ForRaces+1)
+	w.aimed, w.aims = Source(o.Seed, ForAims), make([]aiming, len(o.Aims))
+	for k := range w.Faults {
+		w.Faults[k] = Source(o.Seed, ForFault+Purpose(k))
+		if w.Cfg.Edit == nil {
+			w.NextFault(FaultKind(k))
 		}
 	}
-	if w.more = source(o.Seed, forTopUp); o.Profile.faultsLeast() > 0 && w.cfg.Edit == nil {
-		w.after(o.Safety/topUps, event{kind: evTopUp})
+	if w.more = Source(o.Seed, ForTopUp); o.Profile.FaultsLeast() > 0 && w.Cfg.Edit == nil {
+		w.After(o.Safety/topUps, Event{Kind: EvTopUp})
 	}
 	w.beginUpgrade()
 }
 
-// handleFault processes an event of the injector, and reports false for any other event.
-func (w *Injector) handleFault(e *event) bool {
-	switch e.kind {
-	case evSettled:
+// HandleFault processes an event of the injector, and reports false for any other event.
+func (w *Injector) HandleFault(e *Event) bool {
+	switch e.Kind {
+	case EvSettled:
 		w.settled()
-	case evInstall:
-		w.install(&w.opt.Upgrade.Installs[e.n])
-	case evNewSessions:
+	case EvInstall:
+		w.install(&w.Opt.Upgrade.Installs[e.N])
+	case EvNewSessions:
 		w.endReleasedSessions()
-	case evRoll:
-		rolls(w.nodes[e.who])
-	case evFault:
-		w.inject(faultKind(e.n))
-	case evDeposed:
+	case EvRoll:
+		rolls(w.Nodes[e.Who])
+	case EvFault:
+		w.inject(FaultKind(e.N))
+	case EvDeposed:
 		w.staysDeposed()
-	case evAim:
-		w.fallAimed(w.nodes[e.who], w.nodes[e.n])
-	case evTopUp:
+	case EvAim:
+		w.fallAimed(w.Nodes[e.Who], w.Nodes[e.N])
+	case EvTopUp:
 		w.topUp()
-	case evReplay:
-		w.replay(&w.cfg.Edit.Faults[e.n])
+	case EvReplay:
+		w.replay(&w.Cfg.Edit.Faults[e.N])
 	default:
 		return false
 	}
@@ -72,31 +72,31 @@ func (w *Injector) handleFault(e *event) bool {
 }
 
 // DelaysStart implements cluster.FaultHooks.
-func (w *Injector) DelaysStart(n *node) bool { return w.awaitsDisk(n) || w.awaitsDir(n) }
+func (w *Injector) DelaysStart(n *Node) bool { return w.awaitsDisk(n) || w.awaitsDir(n) }
 
 // BeforeRecovery implements cluster.FaultHooks.
-func (w *Injector) BeforeRecovery(n *node) {
+func (w *Injector) BeforeRecovery(n *Node) {
 	tidied(n)
 	w.bared(n)
 }
 
 // Intercepts implements cluster.FaultHooks.
-func (w *Injector) Intercepts(n *node, ev *contract.Event) bool { return aimAtTail(n, ev) }
+func (w *Injector) Intercepts(n *Node, ev *contract.Event) bool { return aimAtTail(n, ev) }
 
 // AfterStep implements cluster.FaultHooks.
-func (w *Injector) AfterStep(n *node) { w.takeAim(n) }
+func (w *Injector) AfterStep(n *Node) { w.takeAim(n) }
 
 // AfterGroupStep implements cluster.FaultHooks.
-func (w *Injector) AfterGroupStep(n *node, ev *contract.Event) { w.noteRaces(n, ev) }
+func (w *Injector) AfterGroupStep(n *Node, ev *contract.Event) { w.noteRaces(n, ev) }
 
 // BeforeHandoverStep implements cluster.FaultHooks.
-func (w *Injector) BeforeHandoverStep(n *node) { aimAtHandover(n) }
+func (w *Injector) BeforeHandoverStep(n *Node) { aimAtHandover(n) }
 
 // InterruptHandover implements cluster.FaultHooks.
-func (w *Injector) InterruptHandover(n *node) { handoverBlow(n) }
+func (w *Injector) InterruptHandover(n *Node) { handoverBlow(n) }
 
 // AfterPowerLoss implements cluster.FaultHooks.
-func (w *Injector) AfterPowerLoss(n *node) { spoilAtLoss(n) }
+func (w *Injector) AfterPowerLoss(n *Node) { spoilAtLoss(n) }
 
 // AfterRead implements cluster.FaultHooks.
-func (w *Injector) AfterRead(n *node, op memory.Op, p []byte) { mayRead(n, op, p) }
+func (w *Injector) AfterRead(n *Node, op memory.Op, p []byte) { mayRead(n, op, p) }

@@ -15,8 +15,8 @@ import (
 // keeper writes records with keys to a compacted topic of its own, many of them in transactions, which it ends as a coordinator would: there is none yet. It asks for one thing after another, and for each
 // again until it hears what became of it; so it knows the whole log, and judges all that it reads (T2, T3, T7).
 type keeper struct {
-	c     *client
-	line  *line
+	c     *Client
+	line  *Line
 	rng   prng.Source
 	left  int  // things to do before faults stop
 	there bool // the topic is
@@ -58,13 +58,13 @@ const (
 )
 
 const (
-	keptTopic = "kept"
+	KeptTopic = "kept"
 	keptKeys  = 60 // more than the least map of a cleaner has room for
 )
 
 // drawKeeper has the first client of one seed in three keep a compacted topic.
 func drawKeeper(o *Options) {
-	rng := source(o.Seed, forKeeper)
+	rng := Source(o.Seed, ForKeeper)
 	if k := drawKeeping(&rng); rng.IntN(3) == 0 && len(o.Clients) > 0 {
 		o.addKeeper(k)
 	}
@@ -77,7 +77,7 @@ type keeping struct {
 }
 
 func drawKeeping(rng *prng.Source) keeping {
-	return keeping{between(rng, 30, 200), pick(rng, "1024", "134217728"), pick(rng, "100", "500", "2000")}
+	return keeping{Between(rng, 30, 200), Pick(rng, "1024", "134217728"), Pick(rng, "100", "500", "2000")}
 }
 
 func (o *Options) addKeeper(k keeping) {
@@ -87,20 +87,20 @@ func (o *Options) addKeeper(k keeping) {
 	o.set("transaction.partition.verification.enable", "false")
 }
 
-func newKeeper(c *client) *keeper {
-	k := &keeper{c: c, rng: source(c.w.opt.Seed, forKeeper+1), left: c.opt.Keeps, log: map[record.Offset]keptRecord{}}
+func newKeeper(c *Client) *keeper {
+	k := &keeper{c: c, rng: Source(c.W.Opt.Seed, ForKeeper+1), left: c.opt.Keeps, log: map[record.Offset]keptRecord{}}
 	for i := range k.producers {
 		k.producers[i].id = 1<<40 + record.ProducerID(i)
 	}
 	return k
 }
 
-func (k *keeper) poll(now Time) kmsg.Request {
-	w := k.c.w
-	if k.busy || now < k.again || w.phase > phaseDrain || k.finished {
+func (k *keeper) Poll(now Time) kmsg.Request {
+	w := k.c.W
+	if k.busy || now < k.again || w.Phase > PhaseDrain || k.finished {
 		return nil
 	}
-	if k.there && w.notAt(k.line, keptTopic, 0) {
+	if k.there && w.notAt(k.line, KeptTopic, 0) {
 		k.again = now + 100*Millisecond
 		return nil
 	}
@@ -115,13 +115,13 @@ func (k *keeper) poll(now Time) kmsg.Request {
 
 // next draws what to do. When faults have stopped, open transactions are ended and all is read.
 func (k *keeper) next() func() kmsg.Request {
-	w := k.c.w
+	w := k.c.W
 	i := k.rng.IntN(len(k.producers))
 	p := &k.producers[i]
 	switch {
 	case !k.there:
 		return k.create
-	case w.phase == phaseDrain:
+	case w.Phase == PhaseDrain:
 		if i = slices.IndexFunc(k.producers[:], func(p keptProducer) bool { return len(p.open) > 0 }); i >= 0 {
 			return k.end(&k.producers[i])
 		}
@@ -136,7 +136,7 @@ func (k *keeper) next() func() kmsg.Request {
 		return nil
 	}
 	k.left--
-	k.again = w.now + Time(k.rng.N(uint64(w.opt.Safety)/uint64(k.c.opt.Keeps)))
+	k.again = w.Now + Time(k.rng.N(uint64(w.Opt.Safety)/uint64(k.c.opt.Keeps)))
 	switch draw := k.rng.IntN(10); {
 	case draw < 2 && len(p.open) > 0:
 		return k.end(p)
@@ -149,26 +149,26 @@ func (k *keeper) next() func() kmsg.Request {
 
 // compacted has the keeper read near the end of its log at once: the core may not have heard yet that a compacted file took the place of segments there, and names these.
 func (k *keeper) compacted() {
-	if k.c.w.phase != phaseSafety || k.ask != nil {
+	if k.c.W.Phase != PhaseSafety || k.ask != nil {
 		return
 	}
-	k.looks, k.again = true, k.c.w.now
+	k.looks, k.again = true, k.c.W.Now
 	k.c.poke()
 }
 
 func (k *keeper) create() kmsg.Request {
-	w := k.c.w
+	w := k.c.W
 	req := kmsg.NewPtrCreateTopicsRequest()
 	req.SetVersion(7)
 	req.TimeoutMillis = k.c.opt.TimeoutMs
 	t := kmsg.NewCreateTopicsRequestTopic()
 	brokers := 0
-	for i := range w.opt.Nodes {
-		if w.opt.Nodes[i].Broker {
+	for i := range w.Opt.Nodes {
+		if w.Opt.Nodes[i].Broker {
 			brokers++
 		}
 	}
-	t.Topic, t.NumPartitions, t.ReplicationFactor = keptTopic, 1, int16(min(3, brokers))
+	t.Topic, t.NumPartitions, t.ReplicationFactor = KeptTopic, 1, int16(min(3, brokers))
 	configs := [][2]string{{"cleanup.policy", "compact"}, {"internal.segment.bytes", "700"}, {"flush.messages", "1"}, {"min.cleanable.dirty.ratio", "0.1"}, {"delete.retention.ms", "86400000"}}
 	if k.losesTombstones() {
 		configs[4][1] = "0"
@@ -181,24 +181,24 @@ func (k *keeper) create() kmsg.Request {
 }
 
 // losesTombstones reports whether compaction removes tombstones at once. With several replicas one that was away would bring deleted keys back.
-func (k *keeper) losesTombstones() bool { return k.c.w.alone() && k.c.w.opt.Seed%2 == 0 }
+func (k *keeper) losesTombstones() bool { return k.c.W.Alone() && k.c.W.Opt.Seed%2 == 0 }
 
 // put writes a batch, within a transaction or not.
 func (k *keeper) put(p *keptProducer, transactional bool) func() kmsg.Request {
-	spec := record.PlainSpec(record.Attributes(pick(&k.rng, record.CodecNone, record.CodecNone, record.CodecLZ4)))
+	spec := record.PlainSpec(record.Attributes(Pick(&k.rng, record.CodecNone, record.CodecNone, record.CodecLZ4)))
 	spec.ProducerID, spec.ProducerEpoch, spec.BaseSequence = p.id, p.epoch, p.next
 	if transactional {
 		spec.Attributes |= record.AttrTransactional
 	}
 	k.builder.Reset(spec)
-	for range between(&k.rng, 1, 5) {
+	for range Between(&k.rng, 1, 5) {
 		var value []byte
 		if k.rng.IntN(4) > 0 {
 			value = fmt.Appendf(nil, "%d of %d.%d", k.rng.IntN(1_000_000), p.id, p.next+k.builder.Count())
 		}
-		k.builder.Append(wallBase, fmt.Appendf(nil, "key-%d", k.rng.IntN(keptKeys)), value, nil)
+		k.builder.Append(WallBase, fmt.Appendf(nil, "key-%d", k.rng.IntN(keptKeys)), value, nil)
 	}
-	b, err := k.builder.Build(k.c.w.codec)
+	b, err := k.builder.Build(k.c.W.Codec)
 	if err != nil {
 		panic("invariant: a batch cannot be built: " + err.Error())
 	}
@@ -212,7 +212,7 @@ func (k *keeper) put(p *keptProducer, transactional bool) func() kmsg.Request {
 			req.TransactionID = &id
 		}
 		t := kmsg.NewProduceRequestTopic()
-		t.Topic = keptTopic
+		t.Topic = KeptTopic
 		t.Partitions = append(t.Partitions, kmsg.ProduceRequestTopicPartition{Records: slices.Clone(data)})
 		req.Topics = append(req.Topics, t)
 		return req
@@ -227,7 +227,7 @@ func (k *keeper) end(p *keptProducer) func() kmsg.Request {
 	if k.rng.IntN(2) == 0 {
 		m.ProducerEpoch, m.TransactionVersion = p.epoch+1, 2
 	}
-	m.Topics = []kmsg.WriteTxnMarkersRequestMarkerTopic{{Topic: keptTopic, Partitions: []int32{0}}}
+	m.Topics = []kmsg.WriteTxnMarkersRequestMarkerTopic{{Topic: KeptTopic, Partitions: []int32{0}}}
 	return func() kmsg.Request {
 		req := kmsg.NewPtrWriteTxnMarkersRequest()
 		req.SetVersion(2)
@@ -236,14 +236,14 @@ func (k *keeper) end(p *keptProducer) func() kmsg.Request {
 	}
 }
 
-func (k *keeper) answered(asked kmsg.Request, resp kmsg.Response) {
+func (k *keeper) Answered(asked kmsg.Request, resp kmsg.Response) {
 	k.busy = false
 	switch a := resp.(type) {
 	case *kmsg.CreateTopicsResponse:
 		if code := errcode.Code(a.Topics[0].ErrorCode); code == errcode.None || code == errcode.TopicAlreadyExists {
 			k.there, k.ask = true, nil
 		}
-		k.again = k.c.w.now + 50*Millisecond
+		k.again = k.c.W.Now + 50*Millisecond
 	case *kmsg.ProduceResponse:
 		p := &a.Topics[0].Partitions[0]
 		if k.definite("a batch", errcode.Code(p.ErrorCode)) {
@@ -265,10 +265,10 @@ func (k *keeper) definite(what string, code errcode.Code) bool {
 		k.ask = nil
 		return true
 	case errcode.UnknownTopicOrPartition, errcode.NotLeaderOrFollower, errcode.RequestTimedOut, errcode.KafkaStorageError, errcode.NotEnoughReplicas, errcode.NotEnoughReplicasAppend:
-		k.again = k.c.w.now + 100*Millisecond
+		k.again = k.c.W.Now + 100*Millisecond
 		return false
 	}
-	k.c.w.fail(Correctness, "T5", fmt.Sprintf("%s of %s is refused for good: %v", what, keptTopic, code))
+	k.c.W.Fail(Correctness, "T5", fmt.Sprintf("%s of %s is refused for good: %v", what, KeptTopic, code))
 	return false
 }
 
@@ -281,10 +281,10 @@ func (k *keeper) wrote(data []byte, base record.Offset) {
 	p := k.producer(b.ProducerID)
 	p.next += b.Count
 	transactional := b.Attributes&record.AttrTransactional != 0
-	for records := b.Records(k.c.w.codec, nil); records.Next(); {
+	for records := b.Records(k.c.W.Codec, nil); records.Next(); {
 		r, at := &records.Record, base+record.Offset(records.Record.OffsetDelta)
 		if old, taken := k.log[at]; taken {
-			k.c.w.fail(Correctness, "T7", fmt.Sprintf("offset %d of %s is given to a record of %s, and was that of %s=%s", at, keptTopic, r.Key, old.key, old.value))
+			k.c.W.Fail(Correctness, "T7", fmt.Sprintf("offset %d of %s is given to a record of %s, and was that of %s=%s", at, KeptTopic, r.Key, old.key, old.value))
 			return
 		}
 		kept := keptRecord{key: string(r.Key), value: string(r.Value), tombstone: r.Value == nil}
@@ -316,7 +316,7 @@ func (k *keeper) ended(m *kmsg.WriteTxnMarkersRequestMarker) {
 	}
 }
 
-func (k *keeper) lost() {
+func (k *keeper) Lost() {
 	if k.busy && k.ask != nil {
 		if m, ok := k.ask().(*kmsg.WriteTxnMarkersRequest); ok && m.Markers[0].TransactionVersion < 2 {
 			k.producer(record.ProducerID(m.Markers[0].ProducerID)).last = true
@@ -325,9 +325,9 @@ func (k *keeper) lost() {
 	k.busy = false
 }
 
-func (k *keeper) deadline(now Time) (Time, bool) { return k.again, k.again > now }
+func (k *keeper) Deadline(now Time) (Time, bool) { return k.again, k.again > now }
 
-func (k *keeper) unfinished() string {
+func (k *keeper) Unfinished() string {
 	if k.finished {
 		return ""
 	}
@@ -335,15 +335,15 @@ func (k *keeper) unfinished() string {
 }
 
 // notAt reports whether another node leads a partition than a line leads to: then the line goes there.
-func (w *Driver) notAt(l *line, topic string, partition int32) bool {
-	if w.alone() {
+func (w *Driver) notAt(l *Line, topic string, partition int32) bool {
+	if w.Alone() {
 		return false
 	}
-	leader, _, ok := w.leads(topic, partition)
-	if !ok || l.ch != nil && leader == l.ch.node {
+	leader, _, ok := w.Leads(topic, partition)
+	if !ok || l.Ch != nil && leader == l.Ch.Node {
 		return !ok
 	}
-	l.to = func() string { return leader.address(false) }
+	l.to = func() string { return leader.Address(false) }
 	l.drop("another node leads")
 	return true
 }

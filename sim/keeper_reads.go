@@ -22,7 +22,7 @@ type keptReading struct {
 
 func (k *keeper) read() kmsg.Request {
 	if len(k.reads.seen) == 0 {
-		k.reads.swaps = k.c.w.swaps
+		k.reads.swaps = k.c.W.Swaps
 	}
 	req := kmsg.NewPtrFetchRequest()
 	req.SetVersion(11)
@@ -30,42 +30,42 @@ func (k *keeper) read() kmsg.Request {
 	p := kmsg.NewFetchRequestTopicPartition()
 	p.CurrentLeaderEpoch, p.FetchOffset, p.PartitionMaxBytes = -1, int64(k.reads.next), 2000
 	t := kmsg.NewFetchRequestTopic()
-	t.Topic, t.Partitions = keptTopic, append(t.Partitions, p)
+	t.Topic, t.Partitions = KeptTopic, append(t.Partitions, p)
 	req.Topics = append(req.Topics, t)
 	return req
 }
 
 // fetched judges what a reader is given, and goes on.
 func (k *keeper) fetched(a *kmsg.FetchResponse) {
-	w, r := k.c.w, k.reads
-	if k.again = w.now + 10*Millisecond; a.ErrorCode != 0 || len(a.Topics) != 1 {
+	w, r := k.c.W, k.reads
+	if k.again = w.Now + 10*Millisecond; a.ErrorCode != 0 || len(a.Topics) != 1 {
 		return
 	}
 	p := &a.Topics[0].Partitions[0]
 	switch code := errcode.Code(p.ErrorCode); code {
 	case errcode.None:
 	case errcode.UnknownTopicOrPartition, errcode.NotLeaderOrFollower, errcode.KafkaStorageError:
-		k.again = w.now + 100*Millisecond
+		k.again = w.Now + 100*Millisecond
 		return
 	case errcode.OffsetOutOfRange:
-		if !w.alone() && w.phase < phaseDrain { // a leader that has just been elected may not know yet how far it goes
-			k.again = w.now + 100*Millisecond
+		if !w.Alone() && w.Phase < PhaseDrain { // a leader that has just been elected may not know yet how far it goes
+			k.again = w.Now + 100*Millisecond
 			return
 		}
 		fallthrough
 	default:
-		w.fail(Correctness, "T7", fmt.Sprintf("offset %d of %s, which was given, answers %v", r.next, keptTopic, code))
+		w.Fail(Correctness, "T7", fmt.Sprintf("offset %d of %s, which was given, answers %v", r.next, KeptTopic, code))
 		return
 	}
 	k.stable(record.Offset(p.LastStableOffset), record.Offset(p.HighWatermark))
 	from := r.next
 	k.take(p)
-	if r.once || w.failure != nil {
+	if r.once || w.Failure != nil {
 		k.ask, k.reads = nil, nil
 		return
 	}
 	if r.next == from && from >= record.Offset(p.HighWatermark) && (len(k.order) == 0 || from > k.order[len(k.order)-1]) {
-		if k.losesTombstones() && r.swaps != k.c.w.swaps { // it may have read a value before, and come to where its tombstone was after a compaction
+		if k.losesTombstones() && r.swaps != k.c.W.Swaps { // it may have read a value before, and come to where its tombstone was after a compaction
 			r.next, r.seen = 0, map[record.Offset]bool{}
 			return
 		}
@@ -78,17 +78,17 @@ func (k *keeper) fetched(a *kmsg.FetchResponse) {
 func (k *keeper) stable(stable, mark record.Offset) {
 	for i := range k.producers {
 		if p := &k.producers[i]; len(p.open) > 0 && stable > p.open[0] {
-			k.c.w.fail(Correctness, "T3", fmt.Sprintf("the last stable offset of %s is %d, and a transaction is open from %d on", keptTopic, stable, p.open[0]))
+			k.c.W.Fail(Correctness, "T3", fmt.Sprintf("the last stable offset of %s is %d, and a transaction is open from %d on", KeptTopic, stable, p.open[0]))
 		}
 	}
 	if stable > mark {
-		k.c.w.fail(Correctness, "T3", fmt.Sprintf("the last stable offset of %s is %d, above the high watermark %d", keptTopic, stable, mark))
+		k.c.W.Fail(Correctness, "T3", fmt.Sprintf("the last stable offset of %s is %d, above the high watermark %d", KeptTopic, stable, mark))
 	}
 }
 
 // take looks at each record of an answer: it is the one that was written at its offset, and of those that are committed if only these were asked for.
 func (k *keeper) take(p *kmsg.FetchResponseTopicPartition) {
-	w, r := k.c.w, k.reads
+	w, r := k.c.W, k.reads
 	aborted := map[record.ProducerID]bool{}
 	coming := slices.Clone(p.AbortedTransactions)
 	if r.seen == nil {
@@ -109,19 +109,19 @@ func (k *keeper) take(p *kmsg.FetchResponseTopicPartition) {
 			continue
 		}
 		hidden := r.isolation == 1 && b.Attributes&record.AttrTransactional != 0 && aborted[b.ProducerID]
-		records := b.Records(w.codec, nil)
+		records := b.Records(w.Codec, nil)
 		for records.Next() {
 			at := b.BaseOffset + record.Offset(records.Record.OffsetDelta)
 			was, written := k.log[at]
 			got := keptRecord{key: string(records.Record.Key), value: string(records.Record.Value), tombstone: records.Record.Value == nil, state: was.state}
 			switch {
 			case !written || got != was:
-				w.fail(Correctness, "T7", fmt.Sprintf("offset %d of %s has %s=%s, and %s=%s was written there", at, keptTopic, got.key, got.value, was.key, was.value))
+				w.Fail(Correctness, "T7", fmt.Sprintf("offset %d of %s has %s=%s, and %s=%s was written there", at, KeptTopic, got.key, got.value, was.key, was.value))
 				return
 			case hidden && was.state == keptAborted:
-				w.reach(mark.TxnHidden)
+				w.Reach(mark.TxnHidden)
 			case hidden != (was.state == keptAborted) && r.isolation == 1, was.state == keptOpen && r.isolation == 1:
-				w.fail(Correctness, "T2", fmt.Sprintf("who reads what is committed of %s is given the record at %d (hidden: %t), whose transaction is in state %d", keptTopic, at, hidden, was.state))
+				w.Fail(Correctness, "T2", fmt.Sprintf("who reads what is committed of %s is given the record at %d (hidden: %t), whose transaction is in state %d", KeptTopic, at, hidden, was.state))
 				return
 			case !hidden:
 				r.seen[at] = true
@@ -144,13 +144,13 @@ func (k *keeper) judgeView() {
 		if !written || k.all.seen[at] || k.log[at].tombstone && k.losesTombstones() {
 			continue
 		}
-		k.c.w.fail(Correctness, "T7", fmt.Sprintf("the last record of %s in %s, at %d, is gone: %s", key, keptTopic, at, k.log[at].value))
+		k.c.W.Fail(Correctness, "T7", fmt.Sprintf("the last record of %s in %s, at %d, is gone: %s", key, KeptTopic, at, k.log[at].value))
 		return
 	}
 	if k.losesTombstones() { // a tombstone may go, and no older value may come back with it
 		for _, at := range k.order {
 			if r := k.log[at]; k.all.seen[at] && !k.all.seen[last[r.key]] && !r.tombstone {
-				k.c.w.fail(Correctness, "T7", fmt.Sprintf("%s was deleted at %d of %s, and its value of offset %d is back", r.key, last[r.key], keptTopic, at))
+				k.c.W.Fail(Correctness, "T7", fmt.Sprintf("%s was deleted at %d of %s, and its value of offset %d is back", r.key, last[r.key], KeptTopic, at))
 				return
 			}
 		}

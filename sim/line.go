@@ -11,36 +11,36 @@ import (
 	"odradek/sim/simnet"
 )
 
-// frameMax bounds what a client takes for a response.
-const frameMax = 16 << 20
+// FrameMax bounds what a client takes for a response.
+const FrameMax = 16 << 20
 
 // redialAfter is the longest pause before a client tries to connect again.
 const redialAfter = 100 * Millisecond
 
 // talker decides what is said on a line. It is asked again whenever something has changed.
 type talker interface {
-	poll(now Time) kmsg.Request
-	answered(req kmsg.Request, resp kmsg.Response)
-	lost()
-	deadline(now Time) (Time, bool) // when poll may have something that it has not now
-	unfinished() string             // "" when nothing is left to do
+	Poll(now Time) kmsg.Request
+	Answered(req kmsg.Request, resp kmsg.Response)
+	Lost()
+	Deadline(now Time) (Time, bool) // when poll may have something that it has not now
+	Unfinished() string             // "" when nothing is left to do
 }
 
-// line is a connection on which a client says what its machine does not, one request after another. It is made anew whenever it breaks.
-type line struct {
-	w       *Driver
-	c       speaker
-	name    string
-	talk    talker
-	ch      *channel
-	open    bool
+// Line is a connection on which a client says what its machine does not, one request after another. It is made anew whenever it breaks.
+type Line struct {
+	W       *Driver
+	C       speaker
+	Name    string
+	Talk    talker
+	Ch      *Channel
+	Open    bool
 	in      []byte
 	asked   []asked // in the order sent
 	last    int32
 	since   Time           // not before: the next attempt to connect
 	to      func() string  // where it connects to next; nil: to the first broker
-	patient Time           // how long an answer or a connection may take
-	hears   func(p []byte) // takes what the broker sends, in place of talk: for clients that say anything, and may be refused
+	Patient Time           // how long an answer or a connection may take
+	Hears   func(p []byte) // takes what the broker sends, in place of talk: for clients that say anything, and may be refused
 }
 
 // speaker is whose line it is.
@@ -49,11 +49,11 @@ type speaker interface {
 	random() *prng.Source
 }
 
-func (l *line) address() string {
+func (l *Line) address() string {
 	if l.to != nil {
 		return l.to()
 	}
-	return l.w.nodes[0].address(false)
+	return l.W.Nodes[0].Address(false)
 }
 
 // asked is a request without an answer.
@@ -63,16 +63,16 @@ type asked struct {
 	until       Time
 }
 
-// work does all that can be done now.
-func (l *line) work() {
-	now := l.w.now
-	if l.ch == nil {
+// Work does all that can be done now.
+func (l *Line) Work() {
+	now := l.W.Now
+	if l.Ch == nil {
 		if now >= l.since {
-			l.ch, l.since = l.w.dial(l, l.name, l.address()), now+l.patient
+			l.Ch, l.since = l.W.Dial(l, l.Name, l.address()), now+l.Patient
 		}
 		return
 	}
-	if !l.open {
+	if !l.Open {
 		if now >= l.since {
 			l.drop("no connection")
 		}
@@ -82,8 +82,8 @@ func (l *line) work() {
 		l.drop("no answer")
 		return
 	}
-	for l.open {
-		req := l.talk.poll(now)
+	for l.Open {
+		req := l.Talk.Poll(now)
 		if req == nil {
 			return
 		}
@@ -91,41 +91,41 @@ func (l *line) work() {
 	}
 }
 
-func (l *line) send(req kmsg.Request) {
+func (l *Line) send(req kmsg.Request) {
 	l.last++
-	frame := wire.AppendRequest(nil, l.last, l.name, req)
-	l.asked = append(l.asked, asked{l.last, req, l.w.now + l.patient})
-	l.ch.note("sends", api.Key(req.Key()), l.last, frame)
-	l.ch.send(simnet.Client, frame)
+	frame := wire.AppendRequest(nil, l.last, l.Name, req)
+	l.asked = append(l.asked, asked{l.last, req, l.W.Now + l.Patient})
+	l.Ch.Note("sends", api.Key(req.Key()), l.last, frame)
+	l.Ch.Send(simnet.Client, frame)
 }
 
-// connected tells how an attempt to connect ended.
-func (l *line) connected(ch *channel, ok bool) {
-	if l.ch != ch {
+// Connected tells how an attempt to connect ended.
+func (l *Line) Connected(ch *Channel, ok bool) {
+	if l.Ch != ch {
 		return
 	}
 	if !ok {
 		l.forget()
 	} else {
-		l.open = true
+		l.Open = true
 	}
-	l.c.poke()
+	l.C.poke()
 }
 
-// arrived takes bytes of responses.
-func (l *line) arrived(ch *channel, p []byte) {
-	if l.ch != ch {
+// Arrived takes bytes of responses.
+func (l *Line) Arrived(ch *Channel, p []byte) {
+	if l.Ch != ch {
 		return
 	}
-	if l.hears != nil {
-		l.hears(p)
+	if l.Hears != nil {
+		l.Hears(p)
 		return
 	}
 	l.in = append(l.in, p...)
-	for l.open {
-		frame, rest, ok, err := wire.Split(l.in, frameMax)
+	for l.Open {
+		frame, rest, ok, err := wire.Split(l.in, FrameMax)
 		if err != nil {
-			l.w.fail(Correctness, "protocol", "a client cannot follow the broker: "+err.Error())
+			l.W.Fail(Correctness, "protocol", "a client cannot follow the broker: "+err.Error())
 			return
 		}
 		if !ok {
@@ -133,57 +133,57 @@ func (l *line) arrived(ch *channel, p []byte) {
 		}
 		l.in = rest
 		if len(l.asked) == 0 {
-			l.w.fail(Correctness, "protocol", "an answer to nothing")
+			l.W.Fail(Correctness, "protocol", "an answer to nothing")
 			return
 		}
 		a := l.asked[0]
 		l.asked = l.asked[1:]
-		l.ch.note("hears", api.Key(a.req.Key()), a.correlation, frame)
+		l.Ch.Note("hears", api.Key(a.req.Key()), a.correlation, frame)
 		correlation, resp, err := wire.DecodeResponse(a.req, frame)
 		if err != nil || correlation != a.correlation {
-			l.w.fail(Correctness, "protocol", fmt.Sprintf("the answer to request %d is of request %d: %v", a.correlation, correlation, err))
+			l.W.Fail(Correctness, "protocol", fmt.Sprintf("the answer to request %d is of request %d: %v", a.correlation, correlation, err))
 			return
 		}
-		l.talk.answered(a.req, resp)
+		l.Talk.Answered(a.req, resp)
 	}
-	l.c.poke()
+	l.C.poke()
 }
 
-// lost tells that the connection is gone.
-func (l *line) lost(ch *channel) {
-	if l.ch != ch {
+// Lost tells that the connection is gone.
+func (l *Line) Lost(ch *Channel) {
+	if l.Ch != ch {
 		return
 	}
 	l.forget()
-	l.c.poke()
+	l.C.poke()
 }
 
 // drop gives the connection up.
-func (l *line) drop(why string) {
-	l.w.note(l.ch.name, "dropped: "+why)
-	ch := l.ch
-	ch.reset(l.c.random().IntN(2) == 0)
-	ch.net.Learn(simnet.Client)
-	l.lost(ch)
+func (l *Line) drop(why string) {
+	l.W.Note(l.Ch.Name, "dropped: "+why)
+	ch := l.Ch
+	ch.Reset(l.C.random().IntN(2) == 0)
+	ch.Net.Learn(simnet.Client)
+	l.Lost(ch)
 }
 
-func (l *line) forget() {
-	l.ch, l.open, l.in, l.asked = nil, false, nil, nil
-	l.since = l.w.now + Time(l.c.random().N(uint64(redialAfter)))
-	l.talk.lost()
+func (l *Line) forget() {
+	l.Ch, l.Open, l.in, l.asked = nil, false, nil, nil
+	l.since = l.W.Now + Time(l.C.random().N(uint64(redialAfter)))
+	l.Talk.Lost()
 }
 
 // due returns when work may have something to do.
-func (l *line) due() (Time, bool) {
-	if !l.open {
+func (l *Line) due() (Time, bool) {
+	if !l.Open {
 		return l.since, true
 	}
-	at, ok := l.talk.deadline(l.w.now)
+	at, ok := l.Talk.Deadline(l.W.Now)
 	if len(l.asked) > 0 && (!ok || l.asked[0].until < at) {
 		at, ok = l.asked[0].until, true
 	}
 	return at, ok
 }
 
-// sendsInvalid implements cluster.Fuzzer.
-func (l *line) sendsInvalid() bool { return l.hears != nil }
+// SendsInvalid implements cluster.Fuzzer.
+func (l *Line) SendsInvalid() bool { return l.Hears != nil }

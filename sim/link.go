@@ -19,8 +19,8 @@ import (
 // against that.
 type link struct {
 	id      proto.LinkID
-	c       *client
-	ch      *channel
+	c       *Client
+	ch      *Channel
 	asked   []overheard // without an answer, in the order sent
 	in      []byte
 	fetches bool // it has carried a Fetch
@@ -41,7 +41,7 @@ func (l *link) sends(p []byte) {
 		frame := rest[4:size]
 		rest = rest[size:]
 		o := overheard{key: api.Key(binary.BigEndian.Uint16(frame)), version: int16(binary.BigEndian.Uint16(frame[2:])), correlation: int32(binary.BigEndian.Uint32(frame[4:]))}
-		l.ch.note("sends", o.key, o.correlation, frame)
+		l.ch.Note("sends", o.key, o.correlation, frame)
 		if o.key == api.Fetch {
 			l.fetches, o.floors = true, l.c.r.floors()
 			l.afterLoss(o.version, frame)
@@ -50,12 +50,12 @@ func (l *link) sends(p []byte) {
 			l.asked = append(l.asked, o)
 		}
 	}
-	l.ch.send(simnet.Client, p)
+	l.ch.Send(simnet.Client, p)
 }
 
 // afterLoss looks at the first Fetch after one whose answer was lost: nobody knows what the broker took of that one, so the session must not go on (KIP-227).
 func (l *link) afterLoss(version int16, frame []byte) {
-	if !l.c.lostFetch || !l.c.w.alone() { // each broker has a session of its own
+	if !l.c.lostFetch || !l.c.W.Alone() { // each broker has a session of its own
 		return
 	}
 	l.c.lostFetch = false
@@ -66,7 +66,7 @@ func (l *link) afterLoss(version int16, frame []byte) {
 		body = body[1:]
 	}
 	if err := req.ReadFrom(body); err != nil || req.SessionEpoch > 0 {
-		l.c.w.fail(Correctness, "session", fmt.Sprintf("%s goes on in epoch %d of a session after an answer was lost: %v", l.ch.name, req.SessionEpoch, err))
+		l.c.W.Fail(Correctness, "session", fmt.Sprintf("%s goes on in epoch %d of a session after an answer was lost: %v", l.ch.Name, req.SessionEpoch, err))
 	}
 }
 
@@ -75,20 +75,20 @@ func (l *link) hears(p []byte) (answer *kmsg.FetchResponse, floors []record.Offs
 	l.in = append(l.in, p...)
 	left := l.in
 	for {
-		frame, rest, ok, err := wire.Split(left, frameMax)
+		frame, rest, ok, err := wire.Split(left, FrameMax)
 		if err == nil && !ok {
 			l.in = l.in[:copy(l.in, left)]
 			return answer, floors
 		}
 		if err != nil || len(l.asked) == 0 {
-			l.c.w.fail(Correctness, "protocol", fmt.Sprintf("%s: an answer that no client can follow: %v", l.ch.name, err))
+			l.c.W.Fail(Correctness, "protocol", fmt.Sprintf("%s: an answer that no client can follow: %v", l.ch.Name, err))
 			return nil, nil
 		}
 		a := l.asked[0]
 		l.asked, left = l.asked[1:], rest
-		l.ch.note("hears", a.key, a.correlation, frame)
+		l.ch.Note("hears", a.key, a.correlation, frame)
 		if got := int32(binary.BigEndian.Uint32(frame)); got != a.correlation {
-			l.c.w.fail(Correctness, "protocol", fmt.Sprintf("%s: the answer to request %d is of request %d", l.ch.name, a.correlation, got))
+			l.c.W.Fail(Correctness, "protocol", fmt.Sprintf("%s: the answer to request %d is of request %d", l.ch.Name, a.correlation, got))
 			return nil, nil
 		}
 		if a.key == api.Fetch {
@@ -96,7 +96,7 @@ func (l *link) hears(p []byte) (answer *kmsg.FetchResponse, floors []record.Offs
 			req.SetVersion(a.version)
 			_, resp, err := wire.DecodeResponse(req, append([]byte(nil), frame...))
 			if err != nil {
-				l.c.w.fail(Correctness, "protocol", fmt.Sprintf("%s: %v", l.ch.name, err))
+				l.c.W.Fail(Correctness, "protocol", fmt.Sprintf("%s: %v", l.ch.Name, err))
 				return nil, nil
 			}
 			answer, floors = resp.(*kmsg.FetchResponse), a.floors
@@ -104,9 +104,9 @@ func (l *link) hears(p []byte) (answer *kmsg.FetchResponse, floors []record.Offs
 	}
 }
 
-// connected tells how an attempt to connect ended.
-func (l *link) connected(_ *channel, ok bool) {
-	c, now := l.c, int64(l.c.w.now)
+// Connected tells how an attempt to connect ended.
+func (l *link) Connected(_ *Channel, ok bool) {
+	c, now := l.c, int64(l.c.W.Now)
 	switch {
 	case c.link(l.id) != l:
 		return
@@ -120,40 +120,40 @@ func (l *link) connected(_ *channel, ok bool) {
 	c.poke()
 }
 
-// arrived takes bytes of responses.
-func (l *link) arrived(ch *channel, p []byte) {
+// Arrived takes bytes of responses.
+func (l *link) Arrived(ch *Channel, p []byte) {
 	c := l.c
 	if c.link(l.id) != l {
 		return
 	}
-	c.powers, c.since = ch.powers, ch.since
+	c.powers, c.since = ch.Powers, ch.Since
 	answer, floors := l.hears(p)
 	if answer != nil {
 		c.r.hears(answer)
 	}
-	c.m.Received(int64(c.w.now), l.id, p)
-	spoil(p)
+	c.m.Received(int64(c.W.Now), l.id, p)
+	Spoil(p)
 	c.carryOut()
-	if answer != nil && c.w.failure == nil {
+	if answer != nil && c.W.Failure == nil {
 		c.r.heard(answer, floors)
 		c.carryOut()
 	}
 	c.poke()
 }
 
-// lost tells that the connection is gone.
-func (l *link) lost(*channel) {
+// Lost tells that the connection is gone.
+func (l *link) Lost(*Channel) {
 	if c := l.c; c.forget(l) {
-		c.m.Lost(int64(c.w.now), l.id, errGone)
+		c.m.Lost(int64(c.W.Now), l.id, errGone)
 		c.carryOut()
 		c.poke()
 	}
 }
 
-// note traces a request or an answer.
-func (ch *channel) note(what string, key api.Key, correlation int32, frame []byte) {
-	t := &ch.w.trace
-	t.begin(ch.w.now, ch.name)
+// Note traces a request or an answer.
+func (ch *Channel) Note(what string, key api.Key, correlation int32, frame []byte) {
+	t := &ch.w.Trace
+	t.begin(ch.w.Now, ch.Name)
 	t.line = append(t.line, what...)
 	t.line = append(t.line, ' ')
 	t.line = append(t.line, key.String()...)

@@ -22,13 +22,13 @@ type LongLife struct {
 
 // drawLongLife has one seed of three go on from a long life, and one of two number records so that sequences reach their end.
 func drawLongLife(o *Options) {
-	rng := source(o.Seed, forLongLife)
-	l := LongLife{MetadataEnd: pick(&rng, 1<<31-30, 1<<53-1, record.Offset(1)<<62), Epoch: math.MaxInt32 - record.Epoch(between(&rng, 1000, 2000)),
-		NextProducer: pick(&rng, 1<<31-1000, 1<<32-500, math.MaxInt64-record.ProducerID(controller.ProducerIDBlock)*1000)}
+	rng := Source(o.Seed, ForLongLife)
+	l := LongLife{MetadataEnd: Pick(&rng, 1<<31-30, 1<<53-1, record.Offset(1)<<62), Epoch: math.MaxInt32 - record.Epoch(Between(&rng, 1000, 2000)),
+		NextProducer: Pick(&rng, 1<<31-1000, 1<<32-500, math.MaxInt64-record.ProducerID(controller.ProducerIDBlock)*1000)}
 	if rng.IntN(3) > 0 {
 		l = LongLife{}
 	}
-	if near := math.MaxInt32 - int32(between(&rng, 0, 40)); rng.IntN(2) == 0 {
+	if near := math.MaxInt32 - int32(Between(&rng, 0, 40)); rng.IntN(2) == 0 {
 		l.FirstSequence = near
 	}
 	o.Life = l
@@ -37,14 +37,14 @@ func drawLongLife(o *Options) {
 	}
 }
 
-// liveThrough puts on the disk what the life has left of the metadata: a snapshot, and the log behind it without a record.
-func (n *node) liveThrough(l *LongLife) error {
+// LiveThrough puts on the disk what the life has left of the metadata: a snapshot, and the log behind it without a record.
+func (n *Node) LiveThrough(l *LongLife) error {
 	if l.MetadataEnd == 0 {
 		return nil
 	}
-	fs := n.disk.Mount()
-	folder := n.disk.Root(0) + contract.SnapshotFolder
-	if root := strings.TrimSuffix(n.disk.Root(0), "/"); root != "" {
+	fs := n.Disk.Mount()
+	folder := n.Disk.Root(0) + contract.SnapshotFolder
+	if root := strings.TrimSuffix(n.Disk.Root(0), "/"); root != "" {
 		if err := fs.Mkdir(root); err != nil {
 			return err
 		}
@@ -52,7 +52,7 @@ func (n *node) liveThrough(l *LongLife) error {
 	if err := fs.Mkdir(folder); err != nil {
 		return err
 	}
-	snapshot, err := l.snapshot()
+	snapshot, err := l.Snapshot()
 	if err != nil {
 		return err
 	}
@@ -74,8 +74,8 @@ func (n *node) liveThrough(l *LongLife) error {
 	return fs.SyncAll()
 }
 
-// snapshot writes the life's metadata in the layout of Kafka's snapshots: a header, records, a footer.
-func (l *LongLife) snapshot() (file []byte, err error) {
+// Snapshot writes the life's metadata in the layout of Kafka's snapshots: a header, records, a footer.
+func (l *LongLife) Snapshot() (file []byte, err error) {
 	var builder record.Builder
 	next := record.Offset(0)
 	batch := func(attributes record.Attributes, fill func() error) {
@@ -94,11 +94,11 @@ func (l *LongLife) snapshot() (file []byte, err error) {
 	control := func(c image.Control) func() error {
 		return func() error {
 			value, err := image.AppendControl(nil, c)
-			builder.Append(wallBase, record.AppendControlKey(nil, c.ControlType()), value, nil)
+			builder.Append(WallBase, record.AppendControlKey(nil, c.ControlType()), value, nil)
 			return err
 		}
 	}
-	batch(record.AttrControl, control(&image.SnapshotHeader{LastContainedTimestamp: wallBase}))
+	batch(record.AttrControl, control(&image.SnapshotHeader{LastContainedTimestamp: WallBase}))
 	batch(0, func() error {
 		for _, r := range []image.Record{&image.FeatureLevelRecord{Name: image.MetadataVersion, Level: controller.MetadataVersion},
 			&image.FeatureLevelRecord{Name: image.GroupVersion, Level: 1},
@@ -107,7 +107,7 @@ func (l *LongLife) snapshot() (file []byte, err error) {
 			if err != nil {
 				return err
 			}
-			builder.Append(wallBase, nil, value, nil)
+			builder.Append(WallBase, nil, value, nil)
 		}
 		return nil
 	})

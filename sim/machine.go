@@ -69,22 +69,22 @@ type machine struct {
 // today has the methods that Core has not. Where a release runs it is nil, and nobody may call them.
 type today struct{ *core.Core }
 
-func todays(c *core.Core) *machine { return &machine{c, todaysWire{}, today{c}} }
+func todays(c *core.Core) *machine { return &machine{c, TodaysWire{}, today{c}} }
 
-func (m *machine) released() bool { return m.today.Core == nil }
+func (m *machine) Released() bool { return m.today.Core == nil }
 
 // lookAtLog is Look, by the short way where the core has one.
 func (m *machine) lookAtLog(id stream.ID) (core.PartitionState, bool) {
-	if m.released() {
+	if m.Released() {
 		return m.Look(id)
 	}
 	return m.LookAtLog(id)
 }
 
-type todaysWire struct{}
+type TodaysWire struct{}
 
-func (todaysWire) NewConn(info wire.Info) Conn { return wire.NewConn(info) }
+func (TodaysWire) NewConn(info wire.Info) Conn { return wire.NewConn(info) }
 
-func (todaysWire) NewPeer(clientID string, limits wire.PeerLimits, pool wire.Pool) Peer {
+func (TodaysWire) NewPeer(clientID string, limits wire.PeerLimits, pool wire.Pool) Peer {
 	return wire.NewPeer(clientID, limits, pool)
 }

@@ -9,13 +9,13 @@ import (
 	"odradek/sim/mark"
 )
 
-// meddler says to coordinators what members and producers say, in any version and in no order, with
+// coordinatorFuzzer says to coordinators what members and producers say, in any version and in no order, with
 // what it was told last or nearly that. It sends several requests at once, and hangs up on some. Two
 // of them have the same group and the same transactional id. Nothing is asked of their answers: the
 // logs must stay right, the others get on, and in the end nothing waits.
-type meddler struct {
-	c     *client
-	line  *line
+type coordinatorFuzzer struct {
+	c     *Client
+	line  *Line
 	rng   prng.Source
 	again Time
 	burst int // requests that are still to leave at once
@@ -29,42 +29,44 @@ type meddler struct {
 // meddlersName is their group, and their transactional id.
 const meddlersName = "odd"
 
-func (c *client) addMeddler(i int) {
-	s := &meddler{c: c, rng: source(c.w.opt.Seed, forMeddlers+purpose(i)), generation: -1}
+func (c *Client) addMeddler(i int) {
+	s := &coordinatorFuzzer{c: c, rng: Source(c.W.Opt.Seed, ForMeddlers+Purpose(i)), generation: -1}
 	s.line = c.add(fmt.Sprint("x", i), s)
-	s.line.to = func() string { return pick(&s.rng, c.w.bootstrap()...) }
+	s.line.to = func() string { return Pick(&s.rng, c.W.Bootstrap()...) }
 }
 
-func (s *meddler) poll(now Time) kmsg.Request {
-	w := s.c.w
+func (s *coordinatorFuzzer) Poll(now Time) kmsg.Request {
+	w := s.c.W
 	if s.burst == 0 {
-		if now < s.again || !s.c.known || w.phase != phaseSafety {
+		if now < s.again || !s.c.known || w.Phase != PhaseSafety {
 			return nil
 		}
-		s.burst, s.again = between(&s.rng, 1, 4), now+Time(s.rng.N(uint64(300*Millisecond)))
+		s.burst, s.again = Between(&s.rng, 1, 4), now+Time(s.rng.N(uint64(300*Millisecond)))
 	}
 	if s.burst--; s.burst == 0 && len(s.line.asked) > 0 && s.rng.IntN(3) == 0 {
-		w.reach(mark.AnswerUnread)
+		w.Reach(mark.AnswerUnread)
 		s.line.drop("it has lost interest")
 		return nil
 	}
-	if w.opt.Txns.Version > 0 && s.rng.IntN(3) > 0 {
+	if w.Opt.Txns.Version > 0 && s.rng.IntN(3) > 0 {
 		return s.asProducer()
 	}
 	return s.asMember()
 }
 
-func (s *meddler) version(least, most int) int16 { return int16(between(&s.rng, least, most)) }
+func (s *coordinatorFuzzer) version(least, most int) int16 {
+	return int16(Between(&s.rng, least, most))
+}
 
 // near is mostly nothing.
-func (s *meddler) near() int16 { return pick[int16](&s.rng, 0, 0, 0, 0, 0, 0, -1, 1) }
+func (s *coordinatorFuzzer) near() int16 { return Pick[int16](&s.rng, 0, 0, 0, 0, 0, 0, -1, 1) }
 
-func (s *meddler) asMember() kmsg.Request {
+func (s *coordinatorFuzzer) asMember() kmsg.Request {
 	generation := s.generation + int32(s.near())
 	switch s.rng.IntN(7) {
 	case 0, 1:
 		meta := kmsg.NewConsumerMemberMetadata()
-		return &kmsg.JoinGroupRequest{Version: s.version(0, 9), Group: meddlersName, MemberID: pick(&s.rng, s.member, s.member, ""),
+		return &kmsg.JoinGroupRequest{Version: s.version(0, 9), Group: meddlersName, MemberID: Pick(&s.rng, s.member, s.member, ""),
 			SessionTimeoutMillis: 300, RebalanceTimeoutMillis: 300, ProtocolType: "consumer",
 			Protocols: []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: meta.AppendTo(nil)}}}
 	case 2:
@@ -83,9 +85,9 @@ func (s *meddler) asMember() kmsg.Request {
 }
 
 // asProducer keeps to the protocol of the world's programs: the oracle of transactions knows one.
-func (s *meddler) asProducer() kmsg.Request {
+func (s *coordinatorFuzzer) asProducer() kmsg.Request {
 	id, epoch, version := meddlersName, s.epoch+s.near(), s.version(0, 3)
-	if s.c.w.opt.Txns.Version > 1 {
+	if s.c.W.Opt.Txns.Version > 1 {
 		version = 5
 	}
 	switch s.rng.IntN(6) {
@@ -111,7 +113,7 @@ func (s *meddler) asProducer() kmsg.Request {
 		Commit: s.rng.IntN(2) == 0}
 }
 
-func (s *meddler) answered(_ kmsg.Request, resp kmsg.Response) {
+func (s *coordinatorFuzzer) Answered(_ kmsg.Request, resp kmsg.Response) {
 	switch a := resp.(type) {
 	case *kmsg.JoinGroupResponse:
 		if a.MemberID != "" {
@@ -128,8 +130,8 @@ func (s *meddler) answered(_ kmsg.Request, resp kmsg.Response) {
 	}
 }
 
-func (s *meddler) lost() { s.burst = 0 }
+func (s *coordinatorFuzzer) Lost() { s.burst = 0 }
 
-func (s *meddler) deadline(now Time) (Time, bool) { return s.again, s.again > now }
+func (s *coordinatorFuzzer) Deadline(now Time) (Time, bool) { return s.again, s.again > now }
 
-func (s *meddler) unfinished() string { return "" }
+func (s *coordinatorFuzzer) Unfinished() string { return "" }

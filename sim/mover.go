@@ -19,24 +19,24 @@ import (
 // them out. He knows the newest metadata, as one does who has just asked for them.
 type mover struct {
 	w       *Driver
-	c       *client
+	c       *Client
 	rng     prng.Source
 	again   Time
 	busy    bool
 	drained record.NodeID // the broker that is to be emptied; 0: none
 }
 
-func (c *client) addMover() {
-	m := &mover{w: c.w, c: c, rng: source(c.w.opt.Seed, forMover)}
-	c.add("m", m).to = func() string { return pick(&m.rng, m.w.bootstrap()...) }
+func (c *Client) addMover() {
+	m := &mover{w: c.W, c: c, rng: Source(c.W.Opt.Seed, ForMover)}
+	c.add("m", m).to = func() string { return Pick(&m.rng, m.w.Bootstrap()...) }
 }
 
-func (m *mover) poll(now Time) kmsg.Request {
-	if m.busy || now < m.again || m.w.phase != phaseSafety {
+func (m *mover) Poll(now Time) kmsg.Request {
+	if m.busy || now < m.again || m.w.Phase != PhaseSafety {
 		return nil
 	}
-	m.again = now + 1 + Time(m.rng.N(uint64(m.w.opt.Moves.Every)))
-	if !m.c.known || m.w.newest == nil || m.w.newest.TopicCount() == 0 {
+	m.again = now + 1 + Time(m.rng.N(uint64(m.w.Opt.Moves.Every)))
+	if !m.c.known || m.w.Newest == nil || m.w.Newest.TopicCount() == 0 {
 		return nil
 	}
 	req := m.next()
@@ -46,10 +46,10 @@ func (m *mover) poll(now Time) kmsg.Request {
 
 // next draws what is asked; nil: nothing.
 func (m *mover) next() kmsg.Request {
-	topics := slices.Collect(m.w.newest.Topics())
-	t := pick(&m.rng, topics...)
-	o := &m.w.opt.Moves
-	_, throttled := m.w.newest.ConfigValue(image.ResourceTopic, t.Name, config.LeaderThrottledReplicas)
+	topics := slices.Collect(m.w.Newest.Topics())
+	t := Pick(&m.rng, topics...)
+	o := &m.w.Opt.Moves
+	_, throttled := m.w.Newest.ConfigValue(image.ResourceTopic, t.Name, config.LeaderThrottledReplicas)
 	switch draw := m.rng.IntN(10); {
 	// Groups commit to the end, and may do so faster than a throttle lets anybody copy.
 	case o.LeaderRate+o.FollowerRate > 0 && !config.InternalTopic(t.Name) && (!throttled || draw == 0):
@@ -57,7 +57,7 @@ func (m *mover) next() kmsg.Request {
 	case m.drained != 0 && draw < 7:
 		return m.drain(topics)
 	case draw == 1:
-		m.drained = pick(&m.rng, m.brokers()...)
+		m.drained = Pick(&m.rng, m.brokers()...)
 		return m.drain(topics)
 	}
 	req := newReassignment()
@@ -75,9 +75,9 @@ func (m *mover) next() kmsg.Request {
 
 // brokers are the nodes that can have replicas, registered or not.
 func (m *mover) brokers() (ids []record.NodeID) {
-	for i, n := range m.w.nodes {
-		if m.w.opt.Nodes[i].Broker {
-			ids = append(ids, n.self())
+	for i, n := range m.w.Nodes {
+		if m.w.Opt.Nodes[i].Broker {
+			ids = append(ids, n.Self())
 		}
 	}
 	return ids
@@ -87,9 +87,9 @@ func (m *mover) brokers() (ids []record.NodeID) {
 // min.insync.replicas: the judges count on so many.
 func (m *mover) drawTarget(t *image.Topic, p *image.Partition) (target []record.NodeID) {
 	left, n := m.brokers(), len(p.Target())
-	if i := slices.IndexFunc(m.w.opt.Topics, func(o TopicOptions) bool { return o.Name == t.Name }); i >= 0 &&
+	if i := slices.IndexFunc(m.w.Opt.Topics, func(o TopicOptions) bool { return o.Name == t.Name }); i >= 0 &&
 		m.rng.IntN(3) == 0 {
-		n = between(&m.rng, max(m.w.opt.Topics[i].MinInsync, 1), min(len(left), 3))
+		n = Between(&m.rng, max(m.w.Opt.Topics[i].MinInsync, 1), min(len(left), 3))
 	}
 	for range n {
 		i := m.rng.IntN(len(left))
@@ -108,7 +108,7 @@ func (m *mover) drain(topics []*image.Topic) kmsg.Request {
 			target := p.Target()
 			free := slices.DeleteFunc(m.brokers(), func(id record.NodeID) bool { return slices.Contains(target, id) })
 			if at := slices.Index(target, m.drained); at >= 0 && len(free) > 0 {
-				target[at] = pick(&m.rng, free...)
+				target[at] = Pick(&m.rng, free...)
 				m.ask(req, t, i, target)
 			}
 		}
@@ -120,10 +120,10 @@ func (m *mover) drain(topics []*image.Topic) kmsg.Request {
 		return nil
 	}
 	gone := m.drained
-	if m.drained = 0; named || !losesDisk(m.w.nodes[gone-1]) {
+	if m.drained = 0; named || !LosesDisk(m.w.Nodes[gone-1]) {
 		return nil
 	}
-	m.w.reach(mark.BrokerDrained)
+	m.w.Reach(mark.BrokerDrained)
 	return &kmsg.UnregisterBrokerRequest{BrokerID: int32(gone)}
 }
 
@@ -141,7 +141,7 @@ func (m *mover) ask(req *kmsg.AlterPartitionAssignmentsRequest, t *image.Topic, 
 	}
 	req.Topics = append(req.Topics, kmsg.AlterPartitionAssignmentsRequestTopic{Topic: t.Name,
 		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{p}})
-	m.w.moves.Asked(stream.ID{Topic: t.ID, Partition: int32(partition)}, target)
+	m.w.Moves.Asked(stream.ID{Topic: t.ID, Partition: int32(partition)}, target)
 }
 
 // throttle has throttles hold for all replicas of a topic, or for none.
@@ -157,27 +157,27 @@ func throttle(topic string, on bool) kmsg.Request {
 	return &kmsg.IncrementalAlterConfigsRequest{Version: 1, Resources: []kmsg.IncrementalAlterConfigsRequestResource{of}}
 }
 
-func (m *mover) answered(_ kmsg.Request, resp kmsg.Response) {
+func (m *mover) Answered(_ kmsg.Request, resp kmsg.Response) {
 	m.busy = false
 	r, ok := resp.(*kmsg.AlterPartitionAssignmentsResponse)
 	if !ok {
 		return
 	}
 	for _, t := range r.Topics {
-		topic, known := m.w.newest.Topic(t.Topic)
+		topic, known := m.w.Newest.Topic(t.Topic)
 		switch code := errcode.Code(max(r.ErrorCode, t.Partitions[0].ErrorCode)); {
 		case !known:
 		case code == errcode.None:
-			m.w.moves.Granted(stream.ID{Topic: topic.ID, Partition: t.Partitions[0].Partition})
+			m.w.Moves.Granted(stream.ID{Topic: topic.ID, Partition: t.Partitions[0].Partition})
 		case code != errcode.NotController && code != errcode.RequestTimedOut &&
 			code != errcode.NoReassignmentInProgress && code != errcode.InvalidReplicaAssignment:
-			m.w.fail(Correctness, "metadata", fmt.Sprintf("a move of %s is answered %v", t.Topic, code))
+			m.w.Fail(Correctness, "metadata", fmt.Sprintf("a move of %s is answered %v", t.Topic, code))
 		}
 	}
 }
 
-func (m *mover) lost() { m.busy = false }
+func (m *mover) Lost() { m.busy = false }
 
-func (m *mover) deadline(now Time) (Time, bool) { return m.again, m.again > now }
+func (m *mover) Deadline(now Time) (Time, bool) { return m.again, m.again > now }
 
-func (m *mover) unfinished() string { return "" }
+func (m *mover) Unfinished() string { return "" }

@@ -20,7 +20,7 @@ import (
 func (m *subscriber) heartbeats(restless bool) kmsg.Request {
 	switch {
 	case m.generation > 0 && restless && m.rng.IntN(m.opt.Restless) == 0:
-		m.again = m.c.w.now + Time(m.rng.N(uint64(3*Second))) // it comes back late, perhaps too late
+		m.again = m.c.W.Now + Time(m.rng.N(uint64(3*Second))) // it comes back late, perhaps too late
 		return nil
 	case m.generation > 0 && restless && m.rng.IntN(m.opt.Restless) == 0:
 		epoch := int32(-1)
@@ -32,7 +32,7 @@ func (m *subscriber) heartbeats(restless bool) kmsg.Request {
 		return req
 	case restless && m.rng.IntN(m.opt.Restless) == 0:
 		m.forget()
-		m.again = m.c.w.now + Time(m.rng.N(uint64(Second)))
+		m.again = m.c.W.Now + Time(m.rng.N(uint64(Second)))
 		return nil
 	case restless && m.rng.IntN(m.opt.Restless/2) == 0, !restless && m.pattern == findsNothing:
 		m.subscribe(restless)
@@ -58,7 +58,7 @@ func (m *subscriber) heartbeats(restless bool) kmsg.Request {
 		}
 		req.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}
 		for _, t := range byTopic(m.owned) {
-			id, _ := m.c.w.topicID(t.Topic)
+			id, _ := m.c.W.topicID(t.Topic)
 			req.Topics = append(req.Topics, kmsg.ConsumerGroupHeartbeatRequestTopic{TopicID: id, Partitions: t.Partitions})
 		}
 	}
@@ -79,18 +79,18 @@ const findsNothing = "nothing.*"
 // so that an old one may be nobody's any more. While it is restless it may read nothing.
 func (m *subscriber) subscribe(restless bool) {
 	m.told = false
-	if m.pattern = pick(&m.rng, "", "t.*", "t[0-9]+", findsNothing); !restless && m.pattern == findsNothing {
+	if m.pattern = Pick(&m.rng, "", "t.*", "t[0-9]+", findsNothing); !restless && m.pattern == findsNothing {
 		m.pattern = ""
 	}
-	if m.pattern != "" && m.c.w.mixed() { // the released main panics at a topic that only an old pattern finds
+	if m.pattern != "" && m.c.W.Mixed() { // the released main panics at a topic that only an old pattern finds
 		m.pattern = "t.*"
 	}
 }
 
 // reads are the names of all topics.
 func (m *subscriber) reads() (names []string) {
-	for i := range m.c.w.opt.Topics {
-		names = append(names, m.c.w.opt.Topics[i].Name)
+	for i := range m.c.W.Opt.Topics {
+		names = append(names, m.c.W.Opt.Topics[i].Name)
 	}
 	return names
 }
@@ -105,10 +105,10 @@ func (m *subscriber) forget() {
 // judgeGroups has an oracle watch the groups of the world.
 func (w *Driver) judgeGroups() {
 	w.topicIDs = map[string][16]byte{}
-	o := &w.opt.Groups
-	w.groups = oracle.NewGroups(findings{w.World}, w.watchedNodes(), oracle.GroupRules{
-		Partitions: o.Partitions, RetentionMs: o.RetentionMs, Deletes: o.Deletes, Relaxed: w.opt.losesGroups(),
-		Transacts: w.opt.Txns.Version > 0,
+	o := &w.Opt.Groups
+	w.Groups = oracle.NewGroups(w.Findings(), w.WatchedNodes(), oracle.GroupRules{
+		Partitions: o.Partitions, RetentionMs: o.RetentionMs, Deletes: o.Deletes, Relaxed: w.Opt.LosesGroups(),
+		Transacts: w.Opt.Txns.Version > 0,
 		TopicID: func(topic string) record.UUID {
 			id, _ := w.topicID(topic)
 			return id
@@ -116,17 +116,17 @@ func (w *Driver) judgeGroups() {
 }
 
 // askGroup notes that a node is about to be asked for a group.
-func (w *Driver) askGroup(n *node, group string) oracle.Asked {
-	if n.p == nil {
-		return w.groups.Ask(n.self(), group, nil, nil)
+func (w *Driver) askGroup(n *Node, group string) oracle.Asked {
+	if n.P == nil {
+		return w.Groups.Ask(n.Self(), group, nil, nil)
 	}
-	return w.groups.Ask(n.self(), group, n.p.view.Image, coreView{n.p.core}.Coordinates())
+	return w.Groups.Ask(n.Self(), group, n.P.View.Image, n.P.CoreView().Coordinates())
 }
 
 func (w *Driver) topicID(name string) (id [16]byte, ok bool) {
-	for _, n := range w.nodes {
-		if n.p != nil && n.p.view.Image != nil {
-			if t, known := n.p.view.Image.Topic(name); known {
+	for _, n := range w.Nodes {
+		if n.P != nil && n.P.View.Image != nil {
+			if t, known := n.P.View.Image.Topic(name); known {
 				w.topicIDs[name] = t.ID // it stays when no node runs
 			}
 		}
@@ -139,7 +139,7 @@ func (m *subscriber) told848(asked *kmsg.ConsumerGroupHeartbeatRequest, a *kmsg.
 	if asked.MemberEpoch < 0 || asked.MemberID != m.id {
 		return // of an earlier life
 	}
-	w := m.c.w
+	w := m.c.W
 	code := errcode.Code(a.ErrorCode)
 	if code == noSuchGroup && strings.Contains(orEmpty(a.ErrorMessage), "maximum size") { // of a classic group with more members than one of this protocol may have
 		code = groupFull
@@ -153,14 +153,14 @@ func (m *subscriber) told848(asked *kmsg.ConsumerGroupHeartbeatRequest, a *kmsg.
 		m.told = false
 		return
 	case unreleasedInstance: // the one before has to be missed first; in the end one of two that live gives up
-		m.dead = w.phase != phaseSafety && m.crew.lives(m.opt.Instance, m)
+		m.dead = w.Phase != PhaseSafety && m.crew.lives(m.opt.Instance, m)
 		return
 	case unknownMember, fencedEpoch, noSuchGroup: // also when the whole group was deleted meanwhile
 		m.owned, m.wants, m.told = nil, nil, false
 		m.outside()
 		return
 	case fencedInstance:
-		m.dead = w.phase != phaseSafety
+		m.dead = w.Phase != PhaseSafety
 		m.forget()
 		return
 	case groupFull:
@@ -168,11 +168,11 @@ func (m *subscriber) told848(asked *kmsg.ConsumerGroupHeartbeatRequest, a *kmsg.
 		m.forget()
 		return
 	default:
-		w.fail(Correctness, "answers", fmt.Sprintf("%s: a heartbeat of %s in epoch %d is answered %s: %s", m.crew.group, m.id, asked.MemberEpoch, code, orEmpty(a.ErrorMessage)))
+		w.Fail(Correctness, "answers", fmt.Sprintf("%s: a heartbeat of %s in epoch %d is answered %s: %s", m.crew.group, m.id, asked.MemberEpoch, code, orEmpty(a.ErrorMessage)))
 		return
 	}
 	m.generation, m.told, m.synced, m.full = a.MemberEpoch, true, true, false
-	w.groups.CheckConsumer(m.crew.group, m.id, a.MemberEpoch, m.asked.Call)
+	w.Groups.CheckConsumer(m.crew.group, m.id, a.MemberEpoch, m.asked.Call)
 	if a.Assignment == nil {
 		return
 	}
@@ -187,7 +187,7 @@ func (m *subscriber) told848(asked *kmsg.ConsumerGroupHeartbeatRequest, a *kmsg.
 		}
 	}
 	if m.wants = nil; !slices.Equal(list, m.owned) {
-		m.wants, m.again = &list, w.now
+		m.wants, m.again = &list, w.Now
 	}
 }
 

@@ -14,8 +14,8 @@ import (
 // operator has leaders change without a fault: it asks that first replicas lead. So one leads that has not all its leader's records, and the other stays in sync with a tail
 // that is not committed. Where the topic is relaxed, it makes it durable while it is led, and relaxed again.
 type operator struct {
-	c     *client
-	line  *line
+	c     *Client
+	line  *Line
 	rng   prng.Source
 	again Time
 	every Time
@@ -24,29 +24,29 @@ type operator struct {
 	hard  bool // it was made durable last
 }
 
-func newOperator(c *client) *operator {
-	o := &operator{c: c, rng: source(c.w.opt.Seed, forOperator), every: c.opt.Elects}
+func newOperator(c *Client) *operator {
+	o := &operator{c: c, rng: Source(c.W.Opt.Seed, ForOperator), every: c.opt.Elects}
 	if !c.topic.Durable() {
 		o.turn = o.rng.IntN(6)
 	}
 	return o
 }
 
-func (o *operator) poll(now Time) kmsg.Request {
-	if o.busy || now < o.again || !o.c.known || o.c.w.phase != phaseSafety {
+func (o *operator) Poll(now Time) kmsg.Request {
+	if o.busy || now < o.again || !o.c.known || o.c.W.Phase != PhaseSafety {
 		return nil
 	}
 	o.busy, o.again = true, now+Time(o.rng.N(uint64(o.every)))
 	if o.turn > 0 {
 		if o.turn--; o.turn == 0 {
-			o.turn, o.hard = between(&o.rng, 1, 4), !o.hard
+			o.turn, o.hard = Between(&o.rng, 1, 4), !o.hard
 			o.tellLate()
 			return o.alter()
 		}
 	}
 	if o.rng.IntN(12) == 0 { // it lives, and must register again
 		req := kmsg.NewPtrUnregisterBrokerRequest()
-		req.BrokerID = int32(1 + o.rng.IntN(len(o.c.w.nodes)))
+		req.BrokerID = int32(1 + o.rng.IntN(len(o.c.W.Nodes)))
 		return req
 	}
 	req := kmsg.NewPtrElectLeadersRequest()
@@ -57,21 +57,21 @@ func (o *operator) poll(now Time) kmsg.Request {
 
 // tellLate has a follower hear of what is about to be decided later than its leader. Until then it goes on as before.
 func (o *operator) tellLate() {
-	w, wait := o.c.w, 100*Millisecond+Time(o.rng.N(uint64(400*Millisecond)))
-	decides := w.quorumLeader()
-	if decides == nil || w.newest == nil || w.opt.Nodes[decides.id].Broker {
+	w, wait := o.c.W, 100*Millisecond+Time(o.rng.N(uint64(400*Millisecond)))
+	decides := w.QuorumLeader()
+	if decides == nil || w.Newest == nil || w.Opt.Nodes[decides.ID].Broker {
 		return // who leads a partition may decide, too: then it would be cut off from its followers
 	}
-	t, ok := w.newest.Topic(o.c.topic.Name)
+	t, ok := w.Newest.Topic(o.c.topic.Name)
 	if !ok {
 		return
 	}
 	p := t.Partitions[o.rng.IntN(len(t.Partitions))]
 	for _, id := range p.Isr {
-		if late := w.nodes[id-1]; id != p.Leader {
-			w.cutBetween(int(decides.id), int(late.id), w.now+wait)
-			w.note(late.name, "hears nothing from "+decides.name+" for "+wait.String())
-			w.holdUp()
+		if late := w.Nodes[id-1]; id != p.Leader {
+			w.CutBetween(int(decides.ID), int(late.ID), w.Now+wait)
+			w.Note(late.Name, "hears nothing from "+decides.Name+" for "+wait.String())
+			w.HoldUp()
 			return
 		}
 	}
@@ -93,7 +93,7 @@ func (o *operator) alter() kmsg.Request {
 	return req
 }
 
-func (o *operator) answered(_ kmsg.Request, resp kmsg.Response) {
+func (o *operator) Answered(_ kmsg.Request, resp kmsg.Response) {
 	o.busy = false
 	var codes []int16
 	switch r := resp.(type) {
@@ -115,25 +115,25 @@ func (o *operator) answered(_ kmsg.Request, resp kmsg.Response) {
 		switch code := errcode.Code(c); code {
 		case errcode.None, errcode.NotController, errcode.RequestTimedOut, errcode.PreferredLeaderNotAvailable:
 		default:
-			o.c.w.fail(Correctness, "metadata", fmt.Sprintf("an operator's %s is answered %v", kmsg.NameForKey(resp.Key()), code))
+			o.c.W.Fail(Correctness, "metadata", fmt.Sprintf("an operator's %s is answered %v", kmsg.NameForKey(resp.Key()), code))
 		}
 	}
 }
 
 // unregisters reports whether an operator has brokers register again that live: until they have, they lead nothing.
 func (w *Driver) unregisters() bool {
-	return w.opt.Moves.Every > 0 ||
-		slices.ContainsFunc(w.opt.Clients, func(c ClientOptions) bool { return c.Elects > 0 })
+	return w.Opt.Moves.Every > 0 ||
+		slices.ContainsFunc(w.Opt.Clients, func(c ClientOptions) bool { return c.Elects > 0 })
 }
 
-func (o *operator) lost() { o.busy = false }
+func (o *operator) Lost() { o.busy = false }
 
-func (o *operator) deadline(now Time) (Time, bool) { return o.again, o.again > now }
+func (o *operator) Deadline(now Time) (Time, bool) { return o.again, o.again > now }
 
-func (o *operator) unfinished() string { return "" }
+func (o *operator) Unfinished() string { return "" }
 
 // anyBroker is where an operator connects to.
 func (o *operator) anyBroker() string {
-	all := o.c.w.bootstrap()
+	all := o.c.W.Bootstrap()
 	return all[o.rng.IntN(len(all))]
 }

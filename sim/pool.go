@@ -55,36 +55,36 @@ func (p *pool) Release(id record.FrameID) {
 	p.free = append(p.free, f.bytes)
 }
 
-// checkFrames is asked at the end of a run, when no Produce is under way: every frame must have come back, but those that connections still fill. Where
+// CheckFrames is asked at the end of a run, when no Produce is under way: every frame must have come back, but those that connections still fill. Where
 // something is still to happen to a request, nothing is said.
-func (n *node) checkFrames() {
-	p := n.p
+func (n *Node) CheckFrames() {
+	p := n.P
 	if p == nil {
 		return
 	}
-	for _, d := range p.dirs {
+	for _, d := range p.Dirs {
 		if len(d.queue) > 0 {
 			return
 		}
 	}
-	for i := range n.w.heap.entries {
-		if e := &n.w.heap.entries[i]; e.kind == evCore && e.life == n.life && (e.core.Kind == contract.EvRequest || e.core.Frame != record.NoFrame) {
+	for i := range n.W.Heap.entries {
+		if e := &n.W.Heap.entries[i]; e.Kind == EvCore && e.Life == n.Life && (e.Core.Kind == contract.EvRequest || e.Core.Frame != record.NoFrame) {
 			return
 		}
 	}
 	held := 0
-	for _, c := range p.conns { // any order: a sum
+	for _, c := range p.Conns { // any order: a sum
 		if c.holds || c.reader.Partial() {
 			held++
 		}
 	}
-	for _, l := range p.peers {
+	for _, l := range p.Peers {
 		if l.m.Partial() {
 			held++
 		}
 	}
 	if len(p.pool.live) > held {
-		n.w.fail(Crash, "frames", fmt.Sprintf("%d frames did not come back", len(p.pool.live)-held))
+		n.W.Fail(Crash, "frames", fmt.Sprintf("%d frames did not come back", len(p.pool.live)-held))
 	}
 }
 

@@ -18,8 +18,8 @@ import (
 // look compares the machine's positions with what they must be, and takes what has come. It reports whether that may have given the machine something to do.
 func (r *reading) look() (again bool) {
 	r.positions()
-	for r.c.w.failure == nil && !r.isBusy() {
-		chunk := r.k.Take(r.c.m, int64(r.c.w.now))
+	for r.c.W.Failure == nil && !r.isBusy() {
+		chunk := r.k.Take(r.c.m, int64(r.c.W.Now))
 		if chunk == nil {
 			break
 		}
@@ -27,11 +27,11 @@ func (r *reading) look() (again bool) {
 		r.took(chunk)
 		r.positions()
 	}
-	return again && r.c.w.failure == nil
+	return again && r.c.W.Failure == nil
 }
 
 // isBusy reports whether the application is at something else: what comes waits.
-func (r *reading) isBusy() bool { return r.c.w.now < r.busy }
+func (r *reading) isBusy() bool { return r.c.W.Now < r.busy }
 
 func (r *reading) positions() {
 	for i := range r.parts {
@@ -50,17 +50,17 @@ func (r *reading) positions() {
 }
 
 func (r *reading) fail(oracle string, i int, format string, args ...any) {
-	r.c.w.fail(Correctness, oracle, fmt.Sprintf("%s reads %s-%d: ", r.c.name, r.c.topic.Name, i)+fmt.Sprintf(format, args...))
+	r.c.W.Fail(Correctness, oracle, fmt.Sprintf("%s reads %s-%d: ", r.c.name, r.c.topic.Name, i)+fmt.Sprintf(format, args...))
 }
 
 // took takes what a partition was given: it follows what was given before.
 func (r *reading) took(chunk *proto.Chunk) {
-	w, i := r.c.w, int(chunk.Partition)
+	w, i := r.c.W, int(chunk.Partition)
 	p := &r.parts[i]
 	if p.paused {
 		r.fail("paused", i, "it is paused and gives records")
 	}
-	received, err := chunk.Records(w.codec, nil)
+	received, err := chunk.Records(w.Codec, nil)
 	if err == nil {
 		err = chunk.Err
 	}
@@ -87,13 +87,13 @@ func (r *reading) took(chunk *proto.Chunk) {
 		p.at++
 		r.enter(i, &received[k])
 	}
-	w.past.polled(r.c, int32(i), p.call, from, p.at, &r.read)
+	w.Past.polled(r.c, int32(i), p.call, from, p.at, &r.read)
 	p.sought, p.powers = sought{}, p.since
 }
 
 // enter enters a record into the ledger. If it has waited while the power failed nobody knows which process served it.
 func (r *reading) enter(i int, record *proto.Received) {
-	l, p := r.c.w.records, &r.parts[i]
+	l, p := r.c.W.Records, &r.parts[i]
 	if p.since == p.fetched || r.c.topic.Durable() {
 		l.Served(r.c.opt.Topic, int32(i), record, p.fetched)
 	} else {
@@ -113,7 +113,7 @@ func (r *reading) refused(i int, err error) {
 		r.fail("reads", i, "%v, with auto.offset.reset=%v", err, r.reset)
 	case outside && r.outside(i), errors.Is(err, proto.ErrTruncated) && r.excused(i):
 		r.seek(i, sought{kind: soughtEarliest})
-	case p.at == record.NoOffset && len(r.c.w.ledger.part(r.c.opt.Topic, int32(i)).Damaged) > 0:
+	case p.at == record.NoOffset && len(r.c.W.Ledger.Part(r.c.opt.Topic, int32(i)).Damaged) > 0:
 		// Who looks for a time may meet what the disk has damaged.
 		r.seek(i, sought{kind: soughtEarliest})
 	default:
@@ -123,31 +123,31 @@ func (r *reading) refused(i int, err error) {
 
 // outside reports whether a position may be outside the log.
 func (r *reading) outside(i int) bool {
-	p, part := &r.parts[i], r.c.w.ledger.part(r.c.opt.Topic, int32(i))
-	start, known := r.c.w.logStart(r.c.topic.Name, int32(i))
+	p, part := &r.parts[i], r.c.W.Ledger.Part(r.c.opt.Topic, int32(i))
+	start, known := r.c.W.LogStart(r.c.topic.Name, int32(i))
 	_, hit := part.DamagedAt(p.at)
 	return hit || r.excused(i) || !r.oneLeader(i) || // what was read is gone, or who answers has not heard that it leads no more
-		r.c.w.opt.Deletes && (!known || p.at < max(start, part.Start)) || // or deleted
+		r.c.W.Opt.Deletes && (!known || p.at < max(start, part.Start)) || // or deleted
 		// Or was, by a start that did not outlive a power loss, and that nobody sees from outside.
-		r.c.w.opt.Deletes && r.c.w.cfg.BlackBox && p.powers < r.c.w.records.Powers() ||
+		r.c.W.Opt.Deletes && r.c.W.Cfg.BlackBox && p.powers < r.c.W.Records.Powers() ||
 		p.sought.kind == soughtOffset && p.at > p.sought.floor // or was never known to be there
 }
 
 // excused reports whether a power loss may have taken what a partition's position rests on. Of several replicas one may have lost it before it was read from another, and lead later.
 func (r *reading) excused(i int) bool {
-	w := r.c.w
-	if r.c.topic.Durable() || w.records.Powers() == 0 {
+	w := r.c.W
+	if r.c.topic.Durable() || w.Records.Powers() == 0 {
 		return false
 	}
-	if r.parts[i].powers < w.records.Powers() || !w.alone() && w.cfg.BlackBox {
+	if r.parts[i].powers < w.Records.Powers() || !w.Alone() && w.Cfg.BlackBox {
 		return true
 	}
-	return findings{w.World}.Overrun(r.c.topic.Name, int32(i))
+	return w.Findings().Overrun(r.c.topic.Name, int32(i))
 }
 
 // oneLeader reports whether a partition has had one leader only: one that has not heard of its successor yet answers by what it has, and finds nothing of what that has acknowledged.
 func (r *reading) oneLeader(i int) bool {
-	return r.c.w.alone() || r.c.w.epochOf(r.c.topic.Name, int32(i)) <= 0
+	return r.c.W.Alone() || r.c.W.EpochOf(r.c.topic.Name, int32(i)) <= 0
 }
 
 // moved takes what the reset policy did with a position.
@@ -162,15 +162,15 @@ func (r *reading) moved(m *proto.Moved) {
 	p.sought.floor = 0 // it was asked for some time ago
 	r.found(i, m.To)
 	p.at = m.To
-	r.c.w.past.sought(r.c, int32(i), m.To)
+	r.c.W.Past.sought(r.c, int32(i), m.To)
 }
 
 // found checks where a partition was found to begin.
 func (r *reading) found(i int, at record.Offset) {
-	w, s := r.c.w, r.parts[i].sought
-	part := w.ledger.part(r.c.opt.Topic, int32(i))
+	w, s := r.c.W, r.parts[i].sought
+	part := w.Ledger.Part(r.c.opt.Topic, int32(i))
 	start, end, known := w.bounds(r.c.topic.Name, int32(i))
-	if !r.c.topic.Durable() || len(part.Damaged) > 0 || !known || !w.alone() {
+	if !r.c.topic.Durable() || len(part.Damaged) > 0 || !known || !w.Alone() {
 		return // the log may since have come to begin or to end elsewhere
 	}
 	least, most := record.Offset(0), end
@@ -180,11 +180,11 @@ func (r *reading) found(i int, at record.Offset) {
 	case soughtLatest:
 		least, most = max(0, s.floor-s.offset), max(end-s.offset, start)
 	case soughtTime:
-		if first := w.records.FirstSince(r.c.opt.Topic, int32(i), s.time, s.floor); first != record.NoOffset {
+		if first := w.Records.FirstSince(r.c.opt.Topic, int32(i), s.time, s.floor); first != record.NoOffset {
 			most = max(first, start)
 		}
 	}
-	if w.opt.Deletes {
+	if w.Opt.Deletes {
 		most = end // the log start that was told may not have outlived a power loss
 	}
 	// A wrong read, once: the lookup checks no CRC of what it passes.
@@ -199,14 +199,14 @@ func (r *reading) found(i int, at record.Offset) {
 
 // bounds returns where a partition begins and ends; false while the node does not serve.
 func (w *Driver) bounds(topic string, partition int32) (start, end record.Offset, known bool) {
-	_, s, ok := w.leads(topic, partition)
+	_, s, ok := w.Leads(topic, partition)
 	return s.LogStart, s.LogEnd, ok
 }
 
 // passOver takes what a partition was given, or was answered without records, if the disk has damaged what is there and the reader was told so or found out by itself:
 // what is good counts, and the reader goes on behind what is not.
 func (r *reading) passOver(i int, received []proto.Received, err error) bool {
-	w, p, part := r.c.w, &r.parts[i], r.c.w.ledger.part(r.c.opt.Topic, int32(i))
+	w, p, part := r.c.W, &r.parts[i], r.c.W.Ledger.Part(r.c.opt.Topic, int32(i))
 	good := 0
 	for good < len(received) && received[good].Offset == p.at+record.Offset(good) {
 		good++
@@ -214,21 +214,21 @@ func (r *reading) passOver(i int, received []proto.Received, err error) bool {
 	elsewhere := errors.Is(err, proto.ErrOffsetOutOfRange) || errors.Is(err, proto.ErrTruncated)
 	bad := err != nil && !elsewhere || good < len(received)
 	to, hit := part.DamagedAt(p.at)
-	late := part.wasHurt && (!r.final || w.now < part.mendedAt+Second) // it was on its way when the damage was mended
+	late := part.WasHurt && (!r.final || w.Now < part.MendedAt+Second) // it was on its way when the damage was mended
 	switch {
 	case !bad && len(received) == 0 && hit:
-		w.reach(mark.CorruptTold)
+		w.Reach(mark.CorruptTold)
 		r.goOn(i, to)
 		return true
-	case !bad || part.Doubts == 0 && !part.hurtFrom(p.at) && !late:
+	case !bad || part.Doubts == 0 && !part.HurtFrom(p.at) && !late:
 		return false
 	}
-	w.reach(mark.CorruptServed)
+	w.Reach(mark.CorruptServed)
 	for k := range received[:good] {
 		r.enter(i, &received[k])
 	}
 	if good > 0 {
-		w.past.polled(r.c, int32(i), p.call, p.at, p.at+record.Offset(good), &r.read)
+		w.Past.polled(r.c, int32(i), p.call, p.at, p.at+record.Offset(good), &r.read)
 	}
 	next := p.at + record.Offset(good)
 	if to, hit := part.DamagedAt(next); hit {
@@ -256,10 +256,10 @@ func (r *reading) hears(resp *kmsg.FetchResponse) {
 			p.since, p.call = r.c.powers, max(r.heardAt, r.c.since)
 		}
 		hw, start := record.Offset(told.HighWatermark), record.Offset(told.LogStartOffset)
-		if hw < p.mark && r.c.w.alone() {
+		if hw < p.mark && r.c.W.Alone() {
 			r.fail("watermark", i, "the high watermark goes back from %d to %d", p.mark, hw)
 		}
-		if start >= 0 && start < p.start && (r.c.w.alone() || !r.c.w.opt.Deletes) { // another leader may not have deleted as much yet
+		if start >= 0 && start < p.start && (r.c.W.Alone() || !r.c.W.Opt.Deletes) { // another leader may not have deleted as much yet
 			r.fail("log start", i, "the log start goes back from %d to %d", p.start, start)
 		}
 		p.mark, p.start, p.told = hw, max(start, p.start), max(hw, p.told)
@@ -267,7 +267,7 @@ func (r *reading) hears(resp *kmsg.FetchResponse) {
 			p.fetched = r.c.powers
 		}
 	})
-	r.heardAt = r.c.w.past.event()
+	r.heardAt = r.c.W.Past.event()
 }
 
 // newsMax is how long a partition may go without news of what was acknowledged while others of its session have some: longer than a node that has just started needs
@@ -277,7 +277,7 @@ const newsMax = 20 * Second
 // heard looks at the answer when the machine has taken it: what was told to be damaged is passed over; and of a partition that is not named, there must be nothing
 // new. floors are what was acknowledged when it was asked.
 func (r *reading) heard(resp *kmsg.FetchResponse, floors []record.Offset) {
-	now := r.c.w.now
+	now := r.c.W.Now
 	failed := make([]bool, len(r.parts))
 	r.each(resp, func(i int, told *kmsg.FetchResponseTopicPartition) {
 		if failed[i] = told.ErrorCode != 0; len(told.RecordBatches) == 0 && !r.parts[i].paused && !r.isBusy() {
@@ -286,7 +286,7 @@ func (r *reading) heard(resp *kmsg.FetchResponse, floors []record.Offset) {
 	})
 	for i := range floors {
 		switch p := &r.parts[i]; {
-		case p.told >= floors[i], p.paused, r.isBusy(), failed[i], resp.ErrorCode != 0, !r.c.topic.Durable(), r.c.w.offline(r.c.topic.Name, int32(i)):
+		case p.told >= floors[i], p.paused, r.isBusy(), failed[i], resp.ErrorCode != 0, !r.c.topic.Durable(), r.c.W.offline(r.c.topic.Name, int32(i)):
 			p.behind = 0
 		case p.behind == 0:
 			p.behind = now
@@ -298,12 +298,12 @@ func (r *reading) heard(resp *kmsg.FetchResponse, floors []record.Offset) {
 
 // offline reports whether nobody serves a partition: its directory was given up, or no node is there.
 func (w *Driver) offline(topic string, partition int32) bool {
-	n, _, ok := w.leads(topic, partition)
+	n, _, ok := w.Leads(topic, partition)
 	if !ok {
 		return true
 	}
-	d := n.dirOf(topic, partition)
-	return d == nil || d.lost
+	d := n.DirOf(topic, partition)
+	return d == nil || d.Lost
 }
 
 // each goes through the partitions of an answer.
@@ -312,7 +312,7 @@ func (r *reading) each(resp *kmsg.FetchResponse, do func(i int, told *kmsg.Fetch
 		for p := range resp.Topics[t].Partitions {
 			told := &resp.Topics[t].Partitions[p]
 			if int(told.Partition) >= len(r.parts) {
-				r.c.w.fail(Correctness, "protocol", fmt.Sprintf("%s: partition %d is told of, and nobody asked", r.c.name, told.Partition))
+				r.c.W.Fail(Correctness, "protocol", fmt.Sprintf("%s: partition %d is told of, and nobody asked", r.c.name, told.Partition))
 				return
 			}
 			do(int(told.Partition), told)
@@ -325,7 +325,7 @@ func (r *reading) lost() {
 	for i := range r.parts {
 		p := &r.parts[i]
 		p.mark, p.behind = 0, 0
-		if r.c.w.opt.Deletes {
+		if r.c.W.Opt.Deletes {
 			p.start = 0
 		}
 	}

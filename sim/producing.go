@@ -15,7 +15,7 @@ import (
 
 // producing makes the client's topic and then produces records to it, each with a value that no other record has.
 type producing struct {
-	c     *client
+	c     *Client
 	p     *proto.Producer
 	made  bool            // CreateTopics was asked for
 	anew  Time            // when it is asked for again
@@ -27,7 +27,7 @@ type producing struct {
 	edit  *ClientEdit     // nil: what is given is drawn
 }
 
-func newProducing(c *client) *producing {
+func newProducing(c *Client) *producing {
 	o := c.opt
 	linger := int64(o.Linger)
 	if linger == 0 {
@@ -42,29 +42,29 @@ func newProducing(c *client) *producing {
 
 // work makes the topic, and gives what is due and has room.
 func (p *producing) work() {
-	c, w := p.c, p.c.w
-	if !p.made && w.now >= p.anew {
+	c, w := p.c, p.c.W
+	if !p.made && w.Now >= p.anew {
 		p.made = true
 		c.do(proto.Operation{Request: p.createTopic(), Target: proto.Controller(), MaxVersion: -1, Refused: createCode}, p.created)
 	}
-	for c.known && p.wants() && (len(p.rest) > 0 || w.now >= p.next) {
+	for c.known && p.wants() && (len(p.rest) > 0 || w.Now >= p.next) {
 		if len(p.rest) == 0 {
 			p.draw()
 		}
-		_, err := p.p.Send(c.m, int64(w.now), p.last+1, c.topic.Name, p.to, &p.rest[0])
+		_, err := p.p.Send(c.m, int64(w.Now), p.last+1, c.topic.Name, p.to, &p.rest[0])
 		if errors.Is(err, proto.ErrFull) {
 			break
 		}
 		if err != nil {
-			w.fail(Correctness, "send", err.Error())
+			w.Fail(Correctness, "send", err.Error())
 			return
 		}
 		p.last++
 		c.gives(p.last, p.to, &p.rest[0])
 		p.rest = p.rest[1:]
 	}
-	if p.given > 0 && c.rng.IntN(40) == 0 {
-		p.p.Flush(c.m, int64(w.now))
+	if p.given > 0 && c.RNG.IntN(40) == 0 {
+		p.p.Flush(c.m, int64(w.Now))
 	}
 }
 
@@ -74,24 +74,24 @@ func (p *producing) wants() bool {
 	if p.edit != nil {
 		most = len(p.edit.Batches)
 	}
-	return len(p.rest) > 0 || p.c.w.phase == phaseSafety && p.given < most
+	return len(p.rest) > 0 || p.c.W.Phase == PhaseSafety && p.given < most
 }
 
 // draw draws the next batch and when the one behind it comes: a third of them at once.
 func (p *producing) draw() {
-	c, rng := p.c, &p.c.rng
+	c, rng := p.c, &p.c.RNG
 	if p.edit != nil {
 		rng.Seek(p.edit.Batches[p.given].Drawn)
 	}
-	c.w.gives(c)
+	c.W.gives(c)
 	p.given++
 	p.to = int32(rng.IntN(int(c.topic.Partitions)))
-	for i := range between(rng, 1, c.opt.BatchMax) {
+	for i := range Between(rng, 1, c.opt.BatchMax) {
 		p.rest = append(p.rest, p.message(p.last+1+uint64(i)))
 	}
-	p.next = c.w.now + Time(rng.N(uint64(2*c.w.opt.Safety/Time(c.opt.Batches+1))))
+	p.next = c.W.Now + Time(rng.N(uint64(2*c.W.Opt.Safety/Time(c.opt.Batches+1))))
 	if rng.IntN(3) == 0 {
-		p.next = c.w.now
+		p.next = c.W.Now
 	}
 	p.follow()
 }
@@ -105,9 +105,9 @@ func (p *producing) follow() {
 
 // message draws one record. Its name is its value, or its key where the value is null.
 func (p *producing) message(number uint64) proto.Message {
-	rng := &p.c.rng
+	rng := &p.c.RNG
 	name := []byte(fmt.Sprintf("%s-%06d", p.c.name, number))
-	m := proto.Message{Value: name, Timestamp: wallBase + record.UnixMillis(p.c.w.now/Millisecond)}
+	m := proto.Message{Value: name, Timestamp: WallBase + record.UnixMillis(p.c.W.Now/Millisecond)}
 	switch rng.IntN(6) {
 	case 0:
 		m.Key, m.Value = name, nil
@@ -160,12 +160,12 @@ func createCode(resp kmsg.Response) errcode.Code {
 
 // created takes the end of CreateTopics. A topic that was made must be there.
 func (p *producing) created(resp kmsg.Response) {
-	if code := createCode(resp); code == errcode.InvalidReplicationFactor && !p.c.w.alone() { // not enough brokers serve yet
-		p.made, p.anew = false, p.c.w.now+100*Millisecond
+	if code := createCode(resp); code == errcode.InvalidReplicationFactor && !p.c.W.Alone() { // not enough brokers serve yet
+		p.made, p.anew = false, p.c.W.Now+100*Millisecond
 		p.c.arm(p.anew)
 		return
 	} else if code != errcode.None && code != errcode.TopicAlreadyExists {
-		p.c.w.fail(Correctness, "create", fmt.Sprintf("the topic is refused: %v", code))
+		p.c.W.Fail(Correctness, "create", fmt.Sprintf("the topic is refused: %v", code))
 		return
 	}
 	req := kmsg.NewPtrMetadataRequest()
@@ -178,15 +178,15 @@ func (p *producing) created(resp kmsg.Response) {
 // look has the topic be seen. One node knows it at once, and of several each when it hears of it.
 func (p *producing) look(req *kmsg.MetadataRequest) {
 	p.c.do(proto.Operation{Request: req, Target: proto.Any(), MaxVersion: -1}, func(resp kmsg.Response) {
-		if code := errcode.Code(resp.(*kmsg.MetadataResponse).Topics[0].ErrorCode); code == errcode.UnknownTopicOrPartition && !p.c.w.alone() {
+		if code := errcode.Code(resp.(*kmsg.MetadataResponse).Topics[0].ErrorCode); code == errcode.UnknownTopicOrPartition && !p.c.W.Alone() {
 			p.look(req)
 			return
 		} else if code != errcode.None {
-			p.c.w.fail(Correctness, "create", fmt.Sprintf("the topic that was made is not there: %v", code))
+			p.c.W.Fail(Correctness, "create", fmt.Sprintf("the topic that was made is not there: %v", code))
 			return
 		}
 		p.c.known = true
-		p.c.w.past.made(p.c.opt.Topic)
+		p.c.W.Past.made(p.c.opt.Topic)
 		p.c.poke()
 	})
 }
@@ -197,20 +197,20 @@ func (p *producing) delivered(d *proto.Delivery) {
 	var refused *proto.Error
 	if errors.As(d.Err, &refused) {
 		if code = refused.Code; code == errcode.None {
-			c.w.fail(Correctness, "delivery", d.Err.Error())
+			c.W.Fail(Correctness, "delivery", d.Err.Error())
 			return
 		}
 	}
-	c.w.past.delivered(c, d, code)
+	c.W.Past.delivered(c, d, code)
 	for i, id := range d.IDs {
 		offset := d.Offset
 		if offset != record.NoOffset {
 			offset += record.Offset(i)
 		}
-		c.w.records.Delivered(int(c.id), id, d.Partition, offset, code, c.powers)
+		c.W.Records.Delivered(int(c.id), id, d.Partition, offset, code, c.powers)
 	}
 	if b := p.p.Buffered(); b < 0 || b > c.opt.BufferMemory {
-		c.w.fail(Correctness, "buffer", fmt.Sprintf("%s buffers %d bytes of %d", c.name, b, c.opt.BufferMemory))
+		c.W.Fail(Correctness, "buffer", fmt.Sprintf("%s buffers %d bytes of %d", c.name, b, c.opt.BufferMemory))
 	}
 }
 
@@ -228,7 +228,7 @@ func (p *producing) unfinished() string {
 		unclear += p.p.Unclear(p.c.topic.Name, partition)
 	}
 	if unclear > 0 {
-		p.c.w.reach(mark.UnclearBatch)
+		p.c.W.Reach(mark.UnclearBatch)
 	}
 	switch n := p.p.Buffered() - unclear; {
 	case !p.c.known:

@@ -68,16 +68,16 @@ func ParseProfile(name, rate string) (Profile, error) {
 
 func (p Profile) clients() int { return p.spec().clients }
 
-func (p Profile) safety(rng *prng.Source) Time { return pick(rng, p.spec().faultPhase...) }
+func (p Profile) safety(rng *prng.Source) Time { return Pick(rng, p.spec().faultPhase...) }
 
 // batches draws how many a client produces.
 func (p Profile) batches(rng *prng.Source) int {
-	n := between(rng, 10, 50)
+	n := Between(rng, 10, 50)
 	if redraw := p.spec().batches; redraw != nil {
 		n = redraw(rng)
 	}
 	if p.Rate == Low {
-		n = between(rng, 5, 12)
+		n = Between(rng, 5, 12)
 	}
 	return n
 }
@@ -85,14 +85,14 @@ func (p Profile) batches(rng *prng.Source) int {
 // waitMs draws how long a reader has the broker wait for something to read.
 func (p Profile) waitMs(rng *prng.Source) int32 {
 	if p.Rate == Low {
-		return pick[int32](rng, 5000, 10_000)
+		return Pick[int32](rng, 5000, 10_000)
 	}
-	return pick(rng, p.spec().fetchWaitMs...)
+	return Pick(rng, p.spec().fetchWaitMs...)
 }
 
 // minBytes draws for how much a reader has the broker wait. One that waits for nothing asks all the time, which fills a minute with nothing else: those of the
 // brief profile do.
-func (p Profile) minBytes(rng *prng.Source) int32 { return pick(rng, p.spec().fetchMinBytes...) }
+func (p Profile) minBytes(rng *prng.Source) int32 { return Pick(rng, p.spec().fetchMinBytes...) }
 
 // rare is how much less often each kind of fault strikes.
 func (p Profile) rare() Time {
@@ -102,8 +102,8 @@ func (p Profile) rare() Time {
 	return 1
 }
 
-// replicates reports whether a world of the profile has replicated partitions.
-func (p Profile) replicates() bool {
+// Replicates reports whether a world of the profile has replicated partitions.
+func (p Profile) Replicates() bool {
 	return p.spec().replicated && (p.Own == nil || len(p.Own.Nodes) > 1 || p.spec().derive == nil)
 }
 

@@ -64,9 +64,9 @@ func profileTable() []profileSpec {
 	}
 }
 
-func manyBatches(rng *prng.Source) int { return between(rng, 40, 120) }
+func manyBatches(rng *prng.Source) int { return Between(rng, 40, 120) }
 
-func fewBatches(rng *prng.Source) int { return pick(rng, between(rng, 2, 8), between(rng, 10, 40)) }
+func fewBatches(rng *prng.Source) int { return Pick(rng, Between(rng, 2, 8), Between(rng, 10, 40)) }
 
 func profileNames() (names []string) {
 	for _, row := range profileTable() {
@@ -89,5 +89,5 @@ func (p Profile) spec() profileSpec {
 // NeedsRelease reports whether the profile runs only with a released version in Release.
 func (p Profile) NeedsRelease() bool { return p.spec().needsRelease }
 
-// metadataOnly reports whether clients change metadata and produce no records.
-func (p Profile) metadataOnly() bool { return p.spec().metadataOnly }
+// MetadataOnly reports whether clients change metadata and produce no records.
+func (p Profile) MetadataOnly() bool { return p.spec().metadataOnly }

@@ -41,7 +41,7 @@ type application interface {
 type programLink struct {
 	id proto.LinkID
 	of *program
-	ch *channel
+	ch *Channel
 
 	asks []requested // of transactions, not yet arrived
 	late bool        // it is held up, and what it carries arrives all the same
@@ -51,37 +51,37 @@ type programLink struct {
 func (w *Driver) launch(name string, rng prng.Source, cfg proto.Config) *program {
 	ms := int64(Millisecond)
 	p := &program{w: w, id: int32(len(w.programs)), name: name, rng: rng}
-	cfg.ClientID, cfg.Bootstrap, cfg.Codec, cfg.FrameMax, cfg.Seed = name, w.bootstrap(), w.codec, frameMax, p.rng.Uint64()
+	cfg.ClientID, cfg.Bootstrap, cfg.Codec, cfg.FrameMax, cfg.Seed = name, w.Bootstrap(), w.Codec, FrameMax, p.rng.Uint64()
 	cfg.ReconnectBackoff, cfg.ReconnectBackoffMax, cfg.RetryBackoff, cfg.RetryBackoffMax = 10*ms, 100*ms, 10*ms, 200*ms
-	p.actor, p.m = w.addActor(p), proto.NewClient(cfg)
+	p.actor, p.m = w.AddActor(p), proto.NewClient(cfg)
 	w.programs = append(w.programs, p)
 	p.poke()
 	return p
 }
 
-func (p *program) now() int64 { return int64(p.w.now) }
+func (p *program) now() int64 { return int64(p.w.Now) }
 
-func (p *program) poke() { p.arm(p.w.now) }
+func (p *program) poke() { p.arm(p.w.Now) }
 
 func (p *program) arm(at Time) {
 	if p.ended || p.armed > 0 && p.armed <= at {
 		return
 	}
 	p.armed = max(at, 1)
-	p.w.wakeAt(p.armed, p.actor)
+	p.w.WakeAt(p.armed, p.actor)
 }
 
 // holdUp has the program do nothing for a while.
 func (p *program) holdUp(d Time) {
-	p.until = p.w.now + d
-	p.w.note(p.name, "is held up for "+d.String())
+	p.until = p.w.Now + d
+	p.w.Note(p.name, "is held up for "+d.String())
 	p.armed = 0
 	p.arm(p.until)
 }
 
-// wake does what is due.
-func (p *program) wake() {
-	if p.ended || p.w.now < p.armed || p.armed == 0 || p.w.now < p.until {
+// Wake does what is due.
+func (p *program) Wake() {
+	if p.ended || p.w.Now < p.armed || p.armed == 0 || p.w.Now < p.until {
 		return
 	}
 	p.armed = 0
@@ -95,31 +95,31 @@ func (p *program) wake() {
 	}
 	p.m.Tick(p.now())
 	p.carryOut()
-	if p.app.work(); p.ended || p.w.now < p.until {
+	if p.app.work(); p.ended || p.w.Now < p.until {
 		return
 	}
 	p.carryOut()
 	if at, ok := p.m.Deadline(); ok {
-		p.arm(max(Time(at), p.w.now+1))
+		p.arm(max(Time(at), p.w.Now+1))
 	}
 	if at, ok := p.app.due(); ok {
-		p.arm(max(at, p.w.now+1))
+		p.arm(max(at, p.w.Now+1))
 	}
-	p.w.phases.check()
+	p.w.Phases.Check()
 }
 
 // end is that the process ends, without a word to anybody.
 func (p *program) end() {
 	p.ended = true
 	for _, l := range p.links {
-		l.ch.reset(true)
+		l.ch.Reset(true)
 	}
 	p.links, p.missed = nil, nil
 }
 
 // hears does something that comes from outside, now or when the program goes on.
 func (p *program) hears(what func()) {
-	if p.w.now < p.until || len(p.missed) > 0 {
+	if p.w.Now < p.until || len(p.missed) > 0 {
 		p.missed = append(p.missed, what)
 		return
 	}
@@ -130,25 +130,25 @@ func (p *program) hears(what func()) {
 
 // carryOut does what the machine wants.
 func (p *program) carryOut() {
-	for p.w.failure == nil && !p.ended {
+	for p.w.Failure == nil && !p.ended {
 		fx := p.m.Take()
 		for _, id := range fx.Close {
 			if l := p.link(id); l != nil {
 				p.forget(l)
-				l.ch.reset(p.rng.IntN(2) == 0 && !l.late)
-				l.ch.net.Learn(simnet.Client)
+				l.ch.Reset(p.rng.IntN(2) == 0 && !l.late)
+				l.ch.Net.Learn(simnet.Client)
 			}
 		}
 		for _, d := range fx.Dial {
 			l := &programLink{id: d.Link, of: p}
-			l.ch = p.w.dial(l, p.name, d.Address)
+			l.ch = p.w.Dial(l, p.name, d.Address)
 			p.links = append(p.links, l)
 		}
 		for _, out := range fx.Write {
 			if l := p.link(out.Link); l != nil {
 				l.sends(out.Bytes)
 			}
-			p.m.Reuse(spoil(out.Bytes))
+			p.m.Reuse(Spoil(out.Bytes))
 		}
 		for i := range fx.Delivered {
 			p.app.delivered(&fx.Delivered[i])
@@ -188,18 +188,18 @@ func (l *programLink) sends(frames []byte) {
 		frame := rest[4:size]
 		rest = rest[size:]
 		key, correlation := api.Key(binary.BigEndian.Uint16(frame)), int32(binary.BigEndian.Uint32(frame[4:]))
-		l.ch.note("sends", key, correlation, frame)
+		l.ch.Note("sends", key, correlation, frame)
 		if a, ok := l.of.app.(*txnWorker); ok {
 			a.sends(l, key, correlation)
 		}
-		if n := l.of.losesEnds; key == endTxnKey && n > 0 && l.of.w.phase == phaseSafety && l.of.rng.IntN(n) == 0 {
-			l.ch.losesReply = true
+		if n := l.of.losesEnds; key == endTxnKey && n > 0 && l.of.w.Phase == PhaseSafety && l.of.rng.IntN(n) == 0 {
+			l.ch.LosesReply = true
 		}
 	}
-	l.ch.send(simnet.Client, frames)
+	l.ch.Send(simnet.Client, frames)
 }
 
-func (l *programLink) connected(_ *channel, ok bool) {
+func (l *programLink) Connected(_ *Channel, ok bool) {
 	p := l.of
 	p.hears(func() {
 		switch {
@@ -213,20 +213,20 @@ func (l *programLink) connected(_ *channel, ok bool) {
 	})
 }
 
-func (l *programLink) arrived(_ *channel, bytes []byte) {
+func (l *programLink) Arrived(_ *Channel, bytes []byte) {
 	p := l.of
-	if p.w.now < p.until || len(p.missed) > 0 {
+	if p.w.Now < p.until || len(p.missed) > 0 {
 		bytes = append([]byte(nil), bytes...)
 	}
 	p.hears(func() {
 		if p.link(l.id) == l {
 			p.m.Received(p.now(), l.id, bytes)
-			spoil(bytes)
+			Spoil(bytes)
 		}
 	})
 }
 
-func (l *programLink) lost(*channel) {
+func (l *programLink) Lost(*Channel) {
 	p := l.of
 	p.hears(func() {
 		if p.forget(l) {
@@ -237,5 +237,5 @@ func (l *programLink) lost(*channel) {
 
 // broken ends the run with a promise that this program saw broken.
 func (p *program) broken(oracle, format string, args ...any) {
-	p.w.fail(Correctness, oracle, p.name+": "+fmt.Sprintf(format, args...))
+	p.w.Fail(Correctness, oracle, p.name+": "+fmt.Sprintf(format, args...))
 }

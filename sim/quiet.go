@@ -18,27 +18,27 @@ const (
 
 // growQuiet ends all clients.
 func (w *run) growQuiet() {
-	w.quietSince = w.now
-	w.stopClients()
-	w.after(quietLook, event{kind: evQuiet})
+	w.quietSince = w.Now
+	w.StopClients()
+	w.After(quietLook, Event{Kind: EvQuiet})
 }
 
 // unnamed tells of a controller that a broker does not know as it is now: tools list them by what is registered.
 func (w *run) unnamed() string {
-	for _, v := range w.voters() {
-		if v.p.core.released() && w.opt.firstLevels()[0].From < image.MetadataVersionControllers {
+	for _, v := range w.Voters() {
+		if v.P.Core.Released() && w.Opt.FirstLevels()[0].From < image.MetadataVersionControllers {
 			continue // it may have been refused, and does not ask again
 		}
-		for _, n := range w.nodes {
-			if im := n.p.view.Image; im == nil || im.Feature(image.MetadataVersion) < image.MetadataVersionControllers {
+		for _, n := range w.Nodes {
+			if im := n.P.View.Image; im == nil || im.Feature(image.MetadataVersion) < image.MetadataVersionControllers {
 				continue
 			}
 			found := false
-			for r := range n.p.view.Image.Controllers() {
-				found = found || r.ControllerID == v.self() && r.IncarnationID == v.p.incarnation
+			for r := range n.P.View.Image.Controllers() {
+				found = found || r.ControllerID == v.Self() && r.IncarnationID == v.P.Incarnation
 			}
 			if !found {
-				return n.name + " does not know the controller " + v.name + "; "
+				return n.Name + " does not know the controller " + v.Name + "; "
 			}
 		}
 	}
@@ -47,57 +47,57 @@ func (w *run) unnamed() string {
 
 // checkQuiet goes on to the end when everything is at rest (L6).
 func (w *run) checkQuiet() {
-	if w.phase != phaseQuiet || w.failure != nil {
+	if w.Phase != PhaseQuiet || w.Failure != nil {
 		return
 	}
 	waits := ""
-	for _, n := range w.nodes {
-		if !n.serving() && !(n.p != nil && n.p.booted && !w.opt.Nodes[n.id].Broker) {
-			waits += n.name + " does not serve; "
+	for _, n := range w.Nodes {
+		if !n.Serving() && !(n.P != nil && n.P.Booted && !w.Opt.Nodes[n.ID].Broker) {
+			waits += n.Name + " does not serve; "
 			continue
 		}
-		if list := n.p.core.Waits(); len(list) > 0 {
-			waits += n.name + " keeps " + strings.Join(list, ", ") + "; "
+		if list := n.P.Core.Waits(); len(list) > 0 {
+			waits += n.Name + " keeps " + strings.Join(list, ", ") + "; "
 		}
-		if files := n.logs.Strays(); files != "" && !w.cfg.BlackBox {
-			waits += n.name + " keeps files that nobody knows: " + files + "; "
+		if files := n.Logs.Strays(); files != "" && !w.Cfg.BlackBox {
+			waits += n.Name + " keeps files that nobody knows: " + files + "; "
 		}
 		// Where retention looks seldom nobody can tell.
-		looks := n.cfg.RetentionCheckMs*int64(Millisecond) <= int64(quietBound)/4
-		looks = looks && !n.p.core.released() // which keeps a last segment without records
-		if looks && !w.cfg.BlackBox && w.newest != nil {
-			waits += n.logs.DeletedKept(w.newest, coreView{n.p.core})
+		looks := n.Cfg.RetentionCheckMs*int64(Millisecond) <= int64(quietBound)/4
+		looks = looks && !n.P.Core.Released() // which keeps a last segment without records
+		if looks && !w.Cfg.BlackBox && w.Newest != nil {
+			waits += n.Logs.DeletedKept(w.Newest, n.P.CoreView())
 		}
 	}
-	if waits == "" && !w.alone() {
+	if waits == "" && !w.Alone() {
 		waits = w.unnamed()
 	}
 	if waits == "" {
 		waits = w.differ()
 	}
-	switch left, misplaced := w.moves.Leftovers(), w.misplaced(); {
+	switch left, misplaced := w.Moves.Leftovers(), w.Misplaced(); {
 	case waits == "" && left == "" && misplaced == "":
-		w.enter(phaseStop)
-	case misplaced != "" && w.now > w.quietSince+quietBound:
-		w.fail(Liveness, "M6", fmt.Sprintf("%s after the last client has gone: %s", w.now-w.quietSince, misplaced))
-	case left != "" && w.now > w.quietSince+quietBound:
-		w.fail(Liveness, "M5", fmt.Sprintf("%s after the last client has gone: %s", w.now-w.quietSince, left))
-	case w.now > w.quietSince+quietBound:
-		w.fail(Liveness, "L6", fmt.Sprintf("%s after the last client has gone: %s", w.now-w.quietSince, waits))
+		w.Enter(PhaseStop)
+	case misplaced != "" && w.Now > w.quietSince+quietBound:
+		w.Fail(Liveness, "M6", fmt.Sprintf("%s after the last client has gone: %s", w.Now-w.quietSince, misplaced))
+	case left != "" && w.Now > w.quietSince+quietBound:
+		w.Fail(Liveness, "M5", fmt.Sprintf("%s after the last client has gone: %s", w.Now-w.quietSince, left))
+	case w.Now > w.quietSince+quietBound:
+		w.Fail(Liveness, "L6", fmt.Sprintf("%s after the last client has gone: %s", w.Now-w.quietSince, waits))
 	default:
-		w.after(quietLook, event{kind: evQuiet})
+		w.After(quietLook, Event{Kind: EvQuiet})
 	}
 }
 
 // differ says which replicas do not have the records that their leader has; "": all do.
 func (w *run) differ() string {
-	if w.alone() || w.cfg.BlackBox || w.newest == nil {
+	if w.Alone() || w.Cfg.BlackBox || w.Newest == nil {
 		return ""
 	}
 	var logs []*oracle.Logs
 	var cores []oracle.Core
-	for _, n := range w.nodes {
-		logs, cores = append(logs, n.logs), append(cores, coreView{n.p.core})
+	for _, n := range w.Nodes {
+		logs, cores = append(logs, n.Logs), append(cores, n.P.CoreView())
 	}
-	return oracle.Differ(w.newest, logs, cores)
+	return oracle.Differ(w.Newest, logs, cores)
 }

@@ -12,12 +12,12 @@ import (
 
 // meter is a process's wire.Meter, and the judge of it.
 type meter struct {
-	n      *node
+	n      *Node
 	counts quota.Meter
 	judge  *oracle.Quotas
 }
 
-func (m *meter) now() int64 { return int64(m.n.w.now / Millisecond) }
+func (m *meter) now() int64 { return int64(m.n.W.Now / Millisecond) }
 
 func (m *meter) Charge(t *quota.Table, kind quota.Kind, who quota.Who, amount int64) int32 {
 	return m.counts.Charge(t, kind, who, amount, m.now())
@@ -28,12 +28,12 @@ func (m *meter) Told(t *quota.Table, kind quota.Kind, who quota.Who, throttleMs 
 }
 
 // meters has the process count by the quotas of its image.
-func (n *node) meters(before *wire.Env) {
-	p := n.p
+func (n *Node) meters(before *wire.Env) {
+	p := n.P
 	if p.meter == nil {
-		p.meter = &meter{n: n, judge: oracle.NewQuotas(findings{n.w}, n.cfg.QuotaWindowMs)}
+		p.meter = &meter{n: n, judge: oracle.NewQuotas(findings{n.W}, n.Cfg.QuotaWindowMs)}
 	}
-	p.env.Limit(n.cfg, p.meter, before)
+	p.env.Limit(n.Cfg, p.meter, before)
 }
 
 // throttling is what a connection knows of quotas.
@@ -45,20 +45,20 @@ type throttling struct {
 }
 
 // judged reports whether the oracle of quotas looks at a connection.
-func (c *serverConn) judged() bool { return c.n.w.opt.Quotas.Every > 0 && c.n.p.meter != nil }
+func (c *serverConn) judged() bool { return c.n.W.Opt.Quotas.Every > 0 && c.n.P.meter != nil }
 
 // begins shows the oracle a request that is taken from the connection.
 func (c *serverConn) begins(r *contract.Request, f *wire.Frame) {
 	if r == nil || !c.judged() {
 		return
 	}
-	m := c.n.p.meter
-	m.judge.Begins(&c.owed, c.ch.name, m.now())
-	u := oracle.Use{User: r.Principal.Name, Client: r.ClientID, Image: c.n.p.env.Image}
+	m := c.n.P.meter
+	m.judge.Begins(&c.owed, c.ch.Name, m.now())
+	u := oracle.Use{User: r.Principal.Name, Client: r.ClientID, Image: c.n.P.env.Image}
 	switch {
 	case r.Produce != nil:
 		u.Key, u.Least, u.Most = quota.Keys[quota.Produce], int64(len(f.Data)), int64(len(f.Data))+4
-	case r.Fetch != nil && c.ch.from == nil:
+	case r.Fetch != nil && c.ch.From == nil:
 		u.Key = quota.Keys[quota.Fetch]
 	case r.Key == api.CreateTopics || r.Key == api.DeleteTopics || r.Key == api.CreatePartitions:
 		return
@@ -93,24 +93,24 @@ func (c *serverConn) leaves(answer []byte, muteMs int32) {
 		correlation := int32(binary.BigEndian.Uint32(answer[4:]))
 		if u, ok := c.uses[correlation]; ok {
 			delete(c.uses, correlation)
-			c.n.p.meter.judge.Answered(&c.owed, u, c.n.p.meter.now(), muteMs)
+			c.n.P.meter.judge.Answered(&c.owed, u, c.n.P.meter.now(), muteMs)
 		}
 	}
-	if until := c.n.w.now + Time(muteMs)*Millisecond; muteMs > 0 && until > c.mutedUntil {
+	if until := c.n.W.Now + Time(muteMs)*Millisecond; muteMs > 0 && until > c.mutedUntil {
 		c.mutedUntil = until
-		c.n.w.at(event{kind: evUnmute, at: until, who: c.ch.id, life: c.n.life})
+		c.n.W.At(Event{Kind: EvUnmute, At: until, Who: c.ch.ID, Life: c.n.Life})
 	}
 }
 
 // unmute has the node read on, unless it is paused.
-func (ch *channel) unmute(e *event) {
-	switch n := ch.node; {
-	case e.life != n.life:
-	case ch.w.now < n.pausedUntil:
-		e.at = n.pausedUntil
-		ch.w.heap.push(*e)
+func (ch *Channel) unmute(e *Event) {
+	switch n := ch.Node; {
+	case e.Life != n.Life:
+	case ch.w.Now < n.PausedUntil:
+		e.At = n.PausedUntil
+		ch.w.Heap.Push(*e)
 	default:
-		ch.server.pump()
+		ch.Server.pump()
 		n.settle()
 	}
 }

@@ -23,56 +23,56 @@ const returnsWithin = Second
 
 // races is what is remembered of one process for them.
 type races struct {
-	commits   map[string]string // the group of the last TxnOffsetCommit, by transactional id
-	questions []question
-	lost      map[stream.ID]lostLead
-	requests  map[requestID]clientAt // that it has not answered yet as a coordinator
+	Commits   map[string]string // the group of the last TxnOffsetCommit, by transactional id
+	Questions []Question
+	Lost      map[stream.ID]LostLead
+	Requests  map[RequestID]ClientAt // that it has not answered yet as a coordinator
 }
 
-// question is under way to a transaction's coordinator: whether the transaction is open in a partition.
-type question struct {
-	call       contract.CallID
-	at         place
-	group      string // whose offsets it is asked for; "": for records
-	generation int32
+// Question is under way to a transaction's coordinator: whether the transaction is open in a partition.
+type Question struct {
+	Call       contract.CallID
+	At         Place
+	Group      string // whose offsets it is asked for; "": for records
+	Generation int32
 }
 
-// lostLead is a partition of a coordinator's topic that a process has ceased to lead.
-type lostLead struct {
-	at    Time
-	taken bool // another node has led it since
+// LostLead is a partition of a coordinator's topic that a process has ceased to lead.
+type LostLead struct {
+	At    Time
+	Taken bool // another node has led it since
 }
 
-type requestID struct {
-	conn        contract.ConnID
-	correlation int32
+type RequestID struct {
+	Conn        contract.ConnID
+	Correlation int32
 }
 
-// clientAt is a client of the coordinators of one partition.
-type clientAt struct {
-	name string
-	id   stream.ID
+// ClientAt is a client of the coordinators of one partition.
+type ClientAt struct {
+	Name string
+	ID   stream.ID
 }
 
 // reign is a node that coordinates in a leader epoch.
 type reign struct {
-	by    *node
+	by    *Node
 	epoch record.Epoch
 }
 
 // noteRaces looks at a Step. The node's metadata are still those of before it.
-func (w *Injector) noteRaces(n *node, ev *contract.Event) {
-	if n.p.view.Image == nil || n.p.core.released() {
+func (w *Injector) noteRaces(n *Node, ev *contract.Event) {
+	if n.P.View.Image == nil || n.P.Core.Released() {
 		return
 	}
-	if w.txns != nil {
+	if w.Txns != nil {
 		w.noteQuestions(n, ev)
 	}
-	if w.alone() {
+	if w.Alone() {
 		return
 	}
-	if n.p.fx.Publish != nil {
-		noteLeads(n, n.p.view.Image, n.p.fx.Publish)
+	if n.P.Fx.Publish != nil {
+		noteLeads(n, n.P.View.Image, n.P.Fx.Publish)
 	}
 	if ev.Kind == contract.EvRequest && ev.Request.Body != nil {
 		w.noteRequest(n, ev.Request)
@@ -81,32 +81,32 @@ func (w *Injector) noteRaces(n *node, ev *contract.Event) {
 }
 
 // placeFor finds a partition in the node's metadata.
-func placeFor(n *node, topic string, partition int32) (place, bool) {
-	t, ok := n.p.view.Image.Topic(topic)
+func placeFor(n *Node, topic string, partition int32) (Place, bool) {
+	t, ok := n.P.View.Image.Topic(topic)
 	if !ok || int(partition) >= len(t.Partitions) {
-		return place{}, false
+		return Place{}, false
 	}
-	return placeOf(t, partition), true
+	return PlaceOf(t, partition), true
 }
 
 // noteQuestions compares how things stood when a transaction was asked about, and when the answer comes.
-func (w *Injector) noteQuestions(n *node, ev *contract.Event) {
-	r := &n.p.watched.races
+func (w *Injector) noteQuestions(n *Node, ev *contract.Event) {
+	r := &n.P.Watched.Races
 	if ev.Kind == contract.EvRequest {
 		if q, ok := ev.Request.Body.(*kmsg.TxnOffsetCommitRequest); ok {
-			put(&r.commits, q.TransactionalID, q.Group)
+			put(&r.Commits, q.TransactionalID, q.Group)
 		}
 	}
 	if ev.Kind == contract.EvAnswered {
-		r.questions = slices.DeleteFunc(r.questions, func(q question) bool {
-			if q.call == ev.Call && ev.Answer != nil {
+		r.Questions = slices.DeleteFunc(r.Questions, func(q Question) bool {
+			if q.Call == ev.Call && ev.Answer != nil {
 				noteAnswered(n, &q)
 			}
-			return q.call == ev.Call
+			return q.Call == ev.Call
 		})
 	}
-	for i := range n.p.fx.Calls {
-		call := &n.p.fx.Calls[i]
+	for i := range n.P.Fx.Calls {
+		call := &n.P.Fx.Calls[i]
 		if req, ok := call.Body.(*kmsg.AddPartitionsToTxnRequest); ok {
 			for k := range req.Transactions {
 				w.noteAsked(n, call, &req.Transactions[k])
@@ -115,36 +115,36 @@ func (w *Injector) noteQuestions(n *node, ev *contract.Event) {
 	}
 }
 
-func (w *Injector) noteAsked(n *node, call *contract.Call, txn *kmsg.AddPartitionsToTxnRequestTransaction) {
-	r := &n.p.watched.races
+func (w *Injector) noteAsked(n *Node, call *contract.Call, txn *kmsg.AddPartitionsToTxnRequestTransaction) {
+	r := &n.P.Watched.Races
 	for _, t := range txn.Topics {
 		at, ok := placeFor(n, t.Topic, t.Partitions[0])
-		if !ok || at.Leader != n.self() {
+		if !ok || at.Leader != n.Self() {
 			continue
 		}
-		q := question{call: call.ID, at: at}
-		if name := r.commits[txn.TransactionalID]; t.Topic == config.GroupsTopic {
-			if q.generation, ok = generation(n, at.id, name); ok {
-				q.group = name
+		q := Question{Call: call.ID, At: at}
+		if name := r.Commits[txn.TransactionalID]; t.Topic == config.GroupsTopic {
+			if q.Generation, ok = generation(n, at.ID, name); ok {
+				q.Group = name
 			}
 		}
-		r.questions = append(r.questions, q)
-		w.delayQuestion(n, call, txn.TransactionalID, q.group != "")
+		r.Questions = append(r.Questions, q)
+		w.delayQuestion(n, call, txn.TransactionalID, q.Group != "")
 	}
 }
 
-func noteAnswered(n *node, q *question) {
-	if now, ok := placeFor(n, q.at.topic, q.at.id.Partition); ok && now.LeaderEpoch > q.at.LeaderEpoch {
-		n.w.reach(mark.EpochAmidQuestion)
+func noteAnswered(n *Node, q *Question) {
+	if now, ok := placeFor(n, q.At.Topic, q.At.ID.Partition); ok && now.LeaderEpoch > q.At.LeaderEpoch {
+		n.W.Reach(mark.EpochAmidQuestion)
 	}
-	if now, ok := generation(n, q.at.id, q.group); ok && q.group != "" && now > q.generation {
-		n.w.reach(mark.GenerationAmidQuestion)
+	if now, ok := generation(n, q.At.ID, q.Group); ok && q.Group != "" && now > q.Generation {
+		n.W.Reach(mark.GenerationAmidQuestion)
 	}
 }
 
 // generation is that of a group which the node serves from a partition.
-func generation(n *node, id stream.ID, name string) (int32, bool) {
-	for _, at := range n.p.core.Coordinates() {
+func generation(n *Node, id stream.ID, name string) (int32, bool) {
+	for _, at := range n.P.Core.Coordinates() {
 		if at.Stream == id {
 			return at.Machine.(*group.Shard).Generation(name)
 		}
@@ -153,61 +153,61 @@ func generation(n *node, id stream.ID, name string) (int32, bool) {
 }
 
 // noteLeads looks for a partition of a coordinator's topic that is back from another leader.
-func noteLeads(n *node, was, now *image.Image) {
-	r := &n.p.watched.races
+func noteLeads(n *Node, was, now *image.Image) {
+	r := &n.P.Watched.Races
 	for _, name := range []string{config.GroupsTopic, config.TransactionsTopic} {
 		old, known := was.Topic(name)
 		t, there := now.Topic(name)
 		for i := 0; known && there && i < min(len(old.Partitions), len(t.Partitions)); i++ {
-			p := placeOf(t, int32(i))
-			lost, away := r.lost[p.id]
+			p := PlaceOf(t, int32(i))
+			lost, away := r.Lost[p.ID]
 			switch {
-			case p.Leader == n.self():
-				if delete(r.lost, p.id); lost.taken && n.w.now-lost.at <= returnsWithin {
-					n.w.reach(mark.LeadReturned)
+			case p.Leader == n.Self():
+				if delete(r.Lost, p.ID); lost.Taken && n.W.Now-lost.At <= returnsWithin {
+					n.W.Reach(mark.LeadReturned)
 				}
-			case old.Partitions[i].Leader == n.self() && n.p.ready:
-				put(&r.lost, p.id, lostLead{n.w.now, p.Leader != record.NoNode})
+			case old.Partitions[i].Leader == n.Self() && n.P.Ready:
+				put(&r.Lost, p.ID, LostLead{At: n.W.Now, Taken: p.Leader != record.NoNode})
 			case away && p.Leader != record.NoNode:
-				r.lost[p.id] = lostLead{lost.at, true}
+				r.Lost[p.ID] = LostLead{At: lost.At, Taken: true}
 			}
 		}
 	}
 }
 
 // noteRequest looks for a client that has had an answer from a later coordinator than this one.
-func (w *Injector) noteRequest(n *node, req *contract.Request) {
+func (w *Injector) noteRequest(n *Node, req *contract.Request) {
 	topic, key := coordinatedBy(req.Body)
-	t, ok := n.p.view.Image.Topic(topic)
+	t, ok := n.P.View.Image.Topic(topic)
 	if !ok || len(t.Partitions) == 0 {
 		return
 	}
-	p := placeOf(t, coordinator.PartitionFor(key, int32(len(t.Partitions))))
-	if !n.p.core.Coordinating(p.id) {
+	p := PlaceOf(t, coordinator.PartitionFor(key, int32(len(t.Partitions))))
+	if !n.P.Core.Coordinating(p.ID) {
 		return
 	}
-	client := clientAt{req.ClientID, p.id}
+	client := ClientAt{Name: req.ClientID, ID: p.ID}
 	if last, ok := w.answeredBy[client]; ok && last.by != n && last.epoch > p.LeaderEpoch {
-		w.reach(mark.AskedAfterSuccessor)
+		w.Reach(mark.AskedAfterSuccessor)
 	}
-	put(&n.p.watched.races.requests, requestID{req.Conn, req.Correlation}, client)
+	put(&n.P.Watched.Races.Requests, RequestID{Conn: req.Conn, Correlation: req.Correlation}, client)
 }
 
 // noteAnswers remembers the latest coordinator that has answered each client.
-func (w *Injector) noteAnswers(n *node) {
-	r := &n.p.watched.races
-	for i := 0; i < len(n.p.fx.Replies) && len(r.requests) > 0; i++ {
-		reply := &n.p.fx.Replies[i]
-		id := requestID{reply.Conn, reply.Correlation}
-		client, asked := r.requests[id]
+func (w *Injector) noteAnswers(n *Node) {
+	r := &n.P.Watched.Races
+	for i := 0; i < len(n.P.Fx.Replies) && len(r.Requests) > 0; i++ {
+		reply := &n.P.Fx.Replies[i]
+		id := RequestID{Conn: reply.Conn, Correlation: reply.Correlation}
+		client, asked := r.Requests[id]
 		if !asked {
 			continue
 		}
-		if delete(r.requests, id); n.p.conns[reply.Conn] == nil || !n.p.core.Coordinating(client.id) {
+		if delete(r.Requests, id); n.P.Conns[reply.Conn] == nil || !n.P.Core.Coordinating(client.ID) {
 			continue
 		}
-		t, _ := n.p.view.Image.TopicByID(client.id.Topic)
-		if epoch := t.Partitions[client.id.Partition].LeaderEpoch; epoch >= w.answeredBy[client].epoch {
+		t, _ := n.P.View.Image.TopicByID(client.ID.Topic)
+		if epoch := t.Partitions[client.ID.Partition].LeaderEpoch; epoch >= w.answeredBy[client].epoch {
 			put(&w.answeredBy, client, reign{n, epoch})
 		}
 	}

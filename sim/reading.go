@@ -18,7 +18,7 @@ import (
 // partition from its log start up to what its latest offset was. What they are given position.go
 // judges.
 type reading struct {
-	c       *client
+	c       *Client
 	k       *proto.Consumer
 	rng     prng.Source
 	reset   proto.Reset
@@ -69,22 +69,22 @@ const (
 	soughtTime
 )
 
-func newReading(c *client) *reading {
+func newReading(c *Client) *reading {
 	o := c.opt
-	r := &reading{c: c, edit: c.edit(), rng: source(c.w.opt.Seed, forReads+purpose(c.id)), reset: o.Reset}
+	r := &reading{c: c, edit: c.edit(), rng: Source(c.W.Opt.Seed, ForReads+Purpose(c.id)), reset: o.Reset}
 	r.k = c.m.NewConsumer(proto.ConsumerConfig{MinBytes: o.MinBytes, MaxBytes: o.MaxBytes, PartitionMaxBytes: o.MaxBytes, MaxWait: int64(o.MaxWaitMs+1) * int64(Millisecond),
-		Reset: o.Reset, NoSessions: !o.Sessions, Rack: c.w.opt.Moves.rack(c.id)})
+		Reset: o.Reset, NoSessions: !o.Sessions, Rack: c.W.Opt.Moves.Rack(c.id)})
 	return r
 }
 
 // startReaders begins the last phase: for each topic somebody who reads all of it.
 func (w *Driver) startReaders() {
-	for i := range w.opt.Topics {
+	for i := range w.Opt.Topics {
 		from := w.clientOf(i)
 		if from == nil {
 			continue // nobody was there to make it
 		}
-		opt := &ClientOptions{Topic: i, Timeout: 5 * Second, Versions: Versions{11, 12, 8, 12}, MaxBytes: 1 << 20, MaxWaitMs: 100, MinBytes: 1, Sessions: from.opt.Sessions, Reset: proto.ResetNone}
+		opt := &ClientOptions{Topic: i, Timeout: 5 * Second, Versions: Versions{Produce: 11, Fetch: 12, ListOffsets: 8, Metadata: 12}, MaxBytes: 1 << 20, MaxWaitMs: 100, MinBytes: 1, Sessions: from.opt.Sessions, Reset: proto.ResetNone}
 		c := newClient(w, int32(len(w.clients)), opt)
 		c.begin()
 		c.r, c.known = newReading(c), true
@@ -93,7 +93,7 @@ func (w *Driver) startReaders() {
 	}
 }
 
-func (w *Driver) clientOf(topic int) *client {
+func (w *Driver) clientOf(topic int) *Client {
 	for _, c := range w.clients {
 		if c.opt.Topic == topic {
 			return c
@@ -104,13 +104,13 @@ func (w *Driver) clientOf(topic int) *client {
 
 // work does what the application does of its own accord.
 func (r *reading) work() {
-	now := r.c.w.now
+	now := r.c.W.Now
 	switch {
 	case !r.c.known || r.edit != nil && r.edit.NoReads:
 		return
 	case len(r.parts) == 0:
 		r.assign()
-	case r.c.w.phase == phaseDrain:
+	case r.c.W.Phase == PhaseDrain:
 		r.busy = 0
 		for i := range r.parts {
 			r.pause(i, false)
@@ -139,7 +139,7 @@ func (r *reading) assign() {
 	r.parts = make([]cursor, r.c.topic.Partitions)
 	for i := range r.parts {
 		r.parts[i].end = record.NoOffset
-		r.k.Assign(r.c.m, int64(r.c.w.now), r.c.topic.Name, int32(i), proto.At(0))
+		r.k.Assign(r.c.m, int64(r.c.W.Now), r.c.topic.Name, int32(i), proto.At(0))
 		r.sought(i, sought{kind: soughtOffset})
 		if !r.final && r.rng.IntN(3) == 0 && !r.quiet() {
 			r.seek(i, r.draw(i))
@@ -155,7 +155,7 @@ func (r *reading) act(i int) {
 	case 2, 3:
 		r.pause(i, !r.parts[i].paused)
 	case 4:
-		r.busy = r.c.w.now + Time(r.rng.N(uint64(2*Second)))
+		r.busy = r.c.W.Now + Time(r.rng.N(uint64(2*Second)))
 		r.next = r.busy
 	default:
 		r.listLatest(i)
@@ -173,7 +173,7 @@ func (r *reading) draw(i int) sought {
 	case 3:
 		return sought{kind: soughtLatest, offset: record.Offset(rng.IntN(20))}
 	case 4:
-		return sought{kind: soughtTime, time: wallBase + record.UnixMillis(rng.N(uint64(r.c.w.now/Millisecond+1)))}
+		return sought{kind: soughtTime, time: WallBase + record.UnixMillis(rng.N(uint64(r.c.W.Now/Millisecond+1)))}
 	case 5:
 		return sought{kind: soughtOffset, offset: end + record.Offset(rng.IntN(10))}
 	}
@@ -182,13 +182,13 @@ func (r *reading) draw(i int) sought {
 
 // acked is what every acknowledged record of a partition lies below.
 func (r *reading) acked(i int) record.Offset {
-	return r.c.w.ledger.part(r.c.opt.Topic, int32(i)).AckedEnd
+	return r.c.W.Ledger.Part(r.c.opt.Topic, int32(i)).AckedEnd
 }
 
 // floor is what a latest offset does not lie below. In a cluster one that has just begun to lead, or does no longer and has not heard of it, may know less than others
 // have acknowledged.
 func (r *reading) floor(i int) record.Offset {
-	if !r.c.w.alone() {
+	if !r.c.W.Alone() {
 		return 0
 	}
 	return r.acked(i)
@@ -214,7 +214,7 @@ func (r *reading) seek(i int, s sought) {
 	case soughtTime:
 		start = proto.AtTime(s.time)
 	}
-	r.k.Seek(r.c.m, int64(r.c.w.now), r.c.topic.Name, int32(i), start)
+	r.k.Seek(r.c.m, int64(r.c.W.Now), r.c.topic.Name, int32(i), start)
 	r.sought(i, s)
 }
 
@@ -225,13 +225,13 @@ func (r *reading) sought(i int, s sought) {
 	if s.kind == soughtOffset {
 		p.at = s.offset
 	}
-	p.call = r.c.w.past.event()
-	r.c.w.past.sought(r.c, int32(i), p.at)
+	p.call = r.c.W.Past.event()
+	r.c.W.Past.sought(r.c, int32(i), p.at)
 }
 
 // goOn has a partition read from an offset on that is no other place than it was at: what lies between cannot be read.
 func (r *reading) goOn(i int, from record.Offset) {
-	if part := r.c.w.ledger.part(r.c.opt.Topic, int32(i)); r.final {
+	if part := r.c.W.Ledger.Part(r.c.opt.Topic, int32(i)); r.final {
 		part.Passed = append(part.Passed, oracle.Span{From: r.parts[i].at, To: from})
 	}
 	powers := r.parts[i].powers
@@ -242,7 +242,7 @@ func (r *reading) goOn(i int, from record.Offset) {
 func (r *reading) pause(i int, paused bool) {
 	if r.parts[i].paused != paused {
 		r.parts[i].paused, r.parts[i].behind = paused, 0
-		r.k.Pause(r.c.m, int64(r.c.w.now), r.c.topic.Name, int32(i), paused)
+		r.k.Pause(r.c.m, int64(r.c.W.Now), r.c.topic.Name, int32(i), paused)
 	}
 }
 
@@ -256,7 +256,7 @@ func (r *reading) listLatest(i int) {
 	t.Partitions = append(t.Partitions, p)
 	req.Topics = append(req.Topics, t)
 	r.asks = true
-	floor, call := r.floor(i), r.c.w.past.event()
+	floor, call := r.floor(i), r.c.W.Past.event()
 	r.c.do(proto.Operation{Request: req, Target: proto.Leader(t.Topic, p.Partition), MaxVersion: -1}, func(resp kmsg.Response) {
 		r.asks = false
 		r.listed(i, floor, call, &resp.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0])
@@ -268,26 +268,26 @@ const latest = -1
 
 // listed takes a latest offset. It may be wanting for a while, but it is never behind what was acknowledged when it was asked, nor behind an earlier one.
 func (r *reading) listed(i int, floor record.Offset, call int64, told *kmsg.ListOffsetsResponseTopicPartition) {
-	w, p := r.c.w, &r.parts[i]
+	w, p := r.c.W, &r.parts[i]
 	at := record.Offset(told.Offset)
 	switch code := errcode.Code(told.ErrorCode); {
 	case code == errcode.OffsetNotAvailable, code == errcode.LeaderNotAvailable,
 		// Of a replica whose disk is new, while nobody leads that it could be copied from.
-		code == errcode.KafkaStorageError && (w.mayLose() || w.marks[mark.ReplicaWiped]),
+		code == errcode.KafkaStorageError && (w.MayLose() || w.Marks[mark.ReplicaWiped]),
 		// Of a partition that a full disk has no space to create: it has no records yet.
-		code == errcode.KafkaStorageError && findings{w.World}.WasFull() && max(floor, p.latest) <= 0:
+		code == errcode.KafkaStorageError && w.Findings().WasFull() && max(floor, p.latest) <= 0:
 		return
-	case (code == errcode.NotLeaderOrFollower || code == errcode.UnknownTopicOrPartition || code == errcode.FencedLeaderEpoch || code == errcode.UnknownLeaderEpoch) && (!w.alone() || w.unregisters()): // it is asked again
+	case (code == errcode.NotLeaderOrFollower || code == errcode.UnknownTopicOrPartition || code == errcode.FencedLeaderEpoch || code == errcode.UnknownLeaderEpoch) && (!w.Alone() || w.unregisters()): // it is asked again
 		return
 	case code != errcode.None:
-		w.fail(Correctness, "watermark", fmt.Sprintf("%s-%d: the latest offset is not told: %v", r.c.topic.Name, i, code))
+		w.Fail(Correctness, "watermark", fmt.Sprintf("%s-%d: the latest offset is not told: %v", r.c.topic.Name, i, code))
 		return
 	}
-	if least := max(floor, p.latest); r.c.topic.Durable() && at < least && w.alone() {
-		w.fail(Correctness, "watermark", fmt.Sprintf("%s-%d: the latest offset is %d; acknowledged or told before was %d", r.c.topic.Name, i, at, least))
+	if least := max(floor, p.latest); r.c.topic.Durable() && at < least && w.Alone() {
+		w.Fail(Correctness, "watermark", fmt.Sprintf("%s-%d: the latest offset is %d; acknowledged or told before was %d", r.c.topic.Name, i, at, least))
 	}
 	p.latest = at
-	w.past.latest(r.c, int32(i), call, at)
+	w.Past.latest(r.c, int32(i), call, at)
 	if r.final {
 		p.end = at
 	}
@@ -295,8 +295,8 @@ func (r *reading) listed(i int, floor record.Offset, call int64, told *kmsg.List
 
 // due returns when work may have something to do by itself.
 func (r *reading) due() (Time, bool) {
-	w := r.c.w
-	return r.next, r.c.known && !r.asks && !r.quiet() && (w.phase == phaseSafety || w.phase == phaseRead && r.unfinished() != "")
+	w := r.c.W
+	return r.next, r.c.known && !r.asks && !r.quiet() && (w.Phase == PhaseSafety || w.Phase == PhaseRead && r.unfinished() != "")
 }
 
 // unfinished: a last reader reads to the end; any other one reads, once faults have stopped, all that was acknowledged.
@@ -308,10 +308,10 @@ func (r *reading) unfinished() string {
 			return fmt.Sprintf("the end of partition %d is not known", i)
 		case r.final:
 			until = p.end
-		case r.c.opt.MinBytes > r.c.opt.MaxBytes || len(r.c.w.ledger.part(r.c.opt.Topic, int32(i)).Damaged) > 0:
+		case r.c.opt.MinBytes > r.c.opt.MaxBytes || len(r.c.W.Ledger.Part(r.c.opt.Topic, int32(i)).Damaged) > 0:
 			continue // it waits for more than it takes, batch by batch; or there may be nothing that it can read
-		case p.at < until && findings{r.c.w.World}.Overrun(r.c.topic.Name, int32(i)): // what was acknowledged may be gone
-			if _, end, led := r.c.w.bounds(r.c.topic.Name, int32(i)); led {
+		case p.at < until && r.c.W.Findings().Overrun(r.c.topic.Name, int32(i)): // what was acknowledged may be gone
+			if _, end, led := r.c.W.bounds(r.c.topic.Name, int32(i)); led {
 				until = min(until, end)
 			}
 		}

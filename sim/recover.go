@@ -19,23 +19,23 @@ import (
 )
 
 // config reads the configuration of a start. It is that of the start before, mostly.
-func (n *node) config(entries []config.Entry) (cfg *config.Node, err error) {
-	if n.cfg == nil || !slices.Equal(entries, n.entries) {
-		n.cfg, err = config.ParseNode(entries)
+func (n *Node) config(entries []config.Entry) (cfg *config.Node, err error) {
+	if n.Cfg == nil || !slices.Equal(entries, n.entries) {
+		n.Cfg, err = config.ParseNode(entries)
 		n.entries = entries
 	}
-	return n.cfg, err
+	return n.Cfg, err
 }
 
 // recoverDirs returns Boot and then, in drawn order, Opened for each stream.
-func (n *node) recoverDirs() ([]contract.Event, error) {
-	p := n.p
-	boot := &contract.Boot{NodeID: n.self(), Incarnation: n.newUUID()}
-	p.incarnation = boot.Incarnation
+func (n *Node) recoverDirs() ([]contract.Event, error) {
+	p := n.P
+	boot := &contract.Boot{NodeID: n.Self(), Incarnation: n.NewUUID()}
+	p.Incarnation = boot.Incarnation
 	n.ids.Bytes(boot.Seed[:])
-	boot.Config = append(n.identity(), n.w.opt.Node...)
-	if n.w.opt.Nodes[n.id].Kafkas {
-		boot.Config = append(boot.Config, kafkasTimes()...)
+	boot.Config = append(n.identity(), n.W.Opt.Node...)
+	if n.W.Opt.Nodes[n.ID].Kafkas {
+		boot.Config = append(boot.Config, KafkasTimes()...)
 	}
 	if err := n.openDirs(boot); err != nil {
 		return nil, err
@@ -48,19 +48,19 @@ func (n *node) recoverDirs() ([]contract.Event, error) {
 	if err != nil {
 		return nil, err
 	}
-	if boot.Snapshots, boot.Bootstrap, err = p.dirs[0].dir.Snapshots(); err != nil {
+	if boot.Snapshots, boot.Bootstrap, err = p.Dirs[0].Dir.Snapshots(); err != nil {
 		return nil, err
 	}
 	events := []contract.Event{{Kind: contract.EvBoot, Boot: boot}}
 	var all []*segment.Dir
-	for _, d := range p.dirs {
-		all = append(all, d.dir)
+	for _, d := range p.Dirs {
+		all = append(all, d.Dir)
 	}
 	folders, err := segment.AllFolders(all)
 	if err != nil {
 		return nil, err
 	}
-	for i, d := range p.dirs {
+	for i, d := range p.Dirs {
 		if events, err = d.recover(folders[i], boot, events); err != nil {
 			return nil, err
 		}
@@ -69,26 +69,26 @@ func (n *node) recoverDirs() ([]contract.Event, error) {
 	if boot.Futures, err = segment.Futures(all); err != nil {
 		return nil, err
 	}
-	for _, d := range p.dirs {
+	for _, d := range p.Dirs {
 		if events, err = d.enlist(boot, events); err != nil {
 			return nil, err
 		}
 	}
 	for i := len(events) - 1; i > 1; i-- {
-		j := 1 + n.rng.IntN(i)
+		j := 1 + n.RNG.IntN(i)
 		events[i], events[j] = events[j], events[i]
 	}
 	if err := n.readQuorum(boot); err != nil {
 		return nil, err
 	}
-	for _, d := range p.dirs {
-		n.logs.CheckEntries(d.known(), events[1:])
+	for _, d := range p.Dirs {
+		n.Logs.CheckEntries(d.known(), events[1:])
 	}
 	n.observeStart(events[1:])
 	boot.Streams = len(events) - 1
-	p.streams = boot.Streams
-	p.view = query.View{Self: boot.NodeID, ClusterID: boot.ClusterID, Config: cfg}
-	empty := p.view
+	p.Streams = boot.Streams
+	p.View = query.View{Self: boot.NodeID, ClusterID: boot.ClusterID, Config: cfg}
+	empty := p.View
 	empty.Image = image.Empty()
 	p.env = wire.NewEnv(&empty, n.prepare, nil)
 	p.rights, _ = access.SettingsOf(cfg)
@@ -97,25 +97,25 @@ func (n *node) recoverDirs() ([]contract.Event, error) {
 }
 
 // readQuorum reads the files that say how the node takes part in the quorum.
-func (n *node) readQuorum(boot *contract.Boot) (err error) {
-	dir := n.p.dirs[0].dir
+func (n *Node) readQuorum(boot *contract.Boot) (err error) {
+	dir := n.P.Dirs[0].Dir
 	if boot.QuorumState, err = dir.ReadOptional(contract.QuorumStateSlot.Name); err != nil {
 		return err
 	}
-	if n.w.membership != nil {
-		boot.Quorum = n.w.membership.start(n)
+	if n.W.Membership != nil {
+		boot.Quorum = n.W.Membership.Start(n)
 	}
 	boot.Quorum.Conflict, err = dir.ReadOptional(evidence.ConflictFile)
 	return err
 }
 
 // openDirs opens and identifies the directories: the whole disk if there is one, else a folder for each. Clean marks go before anything is written.
-func (n *node) openDirs(boot *contract.Boot) error {
-	disk := n.disk.Mount()
-	for i := range n.w.opt.Dirs {
-		d := &logDir{n: n}
+func (n *Node) openDirs(boot *contract.Boot) error {
+	disk := n.Disk.Mount()
+	for i := range n.W.Opt.Dirs {
+		d := &LogDir{n: n}
 		var fs vfs.FS = disk
-		if n.w.opt.Dirs > 1 {
+		if n.W.Opt.Dirs > 1 {
 			d.root = fmt.Sprintf("d%d/", i)
 			if err := disk.Mkdir(d.root[:2]); err != nil && !errors.Is(err, vfs.ErrExist) {
 				return err
@@ -125,21 +125,21 @@ func (n *node) openDirs(boot *contract.Boot) error {
 			}
 			fs = below{disk, d.root}
 		}
-		d.dir = segment.OpenDirWith(fs, stream.DirID(i), segment.Options{IndexInterval: int64(n.w.opt.Index.Interval), IndexBytes: int64(n.w.opt.Index.Bytes), SyncAllAbove: n.w.opt.SyncAll,
-			SealAbove: n.w.opt.Seal, FillStep: n.w.opt.Fill, JournalPart: n.w.opt.Journal.Part, JournalLeast: n.w.opt.Journal.Least})
-		if n.w.opt.ahead() {
-			d.dir.RemoveLater()
-			d.dir.SpreadWrites(2, backwards)
+		d.Dir = segment.OpenDirWith(fs, stream.DirID(i), segment.Options{IndexInterval: int64(n.W.Opt.Index.Interval), IndexBytes: int64(n.W.Opt.Index.Bytes), SyncAllAbove: n.W.Opt.SyncAll,
+			SealAbove: n.W.Opt.Seal, FillStep: n.W.Opt.Fill, JournalPart: n.W.Opt.Journal.Part, JournalLeast: n.W.Opt.Journal.Least})
+		if n.W.Opt.Ahead() {
+			d.Dir.RemoveLater()
+			d.Dir.SpreadWrites(2, backwards)
 		}
-		n.p.dirs = append(n.p.dirs, d)
-		if _, err := d.dir.Lock(); err != nil {
+		n.P.Dirs = append(n.P.Dirs, d)
+		if _, err := d.Dir.Lock(); err != nil {
 			return err
 		}
 	}
-	props := make([]segment.Properties, len(n.p.dirs))
-	for i, d := range n.p.dirs {
+	props := make([]segment.Properties, len(n.P.Dirs))
+	for i, d := range n.P.Dirs {
 		var err error
-		if props[i], err = d.dir.ReadProperties(); err != nil && !errors.Is(err, vfs.ErrNotExist) {
+		if props[i], err = d.Dir.ReadProperties(); err != nil && !errors.Is(err, vfs.ErrNotExist) {
 			return err
 		}
 		if err == nil {
@@ -149,14 +149,14 @@ func (n *node) openDirs(boot *contract.Boot) error {
 			boot.ClusterID = props[i].ClusterID
 		}
 	}
-	if boot.ClusterID == "" && len(n.w.nodes) > 1 {
-		boot.ClusterID = n.w.cluster // as kafka-storage format was told
+	if boot.ClusterID == "" && len(n.W.Nodes) > 1 {
+		boot.ClusterID = n.W.Cluster // as kafka-storage format was told
 	}
 	if boot.ClusterID == "" {
-		boot.ClusterID = n.newUUID().String()
+		boot.ClusterID = n.NewUUID().String()
 	}
-	for i, d := range n.p.dirs {
-		if err := n.claim(d.dir, props[i], boot); err != nil {
+	for i, d := range n.P.Dirs {
+		if err := n.claim(d.Dir, props[i], boot); err != nil {
 			return err
 		}
 	}
@@ -164,49 +164,49 @@ func (n *node) openDirs(boot *contract.Boot) error {
 }
 
 // claim makes a directory the node's own, if it is new, and takes the clean mark away before anything is written.
-func (n *node) claim(dir *segment.Dir, props segment.Properties, boot *contract.Boot) error {
+func (n *Node) claim(dir *segment.Dir, props segment.Properties, boot *contract.Boot) error {
 	if props.ClusterID == "" {
-		props = segment.Properties{ClusterID: boot.ClusterID, NodeID: boot.NodeID, DirectoryID: n.newUUID()}
+		props = segment.Properties{ClusterID: boot.ClusterID, NodeID: boot.NodeID, DirectoryID: n.NewUUID()}
 		if err := dir.WriteProperties(props); err != nil {
 			return err
 		}
 	}
-	marked := n.disk.Root(int(dir.ID())) + contract.CleanMark
-	_, lacks := n.disk.Peek(marked)
+	marked := n.Disk.Root(int(dir.ID())) + contract.CleanMark
+	_, lacks := n.Disk.Peek(marked)
 	clean, epoch, err := dir.DropCleanMark()
 	if err != nil {
 		return err
 	}
-	n.logs.CheckCleanMark(marked, lacks == nil, clean)
+	n.Logs.CheckCleanMark(marked, lacks == nil, clean)
 	history, err := dir.ReadOptional(evidence.HistoryFile)
 	if err != nil {
 		return err
 	}
 	free, err := dir.FS().Free()
 	if clean {
-		n.w.reach(mark.CleanStart)
+		n.W.Reach(mark.CleanStart)
 	}
-	boot.Dirs = append(boot.Dirs, contract.Dir{ID: props.DirectoryID, Path: dirPath(int(dir.ID())), Clean: clean, Epoch: epoch, Free: free})
+	boot.Dirs = append(boot.Dirs, contract.Dir{ID: props.DirectoryID, Path: DirPath(int(dir.ID())), Clean: clean, Epoch: epoch, Free: free})
 	boot.Dirs[len(boot.Dirs)-1].History = history
 	return err
 }
 
 // recover appends Opened for each stream of a directory.
-func (d *logDir) recover(folders []segment.Folder, boot *contract.Boot, events []contract.Event) ([]contract.Event, error) {
+func (d *LogDir) recover(folders []segment.Folder, boot *contract.Boot, events []contract.Event) ([]contract.Event, error) {
 	var scratch segment.Scratch
 	for _, f := range folders {
-		d.n.logs.LookForZeros(d.root + f.Name)
-		log, opened, err := d.dir.Recover(f, &scratch)
+		d.n.Logs.LookForZeros(d.root + f.Name)
+		log, opened, err := d.Dir.Recover(f, &scratch)
 		if err != nil {
 			return nil, err
 		}
 		if log == nil {
 			continue
 		}
-		if err := d.dir.Add(log); err != nil {
+		if err := d.Dir.Add(log); err != nil {
 			return nil, err
 		}
-		d.n.p.where[log.ID()] = d
+		d.n.P.Where[log.ID()] = d
 		d.n.checkLost(d.root, f.Name, opened)
 		if log.ID() == stream.Metadata {
 			boot.Metadata = *opened
@@ -218,13 +218,13 @@ func (d *logDir) recover(folders []segment.Folder, boot *contract.Boot, events [
 }
 
 // enlist ends the recovery of a directory. It appends Opened for each stream that has lost its folder.
-func (d *logDir) enlist(boot *contract.Boot, events []contract.Event) ([]contract.Event, error) {
-	lost, err := d.dir.Enlist()
-	for _, id := range d.dir.Streams() {
-		d.n.p.router.Found(id, d.dir.ID())
+func (d *LogDir) enlist(boot *contract.Boot, events []contract.Event) ([]contract.Event, error) {
+	lost, err := d.Dir.Enlist()
+	for _, id := range d.Dir.Streams() {
+		d.n.P.router.Found(id, d.Dir.ID())
 	}
 	for _, f := range lost {
-		if r := d.n.w.refusal; d.n.mayLack(f.Stream) || r != nil && r.lacksName(f.Opened.Topic, f.Stream.Partition) {
+		if r := d.n.W.Refusal; d.n.mayLack(f.Stream) || r != nil && r.LacksName(f.Opened.Topic, f.Stream.Partition) {
 			if f.Stream == stream.Metadata {
 				boot.Metadata = *f.Opened
 				continue
@@ -232,7 +232,7 @@ func (d *logDir) enlist(boot *contract.Boot, events []contract.Event) ([]contrac
 			events = append(events, contract.Event{Kind: contract.EvOpened, Stream: f.Stream, Opened: f.Opened})
 			continue
 		}
-		d.n.w.fail(Correctness, "damage", fmt.Sprintf("stream %s: %s", f.Stream, f.Opened.Damage))
+		d.n.W.Fail(Correctness, "damage", fmt.Sprintf("stream %s: %s", f.Stream, f.Opened.Damage))
 	}
 	return events, err
 }
@@ -265,20 +265,20 @@ func (b below) Lock(path string) (vfs.File, error)   { return b.fs.Lock(b.at(pat
 func (b below) SyncsAll() bool { return false }
 func (b below) SyncAll() error { return b.fs.SyncAll() }
 
-// dirOf finds the directory of a partition; nil while its topic is not known, or it is not made.
-func (n *node) dirOf(topic string, partition int32) *logDir {
+// DirOf finds the directory of a partition; nil while its topic is not known, or it is not made.
+func (n *Node) DirOf(topic string, partition int32) *LogDir {
 	if t, ok := n.topic(topic); ok {
-		return n.p.where[stream.ID{Topic: t.ID, Partition: partition}]
+		return n.P.Where[stream.ID{Topic: t.ID, Partition: partition}]
 	}
 	return nil
 }
 
 // topic finds a topic in the metadata that the node has published.
-func (n *node) topic(name string) (*image.Topic, bool) {
-	if n.p.view.Image == nil {
+func (n *Node) topic(name string) (*image.Topic, bool) {
+	if n.P.View.Image == nil {
 		return nil, false
 	}
-	return n.p.view.Image.Topic(name)
+	return n.P.View.Image.Topic(name)
 }
 
 // backwards is an order of writes beside one another that is not that of their appends.

@@ -11,24 +11,24 @@ import (
 // heldBefore is what the node held when the last faults struck. Where they do not stop its start, all of it is there afterwards: metadata that was settled, and the files
 // of every partition, of one that cannot be served, too.
 type heldBefore struct {
-	image *image.Image        // nil: a change of it was under way
-	logs  map[string][]string // by folder
+	Image *image.Image        // nil: a change of it was under way
+	Logs  map[string][]string // by folder
 }
 
 // settled returns the metadata, if nothing that was asked for can still come or go.
-func settled(n *node) *image.Image {
-	if q := n.p.core.Quorum(); q.HighWatermark < q.LogEnd {
+func settled(n *Node) *image.Image {
+	if q := n.P.Core.Quorum(); q.HighWatermark < q.LogEnd {
 		return nil
 	}
-	return n.p.view.Image
+	return n.P.View.Image
 }
 
 // logsHeld lists the log files of clients' topics on the platter. Those topics are never deleted.
-func logsHeld(n *node) map[string][]string {
+func logsHeld(n *Node) map[string][]string {
 	held := map[string][]string{}
-	for _, t := range n.w.opt.Topics {
+	for _, t := range n.W.Opt.Topics {
 		for p := range t.Partitions {
-			held[fmt.Sprintf("%s-%d", t.Name, p)] = n.logPaths(t.Name, p)
+			held[fmt.Sprintf("%s-%d", t.Name, p)] = n.LogPaths(t.Name, p)
 		}
 	}
 	return held
@@ -36,23 +36,23 @@ func logsHeld(n *node) map[string][]string {
 
 // judgeHeld compares what is there now with what was.
 func (w *run) judgeHeld() {
-	r, n := w.refusal, w.nodes[0]
-	for _, t := range w.opt.Topics {
+	r, n := w.Refusal, w.Nodes[0]
+	for _, t := range w.Opt.Topics {
 		for p := range t.Partitions {
 			folder := fmt.Sprintf("%s-%d", t.Name, p)
-			if !r.lacksName(t.Name, p) {
+			if !r.LacksName(t.Name, p) {
 				continue
 			}
-			now := n.logPaths(t.Name, p)
-			for _, path := range r.before.logs[folder] {
-				if !slices.Contains(now, path) && !slices.Contains(r.wiped, true) {
-					w.fail(Correctness, "S5", fmt.Sprintf("%s is deleted, and it was %s's partition.metadata that rotted", path, folder))
+			now := n.LogPaths(t.Name, p)
+			for _, path := range r.Before.Logs[folder] {
+				if !slices.Contains(now, path) && !slices.Contains(r.Wiped, true) {
+					w.Fail(Correctness, "S5", fmt.Sprintf("%s is deleted, and it was %s's partition.metadata that rotted", path, folder))
 				}
 			}
 		}
 	}
-	if was := r.before.image; was != nil && !(r.rotten && r.above) { // else only the topics are looked at
-		w.judgeImage(was, n.p.view.Image)
+	if was := r.Before.Image; was != nil && !(r.Rotten && r.Above) { // else only the topics are looked at
+		w.judgeImage(was, n.P.View.Image)
 	}
 }
 
@@ -60,16 +60,16 @@ func (w *run) judgeHeld() {
 func (w *run) judgeImage(was, is *image.Image) {
 	before, after := lasting(was), lasting(is)
 	if is.NextProducerID() < was.NextProducerID() {
-		w.fail(Correctness, "metadata", fmt.Sprintf("the next producer id is %d, and was %d", is.NextProducerID(), was.NextProducerID()))
+		w.Fail(Correctness, "metadata", fmt.Sprintf("the next producer id is %d, and was %d", is.NextProducerID(), was.NextProducerID()))
 	}
 	for i := range max(len(before), len(after)) {
 		switch {
 		case i >= len(before):
-			w.fail(Correctness, "metadata", "there is a record more after the last fault: "+after[i])
+			w.Fail(Correctness, "metadata", "there is a record more after the last fault: "+after[i])
 		case i >= len(after):
-			w.fail(Correctness, "metadata", "there is a record less after the last fault: "+before[i])
+			w.Fail(Correctness, "metadata", "there is a record less after the last fault: "+before[i])
 		case before[i] != after[i]:
-			w.fail(Correctness, "metadata", fmt.Sprintf("after the last fault the metadata has %s where it had %s", after[i], before[i]))
+			w.Fail(Correctness, "metadata", fmt.Sprintf("after the last fault the metadata has %s where it had %s", after[i], before[i]))
 		}
 	}
 }

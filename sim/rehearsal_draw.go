@@ -15,8 +15,8 @@ import (
 
 // Limits of a world that is like a real cluster: seeds have to be short.
 const (
-	rehearsedVoters     = 3
-	rehearsedBrokers    = 4 // that are no voters
+	RehearsedVoters     = 3
+	RehearsedBrokers    = 4 // that are no voters
 	rehearsedPartitions = 3
 	rehearsedDirs       = 2
 )
@@ -24,7 +24,7 @@ const (
 // drawRehearsal draws a world as another profile does, with the nodes, levels, settings and topics
 // of a cluster. Its nodes start anew one by one, and an operator raises the levels.
 func drawRehearsal(seed uint64, p Profile) Options {
-	rng := source(seed, forRehearsal)
+	rng := Source(seed, forRehearsal)
 	if p.Own == nil {
 		p.Own = drawOwn(&rng)
 	}
@@ -32,14 +32,14 @@ func drawRehearsal(seed uint64, p Profile) Options {
 		p.Release = nil
 	}
 	like := p
-	if like.Name = pick(&rng, Cluster, Cluster, Txns); like.Name == Cluster && len(p.Own.Nodes) == 1 {
+	if like.Name = Pick(&rng, Cluster, Cluster, Txns); like.Name == Cluster && len(p.Own.Nodes) == 1 {
 		like.Name = Brief
 	}
 	o := Draw(seed, like)
 	o.Profile, o.Upgrade.Like, o.Life = p, like.Name, LongLife{}
 	o.Dirs = min(p.Own.Dirs, rehearsedDirs)
 	if o.Dirs == 1 {
-		o.Faults[wipeDir] = 0
+		o.Faults[WipeDir] = 0
 	}
 	o.takeTopics(&rng)
 	o.takeSettings()
@@ -58,7 +58,7 @@ func (r *Rehearsal) nodes(rng *prng.Source) (nodes []NodeOptions, brokers int) {
 	voters, others := 0, 0
 	for _, broker := range []bool{true, false} { // clients begin with the first node
 		for _, n := range r.Nodes {
-			if n.Broker != broker || n.Voter && voters == rehearsedVoters || !n.Voter && others == rehearsedBrokers {
+			if n.Broker != broker || n.Voter && voters == RehearsedVoters || !n.Voter && others == RehearsedBrokers {
 				continue
 			}
 			if n.Voter {
@@ -67,7 +67,7 @@ func (r *Rehearsal) nodes(rng *prng.Source) (nodes []NodeOptions, brokers int) {
 				others++
 			}
 			nodes = append(nodes, NodeOptions{Voter: n.Voter, Broker: n.Broker,
-				SkewMs: int64(between(rng, -20_000, 20_000))})
+				SkewMs: int64(Between(rng, -20_000, 20_000))})
 		}
 		if broker {
 			brokers = len(nodes)
@@ -78,7 +78,7 @@ func (r *Rehearsal) nodes(rng *prng.Source) (nodes []NodeOptions, brokers int) {
 
 // takeTopics has each topic of the world stand for one of the cluster. Seeds take them in turn.
 func (o *Options) takeTopics(rng *prng.Source) {
-	all, brokers := o.Profile.Own.Topics, o.brokers()
+	all, brokers := o.Profile.Own.Topics, o.BrokerCount()
 	o.BrokerFlush = 0
 	for i := range o.Topics {
 		t, own := &o.Topics[i], &all[(o.Seed+uint64(i))%uint64(len(all))]
@@ -122,7 +122,7 @@ func (o *Options) takeSettings() {
 			continue
 		}
 		if strings.HasSuffix(key, ".replication.factor") || strings.HasSuffix(key, ".min.isr") {
-			value = fmt.Sprint(min(numberOf(settings, key, 1), int64(o.brokers())))
+			value = fmt.Sprint(min(numberOf(settings, key, 1), int64(o.BrokerCount())))
 		}
 		o.Node = slices.DeleteFunc(o.Node, func(kv contract.KeyValue) bool { return kv.Key == key })
 		o.set(key, value)
@@ -150,37 +150,37 @@ func (o *Options) takeLevels() {
 // drawOwn draws a cluster, for worlds that are given none: of this program's, or as Apache Kafka
 // left it.
 func drawOwn(rng *prng.Source) *Rehearsal {
-	r := &Rehearsal{Dirs: pick(rng, 1, 1, 2)}
-	brokers, voters, apart := pick(rng, 1, 2, 3, 3, 3, 4), pick(rng, 1, 3), rng.IntN(3) == 0
+	r := &Rehearsal{Dirs: Pick(rng, 1, 1, 2)}
+	brokers, voters, apart := Pick(rng, 1, 2, 3, 3, 3, 4), Pick(rng, 1, 3), rng.IntN(3) == 0
 	for i := range brokers {
 		r.Nodes = append(r.Nodes, Roles{Voter: !apart && i < voters, Broker: true})
 	}
 	for i := 0; apart && i < voters; i++ {
 		r.Nodes = append(r.Nodes, Roles{Voter: true})
 	}
-	from := int16(pick(rng, 29, between(rng, int(image.MetadataVersionMin), int(image.MetadataVersionLatest))))
+	from := int16(Pick(rng, 29, Between(rng, int(image.MetadataVersionMin), int(image.MetadataVersionLatest))))
 	r.Levels = []Level{{image.MetadataVersion, from, image.MetadataVersionLatest},
-		{image.EligibleLeaders, 0, 1}, {image.GroupVersion, pick[int16](rng, 0, 1), 1},
-		{image.TransactionVersion, pick[int16](rng, 0, 1, 2), image.TransactionRaises}}
+		{image.EligibleLeaders, 0, 1}, {image.GroupVersion, Pick[int16](rng, 0, 1), 1},
+		{image.TransactionVersion, Pick[int16](rng, 0, 1, 2), image.TransactionRaises}}
 	if from >= image.MetadataVersionElr {
-		r.Levels[1].From = pick[int16](rng, 0, 1)
+		r.Levels[1].From = Pick[int16](rng, 0, 1)
 	}
 	if from < image.MetadataVersionDirectories {
 		r.Dirs = 1
 	}
-	copies := pick(rng, "1", "2", "3", "3")
-	r.Settings = map[string]string{"auto.leader.rebalance.enable": pick(rng, "true", "false"),
+	copies := Pick(rng, "1", "2", "3", "3")
+	r.Settings = map[string]string{"auto.leader.rebalance.enable": Pick(rng, "true", "false"),
 		"offsets.topic.replication.factor": copies, "transaction.state.log.replication.factor": copies,
-		"transaction.state.log.min.isr":    min(copies, pick(rng, "1", "2")),
-		"replica.fetch.response.max.bytes": pick(rng, "1000", "10485760")}
+		"transaction.state.log.min.isr":    min(copies, Pick(rng, "1", "2")),
+		"replica.fetch.response.max.bytes": Pick(rng, "1000", "10485760")}
 	for i := range 2 {
-		r.Topics = append(r.Topics, RehearsedTopic{Name: fmt.Sprint("drawn", i), Partitions: int32(between(rng, 1, 3)),
-			Replicas: pick(rng, 1, 2, 3, 3), Configs: map[string]string{
-				"min.insync.replicas":    pick(rng, "1", "2", "3"),
-				"flush.messages":         pick(rng, "1", "1", "5", "9223372036854775807"),
-				"cleanup.policy":         pick(rng, "delete", "delete", "compact"),
-				"compression.type":       pick(rng, "producer", "producer", "gzip", "snappy", "zstd"),
-				"message.timestamp.type": pick(rng, "CreateTime", "LogAppendTime")}})
+		r.Topics = append(r.Topics, RehearsedTopic{Name: fmt.Sprint("drawn", i), Partitions: int32(Between(rng, 1, 3)),
+			Replicas: Pick(rng, 1, 2, 3, 3), Configs: map[string]string{
+				"min.insync.replicas":    Pick(rng, "1", "2", "3"),
+				"flush.messages":         Pick(rng, "1", "1", "5", "9223372036854775807"),
+				"cleanup.policy":         Pick(rng, "delete", "delete", "compact"),
+				"compression.type":       Pick(rng, "producer", "producer", "gzip", "snappy", "zstd"),
+				"message.timestamp.type": Pick(rng, "CreateTime", "LogAppendTime")}})
 	}
 	return r
 }

@@ -16,8 +16,8 @@ func kafkaLeft() *Rehearsal {
 	return &Rehearsal{
 		Nodes: slices.Concat(slices.Repeat([]Roles{{Voter: true}}, 5), slices.Repeat([]Roles{{Broker: true}}, 6)),
 		Dirs:  1,
-		Levels: []Level{{image.MetadataVersion, 14, 30}, {image.EligibleLeaders, 0, 1},
-			{image.TransactionVersion, 0, 2}},
+		Levels: []Level{{Name: image.MetadataVersion, From: 14, To: 30}, {Name: image.EligibleLeaders, From: 0, To: 1},
+			{Name: image.TransactionVersion, From: 0, To: 2}},
 		Settings: map[string]string{"offsets.topic.replication.factor": "5", "auto.leader.rebalance.enable": "false"},
 		Topics: []RehearsedTopic{{Name: "orders", Partitions: 50, Replicas: 3, Configs: map[string]string{
 			"min.insync.replicas": "2", "flush.messages": "1000", "compression.type": "zstd",
@@ -28,7 +28,7 @@ func kafkaLeft() *Rehearsal {
 func TestWorldsAreLikeTheCluster(t *testing.T) {
 	for seed := range uint64(100) {
 		o := Draw(seed, Profile{Name: Rehearse, Rate: Usual, Own: kafkaLeft()})
-		if o.voters() != rehearsedVoters || o.brokers() != rehearsedBrokers || len(o.Upgrade.Installs) != len(o.Nodes) {
+		if o.VoterCount() != RehearsedVoters || o.BrokerCount() != RehearsedBrokers || len(o.Upgrade.Installs) != len(o.Nodes) {
 			t.Fatalf("seed %d: nodes %+v, restarts %+v", seed, o.Nodes, o.Upgrade.Installs)
 		}
 		for _, kv := range []contract.KeyValue{{Key: "offsets.topic.replication.factor", Value: "4"},
@@ -56,7 +56,7 @@ func TestRehearsalRaisesTheClustersLevels(t *testing.T) {
 		t.Fatalf("%s: %s", r.Oracle, r.Found)
 	}
 	r.wants(t, []mark.Mark{mark.LevelRaised}, nil)
-	if first := o.firstLevels(); len(first) != 1 || first[0].From != 14 {
+	if first := o.FirstLevels(); len(first) != 1 || first[0].From != 14 {
 		t.Errorf("disks are formatted with %+v", first)
 	}
 }

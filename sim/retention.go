@@ -9,21 +9,21 @@ import (
 	"odradek/core/stream"
 )
 
-// logStart returns where a partition begins; false while the node does not serve.
-func (w *World) logStart(topic string, partition int32) (record.Offset, bool) {
-	if len(w.nodes) == 0 {
+// LogStart returns where a partition begins; false while the node does not serve.
+func (w *World) LogStart(topic string, partition int32) (record.Offset, bool) {
+	if len(w.Nodes) == 0 {
 		return 0, false
 	}
-	_, s, ok := w.leads(topic, partition)
+	_, s, ok := w.Leads(topic, partition)
 	return s.LogStart, ok
 }
 
-// beginning is the latest start of a partition's replicas. A reader may have been sent there by the
+// Beginning is the latest start of a partition's replicas. A reader may have been sent there by the
 // leader of a moment ago, whose successor has not deleted as much yet.
-func (w *World) beginning(topic string, partition int32) record.Offset {
-	start, _ := w.logStart(topic, partition)
-	for _, n := range w.nodes {
-		if n.serving() && n.p.view.Image != nil {
+func (w *World) Beginning(topic string, partition int32) record.Offset {
+	start, _ := w.LogStart(topic, partition)
+	for _, n := range w.Nodes {
+		if n.Serving() && n.P.View.Image != nil {
 			s, _ := n.look(topic, partition)
 			start = max(start, s.LogStart)
 		}
@@ -32,18 +32,18 @@ func (w *World) beginning(topic string, partition int32) record.Offset {
 }
 
 // look returns the state of a node's replica; false if it has none.
-func (n *node) look(topic string, partition int32) (core.PartitionState, bool) {
+func (n *Node) look(topic string, partition int32) (core.PartitionState, bool) {
 	t, ok := n.topic(topic)
 	if !ok {
 		return core.PartitionState{}, false
 	}
-	return n.p.core.Look(stream.ID{Topic: t.ID, Partition: partition})
+	return n.P.Core.Look(stream.ID{Topic: t.ID, Partition: partition})
 }
 
 // retention returns what a topic is to keep.
-func (n *node) retention(topic string) (ms, size int64) {
+func (n *Node) retention(topic string) (ms, size int64) {
 	ms, size = -1, -1
-	for _, kv := range n.w.opt.Node {
+	for _, kv := range n.W.Opt.Node {
 		switch kv.Key {
 		case "log.retention.ms":
 			ms, _ = strconv.ParseInt(kv.Value, 10, 64)
@@ -51,10 +51,10 @@ func (n *node) retention(topic string) (ms, size int64) {
 			size, _ = strconv.ParseInt(kv.Value, 10, 64)
 		}
 	}
-	if v, ok := n.p.view.Image.ConfigValue(image.ResourceTopic, topic, "retention.ms"); ok {
+	if v, ok := n.P.View.Image.ConfigValue(image.ResourceTopic, topic, "retention.ms"); ok {
 		ms, _ = strconv.ParseInt(v, 10, 64)
 	}
-	if v, ok := n.p.view.Image.ConfigValue(image.ResourceTopic, topic, "retention.bytes"); ok {
+	if v, ok := n.P.View.Image.ConfigValue(image.ResourceTopic, topic, "retention.bytes"); ok {
 		size, _ = strconv.ParseInt(v, 10, 64)
 	}
 	return ms, size

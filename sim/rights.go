@@ -17,17 +17,17 @@ const guestLine = "guest"
 
 // drawRights has one seed in six judge by ACLs, while a client gives a guest rights and takes them away.
 func drawRights(o *Options) {
-	rng := source(o.Seed, forRights+0xff)
-	if n, who := between(&rng, 5, 40), rng.IntN(len(o.Clients)); rng.IntN(6) == 0 {
+	rng := Source(o.Seed, ForRights+0xff)
+	if n, who := Between(&rng, 5, 40), rng.IntN(len(o.Clients)); rng.IntN(6) == 0 {
 		o.Clients[who].Rights = n
 		o.Node = append(o.Node, contract.KeyValue{Key: "authorizer.class.name", Value: "org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
 			contract.KeyValue{Key: "super.users", Value: access.Anonymous().String()})
 	}
 }
 
-// user implements cluster.Authenticated.
-func (l *line) user() access.Principal {
-	if strings.HasSuffix(l.name, guestLine) {
+// User implements cluster.Authenticated.
+func (l *Line) User() access.Principal {
+	if strings.HasSuffix(l.Name, guestLine) {
 		return access.Principal{Type: "User", Name: guestLine}
 	}
 	if tenantOf(l) {
@@ -46,8 +46,8 @@ type grant struct {
 
 // granting changes one ACL after another. An answer holds from then on: over crashes, too.
 type granting struct {
-	c       *client
-	line    *line
+	c       *Client
+	line    *Line
 	rng     prng.Source
 	left    int
 	again   Time
@@ -58,20 +58,20 @@ type granting struct {
 	changes int    // requests sent, and answers that came
 }
 
-func newGranting(c *client) *granting {
-	g := &granting{c: c, rng: source(c.w.opt.Seed, forRights+purpose(c.id)), left: c.opt.Rights}
+func newGranting(c *Client) *granting {
+	g := &granting{c: c, rng: Source(c.W.Opt.Seed, ForRights+Purpose(c.id)), left: c.opt.Rights}
 	for i := range g.acls {
 		g.acls[i].deny, g.acls[i].prefixed = i%2 == 1, i/2 == 1
 	}
 	return g
 }
 
-func (g *granting) poll(now Time) kmsg.Request {
-	if g.busy || now < g.again || !g.c.known || g.left == 0 || g.c.w.phase != phaseSafety {
+func (g *granting) Poll(now Time) kmsg.Request {
+	if g.busy || now < g.again || !g.c.known || g.left == 0 || g.c.W.Phase != PhaseSafety {
 		return nil
 	}
 	g.left--
-	g.busy, g.again, g.asked = true, now+Time(g.rng.N(uint64(g.c.w.opt.Safety)/uint64(g.c.opt.Rights))), g.line.ch.life
+	g.busy, g.again, g.asked = true, now+Time(g.rng.N(uint64(g.c.W.Opt.Safety)/uint64(g.c.opt.Rights))), g.line.Ch.Life
 	g.changes++
 	g.at = g.rng.IntN(len(g.acls))
 	a := &g.acls[g.at]
@@ -97,7 +97,7 @@ func (g *granting) poll(now Time) kmsg.Request {
 	return req
 }
 
-func (g *granting) answered(_ kmsg.Request, resp kmsg.Response) {
+func (g *granting) Answered(_ kmsg.Request, resp kmsg.Response) {
 	g.busy = false
 	g.changes++
 	a := &g.acls[g.at]
@@ -110,15 +110,15 @@ func (g *granting) answered(_ kmsg.Request, resp kmsg.Response) {
 	}
 	switch code {
 	case errcode.None:
-		a.there, a.unsure = !a.there, g.line.ch.life <= a.doubt
+		a.there, a.unsure = !a.there, g.line.Ch.Life <= a.doubt
 	case errcode.RequestTimedOut, errcode.NotController: // it may yet commit
-		a.unsure, a.doubt = true, g.line.ch.life
+		a.unsure, a.doubt = true, g.line.Ch.Life
 	default:
-		g.c.w.fail(Correctness, "rights", fmt.Sprintf("an ACL for topic %s is refused: %v", g.c.topic.Name, code))
+		g.c.W.Fail(Correctness, "rights", fmt.Sprintf("an ACL for topic %s is refused: %v", g.c.topic.Name, code))
 	}
 }
 
-func (g *granting) lost() {
+func (g *granting) Lost() {
 	if g.busy {
 		g.acls[g.at].unsure, g.acls[g.at].doubt = true, g.asked
 		g.changes++
@@ -126,9 +126,9 @@ func (g *granting) lost() {
 	g.busy = false
 }
 
-func (g *granting) deadline(now Time) (Time, bool) { return g.again, g.again > now && g.left > 0 }
+func (g *granting) Deadline(now Time) (Time, bool) { return g.again, g.again > now && g.left > 0 }
 
-func (g *granting) unfinished() string { return "" }
+func (g *granting) Unfinished() string { return "" }
 
 // allows says what holds for the guest, and whether that is known.
 func (g *granting) allows() (allowed, sure bool) {
@@ -146,24 +146,24 @@ func (g *granting) allows() (allowed, sure bool) {
 
 // visiting asks as a guest where the topic's first partition begins, and is refused unless an ACL allows it.
 type visiting struct {
-	c       *client
-	line    *line
+	c       *Client
+	line    *Line
 	by      *granting
 	again   Time
 	busy    bool
 	changes int // when it asked
 }
 
-func (v *visiting) poll(now Time) kmsg.Request {
-	if v.busy || now < v.again || !v.c.known || v.c.w.phase != phaseSafety {
+func (v *visiting) Poll(now Time) kmsg.Request {
+	if v.busy || now < v.again || !v.c.known || v.c.W.Phase != PhaseSafety {
 		return nil
 	}
-	v.busy, v.again, v.changes = true, now+Time(v.by.rng.N(uint64(v.c.w.opt.Safety)/uint64(2*v.c.opt.Rights))), v.by.changes
+	v.busy, v.again, v.changes = true, now+Time(v.by.rng.N(uint64(v.c.W.Opt.Safety)/uint64(2*v.c.opt.Rights))), v.by.changes
 	t := trimming{topic: v.c.topic.Name}
 	return t.look()
 }
 
-func (v *visiting) answered(_ kmsg.Request, resp kmsg.Response) {
+func (v *visiting) Answered(_ kmsg.Request, resp kmsg.Response) {
 	v.busy = false
 	code := errcode.Code(resp.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0].ErrorCode)
 	allowed, sure := v.by.allows()
@@ -171,18 +171,18 @@ func (v *visiting) answered(_ kmsg.Request, resp kmsg.Response) {
 		return
 	}
 	if allowed == (code == errcode.TopicAuthorizationFailed) {
-		v.c.w.fail(Correctness, "rights", fmt.Sprintf("a guest asks about topic %s, which ACLs allow: %t; the answer is %v", v.c.topic.Name, allowed, code))
+		v.c.W.Fail(Correctness, "rights", fmt.Sprintf("a guest asks about topic %s, which ACLs allow: %t; the answer is %v", v.c.topic.Name, allowed, code))
 	}
 }
 
-func (v *visiting) lost() { v.busy = false }
+func (v *visiting) Lost() { v.busy = false }
 
-func (v *visiting) deadline(now Time) (Time, bool) { return v.again, v.again > now }
+func (v *visiting) Deadline(now Time) (Time, bool) { return v.again, v.again > now }
 
-func (v *visiting) unfinished() string { return "" }
+func (v *visiting) Unfinished() string { return "" }
 
 // addRights adds the lines of both.
-func (c *client) addRights() {
+func (c *Client) addRights() {
 	g := newGranting(c)
 	g.line = c.add("r", g)
 	v := &visiting{c: c, by: g}

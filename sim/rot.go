@@ -18,35 +18,35 @@ import (
 //
 // What Kafka's text files cannot tell from good text, for they have no CRC, is not drawn: see docs/FAULTS.md.
 
-// spoils reports whether a kind of rot hits files of this name.
-func (k faultKind) spoils(name string) bool {
+// Spoils reports whether a kind of rot hits files of this name.
+func (k FaultKind) Spoils(name string) bool {
 	switch k {
-	case indexRot:
+	case IndexRot:
 		return strings.HasSuffix(name, ".index") || strings.HasSuffix(name, ".timeindex")
-	case stateRot:
+	case StateRot:
 		return strings.HasSuffix(name, ".snapshot") || name == "leader-epoch-checkpoint"
-	case checkpointRot:
+	case CheckpointRot:
 		return name == contract.RecoveryPointCheckpoint || name == contract.HighWatermarkCheckpoint || name == contract.CleanMark
-	case identityRot:
+	case IdentityRot:
 		return slices.Contains([]string{"meta.properties", contract.LogStartCheckpoint, "quorum-state", segment.StreamsFile, "partition.metadata"}, name)
-	case imageRot:
+	case ImageRot:
 		return strings.HasSuffix(name, ".checkpoint")
 	}
 	return false
 }
 
 // filesOf lists the files on the platter that a kind of rot can hit.
-func filesOf(n *node, k faultKind) (paths []string) {
-	for i := range n.w.opt.Dirs {
-		root := n.disk.Root(i)
-		names, _ := n.disk.DurableNames(strings.TrimSuffix(root, "/"))
+func filesOf(n *Node, k FaultKind) (paths []string) {
+	for i := range n.W.Opt.Dirs {
+		root := n.Disk.Root(i)
+		names, _ := n.Disk.DurableNames(strings.TrimSuffix(root, "/"))
 		for _, name := range names {
-			if k.spoils(name) {
+			if k.Spoils(name) {
 				paths = append(paths, root+name)
 			}
-			inner, _ := n.disk.DurableNames(root + name)
+			inner, _ := n.Disk.DurableNames(root + name)
 			for _, file := range inner {
-				if k.spoils(file) {
+				if k.Spoils(file) {
 					paths = append(paths, root+name+"/"+file)
 				}
 			}
@@ -56,66 +56,66 @@ func filesOf(n *node, k faultKind) (paths []string) {
 }
 
 // spoilFile has a file rot: at rest, or when the power fails next.
-func spoilFile(n *node, k faultKind, b *blow) bool {
-	if b.small%3 == 0 {
-		n.awaitsLoss = append(n.awaitsLoss, awaited{k, *b})
+func spoilFile(n *Node, k FaultKind, b *Strike) bool {
+	if b.Small%3 == 0 {
+		n.AwaitsLoss = append(n.AwaitsLoss, Awaited{Kind: k, Blow: *b})
 		return false
 	}
-	_, hit := spoilNow(n, k, b)
+	_, hit := SpoilNow(n, k, b)
 	return hit
 }
 
-// awaited is a blow that falls with the next power loss.
-type awaited struct {
-	kind faultKind
-	blow blow
+// Awaited is a blow that falls with the next power loss.
+type Awaited struct {
+	Kind FaultKind
+	Blow Strike
 }
 
 // spoilAtLoss has files rot with which the power failed.
-func spoilAtLoss(n *node) {
-	for i := range n.awaitsLoss {
-		a := &n.awaitsLoss[i]
-		if _, hit := spoilNow(n, a.kind, &a.blow); hit {
-			n.w.reach(mark.RotAtLoss)
-			n.w.struck(a.kind, n.name)
+func spoilAtLoss(n *Node) {
+	for i := range n.AwaitsLoss {
+		a := &n.AwaitsLoss[i]
+		if _, hit := SpoilNow(n, a.Kind, &a.Blow); hit {
+			n.W.Reach(mark.RotAtLoss)
+			n.W.Struck(a.Kind, n.Name)
 		}
 	}
-	n.awaitsLoss = nil
+	n.AwaitsLoss = nil
 }
 
-// spoilNow turns a few bits of a file, or makes a sector's part of it zeros or anything.
-func spoilNow(n *node, k faultKind, b *blow) (file string, hit bool) {
-	draw, at := b.rng.Uint64(), b.rng.Uint64()
+// SpoilNow turns a few bits of a file, or makes a sector's part of it zeros or anything.
+func SpoilNow(n *Node, k FaultKind, b *Strike) (file string, hit bool) {
+	draw, at := b.RNG.Uint64(), b.RNG.Uint64()
 	noise := prngBytes(b, sector)
 	paths := filesOf(n, k)
 	if len(paths) == 0 {
 		return file, false
 	}
 	file = paths[draw%uint64(len(paths))]
-	was, _ := n.disk.DurableData(file)
+	was, _ := n.Disk.DurableData(file)
 	if len(was) == 0 || grows(n, file) {
 		return file, false
 	}
 	is := slices.Clone(was)
-	if from := int(at % uint64(len(is))); b.half {
-		for i := range 1 + b.small%3 {
-			turn(is, (from+i*(b.small%7))%len(is), at>>(32+3*i)&7, strings.HasSuffix(file, "leader-epoch-checkpoint"))
+	if from := int(at % uint64(len(is))); b.Half {
+		for i := range 1 + b.Small%3 {
+			turn(is, (from+i*(b.Small%7))%len(is), at>>(32+3*i)&7, strings.HasSuffix(file, "leader-epoch-checkpoint"))
 		}
 	} else {
 		for i := from / sector * sector; i < min((from/sector+1)*sector, len(is)); i++ {
-			if is[i] = noise[i%sector]; b.small%2 == 0 {
+			if is[i] = noise[i%sector]; b.Small%2 == 0 {
 				is[i] = 0
 			}
 		}
 	}
-	if bytes.Equal(is, was) || !tells(n, file, was, is) || n.disk.Corrupt(file, 0, is) != nil {
+	if bytes.Equal(is, was) || !tells(n, file, was, is) || n.Disk.Corrupt(file, 0, is) != nil {
 		return file, false
 	}
-	n.disk.Rotten[file] = true
+	n.Disk.Rotten[file] = true
 	if path.Base(file) == contract.CleanMark {
-		n.w.replicas.EndedUnclean(n.self()) // for who reads it: a controller cannot tell that nothing was lost
+		n.W.Replicas.EndedUnclean(n.Self()) // for who reads it: a controller cannot tell that nothing was lost
 	}
-	n.w.note(n.name, "rotten: "+file)
+	n.W.Note(n.Name, "rotten: "+file)
 	return file, true
 }
 
@@ -128,18 +128,18 @@ func turn(p []byte, at int, bit uint64, text bool) {
 }
 
 // grows reports whether a process has an index mapped that it adds to. Its pages are dirty: what the platter has of them is not read again.
-func grows(n *node, file string) bool {
-	if n.p == nil || !indexRot.spoils(file) {
+func grows(n *Node, file string) bool {
+	if n.P == nil || !IndexRot.Spoils(file) {
 		return false
 	}
 	folder := path.Dir(file)
-	names, _ := n.disk.DurableNames(folder)
+	names, _ := n.Disk.DurableNames(folder)
 	logs := oracle.WrittenFiles(folder, names)
 	return len(logs) == 0 || strings.TrimSuffix(strings.TrimSuffix(logs[len(logs)-1], ".next"), ".log") == strings.TrimSuffix(file, path.Ext(file))
 }
 
 // tells reports whether the format can tell what a file has become from what it was, or it does no harm.
-func tells(n *node, file string, was, is []byte) bool {
+func tells(n *Node, file string, was, is []byte) bool {
 	if strings.HasSuffix(file, ".snapshot") && alone(n, file) {
 		return false
 	}
@@ -152,7 +152,7 @@ func tells(n *node, file string, was, is []byte) bool {
 	case "meta.properties":
 		before, _ := segment.ParseProperties(was)
 		after, err := segment.ParseProperties(is)
-		return err != nil || after == before || after.NodeID != before.NodeID || n.w.opt.Dirs > 1 && after.ClusterID != before.ClusterID
+		return err != nil || after == before || after.NodeID != before.NodeID || n.W.Opt.Dirs > 1 && after.ClusterID != before.ClusterID
 	case segment.StreamsFile: // a damaged last line may be one that was never written to its end: if it struck a stream, that one is looked for again
 		before, _, _, _ := segment.ParseStreams(was)
 		after, _, _, err := segment.ParseStreams(is)
@@ -166,9 +166,9 @@ func tells(n *node, file string, was, is []byte) bool {
 }
 
 // alone reports whether a snapshot is all that tells of producers: what their batches were in is deleted.
-func alone(n *node, snapshot string) bool {
+func alone(n *Node, snapshot string) bool {
 	folder := path.Dir(snapshot)
-	names, _ := n.disk.DurableNames(folder)
+	names, _ := n.Disk.DurableNames(folder)
 	logs := oracle.LogFiles(folder, names)
 	return len(logs) > 0 && oracle.BaseOffset(logs[0]) > 0 &&
 		strings.TrimSuffix(path.Base(snapshot), ".snapshot") <= strings.TrimSuffix(path.Base(logs[0]), ".log")

@@ -7,10 +7,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// scribe changes a key of a topic that means nothing here, again and again, while a broker starts or
+// configWriter changes a key of a topic that means nothing here, again and again, while a broker starts or
 // leaves. Several do so at once: the controller always has something that is not committed.
-type scribe struct {
-	c     *client
+type configWriter struct {
+	c     *Client
 	first int // of the values that it sets
 	count int
 	again Time
@@ -24,51 +24,51 @@ const (
 	scribeMost = 40
 )
 
-func (c *client) addScribes() {
+func (c *Client) addScribes() {
 	for i := range scribes {
-		l := c.add(fmt.Sprint("m", i), &scribe{c: c, first: (i + 1) * 1_000_000})
+		l := c.add(fmt.Sprint("m", i), &configWriter{c: c, first: (i + 1) * 1_000_000})
 		l.to = func() string {
-			at := slices.IndexFunc(c.w.nodes, func(n *node) bool { return n.serving() && c.w.opt.Nodes[n.id].Broker })
-			return c.w.nodes[max(at, 0)].address(false)
+			at := slices.IndexFunc(c.W.Nodes, func(n *Node) bool { return n.Serving() && c.W.Opt.Nodes[n.ID].Broker })
+			return c.W.Nodes[max(at, 0)].Address(false)
 		}
 	}
 }
 
-// changesState reports whether a broker is on its way out, or registered and on its way in.
-func (n *node) changesState() bool {
-	if n.p == nil || n.w.newest == nil {
+// ChangesState reports whether a broker is on its way out, or registered and on its way in.
+func (n *Node) ChangesState() bool {
+	if n.P == nil || n.W.Newest == nil {
 		return false
 	}
-	b, ok := n.w.newest.Broker(n.self())
-	return ok && b.Incarnation == n.p.incarnation && (!n.p.ready || n.p.leaving)
+	b, ok := n.W.Newest.Broker(n.Self())
+	return ok && b.Incarnation == n.P.Incarnation && (!n.P.Ready || n.P.leaving)
 }
 
-func (s *scribe) poll(now Time) kmsg.Request {
-	w := s.c.w
-	if s.busy || now < s.again || !s.c.known || w.phase > phaseDrain {
+func (s *configWriter) Poll(now Time) kmsg.Request {
+	w := s.c.W
+	if s.busy || now < s.again || !s.c.known || w.Phase > PhaseDrain {
 		return nil
 	}
-	if w.phase == phaseSafety && s.count >= scribeMost || !slices.ContainsFunc(w.nodes, (*node).changesState) {
+	if w.Phase == PhaseSafety && s.count >= scribeMost || !slices.ContainsFunc(w.Nodes, (*Node).ChangesState) {
 		return nil // it is woken when metadata are committed
 	}
 	s.busy, s.count = true, s.count+1
-	w.scribing++
+	w.Scribing++
 	return alterTopic(s.c.topic.Name, "max.compaction.lag.ms", fmt.Sprint(s.first+s.count))
 }
 
-func (s *scribe) answered(_ kmsg.Request, resp kmsg.Response) {
-	if s.lost(); !s.c.w.altered(resp) {
-		s.again = s.c.w.now + 50*Millisecond
+func (s *configWriter) Answered(_ kmsg.Request, resp kmsg.Response) {
+	if s.Lost(); !s.c.W.altered(resp) {
+		s.again = s.c.W.Now + 50*Millisecond
 	}
 }
 
-func (s *scribe) lost() {
+func (s *configWriter) Lost() {
 	if s.busy {
-		s.c.w.scribing--
+		s.c.W.Scribing--
 	}
 	s.busy = false
 }
 
-func (s *scribe) deadline(now Time) (Time, bool) { return s.again, s.again > now }
+func (s *configWriter) Deadline(now Time) (Time, bool) { return s.again, s.again > now }
 
-func (s *scribe) unfinished() string { return "" }
+func (s *configWriter) Unfinished() string { return "" }

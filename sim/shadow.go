@@ -36,12 +36,12 @@ const (
 // OfShadow reports whether an oracle is one of the two that need Config.Shadow.
 func OfShadow(oracle string) bool { return oracle == "D1" || oracle == "D2" }
 
-func (n *node) newShadow(of *machine) *shadow {
-	if !n.w.cfg.Shadow || of.released() {
+func (n *Node) newShadow(of *machine) *shadow {
+	if !n.W.Cfg.Shadow || of.Released() {
 		return &shadow{off: true}
 	}
-	s := &shadow{draws: prng.FromNumber(n.w.opt.Seed, 1<<32|uint64(n.id)<<24|uint64(n.life)),
-		head: recording.Head{Release: "simulated", Node: n.self(), Piece: -1}, player: replay.Player{Restores: true}}
+	s := &shadow{draws: prng.FromNumber(n.W.Opt.Seed, 1<<32|uint64(n.ID)<<24|uint64(n.Life)),
+		head: recording.Head{Release: "simulated", Node: n.Self(), Piece: -1}, player: replay.Player{Restores: true}}
 	var key [32]byte
 	s.draws.Bytes(key[:])
 	s.masks = mask.New(key, false)
@@ -50,8 +50,8 @@ func (n *node) newShadow(of *machine) *shadow {
 }
 
 // record writes an event down before its Step.
-func (n *node) record(now contract.Now, ev *contract.Event) {
-	s := n.p.shadow
+func (n *Node) record(now contract.Now, ev *contract.Event) {
+	s := n.P.shadow
 	if s.off {
 		return
 	}
@@ -62,18 +62,18 @@ func (n *node) record(now contract.Now, ev *contract.Event) {
 	s.step = append(s.step[:0], b...)
 }
 
-func (n *node) beginPiece(now contract.Now, ev *contract.Event) {
-	s := n.p.shadow
+func (n *Node) beginPiece(now contract.Now, ev *contract.Event) {
+	s := n.P.shadow
 	s.head.Piece, s.head.Began, s.left = s.head.Piece+1, now, s.draws.IntN(pieceMost)
 	var state []byte
 	var err error
 	if ev.Kind == contract.EvBoot {
 		s.head.Cluster, s.head.Incarnation, s.left = ev.Boot.ClusterID, ev.Boot.Incarnation, s.draws.IntN(firstPieceMost)
 	} else {
-		state, err = n.p.core.AppendState(nil, s.masks, stateMost)
+		state, err = n.P.Core.AppendState(nil, s.masks, stateMost)
 	}
 	piece := s.writer.Begin(s.head, state)
-	if all := n.w.cfg.Pieces; all != nil {
+	if all := n.W.Cfg.Pieces; all != nil {
 		s.kept, *all = len(*all), append(*all, piece)
 	}
 	if err == nil {
@@ -84,18 +84,18 @@ func (n *node) beginPiece(now contract.Now, ev *contract.Event) {
 	}
 	if err != nil {
 		s.off = true
-		n.w.fail(Correctness, "D2", fmt.Sprintf("%s: its state is not written down and read back: %v", n.name, err))
+		n.W.Fail(Correctness, "D2", fmt.Sprintf("%s: its state is not written down and read back: %v", n.Name, err))
 	}
 }
 
 // replay has the second core take the Step that the first one has taken.
-func (n *node) replay(ev *contract.Event) {
-	s := n.p.shadow
+func (n *Node) replay(ev *contract.Event) {
+	s := n.P.shadow
 	if s.off {
 		return
 	}
-	s.step = append(s.step, s.writer.Outcome(ev, &n.p.fx, recording.Mark{})...)
-	if all := n.w.cfg.Pieces; all != nil {
+	s.step = append(s.step, s.writer.Outcome(ev, &n.P.Fx, recording.Mark{})...)
+	if all := n.W.Cfg.Pieces; all != nil {
 		(*all)[s.kept] = append((*all)[s.kept], s.step...)
 	}
 	s.player.Feed(s.step)
@@ -104,7 +104,7 @@ func (n *node) replay(ev *contract.Event) {
 		why = err.Error()
 	} else if s.player.Stop != nil && s.player.Stop.Kind != replay.Differs {
 		why = s.player.Stop.String()
-	} else if d := s.comparer.Effects(&n.p.fx, &s.player.Effects); d != nil {
+	} else if d := s.comparer.Effects(&n.P.Fx, &s.player.Effects); d != nil {
 		why = (&replay.Stop{Difference: d}).String()
 	} else if s.player.Stop != nil {
 		why = s.player.Stop.String()
@@ -114,8 +114,8 @@ func (n *node) replay(ev *contract.Event) {
 	s.off = true
 	found := fmt.Sprintf("decides otherwise at %s: %s", ev.Brief(nil), why)
 	if s.head.Piece == 0 {
-		n.w.fail(Correctness, "D1", n.name+", replayed from its start, "+found)
+		n.W.Fail(Correctness, "D1", n.Name+", replayed from its start, "+found)
 	} else {
-		n.w.fail(Correctness, "D2", n.name+", replayed from its state, "+found)
+		n.W.Fail(Correctness, "D2", n.Name+", replayed from its state, "+found)
 	}
 }

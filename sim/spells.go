@@ -3,8 +3,8 @@ package sim
 // Spells are when faults fall: from First on for so long, and again after each Every. Between them the nodes find one another again, and serve. Zero: at any time.
 type Spells struct{ First, Length, Every Time }
 
-// after is when so much time of spells has gone by.
-func (s Spells) after(now, span Time) Time {
+// After is when so much time of spells has gone by.
+func (s Spells) After(now, span Time) Time {
 	if s.Every == 0 {
 		return now + span
 	}
@@ -15,11 +15,11 @@ func (s Spells) after(now, span Time) Time {
 
 // drawSpells has faults fall in spells, as many as without them. Else one follows the other before anybody leads again, and nothing is served that could be lost.
 func drawSpells(o *Options) {
-	rng := source(o.Seed, forSpells)
-	part := pick[Time](&rng, 2, 4)
-	o.Spells.Every = pick(&rng, 3*Second, 5*Second, 8*Second)
+	rng := Source(o.Seed, ForSpells)
+	part := Pick[Time](&rng, 2, 4)
+	o.Spells.Every = Pick(&rng, 3*Second, 5*Second, 8*Second)
 	o.Spells.Length = o.Spells.Every / part
-	o.Spells.First = pick(&rng, 0, o.Spells.Every-o.Spells.Length)
+	o.Spells.First = Pick(&rng, 0, o.Spells.Every-o.Spells.Length)
 	for k := range o.Faults {
 		o.Faults[k] /= part
 	}

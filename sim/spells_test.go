@@ -13,7 +13,7 @@ func TestSpells(t *testing.T) {
 		s := Spells{First: Time(rapid.IntRange(0, 9).Draw(t, "first")), Length: length, Every: length + Time(rapid.IntRange(1, 9).Draw(t, "rest"))}
 		falls := func(at Time) bool { return at >= s.First && (at-s.First)%s.Every < s.Length }
 		now, span := Time(rapid.IntRange(0, 50).Draw(t, "now")), Time(rapid.IntRange(1, 20).Draw(t, "span"))
-		got := s.after(now, span)
+		got := s.After(now, span)
 		gone := Time(0)
 		for at := now; at < got; at++ {
 			if falls(at) {
@@ -24,7 +24,7 @@ func TestSpells(t *testing.T) {
 			t.Errorf("%+v: %d after %d is %d, after %d of spells; in one: %t", s, span, now, got, gone, falls(got))
 		}
 	})
-	if got := (Spells{}).after(7, 5); got != 12 {
+	if got := (Spells{}).After(7, 5); got != 12 {
 		t.Errorf("without spells 5 after 7 is %d", got)
 	}
 }

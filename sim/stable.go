@@ -33,13 +33,13 @@ type stall struct {
 	since  Time
 }
 
-// checkStableOffsets looks at every partition that transactions write to.
-func (w *Driver) checkStableOffsets() {
-	img := w.newest
-	if n := w.nodes[0]; w.alone() && n.serving() {
-		img = n.p.view.Image
+// CheckStableOffsets looks at every partition that transactions write to.
+func (w *Driver) CheckStableOffsets() {
+	img := w.Newest
+	if n := w.Nodes[0]; w.Alone() && n.Serving() {
+		img = n.P.View.Image
 	}
-	if w.chain == nil || img == nil || w.mixed() { // a release does not tell its stable offsets
+	if w.chain == nil || img == nil || w.Mixed() { // a release does not tell its stable offsets
 		return
 	}
 	names := []string{config.GroupsTopic}
@@ -51,29 +51,29 @@ func (w *Driver) checkStableOffsets() {
 	for _, name := range names {
 		t, there := img.Topic(name)
 		for i := 0; there && i < len(t.Partitions); i++ {
-			w.checkStableOffset(img, placeOf(t, int32(i)), was)
+			w.checkStableOffset(img, PlaceOf(t, int32(i)), was)
 		}
 	}
 }
 
-func (w *Driver) checkStableOffset(img *image.Image, at place, stalls map[stream.ID]stall) {
-	leader := w.leaderIn(at)
+func (w *Driver) checkStableOffset(img *image.Image, at Place, stalls map[stream.ID]stall) {
+	leader := w.LeaderIn(at)
 	if leader == nil {
 		return
 	}
-	state, _ := leader.p.core.Look(at.id)
-	stable := leader.p.core.LastStable(at.id)
-	was, stalled := stalls[at.id]
-	if stalled && was.holder.ID != "" && stable > was.at && w.isAnyAway(at) {
-		w.reach(mark.StableAmidFaults)
+	state, _ := leader.P.Core.Look(at.ID)
+	stable := leader.P.Core.LastStable(at.ID)
+	was, stalled := stalls[at.ID]
+	if stalled && was.holder.ID != "" && stable > was.at && w.IsAnyAway(at) {
+		w.Reach(mark.StableAmidFaults)
 	}
 	if stable >= state.LogEnd {
 		return
 	}
-	s := stall{at: stable, holder: w.txns.Holder(leader.self(), at.id, stable), since: w.now}
-	needs := []place{at}
+	s := stall{at: stable, holder: w.Txns.Holder(leader.Self(), at.ID, stable), since: w.Now}
+	needs := []Place{at}
 	if t, ok := img.Topic(config.TransactionsTopic); ok && s.holder.ID != "" {
-		needs = append(needs, placeOf(t, coordinator.PartitionFor(s.holder.ID, int32(len(t.Partitions)))))
+		needs = append(needs, PlaceOf(t, coordinator.PartitionFor(s.holder.ID, int32(len(t.Partitions)))))
 	}
 	for i, p := range needs {
 		s.epochs[i] = p.PartitionEpoch
@@ -85,12 +85,12 @@ func (w *Driver) checkStableOffset(img *image.Image, at place, stalls map[stream
 	default:
 		s = was
 	}
-	s.since = max(s.since, w.disturbedUntil(needs))
-	w.stalls[at.id] = s
-	if w.now > s.since+Time(s.holder.TimeoutMs)*Millisecond+stableBound+stableTrips*w.opt.longestTrip() {
-		w.fail(Liveness, "L11", fmt.Sprintf("%s-%d: the last stable offset of %s stays at %d, and its log ends at %d; "+
-			"%s, and nobody whom it needs was disturbed for %s", at.topic, at.id.Partition, leader.name, stable,
-			state.LogEnd, s.reason(), w.now-s.since))
+	s.since = max(s.since, w.DisturbedUntil(needs))
+	w.stalls[at.ID] = s
+	if w.Now > s.since+Time(s.holder.TimeoutMs)*Millisecond+stableBound+stableTrips*w.Opt.LongestTrip() {
+		w.Fail(Liveness, "L11", fmt.Sprintf("%s-%d: the last stable offset of %s stays at %d, and its log ends at %d; "+
+			"%s, and nobody whom it needs was disturbed for %s", at.Topic, at.ID.Partition, leader.Name, stable,
+			state.LogEnd, s.reason(), w.Now-s.since))
 	}
 }
 
@@ -104,8 +104,8 @@ func (s *stall) reason() string {
 	return fmt.Sprintf("the transaction of %s is decided", s.holder.ID)
 }
 
-// longestTrip is the most that the network, a disk and a host take just now, once each.
-func (o *Options) longestTrip() Time {
+// LongestTrip is the most that the network, a disk and a host take just now, once each.
+func (o *Options) LongestTrip() Time {
 	most := func(usual, most Time, slow int) Time {
 		if slow > 0 {
 			return most

@@ -15,32 +15,32 @@ type Pair struct{ Of, From, To string }
 const isDown = "down"
 
 // noteStates takes down how the states of a node's replicas and of its controller have changed.
-func (n *node) noteStates() {
-	if n.w.cfg.Pairs == nil || !n.p.booted || n.halts() {
+func (n *Node) noteStates() {
+	if n.W.Cfg.Pairs == nil || !n.P.Booted || n.halts() {
 		return
 	}
 	if n.states == nil {
 		n.states = map[stream.ID]string{}
 	}
-	for _, id := range n.w.replicas.On(n.self()) {
+	for _, id := range n.W.Replicas.On(n.Self()) {
 		if now := n.stateOf(id); now != "" {
-			n.states[id] = n.w.changes("replica", n.states[id], now)
+			n.states[id] = n.W.changes("replica", n.states[id], now)
 		}
 	}
-	if q := n.quorum(); !q.Observer {
-		n.role = n.w.changes("controller", n.role, q.Role.String())
+	if q := n.Quorum(); !q.Observer {
+		n.role = n.W.changes("controller", n.role, q.Role.String())
 	}
 }
 
 // halts reports whether the node gives up: of what it knows nothing counts any more.
-func (n *node) halts() bool {
-	return slices.ContainsFunc(n.p.fx.Halts, func(h contract.Halt) bool { return h.Scope == contract.HaltNode })
+func (n *Node) halts() bool {
+	return slices.ContainsFunc(n.P.Fx.Halts, func(h contract.Halt) bool { return h.Scope == contract.HaltNode })
 }
 
 // stateOf says of a replica whether it leads, who is in sync, and whether it has records that are not committed; "": it is not here.
-func (n *node) stateOf(id stream.ID) string {
-	s, here := n.p.core.Look(id)
-	img := n.p.view.Image
+func (n *Node) stateOf(id stream.ID) string {
+	s, here := n.P.Core.Look(id)
+	img := n.P.View.Image
 	if !here || img == nil {
 		return ""
 	}
@@ -53,7 +53,7 @@ func (n *node) stateOf(id stream.ID) string {
 	if s.HighWatermark < s.LogEnd {
 		tail = ", with a tail"
 	}
-	member := slices.Contains(p.Isr, n.self())
+	member := slices.Contains(p.Isr, n.Self())
 	switch {
 	case s.Failed:
 		return "failed"
@@ -73,20 +73,20 @@ func (n *node) stateOf(id stream.ID) string {
 
 func (w *World) changes(of, was, now string) string {
 	if was != now {
-		w.cfg.Pairs[Pair{of, was, now}] = true
+		w.Cfg.Pairs[Pair{of, was, now}] = true
 	}
 	return now
 }
 
 // forgetStates takes down that a process has ended.
-func (n *node) forgetStates() {
-	if n.w.cfg.Pairs == nil {
+func (n *Node) forgetStates() {
+	if n.W.Cfg.Pairs == nil {
 		return
 	}
 	for id, was := range n.states { // any order: a set
-		n.states[id] = n.w.changes("replica", was, isDown)
+		n.states[id] = n.W.changes("replica", was, isDown)
 	}
 	if n.role != "" {
-		n.role = n.w.changes("controller", n.role, isDown)
+		n.role = n.W.changes("controller", n.role, isDown)
 	}
 }

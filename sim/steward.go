@@ -9,31 +9,31 @@ import (
 	"odradek/core/errcode"
 )
 
-// steward gives the coordinators' topics small segments as soon as they are there. So they are
+// internalTopicTuner gives the coordinators' topics small segments as soon as they are there. So they are
 // compacted while groups and transactional ids come and go, and are loaded with gaps.
-type steward struct {
-	c      *client
+type internalTopicTuner struct {
+	c      *Client
 	topics []string // that are not altered yet
 	again  Time
 	busy   bool
 }
 
-func (c *client) addSteward() {
-	s := &steward{c: c, topics: []string{config.GroupsTopic}}
-	if c.w.opt.Txns.Version > 0 {
+func (c *Client) addSteward() {
+	s := &internalTopicTuner{c: c, topics: []string{config.GroupsTopic}}
+	if c.W.Opt.Txns.Version > 0 {
 		s.topics = append(s.topics, config.TransactionsTopic)
 	}
 	c.add("w", s)
 }
 
-func (s *steward) poll(now Time) kmsg.Request {
-	w := s.c.w
-	if s.busy || now < s.again || len(s.topics) == 0 || !s.c.known || w.phase != phaseSafety {
+func (s *internalTopicTuner) Poll(now Time) kmsg.Request {
+	w := s.c.W
+	if s.busy || now < s.again || len(s.topics) == 0 || !s.c.known || w.Phase != PhaseSafety {
 		return nil
 	}
 	s.busy, s.again = true, now+200*Millisecond
-	set := []string{"internal.segment.bytes", fmt.Sprint(w.opt.Hardships.SegmentBytes), "min.cleanable.dirty.ratio", "0.1"}
-	if w.alone() && w.opt.Seed%2 == 0 { // of several replicas one that was away would bring deleted keys back
+	set := []string{"internal.segment.bytes", fmt.Sprint(w.Opt.Hardships.SegmentBytes), "min.cleanable.dirty.ratio", "0.1"}
+	if w.Alone() && w.Opt.Seed%2 == 0 { // of several replicas one that was away would bring deleted keys back
 		set = append(set, "delete.retention.ms", "0")
 	}
 	return alterTopic(s.topics[0], set...)
@@ -60,20 +60,20 @@ func (w *Driver) altered(resp kmsg.Response) bool {
 		return true
 	case errcode.UnknownTopicOrPartition, errcode.NotController, errcode.RequestTimedOut:
 	default:
-		w.fail(Correctness, "metadata", fmt.Sprintf("a change of %s is answered %v: %s", r.ResourceName, code,
+		w.Fail(Correctness, "metadata", fmt.Sprintf("a change of %s is answered %v: %s", r.ResourceName, code,
 			orEmpty(r.ErrorMessage)))
 	}
 	return false
 }
 
-func (s *steward) answered(_ kmsg.Request, resp kmsg.Response) {
-	if s.busy = false; s.c.w.altered(resp) {
+func (s *internalTopicTuner) Answered(_ kmsg.Request, resp kmsg.Response) {
+	if s.busy = false; s.c.W.altered(resp) {
 		s.topics = s.topics[1:]
 	}
 }
 
-func (s *steward) lost() { s.busy = false }
+func (s *internalTopicTuner) Lost() { s.busy = false }
 
-func (s *steward) deadline(now Time) (Time, bool) { return s.again, s.again > now }
+func (s *internalTopicTuner) Deadline(now Time) (Time, bool) { return s.again, s.again > now }
 
-func (s *steward) unfinished() string { return "" }
+func (s *internalTopicTuner) Unfinished() string { return "" }

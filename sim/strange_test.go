@@ -23,7 +23,7 @@ type strangeTalk struct {
 	w      *run
 }
 
-func (s *strangeTalk) poll(now Time) kmsg.Request {
+func (s *strangeTalk) Poll(now Time) kmsg.Request {
 	if s.busy != nil || *s.left == 0 {
 		return nil
 	}
@@ -32,15 +32,15 @@ func (s *strangeTalk) poll(now Time) kmsg.Request {
 	return s.busy
 }
 
-func (s *strangeTalk) answered(req kmsg.Request, resp kmsg.Response) {
+func (s *strangeTalk) Answered(req kmsg.Request, resp kmsg.Response) {
 	s.busy = nil
 	s.heard[api.Key(req.Key())]++
 	s.drawer.Learn(resp)
 }
 
-func (s *strangeTalk) lost()                      { s.busy = nil }
-func (s *strangeTalk) deadline(Time) (Time, bool) { return 0, false }
-func (s *strangeTalk) unfinished() string         { return "" }
+func (s *strangeTalk) Lost()                      { s.busy = nil }
+func (s *strangeTalk) Deadline(Time) (Time, bool) { return 0, false }
+func (s *strangeTalk) Unfinished() string         { return "" }
 
 // TestStrangeRequests: requests of every key, valid one by one and strange together, end no node and cost nobody the service, also where the node starts again with what they have left. Each is answered.
 func TestStrangeRequests(t *testing.T) {
@@ -67,29 +67,29 @@ func TestStrangeRequests(t *testing.T) {
 func strangeWorld(t *testing.T, shared *Codec, seed uint64, heard map[api.Key]int) {
 	s := newStranger(t, shared)
 	left, drawer := 600, strange.New(seed, api.Served)
-	var lines []*line
+	var lines []*Line
 	for i := range 5 {
 		talk := &strangeTalk{drawer: drawer, left: &left, heard: heard, w: s.w}
-		lines = append(lines, &line{w: s.w.Driver, c: s.line.c, name: fmt.Sprint("stranger ", i), talk: talk, patient: 1 << 60})
+		lines = append(lines, &Line{W: s.w.Driver, C: s.line.C, Name: fmt.Sprint("stranger ", i), Talk: talk, Patient: 1 << 60})
 	}
-	rng := source(seed, forClient)
+	rng := Source(seed, ForClient)
 	for rounds := 0; left > 0; rounds++ {
 		for _, l := range lines {
-			l.work()
-			if busy := l.talk.(*strangeTalk); busy.busy != nil && s.w.now-busy.since > strangerPatience {
+			l.Work()
+			if busy := l.Talk.(*strangeTalk); busy.busy != nil && s.w.Now-busy.since > strangerPatience {
 				t.Fatalf("no answer to %T %+v", busy.busy, busy.busy)
 			}
 		}
 		s.pass(Time(rng.N(uint64(300 * Millisecond))))
-		if n := s.w.nodes[0]; rounds%200 == 199 && n.serving() {
-			n.losePower()
-			n.down("while strangers talk")
-			s.run(func() bool { return s.w.nodes[0].serving() })
+		if n := s.w.Nodes[0]; rounds%200 == 199 && n.Serving() {
+			n.LosePower()
+			n.Down("while strangers talk")
+			s.run(func() bool { return s.w.Nodes[0].Serving() })
 		}
 	}
 	s.pass(strangerPatience)
 	for _, l := range lines {
-		if busy := l.talk.(*strangeTalk).busy; busy != nil {
+		if busy := l.Talk.(*strangeTalk).busy; busy != nil {
 			t.Fatalf("no answer to %T %+v", busy, busy)
 		}
 	}
@@ -97,22 +97,22 @@ func strangeWorld(t *testing.T, shared *Codec, seed uint64, heard map[api.Key]in
 
 // pass lets the world go on for a while.
 func (s *stranger) pass(d Time) {
-	s.w.events = 0
-	end := s.w.now + d
-	for s.w.failure == nil {
-		e, ok := s.w.heap.pop()
+	s.w.Events = 0
+	end := s.w.Now + d
+	for s.w.Failure == nil {
+		e, ok := s.w.Heap.Pop()
 		if !ok {
 			break
 		}
-		if e.at > end {
-			s.w.heap.push(e)
+		if e.At > end {
+			s.w.Heap.Push(e)
 			break
 		}
-		s.w.now = e.at
+		s.w.Now = e.At
 		s.w.handle(&e)
 	}
-	s.w.now = max(s.w.now, end)
-	if f := s.w.failure; f != nil {
-		s.t.Fatalf("%v: %s: %s", f.outcome, f.oracle, f.found)
+	s.w.Now = max(s.w.Now, end)
+	if f := s.w.Failure; f != nil {
+		s.t.Fatalf("%v: %s: %s", f.Outcome, f.Oracle, f.Found)
 	}
 }

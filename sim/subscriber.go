@@ -25,8 +25,8 @@ type crew struct {
 // version: it joins, assigns as leader, beats, and now and then leaves, ends without a word, hangs, or is silent for longer
 // than its session. What it commits, its courier brings.
 type subscriber struct {
-	c     *client
-	line  *line
+	c     *Client
+	line  *Line
 	rng   prng.Source
 	crew  *crew
 	opt   *SubscriberOptions
@@ -59,18 +59,18 @@ type subscriber struct {
 
 // addCrews gives a client the members of all groups: each says what it has to on connections of its
 // own.
-func (c *client) addCrews() {
-	for i := range c.w.opt.Groups.Teams {
-		t := &crew{group: fmt.Sprintf("crew%d", i), opt: &c.w.opt.Groups.Teams[i]}
+func (c *Client) addCrews() {
+	for i := range c.W.Opt.Groups.Teams {
+		t := &crew{group: fmt.Sprintf("crew%d", i), opt: &c.W.Opt.Groups.Teams[i]}
 		for k := range t.opt.Members {
 			m := &subscriber{c: c, crew: t, opt: &t.opt.Members[k], name: fmt.Sprintf("s%d.%d", i, k),
-				rng: source(c.w.opt.Seed, forTeams+16+purpose(16*i+k)), generation: -1, nextGen: t.opt.NextGen}
+				rng: Source(c.W.Opt.Seed, ForTeams+16+Purpose(16*i+k)), generation: -1, nextGen: t.opt.NextGen}
 			if !t.opt.Manual {
 				m.line = c.add(m.name, m)
-				m.line.patient = 10 * Second // a Join waits for the others
+				m.line.Patient = 10 * Second // a Join waits for the others
 				t.members = append(t.members, m)
 			}
-			mail := &courier{m: m, rng: source(c.w.opt.Seed, forTeams+0x80+purpose(16*i+k))}
+			mail := &courier{m: m, rng: Source(c.W.Opt.Seed, ForTeams+0x80+Purpose(16*i+k))}
 			mail.line = c.add(m.name+"c", mail)
 		}
 	}
@@ -79,9 +79,9 @@ func (c *client) addCrews() {
 // beat is how often it asks: often enough to hear of a rebalance while the others wait.
 func (m *subscriber) beat() Time { return min(m.opt.Session, m.opt.Rebalance) / 4 }
 
-func (m *subscriber) poll(now Time) kmsg.Request {
-	w := m.c.w
-	if m.busy || now < m.again || !m.c.known || w.phase > phaseDrain || m.dead {
+func (m *subscriber) Poll(now Time) kmsg.Request {
+	w := m.c.W
+	if m.busy || now < m.again || !m.c.known || w.Phase > PhaseDrain || m.dead {
 		return nil
 	}
 	m.again = now + m.beat()
@@ -90,17 +90,17 @@ func (m *subscriber) poll(now Time) kmsg.Request {
 		return nil
 	}
 	m.stays = max(m.stays-1, 0)
-	req := m.next(w.phase == phaseSafety)
+	req := m.next(w.Phase == PhaseSafety)
 	if req != nil {
-		m.busy, m.asked = true, w.askGroup(m.line.ch.node, m.crew.group)
+		m.busy, m.asked = true, w.askGroup(m.line.Ch.Node, m.crew.group)
 	}
 	return req
 }
 
 // reign is who coordinates its group, as far as it knows.
 func (m *subscriber) reign() oracle.Reign {
-	n := m.line.ch.node
-	return m.c.w.groups.ReignOf(n.self(), n.life, m.crew.group)
+	n := m.line.Ch.Node
+	return m.c.W.Groups.ReignOf(n.Self(), n.Life, m.crew.group)
 }
 
 func orEmpty(s *string) string {
@@ -137,7 +137,7 @@ func (m *subscriber) next(restless bool) kmsg.Request {
 	case !m.synced:
 		return m.sync()
 	case restless && m.rng.IntN(m.opt.Restless) == 0:
-		m.again = m.c.w.now + Time(m.rng.N(uint64(3*m.opt.Session))) // it comes back late, perhaps too late
+		m.again = m.c.W.Now + Time(m.rng.N(uint64(3*m.opt.Session))) // it comes back late, perhaps too late
 		return nil
 	case restless && m.rng.IntN(m.opt.Restless) == 0:
 		return m.leave()
@@ -153,7 +153,7 @@ func (m *subscriber) next(restless bool) kmsg.Request {
 
 func (m *subscriber) heartbeat() kmsg.Request {
 	req := kmsg.NewPtrHeartbeatRequest()
-	req.SetVersion(int16(between(&m.rng, 3, 4)))
+	req.SetVersion(int16(Between(&m.rng, 3, 4)))
 	req.Group, req.Generation, req.MemberID, req.InstanceID = m.crew.group, m.generation, m.id, m.instance()
 	return req
 }
@@ -167,7 +167,7 @@ func (m *subscriber) instance() *string {
 
 // begins draws the protocol of its next process.
 func (m *subscriber) begins() {
-	if m.crew.opt.Mixed && m.c.w.phase == phaseSafety {
+	if m.crew.opt.Mixed && m.c.W.Phase == PhaseSafety {
 		m.nextGen = m.rng.IntN(2) == 0
 	}
 }
@@ -177,18 +177,18 @@ func (m *subscriber) end() {
 	m.begins()
 	m.id, m.owned = "", nil
 	m.outside()
-	m.again = m.c.w.now + Time(m.rng.N(uint64(2*m.opt.Session)))
+	m.again = m.c.W.Now + Time(m.rng.N(uint64(2*m.opt.Session)))
 }
 
 func (m *subscriber) join() kmsg.Request {
 	req := kmsg.NewPtrJoinGroupRequest()
-	req.SetVersion(int16(between(&m.rng, 5, 9)))
+	req.SetVersion(int16(Between(&m.rng, 5, 9)))
 	req.Group, req.MemberID, req.InstanceID, req.ProtocolType = m.crew.group, m.id, m.instance(), "consumer"
 	req.SessionTimeoutMillis, req.RebalanceTimeoutMillis = int32(m.opt.Session/Millisecond), int32(m.opt.Rebalance/Millisecond)
 	meta := kmsg.NewConsumerMemberMetadata()
 	meta.Version, meta.Generation = 3, -1
-	for i := range m.c.w.opt.Topics {
-		meta.Topics = append(meta.Topics, m.c.w.opt.Topics[i].Name)
+	for i := range m.c.W.Opt.Topics {
+		meta.Topics = append(meta.Topics, m.c.W.Opt.Topics[i].Name)
 	}
 	name := "range"
 	if m.crew.opt.Cooperative {
@@ -205,7 +205,7 @@ func (m *subscriber) join() kmsg.Request {
 
 func (m *subscriber) sync() kmsg.Request {
 	req := kmsg.NewPtrSyncGroupRequest()
-	req.SetVersion(int16(between(&m.rng, 3, 4)))
+	req.SetVersion(int16(Between(&m.rng, 3, 4)))
 	req.Group, req.Generation, req.MemberID, req.InstanceID = m.crew.group, m.generation, m.id, m.instance()
 	req.GroupAssignment = m.plan
 	return req
@@ -213,7 +213,7 @@ func (m *subscriber) sync() kmsg.Request {
 
 func (m *subscriber) leave() kmsg.Request {
 	req := kmsg.NewPtrLeaveGroupRequest()
-	req.SetVersion(int16(between(&m.rng, 3, 5)))
+	req.SetVersion(int16(Between(&m.rng, 3, 5)))
 	req.Group = m.crew.group
 	req.Members = []kmsg.LeaveGroupRequestMember{{MemberID: m.id, InstanceID: m.instance()}}
 	m.id, m.owned = "", nil
@@ -224,9 +224,9 @@ func (m *subscriber) leave() kmsg.Request {
 // outside forgets the generation: it joins again.
 func (m *subscriber) outside() { m.generation, m.synced, m.hangs, m.plan = -1, false, false, nil }
 
-func (m *subscriber) answered(asked kmsg.Request, resp kmsg.Response) {
+func (m *subscriber) Answered(asked kmsg.Request, resp kmsg.Response) {
 	m.busy = false
-	w := m.c.w
+	w := m.c.W
 	switch a := resp.(type) {
 	case *kmsg.FindCoordinatorResponse:
 		m.found = errcode.Code(a.ErrorCode) == errcode.None
@@ -237,14 +237,14 @@ func (m *subscriber) answered(asked kmsg.Request, resp kmsg.Response) {
 	case *kmsg.SyncGroupResponse:
 		if m.refused(errcode.Code(a.ErrorCode)); a.ErrorCode == 0 {
 			q := asked.(*kmsg.SyncGroupRequest)
-			w.groups.CheckMember(&m.asked, q.MemberID, q.Generation, "a Sync")
-			w.groups.CheckAssigned(q.Group, q.MemberID, q.Generation, a.MemberAssignment)
+			w.Groups.CheckMember(&m.asked, q.MemberID, q.Generation, "a Sync")
+			w.Groups.CheckAssigned(q.Group, q.MemberID, q.Generation, a.MemberAssignment)
 			m.take(oracle.AssignedIn(a.MemberAssignment))
 		}
 	case *kmsg.HeartbeatResponse:
 		if m.refused(errcode.Code(a.ErrorCode)); a.ErrorCode == 0 && m.synced {
 			q := asked.(*kmsg.HeartbeatRequest)
-			w.groups.CheckMember(&m.asked, q.MemberID, q.Generation, "a Heartbeat")
+			w.Groups.CheckMember(&m.asked, q.MemberID, q.Generation, "a Heartbeat")
 		}
 	}
 }
@@ -259,7 +259,7 @@ func (m *subscriber) refused(code errcode.Code) {
 		m.stays = 0
 		return
 	case fencedInstance: // one of the two has to go; in the end it does not come back
-		m.dead = m.c.w.phase != phaseSafety
+		m.dead = m.c.W.Phase != PhaseSafety
 		m.end()
 		return
 	case groupFull:
@@ -270,7 +270,7 @@ func (m *subscriber) refused(code errcode.Code) {
 		m.id, m.owned = "", nil
 	}
 	m.outside()
-	m.again = m.c.w.now
+	m.again = m.c.W.Now
 }
 
 // Codes that only members hear.
@@ -285,14 +285,14 @@ func (m *subscriber) joined(a *kmsg.JoinGroupResponse) {
 	switch code := errcode.Code(a.ErrorCode); code {
 	case errcode.None:
 		m.id, m.generation, m.synced, m.plan, m.full = a.MemberID, a.Generation, false, nil, false
-		m.late = m.c.w.groups.Assigned(m.crew.group, a.Generation)
+		m.late = m.c.W.Groups.Assigned(m.crew.group, a.Generation)
 		m.joinedAt = m.reign()
 		if a.LeaderID == a.MemberID && !a.SkipAssignment {
 			m.plan = m.deal(a.Members)
 		}
-		m.again = m.c.w.now
+		m.again = m.c.W.Now
 	case memberIDRequired:
-		m.id, m.again = a.MemberID, m.c.w.now
+		m.id, m.again = a.MemberID, m.c.W.Now
 	default:
 		m.refused(code)
 	}
@@ -315,7 +315,7 @@ func (m *subscriber) deal(members []kmsg.JoinGroupResponseMember) []kmsg.SyncGro
 		return cmp.Or(cmp.Compare(orEmpty(a.InstanceID), orEmpty(b.InstanceID)), cmp.Compare(a.MemberID, b.MemberID))
 	})
 	parts := make([][]proto.TopicPartition, len(members))
-	for i, tp := range m.c.w.partitions() {
+	for i, tp := range m.c.W.partitions() {
 		to := i % len(members)
 		if has, owned := owner[tp]; !owned || has == members[to].MemberID {
 			parts[to] = append(parts[to], tp)
@@ -338,29 +338,29 @@ func (m *subscriber) take(list []proto.TopicPartition) {
 	m.owned, m.synced = list, true
 	if m.crew.opt.Cooperative && gone {
 		m.outside()
-		m.again = m.c.w.now
+		m.again = m.c.W.Now
 	}
 }
 
-func (m *subscriber) lost() { m.busy, m.told = false, false }
+func (m *subscriber) Lost() { m.busy, m.told = false, false }
 
-func (m *subscriber) deadline(now Time) (Time, bool) { return m.again, m.again > now && !m.dead }
+func (m *subscriber) Deadline(now Time) (Time, bool) { return m.again, m.again > now && !m.dead }
 
-// unfinished: all members that live, and that there is room for, are of one generation, and their assignments have each
+// Unfinished: all members that live, and that there is room for, are of one generation, and their assignments have each
 // partition once (G5).
-func (m *subscriber) unfinished() string {
-	t, w := m.crew, m.c.w
+func (m *subscriber) Unfinished() string {
+	t, w := m.crew, m.c.W
 	if t.members[0] != m {
 		return "" // one tells of all
 	}
 	why := t.restless()
-	longest := consumerSession
+	longest := ConsumerSession
 	for _, o := range t.members {
 		longest = max(longest, o.opt.Session+o.opt.Rebalance)
 	}
-	if why != "" && w.phase == phaseDrain && w.now > w.healed+longest+restBound {
-		w.fail(Liveness, "G5", fmt.Sprintf("%s after faults have stopped %s; the log has\n%s", w.now-w.healed, why,
-			w.groups.Stored(t.group)))
+	if why != "" && w.Phase == PhaseDrain && w.Now > w.Healed+longest+restBound {
+		w.Fail(Liveness, "G5", fmt.Sprintf("%s after faults have stopped %s; the log has\n%s", w.Now-w.Healed, why,
+			w.Groups.Stored(t.group)))
 	}
 	return why
 }
@@ -382,7 +382,7 @@ func (t *crew) restless() string {
 			taken[tp]++
 		}
 	}
-	for _, tp := range t.members[0].c.w.partitions() {
+	for _, tp := range t.members[0].c.W.partitions() {
 		if generation >= 0 && taken[tp] != 1 {
 			return fmt.Sprintf("%s is not at rest: in generation %d %d members have %s-%d", t.group, generation,
 				taken[tp], tp.Topic, tp.Partition)
@@ -396,9 +396,9 @@ func (t *crew) restless() string {
 
 // partitions are those of all topics.
 func (w *Driver) partitions() (list []proto.TopicPartition) {
-	for i := range w.opt.Topics {
-		for p := range w.opt.Topics[i].Partitions {
-			list = append(list, proto.TopicPartition{Topic: w.opt.Topics[i].Name, Partition: p})
+	for i := range w.Opt.Topics {
+		for p := range w.Opt.Topics[i].Partitions {
+			list = append(list, proto.TopicPartition{Topic: w.Opt.Topics[i].Name, Partition: p})
 		}
 	}
 	return list

@@ -27,8 +27,8 @@ func (q *QuotaOptions) lines() []string {
 
 // drawQuotas gives a third of the worlds quotas.
 func drawQuotas(o *Options) {
-	if rng := source(o.Seed, forQuotas); rng.IntN(3) == 0 {
-		o.Quotas = QuotaOptions{Every: pick(&rng, 200*Millisecond, 500*Millisecond), Tenants: between(&rng, 1, 3)}
+	if rng := Source(o.Seed, ForQuotas); rng.IntN(3) == 0 {
+		o.Quotas = QuotaOptions{Every: Pick(&rng, 200*Millisecond, 500*Millisecond), Tenants: Between(&rng, 1, 3)}
 	}
 }
 
@@ -36,45 +36,45 @@ func drawQuotas(o *Options) {
 const tenantLine = "tenant"
 
 // tenantOf reports whether a line is a tenant's.
-func tenantOf(l *line) bool { return strings.Contains(l.name, tenantLine) }
+func tenantOf(l *Line) bool { return strings.Contains(l.Name, tenantLine) }
 
-func (c *client) addTenants() {
-	landlord := &landlord{c: c, rng: source(c.w.opt.Seed, forQuotas+1)}
-	c.add("q", landlord).to = func() string { return pick(&landlord.rng, c.w.bootstrap()...) }
-	for i := range c.w.opt.Quotas.Tenants {
-		t := &tenant{c: c, rng: source(c.w.opt.Seed, forQuotas+2+purpose(i))}
+func (c *Client) addTenants() {
+	landlord := &quotaAdmin{c: c, rng: Source(c.W.Opt.Seed, ForQuotas+1)}
+	c.add("q", landlord).to = func() string { return Pick(&landlord.rng, c.W.Bootstrap()...) }
+	for i := range c.W.Opt.Quotas.Tenants {
+		t := &tenant{c: c, rng: Source(c.W.Opt.Seed, ForQuotas+2+Purpose(i))}
 		t.reads, t.heeds = t.rng.IntN(3) == 0, t.rng.IntN(2) == 0
 		l := c.add(fmt.Sprint(tenantLine, i), t)
-		l.to = func() string { return pick(&t.rng, c.w.bootstrap()...) }
-		l.patient += tenantWaits
-		landlord.clients = append(landlord.clients, l.name)
+		l.to = func() string { return Pick(&t.rng, c.W.Bootstrap()...) }
+		l.Patient += tenantWaits
+		landlord.clients = append(landlord.clients, l.Name)
 	}
 }
 
-// landlord sets quotas, changes them and takes them away.
-type landlord struct {
-	c       *client
+// quotaAdmin sets quotas, changes them and takes them away.
+type quotaAdmin struct {
+	c       *Client
 	rng     prng.Source
 	clients []string // of the tenants
 	again   Time
 	busy    bool
 }
 
-func (l *landlord) poll(now Time) kmsg.Request {
-	if l.busy || now < l.again || l.c.w.phase != phaseSafety {
+func (l *quotaAdmin) Poll(now Time) kmsg.Request {
+	if l.busy || now < l.again || l.c.W.Phase != PhaseSafety {
 		return nil
 	}
-	l.busy, l.again = true, now+1+Time(l.rng.N(uint64(l.c.w.opt.Quotas.Every)))
+	l.busy, l.again = true, now+1+Time(l.rng.N(uint64(l.c.W.Opt.Quotas.Every)))
 	req := kmsg.NewPtrAlterClientQuotasRequest()
 	req.Version = int16(l.rng.IntN(2))
-	user := kmsg.AlterClientQuotasRequestEntryEntity{Type: quota.User, Name: pick(&l.rng, kmsg.StringPtr(tenantLine), nil)}
+	user := kmsg.AlterClientQuotasRequestEntryEntity{Type: quota.User, Name: Pick(&l.rng, kmsg.StringPtr(tenantLine), nil)}
 	client := kmsg.AlterClientQuotasRequestEntryEntity{Type: quota.ClientID,
-		Name: pick(&l.rng, kmsg.StringPtr(pick(&l.rng, l.clients...)), &l.c.name, nil)}
+		Name: Pick(&l.rng, kmsg.StringPtr(Pick(&l.rng, l.clients...)), &l.c.name, nil)}
 	e := kmsg.AlterClientQuotasRequestEntry{
-		Entity: pick(&l.rng, [][]kmsg.AlterClientQuotasRequestEntryEntity{{user}, {client}, {user, client}}...)}
-	power := pick[uint64](&l.rng, 14, 17) // of two, in bytes a second: the world's own clients must come to an end
+		Entity: Pick(&l.rng, [][]kmsg.AlterClientQuotasRequestEntryEntity{{user}, {client}, {user, client}}...)}
+	power := Pick[uint64](&l.rng, 14, 17) // of two, in bytes a second: the world's own clients must come to an end
 	if e.Entity[0].Name != nil && strings.Contains(*e.Entity[0].Name, tenantLine) {
-		power = pick[uint64](&l.rng, 12, 13, 14)
+		power = Pick[uint64](&l.rng, 12, 13, 14)
 	}
 	for _, key := range quota.Keys[:quota.Request] {
 		e.Ops = append(e.Ops, kmsg.AlterClientQuotasRequestEntryOp{Key: key,
@@ -84,24 +84,24 @@ func (l *landlord) poll(now Time) kmsg.Request {
 	return req
 }
 
-func (l *landlord) answered(_ kmsg.Request, resp kmsg.Response) {
+func (l *quotaAdmin) Answered(_ kmsg.Request, resp kmsg.Response) {
 	l.busy = false
 	code := errcode.Code(resp.(*kmsg.AlterClientQuotasResponse).Entries[0].ErrorCode)
 	if code != errcode.None && code != errcode.NotController && code != errcode.RequestTimedOut {
-		l.c.w.fail(Correctness, "metadata", fmt.Sprintf("a change of quotas is answered %v", code))
+		l.c.W.Fail(Correctness, "metadata", fmt.Sprintf("a change of quotas is answered %v", code))
 	}
 }
 
-func (l *landlord) lost() { l.busy = false }
+func (l *quotaAdmin) Lost() { l.busy = false }
 
-func (l *landlord) deadline(now Time) (Time, bool) { return l.again, l.again > now }
+func (l *quotaAdmin) Deadline(now Time) (Time, bool) { return l.again, l.again > now }
 
-func (l *landlord) unfinished() string { return "" }
+func (l *quotaAdmin) Unfinished() string { return "" }
 
 // tenant takes all it can get. It reads a topic from the start again and again, or sends bytes to a
 // topic that there is not: they count, and no judge of records is troubled.
 type tenant struct {
-	c      *client
+	c      *Client
 	rng    prng.Source
 	reads  bool
 	heeds  bool // it waits when it is told to
@@ -117,7 +117,7 @@ const (
 	tenantGetsOn = 2
 )
 
-func (t *tenant) poll(now Time) kmsg.Request {
+func (t *tenant) Poll(now Time) kmsg.Request {
 	if t.busy || now < t.again || t.healed >= tenantGetsOn {
 		return nil
 	}
@@ -132,24 +132,24 @@ func (t *tenant) poll(now Time) kmsg.Request {
 	}
 	return &kmsg.ProduceRequest{Version: 8, Acks: 1, TimeoutMillis: 1000, Topics: []kmsg.ProduceRequestTopic{{
 		Topic:      tenantLine,
-		Partitions: []kmsg.ProduceRequestTopicPartition{{Records: make([]byte, between(&t.rng, 100, 6000))}}}}}
+		Partitions: []kmsg.ProduceRequestTopicPartition{{Records: make([]byte, Between(&t.rng, 100, 6000))}}}}}
 }
 
-func (t *tenant) answered(_ kmsg.Request, resp kmsg.Response) {
-	t.busy, t.again = false, t.c.w.now+Time(t.rng.N(uint64(30*Millisecond)))
+func (t *tenant) Answered(_ kmsg.Request, resp kmsg.Response) {
+	t.busy, t.again = false, t.c.W.Now+Time(t.rng.N(uint64(30*Millisecond)))
 	if ms, _ := resp.(kmsg.ThrottleResponse).Throttle(); t.heeds {
 		t.again += Time(ms) * Millisecond
 	}
-	if t.c.w.phase > phaseSafety {
+	if t.c.W.Phase > PhaseSafety {
 		t.healed++
 	}
 }
 
-func (t *tenant) lost() { t.busy = false }
+func (t *tenant) Lost() { t.busy = false }
 
-func (t *tenant) deadline(now Time) (Time, bool) { return t.again, t.again > now }
+func (t *tenant) Deadline(now Time) (Time, bool) { return t.again, t.again > now }
 
-func (t *tenant) unfinished() string {
+func (t *tenant) Unfinished() string {
 	if t.healed < tenantGetsOn {
 		return "U3: it does not get on within its quota"
 	}

@@ -16,67 +16,67 @@ import (
 // Somebody works in a node's log directories while it is down, as people do with Kafka: a copy of a partition's folder is put back that the metadata knows nothing of, and a folder is moved
 // from one directory to the other. Nothing of it may go, and what was moved is served from there.
 
-// putBack is a folder that nobody but its owner may remove.
-type putBack struct {
-	name string // what its own begins with, whatever is added to it
-	log  []byte // of its first segment
+// PutBack is a folder that nobody but its owner may remove.
+type PutBack struct {
+	Name string // what its own begins with, whatever is added to it
+	Log  []byte // of its first segment
 }
 
 // isTidied ends a node whose directories somebody works in before it starts again.
-func isTidied(n *node, b *blow) bool {
-	if n.p == nil || !n.p.booted {
+func isTidied(n *Node, b *Strike) bool {
+	if n.P == nil || !n.P.Booted {
 		return false
 	}
-	n.tidy = b.small + 1
-	n.losePower()
-	n.down("and its folders are moved")
+	n.Tidy = b.Small + 1
+	n.LosePower()
+	n.Down("and its folders are moved")
 	return true
 }
 
 // tidied does the work. Nothing strikes meanwhile.
-func tidied(n *node) {
-	draw := n.tidy - 1
-	if n.tidy = 0; draw < 0 || n.w.phase != phaseSafety || n.roomAt > 0 {
+func tidied(n *Node) {
+	draw := n.Tidy - 1
+	if n.Tidy = 0; draw < 0 || n.W.Phase != PhaseSafety || n.RoomAt > 0 {
 		return
 	}
-	before := n.disk.Before
-	n.disk.Before = nil
-	defer func() { n.disk.Before = before }()
-	fs := n.disk.Mount()
+	before := n.Disk.Before
+	n.Disk.Before = nil
+	defer func() { n.Disk.Before = before }()
+	fs := n.Disk.Mount()
 	folders := slices.DeleteFunc(partitionFolders(n), func(f string) bool { return !isWhole(n, f) }) // the oracles know what has rotted by where it lay
 	if len(folders) == 0 {
 		return
 	}
 	err := copyBack(n, fs, folders[draw%len(folders)])
-	if moved := folders[draw/2%len(folders)]; err == nil && n.w.opt.Dirs > 1 {
-		name := moved[len(n.disk.Root(0)):]
-		to := n.disk.Root(0) + name
-		if strings.HasPrefix(moved, n.disk.Root(0)) {
-			to = n.disk.Root(1) + name
+	if moved := folders[draw/2%len(folders)]; err == nil && n.W.Opt.Dirs > 1 {
+		name := moved[len(n.Disk.Root(0)):]
+		to := n.Disk.Root(0) + name
+		if strings.HasPrefix(moved, n.Disk.Root(0)) {
+			to = n.Disk.Root(1) + name
 		}
-		if _, twin := n.disk.DurableNames(to); twin {
-			n.w.note(n.name, moved+" is in both directories")
+		if _, twin := n.Disk.DurableNames(to); twin {
+			n.W.Note(n.Name, moved+" is in both directories")
 		} else if err = fs.Rename(moved, to); err == nil {
-			n.w.note(n.name, fmt.Sprintf("%s is moved to %s", moved, to))
-			n.w.reach(mark.FolderMoved)
+			n.W.Note(n.Name, fmt.Sprintf("%s is moved to %s", moved, to))
+			n.W.Reach(mark.FolderMoved)
 		}
 	}
 	if err == nil {
 		err = fs.SyncAll()
 	}
 	if err != nil {
-		n.w.fail(Crash, "tidied", err.Error())
+		n.W.Fail(Crash, "tidied", err.Error())
 	}
 }
 
 // partitionFolders are the folders of clients' partitions, with their roots.
-func partitionFolders(n *node) (all []string) {
-	for i := range n.w.opt.Dirs {
-		names, _ := n.disk.Names(strings.TrimSuffix(n.disk.Root(i), "/"))
+func partitionFolders(n *Node) (all []string) {
+	for i := range n.W.Opt.Dirs {
+		names, _ := n.Disk.Names(strings.TrimSuffix(n.Disk.Root(i), "/"))
 		for _, name := range names {
-			if _, err := n.disk.Peek(n.disk.Root(i) + name + "/partition.metadata"); err == nil &&
+			if _, err := n.Disk.Peek(n.Disk.Root(i) + name + "/partition.metadata"); err == nil &&
 				!strings.HasPrefix(name, stream.MetadataName) && !strings.ContainsAny(name, ".") {
-				all = append(all, n.disk.Root(i)+name)
+				all = append(all, n.Disk.Root(i)+name)
 			}
 		}
 	}
@@ -84,27 +84,27 @@ func partitionFolders(n *node) (all []string) {
 }
 
 // copyBack puts a copy of a folder beside it, of a topic that was never there.
-func copyBack(n *node, fs vfs.FS, folder string) error {
-	names, err := n.disk.Names(folder)
+func copyBack(n *Node, fs vfs.FS, folder string) error {
+	names, err := n.Disk.Names(folder)
 	if err != nil {
 		return err
 	}
 	root := folder[:strings.LastIndexByte(folder, '/')+1]
-	back := putBack{name: fmt.Sprintf("archive%d-0", n.copies)}
-	if err := fs.Mkdir(root + back.name); err != nil {
+	back := PutBack{Name: fmt.Sprintf("archive%d-0", n.Copies)}
+	if err := fs.Mkdir(root + back.Name); err != nil {
 		return err
 	}
 	for _, name := range names {
-		data, err := n.disk.Peek(folder + "/" + name)
+		data, err := n.Disk.Peek(folder + "/" + name)
 		if err != nil {
 			return err
 		}
 		if name == "partition.metadata" {
-			data = []byte("version: 0\ntopic_id: " + n.newUUID().String() + "\n")
-		} else if strings.HasSuffix(name, ".log") && back.log == nil {
-			back.log = wholeBatches(data)
+			data = []byte("version: 0\ntopic_id: " + n.NewUUID().String() + "\n")
+		} else if strings.HasSuffix(name, ".log") && back.Log == nil {
+			back.Log = wholeBatches(data)
 		}
-		file, err := fs.Create(root + back.name + "/" + name)
+		file, err := fs.Create(root + back.Name + "/" + name)
 		if err == nil {
 			_, err = file.WriteAt([][]byte{data}, 0)
 		}
@@ -112,23 +112,23 @@ func copyBack(n *node, fs vfs.FS, folder string) error {
 			return err
 		}
 	}
-	n.back = append(n.back, back)
-	n.copies++
-	n.w.note(n.name, fmt.Sprintf("%s is put back as %s%s", folder, root, back.name))
+	n.Back = append(n.Back, back)
+	n.Copies++
+	n.W.Note(n.Name, fmt.Sprintf("%s is put back as %s%s", folder, root, back.Name))
 	return nil
 }
 
 // isWhole reports whether nothing has hit a partition's files: each log is good to its end, and the next one goes on from there, and none is about to take the place of others.
-func isWhole(n *node, folder string) bool {
-	if topic, partition, ok := n.w.partOf(folder + "/"); ok && n.w.ledger.part(topic, partition).hurtHere(n) {
+func isWhole(n *Node, folder string) bool {
+	if topic, partition, ok := n.W.PartOf(folder + "/"); ok && n.W.Ledger.Part(topic, partition).HurtHere(n) {
 		return false // a write that went astray may have left a whole batch
 	}
-	names, _ := n.disk.Names(folder)
+	names, _ := n.Disk.Names(folder)
 	next := record.NoOffset
 	for _, name := range names { // sorted, so by base
 		path := folder + "/" + name
-		data, err := n.disk.Peek(path)
-		if err != nil || n.disk.Rotten[path] || strings.HasSuffix(name, ".swap") {
+		data, err := n.Disk.Peek(path)
+		if err != nil || n.Disk.Rotten[path] || strings.HasSuffix(name, ".swap") {
 			return false
 		}
 		if !strings.HasSuffix(name, ".log") {
@@ -157,26 +157,26 @@ func wholeBatches(data []byte) []byte {
 }
 
 // checkPutBack: what somebody put into a log directory is there, though the metadata does not know it.
-func (n *node) checkPutBack() {
-	for _, b := range n.back {
+func (n *Node) checkPutBack() {
+	for _, b := range n.Back {
 		if !n.has(&b) {
-			n.w.fail(Correctness, "stray", fmt.Sprintf("%s: the folder %s, which nobody deleted, is gone, or its records are", n.name, b.name))
+			n.W.Fail(Correctness, "stray", fmt.Sprintf("%s: the folder %s, which nobody deleted, is gone, or its records are", n.Name, b.Name))
 			return
 		}
 	}
 }
 
-func (n *node) has(b *putBack) bool {
-	for i := range n.w.opt.Dirs {
-		names, _ := n.disk.Names(strings.TrimSuffix(n.disk.Root(i), "/"))
+func (n *Node) has(b *PutBack) bool {
+	for i := range n.W.Opt.Dirs {
+		names, _ := n.Disk.Names(strings.TrimSuffix(n.Disk.Root(i), "/"))
 		for _, name := range names {
-			if !strings.HasPrefix(name, b.name) {
+			if !strings.HasPrefix(name, b.Name) {
 				continue
 			}
-			files, _ := n.disk.Names(n.disk.Root(i) + name)
-			if b.log == nil || slices.ContainsFunc(files, func(file string) bool {
-				data, _ := n.disk.Peek(n.disk.Root(i) + name + "/" + file)
-				return strings.HasSuffix(file, ".log") && bytes.HasPrefix(data, b.log)
+			files, _ := n.Disk.Names(n.Disk.Root(i) + name)
+			if b.Log == nil || slices.ContainsFunc(files, func(file string) bool {
+				data, _ := n.Disk.Peek(n.Disk.Root(i) + name + "/" + file)
+				return strings.HasSuffix(file, ".log") && bytes.HasPrefix(data, b.Log)
 			}) {
 				return true
 			}

@@ -3,8 +3,8 @@ package sim
 // What a kind draws may be little, and what it draws may find no occasion: no connection is open, no process runs. So that no seed of the standard profile is a quiet
 // one, kinds that are on strike besides while fewer faults have happened than are due. These blows have a generator of their own: they shift no others.
 
-// faultsLeast is how many faults a seed of the profile has at least; --rate low is what it says.
-func (p Profile) faultsLeast() int {
+// FaultsLeast is how many faults a seed of the profile has at least; --rate low is what it says.
+func (p Profile) FaultsLeast() int {
 	if p.Rate == Usual {
 		return p.spec().minFaults
 	}
@@ -16,13 +16,13 @@ const topUps = 100
 
 // topUp lets one fault more happen if fewer have than are due. All are due some time before the end: one that waits for its occasion may have to be made up for.
 func (w *Injector) topUp() {
-	if w.phase != phaseSafety {
+	if w.Phase != PhaseSafety {
 		return
 	}
-	w.after(w.opt.Safety/topUps, event{kind: evTopUp})
-	due := Time(w.opt.Profile.faultsLeast()) * w.now / (w.opt.Safety * 3 / 4)
+	w.After(w.Opt.Safety/topUps, Event{Kind: EvTopUp})
+	due := Time(w.Opt.Profile.FaultsLeast()) * w.Now / (w.Opt.Safety * 3 / 4)
 	had := Time(0)
-	for _, n := range w.counts {
+	for _, n := range w.Counts {
 		had += Time(n)
 	}
 	if had < due {
@@ -32,15 +32,15 @@ func (w *Injector) topUp() {
 
 // fallBesides draws a fault of the kinds that are on.
 func (w *Injector) fallBesides() {
-	var on []faultKind
-	for k := range w.faults {
-		if w.opt.Faults[k] > 0 && !faultKind(k).isLast() {
-			on = append(on, faultKind(k))
+	var on []FaultKind
+	for k := range w.Faults {
+		if w.Opt.Faults[k] > 0 && !FaultKind(k).IsLast() {
+			on = append(on, FaultKind(k))
 		}
 	}
 	drawn := w.more.Drawn()
-	b := w.drawBlow(&w.more)
-	k := pick(&w.more, on...)
-	w.decided(k, FromTopUp, drawn)
+	b := w.DrawBlow(&w.more)
+	k := Pick(&w.more, on...)
+	w.Decided(k, FromTopUp, drawn)
 	w.land(k, &b)
 }

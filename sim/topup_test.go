@@ -30,10 +30,10 @@ func TestFaultsOfEverySeed(t *testing.T) {
 	slices.Sort(faults)
 	slices.Sort(events)
 	t.Logf("%d seeds: faults least %d, median %d; events least %d, median %d, most %d", seeds, faults[0], faults[seeds/2], events[0], events[seeds/2], events[seeds-1])
-	if least := Standard.faultsLeast(); faults[0] < least || least < 20 {
+	if least := Standard.FaultsLeast(); faults[0] < least || least < 20 {
 		t.Errorf("a seed has %d faults, and each is to have %d", faults[0], least)
 	}
-	if quiet := (Profile{Name: Single, Rate: Low}).faultsLeast(); quiet != 0 {
+	if quiet := (Profile{Name: Single, Rate: Low}).FaultsLeast(); quiet != 0 {
 		t.Errorf("--rate low has %d faults or more in each seed", quiet)
 	}
 }

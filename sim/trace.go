@@ -53,7 +53,7 @@ func (t *trace) sum() {
 	t.unsummed = t.unsummed[:0]
 }
 
-func (t *trace) digest() Digest {
+func (t *trace) Digest() Digest {
 	t.sum()
 	return Digest{t.lanes[0].Sum64(), t.lanes[1].Sum64()}
 }

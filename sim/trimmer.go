@@ -14,42 +14,42 @@ import (
 // trimmer deletes records of its client's topic while others produce and read. The topic lives as long as the world, so what was answered must hold over every
 // crash: it asks for each start once more when the power has failed for the last time.
 type trimmer struct {
-	c     *client
-	line  *line
+	c     *Client
+	line  *Line
 	rng   prng.Source
 	parts []trimming
 	at    int // the partition that the request under way is of
 	left  int
 	again Time
 	busy  bool
-	to    *node  // of several: who led the partition that the line is for
+	to    *Node  // of several: who led the partition that the line is for
 	last  []bool // by partition: whether its start was told after the last power loss
 }
 
 // drawTrims has one client of one seed in four delete records of its topic.
 func drawTrims(o *Options) {
-	rng := source(o.Seed, forTrims+0xff)
-	if n, who := between(&rng, 3, 20), rng.IntN(len(o.Clients)); rng.IntN(4) == 0 {
+	rng := Source(o.Seed, ForTrims+0xff)
+	if n, who := Between(&rng, 3, 20), rng.IntN(len(o.Clients)); rng.IntN(4) == 0 {
 		o.Clients[who].Trims = n
 	}
 	o.Deletes = o.Retains || slices.ContainsFunc(o.Clients, func(c ClientOptions) bool { return c.Trims > 0 })
 }
 
-func newTrimmer(c *client) *trimmer {
-	t := &trimmer{c: c, rng: source(c.w.opt.Seed, forTrims+purpose(c.id)), left: c.opt.Trims}
+func newTrimmer(c *Client) *trimmer {
+	t := &trimmer{c: c, rng: Source(c.W.Opt.Seed, ForTrims+Purpose(c.id)), left: c.opt.Trims}
 	for i := range c.topic.Partitions {
-		t.parts = append(t.parts, trimming{topic: c.topic.Name, partition: i, loose: c.w.opt.Retains, replicated: !c.w.alone()})
+		t.parts = append(t.parts, trimming{topic: c.topic.Name, partition: i, loose: c.W.Opt.Retains, replicated: !c.W.Alone()})
 	}
 	t.last = make([]bool, len(t.parts))
 	return t
 }
 
-func (t *trimmer) poll(now Time) kmsg.Request {
-	w := t.c.w
+func (t *trimmer) Poll(now Time) kmsg.Request {
+	w := t.c.W
 	if t.busy || now < t.again || !t.c.known {
 		return nil
 	}
-	if w.phase == phaseDrain {
+	if w.Phase == PhaseDrain {
 		if t.at = slices.Index(t.last, false); t.at < 0 {
 			return nil
 		}
@@ -59,7 +59,7 @@ func (t *trimmer) poll(now Time) kmsg.Request {
 		t.busy = true
 		return t.parts[t.at].look()
 	}
-	if w.phase != phaseSafety || t.left == 0 {
+	if w.Phase != PhaseSafety || t.left == 0 {
 		return nil
 	}
 	if t.elsewhere() {
@@ -67,19 +67,19 @@ func (t *trimmer) poll(now Time) kmsg.Request {
 		return nil
 	}
 	t.left--
-	t.busy, t.again = true, now+Time(t.rng.N(uint64(w.opt.Safety)/uint64(t.c.opt.Trims)))
-	if w.alone() { // of several it was drawn before: the line leads to its leader
+	t.busy, t.again = true, now+Time(t.rng.N(uint64(w.Opt.Safety)/uint64(t.c.opt.Trims)))
+	if w.Alone() { // of several it was drawn before: the line leads to its leader
 		t.at = t.rng.IntN(len(t.parts))
 	}
 	p := &t.parts[t.at]
-	p.end = w.ledger.part(t.c.opt.Topic, p.partition).AckedEnd
+	p.end = w.Ledger.Part(t.c.opt.Topic, p.partition).AckedEnd
 	if t.rng.IntN(6) == 0 {
 		return p.delete(toTheWatermark, t.c.opt.TimeoutMs)
 	}
 	return p.request(&t.rng, t.c.opt.TimeoutMs)
 }
 
-func (t *trimmer) answered(_ kmsg.Request, resp kmsg.Response) {
+func (t *trimmer) Answered(_ kmsg.Request, resp kmsg.Response) {
 	t.busy = false
 	p := &t.parts[t.at]
 	switch a := resp.(type) {
@@ -88,41 +88,41 @@ func (t *trimmer) answered(_ kmsg.Request, resp kmsg.Response) {
 	case *kmsg.ListOffsetsResponse:
 		told := &a.Topics[0].Partitions[0]
 		if found := p.listed(told); found != "" && !t.hurt() {
-			t.c.w.fail(Correctness, "start", found)
+			t.c.W.Fail(Correctness, "start", found)
 		}
-		t.last[t.at] = t.c.w.phase == phaseDrain && errcode.Code(told.ErrorCode) == errcode.None
+		t.last[t.at] = t.c.W.Phase == PhaseDrain && errcode.Code(told.ErrorCode) == errcode.None
 	}
-	if !t.c.w.alone() {
+	if !t.c.W.Alone() {
 		t.at = t.rng.IntN(len(t.parts))
 	}
 }
 
 // elsewhere reports whether the partition is led by a node that the line does not lead to, or by nobody: then the line goes there.
 func (t *trimmer) elsewhere() bool {
-	w := t.c.w
-	if w.alone() {
+	w := t.c.W
+	if w.Alone() {
 		return false
 	}
-	leader, _, ok := w.leads(t.c.topic.Name, t.parts[t.at].partition)
-	if !ok || leader == t.line.ch.node {
+	leader, _, ok := w.Leads(t.c.topic.Name, t.parts[t.at].partition)
+	if !ok || leader == t.line.Ch.Node {
 		return !ok
 	}
 	t.to = leader
-	t.line.to = func() string { return t.to.address(false) }
+	t.line.to = func() string { return t.to.Address(false) }
 	t.line.drop("another node leads")
 	return true
 }
 
 // hurt reports whether damage has hit the partition: its log may begin behind what was hit.
 func (t *trimmer) hurt() bool {
-	return len(t.c.w.ledger.part(t.c.opt.Topic, t.parts[t.at].partition).Damaged) > 0
+	return len(t.c.W.Ledger.Part(t.c.opt.Topic, t.parts[t.at].partition).Damaged) > 0
 }
 
-func (t *trimmer) lost() { t.busy = false }
+func (t *trimmer) Lost() { t.busy = false }
 
-func (t *trimmer) deadline(now Time) (Time, bool) { return t.again, t.again > now }
+func (t *trimmer) Deadline(now Time) (Time, bool) { return t.again, t.again > now }
 
-func (t *trimmer) unfinished() string {
+func (t *trimmer) Unfinished() string {
 	if i := slices.Index(t.last, false); i >= 0 {
 		return fmt.Sprintf("nobody says where %s-%d begins", t.c.topic.Name, i)
 	}
@@ -133,7 +133,7 @@ func (t *trimmer) unfinished() string {
 func (w *Driver) trimmed(topic string, partition int32) (below record.Offset) {
 	for _, c := range w.clients {
 		for _, l := range c.lines {
-			if t, ok := l.talk.(*trimmer); ok && c.topic.Name == topic && int(partition) < len(t.parts) {
+			if t, ok := l.Talk.(*trimmer); ok && c.topic.Name == topic && int(partition) < len(t.parts) {
 				below = max(below, t.parts[partition].asked)
 			}
 		}

@@ -82,10 +82,10 @@ type standing struct {
 }
 
 func newTxnChain(w *Driver) *txnChain {
-	t := &txnChain{w: w, longest: w.opt.Txns.TimeoutMax, lates: source(w.opt.Seed, forTxns+0x12), attempts: map[string]*txnAttempt{}, stood: map[proto.TopicPartition]standing{}, stands: map[proto.TopicPartition]record.Offset{}}
-	from := w.opt.Topics[0].Name
-	for i := range w.opt.Txns.Stages {
-		s := &txnStage{opt: &w.opt.Txns.Stages[i], first: i == 0, group: fmt.Sprintf("stage%d", i), from: from, to: fmt.Sprintf("out%d", i), seen: map[string]seenRecord{},
+	t := &txnChain{w: w, longest: w.Opt.Txns.TimeoutMax, lates: Source(w.Opt.Seed, ForTxns+0x12), attempts: map[string]*txnAttempt{}, stood: map[proto.TopicPartition]standing{}, stands: map[proto.TopicPartition]record.Offset{}}
+	from := w.Opt.Topics[0].Name
+	for i := range w.Opt.Txns.Stages {
+		s := &txnStage{opt: &w.Opt.Txns.Stages[i], first: i == 0, group: fmt.Sprintf("stage%d", i), from: from, to: fmt.Sprintf("out%d", i), seen: map[string]seenRecord{},
 			committed: map[proto.TopicPartition]record.Offset{}}
 		for k := range s.opt.Workers {
 			s.slots = append(s.slots, &txnSlot{chain: t, stage: s, opt: &s.opt.Workers[k], name: fmt.Sprintf("w%d.%d", i, k), timeout: s.opt.Workers[k].Timeout})
@@ -93,7 +93,7 @@ func newTxnChain(w *Driver) *txnChain {
 		t.stages, from = append(t.stages, s), s.to
 	}
 	ms := int64(Millisecond)
-	t.p = w.launch("judge", source(w.opt.Seed, forTxns+0x10), proto.Config{RequestTimeout: 1000 * ms, ConnectTimeout: 1000 * ms})
+	t.p = w.launch("judge", Source(w.Opt.Seed, ForTxns+0x10), proto.Config{RequestTimeout: 1000 * ms, ConnectTimeout: 1000 * ms})
 	t.p.app = t
 	t.k = t.p.m.NewConsumer(proto.ConsumerConfig{MaxWait: 200 * ms, ReadCommitted: true})
 	return t
@@ -101,25 +101,25 @@ func newTxnChain(w *Driver) *txnChain {
 
 // watchLogs has an oracle watch the logs that the programs' transactions are in.
 func (t *txnChain) watchLogs() *oracle.Txns {
-	rules := oracle.TxnRules{Topics: []string{t.w.opt.Topics[0].Name}, FirstEpoch: t.w.opt.Txns.FirstEpoch,
-		First: t.first(), Forgets: t.w.opt.Hardships.Forgets, Codec: t.w.codec}
+	rules := oracle.TxnRules{Topics: []string{t.w.Opt.Topics[0].Name}, FirstEpoch: t.w.Opt.Txns.FirstEpoch,
+		First: t.first(), Forgets: t.w.Opt.Hardships.Forgets, Codec: t.w.Codec}
 	for _, s := range t.stages {
 		rules.Topics = append(rules.Topics, s.to)
 	}
-	return oracle.NewTxns(findings{t.w.World}, rules, t)
+	return oracle.NewTxns(t.w.Findings(), rules, t)
 }
 
-func (t *txnChain) due() (Time, bool) { return t.again, t.again > t.p.w.now }
+func (t *txnChain) due() (Time, bool) { return t.again, t.again > t.p.w.Now }
 
 // work makes the topics, has the programs begin, and reads.
 func (t *txnChain) work() {
 	w := t.w
 	switch {
 	case !w.clients[0].known:
-		t.again = w.now + 50*Millisecond
+		t.again = w.Now + 50*Millisecond
 		return
 	case t.made < len(t.stages):
-		if t.asks == 0 && w.now >= t.again {
+		if t.asks == 0 && w.Now >= t.again {
 			t.asks = t.p.m.Do(t.p.now(), proto.Operation{Request: t.create(t.stages[t.made]), Target: proto.Controller(), MaxVersion: -1, Timeout: int64(operationTime)})
 		}
 		return
@@ -129,10 +129,10 @@ func (t *txnChain) work() {
 		var records []proto.Received
 		err := chunk.Err
 		if err == nil {
-			records, err = chunk.Records(w.codec, nil)
+			records, err = chunk.Records(w.Codec, nil)
 		}
 		if err != nil { // the disk brings something else once, or a replica is damaged that others will mend
-			w.note(t.p.name, "cannot read on: "+err.Error())
+			w.Note(t.p.name, "cannot read on: "+err.Error())
 			t.k.Seek(t.p.m, t.p.now(), tp.Topic, tp.Partition, proto.At(t.stands[tp]))
 			return
 		}
@@ -141,9 +141,9 @@ func (t *txnChain) work() {
 		}
 		t.stands[tp], _, _ = t.k.Position(tp.Topic, tp.Partition)
 	}
-	if w.phase == phaseDrain {
+	if w.Phase == PhaseDrain {
 		t.checkStable()
-		t.again = w.now + 100*Millisecond
+		t.again = w.Now + 100*Millisecond
 	}
 }
 
@@ -151,7 +151,7 @@ func (t *txnChain) create(s *txnStage) kmsg.Request {
 	req := kmsg.NewPtrCreateTopicsRequest()
 	req.TimeoutMillis = 1000
 	topic := kmsg.NewCreateTopicsRequestTopic()
-	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = s.to, s.opt.Partitions, int16(max(t.w.opt.Topics[0].Replicas, 1))
+	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = s.to, s.opt.Partitions, int16(max(t.w.Opt.Topics[0].Replicas, 1))
 	for _, kv := range [][2]string{{"internal.segment.bytes", "1000"}, {"flush.messages", "1"}} {
 		topic.Configs = append(topic.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: kv[0], Value: &kv[1]})
 	}
@@ -163,9 +163,9 @@ func (t *txnChain) done(d *proto.Completion) {
 	if d.ID != t.asks {
 		return
 	}
-	t.asks, t.again = 0, t.w.now+100*Millisecond
+	t.asks, t.again = 0, t.w.Now+100*Millisecond
 	if d.Err != nil {
-		t.w.fail(Liveness, "operation", d.Err.Error())
+		t.w.Fail(Liveness, "operation", d.Err.Error())
 		return
 	}
 	if code := createCode(d.Response); code != errcode.None && code != errcode.TopicAlreadyExists {
@@ -184,7 +184,7 @@ func (t *txnChain) done(d *proto.Completion) {
 func (t *txnChain) delivered(*proto.Delivery) {}
 
 func (t *txnChain) begin(a *txnWorker, name string) *txnAttempt {
-	x := &txnAttempt{name: name, by: a, stage: a.slot.stage, times: txnTimes{began: t.w.past.event()}}
+	x := &txnAttempt{name: name, by: a, stage: a.slot.stage, times: txnTimes{began: t.w.Past.event()}}
 	t.attempts[name], t.order = x, append(t.order, x)
 	if a.late {
 		t.hit(x)
@@ -195,7 +195,7 @@ func (t *txnChain) begin(a *txnWorker, name string) *txnAttempt {
 
 // ended enters what a program was told of the end of its transaction.
 func (t *txnChain) ended(x *txnAttempt, from proto.TopicPartition, offsets []proto.GroupOffset, committed bool) {
-	x.times.told = t.w.past.event()
+	x.times.told = t.w.Past.event()
 	if !committed {
 		if x.told = toldAborted; x.seen > 0 && !t.excused(x) {
 			t.anomalous(x, abortedRead, "was told that it is aborted, and a record of it is committed")
@@ -216,7 +216,7 @@ func (t *txnChain) sees(at proto.TopicPartition, r *proto.Received) {
 		return
 	}
 	if x.seen == 0 {
-		x.times.read = t.w.past.event()
+		x.times.read = t.w.Past.event()
 	}
 	if x.seen++; (x.told == toldAborted || !x.asked) && !t.excused(x) {
 		t.anomalous(x, abortedRead, "%s, and %s-%d has %s of it at offset %d", x.fate(), at.Topic, at.Partition, name, r.Offset)
@@ -248,7 +248,7 @@ func (t *txnChain) broken(s *txnStage, oracle, format string, args ...any) {
 	if t.first() && s.late {
 		return
 	}
-	t.w.fail(Correctness, oracle, fmt.Sprintf(format, args...))
+	t.w.Fail(Correctness, oracle, fmt.Sprintf(format, args...))
 }
 
 // openBound is how much longer than its timeout a transaction may be open once faults have stopped.
@@ -256,15 +256,15 @@ const openBound = 10 * Second
 
 // checkStable is T4: nothing stays open. It counts from when every partition has its leader and its replicas again.
 func (t *txnChain) checkStable() {
-	apart := !t.w.alone() && t.w.anyApart()
+	apart := !t.w.Alone() && t.w.AnyApart()
 	for _, s := range t.stages {
 		for i := range s.opt.Partitions {
 			tp := proto.TopicPartition{Topic: s.to, Partition: i}
 			at, behind := t.behind(tp)
 			if was, known := t.stood[tp]; !known || was.at != at || !behind || apart {
-				t.stood[tp] = standing{at, t.w.now}
-			} else if bound := t.longest + openBound; t.w.now-max(was.since, t.w.healed) > bound {
-				t.w.fail(Correctness, "T4", fmt.Sprintf("who reads what is committed of %s-%d has stood at offset %d for %s", tp.Topic, tp.Partition, at, t.w.now-was.since))
+				t.stood[tp] = standing{at, t.w.Now}
+			} else if bound := t.longest + openBound; t.w.Now-max(was.since, t.w.Healed) > bound {
+				t.w.Fail(Correctness, "T4", fmt.Sprintf("who reads what is committed of %s-%d has stood at offset %d for %s", tp.Topic, tp.Partition, at, t.w.Now-was.since))
 			}
 		}
 	}
@@ -273,7 +273,7 @@ func (t *txnChain) checkStable() {
 // behind reports where the reader of a partition is, and whether there is more than it has been given.
 func (t *txnChain) behind(tp proto.TopicPartition) (at record.Offset, behind bool) {
 	at, _, _ = t.k.Position(tp.Topic, tp.Partition)
-	return at, at < t.w.txns.End(tp)
+	return at, at < t.w.Txns.End(tp)
 }
 
 // unfinished says what is still to come: each record of the first topic leads to one in every other.
@@ -289,16 +289,16 @@ func (t *txnChain) unfinished() string {
 		for i := range s.opt.Partitions {
 			if at, behind := t.behind(proto.TopicPartition{Topic: s.to, Partition: i}); behind {
 				read = false
-				if t.w.now > t.w.healed+drainBound {
+				if t.w.Now > t.w.Healed+DrainBound {
 					return fmt.Sprintf("%s-%d is read up to %d", s.to, i, at)
 				}
 			}
 		}
 	}
-	topic := &t.w.opt.Topics[0]
+	topic := &t.w.Opt.Topics[0]
 	for p := range topic.Partitions {
 		from := proto.TopicPartition{Topic: topic.Name, Partition: p}
-		for offset := range t.w.txns.End(from) {
+		for offset := range t.w.Txns.End(from) {
 			if why := t.lacks(sourceName(p, offset), from, offset, read); why != "" {
 				return why
 			}
@@ -319,7 +319,7 @@ func (t *txnChain) lacks(name string, at proto.TopicPartition, offset record.Off
 	for _, s := range t.stages {
 		seen, there := s.seen[name]
 		if !there {
-			if t.first() && s.late && read && (s.committed[at] > offset || t.w.now > t.w.healed+lostBound) {
+			if t.first() && s.late && read && (s.committed[at] > offset || t.w.Now > t.w.Healed+lostBound) {
 				return ""
 			}
 			if read && s.committed[at] > offset {

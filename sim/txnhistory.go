@@ -14,9 +14,9 @@ type txnTaken struct {
 func (a *txnWorker) noteTaken() {
 	t, w := a.slot.chain, a.p.w
 	if a.count == 0 {
-		t.taken = append(t.taken, txnTaken{a, a.begins, w.past.event()})
-	} else if a.asksID > 0 && w.opt.Hardships.Expires {
-		t.taken = append(t.taken, txnTaken{a, a.asksID, w.past.event()})
+		t.taken = append(t.taken, txnTaken{a, a.begins, w.Past.event()})
+	} else if a.asksID > 0 && w.Opt.Hardships.Expires {
+		t.taken = append(t.taken, txnTaken{a, a.asksID, w.Past.event()})
 	}
 	a.asksID = 0
 }
@@ -61,7 +61,7 @@ func (a *txnWorker) operation(op linearizability.Kind, number []uint64, call, ba
 }
 
 // process is a program's number in histories, behind those of clients and last readers.
-func (p *program) process() int { return len(p.w.opt.Clients) + len(p.w.opt.Topics) + int(p.id) }
+func (p *program) process() int { return len(p.w.Opt.Clients) + len(p.w.Opt.Topics) + int(p.id) }
 
 // judges reports whether a history's transactions of an id are judged: not where something late has had a part in them, as the first protocol allows.
 func (t *txnChain) judges(id string) bool {

@@ -42,20 +42,20 @@ const (
 // sends remembers for which transaction something is asked, and holds up some of it.
 func (a *txnWorker) sends(l *programLink, key api.Key, correlation int32) {
 	if key == api.InitProducerID && a.asksID == 0 {
-		a.asksID = a.p.w.past.event()
+		a.asksID = a.p.w.Past.event()
 	}
 	if a.attempt == nil || !slices.Contains(ofTransactions, key) {
 		return
 	}
 	l.asks = append(l.asks, requested{correlation, a.attempt})
 	w, t := a.p.w, a.slot.chain
-	if n := w.opt.Txns.Lates; n == 0 || w.opt.Txns.OnlyEnds && key != endTxnKey || w.phase != phaseSafety || l.late || t.lates.IntN(n) > 0 {
+	if n := w.Opt.Txns.Lates; n == 0 || w.Opt.Txns.OnlyEnds && key != endTxnKey || w.Phase != PhaseSafety || l.late || t.lates.IntN(n) > 0 {
 		return
 	}
 	l.late = true
 	t.held = append(t.held, heldUp{l.ch, a.attempt})
-	w.note(a.p.name, l.ch.name+" is held up on its way")
-	l.ch.stall(false, lateMost)
+	w.Note(a.p.name, l.ch.Name+" is held up on its way")
+	l.ch.Stall(false, lateMost)
 }
 
 // lateMost is how long a connection is held up at most.
@@ -63,23 +63,23 @@ const lateMost = 3 * Second
 
 // heldUp is a connection that carries something of a transaction, and delivers it when the next one has begun.
 type heldUp struct {
-	ch *channel
+	ch *Channel
 	of *txnAttempt
 }
 
 // releases has what was held up arrive while a program is at its next transaction.
 func (t *txnChain) releases(a *txnWorker) {
 	t.held = slices.DeleteFunc(t.held, func(h heldUp) bool {
-		if h.of == a.attempt || !h.of.over || h.ch.end.(*programLink).of != a.p {
+		if h.of == a.attempt || !h.of.over || h.ch.End.(*programLink).of != a.p {
 			return false
 		}
-		h.ch.release(1 + Time(t.lates.N(uint64(pick(&t.lates, Millisecond, 20*Millisecond, 50*Millisecond)))))
+		h.ch.Release(1 + Time(t.lates.N(uint64(Pick(&t.lates, Millisecond, 20*Millisecond, 50*Millisecond)))))
 		return true
 	})
 }
 
-// arrives looks at a request that a node is given.
-func (l *programLink) arrives(correlation int32) {
+// Arrives looks at a request that a node is given.
+func (l *programLink) Arrives(correlation int32) {
 	i := slices.IndexFunc(l.asks, func(q requested) bool { return q.correlation == correlation })
 	if i < 0 {
 		return
@@ -98,8 +98,8 @@ func (a *txnWorker) overtaken(of *txnAttempt) {
 		a.late = true
 		return
 	}
-	w.reach(mark.TxnLate)
-	w.note(a.p.name, fmt.Sprintf("a request of %s arrives within %s", of.name, a.attempt.name))
+	w.Reach(mark.TxnLate)
+	w.Note(a.p.name, fmt.Sprintf("a request of %s arrives within %s", of.name, a.attempt.name))
 	a.slot.chain.hit(a.attempt)
 }
 
@@ -134,15 +134,15 @@ func (t *txnChain) Mixed(one, other string) bool {
 }
 
 // first reports whether the programs' transactions are those of the first protocol.
-func (t *txnChain) first() bool { return t.w.opt.Txns.Version < 2 }
+func (t *txnChain) first() bool { return t.w.Opt.Txns.Version < 2 }
 
 // anomalous judges that what a reader sees of a transaction is not what became of it. It breaks a promise, unless something late may have had a part in it where the protocol allows that.
 func (t *txnChain) anomalous(x *txnAttempt, anomaly, format string, args ...any) {
 	text := x.name + " " + fmt.Sprintf(format, args...)
 	if !t.excused(x) {
-		t.w.fail(Correctness, "T1", anomaly+": "+text)
+		t.w.Fail(Correctness, "T1", anomaly+": "+text)
 		return
 	}
 	t.known = append(t.known, Known{anomaly, text})
-	t.w.note("world", "known of the first protocol: "+anomaly+": "+text)
+	t.w.Note("world", "known of the first protocol: "+anomaly+": "+text)
 }

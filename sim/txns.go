@@ -44,28 +44,28 @@ type WorkerOptions struct {
 func drawTxnWorld(seed uint64, p Profile) Options {
 	o := drawGroupWorld(seed, p)
 	o.Groups.Teams, o.Groups.WallSpeed = nil, 0
-	rng := source(seed, forTxns)
-	brokers := o.brokers()
-	o.set("transaction.state.log.num.partitions", fmt.Sprint(between(&rng, 1, 3)))
+	rng := Source(seed, ForTxns)
+	brokers := o.BrokerCount()
+	o.set("transaction.state.log.num.partitions", fmt.Sprint(Between(&rng, 1, 3)))
 	o.set("transaction.state.log.replication.factor", fmt.Sprint(brokers))
-	o.set("transaction.state.log.min.isr", fmt.Sprint(min(brokers, between(&rng, 1, 2))))
+	o.set("transaction.state.log.min.isr", fmt.Sprint(min(brokers, Between(&rng, 1, 2))))
 	o.Txns = drawStages(&rng)
 	drawLates(seed, &o.Txns)
 	o.set("internal.transaction.first.epoch", fmt.Sprint(o.Txns.FirstEpoch))
 	o.Settles = 3 * Second // until then the topics are made, and the groups have dealt their partitions
 	o.Safety = o.Settles + max(o.Safety, 5*Second)
-	if brokers < 3 || o.Faults[wipeNode] > 0 { // what is damaged may be the only copy, and then programs get no further
+	if brokers < 3 || o.Faults[WipeNode] > 0 { // what is damaged may be the only copy, and then programs get no further
 		for _, k := range slices.Concat(rotKinds, aloneKinds) {
 			o.Faults[k] = 0
 		}
 	}
-	for k, rarer := 0, pick[Time](&rng, 1, 4, 10); k < len(o.Faults); k++ { // where something fails all the time no transaction gets far
+	for k, rarer := 0, Pick[Time](&rng, 1, 4, 10); k < len(o.Faults); k++ { // where something fails all the time no transaction gets far
 		o.Faults[k] *= rarer
 	}
 	c := &o.Clients[0]
-	c.Batches, c.MinBytes, c.MaxWaitMs = between(&rng, 10, 80), 1, 200
-	c.Idempotent, c.Acks, c.Elects = true, -1, pick(&rng, 0, 0, Second)
-	c.Codec = pick(&rng, c.Codec, 0)
+	c.Batches, c.MinBytes, c.MaxWaitMs = Between(&rng, 10, 80), 1, 200
+	c.Idempotent, c.Acks, c.Elects = true, -1, Pick(&rng, 0, 0, Second)
+	c.Codec = Pick(&rng, c.Codec, 0)
 	if rng.IntN(6) == 0 {
 		o.overtakes()
 	}
@@ -75,7 +75,7 @@ func drawTxnWorld(seed uint64, p Profile) Options {
 // overtakes makes a world in which nothing fails but that the ends of transactions come late: when the next one is open. There it shows whether they count for that.
 func (o *Options) overtakes() {
 	clear(o.Faults[:])
-	o.calm()
+	o.Calm()
 	t := &o.Txns
 	t.Lates, t.OnlyEnds, t.LosesEnds, t.TimeoutMax = 2, true, 0, 5*Second
 	t.Stages = t.Stages[:1]
@@ -89,12 +89,12 @@ func (o *Options) overtakes() {
 }
 
 func drawStages(rng *prng.Source) TxnOptions {
-	t := TxnOptions{Version: pick[int16](rng, 2, 2, 1), LosesEnds: pick(rng, 0, 3, 10)}
-	for range between(rng, 1, 2) {
-		s := StageOptions{Partitions: int32(between(rng, 1, 3)), NextGen: rng.IntN(3) == 0}
-		for range between(rng, 1, 3) {
-			w := WorkerOptions{Timeout: pick(rng, 300*Millisecond, Second, 5*Second), Session: pick(rng, 300*Millisecond, Second, 3*Second), Restless: pick(rng, 4, 8, 30),
-				MaxBytes: pick[int32](rng, 1, 300, 1<<20), Linger: pick(rng, -1, 5*Millisecond)}
+	t := TxnOptions{Version: Pick[int16](rng, 2, 2, 1), LosesEnds: Pick(rng, 0, 3, 10)}
+	for range Between(rng, 1, 2) {
+		s := StageOptions{Partitions: int32(Between(rng, 1, 3)), NextGen: rng.IntN(3) == 0}
+		for range Between(rng, 1, 3) {
+			w := WorkerOptions{Timeout: Pick(rng, 300*Millisecond, Second, 5*Second), Session: Pick(rng, 300*Millisecond, Second, 3*Second), Restless: Pick(rng, 4, 8, 30),
+				MaxBytes: Pick[int32](rng, 1, 300, 1<<20), Linger: Pick(rng, -1, 5*Millisecond)}
 			t.TimeoutMax = max(t.TimeoutMax, w.Timeout)
 			s.Workers = append(s.Workers, w)
 		}
@@ -105,13 +105,13 @@ func drawStages(rng *prng.Source) TxnOptions {
 
 // drawLates draws what is late, and who is open to it.
 func drawLates(seed uint64, t *TxnOptions) {
-	rng := source(seed, forTxns+0x11)
-	t.Lates, t.FirstEpoch = pick(&rng, 0, 5, 20), pick(&rng, 0, 0, int16(between(&rng, math.MaxInt16-10, math.MaxInt16-1)))
+	rng := Source(seed, ForTxns+0x11)
+	t.Lates, t.FirstEpoch = Pick(&rng, 0, 5, 20), Pick(&rng, 0, 0, int16(Between(&rng, math.MaxInt16-10, math.MaxInt16-1)))
 	for i := range t.Stages {
 		for k := range t.Stages[i].Workers {
 			w := &t.Stages[i].Workers[k]
-			w.Keeps, w.Patience, w.Thinks = rng.IntN(2) == 0, pick(&rng, 200*Millisecond, Second), pick(&rng, 0, 5*Millisecond, 50*Millisecond)
-			w.Aborts = pick(&rng, 0, 3, 10)
+			w.Keeps, w.Patience, w.Thinks = rng.IntN(2) == 0, Pick(&rng, 200*Millisecond, Second), Pick(&rng, 0, 5*Millisecond, 50*Millisecond)
+			w.Aborts = Pick(&rng, 0, 3, 10)
 		}
 	}
 }

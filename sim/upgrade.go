@@ -13,19 +13,19 @@ import (
 
 // installed is what a machine knows of releases.
 type installed struct {
-	upgraded bool // its next process is today's
+	Upgraded bool // its next process is today's
 	wasToday bool // such a one has booted on it
 }
 
-// mixed reports whether a released main takes part in the world.
-func (w *World) mixed() bool { return w.opt.Profile.Release != nil }
+// Mixed reports whether a released main takes part in the world.
+func (w *World) Mixed() bool { return w.Opt.Profile.Release != nil }
 
 func (w *Injector) beginUpgrade() {
-	for i, in := range w.opt.Upgrade.Installs {
-		w.at(event{kind: evInstall, at: in.At, n: uint64(i)})
+	for i, in := range w.Opt.Upgrade.Installs {
+		w.At(Event{Kind: EvInstall, At: in.At, N: uint64(i)})
 	}
-	if w.mixed() {
-		w.after(w.ends()+sessionsEnd, event{kind: evNewSessions})
+	if w.Mixed() {
+		w.After(w.Ends()+sessionsEnd, Event{Kind: EvNewSessions})
 	}
 }
 
@@ -36,64 +36,64 @@ const sessionsEnd = 3 * Second
 // of an idle partition only when a session begins, and forgets that if the follower registers anew or an
 // older fetch comes late. What is still out of sync afterwards has another cause, and is judged.
 func (w *Injector) endReleasedSessions() {
-	for _, ch := range w.openLinks() {
-		if l, ok := ch.end.(*peer); ok && l.lane >= contract.LaneFetch && ch.node.p != nil && ch.node.p.core.released() {
-			ch.reset(true)
+	for _, ch := range w.OpenLinks() {
+		if l, ok := ch.End.(*PeerLane); ok && l.Lane >= contract.LaneFetch && ch.Node.P != nil && ch.Node.P.Core.Released() {
+			ch.Reset(true)
 		}
 	}
 }
 
 // install has a machine start with another release from now on. A process that is stopping stops first.
 func (w *Injector) install(in *Install) {
-	if w.phase != phaseSafety {
+	if w.Phase != PhaseSafety {
 		return
 	}
-	n := w.nodes[in.Node]
-	if n.upgraded = !in.Back; in.Back {
-		w.note(n.name, "goes back to "+w.opt.Profile.Release.Commit())
+	n := w.Nodes[in.Node]
+	if n.Upgraded = !in.Back; in.Back {
+		w.Note(n.Name, "goes back to "+w.Opt.Profile.Release.Commit())
 	} else {
-		w.note(n.name, "is upgraded")
+		w.Note(n.Name, "is upgraded")
 	}
-	n.strike(in.ends)
+	n.Strike(in.Ends)
 }
 
 // newMachine makes what runs in the node's next process.
-func (n *node) newMachine() *machine {
-	if !n.w.mixed() || n.upgraded {
+func (n *Node) newMachine() *machine {
+	if !n.W.Mixed() || n.Upgraded {
 		return todays(core.New())
 	}
 	m := &machine{}
-	m.Core, m.Wire = n.w.opt.Profile.Release.Start(n.wall)
+	m.Core, m.Wire = n.W.Opt.Profile.Release.Start(n.wall)
 	return m
 }
 
 // markReleases notes who runs beside whom, when a process has published metadata.
-func (n *node) markReleases() {
-	released := n.p.core.released()
+func (n *Node) markReleases() {
+	released := n.P.Core.Released()
 	if n.wasToday = n.wasToday || !released; released && n.wasToday {
-		n.w.reach(mark.WentBack)
+		n.W.Reach(mark.WentBack)
 	}
-	if slices.ContainsFunc(n.w.nodes, func(other *node) bool {
-		return other.p != nil && other.p.view.Image != nil && other.p.core.released() != released
+	if slices.ContainsFunc(n.W.Nodes, func(other *Node) bool {
+		return other.P != nil && other.P.View.Image != nil && other.P.Core.Released() != released
 	}) {
-		n.w.reach(mark.TwoReleases)
+		n.W.Reach(mark.TwoReleases)
 	}
 }
 
 // markCopied notes that a node of one release gets records from one of the other.
 func (c *serverConn) markCopied(r *contract.Reply, extents [][]byte) {
-	from, released := c.ch.from, c.n.p.core.released()
-	if r.Fetch == nil || len(extents) == 0 || from == nil || c.ch.orphaned() || from.p.core.released() == released {
+	from, released := c.ch.From, c.n.P.Core.Released()
+	if r.Fetch == nil || len(extents) == 0 || from == nil || c.ch.orphaned() || from.P.Core.Released() == released {
 		return
 	}
 	switch {
 	case c.ch.control && released:
-		c.n.w.reach(mark.ReleaseControls)
+		c.n.W.Reach(mark.ReleaseControls)
 	case c.ch.control:
-		c.n.w.reach(mark.TodayControls)
+		c.n.W.Reach(mark.TodayControls)
 	case released:
-		c.n.w.reach(mark.ReleaseLeads)
+		c.n.W.Reach(mark.ReleaseLeads)
 	default:
-		c.n.w.reach(mark.TodayLeads)
+		c.n.W.Reach(mark.TodayLeads)
 	}
 }

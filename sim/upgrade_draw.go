@@ -8,9 +8,9 @@ import (
 )
 
 const (
-	forUpgrade   purpose = 0x1200 // of the options
-	forFinalizer purpose = 0x1201
-	forRehearsal purpose = 0x1202 // of the options
+	forUpgrade   Purpose = 0x1200 // of the options
+	ForFinalizer Purpose = 0x1201
+	forRehearsal Purpose = 0x1202 // of the options
 )
 
 // UpgradeOptions say how a world goes from a released main to today's code.
@@ -26,7 +26,7 @@ type Install struct {
 	At   Time
 	Node int32
 	Back bool // to the released main
-	ends faultKind
+	Ends FaultKind
 }
 
 func (o *Options) upgradeLines() []string {
@@ -48,7 +48,7 @@ func (o *Options) upgradeLines() []string {
 	}
 	for _, in := range u.Installs {
 		out = append(out, fmt.Sprintf("install at=%s n%d back=%t by %s", in.At, in.Node, in.Back,
-			faultTable[in.ends].name))
+			FaultTable[in.Ends].Name))
 	}
 	return out
 }
@@ -58,11 +58,11 @@ func drawUpgrade(seed uint64, p Profile) Options {
 	if p.Release == nil {
 		panic("the profile upgrade needs a released main: scripts/releases builds a simulator that has one")
 	}
-	rng, like := source(seed, forUpgrade), p
-	like.Name = pick(&rng, Cluster, Duel, Groups, Txns)
+	rng, like := Source(seed, forUpgrade), p
+	like.Name = Pick(&rng, Cluster, Duel, Groups, Txns)
 	o := Draw(seed, like)
 	if len(o.Nodes) == 1 {
-		like.Name = pick(&rng, Cluster, Duel)
+		like.Name = Pick(&rng, Cluster, Duel)
 		o = Draw(seed, like)
 	}
 	o.Profile, o.Upgrade.Like = p, like.Name
@@ -87,7 +87,7 @@ func drawInstalls(rng *prng.Source, o *Options) {
 	for i := range o.Nodes {
 		released = append(released, int32(i))
 	}
-	backs, left := pick(rng, 0, between(rng, 1, 3)), pick(rng, 0, between(rng, 1, max(len(released)-1, 1)))
+	backs, left := Pick(rng, 0, Between(rng, 1, 3)), Pick(rng, 0, Between(rng, 1, max(len(released)-1, 1)))
 	if o.Profile.Release == nil {
 		backs, left = 0, 0
 	}
@@ -101,7 +101,7 @@ func drawInstalls(rng *prng.Source, o *Options) {
 		}
 		i := rng.IntN(len(*from))
 		list = append(list, Install{Node: (*from)[i], Back: back,
-			ends: pick(rng, cleanRestart, cleanRestart, processCrash, powerLoss)})
+			Ends: Pick(rng, CleanRestart, CleanRestart, ProcessCrash, PowerLoss)})
 		*to, *from = append(*to, (*from)[i]), slices.Delete(*from, i, i+1)
 	}
 	first := max(o.Settles, Second)

@@ -16,7 +16,7 @@ func (sameRelease) Commit() string { return "today" }
 
 func (sameRelease) Runs(string, int16) bool { return true }
 
-func (sameRelease) Start(func() record.UnixMillis) (Core, Wire) { return core.New(), todaysWire{} }
+func (sameRelease) Start(func() record.UnixMillis) (Core, Wire) { return core.New(), TodaysWire{} }
 
 var upgradeProfile = Profile{Name: Upgrade, Rate: Usual, Release: sameRelease{}}
 

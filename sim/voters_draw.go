@@ -28,29 +28,29 @@ func (o *VoterOptions) lines() []string {
 		o.Changes, o.Aimed, o.Away)}
 }
 
-// forVoters draws what concerns voters that change: the options, + 1 the disks, + 2 on the
+// ForVoters draws what concerns voters that change: the options, + 1 the disks, + 2 on the
 // operators.
-const forVoters purpose = 0x8530
+const ForVoters Purpose = 0x8530
 
 // drawVoters draws a world of controllers that are added to the quorum and removed, and whose disks
 // are replaced and put back. One node is a broker, and some controllers are, too.
 func drawVoters(seed uint64, p Profile) Options {
-	rng := source(seed, forVoters)
+	rng := Source(seed, ForVoters)
 	o := Options{Seed: seed, Profile: p, Dirs: 1, SyncAll: 16, Eligible: true, Journal: drawJournal(seed),
 		Index: Indexing{Bytes: 1000, Interval: 300}}
-	v := VoterOptions{First: pick(&rng, 1, 3), Static: rng.IntN(3) == 0, Raised: rng.IntN(3) > 0,
+	v := VoterOptions{First: Pick(&rng, 1, 3), Static: rng.IntN(3) == 0, Raised: rng.IntN(3) > 0,
 		Asks:     rng.IntN(3) == 0,
-		AutoJoin: rng.IntN(4) == 0, Changes: between(&rng, 10, 40), Aimed: pick(&rng, 0, 20, 50)}
+		AutoJoin: rng.IntN(4) == 0, Changes: Between(&rng, 10, 40), Aimed: Pick(&rng, 0, 20, 50)}
 	v.Leaves = v.AutoJoin && rng.IntN(2) == 0
 	if v.Static && !v.Raised {
 		v.First = 3
 	}
 	if v.First == 3 && rng.IntN(3) == 0 {
-		v.Away, v.Changes = Time(between(&rng, 300, 2000))*Millisecond, 100
+		v.Away, v.Changes = Time(Between(&rng, 300, 2000))*Millisecond, 100
 	}
 	o.Voters = v
-	for range pick(&rng, 3, 4, 4, 5, 5) {
-		o.Nodes = append(o.Nodes, NodeOptions{Voter: true, SkewMs: int64(between(&rng, -30_000, 30_000))})
+	for range Pick(&rng, 3, 4, 4, 5, 5) {
+		o.Nodes = append(o.Nodes, NodeOptions{Voter: true, SkewMs: int64(Between(&rng, -30_000, 30_000))})
 	}
 	if at := rng.IntN(2 * len(o.Nodes)); at < len(o.Nodes) && (!v.Static || v.Raised) {
 		o.Nodes[at].Broker = true
@@ -59,22 +59,22 @@ func drawVoters(seed uint64, p Profile) Options {
 	}
 	o.Node = []contract.KeyValue{{Key: "log.index.size.max.bytes", Value: "1000"},
 		{Key: "log.index.interval.bytes", Value: "300"},
-		{Key: "controller.quorum.election.timeout.ms", Value: pick(&rng, "200", "500")},
-		{Key: "controller.quorum.fetch.timeout.ms", Value: pick(&rng, "600", "1000")},
-		{Key: "controller.quorum.election.backoff.max.ms", Value: pick(&rng, "100", "500")},
-		{Key: "controller.quorum.retry.backoff.ms", Value: pick(&rng, "100", "200")},
-		{Key: "controller.quorum.fetch.max.bytes", Value: pick(&rng, "1024", "1048576")},
+		{Key: "controller.quorum.election.timeout.ms", Value: Pick(&rng, "200", "500")},
+		{Key: "controller.quorum.fetch.timeout.ms", Value: Pick(&rng, "600", "1000")},
+		{Key: "controller.quorum.election.backoff.max.ms", Value: Pick(&rng, "100", "500")},
+		{Key: "controller.quorum.retry.backoff.ms", Value: Pick(&rng, "100", "200")},
+		{Key: "controller.quorum.fetch.max.bytes", Value: Pick(&rng, "1024", "1048576")},
 		{Key: "controller.quorum.auto.join.enable", Value: fmt.Sprint(v.AutoJoin)},
 		{Key: "broker.heartbeat.interval.ms", Value: "1000"}, {Key: "broker.session.timeout.ms", Value: "4000"}}
 	o.Node = append(o.Node, drawSnapshots(seed)...)
-	o.Admins = []AdminOptions{{Requests: between(&rng, 4, 12), TimeoutMs: 1000, Patience: 2 * Second}}
+	o.Admins = []AdminOptions{{Requests: Between(&rng, 4, 12), TimeoutMs: 1000, Patience: 2 * Second}}
 	drawDelays(&rng, &o)
 	o.Downtime = min(o.Downtime, 500*Millisecond)
-	o.Safety = pick(&rng, 8*Second, 12*Second, 16*Second)
+	o.Safety = Pick(&rng, 8*Second, 12*Second, 16*Second)
 	drawFaults(&o)
 	for k := range o.Faults { // a quorum that never stands is never changed
 		o.Faults[k] *= 2
 	}
-	o.Faults[wipeNode] = o.Safety / pick[Time](&rng, 2, 4, 8)
+	o.Faults[WipeNode] = o.Safety / Pick[Time](&rng, 2, 4, 8)
 	return o
 }

@@ -25,24 +25,24 @@ const (
 
 // watched is what is remembered of a process between two looks.
 type watched struct {
-	unserved   map[stream.ID]Time // since when
-	registered Time               // since when it knows that it is; 0: it does not
-	cleans     Time               // when its cleaner last had something to do, or no reason to
-	next       int                // of its replicas: the one whose memory is looked at next
+	Unserved   map[stream.ID]Time // since when
+	Registered Time               // since when it knows that it is; 0: it does not
+	Cleans     Time               // when its cleaner last had something to do, or no reason to
+	Next       int                // of its replicas: the one whose memory is looked at next
 	markers    []markerCall
-	races      races
+	Races      races
 }
 
 func (w *run) watch() {
-	if w.phase > phaseDrain || w.cfg.BlackBox {
+	if w.Phase > PhaseDrain || w.Cfg.BlackBox {
 		return
 	}
-	w.after(watchEvery, event{kind: evWatch})
-	for _, n := range w.nodes {
+	w.After(watchEvery, Event{Kind: EvWatch})
+	for _, n := range w.Nodes {
 		switch {
-		case n.p == nil || n.p.view.Image == nil || n.p.ends() || !w.opt.Nodes[n.id].Broker:
-		case n.p.ready && n.p.core.released(): // it cannot be asked these
-		case n.p.ready:
+		case n.P == nil || n.P.View.Image == nil || n.P.Ends() || !w.Opt.Nodes[n.ID].Broker:
+		case n.P.Ready && n.P.Core.Released(): // it cannot be asked these
+		case n.P.Ready:
 			checkServed(n)
 			checkMemory(n)
 			checkCleaned(n)
@@ -50,34 +50,34 @@ func (w *run) watch() {
 			checkLetIn(n)
 		}
 	}
-	w.checkStableOffsets()
+	w.CheckStableOffsets()
 }
 
 // checkServed: who leads a partition of a coordinator's topic serves it within a bound, whatever
 // happens to other nodes (L8).
-func checkServed(n *node) {
-	p, was := n.p, n.p.watched.unserved
-	p.watched.unserved = nil
+func checkServed(n *Node) {
+	p, was := n.P, n.P.Watched.Unserved
+	p.Watched.Unserved = nil
 	for _, name := range []string{config.GroupsTopic, config.TransactionsTopic} {
-		t, there := p.view.Image.Topic(name)
+		t, there := p.View.Image.Topic(name)
 		for i := 0; there && i < len(t.Partitions); i++ {
 			id := stream.ID{Topic: t.ID, Partition: int32(i)}
-			if t.Partitions[i].Leader != n.self() || p.core.Coordinating(id) {
+			if t.Partitions[i].Leader != n.Self() || p.Core.Coordinating(id) {
 				continue
 			}
-			if s, here := p.core.Look(id); !here || !s.Leading || s.Failed {
+			if s, here := p.Core.Look(id); !here || !s.Leading || s.Failed {
 				continue
 			}
 			since, known := was[id]
 			if !known {
-				since = n.w.now
+				since = n.W.Now
 			}
-			if p.watched.unserved == nil {
-				p.watched.unserved = map[stream.ID]Time{}
+			if p.Watched.Unserved == nil {
+				p.Watched.Unserved = map[stream.ID]Time{}
 			}
-			if p.watched.unserved[id] = since; n.w.now > max(since, n.pausedUntil, n.slowUntil+slowMost)+loadBound {
-				n.w.fail(Liveness, "L8", fmt.Sprintf("%s has led %s-%d for %s, and does not serve it", n.name, name, i,
-					n.w.now-since))
+			if p.Watched.Unserved[id] = since; n.W.Now > max(since, n.PausedUntil, n.SlowUntil+SlowMost)+loadBound {
+				n.W.Fail(Liveness, "L8", fmt.Sprintf("%s has led %s-%d for %s, and does not serve it", n.Name, name, i,
+					n.W.Now-since))
 			}
 		}
 	}
@@ -85,85 +85,85 @@ func checkServed(n *node) {
 
 // checkLetIn: a broker that has read its own registration is let in within a bound, whatever else is
 // written (L9).
-func checkLetIn(n *node) {
-	w, p := n.w, n.p
-	if b, ok := p.view.Image.Broker(n.self()); !ok || b.Incarnation != p.incarnation || w.phase != phaseDrain ||
-		!w.opt.Profile.replicates() {
-		p.watched.registered = 0
+func checkLetIn(n *Node) {
+	w, p := n.W, n.P
+	if b, ok := p.View.Image.Broker(n.Self()); !ok || b.Incarnation != p.Incarnation || w.Phase != PhaseDrain ||
+		!w.Opt.Profile.Replicates() {
+		p.Watched.Registered = 0
 		return
 	}
-	if p.watched.registered == 0 {
-		p.watched.registered = w.now
+	if p.Watched.Registered == 0 {
+		p.Watched.Registered = w.Now
 	}
-	if waited := w.now - p.watched.registered; waited > letInBound {
-		w.fail(Liveness, "L9", fmt.Sprintf("%s has known of its registration for %s, and is not let in", n.name, waited))
+	if waited := w.Now - p.Watched.Registered; waited > letInBound {
+		w.Fail(Liveness, "L9", fmt.Sprintf("%s has known of its registration for %s, and is not let in", n.Name, waited))
 	}
 }
 
 // checkMemory shows an oracle what one of the node's replicas knows of producers: each in its turn.
-func checkMemory(n *node) {
-	p := n.p
+func checkMemory(n *Node) {
+	p := n.P
 	var ids []stream.ID
-	for t := range p.view.Image.Topics() {
+	for t := range p.View.Image.Topics() {
 		for i := 0; i < len(t.Partitions) && !config.InternalTopic(t.Name); i++ {
-			if t.Partitions[i].Leader == n.self() && !oracle.Compacts(p.view.Image, t.Name) {
+			if t.Partitions[i].Leader == n.Self() && !oracle.Compacts(p.View.Image, t.Name) {
 				ids = append(ids, stream.ID{Topic: t.ID, Partition: int32(i)})
 			}
 		}
 	}
-	if p.watched.next++; len(ids) == 0 {
+	if p.Watched.Next++; len(ids) == 0 {
 		return
 	}
-	id := ids[p.watched.next%len(ids)]
-	now, here := coreView{p.core}.Look(id)
+	id := ids[p.Watched.Next%len(ids)]
+	now, here := p.CoreView().Look(id)
 	if !here || !now.Leading || now.Failed || now.Written < now.LogEnd {
 		return
 	}
 	var known []oracle.Producer
-	for _, e := range p.core.Producers(id) {
+	for _, e := range p.Core.Producers(id) {
 		known = append(known, oracle.Producer{ID: e.ID, Epoch: e.Epoch, Last: e.Last().Offset, Open: e.Open, First: e.TxnFirst})
 	}
-	n.logs.CheckMemory(id, &now, known)
+	n.Logs.CheckMemory(id, &now, known)
 }
 
 // checkCleaned: a log that is committed to its end, and half of which nobody has compacted, has its
 // turn whatever other logs wait for (L10).
-func checkCleaned(n *node) {
-	w, p := n.w, n.p
+func checkCleaned(n *Node) {
+	w, p := n.W, n.P
 	dirty := ""
-	for t := range p.view.Image.Topics() {
-		for i := 0; i < len(t.Partitions) && (t.Name == keptTopic || config.InternalTopic(t.Name)); i++ {
-			s, here := p.core.Look(stream.ID{Topic: t.ID, Partition: int32(i)})
+	for t := range p.View.Image.Topics() {
+		for i := 0; i < len(t.Partitions) && (t.Name == KeptTopic || config.InternalTopic(t.Name)); i++ {
+			s, here := p.Core.Look(stream.ID{Topic: t.ID, Partition: int32(i)})
 			if here && s.Dirty > 500_000 && s.HighWatermark == s.LogEnd && !s.Failed && !s.Damaged && !s.Uncleanable {
 				dirty = fmt.Sprintf("%s-%d", t.Name, i)
 			}
 		}
 	}
-	busy := p.cleaner != nil || slices.ContainsFunc(p.dirs, func(d *logDir) bool { return d.swap != nil })
-	if dirty == "" || busy || p.watched.cleans == 0 || w.opt.Disks.Every > 0 || (findings{w}).WasFull() {
-		p.watched.cleans = w.now
+	busy := p.Cleaner != nil || slices.ContainsFunc(p.Dirs, func(d *LogDir) bool { return d.Swap != nil })
+	if dirty == "" || busy || p.Watched.Cleans == 0 || w.Opt.Disks.Every > 0 || w.Findings().WasFull() {
+		p.Watched.Cleans = w.Now
 	}
-	pause := Time(n.cfg.Cleaner.BackoffMs) * Millisecond
-	if since := max(p.watched.cleans, n.pausedUntil, n.slowUntil+slowMost); w.now > since+pause+cleanBound {
-		w.fail(Liveness, "L10", fmt.Sprintf("the cleaner of %s has done nothing for %s, and %s is dirty", n.name,
-			w.now-since, dirty))
+	pause := Time(n.Cfg.Cleaner.BackoffMs) * Millisecond
+	if since := max(p.Watched.Cleans, n.PausedUntil, n.SlowUntil+SlowMost); w.Now > since+pause+cleanBound {
+		w.Fail(Liveness, "L10", fmt.Sprintf("the cleaner of %s has done nothing for %s, and %s is dirty", n.Name,
+			w.Now-since, dirty))
 	}
 }
 
 // checkReadable: no coordinator says that it cannot read its log. No fault here damages one.
-func (n *node) checkReadable(note *contract.Note) {
+func (n *Node) checkReadable(note *contract.Note) {
 	switch note.Kind {
 	case contract.NoteGroupsUnreadable, contract.NoteTransactionsUnreadable, contract.NoteGroupsDamaged,
 		contract.NoteTransactionsDamaged:
-		if n.w.refusal == nil && !n.anyDirFailed() {
-			n.w.fail(Correctness, "unreadable", fmt.Sprintf("%s: %s %v", n.name, note.Kind, note.Fields))
+		if n.W.Refusal == nil && !n.anyDirFailed() {
+			n.W.Fail(Correctness, "unreadable", fmt.Sprintf("%s: %s %v", n.Name, note.Kind, note.Fields))
 		}
 	}
 }
 
-func (n *node) anyDirFailed() bool {
-	for _, d := range n.p.dirs {
-		if d.lost || d.dir.Err() != nil {
+func (n *Node) anyDirFailed() bool {
+	for _, d := range n.P.Dirs {
+		if d.Lost || d.Dir.Err() != nil {
 			return true
 		}
 	}
@@ -171,26 +171,26 @@ func (n *node) anyDirFailed() bool {
 }
 
 // noteCompaction notes what the cleaner does, and that a coordinator reads a log that it has been at.
-func (n *node) noteCompaction(ev *contract.Event) {
+func (n *Node) noteCompaction(ev *contract.Event) {
 	switch ev.Kind {
 	case contract.EvSwapped:
 		n.compacted[ev.Stream] = true
 		fallthrough
 	case contract.EvCompacted:
-		n.p.watched.cleans = n.w.now
+		n.P.Watched.Cleans = n.W.Now
 	}
-	for i := range n.p.fx.Jobs {
-		if job := &n.p.fx.Jobs[i]; job.Kind == contract.JobLoad && n.compacted[job.Stream] && n.coordinates(job.Stream) {
-			n.w.reach(mark.LoadedCompacted)
+	for i := range n.P.Fx.Jobs {
+		if job := &n.P.Fx.Jobs[i]; job.Kind == contract.JobLoad && n.compacted[job.Stream] && n.Coordinates(job.Stream) {
+			n.W.Reach(mark.LoadedCompacted)
 		}
 	}
 }
 
-// coordinates reports whether a log is of a coordinator's topic.
-func (n *node) coordinates(id stream.ID) bool {
-	if n.p.view.Image == nil {
+// Coordinates reports whether a log is of a coordinator's topic.
+func (n *Node) Coordinates(id stream.ID) bool {
+	if n.P.View.Image == nil {
 		return false
 	}
-	t, ok := n.p.view.Image.TopicByID(id.Topic)
+	t, ok := n.P.View.Image.TopicByID(id.Topic)
 	return ok && config.InternalTopic(t.Name)
 }

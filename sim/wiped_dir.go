@@ -13,43 +13,43 @@ import (
 // The second log directory of a node comes back empty while the node is down, when the others can do without what it held. The first one has the metadata log.
 
 // losesDir ends a node whose second directory is to be replaced.
-func losesDir(n *node) bool {
-	if n.p == nil || !n.p.booted || n.w.opt.Dirs < 2 || !spared(n) {
+func losesDir(n *Node) bool {
+	if n.P == nil || !n.P.Booted || n.W.Opt.Dirs < 2 || !spared(n) {
 		return false
 	}
-	n.dirBy = n.w.now + diskWait
-	n.losePower()
-	n.down("and waits for another directory")
+	n.DirBy = n.W.Now + diskWait
+	n.LosePower()
+	n.Down("and waits for another directory")
 	return true
 }
 
 // awaitsDir reports whether the node starts later, for want of a directory. If the others cannot do without the old one for too long, or faults have stopped, it keeps that.
-func (w *Injector) awaitsDir(n *node) bool {
+func (w *Injector) awaitsDir(n *Node) bool {
 	switch {
-	case n.dirBy == 0:
+	case n.DirBy == 0:
 		return false
-	case w.phase != phaseSafety || w.now >= n.dirBy:
-	case w.sparesCopies(n) && w.sparesDir(n):
+	case w.Phase != PhaseSafety || w.Now >= n.DirBy:
+	case w.SparesCopies(n) && w.sparesDir(n):
 		replaceDir(n)
 	default:
-		w.after(diskLook, event{kind: evStart, who: n.id, life: n.life})
+		w.After(diskLook, Event{Kind: EvStart, Who: n.ID, Life: n.Life})
 		return true
 	}
-	n.dirBy = 0
+	n.DirBy = 0
 	return false
 }
 
 // sparesDir reports whether the others have all that a node's second directory has promised: its broker is fenced, and in no ISR or ELR of what lies there.
-func (w *Injector) sparesDir(n *node) bool {
-	if w.newest == nil || w.undecided() || stillHeard(n) {
+func (w *Injector) sparesDir(n *Node) bool {
+	if w.Newest == nil || w.undecided() || StillHeard(n) {
 		return false
 	}
-	if b, known := w.newest.Broker(n.self()); !known || !b.Fenced {
+	if b, known := w.Newest.Broker(n.Self()); !known || !b.Fenced {
 		return false
 	}
-	for t := range w.newest.Topics() {
+	for t := range w.Newest.Topics() {
 		for i, p := range t.Partitions {
-			promised := slices.Contains(p.Isr, n.self()) || slices.Contains(p.Elr, n.self()) || slices.Contains(p.LastKnownElr, n.self())
+			promised := slices.Contains(p.Isr, n.Self()) || slices.Contains(p.Elr, n.Self()) || slices.Contains(p.LastKnownElr, n.Self())
 			if promised && inDir(n, t, i, 1) {
 				return false
 			}
@@ -59,32 +59,32 @@ func (w *Injector) sparesDir(n *node) bool {
 }
 
 // inDir reports whether a partition lies in a log directory of a node, on its platter, or may.
-func inDir(n *node, t *image.Topic, partition, dir int) bool {
+func inDir(n *Node, t *image.Topic, partition, dir int) bool {
 	name := fmt.Sprintf("%s-%d", t.Name, partition)
-	for i := range n.w.opt.Dirs {
-		if _, ok := n.disk.DurableNames(n.disk.Root(i) + name); ok {
+	for i := range n.W.Opt.Dirs {
+		if _, ok := n.Disk.DurableNames(n.Disk.Root(i) + name); ok {
 			return i == dir
 		}
 	}
 	return true
 }
 
-func replaceDir(n *node) {
+func replaceDir(n *Node) {
 	var lost []stream.ID
-	for t := range n.w.newest.Topics() {
+	for t := range n.W.Newest.Topics() {
 		for i := range t.Partitions {
 			if id := (stream.ID{Topic: t.ID, Partition: int32(i)}); inDir(n, t, i, 1) {
 				lost = append(lost, id)
 			}
 		}
 	}
-	n.w.replicas.DiskLost(n.self(), lost)
-	n.logs.DirLost(lost)
-	n.back = nil // some of it may have lain there
-	if err := n.disk.Wipe(strings.TrimSuffix(n.disk.Root(1), "/")); err != nil {
-		n.w.fail(Crash, "wipe", err.Error())
+	n.W.Replicas.DiskLost(n.Self(), lost)
+	n.Logs.DirLost(lost)
+	n.Back = nil // some of it may have lain there
+	if err := n.Disk.Wipe(strings.TrimSuffix(n.Disk.Root(1), "/")); err != nil {
+		n.W.Fail(Crash, "wipe", err.Error())
 		return
 	}
-	n.w.note(n.name, "has an empty directory")
-	n.w.reach(mark.DirReplaced)
+	n.W.Note(n.Name, "has an empty directory")
+	n.W.Reach(mark.DirReplaced)
 }

@@ -39,7 +39,7 @@ func (w *Witness) Observe(node record.NodeID, p *replay.Player) {
 	}
 	w.judge.Observe(&oracle.Replayed{Now: p.Step.Now.Mono,
 		Step: oracle.Step{Node: node, Life: w.life, Event: p.Step.Event, Effects: &p.Effects,
-			Core: coreView{todays(p.Core)}, Image: p.Core.Committed},
+			Core: CoreView{todays(p.Core)}, Image: p.Core.Committed},
 		Durable: func(id stream.ID) bool {
 			state, _ := p.Core.Look(id)
 			return state.Syncs

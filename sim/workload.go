@@ -12,7 +12,7 @@ type Workload interface {
 	// Stop ends the workload's clients, before the final readers start.
 	Stop()
 	// Enter is called once at the start of each phase.
-	Enter(p phase)
+	Enter(p Phase)
 	// Pending describes unfinished work, or returns "" if there is none. It is called only when the
 	// workloads before it in the list have finished, or when the phase is overdue.
 	Pending() string
@@ -31,7 +31,7 @@ func (Defaults) Start() {}
 func (Defaults) Stop() {}
 
 // Enter does nothing.
-func (Defaults) Enter(phase) {}
+func (Defaults) Enter(Phase) {}
 
 // Pending reports that nothing is pending.
 func (Defaults) Pending() string { return "" }
@@ -45,7 +45,7 @@ type voterChanges struct {
 }
 
 func (v voterChanges) Prepare() {
-	if v.w.opt.Voters.First > 0 {
+	if v.w.Opt.Voters.First > 0 {
 		v.w.beginVoting()
 	}
 }
@@ -56,28 +56,28 @@ func Clients(w *Driver) Workload { return clientWorkload{w} }
 type clientWorkload struct{ w *Driver }
 
 func (l clientWorkload) Prepare() {
-	if l.w.opt.Groups.Partitions > 0 {
+	if l.w.Opt.Groups.Partitions > 0 {
 		l.w.judgeGroups()
 	}
 }
 
 func (l clientWorkload) Start() {
 	w := l.w
-	for i := range w.opt.Clients {
-		w.clients = append(w.clients, newClient(w, int32(i), &w.opt.Clients[i]))
+	for i := range w.Opt.Clients {
+		w.clients = append(w.clients, newClient(w, int32(i), &w.Opt.Clients[i]))
 	}
 	for _, c := range w.clients {
 		c.start()
 	}
 }
 
-func (l clientWorkload) Stop() { l.w.stopClients() }
+func (l clientWorkload) Stop() { l.w.StopClients() }
 
-func (l clientWorkload) Enter(p phase) {
-	if p == phaseRead {
+func (l clientWorkload) Enter(p Phase) {
+	if p == PhaseRead {
 		l.w.startReaders()
 	}
-	if p == phaseDrain || p == phaseRead {
+	if p == PhaseDrain || p == PhaseRead {
 		for _, c := range l.w.clients {
 			c.poke()
 		}
@@ -93,8 +93,8 @@ func (l clientWorkload) Pending() (text string) {
 	return strings.TrimPrefix(text, " ")
 }
 
-// stopClients ends the producers and consumers.
-func (w *Driver) stopClients() {
+// StopClients ends the producers and consumers.
+func (w *Driver) StopClients() {
 	for _, c := range w.clients {
 		c.stop()
 	}
@@ -109,9 +109,9 @@ type transactions struct {
 }
 
 func (t transactions) Start() {
-	if w := t.w; w.opt.Txns.Version > 0 {
+	if w := t.w; w.Opt.Txns.Version > 0 {
 		w.chain = newTxnChain(w)
-		w.txns = w.chain.watchLogs()
+		w.Txns = w.chain.watchLogs()
 	}
 }
 
@@ -121,8 +121,8 @@ func (t transactions) Stop() {
 	}
 }
 
-func (t transactions) Enter(p phase) {
-	if p == phaseDrain || p == phaseRead {
+func (t transactions) Enter(p Phase) {
+	if p == PhaseDrain || p == PhaseRead {
 		for _, program := range t.w.programs {
 			program.poke()
 		}
@@ -130,7 +130,7 @@ func (t transactions) Enter(p phase) {
 }
 
 func (t transactions) Pending() string {
-	if t.w.chain == nil || t.w.phase != phaseDrain {
+	if t.w.chain == nil || t.w.Phase != PhaseDrain {
 		return ""
 	}
 	return t.w.chain.unfinished()
@@ -145,7 +145,7 @@ type adminWorkload struct {
 }
 
 func (a adminWorkload) Start() {
-	for i := range a.w.opt.Admins {
+	for i := range a.w.Opt.Admins {
 		a.w.admins = append(a.w.admins, newAdmin(a.w, int32(i)))
 	}
 }
