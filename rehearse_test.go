@@ -11,7 +11,7 @@ import (
 
 	client "odradek/clientlib/cli"
 	"odradek/clientlib/odradektest"
-	"odradek/sim"
+	"odradek/sim/scenario"
 )
 
 func run(t *testing.T, args ...string) (out, said string, err error) {
@@ -52,11 +52,11 @@ func TestRehearse(t *testing.T) {
 	if after := levels(); after != before || before == "" {
 		t.Errorf("what can be raised was %q, and is %q", before, after)
 	}
-	var own sim.Rehearsal
+	var own scenario.Rehearsal
 	if text, err := os.ReadFile(file); err != nil || json.Unmarshal(text, &own) != nil {
 		t.Fatalf("%v: %s", err, text)
 	}
-	nodes := []sim.Roles{{Broker: true}, {Broker: true}, {Broker: true}, {Voter: true}}
+	nodes := []scenario.Roles{{Broker: true}, {Broker: true}, {Broker: true}, {Voter: true}}
 	if !slices.Equal(own.Nodes, nodes) || own.Settings["replica.fetch.max.bytes"] != "4096" || len(own.Topics) != 2 {
 		t.Errorf("%+v", own)
 	}

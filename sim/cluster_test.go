@@ -3,7 +3,9 @@ package sim
 import (
 	"testing"
 
+	"odradek/sim/cluster"
 	"odradek/sim/mark"
+	"odradek/sim/scenario"
 )
 
 // fewer is how many seeds are run: a fraction of them with -short.
@@ -15,17 +17,18 @@ func fewer(seeds uint64) uint64 {
 }
 
 // sweepOf runs seeds of a profile, every eighth of them twice: each ends well, and is the same run again, also where its changes of state are taken down.
-func sweepOf(t *testing.T, p Profile, seeds uint64) (sum Result) {
+func sweepOf(t *testing.T, p scenario.Profile, seeds uint64) (sum Result) {
 	t.Helper()
-	shared := NewCodec()
+	shared := cluster.NewCodec()
 	for seed := range fewer(seeds) {
-		r := Run(Config{Options: Draw(seed, p), Codec: shared})
-		if r.Outcome != OK {
+		r := Run(cluster.Config{Options: scenario.Draw(seed, p), Codec: shared})
+		if r.Outcome != cluster.OK {
 			t.Errorf("seed %d: %v: %s: %s", seed, r.Outcome, r.Oracle, r.Found)
 			continue
 		}
 		if seed%8 == 0 {
-			if again := Run(Config{Options: Draw(seed, p), Pairs: map[Pair]bool{}}); again.Digest != r.Digest {
+			if again := Run(cluster.Config{Options: scenario.Draw(seed, p),
+				Pairs: map[cluster.Pair]bool{}}); again.Digest != r.Digest {
 				t.Errorf("seed %d is another run the second time: %v, then %v", seed, r.Digest, again.Digest)
 			}
 		}
@@ -42,7 +45,7 @@ func sweepOf(t *testing.T, p Profile, seeds uint64) (sum Result) {
 }
 
 // wants demands that seeds have come to what is rare; the few of -short need not.
-func (r *Result) wants(t *testing.T, marks []mark.Mark, kinds []FaultKind) {
+func (r *Result) wants(t *testing.T, marks []mark.Mark, kinds []scenario.FaultKind) {
 	t.Helper()
 	if testing.Short() {
 		return
@@ -54,31 +57,33 @@ func (r *Result) wants(t *testing.T, marks []mark.Mark, kinds []FaultKind) {
 	}
 	for _, k := range kinds {
 		if r.Faults[k] == 0 {
-			t.Errorf("no fault of kind %s", FaultTable[k].Name)
+			t.Errorf("no fault of kind %s", scenario.FaultTable[k].Name)
 		}
 	}
 }
 
 func TestQuorumSeeds(t *testing.T) {
 	t.Parallel()
-	r := sweepOf(t, Profile{Name: Quorum, Rate: Usual}, 60)
+	r := sweepOf(t, scenario.Profile{Name: scenario.Quorum, Rate: scenario.Usual}, 60)
 	r.wants(t, []mark.Mark{
 		mark.LeaderChanged, mark.MetadataCut, mark.VoterWiped, mark.Snapshot, mark.SnapshotFetched, mark.Dark,
 		mark.ElrOff,
-	}, []FaultKind{
-		IsolateNode, SplitNodes, CutWay, LossyWays, RollingRestart, WipeNode, PowerLoss, NodePause,
+	}, []scenario.FaultKind{
+		scenario.IsolateNode, scenario.SplitNodes, scenario.CutWay, scenario.LossyWays, scenario.RollingRestart,
+		scenario.WipeNode, scenario.PowerLoss, scenario.NodePause,
 	})
 }
 
 func TestClusterSeeds(t *testing.T) {
 	t.Parallel()
-	r := sweepOf(t, Profile{Name: Cluster, Rate: Usual}, 50)
+	r := sweepOf(t, scenario.Profile{Name: scenario.Cluster, Rate: scenario.Usual}, 50)
 	r.wants(t, []mark.Mark{
 		mark.LeaderChanged, mark.ReplicaCut, mark.ISRJoined, mark.ReplicaWiped, mark.Dark, mark.RelaxedGone,
 		mark.ReplicaMended, mark.Retained, mark.DirLost,
-	}, []FaultKind{
-		BitRot, IndexRot, CheckpointRot, WipeNode, Darkness, IsolateNode, SplitNodes, CutWay, LossyWays,
-		RollingRestart, PowerLoss, SyncError,
+	}, []scenario.FaultKind{
+		scenario.BitRot, scenario.IndexRot, scenario.CheckpointRot, scenario.WipeNode, scenario.Darkness,
+		scenario.IsolateNode, scenario.SplitNodes, scenario.CutWay, scenario.LossyWays,
+		scenario.RollingRestart, scenario.PowerLoss, scenario.SyncError,
 	})
 	if !testing.Short() && (r.Acked < 2500 || r.Read < 5000) {
 		t.Errorf("only %d records were acknowledged and %d read", r.Acked, r.Read)
@@ -87,21 +92,24 @@ func TestClusterSeeds(t *testing.T) {
 
 func TestDuelSeeds(t *testing.T) {
 	t.Parallel()
-	r := sweepOf(t, Profile{Name: Duel, Rate: Usual}, 100)
+	r := sweepOf(t, scenario.Profile{Name: scenario.Duel, Rate: scenario.Usual}, 100)
 	r.wants(t, []mark.Mark{
 		mark.LeaderChanged, mark.ReplicaCut, mark.ISRJoined,
-	}, []FaultKind{
-		PowerLoss, ProcessCrash, CleanRestart, NodePause, IsolateNode, CutWay,
+	}, []scenario.FaultKind{
+		scenario.PowerLoss, scenario.ProcessCrash, scenario.CleanRestart, scenario.NodePause, scenario.IsolateNode,
+		scenario.CutWay,
 	})
 }
 
 // With all its decisions a seed is the same run.
 func TestClusterEdits(t *testing.T) {
 	t.Parallel()
-	for _, p := range []Profile{{Name: Quorum, Rate: Usual}, {Name: Duel, Rate: Usual}, {Name: Cluster, Rate: Usual}} {
+	for _, p := range []scenario.Profile{{Name: scenario.Quorum, Rate: scenario.Usual},
+		{Name: scenario.Duel, Rate: scenario.Usual}, {Name: scenario.Cluster, Rate: scenario.Usual}} {
 		for seed := range fewer(4) {
-			whole := Run(Config{Options: Draw(seed, p)})
-			if again := Run(Config{Options: Draw(seed, p), Edit: &whole.Decisions}); again.Digest != whole.Digest {
+			whole := Run(cluster.Config{Options: scenario.Draw(seed, p)})
+			if again := Run(cluster.Config{Options: scenario.Draw(seed, p),
+				Edit: &whole.Decisions}); again.Digest != whole.Digest {
 				t.Errorf("%s, seed %d: another run with all its decisions: %v, then %v", p.Name, seed, whole.Digest, again.Digest)
 			}
 		}
@@ -110,11 +118,15 @@ func TestClusterEdits(t *testing.T) {
 
 // A node whose rounds end without their system calls, or that calls durable what is only written, is found out by the oracles of both profiles.
 func TestClusterOraclesFire(t *testing.T) {
-	for _, p := range []Profile{{Name: Quorum, Rate: Usual}, {Name: Duel, Rate: Usual}, {Name: Cluster, Rate: Usual}} {
-		for name, b := range map[string]Broken{"a round ends without its fsyncs": {DurableUnsynced: true}, "written is reported as durable": {WrittenDurable: true}} { // any order: each by itself
+	for _, p := range []scenario.Profile{{Name: scenario.Quorum, Rate: scenario.Usual},
+		{Name: scenario.Duel, Rate: scenario.Usual}, {Name: scenario.Cluster, Rate: scenario.Usual}} {
+		// any order: each by itself
+		for name, b := range map[string]cluster.Broken{"a round ends without its fsyncs": {DurableUnsynced: true},
+			"written is reported as durable": {WrittenDurable: true}} {
 			caught := ""
 			for seed := uint64(0); seed < 20 && caught == ""; seed++ {
-				if r := Run(Config{Options: Draw(seed, p), Broken: b}); r.Outcome == Correctness {
+				if r := Run(cluster.Config{Options: scenario.Draw(seed, p),
+					Broken: b}); r.Outcome == cluster.Correctness {
 					caught = r.Oracle
 				}
 			}

@@ -10,31 +10,37 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/net/wire"
+	"odradek/sim/cluster"
+	"odradek/sim/scenario"
 	"odradek/sim/simnet"
+	"odradek/sim/workload"
 )
 
 // stranger is a client that says whatever it is given to a node on which nothing fails.
 type stranger struct {
 	t     *testing.T
 	w     *run
-	line  *Line
+	line  *workload.Line
 	heard []byte
 }
 
 // patience is how long the node gets, in virtual time, to answer all that it can.
 const strangerPatience = 100 * Second
 
-func newStranger(t *testing.T, shared *Codec) *stranger {
-	o := Options{Seed: 1, Nodes: []NodeOptions{{Voter: true, Broker: true}}, Dirs: 1, Safety: 1 << 60, Downtime: Second, Network: simnet.Weather{Least: 1000, Usual: 1000},
-		Disk: Delays{Least: 1000, Usual: 1000}, Core: Delays{Least: 0, Usual: 0}, SyncAll: 8, Journal: Journal{Part: 1 << 20, Least: 2},
+func newStranger(t *testing.T, shared *cluster.Codec) *stranger {
+	o := scenario.Options{Seed: 1, Nodes: []scenario.NodeOptions{{Voter: true, Broker: true}}, Dirs: 1, Safety: 1 << 60,
+		Downtime: Second, Network: simnet.Weather{Least: 1000, Usual: 1000},
+		Disk: scenario.Delays{Least: 1000, Usual: 1000}, Core: scenario.Delays{Least: 0, Usual: 0}, SyncAll: 8,
+		Journal: scenario.Journal{Part: 1 << 20, Least: 2},
 		Node: []contract.KeyValue{{Key: "max.incremental.fetch.session.cache.slots", Value: "2"},
 			{Key: "log.index.size.max.bytes", Value: "1000"}, {Key: "log.index.interval.bytes", Value: "300"}}}
-	w := newRun(Config{Options: o, Codec: shared})
+	w := newRun(cluster.Config{Options: o, Codec: shared})
 	w.begin()
 	s := &stranger{t: t, w: w}
-	s.line = &Line{W: w.Driver, C: &Client{W: w.Driver, Ended: true, RNG: Source(o.Seed, ForClient)}, Name: "stranger", Talk: s, Hears: func(p []byte) { s.heard = append(s.heard, p...) }}
+	s.line = &workload.Line{W: w.Driver, C: &workload.Client{W: w.Driver, Ended: true, RNG: scenario.Source(o.Seed,
+		scenario.ForClient)}, Name: "stranger", Talk: s, Hears: func(p []byte) { s.heard = append(s.heard, p...) }}
 	s.run(func() bool { return w.Nodes[0].Serving() })
-	s.line.Ch = w.Dial(s.line, s.line.Name, LoneAddress)
+	s.line.Ch = w.Dial(s.line, s.line.Name, cluster.LoneAddress)
 	s.run(func() bool { return s.line.Open })
 	return s
 }
@@ -74,7 +80,7 @@ func (s *stranger) ask(req kmsg.Request) kmsg.Response {
 	s.line.Ch.Send(simnet.Client, wire.AppendRequest(nil, 1, "stranger", req))
 	var frame []byte
 	s.run(func() (ok bool) {
-		frame, _, ok, _ = wire.Split(s.heard, FrameMax)
+		frame, _, ok, _ = wire.Split(s.heard, cluster.FrameMax)
 		return ok
 	})
 	_, resp, err := wire.DecodeResponse(req, frame)
@@ -102,7 +108,7 @@ func (s *stranger) makeTopic() (id [16]byte) {
 func produceTo(topic string, version int16) *kmsg.ProduceRequest {
 	var b record.Builder
 	b.Reset(record.PlainSpec(0))
-	b.Append(WallBase, []byte("k"), []byte("value"), nil)
+	b.Append(scenario.WallBase, []byte("k"), []byte("value"), nil)
 	batch, _ := b.Build(nil)
 	req := kmsg.NewPtrProduceRequest()
 	req.SetVersion(version)
@@ -130,7 +136,7 @@ func checkAnswers(t *testing.T, sent, heard []byte) (unanswered []said) {
 		sent = sent[4+size:]
 	}
 	for len(heard) > 0 {
-		frame, rest, ok, err := wire.Split(heard, FrameMax)
+		frame, rest, ok, err := wire.Split(heard, cluster.FrameMax)
 		if err != nil || !ok {
 			t.Fatalf("%d bytes are no answer: %v", len(heard), err)
 		}
@@ -206,7 +212,7 @@ func pieces(requests ...kmsg.Request) (data []byte) {
 // FuzzConversation: any bytes to a whole node: connection, core, log and disk. Each request is answered once, in order and readably, or the connection is
 // closed; no oracle of the simulator fires, no frame is lost.
 func FuzzConversation(f *testing.F) {
-	shared := NewCodec()
+	shared := cluster.NewCodec()
 	var t testing.T
 	id := newStranger(&t, shared).makeTopic()
 	for _, seed := range conversations(id) {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"odradek/core/image"
+	"odradek/sim/cluster"
 	"odradek/sim/oracle"
 )
 
@@ -20,7 +21,7 @@ const (
 func (w *run) growQuiet() {
 	w.quietSince = w.Now
 	w.StopClients()
-	w.After(quietLook, Event{Kind: EvQuiet})
+	w.After(quietLook, cluster.Event{Kind: cluster.EvQuiet})
 }
 
 // unnamed tells of a controller that a broker does not know as it is now: tools list them by what is registered.
@@ -47,7 +48,7 @@ func (w *run) unnamed() string {
 
 // checkQuiet goes on to the end when everything is at rest (L6).
 func (w *run) checkQuiet() {
-	if w.Phase != PhaseQuiet || w.Failure != nil {
+	if w.Phase != cluster.PhaseQuiet || w.Failure != nil {
 		return
 	}
 	waits := ""
@@ -77,15 +78,16 @@ func (w *run) checkQuiet() {
 	}
 	switch left, misplaced := w.Moves.Leftovers(), w.Misplaced(); {
 	case waits == "" && left == "" && misplaced == "":
-		w.Enter(PhaseStop)
+		w.Enter(cluster.PhaseStop)
 	case misplaced != "" && w.Now > w.quietSince+quietBound:
-		w.Fail(Liveness, "M6", fmt.Sprintf("%s after the last client has gone: %s", w.Now-w.quietSince, misplaced))
+		w.Fail(cluster.Liveness, "M6", fmt.Sprintf("%s after the last client has gone: %s", w.Now-w.quietSince,
+			misplaced))
 	case left != "" && w.Now > w.quietSince+quietBound:
-		w.Fail(Liveness, "M5", fmt.Sprintf("%s after the last client has gone: %s", w.Now-w.quietSince, left))
+		w.Fail(cluster.Liveness, "M5", fmt.Sprintf("%s after the last client has gone: %s", w.Now-w.quietSince, left))
 	case w.Now > w.quietSince+quietBound:
-		w.Fail(Liveness, "L6", fmt.Sprintf("%s after the last client has gone: %s", w.Now-w.quietSince, waits))
+		w.Fail(cluster.Liveness, "L6", fmt.Sprintf("%s after the last client has gone: %s", w.Now-w.quietSince, waits))
 	default:
-		w.After(quietLook, Event{Kind: EvQuiet})
+		w.After(quietLook, cluster.Event{Kind: cluster.EvQuiet})
 	}
 }
 

@@ -10,33 +10,12 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
-	"odradek/disk/segment"
+	"odradek/sim/cluster"
+	"odradek/sim/inject"
 	"odradek/sim/mark"
 	"odradek/sim/oracle"
+	"odradek/sim/scenario"
 )
-
-// Some faults take what one copy cannot replace: damaged metadata, and a directory that comes back empty. Such a run ends there: no client can be served as before.
-// What must hold is that the node says so. It does not start, or answers for what is gone with an error, and serves all else. So these faults strike when the
-// others have stopped, at a node that starts after them.
-
-// LastFaults are the kinds after which a run ends.
-var LastFaults = []FaultKind{MetadataRot, Wipe, IdentityRot, ImageRot}
-
-func (k FaultKind) IsLast() bool { return slices.Contains(LastFaults, k) }
-
-// Refusal is what is known of the node before the last faults, and what became of it.
-type Refusal struct {
-	Topics  map[string]record.UUID
-	Cluster string
-	InDir   map[stream.ID]stream.DirID
-	Rotten  bool     // the metadata log
-	Above   bool     // that where no recovery point says that it was durable: there rot can look like what an interrupted write leaves, and is cut
-	Unread  bool     // that where a snapshot stands for the log: no start reads it
-	Spoiled []string // other files
-	Wiped   []bool   // by directory
-	Halted  string   // why the node did not start
-	Before  heldBefore
-}
 
 // refusalTime is how long a node has to start, or to refuse to.
 const refusalTime = 20 * Second
@@ -44,10 +23,12 @@ const refusalTime = 20 * Second
 // beginRefusal has the last faults strike; false if there are none, or no node to strike.
 func (w *run) beginRefusal() bool {
 	n := w.Nodes[0]
-	if !slices.ContainsFunc(LastFaults, func(k FaultKind) bool { return w.Opt.Faults[k] > 0 }) || !n.Serving() || n.P.Stopping {
+	if !slices.ContainsFunc(scenario.LastFaults, func(k scenario.FaultKind) bool { return w.Opt.Faults[k] > 0 }) ||
+		!n.Serving() || n.P.Stopping {
 		return false
 	}
-	r := &Refusal{Topics: map[string]record.UUID{}, Cluster: n.P.View.ClusterID, InDir: map[stream.ID]stream.DirID{}, Wiped: make([]bool, w.Opt.Dirs)}
+	r := &cluster.Refusal{Topics: map[string]record.UUID{}, Cluster: n.P.View.ClusterID,
+		InDir: map[stream.ID]stream.DirID{}, Wiped: make([]bool, w.Opt.Dirs)}
 	for t := range n.P.View.Image.Topics() {
 		r.Topics[t.Name] = t.ID
 	}
@@ -56,15 +37,15 @@ func (w *run) beginRefusal() bool {
 	}
 	w.StopClients()
 	r.Before.Image = settled(n)
-	w.Phase, w.Refusal = PhaseRefuse, r
+	w.Phase, w.Refusal = cluster.PhaseRefuse, r
 	w.Opt.Calm()
 	n.Heals()
 	n.PausedUntil = 0
 	n.LosePower()
 	r.Before.Logs = logsHeld(n)
-	for _, k := range LastFaults {
+	for _, k := range scenario.LastFaults {
 		if drawn := w.Faults[k].Drawn(); w.Opt.Faults[k] > 0 {
-			w.Decided(k, FromEnd, drawn)
+			w.Decided(k, scenario.FromEnd, drawn)
 		}
 		b := w.DrawBlow(&w.Faults[k])
 		if w.Opt.Faults[k] > 0 && strikeLast(n, k, &b) {
@@ -72,18 +53,18 @@ func (w *run) beginRefusal() bool {
 		}
 	}
 	n.Down("without power")
-	w.After(refusalTime, Event{Kind: EvPhase, N: uint64(PhaseDone)})
+	w.After(refusalTime, cluster.Event{Kind: cluster.EvPhase, N: uint64(cluster.PhaseDone)})
 	return true
 }
 
-func strikeLast(n *Node, k FaultKind, b *Strike) bool {
+func strikeLast(n *cluster.Node, k scenario.FaultKind, b *cluster.Strike) bool {
 	switch k {
-	case MetadataRot:
+	case scenario.MetadataRot:
 		return rotMetadata(n, b)
-	case Wipe:
+	case scenario.Wipe:
 		return wipeDisk(n, b)
 	}
-	file, hit := SpoilNow(n, k, b)
+	file, hit := inject.SpoilNow(n, k, b)
 	if hit {
 		n.W.Refusal.Spoiled = append(n.W.Refusal.Spoiled, file)
 	}
@@ -91,7 +72,7 @@ func strikeLast(n *Node, k FaultKind, b *Strike) bool {
 }
 
 // rotMetadata turns a bit of a metadata record that the platter has.
-func rotMetadata(n *Node, b *Strike) bool {
+func rotMetadata(n *cluster.Node, b *cluster.Strike) bool {
 	folder := n.Disk.Root(0) + "__cluster_metadata-0"
 	names, _ := n.Disk.DurableNames(folder)
 	all := n.BatchesOf(oracle.LogFiles(folder, names))
@@ -103,7 +84,8 @@ func rotMetadata(n *Node, b *Strike) bool {
 	at := v.Pos + 21 + int64(b.Size)%(v.End-v.Pos-21) // what the CRC covers
 	err := n.Disk.Corrupt(v.Path, at, []byte{data[at] ^ 1<<(b.Small%8)})
 	r := n.W.Refusal
-	r.Rotten, r.Above, r.Unread = err == nil, v.Batch.NextOffset() > metadataPoint(n), v.Batch.NextOffset() <= newestSnapshot(n)
+	r.Rotten, r.Above, r.Unread = err == nil, v.Batch.NextOffset() > metadataPoint(n),
+		v.Batch.NextOffset() <= newestSnapshot(n)
 	if r.Above { // it may be cut as an interrupted write, with the leader epochs that were committed behind it
 		n.W.Epochs.DiskLost()
 	}
@@ -111,7 +93,7 @@ func rotMetadata(n *Node, b *Strike) bool {
 }
 
 // metadataPoint is the recovery point of the metadata log, as the platter has it.
-func metadataPoint(n *Node) record.Offset {
+func metadataPoint(n *cluster.Node) record.Offset {
 	text, _ := n.Disk.DurableData(n.Disk.Root(0) + contract.RecoveryPointCheckpoint)
 	list, _ := contract.ParseCheckpoint(text)
 	for _, e := range list {
@@ -123,7 +105,7 @@ func metadataPoint(n *Node) record.Offset {
 }
 
 // newestSnapshot is the end of the newest snapshot of the metadata on the platter.
-func newestSnapshot(n *Node) (end record.Offset) {
+func newestSnapshot(n *cluster.Node) (end record.Offset) {
 	names, _ := n.Disk.DurableNames(n.Disk.Root(0) + contract.SnapshotFolder)
 	for _, name := range names {
 		var at, epoch record.Offset
@@ -135,7 +117,7 @@ func newestSnapshot(n *Node) (end record.Offset) {
 }
 
 // wipeDisk empties the disk, or one of two directories.
-func wipeDisk(n *Node, b *Strike) bool {
+func wipeDisk(n *cluster.Node, b *cluster.Strike) bool {
 	dir := b.Small % n.W.Opt.Dirs
 	n.W.Refusal.Wiped[dir] = true
 	if dir == 0 {
@@ -143,18 +125,6 @@ func wipeDisk(n *Node, b *Strike) bool {
 		n.W.Epochs.DiskLost() // with an empty disk everything begins anew
 	}
 	return n.Disk.Wipe(strings.TrimSuffix(n.Disk.Root(dir), "/")) == nil
-}
-
-// mayRefuse reports whether the node has a reason not to serve something.
-func (r *Refusal) mayRefuse() bool { return r != nil && (r.Rotten || r.Wiped[0] || len(r.Spoiled) > 0) }
-
-// refuses takes note that the node does not start; false if it has no reason.
-func (r *Refusal) refuses(why string) bool {
-	if !r.mayRefuse() {
-		return false
-	}
-	r.Halted = why
-	return true
 }
 
 // judgeRefusal compares what the node makes of its directories with what was done to them.
@@ -168,15 +138,19 @@ func (w *run) judgeRefusal() {
 	case r.Halted != "":
 		w.judgeReason()
 	case !n.Serving():
-		w.Fail(Liveness, "refusal", fmt.Sprintf("%s after the last fault the node neither serves nor says why", refusalTime))
+		w.Fail(cluster.Liveness, "refusal",
+			fmt.Sprintf("%s after the last fault the node neither serves nor says why", refusalTime))
 	case r.Wiped[0] && n.P.Streams > 0: // an empty directory says nothing of what was beside it
-		w.Fail(Correctness, "wipe", "the metadata directory is gone, the other one is not, and the node serves")
+		w.Fail(cluster.Correctness, "wipe", "the metadata directory is gone, the other one is not, and the node serves")
 	case r.Wiped[0]:
 		if w.Opt.Dirs == 1 && n.P.View.ClusterID == r.Cluster || n.P.View.Image.TopicCount() > 0 {
-			w.Fail(Correctness, "wipe", fmt.Sprintf("the disk is empty, and the node serves as cluster %s, which was %s", n.P.View.ClusterID, r.Cluster))
+			w.Fail(cluster.Correctness, "wipe",
+				fmt.Sprintf("the disk is empty, and the node serves as cluster %s, which was %s", n.P.View.ClusterID,
+					r.Cluster))
 		}
 	case r.Rotten && !r.Above && !r.Unread:
-		w.Fail(Correctness, "metadata", "a record of the metadata rotted below the log's recovery point, and the node serves")
+		w.Fail(cluster.Correctness, "metadata",
+			"a record of the metadata rotted below the log's recovery point, and the node serves")
 	default:
 		w.judgeServed()
 	}
@@ -186,27 +160,23 @@ func (w *run) judgeRefusal() {
 func (w *run) judgeReason() {
 	r := w.Refusal
 	for _, file := range r.Spoiled {
-		if strings.Contains(r.Halted, path.Base(file)) || ImageRot.Spoils(file) && strings.Contains(r.Halted, "snapshot") {
+		if strings.Contains(r.Halted, path.Base(file)) ||
+			scenario.ImageRot.Spoils(file) && strings.Contains(r.Halted, "snapshot") {
 			w.Reach(mark.HaltedBySpoiled)
 			return
 		}
 	}
-	w.Fail(Correctness, "refusal", fmt.Sprintf("%v rotted, and the node does not start because: %s", r.Spoiled, r.Halted))
-}
-
-// LacksName reports whether the file is damaged that says which partition a folder holds; or the line of the list may be that struck a deleted one out.
-func (r *Refusal) LacksName(topic string, partition int32) bool {
-	return slices.ContainsFunc(r.Spoiled, func(file string) bool {
-		return path.Base(file) == segment.StreamsFile && topic == ChurnTopic || strings.HasSuffix("/"+file, fmt.Sprintf("/%s-%d/partition.metadata", topic, partition))
-	})
+	w.Fail(cluster.Correctness, "refusal",
+		fmt.Sprintf("%v rotted, and the node does not start because: %s", r.Spoiled, r.Halted))
 }
 
 // judgeServed: all topics are there, and of every partition either all that was acknowledged, or an error where its directory was wiped.
 func (w *run) judgeServed() {
 	r, n := w.Refusal, w.Nodes[0]
 	for _, t := range w.Opt.Topics {
-		if now, ok := n.P.View.Image.Topic(t.Name); r.Topics[t.Name] != (record.UUID{}) && (!ok || now.ID != r.Topics[t.Name]) {
-			w.Fail(Correctness, "metadata", "topic "+t.Name+" is gone with a record that the disk changed")
+		if now, ok := n.P.View.Image.Topic(t.Name); r.Topics[t.Name] != (record.UUID{}) &&
+			(!ok || now.ID != r.Topics[t.Name]) {
+			w.Fail(cluster.Correctness, "metadata", "topic "+t.Name+" is gone with a record that the disk changed")
 		}
 	}
 	w.judgeHeld()
@@ -221,17 +191,24 @@ func (w *run) judgeServed() {
 		p := w.Ledger.Named(s.Topic, s.Stream.Partition)
 		switch {
 		case gone && !s.Failed:
-			w.Fail(Correctness, "wipe", fmt.Sprintf("%s-%d is served, and its directory is gone", s.Topic, s.Stream.Partition))
+			w.Fail(cluster.Correctness, "wipe",
+				fmt.Sprintf("%s-%d is served, and its directory is gone", s.Topic, s.Stream.Partition))
 		case !gone && s.Failed && r.LacksName(s.Topic, s.Stream.Partition):
 			w.Reach(mark.SpoiledOffline)
 		case !gone && s.Failed:
-			w.Fail(Correctness, "wipe", fmt.Sprintf("%s-%d is not served, and its directory is there", s.Topic, s.Stream.Partition))
+			w.Fail(cluster.Correctness, "wipe",
+				fmt.Sprintf("%s-%d is not served, and its directory is there", s.Topic, s.Stream.Partition))
 		case !gone && p != nil && w.Durable(s.Topic) && s.LogEnd < p.AckedEnd:
-			w.Fail(Correctness, "R9", fmt.Sprintf("%s-%d ends at %d, and offsets below %d were acknowledged", s.Topic,
-				s.Stream.Partition, s.LogEnd, p.AckedEnd))
+			w.Fail(cluster.Correctness, "R9",
+				fmt.Sprintf("%s-%d ends at %d, and offsets below %d were acknowledged", s.Topic,
+					s.Stream.Partition, s.LogEnd, p.AckedEnd))
 		}
 	}
 	if r.Wiped[len(r.Wiped)-1] && offline > 0 {
 		w.Reach(mark.DirWiped)
 	}
 }
+
+// Some faults take what one copy cannot replace: damaged metadata, and a directory that comes back empty. Such a run ends there: no client can be served as before.
+// What must hold is that the node says so. It does not start, or answers for what is gone with an error, and serves all else. So these faults strike when the
+// others have stopped, at a node that starts after them.

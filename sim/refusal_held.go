@@ -6,17 +6,11 @@ import (
 
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/sim/cluster"
 )
 
-// heldBefore is what the node held when the last faults struck. Where they do not stop its start, all of it is there afterwards: metadata that was settled, and the files
-// of every partition, of one that cannot be served, too.
-type heldBefore struct {
-	Image *image.Image        // nil: a change of it was under way
-	Logs  map[string][]string // by folder
-}
-
 // settled returns the metadata, if nothing that was asked for can still come or go.
-func settled(n *Node) *image.Image {
+func settled(n *cluster.Node) *image.Image {
 	if q := n.P.Core.Quorum(); q.HighWatermark < q.LogEnd {
 		return nil
 	}
@@ -24,7 +18,7 @@ func settled(n *Node) *image.Image {
 }
 
 // logsHeld lists the log files of clients' topics on the platter. Those topics are never deleted.
-func logsHeld(n *Node) map[string][]string {
+func logsHeld(n *cluster.Node) map[string][]string {
 	held := map[string][]string{}
 	for _, t := range n.W.Opt.Topics {
 		for p := range t.Partitions {
@@ -46,7 +40,8 @@ func (w *run) judgeHeld() {
 			now := n.LogPaths(t.Name, p)
 			for _, path := range r.Before.Logs[folder] {
 				if !slices.Contains(now, path) && !slices.Contains(r.Wiped, true) {
-					w.Fail(Correctness, "S5", fmt.Sprintf("%s is deleted, and it was %s's partition.metadata that rotted", path, folder))
+					w.Fail(cluster.Correctness, "S5",
+						fmt.Sprintf("%s is deleted, and it was %s's partition.metadata that rotted", path, folder))
 				}
 			}
 		}
@@ -60,16 +55,18 @@ func (w *run) judgeHeld() {
 func (w *run) judgeImage(was, is *image.Image) {
 	before, after := lasting(was), lasting(is)
 	if is.NextProducerID() < was.NextProducerID() {
-		w.Fail(Correctness, "metadata", fmt.Sprintf("the next producer id is %d, and was %d", is.NextProducerID(), was.NextProducerID()))
+		w.Fail(cluster.Correctness, "metadata",
+			fmt.Sprintf("the next producer id is %d, and was %d", is.NextProducerID(), was.NextProducerID()))
 	}
 	for i := range max(len(before), len(after)) {
 		switch {
 		case i >= len(before):
-			w.Fail(Correctness, "metadata", "there is a record more after the last fault: "+after[i])
+			w.Fail(cluster.Correctness, "metadata", "there is a record more after the last fault: "+after[i])
 		case i >= len(after):
-			w.Fail(Correctness, "metadata", "there is a record less after the last fault: "+before[i])
+			w.Fail(cluster.Correctness, "metadata", "there is a record less after the last fault: "+before[i])
 		case before[i] != after[i]:
-			w.Fail(Correctness, "metadata", fmt.Sprintf("after the last fault the metadata has %s where it had %s", after[i], before[i]))
+			w.Fail(cluster.Correctness, "metadata",
+				fmt.Sprintf("after the last fault the metadata has %s where it had %s", after[i], before[i]))
 		}
 	}
 }

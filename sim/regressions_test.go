@@ -1,6 +1,11 @@
 package sim
 
-import "testing"
+import (
+	"testing"
+
+	"odradek/sim/cluster"
+	"odradek/sim/scenario"
+)
 
 // Seeds that sweeps have found. Each shows what stands beside it for as long as its world stays the
 // same; afterwards it is one more seed.
@@ -11,19 +16,23 @@ func TestSeedsThatFailed(t *testing.T) {
 		seed    uint64
 		shows   string
 	}{
-		{Cluster, 1957, "the last reader is sent to a start that the next leader has not come to"},
-		{Cluster, 2646, "a repeat is acknowledged, and a replica leads that has lost the batch with the power"},
-		{Cluster, 6713, "a damaged log loses its end, and other producers write at those offsets"},
-		{Cluster, 7666, "a controller places a partition while its predecessor's registration lacks a directory"},
-		{Cluster, 8094, "the journal writes over damage that lies behind other damage"},
-		{Cluster, 11109, "a leader commits on the word of a follower that has crashed since"},
-		{Cluster, 15352, "a leader that has a successor acknowledges a repeat of what it has deleted"},
-		{Cluster, 18747, "a follower is cut behind a gap that its cleaner has left"},
-		{Cluster, 19224, "a log rots between its last copy and the handover"},
-		{Change, 8537, "a directory's report is refused while the replica is away, and it comes back unnoticed"},
-		{Brief, 11666, "a whole batch has gone astray into a folder that an operator would copy"},
+		{scenario.Cluster, 1957, "the last reader is sent to a start that the next leader has not come to"},
+		{scenario.Cluster, 2646,
+			"a repeat is acknowledged, and a replica leads that has lost the batch with the power"},
+		{scenario.Cluster, 6713, "a damaged log loses its end, and other producers write at those offsets"},
+		{scenario.Cluster, 7666,
+			"a controller places a partition while its predecessor's registration lacks a directory"},
+		{scenario.Cluster, 8094, "the journal writes over damage that lies behind other damage"},
+		{scenario.Cluster, 11109, "a leader commits on the word of a follower that has crashed since"},
+		{scenario.Cluster, 15352, "a leader that has a successor acknowledges a repeat of what it has deleted"},
+		{scenario.Cluster, 18747, "a follower is cut behind a gap that its cleaner has left"},
+		{scenario.Cluster, 19224, "a log rots between its last copy and the handover"},
+		{scenario.Change, 8537,
+			"a directory's report is refused while the replica is away, and it comes back unnoticed"},
+		{scenario.Brief, 11666, "a whole batch has gone astray into a folder that an operator would copy"},
 	} {
-		if r := Run(Config{Options: Draw(c.seed, Profile{Name: c.profile, Rate: Usual})}); r.Outcome != OK {
+		if r := Run(cluster.Config{Options: scenario.Draw(c.seed,
+			scenario.Profile{Name: c.profile, Rate: scenario.Usual})}); r.Outcome != cluster.OK {
 			t.Errorf("%s %d, where %s: %s: %s", c.profile, c.seed, c.shows, r.Oracle, r.Found)
 		}
 	}

@@ -7,19 +7,23 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/image"
+	"odradek/sim/cluster"
 	"odradek/sim/mark"
+	"odradek/sim/scenario"
 )
 
 // kafkaLeft is a cluster as Apache Kafka 3.6 leaves it: five controllers, and six brokers apart
 // from them.
-func kafkaLeft() *Rehearsal {
-	return &Rehearsal{
-		Nodes: slices.Concat(slices.Repeat([]Roles{{Voter: true}}, 5), slices.Repeat([]Roles{{Broker: true}}, 6)),
-		Dirs:  1,
-		Levels: []Level{{Name: image.MetadataVersion, From: 14, To: 30}, {Name: image.EligibleLeaders, From: 0, To: 1},
+func kafkaLeft() *scenario.Rehearsal {
+	return &scenario.Rehearsal{
+		Nodes: slices.Concat(slices.Repeat([]scenario.Roles{{Voter: true}}, 5),
+			slices.Repeat([]scenario.Roles{{Broker: true}}, 6)),
+		Dirs: 1,
+		Levels: []scenario.Level{{Name: image.MetadataVersion, From: 14, To: 30},
+			{Name: image.EligibleLeaders, From: 0, To: 1},
 			{Name: image.TransactionVersion, From: 0, To: 2}},
 		Settings: map[string]string{"offsets.topic.replication.factor": "5", "auto.leader.rebalance.enable": "false"},
-		Topics: []RehearsedTopic{{Name: "orders", Partitions: 50, Replicas: 3, Configs: map[string]string{
+		Topics: []scenario.RehearsedTopic{{Name: "orders", Partitions: 50, Replicas: 3, Configs: map[string]string{
 			"min.insync.replicas": "2", "flush.messages": "1000", "compression.type": "zstd",
 			"cleanup.policy": "compact"}}},
 	}
@@ -27,8 +31,9 @@ func kafkaLeft() *Rehearsal {
 
 func TestWorldsAreLikeTheCluster(t *testing.T) {
 	for seed := range uint64(100) {
-		o := Draw(seed, Profile{Name: Rehearse, Rate: Usual, Own: kafkaLeft()})
-		if o.VoterCount() != RehearsedVoters || o.BrokerCount() != RehearsedBrokers || len(o.Upgrade.Installs) != len(o.Nodes) {
+		o := scenario.Draw(seed, scenario.Profile{Name: scenario.Rehearse, Rate: scenario.Usual, Own: kafkaLeft()})
+		if o.VoterCount() != scenario.RehearsedVoters || o.BrokerCount() != scenario.RehearsedBrokers ||
+			len(o.Upgrade.Installs) != len(o.Nodes) {
 			t.Fatalf("seed %d: nodes %+v, restarts %+v", seed, o.Nodes, o.Upgrade.Installs)
 		}
 		for _, kv := range []contract.KeyValue{{Key: "offsets.topic.replication.factor", Value: "4"},
@@ -50,9 +55,9 @@ func TestWorldsAreLikeTheCluster(t *testing.T) {
 
 // Nodes begin with the cluster's levels, and end with those that were asked for.
 func TestRehearsalRaisesTheClustersLevels(t *testing.T) {
-	o := Draw(1, Profile{Name: Rehearse, Rate: Usual, Own: kafkaLeft()})
-	r := Run(Config{Options: o})
-	if r.Outcome != OK {
+	o := scenario.Draw(1, scenario.Profile{Name: scenario.Rehearse, Rate: scenario.Usual, Own: kafkaLeft()})
+	r := Run(cluster.Config{Options: o})
+	if r.Outcome != cluster.OK {
 		t.Fatalf("%s: %s", r.Oracle, r.Found)
 	}
 	r.wants(t, []mark.Mark{mark.LevelRaised}, nil)
@@ -67,8 +72,9 @@ type oldRelease struct{ sameRelease }
 func (oldRelease) Runs(_ string, level int16) bool { return level <= 13 }
 
 func TestReleaseTakesPartIfItRunsTheLevels(t *testing.T) {
-	for release, takesPart := range map[Release]bool{sameRelease{}: true, oldRelease{}: false} {
-		o := Draw(0, Profile{Name: Rehearse, Rate: Usual, Own: kafkaLeft(), Release: release})
+	for release, takesPart := range map[scenario.Release]bool{sameRelease{}: true, oldRelease{}: false} {
+		o := scenario.Draw(0, scenario.Profile{Name: scenario.Rehearse, Rate: scenario.Usual, Own: kafkaLeft(),
+			Release: release})
 		if (o.Profile.Release != nil) != takesPart {
 			t.Errorf("%T: the world has %v", release, o.Profile.Release)
 		}
@@ -76,17 +82,17 @@ func TestReleaseTakesPartIfItRunsTheLevels(t *testing.T) {
 }
 
 func TestRehearsalsThatCannotBe(t *testing.T) {
-	for want, spoil := range map[string]func(*Rehearsal){
-		"want a voter and a broker":  func(r *Rehearsal) { r.Nodes = r.Nodes[:5] },
-		"directories is 0":           func(r *Rehearsal) { r.Dirs = 0 },
-		"topics: want one":           func(r *Rehearsal) { r.Topics = nil },
-		"partitions and replicas":    func(r *Rehearsal) { r.Topics[0].Replicas = 0 },
-		"compression.type":           func(r *Rehearsal) { r.Topics[0].Configs["compression.type"] = "rar" },
-		"settings: want no other":    func(r *Rehearsal) { r.Settings["node.id"] = "1" },
-		"upgrade lowers none":        func(r *Rehearsal) { r.Levels[0].To = 13 },
-		"runs the levels 7-":         func(r *Rehearsal) { r.Levels[0].To = 99 },
-		"needs metadata.version 23":  func(r *Rehearsal) { r.Levels[0].To = 22 },
-		`"kraft.version" cannot be `: func(r *Rehearsal) { r.Levels[1].Name = image.KRaftFeature },
+	for want, spoil := range map[string]func(*scenario.Rehearsal){
+		"want a voter and a broker":  func(r *scenario.Rehearsal) { r.Nodes = r.Nodes[:5] },
+		"directories is 0":           func(r *scenario.Rehearsal) { r.Dirs = 0 },
+		"topics: want one":           func(r *scenario.Rehearsal) { r.Topics = nil },
+		"partitions and replicas":    func(r *scenario.Rehearsal) { r.Topics[0].Replicas = 0 },
+		"compression.type":           func(r *scenario.Rehearsal) { r.Topics[0].Configs["compression.type"] = "rar" },
+		"settings: want no other":    func(r *scenario.Rehearsal) { r.Settings["node.id"] = "1" },
+		"upgrade lowers none":        func(r *scenario.Rehearsal) { r.Levels[0].To = 13 },
+		"runs the levels 7-":         func(r *scenario.Rehearsal) { r.Levels[0].To = 99 },
+		"needs metadata.version 23":  func(r *scenario.Rehearsal) { r.Levels[0].To = 22 },
+		`"kraft.version" cannot be `: func(r *scenario.Rehearsal) { r.Levels[1].Name = image.KRaftFeature },
 	} {
 		r := kafkaLeft()
 		if err := r.Check(); err != nil {

@@ -1,13 +1,18 @@
 package sim
 
-import "testing"
+import (
+	"testing"
+
+	"odradek/sim/cluster"
+	"odradek/sim/scenario"
+)
 
 // TestRights runs seeds in which a guest comes and goes by what ACLs allow.
 func TestRights(t *testing.T) {
 	t.Parallel()
-	shared, ran := NewCodec(), 0
+	shared, ran := cluster.NewCodec(), 0
 	for seed := uint64(0); ran < 20; seed++ {
-		o := Draw(seed, brief)
+		o := scenario.Draw(seed, brief)
 		rights := 0
 		for _, c := range o.Clients {
 			rights += c.Rights
@@ -16,7 +21,7 @@ func TestRights(t *testing.T) {
 			continue
 		}
 		ran++
-		if r := Run(Config{Options: o, Codec: shared}); r.Outcome != OK {
+		if r := Run(cluster.Config{Options: o, Codec: shared}); r.Outcome != cluster.OK {
 			t.Errorf("seed %d: %v: %s: %s", seed, r.Outcome, r.Oracle, r.Found)
 		}
 	}

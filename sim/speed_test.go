@@ -1,17 +1,23 @@
 package sim
 
-import "testing"
+import (
+	"testing"
+
+	"odradek/sim/cluster"
+	"odradek/sim/scenario"
+)
 
 // BenchmarkSeeds runs the first seeds of each profile. Compare two trees by the same -benchtime Nx.
 func BenchmarkSeeds(b *testing.B) {
-	for _, name := range ProfileNames {
-		if (Profile{Name: name}).NeedsRelease() {
+	for _, name := range scenario.ProfileNames() {
+		if (scenario.Profile{Name: name}).NeedsRelease() {
 			continue
 		}
 		b.Run(name, func(b *testing.B) {
-			shared, events := NewCodec(), 0
+			shared, events := cluster.NewCodec(), 0
 			for seed := uint64(0); b.Loop(); seed++ {
-				events += int(Run(Config{Options: Draw(seed, Profile{Name: name, Rate: Usual}), Codec: shared}).Events)
+				events += int(Run(cluster.Config{Options: scenario.Draw(seed,
+					scenario.Profile{Name: name, Rate: scenario.Usual}), Codec: shared}).Events)
 			}
 			b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "seeds/s")
 			b.ReportMetric(float64(events)/float64(b.N), "events/seed")

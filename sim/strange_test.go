@@ -9,6 +9,9 @@ import (
 
 	"odradek/core/api"
 	"odradek/internal/strange"
+	"odradek/sim/cluster"
+	"odradek/sim/scenario"
+	"odradek/sim/workload"
 )
 
 var strangeWorlds = flag.Int("strange", 0, "worlds in which strangers talk, from other seeds than the usual ones")
@@ -51,7 +54,7 @@ func TestStrangeRequests(t *testing.T) {
 	if *strangeWorlds > 0 {
 		first, worlds = 1_000_000, uint64(*strangeWorlds)
 	}
-	shared, heard := NewCodec(), map[api.Key]int{}
+	shared, heard := cluster.NewCodec(), map[api.Key]int{}
 	for seed := first; seed < first+worlds; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { strangeWorld(t, shared, seed, heard) })
 	}
@@ -64,15 +67,16 @@ func TestStrangeRequests(t *testing.T) {
 	t.Logf("%d requests are answered", total)
 }
 
-func strangeWorld(t *testing.T, shared *Codec, seed uint64, heard map[api.Key]int) {
+func strangeWorld(t *testing.T, shared *cluster.Codec, seed uint64, heard map[api.Key]int) {
 	s := newStranger(t, shared)
 	left, drawer := 600, strange.New(seed, api.Served)
-	var lines []*Line
+	var lines []*workload.Line
 	for i := range 5 {
 		talk := &strangeTalk{drawer: drawer, left: &left, heard: heard, w: s.w}
-		lines = append(lines, &Line{W: s.w.Driver, C: s.line.C, Name: fmt.Sprint("stranger ", i), Talk: talk, Patient: 1 << 60})
+		lines = append(lines, &workload.Line{W: s.w.Driver, C: s.line.C, Name: fmt.Sprint("stranger ", i), Talk: talk,
+			Patient: 1 << 60})
 	}
-	rng := Source(seed, ForClient)
+	rng := scenario.Source(seed, scenario.ForClient)
 	for rounds := 0; left > 0; rounds++ {
 		for _, l := range lines {
 			l.Work()

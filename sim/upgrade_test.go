@@ -6,7 +6,9 @@ import (
 
 	"odradek/core"
 	"odradek/core/record"
+	"odradek/sim/cluster"
 	"odradek/sim/mark"
+	"odradek/sim/scenario"
 )
 
 // sameRelease is today's code in the place of a released main: tests have no other.
@@ -16,14 +18,16 @@ func (sameRelease) Commit() string { return "today" }
 
 func (sameRelease) Runs(string, int16) bool { return true }
 
-func (sameRelease) Start(func() record.UnixMillis) (Core, Wire) { return core.New(), TodaysWire{} }
+func (sameRelease) Start(func() record.UnixMillis) (scenario.Core, scenario.Wire) {
+	return core.New(), cluster.TodaysWire{}
+}
 
-var upgradeProfile = Profile{Name: Upgrade, Rate: Usual, Release: sameRelease{}}
+var upgradeProfile = scenario.Profile{Name: scenario.Upgrade, Rate: scenario.Usual, Release: sameRelease{}}
 
 // Only who runs the release is upgraded, only who was goes back, and a level is asked for only where none does.
 func TestInstallsAlternate(t *testing.T) {
 	for seed := range uint64(300) {
-		o := Draw(seed, upgradeProfile)
+		o := scenario.Draw(seed, upgradeProfile)
 		upgraded, last := make([]bool, len(o.Nodes)), Time(0)
 		for _, in := range o.Upgrade.Installs {
 			if in.Back != upgraded[in.Node] || in.At <= last || in.At >= o.Safety || in.Back && o.Upgrade.Finalizes {
@@ -40,13 +44,14 @@ func TestInstallsAlternate(t *testing.T) {
 func TestReleasesMeet(t *testing.T) {
 	var sum Result
 	for seed, left := uint64(0), 3; left > 0; seed++ {
-		o := Draw(seed, upgradeProfile)
-		if o.Upgrade.Like != Duel || !slices.ContainsFunc(o.Upgrade.Installs, func(in Install) bool { return in.Back }) {
+		o := scenario.Draw(seed, upgradeProfile)
+		if o.Upgrade.Like != scenario.Duel ||
+			!slices.ContainsFunc(o.Upgrade.Installs, func(in scenario.Install) bool { return in.Back }) {
 			continue // duels are short
 		}
 		left--
-		r := Run(Config{Options: o})
-		if r.Outcome != OK {
+		r := Run(cluster.Config{Options: o})
+		if r.Outcome != cluster.OK {
 			t.Errorf("seed %d: %s: %s", seed, r.Oracle, r.Found)
 		}
 		for m, reached := range r.Marks {

@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"odradek/core/config"
-	"odradek/core/contract"
 	"odradek/core/stream"
-	"odradek/sim/mark"
+	"odradek/sim/cluster"
 	"odradek/sim/oracle"
+	"odradek/sim/workload"
 )
 
 // Some questions are asked of processes as they run: a restart would take the answer with it.
@@ -23,21 +23,11 @@ const (
 	cleanBound = 1500 * Millisecond
 )
 
-// watched is what is remembered of a process between two looks.
-type watched struct {
-	Unserved   map[stream.ID]Time // since when
-	Registered Time               // since when it knows that it is; 0: it does not
-	Cleans     Time               // when its cleaner last had something to do, or no reason to
-	Next       int                // of its replicas: the one whose memory is looked at next
-	markers    []markerCall
-	Races      races
-}
-
 func (w *run) watch() {
-	if w.Phase > PhaseDrain || w.Cfg.BlackBox {
+	if w.Phase > cluster.PhaseDrain || w.Cfg.BlackBox {
 		return
 	}
-	w.After(watchEvery, Event{Kind: EvWatch})
+	w.After(watchEvery, cluster.Event{Kind: cluster.EvWatch})
 	for _, n := range w.Nodes {
 		switch {
 		case n.P == nil || n.P.View.Image == nil || n.P.Ends() || !w.Opt.Nodes[n.ID].Broker:
@@ -55,7 +45,7 @@ func (w *run) watch() {
 
 // checkServed: who leads a partition of a coordinator's topic serves it within a bound, whatever
 // happens to other nodes (L8).
-func checkServed(n *Node) {
+func checkServed(n *cluster.Node) {
 	p, was := n.P, n.P.Watched.Unserved
 	p.Watched.Unserved = nil
 	for _, name := range []string{config.GroupsTopic, config.TransactionsTopic} {
@@ -75,9 +65,11 @@ func checkServed(n *Node) {
 			if p.Watched.Unserved == nil {
 				p.Watched.Unserved = map[stream.ID]Time{}
 			}
-			if p.Watched.Unserved[id] = since; n.W.Now > max(since, n.PausedUntil, n.SlowUntil+SlowMost)+loadBound {
-				n.W.Fail(Liveness, "L8", fmt.Sprintf("%s has led %s-%d for %s, and does not serve it", n.Name, name, i,
-					n.W.Now-since))
+			if p.Watched.Unserved[id] = since; n.W.Now > max(since, n.PausedUntil,
+				n.SlowUntil+cluster.SlowMost)+loadBound {
+				n.W.Fail(cluster.Liveness, "L8",
+					fmt.Sprintf("%s has led %s-%d for %s, and does not serve it", n.Name, name, i,
+						n.W.Now-since))
 			}
 		}
 	}
@@ -85,9 +77,9 @@ func checkServed(n *Node) {
 
 // checkLetIn: a broker that has read its own registration is let in within a bound, whatever else is
 // written (L9).
-func checkLetIn(n *Node) {
+func checkLetIn(n *cluster.Node) {
 	w, p := n.W, n.P
-	if b, ok := p.View.Image.Broker(n.Self()); !ok || b.Incarnation != p.Incarnation || w.Phase != PhaseDrain ||
+	if b, ok := p.View.Image.Broker(n.Self()); !ok || b.Incarnation != p.Incarnation || w.Phase != cluster.PhaseDrain ||
 		!w.Opt.Profile.Replicates() {
 		p.Watched.Registered = 0
 		return
@@ -96,12 +88,13 @@ func checkLetIn(n *Node) {
 		p.Watched.Registered = w.Now
 	}
 	if waited := w.Now - p.Watched.Registered; waited > letInBound {
-		w.Fail(Liveness, "L9", fmt.Sprintf("%s has known of its registration for %s, and is not let in", n.Name, waited))
+		w.Fail(cluster.Liveness, "L9", fmt.Sprintf("%s has known of its registration for %s, and is not let in", n.Name,
+			waited))
 	}
 }
 
 // checkMemory shows an oracle what one of the node's replicas knows of producers: each in its turn.
-func checkMemory(n *Node) {
+func checkMemory(n *cluster.Node) {
 	p := n.P
 	var ids []stream.ID
 	for t := range p.View.Image.Topics() {
@@ -128,69 +121,25 @@ func checkMemory(n *Node) {
 
 // checkCleaned: a log that is committed to its end, and half of which nobody has compacted, has its
 // turn whatever other logs wait for (L10).
-func checkCleaned(n *Node) {
+func checkCleaned(n *cluster.Node) {
 	w, p := n.W, n.P
 	dirty := ""
 	for t := range p.View.Image.Topics() {
-		for i := 0; i < len(t.Partitions) && (t.Name == KeptTopic || config.InternalTopic(t.Name)); i++ {
+		for i := 0; i < len(t.Partitions) && (t.Name == workload.KeptTopic || config.InternalTopic(t.Name)); i++ {
 			s, here := p.Core.Look(stream.ID{Topic: t.ID, Partition: int32(i)})
 			if here && s.Dirty > 500_000 && s.HighWatermark == s.LogEnd && !s.Failed && !s.Damaged && !s.Uncleanable {
 				dirty = fmt.Sprintf("%s-%d", t.Name, i)
 			}
 		}
 	}
-	busy := p.Cleaner != nil || slices.ContainsFunc(p.Dirs, func(d *LogDir) bool { return d.Swap != nil })
+	busy := p.Cleaner != nil || slices.ContainsFunc(p.Dirs, func(d *cluster.LogDir) bool { return d.Swap != nil })
 	if dirty == "" || busy || p.Watched.Cleans == 0 || w.Opt.Disks.Every > 0 || w.Findings().WasFull() {
 		p.Watched.Cleans = w.Now
 	}
 	pause := Time(n.Cfg.Cleaner.BackoffMs) * Millisecond
-	if since := max(p.Watched.Cleans, n.PausedUntil, n.SlowUntil+SlowMost); w.Now > since+pause+cleanBound {
-		w.Fail(Liveness, "L10", fmt.Sprintf("the cleaner of %s has done nothing for %s, and %s is dirty", n.Name,
+	if since := max(p.Watched.Cleans, n.PausedUntil, n.SlowUntil+cluster.SlowMost); w.Now > since+pause+cleanBound {
+		w.Fail(cluster.Liveness, "L10", fmt.Sprintf("the cleaner of %s has done nothing for %s, and %s is dirty",
+			n.Name,
 			w.Now-since, dirty))
 	}
-}
-
-// checkReadable: no coordinator says that it cannot read its log. No fault here damages one.
-func (n *Node) checkReadable(note *contract.Note) {
-	switch note.Kind {
-	case contract.NoteGroupsUnreadable, contract.NoteTransactionsUnreadable, contract.NoteGroupsDamaged,
-		contract.NoteTransactionsDamaged:
-		if n.W.Refusal == nil && !n.anyDirFailed() {
-			n.W.Fail(Correctness, "unreadable", fmt.Sprintf("%s: %s %v", n.Name, note.Kind, note.Fields))
-		}
-	}
-}
-
-func (n *Node) anyDirFailed() bool {
-	for _, d := range n.P.Dirs {
-		if d.Lost || d.Dir.Err() != nil {
-			return true
-		}
-	}
-	return false
-}
-
-// noteCompaction notes what the cleaner does, and that a coordinator reads a log that it has been at.
-func (n *Node) noteCompaction(ev *contract.Event) {
-	switch ev.Kind {
-	case contract.EvSwapped:
-		n.compacted[ev.Stream] = true
-		fallthrough
-	case contract.EvCompacted:
-		n.P.Watched.Cleans = n.W.Now
-	}
-	for i := range n.P.Fx.Jobs {
-		if job := &n.P.Fx.Jobs[i]; job.Kind == contract.JobLoad && n.compacted[job.Stream] && n.Coordinates(job.Stream) {
-			n.W.Reach(mark.LoadedCompacted)
-		}
-	}
-}
-
-// Coordinates reports whether a log is of a coordinator's topic.
-func (n *Node) Coordinates(id stream.ID) bool {
-	if n.P.View.Image == nil {
-		return false
-	}
-	t, ok := n.P.View.Image.TopicByID(id.Topic)
-	return ok && config.InternalTopic(t.Name)
 }

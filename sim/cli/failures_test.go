@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"odradek/sim"
+	"odradek/sim/scenario"
 )
 
 // TestSummary: what failed is told by its oracle, with records by their names and the next command.
@@ -12,7 +13,7 @@ func TestSummary(t *testing.T) {
 	var out bytes.Buffer
 	f := &flags{profile: "brief"}
 	var err error
-	if f.drawn, err = sim.ParseProfile("brief", sim.Standard.Rate); err != nil {
+	if f.drawn, err = scenario.ParseProfile("brief", scenario.Standard.Rate); err != nil {
 		t.Fatal(err)
 	}
 	summarize(&out, f, []failure{{48, sim.Correctness, "durable", "an acknowledged batch is not on the disk"},

@@ -10,6 +10,7 @@ import (
 
 	"odradek/sim"
 	"odradek/sim/cli/shrink"
+	"odradek/sim/cluster"
 )
 
 // keep has a run keep its history and draw its pages where the flags say. What it returns writes the history when the run is over, however it ended.
@@ -33,7 +34,7 @@ func (f *flags) keep(cfg *sim.Config) (write func() error, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("--history: %w", err)
 	}
-	cfg.Record = new(sim.Record)
+	cfg.Record = new(cluster.Record)
 	return func() error {
 		if err := errors.Join(cfg.Record.History.Write(file), file.Close()); err != nil {
 			return fmt.Errorf("--history: %w", err)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"odradek/sim"
+	"odradek/sim/scenario"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write seeds into docs/GUARANTEES.md that show what the first protocol of transactions allows")
@@ -37,7 +38,7 @@ func TestKnownAnomalies(t *testing.T) {
 			seed = shows(t, anomaly)
 			page = strings.Replace(page, row[0], strings.Replace(row[0], "--seed "+row[2], "--seed "+seed, 1), 1)
 		}
-		out, err := run("--seed", seed, "--profile", sim.Txns)
+		out, err := run("--seed", seed, "--profile", scenario.Txns)
 		if err != nil || !strings.Contains(out, "known with transaction.version 1: "+anomaly+": ") {
 			t.Errorf("seed %s shows no %s (%v); go test ./sim/cli -run TestKnownAnomalies -rewrite finds one that does", seed, anomaly, err)
 		}
@@ -52,7 +53,7 @@ func TestKnownAnomalies(t *testing.T) {
 // shows finds the first seed that shows an anomaly.
 func shows(t *testing.T, anomaly string) string {
 	for seed := range uint64(2000) {
-		o := sim.Draw(seed, sim.Profile{Name: sim.Txns, Rate: sim.Usual})
+		o := scenario.Draw(seed, scenario.Profile{Name: scenario.Txns, Rate: scenario.Usual})
 		if o.Txns.Version > 1 || !o.Txns.OnlyEnds {
 			continue
 		}

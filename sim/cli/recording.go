@@ -11,7 +11,9 @@ import (
 
 	"odradek/core/record"
 	"odradek/sim"
+	"odradek/sim/cluster"
 	"odradek/sim/replay"
+	"odradek/sim/scenario"
 	"odradek/sim/story"
 )
 
@@ -24,7 +26,7 @@ func judgeRecordings(out, errOut io.Writer, paths []string) error {
 	var now, firstAt time.Time
 	var oracle, first string
 	found := 0
-	w := sim.Witness{Broken: func(by, text string) {
+	w := cluster.Witness{Broken: func(by, text string) {
 		if found++; first == "" || now.Before(firstAt) {
 			oracle, first, firstAt = by, text, now
 		}
@@ -67,18 +69,19 @@ func (f *flags) likeRecordings(errOut io.Writer) error {
 		return err
 	}
 	in, err := incidentOf(story.Tell(pieces, story.Options{Slow: story.DefaultSlow, Lenient: true}))
-	if f.drawn.Name, f.drawn.Like = sim.Brief, in; err == nil && len(in.Nodes) > 1 {
-		f.drawn.Name = sim.Cluster
+	if f.drawn.Name, f.drawn.Like = scenario.Brief, in; err == nil && len(in.Nodes) > 1 {
+		f.drawn.Name = scenario.Cluster
 	}
 	return err
 }
 
 // mishaps are what each kind of happening stands for.
-var mishaps = map[story.Kind]sim.Mishaps{story.Ended: sim.Ends, story.Stopping: sim.Stops, story.StoodStill: sim.Pauses,
-	story.DiskFull: sim.FullDisks, story.DiskSlow: sim.SlowDisks, story.DiskFailed: sim.FailedDisk}
+var mishaps = map[story.Kind]scenario.Mishaps{story.Ended: scenario.Ends, story.Stopping: scenario.Stops,
+	story.StoodStill: scenario.Pauses,
+	story.DiskFull:   scenario.FullDisks, story.DiskSlow: scenario.SlowDisks, story.DiskFailed: scenario.FailedDisk}
 
-func incidentOf(s *story.Story) (*sim.Incident, error) {
-	shape, in := &s.Shape, &sim.Incident{}
+func incidentOf(s *story.Story) (*scenario.Incident, error) {
+	shape, in := &s.Shape, &scenario.Incident{}
 	busiest := slices.SortedFunc(maps.Keys(shape.Producers), func(a, b string) int {
 		return cmp.Or(shape.Producers[b].Batches-shape.Producers[a].Batches, cmp.Compare(a, b))
 	})
@@ -91,12 +94,12 @@ func incidentOf(s *story.Story) (*sim.Incident, error) {
 	if len(in.Topics) == 0 {
 		return nil, errors.New("--recording: nobody writes in what can be replayed of it, so there is nothing to vary")
 	}
-	roles := map[record.NodeID]sim.NodeOptions{}
+	roles := map[record.NodeID]scenario.NodeOptions{}
 	for _, id := range shape.Voters {
-		roles[id] = sim.NodeOptions{Voter: true}
+		roles[id] = scenario.NodeOptions{Voter: true}
 	}
 	for b := range shape.Image.Brokers() {
-		roles[b.ID] = sim.NodeOptions{Voter: roles[b.ID].Voter, Broker: true}
+		roles[b.ID] = scenario.NodeOptions{Voter: roles[b.ID].Voter, Broker: true}
 	}
 	for _, id := range slices.Sorted(maps.Keys(roles)) {
 		in.Nodes = append(in.Nodes, roles[id])
@@ -104,14 +107,14 @@ func incidentOf(s *story.Story) (*sim.Incident, error) {
 	in.Nodes = fewest(in.Nodes)
 	for _, h := range s.Happenings {
 		if in.Mishap |= mishaps[h.Kind]; h.Kind == story.Unanswered && !h.Quiet && s.Why(h).BlamesNetwork() {
-			in.Mishap |= sim.Silences
+			in.Mishap |= scenario.Silences
 		}
 	}
 	return in, nil
 }
 
 // fewest leaves three voters and four other brokers at most.
-func fewest(all []sim.NodeOptions) (nodes []sim.NodeOptions) {
+func fewest(all []scenario.NodeOptions) (nodes []scenario.NodeOptions) {
 	left := map[bool]int{true: 3, false: 4}
 	for _, n := range all {
 		if left[n.Voter]--; left[n.Voter] >= 0 {
@@ -121,14 +124,15 @@ func fewest(all []sim.NodeOptions) (nodes []sim.NodeOptions) {
 	return nodes
 }
 
-func incidentTopic(p *story.Producers, partitions, replicas int) sim.IncidentTopic {
-	t := sim.IncidentTopic{Partitions: int32(partitions), Replicas: replicas, MinInsync: int(p.MinInsync), Durable: p.Durable}
+func incidentTopic(p *story.Producers, partitions, replicas int) scenario.IncidentTopic {
+	t := scenario.IncidentTopic{Partitions: int32(partitions), Replicas: replicas, MinInsync: int(p.MinInsync),
+		Durable: p.Durable}
 	if p.Idempotent {
-		t.Producers = append(t.Producers, sim.IncidentProducer{Acks: -1, Idempotent: true, Codec: p.Codec})
+		t.Producers = append(t.Producers, scenario.IncidentProducer{Acks: -1, Idempotent: true, Codec: p.Codec})
 	}
 	for _, acks := range slices.Sorted(maps.Keys(p.Acks)) {
 		if p.Plain {
-			t.Producers = append(t.Producers, sim.IncidentProducer{Acks: acks, Codec: p.Codec})
+			t.Producers = append(t.Producers, scenario.IncidentProducer{Acks: acks, Codec: p.Codec})
 		}
 	}
 	return t

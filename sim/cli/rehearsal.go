@@ -10,15 +10,15 @@ import (
 	"os"
 	"runtime"
 
-	"odradek/sim"
 	"odradek/sim/mark"
+	"odradek/sim/scenario"
 )
 
 // rehearsalMax bounds the file of a rehearsal: room for some 50 000 kinds of topics.
 const rehearsalMax = 16 << 20
 
 // readRehearsal reads what Rehearse has written of a cluster.
-func readRehearsal(path string) (*sim.Rehearsal, error) {
+func readRehearsal(path string) (*scenario.Rehearsal, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
@@ -31,7 +31,7 @@ func readRehearsal(path string) (*sim.Rehearsal, error) {
 	if len(text) > rehearsalMax {
 		return nil, fmt.Errorf("%s has more than %d MiB: leave topics out", path, rehearsalMax>>20)
 	}
-	own := &sim.Rehearsal{}
+	own := &scenario.Rehearsal{}
 	decoder := json.NewDecoder(bytes.NewReader(bytes.TrimPrefix(text, []byte("\ufeff"))))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(own); err != nil {
@@ -43,7 +43,7 @@ func readRehearsal(path string) (*sim.Rehearsal, error) {
 	return own, nil
 }
 
-func writeRehearsal(path string, own *sim.Rehearsal) error {
+func writeRehearsal(path string, own *scenario.Rehearsal) error {
 	text, err := json.MarshalIndent(own, "", "  ")
 	if err != nil {
 		return err
@@ -63,14 +63,14 @@ type Rehearsed struct {
 // Rehearse runs seeds, given as A-B, in worlds that are like a cluster. It writes the cluster to
 // path, or without one where a seed fails, and tells of each such seed how it is run again.
 func Rehearse(
-	ctx context.Context, errOut io.Writer, own *sim.Rehearsal, release sim.Release, seeds, path string,
+	ctx context.Context, errOut io.Writer, own *scenario.Rehearsal, release scenario.Release, seeds, path string,
 ) (Rehearsed, error) {
 	first, last, err := parseSeeds(seeds)
 	if err != nil {
 		return Rehearsed{}, UsageError{err}
 	}
 	f := &flags{jobs: runtime.GOMAXPROCS(0), rehearsal: path,
-		drawn: sim.Profile{Name: sim.Rehearse, Rate: sim.Usual, Own: own, Release: release}}
+		drawn: scenario.Profile{Name: scenario.Rehearse, Rate: scenario.Usual, Own: own, Release: release}}
 	if path == "" {
 		f.rehearsal = defaultRehearsal
 	} else if err := writeRehearsal(path, own); err != nil {

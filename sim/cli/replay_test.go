@@ -15,13 +15,15 @@ import (
 	"odradek/core/recording"
 	"odradek/core/recording/archive"
 	"odradek/sim"
+	"odradek/sim/scenario"
 	"odradek/sim/story"
 )
 
 // recorded returns the pieces of all nodes of a seed.
-func recorded(t *testing.T, profile string, seed uint64, change func(*sim.Options)) (pieces [][]byte) {
+func recorded(t *testing.T, profile string, seed uint64, change func(*scenario.Options)) (pieces [][]byte) {
 	t.Helper()
-	cfg := sim.Config{Options: sim.Draw(seed, sim.Profile{Name: profile, Rate: sim.Usual}), Shadow: true, Pieces: &pieces}
+	cfg := sim.Config{Options: scenario.Draw(seed, scenario.Profile{Name: profile, Rate: scenario.Usual}), Shadow: true,
+		Pieces: &pieces}
 	if change != nil {
 		change(&cfg.Options)
 	}
@@ -63,17 +65,17 @@ func typed(cmd *cobra.Command, input string, args ...string) (string, int) {
 }
 
 // crashes is a world of three nodes whose clocks are far apart, and whose processes end.
-func crashes(o *sim.Options) {
-	like := sim.Incident{Mishap: sim.Ends, Nodes: []sim.NodeOptions{{Voter: true, Broker: true},
+func crashes(o *scenario.Options) {
+	like := scenario.Incident{Mishap: scenario.Ends, Nodes: []scenario.NodeOptions{{Voter: true, Broker: true},
 		{Voter: true, Broker: true, SkewMs: 20_000}, {Voter: true, Broker: true, SkewMs: -7000}},
-		Topics: []sim.IncidentTopic{{Partitions: 2, Replicas: 3, MinInsync: 3, Durable: true,
-			Producers: []sim.IncidentProducer{{Acks: -1, Idempotent: true}}}}}
+		Topics: []scenario.IncidentTopic{{Partitions: 2, Replicas: 3, MinInsync: 3, Durable: true,
+			Producers: []scenario.IncidentProducer{{Acks: -1, Idempotent: true}}}}}
 	o.Profile.Like = &like
-	*o = sim.Draw(o.Seed, o.Profile)
+	*o = scenario.Draw(o.Seed, o.Profile)
 }
 
 func TestReplay(t *testing.T) {
-	pieces := recorded(t, sim.Cluster, 1, crashes)
+	pieces := recorded(t, scenario.Cluster, 1, crashes)
 	path := fileOf(t, pieces)
 	whole, code := typed(Replay(), "", path, path) // twice is as once
 	leads := regexp.MustCompile(`(?m)^(\S+) .* t0\S*( \S+)?: node \d leads in place`).FindStringSubmatch(whole)
@@ -118,7 +120,7 @@ func TestReplay(t *testing.T) {
 }
 
 func TestReplayOfBadFiles(t *testing.T) {
-	pieces := recorded(t, sim.Brief, 3, nil)
+	pieces := recorded(t, scenario.Brief, 3, nil)
 	whole, _ := os.ReadFile(fileOf(t, pieces))
 	for want, data := range map[string][]byte{"is empty": {}, "no recording of Odradek": []byte("hello, world"),
 		"not copied whole": whole[:len(whole)-10]} {
@@ -143,7 +145,7 @@ func TestReplayOfBadFiles(t *testing.T) {
 
 // What a recording says was decided is changed, as if another program had made it.
 func TestReplaySaysWhichDecisionDiffers(t *testing.T) {
-	piece := recorded(t, sim.Brief, 3, nil)[0]
+	piece := recorded(t, scenario.Brief, 3, nil)[0]
 	if !bytes.Contains(piece, []byte("metadata.version")) {
 		t.Fatal("no feature is named")
 	}
@@ -161,7 +163,7 @@ func TestRecordingsOfSeeds(t *testing.T) {
 		seeds = 6
 	}
 	for seed := range seeds {
-		profile := []string{sim.Duel, sim.Txns, sim.Change}[seed%3]
+		profile := []string{scenario.Duel, scenario.Txns, scenario.Change}[seed%3]
 		path := fileOf(t, recorded(t, profile, seed, nil))
 		if said, code := typed(Command(), "", "--recording", path); code != 0 {
 			t.Errorf("seed %d of %s: exit code %d:\n%s", seed, profile, code, said)
@@ -175,7 +177,7 @@ func TestRecordingsOfSeeds(t *testing.T) {
 }
 
 func TestSeedsLikeARecording(t *testing.T) {
-	path := fileOf(t, recorded(t, sim.Cluster, 1, crashes))
+	path := fileOf(t, recorded(t, scenario.Cluster, 1, crashes))
 	said, code := typed(Command(), "", "--recording", path, "--seed", "5")
 	for _, want := range []string{"n2 ", "partitions=2 flush.messages=1 ", "replicas=3 min-insync=3", "idempotent=true", "power loss"} {
 		if code != 0 || !strings.Contains(said, want) {

@@ -10,6 +10,8 @@ import (
 
 	"odradek/sim"
 	"odradek/sim/cli/shrink"
+	"odradek/sim/cluster"
+	"odradek/sim/scenario"
 )
 
 // shrinkFlags are those of `odradek sim shrink`.
@@ -21,7 +23,7 @@ type shrinkFlags struct {
 }
 
 // shrinkCommand returns `odradek sim shrink`.
-func shrinkCommand(release sim.Release) *cobra.Command {
+func shrinkCommand(release scenario.Release) *cobra.Command {
 	f := shrinkFlags{flags: flags{release: release}}
 	cmd := &cobra.Command{
 		Use:   "shrink --seed N",
@@ -51,8 +53,8 @@ Exit codes: that of the failure (20, 21, 22); 1 if the seed does not fail.`,
 	cmd.Flags().DurationVar(&f.most, "most", time.Minute, "stop after so long, with what has been reached")
 	cmd.Flags().StringVar(&f.out, "out", "", "where the decisions that are left go (default shrunk-SEED.json)")
 	cmd.Flags().StringVar(&f.page, "html", "", "write a page with a timeline and Porcupine's picture to this file")
-	cmd.Flags().StringVar(&f.profile, "profile", sim.Standard.Name, "as of odradek sim")
-	cmd.Flags().StringVar(&f.rate, "rate", sim.Standard.Rate, "as of odradek sim")
+	cmd.Flags().StringVar(&f.profile, "profile", scenario.Standard.Name, "as of odradek sim")
+	cmd.Flags().StringVar(&f.rate, "rate", scenario.Standard.Rate, "as of odradek sim")
 	cmd.Flags().StringArrayVar(&f.recordings, "recording", nil, "as of odradek sim")
 	cmd.Flags().StringVar(&f.rehearsal, "rehearsal", "", "as of odradek sim")
 	cmd.Flags().BoolVar(&f.blackBox, "black-box", false, "as of odradek sim")
@@ -62,10 +64,11 @@ Exit codes: that of the failure (20, 21, 22); 1 if the seed does not fail.`,
 // shrink looks for the least run, tells it and writes it down.
 func (f *shrinkFlags) shrink(out, errOut io.Writer) error {
 	p := newProgress(errOut)
-	s := &shrink.Search{Config: sim.Config{Options: sim.Draw(f.seed, f.drawn.Of(f.seed)), BlackBox: f.blackBox}, Jobs: f.jobs, Most: f.most, Told: p.tell}
+	s := &shrink.Search{Config: sim.Config{Options: scenario.Draw(f.seed, f.drawn.Of(f.seed)), BlackBox: f.blackBox},
+		Jobs: f.jobs, Most: f.most, Told: p.tell}
 	probe := s.Config // the shadow doubles the time of each try, so it is there only if it is what fails
-	probe.Options, probe.Shadow = sim.Draw(f.seed, f.drawn.Of(f.seed)), true
-	s.Config.Shadow = sim.OfShadow(sim.Run(probe).Oracle)
+	probe.Options, probe.Shadow = scenario.Draw(f.seed, f.drawn.Of(f.seed)), true
+	s.Config.Shadow = cluster.OfShadow(sim.Run(probe).Oracle)
 	fails := s.Run()
 	p.end()
 	if !fails {

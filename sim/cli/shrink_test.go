@@ -9,6 +9,7 @@ import (
 
 	"odradek/sim"
 	"odradek/sim/cli/shrink"
+	"odradek/sim/scenario"
 )
 
 // A seed that does not fail has nothing to shrink, and wrong flags are usage.
@@ -27,7 +28,7 @@ func TestShrinkUsage(t *testing.T) {
 
 // With --edit a run does what the file says: with all decisions of the seed it is the seed's run.
 func TestEdit(t *testing.T) {
-	o := sim.Draw(42, sim.Standard)
+	o := scenario.Draw(42, scenario.Standard)
 	whole := sim.Run(sim.Config{Options: o})
 	saved := shrink.Saved{Seed: 42, Profile: o.Profile.Name, Rate: o.Profile.Rate, Edit: whole.Decisions}
 	path := filepath.Join(t.TempDir(), "edit.json")

@@ -16,6 +16,7 @@ import (
 
 	"odradek/sim"
 	"odradek/sim/cli/shrink"
+	"odradek/sim/scenario"
 )
 
 // UsageError is a command line that cannot be carried out.
@@ -52,11 +53,11 @@ type flags struct {
 	coverage bool
 	profile  string
 	rate     string
-	drawn    sim.Profile // of the two
+	drawn    scenario.Profile // of the two
 
-	recordings []string    // that seeds vary, or that are judged
-	rehearsal  string      // the file of a cluster that worlds are like
-	release    sim.Release // that is built in; nil: none
+	recordings []string         // that seeds vary, or that are judged
+	rehearsal  string           // the file of a cluster that worlds are like
+	release    scenario.Release // that is built in; nil: none
 }
 
 // again is the command that runs a seed of a sweep again.
@@ -70,10 +71,10 @@ func (f *flags) again(seed uint64) string {
 	}
 	if f.rehearsal != "" {
 		cmd += " --rehearsal " + quoted(f.rehearsal)
-	} else if p := f.drawn.Of(seed); p.Name != sim.Standard.Name && !p.NeedsRelease() && p.Like == nil {
+	} else if p := f.drawn.Of(seed); p.Name != scenario.Standard.Name && !p.NeedsRelease() && p.Like == nil {
 		cmd += " --profile " + p.Name
 	}
-	if f.drawn.Rate != sim.Standard.Rate {
+	if f.drawn.Rate != scenario.Standard.Rate {
 		cmd += " --rate " + f.drawn.Rate
 	}
 	if f.blackBox {
@@ -104,20 +105,20 @@ func (f *flags) choose(cmd *cobra.Command, args []string) (err error) {
 		return UsageError{errors.New("--recording says what the worlds are like: it goes without --profile")}
 	}
 	f.recordings = append(f.recordings, args...)
-	if f.drawn, err = sim.ParseProfile(f.profile, f.rate); err != nil {
+	if f.drawn, err = scenario.ParseProfile(f.profile, f.rate); err != nil {
 		return UsageError{err}
 	}
 	if f.rehearsal != "" {
-		if len(f.recordings) > 0 || cmd.Flags().Changed("profile") && f.drawn.Name != sim.Rehearse {
+		if len(f.recordings) > 0 || cmd.Flags().Changed("profile") && f.drawn.Name != scenario.Rehearse {
 			return UsageError{errors.New("--rehearsal says what the worlds are like: " +
 				"it goes without --profile and --recording")}
 		}
 		if f.drawn.Own, err = readRehearsal(f.rehearsal); err != nil {
 			return UsageError{fmt.Errorf("--rehearsal: %w", err)}
 		}
-		f.drawn.Name = sim.Rehearse
+		f.drawn.Name = scenario.Rehearse
 	}
-	if f.drawn.Name == sim.Rehearse {
+	if f.drawn.Name == scenario.Rehearse {
 		f.drawn.Release = f.release
 	}
 	if f.drawn.NeedsRelease() {
@@ -133,7 +134,7 @@ func (f *flags) choose(cmd *cobra.Command, args []string) (err error) {
 func Command() *cobra.Command { return CommandWith(nil) }
 
 // CommandWith returns `odradek sim` of a program that has a released main built in.
-func CommandWith(release sim.Release) *cobra.Command {
+func CommandWith(release scenario.Release) *cobra.Command {
 	f := flags{release: release}
 	cmd := &cobra.Command{
 		Use:   "sim [--seed N | --seeds A-B]",
@@ -179,8 +180,10 @@ The same seed gives the same run, event for event. Exit codes: 0 ok, 20 crash (a
 	cmd.Flags().StringVar(&f.trace, "trace", "", "write every event and effect of the seed to this file, a line each")
 	cmd.Flags().StringVar(&f.history, "history", "", "write what the clients did and were told to this file, for odradek check")
 	cmd.Flags().StringVar(&f.pages, "html", "", "a folder for Porcupine's pages of the partitions whose history cannot be explained")
-	cmd.Flags().StringVar(&f.profile, "profile", sim.Standard.Name, "single: a minute, four clients; brief: some seconds, two clients; quorum: several nodes that elect and replicate the metadata log; cluster: brokers with replicated partitions; all: one seed after another")
-	cmd.Flags().StringVar(&f.rate, "rate", sim.Standard.Rate, "usual, or low: few records and faults, long silences")
+	cmd.Flags().StringVar(&f.profile, "profile", scenario.Standard.Name,
+		"single: a minute, four clients; brief: some seconds, two clients; quorum: several nodes that elect and replicate the metadata log; cluster: brokers with replicated partitions; all: one seed after another")
+	cmd.Flags().StringVar(&f.rate, "rate", scenario.Standard.Rate,
+		"usual, or low: few records and faults, long silences")
 	cmd.Flags().StringVar(&f.edit, "edit", "", "a file of decisions, as odradek sim shrink writes it: faults and batches are what it says")
 	cmd.Flags().BoolVar(&f.blackBox, "black-box", false, "judge by what clients see alone, not by what the disk holds")
 	cmd.Flags().BoolVar(&f.judges, "judges", false, "judge promises by the clients' histories alone, as odradek check does: besides, only a crash or a standstill ends the run")
@@ -206,7 +209,7 @@ func parseSeeds(s string) (first, last uint64, err error) {
 
 // one runs one seed, and tells its options; if it fails, how, before them. Last of all is the line that sums it up.
 func one(out io.Writer, f *flags) error {
-	cfg := sim.Config{Options: sim.Draw(f.seed, f.drawn.Of(f.seed)), BlackBox: f.blackBox, JudgesOnly: f.judges,
+	cfg := sim.Config{Options: scenario.Draw(f.seed, f.drawn.Of(f.seed)), BlackBox: f.blackBox, JudgesOnly: f.judges,
 		Shadow: f.shadow}
 	if f.edit != "" {
 		var err error

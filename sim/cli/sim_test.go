@@ -12,6 +12,7 @@ import (
 
 	"odradek/linearizability"
 	"odradek/sim"
+	"odradek/sim/scenario"
 )
 
 func run(args ...string) (string, error) {
@@ -66,11 +67,12 @@ func TestUsage(t *testing.T) {
 
 // What a failing seed prints: the invariant, and the commands that run it again; then the faults and what touched the partition, in seconds; the options last.
 func TestStory(t *testing.T) {
-	f := &flags{seed: 3, drawn: sim.Profile{Name: sim.Brief, Rate: sim.Usual}}
+	f := &flags{seed: 3, drawn: scenario.Profile{Name: scenario.Brief, Rate: scenario.Usual}}
 	var told telling
-	sim.Run(sim.Config{Options: sim.Draw(f.seed, f.drawn), Trace: told.keep})
+	sim.Run(sim.Config{Options: scenario.Draw(f.seed, f.drawn), Trace: told.keep})
 	var out bytes.Buffer
-	told.tell(&out, f, &sim.Config{Options: sim.Draw(f.seed, f.drawn)}, &sim.Result{Seed: 3, Oracle: "R4", Found: "t0-0: offset 7 was read as another record"})
+	told.tell(&out, f, &sim.Config{Options: scenario.Draw(f.seed, f.drawn)},
+		&sim.Result{Seed: 3, Oracle: "R4", Found: "t0-0: offset 7 was read as another record"})
 	rest := out.String()
 	for _, want := range []string{"oracle R4: t0-0: offset 7", "\nagain: odradek sim --seed 3 --profile brief\n", "next: odradek sim shrink", " s  n0      fault ", "what last touched t0-0:", " > Durable ",
 		"lines of the trace:\n", "\noptions:\nseed=3 "} {
@@ -87,7 +89,8 @@ func TestStory(t *testing.T) {
 
 // Porcupine's pages have the story's names for clients and records; those of what groups have committed have other clients.
 func TestPages(t *testing.T) {
-	f, cfg := &flags{pages: t.TempDir()}, sim.Config{Options: sim.Draw(3, sim.Profile{Name: sim.Brief, Rate: sim.Usual})}
+	f, cfg := &flags{pages: t.TempDir()},
+		sim.Config{Options: scenario.Draw(3, scenario.Profile{Name: scenario.Brief, Rate: scenario.Usual})}
 	if _, err := f.keep(&cfg); err != nil {
 		t.Fatal(err)
 	}
@@ -109,7 +112,7 @@ func TestPages(t *testing.T) {
 // A history is there however the run ended: these end where the node must refuse to start, before the judges look.
 func TestHistoryOfARunThatEnds(t *testing.T) {
 	for seed := uint64(0); ; seed++ {
-		o := sim.Draw(seed, sim.Standard)
+		o := scenario.Draw(seed, scenario.Standard)
 		if r := sim.Run(sim.Config{Options: o}); r.Judged > 0 {
 			continue
 		}

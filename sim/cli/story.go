@@ -11,6 +11,7 @@ import (
 
 	"odradek/sim"
 	"odradek/sim/cli/shrink"
+	"odradek/sim/scenario"
 )
 
 // How much of a failing run is printed.
@@ -101,7 +102,7 @@ func timed(line string) string {
 	return fmt.Sprintf("%8s  %-7s %s", shrink.Clock(sim.Time(at)), who, text)
 }
 
-func printOptions(out io.Writer, o *sim.Options) {
+func printOptions(out io.Writer, o *scenario.Options) {
 	for _, line := range shrink.OptionLines(o) {
 		fmt.Fprintln(out, line)
 	}
@@ -118,12 +119,13 @@ func (f *flags) edited() string {
 }
 
 // touched runs the seed again and returns the last lines that name a partition, by its topic's name or id.
-func touched(f *flags, edit *sim.Edit, subject string) []string {
+func touched(f *flags, edit *scenario.Edit, subject string) []string {
 	topic, number, _ := strings.Cut(subject, "-")
 	opened := regexp.MustCompile(`([A-Za-z0-9_-]{22})-[0-9]+ dir=[0-9]+ topic="?` + topic + `\b`)
 	names := [][]byte{[]byte(subject)}
 	var ring []string
-	cfg := sim.Config{Options: sim.Draw(f.seed, f.drawn.Of(f.seed)), BlackBox: f.blackBox, JudgesOnly: f.judges, Edit: edit}
+	cfg := sim.Config{Options: scenario.Draw(f.seed, f.drawn.Of(f.seed)), BlackBox: f.blackBox, JudgesOnly: f.judges,
+		Edit: edit}
 	cfg.Trace = func(entry []byte) {
 		for _, m := range opened.FindAllSubmatch(entry, -1) {
 			if id := []byte(string(m[1]) + "-" + number); !contains(names, id) {

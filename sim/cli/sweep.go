@@ -20,7 +20,9 @@ import (
 	"odradek/linearizability"
 	"odradek/sim"
 	"odradek/sim/cli/shrink"
+	"odradek/sim/cluster"
 	"odradek/sim/mark"
+	"odradek/sim/scenario"
 )
 
 // twiceEvery is how often a seed of a sweep is run a second time, to see that it is the same run.
@@ -44,7 +46,7 @@ type sums struct {
 	allowed       map[linearizability.Anomaly]int // found by the judges of histories where a client's settings allow it
 	judged        int64                           // operations that they judged
 	worst         sim.Outcome
-	digest        sim.Digest // of all seeds, in whatever order they were run
+	digest        cluster.Digest // of all seeds, in whatever order they were run
 	next, last    uint64
 	done          bool
 	interrupted   bool
@@ -74,7 +76,7 @@ func runSeeds(ctx context.Context, out, errOut io.Writer, f *flags, first, last 
 	}
 	ctx, cancel := signal.NotifyContext(ctx, os.Interrupt)
 	defer cancel()
-	s := &sums{out: out, next: first, last: last, faults: make([]int64, len(sim.FaultNames())), least: math.MaxInt,
+	s := &sums{out: out, next: first, last: last, faults: make([]int64, len(scenario.FaultNames())), least: math.MaxInt,
 		marks:   make([]int, len(mark.Names)),
 		allowed: map[linearizability.Anomaly]int{}}
 	for range s.faults {
@@ -91,7 +93,7 @@ func runSeeds(ctx context.Context, out, errOut io.Writer, f *flags, first, last 
 	var workers sync.WaitGroup
 	for range f.jobs {
 		workers.Go(func() {
-			shared := sim.NewCodec()
+			shared := cluster.NewCodec()
 			for seed, ok := s.take(ctx); ok; seed, ok = s.take(ctx) {
 				s.run(seed, f, shared)
 				if bar != nil {
@@ -155,13 +157,14 @@ func (s *sums) take(ctx context.Context) (uint64, bool) {
 }
 
 // run runs one seed and adds it up.
-func (s *sums) run(seed uint64, f *flags, shared *sim.Codec) {
-	cfg := sim.Config{Options: sim.Draw(seed, f.drawn.Of(seed)), Codec: shared, BlackBox: f.blackBox, JudgesOnly: f.judges,
-		Shadow: f.shadow}
+func (s *sums) run(seed uint64, f *flags, shared *cluster.Codec) {
+	cfg := sim.Config{Options: scenario.Draw(seed, f.drawn.Of(seed)), Codec: shared, BlackBox: f.blackBox,
+		JudgesOnly: f.judges,
+		Shadow:     f.shadow}
 	r := sim.Run(cfg)
 	twice := seed%twiceEvery == 0
 	if twice {
-		cfg.Options, cfg.Shadow = sim.Draw(seed, f.drawn.Of(seed)), false
+		cfg.Options, cfg.Shadow = scenario.Draw(seed, f.drawn.Of(seed)), false
 		if again := sim.Run(cfg); again.Digest != r.Digest && r.Outcome == sim.OK {
 			r.Outcome, r.Oracle = sim.Crash, "determinism"
 			r.Found = fmt.Sprintf("the second run differs: digest %s, then %s", r.Digest, again.Digest)
@@ -218,7 +221,7 @@ func (s *sums) count(r *sim.Result) {
 // coverage prints how often each kind of fault struck, in how many seeds each pair did, and how
 // many reached each mark.
 func (s *sums) coverage(out io.Writer) {
-	names := sim.FaultNames()
+	names := scenario.FaultNames()
 	var missing int64
 	rarest := []string{"none"}
 	least := int64(math.MaxInt64)
@@ -275,7 +278,7 @@ func (s *sums) report(out io.Writer, wall time.Duration) {
 // powerLosses counts those of all kinds, the last one of each seed not included.
 func (s *sums) powerLosses() int64 {
 	var n int64
-	for k, name := range sim.FaultNames() {
+	for k, name := range scenario.FaultNames() {
 		if strings.HasPrefix(name, "power loss") {
 			n += s.faults[k]
 		}

@@ -14,6 +14,8 @@ import (
 	"sync"
 
 	"odradek/sim"
+	"odradek/sim/cluster"
+	"odradek/sim/scenario"
 )
 
 // --alone shows that an oracle is needed: with those silenced that a bug's file names, its seeds must
@@ -61,26 +63,26 @@ func runSilenced(args []string) error {
 	if len(args) < 4 {
 		return errors.New("silenced: want a profile, how many seeds, how many at once, and oracles")
 	}
-	profile, err := sim.ParseProfile(args[0], sim.Usual)
+	profile, err := scenario.ParseProfile(args[0], scenario.Usual)
 	seeds, errSeeds := strconv.Atoi(args[1])
 	jobs, errJobs := strconv.Atoi(args[2])
 	if err := errors.Join(err, errSeeds, errJobs); err != nil {
 		return err
 	}
 	debug.SetGCPercent(400) // as a sweep does
-	return json.NewEncoder(os.Stdout).Encode(tallySeeds(seeds, jobs, func(seed int, codec *sim.Codec) sim.Result {
-		return sim.Run(sim.Config{Options: sim.Draw(uint64(seed), profile), Codec: codec, Silenced: args[3:]})
+	return json.NewEncoder(os.Stdout).Encode(tallySeeds(seeds, jobs, func(seed int, codec *cluster.Codec) sim.Result {
+		return sim.Run(sim.Config{Options: scenario.Draw(uint64(seed), profile), Codec: codec, Silenced: args[3:]})
 	}))
 }
 
 // tallySeeds runs seeds from 0 on until one fails. They are handed out in order, and those under way are
 // run to their end: so the one that is told is the lowest.
-func tallySeeds(seeds, jobs int, run func(seed int, codec *sim.Codec) sim.Result) (u unaided) {
+func tallySeeds(seeds, jobs int, run func(seed int, codec *cluster.Codec) sim.Result) (u unaided) {
 	var mu sync.Mutex
 	var workers sync.WaitGroup
 	for range max(jobs, 1) {
 		workers.Go(func() {
-			codec := sim.NewCodec()
+			codec := cluster.NewCodec()
 			mu.Lock()
 			defer mu.Unlock()
 			for u.Seeds < seeds && u.Oracle == "" {

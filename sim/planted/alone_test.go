@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"odradek/sim"
+	"odradek/sim/cluster"
 )
 
 // A bug is its oracles' alone if no seed fails without them; else the lowest that does is told.
@@ -17,7 +18,7 @@ func TestAlone(t *testing.T) {
 		{7, "NOT ALONE: T4 in seed 7, after 2 that only its own catch: it stands", false},
 	} {
 		for _, jobs := range []int{1, 3} {
-			u := tallySeeds(20, jobs, func(seed int, _ *sim.Codec) sim.Result {
+			u := tallySeeds(20, jobs, func(seed int, _ *cluster.Codec) sim.Result {
 				if seed >= c.failsFrom {
 					return sim.Result{Outcome: sim.Liveness, Oracle: "T4", Found: "it stands"}
 				}

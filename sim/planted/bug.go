@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/sim"
+	"odradek/sim/scenario"
 )
 
 // bug is one planted bug: what it is called, what it does, who may catch it, and how the source is changed.
@@ -120,8 +120,8 @@ func (b *bug) check() error {
 		return errors.New("a canary is caught by none")
 	case b.class != harmless && len(b.oracles) == 0:
 		return errors.New("no oracles: name those that may catch it")
-	case !slices.Contains(sim.ProfileNames, b.profile):
-		return fmt.Errorf("profile %q: want one of %s", b.profile, strings.Join(sim.ProfileNames, ", "))
+	case !slices.Contains(scenario.ProfileNames(), b.profile):
+		return fmt.Errorf("profile %q: want one of %s", b.profile, strings.Join(scenario.ProfileNames(), ", "))
 	case b.story == "":
 		return errors.New("no story: say what is decided wrongly, and what a user would see")
 	case len(b.edits) == 0:

@@ -15,20 +15,23 @@ import (
 
 // oracleCall is how the simulator names the oracle that ends a run.
 var oracleCall = regexp.MustCompile(
-	`(?:\.fail\((?:(?:Correctness|Liveness|Crash), )?|(?:broken|stuck)\((?:[a-z.]+, )?)"([^"]+)"`)
+	`(?:\.[Ff]ail\((?:(?:cluster\.)?(?:Correctness|Liveness|Crash), )?|(?:broken|stuck)\((?:[a-z.]+, )?)"([^"]+)"`)
 
 // oraclesOf returns the oracles of the simulator, each with a file that has it.
 func oraclesOf(root string) (map[string]string, error) {
-	oracles := map[string]string{"panic": "sim/world.go", "determinism": "sim/cli/sweep.go"}
+	oracles := map[string]string{"panic": "sim/run.go", "determinism": "sim/cli/sweep.go"}
 	for _, a := range linearizability.Anomalies {
 		oracles[string(a)] = "linearizability"
 	}
-	world, err := filepath.Glob(filepath.Join(root, "sim", "*.go"))
-	if err != nil {
-		return nil, err
+	var paths []string
+	for _, dir := range []string{"", "cluster", "inject", "workload", "workload/*", "oracle"} {
+		found, err := filepath.Glob(filepath.Join(root, "sim", dir, "*.go"))
+		if err != nil {
+			return nil, err
+		}
+		paths = append(paths, found...)
 	}
-	apart, err := filepath.Glob(filepath.Join(root, "sim", "oracle", "*.go"))
-	for _, path := range append(world, apart...) {
+	for _, path := range paths {
 		if strings.HasSuffix(path, "_test.go") {
 			continue
 		}
@@ -41,7 +44,7 @@ func oraclesOf(root string) (map[string]string, error) {
 			oracles[m[1]] = filepath.ToSlash(file)
 		}
 	}
-	return oracles, err
+	return oracles, nil
 }
 
 // printOracles prints the names that the file of a bug may have, and where each oracle is.

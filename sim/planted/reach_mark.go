@@ -31,12 +31,12 @@ import (
 	"fmt"
 
 	"odradek/core/reached"
-	"odradek/sim"
+	"odradek/sim/cluster"
 )
 
 func init() {
-	reachRun = func(run func(uint64) map[sim.Pair]bool, from, to uint64) {
-		blocks, pairs := make([]int, len(reached.At)), map[sim.Pair]int{}
+	reachRun = func(run func(uint64) map[cluster.Pair]bool, from, to uint64) {
+		blocks, pairs := make([]int, len(reached.At)), map[cluster.Pair]int{}
 		for seed := from; seed < to; seed++ {
 			clear(reached.At[:])
 			for p := range run(seed) {

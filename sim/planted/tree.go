@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/sim"
+	"odradek/sim/scenario"
 )
 
 // tree is a copy of the source. Bugs are planted in it one after another; the tree itself is never touched.
@@ -106,7 +106,7 @@ func (t *tree) build(ctx context.Context) error {
 
 // buildFor makes the simulator that can run a bug's profile.
 func (t *tree) buildFor(ctx context.Context, b *bug) error {
-	if b.profile != sim.Upgrade {
+	if b.profile != scenario.Upgrade {
 		return t.build(ctx)
 	}
 	script := filepath.Join(t.from, "scripts", "releases")

@@ -11,12 +11,12 @@ import (
 	"strings"
 
 	client "odradek/clientlib/cli"
-	"odradek/sim"
 	"odradek/sim/cli"
+	"odradek/sim/scenario"
 )
 
 // With returns the rehearser of a program that has a released main built in, or nil for one.
-func With(release sim.Release) client.Rehearser {
+func With(release scenario.Release) client.Rehearser {
 	return func(ctx context.Context, r client.Rehearsal) (*client.Rehearsed, error) {
 		s := survey{admin: r.Admin, leftOut: map[string]bool{}}
 		if err := s.take(ctx, r.Levels); err != nil {
@@ -46,7 +46,7 @@ func With(release sim.Release) client.Rehearser {
 }
 
 // announce says what the worlds have of the cluster, and what not.
-func announce(out io.Writer, own *sim.Rehearsal, release sim.Release, told *client.Rehearsed) {
+func announce(out io.Writer, own *scenario.Rehearsal, release scenario.Release, told *client.Rehearsed) {
 	fmt.Fprintf(out, "rehearsing in the simulator; the cluster is not changed. Nodes: %d. Kinds of topics: %d.\n",
 		len(own.Nodes), len(own.Topics))
 	switch {

@@ -13,13 +13,13 @@ import (
 	"odradek/core/config"
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/sim"
+	"odradek/sim/scenario"
 )
 
 // survey is what a cluster says of itself. It only reads.
 type survey struct {
 	admin *clientlib.Admin
-	own   sim.Rehearsal
+	own   scenario.Rehearsal
 	// leftOut has what is set in the cluster and in no world, by name alone: a value may be a
 	// secret.
 	leftOut map[string]bool
@@ -41,7 +41,7 @@ func (s *survey) take(ctx context.Context, wanted map[string]int16) error {
 		return err
 	}
 	if len(s.own.Topics) == 0 {
-		s.own.Topics = []sim.RehearsedTopic{inherited}
+		s.own.Topics = []scenario.RehearsedTopic{inherited}
 	}
 	return s.own.Check()
 }
@@ -54,9 +54,9 @@ func (s *survey) takeLevels(ctx context.Context, wanted map[string]int16) error 
 			return fmt.Errorf("%s cannot be rehearsed with a cluster's own metadata: "+
 				"odradek sim --profile voters --seeds 0-999 raises it in drawn ones", name)
 		}
-		if !slices.Contains(sim.RehearsedFeatures, name) {
+		if !slices.Contains(scenario.RehearsedFeatures, name) {
 			return fmt.Errorf("%s is no feature of this program: want one of %s", name,
-				strings.Join(sim.RehearsedFeatures, ", "))
+				strings.Join(scenario.RehearsedFeatures, ", "))
 		}
 	}
 	has, err := s.admin.Features(ctx)
@@ -65,16 +65,16 @@ func (s *survey) takeLevels(ctx context.Context, wanted map[string]int16) error 
 	}
 	now := map[string]int16{}
 	for _, f := range has.List {
-		if now[f.Name] = f.Level; f.Level > 0 && !slices.Contains(sim.RehearsedFeatures, f.Name) {
+		if now[f.Name] = f.Level; f.Level > 0 && !slices.Contains(scenario.RehearsedFeatures, f.Name) {
 			s.leftOut[f.Name] = true
 		}
 	}
 	for _, f := range image.Supported() {
-		l := sim.Level{Name: f.Name, From: now[f.Name], To: cmp.Or(wanted[f.Name], now[f.Name])}
+		l := scenario.Level{Name: f.Name, From: now[f.Name], To: cmp.Or(wanted[f.Name], now[f.Name])}
 		if len(wanted) == 0 {
 			l.To = max(f.Max, l.From)
 		}
-		if slices.Contains(sim.RehearsedFeatures, f.Name) {
+		if slices.Contains(scenario.RehearsedFeatures, f.Name) {
 			s.own.Levels = append(s.own.Levels, l)
 		}
 	}
@@ -91,12 +91,12 @@ func (s *survey) takeNodes(ctx context.Context) (first int32, err error) {
 	if err != nil {
 		return 0, err
 	}
-	roles := map[int32]sim.Roles{}
+	roles := map[int32]scenario.Roles{}
 	for _, v := range quorum.Voters {
-		roles[v.ID] = sim.Roles{Voter: true}
+		roles[v.ID] = scenario.Roles{Voter: true}
 	}
 	for i, b := range cluster.Brokers {
-		if roles[b.ID] = (sim.Roles{Voter: roles[b.ID].Voter, Broker: true}); i == 0 || b.ID < first {
+		if roles[b.ID] = (scenario.Roles{Voter: roles[b.ID].Voter, Broker: true}); i == 0 || b.ID < first {
 			first = b.ID
 		}
 	}
@@ -111,14 +111,14 @@ var ofEachNode = []string{"node.id", "broker.id", "process.roles", "listener", "
 	"inter.broker.listener.name", "controller.listener.names", "controller.quorum.voters", "log.dir",
 	"controller.quorum.bootstrap.servers"}
 
-// inheritedAs are the keys of brokers from which a topic has those of sim.RehearsedTopicKeys.
+// inheritedAs are the keys of brokers from which a topic has those of scenario.RehearsedTopicKeys.
 var inheritedAs = map[string]string{"log.cleanup.policy": "cleanup.policy", "compression.type": "compression.type",
 	"log.flush.interval.messages": "flush.messages", "log.flush.interval.ms": "flush.ms",
 	"log.message.timestamp.type": "message.timestamp.type", "min.insync.replicas": "min.insync.replicas"}
 
 // takeSettings takes those of one broker, and returns the topic that it would make if told nothing.
-func (s *survey) takeSettings(ctx context.Context, broker int32) (sim.RehearsedTopic, error) {
-	t := sim.RehearsedTopic{Name: "a new topic", Partitions: 1, Replicas: 1, Configs: map[string]string{}}
+func (s *survey) takeSettings(ctx context.Context, broker int32) (scenario.RehearsedTopic, error) {
+	t := scenario.RehearsedTopic{Name: "a new topic", Partitions: 1, Replicas: 1, Configs: map[string]string{}}
 	entries, err := s.admin.Configs(ctx, clientlib.Resource{Broker: true, Name: fmt.Sprint(broker)})
 	s.own.Settings, s.own.Dirs = map[string]string{}, 1
 	for _, e := range entries {
@@ -128,7 +128,7 @@ func (s *survey) takeSettings(ctx context.Context, broker int32) (sim.RehearsedT
 		}
 		number, _ := strconv.Atoi(value) // 0 where it is none
 		switch {
-		case value != "" && slices.Contains(sim.RehearsedNodeKeys, e.Name):
+		case value != "" && slices.Contains(scenario.RehearsedNodeKeys, e.Name):
 			s.own.Settings[e.Name] = value
 		case value != "" && inheritedAs[e.Name] != "":
 			t.Configs[inheritedAs[e.Name]] = value
@@ -179,11 +179,11 @@ func (s *survey) takeTopics(ctx context.Context) error {
 	return nil
 }
 
-func (s *survey) topicOf(t *clientlib.Topic, values map[string]string) sim.RehearsedTopic {
-	own := sim.RehearsedTopic{Name: t.Name, Partitions: int32(len(t.Partitions)),
+func (s *survey) topicOf(t *clientlib.Topic, values map[string]string) scenario.RehearsedTopic {
+	own := scenario.RehearsedTopic{Name: t.Name, Partitions: int32(len(t.Partitions)),
 		Replicas: len(t.Partitions[0].Replicas), Configs: map[string]string{}}
 	for name, value := range values {
-		if slices.Contains(sim.RehearsedTopicKeys, name) {
+		if slices.Contains(scenario.RehearsedTopicKeys, name) {
 			own.Configs[name] = value
 		} else if key, known := config.Find(config.TopicKeys, name); known && value != key.Default {
 			s.leftOut[name] = true

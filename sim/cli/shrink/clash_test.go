@@ -7,12 +7,15 @@ import (
 
 	"odradek/linearizability"
 	"odradek/sim"
+	"odradek/sim/cluster"
+	"odradek/sim/scenario"
 )
 
 // told makes a story of one finding and these operations, a second apart.
 func told(finding string, history ...linearizability.Operation) *Story {
-	s := &Story{Options: sim.Draw(1, sim.Profile{Name: sim.Brief, Rate: sim.Usual}), Part: "t0-0", Result: sim.Result{Found: finding, Virtual: 99 * sim.Second}}
-	record := &sim.Record{Times: []sim.Time{0}}
+	s := &Story{Options: scenario.Draw(1, scenario.Profile{Name: scenario.Brief, Rate: scenario.Usual}), Part: "t0-0",
+		Result: sim.Result{Found: finding, Virtual: 99 * sim.Second}}
+	record := &cluster.Record{Times: []sim.Time{0}}
 	for i := range history {
 		record.Times = append(record.Times, sim.Time(i+1)*sim.Second)
 		history[i].Topic, history[i].Call, history[i].Return = "t0", int64(i)+2, int64(i)+2

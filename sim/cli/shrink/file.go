@@ -6,16 +6,16 @@ import (
 	"fmt"
 	"os"
 
-	"odradek/sim"
+	"odradek/sim/scenario"
 )
 
 // Saved is a file of decisions: what `odradek sim --edit` takes.
 type Saved struct {
-	Seed    uint64   `json:"seed"`
-	Profile string   `json:"profile"`
-	Rate    string   `json:"rate"`
-	Oracle  string   `json:"oracle,omitempty"` // that fires with them
-	Edit    sim.Edit `json:"decisions"`
+	Seed    uint64        `json:"seed"`
+	Profile string        `json:"profile"`
+	Rate    string        `json:"rate"`
+	Oracle  string        `json:"oracle,omitempty"` // that fires with them
+	Edit    scenario.Edit `json:"decisions"`
 }
 
 // Write writes the file.
@@ -28,7 +28,7 @@ func (s *Saved) Write(path string) error {
 }
 
 // Read reads one, which must be of the seed and profile.
-func Read(path string, o *sim.Options) (*sim.Edit, error) {
+func Read(path string, o *scenario.Options) (*scenario.Edit, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err

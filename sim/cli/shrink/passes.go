@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"odradek/sim"
+	"odradek/sim/scenario"
 )
 
 // pass tries to leave out something of each sort, and reports whether anything went.
@@ -21,7 +22,7 @@ func (s *Search) pass() bool {
 // time ends the faults earlier: at a share of the time in which the run failed, the least first.
 func (s *Search) time() bool {
 	end := min(s.Edit.Ends, s.Least.Virtual)
-	var some []sim.Edit
+	var some []scenario.Edit
 	for _, percent := range []sim.Time{5, 10, 20, 35, 50, 75, 90, 100} {
 		if at := end * percent / 100; at > 0 && at < s.Edit.Ends {
 			e := s.Edit.Clone()
@@ -34,11 +35,11 @@ func (s *Search) time() bool {
 
 // less leaves out parts of n, in pieces that get smaller: all, a half, and so on to one (the reduction to complements of ddmin: Zeller and Hildebrandt, "Simplifying and
 // Isolating Failure-Inducing Input", 2002). without makes the edit that lacks those from..to of what is there now; count is how many are.
-func (s *Search) less(count func() int, without func(from, to int) sim.Edit) bool {
+func (s *Search) less(count func() int, without func(from, to int) scenario.Edit) bool {
 	went := false
 	for size := count(); size > 0; size /= 2 {
 		for at := 0; at < count() && !s.over(); {
-			var some []sim.Edit
+			var some []scenario.Edit
 			for from := at; from < count() && len(some) < s.Jobs; from += size {
 				some = append(some, without(from, min(from+size, count())))
 			}
@@ -54,7 +55,7 @@ func (s *Search) less(count func() int, without func(from, to int) sim.Edit) boo
 }
 
 func (s *Search) faults() bool {
-	return s.less(func() int { return len(s.Edit.Faults) }, func(from, to int) sim.Edit {
+	return s.less(func() int { return len(s.Edit.Faults) }, func(from, to int) scenario.Edit {
 		e := s.Edit.Clone()
 		e.Faults = slices.Delete(e.Faults, from, to)
 		return e
@@ -65,39 +66,40 @@ func (s *Search) faults() bool {
 func (s *Search) clients() bool {
 	went := false
 	for i := range s.Edit.Clients {
-		for _, change := range []func(c *sim.ClientEdit){
-			func(c *sim.ClientEdit) {
-				*c = sim.ClientEdit{NoReads: true, Steady: true, NoChurn: true, NoAlters: true, NoTrims: true, NoRights: true}
+		for _, change := range []func(c *scenario.ClientEdit){
+			func(c *scenario.ClientEdit) {
+				*c = scenario.ClientEdit{NoReads: true, Steady: true, NoChurn: true, NoAlters: true, NoTrims: true,
+					NoRights: true}
 			},
-			func(c *sim.ClientEdit) {
+			func(c *scenario.ClientEdit) {
 				c.NoReads, c.Steady, c.NoChurn, c.NoAlters, c.NoTrims, c.NoRights = true, true, true, true, true, true
 			},
-			func(c *sim.ClientEdit) {
+			func(c *scenario.ClientEdit) {
 				c.Steady, c.NoChurn, c.NoAlters, c.NoTrims, c.NoRights = true, true, true, true, true
 			},
-			func(c *sim.ClientEdit) { c.NoReads, c.Steady = true, true },
-			func(c *sim.ClientEdit) { c.Steady = true },
-			func(c *sim.ClientEdit) { c.NoChurn = true },
-			func(c *sim.ClientEdit) { c.NoAlters = true },
-			func(c *sim.ClientEdit) { c.NoTrims = true },
-			func(c *sim.ClientEdit) { c.NoRights = true },
+			func(c *scenario.ClientEdit) { c.NoReads, c.Steady = true, true },
+			func(c *scenario.ClientEdit) { c.Steady = true },
+			func(c *scenario.ClientEdit) { c.NoChurn = true },
+			func(c *scenario.ClientEdit) { c.NoAlters = true },
+			func(c *scenario.ClientEdit) { c.NoTrims = true },
+			func(c *scenario.ClientEdit) { c.NoRights = true },
 		} {
 			e := s.Edit.Clone()
 			if change(&e.Clients[i]); !alike(&e.Clients[i], &s.Edit.Clients[i]) {
-				went = s.first([]sim.Edit{e}) >= 0 || went
+				went = s.first([]scenario.Edit{e}) >= 0 || went
 			}
 		}
 	}
 	return went
 }
 
-func alike(a, b *sim.ClientEdit) bool {
+func alike(a, b *scenario.ClientEdit) bool {
 	return len(a.Batches) == len(b.Batches) && a.NoReads == b.NoReads && a.Steady == b.Steady && a.NoChurn == b.NoChurn && a.NoAlters == b.NoAlters && a.NoTrims == b.NoTrims && a.NoRights == b.NoRights
 }
 
 // weather makes network and disk quick and even.
 func (s *Search) weather() bool {
-	var some []sim.Edit
+	var some []scenario.Edit
 	for _, calm := range [][2]bool{{true, true}, {true, false}, {false, true}} {
 		e := s.Edit.Clone()
 		e.CalmNet, e.CalmHD = e.CalmNet || calm[0], e.CalmHD || calm[1]
@@ -115,7 +117,7 @@ func (s *Search) batches() bool {
 		}
 		return n
 	}
-	return s.less(count, func(from, to int) sim.Edit {
+	return s.less(count, func(from, to int) scenario.Edit {
 		e := s.Edit.Clone()
 		for i := range e.Clients {
 			b := e.Clients[i].Batches
@@ -133,7 +135,7 @@ const salts = 6
 func (s *Search) strikes() bool {
 	went := false
 	for i := 0; i < len(s.Edit.Faults) && !s.over(); {
-		var some []sim.Edit
+		var some []scenario.Edit
 		for n := range uint64(salts) {
 			e := s.Edit.Clone()
 			e.Faults = slices.Delete(e.Faults, i, i+1)

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"odradek/sim"
+	"odradek/sim/cluster"
+	"odradek/sim/scenario"
 )
 
 // Search looks for the least decisions with which a seed fails as it did.
@@ -17,15 +19,15 @@ type Search struct {
 
 	Whole sim.Result // as the seed fails
 	Least sim.Result // as it fails with Edit
-	Edit  sim.Edit
+	Edit  scenario.Edit
 	Runs  int
 	Took  time.Duration
 	Cut   bool // Most was over before nothing more could go
 
 	start  time.Time
-	codecs []*sim.Codec
+	codecs []*cluster.Codec
 	run    func(sim.Config) sim.Result // sim.Run, but for tests
-	taken  func(*sim.Edit)             // hears of every candidate that is taken; tests only
+	taken  func(*scenario.Edit)        // hears of every candidate that is taken; tests only
 }
 
 // Run searches. It reports whether the seed fails at all.
@@ -35,7 +37,7 @@ func (s *Search) Run() bool {
 		s.run = sim.Run
 	}
 	for range s.Jobs {
-		s.codecs = append(s.codecs, sim.NewCodec())
+		s.codecs = append(s.codecs, cluster.NewCodec())
 	}
 	s.Whole = s.try(0, nil)
 	if s.Whole.Outcome == sim.OK {
@@ -61,7 +63,7 @@ func (s *Search) tell() {
 }
 
 // try runs the seed with an edit.
-func (s *Search) try(job int, e *sim.Edit) sim.Result {
+func (s *Search) try(job int, e *scenario.Edit) sim.Result {
 	cfg := s.Config
 	cfg.Edit, cfg.Codec = e, s.codecs[job]
 	return s.run(cfg)
@@ -74,7 +76,7 @@ func (s *Search) same(r *sim.Result) bool {
 
 // first tries candidates, several at once, and takes the first in their order that fails as the seed does; so it is the same one however many run at once. It returns its
 // number, or -1.
-func (s *Search) first(candidates []sim.Edit) int {
+func (s *Search) first(candidates []scenario.Edit) int {
 	for from := 0; from < len(candidates) && !s.over(); from += s.Jobs {
 		some := candidates[from:min(from+s.Jobs, len(candidates))]
 		results := make([]sim.Result, len(some))
@@ -104,7 +106,7 @@ func (s *Search) first(candidates []sim.Edit) int {
 func (s *Search) trim() {
 	kept := s.Edit.Faults[:0]
 	for _, b := range s.Edit.Faults {
-		if b.At <= s.Least.Virtual || b.From == sim.FromEnd {
+		if b.At <= s.Least.Virtual || b.From == scenario.FromEnd {
 			kept = append(kept, b)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"odradek/sim"
+	"odradek/sim/scenario"
 )
 
 // Clock writes a virtual time in seconds, with three digits.
@@ -27,7 +28,7 @@ func Seconds(text string) string {
 }
 
 // OptionLines are a seed's options, a line each.
-func OptionLines(o *sim.Options) []string {
+func OptionLines(o *scenario.Options) []string {
 	lines := o.Lines()
 	for i := range lines {
 		lines[i] = Seconds(lines[i])

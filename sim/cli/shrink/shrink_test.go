@@ -15,6 +15,8 @@ import (
 
 	"odradek/linearizability"
 	"odradek/sim"
+	"odradek/sim/cluster"
+	"odradek/sim/scenario"
 )
 
 // needy judges a run by an oracle of the test's own: it fires when the power fails after c0 has given something. So one fault and one batch are the least that can be left.
@@ -46,7 +48,8 @@ func onPaper(cfg sim.Config) sim.Result {
 // small is one search that several tests look at.
 var small = sync.OnceValue(func() *Search {
 	for seed := range uint64(50) {
-		s := &Search{Config: sim.Config{Options: sim.Draw(seed, sim.Profile{Name: sim.Brief, Rate: sim.Usual})}, Jobs: 2, Most: time.Hour, run: needy}
+		s := &Search{Config: sim.Config{Options: scenario.Draw(seed,
+			scenario.Profile{Name: scenario.Brief, Rate: scenario.Usual})}, Jobs: 2, Most: time.Hour, run: needy}
 		r := needy(s.Config)
 		if z := SizeOf(&r); r.Outcome != sim.OK && z.Faults > 10 && z.Batches > 10 && z.Clients == 2 {
 			s.Run()
@@ -57,7 +60,8 @@ var small = sync.OnceValue(func() *Search {
 })
 
 func search(seed uint64, jobs int, judge func(sim.Config) sim.Result) *Search {
-	s := &Search{Config: sim.Config{Options: sim.Draw(seed, sim.Profile{Name: sim.Brief, Rate: sim.Usual})}, Jobs: jobs, Most: time.Hour, run: judge}
+	s := &Search{Config: sim.Config{Options: scenario.Draw(seed,
+		scenario.Profile{Name: scenario.Brief, Rate: scenario.Usual})}, Jobs: jobs, Most: time.Hour, run: judge}
 	s.Run()
 	return s
 }
@@ -102,9 +106,10 @@ func TestNeverGrows(t *testing.T) {
 		}
 		return r
 	}
-	s := &Search{Config: sim.Config{Options: sim.Draw(4, sim.Profile{Name: sim.Brief, Rate: sim.Usual})}, Jobs: 2, Most: time.Hour, run: fickle}
+	s := &Search{Config: sim.Config{Options: scenario.Draw(4,
+		scenario.Profile{Name: scenario.Brief, Rate: scenario.Usual})}, Jobs: 2, Most: time.Hour, run: fickle}
 	last := [3]int{1 << 30, 1 << 30, 1 << 30}
-	s.taken = func(e *sim.Edit) {
+	s.taken = func(e *scenario.Edit) {
 		now := [3]int{len(e.Faults), 0, int(e.Ends)}
 		for _, c := range e.Clients {
 			now[1] += len(c.Batches)
@@ -137,7 +142,8 @@ func TestKeepsTheOracle(t *testing.T) {
 	if s := search(seed, 2, sim.Run); s.Whole.Outcome != sim.OK || s.Runs > 0 {
 		t.Error("a seed that does not fail was shrunk")
 	}
-	s := &Search{Config: sim.Config{Options: sim.Draw(seed, sim.Profile{Name: sim.Brief, Rate: sim.Usual})}, Jobs: 2, run: needy}
+	s := &Search{Config: sim.Config{Options: scenario.Draw(seed,
+		scenario.Profile{Name: scenario.Brief, Rate: scenario.Usual})}, Jobs: 2, run: needy}
 	if s.Run(); !s.Cut || s.Runs > 0 || s.Least.Digest != s.Whole.Digest {
 		t.Error("without time something was tried")
 	}
@@ -159,7 +165,7 @@ func TestFile(t *testing.T) {
 	if r := sim.Run(sim.Config{Options: *o, Edit: e}); r.Digest != s.Least.Digest {
 		t.Errorf("digest %v from the file, %v before", r.Digest, s.Least.Digest)
 	}
-	other := sim.Draw(o.Seed+1, o.Profile)
+	other := scenario.Draw(o.Seed+1, o.Profile)
 	if _, err := Read(path, &other); err == nil {
 		t.Error("a file of another seed is taken")
 	}
@@ -176,22 +182,25 @@ func TestFile(t *testing.T) {
 
 // invented is a story of which every line is known.
 func invented() *Story {
-	o := sim.Draw(1, sim.Profile{Name: sim.Brief, Rate: sim.Usual})
+	o := scenario.Draw(1, scenario.Profile{Name: scenario.Brief, Rate: scenario.Usual})
 	ms := sim.Millisecond
 	t := &Story{Options: o, Part: "t0-0", Result: sim.Result{Seed: 1, Outcome: sim.Correctness, Oracle: "R9", Found: "t0-0: <lost> & gone", Virtual: 900 * ms, Events: 7},
-		Edit: sim.Edit{Ends: 500 * ms, CalmNet: true, Faults: []sim.Blow{{At: 200 * ms, Kind: 1, From: sim.FromKind}},
-			Clients: []sim.ClientEdit{{Batches: []sim.Give{{At: 100 * ms}}, Steady: true, NoAlters: true, NoChurn: true}, {NoReads: true, Steady: true, NoAlters: true, NoChurn: true}}}}
+		Edit: scenario.Edit{Ends: 500 * ms, CalmNet: true,
+			Faults: []scenario.Blow{{At: 200 * ms, Kind: 1, From: scenario.FromKind}},
+			Clients: []scenario.ClientEdit{{Batches: []scenario.Give{{At: 100 * ms}}, Steady: true, NoAlters: true,
+				NoChurn: true}, {NoReads: true, Steady: true, NoAlters: true, NoChurn: true}}}}
 	for _, line := range []string{"0 n0 starts", "200000000 n0 down without power", "200000000 n0 fault power loss", "300000000 n0 starts", "300000000 n0 noise", "500000000 world phase 1",
 		"900000000 world correctness R9: t0-0: <lost> & gone"} {
 		t.hear([]byte(line + "\n"))
 	}
-	t.enter(&sim.Record{Times: []sim.Time{0, 100 * ms, 150 * ms, 400 * ms, 900 * ms}, History: linearizability.History{
-		{Op: linearizability.Client, Process: 0},
-		{Op: linearizability.Produce, Process: 0, Topic: "t0", Call: 2, Return: 3, Outcome: linearizability.OK, Acks: -1, Offset: 0, Values: []uint64{1<<32 | 1, 1<<32 | 2}},
-		{Op: linearizability.Produce, Process: 0, Topic: "t0", Call: 4, Return: -1, Outcome: linearizability.Unknown, Offset: -1, Values: []uint64{1<<32 | 3}},
-		{Op: linearizability.Produce, Process: 1, Topic: "t1", Call: 4, Return: -1, Outcome: linearizability.Unknown, Offset: -1, Values: []uint64{2<<32 | 1}},
-		{Op: linearizability.Final, Process: 2, Topic: "t0", Call: 5, Return: 5, Offset: 0, Next: 0},
-	}})
+	t.enter(&cluster.Record{Times: []sim.Time{0, 100 * ms, 150 * ms, 400 * ms, 900 * ms},
+		History: linearizability.History{
+			{Op: linearizability.Client, Process: 0},
+			{Op: linearizability.Produce, Process: 0, Topic: "t0", Call: 2, Return: 3, Outcome: linearizability.OK, Acks: -1, Offset: 0, Values: []uint64{1<<32 | 1, 1<<32 | 2}},
+			{Op: linearizability.Produce, Process: 0, Topic: "t0", Call: 4, Return: -1, Outcome: linearizability.Unknown, Offset: -1, Values: []uint64{1<<32 | 3}},
+			{Op: linearizability.Produce, Process: 1, Topic: "t1", Call: 4, Return: -1, Outcome: linearizability.Unknown, Offset: -1, Values: []uint64{2<<32 | 1}},
+			{Op: linearizability.Final, Process: 2, Topic: "t0", Call: 5, Return: 5, Offset: 0, Next: 0},
+		}})
 	t.order()
 	return t
 }

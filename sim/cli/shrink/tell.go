@@ -14,6 +14,8 @@ import (
 
 	"odradek/linearizability"
 	"odradek/sim"
+	"odradek/sim/cluster"
+	"odradek/sim/scenario"
 )
 
 // Size is how much a run has of what shrinking leaves out.
@@ -33,8 +35,8 @@ func SizeOf(r *sim.Result) Size {
 // Story is what happened in a run, in order.
 type Story struct {
 	Result  sim.Result
-	Options sim.Options
-	Edit    sim.Edit
+	Options scenario.Options
+	Edit    scenario.Edit
 	Part    string // that the oracle names; "" if it names none
 	Lines   []Line
 	Ops     []Op
@@ -89,7 +91,7 @@ var partitionName = regexp.MustCompile(`\b(t[0-9]+|churn)-[0-9]+\b`)
 // Tell runs what is left once more, and writes down what happens.
 func (s *Search) Tell() *Story {
 	cfg := s.Config
-	record := new(sim.Record)
+	record := new(cluster.Record)
 	t := &Story{Options: s.Config.Options, Edit: s.Edit}
 	cfg.Edit, cfg.Record = &s.Edit, record
 	cfg.Trace = t.hear
@@ -147,7 +149,7 @@ func (t *Story) hear(line []byte) {
 }
 
 // enter takes what clients did: of the partition of the finding, or of all if it names none.
-func (t *Story) enter(r *sim.Record) {
+func (t *Story) enter(r *cluster.Record) {
 	for _, op := range r.History {
 		name := fmt.Sprintf("%s-%d", op.Topic, op.Partition)
 		if op.Op == linearizability.Client || t.Part != "" && name != t.Part {

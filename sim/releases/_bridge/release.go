@@ -10,8 +10,8 @@ import (
 	"odradek/core/image"
 	"odradek/core/quorum"
 	"odradek/core/record"
-	"odradek/sim"
 	"odradek/sim/releases/translate"
+	"odradek/sim/scenario"
 
 	oldcore "released/core"
 	oldcontract "released/core/contract"
@@ -36,7 +36,7 @@ var commit string
 
 func init() { release = newRelease() }
 
-// releasedMain is a sim.Release.
+// releasedMain is a scenario.Release.
 type releasedMain struct {
 	types translate.Translator
 	codec oldcodec.Codec
@@ -57,7 +57,7 @@ func (r *releasedMain) Runs(feature string, level int16) bool {
 	})
 }
 
-func (r *releasedMain) Start(wall func() record.UnixMillis) (sim.Core, sim.Wire) {
+func (r *releasedMain) Start(wall func() record.UnixMillis) (scenario.Core, scenario.Wire) {
 	p := &process{types: &r.types, core: oldcore.New(), wall: wall}
 	p.preparer.Codec = &r.codec
 	return p, p

@@ -5,8 +5,8 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/net/wire"
-	"odradek/sim"
 	"odradek/sim/releases/translate"
+	"odradek/sim/scenario"
 
 	oldapi "released/core/api"
 	oldcontract "released/core/contract"
@@ -20,7 +20,7 @@ type conn struct {
 	p *process
 }
 
-func (p *process) NewConn(info wire.Info) sim.Conn {
+func (p *process) NewConn(info wire.Info) scenario.Conn {
 	return conn{oldwire.NewConn(translate.To[oldwire.Info](p.types, &info)), p}
 }
 
@@ -47,7 +47,7 @@ type peer struct {
 	types *translate.Translator
 }
 
-func (p *process) NewPeer(clientID string, limits wire.PeerLimits, frames wire.Pool) sim.Peer {
+func (p *process) NewPeer(clientID string, limits wire.PeerLimits, frames wire.Pool) scenario.Peer {
 	var old oldwire.Pool
 	if frames != nil {
 		old = pool{frames}

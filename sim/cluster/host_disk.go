@@ -1,0 +1,372 @@
+package cluster
+
+import (
+	"slices"
+	"strings"
+
+	"odradek/core/contract"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/disk/segment"
+)
+
+// Lane names events that must not overtake one another: the Written of a stream, its Durable, the requests of a connection.
+type Lane struct {
+	Kind   contract.EventKind
+	stream stream.ID
+	conn   contract.ConnID
+}
+
+func laneOf(ev *contract.Event) Lane {
+	switch ev.Kind {
+	case contract.EvWritten, contract.EvDurable, contract.EvCheckpointed:
+		return Lane{Kind: ev.Kind, stream: ev.Stream}
+	case contract.EvSwapped, contract.EvTruncated:
+		return Lane{Kind: contract.EvTruncated, stream: ev.Stream}
+	}
+	return Lane{Kind: ev.Kind}
+}
+
+// LogDir is one log directory of a process, with what the production store keeps for each: a queue, a round in flight.
+type LogDir struct {
+	n      *Node
+	root   string // where it lies on the node's disk: empty, or a folder with a slash
+	Dir    *segment.Dir
+	Lost   bool // the core has given it up
+	failed bool // at the end of a stop: it has failed, whether the core knows or not
+
+	queue    []contract.DiskOp
+	writing  bool // an evWrite is coming
+	blocked  bool // the first of queue waits for the round in flight
+	stores   []contract.Store
+	storing  bool
+	round    *segment.Round
+	unsynced string        // the path of a step that was made to fail; "": none was
+	early    string        // likewise of a folder that was made ahead of its Create, which says so
+	steps    []int         // of the round, still to be made
+	syncing  bool          // an evSyncBegin is coming
+	Swap     *segment.Swap // under way; an evSwap is coming
+	changes  []segment.FileChange
+}
+
+// later schedules an event of the directory after a drawn delay.
+func (d *LogDir) later(k Kind) { d.n.later(k, uint64(d.Dir.ID())) }
+
+// SlowMost is the longest that an operation of a slow disk takes: as much later than the disk is slow.
+const SlowMost = 2 * Second
+
+// later schedules an event of the disk after a drawn delay.
+func (n *Node) later(k Kind, number uint64) {
+	d := n.W.Opt.Disk.Draw(&n.RNG)
+	if n.W.Now < n.SlowUntil {
+		d = min(d*n.SlowBy, SlowMost)
+	}
+	n.W.After(d, Event{Kind: k, N: number, Who: n.ID, Life: n.Life})
+}
+
+// handle lets an event of a directory happen.
+func (d *LogDir) handle(k Kind) {
+	switch k {
+	case EvWrite:
+		d.write()
+	case EvSyncBegin:
+		d.beginSync()
+	case EvSyncStep:
+		d.syncStep()
+	case EvSyncEnd:
+		d.endSync()
+	case EvStore:
+		d.store()
+	case EvSwap:
+		d.swapStep()
+	}
+}
+
+// queueDisk takes over what a Step wants of the disk.
+func (n *Node) queueDisk() {
+	p := n.P
+	for i := range p.Fx.Disk {
+		op := &p.Fx.Disk[i]
+		switch op.Kind {
+		case contract.DiskAppend:
+			n.W.Epochs.Appended(n.lastStep(), op)
+		case contract.DiskCreate:
+			n.Logs.CheckCreated(p.Dirs[op.Dir].known(), op)
+		}
+		n.route(op)
+	}
+	for i := range p.Fx.Stores {
+		d := p.Dirs[p.Fx.Stores[i].Slot.Dir]
+		d.stores = append(d.stores, p.Fx.Stores[i])
+	}
+	p.jobs = append(p.jobs, p.Fx.Jobs...)
+	for i := range p.Fx.Jobs {
+		n.later(EvJob, uint64(p.Fx.Jobs[i].ID))
+	}
+	for _, d := range p.Dirs {
+		d.arm()
+	}
+}
+
+// arm has the stages run that have something to do.
+func (d *LogDir) arm() {
+	if len(d.queue) > 0 && !d.blocked && !d.writing {
+		d.writing = true
+		d.later(EvWrite)
+	}
+	if len(d.stores) > 0 && !d.storing {
+		d.storing = true
+		d.later(EvStore)
+	}
+}
+
+// write carries out a drawn part of the queue, in order for each stream.
+func (d *LogDir) write() {
+	n := d.n
+	d.writing = false
+	ops := d.choose()
+	var events []contract.Event
+	if a := d.Dir.Ahead(ops); a != nil && n.W.Opt.Ahead() {
+		other := n.injected
+		n.injected = ""
+		for i := range a.Steps() {
+			if a.Step(i); n.Cut {
+				return
+			}
+		}
+		d.early, n.injected = d.early+n.injected, other
+		events = d.Dir.Take(a, nil)
+	}
+	n.Recovers = slices.ContainsFunc(ops, func(op contract.DiskOp) bool { return op.Kind == contract.DiskTruncate })
+	done, events := d.Dir.Write(ops, events)
+	n.Recovers = false
+	for _, name := range d.Dir.Doomed() {
+		if err := d.Dir.Remove(name); err != nil && !n.Cut {
+			events = d.Dir.GiveUp(ops[0].Stream, err, events)
+		}
+	}
+	if n.Cut {
+		return
+	}
+	for i := range ops[:done] {
+		if op := &ops[i]; op.Kind == contract.DiskCreate {
+			n.W.ClientHooks.OnLogCreated(op.Topic, op.Stream.Partition)
+		}
+		if f := ops[i].Batch.Frame; f != record.NoFrame && !n.W.Cfg.Broken.ReleaseEarly &&
+			!n.W.Cfg.Broken.ReleaseNever {
+			n.P.pool.Release(f)
+		}
+	}
+	if done < len(ops) {
+		d.queue = append(append([]contract.DiskOp(nil), ops[done:]...), d.queue...)
+		d.blocked = true
+	}
+	if !slices.ContainsFunc(d.queue, func(op contract.DiskOp) bool { return op.Kind == contract.DiskCreate }) {
+		n.injected, d.early = n.injected+d.early, ""
+	}
+	d.takeChanges()
+	d.checkPassedOver()
+	d.endHolds(ops[:done])
+	if !n.W.Cfg.BlackBox {
+		n.Logs.CheckMirror(d.known(), CoreView{n.P.Core}, slices.DeleteFunc(slices.Clone(ops[:done]), n.isBehind),
+			d.queue, n.P.swapping)
+	}
+	for i := range events {
+		ev := events[i]
+		n.Tell(laneOf(&ev), ev)
+		if ev.Kind == contract.EvWritten && n.W.Cfg.Broken.WrittenDurable {
+			ev.Kind = contract.EvDurable
+			n.Tell(laneOf(&ev), ev)
+		}
+	}
+	d.armSync()
+	d.armSwap()
+	d.arm()
+}
+
+// choose takes operations from the queue: all, the first few, or those of one stream.
+func (d *LogDir) choose() []contract.DiskOp {
+	rng, queue := &d.n.RNG, d.queue
+	switch rng.IntN(4) {
+	case 0:
+		k := 1 + rng.IntN(len(queue))
+		d.queue = append([]contract.DiskOp(nil), queue[k:]...)
+		return queue[:k:k]
+	case 1:
+		var ops, rest []contract.DiskOp
+		id := queue[rng.IntN(len(queue))].Stream
+		for i := range queue {
+			if queue[i].Stream == id {
+				ops = append(ops, queue[i])
+			} else {
+				rest = append(rest, queue[i])
+			}
+		}
+		d.queue = rest
+		return ops
+	}
+	d.queue = nil
+	return queue
+}
+
+// takeChanges closes files and unmaps indexes that have left their log: nothing of them is lent out between events.
+func (d *LogDir) takeChanges() {
+	d.changes = d.Dir.TakeChanges(d.changes[:0])
+	for i := range d.changes {
+		if d.changes[i].Gone {
+			_ = d.changes[i].File.Close() // nothing was promised of it
+		}
+		for _, m := range d.changes[i].Maps {
+			_ = m.Unmap()
+		}
+	}
+}
+
+// checkPassedOver has an oracle look at what the directory made of an operation that was made to
+// fail.
+func (d *LogDir) checkPassedOver() {
+	n := d.n
+	if n.injected == "" || !strings.HasPrefix(n.injected, d.root) {
+		return
+	}
+	if !n.Cut {
+		n.Logs.CheckPassedOver(d.known(), n.injected)
+	}
+	n.injected = ""
+}
+
+func (d *LogDir) armSync() {
+	if d.round == nil && !d.syncing {
+		d.syncing = true
+		d.later(EvSyncBegin)
+	}
+}
+
+// beginSync starts a round over what was written so far. Its steps are made one by one in drawn order, with writes between them.
+func (d *LogDir) beginSync() {
+	d.syncing = false
+	if d.round = d.Dir.BeginSync(); d.round == nil {
+		return
+	}
+	d.steps = d.steps[:0]
+	other := d.n.injected
+	d.n.injected = ""
+	good := d.n.W.Cfg.Broken.DurableUnsynced || d.round.Write()
+	d.unsynced, d.n.injected = d.unsynced+d.n.injected, other
+	if d.n.Cut {
+		return
+	}
+	if !good {
+		d.nextStep()
+		return
+	}
+	for i := range d.round.Steps() {
+		d.steps = append(d.steps, i)
+		j := d.n.RNG.IntN(i + 1)
+		d.steps[i], d.steps[j] = d.steps[j], d.steps[i]
+	}
+	d.nextStep()
+}
+
+func (d *LogDir) nextStep() {
+	if len(d.steps) > 0 {
+		d.later(EvSyncStep)
+	} else {
+		d.later(EvSyncEnd)
+	}
+}
+
+func (d *LogDir) syncStep() {
+	i := d.steps[len(d.steps)-1]
+	d.steps = d.steps[:len(d.steps)-1]
+	other := d.n.injected
+	d.n.injected = ""
+	if !d.n.W.Cfg.Broken.DurableUnsynced && !d.round.Step(i) {
+		d.steps = d.steps[:0] // after a failure no further step is made
+	}
+	d.unsynced, d.n.injected = d.unsynced+d.n.injected, other // the end of the round says so
+	if !d.n.Cut {
+		d.nextStep()
+	}
+}
+
+func (d *LogDir) endSync() {
+	events := d.Dir.EndSync(d.round, nil)
+	d.n.injected += d.unsynced
+	d.round, d.blocked, d.unsynced = nil, false, ""
+	d.checkPassedOver()
+	d.takeChanges()
+	for i := range events {
+		d.n.Tell(laneOf(&events[i]), events[i])
+	}
+	d.armSync()
+	d.armSwap()
+	d.arm()
+}
+
+// store replaces one small file.
+func (d *LogDir) store() {
+	s := d.stores[0]
+	d.stores = d.stores[1:]
+	d.storing = false
+	if !d.n.W.Cfg.BlackBox {
+		d.n.Logs.CheckStored(d.known(), &s, d.n.P.View.Image)
+	}
+	ev, ok := d.Dir.Store(s)
+	if d.n.Cut {
+		return
+	}
+	d.checkPassedOver()
+	if ok && ev.Kind == contract.EvStored {
+		delete(d.n.Disk.Rotten, d.root+s.Slot.Name) // it is another file now
+	}
+	if ok {
+		d.n.Tell(laneOf(&ev), ev)
+	}
+	d.arm()
+}
+
+// job reads what a Locate or Load asks for, as it is now.
+func (n *Node) job(id contract.JobID) {
+	p := n.P
+	for i := range p.jobs {
+		if p.jobs[i].ID != id {
+			continue
+		}
+		job := p.jobs[i]
+		p.jobs = append(p.jobs[:i], p.jobs[i+1:]...)
+		var ev contract.Event
+		if job.Kind == contract.JobCompact {
+			n.compact(&job)
+			return
+		}
+		if segment.IsUpkeep(&job) {
+			n.upkeep(&job)
+			return
+		}
+		if job.Slot.Name != "" {
+			ev = p.Dirs[job.Slot.Dir].Dir.LoadSlot(&job)
+		} else {
+			ev = segment.Answer(&job, n.viewed, n.codec())
+		}
+		if !n.Cut {
+			n.W.After(n.W.Opt.Core.Draw(&n.RNG), Event{Kind: EvCore, Who: n.ID, Life: n.Life, Core: n.W.eventOf(ev)})
+		}
+		return
+	}
+}
+
+func (n *Node) viewed(id stream.ID) (segment.View, func(), bool) {
+	v, ok := n.view(id)
+	return v, func() {}, ok
+}
+
+// view returns a stream's files as they are, wherever they lie.
+func (n *Node) view(id stream.ID) (segment.View, bool) {
+	if d := n.P.Where[id]; d != nil {
+		return d.Dir.View(id)
+	}
+	return segment.View{}, false
+}
+
+func (n *Node) codec() *Codec { return n.W.Codec }

@@ -1,0 +1,170 @@
+package cluster
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"odradek/core/config"
+	"odradek/core/contract"
+	"odradek/core/image"
+	"odradek/core/stream"
+	"odradek/sim/mark"
+	"odradek/sim/oracle"
+)
+
+// The judges of sim/oracle are shown every event of the core and what it led to, and what each
+// start has found.
+
+// CoreView is what oracles see of a core.
+type CoreView struct{ C *machine }
+
+func (v CoreView) Look(id stream.ID) (oracle.LogState, bool) {
+	s, here := v.C.lookAtLog(id)
+	return oracle.LogState{Topic: s.Topic, LogStart: s.LogStart, HighWatermark: s.HighWatermark, LogEnd: s.LogEnd,
+		Written: s.Written, Durable: s.Durable, Bytes: s.Bytes, Leading: s.Leading, Failed: s.Failed}, here
+}
+
+func (v CoreView) Quorum() oracle.QuorumState {
+	q := v.C.Quorum()
+	return oracle.QuorumState{Leads: Leads(&q), Active: q.Active, Epoch: q.Epoch, HighWatermark: q.HighWatermark}
+}
+
+func (v CoreView) Coordinates() (list []stream.ID) {
+	for _, at := range v.C.Coordinates() {
+		list = append(list, at.Stream)
+	}
+	return list
+}
+
+// lastStep is what the node has done last, as oracles are shown it.
+func (n *Node) lastStep() *oracle.Step { return &n.P.did }
+
+// observe shows the oracles an event of the core with its effects.
+func (n *Node) observe(ev *contract.Event) {
+	w := n.W
+	n.P.did = oracle.Step{Node: n.Self(), Life: n.Life, Event: ev, Effects: &n.P.Fx, Core: CoreView{n.P.Core},
+		Image: n.P.View.Image, Released: n.P.Core.Released()}
+	if !w.Alone() && n.P.Booted && !w.Cfg.BlackBox {
+		if !n.halts() {
+			w.Quorum.Observe(n.lastStep())
+		}
+		if n.P.Fx.Publish != nil { // what it changes acts within the Step
+			w.publishes(n.P.Fx.Publish)
+		}
+		w.Replicas.Observe(n.lastStep())
+		w.Moves.Observe(n.lastStep())
+		n.catchUp.Observe(n.lastStep(), w.Now)
+	}
+	if w.Groups != nil {
+		w.Groups.Observe(n.lastStep(), w.Newest)
+		w.FaultHooks.AfterGroupStep(n, ev)
+	}
+	if w.Txns != nil {
+		w.Txns.Observe(n.lastStep())
+		n.noteMarkers(ev)
+	}
+	switch ev.Kind {
+	case contract.EvIOFailed:
+		n.Logs.CheckGivenUp(n.lastStep(), n.P.Dirs[ev.Dir].known())
+	case contract.EvRequest:
+		if c := n.P.Conns[ev.Request.Conn]; c != nil && !w.Cfg.BlackBox {
+			n.P.answers.Asked(&c.asked, n.moment(), ev.Request)
+		}
+		if !w.Cfg.BlackBox {
+			n.P.answers.CheckParked(n.moment(), n.lastStep())
+		}
+	case contract.EvTruncated:
+		w.mendedAll()
+	}
+	if !w.Cfg.BlackBox {
+		n.Logs.Observe(n.lastStep(), w.Newest)
+	}
+	if slices.ContainsFunc(n.P.Fx.Stores, func(s contract.Store) bool {
+		return strings.HasPrefix(s.Slot.Name, stream.MetadataName) && strings.HasSuffix(s.Slot.Name, ".checkpoint")
+	}) {
+		w.Reach(mark.Snapshot)
+	}
+}
+
+// moment is how things stand with the process.
+func (n *Node) moment() *oracle.Moment {
+	return &oracle.Moment{Now: n.W.Now, Paused: n.PausedUntil, Slow: n.SlowUntil + SlowMost, Lossy: n.W.LossyUntil,
+		Stopping: n.P.Stopping, Unheard: !n.W.Alone() && n.W.Now-n.P.answered > n.session/2,
+		Released: n.P.Core.Released(), Core: CoreView{n.P.Core}, Image: n.P.View.Image}
+}
+
+// observeImage shows the oracles metadata that are about to be published.
+func (n *Node) observeImage(img *image.Image) {
+	w := n.W
+	switch {
+	case !w.Alone():
+		w.publishes(img)
+		if !w.Cfg.BlackBox && w.Quorum.Published(n.Self(), img) {
+			w.Replicas.FirstPublished(img)
+		}
+	case !w.Cfg.BlackBox && w.Refusal == nil: // damaged metadata may be the beginning of others
+		w.images.Published(img)
+	}
+}
+
+// observeStart shows the oracles what recovery has made of the disk.
+func (n *Node) observeStart(opened []contract.Event) {
+	w := n.W
+	if !w.Alone() {
+		w.Quorum.Recovered(n.Self())
+		w.Replicas.Started(n.Self())
+		n.catchUp = oracle.NewCopies(findings{w}, w.Opt.Moves.FollowerRate)
+	}
+	if w.Cfg.BlackBox {
+		return
+	}
+	for _, d := range n.P.Dirs {
+		n.Logs.CheckLeftovers(d.known())
+	}
+	if w.Refusal == nil {
+		n.checkPutBack()
+		n.checkIndexed()
+	}
+	n.Logs.Started()
+	for i := range opened {
+		id, o := opened[i].Stream, opened[i].Opened
+		d, name := n.P.Where[id], fmt.Sprintf("%s-%d", o.Topic, id.Partition)
+		if d == nil { // its folder is lost
+			continue
+		}
+		r := oracle.Recovery{ID: id, Opened: o, Dir: d.known(), Folder: d.root + name + "/"}
+		n.Logs.Recovered(&r)
+		if !w.Alone() && o.Damage == "" {
+			w.Replicas.Recovered(n.Self(), id, o, r.Folder)
+		}
+	}
+	if w.Refusal == nil {
+		n.Logs.CheckFound(opened)
+	}
+}
+
+// checkCoordinators shows an oracle what each coordinator has, and the files of its log, which hold
+// all that was appended.
+func (n *Node) checkCoordinators() {
+	if n.P.Core.Released() {
+		return
+	}
+	for _, at := range n.P.Core.Coordinates() {
+		name := fmt.Sprintf("%s-%d", config.GroupsTopic, at.Stream.Partition)
+		folder := n.P.Where[at.Stream].root + name
+		names, err := n.Disk.Names(folder)
+		if err != nil {
+			continue // its name is about to change
+		}
+		var files [][]byte
+		for _, path := range oracle.LogFiles(folder, names) {
+			data, _ := n.Disk.Peek(path)
+			files = append(files, data)
+		}
+		oracle.CheckCoordinator(findings{n.W}, n.Name, name, at.Machine, files)
+	}
+}
+
+// CoreView returns the view that oracles have of the process's core.
+func (p *process) CoreView() CoreView { return CoreView{p.Core} }

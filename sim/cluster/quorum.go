@@ -1,0 +1,67 @@
+package cluster
+
+import (
+	"fmt"
+
+	"odradek/core"
+	"odradek/core/quorum"
+	"odradek/core/record"
+)
+
+// Quorum is the state of the node's part in the quorum.
+func (n *Node) Quorum() core.QuorumState { return n.P.Core.Quorum() }
+
+// Leads reports whether a node leads the quorum, by its own word.
+func Leads(q *core.QuorumState) bool { return q.Role == quorum.Leader }
+
+// QuorumLeader is the node that leads in the latest epoch; nil if none is known.
+func (w *World) QuorumLeader() *Node {
+	for _, n := range w.Voters() {
+		if n.P == nil || !n.P.Booted {
+			continue
+		}
+		if q := n.Quorum(); Leads(&q) && q.Epoch == w.Quorum.Epoch() {
+			return n
+		}
+	}
+	return nil
+}
+
+// States is what each node says of the quorum.
+func (w *World) States() (text string) {
+	for _, n := range w.Nodes {
+		if n.P == nil || !n.P.Booted {
+			text += n.Name + " is down; "
+			continue
+		}
+		q := n.Quorum()
+		text += fmt.Sprintf("%s: leader %d epoch %d committed %d end %d; ", n.Name, q.Leader, q.Epoch, q.HighWatermark,
+			q.LogEnd)
+	}
+	return text
+}
+
+// Disagree says how nodes differ; "": all have the same log, and all of it is committed.
+func (w *World) Disagree() string {
+	leaders := 0
+	end := record.NoOffset
+	for _, n := range w.Nodes {
+		if n.P == nil || !n.P.Booted {
+			return w.States()
+		}
+		q := n.Quorum()
+		if Leads(&q) {
+			leaders++
+		}
+		if end < 0 {
+			end = q.LogEnd
+		}
+		if q.LogEnd != end || q.HighWatermark != end || n.P.View.Image == nil || n.P.View.Image.Offset() != end-1 {
+			return w.States()
+		}
+	}
+	if leaders != 1 {
+		return fmt.Sprintf("%d leaders: %s", leaders, w.States())
+	}
+	return ""
+}

@@ -1,0 +1,294 @@
+package cluster
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"odradek/core/access"
+	"odradek/core/config"
+	"odradek/core/contract"
+	"odradek/core/evidence"
+	"odradek/core/image"
+	"odradek/core/query"
+	"odradek/core/stream"
+	"odradek/disk/segment"
+	"odradek/disk/vfs"
+	"odradek/net/wire"
+	"odradek/sim/mark"
+	"odradek/sim/scenario"
+)
+
+// config reads the configuration of a start. It is that of the start before, mostly.
+func (n *Node) config(entries []config.Entry) (cfg *config.Node, err error) {
+	if n.Cfg == nil || !slices.Equal(entries, n.entries) {
+		n.Cfg, err = config.ParseNode(entries)
+		n.entries = entries
+	}
+	return n.Cfg, err
+}
+
+// recoverDirs returns Boot and then, in drawn order, Opened for each stream.
+func (n *Node) recoverDirs() ([]contract.Event, error) {
+	p := n.P
+	boot := &contract.Boot{NodeID: n.Self(), Incarnation: n.NewUUID()}
+	p.Incarnation = boot.Incarnation
+	n.ids.Bytes(boot.Seed[:])
+	boot.Config = append(n.identity(), n.W.Opt.Node...)
+	if n.W.Opt.Nodes[n.ID].Kafkas {
+		boot.Config = append(boot.Config, scenario.KafkasTimes()...)
+	}
+	if err := n.openDirs(boot); err != nil {
+		return nil, err
+	}
+	var entries []config.Entry
+	for _, kv := range boot.Config {
+		entries = append(entries, config.Entry{Key: kv.Key, Value: kv.Value})
+	}
+	cfg, err := n.config(entries)
+	if err != nil {
+		return nil, err
+	}
+	if boot.Snapshots, boot.Bootstrap, err = p.Dirs[0].Dir.Snapshots(); err != nil {
+		return nil, err
+	}
+	events := []contract.Event{{Kind: contract.EvBoot, Boot: boot}}
+	var all []*segment.Dir
+	for _, d := range p.Dirs {
+		all = append(all, d.Dir)
+	}
+	folders, err := segment.AllFolders(all)
+	if err != nil {
+		return nil, err
+	}
+	for i, d := range p.Dirs {
+		if events, err = d.recover(folders[i], boot, events); err != nil {
+			return nil, err
+		}
+	}
+	segment.Moved(all)
+	if boot.Futures, err = segment.Futures(all); err != nil {
+		return nil, err
+	}
+	for _, d := range p.Dirs {
+		if events, err = d.enlist(boot, events); err != nil {
+			return nil, err
+		}
+	}
+	for i := len(events) - 1; i > 1; i-- {
+		j := 1 + n.RNG.IntN(i)
+		events[i], events[j] = events[j], events[i]
+	}
+	if err := n.readQuorum(boot); err != nil {
+		return nil, err
+	}
+	for _, d := range p.Dirs {
+		n.Logs.CheckEntries(d.known(), events[1:])
+	}
+	n.observeStart(events[1:])
+	boot.Streams = len(events) - 1
+	p.Streams = boot.Streams
+	p.View = query.View{Self: boot.NodeID, ClusterID: boot.ClusterID, Config: cfg}
+	empty := p.View
+	empty.Image = image.Empty()
+	p.env = wire.NewEnv(&empty, n.prepare, nil)
+	p.rights, _ = access.SettingsOf(cfg)
+	p.env.Authorize(p.rights, nil, false)
+	return events, nil
+}
+
+// readQuorum reads the files that say how the node takes part in the quorum.
+func (n *Node) readQuorum(boot *contract.Boot) (err error) {
+	dir := n.P.Dirs[0].Dir
+	if boot.QuorumState, err = dir.ReadOptional(contract.QuorumStateSlot.Name); err != nil {
+		return err
+	}
+	if n.W.Membership != nil {
+		boot.Quorum = n.W.Membership.Start(n)
+	}
+	boot.Quorum.Conflict, err = dir.ReadOptional(evidence.ConflictFile)
+	return err
+}
+
+// openDirs opens and identifies the directories: the whole disk if there is one, else a folder for each. Clean marks go before anything is written.
+func (n *Node) openDirs(boot *contract.Boot) error {
+	disk := n.Disk.Mount()
+	for i := range n.W.Opt.Dirs {
+		d := &LogDir{n: n}
+		var fs vfs.FS = disk
+		if n.W.Opt.Dirs > 1 {
+			d.root = fmt.Sprintf("d%d/", i)
+			if err := disk.Mkdir(d.root[:2]); err != nil && !errors.Is(err, vfs.ErrExist) {
+				return err
+			}
+			if err := disk.SyncDir(""); err != nil {
+				return err
+			}
+			fs = below{disk, d.root}
+		}
+		d.Dir = segment.OpenDirWith(fs, stream.DirID(i), segment.Options{IndexInterval: int64(n.W.Opt.Index.Interval),
+			IndexBytes: int64(n.W.Opt.Index.Bytes), SyncAllAbove: n.W.Opt.SyncAll,
+			SealAbove: n.W.Opt.Seal, FillStep: n.W.Opt.Fill, JournalPart: n.W.Opt.Journal.Part,
+			JournalLeast: n.W.Opt.Journal.Least})
+		if n.W.Opt.Ahead() {
+			d.Dir.RemoveLater()
+			d.Dir.SpreadWrites(2, backwards)
+		}
+		n.P.Dirs = append(n.P.Dirs, d)
+		if _, err := d.Dir.Lock(); err != nil {
+			return err
+		}
+	}
+	props := make([]segment.Properties, len(n.P.Dirs))
+	for i, d := range n.P.Dirs {
+		var err error
+		if props[i], err = d.Dir.ReadProperties(); err != nil && !errors.Is(err, vfs.ErrNotExist) {
+			return err
+		}
+		if err == nil {
+			if err = props[i].Belongs(boot.NodeID, boot.ClusterID); err != nil {
+				return err
+			}
+			boot.ClusterID = props[i].ClusterID
+		}
+	}
+	if boot.ClusterID == "" && len(n.W.Nodes) > 1 {
+		boot.ClusterID = n.W.Cluster // as kafka-storage format was told
+	}
+	if boot.ClusterID == "" {
+		boot.ClusterID = n.NewUUID().String()
+	}
+	for i, d := range n.P.Dirs {
+		if err := n.claim(d.Dir, props[i], boot); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// claim makes a directory the node's own, if it is new, and takes the clean mark away before anything is written.
+func (n *Node) claim(dir *segment.Dir, props segment.Properties, boot *contract.Boot) error {
+	if props.ClusterID == "" {
+		props = segment.Properties{ClusterID: boot.ClusterID, NodeID: boot.NodeID, DirectoryID: n.NewUUID()}
+		if err := dir.WriteProperties(props); err != nil {
+			return err
+		}
+	}
+	marked := n.Disk.Root(int(dir.ID())) + contract.CleanMark
+	_, lacks := n.Disk.Peek(marked)
+	clean, epoch, err := dir.DropCleanMark()
+	if err != nil {
+		return err
+	}
+	n.Logs.CheckCleanMark(marked, lacks == nil, clean)
+	history, err := dir.ReadOptional(evidence.HistoryFile)
+	if err != nil {
+		return err
+	}
+	free, err := dir.FS().Free()
+	if clean {
+		n.W.Reach(mark.CleanStart)
+	}
+	boot.Dirs = append(boot.Dirs, contract.Dir{ID: props.DirectoryID, Path: DirPath(int(dir.ID())), Clean: clean,
+		Epoch: epoch, Free: free})
+	boot.Dirs[len(boot.Dirs)-1].History = history
+	return err
+}
+
+// recover appends Opened for each stream of a directory.
+func (d *LogDir) recover(folders []segment.Folder, boot *contract.Boot, events []contract.Event) ([]contract.Event,
+	error) {
+	var scratch segment.Scratch
+	for _, f := range folders {
+		d.n.Logs.LookForZeros(d.root + f.Name)
+		log, opened, err := d.Dir.Recover(f, &scratch)
+		if err != nil {
+			return nil, err
+		}
+		if log == nil {
+			continue
+		}
+		if err := d.Dir.Add(log); err != nil {
+			return nil, err
+		}
+		d.n.P.Where[log.ID()] = d
+		d.n.checkLost(d.root, f.Name, opened)
+		if log.ID() == stream.Metadata {
+			boot.Metadata = *opened
+			continue
+		}
+		events = append(events, contract.Event{Kind: contract.EvOpened, Stream: log.ID(), Opened: opened})
+	}
+	return events, nil
+}
+
+// enlist ends the recovery of a directory. It appends Opened for each stream that has lost its folder.
+func (d *LogDir) enlist(boot *contract.Boot, events []contract.Event) ([]contract.Event, error) {
+	lost, err := d.Dir.Enlist()
+	for _, id := range d.Dir.Streams() {
+		d.n.P.router.Found(id, d.Dir.ID())
+	}
+	for _, f := range lost {
+		if r := d.n.W.Refusal; d.n.mayLack(f.Stream) || r != nil && r.LacksName(f.Opened.Topic, f.Stream.Partition) {
+			if f.Stream == stream.Metadata {
+				boot.Metadata = *f.Opened
+				continue
+			}
+			events = append(events, contract.Event{Kind: contract.EvOpened, Stream: f.Stream, Opened: f.Opened})
+			continue
+		}
+		d.n.W.Fail(Correctness, "damage", fmt.Sprintf("stream %s: %s", f.Stream, f.Opened.Damage))
+	}
+	return events, err
+}
+
+// below is a folder of a file system as a file system of its own.
+type below struct {
+	fs   vfs.FS
+	root string // with a slash
+}
+
+func (b below) at(path string) string {
+	if path == "" {
+		return b.root[:len(b.root)-1]
+	}
+	return b.root + path
+}
+
+func (b below) Open(path string) (vfs.File, error)   { return b.fs.Open(b.at(path)) }
+func (b below) Create(path string) (vfs.File, error) { return b.fs.Create(b.at(path)) }
+func (b below) Mkdir(path string) error              { return b.fs.Mkdir(b.at(path)) }
+func (b below) Rename(from, to string) error         { return b.fs.Rename(b.at(from), b.at(to)) }
+func (b below) Remove(path string) error             { return b.fs.Remove(b.at(path)) }
+func (b below) List(path string) ([]string, error)   { return b.fs.List(b.at(path)) }
+func (b below) SyncDir(path string) error            { return b.fs.SyncDir(b.at(path)) }
+func (b below) Free() (int64, error)                 { return b.fs.Free() }
+func (b below) Total() (int64, error)                { return b.fs.Total() }
+func (b below) Lock(path string) (vfs.File, error)   { return b.fs.Lock(b.at(path)) }
+
+// SyncsAll says no: directories stand for disks of their own here, and the call would reach all of them.
+func (b below) SyncsAll() bool { return false }
+func (b below) SyncAll() error { return b.fs.SyncAll() }
+
+// DirOf finds the directory of a partition; nil while its topic is not known, or it is not made.
+func (n *Node) DirOf(topic string, partition int32) *LogDir {
+	if t, ok := n.topic(topic); ok {
+		return n.P.Where[stream.ID{Topic: t.ID, Partition: partition}]
+	}
+	return nil
+}
+
+// topic finds a topic in the metadata that the node has published.
+func (n *Node) topic(name string) (*image.Topic, bool) {
+	if n.P.View.Image == nil {
+		return nil, false
+	}
+	return n.P.View.Image.Topic(name)
+}
+
+// backwards is an order of writes beside one another that is not that of their appends.
+func backwards(n int, do func(i int)) {
+	for i := n - 1; i >= 0; i-- {
+		do(i)
+	}
+}

@@ -1,0 +1,157 @@
+package inject
+
+import (
+	"fmt"
+
+	"odradek/core/prng"
+	"odradek/core/record"
+	"odradek/sim/cluster"
+	"odradek/sim/scenario"
+)
+
+// NextFault draws when a kind strikes again.
+func (w *Injector) NextFault(k scenario.FaultKind) {
+	mean := w.Opt.Faults[k]
+	if mean == 0 || k.IsLast() {
+		return
+	}
+	at := w.Opt.Spells.After(max(w.Now, w.Opt.Settles), Time(w.Faults[k].N(uint64(2*mean)))+Millisecond)
+	if at < w.Opt.Safety && w.Cfg.Edit == nil {
+		w.At(cluster.Event{Kind: cluster.EvFault, At: at, N: uint64(k)})
+	}
+}
+
+// inject lets one fault happen. What a kind draws does not depend on whether it can strike just now.
+func (w *Injector) inject(k scenario.FaultKind) {
+	if w.Phase != cluster.PhaseSafety {
+		return
+	}
+	w.fall(k)
+}
+
+// fall draws how a fault strikes, and when the next of its kind does.
+func (w *Injector) fall(k scenario.FaultKind) {
+	w.Decided(k, scenario.FromKind, w.Faults[k].Drawn())
+	b := w.DrawBlow(&w.Faults[k])
+	w.NextFault(k)
+	w.land(k, &b)
+}
+
+func (w *Injector) DrawBlow(rng *prng.Source) cluster.Strike {
+	return cluster.Strike{RNG: rng, N: w.Nodes[rng.IntN(len(w.Nodes))], Size: Time(rng.N(uint64(Second))),
+		Small: rng.IntN(40), Half: rng.IntN(2) == 0}
+}
+
+func (w *Injector) land(k scenario.FaultKind, b *cluster.Strike) {
+	if w.hit(k, b) {
+		w.Struck(k, b.N.Name)
+	}
+}
+
+// hit reports whether a fault struck at once. One that waits for its occasion counts when it comes.
+func (w *Injector) hit(k scenario.FaultKind, b *cluster.Strike) bool {
+	n := b.N
+	switch k {
+	case scenario.ProcessCrash, scenario.PowerLoss, scenario.CleanRestart:
+		return n.Strike(k)
+	case scenario.PowerLossAt:
+		n.CutAt = n.Disk.Ops() + 1 + b.Small
+	case scenario.WriteError, scenario.SyncError, scenario.ShortWrite, scenario.MisdirectedRead, scenario.StaleRead:
+		armDisk(n, k, w.dirOf(b.Small), b.Half && k != scenario.MisdirectedRead && k != scenario.StaleRead, b.Size)
+	case scenario.ConnReset:
+		return w.onOpenLink(b.RNG, func(ch *cluster.Channel) { ch.Reset(b.Half) })
+	case scenario.ConnStall:
+		return w.onOpenLink(b.RNG, func(ch *cluster.Channel) { ch.Stall(b.Half, b.Size) })
+	case scenario.HalfOpen:
+		return w.onOpenLink(b.RNG, func(ch *cluster.Channel) { ch.HalfOpen(b.Half, 20*Second+20*b.Size) })
+	case scenario.ReplyLost:
+		w.onOpenLink(b.RNG, func(ch *cluster.Channel) { ch.LosesReply = true })
+	case scenario.SwizzleClog:
+		return w.swizzle(b)
+	case scenario.OneWayCut:
+		cutOff(n, b.Half, b.Size+Second/10)
+		return true
+	case scenario.BitRot:
+		return w.Rot(n, b)
+	case scenario.MisdirectedWrite:
+		return w.misdirect(n, b)
+	case scenario.IndexRot, scenario.StateRot, scenario.CheckpointRot:
+		return spoilFile(n, k, b)
+	case scenario.IsolateNode:
+		return w.Isolate(n, 4*b.Size+Second/2)
+	case scenario.SplitNodes:
+		return w.split(b.RNG, 4*b.Size+Second/2)
+	case scenario.CutWay:
+		return w.cutOneWay(n, b.Small, 4*b.Size+Second/2)
+	case scenario.LossyWays:
+		w.LossyUntil = w.Now + 5*b.Size
+		return true
+	case scenario.RollingRestart:
+		return w.roll(b)
+	case scenario.WipeNode:
+		return LosesDisk(n)
+	case scenario.Darkness:
+		return w.darken()
+	case scenario.WipeDir:
+		return losesDir(n)
+	case scenario.LeaderDeposed:
+		return w.depose(b)
+	case scenario.FoldersMoved:
+		return isTidied(n, b)
+	case scenario.IndexesGone:
+		return losesIndexes(n, b)
+	case scenario.NodePause:
+		n.PausedUntil = max(n.PausedUntil, w.Now+b.Size)
+		return true
+	case scenario.DiskFull:
+		return fill(n, b)
+	case scenario.NoSpace:
+		limit(n, int64(b.Small)*50, 2*b.Size)
+	case scenario.SlowDisk:
+		n.SlowUntil, n.SlowBy = w.Now+2*b.Size, Time(10+5*b.Small)
+		return true
+	case scenario.ClockJump:
+		n.Skew += record.UnixMillis(int64(b.Size/Microsecond)%20_000) - 10_000
+		return true
+	case scenario.ClockSkew:
+		runSkewed(n, int64(b.Size/Microsecond)%200_000-100_000, 10*b.Size)
+		return true
+	}
+	return false
+}
+
+// dirOf draws where a write or fsync fails: of two directories, mostly in the second, which the node can do without.
+func (w *Injector) dirOf(draw int) string {
+	if w.Opt.Dirs > 1 && draw%4 > 0 {
+		return "d1/"
+	}
+	return ""
+}
+
+// onOpenLink picks a connection that neither side knows to be broken.
+func (w *Injector) onOpenLink(rng *prng.Source, do func(*cluster.Channel)) bool {
+	draw := rng.Uint64()
+	open := w.OpenLinks()
+	if len(open) == 0 {
+		return false
+	}
+	ch := open[draw%uint64(len(open))]
+	w.Note(ch.Name, fmt.Sprintf("hit, of %d", len(open)))
+	do(ch)
+	return true
+}
+
+// swizzle stops a drawn part of the connections one after another, in both directions, and lets them go on in
+// another order.
+func (w *Injector) swizzle(b *cluster.Strike) bool {
+	open := w.OpenLinks()
+	gap := b.Size / 20
+	for i := range open {
+		draw, last := b.RNG.IntN(3), Time(b.RNG.N(uint64(b.Size+Second)))
+		if draw > 0 {
+			until := w.Now + Time(len(open))*gap + last
+			w.After(Time(i)*gap, cluster.Event{Kind: cluster.EvClog, Who: open[i].ID, N: uint64(until)})
+		}
+	}
+	return len(open) > 1
+}

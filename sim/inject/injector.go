@@ -1,0 +1,104 @@
+package inject
+
+import (
+	"odradek/core/contract"
+	"odradek/core/prng"
+	"odradek/disk/vfs/memory"
+	"odradek/sim/cluster"
+	"odradek/sim/scenario"
+)
+
+// Injector injects the faults of a run into its cluster.
+type Injector struct {
+	*cluster.World
+
+	answeredBy map[cluster.ClientAt]reign
+	lateAnswer prng.Source
+	more       prng.Source // topUp
+	aimed      prng.Source
+	aims       []aiming // by Options.Aims
+	lastHit    int32    // the node that an aimed blow hit last
+	rough      rough    // until Options.Settles
+	deposed    deposed
+}
+
+// NewInjector returns the injector of a cluster, and installs its hooks.
+func NewInjector(world *cluster.World) *Injector {
+	w := &Injector{World: world}
+	w.FaultHooks = w
+	return w
+}
+
+// StartFaults schedules the first fault of each kind, unless the run replays an edit.
+func (w *Injector) StartFaults() {
+	o := w.Opt
+	w.lateAnswer = scenario.Source(o.Seed, scenario.ForRaces+1)
+	w.aimed, w.aims = scenario.Source(o.Seed, scenario.ForAims), make([]aiming, len(o.Aims))
+	for k := range w.Faults {
+		w.Faults[k] = scenario.Source(o.Seed, scenario.ForFault+scenario.Purpose(k))
+		if w.Cfg.Edit == nil {
+			w.NextFault(scenario.FaultKind(k))
+		}
+	}
+	if w.more = scenario.Source(o.Seed, scenario.ForTopUp); o.Profile.FaultsLeast() > 0 && w.Cfg.Edit == nil {
+		w.After(o.Safety/topUps, cluster.Event{Kind: cluster.EvTopUp})
+	}
+	w.beginUpgrade()
+}
+
+// HandleFault processes an event of the injector, and reports false for any other event.
+func (w *Injector) HandleFault(e *cluster.Event) bool {
+	switch e.Kind {
+	case cluster.EvSettled:
+		w.settled()
+	case cluster.EvInstall:
+		w.install(&w.Opt.Upgrade.Installs[e.N])
+	case cluster.EvNewSessions:
+		w.endReleasedSessions()
+	case cluster.EvRoll:
+		rolls(w.Nodes[e.Who])
+	case cluster.EvFault:
+		w.inject(scenario.FaultKind(e.N))
+	case cluster.EvDeposed:
+		w.staysDeposed()
+	case cluster.EvAim:
+		w.fallAimed(w.Nodes[e.Who], w.Nodes[e.N])
+	case cluster.EvTopUp:
+		w.topUp()
+	case cluster.EvReplay:
+		w.replay(&w.Cfg.Edit.Faults[e.N])
+	default:
+		return false
+	}
+	return true
+}
+
+// DelaysStart implements cluster.FaultHooks.
+func (w *Injector) DelaysStart(n *cluster.Node) bool { return w.awaitsDisk(n) || w.awaitsDir(n) }
+
+// BeforeRecovery implements cluster.FaultHooks.
+func (w *Injector) BeforeRecovery(n *cluster.Node) {
+	tidied(n)
+	w.bared(n)
+}
+
+// Intercepts implements cluster.FaultHooks.
+func (w *Injector) Intercepts(n *cluster.Node, ev *contract.Event) bool { return aimAtTail(n, ev) }
+
+// AfterStep implements cluster.FaultHooks.
+func (w *Injector) AfterStep(n *cluster.Node) { w.takeAim(n) }
+
+// AfterGroupStep implements cluster.FaultHooks.
+func (w *Injector) AfterGroupStep(n *cluster.Node, ev *contract.Event) { w.noteRaces(n, ev) }
+
+// BeforeHandoverStep implements cluster.FaultHooks.
+func (w *Injector) BeforeHandoverStep(n *cluster.Node) { aimAtHandover(n) }
+
+// InterruptHandover implements cluster.FaultHooks.
+func (w *Injector) InterruptHandover(n *cluster.Node) { handoverBlow(n) }
+
+// AfterPowerLoss implements cluster.FaultHooks.
+func (w *Injector) AfterPowerLoss(n *cluster.Node) { spoilAtLoss(n) }
+
+// AfterRead implements cluster.FaultHooks.
+func (w *Injector) AfterRead(n *cluster.Node, op memory.Op, p []byte) { mayRead(n, op, p) }

@@ -1,0 +1,262 @@
+package sim
+
+import (
+	"fmt"
+
+	"odradek/linearizability"
+	"odradek/sim/cluster"
+	"odradek/sim/inject"
+	"odradek/sim/mark"
+	"odradek/sim/scenario"
+	"odradek/sim/workload"
+)
+
+// Result is what a run tells.
+type Result struct {
+	Seed    uint64
+	Outcome cluster.Outcome
+	Oracle  string // that failed
+	Found   string // by it
+	Digest  cluster.Digest
+	Events  int
+	Faults  [scenario.FaultKinds]int
+	Acked   int // records
+	Read    int // records
+	Virtual Time
+	Marks   [mark.Kinds]bool
+	// Decisions are the faults that fell and the batches that were given; with them in Config.Edit the run is
+	// the same again.
+	Decisions scenario.Edit
+	Allowed   map[linearizability.Anomaly]int // what the history shows and its clients' settings allow
+	Judged    int                             // operations of the history
+	Known     []workload.Known                // what the first protocol of transactions allows, and readers saw
+	Silenced  bool                            // an oracle of Config.Silenced has found something
+}
+
+// FaultCount is the number of faults of all kinds.
+func (r *Result) FaultCount() int {
+	n := 0
+	for _, f := range r.Faults {
+		n += f
+	}
+	return n
+}
+
+// eventsMax bounds a run that goes in circles.
+const eventsMax = 2_000_000
+
+// run is one simulated run. It moves through the phases and makes the checks that end each one.
+type run struct {
+	*workload.Driver
+
+	quietSince    Time          // when the last client went
+	restarted     *cluster.Node // while nobody writes
+	restartedLife uint32
+	restartedAt   Time
+	workloads     []workload.Workload
+}
+
+// workloads lists the constructors of all workloads. The order determines the sequence numbers of events,
+// and so the outcome of every seed: only append.
+var workloads = []func(*workload.Driver) workload.Workload{workload.VoterChanges, workload.Clients,
+	workload.Transactions, workload.Admins}
+
+// newRun connects the layers of a run.
+func newRun(cfg cluster.Config) *run {
+	w := &run{Driver: workload.NewDriver(inject.NewInjector(cluster.NewWorld(cfg)))}
+	w.Phases = w
+	for _, create := range workloads {
+		w.workloads = append(w.workloads, create(w.Driver))
+	}
+	return w
+}
+
+// Run runs one seed to its end.
+func Run(cfg cluster.Config) (result Result) {
+	w := newRun(cfg)
+	defer func() {
+		if !cfg.Panic {
+			if r := recover(); r != nil {
+				w.Failure = &cluster.Failure{Outcome: cluster.Crash, Oracle: "panic", Found: fmt.Sprint(r)}
+				w.Note("world", "panic "+fmt.Sprint(r))
+				result = w.result()
+			}
+		}
+	}()
+	w.begin()
+	for w.Failure == nil && w.Phase != cluster.PhaseDone {
+		e, ok := w.Heap.Pop()
+		if !ok {
+			w.Fail(cluster.Liveness, "progress", "nothing is left to happen")
+			break
+		}
+		w.Now = e.At
+		if w.Events++; w.Events > eventsMax {
+			w.Fail(cluster.Liveness, "progress", fmt.Sprintf("still busy after %d events", eventsMax))
+			break
+		}
+		if r := cfg.Record; r != nil {
+			r.Times = append(r.Times, w.Now)
+		}
+		w.handle(&e)
+	}
+	return w.result()
+}
+
+func (w *run) result() Result {
+	r := Result{Seed: w.Opt.Seed, Digest: w.Trace.Digest(), Events: w.Events, Faults: w.Counts, Virtual: w.Now,
+		Marks: w.Marks, Decisions: w.Decisions, Silenced: w.Silenced}
+	r.Acked, r.Read = w.Records.Count()
+	r.Allowed, r.Judged, r.Known = w.Report()
+	if f := w.Failure; f != nil {
+		r.Outcome, r.Oracle, r.Found = f.Outcome, f.Oracle, f.Found
+	}
+	return r
+}
+
+func (w *run) begin() {
+	o := w.Opt
+	w.BeginHistory()
+	w.Decisions = scenario.Edit{Ends: o.Safety, Clients: make([]scenario.ClientEdit, len(o.Clients))}
+	w.Found()
+	for _, l := range w.workloads {
+		l.Prepare()
+	}
+	if w.Cfg.Edit != nil {
+		w.Decisions = w.Cfg.Edit.Clone()
+		w.Decisions.Faults = nil
+		for i := range w.Decisions.Clients {
+			w.Decisions.Clients[i].Batches = nil
+		}
+		w.Edit()
+	}
+	if o.Settles > 0 {
+		w.Settle()
+	}
+	if err := w.Nodes[0].LiveThrough(&o.Life); err != nil {
+		w.Fail(cluster.Crash, "life", err.Error())
+	}
+	for _, n := range w.Nodes {
+		w.After(n.StartsAfter(), cluster.Event{Kind: cluster.EvStart, Who: n.ID, Life: n.Life})
+	}
+	for _, l := range w.workloads {
+		l.Start()
+	}
+	w.StartFaults()
+	w.After(watchEvery, cluster.Event{Kind: cluster.EvWatch})
+	w.After(w.Ends(), cluster.Event{Kind: cluster.EvPhase, N: uint64(cluster.PhaseDrain)})
+}
+
+// handle lets one event happen.
+func (w *run) handle(e *cluster.Event) {
+	switch e.Kind {
+	case cluster.EvVoters:
+		w.Voting.Handle(e)
+	case cluster.EvWatch:
+		w.watch()
+	case cluster.EvQuiet:
+		w.checkQuiet()
+	case cluster.EvHealed:
+		w.checkHealed()
+	case cluster.EvPhase:
+		w.Enter(cluster.Phase(e.N))
+	default:
+		if !w.HandleFault(e) {
+			w.Dispatch(e)
+		}
+	}
+}
+
+// Enter begins a phase.
+func (w *run) Enter(p cluster.Phase) {
+	if p == cluster.PhaseDrain && w.beginRefusal() {
+		return
+	}
+	if p == cluster.PhaseDone && w.Refusal != nil {
+		w.judgeRefusal()
+	}
+	w.Phase = p
+	w.Note("world", fmt.Sprintf("phase %d", p))
+	switch p {
+	case cluster.PhaseDrain:
+		w.Healed = w.Now
+		w.Opt.Calm()
+		for _, n := range w.Nodes {
+			n.Heal()
+		}
+		if !w.Alone() {
+			w.HealWays()
+		}
+	case cluster.PhaseRead:
+		w.stopWorkloads()
+	case cluster.PhaseQuiet:
+		w.growQuiet()
+	case cluster.PhaseStop:
+		for _, n := range w.Nodes {
+			n.Strike(scenario.CleanRestart)
+		}
+		w.After(cluster.DrainBound, cluster.Event{Kind: cluster.EvPhase, N: uint64(cluster.PhaseStuck)})
+	case cluster.PhaseStuck:
+		w.Fail(cluster.Liveness, "stop", "the node does not come to its end")
+	}
+	for _, l := range w.workloads {
+		l.Enter(p)
+	}
+}
+
+func (w *run) stopWorkloads() {
+	for _, l := range w.workloads {
+		l.Stop()
+	}
+}
+
+// Check moves on when a phase has reached its end, or ends the run when it takes too long.
+func (w *run) Check() {
+	if w.Phase != cluster.PhaseDrain && w.Phase != cluster.PhaseRead || w.Failure != nil {
+		return
+	}
+	done, late := true, w.Now > w.Healed+cluster.DrainBound
+	var waits string
+	for _, l := range w.workloads {
+		if !done && !late {
+			break
+		}
+		if why := l.Pending(); why != "" {
+			done, waits = false, waits+" "+why
+		}
+	}
+	switch {
+	case w.Failure != nil:
+	// L2 bounds how long
+	case done && w.Phase == cluster.PhaseDrain && !w.Alone() && (w.Unmended() != "" || w.AnyApart() || w.restartIdle()):
+	case done && w.Phase == cluster.PhaseDrain:
+		w.Enter(cluster.PhaseRead)
+	case done:
+		w.JudgeHistory()
+		for _, n := range w.Nodes {
+			n.CheckFrames()
+		}
+		w.Enter(cluster.PhaseQuiet)
+	case late && !w.Alone() && w.OnlyHurtCopies():
+		w.stopWorkloads()
+		w.Enter(cluster.PhaseStop)
+	case late:
+		w.Fail(cluster.Liveness, "drain", fmt.Sprintf("%s after faults have stopped:%s", w.Now-w.Healed, waits))
+	}
+}
+
+// The types that callers of Run need.
+type (
+	// Config is the input of a run.
+	Config = cluster.Config
+	// Outcome is how a run ended.
+	Outcome = cluster.Outcome
+)
+
+// The outcomes of a run.
+const (
+	OK          = cluster.OK
+	Crash       = cluster.Crash
+	Liveness    = cluster.Liveness
+	Correctness = cluster.Correctness
+)

@@ -1,0 +1,60 @@
+package scenario
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"odradek/core/contract"
+)
+
+// NodeOptions are one node's.
+type NodeOptions struct {
+	Voter, Broker bool
+	SkewMs        int64
+	Kafkas        bool // it shows signs of life as seldom as brokers of Apache Kafka do, and does not say whose it is
+}
+
+func (o *NodeOptions) line() string {
+	line := fmt.Sprintf("roles=%s skew=%dms", o.Roles(), o.SkewMs)
+	if o.Kafkas {
+		line += " lives as Kafka's"
+	}
+	return line
+}
+
+func (o *NodeOptions) Roles() string {
+	var roles []string
+	if o.Broker {
+		roles = append(roles, "broker")
+	}
+	if o.Voter {
+		roles = append(roles, "controller")
+	}
+	return strings.Join(roles, ",")
+}
+
+// drawKafkas has one broker in one seed of four live as Kafka's do.
+func drawKafkas(o *Options) {
+	rng := Source(o.Seed, ForKafkas)
+	if i := rng.IntN(len(o.Nodes)); rng.IntN(4) == 0 && o.Nodes[i].Broker {
+		o.Nodes[i].Kafkas = true
+	}
+}
+
+// KafkasTimes are Kafka's defaults.
+func KafkasTimes() []contract.KeyValue {
+	return []contract.KeyValue{{Key: "broker.heartbeat.interval.ms", Value: "2000"},
+		{Key: "broker.session.timeout.ms", Value: "9000"}}
+}
+
+// Session is broker.session.timeout.ms.
+func (o *Options) Session() Time {
+	ms := int64(1500)
+	for _, kv := range o.Node {
+		if kv.Key == "broker.session.timeout.ms" {
+			ms, _ = strconv.ParseInt(kv.Value, 10, 64)
+		}
+	}
+	return Time(ms) * Millisecond
+}

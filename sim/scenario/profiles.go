@@ -1,0 +1,94 @@
+package scenario
+
+import "odradek/core/prng"
+
+// profileSpec is one row of the profile table. Of each list of values, a seed picks one.
+type profileSpec struct {
+	name string
+
+	// draw generates the options of a seed. A profile that modifies the scenario of another profile
+	// has derive instead, and none of the sizes.
+	draw, derive func(seed uint64, p Profile) Options
+	// hardships adds load on the coordinators or the controller to the options. It may be nil.
+	hardships func(rng *prng.Source, o *Options)
+
+	clients       int
+	faultPhase    []Time                     // how long faults are injected
+	batches       func(rng *prng.Source) int // per client; nil means 10 to 50
+	fetchWaitMs   []int32
+	fetchMinBytes []int32
+	minFaults     int // at the usual rate, extra faults are injected until a run has this many
+
+	replicated   bool // partitions have several replicas
+	metadataOnly bool // clients change metadata and produce no records
+	rotsTails    bool // a follower's uncommitted batches may be corrupted at a power loss
+	needsRelease bool // it runs only in a simulator that has a released version built in
+}
+
+// profileTable returns all profiles. It is a function because the draw functions read the table: as a
+// variable it would be an initialization cycle.
+func profileTable() []profileSpec {
+	var (
+		shortest = []Time{2 * Second, 3 * Second, 5 * Second}
+		short    = []Time{2 * Second, 5 * Second, 12 * Second}
+		minute   = []Time{50 * Second, 55 * Second, 58 * Second}
+
+		shortWait = []int32{0, 50, 200}
+		midWait   = []int32{100, 200, 300, 500}
+		longWait  = []int32{200, 500, 500, 1000, 1000, 2000}
+
+		anyBytes  = []int32{0, 1, 1, 300, 5000}
+		someBytes = []int32{1, 1, 1, 1, 1, 300, 5000}
+	)
+	return []profileSpec{
+		{name: Single, draw: drawOneNode, clients: 4, faultPhase: minute, batches: manyBatches,
+			fetchWaitMs: longWait, fetchMinBytes: someBytes, minFaults: 20},
+		{name: Brief, draw: drawOneNode, clients: 2, faultPhase: short,
+			fetchWaitMs: shortWait, fetchMinBytes: anyBytes},
+		{name: Quorum, draw: drawQuorum, clients: 4, faultPhase: []Time{10 * Second, 20 * Second, 30 * Second},
+			fetchWaitMs: shortWait, fetchMinBytes: anyBytes, metadataOnly: true},
+		{name: Cluster, draw: drawCluster, clients: 2, faultPhase: []Time{8 * Second, 12 * Second, 20 * Second},
+			fetchWaitMs: midWait, fetchMinBytes: anyBytes, replicated: true, hardships: drawControllerHardships},
+		{name: Duel, draw: drawDuel, clients: 1, faultPhase: shortest, batches: fewBatches,
+			fetchWaitMs: shortWait, fetchMinBytes: anyBytes, replicated: true, hardships: drawControllerHardships},
+		{name: Groups, draw: drawGroupWorld, clients: 1, faultPhase: short, batches: fewBatches,
+			fetchWaitMs: shortWait, fetchMinBytes: anyBytes, replicated: true, hardships: drawCoordinatorHardships},
+		{name: Txns, draw: drawTxnWorld, clients: 1, faultPhase: short, batches: fewBatches,
+			fetchWaitMs: shortWait, fetchMinBytes: anyBytes, replicated: true, hardships: drawTransactionHardships},
+		{name: Change, draw: drawChange, clients: 4, faultPhase: shortest, batches: fewBatches,
+			fetchWaitMs: midWait, fetchMinBytes: someBytes, replicated: true, rotsTails: true},
+		{name: Voters, draw: drawVoters, clients: 4, faultPhase: minute,
+			fetchWaitMs: shortWait, fetchMinBytes: anyBytes},
+		{name: Upgrade, derive: drawUpgrade, replicated: true, needsRelease: true},
+		{name: Rehearse, derive: drawRehearsal, replicated: true},
+	}
+}
+
+func manyBatches(rng *prng.Source) int { return Between(rng, 40, 120) }
+
+func fewBatches(rng *prng.Source) int { return Pick(rng, Between(rng, 2, 8), Between(rng, 10, 40)) }
+
+// ProfileNames returns the names of all profiles.
+func ProfileNames() (names []string) {
+	for _, row := range profileTable() {
+		names = append(names, row.name)
+	}
+	return names
+}
+
+// spec returns the row of the profile. Options that a test builds by hand have no profile, and get an
+// empty row.
+func (p Profile) spec() profileSpec {
+	for _, row := range profileTable() {
+		if row.name == p.Name {
+			return row
+		}
+	}
+	return profileSpec{}
+}
+
+// NeedsRelease reports whether the profile runs only with a released version in Release.
+func (p Profile) NeedsRelease() bool { return p.spec().needsRelease }
+
+// MetadataOnly reports whether clients change metadata and produce no records.
+func (p Profile) MetadataOnly() bool { return p.spec().metadataOnly }

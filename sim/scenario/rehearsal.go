@@ -1,0 +1,135 @@
+package scenario
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"odradek/core/config"
+	"odradek/core/image"
+)
+
+// Rehearsal is what a real cluster says of itself before the levels of its features are raised. The
+// worlds of the profile rehearsal have that, and draw clients, times and faults.
+type Rehearsal struct {
+	Nodes    []Roles           `json:"nodes"`
+	Dirs     int               `json:"directories"` // of a broker
+	Levels   []Level           `json:"levels"`
+	Settings map[string]string `json:"settings"` // of brokers, those of RehearsedNodeKeys
+	Topics   []RehearsedTopic  `json:"topics"`
+}
+
+// Roles are a node's.
+type Roles struct {
+	Voter  bool `json:"voter"`
+	Broker bool `json:"broker"`
+}
+
+// Level is the finalized level of a feature, and the one that it is raised to.
+type Level struct {
+	Name string `json:"name"`
+	From int16  `json:"from"`
+	To   int16  `json:"to"`
+}
+
+// RehearsedTopic stands for all topics that have its replicas and configs.
+type RehearsedTopic struct {
+	Name       string            `json:"name"`
+	Partitions int32             `json:"partitions"`
+	Replicas   int               `json:"replicas"`
+	Configs    map[string]string `json:"configs"` // those of RehearsedTopicKeys
+}
+
+// The keys that worlds take from the cluster. Times and sizes stay the simulator's: with those of
+// production no session would end within a seed, and no segment.
+var (
+	RehearsedNodeKeys = []string{"auto.leader.rebalance.enable", "fetch.max.bytes",
+		"max.incremental.fetch.session.cache.slots", "offsets.topic.replication.factor", "replica.fetch.max.bytes",
+		"replica.fetch.response.max.bytes", "transaction.state.log.min.isr",
+		"transaction.state.log.replication.factor"}
+	RehearsedTopicKeys = []string{"cleanup.policy", "compression.type", "flush.messages", "flush.ms",
+		"message.timestamp.type", "min.insync.replicas"}
+)
+
+// RehearsedFeatures are those whose levels worlds have. Their voters are static.
+var RehearsedFeatures = []string{image.MetadataVersion, image.EligibleLeaders, image.GroupVersion,
+	image.TransactionVersion}
+
+// level returns what becomes of a feature; one that is not named is off, and stays so.
+func (r *Rehearsal) level(name string) Level {
+	if i := slices.IndexFunc(r.Levels, func(l Level) bool { return l.Name == name }); i >= 0 {
+		return r.Levels[i]
+	}
+	return Level{Name: name}
+}
+
+// Check says why no world can be like the cluster.
+func (r *Rehearsal) Check() error {
+	switch {
+	case !slices.ContainsFunc(r.Nodes, func(n Roles) bool { return n.Voter }),
+		!slices.ContainsFunc(r.Nodes, func(n Roles) bool { return n.Broker }),
+		slices.Contains(r.Nodes, Roles{}):
+		return errors.New("nodes: want a voter and a broker at least, and a role for each node")
+	case r.Dirs < 1:
+		return fmt.Errorf("directories is %d: want 1 or more", r.Dirs)
+	case len(r.Topics) == 0:
+		return errors.New("topics: want one at least")
+	}
+	if err := checkKeys(r.Settings, RehearsedNodeKeys, config.NodeKeys); err != nil {
+		return fmt.Errorf("settings: %w", err)
+	}
+	for _, t := range r.Topics {
+		if t.Partitions < 1 || t.Replicas < 1 {
+			return fmt.Errorf("topic %q: want partitions and replicas of 1 or more", t.Name)
+		}
+		if err := checkKeys(t.Configs, RehearsedTopicKeys, config.TopicKeys); err != nil {
+			return fmt.Errorf("topic %q: %w", t.Name, err)
+		}
+	}
+	return r.checkLevels()
+}
+
+func checkKeys(values map[string]string, taken []string, table []config.Key) error {
+	known := 0
+	for _, name := range taken {
+		if value, set := values[name]; set {
+			key, _ := config.Find(table, name)
+			if err := key.Check(value); err != nil {
+				return err
+			}
+			known++
+		}
+	}
+	if known < len(values) {
+		return fmt.Errorf("want no other keys than %v", taken)
+	}
+	return nil
+}
+
+func (r *Rehearsal) checkLevels() error {
+	for _, l := range r.Levels {
+		if !slices.Contains(RehearsedFeatures, l.Name) || l != r.level(l.Name) {
+			return fmt.Errorf("%q cannot be rehearsed: want each of %v once at most", l.Name, RehearsedFeatures)
+		}
+	}
+	for _, f := range image.Supported() {
+		switch l := r.level(f.Name); {
+		case l.To < l.From:
+			return fmt.Errorf("%s has level %d, and upgrade lowers none", l.Name, l.From)
+		case l.From < f.Min || l.To > f.Max:
+			return fmt.Errorf("%s from %d to %d: this program runs the levels %d-%d", l.Name, l.From, l.To,
+				f.Min, f.Max)
+		}
+	}
+	elr, metadata := r.level(image.EligibleLeaders), r.level(image.MetadataVersion)
+	if elr.From > 0 && metadata.From < image.MetadataVersionElr ||
+		elr.To > 0 && metadata.To < image.MetadataVersionElr {
+		return fmt.Errorf("%s needs %s %d or higher", elr.Name, metadata.Name, image.MetadataVersionElr)
+	}
+	return nil
+}
+
+// RunsOn reports whether a release can run the levels that the cluster has now.
+func (r *Rehearsal) RunsOn(release Release) bool {
+	return release != nil && !slices.ContainsFunc(r.Levels, func(l Level) bool { return !release.Runs(l.Name, l.From) })
+}

@@ -1,0 +1,15 @@
+package scenario
+
+import "odradek/sim/oracle"
+
+// Rules are what oracles know of the world's topics.
+func (o *Options) Rules() oracle.Rules {
+	r := oracle.Rules{Eligible: o.Eligible, Deletes: o.Deletes, Fill: o.Fill, Moves: o.Moves.Every > 0}
+	r.Nearest, r.Forgets = o.Moves.Racks > 0, o.Hardships.Forgets
+	for i := range o.Topics {
+		t := &o.Topics[i]
+		r.Topics = append(r.Topics, oracle.Topic{Name: t.Name, Durable: t.Durable(), Partitions: t.Partitions,
+			AppendTime: t.AppendTime, MinInsync: t.MinInsync, Replicas: t.Replicas})
+	}
+	return r
+}

@@ -1,0 +1,19 @@
+package scenario
+
+import (
+	"odradek/core/record"
+	"odradek/sim/clock"
+)
+
+// WallBase is the wall-clock time at which worlds begin.
+const WallBase record.UnixMillis = 1_750_000_000_000
+
+// Time is virtual time in nanoseconds since the world began.
+type Time = clock.Time
+
+// Units of Time.
+const (
+	Microsecond = clock.Microsecond
+	Millisecond = clock.Millisecond
+	Second      = clock.Second
+)

@@ -1,0 +1,236 @@
+package workload
+
+import (
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
+	"odradek/core/prng"
+	"odradek/linearizability"
+	"odradek/sim/cluster"
+	"odradek/sim/oracle"
+	"odradek/sim/scenario"
+)
+
+// courier commits offsets for a member, and asks for them, on a connection of its own: so a commit can come late, when
+// the group has gone on without the member.
+type courier struct {
+	m     *subscriber
+	line  *Line
+	rng   prng.Source
+	found bool
+	busy  bool
+	again Time
+	held  *kmsg.OffsetCommitRequest // it leaves later
+	asked oracle.Asked
+	told  bool                      // it has heard after the last faults what is committed
+	under *kmsg.OffsetCommitRequest // without an answer
+}
+
+func (r *courier) Poll(now Time) kmsg.Request {
+	w := r.m.c.W
+	if r.busy || now < r.again || !r.m.c.known || w.Phase > cluster.PhaseDrain {
+		return nil
+	}
+	r.again = now + Time(r.rng.N(uint64(r.m.opt.Session/2))) + Millisecond
+	if r.found && w.elsewhere(r.line, r.m.crew.group) {
+		return nil
+	}
+	req := r.next()
+	if req != nil {
+		r.busy, r.asked = true, w.askGroup(r.line.Ch.Node, r.m.crew.group)
+		r.under, _ = req.(*kmsg.OffsetCommitRequest)
+	}
+	return req
+}
+
+func (r *courier) next() kmsg.Request {
+	switch held := r.held; {
+	case !r.found:
+		req := kmsg.NewPtrFindCoordinatorRequest()
+		req.SetVersion(3)
+		req.CoordinatorKey = r.m.crew.group
+		return req
+	case held != nil:
+		r.held = nil
+		return held
+	case r.rng.IntN(3) == 0, r.m.c.W.Phase == cluster.PhaseDrain && !r.told:
+		return r.ask()
+	case r.m.c.W.Opt.Groups.Deletes && r.m.c.W.Phase == cluster.PhaseSafety && r.rng.IntN(30) == 0:
+		return r.remove()
+	}
+	req := r.commit()
+	if req == nil || r.rng.IntN(4) > 0 {
+		return req
+	}
+	r.held = req.(*kmsg.OffsetCommitRequest)
+	return nil
+}
+
+// commit is for what the member has. Now and then it is none of the member's, as from an operator's tool.
+func (r *courier) commit() kmsg.Request {
+	m := r.m
+	req := kmsg.NewPtrOffsetCommitRequest()
+	req.SetVersion(int16(scenario.Between(&r.rng, 2, 9)))
+	req.Group, req.MemberID, req.Generation, req.InstanceID = m.crew.group, m.id, m.generation, m.instance()
+	of := m.owned
+	if m.crew.opt.Manual || r.rng.IntN(12) == 0 {
+		req.MemberID, req.Generation, req.InstanceID, of = "", -1, nil, m.c.W.partitions()
+	} else if !m.synced || len(of) == 0 {
+		return nil
+	} else if m.opt.Instance != "" {
+		req.SetVersion(max(req.Version, 7)) // older ones do not say which instance it is
+	}
+	if m.nextGen && req.Generation >= 0 {
+		req.SetVersion(9)
+	}
+	if req.Version < 5 && !m.c.W.Groups.KeepsOffsets() && r.rng.IntN(4) > 0 {
+		req.RetentionTimeMillis = int64(r.rng.IntN(200_000))
+		if m.c.W.chain != nil {
+			req.RetentionTimeMillis /= 400 // within a transaction
+		}
+	}
+	for _, t := range byTopic(of[:1+r.rng.IntN(len(of))]) {
+		out := kmsg.NewOffsetCommitRequestTopic()
+		out.Topic = t.Topic
+		for _, p := range t.Partitions {
+			m.crew.next++
+			name := fmt.Sprintf("%s/%d", m.crew.group, m.crew.next)
+			part := kmsg.NewOffsetCommitRequestTopicPartition()
+			part.Partition, part.Offset, part.Metadata = p, m.crew.next, &name
+			out.Partitions = append(out.Partitions, part)
+		}
+		req.Topics = append(req.Topics, out)
+	}
+	return req
+}
+
+func (r *courier) ask() kmsg.Request {
+	req := kmsg.NewPtrOffsetFetchRequest()
+	req.SetVersion(int16(scenario.Between(&r.rng, 1, 9)))
+	req.RequireStable = r.rng.IntN(2) == 0
+	group := kmsg.NewOffsetFetchRequestGroup()
+	group.Group = r.m.crew.group
+	for _, t := range byTopic(r.m.c.W.partitions()) {
+		req.Topics = append(req.Topics, kmsg.OffsetFetchRequestTopic{Topic: t.Topic, Partitions: t.Partitions})
+		group.Topics = append(group.Topics, kmsg.OffsetFetchRequestGroupTopic{Topic: t.Topic, Partitions: t.Partitions})
+	}
+	req.Group, req.Groups = group.Group, []kmsg.OffsetFetchRequestGroup{group}
+	return req
+}
+
+// remove is what an administrator does with offsets, or with all of a group.
+func (r *courier) remove() kmsg.Request {
+	if r.rng.IntN(2) == 0 {
+		req := kmsg.NewPtrDeleteGroupsRequest()
+		req.SetVersion(2)
+		req.Groups = []string{r.m.crew.group}
+		return req
+	}
+	req := kmsg.NewPtrOffsetDeleteRequest()
+	req.Group = r.m.crew.group
+	for _, t := range byTopic(r.m.c.W.partitions()) {
+		out := kmsg.OffsetDeleteRequestTopic{Topic: t.Topic}
+		for _, p := range t.Partitions {
+			out.Partitions = append(out.Partitions, kmsg.OffsetDeleteRequestTopicPartition{Partition: p})
+		}
+		req.Topics = append(req.Topics, out)
+	}
+	return req
+}
+
+func (r *courier) Answered(asked kmsg.Request, resp kmsg.Response) {
+	r.busy, r.under = false, nil
+	switch a := resp.(type) {
+	case *kmsg.FindCoordinatorResponse:
+		r.found = errcode.Code(a.ErrorCode) == errcode.None
+	case *kmsg.OffsetCommitResponse:
+		q := asked.(*kmsg.OffsetCommitRequest)
+		for i := range a.Topics {
+			for j, p := range a.Topics[i].Partitions {
+				part := &q.Topics[i].Partitions[j]
+				outcome := r.m.c.W.Groups.CheckCommitted(q.Group, *part.Metadata, q.MemberID, q.Generation,
+					errcode.Code(p.ErrorCode))
+				r.enter(linearizability.Commit, outcome, q.Topics[i].Topic, p.Partition, part.Offset)
+			}
+		}
+	case *kmsg.OffsetFetchResponse:
+		r.fetched(a, asked.(*kmsg.OffsetFetchRequest))
+	}
+}
+
+func (r *courier) fetched(a *kmsg.OffsetFetchResponse, q *kmsg.OffsetFetchRequest) {
+	look := func(topic string, partition int32, offset int64, code int16) {
+		if code == 0 {
+			r.told = r.m.c.W.Phase == cluster.PhaseDrain
+			r.m.c.W.Groups.CheckFetched(&r.asked, topic, partition, offset)
+			if q.RequireStable && q.Version >= 7 {
+				r.m.c.W.Groups.CheckStable(&r.asked, topic, partition)
+			}
+			if r.m.c.W.Groups.Certain(&r.asked) {
+				r.enter(linearizability.Committed, "", topic, partition, offset)
+			}
+		}
+	}
+	if a.ErrorCode != 0 {
+		return
+	}
+	for _, t := range a.Topics {
+		for _, p := range t.Partitions {
+			look(t.Topic, p.Partition, p.Offset, p.ErrorCode)
+		}
+	}
+	for _, g := range a.Groups {
+		for _, t := range g.Topics {
+			for _, p := range t.Partitions {
+				look(t.Topic, p.Partition, p.Offset, max(p.ErrorCode, g.ErrorCode))
+			}
+		}
+	}
+}
+
+// enter writes into the history what a group committed, or was told. Where offsets expire or are deleted nobody keeps one.
+func (r *courier) enter(op linearizability.Kind, outcome linearizability.Outcome, topic string, partition int32, offset int64) {
+	w := r.m.c.W
+	if !w.Groups.KeepsOffsets() {
+		return
+	}
+	w.Past.ops = append(w.Past.ops, r.operation(op, outcome, topic, partition, offset))
+}
+
+func (r *courier) operation(op linearizability.Kind, outcome linearizability.Outcome, topic string, partition int32,
+	offset int64) linearizability.Operation {
+	return linearizability.Operation{Op: op, Process: int(r.m.c.id), Group: r.m.crew.group, Topic: topic,
+		Partition: partition, Call: r.asked.Call, Return: r.m.c.W.Past.event(), Outcome: outcome, Offset: offset}
+}
+
+// pending are the commits that have no answer yet: nobody knows whether they count.
+func (r *courier) pending() (ops []linearizability.Operation) {
+	if r.under == nil || !r.m.c.W.Groups.KeepsOffsets() {
+		return nil
+	}
+	for i := range r.under.Topics {
+		t := &r.under.Topics[i]
+		for _, p := range t.Partitions {
+			ops = append(ops, r.operation(linearizability.Commit, linearizability.Unknown, t.Topic, p.Partition,
+				p.Offset))
+		}
+	}
+	return ops
+}
+
+func (r *courier) Lost() {
+	past := &r.m.c.W.Past
+	past.ops = append(past.ops, r.pending()...)
+	r.busy, r.under = false, nil
+}
+
+func (r *courier) Deadline(now Time) (Time, bool) { return r.again, r.again > now }
+
+func (r *courier) Unfinished() string {
+	if !r.told {
+		return "nobody says what the group " + r.m.crew.group + " has committed"
+	}
+	return ""
+}

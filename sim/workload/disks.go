@@ -1,0 +1,80 @@
+package workload
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
+	"odradek/core/prng"
+	"odradek/sim/cluster"
+	"odradek/sim/scenario"
+)
+
+// logDirMover is an operator who moves replicas between the directories of one broker after another,
+// and changes his mind on the way. In his time batches rot.
+type logDirMover struct {
+	w     *Driver
+	c     *Client
+	line  *Line
+	rng   prng.Source
+	again Time
+	busy  bool
+	done  bool // with this broker
+}
+
+func (c *Client) addShifter() {
+	s := &logDirMover{w: c.W, c: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForShifter)}
+	s.line = c.add("s", s)
+	s.line.to = func() string { return scenario.Pick(&s.rng, s.w.Bootstrap()...) }
+}
+
+func (s *logDirMover) Poll(now Time) kmsg.Request {
+	w := s.w
+	if s.busy || now < s.again || w.Phase != cluster.PhaseSafety {
+		return nil
+	}
+	if s.done {
+		s.done = false
+		s.line.drop("for another broker")
+		return nil
+	}
+	s.again = now + 1 + Time(s.rng.N(uint64(w.Opt.Disks.Every)))
+	if !s.c.known || w.Newest == nil || w.Newest.TopicCount() == 0 {
+		return nil
+	}
+	if b := w.DrawBlow(&s.rng); w.Opt.Disks.Rots && b.Small%2 == 0 && s.w.Rot(b.N, &b) {
+		w.Struck(scenario.BitRot, b.N.Name)
+	}
+	if w.Opt.Dirs == 1 {
+		return nil
+	}
+	req := &kmsg.AlterReplicaLogDirsRequest{Version: int16(scenario.Between(&s.rng, 1, 2))}
+	t := scenario.Pick(&s.rng, slices.Collect(w.Newest.Topics())...)
+	for i := range t.Partitions { // also those that the broker has not: it may come to
+		req.Dirs = append(req.Dirs, kmsg.AlterReplicaLogDirsRequestDir{Dir: cluster.DirPath(s.rng.IntN(w.Opt.Dirs)),
+			Topics: []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: t.Name, Partitions: []int32{int32(i)}}}})
+	}
+	s.busy = true
+	return req
+}
+
+func (s *logDirMover) Answered(_ kmsg.Request, resp kmsg.Response) {
+	s.busy, s.done = false, s.rng.IntN(2) == 0
+	for _, t := range resp.(*kmsg.AlterReplicaLogDirsResponse).Topics {
+		for _, p := range t.Partitions {
+			switch code := errcode.Code(p.ErrorCode); code {
+			case errcode.None, errcode.ReplicaNotAvailable, errcode.UnknownTopicOrPartition, errcode.KafkaStorageError:
+			default:
+				s.w.Fail(cluster.Correctness, "M6", fmt.Sprintf("a new directory for %s is answered %v", t.Topic, code))
+			}
+		}
+	}
+}
+
+func (s *logDirMover) Lost() { s.busy = false }
+
+func (s *logDirMover) Deadline(now Time) (Time, bool) { return s.again, s.again > now }
+
+func (s *logDirMover) Unfinished() string { return "" }

@@ -1,0 +1,110 @@
+package workload
+
+import (
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/linearizability"
+	"odradek/sim/inject"
+)
+
+// Driver holds the state that the workloads of a run share.
+type Driver struct {
+	*inject.Injector
+
+	admins      []*admin
+	clients     []*Client
+	programs    []*program
+	chain       *txnChain           // nil: the world is not about transactions
+	stalls      map[stream.ID]stall // at the last look
+	Frozen      bool                // a minority of the voters stays cut off while the others must get on
+	PartLater   bool                // one is to be cut off from the leader alone, when there is one
+	partWhole   bool                // the leader is to be cut off from all
+	nextEpoch   record.Epoch        // that somebody must come to lead in meanwhile
+	SteadyFrom  Time                // from when nobody else is to be elected meanwhile; 0: somebody may
+	steadyEpoch record.Epoch
+	handed      int // offsets that hands have sent
+	Past        history
+	allowed     map[linearizability.Anomaly]int
+	judged      int
+	topicIDs    map[string][16]byte
+	Voting      *voting // nil: the voters never change
+}
+
+// NewDriver returns the driver for the cluster of an injector, and installs its hooks.
+func NewDriver(injector *inject.Injector) *Driver {
+	w := &Driver{Injector: injector, allowed: map[linearizability.Anomaly]int{}}
+	w.ClientHooks = w
+	return w
+}
+
+// BeginHistory creates the ledger, the record oracle and the clients' history.
+func (w *Driver) BeginHistory() {
+	w.Ledger.Init(w.World)
+	w.JudgeRecords()
+	w.Past.init(w)
+}
+
+// OnMetadata implements cluster.ClientHooks.
+func (w *Driver) OnMetadata() {
+	if w.Opt.Hardships.Scribes {
+		w.clients[0].poke()
+	}
+}
+
+// OnCompacted implements cluster.ClientHooks.
+func (w *Driver) OnCompacted() {
+	for _, c := range w.clients {
+		for _, l := range c.lines {
+			if k, ok := l.Talk.(*keeper); ok {
+				k.compacted()
+			}
+		}
+	}
+}
+
+// OnPowerLoss implements cluster.ClientHooks.
+func (w *Driver) OnPowerLoss() { w.Past.powerLost() }
+
+// OnLogCreated implements cluster.ClientHooks.
+func (w *Driver) OnLogCreated(topic string, partition int32) { w.Past.created(topic, partition) }
+
+// OnLogRecovered implements cluster.ClientHooks.
+func (w *Driver) OnLogRecovered(topic int, partition int32, start, end record.Offset) {
+	w.Past.opened(topic, partition, start, end)
+}
+
+// PauseProducer implements cluster.ClientHooks.
+func (w *Driver) PauseProducer(transactionalID string, d Time) {
+	if a := w.chain.workerOf(transactionalID); a != nil {
+		a.p.holdUp(d)
+	}
+}
+
+// HasUnknownOutcome implements cluster.ClientHooks.
+func (w *Driver) HasUnknownOutcome(client int, partition int32) bool {
+	c := w.clients[client]
+	return c.p.p.Unclear(c.topic.Name, partition) > 0
+}
+
+// DeletedBelow implements cluster.ClientHooks.
+func (w *Driver) DeletedBelow(topic string, partition int32) record.Offset {
+	return w.trimmed(topic, partition)
+}
+
+// Report returns the anomalies that the clients' settings allow, the number of operations checked and
+// the known anomalies of transaction protocol 1. It also stores the history in Config.Record.
+func (w *Driver) Report() (allowed map[linearizability.Anomaly]int, judged int, known []Known) {
+	if w.Cfg.Record != nil {
+		w.Cfg.Record.History = w.Past.SoFar()
+	}
+	if w.chain != nil {
+		known = w.chain.known
+	}
+	return w.allowed, w.judged, known
+}
+
+// JudgeHistory checks everything that the clients have produced and consumed.
+func (w *Driver) JudgeHistory() {
+	w.Records.Judge()
+	w.Past.judge()
+}

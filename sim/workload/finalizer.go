@@ -1,0 +1,110 @@
+package workload
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
+	"odradek/core/image"
+	"odradek/core/prng"
+	"odradek/sim/cluster"
+	"odradek/sim/mark"
+	"odradek/sim/scenario"
+)
+
+// finalizer is an operator who asks for higher levels, and does not wait until all nodes are
+// upgraded. Controllers must refuse while a release runs that lacks a level: else that one halts.
+type finalizer struct {
+	w     *Driver
+	rng   prng.Source
+	wants []scenario.Level
+	again Time
+	busy  bool
+	done  bool
+}
+
+func (c *Client) addFinalizer() {
+	f := &finalizer{w: c.W, rng: scenario.Source(c.W.Opt.Seed, scenario.ForFinalizer), again: c.W.Opt.Upgrade.Asks,
+		wants: []scenario.Level{{Name: image.MetadataVersion, To: image.MetadataVersionLatest}}}
+	if own := c.W.Opt.Profile.Own; own != nil {
+		f.wants = slices.DeleteFunc(slices.Clone(own.Levels), func(l scenario.Level) bool { return l.To == l.From })
+	}
+	f.done = len(f.wants) == 0
+	c.add("f", f).to = func() string { return scenario.Pick(&f.rng, f.w.Bootstrap()...) }
+}
+
+func (f *finalizer) Poll(now Time) kmsg.Request {
+	if f.busy || f.done || now < f.again || f.w.Phase > cluster.PhaseDrain {
+		return nil
+	}
+	if f.again = now + 1 + Time(f.rng.N(uint64(Second))); !f.allRegistered() {
+		return nil
+	}
+	f.busy = true
+	req := kmsg.NewPtrUpdateFeaturesRequest()
+	req.Version, req.TimeoutMillis = 2, 1000
+	for _, l := range f.wants {
+		req.FeatureUpdates = append(req.FeatureUpdates,
+			kmsg.UpdateFeaturesRequestFeatureUpdate{Feature: l.Name, MaxVersionLevel: l.To, UpgradeType: 1})
+	}
+	return req
+}
+
+// allRegistered reports whether the controller knows of every node that may lack a level: it cannot
+// ask one that it does not. At low levels no controller registers, so the operator waits for those.
+func (f *finalizer) allRegistered() bool {
+	if f.w.Alone() {
+		return true
+	}
+	return f.w.Newest != nil && !slices.ContainsFunc(f.w.Nodes, func(n *cluster.Node) bool {
+		if f.w.Opt.Nodes[n.ID].Broker {
+			_, known := f.w.Newest.Broker(n.Self())
+			return !known
+		}
+		return f.w.Newest.Feature(image.MetadataVersion) < image.MetadataVersionControllers &&
+			f.w.Opt.Profile.Release != nil && (!n.Upgraded || n.P != nil && n.P.Core.Released())
+	})
+}
+
+func (f *finalizer) Answered(_ kmsg.Request, resp kmsg.Response) {
+	f.busy = false
+	switch code := errcode.Code(resp.(*kmsg.UpdateFeaturesResponse).ErrorCode); code {
+	case errcode.None:
+		f.done = true
+		f.w.Reach(mark.LevelRaised)
+	case errcode.InvalidUpdateVersion:
+		f.w.Reach(mark.LevelRefused)
+	case errcode.NotController, errcode.RequestTimedOut:
+	default:
+		f.w.Fail(cluster.Correctness, "metadata", fmt.Sprintf("an operator's UpdateFeatures is answered %v", code))
+	}
+}
+
+func (f *finalizer) Lost() { f.busy = false }
+
+func (f *finalizer) Deadline(now Time) (Time, bool) { return f.again, f.again > now }
+
+// Unfinished: where all are upgraded the levels are granted once faults have stopped, and every
+// node has them.
+func (f *finalizer) Unfinished() string {
+	if f.w.Phase > cluster.PhaseDrain {
+		return ""
+	}
+	if !f.done {
+		if slices.ContainsFunc(f.w.Nodes, func(n *cluster.Node) bool { return !n.Upgraded }) && f.w.Mixed() {
+			return ""
+		}
+		return "all nodes are upgraded, and no level is raised"
+	}
+	for _, n := range f.w.Nodes {
+		for _, l := range f.wants {
+			if n.Serving() && n.P.View.Image != nil && n.P.View.Image.Feature(l.Name) != l.To {
+				return fmt.Sprintf("%s=%d was granted, and %s has %d", l.Name, l.To, n.Name,
+					n.P.View.Image.Feature(l.Name))
+			}
+		}
+	}
+	return ""
+}

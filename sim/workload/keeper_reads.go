@@ -1,0 +1,171 @@
+package workload
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
+	"odradek/core/record"
+	"odradek/sim/cluster"
+	"odradek/sim/mark"
+)
+
+// keptReading is a way through the compacted log, or one look into it.
+type keptReading struct {
+	next      record.Offset
+	isolation int8
+	once      bool
+	seen      map[record.Offset]bool
+	swaps     int // files that compaction had replaced when it began
+}
+
+func (k *keeper) read() kmsg.Request {
+	if len(k.reads.seen) == 0 {
+		k.reads.swaps = k.c.W.Swaps
+	}
+	req := kmsg.NewPtrFetchRequest()
+	req.SetVersion(11)
+	req.MaxWaitMillis, req.MaxBytes, req.IsolationLevel, req.SessionEpoch = 0, 1<<20, k.reads.isolation, -1
+	p := kmsg.NewFetchRequestTopicPartition()
+	p.CurrentLeaderEpoch, p.FetchOffset, p.PartitionMaxBytes = -1, int64(k.reads.next), 2000
+	t := kmsg.NewFetchRequestTopic()
+	t.Topic, t.Partitions = KeptTopic, append(t.Partitions, p)
+	req.Topics = append(req.Topics, t)
+	return req
+}
+
+// fetched judges what a reader is given, and goes on.
+func (k *keeper) fetched(a *kmsg.FetchResponse) {
+	w, r := k.c.W, k.reads
+	if k.again = w.Now + 10*Millisecond; a.ErrorCode != 0 || len(a.Topics) != 1 {
+		return
+	}
+	p := &a.Topics[0].Partitions[0]
+	switch code := errcode.Code(p.ErrorCode); code {
+	case errcode.None:
+	case errcode.UnknownTopicOrPartition, errcode.NotLeaderOrFollower, errcode.KafkaStorageError:
+		k.again = w.Now + 100*Millisecond
+		return
+	case errcode.OffsetOutOfRange:
+		// a leader that has just been elected may not know yet how far it goes
+		if !w.Alone() && w.Phase < cluster.PhaseDrain {
+			k.again = w.Now + 100*Millisecond
+			return
+		}
+		fallthrough
+	default:
+		w.Fail(cluster.Correctness, "T7",
+			fmt.Sprintf("offset %d of %s, which was given, answers %v", r.next, KeptTopic, code))
+		return
+	}
+	k.stable(record.Offset(p.LastStableOffset), record.Offset(p.HighWatermark))
+	from := r.next
+	k.take(p)
+	if r.once || w.Failure != nil {
+		k.ask, k.reads = nil, nil
+		return
+	}
+	if r.next == from && from >= record.Offset(p.HighWatermark) && (len(k.order) == 0 || from > k.order[len(k.order)-1]) {
+		// it may have read a value before, and come to where its tombstone was after a compaction
+		if k.losesTombstones() && r.swaps != k.c.W.Swaps {
+			r.next, r.seen = 0, map[record.Offset]bool{}
+			return
+		}
+		k.finished = true
+		k.judgeView()
+	}
+}
+
+// stable is T3: nobody reads into a transaction of which he cannot know how it ends.
+func (k *keeper) stable(stable, mark record.Offset) {
+	for i := range k.producers {
+		if p := &k.producers[i]; len(p.open) > 0 && stable > p.open[0] {
+			k.c.W.Fail(cluster.Correctness, "T3",
+				fmt.Sprintf("the last stable offset of %s is %d, and a transaction is open from %d on", KeptTopic,
+					stable, p.open[0]))
+		}
+	}
+	if stable > mark {
+		k.c.W.Fail(cluster.Correctness, "T3",
+			fmt.Sprintf("the last stable offset of %s is %d, above the high watermark %d", KeptTopic, stable, mark))
+	}
+}
+
+// take looks at each record of an answer: it is the one that was written at its offset, and of those that are committed if only these were asked for.
+func (k *keeper) take(p *kmsg.FetchResponseTopicPartition) {
+	w, r := k.c.W, k.reads
+	aborted := map[record.ProducerID]bool{}
+	coming := slices.Clone(p.AbortedTransactions)
+	if r.seen == nil {
+		r.seen = map[record.Offset]bool{}
+	}
+	it := record.Batches(p.RecordBatches)
+	for it.Next() {
+		b := &it.Batch
+		for len(coming) > 0 && record.Offset(coming[0].FirstOffset) <= b.LastOffset() {
+			aborted[record.ProducerID(coming[0].ProducerID)] = true
+			coming = coming[1:]
+		}
+		if m, ends := b.Marker(); ends && !m.Commit {
+			delete(aborted, b.ProducerID)
+		}
+		r.next = max(r.next, b.NextOffset())
+		if b.Control() {
+			continue
+		}
+		hidden := r.isolation == 1 && b.Attributes&record.AttrTransactional != 0 && aborted[b.ProducerID]
+		records := b.Records(w.Codec, nil)
+		for records.Next() {
+			at := b.BaseOffset + record.Offset(records.Record.OffsetDelta)
+			was, written := k.log[at]
+			got := keptRecord{key: string(records.Record.Key), value: string(records.Record.Value), tombstone: records.Record.Value == nil, state: was.state}
+			switch {
+			case !written || got != was:
+				w.Fail(cluster.Correctness, "T7", fmt.Sprintf("offset %d of %s has %s=%s, and %s=%s was written there",
+					at, KeptTopic, got.key, got.value, was.key, was.value))
+				return
+			case hidden && was.state == keptAborted:
+				w.Reach(mark.TxnHidden)
+			case hidden != (was.state == keptAborted) && r.isolation == 1, was.state == keptOpen && r.isolation == 1:
+				w.Fail(cluster.Correctness, "T2",
+					fmt.Sprintf("who reads what is committed of %s is given the record at %d (hidden: %t), "+
+						"whose transaction is in state %d", KeptTopic, at, hidden, was.state))
+				return
+			case !hidden:
+				r.seen[at] = true
+			}
+		}
+	}
+}
+
+// judgeView is T7: of each key the last committed record is there.
+func (k *keeper) judgeView() {
+	last := map[string]record.Offset{}
+	for _, at := range k.order {
+		if r := k.log[at]; r.state == keptCommitted {
+			last[r.key] = max(last[r.key], at)
+		}
+	}
+	for i := range keptKeys {
+		key := fmt.Sprintf("key-%d", i)
+		at, written := last[key]
+		if !written || k.all.seen[at] || k.log[at].tombstone && k.losesTombstones() {
+			continue
+		}
+		k.c.W.Fail(cluster.Correctness, "T7",
+			fmt.Sprintf("the last record of %s in %s, at %d, is gone: %s", key, KeptTopic, at, k.log[at].value))
+		return
+	}
+	if k.losesTombstones() { // a tombstone may go, and no older value may come back with it
+		for _, at := range k.order {
+			if r := k.log[at]; k.all.seen[at] && !k.all.seen[last[r.key]] && !r.tombstone {
+				k.c.W.Fail(cluster.Correctness, "T7",
+					fmt.Sprintf("%s was deleted at %d of %s, and its value of offset %d is back", r.key, last[r.key],
+						KeptTopic, at))
+				return
+			}
+		}
+	}
+}

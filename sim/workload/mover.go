@@ -1,0 +1,186 @@
+package workload
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/config"
+	"odradek/core/errcode"
+	"odradek/core/image"
+	"odradek/core/prng"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/sim/cluster"
+	"odradek/sim/inject"
+	"odradek/sim/mark"
+	"odradek/sim/scenario"
+)
+
+// mover is an operator who moves partitions, changes his mind on the way, drains brokers and takes
+// them out. He knows the newest metadata, as one does who has just asked for them.
+type mover struct {
+	w       *Driver
+	c       *Client
+	rng     prng.Source
+	again   Time
+	busy    bool
+	drained record.NodeID // the broker that is to be emptied; 0: none
+}
+
+func (c *Client) addMover() {
+	m := &mover{w: c.W, c: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForMover)}
+	c.add("m", m).to = func() string { return scenario.Pick(&m.rng, m.w.Bootstrap()...) }
+}
+
+func (m *mover) Poll(now Time) kmsg.Request {
+	if m.busy || now < m.again || m.w.Phase != cluster.PhaseSafety {
+		return nil
+	}
+	m.again = now + 1 + Time(m.rng.N(uint64(m.w.Opt.Moves.Every)))
+	if !m.c.known || m.w.Newest == nil || m.w.Newest.TopicCount() == 0 {
+		return nil
+	}
+	req := m.next()
+	m.busy = req != nil
+	return req
+}
+
+// next draws what is asked; nil: nothing.
+func (m *mover) next() kmsg.Request {
+	topics := slices.Collect(m.w.Newest.Topics())
+	t := scenario.Pick(&m.rng, topics...)
+	o := &m.w.Opt.Moves
+	_, throttled := m.w.Newest.ConfigValue(image.ResourceTopic, t.Name, config.LeaderThrottledReplicas)
+	switch draw := m.rng.IntN(10); {
+	// Groups commit to the end, and may do so faster than a throttle lets anybody copy.
+	case o.LeaderRate+o.FollowerRate > 0 && !config.InternalTopic(t.Name) && (!throttled || draw == 0):
+		return throttle(t.Name, !throttled)
+	case m.drained != 0 && draw < 7:
+		return m.drain(topics)
+	case draw == 1:
+		m.drained = scenario.Pick(&m.rng, m.brokers()...)
+		return m.drain(topics)
+	}
+	req := newReassignment()
+	for i, p := range t.Partitions {
+		switch {
+		case i > 0 && m.rng.IntN(2) == 0:
+		case p.Moving() && m.rng.IntN(3) == 0:
+			m.ask(req, t, i, nil)
+		default:
+			m.ask(req, t, i, m.drawTarget(t, p))
+		}
+	}
+	return req
+}
+
+// brokers are the nodes that can have replicas, registered or not.
+func (m *mover) brokers() (ids []record.NodeID) {
+	for i, n := range m.w.Nodes {
+		if m.w.Opt.Nodes[i].Broker {
+			ids = append(ids, n.Self())
+		}
+	}
+	return ids
+}
+
+// drawTarget draws replicas. A client's topic may get more or fewer, but never fewer than
+// min.insync.replicas: the judges count on so many.
+func (m *mover) drawTarget(t *image.Topic, p *image.Partition) (target []record.NodeID) {
+	left, n := m.brokers(), len(p.Target())
+	if i := slices.IndexFunc(m.w.Opt.Topics, func(o scenario.TopicOptions) bool { return o.Name == t.Name }); i >= 0 &&
+		m.rng.IntN(3) == 0 {
+		n = scenario.Between(&m.rng, max(m.w.Opt.Topics[i].MinInsync, 1), min(len(left), 3))
+	}
+	for range n {
+		i := m.rng.IntN(len(left))
+		target, left = append(target, left[i]), slices.Delete(left, i, i+1)
+	}
+	return target
+}
+
+// drain moves all that a broker has to others. When nothing names it any more it is switched off and
+// unregistered, and a machine with an empty disk takes its number.
+func (m *mover) drain(topics []*image.Topic) kmsg.Request {
+	req, named := newReassignment(), false
+	for _, t := range topics {
+		for i, p := range t.Partitions {
+			named = named || slices.Contains(p.Replicas, m.drained)
+			target := p.Target()
+			free := slices.DeleteFunc(m.brokers(), func(id record.NodeID) bool { return slices.Contains(target, id) })
+			if at := slices.Index(target, m.drained); at >= 0 && len(free) > 0 {
+				target[at] = scenario.Pick(&m.rng, free...)
+				m.ask(req, t, i, target)
+			}
+		}
+	}
+	switch {
+	case len(req.Topics) > 0:
+		return req
+	case named && m.rng.IntN(4) > 0:
+		return nil
+	}
+	gone := m.drained
+	if m.drained = 0; named || !inject.LosesDisk(m.w.Nodes[gone-1]) {
+		return nil
+	}
+	m.w.Reach(mark.BrokerDrained)
+	return &kmsg.UnregisterBrokerRequest{BrokerID: int32(gone)}
+}
+
+func newReassignment() *kmsg.AlterPartitionAssignmentsRequest {
+	req := kmsg.NewPtrAlterPartitionAssignmentsRequest()
+	req.Version, req.TimeoutMillis = 1, 1000
+	return req
+}
+
+// ask adds a partition to a request; without a target its move is cancelled.
+func (m *mover) ask(req *kmsg.AlterPartitionAssignmentsRequest, t *image.Topic, partition int, target []record.NodeID) {
+	p := kmsg.AlterPartitionAssignmentsRequestTopicPartition{Partition: int32(partition)}
+	for _, id := range target {
+		p.Replicas = append(p.Replicas, int32(id))
+	}
+	req.Topics = append(req.Topics, kmsg.AlterPartitionAssignmentsRequestTopic{Topic: t.Name,
+		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{p}})
+	m.w.Moves.Asked(stream.ID{Topic: t.ID, Partition: int32(partition)}, target)
+}
+
+// throttle has throttles hold for all replicas of a topic, or for none.
+func throttle(topic string, on bool) kmsg.Request {
+	of := kmsg.IncrementalAlterConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic}
+	for _, key := range []string{config.LeaderThrottledReplicas, config.FollowerThrottledReplicas} {
+		c := kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Op: kmsg.IncrementalAlterConfigOpDelete}
+		if on {
+			c.Op, c.Value = kmsg.IncrementalAlterConfigOpSet, kmsg.StringPtr(config.All)
+		}
+		of.Configs = append(of.Configs, c)
+	}
+	return &kmsg.IncrementalAlterConfigsRequest{Version: 1, Resources: []kmsg.IncrementalAlterConfigsRequestResource{of}}
+}
+
+func (m *mover) Answered(_ kmsg.Request, resp kmsg.Response) {
+	m.busy = false
+	r, ok := resp.(*kmsg.AlterPartitionAssignmentsResponse)
+	if !ok {
+		return
+	}
+	for _, t := range r.Topics {
+		topic, known := m.w.Newest.Topic(t.Topic)
+		switch code := errcode.Code(max(r.ErrorCode, t.Partitions[0].ErrorCode)); {
+		case !known:
+		case code == errcode.None:
+			m.w.Moves.Granted(stream.ID{Topic: topic.ID, Partition: t.Partitions[0].Partition})
+		case code != errcode.NotController && code != errcode.RequestTimedOut &&
+			code != errcode.NoReassignmentInProgress && code != errcode.InvalidReplicaAssignment:
+			m.w.Fail(cluster.Correctness, "metadata", fmt.Sprintf("a move of %s is answered %v", t.Topic, code))
+		}
+	}
+}
+
+func (m *mover) Lost() { m.busy = false }
+
+func (m *mover) Deadline(now Time) (Time, bool) { return m.again, m.again > now }
+
+func (m *mover) Unfinished() string { return "" }

@@ -1,0 +1,194 @@
+package workload
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
+	"odradek/core/image"
+	"odradek/core/prng"
+	"odradek/sim/cluster"
+	"odradek/sim/oracle"
+	"odradek/sim/scenario"
+)
+
+// voterOperator is an operator who adds and removes voters without care: also those that are down,
+// the leader, and while another does the same.
+type voterOperator struct {
+	*voting
+	id    int32
+	rng   prng.Source
+	line  *Line
+	at    *cluster.Node // whom it asks
+	armed Time          // of the evVoters that is coming; 0: none
+	again Time
+	busy  bool
+	voter oracle.Voter // that the request under way is about
+	seen  int          // how many sets were committed when it was sent
+}
+
+func newVoterOperator(c *voting, id int32) *voterOperator {
+	a := &voterOperator{voting: c, id: id,
+		rng: scenario.Source(c.w.Opt.Seed, scenario.ForVoters+2+scenario.Purpose(id))}
+	a.line = &Line{W: c.w, C: a, Name: fmt.Sprintf("v%d", id), Talk: a, Patient: 2 * Second, to: a.address}
+	a.poke()
+	return a
+}
+
+// address is mostly the leader's; a broker sends the request on.
+func (a *voterOperator) address() string {
+	if a.at = a.w.QuorumLeader(); a.at == nil || a.rng.IntN(5) == 0 {
+		a.at = a.w.Nodes[a.rng.IntN(len(a.w.Nodes))]
+	}
+	return a.at.Address(!a.w.Opt.Nodes[a.at.ID].Broker || a.at == a.w.QuorumLeader())
+}
+
+func (a *voterOperator) random() *prng.Source { return &a.rng }
+
+func (a *voterOperator) poke() { a.arm(a.w.Now) }
+
+func (a *voterOperator) arm(at Time) {
+	if a.armed == 0 || at < a.armed {
+		a.armed = max(at, 1)
+		a.w.At(cluster.Event{Kind: cluster.EvVoters, At: a.armed, Who: a.id})
+	}
+}
+
+// Wake does what is due.
+func (a *voterOperator) Wake() {
+	if a.w.Now < a.armed || a.armed == 0 || a.w.Phase != cluster.PhaseSafety {
+		return
+	}
+	a.armed = 0
+	a.line.Work()
+	if at, ok := a.line.due(); ok {
+		a.arm(max(at, a.w.Now+1))
+	}
+}
+
+func (a *voterOperator) Poll(now Time) kmsg.Request {
+	if a.busy || now < a.again || a.opt.Static && !a.opt.Raised {
+		return nil
+	}
+	a.busy, a.again = true, now+Time(a.rng.N(2*uint64(a.w.Opt.Safety)/uint64(a.opt.Changes)))
+	voters, nodes := a.w.Quorum.Committed(), a.w.Voters()
+	if voters.Static() && a.rng.IntN(4) > 0 {
+		req := kmsg.NewPtrUpdateFeaturesRequest()
+		req.SetVersion(2)
+		req.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: image.KRaftFeature,
+			MaxVersionLevel: image.KRaftDynamic, UpgradeType: 1}}
+		return req
+	}
+	a.seen = a.w.Quorum.Changed()
+	if a.rng.IntN(100) < a.opt.Aimed {
+		a.w.After(Time(a.rng.N(uint64(6*a.w.Opt.Network.Usual)+uint64(4*a.w.Opt.Disk.Usual))),
+			cluster.Event{Kind: cluster.EvVoters, Who: a.id, N: leaderFalls})
+	}
+	n := nodes[a.rng.IntN(len(nodes))]
+	a.voter = a.disks[n.ID][0].Voter
+	i := slices.IndexFunc(voters, func(v oracle.Voter) bool { return v.ID == n.Self() })
+	if i < 0 || a.rng.IntN(20) == 0 || voters.Has(a.voter) && a.rng.IntN(4) >= len(voters) {
+		return a.add(n)
+	}
+	if a.rng.IntN(20) > 0 {
+		a.voter = voters[i]
+	}
+	req := kmsg.NewPtrRemoveRaftVoterRequest()
+	req.ClusterID, req.VoterID, req.VoterDirectoryID = &a.w.Cluster, int32(a.voter.ID), a.voter.Directory
+	return req
+}
+
+func (a *voterOperator) add(n *cluster.Node) kmsg.Request {
+	req := kmsg.NewPtrAddRaftVoterRequest()
+	req.SetVersion(int16(a.rng.IntN(2)))
+	req.TimeoutMillis, req.AckWhenCommitted = scenario.Pick[int32](&a.rng, 100, 1500), req.Version == 0 ||
+		a.rng.IntN(2) == 0
+	req.VoterID, req.VoterDirectoryID = int32(a.voter.ID), a.voter.Directory
+	req.Listeners = []kmsg.AddRaftVoterRequestListener{{Name: cluster.ListenerName(true), Host: n.Name, Port: 9093}}
+	return req
+}
+
+// fells has the leader fall that was asked a moment ago: its new voters may be in no other log.
+func (a *voterOperator) fells() {
+	n := a.w.QuorumLeader()
+	if n == nil || a.w.Phase != cluster.PhaseSafety || len(a.w.Quorum.InQuestion()) == 1 {
+		return
+	}
+	if a.rng.IntN(4) == 0 {
+		n.Strike(scenario.ProcessCrash)
+		a.w.Struck(scenario.ProcessCrash, n.Name)
+		return
+	}
+	a.w.Isolate(n, Second+Time(a.rng.N(uint64(Second))))
+	a.w.Struck(scenario.IsolateNode, n.Name)
+}
+
+// Answered: a change that is answered as done is committed (V3).
+func (a *voterOperator) Answered(req kmsg.Request, resp kmsg.Response) {
+	a.busy = false
+	var code int16
+	switch r := resp.(type) {
+	case *kmsg.UpdateFeaturesResponse:
+		if code = r.ErrorCode; code == 0 && a.w.Quorum.Committed().Static() {
+			a.w.Fail(cluster.Correctness, "V3",
+				"kraft.version is answered as raised, and the committed voters are static")
+		}
+	case *kmsg.AddRaftVoterResponse:
+		if code = r.ErrorCode; code == 0 && req.(*kmsg.AddRaftVoterRequest).AckWhenCommitted {
+			a.wantCommitted(true)
+		}
+	case *kmsg.RemoveRaftVoterResponse:
+		if code = r.ErrorCode; code == 0 {
+			a.wantCommitted(false)
+		}
+	}
+	switch errcode.Code(code) {
+	case errcode.None:
+	case errcode.NotLeaderOrFollower, errcode.NotController:
+		a.again = min(a.again, a.w.Now+50*Millisecond)
+		a.line.drop("another controller is asked")
+	case errcode.RequestTimedOut, errcode.DuplicateVoter, errcode.VoterNotFound, errcode.InvalidRequest,
+		errcode.UnsupportedVersion, errcode.InvalidUpdateVersion:
+		a.again = min(a.again, a.w.Now+200*Millisecond)
+	default:
+		a.w.Fail(cluster.Correctness, "metadata",
+			fmt.Sprintf("a change of the voters is answered %v", errcode.Code(code)))
+	}
+}
+
+func (a *voterOperator) wantCommitted(votes bool) {
+	since := a.w.Quorum.CommittedSince(a.seen)
+	if !slices.ContainsFunc(since, func(s oracle.Voters) bool { return s.Has(a.voter) == votes }) {
+		a.w.Fail(cluster.Correctness, "V3",
+			fmt.Sprintf("%v is answered to be a voter: %t, and since it was asked for only "+
+				"these were committed: %v", oracle.Voters{a.voter}, votes, since))
+	}
+}
+
+func (a *voterOperator) Lost() { a.busy = false }
+
+func (a *voterOperator) Deadline(now Time) (Time, bool) { return a.again, a.again > now }
+
+func (a *voterOperator) Unfinished() string { return "" }
+
+// What an evVoters is for.
+const (
+	operatorWakes uint64 = iota
+	leaderFalls
+	goesAway
+)
+
+// Handle lets one happen.
+func (c *voting) Handle(e *cluster.Event) {
+	switch w := c.w; {
+	case e.N == operatorWakes:
+		c.operators[e.Who].Wake()
+	case e.N == leaderFalls:
+		c.operators[e.Who].fells()
+	case w.Phase == cluster.PhaseSafety:
+		w.Isolate(w.Nodes[0], w.Opt.Safety-w.Now)
+		w.Struck(scenario.IsolateNode, w.Nodes[0].Name)
+	}
+}
