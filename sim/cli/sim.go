@@ -181,7 +181,7 @@ The same seed gives the same run, event for event. Exit codes: 0 ok, 20 crash (a
 	cmd.Flags().StringVar(&f.history, "history", "", "write what the clients did and were told to this file, for odradek check")
 	cmd.Flags().StringVar(&f.pages, "html", "", "a folder for Porcupine's pages of the partitions whose history cannot be explained")
 	cmd.Flags().StringVar(&f.profile, "profile", scenario.Standard.Name,
-		"single: a minute, four clients; brief: some seconds, two clients; quorum: several nodes that elect and replicate the metadata log; cluster: brokers with replicated partitions; all: one seed after another")
+		"kind of scenario to simulate:\n"+scenario.DescribeProfiles())
 	cmd.Flags().StringVar(&f.rate, "rate", scenario.Standard.Rate,
 		"usual, or low: few records and faults, long silences")
 	cmd.Flags().StringVar(&f.edit, "edit", "", "a file of decisions, as odradek sim shrink writes it: faults and batches are what it says")

@@ -47,6 +47,7 @@ const (
 	ForEnd       Purpose = 22     // how faults end
 	ForIncident  Purpose = 23     // a world that varies a recording
 	ForHardships Purpose = 24     // what is asked of coordinators besides faults
+	ForProfile   Purpose = 25     // the profile of a seed of All
 	ForMeddlers  Purpose = 0x2000 // + meddler
 	ForHands     Purpose = 0x2100 // + 2 × its life + hand
 	ForRaces     Purpose = 0x2200 // of the options; + 1: which answers are held up

@@ -37,14 +37,17 @@ const (
 	Low      = "low" // few records and faults, long silences
 )
 
-// All stands for the first six profiles, one seed after another.
+// All selects a profile at random for each seed. It leaves out Upgrade and Rehearse, which modify the
+// scenarios of the other profiles.
 const All = "all"
 
-// Of is the profile in which a seed is run: of all, each has its turn.
+// Of returns the profile in which a seed runs. For All, the choice has its own PRNG stream, because
+// other decisions depend on the remainders of the seed.
 func (p Profile) Of(seed uint64) Profile {
 	if p.Name == All {
-		inTurn := ProfileNames()[:6]
-		p.Name = inTurn[seed%uint64(len(inTurn))]
+		rows := slices.DeleteFunc(profileTable(), func(row profileSpec) bool { return row.draw == nil })
+		rng := Source(seed, ForProfile)
+		p.Name = Pick(&rng, rows...).name
 	}
 	return p
 }

@@ -1,10 +1,15 @@
 package scenario
 
-import "odradek/core/prng"
+import (
+	"fmt"
+
+	"odradek/core/prng"
+)
 
 // profileSpec is one row of the profile table. Of each list of values, a seed picks one.
 type profileSpec struct {
-	name string
+	name    string
+	summary string // for --help
 
 	// draw generates the options of a seed. A profile that modifies the scenario of another profile
 	// has derive instead, and none of the sizes.
@@ -41,26 +46,37 @@ func profileTable() []profileSpec {
 		someBytes = []int32{1, 1, 1, 1, 1, 300, 5000}
 	)
 	return []profileSpec{
-		{name: Single, draw: drawOneNode, clients: 4, faultPhase: minute, batches: manyBatches,
+		{name: Single, summary: "one node and four clients for one minute",
+			draw: drawOneNode, clients: 4, faultPhase: minute, batches: manyBatches,
 			fetchWaitMs: longWait, fetchMinBytes: someBytes, minFaults: 20},
-		{name: Brief, draw: drawOneNode, clients: 2, faultPhase: short,
+		{name: Brief, summary: "one node and two clients for a few seconds",
+			draw: drawOneNode, clients: 2, faultPhase: short,
 			fetchWaitMs: shortWait, fetchMinBytes: anyBytes},
-		{name: Quorum, draw: drawQuorum, clients: 4, faultPhase: []Time{10 * Second, 20 * Second, 30 * Second},
+		{name: Quorum, summary: "controller elections and replication of the metadata log",
+			draw: drawQuorum, clients: 4, faultPhase: []Time{10 * Second, 20 * Second, 30 * Second},
 			fetchWaitMs: shortWait, fetchMinBytes: anyBytes, metadataOnly: true},
-		{name: Cluster, draw: drawCluster, clients: 2, faultPhase: []Time{8 * Second, 12 * Second, 20 * Second},
+		{name: Cluster, summary: "brokers with replicated partitions",
+			draw: drawCluster, clients: 2, faultPhase: []Time{8 * Second, 12 * Second, 20 * Second},
 			fetchWaitMs: midWait, fetchMinBytes: anyBytes, replicated: true, hardships: drawControllerHardships},
-		{name: Duel, draw: drawDuel, clients: 1, faultPhase: shortest, batches: fewBatches,
+		{name: Duel, summary: "two or three brokers, with faults aimed at replication",
+			draw: drawDuel, clients: 1, faultPhase: shortest, batches: fewBatches,
 			fetchWaitMs: shortWait, fetchMinBytes: anyBytes, replicated: true, hardships: drawControllerHardships},
-		{name: Groups, draw: drawGroupWorld, clients: 1, faultPhase: short, batches: fewBatches,
+		{name: Groups, summary: "consumer groups and committed offsets",
+			draw: drawGroupWorld, clients: 1, faultPhase: short, batches: fewBatches,
 			fetchWaitMs: shortWait, fetchMinBytes: anyBytes, replicated: true, hardships: drawCoordinatorHardships},
-		{name: Txns, draw: drawTxnWorld, clients: 1, faultPhase: short, batches: fewBatches,
+		{name: Txns, summary: "transactional read-process-write applications",
+			draw: drawTxnWorld, clients: 1, faultPhase: short, batches: fewBatches,
 			fetchWaitMs: shortWait, fetchMinBytes: anyBytes, replicated: true, hardships: drawTransactionHardships},
-		{name: Change, draw: drawChange, clients: 4, faultPhase: shortest, batches: fewBatches,
+		{name: Change, summary: "partition reassignments, log directory moves and quotas",
+			draw: drawChange, clients: 4, faultPhase: shortest, batches: fewBatches,
 			fetchWaitMs: midWait, fetchMinBytes: someBytes, replicated: true, rotsTails: true},
-		{name: Voters, draw: drawVoters, clients: 4, faultPhase: minute,
+		{name: Voters, summary: "controllers are added, removed and replaced",
+			draw: drawVoters, clients: 4, faultPhase: minute,
 			fetchWaitMs: shortWait, fetchMinBytes: anyBytes},
-		{name: Upgrade, derive: drawUpgrade, replicated: true, needsRelease: true},
-		{name: Rehearse, derive: drawRehearsal, replicated: true},
+		{name: Upgrade, summary: "rolling upgrade and rollback (run it with scripts/releases)",
+			derive: drawUpgrade, replicated: true, needsRelease: true},
+		{name: Rehearse, summary: "rolling restart and feature upgrade of a given cluster",
+			derive: drawRehearsal, replicated: true},
 	}
 }
 
@@ -74,6 +90,15 @@ func ProfileNames() (names []string) {
 		names = append(names, row.name)
 	}
 	return names
+}
+
+// DescribeProfiles returns one line of help text for each value of --profile.
+func DescribeProfiles() (text string) {
+	const format = "%-10s %s"
+	for _, row := range profileTable() {
+		text += fmt.Sprintf(format+"\n", row.name, row.summary)
+	}
+	return text + fmt.Sprintf(format, All, "one of these at random for each seed, except upgrade and rehearsal")
 }
 
 // spec returns the row of the profile. Options that a test builds by hand have no profile, and get an
