@@ -46,6 +46,9 @@ func newRelease() *releasedMain {
 	r := &releasedMain{}
 	translate.Special(&r.types, todaysLane)
 	translate.Special(&r.types, refold)
+	// The host of the release reads neither the incarnation history nor the committed metadata offset.
+	translate.Omit[contract.Dir](&r.types, "History")
+	translate.Omit[contract.Opened](&r.types, "Committed")
 	return r
 }
 

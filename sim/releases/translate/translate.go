@@ -7,13 +7,15 @@ package translate
 import (
 	"fmt"
 	"reflect"
+	"slices"
 	"sync"
 )
 
 // Translator knows how each pair of types is copied. The zero value is ready; after the last Special,
 // several goroutines may use it.
 type Translator struct {
-	plans sync.Map // by pair: plan
+	plans   sync.Map // by pair: plan
+	omitted map[reflect.Type][]string
 }
 
 type pair struct{ to, from reflect.Type }
@@ -27,6 +29,21 @@ func Special[To, From any](t *Translator, f func(From) To) {
 	t.plans.Store(pair{reflect.TypeFor[To](), reflect.TypeFor[From]()}, plan(func(to, from reflect.Value) {
 		to.Set(reflect.ValueOf(f(from.Interface().(From))))
 	}))
+}
+
+// Omit declares fields of From that the other release does not have and that may be left out, such as
+// the contents of a file that it never reads. It must be called before the first translation.
+func Omit[From any](t *Translator, fields ...string) {
+	from := reflect.TypeFor[From]()
+	for _, name := range fields {
+		if _, ok := from.FieldByName(name); !ok {
+			panic(fmt.Sprintf("translate: %v has no field %s", from, name))
+		}
+	}
+	if t.omitted == nil {
+		t.omitted = map[reflect.Type][]string{}
+	}
+	t.omitted[from] = append(t.omitted[from], fields...)
 }
 
 // To returns from as a value of another type. It panics if something has no place there.
@@ -98,7 +115,7 @@ func (t *Translator) planOfStruct(to, from reflect.Type) plan {
 			case field.IsZero():
 			case place != nil:
 				plans[i]()(to.FieldByIndex(place), field)
-			default:
+			case !slices.Contains(t.omitted[from.Type()], from.Type().Field(i).Name):
 				panic(fmt.Sprintf("translate: %v.%s is set, and the other release has no place for it", from.Type(),
 					from.Type().Field(i).Name))
 			}
