@@ -11,7 +11,7 @@ import (
 
 	"odradek/bench/compaction"
 	"odradek/bench/target"
-	"odradek/node/process"
+	"odradek/internal/testcluster"
 )
 
 // compactFlags are those of the command.
@@ -79,7 +79,7 @@ func compareCompactions(ctx context.Context, f *compactFlags, out io.Writer) err
 		return err
 	}
 	if made.classpath != "" {
-		kafka := target.NewKafka(made.classpath, made.next(), settings, process.Place{}, nil)
+		kafka := target.NewKafka(made.classpath, made.next(), settings, testcluster.Place{}, nil)
 		if err := measured("Apache Kafka", kafka); err != nil {
 			return err
 		}

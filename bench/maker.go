@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"odradek/bench/target"
-	"odradek/node/process"
+	"odradek/internal/testcluster"
 )
 
 // coordinatorSettings are those of both brokers: as many partitions of the internal topics as either makes if nobody says anything.
@@ -45,5 +45,5 @@ func (m *maker) node(set ...string) target.Broker {
 }
 
 func (m *maker) kafka(set ...string) target.Broker {
-	return target.NewKafka(m.classpath, m.next(), append(set, coordinatorSettings...), process.Place{}, nil)
+	return target.NewKafka(m.classpath, m.next(), append(set, coordinatorSettings...), testcluster.Place{}, nil)
 }

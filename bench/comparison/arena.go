@@ -16,7 +16,7 @@ import (
 	"odradek/bench/report"
 	"odradek/bench/run"
 	"odradek/bench/target"
-	"odradek/node/process"
+	"odradek/internal/testcluster"
 )
 
 // Arena is where brokers are raced: each is started once, warmed, and held still (SIGSTOP) while another is measured.
@@ -69,7 +69,9 @@ const (
 func Settings() []string { return []string{common, forHeld, kafkaOnly} }
 
 // broker describes one that is not started yet, on an empty directory.
-func (a *Arena) broker(side Side, set []string, place process.Place, voters []process.Place) (target.Broker, error) {
+func (a *Arena) broker(
+	side Side, set []string, place testcluster.Place, voters []testcluster.Place,
+) (target.Broker, error) {
 	dir, err := os.MkdirTemp(a.Dir, string(side)+"-")
 	if err != nil {
 		return nil, err
@@ -123,9 +125,9 @@ func (a *Arena) team(side Side, nodes int) (held, error) {
 		return target.NewBare(a.Dir), nil
 	}
 	if nodes <= 1 {
-		return a.broker(side, []string{forHeld}, process.Place{}, nil)
+		return a.broker(side, []string{forHeld}, testcluster.Place{}, nil)
 	}
-	places, err := process.Places(nodes)
+	places, err := testcluster.Places(nodes)
 	if err != nil {
 		return nil, err
 	}

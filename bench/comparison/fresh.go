@@ -16,7 +16,7 @@ import (
 	"odradek/bench/restart"
 	"odradek/bench/run"
 	"odradek/bench/target"
-	"odradek/node/process"
+	"odradek/internal/testcluster"
 )
 
 // fresh describes a broker on an empty directory that is the run's own. The flush mode is the broker's here, so that it holds for what recovery sees, too.
@@ -25,7 +25,7 @@ func (a *Arena) fresh(e Entrant) (b target.Broker, remove func() error, err erro
 		return nil, nil, err
 	}
 	flushed := "log.flush.interval.messages=" + e.Configs()["flush.messages"]
-	b, err = a.broker(e.Side, []string{flushed}, process.Place{}, nil)
+	b, err = a.broker(e.Side, []string{flushed}, testcluster.Place{}, nil)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -7,14 +7,14 @@ import (
 	"os/exec"
 
 	"odradek/bench/kafka"
-	"odradek/node/process"
+	"odradek/internal/testcluster"
 )
 
 // Bare is a Fake with a Ring in a process of its own: this program, started again.
 type Bare struct {
 	running
 	dir   string
-	place process.Place
+	place testcluster.Place
 }
 
 // NewBare describes one that is not started yet.

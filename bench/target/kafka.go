@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"odradek/bench/kafka"
-	"odradek/node/process"
+	"odradek/internal/testcluster"
 )
 
 // Kafka is Apache Kafka, broker and controller in one, on a directory of its own.
@@ -20,8 +20,8 @@ type Kafka struct {
 	classpath string
 	dir       string
 	set       []string
-	place     process.Place
-	voters    []process.Place
+	place     testcluster.Place
+	voters    []testcluster.Place
 	config    string // its file; empty: its directory is not formatted
 }
 
@@ -59,7 +59,7 @@ func KafkaTool(ctx context.Context, classpath, class string, args ...string) *ex
 }
 
 // NewKafka describes a broker that is not started yet; place and voters are empty for one by itself.
-func NewKafka(classpath, dir string, set []string, place process.Place, voters []process.Place) *Kafka {
+func NewKafka(classpath, dir string, set []string, place testcluster.Place, voters []testcluster.Place) *Kafka {
 	k := &Kafka{classpath: classpath, dir: dir, set: set, place: place, voters: voters}
 	k.Broker.Name = "Apache Kafka"
 	return k
@@ -115,7 +115,7 @@ func (k *Kafka) Format() error {
 		return KafkaTool(context.Background(), k.classpath, class, args...)
 	}
 	var err error
-	k.config, err = process.FormatKafka(tool, k.dir, k.place, k.voters, k.set...)
+	k.config, err = testcluster.FormatKafka(tool, k.dir, k.place, k.voters, k.set...)
 	return err
 }
 

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"odradek/bench/measure"
-	"odradek/node/process"
+	"odradek/internal/testcluster"
 )
 
 // Node is a node of this tree: `odradek serve` in a process of its own, on a directory of its own.
@@ -22,8 +22,8 @@ type Node struct {
 	binary string
 	dir    string
 	set    []string
-	place  process.Place
-	voters []process.Place
+	place  testcluster.Place
+	voters []testcluster.Place
 }
 
 // Build compiles the node into dir: `go run` would pass no signal on, and its CPU time would count the compiler's. It is a static program: of the C library, which
@@ -40,11 +40,11 @@ func Build(ctx context.Context, dir string) (string, error) {
 
 // NewNode describes a node that is not started yet. set are its settings, key=value.
 func NewNode(binary, dir string, set []string) *Node {
-	return NewMember(binary, dir, set, process.Place{}, nil)
+	return NewMember(binary, dir, set, testcluster.Place{}, nil)
 }
 
 // NewMember describes a node that is one of several.
-func NewMember(binary, dir string, set []string, place process.Place, voters []process.Place) *Node {
+func NewMember(binary, dir string, set []string, place testcluster.Place, voters []testcluster.Place) *Node {
 	n := &Node{binary: binary, dir: dir, set: set, place: place, voters: voters}
 	n.Broker.Name = "the node"
 	return n
@@ -83,11 +83,11 @@ func (n *Node) Start() error {
 }
 
 // choose gives a broker a place if it has none.
-func choose(p *process.Place) error {
+func choose(p *testcluster.Place) error {
 	if p.Clients != "" {
 		return nil
 	}
-	places, err := process.Places(1)
+	places, err := testcluster.Places(1)
 	if err == nil {
 		*p = places[0]
 	}

@@ -5,11 +5,11 @@ import (
 	"time"
 
 	"odradek/bench/measure"
-	"odradek/node/process"
+	"odradek/internal/testcluster"
 )
 
 // running is a broker that this program starts and ends.
-type running struct{ process.Broker }
+type running struct{ testcluster.Broker }
 
 // Process is its number; 0 where it does not run.
 func (r *running) Process() int { return r.PID() }

@@ -16,7 +16,7 @@ import (
 
 	"odradek/bench/kafka"
 	"odradek/core/record"
-	"odradek/node/process"
+	"odradek/internal/testcluster"
 )
 
 func TestUnreachable(t *testing.T) {
@@ -126,7 +126,7 @@ func TestSeveral(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	places, err := process.Places(3)
+	places, err := testcluster.Places(3)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ type kafkaError struct {
 	retriable bool // its exception is a RetriableException
 }
 
-// kafkaErrors are all of them, as of Kafka 4.4.0. TestOutsideJavaErrorTable of node/interop compares them with Kafka's own.
+// kafkaErrors are all of them, as of Kafka 4.4.0. TestOutsideJavaErrorTable of internal/e2e compares them with Kafka's own.
 var kafkaErrors = map[errcode.Code]kafkaError{
 	-1:  {"UNKNOWN_SERVER_ERROR", false},
 	0:   {"NONE", false},

@@ -66,7 +66,7 @@ func private(field string) bool {
 	case strings.HasPrefix(typ, "Describe") && !strings.HasPrefix(typ, "DescribeGroups"):
 		return strings.HasSuffix(name, "[]uint8") // connections answer these, and no core sees them
 	case typ == "EnvelopeResponse":
-		return false // see TestRecordingsKeepSecrets of node/interop
+		return false // see TestRecordingsKeepSecrets of internal/e2e
 	case strings.HasSuffix(name, "[]uint8"), strings.HasPrefix(name, "Metadata "), strings.HasPrefix(name, "User "):
 		return true
 	case strings.Contains(typ, "SCRAM"):

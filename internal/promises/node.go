@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"odradek/node/process"
+	"odradek/internal/testcluster"
 )
 
 // startTimeout is for a node to serve, and stopTimeout for one to end: they only bound what hangs.
@@ -22,12 +22,12 @@ const (
 
 // node is a process that serves.
 type node struct {
-	process.Broker
-	process.Place
+	testcluster.Broker
+	testcluster.Place
 	args []string // with which it serves
 }
 
-func newNode(at process.Place, log string, args []string) *node {
+func newNode(at testcluster.Place, log string, args []string) *node {
 	n := &node{Place: at, args: args}
 	n.Name, n.File = "the node", log
 	return n
@@ -35,7 +35,7 @@ func newNode(at process.Place, log string, args []string) *node {
 
 // single is a node alone, with so many log directories below dir.
 func single(dir string, directories int) (*node, error) {
-	at, err := process.Places(1)
+	at, err := testcluster.Places(1)
 	if err != nil {
 		return nil, err
 	}
@@ -49,7 +49,7 @@ func single(dir string, directories int) (*node, error) {
 
 // three are the nodes of a cluster, each broker and controller.
 func three(dir string) (out []*node, err error) {
-	places, err := process.Places(3)
+	places, err := testcluster.Places(3)
 	if err != nil {
 		return nil, err
 	}

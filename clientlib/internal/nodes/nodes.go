@@ -15,7 +15,7 @@ import (
 	"odradek/core/contract"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/osfs"
-	"odradek/node/process"
+	"odradek/internal/testcluster"
 	"odradek/node/runtime"
 )
 
@@ -23,7 +23,7 @@ import (
 // the address of that one.
 func Start(t *testing.T, brokers int) string {
 	t.Helper()
-	places, err := process.Places(brokers)
+	places, err := testcluster.Places(brokers)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +33,7 @@ func Start(t *testing.T, brokers int) string {
 			roles, listeners = "broker,controller", listeners+",CONTROLLER://"+at.Controllers
 		}
 		dir := t.TempDir()
-		n, err := runtime.Start(context.Background(), runtime.Options{ClusterID: process.ClusterID,
+		n, err := runtime.Start(context.Background(), runtime.Options{ClusterID: testcluster.ClusterID,
 			FS: []vfs.FS{osfs.New(dir)}, Paths: []string{dir}, Log: slog.New(slog.DiscardHandler),
 			Config: []contract.KeyValue{{Key: "node.id", Value: fmt.Sprint(at.ID)},
 				{Key: "process.roles", Value: roles},

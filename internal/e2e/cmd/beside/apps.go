@@ -1,0 +1,143 @@
+package main
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os/exec"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"odradek/internal/e2e/brokers"
+	"odradek/internal/testcluster"
+)
+
+// apps are clients of Java's that live through the roll, in one process: see JavaRoll.
+type apps struct {
+	ledger *ledger
+	groups *groups
+	counts *counts
+	java   *exec.Cmd
+	stdin  io.Closer
+	stderr testcluster.Output
+	ended  chan struct{}
+}
+
+// followTime bounds how long clients may take to get to where the load was.
+const followTime = 2 * time.Minute
+
+func startApps(ctx context.Context, c *cluster, l *ledger) (*apps, error) {
+	a := &apps{ledger: l, groups: newGroups(), ended: make(chan struct{})}
+	for _, name := range []string{"transactions", "numbers", "out"} {
+		if err := c.create(ctx, name, transactionPartitions); err != nil {
+			return a, err
+		}
+	}
+	properties, err := c.properties(worker)
+	if err != nil {
+		return a, err
+	}
+	sources := []string{"-nowarn", "-cp", c.classpath, "-d", c.dir, "clients/JavaRoll.java", "clients/JavaOnce.java"}
+	if out, err := exec.Command("javac", sources...).CombinedOutput(); err != nil {
+		return a, fmt.Errorf("javac: %w\n%s", err, out)
+	}
+	a.java = brokers.Java(c.classpath+":"+c.dir, "JavaRoll", properties, filepath.Join(c.dir, "streams"), topic)
+	a.java.Stderr = &a.stderr
+	a.java.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	if a.stdin, err = a.java.StdinPipe(); err != nil {
+		return a, err
+	}
+	stdout, err := a.java.StdoutPipe()
+	if err != nil {
+		return a, err
+	}
+	if err := a.java.Start(); err != nil {
+		return a, err
+	}
+	go func() {
+		for lines := bufio.NewScanner(stdout); lines.Scan(); {
+			a.groups.hear(lines.Text())
+		}
+		_ = a.java.Wait()
+		close(a.ended)
+	}()
+	if a.counts, err = startCounts(c); err != nil {
+		return a, err
+	}
+	return a, a.follow(ctx)
+}
+
+func (a *apps) end() {
+	if a == nil {
+		return
+	}
+	if a.counts != nil {
+		a.counts.end()
+	}
+	if a.java != nil && a.java.Process != nil {
+		_ = a.java.Process.Kill()
+		<-a.ended
+	}
+}
+
+// follow waits until each client has done what there is to do now, and a little more.
+func (a *apps) follow(ctx context.Context) error {
+	written, ends, counted := a.groups.written(), a.ledger.ends(), a.counts.written.Load()
+	return a.await(ctx, func() string {
+		if now := a.groups.written(); now < written+10 {
+			return fmt.Sprintf("%d transactions, %d before", now, written)
+		}
+		return cmp.Or(a.groups.lacks(ends), a.groups.lacksTransactions(written), a.counts.lacks(counted+10))
+	})
+}
+
+// await waits until nothing is missing.
+func (a *apps) await(ctx context.Context, missing func() string) error {
+	ctx, cancel := context.WithTimeout(ctx, followTime)
+	defer cancel()
+	for {
+		lacks := missing()
+		if err := a.trouble(); err != nil || lacks == "" {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return fmt.Errorf("clients do not go on: %s\n%s", lacks, tail(a.stderr.String()))
+		case <-time.After(50 * time.Millisecond):
+		}
+	}
+}
+
+// trouble is why there is no use in waiting.
+func (a *apps) trouble() error {
+	select {
+	case <-a.ended:
+		return fmt.Errorf("a client has failed\n%s", tail(a.stderr.String()))
+	default:
+		return errors.Join(a.groups.trouble(), a.counts.trouble())
+	}
+}
+
+func tail(s string) string { return s[max(0, len(s)-6000):] }
+
+// check ends the writing, and demands that each has read all of it.
+func (a *apps) check(ctx context.Context) error {
+	_ = a.stdin.Close()
+	a.counts.stop()
+	ends, counted := a.ledger.ends(), a.counts.written.Load()
+	if err := a.await(ctx, func() string {
+		if !a.groups.finished() {
+			return "the last transaction"
+		}
+		return cmp.Or(a.groups.lacks(ends), a.groups.lacksTransactions(a.groups.written()), a.counts.lacks(counted))
+	}); err != nil {
+		return err
+	}
+	a.groups.report()
+	a.counts.report()
+	return nil
+}

@@ -1,0 +1,99 @@
+// Command dumpcheck lets a node write logs and has Apache Kafka's own DumpLogSegments judge every file: see scripts/dump-check.
+package main
+
+import (
+	"bytes"
+	"context"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"odradek/internal/testcluster"
+)
+
+func main() {
+	cases := flag.String("kafka", "", "check directories that Apache Kafka wrote: names of cases, separated by commas, or all")
+	keep := flag.String("dir", "", "with -kafka: keep the directories below this one")
+	released := flag.String("released", "", "with the case orders: the folder with the binaries of released mains")
+	flag.Parse()
+	if flag.NArg() != 2 {
+		fmt.Fprintln(os.Stderr, "usage: dumpcheck [-kafka CASES [-dir DIR] [-released DIR]] BINARY CLASSPATH-FILE")
+		os.Exit(2)
+	}
+	classpath, err := os.ReadFile(flag.Arg(1))
+	tool := &tool{classpath: string(bytes.TrimSpace(classpath))}
+	switch {
+	case err != nil:
+	case *cases != "":
+		err = checkKafka(flag.Arg(0), tool, *keep, *released, *cases)
+	default:
+		err = check(flag.Arg(0), tool)
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "dumpcheck:", err)
+		os.Exit(1)
+	}
+}
+
+// check has a node write a directory and the tool judge it.
+func check(binary string, tool *tool) error {
+	dir, err := os.MkdirTemp("", "dumpcheck")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	data := filepath.Join(dir, "data")
+	w, err := write(binary, data)
+	if err != nil {
+		return err
+	}
+	sum, err := tool.judge(data, w)
+	if err != nil {
+		return err
+	}
+	fmt.Printf("%d records in %d batches and %d .log files, %d metadata records and %d snapshots of them, %d other files: as produced, no complaint\n",
+		sum.records, sum.batches, sum.logs, sum.metadata, sum.checkpoints, sum.others)
+	if out, err := exec.Command(binary, "dump", "--verify", data).CombinedOutput(); err != nil {
+		return fmt.Errorf("odradek dump --verify: %w\n%s", err, tail(string(out)))
+	}
+	return tool.bites(binary, data, dir, w)
+}
+
+// node is one process of the binary under test.
+type node struct {
+	testcluster.Broker
+	binary  string
+	data    string
+	address string
+	admin   string
+	set     []string // further settings, key=value
+}
+
+// start runs the node and waits until it is ready. What a process before it said is forgotten.
+func (n *node) start() error {
+	n.Broker = testcluster.Broker{Name: "the node"}
+	at := testcluster.Place{Clients: n.address, Admin: n.admin}
+	set := append([]string{"metadata.log.max.record.bytes.between.snapshots=2000"}, n.set...)
+	cmd := exec.Command(n.binary, at.Serve(n.data, nil, set...)...)
+	cmd.Dir = filepath.Dir(n.data)
+	if err := n.Run(cmd); err != nil {
+		return err
+	}
+	return n.Await(context.Background(), startTimeout, at.Ready)
+}
+
+// startTimeout bounds a start, and a stop, of either broker.
+const startTimeout = 5 * time.Minute
+
+// end ends a process: with SIGTERM in order, or with SIGKILL.
+func end(b *testcluster.Broker, s syscall.Signal) error {
+	if s == syscall.SIGKILL {
+		_ = b.Kill() // it may have ended
+		return nil
+	}
+	return b.Stop(startTimeout)
+}

@@ -1,0 +1,260 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"odradek/clientlib"
+	"odradek/internal/e2e/brokers"
+	"odradek/internal/testcluster"
+)
+
+// layout says what cluster is wanted.
+type layout struct {
+	kafka  bool    // Apache Kafka's nodes, not ours
+	nodes  int     // numbered from 1
+	later  int     // so many of them, the last ones, are not started
+	voters []int32 // the controllers; they are brokers, too
+	dirs   int     // of each node; 0: one
+	set    func(n *node) []string
+}
+
+type node struct {
+	testcluster.Broker
+	id    int32
+	place testcluster.Place
+	dirs  []string
+	line  func() *exec.Cmd
+}
+
+type cluster struct {
+	*run
+	layout
+	dir   string
+	all   []*node
+	admin *clientlib.Admin
+}
+
+// cluster starts one, and waits until its brokers serve.
+func (r *run) cluster(l layout) *cluster {
+	c := &cluster{run: r, layout: l, dir: must(os.MkdirTemp(r.dir, "cluster-"))}
+	r.atEnd(c.end)
+	places := must(testcluster.Places(l.nodes))
+	var voters []testcluster.Place
+	for _, id := range l.voters {
+		voters = append(voters, places[id-1])
+	}
+	for _, at := range places {
+		c.all = append(c.all, c.lay(at, voters))
+	}
+	for _, n := range c.all[:l.nodes-l.later] {
+		check(n.Run(n.line()))
+	}
+	client := must(clientlib.New(clientlib.Config{Bootstrap: c.bootstrap(), Timeout: 10 * time.Second}))
+	r.atEnd(client.Close)
+	c.admin = client.Admin()
+	c.awaitBrokers()
+	return c
+}
+
+func (c *cluster) lay(at testcluster.Place, voters []testcluster.Place) *node {
+	n := &node{id: int32(at.ID), place: at}
+	home := filepath.Join(c.dir, fmt.Sprint("n", n.id))
+	check(os.Mkdir(home, 0o755))
+	n.Name, n.File = fmt.Sprint("node ", n.id), home+".log"
+	for i := range max(c.dirs, 1) {
+		n.dirs = append(n.dirs, filepath.Join(home, fmt.Sprint("disk", i+1)))
+	}
+	set := []string{"log.dirs=" + strings.Join(n.dirs, ","), "auto.create.topics.enable=false"}
+	if !slices.Contains(c.voters, n.id) {
+		set = append(set, "process.roles=broker", "listeners=PLAINTEXT://"+at.Clients)
+	}
+	if c.set != nil {
+		set = append(set, c.set(n)...)
+	}
+	args := at.Serve(n.dirs[0], voters, set...)
+	args = slices.Delete(args, 1, 3) // log.dirs says it, not --data
+	n.line = func() *exec.Cmd { return exec.Command(c.binary, args...) }
+	if c.kafka {
+		config := must(testcluster.FormatKafka(c.java, home, at, voters, set...))
+		n.line = func() *exec.Cmd { return c.java("kafka.Kafka", config) }
+	}
+	return n
+}
+
+func (r *run) java(class string, args ...string) *exec.Cmd {
+	return brokers.Java(r.classpath+":"+r.dir, class, args...)
+}
+
+func (c *cluster) end() {
+	for _, n := range c.all {
+		if n.Running() {
+			_ = n.Kill()
+		}
+	}
+}
+
+func (c *cluster) node(id int32) *node { return c.all[id-1] }
+
+func (c *cluster) bootstrap() string {
+	var out []string
+	for _, n := range c.all {
+		if n.Running() {
+			out = append(out, n.place.Clients)
+		}
+	}
+	return strings.Join(out, ",")
+}
+
+// awaitBrokers waits until the nodes that run are the brokers that serve, in the eyes of each.
+func (c *cluster) awaitBrokers() {
+	var want []int32
+	for _, n := range c.all {
+		if n.Running() {
+			want = append(want, n.id)
+		}
+	}
+	for _, id := range want {
+		n := c.node(id)
+		client := must(clientlib.New(clientlib.Config{Bootstrap: n.place.Clients, Timeout: time.Second}))
+		check(n.Await(c.ctx, patience, func(ctx context.Context) bool {
+			told, _ := client.Admin().Cluster(ctx)
+			time.Sleep(20 * time.Millisecond)
+			return slices.EqualFunc(told.Brokers, want, func(b clientlib.Broker, id int32) bool { return b.ID == id })
+		}))
+		client.Close()
+	}
+}
+
+func (c *cluster) start(ids ...int32) {
+	for _, id := range ids {
+		check(c.node(id).Run(c.node(id).line()))
+	}
+	c.awaitBrokers()
+}
+
+func (c *cluster) kill(id int32) {
+	check(c.node(id).Kill())
+	c.awaitBrokers()
+}
+
+func (c *cluster) stop(id int32) {
+	check(c.node(id).Stop(patience))
+	c.awaitBrokers()
+}
+
+// striped lays so many partitions on brokers in turn.
+func striped(partitions, replicas int, ids ...int32) (out [][]int32) {
+	for p := range partitions {
+		out = append(out, slices.Concat(ids, ids)[p%len(ids):][:replicas])
+	}
+	return out
+}
+
+// create makes a topic with key=value as its configuration, and waits until it is whole.
+func (c *cluster) create(topic string, assignment [][]int32, configs ...string) {
+	wanted := clientlib.NewTopic{Name: topic, Assignment: assignment}
+	for _, entry := range configs {
+		key, value, _ := strings.Cut(entry, "=")
+		wanted.Configs = append(wanted.Configs, clientlib.ConfigValue{Name: key, Value: value})
+	}
+	must(c.admin.CreateTopics(c.ctx, false, wanted))
+	for p, replicas := range assignment {
+		c.awaitReplicas(topic, int32(p), replicas...)
+	}
+}
+
+func (c *cluster) partition(topic string, number int32) (p clientlib.Partition) {
+	c.await("topic "+topic, func() string {
+		topics, err := c.admin.Topics(c.ctx, topic)
+		if err != nil {
+			return err.Error()
+		}
+		p = topics[0].Partitions[number]
+		return ""
+	})
+	return p
+}
+
+// awaitPartition waits until a partition is as it should be.
+func (c *cluster) awaitPartition(topic string, number int32, what string, is func(clientlib.Partition) bool) {
+	c.await(fmt.Sprintf("%s-%d %s", topic, number, what), func() string {
+		if p := c.partition(topic, number); !is(p) {
+			return fmt.Sprintf("%+v", p)
+		}
+		return ""
+	})
+}
+
+// awaitReplicas waits until a partition has just these replicas, all in sync.
+func (c *cluster) awaitReplicas(topic string, number int32, want ...int32) {
+	c.awaitPartition(topic, number, fmt.Sprint("on ", want), func(p clientlib.Partition) bool {
+		return p.Healthy() && slices.Equal(slices.Sorted(slices.Values(p.Replicas)), slices.Sorted(slices.Values(want)))
+	})
+}
+
+// reassign asks for a move by the protocol alone; no replicas cancel it.
+func (c *cluster) reassign(topic string, number int32, replicas ...int32) {
+	must(c.admin.Reassign(c.ctx, false, clientlib.Assignment{
+		TopicPartition: clientlib.TopicPartition{Topic: topic, Partition: number}, Replicas: replicas}))
+}
+
+// assignment is where the partitions of all topics lie.
+func (c *cluster) assignment() map[string][]int32 {
+	out := map[string][]int32{}
+	for _, t := range must(c.admin.Topics(c.ctx)) {
+		for _, p := range t.Partitions {
+			out[fmt.Sprintf("%s-%d", t.Name, p.Partition)] = p.Replicas
+		}
+	}
+	return out
+}
+
+// folders are those of partitions in a log directory, as its disk has them.
+func folders(dir string) (out []string) {
+	for _, entry := range must(os.ReadDir(dir)) {
+		if entry.IsDir() && strings.Contains(entry.Name(), "-") &&
+			!strings.HasPrefix(entry.Name(), "__cluster_metadata") {
+			if logs, _ := filepath.Glob(filepath.Join(dir, entry.Name(), "*.log")); len(logs) > 0 {
+				out = append(out, entry.Name())
+			}
+		}
+	}
+	return out
+}
+
+func (c *cluster) awaitEmpty(dir string) {
+	c.await("no partition in "+dir, func() string { return strings.Join(folders(dir), " ") })
+}
+
+// throttles are the keys of throttles that brokers and topics have a value for.
+func (c *cluster) throttles() (out []string) {
+	var all []clientlib.Resource
+	for _, n := range c.all {
+		if n.Running() {
+			all = append(all, clientlib.BrokerResource(n.id))
+		}
+	}
+	for _, t := range must(c.admin.Topics(c.ctx)) {
+		all = append(all, clientlib.TopicResource(t.Name))
+	}
+	for _, of := range all {
+		for _, e := range must(c.admin.Configs(c.ctx, of)) {
+			if strings.HasPrefix(e.Source, "DYNAMIC") && (strings.Contains(e.Name, "throttled") ||
+				strings.Contains(e.Name, "alter.log.dirs")) {
+				out = append(out, of.Name+" "+e.Name)
+			}
+		}
+	}
+	return out
+}
+
+func (c *cluster) awaitNoThrottles() {
+	c.await("no throttles", func() string { return strings.Join(c.throttles(), ", ") })
+}

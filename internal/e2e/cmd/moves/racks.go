@@ -1,0 +1,233 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"os/exec"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/clientlib"
+	"odradek/internal/e2e/brokers"
+	"odradek/internal/testcluster"
+)
+
+const selector = "replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector"
+
+// consumers are the makes, each with a topic of its name.
+var consumers = []string{"java", "librdkafka", "franz-go", "odradek"}
+
+// racksPart has consumers of rack b read partitions that broker 1 leads in rack a, and broker 2
+// follows in rack b. Then broker 2 falls behind, and at the second time it dies.
+func racksPart(r *run) {
+	fmt.Println("  kcat with librdkafka", librdkafka())
+	between := r.gate(brokers.FreeAddress())
+	c := r.cluster(layout{nodes: 2, voters: []int32{1}, set: func(n *node) []string {
+		set := []string{selector, "replica.lag.time.max.ms=3000", "inter.broker.listener.name=BETWEEN",
+			"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,BETWEEN:PLAINTEXT"}
+		clients := "PLAINTEXT://" + n.place.Clients + ",BETWEEN://"
+		if n.id == 2 {
+			return append(set, "broker.rack=b", "listeners="+clients+brokers.FreeAddress())
+		}
+		return append(set, "broker.rack=a", "advertised.listeners="+clients+between.Addr().String(),
+			"listeners="+clients+between.to+",CONTROLLER://"+n.place.Controllers)
+	}})
+	var ledgers []*ledger
+	for _, name := range consumers {
+		c.create(name, [][]int32{{1, 2}})
+		ledgers = append(ledgers, c.ledger(name, 1))
+	}
+	for _, trouble := range []struct {
+		name string
+		do   func()
+	}{{"falls behind", between.shut}, {"dies", func() { c.kill(2) }}} {
+		var readers []*rackReader
+		for i, name := range consumers {
+			c.awaitReplicas(name, 0, 1, 2)
+			readers = append(readers, c.consume(name, ledgers[i]))
+		}
+		for _, k := range readers {
+			k.readsFrom(2)
+		}
+		trouble.do()
+		for _, k := range readers {
+			c.awaitPartition(k.topic, 0, "loses broker 2", func(p clientlib.Partition) bool { return len(p.ISR) == 1 })
+			k.readsFrom(1)
+			holds("%s reads from its rack alone, and from the leader when that replica %s: %d records, each once",
+				k.topic,
+				trouble.name, k.read())
+			k.end()
+		}
+		between.open()
+	}
+}
+
+// librdkafka is the version that kcat has.
+func librdkafka() string {
+	said, err := exec.Command("kcat", "-V").Output()
+	m := regexp.MustCompile(`librdkafka (\d\S*)`).FindSubmatch(said)
+	if err != nil || m == nil {
+		fail("kcat stands for librdkafka: get it with: apt-get install kcat")
+	}
+	version := string(m[1])
+	if strings.HasPrefix(version, "1.") || strings.HasPrefix(version, "2.0.") {
+		fail("librdkafka %s stays with a replica that has died: give kcat a newer one, such as conda-forge's, with "+
+			"LD_LIBRARY_PATH", version)
+	}
+	return version
+}
+
+// rackReader is a consumer that prints the values of a ledger.
+type rackReader struct {
+	*ledger
+	out *testcluster.Output
+	end func()
+}
+
+func (c *cluster) consume(name string, l *ledger) *rackReader {
+	at := c.node(1).place.Clients
+	var k *command
+	switch name {
+	case "java":
+		k = c.begin(c.java("org.apache.kafka.tools.consumer.ConsoleConsumer", "--bootstrap-server", at, "--topic", name,
+			"--partition", "0", "--offset", "earliest", "--command-property", "client.rack=b"))
+	case "librdkafka":
+		k = c.begin(exec.Command("kcat", "-C", "-u", "-E", "-q", "-b", at, "-t", name, "-o", "beginning", "-X",
+			"client.rack=b"))
+	case "odradek":
+		k = c.odradek("consume odradek --follow -X client.rack=b")
+	default:
+		out := new(testcluster.Output)
+		client := must(kgo.NewClient(kgo.SeedBrokers(at), kgo.Rack("b"), kgo.ConsumeTopics(name))) // as it comes
+		c.atEnd(client.Close)
+		go func() {
+			for f := (kgo.Fetches{}); !f.IsClientClosed(); f = client.PollFetches(context.Background()) {
+				f.EachRecord(func(r *kgo.Record) { fmt.Fprintf(out, "%s\n", r.Value) })
+			}
+		}()
+		return &rackReader{l, out, client.Close}
+	}
+	return &rackReader{l, &k.out, k.end}
+}
+
+// read is how many records the consumer has printed: each in its turn, or the part fails.
+func (k *rackReader) read() (n int) {
+	for line := range strings.Lines(logged.ReplaceAllString(k.out.String(), "")) {
+		if !strings.HasSuffix(line, "\n") {
+			break
+		}
+		if strings.TrimSpace(line) != strconv.Itoa(n) {
+			fail("%s prints %q where record %d should be", k.topic, line, n)
+		}
+		n++
+	}
+	return n
+}
+
+// catchUp waits until the consumer has all that is acknowledged, and some records more.
+func (k *rackReader) catchUp() {
+	want := k.counts()[0] + 50
+	k.c.await(k.topic+" goes on", func() string {
+		if n := k.read(); n < want {
+			return fmt.Sprintf("it has read %d of %d records", n, want)
+		}
+		return ""
+	})
+}
+
+// readsFrom demands that new records reach the consumer from one broker, and from no other.
+func (k *rackReader) readsFrom(id int32) {
+	k.catchUp()
+	before := k.given()
+	k.catchUp()
+	for i, now := range k.given() {
+		if gave := now > before[i]; gave != (int32(i+1) == id) {
+			fail("%s should read from broker %d, and broker %d has given it %d bytes", k.topic, id, i+1, now-before[i])
+		}
+	}
+}
+
+// given are the bytes of the topic that each broker has sent to consumers.
+func (k *rackReader) given() (out []int64) {
+	series := regexp.MustCompile(`bytesout_total\{topic="` + k.topic + `"\} (\S+)`)
+	for _, n := range k.c.all {
+		var bytes float64
+		if n.Running() {
+			_, page, err := n.place.Get(k.c.ctx, "/metrics/detail")
+			m := series.FindStringSubmatch(page)
+			if check(err); m == nil {
+				fail("broker %d does not tell what it gave of %s", n.id, k.topic)
+			}
+			bytes = must(strconv.ParseFloat(m[1], 64))
+		}
+		out = append(out, int64(bytes))
+	}
+	return out
+}
+
+// gate passes connections on to an address, while it is open.
+type gate struct {
+	net.Listener
+	to string
+
+	mu     sync.Mutex
+	closed bool
+	conns  []net.Conn
+}
+
+func (r *run) gate(to string) *gate {
+	g := &gate{Listener: must(net.Listen("tcp", "127.0.0.1:0")), to: to}
+	r.atEnd(func() { g.Close(); g.shut() })
+	go func() {
+		for {
+			conn, err := g.Accept()
+			if err != nil {
+				return
+			}
+			g.pass(conn)
+		}
+	}()
+	return g
+}
+
+func (g *gate) pass(near net.Conn) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.closed {
+		near.Close()
+		return
+	}
+	far, err := net.Dial("tcp", g.to)
+	if err != nil {
+		near.Close()
+		return
+	}
+	g.conns = append(g.conns, near, far)
+	for _, pair := range [][2]net.Conn{{near, far}, {far, near}} {
+		go func() {
+			_, _ = io.Copy(pair[0], pair[1]) // whoever is cut off notices it
+			pair[0].Close()
+		}()
+	}
+}
+
+func (g *gate) shut() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for _, conn := range g.conns {
+		conn.Close()
+	}
+	g.closed, g.conns = true, nil
+}
+
+func (g *gate) open() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.closed = false
+}

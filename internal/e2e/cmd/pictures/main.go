@@ -1,0 +1,67 @@
+// Pictures takes pictures of pages of a console, wide and narrow, light and dark, and tells what is wider than the window:
+//
+//	go run ./cmd/pictures DIR http://127.0.0.1:9644 /topics /groups
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"odradek/internal/e2e/browser"
+)
+
+func main() {
+	if err := run(); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+}
+
+func run() error {
+	if len(os.Args) < 4 {
+		return fmt.Errorf("usage: pictures DIR ADDRESS PATH…")
+	}
+	dir, address := os.Args[1], os.Args[2]
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
+	defer cancel()
+	p, err := browser.Open(ctx, browser.Find())
+	if err != nil {
+		return err
+	}
+	defer func() { _ = p.Close() }()
+	for _, path := range os.Args[3:] {
+		name := strings.Trim(strings.Map(func(r rune) rune {
+			if r >= 'a' && r <= 'z' || r >= '0' && r <= '9' {
+				return r
+			}
+			return '-'
+		}, path), "-")
+		for _, width := range []int{1280, 390} {
+			for scheme, dark := range map[string]bool{"light": false, "dark": true} {
+				if err := p.Look(ctx, width, 800, dark); err != nil {
+					return err
+				}
+				if err := p.Visit(ctx, address+path); err != nil {
+					return err
+				}
+				said, err := p.Ask(ctx, browser.Wide)
+				if err != nil {
+					return err
+				}
+				file := filepath.Join(dir, fmt.Sprintf("%s-%d-%s.png", name, width, scheme))
+				fmt.Println(file, said)
+				if err := p.Picture(ctx, file); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	for _, e := range p.Errors {
+		fmt.Println("console:", e)
+	}
+	return nil
+}

@@ -1,0 +1,181 @@
+// Command powerloss copies the disk under a node that is written to, as it is at that moment, starts a node on the copy and looks for every record that was acknowledged before: see scripts/power-loss.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/e2e/brokers"
+)
+
+const topic = "written"
+
+func main() {
+	rounds := flag.Int("rounds", 5, "copies")
+	partitions := flag.Int("partitions", 64, "each with a producer that has one record under way")
+	dir := flag.String("dir", "", "a mounted file system that can copy by reference; disk.img in it is mounted at disk, and holds an ext4")
+	flag.Parse()
+	if flag.NArg() != 1 || *dir == "" {
+		fmt.Fprintln(os.Stderr, "usage: powerloss -dir DIR [-rounds N] [-partitions N] BINARY")
+		os.Exit(2)
+	}
+	if err := run(flag.Arg(0), *dir, *partitions, *rounds); err != nil {
+		fmt.Fprintln(os.Stderr, "powerloss:", err)
+		os.Exit(1)
+	}
+}
+
+// acked is what producers were told, by partition: record n has offset n, for each has one partition and one record under way.
+type acked struct {
+	mu   sync.Mutex
+	upTo []int64
+}
+
+func (a *acked) copy() []int64 {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return append([]int64(nil), a.upTo...)
+}
+
+func run(binary, dir string, partitions, rounds int) error {
+	home := filepath.Join(dir, "disk", "node")
+	if err := os.Mkdir(home, 0o755); err != nil {
+		return err
+	}
+	n, err := brokers.StartOdradek(binary, home, nil)
+	if err != nil {
+		return err
+	}
+	defer n.End()
+	admin, err := kgo.NewClient(kgo.SeedBrokers(n.Address))
+	if err != nil {
+		return err
+	}
+	defer admin.Close()
+	ctx, stop := context.WithCancel(context.Background())
+	defer stop()
+	if _, err := kadm.NewClient(admin).CreateTopic(ctx, int32(partitions), 1, nil, topic); err != nil {
+		return err
+	}
+	a := &acked{upTo: make([]int64, partitions)}
+	failed := make(chan error, partitions)
+	for p := range partitions {
+		go func() { failed <- write(ctx, n.Address, int32(p), a) }()
+	}
+	for round := range rounds {
+		select {
+		case err := <-failed:
+			return fmt.Errorf("a producer: %w", err)
+		case <-time.After(2 * time.Second):
+		}
+		if err := look(binary, dir, a, round); err != nil {
+			return fmt.Errorf("copy %d: %w", round+1, err)
+		}
+	}
+	return nil
+}
+
+func write(ctx context.Context, address string, partition int32, a *acked) error {
+	c, err := kgo.NewClient(kgo.SeedBrokers(address), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0), kgo.ProducerBatchCompression(kgo.NoCompression()))
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	for i := int64(0); ; i++ {
+		r, err := c.ProduceSync(ctx, &kgo.Record{Topic: topic, Partition: partition, Value: value(partition, i)}).First()
+		if err != nil {
+			return err
+		}
+		if r.Offset != i {
+			return fmt.Errorf("record %d of partition %d has offset %d", i, partition, r.Offset)
+		}
+		a.mu.Lock()
+		a.upTo[partition] = i + 1
+		a.mu.Unlock()
+	}
+}
+
+func value(partition int32, i int64) []byte {
+	return fmt.Appendf(nil, "%d/%d %s", partition, i, strings.Repeat("x", 200))
+}
+
+// look copies the disk and compares.
+func look(binary, dir string, a *acked, round int) error {
+	promised := a.copy()
+	image, at := filepath.Join(dir, "copy.img"), filepath.Join(dir, "copy")
+	if err := commands([]string{"cp", "--reflink=always", filepath.Join(dir, "disk.img"), image}, []string{"mount", "-o", "loop", image, at}); err != nil {
+		return err
+	}
+	defer func() {
+		for range 50 { // the system lets go of a process's files after its end
+			if commands([]string{"umount", at}) == nil {
+				break
+			}
+			time.Sleep(100 * time.Millisecond)
+		}
+		_ = os.Remove(image)
+	}()
+	data := filepath.Join(at, "node", "data")
+	recovered, err := exec.Command(binary, "recover", data).CombinedOutput()
+	if err != nil {
+		return fmt.Errorf("recover: %w: %s", err, recovered)
+	}
+	n, err := brokers.StartOdradek(binary, filepath.Join(at, "node"), nil)
+	if err != nil {
+		return err
+	}
+	defer n.End()
+	c, err := kgo.NewClient(kgo.SeedBrokers(n.Address), kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	sum, left := int64(0), 0
+	for _, end := range promised {
+		if sum += end; end > 0 {
+			left++
+		}
+	}
+	var wrong error
+	for next := make([]int64, len(promised)); left > 0 && wrong == nil; {
+		fetches := c.PollFetches(ctx)
+		if ctx.Err() != nil {
+			return fmt.Errorf("%d partitions end before what was acknowledged: they have %v, promised were %v", left, next, promised)
+		}
+		fetches.EachRecord(func(r *kgo.Record) {
+			if r.Offset != next[r.Partition] || string(r.Value) != string(value(r.Partition, r.Offset)) {
+				wrong = errors.Join(wrong, fmt.Errorf("partition %d: at offset %d, after %d records, is %.40q", r.Partition, r.Offset, next[r.Partition], r.Value))
+			}
+			if next[r.Partition]++; next[r.Partition] == promised[r.Partition] {
+				left--
+			}
+		})
+	}
+	if wrong != nil {
+		return wrong
+	}
+	fmt.Printf("copy %d: all of %d acknowledged records are there; %s", round+1, sum, recovered[strings.IndexByte(string(recovered), '\t')+1:])
+	return nil
+}
+
+func commands(lines ...[]string) error {
+	for _, line := range lines {
+		if out, err := exec.Command(line[0], line[1:]...).CombinedOutput(); err != nil {
+			return fmt.Errorf("%s: %w: %s", strings.Join(line, " "), err, out)
+		}
+	}
+	return nil
+}

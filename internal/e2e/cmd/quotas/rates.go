@@ -1,0 +1,164 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
+
+	"odradek/internal/e2e/brokers"
+)
+
+const (
+	quota      = 1 << 20 // bytes a second, of each tenant
+	recordSize = 1000
+	records    = 60 * quota / recordSize // a minute's worth
+	plainLogin = "org.apache.kafka.common.security.plain.PlainLoginModule required "
+)
+
+// tenant is a user with a client id, and the entity whose quota holds for it.
+type tenant struct{ user, client, entity string }
+
+var tenants = []tenant{
+	{"alice", "any", "--user alice"},
+	{"dave", "etl", "--client etl"},
+	{"bob", "app", "--user bob --client app"},
+	{"carol", "any", "--user carol --client-defaults"},
+	{"dave", "other", "--client-defaults"},
+}
+
+// stand is one broker with Kafka's tools.
+type stand struct {
+	*brokers.Broker
+	classpath, dir string
+}
+
+func rates(binary, classpath, dir string) error {
+	set := map[string]string{"listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
+		"inter.broker.listener.name": "PLAINTEXT", "sasl.enabled.mechanisms": "PLAIN",
+		"sasl.mechanism.inter.broker.protocol": "PLAIN",
+		"listener.name.plaintext.plain.sasl.jaas.config": plainLogin + `username="admin" password="p" user_admin="p" ` +
+			`user_alice="p" user_bob="p" user_carol="p" user_dave="p";`}
+	kafka, ours, end, err := brokers.StartBoth(binary, classpath, dir, set, nil)
+	defer end()
+	if err != nil {
+		return err
+	}
+	for _, b := range []*brokers.Broker{ours, kafka} {
+		s := stand{b, classpath, dir}
+		if err := s.prepare(); err != nil {
+			return fmt.Errorf("%s: %w", b.Name, err)
+		}
+		if err := errors.Join(s.measure(b == ours), s.makeTopics()); err != nil {
+			return fmt.Errorf("%s: %w", b.Name, err)
+		}
+	}
+	return nil
+}
+
+// tool runs a class as a user.
+func (s stand) tool(user, client, class string, args ...string) (string, error) {
+	file, err := os.CreateTemp(s.dir, "client")
+	if err != nil {
+		return "", err
+	}
+	fmt.Fprintf(file, "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nclient.id=%s\nbuffer.memory=2000000\n"+
+		"sasl.jaas.config=%susername=%q password=\"p\";\n", client, plainLogin, user)
+	if err := file.Close(); err != nil {
+		return "", err
+	}
+	out, err := brokers.Java(s.classpath, class, append(args, "--bootstrap-server", s.Address, "--command-config",
+		file.Name())...).CombinedOutput()
+	if err != nil {
+		err = fmt.Errorf("%s: %w\n%s", class, err, out)
+	}
+	return string(out), err
+}
+
+func (s stand) setQuota(entity, values string) error {
+	_, err := s.tool("admin", "admin", "kafka.admin.ConfigCommand",
+		append([]string{"--alter", "--add-config", values}, strings.Fields(entity)...)...)
+	return err
+}
+
+// prepare fills what the consumers read, and sets the quotas.
+func (s stand) prepare() error {
+	c, err := kgo.NewClient(kgo.SeedBrokers(s.Address), kgo.SASL(plain.Auth{User: "admin", Pass: "p"}.AsMechanism()),
+		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.ProducerBatchMaxBytes(64<<10))
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	if _, err := kadm.NewClient(c).CreateTopics(context.Background(), 1, 1, nil, "read", "written"); err != nil {
+		return err
+	}
+	all := make([]*kgo.Record, records)
+	for i := range all {
+		all[i] = &kgo.Record{Topic: "read", Value: make([]byte, recordSize)}
+	}
+	err = c.ProduceSync(context.Background(), all...).FirstErr()
+	for i := 0; err == nil && i < len(tenants); i++ {
+		err = s.setQuota(tenants[i].entity, fmt.Sprintf("producer_byte_rate=%d,consumer_byte_rate=%[1]d", quota))
+	}
+	return err
+}
+
+// What the tools print: records a second, and the metric of throttles.
+var (
+	producerSays = regexp.MustCompile(`(?s)sent, ([\d.]+) records/sec[^\n]*99\.9th.*produce-throttle-time-avg\S* *: ([\d.]+)`)
+	consumerSays = regexp.MustCompile(`(?s), ([\d.]+)\n.*fetch-throttle-time-avg\S* *: ([\d.]+)`)
+)
+
+// measure has all tenants write and read at once.
+func (s stand) measure(judged bool) error {
+	lines, errs := make([]string, 2*len(tenants)), make([]error, 2*len(tenants))
+	var all sync.WaitGroup
+	for i := range lines {
+		t, verb, says := tenants[i/2], "writes", producerSays
+		args := []string{"org.apache.kafka.tools.ProducerPerformance", "--topic", "written", "--throughput", "-1",
+			"--record-size", fmt.Sprint(recordSize)}
+		if i%2 == 1 {
+			verb, says = "reads", consumerSays
+			args = []string{"org.apache.kafka.tools.ConsumerPerformance", "--topic", "read", "--timeout", "60000",
+				"--group", fmt.Sprint("g", i)}
+		}
+		all.Go(func() {
+			out, err := s.tool(t.user, t.client, args[0], append(args[1:], "--num-records", fmt.Sprint(records),
+				"--print-metrics")...)
+			said := says.FindStringSubmatch(out)
+			if said == nil {
+				errs[i] = errors.Join(err, fmt.Errorf("%s prints no rate:\n%.2000s", args[0], out))
+				return
+			}
+			perSecond, _ := strconv.ParseFloat(said[1], 64)
+			got := perSecond * recordSize / quota
+			lines[i] = fmt.Sprintf("%-12s %-31s %-6s %.2f of its quota, throttle-time-avg %s ms", s.Name, t.entity, verb,
+				got, said[2])
+			if judged && (got < 0.95 || got > 1.05) {
+				errs[i] = errors.New(lines[i])
+			}
+		})
+	}
+	all.Wait()
+	fmt.Println(strings.Join(lines, "\n"))
+	return errors.Join(errs...)
+}
+
+// makeTopics has Java's Admin make more topics at once than its quota allows.
+func (s stand) makeTopics() error {
+	if err := s.setQuota("--user alice", "controller_mutation_rate=5"); err != nil {
+		return err
+	}
+	out, err := s.tool("alice", "any", filepath.Join("clients", "JavaManyTopics.java"))
+	fmt.Printf("%-12s %s", s.Name, out[max(strings.LastIndex(strings.TrimSpace(out), "\n")+1, 0):])
+	return err
+}

@@ -1,0 +1,179 @@
+// The recordercost command measures what the flight recorder costs: a node with it and one without take
+// batches by turns, and then a profile says which share of the processor time is the recorder's.
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/record"
+	"odradek/internal/e2e/brokers"
+)
+
+const (
+	pairs    = 21
+	turn     = 400 * time.Millisecond
+	underWay = 8 // requests
+	// The share is some hundred samples, and a piece is packed about once a minute.
+	profiled = 90 * time.Second
+)
+
+// load is a topic, and the batches that it gets.
+type load struct {
+	name, flush   string
+	records, size int
+}
+
+var loads = []load{{"16KB-durable", "1", 16, 1000}, {"16KB-relaxed", "1000000000", 16, 1000},
+	{"one-record-relaxed", "1000000000", 1, 100}}
+
+type side struct {
+	*brokers.Member
+	client *kgo.Client
+}
+
+func main() {
+	if len(os.Args) != 2 {
+		fmt.Fprintln(os.Stderr, "usage: recordercost BINARY")
+		os.Exit(2)
+	}
+	if err := run(os.Args[1]); err != nil {
+		fmt.Fprintln(os.Stderr, "recordercost:", err)
+		os.Exit(1)
+	}
+}
+
+func run(binary string) error {
+	var sides [2]side // without, and with
+	for i, most := range []string{"0", "268435456"} {
+		dir, err := os.MkdirTemp("", "recordercost")
+		if err != nil {
+			return err
+		}
+		defer os.RemoveAll(dir)
+		c, err := brokers.StartCluster(binary, dir, brokers.Loopback(1, dir), map[string]string{
+			"recorder.max.bytes": most, "log.retention.bytes": "134217728", "log.segment.bytes": "67108864",
+			"log.retention.check.interval.ms": "200", "log.segment.delete.delay.ms": "0"})
+		defer c.End()
+		if err != nil {
+			return err
+		}
+		sides[i].Member = c.Nodes[0]
+		if sides[i].client, err = kgo.NewClient(kgo.SeedBrokers(c.Bootstrap()...)); err != nil {
+			return err
+		}
+		defer sides[i].client.Close()
+	}
+	for _, l := range loads {
+		if err := compare(&sides, l); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func compare(sides *[2]side, l load) error {
+	for _, s := range sides {
+		admin, flush := kadm.NewClient(s.client), map[string]*string{"flush.messages": &l.flush}
+		if _, err := admin.CreateTopic(context.Background(), 1, 1, flush, l.name); err != nil {
+			return err
+		}
+	}
+	var rates, tails []float64
+	var all [2][]time.Duration
+	for i := range pairs {
+		var took [2][]time.Duration
+		for _, with := range []int{i % 2, 1 - i%2} {
+			var err error
+			if took[with], err = sides[with].produce(l, turn); err != nil {
+				return err
+			}
+			all[with] = append(all[with], took[with]...)
+		}
+		rates = append(rates, float64(len(took[1]))/float64(len(took[0])))
+		tails = append(tails, float64(quantile(took[1], 0.99))/float64(quantile(took[0], 0.99)))
+	}
+	share, err := sides[1].share(l)
+	fmt.Printf("%s, %d batches a second: the recorder has %.1f %% of the processor time\n", l.name,
+		len(all[1])*int(time.Second)/int(pairs*turn), share)
+	fmt.Printf("  with it, by without (median of %d pairs, quartiles): rate %s, p99 %s\n", pairs, spread(rates), spread(tails))
+	fmt.Printf("  p99.9 %v with, %v without; longest %v, %v\n", quantile(all[1], 0.999), quantile(all[0], 0.999),
+		quantile(all[1], 1), quantile(all[0], 1))
+	return err
+}
+
+func quantile[T time.Duration | float64](values []T, q float64) T {
+	slices.Sort(values)
+	return values[int(q*float64(len(values)-1))]
+}
+
+func spread(ratios []float64) string {
+	return fmt.Sprintf("%.3f (%.3f, %.3f)", quantile(ratios, 0.5), quantile(ratios, 0.25), quantile(ratios, 0.75))
+}
+
+// produce returns how long each batch took.
+func (s side) produce(l load, length time.Duration) (took []time.Duration, err error) {
+	var build record.Builder
+	build.Reset(record.PlainSpec(0))
+	for range l.records {
+		build.Append(record.UnixMillis(time.Now().UnixMilli()), nil, make([]byte, l.size), nil)
+	}
+	batch, err := build.Build(nil)
+	if err != nil {
+		return nil, err
+	}
+	topics, err := kadm.NewClient(s.client).ListTopics(context.Background(), l.name)
+	var mu sync.Mutex
+	var senders sync.WaitGroup
+	for end, i := time.Now().Add(length), 0; i < underWay && err == nil; i++ {
+		senders.Go(func() {
+			for began, failed := time.Now(), error(nil); began.Before(end) && failed == nil; began = time.Now() {
+				req := &kmsg.ProduceRequest{Acks: -1, TimeoutMillis: 10_000, Topics: []kmsg.ProduceRequestTopic{{
+					Topic: l.name, TopicID: topics[l.name].ID,
+					Partitions: []kmsg.ProduceRequestTopicPartition{{Records: batch.Data}}}}}
+				var resp *kmsg.ProduceResponse
+				if resp, failed = req.RequestWith(context.Background(), s.client.Broker(1)); failed == nil {
+					failed = kerr.ErrorForCode(resp.Topics[0].Partitions[0].ErrorCode)
+				}
+				mu.Lock()
+				took, err = append(took, time.Since(began)), errors.Join(err, failed)
+				mu.Unlock()
+			}
+		})
+	}
+	senders.Wait()
+	return took, err
+}
+
+// shown is how pprof says which share of all samples it shows.
+var shown = regexp.MustCompile(`accounting for \S+, ([0-9.]+)% of`)
+
+// share is the percentage of the node's samples that have the recorder on their stack, its goroutine and
+// its page faults among them.
+func (s side) share(l load) (float64, error) {
+	done := make(chan error, 1)
+	go func() {
+		_, err := s.produce(l, profiled+time.Second)
+		done <- err
+	}()
+	said, err := exec.Command("go", "tool", "pprof", "-top", "-nodefraction=0", "-focus=odradek/node/recorder",
+		fmt.Sprintf("http://%s/debug/pprof/profile?seconds=%d", s.Place.Admin, profiled/time.Second)).CombinedOutput()
+	found := shown.FindSubmatch(said)
+	if err = errors.Join(err, <-done); err != nil || found == nil {
+		return 0, fmt.Errorf("the profile: %v: %s", err, said)
+	}
+	return strconv.ParseFloat(string(found[1]), 64)
+}

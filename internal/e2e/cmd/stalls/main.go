@@ -1,0 +1,144 @@
+// Command stalls writes single records to one topic while something else goes on, and says how long the longest of them took: see scripts/stalls.
+package main
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"text/tabwriter"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/e2e/brokers"
+)
+
+// tookTooLong ends what hangs.
+const tookTooLong = 10 * time.Minute
+
+func main() {
+	partitions := flag.Int("partitions", 2000, "to be made, looked at and deleted")
+	most := flag.Duration("most", 0, "how much longer than undisturbed a record may take; 0: whatever it takes")
+	only := flag.String("only", "", "disturbances whose names contain this")
+	nodes := flag.Int("nodes", 0, "1: a single node alone; 3: the cluster alone; 0: both")
+	flag.Parse()
+	if flag.NArg() != 1 || *partitions < 10 {
+		fmt.Fprintln(os.Stderr, "usage: stalls [-partitions N] [-most TIME] [-only WORD] [-nodes 1|3] BINARY")
+		os.Exit(2)
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	ctx, cancel := context.WithTimeout(ctx, tookTooLong)
+	defer cancel()
+	ok := true
+	for _, s := range []*stage{alone(*partitions), among(*partitions)} {
+		if *nodes != 0 && *nodes != s.nodes {
+			continue
+		}
+		well, err := s.run(ctx, flag.Arg(0), *only, *most)
+		if ok = ok && well; err != nil {
+			fmt.Fprintln(os.Stderr, "stalls:", err)
+			os.Exit(1)
+		}
+	}
+	if !ok {
+		os.Exit(1)
+	}
+}
+
+// stage is a number of nodes and what is done to them.
+type stage struct {
+	nodes        int
+	partitions   int
+	disturbances []disturbance
+
+	cluster *brokers.Cluster
+	admin   *kadm.Client
+	client  *kgo.Client // of admin
+	dir     string
+}
+
+// disturbance is something that must not hold others up.
+type disturbance struct {
+	name string
+	do   func(*stage, context.Context) error
+}
+
+// run starts the nodes, and writes while each disturbance goes on. It reports whether no record took much longer than undisturbed ones.
+func (s *stage) run(ctx context.Context, binary, only string, most time.Duration) (bool, error) {
+	var err error
+	if s.dir, err = os.MkdirTemp("", "stalls-"); err != nil {
+		return false, err
+	}
+	defer os.RemoveAll(s.dir)
+	places := brokers.Loopback(s.nodes, s.dir)
+	if s.nodes == 1 { // its log goes where nobody reads it
+		unread, err := unreadPipe(filepath.Join(s.dir, "log"))
+		if err != nil {
+			return false, err
+		}
+		defer unread.Close()
+		places[0].Enter = []string{"sh", "-c", `exec "$@" >` + unread.Name() + ` 2>&1`, "sh"}
+	}
+	s.cluster, err = brokers.StartCluster(binary, s.dir, places, nil)
+	defer s.cluster.End()
+	if err != nil {
+		return false, err
+	}
+	if s.client, err = kgo.NewClient(kgo.SeedBrokers(s.cluster.Bootstrap()...), kgo.MetadataMinAge(10*time.Millisecond)); err != nil {
+		return false, err
+	}
+	defer s.client.Close()
+	s.admin = kadm.NewClient(s.client)
+	s.admin.SetTimeoutMillis(120_000)
+	w, err := newWriter(ctx, s)
+	if err != nil {
+		return false, err
+	}
+	defer w.end()
+	out := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', tabwriter.AlignRight)
+	fmt.Fprintf(out, "%d node(s), while\tlongest\tmedian\trecords\ttook\t\n", s.nodes)
+	quiet, err := w.during(ctx, func() error { return pause(ctx, 3*time.Second) })
+	if err != nil {
+		return false, err
+	}
+	quiet.print(out, "nothing else goes on")
+	ok := true
+	for _, d := range s.disturbances {
+		counts := strings.Contains(d.name, only)
+		got, err := w.during(ctx, func() error { return d.do(s, ctx) })
+		if err != nil {
+			_ = out.Flush()
+			return false, fmt.Errorf("%s: %w", d.name, err)
+		}
+		if !counts { // what comes later needs it
+			continue
+		}
+		got.print(out, d.name)
+		ok = ok && (most == 0 || got.longest <= quiet.longest+most)
+	}
+	return ok, out.Flush()
+}
+
+// unreadPipe makes a named pipe that is open and never read.
+func unreadPipe(path string) (*os.File, error) {
+	if err := syscall.Mkfifo(path, 0o600); err != nil {
+		return nil, err
+	}
+	return os.OpenFile(path, os.O_RDWR, 0)
+}
+
+func pause(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}

@@ -1,0 +1,48 @@
+package e2e
+
+import (
+	"io"
+	"net/http"
+	"net/http/cookiejar"
+	"net/url"
+	"strings"
+	"testing"
+)
+
+// TestConsoleLogin: at a node with TLS, logins and ACLs, its console takes the users of the cluster, and shows each what that one may see. The node itself asks for the lag of groups as who it is.
+func TestConsoleLogin(t *testing.T) {
+	t.Parallel()
+	s := startSecured(t)
+	as := func(user, password, mechanism string) (page string) {
+		jar, err := cookiejar.New(nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		browser := http.Client{Jar: jar}
+		resp, err := browser.PostForm("http://"+s.admin+"/login", url.Values{"user": {user}, "password": {password}, "mechanism": {mechanism}, "next": {"/topics"}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer resp.Body.Close()
+		text, err := io.ReadAll(resp.Body)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(text)
+	}
+	const topic = `href="/topic?name=t"`
+	if page := as("alice", alicesPassword, "SCRAM-SHA-512"); !strings.Contains(page, topic) {
+		t.Errorf("alice does not see her topic:\n%s", page)
+	}
+	if page := as("mallory", "m", "PLAIN"); strings.Contains(page, topic) || !strings.Contains(page, "There is none") {
+		t.Errorf("mallory sees what she may not:\n%s", page)
+	}
+	if page := as("alice", "guess", "SCRAM-SHA-512"); !strings.Contains(page, "password is wrong") {
+		t.Errorf("a wrong password:\n%s", page)
+	}
+	s.odradek(t, "consume", "t", "--group", "g")
+	s.odradek(t, "group", "reset-offsets", "g", "--topic", "t", "--to-earliest", "--execute")
+	until(t, "the lag of the group is told", func() bool {
+		return s.scrape("/metrics/detail").matching("kafka_consumergroup_lag{consumergroup=g,topic=t}") == 1
+	})
+}

@@ -1,0 +1,141 @@
+package e2e
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"io"
+	"net/http"
+	"net/http/cookiejar"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"golang.org/x/oauth2/clientcredentials"
+
+	"odradek/internal/e2e/idp"
+	"odradek/internal/testcerts"
+	"odradek/internal/testcluster"
+)
+
+// fetchPage returns the status and the text of a page; headers are names and values in turn.
+func fetchPage(t *testing.T, c *http.Client, address string, headers ...string) (int, string) {
+	t.Helper()
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, address, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := 0; i < len(headers); i += 2 {
+		req.Header.Set(headers[i], headers[i+1])
+	}
+	resp, err := c.Do(req)
+	if err != nil {
+		return 0, err.Error()
+	}
+	defer resp.Body.Close()
+	text, _ := io.ReadAll(resp.Body)
+	return resp.StatusCode, string(text)
+}
+
+// People log in to the console at the provider, see what they may, and stay while tokens expire.
+func TestConsoleByProvider(t *testing.T) {
+	t.Parallel()
+	p := startProvider(t, tokenLife)
+	n := startTrusting(t, p, "1", "console.oidc.client.id="+idp.ConsoleID, "super.users=User:admin",
+		"console.oidc.scope=openid offline_access", "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer")
+	admin, home := client(t, n, franzLogin(p, "admin")), "http://"+n.admin
+	createTopic(t, admin, "hers", 1)
+	if _, err := kadm.NewClient(admin).CreateACLs(t.Context(), kadm.NewACLs().Allow("User:alice").AllowHosts().
+		Topics("hers").ResourcePatternType(kadm.ACLPatternLiteral).Operations(kadm.OpRead)); err != nil {
+		t.Fatal(err)
+	}
+	const topic, link = `href="/topic?name=hers"`, "/login/provider?next=%2ftopics"
+	browser := func(person string) *http.Client {
+		p.SignIn(person, home+"/login/callback")
+		jar, _ := cookiejar.New(nil)
+		return &http.Client{Jar: jar}
+	}
+	alice := browser("alice")
+	if _, page := fetchPage(t, alice, home+"/topics"); !strings.Contains(page, link) || strings.Contains(page, `"password"`) {
+		t.Fatalf("the page of logins:\n%s", page)
+	}
+	if _, page := fetchPage(t, alice, home+link); !strings.Contains(page, topic) || !strings.Contains(page, ">alice<") ||
+		strings.Contains(page, "eyJ") {
+		t.Fatalf("alice's topics:\n%s", page)
+	}
+	if _, page := fetchPage(t, browser("mallory"), home+link); strings.Contains(page, topic) || !strings.Contains(page, "There is none") {
+		t.Errorf("mallory's topics:\n%s", page)
+	}
+
+	// A browser that is sent to the end of somebody else's login is not logged in.
+	mallory, slipped := browser("mallory"), ""
+	mallory.CheckRedirect = func(r *http.Request, _ []*http.Request) error {
+		if r.URL.Path == "/login/callback" {
+			slipped = r.URL.String()
+			return http.ErrUseLastResponse
+		}
+		return nil
+	}
+	fetchPage(t, mallory, home+link)
+	if status, page := fetchPage(t, browser("bob"), slipped); status != http.StatusForbidden || !strings.Contains(page, "not begun") {
+		t.Errorf("status %d:\n%s", status, page)
+	}
+
+	expired := time.Now().Add(tokenLife + time.Second)
+	until(t, "her first token has expired", func() bool { return time.Now().After(expired) })
+	if _, page := fetchPage(t, alice, home+"/topics"); !strings.Contains(page, topic) {
+		t.Errorf("after %d tokens:\n%s", p.Issued("alice"), page)
+	}
+	p.CloseAccount("alice")
+	until(t, "she is asked to log in", func() bool {
+		_, page := fetchPage(t, alice, home+"/topics")
+		return strings.Contains(page, "/login/provider")
+	})
+	keepsSecrets(t, n, "eyJhbGci", "refresh-")
+}
+
+// Behind TLS, others get names and profiles for the node's token, or for a provider's.
+func TestAdminListenerOverTLS(t *testing.T) {
+	t.Parallel()
+	path, err := binary()
+	if err != nil {
+		t.Fatal(err)
+	}
+	const token = "a planted token of the node's"
+	a, p := testcerts.New(t), startProvider(t, time.Hour)
+	at, n := testcluster.Place{Clients: freeAddress(t), Admin: freeAddress(t)}, &node{}
+	if err := n.Run(exec.Command(path, at.Serve(t.TempDir(), nil, trustingNode(p, "admin.ssl=true",
+		"admin.ssl.keystore.location="+a.Identity("node"),
+		"admin.token.file="+a.Write("token", []byte("\ufeff"+token+"\r\n")))...)...)); err != nil {
+		t.Fatal(err)
+	}
+	defer n.kill()
+	pool := x509.NewCertPool()
+	pool.AddCert(a.Leaf)
+	c := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool}}}
+	ask := func(path, bearer string) (int, string) { // through a proxy, as it were: who comes so is a stranger
+		return fetchPage(t, c, "https://"+at.Admin+path, "X-Forwarded-For", "192.0.2.1", "Authorization", bearer)
+	}
+	until(t, "it is ready", func() bool { _, text := ask("/readyz?verbose", ""); return text == "ok\n" })
+	grant := clientcredentials.Config{ClientID: "prometheus", ClientSecret: idp.Secret("prometheus"), TokenURL: p.TokenURL()}
+	issued, err := grant.Token(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for bearer, want := range map[string]int{"": 401, "Bearer guess": 401, "Bearer " + token: 200,
+		"bearer " + issued.AccessToken: 200} { // any order: each by itself
+		if status, text := ask("/metrics/detail", bearer); status != want {
+			t.Errorf("%.20q: status %d, %.200s", bearer, status, text)
+		}
+	}
+	if status, text := ask("/healthz", ""); status != http.StatusOK || text != "ok\n" {
+		t.Errorf("/healthz: %d %q", status, text)
+	}
+	if status, _ := fetchPage(t, c, "http://"+at.Admin+"/metrics"); status == http.StatusOK {
+		t.Error("it answers in plain text, too")
+	}
+	if said := n.Said(); strings.Contains(said, token) || !strings.Contains(said, "https://"+at.Admin) {
+		t.Errorf("it says:\n%s", said)
+	}
+}

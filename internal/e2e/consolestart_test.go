@@ -1,0 +1,59 @@
+package e2e
+
+import (
+	"context"
+	"net"
+	"os/exec"
+	"testing"
+	"time"
+
+	"odradek/internal/e2e/brokers"
+	"odradek/internal/e2e/browser"
+	"odradek/internal/testcluster"
+)
+
+// TestConsoleWhileNodesStart: who opens the console of the first of three nodes sees that it waits, and then the console, without doing anything.
+func TestConsoleWhileNodesStart(t *testing.T) {
+	t.Parallel()
+	if browser.Find() == "" {
+		t.Skip("chromium is missing; get it with: apt-get install chromium")
+	}
+	path, err := binary()
+	if err != nil {
+		t.Fatal(err)
+	}
+	places := brokers.Loopback(3, t.TempDir())
+	var told []testcluster.Place
+	for i, p := range places {
+		told = append(told, testcluster.Place{ID: i + 1, Clients: p.Clients.Told, Controllers: p.Controllers.Told, Admin: p.Admin})
+	}
+	run := func(i int) {
+		cmd := exec.Command(path, told[i].Serve(places[i].Data, told)...)
+		if err := cmd.Start(); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	defer cancel()
+	run(0)
+	for ctx.Err() == nil {
+		if c, err := net.Dial("tcp", places[0].Admin); err == nil {
+			_ = c.Close()
+			break
+		}
+		time.Sleep(20 * time.Millisecond)
+	}
+	p, err := browser.Open(ctx, browser.Find())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer p.Close()
+	h := &hands{t, ctx, p}
+	h.must(p.Visit(ctx, "http://"+places[0].Admin))
+	h.must(p.Until(ctx, `document.title.startsWith("(!)")`))
+	h.sees("waits for a majority of the controllers")
+	run(1)
+	h.sees("Brokers")
+	h.must(p.Until(ctx, "document.querySelectorAll('main table a').length == 2")) // both brokers
+}

@@ -1,0 +1,100 @@
+package e2e
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"odradek/clientlib"
+	"odradek/clientlib/proto"
+	"odradek/internal/e2e/brokers"
+	"odradek/internal/e2e/browser"
+)
+
+// TestConsoleTellsTrouble: the first page says what a lost broker means, in one line, and the page of
+// a group that stands still for whom it waits.
+func TestConsoleTellsTrouble(t *testing.T) {
+	t.Parallel()
+	if browser.Find() == "" {
+		t.Skip("chromium is missing; get it with: apt-get install chromium")
+	}
+	path, err := binary()
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	c, err := brokers.StartCluster(path, dir, brokers.Loopback(3, dir), map[string]string{"group.initial.rebalance.delay.ms": "0"})
+	t.Cleanup(c.End)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	defer cancel()
+	client := ownClient(t, c.Bootstrap()[0])
+	if _, err := client.Admin().CreateTopics(ctx, false, clientlib.NewTopic{Name: "orders", Partitions: 100,
+		ReplicationFactor: 3}); err != nil {
+		t.Fatal(err)
+	}
+	standStill(ctx, t, c.Bootstrap()[0])
+
+	p, err := browser.Open(ctx, browser.Find())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer p.Close()
+	h := &hands{t, ctx, p}
+	console := consoleFor(t, c.Bootstrap()[0])
+	h.must(p.Visit(ctx, console))
+	h.sees("All is well")
+	h.sees("3 of 3 online")
+	h.to("Groups")
+	h.enter("fraud")
+	h.to("fraud")
+	h.enter("It waits for")
+	h.to("Odradek")
+	h.enter("3 of 3 online")
+
+	c.Nodes[2].End()
+	h.sees("is away: it is fenced")
+	h.sees("2 of 3 online")
+	h.must(h.Until(ctx, `document.title.startsWith("(1)") && document.querySelectorAll(".troubles .soon, .troubles .now").length == 1`))
+
+	c.Nodes[1].End() // nobody is left who could fence it
+	for _, path := range []string{"/groups", "/transactions"} {
+		h.must(p.Visit(ctx, console+path))
+		h.sees("Not every broker answers")
+	}
+	h.must(p.Visit(ctx, console+"/cluster?broker=1"))
+	h.sees("num.partitions")
+}
+
+// standStill leaves a group in a rebalance: one of its members has what it had, beats, and asks for
+// no more records.
+func standStill(ctx context.Context, t *testing.T, at string) {
+	t.Helper()
+	join := func() *clientlib.Group {
+		g, err := ownClient(t, at).Group(clientlib.GroupConfig{ID: "fraud", Topics: []string{"orders"},
+			Consumer: proto.ConsumerConfig{Reset: proto.ResetEarliest}, HeartbeatInterval: 100 * time.Millisecond})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return g
+	}
+	polled := func(g *clientlib.Group, within time.Duration) {
+		ctx, cancel := context.WithTimeout(ctx, within)
+		defer cancel()
+		_, _ = g.Poll(ctx) // there is nothing to read
+	}
+	first, second := join(), join()
+	admin := ownClient(t, at).Admin()
+	state := func(want string) bool {
+		list, err := admin.DescribeGroups(ctx, "fraud")
+		return err == nil && list[0].State == want
+	}
+	for !state("Stable") && ctx.Err() == nil {
+		polled(first, 100*time.Millisecond)
+	}
+	for !state("PreparingRebalance") && ctx.Err() == nil {
+		polled(second, 100*time.Millisecond)
+	}
+}

@@ -1,0 +1,266 @@
+package e2e
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/e2e/brokers"
+)
+
+const moveRate = "replica.alter.log.dirs.io.max.bytes.per.second"
+
+// startWithTwoDirs runs a node whose moves between its directories crawl.
+func startWithTwoDirs(t *testing.T) (n *node, dirs [2]string) {
+	root := t.TempDir()
+	dirs = [2]string{filepath.Join(root, "a"), filepath.Join(root, "b")}
+	return start(t, "log.dirs="+dirs[0]+","+dirs[1], moveRate+"=20000"), dirs
+}
+
+// described returns what a node says of the replicas of a topic, and of their copies.
+func described(t *testing.T, c *kgo.Client, topic string) (current, future []kadm.DescribedLogDirPartition) {
+	t.Helper()
+	all, _ := kadm.NewClient(c).DescribeAllLogDirs(deadline(t, time.Minute), nil) // nothing, of a node that starts
+	all.Each(func(d kadm.DescribedLogDir) {
+		for _, p := range d.Topics[topic] {
+			if p.IsFuture {
+				future = append(future, p)
+			} else {
+				current = append(current, p)
+			}
+		}
+	})
+	return current, future
+}
+
+// unthrottle lets moves between directories run.
+func unthrottle(t *testing.T, c *kgo.Client) {
+	t.Helper()
+	set := []kadm.AlterConfig{{Name: moveRate, Value: kmsg.StringPtr("1000000000")}}
+	told, err := kadm.NewClient(c).AlterBrokerConfigs(deadline(t, time.Minute), set, 1)
+	if err != nil || told[0].Err != nil {
+		t.Fatal(told, err)
+	}
+}
+
+func verified(t *testing.T, paths ...string) (ok bool, said string) {
+	t.Helper()
+	path, err := binary()
+	if err != nil {
+		t.Fatal(err)
+	}
+	out, err := exec.Command(path, append([]string{"dump", "--verify"}, paths...)...).CombinedOutput()
+	return err == nil, tail(string(out), 1000)
+}
+
+// TestMoveBetweenDirectories has partitions that are written to move to the second directory, kills
+// the node in the middle of the copies, and has them move there and back once more.
+func TestMoveBetweenDirectories(t *testing.T) {
+	t.Parallel()
+	n, dirs := startWithTwoDirs(t)
+	c := client(t, n, kgo.MetadataMinAge(10*time.Millisecond))
+	createTopic(t, c, "t", partitions, "segment.bytes=1048576")
+	l := startLoad(t, n, "t", 1)
+	until(t, "there are sealed segments", func() bool { return l.acked.Load() > 4000*partitions })
+	move := func(dir string) {
+		var req kadm.AlterReplicaLogDirsReq
+		for p := range int32(partitions) {
+			req.Add(dir, kadm.TopicsSet{"t": {p: {}}})
+		}
+		told, err := kadm.NewClient(c).AlterAllReplicaLogDirs(deadline(t, time.Minute), req)
+		if err != nil || len(told.Sorted()) != partitions ||
+			slices.ContainsFunc(told.Sorted(), func(r kadm.AlterReplicaLogDirsResponse) bool { return r.Err != nil }) {
+			t.Fatal(told, err)
+		}
+	}
+	allIn := func(dir string) {
+		until(t, "all lie in "+dir, func() bool {
+			current, future := described(t, c, "t")
+			return len(current) == partitions && len(future) == 0 &&
+				!slices.ContainsFunc(current, func(p kadm.DescribedLogDirPartition) bool { return p.Dir != dir })
+		})
+	}
+	copying := func() bool {
+		_, future := described(t, c, "t")
+		return len(future) == partitions/2 && !slices.ContainsFunc(future, func(p kadm.DescribedLogDirPartition) bool {
+			return p.Dir != dirs[1] || p.Size == 0 || p.OffsetLag == 0
+		})
+	}
+	move(dirs[1])
+	until(t, "the copies have begun", copying)
+	n.kill()
+	n.run()
+	until(t, "they go on unasked", copying)
+	unthrottle(t, c)
+	allIn(dirs[1])
+	for _, dir := range dirs {
+		l.moves()
+		move(dir)
+		allIn(dir)
+	}
+	l.stop(true)
+	l.check(n, true)
+	if got := n.scrape("/metrics")["odradek_directory_moves_completed_total"]; got != partitions/2+2*partitions {
+		t.Errorf("%v moves are counted", got)
+	}
+	n.stop()
+	left, _ := filepath.Glob(filepath.Join(filepath.Dir(dirs[0]), "*", "t-*"))
+	if ok, said := verified(t, dirs[:]...); !ok || len(left) != partitions || !strings.HasPrefix(left[0], dirs[1]) {
+		t.Errorf("the folders are %v, and of them dump says: %s", left, said)
+	}
+}
+
+// TestOutsideJavaLogDirs has Kafka's tools move a partition to another directory, and look at its
+// copy before and after the node is killed.
+func TestOutsideJavaLogDirs(t *testing.T) {
+	t.Parallel()
+	classpath := java(t)
+	n, dirs := startWithTwoDirs(t)
+	c := client(t, n, kgo.MetadataMinAge(10*time.Millisecond))
+	createTopic(t, c, "t", 1)
+	for range 40 {
+		if err := c.ProduceSync(t.Context(), &kgo.Record{Topic: "t", Value: loadValue(0, 0, 0)}, &kgo.Record{Topic: "t",
+			Value: bytes.Join(slices.Collect(noise(250)), nil)}).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	plan := filepath.Join(t.TempDir(), "plan.json")
+	text := fmt.Sprintf(`{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1],"log_dirs":[%q]}]}`,
+		dirs[1])
+	if err := os.WriteFile(plan, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	tools := &clusterTools{t: t, classpath: classpath, masks: []string{dirs[0], "A", dirs[1], "B"}}
+	says := func(want, class string, args ...string) {
+		t.Helper()
+		status, out := tools.run(class, append([]string{"--bootstrap-server", n.address}, args...)...)
+		if t.Log(out); status != 0 || !regexp.MustCompile(want).MatchString(out) {
+			t.Fatalf("%s %v ends with %d, and does not say %s", class, args, status, want)
+		}
+	}
+	const reassign = "org.apache.kafka.tools.reassign.ReassignPartitionsCommand"
+	const copying = `"size":\d+,"offsetLag":[1-9]\d*,"isFuture":true\}\],"error":null,"logDir":"B"`
+	says(`Successfully started moving log directory to B for replica t-0`, reassign, "--execute",
+		"--reassignment-json-file", plan, "--replica-alter-log-dirs-throttle", "20001")
+	says(copying, logDirsTool, "--describe", "--topic-list", "t")
+	n.kill()
+	n.run()
+	says(copying, logDirsTool, "--describe", "--topic-list", "t")
+	unthrottle(t, c)
+	until(t, "it has moved", func() bool {
+		current, future := described(t, c, "t")
+		return len(current) == 1 && len(future) == 0
+	})
+	says(`Reassignment of replica t-0-1 completed successfully`, reassign, "--verify", "--reassignment-json-file", plan)
+	if end, _ := listEnds(t, c, "t").Lookup("t", 0); end.Offset != 80 {
+		t.Errorf("the log ends at %d", end.Offset)
+	}
+}
+
+// noise gives so many pieces of some hundred bytes that no codec makes smaller.
+func noise(pieces int) func(func([]byte) bool) {
+	return func(yield func([]byte) bool) {
+		for i := 0; i < pieces && yield(loadValue(1, 0, int64(i))); i++ {
+		}
+	}
+}
+
+// TestScrubAndMend turns bytes in a sealed segment of a follower, and then of the leader. Nobody
+// reads, and no node restarts.
+func TestScrubAndMend(t *testing.T) {
+	t.Parallel()
+	path, err := binary()
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	c, err := brokers.StartCluster(path, dir, brokers.Loopback(3, dir), map[string]string{"log.scrub.days": "0.00002",
+		"log.segment.bytes": "1048576"})
+	t.Cleanup(c.End)
+	if err != nil {
+		t.Fatal(err)
+	}
+	k := client(t, &node{t: t, address: c.Node(1).Address}, kgo.MetadataMinAge(10*time.Millisecond))
+	createWhole(t, c, k, "t")
+	value := bytes.Join(slices.Collect(noise(100)), nil)
+	for range 80 {
+		if err := k.ProduceSync(t.Context(), &kgo.Record{Topic: "t", Value: value}).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, leads := range []bool{false, true} {
+		all, err := c.AwaitInSync(deadline(t, time.Minute), k, "t")
+		if err != nil {
+			t.Fatal(err)
+		}
+		hit := all["t"].Partitions[0].Leader
+		if !leads {
+			hit = hit%3 + 1
+		}
+		mendedOn(t, c.Node(hit))
+	}
+	if _, err := c.AwaitInSync(deadline(t, time.Minute), k, "t"); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// mendedOn damages two batches in the second segment of t-0 on a node, and waits until that is whole.
+func mendedOn(t *testing.T, m *brokers.Member) {
+	t.Helper()
+	folder := filepath.Join(m.Place.Data, "t-0")
+	logs, _ := filepath.Glob(filepath.Join(folder, "*.log"))
+	if len(logs) < 3 {
+		t.Fatalf("the segments are %v", logs)
+	}
+	was, err := os.ReadFile(logs[1])
+	if err != nil {
+		t.Fatal(err)
+	}
+	bad := bytes.Clone(was)
+	bad[9], bad[len(bad)/2] = ^bad[9], ^bad[len(bad)/2] // a length, and a record
+	n := &node{t: t, admin: m.Place.Admin}
+	before := n.scrape("/metrics")
+	if err := m.Hold(); err != nil { // or it may be mended before dump has seen it
+		t.Fatal(err)
+	}
+	file, err := os.OpenFile(logs[1], os.O_WRONLY, 0)
+	if err == nil {
+		_, err = file.Write(bad)
+		file.Close()
+	}
+	ok, said := verified(t, logs[1])
+	if released := m.Release(); err != nil || released != nil || ok {
+		t.Fatalf("%v, %v; of the damage dump says: %s", err, released, said)
+	}
+	var now scraped
+	more := func(name string) float64 { return now[name] - before[name] }
+	until(t, "the segment is mended", func() bool {
+		now = n.scrape("/metrics")
+		return more("odradek_mended_segments_total") > 0 && now["odradek_damaged_replicas"] == 0
+	})
+	is, _ := os.ReadFile(logs[1])
+	if ok, said := verified(t, folder); !ok || !bytes.Equal(is, was) {
+		t.Errorf("the segment is as it was: %t; dump says: %s", bytes.Equal(is, was), said)
+	}
+	if fetched := more("odradek_mended_bytes_total"); fetched == 0 || fetched > float64(len(was))/8 ||
+		more("odradek_scrub_damaged_ranges_total") == 0 || now["odradek_damaged_replicas_copied_total"] > 0 {
+		t.Errorf("%v bytes were fetched for a segment of %d:\n%s", fetched, len(was), m.Tail())
+	}
+	for _, line := range []string{"damaged", "mended"} {
+		found := regexp.MustCompile(`msg=` + line + ` topic=t partition=0 .*`).FindString(m.Said())
+		if t.Log(found); found == "" {
+			t.Errorf("the log has no line %s:\n%s", line, m.Tail())
+		}
+	}
+}

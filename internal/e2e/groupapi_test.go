@@ -1,0 +1,183 @@
+package e2e
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"odradek/clientlib"
+	"odradek/clientlib/proto"
+)
+
+// groupCommits: offsets are committed by hand, with and without waiting, and another member goes on
+// there. Every call names what it waited for.
+func groupCommits(t *testing.T, at string) {
+	ctx := deadline(t, time.Minute)
+	topic := filled(t, at, "commits", 1, 10)
+	tp := clientlib.TopicPartition{Topic: topic}
+	cfg := clientlib.GroupConfig{ID: "of-" + topic, Topics: []string{topic}, AutoCommit: -1,
+		Consumer: proto.ConsumerConfig{Reset: proto.ResetEarliest}}
+	g, err := ownClient(t, at).Group(cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := g.Commit(ctx, clientlib.CommitOffset{TopicPartition: tp, Offset: 1}); !errors.Is(err,
+		proto.ErrLostPartitions) {
+		t.Errorf("a commit before the first poll: %v", err)
+	}
+	records, err := g.Poll(ctx)
+	if err != nil || len(records) != 10 {
+		t.Fatal(len(records), err)
+	}
+	told := make(chan string, 3)
+	for i := range 3 {
+		at := clientlib.After(&records[i])
+		at.Metadata = fmt.Sprint("note ", i)
+		g.CommitAsync(func(list []clientlib.CommitOffset, err error) { told <- fmt.Sprint(list[0].Metadata, err) }, at)
+	}
+	for i := range 3 {
+		if got := <-told; got != fmt.Sprint("note ", i, "<nil>") {
+			t.Errorf("commit %d is told as %s", i, got)
+		}
+	}
+	if list, err := g.Committed(ctx); err != nil || len(list) != 1 || list[0].Offset != 3 ||
+		list[0].Metadata != "note 2" {
+		t.Errorf("committed is %+v, %v", list, err)
+	}
+	short, cancel := context.WithTimeout(ctx, 300*time.Millisecond)
+	defer cancel()
+	var of *proto.Error
+	if _, err := g.Poll(short); !errors.Is(err, context.DeadlineExceeded) || !errors.As(err, &of) ||
+		of.Topic != topic || !strings.Contains(err.Error(), "offset 10") {
+		t.Errorf("a poll at the end says %v", err)
+	}
+	if err := g.Close(ctx); err != nil {
+		t.Error(err)
+	}
+	if _, err := g.Poll(ctx); !errors.Is(err, proto.ErrClosed) {
+		t.Errorf("a poll after Close: %v", err)
+	}
+	if err := g.Commit(context.Background(), clientlib.After(&records[0])); !errors.Is(err, proto.ErrClosed) {
+		t.Errorf("a commit after Close: %v", err)
+	}
+	next, err := ownClient(t, at).Group(cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if records, err = next.Poll(ctx); err != nil || records[0].Offset != 3 {
+		t.Errorf("the next member begins with %v, %v", records, err)
+	}
+	if err := errors.Join(next.Commit(ctx), next.Close(ctx)); err != nil {
+		t.Error(err)
+	}
+	if list, err := ownClient(t, at).Admin().GroupOffsets(ctx, cfg.ID); err != nil || list[0].Offset != 10 {
+		t.Errorf("committed is %v, %v", list, err)
+	}
+}
+
+// groupStatic: a static member that comes back in time finds its partitions as they were, and
+// nobody else notices. One that another takes the place of says so.
+func groupStatic(t *testing.T, at string) {
+	topic := filled(t, at, "static", 2, 20)
+	cfg := clientlib.GroupConfig{ID: "of-" + topic, Topics: []string{topic},
+		Assignors: []proto.Assignor{proto.AssignRange}}
+	ids := []string{"one", "two"}
+	var members []*ourMember
+	for _, id := range ids {
+		cfg.InstanceID = id
+		members = append(members, joinGroup(t, at, cfg))
+	}
+	until(t, "both have one", func() bool {
+		return len(members[0].g.Assignment()) == 1 &&
+			len(members[1].g.Assignment()) == 1
+	})
+	before := len(members[0].seen())
+	had := members[1].g.Assignment()
+	members[1].leave()
+	back := joinGroup(t, at, cfg)
+	until(t, "it is back", func() bool { return slices.Equal(back.g.Assignment(), had) })
+	if seen := members[0].seen(); len(seen) != before {
+		t.Errorf("the other member was told %v", seen)
+	}
+	back.cancel()
+	<-back.stopped
+	thief := joinGroup(t, at, cfg)
+	until(t, "its place is taken", func() bool { return slices.Equal(thief.g.Assignment(), had) })
+	err, ctx := error(nil), deadline(t, time.Minute)
+	for err == nil { // what it has read ahead may still come
+		_, err = back.g.Poll(ctx)
+	}
+	if !strings.Contains(err.Error(), "another member has the instance id two") {
+		t.Errorf("a member whose place is taken is told %v", err)
+	}
+	thief.leave()
+	members[0].leave()
+}
+
+// groupPattern: a new topic whose name matches is read, too.
+func groupPattern(t *testing.T, at string) {
+	first := filled(t, at, "pattern", 1, 3)
+	c, err := clientlib.New(clientlib.Config{Bootstrap: at,
+		Proto: proto.Config{MetadataMaxAge: int64(200 * time.Millisecond)}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(c.Close)
+	m := joinGroupOf(t, c, clientlib.GroupConfig{ID: "of-" + first, Pattern: first + ".*"})
+	until(t, "it has the first topic", func() bool { return len(m.values()) == 3 })
+	filled(t, at, "x"+first, 1, 1) // does not match
+	filled(t, at, first+"-more", 2, 4)
+	until(t, "it has the second topic", func() bool { return len(m.values()) == 7 && len(m.g.Assignment()) == 3 })
+	m.leave()
+}
+
+// groupAdmin: groups are listed, described, moved and deleted; what the coordinator refuses says
+// what to do.
+func groupAdmin(t *testing.T, at string) {
+	ctx := deadline(t, time.Minute)
+	topic := filled(t, at, "admin", 2, 10)
+	id := "of-" + topic
+	m := joinGroup(t, at, clientlib.GroupConfig{ID: id, Topics: []string{topic}})
+	until(t, "all is read", func() bool { return len(m.values()) == 10 })
+	a := ownClient(t, at).Admin()
+	if list, err := a.Groups(ctx); err != nil || !slices.ContainsFunc(list, func(g clientlib.ListedGroup) bool {
+		return g == clientlib.ListedGroup{ID: id, State: "Stable", Type: "classic", ProtocolType: "consumer",
+			Coordinator: 1}
+	}) {
+		t.Errorf("listed are %+v, %v", list, err)
+	}
+	list, err := a.DescribeGroups(ctx, id, "none")
+	if clientlib.Code(err) != 69 || len(list) != 1 || len(list[0].Members) != 1 ||
+		len(list[0].Members[0].Assignment) != 2 || list[0].Assignor != "range" {
+		t.Errorf("described are %+v, %v", list, err)
+	}
+	to := clientlib.CommitOffset{TopicPartition: clientlib.TopicPartition{Topic: topic, Partition: 1}, Offset: 2,
+		LeaderEpoch: -1, Metadata: "m"}
+	for what, err := range map[string]error{"AlterGroupOffsets": a.AlterGroupOffsets(ctx, id, to),
+		"DeleteGroupOffsets": a.DeleteGroupOffsets(ctx, id, to.TopicPartition)} {
+		if err == nil || !strings.Contains(err.Error(), "stop them first") {
+			t.Errorf("%s with members: %v", what, err)
+		}
+	}
+	m.leave()
+	if err := a.AlterGroupOffsets(ctx, id, to); err != nil {
+		t.Error(err)
+	}
+	if offsets, err := a.GroupOffsets(ctx, id, to.TopicPartition); err != nil ||
+		!slices.Equal(offsets, []clientlib.CommitOffset{to}) {
+		t.Errorf("set was %+v, there is %+v, %v", to, offsets, err)
+	}
+	if err := a.DeleteGroupOffsets(ctx, id, to.TopicPartition); err != nil {
+		t.Error(err)
+	}
+	if offsets, err := a.GroupOffsets(ctx, id); err != nil || len(offsets) != 1 || offsets[0].Partition != 0 {
+		t.Errorf("left are %+v, %v", offsets, err)
+	}
+	if gone, err := a.DeleteGroups(ctx, id, "none"); !slices.Equal(gone, []string{id}) || clientlib.Code(err) != 69 {
+		t.Errorf("deleted are %v, %v", gone, err)
+	}
+}

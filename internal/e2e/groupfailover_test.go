@@ -1,0 +1,138 @@
+package e2e
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/clientlib"
+	"odradek/clientlib/proto"
+	"odradek/internal/e2e/brokers"
+)
+
+// committer reads in a group, commits after each poll, and remembers when it did last, with success.
+type committer struct {
+	mu   sync.Mutex
+	last time.Time
+}
+
+func (c *committer) goesOn(after time.Time) (time.Duration, bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.last.Sub(after), c.last.After(after)
+}
+
+func (c *committer) run(t *testing.T, g *clientlib.Group) {
+	ctx := t.Context()
+	for {
+		_, err := g.Poll(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+		if err != nil {
+			t.Error(err)
+			return
+		}
+		begun := time.Now()
+		if g.Commit(ctx) == nil {
+			c.mu.Lock()
+			c.last = begun
+			c.mu.Unlock()
+		}
+	}
+}
+
+// TestCoordinatorKilled kills the node that coordinates a group, under three members that commit all the while, and tells how long it took until the group was served again, and until each member had
+// committed again.
+func TestCoordinatorKilled(t *testing.T) {
+	const sessionTimeout = 1500 * time.Millisecond // broker.session.timeout.ms, which both depend on
+	path, err := binary()
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	c, err := brokers.StartCluster(path, dir, brokers.Loopback(3, dir), nil)
+	t.Cleanup(c.End)
+	if err != nil {
+		t.Fatal(err)
+	}
+	looks, err := kgo.NewClient(kgo.SeedBrokers(c.Bootstrap()...), kgo.MetadataMinAge(10*time.Millisecond))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(looks.Close)
+	createWhole(t, c, looks, "t")
+	enough := writeOn(t, c.Bootstrap(), "t", partitions)
+	var members []*committer
+	for range 3 {
+		own, err := clientlib.New(clientlib.Config{Bootstrap: c.Bootstrap()[0] + "," + c.Bootstrap()[1] + "," + c.Bootstrap()[2]})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(own.Close)
+		g, err := own.Group(clientlib.GroupConfig{ID: "g", Topics: []string{"t"}, AutoCommit: -1, Consumer: proto.ConsumerConfig{Reset: proto.ResetEarliest}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		m := new(committer)
+		members = append(members, m)
+		go m.run(t, g)
+	}
+	all := func(after time.Time) (slowest time.Duration, ok bool) {
+		for _, m := range members {
+			took, on := m.goesOn(after)
+			if slowest = max(slowest, took); !on {
+				return 0, false
+			}
+		}
+		return slowest, true
+	}
+	for range 4 {
+		if _, err := c.AwaitInSync(deadline(t, time.Minute), looks, "t", "__consumer_offsets"); err != nil {
+			t.Fatal(err)
+		}
+		quiet := time.Now()
+		until(t, "all members commit", func() bool { _, ok := all(quiet); return ok })
+		coordinator := c.Node(coordinatorOf(t, looks, "g"))
+		coordinator.End()
+		killed := time.Now()
+		served := make(chan string, 1)
+		go func() { served <- servedAgain(t.Context(), c, coordinator, killed) }()
+		took := time.Duration(0)
+		until(t, "all members commit again", func() (ok bool) { took, ok = all(killed); return ok })
+		t.Logf("%s, the coordinator, was killed: the group was served after %s", coordinator.Name, <-served)
+		wantWithin(t, "until all members had committed again", took, sessionTimeout+3*time.Second)
+		if err := coordinator.Again(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	enough()
+}
+
+// servedAgain asks the nodes that are left for a group's offsets, again and again with a new client.
+func servedAgain(ctx context.Context, c *brokers.Cluster, dead *brokers.Member, killed time.Time) string {
+	for ; ctx.Err() == nil; time.Sleep(5 * time.Millisecond) {
+		for _, m := range c.Nodes {
+			if m == dead {
+				continue
+			}
+			asks, err := kgo.NewClient(kgo.SeedBrokers(m.Address), kgo.RequestRetries(0))
+			if err != nil {
+				return err.Error()
+			}
+			short, cancel := context.WithTimeout(ctx, 500*time.Millisecond)
+			_, err = kadm.NewClient(asks).FetchOffsets(short, "g")
+			cancel()
+			asks.Close()
+			if err == nil {
+				return fmt.Sprint(time.Since(killed).Milliseconds(), " ms")
+			}
+		}
+	}
+	return "never"
+}

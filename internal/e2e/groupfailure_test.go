@@ -1,0 +1,90 @@
+package e2e
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"odradek/clientlib"
+	"odradek/clientlib/proto"
+)
+
+// groupClosedEarly: a member that is closed at any moment of its join leaves nothing behind that
+// others wait for. The session is longer than the test.
+func groupClosedEarly(t *testing.T, at string) {
+	topic := filled(t, at, "early", 2, 10)
+	cfg := clientlib.GroupConfig{ID: "of-" + topic, Topics: []string{topic}, SessionTimeout: 20 * time.Minute}
+	for i := range 12 {
+		g, err := ownClient(t, at).Group(cfg)
+		if err != nil {
+			t.Fatal(err)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Duration(i)*500*time.Microsecond)
+		_, err = g.Poll(ctx)
+		cancel()
+		if closing := g.Close(deadline(t, time.Minute)); closing != nil || err != nil && !errors.Is(err, context.DeadlineExceeded) {
+			t.Fatal(err, closing)
+		}
+	}
+	m := joinGroup(t, at, cfg)
+	until(t, "a member joins", func() bool { return len(m.g.Assignment()) == 2 })
+	m.leave()
+}
+
+// groupCrash: of a member that goes without a word the others take over when its session has ended,
+// and go on where it has committed.
+func groupCrash(t *testing.T, at string) {
+	topic := filled(t, at, "crash", 4, 40)
+	cfg := clientlib.GroupConfig{ID: "of-" + topic, Topics: []string{topic}, SessionTimeout: 6 * time.Second,
+		AutoCommit: time.Hour}
+	crashes := ownClient(t, at)
+	first := joinGroupOf(t, crashes, cfg)
+	until(t, "all is read", func() bool { return len(first.values()) == 40 })
+	second := joinGroup(t, at, cfg)
+	until(t, "both have half", func() bool { return len(first.g.Assignment()) == 2 && len(second.g.Assignment()) == 2 })
+	first.cancel()
+	<-first.stopped
+	crashes.Close()
+	filled := append(second.values(), first.values()...)
+	until(t, "the other has all", func() bool { return len(second.g.Assignment()) == 4 })
+	second.leave()
+	if again := second.values(); len(filled) != 40 || len(again) != 0 {
+		t.Errorf("%d records were read of 40, and %v again, though all were committed", len(filled), again)
+	}
+}
+
+// groupRestart: the coordinator is killed and comes back; members go on, and nothing is left out.
+func groupRestart(t *testing.T, at string, restart func()) {
+	topic := filled(t, at, "restart", 4, 400)
+	cfg := clientlib.GroupConfig{ID: "of-" + topic, Topics: []string{topic},
+		Assignors: []proto.Assignor{proto.AssignCooperativeSticky}}
+	members := []*ourMember{joinGroup(t, at, cfg), joinGroup(t, at, cfg)}
+	all := func() []string {
+		list := append(members[0].values(), members[1].values()...)
+		slices.Sort(list)
+		return slices.Compact(list)
+	}
+	until(t, "all is read", func() bool { return len(all()) == 400 })
+	restart()
+	ctx := deadline(t, time.Minute)
+	p, err := ownClient(t, at).Producer(proto.ProducerConfig{})
+	for i := range 100 {
+		r := &clientlib.Record{Topic: topic, Partition: int32(i) % 4, Value: fmt.Append(nil, "later ", i)}
+		err = errors.Join(err, p.Send(ctx, r, nil))
+	}
+	if err := errors.Join(err, p.Flush(ctx)); err != nil {
+		t.Fatal(err)
+	}
+	until(t, "what came later is read", func() bool { return len(all()) == 500 })
+	for _, m := range members {
+		m.leave()
+	}
+	offsets, err := ownClient(t, at).Admin().GroupOffsets(ctx, cfg.ID)
+	if err != nil || len(offsets) != 4 || slices.ContainsFunc(offsets,
+		func(o clientlib.CommitOffset) bool { return o.Offset != 125 }) {
+		t.Errorf("committed is %+v, %v", offsets, err)
+	}
+}

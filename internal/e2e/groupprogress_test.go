@@ -1,0 +1,90 @@
+package e2e
+
+import (
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
+)
+
+// restless makes a group that waits for its first member: a second one has come, and the first does not join again. It returns the first one's id. With Kafka 2.1's requests one is enough to join.
+func restless(t *testing.T, at string) (first string) {
+	t.Helper()
+	joining := func(client string) *kgo.Client {
+		c, err := kgo.NewClient(kgo.SeedBrokers(at), kgo.ClientID(client), kgo.MaxVersions(kversion.V2_1_0()))
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(c.Close)
+		return c
+	}
+	q := kmsg.NewPtrJoinGroupRequest()
+	q.Group, q.ProtocolType, q.SessionTimeoutMillis, q.RebalanceTimeoutMillis = "restless", "consumer", 60_000, 60_000
+	subscription := kmsg.ConsumerMemberMetadata{Topics: []string{"t"}}
+	q.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription.AppendTo(nil)}}
+	r, err := q.RequestWith(t.Context(), joining("slow"))
+	if err != nil || r.ErrorCode != 0 {
+		t.Fatal(err, r)
+	}
+	second := joining("eager")
+	go func() { _, _ = q.RequestWith(t.Context(), second) }() // no answer while the first is waited for
+	return r.MemberID
+}
+
+// awaitJoining waits until the second member has come.
+func awaitJoining(t *testing.T, c *kgo.Client) kadm.DescribedGroup {
+	t.Helper()
+	var g kadm.DescribedGroup
+	until(t, "the group is in a rebalance", func() bool {
+		list, err := kadm.NewClient(c).DescribeGroups(t.Context(), "restless")
+		if err != nil {
+			t.Fatal(err)
+		}
+		g = list["restless"]
+		return g.State == "PreparingRebalance"
+	})
+	return g
+}
+
+// TestGroupProgress describes a group in a rebalance: our command line says who is waited for, and franz-go passes over what it does not know.
+func TestGroupProgress(t *testing.T) {
+	t.Parallel()
+	n := start(t, "group.initial.rebalance.delay.ms=0")
+	c := client(t, n)
+	first := restless(t, n.address)
+	if g := awaitJoining(t, c); g.Err != nil || len(g.Members) != 2 || g.Members[0].ClientID == g.Members[1].ClientID {
+		t.Errorf("franz-go is told %+v", g)
+	}
+	path, err := binary()
+	if err != nil {
+		t.Fatal(err)
+	}
+	said, err := exec.Command(path, "group", "describe", "restless", "--members", "--bootstrap", n.address).CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v\n%s", err, said)
+	}
+	for _, want := range []string{"group restless is in a rebalance for ", "more for " + first + " (client slow, at 127.0.0.1) to join\n", "member joined: eager-"} {
+		if !strings.Contains(string(said), want) {
+			t.Errorf("%q is missing in\n%s", want, said)
+		}
+	}
+}
+
+// TestOutsideGroupProgress has Apache Kafka's own tool describe it, whose client passes over what it does not know, too.
+func TestOutsideGroupProgress(t *testing.T) {
+	t.Parallel()
+	tool := javaTool(t, "consumer.group.ConsumerGroupCommand")
+	n := start(t, "group.initial.rebalance.delay.ms=0")
+	first := restless(t, n.address)
+	awaitJoining(t, client(t, n))
+	for flag, want := range map[string]string{"--state": "PreparingRebalance", "--members": first} { // any order: two questions
+		said, err := tool.command(t, "--bootstrap-server", n.address, "--describe", "--group", "restless", flag).CombinedOutput()
+		if err != nil || !strings.Contains(string(said), want) {
+			t.Errorf("%s: %v, %q is missing in\n%s", flag, err, want, said)
+		}
+	}
+}

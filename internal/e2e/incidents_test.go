@@ -1,0 +1,406 @@
+package e2e
+
+import (
+	"bytes"
+	"context"
+
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"golang.org/x/sys/unix"
+
+	"odradek/internal/e2e/brokers"
+)
+
+// Things go wrong at real nodes, and `odradek replay` has to say what, from the recordings alone. With
+// INCIDENTS=FOLDER the files, what why says, and the pages stay there.
+
+// incident is nodes that record, and a producer of theirs.
+type incident struct {
+	*testing.T
+	*brokers.Cluster
+	ctx   context.Context
+	admin *kadm.Client
+	out   string
+}
+
+func beginIncident(t *testing.T, places []brokers.Place, set map[string]string) *incident {
+	t.Helper()
+	path, err := binary()
+	if err != nil {
+		t.Fatal(err)
+	}
+	in := &incident{T: t, ctx: deadline(t, 3*time.Minute), out: t.TempDir()}
+	if kept := os.Getenv("INCIDENTS"); kept != "" {
+		in.out = filepath.Join(kept, strings.TrimPrefix(t.Name(), "TestIncident"))
+	}
+	in.Cluster, err = brokers.StartCluster(path, t.TempDir(), places, set)
+	if t.Cleanup(in.End); err != nil {
+		t.Fatal(err)
+	}
+	in.admin = kadm.NewClient(clientOf(t, in.Bootstrap()))
+	return in
+}
+
+func (in *incident) must(err error) {
+	in.Helper()
+	if err != nil {
+		in.Fatal(err)
+	}
+}
+
+// orders makes the topic, and returns who leads its first partition.
+func (in *incident) orders(partitions int32, configs map[string]*string) int32 {
+	in.Helper()
+	until(in.T, "the topic is made", func() bool {
+		_, err := in.admin.CreateTopic(in.ctx, partitions, int16(len(in.Nodes)), configs, "orders")
+		return err == nil || errors.Is(err, kerr.TopicAlreadyExists)
+	})
+	all, err := in.AwaitInSync(in.ctx, clientOf(in.T, in.Bootstrap()), "orders")
+	in.must(err)
+	return all["orders"].Partitions[0].Leader
+}
+
+// shop writes to orders-0 until the test ends, and counts what is acknowledged.
+func (in *incident) shop(size int) *atomic.Int64 {
+	cl := clientOf(in.T, in.Bootstrap(), kgo.ClientID("shop"), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.MetadataMinAge(100*time.Millisecond), kgo.ProducerLinger(0), kgo.ProducerBatchCompression(kgo.NoCompression()))
+	ctx, cancel := context.WithCancel(in.ctx)
+	var sold atomic.Int64
+	in.Cleanup(cancel)
+	go func() {
+		for ctx.Err() == nil {
+			if cl.ProduceSync(ctx, &kgo.Record{Topic: "orders", Value: make([]byte, size)}).FirstErr() == nil {
+				sold.Add(1)
+			}
+			time.Sleep(5 * time.Millisecond)
+		}
+	}()
+	in.sells(&sold)
+	return &sold
+}
+
+// sells waits until more is acknowledged.
+func (in *incident) sells(sold *atomic.Int64) {
+	in.Helper()
+	was := sold.Load()
+	until(in.T, "records are acknowledged", func() bool { return sold.Load() > was+20 })
+}
+
+func (in *incident) logs(id int32, line string) {
+	in.Helper()
+	until(in.T, fmt.Sprintf("node %d says %s", id, line), func() bool { return strings.Contains(in.Node(id).Said(), line) })
+}
+
+// odradek runs a command, and returns what it prints and its exit code.
+func (in *incident) odradek(args ...string) (string, int) {
+	path, _ := binary()
+	cmd := exec.CommandContext(in.ctx, path, args...)
+	said, _ := cmd.CombinedOutput()
+	return string(said), cmd.ProcessState.ExitCode()
+}
+
+// save gets the recordings as an operator does: from the cluster, and from the rings of nodes that are down.
+func (in *incident) save() (files []string) {
+	in.Helper()
+	var up []string
+	for _, m := range in.Nodes {
+		if m.Running() {
+			up = append(up, m.Address)
+		}
+	}
+	said, _ := in.odradek("recording", "save", "--last", "15m", "--out", in.out, "--bootstrap", strings.Join(up, ","))
+	for _, m := range in.Nodes {
+		if !m.Running() {
+			more, _ := in.odradek("recording", "save", "--out", in.out, "--ring", m.Place.Data+".recording")
+			said += more
+		}
+	}
+	if files, _ = filepath.Glob(filepath.Join(in.out, "node-*.odr")); len(files) != len(in.Nodes) {
+		in.Fatalf("saved %v:\n%s", files, said)
+	}
+	return files
+}
+
+// explains asks why, and wants patterns in the answer, in their order.
+func (in *incident) explains(files []string, question string, patterns ...string) {
+	in.Helper()
+	args := append(append([]string{"replay"}, files...), strings.Fields("why "+question)...)
+	said, code := in.odradek(args...)
+	want := "(?s)" + strings.Join(patterns, ".*") + ".*all replayed, no decision differs"
+	if code != 0 || !regexp.MustCompile(want).MatchString(said) {
+		story, _ := in.odradek(append([]string{"replay", "--all"}, files...)...)
+		in.Errorf("why %s ends with %d, and does not say %s:\n%s\nthe story:\n%s", question, code, want, said, story)
+	}
+	in.must(os.WriteFile(filepath.Join(in.out, "why "+question+".txt"), []byte(said), 0o644))
+	if said, code := in.odradek(append([]string{"replay", "--html", filepath.Join(in.out, "story.html")}, files...)...); code != 0 {
+		in.Errorf("--html ends with %d: %s", code, said)
+	}
+}
+
+func (in *incident) keptItsPromises(files []string) {
+	in.Helper()
+	if said, code := in.odradek(append([]string{"sim", "--recording"}, files...)...); code != 0 ||
+		!regexp.MustCompile(`\n[1-9]\d* acknowledgements judged, no promise broken`).MatchString(said) {
+		in.Errorf("the oracles end with %d:\n%s", code, said)
+	}
+}
+
+func TestIncidentLeaderKilled(t *testing.T) {
+	t.Parallel()
+	in := beginIncident(t, brokers.Loopback(3, t.TempDir()), nil)
+	three := "3"
+	leader := in.orders(3, map[string]*string{"min.insync.replicas": &three})
+	in.shop(100)
+	in.Node(leader).End()
+	refusing := clientOf(t, in.Bootstrap(), kgo.ClientID("till"), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.DisableIdempotentWrite(), kgo.RecordRetries(1), kgo.MetadataMinAge(100*time.Millisecond))
+	until(t, "a batch is refused", func() bool {
+		ctx, cancel := context.WithTimeout(in.ctx, 2*time.Second)
+		defer cancel()
+		err := refusing.ProduceSync(ctx, &kgo.Record{Topic: "orders"}).FirstErr()
+		return err != nil && strings.Contains(err.Error(), "NOT_ENOUGH_REPLICAS")
+	})
+	files, dead := in.save(), fmt.Sprint("node ", leader)
+	in.explains(files, "orders-0 refused", "NOT_ENOUGH_REPLICAS", "2 of 3 replicas are in sync", dead+" is in sync no more",
+		"fences "+dead, dead+" +its recording ends here", "A lost node")
+	in.explains(files, "orders-0 leader", "leads in place of "+dead, "fences "+dead, dead+" +its recording ends here")
+	in.keptItsPromises(files)
+}
+
+// mounted runs commands that end with a mount at a new folder, or skips the test.
+func mounted(t *testing.T, commands string) (dir string) {
+	t.Helper()
+	dir = t.TempDir()
+	cmd := exec.Command("sh", "-ec", "mkdir disk; "+commands)
+	cmd.Dir = dir
+	if said, err := cmd.CombinedOutput(); err != nil {
+		t.Skipf("no file system of its own can be mounted here: %.80q", said)
+	}
+	t.Cleanup(func() { _ = unix.Unmount(filepath.Join(dir, "disk"), unix.MNT_DETACH) })
+	return dir
+}
+
+func TestIncidentDiskFull(t *testing.T) {
+	t.Parallel()
+	disk := filepath.Join(mounted(t, "mount -t tmpfs -o size=200m incident disk"), "disk")
+	places := brokers.Loopback(3, t.TempDir())
+	places[1].Data = disk // the recording is beside it: on the full disk it would be deleted
+	in := beginIncident(t, places, map[string]string{"replica.lag.time.max.ms": "2000", "recorder.max.bytes": "4194304"})
+	in.must(in.create("orders", []int32{1, 2, 3}))
+	in.must(in.create("carts", []int32{2})) // no other replica can take over
+	_, err := in.AwaitInSync(in.ctx, clientOf(t, in.Bootstrap()), "orders", "carts")
+	in.must(err)
+	sold := in.shop(1000)
+	var free unix.Statfs_t
+	in.must(unix.Statfs(disk, &free))
+	in.must(os.WriteFile(filepath.Join(disk, "somebody's dump"), make([]byte, int64(free.Bavail)*free.Bsize-8<<20), 0o644))
+	in.logs(2, "disk-full")
+	in.sells(sold) // without node 2
+	carts := clientOf(t, in.Bootstrap(), kgo.ClientID("carts"), kgo.RecordRetries(1), kgo.DisableIdempotentWrite())
+	if err := carts.ProduceSync(in.ctx, &kgo.Record{Topic: "carts", Value: make([]byte, 1000)}).FirstErr(); err == nil {
+		t.Fatal("a full disk takes records")
+	}
+	files := in.save()
+	in.explains(files, "carts-0", "KAFKA_STORAGE_ERROR", "KiB free", "node 2 +its disk is full", "A full disk")
+	in.explains(files, "orders-0", "node 2 is in sync no more", "has a full log directory", "node 2 +its disk is full")
+}
+
+func (in *incident) create(topic string, replicas []int32) (err error) {
+	req := kmsg.NewPtrCreateTopicsRequest()
+	req.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: topic, NumPartitions: -1, ReplicationFactor: -1,
+		ReplicaAssignment: []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: replicas}}}}
+	cl := clientOf(in.T, in.Bootstrap())
+	until(in.T, "the topic is made", func() bool {
+		var resp *kmsg.CreateTopicsResponse
+		resp, err = req.RequestWith(in.ctx, cl)
+		return err != nil || resp.Topics[0].ErrorCode == 0 || resp.Topics[0].ErrorCode == kerr.TopicAlreadyExists.Code
+	})
+	return err
+}
+
+func TestIncidentSlowMember(t *testing.T) {
+	t.Parallel()
+	in := beginIncident(t, brokers.Loopback(1, t.TempDir()),
+		map[string]string{"group.min.session.timeout.ms": "1000", "group.initial.rebalance.delay.ms": "0"})
+	in.orders(2, nil)
+	in.shop(100)
+	var parts [2]atomic.Int32
+	var frozen sync.RWMutex // as a long pause of its garbage collector does
+	for i, name := range []string{"billing-1", "billing-2"} {
+		count := func(sign int32) func(context.Context, *kgo.Client, map[string][]int32) {
+			return func(_ context.Context, _ *kgo.Client, m map[string][]int32) {
+				parts[i].Add(sign * int32(len(m["orders"])))
+			}
+		}
+		cl := clientOf(t, in.Bootstrap(), kgo.ClientID(name), kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"),
+			kgo.SessionTimeout(2*time.Second), kgo.HeartbeatInterval(200*time.Millisecond), kgo.Balancers(kgo.RangeBalancer()),
+			kgo.OnPartitionsAssigned(count(1)), kgo.OnPartitionsRevoked(count(-1)), kgo.OnPartitionsLost(count(-1)),
+			kgo.Dialer(func(ctx context.Context, network, host string) (net.Conn, error) {
+				c, err := new(net.Dialer).DialContext(ctx, network, host)
+				if err == nil && i == 1 {
+					c = freezing{c, &frozen}
+				}
+				return c, err
+			}))
+		go func() {
+			for !cl.PollFetches(in.ctx).IsClientClosed() && in.ctx.Err() == nil {
+			}
+		}()
+	}
+	shared := func() bool { return parts[0].Load() == 1 && parts[1].Load() == 1 }
+	until(t, "each has a partition", shared)
+	frozen.Lock()
+	until(t, "the first has both", func() bool { return parts[0].Load() == 2 })
+	frozen.Unlock()
+	until(t, "the second is back", shared)
+	in.explains(in.save(), "billing", `of "billing-2" in group "billing": UNKNOWN_MEMBER_ID`, `removes "billing-2"`,
+		"silent for its session.timeout.ms, 2000 ms", `hears of "billing-2" for the last time`, "connection stayed open",
+		`group "billing" rebalances`, "session expired")
+}
+
+// freezing is a connection of a program that may stand still.
+type freezing struct {
+	net.Conn
+	frozen *sync.RWMutex
+}
+
+func (c freezing) Write(p []byte) (int, error) {
+	c.frozen.RLock()
+	defer c.frozen.RUnlock()
+	return c.Conn.Write(p)
+}
+
+// parted stands before the listeners of nodes. While it has a node's id, no byte passes between that one
+// and the others; clients reach them all.
+type parted struct{ off atomic.Int32 }
+
+func (p *parted) before(t *testing.T, node int32, at *brokers.Endpoint) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { p.off.Store(0); l.Close() })
+	at.Told = l.Addr().String()
+	go func() {
+		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
+			go p.connect(c, node, at.Bind)
+		}
+	}()
+}
+
+func (p *parted) connect(c net.Conn, node int32, to string) {
+	defer c.Close()
+	head := make([]byte, 14) // up to the length of the client's id
+	if _, err := io.ReadFull(c, head); err != nil {
+		return
+	}
+	id := make([]byte, max(int16(head[12])<<8|int16(head[13]), 0))
+	_, _ = io.ReadFull(c, id)
+	inner, err := net.Dial("tcp", to)
+	if err != nil {
+		return
+	}
+	defer inner.Close()
+	var asker int32
+	_, _ = fmt.Sscanf(string(id), "node-%d-", &asker)
+	pump := func(to net.Conn, from io.Reader) {
+		defer to.Close()
+		buf := make([]byte, 64<<10)
+		for n, err := from.Read(buf); err == nil; n, err = from.Read(buf) {
+			for off := p.off.Load(); asker != 0 && (off == asker || off == node); off = p.off.Load() {
+				time.Sleep(5 * time.Millisecond)
+			}
+			_, _ = to.Write(buf[:n])
+		}
+	}
+	go pump(c, inner)
+	pump(inner, io.MultiReader(bytes.NewReader(append(head, id...)), c))
+}
+
+func TestIncidentNetworkPartition(t *testing.T) {
+	t.Parallel()
+	var network parted
+	places := brokers.Loopback(3, t.TempDir())
+	for i := range places {
+		network.before(t, int32(i+1), &places[i].Clients)
+		network.before(t, int32(i+1), &places[i].Controllers)
+	}
+	in := beginIncident(t, places, nil)
+	in.orders(3, nil)
+	cl := clientOf(t, in.Bootstrap())
+	active, err := brokers.Active(in.ctx, cl)
+	in.must(err)
+	all, err := in.AwaitInSync(in.ctx, cl, "orders")
+	in.must(err)
+	off := int32(1) // a follower, and not the controller
+	for off == active || off == all["orders"].Partitions[0].Leader {
+		off++
+	}
+	sold := in.shop(100)
+	network.off.Store(off)
+	in.logs(active, "fenced")
+	in.sells(sold)
+	in.logs(off, "no answer to")
+	network.off.Store(0)
+	_, err = in.AwaitInSync(in.ctx, cl, "orders")
+	in.must(err)
+	files, cut := in.save(), fmt.Sprint("node ", off)
+	in.explains(files, "orders-0 slow", "only after", cut+" was in sync when it came", "gets no answer from",
+		"the network between", "both were running")
+	in.explains(files, "orders-0 isr", cut+" is in sync no more", "fences "+cut, "gets no answer from", "the network between")
+	in.keptItsPromises(files)
+}
+
+// What ext4 takes as the order to write nothing more, not even its journal.
+const (
+	ext4Shutdown   = 0x8004587d
+	ext4NoLogFlush = 2
+)
+
+func TestIncidentPowerLoss(t *testing.T) {
+	t.Parallel()
+	dir := mounted(t, "truncate -s 300m image; mkfs.ext4 -q image; mount -o loop image disk")
+	places, ring := brokers.Loopback(1, filepath.Join(dir, "disk")), t.TempDir()
+	in := beginIncident(t, places, map[string]string{"recorder.path": ring})
+	never := "1000000000"
+	in.orders(1, map[string]*string{"flush.messages": &never})
+	shop := clientOf(t, in.Bootstrap(), kgo.ClientID("shop"))
+	for range 50 {
+		in.must(shop.ProduceSync(in.ctx, &kgo.Record{Topic: "orders", Value: []byte("a book")}).FirstErr())
+	}
+	reader := clientOf(t, in.Bootstrap(), kgo.ClientID("billing"), kgo.ConsumeResetOffset(kgo.NoResetOffset()))
+
+	in.must(in.Node(1).Signal(syscall.SIGSTOP))
+	root, err := os.Open(filepath.Join(dir, "disk"))
+	in.must(err)
+	in.must(errors.Join(unix.IoctlSetPointerInt(int(root.Fd()), ext4Shutdown, ext4NoLogFlush), root.Close()))
+	in.Node(1).End()
+	again := exec.Command("sh", "-ec", "umount disk; mount -o loop image disk")
+	again.Dir = dir
+	in.must(again.Run())
+	in.must(in.Node(1).Again())
+
+	reader.AddConsumePartitions(map[string]map[int32]kgo.Offset{"orders": {0: kgo.NoResetOffset().At(50)}})
+	if err := reader.PollFetches(in.ctx).Err(); !errors.Is(err, kerr.OffsetOutOfRange) {
+		t.Fatalf("who had read all hears %v", err)
+	}
+	in.explains(in.save(), "orders-0", `"billing" OFFSET_OUT_OF_RANGE`, "asks for offset 50", "acknowledged up to 50",
+		"the topic is relaxed", "starts, after no orderly stop", "its recording ends here", "GUARANTEES")
+}

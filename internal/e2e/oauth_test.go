@@ -1,0 +1,250 @@
+package e2e
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl/oauth"
+	"golang.org/x/oauth2/clientcredentials"
+
+	"odradek/internal/e2e/brokers"
+	"odradek/internal/e2e/idp"
+)
+
+// tokenLife is short, so that a test sees several tokens expire.
+const tokenLife = 6 * time.Second
+
+func startProvider(t *testing.T, life time.Duration) *idp.Provider {
+	t.Helper()
+	p, err := idp.Start(life)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(p.Close)
+	return p
+}
+
+// trusting is the configuration of a node, of either make, that takes a provider's tokens.
+func trusting(p *idp.Provider) map[string]string {
+	return map[string]string{"sasl.enabled.mechanisms": "OAUTHBEARER", "sasl.oauthbearer.jwks.endpoint.url": p.KeysURL(),
+		"sasl.oauthbearer.expected.issuer": p.URL, "sasl.oauthbearer.expected.audience": idp.Audience}
+}
+
+// trustingNode are the settings of a node of ours whose only listener does.
+func trustingNode(p *idp.Provider, set ...string) []string {
+	for key, value := range trusting(p) { // any order: keys of their own
+		set = append(set, key+"="+value)
+	}
+	return append(set, "listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT", "inter.broker.listener.name=PLAINTEXT")
+}
+
+func startTrusting(t *testing.T, p *idp.Provider, skewSeconds string, set ...string) *node {
+	return start(t, trustingNode(p, append(set, "sasl.oauthbearer.clock.skew.seconds="+skewSeconds)...)...)
+}
+
+func franzLogin(p *idp.Provider, account string) kgo.Opt {
+	grant := clientcredentials.Config{ClientID: account, ClientSecret: idp.Secret(account), TokenURL: p.TokenURL()}
+	return kgo.SASL(oauth.Oauth(func(ctx context.Context) (oauth.Auth, error) {
+		token, err := grant.Token(ctx)
+		if err != nil {
+			return oauth.Auth{}, err
+		}
+		return oauth.Auth{Token: token.AccessToken}, nil
+	}))
+}
+
+// accountFile writes the properties with which Java's clients and our commands log in.
+func accountFile(t *testing.T, p *idp.Provider, account string) string {
+	t.Helper()
+	const module = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLogin"
+	path := filepath.Join(t.TempDir(), "client.properties")
+	text := strings.Join([]string{"security.protocol=SASL_PLAINTEXT", "sasl.mechanism=OAUTHBEARER",
+		"sasl.jaas.config=" + module + "Module required;", "sasl.login.callback.handler.class=" + module + "CallbackHandler",
+		"sasl.oauthbearer.token.endpoint.url=" + p.TokenURL(), "sasl.oauthbearer.client.credentials.client.id=" + account,
+		"sasl.oauthbearer.client.credentials.client.secret=" + idp.Secret(account), ""}, "\n")
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// writer is a client that writes to the topic t for as long as it can.
+type writer struct {
+	written func() int64
+	refused func() bool
+}
+
+// outlives demands that a client writes on while its tokens expire and the provider's key changes, and is
+// refused when its account is closed.
+func outlives(t *testing.T, begin func(n *node, p *idp.Provider) writer) {
+	p := startProvider(t, tokenLife)
+	n := startTrusting(t, p, "1")
+	createTopic(t, client(t, n, franzLogin(p, "admin")), "t", 1)
+	w := begin(n, p)
+	until(t, "it writes", func() bool { return w.written() > 0 })
+	if err := p.Rotate(); err != nil {
+		t.Fatal(err)
+	}
+	expired := time.Now().Add(tokenLife) // all tokens of the first key
+	until(t, "its tokens have expired", func() bool { return time.Now().After(expired) })
+	before := w.written()
+	until(t, "it writes with a token of the next key", func() bool { return w.written() > before })
+	if p.Issued("alice") < 2 || w.refused() || strings.Contains(n.Said(), "login refused") {
+		t.Fatalf("after %d tokens it is refused: %t", p.Issued("alice"), w.refused())
+	}
+	t.Logf("%d tokens; sessions that ended before it logged in again: %d", p.Issued("alice"),
+		strings.Count(n.Said(), "before its token expired"))
+	p.CloseAccount("alice")
+	until(t, "it is refused", w.refused)
+	keepsSecrets(t, n, idp.Secret("alice"), "eyJhbGci") // every token begins so
+}
+
+// keepsSecrets looks for texts in all that a node tells.
+func keepsSecrets(t *testing.T, n *node, secrets ...string) {
+	t.Helper()
+	said := map[string]string{"its log": n.Said()}
+	for _, page := range []string{"/metrics/detail", "/debug/stats", "/debug/pprof/cmdline", "/readyz?verbose"} {
+		resp, err := http.Get("http://" + n.admin + page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		body, _ := io.ReadAll(resp.Body)
+		resp.Body.Close()
+		said[page] = string(body)
+	}
+	for where, text := range said { // any order: each by itself
+		for _, secret := range secrets {
+			if strings.Contains(text, secret) {
+				t.Errorf("%s tells %s", where, secret)
+			}
+		}
+	}
+}
+
+func TestOAuthFranz(t *testing.T) {
+	t.Parallel()
+	outlives(t, func(n *node, p *idp.Provider) writer {
+		c := client(t, n, franzLogin(p, "alice"), kgo.RecordRetries(1))
+		var written atomic.Int64
+		return writer{
+			written: func() int64 {
+				if c.ProduceSync(deadline(t, time.Minute), &kgo.Record{Topic: "t"}).FirstErr() == nil {
+					written.Add(1)
+				}
+				return written.Load()
+			},
+			refused: func() bool { return strings.Contains(fmt.Sprint(c.Ping(deadline(t, time.Minute))), "invalid_client") },
+		}
+	})
+}
+
+// feeds runs a program that writes the lines it reads, and says what when it is refused.
+func feeds(t *testing.T, n *node, p *idp.Provider, cmd *exec.Cmd, refusal string) writer {
+	t.Helper()
+	run := &node{}
+	in, err := cmd.StdinPipe()
+	if err == nil {
+		err = run.Run(cmd)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	fed := make(chan struct{})
+	go func() {
+		defer close(fed)
+		for _, err := in.Write([]byte("a\n")); err == nil; _, err = in.Write([]byte("a\n")) {
+			time.Sleep(100 * time.Millisecond)
+		}
+	}()
+	t.Cleanup(func() {
+		run.kill()
+		if strings.Contains(run.Said(), idp.Secret("alice")) {
+			t.Error("the client tells its secret")
+		}
+		if <-fed; t.Failed() {
+			t.Logf("the client said:\n%s", tail(run.Said(), 3000))
+		}
+	})
+	admin := client(t, n, franzLogin(p, "admin"))
+	return writer{func() int64 { return topicEnd(t, admin, "t") },
+		func() bool { return strings.Contains(run.Said(), refusal) }}
+}
+
+func TestOAuthCommands(t *testing.T) {
+	t.Parallel()
+	path, err := binary()
+	if err != nil {
+		t.Fatal(err)
+	}
+	outlives(t, func(n *node, p *idp.Provider) writer {
+		return feeds(t, n, p, exec.Command(path, "produce", "t", "--bootstrap", n.address, "--config",
+			accountFile(t, p, "alice")),
+			`gives client "alice" no token: status 401 "invalid_client"`)
+	})
+}
+
+func TestOutsideOAuthJava(t *testing.T) {
+	t.Parallel()
+	classpath := java(t)
+	outlives(t, func(n *node, p *idp.Provider) writer {
+		cmd := complains(brokers.Java(classpath, "org.apache.kafka.tools.ConsoleProducer", "--bootstrap-server", n.address,
+			"--topic", "t", "--command-config", accountFile(t, p, "alice"), "--timeout", "10",
+			"--command-property", "sasl.login.refresh.min.period.seconds=0",
+			"--command-property", "sasl.login.refresh.buffer.seconds=0",
+			"--command-property", "sasl.login.refresh.window.factor=0.5"))
+		cmd.Env = append(os.Environ(), "JAVA_TOOL_OPTIONS=-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls="+p.TokenURL())
+		return feeds(t, n, p, cmd, "the token has expired")
+	})
+}
+
+// Three nodes log in to one another with tokens, at the controllers too. They start while the provider
+// is away, and stay together while their tokens expire.
+func TestOAuthBetweenNodes(t *testing.T) {
+	t.Parallel()
+	path, err := binary()
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, dir := startProvider(t, tokenLife), t.TempDir()
+	set := trusting(p)
+	maps.Copy(set, map[string]string{"inter.broker.listener.name": "PLAINTEXT",
+		"listener.security.protocol.map":       "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT",
+		"sasl.mechanism.inter.broker.protocol": "OAUTHBEARER", "sasl.mechanism.controller.protocol": "OAUTHBEARER",
+		"sasl.oauthbearer.token.endpoint.url": p.TokenURL(), "sasl.oauthbearer.client.credentials.client.id": "node",
+		"sasl.oauthbearer.client.credentials.client.secret": idp.Secret("node")})
+	p.Away.Store(true)
+	time.AfterFunc(time.Second, func() { p.Away.Store(false) })
+	cluster, err := brokers.StartCluster(path, dir, brokers.Loopback(3, dir), set)
+	defer cluster.End()
+	if err != nil {
+		t.Fatalf("%v\n%s", err, tail(cluster.Nodes[0].Said(), 3000))
+	}
+	c := client(t, &node{address: cluster.Nodes[0].Address}, franzLogin(p, "alice"))
+	until(t, "a topic is made", func() bool {
+		_, err := kadm.NewClient(c).CreateTopic(t.Context(), 1, 3, map[string]*string{"min.insync.replicas": new("3")}, "t")
+		return err == nil
+	})
+	for expired := time.Now().Add(tokenLife + time.Second); time.Now().Before(expired); {
+		if err := c.ProduceSync(deadline(t, time.Minute), &kgo.Record{Topic: "t"}).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(50 * time.Millisecond)
+	}
+	for _, m := range cluster.Nodes {
+		if said := m.Said(); strings.Contains(said, idp.Secret("node")) || strings.Contains(said, "token expired") {
+			t.Errorf("node %d says:\n%s", m.ID, tail(said, 3000))
+		}
+	}
+}

@@ -1,0 +1,249 @@
+package e2e
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	order "encoding/binary"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/bench/kafka"
+	"odradek/bench/payload"
+	"odradek/core/record"
+	"odradek/internal/e2e/brokers"
+	"odradek/internal/testcerts"
+	"odradek/net/wire"
+)
+
+// What the brokers do over TLS, each in a connection of its own with so many requests under way.
+const (
+	tlsConnections = 4
+	tlsUnderWay    = 5
+	tlsWarm        = 60 * time.Second // of processors' time, since Java compiles what it runs often
+	tlsMeasured    = 5 * time.Second
+	tlsRounds      = 3
+)
+
+// BenchmarkOverTLS tells what our node and Apache Kafka produce and fetch over TLS for each second of their processors' time, by turns on one machine: go test -run '^$'
+// -bench OverTLS -benchtime 1x. Neither waits for the disk, and both have Kafka's own settings and the same client.
+func BenchmarkOverTLS(b *testing.B) {
+	a := testcerts.New(b)
+	b.Setenv("_JAVA_OPTIONS", "-Xmx1g -XX:TieredStopAtLevel=4 -XX:-UseSerialGC -XX:+UseG1GC") // as kafka-server-start.sh starts it
+	path, err := binary()
+	if err != nil {
+		b.Fatal(err)
+	}
+	set := map[string]string{"listener.security.protocol.map": "PLAINTEXT:SSL,CONTROLLER:PLAINTEXT", "ssl.keystore.type": "PEM", "ssl.keystore.location": a.Identity("node"),
+		"ssl.truststore.type": "PEM", "ssl.truststore.location": a.Path("ca.pem"), "log.flush.interval.messages": "9223372036854775807", "log.segment.delete.delay.ms": "100"}
+	theirs, ours, end, err := brokers.StartBoth(path, java(b), b.TempDir(), set, nil)
+	defer end()
+	if err != nil {
+		b.Fatal(err)
+	}
+	pool := x509.NewCertPool()
+	pool.AddCert(a.Leaf)
+	client := &tls.Config{RootCAs: pool, ServerName: "localhost"}
+	small, large := tlsBatch(b, 16<<10), tlsBatch(b, 1<<20)
+	for name, exchange := range map[string]func(topic string, partition int32) (frame []byte, moved int){
+		"produce 16 KB": func(topic string, partition int32) ([]byte, int) {
+			return produceFrame(topic, partition, small), len(small)
+		},
+		"produce 1 MB": func(topic string, partition int32) ([]byte, int) {
+			return produceFrame(topic, partition, large), len(large)
+		},
+		"fetch 1 MB": func(topic string, partition int32) ([]byte, int) { return fetchFrame(topic, partition), 0 },
+	} {
+		b.Run(name, func(b *testing.B) {
+			figures := map[*brokers.Broker][]float64{}
+			for round := range tlsRounds {
+				for _, broker := range []*brokers.Broker{theirs, ours} {
+					figures[broker] = append(figures[broker], overTLS(b, broker, client, fmt.Sprintf("%s-%d", strings.ReplaceAll(name, " ", "-"), round), large, exchange))
+				}
+			}
+			median := func(broker *brokers.Broker) float64 {
+				return slices.Sorted(slices.Values(figures[broker]))[tlsRounds/2]
+			}
+			b.ReportMetric(median(ours), "MB/cpu-s")
+			b.ReportMetric(median(theirs), "Kafka-MB/cpu-s")
+			b.ReportMetric(median(ours)/median(theirs), "ratio")
+			b.Logf("ours %.0f, Apache Kafka %.0f MB for a second of processor", figures[ours], figures[theirs])
+		})
+	}
+}
+
+// tlsBatch is a batch of log lines of about that size.
+func tlsBatch(b *testing.B, size int) []byte {
+	set, err := payload.New("log", 100, 1)
+	if err != nil {
+		b.Fatal(err)
+	}
+	var builder record.Builder
+	builder.Reset(record.PlainSpec(0))
+	for i := 0; builder.Size() < size-200; i++ {
+		builder.Append(1, nil, set.Values[i%len(set.Values)], nil)
+	}
+	batch, err := builder.Build(nil)
+	if err != nil {
+		b.Fatal(err)
+	}
+	return slices.Clone(batch.Data)
+}
+
+func produceFrame(topic string, partition int32, batch []byte) []byte {
+	head := kafka.ProduceHead(topic, partition, 1)
+	kafka.SetLength(head, len(batch))
+	return append(head, batch...)
+}
+
+func fetchFrame(topic string, partition int32) []byte {
+	req := kmsg.NewPtrFetchRequest()
+	req.SetVersion(11)
+	req.MaxBytes, req.MinBytes, req.MaxWaitMillis, req.SessionEpoch = 50<<20, 1, 500, -1
+	p := kmsg.NewFetchRequestTopicPartition()
+	p.Partition, p.PartitionMaxBytes, p.CurrentLeaderEpoch = partition, 1<<20, -1
+	t := kmsg.NewFetchRequestTopic()
+	t.Topic, t.Partitions = topic, []kmsg.FetchRequestTopicPartition{p}
+	req.Topics = append(req.Topics, t)
+	return wire.AppendRequest(nil, 1, "over-tls", req)
+}
+
+// overTLS runs one kind of request against a broker, and returns the megabytes of records that it moves for each second of its processors' time.
+func overTLS(b *testing.B, broker *brokers.Broker, client *tls.Config, topic string, batch []byte, exchange func(topic string, partition int32) ([]byte, int)) float64 {
+	b.Helper()
+	setUp, err := tls.Dial("tcp", broker.Address, client)
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer setUp.Close()
+	create := kmsg.NewPtrCreateTopicsRequest()
+	create.SetVersion(4)
+	t := kmsg.NewCreateTopicsRequestTopic()
+	t.Topic, t.NumPartitions, t.ReplicationFactor = topic, tlsConnections, 1
+	create.Topics, create.TimeoutMillis = append(create.Topics, t), 30_000
+	if _, err := answered(setUp, wire.AppendRequest(nil, 1, "over-tls", create)); err != nil {
+		b.Fatal(err)
+	}
+	for p := range int32(tlsConnections) { // what is fetched, and the sign that the partition has its leader
+		for {
+			answer, err := answered(setUp, produceFrame(topic, p, batch))
+			if err != nil {
+				b.Fatal(err)
+			}
+			if _, code, err := kafka.Produced(answer, topic); err != nil {
+				b.Fatal(err)
+			} else if code == 0 {
+				break
+			}
+			time.Sleep(10 * time.Millisecond)
+		}
+	}
+	moved := make([]int, tlsConnections)
+	run := func(length time.Duration) {
+		clear(moved)
+		var all sync.WaitGroup
+		for p := range moved {
+			all.Go(func() {
+				frame, each := exchange(topic, int32(p))
+				n, bytes, err := pipeline(broker.Address, client, frame, length)
+				if err != nil {
+					b.Error(err)
+				}
+				if moved[p] = n * each; each == 0 {
+					moved[p] = bytes
+				}
+			})
+		}
+		all.Wait()
+	}
+	for run(time.Second); processorTime(b, broker) < tlsWarm; {
+		run(tlsMeasured)
+	}
+	before := processorTime(b, broker)
+	run(tlsMeasured)
+	spent := processorTime(b, broker) - before
+	remove := kmsg.NewPtrDeleteTopicsRequest()
+	remove.SetVersion(3)
+	remove.TopicNames, remove.TimeoutMillis = []string{topic}, 30_000
+	if _, err := answered(setUp, wire.AppendRequest(nil, 1, "over-tls", remove)); err != nil {
+		b.Fatal(err)
+	}
+	sum := 0
+	for _, m := range moved {
+		sum += m
+	}
+	return float64(sum) / 1e6 / spent.Seconds()
+}
+
+// pipeline sends a request again and again, a few before they are answered.
+func pipeline(address string, client *tls.Config, frame []byte, length time.Duration) (answers, bytes int, err error) {
+	conn, err := tls.Dial("tcp", address, client)
+	if err != nil {
+		return 0, 0, err
+	}
+	defer conn.Close()
+	places, sent := make(chan struct{}, tlsUnderWay), make(chan error, 1)
+	go func() {
+		defer close(places)
+		for end := time.Now().Add(length); time.Now().Before(end); {
+			places <- struct{}{}
+			if _, err := conn.Write(frame); err != nil {
+				sent <- err
+				return
+			}
+		}
+		sent <- nil
+	}()
+	buf := make([]byte, 2<<20)
+	for range places {
+		n, err := frameInto(conn, buf)
+		if err != nil {
+			return answers, bytes, err
+		}
+		answers, bytes = answers+1, bytes+n
+	}
+	return answers, bytes, <-sent
+}
+
+func answered(conn io.ReadWriter, frame []byte) ([]byte, error) {
+	if _, err := conn.Write(frame); err != nil {
+		return nil, err
+	}
+	buf := make([]byte, 64<<10)
+	n, err := frameInto(conn, buf)
+	return buf[:n], err
+}
+
+func frameInto(conn io.Reader, buf []byte) (int, error) {
+	if _, err := io.ReadFull(conn, buf[:4]); err != nil {
+		return 0, err
+	}
+	n := int(order.BigEndian.Uint32(buf))
+	if n > len(buf) {
+		return 0, fmt.Errorf("an answer of %d bytes", n)
+	}
+	_, err := io.ReadFull(conn, buf[:n])
+	return n, err
+}
+
+// processorTime is what the process used of the processors, user and system.
+func processorTime(b *testing.B, broker *brokers.Broker) time.Duration {
+	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", broker.PID()))
+	if err != nil {
+		b.Fatal(err)
+	}
+	_, rest, _ := strings.Cut(string(stat), ") ")
+	fields := strings.Fields(rest)
+	var user, system int64
+	if _, err := fmt.Sscan(fields[11]+" "+fields[12], &user, &system); err != nil {
+		b.Fatal(err)
+	}
+	return time.Duration(user+system) * 10 * time.Millisecond
+}

@@ -1,0 +1,76 @@
+package e2e
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// watchOwners asks again and again who has a group's partitions. It returns a function that ends this, and tells the longest time for which one of them was nobody's.
+func watchOwners(t *testing.T, c *kgo.Client, topic, group string) func() time.Duration {
+	ctx, stop := context.WithCancel(context.Background())
+	t.Cleanup(stop)
+	longest := make(chan time.Duration, 1)
+	go func() {
+		had, most := map[int32]time.Time{}, time.Duration(0)
+		for begun := time.Now(); ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
+			owned, ok := owners(ctx, c, topic, group)
+			if !ok {
+				continue
+			}
+			now := time.Now()
+			for p := range int32(groupPartitions) {
+				last, seen := had[p]
+				if !seen {
+					last = begun
+				}
+				if most = max(most, now.Sub(last)); owned[p] {
+					had[p] = now
+				}
+			}
+		}
+		longest <- most
+	}()
+	return func() time.Duration {
+		stop()
+		return <-longest
+	}
+}
+
+// owners are the partitions that somebody has, by what the coordinator says of a group of either protocol; false: it does not say.
+func owners(ctx context.Context, c *kgo.Client, topic, group string) (map[int32]bool, bool) {
+	owned := map[int32]bool{}
+	next := kmsg.NewPtrConsumerGroupDescribeRequest()
+	next.Groups = []string{group}
+	if resp, err := next.RequestWith(ctx, c); err == nil && resp.Groups[0].ErrorCode == 0 {
+		for _, m := range resp.Groups[0].Members {
+			for _, a := range m.Assignment.TopicPartitions {
+				for _, p := range a.Partitions {
+					owned[p] = true
+				}
+			}
+		}
+		return owned, true
+	}
+	classic := kmsg.NewPtrDescribeGroupsRequest()
+	classic.Groups = []string{group}
+	resp, err := classic.RequestWith(ctx, c)
+	if err != nil || resp.Groups[0].ErrorCode != 0 || resp.Groups[0].State != "Stable" { // while they join, all go on with what they have, or have given it up
+		return nil, false
+	}
+	for _, m := range resp.Groups[0].Members {
+		a := kmsg.NewConsumerMemberAssignment()
+		if a.ReadFrom(m.MemberAssignment) != nil {
+			continue
+		}
+		for _, t := range a.Topics {
+			for _, p := range t.Partitions {
+				owned[p] = owned[p] || t.Topic == topic
+			}
+		}
+	}
+	return owned, true
+}

@@ -1,0 +1,134 @@
+package e2e
+
+import (
+	"context"
+	"errors"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/clientlib"
+	"odradek/clientlib/proto"
+	"odradek/core/record"
+	"odradek/internal/e2e/brokers"
+)
+
+// TestOwnTransactionTools looks at open and hanging transactions of Apache Kafka with our commands, and aborts them.
+func TestOwnTransactionTools(t *testing.T) {
+	kafka, err := brokers.StartKafka(java(t), t.TempDir(), map[string]string{"auto.create.topics.enable": "false", "transaction.partition.verification.enable": "false"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(kafka.End)
+	setTransactionVersion(t, kafka.Address, 1) // by the second protocol nothing hangs
+	t.Run("open", func(t *testing.T) { openTxnTools(t, kafka.Address) })
+	t.Run("hanging", func(t *testing.T) { hangingTxnTools(t, kafka.Address) })
+}
+
+// txnTool runs odradek txn, and returns what it prints and its exit code.
+func txnTool(t *testing.T, at string, args ...string) (out, said string, code int) {
+	t.Helper()
+	path, err := binary()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var failed strings.Builder
+	cmd := exec.CommandContext(deadline(t, time.Minute), path, append([]string{"txn"}, append(args, "--bootstrap", at)...)...)
+	cmd.Stderr = &failed
+	told, err := cmd.Output()
+	var exit *exec.ExitError
+	if err != nil && !errors.As(err, &exit) {
+		t.Fatal(err)
+	}
+	return strings.TrimRight(string(told), "\n"), failed.String(), cmd.ProcessState.ExitCode()
+}
+
+func openTxnTools(t *testing.T, at string) {
+	ctx := deadline(t, time.Minute)
+	topic := filled(t, at, "open", 2, 0)
+	p := txnProducer(t, at, topic, time.Minute)
+	txn := begun(t, ctx, p)
+	sendIn(t, ctx, txn, topic, 1, "open")
+	if err := p.Flush(ctx); err != nil {
+		t.Fatal(err)
+	}
+	if out, _, _ := txnTool(t, at, "list", "--state", "Ongoing"); !strings.HasPrefix(out, topic+"\tOngoing\t") || !strings.HasSuffix(out, "\t"+topic+"(1)\t1\t-") || strings.Contains(out, "\n") {
+		t.Errorf("list: %q", out)
+	}
+	if out, _, _ := txnTool(t, at, "describe", topic); !strings.Contains(out, topic+"(1)\t"+at) {
+		t.Errorf("describe: %q", out)
+	}
+	if out, said, code := txnTool(t, at, "abort", topic); code != 0 || out != topic {
+		t.Errorf("abort: %q, %q, exit code %d", out, said, code)
+	}
+	if err := txn.Commit(ctx); !errors.Is(err, clientlib.ErrFenced) {
+		t.Errorf("what was aborted is committed: %v", err)
+	}
+	if _, said, code := txnTool(t, at, "abort", topic); code != 1 || !strings.Contains(said, "no transaction that can be aborted") {
+		t.Errorf("abort of nothing: %q, exit code %d", said, code)
+	}
+	if _, said, code := txnTool(t, at, "describe", "nobody"); code != 5 || !strings.Contains(said, "odradek txn list") {
+		t.Errorf("describe of nobody: %q, exit code %d", said, code)
+	}
+}
+
+func hangingTxnTools(t *testing.T, at string) {
+	ctx := deadline(t, time.Minute)
+	topic := filled(t, at, "hanging", 1, 3)
+	hang(t, ctx, at, topic)
+	if out, _, _ := txnTool(t, at, "find-hanging", "--topic", topic); out != "" {
+		t.Errorf("one that has just begun hangs: %q", out)
+	}
+	out, _, _ := txnTool(t, at, "find-hanging", "--topic", topic, "--older-than", "0s")
+	_, command, found := strings.Cut(out, "odradek txn ")
+	if !found {
+		t.Fatalf("find-hanging: %q", out)
+	}
+	if _, said, code := txnTool(t, at, "abort", "--topic", topic, "--partition", "0", "--start-offset", "1"); code != 5 {
+		t.Errorf("abort of nothing: %q, exit code %d", said, code)
+	}
+	if out, said, code := txnTool(t, at, strings.Fields(command)...); code != 0 || out != topic+"\t0\t3" {
+		t.Errorf("abort: %q, %q, exit code %d", out, said, code)
+	}
+	told, err := ownClient(t, at).Admin().Producers(ctx, clientlib.TopicPartition{Topic: topic})
+	if err != nil || slices.ContainsFunc(told, func(p clientlib.ActiveProducer) bool { return p.TxnStart >= 0 }) {
+		t.Errorf("it is still open: %+v, %v", told, err)
+	}
+}
+
+// hang writes a record of a transaction that its coordinator does not know of, as a late request does.
+func hang(t *testing.T, ctx context.Context, at, topic string) {
+	t.Helper()
+	c := ownClient(t, at)
+	id := topic
+	init := kmsg.NewPtrInitProducerIDRequest()
+	init.TransactionalID, init.TransactionTimeoutMillis, init.ProducerID, init.ProducerEpoch = &id, 60_000, -1, -1
+	resp, err := c.Do(ctx, clientlib.Operation{Request: init, Target: proto.Coordinator(proto.TxnCoordinator, id)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	producer := resp.(*kmsg.InitProducerIDResponse)
+	spec := record.PlainSpec(record.AttrTransactional)
+	spec.ProducerID, spec.ProducerEpoch, spec.BaseSequence = record.ProducerID(producer.ProducerID), producer.ProducerEpoch, 0
+	var b record.Builder
+	b.Reset(spec)
+	b.Append(record.UnixMillis(time.Now().UnixMilli()), nil, []byte("late"), nil)
+	batch, err := b.Build(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	produce := kmsg.NewPtrProduceRequest()
+	produce.TransactionID, produce.Acks, produce.TimeoutMillis = &id, -1, 10_000
+	produce.Topics = []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: batch.Data}}}}
+	resp, err = c.Do(ctx, clientlib.Operation{Request: produce, Target: proto.Leader(topic, 0), MaxVersion: 11})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if code := resp.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode; code != 0 {
+		t.Fatal("refused with ", code)
+	}
+}

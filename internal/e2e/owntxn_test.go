@@ -1,0 +1,350 @@
+package e2e
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/clientlib"
+	"odradek/clientlib/proto"
+	"odradek/internal/e2e/brokers"
+)
+
+// TestOwnTransactions has our client begin, commit and abort transactions, by both protocols, at Apache Kafka.
+func TestOwnTransactions(t *testing.T) {
+	for _, version := range []int16{2, 1} {
+		t.Run(fmt.Sprint("transaction.version ", version), func(t *testing.T) {
+			kafka, err := brokers.StartKafka(java(t), t.TempDir(), map[string]string{"auto.create.topics.enable": "false",
+				"transaction.abort.timed.out.transaction.cleanup.interval.ms": "200", "transaction.remove.expired.transaction.cleanup.interval.ms": "200"})
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(kafka.End)
+			setTransactionVersion(t, kafka.Address, version)
+			transactions(t, kafka.Address)
+		})
+	}
+}
+
+// TestOwnTransactionsHere is the same at a node of ours.
+func TestOwnTransactionsHere(t *testing.T) {
+	at := start(t, "auto.create.topics.enable=false", "group.initial.rebalance.delay.ms=0", "transaction.partition.verification.enable=false").address
+	transactions(t, at)
+	t.Run("open", func(t *testing.T) { openTxnTools(t, at) })
+}
+
+// transactions are the promises of our client's transactions, at any broker.
+func transactions(t *testing.T, at string) {
+	t.Run("all or nothing", func(t *testing.T) { txnAllOrNothing(t, at) })
+	t.Run("fenced", func(t *testing.T) { txnFenced(t, at) })
+	t.Run("too late", func(t *testing.T) { txnTooLate(t, at) })
+	t.Run("offsets", func(t *testing.T) { txnOffsets(t, at) })
+	t.Run("process", func(t *testing.T) { txnProcess(t, at) })
+}
+
+func txnProducer(t *testing.T, at, id string, timeout time.Duration) *clientlib.Producer {
+	t.Helper()
+	p, err := ownClient(t, at).Producer(proto.ProducerConfig{TransactionalID: id, TransactionTimeout: int64(timeout)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+func begun(t *testing.T, ctx context.Context, p *clientlib.Producer) *clientlib.Txn {
+	t.Helper()
+	txn, err := p.Begin(ctx)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return txn
+}
+
+func sendIn(t *testing.T, ctx context.Context, txn *clientlib.Txn, topic string, partition int32, value string) {
+	t.Helper()
+	if err := txn.Send(ctx, &clientlib.Record{Topic: topic, Partition: partition, Value: []byte(value)}, nil); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// committedIn reads what is committed in a topic, until it has so many records of each partition, each of which it then holds in order.
+func committedIn(t *testing.T, ctx context.Context, at, topic string, want [][]string) {
+	t.Helper()
+	k, err := ownClient(t, at).Consumer(proto.ConsumerConfig{ReadCommitted: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range want {
+		k.Assign(topic, int32(i), proto.Earliest())
+	}
+	got := make([][]string, len(want))
+	for !slices.EqualFunc(got, want, slices.Equal) {
+		records, err := k.Poll(ctx)
+		if err != nil {
+			t.Fatalf("%v; got %v, want %v", err, got, want)
+		}
+		for _, r := range records {
+			got[r.Partition] = append(got[r.Partition], string(r.Value))
+		}
+		for i := range got {
+			if len(got[i]) > len(want[i]) {
+				t.Fatalf("got %v, want %v", got, want)
+			}
+		}
+	}
+}
+
+func txnAllOrNothing(t *testing.T, at string) {
+	ctx := deadline(t, 2*time.Minute)
+	topic := filled(t, at, "all", 3, 0)
+	p := txnProducer(t, at, topic, time.Minute)
+	if err := p.Send(ctx, &clientlib.Record{Topic: topic}, nil); err == nil || !strings.Contains(err.Error(), "within transactions") {
+		t.Errorf("outside a transaction: %v", err)
+	}
+	want := make([][]string, 3)
+	for round := range 12 {
+		txn := begun(t, ctx, p)
+		if _, err := p.Begin(ctx); err == nil {
+			t.Error("two transactions are open")
+		}
+		commit := round%3 != 1
+		for i := range int32(round % 7) {
+			value := fmt.Sprintf("%d-%d", round, i)
+			sendIn(t, ctx, txn, topic, i%3, value)
+			if commit {
+				want[i%3] = append(want[i%3], value)
+			}
+		}
+		if round%4 == 1 { // else it may be that nothing was sent yet
+			if err := p.Flush(ctx); err != nil {
+				t.Fatal(err)
+			}
+		}
+		end := txn.Abort
+		if commit {
+			end = txn.Commit
+		}
+		if err := end(ctx); err != nil {
+			t.Fatalf("round %d: %v", round, err)
+		}
+		if err := txn.Abort(ctx); err != nil {
+			t.Errorf("an abort after the end: %v", err)
+		}
+		if err := txn.Send(ctx, &clientlib.Record{Topic: topic}, nil); err == nil {
+			t.Error("a transaction that has ended takes a record")
+		}
+	}
+	committedIn(t, ctx, at, topic, want)
+	txn := begun(t, ctx, p)
+	sendIn(t, ctx, txn, topic, 7, "to a partition that is not there")
+	if err := txn.Commit(ctx); !errors.Is(err, clientlib.ErrAborted) {
+		t.Errorf("a record was refused, and Commit says %v", err)
+	}
+	txn = begun(t, ctx, p)
+	sendIn(t, ctx, txn, topic, 0, "last")
+	if err := txn.Commit(ctx); err != nil {
+		t.Error(err)
+	}
+	want[0] = append(want[0], "last")
+	committedIn(t, ctx, at, topic, want)
+}
+
+func txnFenced(t *testing.T, at string) {
+	ctx := deadline(t, time.Minute)
+	topic := filled(t, at, "fenced", 1, 0)
+	old, next := txnProducer(t, at, topic, time.Minute), txnProducer(t, at, topic, time.Minute)
+	stale := begun(t, ctx, old)
+	sendIn(t, ctx, stale, topic, 0, "of the old one")
+	if err := old.Flush(ctx); err != nil {
+		t.Fatal(err)
+	}
+	txn := begun(t, ctx, next)
+	sendIn(t, ctx, txn, topic, 0, "of the next one")
+	if err := txn.Commit(ctx); err != nil {
+		t.Fatal(err)
+	}
+	if err := stale.Commit(ctx); !errors.Is(err, clientlib.ErrFenced) {
+		t.Errorf("the old one commits: %v", err)
+	}
+	if _, err := old.Begin(ctx); !errors.Is(err, clientlib.ErrFenced) {
+		t.Errorf("the old one begins: %v", err)
+	}
+	committedIn(t, ctx, at, topic, [][]string{{"of the next one"}})
+}
+
+func txnTooLate(t *testing.T, at string) {
+	ctx := deadline(t, time.Minute)
+	topic := filled(t, at, "late", 1, 0)
+	p := txnProducer(t, at, topic, 500*time.Millisecond)
+	txn := begun(t, ctx, p)
+	sendIn(t, ctx, txn, topic, 0, "late")
+	if err := p.Flush(ctx); err != nil {
+		t.Fatal(err)
+	}
+	time.Sleep(2 * time.Second)
+	err := txn.Commit(ctx)
+	if err == nil {
+		t.Fatal("it was committed")
+	}
+	t.Log(err)
+	if errors.Is(err, clientlib.ErrFenced) { // by the first protocol nobody can tell a producer that was slow from one that was replaced
+		return
+	}
+	if !errors.Is(err, clientlib.ErrAborted) {
+		t.Error("it says nothing of an abort")
+	}
+	txn = begun(t, ctx, p)
+	sendIn(t, ctx, txn, topic, 0, "in time")
+	if err := txn.Commit(ctx); err != nil {
+		t.Error(err)
+	}
+	committedIn(t, ctx, at, topic, [][]string{{"in time"}})
+}
+
+func txnOffsets(t *testing.T, at string) {
+	ctx := deadline(t, time.Minute)
+	topic := filled(t, at, "offsets", 1, 10)
+	g, err := ownClient(t, at).Group(clientlib.GroupConfig{ID: topic, Topics: []string{topic}, AutoCommit: -1, Consumer: proto.ConsumerConfig{Reset: proto.ResetEarliest}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	records, err := g.Poll(ctx)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := txnProducer(t, at, topic, time.Minute)
+	stands := func(want int64) {
+		t.Helper()
+		if told, err := g.Committed(ctx); err != nil || len(told) != 1 || told[0].Offset != want {
+			t.Errorf("committed is %+v, %v; want %d", told, err, want)
+		}
+	}
+	txn := begun(t, ctx, p)
+	if err := txn.SendOffsets(ctx, g, clientlib.After(&records[0])); err != nil {
+		t.Fatal(err)
+	}
+	if err := txn.Abort(ctx); err != nil {
+		t.Fatal(err)
+	}
+	stands(-1)
+	txn = begun(t, ctx, p)
+	if err := txn.SendOffsets(ctx, g, clientlib.After(&records[1])); err != nil {
+		t.Fatal(err)
+	}
+	if err := txn.Commit(ctx); err != nil {
+		t.Fatal(err)
+	}
+	stands(2)
+	txn = begun(t, ctx, p)
+	if err := txn.SendOffsets(ctx, g, clientlib.CommitOffset{TopicPartition: clientlib.TopicPartition{Topic: topic, Partition: 5}, Offset: 1}); !errors.Is(err, clientlib.ErrLostPartitions) {
+		t.Errorf("of another member's partition: %v", err)
+	}
+	if err := txn.Commit(ctx); !errors.Is(err, clientlib.ErrAborted) {
+		t.Errorf("without its offsets it is committed: %v", err)
+	}
+	if err := g.Close(ctx); err != nil {
+		t.Error(err)
+	}
+}
+
+// txnProcess has two members copy a topic, with work that fails now and then, while one of them leaves and comes back.
+func txnProcess(t *testing.T, at string) {
+	ctx := deadline(t, 2*time.Minute)
+	const partitions, count = 3, 600
+	from, to := filled(t, at, "from", partitions, 0), filled(t, at, "to", partitions, 0)
+	p, err := ownClient(t, at).Producer(proto.ProducerConfig{BatchSize: 100}) // small batches, and so many transactions
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := make([][]string, partitions)
+	for i := range count {
+		value := fmt.Sprint(i)
+		if err := p.Send(ctx, &clientlib.Record{Topic: from, Partition: int32(i % partitions), Value: []byte(value)}, nil); err != nil {
+			t.Fatal(err)
+		}
+		want[i%partitions] = append(want[i%partitions], value)
+	}
+	copying, stop := context.WithCancel(ctx)
+	var members sync.WaitGroup
+	for member := range 2 {
+		members.Go(func() {
+			for life := 0; copying.Err() == nil; life++ {
+				if err := copyRecords(copying, at, from, to, member, life); !errors.Is(err, errWork) && !errors.Is(err, context.Canceled) {
+					t.Errorf("member %d: %v", member, err)
+					return
+				}
+			}
+		})
+	}
+	committedIn(t, ctx, at, to, want)
+	stop()
+	members.Wait()
+	committedIn(t, ctx, at, to, want)
+}
+
+var errWork = errors.New("the work failed")
+
+// copyRecords is one life of a member that copies records. It ends with its work's first error.
+func copyRecords(ctx context.Context, at, from, to string, member, life int) error {
+	c, err := clientlib.New(clientlib.Config{Bootstrap: at})
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	g, err := c.Group(clientlib.GroupConfig{ID: from, Topics: []string{from}, Consumer: proto.ConsumerConfig{Reset: proto.ResetEarliest, PartitionMaxBytes: 300}})
+	if err != nil {
+		return err
+	}
+	p, err := c.Producer(proto.ProducerConfig{TransactionalID: fmt.Sprint(from, member)})
+	if err != nil {
+		return err
+	}
+	rounds := 0
+	err = g.Process(ctx, p, func(ctx context.Context, txn *clientlib.Txn, records []clientlib.Consumed) error {
+		for _, r := range records {
+			if err := txn.Send(ctx, &clientlib.Record{Topic: to, Partition: r.Partition, Value: r.Value}, nil); err != nil {
+				return err
+			}
+		}
+		if rounds++; rounds > 1+life && member == 1 {
+			return errWork
+		}
+		return nil
+	})
+	leave, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
+	defer cancel()
+	return errors.Join(err, g.Close(leave))
+}
+
+// setTransactionVersion has a Kafka go back to an older protocol of transactions.
+func setTransactionVersion(t *testing.T, at string, version int16) {
+	t.Helper()
+	ctx := deadline(t, time.Minute)
+	c := ownClient(t, at)
+	for {
+		f, err := c.Admin().Features(ctx)
+		if err != nil {
+			t.Fatal(err)
+		}
+		i := slices.IndexFunc(f.List, func(f clientlib.Feature) bool { return f.Name == "transaction.version" })
+		if i >= 0 && f.List[i].Level == version {
+			return
+		}
+		req := kmsg.NewPtrUpdateFeaturesRequest()
+		req.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: "transaction.version", MaxVersionLevel: version, UpgradeType: 2}}
+		resp, err := c.Do(ctx, clientlib.Operation{Request: req, Target: proto.Controller()})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if told := resp.(*kmsg.UpdateFeaturesResponse); told.ErrorCode != 0 {
+			t.Fatalf("%d: %s", told.ErrorCode, *told.ErrorMessage)
+		}
+	}
+}

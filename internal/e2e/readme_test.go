@@ -1,0 +1,49 @@
+package e2e
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// TestOutsideReadme runs the first programs of the manual as they stand there, against a node as it
+// comes.
+func TestOutsideReadme(t *testing.T) {
+	var text []byte
+	for _, page := range []string{"../../README.md", "../../docs/COMPATIBILITY.md"} {
+		more, err := os.ReadFile(page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		text = append(text, more...)
+	}
+	n := start(t)
+	for _, c := range []struct {
+		language, file, prints string
+		command                func(t *testing.T, file string) *exec.Cmd
+	}{
+		{"python", "letters.py", "from Python", func(t *testing.T, file string) *exec.Cmd {
+			return exec.Command(tool(t, "client-tools", "python"), file)
+		}},
+		{"java", "Letters.java", "from Java", func(t *testing.T, file string) *exec.Cmd { return exec.Command("java", "-cp", java(t), file) }},
+		{"go", "main.go", "from Go", func(t *testing.T, file string) *exec.Cmd { return exec.Command("go", "run", file) }},
+	} {
+		t.Run(c.language, func(t *testing.T) {
+			snippet := regexp.MustCompile("(?s)```" + c.language + "\n(.*?)```").FindStringSubmatch(string(text))
+			if snippet == nil {
+				t.Fatal("the manual has none")
+			}
+			file := filepath.Join(t.TempDir(), c.file)
+			if err := os.WriteFile(file, []byte(strings.NewReplacer("127.0.0.1:9092", n.address, `"letters"`, `"letters-`+c.language+`"`).Replace(snippet[1])), 0o644); err != nil {
+				t.Fatal(err)
+			}
+			out, err := c.command(t, file).CombinedOutput()
+			if err != nil || !strings.Contains(string(out), c.prints) {
+				t.Errorf("%v\n%s", err, tail(string(out), 2000))
+			}
+		})
+	}
+}

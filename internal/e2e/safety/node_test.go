@@ -1,0 +1,149 @@
+package safety
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"odradek/internal/testcluster"
+)
+
+// patience bounds every wait. It only ends a test that hangs; no test depends on its value.
+const patience = 90 * time.Second
+
+// binary is the program under test.
+var binary = os.Getenv("ODRADEK")
+
+func TestMain(m *testing.M) { os.Exit(run(m)) }
+
+func run(m *testing.M) int {
+	if binary != "" {
+		return m.Run()
+	}
+	dir, err := os.MkdirTemp("", "odradek")
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		return 1
+	}
+	defer os.RemoveAll(dir)
+	binary = filepath.Join(dir, "odradek")
+	if out, err := exec.Command("go", "build", "-C", "../../..", "-o", binary, ".").CombinedOutput(); err != nil {
+		fmt.Fprintf(os.Stderr, "%s%v\n", out, err)
+		return 1
+	}
+	return m.Run()
+}
+
+// eventually waits until a condition holds.
+func eventually(t *testing.T, what string, holds func() bool) {
+	t.Helper()
+	for end := time.Now().Add(patience); !holds(); time.Sleep(20 * time.Millisecond) {
+		if time.Now().After(end) {
+			t.Fatalf("timed out waiting until %s", what)
+		}
+	}
+}
+
+// node is one `odradek serve` process. A test may change its fields between two starts.
+type node struct {
+	testcluster.Broker
+	testcluster.Place
+	t        *testing.T
+	data     string   // the value of --data
+	prefix   []string // runs the command, for example in a namespace
+	flags    []string
+	settings []string // key=value; the last value of a key counts
+	logStart int      // where the output of the latest process begins
+}
+
+// newNode prepares a node with free ports and an empty directory. It does not start the node.
+func newNode(t *testing.T, id int) *node {
+	t.Helper()
+	places, err := testcluster.Places(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	n := &node{t: t, Place: places[0], data: filepath.Join(t.TempDir(), "data")}
+	n.ID, n.Name = id, fmt.Sprintf("node %d", id)
+	n.settings = []string{fmt.Sprintf("node.id=%d", id)}
+	t.Cleanup(func() {
+		n.kill()
+		if t.Failed() {
+			t.Logf("log of %s:\n%s", n.Name, n.Tail())
+		}
+	})
+	return n
+}
+
+// set adds settings for the next start.
+func (n *node) set(settings ...string) { n.settings = append(n.settings, settings...) }
+
+// start runs the process and does not wait for it.
+func (n *node) start() {
+	n.t.Helper()
+	line := slices.Concat(n.prefix, []string{binary}, n.Serve(n.data, nil, n.settings...), n.flags)
+	n.logStart = len(n.Said())
+	if err := n.Run(exec.Command(line[0], line[1:]...)); err != nil {
+		n.t.Fatal(err)
+	}
+}
+
+// awaitReady waits until /readyz returns 200.
+func (n *node) awaitReady() {
+	n.t.Helper()
+	if err := n.Await(n.t.Context(), patience, n.Ready); err != nil {
+		n.t.Fatal(err)
+	}
+}
+
+// stop shuts the node down gracefully.
+func (n *node) stop() {
+	n.t.Helper()
+	if err := n.Stop(patience); err != nil {
+		n.t.Fatal(err)
+	}
+}
+
+// kill sends SIGKILL, if the process is running.
+func (n *node) kill() { _ = n.Kill() }
+
+// log returns the output of the latest process.
+func (n *node) log() string { return n.Said()[n.logStart:] }
+
+// awaitLog waits until the latest process has logged a text.
+func (n *node) awaitLog(text string) {
+	n.t.Helper()
+	eventually(n.t, fmt.Sprintf("%s logs %q", n.Name, text), func() bool { return strings.Contains(n.log(), text) })
+}
+
+// cli runs a command against this broker and returns its exit code and output.
+func (n *node) cli(args ...string) (code int, output string) {
+	n.t.Helper()
+	ctx, cancel := context.WithTimeout(n.t.Context(), patience)
+	defer cancel()
+	args = append(slices.Clone(args), "--bootstrap", n.Clients)
+	out, err := exec.CommandContext(ctx, binary, args...).CombinedOutput()
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+		return exit.ExitCode(), string(out)
+	} else if err != nil {
+		n.t.Fatal(err)
+	}
+	return 0, string(out)
+}
+
+// mustCLI runs a command that has to succeed.
+func (n *node) mustCLI(args ...string) string {
+	n.t.Helper()
+	code, out := n.cli(args...)
+	if code != 0 {
+		n.t.Fatalf("%s: exit code %d: %s", strings.Join(args, " "), code, out)
+	}
+	return out
+}

@@ -1,0 +1,178 @@
+package e2e
+
+import (
+	"context"
+	"fmt"
+	"os/exec"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/clientlib"
+	"odradek/clientlib/proto"
+	"odradek/internal/e2e/brokers"
+	"odradek/internal/testcluster"
+)
+
+// stranger joins a group with a client that we did not write, and returns how it leaves. Its client
+// id is z: members are ordered by it.
+type stranger func(t *testing.T, at, group string, topics []string, a proto.Assignor) (leave func())
+
+func javaMember(t *testing.T, at, group string, topics []string, a proto.Assignor) (leave func()) {
+	class := map[proto.Assignor]string{proto.AssignRange: "Range", proto.AssignRoundRobin: "RoundRobin",
+		proto.AssignSticky:            "Sticky",
+		proto.AssignCooperativeSticky: "CooperativeSticky"}[a]
+	cmd := brokers.Java(java(t), "org.apache.kafka.tools.consumer.ConsoleConsumer", "--bootstrap-server", at,
+		"--group", group,
+		"--include", strings.Join(topics, "|"), "--command-property", "client.id=z", "--command-property",
+		"heartbeat.interval.ms=100",
+		"--command-property", "metadata.max.age.ms=1000",
+		"--command-property", "partition.assignment.strategy=org.apache.kafka.clients.consumer."+class+"Assignor")
+	return running(t, cmd)
+}
+
+// groupNextGen: ours is a classic member of a group that Apache Kafka's consumer has made by KIP-848: so a
+// group can change its protocol member by member.
+func groupNextGen(t *testing.T, at string) {
+	topic := filled(t, at, "nextgen", 4, 40)
+	group := "of-" + topic
+	leave := running(t, brokers.Java(java(t), "org.apache.kafka.tools.consumer.ConsoleConsumer", "--bootstrap-server", at,
+		"--group", group, "--topic", topic, "--command-property", "group.protocol=consumer", "--command-property", "client.id=z"))
+	admin := ownClient(t, at).Admin()
+	shares := func() (members, partitions int) {
+		groups, err := admin.DescribeGroups(t.Context(), group)
+		if err != nil || groups[0].Type != "consumer" {
+			return 0, 0
+		}
+		for _, m := range groups[0].Members {
+			partitions += len(m.Assignment)
+		}
+		return len(groups[0].Members), partitions
+	}
+	until(t, "theirs has all", func() bool { members, partitions := shares(); return members == 1 && partitions == 4 })
+	m := joinGroup(t, at, clientlib.GroupConfig{ID: group, Topics: []string{topic}})
+	until(t, "ours has half", func() bool { return len(m.g.Assignment()) == 2 })
+	leave()
+	until(t, "ours has all", func() bool { return len(m.g.Assignment()) == 4 })
+	m.leave()
+}
+
+// kcatMember is of librdkafka.
+func kcatMember(t *testing.T, at, group string, topics []string, a proto.Assignor) (leave func()) {
+	if _, err := exec.LookPath("kcat"); err != nil {
+		t.Skip("kcat is missing; get it with: apt-get install kcat")
+	}
+	if a == proto.AssignSticky {
+		t.Skip("librdkafka has no such assignor")
+	}
+	args := []string{"-b", at, "-X", "client.id=z", "-X", "heartbeat.interval.ms=100", "-X", "session.timeout.ms=6000",
+		"-X", "partition.assignment.strategy=" + a.String(), "-G", group}
+	return running(t, exec.Command("kcat", append(args, topics...)...))
+}
+
+// running starts a process, and returns how it is asked to end.
+func running(t *testing.T, cmd *exec.Cmd) (end func()) {
+	var said testcluster.Output
+	cmd.Stdout, cmd.Stderr = &said, &said
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	exited := make(chan struct{})
+	go func() { _ = cmd.Wait(); close(exited) }()
+	t.Cleanup(func() {
+		_ = cmd.Process.Kill()
+		<-exited
+		if t.Failed() {
+			t.Log(said.String())
+		}
+	})
+	return func() {
+		_ = cmd.Process.Signal(syscall.SIGTERM)
+		<-exited
+	}
+}
+
+func franzBeside(t *testing.T, at, group string, topics []string, a proto.Assignor) (leave func()) {
+	by := map[proto.Assignor]kgo.GroupBalancer{proto.AssignRange: kgo.RangeBalancer(),
+		proto.AssignRoundRobin: kgo.RoundRobinBalancer(),
+		proto.AssignSticky:     kgo.StickyBalancer(), proto.AssignCooperativeSticky: kgo.CooperativeStickyBalancer()}[a]
+	c, err := kgo.NewClient(kgo.SeedBrokers(at), kgo.ClientID("z"), kgo.ConsumerGroup(group),
+		kgo.ConsumeTopics(topics...),
+		kgo.Balancers(by), kgo.HeartbeatInterval(100*time.Millisecond))
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	stopped := make(chan struct{})
+	go func() {
+		defer close(stopped)
+		for ctx.Err() == nil {
+			c.PollFetches(ctx)
+		}
+	}()
+	leave = func() {
+		cancel()
+		<-stopped
+		c.Close()
+	}
+	t.Cleanup(leave)
+	return leave
+}
+
+// shareGroup: a client that we did not write and ours understand one another, whoever of them
+// leads.
+func shareGroup(t *testing.T, at string, join stranger) {
+	admin := ownClient(t, at).Admin()
+	for a := proto.AssignRange; a <= proto.AssignCooperativeSticky; a++ {
+		t.Run(a.String(), func(t *testing.T) {
+			topics := []string{filled(t, at, "shared-a", 5, 5), filled(t, at, "shared-b", 3, 3)}
+			group := "of-" + topics[0]
+			cfg := clientlib.GroupConfig{ID: group, Topics: topics, Assignors: []proto.Assignor{a}}
+			// shares waits until both have their partitions, and returns whose are whose.
+			shares := func() (ours, theirs []clientlib.TopicPartition) {
+				until(t, "both have their share", func() bool {
+					ours, theirs = nil, nil
+					groups, err := admin.DescribeGroups(t.Context(), group)
+					if err != nil || groups[0].State != "Stable" || len(groups[0].Members) != 2 {
+						return false
+					}
+					for _, m := range groups[0].Members {
+						if m.ClientID == "z" {
+							theirs = m.Assignment
+						} else {
+							ours = m.Assignment
+						}
+					}
+					return len(ours)+len(theirs) == 8
+				})
+				return ours, theirs
+			}
+			first := joinGroup(t, at, cfg)
+			until(t, "ours has all", func() bool { return len(first.g.Assignment()) == 8 })
+			leave := join(t, at, group, topics, a)
+			defer leave()
+			led, _ := shares()
+			first.leave()
+			until(t, "theirs has all", func() bool {
+				groups, err := admin.DescribeGroups(t.Context(), group)
+				return err == nil && groups[0].State == "Stable" && len(groups[0].Members) == 1 &&
+					len(groups[0].Members[0].Assignment) == 8
+			})
+			second := joinGroup(t, at, cfg)
+			followed, _ := shares()
+			until(t, "ours is told", func() bool { return slices.Equal(second.g.Assignment(), followed) })
+			second.leave()
+			if a == proto.AssignRange || a == proto.AssignRoundRobin { // which depend on the members alone
+				if fmt.Sprint(led) != fmt.Sprint(followed) {
+					t.Errorf("as leader ours takes %v, as follower it gets %v", led, followed)
+				}
+			} else if len(led) != 4 || len(followed) != 4 {
+				t.Errorf("as leader ours takes %d of 8, as follower it gets %d", len(led), len(followed))
+			}
+		})
+	}
+}

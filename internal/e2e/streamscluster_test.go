@@ -1,0 +1,134 @@
+package e2e
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/e2e/brokers"
+	"odradek/internal/testcluster"
+)
+
+// TestOutsideStreamsCluster has two instances of Kafka Streams count over three nodes for as long as STREAMS_CHECK says, while an instance and a node are killed in turn, and another one as soon as
+// counting has gone on. Each input counts once.
+func TestOutsideStreamsCluster(t *testing.T) {
+	length, err := time.ParseDuration(os.Getenv("STREAMS_CHECK"))
+	if err != nil {
+		t.Skip("scripts/streams-check runs it")
+	}
+	program := javaProgram(t, "JavaOnce")
+	path, err := binary()
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	c, err := brokers.StartCluster(path, dir, brokers.Loopback(3, dir), map[string]string{"default.replication.factor": "3", "min.insync.replicas": "2", "group.initial.rebalance.delay.ms": "0"})
+	t.Cleanup(func() {
+		c.End()
+		if t.Failed() {
+			for _, m := range c.Nodes {
+				t.Logf("%s:\n%s", m.Name, tail(m.Said(), 3000))
+			}
+		}
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	looks, err := kgo.NewClient(kgo.SeedBrokers(c.Bootstrap()...), kgo.MetadataMinAge(10*time.Millisecond), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(looks.Close)
+	createWhole(t, c, looks, "numbers")
+	createWhole(t, c, looks, "out")
+
+	var said testcluster.Output
+	apps := make([]*exec.Cmd, 2)
+	run := func(i int) {
+		apps[i] = program.command(t, strings.Join(c.Bootstrap(), ","), fmt.Sprintf("%s/state%d", dir, i))
+		apps[i].Stderr = &said
+		if err := apps[i].Start(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	end := func(i int) {
+		_ = apps[i].Process.Kill()
+		_ = apps[i].Wait()
+	}
+	for i := range apps {
+		run(i)
+	}
+	t.Cleanup(func() {
+		for i := range apps {
+			end(i)
+		}
+	})
+
+	// What is written stays little ahead of what is counted: else the counting would soon be far behind the faults.
+	var counts atomic.Int64
+	stop, written := make(chan struct{}), make(chan int, 1)
+	go func() {
+		i := 0
+		for ; ; i++ {
+			select {
+			case <-stop:
+				written <- i
+				return
+			default:
+			}
+			looks.Produce(context.Background(), &kgo.Record{Topic: "numbers", Partition: int32(i % partitions), Key: fmt.Append(nil, i%(4*partitions)), Value: []byte("x")}, func(_ *kgo.Record, err error) {
+				if err != nil {
+					t.Errorf("a record: %v", err)
+				}
+			})
+			for time.Sleep(time.Millisecond); int64(i) > counts.Load()+2000; {
+				time.Sleep(10 * time.Millisecond)
+			}
+		}
+	}()
+	out := readCounts(t, c.Bootstrap(), said.String)
+	goesOn := func(ctx context.Context) {
+		t.Helper()
+		for range 5 {
+			out.reach(ctx, out.told+100)
+			counts.Store(int64(out.told))
+		}
+	}
+	goesOn(deadline(t, 2*time.Minute))
+	longest := time.Duration(0)
+	kills := 0
+	for until := time.Now().Add(length); time.Now().Before(until); kills++ {
+		ctx, began := deadline(t, 2*time.Minute), time.Now()
+		if kills%2 == 0 {
+			i := kills / 2 % len(apps)
+			end(i)
+			run(i)
+			goesOn(ctx)
+		} else {
+			victim := c.Nodes[kills/2%len(c.Nodes)]
+			victim.End()
+			goesOn(ctx)
+			if err := victim.Again(); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := c.AwaitInSync(ctx, looks, "numbers", "out", "__consumer_offsets", "__transaction_state"); err != nil {
+				t.Fatal(err)
+			}
+		}
+		longest = max(longest, time.Since(began))
+	}
+	close(stop)
+	all := <-written
+	if err := looks.Flush(deadline(t, time.Minute)); err != nil {
+		t.Fatal(err)
+	}
+	out.reach(deadline(t, 2*time.Minute), all)
+	t.Logf("%d records were counted once each, over %d kills; the longest time until 500 more were counted and all replicas in sync again was %d ms", all, kills, longest.Milliseconds())
+}

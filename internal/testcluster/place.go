@@ -1,0 +1,82 @@
+package testcluster
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"odradek/node/freeport"
+)
+
+// Place is where a broker listens: for clients, for controllers, and for its operator.
+type Place struct {
+	ID                          int
+	Clients, Controllers, Admin string
+}
+
+// ClusterID is that of every cluster which is given one.
+const ClusterID = "k6qUWPH3RdG3PO1UTzc2Gw"
+
+// Places returns addresses on loopback that nobody listens on now, for so many brokers.
+func Places(n int) ([]Place, error) {
+	free, err := freeport.Addresses(3 * n)
+	if err != nil {
+		return nil, err
+	}
+	var out []Place
+	for id := range n {
+		out = append(out, Place{ID: id + 1, Clients: free[3*id], Controllers: free[3*id+1], Admin: free[3*id+2]})
+	}
+	return out, nil
+}
+
+// quorum is controller.quorum.voters.
+func quorum(voters []Place) string {
+	var out []string
+	for _, v := range voters {
+		out = append(out, fmt.Sprintf("%d@%s", v.ID, v.Controllers))
+	}
+	return strings.Join(out, ",")
+}
+
+// Serve are the arguments with which a node of ours serves a directory. A cluster has voters, a
+// node alone none. Where set has a key that is set here, too, its value counts.
+func (p Place) Serve(data string, voters []Place, set ...string) []string {
+	args := []string{"serve", "--data", data}
+	listeners := "listeners=PLAINTEXT://" + p.Clients
+	all := []string{"admin.listener=" + p.Admin}
+	if len(voters) > 0 {
+		args = append(args, "--cluster-id", ClusterID)
+		listeners += ",CONTROLLER://" + p.Controllers
+		all = append(all, "node.id="+strconv.Itoa(p.ID), "controller.quorum.voters="+quorum(voters),
+			"controller.listener.names=CONTROLLER")
+	}
+	for _, s := range append(append(all, listeners), set...) {
+		args = append(args, "--set", s)
+	}
+	return args
+}
+
+// Get asks the node's admin listener.
+func (p Place) Get(ctx context.Context, path string) (status int, text string, err error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+p.Admin+path, nil)
+	if err != nil {
+		return 0, "", err
+	}
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return 0, "", err
+	}
+	defer resp.Body.Close()
+	all, err := io.ReadAll(resp.Body)
+	return resp.StatusCode, string(all), err
+}
+
+// Ready reports whether the node serves.
+func (p Place) Ready(ctx context.Context) bool {
+	status, _, err := p.Get(ctx, "/readyz")
+	return err == nil && status == http.StatusOK
+}
