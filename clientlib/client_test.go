@@ -3,7 +3,6 @@ package clientlib
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"net"
 	"strings"
 	"testing"
@@ -14,32 +13,27 @@ import (
 	"odradek/clientlib/proto"
 	"odradek/core/contract"
 	"odradek/core/errcode"
-	"odradek/disk/vfs"
-	"odradek/disk/vfs/osfs"
-	"odradek/node/runtime"
+	"odradek/internal/testcluster"
 )
 
 // startNode runs a node on a directory of the test.
-func startNode(t *testing.T, dir, listen string, set ...contract.KeyValue) *runtime.Node {
+func startNode(t *testing.T, dir, listen string, set ...contract.KeyValue) *testcluster.LocalNode {
 	t.Helper()
-	config := append([]contract.KeyValue{{Key: "listeners", Value: "PLAINTEXT://" + listen}}, set...)
-	n, err := runtime.Start(context.Background(), runtime.Options{Config: config, FS: []vfs.FS{osfs.New(dir)}, Paths: []string{dir}, Log: slog.New(slog.DiscardHandler)})
-	if err != nil {
-		t.Fatal(err)
+	settings := []string{"listeners=PLAINTEXT://" + listen}
+	for _, kv := range set {
+		settings = append(settings, kv.Key+"="+kv.Value)
 	}
-	return n
+	return testcluster.InProcess(t, testcluster.Config{Dir: dir, Settings: settings}).Node(1)
 }
 
-func stopNode(t *testing.T, n *runtime.Node) {
+func stopNode(t *testing.T, n *testcluster.LocalNode) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
-	defer cancel()
-	if err := n.Stop(ctx); err != nil {
+	if err := n.Stop(); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func address(n *runtime.Node) string { return n.Endpoints()[0].Addr.String() }
+func address(n *testcluster.LocalNode) string { return n.Address() }
 
 func newClient(t *testing.T, bootstrap string) *Client {
 	t.Helper()
@@ -97,7 +91,7 @@ func TestOperations(t *testing.T) {
 		t.Fatal(err)
 	}
 	stopNode(t, n)
-	restarted := make(chan *runtime.Node)
+	restarted := make(chan *testcluster.LocalNode)
 	go func() {
 		time.Sleep(300 * time.Millisecond)
 		restarted <- startNode(t, dir, at)

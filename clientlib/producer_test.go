@@ -12,7 +12,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/record"
-	"odradek/node/runtime"
+	"odradek/internal/testcluster"
 )
 
 // Every record is delivered once, with the offset that it has in the log, in the order of Send, whatever the settings, over a restart of the broker.
@@ -80,7 +80,7 @@ func produceOverRestart(t *testing.T, cfg proto.ProducerConfig) {
 // What the broker refuses is told record by record, and does not stop what follows.
 func TestProducerErrors(t *testing.T) {
 	n := startNode(t, t.TempDir(), "127.0.0.1:0", contract.KeyValue{Key: "auto.create.topics.enable", Value: "false"}, contract.KeyValue{Key: "message.max.bytes", Value: "5000"})
-	defer func(n *runtime.Node) { stopNode(t, n) }(n)
+	defer func(n *testcluster.LocalNode) { stopNode(t, n) }(n)
 	c := newClient(t, address(n))
 	createTopic(t, c, "t", 1)
 	p, err := c.Producer(proto.ProducerConfig{DeliveryTimeout: int64(2 * time.Second)})

@@ -1,12 +1,8 @@
 package clientlib
 
 import (
-	"context"
 	"errors"
-	"fmt"
 	"log/slog"
-	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -14,59 +10,30 @@ import (
 	"odradek/core/contract"
 	"odradek/core/image"
 	"odradek/core/security"
-	"odradek/disk/vfs"
-	"odradek/disk/vfs/osfs"
 	"odradek/internal/testcerts"
+	"odradek/internal/testcluster"
 	"odradek/net/secure"
-	"odradek/node/freeport"
 	"odradek/node/runtime"
 )
 
 // securedCluster runs three nodes whose listeners CLIENTS and CONTROLLER are protected as set says, and returns them with the addresses of the first.
-func securedCluster(t *testing.T, clients, controllers string, users []*image.UserScramCredentialRecord, set ...string) (nodes []*runtime.Node, bootstrap string) {
+func securedCluster(
+	t *testing.T, clients, controllers string, users []*image.UserScramCredentialRecord, set ...string,
+) (nodes testcluster.LocalCluster, bootstrap string) {
 	t.Helper()
-	ports, err := freeport.Ports(6)
+	places, err := testcluster.Places(3)
 	if err != nil {
 		t.Fatal(err)
 	}
-	voters := fmt.Sprintf("1@127.0.0.1:%d,2@127.0.0.1:%d,3@127.0.0.1:%d", ports[3], ports[4], ports[5])
-	nodes = make([]*runtime.Node, 3)
-	errs := make([]error, 3)
-	var wait sync.WaitGroup
-	for i := range 3 {
-		dir := t.TempDir()
-		var cfg []contract.KeyValue
-		for _, entry := range append([]string{fmt.Sprintf("node.id=%d", i+1), "controller.quorum.voters=" + voters, "controller.listener.names=CONTROLLER",
-			fmt.Sprintf("listeners=CLIENTS://127.0.0.1:%d,CONTROLLER://127.0.0.1:%d", ports[i], ports[3+i]), "listener.security.protocol.map=CLIENTS:" + clients + ",CONTROLLER:" + controllers,
-			"default.replication.factor=3", "min.insync.replicas=2", "offsets.topic.replication.factor=3", "group.initial.rebalance.delay.ms=0"}, set...) {
-			key, value, _ := strings.Cut(entry, "=")
-			cfg = append(cfg, contract.KeyValue{Key: key, Value: value})
-		}
-		wait.Go(func() {
-			nodes[i], errs[i] = runtime.Start(context.Background(), runtime.Options{ClusterID: "4L6g3nShT-eMCtK--X86sw", Config: cfg, Users: users, FS: []vfs.FS{osfs.New(dir)}, Paths: []string{dir},
-				Log: slog.New(slog.NewTextHandler(testLog{t, i + 1}, &slog.HandlerOptions{Level: slog.LevelWarn}))})
-		})
+	set = append([]string{"listener.security.protocol.map=CLIENTS:" + clients + ",CONTROLLER:" + controllers,
+		"default.replication.factor=3", "min.insync.replicas=2", "offsets.topic.replication.factor=3",
+		"group.initial.rebalance.delay.ms=0"}, set...)
+	secured := func(id int, o *runtime.Options) {
+		listeners := "CLIENTS://" + places[id-1].Clients + ",CONTROLLER://" + places[id-1].Controllers
+		o.Config, o.Users = append(o.Config, contract.KeyValue{Key: "listeners", Value: listeners}), users
+		o.Log = slog.New(slog.NewTextHandler(testLog{t, id}, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	}
-	wait.Wait()
-	t.Cleanup(func() {
-		var wait sync.WaitGroup
-		for _, n := range nodes {
-			if n != nil {
-				wait.Go(func() {
-					ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-					defer cancel()
-					_ = n.Stop(ctx)
-				})
-			}
-		}
-		wait.Wait()
-	})
-	for i, err := range errs {
-		if err != nil {
-			t.Fatalf("node %d: %v", i+1, err)
-		}
-	}
-	return nodes, fmt.Sprintf("127.0.0.1:%d", ports[0])
+	return testcluster.InProcess(t, testcluster.Config{Places: places, Settings: set}, secured), places[0].Clients
 }
 
 // testLog writes a node's lines into the test's log.

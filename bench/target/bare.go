@@ -20,7 +20,7 @@ type Bare struct {
 // NewBare describes one that is not started yet.
 func NewBare(dir string) *Bare {
 	b := &Bare{dir: dir}
-	b.Broker.Name = b.Name()
+	b.Broker = &testcluster.Broker{Name: b.Name()}
 	return b
 }
 

@@ -61,7 +61,7 @@ func KafkaTool(ctx context.Context, classpath, class string, args ...string) *ex
 // NewKafka describes a broker that is not started yet; place and voters are empty for one by itself.
 func NewKafka(classpath, dir string, set []string, place testcluster.Place, voters []testcluster.Place) *Kafka {
 	k := &Kafka{classpath: classpath, dir: dir, set: set, place: place, voters: voters}
-	k.Broker.Name = "Apache Kafka"
+	k.Broker = &testcluster.Broker{Name: "Apache Kafka"}
 	return k
 }
 

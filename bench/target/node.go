@@ -19,11 +19,7 @@ import (
 // Node is a node of this tree: `odradek serve` in a process of its own, on a directory of its own.
 type Node struct {
 	running
-	binary string
-	dir    string
-	set    []string
-	place  testcluster.Place
-	voters []testcluster.Place
+	process *testcluster.Node
 }
 
 // Build compiles the node into dir: `go run` would pass no signal on, and its CPU time would count the compiler's. It is a static program: of the C library, which
@@ -45,17 +41,17 @@ func NewNode(binary, dir string, set []string) *Node {
 
 // NewMember describes a node that is one of several.
 func NewMember(binary, dir string, set []string, place testcluster.Place, voters []testcluster.Place) *Node {
-	n := &Node{binary: binary, dir: dir, set: set, place: place, voters: voters}
-	n.Broker.Name = "the node"
-	return n
+	spec := testcluster.Spec{Place: place, Data: filepath.Join(dir, "data"), Voters: voters, Settings: set}
+	process := &testcluster.Node{Broker: testcluster.Broker{Name: "the node"}, Spec: spec, Binary: binary}
+	return &Node{running: running{&process.Broker}, process: process}
 }
 
 // Name is what it is.
 func (n *Node) Name() string {
-	if len(n.set) == 0 {
+	if len(n.process.Settings) == 0 {
 		return "odradek, embedded node"
 	}
-	return "odradek, embedded node, " + strings.Join(n.set, " ")
+	return "odradek, embedded node, " + strings.Join(n.process.Settings, " ")
 }
 
 const readyMax = 20 * time.Second
@@ -66,20 +62,20 @@ func (n *Node) Bootstrap(ctx context.Context) ([]string, error) {
 		if err := n.Start(); err != nil {
 			return nil, err
 		}
-		if err := n.Await(ctx, readyMax, n.place.Ready); err != nil {
+		if err := n.Await(ctx, readyMax, n.process.Ready); err != nil {
 			_ = n.Close()
 			return nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
 		}
 	}
-	return []string{n.place.Clients}, nil
+	return []string{n.process.Clients}, nil
 }
 
 // Start executes the node and does not wait for it.
 func (n *Node) Start() error {
-	if err := choose(&n.place); err != nil {
+	if err := choose(&n.process.Place); err != nil {
 		return err
 	}
-	return n.Run(exec.Command(n.binary, n.place.Serve(n.Data(), n.voters, n.set...)...))
+	return n.process.Start()
 }
 
 // choose gives a broker a place if it has none.
@@ -95,10 +91,10 @@ func choose(p *testcluster.Place) error {
 }
 
 // Address is where clients find it, known once it was started.
-func (n *Node) Address() string { return n.place.Clients }
+func (n *Node) Address() string { return n.process.Clients }
 
 // Data is its log directory.
-func (n *Node) Data() string { return filepath.Join(n.dir, "data") }
+func (n *Node) Data() string { return n.process.Data }
 
 // Usage reads /proc, and the fsyncs from the node's own counters.
 func (n *Node) Usage() (measure.Usage, error) {
@@ -122,7 +118,7 @@ func (n *Node) get(path string) (string, error) { return n.getWithin(path, admin
 func (n *Node) getWithin(path string, most time.Duration) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), most)
 	defer cancel()
-	status, text, err := n.place.Get(ctx, path)
+	status, text, err := n.process.Get(ctx, path)
 	if err == nil && status != http.StatusOK {
 		err = fmt.Errorf("%s: %s", path, http.StatusText(status))
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // running is a broker that this program starts and ends.
-type running struct{ testcluster.Broker }
+type running struct{ *testcluster.Broker }
 
 // Process is its number; 0 where it does not run.
 func (r *running) Process() int { return r.PID() }

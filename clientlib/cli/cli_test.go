@@ -8,7 +8,6 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	"os"
 	"os/signal"
@@ -21,10 +20,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
-	"odradek/core/contract"
-	"odradek/disk/vfs"
-	"odradek/disk/vfs/osfs"
-	"odradek/node/runtime"
+	"odradek/internal/testcluster"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write testdata anew")
@@ -38,25 +34,9 @@ func startNode(t *testing.T) string {
 // startNodeWith is startNode with a configuration of entries KEY=VALUE.
 func startNodeWith(t *testing.T, entries ...string) string {
 	t.Helper()
-	cfg := []contract.KeyValue{{Key: "auto.create.topics.enable", Value: "false"}, {Key: "group.initial.rebalance.delay.ms", Value: "0"}}
-	for _, e := range entries {
-		key, value, _ := strings.Cut(e, "=")
-		cfg = append(cfg, contract.KeyValue{Key: key, Value: value})
-	}
-	dir := t.TempDir()
-	n, err := runtime.Start(context.Background(), runtime.Options{ClusterID: "k6qUWPH3RdG3PO1UTzc2Gw", FS: []vfs.FS{osfs.New(dir)}, Paths: []string{dir}, Log: slog.New(slog.DiscardHandler),
-		Config: cfg})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
-		defer cancel()
-		if err := n.Stop(ctx); err != nil {
-			t.Error(err)
-		}
-	})
-	return n.Endpoints()[0].Addr.String()
+	set := append([]string{"auto.create.topics.enable=false", "group.initial.rebalance.delay.ms=0"}, entries...)
+	c := testcluster.InProcess(t, testcluster.Config{ClusterID: testcluster.ClusterID, Settings: set})
+	return c.Node(1).Address()
 }
 
 // command runs a command line, and returns its exit code.

@@ -1,11 +1,9 @@
 package console
 
 import (
-	"context"
 	"fmt"
 	"html"
 	"io"
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -16,31 +14,14 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
-	"odradek/core/contract"
-	"odradek/disk/vfs"
-	"odradek/disk/vfs/osfs"
-	"odradek/node/runtime"
+	"odradek/internal/testcluster"
 )
 
 // startNode runs a node and returns its address.
 func startNode(t *testing.T, entries ...string) string {
 	t.Helper()
-	cfg := []contract.KeyValue{{Key: "listeners", Value: "PLAINTEXT://127.0.0.1:0"}, {Key: "group.initial.rebalance.delay.ms", Value: "0"}}
-	for _, e := range entries {
-		key, value, _ := strings.Cut(e, "=")
-		cfg = append(cfg, contract.KeyValue{Key: key, Value: value})
-	}
-	dir := t.TempDir()
-	n, err := runtime.Start(context.Background(), runtime.Options{FS: []vfs.FS{osfs.New(dir)}, Paths: []string{dir}, Log: slog.New(slog.DiscardHandler), Config: cfg})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-		defer cancel()
-		_ = n.Stop(ctx)
-	})
-	return n.Endpoints()[0].Addr.String()
+	set := append([]string{"group.initial.rebalance.delay.ms=0"}, entries...)
+	return testcluster.InProcess(t, testcluster.Config{Settings: set}).Node(1).Address()
 }
 
 // person uses a console without a script.

@@ -6,23 +6,15 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
-	"odradek/core/contract"
-	"odradek/disk/vfs"
-	"odradek/disk/vfs/osfs"
-	"odradek/node/runtime"
+	"odradek/internal/testcluster"
 )
 
 // TestAgeAfterRestart: a reader that has just begun tells for how long records have waited that
 // were there before, and goes on from there.
 func TestAgeAfterRestart(t *testing.T) {
-	n, err := runtime.Start(t.Context(), runtime.Options{FS: []vfs.FS{osfs.New(t.TempDir())}, Paths: []string{"data"},
-		Config: []contract.KeyValue{{Key: "listeners", Value: "PLAINTEXT://127.0.0.1:0"}}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(n.Kill)
+	n := testcluster.InProcess(t, testcluster.Config{}).Node(1)
 	dial := func() *clientlib.Client {
-		c, err := clientlib.New(clientlib.Config{Bootstrap: n.Endpoints()[0].Addr.String()})
+		c, err := clientlib.New(clientlib.Config{Bootstrap: n.Address()})
 		if err != nil {
 			t.Fatal(err)
 		}

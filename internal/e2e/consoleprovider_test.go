@@ -6,7 +6,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/cookiejar"
-	"os/exec"
 	"strings"
 	"testing"
 	"time"
@@ -16,7 +15,6 @@ import (
 
 	"odradek/internal/e2e/idp"
 	"odradek/internal/testcerts"
-	"odradek/internal/testcluster"
 )
 
 // fetchPage returns the status and the text of a page; headers are names and values in turn.
@@ -98,24 +96,18 @@ func TestConsoleByProvider(t *testing.T) {
 // Behind TLS, others get names and profiles for the node's token, or for a provider's.
 func TestAdminListenerOverTLS(t *testing.T) {
 	t.Parallel()
-	path, err := binary()
-	if err != nil {
-		t.Fatal(err)
-	}
 	const token = "a planted token of the node's"
 	a, p := testcerts.New(t), startProvider(t, time.Hour)
-	at, n := testcluster.Place{Clients: freeAddress(t), Admin: freeAddress(t)}, &node{}
-	if err := n.Run(exec.Command(path, at.Serve(t.TempDir(), nil, trustingNode(p, "admin.ssl=true",
-		"admin.ssl.keystore.location="+a.Identity("node"),
-		"admin.token.file="+a.Write("token", []byte("\ufeff"+token+"\r\n")))...)...)); err != nil {
+	n := prepare(t, trustingNode(p, "admin.ssl=true", "admin.ssl.keystore.location="+a.Identity("node"),
+		"admin.token.file="+a.Write("token", []byte("\ufeff"+token+"\r\n")))...)
+	if err := n.Start(); err != nil {
 		t.Fatal(err)
 	}
-	defer n.kill()
 	pool := x509.NewCertPool()
 	pool.AddCert(a.Leaf)
 	c := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool}}}
 	ask := func(path, bearer string) (int, string) { // through a proxy, as it were: who comes so is a stranger
-		return fetchPage(t, c, "https://"+at.Admin+path, "X-Forwarded-For", "192.0.2.1", "Authorization", bearer)
+		return fetchPage(t, c, "https://"+n.admin+path, "X-Forwarded-For", "192.0.2.1", "Authorization", bearer)
 	}
 	until(t, "it is ready", func() bool { _, text := ask("/readyz?verbose", ""); return text == "ok\n" })
 	grant := clientcredentials.Config{ClientID: "prometheus", ClientSecret: idp.Secret("prometheus"), TokenURL: p.TokenURL()}
@@ -132,10 +124,10 @@ func TestAdminListenerOverTLS(t *testing.T) {
 	if status, text := ask("/healthz", ""); status != http.StatusOK || text != "ok\n" {
 		t.Errorf("/healthz: %d %q", status, text)
 	}
-	if status, _ := fetchPage(t, c, "http://"+at.Admin+"/metrics"); status == http.StatusOK {
+	if status, _ := fetchPage(t, c, "http://"+n.admin+"/metrics"); status == http.StatusOK {
 		t.Error("it answers in plain text, too")
 	}
-	if said := n.Said(); strings.Contains(said, token) || !strings.Contains(said, "https://"+at.Admin) {
+	if said := n.Said(); strings.Contains(said, token) || !strings.Contains(said, "https://"+n.admin) {
 		t.Errorf("it says:\n%s", said)
 	}
 }

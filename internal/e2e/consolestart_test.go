@@ -3,11 +3,9 @@ package e2e
 import (
 	"context"
 	"net"
-	"os/exec"
 	"testing"
 	"time"
 
-	"odradek/internal/e2e/brokers"
 	"odradek/internal/e2e/browser"
 	"odradek/internal/testcluster"
 )
@@ -22,23 +20,21 @@ func TestConsoleWhileNodesStart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	places := brokers.Loopback(3, t.TempDir())
-	var told []testcluster.Place
-	for i, p := range places {
-		told = append(told, testcluster.Place{ID: i + 1, Clients: p.Clients.Told, Controllers: p.Controllers.Told, Admin: p.Admin})
+	nodes, err := testcluster.Processes(path, testcluster.Config{Nodes: 3, Dir: t.TempDir()})
+	if err != nil {
+		t.Fatal(err)
 	}
+	t.Cleanup(nodes.Kill)
 	run := func(i int) {
-		cmd := exec.Command(path, told[i].Serve(places[i].Data, told)...)
-		if err := cmd.Start(); err != nil {
+		if err := nodes[i].Start(); err != nil {
 			t.Fatal(err)
 		}
-		t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	run(0)
 	for ctx.Err() == nil {
-		if c, err := net.Dial("tcp", places[0].Admin); err == nil {
+		if c, err := net.Dial("tcp", nodes[0].Admin); err == nil {
 			_ = c.Close()
 			break
 		}
@@ -50,7 +46,7 @@ func TestConsoleWhileNodesStart(t *testing.T) {
 	}
 	defer p.Close()
 	h := &hands{t, ctx, p}
-	h.must(p.Visit(ctx, "http://"+places[0].Admin))
+	h.must(p.Visit(ctx, "http://"+nodes[0].Admin))
 	h.must(p.Until(ctx, `document.title.startsWith("(!)")`))
 	h.sees("waits for a majority of the controllers")
 	run(1)

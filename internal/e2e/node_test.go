@@ -37,12 +37,11 @@ var binary = sync.OnceValues(func() (string, error) {
 
 // node is one process. Its data lie in a directory that ends with the test.
 type node struct {
-	testcluster.Broker
+	*testcluster.Node
 	t       *testing.T
 	data    string
 	address string // of clients
 	admin   string
-	set     []string
 }
 
 // freeAddress returns a loopback address that nobody listens on.
@@ -57,9 +56,25 @@ func freeAddress(t *testing.T) string {
 
 // start runs a node on an empty directory and waits until it is ready.
 func start(t *testing.T, set ...string) *node {
-	n := &node{t: t, data: filepath.Join(t.TempDir(), "data"), address: freeAddress(t), admin: freeAddress(t), set: set}
-	n.Name = "the node"
+	n := prepare(t, set...)
 	n.run()
+	return n
+}
+
+// prepare is start without starting the process.
+func prepare(t *testing.T, set ...string) *node {
+	t.Helper()
+	path, err := binary()
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	p, err := testcluster.Process(path, testcluster.Config{Dir: filepath.Join(dir, "data"), Settings: set})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.Name, p.WorkDir = "the node", dir
+	n := &node{Node: p, t: t, data: p.Data, address: p.Clients, admin: p.Admin}
 	t.Cleanup(func() {
 		n.kill()
 		if t.Failed() {
@@ -73,17 +88,7 @@ func tail(s string, n int) string { return s[max(0, len(s)-n):] }
 
 func (n *node) run() {
 	n.t.Helper()
-	path, err := binary()
-	if err != nil {
-		n.t.Fatal(err)
-	}
-	at := testcluster.Place{Clients: n.address, Admin: n.admin}
-	cmd := exec.Command(path, at.Serve(n.data, nil, n.set...)...)
-	cmd.Dir = filepath.Dir(n.data)
-	if err = n.Run(cmd); err == nil {
-		err = n.Await(n.t.Context(), time.Minute, at.Ready)
-	}
-	if err != nil {
+	if err := (testcluster.Cluster{n.Node}).Start(n.t.Context(), time.Minute); err != nil {
 		n.t.Fatal(err)
 	}
 }

@@ -21,6 +21,7 @@ import (
 
 	"odradek/internal/e2e/brokers"
 	"odradek/internal/e2e/idp"
+	"odradek/internal/testcluster"
 )
 
 // tokenLife is short, so that a test sees several tokens expire.
@@ -153,7 +154,7 @@ func TestOAuthFranz(t *testing.T) {
 // feeds runs a program that writes the lines it reads, and says what when it is refused.
 func feeds(t *testing.T, n *node, p *idp.Provider, cmd *exec.Cmd, refusal string) writer {
 	t.Helper()
-	run := &node{}
+	run := &node{Node: new(testcluster.Node)}
 	in, err := cmd.StdinPipe()
 	if err == nil {
 		err = run.Run(cmd)

@@ -138,7 +138,7 @@ func (u *upgrade) replace(ctx context.Context) error {
 		return serve(ctx, u.new, u.nodes...)
 	}
 	for _, n := range u.nodes {
-		if err := n.end(u.of.signal); err != nil {
+		if err := end(n, u.of.signal); err != nil {
 			return err
 		}
 		if err := serve(ctx, u.new, n); err != nil {
@@ -163,7 +163,7 @@ func (u *upgrade) refuses(ctx context.Context, program, what string) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	args := slices.Clone(u.nodes[0].args)
+	args := u.nodes[0].Args()
 	args = append(args, "--set", "listeners=PLAINTEXT://"+at[0], "--set", "admin.listener="+at[1])
 	out, err := exec.CommandContext(ctx, program, args...).CombinedOutput()
 	if err == nil || ctx.Err() != nil || !bytes.Contains(out, []byte("in use by another process")) {

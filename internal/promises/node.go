@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -21,48 +20,34 @@ const (
 )
 
 // node is a process that serves.
-type node struct {
-	testcluster.Broker
-	testcluster.Place
-	args []string // with which it serves
-}
-
-func newNode(at testcluster.Place, log string, args []string) *node {
-	n := &node{Place: at, args: args}
-	n.Name, n.File = "the node", log
-	return n
-}
+type node = testcluster.Node
 
 // single is a node alone, with so many log directories below dir.
 func single(dir string, directories int) (*node, error) {
-	at, err := testcluster.Places(1)
-	if err != nil {
-		return nil, err
-	}
 	var dirs []string
 	for i := range directories {
 		dirs = append(dirs, filepath.Join(dir, fmt.Sprintf("d%d", i+1)))
 	}
-	args := at[0].Serve(dir, nil, "log.dirs="+strings.Join(dirs, ","))
-	return newNode(at[0], filepath.Join(dir, "node.log"), args), os.MkdirAll(dir, 0o755)
-}
-
-// three are the nodes of a cluster, each broker and controller.
-func three(dir string) (out []*node, err error) {
-	places, err := testcluster.Places(3)
+	set := []string{"log.dirs=" + strings.Join(dirs, ",")}
+	n, err := testcluster.Process("", testcluster.Config{Dir: dir, Settings: set})
 	if err != nil {
 		return nil, err
 	}
-	for _, at := range places {
-		data := filepath.Join(dir, fmt.Sprintf("n%d", at.ID))
-		log := filepath.Join(dir, fmt.Sprintf("node-%d.log", at.ID))
-		out = append(out, newNode(at, log, at.Serve(data, places)))
+	n.File = filepath.Join(dir, "node.log")
+	return n, os.MkdirAll(dir, 0o755)
+}
+
+// three are the nodes of a cluster, each broker and controller.
+func three(dir string) ([]*node, error) {
+	nodes, err := testcluster.Processes("", testcluster.Config{Nodes: 3, Dir: dir})
+	for _, n := range nodes {
+		n.File = filepath.Join(dir, fmt.Sprintf("node-%d.log", n.ID))
 	}
-	return out, os.MkdirAll(dir, 0o755)
+	return nodes, errors.Join(err, os.MkdirAll(dir, 0o755))
 }
 
 // end ends the node: in order with SIGTERM, or with SIGKILL.
-func (n *node) end(s syscall.Signal) error {
+func end(n *node, s syscall.Signal) error {
 	if s == syscall.SIGKILL {
 		_ = n.Kill() // it may have ended
 		return nil
@@ -73,23 +58,16 @@ func (n *node) end(s syscall.Signal) error {
 // serve starts nodes with a program and waits until all serve.
 func serve(ctx context.Context, program string, nodes ...*node) error {
 	for _, n := range nodes {
-		if err := n.Run(exec.Command(program, n.args...)); err != nil {
-			return err
-		}
+		n.Binary = program
 	}
-	for _, n := range nodes {
-		if err := n.Await(ctx, startTimeout, n.Ready); err != nil {
-			return err
-		}
-	}
-	return nil
+	return testcluster.Cluster(nodes).Start(ctx, startTimeout)
 }
 
 // endAll ends nodes at once.
 func endAll(s syscall.Signal, nodes ...*node) error {
 	errs := make(chan error, len(nodes))
 	for _, n := range nodes {
-		go func() { errs <- n.end(s) }()
+		go func() { errs <- end(n, s) }()
 	}
 	var first error
 	for range nodes {

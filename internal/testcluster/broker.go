@@ -1,5 +1,8 @@
-// Package testcluster runs brokers on this machine: nodes of ours, and Apache Kafka. It is
-// for benchmarks, and for tests that need real files and sockets.
+// Package testcluster starts brokers for tests and benchmarks. A Config describes the nodes;
+// Processes runs them as processes of a binary, and InProcess runs them inside the test. The
+// package also formats directories for Apache Kafka.
+//
+// It imports no Kafka client, so that the tests of any client can use it.
 package testcluster
 
 import (

@@ -5,7 +5,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -58,22 +57,5 @@ func TestBroker(t *testing.T) {
 	}
 	if text, err := os.ReadFile(log); err != nil || string(text) != b.Said() {
 		t.Errorf("the file has %q, %v; want %q", text, err, b.Said())
-	}
-}
-
-// What a caller sets comes behind what is set here: of a key that is given twice the last one
-// counts.
-func TestServe(t *testing.T) {
-	places := []Place{{1, "a:1", "a:2", "a:3"}, {2, "b:1", "b:2", "b:3"}}
-	alone := places[0].Serve("dir", nil, "admin.listener=")
-	want := "serve --data dir --set admin.listener=a:3 --set listeners=PLAINTEXT://a:1 --set admin.listener="
-	if !slices.Equal(alone, strings.Fields(want)) {
-		t.Errorf("alone: %q", alone)
-	}
-	two := strings.Join(places[1].Serve("dir", places), " ")
-	for _, want := range []string{"node.id=2", "=1@a:2,2@b:2", "PLAINTEXT://b:1,CONTROLLER://b:2"} {
-		if !strings.Contains(two, want) {
-			t.Errorf("one of two has no %s: %s", want, two)
-		}
 	}
 }

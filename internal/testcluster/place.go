@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"strconv"
 	"strings"
 
 	"odradek/node/freeport"
@@ -40,24 +39,6 @@ func quorum(voters []Place) string {
 		out = append(out, fmt.Sprintf("%d@%s", v.ID, v.Controllers))
 	}
 	return strings.Join(out, ",")
-}
-
-// Serve are the arguments with which a node of ours serves a directory. A cluster has voters, a
-// node alone none. Where set has a key that is set here, too, its value counts.
-func (p Place) Serve(data string, voters []Place, set ...string) []string {
-	args := []string{"serve", "--data", data}
-	listeners := "listeners=PLAINTEXT://" + p.Clients
-	all := []string{"admin.listener=" + p.Admin}
-	if len(voters) > 0 {
-		args = append(args, "--cluster-id", ClusterID)
-		listeners += ",CONTROLLER://" + p.Controllers
-		all = append(all, "node.id="+strconv.Itoa(p.ID), "controller.quorum.voters="+quorum(voters),
-			"controller.listener.names=CONTROLLER")
-	}
-	for _, s := range append(append(all, listeners), set...) {
-		args = append(args, "--set", s)
-	}
-	return args
 }
 
 // Get asks the node's admin listener.

@@ -1,30 +1,18 @@
 package admin
 
 import (
-	"log/slog"
 	"net/http/httptest"
 	"slices"
 	"testing"
 
-	"odradek/core/contract"
-	"odradek/disk/vfs"
-	"odradek/disk/vfs/osfs"
+	"odradek/internal/testcluster"
 	"odradek/node/metrics"
-	"odradek/node/runtime"
 )
 
 // Each label of /metrics is known to tell of the node alone, or not: strangers lose no alarm by one
 // that is new.
 func TestLabelsOfMetrics(t *testing.T) {
-	dir := t.TempDir()
-	n, err := runtime.Start(t.Context(), runtime.Options{FS: []vfs.FS{osfs.New(dir)}, Paths: []string{dir},
-		Log:    slog.New(slog.DiscardHandler),
-		Config: []contract.KeyValue{{Key: "listeners", Value: "PLAINTEXT://127.0.0.1:0"}}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer n.Kill()
-	small, _ := metrics.Handlers(n)
+	small, _ := metrics.Handlers(testcluster.InProcess(t, testcluster.Config{}).Node(1).Node)
 	w := httptest.NewRecorder()
 	small.ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
 	found := label.FindAllStringSubmatch(w.Body.String(), -1)

@@ -2,60 +2,30 @@
 package nodes
 
 import (
-	"context"
 	"crypto/rand"
 	"fmt"
-	"log/slog"
 	"strings"
 	"testing"
 	"time"
 
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
-	"odradek/core/contract"
-	"odradek/disk/vfs"
-	"odradek/disk/vfs/osfs"
 	"odradek/internal/testcluster"
-	"odradek/node/runtime"
 )
 
 // Start runs so many brokers until the test ends, the first of them the controller, and returns
 // the address of that one.
 func Start(t *testing.T, brokers int) string {
 	t.Helper()
-	places, err := testcluster.Places(brokers)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, at := range places {
-		roles, listeners := "broker", "PLAINTEXT://"+at.Clients
-		if at.ID == 1 {
-			roles, listeners = "broker,controller", listeners+",CONTROLLER://"+at.Controllers
-		}
-		dir := t.TempDir()
-		n, err := runtime.Start(context.Background(), runtime.Options{ClusterID: testcluster.ClusterID,
-			FS: []vfs.FS{osfs.New(dir)}, Paths: []string{dir}, Log: slog.New(slog.DiscardHandler),
-			Config: []contract.KeyValue{{Key: "node.id", Value: fmt.Sprint(at.ID)},
-				{Key: "process.roles", Value: roles},
-				{Key: "listeners", Value: listeners}, {Key: "controller.listener.names", Value: "CONTROLLER"},
-				{Key: "controller.quorum.voters", Value: "1@" + places[0].Controllers}}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() {
-			ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-			defer cancel()
-			_ = n.Stop(ctx) // what is tested is the client
-		})
-	}
-	client := Client(t, places[0].Clients)
+	first := testcluster.InProcess(t, testcluster.Config{Nodes: brokers, Voters: []int{1}}).Node(1).Address()
+	client := Client(t, first)
 	Await(t, func() string {
 		if told, err := client.Admin().Cluster(t.Context()); len(told.Brokers) < brokers {
 			return fmt.Sprint(told.Brokers, err)
 		}
 		return ""
 	})
-	return places[0].Clients
+	return first
 }
 
 // Client is one that is closed when the test ends.

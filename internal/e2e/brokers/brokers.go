@@ -4,7 +4,6 @@ package brokers
 import (
 	"context"
 	"net"
-	"os/exec"
 	"slices"
 	"time"
 
@@ -17,10 +16,8 @@ const startTimeout = 5 * time.Minute
 
 // Broker is one process.
 type Broker struct {
-	testcluster.Broker
-	Address string   // of clients
-	line    []string // what starts it
-	dir     string
+	*testcluster.Node
+	Address string // of clients
 }
 
 // FreeAddress returns a loopback address that nobody listens on.
@@ -32,17 +29,10 @@ func FreeAddress() string {
 	return free[0]
 }
 
-// run starts the process, and waits until its port takes connections.
-func (b *Broker) run(dir string, line ...string) error {
-	b.line, b.dir = line, dir
-	return b.Again()
-}
-
-// Again starts the process again, on the same directory and address.
+// Again starts the process, on the same directory and address each time, and waits until its port
+// accepts connections.
 func (b *Broker) Again() error {
-	cmd := exec.Command(b.line[0], b.line[1:]...)
-	cmd.Dir = b.dir
-	if err := b.Run(cmd); err != nil {
+	if err := b.Start(); err != nil {
 		return err
 	}
 	err := b.Await(context.Background(), startTimeout, func(context.Context) bool {

@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -31,7 +29,6 @@ type Place struct {
 // Member is a node of a cluster, broker and controller in one.
 type Member struct {
 	Broker
-	ID    int
 	Place Place
 }
 
@@ -50,27 +47,28 @@ func Loopback(nodes int, dir string) []Place {
 
 // StartCluster runs a node at each place and waits until all serve. The caller ends it, whatever came of it.
 func StartCluster(binary, dir string, places []Place, set map[string]string) (*Cluster, error) {
-	var told []testcluster.Place
+	var config testcluster.Config
 	for i, p := range places {
-		told = append(told, testcluster.Place{
+		config.Places = append(config.Places, testcluster.Place{
 			ID: i + 1, Clients: p.Clients.Told, Controllers: p.Controllers.Told, Admin: p.Admin,
 		})
+		config.Voters = append(config.Voters, i+1)
 	}
 	c := new(Cluster)
+	nodes, err := testcluster.Processes(binary, config)
+	if err != nil {
+		return c, err
+	}
 	errs := make(chan error, len(places))
 	for i, p := range places {
-		m := &Member{ID: i + 1, Place: p, Broker: Broker{Address: p.Clients.Told}}
-		m.Name = fmt.Sprintf("node %d", m.ID)
+		n := nodes[i]
+		n.Data, n.Prefix, n.WorkDir = p.Data, p.Enter, dir
+		n.Settings = append([]string{"listeners=PLAINTEXT://" + p.Clients.Bind + ",CONTROLLER://" + p.Controllers.Bind,
+			"advertised.listeners=PLAINTEXT://" + p.Clients.Told}, settings(set)...)
+		m := &Member{Place: p, Broker: Broker{Node: n, Address: p.Clients.Told}}
 		c.Nodes = append(c.Nodes, m)
-		all := map[string]string{
-			"listeners":            "PLAINTEXT://" + p.Clients.Bind + ",CONTROLLER://" + p.Controllers.Bind,
-			"advertised.listeners": "PLAINTEXT://" + p.Clients.Told,
-		}
-		maps.Copy(all, set)
-		line := slices.Concat(p.Enter, []string{binary}, told[i].Serve(p.Data, told, settings(all)...))
-		go func() { errs <- m.run(dir, line...) }()
+		go func() { errs <- m.Again() }()
 	}
-	var err error
 	for range places {
 		err = errors.Join(err, <-errs)
 	}
@@ -95,11 +93,6 @@ func (c *Cluster) Bootstrap() []string {
 
 // Node is the member with an id.
 func (c *Cluster) Node(id int32) *Member { return c.Nodes[id-1] }
-
-// Ready reports whether the node serves.
-func (m *Member) Ready(ctx context.Context) bool {
-	return testcluster.Place{Admin: m.Place.Admin}.Ready(ctx)
-}
 
 // AwaitInSync waits until every replica of every partition of the topics is in sync in the eyes of every node, and returns what the cluster says of them then.
 func (c *Cluster) AwaitInSync(ctx context.Context, client *kgo.Client, topics ...string) (kadm.TopicDetails, error) {

@@ -38,7 +38,7 @@ func StartKafkaAt(classpath, dir, address string, set map[string]string, options
 		return nil, err
 	}
 	places[0].Clients = address
-	b := &Broker{Address: address}
+	b := &Broker{Node: &testcluster.Node{WorkDir: dir}, Address: address}
 	b.Name = "Apache Kafka"
 	if set["process.roles"] == "broker" {
 		set = maps.Clone(set)
@@ -49,5 +49,7 @@ func StartKafkaAt(classpath, dir, address string, set map[string]string, options
 	if err != nil {
 		return nil, err
 	}
-	return b, b.run(dir, slices.Insert(Java(classpath, "kafka.Kafka", config).Args, 1, options...)...)
+	line := slices.Insert(Java(classpath, "kafka.Kafka", config).Args, 1, options...)
+	b.Substitute = func() *exec.Cmd { return exec.Command(line[0], line[1:]...) }
+	return b, b.Again()
 }

@@ -11,9 +11,11 @@ const ClusterID = testcluster.ClusterID
 
 // StartOdradek runs a node of ours on an empty directory.
 func StartOdradek(binary, dir string, set map[string]string) (*Broker, error) {
-	b := &Broker{Address: FreeAddress()}
-	b.Name = "Odradek"
-	at := testcluster.Place{Clients: b.Address} // without an admin listener
-	args := at.Serve(filepath.Join(dir, "data"), nil, settings(set)...)
-	return b, b.run(dir, append([]string{binary}, args...)...)
+	n, err := testcluster.Process(binary, testcluster.Config{Dir: filepath.Join(dir, "data"), Settings: settings(set)})
+	if err != nil {
+		return nil, err
+	}
+	n.Name, n.WorkDir, n.Admin = "Odradek", dir, "" // without an admin listener
+	b := &Broker{Node: n, Address: n.Clients}
+	return b, b.Again()
 }

@@ -60,12 +60,12 @@ func TestBootstrapNameWithSeveralAddresses(t *testing.T) {
 	c := newCluster(t, layout{controllers: all, brokers: all, dynamic: true})
 	_, port, _ := net.SplitHostPort(c.nodes[1].Controllers)
 	for id, n := range c.nodes {
-		n.prefix, n.flags = prefix, []string{"--cluster-id", testcluster.ClusterID}
+		n.Prefix, n.Flags = prefix, []string{"--cluster-id", testcluster.ClusterID}
 		n.Controllers = fmt.Sprintf("127.0.1.%d:%s", id, port)
 		n.setRoles(true, true)
 		n.set("controller.quorum.bootstrap.servers=controllers.test:" + port)
 	}
-	c.nodes[1].flags = append(c.nodes[1].flags, "--standalone")
+	c.nodes[1].Flags = append(c.nodes[1].Flags, "--standalone")
 	c.start(3, 2)
 	c.nodes[3].awaitLog("node connected")
 	c.nodes[2].awaitLog("node connected")
@@ -82,7 +82,7 @@ func TestNoInitialControllers(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, layout{controllers: []int{1}, brokers: []int{1}, dynamic: true})
 	n := c.nodes[1]
-	n.flags = []string{"--cluster-id", testcluster.ClusterID, "--no-initial-controllers"}
+	n.Flags = []string{"--cluster-id", testcluster.ClusterID, "--no-initial-controllers"}
 	n.set("controller.quorum.bootstrap.servers=" + strings.Replace(n.Controllers, "127.0.0.1", "localhost", 1))
 	n.start()
 	n.awaitLog("node connected")

@@ -58,15 +58,15 @@ func (n *node) restore(c copyOf) {
 }
 
 // wipe removes the node's directory.
-func (n *node) wipe() { n.t.Helper(); n.restore(copyOf{of: n.data}) }
+func (n *node) wipe() { n.t.Helper(); n.restore(copyOf{of: n.Data}) }
 
 // startOnceWith starts the node with flags that its next start does not have.
 func (n *node) startOnceWith(flags ...string) {
 	n.t.Helper()
-	before := n.flags
-	n.flags = slices.Concat(before, flags)
+	before := n.Flags
+	n.Flags = slices.Concat(before, flags)
 	n.start()
-	n.flags = before
+	n.Flags = before
 }
 
 // awaitExit waits until the process has ended, and checks its log for a text.

@@ -35,7 +35,7 @@ func newCluster(t *testing.T, l layout) *cluster {
 		servers = append(servers, c.nodes[id].Controllers)
 	}
 	for _, n := range c.nodes {
-		n.flags = []string{"--cluster-id", testcluster.ClusterID}
+		n.Flags = []string{"--cluster-id", testcluster.ClusterID}
 		n.set("controller.listener.names=CONTROLLER")
 		n.setRoles(slices.Contains(l.brokers, n.ID), slices.Contains(l.controllers, n.ID))
 		if !l.dynamic {
@@ -44,7 +44,7 @@ func newCluster(t *testing.T, l layout) *cluster {
 			n.set("controller.quorum.bootstrap.servers=" + strings.Join(servers, ","))
 			if slices.Contains(l.controllers, n.ID) {
 				n.set("controller.quorum.auto.join.enable=true")
-				n.flags = append(n.flags, fmt.Sprintf("--first-voter=%d", l.controllers[0]))
+				n.Flags = append(n.Flags, fmt.Sprintf("--first-voter=%d", l.controllers[0]))
 			}
 		}
 		n.set(l.settings...)

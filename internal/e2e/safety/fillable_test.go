@@ -51,7 +51,7 @@ func (n *node) mountFillable() *fillableDisk {
 		t.Skipf("cannot mount %s: run as root", *fillableType)
 	}
 	d.outside = fmt.Sprintf("/proc/%d/root%s", holder.Process.Pid, d.path)
-	n.prefix = []string{"nsenter", "-m", "-t", strconv.Itoa(holder.Process.Pid)}
+	n.Prefix = []string{"nsenter", "-m", "-t", strconv.Itoa(holder.Process.Pid)}
 	return d
 }
 

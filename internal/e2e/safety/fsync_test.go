@@ -89,9 +89,9 @@ func TestRestartAfterFailedFsync(t *testing.T) {
 			disk := newThinDisk(t, f.fs)
 			c := newCluster(t, layout{controllers: []int{1}, brokers: []int{1}})
 			n := c.nodes[1]
-			n.prefix = disk.enter
+			n.Prefix = disk.enter
 			if n.set("log.dirs=" + disk.dir + "/disk/data"); f.second {
-				n.set("log.dirs="+n.data+","+disk.dir+"/disk/data", "cordoned.log.dirs="+n.data)
+				n.set("log.dirs="+n.Data+","+disk.dir+"/disk/data", "cordoned.log.dirs="+n.Data)
 			}
 			n.set("recorder.path=" + t.TempDir())
 			n.startReady()

@@ -198,7 +198,7 @@ func TestFullDiskOnOneDirectoryOfTwo(t *testing.T) {
 	atEachFillLevel(t, func(t *testing.T, leave int64) {
 		c := newFullCluster(newCluster(t, layout{controllers: []int{1}, brokers: []int{1, 2}}))
 		n, large := c.nodes[2], filepath.Join(t.TempDir(), "large")
-		small := n.data
+		small := n.Data
 		n.set("log.dirs=" + large + "," + small)
 		c.startAll()
 		moveTo := func(dir, topic string) error {

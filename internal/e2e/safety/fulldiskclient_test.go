@@ -28,7 +28,7 @@ func newFullCluster(c *cluster) *fullCluster {
 	f := &fullCluster{cluster: c, disks: map[int]*fillableDisk{}}
 	for id, n := range c.nodes {
 		f.disks[id] = n.mountFillable()
-		n.data = f.disks[id].path + "/data"
+		n.Data = f.disks[id].path + "/data"
 		n.set("broker.session.timeout.ms=600000", "replica.lag.time.max.ms=600000", "replica.fetch.backoff.ms=100",
 			"leader.imbalance.check.interval.seconds=1", "group.initial.rebalance.delay.ms=0",
 			"offsets.topic.num.partitions=1", "transaction.state.log.num.partitions=1")

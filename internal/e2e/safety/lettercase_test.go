@@ -33,7 +33,7 @@ func TestCaseInsensitiveLogDirectory(t *testing.T) {
 			m := caseInsensitiveDisk(t)
 			c := newCluster(t, layout{controllers: []int{1}, brokers: []int{1}})
 			n := c.nodes[1]
-			n.prefix = m.enter
+			n.Prefix = m.enter
 			n.set("log.dirs="+strings.ReplaceAll(dirs, "$D", m.dir), "recorder.path="+t.TempDir())
 			for range 2 {
 				n.startReady()
@@ -53,7 +53,7 @@ func TestCaseInsensitiveBroker(t *testing.T) {
 	m := caseInsensitiveDisk(t)
 	c := newCluster(t, layout{controllers: []int{1}, brokers: []int{2}})
 	n := c.nodes[2]
-	n.prefix = m.enter
+	n.Prefix = m.enter
 	n.set("log.dirs="+m.dir+"/disk", "recorder.path="+t.TempDir())
 	c.start(1, 2)
 	n.awaitReady()

@@ -20,12 +20,12 @@ func newNodeWithDirs(t *testing.T, metadata string, dirs ...string) (*cluster, *
 }
 
 func (n *node) setDirs(metadata string, dirs ...string) {
-	n.set("metadata.log.dir="+n.data+"/"+metadata, "log.dirs="+n.data+"/"+strings.Join(dirs, ","+n.data+"/"))
+	n.set("metadata.log.dir="+n.Data+"/"+metadata, "log.dirs="+n.Data+"/"+strings.Join(dirs, ","+n.Data+"/"))
 }
 
 // holding returns the directories that have an entry which matches a pattern.
 func (n *node) holding(pattern string) (dirs []string) {
-	found, _ := filepath.Glob(filepath.Join(n.data, "*", pattern))
+	found, _ := filepath.Glob(filepath.Join(n.Data, "*", pattern))
 	for _, path := range found {
 		dirs = append(dirs, filepath.Base(filepath.Dir(path)))
 	}
@@ -34,20 +34,21 @@ func (n *node) holding(pattern string) (dirs []string) {
 
 // doctor returns the output of odradek doctor for the node's settings.
 func (n *node) doctor() string {
-	args := n.Serve(n.data, nil, n.settings...)
+	args := n.Args()
+	args = args[:len(args)-len(n.Flags)] // doctor does not take the flags of serve
 	out, _ := exec.Command(binary, append([]string{"doctor"}, args[1:]...)...).CombinedOutput()
 	return string(out)
 }
 
 // registeredDirs returns the directories whose ids are in the broker's registration.
 func (n *node) registeredDirs(metadata string) (dirs []string) {
-	dump, err := exec.Command(binary, "dump", "--records", filepath.Join(n.data, metadata)).Output()
+	dump, err := exec.Command(binary, "dump", "--records", filepath.Join(n.Data, metadata)).Output()
 	if err != nil {
 		n.t.Fatal(err)
 	}
 	registration := regexp.MustCompile(`(?i).*register_?broker.*`).Find(dump)
 	for _, dir := range n.holding("meta.properties") {
-		text, _ := os.ReadFile(filepath.Join(n.data, dir, "meta.properties"))
+		text, _ := os.ReadFile(filepath.Join(n.Data, dir, "meta.properties"))
 		_, id, _ := strings.Cut(string(text), "directory.id=")
 		if strings.Contains(string(registration), strings.TrimSpace(id)) {
 			dirs = append(dirs, dir)
@@ -78,7 +79,7 @@ func TestMetadataLogDir(t *testing.T) {
 			}
 			slices.Sort(described)
 			move := kmsg.NewPtrAlterReplicaLogDirsRequest()
-			move.Dirs = []kmsg.AlterReplicaLogDirsRequestDir{{Dir: n.data + "/m",
+			move.Dirs = []kmsg.AlterReplicaLogDirsRequestDir{{Dir: n.Data + "/m",
 				Topics: []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: "orders", Partitions: []int32{0}}}}}
 			const logDirNotFound = 57
 			if resp, err = n.ask(move); err != nil ||
@@ -95,7 +96,7 @@ func TestMetadataLogDir(t *testing.T) {
 			if dirs := n.holding("__cluster_metadata-0"); !slices.Equal(dirs, []string{metadata}) {
 				t.Errorf("the metadata log is in %v", dirs)
 			}
-			if out := n.doctor(); !strings.Contains(out, n.data+"/"+metadata+" has") {
+			if out := n.doctor(); !strings.Contains(out, n.Data+"/"+metadata+" has") {
 				t.Errorf("doctor does not check the metadata directory:\n%s", out)
 			}
 		})

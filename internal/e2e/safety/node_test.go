@@ -53,26 +53,21 @@ func eventually(t *testing.T, what string, holds func() bool) {
 
 // node is one `odradek serve` process. A test may change its fields between two starts.
 type node struct {
-	testcluster.Broker
-	testcluster.Place
+	*testcluster.Node
 	t        *testing.T
-	data     string   // the value of --data
-	prefix   []string // runs the command, for example in a namespace
-	flags    []string
-	settings []string // key=value; the last value of a key counts
-	logStart int      // where the output of the latest process begins
+	logStart int // where the output of the latest process begins
 }
 
 // newNode prepares a node with free ports and an empty directory. It does not start the node.
 func newNode(t *testing.T, id int) *node {
 	t.Helper()
-	places, err := testcluster.Places(1)
+	process, err := testcluster.Process(binary, testcluster.Config{Dir: filepath.Join(t.TempDir(), "data")})
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := &node{t: t, Place: places[0], data: filepath.Join(t.TempDir(), "data")}
+	n := &node{Node: process, t: t}
 	n.ID, n.Name = id, fmt.Sprintf("node %d", id)
-	n.settings = []string{fmt.Sprintf("node.id=%d", id)}
+	n.Settings = []string{fmt.Sprintf("node.id=%d", id)}
 	t.Cleanup(func() {
 		n.kill()
 		if t.Failed() {
@@ -83,14 +78,13 @@ func newNode(t *testing.T, id int) *node {
 }
 
 // set adds settings for the next start.
-func (n *node) set(settings ...string) { n.settings = append(n.settings, settings...) }
+func (n *node) set(settings ...string) { n.Settings = append(n.Settings, settings...) }
 
 // start runs the process and does not wait for it.
 func (n *node) start() {
 	n.t.Helper()
-	line := slices.Concat(n.prefix, []string{binary}, n.Serve(n.data, nil, n.settings...), n.flags)
 	n.logStart = len(n.Said())
-	if err := n.Run(exec.Command(line[0], line[1:]...)); err != nil {
+	if err := n.Start(); err != nil {
 		n.t.Fatal(err)
 	}
 }

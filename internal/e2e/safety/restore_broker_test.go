@@ -55,15 +55,15 @@ func restoreCases() (all []restoreCase) {
 func (r restoreCase) older(n *node, second string) copyOf {
 	switch r.source {
 	case "backup":
-		return n.backup(n.data)
+		return n.backup(n.Data)
 	case "snapshot":
-		return n.snapshot(n.data)
+		return n.snapshot(n.Data)
 	case "one-directory":
 		return n.backup(second)
 	case "partition-directory":
-		return n.backup(filepath.Join(n.data, "orders-0"))
+		return n.backup(filepath.Join(n.Data, "orders-0"))
 	}
-	return copyOf{of: n.data}
+	return copyOf{of: n.Data}
 }
 
 // Whatever broker 1 is restored from, and whenever it starts, no acknowledged record is lost. Only with
@@ -80,7 +80,7 @@ func TestRestoredBroker(t *testing.T) {
 			c := newCluster(t, l)
 			restored, second := c.nodes[1], filepath.Join(t.TempDir(), "second")
 			if r.source == "one-directory" {
-				restored.set("log.dirs=" + restored.data + "," + second)
+				restored.set("log.dirs=" + restored.Data + "," + second)
 			}
 			c.start(c.ids()...)
 			c.awaitReady(c.ids()...)
@@ -175,7 +175,7 @@ func TestVolumeComesBack(t *testing.T) {
 	c.createTopic("orders", 1)
 	c.produce("orders", whole...)
 	n.stop()
-	right := n.copyDir(n.data)
+	right := n.copyDir(n.Data)
 	n.wipe()
 	n.start()
 	n.awaitServing()
@@ -204,7 +204,7 @@ func TestOutdatedPartitionDirectory(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, layout{controllers: []int{100}, brokers: []int{1, 2}})
 	n, a, b := c.nodes[1], filepath.Join(t.TempDir(), "a"), filepath.Join(t.TempDir(), "b")
-	n.set("log.dirs=" + n.data + "," + a + "," + b)
+	n.set("log.dirs=" + n.Data + "," + a + "," + b)
 	c.start(c.ids()...)
 	c.awaitReady(c.ids()...)
 	reassign := func(replicas string) {
@@ -254,7 +254,7 @@ func hiddenRestore(t *testing.T) *cluster {
 	c := startCluster(t, separateRoles("min.insync.replicas=2"))
 	c.createTopic("orders", 1, 2, 3)
 	c.produce("orders", early...)
-	first, second := c.nodes[1].snapshot(c.nodes[1].data), c.nodes[2].snapshot(c.nodes[2].data)
+	first, second := c.nodes[1].snapshot(c.nodes[1].Data), c.nodes[2].snapshot(c.nodes[2].Data)
 	c.nodes[3].awaitISR("orders", 1, 2, 3)
 	c.produce("orders", late...)
 	c.produce("orders", "e") // broker 3 now knows that the records before it are committed

@@ -38,7 +38,7 @@ func TestOnlyControllerRestored(t *testing.T) {
 				c.stop(1, 2)
 			}
 			controller.kill()
-			right := controller.copyDir(controller.data)
+			right := controller.copyDir(controller.Data)
 			controller.restore(older)
 			if controller.start(); r.first {
 				controller.awaitReady()
@@ -66,7 +66,7 @@ func TestContinueWithOlderMetadata(t *testing.T) {
 	controller := c.nodes[100]
 	c.createTopic("orders", 1, 2)
 	c.produce("orders", early...)
-	older := controller.backup(controller.data)
+	older := controller.backup(controller.Data)
 	for _, id := range []int{1, 2, 1, 2} { // the logs get leader epochs that the backup does not know
 		c.stop(id)
 		c.start(id)
@@ -92,7 +92,7 @@ func TestContinueWithOlderMetadata(t *testing.T) {
 	c.nodes[1].awaitISR("orders", 1, 2)
 	c.expect("orders", append(slices.Clone(whole), "x")...)
 	c.expectIntact(c.ids()...)
-	if kept, _ := filepath.Glob(filepath.Join(c.nodes[1].data, "later-0.*-stray")); len(kept) != 1 {
+	if kept, _ := filepath.Glob(filepath.Join(c.nodes[1].Data, "later-0.*-stray")); len(kept) != 1 {
 		t.Errorf("the partition of the topic that the backup lacks is kept as %q", kept)
 	}
 }
@@ -144,7 +144,7 @@ func (r restoreCase) olderPair(c *cluster) []copyOf {
 		return []copyOf{r.older(c.nodes[1], ""), r.older(c.nodes[2], "")}
 	}
 	c.stop(1, 2)
-	copies := []copyOf{c.nodes[1].copyDir(c.nodes[1].data), c.nodes[2].copyDir(c.nodes[2].data)}
+	copies := []copyOf{c.nodes[1].copyDir(c.nodes[1].Data), c.nodes[2].copyDir(c.nodes[2].Data)}
 	c.start(1, 2)
 	c.awaitReady(three...)
 	return copies
@@ -215,7 +215,7 @@ func TestWipedNodeKeepsStandalone(t *testing.T) {
 			c := newCluster(t, layout{controllers: three, brokers: three, dynamic: true,
 				settings: []string{"min.insync.replicas=2"}})
 			wiped := c.nodes[1]
-			wiped.flags = []string{"--cluster-id", testcluster.ClusterID, "--standalone"}
+			wiped.Flags = []string{"--cluster-id", testcluster.ClusterID, "--standalone"}
 			c.start(three...)
 			c.awaitReady(three...)
 			c.createTopic("orders", 2, 3, 1)
@@ -249,13 +249,13 @@ func TestMetadataDirectoryAloneRestored(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, layout{controllers: []int{1}, brokers: []int{1}})
 	n, second := c.nodes[1], filepath.Join(t.TempDir(), "second")
-	n.set("log.dirs=" + n.data + "," + second)
+	n.set("log.dirs=" + n.Data + "," + second)
 	n.start()
 	n.awaitReady()
 	c.createTopic("orders", 1)
 	c.produce("orders", early...)
 	n.mustCLI("broker", "move", "1", "orders-0", "--to", second)
-	older := n.backup(n.data)
+	older := n.backup(n.Data)
 	for range 2 {
 		n.stop()
 		n.start()
@@ -284,10 +284,10 @@ func TestChangedRole(t *testing.T) {
 			c.createTopic("orders", 2, 1)
 			c.produce("orders", early...)
 			broker := c.nodes[2]
-			settings := broker.settings
+			settings := broker.Settings
 
 			broker.stop() // a broker gets the defaults of a single-node cluster
-			broker.settings = []string{"node.id=2"}
+			broker.Settings = []string{"node.id=2"}
 			broker.start()
 			c.produce("orders", late...)
 			c.createTopic("later", 1)
@@ -296,7 +296,7 @@ func TestChangedRole(t *testing.T) {
 				return follows || !broker.Running()
 			})
 			broker.kill()
-			broker.settings = settings
+			broker.Settings = settings
 			broker.start()
 			broker.awaitISR("orders", 1, 2)
 

@@ -128,7 +128,7 @@ func TestSlowLinkSnapshot(t *testing.T) {
 	c.createTopic("orders", 1)
 	c.nodes[1].addMetadata(10)
 	eventually(t, "the metadata log's first segment is deleted", func() bool {
-		_, err := os.Stat(filepath.Join(c.nodes[1].data, "__cluster_metadata-0", "00000000000000000000.log"))
+		_, err := os.Stat(filepath.Join(c.nodes[1].Data, "__cluster_metadata-0", "00000000000000000000.log"))
 		return errors.Is(err, fs.ErrNotExist)
 	})
 	links[1].controller.rate.Store(20_000)

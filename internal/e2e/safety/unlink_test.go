@@ -10,7 +10,7 @@ import (
 func (n *node) inData(script string) {
 	n.t.Helper()
 	cmd := exec.Command("sh", "-ec", script)
-	cmd.Dir = n.data
+	cmd.Dir = n.Data
 	if out, err := cmd.CombinedOutput(); err != nil {
 		n.t.Fatalf("%s: %v: %s", script, err, out)
 	}
@@ -21,7 +21,7 @@ func writeThroughJournal(c *cluster, last string) {
 	c.t.Helper()
 	eventually(c.t, "the node has a journal", func() bool {
 		return c.produceOnce("orders", 8, "x") == nil &&
-			exec.Command("sh", "-c", `ls "$0"/*-delete/journal.deleted`, c.nodes[1].data).Run() == nil
+			exec.Command("sh", "-c", `ls "$0"/*-delete/journal.deleted`, c.nodes[1].Data).Run() == nil
 	})
 	c.produce("orders", last)
 }
@@ -53,7 +53,7 @@ func TestJournalCleanup(t *testing.T) {
 	n.awaitExit("")
 	_, advice, _ := strings.Cut(n.log(), "`")
 	restore, _, found := strings.Cut(advice, "`")
-	if !found || !strings.Contains(n.log(), n.data) {
+	if !found || !strings.Contains(n.log(), n.Data) {
 		t.Fatal("the error names no directory or no command")
 	}
 	n.inData(restore)

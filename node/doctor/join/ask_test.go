@@ -1,10 +1,8 @@
 package join
 
 import (
-	"context"
 	"encoding/binary"
 	"errors"
-	"log/slog"
 	"net"
 	"os"
 	"path/filepath"
@@ -13,38 +11,20 @@ import (
 	"testing"
 	"time"
 
-	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/security"
-	"odradek/disk/vfs"
-	"odradek/disk/vfs/osfs"
 	"odradek/internal/testcerts"
+	"odradek/internal/testcluster"
 	"odradek/node/runtime"
 )
 
 // ours runs a node, and returns its address.
 func ours(t *testing.T, users []*image.UserScramCredentialRecord, set ...string) string {
 	t.Helper()
-	dir := t.TempDir()
-	var cfg []contract.KeyValue
-	for _, entry := range set {
-		key, value, _ := strings.Cut(entry, "=")
-		cfg = append(cfg, contract.KeyValue{Key: key, Value: value})
-	}
-	n, err := runtime.Start(t.Context(), runtime.Options{ClusterID: clusterID, Config: cfg, Users: users,
-		FS: []vfs.FS{osfs.New(dir)}, Paths: []string{dir}, Log: slog.New(slog.DiscardHandler)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-		defer cancel()
-		if err := n.Stop(ctx); err != nil {
-			t.Error(err)
-		}
-	})
-	return n.Endpoints()[0].Addr.String()
+	withUsers := func(_ int, o *runtime.Options) { o.Users = users }
+	c := testcluster.InProcess(t, testcluster.Config{ClusterID: clusterID, Settings: set}, withUsers)
+	return c.Node(1).Address()
 }
 
 // A node of ours is asked as one of Kafka's.

@@ -6,15 +6,11 @@ import (
 	"context"
 	"errors"
 	"io"
-	"log/slog"
 	"testing"
 	"time"
 
 	"odradek/clientlib/proto"
-	"odradek/core/contract"
-	"odradek/disk/vfs"
-	"odradek/disk/vfs/osfs"
-	"odradek/node/runtime"
+	"odradek/internal/testcluster"
 )
 
 // timeout is for a whole example.
@@ -34,23 +30,11 @@ func RunInGroup(t *testing.T, run func(ctx context.Context, bootstrap string, ou
 
 func runOnNode(t *testing.T, run func(ctx context.Context, bootstrap string, out io.Writer) error, want string, group bool) {
 	t.Helper()
-	dir := t.TempDir()
+	c := testcluster.InProcess(t, testcluster.Config{Settings: []string{"group.initial.rebalance.delay.ms=0"}})
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	n, err := runtime.Start(ctx, runtime.Options{FS: []vfs.FS{osfs.New(dir)}, Paths: []string{dir}, Log: slog.New(slog.DiscardHandler),
-		Config: []contract.KeyValue{{Key: "listeners", Value: "PLAINTEXT://127.0.0.1:0"}, {Key: "group.initial.rebalance.delay.ms", Value: "0"}}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		bounded, cancel := context.WithTimeout(context.Background(), 20*time.Second)
-		defer cancel()
-		if err := n.Stop(bounded); err != nil {
-			t.Error(err)
-		}
-	}()
 	var out bytes.Buffer
-	err = run(ctx, n.Endpoints()[0].Addr.String(), &out)
+	err := run(ctx, c.Node(1).Address(), &out)
 	if group && errors.Is(err, proto.ErrUnsupported) {
 		t.Skip("the node serves no groups: ", err)
 	}

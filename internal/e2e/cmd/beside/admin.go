@@ -17,7 +17,7 @@ func (c *cluster) administrate(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, healTime)
 	defer cancel()
 	for _, m := range c.brokers() {
-		id := int(m.place.ID)
+		id := int(m.ID)
 		name := fmt.Sprintf("through-%d", id)
 		for _, req := range []kmsg.Request{createTopic(name), alterTopic(name), deleteTopic(name)} {
 			if err := through(ctx, c.client, id, req); err != nil {
@@ -34,7 +34,7 @@ func (c *cluster) administrate(ctx context.Context) error {
 	}
 	defer limited.Close()
 	for _, m := range c.brokers() {
-		if err := c.obey(ctx, limited, int(m.place.ID)); err != nil {
+		if err := c.obey(ctx, limited, int(m.ID)); err != nil {
 			return err
 		}
 	}

@@ -20,11 +20,28 @@ import (
 
 // member is a node, of either make.
 type member struct {
-	testcluster.Broker
-	place  testcluster.Place
-	roles  string // process.roles
-	config string // server.properties, of Kafka's own format
-	ours   bool
+	*testcluster.Node        // Properties is a server.properties in Kafka's own format
+	roles             string // process.roles
+	ours              bool
+}
+
+// newMember prepares a node whose configuration file is yet to be written.
+func (c *cluster) newMember(at testcluster.Place, roles string) (*member, error) {
+	n, err := testcluster.Process(c.binary, testcluster.Config{Places: []testcluster.Place{at}})
+	if err != nil {
+		return nil, err
+	}
+	n.File = filepath.Join(c.dir, fmt.Sprintf("n%d.log", at.ID))
+	return &member{Node: n, roles: roles}, nil
+}
+
+// launch starts a member as Odradek or as Apache Kafka. The flags are for Odradek only.
+func (c *cluster) launch(m *member, flags ...string) error {
+	m.Flags, m.Substitute = flags, nil
+	if !m.ours {
+		m.Substitute = func() *exec.Cmd { return c.kafka("kafka.Kafka", m.Properties) }
+	}
+	return m.Start()
 }
 
 func (m *member) serves(role string) bool { return strings.Contains(m.roles, role) }
@@ -60,7 +77,7 @@ func startKafka(ctx context.Context, p plan) (*cluster, error) {
 		return c, err
 	}
 	for _, m := range c.members {
-		if err := m.Run(c.kafka("kafka.Kafka", m.config)); err != nil {
+		if err := c.launch(m); err != nil {
 			return c, err
 		}
 	}
@@ -96,9 +113,10 @@ func (c *cluster) format() error {
 		voters = places[3:]
 	}
 	for i, p := range places {
-		m := &member{place: p, roles: roles[i]}
-		m.Name = fmt.Sprintf("node %d", p.ID)
-		m.File = filepath.Join(c.dir, fmt.Sprintf("n%d.log", p.ID))
+		m, err := c.newMember(p, roles[i])
+		if err != nil {
+			return err
+		}
 		settings := slices.Concat([]string{
 			"process.roles=" + m.roles, "default.replication.factor=3", "min.insync.replicas=2",
 			"offsets.topic.replication.factor=3", "transaction.state.log.replication.factor=3",
@@ -108,7 +126,7 @@ func (c *cluster) format() error {
 		if c.dynamic {
 			settings = append(settings, c.dynamically(m, voters)...)
 		}
-		if m.config, err = testcluster.FormatKafka(c.formats, filepath.Join(c.dir, fmt.Sprintf("n%d", p.ID)), p, voters, settings...); err != nil {
+		if m.Properties, err = testcluster.FormatKafka(c.formats, filepath.Join(c.dir, fmt.Sprintf("n%d", p.ID)), p, voters, settings...); err != nil {
 			return err
 		}
 		c.members = append(c.members, m)
@@ -144,7 +162,7 @@ func (c *cluster) brokers() []*member {
 
 func (c *cluster) bootstrap() (out []string) {
 	for _, m := range c.brokers() {
-		out = append(out, m.place.Clients)
+		out = append(out, m.Clients)
 	}
 	return out
 }

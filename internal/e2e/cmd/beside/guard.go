@@ -59,7 +59,7 @@ func (g *guard) settings(m *member, between string) []string {
 	nodes := class + `username="node" password="node" user_node="node";`
 	out := []string{
 		"listener.security.protocol.map=CLIENTS:SASL_SSL,BROKERS:SASL_SSL,CONTROLLER:SASL_SSL",
-		"ssl.keystore.type=PEM", "ssl.keystore.location=" + g.authority.Identity(fmt.Sprintf("node-%d", m.place.ID)),
+		"ssl.keystore.type=PEM", "ssl.keystore.location=" + g.authority.Identity(fmt.Sprintf("node-%d", m.ID)),
 		"ssl.truststore.type=PEM", "ssl.truststore.location=" + g.authority.Path("ca.pem"),
 		"super.users=User:node;User:" + string(administrator),
 		"sasl.mechanism.controller.protocol=PLAIN", "sasl.enabled.mechanisms=PLAIN",
@@ -67,7 +67,7 @@ func (g *guard) settings(m *member, between string) []string {
 	}
 	var listeners []string
 	if m.serves("broker") {
-		listeners = append(listeners, "CLIENTS://"+m.place.Clients, "BROKERS://"+between)
+		listeners = append(listeners, "CLIENTS://"+m.Clients, "BROKERS://"+between)
 		out = append(out, "inter.broker.listener.name=BROKERS", "sasl.mechanism.inter.broker.protocol=PLAIN",
 			"listener.name.brokers.plain.sasl.jaas.config="+nodes,
 			"listener.name.clients.sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256",
@@ -75,7 +75,7 @@ func (g *guard) settings(m *member, between string) []string {
 			"listener.name.clients.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;")
 	}
 	if m.serves("controller") {
-		listeners = append(listeners, "CONTROLLER://"+m.place.Controllers)
+		listeners = append(listeners, "CONTROLLER://"+m.Controllers)
 	}
 	return append(out, "listeners="+strings.Join(listeners, ","))
 }
@@ -84,9 +84,9 @@ func (g *guard) settings(m *member, between string) []string {
 func plainListeners(m *member) []string {
 	switch m.roles {
 	case "broker":
-		return []string{"listeners=PLAINTEXT://" + m.place.Clients}
+		return []string{"listeners=PLAINTEXT://" + m.Clients}
 	case "controller":
-		return []string{"listeners=CONTROLLER://" + m.place.Controllers}
+		return []string{"listeners=CONTROLLER://" + m.Controllers}
 	}
 	return nil
 }

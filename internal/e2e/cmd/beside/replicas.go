@@ -33,7 +33,7 @@ func (c *cluster) compareReplicas(ctx context.Context) error {
 	for p := range partitions {
 		var first []batch
 		for i, m := range c.brokers() {
-			folder := filepath.Join(filepath.Dir(m.config), "data", fmt.Sprintf("%s-%d", topic, p))
+			folder := filepath.Join(filepath.Dir(m.Properties), "data", fmt.Sprintf("%s-%d", topic, p))
 			got, err := batches(folder)
 			if err != nil {
 				return err
@@ -42,7 +42,7 @@ func (c *cluster) compareReplicas(ctx context.Context) error {
 				first = got
 				total += len(got)
 			} else if !slices.Equal(first, got) {
-				return fmt.Errorf("%s-%d differs between nodes 1 and %d: %d and %d batches", topic, p, m.place.ID, len(first), len(got))
+				return fmt.Errorf("%s-%d differs between nodes 1 and %d: %d and %d batches", topic, p, m.ID, len(first), len(got))
 			}
 		}
 	}

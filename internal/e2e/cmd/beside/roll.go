@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os/exec"
 	"strings"
 	"time"
 )
@@ -27,7 +26,7 @@ func (c *cluster) roll(ctx context.Context, l load) error {
 			if err := c.replace(ctx, m, ours && !c.kafkaOnly); err != nil {
 				return err
 			}
-			fmt.Printf("node %d (%s) is %s, and in sync after %.1f s; longest wait of a producer so far %.1f s\n  last came: %s\n", m.place.ID, m.roles,
+			fmt.Printf("node %d (%s) is %s, and in sync after %.1f s; longest wait of a producer so far %.1f s\n  last came: %s\n", m.ID, m.roles,
 				m.make(), time.Since(begun).Seconds(), l.ledger.longest().Seconds(), c.waited)
 			if err := errors.Join(l.ledger.goesOn(ctx), c.administrate(ctx)); err != nil {
 				return err
@@ -63,17 +62,13 @@ func (c *cluster) replace(ctx context.Context, m *member, ours bool) error {
 	if err := end(); err != nil {
 		return err
 	}
-	line := c.kafka("kafka.Kafka", m.config)
-	if ours {
-		line = exec.Command(c.binary, "serve", m.config, "--set", "admin.listener="+m.place.Admin)
-	}
-	if m.ours = ours; m.Run(line) != nil {
-		return fmt.Errorf("node %d does not start", m.place.ID)
+	if m.ours = ours; c.launch(m) != nil {
+		return fmt.Errorf("node %d does not start", m.ID)
 	}
 	ctx, cancel := context.WithTimeout(ctx, healTime)
 	defer cancel()
 	if err := c.awaitInSync(ctx); err != nil {
-		return fmt.Errorf("node %d: %w\n%s", m.place.ID, err, m.Tail())
+		return fmt.Errorf("node %d: %w\n%s", m.ID, err, m.Tail())
 	}
 	return nil
 }
@@ -83,7 +78,7 @@ func (c *cluster) complaints() error {
 	for _, m := range c.members {
 		for _, line := range strings.Split(m.Said(), "\n") {
 			if strings.Contains(strings.ToLower(line), "fatal") {
-				return fmt.Errorf("node %d: %s", m.place.ID, line)
+				return fmt.Errorf("node %d: %s", m.ID, line)
 			}
 		}
 	}

@@ -16,7 +16,7 @@ func (c *cluster) awaitInSync(ctx context.Context) error {
 	for last := ""; ; {
 		for _, m := range c.members {
 			if !m.Running() {
-				return fmt.Errorf("node %d has ended\n%s", m.place.ID, m.Tail())
+				return fmt.Errorf("node %d has ended\n%s", m.ID, m.Tail())
 			}
 			if !m.serves("broker") {
 				continue
@@ -44,17 +44,17 @@ func (c *cluster) awaitInSync(ctx context.Context) error {
 func (c *cluster) lacks(ctx context.Context, m *member) string {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
-	all, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, c.client.Broker(int(m.place.ID)))
+	all, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, c.client.Broker(int(m.ID)))
 	if err != nil {
-		return fmt.Sprintf("node %d: %v", m.place.ID, err)
+		return fmt.Sprintf("node %d: %v", m.ID, err)
 	}
 	if len(all.Brokers) != len(c.brokers()) || len(all.Topics) == 0 {
-		return fmt.Sprintf("node %d knows %d brokers and %d topics", m.place.ID, len(all.Brokers), len(all.Topics))
+		return fmt.Sprintf("node %d knows %d brokers and %d topics", m.ID, len(all.Brokers), len(all.Topics))
 	}
 	for _, t := range all.Topics {
 		for _, p := range t.Partitions {
 			if p.Leader < 0 || len(p.ISR) != len(p.Replicas) {
-				return fmt.Sprintf("node %d: %s-%d: leader %d, in sync %v of %v", m.place.ID, *t.Topic, p.Partition, p.Leader,
+				return fmt.Sprintf("node %d: %s-%d: leader %d, in sync %v of %v", m.ID, *t.Topic, p.Partition, p.Leader,
 					p.ISR, p.Replicas)
 			}
 		}

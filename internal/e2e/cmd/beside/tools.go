@@ -84,9 +84,9 @@ func (c *cluster) compareTools(ctx context.Context) error {
 	var wrong error
 	told := map[int]bool{} // questions that have failed
 	for _, m := range c.brokers() {
-		all, err := c.ask(ctx, m.place.Clients, properties)
+		all, err := c.ask(ctx, m.Clients, properties)
 		if err != nil {
-			return fmt.Errorf("tools through node %d: %w", m.place.ID, err)
+			return fmt.Errorf("tools through node %d: %w", m.ID, err)
 		}
 		if first == nil {
 			first = all[:len(questions)]
@@ -97,7 +97,7 @@ func (c *cluster) compareTools(ctx context.Context) error {
 				continue
 			}
 			told[of] = true
-			wrong = errors.Join(wrong, fmt.Errorf("%s: through node %d it says\n%sand first it said\n%s", questions[of], m.place.ID,
+			wrong = errors.Join(wrong, fmt.Errorf("%s: through node %d it says\n%sand first it said\n%s", questions[of], m.ID,
 				without(said, first[of]), without(first[of], said)))
 		}
 	}

@@ -59,12 +59,15 @@ func tell(ctx context.Context, p plan) error {
 		return err
 	}
 	for i, place := range places {
-		m := &member{place: place, roles: "controller", ours: true}
-		if m.place.ID = i; i > 5 {
-			m.place.ID, m.roles = firstBroker+i-6, "broker"
+		roles := "controller"
+		if place.ID = i; i > 5 {
+			place.ID, roles = firstBroker+i-6, "broker"
 		}
-		m.Name, m.File = fmt.Sprint("node ", m.place.ID), filepath.Join(p.dir, fmt.Sprintf("n%d.log", m.place.ID))
-		q.all[m.place.ID] = m
+		m, err := q.newMember(place, roles)
+		if err != nil {
+			return err
+		}
+		m.ours, q.all[place.ID] = true, m
 	}
 	if err := story(q, ctx); err != nil {
 		return err
@@ -92,10 +95,10 @@ func (q *quorum) data(id int) string { return filepath.Join(q.dir, fmt.Sprint("n
 // configure writes the server.properties of all nodes. Those that are named are Apache Kafka.
 func (q *quorum) configure(finds string, kafkas ...int) error {
 	for id, m := range q.all { // any order: each by itself
-		m.ours, m.config = !slices.Contains(kafkas, id), filepath.Join(q.dir, fmt.Sprintf("n%d.properties", id))
+		m.ours, m.Properties = !slices.Contains(kafkas, id), filepath.Join(q.dir, fmt.Sprintf("n%d.properties", id))
 		lines := slices.Concat(plainListeners(m), []string{"process.roles=" + m.roles, fmt.Sprint("node.id=", id),
 			"controller.listener.names=CONTROLLER", "log.dirs=" + q.data(id), "min.insync.replicas=2", finds, ""})
-		if err := os.WriteFile(m.config, []byte(strings.Join(lines, "\n")), 0o644); err != nil {
+		if err := os.WriteFile(m.Properties, []byte(strings.Join(lines, "\n")), 0o644); err != nil {
 			return err
 		}
 	}
@@ -106,7 +109,7 @@ func (q *quorum) configure(finds string, kafkas ...int) error {
 func (q *quorum) servers(ids ...int) string {
 	var list []string
 	for _, id := range ids {
-		list = append(list, q.all[id].place.Controllers)
+		list = append(list, q.all[id].Controllers)
 	}
 	return "controller.quorum.bootstrap.servers=" + strings.Join(list, ",")
 }
@@ -123,8 +126,7 @@ func (q *quorum) java(class string, args ...string) (string, error) {
 // storage formats the directory of a node with kafka-storage.
 func (q *quorum) storage(id int, how ...string) error {
 	_, err := q.java("kafka.tools.StorageTool", append([]string{"format", "--cluster-id",
-		testcluster.ClusterID, "--config",
-		q.all[id].config}, how...)...)
+		testcluster.ClusterID, "--config", q.all[id].Properties}, how...)...)
 	return err
 }
 
@@ -133,11 +135,10 @@ func (q *quorum) storage(id int, how ...string) error {
 func (q *quorum) start(id int, how ...string) error {
 	m := q.all[id]
 	if m.ours {
-		return q.run(m, exec.Command(q.binary, append([]string{"serve", m.config, "--cluster-id", testcluster.ClusterID,
-			"--set", "admin.listener=" + m.place.Admin}, how...)...))
+		return q.run(m, append([]string{"--cluster-id", testcluster.ClusterID}, how...)...)
 	}
 	if _, err := os.Stat(q.data(id)); err != nil {
-		config, _ := os.ReadFile(m.config)
+		config, _ := os.ReadFile(m.Properties)
 		if len(how) == 0 && m.roles == "controller" && !strings.Contains(string(config), "quorum.voters") {
 			how = []string{"--no-initial-controllers"}
 		}
@@ -145,17 +146,17 @@ func (q *quorum) start(id int, how ...string) error {
 			return err
 		}
 	}
-	return q.run(m, q.kafka("kafka.Kafka", m.config))
+	return q.run(m)
 }
 
-func (q *quorum) run(m *member, line *exec.Cmd) error {
+func (q *quorum) run(m *member, flags ...string) error {
 	q.members = append(q.members, m)
-	return m.Run(line)
+	return q.launch(m, flags...)
 }
 
 // gone returns a node that is about to end.
 func (q *quorum) gone(id int) *member {
-	q.members = slices.DeleteFunc(q.members, func(m *member) bool { return m.place.ID == id })
+	q.members = slices.DeleteFunc(q.members, func(m *member) bool { return m.ID == id })
 	return q.all[id]
 }
 
@@ -190,7 +191,7 @@ func (q *quorum) load(ctx context.Context) (err error) {
 
 // odradek runs a command of ours through a broker.
 func (q *quorum) odradek(args ...string) error {
-	line := append(args, "--bootstrap", q.all[firstBroker+1].place.Clients, "--timeout", "90s")
+	line := append(args, "--bootstrap", q.all[firstBroker+1].Clients, "--timeout", "90s")
 	if out, err := exec.Command(q.binary, line...).CombinedOutput(); err != nil {
 		return fmt.Errorf("odradek %s: %w\n%s", strings.Join(args, " "), err, out)
 	}
@@ -293,19 +294,19 @@ func (q *quorum) add(ctx context.Context, id int, kafkas bool) error {
 	switch {
 	case err != nil:
 	case kafkas:
-		_, err = q.java(quorumTool, "--command-config", q.all[id].config, "--bootstrap-server",
-			q.all[firstBroker].place.Clients, "add-controller")
+		_, err = q.java(quorumTool, "--command-config", q.all[id].Properties, "--bootstrap-server",
+			q.all[firstBroker].Clients, "add-controller")
 	case q.all[int(p.LeaderID)].ours:
 		err = q.odradek("quorum", "add", strconv.Itoa(id))
 	default:
-		err = q.odradek("quorum", "add", strconv.Itoa(id), "--address", q.all[id].place.Controllers)
+		err = q.odradek("quorum", "add", strconv.Itoa(id), "--address", q.all[id].Controllers)
 	}
 	return err
 }
 
 // removeByKafka removes a voter with Kafka's tool, which asks a controller.
 func (q *quorum) removeByKafka(id int, directory string, at int) error {
-	_, err := q.java(quorumTool, "--bootstrap-controller", q.all[at].place.Controllers, "remove-controller",
+	_, err := q.java(quorumTool, "--bootstrap-controller", q.all[at].Controllers, "remove-controller",
 		"--controller-id", strconv.Itoa(id), "--controller-directory-id", directory)
 	return err
 }

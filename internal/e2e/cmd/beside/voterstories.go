@@ -103,7 +103,7 @@ func (q *quorum) grows(ctx context.Context, kafkas ...int) error {
 
 // described looks at what Kafka's tools print of the quorum.
 func (q *quorum) described(voters ...int) error {
-	at := q.all[firstBroker+1].place.Clients
+	at := q.all[firstBroker+1].Clients
 	out, err := q.java(quorumTool, "--bootstrap-server", at, "describe", "--replication")
 	if err != nil {
 		return err
@@ -126,7 +126,7 @@ func (q *quorum) described(voters ...int) error {
 func (q *quorum) initially(ids ...int) []string {
 	var places []testcluster.Place
 	for _, id := range ids {
-		places = append(places, q.all[id].place)
+		places = append(places, q.all[id].Place)
 	}
 	return initialControllers(places)
 }
@@ -230,7 +230,7 @@ func (q *quorum) crossed(ctx context.Context, byKafka bool, how []string, ids []
 		} else if err = q.start(id, how...); err == nil {
 			err = m.Await(ctx, healTime, func(ctx context.Context) bool {
 				_, missing := os.Stat(q.data(id) + "/__cluster_metadata-0/quorum-state")
-				return missing == nil && (len(ids) > 1 || m.place.Ready(ctx))
+				return missing == nil && (len(ids) > 1 || m.Ready(ctx))
 			})
 			err = errors.Join(err, q.stops(id)())
 		}
@@ -250,7 +250,7 @@ func (q *quorum) crossed(ctx context.Context, byKafka bool, how []string, ids []
 func (q *quorum) clear() (err error) {
 	q.client.Close()
 	for len(q.members) > 0 {
-		err = errors.Join(err, q.loseDisk(q.members[0].place.ID))
+		err = errors.Join(err, q.loseDisk(q.members[0].ID))
 	}
 	return err
 }
@@ -260,7 +260,7 @@ func (q *quorum) clear() (err error) {
 func (q *quorum) raised(ctx context.Context, kafkas ...int) error {
 	var named []string
 	for id := 1; id <= 3; id++ {
-		named = append(named, fmt.Sprintf("%d@%s", id, q.all[id].place.Controllers))
+		named = append(named, fmt.Sprintf("%d@%s", id, q.all[id].Controllers))
 	}
 	if err := q.configure("controller.quorum.voters="+strings.Join(named, ","), kafkas...); err != nil {
 		return err

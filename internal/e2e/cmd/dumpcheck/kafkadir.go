@@ -93,8 +93,11 @@ func (c *dirCase) run(binary string, tool *tool, dir string) error {
 	k := &kafka{tool: tool, dir: dir, release: c.release, dynamic: c.dynamic, snapshots: c.snapshots, address: brokers.FreeAddress(), controller: brokers.FreeAddress()}
 	defer func() { _ = end(&k.Broker, syscall.SIGKILL) }()
 	// Little of the metadata log stays, so that Kafka has to go on from a snapshot of ours.
-	n := &node{binary: binary, data: k.data(), address: brokers.FreeAddress(), admin: brokers.FreeAddress(), set: []string{"internal.metadata.log.segment.bytes=500", "metadata.max.retention.bytes=1",
-		"metadata.log.max.record.bytes.between.snapshots=100", "log.cleaner.backoff.ms=200"}}
+	n, err := newNode(binary, k.data(), "internal.metadata.log.segment.bytes=500", "metadata.max.retention.bytes=1",
+		"metadata.log.max.record.bytes.between.snapshots=100", "log.cleaner.backoff.ms=200")
+	if err != nil {
+		return err
+	}
 	defer func() { _ = end(&n.Broker, syscall.SIGKILL) }()
 	if err := k.configure(); err != nil {
 		return err
@@ -228,14 +231,14 @@ func (c *dirCase) openOurs(k *kafka, n *node, before *contents) (*contents, erro
 	ctx, cancel := context.WithTimeout(context.Background(), roundTimeout)
 	defer cancel()
 	if before != nil {
-		now, err := see(ctx, n.address, false)
+		now, err := see(ctx, n.Clients, false)
 		if err == nil {
 			err = now.same(before, true)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("our node on Kafka's directory: %w\n%s", err, tail(once(n.Said())))
 		}
-		if err := before.printsSame(k.tool, n.address); err != nil {
+		if err := before.printsSame(k.tool, n.Clients); err != nil {
 			return nil, fmt.Errorf("our node on Kafka's directory: %w", err)
 		}
 		if err := c.saysWhatIsLeft(n.Said()); err != nil {
@@ -243,14 +246,14 @@ func (c *dirCase) openOurs(k *kafka, n *node, before *contents) (*contents, erro
 		}
 	}
 	if before != nil && c.last == syscall.SIGTERM { // of the others it goes back open
-		if err := k.tool.abortOpen(ctx, n.address, before); err != nil {
+		if err := k.tool.abortOpen(ctx, n.Clients, before); err != nil {
 			return nil, err
 		}
 	}
-	if err := fillOurs(ctx, n.address, before); err != nil {
+	if err := fillOurs(ctx, n.Clients, before); err != nil {
 		return nil, fmt.Errorf("our node's writing: %w\n%s", err, tail(once(n.Said())))
 	}
-	after, err := see(ctx, n.address, false)
+	after, err := see(ctx, n.Clients, false)
 	if err != nil {
 		return nil, err
 	}
@@ -297,7 +300,7 @@ func overJournal(k *kafka, n *node, after *contents) error {
 	if err := n.start(); err != nil {
 		return err
 	}
-	last, err := see(ctx, n.address, false)
+	last, err := see(ctx, n.Clients, false)
 	if err == nil {
 		err = last.same(now, true)
 	}

@@ -65,25 +65,24 @@ func check(binary string, tool *tool) error {
 
 // node is one process of the binary under test.
 type node struct {
-	testcluster.Broker
-	binary  string
-	data    string
-	address string
-	admin   string
-	set     []string // further settings, key=value
+	*testcluster.Node
+}
+
+// newNode prepares a node of a binary on a data directory. set are further settings, key=value.
+func newNode(binary, data string, set ...string) (*node, error) {
+	set = append([]string{"metadata.log.max.record.bytes.between.snapshots=2000"}, set...)
+	n, err := testcluster.Process(binary, testcluster.Config{Dir: data, Settings: set})
+	if err != nil {
+		return nil, err
+	}
+	n.WorkDir = filepath.Dir(data)
+	return &node{n}, nil
 }
 
 // start runs the node and waits until it is ready. What a process before it said is forgotten.
 func (n *node) start() error {
 	n.Broker = testcluster.Broker{Name: "the node"}
-	at := testcluster.Place{Clients: n.address, Admin: n.admin}
-	set := append([]string{"metadata.log.max.record.bytes.between.snapshots=2000"}, n.set...)
-	cmd := exec.Command(n.binary, at.Serve(n.data, nil, set...)...)
-	cmd.Dir = filepath.Dir(n.data)
-	if err := n.Run(cmd); err != nil {
-		return err
-	}
-	return n.Await(context.Background(), startTimeout, at.Ready)
+	return testcluster.Cluster{n.Node}.Start(context.Background(), startTimeout)
 }
 
 // startTimeout bounds a start, and a stop, of either broker.

@@ -64,11 +64,16 @@ func walkMakes(binary, release string, tool *tool, dir string, last syscall.Sign
 	if err := k.configure(); err != nil {
 		return err
 	}
-	ours := func(name, binary string) server {
-		n := &node{binary: binary, data: k.data(), address: brokers.FreeAddress(), admin: brokers.FreeAddress()}
-		return server{name, &n.Broker, n.address, n.start}
+	now, err := newNode(binary, k.data())
+	if err != nil {
+		return err
 	}
-	servers := []server{today: ours("today", binary), released: ours(filepath.Base(release), release),
+	old, err := newNode(release, k.data())
+	if err != nil {
+		return err
+	}
+	ours := func(name string, n *node) server { return server{name, &n.Broker, n.Clients, n.start} }
+	servers := []server{today: ours("today", now), released: ours(filepath.Base(release), old),
 		apache: {"Kafka", &k.Broker, k.address, k.start}}
 	var seen *contents
 	var names []string

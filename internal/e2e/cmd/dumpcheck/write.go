@@ -10,8 +10,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
-
-	"odradek/internal/e2e/brokers"
 )
 
 const (
@@ -39,7 +37,10 @@ type written struct {
 
 // write fills the directory: two rounds of producing with every codec, idempotent and not, with a kill -9 between them; then a clean stop.
 func write(binary, data string) (*written, error) {
-	n := &node{binary: binary, data: data, address: brokers.FreeAddress(), admin: brokers.FreeAddress()}
+	n, err := newNode(binary, data)
+	if err != nil {
+		return nil, err
+	}
 	defer func() { _ = end(&n.Broker, syscall.SIGKILL) }()
 	w := &written{logs: map[string][]entry{}}
 	for round := range 2 {
@@ -47,7 +48,7 @@ func write(binary, data string) (*written, error) {
 			return nil, err
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), roundTimeout)
-		err := w.round(ctx, n.address, round)
+		err := w.round(ctx, n.Clients, round)
 		cancel()
 		if err != nil {
 			return nil, fmt.Errorf("round %d: %w\n%s", round, err, n.Said())

@@ -26,11 +26,8 @@ type layout struct {
 }
 
 type node struct {
-	testcluster.Broker
-	id    int32
-	place testcluster.Place
-	dirs  []string
-	line  func() *exec.Cmd
+	*testcluster.Node
+	id int32
 }
 
 type cluster struct {
@@ -45,16 +42,16 @@ type cluster struct {
 func (r *run) cluster(l layout) *cluster {
 	c := &cluster{run: r, layout: l, dir: must(os.MkdirTemp(r.dir, "cluster-"))}
 	r.atEnd(c.end)
-	places := must(testcluster.Places(l.nodes))
-	var voters []testcluster.Place
+	config := testcluster.Config{Nodes: l.nodes, Dir: c.dir, Directories: max(l.dirs, 1),
+		Settings: []string{"auto.create.topics.enable=false"}}
 	for _, id := range l.voters {
-		voters = append(voters, places[id-1])
+		config.Voters = append(config.Voters, int(id))
 	}
-	for _, at := range places {
-		c.all = append(c.all, c.lay(at, voters))
+	for _, process := range must(testcluster.Processes(c.binary, config)) {
+		c.all = append(c.all, c.lay(process))
 	}
 	for _, n := range c.all[:l.nodes-l.later] {
-		check(n.Run(n.line()))
+		check(n.Start())
 	}
 	client := must(clientlib.New(clientlib.Config{Bootstrap: c.bootstrap(), Timeout: 10 * time.Second}))
 	r.atEnd(client.Close)
@@ -63,27 +60,16 @@ func (r *run) cluster(l layout) *cluster {
 	return c
 }
 
-func (c *cluster) lay(at testcluster.Place, voters []testcluster.Place) *node {
-	n := &node{id: int32(at.ID), place: at}
-	home := filepath.Join(c.dir, fmt.Sprint("n", n.id))
-	check(os.Mkdir(home, 0o755))
-	n.Name, n.File = fmt.Sprint("node ", n.id), home+".log"
-	for i := range max(c.dirs, 1) {
-		n.dirs = append(n.dirs, filepath.Join(home, fmt.Sprint("disk", i+1)))
-	}
-	set := []string{"log.dirs=" + strings.Join(n.dirs, ","), "auto.create.topics.enable=false"}
-	if !slices.Contains(c.voters, n.id) {
-		set = append(set, "process.roles=broker", "listeners=PLAINTEXT://"+at.Clients)
-	}
+func (c *cluster) lay(process *testcluster.Node) *node {
+	n := &node{Node: process, id: int32(process.ID)}
+	check(os.Mkdir(n.Data, 0o755))
+	n.File = n.Data + ".log"
 	if c.set != nil {
-		set = append(set, c.set(n)...)
+		n.Settings = append(n.Settings, c.set(n)...)
 	}
-	args := at.Serve(n.dirs[0], voters, set...)
-	args = slices.Delete(args, 1, 3) // log.dirs says it, not --data
-	n.line = func() *exec.Cmd { return exec.Command(c.binary, args...) }
 	if c.kafka {
-		config := must(testcluster.FormatKafka(c.java, home, at, voters, set...))
-		n.line = func() *exec.Cmd { return c.java("kafka.Kafka", config) }
+		config := must(testcluster.FormatKafka(c.java, n.Data, n.Place, n.Voters, n.AllSettings()...))
+		n.Substitute = func() *exec.Cmd { return c.java("kafka.Kafka", config) }
 	}
 	return n
 }
@@ -106,7 +92,7 @@ func (c *cluster) bootstrap() string {
 	var out []string
 	for _, n := range c.all {
 		if n.Running() {
-			out = append(out, n.place.Clients)
+			out = append(out, n.Clients)
 		}
 	}
 	return strings.Join(out, ",")
@@ -122,7 +108,7 @@ func (c *cluster) awaitBrokers() {
 	}
 	for _, id := range want {
 		n := c.node(id)
-		client := must(clientlib.New(clientlib.Config{Bootstrap: n.place.Clients, Timeout: time.Second}))
+		client := must(clientlib.New(clientlib.Config{Bootstrap: n.Clients, Timeout: time.Second}))
 		check(n.Await(c.ctx, patience, func(ctx context.Context) bool {
 			told, _ := client.Admin().Cluster(ctx)
 			time.Sleep(20 * time.Millisecond)
@@ -134,7 +120,7 @@ func (c *cluster) awaitBrokers() {
 
 func (c *cluster) start(ids ...int32) {
 	for _, id := range ids {
-		check(c.node(id).Run(c.node(id).line()))
+		check(c.node(id).Start())
 	}
 	c.awaitBrokers()
 }

@@ -41,7 +41,7 @@ func (r *run) copyRate() float64 {
 		copied := filepath.Join(c.dir, "copied")
 		plain := timed(func() {
 			c.begin(exec.Command("sh", "-c", `cp -r --reflink=never "$0" "$1" && sync "$1"/* "$1"`,
-				filepath.Join(c.node(1).dirs[0], "one-0"), copied)).ends(0)
+				filepath.Join(c.node(1).LogDirs[0], "one-0"), copied)).ends(0)
 		})
 		check(os.RemoveAll(copied))
 		ours := timed(func() {
@@ -49,7 +49,7 @@ func (r *run) copyRate() float64 {
 			c.awaitInSync("one", 2)
 		})
 		c.reassign("one", 0, 1)
-		c.awaitEmpty(c.node(2).dirs[0])
+		c.awaitEmpty(c.node(2).LogDirs[0])
 		fmt.Printf("  %d MiB: a new replica %.0f MiB/s, cp with fsync %.0f MiB/s\n", copyMiB, ours, plain)
 		ratios = append(ratios, ours/plain)
 	}

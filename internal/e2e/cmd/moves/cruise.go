@@ -29,7 +29,7 @@ func cruisePart(r *run) {
 	holds("remove_broker, while another broker is killed and comes back: %s",
 		strings.TrimSpace(removal.ends(0, "moved 9")))
 	c.awaitNoThrottles()
-	c.awaitEmpty(c.node(4).dirs[0])
+	c.awaitEmpty(c.node(4).LogDirs[0])
 	holds("Strimzi's question: %s",
 		strings.TrimSpace(cruise("in_use", "4").ends(0, "replicas: none; in its directories: none; cordoned: true")))
 
@@ -51,7 +51,7 @@ func cruisePart(r *run) {
 // rulesFit demands that a node has every metric that the recording rules for Cruise Control read.
 func (c *cluster) rulesFit() {
 	rules := string(must(os.ReadFile("../../scripts/cruise-control.rules.yml")))
-	_, page, err := c.node(1).place.Get(c.ctx, "/metrics/detail")
+	_, page, err := c.node(1).Get(c.ctx, "/metrics/detail")
 	check(err)
 	read := regexp.MustCompile(`\b(kafka|odradek)_[a-z_]+\b`).FindAllString(rules, -1)
 	for _, name := range read {

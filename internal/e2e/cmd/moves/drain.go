@@ -49,7 +49,7 @@ func drainPart(r *run) {
 
 	c.start(2)
 	c.odradek("broker drain 4 --throttle 100MB").ends(0, "drained\tbroker 4")
-	c.awaitEmpty(c.node(4).dirs[0])
+	c.awaitEmpty(c.node(4).LogDirs[0])
 	c.awaitNoThrottles()
 	c.odradek("topic create later -p 8 -r 3").ends(0)
 	if on := c.replicasOn(4); len(on) > 0 {
@@ -105,7 +105,7 @@ func (c *cluster) staleProducer() {
 	c.reassign("stale", 0, 3)
 	c.awaitReplicas("stale", 0, 3)
 	c.await("broker 1 drops stale-0", func() string {
-		if slices.Contains(folders(c.node(1).dirs[0]), "stale-0") {
+		if slices.Contains(folders(c.node(1).LogDirs[0]), "stale-0") {
 			return "its folder is there"
 		}
 		return ""

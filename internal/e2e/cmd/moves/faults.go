@@ -77,7 +77,7 @@ func (c *cluster) eligible(inSync func(topic string, ids ...int32)) {
 	c.kill(2)
 	among()
 	c.kill(1)
-	check(os.RemoveAll(c.node(1).dirs[0]))
+	check(os.RemoveAll(c.node(1).LogDirs[0]))
 	c.start(1)
 	c.kill(4)
 	c.awaitPartition(topic, 0, "has no leader", func(p clientlib.Partition) bool { return p.Leader < 0 })

@@ -41,7 +41,7 @@ func (r *reader) follow(title string) {
 		fail("the manual has nothing to type under %q", title)
 	}
 	for _, line := range r.sections[title] {
-		line = strings.ReplaceAll(line, "/disk2/odradek", r.node(2).dirs[1])
+		line = strings.ReplaceAll(line, "/disk2/odradek", r.node(2).LogDirs[1])
 		typed, ours := strings.CutPrefix(line, "odradek ")
 		switch m := service.FindStringSubmatch(line); {
 		case ours:
@@ -54,10 +54,10 @@ func (r *reader) follow(title string) {
 		case m != nil:
 			r.stop(int32(must(strconv.Atoi(m[2]))))
 		case strings.HasPrefix(line, "# mount the new disk"):
-			if has := folders(r.node(2).dirs[1]); len(has) > 0 {
+			if has := folders(r.node(2).LogDirs[1]); len(has) > 0 {
 				fail("the disk that is taken out has %v", has)
 			}
-			check(os.RemoveAll(r.node(2).dirs[1]))
+			check(os.RemoveAll(r.node(2).LogDirs[1]))
 		default:
 			fail("nobody knows how to type %q", line)
 		}
@@ -118,10 +118,10 @@ func (r *reader) unbalance() {
 }
 
 func (r *reader) disks() {
-	second := r.node(2).dirs[1]
+	second := r.node(2).LogDirs[1]
 	had := len(folders(second))
 	r.follow("A disk replaced")
-	if had == 0 || len(folders(second)) > 0 || len(folders(r.node(2).dirs[0])) != 16 {
+	if had == 0 || len(folders(second)) > 0 || len(folders(r.node(2).LogDirs[0])) != 16 {
 		fail("the old disk had %d replicas, the new one has %v", had, folders(second))
 	}
 	holds("A disk replaced: its %d replicas lie on the other disk, and the cluster is healthy", had)

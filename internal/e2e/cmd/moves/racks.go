@@ -31,12 +31,12 @@ func racksPart(r *run) {
 	c := r.cluster(layout{nodes: 2, voters: []int32{1}, set: func(n *node) []string {
 		set := []string{selector, "replica.lag.time.max.ms=3000", "inter.broker.listener.name=BETWEEN",
 			"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,BETWEEN:PLAINTEXT"}
-		clients := "PLAINTEXT://" + n.place.Clients + ",BETWEEN://"
+		clients := "PLAINTEXT://" + n.Clients + ",BETWEEN://"
 		if n.id == 2 {
 			return append(set, "broker.rack=b", "listeners="+clients+brokers.FreeAddress())
 		}
 		return append(set, "broker.rack=a", "advertised.listeners="+clients+between.Addr().String(),
-			"listeners="+clients+between.to+",CONTROLLER://"+n.place.Controllers)
+			"listeners="+clients+between.to+",CONTROLLER://"+n.Controllers)
 	}})
 	var ledgers []*ledger
 	for _, name := range consumers {
@@ -91,7 +91,7 @@ type rackReader struct {
 }
 
 func (c *cluster) consume(name string, l *ledger) *rackReader {
-	at := c.node(1).place.Clients
+	at := c.node(1).Clients
 	var k *command
 	switch name {
 	case "java":
@@ -159,7 +159,7 @@ func (k *rackReader) given() (out []int64) {
 	for _, n := range k.c.all {
 		var bytes float64
 		if n.Running() {
-			_, page, err := n.place.Get(k.c.ctx, "/metrics/detail")
+			_, page, err := n.Get(k.c.ctx, "/metrics/detail")
 			m := series.FindStringSubmatch(page)
 			if check(err); m == nil {
 				fail("broker %d does not tell what it gave of %s", n.id, k.topic)

@@ -97,7 +97,7 @@ func toolPart(r *run) {
 	}
 	for _, c := range sides {
 		c.awaitNoThrottles()
-		if has := folders(c.node(1).dirs[1]); !slices.Contains(has, "t-1") || !slices.Contains(has, "u-0") {
+		if has := folders(c.node(1).LogDirs[1]); !slices.Contains(has, "t-1") || !slices.Contains(has, "u-0") {
 			fail("the second directory of broker 1 has %v", has)
 		}
 	}
@@ -107,7 +107,7 @@ func toolPart(r *run) {
 // gather takes all replicas into the first directories, so that both makes begin alike.
 func (c *cluster) gather() {
 	for _, n := range c.all {
-		c.odradek(fmt.Sprintf("broker drain %d --dir %s", n.id, n.dirs[1])).ends(0, "drained")
+		c.odradek(fmt.Sprintf("broker drain %d --dir %s", n.id, n.LogDirs[1])).ends(0, "drained")
 		c.odradek(fmt.Sprintf("broker undrain %d", n.id)).ends(0, "undrained")
 	}
 }
@@ -123,7 +123,7 @@ var (
 func (c *cluster) tool(n int, step toolStep) string {
 	var mask, fill []string
 	for _, node := range c.all {
-		for i, dir := range node.dirs {
+		for i, dir := range node.LogDirs {
 			name := fmt.Sprintf("DISK-%d-%d", node.id, i+1)
 			mask, fill = append(mask, dir, name), append(fill, name, dir)
 		}
