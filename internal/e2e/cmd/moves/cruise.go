@@ -50,7 +50,7 @@ func cruisePart(r *run) {
 
 // rulesFit demands that a node has every metric that the recording rules for Cruise Control read.
 func (c *cluster) rulesFit() {
-	rules := string(must(os.ReadFile("../../scripts/cruise-control.rules.yml")))
+	rules := string(must(os.ReadFile("../../docs/examples/cruise-control.rules.yml")))
 	_, page, err := c.node(1).Get(c.ctx, "/metrics/detail")
 	check(err)
 	read := regexp.MustCompile(`\b(kafka|odradek)_[a-z_]+\b`).FindAllString(rules, -1)
