@@ -54,3 +54,5 @@ require (
 )
 
 replace odradek => ../..
+
+tool odradek/internal/e2e/cmd

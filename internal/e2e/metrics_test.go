@@ -67,7 +67,7 @@ func (s scraped) matching(query string) (n int) {
 // dashboards are what the panels and variables of two dashboards read, as of August 2026: kafka_exporter's (number 7589) and Strimzi's strimzi-kafka and
 // strimzi-kraft. label! is a label that they select or group by. Left out is what other processes tell: container_* and kubelet_* are Kubernetes's, and
 // strimzi-kraft's raftchannelmetrics_* are of traffic between controllers, which one has none of. kafka_consumergroup_lag and
-// kafka_consumergroup_current_offset are in /metrics/detail alone: TestMetricsPage has them. scripts/boards asks a real Prometheus.
+// kafka_consumergroup_current_offset are in /metrics/detail alone: TestMetricsPage has them. scripts/e2e boards asks a real Prometheus.
 var dashboards = []string{
 	"kafka_topic_partition_current_offset{topic!,partition!}", "kafka_topic_partitions{topic!}", "kafka_brokers", "kafka_topic_partition_oldest_offset{topic!}",
 	"kafka_topic_partition_in_sync_replica{topic!}", "kafka_topic_partition_leader{topic!}", "kafka_topic_partition_leader_is_preferred{topic!}",

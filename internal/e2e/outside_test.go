@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// The tests TestOutside… drive clients that are no Go modules. scripts/foreign-clients runs them, and gets what they need.
+// The tests TestOutside… drive clients that are no Go modules. scripts/e2e foreign-clients runs them, and gets what they need.
 
 // tool runs a script of scripts/ that fetches something and prints where it is, and skips the test where it says that it cannot.
 func tool(t testing.TB, name string, args ...string) string {

@@ -14,10 +14,10 @@ import (
 )
 
 // TestOutsideStreamsOnce has Kafka Streams count records by key, exactly once, while it and the node are killed: what it tells of each key is 1, 2, 3 and so on, without a gap or a repetition. It takes about a
-// minute: scripts/streams-check runs it.
+// minute: scripts/e2e streams-check runs it.
 func TestOutsideStreamsOnce(t *testing.T) {
 	if os.Getenv("STREAMS_CHECK") == "" {
-		t.Skip("scripts/streams-check runs it")
+		t.Skip("scripts/e2e streams-check runs it")
 	}
 	program := javaProgram(t, "JavaOnce")
 	n := start(t, "group.initial.rebalance.delay.ms=0", "group.min.session.timeout.ms=1000")

@@ -21,7 +21,7 @@ import (
 func TestOutsideStreamsCluster(t *testing.T) {
 	length, err := time.ParseDuration(os.Getenv("STREAMS_CHECK"))
 	if err != nil {
-		t.Skip("scripts/streams-check runs it")
+		t.Skip("scripts/e2e streams-check runs it")
 	}
 	program := javaProgram(t, "JavaOnce")
 	path, err := binary()

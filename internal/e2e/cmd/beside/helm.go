@@ -1,4 +1,4 @@
-package main
+package beside
 
 import (
 	"context"
@@ -14,7 +14,7 @@ import (
 
 // upgraded installs what the Helm chart makes with TLS and users, and upgrades it as a StatefulSet
 // does: from the last pod to the first, each when the one before is ready. q.example is a directory
-// with install.yaml and upgrade.yaml: see scripts/chart-check.
+// with install.yaml and upgrade.yaml: see scripts/e2e chart-check.
 func (q *quorum) upgraded(ctx context.Context) error {
 	var releases []*statefulSet
 	for _, name := range []string{"install.yaml", "upgrade.yaml"} {

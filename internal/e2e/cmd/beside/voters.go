@@ -1,4 +1,4 @@
-package main
+package beside
 
 import (
 	"context"
@@ -21,7 +21,7 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// quorum is a cluster of three brokers whose controllers come and go: see scripts/voters-check.
+// quorum is a cluster of three brokers whose controllers come and go: see scripts/e2e voters-check.
 type quorum struct {
 	*cluster
 	all    map[int]*member // by node.id: whoever may run. The members of the cluster are those that do
@@ -50,7 +50,7 @@ var stories = map[string]func(*quorum, context.Context) error{
 func tell(ctx context.Context, p plan) error {
 	story, ok := stories[p.story]
 	if !ok {
-		return fmt.Errorf("there is no story %q: scripts/voters-check names them", p.story)
+		return fmt.Errorf("there is no story %q: scripts/e2e voters-check names them", p.story)
 	}
 	q := &quorum{cluster: &cluster{plan: p}, all: map[int]*member{}}
 	defer q.end()

@@ -1,5 +1,5 @@
-// Boards runs the query of each panel of Grafana boards in a Prometheus that scrapes a node of ours, and names the panels that show nothing. scripts/boards runs it.
-package main
+// Package boards runs the queries of Grafana dashboards against a node's metrics.
+package boards
 
 import (
 	"context"
@@ -36,26 +36,11 @@ const (
 	patience = 3 * time.Minute
 )
 
-func main() {
-	if err := run(os.Args[1:]); err != nil {
-		fmt.Fprintln(os.Stderr, "boards:", err)
-		os.Exit(1)
-	}
-}
-
-func run(args []string) error {
-	if len(args) < 2 {
-		return fmt.Errorf("usage: boards BINARY BOARD.json…")
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+func run(ctx context.Context, binary, dir string, files []string) error {
+	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	dir, err := os.MkdirTemp("", "boards")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
 	admin, at := brokers.FreeAddress(), brokers.FreeAddress()
-	node, err := brokers.StartOdradek(args[0], dir, map[string]string{"admin.listener": admin})
+	node, err := brokers.StartOdradek(binary, dir, map[string]string{"admin.listener": admin})
 	if err != nil {
 		return err
 	}
@@ -72,7 +57,7 @@ func run(args []string) error {
 	if err := use(ctx, node.Address); err != nil {
 		return err
 	}
-	for _, file := range args[1:] {
+	for _, file := range files {
 		if err := board(ctx, "http://"+at, admin, file); err != nil {
 			return fmt.Errorf("%s: %w", file, err)
 		}

@@ -1,43 +1,18 @@
-// Clientcheck runs one script of clientlib's (admin, produce, consume, errors) against a node of ours and against Apache Kafka, and compares what it saw line by line:
-//
-//	go run ./cmd/clientcheck BINARY CLASSPATH
-//
-// Exit code 1: something differs, or a broker did not start.
-package main
+// Package clientcheck compares what clientlib receives from Odradek and from Apache Kafka.
+package clientcheck
 
 import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"odradek/internal/e2e/brokers"
 )
 
-func main() {
-	if len(os.Args) != 3 {
-		fmt.Fprintln(os.Stderr, "usage: clientcheck BINARY CLASSPATH")
-		os.Exit(2)
-	}
-	classpath, err := os.ReadFile(os.Args[2])
-	if err == nil {
-		err = check(os.Args[1], strings.TrimSpace(string(classpath)))
-	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "clientcheck:", err)
-		os.Exit(1)
-	}
-}
-
 // same is what both brokers are told.
 var same = map[string]string{"auto.create.topics.enable": "false", "num.partitions": "2", "message.max.bytes": "200000"}
 
-func check(binary, classpath string) error {
-	dir, err := os.MkdirTemp("", "clientcheck")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
+func check(binary, classpath, dir string) error {
 	for _, name := range []string{"ours", "kafka"} {
 		if err := os.Mkdir(filepath.Join(dir, name), 0o755); err != nil {
 			return err

@@ -1,17 +1,10 @@
-// Clientrace measures the producer and the consumer of clientlib against those of franz-go: the same node, the same records, alternating rounds, medians.
-//
-//	go run ./cmd/clientrace [-rounds N] [-scale PERCENT] [-cpuprofile FILE] BINARY
-//
-// Ratios above 1 mean that ours is faster. Only ratios of one run are worth comparing.
-package main
+// Package clientrace benchmarks clientlib against franz-go.
+package clientrace
 
 import (
 	"context"
-	"flag"
 	"fmt"
-	"os"
 	"runtime"
-	"runtime/pprof"
 	"slices"
 	"time"
 
@@ -46,42 +39,7 @@ type side struct {
 
 var sides = []side{{"clientlib", ourProduce, ourConsume}, {"franz-go", franzProduce, franzConsume}}
 
-func main() {
-	rounds := flag.Int("rounds", 5, "of each cell and side")
-	scale := flag.Int("scale", 100, "percent of the records")
-	profile := flag.String("cpuprofile", "", "of clientlib's runs and franz-go's")
-	only := flag.String("only", "", "a side by its name, for a profile")
-	flag.Parse()
-	if flag.NArg() != 1 {
-		fmt.Fprintln(os.Stderr, "usage: clientrace [-rounds N] [-scale PERCENT] BINARY")
-		os.Exit(2)
-	}
-	if *only != "" {
-		sides = slices.DeleteFunc(sides, func(s side) bool { return s.name != *only })
-	}
-	if *profile != "" {
-		file, err := os.Create(*profile)
-		if err == nil {
-			err = pprof.StartCPUProfile(file)
-		}
-		if err != nil {
-			fmt.Fprintln(os.Stderr, "clientrace:", err)
-			os.Exit(1)
-		}
-		defer pprof.StopCPUProfile()
-	}
-	if err := race(flag.Arg(0), *rounds, *scale); err != nil {
-		fmt.Fprintln(os.Stderr, "clientrace:", err)
-		os.Exit(1)
-	}
-}
-
-func race(binary string, rounds, scale int) error {
-	dir, err := os.MkdirTemp("", "clientrace")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
+func race(binary, dir string, rounds, scale int) error {
 	node, err := brokers.StartOdradek(binary, dir, nil)
 	if err != nil {
 		return err

@@ -1,9 +1,7 @@
-// Command differ sends the same random sequence of requests to Apache Kafka and to a node of ours, and compares what they answer: see scripts/differ.
-package main
+// Package differ compares the responses of Odradek and Apache Kafka to random requests.
+package differ
 
 import (
-	"bytes"
-	"flag"
 	"fmt"
 	"maps"
 	"os"
@@ -24,39 +22,9 @@ var common = map[string]string{
 // kafkaOnly keeps Kafka's own threads from doing something in between.
 var kafkaOnly = map[string]string{"log.cleaner.enable": "false", "log.initial.task.delay.ms": "86400000", "broker.session.timeout.ms": "120000"}
 
-func main() {
-	seed := flag.Uint64("seed", 1, "of the sequence")
-	requests := flag.Int("requests", 2000, "how many")
-	texts := flag.Bool("texts", false, "list the error messages that differ")
-	most := flag.Int("most", 8, "end after so many requests with unexplained differences")
-	rights := flag.Bool("rights", false, "with ACLs: the sequence is a user's who may do some of it")
-	verbose := flag.Bool("v", false, "print each request")
-	flag.Parse()
-	if flag.NArg() != 2 {
-		fmt.Fprintln(os.Stderr, "usage: differ [-seed S] [-requests N] BINARY CLASSPATH-FILE")
-		os.Exit(2)
-	}
-	ok, err := differ(flag.Arg(0), flag.Arg(1), *seed, *requests, *most, *texts, *verbose, *rights)
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "differ:", err)
-	}
-	if err != nil || !ok {
-		os.Exit(1)
-	}
-}
-
 // differ runs one sequence. It reports whether every difference is explained.
-func differ(binary, classpathFile string, seed uint64, requests, most int, texts, verbose, rights bool) (bool, error) {
-	classpath, err := os.ReadFile(classpathFile)
-	if err != nil {
-		return false, err
-	}
-	dir, err := os.MkdirTemp("", "differ")
-	if err != nil {
-		return false, err
-	}
-	defer os.RemoveAll(dir)
-	kafka, ours, end, err := brokers.StartBoth(binary, string(bytes.TrimSpace(classpath)), dir, withRights(rights), kafkaOnly)
+func differ(binary, classpath, dir string, seed uint64, requests, most int, texts, verbose, rights bool) (bool, error) {
+	kafka, ours, end, err := brokers.StartBoth(binary, classpath, dir, withRights(rights), kafkaOnly)
 	defer end()
 	if err != nil {
 		return false, err

@@ -1,12 +1,9 @@
-// Command dumpcheck lets a node write logs and has Apache Kafka's own DumpLogSegments judge every file: see scripts/dump-check.
-package main
+// Package dumpcheck checks that Odradek and Apache Kafka can read each other's files.
+package dumpcheck
 
 import (
-	"bytes"
 	"context"
-	"flag"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"syscall"
@@ -15,37 +12,8 @@ import (
 	"odradek/internal/testcluster"
 )
 
-func main() {
-	cases := flag.String("kafka", "", "check directories that Apache Kafka wrote: names of cases, separated by commas, or all")
-	keep := flag.String("dir", "", "with -kafka: keep the directories below this one")
-	released := flag.String("released", "", "with the case orders: the folder with the binaries of released mains")
-	flag.Parse()
-	if flag.NArg() != 2 {
-		fmt.Fprintln(os.Stderr, "usage: dumpcheck [-kafka CASES [-dir DIR] [-released DIR]] BINARY CLASSPATH-FILE")
-		os.Exit(2)
-	}
-	classpath, err := os.ReadFile(flag.Arg(1))
-	tool := &tool{classpath: string(bytes.TrimSpace(classpath))}
-	switch {
-	case err != nil:
-	case *cases != "":
-		err = checkKafka(flag.Arg(0), tool, *keep, *released, *cases)
-	default:
-		err = check(flag.Arg(0), tool)
-	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "dumpcheck:", err)
-		os.Exit(1)
-	}
-}
-
 // check has a node write a directory and the tool judge it.
-func check(binary string, tool *tool) error {
-	dir, err := os.MkdirTemp("", "dumpcheck")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
+func check(binary string, tool *tool, dir string) error {
 	data := filepath.Join(dir, "data")
 	w, err := write(binary, data)
 	if err != nil {

@@ -1,4 +1,4 @@
-package main
+package dumpcheck
 
 import (
 	"bytes"
@@ -51,15 +51,7 @@ var dirCases = []dirCase{
 
 // checkKafka runs cases: Kafka writes a directory, a node of ours opens it, writes to it and stops, and Kafka opens it again. At each step clients must see the
 // same topics, offsets and records.
-func checkKafka(binary string, tool *tool, keep, released, names string) error {
-	root := keep
-	if root == "" {
-		var err error
-		if root, err = os.MkdirTemp("", "kafkadir"); err != nil {
-			return err
-		}
-		defer os.RemoveAll(root)
-	}
+func checkKafka(binary string, tool *tool, root, released, names string) error {
 	for name := range strings.SplitSeq(names, ",") {
 		known := false
 		for _, c := range dirCases {

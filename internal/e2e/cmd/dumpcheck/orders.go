@@ -1,4 +1,4 @@
-package main
+package dumpcheck
 
 import (
 	"context"
@@ -42,7 +42,7 @@ type server struct {
 func checkOrders(binary, releasedDir string, tool *tool, root string) error {
 	releases, _ := os.ReadDir(releasedDir)
 	if len(releases) == 0 {
-		return fmt.Errorf("no released main is in %q: scripts/kafka-dir-check builds them", releasedDir)
+		return fmt.Errorf("no released main is in %q: scripts/e2e kafka-dir-check builds them", releasedDir)
 	}
 	for _, entry := range releases {
 		release := filepath.Join(releasedDir, entry.Name())

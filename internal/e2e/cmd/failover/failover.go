@@ -1,15 +1,11 @@
-// Command failover kills the leader of a cluster of three again and again under load, and says how long it took until its partitions were written to again: see
-// scripts/failover.
-package main
+// Package failover kills partition leaders under load and measures the failover time.
+package failover
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"os"
-	"os/signal"
 	"path/filepath"
-	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -32,27 +28,6 @@ const (
 	killLimit  = 2 * time.Second        // from the kill, the median
 )
 
-func main() {
-	kills := flag.Int("kills", 10, "leaders to kill")
-	partitions := flag.Int("partitions", 12, "of the topic")
-	rate := flag.Int("rate", 500, "records per second")
-	timed := flag.Bool("timed", true, "whether times above what is demanded count as missed: tests on a busy machine leave that to a measurement")
-	flag.Parse()
-	if flag.NArg() != 1 || *kills < 1 || *partitions < 3 || *rate < 1 {
-		fmt.Fprintln(os.Stderr, "usage: failover [-kills N] [-partitions N] [-rate N] BINARY")
-		os.Exit(2)
-	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	ok, err := run(ctx, flag.Arg(0), *kills, *rate, figures{partitions: *partitions, timed: *timed})
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "failover:", err)
-	}
-	if err != nil || !ok {
-		os.Exit(1)
-	}
-}
-
 // trial is a cluster, its clients and what was measured.
 type trial struct {
 	binary  string
@@ -63,13 +38,9 @@ type trial struct {
 }
 
 // run reports whether every demand was met.
-func run(ctx context.Context, binary string, kills, rate int, f figures) (bool, error) {
+func run(ctx context.Context, binary, dir string, kills, rate int, f figures) (bool, error) {
 	partitions := f.partitions
-	dir, err := os.MkdirTemp("", "failover-")
-	if err != nil {
-		return false, err
-	}
-	defer os.RemoveAll(dir)
+	var err error
 	t := &trial{binary: binary, figures: f}
 	t.cluster, err = brokers.StartCluster(binary, dir, brokers.Loopback(3, dir), nil)
 	defer t.cluster.End()

@@ -1,20 +1,12 @@
 //go:build cgo
 
-// Command history has clients of several makes work on a node that is killed and stopped all the while, writes down what each did and was told, and reads
-// everything at the end: a file for `odradek check`.
-//
-//	go run ./cmd/history [-operations N] [-out FILE] BINARY
-package main
+package history
 
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"os/signal"
-	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -29,31 +21,7 @@ const (
 	partitions = 12
 )
 
-func main() {
-	operations := flag.Int("operations", 100_000, "go on until so many produces have ended")
-	out := flag.String("out", "history.jsonl", "the file that is written")
-	most := flag.Duration("most", 10*time.Minute, "give up after that")
-	flag.Parse()
-	if flag.NArg() != 1 {
-		fmt.Fprintln(os.Stderr, "usage: history [-operations N] [-out FILE] [-most D] BINARY")
-		os.Exit(2)
-	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	ctx, cancel := context.WithTimeout(ctx, *most)
-	defer cancel()
-	if err := run(ctx, flag.Arg(0), *operations, *out); err != nil {
-		fmt.Fprintln(os.Stderr, "history:", err)
-		os.Exit(1)
-	}
-}
-
-func run(ctx context.Context, binary string, operations int, out string) error {
-	dir, err := os.MkdirTemp("", "history-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
+func run(ctx context.Context, binary, dir string, operations int, out string) error {
 	node, err := brokers.StartOdradek(binary, dir, nil)
 	if err != nil {
 		return err

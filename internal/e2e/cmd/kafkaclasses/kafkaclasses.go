@@ -1,9 +1,5 @@
-// Kafkaclasses writes the classes of Apache Kafka's broker and clients, read and checked, into one file beside its jars, from which brokers.Java starts them in half the time:
-//
-//	go run ./cmd/kafkaclasses CLASSPATH
-//
-// It does nothing where the file is there already.
-package main
+// Package kafkaclasses builds the class data sharing archive that brokers.Java uses.
+package kafkaclasses
 
 import (
 	"bufio"
@@ -17,31 +13,12 @@ import (
 	"odradek/internal/e2e/brokers"
 )
 
-func main() {
-	if len(os.Args) != 2 {
-		fmt.Fprintln(os.Stderr, "usage: kafkaclasses CLASSPATH")
-		os.Exit(2)
-	}
-	classpath, err := os.ReadFile(os.Args[1])
-	if err == nil {
-		err = write(strings.TrimSpace(string(classpath)))
-	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "kafkaclasses:", err)
-		os.Exit(1)
-	}
-}
-
-func write(classpath string) error {
+// Write builds the archive for a class path unless it exists. dir is for temporary files.
+func Write(classpath, dir string) error {
 	archive := brokers.Classes(classpath)
 	if _, err := os.Stat(archive); err == nil {
 		return nil
 	}
-	dir, err := os.MkdirTemp("", "kafkaclasses")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
 	list, err := loaded(classpath, dir)
 	if err != nil {
 		return err

@@ -1,17 +1,12 @@
-// Command moves moves partitions between real nodes, with Kafka's tools and with ours, under load
-// and with faults: see scripts/moves.
-package main
+// Package moves tests and measures partition reassignment, under load and with faults.
+package moves
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"slices"
-	"strings"
-	"syscall"
 	"time"
 )
 
@@ -75,7 +70,7 @@ func (r *run) await(what string, missing func() string) {
 // atEnd has something done when the part ends, however it does.
 func (r *run) atEnd(do func()) { r.undo = append(r.undo, do) }
 
-func (r *run) play(p part) (err error) {
+func (r *run) play(p part, parent string) (err error) {
 	defer func() {
 		for _, do := range slices.Backward(r.undo) {
 			do()
@@ -89,52 +84,7 @@ func (r *run) play(p part) (err error) {
 			panic(caught)
 		}
 	}()
-	r.dir = must(filepath.EvalSymlinks(must(os.MkdirTemp("", "moves-"+p.name+"-"))))
+	r.dir = must(filepath.EvalSymlinks(must(os.MkdirTemp(parent, p.name+"-"))))
 	p.run(r)
 	return nil
-}
-
-func usage(why string) {
-	var names []string
-	for _, p := range parts {
-		names = append(names, p.name)
-	}
-	fmt.Fprintf(os.Stderr, "moves: %s\nusage: moves [-classpath FILE] BINARY PART...; parts: %s\n", why,
-		strings.Join(names, " "))
-	os.Exit(2)
-}
-
-func main() {
-	file := flag.String("classpath", "", "the file with the class path of Kafka's jars")
-	flag.Parse()
-	if flag.NArg() < 2 {
-		usage("want a binary and parts")
-	}
-	classpath, unread := os.ReadFile(*file)
-	var chosen []part
-	for _, name := range flag.Args()[1:] {
-		i := slices.IndexFunc(parts, func(p part) bool { return p.name == name })
-		if i < 0 {
-			usage("there is no part " + name)
-		}
-		if parts[i].java && unread != nil {
-			usage(fmt.Sprintf("%s needs Kafka's jars: %v", name, unread))
-		}
-		chosen = append(chosen, parts[i])
-	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	failed := false
-	for _, p := range chosen {
-		fmt.Println(p.name)
-		began := time.Now()
-		r := &run{ctx: ctx, binary: flag.Arg(0), classpath: strings.TrimSpace(string(classpath))}
-		if err := r.play(p); err != nil {
-			fmt.Printf("  FAILED: %v\n", err)
-			failed = true
-		}
-		fmt.Printf("  %.0f s\n", time.Since(began).Seconds())
-	}
-	if stop(); failed {
-		os.Exit(1)
-	}
 }

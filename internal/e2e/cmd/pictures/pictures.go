@@ -1,12 +1,9 @@
-// Pictures takes pictures of pages of a console, wide and narrow, light and dark, and tells what is wider than the window:
-//
-//	go run ./cmd/pictures DIR http://127.0.0.1:9644 /topics /groups
-package main
+// Package pictures takes screenshots of console pages.
+package pictures
 
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -14,26 +11,15 @@ import (
 	"odradek/internal/e2e/browser"
 )
 
-func main() {
-	if err := run(); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-}
-
-func run() error {
-	if len(os.Args) < 4 {
-		return fmt.Errorf("usage: pictures DIR ADDRESS PATH…")
-	}
-	dir, address := os.Args[1], os.Args[2]
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
+func run(ctx context.Context, dir, address string, paths []string) error {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
 	defer cancel()
 	p, err := browser.Open(ctx, browser.Find())
 	if err != nil {
 		return err
 	}
 	defer func() { _ = p.Close() }()
-	for _, path := range os.Args[3:] {
+	for _, path := range paths {
 		name := strings.Trim(strings.Map(func(r rune) rune {
 			if r >= 'a' && r <= 'z' || r >= '0' && r <= '9' {
 				return r

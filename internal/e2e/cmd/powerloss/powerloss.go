@@ -1,10 +1,9 @@
-// Command powerloss copies the disk under a node that is written to, as it is at that moment, starts a node on the copy and looks for every record that was acknowledged before: see scripts/power-loss.
-package main
+// Package powerloss looks for every acknowledged record on a copy of a running node's disk.
+package powerloss
 
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -20,21 +19,6 @@ import (
 )
 
 const topic = "written"
-
-func main() {
-	rounds := flag.Int("rounds", 5, "copies")
-	partitions := flag.Int("partitions", 64, "each with a producer that has one record under way")
-	dir := flag.String("dir", "", "a mounted file system that can copy by reference; disk.img in it is mounted at disk, and holds an ext4")
-	flag.Parse()
-	if flag.NArg() != 1 || *dir == "" {
-		fmt.Fprintln(os.Stderr, "usage: powerloss -dir DIR [-rounds N] [-partitions N] BINARY")
-		os.Exit(2)
-	}
-	if err := run(flag.Arg(0), *dir, *partitions, *rounds); err != nil {
-		fmt.Fprintln(os.Stderr, "powerloss:", err)
-		os.Exit(1)
-	}
-}
 
 // acked is what producers were told, by partition: record n has offset n, for each has one partition and one record under way.
 type acked struct {

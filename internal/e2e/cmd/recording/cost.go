@@ -1,6 +1,4 @@
-// The recordercost command measures what the flight recorder costs: a node with it and one without take
-// batches by turns, and then a profile says which share of the processor time is the recorder's.
-package main
+package recording
 
 import (
 	"context"
@@ -45,25 +43,15 @@ type side struct {
 	client *kgo.Client
 }
 
-func main() {
-	if len(os.Args) != 2 {
-		fmt.Fprintln(os.Stderr, "usage: recordercost BINARY")
-		os.Exit(2)
-	}
-	if err := run(os.Args[1]); err != nil {
-		fmt.Fprintln(os.Stderr, "recordercost:", err)
-		os.Exit(1)
-	}
-}
-
-func run(binary string) error {
+// measureCost produces in turn to a node with the recorder and to one without. A profile then shows
+// the recorder's share of the CPU time.
+func measureCost(binary, parent string) error {
 	var sides [2]side // without, and with
 	for i, most := range []string{"0", "268435456"} {
-		dir, err := os.MkdirTemp("", "recordercost")
+		dir, err := os.MkdirTemp(parent, "node")
 		if err != nil {
 			return err
 		}
-		defer os.RemoveAll(dir)
 		c, err := brokers.StartCluster(binary, dir, brokers.Loopback(1, dir), map[string]string{
 			"recorder.max.bytes": most, "log.retention.bytes": "134217728", "log.segment.bytes": "67108864",
 			"log.retention.check.interval.ms": "200", "log.segment.delete.delay.ms": "0"})

@@ -1,12 +1,10 @@
-// Command stalls writes single records to one topic while something else goes on, and says how long the longest of them took: see scripts/stalls.
-package main
+// Package stalls measures produce latency during disruptive operations.
+package stalls
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -21,36 +19,6 @@ import (
 
 // tookTooLong ends what hangs.
 const tookTooLong = 10 * time.Minute
-
-func main() {
-	partitions := flag.Int("partitions", 2000, "to be made, looked at and deleted")
-	most := flag.Duration("most", 0, "how much longer than undisturbed a record may take; 0: whatever it takes")
-	only := flag.String("only", "", "disturbances whose names contain this")
-	nodes := flag.Int("nodes", 0, "1: a single node alone; 3: the cluster alone; 0: both")
-	flag.Parse()
-	if flag.NArg() != 1 || *partitions < 10 {
-		fmt.Fprintln(os.Stderr, "usage: stalls [-partitions N] [-most TIME] [-only WORD] [-nodes 1|3] BINARY")
-		os.Exit(2)
-	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	ctx, cancel := context.WithTimeout(ctx, tookTooLong)
-	defer cancel()
-	ok := true
-	for _, s := range []*stage{alone(*partitions), among(*partitions)} {
-		if *nodes != 0 && *nodes != s.nodes {
-			continue
-		}
-		well, err := s.run(ctx, flag.Arg(0), *only, *most)
-		if ok = ok && well; err != nil {
-			fmt.Fprintln(os.Stderr, "stalls:", err)
-			os.Exit(1)
-		}
-	}
-	if !ok {
-		os.Exit(1)
-	}
-}
 
 // stage is a number of nodes and what is done to them.
 type stage struct {
@@ -71,9 +39,9 @@ type disturbance struct {
 }
 
 // run starts the nodes, and writes while each disturbance goes on. It reports whether no record took much longer than undisturbed ones.
-func (s *stage) run(ctx context.Context, binary, only string, most time.Duration) (bool, error) {
+func (s *stage) run(ctx context.Context, binary, parent, only string, most time.Duration) (bool, error) {
 	var err error
-	if s.dir, err = os.MkdirTemp("", "stalls-"); err != nil {
+	if s.dir, err = os.MkdirTemp(parent, "stage"); err != nil {
 		return false, err
 	}
 	defer os.RemoveAll(s.dir)

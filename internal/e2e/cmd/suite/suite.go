@@ -1,18 +1,12 @@
-// Suite runs Apache Kafka's own integration tests with our nodes in the place of its servers, and
-// holds what they do against not-passing.txt. scripts/kafka-suite fetches what it needs and says
-// how it is used.
-package main
+// Package suite runs Apache Kafka's integration tests with Odradek in place of its servers, and
+// compares the results with not-passing.txt.
+package suite
 
 import (
 	"context"
-	"errors"
-	"flag"
 	"fmt"
-	"os"
-	"os/signal"
 	"path/filepath"
 	"regexp"
-	"syscall"
 	"time"
 )
 
@@ -22,29 +16,6 @@ type options struct {
 	jobs                      int
 	limit                     time.Duration
 	kafka, once, look, write  bool
-}
-
-func main() {
-	var o options
-	flag.StringVar(&o.binary, "binary", "", "odradek")
-	flag.StringVar(&o.built, "built", "", "directory of the compiled stand-ins")
-	flag.StringVar(&o.jars, "jars", "", "directory of Kafka's jars")
-	flag.StringVar(&o.root, "root", "", "the project's tree")
-	flag.StringVar(&o.results, "results", "", "directory that keeps results and logs; what has a result is not run")
-	flag.StringVar(&o.again, "again", "", "run again the tests whose line in results.tsv this expression finds")
-	flag.IntVar(&o.jobs, "jobs", 4, "classes that run at a time: most of them wait")
-	flag.DurationVar(&o.limit, "limit", 6*time.Minute, "time of one test; a listed one has an eighth of it")
-	flag.BoolVar(&o.kafka, "kafka", false, "run the tests with Kafka's own servers, and list what fails there")
-	flag.BoolVar(&o.once, "once", false, "give no second try to a test that fails and is not listed")
-	flag.BoolVar(&o.look, "look", false, "run nothing: judge the results that there are")
-	flag.BoolVar(&o.write, "write", false, "write the table into docs/COMPATIBILITY.md and the figure into README.md")
-	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	if err := run(ctx, &o, flag.Args()); err != nil {
-		fmt.Fprintln(os.Stderr, "kafka-suite:", err)
-		os.Exit(1)
-	}
 }
 
 func run(ctx context.Context, o *options, names []string) error {
@@ -62,12 +33,6 @@ func run(ctx context.Context, o *options, names []string) error {
 	chosen, err := choose(all, names)
 	if err != nil {
 		return err
-	}
-	temporary := o.results == ""
-	if temporary {
-		if o.results, err = os.MkdirTemp("", "kafka-suite"); err != nil {
-			return err
-		}
 	}
 	results, err := openResults(o.results)
 	if err != nil {
@@ -91,9 +56,6 @@ func run(ctx context.Context, o *options, names []string) error {
 	}
 	if o.write {
 		err = writeDocs(o.root, all, list, results)
-	}
-	if temporary {
-		err = errors.Join(err, os.RemoveAll(o.results))
 	}
 	return err
 }

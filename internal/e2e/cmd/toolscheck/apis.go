@@ -1,4 +1,4 @@
-package main
+package toolscheck
 
 import (
 	"fmt"
@@ -10,7 +10,7 @@ import (
 
 const (
 	page       = "../../docs/COMPATIBILITY.md"
-	apisBegin  = "<!-- apis: written by scripts/tools-check BINARY -rewrite -->\n"
+	apisBegin  = "<!-- apis: written by scripts/e2e tools-check BINARY -rewrite -->\n"
 	apisEnd    = "<!-- apis: end -->\n"
 	notServed  = "none"
 	apisOfTool = "kafka-broker-api-versions"
@@ -71,7 +71,7 @@ func checkAPIs(printed [2]output, rewrite bool) error {
 	case rewrite:
 		return os.WriteFile(page, []byte(before+apisBegin+table+apisEnd+after), 0o644)
 	case old != table:
-		return fmt.Errorf("%s does not say what %s prints: scripts/tools-check BINARY -rewrite", page, apisOfTool)
+		return fmt.Errorf("%s does not say what %s prints: scripts/e2e tools-check BINARY -rewrite", page, apisOfTool)
 	}
 	return nil
 }

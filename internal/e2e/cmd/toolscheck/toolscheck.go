@@ -1,11 +1,8 @@
-// Command toolscheck runs a script of Apache Kafka's own command line tools against Apache Kafka and against a node of ours, and compares what they print: see
-// scripts/tools-check.
-package main
+// Package toolscheck compares the output of Kafka's command-line tools on Odradek and Apache Kafka.
+package toolscheck
 
 import (
-	"bytes"
 	_ "embed"
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -26,39 +23,12 @@ var common = map[string]string{"num.partitions": "2", "log.retention.check.inter
 // kafkaOnly keeps Kafka's own threads from doing something in between.
 var kafkaOnly = map[string]string{"log.initial.task.delay.ms": "86400000"}
 
-func main() {
-	verbose := flag.Bool("v", false, "print what each command prints")
-	rewrite := flag.Bool("rewrite", false, "write the table of requests in docs/COMPATIBILITY.md anew")
-	flag.Parse()
-	if flag.NArg() != 2 {
-		fmt.Fprintln(os.Stderr, "usage: toolscheck [-v] [-rewrite] BINARY CLASSPATH-FILE")
-		os.Exit(2)
-	}
-	ok, err := check(flag.Arg(0), flag.Arg(1), *verbose, *rewrite)
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "toolscheck:", err)
-	}
-	if err != nil || !ok {
-		os.Exit(1)
-	}
-}
-
 // check runs the script. It reports whether every difference is explained.
-func check(binary, classpathFile string, verbose, rewrite bool) (bool, error) {
+func check(binary, classpath, dir string, verbose, rewrite bool) (bool, error) {
 	commands, err := parse(script)
 	if err != nil {
 		return false, err
 	}
-	content, err := os.ReadFile(classpathFile)
-	if err != nil {
-		return false, err
-	}
-	classpath := string(bytes.TrimSpace(content))
-	dir, err := os.MkdirTemp("", "toolscheck")
-	if err != nil {
-		return false, err
-	}
-	defer os.RemoveAll(dir)
 	if classpath, err = compile(classpath, dir); err != nil {
 		return false, err
 	}

@@ -1,6 +1,6 @@
 //go:build cgo
 
-package main
+package torture
 
 import (
 	"bufio"
@@ -28,7 +28,7 @@ func startRelay(enter []string, pairs ...string) (*relay, error) {
 	if err != nil {
 		return nil, err
 	}
-	line := append(append(append([]string{}, enter...), self, "relay"), pairs...)
+	line := append(append(append([]string{}, enter...), self, "torture-relay"), pairs...)
 	r := &relay{cmd: exec.Command(line[0], line[1:]...)}
 	r.cmd.Stderr = os.Stderr
 	if r.in, err = r.cmd.StdinPipe(); err != nil {

@@ -1,22 +1,17 @@
 //go:build cgo
 
-// Command torture has clients of three makes work on a cluster of three nodes in network namespaces, which are killed, held up, cut off and filled up all the
-// while, and has what they saw judged: see scripts/torture.
-package main
+package torture
 
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"maps"
 	"os"
 	"os/exec"
-	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -27,33 +22,10 @@ import (
 	"odradek/internal/e2e/histories"
 )
 
-const partitions = 6
-
-func main() {
-	if len(os.Args) > 2 && os.Args[1] == "relay" {
-		if err := runRelay(os.Args[2:]); err != nil {
-			fmt.Fprintln(os.Stderr, "relay:", err)
-			os.Exit(1)
-		}
-		return
-	}
-	lasts := flag.Duration("for", time.Minute, "how long faults are made")
-	round := flag.Duration("round", 90*time.Second, "how long one history is")
-	tag := flag.String("tag", "odt", "begins the names of namespaces, links and mounts")
-	subnet := flag.String("subnet", "10.77.77", "the first three numbers of the nodes' addresses")
-	dir := flag.String("dir", "", "where data and histories go")
-	flag.Parse()
-	if flag.NArg() != 1 || *dir == "" {
-		fmt.Fprintln(os.Stderr, "usage: torture -dir DIR [-for D] [-round D] [-tag NAME] [-subnet A.B.C] BINARY")
-		os.Exit(2)
-	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	if err := run(ctx, flag.Arg(0), *dir, *tag, *subnet, *lasts, *round); err != nil {
-		fmt.Fprintln(os.Stderr, "torture:", err)
-		os.Exit(1)
-	}
-}
+const (
+	haveCgo    = true
+	partitions = 6
+)
 
 // torture is a cluster, what is done to it, and what was counted.
 type torture struct {

@@ -1,0 +1,158 @@
+package recording
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
+
+	"odradek/internal/testcluster"
+)
+
+// Exit codes of odradek sim and odradek replay.
+const (
+	exitViolation = 22
+	exitDiverged  = 23
+)
+
+// hangTimeout only ends a start or a stop that hangs.
+const hangTimeout = time.Minute
+
+// incident starts a node of a binary, produces to it, and kills it.
+func (c *check) incident(ctx context.Context, binary string) (*testcluster.Node, error) {
+	n, err := testcluster.Process(binary, testcluster.Config{Dir: filepath.Join(c.Dir, "data")})
+	if err != nil {
+		return nil, err
+	}
+	defer testcluster.Cluster{n}.Kill()
+	if err := (testcluster.Cluster{n}).Start(ctx, hangTimeout); err != nil {
+		return nil, err
+	}
+	cli := func(input, line string) (string, error) {
+		cmd := exec.CommandContext(ctx, c.binary, append(strings.Fields(line), "--bootstrap", n.Clients)...)
+		cmd.Stdin = strings.NewReader(input)
+		out, err := cmd.CombinedOutput()
+		if err != nil {
+			err = fmt.Errorf("odradek %s: %w\n%s", line, err, out)
+		}
+		return string(out), err
+	}
+	if _, err := cli("", "topic create orders -p 2"); err != nil {
+		if topics, _ := cli("", "topic list"); !strings.Contains(topics, "orders") {
+			return nil, err
+		}
+	}
+	records := ""
+	for i := range 10 {
+		records += fmt.Sprintln(i + 1)
+		if _, err := cli(records, "produce orders -X acks=1 -X enable.idempotence=false"); err != nil {
+			return nil, err
+		}
+	}
+	return n, n.Kill()
+}
+
+// expect runs a command, prints the last lines of its output, and checks its exit code.
+func (c *check) expect(ctx context.Context, code, lines int, line ...string) (string, error) {
+	fmt.Println("$", strings.ReplaceAll(strings.Join(line, " "), c.Dir+"/", ""))
+	cmd := exec.CommandContext(ctx, line[0], line[1:]...)
+	out, err := cmd.CombinedOutput()
+	if cmd.ProcessState == nil {
+		return "", err
+	}
+	all := strings.Split(strings.TrimRight(string(out), "\n"), "\n")
+	for _, text := range all[max(0, len(all)-lines):] {
+		fmt.Printf("%.240s\n", text)
+	}
+	if got := cmd.ProcessState.ExitCode(); got != code {
+		return "", fmt.Errorf("exit code %d, want %d", got, code)
+	}
+	return string(out), nil
+}
+
+// planted records an incident of a binary with a planted bug.
+func (c *check) planted(ctx context.Context) error {
+	broken := filepath.Join(c.Dir, "broken")
+	if err := c.Command(ctx, "go", "-C", c.Tree("."), "run", "./sim/planted", "--only", "own-end-is-the-written-end",
+		"--build", broken, "--node").Run(); err != nil {
+		return fmt.Errorf("planting the bug: %w", err)
+	}
+	n, err := c.incident(ctx, broken)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(testcluster.Cluster{n}.Start(ctx, hangTimeout), n.Stop(hangTimeout)); err != nil {
+		return err
+	}
+	_, err = c.expect(ctx, 0, 6, c.binary, "recording", "save", "--ring", n.Data+".recording", "--out", c.Dir)
+	if err != nil {
+		return err
+	}
+	return c.reproduce(ctx, broken, filepath.Join(c.Dir, "node-1.odr"))
+}
+
+var failedSeed = regexp.MustCompile(`(?m)^FAILED seed (\d+)`)
+
+// reproduce checks that a recording yields a seed that fails with the bug and passes without it.
+func (c *check) reproduce(ctx context.Context, broken, recording string) error {
+	sim := func(binary string, code, lines int, flags ...string) (string, error) {
+		return c.expect(ctx, code, lines, append([]string{binary, "sim", "--recording", recording}, flags...)...)
+	}
+	if _, err := sim(broken, exitViolation, 6); err != nil {
+		return err
+	}
+	out, err := sim(broken, exitViolation, 2, "--seeds", "0-19")
+	if err != nil {
+		return err
+	}
+	seed := failedSeed.FindStringSubmatch(out)
+	if seed == nil {
+		return errors.New("the sweep failed without naming a seed")
+	}
+	if _, err := sim(broken, exitViolation, 2, "--seed", seed[1]); err != nil {
+		return err
+	}
+	fmt.Println("without the bug:")
+	for _, flags := range [][]string{{"--seed", seed[1]}, {"--seeds", "0-99"}} {
+		if _, err := sim(c.binary, 0, 1, flags...); err != nil {
+			return err
+		}
+	}
+	_, err = c.expect(ctx, exitDiverged, 12, c.binary, "replay", recording)
+	return err
+}
+
+// released checks that this build replays a recording of the latest release, and reports where the
+// two diverge.
+func (c *check) released(ctx context.Context) error {
+	commits, err := c.Releases()
+	if err != nil {
+		return err
+	}
+	tree, err := c.Extract(ctx, commits[len(commits)-1])
+	if err != nil {
+		return err
+	}
+	graft := c.Command(ctx, c.Tree("internal/promises/recorder/graft"), tree)
+	graft.Dir = c.Tree(".")
+	if err := graft.Run(); err != nil {
+		return fmt.Errorf("adding the recorder to the release: %w", err)
+	}
+	old := filepath.Join(c.Dir, "old")
+	if err := c.Build(ctx, tree, old); err != nil {
+		return err
+	}
+	n, err := c.incident(ctx, old)
+	if err != nil {
+		return err
+	}
+	out, err := c.expect(ctx, exitDiverged, 20, c.binary, "replay", n.Data+".recording")
+	if err == nil && !strings.Contains(out, "decides otherwise") {
+		err = errors.New("the replay does not report a different decision")
+	}
+	return err
+}
