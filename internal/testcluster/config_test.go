@@ -57,6 +57,9 @@ func TestInProcess(t *testing.T) {
 	var first string
 	t.Run("cluster", func(t *testing.T) {
 		c := InProcess(t, Config{Nodes: 2, Voters: []int{1}, Dir: dir, Directories: 2})
+		if voter := c.Node(1); voter.Address() != voter.spec.Clients {
+			t.Errorf("the address of the voter is %s, want %s", voter.Address(), voter.spec.Clients)
+		}
 		second := c.Node(2).Address()
 		if first = c.Node(1).Address(); !listens(first) || !listens(second) {
 			t.Fatal("a node does not listen")

@@ -99,8 +99,15 @@ func (n *LocalNode) start(ctx context.Context, adjust []func(int, *runtime.Optio
 	return err
 }
 
-// Address returns the address of the node's first listener.
-func (n *LocalNode) Address() string { return n.Endpoints()[0].Addr.String() }
+// Address returns the address of the node's first listener for clients, or "" if it has none.
+func (n *LocalNode) Address() string {
+	for _, e := range n.Endpoints() {
+		if e.Listener != "CONTROLLER" {
+			return e.Addr.String()
+		}
+	}
+	return ""
+}
 
 // Stop shuts the node down gracefully. It does nothing if the node is not running.
 func (n *LocalNode) Stop() error {
