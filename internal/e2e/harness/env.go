@@ -66,6 +66,15 @@ func (e *Env) ParseBinary(least, most int) (binary string, args []string, err er
 	return binary, args[1:], err
 }
 
+// ParseComparison is Parse for a subcommand that compares the binary under test, its only argument,
+// with the newest Apache Kafka.
+func (e *Env) ParseComparison(ctx context.Context) (binary, classpath string, err error) {
+	if binary, _, err = e.ParseBinary(0, 0); err == nil {
+		classpath, err = e.Classpath(ctx)
+	}
+	return binary, classpath, err
+}
+
 // Binary returns the absolute path of an executable that an argument names.
 func (e *Env) Binary(arg string) (string, error) {
 	path, err := exec.LookPath(e.Path(arg))

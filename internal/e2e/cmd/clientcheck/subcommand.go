@@ -21,11 +21,7 @@ Exit code 3: Kafka's jars are not available.`,
 }
 
 func command(ctx context.Context, env *harness.Env) error {
-	binary, _, err := env.ParseBinary(0, 0)
-	if err != nil {
-		return err
-	}
-	classpath, err := env.Classpath(ctx)
+	binary, classpath, err := env.ParseComparison(ctx)
 	if err != nil {
 		return err
 	}

@@ -26,11 +26,7 @@ func command(ctx context.Context, env *harness.Env) error {
 	most := env.Flags.Int("most", 8, "stop after this many requests with undocumented differences")
 	rights := env.Flags.Bool("rights", false, "send the requests as a user whose ACLs allow only some of them")
 	verbose := env.Flags.Bool("v", false, "print each request")
-	binary, _, err := env.ParseBinary(0, 0)
-	if err != nil {
-		return err
-	}
-	classpath, err := env.Classpath(ctx)
+	binary, classpath, err := env.ParseComparison(ctx)
 	if err != nil {
 		return err
 	}

@@ -23,11 +23,7 @@ Exit code 3: Kafka's jars or the Java compiler are not available.`,
 func subcommand(ctx context.Context, env *harness.Env) error {
 	verbose := env.Flags.Bool("v", false, "print the output of each command")
 	rewrite := env.Flags.Bool("rewrite", false, "regenerate the table of supported requests in the docs")
-	binary, _, err := env.ParseBinary(0, 0)
-	if err != nil {
-		return err
-	}
-	classpath, err := env.Classpath(ctx)
+	binary, classpath, err := env.ParseComparison(ctx)
 	if err != nil {
 		return err
 	}
