@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -12,7 +13,8 @@ import (
 )
 
 // promised are the packages that programs are written against: clientlib, the judges, and what clientlib's functions take and return.
-var promised = []string{"clientlib", "clientlib/proto", "core/api", "core/errcode", "core/record", "linearizability"}
+var promised = []string{"clientlib", "clientlib/proto", "core/api", "core/errcode", "core/record", "linearizability",
+	"clientlib/odradektest", "clientlib/balance", "clientlib/moves", "clientlib/health", "clientlib/lag"}
 
 // checkPackages compares what the promised packages export, as the compiler sees it.
 func checkPackages(ctx context.Context, r *run) error {
@@ -23,6 +25,9 @@ func checkPackages(ctx context.Context, r *run) error {
 	}
 	tool = strings.TrimSpace(tool)
 	for _, pkg := range promised {
+		if _, err := os.Stat(filepath.Join(r.released.dir, pkg)); errors.Is(err, fs.ErrNotExist) {
+			continue // the package is newer than this release
+		}
 		old := filepath.Join(r.work, strings.ReplaceAll(pkg, "/", "-")+".export")
 		if _, err := output(ctx, r.released.dir, tool, "-w", old, "odradek/"+pkg); err != nil {
 			return err
