@@ -111,7 +111,7 @@ func TestDelegationTokens(t *testing.T) {
 		return errors.Is(err, kerr.DelegationTokenNotFound)
 	})
 	for _, m := range cluster.Nodes {
-		n := &node{admin: m.Place.Admin}
+		n := &node{Node: m.Node, admin: m.Place.Admin}
 		keepsSecrets(t, n, base64.StdEncoding.EncodeToString(token.HMAC))
 		if said := m.Said(); strings.Contains(said, delegationKey) ||
 			strings.Contains(said, base64.StdEncoding.EncodeToString(token.HMAC)) {
