@@ -123,7 +123,13 @@ func (n *node) cli(args ...string) (code int, output string) {
 	ctx, cancel := context.WithTimeout(n.t.Context(), patience)
 	defer cancel()
 	args = append(slices.Clone(args), "--bootstrap", n.Clients)
-	out, err := exec.CommandContext(ctx, binary, args...).CombinedOutput()
+	path, err := filepath.Abs(binary)
+	if err != nil {
+		n.t.Fatal(err)
+	}
+	cmd := exec.CommandContext(ctx, path, args...)
+	cmd.Dir = n.t.TempDir() // a reassignment writes its undo file there
+	out, err := cmd.CombinedOutput()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		return exit.ExitCode(), string(out)
 	} else if err != nil {
