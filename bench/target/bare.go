@@ -7,20 +7,20 @@ import (
 	"os/exec"
 
 	"odradek/bench/kafka"
-	"odradek/node/process"
+	"odradek/internal/testcluster"
 )
 
 // Bare is a Fake with a Ring in a process of its own: this program, started again.
 type Bare struct {
 	running
 	dir   string
-	place process.Place
+	place testcluster.Place
 }
 
 // NewBare describes one that is not started yet.
 func NewBare(dir string) *Bare {
 	b := &Bare{dir: dir}
-	b.Broker.Name = b.Name()
+	b.Broker = &testcluster.Broker{Name: b.Name()}
 	return b
 }
 
