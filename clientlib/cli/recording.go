@@ -17,7 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
-	"odradek/core/recording/archive"
+	"odradek/disk/archive"
 	"odradek/node/weborigin"
 )
 

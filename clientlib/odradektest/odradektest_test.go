@@ -15,7 +15,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
-	"odradek/core/recording/archive"
+	"odradek/disk/archive"
 )
 
 func TestMain(m *testing.M) {

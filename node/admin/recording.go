@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"odradek/core/recording/archive"
+	"odradek/disk/archive"
 	"odradek/node/recorder"
 	"odradek/node/weborigin"
 )

@@ -18,9 +18,9 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/recording"
-	"odradek/core/recording/archive"
 	"odradek/core/security"
 	"odradek/core/stream"
+	"odradek/disk/archive"
 	"odradek/node/interop/brokers"
 )
 

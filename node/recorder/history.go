@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"odradek/core/recording"
-	"odradek/core/recording/archive"
+	"odradek/disk/archive"
 )
 
 const (

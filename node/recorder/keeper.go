@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"odradek/core/recording/archive"
+	"odradek/disk/archive"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/osfs"
 )

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"odradek/core/recording/archive"
+	"odradek/disk/archive"
 )
 
 // To pack a piece takes a processor for a tenth of a second, and requests would wait for it. So it is

@@ -11,7 +11,7 @@ import (
 
 	"odradek/core/mask"
 	"odradek/core/recording"
-	"odradek/core/recording/archive"
+	"odradek/disk/archive"
 	"odradek/disk/vfs/osfs"
 )
 

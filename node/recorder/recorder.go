@@ -21,8 +21,8 @@ import (
 	"odradek/core/contract"
 	"odradek/core/mask"
 	"odradek/core/recording"
-	"odradek/core/recording/archive"
 	"odradek/core/recording/values"
+	"odradek/disk/archive"
 	"odradek/disk/vfs"
 	"odradek/node/buildinfo"
 )

@@ -18,7 +18,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/recording"
-	"odradek/core/recording/archive"
+	"odradek/disk/archive"
 )
 
 // feeder gives a recorder events of a second each, which no core takes.

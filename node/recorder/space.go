@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"odradek/core/logdir"
-	"odradek/core/recording/archive"
+	"odradek/disk/archive"
 )
 
 // spaceInterval is how often the keeper measures the free space of the recording's disk.

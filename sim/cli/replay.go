@@ -15,7 +15,7 @@ import (
 
 	"odradek/core/record"
 	"odradek/core/recording"
-	"odradek/core/recording/archive"
+	"odradek/disk/archive"
 	"odradek/sim/story"
 )
 

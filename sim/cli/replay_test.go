@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/core/recording"
-	"odradek/core/recording/archive"
+	"odradek/disk/archive"
 	"odradek/sim"
 	"odradek/sim/story"
 )

@@ -14,7 +14,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/core/recording"
-	"odradek/core/recording/archive"
+	"odradek/disk/archive"
 	"odradek/sim/replay"
 )
 
