@@ -1,4 +1,4 @@
-// Package access holds who asks for something, and what right each request takes.
+// Package access holds principals and the ACL rules that apply to them.
 package access
 
 import "strings"

@@ -9,8 +9,8 @@ import (
 
 	"odradek/core/api"
 	"odradek/core/errcode"
-	"odradek/core/errorresponse"
 	"odradek/core/image"
+	"odradek/core/request"
 )
 
 // elsewhere are the keys that no controller decides: the broker, the quorum or the committed image answers.
@@ -38,8 +38,8 @@ func TestOperationsAreWhole(t *testing.T) {
 			t.Errorf("%s: it has a row: %t, it is decided elsewhere: %t", r.Name, ok, known)
 		} else if ok && lacks(&o) != "" {
 			t.Errorf("%s: its row lacks %s", r.Name, lacks(&o))
-		} else if ok && errorresponse.Of(kmsg.RequestForKey(int16(r.Key)), errcode.None, nil) == nil {
-			t.Errorf("%s: it cannot be refused: core/errorresponse has no row for it", r.Name)
+		} else if ok && request.ErrorResponse(kmsg.RequestForKey(int16(r.Key)), errcode.None, nil) == nil {
+			t.Errorf("%s: it cannot be refused: core/request has no row for it", r.Name)
 		}
 	}
 	o := Operations[api.CreateTopics]
@@ -79,7 +79,7 @@ func TestRefusalsHaveEveryPart(t *testing.T) {
 		answer := o.Refuse(state(t), img, req)
 		o.Fail(answer, errcode.NotController)
 		codes := 0
-		errorresponse.Parts(answer, func(code *int16, message **string) {
+		request.VisitErrors(answer, func(code *int16, message **string) {
 			if codes++; errcode.Code(*code) != errcode.NotController || message != nil && *message != nil {
 				t.Errorf("%s: a part says %v", kmsg.NameForKey(int16(key)), errcode.Code(*code))
 			}

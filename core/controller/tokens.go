@@ -9,6 +9,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/core/request"
 	"odradek/core/security"
 )
 
@@ -37,7 +38,7 @@ func (s *State) tokenIDs(img *image.Image) map[string]string {
 func (s *State) CreateDelegationToken(img *image.Image,
 	req *kmsg.CreateDelegationTokenRequest) ([]image.Record, *kmsg.CreateDelegationTokenResponse) {
 	resp := req.ResponseKind().(*kmsg.CreateDelegationTokenResponse)
-	asker, owner, d := s.Asker.Principal, access.TokenOwner(req, &s.Asker), s.Config.Delegation
+	asker, owner, d := s.Asker.Principal, request.TokenOwner(req, &s.Asker), s.Config.Delegation
 	resp.PrincipalType, resp.PrincipalName = owner.Type, owner.Name
 	resp.TokenRequesterPrincipalType, resp.TokenRequesterPrincipalName = asker.Type, asker.Name
 	t := &image.DelegationTokenRecord{Owner: owner.String(), Requester: asker.String(), IssueTimestamp: s.Wall}

@@ -5,9 +5,9 @@ import (
 
 	"odradek/core/api"
 	"odradek/core/errcode"
-	"odradek/core/errorresponse"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/core/request"
 )
 
 // Quorum is what decisions need to know of the metadata quorum.
@@ -28,7 +28,7 @@ func (s *State) voters() []record.NodeID {
 // byQuorum stands in the rows of requests that brokers send on like the others, and that the leader
 // of the quorum decides, not the controller.
 func byQuorum[Q kmsg.Request](_ *State, _ *image.Image, req Q) ([]image.Record, kmsg.Response) {
-	return nil, errorresponse.Of(req, errcode.NotLeaderOrFollower, nil)
+	return nil, request.ErrorResponse(req, errcode.NotLeaderOrFollower, nil)
 }
 
 // NotLeader is the code by which a node says that another one decides a request.

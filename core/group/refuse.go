@@ -4,17 +4,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/errcode"
-	"odradek/core/errorresponse"
+	"odradek/core/request"
 )
 
 // Refuse answers a request for which no shard is there to ask: the partition is led elsewhere, has
 // no leader, or is still being loaded.
-func Refuse(request kmsg.Request, code errcode.Code) kmsg.Response {
-	if _, ok := request.(*kmsg.HeartbeatRequest); ok && code == errcode.CoordinatorLoadInProgress {
-		return request.ResponseKind() // the member is probably in the group: it need not join again
+func Refuse(req kmsg.Request, code errcode.Code) kmsg.Response {
+	if _, ok := req.(*kmsg.HeartbeatRequest); ok && code == errcode.CoordinatorLoadInProgress {
+		return req.ResponseKind() // the member is probably in the group: it need not join again
 	}
-	resp := errorresponse.Of(request, code, nil)
-	if q, ok := request.(*kmsg.JoinGroupRequest); ok {
+	resp := request.ErrorResponse(req, code, nil)
+	if q, ok := req.(*kmsg.JoinGroupRequest); ok {
 		resp.(*kmsg.JoinGroupResponse).MemberID = q.MemberID
 	}
 	return resp
@@ -23,6 +23,6 @@ func Refuse(request kmsg.Request, code errcode.Code) kmsg.Response {
 // Fail turns an answer into a refusal: what it says did not come to be committed, or the leadership
 // was lost. It keeps what the answer is about.
 func Fail(resp kmsg.Response, code errcode.Code) kmsg.Response {
-	errorresponse.Fail(resp, code)
+	request.Fail(resp, code)
 	return resp
 }

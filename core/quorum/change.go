@@ -8,9 +8,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/errcode"
-	"odradek/core/errorresponse"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/core/request"
 )
 
 // A leader changes the voters by one at a time (KIP-853): then each majority of the old set meets
@@ -50,7 +50,7 @@ func (q *Quorum) answer(f *Facts, token uint64, req kmsg.Request, r refusal) {
 	if r.why != "" {
 		message = &r.why
 	}
-	q.reply(f, token, errorresponse.Of(req, r.code, message))
+	q.reply(f, token, request.ErrorResponse(req, r.code, message))
 }
 
 // AddVoter takes a request to make an observer a voter. lacking names a node that could not follow

@@ -5,7 +5,7 @@ import (
 
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
-	"odradek/core/errorresponse"
+	"odradek/core/request"
 )
 
 // Split cuts a request into what each place has to answer: one transactional id at a time, so that none waits for what another
@@ -61,13 +61,13 @@ func Merge(all, part kmsg.Response) {
 
 // Refuse answers a request for which no shard is there to ask: the partition is led elsewhere, has
 // no leader, or is still being loaded.
-func Refuse(request kmsg.Request, code errcode.Code) kmsg.Response {
-	return errorresponse.Of(request, code, nil)
+func Refuse(req kmsg.Request, code errcode.Code) kmsg.Response {
+	return request.ErrorResponse(req, code, nil)
 }
 
 // Fail turns an answer into a refusal: what it says did not come to be committed, or the leadership
 // was lost. It keeps what the answer is about.
 func Fail(resp kmsg.Response, code errcode.Code) kmsg.Response {
-	errorresponse.Fail(resp, code)
+	request.Fail(resp, code)
 	return resp
 }

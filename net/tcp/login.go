@@ -5,10 +5,10 @@ import (
 	"log/slog"
 	"time"
 
-	"odradek/core/access"
 	"odradek/core/errcode"
 	"odradek/core/prng"
 	"odradek/core/record"
+	"odradek/core/request"
 )
 
 // loginMax is how long a client may take until it has logged in.
@@ -52,7 +52,7 @@ func (c *conn) loggedIn() {
 func (s *Server) Refusals() (logins, requests int64) { return s.refusedLogins.Load(), s.denied.Load() }
 
 // audit tells operators who has changed something, each time; and who was refused something or failed, as far as that does not fill the log.
-func (s *Server) audit(a *access.Act) {
+func (s *Server) audit(a *request.Act) {
 	args := []any{"user", a.Who.Principal.String(), "host", a.Who.Host, "listener", a.Who.Listener, "request", a.What.String()}
 	if len(a.Denied) > 0 {
 		s.denied.Add(1)

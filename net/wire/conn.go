@@ -17,6 +17,7 @@ import (
 	"odradek/core/prng"
 	"odradek/core/quota"
 	"odradek/core/record"
+	"odradek/core/request"
 	"odradek/core/security"
 )
 
@@ -79,10 +80,10 @@ type slot struct {
 	tags        bool // the response's header has tagged fields
 	silent      bool // acks=0: success is not answered
 	done        bool
-	after       access.After         // what the rules do with the answer; nil: nothing
+	after       request.After        // what the rules do with the answer; nil: nothing
 	refused     []api.FetchPartition // of a Fetch: those that the client may not read
 	rules       *access.Rules        // of a Fetch: by which it was judged
-	audit       *access.Act          // what is told to operators with the answer; nil: nothing
+	audit       *request.Act         // what is told to operators with the answer; nil: nothing
 	ends        string               // why the connection closes behind the answer; empty: it does not
 	envelope    *envelope            // in which the request came; nil: it came as it is
 	bill        bill                 // what quotas count of it; zero: nothing
@@ -109,7 +110,7 @@ type Conn struct {
 	clientID string
 	light    bool // DecodeLight is at work
 	rights   rights
-	denied   *access.Act            // what the request that is being decoded was refused for the first time
+	denied   *request.Act           // what the request that is being decoded was refused for the first time
 	ready    []api.ProducePartition // of the frame that it has given up: they must not be prepared twice
 
 	// The answering half.
@@ -313,8 +314,8 @@ func (c *Conn) decodeCold(env *Env, f Frame, v *Verdict) error {
 
 // take judges a request other than Produce and Fetch, and answers it if the image can.
 func (c *Conn) take(env *Env, req *contract.Request, v *Verdict) error {
-	if access.BarredFromTokens(req.Key, &req.Subject) {
-		v.Request, v.slot.done, v.slot.reply.Body = req, true, access.Refuse(req.Body, errcode.TokenRequestNotAllowed)
+	if request.BarredFromTokens(req.Key, &req.Subject) {
+		v.Request, v.slot.done, v.slot.reply.Body = req, true, request.Refuse(req.Body, errcode.TokenRequestNotAllowed)
 		return nil
 	}
 	v.Request, v.Submit = req, true
@@ -372,12 +373,12 @@ func (c *Conn) Reply(r *contract.Reply) error {
 
 // Outgoing is one response. What it names is valid until the next call of Next.
 type Outgoing struct {
-	Pieces []Piece     // none: there is only MuteMs, for a Produce with acks=0
-	Audit  *access.Act // what is told of it to operators; nil: nothing
-	MuteMs int32       // read nothing for so long, after sending (KIP-219)
-	Close  bool        // nothing to send: close the connection, because of Reason
-	Login  bool        // Close: of a login that was refused
-	Reason string      // for Close
+	Pieces []Piece      // none: there is only MuteMs, for a Produce with acks=0
+	Audit  *request.Act // what is told of it to operators; nil: nothing
+	MuteMs int32        // read nothing for so long, after sending (KIP-219)
+	Close  bool         // nothing to send: close the connection, because of Reason
+	Login  bool         // Close: of a login that was refused
+	Reason string       // for Close
 }
 
 // Next returns the next response in the order of requests, if it is there. Answers to acks=0 are dropped; a failure of one closes the connection,

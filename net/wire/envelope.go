@@ -9,7 +9,7 @@ import (
 	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/errcode"
-	"odradek/core/errorresponse"
+	"odradek/core/request"
 )
 
 // Brokers of Apache Kafka wrap what their clients ask of the controller in an Envelope (KIP-590), which
@@ -121,7 +121,7 @@ func (e *envelope) wrap(answer kmsg.Response) kmsg.Response {
 	if _, ok := answer.(*kmsg.DescribeQuorumResponse); ok {
 		elsewhere = errcode.NotLeaderOrFollower
 	}
-	errorresponse.Parts(answer, func(code *int16, _ **string) {
+	request.VisitErrors(answer, func(code *int16, _ **string) {
 		if errcode.Code(*code) == elsewhere {
 			out.ErrorCode = int16(errcode.NotController)
 		}

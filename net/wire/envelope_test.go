@@ -10,8 +10,8 @@ import (
 	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/errcode"
-	"odradek/core/errorresponse"
 	"odradek/core/image"
+	"odradek/core/request"
 )
 
 // enveloped is a request as a broker of Kafka's sends it on for a user at 10.0.0.7.
@@ -144,7 +144,7 @@ func TestEnvelope(t *testing.T) {
 func TestForwardedHaveParts(t *testing.T) {
 	for _, r := range api.ByController {
 		if req := kmsg.RequestForKey(int16(r.Key)); forwarded(r.Key) &&
-			errorresponse.Of(req, errcode.NotController, nil) == nil {
+			request.ErrorResponse(req, errcode.NotController, nil) == nil {
 			t.Errorf("%v has none", r.Key)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/core/request"
 )
 
 // Authorize has env judge requests by the ACLs of its image; settings that are nil let everybody do everything. The rules of the env before are taken over while the ACLs are the same. Until
@@ -71,7 +72,7 @@ func (c *Conn) may(rules *access.Rules, key api.Key, operation kmsg.ACLOperation
 		return true
 	}
 	if c.denied == nil {
-		c.denied = &access.Act{Who: c.subject, What: key}
+		c.denied = &request.Act{Who: c.subject, What: key}
 	}
 	c.denied.Deny(operation, kmsg.ACLResourceTypeTopic, topic)
 	return false
@@ -80,7 +81,8 @@ func (c *Conn) may(rules *access.Rules, key api.Key, operation kmsg.ACLOperation
 // judge judges a request other than Produce and Fetch. done: it is answered.
 func (c *Conn) judge(env *Env, req *contract.Request, v *Verdict) (done bool, err error) {
 	subject := req.Subject
-	j := &access.Judge{Rules: env.Rules, Subject: &subject, Image: env.Image, Self: env.Self, AtController: c.info.Control, AutoCreate: env.Creates, Act: access.ActOf(&subject, req.Body)}
+	j := &request.Judge{Rules: env.Rules, Subject: &subject, Image: env.Image, Self: env.Self,
+		AtController: c.info.Control, AutoCreate: env.Creates, Act: request.ActOf(&subject, req.Body)}
 	refused, after, ok := j.Request(req.Body)
 	v.slot.audit = j.Act
 	switch {

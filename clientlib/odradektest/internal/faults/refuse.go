@@ -8,7 +8,7 @@ import (
 
 	"odradek/core/api"
 	"odradek/core/errcode"
-	"odradek/core/errorresponse"
+	"odradek/core/request"
 )
 
 // mirrored are requests that a node never refuses as a whole. Their answers have a code for each
@@ -25,7 +25,7 @@ func refusable(key api.Key) bool {
 
 // refusal answers all of a request with a code; nil: there is no such answer.
 func refusal(req kmsg.Request, code errcode.Code) kmsg.Response {
-	if resp := errorresponse.Of(req, code, nil); resp != nil {
+	if resp := request.ErrorResponse(req, code, nil); resp != nil {
 		return resp
 	}
 	resp := req.ResponseKind()

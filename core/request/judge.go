@@ -1,20 +1,20 @@
-package access
+package request
 
 import (
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/core/errcode"
-	"odradek/core/errorresponse"
 	"odradek/core/image"
 )
 
 // Judge says what a client may have of its request, by the rows of Needs. What it may not is taken out of the request, and its answer tells so.
 type Judge struct {
-	Rules        *Rules
-	Subject      *Subject
+	Rules        *access.Rules
+	Subject      *access.Subject
 	Image        *image.Image
 	Self         string // number of this broker
 	AtController bool   // the request came to a listener of the controller's
@@ -67,7 +67,7 @@ func (j *Judge) whole(needs []Need, req kmsg.Request, name string) (refused kmsg
 func (j *Judge) has(n *Need, name string) bool {
 	if slices.ContainsFunc(n.Any, func(r Right) bool {
 		if r.On == cluster {
-			return j.Rules.Allows(j.Subject, r.Operation, cluster, ClusterName)
+			return j.Rules.Allows(j.Subject, r.Operation, cluster, access.ClusterName)
 		}
 		return j.Rules.Allows(j.Subject, r.Operation, r.On, name)
 	}) {
@@ -76,7 +76,7 @@ func (j *Judge) has(n *Need, name string) bool {
 	if n.Told != Filter && n.When != Configs {
 		last := n.Any[len(n.Any)-1]
 		if last.On == cluster {
-			name = ClusterName
+			name = access.ClusterName
 		}
 		j.deny(last, name)
 	}
@@ -121,10 +121,10 @@ func (j *Judge) operations(on kmsg.ACLResourceType, name string) int32 {
 
 // clusterOperations are the bits that answers tell about the cluster: none to who may not describe it.
 func (j *Judge) clusterOperations() int32 {
-	if !j.Rules.Allows(j.Subject, describe, cluster, ClusterName) {
+	if !j.Rules.Allows(j.Subject, describe, cluster, access.ClusterName) {
 		return 0
 	}
-	return j.operations(cluster, ClusterName)
+	return j.operations(cluster, access.ClusterName)
 }
 
 // notAsked is what answers tell of rights that nobody has asked for.
@@ -143,7 +143,7 @@ func Refuse(req kmsg.Request, code errcode.Code) kmsg.Response {
 		said := refusal(code)
 		message = &said
 	}
-	return errorresponse.Of(req, code, message)
+	return ErrorResponse(req, code, message)
 }
 
 // refusal is Kafka's sentence for a code.

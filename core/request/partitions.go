@@ -1,9 +1,6 @@
-package errorresponse
+package request
 
 import "github.com/twmb/franz-go/pkg/kmsg"
-
-// notAsked is what answers tell of rights that nobody has asked for.
-const notAsked int32 = -1 << 31
 
 func nameCommit(q *kmsg.OffsetCommitRequest, r *kmsg.OffsetCommitResponse) {
 	for _, t := range q.Topics {

@@ -1,7 +1,7 @@
-// Package errorresponse makes answers that refuse all of a request, as Kafka's getErrorResponse
+// Package request makes answers that refuse all of a request, as Kafka's getErrorResponse
 // does. Kafka's answers have no common place for an error: some have one code, others one for each
 // topic, group or partition that was asked for.
-package errorresponse
+package request
 
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -25,9 +25,9 @@ type form struct {
 	clear func(kmsg.Response)
 }
 
-// Of answers a request with one error for all of it. It is nil for a request that has no such
+// ErrorResponse answers a request with one error for all of it. It is nil for a request that has no such
 // answer.
-func Of(req kmsg.Request, code errcode.Code, message *string) kmsg.Response {
+func ErrorResponse(req kmsg.Request, code errcode.Code, message *string) kmsg.Response {
 	f, ok := forms[api.Key(req.Key())]
 	if !ok {
 		return nil
@@ -60,8 +60,8 @@ func (f *form) fail(resp kmsg.Response, code errcode.Code, message *string) {
 	})
 }
 
-// Parts visits each part of an answer that has a code.
-func Parts(resp kmsg.Response, visit Visit) {
+// VisitErrors visits each part of an answer that has a code.
+func VisitErrors(resp kmsg.Response, visit Visit) {
 	f := forms[api.Key(resp.Key())]
 	f.parts(resp, visit)
 }

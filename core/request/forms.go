@@ -1,4 +1,4 @@
-package errorresponse
+package request
 
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"

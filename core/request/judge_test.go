@@ -1,4 +1,4 @@
-package access
+package request
 
 import (
 	"reflect"
@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/core/errcode"
 	"odradek/core/image"
@@ -80,11 +81,11 @@ func TestEveryKeyIsJudged(t *testing.T) {
 					r.Resources[0].ResourceType = kmsg.ConfigResourceTypeTopic
 				}
 				for _, may := range []bool{false, true} {
-					settings := &Settings{}
+					settings := &access.Settings{}
 					if may {
-						settings.SuperUsers = []Principal{{"User", "alice"}}
+						settings.SuperUsers = []access.Principal{{Type: "User", Name: "alice"}}
 					}
-					got := judgedCodes(t, &Judge{Rules: NewRules(settings, image.Empty(), true), Subject: user("alice"), Image: image.Empty(), AtController: atController}, req)
+					got := judgedCodes(t, &Judge{Rules: access.NewRules(settings, image.Empty(), true), Subject: user("alice"), Image: image.Empty(), AtController: atController}, req)
 					refused := !may && (!slices.Contains(open, row.Key) || row.Key == api.DescribeCluster && atController)
 					if row.Key >= api.CreateDelegationToken && row.Key <= api.DescribeDelegationToken {
 						// One's own tokens take no right, and only version 3 names another owner.
@@ -128,7 +129,7 @@ func judgedCodes(t *testing.T, j *Judge, req kmsg.Request) (out []errcode.Code) 
 
 // A key without a row is not served.
 func TestUnknownKeysAreNotServed(t *testing.T) {
-	j := &Judge{Rules: NewRules(&Settings{SuperUsers: []Principal{{"User", "root"}}}, image.Empty(), true), Subject: user("root"), Image: image.Empty()}
+	j := &Judge{Rules: access.NewRules(&access.Settings{SuperUsers: []access.Principal{{Type: "User", Name: "root"}}}, image.Empty(), true), Subject: user("root"), Image: image.Empty()}
 	if _, _, ok := j.Request(kmsg.NewPtrShareFetchRequest()); ok {
 		t.Error("ShareFetch is served, and nobody has said who may ask for it")
 	}
@@ -140,7 +141,7 @@ func TestSyncGroupWithoutProtocol(t *testing.T) {
 		req := kmsg.NewPtrSyncGroupRequest()
 		req.SetVersion(version)
 		req.Group = "g"
-		got := judgedCodes(t, &Judge{Rules: NewRules(&Settings{}, image.Empty(), true), Subject: user("alice"), Image: image.Empty()}, req)
+		got := judgedCodes(t, &Judge{Rules: access.NewRules(&access.Settings{}, image.Empty(), true), Subject: user("alice"), Image: image.Empty()}, req)
 		if !slices.Equal(got, []errcode.Code{want}) {
 			t.Errorf("version %d: %v, want %v", version, got, want)
 		}
@@ -154,9 +155,13 @@ func TestWrongBeforeRefused(t *testing.T) {
 	producers := kmsg.NewPtrDescribeProducersRequest()
 	producers.Topics = []kmsg.DescribeProducersRequestTopic{{Topic: "b/d", Partitions: []int32{0}}}
 	for _, req := range []kmsg.Request{coordinator, producers} {
-		judge := &Judge{Rules: NewRules(&Settings{}, image.Empty(), true), Subject: user("alice"), Image: image.Empty()}
+		judge := &Judge{Rules: access.NewRules(&access.Settings{}, image.Empty(), true), Subject: user("alice"), Image: image.Empty()}
 		if got := judgedCodes(t, judge, req); len(got) > 0 {
 			t.Errorf("%s: refused with %v", kmsg.NameForKey(req.Key()), got)
 		}
 	}
+}
+
+func user(name string) *access.Subject {
+	return &access.Subject{Principal: access.Principal{Type: "User", Name: name}, Host: "10.0.0.1"}
 }

@@ -1,4 +1,4 @@
-package errorresponse
+package request
 
 import (
 	"slices"
@@ -28,8 +28,8 @@ func TestForms(t *testing.T) {
 	for range 100 * len(keys) {
 		req, why := drawer.Request(), "why"
 		name := kmsg.NameForKey(req.Key())
-		resp := Of(req, errcode.NotCoordinator, &why)
-		Parts(resp, func(code *int16, message **string) {
+		resp := ErrorResponse(req, errcode.NotCoordinator, &why)
+		VisitErrors(resp, func(code *int16, message **string) {
 			if parts[name]++; errcode.Code(*code) != errcode.NotCoordinator || message != nil && *message != &why {
 				t.Fatalf("%s: a part of %+v says nothing", name, resp)
 			}
@@ -38,7 +38,7 @@ func TestForms(t *testing.T) {
 			t.Fatalf("%s: version %d is answered in %d", name, req.GetVersion(), resp.GetVersion())
 		}
 		Fail(resp, errcode.NotController)
-		Parts(resp, func(code *int16, message **string) {
+		VisitErrors(resp, func(code *int16, message **string) {
 			if errcode.Code(*code) != errcode.NotController || message != nil && *message != nil {
 				t.Fatalf("%s: a part of %+v is not taken back", name, resp)
 			}
@@ -59,7 +59,7 @@ func TestFailForgets(t *testing.T) {
 	if Fail(list, errcode.NotCoordinator); list.Version != 4 || list.Groups != nil {
 		t.Errorf("a list: %+v", list)
 	}
-	if Of(kmsg.NewPtrProduceRequest(), errcode.NotCoordinator, nil) != nil {
+	if ErrorResponse(kmsg.NewPtrProduceRequest(), errcode.NotCoordinator, nil) != nil {
 		t.Error("a Produce, which has other structs, is answered")
 	}
 }

@@ -1,8 +1,9 @@
-package access
+package request
 
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/access"
 	"odradek/core/errcode"
 )
 
@@ -215,8 +216,8 @@ func initProducerID(j *Judge, needs []Need, r kmsg.Request) (kmsg.Response, Afte
 		return nil, nil
 	}
 	n := need(needs, Others, topic)
-	if !j.Rules.Allows(j.Subject, idempotentWrite, cluster, ClusterName) && !j.Rules.AllowsAny(j.Subject, write, topic) {
-		j.deny(n.Any[0], ClusterName)
+	if !j.Rules.Allows(j.Subject, idempotentWrite, cluster, access.ClusterName) && !j.Rules.AllowsAny(j.Subject, write, topic) {
+		j.deny(n.Any[0], access.ClusterName)
 		return Refuse(req, n.Code), nil
 	}
 	return nil, nil

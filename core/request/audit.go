@@ -1,18 +1,18 @@
-package access
+package request
 
 import (
 	"cmp"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/core/errcode"
-	"odradek/core/errorresponse"
 )
 
 // Act is what somebody has changed, or wanted to, as operators are told.
 type Act struct {
-	Who  Subject
+	Who  access.Subject
 	What api.Key
 	On   []string // names of what it was about, the first ones
 	More int      // how many further names there are
@@ -46,7 +46,7 @@ func (a *Act) Deny(operation kmsg.ACLOperation, on kmsg.ACLResourceType, name st
 }
 
 // ActOf tells of a request that changes something for others; nil: it does not. Values of configurations are not told: they may be passwords.
-func ActOf(who *Subject, req kmsg.Request) *Act {
+func ActOf(who *access.Subject, req kmsg.Request) *Act {
 	a := &Act{Who: *who, What: api.Key(req.Key()), Changes: true}
 	switch r := req.(type) {
 	case *kmsg.CreateTopicsRequest:
@@ -173,7 +173,7 @@ func (a *Act) Outcome(resp kmsg.Response) {
 	case *kmsg.UnregisterBrokerResponse, *kmsg.CreateDelegationTokenResponse, *kmsg.RenewDelegationTokenResponse,
 		*kmsg.ExpireDelegationTokenResponse, *kmsg.AlterClientQuotasResponse, *kmsg.AlterPartitionAssignmentsResponse,
 		*kmsg.AddRaftVoterResponse, *kmsg.RemoveRaftVoterResponse, *kmsg.UnregisterControllerResponse:
-		errorresponse.Parts(resp, func(code *int16, _ **string) { note(*code) })
+		VisitErrors(resp, func(code *int16, _ **string) { note(*code) })
 	}
 }
 
