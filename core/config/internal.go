@@ -8,9 +8,6 @@ const TransactionsTopic = "__transaction_state"
 
 // InternalTopic reports whether a topic is one that only coordinators write to. Clients read it.
 func InternalTopic(name string) bool {
-	switch name {
-	case GroupsTopic, TransactionsTopic, "__share_group_state":
-		return true
-	}
-	return false
+	_, served := CoordinatorOfTopic(name)
+	return served || name == "__share_group_state"
 }

@@ -9,6 +9,7 @@ import (
 
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
+	"odradek/core/request"
 )
 
 func TestListGroups(t *testing.T) {
@@ -178,13 +179,14 @@ func requests() []kmsg.Request {
 // goes to the client.
 func TestRefuse(t *testing.T) {
 	for _, q := range requests() {
-		r := Refuse(q, errcode.NotCoordinator)
+		r := request.CoordinatorError(q, errcode.NotCoordinator)
 		code := []byte{0, byte(errcode.NotCoordinator)}
 		if body := r.AppendTo(nil); !slices.Contains(windows(body), string(code)) || r.GetVersion() != q.GetVersion() {
 			t.Errorf("%s of version %d is refused with %x", kmsg.NameForKey(q.Key()), q.GetVersion(), body)
 		}
 	}
-	if r := Refuse(heartbeat("g", "m", 1), errcode.CoordinatorLoadInProgress).(*kmsg.HeartbeatResponse); r.ErrorCode != 0 {
+	loading := request.CoordinatorError(heartbeat("g", "m", 1), errcode.CoordinatorLoadInProgress)
+	if r := loading.(*kmsg.HeartbeatResponse); r.ErrorCode != 0 {
 		t.Errorf("a heartbeat during a load is answered %v", errcode.Code(r.ErrorCode))
 	}
 }
@@ -200,7 +202,7 @@ func windows(b []byte) (pairs []string) {
 func TestSplit(t *testing.T) {
 	b := newBroker(t, Defaults())
 	for _, q := range requests() {
-		parts := Split(q, coordinator.Among(50))
+		parts := request.Split(q, coordinator.Among(50))
 		var all kmsg.Response
 		groups := 0
 		for _, part := range parts {
@@ -209,7 +211,7 @@ func TestSplit(t *testing.T) {
 			if all == nil {
 				all = r
 			} else {
-				Merge(all, r)
+				request.Merge(all, r)
 			}
 		}
 		switch r := all.(type) {
@@ -233,7 +235,7 @@ func TestSplit(t *testing.T) {
 	}
 	one, failed := &kmsg.ListGroupsResponse{Groups: make([]kmsg.ListGroupsResponseGroup,
 		1)}, &kmsg.ListGroupsResponse{ErrorCode: 14}
-	if Merge(one, failed); one.ErrorCode != 14 || one.Groups != nil {
+	if request.Merge(one, failed); one.ErrorCode != 14 || one.Groups != nil {
 		t.Errorf("with a shard that still loads the list is %+v", one)
 	}
 }

@@ -570,3 +570,16 @@ func byTopic(list []place) (out []topicPlaces) {
 	}
 	return out
 }
+
+// owned says what a client has, as a heartbeat of the other protocol would. An eager one has
+// given up all that it had.
+func owned(in *coordinator.In, subscription *kmsg.ConsumerMemberMetadata) *kmsg.ConsumerGroupHeartbeatRequest {
+	q := &kmsg.ConsumerGroupHeartbeatRequest{Topics: []kmsg.ConsumerGroupHeartbeatRequestTopic{}}
+	for _, t := range subscription.OwnedPartitions {
+		if there, ok := in.Image.Topic(t.Topic); ok {
+			q.Topics = append(q.Topics,
+				kmsg.ConsumerGroupHeartbeatRequestTopic{TopicID: there.ID, Partitions: t.Partitions})
+		}
+	}
+	return q
+}

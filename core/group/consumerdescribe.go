@@ -8,6 +8,7 @@ import (
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
 	"odradek/core/image"
+	"odradek/core/request"
 )
 
 // stateName is the group's state, under Kafka's names.
@@ -28,7 +29,7 @@ func (cg *consumerGroup) stateName() string {
 
 func (s *Shard) describeConsumers(in *coordinator.In, token uint64, q *kmsg.ConsumerGroupDescribeRequest, out *coordinator.Out) {
 	if s.config.ClassicOnly || in.Image.Feature(image.GroupVersion) == 0 {
-		reply(out, token, coordinator.NoWait, Refuse(q, errcode.UnsupportedVersion))
+		reply(out, token, coordinator.NoWait, request.CoordinatorError(q, errcode.UnsupportedVersion))
 		return
 	}
 	resp := &kmsg.ConsumerGroupDescribeResponse{Version: q.Version}
@@ -86,51 +87,10 @@ func describedPlaces(img *image.Image, list []place) (a kmsg.Assignment) {
 	return a
 }
 
-// checkCommit reports whether the group takes commits from this member. What it may commit in an earlier epoch is for checkOwner.
-func (cg *consumerGroup) checkCommit(q *kmsg.OffsetCommitRequest, transaction bool) errcode.Code {
-	if q.Generation < 0 && (len(cg.order) == 0 || transaction && q.MemberID == "" && q.InstanceID == nil) {
-		return errcode.None
-	}
-	m := cg.member(q.MemberID)
-	switch {
-	case m == nil:
-		return unknownMemberID
-	case !transaction && m.classic == nil && q.Version < 9:
-		return errcode.UnsupportedVersion
-	case q.Generation > m.epoch:
-		return m.notOf(transaction && q.Version < 10)
-	}
-	return errcode.None
-}
-
 // notOf refuses what is not of the member's epoch. Clients of the classic protocol and of transactions do not know the newer error.
 func (m *consumerMember) notOf(oldRequest bool) errcode.Code {
 	if m.classic != nil || oldRequest {
 		return illegalGeneration
 	}
 	return staleMemberEpoch
-}
-
-// checkFetch reports whether a member may ask for offsets; from version 9 on it can say who it is.
-func (g *group) checkFetch(q *kmsg.OffsetFetchRequestGroup) errcode.Code {
-	if code := g.checkOther(); code != errcode.None {
-		return code
-	}
-	if q.MemberID == nil && q.MemberEpoch < 0 {
-		return errcode.None
-	}
-	if g.elsewhere() == streamsGroup {
-		return unknownMemberID
-	}
-	if g == nil || g.consumer == nil {
-		return errcode.None
-	}
-	m := g.consumer.member(text(q.MemberID))
-	if m == nil {
-		return unknownMemberID
-	}
-	if q.MemberEpoch != m.epoch {
-		return m.notOf(false)
-	}
-	return errcode.None
 }

@@ -7,6 +7,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/core/request"
 )
 
 // fetchOffsets answers for one group, or from version 8 on for several. A group that is not known
@@ -34,7 +35,7 @@ func (s *Shard) fetchOffsets(in *coordinator.In, token uint64, q *kmsg.OffsetFet
 			Partitions: q.Topics[i].Partitions}
 	}
 	if code := s.groups[q.Group].checkOther(); code != errcode.None {
-		reply(out, token, coordinator.ScopeOf(q.Group), Refuse(q, code))
+		reply(out, token, coordinator.ScopeOf(q.Group), request.CoordinatorError(q, code))
 		return
 	}
 	for _, t := range s.fetchGroup(in.Image, q, &asked).Topics {
@@ -133,4 +134,28 @@ func noOffset(partition int32, code errcode.Code) kmsg.OffsetFetchResponseGroupT
 	metadata := ""
 	return kmsg.OffsetFetchResponseGroupTopicPartition{Partition: partition, Offset: -1, LeaderEpoch: -1,
 		Metadata: &metadata, ErrorCode: int16(code)}
+}
+
+// checkFetch reports whether a member may ask for offsets; from version 9 on it can say who it is.
+func (g *group) checkFetch(q *kmsg.OffsetFetchRequestGroup) errcode.Code {
+	if code := g.checkOther(); code != errcode.None {
+		return code
+	}
+	if q.MemberID == nil && q.MemberEpoch < 0 {
+		return errcode.None
+	}
+	if g.elsewhere() == streamsGroup {
+		return unknownMemberID
+	}
+	if g == nil || g.consumer == nil {
+		return errcode.None
+	}
+	m := g.consumer.member(text(q.MemberID))
+	if m == nil {
+		return unknownMemberID
+	}
+	if q.MemberEpoch != m.epoch {
+		return m.notOf(false)
+	}
+	return errcode.None
 }

@@ -1,10 +1,7 @@
 package group
 
 import (
-	"bytes"
 	"slices"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
@@ -144,49 +141,6 @@ func (ms *membership) count(m *member, by int) {
 	}
 }
 
-// update replaces what a member can do, and for how long it is waited for.
-func (ms *membership) update(m *member, q *kmsg.JoinGroupRequest) {
-	ms.count(m, -1)
-	m.protocols = ms.protocolsOf(q)
-	ms.count(m, 1)
-	m.sessionMs, m.rebalanceMs = q.SessionTimeoutMillis, rebalanceTimeout(q)
-}
-
-// protocolsOf copies a request's protocols, whose bytes lie in the connection's buffer. What the
-// leader has as well is shared with it.
-func (ms *membership) protocolsOf(q *kmsg.JoinGroupRequest) []protocol {
-	protocols := make([]protocol, 0, len(q.Protocols))
-	for i := range q.Protocols {
-		p := &q.Protocols[i]
-		if slices.ContainsFunc(protocols, func(o protocol) bool { return o.name == p.Name }) {
-			continue
-		}
-		var same []byte
-		if ms.leader != nil {
-			same = ms.leader.metadata(p.Name)
-		}
-		protocols = append(protocols, protocol{p.Name, keep(p.Metadata, same)})
-	}
-	return protocols
-}
-
-// Version 0 has no rebalance timeout.
-func rebalanceTimeout(q *kmsg.JoinGroupRequest) int32 {
-	if q.Version == 0 {
-		return q.SessionTimeoutMillis
-	}
-	return q.RebalanceTimeoutMillis
-}
-
-// accepts reports whether somebody with these protocols can work with all who are there.
-func (ms *membership) accepts(q *kmsg.JoinGroupRequest) bool {
-	if ms == nil || ms.state == Empty {
-		return q.ProtocolType != "" && len(q.Protocols) > 0
-	}
-	known := func(p kmsg.JoinGroupRequestProtocol) bool { return ms.support[p.Name] == len(ms.order) }
-	return ms.protocolType == q.ProtocolType && slices.ContainsFunc(q.Protocols, known)
-}
-
 // choose returns the protocol of the next generation: of those that all members know, each votes
 // for the one that it prefers. If two have as many votes, the leader's order decides.
 func (ms *membership) choose() string {
@@ -236,14 +190,6 @@ func (m *member) metadata(name string) []byte {
 	return nil
 }
 
-// matches reports whether a request has the same protocols, byte for byte. What a cooperative
-// consumer owns is among the bytes.
-func (m *member) matches(q *kmsg.JoinGroupRequest) bool {
-	return slices.EqualFunc(m.protocols, q.Protocols, func(p protocol, o kmsg.JoinGroupRequestProtocol) bool {
-		return p.name == o.Name && bytes.Equal(p.metadata, o.Metadata)
-	})
-}
-
 // check finds out whether a member id and an instance id belong to one another and to the group.
 func (ms *membership) check(memberID string, instanceID *string) (*member, errcode.Code) {
 	if ms == nil {
@@ -262,23 +208,6 @@ func (ms *membership) check(memberID string, instanceID *string) (*member, errco
 		return m, errcode.None
 	}
 	return nil, unknownMemberID
-}
-
-// awaitJoin keeps a Join until the join phase is complete. An older one of the same member is told
-// to come again; its client has given up on it.
-func (g *group) awaitJoin(m *member, token uint64, version int16, out *coordinator.Out) {
-	g.answerJoin(m, joinError(m.join.version, m.id, rebalanceInProgress), out)
-	m.join = waiting{token, version, true}
-	g.members.joining++
-}
-
-// answerJoin answers the Join that waits, if one does.
-func (g *group) answerJoin(m *member, body *kmsg.JoinGroupResponse, out *coordinator.Out) {
-	if m.join.on {
-		reply(out, m.join.token, g.scope, body)
-		m.join = waiting{}
-		g.members.joining--
-	}
 }
 
 func (g *group) answerSync(m *member, code errcode.Code, out *coordinator.Out) {

@@ -1,11 +1,6 @@
 package group
 
-import (
-	"encoding/binary"
-	"slices"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
-)
+import "encoding/binary"
 
 // What consumers of the classic protocol subscribe to is between them, and Kafka looks into it:
 // when it loads a group, too. It passes over bytes that end early. By lengths in them that cannot
@@ -32,10 +27,4 @@ func loadable(subscription []byte) bool {
 		b = b[n:]
 	}
 	return len(b) < 4 || int(int32(binary.BigEndian.Uint32(b))) <= len(b)-4 // the user's data
-}
-
-// describesItself reports whether all that a member says of itself could be loaded.
-func describesItself(q *kmsg.JoinGroupRequest) bool {
-	return q.ProtocolType != consumerType || !slices.ContainsFunc(q.Protocols,
-		func(p kmsg.JoinGroupRequestProtocol) bool { return !loadable(p.Metadata) })
 }

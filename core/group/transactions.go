@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/coordinator"
 	"odradek/core/record"
+	"odradek/core/request"
 )
 
 // pendingOffset is committed when its producer's transaction is.
@@ -94,7 +95,7 @@ func (s *Shard) commitInTransaction(in *coordinator.In, token uint64, q *kmsg.Tx
 	}
 	answer := &kmsg.OffsetCommitResponse{Topics: make([]kmsg.OffsetCommitResponseTopic, len(plain.Topics))}
 	if q.Group == "" {
-		answer = Refuse(plain, invalidGroupID).(*kmsg.OffsetCommitResponse)
+		answer = request.CoordinatorError(plain, invalidGroupID).(*kmsg.OffsetCommitResponse)
 	} else if topics := knownTopics(in.Image, plain, answer); topics != nil {
 		s.commitKnown(in, plain, coordinator.Producer{ID: record.ProducerID(q.ProducerID), Epoch: q.ProducerEpoch},
 			topics, answer, out)

@@ -1,6 +1,3 @@
-// Package request makes answers that refuse all of a request, as Kafka's getErrorResponse
-// does. Kafka's answers have no common place for an error: some have one code, others one for each
-// topic, group or partition that was asked for.
 package request
 
 import (
@@ -10,26 +7,57 @@ import (
 	"odradek/core/errcode"
 )
 
-// Visit is called with the code of a part of an answer, and with its message: nil where Kafka gives
+// Visit receives an error code of a response and its message field, which is nil if Kafka sets
 // none.
 type Visit func(code *int16, message **string)
 
-// form is what one has to know of an answer to have it say no.
-type form struct {
-	// name adds to an empty answer each part that the request asks for; nil: the answer has one
-	// part.
+// ErrorForm describes how a response reports an error, like Kafka's getErrorResponse. Some
+// responses have one code, others one for each requested topic, group or partition.
+type ErrorForm struct {
+	// name adds each requested part to an empty response. It is nil if the response has one part.
 	name func(kmsg.Request, kmsg.Response)
-	// parts visits each part.
+	// parts visits the error code of each part.
 	parts func(kmsg.Response, Visit)
-	// clear takes back what an answer says of its parts, but for their names.
+	// clear removes the results from a response and keeps the names of its parts.
 	clear func(kmsg.Response)
 }
 
-// ErrorResponse answers a request with one error for all of it. It is nil for a request that has no such
-// answer.
-func ErrorResponse(req kmsg.Request, code errcode.Code, message *string) kmsg.Response {
-	f, ok := forms[api.Key(req.Key())]
-	if !ok {
+// answer is a pointer to one of kmsg's response types.
+type answer[T any] interface {
+	*T
+	kmsg.Response
+	Default()
+}
+
+// one is the form of a response that has one code.
+func one[T any, A answer[T]](part func(A, Visit)) *ErrorForm {
+	return &ErrorForm{
+		parts: func(r kmsg.Response, visit Visit) { part(r.(A), visit) },
+		clear: func(r kmsg.Response) {
+			a, version := r.(A), r.GetVersion()
+			*a = *new(T)
+			a.Default()
+			a.SetVersion(version)
+		},
+	}
+}
+
+// several is the form of a response with a part for each requested item. clear is nil if a part
+// holds only its name and its error.
+func several[Q kmsg.Request, A kmsg.Response](name func(Q, A), parts func(A, Visit), clear func(A)) *ErrorForm {
+	return &ErrorForm{
+		name:  func(q kmsg.Request, r kmsg.Response) { name(q.(Q), r.(A)) },
+		parts: func(r kmsg.Response, visit Visit) { parts(r.(A), visit) },
+		clear: func(r kmsg.Response) {
+			if clear != nil {
+				clear(r.(A))
+			}
+		},
+	}
+}
+
+func (f *ErrorForm) response(req kmsg.Request, code errcode.Code, message *string) kmsg.Response {
+	if f == nil {
 		return nil
 	}
 	resp := req.ResponseKind()
@@ -41,18 +69,7 @@ func ErrorResponse(req kmsg.Request, code errcode.Code, message *string) kmsg.Re
 	return resp
 }
 
-// Fail turns an answer into a refusal: what it says did not come to be. It keeps what the answer is
-// about.
-func Fail(resp kmsg.Response, code errcode.Code) {
-	f, ok := forms[api.Key(resp.Key())]
-	if !ok {
-		panic("invariant: an answer that cannot be taken back: " + kmsg.NameForKey(resp.Key()))
-	}
-	f.clear(resp)
-	f.fail(resp, code, nil)
-}
-
-func (f *form) fail(resp kmsg.Response, code errcode.Code, message *string) {
+func (f *ErrorForm) fail(resp kmsg.Response, code errcode.Code, message *string) {
 	f.parts(resp, func(c *int16, m **string) {
 		if *c = int16(code); m != nil {
 			*m = message
@@ -60,8 +77,52 @@ func (f *form) fail(resp kmsg.Response, code errcode.Code, message *string) {
 	})
 }
 
-// VisitErrors visits each part of an answer that has a code.
-func VisitErrors(resp kmsg.Response, visit Visit) {
-	f := forms[api.Key(resp.Key())]
-	f.parts(resp, visit)
+func formOf(key int16) *ErrorForm {
+	if s := Lookup(api.Key(key)); s != nil {
+		return s.Errors
+	}
+	return nil
+}
+
+// ErrorResponse returns a response with the same error in every part, or nil if the request has no
+// ErrorForm.
+func ErrorResponse(req kmsg.Request, code errcode.Code, message *string) kmsg.Response {
+	return formOf(req.Key()).response(req, code, message)
+}
+
+// Fail replaces the results of a response with an error. It keeps the names of the parts.
+func Fail(resp kmsg.Response, code errcode.Code) {
+	f := formOf(resp.Key())
+	if f == nil {
+		panic("invariant: an answer that cannot be taken back: " + kmsg.NameForKey(resp.Key()))
+	}
+	f.clear(resp)
+	f.fail(resp, code, nil)
+}
+
+// VisitErrors visits each error code of a response, which must have an ErrorForm.
+func VisitErrors(resp kmsg.Response, visit Visit) { formOf(resp.Key()).parts(resp, visit) }
+
+// Refuse is ErrorResponse for a request that no handler answers. Authorization errors get Kafka's
+// message.
+func Refuse(req kmsg.Request, code errcode.Code) kmsg.Response {
+	if s := Lookup(api.Key(req.Key())); s != nil {
+		return s.refuse(req, code)
+	}
+	return nil
+}
+
+func (s *Spec) refuse(req kmsg.Request, code errcode.Code) kmsg.Response {
+	if s.Refusal != nil {
+		if resp := s.Refusal(req, code); resp != nil {
+			return resp
+		}
+	}
+	var message *string
+	switch code {
+	case noTopic, noGroup, noTxn, noCluster:
+		text := refusal(code)
+		message = &text
+	}
+	return s.Errors.response(req, code, message)
 }

@@ -11,59 +11,69 @@ import (
 	"odradek/core/image"
 )
 
-// Judge says what a client may have of its request, by the rows of Needs. What it may not is taken out of the request, and its answer tells so.
+// Judge authorizes one request against the Needs of its Spec. It removes the denied parts from the
+// request, and reports them in the response.
 type Judge struct {
 	Rules        *access.Rules
 	Subject      *access.Subject
 	Image        *image.Image
-	Self         string // number of this broker
-	AtController bool   // the request came to a listener of the controller's
-	AutoCreate   bool   // Metadata makes topics that do not exist
+	Self         string // node ID of this broker
+	AtController bool   // the request arrived on a controller listener
+	AutoCreate   bool   // Metadata creates topics that do not exist
 	key          api.Key
-	Act          *Act // takes what is refused; nil until something is, unless the request changes something
+	Act          *Act // records denials; nil until the first one, unless the request is audited
 }
 
-// After puts into an answer what the judge has to say, and takes out of it what the client must not learn.
+// After adds the denied parts to a response, and removes what the client may not see.
 type After func(kmsg.Response)
 
-// judging is how the requests of a key are judged: what is refused as a whole is answered, and nobody else sees it.
-type judging func(j *Judge, needs []Need, req kmsg.Request) (refused kmsg.Response, after After)
+// Authorizer authorizes a request. It returns either the response that refuses the whole request,
+// or an optional After. It receives its own Spec because a lookup would be an initialization cycle.
+type Authorizer func(j *Judge, s *Spec, req kmsg.Request) (refused kmsg.Response, after After)
 
-// Request judges a request other than Produce and Fetch. ok is false for a key that nobody has thought of: it is not served.
+// Request authorizes a request other than Produce and Fetch. If ok is false, the key has no
+// authorization rule and must not be served.
 func (j *Judge) Request(req kmsg.Request) (refused kmsg.Response, after After, ok bool) {
-	key := api.Key(req.Key())
-	j.key = key
-	needs, known := Needs[key]
-	if !known {
+	j.key = api.Key(req.Key())
+	s := Lookup(j.key)
+	if s == nil || s.OwnDecoder {
 		return nil, nil, false
 	}
+	needs := s.Needs
 	if len(needs) > 0 && needs[0].When == AtController {
 		if j.AtController {
-			return j.whole(needs[:1], req, "")
+			return j.whole(s, needs[:1], req, ""), nil, true
 		}
 		needs = needs[1:]
 	}
-	if judge, special := judgings[key]; special {
-		refused, after = judge(j, needs, req)
+	if s.Authorize != nil {
+		refused, after = s.Authorize(j, s, req)
 		return refused, after, true
 	}
-	return j.whole(needs, req, "")
+	if slices.ContainsFunc(needs, func(n Need) bool { return n.Told != Whole }) {
+		return nil, nil, false
+	}
+	return j.whole(s, needs, req, ""), nil, true
 }
 
-// whole judges a request that is served or refused as one. name is the resource that it is about.
-func (j *Judge) whole(needs []Need, req kmsg.Request, name string) (refused kmsg.Response, after After, ok bool) {
+// whole returns the refusal for the first need that the client lacks on the named resource, or nil.
+func (j *Judge) whole(s *Spec, needs []Need, req kmsg.Request, name string) kmsg.Response {
 	for i := range needs {
-		if needs[i].Told != Whole {
-			return nil, nil, false
-		}
 		if !j.has(&needs[i], name) {
-			return Refuse(req, needs[i].Code), nil, true
+			return s.refuse(req, needs[i].Code)
 		}
 	}
-	return nil, nil, true
+	return nil
 }
 
-// has reports whether the client has what a need asks for of a resource of that name.
+// onResource authorizes a request that is allowed or denied as a whole and names one resource.
+func onResource[Q kmsg.Request](name func(Q) string) Authorizer {
+	return func(j *Judge, s *Spec, req kmsg.Request) (kmsg.Response, After) {
+		return j.whole(s, s.Needs, req, name(req.(Q))), nil
+	}
+}
+
+// has reports whether the client meets a need on the named resource.
 func (j *Judge) has(n *Need, name string) bool {
 	if slices.ContainsFunc(n.Any, func(r Right) bool {
 		if r.On == cluster {
@@ -90,17 +100,26 @@ func (j *Judge) deny(r Right, name string) {
 	j.Act.Deny(r.Operation, r.On, name)
 }
 
-// need returns the first of the needs on that kind of resource.
-func need(needs []Need, when When, on kmsg.ACLResourceType) *Need {
-	for i := range needs {
-		if n := &needs[i]; n.When == when && n.Any[len(n.Any)-1].On == on {
-			return n
-		}
+// topicName returns the name of a topic given by name or by ID. It returns false for an unknown ID.
+func (j *Judge) topicName(name string, id [16]byte) (string, bool) {
+	if id == [16]byte{} {
+		return name, true
 	}
-	panic("invariant: a judge asks for a need that its key has not")
+	t, ok := j.Image.TopicByID(id)
+	if !ok {
+		return "", false
+	}
+	return t.Name, true
 }
 
-// split takes out of a list what must not be served.
+// hasTopic is has for a topic given by name or by ID. An unknown ID passes, and the handler reports
+// it.
+func (j *Judge) hasTopic(n *Need, name string, id [16]byte) bool {
+	name, known := j.topicName(name, id)
+	return !known || j.has(n, name)
+}
+
+// split separates the allowed elements of a list from the denied ones.
 func split[T any](list []T, may func(*T) bool) (kept, refused []T) {
 	for i := range list {
 		if may(&list[i]) {
@@ -110,7 +129,7 @@ func split[T any](list []T, may func(*T) bool) (kept, refused []T) {
 		}
 	}
 	if kept == nil && list != nil {
-		kept = []T{} // nothing is not everything
+		kept = []T{} // a nil list would mean "all"
 	}
 	return kept, refused
 }
@@ -119,7 +138,7 @@ func (j *Judge) operations(on kmsg.ACLResourceType, name string) int32 {
 	return j.Rules.Operations(j.Subject, on, name)
 }
 
-// clusterOperations are the bits that answers tell about the cluster: none to who may not describe it.
+// clusterOperations returns the authorized operations on the cluster: none without DESCRIBE.
 func (j *Judge) clusterOperations() int32 {
 	if !j.Rules.Allows(j.Subject, describe, cluster, access.ClusterName) {
 		return 0
@@ -127,26 +146,10 @@ func (j *Judge) clusterOperations() int32 {
 	return j.operations(cluster, access.ClusterName)
 }
 
-// notAsked is what answers tell of rights that nobody has asked for.
+// notAsked is the value of AuthorizedOperations when the client did not request it.
 const notAsked int32 = -1 << 31
 
-// Refuse answers a request with one error for all of it.
-func Refuse(req kmsg.Request, code errcode.Code) kmsg.Response {
-	if q, ok := req.(*kmsg.AddPartitionsToTxnRequest); ok && q.Version >= 4 {
-		resp := kmsg.NewPtrAddPartitionsToTxnResponse() // only brokers ask so: none of their transactions is named
-		resp.Version, resp.ErrorCode = q.Version, int16(code)
-		return resp
-	}
-	var message *string
-	switch code {
-	case noTopic, noGroup, noTxn, noCluster:
-		said := refusal(code)
-		message = &said
-	}
-	return ErrorResponse(req, code, message)
-}
-
-// refusal is Kafka's sentence for a code.
+// refusal returns Kafka's message for an authorization error.
 func refusal(code errcode.Code) string {
 	switch code {
 	case noTopic:

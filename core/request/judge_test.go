@@ -13,12 +13,14 @@ import (
 	"odradek/core/image"
 )
 
-// fill gives each list of a request one element, and each text a name, so that it is about something.
+// fill gives each list of a request one element, and each text a name, so that it is about
+// something.
 func fill(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Struct:
 		for i := range v.NumField() {
-			if f := v.Type().Field(i); f.IsExported() && f.Name != "UnknownTags" && f.Name != "Version" && f.Name != "TransactionalID" && f.Name != "Cursor" {
+			if f := v.Type().Field(i); f.IsExported() && f.Name != "UnknownTags" && f.Name != "Version" &&
+				f.Name != "TransactionalID" && f.Name != "Cursor" {
 				fill(v.Field(i))
 			}
 		}
@@ -59,9 +61,12 @@ func codes(v reflect.Value, out *[]errcode.Code) {
 	}
 }
 
-// Who has no right at all is refused by every key that is served, in each version, with the code of its row; who may do everything by none.
+// Who has no right at all is refused by every key that is served, in each version, with the code of
+// its row; who may do everything by none.
 func TestEveryKeyIsJudged(t *testing.T) {
-	open := []api.Key{api.ApiVersions, api.SASLHandshake, api.SASLAuthenticate, api.ListGroups, api.ListTransactions, api.DescribeCluster} // the last three tell less, and no error
+	// the last three tell less, and no error
+	open := []api.Key{api.ApiVersions, api.SASLHandshake, api.SASLAuthenticate, api.ListGroups, api.ListTransactions,
+		api.DescribeCluster}
 	for _, atController := range []bool{false, true} {
 		for _, row := range api.Table(atController) {
 			for version := max(row.Min, row.Refused); version <= row.Max; version++ {
@@ -85,18 +90,22 @@ func TestEveryKeyIsJudged(t *testing.T) {
 					if may {
 						settings.SuperUsers = []access.Principal{{Type: "User", Name: "alice"}}
 					}
-					got := judgedCodes(t, &Judge{Rules: access.NewRules(settings, image.Empty(), true), Subject: user("alice"), Image: image.Empty(), AtController: atController}, req)
-					refused := !may && (!slices.Contains(open, row.Key) || row.Key == api.DescribeCluster && atController)
+					got := judgedCodes(t, &Judge{Rules: access.NewRules(settings, image.Empty(), true),
+						Subject: user("alice"), Image: image.Empty(), AtController: atController}, req)
+					refused := !may && (!slices.Contains(open, row.Key) || row.Key == api.DescribeCluster &&
+						atController)
 					if row.Key >= api.CreateDelegationToken && row.Key <= api.DescribeDelegationToken {
 						// One's own tokens take no right, and only version 3 names another owner.
 						refused = !may && row.Key == api.CreateDelegationToken && version >= 3
 					}
 					if (len(got) > 0) != refused {
-						t.Errorf("%v version %d, at the controller %t, allowed %t: refused with %v", row.Key, version, atController, may, got)
+						t.Errorf("%v version %d, at the controller %t, allowed %t: refused with %v", row.Key, version,
+							atController, may, got)
 					}
 					for _, code := range got {
-						if !slices.ContainsFunc(Needs[row.Key], func(n Need) bool { return n.Code == code }) {
-							t.Errorf("%v version %d is refused with %v, which its row does not have", row.Key, version, code)
+						if !slices.ContainsFunc(Lookup(row.Key).Needs, func(n Need) bool { return n.Code == code }) {
+							t.Errorf("%v version %d is refused with %v, which its row does not have", row.Key, version,
+								code)
 						}
 					}
 				}
@@ -129,7 +138,8 @@ func judgedCodes(t *testing.T, j *Judge, req kmsg.Request) (out []errcode.Code) 
 
 // A key without a row is not served.
 func TestUnknownKeysAreNotServed(t *testing.T) {
-	j := &Judge{Rules: access.NewRules(&access.Settings{SuperUsers: []access.Principal{{Type: "User", Name: "root"}}}, image.Empty(), true), Subject: user("root"), Image: image.Empty()}
+	j := &Judge{Rules: access.NewRules(&access.Settings{SuperUsers: []access.Principal{{Type: "User", Name: "root"}}},
+		image.Empty(), true), Subject: user("root"), Image: image.Empty()}
 	if _, _, ok := j.Request(kmsg.NewPtrShareFetchRequest()); ok {
 		t.Error("ShareFetch is served, and nobody has said who may ask for it")
 	}
@@ -137,11 +147,13 @@ func TestUnknownKeysAreNotServed(t *testing.T) {
 
 // A SyncGroup that leaves its protocol out is told of that, by whomever it comes.
 func TestSyncGroupWithoutProtocol(t *testing.T) {
-	for version, want := range map[int16]errcode.Code{4: errcode.GroupAuthorizationFailed, 5: inconsistentGroupProtocol} {
+	for version, want := range map[int16]errcode.Code{4: errcode.GroupAuthorizationFailed,
+		5: errcode.InconsistentGroupProtocol} {
 		req := kmsg.NewPtrSyncGroupRequest()
 		req.SetVersion(version)
 		req.Group = "g"
-		got := judgedCodes(t, &Judge{Rules: access.NewRules(&access.Settings{}, image.Empty(), true), Subject: user("alice"), Image: image.Empty()}, req)
+		got := judgedCodes(t, &Judge{Rules: access.NewRules(&access.Settings{}, image.Empty(), true),
+			Subject: user("alice"), Image: image.Empty()}, req)
 		if !slices.Equal(got, []errcode.Code{want}) {
 			t.Errorf("version %d: %v, want %v", version, got, want)
 		}
@@ -155,7 +167,8 @@ func TestWrongBeforeRefused(t *testing.T) {
 	producers := kmsg.NewPtrDescribeProducersRequest()
 	producers.Topics = []kmsg.DescribeProducersRequestTopic{{Topic: "b/d", Partitions: []int32{0}}}
 	for _, req := range []kmsg.Request{coordinator, producers} {
-		judge := &Judge{Rules: access.NewRules(&access.Settings{}, image.Empty(), true), Subject: user("alice"), Image: image.Empty()}
+		judge := &Judge{Rules: access.NewRules(&access.Settings{}, image.Empty(), true), Subject: user("alice"),
+			Image: image.Empty()}
 		if got := judgedCodes(t, judge, req); len(got) > 0 {
 			t.Errorf("%s: refused with %v", kmsg.NameForKey(req.Key()), got)
 		}

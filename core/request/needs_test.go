@@ -1,7 +1,6 @@
 package request
 
 import (
-	"maps"
 	"slices"
 	"testing"
 
@@ -10,6 +9,10 @@ import (
 	"odradek/core/api"
 	"odradek/core/errcode"
 )
+
+func allNeeds() map[api.Key][]Need {
+	return collect(func(s *Spec) ([]Need, bool) { return s.Needs, s.Needs != nil })
+}
 
 // without lists the keys of both tables of APIs that have no row in needs.
 func without(needs map[api.Key][]Need) (missing []api.Key) {
@@ -23,11 +26,11 @@ func without(needs map[api.Key][]Need) (missing []api.Key) {
 
 // A key without a row would be open to everybody on the day that there are ACLs.
 func TestEveryKeyHasNeeds(t *testing.T) {
-	if missing := without(Needs); missing != nil {
+	if missing := without(allNeeds()); missing != nil {
 		t.Errorf("no row says what right these keys take: %v", missing)
 	}
 	for _, key := range []api.Key{api.JoinGroup, api.AlterPartition, api.ApiVersions} {
-		less := maps.Clone(Needs)
+		less := allNeeds()
 		delete(less, key)
 		if missing := without(less); !slices.Equal(missing, []api.Key{key}) {
 			t.Errorf("without the row of %v these are missing: %v", key, missing)
@@ -35,11 +38,13 @@ func TestEveryKeyHasNeeds(t *testing.T) {
 	}
 }
 
-// Who is refused hears what he lacks. Kafka names the topic in spite of a need of the cluster where topics are what the request is about.
+// Who is refused hears what he lacks. Kafka names the topic in spite of a need of the cluster where
+// topics are what the request is about.
 func TestRefusalsNameWhatIsLacking(t *testing.T) {
-	codes := map[kmsg.ACLResourceType]errcode.Code{topic: errcode.TopicAuthorizationFailed, group: errcode.GroupAuthorizationFailed,
+	codes := map[kmsg.ACLResourceType]errcode.Code{topic: errcode.TopicAuthorizationFailed,
+		group:   errcode.GroupAuthorizationFailed,
 		cluster: errcode.ClusterAuthorizationFailed, txn: errcode.TxnIDAuthorizationFailed}
-	for key, needs := range Needs { // any order: each by itself
+	for key, needs := range allNeeds() { // any order: each by itself
 		for i, n := range needs {
 			if len(n.Any) == 0 {
 				t.Errorf("%v: need %d names no right", key, i)

@@ -1,154 +1,198 @@
 package request
 
-import "github.com/twmb/franz-go/pkg/kmsg"
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
 
-func nameCommit(q *kmsg.OffsetCommitRequest, r *kmsg.OffsetCommitResponse) {
-	for _, t := range q.Topics {
-		out := kmsg.OffsetCommitResponseTopic{Topic: t.Topic, TopicID: t.TopicID}
-		for i := range t.Partitions {
-			p := kmsg.OffsetCommitResponseTopicPartition{Partition: t.Partitions[i].Partition}
-			out.Partitions = append(out.Partitions, p)
-		}
-		r.Topics = append(r.Topics, out)
-	}
+	"odradek/core/api"
+	"odradek/core/config"
+)
+
+// partitionSpecs are the requests that read or write the logs of partitions.
+var partitionSpecs = []*Spec{
+	&produceSpec, &fetchSpec, &listOffsetsSpec, &offsetForLeaderEpochSpec, &deleteRecordsSpec, &describeProducersSpec,
 }
 
-func commitParts(r *kmsg.OffsetCommitResponse, visit Visit) {
-	for _, t := range r.Topics {
-		for i := range t.Partitions {
-			visit(&t.Partitions[i].ErrorCode, nil)
-		}
-	}
+var produceSpec = Spec{
+	Key: api.Produce,
+	Shape: Shape{Text().OrNull(0), Fixed(2), Fixed(4),
+		Array(Text().Until(12), Fixed(16).Since(13), Array(Fixed(4), Bytes()))},
+	Needs: []Need{
+		{Always, []Right{{write, txn}}, Whole, noTxn},
+		{Always, []Right{{write, topic}}, Each, noTopic},
+	},
+	OwnDecoder: true,
 }
 
-func nameTxnCommit(q *kmsg.TxnOffsetCommitRequest, r *kmsg.TxnOffsetCommitResponse) {
-	for _, t := range q.Topics {
-		out := kmsg.TxnOffsetCommitResponseTopic{Topic: t.Topic, TopicID: t.TopicID}
-		for i := range t.Partitions {
-			p := kmsg.TxnOffsetCommitResponseTopicPartition{Partition: t.Partitions[i].Partition}
-			out.Partitions = append(out.Partitions, p)
-		}
-		r.Topics = append(r.Topics, out)
-	}
+var fetchSpec = Spec{
+	Key: api.Fetch,
+	Shape: Shape{Fixed(4).Until(14), Fixed(13), Fixed(8).Since(7),
+		Array(Text().Until(12), Fixed(16).Since(13),
+			Array(Fixed(4), Fixed(4).Since(9), Fixed(8), Fixed(4).Since(12), Fixed(8).Since(5), Fixed(4))),
+		Array(Text().Until(12), Fixed(16).Since(13), List(Fixed(4))).Since(7), Text().Since(11)},
+	Needs: []Need{
+		{AtController, []Right{{clusterAction, cluster}}, Whole, noCluster},
+		{Replicas, []Right{{clusterAction, cluster}}, Each, noTopic},
+		{Always, []Right{{read, topic}}, Each, noTopic},
+	},
+	OwnDecoder: true,
 }
 
-func txnCommitParts(r *kmsg.TxnOffsetCommitResponse, visit Visit) {
-	for _, t := range r.Topics {
-		for i := range t.Partitions {
-			visit(&t.Partitions[i].ErrorCode, nil)
-		}
-	}
-}
-
-// nameOffsets names the groups that were asked for, or in versions before 2, which have no place
-// for an error beside them, the partitions.
-func nameOffsets(q *kmsg.OffsetFetchRequest, r *kmsg.OffsetFetchResponse) {
-	for i := range q.Groups {
-		r.Groups = append(r.Groups, kmsg.OffsetFetchResponseGroup{Group: q.Groups[i].Group})
-	}
-	if q.Version > 1 {
-		return
-	}
-	for _, t := range q.Topics {
-		out := kmsg.OffsetFetchResponseTopic{Topic: t.Topic}
-		for _, p := range t.Partitions {
-			out.Partitions = append(out.Partitions, noOffset(p))
-		}
-		r.Topics = append(r.Topics, out)
-	}
-}
-
-func noOffset(partition int32) kmsg.OffsetFetchResponseTopicPartition {
-	return kmsg.OffsetFetchResponseTopicPartition{
-		Partition: partition, Offset: -1, LeaderEpoch: -1, Metadata: new(string),
-	}
-}
-
-func offsetsParts(r *kmsg.OffsetFetchResponse, visit Visit) {
-	visit(&r.ErrorCode, nil)
-	for i := range r.Groups {
-		visit(&r.Groups[i].ErrorCode, nil)
-	}
-	for _, t := range r.Topics {
-		for i := range t.Partitions {
-			visit(&t.Partitions[i].ErrorCode, nil)
-		}
-	}
-}
-
-func clearOffsets(r *kmsg.OffsetFetchResponse) {
-	for i := range r.Groups {
-		r.Groups[i] = kmsg.OffsetFetchResponseGroup{Group: r.Groups[i].Group}
-	}
-	if r.Version > 1 {
-		r.Topics = nil
-	}
-	for _, t := range r.Topics {
-		for i := range t.Partitions {
-			t.Partitions[i] = noOffset(t.Partitions[i].Partition)
-		}
-	}
-}
-
-// nameAdded names topics, as clients do, and transactions, as brokers do from version 4 on.
-func nameAdded(q *kmsg.AddPartitionsToTxnRequest, r *kmsg.AddPartitionsToTxnResponse) {
-	for _, t := range q.Topics {
-		out := kmsg.AddPartitionsToTxnResponseTopic{Topic: t.Topic}
-		for _, p := range t.Partitions {
-			out.Partitions = append(out.Partitions, kmsg.AddPartitionsToTxnResponseTopicPartition{Partition: p})
-		}
-		r.Topics = append(r.Topics, out)
-	}
-	for _, x := range q.Transactions {
-		out := kmsg.AddPartitionsToTxnResponseTransaction{TransactionalID: x.TransactionalID}
-		for _, t := range x.Topics {
-			topic := kmsg.AddPartitionsToTxnResponseTransactionTopic{Topic: t.Topic}
-			for _, p := range t.Partitions {
-				part := kmsg.AddPartitionsToTxnResponseTransactionTopicPartition{Partition: p}
-				topic.Partitions = append(topic.Partitions, part)
+var listOffsetsSpec = Spec{
+	Key: api.ListOffsets,
+	Shape: Shape{Fixed(4), Fixed(1).Since(2), Array(Text(), Array(Fixed(4), Fixed(4).Since(4), Fixed(8))),
+		Fixed(4).Since(10)},
+	Needs:     []Need{{Always, []Right{{describe, topic}}, Each, noTopic}},
+	Authorize: authorizeListOffsets,
+	Errors: several(
+		func(q *kmsg.ListOffsetsRequest, r *kmsg.ListOffsetsResponse) {
+			for _, t := range q.Topics {
+				out := kmsg.ListOffsetsResponseTopic{Topic: t.Topic}
+				for _, p := range t.Partitions {
+					out.Partitions = append(out.Partitions, kmsg.ListOffsetsResponseTopicPartition{
+						Partition: p.Partition, Timestamp: -1, Offset: -1, LeaderEpoch: -1,
+					})
+				}
+				r.Topics = append(r.Topics, out)
 			}
-			out.Topics = append(out.Topics, topic)
-		}
-		r.Transactions = append(r.Transactions, out)
+		},
+		func(r *kmsg.ListOffsetsResponse, visit Visit) {
+			for _, t := range r.Topics {
+				for i := range t.Partitions {
+					visit(&t.Partitions[i].ErrorCode, nil)
+				}
+			}
+		}, nil),
+}
+
+func authorizeListOffsets(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
+	req, n := r.(*kmsg.ListOffsetsRequest), s.need(Always, topic)
+	rest := *req
+	req.Topics, rest.Topics = split(req.Topics, func(t *kmsg.ListOffsetsRequestTopic) bool {
+		return j.has(n, t.Topic)
+	})
+	return nil, func(r kmsg.Response) {
+		resp := r.(*kmsg.ListOffsetsResponse)
+		resp.Topics = append(resp.Topics, s.refuse(&rest, n.Code).(*kmsg.ListOffsetsResponse).Topics...)
 	}
 }
 
-func addedParts(r *kmsg.AddPartitionsToTxnResponse, visit Visit) {
-	for _, t := range r.Topics {
-		for i := range t.Partitions {
-			visit(&t.Partitions[i].ErrorCode, nil)
-		}
-	}
-	for _, x := range r.Transactions {
-		for _, t := range x.Topics {
-			for i := range t.Partitions {
-				visit(&t.Partitions[i].ErrorCode, nil)
+var offsetForLeaderEpochSpec = Spec{
+	Key:       api.OffsetForLeaderEpoch,
+	Shape:     Shape{Fixed(4).Since(3), Array(Text(), Array(Fixed(4), Fixed(4), Fixed(4)))},
+	Needs:     []Need{{Always, []Right{{clusterAction, cluster}, {describe, topic}}, Each, noTopic}},
+	Authorize: authorizeOffsetForLeaderEpoch,
+	Errors: several(
+		func(q *kmsg.OffsetForLeaderEpochRequest, r *kmsg.OffsetForLeaderEpochResponse) {
+			for _, t := range q.Topics {
+				out := kmsg.OffsetForLeaderEpochResponseTopic{Topic: t.Topic}
+				for _, p := range t.Partitions {
+					out.Partitions = append(out.Partitions, kmsg.OffsetForLeaderEpochResponseTopicPartition{
+						Partition: p.Partition, LeaderEpoch: -1, EndOffset: -1,
+					})
+				}
+				r.Topics = append(r.Topics, out)
 			}
-		}
+		},
+		func(r *kmsg.OffsetForLeaderEpochResponse, visit Visit) {
+			for _, t := range r.Topics {
+				for i := range t.Partitions {
+					visit(&t.Partitions[i].ErrorCode, nil)
+				}
+			}
+		}, nil),
+}
+
+func authorizeOffsetForLeaderEpoch(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
+	req, n := r.(*kmsg.OffsetForLeaderEpochRequest), s.need(Always, topic)
+	rest := *req
+	req.Topics, rest.Topics = split(req.Topics, func(t *kmsg.OffsetForLeaderEpochRequestTopic) bool {
+		return j.has(n, t.Topic)
+	})
+	return nil, func(r kmsg.Response) {
+		resp := r.(*kmsg.OffsetForLeaderEpochResponse)
+		resp.Topics = append(resp.Topics, s.refuse(&rest, n.Code).(*kmsg.OffsetForLeaderEpochResponse).Topics...)
 	}
 }
 
-func nameMarkers(q *kmsg.WriteTxnMarkersRequest, r *kmsg.WriteTxnMarkersResponse) {
-	for _, m := range q.Markers {
-		out := kmsg.WriteTxnMarkersResponseMarker{ProducerID: m.ProducerID}
-		for _, t := range m.Topics {
-			topic := kmsg.WriteTxnMarkersResponseMarkerTopic{Topic: t.Topic}
-			for _, p := range t.Partitions {
-				part := kmsg.WriteTxnMarkersResponseMarkerTopicPartition{Partition: p}
-				topic.Partitions = append(topic.Partitions, part)
+var deleteRecordsSpec = Spec{
+	Key:       api.DeleteRecords,
+	Shape:     Shape{Array(Text(), Array(Fixed(4), Fixed(8))), Fixed(4)},
+	Needs:     []Need{{Always, []Right{{remove, topic}}, Each, noTopic}},
+	Authorize: authorizeDeleteRecords,
+	Errors: several(
+		func(q *kmsg.DeleteRecordsRequest, r *kmsg.DeleteRecordsResponse) {
+			for _, t := range q.Topics {
+				out := kmsg.DeleteRecordsResponseTopic{Topic: t.Topic}
+				for _, p := range t.Partitions {
+					out.Partitions = append(out.Partitions, kmsg.DeleteRecordsResponseTopicPartition{
+						Partition: p.Partition, LowWatermark: -1,
+					})
+				}
+				r.Topics = append(r.Topics, out)
 			}
-			out.Topics = append(out.Topics, topic)
-		}
-		r.Markers = append(r.Markers, out)
+		},
+		func(r *kmsg.DeleteRecordsResponse, visit Visit) {
+			for _, t := range r.Topics {
+				for i := range t.Partitions {
+					visit(&t.Partitions[i].ErrorCode, nil)
+				}
+			}
+		}, nil),
+	Audit: &Audit{
+		Resources: resources(func(a *Act, q *kmsg.DeleteRecordsRequest) {
+			for _, t := range q.Topics {
+				a.on(t.Topic)
+			}
+		}),
+	},
+}
+
+func authorizeDeleteRecords(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
+	req, n := r.(*kmsg.DeleteRecordsRequest), s.need(Always, topic)
+	rest := *req
+	req.Topics, rest.Topics = split(req.Topics, func(t *kmsg.DeleteRecordsRequestTopic) bool {
+		return j.has(n, t.Topic)
+	})
+	return nil, func(r kmsg.Response) {
+		resp := r.(*kmsg.DeleteRecordsResponse)
+		resp.Topics = append(resp.Topics, s.refuse(&rest, n.Code).(*kmsg.DeleteRecordsResponse).Topics...)
 	}
 }
 
-func markersParts(r *kmsg.WriteTxnMarkersResponse, visit Visit) {
-	for _, m := range r.Markers {
-		for _, t := range m.Topics {
-			for i := range t.Partitions {
-				visit(&t.Partitions[i].ErrorCode, nil)
+var describeProducersSpec = Spec{
+	Key:       api.DescribeProducers,
+	Shape:     Shape{Array(Text(), List(Fixed(4)))},
+	Needs:     []Need{{Always, []Right{{read, topic}}, Each, noTopic}},
+	Authorize: authorizeDescribeProducers,
+	Errors: several(
+		func(q *kmsg.DescribeProducersRequest, r *kmsg.DescribeProducersResponse) {
+			for _, t := range q.Topics {
+				out := kmsg.DescribeProducersResponseTopic{Topic: t.Topic}
+				for _, p := range t.Partitions {
+					out.Partitions = append(out.Partitions, kmsg.DescribeProducersResponseTopicPartition{
+						Partition: p,
+					})
+				}
+				r.Topics = append(r.Topics, out)
 			}
-		}
+		},
+		func(r *kmsg.DescribeProducersResponse, visit Visit) {
+			for _, t := range r.Topics {
+				for i := range t.Partitions {
+					visit(&t.Partitions[i].ErrorCode, nil)
+				}
+			}
+		}, nil),
+}
+
+func authorizeDescribeProducers(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
+	req, n := r.(*kmsg.DescribeProducersRequest), s.need(Always, topic)
+	rest := *req
+	req.Topics, rest.Topics = split(req.Topics, func(t *kmsg.DescribeProducersRequestTopic) bool {
+		return config.CheckTopicName(t.Topic) != nil || j.has(n, t.Topic) // an invalid name is reported first
+	})
+	return nil, func(r kmsg.Response) {
+		resp := r.(*kmsg.DescribeProducersResponse)
+		resp.Topics = append(resp.Topics, s.refuse(&rest, n.Code).(*kmsg.DescribeProducersResponse).Topics...)
 	}
 }

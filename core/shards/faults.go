@@ -1,12 +1,11 @@
 package shards
 
 import (
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/errcode"
 	"odradek/core/fault"
+	"odradek/core/request"
 )
 
 // An error of the code itself, met in the state of one group, transactional id or partition, costs
@@ -19,14 +18,14 @@ import (
 func (h *Host) faultOf(s *Shard, whose string, f *fault.Fault) {
 	of, asked := s.of, s.of.requests[s.asked]
 	if asked.Request != nil {
-		if names := of.named(asked.Request); len(names) == 1 {
+		if names := named(asked.Request); len(names) == 1 {
 			whose = names[0]
 		}
-		h.answerPart(of, s.asked, of.refuse(asked.Request, errcode.UnknownServerError))
+		h.answerPart(of, s.asked, request.CoordinatorError(asked.Request, errcode.UnknownServerError))
 	}
 	fields := []contract.KeyValue{env.Text("topic", of.topic), env.Number("partition", s.Rep.ID.Partition),
 		env.Text(of.whose, whose)}
-	if asked.Request != nil && readsOnly(asked.Request) {
+	if asked.Request != nil && request.RouteOf(asked.of.request.Key).ReadOnly {
 		h.NoteFault(f, "one request is refused, and nothing is lost", fields...)
 		return
 	}
@@ -45,22 +44,4 @@ func (h *Host) faultOf(s *Shard, whose string, f *fault.Fault) {
 	}
 	of.givenUp[whose] = s.Rep.ID.Partition
 	h.loadShard(next)
-}
-
-// named are the groups, or transactional ids, that a request names.
-func (of *coordinators) named(request kmsg.Request) (names []string) {
-	of.split(request, func(name string) int32 {
-		names = append(names, name)
-		return 0
-	})
-	return names
-}
-
-func readsOnly(request kmsg.Request) bool {
-	switch request.(type) {
-	case *kmsg.OffsetFetchRequest, *kmsg.ListGroupsRequest, *kmsg.DescribeGroupsRequest,
-		*kmsg.ConsumerGroupDescribeRequest, *kmsg.ListTransactionsRequest, *kmsg.DescribeTransactionsRequest:
-		return true
-	}
-	return false
 }

@@ -5,13 +5,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/coordinator"
 	"odradek/core/env"
 	"odradek/core/errcode"
-	"odradek/core/group"
 	"odradek/core/image"
+	"odradek/core/request"
 	"odradek/core/txn"
 )
 
@@ -34,15 +33,15 @@ func (h *Host) AskCoordinators(of *coordinators, r *contract.Request) {
 	all := &splitRequest{request: r}
 	parts := h.partsOf(of, all)
 	if len(parts) == 0 {
-		answer := of.nobody(r.Body)
+		answer := unrouted(r.Body)
 		if q, ok := r.Body.(*kmsg.AddPartitionsToTxnRequest); ok && (q.Version < 4 || len(q.Transactions) == 1) {
 			if unknown := txn.Unknown(h.Committed, q); unknown != nil {
 				answer = unknown
 			}
 		}
 		off := h.Config.Groups.ClassicOnly || h.Committed.Feature(image.GroupVersion) == 0
-		if off && (r.Key == api.ConsumerGroupHeartbeat || r.Key == api.ConsumerGroupDescribe) {
-			answer = of.refuse(r.Body, errcode.UnsupportedVersion) // no coordinator would say otherwise
+		if off && request.RouteOf(r.Key).Protocol == request.ConsumerProtocol {
+			answer = request.CoordinatorError(r.Body, errcode.UnsupportedVersion) // no coordinator would say otherwise
 		}
 		h.Answer(r, answer)
 		return
@@ -62,7 +61,7 @@ func (h *Host) AskCoordinators(of *coordinators, r *contract.Request) {
 // partsOf cuts a request. Who lists everything hears what can be read.
 func (h *Host) partsOf(of *coordinators, all *splitRequest) (parts []askedPart) {
 	body := all.request.Body
-	if key := all.request.Key; key == api.ListGroups || key == api.ListTransactions {
+	if request.RouteOf(all.request.Key).AllShards {
 		for _, s := range of.Shards {
 			if !s.Broken {
 				parts = append(parts, askedPart{of: all,
@@ -75,12 +74,12 @@ func (h *Host) partsOf(of *coordinators, all *splitRequest) (parts []askedPart) 
 	if !ok || len(t.Partitions) == 0 {
 		return nil
 	}
-	for _, p := range of.split(body, coordinator.Among(int32(len(t.Partitions)))) {
+	for _, p := range request.Split(body, coordinator.Among(int32(len(t.Partitions)))) {
 		if len(of.givenUp) == 0 {
 			parts = append(parts, askedPart{of: all, Part: p})
 			continue
 		}
-		for _, q := range of.split(p.Request, of.served) {
+		for _, q := range request.Split(p.Request, of.served) {
 			parts = append(parts, askedPart{all, coordinator.Part{Partition: p.Partition, Request: q.Request},
 				q.Partition != 0})
 		}
@@ -99,37 +98,25 @@ func (of *coordinators) served(name string) int32 {
 // patient reports whether a request holds up nobody while it waits. Another broker has many
 // clients' questions behind the one that it has asked.
 func patient(r *contract.Request) bool {
-	q, ok := r.Body.(*kmsg.AddPartitionsToTxnRequest)
-	return !ok || q.Version < 4 || r.Conn == contract.LoopbackConn
+	fromBroker := request.RouteOf(r.Key).FromBroker
+	return fromBroker == nil || !fromBroker(r.Body) || r.Conn == contract.LoopbackConn
 }
 
-// nobody answers where no shard is concerned: there are none here, or nobody is asked for.
-func (of *coordinators) nobody(body kmsg.Request) kmsg.Response {
-	switch q := body.(type) {
-	case *kmsg.ListGroupsRequest, *kmsg.ListTransactionsRequest:
+// unrouted answers a request that has no parts: it names nothing, or the topic does not exist.
+func unrouted(body kmsg.Request) kmsg.Response {
+	if len(named(body)) == 0 {
 		return body.ResponseKind()
-	case *kmsg.DescribeTransactionsRequest:
-		if len(q.TransactionalIDs) == 0 {
-			return body.ResponseKind()
-		}
-	case *kmsg.DescribeGroupsRequest:
-		if len(q.Groups) == 0 {
-			return body.ResponseKind()
-		}
-	case *kmsg.ConsumerGroupDescribeRequest:
-		if len(q.Groups) == 0 {
-			return body.ResponseKind()
-		}
-	case *kmsg.DeleteGroupsRequest:
-		if len(q.Groups) == 0 {
-			return body.ResponseKind()
-		}
-	case *kmsg.OffsetFetchRequest:
-		if q.Version >= 8 && len(q.Groups) == 0 {
-			return body.ResponseKind()
-		}
 	}
-	return of.refuse(body, errcode.NotCoordinator)
+	return request.CoordinatorError(body, errcode.NotCoordinator)
+}
+
+// named returns the groups or transactional IDs that a request names.
+func named(body kmsg.Request) (names []string) {
+	request.Split(body, func(name string) int32 {
+		names = append(names, name)
+		return 0
+	})
+	return names
 }
 
 func (h *Host) askShard(of *coordinators, p *askedPart, r coordinator.Request) {
@@ -139,13 +126,13 @@ func (h *Host) askShard(of *coordinators, p *askedPart, r coordinator.Request) {
 	}
 	switch s := of.shard(p.Partition); {
 	case s == nil:
-		h.answerPart(of, r.Token, of.refuse(r.Body, errcode.NotCoordinator))
+		h.answerPart(of, r.Token, request.CoordinatorError(r.Body, errcode.NotCoordinator))
 	case s.Broken:
-		h.answerPart(of, r.Token, of.refuse(r.Body, errcode.CoordinatorNotAvailable))
+		h.answerPart(of, r.Token, request.CoordinatorError(r.Body, errcode.CoordinatorNotAvailable))
 	case !s.Serves:
-		h.answerPart(of, r.Token, of.refuse(r.Body, errcode.CoordinatorLoadInProgress))
+		h.answerPart(of, r.Token, request.CoordinatorError(r.Body, errcode.CoordinatorLoadInProgress))
 	case p.givenUp:
-		h.answerPart(of, r.Token, of.refuse(r.Body, errcode.UnknownServerError))
+		h.answerPart(of, r.Token, request.CoordinatorError(r.Body, errcode.UnknownServerError))
 	default:
 		s.asked = r.Token
 		h.callShard(s, func(in *coordinator.In, out *coordinator.Out) { s.Machine.Request(in, &r, out) })
@@ -165,10 +152,12 @@ func (h *Host) answerPart(of *coordinators, token uint64, body kmsg.Response) {
 	if all.left--; all.answer == nil {
 		all.answer = body
 	} else {
-		of.merge(all.answer, body)
+		request.Merge(all.answer, body)
 	}
 	if r := all.request; all.left == 0 {
-		group.Order(r.Body, all.answer)
+		if order := request.RouteOf(r.Key).Order; order != nil {
+			order(r.Body, all.answer)
+		}
 		h.Answer(r, all.answer)
 	}
 }
@@ -183,7 +172,7 @@ func (h *Host) refuseAsked(s *Shard, code errcode.Code) {
 	}
 	slices.Sort(tokens)
 	for _, token := range tokens {
-		h.answerPart(s.of, token, s.of.refuse(s.of.requests[token].Request, code))
+		h.answerPart(s.of, token, request.CoordinatorError(s.of.requests[token].Request, code))
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/record"
+	"odradek/core/request"
 	"odradek/net/wire"
 )
 
@@ -235,9 +236,6 @@ func (c *conn) serve(f wire.Frame) error {
 // with what they name, and to decide one takes the core as long as a thousand others.
 const lightMax = 64 << 10
 
-// shortMax is the size up to which the loop serves what members of groups send all the time.
-const shortMax = 4 << 10
-
 // light reports whether the loop may serve a request: it may begin now, and is small. Of most others than Produce and Fetch nobody knows what they take: three
 // bytes can ask for the metadata of all topics.
 func (c *conn) light(f wire.Frame) bool {
@@ -245,8 +243,10 @@ func (c *conn) light(f wire.Frame) bool {
 	switch f.Key {
 	case api.Produce, api.Fetch:
 		size = lightMax
-	case api.Heartbeat, api.ConsumerGroupHeartbeat, api.OffsetCommit:
-		size = shortMax
+	default:
+		if spec := request.Lookup(f.Key); spec != nil {
+			size = spec.LightBytes
+		}
 	}
 	return len(f.Data) <= size && c.admits(f.Key)
 }

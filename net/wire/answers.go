@@ -8,13 +8,16 @@ import (
 
 	"odradek/core/api"
 	"odradek/core/record"
+	"odradek/core/request"
 )
 
 // fetchAnswer is the shape of an answer to Fetch: the one that is large and comes all the time. kmsg allocates an array as soon as its length is below the number of bytes
-// left, which would let a few megabytes of nonsense cost gigabytes; see shapes.
-var fetchAnswer = []field{fix(4), fix(2 + 4).since(7), arr(text().until(12), fix(16).since(13),
-	arr(fix(4), fix(2), fix(8), fix(8), fix(8).since(5), arr(fix(8), fix(8)).orNull(0), fix(4).since(11),
-		field{kind: fieldBytes, to: forever}))}
+// left, which would let a few megabytes of nonsense cost gigabytes; see walk.
+var fetchAnswer = request.Shape{request.Fixed(4), request.Fixed(2 + 4).Since(7),
+	request.Array(request.Text().Until(12), request.Fixed(16).Since(13),
+		request.Array(request.Fixed(4), request.Fixed(2), request.Fixed(8), request.Fixed(8),
+			request.Fixed(8).Since(5), request.Array(request.Fixed(8), request.Fixed(8)).OrNull(0),
+			request.Fixed(4).Since(11), request.Bytes()))}
 
 const (
 	// versionsMax bounds an answer to ApiVersions, which comes before anything is known of the other node.

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
+	"odradek/core/request"
 )
 
 // coldRequests is one full request for each cold key served.
@@ -213,7 +214,7 @@ func TestShapesAgainstKmsg(t *testing.T) {
 			req.SetVersion(version)
 			body := req.AppendTo(nil)
 			c := cursor{b: body, flex: req.IsFlexible()}
-			if walk(&c, shapes[key], version); c.err != nil || len(c.b) != 0 {
+			if walk(&c, request.Lookup(key).Shape, version); c.err != nil || len(c.b) != 0 {
 				t.Errorf("%v v%d: %v, %d of %d bytes left", key, version, c.err, len(c.b), len(body))
 			}
 			got, err := decodeBody(key, version, body)

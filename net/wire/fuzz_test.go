@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
+	"odradek/core/request"
 	"odradek/internal/allocs"
 )
 
@@ -204,11 +205,16 @@ func fuzzCold(f *testing.F, key api.Key) {
 }
 
 // The shapes of the two requests that we decode by hand. Here only: the walk keeps kmsg from counts it would take for minutes.
-var walkedShapes = map[api.Key][]field{
-	api.Produce: {text().since(3).orNull(3), fix(2), fix(4), arr(text().until(12), fix(16).since(13), arr(fix(4), field{kind: fieldBytes, to: forever}))},
-	api.Fetch: {fix(4).until(14), fix(4 + 4 + 4 + 1), fix(4 + 4).since(7),
-		arr(text().until(12), fix(16).since(13), arr(fix(4), fix(4).since(9), fix(8), fix(4).since(12), fix(8).since(5), fix(4))),
-		arr(text().until(12), fix(16).since(13), list(fix(4))).since(7), text().since(11)},
+var walkedShapes = map[api.Key]request.Shape{
+	api.Produce: {request.Text().Since(3).OrNull(3), request.Fixed(2), request.Fixed(4),
+		request.Array(request.Text().Until(12), request.Fixed(16).Since(13),
+			request.Array(request.Fixed(4), request.Bytes()))},
+	api.Fetch: {request.Fixed(4).Until(14), request.Fixed(4 + 4 + 4 + 1), request.Fixed(4 + 4).Since(7),
+		request.Array(request.Text().Until(12), request.Fixed(16).Since(13),
+			request.Array(request.Fixed(4), request.Fixed(4).Since(9), request.Fixed(8), request.Fixed(4).Since(12),
+				request.Fixed(8).Since(5), request.Fixed(4))),
+		request.Array(request.Text().Until(12), request.Fixed(16).Since(13), request.List(request.Fixed(4))).Since(7),
+		request.Text().Since(11)},
 }
 
 // refusals are what we refuse and kmsg takes: our caps, and a malformed tagged field that kmsg does not know.

@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
+	"odradek/core/request"
 )
 
 // The first versions of the hot keys that are flexible (KIP-482): compact lengths, and tagged fields behind each structure.
@@ -106,16 +107,16 @@ func Split(stream []byte, max int) (frame, rest []byte, ok bool, err error) {
 	return c.b[:size:size], c.b[size:], true, nil
 }
 
-// decodeBody decodes the body of a cold request whose shape has a row. The request may alias body.
+// decodeBody decodes the body of a cold request that has a Spec. The request may alias body.
 func decodeBody(key api.Key, version int16, body []byte) (kmsg.Request, error) {
-	fields, ok := shapes[key]
+	spec := request.Lookup(key)
 	req := kmsg.RequestForKey(int16(key))
-	if !ok || req == nil || version > req.MaxVersion() {
+	if spec == nil || spec.OwnDecoder || req == nil || version > req.MaxVersion() {
 		return nil, fmt.Errorf("%w: no decoder", ErrMalformed)
 	}
 	req.SetVersion(version)
 	c := cursor{b: body, flex: req.IsFlexible()}
-	if walk(&c, fields, version); c.err != nil {
+	if walk(&c, spec.Shape, version); c.err != nil {
 		return nil, c.err
 	}
 	if err := req.ReadFrom(body); err != nil {

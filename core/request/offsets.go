@@ -1,0 +1,338 @@
+package request
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/api"
+	"odradek/core/config"
+	"odradek/core/coordinator"
+	"odradek/core/errcode"
+)
+
+// offsetSpecs are the requests for committed offsets.
+var offsetSpecs = []*Spec{
+	&offsetCommitSpec, &txnOffsetCommitSpec, &offsetFetchSpec, &offsetDeleteSpec,
+}
+
+var offsetCommitSpec = Spec{
+	Key: api.OffsetCommit,
+	Shape: Shape{Text(), Fixed(4), Text(), Text().Since(7).OrNull(7), Fixed(8).Until(4),
+		Array(Text().Until(9), Fixed(16).Since(10), Array(Fixed(4), Fixed(8), Fixed(4).Since(6), Text().OrNull(0)))},
+	Needs: []Need{
+		{Always, []Right{{read, group}}, Whole, noGroup},
+		{Always, []Right{{read, topic}}, Each, noTopic},
+	},
+	Authorize:  authorizeOffsetCommit,
+	LightBytes: memberLightBytes,
+	Errors:     several(nameCommit, commitParts, nil),
+	Route: &Route{
+		Kind:  config.GroupCoordinator,
+		Split: byName(func(q *kmsg.OffsetCommitRequest) string { return q.Group }),
+		Oversized: predicate(func(q *kmsg.OffsetCommitRequest) bool {
+			return tooLong(q.Group)
+		}),
+	},
+}
+
+func authorizeOffsetCommit(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
+	req := r.(*kmsg.OffsetCommitRequest)
+	if n := s.need(Always, group); !j.has(n, req.Group) {
+		return s.refuse(req, n.Code), nil
+	}
+	n := s.need(Always, topic)
+	kept, refused := split(req.Topics, func(t *kmsg.OffsetCommitRequestTopic) bool {
+		return j.hasTopic(n, t.Topic, t.TopicID)
+	})
+	rest := *req
+	req.Topics, rest.Topics = kept, refused
+	return nil, func(r kmsg.Response) {
+		resp := r.(*kmsg.OffsetCommitResponse)
+		resp.Topics = append(resp.Topics, s.refuse(&rest, n.Code).(*kmsg.OffsetCommitResponse).Topics...)
+	}
+}
+
+func nameCommit(q *kmsg.OffsetCommitRequest, r *kmsg.OffsetCommitResponse) {
+	for _, t := range q.Topics {
+		out := kmsg.OffsetCommitResponseTopic{Topic: t.Topic, TopicID: t.TopicID}
+		for i := range t.Partitions {
+			p := kmsg.OffsetCommitResponseTopicPartition{Partition: t.Partitions[i].Partition}
+			out.Partitions = append(out.Partitions, p)
+		}
+		r.Topics = append(r.Topics, out)
+	}
+}
+
+func commitParts(r *kmsg.OffsetCommitResponse, visit Visit) {
+	for _, t := range r.Topics {
+		for i := range t.Partitions {
+			visit(&t.Partitions[i].ErrorCode, nil)
+		}
+	}
+}
+
+var txnOffsetCommitSpec = Spec{
+	Key: api.TxnOffsetCommit,
+	Shape: Shape{Text(), Text(), Fixed(8), Fixed(2), Fixed(4).Since(3), Text().Since(3), Text().Since(3).OrNull(3),
+		Array(Text().Until(5), Fixed(16).Since(6), Array(Fixed(4), Fixed(8), Fixed(4).Since(2), Text().OrNull(0)))},
+	Needs: []Need{
+		{Always, []Right{{write, txn}}, Whole, noTxn},
+		{Always, []Right{{read, group}}, Whole, noGroup},
+		{Always, []Right{{read, topic}}, Each, noTopic},
+	},
+	Authorize: authorizeTxnOffsetCommit,
+	Errors:    several(nameTxnCommit, txnCommitParts, nil),
+	Route: &Route{
+		Kind:  config.GroupCoordinator,
+		Split: byName(func(q *kmsg.TxnOffsetCommitRequest) string { return q.Group }),
+		Oversized: predicate(func(q *kmsg.TxnOffsetCommitRequest) bool {
+			return tooLong(q.Group)
+		}),
+	},
+}
+
+func authorizeTxnOffsetCommit(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
+	req := r.(*kmsg.TxnOffsetCommitRequest)
+	if refused := j.txnAndGroup(s, req, req.TransactionalID, req.Group); refused != nil {
+		return refused, nil
+	}
+	n := s.need(Always, topic)
+	kept, refused := split(req.Topics, func(t *kmsg.TxnOffsetCommitRequestTopic) bool {
+		return j.hasTopic(n, t.Topic, t.TopicID)
+	})
+	rest := *req
+	req.Topics, rest.Topics = kept, refused
+	return nil, func(r kmsg.Response) {
+		resp := r.(*kmsg.TxnOffsetCommitResponse)
+		resp.Topics = append(resp.Topics, s.refuse(&rest, n.Code).(*kmsg.TxnOffsetCommitResponse).Topics...)
+	}
+}
+
+func nameTxnCommit(q *kmsg.TxnOffsetCommitRequest, r *kmsg.TxnOffsetCommitResponse) {
+	for _, t := range q.Topics {
+		out := kmsg.TxnOffsetCommitResponseTopic{Topic: t.Topic, TopicID: t.TopicID}
+		for i := range t.Partitions {
+			p := kmsg.TxnOffsetCommitResponseTopicPartition{Partition: t.Partitions[i].Partition}
+			out.Partitions = append(out.Partitions, p)
+		}
+		r.Topics = append(r.Topics, out)
+	}
+}
+
+func txnCommitParts(r *kmsg.TxnOffsetCommitResponse, visit Visit) {
+	for _, t := range r.Topics {
+		for i := range t.Partitions {
+			visit(&t.Partitions[i].ErrorCode, nil)
+		}
+	}
+}
+
+var offsetFetchSpec = Spec{
+	Key: api.OffsetFetch,
+	Shape: Shape{Text().Until(7), Array(Text(), List(Fixed(4))).Until(7).OrNull(2),
+		Array(Text(), Text().Since(9).OrNull(9), Fixed(4).Since(9),
+			Array(Text().Until(9), Fixed(16).Since(10), List(Fixed(4))).OrNull(8)).Since(8), Fixed(1).Since(7)},
+	Needs: []Need{
+		{Always, []Right{{describe, group}}, Each, noGroup},
+		{Unnamed, []Right{{describe, topic}}, Filter, errcode.None},
+		{Always, []Right{{describe, topic}}, Each, noTopic},
+	},
+	Authorize: authorizeOffsetFetch,
+	Errors:    several(nameOffsets, offsetsParts, clearOffsets),
+	Route: &Route{
+		Kind:  config.GroupCoordinator,
+		Split: splitOffsetFetch,
+		Merge: merger(func(all, part *kmsg.OffsetFetchResponse) {
+			all.Groups = append(all.Groups, part.Groups...)
+		}),
+		Order:    orderOffsetFetch,
+		ReadOnly: true,
+	},
+}
+
+func authorizeOffsetFetch(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
+	req := r.(*kmsg.OffsetFetchRequest)
+	ofGroup, named, unnamed := s.need(Always, group), s.need(Always, topic), s.need(Unnamed, topic)
+	if req.Version < 8 {
+		return authorizeSingleOffsetFetch(j, s, ofGroup, named, unnamed, req)
+	}
+	groups, refusedGroups := split(req.Groups, func(g *kmsg.OffsetFetchRequestGroup) bool {
+		return j.has(ofGroup, g.Group)
+	})
+	type hidden struct {
+		all    bool
+		topics []kmsg.OffsetFetchRequestGroupTopic
+	}
+	of := map[string]hidden{}
+	for i := range groups {
+		g := &groups[i]
+		h := hidden{all: g.Topics == nil}
+		g.Topics, h.topics = split(g.Topics, func(t *kmsg.OffsetFetchRequestGroupTopic) bool {
+			return j.hasTopic(named, t.Topic, t.TopicID)
+		})
+		of[g.Group] = h
+	}
+	rest := *req
+	req.Groups, rest.Groups = groups, refusedGroups
+	return nil, func(r kmsg.Response) {
+		resp := r.(*kmsg.OffsetFetchResponse)
+		for i := range resp.Groups {
+			g := &resp.Groups[i]
+			h := of[g.Group]
+			if h.all {
+				g.Topics, _ = split(g.Topics, func(t *kmsg.OffsetFetchResponseGroupTopic) bool {
+					return j.hasTopic(unnamed, t.Topic, t.TopicID)
+				})
+			}
+			for _, t := range h.topics {
+				out := kmsg.OffsetFetchResponseGroupTopic{Topic: t.Topic, TopicID: t.TopicID}
+				for _, p := range t.Partitions {
+					out.Partitions = append(out.Partitions,
+						kmsg.OffsetFetchResponseGroupTopicPartition{Partition: p, Offset: -1, LeaderEpoch: -1,
+							Metadata: new(string), ErrorCode: int16(named.Code)})
+				}
+				g.Topics = append(g.Topics, out)
+			}
+		}
+		resp.Groups = append(resp.Groups, s.refuse(&rest, ofGroup.Code).(*kmsg.OffsetFetchResponse).Groups...)
+	}
+}
+
+// authorizeSingleOffsetFetch handles the versions that name one group.
+func authorizeSingleOffsetFetch(j *Judge, s *Spec, ofGroup, named, unnamed *Need,
+	req *kmsg.OffsetFetchRequest) (kmsg.Response, After) {
+	if !j.has(ofGroup, req.Group) {
+		return s.refuse(req, ofGroup.Code), nil
+	}
+	all := req.Topics == nil
+	kept, refused := split(req.Topics, func(t *kmsg.OffsetFetchRequestTopic) bool { return j.has(named, t.Topic) })
+	rest := *req
+	req.Topics, rest.Topics = kept, refused
+	rest.Version = 1 // this version has an error code for each partition
+	return nil, func(r kmsg.Response) {
+		resp := r.(*kmsg.OffsetFetchResponse)
+		if all {
+			resp.Topics, _ = split(resp.Topics, func(t *kmsg.OffsetFetchResponseTopic) bool {
+				return j.has(unnamed, t.Topic)
+			})
+		}
+		resp.Topics = append(resp.Topics, s.refuse(&rest, named.Code).(*kmsg.OffsetFetchResponse).Topics...)
+	}
+}
+
+// nameOffsets adds the requested groups or, before version 2, which has no top-level error code,
+// the requested partitions.
+func nameOffsets(q *kmsg.OffsetFetchRequest, r *kmsg.OffsetFetchResponse) {
+	for i := range q.Groups {
+		r.Groups = append(r.Groups, kmsg.OffsetFetchResponseGroup{Group: q.Groups[i].Group})
+	}
+	if q.Version > 1 {
+		return
+	}
+	for _, t := range q.Topics {
+		out := kmsg.OffsetFetchResponseTopic{Topic: t.Topic}
+		for _, p := range t.Partitions {
+			out.Partitions = append(out.Partitions, noOffset(p))
+		}
+		r.Topics = append(r.Topics, out)
+	}
+}
+
+func noOffset(partition int32) kmsg.OffsetFetchResponseTopicPartition {
+	return kmsg.OffsetFetchResponseTopicPartition{
+		Partition: partition, Offset: -1, LeaderEpoch: -1, Metadata: new(string),
+	}
+}
+
+func offsetsParts(r *kmsg.OffsetFetchResponse, visit Visit) {
+	visit(&r.ErrorCode, nil)
+	for i := range r.Groups {
+		visit(&r.Groups[i].ErrorCode, nil)
+	}
+	for _, t := range r.Topics {
+		for i := range t.Partitions {
+			visit(&t.Partitions[i].ErrorCode, nil)
+		}
+	}
+}
+
+func clearOffsets(r *kmsg.OffsetFetchResponse) {
+	for i := range r.Groups {
+		r.Groups[i] = kmsg.OffsetFetchResponseGroup{Group: r.Groups[i].Group}
+	}
+	if r.Version > 1 {
+		r.Topics = nil
+	}
+	for _, t := range r.Topics {
+		for i := range t.Partitions {
+			t.Partitions[i] = noOffset(t.Partitions[i].Partition)
+		}
+	}
+}
+
+func splitOffsetFetch(req kmsg.Request, place coordinator.Place) []coordinator.Part {
+	q := req.(*kmsg.OffsetFetchRequest)
+	if q.Version < 8 {
+		return []coordinator.Part{{Partition: place(q.Group), Request: q}}
+	}
+	return byPartition(q, place,
+		func(q *kmsg.OffsetFetchRequest) *[]kmsg.OffsetFetchRequestGroup { return &q.Groups },
+		func(g kmsg.OffsetFetchRequestGroup) string { return g.Group })
+}
+
+// orderOffsetFetch sorts the groups of a merged response into request order, as Kafka does.
+func orderOffsetFetch(req kmsg.Request, resp kmsg.Response) {
+	q := req.(*kmsg.OffsetFetchRequest)
+	if len(q.Groups) < 2 {
+		return
+	}
+	at := make(map[string]int, len(q.Groups))
+	for i := range q.Groups {
+		at[q.Groups[i].Group] = i
+	}
+	slices.SortStableFunc(resp.(*kmsg.OffsetFetchResponse).Groups, func(a, b kmsg.OffsetFetchResponseGroup) int {
+		return at[a.Group] - at[b.Group]
+	})
+}
+
+var offsetDeleteSpec = Spec{
+	Key:   api.OffsetDelete,
+	Shape: Shape{Text(), Array(Text(), Array(Fixed(4)))},
+	Needs: []Need{
+		{Always, []Right{{remove, group}}, Whole, noGroup},
+		{Always, []Right{{read, topic}}, Each, noTopic},
+	},
+	Authorize: authorizeOffsetDelete,
+	Errors:    one(func(r *kmsg.OffsetDeleteResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Audit: &Audit{
+		Resources: resources(func(a *Act, q *kmsg.OffsetDeleteRequest) {
+			a.on(q.Group)
+		}),
+	},
+	Route: &Route{
+		Kind:  config.GroupCoordinator,
+		Split: byName(func(q *kmsg.OffsetDeleteRequest) string { return q.Group }),
+	},
+}
+
+func authorizeOffsetDelete(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
+	req := r.(*kmsg.OffsetDeleteRequest)
+	if n := s.need(Always, group); !j.has(n, req.Group) {
+		return s.refuse(req, n.Code), nil
+	}
+	n := s.need(Always, topic)
+	kept, refused := split(req.Topics, func(t *kmsg.OffsetDeleteRequestTopic) bool { return j.has(n, t.Topic) })
+	req.Topics = kept
+	return nil, func(r kmsg.Response) {
+		resp := r.(*kmsg.OffsetDeleteResponse)
+		for _, t := range refused {
+			out := kmsg.OffsetDeleteResponseTopic{Topic: t.Topic}
+			for _, p := range t.Partitions {
+				out.Partitions = append(out.Partitions,
+					kmsg.OffsetDeleteResponseTopicPartition{Partition: p.Partition, ErrorCode: int16(n.Code)})
+			}
+			resp.Topics = append(resp.Topics, out)
+		}
+	}
+}

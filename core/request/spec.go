@@ -1,0 +1,69 @@
+// Package request describes each Kafka request once, in a Spec: its layout, the permissions it
+// needs, how its response reports errors, how it is audited and which coordinator serves it.
+//
+// The Specs are grouped in one file per family. Handlers stay in the packages that own their state,
+// and package api lists the served versions.
+package request
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/api"
+	"odradek/core/errcode"
+)
+
+// Spec describes one request key. Key, Shape and Needs are required.
+type Spec struct {
+	Key api.Key
+	// Shape is the layout of the request body. net/wire validates a body against it before
+	// decoding.
+	Shape Shape
+	// OwnDecoder marks Produce and Fetch, which net/wire decodes and authorizes on its fast path.
+	OwnDecoder bool
+	// LightBytes is the frame size up to which the event loop serves the request inline. Set it
+	// only for a frequent request whose cost is bounded by its size.
+	LightBytes int
+	// Needs lists the required permissions in the order in which Kafka checks them.
+	Needs []Need
+	// Authorize checks Needs. It may be nil if every need is on the cluster and denies the whole
+	// request.
+	Authorize Authorizer
+	// Errors describes the error response. It is nil if the request never fails as a whole.
+	Errors *ErrorForm
+	// Refusal replaces Errors in Refuse whenever it returns a response. Optional.
+	Refusal func(kmsg.Request, errcode.Code) kmsg.Response
+	// Audit is set if the request changes something for other clients.
+	Audit *Audit
+	// Route is set if a coordinator serves the request.
+	Route *Route
+}
+
+// memberLightBytes is the LightBytes of the requests that group members send all the time.
+const memberLightBytes = 4 << 10
+
+// specs is indexed by key.
+var specs = makeIndex(partitionSpecs, topicSpecs, configSpecs, groupSpecs, offsetSpecs, transactionSpecs,
+	clusterSpecs, securitySpecs, quorumSpecs)
+
+func makeIndex(families ...[]*Spec) (index []*Spec) {
+	for _, s := range slices.Concat(families...) {
+		for int(s.Key) >= len(index) {
+			index = append(index, nil)
+		}
+		if index[s.Key] != nil {
+			panic("invariant: two Specs describe " + s.Key.String())
+		}
+		index[s.Key] = s
+	}
+	return index
+}
+
+// Lookup returns the Spec of a key, or nil if no listener serves the key.
+func Lookup(key api.Key) *Spec {
+	if key < 0 || int(key) >= len(specs) {
+		return nil
+	}
+	return specs[key]
+}

@@ -1,0 +1,322 @@
+package request
+
+import (
+	"cmp"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/api"
+	"odradek/core/errcode"
+)
+
+// topicSpecs are the requests that describe and manage topics.
+var topicSpecs = []*Spec{
+	&metadataSpec, &describeTopicPartitionsSpec, &createTopicsSpec, &deleteTopicsSpec, &createPartitionsSpec,
+}
+
+var metadataSpec = Spec{
+	Key: api.Metadata,
+	Shape: Shape{Array(Fixed(16).Since(10), Text().OrNull(10)).OrNull(1), Fixed(1).Since(4),
+		Fixed(1).Since(8).Until(10), Fixed(1).Since(8)},
+	Needs: []Need{
+		{Unnamed, []Right{{describe, topic}}, Filter, errcode.None},
+		{Always, []Right{{describe, topic}}, Each, noTopic},
+		{Creating, []Right{{create, cluster}, {create, topic}}, Each, noTopic},
+	},
+	Authorize: authorizeMetadata,
+}
+
+func authorizeMetadata(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
+	req := r.(*kmsg.MetadataRequest)
+	n, creating := s.need(Always, topic), s.need(Creating, topic)
+	all := req.Topics == nil || req.Version == 0 && len(req.Topics) == 0
+	mayCreate := j.AutoCreate && (req.Version < 4 || req.AllowAutoTopicCreation)
+	var refused []kmsg.MetadataRequestTopic
+	if !all {
+		req.Topics, refused = split(req.Topics, func(t *kmsg.MetadataRequestTopic) bool {
+			if t.Topic == nil || t.TopicID != [16]byte{} {
+				return j.hasTopic(n, "", t.TopicID)
+			}
+			if _, made := j.Image.Topic(*t.Topic); !made && mayCreate && !j.has(creating, *t.Topic) {
+				return false
+			}
+			return j.has(n, *t.Topic)
+		})
+		if len(req.Topics) == 0 && req.Version == 0 {
+			req.Version = 1 // in version 0 an empty list means all topics
+		}
+	}
+	return nil, func(r kmsg.Response) {
+		resp := r.(*kmsg.MetadataResponse)
+		if all {
+			resp.Topics, _ = split(resp.Topics, func(t *kmsg.MetadataResponseTopic) bool {
+				return j.has(s.need(Unnamed, topic), *t.Topic)
+			})
+		}
+		if resp.AuthorizedOperations != notAsked {
+			resp.AuthorizedOperations = j.clusterOperations()
+		}
+		for i := range resp.Topics {
+			if t := &resp.Topics[i]; t.AuthorizedOperations != notAsked && t.Topic != nil {
+				t.AuthorizedOperations = j.operations(topic, *t.Topic)
+			}
+		}
+		for _, t := range refused { // reveal neither the name of an ID nor the ID of a name
+			out := kmsg.NewMetadataResponseTopic()
+			out.ErrorCode, out.TopicID = int16(n.Code), t.TopicID
+			if t.TopicID == [16]byte{} {
+				out.Topic = t.Topic
+			}
+			resp.Topics = append(resp.Topics, out)
+		}
+	}
+}
+
+var describeTopicPartitionsSpec = Spec{
+	Key:   api.DescribeTopicPartitions,
+	Shape: Shape{Array(Text()), Fixed(4), NullableStruct(Text(), Fixed(4))},
+	Needs: []Need{
+		{Unnamed, []Right{{describe, topic}}, Filter, errcode.None},
+		{Always, []Right{{describe, topic}}, Each, noTopic},
+	},
+	Authorize: authorizeDescribeTopicPartitions,
+}
+
+func authorizeDescribeTopicPartitions(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
+	req := r.(*kmsg.DescribeTopicPartitionsRequest)
+	n := s.need(Always, topic)
+	var refused []kmsg.DescribeTopicPartitionsRequestTopic
+	if len(req.Topics) > 0 {
+		req.Topics, refused = split(req.Topics, func(t *kmsg.DescribeTopicPartitionsRequestTopic) bool {
+			return j.has(n, t.Topic)
+		})
+	} else if req.Cursor == nil || req.Cursor.Partition >= 0 {
+		j.nameTopics(s.need(Unnamed, topic), req)
+	}
+	none := len(req.Topics) == 0
+	if none { // an empty list would mean all topics
+		req.Topics = []kmsg.DescribeTopicPartitionsRequestTopic{{Topic: ""}}
+		req.Cursor = nil
+	}
+	return nil, func(r kmsg.Response) {
+		resp := r.(*kmsg.DescribeTopicPartitionsResponse)
+		if none {
+			resp.Topics = nil
+		}
+		for i := range resp.Topics {
+			if t := &resp.Topics[i]; t.AuthorizedOperations != notAsked {
+				t.AuthorizedOperations = j.operations(topic, *t.Topic)
+			}
+		}
+		for _, t := range refused {
+			if req.Cursor != nil && t.Topic < req.Cursor.Topic { // reported on an earlier page
+				continue
+			}
+			out := kmsg.NewDescribeTopicPartitionsResponseTopic()
+			out.Topic, out.ErrorCode = &t.Topic, int16(n.Code)
+			resp.Topics = append(resp.Topics, out)
+		}
+	}
+}
+
+// nameTopics turns a request for all topics into one for the topics that the client may describe.
+// If the cursor is at a hidden topic, it moves to the next one.
+func (j *Judge) nameTopics(n *Need, req *kmsg.DescribeTopicPartitionsRequest) {
+	for t := range j.Image.Topics() {
+		if j.has(n, t.Name) && (req.Cursor == nil || t.Name >= req.Cursor.Topic) {
+			req.Topics = append(req.Topics, kmsg.DescribeTopicPartitionsRequestTopic{Topic: t.Name})
+		}
+	}
+	if c := req.Cursor; c != nil && len(req.Topics) > 0 && req.Topics[0].Topic != c.Topic && c.Partition >= 0 {
+		req.Cursor = &kmsg.DescribeTopicPartitionsRequestCursor{Topic: req.Topics[0].Topic}
+	}
+}
+
+var createTopicsSpec = Spec{
+	Key: api.CreateTopics,
+	Shape: Shape{Array(Text(), Fixed(4), Fixed(2), Array(Fixed(4), List(Fixed(4))), Array(Text(), Text().OrNull(0))),
+		Fixed(4), Fixed(1).Since(1)},
+	Needs: []Need{
+		{Always, []Right{{create, cluster}, {create, topic}}, Each, noTopic},
+		{Configs, []Right{{describeConfigs, topic}}, Each, noTopic},
+	},
+	Authorize: authorizeCreateTopics,
+	Errors: several(
+		func(q *kmsg.CreateTopicsRequest, r *kmsg.CreateTopicsResponse) {
+			for i := range q.Topics {
+				t := kmsg.NewCreateTopicsResponseTopic()
+				t.Topic = q.Topics[i].Topic
+				r.Topics = append(r.Topics, t)
+			}
+		},
+		func(r *kmsg.CreateTopicsResponse, visit Visit) {
+			for i := range r.Topics {
+				visit(&r.Topics[i].ErrorCode, &r.Topics[i].ErrorMessage)
+			}
+		}, nil),
+	Audit: &Audit{
+		Resources: resources(func(a *Act, q *kmsg.CreateTopicsRequest) {
+			for _, t := range q.Topics {
+				a.on(t.Topic)
+			}
+		}),
+	},
+}
+
+func authorizeCreateTopics(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
+	req := r.(*kmsg.CreateTopicsRequest)
+	n, configs := s.need(Always, topic), s.need(Configs, topic)
+	times := map[string]int{}
+	for i := range req.Topics {
+		times[req.Topics[i].Topic]++
+	}
+	kept, refused := split(req.Topics, func(t *kmsg.CreateTopicsRequestTopic) bool {
+		return times[t.Topic] > 1 || t.Topic == metadataLog || j.has(n, t.Topic)
+	})
+	req.Topics = kept
+	return nil, func(r kmsg.Response) {
+		resp := r.(*kmsg.CreateTopicsResponse)
+		for i := range resp.Topics {
+			if t := &resp.Topics[i]; t.ErrorCode == 0 && !j.has(configs, t.Topic) {
+				t.ConfigErrorCode, t.Configs, t.NumPartitions, t.ReplicationFactor = int16(configs.Code),
+					[]kmsg.CreateTopicsResponseTopicConfig{}, -1, -1
+			}
+		}
+		for _, t := range refused {
+			message := "Authorization failed."
+			out := kmsg.NewCreateTopicsResponseTopic()
+			out.Topic, out.ErrorCode, out.ErrorMessage, out.Configs = t.Topic, int16(n.Code), &message,
+				[]kmsg.CreateTopicsResponseTopicConfig{}
+			resp.Topics = append(resp.Topics, out)
+		}
+	}
+}
+
+// metadataLog cannot be created. That error is reported before a missing permission.
+const metadataLog = "__cluster_metadata"
+
+var deleteTopicsSpec = Spec{
+	Key:       api.DeleteTopics,
+	Shape:     Shape{List(Text()).Until(5), Array(Text().OrNull(6), Fixed(16)).Since(6), Fixed(4)},
+	Needs:     []Need{{Always, []Right{{remove, cluster}, {remove, topic}}, Each, noTopic}},
+	Authorize: authorizeDeleteTopics,
+	Errors: several(
+		func(q *kmsg.DeleteTopicsRequest, r *kmsg.DeleteTopicsResponse) {
+			for _, name := range q.TopicNames {
+				r.Topics = append(r.Topics, kmsg.DeleteTopicsResponseTopic{Topic: &name})
+			}
+			for _, t := range q.Topics {
+				r.Topics = append(r.Topics, kmsg.DeleteTopicsResponseTopic{Topic: t.Topic, TopicID: t.TopicID})
+			}
+		},
+		func(r *kmsg.DeleteTopicsResponse, visit Visit) {
+			for i := range r.Topics {
+				visit(&r.Topics[i].ErrorCode, &r.Topics[i].ErrorMessage)
+			}
+		}, nil),
+	Audit: &Audit{
+		Resources: resources(func(a *Act, q *kmsg.DeleteTopicsRequest) {
+			for _, name := range q.TopicNames {
+				a.on(name)
+			}
+			for _, t := range q.Topics {
+				a.on(*cmp.Or(t.Topic, kmsg.StringPtr("a topic by its id")))
+			}
+		}),
+	},
+}
+
+func authorizeDeleteTopics(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
+	req := r.(*kmsg.DeleteTopicsRequest)
+	n := s.need(Always, topic)
+	times, ids := map[string]int{}, map[[16]byte]int{}
+	for _, name := range req.TopicNames {
+		times[name]++
+	}
+	for i := range req.Topics {
+		if t := &req.Topics[i]; t.Topic != nil && req.Version >= 6 {
+			times[*t.Topic]++
+		}
+		ids[req.Topics[i].TopicID]++
+	}
+	may := func(name string) bool { // DESCRIBE is enough to learn that a topic does not exist
+		_, made := j.Image.Topic(name)
+		return !made && j.Rules.Allows(j.Subject, describe, topic, name) || j.has(n, name)
+	}
+	names, refusedNames := split(req.TopicNames, func(name *string) bool { return times[*name] > 1 || may(*name) })
+	topics, refused := split(req.Topics, func(t *kmsg.DeleteTopicsRequestTopic) bool {
+		switch {
+		case req.Version < 6:
+			return true
+		case t.Topic != nil:
+			// a name together with an ID is reported as invalid
+			return t.TopicID != [16]byte{} || times[*t.Topic] > 1 || may(*t.Topic)
+		}
+		return t.TopicID == [16]byte{} || ids[t.TopicID] > 1 || j.hasTopic(n, "", t.TopicID)
+	})
+	req.TopicNames, req.Topics = names, topics
+	return nil, func(r kmsg.Response) {
+		resp, message := r.(*kmsg.DeleteTopicsResponse), refusal(n.Code)
+		add := func(name *string, id [16]byte) {
+			out := kmsg.NewDeleteTopicsResponseTopic()
+			out.Topic, out.TopicID, out.ErrorCode, out.ErrorMessage = name, id, int16(n.Code), &message
+			resp.Topics = append(resp.Topics, out)
+		}
+		for _, name := range refusedNames {
+			add(&name, [16]byte{})
+		}
+		for _, t := range refused {
+			name := t.Topic
+			if known, ok := j.Image.TopicByID(t.TopicID); name == nil && ok &&
+				j.Rules.Allows(j.Subject, describe, topic, known.Name) {
+				name = &known.Name
+			}
+			add(name, t.TopicID)
+		}
+	}
+}
+
+var createPartitionsSpec = Spec{
+	Key:       api.CreatePartitions,
+	Shape:     Shape{Array(Text(), Fixed(4), Array(List(Fixed(4))).OrNull(0)), Fixed(4), Fixed(1)},
+	Needs:     []Need{{Always, []Right{{alter, topic}}, Each, noTopic}},
+	Authorize: authorizeCreatePartitions,
+	Errors: several(
+		func(q *kmsg.CreatePartitionsRequest, r *kmsg.CreatePartitionsResponse) {
+			for i := range q.Topics {
+				r.Topics = append(r.Topics, kmsg.CreatePartitionsResponseTopic{Topic: q.Topics[i].Topic})
+			}
+		},
+		func(r *kmsg.CreatePartitionsResponse, visit Visit) {
+			for i := range r.Topics {
+				visit(&r.Topics[i].ErrorCode, &r.Topics[i].ErrorMessage)
+			}
+		}, nil),
+	Audit: &Audit{
+		Resources: resources(func(a *Act, q *kmsg.CreatePartitionsRequest) {
+			for _, t := range q.Topics {
+				a.on(t.Topic)
+			}
+		}),
+	},
+}
+
+func authorizeCreatePartitions(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
+	req := r.(*kmsg.CreatePartitionsRequest)
+	n := s.need(Always, topic)
+	times := map[string]int{} // a duplicate is reported before a missing permission
+	for i := range req.Topics {
+		times[req.Topics[i].Topic]++
+	}
+	kept, refused := split(req.Topics, func(t *kmsg.CreatePartitionsRequestTopic) bool {
+		return times[t.Topic] > 1 || j.has(n, t.Topic)
+	})
+	req.Topics = kept
+	return nil, func(r kmsg.Response) {
+		resp := r.(*kmsg.CreatePartitionsResponse)
+		for _, t := range refused {
+			resp.Topics = append(resp.Topics, kmsg.CreatePartitionsResponseTopic{Topic: t.Topic,
+				ErrorCode: int16(n.Code)})
+		}
+	}
+}

@@ -1,0 +1,349 @@
+package request
+
+import (
+	"cmp"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/access"
+	"odradek/core/api"
+	"odradek/core/config"
+	"odradek/core/coordinator"
+	"odradek/core/errcode"
+)
+
+// transactionSpecs are the requests for producer IDs and transactions.
+var transactionSpecs = []*Spec{
+	&initProducerIDSpec, &addPartitionsToTxnSpec, &addOffsetsToTxnSpec, &endTxnSpec, &writeTxnMarkersSpec,
+	&describeTransactionsSpec, &listTransactionsSpec,
+}
+
+var initProducerIDSpec = Spec{
+	Key:   api.InitProducerID,
+	Shape: Shape{Text().OrNull(0), Fixed(4), Fixed(8).Since(3), Fixed(2).Since(3)},
+	Needs: []Need{
+		{Always, []Right{{write, txn}}, Whole, noTxn},
+		{Others, []Right{{idempotentWrite, cluster}, {write, topic}}, Whole, noCluster},
+	},
+	Authorize: authorizeInitProducerID,
+	Errors: &ErrorForm{
+		parts: func(r kmsg.Response, visit Visit) { visit(&r.(*kmsg.InitProducerIDResponse).ErrorCode, nil) },
+		clear: func(r kmsg.Response) {
+			a := r.(*kmsg.InitProducerIDResponse)
+			a.ProducerID, a.ProducerEpoch = -1, -1
+		},
+	},
+	Route: &Route{
+		Kind: config.TransactionCoordinator,
+		// Only a request with a transactional ID reaches a shard.
+		Split: byName(func(q *kmsg.InitProducerIDRequest) string { return *q.TransactionalID }),
+	},
+}
+
+// authorizeInitProducerID lets a producer without a transactional ID in if it may write to any
+// topic. Older brokers required IDEMPOTENT_WRITE, which few principals have.
+func authorizeInitProducerID(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
+	req := r.(*kmsg.InitProducerIDRequest)
+	if req.TransactionalID != nil {
+		if n := s.need(Always, txn); !j.has(n, *req.TransactionalID) {
+			return s.refuse(req, n.Code), nil
+		}
+		return nil, nil
+	}
+	n := s.need(Others, topic)
+	if !j.Rules.Allows(j.Subject, idempotentWrite, cluster, access.ClusterName) &&
+		!j.Rules.AllowsAny(j.Subject, write, topic) {
+		j.deny(n.Any[0], access.ClusterName)
+		return s.refuse(req, n.Code), nil
+	}
+	return nil, nil
+}
+
+var addPartitionsToTxnSpec = Spec{
+	Key: api.AddPartitionsToTxn,
+	Shape: Shape{Array(Text(), Fixed(8), Fixed(2), Fixed(1), Array(Text(), List(Fixed(4)))).Since(4), Text().Until(3),
+		Fixed(8).Until(3), Fixed(2).Until(3), Array(Text(), List(Fixed(4))).Until(3)},
+	Needs: []Need{
+		{Brokers, []Right{{clusterAction, cluster}}, Whole, noCluster},
+		{Always, []Right{{write, txn}}, Whole, noTxn},
+		{Always, []Right{{write, topic}}, Each, noTopic},
+	},
+	Authorize: authorizeAddPartitionsToTxn,
+	Errors:    several(nameAdded, addedParts, nil),
+	Refusal:   refuseAddPartitions,
+	Route: &Route{
+		Kind:  config.TransactionCoordinator,
+		Split: splitAddPartitions,
+		Merge: merger(func(all, part *kmsg.AddPartitionsToTxnResponse) {
+			all.Transactions = append(all.Transactions, part.Transactions...)
+		}),
+		FromBroker: func(q kmsg.Request) bool { return q.GetVersion() >= 4 },
+	},
+}
+
+// authorizeAddPartitionsToTxn adds nothing if the client may not write to one of the topics.
+func authorizeAddPartitionsToTxn(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
+	req := r.(*kmsg.AddPartitionsToTxnRequest)
+	if req.Version >= 4 {
+		if n := s.need(Brokers, cluster); !j.has(n, "") {
+			return s.refuse(req, n.Code), nil
+		}
+		return nil, nil
+	}
+	if n := s.need(Always, txn); !j.has(n, req.TransactionalID) {
+		return s.refuse(req, n.Code), nil
+	}
+	n, refused := s.need(Always, topic), map[string]bool{}
+	for _, t := range req.Topics {
+		if !j.has(n, t.Topic) {
+			refused[t.Topic] = true
+		}
+	}
+	if len(refused) == 0 {
+		return nil, nil
+	}
+	resp := s.refuse(req, errcode.OperationNotAttempted).(*kmsg.AddPartitionsToTxnResponse)
+	for _, t := range resp.Topics {
+		for i := range t.Partitions {
+			if refused[t.Topic] {
+				t.Partitions[i].ErrorCode = int16(n.Code)
+			}
+		}
+	}
+	return resp, nil
+}
+
+// nameAdded adds the topics that a client names and the transactions that a broker names from
+// version 4 on.
+func nameAdded(q *kmsg.AddPartitionsToTxnRequest, r *kmsg.AddPartitionsToTxnResponse) {
+	for _, t := range q.Topics {
+		out := kmsg.AddPartitionsToTxnResponseTopic{Topic: t.Topic}
+		for _, p := range t.Partitions {
+			out.Partitions = append(out.Partitions, kmsg.AddPartitionsToTxnResponseTopicPartition{Partition: p})
+		}
+		r.Topics = append(r.Topics, out)
+	}
+	for _, x := range q.Transactions {
+		out := kmsg.AddPartitionsToTxnResponseTransaction{TransactionalID: x.TransactionalID}
+		for _, t := range x.Topics {
+			topic := kmsg.AddPartitionsToTxnResponseTransactionTopic{Topic: t.Topic}
+			for _, p := range t.Partitions {
+				part := kmsg.AddPartitionsToTxnResponseTransactionTopicPartition{Partition: p}
+				topic.Partitions = append(topic.Partitions, part)
+			}
+			out.Topics = append(out.Topics, topic)
+		}
+		r.Transactions = append(r.Transactions, out)
+	}
+}
+
+func addedParts(r *kmsg.AddPartitionsToTxnResponse, visit Visit) {
+	for _, t := range r.Topics {
+		for i := range t.Partitions {
+			visit(&t.Partitions[i].ErrorCode, nil)
+		}
+	}
+	for _, x := range r.Transactions {
+		for _, t := range x.Topics {
+			for i := range t.Partitions {
+				visit(&t.Partitions[i].ErrorCode, nil)
+			}
+		}
+	}
+}
+
+// refuseAddPartitions gives a broker a top-level error and names none of its transactions.
+func refuseAddPartitions(req kmsg.Request, code errcode.Code) kmsg.Response {
+	if req.GetVersion() < 4 {
+		return nil
+	}
+	resp := req.ResponseKind().(*kmsg.AddPartitionsToTxnResponse)
+	resp.ErrorCode = int16(code)
+	return resp
+}
+
+// splitAddPartitions makes one part for each transactional ID, so that none waits for the writes of
+// another.
+func splitAddPartitions(req kmsg.Request, place coordinator.Place) (parts []coordinator.Part) {
+	q := req.(*kmsg.AddPartitionsToTxnRequest)
+	if q.Version < 4 {
+		return []coordinator.Part{{Partition: place(q.TransactionalID), Request: q}}
+	}
+	for i := range q.Transactions {
+		part := &kmsg.AddPartitionsToTxnRequest{Version: q.Version, Transactions: q.Transactions[i : i+1 : i+1]}
+		parts = append(parts, coordinator.Part{Partition: place(q.Transactions[i].TransactionalID), Request: part})
+	}
+	return parts
+}
+
+var addOffsetsToTxnSpec = Spec{
+	Key:   api.AddOffsetsToTxn,
+	Shape: Shape{Text(), Fixed(8), Fixed(2), Text()},
+	Needs: []Need{
+		{Always, []Right{{write, txn}}, Whole, noTxn},
+		{Always, []Right{{read, group}}, Whole, noGroup},
+	},
+	Authorize: authorizeAddOffsetsToTxn,
+	Errors:    one(func(r *kmsg.AddOffsetsToTxnResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Route: &Route{
+		Kind:  config.TransactionCoordinator,
+		Split: byName(func(q *kmsg.AddOffsetsToTxnRequest) string { return q.TransactionalID }),
+	},
+}
+
+func authorizeAddOffsetsToTxn(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
+	req := r.(*kmsg.AddOffsetsToTxnRequest)
+	return j.txnAndGroup(s, req, req.TransactionalID, req.Group), nil
+}
+
+// txnAndGroup refuses a client that may not write with the transactional ID or read from the group.
+func (j *Judge) txnAndGroup(s *Spec, req kmsg.Request, id, name string) kmsg.Response {
+	if n := s.need(Always, txn); !j.has(n, id) {
+		return s.refuse(req, n.Code)
+	}
+	if n := s.need(Always, group); !j.has(n, name) {
+		return s.refuse(req, n.Code)
+	}
+	return nil
+}
+
+var endTxnSpec = Spec{
+	Key:       api.EndTxn,
+	Shape:     Shape{Text(), Fixed(8), Fixed(2), Fixed(1)},
+	Needs:     []Need{{Always, []Right{{write, txn}}, Whole, noTxn}},
+	Authorize: onResource(func(q *kmsg.EndTxnRequest) string { return q.TransactionalID }),
+	Errors:    one(func(r *kmsg.EndTxnResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Route: &Route{
+		Kind:  config.TransactionCoordinator,
+		Split: byName(func(q *kmsg.EndTxnRequest) string { return q.TransactionalID }),
+	},
+}
+
+var writeTxnMarkersSpec = Spec{
+	Key:    api.WriteTxnMarkers,
+	Shape:  Shape{Array(Fixed(8), Fixed(2), Fixed(1), Array(Text(), List(Fixed(4))), Fixed(4), Fixed(1).Since(2))},
+	Needs:  []Need{{Always, []Right{{alter, cluster}, {clusterAction, cluster}}, Whole, noCluster}},
+	Errors: several(nameMarkers, markersParts, nil),
+}
+
+func nameMarkers(q *kmsg.WriteTxnMarkersRequest, r *kmsg.WriteTxnMarkersResponse) {
+	for _, m := range q.Markers {
+		out := kmsg.WriteTxnMarkersResponseMarker{ProducerID: m.ProducerID}
+		for _, t := range m.Topics {
+			topic := kmsg.WriteTxnMarkersResponseMarkerTopic{Topic: t.Topic}
+			for _, p := range t.Partitions {
+				part := kmsg.WriteTxnMarkersResponseMarkerTopicPartition{Partition: p}
+				topic.Partitions = append(topic.Partitions, part)
+			}
+			out.Topics = append(out.Topics, topic)
+		}
+		r.Markers = append(r.Markers, out)
+	}
+}
+
+func markersParts(r *kmsg.WriteTxnMarkersResponse, visit Visit) {
+	for _, m := range r.Markers {
+		for _, t := range m.Topics {
+			for i := range t.Partitions {
+				visit(&t.Partitions[i].ErrorCode, nil)
+			}
+		}
+	}
+}
+
+var describeTransactionsSpec = Spec{
+	Key:   api.DescribeTransactions,
+	Shape: Shape{List(Text())},
+	// The request does not name the topics of a transaction.
+	Needs: []Need{
+		{Always, []Right{{describe, txn}}, Each, noTxn},
+		{Unnamed, []Right{{describe, topic}}, Filter, errcode.None},
+	},
+	Authorize: authorizeDescribeTransactions,
+	Errors: several(
+		func(q *kmsg.DescribeTransactionsRequest, r *kmsg.DescribeTransactionsResponse) {
+			for _, id := range q.TransactionalIDs {
+				s := kmsg.DescribeTransactionsResponseTransactionState{TransactionalID: id}
+				r.TransactionStates = append(r.TransactionStates, s)
+			}
+		},
+		func(r *kmsg.DescribeTransactionsResponse, visit Visit) {
+			for i := range r.TransactionStates {
+				visit(&r.TransactionStates[i].ErrorCode, nil)
+			}
+		},
+		func(r *kmsg.DescribeTransactionsResponse) {
+			for i, s := range r.TransactionStates {
+				id := s.TransactionalID
+				r.TransactionStates[i] = kmsg.DescribeTransactionsResponseTransactionState{TransactionalID: id}
+			}
+		}),
+	Route: &Route{
+		Kind:  config.TransactionCoordinator,
+		Split: splitDescribeTransactions,
+		Merge: merger(func(all, part *kmsg.DescribeTransactionsResponse) {
+			all.TransactionStates = append(all.TransactionStates, part.TransactionStates...)
+		}),
+		ReadOnly: true,
+	},
+}
+
+func authorizeDescribeTransactions(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
+	req := r.(*kmsg.DescribeTransactionsRequest)
+	n, ofTopic := s.need(Always, txn), s.need(Unnamed, topic)
+	kept, refused := split(req.TransactionalIDs, func(id *string) bool { return j.has(n, *id) })
+	rest := *req
+	req.TransactionalIDs, rest.TransactionalIDs = kept, refused
+	return nil, func(r kmsg.Response) {
+		resp := r.(*kmsg.DescribeTransactionsResponse)
+		for i := range resp.TransactionStates {
+			state := &resp.TransactionStates[i]
+			state.Topics, _ = split(state.Topics, func(t *kmsg.DescribeTransactionsResponseTransactionStateTopic) bool {
+				return j.has(ofTopic, t.Topic)
+			})
+		}
+		more := s.refuse(&rest, n.Code).(*kmsg.DescribeTransactionsResponse)
+		resp.TransactionStates = append(resp.TransactionStates, more.TransactionStates...)
+	}
+}
+
+// splitDescribeTransactions makes one part for each transactional ID.
+func splitDescribeTransactions(req kmsg.Request, place coordinator.Place) (parts []coordinator.Part) {
+	q := req.(*kmsg.DescribeTransactionsRequest)
+	for i, id := range q.TransactionalIDs {
+		part := &kmsg.DescribeTransactionsRequest{Version: q.Version,
+			TransactionalIDs: q.TransactionalIDs[i : i+1 : i+1]}
+		parts = append(parts, coordinator.Part{Partition: place(id), Request: part})
+	}
+	return parts
+}
+
+var listTransactionsSpec = Spec{
+	Key:       api.ListTransactions,
+	Shape:     Shape{List(Text()), List(Fixed(8)), Fixed(8).Since(1), Text().Since(2).OrNull(2)},
+	Needs:     []Need{{Always, []Right{{describe, txn}}, Filter, errcode.None}},
+	Authorize: authorizeListTransactions,
+	Errors:    one(func(r *kmsg.ListTransactionsResponse, v Visit) { v(&r.ErrorCode, nil) }),
+	Route: &Route{
+		Kind:      config.TransactionCoordinator,
+		AllShards: true,
+		Merge: merger(func(all, part *kmsg.ListTransactionsResponse) {
+			all.TransactionStates = append(all.TransactionStates, part.TransactionStates...)
+			if all.ErrorCode = cmp.Or(all.ErrorCode, part.ErrorCode); all.ErrorCode != 0 {
+				all.TransactionStates = nil // a partial list would look complete
+			}
+		}),
+		ReadOnly: true,
+	},
+}
+
+func authorizeListTransactions(j *Judge, s *Spec, _ kmsg.Request) (kmsg.Response, After) {
+	n := s.need(Always, txn)
+	return nil, func(r kmsg.Response) {
+		resp := r.(*kmsg.ListTransactionsResponse)
+		resp.TransactionStates, _ = split(resp.TransactionStates,
+			func(s *kmsg.ListTransactionsResponseTransactionState) bool {
+				return j.has(n, s.TransactionalID)
+			})
+	}
+}
