@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
+	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/controller"
 	"odradek/core/coordinator"
@@ -79,7 +80,7 @@ func newGroupsOfOne(t *testing.T, at string) *groupsOfOne {
 
 // breaks has the machine that keeps the groups fail.
 func (x *groupsOfOne) breaks(m *faulty) {
-	s := x.core.shards.Groups.Shards[0]
+	s := x.core.shards.Shards(config.GroupCoordinator)[0]
 	m.Machine, s.Machine = s.Machine, m
 }
 
@@ -179,11 +180,12 @@ func TestFaultOfARecord(t *testing.T) {
 			t.Fatal(code)
 		}
 	}
-	m := x.core.shards.Groups.Shards[0].Machine.(*faulty)
+	m := x.core.shards.Shards(config.GroupCoordinator)[0].Machine.(*faulty)
 	m.at, m.timer = "timer", "worse" // so that the partition is loaded anew
 	heard := x.watch
 	x.watch = func(fx *contract.Effects) { // before the new machine has any record
-		if heard(fx); x.core.shards.Groups.Shards[0].Machine != coordinator.Machine(m) && len(fx.Jobs) > 0 {
+		heard(fx)
+		if x.core.shards.Shards(config.GroupCoordinator)[0].Machine != coordinator.Machine(m) && len(fx.Jobs) > 0 {
 			x.breaks(&faulty{at: "replay"})
 		}
 	}

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"odradek/core/config"
 	"odradek/core/coordinator"
 	"odradek/core/txn"
 )
@@ -14,7 +15,8 @@ type TransactionsState struct {
 // InspectTransactions counts up to n transactional ids into out, and goes on from a place as
 // Inspect does.
 func (c *Core) InspectTransactions(p ShardPlace, n int, out *TransactionsState) (next ShardPlace, more bool) {
-	return c.countShards(c.shards.Txns.Shards, p, &out.Shards, func(m coordinator.Machine, from int) (int, bool) {
+	led := c.shards.Shards(config.TransactionCoordinator)
+	return c.countShards(led, p, &out.Shards, func(m coordinator.Machine, from int) (int, bool) {
 		return m.(*txn.Shard).Count(from, &n, &out.Tally)
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
+	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/partition"
@@ -355,7 +356,7 @@ func TestLoadedDecision(t *testing.T) {
 			}
 		}
 	}
-	rep := x.core.shards.Txns.Shards[0].Rep
+	rep := x.core.shards.Shards(config.TransactionCoordinator)[0].Rep
 	end := rep.Ends.Log
 	p := x.core.replica.CommittedPartition(rep)
 	for _, leader := range []record.NodeID{2, x.core.Self} { // another one leads, and this one again
@@ -363,7 +364,7 @@ func TestLoadedDecision(t *testing.T) {
 		x.core.replica.QueueChanges(rep.ID)
 		x.command([]string{"timeout"})
 	}
-	if markers != 0 || !x.core.shards.Txns.Shards[0].Serves {
+	if markers != 0 || !x.core.shards.Shards(config.TransactionCoordinator)[0].Serves {
 		t.Fatalf("%d markers are out before the decision is committed", markers)
 	}
 	x.command([]string{"release", "data"})

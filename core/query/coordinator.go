@@ -11,15 +11,10 @@ import (
 	"odradek/core/errcode"
 )
 
-const shareGroup = 2
-
 // topicOf returns the topic in which the coordinators of a type keep their state; "": this release has none.
 func topicOf(kind int8) string {
-	switch kind {
-	case 0:
-		return config.GroupsTopic
-	case 1:
-		return config.TransactionsTopic
+	if i, ok := config.CoordinatorOfKeyType(kind); ok {
+		return config.Coordinators[i].Topic
 	}
 	return ""
 }
@@ -51,7 +46,7 @@ func (v *View) coordinator(kind int8, key string, at api.Reached) kmsg.FindCoord
 	told := kmsg.NewFindCoordinatorResponseCoordinator()
 	told.Key, told.NodeID, told.Port = key, -1, -1
 	topic := topicOf(kind)
-	if topic == "" && kind != shareGroup {
+	if topic == "" && kind != config.ShareKeyType {
 		message := fmt.Sprintf("there is no coordinator of type %d: 0 is a group's, 1 a transactional id's", kind)
 		told.ErrorCode, told.ErrorMessage = int16(errcode.InvalidRequest), &message
 		return told

@@ -1,18 +1,30 @@
 package shards
 
-import (
-	"odradek/core/group"
-	"odradek/core/mask"
-	"odradek/core/txn"
-)
+import "odradek/core/mask"
 
 // Masks are the rules for what a recording holds of coordinators.
 func Masks(m *mask.Masks) []mask.Rule {
-	return append(group.Masks(m), mask.Of(func(r *aclRules) { *r = aclRules{} })) // made again of the image
+	var rules []mask.Rule
+	for _, kind := range kinds {
+		if kind.masks != nil {
+			rules = append(rules, kind.masks(m)...)
+		}
+	}
+	return append(rules, mask.Of(func(r *aclRules) { *r = aclRules{} })) // made again of the image
 }
 
 // Tables are those that a Host points to.
-func Tables() []any { return []any{&groupCoordinators, &transactionCoordinators} }
+func Tables() (tables []any) {
+	for _, kind := range kinds {
+		tables = append(tables, kind)
+	}
+	return tables
+}
 
 // Examples has a value of each kind of machine.
-func Examples() []any { return []any{&group.Shard{}, &txn.Shard{}} }
+func Examples() (machines []any) {
+	for _, kind := range kinds {
+		machines = append(machines, kind.example)
+	}
+	return machines
+}

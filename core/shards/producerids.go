@@ -18,7 +18,7 @@ type producerIDs struct {
 	waiting   []*contract.Request
 }
 
-func (h *Host) OnInitProducerID(r *contract.Request) {
+func (h *Host) onInitProducerID(r *contract.Request) {
 	req := r.Body.(*kmsg.InitProducerIDRequest)
 	p := &h.producing
 	switch {
@@ -39,7 +39,7 @@ func (h *Host) DropWaiting() { h.producing.waiting = nil }
 // coordinator decides.
 func (h *Host) giveProducerID(r *contract.Request) {
 	if r.Body.(*kmsg.InitProducerIDRequest).TransactionalID != nil {
-		h.AskCoordinators(&h.Txns, r)
+		h.askShards(r)
 		return
 	}
 	h.answerInit(r, h.producing.next, errcode.None)

@@ -9,9 +9,7 @@ import (
 	"odradek/core/coordinator"
 	"odradek/core/env"
 	"odradek/core/errcode"
-	"odradek/core/image"
 	"odradek/core/request"
-	"odradek/core/txn"
 )
 
 // splitRequest is a request of which some shards have not answered their part.
@@ -28,22 +26,20 @@ type askedPart struct {
 	givenUp bool // it is about what is not served any more
 }
 
-// AskCoordinators asks the shards that a request concerns.
-func (h *Host) AskCoordinators(of *coordinators, r *contract.Request) {
+// OnRequest serves a request that has a request.Route.
+func (h *Host) OnRequest(r *contract.Request) {
+	if of := &h.byKind[request.RouteOf(r.Key).Kind]; of.intercept == nil || !of.intercept(h, r) {
+		h.askShards(r)
+	}
+}
+
+// askShards passes the parts of a request to their shards.
+func (h *Host) askShards(r *contract.Request) {
+	of := &h.byKind[request.RouteOf(r.Key).Kind]
 	all := &splitRequest{request: r}
 	parts := h.partsOf(of, all)
 	if len(parts) == 0 {
-		answer := unrouted(r.Body)
-		if q, ok := r.Body.(*kmsg.AddPartitionsToTxnRequest); ok && (q.Version < 4 || len(q.Transactions) == 1) {
-			if unknown := txn.Unknown(h.Committed, q); unknown != nil {
-				answer = unknown
-			}
-		}
-		off := h.Config.Groups.ClassicOnly || h.Committed.Feature(image.GroupVersion) == 0
-		if off && request.RouteOf(r.Key).Protocol == request.ConsumerProtocol {
-			answer = request.CoordinatorError(r.Body, errcode.UnsupportedVersion) // no coordinator would say otherwise
-		}
-		h.Answer(r, answer)
+		h.Answer(r, h.unrouted(of, r))
 		return
 	}
 	if of.requests == nil {
@@ -103,11 +99,24 @@ func patient(r *contract.Request) bool {
 }
 
 // unrouted answers a request that has no parts: it names nothing, or the topic does not exist.
-func unrouted(body kmsg.Request) kmsg.Response {
-	if len(named(body)) == 0 {
-		return body.ResponseKind()
+func (h *Host) unrouted(of *coordinators, r *contract.Request) kmsg.Response {
+	if of.disabled != nil && of.disabled(h, request.RouteOf(r.Key)) {
+		return request.CoordinatorError(r.Body, errcode.UnsupportedVersion)
 	}
-	return request.CoordinatorError(body, errcode.NotCoordinator)
+	if answer := h.precheck(of, r.Body); answer != nil {
+		return answer
+	}
+	if len(named(r.Body)) == 0 {
+		return r.Body.ResponseKind()
+	}
+	return request.CoordinatorError(r.Body, errcode.NotCoordinator)
+}
+
+func (h *Host) precheck(of *coordinators, body kmsg.Request) kmsg.Response {
+	if of.precheck == nil {
+		return nil
+	}
+	return of.precheck(h, body)
 }
 
 // named returns the groups or transactional IDs that a request names.
@@ -120,8 +129,8 @@ func named(body kmsg.Request) (names []string) {
 }
 
 func (h *Host) askShard(of *coordinators, p *askedPart, r coordinator.Request) {
-	if unknown := txn.Unknown(h.Committed, r.Body); unknown != nil {
-		h.answerPart(of, r.Token, unknown)
+	if answer := h.precheck(of, r.Body); answer != nil {
+		h.answerPart(of, r.Token, answer)
 		return
 	}
 	switch s := of.shard(p.Partition); {
@@ -178,8 +187,11 @@ func (h *Host) refuseAsked(s *Shard, code errcode.Code) {
 
 // Waits counts what clients wait for.
 func (h *Host) Waits() []env.Waiting {
-	return []env.Waiting{{Count: len(h.Groups.requests), What: "requests to groups"},
-		{Count: len(h.Txns.requests), What: "requests to coordinators of transactions"}}
+	waits := make([]env.Waiting, len(h.byKind))
+	for kind := range h.byKind {
+		waits[kind] = env.Waiting{Count: len(h.byKind[kind].requests), What: h.byKind[kind].waiting}
+	}
+	return waits
 }
 
 // Owns reports whether a deadline is that of a coordinator that is here.
@@ -187,9 +199,8 @@ func (h *Host) Owns(key env.TimerKey) bool {
 	if key.Kind != env.TimerShard {
 		return false
 	}
-	_, group := h.Groups.timers[key.ID]
-	_, txn := h.Txns.timers[key.ID]
-	return group || txn
+	_, ok := h.timer(key.ID)
+	return ok
 }
 
 // HasWork reports whether coordinators have still to hear something.

@@ -1,36 +1,23 @@
 package shards
 
 import (
-	"strconv"
-
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/config"
-	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/errcode"
 	"odradek/core/lifecycle"
 )
 
-// CreateCoordinators asks for the topic as Apache Kafka makes it, but for smaller segments, which
-// load and compact sooner, and larger records for groups: one holds all members.
+// CreateCoordinators returns the request that creates the internal topic of a coordinator.
 func (h *Host) CreateCoordinators(topic string) *kmsg.CreateTopicsRequest {
 	t := kmsg.NewCreateTopicsRequestTopic()
 	t.Topic = topic
-	var configs [][2]string
-	if topic == config.TransactionsTopic {
-		x := &h.Config.Transactions
-		t.NumPartitions, t.ReplicationFactor = x.Partitions, h.coordinatorReplicas(x.Replicas, x.ReplicasAreDefaults)
-		configs = [][2]string{{"cleanup.policy", "compact"}, {"compression.type", "uncompressed"},
-			{"unclean.leader.election.enable", "false"},
-			{"min.insync.replicas", strconv.Itoa(int(min(x.InSync, int32(t.ReplicationFactor))))},
-			{"segment.bytes", "16777216"}, {"delete.retention.ms", "604800000"}}
-	} else {
-		g := &h.Config.Groups
-		t.NumPartitions, t.ReplicationFactor = g.Partitions, h.coordinatorReplicas(g.Replicas, g.ReplicasAreDefaults)
-		configs = [][2]string{{"cleanup.policy", "compact"}, {"compression.type", "producer"},
-			{"segment.bytes", "16777216"}, {"max.message.bytes", "8388608"}, {"delete.retention.ms", "604800000"}}
-	}
+	kind, _ := config.CoordinatorOfTopic(topic)
+	size := config.Coordinators[kind].Size(h.Config)
+	t.NumPartitions = size.Partitions
+	t.ReplicationFactor = h.coordinatorReplicas(size.Replicas, size.ReplicasAreDefaults)
+	configs := config.Coordinators[kind].TopicConfigs(h.Config, t.ReplicationFactor)
 	for i := range configs {
 		t.Configs = append(t.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: configs[i][0], Value: &configs[i][1]})
 	}
@@ -69,11 +56,8 @@ func (h *Host) CoordinatorsMade(topic string, answer kmsg.Response) {
 	if t.ErrorMessage != nil {
 		why = *t.ErrorMessage
 	}
-	kind, meaning := contract.NoteNoGroups,
-		"no consumer group is served: offsets.topic.replication.factor says how many replicas it is to have"
-	if topic == config.TransactionsTopic {
-		kind, meaning = contract.NoteNoTransactions,
-			"no transaction is served: transaction.state.log.replication.factor says how many replicas it is to have"
-	}
-	h.Note(kind, env.Text("topic", topic), env.Text("reason", why), env.Text("meaning", meaning))
+	kind, _ := config.CoordinatorOfTopic(topic)
+	of := &h.byKind[kind]
+	meaning := of.noService + ": " + config.Coordinators[kind].ReplicasKey + " says how many replicas it is to have"
+	h.Note(of.notCreated, env.Text("topic", topic), env.Text("reason", why), env.Text("meaning", meaning))
 }

@@ -11,8 +11,6 @@ import (
 
 // Keys of a broker that concern the others.
 const (
-	offsetsPartitions   = "offsets.topic.num.partitions"
-	txnPartitions       = "transaction.state.log.num.partitions"
 	interBrokerName     = "inter.broker.listener.name"
 	interBrokerProtocol = "security.inter.broker.protocol"
 	ownKey              = "admin.listener" // which only nodes of this make have
@@ -55,7 +53,7 @@ func (b *Broker) settings(l *link) error {
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	of := kmsg.NewDescribeConfigsRequestResource()
 	of.ResourceType, of.ResourceName = kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(b.ID))
-	of.ConfigNames = []string{offsetsPartitions, txnPartitions, interBrokerName, interBrokerProtocol, ownKey}
+	of.ConfigNames = append(partitionKeys(), interBrokerName, interBrokerProtocol, ownKey)
 	req.Resources = append(req.Resources, of)
 	answer, err := l.ask(req)
 	if err != nil {

@@ -13,6 +13,11 @@ import (
 	"odradek/node/settings"
 )
 
+const (
+	offsetsPartitions = "offsets.topic.num.partitions"
+	txnPartitions     = "transaction.state.log.num.partitions"
+)
+
 // world is a cluster of three, each broker and controller, and node 1 of it that is to change.
 type world struct {
 	r      *Running

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
+	"odradek/core/config"
 	"odradek/node/doctor"
 )
 
@@ -15,27 +17,33 @@ func (r *Running) internalTopics(n *Node) (out []doctor.Finding) {
 	if !n.Config.Broker {
 		return nil
 	}
-	for _, t := range []struct {
-		name, key string
-		here      int32
-	}{{"__consumer_offsets", offsetsPartitions, n.Config.Groups.Partitions},
-		{"__transaction_state", txnPartitions, n.Config.Transactions.Partitions}} {
-		has, said := len(r.topic(t.name)), t.name+" has"
+	for _, c := range config.Coordinators {
+		name, key, here := c.Topic, c.PartitionsKey, c.Size(n.Config).Partitions
+		has, said := len(r.topic(name)), name+" has"
 		if has == 0 {
 			var by int32
-			has, by = r.made(t.key, int32(n.Config.NodeID), int(t.here))
-			said = fmt.Sprintf("broker %d would make %s with", by, t.name)
+			has, by = r.made(key, int32(n.Config.NodeID), int(here))
+			said = fmt.Sprintf("broker %d would make %s with", by, name)
 		}
-		if has != int(t.here) {
-			out = append(out, wrong("coordinators", fmt.Sprintf("odradek serve … --set %s=%d", t.key, has),
+		if has != int(here) {
+			out = append(out, wrong("coordinators", fmt.Sprintf("odradek serve … --set %s=%d", key, has),
 				"%s %s, and %s is %d here: where brokers go by different numbers, clients hear NOT_COORDINATOR for ever", said,
-				count(has, "partition"), t.key, t.here))
+				count(has, "partition"), key, here))
 		}
 	}
 	if len(out) == 0 {
-		out = append(out, well("coordinators", "%s and %s are as the cluster has them", offsetsPartitions, txnPartitions))
+		keys := strings.Join(partitionKeys(), " and ")
+		out = append(out, well("coordinators", "%s are as the cluster has them", keys))
 	}
 	return out
+}
+
+// partitionKeys returns the config keys that set the partition counts of the internal topics.
+func partitionKeys() (keys []string) {
+	for _, c := range config.Coordinators {
+		keys = append(keys, c.PartitionsKey)
+	}
+	return keys
 }
 
 // made is how many partitions a topic that is not there would get from another broker, where one would

@@ -1,0 +1,138 @@
+package shards
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/api"
+	"odradek/core/config"
+	"odradek/core/contract"
+	"odradek/core/coordinator"
+	"odradek/core/errcode"
+	"odradek/core/group"
+	"odradek/core/image"
+	"odradek/core/logdir"
+	"odradek/core/record"
+	"odradek/core/request"
+)
+
+// groupKind coordinates consumer groups and their committed offsets.
+var groupKind = coordinatorKind{
+	newMachine: func(h *Host) coordinator.Machine { return group.New(h.groupConfig()) },
+	example:    &group.Shard{},
+	diskFloor:  logdir.GroupFloor,
+
+	whose:      "group",
+	waiting:    "requests to groups",
+	damaged:    contract.NoteGroupsDamaged,
+	lost:       "what groups had committed there is lost, and older offsets count",
+	unreadable: contract.NoteGroupsUnreadable,
+	unserved:   "groups of this partition are not served",
+	notCreated: contract.NoteNoGroups,
+	noService:  "no consumer group is served",
+
+	watchesTopics: true,
+	intercept:     (*Host).interceptGroupRequest,
+	disabled:      (*Host).groupProtocolDisabled,
+	onEnd:         func(h *Host, s *Shard) { h.groups.ended.Add(groupTotals(s)) },
+	masks:         group.Masks,
+}
+
+// groupState is what the host keeps for all group shards together.
+type groupState struct {
+	ended group.Totals // of the shards that this node no longer leads
+}
+
+func (h *Host) groupConfig() group.Config {
+	g := &h.Config.Groups
+	return group.Config{MaxSize: g.MaxSize, MinSessionMs: g.MinSessionMs, MaxSessionMs: g.MaxSessionMs,
+		InitialDelayMs: g.InitialDelayMs, OffsetMetadataMax: g.MetadataMax,
+		ConsumerMaxSize: g.ConsumerMaxSize, ConsumerSessionMs: g.ConsumerSessionMs, ConsumerBeatMs: g.ConsumerBeatMs,
+		RetentionMs: g.RetentionMs, RetentionCheckMs: g.RetentionCheckMs,
+		ConsumerAssignMs: g.ConsumerAssignMs, LargeAbove: g.LargeAbove, Assignors: g.Assignors, Upgrade: g.Upgrade,
+		Downgrade:      g.Downgrade,
+		RegexRefreshMs: g.RegexRefreshMs, ClassicOnly: g.ClassicOnly}
+}
+
+// GroupTotals returns the counters of all group shards since the node started.
+func (h *Host) GroupTotals() group.Totals {
+	totals := h.groups.ended
+	for _, s := range h.Shards(config.GroupCoordinator) {
+		totals.Add(groupTotals(s))
+	}
+	return totals
+}
+
+func groupTotals(s *Shard) group.Totals {
+	if m, ok := s.Machine.(*group.Shard); ok {
+		return m.Totals()
+	}
+	return group.Totals{}
+}
+
+func (h *Host) groupProtocolDisabled(route *request.Route) bool {
+	return route.Protocol == request.ConsumerProtocol &&
+		(h.Config.Groups.ClassicOnly || h.Committed.Feature(image.GroupVersion) == 0)
+}
+
+func (h *Host) interceptGroupRequest(r *contract.Request) bool {
+	if r.Key != api.TxnOffsetCommit {
+		return false
+	}
+	h.onTxnOffsetCommit(r)
+	return true
+}
+
+// onTxnOffsetCommit has a group commit offsets within a transaction.
+func (h *Host) onTxnOffsetCommit(r *contract.Request) {
+	q := r.Body.(*kmsg.TxnOffsetCommitRequest)
+	t, ok := h.Committed.Topic(config.GroupsTopic)
+	if !ok || len(t.Partitions) == 0 {
+		h.askShards(r)
+		return
+	}
+	by := coordinator.Producer{ID: record.ProducerID(q.ProducerID), Epoch: q.ProducerEpoch}
+	s := h.byKind[config.GroupCoordinator].shard(coordinator.PartitionFor(q.Group, int32(len(t.Partitions))))
+	if !h.Config.VerifiesTransactions && r.Version < offsetsAdd {
+		if s != nil && s.Serves {
+			// It was replaced, and nobody else looks.
+			if e, known := s.Rep.Producers.Lookup(by.ID); known && by.Epoch < e.Epoch {
+				h.Answer(r, request.CoordinatorError(q, errcode.InvalidProducerEpoch))
+				return
+			}
+		}
+		h.askShards(r)
+		return
+	}
+	if s == nil || !s.Serves || s.Rep.Producers.Continues(by.ID, by.Epoch) {
+		h.askShards(r)
+		return
+	}
+	code := h.leader.VerifyCommit(s.Rep, q.TransactionalID, by, r.Version >= offsetsAdd, offsetCommitBytes, r)
+	if code != errcode.None {
+		h.OnCommitVerified(r, code)
+	}
+}
+
+// OnCommitVerified has the group commit offsets if their transaction is open, or says why not.
+func (h *Host) OnCommitVerified(r *contract.Request, code errcode.Code) {
+	switch {
+	case code == errcode.None:
+		h.askShards(r)
+		return
+	case code == errcode.NotLeaderOrFollower:
+		code = errcode.NotCoordinator
+	case code == errcode.NotEnoughReplicas, code == errcode.ConcurrentTransactions:
+		code = errcode.CoordinatorLoadInProgress // clients wait, and ask again
+	case code == errcode.ProducerFenced:
+		code = errcode.InvalidProducerEpoch
+	case code == errcode.TransactionAbortable && r.Version < 4:
+		code = errcode.InvalidTxnState
+	}
+	h.Answer(r, request.CoordinatorError(r.Body, code))
+}
+
+const (
+	// The first version of TxnOffsetCommit that adds the group's partition to the transaction.
+	offsetsAdd        = 5
+	offsetCommitBytes = 4 << 10 // what a commit of offsets that waits counts for
+)

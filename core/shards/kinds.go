@@ -1,0 +1,57 @@
+package shards
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/config"
+	"odradek/core/contract"
+	"odradek/core/coordinator"
+	"odradek/core/mask"
+	"odradek/core/record"
+	"odradek/core/request"
+)
+
+// kinds has the behavior of each kind of coordinator. config.Coordinators has its topic.
+var kinds = [len(config.Coordinators)]*coordinatorKind{
+	config.GroupCoordinator:       &groupKind,
+	config.TransactionCoordinator: &transactionKind,
+}
+
+// coordinatorKind holds everything in which the host treats kinds of coordinators differently.
+type coordinatorKind struct {
+	newMachine func(*Host) coordinator.Machine
+	example    coordinator.Machine // a zero machine, so that a recorded state can be restored
+	diskFloor  int64               // free bytes below which a shard stops appending
+
+	whose   string // log key for the owner of a piece of state
+	waiting string // describes pending requests in Waits
+
+	// The events that the host logs, each followed by its consequence.
+	damaged    contract.NoteKind // part of the log is lost
+	lost       string
+	unreadable contract.NoteKind // the log cannot be replayed
+	unserved   string
+	notCreated contract.NoteKind // the topic cannot be created
+	noService  string
+
+	// The remaining fields are optional.
+
+	// watchesTopics makes the host report deleted topics to Machine.TopicChanged.
+	watchesTopics bool
+	// intercept may take over a request before it is routed, and reports whether it did. It then
+	// answers the request or passes it to askShards, now or later.
+	intercept func(*Host, *contract.Request) bool
+	// precheck returns a response that does not depend on any shard, or nil.
+	precheck func(*Host, kmsg.Request) kmsg.Response
+	// disabled reports whether a request that reaches no shard is switched off on this cluster.
+	disabled func(*Host, *request.Route) bool
+	// nextProducerID returns the value of In.NextID.
+	nextProducerID func(*Host, *Shard) record.ProducerID
+	// send delivers a Call, and later queues a shardEvent with its response. It is required if the
+	// machine makes calls.
+	send func(*Host, *Shard, *coordinator.Call)
+	// onEnd runs when the node stops leading a shard or reloads it.
+	onEnd func(*Host, *Shard)
+	// masks returns the rules that keep the machine's secrets out of a recorded state.
+	masks func(*mask.Masks) []mask.Rule
+}
