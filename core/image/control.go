@@ -3,6 +3,7 @@ package image
 import (
 	"fmt"
 
+	"odradek/core/coder"
 	"odradek/core/record"
 )
 
@@ -11,7 +12,7 @@ import (
 // Kafka 4.2 does.
 type Control interface {
 	ControlType() record.ControlType
-	code(c *coder)
+	code(c *coder.Coder)
 }
 
 // LeaderChange is the first record of a leader's epoch.
@@ -24,14 +25,14 @@ type LeaderChange struct {
 // ControlType returns ControlLeaderChange.
 func (*LeaderChange) ControlType() record.ControlType { return record.ControlLeaderChange }
 
-func (l *LeaderChange) code(c *coder) {
-	int32s(c, &l.Leader)
-	array(c, &l.Voters, 5, codeVoterID)
-	array(c, &l.Granting, 5, codeVoterID)
-	c.end()
+func (l *LeaderChange) code(c *coder.Coder) {
+	coder.Int32(c, &l.Leader)
+	coder.Array(c, &l.Voters, 5, codeVoterID)
+	coder.Array(c, &l.Granting, 5, codeVoterID)
+	c.End()
 }
 
-func codeVoterID(c *coder, id *record.NodeID) { int32s(c, id); c.end() }
+func codeVoterID(c *coder.Coder, id *record.NodeID) { coder.Int32(c, id); c.End() }
 
 // SnapshotHeader begins a snapshot.
 type SnapshotHeader struct {
@@ -41,7 +42,7 @@ type SnapshotHeader struct {
 // ControlType returns ControlSnapshotHeader.
 func (*SnapshotHeader) ControlType() record.ControlType { return record.ControlSnapshotHeader }
 
-func (h *SnapshotHeader) code(c *coder) { int64s(c, &h.LastContainedTimestamp); c.end() }
+func (h *SnapshotHeader) code(c *coder.Coder) { coder.Int64(c, &h.LastContainedTimestamp); c.End() }
 
 // SnapshotFooter ends a snapshot.
 type SnapshotFooter struct{}
@@ -49,7 +50,7 @@ type SnapshotFooter struct{}
 // ControlType returns ControlSnapshotFooter.
 func (*SnapshotFooter) ControlType() record.ControlType { return record.ControlSnapshotFooter }
 
-func (*SnapshotFooter) code(c *coder) { c.end() }
+func (*SnapshotFooter) code(c *coder.Coder) { c.End() }
 
 // KRaftVersion sets the level of the feature kraft.version.
 type KRaftVersion struct{ Level int16 }
@@ -57,7 +58,7 @@ type KRaftVersion struct{ Level int16 }
 // ControlType returns ControlKRaftVersion.
 func (*KRaftVersion) ControlType() record.ControlType { return record.ControlKRaftVersion }
 
-func (k *KRaftVersion) code(c *coder) { c.int16(&k.Level); c.end() }
+func (k *KRaftVersion) code(c *coder.Coder) { c.Int16(&k.Level); c.End() }
 
 // Voters is the whole voter set.
 type Voters struct{ Voters []Voter }
@@ -80,36 +81,36 @@ type VoterEndpoint struct {
 // ControlType returns ControlVoters.
 func (*Voters) ControlType() record.ControlType { return record.ControlVoters }
 
-func (v *Voters) code(c *coder) {
-	array(c, &v.Voters, 27, codeVoter)
-	c.end()
+func (v *Voters) code(c *coder.Coder) {
+	coder.Array(c, &v.Voters, 27, codeVoter)
+	c.End()
 }
 
-func codeVoter(c *coder, v *Voter) {
-	int32s(c, &v.ID)
-	c.uuid(&v.DirectoryID)
-	array(c, &v.Endpoints, 5, codeVoterEndpoint)
-	c.int16(&v.Min)
-	c.int16(&v.Max)
-	c.end() // of the struct KRaftVersionFeature
-	c.end()
+func codeVoter(c *coder.Coder, v *Voter) {
+	coder.Int32(c, &v.ID)
+	c.UUID(&v.DirectoryID)
+	coder.Array(c, &v.Endpoints, 5, codeVoterEndpoint)
+	c.Int16(&v.Min)
+	c.Int16(&v.Max)
+	c.End() // of the struct KRaftVersionFeature
+	c.End()
 }
 
-func codeVoterEndpoint(c *coder, e *VoterEndpoint) {
-	c.string(&e.Name)
-	c.string(&e.Host)
-	c.uint16(&e.Port)
-	c.end()
+func codeVoterEndpoint(c *coder.Coder, e *VoterEndpoint) {
+	c.String(&e.Name)
+	c.String(&e.Host)
+	c.Uint16(&e.Port)
+	c.End()
 }
 
 // AppendControl appends the value of a control record; its key is record.AppendControlKey.
 func AppendControl(dst []byte, r Control) ([]byte, error) {
-	c := coder{writing: true, buf: append(dst, 0, 0)}
-	r.code(&c)
-	if c.err != nil {
-		return dst, c.err
+	c := format.Writer(append(dst, 0, 0))
+	r.code(c)
+	if c.Err() != nil {
+		return dst, c.Err()
 	}
-	return c.buf, nil
+	return c.Written(), nil
 }
 
 // ParseControl reads the value of a control record of the given type. Errors: ErrUnknown for a type that the metadata log does not
@@ -130,15 +131,12 @@ func ParseControl(t record.ControlType, value []byte) (Control, error) {
 	default:
 		return nil, fmt.Errorf("%w: control type %d", ErrUnknown, t)
 	}
-	c := coder{buf: value}
+	c := format.Reader(value)
 	var version int16
-	c.int16(&version)
-	r.code(&c)
-	if c.err == nil && c.pos != len(value) {
-		c.fail(ErrMalformed, "%d bytes are left over", len(value)-c.pos)
-	}
-	if c.err != nil {
-		return nil, fmt.Errorf("control type %d: %w", t, c.err)
+	c.Int16(&version)
+	r.code(c)
+	if err := c.Finish(); err != nil {
+		return nil, fmt.Errorf("control type %d: %w", t, err)
 	}
 	return r, nil
 }

@@ -2,10 +2,23 @@ package image
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
+
+	"odradek/core/coder"
 )
+
+// What can be wrong with a stored record.
+var (
+	ErrMalformed   = errors.New("metadata record is malformed")
+	ErrUnknown     = errors.New("metadata record of unknown type or version")
+	ErrUnsupported = errors.New("metadata record cannot be written in this version")
+)
+
+// format is the encoding of metadata records and control records.
+var format = coder.Format{Malformed: ErrMalformed, Unsupported: ErrUnsupported}
 
 // Type is the type id of a metadata record, as Kafka stores it.
 type Type uint16
@@ -45,7 +58,7 @@ const (
 // images share its slices.
 type Record interface {
 	Type() Type
-	code(c *coder, version int16)
+	code(c *coder.Coder, version int16)
 }
 
 // kinds holds, by type, Kafka's name, the highest version, and how to make one with defaults.
@@ -153,33 +166,32 @@ const frameVersion = 1
 
 // AppendRecord appends the value of a metadata record to dst: frame version, type and version, each
 // an unsigned varint, and the body. It fails with ErrUnsupported if r holds something that version
-// lacks, and with ErrMalformed for a string that is too long.
+// Lacks, and with ErrMalformed for a string that is too long.
 func AppendRecord(dst []byte, r Record, version int16) ([]byte, error) {
 	if version < 0 || version > kinds[r.Type()].max {
 		return dst, fmt.Errorf("%w: %s version %d", ErrUnsupported, r.Type(), version)
 	}
-	c := coder{writing: true, buf: dst}
-	c.buf = binary.AppendUvarint(c.buf, frameVersion)
-	c.buf = binary.AppendUvarint(c.buf, uint64(r.Type()))
-	c.buf = binary.AppendUvarint(c.buf, uint64(version))
-	r.code(&c, version)
-	if c.err != nil {
-		return dst, fmt.Errorf("%s: %w", r.Type(), c.err)
+	head := binary.AppendUvarint(dst, frameVersion)
+	head = binary.AppendUvarint(head, uint64(r.Type()))
+	c := format.Writer(binary.AppendUvarint(head, uint64(version)))
+	r.code(c, version)
+	if c.Err() != nil {
+		return dst, fmt.Errorf("%s: %w", r.Type(), c.Err())
 	}
-	return c.buf, nil
+	return c.Written(), nil
 }
 
 // ParseRecord reads the value of a metadata record; the result does not alias value. Errors: ErrUnknown for a type or version that
 // Kafka 4.4 does not know, ErrMalformed for everything else, bytes left over included.
 func ParseRecord(value []byte) (Record, int16, error) {
-	c := coder{buf: value}
+	c := format.Reader(value)
 	var frame, kind, version uint32
-	c.uvarint(&frame)
-	c.uvarint(&kind)
-	c.uvarint(&version)
+	c.Uvarint(&frame)
+	c.Uvarint(&kind)
+	c.Uvarint(&version)
 	switch {
-	case c.err != nil:
-		return nil, 0, c.err
+	case c.Err() != nil:
+		return nil, 0, c.Err()
 	case frame != frameVersion:
 		return nil, 0, fmt.Errorf("%w: frame version %d", ErrUnknown, frame)
 	case kind >= uint32(len(kinds)) || kinds[kind].make == nil:
@@ -188,12 +200,9 @@ func ParseRecord(value []byte) (Record, int16, error) {
 		return nil, 0, fmt.Errorf("%w: %s version %d", ErrUnknown, Type(kind), version)
 	}
 	r := kinds[kind].make()
-	r.code(&c, int16(version))
-	if c.err == nil && c.pos != len(value) {
-		c.fail(ErrMalformed, "%d bytes are left over", len(value)-c.pos)
-	}
-	if c.err != nil {
-		return nil, 0, fmt.Errorf("%s: %w", Type(kind), c.err)
+	r.code(c, int16(version))
+	if err := c.Finish(); err != nil {
+		return nil, 0, fmt.Errorf("%s: %w", Type(kind), err)
 	}
 	return r, int16(version), nil
 }

@@ -1,6 +1,9 @@
 package image
 
-import "odradek/core/record"
+import (
+	"odradek/core/coder"
+	"odradek/core/record"
+)
 
 // DelegationTokenRecord creates or renews a delegation token. Principals read "User:name"; times are Unix milliseconds.
 type DelegationTokenRecord struct {
@@ -16,15 +19,15 @@ type DelegationTokenRecord struct {
 // Type returns TypeDelegationToken.
 func (*DelegationTokenRecord) Type() Type { return TypeDelegationToken }
 
-func (r *DelegationTokenRecord) code(c *coder, _ int16) {
-	c.string(&r.Owner)
-	c.string(&r.Requester)
-	c.strings(&r.Renewers)
-	int64s(c, &r.IssueTimestamp)
-	int64s(c, &r.MaxTimestamp)
-	int64s(c, &r.ExpirationTimestamp)
-	c.string(&r.TokenID)
-	c.end()
+func (r *DelegationTokenRecord) code(c *coder.Coder, _ int16) {
+	c.String(&r.Owner)
+	c.String(&r.Requester)
+	c.Strings(&r.Renewers)
+	coder.Int64(c, &r.IssueTimestamp)
+	coder.Int64(c, &r.MaxTimestamp)
+	coder.Int64(c, &r.ExpirationTimestamp)
+	c.String(&r.TokenID)
+	c.End()
 }
 
 // RemoveDelegationTokenRecord removes a delegation token.
@@ -33,7 +36,7 @@ type RemoveDelegationTokenRecord struct{ TokenID string }
 // Type returns TypeRemoveDelegationToken.
 func (*RemoveDelegationTokenRecord) Type() Type { return TypeRemoveDelegationToken }
 
-func (r *RemoveDelegationTokenRecord) code(c *coder, _ int16) { c.string(&r.TokenID); c.end() }
+func (r *RemoveDelegationTokenRecord) code(c *coder.Coder, _ int16) { c.String(&r.TokenID); c.End() }
 
 // UserScramCredentialRecord sets a user's credential for one mechanism (RFC 5802).
 type UserScramCredentialRecord struct {
@@ -48,14 +51,14 @@ type UserScramCredentialRecord struct {
 // Type returns TypeUserScramCredential.
 func (*UserScramCredentialRecord) Type() Type { return TypeUserScramCredential }
 
-func (r *UserScramCredentialRecord) code(c *coder, _ int16) {
-	c.string(&r.Name)
-	c.int8(&r.Mechanism)
-	c.bytes(&r.Salt)
-	c.bytes(&r.StoredKey)
-	c.bytes(&r.ServerKey)
-	int32s(c, &r.Iterations)
-	c.end()
+func (r *UserScramCredentialRecord) code(c *coder.Coder, _ int16) {
+	c.String(&r.Name)
+	c.Int8(&r.Mechanism)
+	c.Bytes(&r.Salt)
+	c.Bytes(&r.StoredKey)
+	c.Bytes(&r.ServerKey)
+	coder.Int32(c, &r.Iterations)
+	c.End()
 }
 
 // RemoveUserScramCredentialRecord removes a user's credential for one mechanism.
@@ -67,10 +70,10 @@ type RemoveUserScramCredentialRecord struct {
 // Type returns TypeRemoveUserScramCredential.
 func (*RemoveUserScramCredentialRecord) Type() Type { return TypeRemoveUserScramCredential }
 
-func (r *RemoveUserScramCredentialRecord) code(c *coder, _ int16) {
-	c.string(&r.Name)
-	c.int8(&r.Mechanism)
-	c.end()
+func (r *RemoveUserScramCredentialRecord) code(c *coder.Coder, _ int16) {
+	c.String(&r.Name)
+	c.Int8(&r.Mechanism)
+	c.End()
 }
 
 // QuotaEntity is one part of what a quota is for. A nil Name is the default of its type.
@@ -79,10 +82,10 @@ type QuotaEntity struct {
 	Name *string
 }
 
-func codeEntity(c *coder, e *QuotaEntity) {
-	c.string(&e.Type)
-	c.nullString(&e.Name)
-	c.end()
+func codeEntity(c *coder.Coder, e *QuotaEntity) {
+	c.String(&e.Type)
+	c.NullString(&e.Name)
+	c.End()
 }
 
 // ClientQuotaRecord sets or removes one quota of an entity. ValueBits are the bits of an IEEE 754 double: the core has no floats.
@@ -96,12 +99,12 @@ type ClientQuotaRecord struct {
 // Type returns TypeClientQuota.
 func (*ClientQuotaRecord) Type() Type { return TypeClientQuota }
 
-func (r *ClientQuotaRecord) code(c *coder, _ int16) {
-	array(c, &r.Entity, 3, codeEntity)
-	c.string(&r.Key)
-	c.uint64(&r.ValueBits)
-	c.bool(&r.Remove)
-	c.end()
+func (r *ClientQuotaRecord) code(c *coder.Coder, _ int16) {
+	coder.Array(c, &r.Entity, 3, codeEntity)
+	c.String(&r.Key)
+	c.Uint64(&r.ValueBits)
+	c.Bool(&r.Remove)
+	c.End()
 }
 
 // AccessControlEntryRecord adds an ACL. Its numbers are those of Kafka's requests: ResourceType 2
@@ -120,16 +123,16 @@ type AccessControlEntryRecord struct {
 // Type returns TypeAccessControlEntry.
 func (*AccessControlEntryRecord) Type() Type { return TypeAccessControlEntry }
 
-func (r *AccessControlEntryRecord) code(c *coder, _ int16) {
-	c.uuid(&r.ID)
-	c.int8(&r.ResourceType)
-	c.string(&r.ResourceName)
-	c.int8(&r.PatternType)
-	c.string(&r.Principal)
-	c.string(&r.Host)
-	c.int8(&r.Operation)
-	c.int8(&r.PermissionType)
-	c.end()
+func (r *AccessControlEntryRecord) code(c *coder.Coder, _ int16) {
+	c.UUID(&r.ID)
+	c.Int8(&r.ResourceType)
+	c.String(&r.ResourceName)
+	c.Int8(&r.PatternType)
+	c.String(&r.Principal)
+	c.String(&r.Host)
+	c.Int8(&r.Operation)
+	c.Int8(&r.PermissionType)
+	c.End()
 }
 
 // RemoveAccessControlEntryRecord removes an ACL.
@@ -138,4 +141,4 @@ type RemoveAccessControlEntryRecord struct{ ID record.UUID }
 // Type returns TypeRemoveAccessControlEntry.
 func (*RemoveAccessControlEntryRecord) Type() Type { return TypeRemoveAccessControlEntry }
 
-func (r *RemoveAccessControlEntryRecord) code(c *coder, _ int16) { c.uuid(&r.ID); c.end() }
+func (r *RemoveAccessControlEntryRecord) code(c *coder.Coder, _ int16) { c.UUID(&r.ID); c.End() }

@@ -1,6 +1,9 @@
 package image
 
-import "odradek/core/record"
+import (
+	"odradek/core/coder"
+	"odradek/core/record"
+)
 
 // Endpoint is a listener of a broker or controller.
 type Endpoint struct {
@@ -10,12 +13,12 @@ type Endpoint struct {
 	SecurityProtocol int16 // 0 PLAINTEXT, 1 SSL, 2 SASL_PLAINTEXT, 3 SASL_SSL
 }
 
-func (e *Endpoint) code(c *coder) {
-	c.string(&e.Name)
-	c.string(&e.Host)
-	c.uint16(&e.Port)
-	c.int16(&e.SecurityProtocol)
-	c.end()
+func (e *Endpoint) code(c *coder.Coder) {
+	c.String(&e.Name)
+	c.String(&e.Host)
+	c.Uint16(&e.Port)
+	c.Int16(&e.SecurityProtocol)
+	c.End()
 }
 
 // FeatureRange is a range of levels of a feature that a node can run.
@@ -24,15 +27,15 @@ type FeatureRange struct {
 	Min, Max int16
 }
 
-func (f *FeatureRange) code(c *coder) {
-	c.string(&f.Name)
-	c.int16(&f.Min)
-	c.int16(&f.Max)
-	c.end()
+func (f *FeatureRange) code(c *coder.Coder) {
+	c.String(&f.Name)
+	c.Int16(&f.Min)
+	c.Int16(&f.Max)
+	c.End()
 }
 
-func codeEndpoint(c *coder, e *Endpoint)    { e.code(c) }
-func codeFeature(c *coder, f *FeatureRange) { f.code(c) }
+func codeEndpoint(c *coder.Coder, e *Endpoint)    { e.code(c) }
+func codeFeature(c *coder.Coder, f *FeatureRange) { f.code(c) }
 
 // RegisterBrokerRecord registers an incarnation of a broker.
 type RegisterBrokerRecord struct {
@@ -52,34 +55,34 @@ type RegisterBrokerRecord struct {
 // Type returns TypeRegisterBroker.
 func (*RegisterBrokerRecord) Type() Type { return TypeRegisterBroker }
 
-func (r *RegisterBrokerRecord) code(c *coder, version int16) {
-	int32s(c, &r.BrokerID)
+func (r *RegisterBrokerRecord) code(c *coder.Coder, version int16) {
+	coder.Int32(c, &r.BrokerID)
 	if version >= 2 {
-		c.bool(&r.IsMigratingZkBroker)
+		c.Bool(&r.IsMigratingZkBroker)
 	} else {
-		c.lacks(r.IsMigratingZkBroker, "IsMigratingZkBroker")
+		c.Lacks(r.IsMigratingZkBroker, "IsMigratingZkBroker")
 	}
-	c.uuid(&r.IncarnationID)
-	int64s(c, &r.BrokerEpoch)
-	array(c, &r.EndPoints, 7, codeEndpoint)
-	array(c, &r.Features, 6, codeFeature)
-	c.nullString(&r.Rack)
-	c.bool(&r.Fenced)
+	c.UUID(&r.IncarnationID)
+	coder.Int64(c, &r.BrokerEpoch)
+	coder.Array(c, &r.EndPoints, 7, codeEndpoint)
+	coder.Array(c, &r.Features, 6, codeFeature)
+	c.NullString(&r.Rack)
+	c.Bool(&r.Fenced)
 	if version >= 1 {
-		c.bool(&r.InControlledShutdown)
+		c.Bool(&r.InControlledShutdown)
 	} else {
-		c.lacks(r.InControlledShutdown, "InControlledShutdown")
+		c.Lacks(r.InControlledShutdown, "InControlledShutdown")
 	}
-	c.tags(2, func(tag uint32) bool {
+	c.Tags(2, func(tag uint32) bool {
 		switch {
 		case tag == 0 && version >= 3:
-			c.omit = len(r.LogDirs) == 0
-			c.uuids(&r.LogDirs)
+			c.OmitIf(len(r.LogDirs) == 0)
+			c.UUIDs(&r.LogDirs)
 		case tag == 1 && version >= 4:
-			c.optUUIDs(&r.CordonedLogDirs)
+			c.OptUUIDs(&r.CordonedLogDirs)
 		default:
-			c.lacks(tag == 0 && len(r.LogDirs) > 0, "LogDirs")
-			c.lacks(tag == 1 && r.CordonedLogDirs != nil, "CordonedLogDirs")
+			c.Lacks(tag == 0 && len(r.LogDirs) > 0, "LogDirs")
+			c.Lacks(tag == 1 && r.CordonedLogDirs != nil, "CordonedLogDirs")
 			return false
 		}
 		return true
@@ -95,10 +98,10 @@ type UnregisterBrokerRecord struct {
 // Type returns TypeUnregisterBroker.
 func (*UnregisterBrokerRecord) Type() Type { return TypeUnregisterBroker }
 
-func (r *UnregisterBrokerRecord) code(c *coder, _ int16) {
-	int32s(c, &r.BrokerID)
-	int64s(c, &r.BrokerEpoch)
-	c.end()
+func (r *UnregisterBrokerRecord) code(c *coder.Coder, _ int16) {
+	coder.Int32(c, &r.BrokerID)
+	coder.Int64(c, &r.BrokerEpoch)
+	c.End()
 }
 
 // FenceBrokerRecord fences a broker; no longer written.
@@ -107,7 +110,7 @@ type FenceBrokerRecord UnregisterBrokerRecord
 // Type returns TypeFenceBroker.
 func (*FenceBrokerRecord) Type() Type { return TypeFenceBroker }
 
-func (r *FenceBrokerRecord) code(c *coder, v int16) { (*UnregisterBrokerRecord)(r).code(c, v) }
+func (r *FenceBrokerRecord) code(c *coder.Coder, v int16) { (*UnregisterBrokerRecord)(r).code(c, v) }
 
 // UnfenceBrokerRecord unfences a broker; no longer written.
 type UnfenceBrokerRecord UnregisterBrokerRecord
@@ -115,7 +118,7 @@ type UnfenceBrokerRecord UnregisterBrokerRecord
 // Type returns TypeUnfenceBroker.
 func (*UnfenceBrokerRecord) Type() Type { return TypeUnfenceBroker }
 
-func (r *UnfenceBrokerRecord) code(c *coder, v int16) { (*UnregisterBrokerRecord)(r).code(c, v) }
+func (r *UnfenceBrokerRecord) code(c *coder.Coder, v int16) { (*UnregisterBrokerRecord)(r).code(c, v) }
 
 // BrokerRegistrationChangeRecord changes the registration that BrokerEpoch names.
 type BrokerRegistrationChangeRecord struct {
@@ -130,24 +133,24 @@ type BrokerRegistrationChangeRecord struct {
 // Type returns TypeBrokerRegistrationChange.
 func (*BrokerRegistrationChangeRecord) Type() Type { return TypeBrokerRegistrationChange }
 
-func (r *BrokerRegistrationChangeRecord) code(c *coder, version int16) {
-	int32s(c, &r.BrokerID)
-	int64s(c, &r.BrokerEpoch)
-	c.tags(4, func(tag uint32) bool {
+func (r *BrokerRegistrationChangeRecord) code(c *coder.Coder, version int16) {
+	coder.Int32(c, &r.BrokerID)
+	coder.Int64(c, &r.BrokerEpoch)
+	c.Tags(4, func(tag uint32) bool {
 		switch {
 		case tag == 0:
-			c.optInt8(&r.Fenced, 0)
+			c.OptInt8(&r.Fenced, 0)
 		case tag == 1 && version >= 1:
-			c.optInt8(&r.InControlledShutdown, 0)
+			c.OptInt8(&r.InControlledShutdown, 0)
 		case tag == 2 && version >= 2:
-			c.omit = len(r.LogDirs) == 0
-			c.uuids(&r.LogDirs)
+			c.OmitIf(len(r.LogDirs) == 0)
+			c.UUIDs(&r.LogDirs)
 		case tag == 3 && version >= 3:
-			c.optUUIDs(&r.CordonedLogDirs)
+			c.OptUUIDs(&r.CordonedLogDirs)
 		default:
-			c.lacks(tag == 1 && r.InControlledShutdown != 0, "InControlledShutdown")
-			c.lacks(tag == 2 && len(r.LogDirs) > 0, "LogDirs")
-			c.lacks(tag == 3 && r.CordonedLogDirs != nil, "CordonedLogDirs")
+			c.Lacks(tag == 1 && r.InControlledShutdown != 0, "InControlledShutdown")
+			c.Lacks(tag == 2 && len(r.LogDirs) > 0, "LogDirs")
+			c.Lacks(tag == 3 && r.CordonedLogDirs != nil, "CordonedLogDirs")
 			return false
 		}
 		return true
@@ -166,13 +169,13 @@ type RegisterControllerRecord struct {
 // Type returns TypeRegisterController.
 func (*RegisterControllerRecord) Type() Type { return TypeRegisterController }
 
-func (r *RegisterControllerRecord) code(c *coder, _ int16) {
-	int32s(c, &r.ControllerID)
-	c.uuid(&r.IncarnationID)
-	c.bool(&r.ZkMigrationReady)
-	array(c, &r.EndPoints, 7, codeEndpoint)
-	array(c, &r.Features, 6, codeFeature)
-	c.end()
+func (r *RegisterControllerRecord) code(c *coder.Coder, _ int16) {
+	coder.Int32(c, &r.ControllerID)
+	c.UUID(&r.IncarnationID)
+	c.Bool(&r.ZkMigrationReady)
+	coder.Array(c, &r.EndPoints, 7, codeEndpoint)
+	coder.Array(c, &r.Features, 6, codeFeature)
+	c.End()
 }
 
 // FeatureLevelRecord finalizes a feature's level; 0 removes it.
@@ -184,10 +187,10 @@ type FeatureLevelRecord struct {
 // Type returns TypeFeatureLevel.
 func (*FeatureLevelRecord) Type() Type { return TypeFeatureLevel }
 
-func (r *FeatureLevelRecord) code(c *coder, _ int16) {
-	c.string(&r.Name)
-	c.int16(&r.Level)
-	c.end()
+func (r *FeatureLevelRecord) code(c *coder.Coder, _ int16) {
+	c.String(&r.Name)
+	c.Int16(&r.Level)
+	c.End()
 }
 
 // ProducerIDsRecord hands a block of producer ids to a broker: those below NextProducerID.
@@ -200,11 +203,11 @@ type ProducerIDsRecord struct {
 // Type returns TypeProducerIDs.
 func (*ProducerIDsRecord) Type() Type { return TypeProducerIDs }
 
-func (r *ProducerIDsRecord) code(c *coder, _ int16) {
-	int32s(c, &r.BrokerID)
-	int64s(c, &r.BrokerEpoch)
-	int64s(c, &r.NextProducerID)
-	c.end()
+func (r *ProducerIDsRecord) code(c *coder.Coder, _ int16) {
+	coder.Int32(c, &r.BrokerID)
+	coder.Int64(c, &r.BrokerEpoch)
+	coder.Int64(c, &r.NextProducerID)
+	c.End()
 }
 
 // NoOpRecord changes nothing; a commit of it shows that the leader can commit.
@@ -213,7 +216,7 @@ type NoOpRecord struct{}
 // Type returns TypeNoOp.
 func (*NoOpRecord) Type() Type { return TypeNoOp }
 
-func (*NoOpRecord) code(c *coder, _ int16) { c.end() }
+func (*NoOpRecord) code(c *coder.Coder, _ int16) { c.End() }
 
 // ZkMigrationStateRecord is read and ignored since Kafka 4.0.
 type ZkMigrationStateRecord struct{ State int8 }
@@ -221,7 +224,7 @@ type ZkMigrationStateRecord struct{ State int8 }
 // Type returns TypeZkMigrationState.
 func (*ZkMigrationStateRecord) Type() Type { return TypeZkMigrationState }
 
-func (r *ZkMigrationStateRecord) code(c *coder, _ int16) { c.int8(&r.State); c.end() }
+func (r *ZkMigrationStateRecord) code(c *coder.Coder, _ int16) { c.Int8(&r.State); c.End() }
 
 // BeginTransactionRecord opens a metadata transaction.
 type BeginTransactionRecord struct{ Name *string }
@@ -229,8 +232,8 @@ type BeginTransactionRecord struct{ Name *string }
 // Type returns TypeBeginTransaction.
 func (*BeginTransactionRecord) Type() Type { return TypeBeginTransaction }
 
-func (r *BeginTransactionRecord) code(c *coder, _ int16) {
-	c.tags(1, func(uint32) bool { c.optString(&r.Name); return true })
+func (r *BeginTransactionRecord) code(c *coder.Coder, _ int16) {
+	c.Tags(1, func(uint32) bool { c.OptString(&r.Name); return true })
 }
 
 // EndTransactionRecord applies the open metadata transaction.
@@ -239,7 +242,7 @@ type EndTransactionRecord struct{}
 // Type returns TypeEndTransaction.
 func (*EndTransactionRecord) Type() Type { return TypeEndTransaction }
 
-func (*EndTransactionRecord) code(c *coder, _ int16) { c.end() }
+func (*EndTransactionRecord) code(c *coder.Coder, _ int16) { c.End() }
 
 // AbortTransactionRecord drops the open metadata transaction.
 type AbortTransactionRecord struct{ Reason *string }
@@ -247,8 +250,8 @@ type AbortTransactionRecord struct{ Reason *string }
 // Type returns TypeAbortTransaction.
 func (*AbortTransactionRecord) Type() Type { return TypeAbortTransaction }
 
-func (r *AbortTransactionRecord) code(c *coder, _ int16) {
-	c.tags(1, func(uint32) bool { c.optString(&r.Reason); return true })
+func (r *AbortTransactionRecord) code(c *coder.Coder, _ int16) {
+	c.Tags(1, func(uint32) bool { c.OptString(&r.Reason); return true })
 }
 
 // UnregisterControllerRecord forgets the registration of a controller.
@@ -259,7 +262,7 @@ type UnregisterControllerRecord struct {
 // Type returns TypeUnregisterController.
 func (*UnregisterControllerRecord) Type() Type { return TypeUnregisterController }
 
-func (r *UnregisterControllerRecord) code(c *coder, _ int16) {
-	int32s(c, &r.ControllerID)
-	c.end()
+func (r *UnregisterControllerRecord) code(c *coder.Coder, _ int16) {
+	coder.Int32(c, &r.ControllerID)
+	c.End()
 }

@@ -1,6 +1,9 @@
 package image
 
-import "odradek/core/record"
+import (
+	"odradek/core/coder"
+	"odradek/core/record"
+)
 
 // TopicRecord creates a topic without partitions.
 type TopicRecord struct {
@@ -11,10 +14,10 @@ type TopicRecord struct {
 // Type returns TypeTopic.
 func (*TopicRecord) Type() Type { return TypeTopic }
 
-func (r *TopicRecord) code(c *coder, _ int16) {
-	c.string(&r.Name)
-	c.uuid(&r.ID)
-	c.end()
+func (r *TopicRecord) code(c *coder.Coder, _ int16) {
+	c.String(&r.Name)
+	c.UUID(&r.ID)
+	c.End()
 }
 
 // RemoveTopicRecord removes a topic with its partitions and configs.
@@ -23,7 +26,7 @@ type RemoveTopicRecord struct{ TopicID record.UUID }
 // Type returns TypeRemoveTopic.
 func (*RemoveTopicRecord) Type() Type { return TypeRemoveTopic }
 
-func (r *RemoveTopicRecord) code(c *coder, _ int16) { c.uuid(&r.TopicID); c.end() }
+func (r *RemoveTopicRecord) code(c *coder.Coder, _ int16) { c.UUID(&r.TopicID); c.End() }
 
 // The directory ids that are none: Kafka reserves them for a replica of a time without directories,
 // for one whose broker has yet to choose, and for one whose directory has failed.
@@ -54,33 +57,33 @@ type PartitionRecord struct {
 // Type returns TypePartition.
 func (*PartitionRecord) Type() Type { return TypePartition }
 
-func (r *PartitionRecord) code(c *coder, version int16) {
-	int32s(c, &r.PartitionID)
-	c.uuid(&r.TopicID)
-	c.nodes(&r.Replicas)
-	c.nodes(&r.Isr)
-	c.nodes(&r.RemovingReplicas)
-	c.nodes(&r.AddingReplicas)
-	int32s(c, &r.Leader)
-	int32s(c, &r.LeaderEpoch)
-	int32s(c, &r.PartitionEpoch)
+func (r *PartitionRecord) code(c *coder.Coder, version int16) {
+	coder.Int32(c, &r.PartitionID)
+	c.UUID(&r.TopicID)
+	c.Nodes(&r.Replicas)
+	c.Nodes(&r.Isr)
+	c.Nodes(&r.RemovingReplicas)
+	c.Nodes(&r.AddingReplicas)
+	coder.Int32(c, &r.Leader)
+	coder.Int32(c, &r.LeaderEpoch)
+	coder.Int32(c, &r.PartitionEpoch)
 	if version >= 1 {
-		c.uuids(&r.Directories)
+		c.UUIDs(&r.Directories)
 	} else {
-		c.lacks(len(r.Directories) > 0, "Directories")
+		c.Lacks(len(r.Directories) > 0, "Directories")
 	}
-	c.trailer(3, true, func(tag uint32) bool {
+	c.TagsAndOwn(3, func(tag uint32) bool {
 		switch {
 		case tag == 0:
-			c.optInt8(&r.RecoveryState, 0)
+			c.OptInt8(&r.RecoveryState, 0)
 		case tag == 1 && version >= 2:
-			c.optNodes(&r.Elr)
+			c.OptNodes(&r.Elr)
 		case tag == 2 && version >= 2:
-			c.optNodes(&r.LastKnownElr)
-		case tag == ownTag:
-			c.optNodes(&r.Unflushed)
+			c.OptNodes(&r.LastKnownElr)
+		case tag == coder.OwnTag:
+			c.OptNodes(&r.Unflushed)
 		default:
-			c.lacks(r.Elr != nil || r.LastKnownElr != nil, "ELR")
+			c.Lacks(r.Elr != nil || r.LastKnownElr != nil, "ELR")
 			return false
 		}
 		return true
@@ -118,38 +121,38 @@ func NewPartitionChange() *PartitionChangeRecord {
 // Type returns TypePartitionChange.
 func (*PartitionChangeRecord) Type() Type { return TypePartitionChange }
 
-func (r *PartitionChangeRecord) code(c *coder, version int16) {
-	int32s(c, &r.PartitionID)
-	c.uuid(&r.TopicID)
-	c.trailer(9, true, func(tag uint32) bool { return r.tag(c, version, tag) })
+func (r *PartitionChangeRecord) code(c *coder.Coder, version int16) {
+	coder.Int32(c, &r.PartitionID)
+	c.UUID(&r.TopicID)
+	c.TagsAndOwn(9, func(tag uint32) bool { return r.tag(c, version, tag) })
 }
 
-func (r *PartitionChangeRecord) tag(c *coder, version int16, tag uint32) bool {
+func (r *PartitionChangeRecord) tag(c *coder.Coder, version int16, tag uint32) bool {
 	switch {
 	case tag == 0:
-		c.optNodes(&r.Isr)
+		c.OptNodes(&r.Isr)
 	case tag == 1:
-		c.omit = r.Leader == LeaderSame
-		int32s(c, &r.Leader)
+		c.OmitIf(r.Leader == LeaderSame)
+		coder.Int32(c, &r.Leader)
 	case tag == 2:
-		c.optNodes(&r.Replicas)
+		c.OptNodes(&r.Replicas)
 	case tag == 3:
-		c.optNodes(&r.RemovingReplicas)
+		c.OptNodes(&r.RemovingReplicas)
 	case tag == 4:
-		c.optNodes(&r.AddingReplicas)
+		c.OptNodes(&r.AddingReplicas)
 	case tag == 5:
-		c.optInt8(&r.RecoveryState, RecoverySame)
+		c.OptInt8(&r.RecoveryState, RecoverySame)
 	case tag == 6 && version >= 2:
-		c.optNodes(&r.Elr)
+		c.OptNodes(&r.Elr)
 	case tag == 7 && version >= 2:
-		c.optNodes(&r.LastKnownElr)
+		c.OptNodes(&r.LastKnownElr)
 	case tag == 8 && version >= 1:
-		c.optUUIDs(&r.Directories)
-	case tag == ownTag:
-		c.optNodes(&r.Unflushed)
+		c.OptUUIDs(&r.Directories)
+	case tag == coder.OwnTag:
+		c.OptNodes(&r.Unflushed)
 	default:
-		c.lacks(version < 2 && (r.Elr != nil || r.LastKnownElr != nil), "ELR")
-		c.lacks(version < 1 && r.Directories != nil, "Directories")
+		c.Lacks(version < 2 && (r.Elr != nil || r.LastKnownElr != nil), "ELR")
+		c.Lacks(version < 1 && r.Directories != nil, "Directories")
 		return false
 	}
 	return true
@@ -161,7 +164,7 @@ type ClearElrRecord struct{ TopicName string }
 // Type returns TypeClearElr.
 func (*ClearElrRecord) Type() Type { return TypeClearElr }
 
-func (r *ClearElrRecord) code(c *coder, _ int16) { c.string(&r.TopicName); c.end() }
+func (r *ClearElrRecord) code(c *coder.Coder, _ int16) { c.String(&r.TopicName); c.End() }
 
 // ResourceType is the kind of thing that a config belongs to.
 type ResourceType int8
@@ -185,10 +188,10 @@ type ConfigRecord struct {
 // Type returns TypeConfig.
 func (*ConfigRecord) Type() Type { return TypeConfig }
 
-func (r *ConfigRecord) code(c *coder, _ int16) {
-	c.int8((*int8)(&r.ResourceType))
-	c.string(&r.ResourceName)
-	c.string(&r.Name)
-	c.nullString(&r.Value)
-	c.end()
+func (r *ConfigRecord) code(c *coder.Coder, _ int16) {
+	c.Int8((*int8)(&r.ResourceType))
+	c.String(&r.ResourceName)
+	c.String(&r.Name)
+	c.NullString(&r.Value)
+	c.End()
 }
