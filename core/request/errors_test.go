@@ -1,4 +1,4 @@
-package errorresponse
+package request
 
 import (
 	"slices"
@@ -14,6 +14,7 @@ import (
 // Whatever is asked, each part of the answer says why it is refused, and can be sent. Taken back,
 // it says something else.
 func TestForms(t *testing.T) {
+	forms := collect(func(s *Spec) (*ErrorForm, bool) { return s.Errors, s.Errors != nil })
 	var keys []api.Range
 	for _, r := range slices.Concat(api.Served, api.ByController) {
 		if _, ok := forms[r.Key]; ok && !slices.ContainsFunc(keys, func(k api.Range) bool { return k.Key == r.Key }) {
@@ -28,8 +29,8 @@ func TestForms(t *testing.T) {
 	for range 100 * len(keys) {
 		req, why := drawer.Request(), "why"
 		name := kmsg.NameForKey(req.Key())
-		resp := Of(req, errcode.NotCoordinator, &why)
-		Parts(resp, func(code *int16, message **string) {
+		resp := ErrorResponse(req, errcode.NotCoordinator, &why)
+		VisitErrors(resp, func(code *int16, message **string) {
 			if parts[name]++; errcode.Code(*code) != errcode.NotCoordinator || message != nil && *message != &why {
 				t.Fatalf("%s: a part of %+v says nothing", name, resp)
 			}
@@ -38,7 +39,7 @@ func TestForms(t *testing.T) {
 			t.Fatalf("%s: version %d is answered in %d", name, req.GetVersion(), resp.GetVersion())
 		}
 		Fail(resp, errcode.NotController)
-		Parts(resp, func(code *int16, message **string) {
+		VisitErrors(resp, func(code *int16, message **string) {
 			if errcode.Code(*code) != errcode.NotController || message != nil && *message != nil {
 				t.Fatalf("%s: a part of %+v is not taken back", name, resp)
 			}
@@ -59,7 +60,7 @@ func TestFailForgets(t *testing.T) {
 	if Fail(list, errcode.NotCoordinator); list.Version != 4 || list.Groups != nil {
 		t.Errorf("a list: %+v", list)
 	}
-	if Of(kmsg.NewPtrProduceRequest(), errcode.NotCoordinator, nil) != nil {
+	if ErrorResponse(kmsg.NewPtrProduceRequest(), errcode.NotCoordinator, nil) != nil {
 		t.Error("a Produce, which has other structs, is answered")
 	}
 }

@@ -1,0 +1,92 @@
+package request
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/access"
+	"odradek/core/api"
+	"odradek/core/errcode"
+)
+
+// Act is what somebody has changed, or wanted to, as operators are told.
+type Act struct {
+	Who  access.Subject
+	What api.Key
+	On   []string // names of what it was about, the first ones
+	More int      // how many further names there are
+	Code errcode.Code
+
+	Changes bool     // it changes something for others
+	Done    bool     // some of it was done, whatever Code says of the rest
+	Denied  []string // rights that were lacking, the first ones
+}
+
+// actNames is how many names an act tells.
+const actNames = 10
+
+func (a *Act) on(name string) {
+	const longest = 249
+	if len(name) > longest {
+		name = name[:longest] + "…"
+	}
+	if len(a.On) < actNames {
+		a.On = append(a.On, name)
+	} else {
+		a.More++
+	}
+}
+
+// Deny notes a right that was lacking.
+func (a *Act) Deny(operation kmsg.ACLOperation, on kmsg.ACLResourceType, name string) {
+	if len(a.Denied) < actNames {
+		a.Denied = append(a.Denied, operation.String()+" "+on.String()+" "+name)
+	}
+}
+
+// Audit describes how the audit log reports a request that changes something for other clients.
+type Audit struct {
+	// Resources adds the names of the changed resources. It must not add config values or tokens,
+	// which may be secrets. Optional.
+	Resources func(*Act, kmsg.Request)
+	// Outcome notes the error codes of the response. If it is nil, all codes of Spec.Errors count.
+	Outcome func(*Act, kmsg.Response)
+}
+
+func resources[Q kmsg.Request](add func(*Act, Q)) func(*Act, kmsg.Request) {
+	return func(a *Act, req kmsg.Request) { add(a, req.(Q)) }
+}
+
+func outcome[A kmsg.Response](note func(*Act, A)) func(*Act, kmsg.Response) {
+	return func(a *Act, resp kmsg.Response) { note(a, resp.(A)) }
+}
+
+// ActOf starts the audit entry of a request. It returns nil for a request that is not audited.
+func ActOf(who *access.Subject, req kmsg.Request) *Act {
+	s := Lookup(api.Key(req.Key()))
+	if s == nil || s.Audit == nil {
+		return nil
+	}
+	a := &Act{Who: *who, What: s.Key, Changes: true}
+	if s.Audit.Resources != nil {
+		s.Audit.Resources(a, req)
+	}
+	return a
+}
+
+// Outcome records the first error of the response, and whether any part of it succeeded.
+func (a *Act) Outcome(resp kmsg.Response) {
+	switch s := Lookup(api.Key(resp.Key())); {
+	case s == nil || s.Audit == nil:
+	case s.Audit.Outcome != nil:
+		s.Audit.Outcome(a, resp)
+	default:
+		s.Errors.parts(resp, func(code *int16, _ **string) { a.note(*code) })
+	}
+}
+
+func (a *Act) note(code int16) {
+	a.Done = a.Done || code == 0
+	if a.Code == errcode.None {
+		a.Code = errcode.Code(code)
+	}
+}

@@ -1,0 +1,128 @@
+package request
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/api"
+	"odradek/core/errcode"
+)
+
+// Visit receives an error code of a response and its message field, which is nil if Kafka sets
+// none.
+type Visit func(code *int16, message **string)
+
+// ErrorForm describes how a response reports an error, like Kafka's getErrorResponse. Some
+// responses have one code, others one for each requested topic, group or partition.
+type ErrorForm struct {
+	// name adds each requested part to an empty response. It is nil if the response has one part.
+	name func(kmsg.Request, kmsg.Response)
+	// parts visits the error code of each part.
+	parts func(kmsg.Response, Visit)
+	// clear removes the results from a response and keeps the names of its parts.
+	clear func(kmsg.Response)
+}
+
+// answer is a pointer to one of kmsg's response types.
+type answer[T any] interface {
+	*T
+	kmsg.Response
+	Default()
+}
+
+// one is the form of a response that has one code.
+func one[T any, A answer[T]](part func(A, Visit)) *ErrorForm {
+	return &ErrorForm{
+		parts: func(r kmsg.Response, visit Visit) { part(r.(A), visit) },
+		clear: func(r kmsg.Response) {
+			a, version := r.(A), r.GetVersion()
+			*a = *new(T)
+			a.Default()
+			a.SetVersion(version)
+		},
+	}
+}
+
+// several is the form of a response with a part for each requested item. clear is nil if a part
+// holds only its name and its error.
+func several[Q kmsg.Request, A kmsg.Response](name func(Q, A), parts func(A, Visit), clear func(A)) *ErrorForm {
+	return &ErrorForm{
+		name:  func(q kmsg.Request, r kmsg.Response) { name(q.(Q), r.(A)) },
+		parts: func(r kmsg.Response, visit Visit) { parts(r.(A), visit) },
+		clear: func(r kmsg.Response) {
+			if clear != nil {
+				clear(r.(A))
+			}
+		},
+	}
+}
+
+func (f *ErrorForm) response(req kmsg.Request, code errcode.Code, message *string) kmsg.Response {
+	if f == nil {
+		return nil
+	}
+	resp := req.ResponseKind()
+	f.clear(resp)
+	if f.name != nil {
+		f.name(req, resp)
+	}
+	f.fail(resp, code, message)
+	return resp
+}
+
+func (f *ErrorForm) fail(resp kmsg.Response, code errcode.Code, message *string) {
+	f.parts(resp, func(c *int16, m **string) {
+		if *c = int16(code); m != nil {
+			*m = message
+		}
+	})
+}
+
+func formOf(key int16) *ErrorForm {
+	if s := Lookup(api.Key(key)); s != nil {
+		return s.Errors
+	}
+	return nil
+}
+
+// ErrorResponse returns a response with the same error in every part, or nil if the request has no
+// ErrorForm.
+func ErrorResponse(req kmsg.Request, code errcode.Code, message *string) kmsg.Response {
+	return formOf(req.Key()).response(req, code, message)
+}
+
+// Fail replaces the results of a response with an error. It keeps the names of the parts.
+func Fail(resp kmsg.Response, code errcode.Code) {
+	f := formOf(resp.Key())
+	if f == nil {
+		panic("invariant: an answer that cannot be taken back: " + kmsg.NameForKey(resp.Key()))
+	}
+	f.clear(resp)
+	f.fail(resp, code, nil)
+}
+
+// VisitErrors visits each error code of a response, which must have an ErrorForm.
+func VisitErrors(resp kmsg.Response, visit Visit) { formOf(resp.Key()).parts(resp, visit) }
+
+// Refuse is ErrorResponse for a request that no handler answers. Authorization errors get Kafka's
+// message.
+func Refuse(req kmsg.Request, code errcode.Code) kmsg.Response {
+	if s := Lookup(api.Key(req.Key())); s != nil {
+		return s.refuse(req, code)
+	}
+	return nil
+}
+
+func (s *Spec) refuse(req kmsg.Request, code errcode.Code) kmsg.Response {
+	if s.Refusal != nil {
+		if resp := s.Refusal(req, code); resp != nil {
+			return resp
+		}
+	}
+	var message *string
+	switch code {
+	case noTopic, noGroup, noTxn, noCluster:
+		text := refusal(code)
+		message = &text
+	}
+	return s.Errors.response(req, code, message)
+}
