@@ -16,6 +16,9 @@ const maxString = 0x7fff
 type Format struct {
 	Malformed   error // wrapped by the errors for invalid bytes
 	Unsupported error // wrapped by the errors of Lacks
+	// Lenient accepts what existing group logs may hold: tags in any order or repeated, unread
+	// bytes inside a tag, null in place of an empty value, and strings of any length.
+	Lenient bool
 }
 
 // Reader returns a Coder that reads b.
@@ -149,7 +152,7 @@ func (c *Coder) Uvarint(v *uint32) {
 		return
 	}
 	u, n := binary.Uvarint(c.buf[c.pos:])
-	if n <= 0 || n > 5 || u > 1<<32-1 {
+	if n <= 0 || n > 5 || u > 1<<32-1 || c.format.Lenient && u > 1<<31-1 {
 		c.fail(c.format.Malformed, "no number of 32 bits at %d", c.pos)
 		return
 	}
@@ -178,14 +181,16 @@ func (c *Coder) length(n int, elem int) int {
 // notNull is length for what may not be null.
 func (c *Coder) notNull(n int, elem int) int {
 	if n = c.length(n, elem); n < 0 {
-		c.fail(c.format.Malformed, "null at %d", c.pos)
+		if !c.format.Lenient {
+			c.fail(c.format.Malformed, "null at %d", c.pos)
+		}
 		return 0
 	}
 	return n
 }
 
 func (c *Coder) text(n int, s string) string {
-	if n > maxString {
+	if n > maxString && !c.format.Lenient {
 		c.fail(c.format.Malformed, "a string of %d bytes", n)
 		return ""
 	}
@@ -223,6 +228,41 @@ func (c *Coder) Bytes(b *[]byte) {
 		c.buf = append(c.buf, *b...)
 	} else {
 		*b = append([]byte(nil), c.take(n)...)
+	}
+}
+
+// SharedBytes is Bytes, except that the result aliases the input.
+func (c *Coder) SharedBytes(b *[]byte) {
+	if c.writing {
+		c.Bytes(b)
+	} else {
+		*b = c.take(c.notNull(0, 1))
+	}
+}
+
+// KeyString codes a string with a 16-bit length, because record keys are not flexible.
+func (c *Coder) KeyString(s *string) {
+	n := int16(len(*s))
+	if c.Int16(&n); c.writing {
+		c.buf = append(c.buf, *s...)
+	} else {
+		*s = string(c.take(int(n)))
+	}
+}
+
+// NullStruct codes a tagged struct that may be null, which is nil.
+func NullStruct[T any](c *Coder, v **T, code func(v *T, c *Coder)) {
+	var present uint32
+	if *v != nil {
+		present = 1
+	}
+	if c.Uvarint(&present); !c.writing {
+		if *v = nil; present != 0 {
+			*v = new(T)
+		}
+	}
+	if *v != nil {
+		code(*v, c)
 	}
 }
 
@@ -300,6 +340,16 @@ func (c *Coder) Lacks(differs bool, field string) {
 // End codes the trailer of a struct that has no tagged fields.
 func (c *Coder) End() { c.Tags(0, nil) }
 
+// EndUnchecked is End for the outermost struct of a record whose trailer a reader does not look at.
+func (c *Coder) EndUnchecked() {
+	if c.writing {
+		c.End()
+	}
+}
+
+// Reading reports whether the Coder reads.
+func (c *Coder) Reading() bool { return !c.writing }
+
 // Tags codes the trailer of a struct with tags 0 to count−1. code codes the value of one tag and,
 // writing, calls OmitIf where it is the default; it returns false for a tag that this version of
 // the record lacks, which is an error where such a tag is read. Tags from count on are unknown to
@@ -319,7 +369,8 @@ func (c *Coder) trailer(count uint32, own bool, code func(tag uint32) bool) {
 		return
 	}
 	// The trailer begins with the number of tags: their values are collected first.
-	outer, written := c.buf, uint32(0)
+	outer, scratch, omit, written := c.buf, c.scratch, c.omit, uint32(0)
+	c.scratch = nil // a tagged struct has a trailer of its own
 	var all []byte
 	for tag := uint32(0); tag <= count; tag++ {
 		if tag == count {
@@ -328,18 +379,19 @@ func (c *Coder) trailer(count uint32, own bool, code func(tag uint32) bool) {
 			}
 			tag = OwnTag
 		}
-		c.buf, c.omit = c.scratch[:0], false
+		c.buf, c.omit = scratch[:0], false
 		present := code(tag)
-		c.scratch = c.buf
+		scratch = c.buf
 		if !present || c.omit {
 			continue
 		}
 		all = binary.AppendUvarint(all, uint64(tag))
-		all = binary.AppendUvarint(all, uint64(len(c.scratch)))
-		all = append(all, c.scratch...)
+		all = binary.AppendUvarint(all, uint64(len(scratch)))
+		all = append(all, scratch...)
 		written++
 	}
 	c.buf = append(binary.AppendUvarint(outer, uint64(written)), all...)
+	c.scratch, c.omit = scratch, omit
 }
 
 func (c *Coder) readTags(count uint32, own bool, code func(tag uint32) bool) {
@@ -349,6 +401,16 @@ func (c *Coder) readTags(count uint32, own bool, code func(tag uint32) bool) {
 	for ; n > 0 && c.err == nil; n-- {
 		c.Uvarint(&tag)
 		c.Uvarint(&size)
+		if c.format.Lenient {
+			value := c.take(int(size))
+			if c.err == nil && (tag < count || own && tag == OwnTag) {
+				outer, pos := c.buf, c.pos
+				c.buf, c.pos = value, 0
+				code(tag)
+				c.buf, c.pos = outer, pos
+			}
+			continue
+		}
 		if tag < next || tag == 1<<32-1 {
 			c.fail(c.format.Malformed, "tag %d at %d is not in order", tag, c.pos)
 			return

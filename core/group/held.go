@@ -1,10 +1,9 @@
 package group
 
 import (
-	"encoding/binary"
 	"slices"
 
-	"odradek/core/record"
+	"odradek/core/group/records"
 )
 
 // A member commits what it has processed, and meanwhile its epoch may rise. So each partition has the epoch
@@ -58,30 +57,21 @@ func (c *current) ownedSince(p place) (epoch int32, owned bool) {
 	return c.revoking.epoch(p)
 }
 
-// held reads partitions. Where no epoch is stored, they count from the one given.
-func (f *fields) held(epoch int32) (h held) {
+// storedHeld converts stored partitions. Those without a stored epoch get the given one.
+func storedHeld(topics []records.TopicPartitions, epoch int32) (h held) {
 	type dated struct {
 		place
 		since int32
 	}
 	var list []dated
-	for range f.count(18) {
-		var topic record.UUID
-		copy(topic[:], f.take(len(topic)))
-		first := len(list)
-		for range f.count(4) {
-			list = append(list, dated{place{topic, f.int32()}, max(epoch, 0)})
+	for _, t := range topics {
+		for i, partition := range t.Partitions {
+			since := max(epoch, 0)
+			if t.Epochs != nil {
+				since = t.Epochs[i]
+			}
+			list = append(list, dated{place{t.TopicID, partition}, since})
 		}
-		f.tags(func(tag int, value *fields) {
-			if tag != 0 {
-				return
-			}
-			if n := value.count(4); n == len(list)-first {
-				for i := range n {
-					list[first+i].since = value.int32()
-				}
-			}
-		})
 	}
 	slices.SortStableFunc(list, func(a, b dated) int { return comparePlaces(a.place, b.place) })
 	for i := range list {
@@ -90,17 +80,4 @@ func (f *fields) held(epoch int32) (h held) {
 		}
 	}
 	return h
-}
-
-func appendHeld(b []byte, h held) []byte {
-	return appendTopics(b, h.places, func(b []byte, from, to int) []byte {
-		n := to - from
-		count := appendCount(nil, n)
-		b = binary.AppendUvarint(append(b, 1, 0), uint64(len(count)+4*n))
-		b = append(b, count...)
-		for _, epoch := range h.since[from:to] {
-			b = binary.BigEndian.AppendUint32(b, uint32(epoch))
-		}
-		return b
-	})
 }

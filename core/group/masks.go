@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/group/records"
 	"odradek/core/mask"
 )
 
@@ -28,9 +29,9 @@ func MaskStored(m *mask.Masks, key, value []byte) {
 		kind = int16(binary.BigEndian.Uint16(key))
 	}
 	switch {
-	case kind == keyMember:
+	case kind == records.TypeMemberMetadata:
 		maskMember(m, value)
-	case isConsumerKey(kind):
+	case records.IsConsumer(kind):
 	case otherKind(kind) != "":
 		clear(value)
 	case kind == keyOffset0 || kind == keyOffset:
@@ -66,22 +67,12 @@ func writeOver(value, masked []byte, unreadable error) {
 
 // maskMember finds the subscriptions of a member of the classic protocol, as replayMember does.
 func maskMember(m *mask.Masks, value []byte) {
-	v := &fields{b: value[min(len(value), 2):]}
-	_, _, _, _ = v.nullable(), v.nullable(), v.text(), v.text()
-	_, _, _, _ = v.texts(), v.nullable(), v.int32(), v.nullable()
-	v.tags(func(tag int, classic *fields) {
-		if tag != 0 || classic.uvarint() == 0 {
-			return
-		}
-		classic.int32()
-		for range classic.count(3) {
-			classic.text()
-			subscription := classic.bytes()
-			copy(subscription, m.Subscription(subscription))
-			classic.tags(nil)
-		}
-	})
-	if err := v.err(); err != nil {
+	var r records.MemberMetadata
+	if err := records.Decode(value, &r); err != nil {
 		writeOver(value, nil, err)
+	} else if r.Classic != nil {
+		for _, p := range r.Classic.Protocols {
+			copy(p.Metadata, m.Subscription(p.Metadata))
+		}
 	}
 }

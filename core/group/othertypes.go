@@ -8,6 +8,7 @@ import (
 
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
+	"odradek/core/group/records"
 )
 
 // Share groups and streams groups are served by Apache Kafka alone. In a directory of Kafka's their
@@ -46,9 +47,8 @@ func otherKind(key int16) string {
 
 // replayOther takes note of what such a group has stored. What the records say does not matter.
 func (s *Shard) replayOther(kind int16, key, value []byte) {
-	k := &fields{b: key[2:]}
-	id := k.shortText()
-	if k.bad {
+	id, _, err := records.ParseKey(key)
+	if err != nil {
 		return // no coordinator wrote it
 	}
 	g := s.groups[id]

@@ -9,6 +9,7 @@ import (
 
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
+	"odradek/core/group/records"
 )
 
 // othersOfKafka is what Apache Kafka stores of a share group and of a streams group.
@@ -21,8 +22,8 @@ func othersOfKafka(share, streams string) (log []logged) {
 		if slices.Contains([]int16{11, 12, 15, 17, 20, 23}, kind) { // of the whole group
 			names = names[:1]
 		}
-		log = append(log, logged{producer: coordinator.NoProducer, key: appendKey(kind, names...), value: []byte{0, 0,
-			0, 0, 0, 2, 0}})
+		log = append(log, logged{producer: coordinator.NoProducer, key: records.Key(kind, names...),
+			value: []byte{0, 0, 0, 0, 0, 2, 0}})
 	}
 	return log
 }

@@ -1,7 +1,6 @@
 package group
 
 import (
-	"encoding/binary"
 	"regexp"
 	"regexp/syntax"
 	"slices"
@@ -9,6 +8,7 @@ import (
 	"odradek/core/access"
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
+	"odradek/core/group/records"
 )
 
 // pattern is an expression by which members of a group name topics, and the topics whose whole name
@@ -64,7 +64,7 @@ func stepsOf(re *syntax.Regexp) int {
 	return n
 }
 
-func (cg *consumerGroup) replayPattern(expression string, v *fields) {
+func (cg *consumerGroup) replayPattern(expression string, r *records.RegularExpression) {
 	p := cg.pattern(expression)
 	if p == nil {
 		p = &pattern{expression: expression}
@@ -76,15 +76,14 @@ func (cg *consumerGroup) replayPattern(expression string, v *fields) {
 			return 1
 		})
 	}
-	p.topics, p.version, p.at = v.texts(), v.int64(), v.int64()
+	p.topics, p.version, p.at = r.Topics, r.Version, r.Timestamp
 	slices.Sort(p.topics)
 }
 
 func patternPair(id string, p *pattern) coordinator.Pair {
-	v := appendTexts([]byte{0, newestConsumerOf}, p.topics)
-	v = binary.BigEndian.AppendUint64(v, uint64(p.version))
-	v = binary.BigEndian.AppendUint64(v, uint64(p.at))
-	return coordinator.Pair{Key: appendKey(keyPattern, id, p.expression), Value: append(v, 0)}
+	v := records.RegularExpression{Topics: p.topics, Version: p.version, Timestamp: p.at}
+	key := records.Key(records.TypeRegularExpression, id, p.expression)
+	return coordinator.Pair{Key: key, Value: records.Encode(&v)}
 }
 
 // usedPatterns are those of the group's members without some that go. Their expressions are the
@@ -106,7 +105,7 @@ func (cg *consumerGroup) usedPatterns(gone []*consumerMember) map[string]bool {
 func (cg *consumerGroup) unusedPatterns(id string, used map[string]bool) (pairs []coordinator.Pair) {
 	for _, p := range cg.patterns {
 		if !used[p.expression] {
-			pairs = append(pairs, coordinator.Pair{Key: appendKey(keyPattern, id, p.expression)})
+			pairs = append(pairs, coordinator.Pair{Key: records.Key(records.TypeRegularExpression, id, p.expression)})
 		}
 	}
 	return pairs

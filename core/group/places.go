@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"slices"
 
+	"odradek/core/group/records"
 	"odradek/core/record"
 )
 
@@ -53,4 +54,26 @@ func joinPlaces(a, b []place) []place {
 		return a
 	}
 	return sortedPlaces(append(slices.Clone(a), b...))
+}
+
+// storedPlaces converts stored partitions to a set.
+func storedPlaces(topics []records.TopicPartitions) (list []place) {
+	for _, t := range topics {
+		for _, partition := range t.Partitions {
+			list = append(list, place{t.TopicID, partition})
+		}
+	}
+	return sortedPlaces(list)
+}
+
+// storedTopics groups a set by topic for storing. epochs is nil or has one entry for each place.
+func storedTopics(list []place, epochs []int32) (topics []records.TopicPartitions) {
+	for _, t := range byTopic(list) {
+		stored := records.TopicPartitions{TopicID: t.id, Partitions: t.partitions}
+		if n := len(t.partitions); epochs != nil {
+			stored.Epochs, epochs = epochs[:n], epochs[n:]
+		}
+		topics = append(topics, stored)
+	}
+	return topics
 }

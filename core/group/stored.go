@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/coordinator"
+	"odradek/core/group/records"
 	"odradek/core/record"
 )
 
@@ -52,7 +53,7 @@ func (s *Shard) Replay(at record.Offset, p coordinator.Producer, key, value []by
 	kind := int16(binary.BigEndian.Uint16(key))
 	ended := s.ended
 	s.ended = ""
-	if isConsumerKey(kind) {
+	if records.IsConsumer(kind) {
 		return s.replayConsumer(kind, key, value)
 	}
 	if otherKind(kind) != "" {

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/coordinator"
+	"odradek/core/group/records"
 	"odradek/core/record"
 )
 
@@ -70,7 +71,7 @@ func TestKafkasBytes(t *testing.T) {
 	ours["current"] = currentPair("g", "one", &current{epoch: 5, previous: 4, state: memberUnrevoked, assigned: heldSince([]place{{id, 1}}, 3),
 		revoking: heldSince([]place{{id, 2}}, 4)})
 	ours["pattern"] = patternPair("g", &pattern{expression: "a.*", topics: []string{"alpha"}, version: 12, at: now})
-	ours["epoch-tombstone"] = coordinator.Pair{Key: appendKey(keyEpoch, "g")}
+	ours["epoch-tombstone"] = coordinator.Pair{Key: records.Key(records.TypeGroupMetadata, "g")}
 	if len(kafkas) != len(ours) {
 		t.Fatalf("%d records of Kafka's are compared with %d", len(kafkas), len(ours))
 	}
