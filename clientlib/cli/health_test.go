@@ -157,7 +157,7 @@ func TestHealthForPeople(t *testing.T) {
 	first, _, _ := strings.Cut(shown, "\n")
 	summary, when, _ := strings.Cut(first, "   as of ")
 	if _, err := time.Parse(time.TimeOnly, when); code != exitUnhealthy || err != nil || !strings.HasPrefix(summary, "3 things are wrong.") ||
-		!strings.Contains(shown, "→ OPERATING: a lost disk") {
+		!strings.Contains(shown, "→ docs/operations/troubleshooting.md#disk-failure") {
 		t.Errorf("exit code %d\n%s", code, shown)
 	}
 }

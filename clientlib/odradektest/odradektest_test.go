@@ -187,7 +187,7 @@ func TestFailureTellsRequests(t *testing.T) {
 		t.Error("the test's own complaint")
 	})
 	for _, words := range []string{`Produce  client="shop" orders-0  <- FAULT: error NOT_LEADER_OR_FOLLOWER`,
-		"none  -> UNKNOWN_TOPIC_OR_PARTITION", "COMPATIBILITY"} {
+		"none  -> UNKNOWN_TOPIC_OR_PARTITION", "kafka-differences.md"} {
 		if !strings.Contains(w.said, words) {
 			t.Errorf("the log does not say %q: %s", words, w.said)
 		}

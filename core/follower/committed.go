@@ -83,8 +83,8 @@ func (f *Follower) keepsCommitted(rep *replica.Replica, to record.Offset) bool {
 		f.Note(contract.NoteTruncationRefused, append(fields, env.Text("description",
 			"the leader lacks committed records, so its disk was restored; "+
 				"this replica keeps them and does not follow"),
-			env.Text("remedy", "see Backup and restore in OPERATING.md; to give up these records, restart this "+
-				"broker once with --accept-data-loss"))...)
+			env.Text("remedy", "see docs/operations/backup.md#resolve-diverged-replicas; to give up these records, "+
+				"restart this broker once with --accept-data-loss"))...)
 	}
 	f.delayFetch(rep)
 	return true

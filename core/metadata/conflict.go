@@ -50,8 +50,9 @@ const (
 	remedyForked = "To keep the newer metadata, start this node with the directories that it had. If they are " +
 		"lost and another controller has the newer metadata, stop all restored or wiped controllers, then start " +
 		"each once with --discard-metadata --accept-data-loss. To continue with this node's older metadata, start " +
-		"it once with --accept-data-loss. See Backup and restore in OPERATING.md"
-	remedyDiverged = "if the leader was restored or wiped, stop it and see Backup and restore in OPERATING.md; to " +
+		"it once with --accept-data-loss. See docs/operations/backup.md#restored-or-wiped-controllers"
+	remedyDiverged = "if the leader was restored or wiped, stop it and see " +
+		"docs/operations/backup.md#restored-or-wiped-controllers; to " +
 		"give up this node's metadata and follow the leader, restart this node once with --discard-metadata"
 	remedyBehind = "start the other controllers; if a majority of them have lost their disks, restart this one " +
 		"once with --accept-data-loss"

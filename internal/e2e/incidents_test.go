@@ -179,7 +179,7 @@ func TestIncidentLeaderKilled(t *testing.T) {
 	})
 	files, dead := in.save(), fmt.Sprint("node ", leader)
 	in.explains(files, "orders-0 refused", "NOT_ENOUGH_REPLICAS", "2 of 3 replicas are in sync", dead+" is in sync no more",
-		"fences "+dead, dead+" +its recording ends here", "A lost node")
+		"fences "+dead, dead+" +its recording ends here", "troubleshooting.md#broker-down")
 	in.explains(files, "orders-0 leader", "leads in place of "+dead, "fences "+dead, dead+" +its recording ends here")
 	in.keptItsPromises(files)
 }
@@ -218,7 +218,8 @@ func TestIncidentDiskFull(t *testing.T) {
 		t.Fatal("a full disk takes records")
 	}
 	files := in.save()
-	in.explains(files, "carts-0", "KAFKA_STORAGE_ERROR", "KiB free", "node 2 +its disk is full", "A full disk")
+	in.explains(files, "carts-0", "KAFKA_STORAGE_ERROR", "KiB free", "node 2 +its disk is full",
+		"troubleshooting.md#disk-full")
 	in.explains(files, "orders-0", "node 2 is in sync no more", "has a full log directory", "node 2 +its disk is full")
 }
 
@@ -402,5 +403,5 @@ func TestIncidentPowerLoss(t *testing.T) {
 		t.Fatalf("who had read all hears %v", err)
 	}
 	in.explains(in.save(), "orders-0", `"billing" OFFSET_OUT_OF_RANGE`, "asks for offset 50", "acknowledged up to 50",
-		"the topic is relaxed", "starts, after no orderly stop", "its recording ends here", "GUARANTEES")
+		"the topic is relaxed", "starts, after no orderly stop", "its recording ends here", "guarantees.md#durability")
 }

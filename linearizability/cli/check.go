@@ -48,7 +48,8 @@ func Command() *cobra.Command {
 		Long: `Judges a history, a file of JSON lines (- reads standard input), with two judges: the anomalies of Jepsen's kafka workload, and
 Porcupine, which looks for an order in which a single log could have done it all. What a client was promised stands in the history;
 --guarantee says it for all of them: at-most-once (no duplicates), at-least-once (no loss), exactly-once (neither, and in order).
-docs/GUARANTEES.md describes the file. Exit codes: 0 nothing is wrong, 22 a promise was broken, 1 the file cannot be read, 2 usage.`,
+docs/verification/history-checker.md describes the file.
+Exit codes: 0 nothing is wrong, 22 a promise was broken, 1 the file cannot be read, 2 usage.`,
 		Example: `  odradek check history.jsonl
   odradek check --guarantee at-least-once history.jsonl
   odradek check --html pages history.jsonl`,

@@ -104,7 +104,7 @@ func settings(p *Patient) (out []Finding) {
 	}
 	if len(open) > 0 {
 		out = append(out, Finding{"logins", false, "other machines reach " + strings.Join(open, ", ") + " without a login, and may read and write everything unless a firewall stands between",
-			"listener.security.protocol.map=" + open[0] + ":SASL_SSL    # docs/OPERATING.md leads through it"})
+			"listener.security.protocol.map=" + open[0] + ":SASL_SSL    # see docs/operations/security.md"})
 	} else {
 		out = append(out, well("logins", "nobody from elsewhere comes in without one"))
 	}

@@ -261,13 +261,13 @@ func (c Chain) Chapter() string {
 	for _, h := range slices.Backward(c) {
 		switch h.Kind {
 		case Lost:
-			return "docs/GUARANTEES.md, on what a relaxed topic promises"
+			return "docs/concepts/guarantees.md#durability"
 		case DiskFull:
-			return `docs/OPERATING.md, "A full disk"`
+			return "docs/operations/troubleshooting.md#disk-full"
 		case DiskFailed:
-			return `docs/OPERATING.md, "A lost disk"`
+			return "docs/operations/troubleshooting.md#disk-failure"
 		case Fenced:
-			return `docs/OPERATING.md, "A lost node"`
+			return "docs/operations/troubleshooting.md#broker-down"
 		}
 	}
 	return ""

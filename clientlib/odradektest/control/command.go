@@ -29,7 +29,8 @@ records in memory. Once it serves it prints one line:
 
   {"bootstrap":"127.0.0.1:40123","control":"http://127.0.0.1:40125/SECRET"}
 
-A test breaks it by POST to control/VERB: docs/TESTING.md has the verbs, and the kits for pytest, JUnit and Node.
+A test breaks it by POST to control/VERB: docs/develop/test-broker.md has the verbs,
+and the kits for pytest, JUnit and Node.
 It ends when its standard input does, so a test run that is killed leaves nothing behind.
 With ODRADEKTEST_BOOTSTRAP=HOST:PORT it starts no broker: the verbs act on that one, and faults are refused.
 With ODRADEKTEST_RECORD=DIR its nodes record themselves below DIR, for odradek replay.`

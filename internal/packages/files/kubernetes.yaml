@@ -1,7 +1,7 @@
-# Three controllers and three brokers on Kubernetes 1.31 or later: kubectl apply -f kubernetes.yaml. Before that: give the cluster an id of its own (22 characters, see OPERATING.md), the
+# Three controllers and three brokers on Kubernetes 1.31 or later: kubectl apply -f kubernetes.yaml. Before that: give the cluster an id of its own (22 characters, see docs/operations/kubernetes.md), the
 # image the name that it has in your registry, and the disks their size. Clients within the cluster connect to odradek-broker:9092.
 # To add controllers, scale the StatefulSet odradek-controller. Before you scale it down, run odradek quorum remove: see
-# VOTERS.md.
+# docs/operations/kubernetes.md.
 apiVersion: v1
 kind: ConfigMap
 metadata:

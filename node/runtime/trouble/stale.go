@@ -7,8 +7,8 @@ import (
 
 // Chapters about restored nodes and about voters.
 const (
-	Restore = "OPERATING: backup and restore"
-	Voters  = "VOTERS: readiness and health"
+	Restore = Page + "#node-has-outdated-data"
+	Voters  = Page + "#controller-cannot-vote"
 )
 
 // truncationAlarm is for how long a truncation of committed records makes the cluster unhealthy.

@@ -26,7 +26,7 @@ type Trouble struct {
 	Urgency Urgency
 	Text    string    // what is wrong, and why
 	Effect  string    // what follows from it; nothing: that is said already
-	Next    string    // where to go on: a chapter of OPERATING, or a command
+	Next    string    // where to go on: a section of Page, or a command
 	Since   time.Time // zero: nobody knows
 	Broker  int32     // whose trouble it is; -1: nobody's
 	Key     string    // the same trouble has it at the next look
@@ -52,12 +52,15 @@ func (t *Trouble) Line() string {
 	return text
 }
 
-// Chapters of OPERATING.
+// Page is the troubleshooting page, as a path in the source tree and in the installed documentation.
+const Page = "docs/operations/troubleshooting.md"
+
+// Sections of Page, each written as a link to its heading.
 const (
-	LostNode     = "OPERATING: a lost node"
-	LostMajority = "OPERATING: a lost majority"
-	LostDisk     = "OPERATING: a lost disk"
-	FullDisk     = "OPERATING: a full disk"
+	LostNode     = Page + "#broker-down"
+	LostMajority = Page + "#quorum-lost"
+	LostDisk     = Page + "#disk-failure"
+	FullDisk     = Page + "#disk-full"
 )
 
 // Uncontrolled is a cluster whose controllers have no majority.

@@ -50,23 +50,43 @@ func TestCertificate(t *testing.T) {
 
 // TestAlarms: the alarms that the manual gives go off where the commands speak of trouble.
 func TestAlarms(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/OPERATING.md")
+	for page, wanted := range map[string][]string{
+		"docs/operations/monitoring.md": {
+			fmt.Sprintf("odradek_storage_disk_free_bytes / odradek_storage_disk_total_bytes < %.1f`",
+				1-nearlyFull/100.0),
+			fmt.Sprintf("odradek_tls_certificate_expires_timestamp_seconds - time() < %d * 86400`",
+				endsSoon/(24*time.Hour)),
+		},
+		Page: {
+			fmt.Sprintf("is full when it has less than %d MiB free", leastRoom>>20),
+			fmt.Sprintf("appears at %d MiB of free space", scantRoom>>20),
+		},
+	} {
+		text := readPage(t, page)
+		for _, want := range wanted {
+			if !strings.Contains(text, want) {
+				t.Errorf("%s lacks %q", page, want)
+			}
+		}
+	}
+}
+
+// TestSections checks that each section that a problem refers to is a heading of the troubleshooting page.
+func TestSections(t *testing.T) {
+	text := strings.ToLower(readPage(t, Page))
+	for _, section := range []string{LostNode, LostMajority, LostDisk, FullDisk, Restore, Voters} {
+		heading := strings.ReplaceAll(strings.TrimPrefix(section, Page+"#"), "-", " ")
+		if !strings.Contains(text, "\n## "+heading+"\n") {
+			t.Errorf("%s: no such heading", section)
+		}
+	}
+}
+
+func readPage(t *testing.T, page string) string {
+	t.Helper()
+	text, err := os.ReadFile("../../../" + page)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{
-		fmt.Sprintf("odradek_storage_disk_free_bytes / odradek_storage_disk_total_bytes < %.1f`", 1-nearlyFull/100.0),
-		fmt.Sprintf("odradek_tls_certificate_expires_timestamp_seconds - time() < %d * 86400`", endsSoon/(24*time.Hour)),
-		fmt.Sprintf("is full when it has less than %d MiB free", leastRoom>>20),
-		fmt.Sprintf("appears at %d MiB of free space", scantRoom>>20), "\n## Backup and restore\n",
-	} {
-		if !strings.Contains(string(text), want) {
-			t.Errorf("OPERATING lacks %q", want)
-		}
-	}
-	for _, chapter := range []string{LostNode, LostMajority, LostDisk, FullDisk} {
-		if title := "\n## A" + strings.TrimPrefix(chapter, "OPERATING: a") + "\n"; !strings.Contains(string(text), title) {
-			t.Errorf("OPERATING has no chapter %q", title)
-		}
-	}
+	return string(text)
 }

@@ -184,7 +184,8 @@ func (c *Cluster) Report() string {
 			text += ` "` + n.recorder().Dir + `"`
 		}
 	}
-	return text + "\nwhere Odradek differs from Kafka on purpose: docs/COMPATIBILITY.md in its repository"
+	return text + "\nwhere Odradek differs from Kafka on purpose: " +
+		"docs/reference/kafka-differences.md in its repository"
 }
 
 // Close ends everything. Elsewhere it deletes the topics that it has made.

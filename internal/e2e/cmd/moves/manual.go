@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-const manualPage = "../../docs/CHANGING.md"
+const manualPage = "../../docs/operations/scaling.md"
 
 // reader follows the manual: it types what stands in the sh blocks of a section.
 type reader struct {
@@ -94,12 +94,13 @@ func manualPart(run *run) {
 		title string
 		has   []int
 	}{
-		{"One more machine", []int{12, 12, 12, 12, 0}}, {"A machine replaced", []int{12, 12, 12, 0, 12}},
-		{"Balancing", []int{12, 12, 12, 0, 12}}, {"Plans in files", []int{12, 12, 12, 0, 12}},
-		{"Throttles", []int{12, 12, 12, 0, 12}}, {"Reading from the nearest replica", []int{12, 12, 12, 0, 12}},
-		{"One machine less", []int{16, 16, 16, 0, 0}},
+		{"Add a broker", []int{12, 12, 12, 12, 0}}, {"Replace a broker", []int{12, 12, 12, 0, 12}},
+		{"Rebalance partitions", []int{12, 12, 12, 0, 12}}, {"Reassignment plan files", []int{12, 12, 12, 0, 12}},
+		{"Throttle a reassignment", []int{12, 12, 12, 0, 12}},
+		{"Rack awareness and follower fetching", []int{12, 12, 12, 0, 12}},
+		{"Decommission a broker", []int{16, 16, 16, 0, 0}},
 	} {
-		if s.title == "Balancing" || s.title == "Plans in files" {
+		if s.title == "Rebalance partitions" || s.title == "Reassignment plan files" {
 			r.unbalance()
 		}
 		r.follow(s.title)
@@ -120,14 +121,14 @@ func (r *reader) unbalance() {
 func (r *reader) disks() {
 	second := r.node(2).dirs[1]
 	had := len(folders(second))
-	r.follow("A disk replaced")
+	r.follow("Replace a disk")
 	if had == 0 || len(folders(second)) > 0 || len(folders(r.node(2).dirs[0])) != 16 {
 		fail("the old disk had %d replicas, the new one has %v", had, folders(second))
 	}
-	holds("A disk replaced: its %d replicas lie on the other disk, and the cluster is healthy", had)
-	r.follow("A disk that fills")
+	holds("Replace a disk: its %d replicas lie on the other disk, and the cluster is healthy", had)
+	r.follow("Move replicas off a nearly full disk")
 	if has := fmt.Sprint(folders(second)); has != "[orders-1 orders-2]" {
 		fail("the second disk has %s", has)
 	}
-	holds("A disk that fills: the second disk has %v", folders(second))
+	holds("Move replicas off a nearly full disk: the second disk has %v", folders(second))
 }
