@@ -116,8 +116,9 @@ people write. Pictures go beside the page.`,
 	}
 	f.from(cmd.Flags())
 	cmd.Flags().StringVar(&f.profiles, "profiles", "", "directory that compare --profiles filled")
-	cmd.Flags().StringVar(&file, "page", "docs/BENCHMARKS.md", "page to write into; race.md among its pictures, if that has the marks")
-	cmd.Flags().StringVar(&pictures, "pictures", "bench", "directory of pictures, from the page")
+	cmd.Flags().StringVar(&file, "page", "docs/verification/benchmarks.md",
+		"page to write into; race.md among its pictures, if that has the marks")
+	cmd.Flags().StringVar(&pictures, "pictures", "../bench", "directory of pictures, from the page")
 	return cmd
 }
 

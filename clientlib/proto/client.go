@@ -10,7 +10,7 @@ import (
 	"odradek/net/wire"
 )
 
-// Client is the client's machine: see docs/GO-CLIENT.md. Its owner calls one method at a time, each with the time, and then carries out what Take returns. Time
+// Client is the client's machine: see docs/develop/go-client.md. Its owner calls one method at a time, each with the time, and then carries out what Take returns. Time
 // must not go back.
 type Client struct {
 	cfg   Config

@@ -8,10 +8,10 @@ import (
 	"testing"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write the keys in docs/COMPATIBILITY.md anew")
+var rewrite = flag.Bool("rewrite", false, "write the keys in docs/reference/protocol.md anew")
 
 const (
-	page   = "../../docs/COMPATIBILITY.md"
+	page   = "../../docs/reference/protocol.md"
 	begins = "<!-- keys: written by go test ./core/api -rewrite -->\n"
 	ends   = "<!-- keys: end -->\n"
 )
@@ -154,36 +154,53 @@ var kafkaController = []kafkaRow{
 
 // remarks says of keys what the versions do not.
 var remarks = map[Key]string{
-	Produce:               "Advertised from 0 since librdkafka wants it; who sends 0 to 2 loses the connection, as with Kafka. 12 and 13 are advertised where `transaction.version` is 2, as in new clusters.",
-	ListOffsets:           "Nothing is tiered: -4 is the log start, -5 and -6 have no offset.",
-	FindCoordinator:       "Of a group or a transactional id. For a share group it answers UNSUPPORTED_VERSION: there are none yet.",
-	AddPartitionsToTxn:    "4 and 5 are for brokers among themselves.",
-	SASLHandshake:         "PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512. Version 0, whose tokens come without a header, closes the connection.",
-	CreateDelegationToken: "At most 100 000 tokens, with 100 renewers each; above that POLICY_VIOLATION.",
-	DescribeConfigs:       "Topics, this broker, every broker's default, client metrics and groups (as stored). A broker has no loggers of its own levels.",
-	AlterConfigs:          "As IncrementalAlterConfigs.",
-	WriteTxnMarkers:       "For brokers among themselves, and for administrators: it ends a transaction that hangs in a partition.",
-	IncrementalAlterConfigs: "Topics and groups; of brokers what Kafka changes while it runs, but for what protects a node. Defaults of topics, compaction, the expiry of producers and limits of connections act at once; the others have no effect here. Other keys of a broker, and other resources, are INVALID_REQUEST. A value that asks for " +
-		"what is not done is INVALID_CONFIG.",
-	AlterReplicaLogDirs: "After a restart a copy begins again at its first byte. One that has no room, or whose log is damaged and has no other copy, is given up with a line in the log.",
-	DescribeLogDirs:     "The metadata log is not listed.",
-	DescribeGroups:      "A tagged field of our own (10 000) tells what caused the last rebalance and who is waited for: `odradek group describe` shows it.",
-	ListConfigResources: "Client metrics and groups are listed as they are stored; they do not act.",
-	AlterReassignments:  "A cancel always leads back to the replicas of before the move; a move does not end below min.insync.replicas.",
-	AddRaftVoter:        "A quorum has at most 32 voters. The new one must have caught up within five fetch timeouts, and every broker must know `kraft.version` 1 ([VOTERS](VOTERS.md)).",
-	RemoveRaftVoter:     "The last voter is not removed: INVALID_REQUEST.",
-	AlterClientQuotas:   "An `ip` is an address: names of hosts are not looked up.",
-	ApiVersions: "A client that names another cluster or broker than this one hears " +
-		"REBOOTSTRAP_REQUIRED, and starts over from its bootstrap servers (KIP-1242).",
-	CreateACLs: "A host may be a range, such as `10.0.0.0/8`, from `metadata.version` 32 on.",
-	UnregisterController: "Needs `metadata.version` 33. A controller that lives registers again " +
-		"([VOTERS](VOTERS.md#add-remove-replace)).",
-	UnregisterBroker:        "A broker that lives registers again.",
-	ConsumerGroupHeartbeat:  "Needs `group.version` 1, which new clusters have. Topics of a pattern are looked for at most every 10 s.",
-	DescribeTopicPartitions: "At most 2000 partitions an answer.",
+	Produce: "Versions from 0 are advertised because librdkafka needs that. A request with version" +
+		" 0 to 2 closes the connection, as in Kafka. Versions 12 and 13 are advertised if " +
+		"`transaction.version` is 2, the default for new clusters.",
+	ListOffsets: "Without tiered storage, timestamp -4 returns the log start offset, and -5 and -6 " +
+		"return no offset.",
+	FindCoordinator:    "Supports groups and transactional IDs. Returns UNSUPPORTED_VERSION for share groups.",
+	AddPartitionsToTxn: "Versions 4 and 5 are for inter-broker use.",
+	SASLHandshake: "Supports PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER. Version 0, which sends" +
+		" tokens without a request header, closes the connection.",
+	CreateDelegationToken: "A cluster holds at most 100,000 tokens, each with at most 100 renewers. Beyond that," +
+		" the request returns POLICY_VIOLATION.",
+	DescribeConfigs: "Supports topics, the receiving broker, the default for all brokers, and the stored " +
+		"values of client metrics and groups. Broker loggers are not supported.",
+	AlterConfigs:    "Has the same limits as IncrementalAlterConfigs.",
+	WriteTxnMarkers: "For inter-broker use, and for administrators who abort a hanging transaction.",
+	IncrementalAlterConfigs: "Supports topics, groups, and the broker properties that are dynamic in Kafka, except" +
+		" security properties. Topic defaults, compaction, producer expiration and connection" +
+		" limits apply immediately. Other dynamic broker properties have no effect. Read-only" +
+		" properties and other resource types return INVALID_REQUEST. A value that enables an" +
+		" unsupported feature returns INVALID_CONFIG.",
+	AlterReplicaLogDirs: "After a restart, the copy starts again from the beginning. The broker aborts the " +
+		"move and logs the reason if the target is full, or if the log is corrupt and has no " +
+		"other replica.",
+	DescribeLogDirs: "Does not list the metadata log.",
+	DescribeGroups: "An Odradek-specific tagged field (10000) contains the cause of the last rebalance " +
+		"and the members that the coordinator is waiting for. `odradek group describe` shows " +
+		"it.",
+	ListConfigResources: "Lists the stored configuration of client metrics and groups. Client metrics have no " +
+		"effect.",
+	AlterReassignments: "Cancelling always restores the original replicas. A reassignment does not complete " +
+		"with fewer than `min.insync.replicas` in-sync replicas.",
+	AddRaftVoter: "A quorum has at most 32 voters. The new voter must catch up within five fetch " +
+		"timeouts, and every broker must support `kraft.version` 1. See [Controller " +
+		"quorum](../operations/controller-quorum.md).",
+	RemoveRaftVoter:   "Removing the last voter returns INVALID_REQUEST.",
+	AlterClientQuotas: "An `ip` entity must be an IP address. Host names are not resolved.",
+	ApiVersions: "If the request names a different cluster or broker, the response is " +
+		"REBOOTSTRAP_REQUIRED, and the client reconnects to its bootstrap servers (KIP-1242).",
+	CreateACLs:           "With `metadata.version` 32 or later, the host can be a range such as `10.0.0.0/8`.",
+	UnregisterController: "Needs `metadata.version` 33. A controller that is still running registers again.",
+	UnregisterBroker:     "A broker that is still running registers again.",
+	ConsumerGroupHeartbeat: "Needs `group.version` 1, the default for new clusters. Subscription patterns are " +
+		"evaluated at most every 10 s.",
+	DescribeTopicPartitions: "Returns at most 2,000 partitions per response.",
 }
 
-// TestPage: the keys in docs/COMPATIBILITY.md are those of the table. go test ./core/api -rewrite writes them.
+// TestPage: the keys in docs/reference/protocol.md are those of the table. go test ./core/api -rewrite writes them.
 func TestPage(t *testing.T) {
 	text, err := os.ReadFile(page)
 	if err != nil {
@@ -206,15 +223,17 @@ func TestPage(t *testing.T) {
 
 func render() string {
 	var b strings.Builder
-	b.WriteString("Served in the versions of Apache Kafka 4.4, unless others stand here: ")
+	b.WriteString("Broker listeners support these APIs, in the same versions as Apache Kafka 4.4 " +
+		"unless a range is given: ")
 	lists(&b, kafka, Lookup)
-	b.WriteString("A client that reads ApiVersions never sends what is not advertised. Who sends it anyway loses the connection, as with Kafka.\n\n| | |\n|---|---|\n")
+	b.WriteString("Clients discover the supported APIs with ApiVersions. If a client sends an unsupported request, " +
+		"the broker closes the connection, as Kafka does.\n\n| API | Notes |\n|---|---|\n")
 	for _, k := range kafka {
 		if remark, ok := remarks[k.key]; ok {
 			fmt.Fprintf(&b, "| %s | %s |\n", k.name, remark)
 		}
 	}
-	b.WriteString("\nA listener of `controller.listener.names` serves: ")
+	b.WriteString("\nController listeners (`controller.listener.names`) support these APIs: ")
 	lists(&b, kafkaController, func(key Key) (Range, bool) { return Find(ByController, key) })
 	return strings.TrimSuffix(b.String(), "\n")
 }
@@ -235,7 +254,7 @@ func lists(b *strings.Builder, theirs []kafkaRow, find func(Key) (Range, bool)) 
 	}
 	fmt.Fprintf(b, "%s.\n\n", strings.Join(served, ", "))
 	if len(missing) > 0 {
-		fmt.Fprintf(b, "Not served: %s.\n\n", strings.Join(missing, ", "))
+		fmt.Fprintf(b, "Not supported: %s.\n\n", strings.Join(missing, ", "))
 	}
 }
 

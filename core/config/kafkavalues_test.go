@@ -54,16 +54,16 @@ var alone = []Entry{{"process.roles", "broker,controller"}, {"node.id", "1"}, {"
 	{"listeners", "PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093"},
 	{"controller.listener.names", "CONTROLLER"}, {"controller.quorum.voters", "1@localhost:9093"}}
 
-// explained returns the names of keys that docs/COMPATIBILITY.md has under a heading, where the reason stands; * is any rest.
+// explained returns the names of keys that docs/reference/kafka-differences.md has under a heading, where the reason stands; * is any rest.
 func explained(t *testing.T, heading string) map[string]bool {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/COMPATIBILITY.md")
+	text, err := os.ReadFile("../../docs/reference/kafka-differences.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, section, ok := strings.Cut(string(text), "\n### "+heading+"\n")
 	if section, _, _ = strings.Cut(section, "\n#"); !ok {
-		t.Fatalf("docs/COMPATIBILITY.md has no heading %q", heading)
+		t.Fatalf("docs/reference/kafka-differences.md has no heading %q", heading)
 	}
 	names := map[string]bool{}
 	for _, m := range regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(section, -1) {
@@ -82,13 +82,13 @@ func covers(names map[string]bool, key string) (found bool) {
 	return found
 }
 
-// Each value that Apache Kafka takes is taken, each that it refuses is refused, and what is taken is read in the same way; where not, docs/COMPATIBILITY.md says why.
+// Each value that Apache Kafka takes is taken, each that it refuses is refused, and what is taken is read in the same way; where not, docs/reference/kafka-differences.md says why.
 func TestValuesAreKafkas(t *testing.T) {
 	topics, err := ParseNode(alone)
 	if err != nil {
 		t.Fatal(err)
 	}
-	refused, taken := explained(t, "Refused here, taken by Kafka"), explained(t, "Taken here, refused by Kafka")
+	refused, taken := explained(t, "Values that only Kafka accepts"), explained(t, "Values that only Odradek accepts")
 	verdicts := kafkaVerdicts(t)
 	for _, v := range verdicts {
 		k, _ := Known(v.key)
@@ -119,7 +119,7 @@ func TestValuesAreKafkas(t *testing.T) {
 	for _, names := range []map[string]bool{refused, taken} {
 		for name, used := range names { // any order: each by itself
 			if !used {
-				t.Errorf("docs/COMPATIBILITY.md explains %s, which differs no more", name)
+				t.Errorf("docs/reference/kafka-differences.md explains %s, which differs no more", name)
 			}
 		}
 	}

@@ -12,14 +12,7 @@ import (
 // TestOutsideReadme runs the first programs of the manual as they stand there, against a node as it
 // comes.
 func TestOutsideReadme(t *testing.T) {
-	var text []byte
-	for _, page := range []string{"../../README.md", "../../docs/COMPATIBILITY.md"} {
-		more, err := os.ReadFile(page)
-		if err != nil {
-			t.Fatal(err)
-		}
-		text = append(text, more...)
-	}
+	text := readPage(t, "docs/develop/clients.md")
 	n := start(t)
 	for _, c := range []struct {
 		language, file, prints string
@@ -32,7 +25,7 @@ func TestOutsideReadme(t *testing.T) {
 		{"go", "main.go", "from Go", func(t *testing.T, file string) *exec.Cmd { return exec.Command("go", "run", file) }},
 	} {
 		t.Run(c.language, func(t *testing.T) {
-			snippet := regexp.MustCompile("(?s)```" + c.language + "\n(.*?)```").FindStringSubmatch(string(text))
+			snippet := regexp.MustCompile("(?s)```" + c.language + "\n(.*?)```").FindStringSubmatch(text)
 			if snippet == nil {
 				t.Fatal("the manual has none")
 			}

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestClientsTable compares the versions in docs/COMPATIBILITY.md with those that are run, and the files that it names with those that are there.
+// TestClientsTable compares the versions in docs/develop/clients.md with those that are run, and the files that it names with those that are there.
 func TestClientsTable(t *testing.T) {
 	read := func(path ...string) string {
 		b, err := os.ReadFile(filepath.Join(path...))
@@ -17,7 +17,7 @@ func TestClientsTable(t *testing.T) {
 		}
 		return string(b)
 	}
-	table, mod := read("..", "..", "docs", "COMPATIBILITY.md"), read("go.mod")
+	table, mod := read("..", "..", "docs", "develop", "clients.md"), read("go.mod")
 	jars, tools := read("..", "..", "scripts", "kafka-jars"), read("..", "..", "scripts", "client-tools")
 	for _, c := range []struct{ client, where, pattern string }{
 		{"franz-go", mod, `twmb/franz-go (v\S+)`},
@@ -34,12 +34,12 @@ func TestClientsTable(t *testing.T) {
 		if m == nil {
 			t.Errorf("%s: nothing says which version is run", c.client)
 		} else if !strings.Contains(table, "| "+c.client+" | "+m[1]+" |") {
-			t.Errorf("%s: %s is run, and docs/COMPATIBILITY.md says otherwise", c.client, m[1])
+			t.Errorf("%s: %s is run, and docs/develop/clients.md says otherwise", c.client, m[1])
 		}
 	}
 	for _, m := range regexp.MustCompile("`([a-z_]+_test\\.go)`").FindAllStringSubmatch(table, -1) {
 		if _, err := os.Stat(m[1]); err != nil {
-			t.Errorf("docs/COMPATIBILITY.md names %v", err)
+			t.Errorf("docs/develop/clients.md names %v", err)
 		}
 	}
 }

@@ -11,14 +11,14 @@ import (
 	"odradek/sim"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write seeds into docs/GUARANTEES.md that show what the first protocol of transactions allows")
+var rewrite = flag.Bool("rewrite", false, "write seeds into docs/concepts/guarantees.md that show what the first protocol of transactions allows")
 
-const guarantees = "../../docs/GUARANTEES.md"
+const guarantees = "../../docs/concepts/guarantees.md"
 
 // anomalyRow is a row that says what readers see, and with which seed.
 var anomalyRow = regexp.MustCompile("(?m)^\\| (aborted read|lost write|torn transaction) \\| `odradek sim --seed (\\d+) --profile txn` \\|")
 
-// TestKnownAnomalies: each seed that GUARANTEES names for transaction.version 1 shows what stands there, and ends well. The seeds are others when anything in a world happens at another time:
+// TestKnownAnomalies: each seed that guarantees.md names for transaction.version 1 shows what stands there, and ends well. The seeds are others when anything in a world happens at another time:
 // go test ./sim/cli -run TestKnownAnomalies -rewrite finds them.
 func TestKnownAnomalies(t *testing.T) {
 	t.Parallel()

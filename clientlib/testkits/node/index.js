@@ -1,6 +1,6 @@
 'use strict'
 // A Kafka-compatible broker for a test: in memory, ready in milliseconds, broken on demand.
-// index.d.ts says what each method does; docs/TESTING.md in Odradek's repository is the manual.
+// index.d.ts says what each method does; docs/develop/test-broker.md in Odradek's repository is the manual.
 
 const { spawn } = require('node:child_process')
 const http = require('node:http')

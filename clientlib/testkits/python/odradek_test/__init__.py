@@ -1,7 +1,7 @@
 """A Kafka-compatible broker for a test: in memory, ready in milliseconds, broken on demand.
 
 With pytest, ask for the fixture `kafka`. Without it: `with odradek_test.Broker() as kafka: ...`.
-Times are seconds or timedeltas. docs/TESTING.md in Odradek's repository is the manual.
+Times are seconds or timedeltas. docs/develop/test-broker.md in Odradek's repository is the manual.
 """
 
 import base64

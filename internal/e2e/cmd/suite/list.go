@@ -9,10 +9,10 @@ import (
 
 // kinds are why a test may stand in the list, with their columns in the table.
 var kinds = []struct{ name, title string }{
-	{"lacks", "ask for what we lack"},
-	{"inside", "look into Kafka"},
-	{"differs", "differ on purpose"},
-	{"fault", "fail"},
+	{"lacks", "Need an unsupported feature"},
+	{"inside", "Need Kafka internals"},
+	{"differs", "Differ by design"},
+	{"fault", "Fail"},
 }
 
 // An entry names tests that do not pass.

@@ -56,7 +56,7 @@ func (n counts) row(title string) string {
 }
 
 func table(classes []class, l list, results *results) string {
-	out := "| tests of | classes run | tests | pass |"
+	out := "| Component | Classes run | Tests | Pass |"
 	for _, k := range kinds {
 		out += " " + k.title + " |"
 	}
@@ -77,12 +77,13 @@ func (n counts) wanted() string {
 	for i, reason := range reasons {
 		reasons[i] = fmt.Sprintf("%s (%d)", reason, n.lacking[reason])
 	}
-	return "\nWhat they ask for: " + strings.Join(reasons, ", ") + ".\n"
+	return "\nUnsupported features that these tests need: " + strings.Join(reasons, ", ") + ".\n"
 }
 
 func writeDocs(root string, all []class, l list, results *results) error {
 	n := count(all, l, results)
-	err := replace(filepath.Join(root, "docs/COMPATIBILITY.md"), `(?s)(<!-- suite: [^\n]*-->\n).*(<!-- suite: end -->)`,
+	err := replace(filepath.Join(root, "docs/reference/protocol.md"),
+		`(?s)(<!-- suite: [^\n]*-->\n).*(<!-- suite: end -->)`,
 		table(all, l, results)+n.wanted())
 	if err != nil {
 		return err

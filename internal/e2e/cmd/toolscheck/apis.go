@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	page       = "../../docs/COMPATIBILITY.md"
-	apisBegin  = "<!-- apis: written by scripts/tools-check BINARY -rewrite -->\n"
+	page       = "../../docs/reference/protocol.md"
+	apisBegin  = "<!-- apis: written by scripts/e2e tools-check BINARY -rewrite -->\n"
 	apisEnd    = "<!-- apis: end -->\n"
 	notServed  = "none"
 	apisOfTool = "kafka-broker-api-versions"
@@ -49,11 +49,12 @@ func apiTable(kafka, ours []string) (string, error) {
 		here := strings.Replace(own[m[1]], "UNSUPPORTED", notServed, 1)
 		rows += fmt.Sprintf("| %s | %s | %s | %s |\n", m[1], m[2], here, apiReasons[at][1])
 	}
-	return fmt.Sprintf("`%s` prints the same versions of both for %d requests. The others:\n\n"+
-		"| request | Apache Kafka | here | why |\n|---|---|---|---|\n%s", apisOfTool, same, rows), nil
+	return fmt.Sprintf("`%s` reports the same versions for Kafka and Odradek for %d APIs. "+
+		"These differ:\n\n"+
+		"| API | Apache Kafka | Odradek | Reason |\n|---|---|---|---|\n%s", apisOfTool, same, rows), nil
 }
 
-// checkAPIs holds the table in COMPATIBILITY against what the tool printed, or writes it anew.
+// checkAPIs holds the table in protocol.md against what the tool printed, or writes it anew.
 func checkAPIs(printed [2]output, rewrite bool) error {
 	table, err := apiTable(printed[0].lines, printed[1].lines)
 	if err != nil {

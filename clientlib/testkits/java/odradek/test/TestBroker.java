@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 
 /**
  * A Kafka-compatible broker for a test: in memory, ready in milliseconds, broken on demand. This class needs no
- * test framework; {@link OdradekBroker} is the same for JUnit 5. docs/TESTING.md in Odradek's repository is the manual.
+ * test framework; {@link OdradekBroker} is the same for JUnit 5. docs/develop/test-broker.md in Odradek's repository is the manual.
  */
 public class TestBroker implements AutoCloseable {
     /** The node that controls a cluster of several brokers. */
