@@ -28,7 +28,9 @@ func (r *release) deb() ([]byte, error) {
 		{"./usr/share/doc/", 0o755, nil, 0},
 		{"./usr/share/doc/odradek/", 0o755, nil, 0},
 		{"./usr/share/doc/odradek/copyright", 0o644, r.file("copyright"), 0},
+		{"./usr/share/doc/odradek/LICENSE", 0o644, r.license, 0}, // the README links to it
 	}
+	content = append(content, r.docsIn("./usr/share/doc/odradek/")...)
 	var sums strings.Builder
 	size := 0
 	for _, e := range content {

@@ -29,6 +29,8 @@ type release struct {
 	license  []byte
 	notice   []byte
 	roots    []byte // certificates that the image trusts
+
+	docs []entry // the documentation, with its paths in the source tree
 }
 
 func main() {
@@ -142,6 +144,9 @@ func (r *release) read() error {
 		return fmt.Errorf("version %q: want one such as 1.2.3", r.version)
 	}
 	if r.license, err = os.ReadFile("LICENSE"); err != nil {
+		return err
+	}
+	if r.docs, err = readDocs("."); err != nil {
 		return err
 	}
 	r.notice, err = notices()

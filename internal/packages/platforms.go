@@ -100,6 +100,7 @@ func (r *release) archiveFor(p platform, binary []byte) (name string, content []
 	name, top := fmt.Sprintf("odradek-%s-%v", r.version, p), "odradek-"+r.version+"/"
 	entries := []entry{{top + "LICENSE", 0o644, r.license, 0}, {top + "NOTICE", 0o644, r.notice, 0},
 		{top + p.program(), 0o755, binary, 0}}
+	entries = append(entries, r.docsIn(top)...)
 	switch p.os {
 	case "windows":
 		content, err = zipped(r.at, entries)

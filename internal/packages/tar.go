@@ -63,7 +63,7 @@ func compressed(at time.Time, entries []entry) ([]byte, error) {
 // archive is for every Linux: unpack it, and run ./odradek serve.
 func (r *release) archive() ([]byte, error) {
 	top := "odradek-" + r.version + "/"
-	return compressed(r.at, []entry{
+	return compressed(r.at, append([]entry{
 		{top, 0o755, nil, 0},
 		{top + "LICENSE", 0o644, r.license, 0},
 		{top + "NOTICE", 0o644, r.notice, 0},
@@ -72,5 +72,5 @@ func (r *release) archive() ([]byte, error) {
 		{top + "odradek.bash", 0o644, r.bash, 0},
 		{top + "odradek.service", 0o644, r.file("odradek.service"), 0},
 		{top + "server.properties", 0o644, r.file("server.properties"), 0},
-	})
+	}, r.docsIn(top)...))
 }
