@@ -1,6 +1,7 @@
 package houserules
 
 import (
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -9,42 +10,109 @@ import (
 	"testing"
 )
 
-// pages are those of the manual, each for one reader. Who needs another one finds out first whose it is.
-var pages = []string{"ARCHITECTURE.md", "BENCHMARKS.md", "CHANGING.md", "VOTERS.md", "CLUSTER.md", "COMMANDS.md", "COMPATIBILITY.md", "FAULTS.md", "GO-CLIENT.md", "GUARANTEES.md", "KAFKA-DIRECTORIES.md", "MOVING-IN.md", "OPERATING.md", "RECORDINGS.md", "SIMULATION.md", "TESTING.md"}
+// pages are the written pages of the manual, as paths below docs.
+var pages = []string{
+	"README.md",
+	"concepts/guarantees.md", "concepts/replication.md",
+	"develop/clients.md", "develop/go-client.md", "develop/test-broker.md",
+	"get-started/docker.md", "get-started/install.md", "get-started/migrate-from-kafka.md",
+	"get-started/quick-start.md",
+	"internals/architecture.md", "internals/cluster.md", "internals/fault-model.md",
+	"operations/backup.md", "operations/configuration.md", "operations/consumer-groups.md",
+	"operations/controller-quorum.md", "operations/flight-recorder.md", "operations/kubernetes.md",
+	"operations/monitoring.md", "operations/production.md", "operations/quotas.md", "operations/scaling.md",
+	"operations/security.md", "operations/sizing.md", "operations/topics.md", "operations/troubleshooting.md",
+	"operations/upgrade.md",
+	"reference/glossary.md", "reference/kafka-differences.md", "reference/protocol.md",
+	"verification/benchmarks.md", "verification/history-checker.md", "verification/simulator.md",
+}
+
+// generatedPages are written by tests, from the program's own descriptions.
+var generatedPages = []string{
+	"reference/cli.md", "reference/configuration.md", "reference/log-events.md", "reference/metrics.md",
+}
+
+// commandList repeats the summaries of the help text. commands_test.go generates it.
+const commandList = "COMMANDS.md"
+
+// forwardingPages have the names that released binaries print.
+var forwardingPages = []string{"COMPATIBILITY.md", "GUARANTEES.md", "OPERATING.md", "TESTING.md", "VOTERS.md"}
 
 var (
 	link    = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	heading = regexp.MustCompile(`(?m)^#+ (.+)$`)
 	notWord = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
-	fence   = regexp.MustCompile("(?ms)^```.*?^```")
+	fence   = regexp.MustCompile("(?ms)^ *```.*?^ *```")
 )
 
 // TestManual: the pages are those that there should be.
 func TestManual(t *testing.T) {
-	found, err := filepath.Glob("../../docs/*.md")
+	found := manualPages(t)
+	for _, page := range found {
+		if !slices.Contains(slices.Concat(pages, generatedPages, forwardingPages), page) && page != commandList {
+			t.Errorf("docs/%s is not in the list of pages", page)
+		}
+	}
+	for _, page := range slices.Concat(pages, forwardingPages) { // TestIndex and TestLinks require the generated ones
+		if !slices.Contains(found, page) {
+			t.Errorf("docs/%s is missing", page)
+		}
+	}
+}
+
+// TestIndex checks that the index links to every page.
+func TestIndex(t *testing.T) {
+	index := readText(t, "../../docs/README.md")
+	for _, page := range slices.Concat(pages, generatedPages) {
+		if page != "README.md" && !strings.Contains(index, "]("+page+")") {
+			t.Errorf("docs/README.md does not link to %s", page)
+		}
+	}
+}
+
+// markdownBelow returns the Markdown files in a directory and its subdirectories.
+func markdownBelow(t *testing.T, dir string) (paths []string) {
+	t.Helper()
+	err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
+		if strings.HasSuffix(path, ".md") {
+			paths = append(paths, filepath.ToSlash(path))
+		}
+		return err
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, page := range found {
-		if name := filepath.Base(page); !slices.Contains(pages, name) {
-			t.Errorf("docs/%s is no page of the manual", name)
+	return paths
+}
+
+// manualPages returns the pages below docs, without design records and benchmark reports.
+func manualPages(t *testing.T) (found []string) {
+	t.Helper()
+	for _, path := range markdownBelow(t, "../../docs") {
+		page := strings.TrimPrefix(path, "../../docs/")
+		if !strings.HasPrefix(page, "decisions/") && !strings.HasPrefix(page, "bench/") {
+			found = append(found, page)
 		}
 	}
-	if len(found) != len(pages) {
-		t.Errorf("%d pages, want %d", len(found), len(pages))
+	return found
+}
+
+func readText(t *testing.T, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
 	}
+	return string(text)
 }
 
 // TestLinks: every link of the docs leads to a file that is there, and to a heading in it.
 func TestLinks(t *testing.T) {
-	var all []string
-	for _, dir := range []string{"../..", "../../docs", "../../docs/decisions", "../../docs/bench", "../../docs/bench/limits", "../../sim/planted"} {
-		in, err := filepath.Glob(dir + "/*.md")
-		if err != nil {
-			t.Fatal(err)
-		}
-		all = append(all, in...)
+	all, err := filepath.Glob("../../*.md")
+	if err != nil {
+		t.Fatal(err)
 	}
+	all = slices.Concat(all, markdownBelow(t, "../../docs"), markdownBelow(t, "../../sim/planted"))
 	for _, page := range all {
 		text, err := os.ReadFile(page)
 		if err != nil {
@@ -74,14 +142,14 @@ func TestLinks(t *testing.T) {
 
 // anchors are the names by which headings are linked to.
 func anchors(text string) (names []string) {
-	for _, m := range heading.FindAllStringSubmatch(text, -1) {
+	for _, m := range heading.FindAllStringSubmatch(fence.ReplaceAllString(text, ""), -1) {
 		name := notWord.ReplaceAllString(strings.ToLower(m[1]), "")
 		names = append(names, strings.ReplaceAll(name, " ", "-"))
 	}
 	return names
 }
 
-// walk is a file with functions of it, as ARCHITECTURE's walks name them.
+// walk is a file with functions of it, as the request paths of architecture.md name them.
 var (
 	walk = regexp.MustCompile("`([a-z]+/[a-z/]+\\.go)`: ((?:`\\w+`(?:, )?)+)")
 	name = regexp.MustCompile("`(\\w+)`")
