@@ -5,14 +5,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/coordinator"
 	"odradek/core/env"
 	"odradek/core/errcode"
-	"odradek/core/group"
-	"odradek/core/image"
-	"odradek/core/txn"
+	"odradek/core/request"
 )
 
 // splitRequest is a request of which some shards have not answered their part.
@@ -29,22 +26,20 @@ type askedPart struct {
 	givenUp bool // it is about what is not served any more
 }
 
-// AskCoordinators asks the shards that a request concerns.
-func (h *Host) AskCoordinators(of *coordinators, r *contract.Request) {
+// OnRequest serves a request that has a request.Route.
+func (h *Host) OnRequest(r *contract.Request) {
+	if of := &h.byKind[request.RouteOf(r.Key).Kind]; of.intercept == nil || !of.intercept(h, r) {
+		h.askShards(r)
+	}
+}
+
+// askShards passes the parts of a request to their shards.
+func (h *Host) askShards(r *contract.Request) {
+	of := &h.byKind[request.RouteOf(r.Key).Kind]
 	all := &splitRequest{request: r}
 	parts := h.partsOf(of, all)
 	if len(parts) == 0 {
-		answer := of.nobody(r.Body)
-		if q, ok := r.Body.(*kmsg.AddPartitionsToTxnRequest); ok && (q.Version < 4 || len(q.Transactions) == 1) {
-			if unknown := txn.Unknown(h.Committed, q); unknown != nil {
-				answer = unknown
-			}
-		}
-		off := h.Config.Groups.ClassicOnly || h.Committed.Feature(image.GroupVersion) == 0
-		if off && (r.Key == api.ConsumerGroupHeartbeat || r.Key == api.ConsumerGroupDescribe) {
-			answer = of.refuse(r.Body, errcode.UnsupportedVersion) // no coordinator would say otherwise
-		}
-		h.Answer(r, answer)
+		h.Answer(r, h.unrouted(of, r))
 		return
 	}
 	if of.requests == nil {
@@ -62,7 +57,7 @@ func (h *Host) AskCoordinators(of *coordinators, r *contract.Request) {
 // partsOf cuts a request. Who lists everything hears what can be read.
 func (h *Host) partsOf(of *coordinators, all *splitRequest) (parts []askedPart) {
 	body := all.request.Body
-	if key := all.request.Key; key == api.ListGroups || key == api.ListTransactions {
+	if request.RouteOf(all.request.Key).AllShards {
 		for _, s := range of.Shards {
 			if !s.Broken {
 				parts = append(parts, askedPart{of: all,
@@ -75,12 +70,12 @@ func (h *Host) partsOf(of *coordinators, all *splitRequest) (parts []askedPart) 
 	if !ok || len(t.Partitions) == 0 {
 		return nil
 	}
-	for _, p := range of.split(body, coordinator.Among(int32(len(t.Partitions)))) {
+	for _, p := range request.Split(body, coordinator.Among(int32(len(t.Partitions)))) {
 		if len(of.givenUp) == 0 {
 			parts = append(parts, askedPart{of: all, Part: p})
 			continue
 		}
-		for _, q := range of.split(p.Request, of.served) {
+		for _, q := range request.Split(p.Request, of.served) {
 			parts = append(parts, askedPart{all, coordinator.Part{Partition: p.Partition, Request: q.Request},
 				q.Partition != 0})
 		}
@@ -99,53 +94,54 @@ func (of *coordinators) served(name string) int32 {
 // patient reports whether a request holds up nobody while it waits. Another broker has many
 // clients' questions behind the one that it has asked.
 func patient(r *contract.Request) bool {
-	q, ok := r.Body.(*kmsg.AddPartitionsToTxnRequest)
-	return !ok || q.Version < 4 || r.Conn == contract.LoopbackConn
+	fromBroker := request.RouteOf(r.Key).FromBroker
+	return fromBroker == nil || !fromBroker(r.Body) || r.Conn == contract.LoopbackConn
 }
 
-// nobody answers where no shard is concerned: there are none here, or nobody is asked for.
-func (of *coordinators) nobody(body kmsg.Request) kmsg.Response {
-	switch q := body.(type) {
-	case *kmsg.ListGroupsRequest, *kmsg.ListTransactionsRequest:
-		return body.ResponseKind()
-	case *kmsg.DescribeTransactionsRequest:
-		if len(q.TransactionalIDs) == 0 {
-			return body.ResponseKind()
-		}
-	case *kmsg.DescribeGroupsRequest:
-		if len(q.Groups) == 0 {
-			return body.ResponseKind()
-		}
-	case *kmsg.ConsumerGroupDescribeRequest:
-		if len(q.Groups) == 0 {
-			return body.ResponseKind()
-		}
-	case *kmsg.DeleteGroupsRequest:
-		if len(q.Groups) == 0 {
-			return body.ResponseKind()
-		}
-	case *kmsg.OffsetFetchRequest:
-		if q.Version >= 8 && len(q.Groups) == 0 {
-			return body.ResponseKind()
-		}
+// unrouted answers a request that has no parts: it names nothing, or the topic does not exist.
+func (h *Host) unrouted(of *coordinators, r *contract.Request) kmsg.Response {
+	if of.disabled != nil && of.disabled(h, request.RouteOf(r.Key)) {
+		return request.CoordinatorError(r.Body, errcode.UnsupportedVersion)
 	}
-	return of.refuse(body, errcode.NotCoordinator)
+	if answer := h.precheck(of, r.Body); answer != nil {
+		return answer
+	}
+	if len(named(r.Body)) == 0 {
+		return r.Body.ResponseKind()
+	}
+	return request.CoordinatorError(r.Body, errcode.NotCoordinator)
+}
+
+func (h *Host) precheck(of *coordinators, body kmsg.Request) kmsg.Response {
+	if of.precheck == nil {
+		return nil
+	}
+	return of.precheck(h, body)
+}
+
+// named returns the groups or transactional IDs that a request names.
+func named(body kmsg.Request) (names []string) {
+	request.Split(body, func(name string) int32 {
+		names = append(names, name)
+		return 0
+	})
+	return names
 }
 
 func (h *Host) askShard(of *coordinators, p *askedPart, r coordinator.Request) {
-	if unknown := txn.Unknown(h.Committed, r.Body); unknown != nil {
-		h.answerPart(of, r.Token, unknown)
+	if answer := h.precheck(of, r.Body); answer != nil {
+		h.answerPart(of, r.Token, answer)
 		return
 	}
 	switch s := of.shard(p.Partition); {
 	case s == nil:
-		h.answerPart(of, r.Token, of.refuse(r.Body, errcode.NotCoordinator))
+		h.answerPart(of, r.Token, request.CoordinatorError(r.Body, errcode.NotCoordinator))
 	case s.Broken:
-		h.answerPart(of, r.Token, of.refuse(r.Body, errcode.CoordinatorNotAvailable))
+		h.answerPart(of, r.Token, request.CoordinatorError(r.Body, errcode.CoordinatorNotAvailable))
 	case !s.Serves:
-		h.answerPart(of, r.Token, of.refuse(r.Body, errcode.CoordinatorLoadInProgress))
+		h.answerPart(of, r.Token, request.CoordinatorError(r.Body, errcode.CoordinatorLoadInProgress))
 	case p.givenUp:
-		h.answerPart(of, r.Token, of.refuse(r.Body, errcode.UnknownServerError))
+		h.answerPart(of, r.Token, request.CoordinatorError(r.Body, errcode.UnknownServerError))
 	default:
 		s.asked = r.Token
 		h.callShard(s, func(in *coordinator.In, out *coordinator.Out) { s.Machine.Request(in, &r, out) })
@@ -165,10 +161,12 @@ func (h *Host) answerPart(of *coordinators, token uint64, body kmsg.Response) {
 	if all.left--; all.answer == nil {
 		all.answer = body
 	} else {
-		of.merge(all.answer, body)
+		request.Merge(all.answer, body)
 	}
 	if r := all.request; all.left == 0 {
-		group.Order(r.Body, all.answer)
+		if order := request.RouteOf(r.Key).Order; order != nil {
+			order(r.Body, all.answer)
+		}
 		h.Answer(r, all.answer)
 	}
 }
@@ -183,14 +181,17 @@ func (h *Host) refuseAsked(s *Shard, code errcode.Code) {
 	}
 	slices.Sort(tokens)
 	for _, token := range tokens {
-		h.answerPart(s.of, token, s.of.refuse(s.of.requests[token].Request, code))
+		h.answerPart(s.of, token, request.CoordinatorError(s.of.requests[token].Request, code))
 	}
 }
 
 // Waits counts what clients wait for.
 func (h *Host) Waits() []env.Waiting {
-	return []env.Waiting{{Count: len(h.Groups.requests), What: "requests to groups"},
-		{Count: len(h.Txns.requests), What: "requests to coordinators of transactions"}}
+	waits := make([]env.Waiting, len(h.byKind))
+	for kind := range h.byKind {
+		waits[kind] = env.Waiting{Count: len(h.byKind[kind].requests), What: h.byKind[kind].waiting}
+	}
+	return waits
 }
 
 // Owns reports whether a deadline is that of a coordinator that is here.
@@ -198,9 +199,8 @@ func (h *Host) Owns(key env.TimerKey) bool {
 	if key.Kind != env.TimerShard {
 		return false
 	}
-	_, group := h.Groups.timers[key.ID]
-	_, txn := h.Txns.timers[key.ID]
-	return group || txn
+	_, ok := h.timer(key.ID)
+	return ok
 }
 
 // HasWork reports whether coordinators have still to hear something.

@@ -1,4 +1,4 @@
-package main
+package dumpcheck
 
 import (
 	"context"
@@ -42,7 +42,7 @@ type server struct {
 func checkOrders(binary, releasedDir string, tool *tool, root string) error {
 	releases, _ := os.ReadDir(releasedDir)
 	if len(releases) == 0 {
-		return fmt.Errorf("no released main is in %q: scripts/kafka-dir-check builds them", releasedDir)
+		return fmt.Errorf("no released main is in %q: scripts/e2e kafka-dir-check builds them", releasedDir)
 	}
 	for _, entry := range releases {
 		release := filepath.Join(releasedDir, entry.Name())
@@ -64,11 +64,16 @@ func walkMakes(binary, release string, tool *tool, dir string, last syscall.Sign
 	if err := k.configure(); err != nil {
 		return err
 	}
-	ours := func(name, binary string) server {
-		n := &node{binary: binary, data: k.data(), address: brokers.FreeAddress(), admin: brokers.FreeAddress()}
-		return server{name, &n.Broker, n.address, n.start}
+	now, err := newNode(binary, k.data())
+	if err != nil {
+		return err
 	}
-	servers := []server{today: ours("today", binary), released: ours(filepath.Base(release), release),
+	old, err := newNode(release, k.data())
+	if err != nil {
+		return err
+	}
+	ours := func(name string, n *node) server { return server{name, &n.Broker, n.Clients, n.start} }
+	servers := []server{today: ours("today", now), released: ours(filepath.Base(release), old),
 		apache: {"Kafka", &k.Broker, k.address, k.start}}
 	var seen *contents
 	var names []string
