@@ -35,7 +35,7 @@ func (n *Node) setBootstrap(v *values) error {
 
 // BadServer is the error of an entry of controller.quorum.bootstrap.servers that is no address.
 func BadServer(entry string) error {
-	return wrong(bootstrapKey, "%s: %q is not HOST:PORT, such as 127.0.0.1:9093", bootstrapKey, entry)
+	return wrong(bootstrapKey, "%s: invalid entry %q; expected HOST:PORT, such as 127.0.0.1:9093", bootstrapKey, entry)
 }
 
 // ControllerEndpoints are the controller's listeners as other nodes reach them: as advertised, else

@@ -16,7 +16,7 @@ func (n *Node) setVoters(text string) error {
 		colon := strings.LastIndexByte(address, ':')
 		id, err := strconv.ParseInt(number, 10, 32)
 		if !ok || colon < 0 || err != nil || id < 0 {
-			return wrong(key, "%s: %q is not ID@HOST:PORT, such as 1@127.0.0.1:9093", key, part)
+			return wrong(key, "%s: invalid entry %q; expected ID@HOST:PORT, such as 1@127.0.0.1:9093", key, part)
 		}
 		port, err := strconv.ParseUint(address[colon+1:], 10, 16)
 		if err != nil {
@@ -31,18 +31,22 @@ func (n *Node) setVoters(text string) error {
 	named := false
 	for i, v := range n.Quorum.Voters {
 		if i > 0 && n.Quorum.Voters[i-1].ID == v.ID {
-			return wrong(key, "%s names node %d twice", key, v.ID)
+			return wrong(key, "%s lists node %d twice; remove one of the entries", key, v.ID)
 		}
 		named = named || v.ID == n.NodeID
 	}
 	switch {
 	case len(n.Quorum.Voters) == 0 && len(n.Quorum.Bootstrap) == 0:
-		return wrong(key, "%s is empty: a broker must know the controllers, as ID@HOST:PORT, or as HOST:PORT in %s", key,
+		return wrong(key, "%s is empty, but a broker needs the addresses of the controllers; list them there as "+
+			"ID@HOST:PORT, or in %s as HOST:PORT", key,
 			bootstrapKey)
 	case n.Controller && !named:
-		return wrong(key, "%s does not name node %d, which is a controller by process.roles", key, n.NodeID)
+		return wrong(key, "%s does not list node %d, although its process.roles includes controller; add the node or "+
+			"remove the role", key, n.NodeID)
 	case !n.Controller && named:
-		return wrong(key, "%s names node %d, which is no controller by process.roles", key, n.NodeID)
+		return wrong(key,
+			"%s lists node %d, but its process.roles does not include controller; remove the entry or add the role",
+			key, n.NodeID)
 	}
 	return nil
 }

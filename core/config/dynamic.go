@@ -168,7 +168,8 @@ func CheckBrokerChange(before, after []Entry) error {
 		}
 		k, _ := Known(e.Key)
 		if of, topics := synonymOf(e.Key); topics && k == nil {
-			return fmt.Errorf("Cannot update these configs dynamically: [%s]. It is a topic's; every broker has %s", e.Key, of)
+			return fmt.Errorf("Cannot update these configs dynamically: [%s]. This is a topic property; the broker "+
+				"property is %s", e.Key, of)
 		}
 		if k == nil || !k.Dynamic() {
 			return fmt.Errorf("Cannot update these configs dynamically: [%s]", e.Key)

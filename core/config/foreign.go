@@ -23,19 +23,20 @@ var plugInKeys = []string{"rlmm.config.", "rsm.config."}
 
 // removedKeys are keys of older brokers that Kafka 4 no longer has, and why they can be left out. Those that end in a dot begin others' names.
 var removedKeys = [][2]string{
-	{"broker.id.generation.enable", "node.id is always given"},
-	{"control.plane.listener.name", "controllers have listeners of their own"},
-	{"controlled.shutdown.", "a stop is always a controlled one"},
-	{"delegation.token.master.key", "it is delegation.token.secret.key now"},
-	{"inter.broker.protocol.version", "the feature metadata.version took its place"},
-	{"leader.imbalance.per.broker.percentage", "it had no effect with KRaft"},
-	{"log.message.downconversion.enable", "nothing is down-converted any more"},
-	{"log.message.format.version", "record batches have one format, version 2"},
-	{"log.message.timestamp.difference.max.ms", "log.message.timestamp.before.max.ms and log.message.timestamp.after.max.ms took its place"},
-	{"offsets.commit.required.acks", "commits always wait for all in-sync replicas"},
-	{"password.encoder.", "it belonged to ZooKeeper"},
-	{"reserved.broker.max.id", "it belonged to ZooKeeper"},
-	{"zookeeper.", "metadata lies in a log of the cluster's own"},
+	{"broker.id.generation.enable", "set node.id instead"},
+	{"control.plane.listener.name", "use controller.listener.names instead"},
+	{"controlled.shutdown.", "controlled shutdown is always enabled"},
+	{"delegation.token.master.key", "use delegation.token.secret.key instead"},
+	{"inter.broker.protocol.version", "the feature metadata.version replaces it"},
+	{"leader.imbalance.per.broker.percentage", "it had no effect in KRaft mode"},
+	{"log.message.downconversion.enable", "brokers no longer down-convert messages"},
+	{"log.message.format.version", "record batches always use format version 2"},
+	{"log.message.timestamp.difference.max.ms",
+		"use log.message.timestamp.before.max.ms and log.message.timestamp.after.max.ms instead"},
+	{"offsets.commit.required.acks", "offset commits always wait for all in-sync replicas"},
+	{"password.encoder.", "it applied only to ZooKeeper mode"},
+	{"reserved.broker.max.id", "it applied only to ZooKeeper mode"},
+	{"zookeeper.", "KRaft controllers replace ZooKeeper"},
 }
 
 // Words in the names of keys that protect: who may do what, and what connections are. One that does nothing would leave the node open without a sign.
@@ -64,7 +65,8 @@ const typo = 2
 // that has no role in a cluster without it. Kafka passes over every other, and so does a node: plug-ins have keys of their own.
 func checkForeign(name string, entries []Entry) error {
 	if name == "zookeeper.connect" && !slices.ContainsFunc(entries, func(e Entry) bool { return e.Key == "process.roles" }) {
-		return wrong(name, "configuration key %q is gone since Kafka 4: leave it out; metadata lies in a log of the cluster's own, and process.roles says what this node is in it", name)
+		return wrong(name, "configuration key %q was removed in Kafka 4, where KRaft controllers replace ZooKeeper; "+
+			"remove the key and set process.roles", name)
 	}
 	if removed(name) != "" {
 		return nil
@@ -74,7 +76,8 @@ func checkForeign(name string, entries []Entry) error {
 	}
 	words := strings.Split(name, ".") // a plug-in's own connection may be secured, as in my.reporter.ssl.keystore.location: it opens none
 	if slices.Contains(connectionWords, words[0]) || slices.ContainsFunc(words, func(word string) bool { return slices.Contains(accessWords, word) }) {
-		return wrong(name, "configuration key %q belongs to a plug-in that protects a node, and plug-ins do not run here: leave it out if the node may be open", Legible(name))
+		return wrong(name, "configuration key %q appears to configure a security plug-in, and Odradek does not run "+
+			"plug-ins; remove the key if the node can run without that protection", Legible(name))
 	}
 	return nil
 }
@@ -88,13 +91,13 @@ func CheckVariable(key string) error {
 		right = plain
 	}
 	if right != "" && guards(right) {
-		return wrong(key, "no configuration key is meant by this variable: did you mean %s?", Variable(right))
+		return wrong(key, "this environment variable matches no configuration key: did you mean %s?", Variable(right))
 	}
 	if slices.ContainsFunc(strings.Split(key, "."), func(word string) bool {
 		return slices.Contains(accessWords, word)
 	}) {
-		return wrong(key, "%q is no configuration key, and seems to protect a node: leave the variable out if the "+
-			"node may be open", Legible(key))
+		return wrong(key, "%q is not a configuration key, but looks like a security setting; unset the environment "+
+			"variable if the node can run without that protection", Legible(key))
 	}
 	return nil
 }
@@ -114,7 +117,7 @@ func CheckKnown(name string) error {
 		return nil
 	}
 	if why := removed(name); why != "" {
-		return wrong(name, "configuration key %q is gone since Kafka 4: leave it out; %s", name, why)
+		return wrong(name, "configuration key %q was removed in Kafka 4 (%s); remove the key", name, why)
 	}
 	best, _ := nearestKnown(name)
 	return wrong(name, "unknown configuration key %q: did you mean %q?", Legible(name), best)
@@ -139,9 +142,9 @@ func Foreign(entries []Entry) []string {
 		}
 		said := Legible(e.Key)
 		if why := removed(e.Key); why != "" {
-			said += " (gone since Kafka 4: " + why + ")"
+			said += " (removed in Kafka 4: " + why + ")"
 		} else if of, ok := synonymOf(e.Key); ok {
-			said += " (a topic's: its default is " + of + ")"
+			said += " (a topic property; the broker property is " + of + ")"
 		}
 		if !slices.Contains(out, said) {
 			out = append(out, said)
@@ -167,7 +170,8 @@ func nearestKnown(name string) (string, int) {
 func unknownTopicKey(name string) error {
 	for _, s := range topicSynonyms {
 		if s[1] == name || slices.ContainsFunc(coarser[s[1]], func(c Synonym) bool { return c.Name == name }) {
-			return wrong(name, "unknown configuration key %q: it is a broker's; a topic has %q", name, s[0])
+			return wrong(name, "unknown configuration key %q: this is a broker property; the topic property is %q",
+				name, s[0])
 		}
 	}
 	return wrong(name, "unknown configuration key %q: did you mean %q?", name, Nearest(name, names(TopicKeys)))

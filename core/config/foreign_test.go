@@ -15,7 +15,9 @@ func TestForeignKeys(t *testing.T) {
 		t.Error(err)
 	}
 	told := strings.Join(Foreign(plugIn), "\n")
-	for _, want := range []string{"cruise.control.metrics.reporter.bootstrap.servers", "zookeeper.connection.timeout.ms (gone since Kafka 4: ", "retention.ms (a topic's: its default is log.retention.ms)"} {
+	for _, want := range []string{"cruise.control.metrics.reporter.bootstrap.servers",
+		"zookeeper.connection.timeout.ms (removed in Kafka 4: ",
+		"retention.ms (a topic property; the broker property is log.retention.ms)"} {
 		if !strings.Contains(told, want) {
 			t.Errorf("%q is not told in\n%s", want, told)
 		}
@@ -29,8 +31,9 @@ func TestForeignKeys(t *testing.T) {
 	}
 	for key, want := range map[string]string{ // any order: each by itself
 		"num.partition": `did you mean "num.partitions"?`, "Num_Partitions": `did you mean "num.partitions"?`, "log.retention.minute": `did you mean "log.retention.minutes"?`,
-		"zookeeper.connect": "process.roles says what this node is", "ssl.no.such.key": "protects a node", "strimzi.authorization.enabled": "protects a node",
-		"opa.authorizer.url": "protects a node",
+		"zookeeper.connect": "set process.roles", "ssl.no.such.key": "security plug-in",
+		"strimzi.authorization.enabled": "security plug-in",
+		"opa.authorizer.url":            "security plug-in",
 	} {
 		if _, err := ParseNode([]Entry{{key, "x"}}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", key, err, want)

@@ -17,9 +17,15 @@ const (
 
 // groupKeys are those, each with the end of the names of the node's group.consumer.… that it stands for and that bound it.
 var groupKeys = []Key{
-	{Name: GroupAssigns, Type: Int, Doc: "Shortest time from one assignment of this group to the next, if it is large."},
-	{Name: GroupHeartbeat, Type: Int, Doc: "How often the members of this group are to send heartbeats."},
-	{Name: GroupSession, Type: Int, Doc: "How long a member of this group may be silent."},
+	{Name: GroupAssigns, Type: Int,
+		Doc: "Minimum time in milliseconds between two partition assignments of this group, if it has more than 100 " +
+			"members. Overrides group.consumer.assignment.interval.ms."},
+	{Name: GroupHeartbeat, Type: Int,
+		Doc: "Interval in milliseconds between heartbeats of this group's members. Overrides " +
+			"group.consumer.heartbeat.interval.ms."},
+	{Name: GroupSession, Type: Int,
+		Doc: "Time in milliseconds without a heartbeat after which the coordinator removes a member from this group. " +
+			"Overrides group.consumer.session.timeout.ms."},
 }
 
 func nodesKey(bound, name string) string {

@@ -17,11 +17,13 @@ func groupsTogether(v *values) error {
 	const beats, session, protocols = "group.consumer.heartbeat.interval.ms", "group.consumer.session.timeout.ms",
 		"group.coordinator.rebalance.protocols"
 	if beat, silent := v.long(beats), v.long(session); beat >= silent {
-		return wrong(beats, "%s=%d is not less than %s=%d: every member would be thrown out before it is heard again",
+		return wrong(beats,
+			"%s=%d must be less than %s=%d, or every member's session would expire before its next heartbeat",
 			beats, beat, session, silent)
 	}
 	if !slices.Contains(splitList(v.text(protocols)), classicProtocol) {
-		return wrong(protocols, "%s=%s lacks classic, which cannot be turned off", protocols, v.text(protocols))
+		return wrong(protocols, "%s=%s must include classic; that protocol cannot be disabled", protocols,
+			v.text(protocols))
 	}
 	return nil
 }

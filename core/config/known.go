@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-const inertDoc = "A key of Kafka's that has no effect here; kept and shown, for tools that copy configurations."
+const inertDoc = "A Kafka property that has no effect in Odradek. The node accepts and reports it, so that you can " +
+	"reuse a Kafka configuration."
 
 // Known returns the key of that name: one of NodeKeys, which act, or one that Kafka knows and that has no effect here (acts is false).
 func Known(name string) (k *Key, acts bool) {
@@ -33,7 +34,9 @@ func Shown(name string) *Key {
 	if k, _ := Known(name); k != nil {
 		return k
 	}
-	return &Key{Name: Legible(name), Type: Password, Doc: "A key that neither Kafka nor Odradek knows; kept, its value is not shown."}
+	return &Key{Name: Legible(name), Type: Password,
+		Doc: "A property that is unknown to both Kafka and Odradek. The node ignores it and hides its value, which " +
+			"could be a password."}
 }
 
 // Hide returns the entries without the values of passwords, for whoever writes down what a node was given. Nothing here needs one.

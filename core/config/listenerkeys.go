@@ -49,8 +49,8 @@ func (n *Node) CheckListenerKeys(entries []Entry) (idle []string, err error) {
 		right := listenerPrefix + name + "." + meant(key)
 		_, acts := Known(right) // a plug-in's own key may have capital letters
 		if !strings.EqualFold(right, e.Key) || acts && right != e.Key {
-			return nil, wrong(e.Key, "configuration key %q acts on no listener: did you mean %q? (In a variable - is "+
-				"___, and _ is __: %s)", Legible(e.Key), right, Variable(right))
+			return nil, wrong(e.Key, "configuration key %q applies to no listener: did you mean %q? (As an "+
+				"environment variable, with ___ for - and __ for _: %s)", Legible(e.Key), right, Variable(right))
 		}
 	}
 	return idle, nil

@@ -26,7 +26,9 @@ func (n *Node) listen(v *values) error {
 		all, err := parseListeners(key, v.text(key))
 		for _, l := range all {
 			if _, ok := protocols[l.Name]; !ok && !slices.Contains(controllers, l.Name) { // Kafka's map has CONTROLLER:PLAINTEXT by default
-				return nil, wrong(key, "%s: listener %s is not in listener.security.protocol.map: add %s:PLAINTEXT", key, l.Name, l.Name)
+				return nil, wrong(key,
+					"%s: listener %s is not in listener.security.protocol.map; add an entry such as %s:PLAINTEXT", key,
+					l.Name, l.Name)
 			}
 			if slices.Contains(controllers, l.Name) {
 				n.addController(key, l)
@@ -43,7 +45,7 @@ func (n *Node) listen(v *values) error {
 		return err
 	}
 	if len(n.Listeners) == 0 && n.Broker {
-		return wrong("listeners", "listeners is empty: name at least one address, such as PLAINTEXT://127.0.0.1:9092")
+		return wrong("listeners", "listeners is empty; set at least one address, such as PLAINTEXT://127.0.0.1:9092")
 	}
 	if n.Advertised, err = parse("advertised.listeners"); err != nil {
 		return err
@@ -65,14 +67,16 @@ func (n *Node) checkAdvertised() error {
 	}
 	for _, l := range n.Advertised {
 		if nowhere(l.Host) && l.Host != "" {
-			return wrong(key, "%s: clients cannot connect to %s: name an address or a host that they reach", key, l.Host)
+			return wrong(key, "%s: clients cannot connect to the wildcard address %s; set a host name or IP address "+
+				"that clients can reach", key, l.Host)
 		}
 		if !named(n.Listeners, l.Name) {
-			return wrong(key, "%s: %s is not in listeners: nothing listens there", key, l.Name)
+			return wrong(key, "%s: listener %s is not in listeners; add it there or do not advertise it", key, l.Name)
 		}
 	}
 	if len(n.Advertised) > 1 && !n.Alone() && !named(n.Advertised, n.InterBroker) {
-		return wrong(key, "%s does not name %s, by which other brokers reach this one: add it, or name another in inter.broker.listener.name", key, n.InterBroker)
+		return wrong(key, "%s does not include the inter-broker listener %s; add it, or set "+
+			"inter.broker.listener.name to an advertised listener", key, n.InterBroker)
 	}
 	return nil
 }
@@ -91,10 +95,12 @@ func (n *Node) checkControllers(names []string) error {
 		return nil
 	}
 	if len(names) == 0 {
-		return wrong("controller.listener.names", "controller.listener.names is empty: the other controllers reach this one there, name one of listeners")
+		return wrong("controller.listener.names", "controller.listener.names is empty; set it to the name of the "+
+			"entry in listeners that other controllers connect to")
 	}
 	if len(n.Controllers) == 0 {
-		return wrong("controller.listener.names", "controller.listener.names: none of %v is in listeners: add %s://HOST:PORT", names, names[0])
+		return wrong("controller.listener.names",
+			"controller.listener.names: none of %v is in listeners; add %s://HOST:PORT to listeners", names, names[0])
 	}
 	return nil
 }
@@ -105,7 +111,8 @@ func parseListeners(key, s string) ([]Listener, error) {
 		name, address, ok := strings.Cut(part, "://")
 		colon := strings.LastIndexByte(address, ':')
 		if !ok || colon < 0 {
-			return nil, wrong(key, "%s: %q is not NAME://HOST:PORT, such as PLAINTEXT://127.0.0.1:9092", key, part)
+			return nil, wrong(key,
+				"%s: invalid entry %q; expected NAME://HOST:PORT, such as PLAINTEXT://127.0.0.1:9092", key, part)
 		}
 		port, err := strconv.ParseUint(address[colon+1:], 10, 16)
 		if err != nil {
@@ -113,7 +120,8 @@ func parseListeners(key, s string) ([]Listener, error) {
 		}
 		name = strings.ToUpper(name)
 		if slices.ContainsFunc(out, func(l Listener) bool { return l.Name == name }) {
-			return nil, wrong(key, "%s names %s twice: give each address a name of its own, and add it to listener.security.protocol.map", key, name)
+			return nil, wrong(key, "%s lists the listener name %s twice; give each listener a unique name and add "+
+				"the name to listener.security.protocol.map", key, name)
 		}
 		out = append(out, Listener{Name: name, Host: strings.Trim(address[:colon], "[]"), Port: int32(port)})
 	}
@@ -133,14 +141,15 @@ func parseHostLimits(s string) ([]HostLimit, error) {
 	for _, part := range splitList(s) {
 		colon := strings.LastIndexByte(part, ':') // an IPv6 address has colons of its own
 		if colon <= 0 {
-			return nil, wrong(key, "%s: %q is not HOST:NUMBER, such as 10.0.0.7:200", key, part)
+			return nil, wrong(key, "%s: invalid entry %q; expected HOST:NUMBER, such as 10.0.0.7:200", key, part)
 		}
 		if strings.ContainsAny(part[:colon], " \t") {
-			return nil, wrong(key, "%s: %q is no address and no name of a host", key, part[:colon])
+			return nil, wrong(key, "%s: %q is not a valid IP address or host name", key, part[:colon])
 		}
 		most, err := strconv.ParseUint(part[colon+1:], 10, 31)
 		if err != nil {
-			return nil, wrong(key, "%s: the number of %q must be one from 0 to %d", key, part, math.MaxInt32)
+			return nil, wrong(key, "%s: the connection limit in %q must be a number from 0 to %d", key, part,
+				math.MaxInt32)
 		}
 		out = append(out, HostLimit{Host: strings.Trim(part[:colon], "[]"), Most: int(most)})
 	}

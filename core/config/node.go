@@ -252,13 +252,16 @@ func checkGiven(entries []Entry) ([]Entry, error) {
 func together(v *values) error {
 	queued, largest := v.long("queued.max.request.bytes"), v.long("socket.request.max.bytes")
 	if _, given := v.set["queued.max.request.bytes"]; given && queued > 0 && queued < largest {
-		return wrong("queued.max.request.bytes", "queued.max.request.bytes=%d is less than socket.request.max.bytes=%d: the largest request would never be read", queued, largest)
+		return wrong("queued.max.request.bytes", "queued.max.request.bytes=%d must be at least "+
+			"socket.request.max.bytes=%d, or the broker could never read the largest request", queued, largest)
 	}
 	if wait, lag := v.long("replica.fetch.wait.max.ms"), v.long("replica.lag.time.max.ms"); wait > lag {
-		return wrong("replica.lag.time.max.ms", "replica.lag.time.max.ms=%d is less than replica.fetch.wait.max.ms=%d: followers of an idle partition would leave the ISR", lag, wait)
+		return wrong("replica.lag.time.max.ms", "replica.lag.time.max.ms=%d must be at least "+
+			"replica.fetch.wait.max.ms=%d, or followers of an idle partition would leave the ISR", lag, wait)
 	}
 	if v.long("max.connections.per.ip") == 0 && v.text("max.connections.per.ip.overrides") == "" {
-		return wrong("max.connections.per.ip", "max.connections.per.ip=0 lets nobody in: name who may connect in max.connections.per.ip.overrides")
+		return wrong("max.connections.per.ip", "max.connections.per.ip=0 blocks all clients; list the allowed "+
+			"addresses in max.connections.per.ip.overrides")
 	}
 	return groupsTogether(v)
 }
@@ -297,15 +300,17 @@ func (n *Node) identify(v *values) error {
 		case "controller":
 			n.Controller = true
 		default:
-			return wrong("process.roles", "process.roles: %q is neither broker nor controller", role)
+			return wrong("process.roles", "process.roles: invalid role %q; expected broker or controller", role)
 		}
 	}
 	if !n.Broker && !n.Controller {
-		return wrong("process.roles", "process.roles is empty: name broker, controller or both")
+		return wrong("process.roles", "process.roles is empty; set it to broker, controller or broker,controller")
 	}
 	if old := v.long("broker.id"); old >= 0 {
 		if _, ok := v.set["node.id"]; ok && old != v.long("node.id") {
-			return wrong("broker.id", "broker.id=%d and node.id=%d are two names of one number: leave broker.id out", old, v.long("node.id"))
+			return wrong("broker.id",
+				"broker.id=%d conflicts with node.id=%d; remove broker.id, which is the former name of node.id", old,
+				v.long("node.id"))
 		}
 		n.NodeID = record.NodeID(old)
 	}

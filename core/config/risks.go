@@ -14,16 +14,20 @@ func (n *Node) Risks() []Risk {
 	var out []Risk
 	add := func(key, value, why string) { out = append(out, Risk{key, value, why}) }
 	if n.Topic.UncleanElection {
-		add("unclean.leader.election.enable", "true", "a replica that lacks acknowledged records may lead, and they are gone")
+		add("unclean.leader.election.enable", "true",
+			"an out-of-sync replica can become leader, which loses the acknowledged records that it lacks")
 	}
 	if n.Topic.RetentionSize == 0 {
-		add("log.retention.bytes", "0", "every segment is deleted as soon as it is full; -1 keeps them")
+		add("log.retention.bytes", "0",
+			"the broker deletes every segment as soon as it is full; use -1 for no size limit")
 	}
 	if ms := n.Topic.RetentionMs; ms >= 0 && ms < shortRetentionMs {
-		add("log.retention.ms", strconv.FormatInt(ms, 10), "records are deleted within a minute: the unit is milliseconds")
+		add("log.retention.ms", strconv.FormatInt(ms, 10),
+			"the broker deletes records within a minute; check that the value is in milliseconds")
 	}
 	if factor, least := int(n.ReplicationFactor), int(n.Topic.MinInsync); factor > 1 && least == 1 && n.gave(MinInsync) {
-		add(MinInsync, "1", "acks=all is answered when one replica alone has a record: 2 outlive the loss of a disk")
+		add(MinInsync, "1",
+			"writes with acks=all can succeed with a single replica; use 2 to survive the loss of a disk")
 	}
 	for _, dir := range n.Directories() {
 		if slices.ContainsFunc([]string{"/tmp/", "/dev/shm/", "/run/"}, func(volatile string) bool { return strings.HasPrefix(dir+"/", volatile) }) {
@@ -31,7 +35,7 @@ func (n *Node) Risks() []Risk {
 			if n.MetadataOnly(dir) {
 				key = MetadataLogDirKey
 			}
-			add(key, dir, "many systems empty that directory when they start")
+			add(key, dir, "many operating systems clear this directory at boot")
 		}
 	}
 	return out

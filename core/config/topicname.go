@@ -18,7 +18,7 @@ func CheckTopicName(name string) error {
 	case len(name) > maxTopicName:
 		return fmt.Errorf("Topic name is invalid: the length of '%s' is longer than the max allowed length %d", name, maxTopicName)
 	case name == "__cluster_metadata":
-		return fmt.Errorf("%s is the metadata log", name)
+		return fmt.Errorf("Topic name is invalid: '%s' is reserved for the metadata log", name)
 	}
 	for _, r := range name {
 		if !(r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '.' || r == '_' || r == '-') {

@@ -90,10 +90,10 @@ func (k *Key) checkWhole(value string) error {
 		return errors.New(words)
 	}
 	if k.Not0 && n == 0 {
-		return fmt.Errorf("%s must lie between 1 and %d or be -1, not 0", k.Name, k.Max)
+		return fmt.Errorf("%s must be -1 or between 1 and %d, not 0", k.Name, k.Max)
 	}
 	if n < k.Min || n > k.Max {
-		return fmt.Errorf("%s must lie between %d and %d, not %d", k.Name, k.Min, k.Max, n)
+		return fmt.Errorf("%s must be between %d and %d, not %d", k.Name, k.Min, k.Max, n)
 	}
 	return nil
 }
@@ -115,7 +115,7 @@ func (k *Key) checkList(value string) error {
 	}
 	for part := range strings.SplitSeq(value, ",") {
 		if part == "" {
-			return fmt.Errorf("%s=%s has an empty part: take away the comma too many", k.Name, value)
+			return fmt.Errorf("%s=%s contains an empty list item; remove the extra comma", k.Name, value)
 		}
 		if err := k.oneOf(part); err != nil {
 			return err

@@ -35,8 +35,8 @@ one was told by kafka-configs is in DescribeConfigs. Passwords are not shown.`,
   KAFKA_NUM_PARTITIONS=6 odradek config show --given --origin`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if output != "" && output != "json" {
-				return UsageError{fmt.Errorf("-o %s: only json, or nothing for a table", output)}
+			if err := checkOutputFormat(output); err != nil {
+				return err
 			}
 			set, cfg, err := f.gather()
 			if err != nil {
@@ -60,7 +60,7 @@ one was told by kafka-configs is in DescribeConfigs. Passwords are not shown.`,
 
 func configLines(set *settings.Settings, cfg *config.Node, given bool) []configLine {
 	var out []configLine
-	settled := config.NodeSettings(cfg)
+	settled := config.AllNodeSettings(cfg)
 	for i := range settled {
 		s := &settled[i]
 		line := configLine{Key: s.Key.Name, Origin: set.Origin(s.Synonyms[0].Name)}

@@ -41,6 +41,8 @@ func TestConfigShow(t *testing.T) {
 		"listener.name.outside.ssl.key.password\t[hidden]\t" + file + ":5\n",
 		"log.dirs\todradek-data\t--data\n",
 		"min.insync.replicas\t1\tdefault\n",
+		"super.users\t\tdefault\n",
+		"log.scrub.days\t14.0\tdefault\n",
 	} {
 		if !strings.Contains(out, line) {
 			t.Errorf("%q is not in\n%s", line, out)

@@ -110,7 +110,7 @@ func TestWrongConfiguration(t *testing.T) {
 		"num.partitions=0":            {"num.partitions", "1"},
 		"num.partitions":              {"num.partitions", "key=value"},
 		"process.roles=broker":        {"controller.quorum.voters", "ID@HOST:PORT"},
-		"process.roles=worker":        {"process.roles", "broker nor controller"},
+		"process.roles=worker":        {"process.roles", "expected broker or controller"},
 		"listeners=SSL://h:1":         {"SSL", "ssl.keystore.location"},
 	} {
 		data := filepath.Join(t.TempDir(), "data")

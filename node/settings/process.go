@@ -12,25 +12,42 @@ import (
 // ProcessKeys concern the process around a node, not what it decides: the core never sees them, nor does DescribeConfigs tell them.
 var ProcessKeys = []config.Key{
 	{Name: "admin.ssl", Type: config.String, Default: "false", Valid: []string{"false", "true"},
-		Doc: "Whether admin.listener speaks TLS, with the node's ssl.keystore.location."},
-	{Name: "admin.ssl.keystore.location", Type: config.String, Doc: "Another key and certificate for it, in PEM."},
+		Doc: "Whether admin.listener uses TLS (HTTPS). The certificate comes from admin.ssl.keystore.location, or " +
+			"else from ssl.keystore.location."},
+	{Name: "admin.ssl.keystore.location", Type: config.String,
+		Doc: "Path of a PEM file with a separate private key and certificate for admin.listener."},
 	{Name: "admin.token.file", Type: config.String,
-		Doc: "File with a token for which other machines get everything at admin.listener."},
-	{Name: "console.hosts", Type: config.List, Doc: "Names, beside those of loopback, by which browsers may ask a loopback admin.listener."},
+		Doc: "Path of a file with a bearer token. Remote clients that present the token can access all endpoints of " +
+			"admin.listener."},
+	{Name: "console.hosts", Type: config.List,
+		Doc: "Host names, in addition to the loopback names, that browsers can use to reach an admin.listener that " +
+			"is bound to a loopback address."},
 	{Name: "console.mode", Type: config.String, Valid: []string{"", "off", "read", "write"},
-		Doc: "What the console at admin.listener allows; empty: write on loopback, off elsewhere."},
+		Doc: "Access mode of the web console on admin.listener: off, read (read-only) or write. If empty, the mode " +
+			"is write on a loopback address and off on other addresses."},
 	{Name: "console.oidc.client.id", Type: config.String,
-		Doc: "The console's name at the identity provider of OAUTHBEARER, where people then log in."},
-	{Name: "console.oidc.client.secret.file", Type: config.String, Doc: "File with its secret; empty: it is a public client."},
-	{Name: "console.oidc.scope", Type: config.String, Default: "openid", Doc: "That it asks for, with blanks between."},
-	{Name: "console.url", Type: config.String, Doc: "By which browsers reach the console behind a proxy; empty: as they ask."},
-	{Name: "log.format", Type: config.String, Default: "text", Valid: []string{"text", "json"}, Doc: "How log lines are written."},
+		Doc: "Client ID of the console at the OAUTHBEARER identity provider. It enables single sign-on with OpenID " +
+			"Connect (OIDC)."},
+	{Name: "console.oidc.client.secret.file", Type: config.String,
+		Doc: "Path of a file with the console's OIDC client secret. If empty, the console is a public client."},
+	{Name: "console.oidc.scope", Type: config.String, Default: "openid",
+		Doc: "OIDC scopes that the console requests, separated by spaces."},
+	{Name: "console.url", Type: config.String,
+		Doc: "External URL of the console when it is behind a reverse proxy. If empty, the console uses the URL of " +
+			"each request."},
+	{Name: "log.format", Type: config.String, Default: "text", Valid: []string{"text", "json"},
+		Doc: "Format of the node's log output."},
 	{Name: "recorder.max.bytes", Type: config.Long, Default: "268435456", Max: 4 << 30,
-		Doc: "Size of the flight recorder's ring, 1048576 at least; 0: nothing is recorded."},
-	{Name: "recorder.path", Type: config.String, Doc: "Its folder; empty: beside the first log directory, with the ending .recording."},
+		Doc: "Size in bytes of the flight recorder's ring buffer on disk, at least 1048576. 0 disables the flight " +
+			"recorder."},
+	{Name: "recorder.path", Type: config.String,
+		Doc: "Directory for flight recordings. If empty, the node uses the path of the first log directory with the " +
+			"suffix .recording."},
 	{Name: "recorder.state.max.bytes", Type: config.Long, Default: "2097152", Max: 8 << 20,
-		Doc: "The largest state that is recorded. The node stands still while it writes one."},
-	{Name: "recorder.users", Type: config.Bool, Default: "false", Doc: "Whether names of users are recorded."},
+		Doc: "Maximum size in bytes of a snapshot of the node's state in a flight recording. The node pauses while " +
+			"it takes a snapshot."},
+	{Name: "recorder.users", Type: config.Bool, Default: "false",
+		Doc: "Whether flight recordings contain user names. With false, the names are masked."},
 }
 
 func ofProcess(name string) bool {
@@ -56,7 +73,8 @@ func (s *Settings) checkProcess() error {
 	for _, k := range ProcessKeys {
 		if value := s.Process(k.Name); k.Valid != nil && !slices.Contains(k.Valid, value) {
 			want := strings.TrimPrefix(strings.Join(k.Valid, ", "), ", ")
-			return fmt.Errorf("%s: %s=%s: want one of %s", s.Origin(k.Name), k.Name, config.Legible(value), want)
+			return fmt.Errorf("%s: invalid value %s=%s; expected one of %s", s.Origin(k.Name), k.Name,
+				config.Legible(value), want)
 		}
 	}
 	_, err := s.Recorder("")
@@ -81,7 +99,8 @@ func (s *Settings) numberNode(hostname func() (string, error)) error {
 		digits := name[len(strings.TrimRight(name, "0123456789")):]
 		id, err := strconv.ParseInt(digits, 10, 32)
 		if err != nil {
-			return fmt.Errorf("%s: node.id=hostname: the host name %s does not end in a number such as odradek-0: give node.id itself", g.Origin, name)
+			return fmt.Errorf("%s: node.id=hostname needs a host name that ends in a number, such as odradek-0, but "+
+				"the host name is %s; set node.id to a number", g.Origin, name)
 		}
 		g.Value, g.Origin = strconv.FormatInt(id, 10), g.Origin+" (hostname)"
 	}

@@ -24,7 +24,8 @@ func TestProcessKeysStayOutOfTheCore(t *testing.T) {
 		}
 	}
 	s, _ = Gather(Sources{Set: []string{"log.format=xml"}})
-	if _, err := s.Parse(); err == nil || !strings.Contains(err.Error(), "--set: log.format=xml: want one of text, json") {
+	if _, err := s.Parse(); err == nil || !strings.Contains(err.Error(),
+		"--set: invalid value log.format=xml; expected one of text, json") {
 		t.Errorf("%v", err)
 	}
 }
@@ -34,7 +35,7 @@ func TestNodeNumberedByItsHost(t *testing.T) {
 		s := &Settings{Given: []Given{{config.Entry{Key: "node.id", Value: "hostname"}, "--set"}}}
 		err := s.numberNode(func() (string, error) { return host, nil })
 		if want == "" {
-			if err == nil || !strings.Contains(err.Error(), "give node.id itself") {
+			if err == nil || !strings.Contains(err.Error(), "set node.id to a number") {
 				t.Errorf("%s: %v", host, err)
 			}
 		} else if err != nil || s.Given[0].Value != want {

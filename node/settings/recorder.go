@@ -23,7 +23,7 @@ func (s *Settings) Recorder(logDir string) (o recorder.Options, err error) {
 	o.StateBytes, _ = strconv.Atoi(checked("recorder.state.max.bytes"))
 	o.Users = checked("recorder.users") == "true"
 	if err == nil && o.MaxBytes > 0 && o.MaxBytes < recorder.LeastMaxBytes {
-		err = fmt.Errorf("%s: recorder.max.bytes=%d holds next to nothing: give %d or more, or 0 for no recording",
+		err = fmt.Errorf("%s: recorder.max.bytes=%d is too small; set at least %d, or 0 to disable the flight recorder",
 			s.Origin("recorder.max.bytes"), o.MaxBytes, recorder.LeastMaxBytes)
 	}
 	if whole, unknown := filepath.Abs(logDir); unknown == nil { // "." has no name to put an ending to

@@ -74,7 +74,7 @@ const Embedded = "no configuration file"
 func Split(text string) (key, value string, err error) {
 	key, value, ok := strings.Cut(text, "=")
 	if !ok {
-		return "", "", fmt.Errorf("--set %q is not key=value", config.Legible(text))
+		return "", "", fmt.Errorf("invalid --set %q; expected key=value", config.Legible(text))
 	}
 	return strings.TrimSpace(key), strings.TrimSpace(value), nil
 }
@@ -192,7 +192,8 @@ func (s *Settings) Parse() (*config.Node, error) {
 	}
 	if about := new(config.KeyError); errors.As(err, &about) {
 		if strings.HasSuffix(about.Key, "sasl.jaas.config") && s.jaasFile {
-			err = fmt.Errorf("%w (the JAAS file that KAFKA_OPTS names is Java's: its login module belongs there)", err)
+			err = fmt.Errorf("%w (Odradek does not read the JAAS file in KAFKA_OPTS; copy its login module entry "+
+				"into sasl.jaas.config)", err)
 		}
 		if origin := s.Origin(about.Key); origin != "" {
 			return nil, fmt.Errorf("%s: %w", origin, err)

@@ -56,8 +56,8 @@ func TestMistakesSayWhereTheyAre(t *testing.T) {
 		{Sources{File: path + "x"}, []string{"--config", path + "x"}},
 		{Sources{File: write(t, "a=\\u1")}, []string{"line 1", "hexadecimal"}},
 		{Sources{Environ: []string{"KAFKA_NUM_PARTITIONS=x"}}, []string{"KAFKA_NUM_PARTITIONS:", "Not a number of type INT"}},
-		{Sources{Set: []string{"num.partitions"}}, []string{"is not key=value"}},
-		{Sources{Set: []string{"zookeeper.connect=h"}}, []string{"--set:", "gone since Kafka 4"}},
+		{Sources{Set: []string{"num.partitions"}}, []string{"expected key=value"}},
+		{Sources{Set: []string{"zookeeper.connect=h"}}, []string{"--set:", "removed in Kafka 4"}},
 	} {
 		s, err := Gather(c.sources)
 		if err == nil {
@@ -147,7 +147,7 @@ func TestAdvertisesThisMachine(t *testing.T) {
 func TestVariablesThatProtect(t *testing.T) {
 	for variable, want := range map[string]string{ // any order: each by itself
 		"KAFKA_AUTHORIZER_CLASSNAME=x":                                   "KAFKA_AUTHORIZER_CLASS_NAME",
-		"KAFKA_AUTHORIZER_CLASS=x":                                       "seems to protect",
+		"KAFKA_AUTHORIZER_CLASS=x":                                       "looks like a security setting",
 		"KAFKA_AUTHORIZER_CLASS_NAME=":                                   "is empty",
 		"KAFKA_SUPER_USER=User:a":                                        "KAFKA_SUPER_USERS",
 		"KAFKA_SASL_ENABLED_MECHANISM=PLAIN":                             "KAFKA_SASL_ENABLED_MECHANISMS",

@@ -65,7 +65,7 @@ func (s *Settings) secrets(environ []string, ofFile int, dir string) error {
 		}
 		_, name, _ := strings.Cut(environ[i], "=")
 		if strings.TrimSpace(name) == "" {
-			return fmt.Errorf("%s is empty: name a file in %s, or take the variable away", f.variable, dir)
+			return fmt.Errorf("%s is empty; set it to the name of a file in %s, or unset the variable", f.variable, dir)
 		}
 		value := filepath.Join(dir, strings.TrimSpace(name))
 		if strings.HasSuffix(f.key, ".password") {
@@ -96,7 +96,7 @@ func readSecret(path string) (string, error) {
 	defer file.Close()
 	content, err := io.ReadAll(io.LimitReader(file, secretMax+1))
 	if err == nil && len(content) > secretMax {
-		err = fmt.Errorf("%s is larger than %d bytes: that is no password", path, secretMax)
+		err = fmt.Errorf("password file %s is larger than the limit of %d bytes", path, secretMax)
 	}
 	if err != nil {
 		return "", err
@@ -118,7 +118,8 @@ func (s *Settings) checkEmpty() error {
 			continue
 		}
 		if g.Value == "" && (strings.HasPrefix(g.Origin, "KAFKA_") || g.Origin == bySet && before != "") {
-			return fmt.Errorf("%s: %s is empty, and everybody could do everything: give it %s, or leave it out",
+			return fmt.Errorf("%s: %s is empty, which would give all principals all permissions; set it to %s, or "+
+				"remove the setting",
 				g.Origin, key, config.StandardAuthorizer)
 		}
 		before = g.Value

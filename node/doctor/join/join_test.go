@@ -208,7 +208,8 @@ func TestBesideTroubles(t *testing.T) {
 		t.Errorf("it says %+v", list)
 	}
 	w.lines["node.id"] = "3" // which is a controller of the quorum
-	if list := inTheWay(w.compare(t)); len(list) != 1 || !strings.Contains(list[0].Found, "no controller by process.roles") {
+	if list := inTheWay(w.compare(t)); len(list) != 1 || !strings.Contains(list[0].Found,
+		"process.roles does not include controller") {
 		t.Errorf("it says %+v", list)
 	}
 }
