@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"flag"
 	"fmt"
 	"io"
 	"maps"
@@ -15,11 +14,10 @@ import (
 	"odradek/clientlib"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write testdata/metrics.md anew")
-
 var labelName = regexp.MustCompile(`[{,](\w+)="`)
 
-// TestMetricsPage holds the list in testdata/metrics.md against what a node says of its metrics: dashboards and alarms go by their names.
+// TestMetricsPage checks that docs/reference/metrics.md has the name, type, labels and help of each metric that a real
+// node reports, including the consumer lag metrics. node/metrics generates the page.
 func TestMetricsPage(t *testing.T) {
 	t.Parallel()
 	n := start(t)
@@ -35,30 +33,30 @@ func TestMetricsPage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	table := "| metric | labels | |\n|---|---|---|\n"
-	for _, family := range strings.Split(string(said), "# HELP ")[1:] { // they are sorted
-		help, samples, _ := strings.Cut(family, "\n")
-		name, help, _ := strings.Cut(help, " ")
+	page, err := os.ReadFile("../../docs/reference/metrics.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	plain := strings.ReplaceAll(string(page), "`", "")
+	for _, family := range strings.Split(string(said), "# HELP ")[1:] {
+		lines := strings.SplitN(family, "\n", 3)
+		name, help, _ := strings.Cut(lines[0], " ")
 		if strings.HasPrefix(name, "go_") || strings.HasPrefix(name, "process_") || strings.HasPrefix(name, "promhttp_") {
 			continue
 		}
 		labels := map[string]bool{}
-		for _, label := range labelName.FindAllStringSubmatch(samples, -1) {
-			labels["`"+label[1]+"`"] = true
+		for _, label := range labelName.FindAllStringSubmatch(lines[2], -1) {
+			labels[label[1]] = true
 		}
-		table += fmt.Sprintf("| `%s` | %s | %s |\n", name, strings.Join(slices.Sorted(maps.Keys(labels)), " "), help)
-	}
-	const path = "testdata/metrics.md"
-	if *rewrite {
-		if err := os.WriteFile(path, []byte(table), 0o644); err != nil {
-			t.Fatal(err)
+		row := fmt.Sprintf("| %s | %s | %s | %s", name, strings.Fields(lines[1])[3],
+			strings.Join(slices.Sorted(maps.Keys(labels)), ", "), help)
+		if !strings.Contains(plain, row) {
+			t.Errorf("docs/reference/metrics.md lacks the row %s", row)
 		}
 	}
-	listed, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if table != string(listed) {
-		t.Errorf("%s does not list the metrics that there are: go test -run TestMetricsPage -rewrite, and look at the difference", path)
+	for _, name := range []string{"kafka_consumergroup_lag", "kafka_consumergroup_current_offset", "odradek_troubles"} {
+		if !strings.Contains(string(said), "# HELP "+name+" ") {
+			t.Errorf("the node does not report %s", name)
+		}
 	}
 }

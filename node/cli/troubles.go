@@ -9,8 +9,8 @@ import (
 // troubles tells Prometheus how many things are wrong with a node, as far as it knows by itself.
 type troubles struct{ look func() []trouble.Trouble }
 
-var troublesDesc = prometheus.NewDesc("odradek_troubles", "Things that are wrong with this node, as /readyz?verbose and "+
-	"odradek cluster health name them: now, soon, or only to be watched.", []string{"urgency"}, nil)
+var troublesDesc = prometheus.NewDesc("odradek_troubles", "Number of health problems on this node, by urgency: now "+
+	"(critical), soon (warning) or watch (notice). /readyz?verbose describes each problem.", []string{"urgency"}, nil)
 
 // Describe tells of the one series.
 func (t troubles) Describe(out chan<- *prometheus.Desc) { out <- troublesDesc }

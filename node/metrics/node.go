@@ -18,8 +18,9 @@ import (
 // node tells of the node as a whole.
 func (s *scrape) node() {
 	build := buildinfo.Get()
-	s.gauge("odradek_build_info", "1: the release that runs.", 1, "version", build.Version, "revision", build.Revision, "goversion", build.Go)
-	s.gauge("kafka_server_kafkaserver_brokerstate", "3: the node runs.", 3)
+	s.gauge("odradek_build_info", "Always 1. The labels identify the Odradek release that this node runs.", 1,
+		"version", build.Version, "revision", build.Revision, "goversion", build.Go)
+	s.gauge("kafka_server_kafkaserver_brokerstate", "State of the broker in Kafka's numbering. Always 3 (running).", 3)
 	s.replicas()
 	var brokers, fenced, partitions, offline, elsewhere int64
 	for b := range s.img.Brokers() {
@@ -33,29 +34,41 @@ func (s *scrape) node() {
 			elsewhere += flag(len(p.Replicas) > 0 && p.Leader != p.Replicas[0])
 		}
 	}
-	s.gauge("kafka_brokers", "Brokers that serve.", brokers-fenced)
-	s.gauge("kafka_controller_kafkacontroller_activecontrollercount", "1: this node is the active controller.", flag(s.quorum.Active))
-	s.gauge("kafka_controller_kafkacontroller_offlinepartitionscount", "Partitions without a leader.", offline)
+	s.gauge("kafka_brokers", "Number of active (unfenced) brokers in the cluster.", brokers-fenced)
+	s.gauge("kafka_controller_kafkacontroller_activecontrollercount",
+		"1 if this node is the active controller, otherwise 0.", flag(s.quorum.Active))
+	s.gauge("kafka_controller_kafkacontroller_offlinepartitionscount",
+		"Number of partitions in the cluster that have no leader and are therefore offline.", offline)
 	s.gauge("kafka_controller_kafkacontroller_preferredreplicaimbalancecount",
-		"Partitions that another replica leads than the preferred one.", elsewhere)
-	s.gauge("kafka_controller_kafkacontroller_globaltopiccount", "Topics.", int64(s.img.TopicCount()))
-	s.gauge("kafka_controller_kafkacontroller_globalpartitioncount", "Partitions.", partitions)
-	s.gauge("kafka_controller_kafkacontroller_activebrokercount", "Brokers that serve.", brokers-fenced)
-	s.gauge("kafka_controller_kafkacontroller_fencedbrokercount", "Brokers that do not serve.", fenced)
-	s.counter("kafka_controller_controllerstats_uncleanleaderelections_total", "Partitions that got a leader which may lack records.", s.source.UncleanElections())
+		"Number of partitions in the cluster whose leader is not the preferred replica.", elsewhere)
+	s.gauge("kafka_controller_kafkacontroller_globaltopiccount", "Number of topics in the cluster.",
+		int64(s.img.TopicCount()))
+	s.gauge("kafka_controller_kafkacontroller_globalpartitioncount", "Number of partitions in the cluster.", partitions)
+	s.gauge("kafka_controller_kafkacontroller_activebrokercount", "Number of active (unfenced) brokers in the cluster.",
+		brokers-fenced)
+	s.gauge("kafka_controller_kafkacontroller_fencedbrokercount",
+		"Number of registered brokers that are fenced, which means that they are offline or still starting.", fenced)
+	s.counter("kafka_controller_controllerstats_uncleanleaderelections_total",
+		"Unclean leader elections by this controller. Each can lose acknowledged records.", s.source.UncleanElections())
 	for name, n := range s.source.Connections() { // any order: Prometheus sorts
-		s.gauge("kafka_server_socket_server_metrics_connection_count", "Open connections.", int64(n), "listener", name)
+		s.gauge("kafka_server_socket_server_metrics_connection_count", "Number of open connections, by listener.",
+			int64(n), "listener", name)
 	}
 	for name, end := range s.source.CertificateEnds() { // any order, likewise
-		s.gauge("odradek_tls_certificate_expires_timestamp_seconds", "When the certificate of a listener ends.", end.Unix(), "listener", name)
+		s.gauge("odradek_tls_certificate_expires_timestamp_seconds",
+			"Expiry time of a listener's TLS certificate, as a Unix timestamp in seconds.", end.Unix(), "listener",
+			name)
 	}
 	logins, requests := s.source.Refusals()
-	s.counter("odradek_authentication_failures_total", "Logins and TLS handshakes that were refused.", logins)
-	s.counter("odradek_authorization_denied_total", "Requests of which ACLs refused something.", requests)
+	s.counter("odradek_authentication_failures_total", "Failed SASL authentications and TLS handshakes.", logins)
+	s.counter("odradek_authorization_denied_total", "Requests that ACLs denied completely or in part.", requests)
 	f := s.source.FetchSessions()
-	s.gauge("kafka_server_fetchsessioncache_numincrementalfetchsessions", "Fetch sessions.", int64(f.Sessions))
-	s.gauge("kafka_server_fetchsessioncache_numincrementalfetchpartitionscached", "Partitions of all fetch sessions.", int64(f.Partitions))
-	s.counter("kafka_server_fetchsessioncache_incrementalfetchsessionevictions_total", "Fetch sessions that gave way to others.", f.Evicted)
+	s.gauge("kafka_server_fetchsessioncache_numincrementalfetchsessions",
+		"Number of incremental fetch sessions on this broker.", int64(f.Sessions))
+	s.gauge("kafka_server_fetchsessioncache_numincrementalfetchpartitionscached",
+		"Number of partitions in all incremental fetch sessions on this broker.", int64(f.Partitions))
+	s.counter("kafka_server_fetchsessioncache_incrementalfetchsessionevictions_total",
+		"Incremental fetch sessions that were evicted to free a slot for a new session.", f.Evicted)
 	s.process()
 }
 
@@ -72,43 +85,58 @@ func (s *scrape) replicas() {
 			moving += flag(state.Leading && t.Partitions[id.Partition].Moving())
 		}
 	}
-	s.gauge("kafka_server_replicamanager_partitioncount", "Replicas on this node.", int64(len(s.states)))
-	s.gauge("kafka_server_replicamanager_leadercount", "Replicas that this node leads.", leaders)
-	s.gauge("kafka_server_replicamanager_reassigningpartitions", "Partitions that this node leads, and that move.", moving)
+	s.gauge("kafka_server_replicamanager_partitioncount", "Number of partition replicas on this broker.",
+		int64(len(s.states)))
+	s.gauge("kafka_server_replicamanager_leadercount", "Number of partitions that this broker leads.", leaders)
+	s.gauge("kafka_server_replicamanager_reassigningpartitions",
+		"Number of partitions led by this broker that are being reassigned.", moving)
 	s.gauge("kafka_server_replicamanager_underreplicatedpartitions",
-		"Partitions that this node leads with fewer in-sync replicas than replicas.", sum.underLed)
+		"Number of under-replicated partitions (fewer in-sync replicas than replicas) that this broker leads.",
+		sum.underLed)
 	s.gauge("kafka_server_replicamanager_underminisrpartitioncount",
-		"Partitions that this node leads with fewer in-sync replicas than min.insync.replicas.", sum.underMin)
+		"Number of partitions led by this broker that have fewer in-sync replicas than min.insync.replicas.",
+		sum.underMin)
 	s.gauge("kafka_server_replicamanager_atminisrpartitioncount",
-		"Partitions that this node leads with as many in-sync replicas as min.insync.replicas.", sum.atMin)
-	s.gauge("kafka_server_replicamanager_offlinereplicacount", "Replicas whose directory is given up.", failed)
-	s.gauge("kafka_log_logmanager_offlinelogdirectorycount", "Log directories that are given up.",
+		"Number of partitions led by this broker that have exactly min.insync.replicas in-sync replicas.", sum.atMin)
+	s.gauge("kafka_server_replicamanager_offlinereplicacount",
+		"Number of replicas on this broker that are offline, for example because their log directory failed.", failed)
+	s.gauge("kafka_log_logmanager_offlinelogdirectorycount", "Number of offline log directories on this broker.",
 		int64(len(s.source.OfflineDirs())))
 	s.counter("kafka_server_replicamanager_isrshrinks_total",
-		"Times that a partition which this node leads lost in-sync replicas.", s.isr.Shrinks)
+		"Times that the in-sync replica set (ISR) of a partition led by this broker shrank.", s.isr.Shrinks)
 	s.counter("kafka_server_replicamanager_isrexpands_total",
-		"Times that a partition which this node leads got in-sync replicas.", s.isr.Expands)
+		"Times that the in-sync replica set (ISR) of a partition led by this broker expanded.", s.isr.Expands)
 }
 
 // process tells of the Go runtime under the names that dashboards have for the JVM's: the panels mean the same.
 func (s *scrape) process() {
 	var m goruntime.MemStats
 	goruntime.ReadMemStats(&m)
-	s.gauge("jvm_memory_used_bytes", "Memory of the garbage-collected heap, which is Go's.", int64(m.HeapInuse), "area", "heap")
-	s.gauge("jvm_memory_used_bytes", "Memory of the garbage-collected heap, which is Go's.", int64(m.Sys-m.HeapSys), "area", "nonheap")
+	s.gauge("jvm_memory_used_bytes",
+		"Bytes of heap and non-heap memory that the Go runtime uses. The name matches JVM dashboards.",
+		int64(m.HeapInuse), "area", "heap")
+	s.gauge("jvm_memory_used_bytes",
+		"Bytes of heap and non-heap memory that the Go runtime uses. The name matches JVM dashboards.",
+		int64(m.Sys-m.HeapSys), "area", "nonheap")
 	most := debug.SetMemoryLimit(-1) // only asks
 	if most == math.MaxInt64 {
 		most = -1 // as the JVM has it
 	}
-	s.gauge("jvm_memory_max_bytes", "Memory above which garbage is collected all the time; -1: no bound.", most, "area",
+	s.gauge("jvm_memory_max_bytes",
+		"Soft memory limit of the Go runtime in bytes, or -1 if there is none. The name matches JVM dashboards.", most,
+		"area",
 		"heap")
 	if p := pprof.Lookup("threadcreate"); p != nil {
-		s.gauge("jvm_threads_current", "Threads of the process.", int64(p.Count()))
+		s.gauge("jvm_threads_current",
+			"Number of operating system threads of the process. The name matches JVM dashboards.", int64(p.Count()))
 	}
 	var gc debug.GCStats
 	debug.ReadGCStats(&gc)
-	s.counter("jvm_gc_collection_seconds_count", "Garbage collections, which are Go's.", gc.NumGC, "gc", "go")
-	s.sample(prometheus.CounterValue, "jvm_gc_collection_seconds_sum", "Time that the process stood still for garbage collection.", gc.PauseTotal.Seconds(), "gc", "go")
+	s.counter("jvm_gc_collection_seconds_count",
+		"Garbage collections by the Go runtime. The name matches JVM dashboards.", gc.NumGC, "gc", "go")
+	s.sample(prometheus.CounterValue, "jvm_gc_collection_seconds_sum",
+		"Seconds for which Go garbage collection has paused the process. The name matches JVM dashboards.",
+		gc.PauseTotal.Seconds(), "gc", "go")
 }
 
 // disks tells of the log directories.
@@ -118,19 +146,27 @@ func (s *scrape) disks() {
 		dirtiest, last = max(dirtiest, s.states[id].Dirty), max(last, s.states[id].Compacted)
 		uncleanable += flag(s.states[id].Uncleanable)
 	}
-	s.gauge("kafka_log_logcleanermanager_uncleanable_partitions_count", "Compacted logs that have waited for long to be compacted: the log says why, as not-compacted.", uncleanable)
-	s.gauge("kafka_log_logcleanermanager_max_dirty_percent", "The part of the least compacted log that no cleaner has seen yet, in percent.", dirtiest/10_000)
-	s.sample(prometheus.GaugeValue, "odradek_compaction_last_timestamp_seconds", "When a log was compacted last; 0: none was since the start.", float64(last)/1000)
+	s.gauge("kafka_log_logcleanermanager_uncleanable_partitions_count", "Number of partitions on this broker whose "+
+		"log compaction is blocked. The not-compacted log event gives the reason.", uncleanable)
+	s.gauge("kafka_log_logcleanermanager_max_dirty_percent",
+		"Highest percentage of uncompacted bytes among the compacted partitions on this broker.", dirtiest/10_000)
+	s.sample(prometheus.GaugeValue, "odradek_compaction_last_timestamp_seconds", "Time of the latest log compaction "+
+		"on this broker, as a Unix timestamp in seconds. 0 if none has run since startup.", float64(last)/1000)
 	d := s.source.Stats()
-	s.counter("odradek_disk_fsyncs_total", "System calls that made data durable.", d.Fsyncs)
-	s.counter("odradek_disk_sync_rounds_total", "Rounds of the commit: each makes all that waits durable.", d.Rounds)
+	s.counter("odradek_disk_fsyncs_total", "System calls, such as fsync, that synced data to disk.", d.Fsyncs)
+	s.counter("odradek_disk_sync_rounds_total", "Group commit rounds. Each round syncs all pending writes to disk.",
+		d.Rounds)
 	for _, space := range s.source.Spaces() {
-		s.gauge("odradek_storage_disk_free_bytes", "Free space of a log directory's file system.", space.Free, "directory", space.Path)
-		s.gauge("odradek_storage_disk_total_bytes", "Size of a log directory's file system.", space.Total, "directory", space.Path)
+		s.gauge("odradek_storage_disk_free_bytes", "Free bytes on the file system of a log directory.", space.Free,
+			"directory", space.Path)
+		s.gauge("odradek_storage_disk_total_bytes", "Size in bytes of the file system of a log directory.", space.Total,
+			"directory", space.Path)
 	}
 	if read, written, ok := diskBytes(); ok {
-		s.gauge("kafka_server_kafkaserver_linux_disk_read_bytes", "Bytes that this process had read from disks.", read)
-		s.gauge("kafka_server_kafkaserver_linux_disk_write_bytes", "Bytes that this process had written to disks.", written)
+		s.gauge("kafka_server_kafkaserver_linux_disk_read_bytes",
+			"Bytes that this process has read from disk. Linux only.", read)
+		s.gauge("kafka_server_kafkaserver_linux_disk_write_bytes",
+			"Bytes that this process has written to disk. Linux only.", written)
 	}
 }
 
@@ -157,8 +193,10 @@ func diskBytes() (read, written int64, ok bool) {
 func (s *scrape) peers() {
 	for _, p := range s.source.Peers() {
 		node := strconv.Itoa(int(p.Node))
-		s.gauge("odradek_peer_up", "1: the other node was reached when it was last asked for something.", flag(p.Up), "node", node, "lane", p.Lane.String())
-		s.counter("odradek_peer_lost_total", "Connections to the other node that broke or could not be made.", p.Lost, "node", node, "lane", p.Lane.String())
+		s.gauge("odradek_peer_up", "1 if the last attempt to reach another node succeeded, otherwise 0. The lane "+
+			"label is the purpose of the connection.", flag(p.Up), "node", node, "lane", p.Lane.String())
+		s.counter("odradek_peer_lost_total", "Connections to another node that broke or could not be established. "+
+			"The lane label is the purpose of the connection.", p.Lost, "node", node, "lane", p.Lane.String())
 	}
 }
 
@@ -169,12 +207,17 @@ func (s *scrape) metadataLog() {
 	if q.Observer {
 		state = "observer"
 	}
-	s.gauge("kafka_server_raftmetrics_current_state", "1 at the state that this node has in the quorum.", 1, "current_state", state)
-	s.gauge("kafka_server_raftmetrics_current_leader", "Leader of the quorum; -1: none.", int64(q.Leader))
-	s.gauge("kafka_server_raftmetrics_current_vote", "Candidate that this node voted for in the epoch; -1: none.", int64(q.Voted))
-	s.gauge("kafka_server_raftmetrics_current_epoch", "Epoch of the quorum.", int64(q.Epoch))
-	s.gauge("kafka_server_raftmetrics_high_watermark", "First offset of the metadata log that is not committed.", int64(q.HighWatermark))
-	s.gauge("kafka_server_raftmetrics_log_end_offset", "End of the metadata log.", int64(q.LogEnd))
+	s.gauge("kafka_server_raftmetrics_current_state", "Always 1. The current_state label is this node's role in the "+
+		"controller quorum, such as leader, follower or observer.", 1, "current_state", state)
+	s.gauge("kafka_server_raftmetrics_current_leader",
+		"Node ID of the controller quorum's leader, or -1 if it is unknown.", int64(q.Leader))
+	s.gauge("kafka_server_raftmetrics_current_vote",
+		"Node ID of the candidate that this node voted for in the current quorum epoch, or -1 if it has not voted.",
+		int64(q.Voted))
+	s.gauge("kafka_server_raftmetrics_current_epoch", "Current leader epoch of the controller quorum.", int64(q.Epoch))
+	s.gauge("kafka_server_raftmetrics_high_watermark",
+		"High watermark (first uncommitted offset) of the metadata log on this node.", int64(q.HighWatermark))
+	s.gauge("kafka_server_raftmetrics_log_end_offset", "End offset of the metadata log on this node.", int64(q.LogEnd))
 	s.gauge("kafka_server_broker_metadata_metrics_last_applied_record_offset",
-		"Last record of the metadata log that this node goes by.", int64(q.Applied))
+		"Offset of the last metadata record that this node has applied.", int64(q.Applied))
 }

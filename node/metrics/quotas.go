@@ -16,7 +16,8 @@ func (s *scrape) quotas(whole bool) {
 	sums, worst := s.source.Throttled(throttledMax * int(flag(whole)))
 	for kind := range quota.Kinds {
 		s.sample(prometheus.CounterValue, "odradek_throttled_seconds_total",
-			"Time that clients above a quota were told to wait.", float64(sums[kind])/1000, "kind", kind.String())
+			"Seconds for which clients were throttled because they exceeded a quota, by kind of quota.",
+			float64(sums[kind])/1000, "kind", kind.String())
 	}
 	// Clients choose their ids: those that are no text may become the same one.
 	waits := map[[3]string]int64{}
@@ -25,7 +26,8 @@ func (s *scrape) quotas(whole bool) {
 	}
 	for of, ms := range waits { // any order: Prometheus sorts
 		s.sample(prometheus.CounterValue, "odradek_throttled_entity_seconds_total",
-			"The same for the hundred that waited longest; of connections, user is the address.", float64(ms)/1000,
+			"Seconds of quota throttling for each of the 100 most throttled clients. For connection quotas, the user "+
+				"label is the IP address.", float64(ms)/1000,
 			"kind", of[0], "user", of[1], "client_id", of[2])
 	}
 }

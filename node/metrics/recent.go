@@ -60,9 +60,10 @@ func (r *recent) send(s *scrape) {
 	before, now := r.compare()
 	wall := now.at.Sub(before.at)
 	s.sample(prometheus.GaugeValue, "kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent",
-		"Share of the last minute in which no request was being decided, from 0 to 1.", idle(now.busy-before.busy, wall))
+		"Fraction (0 to 1) of the last minute in which the broker's event loop was idle.", idle(now.busy-before.busy,
+			wall))
 	s.sample(prometheus.GaugeValue, "kafka_network_socketserver_networkprocessoravgidle_percent",
-		"Share of the last minute in which the processors had nothing to do for this process, from 0 to 1.",
+		"Fraction (0 to 1) of the available CPU time in the last minute that this process did not use.",
 		idle(now.cpu-before.cpu, wall*time.Duration(goruntime.GOMAXPROCS(0))))
 	for key, counts := range now.latencies { // any order: Prometheus sorts
 		request := key.String()
@@ -72,9 +73,11 @@ func (r *recent) send(s *scrape) {
 			total += n
 			fresh += n - past.Buckets[i]
 		}
-		s.counter("kafka_network_requestmetrics_totaltimems_count", "Requests answered.", total, "request", request)
+		s.counter("kafka_network_requestmetrics_totaltimems_count",
+			"Requests that the broker has responded to, by request type.", total, "request", request)
 		for _, q := range quantiles {
-			s.sample(prometheus.GaugeValue, "kafka_network_requestmetrics_totaltimems", "Milliseconds from the arrival of a request to its answer, in the last minute.",
+			s.sample(prometheus.GaugeValue, "kafka_network_requestmetrics_totaltimems", "Quantiles of request "+
+				"latency in milliseconds over the last minute, from the arrival of a request to its response.",
 				milliseconds(&counts, &past, fresh, q), "request", request, "quantile", strconv.FormatFloat(q, 'g', -1, 64))
 		}
 		s.histogram(request, &counts, total)
@@ -114,6 +117,7 @@ func (s *scrape) histogram(request string, c *tcp.LatencyCounts, total int64) {
 		}
 		below += uint64(n)
 	}
-	desc := prometheus.NewDesc("odradek_kafka_request_latency_seconds", "From the arrival of a request to its answer.", []string{"request"}, nil)
+	desc := prometheus.NewDesc("odradek_kafka_request_latency_seconds",
+		"Request latency in seconds, from the arrival of a request to its response.", []string{"request"}, nil)
 	s.out <- prometheus.MustNewConstHistogram(desc, uint64(total), float64(c.Sum)/1e6, buckets, request)
 }

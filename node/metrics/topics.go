@@ -53,7 +53,7 @@ func (s *scrape) topics(whole bool) {
 		named = TopicsMax
 	}
 	for _, t := range all[:named] {
-		s.gauge("kafka_topic_partitions", "Partitions of a topic.", int64(len(t.Partitions)), "topic", t.Name)
+		s.gauge("kafka_topic_partitions", "Number of partitions of a topic.", int64(len(t.Partitions)), "topic", t.Name)
 		s.traffic(t.Name, traffic[t.Name])
 		if whole || partitions <= PartitionsMax {
 			s.partitions(t)
@@ -73,7 +73,7 @@ func (s *scrape) topics(whole bool) {
 		for _, t := range all[named:] {
 			rest += int64(len(t.Partitions))
 		}
-		s.gauge("kafka_topic_partitions", "Partitions of a topic.", rest, "topic", others)
+		s.gauge("kafka_topic_partitions", "Number of partitions of a topic.", rest, "topic", others)
 		s.sums(others, all[named:])
 	}
 }
@@ -90,17 +90,20 @@ func (s *scrape) traffic(topic string, t runtime.Traffic) {
 	of := func(name, help string, value int64) {
 		s.counter("kafka_server_brokertopicmetrics_"+name+"_total", help, value, labels...)
 	}
-	of("messagesin", "Records appended for clients.", t.MessagesIn)
-	of("bytesin", "Bytes of the batches appended for clients.", t.BytesIn)
-	of("bytesout", "Bytes of the batches that consumers' fetches were answered with.", t.BytesOut)
+	of("messagesin", "Records that producers have written to this broker.", t.MessagesIn)
+	of("bytesin", "Bytes of record batches that producers have written to this broker.", t.BytesIn)
+	of("bytesout", "Bytes of record batches that this broker has sent to consumers.", t.BytesOut)
 	if topic == "" { // as Kafka has them
-		of("replicationbytesin", "Bytes of the batches that were copied from leaders.", t.CopiedIn)
-		of("replicationbytesout", "Bytes of the batches that followers' fetches were answered with.", t.CopiedOut)
+		of("replicationbytesin", "Bytes of record batches that this broker has replicated from leaders.", t.CopiedIn)
+		of("replicationbytesout", "Bytes of record batches that this broker has sent to followers.", t.CopiedOut)
 	}
-	of("totalproducerequests", "Partitions of Produce requests that were answered.", t.ProduceRequests)
-	of("totalfetchrequests", "Partitions of Fetch requests that were answered, followers' too.", t.FetchRequests)
-	of("failedproducerequests", "Partitions of Produce requests that were refused.", t.FailedProduceRequests)
-	of("failedfetchrequests", "Partitions of Fetch requests that were refused.", t.FailedFetchRequests)
+	of("totalproducerequests", "Produce requests, counted once for each partition in a request.", t.ProduceRequests)
+	of("totalfetchrequests",
+		"Fetch requests from consumers and followers, counted once for each partition in a request.", t.FetchRequests)
+	of("failedproducerequests", "Failed Produce requests, counted once for each partition that returned an error.",
+		t.FailedProduceRequests)
+	of("failedfetchrequests", "Failed Fetch requests, counted once for each partition that returned an error.",
+		t.FailedFetchRequests)
 }
 
 func (s *scrape) series(t *image.Topic, i int) partitionSeries {
@@ -122,8 +125,11 @@ func (s *scrape) series(t *image.Topic, i int) partitionSeries {
 func (s *scrape) partitions(t *image.Topic) {
 	for i, p := range t.Partitions {
 		labels := []string{"topic", t.Name, "partition", strconv.Itoa(i)}
-		s.gauge("kafka_topic_partition_leader", "Node that leads the partition; -1: none.", int64(p.Leader), labels...)
-		s.gauge("kafka_topic_partition_leader_is_preferred", "1: the preferred replica leads.", flag(len(p.Replicas) > 0 && p.Leader == p.Replicas[0]), labels...)
+		s.gauge("kafka_topic_partition_leader",
+			"Node ID of the partition's leader, or -1 if the partition has no leader.", int64(p.Leader), labels...)
+		s.gauge("kafka_topic_partition_leader_is_preferred",
+			"1 if the partition's leader is its preferred replica, otherwise 0.",
+			flag(len(p.Replicas) > 0 && p.Leader == p.Replicas[0]), labels...)
 		s.numbers(s.series(t, i), labels)
 	}
 }
@@ -141,27 +147,34 @@ func (s *scrape) sums(name string, topics []*image.Topic) {
 
 func (s *scrape) numbers(n partitionSeries, labels []string) {
 	of := func(name, help string, value int64) { s.gauge(name, help, value, labels...) }
-	of("kafka_topic_partition_replicas", "Replicas of the partition.", n.replicas)
-	of("kafka_topic_partition_in_sync_replica", "In-sync replicas of the partition.", n.inSync)
-	of("kafka_topic_partition_under_replicated_partition", "1: fewer in-sync replicas than replicas.", n.under)
-	of("kafka_cluster_partition_replicascount", "Replicas of the partition.", n.replicas)
+	of("kafka_topic_partition_replicas", "Number of replicas of the partition.", n.replicas)
+	of("kafka_topic_partition_in_sync_replica", "Number of in-sync replicas of the partition.", n.inSync)
+	of("kafka_topic_partition_under_replicated_partition",
+		"1 if the partition is under-replicated (fewer in-sync replicas than replicas), otherwise 0.", n.under)
+	of("kafka_cluster_partition_replicascount", "Number of replicas of the partition.", n.replicas)
 	if !n.here {
 		return
 	}
 	s.ills(n, labels)
-	of("kafka_topic_partition_current_offset", "High watermark: the offset of the next record that consumers get.", n.highWatermark)
-	of("kafka_topic_partition_oldest_offset", "Log start.", n.logStart)
-	of("kafka_log_log_logstartoffset", "Log start.", n.logStart)
-	of("kafka_log_log_logendoffset", "Offset that the next record gets.", n.logEnd)
-	of("kafka_log_log_size", "Bytes in the partition's segments.", n.bytes)
+	of("kafka_topic_partition_current_offset",
+		"High watermark of the partition on this broker. Consumers can read the records below this offset.",
+		n.highWatermark)
+	of("kafka_topic_partition_oldest_offset",
+		"Log start offset (earliest available offset) of the partition on this broker.", n.logStart)
+	of("kafka_log_log_logstartoffset", "Log start offset (earliest available offset) of the partition on this broker.",
+		n.logStart)
+	of("kafka_log_log_logendoffset", "Log end offset (offset of the next record) of the partition on this broker.",
+		n.logEnd)
+	of("kafka_log_log_size", "Size in bytes of the partition's segments on this broker.", n.bytes)
 }
 
 // ills tells what is wrong with partitions that this node leads.
 func (s *scrape) ills(n partitionSeries, labels []string) {
 	s.gauge("kafka_cluster_partition_underreplicated",
-		"1: this node leads it, and it has fewer in-sync replicas than replicas.", n.underLed, labels...)
-	s.gauge("kafka_cluster_partition_underminisr", "1: this node leads it, and it has fewer in-sync replicas than "+
-		"min.insync.replicas.", n.underMin, labels...)
-	s.gauge("kafka_cluster_partition_atminisr", "1: this node leads it, and it has as many in-sync replicas as "+
-		"min.insync.replicas.", n.atMin, labels...)
+		"1 if this broker leads the partition and the partition is under-replicated, otherwise 0.", n.underLed,
+		labels...)
+	s.gauge("kafka_cluster_partition_underminisr", "1 if this broker leads the partition and the partition has fewer "+
+		"in-sync replicas than min.insync.replicas, otherwise 0.", n.underMin, labels...)
+	s.gauge("kafka_cluster_partition_atminisr", "1 if this broker leads the partition and the partition has exactly "+
+		"min.insync.replicas in-sync replicas, otherwise 0.", n.atMin, labels...)
 }

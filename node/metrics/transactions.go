@@ -14,23 +14,33 @@ func (s *scrape) transactions(t *core.TransactionsState) {
 	for id := range s.states { // any order: a sum
 		late += flag(s.states[id].Late)
 	}
-	s.gauge("kafka_server_replicamanager_partitionswithlatetransactionscount", "Partitions that this node leads with a transaction that nobody ends: it is open for longer than any may be.", late)
+	s.gauge("kafka_server_replicamanager_partitionswithlatetransactionscount", "Number of partitions led by this "+
+		"broker with a hanging transaction, which has been open for longer than transaction.max.timeout.ms allows.",
+		late)
 	oldest := 0.0
 	if t.Tally.Oldest > 0 {
 		oldest = max(time.Since(time.UnixMilli(int64(t.Tally.Oldest))).Seconds(), 0)
 	}
-	s.gauge("odradek_transactional_ids", "Transactional ids that this node coordinates.", t.Tally.IDs)
-	s.gauge("odradek_transactions_open", "Their transactions that are open.", t.Tally.Open)
-	s.sample(prometheus.GaugeValue, "odradek_transaction_oldest_seconds", "For how long the oldest of these has been open.", oldest)
-	s.gauge("odradek_transactions_ending", "Their transactions that are decided, and have markers to write.", t.Tally.Ending)
-	s.gauge("odradek_transaction_markers_waiting", "Markers that are still to be written: one for each partition of such a transaction.", t.Tally.Markers)
+	s.gauge("odradek_transactional_ids", "Number of transactional IDs that this broker coordinates.", t.Tally.IDs)
+	s.gauge("odradek_transactions_open", "Number of open transactions that this broker coordinates.", t.Tally.Open)
+	s.sample(prometheus.GaugeValue, "odradek_transaction_oldest_seconds",
+		"Age in seconds of the oldest open transaction that this broker coordinates. 0 if none is open.", oldest)
+	s.gauge("odradek_transactions_ending",
+		"Number of transactions that this broker has committed or aborted, and whose markers are not all written yet.",
+		t.Tally.Ending)
+	s.gauge("odradek_transaction_markers_waiting", "Number of transaction markers that this broker still has to "+
+		"write, one for each partition of a committed or aborted transaction.", t.Tally.Markers)
 	states, longest := map[string]int64{"loading": 0, "active": 0, "failed": 0}, int64(0)
 	for i := range t.Shards {
 		states[t.Shards[i].State]++
 		longest = max(longest, t.Shards[i].Load)
 	}
 	for state, n := range states { // any order: Prometheus sorts
-		s.gauge("odradek_transaction_partitions", "Partitions of __transaction_state that this node leads, by state.", n, "state", state)
+		s.gauge("odradek_transaction_partitions",
+			"Number of __transaction_state partitions that this broker leads, by state (loading, active or failed).", n,
+			"state", state)
 	}
-	s.gauge("kafka_server_transaction_coordinator_metrics_partition_load_time_max", "Milliseconds that the slowest of them took to load.", longest/1e6)
+	s.gauge("kafka_server_transaction_coordinator_metrics_partition_load_time_max",
+		"Longest load time in milliseconds among the __transaction_state partitions that this broker leads.",
+		longest/1e6)
 }

@@ -6,14 +6,20 @@ func (s *scrape) upkeep() {
 	for id := range s.states { // any order: a sum
 		damaged += flag(s.states[id].Damaged)
 	}
-	s.counter("odradek_scrub_bytes_total", "Bytes of sealed segments that the scrub has read.", u.ScrubbedBytes)
-	s.counter("odradek_scrub_segments_total", "Segments that it has read to their end.", u.ScrubbedSegments)
-	s.counter("odradek_scrub_damaged_ranges_total", "Damaged ranges of offsets that it has found.", u.ScrubFindings)
-	s.counter("odradek_damaged_ranges_total", "Damaged ranges of offsets, whoever has found them.", u.DamagedRanges)
-	s.gauge("odradek_damaged_replicas", "Replicas on this node of which offsets are damaged.", damaged)
-	s.counter("odradek_mended_segments_total", "Damaged segments that are whole again.", u.MendedSegments)
-	s.counter("odradek_mended_bytes_total", "Bytes that were fetched for them.", u.MendedBytes)
-	s.counter("odradek_damaged_replicas_copied_total", "Damaged replicas that had to be copied whole.", u.CopiedAnew)
+	s.counter("odradek_scrub_bytes_total",
+		"Bytes of closed segments that the background scrub has checked for corruption.", u.ScrubbedBytes)
+	s.counter("odradek_scrub_segments_total",
+		"Segments that the background scrub has checked completely for corruption.", u.ScrubbedSegments)
+	s.counter("odradek_scrub_damaged_ranges_total", "Corrupt offset ranges that the background scrub has found.",
+		u.ScrubFindings)
+	s.counter("odradek_damaged_ranges_total",
+		"Corrupt offset ranges found on this broker, by the background scrub or by any other read.", u.DamagedRanges)
+	s.gauge("odradek_damaged_replicas", "Number of replicas on this broker that contain corrupt records.", damaged)
+	s.counter("odradek_mended_segments_total",
+		"Corrupt segments that this broker has repaired with data from the leader.", u.MendedSegments)
+	s.counter("odradek_mended_bytes_total", "Bytes fetched from the leader to repair corrupt segments.", u.MendedBytes)
+	s.counter("odradek_damaged_replicas_copied_total",
+		"Corrupt replicas that this broker could not repair in place and copied again from the leader.", u.CopiedAnew)
 	s.counter("odradek_committed_truncations_total",
 		"Times that a replica on this broker truncated committed records because its leader lacked them.",
 		u.Truncations.Done)
@@ -21,11 +27,16 @@ func (s *scrape) upkeep() {
 		"Committed offsets that replicas on this broker truncated because their leaders lacked them.",
 		u.Truncations.Offsets)
 	s.gauge("odradek_truncation_refused_replicas",
-		"Replicas on this broker that keep committed records which their leader lacks, and so cannot follow it.",
+		"Number of replicas on this broker that cannot follow their leader, because they hold committed records that "+
+			"the leader lacks.",
 		u.Truncations.Refused)
-	s.gauge("odradek_directory_moves", "Moves between the log directories of this node that have not ended.",
+	s.gauge("odradek_directory_moves",
+		"Number of replica moves between this broker's log directories that are in progress.",
 		int64(u.Moving))
-	s.counter("odradek_directory_moves_completed_total", "Replicas that have moved to another log directory.", u.Moved)
-	s.counter("odradek_directory_moves_given_up_total", "Such moves that were cancelled or failed.", u.MovesGivenUp)
-	s.counter("odradek_directory_moves_bytes_total", "Bytes that were copied between log directories.", u.MovedBytes)
+	s.counter("odradek_directory_moves_completed_total",
+		"Completed replica moves between this broker's log directories.", u.Moved)
+	s.counter("odradek_directory_moves_given_up_total",
+		"Replica moves between this broker's log directories that were cancelled or failed.", u.MovesGivenUp)
+	s.counter("odradek_directory_moves_bytes_total",
+		"Bytes copied for replica moves between this broker's log directories.", u.MovedBytes)
 }
