@@ -9,6 +9,7 @@ import (
 
 	"odradek/core/config"
 	"odradek/node/admin"
+	"odradek/node/logevents"
 	"odradek/node/runtime"
 	"odradek/node/settings"
 )
@@ -31,8 +32,14 @@ func tellReady(out io.Writer, given *settings.Settings, log *slog.Logger, node *
 
 // lostLines is a line of JSON in the place of those that nobody read.
 func lostLines(n int) string {
-	line, _ := json.Marshal(map[string]any{"level": "WARN", "msg": "lines of this log were left out: nobody read it",
-		"lines": n})
+	return jsonLine("lines of this log were left out: nobody read it", "lines", n)
+}
+
+// jsonLine formats an event with one field, for the places that cannot write through the logger.
+func jsonLine(msg, key string, value any) string {
+	event, _ := logevents.Find(msg)
+	line, _ := json.Marshal(map[string]any{"level": event.Level, "msg": msg, key: value,
+		logevents.DescriptionKey: event.Description})
 	return string(line)
 }
 
@@ -54,6 +61,5 @@ func (f *serveFlags) asLogged(err error) error {
 	if wrong != nil || given.Process("log.format") != "json" {
 		return err
 	}
-	line, _ := json.Marshal(map[string]any{"level": "ERROR", "msg": "the node ends", "reason": err.Error()})
-	return LastWords{err, string(line)}
+	return LastWords{err, jsonLine("the node ends", "reason", err.Error())}
 }

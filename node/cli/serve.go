@@ -24,6 +24,7 @@ import (
 	"odradek/disk/vfs/osfs"
 	"odradek/node/admin"
 	"odradek/node/buildinfo"
+	"odradek/node/logevents"
 	"odradek/node/logpipe"
 	"odradek/node/reserve"
 	"odradek/node/runtime"
@@ -205,9 +206,9 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 
 // logger writes log lines as log.format says; the first tells which release runs.
 func logger(out io.Writer, given *settings.Settings, cfg *config.Node) *slog.Logger {
-	log := slog.New(slog.NewTextHandler(out, nil))
+	log := slog.New(logevents.Describe(slog.NewTextHandler(out, nil)))
 	if given.Process("log.format") == "json" {
-		log = slog.New(slog.NewJSONHandler(out, nil))
+		log = slog.New(logevents.Describe(slog.NewJSONHandler(out, nil)))
 		if p, ok := out.(*logpipe.Pipe); ok {
 			p.TellLost(lostLines)
 		}
