@@ -46,9 +46,10 @@ Installed-Size: %d
 Depends: passwd
 Section: database
 Priority: optional
-Description: Kafka-compatible log
- A durable, replicated log that clients of Apache Kafka use as it is: one
- program is broker, controller, command line tools and console.
+Description: Kafka-compatible event streaming broker
+ A durable, replicated broker that works with unmodified Apache Kafka clients.
+ One binary contains the broker, the controller, the command-line tools and a
+ web console.
 `, r.version, r.arch, size/1024)
 	about, err := compressed(r.at, []entry{
 		{"./", 0o755, nil, 0},

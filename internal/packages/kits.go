@@ -17,7 +17,7 @@ import (
 
 const (
 	kitsFolder = "clientlib/testkits"
-	kitSummary = "A Kafka-compatible broker for a test: in memory, ready in milliseconds, broken on demand"
+	kitSummary = "In-memory Kafka-compatible broker for tests, with fast startup and fault injection"
 )
 
 var plainVersion = regexp.MustCompile(`^(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)$`)
@@ -78,7 +78,7 @@ func tree(dir, prefix string, endings ...string) (entries []entry, err error) {
 		return err
 	})
 	if err == nil && len(entries) == 0 {
-		err = fmt.Errorf("%s has no %v", dir, endings)
+		err = fmt.Errorf("%s contains no files with the extensions %v", dir, endings)
 	}
 	return entries, err
 }

@@ -41,11 +41,14 @@ func main() {
 }
 
 func run() error {
-	version := flag.String("version", "", "of the release; without it 0, the time of the commit and its hash")
-	arch := flag.String("arch", runtime.GOARCH, "of the Debian package and the image: amd64 or arm64")
-	list := flag.String("for", "all", "platforms of archives and kits: all, here, or such as darwin-arm64,linux-amd64")
-	kits := flag.Bool("kits", false, "make the kits for tests, and nothing else")
-	classes := flag.String("classes", "", "folder with the classes of the kit for Java; without it there is none")
+	version := flag.String("version", "", "version of the release (default: 0, followed by the commit's time and hash)")
+	arch := flag.String("arch", runtime.GOARCH,
+		"CPU architecture of the Debian package and the container image: amd64 or arm64")
+	list := flag.String("for", "all",
+		"platforms to build archives and test kits for: all, here, or a list such as darwin-arm64,linux-amd64")
+	kits := flag.Bool("kits", false, "build only the test kits")
+	classes := flag.String("classes", "",
+		"directory with the compiled classes of the Java test kit; without it, that kit is not built")
 	flag.Parse()
 	if flag.NArg() != 1 {
 		return errors.New("usage: scripts/package [-version 1.2.3] [-arch arm64] [-for here] OUT")
@@ -87,7 +90,7 @@ func (f folder) put(name string, make func() ([]byte, error)) error {
 func (r *release) writePackages(out folder, chosen []platform) error {
 	linux, err := choose("linux-" + r.arch)
 	if err != nil {
-		return fmt.Errorf("-arch %s: want amd64 or arm64", r.arch)
+		return fmt.Errorf("invalid -arch %s; expected amd64 or arm64", r.arch)
 	}
 	if r.binary, err = r.compile(linux[0]); err != nil {
 		return err
@@ -141,7 +144,7 @@ func (r *release) read() error {
 		r.version = "0." + r.at.Format("20060102150405") + "." + hash
 	}
 	if r.version[0] < '0' || r.version[0] > '9' || strings.Trim(r.version, "0123456789abcdefghijklmnopqrstuvwxyz.+~") != "" {
-		return fmt.Errorf("version %q: want one such as 1.2.3", r.version)
+		return fmt.Errorf("invalid version %q; expected a version such as 1.2.3", r.version)
 	}
 	if r.license, err = os.ReadFile("LICENSE"); err != nil {
 		return err

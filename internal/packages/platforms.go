@@ -53,7 +53,8 @@ func choose(list string) (chosen []platform, err error) {
 		}
 		i := slices.IndexFunc(platforms, func(p platform) bool { return p.String() == name })
 		if i < 0 {
-			return nil, fmt.Errorf("-for %s: want all, here, or some of %v", name, platforms)
+			return nil, fmt.Errorf("invalid -for %s; expected all, here, or a list of platforms from %v", name,
+				platforms)
 		}
 		chosen = append(chosen, platforms[i])
 	}
@@ -138,8 +139,8 @@ func notices() ([]byte, error) {
 		modules = append(modules, strings.FieldsFunc(string(said), func(r rune) bool { return r == '\n' })...)
 	}
 	slices.Sort(modules)
-	out := []byte("Odradek is under the Apache License 2.0: see LICENSE. Its program contains Go's runtime and " +
-		"standard library,\nunder the licence of golang.org/x/sys, and these libraries.\n")
+	out := []byte("Odradek is licensed under the Apache License 2.0; see LICENSE. The binary contains the Go runtime " +
+		"and standard library,\nwhich have the same license as golang.org/x/sys, and the following libraries.\n")
 	for _, line := range slices.Compact(modules) {
 		module, dir, _ := strings.Cut(line, "\t")
 		var found []string
@@ -148,7 +149,7 @@ func notices() ([]byte, error) {
 			found = append(found, more...)
 		}
 		if len(found) == 0 {
-			return nil, fmt.Errorf("%s has no file with its licence", module)
+			return nil, fmt.Errorf("module %s has no license file", module)
 		}
 		for _, path := range found {
 			text, err := os.ReadFile(path)

@@ -40,7 +40,8 @@ func (s *Server) namedHosts(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		hosts := s.hosts.Load()
 		if hosts != nil && !public(r.URL.Path) && !weborigin.Named(r, *hosts) {
-			http.Error(w, "this address is for this machine alone: ask for localhost or 127.0.0.1, or add the name to console.hosts on the node", http.StatusMisdirectedRequest)
+			http.Error(w, "this address accepts only local host names; use localhost or 127.0.0.1, or add the host "+
+				"name to console.hosts on the node", http.StatusMisdirectedRequest)
 			return
 		}
 		next.ServeHTTP(w, r)

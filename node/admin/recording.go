@@ -37,14 +37,16 @@ func (s *Server) serveRecording(w http.ResponseWriter, r *http.Request) {
 	}
 	switch {
 	case s.strangers.Load() == nil && !(weborigin.Loopback(r.RemoteAddr) && weborigin.Direct(r)):
-		http.Error(w, "other machines get the recording only with a login or a token: set admin.token.file",
+		http.Error(w,
+			"remote clients must authenticate to download the flight recording; set admin.token.file on the node",
 			http.StatusForbidden)
 	case dir == nil:
-		http.Error(w, "this node records nothing: recorder.max.bytes is 0", http.StatusNotFound)
+		http.Error(w, "the flight recorder is disabled on this node: recorder.max.bytes is 0", http.StatusNotFound)
 	case err != nil || last < 0:
-		http.Error(w, "last is a length of time, such as 15m", http.StatusBadRequest)
+		http.Error(w, "the parameter last must be a duration, such as 15m", http.StatusBadRequest)
 	case !s.ring.saving.TryLock():
-		http.Error(w, "somebody else is saving the recording: try again soon", http.StatusTooManyRequests)
+		http.Error(w, "another download of the flight recording is in progress; try again later",
+			http.StatusTooManyRequests)
 	default:
 		defer s.ring.saving.Unlock()
 		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(saveMost))
@@ -53,7 +55,7 @@ func (s *Server) serveRecording(w http.ResponseWriter, r *http.Request) {
 		if err := archive.SaveOwn(out, *dir, last); err != nil && out.begun {
 			panic(http.ErrAbortHandler) // the client must not take half for all
 		} else if err != nil {
-			http.Error(w, "nothing is recorded: the node's log says why", http.StatusNotFound)
+			http.Error(w, "no flight recording is available; see the node's log for the reason", http.StatusNotFound)
 		}
 	}
 }

@@ -32,7 +32,7 @@ func (s *Server) waiting() string {
 	if ask := s.waits.Load(); ask != nil {
 		return (*ask)()
 	}
-	return "the node starts: it recovers its logs, or waits for a majority of the controllers"
+	return "the node is starting: recovering its logs, or waiting for a majority of the controllers"
 }
 
 // startPage is what people see of a node that starts.
@@ -53,7 +53,7 @@ const startScript = `setInterval(async () => {
     const next = new DOMParser().parseFromString(await answer.text(), "text/html").querySelector("main");
     if (next.textContent !== main.textContent) main.replaceWith(next);
   } catch {
-    main.textContent = "The node does not answer any more: its log says why.";
+    main.textContent = "The node has stopped responding. See its log for the reason.";
   }
 }, 2000);`
 
@@ -63,15 +63,17 @@ var startTemplate = template.Must(template.New("start").Parse(`<!doctype html>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <noscript><meta http-equiv="refresh" content="2"></noscript>
-<title>(!) {{with .Node}}Node {{.}}{{else}}The node{{end}} starts – Odradek</title>
+<title>(!) {{with .Node}}Node {{.}}{{else}}The node{{end}} is starting – Odradek</title>
 <style>` + startStyle + `</style>
 </head>
 <body>
 <main>
-<h1>{{with .Node}}Node {{.}}{{else}}The node{{end}} starts</h1>
+<h1>{{with .Node}}Node {{.}}{{else}}The node{{end}} is starting</h1>
 <p>{{.Waits}}.</p>
-<p>Controllers are started in any order. If they run, their logs say what they wait for, and a firewall may stand between.</p>
-<p><small>{{if not .Since.IsZero}}Since {{.Since.UTC.Format "15:04:05"}} UTC. {{end}}This page renews itself, and the console comes in its place.</small></p>
+<p>You can start the controllers in any order. If they are already running, check their logs and any firewall
+between the nodes.</p>
+<p><small>{{if not .Since.IsZero}}Since {{.Since.UTC.Format "15:04:05"}} UTC. {{end}}
+This page refreshes automatically and opens the console when the node is ready.</small></p>
 </main>
 <script>` + startScript + `</script>
 </body>
@@ -92,7 +94,7 @@ func hashOf(text string) string {
 
 // serveStart answers people. Who is at another machine, where clients log in, is not told which nodes there are; nor is a page elsewhere whose name points here.
 func (s *Server) serveStart(w http.ResponseWriter, r *http.Request) {
-	page := &startPage{Waits: "It recovers its logs, or waits for a majority of the controllers"}
+	page := &startPage{Waits: "The node is recovering its logs, or waiting for a majority of the controllers"}
 	near := weborigin.Loopback(r.RemoteAddr)
 	if known := s.start.Load(); known != nil && (near && weborigin.Direct(r) && weborigin.Named(r, nil) || !near && s.strangers.Load() == nil) {
 		page.Node, page.Since, page.Waits = strconv.Itoa(int(known.id)), known.since, upper(s.waiting())

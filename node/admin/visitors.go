@@ -117,8 +117,9 @@ func (s *Server) guarded(next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 		case private:
 			refuse(w, http.StatusUnauthorized,
-				"log in as a user who may DESCRIBE the cluster (HTTP basic), show a token (bearer, or as the password), "+
-					"or ask from the machine itself; /metrics has the numbers without names")
+				"authentication required: use HTTP basic authentication as a user with DESCRIBE permission on the "+
+					"cluster, send a token (as a bearer token or as the password), or connect from the node's own "+
+					"machine; without authentication, /metrics returns metrics without names")
 		case path == "/metrics":
 			nameless(w, r, next)
 		case path == "/readyz":
@@ -135,12 +136,12 @@ func (s *Server) judge(by *strangers, r *http.Request, user, password string) (s
 	host := access.Host(r.RemoteAddr)
 	switch {
 	case !by.mayTry(host):
-		return http.StatusTooManyRequests, "too many logins were refused: wait a minute"
+		return http.StatusTooManyRequests, "too many failed authentication attempts; try again in a minute"
 	case by.Token != nil && by.Token(password):
 		return http.StatusOK, ""
 	case visit == nil:
 		if by.Token != nil { // a wrong one counts while the node starts, too
-			by.note(host, user, errors.New("the token is wrong, or the node does not know its users yet"))
+			by.note(host, user, errors.New("invalid token, or the node has not loaded its users yet"))
 		}
 		return http.StatusServiceUnavailable, "not ready"
 	}

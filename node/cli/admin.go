@@ -29,8 +29,8 @@ func listenAdmin(ctx context.Context, cfg *config.Node, given *settings.Settings
 		return nil, nil
 	}
 	if _, _, err := net.SplitHostPort(cfg.AdminListener); err != nil {
-		return nil, UsageError{fmt.Errorf("admin.listener=%s: want HOST:PORT, such as 127.0.0.1:9644; nothing behind "+
-			"the equals sign turns it off", cfg.AdminListener)}
+		return nil, UsageError{fmt.Errorf("invalid admin.listener=%s; expected HOST:PORT, such as 127.0.0.1:9644, or "+
+			"an empty value to disable it", cfg.AdminListener)}
 	}
 	certificates, err := adminCertificates(given)
 	if err != nil {
@@ -46,8 +46,8 @@ func listenAdmin(ctx context.Context, cfg *config.Node, given *settings.Settings
 	}
 	adm, err := admin.ListenGuarded(cfg.AdminListener, certificates, guard)
 	if err != nil {
-		return nil, fmt.Errorf("admin.listener: %w (another node? choose a free address with --set "+
-			"admin.listener=HOST:PORT)", err)
+		return nil, fmt.Errorf("admin.listener: %w (another node may be using this address; choose a free one with "+
+			"--set admin.listener=HOST:PORT)", err)
 	}
 	go adm.Renew(ctx, log)
 	tellAdminOpen(log, adm, logins || token != "", certificates != nil)
@@ -61,7 +61,8 @@ func tellAdminOpen(log *slog.Logger, adm *admin.Server, guarded, encrypted bool)
 	case weborigin.Loopback(adm.Addr().String()):
 	case !guarded:
 		log.Warn("whoever reaches admin.listener reads all metrics and profiles; /readyz tells other machines yes or "+
-			"no alone", "hint", "admin.token.file=FILE asks them for a token, and with it /readyz says why")
+			"no alone", "hint",
+			"set admin.token.file=FILE to require a token; /readyz then gives details to clients that present it")
 	case !encrypted:
 		log.Warn("passwords and tokens for admin.listener cross the network as they are", "hint", "admin.ssl=true")
 	}
@@ -72,7 +73,8 @@ func adminCertificates(given *settings.Settings) (*secure.Certificates, error) {
 	own := given.Process("admin.ssl.keystore.location")
 	if given.Process("admin.ssl") != "true" {
 		if own != "" {
-			return nil, errors.New("admin.ssl.keystore.location is set, and protects nothing without admin.ssl=true")
+			return nil, errors.New("admin.ssl.keystore.location has no effect without admin.ssl=true; set " +
+				"admin.ssl=true or remove the key")
 		}
 		return nil, nil
 	}
@@ -91,7 +93,7 @@ func adminCertificates(given *settings.Settings) (*secure.Certificates, error) {
 		return nil, err
 	}
 	if !t.Keys.Set() {
-		return nil, errors.New("there is no certificate: set admin.ssl.keystore.location or ssl.keystore.location")
+		return nil, errors.New("no certificate is configured; set admin.ssl.keystore.location or ssl.keystore.location")
 	}
 	return secure.Read(&t)
 }
@@ -113,7 +115,8 @@ func readSecret(path string, least int) (string, error) {
 	text, err := properties.Decode(content)
 	if text = strings.TrimSpace(text); err != nil || len(text) < least || len(content) > security.TokenMax ||
 		strings.ContainsAny(text, "\r\n") {
-		return "", fmt.Errorf("%s must hold one line of %d to %d characters, such as that of openssl rand -hex 20",
+		return "", fmt.Errorf("%s must contain one line of %d to %d characters, such as the output of openssl rand "+
+			"-hex 20",
 			path, least, security.TokenMax)
 	}
 	return text, nil
@@ -133,7 +136,8 @@ func codeFlow(given *settings.Settings, door *runtime.Door) (*oauth.CodeFlow, er
 		return nil, nil
 	}
 	if door.Issuer == nil {
-		return nil, errors.New("console.oidc.client.id is set, and the clients' listener does not take OAUTHBEARER")
+		return nil, errors.New("console.oidc.client.id is set, but OAUTHBEARER is not enabled on the client " +
+			"listener; add it to sasl.enabled.mechanisms")
 	}
 	if path := given.Process("console.oidc.client.secret.file"); path != "" {
 		var err error

@@ -69,7 +69,7 @@ func attach(b *Beside, node *runtime.Node, adm *admin.Server, given *settings.Se
 		runtime.ErrVisitor): // it would try again and again
 		log.Warn("the lag of groups is not among the metrics: this node's own login is refused", "user", own.Login.User,
 			"listener", cfg.InterBroker,
-			"hint", "give sasl.jaas.config the password that the user has now, and start the node again")
+			"hint", "set the user's current password in sasl.jaas.config, then restart the node")
 	default:
 		groups, stop, err := b.Groups(own)
 		if err != nil {
@@ -90,7 +90,7 @@ func attach(b *Beside, node *runtime.Node, adm *admin.Server, given *settings.Se
 	door, ok := node.UsersDoor()
 	mode, off := consoleMode(given.Process("console.mode"), local, &door)
 	if !ok {
-		off = "this node is a controller alone: brokers have a console"
+		off = "this node is only a controller; open the console on a broker"
 	}
 	if off != "" {
 		adm.Console(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, off, http.StatusNotFound) }))
@@ -118,14 +118,16 @@ func attach(b *Beside, node *runtime.Node, adm *admin.Server, given *settings.Se
 
 // consoleMode is what a console may do, or why there is none.
 func consoleMode(mode string, local bool, door *runtime.Door) (allowed, off string) {
-	const elsewhere = "; odradek console --bootstrap HOST:PORT shows the same on your own machine"
+	const elsewhere = "; to run the console on your own machine, use odradek console --bootstrap HOST:PORT"
 	switch {
 	case mode == "off":
-		return "", "the console is off (console.mode)" + elsewhere
+		return "", "the console is disabled by console.mode=off" + elsewhere
 	case door.ByLeaf:
-		return "", "clients of this cluster log in by certificate, which a browser's user cannot do here" + elsewhere + " with --config client.properties"
+		return "", "this cluster authenticates clients by TLS certificate, which the node's console does not support" +
+			elsewhere + " with --config client.properties"
 	case mode == "" && !local: // else whoever may scrape metrics could read every record
-		return "", "there is no console here: this address can be reached from other machines. console.mode=read or console.mode=write allows it" + elsewhere
+		return "", "the console is disabled because other machines can reach this address; to enable it, set " +
+			"console.mode=read or console.mode=write" + elsewhere
 	case mode == "":
 		return "write", ""
 	}
@@ -136,17 +138,19 @@ func consoleMode(mode string, local bool, door *runtime.Door) (allowed, off stri
 func refusal(r *http.Request, node *runtime.Node, door *runtime.Door, local, asked bool) string {
 	const elsewhere = "use odradek console --bootstrap HOST:PORT --config client.properties on your own machine"
 	if local && !asked && !weborigin.Direct(r) {
-		return "a proxy passes this request on, and the console is for this machine alone: console.mode=read or console.mode=write on the node allows it"
+		return "this request came through a proxy, but the console accepts only local requests by default; to allow " +
+			"it, set console.mode=read or console.mode=write on the node"
 	}
 	if len(door.Mechanisms) == 0 {
 		return ""
 	}
 	if !local && r.TLS == nil {
-		return "passwords would cross the network as they are: " + elsewhere + ", or set admin.ssl=true"
+		return "passwords would be sent unencrypted: " + elsewhere + ", or set admin.ssl=true"
 	}
 	for acl := range node.Image().ACLs() {
 		if acl.Host != "*" { // the broker would see the host of this console, not the browser's
-			return fmt.Sprintf("an ACL of this cluster holds for the host %s alone, and the console stands between: %s", acl.Host, elsewhere)
+			return fmt.Sprintf("the cluster has an ACL for the host %s, and the broker cannot see your address "+
+				"through this console: %s", acl.Host, elsewhere)
 		}
 	}
 	return ""

@@ -51,28 +51,34 @@ func RunCluster(cmd *cobra.Command) *cobra.Command {
 	var data string
 	var set []string
 	help := cmd.RunE
-	cmd.Long = `Looks at a cluster; and with --nodes runs one: so many nodes as processes of this machine, on free ports of 127.0.0.1, with their data in DIR/n1, DIR/n2, …
-The first three are brokers and controllers, the others brokers. Once all serve, a line says where:
+	cmd.Long = `Manages a cluster with the subcommands below, or runs a local cluster with --nodes.
+
+A local cluster runs each node as a process on this machine, on free ports of 127.0.0.1, with the
+data in DIR/n1, DIR/n2 and so on. The first three nodes are brokers and controllers. The others are
+only brokers. When all nodes are ready, the command prints their addresses:
 
   bootstrap 127.0.0.1:19092,127.0.0.1:19093,127.0.0.1:19094
 
-The same ports and data serve again on the same --data. A node that dies is told of, and odradek cluster start starts it again. An interrupt ends all of them in order.`
+If you run the command again with the same --data, the cluster keeps its ports and data. If a node
+exits, the command reports it, and you can restart the node with "odradek cluster start". Ctrl-C
+shuts down all nodes gracefully.`
 	cmd.Example = `  odradek cluster --nodes 3
   odradek cluster --nodes 5 --data /tmp/five --set default.replication.factor=3
   odradek cluster status --bootstrap 127.0.0.1:19092`
 	cmd.AddCommand(clusterStart(), clusterStop())
-	cmd.Flags().IntVar(&nodes, "nodes", 0, "run a local cluster of so many nodes")
-	cmd.Flags().StringVar(&data, "data", clusterData, "directory of the local cluster")
-	cmd.Flags().StringArrayVar(&set, "set", nil, "configuration of each of its nodes, key=value; may be given again")
+	cmd.Flags().IntVar(&nodes, "nodes", 0, "run a local cluster with this number of nodes")
+	cmd.Flags().StringVar(&data, "data", clusterData, "data directory of the local cluster")
+	cmd.Flags().StringArrayVar(&set, "set", nil, "set a broker property on every node, as key=value (repeatable)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !cmd.Flags().Changed("nodes") {
 			if cmd.Flags().Changed("data") || cmd.Flags().Changed("set") {
-				return UsageError{errors.New("cluster: --data and --set are of a local cluster: say how many with --nodes")}
+				return UsageError{errors.New("cluster: --data and --set apply only to a local cluster; add --nodes N " +
+					"to run one")}
 			}
 			return help(cmd, args)
 		}
 		if nodes < 1 || nodes > nodesMax {
-			return UsageError{fmt.Errorf("--nodes %d: want 1 to %d", nodes, nodesMax)}
+			return UsageError{fmt.Errorf("invalid --nodes %d; expected a number from 1 to %d", nodes, nodesMax)}
 		}
 		if err := checkSet(set); err != nil {
 			return UsageError{err}
@@ -103,7 +109,8 @@ func checkSet(set []string) error {
 		switch key {
 		case "node.id", "broker.id", "process.roles", "listeners", "advertised.listeners", "controller.listener.names", "controller.quorum.voters", "log.dir", "log.dirs",
 			"metadata.log.dir", "admin.listener", "inter.broker.listener.name":
-			return fmt.Errorf("--set %s: each node of a local cluster has its own: use odradek serve", key)
+			return fmt.Errorf("--set %s is not allowed, because a local cluster sets this property for each node; to "+
+				"choose it yourself, run the nodes with odradek serve", key)
 		}
 	}
 	return nil
@@ -115,7 +122,8 @@ func planFor(data string, nodes int) (*plan, error) {
 	p, err := readPlan(path)
 	if err == nil {
 		if len(p.Nodes) != nodes {
-			return nil, UsageError{fmt.Errorf("--nodes %d: the cluster in %s has %d: say --nodes %d, or choose another --data", nodes, data, len(p.Nodes), len(p.Nodes))}
+			return nil, UsageError{fmt.Errorf("--nodes %d does not match the cluster in %s, which has %d nodes; use "+
+				"--nodes %d, or choose another --data", nodes, data, len(p.Nodes), len(p.Nodes))}
 		}
 		return p, nil
 	}

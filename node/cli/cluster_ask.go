@@ -28,7 +28,7 @@ const (
 )
 
 // errNoCluster is the outcome of asking in a directory whose cluster does not run.
-var errNoCluster = errors.New("no local cluster runs there")
+var errNoCluster = errors.New("no local cluster is running in this directory")
 
 // clusterAsk is what odradek cluster start and stop ask of the command that runs the cluster.
 type clusterAsk struct {
@@ -53,8 +53,8 @@ func lockCluster(data string) (*os.File, error) {
 	}
 	if system.HeldByAnother(dir) {
 		dir.Close()
-		return nil, fmt.Errorf("the cluster in %s runs already: odradek cluster start%s starts those of its nodes that have "+
-			"ended; for another cluster choose another --data", data, dataFlag(data))
+		return nil, fmt.Errorf("the cluster in %s is already running; to restart its stopped nodes, run odradek "+
+			"cluster start%s; for a second cluster, choose another --data", data, dataFlag(data))
 	}
 	return dir, nil
 }
@@ -78,7 +78,8 @@ func (c *clusterRun) listen(ctx context.Context) (stop func()) {
 			return func() { l.Close(); _ = os.Remove(filepath.Join(c.data, clusterSocket)) }
 		}
 	}
-	fmt.Fprintf(c.log, "odradek cluster start and stop cannot reach this cluster: %v\n", err)
+	fmt.Fprintf(c.log, "warning: odradek cluster start and odradek cluster stop will not work for this cluster: %v\n",
+		err)
 	return func() {}
 }
 
@@ -108,7 +109,7 @@ func (c *clusterRun) hear(ctx context.Context, l net.Listener) {
 func (c *clusterRun) do(ask *clusterAsk) clusterAnswer {
 	out := clusterAnswer{Processes: map[int]int{}}
 	if c.ending {
-		out.Error = "the cluster is being stopped"
+		out.Error = "the cluster is shutting down"
 		return out
 	}
 	for _, n := range c.plan.Nodes {
@@ -157,7 +158,7 @@ func askCluster(ctx context.Context, data string, ask clusterAsk) (out clusterAn
 		return out, err
 	}
 	if err := json.NewDecoder(io.LimitReader(nc, askBytes)).Decode(&out); err != nil {
-		return out, fmt.Errorf("the command that runs the cluster does not answer: %w", err)
+		return out, fmt.Errorf("the process that runs the local cluster did not respond: %w", err)
 	}
 	if out.Error != "" {
 		return out, errors.New(out.Error)

@@ -102,8 +102,8 @@ func runCluster(ctx context.Context, c *clusterRun) error {
 			stop() // a second signal ends this process at once, and the kernel the nodes
 			c.end()
 		case <-c.late:
-			fmt.Fprintf(c.log, "nodes are still there after %v: killed\n", killAfter)
-			c.failed = errors.Join(c.failed, errors.New("not every node stopped in order"))
+			fmt.Fprintf(c.log, "killed the nodes that were still running after %v\n", killAfter)
+			c.failed = errors.Join(c.failed, errors.New("some nodes did not shut down gracefully"))
 			c.signal(syscall.SIGKILL)
 		case n := <-c.exits:
 			c.hasEnded(n)
@@ -151,9 +151,10 @@ func (c *clusterRun) hasEnded(n *clusterNode) {
 		return
 	}
 	if killed(n.err) {
-		fmt.Fprintf(c.log, "node %d has ended: %s; its log is %s\n", n.ID, ending(n.err), n.log)
+		fmt.Fprintf(c.log, "node %d exited: %s; its log is %s\n", n.ID, ending(n.err), n.log)
 	} else {
-		fmt.Fprintf(c.log, "node %d has ended: %s; its log is %s, which ends with\n%s", n.ID, ending(n.err), n.log, tail(n.log))
+		fmt.Fprintf(c.log, "node %d exited: %s; its log is %s, which ends with:\n%s", n.ID, ending(n.err), n.log,
+			tail(n.log))
 	}
 	switch {
 	case c.ending:
@@ -169,7 +170,7 @@ func (c *clusterRun) outcome() error {
 	failed := c.failed
 	for _, n := range c.plan.Nodes {
 		if node := c.nodes[n.ID]; node != nil && !(node.wanted && node.err == nil) {
-			failed = errors.Join(failed, fmt.Errorf("node %d has ended: %s", n.ID, ending(node.err)))
+			failed = errors.Join(failed, fmt.Errorf("node %d exited: %s", n.ID, ending(node.err)))
 		}
 	}
 	return failed

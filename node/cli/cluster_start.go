@@ -48,16 +48,19 @@ func clusterStart() *cobra.Command {
 	var set []string
 	var within time.Duration
 	cmd := &cobra.Command{
-		Use: "start [NODE...]", Short: "Start nodes of a local cluster again",
-		Long: `Starts nodes of a local cluster that have ended, with their directory, id and ports: all of them, or those that are
-named. It returns when they serve. Where no odradek cluster --nodes runs the cluster any more, this command does: it
-ends them when it is interrupted.`,
+		Use: "start [NODE...]", Short: "Restart stopped nodes of a local cluster",
+		Long: `Starts the named nodes of a local cluster, or all stopped nodes, with their existing data, IDs and
+ports. The command returns when the nodes are ready.
+
+If "odradek cluster --nodes" is no longer running, this command runs the nodes in the foreground and
+stops them when you press Ctrl-C.`,
 		Example: `  odradek cluster start 3
   odradek cluster start --data /tmp/five`,
 	}
-	cmd.Flags().StringVar(&data, "data", clusterData, "directory of the local cluster")
-	cmd.Flags().StringArrayVar(&set, "set", nil, "configuration of its nodes, key=value, where none of them runs; may be given again")
-	cmd.Flags().DurationVar(&within, "timeout", time.Minute, "how long they may take to serve")
+	cmd.Flags().StringVar(&data, "data", clusterData, "data directory of the local cluster")
+	cmd.Flags().StringArrayVar(&set, "set", nil,
+		"set a broker property on every node, as key=value (repeatable); applies only if the cluster is not running")
+	cmd.Flags().DurationVar(&within, "timeout", time.Minute, "time to wait for the nodes to become ready")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		c, err := clusterCalled(cmd, data, args)
 		if err != nil {
@@ -74,7 +77,8 @@ ends them when it is interrupted.`,
 			return err
 		}
 		if len(set) > 0 {
-			fmt.Fprintln(cmd.ErrOrStderr(), "--set has no effect: the cluster runs with its own")
+			fmt.Fprintln(cmd.ErrOrStderr(),
+				"--set is ignored, because the cluster is already running with its own settings")
 		}
 		return c.awaitStarted(cmd.Context(), answer, within)
 	}
@@ -85,12 +89,12 @@ func clusterStop() *cobra.Command {
 	var data string
 	cmd := &cobra.Command{
 		Use: "stop [NODE...]", Short: "Stop nodes of a local cluster",
-		Long: `Stops nodes of a local cluster in order: all of them, or those that are named. odradek cluster start starts them
-again.`,
+		Long: `Gracefully shuts down the named nodes of a local cluster, or all nodes. To restart them, run
+"odradek cluster start".`,
 		Example: `  odradek cluster stop 3
   odradek cluster stop --data /tmp/five`,
 	}
-	cmd.Flags().StringVar(&data, "data", clusterData, "directory of the local cluster")
+	cmd.Flags().StringVar(&data, "data", clusterData, "data directory of the local cluster")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		c, err := clusterCalled(cmd, data, args)
 		if err != nil {
@@ -98,7 +102,7 @@ again.`,
 		}
 		answer, err := askCluster(cmd.Context(), data, clusterAsk{Do: "stop", Nodes: c.nodes})
 		if errors.Is(err, errNoCluster) {
-			return fmt.Errorf("no node runs of the cluster in %s", data)
+			return fmt.Errorf("the cluster in %s is not running", data)
 		}
 		if err != nil {
 			return err
@@ -111,12 +115,13 @@ again.`,
 // clusterCalled reads which nodes of which cluster are meant.
 func clusterCalled(cmd *cobra.Command, data string, args []string) (*clusterCall, error) {
 	if strings.TrimSpace(data) == "" {
-		return nil, UsageError{errors.New("--data is empty: give it a value, or leave it out (is a variable of your script not set?)")}
+		return nil, UsageError{errors.New("--data is empty; give it a value or omit it (check for an unset shell " +
+			"variable)")}
 	}
 	p, err := readPlan(filepath.Join(data, clusterFile))
 	if errors.Is(err, os.ErrNotExist) {
-		return nil, fmt.Errorf("there is no local cluster in %s: odradek cluster --nodes 3 makes one, and --data names "+
-			"the directory of one that is elsewhere", data)
+		return nil, fmt.Errorf("there is no local cluster in %s; create one with odradek cluster --nodes 3, or point "+
+			"--data to an existing one", data)
 	}
 	if err != nil {
 		return nil, err
@@ -126,7 +131,8 @@ func clusterCalled(cmd *cobra.Command, data string, args []string) (*clusterCall
 		for text := range strings.SplitSeq(arg, ",") {
 			id, err := strconv.Atoi(strings.TrimPrefix(strings.ToLower(strings.TrimSpace(text)), "n"))
 			if err != nil || !slices.ContainsFunc(p.Nodes, func(n planNode) bool { return n.ID == id }) {
-				return nil, UsageError{fmt.Errorf("%q is no node of the cluster in %s: want a number from 1 to %d", text, data,
+				return nil, UsageError{fmt.Errorf("%q is not a node of the cluster in %s; expected a number from "+
+					"1 to %d", text, data,
 					len(p.Nodes))}
 			}
 			c.nodes = append(c.nodes, id)
@@ -150,10 +156,10 @@ func (c *clusterCall) runAlone(set []string) error {
 	if err != nil {
 		return err
 	}
-	c.say("no other command runs the cluster in %s: this one does, until it is interrupted", c.data)
+	c.say("the cluster in %s was not running; running it in the foreground until you press Ctrl-C", c.data)
 	if voters := min(len(c.plan.Nodes), votersMax); c.voters() <= voters/2 {
-		c.say("it waits for a majority of the controllers, %d of %d: odradek cluster start%s, in another terminal, starts the "+
-			"other nodes", voters/2+1, voters, dataFlag(c.data))
+		c.say("waiting for a majority of the controllers (%d of %d); to start the other nodes, run odradek cluster "+
+			"start%s in another terminal", voters/2+1, voters, dataFlag(c.data))
 	}
 	return runCluster(c.cmd.Context(), &clusterRun{plan: c.plan, only: c.nodes, data: c.data, set: set,
 		command: []string{exe, "serve"}, out: c.cmd.OutOrStdout(), log: c.cmd.ErrOrStderr()})
@@ -174,7 +180,7 @@ func (c *clusterCall) awaitStarted(ctx context.Context, answer clusterAnswer, wi
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	if len(answer.Processes) == 0 && !c.named {
-		c.say("all nodes run already")
+		c.say("all nodes are already running")
 	}
 	client := http.Client{Timeout: time.Second}
 	until := time.Now().Add(within)
@@ -182,7 +188,7 @@ func (c *clusterCall) awaitStarted(ctx context.Context, answer clusterAnswer, wi
 		process, started := answer.Processes[n.ID]
 		if !started {
 			if c.named && slices.Contains(answer.Already, n.ID) {
-				c.say("node %d runs already", n.ID)
+				c.say("node %d is already running", n.ID)
 			}
 			continue
 		}
@@ -190,15 +196,18 @@ func (c *clusterCall) awaitStarted(ctx context.Context, answer clusterAnswer, wi
 		for !nodeReady(ctx, &client, n.Admin) {
 			switch {
 			case ctx.Err() != nil:
-				return fmt.Errorf("interrupted: node %d starts, and does not serve yet", n.ID)
+				return fmt.Errorf("interrupted: node %d is starting, but is not ready yet", n.ID)
 			case !system.Runs(process):
-				return fmt.Errorf("node %d has ended again; its log is %s, which ends with\n%s", n.ID, log, tail(log))
+				return fmt.Errorf("node %d exited during startup; its log is %s, which ends with:\n%s", n.ID, log,
+					tail(log))
 			case time.Now().After(until):
-				return fmt.Errorf("node %d runs, and does not serve after %v: %s", n.ID, within, whyNot(ctx, &client, n.Admin))
+				return fmt.Errorf("node %d is running, but is not ready after %v: %s", n.ID, within, whyNot(ctx,
+					&client, n.Admin))
 			}
 			time.Sleep(readyEvery)
 		}
-		c.say("node %d serves: process %d, clients 127.0.0.1:%d, admin http://127.0.0.1:%d, log %s", n.ID, process, n.Broker, n.Admin, log)
+		c.say("node %d is ready: process %d, clients 127.0.0.1:%d, admin http://127.0.0.1:%d, log %s", n.ID, process,
+			n.Broker, n.Admin, log)
 	}
 	return nil
 }
@@ -233,13 +242,13 @@ func (c *clusterCall) awaitStopped(ctx context.Context, answer clusterAnswer) er
 		process, told := answer.Processes[id]
 		if !told {
 			if c.named {
-				c.say("node %d does not run", id)
+				c.say("node %d is not running", id)
 			}
 			continue
 		}
 		for system.Runs(process) {
 			if ctx.Err() != nil || time.Now().After(until) {
-				return fmt.Errorf("node %d was told to end, and still runs as process %d", id, process)
+				return fmt.Errorf("node %d was asked to stop, but is still running as process %d", id, process)
 			}
 			time.Sleep(readyEvery)
 		}

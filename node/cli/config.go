@@ -27,9 +27,12 @@ func ConfigShow() *cobra.Command {
 	var output string
 	cmd := &cobra.Command{
 		Use:   "show",
-		Short: "Show the configuration that serve would run with",
-		Long: `Shows every configuration key of a node and the value that serve would run with, given the same flags and environment. It does not ask a node: what a running
-one was told by kafka-configs is in DescribeConfigs. Passwords are not shown.`,
+		Short: "Show the static configuration that a node would start with",
+		Long: `Prints every broker property with the value that "odradek serve" would use, given the same flags and
+environment. Passwords are hidden.
+
+The command does not connect to a node. To see the values of a running broker, including dynamic
+configuration, use "odradek config describe".`,
 		Example: `  odradek config show
   odradek config show --origin --config /etc/kafka/server.properties
   KAFKA_NUM_PARTITIONS=6 odradek config show --given --origin`,
@@ -52,9 +55,9 @@ one was told by kafka-configs is in DescribeConfigs. Passwords are not shown.`,
 		},
 	}
 	f.add(cmd)
-	cmd.Flags().BoolVar(&origin, "origin", false, "say where each value comes from")
-	cmd.Flags().BoolVar(&given, "given", false, "only what was given somewhere")
-	cmd.Flags().StringVarP(&output, "output", "o", "", "json")
+	cmd.Flags().BoolVar(&origin, "origin", false, "show the source of each value")
+	cmd.Flags().BoolVar(&given, "given", false, "show only the properties that you have set")
+	cmd.Flags().StringVarP(&output, "output", "o", "", "output format: json (default: text)")
 	return cmd
 }
 

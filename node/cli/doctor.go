@@ -19,7 +19,7 @@ import (
 // findings are the outcome of odradek doctor where something is wrong.
 type findings int
 
-func (f findings) Error() string { return fmt.Sprintf("%d findings", int(f)) }
+func (f findings) Error() string { return fmt.Sprintf("failed checks: %d", int(f)) }
 
 // ExitCode is that of odradek cluster health for a cluster that is not healthy.
 func (f findings) ExitCode() int { return 10 }
@@ -36,14 +36,21 @@ type doctorFlags struct {
 func Doctor() *cobra.Command {
 	var f doctorFlags
 	cmd := &cobra.Command{
-		Use: "doctor [SERVER.PROPERTIES]", Short: "Look for what makes trouble on this machine, or keeps it out of a cluster, and say what to type",
-		Long: `Looks at this machine with the configuration that serve would run with: open files, clock, file systems, space, the time of an fsync, mappings, the addresses that clients are told,
-certificates, listeners without a login, replicas. It changes nothing, and connects to this node's own addresses alone. Exit code 10: there is a finding; each has a line to type.
+		Use:   "doctor [SERVER.PROPERTIES]",
+		Short: "Check this machine and its configuration for problems, and suggest fixes",
+		Long: `Checks this machine with the configuration that "odradek serve" would use: the limit on open files,
+the clock, file systems, free disk space, fsync latency, memory mappings, advertised addresses,
+certificates, listeners without authentication, and the replication factor. The command changes
+nothing and connects only to this node's own addresses. For each failed check, it suggests a command
+or a setting.
 
-With --join it compares that configuration and its log directories with a cluster that runs, of Apache Kafka's nodes or ours, and says what stands in the way of this node's taking part
-there: levels of features, groups that this release does not coordinate, voters, internal topics, keys that are refused, replicas that are behind. It asks that broker and those that it
-names, and changes nothing. Exit code 0: nothing stands in the way; 10: something does; 3: the broker does not answer. The file of the node is the argument then, and --config beside it a
-client.properties, if the cluster wants TLS or a login.`,
+With --join, the command checks whether this node can join a running Kafka or Odradek cluster. It
+compares feature versions, group types, quorum voters, internal topics, properties and log
+directories, and looks for replicas that are out of sync. It connects to the given broker and to the
+cluster's other nodes, and changes nothing. Pass the node's server.properties as the argument. If
+the cluster needs TLS or SASL, also pass a client.properties with --config.
+
+The exit code is 0 if all checks pass, 10 if a check fails, and 3 if the broker does not respond.`,
 		Example: `  odradek doctor --config /etc/odradek/server.properties
   odradek doctor -o json
   odradek doctor --join kafka-1:9092 /etc/kafka/server.properties
@@ -51,7 +58,7 @@ client.properties, if the cluster wants TLS or a login.`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if f.output != "" && f.output != "json" {
-				return UsageError{fmt.Errorf("-o %s: only json, or nothing for text", f.output)}
+				return UsageError{fmt.Errorf("invalid output format -o %s; use -o json, or omit -o for text", f.output)}
 			}
 			if err := f.files(cmd, args); err != nil {
 				return UsageError{err}
@@ -66,13 +73,15 @@ client.properties, if the cluster wants TLS or a login.`,
 	f.add(cmd)
 	_ = cmd.Flags().MarkHidden("add-scram")
 	flags := cmd.Flags()
-	flags.Lookup("config").Usage = "a server.properties, as Kafka's; with --join and that as the argument, a client.properties"
-	flags.StringVarP(&f.output, "output", "o", "", "json")
-	flags.StringVar(&f.join, "join", "", "a broker of the running cluster that this node is to join: HOST:PORT")
-	flags.StringArrayVarP(&f.client.Set, "client", "X", nil, "with --join: a client's configuration, key=value, such as "+
-		"security.protocol=SSL; may be given again")
-	flags.StringVar(&f.client.PasswordFile, "password-file", "", "with --join: a file with the password of sasl.username")
-	flags.DurationVar(&f.client.Timeout, "timeout", joinTimeout, "with --join: how long a broker may take to answer")
+	flags.Lookup("config").Usage = "path of the node's server.properties; with --join and a file argument, path of a " +
+		"client.properties"
+	flags.StringVarP(&f.output, "output", "o", "", "output format: json (default: text)")
+	flags.StringVar(&f.join, "join", "", "check whether this node can join the cluster of the broker at HOST:PORT")
+	flags.StringArrayVarP(&f.client.Set, "client", "X", nil,
+		"with --join: set a client property, as key=value, such as security.protocol=SSL (repeatable)")
+	flags.StringVar(&f.client.PasswordFile, "password-file", "",
+		"with --join: file that contains the password of sasl.username")
+	flags.DurationVar(&f.client.Timeout, "timeout", joinTimeout, "with --join: time to wait for a broker's response")
 	return cmd
 }
 
@@ -84,12 +93,12 @@ const joinTimeout = 5 * time.Second
 func (f *doctorFlags) files(cmd *cobra.Command, args []string) error {
 	if f.join == "" {
 		if cmd.Flags().Changed("join") {
-			return errors.New("--join is empty: name a broker of the running cluster, HOST:PORT (is a variable of your " +
-				"script not set?)")
+			return errors.New("--join is empty; give the HOST:PORT of a broker in the running cluster (check for an " +
+				"unset shell variable)")
 		}
 		for _, name := range []string{"client", "password-file", "timeout"} {
 			if cmd.Flags().Changed(name) {
-				return fmt.Errorf("--%s is for --join HOST:PORT", name)
+				return fmt.Errorf("--%s applies only with --join HOST:PORT", name)
 			}
 		}
 	}
@@ -97,7 +106,7 @@ func (f *doctorFlags) files(cmd *cobra.Command, args []string) error {
 		return nil
 	}
 	if f.config != "" && f.join == "" {
-		return fmt.Errorf("doctor %s --config %s: one of them", args[0], f.config)
+		return fmt.Errorf("two configuration files were given, %s and --config %s; specify only one", args[0], f.config)
 	}
 	f.client.File, f.config = f.config, args[0]
 	return nil
@@ -113,7 +122,7 @@ func (f *doctorFlags) look(cmd *cobra.Command) ([]doctor.Finding, error) {
 		return doctor.Look(&doctor.Patient{Config: cfg, Entries: given.Entries()}), nil
 	}
 	if _, _, err := net.SplitHostPort(f.join); err != nil {
-		return nil, UsageError{fmt.Errorf("--join %s: want HOST:PORT, such as kafka-1:9092", f.join)}
+		return nil, UsageError{fmt.Errorf("invalid --join %s; expected HOST:PORT, such as kafka-1:9092", f.join)}
 	}
 	given, err := settings.Gather(settings.Sources{File: f.config, Environ: os.Environ(), Set: f.set})
 	if err != nil {
@@ -121,8 +130,8 @@ func (f *doctorFlags) look(cmd *cobra.Command) ([]doctor.Finding, error) {
 	}
 	for _, key := range []string{"bootstrap.servers", "security.protocol"} {
 		if origin := given.Origin(key); origin != "" {
-			return nil, UsageError{fmt.Errorf("%s: %s is a client's: the node's server.properties is the argument, and "+
-				"--config beside it the client's file", origin, key)}
+			return nil, UsageError{fmt.Errorf("%s: %s is a client property; pass the node's server.properties as the "+
+				"argument, and the client's file with --config", origin, key)}
 		}
 	}
 	client, err := join.NewClient(f.client)
@@ -169,9 +178,9 @@ func report(out io.Writer, list []doctor.Finding, asJSON bool) error {
 	} else {
 		for _, f := range list {
 			if f.Well {
-				fmt.Fprintf(out, "well   %-12s %s\n", f.Check, f.Found)
+				fmt.Fprintf(out, "ok     %-12s %s\n", f.Check, f.Found)
 			} else {
-				fmt.Fprintf(out, "WRONG  %-12s %s\n", f.Check, f.Found)
+				fmt.Fprintf(out, "FAIL   %-12s %s\n", f.Check, f.Found)
 			}
 			if f.Do != "" {
 				fmt.Fprintf(out, "       %-12s $ %s\n", "", f.Do)

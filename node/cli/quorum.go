@@ -27,20 +27,23 @@ type quorumFlags struct {
 func (f *quorumFlags) add(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.BoolVar(&f.standalone, "standalone", false,
-		"with new directories: be the first voter of a dynamic quorum, unless a bootstrap server knows of one")
+		"with empty log directories: start a dynamic quorum as its first voter, unless a bootstrap server reports an "+
+			"existing quorum")
 	flags.StringVar(&f.initial, "initial-controllers", "",
-		"with new directories: the first voters of a dynamic quorum, as ID@HOST:PORT:DIRECTORY-ID,…; the same on each")
+		"with empty log directories: initial voters of a dynamic quorum, as ID@HOST:PORT:DIRECTORY-ID,…; use the "+
+			"same list on each voter")
 	flags.BoolVar(&f.joins, "no-initial-controllers", false,
-		"with new directories: join an existing quorum, and never start a new one")
+		"with empty log directories: join an existing quorum, and never start a new one")
 	flags.StringVar(&f.first, "first-voter", "",
-		"with new directories: the node of this id begins the quorum, unless a bootstrap server knows of one")
+		"with empty log directories: ID of the node that starts the quorum, unless a bootstrap server reports an "+
+			"existing quorum")
 	flags.BoolVar(&f.replace, "replace", false,
-		"with new directories, for a lost disk: vote for nobody until the metadata are copied")
-	flags.BoolVar(&f.leave, "leave-quorum", false, "at a clean stop, have this node removed from the voters first")
+		"with empty log directories after a disk loss: do not vote until the metadata is copied")
+	flags.BoolVar(&f.leave, "leave-quorum", false, "remove this controller from the quorum during graceful shutdown")
 	flags.BoolVar(&f.acceptLoss, "accept-data-loss", false,
-		"after a restore or a lost disk: vote, lead and truncate even if committed data is lost")
+		"after a restore or a disk loss: vote, lead and truncate even if that loses committed data")
 	flags.BoolVar(&f.discard, "discard-metadata", false,
-		"after a metadata-conflict: set this node's metadata log aside and copy the cluster's")
+		"after a metadata-conflict log event: set this node's metadata log aside and copy the cluster's metadata")
 }
 
 // options checks the flags against the node that they are for.
@@ -51,22 +54,22 @@ func (f *quorumFlags) options(cfg *config.Node) (q runtime.Quorum, err error) {
 		func(is bool) bool { return !is })
 	switch {
 	case len(given) > 1:
-		return q, errors.New("--standalone, --initial-controllers, --first-voter and --replace each say how new " +
-			"directories begin: give one of them")
+		return q, errors.New("--standalone, --initial-controllers, --first-voter and --replace are mutually " +
+			"exclusive; specify only one")
 	case f.joins && (f.standalone || f.initial != "" || f.first != ""):
 		return q, errors.New("--no-initial-controllers joins an existing quorum: remove it, or remove " +
 			"--standalone, --initial-controllers and --first-voter")
 	case f.joins && !cfg.Quorum.Static && len(cfg.Quorum.Bootstrap) == 0:
 		return q, errors.New("--no-initial-controllers needs a quorum to join: set controller.quorum.bootstrap.servers")
 	case (f.standalone || f.initial != "") && !cfg.Controller:
-		return q, errors.New("--standalone and --initial-controllers are for voters, and this node is no controller " +
-			"by process.roles")
+		return q, errors.New("--standalone and --initial-controllers apply only to controllers, but process.roles " +
+			"does not include controller")
 	case f.initial != "":
 		q.Initial, err = parseInitial(f.initial, cfg)
 	case f.first != "":
 		id, bad := strconv.ParseUint(strings.TrimSpace(f.first), 10, 31)
 		if bad != nil {
-			return q, fmt.Errorf("--first-voter is %q: want the node.id of a controller", f.first)
+			return q, fmt.Errorf("invalid --first-voter %q; expected the node.id of a controller", f.first)
 		}
 		q.First = cfg.Controller && record.NodeID(id) == cfg.NodeID
 		// DNS may list only this node just now. It still must not begin a quorum in the first voter's place.
@@ -86,24 +89,25 @@ func parseInitial(text string, cfg *config.Node) (voters []image.Voter, err erro
 		}
 		v, ok := parseVoter(part, cfg.ControllersListener())
 		if !ok {
-			return nil, fmt.Errorf("--initial-controllers: %q is not ID@HOST:PORT:DIRECTORY-ID, such as "+
-				"1@node-1:9093:JEXY6aqzQY-32P5TStzaFg", part)
+			return nil, fmt.Errorf("--initial-controllers: invalid entry %q; expected ID@HOST:PORT:DIRECTORY-ID, "+
+				"such as 1@node-1:9093:JEXY6aqzQY-32P5TStzaFg", part)
 		}
 		if slices.ContainsFunc(voters, func(o image.Voter) bool {
 			return o.ID == v.ID ||
 				o.DirectoryID == v.DirectoryID
 		}) {
-			return nil, fmt.Errorf("--initial-controllers: %s has the id or the directory of another entry", part)
+			return nil, fmt.Errorf("--initial-controllers: %s has the same node ID or directory ID as another entry",
+				part)
 		}
 		voters = append(voters, v)
 	}
 	if len(voters) > initialMax {
-		return nil, fmt.Errorf("--initial-controllers names %d voters: a quorum has %d at most", len(voters),
+		return nil, fmt.Errorf("--initial-controllers lists %d voters, but a quorum can have at most %d", len(voters),
 			initialMax)
 	}
 	if !slices.ContainsFunc(voters, func(v image.Voter) bool { return v.ID == cfg.NodeID }) {
-		return nil, fmt.Errorf("--initial-controllers does not name node %d: one that is added later needs only "+
-			"controller.quorum.bootstrap.servers", cfg.NodeID)
+		return nil, fmt.Errorf("--initial-controllers does not list node %d; to add this node to the quorum later, "+
+			"omit the flag and set controller.quorum.bootstrap.servers", cfg.NodeID)
 	}
 	return voters, nil
 }

@@ -16,13 +16,17 @@ import (
 // Recover returns the command `odradek recover`.
 func Recover() *cobra.Command {
 	return &cobra.Command{
-		Use: "recover DIR...", Short: "Finish what a loss of power interrupted, for Apache Kafka to go on",
-		Long: `Writes into the logs of log directories what a loss of power has left in their journal alone. serve does so by itself: this is for who wants to start Apache Kafka on them instead,
-which removes the journal and does not read it. A node that was only killed needs nothing of the kind.`,
+		Use: "recover DIR...", Short: "Replay the journal after a power loss, before you roll back to Apache Kafka",
+		Long: `Writes records that exist only in the write-ahead journal into the partition logs. After a power
+loss, run this command before you start Apache Kafka on the log directories, because Kafka deletes
+the journal without reading it.
+
+You do not need this command to restart Odradek, which replays the journal at startup, or if only
+the process was killed.`,
 		Example: "  odradek recover /var/lib/odradek/data",
 		RunE: func(cmd *cobra.Command, dirs []string) error {
 			if len(dirs) == 0 {
-				return UsageError{errors.New("recover: which log directories? odradek recover --help has an example")}
+				return UsageError{errors.New("recover needs at least one log directory; see odradek recover --help")}
 			}
 			if err := system.KeepsLogs(); err != nil {
 				return err
@@ -38,13 +42,13 @@ func recoverDirs(out io.Writer, paths []string) error {
 	for _, path := range paths {
 		dir := segment.OpenDir(osfs.New(path), 0)
 		if _, err := dir.ReadProperties(); errors.Is(err, vfs.ErrNotExist) {
-			return fmt.Errorf("%s: this is no log directory: it has no meta.properties", path)
+			return fmt.Errorf("%s is not a log directory: it has no meta.properties", path)
 		} else if err != nil {
 			return fmt.Errorf("%s: %w", path, err)
 		}
 		lock, err := dir.Lock()
 		if errors.Is(err, vfs.ErrLocked) {
-			return fmt.Errorf("%s: a broker runs on it: stop that first", path)
+			return fmt.Errorf("%s is in use by a running broker; stop the broker first", path)
 		} else if err != nil {
 			return fmt.Errorf("%s: %w", path, err)
 		}

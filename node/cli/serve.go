@@ -47,21 +47,23 @@ type serveFlags struct {
 }
 
 func (f *serveFlags) add(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.data, "data", "odradek-data", "directory of the data, if log.dirs is not set")
-	cmd.Flags().StringVar(&f.config, "config", "", "a server.properties, as Kafka's")
-	cmd.Flags().StringVar(&f.cluster, "cluster-id", "", "cluster of directories that are new, as CLUSTER_ID; several nodes need the same")
-	cmd.Flags().StringArrayVar(&f.users, "add-scram", nil, "a user that a new cluster begins with, as SCRAM-SHA-512=[name=admin,password=…]; also in the file that ODRADEK_ADD_SCRAM_FILE names")
-	cmd.Flags().StringArrayVar(&f.set, "set", nil, "configuration, key=value; may be given again")
+	cmd.Flags().StringVar(&f.data, "data", "odradek-data", "data directory, if log.dirs is not set")
+	cmd.Flags().StringVar(&f.config, "config", "", "path of a server.properties file in Kafka's format")
+	cmd.Flags().StringVar(&f.cluster, "cluster-id", "",
+		"cluster ID for empty log directories; all nodes of a cluster need the same ID (default: $CLUSTER_ID)")
+	cmd.Flags().StringArrayVar(&f.users, "add-scram", nil, "initial SCRAM user of a new cluster, as "+
+		"SCRAM-SHA-512=[name=admin,password=…]; you can also list users in the file named by $ODRADEK_ADD_SCRAM_FILE")
+	cmd.Flags().StringArrayVar(&f.set, "set", nil, "set a broker property, as key=value (repeatable)")
 	cmd.PreRunE = func(cmd *cobra.Command, args []string) error { // else a node without its configuration would be open
 		for _, name := range []string{"config", "data", "cluster-id"} {
 			if flag := cmd.Flags().Lookup(name); flag.Changed && strings.TrimSpace(flag.Value.String()) == "" {
-				return UsageError{fmt.Errorf("--%s is empty: give it a value, or leave it out (is a variable of your "+
-					"script not set?)", name)}
+				return UsageError{fmt.Errorf("--%s is empty; give it a value or omit it (check for an unset shell "+
+					"variable)", name)}
 			}
 		}
 		if len(args) > 0 && strings.TrimSpace(args[0]) == "" {
-			return UsageError{errors.New("the name of the configuration file is empty: is a variable of your script " +
-				"not set?")}
+			return UsageError{errors.New("the name of the configuration file is empty (check for an unset shell " +
+				"variable)")}
 		}
 		return nil
 	}
@@ -72,22 +74,29 @@ func Serve(beside Beside) *cobra.Command {
 	f := serveFlags{beside: beside}
 	cmd := &cobra.Command{
 		Use:   "serve [SERVER.PROPERTIES]",
-		Short: "Run a node: broker and controller in one",
-		Long: `Runs a node: broker and controller in one, with its data in ./odradek-data, listening on 127.0.0.1:9092.
-No configuration and no format step are needed. Kafka's own keys are given in a server.properties (--config), in KAFKA_* variables (KAFKA_NUM_PARTITIONS
-for num.partitions) and with --set; of a key that is given twice the last of these counts. What came from where: odradek config show --origin.
-An acknowledged record is on the disk: flush.messages is 1 unless you say otherwise.`,
+		Short: "Run a node as a broker, a controller or both",
+		Long: `Runs a node. By default, the node is both broker and controller, stores its data in ./odradek-data
+and listens on 127.0.0.1:9092. You need no configuration and no format step.
+
+You can set Kafka's broker properties in a server.properties file (--config), in KAFKA_* environment
+variables (KAFKA_NUM_PARTITIONS for num.partitions) and with --set. Each source overrides the
+previous one. To see the source of each value, run "odradek config show --origin".
+
+By default (flush.messages=1), the broker syncs each record to disk before it acknowledges it.`,
 		Example: `  odradek serve
-  odradek serve --data /var/lib/odradek --set listeners=PLAINTEXT://0.0.0.0:9092 --set num.partitions=6
+  odradek serve --data /var/lib/odradek --set listeners=PLAINTEXT://0.0.0.0:9092 \
+    --set num.partitions=6
   odradek serve --config /etc/kafka/server.properties
-  odradek serve --set node.id=2 --set controller.quorum.voters=1@a:9093,2@b:9093,3@c:9093 --set controller.listener.names=CONTROLLER \
+  odradek serve --set node.id=2 --set controller.quorum.voters=1@a:9093,2@b:9093,3@c:9093 \
+    --set controller.listener.names=CONTROLLER \
     --set listeners=PLAINTEXT://b:9092,CONTROLLER://b:9093 --cluster-id 4L6g3nShT-eMCtK--X86sw
-  odradek serve --set log.flush.interval.messages=10000     # Kafka's relaxed durability`,
+  odradek serve --set log.flush.interval.messages=10000    # acknowledge without fsync, like Kafka`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 { // as with kafka-server-start
 				if f.config != "" {
-					return UsageError{fmt.Errorf("serve %s --config %s: one of them", args[0], f.config)}
+					return UsageError{fmt.Errorf("two configuration files were given, %s and --config %s; specify "+
+						"only one", args[0], f.config)}
 				}
 				f.config = args[0]
 			}
@@ -200,7 +209,7 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 		log.Info("stopped")
 		return nil
 	case reason := <-node.Halted():
-		return errors.New("the node gave itself up: " + reason)
+		return errors.New("the node stopped because of a fatal error: " + reason)
 	}
 }
 
@@ -234,7 +243,7 @@ func openDirs(ctx context.Context, o *runtime.Options, dirs []string, log *slog.
 		}
 		for j := range seen {
 			if os.SameFile(seen[j], info) {
-				return fmt.Errorf("log.dirs: %s and %s are the same directory: name it once", o.Paths[j], dir)
+				return fmt.Errorf("log.dirs: %s and %s are the same directory; list it only once", o.Paths[j], dir)
 			}
 		}
 		cache := filecache.New(reserve.New(ctx, fs, i == 0, log), limits)
@@ -280,7 +289,8 @@ func banner(out io.Writer, node *runtime.Node, cfg *config.Node, adm *admin.Serv
 	clients, controllers := listening(node, cfg)
 	durability := "durable: acks=1 and acks=all wait for fsync (flush.messages=1, group commit)"
 	if !cfg.Topic.Durable() {
-		durability = fmt.Sprintf("relaxed: records are acknowledged before fsync (flush.messages=%d)", cfg.Topic.FlushMessages)
+		durability = fmt.Sprintf("no fsync: records are acknowledged before they are synced to disk "+
+			"(flush.messages=%d)", cfg.Topic.FlushMessages)
 	}
 	text := []byte("Odradek is ready\n") // in one piece: the node serves already, and may log
 	line := func(what, is string) {

@@ -89,7 +89,8 @@ func TestServe(t *testing.T) {
 	}
 	wantRefused(t, flagsFor(data, "node.id=3"), data, "node 1", "node.id=1")
 	end, out = serving(t, flagsFor(data, "log.flush.interval.messages=500"))
-	if !strings.Contains(out.String(), "relaxed: records are acknowledged before fsync (flush.messages=500)") {
+	if !strings.Contains(out.String(),
+		"no fsync: records are acknowledged before they are synced to disk (flush.messages=500)") {
 		t.Errorf("the banner hides what an acknowledgement means:\n%s", out)
 	}
 	if err := end(); err != nil {

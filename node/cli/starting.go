@@ -22,5 +22,5 @@ func (s *starting) text() string {
 	if waits := s.waits.Load(); waits != nil {
 		return (*waits)()
 	}
-	return "the node starts"
+	return "the node is starting"
 }

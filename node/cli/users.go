@@ -34,7 +34,7 @@ func firstUsers(given []string, cfg *config.Node, log *slog.Logger) (
 		return nil, nil
 	case hasMetadata(cfg.Directories()[0]):
 		log.Info("users for a new cluster are passed over: this one has its own", "hint",
-			"odradek user add NAME makes another, or gives one a new password")
+			"to add a user or reset a password, run odradek user add NAME")
 		return nil, nil
 	}
 	where := make([]string, len(given))
@@ -69,7 +69,8 @@ func mistypedUsers(environ []string) error {
 	for _, variable := range environ {
 		name, _, _ := strings.Cut(variable, "=")
 		if strings.HasPrefix(name, "ODRADEK_") && strings.Contains(name, "SCRAM") {
-			return fmt.Errorf("%s is no variable of odradek's: did you mean %s, which names a file?", name, usersFile)
+			return fmt.Errorf("unknown environment variable %s: did you mean %s, which names a file with SCRAM users?",
+				name, usersFile)
 		}
 	}
 	return nil
@@ -78,8 +79,8 @@ func mistypedUsers(environ []string) error {
 // userLines reads the file as editors save it.
 func userLines(path string) (lines []string, err error) {
 	if path = strings.TrimSpace(path); path == "" { // a file of variables may have been saved by Windows
-		return nil, fmt.Errorf("it is empty: name a file with SCRAM-SHA-512=[name=admin,password=…], or take the " +
-			"variable away")
+		return nil, fmt.Errorf("the variable is empty; set it to the path of a file with lines such as " +
+			"SCRAM-SHA-512=[name=admin,password=…], or unset it")
 	}
 	file, err := os.Open(path)
 	if err != nil {
@@ -88,7 +89,7 @@ func userLines(path string) (lines []string, err error) {
 	defer file.Close()
 	content, err := io.ReadAll(io.LimitReader(file, usersMax+1))
 	if err == nil && len(content) > usersMax {
-		err = fmt.Errorf("%s is larger than %d bytes: is it another file than was meant?", path, usersMax)
+		err = fmt.Errorf("%s is larger than the limit of %d bytes; check that it is the right file", path, usersMax)
 	}
 	if err != nil {
 		return nil, err
@@ -103,7 +104,7 @@ func userLines(path string) (lines []string, err error) {
 		}
 	}
 	if len(lines) == 0 {
-		return nil, fmt.Errorf("%s names no user", path)
+		return nil, fmt.Errorf("%s contains no users", path)
 	}
 	return lines, nil
 }

@@ -33,6 +33,6 @@ func tellNoLag(cfg *config.Node, log *slog.Logger) {
 	}
 	log.Warn("the lag of groups is not among the metrics: this node has no login of its own", "listener",
 		cfg.InterBroker,
-		"hint", `set sasl.mechanism.inter.broker.protocol, and username="…" password="…" in sasl.jaas.config, to a `+
-			`user that may DESCRIBE groups and topics`)
+		"hint", "set sasl.mechanism.inter.broker.protocol, and add the username and password of a user with DESCRIBE "+
+			"permission on groups and topics to sasl.jaas.config")
 }

@@ -25,13 +25,14 @@ const (
 func openFiles() Finding {
 	most := system.OpenFiles()
 	if most == 0 {
-		return well("open files", "not known here")
+		return well("open files", "cannot be checked on this platform")
 	}
 	if most >= filesWanted {
-		return well("open files", fmt.Sprintf("%d may be open", most))
+		return well("open files", fmt.Sprintf("the limit is %d", most))
 	}
-	return Finding{"open files", false, fmt.Sprintf("only %d files and connections may be open: clients are refused beyond that", most),
-		"ulimit -n 1048576    # in a unit of systemd: LimitNOFILE=1048576"}
+	return Finding{"open files", false, fmt.Sprintf("the limit is only %d open files and connections; the broker "+
+		"rejects clients beyond that", most),
+		"ulimit -n 1048576    # in a systemd unit: LimitNOFILE=1048576"}
 }
 
 func directory(dir string) (out []Finding) {
@@ -47,7 +48,8 @@ func directory(dir string) (out []Finding) {
 		return []Finding{{"directory", false, dir + ": " + err.Error(), "ls -ld " + dir}}
 	}
 	if unfit != "" {
-		out = append(out, Finding{"file system", false, dir + " lies on " + unfit, "log.dirs=/DISK/odradek    # on ext4 or xfs"})
+		out = append(out, Finding{"file system", false, dir + " is on an unsuitable file system: " + unfit,
+			"log.dirs=/DISK/odradek    # on ext4 or xfs"})
 	} else {
 		out = append(out, well("file system", dir))
 	}
@@ -67,9 +69,10 @@ func fsync(at, dir string) Finding {
 	file, err := nameless(at)
 	if err != nil {
 		if os.IsPermission(err) {
-			return Finding{"fsync", false, dir + " cannot be written to by this user", "sudo -u odradek odradek doctor    # or: chown odradek: " + dir}
+			return Finding{"fsync", false, dir + " is not writable by the current user",
+				"sudo -u odradek odradek doctor    # or: chown odradek: " + dir}
 		}
-		return well("fsync", "cannot be measured here: "+err.Error())
+		return well("fsync", "cannot be measured on this machine: "+err.Error())
 	}
 	defer file.Close()
 	var took []time.Duration
@@ -86,9 +89,10 @@ func fsync(at, dir string) Finding {
 	slices.Sort(took)
 	median := took[syncs/2].Round(10 * time.Microsecond)
 	if median <= syncWanted {
-		return well("fsync", fmt.Sprintf("%s takes %s", dir, median))
+		return well("fsync", fmt.Sprintf("one fsync in %s takes %s", dir, median))
 	}
-	return Finding{"fsync", false, fmt.Sprintf("%s takes %s, and each acknowledgement waits for one", dir, median), "iostat -x 1 5    # who else uses the disk? Or log.dirs=… on a faster one"}
+	return Finding{"fsync", false, fmt.Sprintf("one fsync in %s takes %s, which delays every acknowledgement", dir,
+		median), "iostat -x 1 5    # check for other load on the disk, or move log.dirs to a faster disk"}
 }
 
 // maps compares the segments that there are with the mappings that the kernel allows: each has two.
@@ -96,7 +100,7 @@ func maps(dirs []string) Finding {
 	text, err := os.ReadFile("/proc/sys/vm/max_map_count")
 	most, _ := strconv.Atoi(strings.TrimSpace(string(text)))
 	if err != nil || most == 0 {
-		return well("mappings", "not known here")
+		return well("mappings", "cannot be checked on this platform")
 	}
 	segments := 0
 	for _, dir := range dirs {
@@ -108,8 +112,10 @@ func maps(dirs []string) Finding {
 		})
 	}
 	if segments*2 < most/10*9 {
-		return well("mappings", fmt.Sprintf("%d segments, %d mappings", segments, most))
+		return well("mappings", fmt.Sprintf("%d segments; the kernel allows %d memory mappings", segments, most))
 	}
-	return Finding{"mappings", false, fmt.Sprintf("%d segments want %d mappings, and the kernel allows %d: indexes are opened again and again", segments, segments*2, most),
-		fmt.Sprintf("sysctl -w vm.max_map_count=%d    # and in /etc/sysctl.d/odradek.conf", max(mapsWanted, segments*4))}
+	return Finding{"mappings", false, fmt.Sprintf("%d segments need %d memory mappings, but the kernel allows %d, so "+
+		"the broker must reopen indexes repeatedly", segments, segments*2, most),
+		fmt.Sprintf("sysctl -w vm.max_map_count=%d    # also add it to /etc/sysctl.d/odradek.conf", max(mapsWanted,
+			segments*4))}
 }

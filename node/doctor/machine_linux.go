@@ -12,13 +12,15 @@ func clock() Finding {
 	const unsynchronized = 0x40 // STA_UNSYNC
 	var t unix.Timex            // asks for no change
 	if _, err := unix.Adjtimex(&t); err != nil || t.Status&unsynchronized == 0 {
-		return well("clock", "is kept right")
+		return well("clock", "the system clock is synchronized")
 	}
-	return Finding{"clock", false, "nothing keeps the clock right: records get wrong times, and are deleted too early or too late", "timedatectl set-ntp true"}
+	return Finding{"clock", false, "the system clock is not synchronized, so records can get wrong timestamps and be " +
+		"deleted too early or too late", "timedatectl set-ntp true"}
 }
 
 // fileSystems are those on which logs are not safe, or not quick.
-var fileSystems = map[int64]string{0x6969: "NFS", 0xff534d42: "CIFS", 0x01021994: "tmpfs: it is gone after a restart", 0x794c7630: "overlay: a container's own, which goes with it"}
+var fileSystems = map[int64]string{0x6969: "NFS", 0xff534d42: "CIFS", 0x01021994: "tmpfs (data is lost at reboot)",
+	0x794c7630: "overlay (data is lost when the container is removed)"}
 
 // unfitFileSystem names the file system of a directory, if logs should not lie there.
 func unfitFileSystem(dir string) (string, error) {

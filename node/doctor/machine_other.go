@@ -9,7 +9,7 @@ import (
 	"odradek/node/system"
 )
 
-func clock() Finding { return well("clock", "not known here") }
+func clock() Finding { return well("clock", "cannot be checked on this platform") }
 
 func unfitFileSystem(dir string) (string, error) {
 	_, err := os.Stat(dir)

@@ -38,13 +38,17 @@ func addresses(cfg *config.Node) (out []Finding) {
 		switch {
 		case err == nil:
 			conn.Close()
-			out = append(out, well("address", l.Name+" answers at "+address))
+			out = append(out, well("address", l.Name+" accepts connections at "+address))
 		case errors.As(err, &unknown):
-			out = append(out, Finding{"address", false, fmt.Sprintf("clients are told to connect to %s, a name that this machine does not know", address), "getent hosts " + host + "    # mend the name, or advertised.listeners"})
+			out = append(out, Finding{"address", false, fmt.Sprintf("the host name in the advertised address %s does "+
+				"not resolve on this machine", address), "getent hosts " + host + "    # fix the DNS entry or " +
+				"advertised.listeners"})
 		case system.Refused(err):
-			out = append(out, Finding{"address", false, fmt.Sprintf("nobody listens at %s, where clients are told to connect: does the node run?", address), "systemctl start odradek"})
+			out = append(out, Finding{"address", false, fmt.Sprintf("nothing is listening at the advertised address "+
+				"%s; check that the node is running", address), "systemctl start odradek"})
 		default:
-			out = append(out, Finding{"address", false, fmt.Sprintf("clients are told to connect to %s: %v", address, err), "ip route get " + host + "    # and is a firewall between?"})
+			out = append(out, Finding{"address", false, fmt.Sprintf("cannot connect to the advertised address %s: %v",
+				address, err), "ip route get " + host + "    # also check for a firewall"})
 		}
 	}
 	return out
@@ -70,10 +74,12 @@ func certificates(p *Patient) (out []Finding) {
 			continue
 		}
 		end, whose := read.Ends()
-		f := well("certificate", l.Name+": until "+end.Format(time.DateOnly))
+		f := well("certificate", l.Name+": valid until "+end.Format(time.DateOnly))
 		if left := time.Until(end); left < soon {
-			f.Well, f.Found, f.Do = false, fmt.Sprintf("%s: that of %s ends on %s: then clients are refused", l.Name,
-				whose, end.Format(time.DateOnly)), "systemctl reload odradek    # once the new one lies in its place"
+			f.Well, f.Found, f.Do = false, fmt.Sprintf("%s: the certificate of %s expires on %s; connections will "+
+				"fail after that", l.Name,
+				whose, end.Format(time.DateOnly)),
+				"systemctl reload odradek    # after you have replaced the certificate files"
 		} else if problem := secure.Problem(leaf); problem != nil {
 			f.Well, f.Found, f.Do = false, l.Name+": "+problem.Error(), "openssl x509 -noout -ext subjectAltName -in FILE"
 		}
@@ -103,15 +109,18 @@ func settings(p *Patient) (out []Finding) {
 		}
 	}
 	if len(open) > 0 {
-		out = append(out, Finding{"logins", false, "other machines reach " + strings.Join(open, ", ") + " without a login, and may read and write everything unless a firewall stands between",
+		out = append(out, Finding{"logins", false, "other machines can connect to " + strings.Join(open, ", ") +
+			" without authentication, and can read and write all data unless a firewall blocks them",
 			"listener.security.protocol.map=" + open[0] + ":SASL_SSL    # see docs/operations/security.md"})
 	} else {
-		out = append(out, well("logins", "nobody from elsewhere comes in without one"))
+		out = append(out, well("logins", "no listener accepts remote connections without authentication"))
 	}
 	if nodes := len(cfg.Quorum.Voters); nodes > 1 && cfg.ReplicationFactor < 2 {
-		out = append(out, Finding{"replicas", false, fmt.Sprintf("new topics get one replica, though there are %d nodes: what one loses is lost", nodes), fmt.Sprintf("default.replication.factor=%d", min(nodes, 3))})
+		out = append(out, Finding{"replicas", false, fmt.Sprintf("new topics get only one replica although there are "+
+			"%d nodes, so the loss of one disk loses data", nodes), fmt.Sprintf("default.replication.factor=%d",
+			min(nodes, 3))})
 	} else {
-		out = append(out, well("replicas", fmt.Sprintf("new topics get %d", cfg.ReplicationFactor)))
+		out = append(out, well("replicas", fmt.Sprintf("the default replication factor is %d", cfg.ReplicationFactor)))
 	}
 	for _, risk := range cfg.Risks() {
 		out = append(out, Finding{"durability", false, fmt.Sprintf("%s=%s: %s", risk.Key, risk.Value, risk.Why), "odradek config show --origin | grep " + risk.Key})

@@ -30,10 +30,16 @@ func Command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "dump FILE...",
 		Short: "Print or verify the files of a log directory",
-		Long: `Prints what is in the files of a log directory, Odradek's or Apache Kafka's: .log, .checkpoint, .index, .timeindex, .txnindex, .snapshot,
-partition.metadata, meta.properties, quorum-state and the text checkpoints. A directory stands for all such files below it. A table on a
-terminal, tab-separated in a pipe (file, kind, fields), with -o json one object a line. Nothing is written and no lock taken.
-With --verify: one line per file; CRCs, offsets, epochs, counts and indexes are checked, what is wrong is named, and the exit code is 1.`,
+		Long: `Prints the contents of files in an Odradek or Apache Kafka log directory: .log, .checkpoint, .index,
+.timeindex, .txnindex, .snapshot, partition.metadata, meta.properties, quorum-state and the text
+checkpoint files. If you name a directory, the command reads all such files below it. It does not
+write or lock anything.
+
+On a terminal, the output is a table. In a pipe, it is tab-separated: file, kind and fields. With -o
+json, each line is one JSON object.
+
+With --verify, the command checks CRCs, offsets, leader epochs, record counts and indexes, and
+prints one line per file. If it finds a problem, it describes the problem and exits with code 1.`,
 		Example: `  odradek dump odradek-data/greetings-0/00000000000000000000.log --records
   odradek dump odradek-data/__cluster_metadata-0 --records -o json
   odradek dump --verify odradek-data`,
@@ -42,16 +48,19 @@ With --verify: one line per file; CRCs, offsets, epochs, counts and indexes are 
 				return cli.UsageError{Err: errors.New("dump needs a file or a directory: odradek dump FILE")}
 			}
 			if f.output != "" && f.output != "json" {
-				return cli.UsageError{Err: fmt.Errorf("-o %s: only json is known", f.output)}
+				return cli.UsageError{Err: fmt.Errorf("invalid output format -o %s; use -o json, or omit -o for text",
+					f.output)}
 			}
 			return run(&f, args, cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
 	}
-	cmd.Flags().BoolVar(&f.records, "records", false, "print the records of logs, not only their batches")
+	cmd.Flags().BoolVar(&f.records, "records", false, "print the individual records in addition to the batches")
 	cmd.Flags().BoolVar(&f.verify, "verify", false, "check the files instead of printing them")
-	cmd.Flags().BoolVar(&f.metadata, "metadata", false, "read .log files as metadata logs wherever they lie (default: in __cluster_metadata-0)")
-	cmd.Flags().StringVarP(&f.output, "output", "o", "", "json: one object a line")
-	cmd.Flags().StringSliceVar(&f.files, "files", nil, "files, as Kafka's tool takes them")
+	cmd.Flags().BoolVar(&f.metadata, "metadata", false,
+		"decode .log files as metadata logs in any directory (default: only in __cluster_metadata-0)")
+	cmd.Flags().StringVarP(&f.output, "output", "o", "",
+		"output format: json, with one object per line (default: text)")
+	cmd.Flags().StringSliceVar(&f.files, "files", nil, "comma-separated files to read, as in kafka-dump-log.sh")
 	_ = cmd.Flags().MarkHidden("files")
 	cmd.Flags().SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 		if ours, ok := kafkaFlags[name]; ok {
@@ -166,8 +175,9 @@ func expand(args []string) (files []string, closed []unread, err error) {
 		}
 		if !st.IsDir() {
 			if kindOf(filepath.Base(arg)) == "" {
-				return nil, nil, cli.UsageError{Err: fmt.Errorf("%s: the name is that of no file of a log directory: want .log, .index, .timeindex, .txnindex, "+
-					".snapshot, .checkpoint, partition.metadata, meta.properties, quorum-state, odradek-streams or a text checkpoint", arg)}
+				return nil, nil, cli.UsageError{Err: fmt.Errorf("%s: unrecognized file type; expected .log, .index, "+
+					".timeindex, .txnindex, .snapshot, .checkpoint, partition.metadata, meta.properties, "+
+					"quorum-state, odradek-streams or a text checkpoint file", arg)}
 			}
 			files = append(files, arg)
 			continue

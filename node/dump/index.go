@@ -67,7 +67,8 @@ func (j *job) entries(size int) ([][]byte, error) {
 		all = append(all, data[at:at+size])
 	}
 	if rest := len(data) % size; rest != 0 {
-		return all, j.stop(int64(len(data)-rest), "%d bytes are no entry of %d", rest, size)
+		return all, j.stop(int64(len(data)-rest), "the last %d bytes are an incomplete entry; an entry has %d bytes",
+			rest, size)
 	}
 	return all, nil
 }
@@ -87,7 +88,7 @@ func (j *job) used(all [][]byte, offsetAt int) [][]byte {
 		j.show("padding", field{"position", n * size}, field{"bytes", (len(all) - n) * size})
 		for i, e := range all[n:] {
 			if strings.Trim(string(e), "\x00") != "" {
-				j.check(false, int64((n+i)*size), "an entry behind the zeros that end the index")
+				j.check(false, int64((n+i)*size), "the index has an entry after the zero padding at its end")
 				break
 			}
 		}
@@ -105,7 +106,7 @@ func (j *job) offsetIndex() error {
 	var batches []place
 	if j.verify {
 		if batches, err = j.places(); err != nil {
-			return fmt.Errorf("the log it belongs to: %w", err)
+			return fmt.Errorf("cannot read the log segment of this index: %w", err)
 		}
 	}
 	base := baseOf(j.path)
@@ -114,17 +115,18 @@ func (j *job) offsetIndex() error {
 		at := int64(i * indexEntrySize)
 		offset, pos := base+record.Offset(binary.BigEndian.Uint32(e)), int64(int32(binary.BigEndian.Uint32(e[4:])))
 		j.show("entry", field{"offset", offset}, field{"position", pos})
-		j.check(offset > lastOffset, at, "offset %d does not follow %d", offset, lastOffset)
-		j.check(pos > lastPos, at, "position %d does not follow %d", pos, lastPos)
+		j.check(offset > lastOffset, at, "offset %d is not greater than the previous offset %d", offset, lastOffset)
+		j.check(pos > lastPos, at, "position %d is not greater than the previous position %d", pos, lastPos)
 		lastOffset, lastPos = offset, pos
 		if !j.verify {
 			continue
 		}
 		k := sort.Search(len(batches), func(k int) bool { return batches[k].pos >= pos })
 		if k == len(batches) || batches[k].pos != pos {
-			j.problem(at, "no batch of the log begins at position %d", pos)
+			j.problem(at, "the index entry points to position %d, where no batch of the log begins", pos)
 		} else if batches[k].last != offset {
-			j.problem(at, "the entry says offset %d; the batch at position %d ends at %d", offset, pos, batches[k].last)
+			j.problem(at, "the index entry has offset %d, but the batch at position %d ends at offset %d", offset, pos,
+				batches[k].last)
 		}
 	}
 	j.sum("index", field{"entries", len(all)})
@@ -141,7 +143,7 @@ func (j *job) timeIndex() error {
 	var batches []place
 	if j.verify {
 		if batches, err = j.places(); err != nil {
-			return fmt.Errorf("the log it belongs to: %w", err)
+			return fmt.Errorf("cannot read the log segment of this index: %w", err)
 		}
 	}
 	base := baseOf(j.path)
@@ -150,8 +152,8 @@ func (j *job) timeIndex() error {
 		at := int64(i * timeEntrySize)
 		time, offset := record.UnixMillis(binary.BigEndian.Uint64(e)), base+record.Offset(binary.BigEndian.Uint32(e[8:]))
 		j.show("entry", field{"time", time}, field{"offset", offset})
-		j.check(time > lastTime, at, "time %d does not follow %d", time, lastTime)
-		j.check(offset > lastOffset, at, "offset %d does not follow %d", offset, lastOffset)
+		j.check(time > lastTime, at, "timestamp %d is not greater than the previous timestamp %d", time, lastTime)
+		j.check(offset > lastOffset, at, "offset %d is not greater than the previous offset %d", offset, lastOffset)
 		lastOffset, lastTime = offset, time
 		if !j.verify {
 			continue
@@ -159,13 +161,16 @@ func (j *job) timeIndex() error {
 		k := sort.Search(len(batches), func(k int) bool { return batches[k].last >= offset })
 		switch {
 		case k == len(batches) || batches[k].first > offset:
-			j.problem(at, "the log has no offset %d", offset)
+			j.problem(at, "the index entry has offset %d, which is not in the log", offset)
 		case batches[k].last != offset:
-			j.problem(at, "the entry says offset %d, but the batch that holds it ends at %d", offset, batches[k].last)
+			j.problem(at, "the index entry has offset %d, but the batch that contains it ends at offset %d", offset,
+				batches[k].last)
 		case batches[k].maxTime != time:
-			j.problem(at, "the entry says time %d; the batch with offset %d has %d", time, offset, batches[k].maxTime)
+			j.problem(at, "the index entry has timestamp %d, but the batch with offset %d has the maximum timestamp %d",
+				time, offset, batches[k].maxTime)
 		case batches[k].soFar != time:
-			j.problem(at, "time %d is not the largest up to offset %d: %d is", time, offset, batches[k].soFar)
+			j.problem(at, "timestamp %d is not the largest up to offset %d; the largest is %d", time, offset,
+				batches[k].soFar)
 		}
 	}
 	j.sum("timeindex", field{"entries", len(all)})
@@ -185,9 +190,11 @@ func (j *job) txnIndex() error {
 		version := int16(binary.BigEndian.Uint16(e))
 		producer, first, last, stable := record.ProducerID(u(e[2:])), record.Offset(u(e[10:])), record.Offset(u(e[18:])), record.Offset(u(e[26:]))
 		j.show("aborted", field{"producer", producer}, field{"first", first}, field{"last", last}, field{"stable", stable})
-		j.check(version == 0, at, "version %d", version)
-		j.check(producer >= 0 && first >= 0 && first <= last, at, "producer %d aborts offsets %d..%d", producer, first, last)
-		j.check(last > before, at, "the marker at offset %d does not follow the one at %d", last, before)
+		j.check(version == 0, at, "unsupported entry version %d; expected 0", version)
+		j.check(producer >= 0 && first >= 0 && first <= last, at,
+			"invalid aborted transaction: producer ID %d, offsets %d..%d", producer, first, last)
+		j.check(last > before, at, "the abort marker at offset %d is not after the previous marker at offset %d", last,
+			before)
 		before = last
 	}
 	j.sum("txnindex", field{"entries", len(all)})
@@ -201,15 +208,15 @@ func (j *job) producers() error {
 		return err
 	}
 	if len(data) < producerHeader {
-		return j.stop(0, "%d bytes are less than a header", len(data))
+		return j.stop(0, "the file has only %d bytes, which is too short for a snapshot header", len(data))
 	}
 	u16, u32, u64 := binary.BigEndian.Uint16, binary.BigEndian.Uint32, binary.BigEndian.Uint64
-	j.check(u16(data) == 1, 0, "version %d, want 1", int16(u16(data)))
+	j.check(u16(data) == 1, 0, "unsupported snapshot version %d; expected 1", int16(u16(data)))
 	sum := crc32.Checksum(data[6:], crc32.MakeTable(crc32.Castagnoli))
-	j.check(sum == u32(data[2:]), 2, "CRC is %08x, the header says %08x", sum, u32(data[2:]))
+	j.check(sum == u32(data[2:]), 2, "CRC mismatch: computed %08x, but the header has %08x", sum, u32(data[2:]))
 	n := int64(int32(u32(data[6:])))
 	if want := producerHeader + n*producerEntrySize; want != int64(len(data)) {
-		return j.stop(6, "%d producers take %d bytes, the file has %d", n, want, len(data))
+		return j.stop(6, "a snapshot of %d producers needs %d bytes, but the file has %d", n, want, len(data))
 	}
 	end := baseOf(j.path)
 	seen := map[record.ProducerID]record.Offset{} // several entries of one producer are its last batches, oldest first
@@ -220,8 +227,11 @@ func (j *job) producers() error {
 			field{"offsetdelta", int32(u32(e[22:]))}, field{"time", int64(u64(e[26:]))}, field{"coordinatorepoch", int32(u32(e[34:]))},
 			field{"transactionfirst", int64(u64(e[38:]))})
 		before, again := seen[id]
-		j.check(id >= 0 && (!again || before < last), int64(at), "producer %d is none, or its last offset %d does not follow %d", id, last, before)
-		j.check(end < 0 || last < end, int64(at), "last offset %d of producer %d lies beyond the snapshot's %d", last, id, end)
+		j.check(id >= 0 && (!again || before < last), int64(at),
+			"producer ID %d is negative, or its last offset %d is not greater than its previous offset %d", id, last,
+			before)
+		j.check(end < 0 || last < end, int64(at), "last offset %d of producer %d is not below the snapshot's offset %d",
+			last, id, end)
 		seen[id] = last
 	}
 	j.sum("snapshot", field{"producers", len(seen)})

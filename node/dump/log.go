@@ -58,7 +58,7 @@ func openLog(path string) (*reader, error) {
 }
 
 // errPadding is the end of a log that was written into a file made longer beforehand (log.preallocate).
-var errPadding = errors.New("zeros up to the end of the file")
+var errPadding = errors.New("zero padding up to the end of the file")
 
 // next reads the next batch whole; it is valid until the call after. io.EOF at the end, errPadding before zeros up to the end.
 func (r *reader) next() (record.Batch, error) {
@@ -72,7 +72,7 @@ func (r *reader) next() (record.Batch, error) {
 	}
 	b, err := record.ParseHeader(r.buf)
 	if err == nil && int64(b.Size) > left {
-		err = fmt.Errorf("%w: %d of its %d bytes are there", record.ErrShort, left, b.Size)
+		err = fmt.Errorf("%w: only %d of its %d bytes are in the file", record.ErrShort, left, b.Size)
 	}
 	if err != nil {
 		if zero, failed := r.zeros(); zero || failed != nil {
@@ -131,8 +131,9 @@ func (j *job) log() error {
 		j.folders[folder] = t
 	}
 	t.base = base
-	j.check(base >= 0, -1, "the name does not begin with a base offset")
-	j.check(base < 0 || base >= t.next, 0, "the segment begins at offset %d, but the one before it ends at %d", base, t.next)
+	j.check(base >= 0, -1, "the file name does not begin with a base offset")
+	j.check(base < 0 || base >= t.next, 0,
+		"the segment begins at offset %d, but the previous segment ends at offset %d", base, t.next)
 	if base > t.next {
 		t.next = base
 	}
@@ -150,7 +151,7 @@ func (j *job) log() error {
 			r.pos = r.size
 			continue
 		case err != nil:
-			return j.stop(at, "%v (offset %d was next)", err, t.next)
+			return j.stop(at, "%v (the next expected offset was %d)", err, t.next)
 		}
 		j.checkBatch(&b, at, base, t)
 		j.showBatch(&b, at)
@@ -167,12 +168,15 @@ func (j *job) checkBatch(b *record.Batch, at int64, base record.Offset, t *tail)
 	if err := b.CheckCRC(); err != nil {
 		j.check(false, at, "%v", err)
 	}
-	j.check(b.BaseOffset >= t.next, at, "base offset %d does not follow %d", b.BaseOffset, t.next-1)
+	j.check(b.BaseOffset >= t.next, at, "base offset %d is not greater than the previous batch's last offset %d",
+		b.BaseOffset, t.next-1)
 	j.check(b.LastOffsetDelta >= 0 && b.Count >= 0 && int64(b.Count) <= int64(b.LastOffsetDelta)+1, at,
-		"%d records cannot lie within offsets %d..%d", b.Count, b.BaseOffset, b.LastOffset())
-	j.check(base < 0 || b.LastOffset()-base <= math.MaxInt32, at, "last offset %d lies too far from the segment's %d for an index", b.LastOffset(), base)
-	j.check(b.LeaderEpoch >= t.epoch, at, "leader epoch %d falls from %d", b.LeaderEpoch, t.epoch)
-	j.check(b.Attributes.Codec() <= record.CodecZstd, at, "unknown codec %d", b.Attributes.Codec())
+		"invalid record count %d for a batch with offsets %d..%d", b.Count, b.BaseOffset, b.LastOffset())
+	j.check(base < 0 || b.LastOffset()-base <= math.MaxInt32, at,
+		"last offset %d is too far from the segment's base offset %d to fit in an index", b.LastOffset(), base)
+	j.check(b.LeaderEpoch >= t.epoch, at, "leader epoch %d is lower than the previous batch's epoch %d", b.LeaderEpoch,
+		t.epoch)
+	j.check(b.Attributes.Codec() <= record.CodecZstd, at, "unknown compression codec %d", b.Attributes.Codec())
 }
 
 func (j *job) showBatch(b *record.Batch, at int64) {
@@ -208,7 +212,9 @@ func (j *job) recordsOf(b *record.Batch, at int64, metadata bool) (n int64) {
 	for it.Next() {
 		r := &it.Record
 		offset := b.BaseOffset + record.Offset(r.OffsetDelta)
-		j.check(r.OffsetDelta > last, at, "record %d of the batch has offset %d, which does not follow %d", n, offset, b.BaseOffset+record.Offset(last))
+		j.check(r.OffsetDelta > last, at,
+			"record %d of the batch has offset %d, which is not greater than the previous offset %d", n, offset,
+			b.BaseOffset+record.Offset(last))
 		last, highest = max(last, r.OffsetDelta), max(highest, b.Timestamp(r))
 		n++
 		if metadata || b.Control() {
@@ -219,11 +225,13 @@ func (j *job) recordsOf(b *record.Batch, at int64, metadata bool) (n int64) {
 			field{"headers", headers(r.Headers)})
 	}
 	if err := it.Err(); err != nil {
-		j.problem(at, "records of the batch at offset %d: %v", b.BaseOffset, err)
+		j.problem(at, "cannot decode the records of the batch at offset %d: %v", b.BaseOffset, err)
 		return n
 	}
-	j.check(last <= b.LastOffsetDelta, at, "the last record has offset %d, the header says %d", b.BaseOffset+record.Offset(last), b.LastOffset())
-	j.check(n == 0 || highest == b.MaxTimestamp, at, "the latest record is of %d, the header says %d", highest, b.MaxTimestamp)
+	j.check(last <= b.LastOffsetDelta, at, "the last record has offset %d, but the batch header has last offset %d",
+		b.BaseOffset+record.Offset(last), b.LastOffset())
+	j.check(n == 0 || highest == b.MaxTimestamp, at, "the largest record timestamp is %d, but the batch header has %d",
+		highest, b.MaxTimestamp)
 	return n
 }
 

@@ -20,7 +20,7 @@ func (j *job) partitionMetadata() error {
 	}
 	lines := strings.Split(strings.TrimRight(string(text), "\n"), "\n")
 	if len(lines) != 2 || lines[0] != "version: 0" || !strings.HasPrefix(lines[1], "topic_id: ") {
-		return j.stop(0, `want the two lines "version: 0" and "topic_id: <id>", have %q`, text)
+		return j.stop(0, "expected the two lines \"version: 0\" and \"topic_id: <id>\", but found %q", text)
 	}
 	id, err := record.ParseUUID(strings.TrimPrefix(lines[1], "topic_id: "))
 	if err != nil {
@@ -81,7 +81,8 @@ func (j *job) streams() error {
 	for _, s := range streams {
 		j.show("stream", field{"topicid", s.ID.Topic.String()}, field{"partition", s.ID.Partition}, field{"topic", s.Topic})
 	}
-	j.check(good == int64(len(text)), good, "%d bytes are no line: a crash may have left them", int64(len(text))-good)
+	j.check(good == int64(len(text)), good,
+		"the last %d bytes are not a valid line; a crash may have interrupted the write", int64(len(text))-good)
 	j.sum(segment.StreamsFile, field{"streams", len(streams)})
 	return nil
 }
@@ -100,12 +101,13 @@ func (j *job) textCheckpoint() error {
 		lines = lines[:len(lines)-1]
 	}
 	if len(lines) < 2 || strings.TrimSpace(lines[0]) != "0" {
-		return j.stop(0, "want version 0 and a number of entries on the first two lines")
+		return j.stop(0, "expected version 0 on the first line and the number of entries on the second")
 	}
 	at := int64(len(lines[0]))
 	n, err := strconv.Atoi(strings.TrimSpace(lines[1]))
 	if err != nil || n != len(lines)-2 {
-		return j.stop(at, "%q entries, but %d lines follow", strings.TrimSpace(lines[1]), len(lines)-2)
+		return j.stop(at, "the header announces %q entries, but %d lines follow", strings.TrimSpace(lines[1]),
+			len(lines)-2)
 	}
 	epochs := filepath.Base(j.path) == "leader-epoch-checkpoint"
 	at += int64(len(lines[1]))
@@ -123,15 +125,18 @@ func (j *job) textCheckpoint() error {
 			}
 		}
 		if len(values) != 2 || len(numbers) != 2 {
-			return j.stop(at, "%q is no entry", strings.TrimSuffix(line, "\n"))
+			return j.stop(at, "invalid checkpoint entry %q", strings.TrimSuffix(line, "\n"))
 		}
 		if epochs {
 			j.show("epoch", field{"epoch", values[0]}, field{"start", values[1]})
-			j.check(values[0] > epoch && values[1] > start, at, "epoch %d from offset %d does not follow epoch %d from %d", values[0], values[1], epoch, start)
+			j.check(values[0] > epoch && values[1] > start, at,
+				"epoch %d with start offset %d is not greater than the previous epoch %d with start offset %d",
+				values[0], values[1], epoch, start)
 			epoch, start = values[0], values[1]
 		} else {
 			j.show("offset", field{"topic", words[0]}, field{"partition", values[0]}, field{"offset", values[1]})
-			j.check(values[0] >= 0 && values[1] >= 0, at, "partition %d, offset %d", values[0], values[1])
+			j.check(values[0] >= 0 && values[1] >= 0, at, "negative value in the entry for partition %d, offset %d",
+				values[0], values[1])
 		}
 		at += int64(len(line))
 	}

@@ -76,7 +76,8 @@ func free() (int, error) {
 		}
 		refused = err
 	}
-	return 0, errors.Join(fmt.Errorf("no free port of %d to %d after %d tries", first, last, tries), refused)
+	return 0, errors.Join(fmt.Errorf("found no free port between %d and %d after %d attempts", first, last, tries),
+		refused)
 }
 
 // Run returns n ports in a row from first on, where all of them are free and no other process was

@@ -34,7 +34,7 @@ func New(out io.Writer) *Pipe {
 }
 
 func lostLines(n int) string {
-	return fmt.Sprintf("%d lines of this log were left out: nobody read it", n)
+	return fmt.Sprintf("%d lines of this log were left out because the reader of the log was too slow", n)
 }
 
 // TellLost sets the line that stands for lines which found no room.

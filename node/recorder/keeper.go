@@ -24,7 +24,7 @@ const (
 	tryAgainIn = 10 * time.Second
 )
 
-var errScarce = errors.New("the disk is almost full, and logs come first")
+var errScarce = errors.New("the disk is almost full, and the remaining space is reserved for topic data")
 
 // keeper is the goroutine that has the ring's files.
 type keeper struct {
@@ -162,7 +162,7 @@ func (k *keeper) prepare() {
 func (k *keeper) fail(err error) {
 	if !k.failing {
 		k.log.Warn("nothing more is recorded, and the node goes on", "path", k.dir, "reason", err.Error(),
-			"what-to-do", "make room there, or set recorder.path")
+			"what-to-do", "free disk space there, or set recorder.path to another disk")
 	}
 	k.failing = true
 }
@@ -174,7 +174,7 @@ func (k *keeper) own() error {
 	}
 	lock, err := k.fs.Lock("lock")
 	if errors.Is(err, vfs.ErrLocked) {
-		return errors.New("another node records there")
+		return errors.New("another node is using this recording directory")
 	}
 	if err != nil {
 		return err
@@ -192,7 +192,7 @@ func (k *keeper) makePiece() (*piece, error) {
 		return nil, err
 	}
 	if free, err := k.fs.Free(); err == nil && free < k.size+leftFree {
-		return nil, fmt.Errorf("the disk has %d MiB free, and logs come first", free>>20)
+		return nil, fmt.Errorf("the disk has only %d MiB free, which is reserved for topic data", free>>20)
 	}
 	k.last++
 	p := &piece{file: archive.File{Number: k.last, Open: true}}

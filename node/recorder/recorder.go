@@ -161,7 +161,7 @@ func (r *Recorder) survive() {
 	if cause := recover(); cause != nil {
 		r.broken = true
 		r.log.Error("nothing more is recorded, and the node goes on", "reason", fmt.Sprint(cause),
-			"what-to-do", "an error of Odradek itself, please report it", "where", string(debug.Stack()))
+			"what-to-do", "this is a bug in Odradek; please report it", "where", string(debug.Stack()))
 	}
 }
 
@@ -233,7 +233,7 @@ func (r *Recorder) state(c *core.Core) []byte {
 	if err != nil && !r.tooLarge {
 		what := "raise recorder.state.max.bytes"
 		if !errors.Is(err, values.ErrTooLarge) {
-			what = "an error of Odradek itself, please report it"
+			what = "this is a bug in Odradek; please report it"
 		}
 		r.log.Warn("the node's state is not recorded: once its start has left the ring, its recording is told but "+
 			"not replayed", "reason", err.Error(), "what-to-do", what)

@@ -137,7 +137,7 @@ func (f *file) Allocate(off, length int64) error {
 		return fmt.Errorf("allocate %s: %w: not supported on this platform", f.path, vfs.ErrIO)
 	}
 	if free, err := f.fs.FS.Free(); err == nil && free-length < logdir.AmpleSpace {
-		return fmt.Errorf("allocate %s: %w: the remaining space is for records", f.path, vfs.ErrNoSpace)
+		return fmt.Errorf("allocate %s: %w: the remaining disk space is reserved for records", f.path, vfs.ErrNoSpace)
 	}
 	return under.Allocate(off, length)
 }

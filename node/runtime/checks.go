@@ -48,7 +48,7 @@ func (n *Node) checkInSync() Check {
 		return checked("replicas", t)
 	}
 	_, told := n.behind()
-	c := Check{Name: "replicas", Well: n.returning() == "", Text: "all that follow are in sync"}
+	c := Check{Name: "replicas", Well: n.returning() == "", Text: "all follower replicas are in sync"}
 	if told != nil {
 		c.Text = told.Line()
 	}
@@ -61,7 +61,7 @@ func (n *Node) checkLeaders() Check {
 	defer cancel()
 	look, err := n.Inspect(ctx)
 	if err != nil {
-		return Check{Name: "leaders", Text: "the node does not answer: " + err.Error()}
+		return Check{Name: "leaders", Text: "the node does not respond: " + err.Error()}
 	}
 	var lost trouble.Partitions
 	leads := 0
@@ -84,7 +84,8 @@ func (n *Node) checkLeaders() Check {
 		}
 		lost.Add(&seen, away)
 	}
-	c := Check{Name: "leaders", Well: true, Text: fmt.Sprintf("leads %d of %d replicas", leads, len(look.Partitions))}
+	c := Check{Name: "leaders", Well: true, Text: fmt.Sprintf("this node leads %d of its %d replicas", leads,
+		len(look.Partitions))}
 	if list := lost.Troubles(); len(list) > 0 {
 		c.Well, c.Text = false, lines(list)
 	}
@@ -127,7 +128,7 @@ func (n *Node) checkSpace() Check {
 func (n *Node) checkCertificates() (out []Check) {
 	ends := n.CertificateEnds()
 	for _, listener := range slices.Sorted(maps.Keys(ends)) {
-		c := Check{"certificate " + listener, true, "ends " + ends[listener].Format(time.RFC3339)}
+		c := Check{"certificate " + listener, true, "expires at " + ends[listener].Format(time.RFC3339)}
 		if t, ok := trouble.Certificate(int32(n.cfg.NodeID), listener, ends[listener], time.Now()); ok {
 			c.Well, c.Text = t.Urgency == trouble.Watch, t.Line()
 		}

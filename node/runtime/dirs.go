@@ -81,9 +81,9 @@ func (n *Node) nameCluster(boot *contract.Boot, given string) error {
 		}
 		boot.ClusterID = given
 	case boot.ClusterID == "" && !n.alone(boot):
-		return fmt.Errorf("the log directories are new, and no cluster is named: nodes that start as one cluster "+
-			"need the same id. Give each CLUSTER_ID or --cluster-id, such as %s, or format the directories "+
-			"(kafka-storage format)", newUUID())
+		return fmt.Errorf("the log directories are empty and no cluster ID is set; give all nodes of the cluster the "+
+			"same CLUSTER_ID or --cluster-id, such as %s, or format the directories with kafka-storage format",
+			newUUID())
 	case boot.ClusterID == "":
 		boot.ClusterID = newUUID().String()
 	case given != "" && given != boot.ClusterID:
@@ -100,11 +100,11 @@ const clusterIDMax = 255
 // meta.properties as it was written.
 func checkClusterID(id string) error {
 	if len(id) > clusterIDMax {
-		return fmt.Errorf("CLUSTER_ID has %d characters: %d are allowed", len(id), clusterIDMax)
+		return fmt.Errorf("CLUSTER_ID has %d characters, but the maximum is %d", len(id), clusterIDMax)
 	}
 	if i := strings.IndexFunc(id, func(r rune) bool { return r < ' ' || r > '~' }); i >= 0 {
-		return fmt.Errorf("CLUSTER_ID %q has a character that is no printable ASCII, at byte %d: leave it out, or "+
-			"take what kafka-storage random-uuid prints", id, i)
+		return fmt.Errorf("CLUSTER_ID %q contains a character that is not printable ASCII at byte %d; remove the "+
+			"character, or generate an ID with kafka-storage random-uuid", id, i)
 	}
 	return nil
 }
@@ -121,7 +121,8 @@ func (n *Node) tellNew(boot *contract.Boot) {
 		what = "this node begins anew, as one of a new cluster or for a lost one: its log directories were empty"
 	}
 	n.log.Warn(what, "cluster", boot.ClusterID, "directories", strings.Join(paths, ","), "hint",
-		"if there should be records, stop this node, and look whether their disk is mounted and log.dirs names it")
+		"if you expected existing data, stop this node and check that the data disk is mounted and that log.dirs "+
+			"points to it")
 }
 
 // eachDir does a part of opening with each directory. One whose file system fails is given up while the others serve, but for the first, which holds the
@@ -168,7 +169,8 @@ func (n *Node) identify(d *logDir, boot *contract.Boot) (err error) {
 	}
 	if d.lock, err = dir.Lock(); errors.Is(err, vfs.ErrLocked) {
 		d.lock = nil
-		return errors.New("it is in use by another process, or named twice: stop that one or choose another directory with --data or log.dirs")
+		return errors.New("the directory is in use by another process or is listed twice; stop that process, or " +
+			"choose another directory with --data or log.dirs")
 	} else if err != nil {
 		d.lock = nil
 		return err
@@ -237,7 +239,7 @@ func (n *Node) claim(d *logDir, boot *contract.Boot, given *Quorum) (err error) 
 func (n *Node) recover(boot *contract.Boot) ([]store.Recovered, error) {
 	for {
 		if n.cfg.Broker && len(n.dirs) == 1 && n.cfg.MetadataOnly(n.dirs[0].path) {
-			return nil, fmt.Errorf("no directory of log.dirs is usable (%s): repair one of them, or add another",
+			return nil, fmt.Errorf("no directory in log.dirs is usable (%s); repair one of them or add another",
 				strings.Join(n.absent, ", "))
 		}
 		var dirs []*segment.Dir

@@ -90,7 +90,7 @@ func (n *Node) Troubles() (list []string) {
 		}
 	}
 	if len(list) == others { // room has come, and the node has yet to see it
-		list = append(list, "records are refused: a log directory was full")
+		list = append(list, "the broker still rejects writes, because a log directory was recently full")
 	}
 	return list
 }
@@ -137,7 +137,7 @@ func (n *Node) fenced() *trouble.Trouble {
 		return nil
 	}
 	t := trouble.Fenced(int32(n.cfg.NodeID), "")
-	t.Since, t.Effect = *since, "the controller does not hear of it"
+	t.Since, t.Effect = *since, "the controller receives no heartbeats from it"
 	return &t
 }
 
@@ -152,7 +152,8 @@ func (n *Node) directories() (out []trouble.Directory) {
 		out = append(out, d)
 	}
 	for _, path := range n.OfflineDirs() {
-		out = append(out, trouble.Directory{Broker: id, Path: path, Failed: "it is given up, and its partitions are offline"})
+		out = append(out, trouble.Directory{Broker: id, Path: path,
+			Failed: "the log directory has failed, and its partitions are offline"})
 	}
 	return out
 }

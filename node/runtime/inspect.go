@@ -61,7 +61,7 @@ func (n *Node) Inspect(ctx context.Context) (Look, error) {
 	}
 }
 
-var errEnded = errors.New("the node has ended")
+var errEnded = errors.New("the node has stopped")
 
 // inspect carries an inspection on, at the end of a turn.
 func (n *Node) inspect() {

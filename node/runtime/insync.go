@@ -54,7 +54,7 @@ func (n *Node) behind() (ids []stream.ID, told *trouble.Trouble) {
 	}
 	if len(ids) > 0 {
 		t := trouble.Behind(int32(self.ID), len(ids), all)
-		t.Effect = example + " is one of them"
+		t.Effect = "one example is " + example
 		told = &t
 	}
 	return ids, told
@@ -85,7 +85,7 @@ func (n *Node) comeBack(ctx context.Context) {
 			if look, err := n.Inspect(ctx); err == nil && copying.stuck(now, n.ends(&look)) {
 				n.log.Warn("this node is not ready: its replicas are not in sync and make no progress",
 					"reason", n.returning(),
-					"hint", "odradek cluster health names them; look at the logs of the nodes that lead them")
+					"hint", "run odradek cluster health to list the partitions, then read the logs of their leaders")
 				copying.since = now
 			}
 		}

@@ -44,13 +44,13 @@ func (n *Node) listen(sockets int) error {
 func unbound(err error) error {
 	switch {
 	case system.AddressInUse(err):
-		return fmt.Errorf("%w (another node? stop it, or name a free port: --set listeners=PLAINTEXT://HOST:PORT, "+
-			"in a file listeners=…)", err)
+		return fmt.Errorf("%w (another process is using the port; stop it, or choose a free port with --set "+
+			"listeners=PLAINTEXT://HOST:PORT or in the configuration file)", err)
 	case system.NoSuchAddress(err):
-		return fmt.Errorf("%w: this machine has no such address. Name one of its own in listeners, or none "+
-			"(PLAINTEXT://:9092), and what clients connect to in advertised.listeners", err)
+		return fmt.Errorf("%w: this machine has no such address; use a local address or no host (PLAINTEXT://:9092) "+
+			"in listeners, and put the address for clients in advertised.listeners", err)
 	case errors.Is(err, syscall.EACCES):
-		return fmt.Errorf("%w: ports below 1024 are the system's: choose a higher one in listeners", err)
+		return fmt.Errorf("%w: ports below 1024 need special privileges; choose a higher port in listeners", err)
 	}
 	return err
 }

@@ -45,8 +45,8 @@ func checkMountedIn(root, dir string) error {
 	}
 	for _, w := range wanted {
 		if within(path, w.point) && !isMounted(string(mounted), w.point) {
-			return fmt.Errorf("it is empty, and %w: %s names a disk for %s. Mount it (mount %s) and start again; if "+
-				"none belongs there any more, take it out of %s",
+			return fmt.Errorf("the directory is empty and %w: %s lists a file system for %s. Mount it (mount %s) and "+
+				"restart the node; if the entry is obsolete, remove it from %s",
 				errUnmounted, w.by, w.point, w.point, w.by)
 		}
 	}

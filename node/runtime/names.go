@@ -20,7 +20,9 @@ func (g *guard) knowsItself(cfg *config.Node) error {
 	if slices.Contains(g.rights.SuperUsers, access.Anonymous()) {
 		for _, l := range slices.Concat(cfg.Listeners, cfg.Controllers) {
 			if p := cfg.Protocol(l.Name); !loopback(l.Host) && !p.SASL() && !g.wantsCertificates(l.Name) {
-				return &config.KeyError{Key: "super.users", Err: fmt.Errorf("super.users has User:ANONYMOUS, and listener %s is open to others without a login: whoever reaches it would be an administrator", l.Name)}
+				return &config.KeyError{Key: "super.users", Err: fmt.Errorf("super.users includes User:ANONYMOUS, "+
+					"and listener %s accepts remote connections without authentication, so anyone could act as an "+
+					"administrator; enable authentication or remove User:ANONYMOUS", l.Name)}
 			}
 		}
 	}
@@ -36,9 +38,11 @@ func (g *guard) knowsItself(cfg *config.Node) error {
 			continue
 		}
 		if who == access.Anonymous() {
-			err = fmt.Errorf("listener %s is how nodes reach one another, and wants no login: nobody would know this node. Give it SASL, or SSL with ssl.client.auth=required", name)
+			err = fmt.Errorf("nodes connect to each other through listener %s, which has no authentication, so the "+
+				"authorizer cannot identify this node; enable SASL on it, or SSL with ssl.client.auth=required", name)
 		} else {
-			err = fmt.Errorf("this node is %s at listener %s of others, and they would refuse it: add %s to super.users on each node", who, name, who)
+			err = fmt.Errorf("this node authenticates as %s on listener %s of other nodes, which would deny its "+
+				"requests; add %s to super.users on every node", who, name, who)
 		}
 		// A single controller lets everybody in as long as no ACL is about the cluster. Several
 		// cannot: they do not know the ACLs before they have agreed on them. A node that is only a

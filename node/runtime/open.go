@@ -25,7 +25,7 @@ func (g *guard) tellOpen(cfg *config.Node, img *image.Image) {
 		case by.Logins.Issuer != nil:
 			if outside && !p.TLS() {
 				g.log.Warn("tokens cross the network as they are: who sees one can log in with it", "listener", l.Name,
-					"hint", "set listener.security.protocol.map to SASL_SSL for it")
+					"hint", "map this listener to SASL_SSL in listener.security.protocol.map")
 			}
 			continue
 		case by.Logins.HasUsers():
@@ -38,16 +38,20 @@ func (g *guard) tellOpen(cfg *config.Node, img *image.Image) {
 	}
 	if len(open) > 0 && g.rights == nil {
 		g.log.Warn("whoever reaches this node may read and write everything", "listeners", strings.Join(open, ","),
-			"hint", "set listener.security.protocol.map to SASL_SSL or SSL for them, and authorizer.class.name; or keep strangers away with a firewall")
+			"hint", "map these listeners to SASL_SSL or SSL in listener.security.protocol.map and set "+
+				"authorizer.class.name, or restrict access with a firewall")
 	}
 	if len(bare) > 0 {
-		g.log.Warn("passwords of PLAIN cross the network as they are", "listeners", strings.Join(bare, ","), "hint", "set listener.security.protocol.map to SASL_SSL for them")
+		g.log.Warn("passwords of PLAIN cross the network as they are", "listeners", strings.Join(bare, ","), "hint",
+			"map these listeners to SASL_SSL in listener.security.protocol.map")
 	}
 	for range img.ScramCredentials() {
 		return
 	}
 	if len(nobody) > 0 {
 		g.log.Warn("nobody can log in: there is no user yet", "listeners", strings.Join(nobody, ","),
-			"hint", "a new cluster begins with the one of odradek serve --add-scram '"+security.ScramSHA512+"=[name=admin,password=…]'; a standing one gets it by odradek user add, through a listener that wants no login")
+			"hint", "for a new cluster, start with odradek serve --add-scram '"+security.ScramSHA512+
+				"=[name=admin,password=…]'; for an existing cluster, run odradek user add through a listener without "+
+				"authentication")
 	}
 }

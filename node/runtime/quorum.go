@@ -42,16 +42,17 @@ func (n *Node) planQuorum(given *Quorum, entries []config.Entry, boot *contract.
 	}
 	switch static := n.cfg.Quorum.Static; {
 	case static && (given.Standalone || given.First || given.Initial != nil):
-		return errors.New("controller.quorum.voters makes a static quorum, and --standalone, --first-voter and " +
-			"--initial-controllers a dynamic one: name the controllers in controller.quorum.bootstrap.servers instead")
+		return errors.New("controller.quorum.voters configures a static quorum, but --standalone, --first-voter and " +
+			"--initial-controllers need a dynamic one; list the controllers in controller.quorum.bootstrap.servers " +
+			"instead")
 	case given.Replaces && n.cfg.Controller && !boot.Quorum.Joins && len(n.cfg.Quorum.Voters) < 2:
-		return errors.New("--replace: this node is the only voter, and there is nobody to copy the metadata from: " +
-			"restore its directory from a backup")
+		return errors.New("--replace: this node is the only voter, so no other controller has the metadata; restore " +
+			"its log directory from a backup")
 	case len(others) > 0 && len(n.cfg.Quorum.Bootstrap) == 0:
 		return config.BadServer(others[0])
 	case (boot.Quorum.Joins || given.Standalone || given.Initial != nil) && len(n.cfg.Controllers) == 0:
-		return errors.New("a voter of a dynamic quorum is a controller that others reach: name a listener of " +
-			"listeners in controller.listener.names, such as CONTROLLER://HOST:9093")
+		return errors.New("a voter of a dynamic quorum needs a controller listener; add one such as " +
+			"CONTROLLER://HOST:9093 to listeners, and its name to controller.listener.names")
 	}
 	return nil
 }
@@ -73,7 +74,7 @@ func (n *Node) formatQuorum(dir *segment.Dir, given *Quorum) (record.UUID, error
 	if !given.Replaces || !n.cfg.Controller {
 		return newUUID(), nil
 	}
-	text := "This directory stands in for a lost one. Its node votes when it has caught up, and removes this file.\n"
+	text := "This directory replaces a lost one. The node removes this file and starts to vote when it has caught up.\n"
 	return newUUID(), dir.WriteFirstFile(contract.Store{Slot: contract.ReplacesSlot, Bytes: []byte(text)})
 }
 
@@ -86,7 +87,8 @@ func (n *Node) readQuorum(dir *segment.Dir, boot *contract.Boot) (err error) {
 	if s, _ := image.ParseQuorumState(boot.QuorumState); len(n.others) > 0 &&
 		slices.Equal(s.Voters, []record.NodeID{n.cfg.NodeID}) {
 		n.log.Warn("this node is a cluster of its own", "reason", fmt.Sprintf("controller.quorum.bootstrap.servers "+
-			"names other controllers (%s), and its directory has a static quorum of this node alone",
+			"lists other controllers (%s), but the log directory belongs to a static quorum with this node as its "+
+			"only voter",
 			strings.Join(n.others, ", ")))
 	}
 	_, err = dir.ReadSlot(contract.ReplacesSlot.Name)

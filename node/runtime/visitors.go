@@ -26,9 +26,9 @@ const visitorsMax = 100
 
 // Errors of Visit.
 var (
-	ErrVisitor = errors.New("there is no such user, or the password is wrong")
-	ErrMayNot  = errors.New("the user may not DESCRIBE the cluster: odradek acl add --allow NAME --operation " +
-		"describe --cluster")
+	ErrVisitor = errors.New("invalid user name or password")
+	ErrMayNot  = errors.New("the user lacks DESCRIBE permission on the cluster; grant it with odradek acl add " +
+		"--allow NAME --operation describe --cluster")
 )
 
 // Visit reports why who gives this name and password may not look at the node as a whole; nil: he
@@ -54,7 +54,7 @@ func (n *Node) Visit(user string, password security.Secret, host string) error {
 
 // bearer returns whose a token is.
 func (n *Node) bearer(token security.Secret) (user string, err error) {
-	err = errors.New("the token is wrong")
+	err = errors.New("invalid token")
 	for _, keys := range n.guard.issuers {
 		if user, _, err = keys.Verify(token); err == nil {
 			break

@@ -10,7 +10,7 @@ import (
 // waits says what a node waits for that is not ready yet.
 func (n *Node) waits() string {
 	if !n.recovered.Load() {
-		return "the node starts: it recovers its logs"
+		return "the node is starting: recovering its logs"
 	}
 	if t := n.diverged(); t != nil {
 		return t.Line()

@@ -22,9 +22,9 @@ var errsPipe = []error{windows.ERROR_BROKEN_PIPE, windows.ERROR_NO_DATA}
 
 // KeepsLogs returns why this system cannot hold log directories.
 func KeepsLogs() error {
-	return errors.New("a node cannot keep records on Windows: it renames folders while their files are read, " +
-		"and syncs their names, and Windows does neither. odradek test-broker --port 9092 runs a broker that " +
-		"keeps records in memory; for one that keeps them on disk, run Odradek for Linux in WSL")
+	return errors.New("odradek serve is not supported on Windows, which cannot rename directories with open files or " +
+		"sync directories; for an in-memory broker, run odradek test-broker --port 9092; to store records on disk, " +
+		"run Odradek for Linux in WSL")
 }
 
 // Runs reports whether a process of this user is there.

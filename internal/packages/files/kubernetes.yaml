@@ -1,5 +1,6 @@
-# Three controllers and three brokers on Kubernetes 1.31 or later: kubectl apply -f kubernetes.yaml. Before that: give the cluster an id of its own (22 characters, see docs/operations/kubernetes.md), the
-# image the name that it has in your registry, and the disks their size. Clients within the cluster connect to odradek-broker:9092.
+# Three controllers and three brokers for Kubernetes 1.31 or later. Before you run `kubectl apply -f kubernetes.yaml`,
+# set a unique cluster ID (22 characters), the image name in your registry, and the volume sizes.
+# Clients inside the Kubernetes cluster connect to odradek-broker:9092.
 # To add controllers, scale the StatefulSet odradek-controller. Before you scale it down, run odradek quorum remove: see
 # docs/operations/kubernetes.md.
 apiVersion: v1
@@ -8,7 +9,7 @@ metadata:
   name: odradek
 data:
   CLUSTER_ID: 4L6g3nShT-eMCtK--X86sw
-  KAFKA_NODE_ID: hostname # the number at its end
+  KAFKA_NODE_ID: hostname # use the number at the end of the pod name as node.id
   KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
   KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: odradek-controller-0.odradek-controller:9093,odradek-controller-1.odradek-controller:9093,odradek-controller-2.odradek-controller:9093
   KAFKA_DEFAULT_REPLICATION_FACTOR: "3"
@@ -22,7 +23,7 @@ metadata:
   labels: {app: odradek-controller}
 spec:
   clusterIP: None
-  publishNotReadyAddresses: true # nodes have to find one another before they are ready
+  publishNotReadyAddresses: true # nodes must resolve each other before they can become ready
   selector: {app: odradek-controller}
   ports:
     - {name: controllers, port: 9093}
@@ -65,7 +66,7 @@ spec:
       containers:
         - name: odradek
           image: odradek:VERSION
-          # Pod 0 begins the quorum, unless another one knows of it. Each pod makes itself a voter, and stays one
+          # Pod 0 starts the quorum, unless it already exists. Each pod adds itself as a voter and remains one
           # when it stops: a smaller voter set would not survive another failure during an eviction or a rollout.
           args: [serve, --first-voter=0]
           envFrom: [{configMapRef: {name: odradek}}]
@@ -78,7 +79,7 @@ spec:
           ports:
             - {name: controllers, containerPort: 9093}
             - {name: admin, containerPort: 9644}
-          readinessProbe: # ready when it is a voter and has caught up
+          readinessProbe: # a controller is ready when it is a voter and has caught up
             httpGet: {path: /readyz, port: admin}
             periodSeconds: 5
           livenessProbe:
@@ -105,7 +106,7 @@ metadata:
   labels: {app: odradek-broker}
 spec:
   clusterIP: None
-  publishNotReadyAddresses: true # nodes have to find one another before they are ready
+  publishNotReadyAddresses: true # nodes must resolve each other before they can become ready
   selector: {app: odradek-broker}
   ports:
     - {name: clients, port: 9092}
@@ -127,7 +128,7 @@ metadata:
 spec:
   serviceName: odradek-broker
   replicas: 3
-  ordinals: {start: 100} # brokers and controllers must not share a number
+  ordinals: {start: 100} # brokers and controllers must have different node IDs
   podManagementPolicy: Parallel
   selector:
     matchLabels: {app: odradek-broker}
@@ -158,7 +159,7 @@ spec:
           ports:
             - {name: clients, containerPort: 9092}
             - {name: admin, containerPort: 9644}
-          readinessProbe: # ready when its replicas are in sync again: an update goes on to the next node then
+          readinessProbe: # a rolling update continues when this broker's replicas are in sync again
             httpGet: {path: /readyz, port: admin}
             periodSeconds: 5
           livenessProbe:

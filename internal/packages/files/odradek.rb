@@ -1,8 +1,8 @@
-# Builds Odradek from a checkout. Homebrew takes formulas from taps alone:
+# Builds Odradek from a checkout. Homebrew installs formulas only from a tap, so create one:
 #   brew tap-new "$USER/local" && cp odradek.rb "$(brew --repository "$USER/local")/Formula"
 #   brew install "$USER/local/odradek"
 class Odradek < Formula
-  desc "Kafka-compatible log in one binary"
+  desc "Kafka-compatible broker in a single binary"
   url "CHECKOUT", using: :git, revision: "REVISION"
   version "VERSION"
   license "Apache-2.0"

@@ -33,7 +33,7 @@ func check(path string) error {
 			return err
 		}
 		if types[kind.Kind] == nil {
-			return fmt.Errorf("%s: no type is known here", kind.Kind)
+			return fmt.Errorf("cannot validate the unknown resource kind %s", kind.Kind)
 		}
 		if err := yaml.UnmarshalStrict(doc, types[kind.Kind]()); err != nil {
 			return fmt.Errorf("%s: %w", kind.Kind, err)

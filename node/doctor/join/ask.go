@@ -37,7 +37,7 @@ const answerMax = 100 << 20
 const clientID = "odradek-doctor"
 
 // errNotServed is the error of a request that a broker does not know.
-var errNotServed = errors.New("it does not serve this request")
+var errNotServed = errors.New("the broker does not support this request")
 
 // ErrLogin is wrapped by the error of a login that the broker refuses.
 var ErrLogin = wire.ErrRefused
@@ -65,7 +65,7 @@ func (c *Client) connect(ctx context.Context, address string) (*link, error) {
 		over := tls.Client(conn, secured)
 		if err := over.HandshakeContext(ctx); err != nil {
 			conn.Close()
-			return nil, fmt.Errorf("%s: no TLS connection: %w", address, plainly(err))
+			return nil, fmt.Errorf("%s: TLS handshake failed: %w", address, plainly(err))
 		}
 		conn = over
 	}
@@ -97,7 +97,8 @@ func (l *link) greet(login *security.Credentials) error {
 		}
 	}
 	if code := errcode.Code(l.versions.ErrorCode); code != errcode.None {
-		return fmt.Errorf("%s answers ApiVersions with %v: is it a broker of Kafka 3.3 or later?", l.address, code)
+		return fmt.Errorf("%s responded to ApiVersions with %v; check that it is a broker of Kafka 3.3 or later",
+			l.address, code)
 	}
 	var seed [8]byte
 	if _, err := rand.Read(seed[:]); err != nil {
@@ -149,8 +150,8 @@ func (l *link) exchange(req kmsg.Request) (kmsg.Response, error) {
 	}
 	size := binary.BigEndian.Uint32(head[:])
 	if size > answerMax {
-		return wrong(fmt.Errorf("an answer of %d bytes, and %d are allowed: is it a broker, and does it want TLS "+
-			"(security.protocol)?", size, answerMax))
+		return wrong(fmt.Errorf("the response has %d bytes, but the limit is %d; check that the address is a broker "+
+			"and whether it needs TLS (security.protocol)", size, answerMax))
 	}
 	frame, err := io.ReadAll(io.LimitReader(l.conn, int64(size))) // memory grows with what comes
 	if err == nil && len(frame) < int(size) {
@@ -161,7 +162,7 @@ func (l *link) exchange(req kmsg.Request) (kmsg.Response, error) {
 	}
 	number, resp, err := wire.DecodeResponse(req, frame)
 	if err == nil && number != l.number {
-		err = errors.New("an answer to another request")
+		err = errors.New("the response has the correlation ID of another request")
 	}
 	if err != nil {
 		return wrong(err)
@@ -175,13 +176,14 @@ func plainly(err error) error {
 	var unknown *net.DNSError
 	switch {
 	case errors.As(err, &unknown):
-		return fmt.Errorf("this machine does not know the name %s", unknown.Name)
+		return fmt.Errorf("cannot resolve the host name %s", unknown.Name)
 	case system.Refused(err):
-		return errors.New("nobody listens there")
+		return errors.New("connection refused")
 	case errors.As(err, &timeout) && timeout.Timeout(), errors.Is(err, context.DeadlineExceeded):
-		return errors.New("no answer in time")
+		return errors.New("timed out waiting for a response")
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), system.Reset(err):
-		return errors.New("it closes the connection: does the listener want TLS or a login (--config client.properties)?")
+		return errors.New("the broker closed the connection; if the listener needs TLS or SASL, pass --config " +
+			"client.properties")
 	}
 	return err
 }

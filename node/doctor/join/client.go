@@ -48,10 +48,11 @@ func NewClient(s Settings) (*Client, error) {
 	for _, text := range s.Set {
 		key, value, ok := strings.Cut(text, "=")
 		if !ok {
-			return nil, fmt.Errorf("-X %s: want key=value", config.Legible(text))
+			return nil, fmt.Errorf("invalid -X %s; expected key=value", config.Legible(text))
 		}
 		if key = named(key); !slices.Contains(clientKeys, key) {
-			return nil, fmt.Errorf("-X %s: here count %s", config.Legible(key), strings.Join(clientKeys, ", "))
+			return nil, fmt.Errorf("-X %s is not supported by doctor; the supported keys are %s", config.Legible(key),
+				strings.Join(clientKeys, ", "))
 		}
 		given[key] = value
 	}
@@ -59,19 +60,20 @@ func NewClient(s Settings) (*Client, error) {
 	c := &Client{Timeout: s.Timeout}
 	protocol, ok := config.ParseProtocol(given["security.protocol"])
 	if !ok && given["security.protocol"] != "" {
-		return nil, fmt.Errorf("security.protocol=%s: want PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL",
+		return nil, fmt.Errorf("invalid security.protocol=%s; expected PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL",
 			config.Legible(given["security.protocol"]))
 	}
 	if _, said := get("security.protocol"); !said && len(given) > 0 {
-		return nil, fmt.Errorf("%s wants security.protocol=SASL_SSL, SASL_PLAINTEXT or SSL", slices.Sorted(maps.Keys(given))[0])
+		return nil, fmt.Errorf("%s requires security.protocol=SASL_SSL, SASL_PLAINTEXT or SSL",
+			slices.Sorted(maps.Keys(given))[0])
 	}
 	if protocol.SASL() {
 		if err := c.login(get, s.PasswordFile); err != nil {
 			return nil, err
 		}
 	} else if s.PasswordFile != "" {
-		return nil, fmt.Errorf("--password-file is for who logs in: that takes security.protocol=SASL_SSL, " +
-			"sasl.mechanism and sasl.username")
+		return nil, fmt.Errorf("--password-file requires SASL; also set security.protocol=SASL_SSL, sasl.mechanism " +
+			"and sasl.username")
 	}
 	if protocol.TLS() {
 		asked, err := security.ReadTLS(get)
@@ -114,7 +116,8 @@ func (s *Settings) read(given map[string]string) error {
 			given[key] = p.Value
 		} else if k, _ := config.Known(key); k == nil {
 			if near := config.Near(strings.ToLower(key), clientKeys); near != "" {
-				return fmt.Errorf("--config %s, line %d: %s protects nothing: did you mean %s?", s.File, p.Line,
+				return fmt.Errorf("--config %s, line %d: unknown security property %s: did you mean %s?", s.File,
+					p.Line,
 					config.Legible(key), near)
 			}
 		}
@@ -136,8 +139,8 @@ func (c *Client) login(get security.Lookup, passwordFile string) error {
 		by.Tell(security.Secret(strings.TrimRight(text, "\r\n")))
 	}
 	if by.Missing() {
-		return fmt.Errorf("%s has no password: set sasl.password in the file of --config, or name a file that holds it "+
-			"alone (--password-file)", by.User)
+		return fmt.Errorf("no password is set for user %s; set sasl.password in the --config file, or use "+
+			"--password-file", by.User)
 	}
 	c.Login = by
 	return oauth.Equip(by)
@@ -155,7 +158,7 @@ func readText(path string) (string, error) {
 		return "", err
 	}
 	if len(content) > fileMax {
-		return "", fmt.Errorf("%s is larger than %d bytes: is it another file than was meant?", path, fileMax)
+		return "", fmt.Errorf("%s is larger than the limit of %d bytes; check that it is the right file", path, fileMax)
 	}
 	text, err := properties.Decode(content)
 	if err != nil {

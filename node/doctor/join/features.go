@@ -21,7 +21,7 @@ const kraftVersion = "kraft.version"
 func (r *Running) levels() (out []doctor.Finding) {
 	any, err := config.ParseNode(nil)
 	if err != nil {
-		panic("invariant: a node without settings is one: " + err.Error())
+		panic("invariant: the default configuration is invalid: " + err.Error())
 	}
 	offered := controller.BrokerRegistration(any, r.ID, record.UUID{}, nil, -1).Features
 	var has []string
@@ -32,30 +32,34 @@ func (r *Running) levels() (out []doctor.Finding) {
 		case level == 0:
 		case name == kraftVersion: // of the quorum
 		case i < 0:
-			out = append(out, wrong("features", r.lower(name, 0), "the cluster has finalized %s %d, which this release lacks",
+			out = append(out, wrong("features", r.lower(name, 0),
+				"the cluster has finalized %s %d, but this release does not support that feature",
 				name, level))
 		case level > offered[i].MaxSupportedVersion:
 			out = append(out, wrong("features", r.lower(name, offered[i].MaxSupportedVersion),
-				"the cluster has finalized %s %d, and this release has %d to %d", name, level, offered[i].MinSupportedVersion,
+				"the cluster has finalized %s %d, but this release supports %d to %d", name, level,
+				offered[i].MinSupportedVersion,
 				offered[i].MaxSupportedVersion))
 		case level < offered[i].MinSupportedVersion:
 			out = append(out, wrong("features", r.tool("kafka-features", fmt.Sprintf("upgrade --feature %s=%d", name,
-				offered[i].MinSupportedVersion)), "the cluster has finalized %s %d, and this release begins at %d", name, level,
+				offered[i].MinSupportedVersion)), "the cluster has finalized %s %d, but this release needs at least %d",
+				name, level,
 				offered[i].MinSupportedVersion))
 		default:
 			has = append(has, fmt.Sprintf("%s %d", name, level))
 		}
 	}
 	if len(out) == 0 {
-		out = append(out, well("features", "brokers of this release are taken with %s", strings.Join(has, ", ")))
+		out = append(out, well("features", "this release supports the cluster's feature versions: %s", strings.Join(has,
+			", ")))
 	}
 	return out
 }
 
 // lower is the line that lowers a level.
 func (r *Running) lower(name string, level int16) string {
-	return r.tool("kafka-features", fmt.Sprintf("downgrade --feature %s=%d    # where Kafka refuses: wait for a release "+
-		"of Odradek that has the level", name, level))
+	return r.tool("kafka-features", fmt.Sprintf("downgrade --feature %s=%d    # if Kafka rejects this, wait for an "+
+		"Odradek release that supports the version", name, level))
 }
 
 // coordinated are the kinds of groups that this release does not coordinate, the features that allow them,
@@ -84,11 +88,12 @@ func (r *Running) groups() (out []doctor.Finding) {
 		}
 		switch {
 		case len(there) > 0 && r.Levels[of.feature] > 0:
-			out = append(out, wrong("groups", r.tool("kafka-features", "downgrade --feature "+of.feature+"=0    # once their "+
-				"applications have stopped"), "%s groups are in use (%s): their coordinator could "+
-				"come to lie with a node of this release, which has none for them", of.kind, some(there)))
+			out = append(out, wrong("groups", r.tool("kafka-features", "downgrade --feature "+of.feature+
+				"=0    # after you have stopped their applications"), "%s groups are in use (%s), but Odradek does "+
+				"not support them and this node could become their coordinator", of.kind, some(there)))
 		case len(there) > 0:
-			out = append(out, well("groups", "%s groups are left (%s), and nobody can use them: %s is 0", of.kind, some(there),
+			out = append(out, well("groups", "%s groups still exist (%s), but are disabled because %s is 0", of.kind,
+				some(there),
 				of.feature))
 		case r.Levels[of.feature] > 0:
 			unused = append(unused, of.feature)
@@ -97,8 +102,8 @@ func (r *Running) groups() (out []doctor.Finding) {
 	if len(unused) == 0 {
 		return out
 	}
-	f := well("groups", "no group is in use of those that %s allows: turn them off, so that nobody begins one while makes "+
-		"are mixed", strings.Join(unused, " or "))
+	f := well("groups", "no groups of the types enabled by %s are in use; disable these types so that no client "+
+		"starts one in the mixed cluster", strings.Join(unused, " or "))
 	f.Do = r.tool("kafka-features", "downgrade --feature "+strings.Join(unused, "=0 --feature ")+"=0")
 	return append(out, f)
 }
@@ -109,9 +114,10 @@ func (r *Running) tiered() []doctor.Finding {
 	if len(r.topic(topic)) == 0 {
 		return nil
 	}
-	return []doctor.Finding{wrong("tiered", r.tool("kafka-configs", "--alter --entity-type topics --entity-name TOPIC "+
-		"--add-config remote.storage.enable=false,remote.log.delete.on.disable=true    # each topic that has it"),
-		"there is %s: segments in tiered storage cannot be read here", topic)}
+	return []doctor.Finding{wrong("tiered", r.tool("kafka-configs", "--alter --entity-type topics --entity-name "+
+		"TOPIC --add-config remote.storage.enable=false,remote.log.delete.on.disable=true    # for each topic with "+
+		"tiered storage"),
+		"the topic %s exists, so the cluster uses tiered storage; Odradek cannot read remote segments", topic)}
 }
 
 // topic returns the partitions of a topic.

@@ -15,14 +15,16 @@ func (n *Node) settings() []doctor.Finding {
 	entries := n.Given.Entries()
 	out := n.Refused
 	if inert := config.Inert(entries); len(inert) > 0 {
-		out = append(out, well("settings", "keys of Kafka's without effect here: %s", strings.Join(inert, ", ")))
+		out = append(out, well("settings", "Kafka properties that have no effect in Odradek: %s", strings.Join(inert,
+			", ")))
 	}
 	if foreign := config.Foreign(entries); len(foreign) > 0 {
-		out = append(out, well("settings", "keys that are passed over, since plug-ins do not run here: %s",
+		out = append(out, well("settings",
+			"unknown properties that are ignored, because Odradek does not run plug-ins: %s",
 			strings.Join(foreign, ", ")))
 	}
 	if len(out) == 0 {
-		out = append(out, well("settings", "every key that is given acts here"))
+		out = append(out, well("settings", "Odradek supports every property that is set"))
 	}
 	return out
 }
@@ -31,19 +33,21 @@ func (n *Node) settings() []doctor.Finding {
 func (r *Running) directories(n *Node) (out []doctor.Finding) {
 	id, owned := strconv.Itoa(int(n.Config.NodeID)), 0
 	for _, d := range n.Dirs {
-		at := "grep . " + d.Path + "/meta.properties    # is log.dirs the one of this node?"
+		at := "grep . " + d.Path + "/meta.properties    # check that log.dirs belongs to this node"
 		switch {
 		case errors.Is(d.Err, os.ErrPermission):
 			out = append(out, wrong("directories", "sudo -u kafka odradek doctor --join "+r.Address+" …    # as the user who "+
-				"runs the node", "%s cannot be read by this user", d.Path))
+				"runs the node", "%s is not readable by the current user", d.Path))
 		case d.Err != nil:
 			out = append(out, wrong("directories", "ls -ld "+d.Path, "%s: %v", d.Path, d.Err))
 		case d.Cluster == "":
 		case d.Cluster != r.ID:
-			out = append(out, wrong("directories", at, "%s is of cluster %s, and %s of cluster %s", d.Path, d.Cluster,
+			out = append(out, wrong("directories", at, "%s belongs to cluster %s, but %s belongs to cluster %s", d.Path,
+				d.Cluster,
 				r.Address, r.ID))
 		case d.NodeID != "" && d.NodeID != id:
-			out = append(out, wrong("directories", at, "%s is of node %s, and node.id is %s", d.Path, d.NodeID, id))
+			out = append(out, wrong("directories", at, "%s belongs to node %s, but node.id is %s", d.Path, d.NodeID,
+				id))
 		default:
 			owned++
 		}
@@ -54,12 +58,14 @@ func (r *Running) directories(n *Node) (out []doctor.Finding) {
 	switch {
 	case len(out) > 0:
 	case owned > 0:
-		out = append(out, well("directories", "%s of node %s in cluster %s", directoriesOf(owned), id, r.ID))
+		out = append(out, well("directories", "%s formatted for node %s in cluster %s", directoriesOf(owned), id, r.ID))
 	case r.broker(int32(n.Config.NodeID)) != nil:
-		out = append(out, wrong("directories", "odradek config show --origin | grep log.dir", "node %s is in the cluster, and "+
-			"its log directories are empty here: is this its machine, and its configuration?", id))
+		out = append(out, wrong("directories", "odradek config show --origin | grep log.dir", "node %s is already in "+
+			"the cluster, but its log directories here are empty; check that this is the right machine and "+
+			"configuration", id))
 	default:
-		out = append(out, well("directories", "empty: start the node with --cluster-id %s", r.ID))
+		out = append(out, well("directories", "the log directories are empty; start the node with --cluster-id %s",
+			r.ID))
 	}
 	return out
 }
@@ -80,18 +86,19 @@ func (r *Running) number(n *Node) []doctor.Finding {
 	b := r.broker(id)
 	switch {
 	case b == nil && n.Config.Broker:
-		return []doctor.Finding{well("node.id", "no broker has number %d yet: this node joins as a new one", id)}
+		return []doctor.Finding{well("node.id", "no broker has ID %d yet, so this node joins as a new broker", id)}
 	case b == nil:
 		return nil // its voters are compared
 	case !n.Config.Broker:
 		return []doctor.Finding{wrong("node.id", "odradek config show --origin | grep -E 'node.id|process.roles'",
-			"node %d is a broker of the cluster, and process.roles makes it none", id)}
+			"node %d is a broker in the cluster, but process.roles here does not include broker", id)}
 	case !advertises(n.Config, b.Address):
 		return []doctor.Finding{wrong("node.id", "odradek config show --origin | grep -E 'node.id|listeners'",
-			"broker %d of the cluster is at %s, where this configuration listens nowhere: is it another node's?", id,
+			"broker %d of the cluster is at %s, but this configuration has no such listener; check that it belongs "+
+				"to this node", id,
 			b.Address)}
 	}
-	return []doctor.Finding{well("node.id", "broker %d, at %s", id, b.Address)}
+	return []doctor.Finding{well("node.id", "this node is broker %d at %s", id, b.Address)}
 }
 
 // advertises reports whether one of the node's addresses has the port that clients know. Its host may
@@ -115,7 +122,7 @@ func told(cfg *config.Node) []config.Listener {
 
 func directoriesOf(n int) string {
 	if n == 1 {
-		return "log.dirs is"
+		return "the log directory is"
 	}
-	return strconv.Itoa(n) + " directories are"
+	return strconv.Itoa(n) + " log directories are"
 }

@@ -36,8 +36,9 @@ func (c *Client) Compare(ctx context.Context, r *Running, n *Node) []doctor.Find
 	out = append(out, r.moving()...)
 	out = append(out, r.inSync(n)...)
 	for _, text := range r.Unknown {
-		out = append(out, wrong("not known", "odradek quorum status --bootstrap "+r.Address+"    # does a controller lead? "+
-			"Is a login needed that may describe the cluster (--config client.properties)?", "%s", text))
+		out = append(out, wrong("not known", "odradek quorum status --bootstrap "+r.Address+"    # check for an "+
+			"active controller; with ACLs, pass --config client.properties for a user with DESCRIBE on the cluster",
+			"%s", text))
 	}
 	return out
 }

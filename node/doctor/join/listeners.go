@@ -25,21 +25,22 @@ func (r *Running) listeners(n *Node) (out []doctor.Finding) {
 		}
 		name := strings.ToUpper(cmp.Or(b.Settings[interBrokerName], b.Settings[interBrokerProtocol], n.Config.InterBroker))
 		if !slices.ContainsFunc(all, func(l config.Listener) bool { return l.Name == name }) {
-			out = append(out, wrong("listeners", "odradek config show --origin | grep listeners", "broker %d looks for others at "+
-				"their listener %s, and this configuration tells of none of that name", b.ID, name))
+			out = append(out, wrong("listeners", "odradek config show --origin | grep listeners", "broker %d "+
+				"connects to other brokers through listener %s, but this configuration does not advertise a listener "+
+				"with that name", b.ID, name))
 			break
 		}
 		host, _, _ := net.SplitHostPort(b.Address)
 		if near := slices.IndexFunc(all, func(l config.Listener) bool { return l.Name == name }); !weborigin.Loopback(host) &&
 			weborigin.Loopback(all[near].Host) {
 			out = append(out, wrong("listeners", "odradek serve … --set advertised.listeners="+name+"://HOST:PORT",
-				"the other nodes are told to reach this one at %s, which is their own machine",
+				"this node advertises the loopback address %s, which other machines cannot reach",
 				config.Address(all[near].Host, all[near].Port)))
 			break
 		}
 	}
 	if len(out) == 0 {
-		out = append(out, well("listeners", "the other brokers know where to reach this one"))
+		out = append(out, well("listeners", "this node advertises the listener that the other brokers use"))
 	}
 	return out
 }
@@ -54,19 +55,22 @@ func (r *Running) brokers(n *Node) (out []doctor.Finding) {
 		}
 		if b.Fenced {
 			out = append(out, wrong("brokers", "kafka-cluster.sh unregister --bootstrap-server "+r.Address+" --id "+
-				strconv.Itoa(int(b.ID))+"    # if it is gone for good; else start it", "broker %d at %s is registered and does not serve", b.ID,
+				strconv.Itoa(int(b.ID))+"    # only if it will not return; otherwise start it",
+				"broker %d at %s is registered but offline (fenced)", b.ID,
 				b.Address))
 		} else if b.Silent != "" {
-			out = append(out, wrong("brokers", "odradek cluster status --bootstrap "+r.Address, "broker %d cannot be asked: %s",
+			out = append(out, wrong("brokers", "odradek cluster status --bootstrap "+r.Address,
+				"cannot query broker %d: %s",
 				b.ID, b.Silent))
 		}
 	}
 	switch {
 	case len(out) > 0:
 	case stopped:
-		out = append(out, well("brokers", "this node is stopped, and each of the others answers"))
+		out = append(out, well("brokers", "this node is stopped, and all other brokers respond"))
 	default:
-		out = append(out, well("brokers", "%s, and each answers", count(len(r.Brokers), "broker")))
+		out = append(out, well("brokers", "the cluster has %s, and every broker responds", count(len(r.Brokers),
+			"broker")))
 	}
 	return out
 }

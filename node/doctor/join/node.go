@@ -83,7 +83,8 @@ func (n *Node) without(key string) {
 // correct is what to type about a key that is refused.
 func correct(key, origin string) string {
 	if file, line, ok := cutLine(origin); ok {
-		return fmt.Sprintf("sed -n %sp %s    # correct it in a copy and start odradek with that: Kafka wants its own to go back",
+		return fmt.Sprintf("sed -n %sp %s    # correct this line in a copy for Odradek, and keep the original for a "+
+			"rollback to Kafka",
 			line, file)
 	}
 	return "odradek config show --given --origin | grep " + config.Legible(key)

@@ -23,17 +23,17 @@ func (r *Running) internalTopics(n *Node) (out []doctor.Finding) {
 		if has == 0 {
 			var by int32
 			has, by = r.made(key, int32(n.Config.NodeID), int(here))
-			said = fmt.Sprintf("broker %d would make %s with", by, name)
+			said = fmt.Sprintf("broker %d would create %s with", by, name)
 		}
 		if has != int(here) {
 			out = append(out, wrong("coordinators", fmt.Sprintf("odradek serve … --set %s=%d", key, has),
-				"%s %s, and %s is %d here: where brokers go by different numbers, clients hear NOT_COORDINATOR for ever", said,
+				"%s %s, but %s is %d on this node; if brokers disagree, clients keep receiving NOT_COORDINATOR", said,
 				count(has, "partition"), key, here))
 		}
 	}
 	if len(out) == 0 {
 		keys := strings.Join(partitionKeys(), " and ")
-		out = append(out, well("coordinators", "%s are as the cluster has them", keys))
+		out = append(out, well("coordinators", "%s match the cluster", keys))
 	}
 	return out
 }
@@ -61,10 +61,11 @@ func (r *Running) made(key string, self int32, here int) (partitions int, by int
 // moving tells of reassignments that are under way.
 func (r *Running) moving() []doctor.Finding {
 	if len(r.Moving) == 0 {
-		return []doctor.Finding{well("moves", "no partition is being moved")}
+		return []doctor.Finding{well("moves", "no partition reassignment is in progress")}
 	}
-	return []doctor.Finding{wrong("moves", r.tool("kafka-reassign-partitions", "--list    # until it lists none"),
-		"%s being moved (%s): where a controller of this release takes over, nobody ends that",
+	return []doctor.Finding{wrong("moves", r.tool("kafka-reassign-partitions",
+		"--list    # wait until the list is empty"),
+		"%s being reassigned (%s); wait for the reassignments to finish before an Odradek controller takes over",
 		are(len(r.Moving), "partition"), some(r.Moving))}
 }
 
@@ -96,12 +97,14 @@ func (r *Running) inSync(n *Node) (out []doctor.Finding) {
 	}
 	wait := "odradek cluster health --wait --timeout 10m --bootstrap " + r.Address
 	if len(lacking) > 0 {
-		out = append(out, wrong("replicas", wait, "%s without a leader or with a replica that is not in sync (%s): not now",
-			count(len(lacking), "partition"), some(lacking)))
+		out = append(out, wrong("replicas", wait,
+			"%s offline or under-replicated (%s); wait until the cluster is healthy",
+			are(len(lacking), "partition"), some(lacking)))
 	}
 	for _, v := range r.Voters {
 		if v.BehindMs > behindMost && !(stopped && v.ID == self) {
-			out = append(out, wrong("replicas", wait, "controller %d has not followed the metadata log for %d s: not now", v.ID,
+			out = append(out, wrong("replicas", wait,
+				"controller %d has not replicated the metadata log for %d s; wait until it has caught up", v.ID,
 				v.BehindMs/1000))
 		}
 	}
@@ -110,11 +113,13 @@ func (r *Running) inSync(n *Node) (out []doctor.Finding) {
 		if stopped {
 			whose = "every replica of the other nodes"
 		}
-		out = append(out, well("replicas", "%s, and %s is in sync", count(len(r.Partitions), "partition"), whose))
+		out = append(out, well("replicas", "the cluster has %s, and %s is in sync", count(len(r.Partitions),
+			"partition"), whose))
 	}
 	if len(only) > 0 {
-		out = append(out, well("replicas", "%s on this node alone (%s): nobody serves it between stop and start",
-			count(len(only), "partition"), some(only)))
+		out = append(out, well("replicas",
+			"%s stored only on this node (%s) and will be offline while the node is stopped",
+			are(len(only), "partition"), some(only)))
 	}
 	return out
 }

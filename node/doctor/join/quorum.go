@@ -28,9 +28,10 @@ func (r *Running) quorumOf(ctx context.Context, n *Node) []doctor.Finding {
 	origin := n.Given.Origin(votersKey)
 	if origin == "" || origin == ofCluster {
 		if r.only(n) {
-			return []doctor.Finding{well("voters", "this node is the only one")}
+			return []doctor.Finding{well("voters", "this node is the only voter")}
 		}
-		return []doctor.Finding{wrong("voters", set, "%s is not set, and the quorum is static: its voters stand there",
+		return []doctor.Finding{wrong("voters", set,
+			"%s is not set, but the cluster has a static quorum, so you must list its voters there",
 			votersKey)}
 	}
 	here := n.Config.Quorum.Voters
@@ -38,15 +39,16 @@ func (r *Running) quorumOf(ctx context.Context, n *Node) []doctor.Finding {
 	for i := 0; same && i < len(here); i++ {
 		own := config.Address(here[i].Host, here[i].Port)
 		if there := r.Voters[i].Address; there != "" && !sameAddress(ctx, own, there) {
-			return []doctor.Finding{wrong("voters", set, "%s has controller %d at %s, and the quorum at %s", votersKey,
+			return []doctor.Finding{wrong("voters", set, "%s lists controller %d at %s, but the quorum has it at %s",
+				votersKey,
 				here[i].ID, own, there)}
 		}
 	}
 	if !same {
-		return []doctor.Finding{wrong("voters", set, "%s names the nodes %v, and the quorum has %s", votersKey,
+		return []doctor.Finding{wrong("voters", set, "%s lists the nodes %v, but the quorum has %s", votersKey,
 			n.Config.Voters(), r.voters())}
 	}
-	return []doctor.Finding{well("voters", "%s, as in the quorum", r.voters())}
+	return []doctor.Finding{well("voters", "the configured voters match the quorum: %s", r.voters())}
 }
 
 // found looks whether a node that takes the voters from the metadata log finds one of them.
@@ -66,11 +68,12 @@ func (r *Running) found(ctx context.Context, n *Node) doctor.Finding {
 		if own || slices.ContainsFunc(named, func(at config.Voter) bool {
 			return at.Host != "" && (v.Address == "" || sameAddress(ctx, config.Address(at.Host, at.Port), v.Address))
 		}) {
-			return well("quorum", "it is %s, with the voters %s, and this node finds it", kind, r.voters())
+			return well("quorum", "the quorum is %s with the voters %s, and this node's configuration leads to it",
+				kind, r.voters())
 		}
 	}
 	return wrong("quorum", "odradek serve … --set "+serversKey+"="+strings.Join(servers, ","),
-		"the quorum is %s, and %s names none of its voters, %s", kind, serversKey, r.voters())
+		"the quorum is %s, but %s lists none of its voters (%s)", kind, serversKey, r.voters())
 }
 
 // only reports whether the cluster is one node, and this is it.
@@ -115,14 +118,15 @@ func (c *Client) controllers(ctx context.Context, r *Running, n *Node) (out []do
 		conn, err := new(net.Dialer).DialContext(one, "tcp", address)
 		cancel()
 		if err != nil {
-			out = append(out, wrong("controllers", fmt.Sprintf("nc -vz %s %d    # does it run, and is a firewall between?",
+			out = append(out, wrong("controllers", fmt.Sprintf("nc -vz %s %d    # check that the controller is "+
+				"running and that no firewall blocks it",
 				v.Host, v.Port), "controller %d at %s cannot be reached from here: %v", v.ID, address, plainly(err)))
 			continue
 		}
 		_ = conn.Close()
 	}
 	if len(out) == 0 && len(others) > 1 {
-		out = append(out, well("controllers", "the others can be reached from here"))
+		out = append(out, well("controllers", "the other controllers are reachable from this machine"))
 	}
 	return out
 }
@@ -139,12 +143,13 @@ func (r *Running) order(n *Node) []doctor.Finding {
 	case r.only(n):
 		return nil
 	case n.Config.Broker && n.Config.Controller:
-		return []doctor.Finding{well("order", "one node after the other")}
+		return []doctor.Finding{well("order", "migrate one node at a time")}
 	case n.Config.Broker:
-		return []doctor.Finding{well("order", "brokers first, one after the other, and the controllers last")}
+		return []doctor.Finding{well("order", "migrate the brokers first, one at a time, and the controllers last")}
 	case len(kafkas) > 0:
-		return []doctor.Finding{well("order", "this node is a controller alone: change the brokers first; brokers of "+
-			"Apache Kafka are still %s", some(kafkas))}
+		return []doctor.Finding{well("order",
+			"this node is only a controller, so migrate the brokers first; these brokers still run Apache Kafka: %s",
+			some(kafkas))}
 	}
-	return []doctor.Finding{well("order", "all brokers are changed: now the controllers, one after the other")}
+	return []doctor.Finding{well("order", "all brokers are migrated; now migrate the controllers, one at a time")}
 }

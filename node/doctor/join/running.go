@@ -108,7 +108,7 @@ func refused(l *link, what string, code int16, message *string) error {
 	if message != nil && *message != "" {
 		text += ": " + *message
 	}
-	return &refusal{errcode.Code(code), fmt.Sprintf("%s answers %s with %s", l.address, what, text)}
+	return &refusal{errcode.Code(code), fmt.Sprintf("%s responded to %s with %s", l.address, what, text)}
 }
 
 // passing are refusals that end by themselves, when a controller or a coordinator has taken over.
@@ -183,7 +183,7 @@ func (r *Running) quorum(l *link) error {
 		return err
 	}
 	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-		return errors.New("the answer is not of the metadata log alone")
+		return errors.New("the DescribeQuorum response does not describe exactly the metadata partition")
 	}
 	p := &resp.Topics[0].Partitions[0]
 	if err := refused(l, "DescribeQuorum", p.ErrorCode, p.ErrorMessage); err != nil {

@@ -36,12 +36,12 @@ func (d *Directory) Trouble() (t Trouble, ok bool) {
 		return t, false
 	case d.Free < leastRoom || d.Full && d.Free < scantRoom:
 		t.Since = d.Since
-		t.Text = fmt.Sprintf("broker %d takes no records: %s is full, %s", d.Broker, d.Path, d.Room())
+		t.Text = fmt.Sprintf("broker %d rejects writes: %s is full, %s", d.Broker, d.Path, d.Room())
 	case d.Free < scantRoom:
-		t.Text = fmt.Sprintf("broker %d refuses large batches: %s is nearly full, %s", d.Broker, d.Path, d.Room())
+		t.Text = fmt.Sprintf("broker %d rejects large batches: %s is nearly full, %s", d.Broker, d.Path, d.Room())
 	case d.used() >= nearlyFull:
 		t.Urgency = Watch
-		t.Text = fmt.Sprintf("the disk of broker %d fills: in %s %s", d.Broker, d.Path, d.Room())
+		t.Text = fmt.Sprintf("the disk of broker %d is filling up: in %s, %s", d.Broker, d.Path, d.Room())
 	default:
 		return t, false
 	}
@@ -59,7 +59,7 @@ func (d *Directory) used() int64 {
 // Room says what is free, for a person.
 func (d *Directory) Room() string {
 	if d.Free < 0 {
-		return "and does not tell what is free"
+		return "free space is unknown"
 	}
 	if d.Total <= 0 {
 		return size(d.Free) + " are free"

@@ -66,16 +66,16 @@ func (l *Partitions) Add(p *Partition, away func(broker int32) bool) {
 // Troubles has one for each cause.
 func (l *Partitions) Troubles() (out []Trouble) {
 	for _, c := range l.unled {
-		why, next := "no replica in sync is left", Restore
+		why, next := "no in-sync replica remains", Restore
 		if len(c.away) > 0 {
-			why, next = "the records are on "+Brokers(c.away), unhealthy
+			why, next = "the records are on offline "+Brokers(c.away), unhealthy
 		}
 		out = append(out, Trouble{Urgency: Now, Broker: -1, Key: fmt.Sprint("unled ", c.away), Next: next,
-			Text: fmt.Sprintf("nobody can read or write %s: %s", Which(c.partitions), why)})
+			Text: fmt.Sprintf("no leader for %s, so reads and writes fail: %s", Which(c.partitions), why)})
 	}
 	for _, c := range l.refused {
 		out = append(out, Trouble{Urgency: Now, Broker: -1, Key: fmt.Sprint("refused ", c.away), Next: unhealthy,
-			Text: fmt.Sprintf("producers with acks=all are refused by %s: too few replicas are in sync without %s",
+			Text: fmt.Sprintf("writes with acks=all to %s fail: there are too few in-sync replicas without %s",
 				Which(c.partitions), Brokers(c.away))})
 	}
 	return out
@@ -83,17 +83,17 @@ func (l *Partitions) Troubles() (out []Trouble) {
 
 // Lack says of how many partitions the replica of a broker is missed.
 func Lack(n, of int) string {
-	verb := "lack"
+	verb := "are"
 	if n == 1 {
-		verb = "lacks"
+		verb = "is"
 	}
-	return fmt.Sprintf("%d of %s %s its replica", n, Plural(of, "partition"), verb)
+	return fmt.Sprintf("%d of %s %s under-replicated", n, Plural(of, "partition"), verb)
 }
 
 // Behind is a broker whose replicas are not in sync, for no other reason that is known.
 func Behind(broker int32, n, of int) Trouble {
 	return Trouble{Urgency: Soon, Broker: broker, Key: fmt.Sprint("behind ", broker), Next: unhealthy,
-		Text: fmt.Sprintf("broker %d is behind: %s, which it copies", broker, Lack(n, of))}
+		Text: fmt.Sprintf("broker %d is catching up with its leaders: %s", broker, Lack(n, of))}
 }
 
 // Which names partitions, or some of them.

@@ -18,14 +18,14 @@ const truncationAlarm = time.Hour
 // CannotVote is a controller that the quorum counts on, or should, and that does not vote.
 func CannotVote(id int32, why string) Trouble {
 	return Trouble{Urgency: Soon, Broker: -1, Key: fmt.Sprint("controller ", id), Next: Voters,
-		Text: fmt.Sprintf("controller %d cannot vote: %s", id, why), Effect: "the quorum tolerates one failure less"}
+		Text: fmt.Sprintf("controller %d cannot vote: %s", id, why), Effect: "the quorum tolerates one fewer failure"}
 }
 
 // Diverged is a node whose committed metadata the active controller lacks.
 func Diverged(id int32) Trouble {
 	return Trouble{Urgency: Now, Broker: id, Key: fmt.Sprint("metadata ", id), Next: Restore,
 		Text:   fmt.Sprintf("node %d has committed metadata that the active controller lacks", id),
-		Effect: "it does not follow that controller; see metadata-conflict in its log"}
+		Effect: "the node does not follow that controller; see metadata-conflict in the node's log"}
 }
 
 // Truncated is a broker that has removed committed records because a leader lacked them.
@@ -47,5 +47,5 @@ func KeepsCommitted(broker int32, example string) Trouble {
 	}
 	return Trouble{Urgency: Now, Broker: broker, Key: fmt.Sprint("keeps ", broker), Next: Restore,
 		Text:   fmt.Sprintf("broker %d has committed records that a leader lacks%s", broker, example),
-		Effect: "it keeps them and does not follow; consumers cannot read them"}
+		Effect: "the broker keeps these records and does not follow the leader; consumers cannot read them"}
 }

@@ -66,34 +66,34 @@ const (
 // Uncontrolled is a cluster whose controllers have no majority.
 func Uncontrolled() Trouble {
 	return Trouble{Urgency: Now, Broker: -1, Key: "quorum", Next: LostMajority,
-		Text:   "there is no controller: a majority of the metadata quorum does not answer",
-		Effect: "nothing can be created, elected or configured"}
+		Text:   "there is no active controller: a majority of the controller quorum does not respond",
+		Effect: "topic creation, leader elections and configuration changes are unavailable"}
 }
 
 // StandsStill is a node that has a leader, and does not get on with its metadata.
 func StandsStill(id int32) Trouble {
 	return Trouble{Urgency: Now, Broker: id, Key: fmt.Sprint("metadata ", id),
-		Text: fmt.Sprintf("the metadata of node %d stand still: it refuses what the controller sends (its log says "+
-			"why, as fetch-refused), or its disk does not take it", id),
-		Effect: "it does not hear of new topics, leaders or rights"}
+		Text: fmt.Sprintf("node %d has stopped applying metadata: it rejects the controller's data (see "+
+			"fetch-refused in its log), or it cannot write to its disk", id),
+		Effect: "the node does not learn of new topics, leaders or ACLs"}
 }
 
 // Waits says what a node waits for that has recovered its logs: silent are the controllers that do not answer it.
 func Waits(silent []int32, controllers int) string {
 	switch {
 	case len(silent) == 0:
-		return "the node starts: it joins its cluster"
+		return "the node is starting: joining its cluster"
 	case 2*(controllers-len(silent)) > controllers:
-		return fmt.Sprintf("the node starts: it joins its cluster; %s", unanswered(silent))
+		return fmt.Sprintf("the node is starting: joining its cluster; %s", unanswered(silent))
 	}
-	return fmt.Sprintf("the node starts: it waits for a majority of the controllers; %s", unanswered(silent))
+	return fmt.Sprintf("the node is starting: waiting for a majority of the controllers; %s", unanswered(silent))
 }
 
 func unanswered(ids []int32) string {
 	if len(ids) == 1 {
-		return fmt.Sprintf("controller %d does not answer", ids[0])
+		return fmt.Sprintf("controller %d does not respond", ids[0])
 	}
-	return fmt.Sprintf("controllers %s do not answer", strings.TrimPrefix(Brokers(ids), "brokers "))
+	return fmt.Sprintf("controllers %s do not respond", strings.TrimPrefix(Brokers(ids), "brokers "))
 }
 
 // Fenced is a broker of which the controller does not hear.
@@ -102,7 +102,7 @@ func Fenced(id int32, address string) Trouble {
 		address = " at " + address
 	}
 	return Trouble{Urgency: Soon, Broker: id, Key: fmt.Sprint("broker ", id), Next: LostNode,
-		Text: fmt.Sprintf("broker %d%s is away: it is fenced", id, address)}
+		Text: fmt.Sprintf("broker %d%s is offline (fenced)", id, address)}
 }
 
 // endsSoon is how long before its end a certificate is to be renewed.
@@ -111,11 +111,12 @@ const endsSoon = 14 * 24 * time.Hour
 // Certificate is that of a listener whose end is near, or over; ok is false where it is not.
 func Certificate(broker int32, listener string, ends, now time.Time) (t Trouble, ok bool) {
 	t = Trouble{Urgency: Watch, Broker: broker, Key: "certificate " + listener,
-		Text: fmt.Sprintf("the certificate of %s ends %s", listener, ends.UTC().Format(time.RFC3339)),
-		Next: "put the new files in the place of the old ones"}
+		Text: fmt.Sprintf("the certificate of listener %s expires at %s", listener, ends.UTC().Format(time.RFC3339)),
+		Next: "replace the certificate files; the node reloads them without a restart"}
 	if !now.Before(ends) {
-		t.Urgency, t.Text = Now, fmt.Sprintf("the certificate of %s has ended %s", listener, ends.UTC().Format(time.RFC3339))
-		t.Effect = "clients refuse the connection"
+		t.Urgency, t.Text = Now, fmt.Sprintf("the certificate of listener %s expired at %s", listener,
+			ends.UTC().Format(time.RFC3339))
+		t.Effect = "clients reject the connection"
 	}
 	return t, ends.Sub(now) < endsSoon
 }

@@ -1,37 +1,40 @@
-# The id of the cluster, the same for all its life. Draw one: head -c 16 /dev/urandom | basenc --base64url | head -c 22
+# Cluster ID (required). Never change it after the first install. To generate one, run:
+#   head -c 16 /dev/urandom | basenc --base64url | head -c 22
 clusterId: ""
 
-# Nodes. More can come at any time. Before one goes: odradek broker drain, and odradek quorum remove.
+# Number of nodes. You can scale up at any time. Before you scale down, run `odradek broker drain` and
+# `odradek quorum remove` for each node that will be removed.
 replicas: 3
 
 image:
-  repository: odradek # as your registry has it
-  tag: "" # empty: the chart's appVersion
+  repository: odradek # the image name in your registry
+  tag: "" # if empty, the chart's appVersion
 
 storage:
-  size: 20Gi
-  className: "" # empty: the default class
+  size: 20Gi # size of each node's persistent volume
+  className: "" # if empty, the default storage class
 
 resources:
   requests: {cpu: 500m, memory: 512Mi}
   limits: {memory: 1Gi}
 
-# With a secret all listeners of the Kafka protocol speak TLS. Its certificate names *.RELEASE.NAMESPACE.svc, and
-# RELEASE.NAMESPACE.svc. Nodes read a renewed one by themselves.
+# To enable TLS on all Kafka protocol listeners, set tls.secret to the name of a Secret. The certificate must be valid
+# for *.RELEASE.NAMESPACE.svc and RELEASE.NAMESPACE.svc. Nodes reload a renewed certificate without a restart.
 tls:
   secret: ""
-  keystore: tls-combined.pem # its entry with the key and the certificate, as cert-manager's output format CombinedPEM
-  truststore: ca.crt
+  keystore: tls-combined.pem # Secret key with the private key and certificate (cert-manager's CombinedPEM format)
+  truststore: ca.crt # Secret key with the CA certificate
 
-# With a secret clients log in by SCRAM, and ACLs count. It needs tls.secret. Its entries:
-#   node-password   by which nodes log in to one another; without quotes, backslashes or a line's end
-#   first-users     whom a new cluster begins with: SCRAM-SHA-512=[name=admin,password=…]
+# To enable SCRAM authentication and ACLs, set users.secret to the name of a Secret. This requires tls.secret.
+# The Secret must have these keys:
+#   node-password   password with which nodes authenticate to each other; no quotes, backslashes or newlines
+#   first-users     initial users of a new cluster, one per line: SCRAM-SHA-512=[name=admin,password=…]
 users:
   secret: ""
-  administrator: admin # may do everything
+  administrator: admin # super user, who has all permissions
 
 metrics:
-  annotations: true # by which Prometheus finds port 9644
+  annotations: true # add prometheus.io annotations, so that Prometheus scrapes port 9644
 
-# Keys of server.properties. A change restarts the nodes, one after the other.
+# Broker properties, as in server.properties. A change causes a rolling restart.
 config: {}

@@ -1,8 +1,8 @@
 {{- $labels := printf "{app.kubernetes.io/name: odradek, app.kubernetes.io/instance: %q}" .Release.Name }}
 {{- $domain := printf "%s.%s.svc" .Release.Name .Release.Namespace }}
 {{- $replicas := int .Values.replicas }}
-{{- if lt $replicas 1 }}{{ fail "replicas: want 1 or more" }}{{ end }}
-{{- if and .Values.users.secret (not .Values.tls.secret) }}{{ fail "users.secret needs tls.secret: the password of the nodes would cross the network as it is" }}{{ end }}
+{{- if lt $replicas 1 }}{{ fail "replicas must be at least 1" }}{{ end }}
+{{- if and .Values.users.secret (not .Values.tls.secret) }}{{ fail "users.secret needs tls.secret: without TLS, the nodes would send their password unencrypted" }}{{ end }}
 {{- $protocol := ternary "SASL_SSL" (ternary "SSL" "PLAINTEXT" (not (empty .Values.tls.secret))) (not (empty .Values.users.secret)) }}
 {{- $copies := min $replicas 3 }}
 {{- $inSync := ternary 2 1 (ge $replicas 3) }}
@@ -41,7 +41,7 @@ spec:
   serviceName: {{ .Release.Name }}
   replicas: {{ $replicas }}
   podManagementPolicy: Parallel
-  updateStrategy: {type: RollingUpdate} # one node after the other, each when the one before is ready
+  updateStrategy: {type: RollingUpdate} # restart one node at a time, after the previous one is ready
   selector:
     matchLabels: {{ $labels }}
   template:
@@ -52,7 +52,7 @@ spec:
       {{- end }}
     spec:
       terminationGracePeriodSeconds: 60
-      enableServiceLinks: false # variables of other services could be taken for configuration
+      enableServiceLinks: false # the node could mistake service link variables for KAFKA_* properties
       securityContext: {runAsNonRoot: true, runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532}
       affinity:
         podAntiAffinity:
@@ -68,7 +68,7 @@ spec:
           args: [serve, --first-voter=0]
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-            - {name: CLUSTER_ID, value: {{ required "clusterId: give the cluster an id of its own; values.yaml says how to draw one" .Values.clusterId | quote }}}
+            - {name: CLUSTER_ID, value: {{ required "clusterId is required; see values.yaml for how to generate a cluster ID" .Values.clusterId | quote }}}
             {{- if .Values.users.secret }}
             - {name: NODE_PASSWORD, valueFrom: {secretKeyRef: {name: {{ quote .Values.users.secret }}, key: node-password}}}
             - {name: ODRADEK_ADD_SCRAM_FILE, value: "/etc/odradek/users/first-users"}
@@ -81,7 +81,7 @@ spec:
             - {name: controllers, containerPort: 9093}
             - {name: nodes, containerPort: 9094}
             - {name: admin, containerPort: 9644}
-          readinessProbe: # ready when its replicas are in sync again
+          readinessProbe: # a node is ready when its replicas are in sync
             httpGet: {path: /readyz, port: admin}
             periodSeconds: 5
           livenessProbe:

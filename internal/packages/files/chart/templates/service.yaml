@@ -5,7 +5,7 @@ metadata:
   labels: {app.kubernetes.io/name: odradek, app.kubernetes.io/instance: {{ quote .Release.Name }}}
 spec:
   clusterIP: None
-  publishNotReadyAddresses: true # nodes have to find one another before they are ready
+  publishNotReadyAddresses: true # nodes must resolve each other before they can become ready
   selector: {app.kubernetes.io/name: odradek, app.kubernetes.io/instance: {{ quote .Release.Name }}}
   ports:
     - {name: clients, port: 9092}
