@@ -96,20 +96,20 @@ func TestHealthOfTopicsUnseen(t *testing.T) {
 
 // TestHealthTellsAll: a quorum that is lost, a broker that is gone and a full disk are told, each with all others.
 func TestHealthTellsAll(t *testing.T) {
-	const disks = "broker 1 cannot use /disk2: KAFKA_STORAGE_ERROR; 1 of 3 partitions lacks its replica\n" +
-		"broker 1 takes no records: /disk3 is full, 5 bytes are free\n" +
-		"broker 1 refuses large batches: /disk4 is nearly full, 16 MiB are free\n" +
-		"nobody can read or write t-0: no replica in sync is left\n"
-	const brokers = "broker 2 at h:9092 is away: it is fenced\n" +
-		"broker 3 is not there: 1 of 3 partitions lacks its replica\n"
+	const disks = "broker 1 cannot use /disk2: KAFKA_STORAGE_ERROR; 1 of 3 partitions is under-replicated\n" +
+		"broker 1 rejects writes: /disk3 is full, 5 bytes are free\n" +
+		"broker 1 rejects large batches: /disk4 is nearly full, 16 MiB are free\n" +
+		"no leader for t-0, so reads and writes fail: no in-sync replica remains\n"
+	const brokers = "broker 2 at h:9092 is offline (fenced)\n" +
+		"broker 3 is not there: 1 of 3 partitions is under-replicated\n"
 	for _, c := range []struct {
 		name   string
 		quorum func(*kmsg.DescribeQuorumResponseTopicPartition)
 		want   string
 	}{
 		{"nobody leads", func(p *kmsg.DescribeQuorumResponseTopicPartition) { p.LeaderID = -1 },
-			"there is no controller: a majority of the metadata quorum does not answer; nothing can be created, " +
-				"elected or configured\n" + disks + brokers},
+			"there is no controller: a majority of the controller quorum does not respond; topic creation, " +
+				"leader elections and configuration changes are unavailable\n" + disks + brokers},
 		{"one is silent, one never came", func(p *kmsg.DescribeQuorumResponseTopicPartition) {
 			p.LeaderID = 1
 			p.CurrentVoters = []kmsg.DescribeQuorumResponseTopicPartitionReplicaState{{ReplicaID: 1, LastFetchTimestamp: 100_000}, {ReplicaID: 2, LastFetchTimestamp: 80_000},

@@ -338,7 +338,8 @@ func TestConsumeSaysWhy(t *testing.T) {
 	})
 	var out, say bytes.Buffer
 	code := command(t.Context(), []string{"consume", "t", "-p", "0", "--timeout", "500ms", "--bootstrap", at}, nil, &out, &say)
-	if code == 0 || !strings.Contains(say.String(), "odradek: nobody can read or write t-0: no replica in sync is left") || !strings.Contains(say.String(), "LEADER_NOT_AVAILABLE") {
+	if code == 0 || !strings.Contains(say.String(),
+		"odradek: no leader for t-0, so reads and writes fail: no in-sync replica remains") || !strings.Contains(say.String(), "LEADER_NOT_AVAILABLE") {
 		t.Errorf("exit code %d: %s", code, say.String())
 	}
 }

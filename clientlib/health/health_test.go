@@ -68,34 +68,34 @@ func TestAssess(t *testing.T) {
 		{"nothing", func(*State) {}, "All is well.", ""},
 		{"a broker away", func(s *State) { lose(s, 2); s.Quorum.Voters[1].LastFetch = 804_000 },
 			"One thing is wrong. Every partition has a leader.",
-			"soon: broker 2 at h2 is away: it is fenced; 99 of 100 partitions lack its replica, since 904\n"},
+			"soon: broker 2 at h2 is offline (fenced); 99 of 100 partitions are under-replicated, since 904\n"},
 		{"with the only copy", func(s *State) { lose(s, 3) }, "2 things are wrong. 99 of 100 partitions have a leader.",
-			"now: nobody can read or write events-0: the records are on broker 3\n" +
-				"soon: broker 3 at h3 is away: it is fenced; 99 of 100 partitions lack its replica\n"},
+			"now: no leader for events-0, so reads and writes fail: the records are on offline broker 3\n" +
+				"soon: broker 3 at h3 is offline (fenced); 99 of 100 partitions are under-replicated\n"},
 		{"two brokers away", func(s *State) { lose(s, 1); lose(s, 2) }, "3 things are wrong. Every partition has a leader.",
-			"now: producers with acks=all are refused by 99 partitions (orders-0, orders-1, orders-2, …): too few " +
-				"replicas are in sync without brokers 1 and 2\n" +
-				"soon: broker 1 at h1 is away: it is fenced; 99 of 100 partitions lack its replica\n" +
-				"soon: broker 2 at h2 is away: it is fenced; 99 of 100 partitions lack its replica\n"},
+			"now: writes with acks=all to 99 partitions (orders-0, orders-1, orders-2, …) fail: there are too few " +
+				"in-sync replicas without brokers 1 and 2\n" +
+				"soon: broker 1 at h1 is offline (fenced); 99 of 100 partitions are under-replicated\n" +
+				"soon: broker 2 at h2 is offline (fenced); 99 of 100 partitions are under-replicated\n"},
 		{"a full disk is why a broker is behind", func(s *State) {
 			lose(s, 2)
 			s.Brokers[1].Fenced, s.Dirs[1].FreeBytes, s.Dirs[1].TotalBytes = false, 7<<20, 256<<20
 		}, "One thing is wrong. Every partition has a leader.",
-			"now: broker 2 takes no records: /data is full, 7.0 MiB of 256 MiB are free (97 % used); 99 of 100 " +
-				"partitions lack its replica\n"},
+			"now: broker 2 rejects writes: /data is full, 7.0 MiB of 256 MiB are free (97 % used); 99 of 100 " +
+				"partitions are under-replicated\n"},
 		{"only behind", func(s *State) { lose(s, 2); s.Brokers[1].Fenced = false },
 			"One thing is wrong. Every partition has a leader.",
-			"soon: broker 2 is behind: 99 of 100 partitions lack its replica, which it copies\n"},
+			"soon: broker 2 is catching up with its leaders: 99 of 100 partitions are under-replicated\n"},
 		{"disks", func(s *State) {
 			s.Dirs[0].Err = &proto.Error{Partition: -1, Code: errcode.KafkaStorageError}
 			s.Dirs[1].FreeBytes, s.Dirs[2].FreeBytes = 17<<20, 100<<30
 		}, "2 things are wrong. Every partition has a leader.", "now: broker 1 cannot use /data: KAFKA_STORAGE_ERROR\n" +
-			"now: broker 2 refuses large batches: /data is nearly full, 17 MiB of 1.0 TiB are free (99 % used)\n" +
-			"watch: the disk of broker 3 fills: in /data 100 GiB of 1.0 TiB are free (90 % used)\n"},
+			"now: broker 2 rejects large batches: /data is nearly full, 17 MiB of 1.0 TiB are free (99 % used)\n" +
+			"watch: the disk of broker 3 is filling up: in /data, 100 GiB of 1.0 TiB are free (90 % used)\n"},
 		{"no controller", func(s *State) { s.Leaderless, s.Quorum = true, nil },
 			"One thing is wrong. Every partition has a leader.",
-			"now: there is no controller: a majority of the metadata quorum does not answer; nothing can be created, " +
-				"elected or configured\n"},
+			"now: there is no controller: a majority of the controller quorum does not respond; topic creation, " +
+				"leader elections and configuration changes are unavailable\n"},
 		{"controllers that are no brokers", func(s *State) {
 			s.Quorum.Voters = append(s.Quorum.Voters, clientlib.QuorumReplica{ID: 8, LastFetch: 880_000},
 				clientlib.QuorumReplica{ID: 9, LastFetch: -1})
@@ -181,7 +181,7 @@ func TestMoves(t *testing.T) {
 		t.Errorf("%s, %q", got, s.Singly())
 	}
 	p.Adding, s.Dirs[2].Cordoned = nil, false
-	want = "[soon broker 1 is behind: 1 of 100 partitions lacks its replica, which it copies " +
+	want = "[soon broker 1 is catching up with its leaders: 1 of 100 partitions is under-replicated " +
 		"watch throttles are left of moves that are over]"
 	if got := fmt.Sprint(texts()); got != want {
 		t.Error(got)

@@ -48,7 +48,7 @@ func TestConsoleWhileNodesStart(t *testing.T) {
 	h := &hands{t, ctx, p}
 	h.must(p.Visit(ctx, "http://"+nodes[0].Admin))
 	h.must(p.Until(ctx, `document.title.startsWith("(!)")`))
-	h.sees("waits for a majority of the controllers")
+	h.sees("waiting for a majority of the controllers")
 	run(1)
 	h.sees("Brokers")
 	h.must(p.Until(ctx, "document.querySelectorAll('main table a').length == 2")) // both brokers

@@ -55,7 +55,7 @@ func TestConsoleTellsTrouble(t *testing.T) {
 	h.enter("3 of 3 online")
 
 	c.Nodes[2].End()
-	h.sees("is away: it is fenced")
+	h.sees("is offline (fenced)")
 	h.sees("2 of 3 online")
 	h.must(h.Until(ctx, `document.title.startsWith("(1)") && document.querySelectorAll(".troubles .soon, .troubles .now").length == 1`))
 

@@ -34,11 +34,11 @@ func TestStarting(t *testing.T) {
 			}
 		}
 	}
-	wants(near, "The node starts", "recovers its logs, or waits for a majority")
+	wants(near, "The node is starting", "recovering its logs, or waiting for a majority")
 
 	s.Starting(1)
 	s.Waits(func() string { return "the node waits for a majority: 2 and 3 do not answer" })
-	wants(near, "Node 1 starts", "The node waits for a majority: 2 and 3 do not answer.", "Since ")
+	wants(near, "Node 1 is starting", "The node waits for a majority: 2 and 3 do not answer.", "Since ")
 	wants(far, "2 and 3 do not answer")
 	s.Protect(Guard{Log: slog.New(slog.DiscardHandler), Logins: true})
 	if _, page := ask(far, "/", browser); strings.Contains(page, "2 and 3") || strings.Contains(page, "Node 1") {

@@ -21,12 +21,13 @@ func TestConsoleMode(t *testing.T) {
 		off     string
 	}{
 		{"", true, false, "write", ""},
-		{"", false, false, "", "can be reached from other machines"}, // an update must not open records to the network
+		{"", false, false, "", "other machines can reach this address"},
+		// an update must not open records to the network
 		{"read", false, false, "read", ""},
 		{"write", false, false, "write", ""},
 		{"read", true, false, "read", ""},
 		{"off", true, false, "", "console.mode"},
-		{"write", true, true, "", "log in by certificate"},
+		{"write", true, true, "", "authenticates clients by TLS certificate"},
 	} {
 		allowed, off := consoleMode(c.mode, c.local, &runtime.Door{ByLeaf: c.byLeaf})
 		if allowed != c.allowed || (off == "") != (c.off == "") || !strings.Contains(off, c.off) {
@@ -75,7 +76,8 @@ func TestBeside(t *testing.T) {
 			t.Errorf("%s of %q: %d %s", c.path, c.host, status, text)
 		}
 	}
-	if _, text := ask("/", "", "X-Forwarded-For", "10.0.0.1"); !strings.Contains(text, "a proxy passes this request on") {
+	if _, text := ask("/", "", "X-Forwarded-For", "10.0.0.1"); !strings.Contains(text,
+		"this request came through a proxy") {
 		t.Errorf("%q", text)
 	}
 	if _, text := get(t, at+"/metrics/detail"); !strings.Contains(text, "groups_are_told") {

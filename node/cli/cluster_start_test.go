@@ -48,11 +48,11 @@ func TestClusterStart(t *testing.T) {
 		node string
 		want string
 	}{
-		{clusterStart(), "3", "node 3 serves"},
-		{clusterStart(), "n3", "node 3 runs already"},
+		{clusterStart(), "3", "node 3 is ready"},
+		{clusterStart(), "n3", "node 3 is already running"},
 		{clusterStop(), "2", "node 2 is stopped"},
-		{clusterStop(), "2", "node 2 does not run"},
-		{clusterStart(), "1,2", "node 2 serves"},
+		{clusterStop(), "2", "node 2 is not running"},
+		{clusterStart(), "1,2", "node 2 is ready"},
 	} {
 		said, err := called(t, c.cmd, c.node, "--data", data)
 		if err != nil || !strings.Contains(said, c.want) {
@@ -65,7 +65,8 @@ func TestClusterStart(t *testing.T) {
 	if _, err := planFor(data, 3); err != nil {
 		t.Error(err)
 	}
-	if err := runCluster(context.Background(), &clusterRun{plan: p, data: data, log: new(output)}); err == nil || !strings.Contains(err.Error(), "runs already") {
+	if err := runCluster(context.Background(), &clusterRun{plan: p, data: data,
+		log: new(output)}); err == nil || !strings.Contains(err.Error(), "is already running") {
 		t.Errorf("the same cluster a second time: %v", err)
 	}
 	if err := end(); err != nil {
@@ -80,7 +81,8 @@ func TestClusterRemembered(t *testing.T) {
 	if _, err := planFor(data, 3); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := called(t, clusterStop(), "--data", data); err == nil || !strings.Contains(err.Error(), "no node runs") {
+	if _, err := called(t, clusterStop(), "--data", data); err == nil || !strings.Contains(err.Error(),
+		"is not running") {
 		t.Errorf("nothing is stopped: %v", err)
 	}
 	done, log := make(chan error, 1), new(output)
@@ -117,7 +119,8 @@ func TestClusterCalled(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, node := range []string{"3", "0", "x", ""} {
-		if _, err := called(t, clusterStop(), node, "--data", data); err == nil || !strings.Contains(err.Error(), "want a number from 1 to 2") {
+		if _, err := called(t, clusterStop(), node, "--data", data); err == nil || !strings.Contains(err.Error(),
+			"expected a number from 1 to 2") {
 			t.Errorf("node %q: %v", node, err)
 		}
 	}

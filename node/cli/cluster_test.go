@@ -130,7 +130,8 @@ func TestCluster(t *testing.T) {
 	if err := syscall.Kill(first[1], syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	for deadline := time.Now().Add(time.Minute); !strings.Contains(log.String(), "node 2 has ended: signal: killed"); time.Sleep(5 * time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); !strings.Contains(log.String(),
+		"node 2 exited: signal: killed"); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("nobody tells of it:\n%s", log)
 		}
@@ -140,7 +141,7 @@ func TestCluster(t *testing.T) {
 			t.Errorf("the others do not go on: %v", err)
 		}
 	}
-	if err := end(); err == nil || !strings.Contains(err.Error(), "node 2 has ended") {
+	if err := end(); err == nil || !strings.Contains(err.Error(), "node 2 exited") {
 		t.Errorf("the outcome is %v", err)
 	}
 	gone(t, first, 0)
@@ -200,7 +201,8 @@ func TestClusterPortTaken(t *testing.T) {
 	defer l.Close()
 	out, log := new(output), new(output)
 	err = runCluster(context.Background(), &clusterRun{plan: p, data: data, command: []string{os.Args[0]}, out: out, log: log})
-	if err == nil || !strings.Contains(err.Error(), "node 3 has ended") || !strings.Contains(log.String(), "address already in use") || out.String() != "" {
+	if err == nil || !strings.Contains(err.Error(), "node 3 exited") || !strings.Contains(log.String(),
+		"address already in use") || out.String() != "" {
 		t.Errorf("%v\n%s%s", err, out, log)
 	}
 	gone(t, processes(t, log.String()), 0)

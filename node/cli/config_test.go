@@ -42,7 +42,7 @@ func TestConfigShow(t *testing.T) {
 		"log.dirs\todradek-data\t--data\n",
 		"min.insync.replicas\t1\tdefault\n",
 		"super.users\t\tdefault\n",
-		"log.scrub.days\t14.0\tdefault\n",
+		"log.scrub.days\t14\tdefault\n",
 	} {
 		if !strings.Contains(out, line) {
 			t.Errorf("%q is not in\n%s", line, out)

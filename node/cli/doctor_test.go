@@ -59,7 +59,8 @@ func TestDoctorJoin(t *testing.T) {
 	if err := end(); err != nil {
 		t.Fatal(err)
 	}
-	if said, code = askDoctor(t, "--join", free[0], file); code != 3 || !strings.Contains(said, free[0]+": nobody listens there") {
+	if said, code = askDoctor(t, "--join", free[0], file); code != 3 || !strings.Contains(said, free[0]+
+		": connection refused") {
 		t.Errorf("exit code %d: %s", code, said)
 	}
 }
@@ -70,12 +71,12 @@ func TestDoctorUsage(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, c := range []struct{ args, want string }{
-		{"--join kafka-1", "want HOST:PORT"},
+		{"--join kafka-1", "expected HOST:PORT"},
 		{"--join=", "--join is empty"},
-		{"--timeout 5s", "--timeout is for --join HOST:PORT"},
-		{"a.properties --config b.properties", "one of them"},
-		{"-o xml", "only json"},
-		{"--join 127.0.0.1:1 --config " + client, "is a client's"},
+		{"--timeout 5s", "--timeout applies only with --join HOST:PORT"},
+		{"a.properties --config b.properties", "specify only one"},
+		{"-o xml", "use -o json"},
+		{"--join 127.0.0.1:1 --config " + client, "is a client property"},
 	} {
 		if said, code := askDoctor(t, strings.Fields(c.args)...); code != 2 || !strings.Contains(said, c.want) {
 			t.Errorf("%s: exit code %d, %q", c.args, code, said)

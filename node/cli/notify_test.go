@@ -43,7 +43,7 @@ func TestNotifyStart(t *testing.T) {
 	t.Setenv("NOTIFY_SOCKET", path)
 	var o runtime.Options
 	s := watchStart(&o, nil)
-	if got := s.text(); got != "the node starts" {
+	if got := s.text(); got != "the node is starting" {
 		t.Errorf("before anything is known: %q", got)
 	}
 	o.Starting(func() string { return "it waits for 2 and 3" })

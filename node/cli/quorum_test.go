@@ -30,17 +30,18 @@ func TestQuorumFlagsAreRefused(t *testing.T) {
 		set   []string
 		words string
 	}{
-		{quorumFlags{standalone: true, replace: true}, nil, "give one of them"},
+		{quorumFlags{standalone: true, replace: true}, nil, "specify only one"},
 		{quorumFlags{standalone: true}, nil, "controller.listener.names"},
-		{quorumFlags{standalone: true}, append(controller, "controller.quorum.voters=1@127.0.0.1:1"), "makes a static quorum"},
+		{quorumFlags{standalone: true}, append(controller, "controller.quorum.voters=1@127.0.0.1:1"),
+			"configures a static quorum"},
 		{quorumFlags{replace: true}, controller, "the only voter"},
-		{quorumFlags{first: "pod-0"}, controller, "want the node.id"},
-		{quorumFlags{initial: "1@a:9093"}, controller, "is not ID@HOST:PORT:DIRECTORY-ID"},
-		{quorumFlags{initial: "1"}, controller, "is not ID@HOST:PORT:DIRECTORY-ID"},
-		{quorumFlags{initial: "2@a:9093:" + firstDisk}, controller, "does not name node 1"},
-		{quorumFlags{initial: "1@a:9093:" + firstDisk + ",2@b:9093:" + firstDisk}, controller, "of another entry"},
-		{quorumFlags{initial: "1@a:9093:" + firstDisk + ",2@b:9093:" + secondDisk}, controller, "no cluster is named"},
-		{quorumFlags{}, append(controller, "controller.quorum.bootstrap.servers=2@127.0.0.1"), "is not HOST:PORT"},
+		{quorumFlags{first: "pod-0"}, controller, "expected the node.id"},
+		{quorumFlags{initial: "1@a:9093"}, controller, "expected ID@HOST:PORT:DIRECTORY-ID"},
+		{quorumFlags{initial: "1"}, controller, "expected ID@HOST:PORT:DIRECTORY-ID"},
+		{quorumFlags{initial: "2@a:9093:" + firstDisk}, controller, "does not list node 1"},
+		{quorumFlags{initial: "1@a:9093:" + firstDisk + ",2@b:9093:" + firstDisk}, controller, "as another entry"},
+		{quorumFlags{initial: "1@a:9093:" + firstDisk + ",2@b:9093:" + secondDisk}, controller, "no cluster ID is set"},
+		{quorumFlags{}, append(controller, "controller.quorum.bootstrap.servers=2@127.0.0.1"), "expected HOST:PORT"},
 	} {
 		f := flagsFor(filepath.Join(t.TempDir(), "data"), c.set...)
 		f.quorum = c.flags

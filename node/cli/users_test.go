@@ -28,7 +28,7 @@ func TestFirstUsers(t *testing.T) {
 	f := flagsFor(filepath.Join(dir, "data"))
 	t.Setenv(usersFile, file+"\r")
 	wantRefused(t, f, usersFile, "no such file")
-	for text, want := range map[string]string{"\n# nobody\n": "names no user",
+	for text, want := range map[string]string{"\n# nobody\n": "contains no users",
 		"SCRAM-SHA-512=[name=User:admin,password=x]": "leave User: out"} { // any order: each by itself
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)

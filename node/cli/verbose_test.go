@@ -44,7 +44,8 @@ func TestReadyVerbose(t *testing.T) {
 	if code != http.StatusOK {
 		t.Errorf("status %d", code)
 	}
-	for _, want := range []string{"[+]recovery\n", "[+]quorum\n", "[+]registration\n", "[+]leaders: leads 0 of 0 replicas\n", "[+]space: ", "MiB free\n", "\nready\n"} {
+	for _, want := range []string{"[+]recovery\n", "[+]quorum\n", "[+]registration\n",
+		"[+]leaders: this node leads 0 of its 0 replicas\n", "[+]space: ", "MiB free\n", "\nready\n"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q lacks %q", text, want)
 		}
@@ -84,7 +85,8 @@ func TestWaitsForOthers(t *testing.T) {
 	}
 	req.Header.Set("Accept", "text/html")
 	text := ""
-	for deadline := time.Now().Add(time.Minute); !strings.Contains(text, "2 and 3 do not answer"); time.Sleep(10 * time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); !strings.Contains(text,
+		"2 and 3 do not respond"); time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("it shows %s", text)
 		}

@@ -61,7 +61,8 @@ func TestLook(t *testing.T) {
 	}
 	list = Look(patient(t, "log.dirs="+dir, "listeners=PLAINTEXT://0.0.0.0:1,CONTROLLER://127.0.0.1:2", "advertised.listeners=PLAINTEXT://"+free[0], "controller.listener.names=CONTROLLER",
 		"controller.quorum.voters=1@127.0.0.1:2,2@127.0.0.1:3", "log.retention.ms=5"))
-	for check, text := range map[string]string{"address": "nobody listens at " + free[0], "logins": "other machines reach PLAINTEXT", "replicas": "one replica, though there are 2 nodes",
+	for check, text := range map[string]string{"address": "nothing is listening at the advertised address " + free[0],
+		"logins": "other machines can connect to PLAINTEXT", "replicas": "one replica although there are 2 nodes",
 		"durability": "log.retention.ms=5"} {
 		if f := find(list, check, text); f.Well || f.Do == "" {
 			t.Errorf("%+v", f)
@@ -97,7 +98,7 @@ func TestSecurity(t *testing.T) {
 			said += f.Found + "\n"
 		}
 	}
-	for _, want := range []string{"other machines reach SSL without a login",
+	for _, want := range []string{"other machines can connect to SSL without authentication",
 		"super.users: everybody may do everything"} {
 		if !strings.Contains(said, want) {
 			t.Errorf("%q is not in\n%s", want, said)

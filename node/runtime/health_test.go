@@ -18,7 +18,7 @@ func TestStandingStillIsTrouble(t *testing.T) {
 		t.Errorf("at once: %v", n.standsStill())
 	}
 	n.health.still.Store(new(time.Now().Add(-stillRoom - time.Second)))
-	if list := n.Troubles(); len(list) != 1 || !strings.Contains(list[0], "the metadata of node 7 stand still") {
+	if list := n.Troubles(); len(list) != 1 || !strings.Contains(list[0], "node 7 has stopped applying metadata") {
 		t.Errorf("after a while: %q", list)
 	}
 	if n.health.follow(core.Trouble{}); len(n.Troubles()) > 0 {

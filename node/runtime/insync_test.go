@@ -83,7 +83,7 @@ func TestComeback(t *testing.T) {
 		img   *image.Image
 		waits bool
 	}{
-		"it copies":             {partition(1, disk, 1), true},
+		"is catching up":        {partition(1, disk, 1), true},
 		"it is in sync":         {partition(1, disk, 1, 3), false},
 		"it leads":              {partition(3, disk, 3), false},
 		"the others are down":   {partition(record.NoNode, disk, 1), false},

@@ -502,7 +502,8 @@ func TestWaitsForOthers(t *testing.T) {
 	go func() { done <- c.startWithin(ctx, 0) }()
 	waits := <-c.starting
 	eventually(t, "word of the others", func() bool {
-		return waits() == "the node starts: it waits for a majority of the controllers; controllers 2 and 3 do not answer"
+		return waits() == "the node is starting: waiting for a majority of the controllers; controllers 2 and 3 do "+
+			"not respond"
 	})
 	cancel()
 	if err := <-done; err == nil {

@@ -294,7 +294,7 @@ func TestFollowerKeepsCommittedRecords(t *testing.T) {
 	t.Parallel()
 	c := hiddenRestore(t)
 	c.stop(1, 2)
-	c.nodes[3].awaitHealth("nobody can read or write orders-0")
+	c.nodes[3].awaitHealth("no leader for orders-0,")
 	c.nodes[3].mustCLI("cluster", "elect", "--accept-data-loss", "orders-0")
 	c.start(1, 2)
 	c.nodes[3].awaitISR("orders", 1, 2, 3)

@@ -89,11 +89,12 @@ func TestLookWithLogin(t *testing.T) {
 func TestClientSettings(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "client.properties")
 	for text, want := range map[string]string{
-		"securty.protocol=SSL":                             "line 1: securty.protocol protects nothing: did you mean security.protocol?",
-		"sasl.username=alice":                              "sasl.username wants security.protocol",
-		"security.protocol=TLS":                            "want PLAINTEXT, SSL",
+		"securty.protocol=SSL": "line 1: unknown security property securty.protocol: did " +
+			"you mean security.protocol?",
+		"sasl.username=alice":                              "sasl.username requires security.protocol",
+		"security.protocol=TLS":                            "expected PLAINTEXT, SSL",
 		"security.protocol=SASL_SSL\nsasl.mechanism=PLAIN": "no user is named",
-		"security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.username=a": "a has no password",
+		"security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.username=a": "no password is set for user a",
 	} {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
@@ -131,8 +132,10 @@ func strange(t *testing.T, says []byte) string {
 // Who does not answer is given up and named, and no answer is taken at its word for its size.
 func TestStrangeAnswers(t *testing.T) {
 	c := &Client{Timeout: 200 * time.Millisecond}
-	for what, want := range map[string]string{"": "no answer in time", "HTTP/1.1 400 Bad Request\r\n": "is it a broker",
-		string(binary.BigEndian.AppendUint32(nil, 50<<20)) + "abc": "no answer in time", "\x00\x00\x00\x02ab": ""} {
+	for what, want := range map[string]string{"": "timed out waiting for a response",
+		"HTTP/1.1 400 Bad Request\r\n":                             "check that the address is a broker",
+		string(binary.BigEndian.AppendUint32(nil, 50<<20)) + "abc": "timed out waiting for a response",
+		"\x00\x00\x00\x02ab":                                       ""} {
 		at := strange(t, []byte(what))
 		_, err := c.Look(t.Context(), at)
 		if err == nil || !strings.HasPrefix(err.Error(), at) || !strings.Contains(err.Error(), want) {
@@ -141,7 +144,10 @@ func TestStrangeAnswers(t *testing.T) {
 	}
 	r := &Running{Brokers: []Broker{{ID: 1, Address: strange(t, nil)}, {ID: 2, Fenced: true, Address: strange(t, nil)}}}
 	c.eachBroker(t.Context(), r)
-	if silent := slices.IndexFunc(r.Brokers, func(b Broker) bool { return strings.Contains(b.Silent, "no answer in time") }); silent != 0 || r.Brokers[1].Silent != "" {
+	if silent := slices.IndexFunc(r.Brokers, func(b Broker) bool {
+		return strings.Contains(b.Silent,
+			"timed out waiting for a response")
+	}); silent != 0 || r.Brokers[1].Silent != "" {
 		t.Errorf("%+v", r.Brokers)
 	}
 }

@@ -99,14 +99,17 @@ func TestTroubles(t *testing.T) {
 		spoil             func(w *world)
 		check, found, say string
 	}{
-		"metadata": {func(w *world) { w.r.Levels["metadata.version"] = 99 }, "features", "metadata.version 99, and this release has", "downgrade --feature metadata.version="},
-		"feature":  {func(w *world) { w.r.Levels["queue.version"] = 1 }, "features", "queue.version 1, which this release lacks", "queue.version=0"},
-		"old":      {func(w *world) { w.r.Levels["metadata.version"] = 1 }, "features", "begins at", "upgrade --feature metadata.version="},
+		"metadata": {func(w *world) { w.r.Levels["metadata.version"] = 99 }, "features",
+			"metadata.version 99, but this release supports", "downgrade --feature metadata.version="},
+		"feature": {func(w *world) { w.r.Levels["queue.version"] = 1 }, "features",
+			"queue.version 1, but this release does not support", "queue.version=0"},
+		"old": {func(w *world) { w.r.Levels["metadata.version"] = 1 }, "features", "needs at least",
+			"upgrade --feature metadata.version="},
 		"dynamic": {func(w *world) { // a new broker that is told of nobody
 			w.r.Levels[kraftVersion], w.lines["node.id"] = 1, "4"
 			w.lines["process.roles"], w.lines["listeners"], w.meta = "broker", "PLAINTEXT://127.0.0.1:9094", ""
 			delete(w.lines, votersKey)
-		}, "quorum", "names none of its voters", serversKey + "=127.0.0.1:"},
+		}, "quorum", "lists none of its voters", serversKey + "=127.0.0.1:"},
 		"share": {func(w *world) { w.r.Levels["share.version"] = 1; w.r.Brokers[2].Groups = []Group{{"share", "workers"}} },
 			"groups", "share groups are in use (workers)", "downgrade --feature share.version=0"},
 		"streams": {func(w *world) { w.r.Levels["streams.version"] = 1; w.r.Brokers[0].Groups = []Group{{"streams", "app"}} },
@@ -115,26 +118,44 @@ func TestTroubles(t *testing.T) {
 			w.r.Levels["share.version"] = 1
 			w.r.Partitions = append(w.r.Partitions, Partition{"__share_group_state", 0, 1, []int32{1, 2}, []int32{1, 2}})
 		}, "groups", "__share_group_state", "share.version=0"},
-		"tiered":  {func(w *world) { w.r.Partitions[0].Topic = "__remote_log_metadata"; w.lines[offsetsPartitions] = "49" }, "tiered", "tiered storage", "remote.storage.enable=false"},
-		"cluster": {func(w *world) { w.meta = "cluster.id=other\nnode.id=1\n" }, "directories", "of cluster other, and 127.0.0.1:1 of cluster " + clusterID, "meta.properties"},
-		"node":    {func(w *world) { w.meta = "cluster.id=" + clusterID + "\nnode.id=3\n" }, "directories", "of node 3, and node.id is 1", "meta.properties"},
-		"empty":   {func(w *world) { w.meta = "" }, "directories", "log directories are empty here", "log.dir"},
-		"port":    {func(w *world) { w.r.Brokers[0].Address = "127.0.0.1:5" }, "node.id", "listens nowhere", "listeners"},
-		"voters":  {func(w *world) { w.r.Voters[2].ID = 4 }, "voters", "names the nodes [1 2 3], and the quorum has", "--set " + votersKey + "=1@"},
-		"address": {func(w *world) { w.r.Voters[1].Address = "127.0.0.1:7" }, "voters", "and the quorum at 127.0.0.1:7", ",3@"},
-		"offsets": {func(w *world) { w.lines[offsetsPartitions] = "7" }, "coordinators", "__consumer_offsets has 50 partitions, and offsets.topic.num.partitions is 7 here", offsetsPartitions + "=50"},
-		"transactions": {func(w *world) { w.r.Brokers[1].Settings[txnPartitions] = "5" }, "coordinators", "broker 2 would make __transaction_state with 5 partitions",
+		"tiered": {func(w *world) { w.r.Partitions[0].Topic = "__remote_log_metadata"; w.lines[offsetsPartitions] = "49" }, "tiered", "tiered storage", "remote.storage.enable=false"},
+		"cluster": {func(w *world) { w.meta = "cluster.id=other\nnode.id=1\n" }, "directories",
+			"belongs to cluster other, but 127.0.0.1:1 belongs to cluster " + clusterID, "meta.properties"},
+		"node": {func(w *world) { w.meta = "cluster.id=" + clusterID + "\nnode.id=3\n" }, "directories",
+			"belongs to node 3, but node.id is 1", "meta.properties"},
+		"empty": {func(w *world) { w.meta = "" }, "directories", "log directories here are empty", "log.dir"},
+		"port": {func(w *world) { w.r.Brokers[0].Address = "127.0.0.1:5" }, "node.id", "has no such listener",
+			"listeners"},
+		"voters": {func(w *world) { w.r.Voters[2].ID = 4 }, "voters", "lists the nodes [1 2 3], but the quorum has",
+			"--set " + votersKey + "=1@"},
+		"address": {func(w *world) { w.r.Voters[1].Address = "127.0.0.1:7" }, "voters",
+			"but the quorum has it at 127.0.0.1:7", ",3@"},
+		"offsets": {func(w *world) { w.lines[offsetsPartitions] = "7" }, "coordinators",
+			"__consumer_offsets has 50 partitions, but offsets.topic.num.partitions is 7 on this node",
+			offsetsPartitions + "=50"},
+		"transactions": {func(w *world) { w.r.Brokers[1].Settings[txnPartitions] = "5" }, "coordinators",
+			"broker 2 would create __transaction_state with 5 partitions",
 			txnPartitions + "=5"},
-		"moves":    {func(w *world) { w.r.Moving = []string{"a-0"} }, "moves", "1 partition is being moved (a-0)", "kafka-reassign-partitions.sh --bootstrap-server 127.0.0.1:1 --list"},
-		"replica":  {func(w *world) { w.r.Partitions[3].InSync = []int32{1, 2} }, "replicas", "__consumer_offsets-3", "cluster health --wait"},
-		"leader":   {func(w *world) { w.r.Partitions[3].Leader = -1 }, "replicas", "__consumer_offsets-3", "cluster health --wait"},
-		"follower": {func(w *world) { w.r.Voters[0].BehindMs = 60_000 }, "replicas", "controller 1 has not followed", "cluster health --wait"},
-		"fenced":   {func(w *world) { w.r.Brokers[2].Fenced = true }, "brokers", "broker 3 at 127.0.0.1:9093 is registered and does not serve", "unregister"},
-		"silent":   {func(w *world) { w.r.Brokers[2].Silent = "no answer in time" }, "brokers", "broker 3 cannot be asked: no answer in time", "cluster status"},
-		"names":    {func(w *world) { w.r.Brokers[1].Settings[interBrokerName] = "INTERNAL" }, "listeners", "broker 2 looks for others at their listener INTERNAL", "listeners"},
-		"loopback": {func(w *world) { w.r.Brokers[1].Address = "kafka-2:9092" }, "listeners", "which is their own machine", "advertised.listeners=PLAINTEXT://HOST:PORT"},
-		"plug-in":  {func(w *world) { w.lines["create.topic.policy.class.name"] = "com.example.Policy" }, "settings", "create.topic.policy.class.name can only be", "sed -n "},
-		"unknown":  {func(w *world) { w.r.Unknown = []string{"the quorum: CLUSTER_AUTHORIZATION_FAILED"} }, "not known", "CLUSTER_AUTHORIZATION_FAILED", "client.properties"},
+		"moves": {func(w *world) { w.r.Moving = []string{"a-0"} }, "moves", "1 partition is being reassigned (a-0)",
+			"kafka-reassign-partitions.sh --bootstrap-server 127.0.0.1:1 --list"},
+		"replica": {func(w *world) { w.r.Partitions[3].InSync = []int32{1, 2} }, "replicas", "__consumer_offsets-3",
+			"cluster health --wait"},
+		"leader": {func(w *world) { w.r.Partitions[3].Leader = -1 }, "replicas", "__consumer_offsets-3",
+			"cluster health --wait"},
+		"follower": {func(w *world) { w.r.Voters[0].BehindMs = 60_000 }, "replicas", "controller 1 has not replicated",
+			"cluster health --wait"},
+		"fenced": {func(w *world) { w.r.Brokers[2].Fenced = true }, "brokers",
+			"broker 3 at 127.0.0.1:9093 is registered but offline (fenced)", "unregister"},
+		"silent": {func(w *world) { w.r.Brokers[2].Silent = "timed out waiting for a response" }, "brokers",
+			"cannot query broker 3: timed out waiting for a response", "cluster status"},
+		"names": {func(w *world) { w.r.Brokers[1].Settings[interBrokerName] = "INTERNAL" }, "listeners",
+			"broker 2 connects to other brokers through listener INTERNAL", "listeners"},
+		"loopback": {func(w *world) { w.r.Brokers[1].Address = "kafka-2:9092" }, "listeners",
+			"which other machines cannot reach", "advertised.listeners=PLAINTEXT://HOST:PORT"},
+		"plug-in": {func(w *world) { w.lines["create.topic.policy.class.name"] = "com.example.Policy" }, "settings",
+			"create.topic.policy.class.name can only be", "sed -n "},
+		"unknown": {func(w *world) { w.r.Unknown = []string{"the quorum: CLUSTER_AUTHORIZATION_FAILED"} }, "not known",
+			"CLUSTER_AUTHORIZATION_FAILED", "client.properties"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
@@ -161,7 +182,8 @@ func TestStoppedAlready(t *testing.T) {
 		t.Errorf("it says %+v", list)
 	}
 	w.r.Partitions[7].InSync = []int32{2}
-	if list := inTheWay(w.compare(t)); len(list) != 1 || !strings.Contains(list[0].Found, "1 partition without a leader or with a replica that is not in sync (__consumer_offsets-7)") {
+	if list := inTheWay(w.compare(t)); len(list) != 1 || !strings.Contains(list[0].Found,
+		"1 partition is offline or under-replicated (__consumer_offsets-7)") {
 		t.Errorf("it says %+v", list)
 	}
 }
@@ -192,7 +214,8 @@ func TestBesideTroubles(t *testing.T) {
 	l.Close()
 	w.lines[votersKey] = strings.Replace(w.lines[votersKey], w.r.Voters[2].Address, gone, 1)
 	w.r.Voters[2].Address = gone
-	if list := inTheWay(w.compare(t)); len(list) != 1 || !strings.Contains(list[0].Found, "controller 3 at "+gone+" cannot be reached from here: nobody listens there") {
+	if list := inTheWay(w.compare(t)); len(list) != 1 || !strings.Contains(list[0].Found, "controller 3 at "+gone+
+		" cannot be reached from here: connection refused") {
 		t.Errorf("it says %+v", list)
 	}
 	w = newWorld(t)

@@ -66,7 +66,7 @@ const (
 // Uncontrolled is a cluster whose controllers have no majority.
 func Uncontrolled() Trouble {
 	return Trouble{Urgency: Now, Broker: -1, Key: "quorum", Next: LostMajority,
-		Text:   "there is no active controller: a majority of the controller quorum does not respond",
+		Text:   "there is no controller: a majority of the controller quorum does not respond",
 		Effect: "topic creation, leader elections and configuration changes are unavailable"}
 }
 

@@ -16,11 +16,15 @@ func TestDirectory(t *testing.T) {
 	}{
 		{Directory{Free: 500 << 20, Total: 1 << 30}, ""},
 		{Directory{Free: -1}, ""},
-		{Directory{Free: 100 << 20, Total: 1 << 30}, "watch: the disk of broker 2 fills: in /d 100 MiB of 1.0 GiB are free (90 % used) → " + FullDisk},
-		{Directory{Free: 20 << 20, Total: 1 << 30}, "now: broker 2 refuses large batches: /d is nearly full, 20 MiB of 1.0 GiB are free (98 % used) → " + FullDisk},
-		{Directory{Free: 20 << 20, Full: true}, "now: broker 2 takes no records: /d is full, 20 MiB are free → " + FullDisk},
+		{Directory{Free: 100 << 20, Total: 1 << 30},
+			"watch: the disk of broker 2 is filling up: in /d, 100 MiB of 1.0 GiB are free (90 % used) → " + FullDisk},
+		{Directory{Free: 20 << 20, Total: 1 << 30},
+			"now: broker 2 rejects large batches: /d is nearly full, 20 MiB of 1.0 GiB are free (98 % used) → " +
+				FullDisk},
+		{Directory{Free: 20 << 20, Full: true}, "now: broker 2 rejects writes: /d is full, 20 MiB are free → " +
+			FullDisk},
 		{Directory{Free: 500 << 20, Total: 1 << 30, Full: true}, ""}, // another one is full
-		{Directory{Free: 7 << 20}, "now: broker 2 takes no records: /d is full, 7.0 MiB are free → " + FullDisk},
+		{Directory{Free: 7 << 20}, "now: broker 2 rejects writes: /d is full, 7.0 MiB are free → " + FullDisk},
 		{Directory{Failed: "an I/O error"}, "now: broker 2 cannot use /d: an I/O error → " + LostDisk},
 	} {
 		c.dir.Broker, c.dir.Path = 2, "/d"
@@ -37,7 +41,9 @@ func TestDirectory(t *testing.T) {
 // TestCertificate: one that ends is to be watched, one that has ended hurts.
 func TestCertificate(t *testing.T) {
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	for days, want := range map[int]string{30: "", 13: "watch: the certificate of SSL ends 2026-01-14T00:00:00Z", -1: "now: the certificate of SSL has ended 2025-12-31T00:00:00Z; clients refuse the connection"} { // any order: each by itself
+	for days, want := range map[int]string{30: "",
+		13: "watch: the certificate of listener SSL expires at 2026-01-14T00:00:00Z",
+		-1: "now: the certificate of listener SSL expired at 2025-12-31T00:00:00Z; clients reject the connection"} { // any order: each by itself
 		got := ""
 		if trouble, ok := Certificate(1, "SSL", now.AddDate(0, 0, days), now); ok {
 			got = trouble.Urgency.String() + ": " + trouble.Sentence()
