@@ -89,7 +89,8 @@ func TestServe(t *testing.T) {
 	}
 	wantRefused(t, flagsFor(data, "node.id=3"), data, "node 1", "node.id=1")
 	end, out = serving(t, flagsFor(data, "log.flush.interval.messages=500"))
-	if !strings.Contains(out.String(), "relaxed: records are acknowledged before fsync (flush.messages=500)") {
+	if !strings.Contains(out.String(),
+		"no fsync: records are acknowledged before they are synced to disk (flush.messages=500)") {
 		t.Errorf("the banner hides what an acknowledgement means:\n%s", out)
 	}
 	if err := end(); err != nil {
@@ -110,7 +111,7 @@ func TestWrongConfiguration(t *testing.T) {
 		"num.partitions=0":            {"num.partitions", "1"},
 		"num.partitions":              {"num.partitions", "key=value"},
 		"process.roles=broker":        {"controller.quorum.voters", "ID@HOST:PORT"},
-		"process.roles=worker":        {"process.roles", "broker nor controller"},
+		"process.roles=worker":        {"process.roles", "expected broker or controller"},
 		"listeners=SSL://h:1":         {"SSL", "ssl.keystore.location"},
 	} {
 		data := filepath.Join(t.TempDir(), "data")
