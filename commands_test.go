@@ -1,56 +1,60 @@
 package main
 
 import (
-	"bytes"
 	"flag"
-	"fmt"
 	"os"
-	"slices"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
+
+	"odradek/clientlib/cli/help"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write the list of commands in docs/COMMANDS.md anew")
+var rewrite = flag.Bool("rewrite", false, "regenerate docs/reference/cli.md")
 
-// TestCommandsPage: docs/COMMANDS.md lists the commands that there are, with their own words. go test . -rewrite writes the list.
+// TestCommandsPage checks that the CLI reference matches the commands. go test . -rewrite regenerates it.
 func TestCommandsPage(t *testing.T) {
-	const page, begins, ends = "docs/COMMANDS.md", "| command | |\n|---|---|\n", "\n\n"
-	text, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
-	}
-	before, rest, ok := bytes.Cut(text, []byte(begins))
-	_, after, ok2 := bytes.Cut(rest, []byte(ends))
-	if !ok || !ok2 {
-		t.Fatalf("%s has no table of commands", page)
-	}
-	want := string(before) + begins + strings.TrimSuffix(listed(root()), "\n") + ends + string(after)
+	const page = "docs/reference/cli.md"
+	t.Setenv("ODRADEK_BOOTSTRAP", "") // it sets the default of --bootstrap
+	want := referencePage(t, root())
 	if *rewrite {
 		if err := os.WriteFile(page, []byte(want), 0o644); err != nil {
 			t.Fatal(err)
 		}
-	} else if want != string(text) {
-		t.Errorf("%s is stale: go test . -rewrite", page)
+	}
+	if got, err := os.ReadFile(page); err != nil || string(got) != want {
+		t.Errorf("%s is stale or unreadable (%v): run go test . -rewrite", page, err)
 	}
 }
 
-// doMore do something by themselves, besides having commands below them.
-var doMore = []string{"odradek cluster", "odradek cluster features", "odradek sim"}
-
-// listed has a line for each command that does something.
-func listed(cmd *cobra.Command) string {
-	var b strings.Builder
-	for _, c := range cmd.Commands() { // sorted
-		if c.Hidden || c.Name() == "help" || c.Name() == "completion" {
-			continue
+func TestHelpWidth(t *testing.T) {
+	tree := root()
+	for _, cmd := range append(subcommands(tree), tree) {
+		var out strings.Builder
+		cmd.SetOut(&out)
+		cmd.InitDefaultHelpFlag()
+		if err := cmd.Help(); err != nil || !strings.Contains(out.String(), cmd.CommandPath()) {
+			t.Errorf("%s --help: error %v, output %q", cmd.CommandPath(), err, &out)
 		}
-		if c.Runnable() && !c.HasAvailableSubCommands() || slices.Contains(doMore, c.CommandPath()) {
-			line := strings.TrimPrefix(strings.TrimSuffix(c.UseLine(), " [flags]"), "odradek ")
-			fmt.Fprintf(&b, "| `%s` | %s |\n", strings.ReplaceAll(line, "|", "\\|"), c.Short)
+		for line := range strings.SplitSeq(out.String(), "\n") {
+			if n := utf8.RuneCountInString(line); n > help.Width {
+				t.Errorf("%s --help: line has %d columns, limit is %d: %s", cmd.CommandPath(), n, help.Width, line)
+			}
 		}
-		b.WriteString(listed(c))
 	}
-	return b.String()
+}
+
+// subcommands returns the visible commands below cmd, depth first and sorted by name.
+func subcommands(cmd *cobra.Command) (all []*cobra.Command) {
+	if !cmd.HasParent() {
+		cmd.InitDefaultCompletionCmd()
+	}
+	for _, sub := range cmd.Commands() {
+		if sub.IsAvailableCommand() {
+			all = append(append(all, sub), subcommands(sub)...)
+		}
+	}
+	return all
 }

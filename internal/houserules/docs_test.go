@@ -32,9 +32,6 @@ var generatedPages = []string{
 	"reference/cli.md", "reference/configuration.md", "reference/log-events.md", "reference/metrics.md",
 }
 
-// commandList repeats the summaries of the help text. commands_test.go generates it.
-const commandList = "COMMANDS.md"
-
 // forwardingPages have the names that released binaries print.
 var forwardingPages = []string{"COMPATIBILITY.md", "GUARANTEES.md", "OPERATING.md", "TESTING.md", "VOTERS.md"}
 
@@ -49,7 +46,7 @@ var (
 func TestManual(t *testing.T) {
 	found := manualPages(t)
 	for _, page := range found {
-		if !slices.Contains(slices.Concat(pages, generatedPages, forwardingPages), page) && page != commandList {
+		if !slices.Contains(slices.Concat(pages, generatedPages, forwardingPages), page) {
 			t.Errorf("docs/%s is not in the list of pages", page)
 		}
 	}

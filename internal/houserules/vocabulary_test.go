@@ -67,9 +67,7 @@ func oldWording(text string) (found []string) {
 func TestVocabulary(t *testing.T) {
 	paths := []string{"README.md", "CONTRIBUTING.md", "SECURITY.md"}
 	for _, page := range manualPages(t) {
-		if page != commandList {
-			paths = append(paths, "docs/"+page)
-		}
+		paths = append(paths, "docs/"+page)
 	}
 	for _, path := range paths {
 		for _, problem := range oldWording(readText(t, "../../"+path)) {
