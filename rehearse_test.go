@@ -67,8 +67,8 @@ func TestRehearse(t *testing.T) {
 	}
 
 	for want, args := range map[string][]string{
-		"nothing was raised":   {"--seeds", "0-1"},
-		"give one of them":     {"--rehearse", "--dry-run"},
+		"require --rehearse":   {"--seeds", "0-1"},
+		"cannot be combined":   {"--rehearse", "--dry-run"},
 		"want A-B":             {"--rehearse", "--seeds", "7"},
 		"--profile voters":     {"--rehearse", "kraft.version=1"},
 		"is no feature":        {"--rehearse", "fluff=1"},

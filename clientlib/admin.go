@@ -96,26 +96,26 @@ func refusal(op, topic string, partition int32, broker string, code int16, messa
 func hint(code errcode.Code) string {
 	switch code {
 	case errcode.UnknownTopicOrPartition, errcode.UnknownTopicID:
-		return "is the name right? odradek topic list shows the topics"
+		return "check the name; odradek topic list shows the topics"
 	case errcode.NotEnoughReplicas, errcode.NotEnoughReplicasAppend:
-		return "bring replicas back, or lower min.insync.replicas"
+		return "restore the offline replicas, or lower min.insync.replicas"
 	case errcode.TopicAuthorizationFailed, errcode.ClusterAuthorizationFailed:
-		return "ask for an ACL that allows it"
+		return "ask an administrator for an ACL that allows this operation"
 	case errcode.SecurityDisabled:
-		return "everybody may do everything there, until each node has " +
+		return "authorization is disabled, so all requests are allowed; to enable it, configure every node with " +
 			"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 	case unknownMember, nonEmptyGroup:
-		return "the group has members: stop them first"
+		return "the group has active members: stop them first"
 	case groupSubscribed:
-		return "members of the group read the topic: stop them first"
+		return "members of the group are subscribed to the topic: stop them first"
 	case groupIDNotFound:
-		return "is the name right? odradek group list shows the groups"
+		return "check the name; odradek group list shows the groups"
 	case transactionalIDNotFound:
-		return "is the name right? odradek txn list shows the transactional ids"
+		return "check the name; odradek txn list shows the transactional IDs"
 	case errcode.InvalidUpdateVersion:
-		return "odradek cluster features shows what every broker can run"
+		return "odradek cluster features shows the levels that all brokers support"
 	case errcode.OffsetOutOfRange:
-		return "it must lie between the log start and the high watermark"
+		return "the offset must be between the log start offset and the high watermark"
 	}
 	return ""
 }

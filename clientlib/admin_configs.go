@@ -43,7 +43,8 @@ func (r Resource) target() (proto.Target, error) {
 	}
 	id, err := strconv.ParseInt(r.Name, 10, 32)
 	if err != nil {
-		return proto.Target{}, &proto.Error{Op: "broker " + r.Name, Partition: -1, Code: errcode.InvalidRequest, Message: "not a node id", Hint: "odradek cluster info shows them"}
+		return proto.Target{}, &proto.Error{Op: "broker " + r.Name, Partition: -1, Code: errcode.InvalidRequest,
+			Message: "not a valid node ID", Hint: "odradek cluster info lists the brokers"}
 	}
 	return proto.Broker(int32(id)), nil
 }

@@ -250,7 +250,8 @@ func (g *led) named(err error) error {
 	out := *e
 	out.Topic, out.Partition = g.list[0].Topic, g.list[0].Partition
 	if more := len(g.list) - 1; more > 0 {
-		out.Hint = strings.TrimPrefix(fmt.Sprintf("%s; so is it with %d more that broker %d leads", out.Hint, more, g.leader), "; ")
+		out.Hint = strings.TrimPrefix(fmt.Sprintf("%s; the same error affects %d more partitions led by broker %d",
+			out.Hint, more, g.leader), "; ")
 	}
 	return &out
 }

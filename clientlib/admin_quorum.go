@@ -64,7 +64,8 @@ func (a *Admin) Quorum(ctx context.Context) (Quorum, error) {
 		err = refusal("DescribeQuorum", "", -1, broker, resp.ErrorCode, resp.ErrorMessage)
 	}
 	if err == nil && (len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1) {
-		err = &proto.Error{Op: "DescribeQuorum", Partition: -1, Broker: broker, Cause: errors.New("the answer is not of the metadata log alone")}
+		err = &proto.Error{Op: "DescribeQuorum", Partition: -1, Broker: broker,
+			Cause: errors.New("the response does not describe exactly one partition, the metadata log")}
 	}
 	if err != nil {
 		return Quorum{}, err
@@ -86,7 +87,7 @@ func (a *Admin) Quorum(ctx context.Context) (Quorum, error) {
 
 func inabilities(voters []kmsg.DescribeQuorumResponseTopicPartitionReplicaState) (why map[int32]string) {
 	for i := range voters {
-		text := "it runs on a wiped or restored disk that has not rejoined yet, or without the controller role"
+		text := "its disk was wiped or restored and it has not rejoined yet, or it runs without the controller role"
 		switch evidence.InabilityOf(&voters[i]) {
 		case evidence.CanVote:
 			continue

@@ -98,7 +98,7 @@ func TestAdminConfigs(t *testing.T) {
 		t.Errorf("%+v", e)
 	}
 	_, err = a.Configs(ctx, BrokerResource(77))
-	wantError(t, err, errcode.None, proto.ErrUnreachable, "no such broker")
+	wantError(t, err, errcode.None, proto.ErrUnreachable, "not in the cluster metadata")
 }
 
 func TestAdminOffsets(t *testing.T) {

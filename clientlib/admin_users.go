@@ -74,7 +74,8 @@ func (a *Admin) SetPassword(ctx context.Context, user string, password security.
 		u := kmsg.NewAlterUserSCRAMCredentialsRequestUpsertion()
 		u.Name, u.Mechanism, u.Iterations, u.Salt = user, security.ScramNumber(mechanism), userIterations, make([]byte, security.SaltBytes)
 		if u.Mechanism == 0 {
-			return &proto.Error{Op: "AlterUserScramCredentials", Partition: -1, Cause: errors.New(mechanism + " is no mechanism of SCRAM"), Hint: "want SCRAM-SHA-256 or SCRAM-SHA-512"}
+			return &proto.Error{Op: "AlterUserScramCredentials", Partition: -1,
+				Cause: errors.New(mechanism + " is not a SCRAM mechanism"), Hint: "use SCRAM-SHA-256 or SCRAM-SHA-512"}
 		}
 		if _, err := rand.Read(u.Salt); err != nil {
 			return err

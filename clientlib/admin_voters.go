@@ -27,13 +27,13 @@ func (a *Admin) AddVoter(ctx context.Context, id int32, directory string, endpoi
 	req.TimeoutMillis, req.VoterID, req.AckWhenCommitted = a.brokerTimeout(ctx), id, true
 	var err error
 	if req.VoterDirectoryID, err = record.ParseUUID(directory); err != nil {
-		return fmt.Errorf("directory of voter %d: %w", id, err)
+		return fmt.Errorf("invalid directory ID for voter %d: %w", id, err)
 	}
 	for _, e := range endpoints {
 		host, portText, _ := net.SplitHostPort(e.Address)
 		port, err := strconv.ParseUint(portText, 10, 16)
 		if err != nil {
-			return fmt.Errorf("endpoint of voter %d: %q is not HOST:PORT", id, e.Address)
+			return fmt.Errorf("invalid endpoint for voter %d: %q is not HOST:PORT", id, e.Address)
 		}
 		req.Listeners = append(req.Listeners,
 			kmsg.AddRaftVoterRequestListener{Name: e.Listener, Host: host, Port: uint16(port)})
@@ -53,7 +53,7 @@ func (a *Admin) RemoveVoter(ctx context.Context, id int32, directory string) err
 	req.VoterID = id
 	var err error
 	if req.VoterDirectoryID, err = record.ParseUUID(directory); err != nil {
-		return fmt.Errorf("directory of voter %d: %w", id, err)
+		return fmt.Errorf("invalid directory ID for voter %d: %w", id, err)
 	}
 	resp, broker, err := ask(ctx, a, req, proto.Any(),
 		func(r *kmsg.RemoveRaftVoterResponse) errcode.Code { return notLeading(r.ErrorCode) })

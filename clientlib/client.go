@@ -67,12 +67,14 @@ func New(cfg Config) (*Client, error) {
 			continue
 		}
 		if _, _, err := net.SplitHostPort(address); err != nil {
-			return nil, &proto.Error{Op: "bootstrap.servers " + address, Partition: -1, Cause: err, Hint: "want HOST:PORT, such as 127.0.0.1:9092"}
+			return nil, &proto.Error{Op: "bootstrap.servers " + address, Partition: -1, Cause: err,
+				Hint: "expected HOST:PORT, such as 127.0.0.1:9092"}
 		}
 		p.Bootstrap = append(p.Bootstrap, address)
 	}
 	if len(p.Bootstrap) == 0 {
-		return nil, &proto.Error{Op: "bootstrap.servers", Partition: -1, Cause: errors.New("no address"), Hint: "want HOST:PORT, such as 127.0.0.1:9092"}
+		return nil, &proto.Error{Op: "bootstrap.servers", Partition: -1, Cause: errors.New("no address is set"),
+			Hint: "expected HOST:PORT, such as 127.0.0.1:9092"}
 	}
 	var seed [8]byte
 	if _, err := rand.Read(seed[:]); err != nil {
@@ -239,7 +241,7 @@ func (c *Client) Do(ctx context.Context, o Operation) (kmsg.Response, error) {
 }
 
 // errOurTime is the cause of contexts whose deadline is the client's own, not the caller's.
-var errOurTime = errors.New("the client's time for it is over")
+var errOurTime = errors.New("the client's timeout expired")
 
 // timeoutOf is how long something may take with all its tries.
 func (c *Client) timeoutOf(ctx context.Context) time.Duration {

@@ -108,7 +108,7 @@ func TestOperations(t *testing.T) {
 	_, err = c.Do(context.Background(), Operation{Request: kmsg.NewPtrGetTelemetrySubscriptionsRequest(), Target: proto.Any()})
 	wantError(t, err, errcode.None, proto.ErrUnsupported, at)
 	_, err = c.Do(context.Background(), Operation{Request: kmsg.NewPtrMetadataRequest(), Target: proto.Broker(7)})
-	wantError(t, err, errcode.None, proto.ErrUnreachable, "no such broker")
+	wantError(t, err, errcode.None, proto.ErrUnreachable, "not in the cluster metadata")
 }
 
 func wantError(t *testing.T, err error, code errcode.Code, cause error, words string) {

@@ -36,7 +36,8 @@ func (k *conn) run(address string) {
 	nc, err := k.c.dial(k.c.ctx, address)
 	if err != nil {
 		if errors.Is(err, io.EOF) {
-			err = errors.New("the broker closed the connection within the TLS handshake: does that listener speak TLS?")
+			err = errors.New("the broker closed the connection during the TLS handshake: check that the " +
+				"listener uses TLS")
 		}
 		k.lost(err)
 		return
@@ -60,8 +61,8 @@ func (k *conn) run(address string) {
 			if errors.Is(err, io.EOF) {
 				err = errors.New("the broker closed the connection")
 				if answers <= 1 { // ApiVersions is answered in any case
-					err = errors.New("the broker closed the connection at once: does that listener want a login, or " +
-						"TLS? security.protocol says so")
+					err = errors.New("the broker closed the connection immediately: if the listener requires SASL or " +
+						"TLS, set security.protocol")
 				}
 			}
 			k.lost(err)

@@ -68,7 +68,7 @@ func (c *Client) Consumer(cfg proto.ConsumerConfig) (*Consumer, error) {
 // newConsumer makes the consumer of the application, or of its group. The caller holds mu.
 func (c *Client) newConsumer(cfg proto.ConsumerConfig) (*Consumer, error) {
 	if c.consumer != nil {
-		return nil, errors.New("the client has a consumer already: make another client for another one")
+		return nil, errors.New("the client already has a consumer: create a separate client for each consumer")
 	}
 	c.consumer = &Consumer{c: c, machine: c.machine.NewConsumer(cfg), ready: make(chan struct{}, 1)}
 	return c.consumer, nil

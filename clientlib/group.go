@@ -89,29 +89,30 @@ func (cfg *GroupConfig) proto() (out proto.GroupConfig, err error) {
 		AutoCommit: int64(cfg.AutoCommit), Rack: cfg.Consumer.Rack, NextGen: cfg.Protocol == NextGen, ServerAssignor: cfg.ServerAssignor}
 	switch {
 	case cfg.Protocol > NextGen:
-		return wrong("there is no protocol %d: want Classic or NextGen", cfg.Protocol)
+		return wrong("unknown Protocol %d: expected Classic or NextGen", cfg.Protocol)
 	case cfg.Protocol == Classic && cfg.ServerAssignor != "":
-		return wrong("ServerAssignor is for Protocol NextGen: members of the classic protocol assign by Assignors")
+		return wrong("ServerAssignor requires Protocol NextGen: with the classic protocol, use Assignors")
 	case cfg.Protocol == NextGen && (len(cfg.Assignors) > 0 || cfg.SessionTimeout != 0 || cfg.HeartbeatInterval != 0):
-		return wrong("with Protocol NextGen the coordinator assigns, and sets the times: leave Assignors, SessionTimeout and HeartbeatInterval out")
+		return wrong("Assignors, SessionTimeout and HeartbeatInterval must not be set with Protocol NextGen: the " +
+			"coordinator controls them")
 	case cfg.ID == "":
 		return wrong("ID (group.id) is empty")
 	case len(cfg.Topics) == 0 && cfg.Pattern == "", len(cfg.Topics) > 0 && cfg.Pattern != "":
-		return wrong("want Topics or Pattern, one of them")
+		return wrong("set exactly one of Topics and Pattern")
 	case cfg.SessionTimeout < 0 || cfg.HeartbeatInterval < 0 || cfg.MaxPollInterval < 0:
-		return wrong("a negative time: only AutoCommit may be negative")
+		return wrong("SessionTimeout, HeartbeatInterval and MaxPollInterval must not be negative")
 	case cfg.SessionTimeout > 0 && cfg.HeartbeatInterval >= cfg.SessionTimeout:
 		return wrong("HeartbeatInterval (%v) must be shorter than SessionTimeout (%v)", cfg.HeartbeatInterval,
 			cfg.SessionTimeout)
 	}
 	for _, a := range cfg.Assignors {
 		if a > proto.AssignCooperativeSticky {
-			return wrong("there is no assignor %d", a)
+			return wrong("unknown assignor %d", a)
 		}
 	}
 	if cfg.Pattern != "" {
 		if out.Pattern, err = regexp.Compile(cfg.Pattern); err != nil {
-			return wrong("Pattern: %w", err)
+			return wrong("invalid Pattern: %w", err)
 		}
 		out.Pattern.Longest() // the whole name has to match
 	}
@@ -230,7 +231,7 @@ func (g *Group) waited(ended error) error {
 		if e.Topic, e.Partition = w.Topic, w.Partition; w.Err != nil {
 			e.Hint = w.Err.Error()
 		} else if w.Offset >= 0 {
-			e.Hint = fmt.Sprintf("nothing has come from offset %d on", w.Offset)
+			e.Hint = fmt.Sprintf("received no records from offset %d", w.Offset)
 		}
 	}
 	return e

@@ -14,16 +14,16 @@ import (
 // TestGroupConfig: what cannot work is refused at once, with what to do.
 func TestGroupConfig(t *testing.T) {
 	for want, cfg := range map[string]GroupConfig{
-		"no protocol 2":           {ID: "g", Topics: []string{"t"}, Protocol: 2},
-		"the coordinator assigns": {ID: "g", Topics: []string{"t"}, Protocol: NextGen, SessionTimeout: time.Second},
-		"is for Protocol NextGen": {ID: "g", Topics: []string{"t"}, ServerAssignor: "uniform"},
-		"group.id":                {Topics: []string{"t"}},
-		"Topics or Pattern":       {ID: "g"},
-		"one of them":             {ID: "g", Topics: []string{"t"}, Pattern: "t"},
-		"missing closing":         {ID: "g", Pattern: "("},
+		"unknown Protocol 2":        {ID: "g", Topics: []string{"t"}, Protocol: 2},
+		"the coordinator controls":  {ID: "g", Topics: []string{"t"}, Protocol: NextGen, SessionTimeout: time.Second},
+		"requires Protocol NextGen": {ID: "g", Topics: []string{"t"}, ServerAssignor: "uniform"},
+		"group.id":                  {Topics: []string{"t"}},
+		"Topics and Pattern":        {ID: "g"},
+		"exactly one of":            {ID: "g", Topics: []string{"t"}, Pattern: "t"},
+		"missing closing":           {ID: "g", Pattern: "("},
 		"must be shorter": {ID: "g", Topics: []string{"t"}, SessionTimeout: time.Second,
 			HeartbeatInterval: time.Second},
-		"no assignor": {ID: "g", Topics: []string{"t"}, Assignors: []proto.Assignor{9}},
+		"unknown assignor": {ID: "g", Topics: []string{"t"}, Assignors: []proto.Assignor{9}},
 	} { // any order: each by itself
 		c, err := New(Config{Bootstrap: "127.0.0.1:1"})
 		if err != nil {

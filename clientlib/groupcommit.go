@@ -57,7 +57,7 @@ func (g *Group) beginCommit(ctx context.Context, at []CommitOffset) (*commit, er
 	for _, o := range at {
 		if o.Offset < 0 {
 			return nil, &proto.Error{Op: "OffsetCommit " + g.cfg.ID, Topic: o.Topic, Partition: o.Partition,
-				Cause: fmt.Errorf("offset %d: want none below 0", o.Offset)}
+				Cause: fmt.Errorf("invalid offset %d: it must not be negative", o.Offset)}
 		}
 		offsets = append(offsets, o.proto())
 	}

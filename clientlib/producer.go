@@ -52,7 +52,7 @@ func (c *Client) Producer(cfg proto.ProducerConfig) (*Producer, error) {
 		return nil, closedError
 	}
 	if c.producer != nil {
-		return nil, errors.New("the client has a producer already: make another client for another one")
+		return nil, errors.New("the client already has a producer: create a separate client for each producer")
 	}
 	p := &Producer{c: c, machine: c.machine.NewProducer(cfg), room: make(chan struct{})}
 	p.calls.wake = make(chan struct{}, 1)

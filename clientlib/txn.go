@@ -48,7 +48,9 @@ func (t *Txn) Send(ctx context.Context, r *Record, done func(Sent, error)) error
 
 func (t *Txn) open(op string) error {
 	if t.committed.Load() || t.aborted.Load() {
-		return &proto.Error{Op: op, Partition: -1, Cause: errors.New("the transaction was given to Commit or Abort"), Hint: "begin another one"}
+		return &proto.Error{Op: op, Partition: -1,
+			Cause: errors.New("Commit or Abort was already called for this transaction"),
+			Hint:  "begin a new transaction"}
 	}
 	return nil
 }

@@ -121,17 +121,17 @@ func TestTransactionErrors(t *testing.T) {
 		}
 	}
 	_, err := txnProducer(t, at, proto.ProducerConfig{}).Begin(ctx)
-	says(err, nil, "no transactional id", "set TransactionalID")
+	says(err, nil, "no transactional ID", "set TransactionalID")
 	_, err = txnProducer(t, at, proto.ProducerConfig{TransactionalID: "slow", TransactionTimeout: int64(time.Hour)}).Begin(ctx)
 	says(err, nil, "INVALID_TRANSACTION_TIMEOUT", "lower TransactionTimeout")
 	p := txnProducer(t, at, proto.ProducerConfig{TransactionalID: "id"})
-	says(p.Send(ctx, &Record{Topic: "t"}, nil), nil, "within transactions")
+	says(p.Send(ctx, &Record{Topic: "t"}, nil), nil, "only inside a transaction")
 	txn, err := p.Begin(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, err = p.Begin(ctx)
-	says(err, nil, "is open", "commit or abort it first")
+	says(err, nil, "is already open", "commit or abort it first")
 	if err := txn.Send(ctx, &Record{Topic: "t", Partition: 0, Value: bytes.Repeat([]byte("x"), 900_000)}, nil); err != nil {
 		t.Fatal(err)
 	}
@@ -141,9 +141,9 @@ func TestTransactionErrors(t *testing.T) {
 	if err := p.Flush(ctx); err != nil { // now it knows of the refusal
 		t.Fatal(err)
 	}
-	says(txn.Send(ctx, &Record{Topic: "t"}, nil), ErrAborted, "t-9", "abort it and begin another one")
-	says(txn.Commit(ctx), ErrAborted, "fewer partitions")
-	says(txn.Send(ctx, &Record{Topic: "t"}, nil), nil, "given to Commit or Abort")
+	says(txn.Send(ctx, &Record{Topic: "t"}, nil), ErrAborted, "t-9", "abort it and begin a new transaction")
+	says(txn.Commit(ctx), ErrAborted, "does not have this partition")
+	says(txn.Send(ctx, &Record{Topic: "t"}, nil), nil, "Commit or Abort was already called")
 	other := txnProducer(t, at, proto.ProducerConfig{TransactionalID: "id"})
 	if _, err := other.Begin(ctx); err != nil {
 		t.Fatal(err)

@@ -80,11 +80,11 @@ const (
 )
 
 func (c Cause) String() string {
-	return [...]string{"", "every other broker has a replica of it, or is fenced or cordoned",
-		"it would lie in fewer racks: no broker of a rack that it lacks can take it",
-		"there is no room: whoever could take it would be over 85 % full",
-		"it has no leader: its records are on brokers that are down",
-		"the broker has no other directory that takes replicas"}[c]
+	return [...]string{"", "every other broker already has a replica of the partition, or is fenced or cordoned",
+		"the partition would span fewer racks: no broker in an unused rack can accept the replica",
+		"not enough disk space: every eligible broker would be over 85% full",
+		"the partition is offline: its data is on brokers that are down",
+		"the broker has no other log directory that accepts replicas"}[c]
 }
 
 // Load is what a broker has.

@@ -313,8 +313,9 @@ func TestGiven(t *testing.T) {
 	c.Brokers[3].Dirs = []Dir{{Total: 2 * gib, Free: gib}}
 	to := func(partition int32, ids ...int32) Move { return Move{Topic: "t0", Partition: partition, To: ids} }
 	for want, moves := range map[string][]Move{
-		"no partition 2": {to(2, 1)}, "t0-0 is named twice": {to(0, 1), to(0, 2)}, "no replicas": {to(0)},
-		"no broker 7": {to(0, 7)}, "broker 3 is named twice": {to(0, 3, 3)}, "is away": {to(0, 5)},
+		`partition 2 of topic "t0" does not exist`: {to(2, 1)}, "t0-0 is listed twice": {to(0, 1), to(0, 2)},
+		"the replica list is empty": {to(0)},
+		"broker 7 does not exist":   {to(0, 7)}, "broker 3 is listed twice": {to(0, 3, 3)}, "is offline": {to(0, 5)},
 		"undrain 6": {to(0, 6)},
 	} {
 		if _, _, err := Given(c, moves); err == nil || !strings.Contains(err.Error(), want) {

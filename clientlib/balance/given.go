@@ -24,9 +24,9 @@ func Given(c *Cluster, wanted []Move) (plan Plan, warnings []string, err error) 
 		part, known := parts[name{m.Topic, m.Partition}]
 		switch {
 		case !known:
-			return Plan{}, nil, fmt.Errorf("there is no partition %d of a topic %q", m.Partition, m.Topic)
+			return Plan{}, nil, fmt.Errorf("partition %d of topic %q does not exist", m.Partition, m.Topic)
 		case seen[part]:
-			return Plan{}, nil, fmt.Errorf("%s-%d is named twice", m.Topic, m.Partition)
+			return Plan{}, nil, fmt.Errorf("%s-%d is listed twice", m.Topic, m.Partition)
 		}
 		seen[part] = true
 		if err := s.assign(part, m.To); err != nil {
@@ -38,11 +38,11 @@ func Given(c *Cluster, wanted []Move) (plan Plan, warnings []string, err error) 
 	}
 	plan = s.plan()
 	if fewer > 0 {
-		warnings = append(warnings, fmt.Sprintf("%d of the partitions will lie in fewer racks than now", fewer))
+		warnings = append(warnings, fmt.Sprintf("%d of the partitions will span fewer racks than now", fewer))
 	}
 	for i := range plan.After {
 		if in := plan.After[i].In; in > 0 && in > s.nodes[i].room {
-			warnings = append(warnings, fmt.Sprintf("broker %d will be over 85 %% full", s.nodes[i].id))
+			warnings = append(warnings, fmt.Sprintf("broker %d will be over 85%% full", s.nodes[i].id))
 		}
 	}
 	return plan, warnings, nil
@@ -51,7 +51,7 @@ func Given(c *Cluster, wanted []Move) (plan Plan, warnings []string, err error) 
 // assign gives a partition its replicas.
 func (s *state) assign(part int32, replicas []int32) error {
 	if len(replicas) == 0 {
-		return fmt.Errorf("it has no replicas: want the ids of one broker or more")
+		return fmt.Errorf("the replica list is empty: specify at least one broker ID")
 	}
 	var to []int32
 	for _, id := range replicas {
@@ -59,13 +59,13 @@ func (s *state) assign(part int32, replicas []int32) error {
 		stays := known && slices.Contains(s.was[part], at)
 		switch {
 		case !known:
-			return fmt.Errorf("there is no broker %d", id)
+			return fmt.Errorf("broker %d does not exist", id)
 		case slices.Contains(to, at):
-			return fmt.Errorf("broker %d is named twice", id)
+			return fmt.Errorf("broker %d is listed twice", id)
 		case !stays && !s.nodes[at].up:
-			return fmt.Errorf("broker %d is away, and would copy nothing: start it first", id)
+			return fmt.Errorf("broker %d is offline and cannot receive a replica: start it first", id)
 		case !stays && !s.nodes[at].open:
-			return fmt.Errorf("broker %d takes no replicas: odradek broker undrain %d lets it", id, id)
+			return fmt.Errorf("broker %d is cordoned: run odradek broker undrain %d first", id, id)
 		}
 		to = append(to, at)
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 func aclCommand() *cobra.Command {
-	return also(group("acl", "Say who may do what: access control lists", aclAdd(), aclList(), aclDelete(), aclExplain()), "acls")
+	return also(group("acl", "Manage ACLs (authorization)", aclAdd(), aclList(), aclDelete(), aclExplain()), "acls")
 }
 
 // resources are the flags that say what ACLs are about, under the names of kafka-acls.
@@ -28,12 +28,16 @@ type resources struct {
 
 func (r *resources) add(cmd *cobra.Command, pattern string) {
 	f := cmd.Flags()
-	f.StringArrayVar(&r.topics, "topic", nil, "a topic; * is every one; may be given again")
-	f.StringArrayVar(&r.groups, "group", nil, "a consumer group, likewise")
-	f.StringArrayVar(&r.txns, "transactional-id", nil, "a transactional id, likewise")
-	f.BoolVar(&r.cluster, "cluster", false, "the cluster itself")
-	f.StringVar(&r.pattern, "resource-pattern-type", pattern, "literal, or prefixed: all that begin with the name"+map[bool]string{true: "; match: all ACLs that are about it; any"}[pattern == "any"])
-	f.StringSliceVar(&r.operations, "operation", nil, "read, write, create, delete, alter, describe, cluster_action, describe_configs, alter_configs, idempotent_write, all")
+	f.StringArrayVar(&r.topics, "topic", nil, "topic name, or * for all topics (repeatable)")
+	f.StringArrayVar(&r.groups, "group", nil, "consumer group ID, or * for all groups (repeatable)")
+	f.StringArrayVar(&r.txns, "transactional-id", nil, "transactional ID, or * for all IDs (repeatable)")
+	f.BoolVar(&r.cluster, "cluster", false, "use the cluster as the resource")
+	f.StringVar(&r.pattern, "resource-pattern-type", pattern,
+		"resource pattern type: literal (exact name) or prefixed (name prefix)"+
+			map[bool]string{true: "; to filter, also match (all ACLs that apply to the name) or any (every " +
+				"pattern type)"}[pattern == "any"])
+	f.StringSliceVar(&r.operations, "operation", nil, "comma-separated operations: read, write, create, delete, "+
+		"alter, describe, cluster_action, describe_configs, alter_configs, idempotent_write, all")
 }
 
 // about returns what the flags name, with the pattern that they ask for.
@@ -43,7 +47,7 @@ func (r *resources) about(cmd *cobra.Command) (out []clientlib.ACL, err error) {
 	}
 	pattern, err := kmsg.ParseACLResourcePatternType(r.pattern)
 	if err != nil {
-		return nil, usagef("--resource-pattern-type %s: want literal or prefixed", r.pattern)
+		return nil, usagef("invalid --resource-pattern-type %s: expected literal or prefixed", r.pattern)
 	}
 	for _, of := range []struct {
 		kind  kmsg.ACLResourceType
@@ -63,7 +67,7 @@ func (r *resources) does() (out []kmsg.ACLOperation, err error) {
 	for _, name := range r.operations {
 		operation, err := kmsg.ParseACLOperation(name)
 		if err != nil || operation <= kmsg.ACLOperationAny {
-			return nil, usagef("--operation %s: --help lists them", name)
+			return nil, usagef("unknown --operation %s: see --help for the valid operations", name)
 		}
 		out = append(out, operation)
 	}
@@ -76,9 +80,10 @@ func aclAdd() *cobra.Command {
 	var host string
 	var producer, consumer bool
 	cmd := onCluster(&cobra.Command{
-		Use: "add", Short: "Allow or deny something",
-		Long: `Allows or denies users what --operation says, on each resource that is named. --producer and --consumer stand for what a producer and a consumer need.
-A DENY counts before every ALLOW. To read, write, delete or alter something includes to see it.`,
+		Use: "add", Short: "Create ACLs that allow or deny operations",
+		Long: "Create ACLs that allow or deny the operations in --operation on each named resource. --producer and " +
+			"--consumer select the operations that a producer or a consumer needs.\n\n" +
+			"A DENY ACL takes precedence over every ALLOW ACL. READ, WRITE, DELETE and ALTER each imply DESCRIBE.",
 		Example: `  odradek acl add --allow alice --producer --topic orders
   odradek acl add --allow bob --consumer --topic orders --group billing
   odradek acl add --allow carol --operation read,describe --topic logs- --resource-pattern-type prefixed
@@ -94,17 +99,18 @@ A DENY counts before every ALLOW. To read, write, delete or alter something incl
 		}
 		s.tellFutile(ctx, acls)
 		if slices.ContainsFunc(acls, func(a clientlib.ACL) bool { return strings.HasPrefix(a.Principal, "Group:") }) {
-			s.say("odradek: an ACL of a group acts only where a cluster's principal builder knows groups; odradek " +
-				"and Apache Kafka know users alone")
+			s.say("odradek: an ACL for a Group: principal takes effect only with a custom principal builder; by " +
+				"default, Odradek and Apache Kafka have only User: principals")
 		}
 		return s.showACLs(acls)
 	})
 	of.add(cmd, "literal")
-	cmd.Flags().StringArrayVar(&allow, "allow", nil, "a user that may; * is everybody; may be given again")
-	cmd.Flags().StringArrayVar(&deny, "deny", nil, "a user that may not, likewise")
-	cmd.Flags().StringVar(&host, "host", "*", "the address from which it holds, or a range such as 10.0.0.0/8")
-	cmd.Flags().BoolVar(&producer, "producer", false, "what a producer needs of each resource")
-	cmd.Flags().BoolVar(&consumer, "consumer", false, "what a consumer needs of each resource")
+	cmd.Flags().StringArrayVar(&allow, "allow", nil, "user to allow, or * for all users (repeatable)")
+	cmd.Flags().StringArrayVar(&deny, "deny", nil, "user to deny, or * for all users (repeatable)")
+	cmd.Flags().StringVar(&host, "host", "*",
+		"client IP address that the ACL applies to, or a range such as 10.0.0.0/8")
+	cmd.Flags().BoolVar(&producer, "producer", false, "select the operations that a producer needs on each resource")
+	cmd.Flags().BoolVar(&consumer, "consumer", false, "select the operations that a consumer needs on each resource")
 	return cmd
 }
 
@@ -120,8 +126,8 @@ func (r *resources) newACLs(cmd *cobra.Command, allow, deny []string, host strin
 		return nil, err
 	}
 	if len(allow)+len(deny) == 0 || len(about) == 0 || len(operations) == 0 && !producer && !consumer {
-		return nil, usagef("want --allow or --deny NAME, a resource such as --topic NAME, and --operation, " +
-			"--producer or --consumer")
+		return nil, usagef("incomplete ACL: specify --allow or --deny NAME, a resource such as --topic NAME, and " +
+			"--operation, --producer or --consumer")
 	}
 	if allow, err = principals("allow", allow); err != nil {
 		return nil, err
@@ -134,7 +140,7 @@ func (r *resources) newACLs(cmd *cobra.Command, allow, deny []string, host strin
 	}
 	for _, operation := range operations {
 		if !slices.ContainsFunc(about, func(a clientlib.ACL) bool { return access.Supports(a.Type, operation) }) {
-			return nil, usagef("--operation %s: nobody can do that to a %s; %s", operation, about[0].Type,
+			return nil, usagef("--operation %s does not apply to a %s resource; %s", operation, about[0].Type,
 				operationsOf(about[0].Type))
 		}
 	}
@@ -146,7 +152,8 @@ func (r *resources) newACLs(cmd *cobra.Command, allow, deny []string, host strin
 		if !slices.ContainsFunc(does, func(operation kmsg.ACLOperation) bool {
 			return access.Supports(a.Type, operation)
 		}) {
-			return nil, usagef("nothing is allowed or denied for %s %s: %s", a.Type, a.Name, operationsOf(a.Type))
+			return nil, usagef("none of the selected operations applies to %s %s: %s", a.Type, a.Name,
+				operationsOf(a.Type))
 		}
 		a.Host = host
 		for _, a.Operation = range does {
@@ -171,7 +178,7 @@ func operationsOf(on kmsg.ACLResourceType) string {
 			names = append(names, strings.ToLower(name))
 		}
 	}
-	return fmt.Sprintf("a %s has --operation %s or all", on, strings.Join(names, ", "))
+	return fmt.Sprintf("a %s resource supports --operation %s or all", on, strings.Join(names, ", "))
 }
 
 // roleOperations are what kafka-acls --producer and --consumer allow.
@@ -252,10 +259,10 @@ func aclList() *cobra.Command {
 	var of resources
 	var who string
 	cmd := onCluster(&cobra.Command{
-		Use: "list", Short: "List access control lists",
+		Use: "list", Short: "List ACLs",
 		Example: `  odradek acl list
   odradek acl list --user alice
-  odradek acl list --topic orders --resource-pattern-type match    # all that are about it, prefixes and * too`,
+  odradek acl list --topic orders --resource-pattern-type match    # include prefixed and * ACLs`,
 		Args: args(cobra.NoArgs, "no arguments"),
 	}, func(ctx context.Context, s *session, _ []string) error {
 		filters, err := of.filters(s.cmd, who)
@@ -273,7 +280,7 @@ func aclList() *cobra.Command {
 		return s.showACLs(all)
 	})
 	of.add(cmd, "any")
-	cmd.Flags().StringVar(&who, "user", "", "those of one user")
+	cmd.Flags().StringVar(&who, "user", "", "list only the ACLs of this user")
 	return cmd
 }
 
@@ -281,7 +288,7 @@ func aclDelete() *cobra.Command {
 	var of resources
 	var who string
 	cmd := onCluster(&cobra.Command{
-		Use: "delete", Short: "Delete access control lists, and print them",
+		Use: "delete", Short: "Delete ACLs and print the deleted entries",
 		Example: `  odradek acl delete --user alice --topic orders
   odradek acl delete --topic logs- --resource-pattern-type prefixed --operation write`,
 		Args: args(cobra.NoArgs, "no arguments"),
@@ -291,7 +298,7 @@ func aclDelete() *cobra.Command {
 			return err
 		}
 		if who == "" && len(of.topics)+len(of.groups)+len(of.txns) == 0 && !of.cluster {
-			return usagef("this would delete all of them: name a --user, or a resource such as --topic NAME")
+			return usagef("this command would delete all ACLs: specify --user, or a resource such as --topic NAME")
 		}
 		var gone []clientlib.ACL
 		for _, f := range filters {
@@ -301,11 +308,11 @@ func aclDelete() *cobra.Command {
 			}
 		}
 		if len(gone) == 0 {
-			s.say("odradek: there is no such access control list: nothing was deleted")
+			s.say("odradek: no ACL matches the filter; nothing was deleted")
 		}
 		return s.showACLs(gone)
 	})
 	of.add(cmd, "any")
-	cmd.Flags().StringVar(&who, "user", "", "those of one user")
+	cmd.Flags().StringVar(&who, "user", "", "delete only the ACLs of this user")
 	return cmd
 }

@@ -18,7 +18,8 @@ import (
 func aclExplain() *cobra.Command {
 	var host string
 	cmd := onCluster(&cobra.Command{
-		Use: "explain USER OPERATION TYPE:NAME", Short: "Say whether a user may do something, and which ACL decides",
+		Use:   "explain USER OPERATION TYPE:NAME",
+		Short: "Check whether a user may perform an operation, and show the deciding ACL",
 		Example: `  odradek acl explain alice write topic:orders
   odradek acl explain bob read group:billing --host 10.0.0.7`,
 		Args: args(cobra.ExactArgs(3), "a user, an operation and a resource"),
@@ -45,10 +46,10 @@ func aclExplain() *cobra.Command {
 				break
 			}
 		}
-		return s.show(map[string]string{"verdict": verdict, "why": why}, []string{"VERDICT", "WHY"},
+		return s.show(map[string]string{"verdict": verdict, "why": why}, []string{"VERDICT", "REASON"},
 			[][]string{{verdict, why}}, nil)
 	})
-	cmd.Flags().StringVar(&host, "host", "", "the address from which the user asks")
+	cmd.Flags().StringVar(&host, "host", "", "IP address that the client connects from")
 	return cmd
 }
 
@@ -70,11 +71,12 @@ func asked(given []string) (who access.Principal, on kmsg.ACLResourceType, name 
 	switch {
 	case unknown != nil || bad != nil || !ok || name == "" || operation == kmsg.ACLOperationAny ||
 		on == kmsg.ACLResourceTypeAny:
-		err = usagef("%s %s: want an operation and a resource, such as write topic:orders", given[1], given[2])
+		err = usagef("invalid arguments %s %s: expected an operation and a resource, such as write topic:orders",
+			given[1], given[2])
 	case !access.Supports(on, operation):
-		err = usagef("%s %s: nobody can do that; %s", given[1], given[2], operationsOf(on))
+		err = usagef("operation %s does not apply to %s; %s", given[1], given[2], operationsOf(on))
 	case on == kmsg.ACLResourceTypeTopic && config.CheckTopicName(name) != nil:
-		err = usagef("%s: no topic has such a name: ask for one that there is or may be", given[2])
+		err = usagef("%s does not contain a valid topic name", given[2])
 	case operation == kmsg.ACLOperationAll:
 		operations = access.Operations(on)
 	default:
@@ -128,7 +130,7 @@ func (s *session) rightsSettings(ctx context.Context) (*access.Settings, error) 
 	}
 	settings, bad := access.ReadSettings(given["super.users"], given["allow.everyone.if.no.acl.found"] == "true")
 	if bad != "" {
-		return nil, fmt.Errorf("super.users: %q cannot be read", bad)
+		return nil, fmt.Errorf("cannot parse the entry %q in the broker's super.users", bad)
 	}
 	return settings, nil
 }

@@ -28,9 +28,9 @@ func (s *session) tellFutile(ctx context.Context, acls []clientlib.ACL) {
 		text := ""
 		switch {
 		case why == "super.users" && a.Permission == kmsg.ACLPermissionTypeDeny:
-			text = a.Principal + " is in super.users, and may do everything all the same"
+			text = a.Principal + " is in super.users, so DENY ACLs have no effect on this user"
 		case strings.HasPrefix(why, "DENY ") && a.Permission == kmsg.ACLPermissionTypeAllow:
-			text = a.Principal + " may still not do it with " + a.Name + ": " + why + " counts before it"
+			text = a.Principal + " is still denied access to " + a.Name + ": " + why + " takes precedence"
 		}
 		if text != "" && !told[text] {
 			told[text] = true

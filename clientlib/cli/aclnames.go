@@ -19,14 +19,14 @@ func principal(name string) (string, error) {
 	kind, rest, typed := strings.Cut(name, ":")
 	switch {
 	case name == "" || typed && rest == "" && strings.EqualFold(kind, "User"):
-		return "", usagef("a user without a name: is a variable of your script not set?")
+		return "", usagef("the user name is empty: check for an unset shell variable")
 	case typed && strings.EqualFold(kind, "User"):
 		name = strings.TrimSpace(rest)
 	case typed && rest != "" && isType(kind):
 		return name, nil
 	}
 	if clean := access.CertificateName(name); clean != name {
-		return "", usagef("%s is not how a certificate's name is written here: want %s", name, clean)
+		return "", usagef("certificate name %s is not in the form that brokers use: write %s", name, clean)
 	}
 	return "User:" + name, nil
 }
@@ -48,10 +48,12 @@ func principals(flag string, names []string) (out []string, err error) {
 		kind, rest, _ := strings.Cut(who, ":")
 		switch {
 		case kind != "User" && kind != "Group":
-			return nil, usagef("--%s %s: for a user of that name write User:%s", flag, name, name)
+			return nil, usagef("--%s %s has an unknown principal type: for a user with this name, write User:%s", flag,
+				name, name)
 		case kind == "User" && strings.Contains(rest, ",") && !strings.Contains(rest, "=") &&
 			!strings.HasPrefix(name, "User:"):
-			return nil, usagef("--%s %s: several are --%s %s; for a user of that name write User:%s", flag, name, flag,
+			return nil, usagef("--%s %s contains a comma: for several users, write --%s %s; for one user with this "+
+				"name, write User:%s", flag, name, flag,
 				strings.Join(strings.Split(name, ","), " --"+flag+" "), name)
 		}
 		out = append(out, who)
@@ -62,7 +64,8 @@ func principals(flag string, names []string) (out []string, err error) {
 // address refuses a host that no client has: ACLs go by the address, letter for letter.
 func address(flag, host string) error {
 	if _, err := netip.ParseAddr(host); host != "*" && err != nil {
-		return usagef("--%s %s: want a single address such as 10.0.0.7, or * for any", flag, host)
+		return usagef("invalid --%s %s: expected a single IP address such as 10.0.0.7, or * for all addresses", flag,
+			host)
 	}
 	return nil
 }
@@ -75,15 +78,17 @@ func checkNew(a *clientlib.ACL, typed bool) error {
 	stem, starred := strings.CutSuffix(a.Name, "*")
 	switch {
 	case !prefixed && a.Pattern != kmsg.ACLResourcePatternTypeLiteral:
-		return usagef("--resource-pattern-type: want literal or prefixed; match and any look for ACLs that are there")
+		return usagef("invalid --resource-pattern-type: expected literal or prefixed; match and any apply only to " +
+			"acl list and acl delete")
 	case flag == "" || a.Name == "*" && !prefixed:
 		return nil
 	case starred && stem == "":
-		return usagef("--%s '*' with --resource-pattern-type prefixed: leave the pattern type out, and it is every one",
+		return usagef("--%s '*' cannot be combined with --resource-pattern-type prefixed: omit the pattern type to "+
+			"match all names",
 			flag)
 	case starred && (a.Type == kmsg.ACLResourceTypeTopic || prefixed || !typed):
-		return usagef("--%s '%s' would be that very name, with a star: for all that begin with %s say --%s %s "+
-			"--resource-pattern-type prefixed", flag, a.Name, stem, flag, stem)
+		return usagef("--%s '%s' is not a wildcard and would match only that literal name: to match all names that "+
+			"start with %s, use --%s %s --resource-pattern-type prefixed", flag, a.Name, stem, flag, stem)
 	case a.Type != kmsg.ACLResourceTypeTopic:
 		return nil
 	}
@@ -92,8 +97,8 @@ func checkNew(a *clientlib.ACL, typed bool) error {
 		name += "0" // . and .. begin names, and are none
 	}
 	if err := config.CheckTopicName(name); err != nil {
-		return usagef("--topic '%s': no topic has such a name: letters, digits, dots, - and _ are allowed, 249 at "+
-			"most; several have a --topic each", a.Name)
+		return usagef("invalid --topic '%s': a topic name has at most 249 letters, digits, dots, hyphens and "+
+			"underscores; repeat --topic for several topics", a.Name)
 	}
 	return nil
 }

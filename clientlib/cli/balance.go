@@ -15,17 +15,17 @@ const sampleMost = time.Hour
 
 func sampleFlag(cmd *cobra.Command, into *time.Duration) *cobra.Command {
 	cmd.Flags().DurationVar(into, "sample", 10*time.Second,
-		"for how long it is measured what partitions get; 0: not at all")
+		"how long to measure partition throughput before planning; 0 skips the measurement")
 	return cmd
 }
 
 // sampled looks at a cluster for a while.
 func (s *session) sampled(ctx context.Context, sample time.Duration) (*moves.Survey, error) {
 	if sample < 0 || sample > sampleMost {
-		return nil, usagef("--sample %v: want 0 to %v", sample, sampleMost)
+		return nil, usagef("invalid --sample %v: expected a duration from 0 to %v", sample, sampleMost)
 	}
 	if sample >= time.Second {
-		s.say("measuring the load for %v", sample)
+		s.say("measuring partition throughput for %v", sample)
 	}
 	look, err := s.mover().LookBusy(ctx, sample)
 	if err != nil {
@@ -33,12 +33,12 @@ func (s *session) sampled(ctx context.Context, sample time.Duration) (*moves.Sur
 	}
 	for i := range look.Brokers {
 		if b := &look.Brokers[i]; b.Away() {
-			s.say("odradek: broker %d is away: its partitions stay where they are", b.ID)
+			s.say("odradek: broker %d is offline; its partitions will not be reassigned", b.ID)
 		}
 	}
 	if n := len(look.Moving); n > 0 {
-		s.say("odradek: %s under way already, counted as ended: odradek cluster moves shows them",
-			count(int64(n), "move"))
+		s.say("odradek: %s already in progress; the plan assumes completion (see odradek cluster moves)",
+			count(int64(n), "reassignment"))
 	}
 	return look, nil
 }
@@ -48,17 +48,17 @@ func clusterBalance() *cobra.Command {
 	var apply bool
 	var sample time.Duration
 	cmd := onMoves(&cobra.Command{
-		Use: "balance [PLAN.json]", Short: "Plan moves that make brokers equally full and busy, and carry them out",
-		Long: `Prints a plan that gives brokers the same bytes, bytes a second, replicas and leaders: what moves, how
-long that takes at the throttle, and what each broker has before and after. Nothing moves without --apply.
-No partition comes to lie in fewer racks, and no disk gets over 85 % full.
-
-With a file, that is the plan: one that -o json wrote, or one for kafka-reassign-partitions.`,
+		Use: "balance [PLAN.json]", Short: "Plan and apply partition reassignments that balance the brokers",
+		Long: "Print a reassignment plan that evens out disk usage, throughput, replicas and leaders across the " +
+			"brokers. The plan lists the reassignments, the estimated duration at the throttle rate, and the load of " +
+			"each broker before and after. Nothing changes unless you pass --apply.\n\n" +
+			"The plan never reduces the number of racks of a partition and never fills a disk above 85%.\n\n" +
+			"To use an existing plan, pass a file written by -o json or a kafka-reassign-partitions file.",
 		Example: `  odradek cluster balance --throttle 50MB
   odradek cluster balance --apply --throttle 50MB
   odradek cluster balance -o json > plan.json
   odradek cluster balance --apply plan.json`,
-		Args: args(cobra.MaximumNArgs(1), "at most the file of a plan"),
+		Args: args(cobra.MaximumNArgs(1), "at most one plan file"),
 	}, &f, func(ctx context.Context, s *session, files []string) error {
 		f.dry = f.dry || !apply
 		var look *moves.Survey
@@ -75,17 +75,17 @@ With a file, that is the plan: one that -o json wrote, or one for kafka-reassign
 		switch {
 		case err != nil:
 		case c.Empty() && len(files) == 1:
-			s.say("nothing to move: the partitions lie as %s says", files[0])
+			s.say("nothing to reassign: the current assignment already matches %s", files[0])
 		case c.Empty():
-			s.say("nothing to move: no move would make the brokers more even by enough")
+			s.say("nothing to reassign: no reassignment would improve the balance significantly")
 		case f.dry:
-			s.say("nothing is moved yet: --apply does it")
+			s.say("dry run: use --apply to start the reassignments")
 		case !f.noWait:
-			s.say("all moves have ended")
+			s.say("all reassignments are complete")
 		}
 		return err
 	})
-	cmd.Flags().BoolVar(&apply, "apply", false, "carry the plan out")
+	cmd.Flags().BoolVar(&apply, "apply", false, "apply the plan")
 	return sampleFlag(cmd, &sample)
 }
 
@@ -105,7 +105,7 @@ func (s *session) planFrom(ctx context.Context, path string) (*moves.Survey, *mo
 	}
 	c, err := look.Given(file)
 	if err != nil {
-		return nil, nil, worded{err, path + ": " + err.Error() + "; nothing is moved"}
+		return nil, nil, worded{err, path + ": " + err.Error() + "; no reassignment was started"}
 	}
 	return look, c, nil
 }

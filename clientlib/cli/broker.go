@@ -18,7 +18,7 @@ import (
 )
 
 func brokerCommand() *cobra.Command {
-	return also(group("broker", "Drain, add and remove brokers; move replicas between their directories",
+	return also(group("broker", "Manage brokers and their log directories",
 		brokerDrain(), brokerUndrain(), brokerAdd(), brokerRemove(), brokerDirs(), brokerMove()), "brokers")
 }
 
@@ -27,14 +27,14 @@ func brokersNamed(given []string) (out []int32, err error) {
 	for word := range strings.FieldsSeq(strings.ReplaceAll(strings.Join(given, " "), ",", " ")) {
 		id, err := strconv.ParseInt(word, 10, 32)
 		if err != nil || id < 0 {
-			return nil, usagef("%q is no id of a broker: odradek cluster status lists them", word)
+			return nil, usagef("invalid broker ID %q: run odradek cluster status to list the brokers", word)
 		}
 		if !slices.Contains(out, int32(id)) {
 			out = append(out, int32(id))
 		}
 	}
 	if len(out) == 0 && len(given) > 0 {
-		return nil, usagef("want the id of a broker: odradek cluster status lists them")
+		return nil, usagef("expected a broker ID: run odradek cluster status to list the brokers")
 	}
 	return out, nil
 }
@@ -46,7 +46,7 @@ func (s *session) lookAt(ctx context.Context, given []string, dir string) (*move
 		return nil, nil, err
 	}
 	if dir != "" && len(brokers) != 1 {
-		return nil, nil, usagef("%s is a directory of one broker: name one", dir)
+		return nil, nil, usagef("specify exactly one broker with the log directory %s", dir)
 	}
 	look, err := s.mover().Look(ctx)
 	for i := 0; err == nil && i < len(brokers); i++ {
@@ -78,15 +78,16 @@ func (s *session) verdict(word string, brokers []int32, dir string) {
 func brokerDrain() *cobra.Command {
 	var d drain
 	cmd := onMoves(&cobra.Command{
-		Use: "drain ID...", Short: "Move all replicas away from brokers, or from one of their directories",
-		Long: `Keeps new partitions from brokers (cordoned.log.dirs), and moves their replicas to the emptiest others.
-A broker that is down can be drained, too. When it says drained, the process may stop. What cannot move
-is told with its cause, and the exit code is 1. With --dir the replicas of that directory move to the
-other directories of the same broker.`,
+		Use: "drain ID...", Short: "Move all replicas off brokers, or out of one log directory",
+		Long: "Cordon the brokers (cordoned.log.dirs) so that they get no new partitions, then reassign their " +
+			"replicas to the least loaded other brokers. You can also drain a broker that is down. When the command " +
+			"prints \"drained\", you can stop the broker.\n\n" +
+			"If a replica cannot be moved, the command prints the reason and exits with code 1. With --dir, the " +
+			"replicas in that log directory move to the other log directories of the same broker.",
 		Example: `  odradek broker drain 3 --dry-run
   odradek broker drain 3 --throttle 50MB
   odradek broker drain 3 --dir /disk2/odradek`,
-		Args: args(cobra.MinimumNArgs(1), "the ids of brokers"),
+		Args: args(cobra.MinimumNArgs(1), "one or more broker IDs"),
 	}, &d.moving, func(ctx context.Context, s *session, given []string) (err error) {
 		var look *moves.Survey
 		if look, d.Brokers, err = s.lookAt(ctx, given, d.Dir); err != nil {
@@ -99,9 +100,9 @@ other directories of the same broker.`,
 		}
 		return d.run(ctx, s, look)
 	})
-	cmd.Flags().StringVar(&d.Dir, "dir", "", "only this log directory, into the broker's others")
+	cmd.Flags().StringVar(&d.Dir, "dir", "", "drain only this log directory, into the broker's other log directories")
 	cmd.Flags().BoolVar(&d.FewerRacks, "fewer-racks", false,
-		"let partitions lie in fewer racks than now, where there is no other way")
+		"allow a partition to span fewer racks than now if there is no other placement")
 	return cmd
 }
 
@@ -117,7 +118,7 @@ func (d *drain) run(ctx context.Context, s *session, look *moves.Survey) error {
 		return err
 	}
 	if err := s.printPlan(ctx, &d.moving, look, c); err != nil || d.dry || c.Empty() && len(c.Stuck) > 0 {
-		return errors.Join(err, unmovable(c.Stuck, "nothing is changed"))
+		return errors.Join(err, unmovable(c.Stuck, "nothing was changed"))
 	}
 	undo := &undoFile{path: d.undo}
 	d.Planned = func(look *moves.Survey, c *moves.Change) error { return s.saveUndo(look, c, undo) }
@@ -139,8 +140,10 @@ func (d *drain) run(ctx context.Context, s *session, look *moves.Survey) error {
 		if !slices.Equal(stuck, c.Stuck) {
 			s.sayStuck(stuck)
 		}
-		return unmovable(stuck, fmt.Sprintf("the others do, and no new ones come until odradek broker undrain %d",
-			stuck[0].Broker))
+		return unmovable(stuck,
+			fmt.Sprintf("the other replicas are reassigned, and the broker stays cordoned until you run odradek "+
+				"broker undrain %d",
+				stuck[0].Broker))
 	case !d.noWait || c.Empty():
 		s.verdict("drained", d.Brokers, d.Dir)
 	}
@@ -153,20 +156,21 @@ func unmovable(stuck []balance.Stuck, rest string) error {
 		return nil
 	}
 	if slices.ContainsFunc(stuck, func(s balance.Stuck) bool { return s.Why == balance.NoRack }) {
-		rest += "; --fewer-racks allows fewer racks"
+		rest += "; use --fewer-racks to allow placement in fewer racks"
 	}
-	return fmt.Errorf("%s cannot move: %s", count(int64(len(stuck)), "replica"), rest)
+	return fmt.Errorf("%s cannot be moved: %s", count(int64(len(stuck)), "replica"), rest)
 }
 
 func brokerUndrain() *cobra.Command {
 	var dir string
 	cmd := onCluster(&cobra.Command{
-		Use: "undrain ID...", Short: "Let brokers take new replicas again",
-		Long: `Lets brokers take new replicas again, and cancels the moves that take replicas away from them. What
-has left stays where it is: odradek broker add gives a broker its share again.`,
+		Use: "undrain ID...", Short: "Uncordon brokers and cancel their drain",
+		Long: "Uncordon the brokers so that they accept new replicas, and cancel the reassignments that move " +
+			"replicas off them. Replicas that have already moved do not return. To move replicas back, run odradek " +
+			"broker add.",
 		Example: `  odradek broker undrain 3
   odradek broker undrain 3 --dir /disk2/odradek`,
-		Args: args(cobra.MinimumNArgs(1), "the ids of brokers"),
+		Args: args(cobra.MinimumNArgs(1), "one or more broker IDs"),
 	}, func(ctx context.Context, s *session, given []string) error {
 		look, brokers, err := s.lookAt(ctx, given, dir)
 		if err != nil {
@@ -179,7 +183,7 @@ has left stays where it is: odradek broker add gives a broker its share again.`,
 			}
 			cancelled, err := s.mover().Undrain(ctx, look, b, path)
 			if len(cancelled) > 0 {
-				s.say("%s from broker %d cancelled", count(int64(len(cancelled)), "move"), id)
+				s.say("cancelled %s from broker %d", count(int64(len(cancelled)), "reassignment"), id)
 			}
 			if err != nil {
 				return err
@@ -188,7 +192,7 @@ has left stays where it is: odradek broker add gives a broker its share again.`,
 		}
 		return s.tidy(ctx)
 	})
-	cmd.Flags().StringVar(&dir, "dir", "", "only this log directory")
+	cmd.Flags().StringVar(&dir, "dir", "", "uncordon only this log directory")
 	return cmd
 }
 
@@ -196,21 +200,21 @@ func brokerAdd() *cobra.Command {
 	var f moving
 	var sample time.Duration
 	return sampleFlag(onMoves(&cobra.Command{
-		Use: "add ID...", Short: "Give new brokers their share of the replicas",
-		Long: `Moves replicas from the fullest brokers to those that are named, until they have their share. They must
-be running. Nothing is copied between the others.`,
+		Use: "add ID...", Short: "Reassign a share of the replicas to new brokers",
+		Long: "Reassign replicas from the most loaded brokers to the named brokers until the load is even. The named " +
+			"brokers must be running. No replicas move between the other brokers.",
 		Example: `  odradek broker add 7 --dry-run
   odradek broker add 7 8 --throttle 50MB`,
-		Args: args(cobra.MinimumNArgs(1), "the ids of brokers"),
+		Args: args(cobra.MinimumNArgs(1), "one or more broker IDs"),
 	}, &f, func(ctx context.Context, s *session, given []string) error {
 		look, brokers, err := s.lookAt(ctx, given, "")
 		if errors.Is(err, moves.ErrNotFound) {
-			return fmt.Errorf("%w; a new one is there when it has started", err)
+			return fmt.Errorf("%w; a new broker appears after you start it", err)
 		}
 		for i := 0; err == nil && i < len(brokers); i++ {
 			var b *moves.Broker
 			if b, err = look.Serving(brokers[i]); err == nil && b.Cordoned() {
-				err = fmt.Errorf("broker %d takes no replicas: odradek broker undrain %d lets it", b.ID, b.ID)
+				err = fmt.Errorf("broker %d is cordoned: run odradek broker undrain %d first", b.ID, b.ID)
 			}
 		}
 		if err == nil {
@@ -224,7 +228,8 @@ be running. Nothing is copied between the others.`,
 			return err
 		}
 		if c.Empty() {
-			s.say("nothing to move: it has its share, or racks and room allow no more")
+			s.say("nothing to reassign: the brokers already have their share, or rack and disk space limits " +
+				"allow no more")
 		} else if !f.dry && !f.noWait {
 			s.verdict("added", brokers, "")
 		}
@@ -235,13 +240,14 @@ be running. Nothing is copied between the others.`,
 func brokerRemove() *cobra.Command {
 	return onCluster(&cobra.Command{
 		Use: "remove ID...", Aliases: []string{"rm"},
-		Short: "Have the cluster forget brokers that are drained and stopped",
-		Long: `Ends the registration of brokers that go for good, so that nothing misses them any more. It refuses
-while one has replicas, or runs. Exit code 5: there is no such broker.`,
+		Short: "Unregister brokers that are drained and stopped",
+		Long: "Unregister decommissioned brokers, so that health checks no longer report them as offline. The " +
+			"command fails if a broker still has replicas or is still running. It exits with code 5 if the broker " +
+			"does not exist.",
 		Example: `  odradek broker drain 3
-  systemctl stop odradek        # on its machine
+  systemctl stop odradek        # on the host of broker 3
   odradek broker remove 3`,
-		Args: args(cobra.MinimumNArgs(1), "the ids of brokers"),
+		Args: args(cobra.MinimumNArgs(1), "one or more broker IDs"),
 	}, func(ctx context.Context, s *session, given []string) error {
 		look, brokers, err := s.lookAt(ctx, given, "")
 		if err != nil {
@@ -254,8 +260,8 @@ while one has replicas, or runs. Exit code 5: there is no such broker.`,
 			}
 			s.verdict("removed", []int32{id}, "")
 			if slices.ContainsFunc(q.Voters, func(v clientlib.QuorumReplica) bool { return v.ID == id }) {
-				s.say("odradek: node %d is still a voter of the metadata quorum, which misses it: run it as a "+
-					"controller alone, or take it out with odradek quorum remove %d", id, id)
+				s.say("odradek: node %d is still a voter in the controller quorum: run it as a controller-only node, "+
+					"or remove it with odradek quorum remove %d", id, id)
 			}
 		}
 		return nil

@@ -49,10 +49,11 @@ func dirsOf(d *clientlib.LogDir) dirJSON {
 func brokerDirs() *cobra.Command {
 	var replicas bool
 	cmd := onCluster(&cobra.Command{
-		Use: "dirs [ID...]", Short: "Show the log directories of brokers, and what lies in them",
-		Long: `Shows each log directory: whether it takes new replicas, how many it has, their size, and what is
-free on its disk. With --replicas each replica instead, the largest of a directory first.
-Sizes are those of the records. What a replica may have set aside beyond them is reserveBytes of -o json.`,
+		Use: "dirs [ID...]", Short: "List the log directories of brokers and their disk usage",
+		Long: "List each log directory with its state, replica count, size and free disk space. With --replicas, " +
+			"list each replica instead, largest first within each directory.\n\n" +
+			"Sizes count only records. The reserveBytes field of -o json shows how much more disk space a replica " +
+			"may have preallocated.",
 		Example: `  odradek broker dirs
   odradek broker dirs 3 --replicas`,
 	}, func(ctx context.Context, s *session, given []string) error {
@@ -67,7 +68,9 @@ Sizes are those of the records. What a replica may have set aside beyond them is
 				continue
 			}
 			if b.Away() {
-				err = errors.Join(err, coded{fmt.Errorf("broker %d is away, and tells nothing", b.ID), exitUnreachable})
+				err = errors.Join(err,
+					coded{fmt.Errorf("cannot list the log directories of broker %d: the broker is offline", b.ID),
+						exitUnreachable})
 			}
 			for j := range b.Dirs {
 				told = append(told, dirsOf(&b.Dirs[j]))
@@ -76,7 +79,7 @@ Sizes are those of the records. What a replica may have set aside beyond them is
 		headings, lines := s.dirLines(told, replicas)
 		return s.show(told, headings, lines, err)
 	})
-	cmd.Flags().BoolVar(&replicas, "replicas", false, "a line for each replica")
+	cmd.Flags().BoolVar(&replicas, "replicas", false, "list each replica instead of each directory")
 	return cmd
 }
 
@@ -96,25 +99,26 @@ func (s *session) dirLines(dirs []dirJSON, replicas bool) (headings []string, li
 	if replicas {
 		return []string{"BROKER", "DIRECTORY", "PARTITION", "SIZE", "STATE"}, lines
 	}
-	return []string{"BROKER", "DIRECTORY", "STATE", "REPLICAS", "SIZE", "FREE", "OF"}, lines
+	return []string{"BROKER", "DIRECTORY", "STATE", "REPLICAS", "SIZE", "FREE", "TOTAL"}, lines
 }
 
 func brokerMove() *cobra.Command {
 	var f moving
 	var to string
 	cmd := onMoves(&cobra.Command{
-		Use: "move ID TOPIC-PARTITION... --to DIR", Short: "Move replicas to another log directory of their broker",
-		Long: "Moves replicas of one broker to another of its log directories. Clients go on meanwhile.",
+		Use: "move ID TOPIC-PARTITION... --to DIR", Short: "Move replicas to another log directory of the same broker",
+		Long: "Move replicas of one broker to another of its log directories. The partitions stay available " +
+			"during the move.",
 		Example: `  odradek broker dirs 3 --replicas
   odradek broker move 3 orders-7 logs-0 --to /disk2/odradek --throttle 100MB`,
-		Args: args(cobra.MinimumNArgs(2), "the id of a broker, and partitions such as orders-7"),
+		Args: args(cobra.MinimumNArgs(2), "a broker ID and one or more partitions such as orders-7"),
 	}, &f, func(ctx context.Context, s *session, given []string) error {
 		partitions, err := partitionsNamed(given[1:])
 		if err != nil {
 			return err
 		}
 		if to == "" {
-			return usagef("want --to DIR: odradek broker dirs %s lists them", given[0])
+			return usagef("missing --to DIR: run odradek broker dirs %s to list the log directories", given[0])
 		}
 		look, brokers, err := s.lookAt(ctx, given[:1], to)
 		if err != nil {
@@ -129,12 +133,12 @@ func brokerMove() *cobra.Command {
 			err = s.carryOut(ctx, &f, look, c)
 		}
 		if err == nil && c.Empty() {
-			s.say("nothing to move: they lie in %s", path)
+			s.say("nothing to move: the replicas are already in %s", path)
 		} else if err == nil && !f.dry && !f.noWait {
 			s.verdict("moved", brokers, path)
 		}
 		return err
 	})
-	cmd.Flags().StringVar(&to, "to", "", "the log directory, as log.dirs has it")
+	cmd.Flags().StringVar(&to, "to", "", "destination log directory, as written in log.dirs")
 	return cmd
 }

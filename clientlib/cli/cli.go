@@ -49,11 +49,13 @@ func onCluster(cmd *cobra.Command, run func(ctx context.Context, s *session, arg
 	f := &common{}
 	flags := cmd.Flags()
 	flags.StringVar(&f.bootstrap, "bootstrap", cmp.Or(os.Getenv(bootstrapVariable), "127.0.0.1:9092"),
-		"brokers to begin with: HOST:PORT,…")
-	flags.StringArrayVarP(&f.settings, "set", "X", nil, "a client's configuration, key=value; may be given again; -X help lists the keys")
-	flags.DurationVar(&f.timeout, "timeout", defaultTimeout, "how long a request may take with all its tries")
-	flags.StringVar(&f.password, "password-file", "", "a file with the password of -X sasl.username; without one it is asked for on the terminal")
-	flags.StringVar(&f.profile, "profile", "", "a cluster by its name: odradek profile add gives it one")
+		"comma-separated bootstrap brokers, as HOST:PORT; ODRADEK_BOOTSTRAP sets the default")
+	flags.StringArrayVarP(&f.settings, "set", "X", nil,
+		"client property as key=value (repeatable); -X help lists the keys")
+	flags.DurationVar(&f.timeout, "timeout", defaultTimeout, "time limit for each request, including retries")
+	flags.StringVar(&f.password, "password-file", "",
+		"file that contains the password for sasl.username (default: prompt on the terminal)")
+	flags.StringVar(&f.profile, "profile", "", "connection profile to use (see odradek profile add)")
 	_ = cmd.RegisterFlagCompletionFunc("profile", completeProfiles)
 	f.output.flag(cmd)
 	asKafka(cmd)
@@ -111,7 +113,8 @@ func group(use, short string, commands ...*cobra.Command) *cobra.Command {
 		for _, c := range cmd.Commands() {
 			names = append(names, c.Name())
 		}
-		return usagef("%s %s: no such command: want one of %s", cmd.CommandPath(), args[0], strings.Join(names, ", "))
+		return usagef("%s %s: no such command: expected one of %s", cmd.CommandPath(), args[0],
+			strings.Join(names, ", "))
 	}, RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() }}
 	cmd.AddCommand(commands...)
 	return cmd
@@ -131,7 +134,7 @@ func args(check cobra.PositionalArgs, want string) cobra.PositionalArgs {
 		}
 		given = withTopics(cmd, given)
 		if check(cmd, given) != nil {
-			return usagef("want %s, have %d arguments: %s --help has examples", want, len(given), cmd.CommandPath())
+			return usagef("expected %s, got %d arguments: see %s --help", want, len(given), cmd.CommandPath())
 		}
 		return nil
 	}

@@ -237,7 +237,7 @@ func TestSilentBroker(t *testing.T) {
 	var out, say bytes.Buffer
 	at := silent.Addr().String()
 	code := command(t.Context(), []string{"cluster", "info", "--timeout", "300ms", "--bootstrap", at}, nil, &out, &say)
-	if code != exitUnreachable || !strings.Contains(say.String(), "no answer in time from "+at) {
+	if code != exitUnreachable || !strings.Contains(say.String(), "timed out waiting for a response from "+at) {
 		t.Errorf("exit code %d: %s", code, say.String())
 	}
 }

@@ -14,7 +14,7 @@ import (
 )
 
 func clusterCommand() *cobra.Command {
-	return group("cluster", "Look at a cluster, balance it, or run a local one", clusterInfo(), clusterStatus(),
+	return group("cluster", "Inspect or balance a cluster, or run a local cluster", clusterInfo(), clusterStatus(),
 		clusterHealth(), clusterFeatures(), clusterBalance(), clusterMoves(), clusterElect())
 }
 
@@ -32,7 +32,9 @@ type brokerJSON struct {
 
 func clusterInfo() *cobra.Command {
 	return onCluster(&cobra.Command{
-		Use: "info", Short: "Show a cluster's brokers", Long: "Shows the brokers that are there: id, address, rack, and which one is the active controller, if a broker is: the leader of the metadata quorum, as in odradek cluster status.",
+		Use: "info", Short: "List the brokers of a cluster",
+		Long: "List the ID, address and rack of each online broker. If a broker is also the active controller (the " +
+			"leader of the controller quorum), its role is shown as controller.",
 		Example: `  odradek cluster info
   odradek cluster info --bootstrap broker-1:9092 -o json`,
 		Args: args(cobra.NoArgs, "no arguments"),

@@ -12,7 +12,8 @@ import (
 )
 
 func configCommand() *cobra.Command {
-	return also(group("config", "Look at and change the configuration of topics and brokers", configDescribe(), configAlter()), "configs")
+	return also(group("config", "Describe and change the configuration of topics and brokers", configDescribe(),
+		configAlter()), "configs")
 }
 
 type configJSON struct {
@@ -49,9 +50,9 @@ type resourceFlags struct {
 }
 
 func (f *resourceFlags) add(cmd *cobra.Command) {
-	cmd.Flags().StringVarP(&f.topic, "topic", "t", "", "of this topic")
-	cmd.Flags().StringVarP(&f.broker, "broker", "b", "", "of the broker with this node id")
-	cmd.Flags().BoolVar(&f.brokers, "brokers", false, "what every broker has that has nothing of its own")
+	cmd.Flags().StringVarP(&f.topic, "topic", "t", "", "use the configuration of this topic")
+	cmd.Flags().StringVarP(&f.broker, "broker", "b", "", "use the configuration of the broker with this node ID")
+	cmd.Flags().BoolVar(&f.brokers, "brokers", false, "use the cluster-wide defaults for all brokers")
 	_ = cmd.RegisterFlagCompletionFunc("topic", func(cmd *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
 		names, err := topicNames(cmd)
 		if err != nil {
@@ -67,21 +68,24 @@ func (f *resourceFlags) resource() (clientlib.Resource, error) {
 		return clientlib.TopicResource(f.topic), nil
 	case f.broker != "" && f.topic == "" && !f.brokers:
 		if _, err := strconv.ParseInt(f.broker, 10, 32); err != nil {
-			return clientlib.Resource{}, usagef("--broker %s: want a node id: odradek cluster info shows them", f.broker)
+			return clientlib.Resource{},
+				usagef("invalid --broker %s: expected a node ID; run odradek cluster info to list the brokers",
+					f.broker)
 		}
 		return clientlib.Resource{Broker: true, Name: f.broker}, nil
 	case f.brokers && f.topic == "" && f.broker == "":
 		return clientlib.EveryBroker(), nil
 	}
-	return clientlib.Resource{}, usagef("whose configuration? want one of --topic NAME, --broker ID, --brokers")
+	return clientlib.Resource{}, usagef("specify exactly one of --topic NAME, --broker ID and --brokers")
 }
 
 func configDescribe() *cobra.Command {
 	var of resourceFlags
 	var given bool
 	cmd := onCluster(&cobra.Command{
-		Use: "describe [KEY...]", Short: "Show the configuration that a topic or a broker has",
-		Long: "Shows a configuration as a running broker has it: key, value, and where the value comes from. odradek config show tells what serve would run with instead.",
+		Use: "describe [KEY...]", Short: "Describe the configuration of a topic or a broker",
+		Long: "Print the key, value and source of each config, as reported by a running broker. To see the " +
+			"configuration that odradek serve would start with, use odradek config show.",
 		Example: `  odradek config describe --topic orders
   odradek config describe --topic orders retention.ms cleanup.policy
   odradek config describe --broker 1 --given -o json`,
@@ -94,7 +98,8 @@ func configDescribe() *cobra.Command {
 		for _, key := range keys {
 			if err == nil && !slices.ContainsFunc(entries,
 				func(e clientlib.ConfigEntry) bool { return e.Name == key }) {
-				s.say("odradek: nothing is told of %s: is the name right, and is it set?", key)
+				s.say("odradek: the broker returned no config named %s; check the spelling (some keys appear "+
+					"only when set)", key)
 			}
 		}
 		list := []configJSON{}
@@ -106,7 +111,7 @@ func configDescribe() *cobra.Command {
 		return s.show(list, []string{"CONFIG", "VALUE", "SOURCE"}, configLines(list), err)
 	})
 	of.add(cmd)
-	cmd.Flags().BoolVar(&given, "given", false, "only what is not the default")
+	cmd.Flags().BoolVar(&given, "given", false, "show only configs that are explicitly set")
 	return cmd
 }
 
@@ -137,7 +142,8 @@ func configAlter() *cobra.Command {
 	var remove, add, subtract []string
 	var dry bool
 	cmd := onCluster(&cobra.Command{
-		Use: "alter [KEY=VALUE...]", Short: "Change the configuration of a topic or a broker", Long: "Changes the keys that are named, and leaves the others as they are.",
+		Use: "alter [KEY=VALUE...]", Short: "Change the configuration of a topic or a broker",
+		Long: "Change the named configs of a topic or a broker. All other configs keep their values.",
 		Example: `  odradek config alter --topic orders retention.ms=3600000
   odradek config alter --topic orders --delete retention.ms
   odradek config alter --brokers log.retention.ms=86400000 --dry-run`,
@@ -151,14 +157,16 @@ func configAlter() *cobra.Command {
 			return err
 		}
 		if len(changes) == 0 {
-			return usagef("nothing to change: want KEY=VALUE, --delete KEY, --append KEY=VALUE or --subtract KEY=VALUE")
+			return usagef("nothing to change: specify KEY=VALUE, --delete KEY, --append KEY=VALUE or " +
+				"--subtract KEY=VALUE")
 		}
 		return s.admin().AlterConfigs(ctx, resource, dry, changes...)
 	})
 	of.add(cmd)
-	cmd.Flags().StringArrayVar(&remove, "delete", nil, "a key that gets its default again; may be given again")
-	cmd.Flags().StringArrayVar(&add, "append", nil, "key=value: to a list; may be given again")
-	cmd.Flags().StringArrayVar(&subtract, "subtract", nil, "key=value: from a list; may be given again")
-	cmd.Flags().BoolVar(&dry, "dry-run", false, "only say whether it would be done")
+	cmd.Flags().StringArrayVar(&remove, "delete", nil, "config key to reset to its default (repeatable)")
+	cmd.Flags().StringArrayVar(&add, "append", nil, "add a value to a list config, as key=value (repeatable)")
+	cmd.Flags().StringArrayVar(&subtract, "subtract", nil,
+		"remove a value from a list config, as key=value (repeatable)")
+	cmd.Flags().BoolVar(&dry, "dry-run", false, "validate the change without applying it")
 	return cmd
 }

@@ -47,7 +47,7 @@ func (f *common) connect(cmd *cobra.Command) (*session, error) {
 		s.sayProfile(name)
 	}
 	if len(ignored) > 0 {
-		s.say("odradek: keys without effect here: %s", strings.Join(ignored, ", "))
+		s.say("odradek: ignoring client properties that this command does not use: %s", strings.Join(ignored, ", "))
 	}
 	c := &cfg.client
 	c.Bootstrap = f.bootstrap
@@ -63,8 +63,8 @@ func (f *common) connect(cmd *cobra.Command) (*session, error) {
 		return nil, usage{err}
 	}
 	if cfg.passwordFile && c.Login == nil {
-		return nil, usagef("--password-file is for who logs in: that takes security.protocol=SASL_SSL, " +
-			"sasl.mechanism and sasl.username (--config or -X); a new user's password is odradek user add " +
+		return nil, usagef("--password-file requires SASL authentication: set security.protocol=SASL_SSL, " +
+			"sasl.mechanism and sasl.username with --config or -X; to set a user's password, use odradek user add " +
 			"--new-password-file")
 	}
 	first := &firstContact{s: s, left: map[string]bool{}}
@@ -105,7 +105,8 @@ func (f *firstContact) dial(ctx context.Context, address string) (net.Conn, erro
 		delete(f.left, address)
 	}
 	if !f.met && len(f.left) == 0 && f.s.giveUp != nil && !f.s.waits {
-		hint := "is the broker running there? odradek serve starts one, --bootstrap HOST:PORT names another"
+		hint := "is the broker running at that address? Start one with odradek serve, or specify another with " +
+			"--bootstrap HOST:PORT"
 		if why := starts(ctx, address, defaultAdmin); why != "" {
 			hint = why
 		}

@@ -21,9 +21,10 @@ func Console() *cobra.Command {
 	var listen, name, color string
 	var readOnly bool
 	cmd := onCluster(&cobra.Command{
-		Use: "console", Short: "Look into a cluster with a browser: messages, groups, topics, brokers",
-		Long: `Serves pages for a browser on this machine that show any Kafka cluster: what is in its topics, which groups are behind, how brokers are. They have the rights of this
-command's login. Nobody else can reach them: the address is one of this machine alone.`,
+		Use: "console", Short: "Run the web console for any Kafka-compatible cluster",
+		Long: "Serve a web console that shows the topics, messages, consumer groups and brokers of an Odradek or " +
+			"Apache Kafka cluster. The console uses the credentials and permissions of this command. It listens only " +
+			"on a loopback address, so other hosts cannot reach it.",
 		Example: `  odradek console
   odradek console --bootstrap broker-1:9092 --config client.properties
   odradek console --bootstrap broker-1:9092 --name shop-prod --color red
@@ -31,10 +32,11 @@ command's login. Nobody else can reach them: the address is one of this machine 
 		Args: args(cobra.NoArgs, "no arguments"),
 	}, func(ctx context.Context, s *session, _ []string) error {
 		if !weborigin.Loopback(listen) {
-			return usagef("--listen %s: want an address of this machine alone, such as 127.0.0.1:9645: who reaches the console has your rights", listen)
+			return usagef("invalid --listen %s: use a loopback address such as 127.0.0.1:9645, because anyone who "+
+				"can reach the console has your permissions", listen)
 		}
 		if color = strings.ToLower(color); color != "" && !slices.Contains(console.Colors(), color) {
-			return usagef("--color %s: want one of %s", color, strings.Join(console.Colors(), ", "))
+			return usagef("invalid --color %s: expected one of %s", color, strings.Join(console.Colors(), ", "))
 		}
 		if _, err := s.admin().Cluster(ctx); err != nil { // before a browser is opened
 			return err
@@ -42,7 +44,7 @@ command's login. Nobody else can reach them: the address is one of this machine 
 		bootstrap, _ := s.cmd.Flags().GetString("bootstrap")
 		pages, err := console.New(console.Options{Cluster: s.config.client, ReadOnly: readOnly, Bootstrap: bootstrap, Name: name, Color: color, Refuse: func(r *http.Request) string {
 			if !weborigin.Named(r, nil) || !weborigin.Direct(r) {
-				return "this console is for browsers on its own machine: open it by the address that odradek console has printed"
+				return "this console accepts only local requests: open the URL that odradek console printed"
 			}
 			return ""
 		}})
@@ -54,13 +56,14 @@ command's login. Nobody else can reach them: the address is one of this machine 
 		if err != nil {
 			return fmt.Errorf("--listen: %w", err)
 		}
-		s.say("odradek: http://%s shows %s; Ctrl-C ends it", l.Addr(), bootstrap)
+		s.say("odradek: serving the console at http://%s for %s; press Ctrl-C to stop", l.Addr(), bootstrap)
 		return serveUntil(ctx, l, pages)
 	})
-	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:9645", "where the pages are served")
-	cmd.Flags().StringVar(&name, "name", "", "what the pages call the cluster (default: its cluster.name, else its id)")
-	cmd.Flags().StringVar(&color, "color", "", "colour of the pages' head: "+strings.Join(console.Colors(), ", ")+" (default: one that belongs to the name)")
-	cmd.Flags().BoolVar(&readOnly, "read-only", false, "pages that change nothing")
+	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:9645", "loopback address to listen on, as HOST:PORT")
+	cmd.Flags().StringVar(&name, "name", "", "cluster name to display (default: cluster.name, or else the cluster ID)")
+	cmd.Flags().StringVar(&color, "color", "", "colour of the page header: "+strings.Join(console.Colors(), ", ")+
+		" (default: derived from the cluster name)")
+	cmd.Flags().BoolVar(&readOnly, "read-only", false, "disable all actions that change the cluster")
 	return cmd
 }
 

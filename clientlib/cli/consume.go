@@ -30,46 +30,56 @@ type consumeFlags struct {
 	group      string
 }
 
-const verbHelp = `Layouts are those of rpk topic consume -f:
-  %t %k %v   topic, key, value; also %v{hex} {base64} {base64raw} {unpack[>I]}     %T %K %V their lengths
-  %p %o %e   partition, offset, leader epoch; numbers also {hex} {hex64} {big32} {little16} {byte} {bool}
-  %d         timestamp in ms; also %d{go[2006-01-02 15:04:05]} %d{strftime[%F %T]}
-  %h{%k=%v } each header; %H how many     %a{compression} {timestamp-type} {transactional-bit} {control-bit}
-  %x %y      producer id, epoch     %[ %| %]  log start, last stable offset, high watermark     %i  count
-  %% %{ %}   the character; \t \n \r \\ \xNN
-With --kcat those of kcat -f: %s value, %S its length, %R the same as 4 bytes, %k key, %K its length, %T timestamp in ms, %h headers, %t topic, %p partition, %o offset.`
+const verbHelp = "Format strings (-f) are the same as in rpk topic consume:\n" +
+	"  %t %k %v   topic, key, value; modifiers: %v{hex} {base64} {base64raw} {unpack[>I]}\n" +
+	"  %T %K %V   length of the topic, key, value\n" +
+	"  %p %o %e   partition, offset, leader epoch\n" +
+	"             number modifiers: {hex} {hex64} {big32} {little16} {byte} {bool}\n" +
+	"  %d         timestamp in milliseconds; also %d{go[2006-01-02 15:04:05]} %d{strftime[%F %T]}\n" +
+	"  %h{%k=%v } each header; %H is the number of headers\n" +
+	"  %a{...}    attribute: compression, timestamp-type, transactional-bit or control-bit\n" +
+	"  %x %y      producer ID, producer epoch\n" +
+	"  %[ %| %]   log start offset, last stable offset, high watermark\n" +
+	"  %i         number of records printed\n" +
+	"  %% %{ %}   literal character; escapes: \\t \\n \\r \\\\ \\xNN\n\n" +
+	"With --kcat, format strings are the same as in kcat -f:\n" +
+	"  %s %S %R   value, value length, value length as 4 bytes\n" +
+	"  %k %K      key, key length\n" +
+	"  %t %p %o   topic, partition, offset\n" +
+	"  %T %h      timestamp in milliseconds, headers"
 
 func consumeCommand() *cobra.Command {
 	f := &consumeFlags{}
 	cmd := onCluster(&cobra.Command{
-		Use: "consume TOPIC...", Aliases: []string{"consumer"}, Short: "Print the records of topics",
-		Long: `Prints records: their values, one a line, or as -f or -o json says. It ends at what was the end of the log when it began, or after -n records; with --follow, and with
---from latest, it waits for more. Records of one partition come in order.
-With --group it shares the partitions with the other members of a group, goes on where the group is, and commits what it has printed; --from earliest or latest
-then says where a group begins that has no offset yet. Without --group nothing is committed.
-
-` + verbHelp,
-		Example: `  odradek consume orders                                  # everything, and ends
-  odradek consume orders --from -10 --follow              # the last 10 of each partition, and what comes
+		Use: "consume TOPIC...", Aliases: []string{"consumer"}, Short: "Read records from topics and print them",
+		Long: "Print the value of each record on its own line, or use the format given by -f or -o json. Records " +
+			"from one partition are printed in order. The command exits at the end offsets that it found at " +
+			"start-up, or after -n records. With --follow or --from latest, it waits for new records.\n\n" +
+			"With --group, the command joins a consumer group, resumes from the committed offsets and commits the " +
+			"records that it has printed. In that case --from earliest or --from latest applies only to partitions " +
+			"without a committed offset. Without --group, no offsets are committed.\n\n" + verbHelp,
+		Example: `  odradek consume orders                         # print all records and exit
+  odradek consume orders --from -10 --follow     # the last 10 of each partition, then new records
   odradek consume orders --from -1h -f '%d{strftime[%T]} %p:%o %k %v\n'
   odradek consume orders -p 0 --from 42 -n 1 -o json
-  odradek consume orders --group billing --follow         # as a member of a group
+  odradek consume orders --group billing --follow
   odradek consume orders --kcat -f '%t [%p] at offset %o: key %k: %s\n'`,
-		Args: args(cobra.MinimumNArgs(1), "the names of topics"), ValidArgsFunction: completeTopics(true),
+		Args: args(cobra.MinimumNArgs(1), "one or more topic names"), ValidArgsFunction: completeTopics(true),
 	}, func(ctx context.Context, s *session, topics []string) error { return s.consume(ctx, f, topics) })
 	topicFlag(cmd)
 	flags := cmd.Flags()
-	flags.StringVar(&f.from, "from", "earliest", "earliest, latest, OFFSET, -N (the last N of each partition), a "+
-		"local time, or -10m")
-	flags.Int32SliceVarP(&f.partitions, "partition", "p", nil, "only these")
-	flags.BoolVarP(&f.follow, "follow", "F", false, "wait for more at the end")
-	flags.BoolVarP(&f.exit, "exit", "e", false, "end at the end, with --from latest, too")
-	flags.Int64VarP(&f.count, "count", "n", 0, "end after so many records; 0: no limit")
-	flags.StringVarP(&f.layout, "format", "f", "", `a layout; '%v\n' if not given`)
-	flags.StringVarP(&f.group, "group", "g", "", "read as a member of this consumer group")
-	flags.BoolVar(&f.beginning, "from-beginning", false, "--from earliest, as Kafka's tools take it")
+	flags.StringVar(&f.from, "from", "earliest", "start position: earliest, latest, an offset, -N (the last N "+
+		"records of each partition), a local time, or a relative time such as -10m")
+	flags.Int32SliceVarP(&f.partitions, "partition", "p", nil, "comma-separated partitions to read (default: all)")
+	flags.BoolVarP(&f.follow, "follow", "F", false, "wait for new records at the end of the log")
+	flags.BoolVarP(&f.exit, "exit", "e", false, "exit at the end of the log, even with --from latest")
+	flags.Int64VarP(&f.count, "count", "n", 0, "exit after this many records (default: no limit)")
+	flags.StringVarP(&f.layout, "format", "f", "", "format string for each record (default: '%v\\n')")
+	flags.StringVarP(&f.group, "group", "g", "", "join this consumer group and commit offsets")
+	flags.BoolVar(&f.beginning, "from-beginning", false,
+		"same as --from earliest, for compatibility with Kafka's tools")
 	_ = flags.MarkHidden("from-beginning")
-	flags.BoolVar(&f.kcat, "kcat", false, "-f has kcat's verbs")
+	flags.BoolVar(&f.kcat, "kcat", false, "interpret -f as a kcat format string")
 	return cmd
 }
 
@@ -77,7 +87,7 @@ then says where a group begins that has no offset yet. Without --group nothing i
 func (f *consumeFlags) printer(o output) (func(dst []byte, p *clientlib.Fetched, r *clientlib.Consumed) []byte, error) {
 	if o.json() {
 		if f.layout != "" {
-			return nil, usagef("-f and -o json: one of them")
+			return nil, usagef("-f and -o json cannot be combined")
 		}
 		return func(dst []byte, _ *clientlib.Fetched, r *clientlib.Consumed) []byte { return appendJSON(dst, r) }, nil
 	}
@@ -100,7 +110,7 @@ func (f *consumeFlags) printer(o output) (func(dst []byte, p *clientlib.Fetched,
 
 func (s *session) consume(ctx context.Context, f *consumeFlags, topics []string) error {
 	if f.beginning && s.cmd.Flags().Changed("from") {
-		return usagef("--from-beginning and --from: one of them")
+		return usagef("--from-beginning and --from cannot be combined")
 	}
 	start, atEnd, err := parseFrom(f.from, time.Now())
 	if err != nil {
@@ -108,9 +118,9 @@ func (s *session) consume(ctx context.Context, f *consumeFlags, topics []string)
 	}
 	switch {
 	case f.follow && f.exit:
-		return usagef("--follow and --exit: one of them")
+		return usagef("--follow and --exit cannot be combined")
 	case f.count < 0:
-		return usagef("-n %d: want no negative number", f.count)
+		return usagef("invalid -n %d: the count must not be negative", f.count)
 	}
 	if f.group != "" {
 		return s.consumeInGroup(ctx, f, topics)

@@ -31,7 +31,7 @@ const closeTimeout = 5 * time.Second
 // stdout, never of more.
 func (s *session) consumeInGroup(ctx context.Context, f *consumeFlags, topics []string) error {
 	if len(f.partitions) > 0 {
-		return usagef("--group and --partition: one of them; the group says who reads which partition")
+		return usagef("--group and --partition cannot be combined: the consumer group assigns the partitions")
 	}
 	cfg := clientlib.GroupConfig{ID: f.group, Topics: topics, Consumer: s.config.consumer, Assignors: []proto.Assignor{
 		proto.AssignRange, proto.AssignCooperativeSticky, proto.AssignRoundRobin,
@@ -51,7 +51,8 @@ func (s *session) consumeInGroup(ctx context.Context, f *consumeFlags, topics []
 	case isEnd(f.from):
 		cfg.Consumer.Reset = proto.ResetLatest
 	default:
-		return usagef("--group and --from %s: the group goes on where it is; odradek group reset-offsets moves it",
+		return usagef("--group and --from %s cannot be combined: a group resumes from its committed offsets; change "+
+			"them with odradek group reset-offsets",
 			f.from)
 	}
 	print, err := f.printer(s.output)
@@ -151,7 +152,7 @@ func (r *groupReading) poll(ctx context.Context) (clientlib.Fetched, error) {
 		waiting := r.g.Waiting()
 		if len(waiting) == 0 && len(r.g.Assignment()) == 0 {
 			waiting = append(waiting, clientlib.Waiting{Partition: clientlib.NoPartition,
-				Err: fmt.Errorf("other members of the group have all partitions")})
+				Err: fmt.Errorf("all partitions are assigned to other members of the group")})
 		}
 		r.watch.look(waiting)
 		if r.follow {

@@ -56,7 +56,7 @@ func (r *reading) takeGrown() {
 	select {
 	case fresh := <-r.grown:
 		for _, tp := range fresh {
-			r.s.say("odradek: %s has another partition, %d: it is read, too", tp.Topic, tp.Partition)
+			r.s.say("odradek: topic %s has a new partition, %d; reading it from the beginning", tp.Topic, tp.Partition)
 		}
 		r.assign(fresh, proto.Earliest())
 	default:

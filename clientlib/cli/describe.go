@@ -37,14 +37,17 @@ type partitionJSON struct {
 
 func topicDescribe() *cobra.Command {
 	return topicFlag(onCluster(&cobra.Command{
-		Use: "describe NAME...", Short: "Show a topic's partitions and configuration",
-		Long: `Shows the partitions of topics: leader and its epoch, replicas, those in sync, log start and high watermark, the replicas that may lead besides
-those in sync (ELR), those that are offline, and whether the partition is under-replicated; and the configuration that is not the default.
-Where nobody can say something of a partition there is a dash, and the reason on stderr; the exit code is then not 0, unless the partition has no leader.
-In a pipe each partition is a line that begins with the topic's name; the configuration is then left to odradek config describe.`,
+		Use: "describe NAME...", Short: "Describe the partitions and configuration of topics",
+		Long: "For each partition, print the leader, leader epoch, replicas, in-sync replicas (ISR), log start " +
+			"offset, high watermark, eligible leader replicas (ELR), offline replicas and state. Then print the " +
+			"topic configs that differ from the defaults.\n\n" +
+			"A dash marks a value that could not be fetched. The command then prints the reason to stderr and exits " +
+			"with a non-zero code, unless the reason is that the partition has no leader.\n\n" +
+			"In piped output, each line describes one partition and starts with the topic name. Configs are omitted; " +
+			"use odradek config describe to get them.",
 		Example: `  odradek topic describe orders
   odradek topic describe orders -o json`,
-		Args: args(cobra.MinimumNArgs(1), "the names of topics"), ValidArgsFunction: completeTopics(true),
+		Args: args(cobra.MinimumNArgs(1), "one or more topic names"), ValidArgsFunction: completeTopics(true),
 	}, func(ctx context.Context, s *session, names []string) error {
 		topics, err := s.admin().TopicsMoving(ctx, names...)
 		kafkas := s.kafkas(ctx)
@@ -161,7 +164,8 @@ func (s *session) printDescribed(list []describedJSON) error {
 			return err
 		}
 		if person && slices.ContainsFunc(d.Partitions, func(p partitionJSON) bool { return len(p.Kafka) > 0 }) {
-			fmt.Fprintln(out, "* Apache Kafka: acks=all waits for its page cache, not for its disk")
+			fmt.Fprintln(out,
+				"* Apache Kafka broker: it acknowledges acks=all writes from its page cache, without fsync")
 		}
 		if person && len(d.Configs) > 0 {
 			fmt.Fprintln(out)

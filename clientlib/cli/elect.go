@@ -14,12 +14,12 @@ func clusterElect() *cobra.Command {
 	var accept bool
 	cmd := onCluster(&cobra.Command{
 		Use: "elect [TOPIC-PARTITION...]", Short: "Elect leaders for offline partitions, accepting data loss",
-		Long: `Gives offline partitions a leader although no replica is known to have all acknowledged records
-(an unclean leader election). The controller chooses the most complete log among the running brokers,
-so start every broker that you can first. Other replicas truncate what the new leader lacks.
-
-Without partition names the command applies to all offline partitions. Without --accept-data-loss it
-only lists them.`,
+		Long: "Run an unclean leader election: elect a leader for offline partitions although no available replica " +
+			"is known to have all acknowledged records. The controller chooses the most complete log among the " +
+			"running brokers, so first start every broker that you can. The other replicas truncate any records that " +
+			"the new leader does not have.\n\n" +
+			"Without partition names, the command applies to all offline partitions. Without --accept-data-loss, it " +
+			"only lists them.",
 		Example: `  odradek cluster elect
   odradek cluster elect --accept-data-loss orders-7`,
 	}, func(ctx context.Context, s *session, names []string) error {

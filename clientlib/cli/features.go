@@ -28,8 +28,9 @@ type featureJSON struct {
 
 func clusterFeatures() *cobra.Command {
 	cmd := onCluster(&cobra.Command{
-		Use: "features", Short: "Show what the nodes agree upon, such as metadata.version, and raise it",
-		Long: `Shows the features of the cluster: the level that is finalized, which is in force on every node, the lowest and the highest one that every broker can run, and the epoch of the finalized levels.`,
+		Use: "features", Short: "List or upgrade cluster feature levels, such as metadata.version",
+		Long: "List each cluster feature with its finalized level (the level in effect on all nodes), the range of " +
+			"levels that all brokers support, and the epoch of the finalized levels.",
 		Example: `  odradek cluster features
   odradek cluster features -o json
   odradek cluster features upgrade --dry-run`,
@@ -74,17 +75,20 @@ func featuresUpgrade(by Rehearser) *cobra.Command {
 	var dry bool
 	rehearsal := rehearsing{by: by}
 	cmd := onCluster(&cobra.Command{
-		Use: "upgrade [NAME=LEVEL...]", Short: "Raise the levels of features",
-		Long: `Raises the features that are named, all or none; without any, each one but kraft.version to the highest level that every broker can run. Prints what was raised, from which level and to which.
-Do this when all nodes run the new release and will keep it: an older one cannot read a metadata log of a level that it does not know, and many levels cannot be lowered again.`,
-		Example: `  odradek cluster features upgrade --dry-run                       # what would be raised, and whether it can be
+		Use: "upgrade [NAME=LEVEL...]", Short: "Upgrade feature levels",
+		Long: "Upgrade the named features atomically and print their old and new levels. Without arguments, upgrade " +
+			"every feature except kraft.version to the highest level that all brokers support.\n\n" +
+			"Upgrade features only after all nodes run the new release and you no longer plan to roll back. An older " +
+			"release cannot read a metadata log with a level that it does not support, and many levels cannot be " +
+			"downgraded.",
+		Example: `  odradek cluster features upgrade --dry-run           # validate and print the upgrade
   odradek cluster features upgrade
   odradek cluster features upgrade --feature metadata.version=30
-  odradek cluster features upgrade kraft.version=1                 # voters can change; there is no way back`,
+  odradek cluster features upgrade kraft.version=1     # enable the dynamic quorum (irreversible)`,
 		Args: cobra.ArbitraryArgs,
 	}, func(ctx context.Context, s *session, named []string) error {
 		if i := slices.IndexFunc(named, func(w string) bool { return !strings.Contains(w, "=") }); i >= 0 {
-			return usagef("%s: want NAME=LEVEL, such as kraft.version=1, or no arguments", named[i])
+			return usagef("invalid argument %s: expected NAME=LEVEL, such as kraft.version=1", named[i])
 		}
 		levels, err := featureLevels(slices.Concat(wanted, named))
 		if err != nil {
@@ -103,20 +107,21 @@ Do this when all nodes run the new release and will keep it: an older one cannot
 		list := []Raised{}
 		for _, r := range raises(has.List, levels) {
 			if r.To < r.From {
-				return fmt.Errorf("%s has level %d, and upgrade lowers none: kafka-features downgrade does, where no record of the metadata changed in between", r.Name, r.From)
+				return fmt.Errorf("%s is already at level %d, and this command cannot downgrade: use kafka-features "+
+					"downgrade, which works only if the metadata format is the same at both levels", r.Name, r.From)
 			}
 			levels[r.Name] = r.To
 			list = append(list, r)
 		}
 		if len(levels) == 0 {
-			s.say("every feature has the highest level that all brokers can run")
+			s.say("all features are already at the highest level that all brokers support")
 		} else if err := s.admin().RaiseFeatures(ctx, dry, levels); err != nil {
 			return err
 		}
 		return s.show(list, raisedHeadings, raisedLines(list), nil)
 	})
-	cmd.Flags().StringArrayVar(&wanted, "feature", nil, "a feature and its level, NAME=LEVEL; may be given again")
-	cmd.Flags().BoolVar(&dry, "dry-run", false, "only say whether it would be done")
+	cmd.Flags().StringArrayVar(&wanted, "feature", nil, "feature to upgrade, as NAME=LEVEL (repeatable)")
+	cmd.Flags().BoolVar(&dry, "dry-run", false, "validate the change without applying it")
 	rehearsal.flags(cmd)
 	return cmd
 }
@@ -128,15 +133,16 @@ func featureLevels(wanted []string) (map[string]int16, error) {
 		name, text, _ := strings.Cut(w, "=")
 		n, err := strconv.ParseInt(text, 10, 16)
 		if name == "" || err != nil || n < 1 {
-			return nil, usagef("--feature %s: want NAME=LEVEL with a level of 1 or more, such as metadata.version=30", w)
+			return nil, usagef("invalid --feature %s: expected NAME=LEVEL with a level of 1 or more, such as "+
+				"metadata.version=30", w)
 		}
 		if _, again := levels[name]; again {
-			return nil, usagef("--feature %s: %s is named twice", w, name)
+			return nil, usagef("invalid --feature %s: %s is specified twice", w, name)
 		}
 		levels[name] = int16(n)
 	}
 	if _, named := levels[image.KRaftFeature]; named && len(levels) > 1 {
-		return nil, usagef("%s is raised by itself: there is no way back from it", image.KRaftFeature)
+		return nil, usagef("upgrade %s in a separate command, because that upgrade is irreversible", image.KRaftFeature)
 	}
 	return levels, nil
 }

@@ -24,7 +24,7 @@ func filled(cmd *cobra.Command, names ...string) error {
 			empty = empty || strings.TrimSpace(value) == ""
 		}
 		if empty {
-			return usagef("--%s is empty: give it a value, or leave it out (is a variable of your script not set?)",
+			return usagef("--%s is empty: specify a value or omit the flag (check for an unset shell variable)",
 				name)
 		}
 	}
@@ -39,7 +39,7 @@ var choosing = []string{"bootstrap", "broker", "command-config", "config", "cons
 func allFilled(cmd *cobra.Command, given []string) error {
 	for i, argument := range given {
 		if strings.TrimSpace(argument) == "" {
-			return usagef("argument %d of %s is empty: is a variable of your script not set?", i+1, cmd.CommandPath())
+			return usagef("argument %d of %s is empty: check for an unset shell variable", i+1, cmd.CommandPath())
 		}
 	}
 	return filled(cmd, choosing...)

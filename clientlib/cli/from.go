@@ -51,7 +51,8 @@ func parseFrom(text string, now time.Time) (start proto.Start, atEnd bool, err e
 			return at(t)
 		}
 	}
-	return start, false, usagef("--from %s: want earliest, latest, an offset, -N for the last N, a time such as 2026-01-31T12:00 or @MILLISECONDS, or -10m for ten minutes ago", given)
+	return start, false, usagef("invalid --from %s: expected earliest, latest, an offset, -N for the last N records, "+
+		"a time such as 2026-01-31T12:00 or @MILLISECONDS, or -10m for ten minutes ago", given)
 }
 
 func isStart(text string) bool { return among([]string{"earliest", "start", "beginning"}, text) }
@@ -98,10 +99,12 @@ func (s *session) reached(ctx context.Context, from string, start proto.Start, p
 	switch {
 	case offset >= looksLikeMillis:
 		at := time.UnixMilli(offset).UTC()
-		s.say("odradek: no partition reaches offset %d: it is read as a time, %s (--from @%d)", offset, at.Format(time.RFC3339), offset)
+		s.say("odradek: offset %d is beyond the end of every partition; interpreting it as the timestamp %s "+
+			"(--from @%d)", offset, at.Format(time.RFC3339), offset)
 		return proto.AtTime(record.UnixMillis(offset)), nil
 	case len(ends) > 0:
-		s.say("odradek: no partition reaches offset %d: %s-%d ends at %d", offset, longest.Topic, longest.Partition, ends[longest])
+		s.say("odradek: offset %d is beyond the end of every partition; the longest, %s-%d, ends at %d", offset,
+			longest.Topic, longest.Partition, ends[longest])
 	}
 	return start, nil
 }

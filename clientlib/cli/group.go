@@ -12,13 +12,13 @@ import (
 )
 
 func groupCommand() *cobra.Command {
-	return also(group("group", "Look at consumer groups, move their offsets, delete them",
+	return also(group("group", "Manage consumer groups and their offsets",
 		groupList(), groupDescribe(), groupReset(), groupDelete(), groupDeleteOffsets()), "groups")
 }
 
 // groupsFlag has a command take the groups that are its arguments with --group, too.
 func groupsFlag(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().StringArray("group", nil, "a group, as Kafka's tools take it")
+	cmd.Flags().StringArray("group", nil, "consumer group ID, for compatibility with Kafka's tools")
 	_ = cmd.Flags().MarkHidden("group")
 	cmd.ValidArgsFunction = completeGroups
 	return cmd
@@ -32,7 +32,7 @@ func groupsGiven(cmd *cobra.Command, given []string) ([]string, error) {
 	}
 	all := append(slices.Clone(given), flagged...)
 	if len(all) == 0 {
-		return nil, usagef("want the names of groups: odradek group list shows them")
+		return nil, usagef("expected a group name: run odradek group list to list the groups")
 	}
 	return all, nil
 }
@@ -76,9 +76,10 @@ func groupList() *cobra.Command {
 	var states, types []string
 	var behind bool
 	cmd := onCluster(&cobra.Command{
-		Use: "list", Short: "List the groups",
-		Long: `Lists the groups of all brokers: name, type, state, and the broker that coordinates the group. On a terminal, and
-with --lag, also how many records each is behind, with those in partitions that it reads and has no offset in yet.`,
+		Use: "list", Short: "List consumer groups",
+		Long: "List the name, type, state and coordinator of each consumer group. On a terminal, or with --lag, also " +
+			"print the total consumer lag in records. The lag includes assigned partitions that have no committed " +
+			"offset yet.",
 		Example: `  odradek group list
   odradek group list --lag | sort -t "$(printf '\t')" -k 5 -n
   odradek group list --state Empty -o json`,
@@ -110,9 +111,9 @@ with --lag, also how many records each is behind, with those in partitions that 
 		}
 		return s.show(list, headings, lines, err)
 	})
-	cmd.Flags().BoolVar(&behind, "lag", false, "how many records each is behind, as the last column; - where nobody could say")
-	cmd.Flags().StringSliceVar(&states, "state", nil, "only those in these states, such as Stable or Empty")
-	cmd.Flags().StringSliceVar(&types, "type", nil, "only those of these types: classic, consumer")
+	cmd.Flags().BoolVar(&behind, "lag", false, "add the total consumer lag as the last column (- if unknown)")
+	cmd.Flags().StringSliceVar(&states, "state", nil, "list only groups in these states, such as Stable or Empty")
+	cmd.Flags().StringSliceVar(&types, "type", nil, "list only groups of these types: classic, consumer")
 	return cmd
 }
 
@@ -123,11 +124,12 @@ func among(wanted []string, word string) bool {
 
 func groupDelete() *cobra.Command {
 	return groupsFlag(onCluster(&cobra.Command{
-		Use: "delete GROUP...", Short: "Delete groups with their offsets",
-		Long: "Deletes groups and the offsets that they have committed, and prints which. A group with members stays.",
+		Use: "delete GROUP...", Short: "Delete consumer groups and their committed offsets",
+		Long: "Delete consumer groups and their committed offsets, and print the deleted groups. A group with active " +
+			"members cannot be deleted.",
 		Example: `  odradek group delete billing
   odradek group delete --group billing --group audit`,
-		Args: args(cobra.ArbitraryArgs, "the names of groups"),
+		Args: args(cobra.ArbitraryArgs, "one or more group names"),
 	}, func(ctx context.Context, s *session, given []string) error {
 		ids, err := groupsGiven(s.cmd, given)
 		if err != nil {
@@ -145,11 +147,12 @@ func groupDelete() *cobra.Command {
 func groupDeleteOffsets() *cobra.Command {
 	var topics []string
 	cmd := groupsFlag(onCluster(&cobra.Command{
-		Use: "delete-offsets GROUP", Short: "Delete a group's offsets in topics",
-		Long: `Deletes what a group has committed in topics, and prints the partitions. Its members must not read them.`,
+		Use: "delete-offsets GROUP", Short: "Delete a consumer group's committed offsets for topics",
+		Long: "Delete a consumer group's committed offsets for the given topics, and print the affected partitions. " +
+			"No member of the group may be subscribed to these topics.",
 		Example: `  odradek group delete-offsets billing --topic orders
   odradek group delete-offsets billing --topic orders:0,2`,
-		Args: args(cobra.ArbitraryArgs, "the name of a group"),
+		Args: args(cobra.ArbitraryArgs, "a group name"),
 	}, func(ctx context.Context, s *session, given []string) error {
 		id, err := oneGroup(s.cmd, given)
 		if err != nil {
@@ -160,7 +163,7 @@ func groupDeleteOffsets() *cobra.Command {
 			return err
 		}
 		if len(parts) == 0 {
-			return usagef("want --topic TOPIC, or --topic TOPIC:PARTITION,…")
+			return usagef("missing --topic: specify TOPIC or TOPIC:PARTITION,...")
 		}
 		if err := s.admin().DeleteGroupOffsets(ctx, id, parts...); err != nil {
 			return err
@@ -172,7 +175,8 @@ func groupDeleteOffsets() *cobra.Command {
 		}
 		return s.show(list, []string{"GROUP", "TOPIC", "PARTITION"}, lines, nil)
 	}))
-	cmd.Flags().StringArrayVar(&topics, "topic", nil, "TOPIC, or TOPIC:PARTITION,…; may be given again")
+	cmd.Flags().StringArrayVar(&topics, "topic", nil,
+		"topic whose offsets to delete, as TOPIC or TOPIC:PARTITION,... (repeatable)")
 	return cmd
 }
 
@@ -189,7 +193,7 @@ func oneGroup(cmd *cobra.Command, given []string) (string, error) {
 		return "", err
 	}
 	if len(ids) != 1 {
-		return "", usagef("want one group, have %d", len(ids))
+		return "", usagef("expected one group, got %d", len(ids))
 	}
 	return ids[0], nil
 }
@@ -202,7 +206,7 @@ func (s *session) ofTopics(ctx context.Context, given []string) (out []clientlib
 		for text := range strings.SplitSeq(numbers, ",") {
 			var n int32
 			if _, err := fmt.Sscanf(text, "%d", &n); some && (err != nil || fmt.Sprint(n) != text) {
-				return nil, usagef("--topic %s: want TOPIC or TOPIC:PARTITION,…", g)
+				return nil, usagef("invalid --topic %s: expected TOPIC or TOPIC:PARTITION,...", g)
 			}
 			if some {
 				wanted = append(wanted, n)

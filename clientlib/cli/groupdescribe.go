@@ -58,20 +58,22 @@ type groupOffsetJSON struct {
 func groupDescribe() *cobra.Command {
 	var all, members, state, offsets, verbose bool
 	cmd := groupsFlag(onCluster(&cobra.Command{
-		Use: "describe GROUP...", Short: "Show where groups stand, and who reads what",
-		Long: `Shows for each partition the offset that the group has committed, where the log ends, how many records it
-is behind, and for how long the first of them has been waiting; and who reads it: member, host, client id.
-With --members the members and how many partitions each has (--verbose: which), with --state the group as a whole.
-Of a group in a rebalance it says for whom the group waits, to do what, and for how long at most, and what began the
-rebalance; with --state also of the last one. JSON has all of it. LAG-SECONDS is - where nobody could say.`,
+		Use: "describe GROUP...", Short: "Describe the offsets, lag and members of consumer groups",
+		Long: "For each partition, print the committed offset, the log end offset, the consumer lag and the assigned " +
+			"member with its host and client ID. LAG-SECONDS is the age of the oldest unconsumed record, or - if it " +
+			"is unknown.\n\n" +
+			"Use --members to list the members and --state to summarize the group. JSON output includes all " +
+			"three views.\n\n" +
+			"During a rebalance, the command also prints the cause, the members that the group is waiting for and " +
+			"the remaining timeout. With --state, it prints the cause of the last rebalance.",
 		Example: `  odradek group describe billing
   odradek group describe billing --members --verbose
   odradek group describe --all-groups --state
   odradek group describe billing -o json`,
-		Args: args(cobra.ArbitraryArgs, "the names of groups"),
+		Args: args(cobra.ArbitraryArgs, "one or more group names"),
 	}, func(ctx context.Context, s *session, given []string) error {
 		if members && state || offsets && (members || state) {
-			return usagef("--members, --state and --offsets: one of them")
+			return usagef("specify only one of --members, --state and --offsets")
 		}
 		ids, err := s.describable(ctx, given, all)
 		if err != nil {
@@ -101,11 +103,11 @@ rebalance; with --state also of the last one. JSON has all of it. LAG-SECONDS is
 		return s.showOffsets(list, err)
 	}))
 	flags := cmd.Flags()
-	flags.BoolVar(&all, "all-groups", false, "all groups of the cluster")
-	flags.BoolVar(&members, "members", false, "the members")
-	flags.BoolVar(&state, "state", false, "state, coordinator and assignor")
-	flags.BoolVar(&offsets, "offsets", false, "the offsets, as without any of these")
-	flags.BoolVar(&verbose, "verbose", false, "with --members: which partitions each has")
+	flags.BoolVar(&all, "all-groups", false, "describe all consumer groups")
+	flags.BoolVar(&members, "members", false, "show the members and their partition counts")
+	flags.BoolVar(&state, "state", false, "show the state, coordinator and assignor")
+	flags.BoolVar(&offsets, "offsets", false, "show the offsets and lag (the default view)")
+	flags.BoolVar(&verbose, "verbose", false, "with --members, list the partitions assigned to each member")
 	return cmd
 }
 

@@ -14,7 +14,7 @@ func noGroups(others int) string {
 	if others == 0 {
 		return "no groups"
 	}
-	return fmt.Sprintf("no groups of that kind (%d there)", others)
+	return fmt.Sprintf("no groups match the filter (%d in total)", others)
 }
 
 // lagsMost is how many groups are asked how far they are behind where nobody wants to know it: a
@@ -24,7 +24,7 @@ const lagsMost = 500
 // fewGroups reports whether a list may have the lag by itself, and says how to get it where not.
 func (s *session) fewGroups(n int) bool {
 	if n > lagsMost {
-		s.say("odradek: --lag tells how far these %d groups are behind", n)
+		s.say("odradek: lag is omitted because there are %d groups; use --lag to fetch it", n)
 	}
 	return n <= lagsMost
 }
@@ -40,7 +40,7 @@ func (s *session) lags(ctx context.Context, of []clientlib.ListedGroup) map[stri
 	groups, err := lag.Once(ctx, s.admin(), func(g *clientlib.ListedGroup) bool { return wanted[g.ID] })
 	if err != nil {
 		why, _, _ := strings.Cut(err.Error(), "\n")
-		s.say("odradek: not every lag is known: %s", why)
+		s.say("odradek: could not fetch the lag of some groups: %s", why)
 	}
 	out := map[string]int64{}
 	for i := range groups {

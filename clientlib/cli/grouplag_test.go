@@ -80,7 +80,8 @@ func TestGroupLag(t *testing.T) {
 		t.Errorf("exit code %d, %s%s: want 5 records behind offsets and 3 where none is", code, out.String(), say.String())
 	}
 	shown, _ := onTerminal(t, []string{"group", "describe", "g", "--bootstrap", at}, nil, &say)
-	if want := "group g: Stable, 1 member, lag 8 (5 behind committed offsets, 3 in 1 partition without one), the oldest waits for 1h0m"; !strings.HasPrefix(shown, want) {
+	if want := "group g: Stable, 1 member, lag 8 (5 after committed offsets, 3 in 1 partition without a committed " +
+		"offset), age of the oldest unconsumed record 1h0m"; !strings.HasPrefix(shown, want) {
 		t.Errorf("%s\nwant %s", shown, want)
 	}
 }

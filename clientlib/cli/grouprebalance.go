@@ -65,19 +65,20 @@ func (s *session) sayRebalance(g *clientlib.DescribedGroup, always bool) {
 		person = personBriefly
 	}
 	if p.Until != 0 {
-		state := "in a rebalance"
+		state := "rebalancing"
 		if p.Since >= 0 {
-			state += " for " + span(p.Now-p.Since)
+			state += " (started " + span(p.Now-p.Since) + " ago)"
 		}
 		switch {
 		case p.Gathering:
-			state += ", and takes in who comes within " + span(p.Until-p.Now)
+			state += "; it accepts new members for another " + span(p.Until-p.Now)
 		case len(p.Awaited) > 0:
-			state += fmt.Sprintf(", and waits for %d of its members", len(p.Awaited))
+			state += fmt.Sprintf("; it is waiting for %d of its members", len(p.Awaited))
 		}
 		s.say("odradek: group %s is %s", g.ID, state)
 		for _, w := range p.Awaited {
-			s.say("odradek: group %s waits at most %s more for %s to %s", g.ID, span(w.Until-p.Now), person(&w.Who), w.For)
+			s.say("odradek: group %s waits up to %s longer for %s to %s", g.ID, span(w.Until-p.Now), person(&w.Who),
+				w.For)
 		}
 	}
 	cause := p.Cause.Kind.String()
@@ -85,13 +86,14 @@ func (s *session) sayRebalance(g *clientlib.DescribedGroup, always bool) {
 		cause += ": " + person(&p.Cause.By)
 	}
 	if p.Cause.Reason != "" {
-		cause += fmt.Sprintf(", which said %q", p.Cause.Reason)
+		cause += fmt.Sprintf(", with the reason %q", p.Cause.Reason)
 	}
 	if p.Rebalances == 0 {
-		s.say("odradek: group %s had no rebalance for %s: %s", g.ID, span(p.Now-p.Cause.At), cause)
+		s.say("odradek: group %s has not rebalanced for %s: %s", g.ID, span(p.Now-p.Cause.At), cause)
 		return
 	}
-	s.say("odradek: group %s began its last rebalance %s ago, the %s that its coordinator knows of: %s", g.ID, span(p.Now-p.Cause.At), ordinal(p.Rebalances), cause)
+	s.say("odradek: group %s started its last rebalance %s ago (the %s under this coordinator): %s", g.ID,
+		span(p.Now-p.Cause.At), ordinal(p.Rebalances), cause)
 }
 
 // span writes milliseconds for a person.

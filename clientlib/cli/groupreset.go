@@ -35,14 +35,14 @@ type resetJSON struct {
 func groupReset() *cobra.Command {
 	f := &resetFlags{}
 	cmd := groupsFlag(onCluster(&cobra.Command{
-		Use: "reset-offsets GROUP", Short: "Move where a group goes on",
-		Long: `Shows where a group would go on, and with --execute sets it. The group must have no members. Offsets outside the
-log become its nearest end.`,
-		Example: `  odradek group reset-offsets billing --topic orders --to-earliest             # shows only
+		Use: "reset-offsets GROUP", Short: "Reset a consumer group's committed offsets",
+		Long: "Preview new committed offsets for a consumer group, and apply them with --execute. The group must " +
+			"have no active members. An offset outside the log is adjusted to the log start or end offset.",
+		Example: `  odradek group reset-offsets billing --topic orders --to-earliest             # preview
   odradek group reset-offsets billing --topic orders --to-earliest --execute
   odradek group reset-offsets billing --topic orders:0,2 --shift-by -10 --execute
   odradek group reset-offsets billing --all-topics --to-datetime 2026-01-31T12:00 --execute`,
-		Args: args(cobra.ArbitraryArgs, "the name of a group"),
+		Args: args(cobra.ArbitraryArgs, "a group name"),
 	}, func(ctx context.Context, s *session, given []string) error {
 		id, err := oneGroup(s.cmd, given)
 		if err != nil {
@@ -57,18 +57,19 @@ log become its nearest end.`,
 		return s.resetOffsets(ctx, id, f)
 	}))
 	flags := cmd.Flags()
-	flags.StringArrayVar(&f.topics, "topic", nil, "TOPIC, or TOPIC:PARTITION,…; may be given again")
-	flags.BoolVar(&f.allTopics, "all-topics", false, "all partitions in which the group has an offset")
-	flags.BoolVar(&f.earliest, "to-earliest", false, "to the log start")
-	flags.BoolVar(&f.latest, "to-latest", false, "to the log end")
-	flags.BoolVar(&f.current, "to-current", false, "where it is, or the nearest end of the log")
-	flags.Int64Var(&f.offset, "to-offset", 0, "to this offset")
-	flags.Int64Var(&f.shift, "shift-by", 0, "so many records on, or back if negative")
+	flags.StringArrayVar(&f.topics, "topic", nil, "topic to reset, as TOPIC or TOPIC:PARTITION,... (repeatable)")
+	flags.BoolVar(&f.allTopics, "all-topics", false, "reset all partitions for which the group has a committed offset")
+	flags.BoolVar(&f.earliest, "to-earliest", false, "reset to the log start offset")
+	flags.BoolVar(&f.latest, "to-latest", false, "reset to the log end offset")
+	flags.BoolVar(&f.current, "to-current", false, "keep the current offset, adjusted if it is outside the log")
+	flags.Int64Var(&f.offset, "to-offset", 0, "reset to this offset")
+	flags.Int64Var(&f.shift, "shift-by", 0, "move the offset forward by this many records, or backward if negative")
 	flags.StringVar(&f.datetime, "to-datetime", "",
-		"to the first record that is not older than a time, such as 2026-01-31T12:00, which is UTC")
-	flags.StringVar(&f.duration, "by-duration", "", "to the first record that is at most so old: 90m, or PT1H30M as Kafka's tool takes it")
-	flags.BoolVar(&f.execute, "execute", false, "do it")
-	flags.BoolVar(&f.dryRun, "dry-run", false, "only show it, as without --execute")
+		"reset to the first record at or after this time, such as 2026-01-31T12:00 (default zone: UTC)")
+	flags.StringVar(&f.duration, "by-duration", "",
+		"reset to the first record that is at most this old, such as 90m or PT1H30M")
+	flags.BoolVar(&f.execute, "execute", false, "apply the new offsets")
+	flags.BoolVar(&f.dryRun, "dry-run", false, "only preview the new offsets (the default)")
 	return cmd
 }
 
@@ -82,12 +83,12 @@ func (f *resetFlags) check() error {
 	}
 	switch {
 	case ways != 1:
-		return usagef("want one of --to-earliest, --to-latest, --to-current, --to-offset, --shift-by, --to-datetime, " +
-			"--by-duration")
+		return usagef("specify exactly one of --to-earliest, --to-latest, --to-current, --to-offset, --shift-by, " +
+			"--to-datetime and --by-duration")
 	case f.execute && f.dryRun:
-		return usagef("--execute and --dry-run: one of them")
+		return usagef("--execute and --dry-run cannot be combined")
 	case f.allTopics == (len(f.topics) > 0):
-		return usagef("want --topic TOPIC or --all-topics, one of them")
+		return usagef("specify exactly one of --topic TOPIC and --all-topics")
 	}
 	return nil
 }
@@ -129,7 +130,7 @@ func (s *session) resetOffsets(ctx context.Context, id string, f *resetFlags) er
 			return err
 		}
 	} else if !f.execute {
-		s.say("odradek: nothing is changed yet: --execute does it")
+		s.say("odradek: dry run: use --execute to apply these offsets")
 	}
 	return s.show(list, []string{"GROUP", "TOPIC", "PARTITION", "OLD-OFFSET", "NEW-OFFSET"}, lines, nil)
 }
@@ -166,7 +167,8 @@ func (s *session) resetTo(ctx context.Context, f *resetFlags, parts []clientlib.
 			to = f.offset
 		case f.current || f.shiftBy:
 			if to = was + f.shift; !committed && f.shiftBy {
-				return nil, fmt.Errorf("the group has no offset in %s-%d to be shifted", tp.Topic, tp.Partition)
+				return nil, fmt.Errorf("cannot apply --shift-by: the group has no committed offset for %s-%d", tp.Topic,
+					tp.Partition)
 			} else if !committed {
 				to = end
 			}
@@ -218,14 +220,15 @@ func parseDatetime(text string) (at time.Time, zoned bool, err error) {
 			return t, i < 2, nil // the first two layouts have a zone
 		}
 	}
-	return time.Time{}, false, usagef("--to-datetime %s: want a time such as 2026-01-31T12:00, which is UTC, or "+
-		"2026-01-31T12:00:00+01:00", text)
+	return time.Time{}, false,
+		usagef("invalid --to-datetime %s: expected a time such as 2026-01-31T12:00 (UTC) or 2026-01-31T12:00:00+01:00",
+			text)
 }
 
 // sayZone tells of a time without a zone where clocks do not show UTC.
 func (s *session) sayZone(text string, at time.Time) {
 	if _, offset := at.Local().Zone(); offset != 0 {
-		s.say("odradek: %s is read as UTC; here that is %s", text, at.Local().Format(time.RFC3339))
+		s.say("odradek: interpreting %s as UTC, which is %s in local time", text, at.Local().Format(time.RFC3339))
 	}
 }
 
@@ -233,7 +236,7 @@ var isoDuration = regexp.MustCompile(`^P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:
 
 // parseDuration reads 90m, and PT1H30M.
 func parseDuration(text string) (time.Duration, error) {
-	wrong := usagef("--by-duration %s: want a time such as 90m or PT1H30M", text)
+	wrong := usagef("invalid --by-duration %s: expected a duration such as 90m or PT1H30M", text)
 	if m := isoDuration.FindStringSubmatch(text); m != nil && text != "P" && text != "PT" {
 		var all time.Duration
 		var failed error

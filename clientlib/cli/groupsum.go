@@ -42,13 +42,15 @@ func (s *session) printGroupSum(ctx context.Context, d *describedGroupJSON) {
 	}
 	text := fmt.Sprintf("group %s: %s, %s, lag %d", d.Group, d.State, count(int64(len(d.Members)), "member"), behind+fresh)
 	if fresh > 0 {
-		text += fmt.Sprintf(" (%d behind committed offsets, %d in %s without one)", behind, fresh, count(int64(len(none)), "partition"))
+		text += fmt.Sprintf(" (%d after committed offsets, %d in %s without a committed offset)", behind, fresh,
+			count(int64(len(none)), "partition"))
 	}
 	if oldest > 0 {
-		text += ", the oldest waits for " + time.Duration(oldest*float64(time.Second)).Round(100*time.Millisecond).String()
+		text += ", age of the oldest unconsumed record " +
+			time.Duration(oldest*float64(time.Second)).Round(100*time.Millisecond).String()
 	}
 	if unknown > 0 {
-		text += fmt.Sprintf("; of %s nobody could say", count(int64(unknown), "partition"))
+		text += fmt.Sprintf("; the lag of %s is unknown", count(int64(unknown), "partition"))
 	}
 	fmt.Fprintf(out, "%s\n\n", text)
 }

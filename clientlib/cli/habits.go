@@ -40,11 +40,11 @@ func asKafka(cmd *cobra.Command) {
 		return pflag.NormalizedName(name)
 	})
 	for _, file := range kafkaFiles {
-		cmd.Flags().String(file, "", "a file of client settings, as Kafka's tools take it")
+		cmd.Flags().String(file, "", "client properties file, for compatibility with Kafka's tools")
 		_ = cmd.Flags().MarkHidden(file)
 	}
 	if cmd.Annotations[configsOfTopic] == "" {
-		cmd.Flags().StringArray("config", nil, "a client.properties, as Kafka's clients take it; -X counts before it")
+		cmd.Flags().StringArray("config", nil, "client properties file in Kafka's format; -X overrides its values")
 	}
 }
 
@@ -81,7 +81,7 @@ func clientFiles(cmd *cobra.Command) (files [][2]string) {
 
 // topicFlag has a command take the topics that are its arguments with --topic, too.
 func topicFlag(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().StringArray("topic", nil, "a topic, as Kafka's tools take it")
+	cmd.Flags().StringArray("topic", nil, "topic name, for compatibility with Kafka's tools")
 	_ = cmd.Flags().MarkHidden("topic")
 	return cmd
 }
@@ -117,8 +117,8 @@ func settingsFiles(cmd *cobra.Command, files [][2]string) (given, ignored []stri
 					_ = f.Value.Set(p.Value)
 				}
 			} else if near := mistyped(p.Key); near != "" {
-				return nil, nil, usagef("--%s %s, line %d: %s protects nothing: did you mean %s?", flag, path, p.Line,
-					config.Legible(p.Key), near)
+				return nil, nil, usagef("--%s %s, line %d: unknown security property %s: did you mean %s?", flag, path,
+					p.Line, config.Legible(p.Key), near)
 			} else {
 				ignored = append(ignored, config.Legible(p.Key))
 			}
@@ -145,30 +145,32 @@ func mistyped(key string) string {
 
 // elsewhere says what to do instead of a flag of Kafka's tools that is not here.
 var elsewhere = map[string]string{
-	"to":                            "--to-earliest, --to-latest, --to-offset N or --to-datetime TIME",
-	"timeout-ms":                    "consume ends at the end by itself, and --timeout 5s is how long a request may take",
-	"property":                      `-f says what consume prints, such as -f '%k\t%v\n', and -k what ends the key in a line for produce`,
-	"formatter-property":            `-f says what is printed, such as -f '%k\t%v\n'`,
-	"reader-property":               "-k says what ends the key in a line",
-	"formatter":                     "-f and -o json say what is printed",
-	"whitelist":                     "name the topics as arguments",
-	"include":                       "name the topics as arguments",
-	"isolation-level":               "-X isolation.level=read_committed",
-	"under-replicated-partitions":   "odradek topic list --unhealthy names their topics",
-	"unavailable-partitions":        "odradek topic list --unhealthy names their topics",
-	"allow-host":                    "--host ADDRESS: an ACL with another host is made by itself",
-	"deny-host":                     "--host ADDRESS: an ACL with another host is made by itself",
-	"remove":                        "it is a command here: odradek acl delete",
-	"entity-type":                   "--topic NAME, --broker ID or --brokers says whose configuration is meant",
-	"entity-name":                   "--topic NAME or --broker ID says whose configuration is meant",
-	"entity-default":                "--brokers says that every broker's is meant",
-	"add-config":                    "odradek config alter --topic NAME KEY=VALUE",
-	"zookeeper":                     "there is none: --bootstrap HOST:PORT names a broker",
-	"port":                          "--set listeners=PLAINTEXT://127.0.0.1:9092 says where a node listens",
-	"override":                      "--set key=value",
-	"replica-assignment":            "odradek places replicas itself: -r says how many",
-	"reassignment-json-file":        "odradek cluster balance --apply FILE takes such a file",
-	"disable-rack-aware-assignment": "odradek places replicas itself",
+	"to": "use --to-earliest, --to-latest, --to-offset N or --to-datetime TIME",
+	"timeout-ms": "consume exits at the end of the log by default; use --timeout 5s to limit " +
+		"each request",
+	"property": "use -f to format the output of consume, such as -f '%k\\t%v\\n', and -k to set " +
+		"the key separator for produce",
+	"formatter-property":            "use -f to format the output, such as -f '%k\\t%v\\n'",
+	"reader-property":               "use -k to set the key separator",
+	"formatter":                     "use -f or -o json to format the output",
+	"whitelist":                     "pass the topic names as arguments",
+	"include":                       "pass the topic names as arguments",
+	"isolation-level":               "use -X isolation.level=read_committed",
+	"under-replicated-partitions":   "use odradek topic list --unhealthy to list the affected topics",
+	"unavailable-partitions":        "use odradek topic list --unhealthy to list the affected topics",
+	"allow-host":                    "use --host ADDRESS, and run a separate command for each host",
+	"deny-host":                     "use --host ADDRESS, and run a separate command for each host",
+	"remove":                        "use the command odradek acl delete",
+	"entity-type":                   "use --topic NAME, --broker ID or --brokers to select the configuration",
+	"entity-name":                   "use --topic NAME or --broker ID to select the configuration",
+	"entity-default":                "use --brokers to select the cluster-wide defaults",
+	"add-config":                    "use odradek config alter --topic NAME KEY=VALUE",
+	"zookeeper":                     "Odradek does not use ZooKeeper; use --bootstrap HOST:PORT to specify a broker",
+	"port":                          "use --set listeners=PLAINTEXT://127.0.0.1:9092 to set the address and port",
+	"override":                      "use --set key=value",
+	"replica-assignment":            "Odradek assigns replicas automatically; use -r to set the replication factor",
+	"reassignment-json-file":        "use odradek cluster balance --apply FILE to apply a reassignment file",
+	"disable-rack-aware-assignment": "Odradek assigns replicas automatically",
 }
 
 var unknownFlag = regexp.MustCompile(`^unknown flag: --([\w.-]+)$`)
@@ -184,16 +186,16 @@ func Explain(cmd *cobra.Command, err error) error {
 	}
 	for _, sub := range cmd.Commands() { // as in kafka-topics --create
 		if sub.Name() == m[1] {
-			return fmt.Errorf("%w: it is a command here: %s", err, sub.CommandPath())
+			return fmt.Errorf("%w: use the command %s", err, sub.CommandPath())
 		}
 	}
 	if hint, ok := elsewhere[m[1]]; ok {
 		return fmt.Errorf("%w: %s", err, hint)
 	}
 	if near := nearFlag(cmd, m[1]); near != "" {
-		return fmt.Errorf("%w: perhaps --%s", err, near)
+		return fmt.Errorf("%w: did you mean --%s?", err, near)
 	}
-	return fmt.Errorf("%w: %s --help lists them", err, cmd.CommandPath())
+	return fmt.Errorf("%w: see %s --help", err, cmd.CommandPath())
 }
 
 // nearFlag is a command's flag that a mistyped one may stand for; empty: none is near.
@@ -213,24 +215,28 @@ func nearFlag(cmd *cobra.Command, typed string) string {
 // kafkaCommands are words that people know from Apache Kafka's tools, and what does it here.
 var kafkaCommands = map[string]string{
 	"list": "odradek topic list", "create": "odradek topic create NAME", "delete": "odradek topic delete NAME", "describe": "odradek topic describe NAME", "alter": "odradek topic alter NAME",
-	"start": "odradek serve", "server": "odradek serve", "format": "odradek serve needs no format step",
-	"storage": "odradek serve needs no format step", "kafka-storage": "odradek serve needs no format step", "kafka-server-start": "odradek serve --config FILE",
-	"kafka-topics": "odradek topic", "kafka-console-producer": "odradek produce", "kafka-console-consumer": "odradek consume", "kafka-configs": "odradek config",
+	"start": "odradek serve", "server": "odradek serve",
+	"format":             "odradek serve, which formats its log directories automatically",
+	"storage":            "odradek serve, which formats its log directories automatically",
+	"kafka-storage":      "odradek serve, which formats its log directories automatically",
+	"kafka-server-start": "odradek serve --config FILE",
+	"kafka-topics":       "odradek topic", "kafka-console-producer": "odradek produce", "kafka-console-consumer": "odradek consume", "kafka-configs": "odradek config",
 	"kafka-metadata-quorum": "odradek quorum status", "kafka-cluster": "odradek cluster info", "kafka-broker-api-versions": "odradek version --apis", "kafka-dump-log": "odradek dump",
 	"kafka-log-dirs": "odradek broker dirs", "kafka-producer-perf-test": "go run ./bench", "kafka-consumer-groups": "odradek group",
-	"kafka-reassign-partitions": "odradek cluster balance, and odradek cluster moves", "drain": "odradek broker drain ID",
-	"decommission": "odradek broker drain ID", "balance": "odradek cluster balance", "rebalance": "odradek cluster balance",
+	"kafka-reassign-partitions": "odradek cluster balance and odradek cluster moves",
+	"drain":                     "odradek broker drain ID",
+	"decommission":              "odradek broker drain ID", "balance": "odradek cluster balance", "rebalance": "odradek cluster balance",
 }
 
 // NoCommand is the error of a word that is no command of root.
 func NoCommand(root *cobra.Command, typed string) error {
 	text := typed + ": no such command: "
 	if hint, ok := kafkaCommands[strings.TrimSuffix(typed, ".sh")]; ok {
-		return errors.New(text + hint)
+		return errors.New(text + "use " + hint)
 	}
 	root.SuggestionsMinimumDistance = 2
 	if near := root.SuggestionsFor(typed); len(near) > 0 {
-		return fmt.Errorf("%sperhaps %s %s", text, root.Name(), near[0])
+		return fmt.Errorf("%sdid you mean %s %s?", text, root.Name(), near[0])
 	}
-	return fmt.Errorf("%s%s --help lists them", text, root.Name())
+	return fmt.Errorf("%ssee %s --help", text, root.Name())
 }

@@ -25,15 +25,17 @@ func TestKafkaHabits(t *testing.T) {
 		{"topics create --topic orders --partitions 2 --replication-factor 1 --config retention.ms=5000 --bootstrap-server AT", "", 0, "orders\t2\t1", ""},
 		{"topic describe --topic orders --bootstrap-server AT", "", 0, "orders\t1\t", ""},
 		{"producer --topic orders --broker-list AT --compression-codec zstd --request-required-acks 1 --producer-property linger.ms=0 -p 0", "one\ntwo\n", 0, "", "2 records sent"},
-		{"produce --topic orders --bootstrap-server AT --producer.config FILE -p 0", "three\n", 0, "", "without effect here: key.serializer"},
+		{"produce --topic orders --bootstrap-server AT --producer.config FILE -p 0", "three\n", 0, "",
+			"does not use: key.serializer"},
 		{"consumer --topic orders --from-beginning --max-messages 2 --bootstrap-server AT", "", 0, "one\ntwo\n", ""},
 		{"consume --topic orders --partition 0 --offset 2 --bootstrap-server AT", "", 0, "three\n", ""},
-		{"consume --topic orders --from-beginning --offset 1 --bootstrap-server AT", "", exitUsage, "", "one of them"},
+		{"consume --topic orders --from-beginning --offset 1 --bootstrap-server AT", "", exitUsage, "",
+			"cannot be combined"},
 		{"group --describe --group readers --bootstrap-server AT", "", exitUsage, "", "odradek group describe"},
 		{"consume --topic orders --timeout-ms 500 --bootstrap-server AT", "", exitUsage, "", "--timeout 5s"},
 		{"configs alter --entity-type topics --bootstrap-server AT", "", exitUsage, "", "--topic NAME"},
 		{"topic --list --bootstrap-server AT", "", exitUsage, "", "odradek topic list"},
-		{"topic list --bootstrp AT", "", exitUsage, "", "perhaps --bootstrap"},
+		{"topic list --bootstrp AT", "", exitUsage, "", "did you mean --bootstrap?"},
 		{"kafka-console-consumer.sh --topic orders", "", exitUsage, "", "odradek consume"},
 		{"topic delete --topic orders --if-exists --bootstrap-server AT", "", 0, "orders\n", ""},
 	} {
@@ -49,7 +51,9 @@ func TestKafkaHabits(t *testing.T) {
 func TestNoCommand(t *testing.T) {
 	root := &cobra.Command{Use: "odradek"}
 	root.AddCommand(Commands()...)
-	for typed, want := range map[string]string{"list": "odradek topic list", "kafka-storage.sh": "no format step", "topci": "perhaps odradek topic", "kafka-consumer-groups.sh": "odradek group", "xyzzy": "--help lists them"} { // any order: each by itself
+	for typed, want := range map[string]string{"list": "odradek topic list",
+		"kafka-storage.sh": "formats its log directories automatically", "topci": "did you mean odradek topic?",
+		"kafka-consumer-groups.sh": "odradek group", "xyzzy": "see odradek --help"} { // any order: each by itself
 		if err := NoCommand(root, typed); !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", typed, err)
 		}

@@ -29,13 +29,14 @@ type troubleJSON struct {
 func clusterHealth() *cobra.Command {
 	var wait, partitions bool
 	cmd := onCluster(&cobra.Command{
-		Use: "health", Short: "Say whether a cluster is healthy, and what is wrong",
-		Long: `Says whether every broker answers, a controller is there and the others follow it, every partition
-has a leader and all of its replicas in sync, and every log directory can be used and has room. What is
-wrong is told by its cause, the worst first. Exit code 10: not healthy; 3: no broker can be reached.`,
+		Use: "health", Short: "Check the health of a cluster and list its problems",
+		Long: "Check that every broker responds, the controller quorum has a leader and its followers are connected, " +
+			"no partition is offline or under-replicated, and every log directory is online and has free disk space. " +
+			"Problems are grouped by cause, most severe first.\n\n" +
+			"The command exits with code 10 if the cluster is not healthy, and with code 3 if no broker is reachable.",
 		Example: `  odradek cluster health
-  odradek cluster health --wait --timeout 60s     # until it is healthy
-  odradek cluster health --partitions             # name each partition that lacks something
+  odradek cluster health --wait --timeout 60s     # wait until the cluster is healthy
+  odradek cluster health --partitions             # list offline and under-replicated partitions
   odradek cluster health -o json`,
 		Args: args(cobra.NoArgs, "no arguments"),
 	}, func(ctx context.Context, s *session, _ []string) error {
@@ -57,8 +58,8 @@ wrong is told by its cause, the worst first. Exit code 10: not healthy; 3: no br
 			}
 		}
 	})
-	cmd.Flags().BoolVar(&wait, "wait", false, "until it is healthy, or --timeout is over")
-	cmd.Flags().BoolVar(&partitions, "partitions", false, "name each partition that has no leader or lacks a replica")
+	cmd.Flags().BoolVar(&wait, "wait", false, "wait until the cluster is healthy or --timeout expires")
+	cmd.Flags().BoolVar(&partitions, "partitions", false, "list each offline or under-replicated partition")
 	return cmd
 }
 
@@ -134,9 +135,9 @@ func drawTroubles(out io.Writer, found *health.Report) {
 	fmt.Fprintf(out, "%s   as of %s\n\n", found.Summary(), found.At.Format(time.TimeOnly))
 	for i := range found.Troubles {
 		t := &found.Troubles[i]
-		fmt.Fprintf(out, "%-6s %s\n", t.Urgency, t.Text)
+		fmt.Fprintf(out, "%-9s %s\n", health.Severity(t.Urgency), t.Text)
 		if t.Effect != "" {
-			fmt.Fprintf(out, "%-6s %s\n", "", t.Effect)
+			fmt.Fprintf(out, "%-9s %s\n", "", t.Effect)
 		}
 		more := ""
 		if !t.Since.IsZero() {
@@ -146,7 +147,7 @@ func drawTroubles(out io.Writer, found *health.Report) {
 			more += map[bool]string{true: "   "}[more != ""] + "→ " + t.Next
 		}
 		if more != "" {
-			fmt.Fprintf(out, "%-6s %s\n", "", more)
+			fmt.Fprintf(out, "%-9s %s\n", "", more)
 		}
 	}
 }

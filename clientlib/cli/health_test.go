@@ -84,7 +84,7 @@ func TestHealthOfTopicsUnseen(t *testing.T) {
 		known[60] = func(req kmsg.Request) kmsg.Response { return req.ResponseKind() }
 		return known
 	})
-	const want = "2 topics cannot be looked at"
+	const want = "2 topics could not be checked"
 	for _, args := range [][]string{{"cluster", "health"}, {"cluster", "status"}} {
 		var out, say bytes.Buffer
 		if code := command(t.Context(), append(args, "--bootstrap", at), nil, &out, &say); code != exitUnhealthy ||
@@ -101,7 +101,7 @@ func TestHealthTellsAll(t *testing.T) {
 		"broker 1 refuses large batches: /disk4 is nearly full, 16 MiB are free\n" +
 		"nobody can read or write t-0: no replica in sync is left\n"
 	const brokers = "broker 2 at h:9092 is away: it is fenced\n" +
-		"broker 3 is not there: 1 of 3 partitions lacks its replica\n"
+		"broker 3 is offline: 1 of 3 partitions lacks its replica\n"
 	for _, c := range []struct {
 		name   string
 		quorum func(*kmsg.DescribeQuorumResponseTopicPartition)
@@ -114,7 +114,7 @@ func TestHealthTellsAll(t *testing.T) {
 			p.LeaderID = 1
 			p.CurrentVoters = []kmsg.DescribeQuorumResponseTopicPartitionReplicaState{{ReplicaID: 1, LastFetchTimestamp: 100_000}, {ReplicaID: 2, LastFetchTimestamp: 80_000},
 				{ReplicaID: 3, LastFetchTimestamp: -1}, {ReplicaID: 4, LastFetchTimestamp: 99_500}}
-		}, disks + "controller 3 does not follow controller 1, which leads\n" + brokers},
+		}, disks + "controller 3 is not fetching from the active controller, 1\n" + brokers},
 	} {
 		at := broken(t, func(at string) answers {
 			known := sick(at)
@@ -156,7 +156,8 @@ func TestHealthForPeople(t *testing.T) {
 	shown, code := onTerminal(t, []string{"cluster", "health", "--bootstrap", at}, nil, &say)
 	first, _, _ := strings.Cut(shown, "\n")
 	summary, when, _ := strings.Cut(first, "   as of ")
-	if _, err := time.Parse(time.TimeOnly, when); code != exitUnhealthy || err != nil || !strings.HasPrefix(summary, "3 things are wrong.") ||
+	if _, err := time.Parse(time.TimeOnly, when); code != exitUnhealthy || err != nil ||
+		!strings.HasPrefix(summary, "3 problems. 2 of 3 partitions are under-replicated.") ||
 		!strings.Contains(shown, "→ docs/operations/troubleshooting.md#disk-failure") {
 		t.Errorf("exit code %d\n%s", code, shown)
 	}

@@ -38,7 +38,9 @@ func TestDeleteInUse(t *testing.T) {
 	hinted(t, "produce", "used", "--bootstrap", at)
 	hinted(t, "produce", "script", "--bootstrap", at)
 	said := hinted(t, "topic", "delete", "used", "unused", "--bootstrap", at)
-	if !strings.Contains(said, "used is still in use (a record came 0s ago), and auto.create.topics.enable is on") || strings.Contains(said, "unused") {
+	if !strings.Contains(said,
+		"used is still in use (last record written 0s ago) and auto.create.topics.enable is true") ||
+		strings.Contains(said, "unused") {
 		t.Errorf("it says %q", said)
 	}
 	var out, say bytes.Buffer
@@ -58,7 +60,7 @@ func TestAtEnd(t *testing.T) {
 		ended := make(chan int, 1)
 		go func() { ended <- command(ctx, append(args, "--bootstrap", at), nil, io.Discard, process) }()
 		line, err := bufio.NewReader(person).ReadString('\n') // the time limit of the tests ends what hangs
-		if err != nil || !strings.HasPrefix(line, "at the end, waiting for more") {
+		if err != nil || !strings.HasPrefix(line, "reached the end of the log; waiting") {
 			t.Errorf("%v: %q, %v", args, line, err)
 		}
 		stop()
@@ -120,7 +122,7 @@ func TestTyped(t *testing.T) {
 		{"produce|t|--acks|All|-z|GZIP|-H|ttl.ms=7d", ""},
 		{"consume|t|--from|Earliest|-f|%v %h{%k=%v}\\n", "v ttl.ms=7d\n"},
 		{"consume|t|--from|2 hours ago", "v\n"},
-		{"consume|t|--from|-1d|--group|g", "odradek group reset-offsets moves it"},
+		{"consume|t|--from|-1d|--group|g", "change them with odradek group reset-offsets"},
 	} {
 		var out, say bytes.Buffer
 		command(t.Context(), append(strings.Split(c.line, "|"), "--bootstrap", at), strings.NewReader("v\n"), &out, &say)

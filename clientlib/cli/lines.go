@@ -50,7 +50,8 @@ func readLines(in *bufio.Reader, most int, to chan<- line) error {
 		}
 		switch {
 		case size > most:
-			to <- line{err: fmt.Errorf("it is longer than %d bytes, which no request can hold (-X max.request.size=…)", most)}
+			to <- line{err: fmt.Errorf("the line is longer than the maximum request size of %d bytes (raise it with "+
+				"-X max.request.size=BYTES)", most)}
 		case err == nil || size > 0:
 			to <- line{text: bytes.TrimSuffix(bytes.TrimSuffix(text, []byte("\n")), []byte("\r"))}
 		}

@@ -37,12 +37,12 @@ func clusterMoves() *cobra.Command {
 	var cancel, wait bool
 	var throttle string
 	cmd := onCluster(&cobra.Command{
-		Use: "moves [TOPIC-PARTITION...]", Short: "Show what moves and whom it waits for; cancel it, or throttle it",
-		Long: `Shows the replicas that move between brokers, or between the directories of one, whoever has begun
-that: bytes left, rate, time left, and what each waits for. Those that cannot go on come first.
-Throttles that these commands have set for moves that are over are taken away.
-
---cancel leaves partitions on their former brokers; those that have arrived stay.`,
+		Use: "moves [TOPIC-PARTITION...]", Short: "List, cancel or throttle partition reassignments",
+		Long: "List all active reassignments between brokers or log directories, including those that other tools " +
+			"started. Each row shows the remaining bytes, the rate, the estimated time and what the reassignment is " +
+			"waiting for. Blocked reassignments are listed first.\n\n" +
+			"The command also removes throttles that odradek commands set for completed reassignments. --cancel " +
+			"returns partitions to their original brokers; it does not revert completed reassignments.",
 		Example: `  odradek cluster moves
   odradek cluster moves --throttle 200MB
   odradek cluster moves --wait
@@ -57,9 +57,9 @@ Throttles that these commands have set for moves that are over are taken away.
 		case err != nil:
 			return usagef("--%w", err)
 		case cancel && (wait || throttling):
-			return usagef("--cancel goes with neither --wait nor --throttle")
+			return usagef("--cancel cannot be combined with --wait or --throttle")
 		case len(only) > 0 && (wait || throttling):
-			return usagef("--wait and --throttle are for all moves: name no partitions")
+			return usagef("--wait and --throttle apply to all reassignments: omit the partition names")
 		}
 		look, err := s.mover().Look(ctx)
 		if err == nil && s.cmd.Flags().Changed("throttle") {
@@ -74,14 +74,15 @@ Throttles that these commands have set for moves that are over are taken away.
 			if err := s.mover().Wait(ctx, look.UnderWay(), s.reporter()); err != nil {
 				return err
 			}
-			s.say("all moves have ended")
+			s.say("all reassignments are complete")
 			return nil
 		}
 		return s.showMoves(ctx, look, only)
 	})
-	cmd.Flags().BoolVar(&cancel, "cancel", false, "end the moves of the named partitions, or all, where they began")
-	cmd.Flags().BoolVar(&wait, "wait", false, "until what moves now has arrived")
-	cmd.Flags().StringVar(&throttle, "throttle", "", throttleHelp+"; off takes it away")
+	cmd.Flags().BoolVar(&cancel, "cancel", false,
+		"cancel the reassignments of the named partitions (default: all partitions)")
+	cmd.Flags().BoolVar(&wait, "wait", false, "wait until the active reassignments are complete")
+	cmd.Flags().StringVar(&throttle, "throttle", "", throttleHelp+"; off removes the throttle")
 	return cmd
 }
 
@@ -92,7 +93,7 @@ func partitionsNamed(names []string) (out []clientlib.TopicPartition, err error)
 		at := strings.LastIndexAny(name, "-:")
 		n, err := strconv.ParseInt(name[at+1:], 10, 32)
 		if at < 1 || err != nil {
-			return nil, usagef("%q: want a topic and the number of a partition, such as orders-7", name)
+			return nil, usagef("invalid partition %q: expected TOPIC-PARTITION, such as orders-7", name)
 		}
 		if tp := (clientlib.TopicPartition{Topic: name[:at], Partition: int32(n)}); !slices.Contains(out, tp) {
 			out = append(out, tp)
@@ -121,7 +122,7 @@ func (s *session) showMoves(ctx context.Context, look *moves.Survey, only []clie
 	if len(list) > 0 {
 		s.say("%s", moves.Sum(list))
 	} else {
-		s.say("nothing moves")
+		s.say("no reassignments in progress")
 	}
 	if !s.mover().HasLeftovers(ctx, look) {
 		return nil
@@ -153,17 +154,17 @@ func (s *session) printMoves(list []moves.Progress) error {
 	if s.json() {
 		return writeJSON(s.cmd.OutOrStdout(), told)
 	}
-	return s.someOf([]string{"PARTITION", "FROM", "TO", "LEFT", "RATE", "TIME", "WAITS FOR"}, lines)
+	return s.someOf([]string{"PARTITION", "FROM", "TO", "REMAINING", "RATE", "TIME LEFT", "WAITING FOR"}, lines)
 }
 
 // tidy takes the throttles of moves away that are over.
 func (s *session) tidy(ctx context.Context) error {
 	removed, err := s.mover().Tidy(ctx)
 	if err != nil {
-		return fmt.Errorf("throttles of moves that are over may be left: %w", err)
+		return fmt.Errorf("could not remove the throttles of completed reassignments: %w", err)
 	}
 	if removed {
-		s.say("the throttles of moves that are over are taken away")
+		s.say("removed the throttles of completed reassignments")
 	}
 	return nil
 }
@@ -178,15 +179,16 @@ func (s *session) cancelMoves(ctx context.Context, look *moves.Survey, only []cl
 	}
 	for _, tp := range only {
 		if err == nil && !slices.Contains(done, tp) {
-			s.say("odradek: %s does not move", named(tp.Topic, tp.Partition))
+			s.say("odradek: %s is not being reassigned", named(tp.Topic, tp.Partition))
 		}
 	}
 	if err == nil && len(done)+len(only) == 0 {
-		s.say("nothing moves")
+		s.say("no reassignments in progress")
 	}
 	for i := range look.Brokers {
 		if b := &look.Brokers[i]; len(done) > 0 && b.Cordoned() {
-			s.say("broker %d still takes no new replicas: odradek broker undrain %d lets it", b.ID, b.ID)
+			s.say("broker %d is still cordoned: run odradek broker undrain %d to let it accept new replicas", b.ID,
+				b.ID)
 		}
 	}
 	return s.show(names, []string{"CANCELLED"}, lines, errors.Join(err, s.tidy(ctx)))

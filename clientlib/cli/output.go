@@ -18,13 +18,14 @@ import (
 type output struct{ format string }
 
 func (o *output) flag(cmd *cobra.Command) {
-	cmd.Flags().StringVarP(&o.format, "output", "o", "", "json; nothing for a table on a terminal and tab-separated lines elsewhere")
+	cmd.Flags().StringVarP(&o.format, "output", "o", "",
+		"output format: json (default: a table on a terminal, otherwise tab-separated lines)")
 	_ = cmd.RegisterFlagCompletionFunc("output", cobra.FixedCompletions([]string{"json"}, cobra.ShellCompDirectiveNoFileComp))
 }
 
 func (o *output) check() error {
 	if o.format != "" && o.format != "json" {
-		return usagef("-o %s: want json, or nothing", o.format)
+		return usagef("invalid -o %s: the only output format is json; omit the flag for text output", o.format)
 	}
 	return nil
 }
@@ -71,7 +72,7 @@ func (s *session) table(headings []string, lines [][]string) error {
 	out := s.cmd.OutOrStdout()
 	lines, cut := fitted(width(out), headings, lines)
 	if cut {
-		defer s.say("odradek: what is long is cut to fit this terminal: | cat or -o json shows all of it")
+		defer s.say("odradek: long values are truncated to fit the terminal; use | cat or -o json to see them in full")
 	}
 	return rows(out, headings, lines)
 }

@@ -22,10 +22,10 @@ func (f *common) passwordOf(user string) (security.Secret, error) {
 	if f.password != "" {
 		return readPassword("password-file", f.password)
 	}
-	typed, err := typePassword("password of " + user + ": ")
+	typed, err := typePassword("Password for " + user + ": ")
 	if errors.Is(err, errNoTerminal) {
-		err = usagef("%s has no password: set sasl.password in a file (--config), or name one that holds it alone "+
-			"(--password-file)", user)
+		err = usagef("no password for user %s: set sasl.password in a client properties file (--config), or use "+
+			"--password-file", user)
 	}
 	return typed[0], err
 }
@@ -36,20 +36,19 @@ func newPassword(user, file string) (security.Secret, error) {
 	if file != "" {
 		return readPassword("new-password-file", file)
 	}
-	typed, err := typePassword("new password of "+user+": ", "once more: ")
+	typed, err := typePassword("New password for "+user+": ", "Repeat the password: ")
 	switch {
 	case errors.Is(err, errNoTerminal):
-		err = usagef("there is no terminal to type the password of %s: name a file that holds it alone "+
-			"(--new-password-file)", user)
+		err = usagef("cannot prompt for the password of %s without a terminal: use --new-password-file", user)
 	case err == nil && typed[0] == "":
 		err = usagef("the password is empty")
 	case err == nil && typed[0] != typed[1]:
-		err = usagef("these are two passwords: nothing was changed")
+		err = usagef("the passwords do not match; nothing was changed")
 	}
 	return typed[0], err
 }
 
-var errNoTerminal = errors.New("there is no terminal")
+var errNoTerminal = errors.New("no terminal is available")
 
 // typePassword asks on the terminal, and returns an answer for each question.
 func typePassword(questions ...string) ([]security.Secret, error) {
@@ -84,7 +83,7 @@ func readPassword(flag, path string) (security.Secret, error) {
 	case password == "":
 		return "", usagef("--%s %s is empty", flag, path)
 	case strings.ContainsAny(password, "\r\n"):
-		return "", usagef("--%s %s has several lines: want the password alone", flag, path)
+		return "", usagef("--%s %s has more than one line: the file must contain only the password", flag, path)
 	}
 	return security.Secret(password), nil
 }
@@ -102,7 +101,7 @@ func readText(path string, most int64) (string, error) {
 		return "", err
 	}
 	if int64(len(content)) > most {
-		return "", fmt.Errorf("%s is larger than %d bytes: is it another file than was meant?", path, most)
+		return "", fmt.Errorf("%s is larger than the limit of %d bytes: check that the path is correct", path, most)
 	}
 	text, err := properties.Decode(content)
 	if err != nil {

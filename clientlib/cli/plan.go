@@ -26,23 +26,24 @@ type moving struct {
 	rate int64 // of throttle
 }
 
-const movingHelp = `
+const movingHelp = "\n\n" +
+	"The command waits for the reassignments to complete, elects the planned leaders and removes its throttles. If " +
+	"you interrupt it, the brokers continue the reassignments. Run odradek cluster moves to follow them and to " +
+	"remove the throttles afterwards.\n\n" +
+	"Before it starts, the command saves the current assignment to an undo file. To roll back, run odradek cluster " +
+	"balance --apply FILE."
 
-The brokers carry the moves out. The command waits for their end, elects the planned leaders and takes
-its throttles away. If it is interrupted the moves go on: odradek cluster moves shows them, and takes
-the throttles away when they are over. Before anything moves, the former assignment is written to a
-file: odradek cluster balance --apply FILE undoes the change.`
-
-const throttleHelp = "bytes a second that each broker may send and take for moves, such as 50MB"
+const throttleHelp = "limit on reassignment traffic to and from each broker, in bytes per second, such as 50MB"
 
 // onMoves gives a command the flags of moving.
 func onMoves(cmd *cobra.Command, f *moving, run func(context.Context, *session, []string) error) *cobra.Command {
 	cmd.Long += movingHelp
-	cmd.Flags().StringVar(&f.throttle, "throttle", "", throttleHelp+", or off; nothing: "+
-		units.Size(moves.LeastUsualThrottle)+", and more where producers write to what moves")
-	cmd.Flags().StringVar(&f.undo, "undo-file", "", "where the former assignment is written; nothing: before-TIME.json")
-	cmd.Flags().BoolVar(&f.noWait, "no-wait", false, "end when the moves have begun")
-	cmd.Flags().BoolVar(&f.dry, "dry-run", false, "only print the plan")
+	cmd.Flags().StringVar(&f.throttle, "throttle", "", throttleHelp+", or off (default: "+
+		units.Size(moves.LeastUsualThrottle)+", more if producers write to the moving partitions)")
+	cmd.Flags().StringVar(&f.undo, "undo-file", "",
+		"file in which to save the current assignment (default: before-TIME.json)")
+	cmd.Flags().BoolVar(&f.noWait, "no-wait", false, "exit as soon as the reassignments have started")
+	cmd.Flags().BoolVar(&f.dry, "dry-run", false, "print the plan without applying it")
 	return onCluster(cmd, func(ctx context.Context, s *session, args []string) (err error) {
 		if f.rate, err = moves.ReadThrottle(f.throttle); err != nil {
 			return usagef("--%w", err)
@@ -124,7 +125,7 @@ func (s *session) someOf(headings []string, lines [][]string) error {
 	more := len(lines) - linesShown
 	if out := s.cmd.OutOrStdout(); terminal(out) && more > 0 {
 		lines = lines[:linesShown]
-		defer fmt.Fprintf(out, "… and %d more: | cat or -o json shows all\n", more)
+		defer fmt.Fprintf(out, "… and %d more: use | cat or -o json to see all rows\n", more)
 	}
 	return s.show(nil, headings, lines, nil)
 }
@@ -163,22 +164,22 @@ func (s *session) printPlan(ctx context.Context, f *moving, look *moves.Survey, 
 	}
 	s.sayStuck(c.Stuck)
 	if n := len(c.Moves) + len(c.Dirs); n > 0 {
-		takes := "as fast as the brokers can: --throttle slows that down"
+		takes := "unthrottled: use --throttle to limit the rate"
 		if throttle > 0 {
-			takes = fmt.Sprintf("about %s at %s/s for each broker", units.Seconds(float64(c.Takes(throttle))),
+			takes = fmt.Sprintf("about %s at %s/s per broker", units.Seconds(float64(c.Takes(throttle))),
 				units.Size(throttle))
 		}
 		if strings.TrimSpace(f.throttle) == "" {
-			takes += ": --throttle sets another rate, or off"
+			takes += " (change the rate with --throttle RATE or --throttle off)"
 		}
-		s.say("%s, %s to copy, %s", count(int64(n), "move"), units.Size(c.Copied()), takes)
+		s.say("%s, %s to copy, %s", count(int64(n), "reassignment"), units.Size(c.Copied()), takes)
 	}
 	return err
 }
 
 func (s *session) sayStuck(list []balance.Stuck) {
 	for _, stuck := range list {
-		s.say("odradek: %s cannot move from broker %d: %v", named(stuck.Topic, stuck.Partition), stuck.Broker,
+		s.say("odradek: %s cannot be moved from broker %d: %v", named(stuck.Topic, stuck.Partition), stuck.Broker,
 			stuck.Why)
 	}
 }
@@ -193,7 +194,7 @@ func (s *session) drawPlan(c *moves.Change) error {
 			[]string{named(d.Topic, d.Partition), inDir(d.Broker, d.Dir), inDir(d.Broker, d.To), s.bytes(d.Bytes)})
 	}
 	out := s.cmd.OutOrStdout()
-	if err := s.someOf([]string{"PARTITION", "FROM", "TO", "COPIES"}, lines); err != nil || !terminal(out) {
+	if err := s.someOf([]string{"PARTITION", "FROM", "TO", "TO COPY"}, lines); err != nil || !terminal(out) {
 		return err
 	}
 	if len(lines) > 0 {
@@ -202,7 +203,7 @@ func (s *session) drawPlan(c *moves.Change) error {
 	headings := []string{"BROKER", "SIZE", "REPLICAS", "LEADERS"}
 	busy := slices.ContainsFunc(c.Before, func(l balance.Load) bool { return l.Rate > 0 })
 	if lines = nil; busy {
-		headings = append(headings, "IN")
+		headings = append(headings, "BYTES IN")
 	}
 	for i, was := range c.Before {
 		is := c.After[i]
@@ -239,13 +240,13 @@ func (s *session) move(ctx context.Context, f *moving, look *moves.Survey, c *mo
 	if c.Empty() {
 		return s.tidy(ctx) // of an earlier run, which was interrupted
 	}
-	goesOn := "the moves go on: odradek cluster moves shows them"
+	goesOn := "the reassignments continue in the background: run odradek cluster moves to follow them"
 	if f.rate > 0 {
-		goesOn += ", and takes their throttles away when they are over"
+		goesOn += " and to remove their throttles afterwards"
 	}
 	err := s.mover().Apply(ctx, look, c, f.rate)
 	if errors.Is(err, moves.ErrNoThrottle) {
-		err = fmt.Errorf("%w; --throttle off moves without", err)
+		err = fmt.Errorf("%w; use --throttle off to reassign without a throttle", err)
 	}
 	if err == nil && !f.noWait {
 		err = wait()
@@ -268,7 +269,7 @@ func (s *session) reporter() func([]moves.Progress) {
 			cause, _, _ := strings.Cut(p.WaitsFor, ", for ") // how long is no news
 			cause, _, _ = strings.Cut(cause, ": in ")
 			if p.Blocked && !blocked[cause] && !told[cause] {
-				s.say("odradek: %s waits: %s", named(p.Topic, p.Partition), p.WaitsFor)
+				s.say("odradek: the reassignment of %s is blocked: %s", named(p.Topic, p.Partition), p.WaitsFor)
 			}
 			blocked[cause] = blocked[cause] || p.Blocked
 		}

@@ -28,13 +28,16 @@ type produceFlags struct {
 func produceCommand() *cobra.Command {
 	f := &produceFlags{}
 	cmd := onCluster(&cobra.Command{
-		Use: "produce TOPIC", Aliases: []string{"producer"}, Short: "Send the lines of stdin as records",
-		Long: `Sends each line of stdin as a record, and returns when the broker has acknowledged all of them (with --acks 0: when they are sent). With -o json prints for each
-record where it is in the log. A record that is refused is told on stderr with its line, the others are sent; the exit code is then 1.`,
+		Use: "produce TOPIC", Aliases: []string{"producer"}, Short: "Write each line of stdin to a topic as a record",
+		Long: "Send each line of stdin as one record. The command exits when the broker has acknowledged all " +
+			"records, or with --acks 0 when all records are sent. With -o json, it prints the partition and offset " +
+			"of each record.\n\n" +
+			"If a record is rejected, the command prints the line number and the error to stderr, sends the " +
+			"remaining records and exits with code 1.",
 		Example: `  echo hello | odradek produce greetings --create
   printf 'de:Berlin\nfr:Paris\n' | odradek produce capitals -k :
   odradek produce logs -z zstd -H host=web-1 --rate 100 < access.log`,
-		Args: args(cobra.ExactArgs(1), "the name of a topic"), ValidArgsFunction: completeTopics(false),
+		Args: args(cobra.ExactArgs(1), "a topic name"), ValidArgsFunction: completeTopics(false),
 	}, func(ctx context.Context, s *session, args []string) error {
 		if err := f.apply(s.config); err != nil {
 			return err
@@ -43,7 +46,8 @@ record where it is in the log. A record that is refused is told on stderr with i
 			topics, err := s.admin().Topics(ctx, args[0])
 			if err != nil {
 				if clientlib.Code(err) == errcode.UnknownTopicOrPartition {
-					return fmt.Errorf("%w; odradek topic create %s makes it, and so does --create if the broker allows it", err, args[0])
+					return fmt.Errorf("%w; create it with odradek topic create %s, or use --create if the broker "+
+						"allows automatic topic creation", err, args[0])
 				}
 				return err
 			}
@@ -55,14 +59,16 @@ record where it is in the log. A record that is refused is told on stderr with i
 	})
 	topicFlag(cmd)
 	flags := cmd.Flags()
-	flags.StringVarP(&f.key, "key", "k", "", `what ends the key in a line, such as : or \t; a line without it has no key`)
-	flags.StringArrayVarP(&f.headers, "header", "H", nil, "name=value, of every record; may be given again")
-	flags.Int32VarP(&f.partition, "partition", "p", clientlib.NoPartition, "-1: by the key, or in turn")
-	flags.StringVarP(&f.codec, "compression", "z", "", strings.Join(codecs, ", "))
-	flags.Float64Var(&f.rate, "rate", 0, "records a second; 0: as fast as possible")
-	flags.StringVar(&f.acks, "acks", "", "all, 1 or 0: what to wait for (all)")
-	flags.BoolVarP(&f.null, "null", "Z", false, "an empty value, or key, is null")
-	flags.BoolVar(&f.create, "create", false, "have the broker make the topic, if it does such things")
+	flags.StringVarP(&f.key, "key", "k", "",
+		"separator between key and value, such as : or \\t; a line without the separator has no key")
+	flags.StringArrayVarP(&f.headers, "header", "H", nil, "header to add to every record, as name=value (repeatable)")
+	flags.Int32VarP(&f.partition, "partition", "p", clientlib.NoPartition,
+		"partition to write to; -1 lets the partitioner choose")
+	flags.StringVarP(&f.codec, "compression", "z", "", "compression codec: "+strings.Join(codecs, ", "))
+	flags.Float64Var(&f.rate, "rate", 0, "maximum number of records per second (default: no limit)")
+	flags.StringVar(&f.acks, "acks", "", "required acknowledgements: all, 1 or 0 (default: all)")
+	flags.BoolVarP(&f.null, "null", "Z", false, "send empty keys and values as null")
+	flags.BoolVar(&f.create, "create", false, "create a missing topic, if the broker allows automatic topic creation")
 	_ = cmd.RegisterFlagCompletionFunc("compression", cobra.FixedCompletions(codecs, cobra.ShellCompDirectiveNoFileComp))
 	return cmd
 }
@@ -87,7 +93,7 @@ func (f *produceFlags) apply(c *clientConfig) error {
 		f.parsed = append(f.parsed, clientlib.Header{Key: v.Name, Value: []byte(v.Value)})
 	}
 	if f.rate < 0 || f.partition < clientlib.NoPartition {
-		return usagef("--rate and -p want no negative number")
+		return usagef("--rate and -p must not be negative")
 	}
 	f.key = strings.NewReplacer(`\t`, "\t", `\n`, "\n", `\\`, `\`).Replace(f.key)
 	c.producer.CreateTopics = f.create

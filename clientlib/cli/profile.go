@@ -12,7 +12,8 @@ import (
 )
 
 func profileCommand() *cobra.Command {
-	return group("profile", "Name clusters, and choose one", profileAdd(), profileUse(), profileList(), profileDelete())
+	return group("profile", "Manage connection profiles for clusters", profileAdd(), profileUse(), profileList(),
+		profileDelete())
 }
 
 type profileJSON struct {
@@ -41,20 +42,23 @@ func local(cmd *cobra.Command, run func(s *session, args []string) error) *cobra
 func profileAdd() *cobra.Command {
 	var bootstrap, file string
 	cmd := local(&cobra.Command{
-		Use: "add NAME", Short: "Give a cluster a name, or a name another cluster",
-		Long: `Gives a cluster a name. The first one is used from then on: by each command that has no --bootstrap, --config or
---profile, where ODRADEK_BOOTSTRAP is not set. What a login needs stays in its client.properties, whose path is remembered.`,
+		Use: "add NAME", Short: "Create or update a connection profile",
+		Long: "Save the connection settings of a cluster under a name. The first profile becomes the current " +
+			"profile. Commands use the current profile unless you pass --bootstrap, --config or --profile, or set " +
+			"ODRADEK_BOOTSTRAP.\n\n" +
+			"A profile stores the path of the client properties file. It does not store credentials.",
 		Example: `  odradek profile add test --bootstrap 127.0.0.1:19092
   odradek profile add shop-prod --bootstrap broker-1:9092,broker-2:9092 --config client.properties`,
-		Args: args(cobra.ExactArgs(1), "a name"),
+		Args: args(cobra.ExactArgs(1), "a profile name"),
 	}, func(s *session, args []string) error {
 		name := args[0]
 		if !profileName.MatchString(name) {
-			return usagef("%q: want a name of letters, digits, dots, _ and -", name)
+			return usagef("invalid profile name %q: use letters, digits, dots, underscores and hyphens", name)
 		}
 		p := profile{Bootstrap: bootstrap}
 		if bootstrap == "" && file == "" {
-			return usagef("where is the cluster? --bootstrap HOST:PORT,…, or a client.properties that has bootstrap.servers (--config)")
+			return usagef("missing cluster address: specify --bootstrap HOST:PORT, or --config with a file that sets " +
+				"bootstrap.servers")
 		}
 		client, err := clientlib.New(clientlib.Config{Bootstrap: bootstrap})
 		if err != nil && bootstrap != "" {
@@ -79,12 +83,12 @@ func profileAdd() *cobra.Command {
 			return err
 		}
 		if list.Current != name {
-			s.say("odradek: %s is used; odradek profile use %s changes that", list.Current, name)
+			s.say("odradek: the current profile is still %s; run odradek profile use %s to switch", list.Current, name)
 		}
 		return s.showProfiles(list, name)
 	})
-	cmd.Flags().StringVar(&bootstrap, "bootstrap", "", "brokers to begin with: HOST:PORT,…")
-	cmd.Flags().StringVar(&file, "config", "", "a client.properties, as Kafka's clients take it")
+	cmd.Flags().StringVar(&bootstrap, "bootstrap", "", "comma-separated bootstrap brokers, as HOST:PORT")
+	cmd.Flags().StringVar(&file, "config", "", "client properties file in Kafka's format")
 	return cmd
 }
 
@@ -106,18 +110,19 @@ func usable(file string, names bool) (string, error) {
 		names = names && e.Key != "bootstrap.servers"
 	}
 	if names {
-		return "", usagef("%s has no bootstrap.servers: say --bootstrap HOST:PORT,…", file)
+		return "", usagef("%s does not set bootstrap.servers: specify --bootstrap HOST:PORT", file)
 	}
 	return path, nil
 }
 
 func profileUse() *cobra.Command {
 	return local(&cobra.Command{
-		Use: "use NAME", Short: "Choose the cluster of commands that name none",
-		Long: "Chooses the cluster of commands that have no --bootstrap, --config or --profile, where ODRADEK_BOOTSTRAP is not set.",
+		Use: "use NAME", Short: "Set the current connection profile",
+		Long: "Set the profile that commands use unless you pass --bootstrap, --config or --profile, or set " +
+			"ODRADEK_BOOTSTRAP.",
 		Example: `  odradek profile use shop-prod
-  odradek topic list --profile test           # another one, once`,
-		Args: args(cobra.ExactArgs(1), "a name"), ValidArgsFunction: completeProfiles,
+  odradek topic list --profile test           # use another profile for one command`,
+		Args: args(cobra.ExactArgs(1), "a profile name"), ValidArgsFunction: completeProfiles,
 	}, func(s *session, args []string) error {
 		list, err := readProfiles()
 		if err != nil {
@@ -128,7 +133,7 @@ func profileUse() *cobra.Command {
 		}
 		list.Current = args[0]
 		if os.Getenv(bootstrapVariable) != "" {
-			s.say("odradek: %s is set, and counts before it", bootstrapVariable)
+			s.say("odradek: %s is set and overrides the current profile", bootstrapVariable)
 		}
 		if err := list.write(); err != nil {
 			return err
@@ -139,8 +144,9 @@ func profileUse() *cobra.Command {
 
 func profileList() *cobra.Command {
 	return local(&cobra.Command{
-		Use: "list", Short: "List the clusters that have a name",
-		Long: "Lists the clusters that have a name: the name, its brokers, its client.properties, and which one is used.",
+		Use: "list", Short: "List connection profiles",
+		Long: "List the name, bootstrap brokers and client properties file of each profile, and mark the " +
+			"current profile.",
 		Example: `  odradek profile list
   odradek profile list -o json`,
 		Args: args(cobra.NoArgs, "no arguments"),
@@ -150,7 +156,7 @@ func profileList() *cobra.Command {
 			return err
 		}
 		if len(list.Profiles) == 0 {
-			s.say("no profiles; odradek profile add NAME --bootstrap HOST:PORT makes one")
+			s.say("no profiles; create one with odradek profile add NAME --bootstrap HOST:PORT")
 		}
 		return s.showProfiles(list, list.names()...)
 	})
@@ -158,9 +164,10 @@ func profileList() *cobra.Command {
 
 func profileDelete() *cobra.Command {
 	return local(&cobra.Command{
-		Use: "delete NAME...", Short: "Forget names of clusters",
-		Long: "Forgets names of clusters, and prints them. The clusters, and client.properties files, stay.", Example: "  odradek profile delete test",
-		Args: args(cobra.MinimumNArgs(1), "names"), ValidArgsFunction: completeProfiles,
+		Use: "delete NAME...", Short: "Delete connection profiles",
+		Long: "Delete connection profiles and print their names. The clusters and the client properties files are " +
+			"not affected.", Example: "  odradek profile delete test",
+		Args: args(cobra.MinimumNArgs(1), "one or more profile names"), ValidArgsFunction: completeProfiles,
 	}, func(s *session, args []string) error {
 		list, err := readProfiles()
 		if err != nil {
@@ -194,7 +201,7 @@ func (s *session) showProfiles(list *profiles, names ...string) error {
 		all = append(all, profileJSON{name, p.Bootstrap, p.Config, name == list.Current})
 		lines = append(lines, []string{name, p.Bootstrap, p.Config, mark})
 	}
-	return s.show(all, []string{"NAME", "BOOTSTRAP", "CONFIG", "USED"}, lines, nil)
+	return s.show(all, []string{"NAME", "BOOTSTRAP", "CONFIG", "CURRENT"}, lines, nil)
 }
 
 func completeProfiles(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
@@ -208,6 +215,6 @@ func completeProfiles(*cobra.Command, []string, string) ([]string, cobra.ShellCo
 // sayProfile tells a person whose cluster a command is about that does not name it.
 func (s *session) sayProfile(name string) {
 	if terminal(s.cmd.ErrOrStderr()) {
-		s.say("%s", fmt.Sprintf("odradek: cluster %s", name))
+		s.say("%s", fmt.Sprintf("odradek: using profile %s", name))
 	}
 }

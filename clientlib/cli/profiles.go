@@ -55,7 +55,7 @@ func readProfiles() (*profiles, error) {
 		err = json.Unmarshal([]byte(text), out)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the named clusters: %s: %w", path, err)
+		return nil, fmt.Errorf("cannot read the profiles file %s: %w", path, err)
 	}
 	if out.Profiles == nil {
 		out.Profiles = map[string]profile{}
@@ -67,7 +67,7 @@ func readProfiles() (*profiles, error) {
 func (p *profiles) write() error {
 	path, err := profilesPath()
 	if err != nil {
-		return fmt.Errorf("the named clusters need a place: %w", err)
+		return fmt.Errorf("cannot find a configuration directory for the profiles file: %w", err)
 	}
 	text, err := json.MarshalIndent(p, "", "  ")
 	if err != nil {
@@ -91,12 +91,13 @@ func (p *profiles) find(name string) (profile, error) {
 		return found, nil
 	}
 	if len(p.Profiles) == 0 {
-		return profile{}, usagef("there is no profile %s, nor another: odradek profile add %s --bootstrap HOST:PORT makes it", name, name)
+		return profile{},
+			usagef("profile %s does not exist: create it with odradek profile add %s --bootstrap HOST:PORT", name, name)
 	}
 	if near := config.Near(name, p.names()); near != "" {
-		return profile{}, usagef("there is no profile %s: did you mean %s?", name, near)
+		return profile{}, usagef("profile %s does not exist: did you mean %s?", name, near)
 	}
-	return profile{}, usagef("there is no profile %s: want one of %s", name, strings.Join(p.names(), ", "))
+	return profile{}, usagef("profile %s does not exist: expected one of %s", name, strings.Join(p.names(), ", "))
 }
 
 // named is the profile that a command line means: the one of --profile, or, where nothing else names a
@@ -104,7 +105,7 @@ func (p *profiles) find(name string) (profile, error) {
 func (f *common) named(cmd *cobra.Command, file bool) (name string, p profile, err error) {
 	given := cmd.Flags().Changed("bootstrap") || file
 	if f.profile != "" && given {
-		return "", p, usagef("--profile names a cluster, and so does --bootstrap or --config: one of them")
+		return "", p, usagef("--profile cannot be combined with --bootstrap or --config")
 	}
 	if f.profile == "" && (given || os.Getenv(bootstrapVariable) != "") {
 		return "", p, nil

@@ -12,7 +12,7 @@ import (
 )
 
 func quorumCommand() *cobra.Command {
-	return group("quorum", "Look at the metadata quorum, and change its voters", quorumStatus(), quorumAdd(),
+	return group("quorum", "Manage the KRaft controller quorum", quorumStatus(), quorumAdd(),
 		quorumRemove(), quorumReplace(), quorumUnregister())
 }
 
@@ -35,9 +35,10 @@ type quorumReplicaJSON struct {
 
 func quorumStatus() *cobra.Command {
 	return onCluster(&cobra.Command{
-		Use: "status", Short: "Show the leader of the metadata log and who follows it",
-		Long: `Shows the metadata log's replicas: the leader of the quorum, which is the active controller, the other voters, and the observers; for each where its log ends, how
-many records it lacks, and how long ago it fetched and was caught up.`,
+		Use: "status", Short: "Describe the leader, voters and observers of the controller quorum",
+		Long: "List the replicas of the metadata log: the leader (the active controller), the other voters and the " +
+			"observers. For each replica, print the log end offset, the lag in records, and the time since it last " +
+			"fetched and since it was last caught up.",
 		Example: `  odradek quorum status
   odradek quorum status -o json`,
 		Args: args(cobra.NoArgs, "no arguments"),
@@ -58,7 +59,7 @@ many records it lacks, and how long ago it fetched and was caught up.`,
 			lines = append(lines, line[:len(headings)])
 		}
 		if out := s.cmd.OutOrStdout(); terminal(out) && !s.json() {
-			fmt.Fprintf(out, "leader %d, epoch %d, committed up to %d\n\n", q.Leader, q.Epoch, q.HighWatermark)
+			fmt.Fprintf(out, "leader %d, epoch %d, high watermark %d\n\n", q.Leader, q.Epoch, q.HighWatermark)
 		}
 		return s.show(told, headings, lines, nil)
 	})

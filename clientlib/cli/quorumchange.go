@@ -56,13 +56,14 @@ type voterStep func(*voterChange, context.Context, *session, *clientlib.Quorum) 
 func quorumAdd() *cobra.Command {
 	c := new(voterChange)
 	cmd := c.command(&cobra.Command{
-		Use: "add NODE", Short: "Make a controller a voter",
-		Long: `Makes a controller a voter of a dynamic quorum. Start it first, with
-controller.quorum.bootstrap.servers: it follows as an observer, and so its directory and its address are known.
-The command waits until it has caught up, for --timeout at most.
-Of a node that is a voter already it changes nothing.`,
+		Use: "add NODE", Short: "Add a controller to the quorum as a voter",
+		Long: "Add a controller to a dynamic quorum as a voter. First start the controller with " +
+			"controller.quorum.bootstrap.servers. It joins as an observer, which gives the leader its directory ID " +
+			"and address.\n\n" +
+			"The command waits up to --timeout for the controller to catch up. If the node is already a voter, " +
+			"nothing changes.",
 		Example: `  odradek quorum add 4
-  odradek quorum add 4 --address node-4:9093      # while a node of Apache Kafka leads, which does not tell it`,
+  odradek quorum add 4 --address node-4:9093      # required if the leader runs Apache Kafka`,
 	}, (*voterChange).add)
 	c.newVoterFlags(cmd)
 	return cmd
@@ -71,24 +72,27 @@ Of a node that is a voter already it changes nothing.`,
 func quorumRemove() *cobra.Command {
 	c := new(voterChange)
 	cmd := c.command(&cobra.Command{
-		Use: "remove NODE", Short: "Make a voter an observer, so that it can go",
-		Long: `Removes a voter from a dynamic quorum, also the leader; stop its process afterwards. It is refused
-where the other voters have no majority that answers, and for the last one.
-Of a node that is no voter it changes nothing.`,
+		Use: "remove NODE", Short: "Remove a voter from the quorum",
+		Long: "Remove a voter, which may be the leader, from a dynamic quorum. The node becomes an observer, and you " +
+			"can then stop it.\n\n" +
+			"The command fails if the node is the last voter, or if no majority of the remaining voters responds. If " +
+			"the node is not a voter, nothing changes.",
 		Example: `  odradek quorum remove 2`,
 	}, (*voterChange).remove)
 	cmd.Flags().BoolVar(&c.force, "force", false,
-		"also where the others have no majority: nothing is decided until they have")
+		"remove the voter even if no majority of the remaining voters responds; metadata changes then stop until a "+
+			"majority is back")
 	return cmd
 }
 
 func quorumReplace() *cobra.Command {
 	c := new(voterChange)
 	cmd := c.command(&cobra.Command{
-		Use: "replace NODE", Short: "Take a voter's new disk in the place of its lost one",
-		Long: `For a voter of a dynamic quorum that has lost its disk, and runs again with an empty one: removes
-the old directory from the voters, and adds the new one when it has caught up. If it is interrupted, run it again.
-In a static quorum start the node with serve --replace instead.`,
+		Use: "replace NODE", Short: "Replace a voter's lost metadata directory with its new one",
+		Long: "Use this command after a voter of a dynamic quorum has lost its disk and restarted with an empty one. " +
+			"It removes the old directory ID from the voter set, and adds the new one after the node has caught up. " +
+			"If the command is interrupted, run it again.\n\n" +
+			"In a static quorum, start the node with odradek serve --replace instead.",
 		Example: `  odradek quorum replace 2`,
 	}, (*voterChange).replace)
 	c.newVoterFlags(cmd)
@@ -97,8 +101,9 @@ In a static quorum start the node with serve --replace instead.`,
 
 func (c *voterChange) newVoterFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&c.address, "address", "",
-		"HOST:PORT of its controller listener, if the leader does not know it")
-	cmd.Flags().StringVar(&c.directory, "directory", "", "its directory.id, where two processes have its number")
+		"HOST:PORT of the node's controller listener, if the leader does not report it")
+	cmd.Flags().StringVar(&c.directory, "directory", "",
+		"directory.id of the node, if several processes use the same node ID")
 }
 
 // command has a step taken, again and again while it has to wait.
@@ -107,12 +112,12 @@ func (c *voterChange) command(cmd *cobra.Command, step voterStep) *cobra.Command
 	return onCluster(cmd, func(ctx context.Context, s *session, given []string) error {
 		id, err := strconv.ParseUint(strings.TrimSpace(given[0]), 10, 31)
 		if err != nil {
-			return usagef("%q is no node.id: want a number, such as 4", given[0])
+			return usagef("invalid node.id %q: expected a number, such as 4", given[0])
 		}
 		c.id, c.done = int32(id), []voterJSON{}
 		c.address, c.directory = strings.TrimSpace(c.address), strings.TrimSpace(c.directory)
 		if _, _, err := net.SplitHostPort(c.address); err != nil && c.address != "" {
-			return usagef("--address %s: want HOST:PORT, such as node-4:9093", c.address)
+			return usagef("invalid --address %s: expected HOST:PORT, such as node-4:9093", c.address)
 		}
 		if err = c.carryOut(ctx, s, step); err != nil && len(c.done) == 0 {
 			return err
@@ -132,9 +137,9 @@ func (c *voterChange) carryOut(ctx context.Context, s *session, step voterStep) 
 	for {
 		q, err := s.admin().Quorum(ctx)
 		if err == nil && !q.Dynamic() {
-			return errors.New("the voters are static, as controller.quorum.voters names them: odradek cluster " +
-				"features upgrade kraft.version=1 lets them change. " +
-				"A static voter with an empty disk starts with serve --replace")
+			return errors.New("the quorum is static (controller.quorum.voters), so voters cannot be changed: run " +
+				"odradek cluster features upgrade kraft.version=1 to make it dynamic. To replace the disk of a " +
+				"static voter, start the node with serve --replace")
 		}
 		if err == nil {
 			err = c.watch(&q)
@@ -194,7 +199,7 @@ func (c *voterChange) watch(q *clientlib.Quorum) error {
 	}
 	silent := func(r clientlib.QuorumReplica) bool { return !c.fetches(q, r) }
 	if leaderTime(q) < c.since+silentMs && slices.ContainsFunc(q.Voters, silent) {
-		return notYet("the time is up before it is known which voters run: give a longer --timeout")
+		return notYet("timed out while checking which voters are running: retry with a longer --timeout")
 	}
 	return nil
 }
@@ -220,15 +225,16 @@ func (c *voterChange) candidate(q *clientlib.Quorum) (string, []clientlib.Contro
 	}
 	switch {
 	case len(directories) == 0:
-		return "", nil, notYet(fmt.Sprintf("node %d does not follow the leader as an observer: start it as a "+
-			"controller, with controller.quorum.bootstrap.servers and the id of this cluster; "+
-			"odradek quorum status shows who does", c.id))
+		return "", nil, notYet(fmt.Sprintf("node %d is not an observer of this quorum: start it as a controller with "+
+			"controller.quorum.bootstrap.servers and this cluster's ID; odradek quorum status lists the observers",
+			c.id))
 	case len(directories) > 1:
-		return "", nil, notYet(fmt.Sprintf("processes with the directories %s all have the number %d: stop those that "+
-			"should not, or name one with --directory", strings.Join(directories, " and "), c.id))
+		return "", nil, notYet(fmt.Sprintf("processes with the directory IDs %s all use node ID %d: stop the "+
+			"duplicates, or select one with --directory", strings.Join(directories, " and "), c.id))
 	case len(endpoints) == 0:
-		return "", nil, notYet(fmt.Sprintf("the leader does not tell where node %d is reached as a controller: "+
-			"see that its process.roles has controller; where Apache Kafka leads, give --address HOST:PORT", c.id))
+		return "", nil, notYet(fmt.Sprintf("the leader does not report a controller address for node %d: check that "+
+			"its process.roles includes controller; if the leader runs Apache Kafka, specify --address HOST:PORT",
+			c.id))
 	}
 	return directories[0], endpoints, nil
 }
@@ -236,8 +242,8 @@ func (c *voterChange) candidate(q *clientlib.Quorum) (string, []clientlib.Contro
 func (c *voterChange) add(ctx context.Context, s *session, q *clientlib.Quorum) error {
 	if v, votes := c.voter(q); votes {
 		if others := c.observers(q); len(others) > 0 && !c.fetches(q, v) {
-			return fmt.Errorf("node %d is a voter with the directory %s, and runs with %s: if the first is lost, "+
-				"odradek quorum replace %d", c.id, v.Directory, others[0], c.id)
+			return fmt.Errorf("node %d is a voter with directory ID %s but is running with %s: if the old directory "+
+				"is lost, run odradek quorum replace %d", c.id, v.Directory, others[0], c.id)
 		}
 		s.say("node %d is a voter", c.id)
 		return nil
@@ -255,7 +261,7 @@ func (c *voterChange) add(ctx context.Context, s *session, q *clientlib.Quorum) 
 func (c *voterChange) remove(ctx context.Context, s *session, q *clientlib.Quorum) error {
 	v, votes := c.voter(q)
 	if !votes {
-		s.say("node %d is no voter", c.id)
+		s.say("node %d is not a voter", c.id)
 		return nil
 	}
 	var silent []string
@@ -266,10 +272,10 @@ func (c *voterChange) remove(ctx context.Context, s *session, q *clientlib.Quoru
 	}
 	switch rest := len(q.Voters) - 1; {
 	case rest == 0:
-		return fmt.Errorf("node %d is the last voter: add another one first", c.id)
+		return fmt.Errorf("node %d is the last voter: add another voter first", c.id)
 	case rest-len(silent) <= rest/2 && !c.force:
-		return fmt.Errorf("without node %d the %d other voters have no majority that answers (silent: %s): bring "+
-			"those back, or remove them first", c.id, rest, strings.Join(silent, ", "))
+		return fmt.Errorf("cannot remove node %d: no majority of the %d remaining voters responds (not responding: "+
+			"%s); restart or remove those voters first", c.id, rest, strings.Join(silent, ", "))
 	}
 	err := s.admin().RemoveVoter(ctx, c.id, v.Directory)
 	if err == nil {
@@ -284,19 +290,19 @@ func (c *voterChange) replace(ctx context.Context, s *session, q *clientlib.Quor
 	case !votes:
 		return c.add(ctx, s, q)
 	case c.fetches(q, v) && len(c.observers(q)) == 0:
-		s.say("node %d is a voter with the directory that it has", c.id)
+		s.say("node %d is a voter with its current directory ID", c.id)
 		return nil
 	case c.fetches(q, v):
-		return notYet(fmt.Sprintf("voter %d still runs with the directory %s: stop that process, or give the "+
-			"other one another node.id", c.id, v.Directory))
+		return notYet(fmt.Sprintf("voter %d is still running with directory ID %s: stop that process, or give the "+
+			"new process a different node.id", c.id, v.Directory))
 	}
 	_, endpoints, err := c.candidate(q)
 	if err == nil {
 		c.endpoints, err = endpoints, c.remove(ctx, s, q)
 	}
 	if err == nil {
-		err = notYet(fmt.Sprintf("the old directory of node %d is removed, and the new one not added: run "+
-			"this again", c.id))
+		err = notYet(fmt.Sprintf("the old directory ID of node %d was removed, but the new one was not added yet: "+
+			"run this command again", c.id))
 	}
 	return err
 }

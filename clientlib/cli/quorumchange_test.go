@@ -35,12 +35,14 @@ func TestVotersAreWatched(t *testing.T) {
 		says   string
 		passes bool
 	}{
-		{(*voterChange).remove, 2, seen(-1, 12_600, 12_500, 10_400), "no majority that answers (silent: 3)", false},
+		{(*voterChange).remove, 2, seen(-1, 12_600, 12_500, 10_400),
+			"no majority of the 2 remaining voters responds (not responding: 3)", false},
 		{(*voterChange).remove, 1, seen(-1, 12_600), "the last voter", false},
-		{(*voterChange).replace, 3, seen(-1, 12_600, 12_500, 10_400), "does not follow the leader", true},
-		{(*voterChange).replace, 3, seen(12_500, 12_600, 12_500, 12_500), "still runs with the directory old", true},
+		{(*voterChange).replace, 3, seen(-1, 12_600, 12_500, 10_400), "is not an observer", true},
+		{(*voterChange).replace, 3, seen(12_500, 12_600, 12_500, 12_500), "is still running with directory ID old",
+			true},
 		{(*voterChange).add, 3, seen(12_500, 12_600, 12_500, 10_400), "quorum replace 3", false},
-		{(*voterChange).add, 3, seen(12_500, 12_600, 12_500), "give --address", true},
+		{(*voterChange).add, 3, seen(12_500, 12_600, 12_500), "specify --address", true},
 	} {
 		c.id = of.id
 		if err := of.step(c, t.Context(), nil, of.q); err == nil || !strings.Contains(err.Error(), of.says) || passes(err) != of.passes {

@@ -10,16 +10,17 @@ import (
 
 func quorumUnregister() *cobra.Command {
 	return onCluster(&cobra.Command{
-		Use: "unregister NODE", Short: "Forget a controller that is gone for good",
-		Long: `Has the cluster forget a controller. While it is registered, no feature is raised to a level that it
-did not know. Take it out of the voters first; one that still runs registers again.
-It needs metadata.version 33: odradek cluster features upgrade.`,
+		Use: "unregister NODE", Short: "Unregister a decommissioned controller",
+		Long: "Remove the registration of a controller. While a controller is registered, you cannot upgrade a " +
+			"feature to a level that it does not support.\n\n" +
+			"First remove the controller from the voters and stop it, because a running controller registers again. " +
+			"This command requires metadata.version 33 (see odradek cluster features upgrade).",
 		Example: `  odradek quorum unregister 2`,
 		Args:    args(cobra.ExactArgs(1), "the node.id of a controller"),
 	}, func(ctx context.Context, s *session, given []string) error {
 		id, err := strconv.ParseUint(strings.TrimSpace(given[0]), 10, 31)
 		if err != nil {
-			return usagef("%q is no node.id: want a number, such as 4", given[0])
+			return usagef("invalid node.id %q: expected a number, such as 4", given[0])
 		}
 		if err := s.admin().UnregisterController(ctx, int32(id)); err != nil {
 			return err

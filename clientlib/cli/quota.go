@@ -17,26 +17,28 @@ import (
 )
 
 func quotaCommand() *cobra.Command {
-	return also(group("quota", "Bound what users, clients and addresses may take", quotaSet(), quotaList(),
+	return also(group("quota", "Manage quotas for users, client IDs and IP addresses", quotaSet(), quotaList(),
 		quotaDelete()), "quotas")
 }
 
 // quotaFlags are the flags of the quotas, by kind.
 var quotaFlags = [quota.Kinds]struct{ name, help, want string }{
-	{"produce", "bytes a second that it may send to each broker", "bytes a second, such as 10MB"},
-	{"consume", "bytes a second that it may read from each broker", "bytes a second, such as 10MB"},
-	{"request", "percent of one processor that its requests may take on each broker", "a percentage, such as 50"},
-	{"mutations", "partitions a second that it may create or delete", "a number above 0"},
-	{"connections", "new connections a second of an address to each broker", "a whole number above 0"},
+	{"produce", "produce quota, in bytes per second per broker", "bytes per second, such as 10MB"},
+	{"consume", "fetch quota, in bytes per second per broker", "bytes per second, such as 10MB"},
+	{"request", "request quota, as a percentage of one CPU per broker", "a percentage, such as 50"},
+	{"mutations", "controller mutation quota, in partitions created or deleted per second", "a number above 0"},
+	{"connections", "connection quota of an IP address, in new connections per second per broker",
+		"a whole number above 0"},
 }
 
 var entityKinds = []string{quota.User, quota.ClientID, quota.IP}
 
 // entityFlags adds the flags that say whom quotas are for.
 func entityFlags(cmd *cobra.Command) {
-	for i, what := range []string{"user", "client id", "address"} {
-		cmd.Flags().String(entityKinds[i], "", "this "+what)
-		cmd.Flags().Bool("default-"+entityKinds[i], false, "each "+what+" that has no quota of its own")
+	for i, what := range []string{"user", "client ID", "IP address"} {
+		cmd.Flags().String(entityKinds[i], "", "select the quotas of this "+what)
+		cmd.Flags().Bool("default-"+entityKinds[i], false, "select the default quotas, which apply to each "+what+
+			" without its own quota")
 	}
 }
 
@@ -51,7 +53,7 @@ func entityOf(cmd *cobra.Command, needed bool) (clientlib.QuotaEntity, error) {
 		byDefault, _ := cmd.Flags().GetBool("default-" + kind)
 		switch name = strings.TrimSpace(name); {
 		case name != "" && byDefault:
-			return nil, usagef("--%s and --default-%[1]s: give one of them", kind)
+			return nil, usagef("--%s and --default-%[1]s cannot be combined", kind)
 		case byDefault || name == "<default>": // as it is listed
 			e[kind] = ""
 		case kind == quota.User && name != "":
@@ -61,20 +63,22 @@ func entityOf(cmd *cobra.Command, needed bool) (clientlib.QuotaEntity, error) {
 		}
 	}
 	if _, address := e[quota.IP]; address && len(e) > 1 {
-		return nil, usagef("a quota is for an address, or for a user and a client id, not for both")
+		return nil, usagef("an IP address quota cannot be combined with a user or a client ID")
 	}
 	if needed && len(e) == 0 {
-		return nil, usagef("say for whom: --user, --client-id or --ip, or --default-user and its like")
+		return nil, usagef("missing quota entity: specify --user, --client-id, --ip, --default-user, " +
+			"--default-client-id or --default-ip")
 	}
 	return e, nil
 }
 
 func quotaSet() *cobra.Command {
 	cmd := onCluster(&cobra.Command{
-		Use: "set", Short: "Set quotas; those that are not named stay",
-		Long: `Each broker counts by itself. A client above its quota is slowed down, not refused.
-For each quota the most exact entity holds: user and client id before user, user before client id, a name
-before the default.`,
+		Use: "set", Short: "Set quotas for a user, client ID or IP address",
+		Long: "Set the given quotas and leave the others unchanged. Each broker enforces quotas independently. It " +
+			"throttles a client that exceeds a quota and does not reject the requests.\n\n" +
+			"For each quota, the most specific entity applies: user and client ID together, then user, then client " +
+			"ID. A named entity takes precedence over the default.",
 		Example: `  odradek quota set --user alice --produce 10MB --consume 20MB
   odradek quota set --default-user --request 50
   odradek quota set --ip 192.0.2.7 --connections 20`,
@@ -107,7 +111,8 @@ func typedQuotas(cmd *cobra.Command, of clientlib.QuotaEntity) (map[string]float
 			continue
 		}
 		if address != (kind == quota.Connection) {
-			return nil, usagef("--%s does not fit: an address (--ip) has --connections, and nobody else has", f.Name)
+			return nil, usagef("--%s does not apply to this entity: --connections requires an IP address (--ip), and "+
+				"an IP address supports only --connections", f.Name)
 		}
 		value, err := strconv.ParseFloat(strings.Trim(strings.TrimSuffix(f.Value.String(), "/s"), ` "'%`), 64)
 		ok := err == nil && value < math.MaxInt32 && (kind != quota.Connection || value == math.Trunc(value))
@@ -117,13 +122,14 @@ func typedQuotas(cmd *cobra.Command, of clientlib.QuotaEntity) (map[string]float
 			value = float64(rate)
 		}
 		if !ok || value <= 0 {
-			return nil, usagef("--%s %q: want %s; odradek quota delete takes a quota away", f.Name, f.Value,
+			return nil, usagef("invalid --%s %q: expected %s; to remove a quota, use odradek quota delete", f.Name,
+				f.Value,
 				quotaFlags[kind].want)
 		}
 		set[quota.Keys[kind]] = value
 	}
 	if len(set) == 0 {
-		return nil, usagef("say what: --produce, --consume, --request, --mutations or --connections")
+		return nil, usagef("no quota specified: use --produce, --consume, --request, --mutations or --connections")
 	}
 	return set, nil
 }
@@ -141,7 +147,7 @@ func (s *session) quotasOf(ctx context.Context, of clientlib.QuotaEntity) (map[s
 
 func quotaDelete() *cobra.Command {
 	cmd := onCluster(&cobra.Command{
-		Use: "delete", Short: "Take quotas away: those that are named, or all of an entity",
+		Use: "delete", Short: "Delete some or all quotas of a user, client ID or IP address",
 		Example: `  odradek quota delete --user alice
   odradek quota delete --user alice --produce`,
 		Args: args(cobra.NoArgs, "no arguments"),
@@ -172,7 +178,7 @@ func quotaDelete() *cobra.Command {
 	})
 	entityFlags(cmd)
 	for _, f := range quotaFlags {
-		cmd.Flags().Bool(f.name, false, "only that of "+f.help)
+		cmd.Flags().Bool(f.name, false, "delete only the "+f.help)
 	}
 	return cmd
 }
@@ -184,7 +190,7 @@ type quotaJSON struct {
 
 func quotaList() *cobra.Command {
 	cmd := onCluster(&cobra.Command{
-		Use: "list", Short: "List quotas: all, or those that name a user, a client id or an address",
+		Use: "list", Short: "List quotas, optionally filtered by user, client ID or IP address",
 		Args: args(cobra.NoArgs, "no arguments"),
 	}, func(ctx context.Context, s *session, _ []string) error {
 		of, err := entityOf(s.cmd, false)
@@ -210,7 +216,7 @@ func quotaList() *cobra.Command {
 			}
 			list = append(list, out)
 		}
-		return s.show(list, []string{"FOR", "QUOTA", "VALUE"}, lines, err)
+		return s.show(list, []string{"ENTITY", "QUOTA", "VALUE"}, lines, err)
 	})
 	entityFlags(cmd)
 	return cmd

@@ -87,7 +87,8 @@ func (r *reading) fail(tp clientlib.TopicPartition, err error) {
 // show prints what came, and reports whether that was the last record wanted.
 func (r *reading) show(f *clientlib.Fetched) (over bool, err error) {
 	if m := f.Moved; m != nil {
-		r.s.say("odradek: %s-%d: offset %d is outside the log: going on at %d (auto.offset.reset)", m.Topic, m.Partition, m.From, m.To)
+		r.s.say("odradek: %s-%d: offset %d is out of range; resuming at offset %d (auto.offset.reset)", m.Topic,
+			m.Partition, m.From, m.To)
 	}
 	end, bounded := r.ends[clientlib.TopicPartition{Topic: f.Topic, Partition: f.Partition}]
 	for i := range f.Records {
@@ -149,7 +150,7 @@ func (r *reading) sayAtEnd(parts []clientlib.TopicPartition, position func(strin
 		}
 	}
 	r.atEnd = true
-	r.s.say("at the end, waiting for more; Ctrl-C ends")
+	r.s.say("reached the end of the log; waiting for new records (press Ctrl-C to stop)")
 }
 
 // late is the error of a partition of which nothing has come for --timeout, where the command is to end.
@@ -170,7 +171,7 @@ func (r *reading) late(waiting []clientlib.Waiting) error {
 		if e.Cause == nil && e.Code != errcode.UnknownTopicOrPartition && e.Code != errcode.UnknownTopicID {
 			e.Cause = proto.ErrTimeout
 		}
-		e.Hint = fmt.Sprintf("nothing has come from offset %d on for %v", w.Offset, w.For.Round(time.Second))
+		e.Hint = fmt.Sprintf("received no records from offset %d for %v", w.Offset, w.For.Round(time.Second))
 		return e
 	}
 	return nil

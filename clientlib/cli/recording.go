@@ -32,24 +32,29 @@ type saveFlags struct {
 func recordingCommand() *cobra.Command {
 	var f saveFlags
 	save := onCluster(&cobra.Command{
-		Use: "save", Short: "Save the recording of each node, for odradek replay",
-		Long: "Saves what the flight recorders of a cluster have, one file for each node: node-ID.odr. It asks each\n" +
-			"broker for its admin.listener, and gets the recording there. A node that is down, or is a controller\n" +
-			"alone, is named by --ring or --admin. Recordings have no records' contents and no passwords.",
+		Use: "save", Short: "Save each node's flight recording for odradek replay",
+		Long: "Save the flight recording of each node to a file named node-ID.odr. The command looks up each " +
+			"broker's admin.listener and downloads the recording from there. For a node that is down or is only a " +
+			"controller, use --ring or --admin.\n\n" +
+			"Recordings contain no record contents and no passwords.",
 		Example: `  odradek recording save --last 15m
   odradek recording save --admin 10.0.0.7:9644 --token-file token --out incident
   odradek recording save --ring /var/lib/odradek/data.recording`,
-		Args: args(cobra.NoArgs, "no argument"),
+		Args: args(cobra.NoArgs, "no arguments"),
 	}, f.run)
 	flags := save.Flags()
-	flags.DurationVar(&f.last, "last", 0, "how much, counted back from a node's newest event; 0: all")
-	flags.StringVar(&f.out, "out", ".", "the folder for the files")
-	flags.StringSliceVar(&f.admins, "admin", nil, "admin.listener of nodes, HOST:PORT,…: the cluster is not asked")
-	flags.StringArrayVar(&f.rings, "ring", nil, "the ring of a node on this machine, running or not; may be given again")
-	flags.StringVar(&f.token, "token-file", "", "a file with the token of admin.token.file")
-	flags.BoolVar(&f.tls, "admin-ssl", false, "the nodes have admin.ssl=true")
-	flags.StringVar(&f.ca, "admin-ca", "", "a PEM file with the authority of their certificates; it implies --admin-ssl")
-	return group("recording", "Save what the flight recorders have", save)
+	flags.DurationVar(&f.last, "last", 0,
+		"save only this much time before each node's newest event (default: everything)")
+	flags.StringVar(&f.out, "out", ".", "output directory")
+	flags.StringSliceVar(&f.admins, "admin", nil,
+		"comma-separated admin.listener addresses to download from, instead of discovering the brokers")
+	flags.StringArrayVar(&f.rings, "ring", nil,
+		"recording directory of a local node, which may be running or stopped (repeatable)")
+	flags.StringVar(&f.token, "token-file", "", "file that contains the admin token (see admin.token.file)")
+	flags.BoolVar(&f.tls, "admin-ssl", false, "connect with TLS, for nodes that have admin.ssl=true")
+	flags.StringVar(&f.ca, "admin-ca", "",
+		"PEM file with the CA certificate of the admin listeners; implies --admin-ssl")
+	return group("recording", "Save flight recordings of nodes", save)
 }
 
 // source is where the recording of a node comes from.
@@ -67,7 +72,7 @@ type savedJSON struct {
 
 func (f *saveFlags) run(ctx context.Context, s *session, _ []string) error {
 	if f.last < 0 {
-		return usagef("--last %s: want a length of time, such as 15m", f.last)
+		return usagef("invalid --last %s: expected a positive duration, such as 15m", f.last)
 	}
 	sources, err := f.sources(ctx, s)
 	if err == nil {
@@ -92,7 +97,7 @@ func (f *saveFlags) run(ctx context.Context, s *session, _ []string) error {
 		err = s.table([]string{"NODE", "FILE", "SIZE", "FROM"}, lines)
 	}
 	if err == nil && len(saved) < len(sources) {
-		return fmt.Errorf("%d of %d recordings are not saved", len(sources)-len(saved), len(sources))
+		return fmt.Errorf("could not save %d of %d recordings", len(sources)-len(saved), len(sources))
 	}
 	return err
 }
@@ -109,7 +114,7 @@ func (f *saveFlags) sources(ctx context.Context, s *session) (sources []source, 
 	}
 	for _, address := range f.admins {
 		if _, _, err := net.SplitHostPort(address); err != nil {
-			return nil, usagef("--admin %s: want HOST:PORT, such as 10.0.0.7:9644", address)
+			return nil, usagef("invalid --admin %s: expected HOST:PORT, such as 10.0.0.7:9644", address)
 		}
 		sources = append(sources, source{address, func(ctx context.Context, to io.Writer) error {
 			return get(ctx, address, to)
@@ -122,7 +127,8 @@ func (f *saveFlags) sources(ctx context.Context, s *session) (sources []source, 
 	for _, b := range brokers {
 		sources = append(sources, source{fmt.Sprint("node ", b.ID), func(ctx context.Context, to io.Writer) error {
 			if b.Fenced {
-				return errors.New("it is down: on its machine, odradek recording save --ring DIRECTORY.recording")
+				return errors.New("the node is down: on its host, run odradek recording save --ring " +
+					"DIRECTORY.recording")
 			}
 			address, err := adminOf(ctx, s, b.ID, b.Address)
 			if err != nil {
@@ -141,17 +147,19 @@ func adminOf(ctx context.Context, s *session, id int32, address string) (string,
 		return "", err
 	}
 	if len(configs) == 0 || configs[0].Value == nil || *configs[0].Value == "" {
-		return "", errors.New("it has no admin.listener: on its machine, odradek recording save --ring DIRECTORY.recording")
+		return "", errors.New("the node has no admin.listener: on its host, run odradek recording save --ring " +
+			"DIRECTORY.recording")
 	}
 	reached, _, _ := net.SplitHostPort(address)
 	host, port, err := net.SplitHostPort(*configs[0].Value)
 	switch {
 	case err != nil:
-		return "", fmt.Errorf("its admin.listener: %w", err)
+		return "", fmt.Errorf("cannot parse the node's admin.listener: %w", err)
 	case host == "" || net.ParseIP(host).IsUnspecified():
 		host = reached
 	case weborigin.Loopback(host) && !weborigin.Loopback(reached):
-		return "", fmt.Errorf("its admin.listener is %s: save it on its machine, with --admin %[1]s", *configs[0].Value)
+		return "", fmt.Errorf("the node's admin.listener is the loopback address %s: on its host, run odradek "+
+			"recording save --admin %[1]s", *configs[0].Value)
 	}
 	return net.JoinHostPort(host, port), nil
 }
@@ -171,7 +179,7 @@ func (f *saveFlags) getter() (func(ctx context.Context, address string, to io.Wr
 		pem, err := os.ReadFile(f.ca)
 		transport.TLSClientConfig = &tls.Config{RootCAs: x509.NewCertPool()}
 		if err != nil || !transport.TLSClientConfig.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, usagef("--admin-ca %s: want a readable file with a certificate in PEM", f.ca)
+			return nil, usagef("invalid --admin-ca %s: expected a readable file with a PEM certificate", f.ca)
 		}
 	}
 	if f.token != "" {
@@ -199,7 +207,7 @@ func (f *saveFlags) getter() (func(ctx context.Context, address string, to io.Wr
 		defer resp.Body.Close()
 		if resp.StatusCode != http.StatusOK {
 			said, _ := io.ReadAll(io.LimitReader(resp.Body, 200))
-			return fmt.Errorf("%s answers %s: %q", address, resp.Status, strings.TrimSpace(string(said)))
+			return fmt.Errorf("%s returned %s: %q", address, resp.Status, strings.TrimSpace(string(said)))
 		}
 		_, err = io.Copy(to, io.LimitReader(resp.Body, archive.FileMost))
 		return err
@@ -225,7 +233,7 @@ func (f *saveFlags) save(ctx context.Context, from source) (saved savedJSON, err
 	saved.Node, saved.From = int32(pieces[len(pieces)-1].Head.Node), time.UnixMilli(int64(pieces[0].Head.Began.Wall))
 	saved.File = filepath.Join(f.out, fmt.Sprintf("node-%d.odr", saved.Node))
 	if _, err := os.Lstat(saved.File); err == nil {
-		return saved, fmt.Errorf("%s is there already: choose another folder with --out", saved.File)
+		return saved, fmt.Errorf("%s already exists: choose another directory with --out", saved.File)
 	}
 	return saved, os.Rename(aside.Name(), saved.File)
 }

@@ -55,23 +55,26 @@ func (r *rehearsing) flags(cmd *cobra.Command) {
 	if r.by == nil {
 		return
 	}
-	cmd.Long += "\n--rehearse changes nothing: the simulator makes worlds with this cluster's nodes, levels, " +
-		"topics and settings, restarts them one by one under faults, and raises the levels there. If a seed fails " +
-		"the exit code is that of odradek sim, and rehearsal.json has what runs it again."
-	cmd.Example += "\n  odradek cluster features upgrade --rehearse                      # in the simulator"
-	cmd.Flags().BoolVar(&r.on, "rehearse", false, "do it in simulated worlds that are like the cluster, and only there")
-	cmd.Flags().StringVar(&r.seeds, "seeds", "0-99", "with --rehearse: the seeds of the worlds, as A-B")
-	cmd.Flags().StringVar(&r.save, "save", "", "with --rehearse: write what the cluster is like to this file, "+
-		"for odradek sim --rehearsal")
+	cmd.Long += "\n\n--rehearse does not change the cluster. It runs simulations with this cluster's nodes, feature " +
+		"levels, topics and settings. Each simulation performs a rolling restart under faults and then upgrades the " +
+		"features. If a seed fails, the command exits with the same code as odradek sim and writes rehearsal.json, " +
+		"with which you can reproduce the failure."
+	cmd.Example += "\n  odradek cluster features upgrade --rehearse          # test the upgrade in the simulator"
+	cmd.Flags().BoolVar(&r.on, "rehearse", false,
+		"test the upgrade in simulations of this cluster, without changing the cluster")
+	cmd.Flags().StringVar(&r.seeds, "seeds", "0-99", "with --rehearse, the range of simulation seeds, as A-B")
+	cmd.Flags().StringVar(&r.save, "save", "",
+		"with --rehearse, save the cluster description to this file for odradek sim --rehearsal")
 }
 
 // check refuses flags that do not go together. Who forgets --rehearse must not raise anything.
 func (r *rehearsing) check(cmd *cobra.Command, dry bool) error {
 	switch {
 	case r.on && dry:
-		return usagef("--dry-run asks the cluster, --rehearse the simulator: give one of them")
+		return usagef("--dry-run and --rehearse cannot be combined: --dry-run validates against the cluster, and " +
+			"--rehearse runs the simulator")
 	case !r.on && (cmd.Flags().Changed("seeds") || cmd.Flags().Changed("save")):
-		return usagef("--seeds and --save go with --rehearse; nothing was raised")
+		return usagef("--seeds and --save require --rehearse; no feature was upgraded")
 	}
 	return nil
 }
@@ -84,7 +87,8 @@ func (r *rehearsing) run(ctx context.Context, s *session, levels map[string]int1
 	if writing := s.show(told, raisedHeadings, raisedLines(told.Levels), nil); writing != nil {
 		return writing
 	}
-	s.say("%d seeds, %d failed; levels were raised in %d, a node went back in %d", told.Seeds, len(told.Failed),
+	s.say("%d seeds, %d failed; features were upgraded in %d runs, and a node was rolled back in %d", told.Seeds,
+		len(told.Failed),
 		told.Raised, told.WentBack)
 	return err
 }

@@ -16,38 +16,45 @@ import (
 type securityKey struct{ name, rdkafka, doc string }
 
 var securityKeys = []securityKey{
-	{"sasl.jaas.config", "", `a login module of Kafka's with username="…" password="…"`},
-	{"https.ca.location", "", "file with the certificates to trust at the identity provider; nothing: the system's"},
-	{"sasl.login.callback.handler.class", "", "not needed; only Kafka's own is taken"},
-	{"sasl.login.read.timeout.ms", "", "how long the identity provider may take to answer"},
-	{"sasl.login.retry.backoff.max.ms", "", "longest pause after it has given no token"},
-	{"sasl.login.retry.backoff.ms", "", "the first one"},
-	{"sasl.oauthbearer.client.credentials.client.id", "sasl.oauthbearer.client.id", "who asks it for tokens"},
+	{"sasl.jaas.config", "", `JAAS configuration: a Kafka login module with username="…" password="…"`},
+	{"https.ca.location", "",
+		"file with the CA certificates of the identity provider (default: the system trust store)"},
+	{"sasl.login.callback.handler.class", "", "optional; only Kafka's built-in handler class is accepted"},
+	{"sasl.login.read.timeout.ms", "", "maximum time to wait for a response from the identity provider"},
+	{"sasl.login.retry.backoff.max.ms", "", "maximum delay between retries of a token request"},
+	{"sasl.login.retry.backoff.ms", "", "initial delay between retries of a token request"},
+	{"sasl.oauthbearer.client.credentials.client.id", "sasl.oauthbearer.client.id",
+		"OAuth client ID for token requests"},
 	{"sasl.oauthbearer.client.credentials.client.secret", "sasl.oauthbearer.client.secret",
-		"its secret; better in a file, as sasl.password"},
-	{"sasl.oauthbearer.jwt.retriever.class", "", "not needed; only those of client credentials and files are taken"},
-	{"sasl.oauthbearer.method", "", "not needed: librdkafka's oidc"},
-	{"sasl.oauthbearer.scope", "", "that is asked for"},
-	{"sasl.oauthbearer.token.endpoint.url", "", "where tokens are got; file:/PATH: a file that holds one"},
-	{"sasl.mechanism", "sasl.mechanisms", strings.Join(security.Mechanisms, ", ")},
-	{"sasl.password", "", "of sasl.username; better in a file (--config, --password-file): others see a command line"},
-	{"sasl.username", "", "who logs in"},
-	{"security.protocol", "", "PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL"},
-	{"ssl.cipher.suites", "", "of TLS 1.2"},
-	{"ssl.enabled.protocols", "", "TLSv1.2,TLSv1.3"},
-	{"ssl.endpoint.identification.algorithm", "", "https, or empty: the certificate may be for another name"},
-	{"ssl.key.password", "", "of the key in ssl.keystore.location"},
-	{"ssl.keystore.certificate.chain", "ssl.certificate.pem", "the client's certificate, in PEM"},
-	{"ssl.keystore.key", "ssl.key.pem", "its key, in PEM"},
-	{"ssl.keystore.location", "", "file with the client's certificate and key: PEM or PKCS #12"},
-	{"ssl.keystore.password", "", "of that file"},
-	{"ssl.keystore.type", "", "not needed: the file says what it is"},
-	{"ssl.truststore.certificates", "ssl.ca.pem", "certificates to trust, in PEM"},
-	{"ssl.truststore.location", "ssl.ca.location", "file with the certificates to trust: PEM or PKCS #12; nothing: the system's"},
-	{"ssl.truststore.password", "", "of that file"},
-	{"ssl.truststore.type", "", "not needed, likewise"},
-	{"ssl.certificate.location", "", "file with the client's certificate alone, as librdkafka has it"},
-	{"ssl.key.location", "", "file with its key alone"},
+		"OAuth client secret; set it in a file (--config) to keep it off the command line"},
+	{"sasl.oauthbearer.jwt.retriever.class", "",
+		"optional; only Kafka's client credentials and file retriever classes are accepted"},
+	{"sasl.oauthbearer.method", "", "optional; accepts librdkafka's value oidc"},
+	{"sasl.oauthbearer.scope", "", "OAuth scope to request"},
+	{"sasl.oauthbearer.token.endpoint.url", "",
+		"URL of the OAuth token endpoint, or file:/PATH for a file that contains a token"},
+	{"sasl.mechanism", "sasl.mechanisms", "SASL mechanism: " + strings.Join(security.Mechanisms, ", ")},
+	{"sasl.password", "",
+		"SASL password; prefer --config or --password-file, because other users can see command lines"},
+	{"sasl.username", "", "SASL user name"},
+	{"security.protocol", "", "protocol for broker connections: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL"},
+	{"ssl.cipher.suites", "", "cipher suites to allow with TLS 1.2"},
+	{"ssl.enabled.protocols", "", "TLS versions to allow: TLSv1.2,TLSv1.3"},
+	{"ssl.endpoint.identification.algorithm", "",
+		"https verifies the broker's host name; an empty value disables the check"},
+	{"ssl.key.password", "", "password of the private key in ssl.keystore.location"},
+	{"ssl.keystore.certificate.chain", "ssl.certificate.pem", "client certificate chain, as PEM text"},
+	{"ssl.keystore.key", "ssl.key.pem", "client private key, as PEM text"},
+	{"ssl.keystore.location", "", "file with the client certificate and private key, in PEM or PKCS #12 format"},
+	{"ssl.keystore.password", "", "password of the file in ssl.keystore.location"},
+	{"ssl.keystore.type", "", "optional; the format is detected from the file"},
+	{"ssl.truststore.certificates", "ssl.ca.pem", "trusted CA certificates, as PEM text"},
+	{"ssl.truststore.location", "ssl.ca.location",
+		"file with the trusted CA certificates, in PEM or PKCS #12 format (default: the system trust store)"},
+	{"ssl.truststore.password", "", "password of the file in ssl.truststore.location"},
+	{"ssl.truststore.type", "", "optional; the format is detected from the file"},
+	{"ssl.certificate.location", "", "file with only the client certificate, as in librdkafka"},
+	{"ssl.key.location", "", "file with only the client private key, as in librdkafka"},
 }
 
 func securitySettings() []setting {
@@ -56,7 +63,7 @@ func securitySettings() []setting {
 		set := func(c *clientConfig, value string) error { c.security[k.name] = value; return nil }
 		out = append(out, setting{k.name, k.doc, set})
 		if k.rdkafka != "" {
-			out = append(out, setting{k.rdkafka, "librdkafka's name of " + k.name, set})
+			out = append(out, setting{k.rdkafka, "librdkafka alias for " + k.name, set})
 		}
 	}
 	return out
@@ -94,7 +101,8 @@ func (c *clientConfig) secure() error {
 	if name, given := get("security.protocol"); given {
 		var ok bool
 		if protocol, ok = config.ParseProtocol(name); !ok {
-			return fmt.Errorf("-X security.protocol=%s: want PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL", name)
+			return fmt.Errorf("invalid client property security.protocol=%s: expected PLAINTEXT, SSL, SASL_PLAINTEXT "+
+				"or SASL_SSL", name)
 		}
 	}
 	if protocol.SASL() {
@@ -105,7 +113,8 @@ func (c *clientConfig) secure() error {
 	if !protocol.TLS() {
 		for _, k := range securityKeys { // who says PLAINTEXT himself may keep the others
 			if _, given := get(k.name); given && c.security["security.protocol"] == "" {
-				return fmt.Errorf("-X %s wants -X security.protocol=%s", k.name, map[bool]string{true: "SASL_SSL", false: "SSL"}[strings.HasPrefix(k.name, "sasl.")])
+				return fmt.Errorf("client property %s requires security.protocol=%s", k.name,
+					map[bool]string{true: "SASL_SSL", false: "SSL"}[strings.HasPrefix(k.name, "sasl.")])
 			}
 		}
 		return nil
@@ -132,7 +141,7 @@ func (c *clientConfig) separateFiles() error {
 		if path := c.security[file]; path != "" {
 			text, err := readText(path, settingsMax)
 			if err != nil {
-				return fmt.Errorf("-X %s: %w", file, err)
+				return fmt.Errorf("client property %s: %w", file, err)
 			}
 			c.security[key] = text
 		}
@@ -143,11 +152,12 @@ func (c *clientConfig) separateFiles() error {
 // readLogin reads as whom the client logs in.
 func (c *clientConfig) readLogin(get security.Lookup) error {
 	if _, ok := get("sasl.mechanism"); !ok {
-		return fmt.Errorf("-X sasl.mechanism is missing: want one of %s", strings.Join(security.Mechanisms, ", "))
+		return fmt.Errorf("client property sasl.mechanism is missing: set it to one of %s",
+			strings.Join(security.Mechanisms, ", "))
 	}
 	login, err := security.ReadCredentials(get)
 	if err != nil {
-		return fmt.Errorf("-X %w", err)
+		return fmt.Errorf("client property %w", err)
 	}
 	if login.Missing() || c.passwordFile { // which is typed, and what a file of settings says may be old
 		password, err := c.askPassword(login.User)

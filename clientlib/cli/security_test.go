@@ -52,8 +52,11 @@ func TestCommandsLogIn(t *testing.T) {
 		{"user list --config " + admin, 0, "alice\tSCRAM-SHA-256\t8192\nalice\tSCRAM-SHA-512\t8192\n"},
 		{"topic create t --config " + a.Write("alice.properties", []byte(common+"sasl.mechanism=SCRAM-SHA-256\nsasl.username=alice\n")) + " --password-file DIR/password", 0, "t\t1"},
 		{"topic list -X security.protocol=sasl_ssl -X ssl.ca.location=DIR/ca.pem -X sasl.mechanisms=SCRAM-SHA-512 -X sasl.username=alice -X sasl.password=alice's", 0, "t\t1"},
-		{"topic list -X security.protocol=sasl_ssl -X ssl.ca.location=DIR/ca.pem -X sasl.mechanisms=SCRAM-SHA-512 -X sasl.username=alice -X sasl.password=bob's", exitAuth, "name or password is wrong (SCRAM-SHA-512 at "},
-		{"consume t -X security.protocol=sasl_ssl -X ssl.ca.location=DIR/ca.pem -X sasl.mechanisms=PLAIN -X sasl.username=alice -X sasl.password=bob's", exitAuth, "name or password is wrong (127.0.0.1:"},
+		{"topic list -X security.protocol=sasl_ssl -X ssl.ca.location=DIR/ca.pem -X sasl.mechanisms=SCRAM-SHA-512 -X " +
+			"sasl.username=alice -X sasl.password=bob's", exitAuth,
+			"incorrect user name or password (SCRAM-SHA-512 at "},
+		{"consume t -X security.protocol=sasl_ssl -X ssl.ca.location=DIR/ca.pem -X sasl.mechanisms=PLAIN -X " +
+			"sasl.username=alice -X sasl.password=bob's", exitAuth, "incorrect user name or password (127.0.0.1:"},
 		{"topic list -X security.protocol=sasl_ssl -X sasl.mechanism=GSSAPI -X sasl.username=alice", exitUsage, "none of PLAIN"},
 		{"user delete alice --config " + admin, 0, ""},
 		{"user delete alice --config " + admin, exitNotFound, "does not exist"},

@@ -85,7 +85,7 @@ func (s *session) produce(ctx context.Context, f *produceFlags, topic string) er
 func (s *session) sendLines(ctx context.Context, f *produceFlags, topic string, p *clientlib.Producer, t *tally) error {
 	out := json.NewEncoder(s.cmd.OutOrStdout())
 	if file, ok := s.cmd.InOrStdin().(*os.File); ok && cwriter.IsTerminal(int(file.Fd())) {
-		s.say("one record a line; Ctrl-D ends")
+		s.say("enter one record per line; press Ctrl-D to finish")
 	}
 	lines := newLines(s.cmd.InOrStdin(), s.config.producer.MaxRequestSize)
 	began := time.Now()
@@ -109,7 +109,7 @@ func (s *session) sendLines(ctx context.Context, f *produceFlags, topic string, 
 			})
 		}
 		if ctx.Err() != nil {
-			s.say("line %d and what follows is not sent", n)
+			s.say("interrupted: line %d and the following lines were not sent", n)
 			return nil
 		}
 		if t.given++; err != nil {
@@ -134,11 +134,11 @@ func (s *session) finish(ctx context.Context, p *clientlib.Producer, t *tally, t
 	t.over = true
 	s.say("%s sent to %s", count(t.sent, "record"), topic)
 	if unknown := t.given - t.sent - t.failed; flushing != nil && unknown > 0 {
-		s.say("%s not acknowledged: the broker may have them all the same", count(unknown, "record"))
+		s.say("%s not acknowledged: the broker may or may not have stored them", count(unknown, "record"))
 	}
 	switch {
 	case t.failed > 0:
-		return fmt.Errorf("not sent: %s; the last: %w", count(t.failed, "record"), t.last)
+		return fmt.Errorf("failed to send %s; last error: %w", count(t.failed, "record"), t.last)
 	case ctx.Err() != nil:
 		return ctx.Err()
 	}

@@ -86,7 +86,7 @@ func choice[V any](field func(c *clientConfig) *V, names []string, values []V) f
 	return func(c *clientConfig, value string) error {
 		i := slices.IndexFunc(names, func(name string) bool { return strings.EqualFold(name, strings.TrimSpace(value)) })
 		if i < 0 {
-			return fmt.Errorf("want one of %s", strings.Join(names, ", "))
+			return fmt.Errorf("expected one of %s", strings.Join(names, ", "))
 		}
 		*field(c) = values[i]
 		return nil
@@ -100,46 +100,87 @@ func text(field func(c *clientConfig) *string) func(c *clientConfig, value strin
 var codecs = []string{"none", "gzip", "snappy", "lz4", "zstd"}
 
 var settings = sorted([]setting{
-	{"acks", "all, 1 or 0: what a producer waits for", choice(func(c *clientConfig) *proto.Acks { return &c.producer.Acks }, []string{"all", "-1", "1", "0"}, []proto.Acks{proto.AcksAll, proto.AcksAll, proto.AcksLeader, proto.AcksNone})},
-	{"auto.commit.interval.ms", "after which a group's offsets are committed", millis(func(c *clientConfig) *int64 { return &c.group.AutoCommit })},
-	{"auto.offset.reset", "earliest, latest or none", choice(func(c *clientConfig) *proto.Reset { return &c.consumer.Reset }, []string{"earliest", "latest", "none"}, []proto.Reset{proto.ResetEarliest, proto.ResetLatest, proto.ResetNone})},
-	{"batch.size", "bytes of a batch, uncompressed", whole(func(c *clientConfig) *int { return &c.producer.BatchSize })},
-	{"buffer.memory", "bytes of records that wait to be sent", whole(func(c *clientConfig) *int64 { return &c.producer.BufferMemory })},
-	{"client.id", "as brokers log it", text(func(c *clientConfig) *string { return &c.client.ClientID })},
-	{"client.rack", "to read from the replica nearby", text(func(c *clientConfig) *string { return &c.consumer.Rack })},
-	{"compression.type", strings.Join(codecs, ", "), choice(func(c *clientConfig) *record.CodecID { return &c.producer.Compression }, codecs, []record.CodecID{0, 1, 2, 3, 4})},
-	{"connections.max.idle.ms", "after which a connection is closed", millis(func(c *clientConfig) *int64 { return &c.client.Proto.ConnectionIdle })},
-	{"default.api.timeout.ms", "for a request with all its tries, as --timeout", millis(func(c *clientConfig) *int64 { return (*int64)(&c.client.Timeout) })},
-	{"delivery.timeout.ms", "after which a record is given up", millis(func(c *clientConfig) *int64 { return &c.producer.DeliveryTimeout })},
-	{"enable.idempotence", "true or false", choice(func(c *clientConfig) *bool { return &c.producer.NotIdempotent }, []string{"true", "false"}, []bool{false, true})},
-	{"fetch.max.bytes", "of one answer", whole(func(c *clientConfig) *int32 { return &c.consumer.MaxBytes })},
-	{"fetch.max.wait.ms", "how long a broker may wait for fetch.min.bytes", millis(func(c *clientConfig) *int64 { return &c.consumer.MaxWait })},
-	{"fetch.min.bytes", "that a broker waits for", whole(func(c *clientConfig) *int32 { return &c.consumer.MinBytes })},
-	{"group.instance.id", "of a static member of a group", text(func(c *clientConfig) *string { return &c.group.InstanceID })},
-	{"group.protocol", "classic, or consumer: a group's coordinator assigns", choice(func(c *clientConfig) *bool { return &c.group.NextGen }, []string{"classic", "consumer"}, []bool{false, true})},
-	{"group.remote.assignor", "uniform or range, with group.protocol=consumer", text(func(c *clientConfig) *string { return &c.group.ServerAssignor })},
-	{"heartbeat.interval.ms", "between signs of life to a group's coordinator", millis(func(c *clientConfig) *int64 { return &c.group.HeartbeatInterval })},
-	{"isolation.level", "read_uncommitted or read_committed", choice(func(c *clientConfig) *bool { return &c.consumer.ReadCommitted }, []string{"read_uncommitted", "read_committed"}, []bool{false, true})},
-	{"linger.ms", "how long a batch waits for more", func(c *clientConfig, value string) error {
-		err := millis(func(c *clientConfig) *int64 { return &c.producer.Linger })(c, value)
-		if c.producer.Linger == 1 {
-			c.producer.Linger = -1 // none
-		}
-		return err
-	}},
-	{"max.in.flight.requests.per.connection", "", whole(func(c *clientConfig) *int { return &c.producer.InFlight })},
-	{"max.partition.fetch.bytes", "of one partition in an answer", whole(func(c *clientConfig) *int32 { return &c.consumer.PartitionMaxBytes })},
-	{"max.poll.interval.ms", "how long a group waits for a member that is at work", millis(func(c *clientConfig) *int64 { return &c.group.MaxPollInterval })},
-	{"max.request.size", "bytes of a request, and so of a record", whole(func(c *clientConfig) *int { return &c.producer.MaxRequestSize })},
-	{"metadata.max.age.ms", "after which leaders are asked for again", millis(func(c *clientConfig) *int64 { return &c.client.Proto.MetadataMaxAge })},
-	{"partitioner.class", "round-robin or sticky, of records without a key", choice(func(c *clientConfig) *proto.Partitioner { return &c.producer.Partitioner }, []string{"round-robin", "sticky"}, []proto.Partitioner{proto.RoundRobin, proto.Sticky})},
-	{"reconnect.backoff.max.ms", "", millis(func(c *clientConfig) *int64 { return &c.client.Proto.ReconnectBackoffMax })},
-	{"reconnect.backoff.ms", "", millis(func(c *clientConfig) *int64 { return &c.client.Proto.ReconnectBackoff })},
-	{"request.timeout.ms", "how long a broker may take to answer", millis(func(c *clientConfig) *int64 { return &c.client.Proto.RequestTimeout })},
-	{"retry.backoff.max.ms", "", millis(func(c *clientConfig) *int64 { return &c.client.Proto.RetryBackoffMax })},
-	{"retry.backoff.ms", "", millis(func(c *clientConfig) *int64 { return &c.client.Proto.RetryBackoff })},
-	{"session.timeout.ms", "after which a silent member is out of its group", millis(func(c *clientConfig) *int64 { return &c.group.SessionTimeout })},
-	{"socket.connection.setup.timeout.ms", "", millis(func(c *clientConfig) *int64 { return &c.client.Proto.ConnectTimeout })},
+	{"acks", "acknowledgements that the producer waits for: all, 1 or 0",
+		choice(func(c *clientConfig) *proto.Acks { return &c.producer.Acks }, []string{"all", "-1", "1", "0"},
+			[]proto.Acks{proto.AcksAll, proto.AcksAll, proto.AcksLeader, proto.AcksNone})},
+	{"auto.commit.interval.ms", "interval between automatic offset commits",
+		millis(func(c *clientConfig) *int64 { return &c.group.AutoCommit })},
+	{"auto.offset.reset", "where to start if the offset is missing or out of range: earliest, latest or none",
+		choice(func(c *clientConfig) *proto.Reset { return &c.consumer.Reset }, []string{"earliest", "latest", "none"},
+			[]proto.Reset{proto.ResetEarliest, proto.ResetLatest, proto.ResetNone})},
+	{"batch.size", "maximum uncompressed size of a batch, in bytes",
+		whole(func(c *clientConfig) *int { return &c.producer.BatchSize })},
+	{"buffer.memory", "maximum size of the records waiting to be sent, in bytes",
+		whole(func(c *clientConfig) *int64 { return &c.producer.BufferMemory })},
+	{"client.id", "client ID that the brokers use in logs and quotas",
+		text(func(c *clientConfig) *string { return &c.client.ClientID })},
+	{"client.rack", "rack of the client, for fetching from the nearest replica",
+		text(func(c *clientConfig) *string { return &c.consumer.Rack })},
+	{"compression.type", "compression codec: " + strings.Join(codecs, ", "),
+		choice(func(c *clientConfig) *record.CodecID { return &c.producer.Compression }, codecs,
+			[]record.CodecID{0, 1, 2, 3, 4})},
+	{"connections.max.idle.ms", "time after which an idle connection is closed",
+		millis(func(c *clientConfig) *int64 { return &c.client.Proto.ConnectionIdle })},
+	{"default.api.timeout.ms", "time limit for a request, including retries; same as --timeout",
+		millis(func(c *clientConfig) *int64 { return (*int64)(&c.client.Timeout) })},
+	{"delivery.timeout.ms", "time limit for delivering a record, including retries",
+		millis(func(c *clientConfig) *int64 { return &c.producer.DeliveryTimeout })},
+	{"enable.idempotence", "whether the producer is idempotent: true or false",
+		choice(func(c *clientConfig) *bool { return &c.producer.NotIdempotent }, []string{"true", "false"},
+			[]bool{false, true})},
+	{"fetch.max.bytes", "maximum size of a fetch response, in bytes",
+		whole(func(c *clientConfig) *int32 { return &c.consumer.MaxBytes })},
+	{"fetch.max.wait.ms", "maximum time that a broker waits for fetch.min.bytes",
+		millis(func(c *clientConfig) *int64 { return &c.consumer.MaxWait })},
+	{"fetch.min.bytes", "minimum size of a fetch response, in bytes",
+		whole(func(c *clientConfig) *int32 { return &c.consumer.MinBytes })},
+	{"group.instance.id", "instance ID for static group membership",
+		text(func(c *clientConfig) *string { return &c.group.InstanceID })},
+	{"group.protocol", "group protocol: classic, or consumer for server-side assignment",
+		choice(func(c *clientConfig) *bool { return &c.group.NextGen }, []string{"classic", "consumer"},
+			[]bool{false, true})},
+	{"group.remote.assignor", "server-side assignor for group.protocol=consumer: uniform or range",
+		text(func(c *clientConfig) *string { return &c.group.ServerAssignor })},
+	{"heartbeat.interval.ms", "interval between heartbeats to the group coordinator",
+		millis(func(c *clientConfig) *int64 { return &c.group.HeartbeatInterval })},
+	{"isolation.level", "visibility of transactional records: read_uncommitted or read_committed",
+		choice(func(c *clientConfig) *bool { return &c.consumer.ReadCommitted },
+			[]string{"read_uncommitted", "read_committed"}, []bool{false, true})},
+	{"linger.ms", "time that the producer waits for more records before it sends a batch",
+		func(c *clientConfig, value string) error {
+			err := millis(func(c *clientConfig) *int64 { return &c.producer.Linger })(c, value)
+			if c.producer.Linger == 1 {
+				c.producer.Linger = -1 // none
+			}
+			return err
+		}},
+	{"max.in.flight.requests.per.connection", "maximum number of unacknowledged produce requests per connection",
+		whole(func(c *clientConfig) *int { return &c.producer.InFlight })},
+	{"max.partition.fetch.bytes", "maximum size of one partition's data in a fetch response, in bytes",
+		whole(func(c *clientConfig) *int32 { return &c.consumer.PartitionMaxBytes })},
+	{"max.poll.interval.ms", "maximum time between polls before the member leaves the group",
+		millis(func(c *clientConfig) *int64 { return &c.group.MaxPollInterval })},
+	{"max.request.size", "maximum size of a produce request, and therefore of a record, in bytes",
+		whole(func(c *clientConfig) *int { return &c.producer.MaxRequestSize })},
+	{"metadata.max.age.ms", "interval between metadata refreshes",
+		millis(func(c *clientConfig) *int64 { return &c.client.Proto.MetadataMaxAge })},
+	{"partitioner.class", "partitioner for records without a key: round-robin or sticky",
+		choice(func(c *clientConfig) *proto.Partitioner { return &c.producer.Partitioner },
+			[]string{"round-robin", "sticky"}, []proto.Partitioner{proto.RoundRobin, proto.Sticky})},
+	{"reconnect.backoff.max.ms", "maximum delay between attempts to reconnect",
+		millis(func(c *clientConfig) *int64 { return &c.client.Proto.ReconnectBackoffMax })},
+	{"reconnect.backoff.ms", "initial delay between attempts to reconnect",
+		millis(func(c *clientConfig) *int64 { return &c.client.Proto.ReconnectBackoff })},
+	{"request.timeout.ms", "maximum time to wait for a response from a broker",
+		millis(func(c *clientConfig) *int64 { return &c.client.Proto.RequestTimeout })},
+	{"retry.backoff.max.ms", "maximum delay between retries of a request",
+		millis(func(c *clientConfig) *int64 { return &c.client.Proto.RetryBackoffMax })},
+	{"retry.backoff.ms", "initial delay between retries of a request",
+		millis(func(c *clientConfig) *int64 { return &c.client.Proto.RetryBackoff })},
+	{"session.timeout.ms", "time without heartbeats after which the coordinator removes the member",
+		millis(func(c *clientConfig) *int64 { return &c.group.SessionTimeout })},
+	{"socket.connection.setup.timeout.ms", "time limit for establishing a connection",
+		millis(func(c *clientConfig) *int64 { return &c.client.Proto.ConnectTimeout })},
 }, securitySettings())
 
 func findSetting(key string) (int, bool) {
@@ -152,11 +193,12 @@ func parseSettings(given []string) (*clientConfig, error) {
 	for _, g := range given {
 		key, value, ok := strings.Cut(g, "=")
 		if !ok {
-			return nil, usagef("-X %s: want key=value", config.Legible(g))
+			return nil, usagef("invalid -X %s: expected key=value", config.Legible(g))
 		}
 		i, found := findSetting(key)
 		if !found {
-			return nil, usagef("-X %s: no such key; the nearest is %s, and -X help lists all", key, nearestKey(key))
+			return nil, usagef("-X %s: no such key; the closest match is %s, and -X help lists all keys", key,
+				nearestKey(key))
 		}
 		if k := shownAs(key); k.Type != config.Password {
 			value = config.Unquoted(k, value)
@@ -181,5 +223,5 @@ func printKeys(out io.Writer) error {
 	for _, s := range settings {
 		lines = append(lines, []string{s.key, s.doc})
 	}
-	return rows(out, []string{"KEY", "MEANING"}, lines)
+	return rows(out, []string{"KEY", "DESCRIPTION"}, lines)
 }

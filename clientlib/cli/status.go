@@ -36,10 +36,12 @@ type statusNode struct {
 
 func clusterStatus() *cobra.Command {
 	return onCluster(&cobra.Command{
-		Use: "status", Short: "Show every node: whether it serves, its part in the quorum, what it leads and lacks",
-		Long: `Shows every node that the controller knows: whether it serves or is fenced, its part in the metadata quorum, how many partitions it leads, how many replicas it has
-and how many of those are not in sync. Exit code 10: there is no controller, a broker is fenced, a
-partition has no leader or not all of its replicas in sync, or this user may not look at all topics.`,
+		Use: "status", Short: "List each node's state, quorum role, leaders and replicas",
+		Long: "List every registered node with its state (serving or fenced), its role in the controller quorum, the " +
+			"number of partitions that it leads, its replica count and the number of its replicas that are out " +
+			"of sync.\n\n" +
+			"The command exits with code 10 if there is no active controller, a broker is fenced, a partition is " +
+			"offline or under-replicated, or you lack permission to describe some topics.",
 		Example: `  odradek cluster status
   odradek cluster status -o json`,
 		Args: args(cobra.NoArgs, "no arguments"),
@@ -53,10 +55,12 @@ partition has no leader or not all of its replicas in sync, or this user may not
 			lines = append(lines, []string{strconv.Itoa(int(n.ID)), n.Address, n.Rack, n.State, n.Quorum, strconv.Itoa(n.Leads), strconv.Itoa(n.Has), strconv.Itoa(n.Behind)})
 		}
 		if out := s.cmd.OutOrStdout(); terminal(out) && !s.json() {
-			fmt.Fprintf(out, "cluster %s, controller %d, epoch %d\n%s: %d under-replicated, %d without a leader\n\n", told.ID, told.Controller, told.Epoch,
+			fmt.Fprintf(out, "cluster %s, controller %d, epoch %d\n"+
+				"%s: %d under-replicated, %d offline\n\n", told.ID, told.Controller, told.Epoch,
 				count(int64(told.Partitions), "partition"), told.UnderReplicated, told.Leaderless)
 		}
-		if err := s.show(told, []string{"NODE", "ADDRESS", "RACK", "STATE", "QUORUM", "LEADS", "REPLICAS", "OUT OF SYNC"}, lines, nil); err != nil {
+		if err := s.show(told, []string{"NODE", "ADDRESS", "RACK", "STATE", "QUORUM", "LEADERS", "REPLICAS",
+			"OUT OF SYNC"}, lines, nil); err != nil {
 			return err
 		}
 		if !told.Healthy {
@@ -89,7 +93,8 @@ func (s *session) status(ctx context.Context) (statusJSON, error) {
 	}
 	told.addTopics(found.Topics)
 	if found.Unseen > 0 {
-		s.say("%s cannot be looked at: this user needs the right to describe topics", count(int64(found.Unseen), "topic"))
+		s.say("%s could not be checked: this user needs the DESCRIBE permission on all topics",
+			count(int64(found.Unseen), "topic"))
 	}
 	told.Healthy = !found.Leaderless && !fenced && found.Unseen == 0 && told.UnderReplicated == 0 && told.Leaderless == 0
 	return told, nil

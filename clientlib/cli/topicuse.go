@@ -42,7 +42,7 @@ func (s *session) returning(ctx context.Context, names []string) map[string]stri
 	newest, _ := s.admin().Impatient(lookPatience).Offsets(ctx, clientlib.OffsetMaxTime, false, parts...)
 	for _, o := range newest {
 		if age := time.Since(time.UnixMilli(o.Timestamp)); o.Offset >= 0 && age < lately && why[o.Topic] == "" {
-			why[o.Topic] = fmt.Sprintf("a record came %v ago", max(age, 0).Round(time.Second))
+			why[o.Topic] = fmt.Sprintf("last record written %v ago", max(age, 0).Round(time.Second))
 		}
 	}
 	for topic, group := range s.readers(ctx) { // any order: each has its own line

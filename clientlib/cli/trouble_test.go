@@ -95,9 +95,14 @@ func TestConsumeInTrouble(t *testing.T) {
 		out     string
 		say     []string
 	}{
-		{"damage that the broker tells of", func(int64) (errcode.Code, []byte) { return errcode.CorruptMessage, nil }, exitFailed, "x\ny\nz\n", []string{"t-1", "offset 0 is damaged"}},
-		{"damage that the client finds", func(int64) (errcode.Code, []byte) { return 0, append(stored(0, "x"), spoilt...) }, exitFailed, "x\nx\ny\nz\n", []string{"t-1", "offset 1", "from offset 3 on"}},
-		{"a broker that cannot read", func(int64) (errcode.Code, []byte) { return errcode.KafkaStorageError, nil }, exitUnreachable, "x\ny\nz\n", []string{"t-1", "KAFKA_STORAGE_ERROR", "from offset 0 on"}},
+		{"damage that the broker tells of", func(int64) (errcode.Code, []byte) { return errcode.CorruptMessage, nil },
+			exitFailed, "x\ny\nz\n", []string{"t-1", "offset 0 is corrupt"}},
+		{"damage that the client finds", func(int64) (errcode.Code, []byte) {
+			return 0,
+				append(stored(0, "x"), spoilt...)
+		}, exitFailed, "x\nx\ny\nz\n", []string{"t-1", "offset 1", "seek to offset 3"}},
+		{"a broker that cannot read", func(int64) (errcode.Code, []byte) { return errcode.KafkaStorageError, nil },
+			exitUnreachable, "x\ny\nz\n", []string{"t-1", "KAFKA_STORAGE_ERROR", "no records from offset 0"}},
 		{"a code that only Kafka has", func(int64) (errcode.Code, []byte) { return 72, nil }, exitUnreachable, "x\ny\nz\n", []string{"LISTENER_NOT_FOUND"}},
 		{"a topic that is gone", func(int64) (errcode.Code, []byte) { return errcode.UnknownTopicOrPartition, nil }, exitNotFound, "x\ny\nz\n", []string{"t-1", "UNKNOWN_TOPIC_OR_PARTITION"}},
 		{"a log that has lost its end", func(offset int64) (errcode.Code, []byte) {
@@ -105,7 +110,7 @@ func TestConsumeInTrouble(t *testing.T) {
 				return 0, stored(0, "x")
 			}
 			return 0, nil
-		}, exitUnreachable, "x\nx\ny\nz\n", []string{"t-1", "from offset 1 on"}},
+		}, exitUnreachable, "x\nx\ny\nz\n", []string{"t-1", "no records from offset 1"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -232,12 +237,13 @@ func TestProduceInTrouble(t *testing.T) {
 		say       []string
 	}{
 		{"no leader", leaderless, "0", []string{"line 1", "t-0", "no leader"}},
-		{"no answer", silentProducer, "1", []string{"line 1", "t-1", "no answer in time"}},
+		{"no answer", silentProducer, "1", []string{"line 1", "t-1", "timed out waiting for a response"}},
 		{"a replica that is away", func(at string) answers {
 			known := silentProducer(at)
 			known[3] = sick(at)[3]
 			return known
-		}, "1", []string{"line 1: Produce t-1: no answer in time", "records for t-1 wait for the replica on broker 2: broker 2 is not there"}},
+		}, "1", []string{"line 1: Produce t-1: timed out waiting for a response",
+			"writes to t-1 are waiting for the replica on broker 2: broker 2 is offline"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()

@@ -14,7 +14,7 @@ import (
 )
 
 func txnCommand() *cobra.Command {
-	return also(group("txn", "Look at transactions, find those that hang, abort them",
+	return also(group("txn", "List, describe and abort transactions",
 		txnList(), txnDescribe(), txnAbort(), txnFindHanging()), "transactions")
 }
 
@@ -33,9 +33,9 @@ type txnJSON struct {
 func txnList() *cobra.Command {
 	var states []string
 	cmd := onCluster(&cobra.Command{
-		Use: "list", Short: "List the transactional ids and what they have open",
-		Long: `Lists the transactional ids of all brokers: state, producer, and of a transaction that is open its age and its partitions.
-Of one that is open for too long it says why that may be, and what to do.`,
+		Use: "list", Short: "List transactional IDs and their open transactions",
+		Long: "List each transactional ID with its state and producer ID. For an open transaction, also print its " +
+			"age and partitions. If a transaction has exceeded its timeout, print the likely cause and the next step.",
 		Example: `  odradek txn list
   odradek txn list --state Ongoing -o json`,
 		Args: args(cobra.NoArgs, "no arguments"),
@@ -61,24 +61,25 @@ Of one that is open for too long it says why that may be, and what to do.`,
 		}
 		return s.showTransactions(list, errors.Join(failed, err))
 	})
-	cmd.Flags().StringSliceVar(&states, "state", nil, "only those in these states, such as Ongoing or PrepareCommit")
+	cmd.Flags().StringSliceVar(&states, "state", nil,
+		"list only transactions in these states, such as Ongoing or PrepareCommit")
 	return cmd
 }
 
 func txnDescribe() *cobra.Command {
 	return txnFlag(onCluster(&cobra.Command{
-		Use: "describe TRANSACTIONAL-ID...", Short: "Show what a transactional id has open",
-		Long: "Shows the state, producer, age, timeout and partitions of transactional ids.",
+		Use: "describe TRANSACTIONAL-ID...", Short: "Describe the transactions of transactional IDs",
+		Long: "Print the state, producer ID, age, timeout and partitions of each transactional ID.",
 		Example: `  odradek txn describe billing-1
   odradek txn describe --transactional-id billing-1 -o json`,
-		Args: args(cobra.ArbitraryArgs, "transactional ids"),
+		Args: args(cobra.ArbitraryArgs, "one or more transactional IDs"),
 	}, func(ctx context.Context, s *session, given []string) error {
 		ids, err := txnGiven(s.cmd, given)
 		if err != nil {
 			return err
 		}
 		if len(ids) == 0 {
-			return usagef("want transactional ids: odradek txn list shows them")
+			return usagef("expected a transactional ID: run odradek txn list to list them")
 		}
 		details, err := s.admin().DescribeTransactions(ctx, ids...)
 		list := []txnJSON{}
@@ -91,7 +92,7 @@ func txnDescribe() *cobra.Command {
 
 // txnFlag has a command take its transactional ids as Kafka's tool does, too.
 func txnFlag(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().StringArray("transactional-id", nil, "a transactional id, as Kafka's tool takes it")
+	cmd.Flags().StringArray("transactional-id", nil, "transactional ID, for compatibility with Kafka's tools")
 	_ = cmd.Flags().MarkHidden("transactional-id")
 	return cmd
 }

@@ -30,9 +30,10 @@ func txnFindHanging() *cobra.Command {
 	var after time.Duration
 	var minutes int
 	cmd := onCluster(&cobra.Command{
-		Use: "find-hanging", Short: "Find open transactions that nobody will end",
-		Long: `Finds transactions that are open in a partition and that no coordinator knows of. Consumers with read_committed do not read beyond them.
-Each comes with the command that aborts it.`,
+		Use: "find-hanging", Short: "Find hanging transactions",
+		Long: "Find transactions that are open in a partition but unknown to every coordinator. Such a transaction " +
+			"blocks read_committed consumers of the partition. The output includes the command that aborts each " +
+			"transaction.",
 		Example: `  odradek txn find-hanging
   odradek txn find-hanging --topic orders --topic payments:0,1 --older-than 1h`,
 		Args: args(cobra.NoArgs, "no arguments"),
@@ -41,7 +42,7 @@ Each comes with the command that aborts it.`,
 			after = time.Duration(minutes) * time.Minute
 		}
 		if after < 0 {
-			return usagef("--older-than %v: want a time that is not negative", after)
+			return usagef("invalid --older-than %v: the duration must not be negative", after)
 		}
 		parts, err := s.ofTopics(ctx, topics)
 		if err == nil && len(topics) == 0 {
@@ -58,11 +59,14 @@ Each comes with the command that aborts it.`,
 			list = append(list, hangingJSON{p.Topic, p.Partition, p.ID, p.Epoch, p.TxnStart, idle.Seconds(), abort})
 			lines = append(lines, []string{p.Topic, fmt.Sprint(p.Partition), fmt.Sprintf("%d/%d", p.ID, p.Epoch), fmt.Sprint(p.TxnStart), idle.Round(time.Second).String(), abort})
 		}
-		return s.show(list, []string{"TOPIC", "PARTITION", "PRODUCER/EPOCH", "START-OFFSET", "IDLE", "TO ABORT IT"}, lines, err)
+		return s.show(list, []string{"TOPIC", "PARTITION", "PRODUCER/EPOCH", "START-OFFSET", "IDLE", "ABORT COMMAND"},
+			lines, err)
 	})
-	cmd.Flags().StringArrayVar(&topics, "topic", nil, "only in TOPIC, or TOPIC:PARTITION,…; may be given again")
-	cmd.Flags().DurationVar(&after, "older-than", hangingAfter, "only those of which nothing has come for so long")
-	cmd.Flags().IntVar(&minutes, "max-transaction-timeout", 0, "the same in minutes, as Kafka's tool takes it")
+	cmd.Flags().StringArrayVar(&topics, "topic", nil, "search only TOPIC or TOPIC:PARTITION,... (repeatable)")
+	cmd.Flags().DurationVar(&after, "older-than", hangingAfter,
+		"report only transactions that have been idle for at least this long")
+	cmd.Flags().IntVar(&minutes, "max-transaction-timeout", 0,
+		"same as --older-than but in minutes, for compatibility with Kafka's tools")
 	_ = cmd.Flags().MarkHidden("max-transaction-timeout")
 	return cmd
 }
@@ -73,11 +77,13 @@ func txnAbort() *cobra.Command {
 	var start int64
 	cmd := txnFlag(onCluster(&cobra.Command{
 		Use: "abort [TRANSACTIONAL-ID...]", Short: "Abort transactions",
-		Long: `Aborts the open transactions of transactional ids; their producers are fenced, and have to begin anew.
-A transaction that no coordinator knows of is named by its partition and first offset, as odradek txn find-hanging shows it.`,
+		Long: "Abort the open transactions of the given transactional IDs. Their producers are fenced and must be " +
+			"recreated.\n\n" +
+			"To abort a hanging transaction, specify the topic, partition and start offset that odradek txn " +
+			"find-hanging prints.",
 		Example: `  odradek txn abort billing-1
   odradek txn abort --topic orders --partition 0 --start-offset 4711`,
-		Args: args(cobra.ArbitraryArgs, "transactional ids"),
+		Args: args(cobra.ArbitraryArgs, "one or more transactional IDs"),
 	}, func(ctx context.Context, s *session, given []string) error {
 		ids, err := txnGiven(s.cmd, given)
 		if err != nil {
@@ -85,19 +91,21 @@ A transaction that no coordinator knows of is named by its partition and first o
 		}
 		switch {
 		case topic == "" && len(ids) == 0:
-			return usagef("want transactional ids, or --topic, --partition and --start-offset: odradek txn list and odradek txn find-hanging show them")
+			return usagef("specify transactional IDs (see odradek txn list), or --topic, --partition and " +
+				"--start-offset (see odradek txn find-hanging)")
 		case topic != "" && len(ids) > 0:
-			return usagef("want transactional ids or --topic, not both")
+			return usagef("specify transactional IDs or --topic, not both")
 		case topic != "" && (partition < 0 || start < 0):
-			return usagef("--topic wants --partition and --start-offset, too: odradek txn find-hanging shows them")
+			return usagef("--topic also requires --partition and --start-offset: run odradek txn find-hanging " +
+				"to get them")
 		case topic != "":
 			return s.abortHanging(ctx, clientlib.TopicPartition{Topic: topic, Partition: partition}, start)
 		}
 		return s.abortKnown(ctx, ids)
 	}))
-	cmd.Flags().StringVar(&topic, "topic", "", "where a hanging transaction is")
-	cmd.Flags().Int32Var(&partition, "partition", -1, "where in the topic")
-	cmd.Flags().Int64Var(&start, "start-offset", -1, "of its first record")
+	cmd.Flags().StringVar(&topic, "topic", "", "topic of the hanging transaction")
+	cmd.Flags().Int32Var(&partition, "partition", -1, "partition of the hanging transaction")
+	cmd.Flags().Int64Var(&start, "start-offset", -1, "offset of the hanging transaction's first record")
 	return cmd
 }
 
@@ -132,14 +140,16 @@ func (s *session) abortHanging(ctx context.Context, at clientlib.TopicPartition,
 	}
 	i := slices.IndexFunc(producers, func(p clientlib.ActiveProducer) bool { return p.TxnStart == start })
 	if i < 0 {
-		return coded{fmt.Errorf("no open transaction begins at offset %d of %s-%d: odradek txn find-hanging shows where one does", start, at.Topic, at.Partition), exitNotFound}
+		return coded{fmt.Errorf("no open transaction starts at offset %d of %s-%d: run odradek txn find-hanging to "+
+			"get the start offsets", start, at.Topic, at.Partition), exitNotFound}
 	}
 	known, err := s.admin().HangingTransactions(ctx, 0, at)
 	if err != nil {
 		return err
 	}
 	if !slices.ContainsFunc(known, func(p clientlib.ActiveProducer) bool { return p.TxnStart == start }) {
-		return fmt.Errorf("the transaction at offset %d of %s-%d does not hang, its coordinator knows it: odradek txn list shows its id, odradek txn abort takes it", start, at.Topic, at.Partition)
+		return fmt.Errorf("the transaction at offset %d of %s-%d is not hanging, because its coordinator tracks it: "+
+			"find its ID with odradek txn list and pass that to odradek txn abort", start, at.Topic, at.Partition)
 	}
 	if err := s.admin().AbortTransaction(ctx, producers[i]); err != nil {
 		return err

@@ -26,20 +26,20 @@ func (s *session) saveUndo(look *moves.Survey, c *moves.Change, u *undoFile) err
 	}
 	if u.plan != nil {
 		if err := u.add(c.Undo(look)); err != nil {
-			return fmt.Errorf("no more is moved, since the former assignment cannot be kept: %w; the same command "+
-				"with another --undo-file goes on", err)
+			return fmt.Errorf("stopped before further reassignments because the undo file could not be updated: %w; "+
+				"to continue, run the same command with a different --undo-file", err)
 		}
 		return nil
 	}
 	if err := u.create(c.Undo(look)); err != nil {
-		return fmt.Errorf("nothing is moved, since the former assignment cannot be kept: %w; --undo-file names "+
-			"a new file elsewhere", err)
+		return fmt.Errorf("no reassignment was started because the undo file could not be written: %w; specify a new "+
+			"file with --undo-file", err)
 	}
 	path := u.path
 	if strings.ContainsAny(path, " \t'\"$&;()*?<>|\\`#~{}[]!") {
 		path = "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
 	}
-	s.say("to undo it: odradek cluster balance --apply %s", path)
+	s.say("to roll back, run: odradek cluster balance --apply %s", path)
 	return nil
 }
 

@@ -14,19 +14,20 @@ import (
 )
 
 func userCommand() *cobra.Command {
-	return also(group("user", "Manage the users that log in with SCRAM", userAdd(), userList(), userDelete()), "users")
+	return also(group("user", "Manage SCRAM users (authentication)", userAdd(), userList(), userDelete()), "users")
 }
 
 func userAdd() *cobra.Command {
 	var mechanisms []string
 	var file string
 	cmd := onCluster(&cobra.Command{
-		Use: "add NAME", Short: "Make a user, or give one another password",
-		Long: `Gives a user a password for SCRAM-SHA-256 and SCRAM-SHA-512. It is asked for on the terminal, or read from a file; the cluster keeps hashes alone, and never learns it.
-Who may do what is said with odradek acl.`,
+		Use: "add NAME", Short: "Create a SCRAM user or change a user's password",
+		Long: "Set a user's password for SCRAM-SHA-256 and SCRAM-SHA-512. The command prompts for the password or " +
+			"reads it from a file. It sends only salted hashes to the cluster, never the password.\n\n" +
+			"To grant permissions to the user, use odradek acl add.",
 		Example: `  odradek user add alice
   odradek user add alice --new-password-file alice.password`,
-		Args: args(cobra.ExactArgs(1), "the name of a user"),
+		Args: args(cobra.ExactArgs(1), "a user name"),
 	}, func(ctx context.Context, s *session, names []string) error {
 		name, err := newUser(names[0])
 		if err == nil {
@@ -37,7 +38,8 @@ Who may do what is said with odradek acl.`,
 		}
 		for i, m := range mechanisms {
 			if mechanisms[i] = strings.ToUpper(strings.TrimSpace(m)); security.ScramNumber(mechanisms[i]) == 0 {
-				return usagef("--mechanism %s: want %s or %s; users of PLAIN stand in the configuration of the nodes",
+				return usagef("invalid --mechanism %s: expected %s or %s; PLAIN users are defined in the node "+
+					"configuration",
 					m, security.ScramSHA256, security.ScramSHA512)
 			}
 		}
@@ -46,7 +48,7 @@ Who may do what is said with odradek acl.`,
 			return err
 		}
 		if text := string(password); strings.TrimSpace(text) != text {
-			s.say("odradek: the password begins or ends with a blank, which belongs to it")
+			s.say("odradek: the password starts or ends with whitespace, which is kept as part of the password")
 		}
 		if err := s.keepsOld(ctx, name, mechanisms); err != nil {
 			return err
@@ -55,8 +57,9 @@ Who may do what is said with odradek acl.`,
 		// at the end: it may be the password of this login
 		return s.admin().SetPassword(ctx, name, password, mechanisms...)
 	})
-	cmd.Flags().StringVar(&file, "new-password-file", "", "a file that holds the user's password and nothing else")
-	cmd.Flags().StringSliceVar(&mechanisms, "mechanism", nil, "SCRAM-SHA-256 or SCRAM-SHA-512; nothing: both")
+	cmd.Flags().StringVar(&file, "new-password-file", "", "file that contains only the user's new password")
+	cmd.Flags().StringSliceVar(&mechanisms, "mechanism", nil,
+		"mechanism to set the password for: SCRAM-SHA-256 or SCRAM-SHA-512 (default: both)")
 	return cmd
 }
 
@@ -65,7 +68,7 @@ Who may do what is said with odradek acl.`,
 func newUser(typed string) (string, error) {
 	name := strings.TrimSpace(typed)
 	if bare, ok := strings.CutPrefix(name, "User:"); ok {
-		return "", usagef("%s: the user logs in as %s: odradek user add %s", name, bare, bare)
+		return "", usagef("invalid user name %s: omit the User: prefix and run odradek user add %s", name, bare)
 	}
 	return name, nil
 }
@@ -85,7 +88,8 @@ func (s *session) tellIdle(ctx context.Context, name string) {
 			strings.Contains(strings.ToUpper(*c.Value), "SCRAM-")
 	}
 	if !taken {
-		s.say("odradek: no listener of broker %d takes SCRAM (%s): %s cannot log in there yet", cluster.Brokers[0].ID,
+		s.say("odradek: no listener of broker %d has SCRAM enabled (%s), so %s cannot authenticate yet",
+			cluster.Brokers[0].ID,
 			enabled, name)
 	}
 }
@@ -103,7 +107,8 @@ func (s *session) keepsOld(ctx context.Context, name string, mechanisms []string
 	for _, u := range users {
 		for _, m := range u.Mechanisms {
 			if !slices.Contains(mechanisms, m.Name) {
-				s.say("odradek: %s keeps the old password for %s: without --mechanism both are changed", name, m.Name)
+				s.say("odradek: %s keeps the old password for %s: omit --mechanism to change both passwords", name,
+					m.Name)
 			}
 		}
 	}
@@ -122,9 +127,10 @@ type userMechanismJSON struct {
 
 func userList() *cobra.Command {
 	return onCluster(&cobra.Command{
-		Use: "list [NAME…]", Short: "List users, and how they log in",
-		Long: "Lists the users that have a password for SCRAM: name, mechanism, iterations. Those of PLAIN stand in the configuration of the nodes, and are not listed.",
-		Args: args(cobra.ArbitraryArgs, "names of users"),
+		Use: "list [NAME…]", Short: "List SCRAM users and their mechanisms",
+		Long: "List the name, mechanism and iteration count of each SCRAM credential. PLAIN users are defined in the " +
+			"node configuration and are not listed.",
+		Args: args(cobra.ArbitraryArgs, "user names"),
 	}, func(ctx context.Context, s *session, names []string) error {
 		users, err := s.admin().Users(ctx, names...)
 		list := []userJSON{}
@@ -143,8 +149,8 @@ func userList() *cobra.Command {
 
 func userDelete() *cobra.Command {
 	return onCluster(&cobra.Command{
-		Use: "delete NAME…", Short: "Delete users: they cannot log in any more, and their connections end",
-		Args: args(cobra.MinimumNArgs(1), "names of users"),
+		Use: "delete NAME…", Short: "Delete SCRAM users and close their connections",
+		Args: args(cobra.MinimumNArgs(1), "one or more user names"),
 	}, func(ctx context.Context, s *session, names []string) error {
 		var failed error
 		for _, name := range names {

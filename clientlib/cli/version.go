@@ -29,8 +29,9 @@ func versionCommand() *cobra.Command {
 	var o output
 	var apis bool
 	cmd := &cobra.Command{
-		Use: "version", Short: "Print the version, and which APIs this binary serves",
-		Long:    "Prints the version of this binary. With --apis, and in JSON, also the range of versions of each key of the Kafka protocol that its broker serves.",
+		Use: "version", Short: "Print the version and the supported Kafka APIs",
+		Long: "Print the version of this binary. With --apis or -o json, also print the range of versions that " +
+			"its broker supports for each Kafka API.",
 		Example: "  odradek version\n  odradek version --apis\n  odradek version -o json",
 		Args:    args(cobra.NoArgs, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -54,7 +55,7 @@ func versionCommand() *cobra.Command {
 		},
 	}
 	o.flag(cmd)
-	cmd.Flags().BoolVar(&apis, "apis", false, "list the APIs")
+	cmd.Flags().BoolVar(&apis, "apis", false, "list the supported Kafka APIs and their versions")
 	return cmd
 }
 

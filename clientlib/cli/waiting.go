@@ -77,7 +77,8 @@ func (w *watcher) during(waiting func() []clientlib.Waiting) (over func()) {
 func unacknowledged(list []clientlib.Waiting) []clientlib.Waiting {
 	for i := range list {
 		if p := &list[i]; p.Err == nil && p.For >= patience {
-			p.Err = fmt.Errorf("%s-%d: its leader has not acknowledged records for %v", p.Topic, p.Partition, p.For.Round(time.Second))
+			p.Err = fmt.Errorf("%s-%d: the leader has not acknowledged any records for %v", p.Topic, p.Partition,
+				p.For.Round(time.Second))
 		}
 	}
 	return list

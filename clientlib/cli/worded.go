@@ -29,9 +29,10 @@ func inWords(err error) error {
 		if m := loginOf.FindStringSubmatch(text); m != nil {
 			where = " (" + strings.TrimPrefix(m[1]+" at "+m[2], " at ") + ")"
 		}
-		return worded{err, "name or password is wrong" + where + ": sasl.username and sasl.password, or --password-file, have them"}
-	case errors.Is(err, proto.ErrUnreachable) && strings.Contains(text, "closed the connection at once"):
-		return worded{err, text + "; a client.properties has both: --config client.properties"}
+		return worded{err, "authentication failed: incorrect user name or password" + where +
+			"; check sasl.username, and sasl.password or --password-file"}
+	case errors.Is(err, proto.ErrUnreachable) && strings.Contains(text, "closed the connection immediately"):
+		return worded{err, text + "; you can set it in a file with --config client.properties"}
 	}
 	return err
 }

@@ -32,9 +32,9 @@ func (b *brokerRow) State() string {
 	case b.Fenced:
 		return "fenced"
 	case b.Silent:
-		return "no answer"
+		return "not responding"
 	case b.Troubled:
-		return "in trouble"
+		return "degraded"
 	case b.Cordoned && b.Replicas == 0:
 		return "drained"
 	case b.Cordoned:
@@ -169,7 +169,7 @@ func (c *Console) cluster(w http.ResponseWriter, r *http.Request, s *session) er
 	if page.Broker != "" {
 		id, err := strconv.ParseInt(page.Broker, 10, 32)
 		if err != nil || !slices.ContainsFunc(found.Rows, func(b brokerRow) bool { return int64(b.ID) == id }) {
-			return wrong("there is no broker %q", page.Broker)
+			return wrong("broker %q does not exist", page.Broker)
 		}
 		ctx, cancel := context.WithTimeout(r.Context(), brokerPatience)
 		defer cancel()

@@ -91,7 +91,7 @@ func (c *Console) routes(mux *http.ServeMux) {
 	for path, p := range map[string]page{ // any order: the mux knows which counts
 		"/{$}": c.overview, "/topics": c.topics, "/topic": c.topic, "/messages": c.messages, "/record": c.record, "/save": c.save, "/groups": c.groups, "/group": c.group,
 		"/reset": c.previewReset, "/cluster": c.cluster, "/transactions": c.transactions, "/find": c.find, "/produce": c.produceForm,
-		"/moves": c.moves, "/drain": c.previewDrain,
+		"/moves": c.moves, "/drain": c.previewDrain, manualRoot: c.manual,
 	} {
 		mux.HandleFunc("GET "+path, c.serve(p))
 	}
@@ -113,7 +113,7 @@ func (c *Console) routes(mux *http.ServeMux) {
 	mux.HandleFunc("GET /icon.svg", icon)
 	mux.HandleFunc("GET /console.js", file("console.js", "text/javascript; charset=utf-8"))
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
-		c.fail(w, r, nil, &problem{http.StatusNotFound, "there is no such page"})
+		c.fail(w, r, nil, &problem{http.StatusNotFound, "page not found"})
 	})
 }
 
@@ -166,14 +166,17 @@ func wrong(format string, args ...any) error {
 func (c *Console) changing(p page) page {
 	return func(w http.ResponseWriter, r *http.Request, s *session) error {
 		if c.options.ReadOnly {
-			return &problem{http.StatusForbidden, "this console only reads: console.mode=write lets it change things"}
+			return &problem{http.StatusForbidden, "this console is read-only: to allow changes, set " +
+				"console.mode=write on the node, or run odradek console without --read-only"}
 		}
 		if err := r.ParseForm(); err != nil {
 			var large *http.MaxBytesError
 			if errors.As(err, &large) {
-				return &problem{http.StatusRequestEntityTooLarge, fmt.Sprintf("more than %d MiB: send it with odradek produce", formMax>>20)}
+				return &problem{http.StatusRequestEntityTooLarge,
+					fmt.Sprintf("the form is larger than %d MiB: use odradek produce to send large records",
+						formMax>>20)}
 			}
-			return wrong("the form cannot be read: %v", err)
+			return wrong("cannot parse the form: %v", err)
 		}
 		return p(w, r, s)
 	}

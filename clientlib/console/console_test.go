@@ -121,18 +121,20 @@ func (p *person) harmless(page string) {
 func TestWalk(t *testing.T) {
 	at := startNode(t)
 	p := open(t, Options{Cluster: clientlib.Config{Bootstrap: at}, Bootstrap: at})
-	p.wants(p.get("/"), "All is well.", "Start here", "Brokers 1 of 1 online", "odradek cluster health --bootstrap "+at)
-	p.wants(p.post(http.StatusOK, "/topics/create", "name", "orders", "partitions", "2", "configs", "retention.ms=1234567\n"), "The topic is created.", "retention.ms 1234567 20.6 minutes topic")
+	p.wants(p.get("/"), "The cluster is healthy.", "Get started", "Brokers 1 of 1 online",
+		"odradek cluster health --bootstrap "+at)
+	p.wants(p.post(http.StatusOK, "/topics/create", "name", "orders", "partitions", "2", "configs",
+		"retention.ms=1234567\n"), "The topic was created.", "retention.ms 1234567 20.6 minutes topic")
 	p.wants(p.post(http.StatusConflict, "/topics/create", "name", "orders"), "TOPIC_ALREADY_EXISTS")
-	p.wants(p.get("/"), "Start here", "echo hello | odradek produce orders --bootstrap "+at+" odradek consume orders")
+	p.wants(p.get("/"), "Get started", "echo hello | odradek produce orders --bootstrap "+at+" odradek consume orders")
 	began := time.Now().Add(-time.Hour).Truncate(time.Millisecond)
 	fill(t, at, "orders", 200, began)
 
-	if strings.Contains(p.get("/"), "Start here") {
+	if strings.Contains(p.get("/"), "Get started") {
 		t.Error("there are records, and the first page still says how to write one")
 	}
 	page := p.get("/messages", "topic", "orders")
-	p.wants(page, "Looked at 100 records", "199", "{\"n\":199,\"big\":9007199254740993,\"in\":{\"list\":[199]}}")
+	p.wants(page, "Scanned 100 records", "199", "{\"n\":199,\"big\":9007199254740993,\"in\":{\"list\":[199]}}")
 	more := regexp.MustCompile(`rel="next" class="button" href="(/messages\?[^"]*at=[^"]*)"`).FindStringSubmatch(page)
 	if more == nil {
 		t.Fatal("it does not go on")
@@ -158,12 +160,13 @@ func TestWalk(t *testing.T) {
 		t.Errorf("from a time on: %s", words(page))
 	}
 
-	p.wants(p.get("/record", "topic", "orders", "partition", "1", "offset", "3"), `"big": 9007199254740993`, "trace", "Send this again")
+	p.wants(p.get("/record", "topic", "orders", "partition", "1", "offset", "3"), `"big": 9007199254740993`, "trace",
+		"Resend")
 	again := p.get("/produce", "topic", "orders", "partition", "1", "offset", "3")
 	p.wants(again, `{"n":7,"big":9007199254740993,"in":{"list":[7]}}`, "trace: 7")
 	sent := p.post(http.StatusOK, "/produce", "topic", "orders", "partition", "1", "key", "", "key-kind", "null", "value", "Grüße\r\nzwei", "headers", "a: b: c\r\n")
-	p.wants(sent, "The record is written.", "Record 100 of orders , partition 1", "key null", "Grüße", "b: c")
-	p.wants(p.post(http.StatusBadRequest, "/produce", "topic", "orders", "partition", "2"), "it has 2, from 0 on")
+	p.wants(sent, "The record was produced.", "Record 100 of orders , partition 1", "key null", "Grüße", "b: c")
+	p.wants(p.post(http.StatusBadRequest, "/produce", "topic", "orders", "partition", "2"), "its partition count is 2")
 	if saved := p.get("/save", "topic", "orders", "partition", "1", "offset", "100", "part", "value"); saved != "Grüße\nzwei" {
 		t.Errorf("saved %q", saved)
 	}
@@ -172,7 +175,7 @@ func TestWalk(t *testing.T) {
 
 	p.wants(p.post(http.StatusOK, "/topic/config", "name", "orders", "key", "retention.ms", "value", "7d"), "retention.ms 604800000 7 days topic")
 	p.wants(p.post(http.StatusOK, "/topic/grow", "name", "orders", "partitions", "3"), "Partitions 3")
-	p.wants(p.post(http.StatusBadRequest, "/topic/delete", "name", "orders", "typed", "order"), "nothing is deleted")
+	p.wants(p.post(http.StatusBadRequest, "/topic/delete", "name", "orders", "typed", "order"), "nothing was deleted")
 	if page := p.post(http.StatusOK, "/topic/delete", "name", "orders", "typed", "orders"); strings.Contains(words(page), "orders") {
 		t.Errorf("it is still there: %s", words(page))
 	}
@@ -228,21 +231,22 @@ func (p *person) groups(at string) {
 	}
 	page := p.get("/group", "id", id)
 	p.harmless(page)
-	p.wants(page, "Group "+id, "Members 1", hostile[0], "Stop them first")
+	p.wants(page, "Group "+id, "Members 1", hostile[0], "while the group has active members")
 	stored := p.get("/messages", "topic", "__consumer_offsets")
 	p.harmless(stored)
 	p.wants(stored, "group "+id, hostile[0]+" at 127.0.0.1")
 	page = p.get("/reset", "id", id, "to", "earliest")
 	p.harmless(page)
-	p.wants(page, "Nothing is changed yet.", "100 → 0 reads 100 again", "Stop them first")
-	p.wants(p.post(http.StatusConflict, "/reset", "id", id, "set", "0:100:0:orders"), "nothing is changed", hostile[0])
+	p.wants(page, "This is a preview.", "100 → 0 rereads 100 records", "while the group has active members")
+	p.wants(p.post(http.StatusConflict, "/reset", "id", id, "set", "0:100:0:orders"), "the offsets were not reset",
+		hostile[0])
 	if err := group.Close(p.t.Context()); err != nil {
 		p.t.Fatal(err)
 	}
-	p.wants(p.get("/reset", "id", id, "to", "shift", "value", "-10", "topic", "orders"), "100 → 90 reads 10 again")
-	p.wants(p.post(http.StatusConflict, "/reset", "id", id, "set", "0:99:90:orders"), "the group has moved meanwhile")
+	p.wants(p.get("/reset", "id", id, "to", "shift", "value", "-10", "topic", "orders"), "100 → 90 rereads 10 records")
+	p.wants(p.post(http.StatusConflict, "/reset", "id", id, "set", "0:99:90:orders"), "after the preview")
 	page = p.post(http.StatusOK, "/reset", "id", id, "set", "0:100:90:orders", "set", "1:101:91:orders")
-	p.wants(page, "The group goes on at these offsets.", "Lag 20", "orders 0 90 100 10")
+	p.wants(page, "The group's offsets were reset.", "Lag 20", "orders 0 90 100 10")
 	fresh := open(p.t, Options{Cluster: clientlib.Config{Bootstrap: at}}) // how far groups are behind is looked at every quarter of a minute
 	for _, path := range []string{"/groups", "/", "/topic?name=orders", "/find?q=img"} {
 		<-fresh.console.everyone.lags.Look()
@@ -251,7 +255,8 @@ func (p *person) groups(at string) {
 		p.harmless(page)
 		p.wants(page, id)
 	}
-	p.wants(p.post(http.StatusOK, "/group/delete", "id", id, "typed", id), "It is deleted.", "There is none")
+	p.wants(p.post(http.StatusOK, "/group/delete", "id", id, "typed", id), "Deleted successfully.",
+		"No consumer groups.")
 }
 
 // TestTextsStayText: what users write is shown, and never becomes part of a page, nor of what a browser does with a file.
@@ -291,16 +296,17 @@ func TestGuards(t *testing.T) {
 	req.Header.Set("Origin", "http://elsewhere.example")
 	resp, err := p.Do(req)
 	p.read(resp, err, http.StatusForbidden)
-	p.wants(p.post(http.StatusRequestEntityTooLarge, "/produce", "value", strings.Repeat("x", formMax)), "send it with odradek produce")
-	p.wants(p.gets(http.StatusNotFound, "/none"), "there is no such page")
+	p.wants(p.post(http.StatusRequestEntityTooLarge, "/produce", "value", strings.Repeat("x", formMax)),
+		"use odradek produce")
+	p.wants(p.gets(http.StatusNotFound, "/none"), "page not found")
 	reads := open(t, Options{Cluster: clientlib.Config{Bootstrap: at}, ReadOnly: true})
-	reads.wants(reads.post(http.StatusForbidden, "/topics/create", "name", "x"), "this console only reads")
+	reads.wants(reads.post(http.StatusForbidden, "/topics/create", "name", "x"), "this console is read-only")
 	if strings.Contains(reads.get("/topics"), "<form method=\"post\"") {
 		t.Error("a console that reads only offers a change")
 	}
 	refuses := open(t, Options{Cluster: clientlib.Config{Bootstrap: at}, Refuse: func(*http.Request) string { return "not today" }})
 	refuses.wants(refuses.gets(http.StatusForbidden, "/"), "not today")
-	p.wants(p.get("/topics"), "There is none")
+	p.wants(p.get("/topics"), "No topics.")
 }
 
 var hrefs = regexp.MustCompile(`<a [^>]*href="([^"]*)"`)

@@ -135,7 +135,7 @@ func (p *groupPage) Reader(tp clientlib.TopicPartition) string {
 
 func (s *session) describe(ctx context.Context, id string) (*clientlib.DescribedGroup, error) {
 	if id == "" {
-		return nil, wrong("which group? /groups lists them")
+		return nil, wrong("no group specified: select one on the Groups page")
 	}
 	list, err := s.admin().DescribeGroups(ctx, id)
 	if err != nil {
@@ -280,7 +280,7 @@ func (s *session) readAges(ctx context.Context, rows map[clientlib.TopicPartitio
 func (c *Console) deleteGroup(w http.ResponseWriter, r *http.Request, s *session) error {
 	id := r.FormValue("id")
 	if typed := r.FormValue("typed"); id == "" || typed != id {
-		return wrong("nothing is deleted: the name that was typed, %q, is not %q", typed, id)
+		return wrong("nothing was deleted: you typed %q, but the name is %q", typed, id)
 	}
 	if _, err := s.admin().DeleteGroups(r.Context(), id); err != nil {
 		return err

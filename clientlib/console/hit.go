@@ -42,7 +42,7 @@ func (c *Console) hit(r *http.Request, s *session, way string) (to string, nothi
 		return "", nil, err
 	}
 	if way != hitAfter && way != hitBefore {
-		return "", nil, wrong("hit=%s: want %s or %s", way, hitAfter, hitBefore)
+		return "", nil, wrong("invalid hit=%s: expected %s or %s", way, hitAfter, hitBefore)
 	}
 	look := &search{topic: p.Topic, want: 1}
 	if look.filter, err = parseFilter(q.Get("filter")); err != nil {
@@ -58,7 +58,8 @@ func (c *Console) hit(r *http.Request, s *session, way string) (to string, nothi
 		return "", nil, err
 	}
 	if _, known := look.to[p.Partition]; !known {
-		return "", nil, &problem{http.StatusServiceUnavailable, "partition " + strconv.Itoa(int(p.Partition)) + " has no leader that answers: it cannot be searched now"}
+		return "", nil, &problem{http.StatusServiceUnavailable, "partition " + strconv.Itoa(int(p.Partition)) +
+			" cannot be searched: it has no leader, or its leader does not respond"}
 	}
 	first, last := look.from[p.Partition], look.to[p.Partition]
 	border := offset + 1 // where the search begins; a search that goes on begins further off

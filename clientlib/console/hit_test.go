@@ -34,28 +34,30 @@ func TestNextHit(t *testing.T) {
 	fill(t, at, "orders", 200, time.Now().Add(-time.Hour)) // key-012 is record 6 of partition 0
 	found := p.get("/messages", "topic", "orders", "filter", "-01")
 	page := p.follow(found, "/record?", "offset=6&", "partition=0")
-	p.wants(page, "Record 6 of orders , partition 0", "key-012", "the search for -01")
+	p.wants(page, "Record 6 of orders , partition 0", "key-012", "for the filter -01")
 	page = p.follow(page, "/record?", "hit=after")
 	p.wants(page, "Record 7 of orders", "key-014")
 	page = p.follow(p.follow(page, "/record?", "hit=after"), "/record?", "hit=after")
 	p.wants(page, "Record 9 of orders", "key-018")
 	page = p.follow(page, "/record?", "hit=after")
-	p.wants(page, "Record 9 of orders", "Looked at 90 more records", "none of them")
+	p.wants(page, "Record 9 of orders", "Scanned 90 more records", "No scanned record matches")
 	for _, want := range []string{"key-016", "key-014", "key-012", "key-010"} {
 		page = p.follow(page, "/record?", "hit=before")
 		p.wants(page, want)
 	}
-	p.wants(p.follow(page, "/record?", "hit=before"), "Record 5 of orders", "Looked at 5 more records")
+	p.wants(p.follow(page, "/record?", "hit=before"), "Record 5 of orders", "Scanned 5 more records")
 	if again := p.follow(page, "/messages?"); strings.Count(again, "/record?") != strings.Count(found, "/record?") {
 		t.Errorf("the way back leads elsewhere: %s", words(again))
 	}
 	if page := p.get("/record", "topic", "orders", "partition", "0", "offset", "6"); strings.Contains(page, "hit=") {
 		t.Error("there is no search, and a next hit of it")
 	}
-	if page := p.get("/record", "topic", "orders", "partition", "0", "offset", "99"); strings.Contains(page, "after →") || !strings.Contains(page, "← before") {
+	if page := p.get("/record", "topic", "orders", "partition", "0", "offset", "99"); strings.Contains(page,
+		"Next →") || !strings.Contains(page, "← Previous") {
 		t.Error("the last record has one after it, or none before")
 	}
-	p.wants(p.gets(http.StatusBadRequest, "/record", "topic", "orders", "partition", "0", "offset", "6", "hit", "x"), "want after or before")
+	p.wants(p.gets(http.StatusBadRequest, "/record", "topic", "orders", "partition", "0", "offset", "6", "hit", "x"),
+		"expected after or before")
 }
 
 // TestLinkToRecords: a link that was sent to somebody shows the same records, whatever came since.

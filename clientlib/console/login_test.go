@@ -18,35 +18,37 @@ func TestLogin(t *testing.T) {
 		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:admin")
 	p := open(t, Options{Cluster: clientlib.Config{Bootstrap: at}, Mechanisms: []string{"PLAIN"}})
 	p.Jar, _ = cookiejar.New(nil)
-	p.wants(p.get("/topics", "q", "x"), "Log in")
-	p.wants(p.post(http.StatusForbidden, "/login", "user", "admin", "password", "guess", "mechanism", "PLAIN"), "Log in", "Name or password is wrong.")
+	p.wants(p.get("/topics", "q", "x"), "Sign in")
+	p.wants(p.post(http.StatusForbidden, "/login", "user", "admin", "password", "guess", "mechanism", "PLAIN"),
+		"Sign in", "Incorrect user name or password.")
 	page := p.post(http.StatusOK, "/login", "user", "admin", "password", "secret", "mechanism", "PLAIN", "next", "/topics?q=x")
-	p.wants(page, "Topics", "admin Log out", "There is none whose name has “ x ”")
-	p.wants(p.post(http.StatusOK, "/topics/create", "name", "orders"), "The topic is created.")
+	p.wants(page, "Topics", "admin Sign out", "No topics match “ x ”")
+	p.wants(p.post(http.StatusOK, "/topics/create", "name", "orders"), "The topic was created.")
 
 	alice := &person{t: t, at: p.at}
 	alice.Jar, _ = cookiejar.New(nil)
 	page = alice.post(http.StatusOK, "/login", "user", "alice", "password", "rabbit", "mechanism", "PLAIN", "next", "//elsewhere.example/")
-	alice.wants(page, "Overview", "alice Log out")
+	alice.wants(page, "Overview", "alice Sign out")
 	if page := alice.get("/topics"); strings.Contains(words(page), "orders") {
 		t.Errorf("alice sees what she may not: %s", words(page))
 	}
 	alice.wants(alice.post(http.StatusForbidden, "/topics/create", "name", "mine"), "AUTHORIZATION_FAILED")
-	alice.wants(alice.post(http.StatusOK, "/logout"), "Log in")
-	alice.wants(alice.get("/topics"), "Log in")
+	alice.wants(alice.post(http.StatusOK, "/logout"), "Sign in")
+	alice.wants(alice.get("/topics"), "Sign in")
 	p.wants(p.get("/topics"), "orders")
 
 	// of another node, in the same browser
 	other := open(t, Options{Cluster: clientlib.Config{Bootstrap: at}, Mechanisms: []string{"PLAIN"}})
 	other.Jar = p.Jar
 	other.wants(other.post(http.StatusOK, "/login", "user", "alice", "password", "rabbit", "mechanism", "PLAIN"),
-		"alice Log out")
-	p.wants(p.get("/topics"), "orders", "admin Log out")
+		"alice Sign out")
+	p.wants(p.get("/topics"), "orders", "admin Sign out")
 
 	for range failuresMax - 1 {
 		p.post(http.StatusForbidden, "/login", "user", "admin", "password", "guess", "mechanism", "PLAIN")
 	}
-	p.wants(p.post(http.StatusTooManyRequests, "/login", "user", "admin", "password", "secret", "mechanism", "PLAIN"), "wait a minute")
+	p.wants(p.post(http.StatusTooManyRequests, "/login", "user", "admin", "password", "secret", "mechanism", "PLAIN"),
+		"try again in a minute")
 }
 
 // TestNextIsOurs: a login leads to a page of the console, whatever a link to the login says.

@@ -115,8 +115,9 @@ func (c *Console) messages(w http.ResponseWriter, r *http.Request, s *session) e
 	if page.Partition != "" {
 		n, err := strconv.Atoi(page.Partition)
 		if err != nil || n < 0 || n >= len(parts) {
-			return c.mistyped(w, r, s, page, wrong("%s has no partition %q: it has %d, from 0 on", t.Name,
-				page.Partition, len(parts)))
+			return c.mistyped(w, r, s, page,
+				wrong("topic %s has no partition %q: its partition count is %d, numbered from 0", t.Name,
+					page.Partition, len(parts)))
 		}
 		parts, page.flags = parts[n:n+1], " -p "+strconv.Itoa(n)
 	}
@@ -165,7 +166,7 @@ func (c *Console) searching(ctx context.Context, s *session) (done func(), err e
 			held = append(held, places)
 		case <-ctx.Done():
 			done()
-			return nil, &problem{http.StatusServiceUnavailable, "too many searches are under way: try again"}
+			return nil, &problem{http.StatusServiceUnavailable, "too many searches are running: try again later"}
 		}
 	}
 	return done, nil
@@ -245,7 +246,7 @@ func (s *session) look(ctx context.Context, page *messagesPage, look *search, pa
 	case "offset":
 		n, err := strconv.ParseInt(page.Value, 10, 64)
 		if err != nil || n < 0 {
-			return wrong("%q is no offset: want a number such as 100", page.Value)
+			return wrong("invalid offset %q: expected a number such as 100", page.Value)
 		}
 		for partition, start := range look.from {
 			look.from[partition] = min(max(start, n), look.to[partition])
@@ -269,7 +270,7 @@ func (s *session) look(ctx context.Context, page *messagesPage, look *search, pa
 		}
 		page.flags += " --from " + at.UTC().Format("2006-01-02T15:04:05.000Z")
 	default:
-		return wrong("from=%s: want newest, start, offset or time", page.From)
+		return wrong("invalid from=%s: expected newest, start, offset or time", page.From)
 	}
 	if at := q.Get("at"); at != "" { // an earlier page goes on here
 		given, err := parsePositions(at)
@@ -346,7 +347,7 @@ func (s *session) place(r *http.Request) (p clientlib.TopicPartition, offset int
 	partition, err1 := strconv.ParseInt(q.Get("partition"), 10, 32)
 	offset, err2 := strconv.ParseInt(q.Get("offset"), 10, 64)
 	if err := errors.Join(err1, err2); err != nil || partition < 0 || offset < 0 {
-		return p, 0, wrong("which record? want topic, partition and offset")
+		return p, 0, wrong("no record specified: the URL needs a topic, a partition and an offset")
 	}
 	t, err := s.named(r.Context(), q.Get("topic"))
 	if err != nil {
@@ -383,7 +384,8 @@ func (s *session) one(r *http.Request) (found *clientlib.Consumed, end int64, er
 		return nil, 0, err
 	}
 	if found == nil {
-		return nil, 0, &problem{http.StatusNotFound, p.Topic + "-" + strconv.Itoa(int(p.Partition)) + " has no record at offset " + strconv.FormatInt(offset, 10) + " or after it"}
+		return nil, 0, &problem{http.StatusNotFound, p.Topic + "-" + strconv.Itoa(int(p.Partition)) +
+			" has no record at offset " + strconv.FormatInt(offset, 10) + " or later"}
 	}
 	return found, ends[p.Partition], nil
 }

@@ -24,5 +24,6 @@ func TestMissing(t *testing.T) {
 	w := httptest.NewRecorder()
 	page := &messagesPage{Topic: "t", From: "newest", Missing: []missing{leaderless, hangs}}
 	p.console.render(w, httptest.NewRequest("GET", "/messages?topic=t", nil), nil, http.StatusOK, "messages", "t", page)
-	p.wants(w.Body.String(), "Partitions 0, 2 are missing here: no leader. The records are on broker 3.", "Partition 3 is missing here: its leader, broker 1, does not answer.")
+	p.wants(w.Body.String(), "Partitions 0, 2 are not shown: no leader is available. The data is on broker 3.",
+		"Partition 3 is not shown: its leader, broker 1, is not responding.")
 }

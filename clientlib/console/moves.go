@@ -62,7 +62,7 @@ func (c *Console) moves(w http.ResponseWriter, r *http.Request, s *session) erro
 			page.Cordoned = append(page.Cordoned, cordonedRow{b.ID, len(look.On(b.ID))})
 		}
 	}
-	return c.show(w, r, s, "moves", "Moves", page)
+	return c.show(w, r, s, "moves", "Reassignments", page)
 }
 
 func (c *Console) cancelMoves(w http.ResponseWriter, r *http.Request, s *session) error {
@@ -99,7 +99,7 @@ func (s *session) moved(w http.ResponseWriter, r *http.Request, what string, err
 func (s *session) brokerOf(r *http.Request) (*moves.Survey, int32, error) {
 	id, err := strconv.ParseInt(strings.TrimSpace(r.FormValue("broker")), 10, 32)
 	if err != nil {
-		return nil, 0, wrong("which broker? /cluster lists them")
+		return nil, 0, wrong("no broker specified: select one on the Cluster page")
 	}
 	look, err := s.mover().Look(r.Context())
 	if err != nil {
@@ -195,9 +195,10 @@ func (c *Console) drain(w http.ResponseWriter, r *http.Request, s *session) erro
 		return err
 	case page.Wrong != "":
 	case strings.TrimSpace(page.Typed) != fmt.Sprint(page.Broker):
-		page.Wrong = fmt.Sprintf("the id that was typed, %q, is not %d", page.Typed, page.Broker)
+		page.Wrong = fmt.Sprintf("the drain was not started: you typed %q, but the broker ID is %d", page.Typed,
+			page.Broker)
 	case page.Empty() && len(page.Stuck) > 0:
-		page.Wrong = "no replica can move"
+		page.Wrong = "the drain was not started: none of the replicas can be moved"
 	}
 	if page.Wrong != "" {
 		c.render(w, r, s, http.StatusBadRequest, "drain", fmt.Sprint("Drain broker ", page.Broker), page)

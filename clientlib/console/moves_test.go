@@ -26,12 +26,12 @@ func TestDrain(t *testing.T) {
 	nodes.Fill(t, client, "orders", 2)
 	nodes.Fill(t, client, "both", 1, 2)
 	p := open(t, Options{Cluster: clientlib.Config{Bootstrap: at}})
-	p.wants(p.get("/drain", "broker", "2"), "Nothing is changed yet", "Partitions to move: 1", "orders-0 2 1",
-		"both-0 every other broker has a replica")
+	p.wants(p.get("/drain", "broker", "2"), "This is a preview", "Partitions to reassign: 1", "orders-0 2 1",
+		"both-0 every other broker already has a replica")
 	p.wants(p.get("/drain", "broker", "2", "undo", "1"), `"topic":"orders","partition":0,"replicas":[2]`)
 	p.gets(http.StatusNotFound, "/drain", "broker", "7")
-	p.wants(p.post(http.StatusBadRequest, "/drain", "broker", "2", "typed", "1"), `"1", is not 2`)
-	p.wants(p.post(http.StatusBadRequest, "/drain", "broker", "1", "typed", "1"), "no replica can move")
+	p.wants(p.post(http.StatusBadRequest, "/drain", "broker", "2", "typed", "1"), `"1", but the broker ID is 2`)
+	p.wants(p.post(http.StatusBadRequest, "/drain", "broker", "1", "typed", "1"), "none of the replicas can be moved")
 	for _, text := range hostile {
 		p.harmless(p.post(http.StatusBadRequest, "/drain", "broker", "2", "typed", text, "throttle", text))
 	}
@@ -39,8 +39,8 @@ func TestDrain(t *testing.T) {
 	for _, path := range []string{"/drain", "/undrain", "/moves/cancel", "/moves/throttle"} {
 		reader.post(http.StatusForbidden, path, "broker", "2", "typed", "2")
 	}
-	if said := words(p.get("/moves")); !strings.Contains(said, "Nothing moves") ||
-		strings.Contains(said, "no new replicas") {
+	if said := words(p.get("/moves")); !strings.Contains(said, "No reassignments in progress") ||
+		strings.Contains(said, "is cordoned") {
 		t.Fatalf("something was changed: %s", said)
 	}
 
@@ -49,13 +49,13 @@ func TestDrain(t *testing.T) {
 	}
 	for _, end := range []string{"/undrain", "/moves/throttle"} {
 		p.wants(p.post(http.StatusOK, "/drain", "broker", "2", "typed", " 2", "throttle", "20KB"),
-			"The drain has begun")
-		p.awaits("/moves", "Broker 2 takes no new replicas")
+			"The drain has started")
+		p.awaits("/moves", "Broker 2 is cordoned")
 		p.awaits("/moves", "the throttle of broker 1, 20 KiB/s")
-		p.awaits("/", "1 move under way")
-		p.wants(p.get("/"), "All is well")
+		p.awaits("/", "1 reassignment in progress")
+		p.wants(p.get("/"), "The cluster is healthy")
 		p.post(http.StatusOK, end, "broker", "2", "throttle", "1GB")
-		p.awaits("/moves", "Nothing moves")
+		p.awaits("/moves", "No reassignments in progress")
 	}
 	p.awaits("/moves", "Broker 2 is drained")
 	nodes.Await(t, func() string {

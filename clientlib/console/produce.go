@@ -77,11 +77,11 @@ func bytesOf(r *http.Request, field string) ([]byte, error) {
 	case "base64":
 		b, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(text), ""))
 		if err != nil {
-			return nil, wrong("the %s is no base64: %v", field, err)
+			return nil, wrong("the %s is not valid base64: %v", field, err)
 		}
 		return b, nil
 	default:
-		return nil, wrong("%s-kind=%s: want text, null or base64", field, kind)
+		return nil, wrong("invalid %s-kind=%s: expected text, null or base64", field, kind)
 	}
 }
 
@@ -94,7 +94,8 @@ func (c *Console) produce(w http.ResponseWriter, r *http.Request, s *session) er
 	if text := strings.TrimSpace(r.FormValue("partition")); text != "" {
 		n, err := strconv.ParseInt(text, 10, 32)
 		if err != nil || n < 0 || int(n) >= len(t.Partitions) {
-			return wrong("%s has no partition %q: it has %d, from 0 on", t.Name, text, len(t.Partitions))
+			return wrong("topic %s has no partition %q: its partition count is %d, numbered from 0", t.Name, text,
+				len(t.Partitions))
 		}
 		out.Partition = int32(n)
 	}
@@ -110,7 +111,7 @@ func (c *Console) produce(w http.ResponseWriter, r *http.Request, s *session) er
 		}
 		name, value, ok := strings.Cut(line, ":")
 		if !ok {
-			return wrong("header %q: want NAME: VALUE, one a line", line)
+			return wrong("invalid header %q: expected NAME: VALUE, one per line", line)
 		}
 		out.Headers = append(out.Headers, clientlib.Header{Key: strings.TrimSpace(name), Value: []byte(strings.TrimPrefix(value, " "))})
 	}

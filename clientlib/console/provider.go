@@ -40,7 +40,8 @@ func attemptCookie(r *http.Request, value string, seconds int) *http.Cookie {
 func (c *Console) toProvider(w http.ResponseWriter, r *http.Request) {
 	to, a, err := c.options.Provider.Begin(r.Context(), c.callback(r))
 	if err != nil {
-		c.refuseLogin(w, r, c.loginPage(next(r)), http.StatusBadGateway, "The identity provider cannot be asked: "+err.Error())
+		c.refuseLogin(w, r, c.loginPage(next(r)), http.StatusBadGateway, "Cannot reach the identity provider: "+
+			err.Error())
 		return
 	}
 	kept := url.Values{"state": {a.State}, "verifier": {a.Verifier}, "next": {next(r)}}
@@ -58,9 +59,11 @@ func (c *Console) fromProvider(w http.ResponseWriter, r *http.Request) {
 	address, _, _ := net.SplitHostPort(r.RemoteAddr)
 	switch {
 	case a.State == "" || subtle.ConstantTimeCompare([]byte(a.State), []byte(r.FormValue("state"))) != 1:
-		c.refuseLogin(w, r, form, http.StatusForbidden, "This login has not begun in this browser, or too long ago: log in again.")
+		c.refuseLogin(w, r, form, http.StatusForbidden,
+			"This sign-in attempt has expired or was started in another browser. Sign in again.")
 	case r.FormValue("error") != "":
-		c.refuseLogin(w, r, form, http.StatusForbidden, fmt.Sprintf("The identity provider refuses: %.100s", r.FormValue("error")))
+		c.refuseLogin(w, r, form, http.StatusForbidden,
+			fmt.Sprintf("The identity provider rejected the sign-in: %.100s", r.FormValue("error")))
 	case !c.logins.mayTry(address):
 		c.refuseLogin(w, r, form, http.StatusTooManyRequests, tooManyRefused)
 	default:

@@ -16,23 +16,23 @@ func rebalance(p *progress.Progress) (out []string) {
 	if p == nil || p.Until == 0 {
 		return nil
 	}
-	state := "In a rebalance"
+	state := "The group has been rebalancing"
 	if p.Since >= 0 {
 		state += " for " + span(p.Now-p.Since)
 	}
 	if p.Gathering {
-		return append(out, fmt.Sprintf("%s: it takes in who joins within %s.", state, span(p.Until-p.Now)))
+		return append(out, fmt.Sprintf("%s. It accepts new members for another %s.", state, span(p.Until-p.Now)))
 	}
-	out = append(out, state+". Nobody in it reads until that is over.")
+	out = append(out, state+". Its members cannot consume until the rebalance completes.")
 	for i, w := range p.Awaited {
 		if i == awaitedMax {
-			out = append(out, fmt.Sprintf("It waits for %d more.", len(p.Awaited)-i))
+			out = append(out, fmt.Sprintf("The group is waiting for %d more members.", len(p.Awaited)-i))
 			break
 		}
-		out = append(out, fmt.Sprintf("It waits for %s to %s, for at most %s more.", memberName(&w.Who), w.For,
+		out = append(out, fmt.Sprintf("The group is waiting for %s to %s (timeout in %s).", memberName(&w.Who), w.For,
 			span(w.Until-p.Now)))
 	}
-	began := "It began " + span(p.Now-p.Cause.At) + " ago: " + p.Cause.Kind.String()
+	began := "The rebalance started " + span(p.Now-p.Cause.At) + " ago: " + p.Cause.Kind.String()
 	if p.Cause.By != (progress.Client{}) {
 		began += ", " + memberName(&p.Cause.By)
 	}

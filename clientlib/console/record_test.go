@@ -99,7 +99,8 @@ func TestCoordinatorsInWords(t *testing.T) {
 
 	p.wants(p.get("/messages", "topic", "__consumer_offsets", "filter", "billing-0, orders-1"), "group billing-0, orders-1 offset 5, committed 20")
 	p.wants(p.get("/messages", "topic", "__consumer_offsets", "filter", "group billing-0"), "group billing-0 generation 1, 1 member, assignor ", ": orders 0, 1")
-	p.wants(p.get("/messages", "topic", "__consumer_offsets", "filter", "group billing-1"), "group epoch 2", "assignment of epoch 2", "partitions assigned: 2", "app-1 at 127.0.0.1, subscribes to orders")
+	p.wants(p.get("/messages", "topic", "__consumer_offsets", "filter", "group billing-1"), "group epoch 2",
+		"target assignment epoch 2", "partitions assigned: 2", "app-1 at 127.0.0.1, subscribes to orders")
 	page := p.get("/messages", "topic", "__transaction_state")
 	p.wants(page, "transactional id ledger-writer-7 Ongoing, changed 20", "epoch 0", "orders 1")
 	p.wants(p.follow(page, "/record?"), "transactional id ledger-writer-7", "binary", "timeout ", "00000000")

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"odradek/clientlib"
+	"odradek/clientlib/health"
 	"odradek/clientlib/proto"
 	"odradek/clientlib/units"
 	"odradek/core/errcode"
@@ -55,11 +56,13 @@ type view struct {
 }
 
 // done are the words for what was done. An address names one of them, so that a link cannot have this console say anything else.
-var done = map[string]string{"created": "The topic is created.", "deleted": "It is deleted.", "grown": "The topic has more partitions.", "configured": "The configuration is changed.",
-	"reset": "The group goes on at these offsets.", "sent": "The record is written.",
-	"draining": "The drain has begun.", "undrained": "The broker takes replicas again.",
-	"draining-open": "The drain has begun. The broker cannot be cordoned: it may get new partitions.",
-	"cancelled":     "The moves are cancelled.", "throttled": "The throttle is changed."}
+var done = map[string]string{"created": "The topic was created.", "deleted": "Deleted successfully.",
+	"grown": "The partitions were added.", "configured": "The configuration was updated.",
+	"reset": "The group's offsets were reset.", "sent": "The record was produced.",
+	"draining": "The drain has started.", "undrained": "The broker is uncordoned and accepts new replicas.",
+	"draining-open": "The drain has started. The broker could not be cordoned, so new partitions may still be " +
+		"assigned to it.",
+	"cancelled": "The reassignments were cancelled.", "throttled": "The throttle was updated."}
 
 // alarming is a page that people leave open to see when something goes wrong.
 type alarming interface{ alarms() int }
@@ -106,7 +109,7 @@ func (c *Console) fail(w http.ResponseWriter, r *http.Request, s *session, err e
 			status = http.StatusConflict
 		}
 	}
-	c.render(w, r, s, status, "error", "That did not work", strings.Split(err.Error(), "\n"))
+	c.render(w, r, s, status, "error", "Request failed", strings.Split(err.Error(), "\n"))
 }
 
 func (c *Console) show(w http.ResponseWriter, r *http.Request, s *session, name, title string, p any) error {
@@ -132,7 +135,7 @@ func (c *Console) render(w http.ResponseWriter, r *http.Request, s *session, sta
 	}
 	var out bytes.Buffer // a template that fails must not leave half a page
 	if err := templates()[name].ExecuteTemplate(&out, "frame.html", &v); err != nil {
-		http.Error(w, "this page cannot be shown: "+err.Error(), http.StatusInternalServerError)
+		http.Error(w, "cannot render this page: "+err.Error(), http.StatusInternalServerError)
 		return
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
@@ -144,6 +147,7 @@ func (c *Console) render(w http.ResponseWriter, r *http.Request, s *session, sta
 var functions = template.FuncMap{
 	"number": spaced, "digits": number, "size": size, "when": when, "ago": ago, "waited": waited, "join": join, "add": func(a, b int) int { return a + b },
 	"minus": func(n int) int { return -n }, "clock": clock, "trend": trend, "rate": perSecond, "seconds": func(d time.Duration) string { return wait(d.Seconds()) }, "meaning": meaning, "shell": shell,
+	"severity": health.Severity, "sentence": sentence, "nextStep": nextStepOf, "inManual": inManual,
 }
 
 // number writes a number with all its digits, in groups of three.
@@ -182,9 +186,9 @@ func meaning(e clientlib.ConfigEntry) string {
 func trend(grows int) template.HTML {
 	switch {
 	case grows > 0:
-		return `<span class="wrong" title="it grows">↗</span>`
+		return `<span class="wrong" title="Lag is growing">↗</span>`
 	case grows < 0:
-		return `<span class="well" title="it shrinks">↘</span>`
+		return `<span class="well" title="Lag is shrinking">↘</span>`
 	}
 	return ""
 }

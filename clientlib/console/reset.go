@@ -74,7 +74,7 @@ func (c *Console) previewReset(w http.ResponseWriter, r *http.Request, s *sessio
 	if page.Topic != "" {
 		page.commandText = "odradek group reset-offsets " + shell(page.Group) + " " + flag + " --execute --topic " + shell(page.Topic)
 	}
-	return c.show(w, r, s, "reset", "Reset "+g.ID, page)
+	return c.show(w, r, s, "reset", "Reset offsets of "+g.ID, page)
 }
 
 // resetTo finds the offsets to go on at, within what the logs have, and the flag of our command that says the same.
@@ -119,14 +119,15 @@ func (s *session) resetTo(ctx context.Context, to, value string, parts []clientl
 	case "offset", "shift":
 		n, err := strconv.ParseInt(value, 10, 64)
 		if err != nil || to == "offset" && n < 0 {
-			return nil, "", wrong("%q is no %s: want a number such as 100, or -100 to go back by so many", value, to)
+			return nil, "", wrong("%q is not a valid %s: expected a number such as 100; only a shift can be negative",
+				value, to)
 		}
 		flag, target = "--to-offset "+value, func(clientlib.TopicPartition) int64 { return n }
 		if to == "shift" {
 			flag, target = "--shift-by "+value, func(tp clientlib.TopicPartition) int64 { return before[tp] + n }
 		}
 	default:
-		return nil, "", wrong("where to? earliest, latest, time, offset or shift")
+		return nil, "", wrong("invalid reset target: expected earliest, latest, time, offset or shift")
 	}
 	for _, start := range starts {
 		tp := start.TopicPartition
@@ -150,7 +151,9 @@ func (c *Console) reset(w http.ResponseWriter, r *http.Request, s *session) erro
 		for _, m := range g.Members {
 			names = append(names, m.ClientID+" at "+m.Host)
 		}
-		return &problem{http.StatusConflict, "nothing is changed: the group has members, which would go on where they are. Stop them first: " + strings.Join(names, ", ")}
+		return &problem{http.StatusConflict,
+			"the offsets were not reset because the group has active members. Stop these consumers first: " +
+				strings.Join(names, ", ")}
 	}
 	committed, err := s.admin().GroupOffsets(r.Context(), g.ID)
 	if err != nil {
@@ -164,13 +167,13 @@ func (c *Console) reset(w http.ResponseWriter, r *http.Request, s *session) erro
 	for _, text := range r.Form["set"] {
 		fields := strings.SplitN(text, ":", 4)
 		if len(fields) != 4 {
-			return wrong("%q is no offset of a partition", text)
+			return wrong("invalid partition offset %q in the form: preview the reset again", text)
 		}
 		partition, err1 := strconv.ParseInt(fields[0], 10, 32)
 		was, err2 := strconv.ParseInt(fields[1], 10, 64)
 		offset, err3 := strconv.ParseInt(fields[2], 10, 64)
 		if err1 != nil || err2 != nil || err3 != nil || offset < 0 {
-			return wrong("%q is no offset of a partition", text)
+			return wrong("invalid partition offset %q in the form: preview the reset again", text)
 		}
 		tp := clientlib.TopicPartition{Topic: fields[3], Partition: int32(partition)}
 		now, ok := before[tp]
@@ -178,12 +181,14 @@ func (c *Console) reset(w http.ResponseWriter, r *http.Request, s *session) erro
 			now = -1
 		}
 		if now != was {
-			return &problem{http.StatusConflict, fmt.Sprintf("nothing is changed: the group has moved meanwhile, in %s-%d from %d to %d. Look at the table again", tp.Topic, tp.Partition, was, now)}
+			return &problem{http.StatusConflict, fmt.Sprintf("the offsets were not reset because the committed "+
+				"offset of %s-%d changed from %d to %d after the preview. Preview the reset again", tp.Topic,
+				tp.Partition, was, now)}
 		}
 		to = append(to, clientlib.CommitOffset{TopicPartition: tp, Offset: offset, LeaderEpoch: -1})
 	}
 	if len(to) == 0 {
-		return wrong("there is nothing to reset")
+		return wrong("there are no offsets to reset")
 	}
 	if err := s.admin().AlterGroupOffsets(r.Context(), g.ID, to...); err != nil {
 		return err
@@ -222,18 +227,26 @@ func parseTime(text string) (time.Time, error) {
 	if ms, err := strconv.ParseInt(text, 10, 64); err == nil && ms > 0 {
 		return time.UnixMilli(ms), nil
 	}
-	return time.Time{}, wrong("%q is no time: want one such as 2026-01-31 12:00 (UTC), 14:30, -90m, -7d, or milliseconds since 1970", text)
+	return time.Time{}, wrong("invalid time %q: expected a UTC time such as 2026-01-31 12:00 or 14:30, a relative "+
+		"time such as -90m or -7d, or Unix milliseconds", text)
 }
 
 // Means says what a reset does to the group.
 func (r resetRow) Means() string {
 	switch {
 	case r.Before < 0:
-		return "it begins there"
+		return "first committed offset"
 	case r.Skips == 0:
-		return "as it is"
+		return "no change"
 	case r.Skips < 0:
-		return "reads " + number(-r.Skips) + " again"
+		return "rereads " + records(-r.Skips)
 	}
-	return "skips " + number(r.Skips)
+	return "skips " + records(r.Skips)
+}
+
+func records(n int64) string {
+	if n == 1 {
+		return "1 record"
+	}
+	return number(n) + " records"
 }

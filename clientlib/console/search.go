@@ -161,10 +161,13 @@ func (q *search) newest(ctx context.Context, k *reader) (next map[int32]int64, e
 		}
 	}
 	if q.over && q.looked == 0 {
-		return nil, &problem{http.StatusGatewayTimeout, fmt.Sprintf("no record came within %.0f s: a broker hangs, or is slow. The overview says more", searchTime.Seconds())}
+		return nil, &problem{http.StatusGatewayTimeout,
+			fmt.Sprintf("no records arrived within %.0f s: a broker is slow or not responding. See the Overview page",
+				searchTime.Seconds())}
 	}
 	if q.over && len(q.found) == 0 && maps.Equal(next, q.to) {
-		return nil, wrong("the last records are too large to look at together: choose a partition, or begin at an offset")
+		return nil, wrong("the newest records are too large to search in one request: select a partition, or start " +
+			"from an offset")
 	}
 	for _, r := range q.merge(func(a, b *clientlib.Consumed) bool { return a.Offset > b.Offset }, func(a, b *clientlib.Consumed) bool { return a.Timestamp.After(b.Timestamp) }) {
 		next[r.Partition] = max(next[r.Partition], r.Offset+1) // they come on the next page
@@ -268,7 +271,7 @@ func parsePositions(text string) (positions, error) {
 		p, err1 := strconv.ParseInt(partition, 10, 32)
 		o, err2 := strconv.ParseInt(offset, 10, 64)
 		if !ok || errors.Join(err1, err2) != nil || p < 0 || o < 0 {
-			return nil, wrong("%q are no offsets of partitions: want PARTITION:OFFSET,…", text)
+			return nil, wrong("invalid positions %q: expected PARTITION:OFFSET,...", text)
 		}
 		out[int32(p)] = o
 	}

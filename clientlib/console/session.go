@@ -198,17 +198,17 @@ func (c *Console) loginPage(next string) *loginPage {
 
 func (c *Console) refuseLogin(w http.ResponseWriter, r *http.Request, form *loginPage, status int, text string) {
 	form.Error = text
-	c.render(w, r, nil, status, "login", "Log in", form)
+	c.render(w, r, nil, status, "login", "Sign in", form)
 }
 
-const tooManyRefused = "too many logins were refused: wait a minute"
+const tooManyRefused = "too many failed sign-in attempts: try again in a minute"
 
 func (c *Console) loginForm(w http.ResponseWriter, r *http.Request) {
 	if c.everyone != nil {
 		http.Redirect(w, r, "/", http.StatusSeeOther)
 		return
 	}
-	c.render(w, r, nil, http.StatusOK, "login", "Log in", c.loginPage(next(r)))
+	c.render(w, r, nil, http.StatusOK, "login", "Sign in", c.loginPage(next(r)))
 }
 
 func (c *Console) login(w http.ResponseWriter, r *http.Request) {
@@ -249,7 +249,7 @@ func (c *Console) enter(w http.ResponseWriter, r *http.Request, form *loginPage,
 		c.logins.refused(address)
 		text := err.Error()
 		if login.Tokens == nil && strings.Contains(text, "Authentication failed") { // so Kafka's brokers say it, and ours
-			text = "Name or password is wrong."
+			text = "Incorrect user name or password."
 		}
 		c.refuseLogin(w, r, form, http.StatusForbidden, text)
 		return
@@ -258,7 +258,8 @@ func (c *Console) enter(w http.ResponseWriter, r *http.Request, form *loginPage,
 	name := c.logins.begin(s)
 	if name == "" {
 		s.close()
-		c.refuseLogin(w, r, form, http.StatusServiceUnavailable, "too many people are logged in: try again later")
+		c.refuseLogin(w, r, form, http.StatusServiceUnavailable,
+			"the console has reached its session limit: try again later")
 		return
 	}
 	// Lax, not Strict: a link from a chat would else show this page to who is logged in.

@@ -45,7 +45,7 @@ func (p *topicPage) command() string { return "odradek topic describe " + shell(
 // named finds the one topic that a request is about.
 func (s *session) named(ctx context.Context, name string) (*clientlib.Topic, error) {
 	if name == "" {
-		return nil, wrong("which topic? /topics lists them")
+		return nil, wrong("no topic specified: select one on the Topics page")
 	}
 	asking, cancel := context.WithTimeout(ctx, brokerPatience)
 	defer cancel()
@@ -57,7 +57,7 @@ func (s *session) named(ctx context.Context, name string) (*clientlib.Topic, err
 		return nil, err
 	}
 	if len(topics) != 1 {
-		return nil, &problem{http.StatusNotFound, "topic " + name + " is not there"}
+		return nil, &problem{http.StatusNotFound, "topic " + name + " does not exist"}
 	}
 	return &topics[0], nil
 }
@@ -176,7 +176,7 @@ func count(r *http.Request, field string, most int64) (int64, error) {
 	}
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || n < 0 || n > most {
-		return 0, wrong("%s: want a number from 0 to %d, have %q", field, most, text)
+		return 0, wrong("invalid %s: expected a number from 0 to %d, got %q", field, most, text)
 	}
 	return n, nil
 }
@@ -197,7 +197,7 @@ func (c *Console) createTopic(w http.ResponseWriter, r *http.Request, s *session
 		}
 		key, value, ok := strings.Cut(line, "=")
 		if !ok {
-			return wrong("configuration %q: want key=value, one a line", line)
+			return wrong("invalid config %q: expected key=value, one per line", line)
 		}
 		topic.Configs = append(topic.Configs, clientlib.ConfigValue{Name: strings.TrimSpace(key),
 			Value: units.Read(strings.TrimSpace(key), strings.TrimSpace(value))})
@@ -238,7 +238,7 @@ func (c *Console) growTopic(w http.ResponseWriter, r *http.Request, s *session) 
 func (c *Console) deleteTopic(w http.ResponseWriter, r *http.Request, s *session) error {
 	name := r.FormValue("name")
 	if typed := r.FormValue("typed"); name == "" || typed != name {
-		return wrong("nothing is deleted: the name that was typed, %q, is not %q", typed, name)
+		return wrong("nothing was deleted: you typed %q, but the name is %q", typed, name)
 	}
 	if _, err := s.admin().DeleteTopics(r.Context(), name); err != nil {
 		return err

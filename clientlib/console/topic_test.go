@@ -16,7 +16,7 @@ func TestDeleteInUse(t *testing.T) {
 		at := startNode(t, "auto.create.topics.enable="+auto)
 		p := open(t, Options{Cluster: clientlib.Config{Bootstrap: at}})
 		p.post(http.StatusOK, "/topics/create", "name", "emails", "partitions", "1")
-		const warning = "still in use: a consumer group reads it. auto.create.topics.enable is on"
+		const warning = "still in use: a consumer group reads it. Because auto.create.topics.enable is true"
 		if page := p.get("/topic", "name", "emails"); strings.Contains(words(page), "still in use") {
 			t.Errorf("nobody uses it: %s", words(page))
 		}

@@ -45,7 +45,7 @@ func TestTransactions(t *testing.T) {
 	}
 	p.wants(p.get("/transactions"), "ledger-writer-7 Ongoing", "ledger-0", "odradek txn list")
 	p.wants(p.get("/find", "q", "writer-7"), "ledger-writer-7")
-	p.wants(p.get("/group", "id", "audit"), "wait behind transaction ledger-writer-7")
+	p.wants(p.get("/group", "id", "audit"), "are blocked by open transaction ledger-writer-7")
 	p.wants(p.get("/messages", "topic", "ledger"), "open: ledger-writer-7 in doubt")
 	if page := p.get("/messages", "topic", "ledger", "committed", "1"); strings.Contains(page, "in doubt") {
 		t.Error("what is not committed is shown")
@@ -58,7 +58,7 @@ func TestTransactions(t *testing.T) {
 			t.Fatal("what is committed is not shown")
 		}
 	}
-	if page := p.get("/group", "id", "audit"); strings.Contains(page, "wait behind") {
+	if page := p.get("/group", "id", "audit"); strings.Contains(page, "blocked by open transaction") {
 		t.Error("the group still waits")
 	}
 	if txn, err = producer.Begin(ctx); err != nil {

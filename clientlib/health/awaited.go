@@ -38,7 +38,8 @@ func (r *Report) Awaited(parts ...clientlib.TopicPartition) (out []string) {
 	}
 	slices.Sort(order)
 	for _, id := range order {
-		out = append(out, fmt.Sprintf("records for %s wait for the replica on broker %d: %s", trouble.Which(waits[id]), id, r.ails(id)))
+		out = append(out, fmt.Sprintf("writes to %s are waiting for the replica on broker %d: %s",
+			trouble.Which(waits[id]), id, r.ails(id)))
 	}
 	return out
 }
@@ -81,7 +82,7 @@ func (r *Report) ails(id int32) string {
 		}
 	}
 	if r.away(id) {
-		return fmt.Sprintf("broker %d is not there", id)
+		return fmt.Sprintf("broker %d is offline", id)
 	}
 	return ""
 }

@@ -18,11 +18,13 @@ func TestAwaited(t *testing.T) {
 	}{
 		{"nothing", func(*State) {}, ""},
 		{"a full disk of a follower", func(s *State) { s.Dirs[2].FreeBytes = 7 << 20 },
-			"records for orders-0, events-0 wait for the replica on broker 3: broker 3 takes no records: /data is full, 7.0 MiB of 1.0 TiB are free (99 % used)"},
+			"writes to orders-0, events-0 are waiting for the replica on broker 3: broker 3 takes no records: /data " +
+				"is full, 7.0 MiB of 1.0 TiB are free (99 % used)"},
 		{"one that left the ISR", func(s *State) { lose(s, 2) }, ""},
 		{"too few in sync", func(s *State) { lose(s, 2); s.MinInSync["orders"] = 3 },
-			"records for orders-0 wait for the replica on broker 2: broker 2 at h2 is away: it is fenced"},
-		{"one that nobody knows", func(s *State) { s.Brokers = s.Brokers[:2] }, "records for orders-0, events-0 wait for the replica on broker 3: broker 3 is not there"},
+			"writes to orders-0 are waiting for the replica on broker 2: broker 2 at h2 is away: it is fenced"},
+		{"one that nobody knows", func(s *State) { s.Brokers = s.Brokers[:2] },
+			"writes to orders-0, events-0 are waiting for the replica on broker 3: broker 3 is offline"},
 		{"a disk that only fills", func(s *State) { s.Dirs[1].FreeBytes = 100 << 30 }, ""},
 	} {
 		s := cluster()
@@ -42,7 +44,8 @@ func TestUnread(t *testing.T) {
 	}{
 		{"a full disk", func(s *State) { s.Dirs[2].FreeBytes = 7 << 20 }, ""},
 		{"the only copy is away", func(s *State) { lose(s, 3) }, "nobody can read or write events-0: the records are on broker 3"},
-		{"a leader that hangs", func(s *State) { s.Silent[1] = errors.New("no answer in time") }, "orders-0 cannot be read: broker 1 at h1 does not answer"},
+		{"a leader that hangs", func(s *State) { s.Silent[1] = errors.New("no answer in time") },
+			"orders-0 cannot be read: broker 1 at h1 is not responding"},
 	} {
 		s := cluster()
 		c.change(s)

@@ -29,7 +29,7 @@ func (a *assessment) controllers() {
 			continue // a broker that is away is told as one
 		}
 		if why := a.Quorum.CannotVote[v.ID]; a.replaced(v) {
-			t := trouble.CannotVote(v.ID, "it runs with another metadata directory than the voter set has")
+			t := trouble.CannotVote(v.ID, "its metadata directory ID differs from the one in the voter set")
 			t.Next = fmt.Sprint("odradek quorum replace ", v.ID)
 			a.tell(t)
 			continue
@@ -40,9 +40,9 @@ func (a *assessment) controllers() {
 			continue
 		}
 		t := Trouble{Urgency: Soon, Broker: -1, Key: fmt.Sprint("controller ", v.ID), Next: trouble.LostNode,
-			Text: fmt.Sprintf("controller %d does not follow controller %d, which leads", v.ID, a.Quorum.Leader)}
+			Text: fmt.Sprintf("controller %d is not fetching from the active controller, %d", v.ID, a.Quorum.Leader)}
 		if follows {
-			t.Text, t.Since = fmt.Sprintf("controller %d is away", v.ID), a.At.Add(-silent)
+			t.Text, t.Since = fmt.Sprintf("controller %d is offline", v.ID), a.At.Add(-silent)
 		}
 		a.tell(t)
 	}
@@ -103,10 +103,11 @@ func (a *assessment) brokers() {
 			err := a.Silent[b.ID]
 			if code := clientlib.Code(err); code != errcode.None { // it refuses, and so it is there
 				a.tell(Trouble{Urgency: Soon, Broker: -1, Key: fmt.Sprint("refuses ", b.ID),
-					Text: fmt.Sprintf("broker %d does not tell of its log directories: %v", b.ID, code)})
+					Text: fmt.Sprintf("broker %d rejected the request to describe its log directories: %v", b.ID,
+						code)})
 			} else if err != nil {
 				a.tell(Trouble{Urgency: Now, Broker: b.ID, Key: fmt.Sprint("broker ", b.ID), Next: trouble.LostNode,
-					Text: fmt.Sprintf("broker %d at %s does not answer", b.ID, b.Address)})
+					Text: fmt.Sprintf("broker %d at %s is not responding", b.ID, b.Address)})
 				continue
 			}
 			a.report.Online++

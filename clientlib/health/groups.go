@@ -18,9 +18,9 @@ func (a *assessment) groups() {
 		if p == nil || p.Until == 0 || p.Since < 0 || p.Now-p.Since < stuck.Milliseconds() {
 			continue
 		}
-		text := fmt.Sprintf("group %s is in a rebalance, and reads nothing", g.ID)
+		text := fmt.Sprintf("group %s is stuck in a rebalance and is not consuming", g.ID)
 		if len(p.Awaited) > 0 {
-			if text += ": it waits for " + p.Awaited[0].Who.Name(); len(p.Awaited) > 1 {
+			if text += ": it is waiting for " + p.Awaited[0].Who.Name(); len(p.Awaited) > 1 {
 				text += fmt.Sprintf(" and %d more", len(p.Awaited)-1)
 			}
 			text += " to " + p.Awaited[0].For.String()

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"odradek/clientlib"
@@ -33,6 +34,8 @@ type Report struct {
 	Partitions int
 	Led        int // partitions that have a leader, which answers
 	Online     int // brokers that serve
+
+	UnderReplicated int // partitions with a replica that is not in the ISR
 }
 
 // Healthy reports whether nothing is wrong. What is only to be watched does not count: an upgrade
@@ -51,18 +54,49 @@ func (r *Report) Count() (n int) {
 
 // Summary says in one sentence how the cluster is.
 func (r *Report) Summary() string {
-	led := fmt.Sprintf("%d of %s have a leader.", r.Led, trouble.Plural(r.Partitions, "partition"))
-	if r.Led == r.Partitions {
-		led = "Every partition has a leader."
-	}
+	return strings.TrimSpace(r.Headline() + " " + r.PartitionSummary())
+}
+
+// Headline counts the problems, and names the problem if there is only one.
+func (r *Report) Headline() string {
 	switch n := r.Count(); n {
 	case 0:
-		return "All is well."
+		return "The cluster is healthy."
 	case 1:
-		return "One thing is wrong. " + led
+		return "1 problem: " + r.Troubles[0].Text + "."
 	default:
-		return fmt.Sprintf("%d things are wrong. %s", n, led)
+		return fmt.Sprintf("%d problems.", n)
 	}
+}
+
+// Offline is the number of partitions that have no leader, or whose leader does not respond.
+func (r *Report) Offline() int { return r.Partitions - r.Led }
+
+// PartitionSummary counts the under-replicated and the offline partitions. It is empty for a healthy cluster.
+func (r *Report) PartitionSummary() string {
+	var sentences []string
+	count := func(n int, state string) {
+		verb := "are"
+		if n == 1 {
+			verb = "is"
+		}
+		sentences = append(sentences,
+			fmt.Sprintf("%d of %s %s %s.", n, trouble.Plural(r.Partitions, "partition"), verb, state))
+	}
+	if r.UnderReplicated > 0 {
+		count(r.UnderReplicated, "under-replicated")
+	}
+	if r.Offline() > 0 {
+		count(r.Offline(), "offline")
+	} else if !r.Healthy() && r.TopicsErr == nil && r.Unseen == 0 { // otherwise some partitions were not checked
+		sentences = append(sentences, "No partition is offline.")
+	}
+	return strings.Join(sentences, " ")
+}
+
+// Severity returns the label that people see for an urgency. JSON and metrics use Urgency.String.
+func Severity(u Urgency) string {
+	return [...]string{Now: "Critical", Soon: "Warning", Watch: "Notice"}[u]
 }
 
 // State is what a cluster tells of itself. What was not told has its error.

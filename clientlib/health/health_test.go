@@ -57,6 +57,7 @@ func lose(s *State, id int32) {
 
 // TestAssess: one trouble is one line, with what follows from it, and the worst comes first.
 func TestAssess(t *testing.T) {
+	const lacking = "99 of 100 partitions are under-replicated. "
 	rebalance := clientlib.DescribedGroup{ID: "fraud", Progress: &progress.Progress{Now: 700_000, Since: 280_000,
 		Until: 900_000, Awaited: []progress.Wait{{Who: progress.Client{ClientID: "fraud-1", Member: "m"}}}}}
 	for _, c := range []struct {
@@ -65,14 +66,16 @@ func TestAssess(t *testing.T) {
 		summary string
 		want    string // a line for each trouble
 	}{
-		{"nothing", func(*State) {}, "All is well.", ""},
+		{"nothing", func(*State) {}, "The cluster is healthy.", ""},
 		{"a broker away", func(s *State) { lose(s, 2); s.Quorum.Voters[1].LastFetch = 804_000 },
-			"One thing is wrong. Every partition has a leader.",
+			"1 problem: FIRST. No partition is offline.",
 			"soon: broker 2 at h2 is away: it is fenced; 99 of 100 partitions lack its replica, since 904\n"},
-		{"with the only copy", func(s *State) { lose(s, 3) }, "2 things are wrong. 99 of 100 partitions have a leader.",
+		{"with the only copy", func(s *State) { lose(s, 3) },
+			"2 problems. " + lacking + "1 of 100 partitions is offline.",
 			"now: nobody can read or write events-0: the records are on broker 3\n" +
 				"soon: broker 3 at h3 is away: it is fenced; 99 of 100 partitions lack its replica\n"},
-		{"two brokers away", func(s *State) { lose(s, 1); lose(s, 2) }, "3 things are wrong. Every partition has a leader.",
+		{"two brokers away", func(s *State) { lose(s, 1); lose(s, 2) },
+			"3 problems. " + lacking + "No partition is offline.",
 			"now: producers with acks=all are refused by 99 partitions (orders-0, orders-1, orders-2, …): too few " +
 				"replicas are in sync without brokers 1 and 2\n" +
 				"soon: broker 1 at h1 is away: it is fenced; 99 of 100 partitions lack its replica\n" +
@@ -80,44 +83,47 @@ func TestAssess(t *testing.T) {
 		{"a full disk is why a broker is behind", func(s *State) {
 			lose(s, 2)
 			s.Brokers[1].Fenced, s.Dirs[1].FreeBytes, s.Dirs[1].TotalBytes = false, 7<<20, 256<<20
-		}, "One thing is wrong. Every partition has a leader.",
+		}, "1 problem: FIRST. No partition is offline.",
 			"now: broker 2 takes no records: /data is full, 7.0 MiB of 256 MiB are free (97 % used); 99 of 100 " +
 				"partitions lack its replica\n"},
 		{"only behind", func(s *State) { lose(s, 2); s.Brokers[1].Fenced = false },
-			"One thing is wrong. Every partition has a leader.",
+			"1 problem: FIRST. No partition is offline.",
 			"soon: broker 2 is behind: 99 of 100 partitions lack its replica, which it copies\n"},
 		{"disks", func(s *State) {
 			s.Dirs[0].Err = &proto.Error{Partition: -1, Code: errcode.KafkaStorageError}
 			s.Dirs[1].FreeBytes, s.Dirs[2].FreeBytes = 17<<20, 100<<30
-		}, "2 things are wrong. Every partition has a leader.", "now: broker 1 cannot use /data: KAFKA_STORAGE_ERROR\n" +
+		}, "2 problems. No partition is offline.", "now: broker 1 cannot use /data: KAFKA_STORAGE_ERROR\n" +
 			"now: broker 2 refuses large batches: /data is nearly full, 17 MiB of 1.0 TiB are free (99 % used)\n" +
 			"watch: the disk of broker 3 fills: in /data 100 GiB of 1.0 TiB are free (90 % used)\n"},
 		{"no controller", func(s *State) { s.Leaderless, s.Quorum = true, nil },
-			"One thing is wrong. Every partition has a leader.",
+			"1 problem: FIRST. No partition is offline.",
 			"now: there is no controller: a majority of the metadata quorum does not answer; nothing can be created, " +
 				"elected or configured\n"},
 		{"controllers that are no brokers", func(s *State) {
 			s.Quorum.Voters = append(s.Quorum.Voters, clientlib.QuorumReplica{ID: 8, LastFetch: 880_000},
 				clientlib.QuorumReplica{ID: 9, LastFetch: -1})
-		}, "2 things are wrong. Every partition has a leader.", "soon: controller 8 is away, since 980\n" +
-			"soon: controller 9 does not follow controller 1, which leads\n"},
+		}, "2 problems. No partition is offline.", "soon: controller 8 is offline, since 980\n" +
+			"soon: controller 9 is not fetching from the active controller, 1\n"},
 		{"a broker that hangs", func(s *State) { s.Silent[3] = errors.New("no answer in time") },
-			"One thing is wrong. 66 of 100 partitions have a leader.", "now: broker 3 at h3 does not answer; nobody can " +
-				"read or write the 34 partitions that it leads\n"},
+			"1 problem: FIRST. 34 of 100 partitions are offline.",
+			"now: broker 3 at h3 is not responding; clients cannot " +
+				"produce to or consume from the 34 partitions that it leads\n"},
 		{"a broker that does not tell", func(s *State) {
 			s.Silent[3] = &proto.Error{Partition: -1, Code: errcode.ClusterAuthorizationFailed}
-		}, "One thing is wrong. Every partition has a leader.",
-			"soon: broker 3 does not tell of its log directories: CLUSTER_AUTHORIZATION_FAILED\n"},
+		}, "1 problem: FIRST. No partition is offline.",
+			"soon: broker 3 rejected the request to describe its log directories: CLUSTER_AUTHORIZATION_FAILED\n"},
 		{"a group that does not come to rest", func(s *State) { s.Groups = []clientlib.DescribedGroup{rebalance} },
-			"All is well.", "watch: group fraud is in a rebalance, and reads nothing: it waits for fraud-1 to join, " +
+			"The cluster is healthy.",
+			"watch: group fraud is stuck in a rebalance and is not consuming: it is waiting for fraud-1 to join, " +
 				"since 580\n"},
 		{"transactions", func(s *State) {
 			s.Transactions = []clientlib.DescribedTransaction{
 				{ID: "t", State: "Ongoing", Timeout: time.Minute, Begun: time.Unix(900, 0), Partitions: make([]clientlib.TopicPartition, 2)},
 				{ID: "u", State: "Ongoing", Timeout: time.Minute, Begun: time.Unix(950, 0)}}
-		}, "All is well.", "watch: transaction t does not end: consumers with read_committed wait behind it in 2 partitions, since 900\n"},
-		{"topics that nobody may see", func(s *State) { s.Unseen = 2 }, "One thing is wrong. Every partition has a leader.",
-			"soon: 2 topics cannot be looked at: this user needs the right to describe topics\n"},
+		}, "The cluster is healthy.",
+			"watch: transaction t is stuck and blocks read_committed consumers in 2 partitions, since 900\n"},
+		{"topics that nobody may see", func(s *State) { s.Unseen = 2 }, "1 problem: FIRST.",
+			"soon: 2 topics could not be checked: this user needs the DESCRIBE permission on all topics\n"},
 	} {
 		s := cluster()
 		c.change(s)
@@ -132,6 +138,9 @@ func TestAssess(t *testing.T) {
 				fmt.Fprintf(&got, ", since %d", trouble.Since.Unix())
 			}
 			got.WriteByte('\n')
+		}
+		if len(r.Troubles) > 0 {
+			c.summary = strings.Replace(c.summary, "FIRST", r.Troubles[0].Text, 1)
 		}
 		if got.String() != c.want || r.Summary() != c.summary {
 			t.Errorf("%s: %s\n%swant %s\n%s", c.name, r.Summary(), got.String(), c.summary, c.want)
@@ -176,13 +185,13 @@ func TestMoves(t *testing.T) {
 		}
 		return out
 	}
-	want := "[watch 1 move under way watch broker 3 takes no new replicas, and has 100]"
+	want := "[watch 1 reassignment in progress watch broker 3 is cordoned (replicas remaining: 100)]"
 	if got := fmt.Sprint(texts()); got != want || !s.Assess().Healthy() || len(s.Singly()) > 0 {
 		t.Errorf("%s, %q", got, s.Singly())
 	}
 	p.Adding, s.Dirs[2].Cordoned = nil, false
 	want = "[soon broker 1 is behind: 1 of 100 partitions lacks its replica, which it copies " +
-		"watch throttles are left of moves that are over]"
+		"watch replication throttles are still set for completed reassignments]"
 	if got := fmt.Sprint(texts()); got != want {
 		t.Error(got)
 	}

@@ -27,29 +27,32 @@ func (a *assessment) moves() {
 	}
 	if moving > 0 {
 		a.tell(Trouble{Urgency: Watch, Broker: -1, Key: "moves", Next: "odradek cluster moves",
-			Text: trouble.Plural(moving, "move") + " under way"})
+			Text: trouble.Plural(moving, "reassignment") + " in progress"})
 	}
 	for i := range a.Brokers {
 		id := a.Brokers[i].ID
 		if t := a.of(id); t != nil && waiting[id] > 0 && t.Effect == "" {
-			t.Effect, t.Next = "it holds up "+trouble.Plural(waiting[id], "move"), "odradek cluster moves"
+			t.Effect, t.Next = "this blocks "+trouble.Plural(waiting[id], "reassignment"), "odradek cluster moves"
 		} else if t != nil && has[id] == 0 && a.fenced(id) && t.Effect == "" && a.TopicsErr == nil && a.Unseen == 0 {
-			t.Next = fmt.Sprintf("it has no replicas: if it has gone for good, odradek broker remove %d", id)
+			t.Next = fmt.Sprintf("the broker has no replicas; to decommission it, run odradek broker remove %d", id)
 		}
 		if a.Cordoned(id) {
 			t := Trouble{Urgency: Watch, Broker: id, Key: fmt.Sprint("cordoned ", id),
-				Next: fmt.Sprintf("odradek broker drain %d, or odradek broker undrain %d", id, id),
-				Text: fmt.Sprintf("broker %d takes no new replicas, and has %d", id, has[id])}
+				Next: fmt.Sprintf("continue with odradek broker drain %d, or cancel with odradek broker undrain %d", id,
+					id),
+				Text: fmt.Sprintf("broker %d is cordoned (replicas remaining: %d)", id, has[id])}
 			if has[id] == 0 {
 				t.Text = fmt.Sprintf("broker %d is drained", id)
-				t.Next = fmt.Sprintf("stop it, then odradek broker remove %d; or odradek broker undrain %d", id, id)
+				t.Next = fmt.Sprintf("stop the broker and run odradek broker remove %d, or reuse it with odradek "+
+					"broker undrain %d", id, id)
 			}
 			a.tell(t)
 		}
 	}
 	if moving == 0 && a.Throttled {
-		a.tell(Trouble{Urgency: Watch, Broker: -1, Key: "throttles", Next: "odradek cluster moves takes them away",
-			Text: "throttles are left of moves that are over"})
+		a.tell(Trouble{Urgency: Watch, Broker: -1, Key: "throttles",
+			Next: "run odradek cluster moves to remove the throttles",
+			Text: "replication throttles are still set for completed reassignments"})
 	}
 }
 

@@ -12,11 +12,12 @@ import (
 // partitions looks for those that nobody can read or write, and counts what others lack.
 func (a *assessment) partitions() {
 	if a.TopicsErr != nil {
-		a.tell(Trouble{Urgency: Now, Broker: -1, Key: "topics", Text: fmt.Sprintf("topics: %v", a.TopicsErr)})
+		a.tell(Trouble{Urgency: Now, Broker: -1, Key: "topics", Text: fmt.Sprintf("cannot describe the topics: %v",
+			a.TopicsErr)})
 	}
 	if a.Unseen > 0 {
 		a.tell(Trouble{Urgency: Soon, Broker: -1, Key: "unseen",
-			Text: fmt.Sprintf("%s cannot be looked at: this user needs the right to describe topics",
+			Text: fmt.Sprintf("%s could not be checked: this user needs the DESCRIBE permission on all topics",
 				trouble.Plural(a.Unseen, "topic")),
 			Next: "odradek acl add --allow USER --operation describe --topic '*'"})
 	}
@@ -33,6 +34,9 @@ func (a *assessment) partitions() {
 			}
 			seen := trouble.Partition{Topic: t.Name, Partition: p.Partition, Leader: p.Leader, Replicas: p.Settled(), ISR: p.ISR,
 				Least: a.MinInSync[t.Name]}
+			if len(p.ISR) < len(seen.Replicas) {
+				a.report.UnderReplicated++
+			}
 			for _, id := range seen.Missing() {
 				a.lacks[id]++
 			}
@@ -55,7 +59,8 @@ func (a *assessment) silent(id int32) bool {
 func (a *assessment) followers() {
 	for id, n := range a.waits { // any order: each has its own trouble
 		if t := a.of(id); t != nil {
-			t.Effect = fmt.Sprintf("nobody can read or write the %s that it leads", trouble.Plural(n, "partition"))
+			t.Effect = fmt.Sprintf("clients cannot produce to or consume from the %s that it leads",
+				trouble.Plural(n, "partition"))
 		}
 	}
 	ids := make([]int32, 0, len(a.lacks))
@@ -71,7 +76,7 @@ func (a *assessment) followers() {
 		case t != nil:
 		case a.away(id):
 			gone := trouble.Behind(id, 0, 0)
-			gone.Text = fmt.Sprintf("broker %d is not there: %s", id, lack)
+			gone.Text = fmt.Sprintf("broker %d is offline: %s", id, lack)
 			a.tell(gone)
 		default:
 			a.tell(trouble.Behind(id, a.lacks[id], a.report.Partitions))

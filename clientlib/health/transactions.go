@@ -19,9 +19,9 @@ func Advice(t *clientlib.DescribedTransaction, age time.Duration) string {
 	case age <= t.Timeout+late:
 		return ""
 	case t.State == "Ongoing":
-		return "it is open beyond its timeout: odradek txn abort " + t.ID
+		return "the transaction has exceeded its timeout; abort it with odradek txn abort " + t.ID
 	}
-	return "one of its partitions has no leader, or cannot be written to: odradek topic describe shows it"
+	return "one of the transaction's partitions is offline or rejects writes; find it with odradek topic describe"
 }
 
 func (a *assessment) transactions() {
@@ -35,7 +35,7 @@ func (a *assessment) transactions() {
 			next = "odradek txn abort " + t.ID
 		}
 		a.tell(Trouble{Urgency: Watch, Broker: -1, Key: "transaction " + t.ID, Since: t.Begun, Next: next,
-			Text: fmt.Sprintf("transaction %s does not end: consumers with read_committed wait behind it in %s", t.ID,
+			Text: fmt.Sprintf("transaction %s is stuck and blocks read_committed consumers in %s", t.ID,
 				trouble.Plural(len(t.Partitions), "partition"))})
 	}
 }

@@ -22,11 +22,15 @@ func (c *Collector) Describe(chan<- *prometheus.Desc) {}
 var (
 	ofPartition = []string{"consumergroup", "topic", "partition"}
 
-	current = prometheus.NewDesc("kafka_consumergroup_current_offset", "Offset that the group has committed.", ofPartition, nil)
-	behind  = prometheus.NewDesc("kafka_consumergroup_lag", "Records that the group has not read.", ofPartition, nil)
-	seconds = prometheus.NewDesc("kafka_consumergroup_lag_seconds", "For how long the first of them has been waiting.",
+	current = prometheus.NewDesc("kafka_consumergroup_current_offset",
+		"Offset that the consumer group has committed for the partition.", ofPartition, nil)
+	behind = prometheus.NewDesc("kafka_consumergroup_lag", "Consumer lag of the group in the partition, in records.",
 		ofPartition, nil)
-	members = prometheus.NewDesc("kafka_consumergroup_members", "Members of the group.", ofPartition[:1], nil)
+	seconds = prometheus.NewDesc("kafka_consumergroup_lag_seconds",
+		"Age in seconds of the oldest record in the partition that the group has not consumed.",
+		ofPartition, nil)
+	members = prometheus.NewDesc("kafka_consumergroup_members", "Number of members in the consumer group.",
+		ofPartition[:1], nil)
 )
 
 // Collect tells what is known. Groups that could not be asked are left out: what others scrape goes on.

@@ -85,7 +85,7 @@ func (c *Change) copies(s *Survey) throttles {
 }
 
 // ErrNoThrottle is the error of a change whose throttle cannot be set.
-var ErrNoThrottle = errors.New("nothing is moved, since it cannot be throttled")
+var ErrNoThrottle = errors.New("no reassignment was started because the throttle could not be set")
 
 // Apply begins all moves of a change, at a throttle for each broker; 0: it sets none. If it fails,
 // some may have begun, and the throttles of the others are gone.
@@ -134,7 +134,7 @@ func (m *Mover) reassign(ctx context.Context, s *Survey, c *Change) error {
 	}
 	begun, err := m.Admin.Reassign(ctx, sameNumber, all...)
 	if err = but(err, errcode.UnknownTopicOrPartition); err != nil { // a topic that is gone needs no move
-		return fmt.Errorf("%d of %d moves have begun: %w", len(begun), len(all), err)
+		return fmt.Errorf("only %d of %d reassignments were started: %w", len(begun), len(all), err)
 	}
 	return nil
 }
@@ -196,7 +196,7 @@ func (m *Mover) Cancel(
 		}
 		err := m.Admin.MoveReplicas(ctx, r.broker, at.dir, r.partition)
 		if clientlib.Code(err) == errcode.InvalidReplicaAssignment {
-			err = fmt.Errorf("%s cannot stay in %s, which is cordoned: odradek broker undrain %d first",
+			err = fmt.Errorf("%s cannot stay in the cordoned log directory %s: run odradek broker undrain %d first",
 				nameOf(r.partition), at.dir, r.broker)
 		}
 		if failed = append(failed, err); err == nil {

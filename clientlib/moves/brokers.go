@@ -14,14 +14,14 @@ import (
 )
 
 // ErrNotFound is in the errors of a broker, a directory or a replica that there is not.
-var ErrNotFound = errors.New("there is no")
+var ErrNotFound = errors.New("cannot find")
 
 // Known fails unless a broker is registered, or partitions name it.
 func (s *Survey) Known(id int32) error {
 	if s.Broker(id) != nil || len(s.On(id)) > 0 {
 		return nil
 	}
-	return fmt.Errorf("%w broker %d: odradek cluster status lists them", ErrNotFound, id)
+	return fmt.Errorf("%w broker %d: run odradek cluster status to list the brokers", ErrNotFound, id)
 }
 
 // Serving returns a broker that answers.
@@ -32,7 +32,7 @@ func (s *Survey) Serving(id int32) (*Broker, error) {
 	if err := s.Known(id); err != nil {
 		return nil, err
 	}
-	return nil, fmt.Errorf("broker %d is away: start it first", id)
+	return nil, fmt.Errorf("broker %d is offline: start it first", id)
 }
 
 // Dir finds a log directory by its path, as people type it.
@@ -44,7 +44,7 @@ func (b *Broker) Dir(typed string) (*clientlib.LogDir, error) {
 		}
 		paths = append(paths, b.Dirs[i].Path)
 	}
-	return nil, fmt.Errorf("%w log directory %s on broker %d: it has %s", ErrNotFound, typed, b.ID,
+	return nil, fmt.Errorf("%w log directory %s on broker %d, which has %s", ErrNotFound, typed, b.ID,
 		strings.Join(paths, ", "))
 }
 
@@ -53,7 +53,8 @@ func (s *Survey) Relocate(b *Broker, typed string, partitions ...clientlib.Topic
 	c := &Change{}
 	for _, tp := range partitions {
 		if _, ok := s.current[replica{tp, b.ID}]; !ok {
-			return nil, fmt.Errorf("%w replica of %s on broker %d: odradek broker dirs %d --replicas lists them",
+			return nil, fmt.Errorf("%w a replica of %s on broker %d: run odradek broker dirs %d --replicas to list "+
+				"its replicas",
 				ErrNotFound, nameOf(tp), b.ID, b.ID)
 		}
 		if err := s.into(c, replica{tp, b.ID}, typed); err != nil {
@@ -61,7 +62,7 @@ func (s *Survey) Relocate(b *Broker, typed string, partitions ...clientlib.Topic
 		}
 	}
 	if d, err := b.Dir(typed); err == nil && d.TotalBytes > 0 && c.Copied() > d.FreeBytes {
-		return nil, fmt.Errorf("that does not fit into %s: %s", d.Path,
+		return nil, fmt.Errorf("not enough disk space for the replicas in %s: %s", d.Path,
 			(&trouble.Directory{Free: d.FreeBytes, Total: d.TotalBytes}).Room())
 	}
 	return c, nil
@@ -83,9 +84,10 @@ func (s *Survey) into(c *Change, r replica, typed string) error {
 	case at.dir == d.Path && !leaving:
 		return nil
 	case d.Err != nil:
-		return fmt.Errorf("broker %d cannot use %s: %w", b.ID, d.Path, d.Err)
+		return fmt.Errorf("broker %d cannot use log directory %s: %w", b.ID, d.Path, d.Err)
 	case d.Cordoned:
-		return fmt.Errorf("%s of broker %d takes no replicas: odradek broker undrain %d lets it", d.Path, b.ID, b.ID)
+		return fmt.Errorf("log directory %s of broker %d is cordoned: run odradek broker undrain %d first", d.Path,
+			b.ID, b.ID)
 	}
 	c.Dirs = append(c.Dirs, balance.DirMove{Broker: b.ID, To: d.Path,
 		Stored: balance.Stored{Topic: r.Topic, Partition: r.Partition, Dir: at.dir, Bytes: at.bytes}})
@@ -102,11 +104,11 @@ func (m *Mover) Remove(ctx context.Context, s *Survey, id int32) error {
 		for _, tp := range has {
 			names = append(names, nameOf(tp))
 		}
-		return fmt.Errorf("broker %d has replicas of %s: odradek broker drain %d moves them", id,
+		return fmt.Errorf("broker %d still has replicas of %s: run odradek broker drain %d first", id,
 			trouble.Which(names), id)
 	}
 	if !s.Broker(id).Fenced {
-		return fmt.Errorf("broker %d still runs, and would register again: stop it first", id)
+		return fmt.Errorf("broker %d is still running and would register again: stop it first", id)
 	}
 	return m.Admin.Unregister(ctx, id)
 }

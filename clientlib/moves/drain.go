@@ -50,14 +50,15 @@ func (s *Survey) drainDir(id int32, dir string) (*Change, error) {
 	var has []balance.Stored
 	for _, d := range b.Dirs {
 		if d.Path == dir && d.Err != nil {
-			return nil, fmt.Errorf("broker %d cannot read %s: put an empty disk in its place and restart the broker, "+
-				"which then copies from the others", id, dir)
+			return nil, fmt.Errorf("broker %d cannot read log directory %s: replace the disk with an empty one and "+
+				"restart the broker, which then replicates the data from the other brokers", id, dir)
 		}
 		for _, r := range d.Replicas {
 			tp := partition{Topic: r.Topic, Partition: r.Partition}
 			to, copying := s.future[replica{tp, id}]
 			if copying && to.dir == dir {
-				return nil, fmt.Errorf("%s is being moved into %s: odradek cluster moves --cancel %s ends that",
+				return nil, fmt.Errorf("%s is being moved into %s: cancel that move with odradek cluster moves "+
+					"--cancel %s",
 					nameOf(tp), dir, nameOf(tp))
 			}
 			if !r.Future && s.parts[tp] != nil {
@@ -81,7 +82,8 @@ func (d *Drain) Cordon(ctx context.Context, m *Mover, s *Survey) error {
 	for _, id := range d.Brokers {
 		b := s.Broker(id)
 		if b == nil || b.Away() {
-			m.note("broker %d is away, and cannot be cordoned: if it comes back, it may get new partitions", id)
+			m.note("broker %d is offline and cannot be cordoned: if it restarts, new partitions may be assigned to it",
+				id)
 			continue
 		}
 		list := items(b.value(cordonKey))
@@ -94,7 +96,7 @@ func (d *Drain) Cordon(ctx context.Context, m *Mover, s *Survey) error {
 		err := m.Admin.AlterConfigs(ctx, clientlib.BrokerResource(id), false,
 			clientlib.ConfigChange{Name: cordonKey, Value: strings.Join(list, ",")})
 		if code := clientlib.Code(err); code == errcode.InvalidConfig || code == errcode.InvalidRequest {
-			m.note("broker %d cannot be cordoned, and may get new partitions: %v", id, err)
+			m.note("broker %d cannot be cordoned, so new partitions may be assigned to it: %v", id, err)
 		} else if err != nil {
 			return err
 		}
@@ -179,6 +181,6 @@ func (m *Mover) uncordon(ctx context.Context, b *Broker, rest []string) error {
 			return err
 		}
 	}
-	return fmt.Errorf("broker %d is still cordoned: take %s out of its configuration file, and restart it", b.ID,
+	return fmt.Errorf("broker %d is still cordoned: remove %s from its configuration file and restart it", b.ID,
 		cordonKey)
 }

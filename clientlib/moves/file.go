@@ -44,20 +44,23 @@ func ReadFile(text string) (*File, error) {
 	switch {
 	case errors.As(err, &syntax):
 		line := 1 + strings.Count(text[:min(int(syntax.Offset), len(text))], "\n")
-		return nil, fmt.Errorf("line %d is no JSON (%w): want one plan such as %s", line, err, fileForm)
+		return nil, fmt.Errorf("invalid JSON on line %d (%w): expected a single plan such as %s", line, err, fileForm)
 	case errors.As(err, &kind) && kind.Field != "":
-		return nil, fmt.Errorf("%s cannot be a %s: want a plan such as %s", kind.Field, kind.Value, fileForm)
+		return nil, fmt.Errorf("field %s cannot be a JSON %s: expected a plan such as %s", kind.Field, kind.Value,
+			fileForm)
 	case err != nil || f.Partitions == nil:
-		return nil, fmt.Errorf("it has no list of partitions: want a plan such as %s", fileForm)
+		return nil, fmt.Errorf("the file has no partitions list: expected a plan such as %s", fileForm)
 	case f.Version != 1:
-		return nil, fmt.Errorf("it is of version %d: want 1", f.Version)
+		return nil, fmt.Errorf("unsupported plan version %d: expected 1", f.Version)
 	}
 	for i, e := range f.Partitions {
 		if e.Topic == "" || e.Partition == nil {
-			return nil, fmt.Errorf("entry %d lacks its topic or its partition: want a plan such as %s", i+1, fileForm)
+			return nil, fmt.Errorf("entry %d is missing its topic or partition: expected a plan such as %s", i+1,
+				fileForm)
 		}
 		if len(e.LogDirs) > 0 && len(e.LogDirs) != len(e.Replicas) {
-			return nil, fmt.Errorf("%s-%d has %d replicas and %d log_dirs: want a path or %q for each", e.Topic,
+			return nil, fmt.Errorf("%s-%d has %d replicas but %d log_dirs: specify a path or %q for each replica",
+				e.Topic,
 				*e.Partition, len(e.Replicas), len(e.LogDirs), anyDir)
 		}
 	}
@@ -79,7 +82,8 @@ func (s *Survey) Given(f *File) (*Change, error) {
 		tp := partition{Topic: e.Topic, Partition: *e.Partition}
 		now := s.target(tp)
 		if e.From != nil && !sameSet(now, e.From) && !sameSet(now, e.Replicas) {
-			return nil, fmt.Errorf("the plan is out of date: %s lay on %v then, and lies on %v now; make a new one",
+			return nil, fmt.Errorf("the plan is out of date: %s was assigned to %v when the plan was created and is "+
+				"now assigned to %v; create a new plan",
 				nameOf(tp), e.From, now)
 		}
 		if r := s.moving[tp]; r != nil && slices.Equal(now, e.Replicas) {

@@ -87,7 +87,7 @@ func TestThrottles(t *testing.T) {
 	begin(t, m, "a", 20_000, 2)
 	second := begin(t, m, "b", 20_000, 3)
 	wantThrottles(t, m, "1=20747/20747 2=20747/20747 3=5000000/20747 a=0:1,0:M/0:2,0:M b=*/7:1,0:3,0:M")
-	if len(notes) != 1 || !strings.Contains(notes[0], "broker 3 keeps its own "+leaderRate) {
+	if len(notes) != 1 || !strings.Contains(notes[0], "broker 3 keeps its existing "+leaderRate) {
 		t.Errorf("it says %q", notes)
 	}
 	if done := must(m.Cancel(ctx, must(m.Look(ctx)), partition{Topic: "a"})); len(done) != 1 || !must(m.Tidy(ctx)) {
@@ -146,12 +146,12 @@ func TestWhoWaitsForWhom(t *testing.T) {
 		"false ":                             func(*Survey) {},
 		"true broker 3 is fenced, for 4 min": func(s *Survey) { s.Brokers[2].Fenced = true },
 		"true broker 3 is not registered":    func(s *Survey) { s.Brokers = s.Brokers[:2] },
-		"true broker 1 does not answer":      func(s *Survey) { s.Brokers[0].Silent = errors.New("late") },
-		"true broker 3 has no room: in /d 0 bytes of 2.0 TiB are free (100 % used)": func(s *Survey) {
+		"true broker 1 is not responding":    func(s *Survey) { s.Brokers[0].Silent = errors.New("late") },
+		"true broker 3 is out of disk space: in /d 0 bytes of 2.0 TiB are free (100 % used)": func(s *Survey) {
 			s.Brokers[2].Dirs[0].FreeBytes = 0
 		},
-		"true a leader: its records are on brokers 2 and 1": func(s *Survey) { s.Topics[0].Partitions[0].Leader = -1 },
-		"false broker 2 to be in sync": func(s *Survey) {
+		"true no leader: the data is on brokers 2 and 1": func(s *Survey) { s.Topics[0].Partitions[0].Leader = -1 },
+		"false broker 2 to join the ISR": func(s *Survey) {
 			s.Topics[0].Partitions[0].ISR = []int32{1, 3}
 		},
 		"false the throttle of broker 1, 2.0 KiB/s": func(s *Survey) {
@@ -194,13 +194,13 @@ func TestFilesThatAreWrong(t *testing.T) {
 	s := moving(0, 100, func(*Survey) {})
 	entry := func(rest string) string { return `{"partitions":[{"topic":"t","partition":0,` + rest + `}]}` }
 	for text, want := range map[string]string{
-		"": "line 1 is no JSON", "{\n\"version\": 1,\n]": "line 3 is no JSON", "[]": "no list",
-		`{"topics":[]}`:                 "no list",
-		`{"version":2,"partitions":[]}`: "version 2", `{"partitions":[{"topic":"t"}]}`: "entry 1 lacks",
-		entry(`"replicas":["1"]`):                    "partitions.replicas cannot be a string",
+		"": "invalid JSON on line 1", "{\n\"version\": 1,\n]": "invalid JSON on line 3", "[]": "no partitions list",
+		`{"topics":[]}`:                 "no partitions list",
+		`{"version":2,"partitions":[]}`: "version 2", `{"partitions":[{"topic":"t"}]}`: "entry 1 is missing",
+		entry(`"replicas":["1"]`):                    "partitions.replicas cannot be a JSON string",
 		entry(`"replicas":[4294967297]`):             "cannot be",
-		entry(`"replicas":[1],"log_dirs":["a","b"]`): "1 replicas and 2 log_dirs",
-		entry(`"replicas":[1],"log_dirs":["/x"]`):    "no log directory /x on broker 1: it has /d",
+		entry(`"replicas":[1],"log_dirs":["a","b"]`): "1 replicas but 2 log_dirs",
+		entry(`"replicas":[1],"log_dirs":["/x"]`):    "cannot find log directory /x on broker 1, which has /d",
 		entry(`"replicas":[1,3],"from":[1,2]`):       "out of date",
 	} {
 		f, err := ReadFile(text)

@@ -163,7 +163,7 @@ func (j *judge) obstacle(r *clientlib.Reassignment) string {
 	case p == nil:
 		return ""
 	case p.Leader < 0:
-		return "a leader: its records are on " + trouble.Brokers(r.Former())
+		return "no leader: the data is on " + trouble.Brokers(r.Former())
 	}
 	waited := without(r.Adding, p.ISR)
 	if len(waited) == 0 { // too few of those that stay are in sync
@@ -186,18 +186,18 @@ func (j *judge) ails(r replica, p *clientlib.Partition) string {
 	case b.Fenced:
 		return "is fenced" + j.since(r.broker)
 	case b.Silent != nil:
-		return "does not answer"
+		return "is not responding"
 	case slices.Contains(p.Offline, r.broker):
-		return "cannot use the replica's directory"
+		return "cannot use the replica's log directory"
 	}
 	at, there := j.current[r]
 	if !there && b.Cordoned() {
-		return "is cordoned, and has not made the replica"
+		return "is cordoned and has not created the replica"
 	}
 	for _, d := range b.Dirs {
 		dir := trouble.Directory{Path: d.Path, Free: d.FreeBytes, Total: d.TotalBytes}
 		if t, ill := dir.Trouble(); ill && t.Urgency == trouble.Now && d.Path == at.dir && r.broker != p.Leader {
-			return fmt.Sprintf("has no room: in %s %s", d.Path, dir.Room())
+			return fmt.Sprintf("is out of disk space: in %s %s", d.Path, dir.Room())
 		}
 	}
 	return ""
@@ -228,11 +228,11 @@ func (j *judge) brake(r *clientlib.Reassignment, progress *Progress) string {
 	}
 	copying := without(r.Adding, p.ISR)
 	if behind := without(r.Target(), p.ISR); len(copying) == 0 && len(behind) > 0 {
-		return trouble.Brokers(behind) + " to be in sync"
+		return trouble.Brokers(behind) + " to join the ISR"
 	}
 	for _, id := range copying {
 		if progress.Rate == 0 && progress.Left > 0 && j.taking[id] > 0 {
-			return fmt.Sprintf("its turn: broker %d copies others", id)
+			return fmt.Sprintf("other partitions that broker %d is copying first", id)
 		}
 		if rate := j.Broker(id).rate(followerRate); rate > 0 {
 			return throttleOf(id, rate)
@@ -257,13 +257,13 @@ func Sum(list []Progress) string {
 			blocked++
 		}
 	}
-	text := fmt.Sprintf("%s under way, %s left", trouble.Plural(len(list), "move"), units.Size(left))
+	text := fmt.Sprintf("%s in progress, %s left", trouble.Plural(len(list), "reassignment"), units.Size(left))
 	if rate > 0 {
 		text += fmt.Sprintf(" at %s/s", units.Size(rate))
 	}
 	switch {
 	case blocked > 0:
-		text += fmt.Sprintf("; %d cannot go on", blocked)
+		text += fmt.Sprintf("; %d blocked", blocked)
 	case rate > 0:
 		text += ": about " + units.Seconds(float64(left/rate+1))
 	}

@@ -44,7 +44,8 @@ func ReadThrottle(typed string) (int64, error) {
 	}
 	rate, ok := units.Rate(typed)
 	if !ok || rate > 0 && rate < leastThrottle {
-		return 0, fmt.Errorf("throttle %q: want bytes a second, 10KB or more, such as 50MB; or off", typed)
+		return 0, fmt.Errorf("throttle %q is invalid: expected off, or at least 10KB in bytes per second, such as 50MB",
+			typed)
 	}
 	return rate, nil
 }
@@ -92,7 +93,8 @@ func (m *Mover) throttle(ctx context.Context, s *Survey, what throttles, rate in
 		var changes []clientlib.ConfigChange
 		for _, key := range keys[b.ID] {
 			if set, ours := b.set(key); set && !ours {
-				m.note("broker %d keeps its own %s, %s/s: odradek config alter --broker %d --delete %s ends that",
+				m.note("broker %d keeps its existing %s of %s/s: to remove it, run odradek config alter --broker %d "+
+					"--delete %s",
 					b.ID, key, units.Size(b.rate(key)), b.ID, key)
 				continue
 			}
@@ -151,8 +153,9 @@ func (m *Mover) listReplicas(ctx context.Context, copies []clientlib.Reassignmen
 				continue
 			}
 			if len(has[topic][key])+len(more) >= valueMost {
-				return fmt.Errorf("too many partitions of %s move to name them in a throttle: throttle them all with "+
-					"odradek config alter --topic %s '%s=*' '%s=*', and try again", topic, topic, leaderList,
+				return fmt.Errorf("too many partitions of %s are being reassigned to list in the throttle config: "+
+					"throttle the whole topic with odradek config alter --topic %s '%s=*' '%s=*' and try again", topic,
+					topic, leaderList,
 					followerList)
 			}
 			changes[topic] = append(changes[topic],

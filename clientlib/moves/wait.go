@@ -44,7 +44,7 @@ func (m *Mover) Wait(ctx context.Context, c *Change, watch func([]Progress)) err
 		case err != nil:
 			if active = time.Now(); said != err.Error() {
 				said = err.Error()
-				m.note("the cluster does not say what moves, and is asked again: %v", err)
+				m.note("cannot fetch the state of the reassignments, retrying: %v", err)
 			}
 		default:
 			left, astray := c.left(s)
@@ -128,7 +128,7 @@ func (c *Change) unseen(s *Survey) (out []Progress) {
 		if b := s.Broker(d.Broker); b != nil && b.Away() {
 			out = append(out, Progress{TopicPartition: replicaOf(d).partition, From: []int32{b.ID}, To: []int32{b.ID},
 				FromDir: d.Dir, ToDir: d.To, Rate: -1, Seconds: -1, Blocked: true,
-				WaitsFor: fmt.Sprintf("broker %d is away", b.ID)})
+				WaitsFor: fmt.Sprintf("broker %d is offline", b.ID)})
 		}
 	}
 	return out
@@ -144,21 +144,22 @@ func (m *Mover) finish(ctx context.Context, s *Survey, c *Change, astray []strin
 	err := but(m.Admin.ElectPreferred(ctx, elect...), errcode.PreferredLeaderNotAvailable,
 		errcode.UnknownTopicOrPartition)
 	if err != nil {
-		m.note("the planned leaders are not elected: %v", err)
+		m.note("could not elect the planned leaders: %v", err)
 	}
 	var failed []error
 	if len(astray) > 0 {
-		failed = append(failed, fmt.Errorf("the moves of %s have not ended as planned: somebody has cancelled or "+
-			"changed them, or a broker's log says why", trouble.Which(astray)))
+		failed = append(failed, fmt.Errorf("the reassignments of %s did not complete as planned: another client may "+
+			"have cancelled or changed them; otherwise check the broker logs", trouble.Which(astray)))
 	}
 	removed, err := m.Tidy(ctx)
 	if err != nil {
-		failed = append(failed, fmt.Errorf("the moves are over, and throttles are left: odradek cluster moves "+
-			"takes them away: %w", err))
+		failed = append(failed, fmt.Errorf("the reassignments are complete, but their throttles could not be removed "+
+			"(run odradek cluster moves to retry): %w", err))
 	}
 	for i := range s.Brokers {
 		if b := &s.Brokers[i]; removed && b.Away() {
-			m.note("broker %d is away: if it has a throttle, odradek cluster moves takes it away when it is back", b.ID)
+			m.note("broker %d is offline and may still have a throttle: run odradek cluster moves after it restarts",
+				b.ID)
 		}
 	}
 	return errors.Join(failed...)

@@ -132,7 +132,7 @@ func Shared(t testing.TB) *Broker {
 	k := &Broker{t: t, shared: true}
 	k.do("Shared", func(context.Context) (err error) {
 		if inBubble() {
-			return errors.New("a bubble of synctest shares nothing: use Start")
+			return errors.New("Shared cannot be used inside a synctest bubble: use Start")
 		}
 		k.c, err = shared()
 		return err
@@ -156,7 +156,8 @@ func (k *Broker) do(name string, what func(context.Context) error) {
 func (k *Broker) harm(name string, what func(context.Context) error) {
 	k.t.Helper()
 	if k.shared {
-		k.t.Fatalf("odradektest: %s: other tests use the shared broker too: use Start", name)
+		k.t.Fatalf("odradektest: %s: not allowed on the shared broker, because it would affect other tests: use Start",
+			name)
 	}
 	k.do(name, what)
 }

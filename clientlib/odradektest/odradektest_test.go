@@ -155,21 +155,21 @@ func TestManyAtOnce(t *testing.T) {
 
 func TestMistakesAreTold(t *testing.T) {
 	for words, test := range map[string]func(testing.TB){ // any order: each by itself
-		"10 nodes: want 1 to 9":                  func(t testing.TB) { Start(t, Nodes(10)) },
-		"listeners cannot be set":                func(t testing.TB) { Start(t, Set("listeners", "PLAINTEXT://:1")) },
-		"num.partitions":                         func(t testing.TB) { Start(t, Set("num.partitions", "many")) },
-		`did you mean "num.partitions"`:          func(t testing.TB) { Start(t, Set("num.partition", "2")) },
-		"want key=value":                         func(t testing.TB) { Start(t, Topic("a", 1, "compact")) },
-		"INVALID_TOPIC":                          func(t testing.TB) { Start(t, Topic("a b", 1)) },
-		"no error is known":                      func(t testing.TB) { Start(t).On(Produce).Error("BROKEN") },
-		"0 times":                                func(t testing.TB) { Start(t).On(Produce).Times(0).Close() },
-		"there is no broker 2":                   func(t testing.TB) { Start(t).Kill(2) },
-		"call Record before Start":               func(t testing.TB) { Start(t); Record(t) },
-		"runs already":                           func(t testing.TB) { Start(t).Start(1) },
-		"start several nodes":                    func(t testing.TB) { Start(t, Topic("a", 1)).MoveLeader("a", 0) },
-		"it goes forward":                        func(t testing.TB) { Start(t).Advance(-time.Hour) },
-		"other tests use the shared":             func(t testing.TB) { Shared(t).Kill(1) },
-		"Fetch topic=ordres: close never struck": func(t testing.TB) { Start(t).On(Fetch).Topic("ordres").Close() },
+		"node count 10: expected 1 to 9":          func(t testing.TB) { Start(t, Nodes(10)) },
+		"listeners cannot be set":                 func(t testing.TB) { Start(t, Set("listeners", "PLAINTEXT://:1")) },
+		"num.partitions":                          func(t testing.TB) { Start(t, Set("num.partitions", "many")) },
+		`did you mean "num.partitions"`:           func(t testing.TB) { Start(t, Set("num.partition", "2")) },
+		"expected key=value":                      func(t testing.TB) { Start(t, Topic("a", 1, "compact")) },
+		"INVALID_TOPIC":                           func(t testing.TB) { Start(t, Topic("a b", 1)) },
+		"unknown error":                           func(t testing.TB) { Start(t).On(Produce).Error("BROKEN") },
+		"invalid times 0":                         func(t testing.TB) { Start(t).On(Produce).Times(0).Close() },
+		"broker 2 does not exist":                 func(t testing.TB) { Start(t).Kill(2) },
+		"call Record before Start":                func(t testing.TB) { Start(t); Record(t) },
+		"is already running":                      func(t testing.TB) { Start(t).Start(1) },
+		"with several nodes":                      func(t testing.TB) { Start(t, Topic("a", 1)).MoveLeader("a", 0) },
+		"must not be negative":                    func(t testing.TB) { Start(t).Advance(-time.Hour) },
+		"not allowed on the shared broker":        func(t testing.TB) { Shared(t).Kill(1) },
+		"Fetch topic=ordres: close never matched": func(t testing.TB) { Start(t).On(Fetch).Topic("ordres").Close() },
 	} {
 		if w := watch(t, test); !w.failed || !strings.Contains(w.said, words) {
 			t.Errorf("failed: %v, and does not say %q: %s", w.failed, words, w.said)
@@ -208,7 +208,8 @@ func TestOnAnotherBroker(t *testing.T) {
 			want(t, k.Records("orders"), "book")
 			k.Kill(1)
 		})
-		if w.failed || !w.skipped || !strings.Contains(w.said, "Kill: it needs a broker that can be broken") {
+		if w.failed || !w.skipped ||
+			!strings.Contains(w.said, "Kill: fault injection requires the built-in test broker") {
 			t.Fatalf("failed: %v, skipped: %v: %s", w.failed, w.skipped, w.said)
 		}
 	}

@@ -14,7 +14,7 @@ var recorded sync.Map
 func Record(t testing.TB) {
 	t.Helper()
 	if wanted, known := recorded.Swap(t, true); known && !wanted.(bool) {
-		t.Fatalf("odradektest: Record: the broker runs already: call Record before Start")
+		t.Fatalf("odradektest: Record: the broker is already running: call Record before Start")
 	}
 	t.Cleanup(func() { recorded.Delete(t) })
 }

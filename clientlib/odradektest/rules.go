@@ -96,7 +96,7 @@ func (s Selector) From(n int) Selector {
 // Times lets the rule strike n requests.
 func (s Selector) Times(n int) Selector {
 	if s.spec.Times = n; n < 1 {
-		s.err = fmt.Errorf("%d times: want 1 or more", n)
+		s.err = fmt.Errorf("invalid times %d: expected 1 or more", n)
 	}
 	return s
 }

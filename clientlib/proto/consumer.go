@@ -90,8 +90,9 @@ func Latest(n int64) Start { return Start{kind: startEnd, offset: record.Offset(
 
 // Errors of reading; an *Error wraps them.
 var (
-	ErrOffsetOutOfRange = errors.New("the position is outside the log")
-	ErrTruncated        = errors.New("the log was truncated below the position: records that were read are gone")
+	ErrOffsetOutOfRange = errors.New("the consumer's position is out of range")
+	ErrTruncated        = errors.New("the log was truncated below the consumer's position: some consumed records no " +
+		"longer exist")
 )
 
 // Consumer reads assigned partitions.
@@ -344,10 +345,10 @@ func (k *Consumer) refused(c *Client, p *inPartition, from *peer, op string, cod
 	e := &Error{Op: op, Topic: p.topic, Partition: p.partition, Broker: from.address, Code: code}
 	switch {
 	case code == errcode.CorruptMessage:
-		if e.Message = "the stored records are damaged"; p.next != record.NoOffset {
-			e.Message = fmt.Sprintf("the stored record at offset %d is damaged", p.next)
+		if e.Message = "the stored records are corrupt"; p.next != record.NoOffset {
+			e.Message = fmt.Sprintf("the stored record at offset %d is corrupt", p.next)
 		}
-		e.Hint = "those before it can be read, and those behind it from a later offset on"
+		e.Hint = "earlier records are readable; seek to a later offset to skip the corrupt data"
 	case Retriable(code) || code == errcode.UnknownServerError:
 		p.because(e)
 		c.meta.stale = true

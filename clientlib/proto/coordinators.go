@@ -108,7 +108,7 @@ func (a *coordinators) advance(c *Client) {
 		a.last++
 		if !c.ask(p, req, -1, tag{ownCoordinator, a.last}, c.cfg.RequestTimeout) {
 			err := c.unsupported(p, k.op(), 10, req.MaxVersion())
-			err.Hint = "it serves no groups"
+			err.Hint = "the broker does not support consumer groups"
 			k.refuse(c, err, true)
 			continue
 		}

@@ -10,10 +10,10 @@ import (
 
 // Causes of errors that are the client's own; Error wraps them.
 var (
-	ErrUnsupported = errors.New("the broker does not serve this")
-	ErrTimeout     = errors.New("no answer in time")
-	ErrUnreachable = errors.New("no broker can be reached")
-	ErrLogin       = errors.New("the login failed")
+	ErrUnsupported = errors.New("the broker does not support this request")
+	ErrTimeout     = errors.New("timed out waiting for a response")
+	ErrUnreachable = errors.New("no broker is reachable")
+	ErrLogin       = errors.New("authentication failed")
 	ErrClosed      = errors.New("the client is closed")
 )
 

@@ -271,7 +271,9 @@ func (k *Consumer) partition(c *Client, w *told, from *peer, q *kmsg.FetchRespon
 		next, epoch = max(next, it.Batch.NextOffset()), it.Batch.LeaderEpoch
 	}
 	if next == p.next { // not one whole batch that is new: brokers since KIP-74 send the first one whole
-		k.fail(p, &Error{Op: "Fetch", Topic: p.topic, Partition: p.partition, Code: errcode.CorruptMessage, Message: fmt.Sprintf("%d bytes without a batch at offset %d", len(q.RecordBatches), p.next)})
+		k.fail(p, &Error{Op: "Fetch", Topic: p.topic, Partition: p.partition, Code: errcode.CorruptMessage,
+			Message: fmt.Sprintf("received %d bytes without a complete record batch at offset %d", len(q.RecordBatches),
+				p.next)})
 		return
 	}
 	chunk.end, chunk.epoch = next, epoch
@@ -283,7 +285,8 @@ func (k *Consumer) partition(c *Client, w *told, from *peer, q *kmsg.FetchRespon
 func (k *Consumer) outOfRange(p *inPartition) {
 	if k.cfg.Reset == ResetNone {
 		k.fail(p, &Error{Op: "Fetch", Topic: p.topic, Partition: p.partition, Code: errcode.OffsetOutOfRange, Cause: ErrOffsetOutOfRange,
-			Message: fmt.Sprintf("offset %d is outside the log", p.next), Hint: "seek, or set auto.offset.reset"})
+			Message: fmt.Sprintf("offset %d is out of range", p.next),
+			Hint:    "seek to a valid offset, or set auto.offset.reset"})
 		return
 	}
 	p.outside = true
@@ -338,6 +341,7 @@ func (ch *Chunk) Records(codec record.Codec, out []Received) ([]Received, error)
 }
 
 func (ch *Chunk) unreadable(b *record.Batch, cause error) *Error {
-	return &Error{Op: "Fetch", Topic: ch.Topic, Partition: ch.Partition, Code: errcode.CorruptMessage, Message: fmt.Sprintf("the batch at offset %d cannot be read: %v", b.BaseOffset, cause),
-		Cause: cause, Hint: fmt.Sprintf("what is behind it can be read from offset %d on", b.NextOffset())}
+	return &Error{Op: "Fetch", Topic: ch.Topic, Partition: ch.Partition, Code: errcode.CorruptMessage,
+		Message: fmt.Sprintf("cannot decode the record batch at offset %d: %v", b.BaseOffset, cause),
+		Cause:   cause, Hint: fmt.Sprintf("seek to offset %d to skip this batch", b.NextOffset())}
 }

@@ -52,7 +52,7 @@ func (g *Group) Commit(c *Client, now int64, offsets []GroupOffset, timeout int6
 	}
 	if len(g.commits) >= c.cfg.Operations {
 		c.fx.Done = append(c.fx.Done, Completion{ID: m.id,
-			Err: &Error{Op: g.commitOp(), Partition: -1, Cause: errors.New("too many commits are under way")}})
+			Err: &Error{Op: g.commitOp(), Partition: -1, Cause: errors.New("too many offset commits are in flight")}})
 		return m.id
 	}
 	g.commits = append(g.commits, m)

@@ -22,8 +22,8 @@ const (
 
 // ErrLostPartitions is why offsets of partitions cannot be committed that the member no longer has:
 // another one may have gone on with them.
-var ErrLostPartitions = errors.New("the partition belongs to another member by now")
+var ErrLostPartitions = errors.New("the partition has been reassigned to another member")
 
 // ErrNoCommittedOffset is why a group cannot begin to read a partition where auto.offset.reset is
 // none.
-var ErrNoCommittedOffset = errors.New("the group has committed no offset")
+var ErrNoCommittedOffset = errors.New("the group has no committed offset")

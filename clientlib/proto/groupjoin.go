@@ -63,7 +63,7 @@ func (g *Group) request(c *Client, at *peer, req kmsg.Request, timeout int64) {
 	g.last++
 	if !c.ask(at, req, -1, tag{ownGroup, g.last}, timeout) {
 		err := &Error{Op: "consumer group " + g.cfg.ID, Partition: -1, Broker: at.address, Cause: ErrUnsupported,
-			Hint: "it serves no consumer groups"}
+			Hint: "the broker does not support this consumer group protocol"}
 		g.fail(c, err)
 		return
 	}
@@ -107,7 +107,7 @@ func (g *Group) onJoined(c *Client, from *peer, resp *kmsg.JoinGroupResponse) {
 	if !ok {
 		g.phase = groupOutside
 		g.fail(c, &Error{Op: "JoinGroup " + g.cfg.ID, Partition: -1, Broker: from.address, Code: inconsistentProtocol,
-			Message: "the group chose the assignor " + g.protocol})
+			Message: "the group selected the unsupported assignor " + g.protocol})
 		return
 	}
 	for i := range resp.Members {
@@ -168,7 +168,7 @@ func (g *Group) onSynced(c *Client, from *peer, resp *kmsg.SyncGroupResponse) {
 	if len(resp.MemberAssignment) > 0 {
 		if err := told.ReadFrom(resp.MemberAssignment); err != nil {
 			g.joinAgain(c, &Error{Op: "SyncGroup " + g.cfg.ID, Partition: -1, Broker: from.address, Cause: err,
-				Hint: "the leader's assignment cannot be read"})
+				Hint: "cannot decode the assignment from the group leader"})
 			return
 		}
 	}
@@ -230,7 +230,7 @@ func (g *Group) refused(c *Client, why *Error) {
 	}
 	switch {
 	case why.Code == fencedInstanceID:
-		why.Hint = "another member has the instance id " + g.cfg.InstanceID
+		why.Hint = "another member is using the instance ID " + g.cfg.InstanceID
 		g.fenced = why
 		g.lose()
 	case why.Code == unknownMemberID:
@@ -309,11 +309,11 @@ func (g *Group) Obstacle(c *Client) *Error {
 	case find.broker < 0 && find.why != nil:
 		return find.why
 	case len(g.events) > 0 && g.events[0].commit != 0:
-		e.Hint = "offsets are committed before partitions are given back"
+		e.Hint = "the member is committing offsets before it releases its partitions"
 	case find.broker < 0:
-		e.Hint = "its coordinator is not known yet"
+		e.Hint = "the group coordinator has not been found yet"
 	default:
-		e.Hint = "it waits for the other members to join"
+		e.Hint = "waiting for the other members to join"
 	}
 	return e
 }

@@ -143,7 +143,7 @@ func (g *Group) refused848(c *Client, why *Error) {
 	g.next.told = false
 	switch {
 	case why.Code == fencedInstanceID:
-		why.Hint = "another member has the instance id " + g.cfg.InstanceID
+		why.Hint = "another member is using the instance ID " + g.cfg.InstanceID
 		g.fenced = why
 		g.lose()
 	case why.Code == unknownMemberID, why.Code == fencedMemberEpoch:

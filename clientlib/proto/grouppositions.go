@@ -160,7 +160,7 @@ func (g *Group) position(c *Client, p *inPartition, from *peer, told *CommittedO
 		p.inGroup.saved = told.Offset
 	case g.k.cfg.Reset == ResetNone:
 		g.k.fail(p, &Error{Op: "OffsetFetch " + g.cfg.ID, Topic: p.topic, Partition: p.partition,
-			Cause: ErrNoCommittedOffset, Hint: "seek, or set auto.offset.reset"})
+			Cause: ErrNoCommittedOffset, Hint: "seek to a valid offset, or set auto.offset.reset"})
 	default:
 		g.k.seek(p, c.now, Default())
 	}

@@ -178,12 +178,12 @@ func (l *Link) take(p []byte) {
 
 func (l *Link) frame(now int64, frame []byte, out []reply) ([]reply, error) {
 	if len(l.asked) == 0 {
-		return out, fmt.Errorf("an answer of %d bytes to no request", len(frame))
+		return out, fmt.Errorf("received an unexpected response of %d bytes while no request was pending", len(frame))
 	}
 	a := l.asked[0]
 	l.asked = l.asked[1:]
 	if correlation := int32(binary.BigEndian.Uint32(frame)); correlation != a.correlation {
-		return out, fmt.Errorf("an answer to request %d where that to %d is due", correlation, a.correlation)
+		return out, fmt.Errorf("received a response with correlation ID %d, expected %d", correlation, a.correlation)
 	}
 	if l.versions == nil {
 		return out, l.handshaken(now, &a, frame)
@@ -241,7 +241,7 @@ func (l *Link) handshaken(now int64, a *asked, frame []byte) error {
 	}
 	resp := decoded.(*kmsg.ApiVersionsResponse)
 	if resp.ErrorCode != 0 {
-		return fmt.Errorf("the handshake is refused: %v", errcode.Code(resp.ErrorCode))
+		return fmt.Errorf("the broker rejected the ApiVersions request: %v", errcode.Code(resp.ErrorCode))
 	}
 	l.versions = make(map[int16][2]int16, len(resp.ApiKeys))
 	for _, k := range resp.ApiKeys {

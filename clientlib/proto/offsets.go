@@ -187,7 +187,8 @@ func (k *Consumer) epochEnds(c *Client, p *inPartition, from *peer, resp *kmsg.O
 	}
 	if end := record.Offset(told.EndOffset); end >= 0 && end < p.next {
 		k.fail(p, &Error{Op: "Fetch", Topic: p.topic, Partition: p.partition, Cause: ErrTruncated,
-			Hint: fmt.Sprintf("offset %d was read, epoch %d ends at %d; seek there to read what took its place", p.next-1, p.epoch, end)})
+			Hint: fmt.Sprintf("the consumer read offset %d, but leader epoch %d now ends at offset %d; seek to that "+
+				"offset to read the replacement records", p.next-1, p.epoch, end)})
 		return
 	}
 	p.failures, p.why = 0, nil

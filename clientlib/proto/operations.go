@@ -93,7 +93,7 @@ func (c *Client) Do(now int64, o Operation) uint64 {
 	ops.last++
 	op := &operation{Operation: o, id: ops.last, until: c.now + o.Timeout, begun: c.now}
 	if len(ops.list) >= c.cfg.Operations {
-		c.fx.Done = append(c.fx.Done, Completion{ID: op.id, Err: op.fail("too many operations are under way", nil)})
+		c.fx.Done = append(c.fx.Done, Completion{ID: op.id, Err: op.fail("too many requests are in flight", nil)})
 		return op.id
 	}
 	ops.list = append(ops.list, op)
@@ -154,7 +154,7 @@ func (op *operation) timedOut(c *Client) *Error {
 		}
 	}
 	if op.sent == nil && op.code == errcode.None && cause != nil {
-		return op.fail("is the broker running at this address? ("+cause.Error()+")", ErrUnreachable)
+		return op.fail("check that a broker is running at this address ("+cause.Error()+")", ErrUnreachable)
 	}
 	late := op.fail("", ErrTimeout)
 	for _, p := range c.peers {
@@ -209,7 +209,7 @@ func (o *operations) target(c *Client, op *operation) (*peer, error) {
 			m.stale = m.stale || p == nil
 			return p, nil
 		}
-		return nil, op.fail("there is no such broker", ErrUnreachable)
+		return nil, op.fail("the broker is not in the cluster metadata", ErrUnreachable)
 	case toCoordinator:
 		return op.coordinated(c)
 	case toLeader:

@@ -258,7 +258,7 @@ func (l *outLane) expire(p *Producer, c *Client) {
 		if err == nil {
 			err = &Error{Op: "Produce", Topic: l.topic, Partition: l.partition}
 		}
-		err = err.late("delivery.timeout.ms is over")
+		err = err.late("delivery.timeout.ms expired")
 		l.deliver(p, c, b, Delivery{Offset: record.NoOffset, Timestamp: record.NoTimestamp, Err: err})
 	}
 }

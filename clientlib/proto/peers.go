@@ -260,9 +260,10 @@ func (c *Client) TransactionVersion() int16 { return c.transactionVersion }
 
 // unsupported is the error of a request that a broker serves in no version that we know.
 func (c *Client) unsupported(p *peer, op string, key api.Key, most int16) *Error {
-	hint := "it needs a newer broker"
+	hint := "a newer broker version is required"
 	if served, ok := p.link.versions[int16(key)]; ok {
-		hint = fmt.Sprintf("it serves versions %d to %d, this client knows them up to %d", served[0], served[1], most)
+		hint = fmt.Sprintf("the broker supports versions %d to %d, and this client supports up to version %d",
+			served[0], served[1], most)
 	}
 	return &Error{Op: op, Partition: -1, Broker: p.address, Cause: ErrUnsupported, Hint: hint}
 }

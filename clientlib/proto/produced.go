@@ -30,7 +30,7 @@ func (p *Producer) answered(c *Client, from *peer, a *reply) {
 			}
 		}
 	}
-	p.unanswered(c, a.tag.id, fmt.Errorf("the answer says nothing of the partition"))
+	p.unanswered(c, a.tag.id, fmt.Errorf("the Produce response does not include the partition"))
 }
 
 // ended forgets a request.
@@ -142,7 +142,8 @@ func (p *Producer) initialised(c *Client, init *kmsg.InitProducerIDResponse) {
 	if code := p.denied; code != errcode.None || init.ProducerID < 0 {
 		p.notYet(c)
 		if code != errcode.None && !Retriable(code) {
-			p.giveUp(c, &Error{Op: "InitProducerId", Partition: -1, Code: code, Hint: "or produce with enable.idempotence=false"})
+			p.giveUp(c, &Error{Op: "InitProducerId", Partition: -1, Code: code,
+				Hint: "to produce without a producer ID, set enable.idempotence=false"})
 		}
 		return
 	}

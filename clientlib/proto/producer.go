@@ -82,7 +82,7 @@ func (cfg ProducerConfig) withDefaults() ProducerConfig {
 
 // Errors of Send.
 var (
-	ErrFull     = errors.New("buffer.memory is full")
+	ErrFull     = errors.New("the producer's buffer (buffer.memory) is full")
 	ErrTooLarge = errors.New("the record is larger than max.request.size")
 )
 
@@ -175,7 +175,8 @@ func (p *Producer) Unclear(topic string, partition int32) (n int64) {
 func (p *Producer) Send(c *Client, now int64, id uint64, topicName string, partition int32, m *Message) (urgent bool, err error) {
 	size := sizeOf(m)
 	if size+record.HeaderSize > p.cfg.MaxRequestSize {
-		return false, &Error{Op: "Produce", Topic: topicName, Partition: partition, Cause: ErrTooLarge, Hint: "raise max.request.size (and the topic's max.message.bytes), or send less at once"}
+		return false, &Error{Op: "Produce", Topic: topicName, Partition: partition, Cause: ErrTooLarge,
+			Hint: "raise max.request.size and the topic's max.message.bytes, or send a smaller record"}
 	}
 	if p.txn != nil {
 		if err := p.txn.mayTake(); err != nil {
@@ -214,7 +215,8 @@ func (p *Producer) place(c *Client, t *outTopic, told *topic, id uint64, partiti
 		partition = t.spread.choose(c, p.cfg.Partitioner, told, m.Key, size, p.cfg.BatchSize)
 	}
 	if int(partition) >= len(told.partitions) {
-		p.refuse(c, id, t.name, partition, size, &Error{Op: "Produce", Topic: t.name, Partition: partition, Code: errcode.UnknownTopicOrPartition, Hint: "the topic has fewer partitions"})
+		p.refuse(c, id, t.name, partition, size, &Error{Op: "Produce", Topic: t.name, Partition: partition,
+			Code: errcode.UnknownTopicOrPartition, Hint: "the topic does not have this partition"})
 		return true
 	}
 	for len(t.lanes) <= int(partition) {

@@ -89,7 +89,8 @@ func (p *Producer) Begin(c *Client, now int64) uint64 {
 	id, t := c.nextOperation(), p.txn
 	switch {
 	case t == nil:
-		c.done(id, &Error{Op: "Begin", Partition: -1, Cause: errors.New("the producer has no transactional id"), Hint: "set TransactionalID (transactional.id)"})
+		c.done(id, &Error{Op: "Begin", Partition: -1, Cause: errors.New("the producer has no transactional ID"),
+			Hint: "set TransactionalID (transactional.id)"})
 	case t.broken != nil:
 		c.done(id, t.broken)
 	case t.phase == txnOpen || t.begins != 0:
@@ -123,7 +124,7 @@ func (p *Producer) end(c *Client, now int64, txn uint64, commit bool) uint64 {
 	case t == nil:
 		c.done(id, &Error{Op: "EndTxn", Partition: -1, Cause: errNoTxn})
 	case t.number != txn:
-		c.done(id, t.error("EndTxn", errTxnEnded, "nobody knows any more how this one ended"))
+		c.done(id, t.error("EndTxn", errTxnEnded, "the outcome of this transaction is no longer available"))
 	case t.phase < txnOpen && !commit:
 		c.done(id, nil)
 	case t.phase < txnOpen:
@@ -182,7 +183,7 @@ func (t *transactions) mayTake() error {
 	case t.broken != nil:
 		return t.broken
 	case t.phase != txnOpen:
-		return t.error("Produce", errNoTxn, "a producer with a transactional id sends within transactions alone")
+		return t.error("Produce", errNoTxn, "a transactional producer can send records only inside a transaction")
 	case t.failed != nil:
 		return t.failed
 	}
@@ -211,7 +212,8 @@ func (t *transactions) fail(why error) {
 	if t.failed != nil || t.phase != txnOpen && t.phase != txnCommitting {
 		return
 	}
-	e := &Error{Op: "transaction " + t.id, Partition: -1, Cause: fmt.Errorf("%w: %w", ErrAborted, why), Hint: "abort it and begin another one"}
+	e := &Error{Op: "transaction " + t.id, Partition: -1, Cause: fmt.Errorf("%w: %w", ErrAborted, why),
+		Hint: "abort it and begin a new transaction"}
 	var told *Error
 	if errors.As(why, &told) {
 		e.Topic, e.Partition, e.Broker = told.Topic, told.Partition, ""
@@ -224,7 +226,8 @@ func (t *transactions) breakDown(c *Client, why *Error) {
 	if fences(why.Code) {
 		e := *why
 		e.Cause = ErrFenced
-		e.Hint = "another producer with this transactional id has begun, or a transaction took longer than TransactionTimeout (transaction.timeout.ms): make another client"
+		e.Hint = "another producer has started with this transactional ID, or a transaction exceeded " +
+			"TransactionTimeout (transaction.timeout.ms): create a new client"
 		why = &e
 	}
 	t.broken = why

@@ -22,15 +22,15 @@ const (
 var (
 	// ErrAborted is why a transaction cannot be committed, or was not: nothing of it is visible. The
 	// next one may succeed.
-	ErrAborted = errors.New("the transaction is aborted")
+	ErrAborted = errors.New("the transaction was aborted")
 	// ErrFenced is why a producer can begin no transaction any more: another one has its
 	// transactional id.
-	ErrFenced = errors.New("another producer has the transactional id by now")
+	ErrFenced = errors.New("the producer was fenced")
 
 	errNoTxn    = errors.New("no transaction is open")
-	errTxnOpen  = errors.New("a transaction is open")
+	errTxnOpen  = errors.New("a transaction is already open")
 	errTxnEnded = errors.New("a later transaction has begun")
-	errTxnLate  = errors.New("it was open for longer than transaction.timeout.ms")
+	errTxnLate  = errors.New("the transaction exceeded transaction.timeout.ms")
 )
 
 // fences reports whether a refusal of the coordinator means that another producer has the

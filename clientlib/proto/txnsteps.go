@@ -125,7 +125,7 @@ func (t *transactions) toEnd(c *Client, commit bool) (req kmsg.Request, least, m
 func (t *transactions) over(c *Client, committed bool) {
 	var outcome error
 	if !committed {
-		if outcome = t.error("EndTxn", ErrAborted, "begin another one"); t.failed != nil {
+		if outcome = t.error("EndTxn", ErrAborted, "begin a new transaction"); t.failed != nil {
 			outcome = t.failed
 		}
 	}
@@ -187,7 +187,8 @@ func (t *transactions) initialised(c *Client, from *peer, resp *kmsg.InitProduce
 	if code := errcode.Code(resp.ErrorCode); code != errcode.None {
 		why := &Error{Op: "InitProducerId " + t.id, Partition: -1, Broker: from.address, Code: code}
 		if code == invalidTxnTimeout {
-			why.Hint = "lower TransactionTimeout (transaction.timeout.ms), or raise transaction.max.timeout.ms of the brokers"
+			why.Hint = "lower TransactionTimeout (transaction.timeout.ms), or raise the brokers' " +
+				"transaction.max.timeout.ms"
 		}
 		t.refused(c, why)
 		return

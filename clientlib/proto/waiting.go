@@ -123,7 +123,7 @@ func (l *outLane) obstacle(p *Producer, c *Client) *Error {
 	e := &Error{Op: "Produce", Topic: l.topic, Partition: l.partition}
 	switch {
 	case !p.cfg.NotIdempotent && l.producer < 0 && p.denied != errcode.None:
-		e.Code, e.Message = p.denied, "it gets no producer id"
+		e.Code, e.Message = p.denied, "the producer could not obtain a producer ID"
 	case len(l.queue) > 0 && (l.queue[0].code != errcode.None || l.queue[0].cause != nil):
 		b := l.queue[0]
 		e.Code, e.Message, e.Cause = b.code, b.message, b.cause

@@ -143,11 +143,11 @@ func byKeyboard(t *testing.T, bootstrap, console string) {
 	h.must(p.Type(ctx, "payments"))
 	h.enter("Topic payments")
 	h.to("Messages")
-	h.enter("Looked at 30 records")
+	h.enter("Scanned 30 records")
 	h.to("Filter")
 	h.must(p.Type(ctx, "$.customer.id = 7"))
 	h.enter(`{"customer":{"id":7}}`)
-	h.to("Show")
+	h.to("Search")
 	h.must(p.Press(ctx, "ArrowDown"))
 	if at, _ := p.Ask(ctx, "document.activeElement.innerText"); at != `"7"` {
 		t.Errorf("the arrow key leads to %s", at)
@@ -158,61 +158,61 @@ func byKeyboard(t *testing.T, bootstrap, console string) {
 	_, err = p.Ask(ctx, "document.querySelector('.messages tbody a').focus()")
 	h.must(err)
 	h.enter("Record 7 of payments")
-	h.to("Send this again")
+	h.to("Resend")
 	h.enter("Produce")
 	h.to("Send")
-	h.enter("The record is written.")
+	h.enter("The record was produced.")
 
 	messages := func() {
 		h.must(p.Press(ctx, "/"))
 		h.must(p.Type(ctx, "payments"))
 		h.enter("Topic payments")
 		h.to("Messages")
-		h.enter("Looked at 31 records")
+		h.enter("Scanned 31 records")
 	}
 	messages()
 	h.to("Filter")
 	h.must(p.Type(ctx, `of {"customer":{"id":9}}`)) // only a key has it
 	h.enter(`of {"customer":{"id":9}}`)
 	messages()
-	h.to("From")
+	h.to("Show")
 	for range 3 {
 		h.must(p.Press(ctx, "ArrowDown"))
 	}
 	h.to("Offset or time")
 	h.must(p.Type(ctx, "-32m"))
-	h.enter("Looked at 2 records") // the last of the first thirty, and the one that was sent again
+	h.enter("Scanned 2 records") // the last of the first thirty, and the one that was sent again
 
 	h.must(p.Press(ctx, "/"))
 	h.must(p.Type(ctx, "billing"))
 	h.enter("Group billing")
 	h.to("Reset offsets")
 	h.must(p.Press(ctx, "Enter"))
-	h.to("Show what would change")
-	h.enter("reads 20 again")
-	h.to("Set these offsets")
-	h.enter("The group goes on at these offsets.")
+	h.to("Preview")
+	h.enter("rereads 20 records")
+	h.to("Reset offsets")
+	h.enter("The group's offsets were reset.")
 
 	h.must(p.Visit(ctx, console+"/topics"))
 	h.to("Create a topic")
 	h.must(p.Press(ctx, "Enter"))
 	h.to("Name")
 	h.must(p.Type(ctx, "refunds"))
-	h.to("Replicas")
+	h.to("Replication factor")
 	h.must(p.Type(ctx, "1"))
-	h.enter("The topic is created.")
+	h.enter("The topic was created.")
 	h.to("retention.ms") // a row of the table leads to its value
-	h.enter("Change the configuration")
+	h.enter("Edit configuration")
 	h.must(p.Until(ctx, `document.activeElement.name == "value"`))
 	_, err = p.Ask(ctx, "document.activeElement.select()")
 	h.must(err)
 	h.must(p.Type(ctx, "7d"))
 	h.enter("7 days")
-	h.to("Delete the topic") // before all that is long
+	h.to("Delete topic") // before all that is long
 	h.must(p.Press(ctx, "Enter"))
-	h.to("Type its name")
+	h.to("Type the topic name")
 	h.must(p.Type(ctx, "refunds"))
-	h.enter("It is deleted.")
+	h.enter("Deleted successfully.")
 
 	h.doubtful(bootstrap, console)
 	h.line(console)
@@ -236,7 +236,7 @@ func byKeyboard(t *testing.T, bootstrap, console string) {
 func (h *hands) line(console string) {
 	h.t.Helper()
 	h.must(h.Visit(h.ctx, console+"/messages?topic=payments"))
-	h.to("Show")
+	h.to("Search")
 	const bar = `[...document.querySelectorAll(".line a")].indexOf(document.activeElement)`
 	h.must(h.Press(h.ctx, "Tab"))
 	h.must(h.Until(h.ctx, bar+" == 0"))
@@ -282,10 +282,10 @@ func (h *hands) doubtful(bootstrap, console string) {
 	h.must(txn.Abort(h.ctx))
 	h.must(h.Visit(h.ctx, console+"/messages?topic=payments"))
 	h.sees("in doubt")
-	h.to("committed only")
+	h.to("Committed only")
 	h.must(h.Press(h.ctx, " "))
 	h.must(h.Press(h.ctx, "Tab"))
-	h.enter("Looked at")
+	h.enter("Scanned")
 	h.must(h.Until(h.ctx, `!document.body.innerText.includes("in doubt")`))
 }
 
@@ -305,7 +305,7 @@ func TestConsoleOfDeadNode(t *testing.T) {
 	defer p.Close()
 	h := &hands{t, ctx, p}
 	h.must(p.Visit(ctx, "http://"+n.admin))
-	h.sees("All is well")
+	h.sees("The cluster is healthy")
 	n.kill()
-	h.sees("No answer since")
+	h.sees("Refresh failed")
 }

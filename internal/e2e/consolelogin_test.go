@@ -34,10 +34,10 @@ func TestConsoleLogin(t *testing.T) {
 	if page := as("alice", alicesPassword, "SCRAM-SHA-512"); !strings.Contains(page, topic) {
 		t.Errorf("alice does not see her topic:\n%s", page)
 	}
-	if page := as("mallory", "m", "PLAIN"); strings.Contains(page, topic) || !strings.Contains(page, "There is none") {
+	if page := as("mallory", "m", "PLAIN"); strings.Contains(page, topic) || !strings.Contains(page, "No topics") {
 		t.Errorf("mallory sees what she may not:\n%s", page)
 	}
-	if page := as("alice", "guess", "SCRAM-SHA-512"); !strings.Contains(page, "password is wrong") {
+	if page := as("alice", "guess", "SCRAM-SHA-512"); !strings.Contains(page, "Incorrect user name or password") {
 		t.Errorf("a wrong password:\n%s", page)
 	}
 	s.odradek(t, "consume", "t", "--group", "g")

@@ -62,7 +62,8 @@ func TestConsoleByProvider(t *testing.T) {
 		strings.Contains(page, "eyJ") {
 		t.Fatalf("alice's topics:\n%s", page)
 	}
-	if _, page := fetchPage(t, browser("mallory"), home+link); strings.Contains(page, topic) || !strings.Contains(page, "There is none") {
+	if _, page := fetchPage(t, browser("mallory"), home+link); strings.Contains(page, topic) ||
+		!strings.Contains(page, "No topics") {
 		t.Errorf("mallory's topics:\n%s", page)
 	}
 
@@ -76,7 +77,8 @@ func TestConsoleByProvider(t *testing.T) {
 		return nil
 	}
 	fetchPage(t, mallory, home+link)
-	if status, page := fetchPage(t, browser("bob"), slipped); status != http.StatusForbidden || !strings.Contains(page, "not begun") {
+	if status, page := fetchPage(t, browser("bob"), slipped); status != http.StatusForbidden ||
+		!strings.Contains(page, "another browser") {
 		t.Errorf("status %d:\n%s", status, page)
 	}
 

@@ -45,12 +45,12 @@ func TestConsoleTellsTrouble(t *testing.T) {
 	h := &hands{t, ctx, p}
 	console := consoleFor(t, c.Bootstrap()[0])
 	h.must(p.Visit(ctx, console))
-	h.sees("All is well")
+	h.sees("The cluster is healthy")
 	h.sees("3 of 3 online")
 	h.to("Groups")
 	h.enter("fraud")
 	h.to("fraud")
-	h.enter("It waits for")
+	h.enter("The group is waiting for")
 	h.to("Odradek")
 	h.enter("3 of 3 online")
 
@@ -62,7 +62,7 @@ func TestConsoleTellsTrouble(t *testing.T) {
 	c.Nodes[1].End() // nobody is left who could fence it
 	for _, path := range []string{"/groups", "/transactions"} {
 		h.must(p.Visit(ctx, console+path))
-		h.sees("Not every broker answers")
+		h.sees("Some brokers are not responding")
 	}
 	h.must(p.Visit(ctx, console+"/cluster?broker=1"))
 	h.sees("num.partitions")

@@ -111,7 +111,7 @@ func groupStatic(t *testing.T, at string) {
 	for err == nil { // what it has read ahead may still come
 		_, err = back.g.Poll(ctx)
 	}
-	if !strings.Contains(err.Error(), "another member has the instance id two") {
+	if !strings.Contains(err.Error(), "another member is using the instance ID two") {
 		t.Errorf("a member whose place is taken is told %v", err)
 	}
 	thief.leave()

@@ -67,7 +67,8 @@ func TestGroupProgress(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, said)
 	}
-	for _, want := range []string{"group restless is in a rebalance for ", "more for " + first + " (client slow, at 127.0.0.1) to join\n", "member joined: eager-"} {
+	for _, want := range []string{"group restless is rebalancing (started ",
+		"longer for " + first + " (client slow, at 127.0.0.1) to join\n", "member joined: eager-"} {
 		if !strings.Contains(string(said), want) {
 			t.Errorf("%q is missing in\n%s", want, said)
 		}

@@ -105,7 +105,8 @@ func txnAllOrNothing(t *testing.T, at string) {
 	ctx := deadline(t, 2*time.Minute)
 	topic := filled(t, at, "all", 3, 0)
 	p := txnProducer(t, at, topic, time.Minute)
-	if err := p.Send(ctx, &clientlib.Record{Topic: topic}, nil); err == nil || !strings.Contains(err.Error(), "within transactions") {
+	if err := p.Send(ctx, &clientlib.Record{Topic: topic}, nil); err == nil ||
+		!strings.Contains(err.Error(), "only inside a transaction") {
 		t.Errorf("outside a transaction: %v", err)
 	}
 	want := make([][]string, 3)

@@ -71,8 +71,14 @@ func (c *command) lasting() string {
 	if text := strings.TrimSpace(c.Output); strings.Contains(c.Line, "odradek sim ") {
 		return text[strings.LastIndex(text, "\n")+1:]
 	}
+	if strings.HasSuffix(c.Line, " --help") { // descriptions may be reworded; checkFlags compares the flags
+		return strings.Join(helpCommandLines.FindAllString(c.Output, -1), "\n")
+	}
 	return c.Output
 }
+
+// helpCommandLines matches the usage line and the examples in a help text.
+var helpCommandLines = regexp.MustCompile(`(?m)^  odradek .*$`)
 
 // What differs from run to run: ids of 22 letters, which may begin or end with a dash; hashes and numbers.
 var (

@@ -14,6 +14,7 @@ type flagOf struct{ long, short, kind, standard string }
 var (
 	flagLine    = regexp.MustCompile(`^ +(?:-(\w), |    )--([\w-]+)(?: (\w+))?(?:   +(.*))?$`)
 	defaultOf   = regexp.MustCompile(`\(default (.*)\)$`)
+	wrapped     = regexp.MustCompile(`\n {7,}`) // continues a description; a flag is indented by at most 6
 	commandLine = regexp.MustCompile(`^  ([\w-]+) `)
 )
 
@@ -25,7 +26,7 @@ type commandHelp struct {
 
 func parseHelp(text string) (h commandHelp) {
 	section := ""
-	for line := range strings.Lines(text) {
+	for line := range strings.Lines(wrapped.ReplaceAllString(text, " ")) {
 		line = strings.TrimRight(line, "\n")
 		switch {
 		case line != "" && line[0] != ' ' && strings.HasSuffix(line, ":"):

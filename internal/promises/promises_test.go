@@ -23,9 +23,13 @@ Flags:
   -c, --config stringArray   a topic's configuration, key=value; may be given again
       --dry-run              only say whether it would be made
       --timeout duration     how long a request may take (default 10s)
+      --listen string        a long description, which also mentions
+                             --timeout (default
+                             "here")
 `)
 	want := commandHelp{commands: []string{"list"}, aliases: []string{"create", "new"},
-		flags: []flagOf{{"config", "c", "stringArray", ""}, {"dry-run", "", "", ""}, {"timeout", "", "duration", "10s"}}}
+		flags: []flagOf{{"config", "c", "stringArray", ""}, {"dry-run", "", "", ""}, {"timeout", "", "duration", "10s"},
+			{"listen", "", "string", `"here"`}}}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v; want %+v", got, want)
 	}

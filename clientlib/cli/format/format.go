@@ -48,7 +48,7 @@ func (w *Formatter) literal(text []byte) {
 // slash reads what follows a backslash: \t \n \r \\ \xNN.
 func slash(rest string) (c byte, size int, err error) {
 	if rest == "" {
-		return 0, 0, errors.New("a backslash ends the layout")
+		return 0, 0, errors.New("the format string ends with a backslash")
 	}
 	switch rest[0] {
 	case 't':
@@ -61,13 +61,13 @@ func slash(rest string) (c byte, size int, err error) {
 		return '\\', 1, nil
 	case 'x':
 		if len(rest) < 3 {
-			return 0, 0, errors.New(`\x wants two hexadecimal digits`)
+			return 0, 0, errors.New("\\x must be followed by two hexadecimal digits")
 		}
 		n, err := strconv.ParseUint(rest[1:3], 16, 8)
 		if err != nil {
-			return 0, 0, fmt.Errorf(`\x%s: want two hexadecimal digits`, rest[1:3])
+			return 0, 0, fmt.Errorf("invalid escape \\x%s: expected two hexadecimal digits", rest[1:3])
 		}
 		return byte(n), 3, nil
 	}
-	return 0, 0, fmt.Errorf(`\%c: want one of \t \n \r \\ \xNN`, rest[0])
+	return 0, 0, fmt.Errorf("unknown escape \\%c: expected one of \\t \\n \\r \\\\ \\xNN", rest[0])
 }

@@ -35,8 +35,12 @@ func TestRPK(t *testing.T) {
 			t.Errorf("%s: %q, want %q", layout, got, want)
 		}
 	}
-	for layout, want := range map[string]string{"%": "ends the layout", "%z": "no verb", "%o{dec}": "no format of a number", "%v{hex": "not closed", "%a": "what", "%h": "how", "%h{%k": "not closed", // any order: each by itself
-		`\q`: "want one of", `\x4`: "two hexadecimal", "%v{unpack[z]}": "want one of", "%v{unpack[ss]}": "nothing follows", "%d{go[x}": "not closed", "%a{codec}": "want compression"} {
+	for layout, want := range map[string]string{"%": "ends with a percent sign", "%z": "unknown format verb",
+		"%o{dec}": "unknown number format", "%v{hex": "missing closing", "%a": "requires an attribute",
+		"%h": "requires a header format", "%h{%k": "missing closing", // any order: each by itself
+		`\q`: "expected one of", `\x4`: "two hexadecimal", "%v{unpack[z]}": "expected one of",
+		"%v{unpack[ss]}": "must be the last character", "%d{go[x}": "missing closing",
+		"%a{codec}": "expected compression"} {
 		if _, err := RPK(layout); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", layout, err, want)
 		}
@@ -80,7 +84,7 @@ func TestKcat(t *testing.T) {
 	if got := string(w.Append(nil, &partition, &clientlib.Consumed{})); got != "-1 -1 \xff\xff\xff\xff" {
 		t.Errorf("null: %q", got)
 	}
-	if _, err := Kcat("%v"); err == nil || !strings.Contains(err.Error(), "no verb") {
+	if _, err := Kcat("%v"); err == nil || !strings.Contains(err.Error(), "unknown format verb") {
 		t.Errorf("%v", err)
 	}
 }

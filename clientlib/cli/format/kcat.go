@@ -33,13 +33,13 @@ func Kcat(layout string) (*Formatter, error) {
 		case c != '%':
 			text = append(text, c)
 		case layout == "":
-			return nil, errors.New("a percent sign ends the layout: %% writes one")
+			return nil, errors.New("the format string ends with a percent sign: write %% for a literal percent sign")
 		case layout[0] == '%':
 			text, layout = append(text, '%'), layout[1:]
 		default:
 			as := kcatVerbs[layout[0]]
 			if as == nil {
-				return nil, fmt.Errorf("%%%c is no verb: want one of s S R k K T h t p o", layout[0])
+				return nil, fmt.Errorf("unknown format verb %%%c: expected one of s S R k K T h t p o", layout[0])
 			}
 			w.literal(text)
 			text, layout = nil, layout[1:]

@@ -41,10 +41,10 @@ var numberFormats = map[string]number{
 func numberFormat(inner string) (as number, rest string, err error) {
 	name, rest, closed := strings.Cut(inner, "}")
 	if !closed {
-		return nil, "", errors.New("the brace is not closed")
+		return nil, "", errors.New("missing closing brace")
 	}
 	if as = numberFormats[name]; as == nil {
-		return nil, "", fmt.Errorf("{%s} is no format of a number", name)
+		return nil, "", fmt.Errorf("unknown number format {%s}", name)
 	}
 	return as, rest, nil
 }

@@ -40,7 +40,7 @@ func RPK(layout string) (*Formatter, error) {
 		case c != '%':
 			text = append(text, c)
 		case layout == "":
-			return nil, errors.New("a percent sign ends the layout: %% writes one")
+			return nil, errors.New("the format string ends with a percent sign: write %% for a literal percent sign")
 		case layout[0] == '%' || layout[0] == '{' || layout[0] == '}':
 			text, layout = append(text, layout[0]), layout[1:]
 		default:
@@ -93,14 +93,16 @@ func verb(c byte, rest string) (part, string, error) {
 		if braced {
 			return attribute(inner)
 		}
-		return nil, "", errors.New("%a wants to know what: %a{compression}, {timestamp-type}, {transactional-bit} or {control-bit}")
+		return nil, "",
+			errors.New("%a requires an attribute: %a{compression}, {timestamp-type}, {transactional-bit} or " +
+				"{control-bit}")
 	case 'h':
 		if braced {
 			return headers(inner)
 		}
-		return nil, "", errors.New("%h wants to know how: such as %h{%k=%v }")
+		return nil, "", errors.New("%h requires a header format, such as %h{%k=%v }")
 	}
-	return nil, "", fmt.Errorf("%%%c is no verb: want one of t k v h T K V H p o e d a x y [ | ] i", c)
+	return nil, "", fmt.Errorf("unknown format verb %%%c: expected one of t k v h T K V H p o e d a x y [ | ] i", c)
 }
 
 // numbers are the verbs whose value is a number; not known inside of %h: what is the partition's.
@@ -154,7 +156,7 @@ func textFormat(inner string) (as func(dst, text []byte) []byte, rest string, er
 	name, rest, closed := strings.Cut(inner, "}")
 	switch {
 	case !closed:
-		return nil, "", errors.New("the brace is not closed")
+		return nil, "", errors.New("missing closing brace")
 	case name == "":
 		return plain, rest, nil
 	case name == "hex":
@@ -164,13 +166,13 @@ func textFormat(inner string) (as func(dst, text []byte) []byte, rest string, er
 	case name == "base64raw":
 		return base64.RawStdEncoding.AppendEncode, rest, nil
 	}
-	return nil, "", fmt.Errorf("{%s}: want hex, base64, base64raw or unpack[…]", name)
+	return nil, "", fmt.Errorf("unknown modifier {%s}: expected hex, base64, base64raw or unpack[…]", name)
 }
 
 // enclosed reads text between delimiters, such as [%F] or ##%F##, and the brace after it.
 func enclosed(s string) (text, rest string, err error) {
 	if s == "" {
-		return "", "", errors.New("want a format in brackets")
+		return "", "", errors.New("expected a format in brackets")
 	}
 	n := len(s) - len(strings.TrimLeft(s, s[:1]))
 	closing := s[:1]
@@ -179,10 +181,10 @@ func enclosed(s string) (text, rest string, err error) {
 	}
 	text, rest, ok := strings.Cut(s[n:], strings.Repeat(closing, n))
 	if !ok {
-		return "", "", fmt.Errorf("%s is not closed", s[:n])
+		return "", "", fmt.Errorf("missing closing delimiter for %s", s[:n])
 	}
 	if rest, ok = strings.CutPrefix(rest, "}"); !ok {
-		return "", "", errors.New("the brace is not closed")
+		return "", "", errors.New("missing closing brace")
 	}
 	return text, rest, nil
 }
@@ -204,7 +206,7 @@ func date(inner, rest string, braced bool) (part, string, error) {
 		}
 		var err error
 		if as, rest, err = numberFormat(inner); err != nil {
-			return nil, "", fmt.Errorf("%%d: %w, nor strftime[…] or go[…]", err)
+			return nil, "", fmt.Errorf("%%d: %w; for a date, use strftime[…] or go[…]", err)
 		}
 	}
 	return of(func(dst []byte, t time.Time) []byte { return as(dst, t.UnixMilli()) }), rest, nil
@@ -214,7 +216,7 @@ func date(inner, rest string, braced bool) (part, string, error) {
 func attribute(inner string) (part, string, error) {
 	spec, rest, closed := strings.Cut(inner, "}")
 	if !closed {
-		return nil, "", errors.New("%a: the brace is not closed")
+		return nil, "", errors.New("%a: missing closing brace")
 	}
 	name, number, numeric := strings.Cut(spec, ";")
 	as := ascii
@@ -232,7 +234,9 @@ func attribute(inner string) (part, string, error) {
 	}[name]
 	switch {
 	case bits == nil:
-		return nil, "", fmt.Errorf("%%a{%s}: want compression, timestamp-type, transactional-bit or control-bit", name)
+		return nil, "",
+			fmt.Errorf("unknown attribute %%a{%s}: expected compression, timestamp-type, transactional-bit or "+
+				"control-bit", name)
 	case name == "compression" && !numeric:
 		return func(dst []byte, o *one) []byte {
 			return append(dst, codecName(record.Attributes(o.r.Attributes).Codec())...)
@@ -265,7 +269,7 @@ func headers(inner string) (part, string, error) {
 		}
 	}
 	if open > 0 {
-		return nil, "", errors.New("%h: the brace is not closed")
+		return nil, "", errors.New("%h: missing closing brace")
 	}
 	each, err := RPK(inner[:end])
 	if err != nil {

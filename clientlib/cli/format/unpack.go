@@ -18,7 +18,7 @@ func unpack(layout string) (func(dst, text []byte) []byte, error) {
 	var order binary.ByteOrder = binary.LittleEndian
 	for i := range len(layout) {
 		if i > 0 && (layout[i-1] == 's' || layout[i-1] == '$') {
-			return nil, fmt.Errorf("unpack: nothing follows %c", layout[i-1])
+			return nil, fmt.Errorf("unpack: %c must be the last character of the format", layout[i-1])
 		}
 		switch c := layout[i]; {
 		case c == 'x':
@@ -45,7 +45,7 @@ func unpack(layout string) (func(dst, text []byte) []byte, error) {
 		case strings.IndexByte("bhiqBHIQ", c) >= 0:
 			steps = append(steps, unpackNumber(c, order))
 		default:
-			return nil, fmt.Errorf("unpack: %c: %w", c, errors.New("want one of x < > b B h H i I q Q c . s $"))
+			return nil, fmt.Errorf("unpack: %c: %w", c, errors.New("expected one of x < > b B h H i I q Q c . s $"))
 		}
 	}
 	return func(dst, text []byte) []byte {

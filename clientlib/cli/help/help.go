@@ -85,11 +85,23 @@ func Examples(cmd *cobra.Command) string {
 			}
 		}
 		if len(words) > 0 {
-			parts = append(parts, fill(indent, words, indent+"  ", ` \`))
+			parts = append(parts, fill(indent, withValues(words), indent+"  ", ` \`))
 		}
 		lines[i] = strings.Join(parts, "\n")
 	}
 	return strings.Join(lines, "\n")
+}
+
+// withValues joins each flag with the word after it, so that a line break does not separate a flag from its value.
+func withValues(words []string) (joined []string) {
+	for i, word := range words {
+		if i > 0 && strings.HasPrefix(words[i-1], "-") && !strings.HasPrefix(word, "-") {
+			joined[len(joined)-1] += " " + word
+		} else {
+			joined = append(joined, word)
+		}
+	}
+	return joined
 }
 
 // shellWords splits a line at the spaces that are not inside quotes.
@@ -106,16 +118,24 @@ func shellWords(line string) []string {
 	})
 }
 
-// wrapLines wraps each line that is too long, and keeps its indentation.
+// wrapLines wraps each line that is too long, and keeps its indentation. The rest of an unindented paragraph is
+// refilled with it, so that no short line remains in the middle.
 func wrapLines(text string) string {
-	lines := strings.Split(text, "\n")
-	for i, line := range lines {
+	var out []string
+	for lines := strings.Split(text, "\n"); len(lines) > 0; lines = lines[1:] {
+		line := lines[0]
 		if utf8.RuneCountInString(line) > Width {
-			lines[i] = wrap(indentOf(line), line, indentOf(line))
+			for isProse(line) && len(lines) > 1 && isProse(lines[1]) {
+				line, lines = line+" "+lines[1], lines[1:]
+			}
+			line = wrap(indentOf(line), line, indentOf(line))
 		}
+		out = append(out, line)
 	}
-	return strings.Join(lines, "\n")
+	return strings.Join(out, "\n")
 }
+
+func isProse(line string) bool { return line != "" && line[0] != ' ' && !strings.HasPrefix(line, "- ") }
 
 func indentOf(line string) string { return line[:len(line)-len(strings.TrimLeft(line, " "))] }
 

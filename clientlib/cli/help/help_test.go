@@ -12,11 +12,18 @@ func TestLongExamplesStayValidShell(t *testing.T) {
 	for example, want := range map[string]string{
 		"  run   # short":              "  run   # short",
 		long + "   # the user's note":  "  # the user's note\n" + long,
-		long + " -f '%k # not a note'": long + " -f \\\n    '%k # not a note'",
+		long + " -f '%k # not a note'": long + " \\\n    -f '%k # not a note'",
 	} {
 		if got := Examples(&cobra.Command{Example: example}); got != want {
 			t.Errorf("got\n%s\nwant\n%s", got, want)
 		}
+	}
+}
+
+func TestParagraphsAreRefilled(t *testing.T) {
+	full := strings.Repeat("x", Width)
+	if got, want := wrapLines(full+" a\nb\n  code\n\nc\nd"), full+"\na b\n  code\n\nc\nd"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

@@ -47,7 +47,7 @@ function old(main) {
     note.id = "old";
     note.className = "wrong";
     note.setAttribute("role", "alert");
-    note.textContent = `No answer since ${seen.toISOString().slice(11, 19)} UTC. What stands below is old.`;
+    note.textContent = `Refresh failed. The data below is from ${seen.toISOString().slice(11, 19)} UTC.`;
     main.prepend(note);
     document.title = "(!) " + document.title;
   }

@@ -83,7 +83,7 @@ func consumerGroup(kind uint16, key, value []byte) (about string, lines []string
 	case groupEpoch:
 		lines = []string{fmt.Sprintf("group epoch %d", v.int32())}
 	case assignmentEpoch:
-		lines = []string{fmt.Sprintf("assignment of epoch %d", v.int32())}
+		lines = []string{fmt.Sprintf("target assignment epoch %d", v.int32())}
 	case memberCurrent:
 		lines = []string{fmt.Sprintf("member epoch %d", v.int32())}
 	case memberAssignment:

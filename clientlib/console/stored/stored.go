@@ -101,7 +101,7 @@ func assigned(topics []kmsg.ConsumerMemberAssignmentTopic) string {
 		out = append(out, places(t.Topic, t.Partitions))
 	}
 	if out == nil {
-		return "no partition"
+		return "no partitions"
 	}
 	return strings.Join(out, "; ")
 }
@@ -131,7 +131,7 @@ func transaction(key, value []byte) (about string, lines []string) {
 	lines = []string{v.State.String(), "changed " + at(v.LastUpdateTimestamp), fmt.Sprintf("producer %d, epoch %d", v.ProducerID, v.ProducerEpoch),
 		"timeout " + (time.Duration(v.TimeoutMillis) * time.Millisecond).String()}
 	if v.StartTimestamp > 0 {
-		lines = append(lines, "begun "+at(v.StartTimestamp))
+		lines = append(lines, "started "+at(v.StartTimestamp))
 	}
 	for _, t := range v.Topics {
 		lines = append(lines, places(t.Topic, t.Partitions))

@@ -24,16 +24,15 @@ import (
 	"odradek/node/system"
 )
 
-const help = `Runs a broker for tests, or a cluster of them, in this process: on free ports of 127.0.0.1, with its
-records in memory. Once it serves it prints one line:
-
-  {"bootstrap":"127.0.0.1:40123","control":"http://127.0.0.1:40125/SECRET"}
-
-A test breaks it by POST to control/VERB: docs/develop/test-broker.md has the verbs,
-and the kits for pytest, JUnit and Node.
-It ends when its standard input does, so a test run that is killed leaves nothing behind.
-With ODRADEKTEST_BOOTSTRAP=HOST:PORT it starts no broker: the verbs act on that one, and faults are refused.
-With ODRADEKTEST_RECORD=DIR its nodes record themselves below DIR, for odradek replay.`
+const help = "Run an in-memory broker or cluster for tests, on free ports of 127.0.0.1. When the broker is ready, " +
+	"the command prints one line:\n\n" +
+	"  {\"bootstrap\":\"127.0.0.1:40123\",\"control\":\"http://127.0.0.1:40125/SECRET\"}\n\n" +
+	"To inject faults, send POST requests to the control URL followed by /VERB. The verbs and the kits for pytest, " +
+	"JUnit and Node are described in docs/develop/test-broker.md.\n\n" +
+	"The command exits when its standard input is closed, so a killed test run leaves no process behind.\n\n" +
+	"If ODRADEKTEST_BOOTSTRAP=HOST:PORT is set, the command starts no broker. The verbs then act on the broker at " +
+	"that address, and fault injection is rejected. If ODRADEKTEST_RECORD=DIR is set, the nodes write flight " +
+	"recordings under DIR for odradek replay."
 
 // usage is a mistake in how the command was called.
 type usage struct{ error }
@@ -51,7 +50,7 @@ func Command() *cobra.Command {
 	var f flags
 	cmd := &cobra.Command{
 		Use:   "test-broker",
-		Short: "Run a broker for tests: in memory, ready at once, broken on demand",
+		Short: "Run an in-memory broker with fault injection for tests",
 		Long:  help,
 		Example: `  odradek test-broker --topic orders:3
   odradek test-broker --nodes 3 --port 9092 --ignore-stdin`,
@@ -70,31 +69,33 @@ func Command() *cobra.Command {
 			return run(ctx, f.Options, cmd.OutOrStdout())
 		},
 	}
-	cmd.Flags().IntVar(&f.Nodes, "nodes", 1, "so many brokers")
+	cmd.Flags().IntVar(&f.Nodes, "nodes", 1, "number of brokers")
 	cmd.Flags().StringArrayVar(&f.topics, "topic", nil,
-		"a topic to begin with, NAME or NAME:PARTITIONS; may be given again")
-	cmd.Flags().StringArrayVar(&f.set, "set", nil, "configuration of the brokers, key=value; may be given again")
+		"topic to create at start-up, as NAME or NAME:PARTITIONS (repeatable)")
+	cmd.Flags().StringArrayVar(&f.set, "set", nil, "broker config as key=value (repeatable)")
 	cmd.Flags().BoolVar(&f.LikeProduction, "like-production", false,
-		"without the settings by which tests need not wait")
-	cmd.Flags().IntVar(&f.Port, "port", 0, "port of the first broker, the others' follow; 0: free ones")
-	cmd.Flags().BoolVar(&f.ignoreStdin, "ignore-stdin", false, "run until a signal comes, whatever standard input does")
+		"use the production defaults instead of the settings that speed up tests")
+	cmd.Flags().IntVar(&f.Port, "port", 0,
+		"port of the first broker; other brokers use the following ports (default: free ports)")
+	cmd.Flags().BoolVar(&f.ignoreStdin, "ignore-stdin", false,
+		"keep running after standard input is closed, until a signal arrives")
 	return cmd
 }
 
 func (f *flags) read(args []string) (err error) {
 	switch {
 	case len(args) > 0:
-		return fmt.Errorf("test-broker takes no argument: for a topic say --topic %s", args[0])
+		return fmt.Errorf("test-broker takes no arguments: to create a topic, use --topic %s", args[0])
 	case f.Nodes < 1 || f.Nodes > rig.NodesMax:
-		return fmt.Errorf("--nodes %d: want 1 to %d", f.Nodes, rig.NodesMax)
+		return fmt.Errorf("invalid --nodes %d: expected 1 to %d", f.Nodes, rig.NodesMax)
 	case f.Port < 0 || f.Port > 1<<16-f.Nodes:
-		return fmt.Errorf("--port %d: want 0 to %d", f.Port, 1<<16-f.Nodes)
+		return fmt.Errorf("invalid --port %d: expected 0 to %d", f.Port, 1<<16-f.Nodes)
 	}
 	for _, text := range f.topics {
 		name, count, given := strings.Cut(text, ":")
 		n, err := strconv.ParseInt(strings.TrimSpace(count), 10, 32)
 		if given && (err != nil || n < 1) {
-			return fmt.Errorf("--topic %s: want NAME or NAME:PARTITIONS, as in orders:3", text)
+			return fmt.Errorf("invalid --topic %s: expected NAME or NAME:PARTITIONS, such as orders:3", text)
 		}
 		f.Topics = append(f.Topics, rig.Topic{Name: strings.TrimSpace(name), Partitions: int32(n)})
 	}
@@ -107,7 +108,7 @@ func (f *flags) read(args []string) (err error) {
 			f.Record, err = os.MkdirTemp(dir, "broker-")
 		}
 		if err != nil {
-			return fmt.Errorf("ODRADEKTEST_RECORD: %w: name a folder that you may write to", err)
+			return fmt.Errorf("ODRADEKTEST_RECORD: %w: specify a writable directory", err)
 		}
 	}
 	return nil
@@ -125,7 +126,7 @@ func run(ctx context.Context, o rig.Options, out io.Writer) error {
 	}
 	c, err := rig.Start(starting, o)
 	if system.AddressInUse(err) {
-		return fmt.Errorf("%w: choose another --port, or none", err)
+		return fmt.Errorf("%w: choose another --port, or omit it to use free ports", err)
 	} else if err != nil {
 		return err
 	}

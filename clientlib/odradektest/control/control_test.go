@@ -64,22 +64,22 @@ func TestVerbs(t *testing.T) {
 		committed {"group":"g","topic":"orders"} => 200 "offset":-1
 		stop {"node":2} => 200
 		leader {"topic":"orders","partition":1} => 200 "node":1
-		kill {"node":2} => 400 does not run
+		kill {"node":2} => 400 is not running
 		start {"node":2} => 200
 		moveLeader {"topic":"orders","partition":1} => 200 "node":2
-		advance {"ms":1e30} => 400 a hundred years
-		pause {"node":1} => 400 above 0
-		cut {"a":1,"b":7} => 400 no broker 7
+		advance {"ms":1e30} => 400 100 years
+		pause {"node":1} => 400 must be positive
+		cut {"a":1,"b":7} => 400 broker 7 does not exist
 		on {"request":"produce","action":"error","code":"NotLeaderOrFollower","times":1} => 200 "rule":1
 		on {"request":"Produce","action":"close","topik":"orders"} => 400 topik
-		on {"request":"Produce","action":"explode"} => 400 want one of
-		on {"request":"Produce","action":"delay"} => 400 want 1ms
-		on [ => 400 want a JSON object
+		on {"request":"Produce","action":"explode"} => 400 expected one of
+		on {"request":"Produce","action":"delay"} => 400 expected 1ms
+		on [ => 400 expected a JSON object
 		hits {"rule":1} => 200 "hits":0
-		finish => 200 error NOT_LEADER_OR_FOLLOWER never struck
-		hits {"rule":1} => 400 rules end with their test
-		explode => 404 want one of advance`)
-	script(t, control[:strings.LastIndex(control, "/")], `kill {"node":1} => 404 want the address`)
+		finish => 200 error NOT_LEADER_OR_FOLLOWER never matched
+		hits {"rule":1} => 400 removed when their test ends
+		explode => 404 expected one of advance`)
+	script(t, control[:strings.LastIndex(control, "/")], `kill {"node":1} => 404 use the control URL`)
 }
 
 func TestElsewhere(t *testing.T) {
@@ -92,8 +92,8 @@ func TestElsewhere(t *testing.T) {
 }
 
 func TestUsage(t *testing.T) {
-	for args, want := range map[string]string{"orders": "--topic orders", "--nodes 0": "want 1 to 9", // any order
-		"--port 65535 --nodes 2": "want 0 to 65534", "--topic a:x": "NAME:PARTITIONS", "--set a": "key=value"} {
+	for args, want := range map[string]string{"orders": "--topic orders", "--nodes 0": "expected 1 to 9", // any order
+		"--port 65535 --nodes 2": "expected 0 to 65534", "--topic a:x": "NAME:PARTITIONS", "--set a": "key=value"} {
 		cmd := Command()
 		cmd.SilenceUsage, cmd.SilenceErrors = true, true
 		cmd.SetArgs(strings.Fields(args))

@@ -29,7 +29,7 @@ func taking[T any](do func(context.Context, *T) (any, error)) verb {
 		d := json.NewDecoder(bytes.NewReader(bytes.TrimPrefix(body, []byte("\ufeff"))))
 		d.DisallowUnknownFields()
 		if err := d.Decode(args); err != nil && err != io.EOF {
-			return nil, fmt.Errorf("want a JSON object with the verb's fields: %w", err)
+			return nil, fmt.Errorf("expected a JSON object with the verb's fields: %w", err)
 		}
 		return do(ctx, args)
 	}
@@ -56,17 +56,19 @@ func (vs verbs) serve(path string, w http.ResponseWriter, r *http.Request) (stat
 	name, below := strings.CutPrefix(r.URL.Path, path+"/")
 	switch {
 	case !below:
-		return http.StatusNotFound, errors.New("want the address that test-broker printed as control, and /VERB")
+		return http.StatusNotFound,
+			errors.New("unknown path: use the control URL that test-broker printed, followed by /VERB")
 	case vs[name] == nil:
-		return http.StatusNotFound, fmt.Errorf("no verb is called %q: want one of %s", name,
+		return http.StatusNotFound, fmt.Errorf("unknown verb %q: expected one of %s", name,
 			strings.Join(slices.Sorted(maps.Keys(vs)), ", "))
 	case r.Method != http.MethodPost:
 		w.Header().Set("Allow", http.MethodPost)
-		return http.StatusMethodNotAllowed, errors.New("want POST")
+		return http.StatusMethodNotAllowed, errors.New("method not allowed: use POST")
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, bodyMax))
 	if err != nil {
-		return http.StatusRequestEntityTooLarge, fmt.Errorf("%s: %w: want %d MiB at most", name, err, bodyMax>>20)
+		return http.StatusRequestEntityTooLarge, fmt.Errorf("%s: %w: the request body limit is %d MiB", name, err,
+			bodyMax>>20)
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), rig.Patience)
 	defer cancel()

@@ -36,7 +36,7 @@ func (t *ruleText) spec() (s faults.Spec, err error) {
 		From: t.From, Optional: t.Optional, Action: t.Action, Duration: t.Ms.duration()}
 	if t.Times != nil {
 		if s.Times = *t.Times; s.Times < 1 {
-			return s, fmt.Errorf("%d times: want 1 or more", s.Times)
+			return s, fmt.Errorf("invalid times %d: expected 1 or more", s.Times)
 		}
 	}
 	if s.Key, err = faults.ParseKey(t.Request); err == nil && t.Action == faults.Error {
@@ -74,7 +74,7 @@ func (rs *rules) find(id int) (*faults.Rule, error) {
 	if r := rs.byID[id]; r != nil {
 		return r, nil
 	}
-	return nil, fmt.Errorf("there is no rule %d: rules end with their test", id)
+	return nil, fmt.Errorf("rule %d does not exist: rules are removed when their test ends", id)
 }
 
 func (rs *rules) hits(ctx context.Context, a *struct{ Rule, Least int }) (any, error) {

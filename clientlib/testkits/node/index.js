@@ -15,8 +15,8 @@ function binary() {
   try {
     return require.resolve(`${platform}/odradek${process.platform === 'win32' ? '.exe' : ''}`)
   } catch {
-    throw new OdradekError(`the package ${platform} is missing: install it beside odradek-test, ` +
-      'or name the program in ODRADEKTEST_BINARY')
+    throw new OdradekError(`the package ${platform} is missing: install it together with odradek-test, ` +
+      'or set ODRADEKTEST_BINARY to the path of odradek')
   }
 }
 
@@ -25,7 +25,7 @@ const decode = (text) => (text === null ? null : Buffer.from(text, 'base64'))
 
 async function start({ nodes = 1, topics = {}, settings = {}, likeProduction = false, test, ...unknown } = {}) {
   for (const name of Object.keys(unknown)) {
-    throw new OdradekError(`start has no option ${name}: want nodes, topics, settings, likeProduction or test`)
+    throw new OdradekError(`unknown start option ${name}: expected nodes, topics, settings, likeProduction or test`)
   }
   const args = ['test-broker', `--nodes=${nodes}`,
     ...Object.entries(topics).map(([name, count]) => `--topic=${name}:${count}`),
@@ -41,7 +41,7 @@ async function start({ nodes = 1, topics = {}, settings = {}, likeProduction = f
   })
   await new Promise((resolve, reject) => {
     child.stdout.on('data', (data) => (line += data).includes('\n') && resolve())
-    ended.then((why) => reject(new OdradekError(`the broker does not start: ${why}`)))
+    ended.then((why) => reject(new OdradekError(`the broker failed to start: ${why}`)))
   })
   const broker = new Broker(JSON.parse(line), child, ended, test)
   if (test) test.after(() => broker.close())
@@ -68,7 +68,7 @@ class Broker {
   async #ask(verb, fields = {}) {
     const response = await new Promise((resolve, reject) => {
       http.request(`${this.#control}/${verb}`, { method: 'POST', agent: false }, resolve)
-        .on('error', (e) => reject(new OdradekError(`${verb}: the broker does not answer: ${e.message}`)))
+        .on('error', (e) => reject(new OdradekError(`${verb}: the broker is not responding: ${e.message}`)))
         .end(JSON.stringify(fields))
     })
     const pieces = []
@@ -76,7 +76,7 @@ class Broker {
     const answer = JSON.parse(Buffer.concat(pieces))
     if (response.statusCode === 200) return answer
     if (response.statusCode !== 409) throw new OdradekError(answer.error)
-    throw new NeedsFaults(`${answer.error}: give the test { skip: odradek.elsewhere }`)
+    throw new NeedsFaults(`${answer.error}: skip the test with { skip: odradek.elsewhere }`)
   }
 
   finish() { return this.#ask('finish') }

@@ -161,6 +161,6 @@ class FaultsTest {
             Arrays.asList(r.partition(), r.offset(), r.text(), r.headers().get(0).getKey()));
         shared.on("Fetch").close();
         assertTrue(assertThrows(AssertionError.class,
-            () -> shared.finish(false)).getMessage().contains("never struck"));
+            () -> shared.finish(false)).getMessage().contains("never matched"));
     }
 }

@@ -122,5 +122,5 @@ test('the kit itself', async () => {
   assert.deepEqual([r.partition, r.offset, `${r.key}`, r.value, `${r.headers}`], [1, 0, 'ü"', null, 'h,v'])
   await assert.rejects(kafka.on('Produce', { topik: 'Paid' }).close(), /topik/)
   await kafka.on('Fetch').close()
-  await assert.rejects(kafka.close(), /never struck/)
+  await assert.rejects(kafka.close(), /never matched/)
 })

@@ -120,7 +120,7 @@ def test_the_kit_itself(kafka):
     kafka.send("Paid", None, key="ü\"", partition=1, headers={"h": b"\xff"})
     (r,) = kafka.records("Paid", at_least=1)
     assert (r.partition, r.offset, r.key.decode(), r.value, r.headers) == (1, 0, "ü\"", None, [("h", b"\xff")])
-    with pytest.raises(OdradekError, match="no request is called"):
+    with pytest.raises(OdradekError, match="unknown request type"):
         kafka.on("Consume").close()
     kafka.on("Fetch").close()
-    assert "never struck" in kafka.finish()[0][0]
+    assert "never matched" in kafka.finish()[0][0]

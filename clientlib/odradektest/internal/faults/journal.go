@@ -79,7 +79,7 @@ func (rs *Rules) Lines() (lines []string) {
 		if e.fault != "" {
 			line += "  <- FAULT: " + e.fault
 		} else if e.pending {
-			line += "  -> no answer yet"
+			line += "  -> no response yet"
 		} else if code := e.code(); code != errcode.None {
 			line += "  -> " + code.String()
 		}

@@ -68,7 +68,7 @@ func ParseKey(name string) (api.Key, error) {
 			return r.Key, nil
 		}
 	}
-	return 0, fmt.Errorf("no request is called %q: want Kafka's name of one, such as Produce, Fetch or OffsetCommit",
+	return 0, fmt.Errorf("unknown request type %q: expected a Kafka API name such as Produce, Fetch or OffsetCommit",
 		name)
 }
 
@@ -85,8 +85,8 @@ func ParseCode(name string) (errcode.Code, error) {
 			return code, nil
 		}
 	}
-	return 0, fmt.Errorf("no error is known as %q: want Kafka's name of one, such as NOT_LEADER_OR_FOLLOWER, "+
-		"or its number", name)
+	return 0, fmt.Errorf("unknown error %q: expected a Kafka error name such as NOT_LEADER_OR_FOLLOWER, or "+
+		"an error code", name)
 }
 
 func (s *Spec) check() error {
@@ -94,15 +94,15 @@ func (s *Spec) check() error {
 	timed := s.Action == Delay || s.Action == Throttle
 	switch {
 	case !served:
-		return fmt.Errorf("request %d is not served", s.Key)
+		return fmt.Errorf("the broker does not support API key %d", s.Key)
 	case !slices.Contains(actions, s.Action):
-		return fmt.Errorf("no action is called %q: want one of %v", s.Action, actions)
+		return fmt.Errorf("unknown action %q: expected one of %v", s.Action, actions)
 	case s.From < 0 || s.Times < 0 || s.Partition != nil && *s.Partition < 0:
 		return errors.New("times, from and partition must not be negative")
 	case timed && (s.Duration < time.Millisecond || s.Duration > durationMax):
-		return fmt.Errorf("a %s of %v: want 1ms to %v", s.Action, s.Duration, durationMax)
+		return fmt.Errorf("invalid %s duration %v: expected 1ms to %v", s.Action, s.Duration, durationMax)
 	case s.Action == Error && !refusable(s.Key):
-		return fmt.Errorf("the answer to %v has no place for an error: close the connection instead", s.Key)
+		return fmt.Errorf("the %v response has no error code field: close the connection instead", s.Key)
 	}
 	return nil
 }
@@ -188,7 +188,7 @@ func (rs *Rules) Add(s Spec) (*Rule, error) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	if len(rs.list) >= rulesMax {
-		return nil, fmt.Errorf("a test may have %d rules: let one strike several times", rulesMax)
+		return nil, fmt.Errorf("a test can have at most %d rules: let one rule match several requests", rulesMax)
 	}
 	r := &Rule{Spec: s, of: rs}
 	rs.list = append(rs.list, r)
@@ -252,7 +252,7 @@ func (r *Rule) Wait(ctx context.Context, hits int) error {
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return fmt.Errorf("the rule %v has struck %d times, not %d: %w", &r.Spec, have, hits, ctx.Err())
+			return fmt.Errorf("the rule %v matched %d requests, expected %d: %w", &r.Spec, have, hits, ctx.Err())
 		}
 	}
 }
@@ -271,8 +271,8 @@ func (rs *Rules) Finish() (complaints []string) {
 	defer rs.mu.Unlock()
 	for _, r := range rs.list {
 		if r.removed = true; r.taken == 0 && !r.Optional && r.Action != Count {
-			complaints = append(complaints, fmt.Sprintf("the rule %v never struck: no such request came. "+
-				"Mend the rule, or make it optional", &r.Spec))
+			complaints = append(complaints,
+				fmt.Sprintf("the rule %v never matched a request. Fix the rule, or make it optional", &r.Spec))
 		}
 	}
 	rs.list, rs.journal = nil, journal{}

@@ -36,7 +36,8 @@ const (
 func Elsewhere() string { return strings.Trim(os.Getenv(elsewhereVariable), " \t\r\n\"'") }
 
 // ErrElsewhere is the error of what only our own nodes can do.
-var ErrElsewhere = errors.New("it needs a broker that can be broken, and " + elsewhereVariable + " names another")
+var ErrElsewhere = errors.New("fault injection requires the built-in test broker, but " + elsewhereVariable +
+	" selects an external broker")
 
 // Options say what is started. The zero value is one broker on a free port.
 type Options struct {
@@ -70,7 +71,7 @@ type Cluster struct {
 // Start returns a cluster that serves, with its topics.
 func Start(ctx context.Context, o Options) (*Cluster, error) {
 	if o.Nodes = cmp.Or(o.Nodes, 1); o.Nodes < 1 || o.Nodes > NodesMax {
-		return nil, fmt.Errorf("%d nodes: want 1 to %d", o.Nodes, NodesMax)
+		return nil, fmt.Errorf("invalid node count %d: expected 1 to %d", o.Nodes, NodesMax)
 	}
 	if err := checkSettings(o.Settings); err != nil {
 		return nil, err
@@ -169,23 +170,22 @@ func (c *Cluster) AddRule(s faults.Spec) (*faults.Rule, error) {
 // Report is what helps to understand a test that has failed.
 func (c *Cluster) Report() string {
 	if c.options.Elsewhere != "" {
-		return "the broker was " + c.options.Elsewhere + ", by " + elsewhereVariable
+		return "the test used the external broker " + c.options.Elsewhere + ", selected by " + elsewhereVariable
 	}
 	text := "no client has sent a request to " + c.Addr()
 	if lines := c.Rules.Lines(); len(lines) > 0 {
-		text = "the last requests:\n  " + strings.Join(lines, "\n  ")
+		text = "most recent requests:\n  " + strings.Join(lines, "\n  ")
 	}
 	if lines := c.log.lines(); len(lines) > 0 {
-		text += "\nwhat happened to the nodes:\n  " + strings.Join(lines, "\n  ")
+		text += "\nnode events:\n  " + strings.Join(lines, "\n  ")
 	}
 	if c.options.Record != "" {
-		text += "\nwhat the nodes decided, and why: odradek replay"
+		text += "\nto inspect the nodes' decisions, run: odradek replay"
 		for _, n := range c.nodes {
 			text += ` "` + n.recorder().Dir + `"`
 		}
 	}
-	return text + "\nwhere Odradek differs from Kafka on purpose: " +
-		"docs/reference/kafka-differences.md in its repository"
+	return text + "\nintentional differences from Kafka are listed in Odradek's docs/reference/kafka-differences.md"
 }
 
 // Close ends everything. Elsewhere it deletes the topics that it has made.

@@ -17,7 +17,7 @@ func (c *Cluster) broker(id int32) (*node, error) {
 		return nil, ErrElsewhere
 	}
 	if id < 1 || int(id) > c.options.Nodes {
-		return nil, fmt.Errorf("there is no broker %d: they are 1 to %d", id, c.options.Nodes)
+		return nil, fmt.Errorf("broker %d does not exist: valid IDs are 1 to %d", id, c.options.Nodes)
 	}
 	return c.nodes[id-1], nil
 }
@@ -32,11 +32,11 @@ func (c *Cluster) befall(ctx context.Context, id int32, runs bool, what string, 
 	n.busy <- struct{}{}
 	switch is := n.runs.Load() != nil; {
 	case c.ctx.Err() != nil:
-		err = errors.New("the test is over")
+		err = errors.New("the test has already ended")
 	case is && !runs:
-		err = fmt.Errorf("node %d runs already", id)
+		err = fmt.Errorf("node %d is already running", id)
 	case !is && runs:
-		err = fmt.Errorf("node %d does not run: start it first", id)
+		err = fmt.Errorf("node %d is not running: start it first", id)
 	default:
 		c.log.add("node %d  %s", id, what)
 		err = do(n)
@@ -55,7 +55,7 @@ func (c *Cluster) Kill(ctx context.Context, id int32) error {
 
 // PowerOff ends a broker's machine. What it has not synced is gone.
 func (c *Cluster) PowerOff(ctx context.Context, id int32) error {
-	return c.befall(ctx, id, true, "loses its power", func(n *node) error { n.kill(false); return nil })
+	return c.befall(ctx, id, true, "loses power", func(n *node) error { n.kill(false); return nil })
 }
 
 // Stop ends a broker in order.
@@ -67,7 +67,8 @@ func (c *Cluster) Stop(ctx context.Context, id int32) error {
 func (c *Cluster) Restart(ctx context.Context, id int32) error {
 	return c.befall(ctx, id, false, "is started", func(n *node) error {
 		if c.network.isCut(id, Controller) {
-			return fmt.Errorf("node %d is cut off from the controller, and cannot start: heal that first", id)
+			return fmt.Errorf("node %d cannot start while it is partitioned from the controller: heal the "+
+				"network first", id)
 		}
 		return n.start(ctx)
 	})
@@ -76,14 +77,14 @@ func (c *Cluster) Restart(ctx context.Context, id int32) error {
 // Pause has a broker do nothing for a time, from now on.
 func (c *Cluster) Pause(ctx context.Context, id int32, d time.Duration) error {
 	if d <= 0 {
-		return fmt.Errorf("a pause of %v: want a time above 0", d)
+		return fmt.Errorf("invalid pause %v: the duration must be positive", d)
 	}
 	return c.befall(ctx, id, true, "pauses for "+d.String(), func(n *node) error { n.pause(d); return nil })
 }
 
 // FillDisk leaves a broker no room for records, or gives it back.
 func (c *Cluster) FillDisk(ctx context.Context, id int32, full bool) error {
-	what := map[bool]string{true: "has a full disk", false: "has room again"}[full]
+	what := map[bool]string{true: "has a full disk", false: "has free disk space again"}[full]
 	return c.befall(ctx, id, true, what, func(n *node) error {
 		n.disk.fill(full)
 		n.runs.Load().LookAtSpace()
@@ -99,9 +100,9 @@ func (c *Cluster) Cut(ctx context.Context, a, b int32) error {
 		}
 	}
 	if a == b {
-		return fmt.Errorf("node %d cannot be cut off from itself", a)
+		return fmt.Errorf("node %d cannot be partitioned from itself", a)
 	}
-	c.log.add("node %d  is cut off from node %d", a, b)
+	c.log.add("node %d  is partitioned from node %d", a, b)
 	c.network.cut(a, b)
 	return c.settle(ctx)
 }
@@ -111,7 +112,7 @@ func (c *Cluster) Heal(ctx context.Context) error {
 	if c.options.Elsewhere != "" {
 		return ErrElsewhere
 	}
-	c.log.add("all cuts are healed")
+	c.log.add("all network partitions are healed")
 	c.network.heal()
 	return c.settle(ctx)
 }
@@ -130,7 +131,8 @@ func (c *Cluster) Advance(ctx context.Context, d time.Duration) error {
 		return ErrElsewhere
 	}
 	if d < 0 || d > aheadMax-time.Duration(c.ahead.Load()) {
-		return fmt.Errorf("the clock cannot advance by %v: it goes forward, a hundred years in all", d)
+		return fmt.Errorf("cannot advance the clock by %v: the duration must not be negative, and the total is "+
+			"limited to 100 years", d)
 	}
 	c.log.add("the clock advances by %v", d)
 	c.ahead.Add(int64(d))
@@ -175,7 +177,7 @@ func (c *Cluster) settle(ctx context.Context) error {
 		for _, n := range c.brokers() {
 			b, known := img.Broker(record.NodeID(n.id))
 			if counts := known && !b.Fenced; counts != (n.serving() != nil) && n.paused.Load() == nil {
-				return fmt.Sprintf("the cluster has not noticed what became of node %d", n.id)
+				return fmt.Sprintf("the cluster metadata does not yet reflect the state of node %d", n.id)
 			}
 		}
 		return ""

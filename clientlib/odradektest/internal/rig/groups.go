@@ -48,7 +48,7 @@ func (c *Cluster) Expire(ctx context.Context, group, member string) error {
 			}
 		}
 		if len(others) == len(found[0].Members) {
-			return fmt.Errorf("the group %s has no member %q: its clients are %q", group, member, others)
+			return fmt.Errorf("group %s has no member %q: its client IDs are %q", group, member, others)
 		}
 		return nil
 	})

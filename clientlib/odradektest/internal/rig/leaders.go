@@ -31,7 +31,7 @@ func describe(ctx context.Context, admin *clientlib.Admin, topic string, partiti
 		return p, err
 	}
 	if n := len(found[0].Partitions); partition < 0 || int(partition) >= n {
-		return p, fmt.Errorf("the topic %s has no partition %d: they are 0 to %d", topic, partition, n-1)
+		return p, fmt.Errorf("topic %s has no partition %d: valid partitions are 0 to %d", topic, partition, n-1)
 	}
 	return found[0].Partitions[partition], nil
 }
@@ -48,10 +48,11 @@ func (c *Cluster) MoveLeader(ctx context.Context, topic string, partition int32)
 		}
 		replicas := c.successors(&p)
 		if replicas == nil {
-			return fmt.Errorf("no other broker serves that could lead %s-%d: start several nodes", topic, partition)
+			return fmt.Errorf("no other running broker can lead %s-%d: start the test broker with several nodes", topic,
+				partition)
 		}
 		to = replicas[0]
-		c.log.add("node %d  is to lead %s-%d", to, topic, partition)
+		c.log.add("node %d  is chosen to lead %s-%d", to, topic, partition)
 		return c.lead(ctx, client.Admin(), clientlib.TopicPartition{Topic: topic, Partition: partition}, replicas)
 	})
 	return to, err
@@ -85,7 +86,7 @@ func (c *Cluster) lead(ctx context.Context, admin *clientlib.Admin, tp clientlib
 	if _, err := admin.Reassign(ctx, true, clientlib.Assignment{TopicPartition: tp, Replicas: replicas}); err != nil {
 		return err
 	}
-	if err := until("does not catch up with", func(p *image.Partition) bool {
+	if err := until("has not caught up with", func(p *image.Partition) bool {
 		return !p.Moving() && p.Replicas[0] == to && slices.Contains(p.Isr, to)
 	}); err != nil {
 		return err
@@ -93,7 +94,7 @@ func (c *Cluster) lead(ctx context.Context, admin *clientlib.Admin, tp clientlib
 	if err := admin.ElectPreferred(ctx, tp); err != nil {
 		return err
 	}
-	return until("does not lead", func(p *image.Partition) bool { return p.Leader == to })
+	return until("is not yet the leader of", func(p *image.Partition) bool { return p.Leader == to })
 }
 
 // MoveCoordinator has another broker coordinate a group, and returns which.

@@ -116,7 +116,7 @@ func (n *node) start(ctx context.Context) error {
 		}})
 	if err != nil {
 		n.disk.crash(true)
-		return fmt.Errorf("node %d does not start: %w", n.id, err)
+		return fmt.Errorf("node %d failed to start: %w", n.id, err)
 	}
 	n.runs.Store(r)
 	return nil

@@ -50,7 +50,7 @@ var fixed = []string{"node.id", "broker.id", "process.roles", "listeners", "adve
 func checkSettings(set map[string]string) error {
 	for _, key := range slices.Sorted(maps.Keys(set)) {
 		if slices.Contains(fixed, key) {
-			return fmt.Errorf("%s cannot be set: a broker in a test has its own addresses and disk", key)
+			return fmt.Errorf("%s cannot be set: the test broker manages its own addresses and storage", key)
 		}
 		if err := config.CheckKnown(key); err != nil {
 			return err
@@ -102,7 +102,7 @@ func Pairs(list []string) (map[string]string, error) {
 	for _, text := range list {
 		key, value, ok := strings.Cut(text, "=")
 		if !ok {
-			return nil, fmt.Errorf("%q is no setting: want key=value", text)
+			return nil, fmt.Errorf("invalid setting %q: expected key=value", text)
 		}
 		pairs[strings.TrimSpace(key)] = strings.TrimSpace(value)
 	}

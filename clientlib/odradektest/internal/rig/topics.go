@@ -47,7 +47,7 @@ func (c *Cluster) ask(do func(*clientlib.Client) error) error {
 			}
 		}
 		if len(all) == 0 {
-			return errors.New("no broker serves: start one first")
+			return errors.New("no broker is running: start one first")
 		}
 		cfg.Bootstrap = strings.Join(all, ",")
 		cfg.Dial = func(ctx context.Context, to string) (net.Conn, error) { return c.network.dial(ctx, outside, to) }
@@ -79,7 +79,7 @@ func (c *Cluster) CreateTopics(ctx context.Context, topics ...Topic) error {
 
 func (c *Cluster) create(ctx context.Context, admin *clientlib.Admin, t Topic) error {
 	if t.Partitions < 0 {
-		return fmt.Errorf("topic %s with %d partitions: want 1 or more", t.Name, t.Partitions)
+		return fmt.Errorf("invalid partition count for topic %s: got %d, expected 1 or more", t.Name, t.Partitions)
 	}
 	want := clientlib.NewTopic{Name: t.Name, Partitions: t.Partitions}
 	for _, key := range slices.Sorted(maps.Keys(t.Configs)) {
@@ -102,7 +102,7 @@ func (c *Cluster) create(ctx context.Context, admin *clientlib.Admin, t Topic) e
 	}
 	if err := c.agree(ctx, func(img *image.Image) string {
 		if _, ok := img.Topic(t.Name); !ok {
-			return "not all nodes know the topic " + t.Name
+			return "some nodes do not yet have metadata for topic " + t.Name
 		}
 		return ""
 	}); err != nil {
@@ -126,7 +126,7 @@ func (c *Cluster) createElsewhere(ctx context.Context, admin *clientlib.Admin, w
 		select {
 		case <-time.After(time.Second / 4):
 		case <-ctx.Done():
-			return fmt.Errorf("the topic %s is on %s already, and does not go: delete it, if nobody needs it",
+			return fmt.Errorf("topic %s already exists on %s: delete it if it is no longer needed",
 				want.Name, c.options.Elsewhere)
 		}
 	}
@@ -135,7 +135,7 @@ func (c *Cluster) createElsewhere(ctx context.Context, admin *clientlib.Admin, w
 	c.mu.Unlock()
 	return await(ctx, func() string {
 		if ends, err := bounds(ctx, admin, want.Name, clientlib.OffsetLatest); len(ends) == 0 {
-			return fmt.Sprintf("the topic %s has no leaders (%v)", want.Name, err)
+			return fmt.Sprintf("topic %s has no partition leaders yet (%v)", want.Name, err)
 		}
 		return ""
 	})
@@ -194,7 +194,7 @@ func (c *Cluster) Records(ctx context.Context, topic string, least int) (all []R
 			have = len(all)
 		}
 		if have < least && (err == nil || ctx.Err() != nil) {
-			return fmt.Sprintf("the topic %s has %d records, not %d", topic, have, least)
+			return fmt.Sprintf("topic %s has %d records, expected %d", topic, have, least)
 		}
 		return ""
 	})

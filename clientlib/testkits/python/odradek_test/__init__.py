@@ -65,11 +65,11 @@ class Broker:
             self._process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self._said)
         except OSError as e:
             self._said.close()
-            raise OdradekError(f"{command[0]} does not start: {e}. Install this platform's wheel, "
-                               "or name the program in ODRADEKTEST_BINARY") from None
+            raise OdradekError(f"{command[0]} failed to start: {e}. Install this platform's wheel, "
+                               "or set ODRADEKTEST_BINARY to the path of odradek") from None
         line = self._process.stdout.readline()
         if not line:
-            raise OdradekError(f"the broker does not start: {self._end()}")
+            raise OdradekError(f"the broker failed to start: {self._end()}")
         started = json.loads(line)
         self.bootstrap = started["bootstrap"]
         """bootstrap.servers: host:port, and of a cluster several with commas between them."""
@@ -110,7 +110,7 @@ class Broker:
             answer = json.load(response)
         except OSError as e:
             ended = self._process.poll() is not None and not self._said.closed
-            raise OdradekError(f"{verb}: the broker does not answer: {self._end() if ended else e}") from None
+            raise OdradekError(f"{verb}: the broker is not responding: {self._end() if ended else e}") from None
         finally:
             connection.close()
         if response.status != 200:

@@ -6,7 +6,7 @@ from . import Broker, NeedsFaults, OdradekError
 
 
 def pytest_configure(config):
-    config.addinivalue_line("markers", "kafka(nodes, topics, settings, like_production): what the fixture kafka starts")
+    config.addinivalue_line("markers", "kafka(nodes, topics, settings, like_production): configure the kafka fixture")
 
 
 @pytest.fixture

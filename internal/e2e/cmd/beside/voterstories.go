@@ -290,7 +290,8 @@ func (q *quorum) raised(ctx context.Context, kafkas ...int) error {
 	}
 	err = q.take(ctx, &leader,
 		step{"odradek cluster features upgrade kraft.version=1", func() error {
-			if err := q.odradek("quorum", "remove", "1"); err == nil || !strings.Contains(err.Error(), "are static") {
+			if err := q.odradek("quorum", "remove", "1"); err == nil ||
+				!strings.Contains(err.Error(), "quorum is static") {
 				return fmt.Errorf("the removal of a static voter: %v", err)
 			}
 			return q.raise(ctx)

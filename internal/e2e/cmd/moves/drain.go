@@ -28,12 +28,12 @@ func drainPart(r *run) {
 	c, l := r.loaded(1)
 	before := c.assignment()
 	c.odradek("broker remove 4").ends(1, "has replicas", "odradek broker drain 4")
-	c.odradek("broker drain 4 --dry-run").ends(0, "at 10 MiB/s for each broker: --throttle sets another rate")
-	c.odradek("broker drain 4 --dry-run --throttle off").ends(0, "as fast as the brokers can")
+	c.odradek("broker drain 4 --dry-run").ends(0, "at 10 MiB/s per broker (change the rate with --throttle")
+	c.odradek("broker drain 4 --dry-run --throttle off").ends(0, "unthrottled")
 
 	first := c.odradek("broker drain 4 --throttle 64KB --undo-file before.json")
 	c.awaitSaying("cluster moves", "the throttle of broker")
-	c.odradek("cluster health").ends(0, "healthy", "under way")
+	c.odradek("cluster health").ends(0, "healthy", "in progress")
 	c.odradek("cluster status").ends(0)
 	holds("while replicas move the cluster is healthy, and cluster moves names the throttle")
 
@@ -41,7 +41,7 @@ func drainPart(r *run) {
 	c.awaitSaying("cluster moves", "broker 2 is fenced")
 	l.goesOn()
 	check(first.cmd.Process.Signal(os.Interrupt))
-	first.ends(130, "the moves go on")
+	first.ends(130, "the reassignments continue")
 	if len(c.throttles()) == 0 {
 		fail("the throttles are gone while replicas move")
 	}
@@ -59,7 +59,7 @@ func drainPart(r *run) {
 
 	c.odradek("cluster balance --apply before.json").ends(1, "odradek broker undrain 4")
 	c.odradek("broker undrain 4").ends(0, "undrained")
-	c.odradek("cluster balance --apply before.json").ends(0, "all moves have ended")
+	c.odradek("cluster balance --apply before.json").ends(0, "all reassignments are complete")
 	after := c.assignment()
 	maps.DeleteFunc(after, func(name string, _ []int32) bool { return strings.HasPrefix(name, "later") })
 	if !maps.EqualFunc(before, after, slices.Equal) {

@@ -24,13 +24,13 @@ func kafkaPart(r *run) {
 	before, uneven := c.assignment(), c.shares()
 
 	c.odradek("cluster balance --apply --sample 1s --throttle 20MB --undo-file before.json").
-		ends(0, "all moves have ended")
+		ends(0, "all reassignments are complete")
 	c.awaitEven(uneven, "odradek cluster balance --apply")
 	c.awaitNoThrottles()
 	if again := planOf(c.odradek("cluster balance --sample 0 -o json").ends(0)); again.Bytes > 0 {
 		fail("a second plan copies %d bytes", again.Bytes)
 	}
-	c.odradek("cluster balance --apply before.json").ends(0, "all moves have ended")
+	c.odradek("cluster balance --apply before.json").ends(0, "all reassignments are complete")
 	c.await("the undo", func() string {
 		if now := c.assignment(); !maps.EqualFunc(before, now, slices.Equal) {
 			return fmt.Sprint(now)
@@ -52,7 +52,7 @@ func kafkaPart(r *run) {
 	c.odradek("cluster moves --wait").ends(0)
 	c.awaitEven(uneven, "our plan, carried out by kafka-reassign-partitions")
 
-	c.odradek("broker drain 3 --throttle 20KB --no-wait --undo-file drain.json").ends(0, "the moves go on")
+	c.odradek("broker drain 3 --throttle 20KB --no-wait --undo-file drain.json").ends(0, "the reassignments continue")
 	c.awaitSaying("cluster moves", "the throttle of broker")
 	c.odradek("cluster health").ends(0, "healthy")
 	c.odradek("broker undrain 3").ends(0, "cancelled")

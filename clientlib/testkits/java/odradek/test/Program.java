@@ -37,13 +37,13 @@ final class Program {
             said = new BufferedReader(new InputStreamReader(process.getInputStream(), UTF_8));
             String line = said.readLine();
             if (line == null || !line.startsWith("{")) {
-                throw new OdradekException("the broker does not start: " + line + "\n" + end());
+                throw new OdradekException("the broker failed to start: " + line + "\n" + end());
             }
             Map<?, ?> started = Json.read(line);
             bootstrap = (String) started.get("bootstrap");
             control = (String) started.get("control");
         } catch (IOException e) {
-            throw new OdradekException("the broker does not start: " + e);
+            throw new OdradekException("the broker failed to start: " + e);
         }
     }
 
@@ -79,7 +79,7 @@ final class Program {
                 throw status == 409 ? new OdradekException.NeedsFaults(why) : new OdradekException(why);
             }
         } catch (IOException e) {
-            throw new OdradekException(verb + ": the broker does not answer: " + e);
+            throw new OdradekException(verb + ": the broker is not responding: " + e);
         }
     }
 
@@ -99,8 +99,8 @@ final class Program {
         try (InputStream sum = Program.class.getResourceAsStream("/odradek/" + platform + "/sha256");
              InputStream bytes = Program.class.getResourceAsStream("/odradek/" + platform + "/" + name)) {
             if (sum == null) {
-                throw new OdradekException("the program for " + platform + " is not on the class path: add "
-                    + "odradek:odradek-binary with that classifier, or name the program in ODRADEKTEST_BINARY");
+                throw new OdradekException("the binary for " + platform + " is not on the class path: add "
+                    + "odradek:odradek-binary with that classifier, or set ODRADEKTEST_BINARY to its path");
             }
             Path dir = Path.of(System.getProperty("user.home"), ".cache", "odradek-test",
                 new String(sum.readAllBytes(), UTF_8));

@@ -35,7 +35,9 @@ public class TestBroker implements AutoCloseable {
     public TestBroker likeProduction() { return flag("--like-production"); }
 
     private synchronized TestBroker flag(String flag) {
-        if (program != null) throw new OdradekException("the broker runs already: say " + flag + " before it starts");
+        if (program != null) {
+            throw new OdradekException("the broker is already running: set " + flag + " before it starts");
+        }
         flags.add(flag);
         return this;
     }

@@ -1,0 +1,66 @@
+package console
+
+import (
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"odradek/clientlib/health"
+	"odradek/node/runtime/trouble"
+)
+
+const scalingPage = "docs/operations/scaling.md"
+
+// sectionsByKey has the section of the manual for findings whose own next step is a command, by the first word of
+// their key.
+var sectionsByKey = map[string]string{
+	"behind":      trouble.Page + "#under-replicated-partitions",
+	"refused":     trouble.Page + "#under-replicated-partitions",
+	"unled":       trouble.Page + "#offline-partitions",
+	"broker":      trouble.LostNode,
+	"controller":  trouble.Voters,
+	"dir":         trouble.FullDisk,
+	"keeps":       trouble.Restore,
+	"topics":      trouble.Page + "#clients-cannot-connect",
+	"refuses":     trouble.Page + "#authentication-or-authorization-fails",
+	"unseen":      trouble.Page + "#authentication-or-authorization-fails",
+	"group":       trouble.Page + "#consumer-lag-grows",
+	"transaction": trouble.Page + "#hanging-transaction",
+	"cordoned":    scalingPage + "#decommission-a-broker",
+	"moves":       scalingPage + "#monitor-or-cancel-a-reassignment",
+	"throttles":   scalingPage + "#throttle-a-reassignment",
+}
+
+// nextStep is what the console offers for a finding.
+type nextStep struct {
+	Action     string // a command or an instruction; may be empty
+	URL, Title string // a section of the manual; empty if none applies
+}
+
+func nextStepOf(t health.Trouble) nextStep {
+	step, section := nextStep{}, t.Next
+	if !inManual("/" + t.Next) {
+		kind, _, _ := strings.Cut(t.Key, " ")
+		step.Action, section = t.Next, sectionsByKey[kind]
+	}
+	name, anchor, _ := strings.Cut(strings.TrimPrefix("/"+section, manualRoot), "#")
+	page, err := manualPage(name)
+	if err != nil {
+		return nextStep{Action: t.Next}
+	}
+	step.URL, step.Title = "/"+section, page.Title
+	if heading := page.Headings[anchor]; heading != "" {
+		step.Title += ": " + heading
+	}
+	return step
+}
+
+// sentence capitalizes the text of a finding and ends it with a full stop. A first word that is not plain letters,
+// such as the partition orders-7, keeps its case.
+func sentence(text string) string {
+	word, _, _ := strings.Cut(text, " ")
+	if first, size := utf8.DecodeRuneInString(text); word != "" && strings.TrimFunc(word, unicode.IsLetter) == "" {
+		text = string(unicode.ToUpper(first)) + text[size:]
+	}
+	return text + "."
+}

@@ -1,0 +1,116 @@
+package console
+
+import (
+	"html"
+	"io/fs"
+	"maps"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"odradek/clientlib"
+	"odradek/clientlib/health"
+	"odradek/node/runtime/trouble"
+)
+
+// checkLink fails the test unless the console serves the link, and the page has a heading with the link's anchor.
+func (p *person) checkLink(from, link string) {
+	p.t.Helper()
+	base, _ := url.Parse(from)
+	to, err := base.Parse(link)
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	page := p.get(to.Path)
+	if to.Fragment != "" && !regexp.MustCompile(`<h\d id="`+regexp.QuoteMeta(to.Fragment)+`">`).MatchString(page) {
+		p.t.Errorf("%s: the link %s leads to no heading", from, link)
+	}
+}
+
+// sectionsInSource returns each section of the troubleshooting page that the given source files refer to.
+func sectionsInSource(t *testing.T, patterns ...string) (sections []string) {
+	reference := regexp.MustCompile(`(?:\bPage \+ "|troubleshooting\.md)(#[\w-]+)"`)
+	for _, pattern := range patterns {
+		names, _ := filepath.Glob(pattern)
+		for _, name := range names {
+			source, err := os.ReadFile(name)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, m := range reference.FindAllStringSubmatch(string(source), -1) {
+				sections = append(sections, trouble.Page+m[1])
+			}
+		}
+	}
+	return sections
+}
+
+func TestFindingsLinkToHeadings(t *testing.T) {
+	p := open(t, Options{Cluster: clientlib.Config{Bootstrap: startNode(t)}})
+	sections := sectionsInSource(t, "../../node/runtime/trouble/*.go", "../health/*.go", "pages/*.html")
+	for _, want := range []string{trouble.LostNode, trouble.Voters, trouble.Page + "#hanging-transaction"} {
+		if !slices.Contains(sections, want) {
+			t.Fatalf("the search of the source code missed %s", want)
+		}
+	}
+	for _, section := range slices.AppendSeq(sections, maps.Values(sectionsByKey)) {
+		p.checkLink("/", nextStepOf(health.Trouble{Next: section}).URL)
+		p.checkLink("/", "/"+section)
+	}
+}
+
+func TestNextStep(t *testing.T) {
+	const page = "/" + trouble.Page
+	for _, c := range []struct {
+		finding health.Trouble
+		want    nextStep
+	}{
+		{trouble.Fenced(3, ""), nextStep{"", page + "#broker-down", "Troubleshooting: Broker down"}},
+		{trouble.Behind(3, 1, 2), nextStep{trouble.Behind(3, 1, 2).Next, page + "#under-replicated-partitions",
+			"Troubleshooting: Under-replicated partitions"}},
+		{health.Trouble{Key: "new", Next: "odradek doctor"}, nextStep{Action: "odradek doctor"}},
+	} {
+		if got := nextStepOf(c.finding); got != c.want {
+			t.Errorf("%s: got %+v, want %+v", c.finding.Key, got, c.want)
+		}
+	}
+}
+
+// TestManualIsServed requests every page in the source tree, and follows every link on it.
+func TestManualIsServed(t *testing.T) {
+	p := open(t, Options{Cluster: clientlib.Config{Bootstrap: startNode(t)}})
+	link := regexp.MustCompile(`<(?:a href|img src)="([^"/][^"]*)"`)
+	followed := 0
+	err := fs.WalkDir(os.DirFS("../../docs"), ".", func(name string, _ fs.DirEntry, err error) error {
+		if err != nil || !strings.HasSuffix(name, ".md") || strings.HasPrefix(name, "bench/") {
+			return err
+		}
+		_, article, _ := strings.Cut(p.get(manualRoot+name), "<article")
+		for _, m := range link.FindAllStringSubmatch(article, -1) {
+			if !strings.Contains(m[1], "://") {
+				p.checkLink(manualRoot+name, html.UnescapeString(m[1]))
+				followed++
+			}
+		}
+		return nil
+	})
+	if err != nil || followed < 100 {
+		t.Errorf("followed %d links, error %v", followed, err)
+	}
+	p.wants(p.get(manualRoot), "Troubleshooting")
+	for _, name := range []string{"missing.md", "operations", "docs.go", "%2e%2e/go.mod"} {
+		p.gets(http.StatusNotFound, manualRoot+name)
+	}
+}
+
+func TestManualRequiresAuthentication(t *testing.T) {
+	p := open(t, Options{Cluster: clientlib.Config{Bootstrap: startNode(t)}, Mechanisms: []string{"PLAIN"}})
+	for _, path := range []string{"/" + trouble.Page, manualRoot + "pictures/seed.png"} {
+		p.wants(p.get(path), "Use your Kafka credentials")
+	}
+}
