@@ -30,7 +30,7 @@ func (b *brokerRow) Ill() bool { return b.Fenced || b.Silent || b.Troubled }
 func (b *brokerRow) State() string {
 	switch {
 	case b.Fenced:
-		return "fenced"
+		return "offline (fenced)"
 	case b.Silent:
 		return "not responding"
 	case b.Troubled:

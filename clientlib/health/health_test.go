@@ -68,7 +68,7 @@ func TestAssess(t *testing.T) {
 	}{
 		{"nothing", func(*State) {}, "The cluster is healthy.", ""},
 		{"a broker away", func(s *State) { lose(s, 2); s.Quorum.Voters[1].LastFetch = 804_000 },
-			"1 problem: FIRST. No partition is offline.",
+			"1 problem: FIRST. " + lacking + "No partition is offline.",
 			"soon: broker 2 at h2 is away: it is fenced; 99 of 100 partitions lack its replica, since 904\n"},
 		{"with the only copy", func(s *State) { lose(s, 3) },
 			"2 problems. " + lacking + "1 of 100 partitions is offline.",
@@ -83,11 +83,11 @@ func TestAssess(t *testing.T) {
 		{"a full disk is why a broker is behind", func(s *State) {
 			lose(s, 2)
 			s.Brokers[1].Fenced, s.Dirs[1].FreeBytes, s.Dirs[1].TotalBytes = false, 7<<20, 256<<20
-		}, "1 problem: FIRST. No partition is offline.",
+		}, "1 problem: FIRST. " + lacking + "No partition is offline.",
 			"now: broker 2 takes no records: /data is full, 7.0 MiB of 256 MiB are free (97 % used); 99 of 100 " +
 				"partitions lack its replica\n"},
 		{"only behind", func(s *State) { lose(s, 2); s.Brokers[1].Fenced = false },
-			"1 problem: FIRST. No partition is offline.",
+			"1 problem: FIRST. " + lacking + "No partition is offline.",
 			"soon: broker 2 is behind: 99 of 100 partitions lack its replica, which it copies\n"},
 		{"disks", func(s *State) {
 			s.Dirs[0].Err = &proto.Error{Partition: -1, Code: errcode.KafkaStorageError}
