@@ -33,7 +33,7 @@ func (r *resources) add(cmd *cobra.Command, pattern string) {
 	f.StringArrayVar(&r.txns, "transactional-id", nil, "transactional ID, or * for all IDs (repeatable)")
 	f.BoolVar(&r.cluster, "cluster", false, "use the cluster as the resource")
 	f.StringVar(&r.pattern, "resource-pattern-type", pattern,
-		"resource pattern type: literal (exact name) or prefixed (name prefix)"+
+		"resource pattern type: literal for an exact name, prefixed for a prefix"+
 			map[bool]string{true: "; to filter, also match (all ACLs that apply to the name) or any (every " +
 				"pattern type)"}[pattern == "any"])
 	f.StringSliceVar(&r.operations, "operation", nil, "comma-separated operations: read, write, create, delete, "+

@@ -114,3 +114,24 @@ func TestManualRequiresAuthentication(t *testing.T) {
 		p.wants(p.get(path), "Use your Kafka credentials")
 	}
 }
+
+func TestOverviewOfBrokerDown(t *testing.T) {
+	found := (&health.State{
+		Brokers: []clientlib.Registered{
+			{Broker: clientlib.Broker{ID: 1}}, {Broker: clientlib.Broker{ID: 2}, Fenced: true}},
+		Topics: []clientlib.Topic{{Name: "t", Partitions: []clientlib.Partition{
+			{Partition: 0, Leader: 1, Replicas: []int32{1, 2}, ISR: []int32{1}},
+			{Partition: 1, Leader: 1, Replicas: []int32{1}, ISR: []int32{1}}}}},
+	}).Assess()
+	var out strings.Builder
+	page := &view{Page: &overviewPage{state: &state{Report: found}}}
+	if err := templates()["overview"].ExecuteTemplate(&out, "frame.html", page); err != nil {
+		t.Fatal(err)
+	}
+	(&person{t: t}).wants(out.String(), "1 problem: broker 2", "Warning Broker 2",
+		"1 of 2 partitions is under-replicated. No partition is offline.",
+		"Under-replicated partitions 1 Offline partitions 0")
+	if link := `<a href="/` + trouble.LostNode + `">`; !strings.Contains(out.String(), link) {
+		t.Errorf("the page lacks %s:\n%s", link, &out)
+	}
+}
