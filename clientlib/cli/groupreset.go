@@ -65,7 +65,7 @@ func groupReset() *cobra.Command {
 	flags.Int64Var(&f.offset, "to-offset", 0, "reset to this offset")
 	flags.Int64Var(&f.shift, "shift-by", 0, "move the offset forward by this many records, or backward if negative")
 	flags.StringVar(&f.datetime, "to-datetime", "",
-		"reset to the first record at or after this time, such as 2026-01-31T12:00 (default zone: UTC)")
+		"reset to the first record at or after this time, such as 2026-01-31T12:00; UTC if no zone is given")
 	flags.StringVar(&f.duration, "by-duration", "",
 		"reset to the first record that is at most this old, such as 90m or PT1H30M")
 	flags.BoolVar(&f.execute, "execute", false, "apply the new offsets")
