@@ -18,7 +18,7 @@ func consumerGroup(kind uint16, key, value []byte) (about string, lines []string
 	case records.TypeGroupMetadata:
 		return about, epoch("group epoch %d", value)
 	case records.TypeTargetMetadata:
-		return about, epoch("assignment of epoch %d", value)
+		return about, epoch("target assignment epoch %d", value)
 	case records.TypeCurrentAssignment:
 		return about + ", member " + name, epoch("member epoch %d", value)
 	case records.TypeTargetAssignment:
