@@ -347,19 +347,21 @@ func TestGuarantees(t *testing.T) {
 
 func TestRefusedHistories(t *testing.T) {
 	for line, want := range map[string]string{
-		`{"op":"poll","topic":"t","call":5,"return":3}`:                                 "operation 1, a poll of process 0: it returns at 3, before its call at 5",
-		`{"op":"poll","topic":"t","call":5,"return":-1}`:                                "it never returns: leave it out",
-		`{"op":"poll","topic":"t","call":5,"return":6,"offsets":[1]}`:                   "1 offsets and 0 values",
-		`{"op":"produce","topic":"t","call":5,"return":6}`:                              "it has no values",
-		`{"op":"produce","topic":"t","call":5,"return":6,"values":[1]}`:                 `outcome "" is none of ok, fail, unknown`,
-		`{"op":"produce","topic":"t","call":5,"return":-1,"values":[1],"outcome":"ok"}`: "it never returns, so its outcome is unknown, not ok",
-		`{"op":"client","process":3,"guarantee":"twice"}`:                               `guarantee "twice" is none of at-most-once, at-least-once, exactly-once`,
-		`{"op":"pray","topic":"t"}`:                                                     "its op is none of",
-		`{"op":"poll"}`:                                                                 "it names no topic",
+		`{"op":"poll","topic":"t","call":5,"return":3}`: "operation 1 (poll by " +
+			"process 0): \"return\" (3) is earlier than \"call\" (5)",
+		`{"op":"poll","topic":"t","call":5,"return":-1}`: "only a produce or commit " +
+			"may have",
+		`{"op":"poll","topic":"t","call":5,"return":6,"offsets":[1]}`:                   `has 1 entries and "values" has 0`,
+		`{"op":"produce","topic":"t","call":5,"return":6}`:                              `"values" is missing`,
+		`{"op":"produce","topic":"t","call":5,"return":6,"values":[1]}`:                 `outcome "": must be ok, fail or unknown`,
+		`{"op":"produce","topic":"t","call":5,"return":-1,"values":[1],"outcome":"ok"}`: "the outcome unknown, not ok",
+		`{"op":"client","process":3,"guarantee":"twice"}`:                               `guarantee "twice": must be at-most-once, at-least-once or exactly-once`,
+		`{"op":"pray","topic":"t"}`:                                                     `"op" must be one of`,
+		`{"op":"poll"}`:                                                                 `"topic" is missing`,
 		`{"op":"poll","from":3}`:                                                        `unknown field "from"`,
-		`{"op":"damaged","topic":"t","offset":3,"next":3}`:                              "the range 3 to 3 is empty",
+		`{"op":"damaged","topic":"t","offset":3,"next":3}`:                              "offset range 3 to 3 is empty",
 		`{"op":"seek","topic":"t"}` + "\n" + `{`:                                        "operation 2: unexpected EOF",
-		`{"op":"poll","topic":"t","call":5,"return":6,"offset":4,"next":3}`:             "it reads from 4 to 3",
+		`{"op":"poll","topic":"t","call":5,"return":6,"offset":4,"next":3}`:             `(4) is greater than "next" (3)`,
 	} {
 		if _, err := Read(strings.NewReader(line)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", line, err, want)

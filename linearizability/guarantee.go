@@ -13,7 +13,7 @@ const (
 
 func (g Guarantee) check() error {
 	if g != AtMostOnce && g != AtLeastOnce && g != ExactlyOnce {
-		return fmt.Errorf("guarantee %q is none of %s, %s, %s", g, AtMostOnce, AtLeastOnce, ExactlyOnce)
+		return fmt.Errorf("invalid guarantee %q: must be %s, %s or %s", g, AtMostOnce, AtLeastOnce, ExactlyOnce)
 	}
 	return nil
 }

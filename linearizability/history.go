@@ -98,7 +98,7 @@ func Read(r io.Reader) (History, error) {
 			return nil, fmt.Errorf("operation %d: %w", n, err)
 		}
 		if err := op.check(); err != nil {
-			return nil, fmt.Errorf("operation %d, a %s of process %d: %w", n, op.Op, op.Process, err)
+			return nil, fmt.Errorf("operation %d (%s by process %d): %w", n, op.Op, op.Process, err)
 		}
 		h = append(h, op)
 	}
@@ -108,17 +108,17 @@ func Read(r io.Reader) (History, error) {
 func (o *Operation) check() error {
 	switch {
 	case o.Return >= 0 && o.Return < o.Call:
-		return fmt.Errorf("it returns at %d, before its call at %d", o.Return, o.Call)
+		return fmt.Errorf("\"return\" (%d) is earlier than \"call\" (%d)", o.Return, o.Call)
 	case o.Op == Client:
 		return o.Guarantee.check()
 	case o.ofTransaction():
 		return o.checkTransaction()
 	case o.Topic == "":
-		return errors.New("it names no topic")
+		return errors.New("\"topic\" is missing or empty")
 	case o.Return < 0 && o.Op != Produce && o.Op != Commit:
-		return errors.New("it never returns: leave it out")
+		return errors.New("only a produce or commit may have a negative \"return\"; remove this unfinished operation")
 	case o.ofGroup() && o.Group == "":
-		return errors.New("it names no group")
+		return errors.New("\"group\" is missing or empty")
 	}
 	switch o.Op {
 	case Produce:
@@ -127,13 +127,15 @@ func (o *Operation) check() error {
 		return o.checkRead()
 	case Damaged:
 		if o.Next <= o.Offset {
-			return fmt.Errorf("the range %d to %d is empty", o.Offset, o.Next)
+			return fmt.Errorf("the offset range %d to %d is empty: \"next\" must be greater than \"offset\"",
+				o.Offset, o.Next)
 		}
 	case Commit:
 		return o.checkOutcome()
 	case Seek, Latest, End, Committed:
 	default:
-		return errors.New("its op is none of client, produce, poll, seek, latest, end, damaged, commit, committed, final, txn-init, txn-begin, txn-commit, txn-abort, txn-read")
+		return errors.New("\"op\" must be one of client, produce, poll, seek, latest, end, damaged, commit, " +
+			"committed, final, txn-init, txn-begin, txn-commit, txn-abort, txn-read")
 	}
 	return nil
 }
@@ -141,18 +143,18 @@ func (o *Operation) check() error {
 func (o *Operation) checkTransaction() error {
 	switch {
 	case o.ID == "":
-		return errors.New("it names no transactional id")
+		return errors.New("\"id\" (the transactional ID) is missing or empty")
 	case o.Op != TxnInit && (len(o.Values) != 1 || o.Values[0] == 0):
-		return errors.New("its values are not the number of one transaction")
+		return errors.New("\"values\" must contain exactly one transaction number, which must not be 0")
 	case o.Return < 0 && o.Op != TxnCommit:
-		return errors.New("it never returns: leave it out")
+		return errors.New("only a txn-commit may have a negative \"return\"; remove this unfinished operation")
 	}
 	return o.checkOutcome()
 }
 
 func (o *Operation) checkProduce() error {
 	if len(o.Values) == 0 {
-		return errors.New("it has no values")
+		return errors.New("\"values\" is missing or empty")
 	}
 	return o.checkOutcome()
 }
@@ -160,9 +162,9 @@ func (o *Operation) checkProduce() error {
 func (o *Operation) checkOutcome() error {
 	switch {
 	case o.Outcome != OK && o.Outcome != Fail && o.Outcome != Unknown:
-		return fmt.Errorf("outcome %q is none of ok, fail, unknown", o.Outcome)
+		return fmt.Errorf("invalid outcome %q: must be ok, fail or unknown", o.Outcome)
 	case o.Return < 0 && o.Outcome != Unknown:
-		return fmt.Errorf("it never returns, so its outcome is unknown, not %s", o.Outcome)
+		return fmt.Errorf("an operation that never returned must have the outcome unknown, not %s", o.Outcome)
 	}
 	return nil
 }
@@ -170,9 +172,10 @@ func (o *Operation) checkOutcome() error {
 func (o *Operation) checkRead() error {
 	switch {
 	case len(o.Offsets) != len(o.Values):
-		return fmt.Errorf("%d offsets and %d values", len(o.Offsets), len(o.Values))
+		return fmt.Errorf("\"offsets\" has %d entries and \"values\" has %d; the lengths must be equal",
+			len(o.Offsets), len(o.Values))
 	case o.Next < o.Offset:
-		return fmt.Errorf("it reads from %d to %d", o.Offset, o.Next)
+		return fmt.Errorf("\"offset\" (%d) is greater than \"next\" (%d)", o.Offset, o.Next)
 	}
 	return nil
 }

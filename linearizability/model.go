@@ -54,7 +54,8 @@ func (p *part) model(left *int) porcupine.Model {
 			return fmt.Sprintf("%s %d %s", d.kind, d.offset, brief(d.values))
 		},
 		DescribeState: func(s any) string {
-			return fmt.Sprintf("ends at %d, shown to %d, incarnation %d", s.(state).log.tail, s.(state).seen, s.(state).incarnation)
+			return fmt.Sprintf("log ends at %d, visible up to %d, incarnation %d",
+				s.(state).log.tail, s.(state).seen, s.(state).incarnation)
 		},
 	}
 }
@@ -205,9 +206,10 @@ func (p *part) linearize(draw func(name string) (io.WriteCloser, error)) error {
 	left = math.MaxInt // what it has found is stepped again
 	why, by := stuck(model, deeds, &info)
 	if undecided {
-		p.report(Undecided, by, "no answer in %d steps; %s", effortLeast+effort*len(deeds), why)
+		p.report(Undecided, by, "the search reached its limit of %d steps without a result; %s",
+			effortLeast+effort*len(deeds), why)
 	} else {
-		p.report(Nonlinearizable, by, "no order explains them; %s", why)
+		p.report(Nonlinearizable, by, "the operations are not linearizable; %s", why)
 	}
 	if draw == nil {
 		return nil
@@ -247,6 +249,7 @@ func stuck(model porcupine.Model, deeds []porcupine.Operation, info *porcupine.L
 	if next == nil {
 		return fmt.Sprintf("%d operations", len(deeds)), &Operation{}
 	}
-	return fmt.Sprintf("after %d of %d operations the log %s, and then %s from %d to %d has no place", len(longest), len(deeds), model.DescribeState(now),
+	return fmt.Sprintf("the longest valid order has %d of %d operations (state: %s), and operation %s (time %d to "+
+		"%d) cannot follow", len(longest), len(deeds), model.DescribeState(now),
 		model.DescribeOperation(next.Input, next.Output), next.Call, next.Return), &Operation{Process: next.ClientId, Call: next.Call}
 }

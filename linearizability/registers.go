@@ -35,9 +35,9 @@ func registers(h History) []*register {
 		}
 		r := all[name]
 		if r == nil {
-			r = &register{name: name, txn: op.ofTransaction(), holds: "the group's offsets"}
+			r = &register{name: name, txn: op.ofTransaction(), holds: "the offset commits and reads"}
 			if r.txn {
-				r.holds = "its transactions"
+				r.holds = "the transactions"
 			}
 			all[name] = r
 		}
@@ -91,7 +91,7 @@ func (r *register) model(left *int) porcupine.Model {
 		DescribeOperation: func(in, _ any) string {
 			return fmt.Sprintf("%s %d", in.(*Operation).Op, in.(*Operation).Offset)
 		},
-		DescribeState: func(s any) string { return fmt.Sprintf("holds %d", s) },
+		DescribeState: func(s any) string { return fmt.Sprintf("committed offset %d", s) },
 	}
 }
 
@@ -108,9 +108,10 @@ func (r *register) linearize(report func(Anomaly, *Operation, string, ...any), d
 	_, info := porcupine.CheckOperationsVerbose(model, deeds, 0)
 	left = math.MaxInt // what it has found is stepped again
 	if why, by := stuck(model, deeds, &info); undecided {
-		report(Undecided, by, "no answer in %d steps; %s", effortLeast+effort*len(deeds), why)
+		report(Undecided, by, "the search reached its limit of %d steps without a result; %s",
+			effortLeast+effort*len(deeds), why)
 	} else {
-		report(Nonlinearizable, by, "no order explains %s; %s", r.holds, why)
+		report(Nonlinearizable, by, "%s are not linearizable; %s", r.holds, why)
 	}
 	if draw == nil {
 		return nil

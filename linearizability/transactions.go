@@ -81,10 +81,10 @@ func transactionModel(left *int) porcupine.Model {
 		},
 		DescribeOperation: func(in, _ any) string {
 			op := in.(*Operation)
-			return fmt.Sprintf("%s %d of process %d", op.Op, op.transaction(), op.Process)
+			return fmt.Sprintf("%s %d by process %d", op.Op, op.transaction(), op.Process)
 		},
 		DescribeState: func(s any) string {
-			return fmt.Sprintf("has process %d at work, and transaction %d open", s.(holder).process, s.(holder).open)
+			return fmt.Sprintf("owned by process %d, open transaction %d", s.(holder).process, s.(holder).open)
 		},
 	}
 }

@@ -22,7 +22,7 @@ type Finding struct {
 }
 
 func (f Finding) String() string {
-	return fmt.Sprintf("%s: %s, process %d at %d: %s", f.Anomaly, f.Part, f.Process, f.Call, f.Text)
+	return fmt.Sprintf("%s: %s, process %d at time %d: %s", f.Anomaly, f.Part, f.Process, f.Call, f.Text)
 }
 
 // Verdict is what the judges say of a history.

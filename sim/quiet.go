@@ -39,7 +39,7 @@ func (w *run) unnamed() string {
 				found = found || r.ControllerID == v.Self() && r.IncarnationID == v.P.Incarnation
 			}
 			if !found {
-				return n.Name + " does not know the controller " + v.Name + "; "
+				return n.Name + " has no current registration for controller " + v.Name + "; "
 			}
 		}
 	}
@@ -54,14 +54,14 @@ func (w *run) checkQuiet() {
 	waits := ""
 	for _, n := range w.Nodes {
 		if !n.Serving() && !(n.P != nil && n.P.Booted && !w.Opt.Nodes[n.ID].Broker) {
-			waits += n.Name + " does not serve; "
+			waits += n.Name + " is not serving requests; "
 			continue
 		}
 		if list := n.P.Core.Waits(); len(list) > 0 {
-			waits += n.Name + " keeps " + strings.Join(list, ", ") + "; "
+			waits += n.Name + " still has pending work: " + strings.Join(list, ", ") + "; "
 		}
 		if files := n.Logs.Strays(); files != "" && !w.Cfg.BlackBox {
-			waits += n.Name + " keeps files that nobody knows: " + files + "; "
+			waits += n.Name + " has leftover files: " + files + "; "
 		}
 		// Where retention looks seldom nobody can tell.
 		looks := n.Cfg.RetentionCheckMs*int64(Millisecond) <= int64(quietBound)/4
@@ -80,12 +80,14 @@ func (w *run) checkQuiet() {
 	case waits == "" && left == "" && misplaced == "":
 		w.Enter(cluster.PhaseStop)
 	case misplaced != "" && w.Now > w.quietSince+quietBound:
-		w.Fail(cluster.Liveness, "M6", fmt.Sprintf("%s after the last client has gone: %s", w.Now-w.quietSince,
+		w.Fail(cluster.Liveness, "M6", fmt.Sprintf("%s after the last client disconnected: %s", w.Now-w.quietSince,
 			misplaced))
 	case left != "" && w.Now > w.quietSince+quietBound:
-		w.Fail(cluster.Liveness, "M5", fmt.Sprintf("%s after the last client has gone: %s", w.Now-w.quietSince, left))
+		w.Fail(cluster.Liveness, "M5", fmt.Sprintf("%s after the last client disconnected: %s",
+			w.Now-w.quietSince, left))
 	case w.Now > w.quietSince+quietBound:
-		w.Fail(cluster.Liveness, "L6", fmt.Sprintf("%s after the last client has gone: %s", w.Now-w.quietSince, waits))
+		w.Fail(cluster.Liveness, "L6", fmt.Sprintf("%s after the last client disconnected: %s",
+			w.Now-w.quietSince, waits))
 	default:
 		w.After(quietLook, cluster.Event{Kind: cluster.EvQuiet})
 	}

@@ -139,18 +139,21 @@ func (w *run) judgeRefusal() {
 		w.judgeReason()
 	case !n.Serving():
 		w.Fail(cluster.Liveness, "refusal",
-			fmt.Sprintf("%s after the last fault the node neither serves nor says why", refusalTime))
+			fmt.Sprintf("%s after the last fault, the node is neither serving requests nor has it reported an error",
+				refusalTime))
 	case r.Wiped[0] && n.P.Streams > 0: // an empty directory says nothing of what was beside it
-		w.Fail(cluster.Correctness, "wipe", "the metadata directory is gone, the other one is not, and the node serves")
+		w.Fail(cluster.Correctness, "wipe", "the node serves requests although its metadata directory was wiped and "+
+			"its other log directory still has data")
 	case r.Wiped[0]:
 		if w.Opt.Dirs == 1 && n.P.View.ClusterID == r.Cluster || n.P.View.Image.TopicCount() > 0 {
 			w.Fail(cluster.Correctness, "wipe",
-				fmt.Sprintf("the disk is empty, and the node serves as cluster %s, which was %s", n.P.View.ClusterID,
+				fmt.Sprintf("the disk was wiped, but the node kept old state: it serves as cluster %s, and the "+
+					"previous cluster was %s", n.P.View.ClusterID,
 					r.Cluster))
 		}
 	case r.Rotten && !r.Above && !r.Unread:
 		w.Fail(cluster.Correctness, "metadata",
-			"a record of the metadata rotted below the log's recovery point, and the node serves")
+			"the node serves requests although a metadata record below the recovery point is corrupt")
 	default:
 		w.judgeServed()
 	}
@@ -167,7 +170,8 @@ func (w *run) judgeReason() {
 		}
 	}
 	w.Fail(cluster.Correctness, "refusal",
-		fmt.Sprintf("%v rotted, and the node does not start because: %s", r.Spoiled, r.Halted))
+		fmt.Sprintf("the node failed to start, but its error does not name the corrupt files %v: %s",
+			r.Spoiled, r.Halted))
 }
 
 // judgeServed: all topics are there, and of every partition either all that was acknowledged, or an error where its directory was wiped.
@@ -176,7 +180,8 @@ func (w *run) judgeServed() {
 	for _, t := range w.Opt.Topics {
 		if now, ok := n.P.View.Image.Topic(t.Name); r.Topics[t.Name] != (record.UUID{}) &&
 			(!ok || now.ID != r.Topics[t.Name]) {
-			w.Fail(cluster.Correctness, "metadata", "topic "+t.Name+" is gone with a record that the disk changed")
+			w.Fail(cluster.Correctness, "metadata", "topic "+
+				t.Name+" disappeared after a metadata record was corrupted")
 		}
 	}
 	w.judgeHeld()
@@ -192,15 +197,15 @@ func (w *run) judgeServed() {
 		switch {
 		case gone && !s.Failed:
 			w.Fail(cluster.Correctness, "wipe",
-				fmt.Sprintf("%s-%d is served, and its directory is gone", s.Topic, s.Stream.Partition))
+				fmt.Sprintf("%s-%d is online although its log directory was wiped", s.Topic, s.Stream.Partition))
 		case !gone && s.Failed && r.LacksName(s.Topic, s.Stream.Partition):
 			w.Reach(mark.SpoiledOffline)
 		case !gone && s.Failed:
 			w.Fail(cluster.Correctness, "wipe",
-				fmt.Sprintf("%s-%d is not served, and its directory is there", s.Topic, s.Stream.Partition))
+				fmt.Sprintf("%s-%d is offline although its log directory is intact", s.Topic, s.Stream.Partition))
 		case !gone && p != nil && w.Durable(s.Topic) && s.LogEnd < p.AckedEnd:
 			w.Fail(cluster.Correctness, "R9",
-				fmt.Sprintf("%s-%d ends at %d, and offsets below %d were acknowledged", s.Topic,
+				fmt.Sprintf("%s-%d ends at %d, but offsets below %d were acknowledged", s.Topic,
 					s.Stream.Partition, s.LogEnd, p.AckedEnd))
 		}
 	}

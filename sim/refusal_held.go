@@ -41,7 +41,8 @@ func (w *run) judgeHeld() {
 			for _, path := range r.Before.Logs[folder] {
 				if !slices.Contains(now, path) && !slices.Contains(r.Wiped, true) {
 					w.Fail(cluster.Correctness, "S5",
-						fmt.Sprintf("%s is deleted, and it was %s's partition.metadata that rotted", path, folder))
+						fmt.Sprintf("%s was deleted, although only the partition.metadata of %s was corrupt",
+							path, folder))
 				}
 			}
 		}
@@ -56,17 +57,17 @@ func (w *run) judgeImage(was, is *image.Image) {
 	before, after := lasting(was), lasting(is)
 	if is.NextProducerID() < was.NextProducerID() {
 		w.Fail(cluster.Correctness, "metadata",
-			fmt.Sprintf("the next producer id is %d, and was %d", is.NextProducerID(), was.NextProducerID()))
+			fmt.Sprintf("the next producer ID decreased from %d to %d", was.NextProducerID(), is.NextProducerID()))
 	}
 	for i := range max(len(before), len(after)) {
 		switch {
 		case i >= len(before):
-			w.Fail(cluster.Correctness, "metadata", "there is a record more after the last fault: "+after[i])
+			w.Fail(cluster.Correctness, "metadata", "the metadata has an extra record after the last fault: "+after[i])
 		case i >= len(after):
-			w.Fail(cluster.Correctness, "metadata", "there is a record less after the last fault: "+before[i])
+			w.Fail(cluster.Correctness, "metadata", "the metadata is missing a record after the last fault: "+before[i])
 		case before[i] != after[i]:
 			w.Fail(cluster.Correctness, "metadata",
-				fmt.Sprintf("after the last fault the metadata has %s where it had %s", after[i], before[i]))
+				fmt.Sprintf("the metadata changed after the last fault: it has %s, expected %s", after[i], before[i]))
 		}
 	}
 }

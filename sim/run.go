@@ -87,12 +87,12 @@ func Run(cfg cluster.Config) (result Result) {
 	for w.Failure == nil && w.Phase != cluster.PhaseDone {
 		e, ok := w.Heap.Pop()
 		if !ok {
-			w.Fail(cluster.Liveness, "progress", "nothing is left to happen")
+			w.Fail(cluster.Liveness, "progress", "the simulation has no pending events, but the run is not finished")
 			break
 		}
 		w.Now = e.At
 		if w.Events++; w.Events > eventsMax {
-			w.Fail(cluster.Liveness, "progress", fmt.Sprintf("still busy after %d events", eventsMax))
+			w.Fail(cluster.Liveness, "progress", fmt.Sprintf("the run did not finish within %d events", eventsMax))
 			break
 		}
 		if r := cfg.Record; r != nil {
@@ -197,7 +197,7 @@ func (w *run) Enter(p cluster.Phase) {
 		}
 		w.After(cluster.DrainBound, cluster.Event{Kind: cluster.EvPhase, N: uint64(cluster.PhaseStuck)})
 	case cluster.PhaseStuck:
-		w.Fail(cluster.Liveness, "stop", "the node does not come to its end")
+		w.Fail(cluster.Liveness, "stop", "the node did not finish its graceful shutdown")
 	}
 	for _, l := range w.workloads {
 		l.Enter(p)
@@ -241,7 +241,8 @@ func (w *run) Check() {
 		w.stopWorkloads()
 		w.Enter(cluster.PhaseStop)
 	case late:
-		w.Fail(cluster.Liveness, "drain", fmt.Sprintf("%s after faults have stopped:%s", w.Now-w.Healed, waits))
+		w.Fail(cluster.Liveness, "drain", fmt.Sprintf("%s after the faults stopped, clients have not finished:%s",
+			w.Now-w.Healed, waits))
 	}
 }
 

@@ -68,7 +68,8 @@ func checkServed(n *cluster.Node) {
 			if p.Watched.Unserved[id] = since; n.W.Now > max(since, n.PausedUntil,
 				n.SlowUntil+cluster.SlowMost)+loadBound {
 				n.W.Fail(cluster.Liveness, "L8",
-					fmt.Sprintf("%s has led %s-%d for %s, and does not serve it", n.Name, name, i,
+					fmt.Sprintf("%s has led %s-%d for %s, but its coordinator has not loaded the partition",
+						n.Name, name, i,
 						n.W.Now-since))
 			}
 		}
@@ -88,7 +89,7 @@ func checkLetIn(n *cluster.Node) {
 		p.Watched.Registered = w.Now
 	}
 	if waited := w.Now - p.Watched.Registered; waited > letInBound {
-		w.Fail(cluster.Liveness, "L9", fmt.Sprintf("%s has known of its registration for %s, and is not let in", n.Name,
+		w.Fail(cluster.Liveness, "L9", fmt.Sprintf("%s is still fenced %s after it read its own registration", n.Name,
 			waited))
 	}
 }
@@ -138,7 +139,8 @@ func checkCleaned(n *cluster.Node) {
 	}
 	pause := Time(n.Cfg.Cleaner.BackoffMs) * Millisecond
 	if since := max(p.Watched.Cleans, n.PausedUntil, n.SlowUntil+cluster.SlowMost); w.Now > since+pause+cleanBound {
-		w.Fail(cluster.Liveness, "L10", fmt.Sprintf("the cleaner of %s has done nothing for %s, and %s is dirty",
+		w.Fail(cluster.Liveness, "L10", fmt.Sprintf("the log cleaner of %s has been idle for %s, although %s needs "+
+			"compaction",
 			n.Name,
 			w.Now-since, dirty))
 	}

@@ -143,7 +143,7 @@ func (in *incident) explains(files []string, question string, patterns ...string
 	in.Helper()
 	args := append(append([]string{"replay"}, files...), strings.Fields("why "+question)...)
 	said, code := in.odradek(args...)
-	want := "(?s)" + strings.Join(patterns, ".*") + ".*all replayed, no decision differs"
+	want := "(?s)" + strings.Join(patterns, ".*") + ".*all replayed, no divergence"
 	if code != 0 || !regexp.MustCompile(want).MatchString(said) {
 		story, _ := in.odradek(append([]string{"replay", "--all"}, files...)...)
 		in.Errorf("why %s ends with %d, and does not say %s:\n%s\nthe story:\n%s", question, code, want, said, story)
@@ -157,7 +157,7 @@ func (in *incident) explains(files []string, question string, patterns ...string
 func (in *incident) keptItsPromises(files []string) {
 	in.Helper()
 	if said, code := in.odradek(append([]string{"sim", "--recording"}, files...)...); code != 0 ||
-		!regexp.MustCompile(`\n[1-9]\d* acknowledgements judged, no promise broken`).MatchString(said) {
+		!regexp.MustCompile(`\n[1-9]\d* acknowledgements checked, no guarantee violated`).MatchString(said) {
 		in.Errorf("the oracles end with %d:\n%s", code, said)
 	}
 }
@@ -178,9 +178,10 @@ func TestIncidentLeaderKilled(t *testing.T) {
 		return err != nil && strings.Contains(err.Error(), "NOT_ENOUGH_REPLICAS")
 	})
 	files, dead := in.save(), fmt.Sprint("node ", leader)
-	in.explains(files, "orders-0 refused", "NOT_ENOUGH_REPLICAS", "2 of 3 replicas are in sync", dead+" is in sync no more",
-		"fences "+dead, dead+" +its recording ends here", "troubleshooting.md#broker-down")
-	in.explains(files, "orders-0 leader", "leads in place of "+dead, "fences "+dead, dead+" +its recording ends here")
+	in.explains(files, "orders-0 refused", "NOT_ENOUGH_REPLICAS", "2 of 3 replicas are in sync", dead+" leaves the ISR",
+		"fences "+dead, dead+" +its recording ends without", "troubleshooting.md#broker-down")
+	in.explains(files, "orders-0 leader", "leader changes from "+dead, "fences "+
+		dead, dead+" +its recording ends without")
 	in.keptItsPromises(files)
 }
 
@@ -218,9 +219,10 @@ func TestIncidentDiskFull(t *testing.T) {
 		t.Fatal("a full disk takes records")
 	}
 	files := in.save()
-	in.explains(files, "carts-0", "KAFKA_STORAGE_ERROR", "KiB free", "node 2 +its disk is full",
+	in.explains(files, "carts-0", "KAFKA_STORAGE_ERROR", "KiB free", "node 2 +runs out of disk space",
 		"troubleshooting.md#disk-full")
-	in.explains(files, "orders-0", "node 2 is in sync no more", "has a full log directory", "node 2 +its disk is full")
+	in.explains(files, "orders-0", "node 2 leaves the ISR", "has a full log directory",
+		"node 2 +runs out of disk space")
 }
 
 func (in *incident) create(topic string, replicas []int32) (err error) {
@@ -271,8 +273,8 @@ func TestIncidentSlowMember(t *testing.T) {
 	until(t, "the first has both", func() bool { return parts[0].Load() == 2 })
 	frozen.Unlock()
 	until(t, "the second is back", shared)
-	in.explains(in.save(), "billing", `of "billing-2" in group "billing": UNKNOWN_MEMBER_ID`, `removes "billing-2"`,
-		"silent for its session.timeout.ms, 2000 ms", `hears of "billing-2" for the last time`, "connection stayed open",
+	in.explains(in.save(), "billing", `from "billing-2" in group "billing": UNKNOWN_MEMBER_ID`, `removes "billing-2"`,
+		"silent for its session.timeout.ms, 2000 ms", `the last request from "billing-2"`, "connection stayed open",
 		`group "billing" rebalances`, "session expired")
 }
 
@@ -363,9 +365,10 @@ func TestIncidentNetworkPartition(t *testing.T) {
 	_, err = in.AwaitInSync(in.ctx, cl, "orders")
 	in.must(err)
 	files, cut := in.save(), fmt.Sprint("node ", off)
-	in.explains(files, "orders-0 slow", "only after", cut+" was in sync when it came", "gets no answer from",
-		"the network between", "both were running")
-	in.explains(files, "orders-0 isr", cut+" is in sync no more", "fences "+cut, "gets no answer from", "the network between")
+	in.explains(files, "orders-0 slow", "to acknowledge a batch", cut+" was in the ISR when the batch arrived",
+		"no response from",
+		"the network between", "both nodes were running")
+	in.explains(files, "orders-0 isr", cut+" leaves the ISR", "fences "+cut, "no response from", "the network between")
 	in.keptItsPromises(files)
 }
 
@@ -402,6 +405,8 @@ func TestIncidentPowerLoss(t *testing.T) {
 	if err := reader.PollFetches(in.ctx).Err(); !errors.Is(err, kerr.OffsetOutOfRange) {
 		t.Fatalf("who had read all hears %v", err)
 	}
-	in.explains(in.save(), "orders-0", `"billing" OFFSET_OUT_OF_RANGE`, "asks for offset 50", "acknowledged up to 50",
-		"the topic is relaxed", "starts, after no orderly stop", "its recording ends here", "guarantees.md#durability")
+	in.explains(in.save(), "orders-0", `OFFSET_OUT_OF_RANGE to consumer "billing"`, "requested offset 50",
+		"acknowledged up to 50",
+		"acknowledges without fsync", "starts after an unclean shutdown", "its recording ends without",
+		"guarantees.md#durability")
 }

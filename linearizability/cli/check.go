@@ -44,28 +44,44 @@ func Command() *cobra.Command {
 	var f flags
 	cmd := &cobra.Command{
 		Use:   "check HISTORY",
-		Short: "Judge a recorded history of clients: was anything lost, doubled, changed or out of order?",
-		Long: `Judges a history, a file of JSON lines (- reads standard input), with two judges: the anomalies of Jepsen's kafka workload, and
-Porcupine, which looks for an order in which a single log could have done it all. What a client was promised stands in the history;
---guarantee says it for all of them: at-most-once (no duplicates), at-least-once (no loss), exactly-once (neither, and in order).
-docs/verification/history-checker.md describes the file.
-Exit codes: 0 nothing is wrong, 22 a promise was broken, 1 the file cannot be read, 2 usage.`,
+		Short: "Check a client history for lost, duplicated, changed or reordered records",
+		Long: `Check a history: a JSON Lines file of the operations that clients performed and the results that
+they received. Use - as HISTORY to read standard input.
+
+Two checkers run. One detects the anomalies of Jepsen's Kafka workload. The other uses Porcupine to
+verify linearizability: that a single log could have returned the same results.
+
+The history declares each producer's delivery guarantee. --guarantee overrides it for all producers:
+  at-most-once   no duplicates
+  at-least-once  no lost records
+  exactly-once   no duplicates, no lost records and no reordering
+
+See docs/verification/history-checker.md for the file format.
+
+Exit codes:
+  0   the history is valid
+  1   the file cannot be read or parsed
+  2   invalid usage
+  22  a guarantee was violated`,
 		Example: `  odradek check history.jsonl
   odradek check --guarantee at-least-once history.jsonl
   odradek check --html pages history.jsonl`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return UsageError{errors.New("check needs one history: odradek check HISTORY")}
+				return UsageError{errors.New("expected exactly one history file: odradek check HISTORY")}
 			}
 			if f.output != "" && f.output != "json" {
-				return UsageError{fmt.Errorf("-o %s: only json is known", f.output)}
+				return UsageError{fmt.Errorf("invalid --output %s: the only supported format is json", f.output)}
 			}
 			return run(&f, args[0], cmd.InOrStdin(), cmd.OutOrStdout())
 		},
 	}
-	cmd.Flags().StringVar(&f.guarantee, "guarantee", "", "what every producing client was promised: at-most-once, at-least-once or exactly-once (default: what the history says, else exactly-once)")
-	cmd.Flags().StringVar(&f.pages, "html", "", "a folder for Porcupine's pages of the partitions that fail")
-	cmd.Flags().StringVarP(&f.output, "output", "o", "", "json: the verdict as one object")
+	cmd.Flags().StringVar(&f.guarantee, "guarantee", "", "delivery guarantee of all producers: at-most-once, "+
+		"at-least-once or\nexactly-once (default: as in the history, otherwise exactly-once)")
+	cmd.Flags().StringVar(&f.pages, "html", "",
+		"write a visualization of each non-linearizable partition history\nto this directory")
+	cmd.Flags().StringVarP(&f.output, "output", "o", "",
+		"output format: json prints the result as one object (default: text)")
 	_ = cmd.RegisterFlagCompletionFunc("guarantee", cobra.FixedCompletions(
 		[]string{string(linearizability.AtMostOnce), string(linearizability.AtLeastOnce), string(linearizability.ExactlyOnce)}, cobra.ShellCompDirectiveNoFileComp))
 	return cmd

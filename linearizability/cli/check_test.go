@@ -45,16 +45,20 @@ func TestCheck(t *testing.T) {
 		code int
 		want []string
 	}{
-		{"-", 22, []string{"duplicate: t-0, process 1 at 1: 7 is at offset 0 and at 1\n", "FORBIDDEN duplicate: 1\n", "verdict=bad operations=3 values=2 partitions=1 wall=", "-: 1 anomalies"}},
+		{"-", 22, []string{"duplicate: t-0, process 1 at time 1: value 7 is stored twice, at offset 0 and at offset " +
+			"1\n", "FORBIDDEN duplicate: 1\n", "verdict=bad operations=3 values=2 partitions=1 wall=",
+			"-: 1 anomalies"}},
 		{"--guarantee at-least-once -", 0, []string{"allowed duplicate: 1\n", "verdict=good"}},
 		{"--guarantee at-most-once -", 22, []string{"FORBIDDEN duplicate: 1\n"}},
 		{"-o json -", 22, []string{`{"good":false,"forbidden":{"duplicate":1},"allowed":{},"findings":[{"anomaly":"duplicate","partition":"t-0","process":1,"call":1,`}},
-		{"--html " + pages + " " + path, 22, []string{"inconsistent-offsets: t-0, process 2 at 5: offset 2 held 8 and 9\n", "phantom: ", "nonlinearizable: "}},
+		{"--html " + pages + " " + path, 22, []string{"inconsistent-offsets: t-0, process 2 at time 5: offset 2 held " +
+			"two different values, 8 and 9\n", "phantom: ", "nonlinearizable: "}},
 		{torn, 1, []string{torn + ": operation 3: unexpected EOF\n"}},
 		{dir + "/none", 1, []string{dir + "/none: no such file or directory\n"}},
-		{"--guarantee twice -", 2, []string{`--guarantee: guarantee "twice" is none of at-most-once, at-least-once, exactly-once`}},
-		{"-o yaml -", 2, []string{"-o yaml: only json is known"}},
-		{"", 2, []string{"check needs one history"}},
+		{"--guarantee twice -", 2,
+			[]string{`--guarantee: invalid guarantee "twice": must be at-most-once, at-least-once or exactly-once`}},
+		{"-o yaml -", 2, []string{"--output yaml: the only supported format is json"}},
+		{"", 2, []string{"expected exactly one history file"}},
 	} {
 		said, code := check(t, strings.Fields(c.args)...)
 		for _, want := range c.want {

@@ -39,7 +39,7 @@ func TestKnownAnomalies(t *testing.T) {
 			page = strings.Replace(page, row[0], strings.Replace(row[0], "--seed "+row[2], "--seed "+seed, 1), 1)
 		}
 		out, err := run("--seed", seed, "--profile", scenario.Txns)
-		if err != nil || !strings.Contains(out, "known with transaction.version 1: "+anomaly+": ") {
+		if err != nil || !strings.Contains(out, "known anomaly of transaction.version 1: "+anomaly+": ") {
 			t.Errorf("seed %s shows no %s (%v); go test ./sim/cli -run TestKnownAnomalies -rewrite finds one that does", seed, anomaly, err)
 		}
 	}

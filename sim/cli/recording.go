@@ -48,14 +48,14 @@ func judgeRecordings(out, errOut io.Writer, paths []string) error {
 	}
 	switch {
 	case found > 0:
-		fmt.Fprintf(out, "%s  %s: %s\n%d acknowledgements judged, %d findings\n", story.Clock(firstAt), oracle,
+		fmt.Fprintf(out, "%s  %s: %s\n%d acknowledgements checked, %d violations\n", story.Clock(firstAt), oracle,
 			first, judged, found)
-		return Failure{sim.Correctness, "the recording shows a broken promise: " + oracle}
+		return Failure{sim.Correctness, "the recording violates a guarantee: oracle " + oracle}
 	case s.Differs():
-		fmt.Fprintf(out, "%d acknowledgements judged until then, no promise broken\n", judged)
+		fmt.Fprintf(out, "%d acknowledgements checked before the replay diverged, no guarantee violated\n", judged)
 		return differs{}
 	}
-	fmt.Fprintf(out, "%d acknowledgements judged, no promise broken\n", judged)
+	fmt.Fprintf(out, "%d acknowledgements checked, no guarantee violated\n", judged)
 	return nil
 }
 
@@ -92,7 +92,8 @@ func incidentOf(s *story.Story) (*scenario.Incident, error) {
 		}
 	}
 	if len(in.Topics) == 0 {
-		return nil, errors.New("--recording: nobody writes in what can be replayed of it, so there is nothing to vary")
+		return nil, errors.New("--recording: the replayable part of the recording contains no produce requests, so " +
+			"there is no workload to simulate")
 	}
 	roles := map[record.NodeID]scenario.NodeOptions{}
 	for _, id := range shape.Voters {

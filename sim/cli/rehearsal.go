@@ -29,13 +29,14 @@ func readRehearsal(path string) (*scenario.Rehearsal, error) {
 		return nil, err
 	}
 	if len(text) > rehearsalMax {
-		return nil, fmt.Errorf("%s has more than %d MiB: leave topics out", path, rehearsalMax>>20)
+		return nil, fmt.Errorf("%s is larger than %d MiB; remove some topics from it", path, rehearsalMax>>20)
 	}
 	own := &scenario.Rehearsal{}
 	decoder := json.NewDecoder(bytes.NewReader(bytes.TrimPrefix(text, []byte("\ufeff"))))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(own); err != nil {
-		return nil, fmt.Errorf("%s is not what odradek cluster features upgrade --rehearse writes: %w", path, err)
+		return nil, fmt.Errorf("%s is not a valid rehearsal file (create one with odradek cluster features upgrade "+
+			"--rehearse --save FILE): %w", path, err)
 	}
 	if err := own.Check(); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)

@@ -17,16 +17,16 @@ func TestReadRehearsal(t *testing.T) {
 	for _, c := range []struct{ text, refusal string }{
 		{smallCluster, ""},
 		{"\ufeff" + strings.ReplaceAll(smallCluster, "\n", "\r\n"), ""},
-		{"", "is not what odradek cluster features upgrade --rehearse writes"},
+		{"", "is not a valid rehearsal file"},
 		{edited("directories", "dirs"), `unknown field "dirs"`},
-		{edited(`"voter": true`, `"voter": false`), "want a voter and a broker"},
-		{edited(`"directories": 1`, `"directories": 0`), "directories is 0"},
-		{edited(`"replicas": 1`, `"replicas": 0`), `topic "orders": want partitions and replicas`},
+		{edited(`"voter": true`, `"voter": false`), "at least one voter and one broker"},
+		{edited(`"directories": 1`, `"directories": 0`), "directories: must be at least 1, got 0"},
+		{edited(`"replicas": 1`, `"replicas": 0`), `topic "orders": partitions and replicas must be`},
 		{edited(`"5"`, `"soon"`), "flush.ms"},
-		{edited("flush.ms", "segment.ms"), "want no other keys"},
-		{edited("metadata.version", "kraft.version"), "cannot be rehearsed"},
-		{edited(`"to": 30`, `"to": 28`), "upgrade lowers none"},
-		{smallCluster + strings.Repeat(" ", rehearsalMax), "has more than 16 MiB"},
+		{edited("flush.ms", "segment.ms"), "unsupported key"},
+		{edited("metadata.version", "kraft.version"), "is unknown or listed twice"},
+		{edited(`"to": 30`, `"to": 28`), "cannot lower it"},
+		{smallCluster + strings.Repeat(" ", rehearsalMax), "is larger than 16 MiB"},
 	} {
 		file := filepath.Join(t.TempDir(), "cluster.json")
 		if err := os.WriteFile(file, []byte(c.text), 0o644); err != nil {

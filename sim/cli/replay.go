@@ -32,14 +32,18 @@ type replayFlags struct {
 func Replay() *cobra.Command {
 	var f replayFlags
 	cmd := &cobra.Command{
-		Use:   "replay FILE... [why [SUBJECT] [WHAT]]",
-		Short: "Run the decisions of recorded nodes again, and tell what happened and why",
-		Long: `Runs the decisions of nodes again from their recordings, and tells the story of all of them side by side.
-A FILE is one of odradek recording save, or the ring of a node. why begins with what a client saw, and goes back
-to its cause. SUBJECT is a partition, a topic, a group or node-ID. WHAT is one of
+		Use:   "replay FILE... [why [SUBJECT] [SYMPTOM]]",
+		Short: "Replay flight recordings to show what happened and why",
+		Long: `Replay the flight recordings of one or more nodes, and print a combined timeline of their events.
+FILE is a file from "odradek recording save", or a node's recording directory.
+
+With "why", trace an error or delay that a client saw back to its root cause. SUBJECT is a
+partition, a topic, a group or a node (node-ID). SYMPTOM is one of:
 ` + story.Asks + `.
-With --at alone it stops at that time, and takes commands. Exit code 23: this program decides something otherwise
-than the one that was recorded.`,
+
+With --at and without "why" or --html, stop at that time and read debugger commands.
+
+The exit code is 23 if this binary makes a different decision than the recorded node did.`,
 		Example: `  odradek replay node-*.odr
   odradek replay node-*.odr why
   odradek replay node-*.odr why orders-5 refused --at 02:38:36
@@ -48,27 +52,32 @@ than the one that was recorded.`,
 		RunE: f.run,
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.at, "at", "", "a time, such as 02:38:36: of what why explains; else stop there and take commands")
-	flags.StringVar(&f.from, "from", "", "tell nothing before this time")
-	flags.StringVar(&f.to, "to", "", "tell nothing after this time")
-	flags.StringVar(&f.about, "about", "", "tell only of a partition, a topic, a group or node-ID")
-	flags.StringVar(&f.page, "html", "", "write the story to this file, for a browser")
-	flags.StringVar(&f.names, "names", "shown", "hidden: topics, groups, clients and hosts get other names")
-	flags.DurationVar(&f.slow, "slow", story.DefaultSlow, "an acknowledgement or a sync that takes so long is told")
-	flags.BoolVar(&f.all, "all", false, "tell the small things, too")
+	flags.StringVar(&f.at, "at", "", "with \"why\", the time of the symptom, such as 02:38:36;\notherwise, stop at "+
+		"this time and read debugger commands")
+	flags.StringVar(&f.from, "from", "", "show only events at or after this time, such as 02:38:36")
+	flags.StringVar(&f.to, "to", "", "show only events at or before this time, such as 02:40:00")
+	flags.StringVar(&f.about, "about", "", "show only events for this partition, topic, group or node (node-ID)")
+	flags.StringVar(&f.page, "html", "", "write the timeline to this file as an HTML page")
+	flags.StringVar(&f.names, "names", "shown",
+		"shown, or hidden to replace topic, group, client and host names\nwith pseudonyms")
+	flags.DurationVar(&f.slow, "slow", story.DefaultSlow,
+		"threshold for a slow acknowledgement or fsync")
+	flags.BoolVar(&f.all, "all", false, "also show minor events")
 	return cmd
 }
 
 // differs ends a replay in which a decision does.
 type differs struct{}
 
-func (differs) Error() string { return "this program decides otherwise than the one that was recorded" }
+func (differs) Error() string {
+	return "the replay diverged: this binary makes a different decision than the recorded node did"
+}
 func (differs) ExitCode() int { return 23 }
 
 // openRecordings reads files. One that is cut short is read as far as it goes.
 func openRecordings(paths []string, errOut io.Writer) (all []archive.Piece, err error) {
 	if len(paths) == 0 {
-		return nil, UsageError{errors.New("want the files of a recording: odradek recording save makes them")}
+		return nil, UsageError{errors.New("no recording files specified; create them with odradek recording save")}
 	}
 	for _, path := range paths {
 		pieces, err := archive.Open(path)
@@ -79,7 +88,7 @@ func openRecordings(paths []string, errOut io.Writer) (all []archive.Piece, err 
 		case err != nil && len(pieces) == 0:
 			return nil, fmt.Errorf("%s: %w", path, err)
 		case err != nil:
-			fmt.Fprintf(errOut, "%s: %v; what is before that is read\n", path, err)
+			fmt.Fprintf(errOut, "%s: %v; replaying only the part before the error\n", path, err)
 		}
 		all = append(all, pieces...)
 	}
@@ -97,7 +106,8 @@ func oneCluster(pieces []archive.Piece) error {
 	first := newest[pieces[0].Head.Node]
 	for _, p := range pieces {
 		if other := newest[p.Head.Node]; other.Cluster != first.Cluster {
-			return fmt.Errorf("nodes %d and %d are of different clusters: replay each by itself", first.Node, other.Node)
+			return fmt.Errorf("nodes %d and %d belong to different clusters; replay each cluster separately",
+				first.Node, other.Node)
 		}
 	}
 	return nil
@@ -116,11 +126,12 @@ func (f *replayFlags) run(cmd *cobra.Command, args []string) error {
 	case err != nil:
 		return UsageError{err}
 	case !hidden && !strings.EqualFold(f.names, "shown"):
-		return UsageError{fmt.Errorf("--names %s: want shown or hidden", f.names)}
+		return UsageError{fmt.Errorf("invalid --names %s: must be shown or hidden", f.names)}
 	case f.slow <= 0:
-		return UsageError{fmt.Errorf("--slow %s: want a length of time, such as 100ms", f.slow)}
+		return UsageError{fmt.Errorf("invalid --slow %s: must be a positive duration, such as 100ms", f.slow)}
 	case hidden && f.at != "" && asks < 0 && f.page == "":
-		return UsageError{errors.New("--names hidden is for the story and for why: who steps sees the events as they are")}
+		return UsageError{errors.New("--names hidden cannot be used when stepping with --at, because the debugger " +
+			"prints raw events")}
 	}
 	pieces, err := openRecordings(files, cmd.ErrOrStderr())
 	if err != nil {
@@ -166,10 +177,11 @@ func (f *replayFlags) tell(cmd *cobra.Command, s *story.Story, filter story.Filt
 			chain.Print(out)
 		}
 		if len(chains) > chainsMost {
-			fmt.Fprintf(out, "\nand %d more: name a subject, or a time with --at\n", len(chains)-chainsMost)
+			fmt.Fprintf(out, "\n%d more not shown; specify a subject, or a time with --at\n", len(chains)-chainsMost)
 		}
 		if len(chains) == 0 {
-			err = errors.New("nothing of that kind is in the recordings: odradek replay without why tells what is")
+			err = errors.New("the recordings contain no matching errors or delays; run odradek replay without " +
+				"\"why\" to see all events")
 		}
 	default:
 		s.Print(out, filter)

@@ -78,7 +78,7 @@ func TestReplay(t *testing.T) {
 	pieces := recorded(t, scenario.Cluster, 1, crashes)
 	path := fileOf(t, pieces)
 	whole, code := typed(Replay(), "", path, path) // twice is as once
-	leads := regexp.MustCompile(`(?m)^(\S+) .* t0\S*( \S+)?: node \d leads in place`).FindStringSubmatch(whole)
+	leads := regexp.MustCompile(`(?m)^(\S+) .* t0\S*( \S+)?: the leader changes from node \d to node`).FindStringSubmatch(whole)
 	if code != 0 || leads == nil || strings.Count(whole, "all replayed") != strings.Count(whole, " from 20") {
 		t.Fatalf("exit code %d:\n%s", code, whole)
 	}
@@ -91,14 +91,15 @@ func TestReplay(t *testing.T) {
 	}{
 		{nil, "", 0, `node 2: .*its clock was (19\.9|20\.0) s ahead`},
 		{nil, "", 0, `node 3: .*its clock was (6\.9|7\.0) s behind`},
-		{[]string{"WHY", "t0", "Leader", "--at", leads[1]}, "", 0, `leads in place.*because.*its recording ends here`},
-		{[]string{"why", "no-such-topic"}, "", 1, `nothing of that kind`},
-		{[]string{"why", "one", "two"}, "", 2, `want one partition`},
-		{[]string{"--at", "at night"}, "", 2, `is no time`},
-		{[]string{"--names", "hidden", "--about", "t0"}, "", 0, `topic1\S*( \S+)?: node \d leads`},
+		{[]string{"WHY", "t0", "Leader", "--at", leads[1]}, "",
+			0, `the leader changes from.*because.*its recording ends without a shutdown`},
+		{[]string{"why", "no-such-topic"}, "", 1, `no matching errors or delays`},
+		{[]string{"why", "one", "two"}, "", 2, `at most one partition`},
+		{[]string{"--at", "at night"}, "", 2, `invalid time`},
+		{[]string{"--names", "hidden", "--about", "t0"}, "", 0, `topic1\S*( \S+)?: the leader changes from node \d`},
 		{[]string{"--html", page}, "", 0, `all replayed`},
 		{[]string{"--at", leads[1]}, "why\nshow t0-0\nwatch t0-0\nnode 9\nshow x\nnonsense\nquit\nwhy", 0,
-			`because.*= leader \d.*= log from.*no recording of node 9.*no partition and no group "x".*step \[N\]`},
+			`because.*= leader \d.*= log from.*no recording of node 9.*no partition or group named "x".*step \[N\]`},
 	} {
 		said, code := typed(Replay(), c.input, append([]string{path}, c.args...)...)
 		if code != c.code || !regexp.MustCompile("(?s)"+c.want).MatchString(said) {
@@ -108,13 +109,14 @@ func TestReplay(t *testing.T) {
 	if hidden, _ := typed(Replay(), "", path, "--names", "hidden", "--all"); regexp.MustCompile(`\bt0\b|"c\d"`).MatchString(hidden) {
 		t.Errorf("names are shown:\n%s", hidden)
 	}
-	if text, err := os.ReadFile(page); err != nil || !bytes.Contains(text, []byte("leads in place of")) {
+	if text, err := os.ReadFile(page); err != nil || !bytes.Contains(text, []byte("the leader changes from")) {
 		t.Errorf("the page: %v", err)
 	}
 	// Back is the way that was come, also from one piece into the one before.
 	walked, _ := typed(Replay(), "step 900\nback 900\n", path, "--at", leads[1])
 	if events := regexp.MustCompile(`(?m)^(node \d at \S+ )?> .*`).FindAllString(walked, -1); len(events) < 2 ||
-		!strings.Contains(walked, "ends here") && !strings.HasSuffix(events[len(events)-1], events[0]) {
+		!strings.Contains(walked, "end of this node's recording") &&
+			!strings.HasSuffix(events[len(events)-1], events[0]) {
 		t.Errorf("there and back:\n%s", walked)
 	}
 }
@@ -151,7 +153,7 @@ func TestReplaySaysWhichDecisionDiffers(t *testing.T) {
 	}
 	piece = bytes.Replace(piece, []byte("metadata.version"), []byte("metadata.edition"), 1)
 	said, code := typed(Replay(), "", fileOf(t, [][]byte{piece}))
-	if code != 23 || !strings.Contains(said, `was "metadata.edition", and is "metadata.version"`) {
+	if code != 23 || !strings.Contains(said, `was "metadata.edition" in the recording and is "metadata.version"`) {
 		t.Errorf("exit code %d:\n%s", code, said)
 	}
 }

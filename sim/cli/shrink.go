@@ -27,10 +27,15 @@ func shrinkCommand(release scenario.Release) *cobra.Command {
 	f := shrinkFlags{flags: flags{release: release}}
 	cmd := &cobra.Command{
 		Use:   "shrink --seed N",
-		Short: "Leave out faults, clients, batches and time of a failing seed while the same oracle fires, and tell what is left",
-		Long: `Run a failing seed again and again with less: fewer faults, fewer clients and batches, less time, a quiet network and disk. What still fails by the same
-oracle is kept. Prints what is left in order, and writes the decisions that give the small run again (odradek sim --seed N --edit FILE).
-Exit codes: that of the failure (20, 21, 22); 1 if the seed does not fail.`,
+		Short: "Reduce a failing seed to a minimal run that fails the same way",
+		Long: `Reduce a failing seed to a minimal run. The command repeats the run with fewer faults, clients and
+batches, a shorter duration and constant network and disk latency. It keeps each reduction after
+which the same oracle (invariant check) still fails.
+
+The command prints the events of the minimal run and saves the run to a file. To repeat it, use
+"odradek sim --seed N --edit FILE".
+
+The exit code is that of the failure (20, 21 or 22), or 1 if the seed does not fail.`,
 		Example: `  odradek sim shrink --seed 2471 --profile brief
   odradek sim shrink --seed 2471 --profile brief --html story.html`,
 		Args: cobra.ArbitraryArgs,
@@ -42,22 +47,25 @@ Exit codes: that of the failure (20, 21, 22); 1 if the seed does not fail.`,
 				return err
 			}
 			if f.jobs < 1 || f.most <= 0 {
-				return UsageError{fmt.Errorf("--jobs must be 1 or more and --most above 0, not %d and %s", f.jobs, f.most)}
+				return UsageError{fmt.Errorf("--jobs must be at least 1 and --most must be positive; got --jobs %d "+
+					"and --most %s", f.jobs, f.most)}
 			}
 			return f.shrink(cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
 	}
-	cmd.Flags().Uint64Var(&f.seed, "seed", 0, "the seed that fails")
+	cmd.Flags().Uint64Var(&f.seed, "seed", 0, "failing seed to shrink (required)")
 	_ = cmd.MarkFlagRequired("seed") // the flag is there
-	cmd.Flags().IntVar(&f.jobs, "jobs", runtime.GOMAXPROCS(0), "runs at once; the result is the same")
-	cmd.Flags().DurationVar(&f.most, "most", time.Minute, "stop after so long, with what has been reached")
-	cmd.Flags().StringVar(&f.out, "out", "", "where the decisions that are left go (default shrunk-SEED.json)")
-	cmd.Flags().StringVar(&f.page, "html", "", "write a page with a timeline and Porcupine's picture to this file")
-	cmd.Flags().StringVar(&f.profile, "profile", scenario.Standard.Name, "as of odradek sim")
-	cmd.Flags().StringVar(&f.rate, "rate", scenario.Standard.Rate, "as of odradek sim")
-	cmd.Flags().StringArrayVar(&f.recordings, "recording", nil, "as of odradek sim")
-	cmd.Flags().StringVar(&f.rehearsal, "rehearsal", "", "as of odradek sim")
-	cmd.Flags().BoolVar(&f.blackBox, "black-box", false, "as of odradek sim")
+	cmd.Flags().IntVar(&f.jobs, "jobs", runtime.GOMAXPROCS(0), "number of parallel runs; does not affect the result")
+	cmd.Flags().DurationVar(&f.most, "most", time.Minute, "stop after this time with the smallest run so far")
+	cmd.Flags().StringVar(&f.out, "out", "", "file to save the minimal run to (default shrunk-SEED.json)")
+	cmd.Flags().StringVar(&f.page, "html", "", "write an HTML report with a timeline to this file")
+	cmd.Flags().StringVar(&f.profile, "profile", scenario.Standard.Name,
+		"scenario profile of the failing run")
+	cmd.Flags().StringVar(&f.rate, "rate", scenario.Standard.Rate, "rate of the failing run: usual or low")
+	cmd.Flags().StringArrayVar(&f.recordings, "recording", nil, "flight recording that the failing run was based on")
+	cmd.Flags().StringVar(&f.rehearsal, "rehearsal", "", "rehearsal file that the failing run was based on")
+	cmd.Flags().BoolVar(&f.blackBox, "black-box", false,
+		"disable the oracles that inspect disks and internal broker state")
 	return cmd
 }
 
@@ -72,7 +80,8 @@ func (f *shrinkFlags) shrink(out, errOut io.Writer) error {
 	fails := s.Run()
 	p.end()
 	if !fails {
-		return fmt.Errorf("seed %d does not fail: there is nothing to shrink", f.seed)
+		return fmt.Errorf("seed %d does not fail, so there is nothing to shrink; use the same binary, --profile and "+
+			"--rate as in the failing run", f.seed)
 	}
 	if f.out == "" {
 		f.out = fmt.Sprintf("shrunk-%d.json", f.seed)
@@ -88,7 +97,7 @@ func (f *shrinkFlags) shrink(out, errOut io.Writer) error {
 		if err := told.Page(f.page, again); err != nil {
 			return fmt.Errorf("--html: %w", err)
 		}
-		fmt.Fprintf(out, "page: %s\n", f.page)
+		fmt.Fprintf(out, "HTML report: %s\n", f.page)
 	}
 	before, after := shrink.SizeOf(&s.Whole), shrink.SizeOf(&s.Least)
 	fmt.Fprintf(out, "seed=%d oracle=%q faults=%d..%d clients=%d..%d batches=%d..%d virtual=%.3fs..%.3fs runs=%d wall=%.1fs complete=%t\n", f.seed, s.Whole.Oracle,

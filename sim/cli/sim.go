@@ -102,7 +102,8 @@ func (f *flags) choose(cmd *cobra.Command, args []string) (err error) {
 			return err
 		}
 	} else if cmd.Flags().Changed("profile") {
-		return UsageError{errors.New("--recording says what the worlds are like: it goes without --profile")}
+		return UsageError{errors.New("--recording cannot be combined with --profile, because the recording " +
+			"determines the scenario")}
 	}
 	f.recordings = append(f.recordings, args...)
 	if f.drawn, err = scenario.ParseProfile(f.profile, f.rate); err != nil {
@@ -110,8 +111,8 @@ func (f *flags) choose(cmd *cobra.Command, args []string) (err error) {
 	}
 	if f.rehearsal != "" {
 		if len(f.recordings) > 0 || cmd.Flags().Changed("profile") && f.drawn.Name != scenario.Rehearse {
-			return UsageError{errors.New("--rehearsal says what the worlds are like: " +
-				"it goes without --profile and --recording")}
+			return UsageError{errors.New("--rehearsal cannot be combined with --profile or --recording, because the " +
+				"rehearsal file determines the scenario")}
 		}
 		if f.drawn.Own, err = readRehearsal(f.rehearsal); err != nil {
 			return UsageError{fmt.Errorf("--rehearsal: %w", err)}
@@ -123,8 +124,9 @@ func (f *flags) choose(cmd *cobra.Command, args []string) (err error) {
 	}
 	if f.drawn.NeedsRelease() {
 		if f.drawn.Release = f.release; f.release == nil {
-			return UsageError{errors.New("--profile upgrade needs a released main, and this program has none " +
-				"built in: in a clone of the sources, run scripts/releases with the other flags")}
+			return UsageError{errors.New("--profile upgrade needs a simulator that includes the previous release, " +
+				"and this binary does not; in a clone of the source repository, run scripts/releases with the other " +
+				"flags")}
 		}
 	}
 	return nil
@@ -138,12 +140,18 @@ func CommandWith(release scenario.Release) *cobra.Command {
 	f := flags{release: release}
 	cmd := &cobra.Command{
 		Use:   "sim [--seed N | --seeds A-B]",
-		Short: "Run the broker against a simulated world of faults; the same seed is the same run",
-		Long: `Run the broker's own code on virtual time, with a simulated disk, network and clients, and faults drawn from a seed.
-The same seed gives the same run, event for event. Exit codes: 0 ok, 20 crash (an invariant of ours broke),
-21 liveness (no progress after faults had stopped), 22 correctness (a promise was broken).`,
+		Short: "Run the broker in a deterministic fault simulator",
+		Long: `Run the broker's production code with a simulated clock, disk, network and clients, and inject
+faults. Oracles (invariant checks) verify the broker after every event. The seed determines every
+random choice, so the same seed, profile and binary always produce the same run.
+
+Exit codes:
+  0   the run passed
+  20  crash: the broker panicked or violated an internal assertion
+  21  liveness failure: the cluster made no progress after the faults stopped
+  22  correctness failure: a guarantee was violated`,
 		Example: `  odradek sim --seed 42
-  odradek sim --seed 42 --trace story.txt
+  odradek sim --seed 42 --trace trace.txt
   odradek sim --seeds 0-9999 --jobs 2
   odradek sim --recording node-*.odr
   odradek sim --recording node-*.odr --seeds 0-999`,
@@ -162,38 +170,51 @@ The same seed gives the same run, event for event. Exit codes: 0 ok, 20 crash (a
 				return one(cmd.OutOrStdout(), &f)
 			}
 			if cmd.Flags().Changed("seed") || f.trace != "" || f.history != "" || f.pages != "" || f.edit != "" {
-				return UsageError{errors.New("--seeds is a sweep: it goes with none of --seed, --trace, --history, --edit and --html")}
+				return UsageError{errors.New("--seeds cannot be combined with --seed, --trace, --history, --edit or " +
+					"--html, which apply to a single run")}
 			}
 			first, last, err := parseSeeds(f.seeds)
 			if err != nil {
 				return UsageError{err}
 			}
 			if f.jobs < 1 {
-				return UsageError{fmt.Errorf("--jobs must be 1 or more, not %d", f.jobs)}
+				return UsageError{fmt.Errorf("invalid --jobs %d: must be at least 1", f.jobs)}
 			}
 			return sweep(cmd.Context(), cmd.OutOrStdout(), cmd.ErrOrStderr(), &f, first, last)
 		},
 	}
-	cmd.Flags().Uint64Var(&f.seed, "seed", 0, "run one seed")
-	cmd.Flags().StringVar(&f.seeds, "seeds", "", "sweep over the seeds from A to B, both included, as A-B")
-	cmd.Flags().IntVar(&f.jobs, "jobs", runtime.GOMAXPROCS(0), "seeds run at once in a sweep")
-	cmd.Flags().StringVar(&f.trace, "trace", "", "write every event and effect of the seed to this file, a line each")
-	cmd.Flags().StringVar(&f.history, "history", "", "write what the clients did and were told to this file, for odradek check")
-	cmd.Flags().StringVar(&f.pages, "html", "", "a folder for Porcupine's pages of the partitions whose history cannot be explained")
+	f.register(cmd)
+	cmd.AddCommand(shrinkCommand(release))
+	return cmd
+}
+
+// register adds the flags of `odradek sim` to cmd.
+func (f *flags) register(cmd *cobra.Command) {
+	cmd.Flags().Uint64Var(&f.seed, "seed", 0, "seed of a single run (default 0)")
+	cmd.Flags().StringVar(&f.seeds, "seeds", "", "run a sweep over this inclusive range of seeds, such as 0-999")
+	cmd.Flags().IntVar(&f.jobs, "jobs", runtime.GOMAXPROCS(0), "number of seeds that a sweep runs in parallel")
+	cmd.Flags().StringVar(&f.trace, "trace", "", "write every event and effect of the run to this file, one per line")
+	cmd.Flags().StringVar(&f.history, "history", "",
+		"write the clients' operations and results to this file,\nfor odradek check")
+	cmd.Flags().StringVar(&f.pages, "html", "",
+		"write a visualization of each non-linearizable partition history\nto this directory")
 	cmd.Flags().StringVar(&f.profile, "profile", scenario.Standard.Name,
 		"kind of scenario to simulate:\n"+scenario.DescribeProfiles())
 	cmd.Flags().StringVar(&f.rate, "rate", scenario.Standard.Rate,
-		"usual, or low: few records and faults, long silences")
-	cmd.Flags().StringVar(&f.edit, "edit", "", "a file of decisions, as odradek sim shrink writes it: faults and batches are what it says")
-	cmd.Flags().BoolVar(&f.blackBox, "black-box", false, "judge by what clients see alone, not by what the disk holds")
-	cmd.Flags().BoolVar(&f.judges, "judges", false, "judge promises by the clients' histories alone, as odradek check does: besides, only a crash or a standstill ends the run")
-	cmd.Flags().StringArrayVar(&f.recordings, "recording", nil, "recordings of real nodes: they are judged; with --seed or --seeds, worlds are like them")
-	cmd.Flags().StringVar(&f.rehearsal, "rehearsal", "", "a cluster that worlds are like, "+
-		"as odradek cluster features upgrade --rehearse writes it")
-	cmd.Flags().BoolVar(&f.shadow, "shadow", true, "record each node, and have a second core replay it; without, seeds take half the time")
-	cmd.Flags().BoolVar(&f.coverage, "coverage", false, "of a sweep, on a terminal, too: which faults struck together, and which rare states no seed reached")
-	cmd.AddCommand(shrinkCommand(release))
-	return cmd
+		"rate of records and faults: usual, or low, which adds long\nidle periods")
+	cmd.Flags().StringVar(&f.edit, "edit", "", "repeat the minimal run that odradek sim shrink saved to this file")
+	cmd.Flags().BoolVar(&f.blackBox, "black-box", false,
+		"disable the oracles that inspect disks and internal broker state")
+	cmd.Flags().BoolVar(&f.judges, "judges", false, "check correctness with the history checker only (as odradek "+
+		"check\ndoes); crashes and liveness failures still fail the run")
+	cmd.Flags().StringArrayVar(&f.recordings, "recording", nil,
+		"check these flight recordings against the oracles; with --seed or\n--seeds, simulate runs that resemble them")
+	cmd.Flags().StringVar(&f.rehearsal, "rehearsal", "",
+		"simulate the cluster in this file, which is written by\nodradek cluster features upgrade --rehearse")
+	cmd.Flags().BoolVar(&f.shadow, "shadow", true,
+		"verify that a replay of each node's recording matches the node;\n--shadow=false halves the run time")
+	cmd.Flags().BoolVar(&f.coverage, "coverage", false, "after a sweep, print fault combinations and rare states "+
+		"reached\n(always printed if the output is not a terminal)")
 }
 
 func parseSeeds(s string) (first, last uint64, err error) {
@@ -202,7 +223,7 @@ func parseSeeds(s string) (first, last uint64, err error) {
 		last, err = strconv.ParseUint(b, 10, 64)
 	}
 	if err != nil || !ok || last < first {
-		return 0, 0, fmt.Errorf("--seeds is %q: want A-B, such as 0-999", s)
+		return 0, 0, fmt.Errorf("invalid --seeds %q: must be a range FIRST-LAST, such as 0-999", s)
 	}
 	return first, last, nil
 }
@@ -253,7 +274,7 @@ func one(out io.Writer, f *flags) error {
 		told.tell(out, f, &cfg, &r)
 	}
 	for _, k := range r.Known {
-		fmt.Fprintf(out, "known with transaction.version 1: %s: %s\n", k.Anomaly, k.Text)
+		fmt.Fprintf(out, "known anomaly of transaction.version 1: %s: %s\n", k.Anomaly, k.Text)
 	}
 	fmt.Fprintf(out, "seed=%d outcome=%s digest=%s events=%d faults=%d virtual=%.3fs wall=%.3fs\n",
 		r.Seed, r.Outcome, r.Digest, r.Events, r.FaultCount(), seconds(r.Virtual), wall.Seconds())

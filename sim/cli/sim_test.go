@@ -74,7 +74,8 @@ func TestStory(t *testing.T) {
 	told.tell(&out, f, &sim.Config{Options: scenario.Draw(f.seed, f.drawn)},
 		&sim.Result{Seed: 3, Oracle: "R4", Found: "t0-0: offset 7 was read as another record"})
 	rest := out.String()
-	for _, want := range []string{"oracle R4: t0-0: offset 7", "\nagain: odradek sim --seed 3 --profile brief\n", "next: odradek sim shrink", " s  n0      fault ", "what last touched t0-0:", " > Durable ",
+	for _, want := range []string{"oracle R4: t0-0: offset 7", "\nreproduce: odradek sim --seed 3 --profile brief\n",
+		"next: odradek sim shrink", " s  n0      fault ", "last events that affected t0-0:", " > Durable ",
 		"lines of the trace:\n", "\noptions:\nseed=3 "} {
 		_, after, ok := strings.Cut(rest, want)
 		if !ok {

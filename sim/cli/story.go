@@ -58,17 +58,17 @@ func traceLines(entry []byte) iter.Seq[string] {
 // tell prints how a seed failed: the finding and what to do next, the faults, what last touched the partition that the finding names, the trace's end, and the options.
 func (s *telling) tell(out io.Writer, f *flags, cfg *sim.Config, r *sim.Result) {
 	f.conclude(out, r)
-	fmt.Fprintf(out, "\nfaults:\n")
+	fmt.Fprintf(out, "\ninjected faults:\n")
 	for _, line := range s.schedule {
 		fmt.Fprintln(out, timed(line))
 	}
 	if subject := partitionName.FindString(r.Found); subject != "" {
-		fmt.Fprintf(out, "\nwhat last touched %s:\n", subject)
+		fmt.Fprintf(out, "\nlast events that affected %s:\n", subject)
 		for _, line := range touched(f, cfg.Edit, subject) {
 			fmt.Fprintln(out, timed(line))
 		}
 	}
-	fmt.Fprintf(out, "\nthe last %d lines of the trace:\n", min(s.lines, lastLines))
+	fmt.Fprintf(out, "\nlast %d lines of the trace:\n", min(s.lines, lastLines))
 	for i := max(0, s.lines-lastLines); i < s.lines; i++ {
 		fmt.Fprintln(out, timed(s.ring[i%lastLines]))
 	}
@@ -82,7 +82,7 @@ func (s *telling) tell(out io.Writer, f *flags, cfg *sim.Config, r *sim.Result) 
 
 // conclude says what the oracle found, how to run the seed again, and what to type next.
 func (f *flags) conclude(out io.Writer, r *sim.Result) {
-	fmt.Fprintf(out, "oracle %s: %s\nagain: %s\n", r.Oracle, shrink.Named(r.Found), f.again(f.seed)+f.edited())
+	fmt.Fprintf(out, "oracle %s: %s\nreproduce: %s\n", r.Oracle, shrink.Named(r.Found), f.again(f.seed)+f.edited())
 	if f.edit == "" {
 		fmt.Fprintf(out, "next: %s\n", f.shrinks(f.seed))
 	}

@@ -167,7 +167,8 @@ func (s *sums) run(seed uint64, f *flags, shared *cluster.Codec) {
 		cfg.Options, cfg.Shadow = scenario.Draw(seed, f.drawn.Of(seed)), false
 		if again := sim.Run(cfg); again.Digest != r.Digest && r.Outcome == sim.OK {
 			r.Outcome, r.Oracle = sim.Crash, "determinism"
-			r.Found = fmt.Sprintf("the second run differs: digest %s, then %s", r.Digest, again.Digest)
+			r.Found = fmt.Sprintf("the run is not deterministic: the first run had digest %s and the second had %s",
+				r.Digest, again.Digest)
 		}
 	}
 	s.mu.Lock()
@@ -186,7 +187,7 @@ func (s *sums) run(seed uint64, f *flags, shared *cluster.Codec) {
 		s.twice++
 	}
 	for _, k := range r.Known {
-		fmt.Fprintf(s.out, "known with transaction.version 1: seed %d: %s: %s\n", seed, k.Anomaly, k.Text)
+		fmt.Fprintf(s.out, "known anomaly of transaction.version 1: seed %d: %s: %s\n", seed, k.Anomaly, k.Text)
 	}
 	if r.Outcome == sim.OK {
 		return
@@ -225,7 +226,8 @@ func (s *sums) coverage(out io.Writer) {
 	var missing int64
 	rarest := []string{"none"}
 	least := int64(math.MaxInt64)
-	fmt.Fprintln(out, "faults, and seeds in which each pair of kinds struck:")
+	fmt.Fprintln(out,
+		"injected faults (index, kind, count, then the number of seeds that combined it with kind 0, 1, ...):")
 	for k, name := range names {
 		fmt.Fprintf(out, "%2d %-26s %8d ", k, name, s.faults[k])
 		for other, n := range s.pairs[k][:k] {
@@ -239,10 +241,12 @@ func (s *sums) coverage(out io.Writer) {
 		}
 		fmt.Fprintln(out)
 	}
-	fmt.Fprintf(out, "pairs of kinds that no seed had: %d; the rarest in %d seeds: %s\n", missing, least, strings.Join(rarest, " and "))
+	fmt.Fprintf(out,
+		"pairs of fault kinds that never occurred together: %d; the rarest pair occurred in %d seeds: %s\n",
+		missing, least, strings.Join(rarest, " and "))
 	for m, seeds := range s.marks {
 		if seeds > 0 {
-			fmt.Fprintf(out, "reached by %d: %s\n", seeds, mark.Names[m])
+			fmt.Fprintf(out, "reached by %d seeds: %s\n", seeds, mark.Names[m])
 		}
 	}
 	for m, seeds := range s.marks {
@@ -259,7 +263,7 @@ func (s *sums) report(out io.Writer, wall time.Duration) {
 		faults += n
 	}
 	fmt.Fprintf(out, "digest of all seeds: %v\n", s.digest)
-	fmt.Fprintf(out, "histories: %d operations judged; allowed by a client's settings, and found:", s.judged)
+	fmt.Fprintf(out, "histories: %d operations checked; anomalies that the clients' settings allow:", s.judged)
 	for _, a := range linearizability.Anomalies {
 		if n := s.allowed[a]; n > 0 {
 			fmt.Fprintf(out, " %d %s", n, a)
@@ -268,8 +272,10 @@ func (s *sums) report(out io.Writer, wall time.Duration) {
 	fmt.Fprintln(out)
 	parts := []string{
 		fmt.Sprintf("%d seeds", s.seeds), fmt.Sprintf("%d failed", s.failed), fmt.Sprintf("%d run twice", s.twice), fmt.Sprintf("%d events", s.events),
-		fmt.Sprintf("%d faults, %d or more a seed", faults, s.least), fmt.Sprintf("%d power losses", s.powerLosses()), fmt.Sprintf("%d records acknowledged", s.acked),
-		fmt.Sprintf("%d records read", s.read), fmt.Sprintf("%.0fs virtual in %.1fs", seconds(s.virtual), wall.Seconds()),
+		fmt.Sprintf("%d faults, %d or more a seed", faults, s.least),
+		fmt.Sprintf("%d power losses", s.powerLosses()), fmt.Sprintf("%d records acknowledged", s.acked),
+		fmt.Sprintf("%d records read", s.read), fmt.Sprintf("%.0fs virtual in %.1fs",
+			seconds(s.virtual), wall.Seconds()),
 		fmt.Sprintf("%.0f seeds/s", float64(s.seeds)/max(wall.Seconds(), 1e-9)),
 	}
 	fmt.Fprintln(out, strings.Join(parts, ", "))

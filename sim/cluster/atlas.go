@@ -179,7 +179,7 @@ func (w *World) Unmended() (text string) {
 	w.mendedAll()
 	for i, n := range w.Nodes {
 		if w.Opt.Nodes[i].Broker && !n.Serving() {
-			text += n.Name + " does not serve; "
+			text += n.Name + " is not serving requests; "
 		}
 	}
 	for i := range w.Ledger.topics {
@@ -189,11 +189,11 @@ func (w *World) Unmended() (text string) {
 				continue
 			}
 			if slices.ContainsFunc(part.harms, func(h Harm) bool { return h.told }) {
-				text += fmt.Sprintf("%s-%d is damaged on %s; ", w.Opt.Topics[i].Name, p, part.HurtBy.Name)
+				text += fmt.Sprintf("%s-%d is still corrupt on %s; ", w.Opt.Topics[i].Name, p, part.HurtBy.Name)
 			}
 			if _, s, ok := w.Leads(w.Opt.Topics[i].Name, int32(p)); ok && s.HighWatermark < s.LogEnd {
 				// with acks=1 it is acknowledged before
-				text += fmt.Sprintf("%s-%d ends at %d, and no more than %d is committed; ", w.Opt.Topics[i].Name, p,
+				text += fmt.Sprintf("%s-%d ends at %d but is committed only up to %d; ", w.Opt.Topics[i].Name, p,
 					s.LogEnd, s.HighWatermark)
 			}
 		}

@@ -75,7 +75,7 @@ type clientEnd interface {
 func (w *World) Dial(end clientEnd, name, addr string) *Channel {
 	to, control := w.listens(addr)
 	if to == nil {
-		w.Fail(Correctness, "metadata", name+" is told to connect to "+addr)
+		w.Fail(Correctness, "metadata", name+" was directed to an address that no node listens on: "+addr)
 		to = w.Nodes[0]
 	}
 	ch := &Channel{w: w, ID: int32(len(w.Links)), End: end, Node: to, control: control}
@@ -308,7 +308,8 @@ func (c *serverConn) serve(f wire.Frame) {
 		}
 	}
 	if v.Submit && v.Request.Key == api.Metadata && !c.n.Cfg.AutoCreateTopics {
-		c.n.W.Fail(Correctness, "work", c.ch.Name+": the core is asked for metadata that were published")
+		c.n.W.Fail(Correctness, "work", c.ch.Name+
+			": a Metadata request reached the core, but should have been served from the published metadata")
 	}
 	if v.Submit {
 		if l, ok := c.ch.End.(RequestWatcher); ok {
@@ -348,7 +349,8 @@ func (ch *Channel) fetchDue(e *Event) {
 // refuse closes the connection of a client that breaks the protocol; none of ours may.
 func (c *serverConn) refuse(what string, err error) {
 	if l, ok := c.ch.End.(Fuzzer); !ok || !l.SendsInvalid() {
-		c.n.W.Fail(Correctness, "protocol", "a "+what+" of our client is refused: "+err.Error())
+		c.n.W.Fail(Correctness, "protocol", "a "+what+" from a well-behaved simulated client was rejected: "+
+			err.Error())
 		return
 	}
 	c.Close()
@@ -389,7 +391,7 @@ func (c *serverConn) reply(r *contract.Reply, extents [][]byte) {
 		c.markCopied(r, extents)
 	}
 	if err := c.Machine.Reply(r); err != nil {
-		c.n.W.Fail(Crash, "reply", "the core and the connection disagree: "+err.Error())
+		c.n.W.Fail(Crash, "reply", "the connection cannot match the core's response to a request: "+err.Error())
 		return
 	}
 	c.extents = append(c.extents, extents...)

@@ -74,7 +74,8 @@ func (n *Node) checkLost(root, folder string, o *contract.Opened) {
 	if !ok {
 		if r := n.W.Refusal; len(o.Lost) > 0 && (r == nil || !r.Rotten) {
 			n.W.Fail(Correctness, "damage",
-				fmt.Sprintf("%s: offsets %d to %d: %s", folder, o.Lost[0].From, o.Lost[0].To, o.Lost[0].Why))
+				fmt.Sprintf("%s: recovery reported offsets %d to %d as lost, but no fault corrupted them: %s",
+					folder, o.Lost[0].From, o.Lost[0].To, o.Lost[0].Why))
 		}
 		return
 	}
@@ -87,7 +88,8 @@ func (n *Node) checkLost(root, folder string, o *contract.Opened) {
 	for _, x := range o.Lost {
 		n.W.Reach(mark.LostRange)
 		if x.From >= x.To {
-			n.W.Fail(Correctness, "damage", fmt.Sprintf("%s: offsets from %d to %d are called lost, which are none: %s",
+			n.W.Fail(Correctness, "damage", fmt.Sprintf("%s: recovery reported the empty offset range %d to %d as "+
+				"lost: %s",
 				folder, x.From, x.To, x.Why))
 		}
 		if x.To == o.LogEnd {
@@ -95,7 +97,8 @@ func (n *Node) checkLost(root, folder string, o *contract.Opened) {
 		}
 		if at, bad := p.unexplained(x); bad && !slices.Contains(known, x) || !p.HurtHere(n) {
 			n.W.Fail(Correctness, "damage",
-				fmt.Sprintf("%s: offset %d is called lost, and nothing has hit it: %s", folder, at, x.Why))
+				fmt.Sprintf("%s: recovery reported offset %d as lost, but no fault corrupted it: %s",
+					folder, at, x.Why))
 			return
 		}
 		// What was not hit was never acknowledged: a reader finds nothing there.
@@ -109,8 +112,8 @@ func (n *Node) checkLost(root, folder string, o *contract.Opened) {
 	}
 	for _, h := range p.Damaged {
 		if o.LogEnd < min(h.To, p.AckedEnd) {
-			n.W.Fail(Correctness, "damage", fmt.Sprintf("%s: offsets %d to %d were hit, and the log now ends at "+
-				"%d: they will be given out again", folder, h.From, h.To, o.LogEnd))
+			n.W.Fail(Correctness, "damage", fmt.Sprintf("%s: offsets %d to %d were corrupted and the log now ends at "+
+				"%d, so acknowledged offsets will be reused", folder, h.From, h.To, o.LogEnd))
 		}
 	}
 }

@@ -28,8 +28,8 @@ func (w *World) checkFenced(was *image.Image) {
 		if now, there := w.Newest.Broker(n.Self()); known && there && now.Fenced && !before.Fenced &&
 			now.Epoch == before.Epoch && !now.InControlledShutdown && w.Now-n.P.answered < kafkasPatience {
 			w.Fail(Correctness, "L7",
-				fmt.Sprintf("%s, which lives as a broker of Kafka's does, is fenced %s after it was "+
-					"heard", n.Name, w.Now-n.P.answered))
+				fmt.Sprintf("%s, which sends heartbeats at Apache Kafka's interval, was fenced only %s after its "+
+					"last heartbeat", n.Name, w.Now-n.P.answered))
 		}
 	}
 }

@@ -198,7 +198,8 @@ func (n *Node) obeyHalts() (lives bool) {
 			n.Down("halted: " + h.Reason)
 			return false
 		case p.Dirs[h.Dir].Dir.Err() == nil:
-			n.W.Fail(Crash, "halt", fmt.Sprintf("%s given up though no disk failed: %s", h.Scope, h.Reason))
+			n.W.Fail(Crash, "halt", fmt.Sprintf("the broker halted (scope: %s) although no disk had failed: %s",
+				h.Scope, h.Reason))
 		case h.Scope == contract.HaltNode:
 			n.W.Reach(mark.WholeLost)
 			n.Disk.Crash()
@@ -229,14 +230,16 @@ func (n *Node) readExtents() [][][]byte {
 				view, ok := n.view(x.Stream)
 				file, found := view.File(x)
 				if !ok || !found {
-					panic(fmt.Sprintf("invariant: a reply names segment %d of stream %s, which is not there", x.Base, x.Stream))
+					panic(fmt.Sprintf("invariant: a response refers to segment %d of log %s, which does not exist",
+						x.Base, x.Stream))
 				}
 				b := make([]byte, x.Len)
 				if _, err := file.ReadAt(b, int64(x.Pos)); err != nil {
 					if n.Cut {
 						return out
 					}
-					panic(fmt.Sprintf("invariant: a reply names %s/%d@%d+%d, which cannot be read: %v", x.Stream, x.Base, x.Pos, x.Len, err))
+					panic(fmt.Sprintf("invariant: a response refers to the segment range %s/%d@%d+%d, which cannot "+
+						"be read: %v", x.Stream, x.Base, x.Pos, x.Len, err))
 				}
 				out[i] = append(out[i], b)
 			}

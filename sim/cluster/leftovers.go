@@ -40,7 +40,7 @@ func (n *Node) checkIndexed() {
 			data, err := n.Disk.Peek(gone.Folder + "/" + base + ending)
 			if err != nil || had && name != last && strings.Trim(string(data), "\x00") == "" {
 				n.W.Fail(Correctness, "indexed",
-					fmt.Sprintf("%s: somebody removed %s/%s%s, and the start has not made its entries anew", n.Name,
+					fmt.Sprintf("%s: index file %s/%s%s was deleted, and recovery did not rebuild it", n.Name,
 						gone.Folder, base, ending))
 				return
 			}
@@ -60,7 +60,8 @@ func (n *Node) checkPutBack() {
 	for _, b := range n.Back {
 		if !n.has(&b) {
 			n.W.Fail(Correctness, "stray",
-				fmt.Sprintf("%s: the folder %s, which nobody deleted, is gone, or its records are", n.Name, b.Name))
+				fmt.Sprintf("%s: the broker deleted the unknown directory %s or its records, but must leave it "+
+					"untouched", n.Name, b.Name))
 			return
 		}
 	}

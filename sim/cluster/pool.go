@@ -85,14 +85,14 @@ func (n *Node) CheckFrames() {
 		}
 	}
 	if len(p.pool.live) > held {
-		n.W.Fail(Crash, "frames", fmt.Sprintf("%d frames did not come back", len(p.pool.live)-held))
+		n.W.Fail(Crash, "frames", fmt.Sprintf("%d request buffers were never released", len(p.pool.live)-held))
 	}
 }
 
 func (p *pool) get(id record.FrameID) *frame {
 	f := p.live[id]
 	if f == nil {
-		panic(fmt.Sprintf("invariant: frame %d was given back before", id))
+		panic(fmt.Sprintf("invariant: request buffer %d was already released", id))
 	}
 	return f
 }

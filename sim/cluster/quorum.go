@@ -61,7 +61,7 @@ func (w *World) Disagree() string {
 		}
 	}
 	if leaders != 1 {
-		return fmt.Sprintf("%d leaders: %s", leaders, w.States())
+		return fmt.Sprintf("the quorum has %d leaders, expected 1: %s", leaders, w.States())
 	}
 	return ""
 }

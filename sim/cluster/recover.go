@@ -237,7 +237,8 @@ func (d *LogDir) enlist(boot *contract.Boot, events []contract.Event) ([]contrac
 			events = append(events, contract.Event{Kind: contract.EvOpened, Stream: f.Stream, Opened: f.Opened})
 			continue
 		}
-		d.n.W.Fail(Correctness, "damage", fmt.Sprintf("stream %s: %s", f.Stream, f.Opened.Damage))
+		d.n.W.Fail(Correctness, "damage", fmt.Sprintf("log %s is reported as corrupt, but no fault corrupted it: %s",
+			f.Stream, f.Opened.Damage))
 	}
 	return events, err
 }

@@ -12,8 +12,9 @@ import (
 // Apart names the partitions that lack a leader or somebody in sync.
 func (w *World) Apart() (lacking string) {
 	for at, p := range w.PartsApart {
-		lacking += fmt.Sprintf("%s-%d is led by %d, its replicas are %v, its ISR %v, its ELR %v and %v, its "+
-			"directories %v; ", at.Topic, at.Partition, p.Leader, p.Replicas, p.Isr, p.Elr, p.LastKnownElr,
+		lacking += fmt.Sprintf("%s-%d is offline or under-replicated: leader %d, replicas %v, ISR %v, ELR %v, last "+
+			"known ELR %v, directories %v; ", at.Topic, at.Partition, p.Leader, p.Replicas, p.Isr, p.Elr,
+			p.LastKnownElr,
 			p.Directories)
 	}
 	return lacking
@@ -68,7 +69,8 @@ func (w *World) Unscrubbed() (text string) {
 			for _, h := range part.harms {
 				at := slices.Index(paths, h.Path)
 				if here && at >= 0 && at < len(paths)-1 && h.ends() > log.LogStart && !part.HurtBy.onlyCopy(id) {
-					text += fmt.Sprintf("%s has damage in %s, at %d; ", part.HurtBy.Name, h.Path, h.At)
+					text += fmt.Sprintf("%s has unrepaired corruption in %s at byte %d; ",
+						part.HurtBy.Name, h.Path, h.At)
 				}
 			}
 		}

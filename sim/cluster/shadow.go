@@ -84,7 +84,7 @@ func (n *Node) beginPiece(now contract.Now, ev *contract.Event) {
 	}
 	if err != nil {
 		s.off = true
-		n.W.Fail(Correctness, "D2", fmt.Sprintf("%s: its state is not written down and read back: %v", n.Name, err))
+		n.W.Fail(Correctness, "D2", fmt.Sprintf("%s: cannot save and restore a state snapshot: %v", n.Name, err))
 	}
 }
 
@@ -112,10 +112,10 @@ func (n *Node) replay(ev *contract.Event) {
 		return
 	}
 	s.off = true
-	found := fmt.Sprintf("decides otherwise at %s: %s", ev.Brief(nil), why)
+	found := fmt.Sprintf("diverges at %s: %s", ev.Brief(nil), why)
 	if s.head.Piece == 0 {
 		n.W.Fail(Correctness, "D1", n.Name+", replayed from its start, "+found)
 	} else {
-		n.W.Fail(Correctness, "D2", n.Name+", replayed from its state, "+found)
+		n.W.Fail(Correctness, "D2", n.Name+", replayed from a state snapshot, "+found)
 	}
 }

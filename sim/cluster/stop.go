@@ -101,7 +101,7 @@ func (d *LogDir) finish(clean bool) {
 		if d.round = d.Dir.BeginSync(); d.round != nil {
 			if clean {
 				d.n.W.Fail(Crash, "stop",
-					fmt.Sprintf("%d streams are not synced after a clean stop", d.round.Streams()))
+					fmt.Sprintf("%d logs are not synced after a graceful shutdown", d.round.Streams()))
 			}
 			d.round.Run()
 			d.Dir.EndSync(d.round, nil)

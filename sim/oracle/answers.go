@@ -157,7 +157,8 @@ func (a *Answers) checkTimeout(c *Conn, m *Moment, h *request) {
 		due += lossyLate
 	}
 	if h.timeoutMs > 0 && m.Now > due+answerLate && m.Paused < h.at && !m.Stopping {
-		a.stuck("L4", "%s: %v #%d is not answered %s after its timeout", c.Name, h.request.Key, h.correlation,
+		a.stuck("L4", "%s: %v request #%d still has no response %s after its timeout",
+			c.Name, h.request.Key, h.correlation,
 			m.Now-due)
 	}
 }
@@ -212,7 +213,7 @@ func (a *Answers) checkAnswer(c *Conn, m *Moment, h *request, r *contract.Reply)
 			p := &r.Produce.Partitions[i]
 			a.checkRefusal(c, m, h, p.Topic, p.Partition, p.Err)
 			if p.Err == errcode.RequestTimedOut && m.failed(p.Topic, p.Partition) {
-				a.broken("refused", "%s: a produce to %s-%d is answered %v, and its directory was given up", c.Name,
+				a.broken("refused", "%s: a produce to %s-%d returned %v although its log directory is offline", c.Name,
 					p.Topic, p.Partition, p.Err)
 			}
 			if p.Err == errcode.NotLeaderOrFollower {
@@ -246,7 +247,9 @@ func (a *Answers) checkRefusal(c *Conn, m *Moment, h *request, topic string, par
 	now := m.part(topic, partition)
 	for _, was := range h.parts {
 		if was == now && was.serves {
-			a.broken("refused", "%s: %v of %s-%d is answered %v, and it was served all the time", c.Name, h.request.Key,
+			a.broken("refused",
+				"%s: %v for %s-%d returned %v although the partition was available during the whole request",
+				c.Name, h.request.Key,
 				topic, partition, code)
 		}
 	}
@@ -256,7 +259,8 @@ func (a *Answers) checkRefusal(c *Conn, m *Moment, h *request, topic string, par
 // that its version knows.
 func (a *Answers) checkListCode(c *Conn, code errcode.Code, version int16) {
 	if code == errcode.OffsetNotAvailable && version < 5 || code == errcode.LeaderNotAvailable && version >= 5 {
-		a.broken("refused", "%s: ListOffsets v%d is answered %v", c.Name, version, code)
+		a.broken("refused", "%s: ListOffsets v%d returned %v, which is the wrong error code for that version",
+			c.Name, version, code)
 	}
 }
 
@@ -269,7 +273,8 @@ func (a *Answers) checkLowWatermark(m *Moment, topic string, p *kmsg.DeleteRecor
 		return
 	}
 	if at := int64(now.start); at < p.LowWatermark || a.alone && a.rules.Deletes && at > p.LowWatermark {
-		a.broken("trimmed", "%s-%d begins at %d, and DeleteRecords says at %d", topic, p.Partition, at, p.LowWatermark)
+		a.broken("trimmed", "%s-%d: the log start offset is %d, but DeleteRecords returned the low watermark %d",
+			topic, p.Partition, at, p.LowWatermark)
 	}
 }
 
@@ -333,7 +338,8 @@ func (a *Answers) checkHint(m *Moment, topic string, partition int32, leader rec
 	}
 	b, known := m.Image.Broker(want)
 	if leader != want || epoch != wantEpoch || known && !b.Fenced && where != 1 {
-		a.broken("hint", "%s-%d: the answer names leader %d in epoch %d, at %v; it is %d in %d", topic, partition,
+		a.broken("hint", "%s-%d: wrong leader hint: the response names leader %d in epoch %d with endpoints %v, "+
+			"expected leader %d in epoch %d", topic, partition,
 			leader, epoch, at, want, wantEpoch)
 	}
 }

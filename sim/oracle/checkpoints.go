@@ -38,7 +38,8 @@ func (l *Logs) checkpoint(d *Directory, name string) map[string]record.Offset {
 func (l *Logs) CheckStopped(d *Directory, img *image.Image) {
 	_, marked := l.node.Disk.DurableData(d.Root + contract.CleanMark)
 	if marked && d.Lost || !marked && !d.Lost && !d.Failed {
-		l.broken("stop", "directory %d is marked as clean: %t; it was given up: %t", d.ID, marked, d.Lost)
+		l.broken("stop", "wrong clean shutdown marker in log directory %d: marker present=%t, directory offline=%t",
+			d.ID, marked, d.Lost)
 	}
 	if d.Lost || d.Failed || l.node.Disk.Rotten[d.Root+contract.RecoveryPointCheckpoint] || img == nil {
 		return
@@ -60,7 +61,8 @@ func (l *Logs) CheckStopped(d *Directory, img *image.Image) {
 func (l *Logs) checkStoppedLog(d *Directory, id stream.ID, topic string, points map[string]record.Offset) {
 	view, _ := d.Files.View(id)
 	if point := points[entryOf(topic, id.Partition)]; point != view.Next() {
-		l.broken("stop", "%s-%d: the recovery point is %d, the log ends at %d", topic, id.Partition, point, view.Next())
+		l.broken("stop", "%s-%d: after a graceful shutdown the recovery point is %d, expected the log end offset %d",
+			topic, id.Partition, point, view.Next())
 	}
 	folder := fmt.Sprintf("%s%s-%d", d.Root, topic, id.Partition)
 	names, _ := l.node.Disk.DurableNames(folder)
@@ -71,7 +73,7 @@ func (l *Logs) checkStoppedLog(d *Directory, id stream.ID, topic string, points 
 			rest -= int64(it.Batch.Size)
 		}
 		if rest > 0 {
-			l.broken("stop", "%s has %d bytes behind its last batch", file, rest)
+			l.broken("stop", "after a graceful shutdown, %s has %d extra bytes after its last batch", file, rest)
 		}
 	}
 }
@@ -87,7 +89,8 @@ func (l *Logs) CheckEntries(d *Directory, opened []contract.Event) {
 				continue
 			}
 			if at := entries[entryOf(o.Topic, id.Partition)]; at > o.LogEnd {
-				l.broken("checkpoint", "%s says %d of %s-%d, which ends at %d", name, at, o.Topic, id.Partition,
+				l.broken("checkpoint", "checkpoint file %s has the value %d for %s-%d, beyond the log end offset %d",
+					name, at, o.Topic, id.Partition,
 					o.LogEnd)
 			}
 		}
@@ -99,7 +102,8 @@ func (l *Logs) CheckEntries(d *Directory, opened []contract.Event) {
 func (l *Logs) CheckCreated(d *Directory, op *contract.DiskOp) {
 	for _, name := range checkpointFiles {
 		if at, ok := l.checkpoint(d, name)[entryOf(op.Topic, op.Stream.Partition)]; ok {
-			l.broken("checkpoint", "%s-%d is made while %s says %d of an earlier one", op.Topic, op.Stream.Partition,
+			l.broken("checkpoint", "%s-%d was created while checkpoint file %s still has the value %d for a deleted "+
+				"partition of the same name", op.Topic, op.Stream.Partition,
 				name, at)
 		}
 	}
@@ -125,7 +129,8 @@ func (l *Logs) CheckStored(d *Directory, s *contract.Store, img *image.Image) {
 		}
 		folder := fmt.Sprintf("%s%s-%d", d.Root, e.Topic, e.Partition)
 		if end := max(l.durableEnd(d, folder, id), starts[entryOf(e.Topic, e.Partition)]); e.Offset > end {
-			l.broken("checkpoint", "%s says %d of %s, of which the disk has %d", s.Slot.Name, e.Offset, folder, end)
+			l.broken("checkpoint", "checkpoint file %s has the value %d for %s, but the log is durable only up to %d",
+				s.Slot.Name, e.Offset, folder, end)
 		}
 	}
 }
@@ -150,7 +155,8 @@ func (l *Logs) checkKept(d *Directory, name string, entries []contract.Checkpoin
 			continue // its topic is gone
 		}
 		if _, err := l.node.Disk.Peek(d.Root + o.name + "/partition.metadata"); err == nil { // else it is made anew
-			l.broken("checkpoint", "%s says nothing of %s any more, which is there", name, o.name)
+			l.broken("checkpoint", "checkpoint file %s lost its entry for %s, although the partition still exists",
+				name, o.name)
 		}
 	}
 }

@@ -97,7 +97,7 @@ func (r *flexible) short() string { return string(r.take(int(binary.BigEndian.Ui
 func (f *fold) readConsumers(kind uint16, key, value []byte) (group string, err error) {
 	defer func() {
 		if recover() != nil {
-			err = errors.New("it ends early")
+			err = errors.New("the record is truncated")
 		}
 	}()
 	k := flexible{key[2:]}
@@ -214,7 +214,8 @@ func (g *foldedGroup) owners() (owner map[foldedPlace]string, twice string) {
 	for _, id := range sortedKeys(g.members) {
 		for _, p := range slices.Concat(g.members[id].has, g.members[id].gives) {
 			if other, taken := owner[p]; taken {
-				twice = fmt.Sprintf("partition %d of %s is %s's and %s's", p.partition, p.topic, other, id)
+				twice = fmt.Sprintf("partition %d of topic %s is owned by both %s and %s",
+					p.partition, p.topic, other, id)
 			}
 			owner[p] = id
 		}

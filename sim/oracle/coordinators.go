@@ -24,10 +24,13 @@ func CheckCoordinator(run Run, node, partition string, has coordinator.Machine, 
 	}
 	f, state := findings{run}, has.(*group.Shard).AppendStored(nil)
 	if loads := fresh.AppendStored(nil); !bytes.Equal(state, loads) {
-		f.broken("P4", "%s: the coordinator of %s has\n%s\nand another one would load\n%s", node, partition, state,
+		f.broken("P4",
+			"%s: the coordinator state of %s differs from a reload of its log; in memory:\n%s\nafter a reload:\n%s",
+			node, partition, state,
 			loads)
 	} else if says := read.appendStored(nil); !bytes.Equal(state, says) {
-		f.broken("P4", "%s: the coordinator of %s has\n%s\nand its log says\n%s", node, partition, state, says)
+		f.broken("P4", "%s: the coordinator state of %s differs from its log; in memory:\n%s\nin the log:\n%s",
+			node, partition, state, says)
 	} else if len(state) > 0 {
 		f.reach(mark.GroupsCompared)
 	}

@@ -81,11 +81,15 @@ func (c *Copies) checkFetch(s *Step, call *contract.Call, now clock.Time) {
 			inSync := slices.Contains(p.Isr, s.Node)
 			switch {
 			case catchesUp && inSync:
-				c.broken("copies", "%s: node %d is in sync, and fetches beside those that catch up", id, s.Node)
+				c.broken("copies", "%s: node %d is in the ISR but used the fetcher for replicas that are catching up",
+					id, s.Node)
 			case !catchesUp && !inSync && slices.Contains(p.Adding, s.Node) && !c.apart[id]:
-				c.broken("copies", "%s: node %d begins its copy in the fetch of those that are in sync", id, s.Node)
+				c.broken("copies",
+					"%s: node %d started to replicate a reassigned partition with the fetcher for in-sync replicas",
+					id, s.Node)
 			case catchesUp && c.throttled(s, id) && now < c.paid-2*clock.Millisecond:
-				c.broken("throttle", "%s: node %d fetches %s before its rate allows", id, s.Node, c.paid-now)
+				c.broken("throttle", "%s: node %d fetched %s earlier than its replication throttle allows",
+					id, s.Node, c.paid-now)
 			case catchesUp && c.throttled(s, id):
 				c.reach(mark.Throttled)
 			}

@@ -24,7 +24,7 @@ func (l *Logs) checkDeleted(s *Step, op *contract.DiskOp, o *log) {
 		l.reach(mark.RetainedAll)
 	}
 	if op.To > now.HighWatermark {
-		l.broken("R6", "%s: segments below %d are deleted, and the high watermark is %d", o.name, op.To,
+		l.broken("R6", "%s: segments below offset %d were deleted, but the high watermark is only %d", o.name, op.To,
 			now.HighWatermark)
 	}
 	keep := l.ledger.Retention(l.node.ID, o.topic.Name, o.partition)
@@ -34,7 +34,8 @@ func (l *Logs) checkDeleted(s *Step, op *contract.DiskOp, o *log) {
 	case now.Leading || l.alone:
 		l.checkRetention(op, o, &now, &keep)
 	case keep.Led && op.To > max(keep.LeaderStart, o.part.Start): // else its leader has deleted them
-		l.broken("R6", "%s: offsets below %d are deleted, and its leader's log begins at %d", o.name, op.To,
+		l.broken("R6", "%s: a follower deleted records below offset %d, but the leader's log start offset is %d",
+			o.name, op.To,
 			keep.LeaderStart)
 	}
 }
@@ -57,8 +58,8 @@ func (l *Logs) checkRetention(op *contract.DiskOp, o *log, now *LogState, keep *
 			continue // it stays, or an earlier leader has deleted it
 		}
 		if (keep.Bytes < 0 || left < keep.Bytes) && (keep.Ms < 0 || int64(keep.Now)-int64(youngest) <= keep.Ms) {
-			l.broken("R9", "%s: offsets below %d are deleted; %s is not older than %d ms, and only %d bytes are "+
-				"behind it", o.name, op.To, paths[i], keep.Ms, left)
+			l.broken("R9", "%s: retention deleted records below offset %d too early: %s is not older than %d ms, and "+
+				"only %d bytes follow it", o.name, op.To, paths[i], keep.Ms, left)
 			return
 		}
 		left += int64(len(data))

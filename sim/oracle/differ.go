@@ -24,7 +24,8 @@ func Differ(img *image.Image, logs []*Logs, cores []Core) (text string) {
 			id := stream.ID{Topic: t.ID, Partition: int32(i)}
 			lead, here := cores[p.Leader-1].Look(id)
 			if !here || !lead.Leading {
-				text += fmt.Sprintf("%s-%d: replica %d does not lead; ", t.Name, i, p.Leader)
+				text += fmt.Sprintf("%s-%d: replica %d is the leader in the metadata but does not act as leader; ",
+					t.Name, i, p.Leader)
 				continue
 			}
 			from, to := lead.LogStart, lead.HighWatermark
@@ -39,7 +40,8 @@ func Differ(img *image.Image, logs []*Logs, cores []Core) (text string) {
 			}
 			for _, r := range p.Isr {
 				if why := differs(logs[p.Leader-1], logs[r-1], id, t.Name, from, to); why != "" {
-					text += fmt.Sprintf("%s-%d: replica %d has %s as its leader %d; ", t.Name, i, r, why, p.Leader)
+					text += fmt.Sprintf("%s-%d: replica %d differs from leader %d: it has %s; ",
+						t.Name, i, r, p.Leader, why)
 				}
 			}
 		}
@@ -63,7 +65,7 @@ func differsByBatch(leader, other *Logs, id stream.ID, topic string, from, to re
 	if leader.sumBatches(id, topic, from, to) == other.sumBatches(id, topic, from, to) {
 		return ""
 	}
-	return fmt.Sprintf("other batches from offset %d to %d", from, to)
+	return fmt.Sprintf("different batches from offset %d to %d", from, to)
 }
 
 // differsByRecord compares what two nodes have of a compacted log. Each replica cleans by itself:
@@ -72,7 +74,7 @@ func differsByRecord(leader, other *Logs, id stream.ID, topic string, from, to r
 	all, has := leader.sumRecords(id, topic, from, to), other.sumRecords(id, topic, from, to)
 	for at := from; at < to; at++ {
 		if a, b := all[at], has[at]; a != 0 && b != 0 && a != b {
-			return fmt.Sprintf("another record at offset %d", at)
+			return fmt.Sprintf("a different record at offset %d", at)
 		}
 	}
 	return ""

@@ -37,7 +37,8 @@ func (l *Logs) CheckGivenUp(s *Step, d *Directory) {
 	if !d.Lost && !slices.ContainsFunc(s.Effects.Halts, func(h contract.Halt) bool {
 		return h.Scope == contract.HaltDir && h.Dir == d.ID
 	}) {
-		l.broken("directory", "log directory %d has failed, and is not given up: %s", d.ID, s.Event.Reason)
+		l.broken("directory", "log directory %d failed, but the broker did not take it offline: %s",
+			d.ID, s.Event.Reason)
 	}
 }
 
@@ -45,7 +46,7 @@ func (l *Logs) CheckGivenUp(s *Step, d *Directory) {
 // directory up.
 func (l *Logs) CheckPassedOver(d *Directory, failed string) {
 	if d.Files.Err() == nil {
-		l.broken("passed over", "an operation on %s failed, and its directory goes on", failed)
+		l.broken("passed over", "an operation on %s failed, but its log directory stayed online", failed)
 	}
 }
 
@@ -54,7 +55,7 @@ func (l *Logs) CheckLeftovers(d *Directory) {
 	names, _ := l.node.Disk.Names(strings.TrimSuffix(d.Root, "/"))
 	for _, name := range names {
 		if strings.HasSuffix(name, "-delete") {
-			l.broken("leftover", "folder %s%s is still there after a start", d.Root, name)
+			l.broken("leftover", "directory %s%s is marked for deletion but still exists after startup", d.Root, name)
 		}
 	}
 }
@@ -63,7 +64,9 @@ func (l *Logs) CheckLeftovers(d *Directory) {
 // it away.
 func (l *Logs) CheckCleanMark(path string, had, clean bool) {
 	if _, gone := l.node.Disk.Peek(path); clean != had || gone == nil {
-		l.broken("stop", "%s was there: %t; the start says %t, and it is gone: %t", path, had, clean, gone != nil)
+		l.broken("stop",
+			"startup mishandled the clean shutdown marker %s: present before=%t, reported as clean=%t, removed=%t",
+			path, had, clean, gone != nil)
 	}
 }
 
@@ -121,11 +124,14 @@ func (l *Logs) checkFiles(d *Directory, c Core, id stream.ID, deletes bool) {
 	}
 	switch {
 	case view.Next() != now.LogEnd:
-		l.broken("mirror", "%s: the files end at %d, the log at %d", name, view.Next(), now.LogEnd)
+		l.broken("mirror", "%s: the segment files end at offset %d, but the log in memory ends at %d",
+			name, view.Next(), now.LogEnd)
 	case size != now.Bytes && !l.isFilled(last, size-now.Bytes):
-		l.broken("mirror", "%s: the files at %v have %d bytes, the log %d", name, bases, size, now.Bytes)
+		l.broken("mirror", "%s: the segment files with base offsets %v hold %d bytes, but the log in memory counts %d",
+			name, bases, size, now.Bytes)
 	case deletes && len(bases) > 1 && bases[1] <= now.LogStart:
-		l.broken("mirror", "%s: the log begins at %d, and there are segments at %v", name, now.LogStart, bases)
+		l.broken("mirror", "%s: a segment below the log start offset %d was not deleted; the base offsets are %v",
+			name, now.LogStart, bases)
 	}
 }
 

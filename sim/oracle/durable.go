@@ -31,7 +31,7 @@ func (a *Answers) Acknowledged(m *Moment, k *Acknowledgement, d *Directory) {
 		a.replicas.acknowledged(l.node.Name, k.ID, r.BaseOffset+record.Offset(k.Sent.Count))
 	}
 	if d.Lost && k.Single {
-		a.broken("directory", "%s-%d: offset %d is acknowledged, in a directory that was given up", r.Topic,
+		a.broken("directory", "%s-%d: offset %d was acknowledged in an offline log directory", r.Topic,
 			r.Partition, r.BaseOffset)
 	}
 	if !k.Durable || !k.Single && !a.alone && m.Image != nil && !m.part(r.Topic, r.Partition).serves {
@@ -57,10 +57,11 @@ func (a *Answers) Acknowledged(m *Moment, k *Acknowledgement, d *Directory) {
 			continue
 		}
 		if err := b.CheckCRC(); err != nil {
-			a.broken("durable", "%s: the batch acknowledged at offset %d is damaged on disk: %v", folder, r.BaseOffset,
+			a.broken("durable", "%s: the batch acknowledged at offset %d is corrupt on disk: %v", folder, r.BaseOffset,
 				err)
 		} else if !isSame(b, k.Sent) {
-			a.broken("durable", "%s: at offset %d the disk has another batch than was acknowledged", folder,
+			a.broken("durable", "%s: the batch on disk at offset %d differs from the batch that was acknowledged",
+				folder,
 				r.BaseOffset)
 		}
 		return

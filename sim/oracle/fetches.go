@@ -44,7 +44,8 @@ func (a *Answers) checkFetchTime(c *Conn, m *Moment) {
 	}
 	due := f.at + clock.Time(f.request.MaxWaitMs)*clock.Millisecond
 	if m.Now > due+FetchLate && max(m.Paused, m.Slow) < due {
-		a.stuck("L4", "%s: fetch #%d is not answered %s after its time", c.Name, f.correlation, m.Now-due)
+		a.stuck("L4", "%s: fetch #%d still has no response %s after its maximum wait time",
+			c.Name, f.correlation, m.Now-due)
 	}
 }
 
@@ -131,7 +132,8 @@ func (a *Answers) CheckParked(m *Moment, s *Step) {
 			continue // a follower of Kafka's may wait for its leader to hear of an epoch, any for a throttle
 		}
 		if ok && now.Leading && !now.Failed && p.Offset >= now.LogStart && p.Offset < end {
-			a.stuck("L4", "%s-%d: a fetch at %d waits, and offsets below %d can be read", now.Topic, p.Partition,
+			a.stuck("L4", "%s-%d: a fetch at offset %d is waiting, although records below offset %d are available",
+				now.Topic, p.Partition,
 				p.Offset, end)
 		}
 	}
@@ -167,7 +169,8 @@ func (a *Answers) checkSession(m *Moment, q *api.FetchRequest, r *api.FetchRespo
 		was, known := a.sessions[key]
 		news := p.Err != errcode.None || len(p.Extents) > 0 || p.Diverges || p.Redirects || !known || was != now
 		if q.SessionEpoch > api.InitialSessionEpoch && !news {
-			a.broken("session", "%s-%d is told of again, without records: high watermark %d, log start %d as before",
+			a.broken("session", "%s-%d: an incremental fetch response includes the partition although nothing "+
+				"changed (no records, high watermark %d, log start offset %d)",
 				p.Topic, p.Partition, now.watermark, now.start)
 		}
 		if a.sessions[key] = now; p.Err != errcode.None {

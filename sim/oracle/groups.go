@@ -191,12 +191,12 @@ func (l *Groups) commit(s *Step, p *groupLog, id stream.ID) {
 			return
 		}
 		if b.BaseOffset > p.folded {
-			l.broken("P4", "%s leads %s-%d without the offsets from %d to %d, which are committed",
+			l.broken("P4", "%s leads %s-%d but is missing the committed offsets %d to %d",
 				l.nodes[s.Node-1].Name, config.GroupsTopic, id.Partition, p.folded, b.BaseOffset)
 			return
 		}
 		if err := l.readCommitted(p, b); err != nil {
-			l.broken("P4", "%s-%d holds at offset %d what nobody can read: %v", config.GroupsTopic,
+			l.broken("P4", "%s-%d: cannot decode the record at offset %d: %v", config.GroupsTopic,
 				id.Partition, b.BaseOffset, err)
 			return
 		}
@@ -249,7 +249,7 @@ func (l *Groups) enterOffset(f *fold, got *storedRecord) {
 		v.offset = o.Offset
 		l.commits[o.Metadata] = l.commitRecord(f, got, &o)
 		if code, refused := l.refused[o.Metadata]; refused {
-			l.broken("G2", "%s: the commit %s is in the log at offset %d, and its client was told %s",
+			l.broken("G2", "group %s: commit %s is in the log at offset %d, but the client received %s",
 				got.group, o.Metadata, got.at, code)
 		}
 	} else {
@@ -295,14 +295,14 @@ func (l *Groups) checkGeneration(id string, g *kmsg.GroupMetadataValue) {
 		m := &g.Members[i]
 		if name := orEmpty(m.InstanceID); name != "" {
 			if other, taken := instances[name]; taken {
-				l.broken("G1", "%s: in generation %d %s and %s are both the instance %s", id,
+				l.broken("G1", "group %s, generation %d: members %s and %s have the same group.instance.id %s", id,
 					g.Generation, other, m.MemberID, name)
 			}
 			instances[name] = m.MemberID
 		}
 		for _, tp := range AssignedIn(m.Assignment) {
 			if other, taken := owner[tp]; taken {
-				l.broken("G1", "%s: in generation %d %s-%d is assigned to %s and to %s", id,
+				l.broken("G1", "group %s, generation %d: %s-%d is assigned to both %s and %s", id,
 					g.Generation, tp.Topic, tp.Partition, other, m.MemberID)
 			}
 			owner[tp] = m.MemberID
@@ -326,7 +326,9 @@ func (l *Groups) checkRemoval(f *fold, r *record.Record, now record.UnixMillis) 
 	}
 	place := offsetPlace{k.Group, k.Topic, k.Partition}
 	if l.heldSince(place) != 0 {
-		l.broken("G4", "%s: the offset of %s-%d is removed while a transaction has one to commit", k.Group, k.Topic,
+		l.broken("G4",
+			"group %s: the committed offset of %s-%d was deleted while a transaction had a pending commit for it",
+			k.Group, k.Topic,
 			k.Partition)
 	}
 	o, there := f.offsets[place]
@@ -338,19 +340,22 @@ func (l *Groups) checkRemoval(f *fold, r *record.Record, now record.UnixMillis) 
 	switch {
 	case o.Version == 1:
 		if now < record.UnixMillis(o.ExpireTimestamp) {
-			l.broken("G4", "%s: the offset of %s-%d is removed %d ms before the time that its client set",
+			l.broken("G4",
+				"group %s: the committed offset of %s-%d was deleted %d ms before the expiry time that the client set",
 				k.Group, k.Topic, k.Partition, record.UnixMillis(o.ExpireTimestamp)-now)
 		}
 		return
 	case g != nil && len(g.Members) > 0 && subscribes(g, k.Topic), f.consumers[k.Group].subscribes(k.Topic):
-		l.broken("G4", "%s: the offset of %s-%d is removed while members read the topic", k.Group,
+		l.broken("G4", "group %s: the committed offset of %s-%d was deleted while members were subscribed to the topic",
+			k.Group,
 			k.Topic, k.Partition)
 		return
 	case g != nil && len(g.Members) == 0 && g.ProtocolType != "" && g.Version >= 2 && g.CurrentStateTimestamp >= 0:
 		from, why = record.UnixMillis(g.CurrentStateTimestamp), "the last member left"
 	}
 	if int64(now-from) < l.rules.RetentionMs {
-		l.broken("G4", "%s: the offset of %s-%d is removed %d ms after %s, and kept for %d", k.Group,
+		l.broken("G4", "group %s: the committed offset of %s-%d was deleted %d ms after %s, but the retention is %d ms",
+			k.Group,
 			k.Topic, k.Partition, now-from, why, l.rules.RetentionMs)
 	}
 }
@@ -435,7 +440,7 @@ func (l *Groups) CheckFetched(a *Asked, topic string, partition int32, offset in
 	if offset == -1 && until >= from {
 		return // nothing was committed yet
 	}
-	l.broken("G3", "%s: %s says that offset %d of %s-%d is committed, asked at event %d; the log says%s",
+	l.broken("G3", "group %s: %s returned the committed offset %d for %s-%d (requested at event %d), but the log has%s",
 		place.group, l.nodes[a.node-1].Name, offset, place.topic, place.partition, a.Call, l.versions(place))
 }
 
@@ -445,10 +450,10 @@ func (l *Groups) Stored(group string) []byte { return l.of(group).fold.appendSto
 func (l *Groups) versions(place offsetPlace) string {
 	var text strings.Builder
 	for _, v := range l.offsets[place][max(0, len(l.offsets[place])-6):] {
-		fmt.Fprintf(&text, " %d from event %d,", v.offset, v.since)
+		fmt.Fprintf(&text, " %d since event %d,", v.offset, v.since)
 	}
 	if text.Len() == 0 {
-		return " nothing"
+		return " no commit"
 	}
 	return text.String()
 }
@@ -467,7 +472,7 @@ func (l *Groups) CheckCommitted(group, name, member string, generation int32,
 		return linearizability.Unknown // it may be in a log, and come to be committed
 	}
 	if l.refused[name] = code; there {
-		l.broken("G2", "%s: the commit %s is in the log at offset %d, and its client is told %s", group,
+		l.broken("G2", "group %s: commit %s is in the log at offset %d, but the client received %s", group,
 			name, c.at, code)
 	}
 	return linearizability.Fail
@@ -476,11 +481,13 @@ func (l *Groups) CheckCommitted(group, name, member string, generation int32,
 func (l *Groups) checkCommitter(group, name, member string, generation int32, c commitRecord, there bool) {
 	switch {
 	case !there:
-		l.broken("G2", "%s: the commit %s is acknowledged, and not in the log up to offset %d", group, name,
+		l.broken("G2", "group %s: commit %s was acknowledged but is not in the log, which was read up to offset %d",
+			group, name,
 			l.of(group).folded)
 	case generation < 0:
 		if c.group != nil && len(c.group.Members) > 0 || len(c.epochs) > 0 {
-			l.broken("G2", "%s: the commit %s of no member is taken at offset %d, while the group has members",
+			l.broken("G2",
+				"group %s: commit %s from a non-member was accepted at offset %d while the group had members",
 				group, name, c.at)
 		}
 	case c.epochs != nil:
@@ -488,11 +495,13 @@ func (l *Groups) checkCommitter(group, name, member string, generation int32, c 
 		since, has := c.since[member]
 		if epoch, there := c.epochs[member]; !there || epoch != generation &&
 			(epoch < generation || !has || generation < since) {
-			l.broken("G2", "%s: the commit %s of %s in epoch %d is taken at offset %d, where the log has the epochs "+
-				"%v, and the partition is since %v theirs", group, name, member, generation, c.at, c.epochs, c.since)
+			l.broken("G2", "group %s: commit %s from member %s with epoch %d was accepted at offset %d, but the log "+
+				"has the member epochs %v and the partition's assignment epochs %v",
+				group, name, member, generation, c.at, c.epochs, c.since)
 		}
 	case c.group == nil || c.group.Generation != generation || !hasMember(c.group, member):
-		l.broken("G2", "%s: the commit %s of %s in generation %d is taken at offset %d, where the log has%s",
+		l.broken("G2",
+			"group %s: commit %s from member %s in generation %d was accepted at offset %d, but the log has%s",
 			group, name, member, generation, c.at, describe(c.group))
 	}
 }
@@ -503,9 +512,9 @@ func hasMember(g *kmsg.GroupMetadataValue, id string) bool {
 
 func describe(g *kmsg.GroupMetadataValue) string {
 	if g == nil {
-		return " no group"
+		return " no such group"
 	}
-	text := fmt.Sprintf(" generation %d of", g.Generation)
+	text := fmt.Sprintf(" generation %d with the members", g.Generation)
 	for i := range g.Members {
 		text += " " + g.Members[i].MemberID
 	}
@@ -531,14 +540,15 @@ func (l *Groups) CheckMember(a *Asked, member string, generation int32, what str
 		func(v consumerVersion) bool { return v.epoch == generation }) {
 		return // the coordinator assigns: its generation is the member's epoch
 	}
-	l.broken("G2", "%s: %s of %s in generation %d, asked at event %d, is answered by %s as if it were one; the log "+
-		"has%s", group, what, member, generation, a.Call, l.nodes[a.node-1].Name, l.last(group))
+	l.broken("G2", "group %s: %s from %s in generation %d (sent at event %d) was accepted by %s, but the sender was "+
+		"not a member of that generation; the log has%s",
+		group, what, member, generation, a.Call, l.nodes[a.node-1].Name, l.last(group))
 }
 
 func (l *Groups) last(group string) string {
 	versions, text := l.stored[group], ""
 	for _, v := range versions[max(0, len(versions)-3):] {
-		text += fmt.Sprintf(" from event %d%s;", v.since, describe(v.group))
+		text += fmt.Sprintf(" since event %d%s;", v.since, describe(v.group))
 	}
 	return text
 }
@@ -557,7 +567,8 @@ func (l *Groups) CheckAssigned(group, member string, generation int32, told []by
 		for k := range g.Members {
 			if m := &g.Members[k]; m.MemberID == member {
 				if !bytes.Equal(m.Assignment, told) {
-					l.broken("G1", "%s: in generation %d %s is told to have %v, and assigned are %v", group, generation,
+					l.broken("G1", "group %s, generation %d: member %s received the assignment %v, expected %v",
+						group, generation,
 						member, AssignedIn(told), AssignedIn(m.Assignment))
 				}
 				return
@@ -584,7 +595,7 @@ func (l *Groups) enterConsumers(f *fold, group string) {
 	}
 	for id, m := range g.members { // any order: each by itself
 		if !m.agrees() {
-			l.broken("G2", "%s: %s is said to have its partitions since the epochs %v, and has them since %v", group,
+			l.broken("G2", "group %s: member %s has the stored assignment epochs %v, expected %v", group,
 				id, m.stored, m.since)
 		}
 		key := group + " " + id
@@ -608,6 +619,7 @@ func (l *Groups) CheckConsumer(group, id string, epoch int32, call int64) {
 			break
 		}
 	}
-	l.broken("G2", "%s: %s is told to be in epoch %d, asked at event %d; the log says %v", group, id, epoch, call,
+	l.broken("G2", "group %s: member %s received epoch %d (requested at event %d), but the log has %v",
+		group, id, epoch, call,
 		versions)
 }

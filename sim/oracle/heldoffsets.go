@@ -69,7 +69,8 @@ func (l *Groups) heldSince(place offsetPlace) (since int64) {
 // the answer (G3).
 func (l *Groups) CheckStable(a *Asked, topic string, partition int32) {
 	if since := l.heldSince(offsetPlace{a.group, topic, partition}); since != 0 && since < l.since(a) {
-		l.broken("G3", "%s: %s tells a stable offset of %s-%d, asked at event %d; a transaction has held one since %d",
+		l.broken("G3", "group %s: %s returned a stable offset for %s-%d (requested at event %d), but a transaction "+
+			"has had a pending commit since event %d",
 			a.group, l.nodes[a.node-1].Name, topic, partition, a.Call, since)
 	}
 }

@@ -56,7 +56,7 @@ func (o *Idle) Look(now clock.Time, img *image.Image, processes []Process) {
 					since = now
 				}
 				if o.since[at] = since; now > since+idleBound {
-					o.stuck("L5", "%s-%d: replica %d has had all that its leader %d has for %s, and the ISR is %v",
+					o.stuck("L5", "%s-%d: replica %d has been caught up with leader %d for %s but is not in the ISR %v",
 						t.Name, i, r, p.Leader, now-since, p.Isr)
 				}
 			}

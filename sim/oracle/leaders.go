@@ -34,8 +34,9 @@ func (r *Replicas) FirstPublished(img *image.Image) {
 			}
 			for _, id := range p.Replicas {
 				if takesPart(img, p, id) && (unclean || slices.Contains(able, id)) {
-					r.broken("leaderless", "%s-%d has no leader, and replica %d may lead: replicas %v, ISR %v, ELR "+
-						"%v; %s is %t", t.Name, i, id, p.Replicas, p.Isr, p.Elr, UncleanElection, unclean)
+					r.broken("leaderless",
+						"%s-%d has no leader although replica %d is eligible: replicas %v, ISR %v, ELR %v, %s=%t",
+						t.Name, i, id, p.Replicas, p.Isr, p.Elr, UncleanElection, unclean)
 				}
 			}
 		}
@@ -75,7 +76,8 @@ func (r *Replicas) checkISR(img *image.Image, t *image.Topic, i int) {
 	for _, id := range p.Isr {
 		if !takesPart(img, p, id) {
 			b, _ := img.Broker(id)
-			r.broken("members", "%s-%d: replica %d is in the ISR %v, lies in %v, and its broker is %+v", t.Name, i, id,
+			r.broken("members", "%s-%d: replica %d is in the ISR %v although its broker or its log directory %v is "+
+				"offline; broker: %+v", t.Name, i, id,
 				p.Isr, p.DirectoryOf(id), b)
 		}
 	}
@@ -104,13 +106,16 @@ func (r *Replicas) checkEpochs(was, img *image.Image) {
 			after, _ := img.Broker(p.Leader)
 			switch epochs := p.LeaderEpoch - old.Partitions[i].LeaderEpoch; {
 			case epochs == 0 && from != "1" && to == "1" && min(len(old.Partitions[i].Replicas), len(p.Replicas)) > 1:
-				r.broken("epochs", "%s-%d: the topic has become durable, and %d still leads in epoch %d", t.Name, i,
+				r.broken("epochs",
+					"%s-%d: flush.messages changed to 1 without a new leader epoch: broker %d still leads in epoch %d",
+					t.Name, i,
 					p.Leader, p.LeaderEpoch)
 			case epochs == 1 && from == to && before.Incarnation == after.Incarnation && !toggled &&
 				len(but(old.Partitions[i].Replicas, p.Replicas)) == 0 && !r.mayHaveDropped(old.Partitions[i], p) &&
 				!cameToBeLost(old.Partitions[i], p) && !r.recallsConsumers(old.Partitions[i], p):
 				// Of two elections, the first may have had another one lead.
-				r.broken("epochs", "%s-%d: %d leads in epoch %d, and did in the one before", t.Name, i, p.Leader,
+				r.broken("epochs", "%s-%d: unnecessary leader epoch change: broker %d leads in epoch %d and also led "+
+					"in the previous epoch", t.Name, i, p.Leader,
 					p.LeaderEpoch)
 			}
 		}

@@ -214,14 +214,17 @@ func (l *Logs) checkEnds(s *Step, id stream.ID, o *log) {
 	switch {
 	case now.LogStart > now.HighWatermark || now.HighWatermark > now.LogEnd || now.Durable > now.LogEnd ||
 		now.Written > now.LogEnd:
-		l.broken("R6", "%s: log start %d, high watermark %d, durable %d, written %d, log end %d", o.name, now.LogStart,
+		l.broken("R6",
+			"%s: log offsets are out of order: log start %d, high watermark %d, durable %d, written %d, log end %d",
+			o.name, now.LogStart,
 			now.HighWatermark, now.Durable, now.Written, now.LogEnd)
 	case (now.HighWatermark < o.hw || now.LogStart < o.start) && stays:
-		l.broken("R6", "%s: high watermark %d and log start %d go back from %d and %d", o.name, now.HighWatermark,
+		l.broken("R6", "%s: the high watermark or log start offset decreased: they are %d and %d, and were %d and %d",
+			o.name, now.HighWatermark,
 			now.LogStart, o.hw, o.start)
 	case o.isDurable() && !now.Failed && now.HighWatermark > max(o.durable, now.LogStart) && (now.Leading || l.alone):
 		// A follower hears of it before its own disk is done.
-		l.broken("R9", "%s: the high watermark is %d, and no more than offsets below %d are durable", o.name,
+		l.broken("R9", "%s: the high watermark is %d, but only offsets below %d are durable", o.name,
 			now.HighWatermark, o.durable)
 	}
 	o.hw, o.start = now.HighWatermark, now.LogStart
@@ -239,13 +242,14 @@ func (l *Logs) checkTimestamps(log string, b *record.Batch) {
 	for i := 0; it.Next(); i++ {
 		late := b.BaseTimestamp+record.UnixMillis(it.Record.TimestampDelta) > b.MaxTimestamp
 		if i == 0 && whole && it.Record.TimestampDelta != 0 || late && b.Attributes&record.AttrLogAppendTime == 0 {
-			l.broken("timestamps", "%s: record %d of the batch at %d is %d ms after its base %d; the largest is %d",
+			l.broken("timestamps", "%s: inconsistent timestamps: record %d of the batch at offset %d has a delta of "+
+				"%d ms, the base timestamp is %d and the maximum timestamp is %d",
 				log, i, b.BaseOffset, it.Record.TimestampDelta, b.BaseTimestamp, b.MaxTimestamp)
 			return
 		}
 	}
 	if err := it.Err(); err != nil {
-		l.broken("timestamps", "%s: the batch at %d: %v", log, b.BaseOffset, err)
+		l.broken("timestamps", "%s: cannot read the records of the batch at offset %d: %v", log, b.BaseOffset, err)
 	}
 }
 

@@ -35,14 +35,16 @@ func (l *Logs) CheckMemory(id stream.ID, now *LogState, known []Producer) {
 		case i < 0 && l.rules.Forgets && !is.Open:
 			l.reach(mark.ProducerExpired)
 		case i < 0:
-			l.broken("memory", "%s: the log has the producer %+v, and %s does not know it", o.name, is, l.node.Name)
+			l.broken("memory", "%s: the log contains producer %+v, but %s has no state for it", o.name, is, l.node.Name)
 		case !l.agrees(known[i], is, now.LogStart):
-			l.broken("memory", "%s: the log has the producer %+v, and %s knows %+v", o.name, is, l.node.Name, known[i])
+			l.broken("memory", "%s: producer state mismatch: the log has %+v, but %s has %+v in memory",
+				o.name, is, l.node.Name, known[i])
 		}
 	}
 	for _, k := range known {
 		if k.Last >= now.LogStart && !slices.ContainsFunc(says, func(p Producer) bool { return p.ID == k.ID }) {
-			l.broken("memory", "%s: %s knows the producer %+v, and the log has nothing of it", o.name, l.node.Name, k)
+			l.broken("memory", "%s: %s has state for producer %+v, but the log has no batch from it",
+				o.name, l.node.Name, k)
 		}
 	}
 }

@@ -51,7 +51,8 @@ func (m *Moves) Asked(id stream.ID, target []record.NodeID) {
 // Granted is told that the last request was answered without an error: the metadata have said so (M3).
 func (m *Moves) Granted(id stream.ID) {
 	if k := m.part(id); k.pending {
-		m.broken("M3", "%s: a move to %v is granted, and the metadata say %+v", id, k.asked[len(k.asked)-1],
+		m.broken("M3", "%s: a reassignment to %v was accepted but is not in the metadata: %+v",
+			id, k.asked[len(k.asked)-1],
 			partitionIn(m.newest, id))
 	}
 }
@@ -80,7 +81,8 @@ func (m *Moves) Published(img *image.Image) {
 func (m *Moves) changed(name string, id stream.ID, was, is *image.Partition) {
 	named := slices.Concat(is.Isr, is.Elr, is.LastKnownElr, is.Adding, is.Removing)
 	if others := but(named, is.Replicas); len(others) > 0 || len(but(is.Adding, is.Removing)) < len(is.Adding) {
-		m.broken("M2", "%s: its lists do not fit its replicas: %+v", name, is)
+		m.broken("M2", "%s: the ISR, ELR, adding or removing replicas are inconsistent with the replica list: %+v",
+			name, is)
 	}
 	k, oneRecord := m.part(id), is.PartitionEpoch == was.PartitionEpoch+1
 	if k.pending && (!oneRecord || fulfils(is, k.asked[len(k.asked)-1])) {
@@ -112,11 +114,13 @@ func (m *Moves) checkStep(name string, id stream.ID, was, is *image.Partition) {
 	back := sameSet(is.Replicas, former)
 	switch {
 	case moves && !sameSet(but(is.Replicas, is.Adding), former):
-		m.broken("M3", "%s: it was on %v before it moved, and now it is %+v", name, former, is)
+		m.broken("M3", "%s: the original replicas %v changed during a reassignment: %+v", name, former, is)
 	case moved && back && asked(nil):
 		m.reach(mark.MoveCancelled)
 	case !slices.Equal(now, target) && !asked(now):
-		m.broken("M3", "%s: nobody has asked for %v: %+v follows upon %+v", name, now, is, was)
+		m.broken("M3",
+			"%s: the target replicas changed to %v, which no client requested: the partition is %+v and was %+v",
+			name, now, is, was)
 	case moves && moved && !slices.Equal(now, target):
 		m.reach(mark.MoveRetargeted)
 	case !moves && !back:
@@ -136,14 +140,15 @@ func (m *Moves) checkEnd(name string, id stream.ID, former []record.NodeID, is *
 		least = len(is.Replicas)
 	}
 	if len(is.Isr) < least || len(but(added, is.Isr)) > 0 {
-		m.broken("M1", "%s: its move from %v ends on %v, of which %v are in sync", name, former, is.Replicas, is.Isr)
+		m.broken("M1", "%s: the reassignment from %v to %v completed with too few in-sync replicas: the ISR is %v",
+			name, former, is.Replicas, is.Isr)
 	}
 	old := m.part(id).old
 	for _, who := range added {
 		if n := m.replicas.node(who); p != nil && slices.Contains(n.log(id).batches, old) && !p.overrun &&
 			!m.replicas.mustKeep(n, id, p, old) {
-			m.broken("M1", "%s: its move ends, and %s has not on disk the batch at %d, which was committed before it "+
-				"began", name, n.Name, old.Base)
+			m.broken("M1", "%s: the reassignment completed, but the disk of %s is missing the batch at offset %d, "+
+				"which was committed before the reassignment began", name, n.Name, old.Base)
 		}
 	}
 }
@@ -152,7 +157,7 @@ func (m *Moves) checkEnd(name string, id stream.ID, former []record.NodeID, is *
 // may (M1).
 func (m *Moves) checkKept(name string, id stream.ID, is *image.Partition) {
 	if len(is.Isr)+len(is.Elr)+len(is.LastKnownElr) == 0 {
-		m.broken("M1", "%s: replicas have gone, and none of the others is known to have its records: %+v", name, is)
+		m.broken("M1", "%s: replicas were removed, and no remaining replica is in the ISR or ELR: %+v", name, is)
 	}
 	p := m.replicas.part(id)
 	if p == nil || !p.topic.Durable {
@@ -161,8 +166,8 @@ func (m *Moves) checkKept(name string, id stream.ID, is *image.Partition) {
 	for _, who := range slices.Concat(is.Isr, is.Elr) {
 		for _, b := range p.committed {
 			if n := m.replicas.node(who); !m.replicas.mustKeep(n, id, p, b) {
-				m.broken("M1", "%s: replicas have gone, and %s, which may lead, has not the batch at %d, which is "+
-					"committed", name, n.Name, b.Base)
+				m.broken("M1", "%s: replicas were removed, and %s, which is eligible to lead, is missing the "+
+					"committed batch at offset %d", name, n.Name, b.Base)
 				return
 			}
 		}
@@ -174,7 +179,7 @@ func (m *Moves) checkKept(name string, id stream.ID, is *image.Partition) {
 func (m *Moves) Observe(s *Step) {
 	for i := range s.Effects.Disk {
 		if op := &s.Effects.Disk[i]; op.Kind == contract.DiskDelete && op.All && m.replicas.mayLead(op.Stream, s.Node) {
-			m.broken("M1", "%s: node %d deletes its replica, and may come to lead", op.Stream, s.Node)
+			m.broken("M1", "%s: node %d deleted its replica while it was eligible to lead", op.Stream, s.Node)
 		}
 	}
 	for i := range s.Effects.Replies {
@@ -183,7 +188,8 @@ func (m *Moves) Observe(s *Step) {
 			p := &r.Partitions[0]
 			if t, ok := s.Image.Topic(p.Topic); ok && p.Err == errcode.None && int(p.Partition) < len(t.Partitions) &&
 				!slices.Contains(t.Partitions[p.Partition].Replicas, s.Node) && s.Effects.Publish == nil {
-				m.broken("M5", "%s-%d: node %d acknowledges offset %d, and the replicas are %v", p.Topic, p.Partition,
+				m.broken("M5", "%s-%d: node %d acknowledged offset %d but is not one of the replicas %v",
+					p.Topic, p.Partition,
 					s.Node, p.BaseOffset, t.Partitions[p.Partition].Replicas)
 			}
 		}
@@ -200,7 +206,8 @@ func (m *Moves) Leftovers() (text string) {
 			name := fmt.Sprintf("%s-%d", t.Name, i)
 			for _, n := range m.replicas.nodes {
 				if !slices.Contains(p.Replicas, n.ID) && n.Disk.hasFolder(name, t.ID) {
-					text += fmt.Sprintf("%s keeps a folder of %s, whose replicas are %v; ", n.Name, name, p.Replicas)
+					text += fmt.Sprintf("%s still has a directory for %s but is not one of the replicas %v; ",
+						n.Name, name, p.Replicas)
 				}
 			}
 		}

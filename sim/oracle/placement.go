@@ -28,7 +28,8 @@ func (a *Answers) checkPlacement(c *Conn, m *Moment, h *request, r *kmsg.CreateT
 		for j := range asked.Topics {
 			factor := int(asked.Topics[j].ReplicationFactor)
 			if asked.Topics[j].Topic == t.Topic && factor > 0 && factor <= expected(h.image, m.Image) {
-				a.broken("refused", "%s: topic %s is to have %d replicas, and is answered %q", c.Name, t.Topic, factor,
+				a.broken("refused", "%s: creating topic %s with replication factor %d failed although enough brokers "+
+					"were registered: %q", c.Name, t.Topic, factor,
 					*t.ErrorMessage)
 			}
 		}

@@ -38,12 +38,14 @@ func (l *Logs) checkAppended(o *log, b *record.Batch, leaps bool) {
 	case !known || l.damaged(o) || o.part != nil && o.part.LedDamaged: // a leader that had lost some of it did not know
 	case l.rules.Forgets && !was.open:
 	case b.ProducerEpoch < was.epoch:
-		l.broken("P3", "%s: producer %d appends in epoch %d after %d", o.name, b.ProducerID, b.ProducerEpoch, was.epoch)
+		l.broken("P3", "%s: stale producer epoch: producer %d appended with epoch %d after epoch %d",
+			o.name, b.ProducerID, b.ProducerEpoch, was.epoch)
 	case !leaps && (b.ProducerEpoch > was.epoch && b.BaseSequence != 0 || b.ProducerEpoch == was.epoch && ahead > 0):
-		l.broken("P2", "%s: producer %d, epoch %d appends sequence %d, and %d of epoch %d follows", o.name,
+		l.broken("P2", "%s: sequence gap: producer %d (epoch %d) appended sequence %d, expected %d (epoch %d)", o.name,
 			b.ProducerID, b.ProducerEpoch, b.BaseSequence, was.next, was.epoch)
 	case b.ProducerEpoch == was.epoch && ahead < 0:
-		l.broken("P1", "%s: producer %d, epoch %d appends sequence %d again, at offset %d", o.name, b.ProducerID,
+		l.broken("P1", "%s: duplicate batch: producer %d (epoch %d) appended sequence %d again at offset %d",
+			o.name, b.ProducerID,
 			b.ProducerEpoch, b.BaseSequence, b.BaseOffset)
 	}
 	if o.producers == nil {
@@ -82,7 +84,8 @@ func (l *Logs) checkRefused(s *Step) {
 			}
 			was, known := o.producers[p.Batch.ProducerID]
 			if known && (was.open || !l.rules.Forgets) && was.epoch == p.Batch.ProducerEpoch && was.next == p.Batch.BaseSequence {
-				l.broken("P2", "%s: producer %d, epoch %d is refused sequence %d, which follows", o.name,
+				l.broken("P2", "%s: producer %d (epoch %d) sent the expected sequence %d, but the broker rejected it "+
+					"as out of order", o.name,
 					p.Batch.ProducerID, was.epoch, was.next)
 			}
 		}
@@ -128,7 +131,7 @@ func (l *Logs) checkOutlived(r *Recovery, o *log) {
 		}
 	}
 	if lost >= 0 && !l.rules.Forgets && o.pointed == l.powers && !l.node.Disk.rotIn(r.Folder) {
-		l.broken("P4", "%s: a producer's last batch was at offset %d, below %d, which is durable, and recovery does "+
-			"not know it", o.name, lost, o.promised)
+		l.broken("P4", "%s: recovery lost the state of a producer whose last batch, at offset %d, is durable (the "+
+			"log is durable up to %d)", o.name, lost, o.promised)
 	}
 }

@@ -130,7 +130,8 @@ func (q *Quorum) logChanged(n *quorumNode, op *contract.DiskOp, epoch record.Epo
 	case contract.DiskAppend:
 		b := BatchOf(&op.Batch)
 		if k := len(n.batches); k > 0 && (b.Base != n.batches[k-1].Next || b.Epoch < n.batches[k-1].Epoch) {
-			q.broken("Q3", "%s appends offset %d of epoch %d to a log that ends at %d in epoch %d", n.Name, b.Base,
+			q.broken("Q3", "%s appended offset %d with epoch %d to a metadata log that ends at offset %d with epoch %d",
+				n.Name, b.Base,
 				b.Epoch, n.batches[k-1].Next, n.batches[k-1].Epoch)
 		}
 		if q.changing != nil {
@@ -144,7 +145,8 @@ func (q *Quorum) logChanged(n *quorumNode, op *contract.DiskOp, epoch record.Epo
 		for k := len(n.batches); k > 0 && (op.All || n.batches[k-1].Next > op.To); k-- {
 			if b := n.batches[k-1]; !op.All && q.committedBy(b, epoch) {
 				q.broken(q.rule("Q3", "V3"),
-					"%s cuts its log to %d, and its batch at %d of epoch %d is committed", n.Name, op.To,
+					"%s truncated its metadata log to offset %d, which removed the committed batch at offset %d "+
+						"(epoch %d)", n.Name, op.To,
 					b.Base, b.Epoch)
 			}
 			if q.changing != nil && !op.All && q.changing.written[n.batches[k-1]] != nil {
@@ -186,7 +188,7 @@ func (q *Quorum) end() record.Offset {
 // (leader completeness).
 func (q *Quorum) checkLeader(n *quorumNode, now *QuorumState) {
 	if now.Epoch < n.epoch {
-		q.broken("Q1", "%s goes back from epoch %d to %d", n.Name, n.epoch, now.Epoch)
+		q.broken("Q1", "the quorum epoch of %s decreased from %d to %d", n.Name, n.epoch, now.Epoch)
 	}
 	led := n.leads && n.epoch == now.Epoch
 	// Who needs no vote but its own leads when its disk knows of it: until then nobody has heard.
@@ -195,7 +197,7 @@ func (q *Quorum) checkLeader(n *quorumNode, now *QuorumState) {
 		return
 	}
 	if other, known := q.leaders[n.epoch]; known && other != n.ID {
-		q.broken(q.rule("Q1", "V1"), "nodes %d and %d lead in epoch %d", other, n.ID, n.epoch)
+		q.broken(q.rule("Q1", "V1"), "nodes %d and %d are both quorum leader in epoch %d", other, n.ID, n.epoch)
 	}
 	if q.changing != nil {
 		q.checkElected(n)
@@ -207,7 +209,7 @@ func (q *Quorum) checkLeader(n *quorumNode, now *QuorumState) {
 	}
 	if b, ok := q.missing(n, n.epoch); ok {
 		q.broken(q.rule("Q3", "V3"),
-			"%s leads in epoch %d, and has not the batch at %d of epoch %d, which is committed",
+			"%s is quorum leader in epoch %d but is missing the committed batch at offset %d (epoch %d)",
 			n.Name, n.epoch, b.Base, b.Epoch)
 	}
 }
@@ -238,14 +240,16 @@ func (q *Quorum) missing(n *quorumNode, epoch record.Epoch) (Batch, bool) {
 // It is never unsaid.
 func (q *Quorum) checkCommitted(n *quorumNode, now *QuorumState) {
 	if now.HighWatermark < n.hw {
-		q.broken(q.rule("Q3", "V4"), "the high watermark of %s falls from %d to %d", n.Name, n.hw, now.HighWatermark)
+		q.broken(q.rule("Q3", "V4"), "the metadata high watermark of %s decreased from %d to %d",
+			n.Name, n.hw, now.HighWatermark)
 	}
 	n.hw = now.HighWatermark
 	for n.checked < len(n.batches) && n.batches[n.checked].Next <= n.hw {
 		b := n.batches[n.checked]
 		n.checked++
 		if i, known := q.find(b.Base); known && q.committed[i] != b {
-			q.broken("Q4", "%s has committed %+v, another node %+v", n.Name, b, q.committed[i])
+			q.broken("Q4", "the committed metadata diverged: %s has batch %+v, but another node has %+v",
+				n.Name, b, q.committed[i])
 			return
 		} else if known || b.Base < q.end() {
 			continue
@@ -256,11 +260,12 @@ func (q *Quorum) checkCommitted(n *quorumNode, now *QuorumState) {
 		}
 		if voters := q.votersOf(n); !voters.Majority(func(v Voter) bool { return q.voterKeeps(v, b) }) {
 			q.broken(q.rule("Q3", "V3"),
-				"%s says that offset %d is committed, and no majority of the voters %v has it "+
-					"on disk", n.Name, b.Base, voters)
+				"%s considers metadata offset %d committed, but no majority of the voters %v has it on disk",
+				n.Name, b.Base, voters)
 		}
 		if last := n.batches[n.checked-1]; n.leads && last.Next == n.hw && last.Epoch != n.epoch {
-			q.broken("Q5", "%s leads in epoch %d and says that offset %d of epoch %d is committed, and none of its own",
+			q.broken("Q5",
+				"%s, the quorum leader in epoch %d, committed offset %d of epoch %d before any batch of its own epoch",
 				n.Name, n.epoch, last.Base, last.Epoch)
 		}
 	}
@@ -290,7 +295,7 @@ func (q *Quorum) Published(id record.NodeID, img *image.Image) (first bool) {
 	n, sum := q.node(id), q.sum(img)
 	if was, seen := q.images[img.Offset()]; seen {
 		if was.sum != sum {
-			q.broken("Q4", "%s and %s publish different images of offset %d", n.Name, was.by, img.Offset())
+			q.broken("Q4", "%s and %s published different metadata images for offset %d", n.Name, was.by, img.Offset())
 		}
 		return false
 	}
@@ -318,7 +323,7 @@ func (q *Quorum) checkChange(at record.Offset) {
 		}
 	}
 	if changes == 1 { // of two, the second may have taken back what the first did
-		q.broken("Q8", "the metadata at offset %d are those at offset %d, and between them lies a batch of records", at,
+		q.broken("Q8", "a metadata batch had no effect: the image at offset %d equals the image at offset %d", at,
 			before)
 	}
 }

@@ -104,7 +104,8 @@ func (q *Quotas) Answered(conn *Owed, u Use, nowMs int64, throttleMs int32) {
 	l := q.ledger(&u)
 	if l == nil {
 		if throttleMs > 0 {
-			q.broken("U2", "%s of %s has no %s, and is told to wait %d ms", u.Client, u.User, u.Key, throttleMs)
+			q.broken("U2", "client %s of user %s has no %s quota but was throttled for %d ms",
+				u.Client, u.User, u.Key, throttleMs)
 		}
 		return
 	}
@@ -122,7 +123,8 @@ func (q *Quotas) Answered(conn *Owed, u Use, nowMs int64, throttleMs int32) {
 		q.reach(mark.ClientThrottled)
 	}
 	if !l.partial && int64(throttleMs) > max(latest-nowMs, 0) {
-		q.broken("U3", "%s of %s is told to wait %d ms, and at a %s of %d its bytes are paid in %d", u.Client, u.User,
+		q.broken("U3", "client %s of user %s was throttled for %d ms, but its quota %s=%d requires at most %d ms",
+			u.Client, u.User,
 			throttleMs, u.Key, l.rate, max(latest-nowMs, 0))
 	}
 }
@@ -131,6 +133,6 @@ func (q *Quotas) Answered(conn *Owed, u Use, nowMs int64, throttleMs int32) {
 // more than the span and one window allow, up to the connection's last answer (U1).
 func (q *Quotas) Begins(conn *Owed, name string, nowMs int64) {
 	if nowMs < conn.untilMs {
-		q.broken("U1", "%s is served %d ms before its quota allows it", name, conn.untilMs-nowMs)
+		q.broken("U1", "a request from %s was processed %d ms earlier than its quota allows", name, conn.untilMs-nowMs)
 	}
 }

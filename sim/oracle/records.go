@@ -184,7 +184,7 @@ func (l *Records) Give(client int, id uint64, partition int32, m *proto.Message)
 	l.names[g.name] = place{client, len(l.given[client])}
 	l.given[client] = append(l.given[client], g)
 	if len(l.given[client]) != int(id) {
-		panic("a producer does not number its records from 1")
+		panic("a simulated producer did not number its records consecutively from 1")
 	}
 }
 
@@ -196,14 +196,15 @@ func (l *Records) Delivered(client int, id uint64, partition int32, offset recor
 	part := &l.parts[c.Topic][g.partition]
 	switch {
 	case g.acked || g.refused:
-		l.broken("delivery", "%s: %s is delivered twice", c.Name, g.name)
+		l.broken("delivery", "%s: the producer received two results for record %s", c.Name, g.name)
 	case partition != g.partition:
-		l.broken("delivery", "%s: %s was given to partition %d and is delivered to %d", c.Name, g.name, g.partition,
+		l.broken("delivery", "%s: record %s was sent to partition %d but was delivered to partition %d",
+			c.Name, g.name, g.partition,
 			partition)
 	case code != errcode.None:
 		g.refused = true
 		if !part.lost() { // with its batches the broker lost what it knew of the producer
-			l.broken("refused", "%s: %s is refused for good: %v", c.Name, g.name, code)
+			l.broken("refused", "%s: record %s was rejected with a non-retriable error: %v", c.Name, g.name, code)
 		}
 	default:
 		g.acked, g.offset, g.powers = true, offset, powers
@@ -250,7 +251,8 @@ func (l *Records) Served(topic int, partition int32, r *proto.Received, powers i
 	// One that lost its end may lead where others had it.
 	replaced := !l.alone && l.cluster.LeaderEpoch(t.Name, partition) > 0
 	if old.hash != 0 && old.hash != s.hash && (t.Durable || old.powers == powers && !replaced) {
-		l.broken("R4", "%s-%d: offset %d was read as %q and is now %q", t.Name, partition, r.Offset, old.Name, s.Name)
+		l.broken("R4", "%s-%d: the record at offset %d changed from %q to %q between two reads",
+			t.Name, partition, r.Offset, old.Name, s.Name)
 	}
 	if old.hash == 0 || powers >= old.powers {
 		*old = s
@@ -270,12 +272,14 @@ func (l *Records) checkGiven(topic int, partition int32, offset record.Offset, s
 	at, ok := l.names[s.Name]
 	t := l.rules.Topics[topic].Name
 	if !ok {
-		l.broken("S2", "%s-%d: offset %d holds %q, which nobody gave", t, partition, offset, s.Name)
+		l.broken("S2", "%s-%d: offset %d holds %q, which no client produced", t, partition, offset, s.Name)
 		return
 	}
 	g := &l.given[at.client][at.index]
 	if g.hash != s.hash || g.partition != partition || l.clients[at.client].Topic != topic {
-		l.broken("S2", "%s-%d: offset %d holds %q, which was given otherwise", t, partition, offset, s.Name)
+		l.broken("S2",
+			"%s-%d: offset %d holds %q, which was produced with different contents or to a different partition",
+			t, partition, offset, s.Name)
 	}
 }
 

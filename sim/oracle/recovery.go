@@ -45,7 +45,8 @@ func (l *Logs) Recovered(r *Recovery) {
 		l.reach(mark.TornTail)
 	}
 	if o.part != nil && !l.damaged(o) && opened.LogEnd < o.promised {
-		l.broken("S1", "%s: it ends at %d, and offsets below %d were durable", o.name, opened.LogEnd, o.promised)
+		l.broken("S1", "%s: the recovered log ends at %d, but offsets below %d were durable",
+			o.name, opened.LogEnd, o.promised)
 	}
 	// Also where damage keeps the log from being read here: other batches will come to these
 	// offsets.
@@ -79,7 +80,8 @@ func (l *Logs) CheckFound(opened []contract.Event) {
 		}
 	}
 	if missing != "" {
-		l.broken("S5", "%s: its folder is gone, and it had offsets that were durable", missing)
+		l.broken("S5", "%s: the partition directory is missing after a restart, although it held durable records",
+			missing)
 	}
 }
 
@@ -114,7 +116,8 @@ func (l *Logs) reread(r *Recovery, o *log) {
 			ends[pos], times[b.LastOffset()] = b.LastOffset(), b.MaxTimestamp
 			end = b.NextOffset()
 			if epoch := epochs.At(max(b.BaseOffset, opened.LogStart)); end > opened.LogStart && epoch != b.LeaderEpoch {
-				l.broken("R10", "%s: offset %d was appended in epoch %d; the cache says %d", o.name, b.BaseOffset,
+				l.broken("R10", "%s: offset %d was appended in leader epoch %d, but the leader epoch cache has %d",
+					o.name, b.BaseOffset,
 					b.LeaderEpoch, epoch)
 			}
 			if b.Idempotent() && !b.Control() {
@@ -129,7 +132,8 @@ func (l *Logs) reread(r *Recovery, o *log) {
 	behind := len(opened.Segments) > 0 && opened.LogEnd > end &&
 		opened.LogEnd > opened.Segments[len(opened.Segments)-1].Base
 	if behind || end > opened.LogEnd || view.Next() != opened.LogEnd {
-		l.broken("S1", "%s: recovery says that it ends at %d, its files at %d", o.name, opened.LogEnd, end)
+		l.broken("S1", "%s: recovery reported the log end offset %d, but the segment files end at %d",
+			o.name, opened.LogEnd, end)
 	}
 	l.checkProducers(r, o, last)
 	l.checkOutlived(r, o)
@@ -150,8 +154,8 @@ func (l *Logs) checkIndex(path string, base record.Offset, ends map[int64]record
 			return
 		}
 		if last, ok := ends[int64(pos)]; !ok || last != base+record.Offset(rel) {
-			l.broken("R12", "%s: %s: an entry says that the batch at %d ends with offset %d; there is one: %t, and "+
-				"it ends with %d", o.name, path, pos, base+record.Offset(rel), ok, last)
+			l.broken("R12", "%s: wrong entry in %s: it maps position %d to last offset %d, but the segment has: "+
+				"batch at that position=%t, last offset %d", o.name, path, pos, base+record.Offset(rel), ok, last)
 		}
 	}
 }
@@ -170,8 +174,9 @@ func (l *Logs) checkTimeIndex(path string, base record.Offset, times map[record.
 			return
 		}
 		if of, ok := times[base+record.Offset(rel)]; !ok || of != ts || ts <= lastTS || rel <= lastRel {
-			l.broken("R12", "%s: %s: an entry says that the batch up to offset %d has timestamp %d; there is one: "+
-				"%t, and its is %d; before it were %d and %d", o.name, path, base+record.Offset(rel), ts, ok, of,
+			l.broken("R12", "%s: wrong entry in %s: it maps offset %d to timestamp %d, but the segment has: batch "+
+				"with that last offset=%t, timestamp %d; the previous entry has timestamp %d and relative offset %d",
+				o.name, path, base+record.Offset(rel), ts, ok, of,
 				lastTS, lastRel)
 			return
 		}
@@ -190,7 +195,8 @@ func (l *Logs) checkProducers(r *Recovery, o *log, last map[record.ProducerID]re
 		}
 		a := e.Batches[e.Count-1]
 		if e.Epoch != b.ProducerEpoch || a.LastSequence != lastSequence(&b) || a.LastOffset != b.LastOffset() {
-			l.broken("P4", "%s: producer %d: recovery says epoch %d, sequence %d at offset %d; the log %d, %d, %d",
+			l.broken("P4", "%s: producer %d was recovered with epoch %d and sequence %d at offset %d, but the log "+
+				"has epoch %d and sequence %d at offset %d",
 				o.name, e.ID, e.Epoch, a.LastSequence, a.LastOffset, b.ProducerEpoch, lastSequence(&b), b.LastOffset())
 		}
 	}
@@ -201,7 +207,8 @@ func (l *Logs) checkProducers(r *Recovery, o *log, last map[record.ProducerID]re
 		}
 	}
 	if lowest >= 0 && !l.rules.Forgets {
-		l.broken("P4", "%s: producers that the log has batches of are not known, such as that of the batch at %d",
+		l.broken("P4",
+			"%s: recovery lost the state of producers that have batches in the log, such as the batch at offset %d",
 			o.name, lowest)
 	}
 }
@@ -234,8 +241,9 @@ func (l *Logs) checkWork(r *Recovery, o *log) {
 		}
 	}
 	if opened.Scanned > must {
-		l.broken("work", "%s: the start reads %d bytes of batches; behind its recovery point %d there are no more "+
-			"than %d", o.name, opened.Scanned, point, must)
+		l.broken("work",
+			"%s: recovery scanned %d bytes, but the segments from the recovery point %d onward hold only %d bytes",
+			o.name, opened.Scanned, point, must)
 	}
 }
 

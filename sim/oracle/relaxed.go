@@ -85,8 +85,8 @@ func (r *Replicas) checkLosses(n *replicaNode, l *replica, now *LogState, epoch 
 			continue
 		}
 		if losers := bits.OnesCount64(c.lost); losers <= budget && c.in < epoch && r.rules.Eligible {
-			r.broken("R1", "%s: %s leads in epoch %d without the batch at %d of epoch %d, which is committed and "+
-				"which %d replicas may have lost; min.insync.replicas is %d", p.name, n.Name, epoch, c.Base,
+			r.broken("R1", "%s: %s leads in epoch %d without the committed batch at offset %d (epoch %d), although "+
+				"at most %d replicas can have lost it; min.insync.replicas is %d", p.name, n.Name, epoch, c.Base,
 				c.Epoch, losers, p.topic.MinInsync)
 			return
 		}

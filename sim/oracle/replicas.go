@@ -256,7 +256,8 @@ func (r *Replicas) logChanged(n *replicaNode, op *contract.DiskOp) {
 		}
 		at := batchPlace{b.Base, b.Epoch}
 		if other, known := p.batches[at]; known && other != b && p.topic.Durable {
-			r.broken("R3", "%s: %s has %+v, and another replica %+v", p.name, n.Name, b, other)
+			r.broken("R3", "%s: the replicas diverged: %s has batch %+v, but another replica has %+v",
+				p.name, n.Name, b, other)
 		}
 		p.batches[at] = b
 	case contract.DiskTruncate:
@@ -267,8 +268,8 @@ func (r *Replicas) logChanged(n *replicaNode, op *contract.DiskOp) {
 			b := l.batches[k-1]
 			below := op.All && b.Next <= op.Base // its leader's log start: there all may go
 			if p != nil && p.topic.Durable && p.has(b) && !below && r.mayLead(l.id, n.ID) {
-				r.broken("R7", "%s: %s may come to lead, cuts its log to %d, and its batch at %d of epoch %d is "+
-					"committed", p.name, n.Name, op.To, b.Base, b.Epoch)
+				r.broken("R7", "%s: %s, which is eligible to lead, truncated its log to %d and removed the committed "+
+					"batch at offset %d (epoch %d)", p.name, n.Name, op.To, b.Base, b.Epoch)
 			}
 			l.batches = l.batches[:k-1]
 		}
@@ -332,7 +333,7 @@ func (r *Replicas) checkReplica(n *replicaNode, l *replica, s *Step, now *LogSta
 	if began && !r.damage.LeadsDamaged(n.ID, l.id) {
 		for i, b := range p.committed {
 			if p.in[i] < epoch && b.Next > now.LogStart && !slices.Contains(l.batches, b) {
-				r.broken("R1", "%s: %s leads in epoch %d without the batch at %d of epoch %d, which is committed",
+				r.broken("R1", "%s: %s leads in epoch %d without the committed batch at offset %d (epoch %d)",
 					p.name, n.Name, epoch, b.Base, b.Epoch)
 				return
 			}
@@ -347,9 +348,11 @@ func (r *Replicas) checkReplica(n *replicaNode, l *replica, s *Step, now *LogSta
 			!slices.ContainsFunc(p.committed, func(c Batch) bool { return c.Base < b.Next && b.Base < c.Next }):
 			// It had rotted on the leader before that committed what follows it.
 		case b.Base < p.end():
-			r.broken("R3", "%s: %s says that %+v is committed, and others have something else there", p.name, n.Name, b)
+			r.broken("R3",
+				"%s: %s considers batch %+v committed, but other replicas committed a different batch at those offsets",
+				p.name, n.Name, b)
 		case !now.Leading:
-			r.broken("R4", "%s: %s follows and says that offset %d is committed, which no leader has said", p.name,
+			r.broken("R4", "%s: follower %s considers offset %d committed, but no leader has committed it", p.name,
 				n.Name, b.Base)
 		default:
 			p.committed, p.in = append(p.committed, b), append(p.in, epoch)
@@ -391,16 +394,18 @@ func (r *Replicas) checkMembers(id stream.ID, p *partition, b Batch, isr []recor
 		// its disk was lost, or its log damaged.
 		left := !may && (n.newDisk || slices.Contains(n.remade, p.name))
 		if slices.Contains(isr, n.ID) && !left {
-			r.broken("R5", "%s: offset %d is committed, and %s, of the ISR %v, has it not on disk", p.name, b.Base,
+			r.broken("R5", "%s: offset %d is committed but is not on the disk of %s, which is in the ISR %v",
+				p.name, b.Base,
 				n.Name, isr)
 		}
 		if may {
-			r.broken("R2", "%s: offset %d is committed, and %s, which may come to lead, has it not on disk", p.name,
+			r.broken("R2", "%s: offset %d is committed but is not on the disk of %s, which is eligible to lead", p.name,
 				b.Base, n.Name)
 		}
 	}
 	if least := min(max(p.topic.MinInsync, 1), max(p.topic.Replicas, 1)); have < least {
-		r.broken("R9", "%s: offset %d is committed, and %d replicas have it on disk; min.insync.replicas is %d", p.name,
+		r.broken("R9", "%s: offset %d is committed, but only %d replicas have it on disk; min.insync.replicas is %d",
+			p.name,
 			b.Base, have, least)
 	}
 }
@@ -494,7 +499,7 @@ func (r *Replicas) checkJoins(was *image.Image, t *image.Topic, partition int) {
 			continue
 		}
 		if last := p.committed[len(p.committed)-1]; !r.mustKeep(n, id, p, last) {
-			r.broken("R2", "%s: %s joins the ISR %v without the batch at %d of epoch %d, which is committed", p.name,
+			r.broken("R2", "%s: %s joined the ISR %v without the committed batch at offset %d (epoch %d)", p.name,
 				n.Name, isr, last.Base, last.Epoch)
 		} else {
 			r.reach(mark.ISRJoined)
@@ -505,7 +510,8 @@ func (r *Replicas) checkJoins(was *image.Image, t *image.Topic, partition int) {
 // acknowledged: what a node acknowledges to a producer with acks=all is committed (R9).
 func (r *Replicas) acknowledged(node string, id stream.ID, end record.Offset) {
 	if p := r.part(id); p != nil && p.topic.Durable && end > p.end() {
-		r.broken("R9", "%s: %s acknowledges offset %d, and offsets below %d are committed", p.name, node, end-1,
+		r.broken("R9", "%s: %s acknowledged offset %d with acks=all, but only offsets below %d are committed",
+			p.name, node, end-1,
 			p.end())
 	}
 }
@@ -523,8 +529,8 @@ func (r *Replicas) toldLatest(node string, id stream.ID, told record.Offset, epo
 			continue
 		}
 		if told < p.committed[k].Next {
-			r.broken("watermark", "%s: %s leads in epoch %d and says that the latest offset is %d; before that %d "+
-				"was committed", p.name, node, epoch, told, p.committed[k].Next)
+			r.broken("watermark", "%s: %s, the leader in epoch %d, returned %d as the latest offset, but an earlier "+
+				"leader had committed up to %d", p.name, node, epoch, told, p.committed[k].Next)
 		}
 		return
 	}

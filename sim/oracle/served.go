@@ -38,7 +38,8 @@ func (l *Logs) checkNews(o *log, p *api.FetchResult, asked, now clock.Time) {
 	case o.behind == 0:
 		o.behind = now
 	case asked-o.behind > newsLate:
-		l.stuck("L4", "%s: the high watermark is told as %d for %s, and offsets below %d are acknowledged", o.name,
+		l.stuck("L4", "%s: fetch responses have reported the high watermark %d for %s, although offsets below %d are "+
+			"acknowledged", o.name,
 			p.HighWatermark, now-o.behind, o.part.AckedEnd)
 	}
 }
@@ -48,7 +49,7 @@ func (l *Logs) servedNothing(c Core, id stream.ID, offset record.Offset) {
 	now, ok := c.Look(id)
 	end := min(now.HighWatermark, now.Written)
 	if o := l.log(id); ok && !now.Failed && now.Leading && !l.damaged(o) && offset >= now.LogStart && offset < end {
-		l.stuck("L4", "%s: a fetch at %d is answered without records, and offsets below %d can be read", o.name, offset,
+		l.stuck("L4", "%s: a fetch at %d returned no records, although offsets below %d are available", o.name, offset,
 			end)
 	}
 }
@@ -67,19 +68,21 @@ func (l *Logs) checkServed(o *log, p *api.FetchResult, extents [][]byte) {
 			b := &it.Batch
 			switch old, seen := o.batches[b.BaseOffset]; {
 			case seen && old != b.CRC:
-				l.broken("R4", "%s: the batch at %d was served with CRC %08x, and is now with %08x", o.name,
+				l.broken("R4",
+					"%s: the batch at offset %d changed between two fetches: its CRC was %08x and is now %08x", o.name,
 					b.BaseOffset, old, b.CRC)
 			case b.NextOffset() > p.HighWatermark:
-				l.broken("R4", "%s: offsets up to %d are served, and the high watermark is %d", o.name, b.LastOffset(),
+				l.broken("R4", "%s: a fetch returned offsets up to %d, but the high watermark is %d",
+					o.name, b.LastOffset(),
 					p.HighWatermark)
 			case next != record.NoOffset && b.BaseOffset != next:
-				l.broken("R4", "%s: offset %d is served behind %d", o.name, b.BaseOffset, next-1)
+				l.broken("R4", "%s: a fetch returned offset %d directly after %d", o.name, b.BaseOffset, next-1)
 			}
 			o.batches[b.BaseOffset] = b.CRC
 			next = b.NextOffset()
 		}
 		if it.Err() != nil {
-			l.broken("S2", "%s: what is served is no batch: %v", o.name, it.Err())
+			l.broken("S2", "%s: a fetch returned data that is not a valid batch: %v", o.name, it.Err())
 		}
 	}
 }

@@ -185,7 +185,7 @@ func (l *Txns) readStates(b *record.Batch) {
 	for records.Next() {
 		var k kmsg.TxnMetadataKey
 		if k.ReadFrom(records.Record.Key) != nil {
-			l.broken("T6", "a key of %s at offset %d cannot be read", txnTopic, b.BaseOffset)
+			l.broken("T6", "cannot decode a record key of %s at offset %d", txnTopic, b.BaseOffset)
 			return
 		}
 		if records.Record.Value == nil {
@@ -194,7 +194,7 @@ func (l *Txns) readStates(b *record.Batch) {
 		}
 		v := kmsg.NewTxnMetadataValue()
 		if err := v.ReadFrom(records.Record.Value); err != nil {
-			l.broken("T6", "a value of %s at offset %d cannot be read: %v", txnTopic, b.BaseOffset, err)
+			l.broken("T6", "cannot decode a record value of %s at offset %d: %v", txnTopic, b.BaseOffset, err)
 			return
 		}
 		l.step(k.TransactionalID, &v)
@@ -217,13 +217,15 @@ func (l *Txns) step(id string, next *kmsg.TxnMetadataValue) {
 	if l.last[id] = next; next == nil {
 		l.reach(mark.TxnIDExpired)
 		if last == nil || last.State != txnEmpty && last.State < txnCompleteCommit {
-			l.broken("T6", "%s is forgotten in %s", id, txnState(last))
+			l.broken("T6", "transactional ID %s expired although its transaction was not complete: %s",
+				id, txnState(last))
 		}
 		return
 	}
 	l.owners[record.ProducerID(next.ProducerID)] = id
 	if why := l.wrongStep(last, next); why != "" {
-		l.broken("T6", "%s goes from %s to %s: %s", id, txnState(last), txnState(next), why)
+		l.broken("T6", "transactional ID %s made an invalid transition from %s to %s: %s",
+			id, txnState(last), txnState(next), why)
 	}
 	if next.State == txnPrepareCommit || next.State == txnPrepareAbort {
 		of := txnEpoch{record.ProducerID(next.ProducerID), next.ProducerEpoch}
@@ -235,7 +237,7 @@ func (l *Txns) step(id string, next *kmsg.TxnMetadataValue) {
 func (l *Txns) wrongStep(last, next *kmsg.TxnMetadataValue) string {
 	if last == nil {
 		if next.State != txnEmpty || next.ProducerEpoch != l.rules.FirstEpoch {
-			return "an id begins so"
+			return "a new transactional ID must start in state Empty with the initial epoch"
 		}
 		return ""
 	}
@@ -249,29 +251,30 @@ func (l *Txns) wrongStep(last, next *kmsg.TxnMetadataValue) string {
 	switch next.State {
 	case txnEmpty:
 		if !complete || !raised && !anew {
-			return "a producer begins, and must be of a later epoch"
+			return "a new producer needs a completed transaction and the next epoch or a new producer ID"
 		}
 	case txnOngoing:
 		if !complete && last.State != txnOngoing || !same {
-			return "a transaction begins, or grows, in the producer's epoch"
+			return "a transaction can start or add partitions only in the producer's current epoch and not while it " +
+				"is ending"
 		}
 		if last.State == txnOngoing && slices.ContainsFunc(txnPlaces(last),
 			func(p proto.TopicPartition) bool { return !slices.Contains(txnPlaces(next), p) }) {
-			return "a partition is no longer in the transaction"
+			return "a partition was removed from the ongoing transaction"
 		}
 	case txnPrepareCommit, txnPrepareAbort:
 		if last.State != txnOngoing && !(complete && next.State == txnPrepareAbort && raised) || !same && !raised {
-			return "there is nothing to end"
+			return "the producer has no ongoing transaction to end"
 		}
 		if last.State == txnOngoing && !slices.Equal(txnPlaces(last), txnPlaces(next)) {
-			return "it ends in other partitions than it was in"
+			return "the partitions changed when the transaction ended"
 		}
 	case txnCompleteCommit, txnCompleteAbort:
 		if last.State != next.State-2 || !same && !anew {
-			return "it was not decided so"
+			return "the completed state does not match the prepared state"
 		}
 	default:
-		return "nobody is ever there"
+		return "this state must never be stored"
 	}
 	return ""
 }
@@ -293,9 +296,10 @@ func txnPlaces(v *kmsg.TxnMetadataValue) (list []proto.TopicPartition) {
 
 func txnState(v *kmsg.TxnMetadataValue) string {
 	if v == nil {
-		return "nothing"
+		return "no state"
 	}
-	return fmt.Sprintf("state %d of producer %d epoch %d in %v", v.State, v.ProducerID, v.ProducerEpoch, txnPlaces(v))
+	return fmt.Sprintf("state %d (producer %d, epoch %d, partitions %v)",
+		v.State, v.ProducerID, v.ProducerEpoch, txnPlaces(v))
 }
 
 // checkDecided: a marker is written when what it says is decided for good, and in every partition
@@ -310,8 +314,9 @@ func (l *Txns) checkDecided(p *txnLog, b *record.Batch, commit bool) {
 		}
 	}
 	if times == 0 {
-		l.broken("T6", "%s-%d is given the end of a transaction of producer %d epoch %d at offset %d (commit: %t), "+
-			"and no coordinator has decided that", at.Topic, at.Partition, of.producer, of.epoch, b.BaseOffset, commit)
+		l.broken("T6", "%s-%d received a transaction marker for producer %d (epoch %d) at offset %d (commit=%t) "+
+			"without a matching coordinator decision", at.Topic, at.Partition, of.producer, of.epoch, b.BaseOffset,
+			commit)
 	}
 }
 
@@ -327,7 +332,7 @@ func (l *Txns) readData(p *txnLog, b *record.Batch) {
 				l.programs.EndedLate(open.name)
 			}
 		} else if p.ends[of] > len(l.decisions[of]) && (was || !l.rules.Forgets) {
-			l.broken("T5", "%s-%d has a second end of the transaction of producer %d epoch %d at offset %d", p.topic,
+			l.broken("T5", "%s-%d has a duplicate transaction marker for producer %d (epoch %d) at offset %d", p.topic,
 				p.id.Partition, of.producer, of.epoch, b.BaseOffset)
 		}
 		return
@@ -342,7 +347,8 @@ func (l *Txns) readData(p *txnLog, b *record.Batch) {
 		if !open {
 			p.open[b.ProducerID] = txnOpen{name, len(l.ended[b.ProducerID])}
 		} else if other.name != name && !l.programs.Mixed(other.name, name) {
-			l.broken("T5", "%s-%d has records of %s and of %s at offset %d in one transaction of producer %d epoch %d",
+			l.broken("T5", "%s-%d: records of the transactions %s and %s (at offset %d) have no marker between them; "+
+				"producer %d, epoch %d",
 				p.topic, p.id.Partition, other.name, name, b.BaseOffset, of.producer, of.epoch)
 		}
 	}

@@ -29,7 +29,8 @@ func (l *Logs) checkHandovers(s *Step) {
 		}
 		p := partitionIn(s.image(), op.Stream)
 		if to := l.dirs[op.Move.Dir].ID; p == nil || p.DirectoryOf(s.Node) != to {
-			l.broken("M6", "%s-%d: %s has a copy in directory %s take over, and the metadata say %+v", op.Move.Topic,
+			l.broken("M6", "%s-%d: %s switched to the future replica in log directory %s before the metadata "+
+				"assigned that directory: %+v", op.Move.Topic,
 				op.Stream.Partition, l.node.Name, to, p)
 		}
 	}
@@ -60,7 +61,8 @@ func (l *Logs) HandedOver(m *contract.Move, to *Directory) {
 		rest, begins := bytes.CutPrefix(had, has)
 		return BaseOffset(a) == BaseOffset(b) && begins && len(bytes.Trim(rest, "\x00")) == 0
 	}) {
-		l.broken("M6", "%s: %s has moved it, and the disk has not in %v what was in %v", name, l.node.Name, is, was)
+		l.broken("M6", "%s: after %s moved the replica to another log directory, the durable files %v differ from "+
+			"the original files %v", name, l.node.Name, is, was)
 	}
 }
 
@@ -78,7 +80,7 @@ func (l *Logs) Misplaced(img *image.Image) (text string) {
 		names, _ := disk.Names(strings.TrimSuffix(disk.Root(dir), "/"))
 		for _, name := range names {
 			if strings.HasSuffix(name, "-future") {
-				text += fmt.Sprintf("%s keeps %s%s; ", l.node.Name, disk.Root(dir), name)
+				text += fmt.Sprintf("%s still has the future replica %s%s; ", l.node.Name, disk.Root(dir), name)
 			}
 		}
 		for t := range img.Topics() {
@@ -87,7 +89,8 @@ func (l *Logs) Misplaced(img *image.Image) (text string) {
 				named := p.DirectoryOf(l.node.ID)
 				if has := slices.Contains(names, name); slices.Contains(p.Replicas, l.node.ID) &&
 					named != image.DirLost && has != (named == l.dirs[dir].ID) {
-					text += fmt.Sprintf("%s has %s in directory %s: %t, and the metadata name %s; ", l.node.Name, name,
+					text += fmt.Sprintf("%s: replica %s in log directory %s has exists=%t, but the metadata assigns "+
+						"it to %s; ", l.node.Name, name,
 						l.dirs[dir].ID, has, named)
 				}
 			}
@@ -122,7 +125,7 @@ func (r *Replicas) checkMends(n *replicaNode, s *Step) {
 		p := r.part(job.Stream)
 		for it := record.Batches(job.Mend.Batches); p != nil && p.topic.Durable && it.Next(); {
 			if b := BatchOf(&it.Batch); !p.has(b) {
-				r.broken("M7", "%s: %s mends its log with %+v, which is not committed", p.name, n.Name, b)
+				r.broken("M7", "%s: %s repaired its log with batch %+v, which is not committed", p.name, n.Name, b)
 			}
 		}
 	}
@@ -156,13 +159,14 @@ func (r *Replicas) checkMended(n *replicaNode, id stream.ID, base record.Offset)
 			slices.SortFunc(l.batches, func(a, b Batch) int { return cmp.Compare(a.Base, b.Base) })
 			l.checked = min(l.checked, i)
 		} else if l.batches[i] != b {
-			r.broken("M7", "%s: %s has mended %s, which has %+v in place of %+v", p.name, n.Name, files[at], b,
+			r.broken("M7", "%s: %s repaired %s with batch %+v, expected %+v", p.name, n.Name, files[at], b,
 				l.batches[i])
 		}
 		next = b.Next
 	}
 	if end := BaseOffset(files[at+1]); next != end && !Compacts(r.newest, p.topic.Name) {
-		r.broken("M7", "%s: %s has mended %s, which is whole up to offset %d of %d", p.name, n.Name, files[at],
+		r.broken("M7", "%s: %s repaired %s, but the segment is intact only up to offset %d, expected %d",
+			p.name, n.Name, files[at],
 			next, end)
 	}
 }

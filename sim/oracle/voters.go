@@ -217,12 +217,14 @@ func (q *Quorum) checkChangeOfVoters(n *quorumNode, batch *record.Batch) {
 	last := len(q.committed) - 1
 	switch {
 	case differ > 1:
-		q.broken("V2", "%s changes the voters from %v to %v at offset %d", n.Name, before, next, b.Base)
+		q.broken("V2", "%s changed more than one voter at once, from %v to %v, at offset %d",
+			n.Name, before, next, b.Base)
 	case differ == 1 && open:
-		q.broken("V2", "%s changes the voters from %v, which are not committed, to %v at offset %d", n.Name, before,
+		q.broken("V2", "%s changed the voters from %v to %v at offset %d before the previous change was committed",
+			n.Name, before,
 			next, b.Base)
 	case differ == 1 && (last < 0 || q.committed[last].Epoch < b.Epoch):
-		q.broken("V2", "%s changes the voters from %v to %v at offset %d, and nothing of its epoch %d is committed",
+		q.broken("V2", "%s changed the voters from %v to %v at offset %d before it committed a record in its epoch %d",
 			n.Name, before, next, b.Base, b.Epoch)
 	}
 }
@@ -238,7 +240,7 @@ func (q *Quorum) checkElected(n *quorumNode) {
 		}
 		return v.Is(n.disk())
 	}) {
-		q.broken("V1", "%s leads in epoch %d, and no majority of its voters %v has voted for it", n.Name,
+		q.broken("V1", "%s is quorum leader in epoch %d without votes from a majority of the voters %v", n.Name,
 			n.epoch, voters)
 	}
 }
@@ -247,7 +249,8 @@ func (q *Quorum) checkElected(n *quorumNode) {
 func (q *Quorum) checkAsked(n *quorumNode, req *kmsg.VoteRequest) {
 	asked := Voter{record.NodeID(req.VoterID), req.Topics[0].Partitions[0].VoterDirectoryID}
 	if voters := q.votersOf(n); !slices.Contains(voters, asked) {
-		q.broken("V2", "%s asks %v for a vote, and by its log the voters are %v", n.Name, Voters{asked}, voters)
+		q.broken("V2", "%s requested a vote from %v, which is not among the voters in its log, %v",
+			n.Name, Voters{asked}, voters)
 	}
 }
 
@@ -259,7 +262,7 @@ func (q *Quorum) checkSnapshotVoters(n *quorumNode, end record.Offset, file []by
 	}
 	has, want := votersIn(&it.Batch), q.changing.committedBelow(end)
 	if !slices.Equal(has, want) && !(has == nil && want.Static()) {
-		q.broken("V2", "%s stores a snapshot up to offset %d with the voters %v, and there they are %v", n.Name,
+		q.broken("V2", "%s stored a snapshot up to offset %d with the voters %v, expected %v", n.Name,
 			end, has,
 			want)
 	}

@@ -64,7 +64,8 @@ func (q *Quorum) checkTold(n *quorumNode, ev *contract.Event, epoch record.Epoch
 		return
 	}
 	if told := record.Offset(p.HighWatermark); told < knew && !q.released[epoch] {
-		found := fmt.Sprintf("node %d, which leads in epoch %d, tells %s the high watermark %d, and that one knows %d",
+		found := fmt.Sprintf("node %d, the quorum leader in epoch %d, sent %s the high watermark %d, which is below "+
+			"the %d that it already had",
 			p.CurrentLeader.LeaderID, epoch, n.Name, told, knew)
 		if q.changing != nil {
 			q.broken("V4", "%s", found)
@@ -96,13 +97,13 @@ func (q *Quorum) checkReply(n *quorumNode, r *contract.Reply) {
 			return
 		}
 		p := &b.Topics[0].Partitions[0]
-		q.checkEpoch(n, record.Epoch(p.LeaderEpoch), "answers a request for a vote")
+		q.checkEpoch(n, record.Epoch(p.LeaderEpoch), "responded to a vote request")
 		if p.VoteGranted && voted {
 			q.checkVote(n, asked.epoch, asked.candidate)
 		}
 	case *kmsg.BeginQuorumEpochResponse:
 		if len(b.Topics) == 1 {
-			q.checkEpoch(n, record.Epoch(b.Topics[0].Partitions[0].LeaderEpoch), "answers a leader")
+			q.checkEpoch(n, record.Epoch(b.Topics[0].Partitions[0].LeaderEpoch), "responded to BeginQuorumEpoch")
 		}
 	}
 }
@@ -111,7 +112,7 @@ func (q *Quorum) checkCall(n *quorumNode, c *contract.Call) {
 	switch b := c.Body.(type) {
 	case *kmsg.VoteRequest:
 		if !n.Voter {
-			q.broken("Q1", "%s asks for votes, and is no voter", n.Name)
+			q.broken("Q1", "%s requested votes but is not a voter", n.Name)
 		}
 		if q.changing != nil {
 			q.checkAsked(n, b)
@@ -120,12 +121,12 @@ func (q *Quorum) checkCall(n *quorumNode, c *contract.Call) {
 			q.checkVote(n, record.Epoch(p.CandidateEpoch), n.ID)
 		}
 	case *kmsg.BeginQuorumEpochRequest:
-		q.checkEpoch(n, record.Epoch(b.Topics[0].Partitions[0].LeaderEpoch), "says that it leads")
+		q.checkEpoch(n, record.Epoch(b.Topics[0].Partitions[0].LeaderEpoch), "announced its leadership")
 	case *kmsg.FetchRequest:
 		if c.Lane == contract.LaneQuorum && len(b.Topics) == 1 {
 			p := &b.Topics[0].Partitions[0]
 			n.knew[c.ID] = n.hw
-			q.checkEpoch(n, record.Epoch(p.CurrentLeaderEpoch), "fetches")
+			q.checkEpoch(n, record.Epoch(p.CurrentLeaderEpoch), "fetched metadata")
 			q.checkFetchOffset(n, record.Offset(p.FetchOffset))
 		}
 	}
@@ -136,15 +137,18 @@ func (q *Quorum) checkCall(n *quorumNode, c *contract.Call) {
 func (q *Quorum) checkVote(n *quorumNode, epoch record.Epoch, candidate record.NodeID) {
 	v := vote{n.disk(), epoch}
 	if was, given := q.votes[v]; given && was != candidate {
-		q.broken("Q2", "%s votes for node %d in epoch %d, in which it voted for %d", n.Name, candidate, epoch, was)
+		q.broken("Q2", "%s voted twice: for node %d in epoch %d, after voting for node %d in the same epoch",
+			n.Name, candidate, epoch, was)
 	}
 	q.votes[v] = candidate
 	if has := q.durableState(n); has.Epoch < epoch || has.Epoch == epoch && has.Voted != candidate {
-		q.broken("Q2", "%s votes for node %d in epoch %d, and its disk has a vote for %d in epoch %d", n.Name,
+		q.broken("Q2",
+			"%s voted for node %d in epoch %d before persisting the vote; its disk has a vote for node %d in epoch %d",
+			n.Name,
 			candidate, epoch, has.Voted, has.Epoch)
 	}
 	if !n.Voter {
-		q.broken("Q1", "%s votes, and is no voter", n.Name)
+		q.broken("Q1", "%s voted but is not a voter", n.Name)
 	}
 }
 
@@ -161,7 +165,8 @@ func (q *Quorum) DiskLost(id record.NodeID) {
 // checkEpoch: an epoch that others hear of is on disk (Q2).
 func (q *Quorum) checkEpoch(n *quorumNode, epoch record.Epoch, what string) {
 	if has := q.durableState(n); has.Epoch < epoch {
-		q.broken("Q2", "%s %s in epoch %d, and its disk knows of epoch %d", n.Name, what, epoch, has.Epoch)
+		q.broken("Q2", "%s %s in epoch %d before persisting that epoch; its disk has epoch %d",
+			n.Name, what, epoch, has.Epoch)
 	}
 }
 
@@ -190,7 +195,8 @@ func (q *Quorum) checkFetchOffset(n *quorumNode, offset record.Offset) {
 			continue
 		}
 		if !n.keeps(b) {
-			q.broken("Q3", "%s fetches from offset %d, and its disk has not the batch at %d of epoch %d", n.Name,
+			q.broken("Q3",
+				"%s fetched metadata from offset %d before the batch at offset %d (epoch %d) was on its disk", n.Name,
 				offset, b.Base, b.Epoch)
 		}
 		return
@@ -219,7 +225,8 @@ func (q *Quorum) checkSnapshot(n *quorumNode, s *contract.Store) {
 	if err != nil {
 		q.broken("Q7", "%s: %v", s.Slot.Name, err)
 	} else if q.sum(img) != want.sum {
-		q.broken("Q7", "%s stores %s, and the log up to there makes another image", n.Name, s.Slot.Name)
+		q.broken("Q7", "%s stored the snapshot %s, which differs from the result of replaying the metadata log",
+			n.Name, s.Slot.Name)
 	}
 }
 

@@ -138,13 +138,15 @@ func (w *Witness) disk(s *Replayed, op *contract.DiskOp) {
 	switch {
 	case !known || s.Now-was.at > forgetsIn:
 	case b.ProducerEpoch < was.epoch:
-		w.broken("P3", "%s: producer %d appends in epoch %d after %d", l.reign.name, b.ProducerID, b.ProducerEpoch, was.epoch)
+		w.broken("P3", "%s: stale producer epoch: producer %d appended with epoch %d after epoch %d",
+			l.reign.name, b.ProducerID, b.ProducerEpoch, was.epoch)
 	case b.ProducerEpoch > was.epoch || b.BaseSequence == was.next:
 	case (b.BaseSequence-was.next)&(1<<30) != 0: // numbers go round
-		w.broken("P1", "%s: producer %d appends sequence %d again, at offset %d", l.reign.name, b.ProducerID,
+		w.broken("P1", "%s: duplicate batch: producer %d appended sequence %d again at offset %d",
+			l.reign.name, b.ProducerID,
 			b.BaseSequence, b.BaseOffset)
 	default:
-		w.broken("P2", "%s: producer %d appends sequence %d, and %d follows", l.reign.name, b.ProducerID,
+		w.broken("P2", "%s: sequence gap: producer %d appended sequence %d, expected %d", l.reign.name, b.ProducerID,
 			b.BaseSequence, was.next)
 	}
 	next := record.AddSequence(b.LastSequence(), 1)
@@ -163,7 +165,7 @@ func (w *Witness) begin(s *Replayed, id stream.ID, topic string, b *record.Batch
 		w.reigns[id][b.LeaderEpoch] = r
 	}
 	if r.node != s.Node {
-		w.broken("R8", "%s: nodes %d and %d both append in leader epoch %d", r.name, r.node, s.Node, r.epoch)
+		w.broken("R8", "%s: nodes %d and %d both appended as leader in epoch %d", r.name, r.node, s.Node, r.epoch)
 	}
 	return r
 }
@@ -183,7 +185,7 @@ func (w *Witness) answered(s *Replayed, q *contract.Request, reply *contract.Rep
 			continue
 		}
 		if l.synced != record.NoOffset && l.synced < end {
-			w.broken("R9", "%s: node %d acknowledges up to offset %d, and its disk has synced up to %d", l.reign.name,
+			w.broken("R9", "%s: node %d acknowledged up to offset %d, but had synced only up to %d", l.reign.name,
 				s.Node, end, l.synced)
 		}
 		if q.Produce.Acks != -1 {
@@ -192,8 +194,8 @@ func (w *Witness) answered(s *Replayed, q *contract.Request, reply *contract.Rep
 		l.reign.acknowledged = max(l.reign.acknowledged, end)
 		for _, member := range p.Isr {
 			if claim, known := l.claims[member]; known && claim < end {
-				w.broken("R5", "%s: node %d acknowledges up to offset %d with acks=all; node %d is in sync, and has "+
-					"up to %d", l.reign.name, s.Node, end, member, claim)
+				w.broken("R5", "%s: node %d acknowledged up to offset %d with acks=all, but ISR member %d had "+
+					"replicated only up to %d", l.reign.name, s.Node, end, member, claim)
 			}
 		}
 	}
@@ -206,7 +208,8 @@ func (w *Witness) End() {
 		for _, epoch := range keysBy(w.reigns[id], cmp.Compare) {
 			r := w.reigns[id][epoch]
 			if most != nil && r.begins < most.acknowledged && !w.unclean[r.topic] {
-				w.broken("R1", "%s: node %d had acknowledged up to offset %d; node %d leads in epoch %d, and goes on at %d",
+				w.broken("R1", "%s: acknowledged records were lost: node %d had acknowledged up to offset %d, but "+
+					"node %d, the leader in epoch %d, continued at %d",
 					r.name, most.node, most.acknowledged, r.node, r.epoch, r.begins)
 			}
 			if most == nil || r.acknowledged > most.acknowledged {

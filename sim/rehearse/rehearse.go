@@ -47,17 +47,21 @@ func With(release scenario.Release) client.Rehearser {
 
 // announce says what the worlds have of the cluster, and what not.
 func announce(out io.Writer, own *scenario.Rehearsal, release scenario.Release, told *client.Rehearsed) {
-	fmt.Fprintf(out, "rehearsing in the simulator; the cluster is not changed. Nodes: %d. Kinds of topics: %d.\n",
+	fmt.Fprintf(out,
+		"rehearsing in the simulator; the cluster is not changed. Nodes: %d. Distinct topic configurations: %d.\n",
 		len(own.Nodes), len(own.Topics))
 	switch {
 	case told.Release != "":
-		fmt.Fprintf(out, "nodes begin with the release %s and get this one in turn; some go back\n", told.Release)
+		fmt.Fprintf(out, "simulated nodes start with release %s and are upgraded one at a time; some roll back\n",
+			told.Release)
 	case release != nil:
-		fmt.Fprintf(out, "nodes run this release alone: %s cannot run the cluster's levels\n", release.Commit())
+		fmt.Fprintf(out, "simulated nodes run only the current release, because release %s does not support the "+
+			"cluster's feature levels\n", release.Commit())
 	default:
-		fmt.Fprintln(out, "nodes run this release alone; scripts/releases --build makes a program with the one before")
+		fmt.Fprintln(out, "simulated nodes run only the current release; to include the previous release, build a "+
+			"binary with scripts/releases --build")
 	}
 	if len(told.LeftOut) > 0 {
-		fmt.Fprintf(out, "set in the cluster and not rehearsed: %s\n", strings.Join(told.LeftOut, ", "))
+		fmt.Fprintf(out, "cluster properties that the rehearsal ignores: %s\n", strings.Join(told.LeftOut, ", "))
 	}
 }

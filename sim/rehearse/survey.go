@@ -51,11 +51,11 @@ func (s *survey) take(ctx context.Context, wanted map[string]int16) error {
 func (s *survey) takeLevels(ctx context.Context, wanted map[string]int16) error {
 	for _, name := range slices.Sorted(maps.Keys(wanted)) {
 		if name == image.KRaftFeature {
-			return fmt.Errorf("%s cannot be rehearsed with a cluster's own metadata: "+
-				"odradek sim --profile voters --seeds 0-999 raises it in drawn ones", name)
+			return fmt.Errorf("%s cannot be rehearsed on a model of your cluster; to test it on generated clusters, "+
+				"run odradek sim --profile voters --seeds 0-999", name)
 		}
 		if !slices.Contains(scenario.RehearsedFeatures, name) {
-			return fmt.Errorf("%s is no feature of this program: want one of %s", name,
+			return fmt.Errorf("unknown feature %s: must be one of %s", name,
 				strings.Join(scenario.RehearsedFeatures, ", "))
 		}
 	}

@@ -74,7 +74,7 @@ func (p *Player) Begin(piece []byte) error {
 			p.Stop, err = &Stop{Kind: OtherProgram, Why: err.Error()}, nil
 		}
 	default:
-		p.Core, p.Stop = nil, &Stop{Kind: Gap, Why: "what the node knew at that time was not recorded"}
+		p.Core, p.Stop = nil, &Stop{Kind: Gap, Why: "the recording has no snapshot of the node's state at this point"}
 	}
 	return err
 }
@@ -138,10 +138,10 @@ func (p *Player) Next() (bool, error) {
 
 func (s *Stop) String() string {
 	if d := s.Difference; d != nil {
-		return fmt.Sprintf("%s was %s, and is %s", d.Path[1:], d.One, d.Other)
+		return fmt.Sprintf("%s was %s in the recording and is %s in the replay", d.Path[1:], d.One, d.Other)
 	}
 	if s.Kind == Differs {
-		return "it writes, asks or answers something else"
+		return "the replay produces different disk writes, requests or responses"
 	}
 	return s.Why
 }

@@ -61,10 +61,10 @@ func (a Aim) String() string {
 		since = "then "
 	}
 	if a.Sleep {
-		since += "for long, "
+		since += "with a long duration, "
 	}
-	return fmt.Sprintf("%s%s %d, %s later, at %s", since, occasionNames[a.At], a.Nth, a.After,
-		[Whoms]string{"who acts", "the other side", "who was hit last", "the leader"}[a.Whom])
+	return fmt.Sprintf("%sat %s number %d, delayed by %s, targeting %s", since, occasionNames[a.At], a.Nth, a.After,
+		[Whoms]string{"the acting node", "its peer", "the previous target", "the leader"}[a.Whom])
 }
 
 func drawAim(rng *prng.Source) Aim {

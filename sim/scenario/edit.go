@@ -51,7 +51,7 @@ func (f Fault) MarshalText() ([]byte, error) { return []byte(f.String()), nil }
 func (f *Fault) UnmarshalText(name []byte) error {
 	i := slices.Index(FaultNames(), string(name))
 	if *f = Fault(i); i < 0 {
-		return fmt.Errorf("there is no fault %q", name)
+		return fmt.Errorf("unknown fault kind %q", name)
 	}
 	return nil
 }
@@ -86,14 +86,14 @@ func (e *Edit) Clone() Edit {
 // Check finds what cannot be carried out in a world of these options.
 func (e *Edit) Check(o *Options) error {
 	if len(e.Clients) != len(o.Clients) {
-		return fmt.Errorf("there are %d clients, and the seed has %d", len(e.Clients), len(o.Clients))
+		return fmt.Errorf("the file has %d clients, but the seed generates %d", len(e.Clients), len(o.Clients))
 	}
 	for i, b := range e.Faults {
 		if !slices.Contains([]Origin{FromKind, FromTopUp, FromStart, FromAim, FromEnd}, b.From) {
-			return fmt.Errorf("fault %d comes from %q", i, b.From)
+			return fmt.Errorf("fault %d has the unknown origin %q", i, b.From)
 		}
 		if FaultKind(b.Kind).IsLast() != (b.From == FromEnd) {
-			return fmt.Errorf("fault %d: %s cannot come from %q", i, b.Kind, b.From)
+			return fmt.Errorf("fault %d: kind %s cannot have the origin %q", i, b.Kind, b.From)
 		}
 	}
 	return nil

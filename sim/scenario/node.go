@@ -18,7 +18,7 @@ type NodeOptions struct {
 func (o *NodeOptions) line() string {
 	line := fmt.Sprintf("roles=%s skew=%dms", o.Roles(), o.SkewMs)
 	if o.Kafkas {
-		line += " lives as Kafka's"
+		line += " with Apache Kafka's heartbeat timing"
 	}
 	return line
 }

@@ -481,7 +481,7 @@ func (o *Options) Lines() []string {
 	}
 	out = append(out, fmt.Sprintf("life metadata-end=%d epoch=%d next-producer=%d first-sequence=%d", o.Life.MetadataEnd, o.Life.Epoch, o.Life.NextProducer, o.Life.FirstSequence))
 	if o.Stays {
-		out = append(out, "ends without a restart")
+		out = append(out, "nodes are not restarted when the faults stop")
 	}
 	out = append(out, o.Groups.lines()...)
 	if o.BrokerFlush > 0 {
@@ -514,7 +514,7 @@ func (o *Options) Lines() []string {
 	out = append(out, fmt.Sprintf("disk delay=%s..%s..%s slow=%d sync-all>%d seal>%d fill=%d journal=%d/%d", o.Disk.Least, o.Disk.Usual, o.Disk.Most, o.Disk.Slow, o.SyncAll, o.Seal, o.Fill, o.Journal.Part, o.Journal.Least))
 	out = append(out, fmt.Sprintf("core delay=%s..%s..%s slow=%d", o.Core.Least, o.Core.Usual, o.Core.Most, o.Core.Slow))
 	for i, a := range o.Aims {
-		out = append(out, fmt.Sprintf("aim %d: %v", i, a))
+		out = append(out, fmt.Sprintf("targeted fault %d: %v", i, a))
 	}
 	var faults []string
 	for k, mean := range o.Faults {
@@ -523,7 +523,8 @@ func (o *Options) Lines() []string {
 		}
 	}
 	if s := o.Spells; s.Every > 0 {
-		out = append(out, fmt.Sprintf("faults fall for %s in each %s, first after %s", s.Length, s.Every, s.First))
+		out = append(out, fmt.Sprintf("faults are injected for %s in every %s, starting after %s",
+			s.Length, s.Every, s.First))
 	}
 	return append(out, "faults "+strings.Join(faults, " "))
 }

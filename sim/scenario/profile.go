@@ -58,11 +58,11 @@ var Standard = Profile{Name: Single, Rate: Usual}
 // ParseProfile takes a profile and a rate as they are named on the command line.
 func ParseProfile(name, rate string) (Profile, error) {
 	if name != All && !slices.Contains(ProfileNames(), name) {
-		return Profile{}, fmt.Errorf("--profile is %q: want one of %s, or all", name,
+		return Profile{}, fmt.Errorf("invalid --profile %q: must be one of %s, or all", name,
 			strings.Join(ProfileNames(), ", "))
 	}
 	if rate != Usual && rate != Low {
-		return Profile{}, fmt.Errorf("--rate is %q: want %s or %s", rate, Usual, Low)
+		return Profile{}, fmt.Errorf("invalid --rate %q: must be %s or %s", rate, Usual, Low)
 	}
 	return Profile{Name: name, Rate: rate}, nil
 }

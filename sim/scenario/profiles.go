@@ -52,7 +52,7 @@ func profileTable() []profileSpec {
 		{name: Brief, summary: "one node and two clients for a few seconds",
 			draw: drawOneNode, clients: 2, faultPhase: short,
 			fetchWaitMs: shortWait, fetchMinBytes: anyBytes},
-		{name: Quorum, summary: "controller elections and replication of the metadata log",
+		{name: Quorum, summary: "controller elections and metadata replication",
 			draw: drawQuorum, clients: 4, faultPhase: []Time{10 * Second, 20 * Second, 30 * Second},
 			fetchWaitMs: shortWait, fetchMinBytes: anyBytes, metadataOnly: true},
 		{name: Cluster, summary: "brokers with replicated partitions",
@@ -73,7 +73,7 @@ func profileTable() []profileSpec {
 		{name: Voters, summary: "controllers are added, removed and replaced",
 			draw: drawVoters, clients: 4, faultPhase: minute,
 			fetchWaitMs: shortWait, fetchMinBytes: anyBytes},
-		{name: Upgrade, summary: "rolling upgrade and rollback (run it with scripts/releases)",
+		{name: Upgrade, summary: "rolling upgrade and rollback (needs scripts/releases)",
 			derive: drawUpgrade, replicated: true, needsRelease: true},
 		{name: Rehearse, summary: "rolling restart and feature upgrade of a given cluster",
 			derive: drawRehearsal, replicated: true},
@@ -98,7 +98,7 @@ func DescribeProfiles() (text string) {
 	for _, row := range profileTable() {
 		text += fmt.Sprintf(format+"\n", row.name, row.summary)
 	}
-	return text + fmt.Sprintf(format, All, "one of these at random for each seed, except upgrade and rehearsal")
+	return text + fmt.Sprintf(format, All, "random, except upgrade and rehearsal")
 }
 
 // spec returns the row of the profile. Options that a test builds by hand have no profile, and get an

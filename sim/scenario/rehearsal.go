@@ -69,18 +69,18 @@ func (r *Rehearsal) Check() error {
 	case !slices.ContainsFunc(r.Nodes, func(n Roles) bool { return n.Voter }),
 		!slices.ContainsFunc(r.Nodes, func(n Roles) bool { return n.Broker }),
 		slices.Contains(r.Nodes, Roles{}):
-		return errors.New("nodes: want a voter and a broker at least, and a role for each node")
+		return errors.New("nodes: at least one voter and one broker are required, and every node needs a role")
 	case r.Dirs < 1:
-		return fmt.Errorf("directories is %d: want 1 or more", r.Dirs)
+		return fmt.Errorf("directories: must be at least 1, got %d", r.Dirs)
 	case len(r.Topics) == 0:
-		return errors.New("topics: want one at least")
+		return errors.New("topics: at least one topic is required")
 	}
 	if err := checkKeys(r.Settings, RehearsedNodeKeys, config.NodeKeys); err != nil {
 		return fmt.Errorf("settings: %w", err)
 	}
 	for _, t := range r.Topics {
 		if t.Partitions < 1 || t.Replicas < 1 {
-			return fmt.Errorf("topic %q: want partitions and replicas of 1 or more", t.Name)
+			return fmt.Errorf("topic %q: partitions and replicas must be at least 1", t.Name)
 		}
 		if err := checkKeys(t.Configs, RehearsedTopicKeys, config.TopicKeys); err != nil {
 			return fmt.Errorf("topic %q: %w", t.Name, err)
@@ -101,7 +101,7 @@ func checkKeys(values map[string]string, taken []string, table []config.Key) err
 		}
 	}
 	if known < len(values) {
-		return fmt.Errorf("want no other keys than %v", taken)
+		return fmt.Errorf("unsupported key; the supported keys are %v", taken)
 	}
 	return nil
 }
@@ -109,22 +109,24 @@ func checkKeys(values map[string]string, taken []string, table []config.Key) err
 func (r *Rehearsal) checkLevels() error {
 	for _, l := range r.Levels {
 		if !slices.Contains(RehearsedFeatures, l.Name) || l != r.level(l.Name) {
-			return fmt.Errorf("%q cannot be rehearsed: want each of %v once at most", l.Name, RehearsedFeatures)
+			return fmt.Errorf("feature %q is unknown or listed twice; the supported features are %v",
+				l.Name, RehearsedFeatures)
 		}
 	}
 	for _, f := range image.Supported() {
 		switch l := r.level(f.Name); {
 		case l.To < l.From:
-			return fmt.Errorf("%s has level %d, and upgrade lowers none", l.Name, l.From)
+			return fmt.Errorf("%s is at level %d, and an upgrade cannot lower it", l.Name, l.From)
 		case l.From < f.Min || l.To > f.Max:
-			return fmt.Errorf("%s from %d to %d: this program runs the levels %d-%d", l.Name, l.From, l.To,
+			return fmt.Errorf("cannot raise %s from %d to %d: this binary supports the levels %d-%d",
+				l.Name, l.From, l.To,
 				f.Min, f.Max)
 		}
 	}
 	elr, metadata := r.level(image.EligibleLeaders), r.level(image.MetadataVersion)
 	if elr.From > 0 && metadata.From < image.MetadataVersionElr ||
 		elr.To > 0 && metadata.To < image.MetadataVersionElr {
-		return fmt.Errorf("%s needs %s %d or higher", elr.Name, metadata.Name, image.MetadataVersionElr)
+		return fmt.Errorf("%s requires %s %d or higher", elr.Name, metadata.Name, image.MetadataVersionElr)
 	}
 	return nil
 }

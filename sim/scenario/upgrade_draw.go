@@ -33,17 +33,17 @@ func (o *Options) upgradeLines() []string {
 	if !o.Profile.upgrades() {
 		return nil
 	}
-	u, from := &o.Upgrade, "today"
+	u, from := &o.Upgrade, "current"
 	if o.Profile.Release != nil {
 		from = o.Profile.Release.Commit()
 	}
 	out := []string{fmt.Sprintf("upgrade from=%s like=%s finalizes=%t", from, u.Like, u.Finalizes)}
 	if own := o.Profile.Own; own != nil {
 		for _, l := range own.Levels {
-			out = append(out, fmt.Sprintf("level %s=%d to %d, asked for after %s", l.Name, l.From, l.To, u.Asks))
+			out = append(out, fmt.Sprintf("level %s=%d to %d, requested after %s", l.Name, l.From, l.To, u.Asks))
 		}
 		for _, t := range o.Topics {
-			out = append(out, fmt.Sprintf("%s stands for %q", t.Name, t.StandsFor))
+			out = append(out, fmt.Sprintf("%s is modeled on %q", t.Name, t.StandsFor))
 		}
 	}
 	for _, in := range u.Installs {
@@ -56,7 +56,8 @@ func (o *Options) upgradeLines() []string {
 // drawUpgrade draws a world of several nodes as another profile does, and who is upgraded in it when.
 func drawUpgrade(seed uint64, p Profile) Options {
 	if p.Release == nil {
-		panic("the profile upgrade needs a released main: scripts/releases builds a simulator that has one")
+		panic("the upgrade profile needs a simulator that includes the previous release; build one with " +
+			"scripts/releases")
 	}
 	rng, like := Source(seed, forUpgrade), p
 	like.Name = Pick(&rng, Cluster, Duel, Groups, Txns)

@@ -38,7 +38,8 @@ func ParseQuestion(words []string) (q Question, err error) {
 		case isAsk && q.Kinds == nil:
 			q.Kinds = kinds
 		case q.Subject != "":
-			return q, fmt.Errorf("why %s: want one partition, topic, group or node, and one of %s",
+			return q, fmt.Errorf("invalid arguments \"why %s\": specify at most one partition, topic, group or node, "+
+				"and at most one of %s",
 				plain(strings.Join(words, " ")), Asks)
 		case lower == "node" && i+1 < len(words):
 			i++
@@ -156,5 +157,5 @@ func (s *Story) ParseTime(text string) (time.Time, error) {
 		}
 		return on(to), nil
 	}
-	return time.Time{}, fmt.Errorf("%q is no time: want 02:38:36.517, or 2026-03-14 02:38:36", text)
+	return time.Time{}, fmt.Errorf("invalid time %q: use the form 02:38:36.517 or 2026-03-14 02:38:36", text)
 }

@@ -122,15 +122,15 @@ func (r *reader) removed(why *contract.Reason) *Happening {
 	if m != nil {
 		name = m.client
 		silent = &Happening{Kind: Silent, Quiet: true, At: m.heard, Group: why.Group, Member: why.Member, Lines: []string{},
-			Text: fmt.Sprintf("hears of %q for the last time before that", name),
-			Because: "its connection stayed open: the program stood still or was too busy, or the network between " +
-				"them lost everything"}
+			Text: fmt.Sprintf("receives the last request from %q before its removal", name),
+			Because: "the connection stayed open, so the client was paused or overloaded, or the network dropped all " +
+				"packets"}
 		switch closed := r.groups.closed[m.conn]; {
 		case !closed.IsZero():
-			silent.Because = fmt.Sprintf("its connection closed %s later: the program ended without leaving the group, "+
-				"or lost the connection", span(closed.Sub(m.heard)))
+			silent.Because = fmt.Sprintf("the connection closed %s later, so the client exited without leaving the "+
+				"group or lost its connection", span(closed.Sub(m.heard)))
 		case !strings.Contains(why.Because, "session.timeout.ms"):
-			silent.Because = "it went on sending heartbeats: the program lives, and took too long between two polls"
+			silent.Because = "the client kept sending heartbeats, so it was running but took too long between two polls"
 		}
 		r.tell(silent)
 	}
@@ -167,19 +167,19 @@ func (r *reader) memberHears(q *groupRequest, body kmsg.Response, removed *Happe
 	_, joins := body.(*kmsg.JoinGroupResponse)
 	switch waited := r.now.Sub(q.at); {
 	case code == errcode.UnknownMemberID || code == errcode.FencedInstanceID || commits && code != errcode.None:
-		what := map[bool]string{true: "the commit", false: "a request"}[commits]
+		what := map[bool]string{true: "an offset commit", false: "a request"}[commits]
 		r.once(repeat{kind: Rejected, detail: q.group + q.client + what + code.String()}, func() *Happening {
 			return r.ofGroup(q.group, &Happening{Kind: Rejected, Code: code, Member: q.id,
-				Text: fmt.Sprintf("refuses %s of %q in group %q: %v", what, q.client, q.group, code)})
+				Text: fmt.Sprintf("rejects %s from %q in group %q: %v", what, q.client, q.group, code)})
 		})
 	case joins && code == errcode.None && waited >= joinLeast:
 		h := &Happening{Kind: JoinWaits, cause: removed,
-			Text:    fmt.Sprintf("lets %q into group %q after %s", q.client, q.group, span(waited)),
-			Because: "a first rebalance waits for more members to come, for group.initial.rebalance.delay.ms"}
+			Text:    fmt.Sprintf("completes the join of %q to group %q after %s", q.client, q.group, span(waited)),
+			Because: "the first rebalance waits group.initial.rebalance.delay.ms for more members"}
 		if last := r.player.Step.Event.Request; last != nil {
-			h.Because = fmt.Sprintf("all members must join, and %q was the last", last.ClientID)
+			h.Because = fmt.Sprintf("the rebalance waited for all members to join, and %q joined last", last.ClientID)
 		} else if removed != nil {
-			h.Because = "all members must join, and one did not come"
+			h.Because = "the rebalance waited for all members to join, and one member did not join"
 		}
 		r.once(repeat{kind: JoinWaits, detail: q.group}, func() *Happening { return r.ofGroup(q.group, h) })
 	}

@@ -34,8 +34,9 @@ func (r *reader) watchPause() {
 		return
 	}
 	still := time.Duration(now - c.Now.Mono)
-	r.tell(&Happening{Kind: StoodStill, At: r.now.Add(-still), Lines: []string{}, Text: "stands still for " + span(still),
-		Because: "it had work that was due: the process was paused, or its machine was overloaded or swapping"})
+	r.tell(&Happening{Kind: StoodStill, At: r.now.Add(-still), Lines: []string{}, Text: "is unresponsive for " +
+		span(still),
+		Because: "a timer fired late: the process was paused, or its machine was overloaded or swapping"})
 }
 
 // watchLife looks at starts, stops, and what the node has told its operators. It needs no replay.
@@ -47,7 +48,7 @@ func (r *reader) watchLife() {
 	case contract.EvLeave, contract.EvStop:
 		if !r.life.leaving {
 			r.life.leaving = true
-			r.tell(&Happening{Kind: Stopping, Text: "is told to stop"})
+			r.tell(&Happening{Kind: Stopping, Text: "receives a shutdown request"})
 		}
 	}
 	if p.Ran {
@@ -59,24 +60,24 @@ func (r *reader) watchLife() {
 		}
 	}
 	for _, halt := range p.Effects.Halts {
-		h := &Happening{Kind: DiskFailed, Text: "gives a log directory up", Because: halt.Reason}
+		h := &Happening{Kind: DiskFailed, Text: "takes a log directory offline", Because: halt.Reason}
 		switch halt.Scope {
 		case contract.HaltNode:
-			h.Kind, h.Text, r.run.stopped = Ended, "gives itself up", true
+			h.Kind, h.Text, r.run.stopped = Ended, "halts after a fatal error", true
 		case contract.HaltStream:
-			h.Text = "gives " + r.name(halt.Stream) + " up"
+			h.Text = "takes " + r.name(halt.Stream) + " offline"
 		}
 		r.tell(h)
 	}
 }
 
 func (r *reader) tellStart(b *contract.Boot) {
-	how := ", after no orderly stop"
+	how := " after an unclean shutdown"
 	switch {
 	case !b.Metadata.Exists:
-		how = " with an empty directory"
+		how = " with an empty log directory"
 	case len(b.Dirs) > 0 && b.Dirs[0].Clean:
-		how = ", after an orderly stop"
+		how = " after a graceful shutdown"
 	}
 	r.life.started = r.tell(&Happening{Kind: Started, Text: "starts" + how, Lines: []string{"> " + releaseOf(&r.run.Head)}})
 }
@@ -109,7 +110,8 @@ func (r *reader) ofNote(n *contract.Note) *Happening {
 		}
 	case contract.NoteTopicCreated:
 		partitions, _ := strconv.Atoi(field["partitions"])
-		h.Text, h.Other = fmt.Sprintf("topic %s is made, with %s", h.Topic, counted(partitions, "partition")), everybody
+		h.Text, h.Other = fmt.Sprintf("topic %s is created with %s", h.Topic, counted(partitions, "partition")),
+			everybody
 	case contract.NoteTopicDeleted:
 		h.Text, h.Other = fmt.Sprintf("topic %s is deleted", h.Topic), everybody
 	case contract.NotePartitionsCreated, contract.NoteConfigChanged:
@@ -117,18 +119,19 @@ func (r *reader) ofNote(n *contract.Note) *Happening {
 	case contract.NoteFenced:
 		id, _ := strconv.ParseInt(field["broker"], 10, 32)
 		h.Kind, h.Other, h.Text = Fenced, record.NodeID(id), "the controller fences node "+field["broker"]
-		h.Because = fmt.Sprintf("no heartbeat of it has come for %s ms, the broker.session.timeout.ms", field["silent-ms"])
+		h.Because = fmt.Sprintf("the controller received no heartbeat from the node for %s ms "+
+			"(broker.session.timeout.ms)", field["silent-ms"])
 	case contract.NoteDiskFull:
-		h.Kind, h.Text = DiskFull, "its disk is full: "+field["path"]
+		h.Kind, h.Text = DiskFull, "runs out of disk space: "+field["path"]
 	case contract.NoteDiskRoom:
-		h.Text = "its disk has room again: " + field["path"]
+		h.Text = "has free disk space again: " + field["path"]
 	case contract.NoteFetchRefused:
-		h.Kind, h.Text, h.Because = CannotCopy, "cannot copy "+name+" from node "+field["leader"], field["reason"]
+		h.Kind, h.Text, h.Because = CannotCopy, "cannot replicate "+name+" from node "+field["leader"], field["reason"]
 	case contract.NoteSegmentsDeleted:
 		h.Kind, h.Quiet = Deleted, true
 		h.Text = fmt.Sprintf("retention deletes %s up to offset %s", name, field["logStart"])
 	case contract.NoteLogCut:
-		h.Text = fmt.Sprintf("cuts %s bytes of an interrupted write off %s", field["bytes"], name)
+		h.Text = fmt.Sprintf("truncates %s bytes of an interrupted write from %s", field["bytes"], name)
 	}
 	return h
 }

@@ -87,7 +87,8 @@ func (r *reader) watchLogs() {
 		if why.Rule == contract.RuleLags {
 			r.once(repeat{Lags, why.Stream, "", why.Node}, func() *Happening {
 				return r.about(why.Stream, &Happening{Kind: Lags, Other: why.Node, Quiet: true, Because: why.Because,
-					Text: fmt.Sprintf("asks that node %d leaves the in-sync replicas of %s", why.Node, r.name(why.Stream))})
+					Text: fmt.Sprintf("asks the controller to remove node %d from the ISR of %s",
+						why.Node, r.name(why.Stream))})
 			})
 		}
 	}
@@ -100,10 +101,11 @@ func (r *reader) watchDisk(op *contract.DiskOp) {
 			l.unsynced = append(l.unsynced, appended{op.Batch.NextOffset(), r.now})
 		}
 	case op.Kind == contract.DiskTruncate && op.Stream != stream.Metadata:
-		h := &Happening{Kind: Cut, Other: r.leaderOf(op.Stream), Text: "empties " + r.name(op.Stream) + ", to copy it anew"}
+		h := &Happening{Kind: Cut, Other: r.leaderOf(op.Stream), Text: "deletes its log of " + r.name(op.Stream) +
+			" to replicate it again"}
 		if !op.All {
-			h.Text = fmt.Sprintf("drops %s from offset %d on", r.name(op.Stream), op.To)
-			h.Because = fmt.Sprintf("its leader, node %d, does not have these records", h.Other)
+			h.Text = fmt.Sprintf("truncates %s at offset %d", r.name(op.Stream), op.To)
+			h.Because = fmt.Sprintf("the leader, node %d, does not have these records", h.Other)
 		}
 		r.tell(r.about(op.Stream, h))
 	}
@@ -124,20 +126,20 @@ func (r *reader) opened(id stream.ID, o *contract.Opened) {
 		return
 	}
 	h := &Happening{Kind: Lost, Topic: o.Topic, cause: r.life.started,
-		Text: fmt.Sprintf("finds that %s-%d ends at offset %d: it had written up to %d", o.Topic, id.Partition,
+		Text: fmt.Sprintf("recovers %s-%d only up to offset %d, but had written up to %d", o.Topic, id.Partition,
 			o.LogEnd, was.written)}
 	if was.acknowledged > o.LogEnd {
-		h.Text += fmt.Sprintf(", and acknowledged up to %d", was.acknowledged)
+		h.Text += fmt.Sprintf(" and acknowledged up to %d", was.acknowledged)
 	}
 	switch {
 	case o.LogEnd < was.synced:
-		h.Because = fmt.Sprintf("the disk had reported all up to %d as synced: it has lost records, or was replaced",
+		h.Because = fmt.Sprintf("the disk had confirmed an fsync up to offset %d, so it lost data or was replaced",
 			was.synced)
 	case was.relaxed:
-		h.Because = fmt.Sprintf("the topic is relaxed (flush.messages is not 1), and only up to %d was synced: a power "+
-			"loss takes the rest", was.synced)
+		h.Because = fmt.Sprintf("the topic acknowledges without fsync (flush.messages is not 1), and only offsets up "+
+			"to %d were synced; a power loss destroys the rest", was.synced)
 	default:
-		h.Because, h.Quiet = "these were not synced yet, and nobody had been promised them", true
+		h.Because, h.Quiet = "the missing records were neither synced nor acknowledged", true
 	}
 	r.tell(r.about(id, h))
 }
@@ -164,7 +166,7 @@ func (r *reader) synced(id stream.ID, upTo record.Offset) {
 		r.repeats[key] = h
 	}
 	if took > h.worst {
-		h.worst, h.Text = took, "its disk takes up to "+span(took)+" to write and sync"
+		h.worst, h.Text = took, "has a slow disk: a write and fsync take up to "+span(took)
 	}
 }
 
@@ -215,20 +217,22 @@ func (r *reader) fetched(reply *contract.Reply) {
 		id := r.streamOf(p.Topic, p.TopicID, p.Partition)
 		r.once(repeat{Idle, id, f.client, 0}, func() *Happening {
 			return r.about(id, &Happening{Kind: Idle, Quiet: true,
-				Text: fmt.Sprintf("a fetch of %q waits %s for records of %s", f.client, span(r.now.Sub(f.at)), r.name(id)),
-				Because: fmt.Sprintf("it wants %s from offset %d on, and so many were not committed within its "+
+				Text: fmt.Sprintf("a fetch from %q waits %s for records of %s",
+					f.client, span(r.now.Sub(f.at)), r.name(id)),
+				Because: fmt.Sprintf("the fetch asked for at least %s from offset %d, and less was committed within "+
 					"fetch.max.wait.ms", counted(int(f.MinBytes), "byte"), p.Offset)})
 		})
 	}
 }
 
 func (r *reader) missing(id stream.ID, f *fetch, code errcode.Code) *Happening {
-	h := &Happening{Kind: Missing, Code: code, Text: fmt.Sprintf("tells the consumer %q %v for %s", f.client, code, r.name(id))}
+	h := &Happening{Kind: Missing, Code: code, Text: fmt.Sprintf("returns %v to consumer %q for %s",
+		code, f.client, r.name(id))}
 	state, _ := r.player.Core.Look(id)
-	h.Because = fmt.Sprintf("the log begins at %d and ends at %d", state.LogStart, state.LogEnd)
+	h.Because = fmt.Sprintf("the log starts at offset %d and ends at %d", state.LogStart, state.LogEnd)
 	for _, p := range f.Partitions {
 		if r.streamOf(p.Topic, p.TopicID, p.Partition) == id {
-			h.Because = fmt.Sprintf("it asks for offset %d, and %s", p.Offset, h.Because)
+			h.Because = fmt.Sprintf("the consumer requested offset %d, but %s", p.Offset, h.Because)
 			if p.Offset < state.LogStart {
 				h.Member = belowStart
 			}

@@ -74,7 +74,7 @@ func (s *Story) lanes() (ids []record.NodeID) {
 // Page writes the story as one file for a browser, which needs no other.
 func (s *Story) Page(w io.Writer, f Filter, q Question) error {
 	from, _ := s.Span()
-	p := page{Title: "What happened", Day: from.Format(dayLayout), Summary: s.Summary()}
+	p := page{Title: "Incident timeline", Day: from.Format(dayLayout), Summary: s.Summary()}
 	for _, chain := range s.Answer(q) {
 		if f.within(chain[0].At, chain[0].Until) {
 			p.Answers = append(p.Answers, chain)

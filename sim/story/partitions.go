@@ -81,9 +81,9 @@ func (r *reader) watchController() {
 	c, fx := r.player.Core, &r.player.Effects
 	began := c.Active && !r.life.controls
 	if c.Active != r.life.controls && !c.Halted && !c.Config.Alone() {
-		h := &Happening{Kind: Controls, Text: "is the active controller no more"}
+		h := &Happening{Kind: Controls, Text: "is no longer the active controller"}
 		if began {
-			h.Text = fmt.Sprintf("becomes the active controller, in epoch %d", c.Quorum().Epoch)
+			h.Text = fmt.Sprintf("becomes the active controller in epoch %d", c.Quorum().Epoch)
 		}
 		r.tell(h)
 	}
@@ -111,19 +111,20 @@ func (r *reader) watchController() {
 // whyDecided says what has had the controller change partitions in the present Step.
 func (r *reader) whyDecided(began bool) *Happening {
 	h := &Happening{Kind: Decided, Quiet: true, Other: record.NoNode,
-		Text:    "the controller gives leaderships back to first replicas",
-		Because: "auto.leader.rebalance.enable is set"}
+		Text:    "the controller elects the preferred leaders",
+		Because: "auto.leader.rebalance.enable is true"}
 	for _, told := range slices.Backward(r.story.Happenings) {
 		if told.Place != r.place || told.run != r.run {
 			break
 		}
 		if told.Kind == Fenced {
-			h.cause, h.Text, h.Because = told, "the controller takes the partitions from who is fenced", ""
+			h.cause, h.Text, h.Because = told, "the controller removes the fenced broker as leader and from the ISRs",
+				""
 		}
 	}
 	q := r.player.Step.Event.Request
 	if began || q != nil {
-		h.Text, h.Because = "the controller takes over, and finds leaders for partitions without one", ""
+		h.Text, h.Because = "the newly active controller elects leaders for offline partitions", ""
 	}
 	if q == nil || q.Body == nil {
 		return h
@@ -131,26 +132,26 @@ func (r *reader) whyDecided(began bool) *Happening {
 	say := func(id int32, format string) { h.Other, h.Text = record.NodeID(id), fmt.Sprintf(format, id) }
 	switch b := q.Body.(type) {
 	case *kmsg.AlterPartitionRequest:
-		say(b.BrokerID, "the controller does as the leader, node %d, asks")
+		say(b.BrokerID, "the controller applies the ISR change that the leader, node %d, requested")
 		h.Code = byLeader
 	case *kmsg.BrokerRegistrationRequest:
-		say(b.BrokerID, "the controller hears that node %d has started anew")
+		say(b.BrokerID, "the controller registers node %d after its restart")
 	case *kmsg.BrokerHeartbeatRequest:
 		switch {
 		case b.WantShutdown:
-			say(b.BrokerID, "the controller hears that node %d is about to stop")
+			say(b.BrokerID, "the controller receives a controlled shutdown request from node %d")
 		case len(b.OfflineLogDirs) > 0:
-			say(b.BrokerID, "the controller hears that node %d has lost a log directory")
+			say(b.BrokerID, "node %d reports an offline log directory to the controller")
 		case len(controller.ReadFullDirs(&b.UnknownTags)) > 0:
 			say(b.BrokerID, "the controller receives a heartbeat from node %d, which has a full log directory")
 			h.Code = byFullBroker
 		default:
-			say(b.BrokerID, "the controller hears that node %d serves again")
+			say(b.BrokerID, "the controller unfences node %d")
 		}
 	case *kmsg.AssignReplicasToDirsRequest:
-		say(b.BrokerID, "the controller hears that a replica of node %d is lost, or lies elsewhere")
+		say(b.BrokerID, "node %d reports to the controller that a replica is lost or in a different log directory")
 	default:
-		h.Text = fmt.Sprintf("the controller is asked to %v, by %q", q.Key, q.ClientID)
+		h.Text = fmt.Sprintf("the controller receives a %v request from %q", q.Key, q.ClientID)
 	}
 	return h
 }
@@ -189,13 +190,13 @@ func (s *Story) tellPartitions() {
 		name := partitionsOf(c.topic, h.Partitions)
 		switch {
 		case c.kind == OutOfSync:
-			h.Text = fmt.Sprintf("%s: node %d is in sync no more", name, c.from)
+			h.Text = fmt.Sprintf("%s: node %d leaves the ISR", name, c.from)
 		case c.kind == InSync:
-			h.Text = fmt.Sprintf("%s: node %d is in sync again", name, c.to)
+			h.Text = fmt.Sprintf("%s: node %d rejoins the ISR", name, c.to)
 		case c.from < 0:
-			h.Text = fmt.Sprintf("%s: node %d leads, after nobody did", name, c.to)
+			h.Text = fmt.Sprintf("%s: node %d becomes the leader after a period without one", name, c.to)
 		default:
-			h.Text = fmt.Sprintf("%s: %s leads in place of node %d", name, nodeOrNobody(c.to), c.from)
+			h.Text = fmt.Sprintf("%s: the leader changes from node %d to %s", name, c.from, nodeOrNobody(c.to))
 		}
 	}
 	s.partitions = nil

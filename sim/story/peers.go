@@ -106,12 +106,12 @@ func (r *reader) unanswered(x *exchange) {
 	if p.silent[at] != nil || x.began.Before(p.heard[at]) { // a later call was answered
 		return
 	}
-	h := &Happening{Kind: Unanswered, Other: x.to, Text: fmt.Sprintf("gets no answer from node %d", x.to),
-		Because: "its connection is refused or has broken",
+	h := &Happening{Kind: Unanswered, Other: x.to, Text: fmt.Sprintf("receives no response from node %d", x.to),
+		Because: "the connection was refused or closed",
 		Quiet:   !r.life.ready || other != nil && !other.Quiet}
 	if waited := x.ended.Sub(x.began); waited > min(x.patience*9/10, time.Second) {
 		h.worst = waited
-		h.At, h.Because = x.began, fmt.Sprintf("it has sent a %v, and gives up after %s", x.key, span(h.worst))
+		h.At, h.Because = x.began, fmt.Sprintf("its %v request timed out after %s", x.key, span(h.worst))
 	}
 	p.silent[at], h.lasts = r.tell(h), true
 }
@@ -128,6 +128,6 @@ func (r *reader) answered(x *exchange) {
 		delete(p.silent, at)
 		h.Until, h.lasts = r.now, false
 		r.tell(&Happening{Kind: Answered, Other: x.to, Quiet: h.Quiet,
-			Text: fmt.Sprintf("node %d answers it again, after %s", x.to, span(r.now.Sub(h.At)))})
+			Text: fmt.Sprintf("receives a response from node %d again after %s", x.to, span(r.now.Sub(h.At)))})
 	}
 }

@@ -31,21 +31,23 @@ func (s *Story) Summary() (lines []string) {
 				r.From.Format(time.DateTime), r.To.Format(time.DateTime+".000"))
 			switch {
 			case r.Differs:
-				line += fmt.Sprintf("; %d replayed, and then a decision differs", r.Ran)
+				line += fmt.Sprintf("; the replay diverged after %d events", r.Ran)
 			case r.Ran == r.Events:
-				line += "; all replayed, no decision differs"
+				line += "; all replayed, no divergence"
 			default:
-				line += fmt.Sprintf("; %d replayed, of which no decision differs", r.Ran)
+				line += fmt.Sprintf("; %d replayed, no divergence", r.Ran)
 			}
 			lines = append(lines, line)
 		}
 		if wrong := n.Wrong(); wrong.Abs() >= 10*time.Millisecond {
 			way := map[bool]string{true: "behind", false: "ahead"}[wrong > 0]
-			lines = append(lines, fmt.Sprintf("node %d: its clock was %s %s", n.ID, span(wrong.Abs()), way))
+			lines = append(lines, fmt.Sprintf("node %d: its clock was %s %s; the times shown are corrected",
+				n.ID, span(wrong.Abs()), way))
 		}
 	}
 	if lines = append(lines, s.Damage...); s.Dropped > 0 {
-		lines = append(lines, fmt.Sprintf("%d happenings are left out: save a shorter time, with --last", s.Dropped))
+		lines = append(lines, fmt.Sprintf("%d timeline entries omitted; save a shorter recording with --last",
+			s.Dropped))
 	}
 	return lines
 }

@@ -95,14 +95,14 @@ func (r *reader) concerns(id stream.ID) bool {
 
 func (r *reader) refused(p *produce, b *batch, topic string, code errcode.Code, message string) *Happening {
 	h := &Happening{Kind: Refused, Code: code, Topic: topic, Because: message, Other: record.NoNode,
-		Text: fmt.Sprintf("refuses a batch of %q for %s-%d: %v", p.client, topic, b.id.Partition, code)}
+		Text: fmt.Sprintf("rejects a batch from %q for %s-%d: %v", p.client, topic, b.id.Partition, code)}
 	for _, why := range r.player.Effects.Reasons {
 		if why.Rule == contract.RuleRefuses && why.Stream == b.id {
 			h.Because = why.Because
 		}
 	}
 	if waited := r.now.Sub(p.at); waited > 0 {
-		h.Text = fmt.Sprintf("answers a batch of %q for %s-%d with %v, after %s", p.client, topic, b.id.Partition,
+		h.Text = fmt.Sprintf("fails a batch from %q for %s-%d with %v after %s", p.client, topic, b.id.Partition,
 			code, span(waited))
 		h.Other, h.Because = r.waitedFor(p, b)
 		h.worst = waited
@@ -113,22 +113,24 @@ func (r *reader) refused(p *produce, b *batch, topic string, code errcode.Code, 
 // waitedFor says whom a batch has waited for until now: a follower, or else NoNode.
 func (r *reader) waitedFor(p *produce, b *batch) (record.NodeID, string) {
 	if b.end == 0 {
-		return record.NoNode, "it waited for the coordinator of its transaction, or for an earlier try of the same batch"
+		return record.NoNode,
+			"the batch waited for its transaction coordinator, or for an earlier attempt of the same batch"
 	}
-	l, own := r.log(b.id), "the leader's disk had not synced it"
+	l, own := r.log(b.id), "the leader had not synced the batch to disk"
 	switch {
 	case !b.synced.IsZero():
-		own = "the leader's disk had synced it after " + span(b.synced.Sub(p.at))
+		own = "the leader synced the batch to disk after " + span(b.synced.Sub(p.at))
 	case l.relaxed && l.written >= b.end:
-		own = "the leader had written it"
+		own = "the leader had written the batch"
 	}
 	for _, id := range b.inSync {
 		if p.acks == -1 && id != r.node.ID && l.followers[id] < b.end {
-			return id, fmt.Sprintf("%s; node %d was in sync when it came, and has not fetched it", own, id)
+			return id, fmt.Sprintf("%s; node %d was in the ISR when the batch arrived and has not fetched it", own, id)
 		}
 	}
 	if p.acks == -1 && b.copied.After(b.synced) && (l.relaxed || !b.synced.IsZero()) {
-		return b.last, fmt.Sprintf("%s; node %d was the last to have it, after %s", own, b.last, span(b.copied.Sub(p.at)))
+		return b.last, fmt.Sprintf("%s; node %d was the last to replicate it, after %s",
+			own, b.last, span(b.copied.Sub(p.at)))
 	}
 	return record.NoNode, own
 }
@@ -143,6 +145,6 @@ func (r *reader) slow(p *produce, b *batch, took time.Duration) {
 	}
 	if took > h.worst {
 		h.worst, h.Because = took, because
-		h.Text = fmt.Sprintf("acknowledges a batch of %q for %s only after %s", p.client, r.name(b.id), span(took))
+		h.Text = fmt.Sprintf("takes %s to acknowledge a batch from %q for %s", span(took), p.client, r.name(b.id))
 	}
 }

@@ -67,7 +67,8 @@ func (r *reader) read() {
 		}
 		if err != nil {
 			r.player.Core = nil
-			r.story.Damage = append(r.story.Damage, fmt.Sprintf("node %d: a piece is read as far as %s: %v", r.node.ID,
+			r.story.Damage = append(r.story.Damage, fmt.Sprintf("node %d: part of the recording is unreadable after "+
+				"%s: %v", r.node.ID,
 				r.now.Format(time.DateTime+".000"), err))
 		}
 	}
@@ -89,7 +90,7 @@ func (r *reader) readPiece(piece []byte) error {
 		r.tellStop()
 	case p.Core != nil && !ran:
 		r.forget()
-		r.tell(&Happening{Kind: Replay, Text: "the replay goes on from here"})
+		r.tell(&Happening{Kind: Replay, Text: "the replay resumes here"})
 	}
 	if p.Core != nil && p.Core.Committed != nil && r.image != p.Core.Committed {
 		r.published(p.Core.Committed, false)
@@ -151,20 +152,22 @@ func (r *reader) step() {
 
 func (r *reader) tellStop() {
 	stop, head := r.player.Stop, r.player.Head()
-	h := &Happening{Kind: Replay, Text: "from here on its events are read, and not replayed", Because: stop.String()}
+	h := &Happening{Kind: Replay, Text: "the replay stops here; later events are read but not executed",
+		Because: stop.String()}
 	switch stop.Kind {
 	case replay.Differs:
 		r.run.Differs = true
-		h.Text = fmt.Sprintf("this program decides otherwise than %s did, at event %d", releaseOf(head), r.run.Events)
+		h.Text = fmt.Sprintf("the replay diverges: this binary makes a different decision than %s did at event %d",
+			releaseOf(head), r.run.Events)
 		h.Lines = r.stepLines()
 	case replay.Panics:
 		r.run.stopped = r.run.stopped || !r.player.Step.Ended
 		r.run.Differs = r.run.Differs || r.player.Step.Ended
-		h.Kind, h.Text = Ended, "its core fails at an event: an error of Odradek itself, please report it"
+		h.Kind, h.Text = Ended, "panics while processing an event; this is a bug in Odradek, please report it"
 		h.Lines = r.stepLines()
 	case replay.OtherProgram:
-		h.Because = fmt.Sprintf("its start is no longer in the recording, and only %s reads its state: replay it "+
-			"with that program", releaseOf(head))
+		h.Because = fmt.Sprintf("the recording no longer includes the node's start, and only %s can read its state "+
+			"snapshot; replay it with that binary", releaseOf(head))
 	}
 	r.run.Stops = append(r.run.Stops, r.tell(h))
 }

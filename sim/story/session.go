@@ -30,17 +30,17 @@ type Session struct {
 	steps  []int // of the pieces that were read to their end, by piece; else 0
 }
 
-const sessionHelp = `step [N]     take the next event, or N
-next         go on to the next thing that the story tells of this node
-back [N]     go back an event, or N
-at TIME      go to a time
-node ID      go to the same time at another node
-show NAME    how a partition (orders-5) or a group stands
-watch NAME   go on until that changes
-why [WHAT]   explain what was seen last before now
-quit`
+const sessionHelp = `step [N]       process the next event, or the next N events
+next           run to this node's next timeline entry
+back [N]       go back one event, or N events
+at TIME        go to a time, such as 02:38:36.517
+node ID        switch to another node at the same time
+show NAME      print the state of a partition (such as orders-5) or a group
+watch NAME     run until the state of a partition or group changes
+why [SYMPTOM]  explain the most recent error or delay
+quit           exit`
 
-var errEnd = errors.New("the recording of this node ends here")
+var errEnd = errors.New("end of this node's recording")
 
 // Step lets somebody step through the story from a time on, until he quits or his input ends.
 func (s *Story) Step(in io.Reader, out io.Writer, at time.Time) {
@@ -50,7 +50,7 @@ func (s *Story) Step(in io.Reader, out io.Writer, at time.Time) {
 		x.choose(s.NodeOf(h.Node))
 	}
 	x.do(func() error { return x.goTo(at) })
-	fmt.Fprintln(out, "step, next, back, at, node, show, watch, why, quit; help says more")
+	fmt.Fprintln(out, "commands: step, next, back, at, node, show, watch, why, quit; type help for details")
 	lines := bufio.NewScanner(in)
 	for fmt.Fprint(out, x.prompt()); lines.Scan(); fmt.Fprint(out, x.prompt()) {
 		words := strings.Fields(lines.Text())
@@ -74,7 +74,7 @@ func (x *Session) choose(n *Node) {
 func (x *Session) do(command func() error) {
 	var err error
 	if f := fault.Catch(func() { err = command() }); f != nil {
-		err = errors.New("the recording is damaged here: " + f.Reason)
+		err = errors.New("the recording is corrupt at this point: " + f.Reason)
 	}
 	if err != nil {
 		fmt.Fprintln(x.out, plain(err.Error()))
@@ -86,7 +86,7 @@ func (x *Session) obey(verb string, args []string) error {
 	if given, err := strconv.Atoi(arg); err == nil {
 		n = given
 	} else if arg != "" && (verb == "step" || verb == "back" || verb == "node") {
-		return fmt.Errorf("%s %s: want a number", verb, arg)
+		return fmt.Errorf("%s %s: the argument must be a number", verb, arg)
 	}
 	switch verb {
 	case "step", "s":
@@ -103,7 +103,7 @@ func (x *Session) obey(verb string, args []string) error {
 		return x.goTo(at)
 	case "node":
 		if x.story.NodeOf(record.NodeID(n)) == nil {
-			return fmt.Errorf("there is no recording of node %d among the files", n)
+			return fmt.Errorf("the files contain no recording of node %d", n)
 		}
 		x.choose(x.story.NodeOf(record.NodeID(n)))
 		return x.goTo(x.now)
@@ -127,7 +127,7 @@ func (x *Session) why(words []string) error {
 	}
 	chains := x.story.Answer(q)
 	if len(chains) == 0 {
-		return errors.New("nothing of that kind has happened until now")
+		return errors.New("no matching error or delay occurred before this point")
 	}
 	chains[0].Print(x.out)
 	return nil
@@ -163,7 +163,7 @@ func (x *Session) print() {
 		fmt.Fprintln(x.out, line)
 	}
 	if !x.player.Ran {
-		fmt.Fprintln(x.out, "(this event is read, and not replayed)")
+		fmt.Fprintln(x.out, "(this event was read but not executed)")
 	}
 	for _, h := range x.told() {
 		h.Print(x.out)
@@ -291,7 +291,8 @@ func (x *Session) state(name string) []string {
 func (x *Session) show(name string, watch bool) (err error) {
 	lines := x.state(name)
 	if name == "" || lines == nil && !watch {
-		return fmt.Errorf("node %d has no partition and no group %q just now: want one such as orders-5", x.node.ID, name)
+		return fmt.Errorf("node %d has no partition or group named %q at this point; specify a group ID or a "+
+			"partition such as orders-5", x.node.ID, name)
 	}
 	if watch {
 		// Ages of fetches change with each event, and are no change.

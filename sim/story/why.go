@@ -184,7 +184,8 @@ func (s *Story) away(id record.NodeID, h *Happening, lasted time.Duration) *Happ
 		return paused
 	}
 	if !s.covers(id, h.At) {
-		return conclusion(h, fmt.Sprintf("no recording of node %d for that time is among the files: it would say more", id), "")
+		return conclusion(h, fmt.Sprintf("the files contain no recording of node %d for that time; add one to trace "+
+			"the cause further", id), "")
 	}
 	return nil
 }
@@ -238,8 +239,8 @@ func (s *Story) absence(id record.NodeID, h *Happening) *Happening {
 			return life
 		}
 	}
-	return conclusion(h, fmt.Sprintf("the network between node %d and node %d has failed", h.Node, id),
-		"both were running at that time, as their recordings show")
+	return conclusion(h, fmt.Sprintf("the network between node %d and node %d failed", h.Node, id),
+		"the recordings show that both nodes were running at that time")
 }
 
 // covers reports whether a node's recording has a time.

@@ -64,7 +64,7 @@ func partitionsOf(topic string, numbers []int32) string {
 
 func nodeOrNobody(id record.NodeID) string {
 	if id < 0 {
-		return "nobody"
+		return "none"
 	}
 	return fmt.Sprint("node ", id)
 }

@@ -178,7 +178,8 @@ func (a *admin) Answered(req kmsg.Request, resp kmsg.Response) {
 			a.elsewhere()
 		default:
 			a.w.Fail(cluster.Correctness, "metadata",
-				fmt.Sprintf("configs of topic %s: %v", a.topicName(a.topic), code))
+				fmt.Sprintf("altering the configuration of topic %s returned the unexpected error %v",
+					a.topicName(a.topic), code))
 		}
 	case *kmsg.UpdateFeaturesResponse:
 		a.again = max(a.again, a.w.Now+10*Millisecond)
@@ -191,7 +192,8 @@ func (a *admin) Answered(req kmsg.Request, resp kmsg.Response) {
 		case errcode.NotController, errcode.RequestTimedOut:
 			a.elsewhere()
 		default:
-			a.w.Fail(cluster.Correctness, "metadata", fmt.Sprintf("levels of features: %v", code))
+			a.w.Fail(cluster.Correctness, "metadata", fmt.Sprintf("UpdateFeatures returned the unexpected error %v",
+				code))
 		}
 	case *kmsg.UnregisterControllerResponse:
 		a.again = max(a.again, a.w.Now+10*Millisecond)
@@ -200,7 +202,8 @@ func (a *admin) Answered(req kmsg.Request, resp kmsg.Response) {
 		case errcode.NotController, errcode.RequestTimedOut:
 			a.elsewhere()
 		default:
-			a.w.Fail(cluster.Correctness, "metadata", fmt.Sprintf("unregistering a controller: %v", code))
+			a.w.Fail(cluster.Correctness, "metadata", fmt.Sprintf("UnregisterController returned the unexpected "+
+				"error %v", code))
 		}
 	case *kmsg.DeleteTopicsResponse:
 		a.settled(false, errcode.Code(r.Topics[0].ErrorCode), errcode.UnknownTopicOrPartition)
@@ -218,7 +221,8 @@ func (a *admin) settled(there bool, code, already errcode.Code) {
 	case errcode.None, already:
 		if code == errcode.None && !could || code == already && !can {
 			a.w.Fail(cluster.Correctness, "metadata",
-				fmt.Sprintf("topic %s is to be there: %t; it is answered %v; it may be there: %t, or gone: %t",
+				fmt.Sprintf("creating or deleting topic %s (create=%t) returned %v, which contradicts earlier "+
+					"responses (may exist=%t, may be absent=%t)",
 					a.topicName(a.topic), there, code, t.there || t.made, t.gone || t.wiped))
 		}
 		t.there, t.gone = there, !there
@@ -233,7 +237,8 @@ func (a *admin) settled(there bool, code, already errcode.Code) {
 		a.again = a.w.Now + 100*Millisecond
 		a.elsewhere()
 	default:
-		a.w.Fail(cluster.Correctness, "metadata", fmt.Sprintf("topic %s: %v", a.topicName(a.topic), code))
+		a.w.Fail(cluster.Correctness, "metadata", fmt.Sprintf("creating or deleting topic %s returned the unexpected "+
+			"error %v", a.topicName(a.topic), code))
 	}
 }
 
@@ -263,7 +268,8 @@ func (a *admin) judge(img *image.Image) {
 	for i, t := range a.known {
 		if _, there := img.Topic(a.topicName(i)); there && !t.there && !t.made || !there && !t.gone && !t.wiped {
 			a.w.Fail(cluster.Correctness, "metadata",
-				fmt.Sprintf("topic %s is there: %t, and what was answered says otherwise", a.topicName(i), there))
+				fmt.Sprintf("topic %s has exists=%t in the metadata, which contradicts the responses to CreateTopics "+
+					"and DeleteTopics", a.topicName(i), there))
 		}
 	}
 }

@@ -134,7 +134,7 @@ func (a *altering) Answered(_ kmsg.Request, resp kmsg.Response) {
 		case errcode.RequestTimedOut, errcode.NotController: // it may yet commit, before whatever is asked next
 		default:
 			a.c.W.Fail(cluster.Correctness, "configs",
-				fmt.Sprintf("topic %s: %v is refused: %v", a.c.topic.Name, a.wants, code))
+				fmt.Sprintf("topic %s: the configuration change %v was rejected: %v", a.c.topic.Name, a.wants, code))
 		}
 	case *kmsg.CreatePartitionsResponse:
 		a.grown(errcode.Code(r.Topics[0].ErrorCode), settled)
@@ -148,7 +148,8 @@ func (a *altering) grown(code errcode.Code, settled bool) {
 	switch {
 	case code == errcode.None && !more, code == errcode.InvalidPartitions && more && a.sure:
 		a.c.W.Fail(cluster.Correctness, "partitions",
-			fmt.Sprintf("topic %s: %v to %d partitions, of which there are %d", a.c.topic.Name, code, a.wanted,
+			fmt.Sprintf("topic %s: CreatePartitions returned the unexpected result %v for %d partitions; the topic "+
+				"has %d", a.c.topic.Name, code, a.wanted,
 				a.count))
 	case code == errcode.None:
 		a.count, a.sure = a.wanted, settled
@@ -158,7 +159,8 @@ func (a *altering) grown(code errcode.Code, settled bool) {
 	case code == errcode.RequestTimedOut, code == errcode.NotController:
 		a.sure = false
 	default:
-		a.c.W.Fail(cluster.Correctness, "partitions", fmt.Sprintf("topic %s: %v", a.c.topic.Name, code))
+		a.c.W.Fail(cluster.Correctness, "partitions", fmt.Sprintf("topic %s: CreatePartitions returned the "+
+			"unexpected error %v", a.c.topic.Name, code))
 	}
 }
 
@@ -172,18 +174,20 @@ var configTypes = map[string]kmsg.ConfigType{
 func (a *altering) described(r *kmsg.DescribeConfigsResponseResource) {
 	if r.ErrorCode != 0 {
 		a.c.W.Fail(cluster.Correctness, "configs",
-			fmt.Sprintf("topic %s is not described: %v", a.c.topic.Name, errcode.Code(r.ErrorCode)))
+			fmt.Sprintf("DescribeConfigs failed for topic %s: %v", a.c.topic.Name, errcode.Code(r.ErrorCode)))
 		return
 	}
 	for _, c := range r.Configs {
 		if want, ok := configTypes[c.Name]; ok && c.ConfigType != want {
-			a.c.W.Fail(cluster.Correctness, "configs", fmt.Sprintf("topic %s: %s is described as of type %v, and is %v",
+			a.c.W.Fail(cluster.Correctness, "configs", fmt.Sprintf("topic %s: DescribeConfigs returned %s with type "+
+				"%v, expected %v",
 				a.c.topic.Name, c.Name, c.ConfigType, want))
 		}
 		want, known := a.set[c.Name]
 		if own := c.Source == kmsg.ConfigSourceDynamicTopicConfig; known && (own != (want != "") || own && *c.Value != want) {
 			a.c.W.Fail(cluster.Correctness, "configs",
-				fmt.Sprintf("topic %s: %s was set to %q and is %q", a.c.topic.Name, c.Name, want, *c.Value))
+				fmt.Sprintf("topic %s: %s was set to %q, but DescribeConfigs returned %q",
+					a.c.topic.Name, c.Name, want, *c.Value))
 			return
 		}
 	}

@@ -109,7 +109,7 @@ func (r *churning) Answered(_ kmsg.Request, resp kmsg.Response) {
 			r.again = r.c.W.Now + 100*Millisecond
 		default:
 			r.c.W.Fail(cluster.Correctness, "churn",
-				fmt.Sprintf("a batch is refused for good: %v", errcode.Code(p.ErrorCode)))
+				fmt.Sprintf("a batch was rejected with a non-retriable error: %v", errcode.Code(p.ErrorCode)))
 		}
 	}
 }
@@ -120,7 +120,7 @@ func (r *churning) produce() kmsg.Request {
 	r.builder.Append(scenario.WallBase, nil, make([]byte, r.c.RNG.IntN(300)), nil)
 	b, err := r.builder.Build(nil)
 	if err != nil {
-		panic("invariant: a batch cannot be built: " + err.Error())
+		panic("invariant: cannot build a batch: " + err.Error())
 	}
 	req := kmsg.NewPtrProduceRequest()
 	req.SetVersion(8)
@@ -139,13 +139,15 @@ func (r *churning) settled(there bool, code, already errcode.Code) {
 	case errcode.None, already:
 		if code == already && r.sure {
 			w.Fail(cluster.Correctness, "metadata",
-				fmt.Sprintf("topic %s: %v, though the last answer was that it is there: %t", cluster.ChurnTopic, code,
+				fmt.Sprintf("creating or deleting topic %s returned %v, which contradicts the previous response "+
+					"(exists=%t)", cluster.ChurnTopic, code,
 					r.there))
 			return
 		}
 		if code == errcode.None && r.sure && r.there == there {
 			w.Fail(cluster.Correctness, "metadata",
-				fmt.Sprintf("topic %s changed by itself: it is there: %t", cluster.ChurnTopic, there))
+				fmt.Sprintf("topic %s was created or deleted without a request: a request for exists=%t succeeded "+
+					"twice in a row", cluster.ChurnTopic, there))
 			return
 		}
 		r.there, r.sure = there, r.line.Ch.Life > r.doubt
@@ -156,7 +158,8 @@ func (r *churning) settled(there bool, code, already errcode.Code) {
 		r.sure = false
 		r.again = w.Now + 50*Millisecond
 	default:
-		w.Fail(cluster.Correctness, "metadata", fmt.Sprintf("topic %s: %v", cluster.ChurnTopic, code))
+		w.Fail(cluster.Correctness, "metadata", fmt.Sprintf("creating or deleting topic %s returned the unexpected "+
+			"error %v", cluster.ChurnTopic, code))
 	}
 }
 

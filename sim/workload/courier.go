@@ -230,7 +230,7 @@ func (r *courier) Deadline(now Time) (Time, bool) { return r.again, r.again > no
 
 func (r *courier) Unfinished() string {
 	if !r.told {
-		return "nobody says what the group " + r.m.crew.group + " has committed"
+		return "no coordinator has returned the committed offsets of group " + r.m.crew.group
 	}
 	return ""
 }

@@ -67,7 +67,8 @@ func (s *logDirMover) Answered(_ kmsg.Request, resp kmsg.Response) {
 			switch code := errcode.Code(p.ErrorCode); code {
 			case errcode.None, errcode.ReplicaNotAvailable, errcode.UnknownTopicOrPartition, errcode.KafkaStorageError:
 			default:
-				s.w.Fail(cluster.Correctness, "M6", fmt.Sprintf("a new directory for %s is answered %v", t.Topic, code))
+				s.w.Fail(cluster.Correctness, "M6", fmt.Sprintf("AlterReplicaLogDirs for topic %s returned the "+
+					"unexpected error %v", t.Topic, code))
 			}
 		}
 	}

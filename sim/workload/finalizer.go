@@ -78,7 +78,7 @@ func (f *finalizer) Answered(_ kmsg.Request, resp kmsg.Response) {
 		f.w.Reach(mark.LevelRefused)
 	case errcode.NotController, errcode.RequestTimedOut:
 	default:
-		f.w.Fail(cluster.Correctness, "metadata", fmt.Sprintf("an operator's UpdateFeatures is answered %v", code))
+		f.w.Fail(cluster.Correctness, "metadata", fmt.Sprintf("UpdateFeatures returned the unexpected error %v", code))
 	}
 }
 
@@ -96,12 +96,12 @@ func (f *finalizer) Unfinished() string {
 		if slices.ContainsFunc(f.w.Nodes, func(n *cluster.Node) bool { return !n.Upgraded }) && f.w.Mixed() {
 			return ""
 		}
-		return "all nodes are upgraded, and no level is raised"
+		return "all nodes are upgraded, but the feature levels have not been raised"
 	}
 	for _, n := range f.w.Nodes {
 		for _, l := range f.wants {
 			if n.Serving() && n.P.View.Image != nil && n.P.View.Image.Feature(l.Name) != l.To {
-				return fmt.Sprintf("%s=%d was granted, and %s has %d", l.Name, l.To, n.Name,
+				return fmt.Sprintf("the upgrade to %s=%d succeeded, but %s has level %d", l.Name, l.To, n.Name,
 					n.P.View.Image.Feature(l.Name))
 			}
 		}

@@ -80,21 +80,22 @@ func (w *Driver) PartFromLeader() {
 func (w *Driver) checkSteady() (why string) {
 	switch {
 	case w.PartLater:
-		return "nobody leads: " + w.States()
+		return "the quorum has no leader: " + w.States()
 	case w.Quorum.Epoch() < w.nextEpoch:
-		return "nobody else leads: " + w.States()
+		return "no new quorum leader was elected: " + w.States()
 	case w.SteadyFrom == 0:
 	case w.Now < w.SteadyFrom:
-		return "all but one voter hear the leader"
+		return "waiting to confirm that the leader is stable while one voter is disconnected"
 	case w.steadyEpoch == 0:
 		w.steadyEpoch = w.Quorum.Epoch()
-		return "all but one voter hear the leader"
+		return "waiting to confirm that the leader is stable while one voter is disconnected"
 	case w.Quorum.Epoch() > w.steadyEpoch:
 		w.Fail(cluster.Liveness, "L3",
-			fmt.Sprintf("a majority hears its leader, and in %s the epoch rises from %d to %d: %s",
+			fmt.Sprintf("unnecessary election: a majority could reach the leader, but within %s the epoch rose from "+
+				"%d to %d: %s",
 				w.Now-w.SteadyFrom, w.steadyEpoch, w.Quorum.Epoch(), w.States()))
 	case w.Now < w.SteadyFrom+steadyFor:
-		return "all but one voter hear the leader"
+		return "waiting to confirm that the leader is stable while one voter is disconnected"
 	}
 	return ""
 }
@@ -103,7 +104,7 @@ func (w *Driver) checkSteady() (why string) {
 func (w *Driver) Unsettled() string {
 	for _, a := range w.admins {
 		if !a.finished() {
-			return a.name + " waits: " + w.States()
+			return a.name + " is still waiting for a response: " + w.States()
 		}
 	}
 	if !w.Frozen {
@@ -114,7 +115,7 @@ func (w *Driver) Unsettled() string {
 			continue
 		}
 		if q := n.Quorum(); cluster.Leads(&q) && q.Epoch < w.Quorum.Epoch() {
-			return n.Name + " leads on, and no majority hears it: " + w.States()
+			return n.Name + " still acts as quorum leader without contact to a majority: " + w.States()
 		}
 	}
 	return w.checkSteady()

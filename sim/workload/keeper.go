@@ -179,7 +179,7 @@ func (k *keeper) put(p *keptProducer, transactional bool) func() kmsg.Request {
 	}
 	b, err := k.builder.Build(k.c.W.Codec)
 	if err != nil {
-		panic("invariant: a batch cannot be built: " + err.Error())
+		panic("invariant: cannot build a batch: " + err.Error())
 	}
 	data := slices.Clone(b.Data)
 	return func() kmsg.Request {
@@ -247,7 +247,8 @@ func (k *keeper) definite(what string, code errcode.Code) bool {
 		k.again = k.c.W.Now + 100*Millisecond
 		return false
 	}
-	k.c.W.Fail(cluster.Correctness, "T5", fmt.Sprintf("%s of %s is refused for good: %v", what, KeptTopic, code))
+	k.c.W.Fail(cluster.Correctness, "T5", fmt.Sprintf("%s for topic %s was rejected with a non-retriable error: %v",
+		what, KeptTopic, code))
 	return false
 }
 
@@ -255,7 +256,7 @@ func (k *keeper) definite(what string, code errcode.Code) bool {
 func (k *keeper) wrote(data []byte, base record.Offset) {
 	b, err := record.ParseHeader(data)
 	if err != nil {
-		panic("invariant: a batch that was built cannot be read: " + err.Error())
+		panic("invariant: cannot parse a batch that the simulator built: " + err.Error())
 	}
 	p := k.producer(b.ProducerID)
 	p.next += b.Count
@@ -264,7 +265,8 @@ func (k *keeper) wrote(data []byte, base record.Offset) {
 		r, at := &records.Record, base+record.Offset(records.Record.OffsetDelta)
 		if old, taken := k.log[at]; taken {
 			k.c.W.Fail(cluster.Correctness, "T7",
-				fmt.Sprintf("offset %d of %s is given to a record of %s, and was that of %s=%s", at, KeptTopic, r.Key,
+				fmt.Sprintf("offset %d of topic %s was assigned to a record with key %s, but already belongs to %s=%s",
+					at, KeptTopic, r.Key,
 					old.key, old.value))
 			return
 		}
@@ -312,7 +314,7 @@ func (k *keeper) Unfinished() string {
 	if k.finished {
 		return ""
 	}
-	return fmt.Sprintf("the compacted topic is read up to %d", k.all.next)
+	return fmt.Sprintf("the compacted topic has been read only up to offset %d", k.all.next)
 }
 
 // notAt reports whether another node leads a partition than a line leads to: then the line goes there.

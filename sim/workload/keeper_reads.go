@@ -57,7 +57,7 @@ func (k *keeper) fetched(a *kmsg.FetchResponse) {
 		fallthrough
 	default:
 		w.Fail(cluster.Correctness, "T7",
-			fmt.Sprintf("offset %d of %s, which was given, answers %v", r.next, KeptTopic, code))
+			fmt.Sprintf("a fetch at the valid offset %d of topic %s returned %v", r.next, KeptTopic, code))
 		return
 	}
 	k.stable(record.Offset(p.LastStableOffset), record.Offset(p.HighWatermark))
@@ -83,7 +83,8 @@ func (k *keeper) stable(stable, mark record.Offset) {
 	for i := range k.producers {
 		if p := &k.producers[i]; len(p.open) > 0 && stable > p.open[0] {
 			k.c.W.Fail(cluster.Correctness, "T3",
-				fmt.Sprintf("the last stable offset of %s is %d, and a transaction is open from %d on", KeptTopic,
+				fmt.Sprintf("the last stable offset of topic %s is %d, but a transaction that starts at %d is still "+
+					"open", KeptTopic,
 					stable, p.open[0]))
 		}
 	}
@@ -123,15 +124,15 @@ func (k *keeper) take(p *kmsg.FetchResponseTopicPartition) {
 			got := keptRecord{key: string(records.Record.Key), value: string(records.Record.Value), tombstone: records.Record.Value == nil, state: was.state}
 			switch {
 			case !written || got != was:
-				w.Fail(cluster.Correctness, "T7", fmt.Sprintf("offset %d of %s has %s=%s, and %s=%s was written there",
+				w.Fail(cluster.Correctness, "T7", fmt.Sprintf("offset %d of topic %s holds %s=%s, expected %s=%s",
 					at, KeptTopic, got.key, got.value, was.key, was.value))
 				return
 			case hidden && was.state == keptAborted:
 				w.Reach(mark.TxnHidden)
 			case hidden != (was.state == keptAborted) && r.isolation == 1, was.state == keptOpen && r.isolation == 1:
 				w.Fail(cluster.Correctness, "T2",
-					fmt.Sprintf("who reads what is committed of %s is given the record at %d (hidden: %t), "+
-						"whose transaction is in state %d", KeptTopic, at, hidden, was.state))
+					fmt.Sprintf("a read_committed fetch of topic %s misclassified the record at offset %d: treated "+
+						"as aborted=%t, but its transaction state is %d", KeptTopic, at, hidden, was.state))
 				return
 			case !hidden:
 				r.seen[at] = true
@@ -155,14 +156,16 @@ func (k *keeper) judgeView() {
 			continue
 		}
 		k.c.W.Fail(cluster.Correctness, "T7",
-			fmt.Sprintf("the last record of %s in %s, at %d, is gone: %s", key, KeptTopic, at, k.log[at].value))
+			fmt.Sprintf("compaction removed the latest record of key %s from topic %s (offset %d, value %s)",
+				key, KeptTopic, at, k.log[at].value))
 		return
 	}
 	if k.losesTombstones() { // a tombstone may go, and no older value may come back with it
 		for _, at := range k.order {
 			if r := k.log[at]; k.all.seen[at] && !k.all.seen[last[r.key]] && !r.tombstone {
 				k.c.W.Fail(cluster.Correctness, "T7",
-					fmt.Sprintf("%s was deleted at %d of %s, and its value of offset %d is back", r.key, last[r.key],
+					fmt.Sprintf("key %s was deleted at offset %d of topic %s, but its older value at offset %d "+
+						"reappeared", r.key, last[r.key],
 						KeptTopic, at))
 				return
 			}

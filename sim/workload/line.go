@@ -127,7 +127,7 @@ func (l *Line) Arrived(ch *cluster.Channel, p []byte) {
 	for l.Open {
 		frame, rest, ok, err := wire.Split(l.in, cluster.FrameMax)
 		if err != nil {
-			l.W.Fail(cluster.Correctness, "protocol", "a client cannot follow the broker: "+err.Error())
+			l.W.Fail(cluster.Correctness, "protocol", "the client cannot parse the broker's response: "+err.Error())
 			return
 		}
 		if !ok {
@@ -135,7 +135,7 @@ func (l *Line) Arrived(ch *cluster.Channel, p []byte) {
 		}
 		l.in = rest
 		if len(l.asked) == 0 {
-			l.W.Fail(cluster.Correctness, "protocol", "an answer to nothing")
+			l.W.Fail(cluster.Correctness, "protocol", "the broker sent a response without a pending request")
 			return
 		}
 		a := l.asked[0]
@@ -144,7 +144,8 @@ func (l *Line) Arrived(ch *cluster.Channel, p []byte) {
 		correlation, resp, err := wire.DecodeResponse(a.req, frame)
 		if err != nil || correlation != a.correlation {
 			l.W.Fail(cluster.Correctness, "protocol",
-				fmt.Sprintf("the answer to request %d is of request %d: %v", a.correlation, correlation, err))
+				fmt.Sprintf("invalid response: expected correlation ID %d, got %d (decoding error: %v)",
+					a.correlation, correlation, err))
 			return
 		}
 		l.Talk.Answered(a.req, resp)

@@ -66,7 +66,8 @@ func (l *link) afterLoss(version int16, frame []byte) {
 	}
 	if err := req.ReadFrom(body); err != nil || req.SessionEpoch > 0 {
 		l.c.W.Fail(cluster.Correctness, "session",
-			fmt.Sprintf("%s goes on in epoch %d of a session after an answer was lost: %v", l.ch.Name, req.SessionEpoch,
+			fmt.Sprintf("%s continued a fetch session with epoch %d after a response was lost (decoding error: %v)",
+				l.ch.Name, req.SessionEpoch,
 				err))
 	}
 }
@@ -83,7 +84,7 @@ func (l *link) hears(p []byte) (answer *kmsg.FetchResponse, floors []record.Offs
 		}
 		if err != nil || len(l.asked) == 0 {
 			l.c.W.Fail(cluster.Correctness, "protocol",
-				fmt.Sprintf("%s: an answer that no client can follow: %v", l.ch.Name, err))
+				fmt.Sprintf("%s: the broker sent a malformed or unrequested response: %v", l.ch.Name, err))
 			return nil, nil
 		}
 		a := l.asked[0]
@@ -91,7 +92,7 @@ func (l *link) hears(p []byte) (answer *kmsg.FetchResponse, floors []record.Offs
 		l.ch.Note("hears", a.key, a.correlation, frame)
 		if got := int32(binary.BigEndian.Uint32(frame)); got != a.correlation {
 			l.c.W.Fail(cluster.Correctness, "protocol",
-				fmt.Sprintf("%s: the answer to request %d is of request %d", l.ch.Name, a.correlation, got))
+				fmt.Sprintf("%s: invalid response: expected correlation ID %d, got %d", l.ch.Name, a.correlation, got))
 			return nil, nil
 		}
 		if a.key == api.Fetch {

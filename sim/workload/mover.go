@@ -174,7 +174,8 @@ func (m *mover) Answered(_ kmsg.Request, resp kmsg.Response) {
 			m.w.Moves.Granted(stream.ID{Topic: topic.ID, Partition: t.Partitions[0].Partition})
 		case code != errcode.NotController && code != errcode.RequestTimedOut &&
 			code != errcode.NoReassignmentInProgress && code != errcode.InvalidReplicaAssignment:
-			m.w.Fail(cluster.Correctness, "metadata", fmt.Sprintf("a move of %s is answered %v", t.Topic, code))
+			m.w.Fail(cluster.Correctness, "metadata", fmt.Sprintf("a reassignment of topic %s returned the "+
+				"unexpected error %v", t.Topic, code))
 		}
 	}
 }

@@ -170,7 +170,8 @@ func (m *subscriber) told848(asked *kmsg.ConsumerGroupHeartbeatRequest, a *kmsg.
 		m.forget()
 		return
 	default:
-		w.Fail(cluster.Correctness, "answers", fmt.Sprintf("%s: a heartbeat of %s in epoch %d is answered %s: %s",
+		w.Fail(cluster.Correctness, "answers", fmt.Sprintf("group %s: a heartbeat from %s in epoch %d returned the "+
+			"unexpected error %s: %s",
 			m.crew.group, m.id, asked.MemberEpoch, code, orEmpty(a.ErrorMessage)))
 		return
 	}

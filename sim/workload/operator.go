@@ -118,7 +118,7 @@ func (o *operator) Answered(_ kmsg.Request, resp kmsg.Response) {
 		case errcode.None, errcode.NotController, errcode.RequestTimedOut, errcode.PreferredLeaderNotAvailable:
 		default:
 			o.c.W.Fail(cluster.Correctness, "metadata",
-				fmt.Sprintf("an operator's %s is answered %v", kmsg.NameForKey(resp.Key()), code))
+				fmt.Sprintf("%s returned the unexpected error %v", kmsg.NameForKey(resp.Key()), code))
 		}
 	}
 }

@@ -44,7 +44,7 @@ func (r *reading) positions() {
 			r.found(i, at)
 			p.at = at
 		default:
-			r.fail("position", i, "the position is %d; %d is the next record to be given", at, p.at)
+			r.fail("position", i, "the consumer's position is %d, expected %d", at, p.at)
 			return
 		}
 	}
@@ -52,7 +52,7 @@ func (r *reading) positions() {
 
 func (r *reading) fail(oracle string, i int, format string, args ...any) {
 	r.c.W.Fail(cluster.Correctness, oracle,
-		fmt.Sprintf("%s reads %s-%d: ", r.c.name, r.c.topic.Name, i)+fmt.Sprintf(format, args...))
+		fmt.Sprintf("consumer %s, partition %s-%d: ", r.c.name, r.c.topic.Name, i)+fmt.Sprintf(format, args...))
 }
 
 // took takes what a partition was given: it follows what was given before.
@@ -60,7 +60,7 @@ func (r *reading) took(chunk *proto.Chunk) {
 	w, i := r.c.W, int(chunk.Partition)
 	p := &r.parts[i]
 	if p.paused {
-		r.fail("paused", i, "it is paused and gives records")
+		r.fail("paused", i, "the consumer returned records for a paused partition")
 	}
 	received, err := chunk.Records(w.Codec, nil)
 	if err == nil {
@@ -74,16 +74,18 @@ func (r *reading) took(chunk *proto.Chunk) {
 		return
 	}
 	if len(received) == 0 {
-		r.fail("gap", i, "it is given nothing at offset %d", p.at)
+		r.fail("gap", i, "the consumer returned an empty set of records at offset %d", p.at)
 		return
 	}
 	if s := p.sought; s.kind == soughtTime && !r.c.topic.AppendTime && !r.excused(i) && r.oneLeader(i) && p.at < s.floor && received[0].Timestamp < s.time {
-		r.fail("position", i, "offset %d was found for timestamp %d, and is of %d", p.at, s.time, received[0].Timestamp)
+		r.fail("position", i,
+			"a seek returned offset %d for timestamp %d, but that record has the earlier timestamp %d",
+			p.at, s.time, received[0].Timestamp)
 	}
 	from := p.at
 	for k := range received {
 		if received[k].Offset != p.at {
-			r.fail("gap", i, "offset %d is given where %d should follow", received[k].Offset, p.at)
+			r.fail("gap", i, "the consumer returned offset %d, expected %d", received[k].Offset, p.at)
 			return
 		}
 		p.at++
@@ -112,14 +114,14 @@ func (r *reading) refused(i int, err error) {
 	p := &r.parts[i]
 	switch outside := errors.Is(err, proto.ErrOffsetOutOfRange); {
 	case outside && r.reset != proto.ResetNone:
-		r.fail("reads", i, "%v, with auto.offset.reset=%v", err, r.reset)
+		r.fail("reads", i, "the consumer returned %v despite auto.offset.reset=%v", err, r.reset)
 	case outside && r.outside(i), errors.Is(err, proto.ErrTruncated) && r.excused(i):
 		r.seek(i, sought{kind: soughtEarliest})
 	case p.at == record.NoOffset && len(r.c.W.Ledger.Part(r.c.opt.Topic, int32(i)).Damaged) > 0:
 		// Who looks for a time may meet what the disk has damaged.
 		r.seek(i, sought{kind: soughtEarliest})
 	default:
-		r.fail("reads", i, "position %d: %v", p.at, err)
+		r.fail("reads", i, "unexpected error at position %d: %v", p.at, err)
 	}
 }
 
@@ -157,7 +159,8 @@ func (r *reading) moved(m *proto.Moved) {
 	i := int(m.Partition)
 	p := &r.parts[i]
 	if m.From != p.at || r.reset == proto.ResetNone || !r.outside(i) {
-		r.fail("position", i, "it is moved from %d to %d; it was %d, with auto.offset.reset=%v", m.From, m.To, p.at, r.reset)
+		r.fail("position", i, "unexpected offset reset from %d to %d; the position was %d and auto.offset.reset=%v",
+			m.From, m.To, p.at, r.reset)
 		return
 	}
 	r.sought(i, sought{kind: map[proto.Reset]soughtKind{proto.ResetEarliest: soughtEarliest, proto.ResetLatest: soughtLatest}[r.reset]})
@@ -195,7 +198,7 @@ func (r *reading) found(i int, at record.Offset) {
 		return
 	}
 	if at < least || at > most {
-		r.fail("position", i, "%+v is found at %d, and lies between %d and %d", s, at, least, most)
+		r.fail("position", i, "the seek %+v resolved to %d, expected an offset between %d and %d", s, at, least, most)
 	}
 }
 
@@ -259,11 +262,11 @@ func (r *reading) hears(resp *kmsg.FetchResponse) {
 		}
 		hw, start := record.Offset(told.HighWatermark), record.Offset(told.LogStartOffset)
 		if hw < p.mark && r.c.W.Alone() {
-			r.fail("watermark", i, "the high watermark goes back from %d to %d", p.mark, hw)
+			r.fail("watermark", i, "the high watermark decreased from %d to %d", p.mark, hw)
 		}
 		// another leader may not have deleted as much yet
 		if start >= 0 && start < p.start && (r.c.W.Alone() || !r.c.W.Opt.Deletes) {
-			r.fail("log start", i, "the log start goes back from %d to %d", p.start, start)
+			r.fail("log start", i, "the log start offset decreased from %d to %d", p.start, start)
 		}
 		p.mark, p.start, p.told = hw, max(start, p.start), max(hw, p.told)
 		if len(told.RecordBatches) > 0 {
@@ -295,7 +298,8 @@ func (r *reading) heard(resp *kmsg.FetchResponse, floors []record.Offset) {
 		case p.behind == 0:
 			p.behind = now
 		case now-p.behind > newsMax:
-			r.fail("session", i, "%s without news; the high watermark was told as %d, and offsets below %d are acknowledged", now-p.behind, p.told, floors[i])
+			r.fail("session", i, "the fetch session returned no update for %s; the last high watermark was %d, but "+
+				"offsets below %d are acknowledged", now-p.behind, p.told, floors[i])
 		}
 	}
 }
@@ -317,7 +321,8 @@ func (r *reading) each(resp *kmsg.FetchResponse, do func(i int, told *kmsg.Fetch
 			told := &resp.Topics[t].Partitions[p]
 			if int(told.Partition) >= len(r.parts) {
 				r.c.W.Fail(cluster.Correctness, "protocol",
-					fmt.Sprintf("%s: partition %d is told of, and nobody asked", r.c.name, told.Partition))
+					fmt.Sprintf("%s: the fetch response includes partition %d, which was not requested",
+						r.c.name, told.Partition))
 				return
 			}
 			do(int(told.Partition), told)

@@ -168,7 +168,7 @@ func (p *producing) created(resp kmsg.Response) {
 		p.c.arm(p.anew)
 		return
 	} else if code != errcode.None && code != errcode.TopicAlreadyExists {
-		p.c.W.Fail(cluster.Correctness, "create", fmt.Sprintf("the topic is refused: %v", code))
+		p.c.W.Fail(cluster.Correctness, "create", fmt.Sprintf("CreateTopics returned the unexpected error %v", code))
 		return
 	}
 	req := kmsg.NewPtrMetadataRequest()
@@ -186,7 +186,8 @@ func (p *producing) look(req *kmsg.MetadataRequest) {
 			p.look(req)
 			return
 		} else if code != errcode.None {
-			p.c.W.Fail(cluster.Correctness, "create", fmt.Sprintf("the topic that was made is not there: %v", code))
+			p.c.W.Fail(cluster.Correctness, "create", fmt.Sprintf("the topic was created, but a Metadata request for "+
+				"it returned %v", code))
 			return
 		}
 		p.c.known = true
@@ -214,7 +215,8 @@ func (p *producing) delivered(d *proto.Delivery) {
 		c.W.Records.Delivered(int(c.id), id, d.Partition, offset, code, c.powers)
 	}
 	if b := p.p.Buffered(); b < 0 || b > c.opt.BufferMemory {
-		c.W.Fail(cluster.Correctness, "buffer", fmt.Sprintf("%s buffers %d bytes of %d", c.name, b, c.opt.BufferMemory))
+		c.W.Fail(cluster.Correctness, "buffer", fmt.Sprintf("%s has buffered %d bytes, outside its limit of 0 to %d",
+			c.name, b, c.opt.BufferMemory))
 	}
 }
 
@@ -236,11 +238,11 @@ func (p *producing) unfinished() string {
 	}
 	switch n := p.p.Buffered() - unclear; {
 	case !p.c.known:
-		return "the topic is not made"
+		return "the topic has not been created"
 	case n > 0:
-		return fmt.Sprintf("%d bytes are not delivered", n)
+		return fmt.Sprintf("%d buffered bytes have not been delivered", n)
 	case len(p.rest) > 0 && unclear == 0:
-		return "a batch is given in part"
+		return "part of a batch has not been passed to the producer"
 	}
 	return ""
 }

@@ -289,12 +289,14 @@ func (r *reading) listed(i int, floor record.Offset, call int64, told *kmsg.List
 		return
 	case code != errcode.None:
 		w.Fail(cluster.Correctness, "watermark",
-			fmt.Sprintf("%s-%d: the latest offset is not told: %v", r.c.topic.Name, i, code))
+			fmt.Sprintf("%s-%d: ListOffsets for the latest offset returned the unexpected error %v",
+				r.c.topic.Name, i, code))
 		return
 	}
 	if least := max(floor, p.latest); r.c.topic.Durable() && at < least && w.Alone() {
 		w.Fail(cluster.Correctness, "watermark",
-			fmt.Sprintf("%s-%d: the latest offset is %d; acknowledged or told before was %d", r.c.topic.Name, i, at,
+			fmt.Sprintf("%s-%d: ListOffsets returned the latest offset %d, but the highest offset already "+
+				"acknowledged or returned was %d", r.c.topic.Name, i, at,
 				least))
 	}
 	p.latest = at
@@ -317,7 +319,7 @@ func (r *reading) unfinished() string {
 		p, until := &r.parts[i], r.acked(i)
 		switch {
 		case r.final && p.end == record.NoOffset:
-			return fmt.Sprintf("the end of partition %d is not known", i)
+			return fmt.Sprintf("the end offset of partition %d is still unknown", i)
 		case r.final:
 			until = p.end
 		case r.c.opt.MinBytes > r.c.opt.MaxBytes || len(r.c.W.Ledger.Part(r.c.opt.Topic, int32(i)).Damaged) > 0:
@@ -328,11 +330,11 @@ func (r *reading) unfinished() string {
 			}
 		}
 		if p.at < until {
-			return fmt.Sprintf("partition %d is read up to %d of %d", i, p.at, until)
+			return fmt.Sprintf("partition %d has been read only up to offset %d of %d", i, p.at, until)
 		}
 	}
 	if r.final && len(r.parts) == 0 {
-		return "nothing is assigned"
+		return "the consumer has no assigned partitions"
 	}
 	return ""
 }

@@ -107,7 +107,7 @@ func (g *granting) Answered(_ kmsg.Request, resp kmsg.Response) {
 		a.unsure, a.doubt = true, g.line.Ch.Life
 	default:
 		g.c.W.Fail(cluster.Correctness, "rights",
-			fmt.Sprintf("an ACL for topic %s is refused: %v", g.c.topic.Name, code))
+			fmt.Sprintf("an ACL change for topic %s returned the unexpected error %v", g.c.topic.Name, code))
 	}
 }
 
@@ -166,7 +166,8 @@ func (v *visiting) Answered(_ kmsg.Request, resp kmsg.Response) {
 	}
 	if allowed == (code == errcode.TopicAuthorizationFailed) {
 		v.c.W.Fail(cluster.Correctness, "rights",
-			fmt.Sprintf("a guest asks about topic %s, which ACLs allow: %t; the answer is %v", v.c.topic.Name, allowed,
+			fmt.Sprintf("wrong authorization result for topic %s: the ACLs have allowed=%t, but the response was %v",
+				v.c.topic.Name, allowed,
 				code))
 	}
 }

@@ -62,7 +62,8 @@ func (w *Driver) altered(resp kmsg.Response) bool {
 		return true
 	case errcode.UnknownTopicOrPartition, errcode.NotController, errcode.RequestTimedOut:
 	default:
-		w.Fail(cluster.Correctness, "metadata", fmt.Sprintf("a change of %s is answered %v: %s", r.ResourceName, code,
+		w.Fail(cluster.Correctness, "metadata", fmt.Sprintf("altering the configuration of %s returned the "+
+			"unexpected error %v: %s", r.ResourceName, code,
 			orEmpty(r.ErrorMessage)))
 	}
 	return false

@@ -240,14 +240,14 @@ func (m *subscriber) Answered(asked kmsg.Request, resp kmsg.Response) {
 	case *kmsg.SyncGroupResponse:
 		if m.refused(errcode.Code(a.ErrorCode)); a.ErrorCode == 0 {
 			q := asked.(*kmsg.SyncGroupRequest)
-			w.Groups.CheckMember(&m.asked, q.MemberID, q.Generation, "a Sync")
+			w.Groups.CheckMember(&m.asked, q.MemberID, q.Generation, "a SyncGroup request")
 			w.Groups.CheckAssigned(q.Group, q.MemberID, q.Generation, a.MemberAssignment)
 			m.take(oracle.AssignedIn(a.MemberAssignment))
 		}
 	case *kmsg.HeartbeatResponse:
 		if m.refused(errcode.Code(a.ErrorCode)); a.ErrorCode == 0 && m.synced {
 			q := asked.(*kmsg.HeartbeatRequest)
-			w.Groups.CheckMember(&m.asked, q.MemberID, q.Generation, "a Heartbeat")
+			w.Groups.CheckMember(&m.asked, q.MemberID, q.Generation, "a Heartbeat request")
 		}
 	}
 }
@@ -362,7 +362,7 @@ func (m *subscriber) Unfinished() string {
 		longest = max(longest, o.opt.Session+o.opt.Rebalance)
 	}
 	if why != "" && w.Phase == cluster.PhaseDrain && w.Now > w.Healed+longest+restBound {
-		w.Fail(cluster.Liveness, "G5", fmt.Sprintf("%s after faults have stopped %s; the log has\n%s", w.Now-w.Healed,
+		w.Fail(cluster.Liveness, "G5", fmt.Sprintf("%s after the faults stopped, %s; the log has\n%s", w.Now-w.Healed,
 			why,
 			w.Groups.Stored(t.group)))
 	}
@@ -379,7 +379,8 @@ func (t *crew) restless() string {
 		case m.dead, m.full:
 			continue
 		case !m.synced || m.wants != nil || m.nextGen && !m.told || generation >= 0 && m.generation != generation:
-			return fmt.Sprintf("%s is not at rest: %s is in generation %d, synced %t", t.group, m.name, m.generation, m.synced)
+			return fmt.Sprintf("group %s is not stable: member %s is in generation %d with synced=%t",
+				t.group, m.name, m.generation, m.synced)
 		}
 		generation = m.generation
 		for _, tp := range m.owned {
@@ -388,12 +389,13 @@ func (t *crew) restless() string {
 	}
 	for _, tp := range t.members[0].c.W.partitions() {
 		if generation >= 0 && taken[tp] != 1 {
-			return fmt.Sprintf("%s is not at rest: in generation %d %d members have %s-%d", t.group, generation,
+			return fmt.Sprintf("group %s is not stable: in generation %d, %d members own %s-%d, expected 1",
+				t.group, generation,
 				taken[tp], tp.Topic, tp.Partition)
 		}
 	}
 	if generation < 0 && slices.ContainsFunc(t.members, func(m *subscriber) bool { return m.full }) {
-		return t.group + " has room for nobody, and no members"
+		return t.group + " has no members but rejects joins because it is full"
 	}
 	return ""
 }

@@ -73,7 +73,8 @@ func (l *quotaAdmin) Answered(_ kmsg.Request, resp kmsg.Response) {
 	l.busy = false
 	code := errcode.Code(resp.(*kmsg.AlterClientQuotasResponse).Entries[0].ErrorCode)
 	if code != errcode.None && code != errcode.NotController && code != errcode.RequestTimedOut {
-		l.c.W.Fail(cluster.Correctness, "metadata", fmt.Sprintf("a change of quotas is answered %v", code))
+		l.c.W.Fail(cluster.Correctness, "metadata", fmt.Sprintf("AlterClientQuotas returned the unexpected error %v",
+			code))
 	}
 }
 
@@ -136,7 +137,7 @@ func (t *tenant) Deadline(now Time) (Time, bool) { return t.again, t.again > now
 
 func (t *tenant) Unfinished() string {
 	if t.healed < tenantGetsOn {
-		return "U3: it does not get on within its quota"
+		return "U3: a client makes no progress although it is within its quota"
 	}
 	return ""
 }

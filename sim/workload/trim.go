@@ -84,5 +84,6 @@ func (t *trimming) listed(p *kmsg.ListOffsetsResponseTopicPartition) string {
 	if errcode.Code(p.ErrorCode) != errcode.None || (start >= t.told || t.replicated) && (start <= t.asked || t.loose) {
 		return ""
 	}
-	return fmt.Sprintf("%s-%d begins at offset %d; the highest start asked for is %d, the highest answered %d", t.topic, t.partition, start, t.asked, t.told)
+	return fmt.Sprintf("%s-%d has the log start offset %d, but DeleteRecords requested at most %d and confirmed %d",
+		t.topic, t.partition, start, t.asked, t.told)
 }

@@ -118,7 +118,7 @@ func (t *trimmer) Deadline(now Time) (Time, bool) { return t.again, t.again > no
 
 func (t *trimmer) Unfinished() string {
 	if i := slices.Index(t.last, false); i >= 0 {
-		return fmt.Sprintf("nobody says where %s-%d begins", t.c.topic.Name, i)
+		return fmt.Sprintf("no broker has returned the log start offset of %s-%d", t.c.topic.Name, i)
 	}
 	return ""
 }

@@ -219,7 +219,8 @@ func (t *txnChain) ended(x *txnAttempt, from proto.TopicPartition, offsets []pro
 func (t *txnChain) sees(at proto.TopicPartition, r *proto.Received) {
 	x, name := t.attempts[string(r.Value)], string(r.Key)
 	if x == nil {
-		t.p.broken("T1", "%s-%d holds at offset %d what nobody wrote: %s of %s", at.Topic, at.Partition, r.Offset, r.Key, r.Value)
+		t.p.broken("T1", "%s-%d: offset %d holds a record that no client produced: key %s, value %s",
+			at.Topic, at.Partition, r.Offset, r.Key, r.Value)
 		return
 	}
 	if x.seen == 0 {
@@ -230,7 +231,8 @@ func (t *txnChain) sees(at proto.TopicPartition, r *proto.Received) {
 		return
 	}
 	if other, twice := x.stage.seen[name]; twice {
-		t.broken(x.stage, "G6", "the record %s of the first topic has led to two: %s-%d has one of %s at offset %d, and %s-%d one of %s at %d", name,
+		t.broken(x.stage, "G6", "input record %s was processed twice: %s-%d has output from transaction %s at offset "+
+			"%d, and %s-%d has output from transaction %s at offset %d", name,
 			other.at.Topic, other.at.Partition, other.attempt, other.offset, at.Topic, at.Partition, x.name, r.Offset)
 		return
 	}
@@ -272,7 +274,7 @@ func (t *txnChain) checkStable() {
 				t.stood[tp] = standing{at, t.w.Now}
 			} else if bound := t.longest + openBound; t.w.Now-max(was.since, t.w.Healed) > bound {
 				t.w.Fail(cluster.Correctness, "T4",
-					fmt.Sprintf("who reads what is committed of %s-%d has stood at offset %d for %s", tp.Topic,
+					fmt.Sprintf("a read_committed consumer of %s-%d has been stuck at offset %d for %s", tp.Topic,
 						tp.Partition, at, t.w.Now-was.since))
 			}
 		}
@@ -288,7 +290,7 @@ func (t *txnChain) behind(tp proto.TopicPartition) (at record.Offset, behind boo
 // unfinished says what is still to come: each record of the first topic leads to one in every other.
 func (t *txnChain) unfinished() string {
 	if t.made < len(t.stages) {
-		return "the topics are not made"
+		return "the topics have not been created"
 	}
 	if t.judged {
 		return ""
@@ -299,7 +301,7 @@ func (t *txnChain) unfinished() string {
 			if at, behind := t.behind(proto.TopicPartition{Topic: s.to, Partition: i}); behind {
 				read = false
 				if t.w.Now > t.w.Healed+cluster.DrainBound {
-					return fmt.Sprintf("%s-%d is read up to %d", s.to, i, at)
+					return fmt.Sprintf("%s-%d has been read only up to offset %d", s.to, i, at)
 				}
 			}
 		}
@@ -314,7 +316,7 @@ func (t *txnChain) unfinished() string {
 		}
 	}
 	if !read {
-		return "a transaction is open"
+		return "a transaction is still open"
 	}
 	t.judge()
 	return ""
@@ -332,9 +334,11 @@ func (t *txnChain) lacks(name string, at proto.TopicPartition, offset record.Off
 				return ""
 			}
 			if read && s.committed[at] > offset {
-				t.broken(s, "G6", "%s is committed up to %d of %s-%d, and nothing has come of the record at %d (%s)", s.group, s.committed[at], at.Topic, at.Partition, offset, name)
+				t.broken(s, "G6",
+					"group %s committed offset %d of %s-%d, but the input record at offset %d (%s) produced no output",
+					s.group, s.committed[at], at.Topic, at.Partition, offset, name)
 			}
-			return fmt.Sprintf("nothing has come of %s in %s", name, s.to)
+			return fmt.Sprintf("input record %s has no output in topic %s yet", name, s.to)
 		}
 		at, offset = seen.at, seen.offset
 	}

@@ -188,7 +188,7 @@ func (a *txnWorker) writeOn() {
 			&proto.Message{Key: []byte(name), Value: []byte(a.attempt.name),
 				Timestamp: scenario.WallBase}); err != nil {
 			if !errors.Is(err, proto.ErrAborted) && !errors.Is(err, proto.ErrFenced) && !a.confused() {
-				a.p.broken("T1", "a record is not taken: %v", err)
+				a.p.broken("T1", "the transactional producer rejected a record: %v", err)
 			}
 			a.written = len(a.read)
 			break
@@ -265,7 +265,7 @@ func (a *txnWorker) done(d *proto.Completion) {
 			a.fenced()
 			return
 		}
-		a.p.broken("T6", "a transaction goes no further: %v", d.Err)
+		a.p.broken("T6", "a transaction failed with an unexpected error: %v", d.Err)
 		return
 	}
 	switch {

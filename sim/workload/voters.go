@@ -255,7 +255,8 @@ func (c *voting) CheckHealed() {
 		}
 	}
 	if why != "" && w.Now > c.since+electsBound {
-		w.Fail(cluster.Liveness, "V5", fmt.Sprintf("a majority of %v has lived for %s: %s", w.Quorum.InQuestion(),
+		w.Fail(cluster.Liveness, "V5", fmt.Sprintf("no progress although a majority of the voters %v has been "+
+			"available for %s: %s", w.Quorum.InQuestion(),
 			w.Now-c.since,
 			why))
 	}
@@ -265,14 +266,14 @@ func (c *voting) CheckHealed() {
 func (c *voting) unled() string {
 	leader := c.w.QuorumLeader()
 	if leader == nil || slices.Contains(c.apart, leader) || !leader.Quorum().Active {
-		return "nobody leads: " + c.w.States()
+		return "the quorum has no leader: " + c.w.States()
 	}
 	for _, n := range c.w.Nodes {
 		if slices.Contains(c.apart, n) {
 			continue
 		}
 		if n.P == nil || !n.P.Booted || n.Quorum().Epoch != leader.Quorum().Epoch || !n.Quorum().Led {
-			return n.Name + " does not follow: " + c.w.States()
+			return n.Name + " does not follow the quorum leader: " + c.w.States()
 		}
 	}
 	return ""

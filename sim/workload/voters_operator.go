@@ -133,7 +133,7 @@ func (a *voterOperator) Answered(req kmsg.Request, resp kmsg.Response) {
 	case *kmsg.UpdateFeaturesResponse:
 		if code = r.ErrorCode; code == 0 && a.w.Quorum.Committed().Static() {
 			a.w.Fail(cluster.Correctness, "V3",
-				"kraft.version is answered as raised, and the committed voters are static")
+				"the upgrade of kraft.version succeeded, but the committed voter set is still static")
 		}
 	case *kmsg.AddRaftVoterResponse:
 		if code = r.ErrorCode; code == 0 && req.(*kmsg.AddRaftVoterRequest).AckWhenCommitted {
@@ -154,7 +154,7 @@ func (a *voterOperator) Answered(req kmsg.Request, resp kmsg.Response) {
 		a.again = min(a.again, a.w.Now+200*Millisecond)
 	default:
 		a.w.Fail(cluster.Correctness, "metadata",
-			fmt.Sprintf("a change of the voters is answered %v", errcode.Code(code)))
+			fmt.Sprintf("a voter change returned the unexpected error %v", errcode.Code(code)))
 	}
 }
 
@@ -162,8 +162,8 @@ func (a *voterOperator) wantCommitted(votes bool) {
 	since := a.w.Quorum.CommittedSince(a.seen)
 	if !slices.ContainsFunc(since, func(s oracle.Voters) bool { return s.Has(a.voter) == votes }) {
 		a.w.Fail(cluster.Correctness, "V3",
-			fmt.Sprintf("%v is answered to be a voter: %t, and since it was asked for only "+
-				"these were committed: %v", oracle.Voters{a.voter}, votes, since))
+			fmt.Sprintf("the change of %v to voter=%t succeeded, but none of the voter sets committed since the "+
+				"request reflects it: %v", oracle.Voters{a.voter}, votes, since))
 	}
 }
 

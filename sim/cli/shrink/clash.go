@@ -18,8 +18,8 @@ var (
 	aPlace     = regexp.MustCompile(`\b(?:offset|at) ([0-9]+)\b`)
 
 	// What Porcupine and the oracle of watermarks say.
-	misplaced = regexp.MustCompile(`and then ([a-z]+) ([0-9]+)\b.* from ([0-9]+) to [0-9]+ has no place`)
-	toldEnd   = regexp.MustCompile(`(?:shown to|told before was) ([0-9]+)\b`)
+	misplaced = regexp.MustCompile(`operation ([a-z]+) ([0-9]+)\b.* \(time ([0-9]+) to [0-9]+\) cannot follow`)
+	toldEnd   = regexp.MustCompile(`(?:visible up to|already acknowledged or returned was) ([0-9]+)\b`)
 )
 
 // valueOf is the number of a record in a history; it undoes names.

@@ -44,18 +44,33 @@ func TestClash(t *testing.T) {
 		history []linearizability.Operation
 		want    string
 	}{
-		{"t0-0: offset 4 held 4294967297 and 8589934593", []linearizability.Operation{first, other, second, empty}, "13"},
-		{"t0-0: c0-000001 was acknowledged at offset 4, which nobody finds", []linearizability.Operation{other, first, empty}, "23"},
-		{"t0-0: c0-000001 was acknowledged at offset 4, which holds c1-000001", []linearizability.Operation{first, other, read(linearizability.Poll, 4, 5, []int64{4}, b)}, "13"},
-		{`t0-0: offset 4 was read as "c0-000001" and is now "c1-000001"`, []linearizability.Operation{read(linearizability.Poll, 4, 5, []int64{4}, a), other, read(linearizability.Poll, 4, 5, []int64{4}, b)}, "13"},
-		{"t0-0: 4294967297 is at offset 4 and at 6", []linearizability.Operation{first, other, read(linearizability.Poll, 5, 7, []int64{5, 6}, 1<<32|7, a)}, "13"},
-		{"t0-0: offset 4 holds 4294967297, which process 0 was told is not written", []linearizability.Operation{sent(-1, linearizability.Fail, a), other, read(linearizability.Poll, 4, 5, []int64{4}, a)}, "13"},
-		{"t0-0: the reader went from 4 to 6 and was not given offset 4", []linearizability.Operation{first, other, read(linearizability.Poll, 4, 6, []int64{5}, 1<<32|7)}, "13"},
+		{"t0-0: offset 4 held two different values, 4294967297 and 8589934593",
+			[]linearizability.Operation{first, other, second, empty}, "13"},
+		{"t0-0: record c0-000001 was acknowledged at offset 4 but is missing from the log",
+			[]linearizability.Operation{other, first, empty}, "23"},
+		{"t0-0: record c0-000001 was acknowledged at offset 4, but that offset holds c1-000001",
+			[]linearizability.Operation{first, other, read(linearizability.Poll, 4, 5, []int64{4}, b)}, "13"},
+		{`t0-0: the record at offset 4 changed from "c0-000001" to "c1-000001" between two reads`,
+			[]linearizability.Operation{read(linearizability.Poll, 4, 5, []int64{4}, a), other,
+				read(linearizability.Poll, 4, 5, []int64{4}, b)}, "13"},
+		{"t0-0: value 4294967297 is stored twice, at offset 4 and at offset 6",
+			[]linearizability.Operation{first, other, read(linearizability.Poll, 5, 7, []int64{5, 6}, 1<<32|7, a)},
+			"13"},
+		{"t0-0: offset 4 holds value 4294967297, although the produce by process 0 had failed",
+			[]linearizability.Operation{sent(-1, linearizability.Fail, a), other,
+				read(linearizability.Poll, 4, 5, []int64{4}, a)}, "13"},
+		{"t0-0: the consumer advanced from 4 to 6 and skipped offset 4",
+			[]linearizability.Operation{first, other, read(linearizability.Poll, 4, 6, []int64{5}, 1<<32|7)}, "13"},
 		{"t0-0: the batch acknowledged at offset 4 is not on disk", []linearizability.Operation{first, other}, "1"},
-		{"t0-0: offset 4 is committed, and n1 has it not on disk", []linearizability.Operation{first, other}, ""},
-		{"t0-0: no order explains them; after 3 of 9 operations the log ends at 5, shown to 5, incarnation 0, and then latest 3 from 4 to 4 has no place", []linearizability.Operation{first, latest(5), latest(3), latest(5)}, "13"},
-		{"t0-0: the latest offset is 4; acknowledged or told before was 5", []linearizability.Operation{sent(0, linearizability.OK, 1<<32|7), first}, "2"},
-		{"t0-0: it ends at 4, and offsets below 5 were durable", []linearizability.Operation{first, other}, ""},
+		{"t0-0: offset 4 is committed but is not on the disk of n1, which is eligible to lead",
+			[]linearizability.Operation{first, other}, ""},
+		{"t0-0: the operations are not linearizable; the longest valid order has 3 of 9 operations (state: log ends " +
+			"at 5, visible up to 5, incarnation 0), and operation latest 3 (time 4 to 4) cannot follow",
+			[]linearizability.Operation{first, latest(5), latest(3), latest(5)}, "13"},
+		{"t0-0: ListOffsets returned the latest offset 4, but the highest offset already acknowledged or returned " +
+			"was 5", []linearizability.Operation{sent(0, linearizability.OK, 1<<32|7), first}, "2"},
+		{"t0-0: the recovered log ends at 4, but offsets below 5 were durable",
+			[]linearizability.Operation{first, other}, ""},
 	} {
 		s := told(c.finding, c.history...)
 		got := ""

@@ -35,7 +35,7 @@ func (t *Story) hearLeaders(at sim.Time, effects string) {
 
 // leaderLane shows who led the partition that the finding names, where there are several brokers.
 func (t *Story) leaderLane(p *lanes) {
-	p.title(t.Part + " led by")
+	p.title(t.Part + " leader")
 	changes := slices.Clone(t.leaders[t.Part])
 	changes = slices.Insert(changes, 0, led{0, "", changes[0].from})
 	for i, c := range changes {
@@ -45,7 +45,7 @@ func (t *Story) leaderLane(p *lanes) {
 		}
 		class, name := "lead", "broker "+c.to
 		if c.to == "-1" {
-			class, name = "down", "nobody"
+			class, name = "down", "no leader"
 		}
 		p.box(class, c.at, end, fmt.Sprintf("%s, from %s", name, Clock(c.at)))
 		if x := p.x(c.at); p.x(end)-x > 14 && c.to != "-1" {

@@ -19,7 +19,8 @@ func TestLeaders(t *testing.T) {
 		s.hear([]byte(entry))
 	}
 	picture := s.timeline()
-	for _, want := range []string{"t0-1 led by", "broker 2, from 0.000 s", "nobody, from 1.000 s", "broker 3, from 5.000 s"} {
+	for _, want := range []string{"t0-1 leader", "broker 2, from 0.000 s", "no leader, from 1.000 s",
+		"broker 3, from 5.000 s"} {
 		if !strings.Contains(picture, want) {
 			t.Errorf("the picture does not say %q", want)
 		}

@@ -210,26 +210,26 @@ func TestPrint(t *testing.T) {
 	invented().Print(&out, "odradek sim --seed 1 --edit x")
 	want := `oracle R9: t0-0: <lost> & gone
 
-what it takes to fail:
+minimal conditions for the failure:
   fault at 0.200 s: power loss
-  client c0 of t0: sends 1 batch, reads
-  client c1 of t0: only makes its topic
-  quick and even network
-  faults until 0.500 s
+  client c0 on topic t0: sends 1 batch, reads
+  client c1 on topic t0: only creates its topic
+  low, constant network latency
+  fault injection ends at 0.500 s
 
-the story:
+events:
  0.000 s  n0      starts
  0.100 s  c0      sends c0-000001..000002 to t0-0
  0.150 s  c0      c0-000001..000002 to t0-0: acknowledged at offset 0
  0.200 s  n0      FAULT power loss
- 0.200 s  n0      down without power
+ 0.200 s  n0      down: power loss
  0.300 s  n0      starts
  0.400 s  c0      sends c0-000003 to t0-0
- 0.500 s  world   the faults stop; clients send what they have left
- 0.900 s  reader  reads all of t0-0, offsets 0 to 0: nothing
+ 0.500 s  world   fault injection stops; clients send their remaining records
+ 0.900 s  reader  reads all of t0-0, offsets 0 to 0: no records
  0.900 s  world   FAILS correctness R9: t0-0: <lost> & gone
 
-again: odradek sim --seed 1 --edit x
+reproduce: odradek sim --seed 1 --edit x
 `
 	if out.String() != want {
 		t.Errorf("it prints\n%s", out.String())

@@ -116,8 +116,25 @@ func (t *Story) order() {
 // nodeLines are the beginnings of what is told of the node, besides faults.
 var nodeLines = []string{"starts", "down ", "before operation ", "damaged: ", "rotten: ", "halted: "}
 
-var phases = map[string]string{"phase 1": "the faults stop; clients send what they have left", "phase 2": "new readers read everything",
-	"phase 3": "the node is told to stop", "phase 5": "what one copy cannot replace is gone: the node must say so"}
+// nodeEvents rewords node lines for the report. The trace itself is hashed into the digest and cannot change.
+var nodeEvents = strings.NewReplacer(
+	"down without power", "down: power loss",
+	"down crashed", "down: process crash",
+	"down stopped", "down: graceful shutdown",
+	"down halted: ", "down: halted: ",
+	"down for want of space", "down: the disk is full",
+	"down and index files are removed", "down: index files are deleted",
+	"down and its folders are moved", "down: partition directories are moved",
+	"down and waits for another disk", "down: waiting for a replacement disk",
+	"down and waits for another directory", "down: waiting for a replacement log directory",
+	"before operation ", "loses power before file operation ",
+	"damaged: ", "corrupted: ",
+	"rotten: ", "corrupted: ",
+)
+
+var phases = map[string]string{"phase 1": "fault injection stops; clients send their remaining records",
+	"phase 2": "new consumers read all partitions from the beginning",
+	"phase 3": "graceful shutdown begins", "phase 5": "unrecoverable damage is injected; the node must report it"}
 
 // hear takes a line of the trace.
 func (t *Story) hear(line []byte) {
@@ -141,7 +158,7 @@ func (t *Story) hear(line []byte) {
 			l.Sort, l.Text = Final, Named(text)
 		}
 	case slices.ContainsFunc(nodeLines, func(p string) bool { return strings.HasPrefix(text, p) }):
-		l.Sort, l.Text = Node, Seconds(text)
+		l.Sort, l.Text = Node, nodeEvents.Replace(Seconds(text))
 	default:
 		return
 	}
@@ -198,9 +215,9 @@ func (t *Story) told(o *Op) []Line {
 		case o.Open:
 			return out
 		case o.Outcome != linearizability.OK:
-			return append(out, line(o.To, "%s to %s: an error", names(o.Values), part))
+			return append(out, line(o.To, "%s to %s: failed with an error", names(o.Values), part))
 		case o.Offset == linearizability.NoOffset:
-			return append(out, line(o.To, "%s to %s: sent, and nobody asked (acks=0)", names(o.Values), part))
+			return append(out, line(o.To, "%s to %s: sent without acknowledgement (acks=0)", names(o.Values), part))
 		}
 		return append(out, line(o.To, "%s to %s: acknowledged at offset %d", names(o.Values), part, o.Offset))
 	case linearizability.Poll:
@@ -208,11 +225,12 @@ func (t *Story) told(o *Op) []Line {
 	case linearizability.Final:
 		return []Line{line(o.To, "reads all of %s, offsets %d to %d: %s", part, o.Operation.Offset, o.Next, names(o.Values))}
 	case linearizability.Latest:
-		return []Line{line(o.To, "asks for the end of %s: %d", part, o.Operation.Offset)}
+		return []Line{line(o.To, "requests the end offset of %s: %d", part, o.Operation.Offset)}
 	case linearizability.End:
 		return []Line{{At: o.To, Who: "n0", Sort: Node, Text: fmt.Sprintf("%s is recovered up to offset %d", part, o.Operation.Offset)}}
 	case linearizability.Damaged:
-		return []Line{{At: o.To, Who: "n0", Sort: Node, Text: fmt.Sprintf("%s: offsets %d to %d are damaged", part, o.Operation.Offset, o.Next)}}
+		return []Line{{At: o.To, Who: "n0", Sort: Node, Text: fmt.Sprintf("%s: offsets %d to %d are corrupt",
+			part, o.Operation.Offset, o.Next)}}
 	}
 	return nil
 }
@@ -237,7 +255,7 @@ func named(digits string) string {
 func names(values []uint64) string {
 	name := func(v uint64) string {
 		if v>>63 != 0 {
-			return "a record that nobody gave"
+			return "a record that no client produced"
 		}
 		return fmt.Sprintf("c%d-%06d", v>>32-1, v&0xffffffff)
 	}
@@ -254,7 +272,7 @@ func names(values []uint64) string {
 	}
 	switch {
 	case len(out) == 0:
-		return "nothing"
+		return "no records"
 	case len(out) > 6:
 		out = append(append(out[:3:3], fmt.Sprintf("(%d more)", len(out)-5)), out[len(out)-2:]...)
 	}
@@ -268,14 +286,14 @@ const linesMost = 60
 // terminal the finding, and what it contradicts, are red.
 func (t *Story) Print(out io.Writer, again string) {
 	found := lipgloss.NewRenderer(out).NewStyle().Foreground(lipgloss.Color("1"))
-	fmt.Fprintf(out, "oracle %s: %s\n\nwhat it takes to fail:\n", t.Result.Oracle, Named(t.Result.Found))
+	fmt.Fprintf(out, "oracle %s: %s\n\nminimal conditions for the failure:\n", t.Result.Oracle, Named(t.Result.Found))
 	for _, line := range t.left() {
 		fmt.Fprintln(out, "  "+line)
 	}
-	fmt.Fprintln(out, "\nthe story:")
+	fmt.Fprintln(out, "\nevents:")
 	shown, dropped := t.fit()
 	if dropped > 0 {
-		fmt.Fprintf(out, "  (%d earlier lines are left out)\n", dropped)
+		fmt.Fprintf(out, "  (%d earlier lines omitted)\n", dropped)
 	}
 	for _, l := range shown {
 		text := fmt.Sprintf("%8s  %-7s %s", Clock(l.At), l.Who, l.label())
@@ -284,7 +302,7 @@ func (t *Story) Print(out io.Writer, again string) {
 		}
 		fmt.Fprintln(out, text)
 	}
-	fmt.Fprintf(out, "\nagain: %s\n", again)
+	fmt.Fprintf(out, "\nreproduce: %s\n", again)
 }
 
 func (l *Line) label() string {
@@ -335,7 +353,7 @@ func (t *Story) left() (out []string) {
 			does = "reads"
 		}
 		if o := &t.Options.Clients[i]; o.Churn > 0 && !c.NoChurn {
-			does += ", makes and deletes a topic"
+			does += ", creates and deletes a topic"
 		}
 		if o := &t.Options.Clients[i]; o.Alters > 0 && !c.NoAlters {
 			does += ", alters configurations"
@@ -344,21 +362,23 @@ func (t *Story) left() (out []string) {
 			does += ", deletes records"
 		}
 		if o := &t.Options.Clients[i]; o.Rights > 0 && !c.NoRights {
-			does += ", gives a guest rights and takes them away"
+			does += ", creates and deletes ACLs"
 		}
 		if len(c.Batches) == 0 && c.NoReads {
-			does = "only makes its topic"
+			does = "only creates its topic"
 		} else {
 			does = fmt.Sprintf("sends %s, %s", batches(len(c.Batches)), does)
 		}
-		out = append(out, fmt.Sprintf("client c%d of %s: %s", i, t.Options.Topics[t.Options.Clients[i].Topic].Name, does))
+		out = append(out, fmt.Sprintf("client c%d on topic %s: %s",
+			i, t.Options.Topics[t.Options.Clients[i].Topic].Name, does))
 	}
-	quiet := map[[2]bool]string{{true, true}: "quick and even network and disk", {true, false}: "quick and even network", {false, true}: "quick and even disk"}
+	quiet := map[[2]bool]string{{true, true}: "low, constant network and disk latency",
+		{true, false}: "low, constant network latency", {false, true}: "low, constant disk latency"}
 	if s := quiet[[2]bool{t.Edit.CalmNet, t.Edit.CalmHD}]; s != "" {
 		out = append(out, s)
 	}
 	if t.Edit.Salt > 0 {
-		out = append(out, fmt.Sprintf("other delays (draw %d)", t.Edit.Salt))
+		out = append(out, fmt.Sprintf("alternative random delays (variant %d)", t.Edit.Salt))
 	}
-	return append(out, "faults until "+Clock(min(t.Edit.Ends, t.Options.Safety)))
+	return append(out, "fault injection ends at "+Clock(min(t.Edit.Ends, t.Options.Safety)))
 }

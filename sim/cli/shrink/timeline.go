@@ -162,15 +162,15 @@ func broker(node string) string {
 // nodeLane shows when a process ran, and which faults were its own.
 func (t *Story) nodeLane(p *lanes, node string) {
 	p.title(broker(node))
-	class, since, text := "down", sim.Time(0), "no process"
+	class, since, text := "down", sim.Time(0), "not running"
 	for _, l := range t.Lines {
 		switch {
 		case l.Sort != Node || l.Who != node:
 			continue
 		case l.Text == "starts":
 			p.box(class, since, l.At, text)
-			class, since, text = "up", l.At, "runs from "+Clock(l.At)
-		case strings.HasPrefix(l.Text, "down ") || strings.HasPrefix(l.Text, "halted: "):
+			class, since, text = "up", l.At, "running from "+Clock(l.At)
+		case strings.HasPrefix(l.Text, "down") || strings.HasPrefix(l.Text, "halted: "):
 			p.box(class, since, l.At, text+" to "+Clock(l.At))
 			class, since, text = "down", l.At, l.Text
 		}

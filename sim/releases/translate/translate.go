@@ -92,7 +92,7 @@ func (t *Translator) planOf(to, from reflect.Type) plan {
 	case kind == reflect.Array && to.Len() == from.Len():
 		return t.setElements
 	}
-	panic(fmt.Sprintf("translate: %v is no %v: the bridge needs a Special for it", from, to))
+	panic(fmt.Sprintf("translate: cannot convert %v to %v; register a Special conversion in the bridge", from, to))
 }
 
 func (t *Translator) setElements(to, from reflect.Value) {
@@ -116,7 +116,7 @@ func (t *Translator) planOfStruct(to, from reflect.Type) plan {
 			case place != nil:
 				plans[i]()(to.FieldByIndex(place), field)
 			case !slices.Contains(t.omitted[from.Type()], from.Type().Field(i).Name):
-				panic(fmt.Sprintf("translate: %v.%s is set, and the other release has no place for it", from.Type(),
+				panic(fmt.Sprintf("translate: %v.%s is set, but the other release has no such field", from.Type(),
 					from.Type().Field(i).Name))
 			}
 		}

@@ -66,8 +66,8 @@ func TestEmptyIsNotNil(t *testing.T) {
 
 func TestNothingIsLostSilently(t *testing.T) {
 	for want, from := range map[string]event{
-		"batch.Sound is set": {First: &batch{Sound: true}},
-		"int64 is no int32":  {Count: 1},
+		"batch.Sound is set":     {First: &batch{Sound: true}},
+		"convert int64 to int32": {Count: 1},
 	} {
 		t.Run(want, func(t *testing.T) {
 			defer func() {

@@ -151,7 +151,7 @@ func (c *check) released(ctx context.Context) error {
 		return err
 	}
 	out, err := c.expect(ctx, exitDiverged, 20, c.binary, "replay", n.Data+".recording")
-	if err == nil && !strings.Contains(out, "decides otherwise") {
+	if err == nil && !strings.Contains(out, "makes a different decision") {
 		err = errors.New("the replay does not report a different decision")
 	}
 	return err
