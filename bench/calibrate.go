@@ -25,7 +25,7 @@ func calibrateCommand() *cobra.Command {
 	dir := ""
 	cmd := &cobra.Command{
 		Use:   "calibrate",
-		Short: "Measure the machine, and the generator against a target that only answers",
+		Short: "Measure the machine's limits and the load generator's overhead",
 		Args:  oneOf(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return calibrate(cmd.Context(), dir, cmd.OutOrStdout())
@@ -149,7 +149,7 @@ func startFake(ctx context.Context) (address string, end func(), err error) {
 	end = func() { in.Close(); _ = cmd.Wait() }
 	if address, err = bufio.NewReader(out).ReadString('\n'); err != nil {
 		end()
-		return "", nil, fmt.Errorf("the null target: %w", err)
+		return "", nil, fmt.Errorf("cannot start the no-op broker: %w", err)
 	}
 	return strings.TrimSpace(address), end, nil
 }

@@ -26,26 +26,28 @@ func compactCommand() *cobra.Command {
 	f := compactFlags{}
 	cmd := &cobra.Command{
 		Use:   "compact",
-		Short: "Measure the compaction of a log, and produces beside it, next to Apache Kafka if --kafka says where it is",
+		Short: "Measure log compaction and its effect on produce latency",
 		Args:  oneOf(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if p := &f.plan; p.Records < 1 || p.Keys < 1 || p.Size < 32 || p.Every <= 0 {
-				return usageError{fmt.Errorf("--records %d, --keys %d, --size %d, --every %v: want at least a record, a key, 32 bytes, and time between produces", p.Records, p.Keys, p.Size, p.Every)}
+				return usageError{fmt.Errorf("--records and --keys must be at least 1, --size at least 32 and "+
+					"--every positive; got %d, %d, %d and %v", p.Records, p.Keys, p.Size, p.Every)}
 			}
 			return compareCompactions(cmd.Context(), &f, cmd.OutOrStdout())
 		},
 	}
 	s := cmd.Flags()
-	s.StringVar(&f.dir, "dir", "", "directory on the disk to measure [a temporary one]")
-	s.StringVar(&f.kafkaDir, "kafka", "", "directory that scripts/kafka-jars filled")
-	s.IntVar(&f.plan.Records, "records", 5_000_000, "records of the log")
-	s.IntVar(&f.plan.Keys, "keys", 1_000_000, "keys that they have")
-	s.IntVar(&f.plan.Size, "size", 200, "bytes of a key and its value")
-	s.IntVar(&f.plan.Segment, "segment", 128<<20, "bytes of a segment")
-	s.Int64Var(&f.mapBytes, "map", 128<<20, "log.cleaner.dedupe.buffer.size of both")
-	s.DurationVar(&f.plan.Quiet, "quiet", 10*time.Second, "for how long produces are measured before the compaction, and after it")
-	s.DurationVar(&f.plan.Every, "every", time.Millisecond, "time from one produce to the next")
-	s.BoolVar(&f.timeline, "timeline", false, "tell of produces second by second, and what happened to files then")
+	s.StringVar(&f.dir, "dir", "", "data directory on the disk to measure (default: a temporary one)")
+	s.StringVar(&f.kafkaDir, "kafka", "", "also measure Apache Kafka from this directory (see scripts/kafka-jars)")
+	s.IntVar(&f.plan.Records, "records", 5_000_000, "number of records in the log to compact")
+	s.IntVar(&f.plan.Keys, "keys", 1_000_000, "number of distinct keys")
+	s.IntVar(&f.plan.Size, "size", 200, "size of a key plus its value, in bytes")
+	s.IntVar(&f.plan.Segment, "segment", 128<<20, "segment size in bytes")
+	s.Int64Var(&f.mapBytes, "map", 128<<20, "log.cleaner.dedupe.buffer.size of both brokers")
+	s.DurationVar(&f.plan.Quiet, "quiet", 10*time.Second,
+		"time to measure latency before and after compaction")
+	s.DurationVar(&f.plan.Every, "every", time.Millisecond, "interval between produce requests")
+	s.BoolVar(&f.timeline, "timeline", false, "print produce latency and file operations for each second")
 	return cmd
 }
 
@@ -59,7 +61,9 @@ func compareCompactions(ctx context.Context, f *compactFlags, out io.Writer) err
 	f.plan.Begun = time.Now()
 	settings := compaction.Settings(f.mapBytes)
 	table := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
-	fmt.Fprintf(table, "%d records over %d keys\ttime\tCPU\tmemory\tbefore\twritten\tlog\tleft\tproduces beside it: p50\tp99\tp99.9\twithout: p50\tp99\tp99.9\tratio of p99.9\n", f.plan.Records, f.plan.Keys)
+	fmt.Fprintf(table, "%d records, %d keys\ttime\tCPU\tpeak memory\tmemory before\twritten\tlog before\tlog "+
+		"after\tproduce during compaction: p50\tp99\tp99.9\totherwise: p50\tp99\tp99.9\tp99.9 ratio\n",
+		f.plan.Records, f.plan.Keys)
 	measured := func(name string, b compaction.Broker) error {
 		r, err := compaction.Measure(ctx, b, &f.plan)
 		_ = b.Close()

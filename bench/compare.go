@@ -50,19 +50,27 @@ func compareCommand() *cobra.Command {
 	var f compareFlags
 	cmd := &cobra.Command{
 		Use:   "compare",
-		Short: "Race a node of this tree against Apache Kafka, cell by cell, and print ratios with intervals",
-		Long: `Runs a node of this tree and Apache Kafka by turns with the same load: A B, B A, A B … . Each broker is started once on a directory of its own on the disk of --out,
-warmed under load (Kafka's brokers for --warm, a node for a tenth of a minute at most), and held still (SIGSTOP) while another one is measured. Prints for each figure ours, theirs, the median ratio of the rounds with its bootstrap interval, and
-what the aims ask. Cells in which Kafka is faster are printed like the rest. Writes compare.json, compare.md and pictures into --out; the same command in the same directory goes
-on where it was interrupted.
+		Short: "Compare Odradek with Apache Kafka and report ratios with confidence intervals",
+		Long: `Run the same workloads against Odradek, built from this source tree, and Apache Kafka. A cell is one
+benchmark case, and an aim is a numbered group of performance targets. Use --list to see both.
 
-DIR of --kafka is what scripts/kafka-jars fills. With --profiles, ours is run once more in each cell of an aim that was missed, with a CPU profile, beside the measured runs and not among them.
+The brokers alternate (A B, B A, A B, ...). Each starts once, with its data on the disk of --out,
+and is warmed up under load: Kafka for --warm, Odradek for at most six seconds. The idle broker is
+suspended with SIGSTOP.
 
-Exit codes: 0 ok, 1 failed, 2 usage, 3 unreachable. An aim that is missed is no failure.`,
-		Example: `  ./scripts/kafka-jars && go run ./bench compare --kafka .kafka --out /var/tmp/race
-  go run ./bench compare --kafka .kafka --quick --warm 10s --out /var/tmp/race-quick
-  go run ./bench compare --kafka .kafka --aim 3 --aim 5 --out /var/tmp/race-some
-  go run ./bench compare --kafka .kafka --cells 'produce/*' --cells 'codec/16K/*' --out /var/tmp/race-some
+For each metric, the command prints both values, the median ratio with its bootstrap confidence
+interval, and the target. It writes compare.json, compare.md and plots to --out. To resume an
+interrupted comparison, run the same command again.
+
+With --profiles, each cell that misses a target runs once more to record a CPU profile of Odradek.
+These extra runs are not part of the results.
+
+Exit codes: 0 success (even if targets are missed), 1 failure, 2 invalid usage,
+3 broker unreachable.`,
+		Example: `  ./scripts/kafka-jars && go run ./bench compare --kafka .kafka --out /var/tmp/compare
+  go run ./bench compare --kafka .kafka --quick --warm 10s --out /var/tmp/quick
+  go run ./bench compare --kafka .kafka --aim 3 --aim 5 --out /var/tmp/some
+  go run ./bench compare --cells 'produce/*' --cells 'codec/16K/*' --out /var/tmp/some
   go run ./bench compare --list`,
 		Args: oneOf(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -70,26 +78,31 @@ Exit codes: 0 ok, 1 failed, 2 usage, 3 unreachable. An aim that is missed is no 
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.kafka, "kafka", ".kafka", "directory that scripts/kafka-jars filled")
-	flags.StringVar(&f.out, "out", "bench-compare", "directory of the results; its disk is the brokers'")
-	flags.StringVar(&f.rdkafka, "rdkafka", "", "program that scripts/rdkafka-performance built (.clients/rdkafka_performance, if it is there)")
-	flags.BoolVar(&f.list, "list", false, "print the cells with their aims, runs and expected times, and end")
-	flags.BoolVar(&f.plan.Quick, "quick", false, "some cells, two rounds of a second: to see that all works, not to quote")
-	flags.StringArrayVar(&f.cells, "cells", nil, "names of cells, with * for anything; may be given again")
-	flags.IntSliceVar(&f.aims, "aim", nil, "numbers of aims; may be given again")
-	flags.IntVar(&f.rounds, "rounds", 0, "how often each side is measured (as often as --list shows; 2 with --quick)")
-	flags.DurationVar(&f.within, "within", compareWithin, "no cell is begun after so long; each round is of all cells, so what is cut off are last rounds; 0: all rounds")
-	flags.DurationVar(&f.plan.Warm, "warm", compareWarm, "load on a broker of Kafka before its first measured run")
-	flags.DurationVar(&f.plan.Warmup, "warmup", compareWarmup, "part of each run before it is measured")
-	flags.DurationVar(&f.plan.Length, "length", 0, "measured part of each run, at least (as --list shows; 1s with --quick)")
-	flags.StringVar(&f.recover, "recover", "5G", "bytes of records that a broker holds when it is killed")
-	flags.StringVar(&f.backlog, "backlog", "1G", "bytes of records that have piled up before they are drained")
-	flags.StringVar(&f.reread, "reread", "1G", "bytes of records that are read again and again")
-	flags.Int64Var(&f.plan.Messages, "messages", compareMessages, "messages of a run of Kafka's and librdkafka's own tools, a fifth where each batch is synced (100000 with --quick)")
-	flags.StringVar(&f.side, "side", "", "run only odradek, or only kafka, now")
-	flags.StringVar(&f.profiles, "profiles", "", "directory for CPU profiles of ours in cells of aims that were missed, with tables of what they say")
+	flags.StringVar(&f.kafka, "kafka", ".kafka", "Apache Kafka directory from scripts/kafka-jars")
+	flags.StringVar(&f.out, "out", "bench-compare", "directory for results and broker data")
+	flags.StringVar(&f.rdkafka, "rdkafka", "", "rdkafka_performance binary from "+
+		"scripts/rdkafka-performance\n(default: .clients/rdkafka_performance, if it exists)")
+	flags.BoolVar(&f.list, "list", false, "list the cells with their aims, rounds and durations, then exit")
+	flags.BoolVar(&f.plan.Quick, "quick", false,
+		"smoke test: a few cells, two rounds of 1s; too short for\nreliable results")
+	flags.StringArrayVar(&f.cells, "cells", nil, "run the cells that match this pattern (* is a wildcard); repeatable")
+	flags.IntSliceVar(&f.aims, "aim", nil, "run the cells of this aim number; repeatable")
+	flags.IntVar(&f.rounds, "rounds", 0, "measurements per broker and cell (default: as in --list, or 2\nwith --quick)")
+	flags.DurationVar(&f.within, "within", compareWithin,
+		"start no new cell after this time, which drops the last rounds;\n0 runs all rounds")
+	flags.DurationVar(&f.plan.Warm, "warm", compareWarm, "warm-up load on Kafka before its first measurement")
+	flags.DurationVar(&f.plan.Warmup, "warmup", compareWarmup, "unmeasured time at the start of each run")
+	flags.DurationVar(&f.plan.Length, "length", 0,
+		"minimum measured time per run (default: as in --list, or 1s\nwith --quick)")
+	flags.StringVar(&f.recover, "recover", "5G", "data size in bytes for the crash recovery cell")
+	flags.StringVar(&f.backlog, "backlog", "1G", "backlog size in bytes for the shape/drain cell")
+	flags.StringVar(&f.reread, "reread", "1G", "data size in bytes for the catch-up read cells")
+	flags.Int64Var(&f.plan.Messages, "messages", compareMessages,
+		"messages per run of the Kafka and librdkafka tools; a fifth of\nthis with fsync, and 100000 with --quick")
+	flags.StringVar(&f.side, "side", "", "measure only one broker: odradek or kafka (default: both)")
+	flags.StringVar(&f.profiles, "profiles", "", "write CPU profiles of Odradek for missed targets to this directory")
 	f.from(flags)
-	flags.Uint64Var(&f.plan.Seed, "seed", 1, "of payloads")
+	flags.Uint64Var(&f.plan.Seed, "seed", 1, "random seed for the payloads")
 	return cmd
 }
 
@@ -103,7 +116,7 @@ func (f *compareFlags) complete(changed bool) error {
 		}
 	}
 	if f.side != "" && comparison.Side(f.side) != comparison.Odradek && comparison.Side(f.side) != comparison.Kafka {
-		return fmt.Errorf("--side %s: there are %s and %s", f.side, comparison.Odradek, comparison.Kafka)
+		return fmt.Errorf("invalid --side %s: must be %s or %s", f.side, comparison.Odradek, comparison.Kafka)
 	}
 	for _, s := range []struct {
 		text string
@@ -111,12 +124,13 @@ func (f *compareFlags) complete(changed bool) error {
 	}{{f.recover, &f.plan.Recover}, {f.backlog, &f.plan.Backlog}, {f.reread, &f.plan.Reread}} {
 		n, err := parseBytes(s.text)
 		if err != nil || n <= 0 {
-			return fmt.Errorf("%q is no number of bytes: 500M or 5G", s.text)
+			return fmt.Errorf("invalid size %q: must be a positive number of bytes, such as 500M or 5G", s.text)
 		}
 		*s.to = n
 	}
 	if f.rounds < 0 || f.plan.Length < 0 || f.plan.Warm < 0 || f.plan.Warmup < 0 || f.plan.Messages < 1000 {
-		return errors.New("--rounds, --length, --warm and --warmup must not be negative, --messages at least 1000")
+		return errors.New("--rounds, --length, --warm and --warmup must not be negative, and --messages must be at " +
+			"least 1000")
 	}
 	return nil
 }
@@ -185,7 +199,7 @@ func (f *compareFlags) carryOut(
 		return err
 	}
 	defer os.RemoveAll(scratch)
-	fmt.Fprintln(stderr, "building the node")
+	fmt.Fprintln(stderr, "building Odradek")
 	binary, err := target.Build(ctx, scratch)
 	if err != nil {
 		return err
@@ -193,7 +207,8 @@ func (f *compareFlags) carryOut(
 	if err := measure.TouchPages(scratch, touched); err != nil {
 		return err
 	}
-	fmt.Fprintf(stderr, "%d cells against Apache Kafka %s, about %v if nothing has been run yet\n", len(cells), f.plan.Kafka, f.expected(cells).Round(time.Minute))
+	fmt.Fprintf(stderr, "comparing %d cells with Apache Kafka %s; a complete run takes about %v\n",
+		len(cells), f.plan.Kafka, f.expected(cells).Round(time.Minute))
 	a := &comparison.Arena{
 		Binary: binary, Classpath: classpath, Rdkafka: f.tool(), Dir: scratch, Plan: f.plan, Cells: cells, Says: stderr,
 		Only: comparison.Side(f.side),

@@ -17,26 +17,27 @@ func groupsCommand() *cobra.Command {
 	p := groups.Plan{}
 	cmd := &cobra.Command{
 		Use:   "groups",
-		Short: "Measure a node as coordinator of consumer groups, beside Apache Kafka if --kafka says where it is",
+		Short: "Measure the group coordinator's memory, CPU, recovery time and commit rate",
 		Args:  oneOf(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if p.Size.Members < 1 || p.Size.Connections < p.Size.Members {
-				return usageError{fmt.Errorf("--members is %d and --connections %d: want at least a connection for each member of a group", p.Size.Members, p.Size.Connections)}
+				return usageError{fmt.Errorf("--members (%d) must be at least 1 and must not exceed --connections (%d)",
+					p.Size.Members, p.Size.Connections)}
 			}
 			return measureGroups(cmd.Context(), dir, kafkaDir, &p, cmd.OutOrStdout())
 		},
 	}
 	f := cmd.PersistentFlags()
-	f.StringVar(&dir, "dir", "", "directory on the disk to measure [a temporary one]")
-	f.StringVar(&kafkaDir, "kafka", "", "directory that scripts/kafka-jars filled")
+	f.StringVar(&dir, "dir", "", "data directory on the disk to measure (default: a temporary one)")
+	f.StringVar(&kafkaDir, "kafka", "", "also measure Apache Kafka from this directory (see scripts/kafka-jars)")
 	f = cmd.Flags()
-	f.IntVar(&p.Size.Groups, "groups", 10_000, "groups")
-	f.IntVar(&p.Size.Members, "members", 10, "members of each group")
-	f.IntVar(&p.Size.Connections, "connections", 200, "connections, which the members share")
-	f.DurationVar(&p.Size.Beat, "beat", 15*time.Second, "how often each member sends a heartbeat")
-	f.DurationVar(&p.Rest, "rest", time.Minute, "for how long memory and CPU at rest are measured")
-	f.IntVar(&p.Clients, "clients", 64, "clients that commit, each one offset after another")
-	f.DurationVar(&p.Length, "length", 20*time.Second, "for how long they do")
+	f.IntVar(&p.Size.Groups, "groups", 10_000, "number of consumer groups")
+	f.IntVar(&p.Size.Members, "members", 10, "number of members per group")
+	f.IntVar(&p.Size.Connections, "connections", 200, "number of connections that the members share")
+	f.DurationVar(&p.Size.Beat, "beat", 15*time.Second, "heartbeat interval of each member")
+	f.DurationVar(&p.Rest, "rest", time.Minute, "how long to measure memory and CPU with stable groups")
+	f.IntVar(&p.Clients, "clients", 64, "number of clients that commit offsets synchronously")
+	f.DurationVar(&p.Length, "length", 20*time.Second, "how long to measure offset commits")
 	cmd.AddCommand(largeGroupCommand(&dir, &kafkaDir))
 	return cmd
 }
@@ -68,7 +69,8 @@ func measureGroups(ctx context.Context, dir, kafkaDir string, p *groups.Plan, ou
 		fmt.Fprintf(table, "%s\t%.0f\t%.2f ms\t%.2f ms\n", name, r.PerSecond, r.P50.Seconds()*1000, r.P99.Seconds()*1000)
 		return nil
 	}
-	fmt.Fprintf(table, "%d groups of %d\tmemory, empty\tfull\tCPU\theartbeats/s\trefused\tjoined in\tafter kill -9: answers\tserves all\n", p.Size.Groups, p.Size.Members)
+	fmt.Fprintf(table, "%d groups of %d\tmemory: no groups\tall groups\tCPU\theartbeats/s\trejected\ttime to "+
+		"join\tafter kill -9: first response\tall groups loaded\n", p.Size.Groups, p.Size.Members)
 	if err := rest("odradek", made.node()); err != nil {
 		return err
 	}
@@ -80,15 +82,15 @@ func measureGroups(ctx context.Context, dir, kafkaDir string, p *groups.Plan, ou
 	if err := table.Flush(); err != nil {
 		return err
 	}
-	fmt.Fprintf(table, "\n%d clients that commit\tcommits/s\tp50\tp99\n", p.Clients)
-	if err := commits("odradek, each on the disk", made.node()); err != nil {
+	fmt.Fprintf(table, "\n%d committing clients\tcommits/s\tp50\tp99\n", p.Clients)
+	if err := commits("odradek, fsync", made.node()); err != nil {
 		return err
 	}
 	if made.classpath != "" {
-		if err := commits("Apache Kafka, each on the disk", made.kafka("log.flush.interval.messages=1")); err != nil {
+		if err := commits("Apache Kafka, fsync", made.kafka("log.flush.interval.messages=1")); err != nil {
 			return err
 		}
-		if err := commits("Apache Kafka as it comes", made.kafka()); err != nil {
+		if err := commits("Apache Kafka, no fsync (default)", made.kafka()); err != nil {
 			return err
 		}
 	}

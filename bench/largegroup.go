@@ -14,11 +14,12 @@ func largeGroupCommand(dir, kafkaDir *string) *cobra.Command {
 	size := groups.Large{}
 	cmd := &cobra.Command{
 		Use:   "large",
-		Short: "Measure one large group of the consumer protocol: how soon all partitions are given out again when a member leaves",
+		Short: "Measure rebalance times in one large group that uses the consumer protocol",
 		Args:  oneOf(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if size.Members < 2 || size.Partitions < 1 || size.Connections < 1 {
-				return usageError{fmt.Errorf("--members %d, --partitions %d, --connections %d: want at least two members, and one of the others", size.Members, size.Partitions, size.Connections)}
+				return usageError{fmt.Errorf("--members must be at least 2, and --partitions and --connections at "+
+					"least 1; got %d, %d and %d", size.Members, size.Partitions, size.Connections)}
 			}
 			made, end, err := newMaker(cmd.Context(), *dir, *kafkaDir)
 			defer end()
@@ -26,7 +27,9 @@ func largeGroupCommand(dir, kafkaDir *string) *cobra.Command {
 				return err
 			}
 			table := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 8, 2, ' ', 0)
-			fmt.Fprintf(table, "%d members, %d partitions\tall had joined\tCPU\tone left: all given out again\tCPU\tmemory\n", size.Members, size.Partitions)
+			fmt.Fprintf(table,
+				"%d members, %d partitions\tinitial assignment\tCPU\treassignment after a member leaves\tCPU\tmemory\n",
+				size.Members, size.Partitions)
 			measured := func(name string, b groups.Broker) error {
 				r, err := groups.MeasureLarge(cmd.Context(), b, size, cmd.OutOrStdout())
 				_ = b.Close()
@@ -48,8 +51,8 @@ func largeGroupCommand(dir, kafkaDir *string) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.IntVar(&size.Members, "members", 1000, "members")
-	f.IntVar(&size.Partitions, "partitions", 10_000, "partitions of the topic that they read")
-	f.IntVar(&size.Connections, "connections", 50, "connections, which the members share")
+	f.IntVar(&size.Members, "members", 1000, "number of group members")
+	f.IntVar(&size.Partitions, "partitions", 10_000, "number of partitions in the subscribed topic")
+	f.IntVar(&size.Connections, "connections", 50, "number of connections that the members share")
 	return cmd
 }

@@ -17,13 +17,14 @@ func limitCommand() *cobra.Command {
 	rounds, plan := 0, comparison.Plan{Warmup: compareWarmup, Seed: 1}
 	cmd := &cobra.Command{
 		Use:   "limit",
-		Short: "Measure how fast any broker could be that syncs what it acknowledges",
-		Long: `Runs three loads of the race on a node of this tree, on Apache Kafka without a sync, and on a
-bare program. That one checks each batch, writes all to one file, syncs it and answers.`,
+		Short: "Measure the throughput limit of a broker that calls fsync before it acknowledges",
+		Long: `Run three workloads of the comparison benchmark against Odradek, Apache Kafka without fsync, and a
+minimal server. The minimal server only validates each batch, writes it to a single file, syncs the
+file and responds, so it gives an upper bound for any broker that uses fsync.`,
 		Args: oneOf(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if rounds < 1 || plan.Warm < 0 {
-				return usageError{errors.New("--rounds must be at least 1, and --warm not negative")}
+				return usageError{errors.New("--rounds must be at least 1, and --warm must not be negative")}
 			}
 			a := &comparison.Arena{Plan: plan, Cells: comparison.LimitCells(), Says: cmd.ErrOrStderr()}
 			return inScratch(cmd.Context(), a, dir, kafkaDir, func() error {
@@ -32,10 +33,10 @@ bare program. That one checks each batch, writes all to one file, syncs it and a
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&dir, "dir", "", "directory on the disk to measure [a temporary one]")
-	f.StringVar(&kafkaDir, "kafka", ".kafka", "directory that scripts/kafka-jars filled")
-	f.IntVar(&rounds, "rounds", 7, "how often each is measured")
-	f.DurationVar(&plan.Warm, "warm", compareWarm, "load on Kafka before its first measured run")
+	f.StringVar(&dir, "dir", "", "data directory on the disk to measure (default: a temporary one)")
+	f.StringVar(&kafkaDir, "kafka", ".kafka", "Apache Kafka directory from scripts/kafka-jars")
+	f.IntVar(&rounds, "rounds", 7, "number of measurements per server and workload")
+	f.DurationVar(&plan.Warm, "warm", compareWarm, "warm-up load on Kafka before its first measurement")
 	return cmd
 }
 
@@ -65,7 +66,7 @@ func bareCommand() *cobra.Command {
 			}
 			f, err := target.NewFake(target.FakeOptions{Address: args[0], Ring: ring})
 			if err != nil {
-				return errors.Join(fmt.Errorf("the bare program: %w", err), ring.Close())
+				return errors.Join(fmt.Errorf("cannot start the minimal server: %w", err), ring.Close())
 			}
 			<-cmd.Context().Done()
 			f.Close()

@@ -36,7 +36,8 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop) // a second signal ends the process at once
-	root := &cobra.Command{Use: "bench", Short: "Measure a Kafka-compatible broker", SilenceUsage: true, SilenceErrors: true}
+	root := &cobra.Command{Use: "bench", Short: "Benchmark a Kafka-compatible broker",
+		SilenceUsage: true, SilenceErrors: true}
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
 	root.AddCommand(sweepCommand(), compareCommand(), pageCommand(), reportCommand(), agreeCommand(),
 		calibrateCommand(), groupsCommand(), transactionsCommand(), compactCommand(),

@@ -80,7 +80,7 @@ func TestTransactionsCommand(t *testing.T) {
 	if len(lines) != 1+len(p.Cells()) {
 		t.Fatalf("standard output is\n%s", out.String())
 	}
-	for i, begin := range []string{"1 × 1 ", "3 × 1 ", "1 × 5 ", "3 × 5 ", "chain, 200 records/s "} {
+	for i, begin := range []string{"1 × 1 ", "3 × 1 ", "1 × 5 ", "3 × 5 ", "pipeline, 200 records/s "} {
 		if !strings.HasPrefix(lines[i+1], begin) || strings.Contains(lines[i+1], " 0.00 ms") {
 			t.Errorf("line %d is %q, want figures of %s", i+1, lines[i+1], begin)
 		}

@@ -21,8 +21,10 @@ import (
 
 // from are the flags about what a page of the race is made from besides its runs.
 func (f *compareFlags) from(flags *pflag.FlagSet) {
-	flags.StringVar(&f.sources.Limits, "limits", "docs/bench/limits", "directory of prose for the page, KEY.md for each section; read, never written")
-	flags.StringVar(&f.sources.JetStream, "jetstream", "", "table that bench/jetstream wrote, for the page")
+	flags.StringVar(&f.sources.Limits, "limits", "docs/bench/limits",
+		"directory with the analysis to append to each report section,\nas SECTION.md")
+	flags.StringVar(&f.sources.JetStream, "jetstream", "",
+		"include this result table from bench/jetstream in the report")
 }
 
 // expected is how long a comparison takes that begins anew.
@@ -37,7 +39,7 @@ func (f *compareFlags) expected(cells []*comparison.Cell) time.Duration {
 // listed prints the cells, what each takes, and the sum.
 func (f *compareFlags) listed(stdout io.Writer, cells []*comparison.Cell) error {
 	w := tabwriter.NewWriter(stdout, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "cell\taims\truns of each side\tlength\texpected\tabout")
+	fmt.Fprintln(w, "cell\taims\trounds\trun length\texpected time\tdescription")
 	for _, c := range cells {
 		rounds := f.rounds
 		if rounds == 0 {
@@ -56,8 +58,8 @@ func (f *compareFlags) listed(stdout io.Writer, cells []*comparison.Cell) error 
 		}
 		fmt.Fprintf(w, "%s\t%s\t%d\t%s\t%v\t%s\n", c.Name, aims, rounds, length, f.plan.Expected(c, f.rounds).Round(time.Second), c.About)
 	}
-	fmt.Fprintf(w, "starting and warming\t\t\t\t%v\t\n", f.plan.Started(cells).Round(time.Second))
-	fmt.Fprintf(w, "all\t\t\t\t%v\ton two processors that have nothing else to do\n", f.expected(cells).Round(time.Second))
+	fmt.Fprintf(w, "startup and warm-up\t\t\t\t%v\t\n", f.plan.Started(cells).Round(time.Second))
+	fmt.Fprintf(w, "total\t\t\t\t%v\ton an idle machine with two CPUs\n", f.expected(cells).Round(time.Second))
 	return w.Flush()
 }
 
@@ -92,10 +94,11 @@ func pageCommand() *cobra.Command {
 	var file, pictures string
 	cmd := &cobra.Command{
 		Use:   "page DIR",
-		Short: "Put what compare left in DIR into the documentation: tables, pictures, and the prose about what limits each aim",
-		Long: `Writes the part of a page between its two marks of the race anew: a section for each aim with its table and pictures, what profiles say, and the prose of --limits, which only
-people write. Pictures go beside the page.`,
-		Example: "  go run ./bench page /var/tmp/race --profiles /var/tmp/race/profiles --jetstream /var/tmp/race/jetstream.md",
+		Short: "Update the documentation with the results that compare wrote to DIR",
+		Long: `Replace the text between the two marker comments of a Markdown page with the comparison report. Each
+aim gets a section with its table, plots, CPU profile summaries and the analysis from --limits. The
+plots are written to the --pictures directory.`,
+		Example: "  go run ./bench page /var/tmp/compare --profiles /var/tmp/compare/profiles",
 		Args:    oneOf(cobra.ExactArgs(1)),
 		RunE: func(_ *cobra.Command, args []string) error {
 			text, err := os.ReadFile(filepath.Join(args[0], "compare.json"))
@@ -115,10 +118,10 @@ people write. Pictures go beside the page.`,
 		},
 	}
 	f.from(cmd.Flags())
-	cmd.Flags().StringVar(&f.profiles, "profiles", "", "directory that compare --profiles filled")
+	cmd.Flags().StringVar(&f.profiles, "profiles", "", "directory with the CPU profiles from compare --profiles")
 	cmd.Flags().StringVar(&file, "page", "docs/verification/benchmarks.md",
-		"page to write into; race.md among its pictures, if that has the marks")
-	cmd.Flags().StringVar(&pictures, "pictures", "../bench", "directory of pictures, from the page")
+		"page to update; race.md in the --pictures directory\ntakes precedence if it has the markers\n")
+	cmd.Flags().StringVar(&pictures, "pictures", "../bench", "directory for the plots, relative to --page")
 	return cmd
 }
 
@@ -137,7 +140,8 @@ func putPage(c *verdict.Comparison, file, pictures string) error {
 	before, rest, ok := bytes.Cut(page, []byte(raceBegins))
 	_, after, ok2 := bytes.Cut(rest, []byte(raceEnds))
 	if !ok || !ok2 {
-		return usageError{errors.New(file + " has no marks of where the race stands:\n" + raceBegins + raceEnds)}
+		return usageError{errors.New(file + " lacks the marker comments for the report; add these two lines:\n" +
+			raceBegins + raceEnds)}
 	}
 	var b bytes.Buffer
 	b.Write(before)

@@ -30,7 +30,7 @@ func read(dir string) (*run.Store, []cell.Cell, error) {
 func reportCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "report DIR",
-		Short: "Make the report anew from the runs in a directory",
+		Short: "Regenerate the report from the sweep results in DIR",
 		Args:  oneOf(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			store, cells, err := read(args[0])
@@ -49,7 +49,7 @@ func reportCommand() *cobra.Command {
 func agreeCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "agree DIR DIR",
-		Short: "Say whether two sweeps of the same cells agree within their intervals",
+		Short: "Check whether two sweeps agree within their confidence intervals",
 		Args:  oneOf(cobra.ExactArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var sums [2][]*report.Summary
@@ -64,7 +64,7 @@ func agreeCommand() *cobra.Command {
 			}
 			apart, all, err := report.Agree(cmd.OutOrStdout(), sums[0], sums[1])
 			if err == nil && (apart > 0 || all == 0) {
-				err = fmt.Errorf("%d of %d intervals share no value", apart, all)
+				err = fmt.Errorf("%d of %d confidence intervals do not overlap", apart, all)
 			}
 			return err
 		},

@@ -19,24 +19,25 @@ func restartCommand() *cobra.Command {
 	p := restart.Plan{}
 	cmd := &cobra.Command{
 		Use:   "restart",
-		Short: "Measure stops and starts of a broker that holds a lot, beside Apache Kafka if --kafka says where it is",
-		Long:  `A start lasts from the execution of the broker to the first record that it acknowledges.`,
-		Args:  oneOf(cobra.NoArgs),
+		Short: "Measure shutdown and startup times of a broker with a large amount of data",
+		Long: `Measure the time of a graceful shutdown, and the startup time after a graceful shutdown and after
+kill -9. Startup time runs from process start to the first acknowledged record.`,
+		Args: oneOf(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if p.Partitions < 1 || p.Rounds < 1 || p.Bytes < 1 || p.Again < 1 {
-				const want = "--partitions %d, --rounds %d, --bytes %d, --again %d: want at least one of each"
+				const want = "--partitions, --rounds, --bytes and --again must be at least 1; got %d, %d, %d and %d"
 				return usageError{fmt.Errorf(want, p.Partitions, p.Rounds, p.Bytes, p.Again)}
 			}
 			return compareRestarts(cmd.Context(), dir, kafkaDir, &p, cmd.OutOrStdout())
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&dir, "dir", "", "directory on the disk to measure [a temporary one]")
-	f.StringVar(&kafkaDir, "kafka", "", "directory that scripts/kafka-jars filled")
-	f.IntVar(&p.Partitions, "partitions", 1000, "partitions that it holds")
-	f.IntVar(&p.Rounds, "rounds", 3, "clean stops, and kills")
-	f.Int64Var(&p.Bytes, "bytes", 5<<30, "bytes written before the first kill")
-	f.Int64Var(&p.Again, "again", 1<<30, "and before each further one")
+	f.StringVar(&dir, "dir", "", "data directory on the disk to measure (default: a temporary one)")
+	f.StringVar(&kafkaDir, "kafka", "", "also measure Apache Kafka from this directory (see scripts/kafka-jars)")
+	f.IntVar(&p.Partitions, "partitions", 1000, "number of partitions")
+	f.IntVar(&p.Rounds, "rounds", 3, "number of graceful shutdowns, and of kills")
+	f.Int64Var(&p.Bytes, "bytes", 5<<30, "bytes to write before the first kill")
+	f.Int64Var(&p.Again, "again", 1<<30, "bytes to write before each later kill")
 	return cmd
 }
 
@@ -48,7 +49,8 @@ func compareRestarts(ctx context.Context, dir, kafkaDir string, p *restart.Plan,
 		return err
 	}
 	table := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
-	fmt.Fprintf(table, "%d partitions: median (least to most)\tclean stop\tstart after it\tafter kill -9\n",
+	fmt.Fprintf(table,
+		"%d partitions: median (min to max)\tgraceful shutdown\tstartup after shutdown\tstartup after kill -9\n",
 		p.Partitions)
 	measured := func(name string, b target.Broker) error {
 		r, err := restart.Measure(ctx, b, p)
@@ -59,10 +61,10 @@ func compareRestarts(ctx context.Context, dir, kafkaDir string, p *restart.Plan,
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", name, spread(r.Stops), spread(r.Clean), spread(r.Recover))
 		return nil
 	}
-	if err := measured("odradek, durable", made.node()); err != nil {
+	if err := measured("odradek, fsync", made.node()); err != nil {
 		return err
 	}
-	if err := measured("odradek, relaxed", made.node("log.flush.interval.messages=10000")); err != nil {
+	if err := measured("odradek, no fsync", made.node("log.flush.interval.messages=10000")); err != nil {
 		return err
 	}
 	if made.classpath != "" {

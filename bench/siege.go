@@ -19,17 +19,19 @@ func siegeCommand() *cobra.Command {
 	p := siege.Plan{}
 	cmd := &cobra.Command{
 		Use:   "siege",
-		Short: "Measure a broker's clients among hostile ones, beside Apache Kafka if --kafka says where it is",
-		Long: `Well-behaved clients send a record at a time, first alone, then among connections that say nothing and others
-that send what no client would. Only brokers that it starts itself are besieged.
+		Short: "Measure produce latency while other connections misbehave",
+		Long: `Measure the latency of normal clients that send one record at a time: first alone, then alongside
+idle connections and hostile connections that send invalid or abusive requests. The command targets
+only brokers that it starts itself.
 
-An act is late when it was neither answered nor closed in 5 seconds. A node has batches that decompress to a hundred
-times their size wait for one another, so theirs are.`,
+A hostile request counts as late if the broker neither responds nor closes the connection within
+5 seconds. Odradek processes batches that expand 100-fold one at a time, so decompression bombs are
+expected to be late.`,
 		Args: oneOf(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if p.Idle < 0 || p.Enemies < 1 || p.Pause < 0 || p.Every <= 0 || p.Rounds < 1 || p.Length <= 0 {
-				const want = "--idle %d, --enemies %d, --pause %v, --every %v, --rounds %d, --length %v: " +
-					"want at least a hostile connection, a round, and time"
+				const want = "--idle and --pause must not be negative, and the other values must be positive; got " +
+					"--idle %d, --enemies %d, --pause %v, --every %v, --rounds %d, --length %v"
 				return usageError{fmt.Errorf(want, p.Idle, p.Enemies, p.Pause, p.Every, p.Rounds, p.Length)}
 			}
 			var err error
@@ -40,15 +42,15 @@ times their size wait for one another, so theirs are.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&dir, "dir", "", "directory on the disk to measure [a temporary one]")
-	f.StringVar(&kafkaDir, "kafka", "", "directory that scripts/kafka-jars filled")
-	f.IntVar(&p.Idle, "idle", 10_000, "connections that say nothing")
-	f.IntVar(&p.Enemies, "enemies", 100, "hostile connections, of all kinds by turns")
-	f.StringVar(&only, "only", "", "the one kind of them that comes, as bombs [all]")
-	f.DurationVar(&p.Pause, "pause", 100*time.Millisecond, "of a hostile connection between two acts")
-	f.DurationVar(&p.Every, "every", 2*time.Millisecond, "time from one record of the well-behaved clients to the next")
-	f.IntVar(&p.Rounds, "rounds", 3, "rounds, each a phase without the others and one with them")
-	f.DurationVar(&p.Length, "length", 5*time.Second, "of each phase")
+	f.StringVar(&dir, "dir", "", "data directory on the disk to measure (default: a temporary one)")
+	f.StringVar(&kafkaDir, "kafka", "", "also measure Apache Kafka from this directory (see scripts/kafka-jars)")
+	f.IntVar(&p.Idle, "idle", 10_000, "number of idle connections")
+	f.IntVar(&p.Enemies, "enemies", 100, "number of hostile connections, spread over all kinds")
+	f.StringVar(&only, "only", "", "use only this kind of hostile connection, such as bombs (default: all)")
+	f.DurationVar(&p.Pause, "pause", 100*time.Millisecond, "pause between two requests of a hostile connection")
+	f.DurationVar(&p.Every, "every", 2*time.Millisecond, "interval between records from the normal clients")
+	f.IntVar(&p.Rounds, "rounds", 3, "number of rounds, each with a normal and a hostile phase")
+	f.DurationVar(&p.Length, "length", 5*time.Second, "duration of each phase")
 	return cmd
 }
 
@@ -61,7 +63,8 @@ func besiege(ctx context.Context, dir, kafkaDir string, p *siege.Plan, out, mess
 	// hard limit says.
 	var files unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &files); err == nil && files.Max < uint64(p.Idle+otherFiles) {
-		fmt.Fprintf(messages, "%d files may be open, too few for %d idle connections: raise it with ulimit -Hn\n",
+		fmt.Fprintf(messages,
+			"the open file limit of %d is too low for %d idle connections; raise it with ulimit -Hn\n",
 			files.Max, p.Idle)
 	}
 	made, end, err := newMaker(ctx, dir, kafkaDir)
@@ -70,8 +73,8 @@ func besiege(ctx context.Context, dir, kafkaDir string, p *siege.Plan, out, mess
 		return err
 	}
 	table := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
-	fmt.Fprintf(table, "%d idle, %d hostile\talone: p50\tp99\tbesieged: p50\tp99\tratio of p99\t"+
-		"memory, idle\tat its greatest\tCPU\thostile acts/s\tlate\tlines logged\n", p.Idle, p.Enemies)
+	fmt.Fprintf(table, "%d idle, %d hostile\tbaseline: p50\tp99\tunder attack: p50\tp99\tp99 ratio\tidle "+
+		"memory\tpeak memory\tCPU\thostile requests/s\tlate\tlog lines\n", p.Idle, p.Enemies)
 	measured := func(name string, b target.Broker) error {
 		r, err := siege.Measure(ctx, b, p)
 		_ = b.Close()

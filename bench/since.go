@@ -19,9 +19,10 @@ func sinceCommand() *cobra.Command {
 		Recover: 5e9, Backlog: 1e9, Reread: 1e9} // as compare has them
 	cmd := &cobra.Command{
 		Use:   "since BINARY",
-		Short: "Measure what has become faster or slower since an earlier build",
-		Long: `Runs cells of the race by turns on a node of this tree and on one of BINARY, and prints how many
-times better each figure has become: below 1 it is worse. Without --aim and --cells: aims 1, 3, 4 and 5.`,
+		Short: "Compare the performance of this source tree with an earlier build",
+		Long: `Run cells of the comparison benchmark alternately against this source tree and BINARY, an earlier
+build of Odradek. The command prints the speed-up for each metric; a value below 1 is a regression.
+Without --aim or --cells, it runs the cells of aims 1, 3, 4 and 5.`,
 		Args: oneOf(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if rounds < 0 || plan.Warm < 0 {
@@ -39,7 +40,7 @@ times better each figure has become: below 1 it is worse. Without --aim and --ce
 				_, err = exec.LookPath(earlier)
 			}
 			if err != nil {
-				return usageError{fmt.Errorf("BINARY is to be a build of odradek: %w", err)}
+				return usageError{fmt.Errorf("BINARY must be an executable build of odradek: %w", err)}
 			}
 			a := &comparison.Arena{Earlier: earlier, Plan: plan, Cells: cells, Says: cmd.ErrOrStderr()}
 			return inScratch(cmd.Context(), a, dir, kafkaDir, func() error {
@@ -48,11 +49,11 @@ times better each figure has become: below 1 it is worse. Without --aim and --ce
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&dir, "dir", "", "directory on the disk to measure [a temporary one]")
-	f.StringVar(&kafkaDir, "kafka", ".kafka", "directory that scripts/kafka-jars filled")
-	f.IntSliceVar(&aims, "aim", nil, "numbers of aims; may be given again")
-	f.StringArrayVar(&names, "cells", nil, "names of cells, with * for anything; may be given again")
-	f.IntVar(&rounds, "rounds", 0, "how often each is measured [as compare --list shows]")
-	f.DurationVar(&plan.Warm, "warm", compareWarm, "load on Kafka before its first measured run")
+	f.StringVar(&dir, "dir", "", "data directory on the disk to measure (default: a temporary one)")
+	f.StringVar(&kafkaDir, "kafka", ".kafka", "Apache Kafka directory from scripts/kafka-jars")
+	f.IntSliceVar(&aims, "aim", nil, "run the cells of this aim number; repeatable")
+	f.StringArrayVar(&names, "cells", nil, "run the cells that match this pattern (* is a wildcard); repeatable")
+	f.IntVar(&rounds, "rounds", 0, "measurements per build and cell (default: as in compare --list)")
+	f.DurationVar(&plan.Warm, "warm", compareWarm, "warm-up load on Kafka before its first measurement")
 	return cmd
 }

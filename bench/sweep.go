@@ -47,16 +47,23 @@ func sweepCommand() *cobra.Command {
 	var f sweepFlags
 	cmd := &cobra.Command{
 		Use:   "sweep",
-		Short: "Run cells of batch size, linger, codec and the rest, and make a report",
-		Long: `Runs cells of batch size, linger, codec, record size, payload, acks, partitions, producers and keys, and makes a report:
-report.html, pictures (SVG, PNG), results.json, results.csv, latency.hlog. The same command in the same directory goes on where it was interrupted.
+		Short: "Measure one broker across batch sizes, codecs, linger times and other settings",
+		Long: `Measure throughput and latency for a set of cells. A cell is one combination of batch size, linger,
+codec, record size, payload, acks, partitions, producers and keys.
 
-Without --bootstrap a node of this tree is built and started in a process of its own, with its data below the output directory.
-Data goes to stdout, messages to stderr. Exit codes: 0 ok, 1 failed, 2 usage, 3 unreachable.`,
+The command writes report.html, plots (SVG and PNG), results.json, results.csv and latency.hlog to
+--out. To resume an interrupted sweep, run the same command again.
+
+Without --bootstrap, the command builds Odradek from this source tree and starts it as a separate
+process (the embedded node), with its data under --out.
+
+Results go to standard output and progress messages to standard error.
+Exit codes: 0 success, 1 failure, 2 invalid usage, 3 broker unreachable.`,
 		Example: `  go run ./bench sweep --quick --out /var/tmp/quick
   go run ./bench sweep --out /var/tmp/full
   go run ./bench sweep --list
-  go run ./bench sweep --cells 'broker/*/zstd' --cells batch=4K,linger=10ms,mode=client,rate=10K --out /var/tmp/some
+  go run ./bench sweep --cells 'broker/*/zstd' --out /var/tmp/zstd
+  go run ./bench sweep --cells batch=4K,linger=10ms,mode=client,rate=10K --out /var/tmp/one
   go run ./bench sweep --bootstrap 127.0.0.1:9092 --pid 4711 --warmup 60s --out /var/tmp/kafka
   go run ./bench sweep --cells rate=250K --stall 500ms --out /var/tmp/stall`,
 		Args: oneOf(cobra.NoArgs),
@@ -65,22 +72,24 @@ Data goes to stdout, messages to stderr. Exit codes: 0 ok, 1 failed, 2 usage, 3 
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.out, "out", "bench-out", "directory of the results; its disk is the node's")
-	flags.BoolVar(&f.quick, "quick", false, "nine cells, three runs each: under 2 minutes")
-	flags.BoolVar(&f.list, "list", false, "print the names of the cells and end")
-	flags.StringArrayVar(&f.cells, "cells", nil, "cells: a pattern of names, or key=value,… to change in the default cell; may be given again")
-	flags.StringSliceVar(&f.bootstrap, "bootstrap", nil, "addresses of a broker that runs already, HOST:PORT,…")
-	flags.IntVar(&f.pid, "pid", 0, "with --bootstrap: the broker's process on this machine, for CPU and memory")
-	flags.StringArrayVar(&f.set, "set", nil, "configuration of the embedded node, key=value; may be given again")
-	flags.IntVar(&f.reps, "reps", 0, "runs of each cell (5; 3 with --quick)")
-	flags.DurationVar(&f.plan.Warmup, "warmup", defaultWarmup, "part of each run before it is measured")
-	flags.DurationVar(&f.plan.Length, "length", 0, "measured part of each run (2s; 1.5s with --quick)")
-	flags.Uint64Var(&f.plan.Seed, "seed", 1, "of payloads, orders and arrivals")
-	flags.BoolVar(&f.plan.Poisson, "poisson", false, "arrivals at random instead of evenly spaced")
-	flags.IntVar(&f.plan.Workers, "workers", 1, "threads of the generator")
-	flags.BoolVar(&f.plan.Spin, "spin", false, "never let the generator sleep while answers are due: it takes a processor whole")
-	flags.IntVar(&f.plan.Replicas, "replicas", 0, "replicas of each topic (1), with --bootstrap of a cluster")
-	flags.DurationVar(&f.plan.Pause, "stall", 0, "stop the embedded node for so long in each run")
+	flags.StringVar(&f.out, "out", "bench-out", "directory for results and broker data")
+	flags.BoolVar(&f.quick, "quick", false, "run only nine cells, three times each, in under 2 minutes")
+	flags.BoolVar(&f.list, "list", false, "list the cell names, then exit")
+	flags.StringArrayVar(&f.cells, "cells", nil,
+		"cells to run: a name pattern, or KEY=VALUE,... to modify the\ndefault cell; repeatable")
+	flags.StringSliceVar(&f.bootstrap, "bootstrap", nil, "measure a running broker at these addresses (HOST:PORT,...)")
+	flags.IntVar(&f.pid, "pid", 0, "process ID of a local --bootstrap broker, to measure CPU and memory")
+	flags.StringArrayVar(&f.set, "set", nil, "configuration property of the embedded node, as KEY=VALUE; repeatable")
+	flags.IntVar(&f.reps, "reps", 0, "runs per cell (default 5, or 3 with --quick)")
+	flags.DurationVar(&f.plan.Warmup, "warmup", defaultWarmup, "unmeasured time at the start of each run")
+	flags.DurationVar(&f.plan.Length, "length", 0, "measured time per run (default 2s, or 1.5s with --quick)")
+	flags.Uint64Var(&f.plan.Seed, "seed", 1, "random seed for payloads, cell order and arrival times")
+	flags.BoolVar(&f.plan.Poisson, "poisson", false, "use Poisson arrivals instead of evenly spaced ones")
+	flags.IntVar(&f.plan.Workers, "workers", 1, "number of load generator threads")
+	flags.BoolVar(&f.plan.Spin, "spin", false, "busy-wait for responses instead of sleeping; uses a full CPU")
+	flags.IntVar(&f.plan.Replicas, "replicas", 0,
+		"replication factor of the topics, for a --bootstrap cluster\n(default 1)")
+	flags.DurationVar(&f.plan.Pause, "stall", 0, "suspend the embedded node for this long in each run")
 	return cmd
 }
 
@@ -97,10 +106,11 @@ func (f *sweepFlags) choose() ([]cell.Cell, error) {
 		from = cell.Quick()
 	}
 	if f.reps < 1 || f.plan.Length <= 0 || f.plan.Warmup < 0 || f.plan.Workers < 1 {
-		return nil, errors.New("--reps, --length and --workers must be positive, --warmup not negative")
+		return nil, errors.New("--reps, --length and --workers must be positive, and --warmup must not be negative")
 	}
 	if len(f.bootstrap) > 0 && (len(f.set) > 0 || f.plan.Pause > 0) {
-		return nil, errors.New("--set and --stall are for the embedded node, not for --bootstrap")
+		return nil, errors.New("--set and --stall apply only to the embedded node and cannot be combined with " +
+			"--bootstrap")
 	}
 	if len(f.cells) == 0 {
 		return from, nil
@@ -185,7 +195,7 @@ func (f *sweepFlags) target(ctx context.Context, scratch string, stderr io.Write
 	if len(f.bootstrap) > 0 {
 		return &target.External{Addresses: f.bootstrap, PID: f.pid}, nil
 	}
-	fmt.Fprintln(stderr, "building the node")
+	fmt.Fprintln(stderr, "building Odradek")
 	binary, err := target.Build(ctx, scratch)
 	if err != nil {
 		return nil, err

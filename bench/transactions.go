@@ -19,32 +19,37 @@ func transactionsCommand() *cobra.Command {
 	p := transactions.Plan{}
 	cmd := &cobra.Command{
 		Use:   "transactions",
-		Short: "Measure transactions of a node, beside Apache Kafka if --kafka says where it is",
-		Long: `Runs the brokers by turns, with the same client; one that is not measured stands still (SIGSTOP). Odradek has every acknowledged write on the disk; Apache Kafka is run
-with a sync for each message, and as it comes, which is with none. Prints medians of the rounds:
+		Short: "Measure transaction throughput and latency",
+		Long: `Measure transactions with the same client against each broker in turn. The idle broker is suspended
+with SIGSTOP. Odradek runs with fsync. With --kafka, Apache Kafka runs both with an fsync for every
+message and with its default of no fsync.
 
-  transactions a second of one producer and of several, each with a transactional id and a partition of its own, one transaction after another
-  the chain: how long a record takes from when it was due to be sent until a reader of committed records has what a member of a group made of it, which commits that together
-  with its offset
-  plain records of one producer, one after another, for comparison`,
+The command prints the median of the rounds for these workloads:
+  - Transactions per second for one producer and for --producers. Each producer has its own
+    transactional ID and partition, and commits one transaction at a time.
+  - A consume-transform-produce pipeline. Latency runs from a record's scheduled send time until a
+    read_committed consumer receives the output.
+  - Non-transactional records from one synchronous producer, as a baseline.`,
 		Args: oneOf(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if p.Producers < 2 || len(p.Records) == 0 || slices.Min(p.Records) < 1 || p.Size < 1 || p.Rate < 1 || p.Rounds < 1 || p.Length <= 0 || p.Warm < 0 {
-				return usageError{fmt.Errorf("--producers %d, --records %v, --size %d, --rate %d, --rounds %d, --warm %v, --length %v: want at least two producers, and something of the others", p.Producers, p.Records, p.Size, p.Rate, p.Rounds, p.Warm, p.Length)}
+				return usageError{fmt.Errorf("--producers must be at least 2, --warm must not be negative, and the "+
+					"other values must be positive; got --producers %d, --records %v, --size %d, --rate %d, --rounds "+
+					"%d, --warm %v, --length %v", p.Producers, p.Records, p.Size, p.Rate, p.Rounds, p.Warm, p.Length)}
 			}
 			return raceTransactions(cmd.Context(), dir, kafkaDir, &p, cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&dir, "dir", "", "directory on the disk to measure [a temporary one]")
-	f.StringVar(&kafkaDir, "kafka", "", "directory that scripts/kafka-jars filled")
-	f.IntVar(&p.Producers, "producers", 16, "producers that commit at the same time")
-	f.IntSliceVar(&p.Records, "records", []int{1, 10, 100}, "records of a transaction")
-	f.IntVar(&p.Size, "size", 100, "bytes of a record")
-	f.IntVar(&p.Rate, "rate", 1000, "records a second that go through the chain")
-	f.IntVar(&p.Rounds, "rounds", 3, "how often each broker is measured with each load")
-	f.DurationVar(&p.Warm, "warm", 20*time.Second, "load on each broker before the first round")
-	f.DurationVar(&p.Length, "length", 3*time.Second, "of each load")
+	f.StringVar(&dir, "dir", "", "data directory on the disk to measure (default: a temporary one)")
+	f.StringVar(&kafkaDir, "kafka", "", "also measure Apache Kafka from this directory (see scripts/kafka-jars)")
+	f.IntVar(&p.Producers, "producers", 16, "number of concurrent transactional producers")
+	f.IntSliceVar(&p.Records, "records", []int{1, 10, 100}, "records per transaction, one workload for each value")
+	f.IntVar(&p.Size, "size", 100, "record size in bytes")
+	f.IntVar(&p.Rate, "rate", 1000, "records per second in the pipeline workload")
+	f.IntVar(&p.Rounds, "rounds", 3, "number of measurements per broker and workload")
+	f.DurationVar(&p.Warm, "warm", 20*time.Second, "warm-up load on each broker before the first round")
+	f.DurationVar(&p.Length, "length", 3*time.Second, "duration of each measurement")
 	return cmd
 }
 
@@ -57,10 +62,11 @@ func raceTransactions(ctx context.Context, dir, kafkaDir string, p *transactions
 	if err != nil {
 		return err
 	}
-	entrants := []*transactions.Entrant{{Name: "odradek, synced", Broker: made.node(heldSettings)}}
+	entrants := []*transactions.Entrant{{Name: "odradek, fsync", Broker: made.node(heldSettings)}}
 	if made.classpath != "" {
-		entrants = append(entrants, &transactions.Entrant{Name: "Apache Kafka, synced", Broker: made.kafka(heldSettings, "log.flush.interval.messages=1")},
-			&transactions.Entrant{Name: "Apache Kafka as it comes", Broker: made.kafka(heldSettings)})
+		entrants = append(entrants, &transactions.Entrant{Name: "Apache Kafka, fsync",
+			Broker: made.kafka(heldSettings, "log.flush.interval.messages=1")},
+			&transactions.Entrant{Name: "Apache Kafka, no fsync (default)", Broker: made.kafka(heldSettings)})
 	}
 	figures, err := transactions.Race(ctx, entrants, p, messages)
 	if err != nil {
@@ -79,7 +85,7 @@ func tellTransactions(entrants []*transactions.Entrant, figures [][][]transactio
 		}
 		return measure.Bootstrap(values).Median
 	}
-	fmt.Fprintln(table, "producers × records\t\ttransactions/s\todradek : it\tp50\tp99\tCPU of each")
+	fmt.Fprintln(table, "producers × records\t\ttransactions/s\tOdradek speed-up\tp50\tp99\tCPU per transaction")
 	for i, c := range p.Cells() {
 		ours := figures[i][0]
 		for turn, e := range entrants {
@@ -87,12 +93,13 @@ func tellTransactions(entrants []*transactions.Entrant, figures [][][]transactio
 			p50 := median(of, func(r int) float64 { return of[r].P50.Seconds() * 1000 })
 			p99 := tailOf(of)
 			if c.Producers == 0 {
-				fmt.Fprintf(table, "chain, %d records/s\t%s\t\t%.1f\t%.2f ms\t%s\t\n", p.Rate, e.Name, median(of, func(r int) float64 { return float64(of[r].P50) / float64(ours[r].P50) }), p50, p99)
+				fmt.Fprintf(table, "pipeline, %d records/s\t%s\t\t%.1f\t%.2f ms\t%s\t\n", p.Rate, e.Name,
+					median(of, func(r int) float64 { return float64(of[r].P50) / float64(ours[r].P50) }), p50, p99)
 				continue
 			}
 			load := fmt.Sprintf("%d × %d", c.Producers, c.Records)
 			if c.Records == 0 {
-				load = "a plain record"
+				load = "non-transactional record"
 			}
 			fmt.Fprintf(table, "%s\t%s\t%.0f\t%.1f\t%.2f ms\t%s\t%.2f ms\n", load, e.Name, median(of, func(r int) float64 { return of[r].PerSecond }),
 				median(of, func(r int) float64 { return ours[r].PerSecond / of[r].PerSecond }), p50, p99, median(of, func(r int) float64 { return of[r].CPU.Seconds() * 1000 }))
@@ -106,7 +113,7 @@ func tailOf(rounds []transactions.Figures) string {
 	var ms []float64
 	for _, f := range rounds {
 		if f.P99 == 0 {
-			return "too few"
+			return "too few samples"
 		}
 		ms = append(ms, f.P99.Seconds()*1000)
 	}

@@ -111,5 +111,5 @@ func CodecID(name string) (record.CodecID, error) {
 			return record.CodecID(i), nil
 		}
 	}
-	return 0, fmt.Errorf("no codec %q: there are %v", name, Codecs())
+	return 0, fmt.Errorf("unknown codec %q: must be one of %v", name, Codecs())
 }

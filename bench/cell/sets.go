@@ -151,7 +151,7 @@ func Pick(from []Cell, expressions []string) ([]Cell, error) {
 			}
 		}
 		if len(out) == before {
-			return nil, fmt.Errorf("no cell is named %q: --list shows the names", e)
+			return nil, fmt.Errorf("no cell matches %q; use --list to see the cell names", e)
 		}
 	}
 	return unique(out), nil
@@ -219,7 +219,8 @@ func set(c *Cell, key, value string) (err error) {
 		n, err = parseScaled(value, 1000)
 		c.Rate = float64(n)
 	default:
-		return fmt.Errorf("no such thing to change")
+		return fmt.Errorf("unknown cell parameter; the parameters are mode, batch, linger, codec, record, payload, " +
+			"keys, acks, partitions, producers, inflight, rate and relaxed")
 	}
 	return err
 }
@@ -260,25 +261,26 @@ func (c Cell) Check() error {
 	}
 	switch {
 	case c.Mode != Broker && c.Mode != Client:
-		return fmt.Errorf("no mode %q: there are broker and client", c.Mode)
+		return fmt.Errorf("unknown mode %q: must be broker or client", c.Mode)
 	case c.Batch < 0 || c.Batch > batchMax:
-		return fmt.Errorf("a batch of %d bytes: at most %d", c.Batch, batchMax)
+		return fmt.Errorf("invalid batch size %d: must be between 0 and %d bytes", c.Batch, batchMax)
 	case c.Record < payload.SizeMin || c.Record > recordMax:
-		return fmt.Errorf("a record of %d bytes: %d to %d", c.Record, payload.SizeMin, recordMax)
+		return fmt.Errorf("invalid record size %d: must be between %d and %d bytes",
+			c.Record, payload.SizeMin, recordMax)
 	case !slices.Contains(payload.Names(), c.Payload):
-		return fmt.Errorf("no payload set %q: there are %v", c.Payload, payload.Names())
+		return fmt.Errorf("unknown payload set %q: must be one of %v", c.Payload, payload.Names())
 	case c.Acks < -1 || c.Acks > 1:
-		return fmt.Errorf("acks is all, 1 or 0, not %d", c.Acks)
+		return fmt.Errorf("invalid acks %d: must be all, 1 or 0", c.Acks)
 	case c.Partitions < 1 || c.Partitions > partitionsMax:
-		return fmt.Errorf("%d partitions: 1 to %d", c.Partitions, partitionsMax)
+		return fmt.Errorf("invalid partition count %d: must be between 1 and %d", c.Partitions, partitionsMax)
 	case c.Producers < 1 || c.Producers > producersMax:
-		return fmt.Errorf("%d producers: 1 to %d", c.Producers, producersMax)
+		return fmt.Errorf("invalid producer count %d: must be between 1 and %d", c.Producers, producersMax)
 	case c.InFlight < 1 || c.InFlight > inFlightMax:
-		return fmt.Errorf("%d requests in flight: 1 to %d", c.InFlight, inFlightMax)
+		return fmt.Errorf("invalid number of in-flight requests %d: must be between 1 and %d", c.InFlight, inFlightMax)
 	case c.Rate < 0 || c.Rate > rateMax:
-		return fmt.Errorf("a rate of %g records/s: at most %g", c.Rate, rateMax)
+		return fmt.Errorf("invalid rate %g: must be between 0 and %g records per second", c.Rate, rateMax)
 	case c.Linger < 0 || c.Linger > time.Minute:
-		return fmt.Errorf("a linger of %v: at most a minute", c.Linger)
+		return fmt.Errorf("invalid linger %v: must be between 0 and 1m", c.Linger)
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ func (r *Result) Timeline(out io.Writer) error {
 		return nil
 	}
 	table := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
-	fmt.Fprintln(table, "second\tproduces\tp50\tp99\tlongest\tfiles")
+	fmt.Fprintln(table, "second\tproduce requests\tp50\tp99\tmax\tfile operations")
 	begun := r.Busy.All[0].At
 	second := func(at time.Time) int { return int(max(at.Sub(begun), 0) / time.Second) }
 	for i, from := 0, 0; from < len(r.Busy.All); i++ {
@@ -54,7 +54,7 @@ func (r *Result) slowest(out io.Writer) error {
 	slices.SortFunc(all, func(a, b steady.Answered) int { return int(b.Took - a.Took) })
 	begun := r.Busy.All[0].At
 	table := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
-	fmt.Fprintln(table, "\nslowest\tsent at\tmeanwhile")
+	fmt.Fprintln(table, "\nslowest requests\tsent at\tconcurrent file operations")
 	shown := []time.Time{}
 	for _, p := range all {
 		ends := p.At.Add(p.Took)

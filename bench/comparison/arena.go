@@ -186,7 +186,7 @@ func (a *Arena) warm(ctx context.Context, which team, b target.Target) error {
 	loads := a.loads(which)
 	most := a.Plan.warm(which.side)
 	if most > 0 {
-		fmt.Fprintf(a.Says, "warming %s for %v\n", b.Name(), most)
+		fmt.Fprintf(a.Says, "warming up %s for %v\n", b.Name(), most)
 	}
 	long := min(slice, max(most/time.Duration(len(loads)), 500*time.Millisecond))
 	for i, done := 0, time.Duration(0); done < most && ctx.Err() == nil; i++ {
@@ -194,7 +194,7 @@ func (a *Arena) warm(ctx context.Context, which team, b target.Target) error {
 		begun := time.Now()
 		r := run.One(ctx, &run.Options{Target: b, Plan: a.loadPlan(which.nodes, 0, long), Scratch: a.Dir, Configs: Entrant{which.side, false}.Configs()}, *c.Load, 0)
 		if r.Error != "" {
-			return fmt.Errorf("warming with %s: %s", c.Name, r.Error)
+			return fmt.Errorf("warm-up with cell %s failed: %s", c.Name, r.Error)
 		}
 		done += min(long, time.Since(begun))
 	}

@@ -63,7 +63,8 @@ func kilobyte(change func(*cell.Cell)) *cell.Cell {
 func produce() []*Cell {
 	var out []*Cell
 	for _, batch := range []int{16 << 10, 1 << 20} {
-		c := &Cell{Name: "produce/" + cell.BatchName(batch) + "x1KB", About: "records of 1 KB, acks=all, 4 connections × 5 requests, 4 partitions", Nodes: 1, Entrants: four, Rounds: 5, Length: rateLength,
+		c := &Cell{Name: "produce/" + cell.BatchName(batch) + "x1KB", About: "1 KB records, acks=all, 4 connections " +
+			"× 5 in-flight requests, 4 partitions", Nodes: 1, Entrants: four, Rounds: 5, Length: rateLength,
 			Load: kilobyte(func(c *cell.Cell) { c.Batch = batch }), Quick: true}
 		for _, p := range []pair{bothFlushed, bothRelaxed} {
 			c.Questions = append(c.Questions, p.ratio(1, "records_rate", "records/s", false, 2.5), p.ratio(2, "cpu_per_gb", "s/GB", true, 5))
@@ -74,7 +75,8 @@ func produce() []*Cell {
 		out = append(out, c)
 	}
 	d := cell.Default()
-	c := &Cell{Name: "produce/16Kx100B", About: "records of 100 B, otherwise the same", Nodes: 1, Entrants: four, Rounds: 5, Length: rateLength, Load: &d, Quick: true}
+	c := &Cell{Name: "produce/16Kx100B", About: "100 B records, acks=all, 4 connections × 5 in-flight requests, 4 " +
+		"partitions", Nodes: 1, Entrants: four, Rounds: 5, Length: rateLength, Load: &d, Quick: true}
 	for _, p := range []pair{bothFlushed, bothRelaxed} {
 		c.Questions = append(c.Questions, p.ratio(1, "records_rate", "records/s", false, 4), p.ratio(2, "cpu_per_gb", "s/GB", true, 5))
 	}
@@ -85,7 +87,8 @@ func produce() []*Cell {
 
 // small is the third aim: a record a request.
 func small() []*Cell {
-	c := &Cell{Name: "unbatched/64", About: "one record of 1 KB a request, 64 connections × 1 request, 4 partitions", Nodes: 1, Entrants: four, Rounds: 5, Length: rateLength, Quick: true,
+	c := &Cell{Name: "unbatched/64", About: "one 1 KB record per request, 64 connections × 1 in-flight request, 4 " +
+		"partitions", Nodes: 1, Entrants: four, Rounds: 5, Length: rateLength, Quick: true,
 		Load: kilobyte(func(c *cell.Cell) { c.Batch, c.Producers, c.InFlight = 0, 64, 1 })}
 	for _, p := range []pair{bothFlushed, bothRelaxed} {
 		c.Questions = append(c.Questions, p.ratio(3, "batches_rate", "requests/s", false, 6), p.ratio(0, "cpu_per_record", "µs", true, 0), p.ratio(0, "ack_p99", "ms", true, 0))
@@ -104,7 +107,9 @@ const (
 
 // paced is the fourth aim: end to end by a schedule.
 func paced() *Cell {
-	c := &Cell{Name: "e2e/10Kx1KB", About: "10 000 messages a second of 1 KB, one a request, from when each was due to its consumer", Nodes: 1, Entrants: four, Rounds: 5, Length: latencyLength, Around: 3 * time.Second, Quick: true,
+	c := &Cell{Name: "e2e/10Kx1KB", About: "10 000 messages of 1 KB per second, one per request; latency from the " +
+		"scheduled send time to the consumer", Nodes: 1, Entrants: four, Rounds: 5, Length: latencyLength,
+		Around: 3 * time.Second, Quick: true,
 		Load: kilobyte(func(c *cell.Cell) { c.Batch, c.Rate = 0, 10_000 })}
 	c.Questions = []Question{{Aim: 4, Metric: "e2e_p50", Unit: "ms", Lower: true, Ours: Relaxed, Want: 0.150},
 		{Aim: 4, Metric: "e2e_p50", Unit: "ms", Lower: true, Ours: Durable, Reference: "fdatasync_p50", Want: 2}}
@@ -122,7 +127,8 @@ func paced() *Cell {
 func apart() []*Cell {
 	var out []*Cell
 	for _, c := range []*Cell{produce()[0], small()[0], paced()} {
-		c.Name, c.About, c.Pinned, c.Quick, c.Rounds = "pinned/"+c.Name, c.About+"; brokers on one processor, the generator on the other", true, false, 3
+		c.Name, c.About, c.Pinned, c.Quick, c.Rounds = "pinned/"+
+			c.Name, c.About+"; brokers pinned to one CPU and the load generator to another", true, false, 3
 		for i := range c.Questions {
 			c.Questions[i].Aim, c.Questions[i].Want = 0, 0
 		}
@@ -138,7 +144,8 @@ func synchronous(partitions int) *Cell {
 	if partitions > 1 {
 		name = fmt.Sprintf("%d partitions", partitions)
 	}
-	return &Cell{Name: fmt.Sprintf("synchronous/p%d", partitions), About: "64 producers, one record of 1 KB each under way, " + name, Nodes: 1, Entrants: flushedTwo, Rounds: 5, Length: rateLength, Quick: partitions == 1,
+	return &Cell{Name: fmt.Sprintf("synchronous/p%d", partitions), About: "64 producers, each with one 1 KB record " +
+		"in flight, " + name, Nodes: 1, Entrants: flushedTwo, Rounds: 5, Length: rateLength, Quick: partitions == 1,
 		Load: kilobyte(func(c *cell.Cell) { c.Batch, c.Producers, c.InFlight, c.Partitions = 0, 64, 1, partitions }),
 		Questions: []Question{bothFlushed.ratio(5, "batches_rate", "requests/s", false, 20),
 			{Aim: 5, Metric: "ack_p99", Unit: "ms", Lower: true, Ours: Durable, Reference: "fdatasync_p99", Want: 2.5},
@@ -147,7 +154,9 @@ func synchronous(partitions int) *Cell {
 
 // spread is one record for each of a thousand partitions a request. Kafka with flush.messages=1 takes seconds for one.
 func spread() *Cell {
-	c := &Cell{Name: "rounds/p1000", About: "a record of 1 KB for each of 1 000 partitions in a request, one request under way", Nodes: 1, Entrants: []Entrant{Durable, KafkaDefault, Relaxed}, Rounds: 3, Length: rateLength, Around: 11 * time.Second, Do: rounds, Quick: true}
+	c := &Cell{Name: "rounds/p1000", About: "one request in flight, with a 1 KB record for each of 1 000 partitions",
+		Nodes: 1, Entrants: []Entrant{Durable, KafkaDefault, Relaxed}, Rounds: 3, Length: rateLength,
+		Around: 11 * time.Second, Do: rounds, Quick: true}
 	for _, p := range []pair{uneven, bothRelaxed} {
 		c.Questions = append(c.Questions, p.ratio(0, "round_p50", "ms", true, 0), p.ratio(0, "round_p99", "ms", true, 0))
 	}
@@ -161,11 +170,17 @@ func footprint() []*Cell {
 		return []Question{{Aim: 6, Metric: metric, Unit: unit, Lower: true, Ours: Durable, Want: want}, uneven.ratio(0, metric, unit, true, 0)}
 	}
 	two := []Entrant{Durable, KafkaDefault}
-	mem := &Cell{Name: "memory", About: "resident set: after the start, with 1 000 partitions, and at its greatest under 100 000 records/s of 1 KB", Nodes: 1, Entrants: two, Do: memory, Alone: true, Brief: "memory is no matter of CPU", Rounds: 2, Length: 4 * time.Second, Around: 18 * time.Second,
+	mem := &Cell{Name: "memory", About: "resident memory after startup, with 1 000 partitions, and its peak at 100 " +
+		"000 records/s of 1 KB", Nodes: 1, Entrants: two, Do: memory, Alone: true, Brief: "this cell measures " +
+		"memory, not CPU time", Rounds: 2, Length: 4 * time.Second, Around: 18 * time.Second,
 		Questions: append(append(limit("idle", "MB", 20), limit("partitions", "MB", 60)...), limit("loaded", "MB", 80)...)}
-	first := &Cell{Name: "start", About: "execution on an empty directory to the first acknowledged record", Nodes: 1, Entrants: two, Do: start, Alone: true, Brief: "it is over after some milliseconds", Rounds: 5, Around: 2 * time.Second, Quick: true,
+	first := &Cell{Name: "start", About: "time from process start with an empty directory to the first acknowledged " +
+		"record", Nodes: 1, Entrants: two, Do: start, Alone: true, Brief: "the run lasts only a few milliseconds",
+		Rounds: 5, Around: 2 * time.Second, Quick: true,
 		Questions: append(limit("start", "ms", 25), uneven.ratio(0, "start_formatted", "ms", true, 0))}
-	again := &Cell{Name: "recovery", About: "execution after kill -9 to the first acknowledged record, 1 000 partitions", Nodes: 1, Entrants: []Entrant{Durable, KafkaDefault, Relaxed}, Do: recovery, Alone: true, Rounds: 2, Around: time.Minute,
+	again := &Cell{Name: "recovery", About: "time from restart after kill -9 to the first acknowledged record, 1 000 " +
+		"partitions", Nodes: 1, Entrants: []Entrant{Durable, KafkaDefault, Relaxed}, Do: recovery, Alone: true,
+		Rounds: 2, Around: time.Minute,
 		Questions: append(limit("recovery", "ms", 500), Question{Aim: 6, Metric: "recovery", Unit: "ms", Lower: true, Ours: Relaxed, Want: 500}, bothRelaxed.ratio(0, "recovery", "ms", true, 0))}
 	return []*Cell{mem, first, again}
 }
@@ -174,7 +189,9 @@ func footprint() []*Cell {
 func rereads() []*Cell {
 	var out []*Cell
 	for _, batch := range []int{16 << 10, 1 << 20} {
-		out = append(out, &Cell{Name: "catchup/" + cell.BatchName(batch), About: "reading from the start out of the page cache, 4 connections, 1 MB a request", Nodes: 1, Entrants: relaxedTwo, Do: reread(batch), Rounds: 4, Length: rateLength, Around: 5 * time.Second, Quick: batch == 1<<20,
+		out = append(out, &Cell{Name: "catchup/" + cell.BatchName(batch), About: "read from the earliest offset, " +
+			"from the page cache, 4 connections, 1 MB per request", Nodes: 1, Entrants: relaxedTwo, Do: reread(batch),
+			Rounds: 4, Length: rateLength, Around: 5 * time.Second, Quick: batch == 1<<20,
 			Questions: []Question{bothRelaxed.ratio(0, "read", "MB/s", false, 0), bothRelaxed.ratio(2, "read_cpu_per_gb", "s/GB", true, 4),
 				{Aim: 7, Metric: "read", Unit: "MB/s", Ours: Relaxed, Reference: "sendfile", Want: 0.8},
 				{Aim: 7, Metric: "copied", Unit: "%", Lower: true, Ours: Relaxed, Want: 0}, {Metric: "copied_small", Unit: "%", Lower: true, Ours: Relaxed}}})
@@ -189,7 +206,8 @@ func codecs() []*Cell {
 		for _, codec := range cell.Codecs() {
 			d := cell.Default()
 			d.Batch, d.Codec = batch, codec
-			out = append(out, &Cell{Name: "codec/" + cell.BatchName(batch) + "/" + codec, About: "records of 100 B of JSON", Nodes: 1, Entrants: relaxedTwo, Rounds: 4, Length: codecLength, Load: &d,
+			out = append(out, &Cell{Name: "codec/" + cell.BatchName(batch) + "/" + codec, About: "100 B JSON records",
+				Nodes: 1, Entrants: relaxedTwo, Rounds: 4, Length: codecLength, Load: &d,
 				Questions: []Question{bothRelaxed.ratio(8, "records_rate", "records/s", false, 1), bothRelaxed.ratio(0, "cpu_per_gb", "s/GB", true, 0)}})
 		}
 	}
@@ -200,7 +218,9 @@ func codecs() []*Cell {
 func three() []*Cell {
 	var out []*Cell
 	for _, batch := range []int{16 << 10, 1 << 20} {
-		c := &Cell{Name: "three/" + cell.BatchName(batch) + "x1KB", About: "three brokers, 3 replicas, acks=all, 12 partitions, 4 producers × 5 requests at each broker", Nodes: 3, Entrants: four, Rounds: 5, Length: rateLength, Around: 2500 * time.Millisecond, Quick: batch == 16<<10,
+		c := &Cell{Name: "three/" + cell.BatchName(batch) + "x1KB", About: "three brokers, 3 replicas, acks=all, 12 " +
+			"partitions, 4 producers × 5 in-flight requests per broker", Nodes: 3, Entrants: four, Rounds: 5,
+			Length: rateLength, Around: 2500 * time.Millisecond, Quick: batch == 16<<10,
 			Load: kilobyte(func(c *cell.Cell) { c.Batch, c.Partitions = batch, 12 })}
 		for _, p := range []pair{bothFlushed, bothRelaxed} {
 			c.Questions = append(c.Questions, p.ratio(9, "records_rate", "records/s", false, 3), p.ratio(0, "cpu_per_gb", "s/GB", true, 0), p.ratio(0, "ack_p99", "ms", true, 0))

@@ -21,7 +21,8 @@ func LimitCells() []*Cell { return []*Cell{produce()[0], produce()[1], spread()}
 // their speeds.
 func Limit(ctx context.Context, a *Arena, rounds int, out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
-	fmt.Fprintln(table, "cell\tOdradek synced : Kafka unsynced\tbare : Kafka unsynced\tOdradek synced : bare")
+	fmt.Fprintln(table,
+		"cell\tOdradek (fsync) ÷ Kafka (no fsync)\tminimal server ÷ Kafka (no fsync)\tOdradek (fsync) ÷ minimal server")
 	for _, c := range a.Cells {
 		runs, err := a.byTurns(ctx, c, []Entrant{Durable, KafkaDefault, bare}, rounds)
 		if err != nil {
@@ -43,7 +44,7 @@ func (a *Arena) byTurns(ctx context.Context, c *Cell, entrants []Entrant, rounds
 				return nil, errors.Join(ctx.Err(), fmt.Errorf("%s, %s: %s%s", c.Name, e, r.Error, r.Unable))
 			}
 			runs[e] = append(runs[e], r.Values)
-			fmt.Fprintf(a.Says, "%s\t%s\t%.0f a second\n", c.Name, e, speed(r.Values))
+			fmt.Fprintf(a.Says, "%s\t%s\t%.0f per second\n", c.Name, e, speed(r.Values))
 		}
 		slices.Reverse(entrants)
 	}

@@ -9,7 +9,9 @@ import (
 
 // others are shapes in which claims of other systems broke, and other people's tools and clients.
 func others() []*Cell {
-	keyed := &Cell{Name: "shape/50-keyed", About: "50 producers that gather records with keys into batches of 16K, linger 5 ms, 16 partitions, 50 000 records/s of 1 KB", Nodes: 1, Entrants: four, Rounds: 3, Length: latencyLength, Around: 3500 * time.Millisecond,
+	keyed := &Cell{Name: "shape/50-keyed", About: "50 producers with keyed records, 16K batches, linger 5 ms, 16 " +
+		"partitions, 50 000 records/s of 1 KB", Nodes: 1, Entrants: four, Rounds: 3, Length: latencyLength,
+		Around: 3500 * time.Millisecond,
 		Load: kilobyte(func(c *cell.Cell) {
 			c.Mode, c.Keys, c.Producers, c.Partitions, c.Linger, c.Rate = cell.Client, true, 50, 16, 5*time.Millisecond, 50_000
 		})}
@@ -18,8 +20,11 @@ func others() []*Cell {
 	}
 	keyed.Questions = append(keyed.Questions, told("cpu_per_gb", "s/GB", true, bothFlushed, bothRelaxed)...)
 	out := []*Cell{keyed,
-		shape("shape/retention", "50 000 records/s of 1 KB to a topic that is full: segments are deleted all the while", retention, "ack_p50", "ack_p99", "ack_p999"),
-		shape("shape/drain", "20 000 records/s of 1 KB while 4 readers take in a backlog", drain, "ack_p50", "ack_p99", "ack_p999")}
+		shape("shape/retention",
+			"50 000 records/s of 1 KB to a topic at its retention limit, so segments are deleted continuously",
+			retention, "ack_p50", "ack_p99", "ack_p999"),
+		shape("shape/drain", "20 000 records/s of 1 KB while 4 consumers read a backlog", drain, "ack_p50", "ack_p99",
+			"ack_p999")}
 	out[2].Questions = append(out[2].Questions, told("drained", "MB/s", false, bothFlushed, bothRelaxed)...)
 	for _, t := range []struct {
 		name, about string
@@ -28,9 +33,11 @@ func others() []*Cell {
 		pairs       []pair
 	}{
 		{"tool/producer-perf", "kafka-producer-perf-test: records of 1 KB, acks=all, 16K batches, linger 5 ms, idempotent", producerPerf, four, []pair{bothFlushed, bothRelaxed}},
-		{"tool/consumer-perf", "kafka-consumer-perf-test, the join of the group left out", consumerPerf, relaxedTwo, []pair{bothRelaxed}},
+		{"tool/consumer-perf", "kafka-consumer-perf-test, excluding the time to join the group",
+			consumerPerf, relaxedTwo, []pair{bothRelaxed}},
 		{"tool/rdkafka-produce", "rdkafka_performance -P: records of 1 KB, acks=all, 16K batches, linger 5 ms, idempotent", rdkafkaProduce, four, []pair{bothFlushed, bothRelaxed}},
-		{"tool/rdkafka-consume", "rdkafka_performance -C of one partition", rdkafkaConsume, relaxedTwo, []pair{bothRelaxed}},
+		{"tool/rdkafka-consume", "rdkafka_performance -C, reading one partition",
+			rdkafkaConsume, relaxedTwo, []pair{bothRelaxed}},
 	} {
 		c := &Cell{Name: t.name, About: t.about, Nodes: 1, Entrants: t.entrants, Rounds: 3, Around: 10 * time.Second, Do: t.do}
 		c.Questions = append(told("records_rate", "records/s", false, t.pairs...), told("cpu_per_gb", "s/GB", true, t.pairs...)...)

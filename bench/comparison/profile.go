@@ -50,14 +50,14 @@ func Profile(ctx context.Context, a *Arena, cells []*Cell, suspects []Suspect, d
 					continue
 				}
 				if c.Brief != "" {
-					fmt.Fprintf(a.Says, "no profile of %s: %s\n", c.Name, c.Brief)
+					fmt.Fprintf(a.Says, "skipping the CPU profile of %s: %s\n", c.Name, c.Brief)
 					continue
 				}
 				if r := a.one(ctx, c, e, 0); r.Error != "" {
-					errs = append(errs, fmt.Errorf("profile of %s, %s: %s", c.Name, e, r.Error))
+					errs = append(errs, fmt.Errorf("cannot profile %s, %s: %s", c.Name, e, r.Error))
 					continue
 				}
-				fmt.Fprintf(a.Says, "profile of %s, %s\n", c.Name, e)
+				fmt.Fprintf(a.Says, "recorded the CPU profile of %s, %s\n", c.Name, e)
 				errs = append(errs, tell(ctx, s, path))
 			}
 		}
@@ -99,7 +99,7 @@ func (a *Arena) profiled(b target.Target, c *Cell, e Entrant, length time.Durati
 		err = os.WriteFile(filepath.Join(a.Profiles, Suspect{c.Name, e.String()}.FileName()+".pprof"), []byte(text), 0o644)
 	}
 	if err != nil {
-		fmt.Fprintln(a.Says, "profile:", err)
+		fmt.Fprintln(a.Says, "cannot save the CPU profile:", err)
 	}
 }
 

@@ -45,11 +45,12 @@ func Run(ctx context.Context, a *Arena, cells []*Cell, rounds int, s *Store, don
 	failed := 0
 	for i, t := range turns {
 		if begins := i == 0 || turns[i-1].cell != t.cell; begins && !a.Until.IsZero() && time.Now().After(a.Until) {
-			fmt.Fprintf(a.Says, "time is up after %d of %d runs: the same command goes on from here\n", i, len(turns))
+			fmt.Fprintf(a.Says,
+				"reached the --within limit after %d of %d runs; run the same command again to resume\n", i, len(turns))
 			break
 		}
 		if ctx.Err() != nil {
-			return fmt.Errorf("interrupted after %d of %d runs: the same command goes on from here", i, len(turns))
+			return fmt.Errorf("interrupted after %d of %d runs; run the same command again to resume", i, len(turns))
 		}
 		r := a.one(ctx, t.cell, t.entrant, t.round)
 		if err := s.Add(*r); err != nil {
@@ -117,7 +118,7 @@ func (p *Plan) LengthOf(c *Cell) time.Duration {
 // able reports Unable where the machine has not what a cell needs.
 func (a *Arena) able(c *Cell) error {
 	if c.Pinned && !measure.CanPart() {
-		return Unable{"it needs two processors"}
+		return Unable{"this cell requires two CPUs"}
 	}
 	return nil
 }

@@ -38,7 +38,7 @@ func entrantsSince(c *Cell) (out []Entrant) {
 // printSince prints a line for each figure that the cell asks for, and for the tail of its answers.
 func printSince(out io.Writer, c *Cell, runs map[Entrant][]Values) error {
 	table := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
-	fmt.Fprintf(table, "%s: times better than the earlier build\tdurable\trelaxed\n", c.Name)
+	fmt.Fprintf(table, "%s: speed-up over the earlier build\twith fsync\twithout fsync\n", c.Name)
 	var told []string
 	for _, q := range append(slices.Clone(c.Questions), Question{Metric: "ack_p99", Lower: true}) {
 		figure := func(v Values) float64 { return v[q.Metric] }
@@ -57,8 +57,9 @@ func printSince(out io.Writer, c *Cell, runs map[Entrant][]Values) error {
 		fmt.Fprintln(table)
 	}
 	if kafka := runs[KafkaDefault]; kafka != nil {
-		fmt.Fprintf(table, "  speed : Kafka unsynced\t%s\n", ratios(runs[Durable], kafka, speed))
-		fmt.Fprintf(table, "  that of the earlier build\t%s\n", ratios(runs[Entrant{Earlier, true}], kafka, speed))
+		fmt.Fprintf(table, "  current build ÷ Kafka without fsync\t%s\n", ratios(runs[Durable], kafka, speed))
+		fmt.Fprintf(table, "  earlier build ÷ Kafka without fsync\t%s\n",
+			ratios(runs[Entrant{Earlier, true}], kafka, speed))
 	}
 	return table.Flush()
 }

@@ -83,7 +83,7 @@ func served(addresses []string) error {
 	if serves, err := conn.Serves(joinGroup); err != nil {
 		return err
 	} else if !serves {
-		return Unable{"consumer groups are not served"}
+		return Unable{"the broker does not support consumer groups"}
 	}
 	for deadline := time.Now().Add(groupMax); ; time.Sleep(100 * time.Millisecond) {
 		err := conn.Coordinates("perf")
@@ -102,7 +102,7 @@ func lastLines(out string) string {
 func numbers(out, pattern string) ([]float64, error) {
 	all := regexp.MustCompile(pattern).FindAllStringSubmatch(out, -1)
 	if len(all) == 0 {
-		return nil, fmt.Errorf("it did not print what matches %q", pattern)
+		return nil, fmt.Errorf("the tool's output does not match the expected pattern %q", pattern)
 	}
 	var values []float64
 	for _, s := range all[len(all)-1][1:] {
@@ -172,7 +172,8 @@ func rdkafkaConsume(ctx context.Context, a *Arena, c *Cell, e Entrant) (Values, 
 
 func (a *Arena) rdkafka(ctx context.Context, c *Cell, e Entrant, consume bool, args ...string) (Values, error) {
 	if a.Rdkafka == "" {
-		return nil, Unable{"rdkafka_performance is not here: build it with scripts/rdkafka-performance and say where with --rdkafka"}
+		return nil, Unable{"rdkafka_performance not found; build it with scripts/rdkafka-performance and pass its " +
+			"path to --rdkafka"}
 	}
 	n := a.messages(e)
 	if consume {

@@ -55,7 +55,8 @@ func answer(c net.Conn, keys []int16) {
 // A broker without consumer groups is no failure, and nobody waits for its coordinator; one that is not there is a failure.
 func TestServed(t *testing.T) {
 	var unable Unable
-	if err := served([]string{knowing(t, 0, 1, 3, 10)}); !errors.As(err, &unable) || unable.Why != "consumer groups are not served" {
+	if err := served([]string{knowing(t, 0, 1, 3, 10)}); !errors.As(err, &unable) || unable.Why != "the broker does "+
+		"not support consumer groups" {
 		t.Errorf("without groups: %v", err)
 	}
 	conn, err := kafka.Dial(knowing(t, 0, 10, joinGroup), time.Second)

@@ -35,15 +35,16 @@ func main() {
 		exit(serve(os.Args[2], os.Args[3] == "always"))
 	}
 	var o options
-	flag.StringVar(&o.binary, "binary", os.Getenv("ODRADEK"), "odradek to measure; $ODRADEK")
+	flag.StringVar(&o.binary, "binary", os.Getenv("ODRADEK"),
+		"path of the odradek binary to measure (default: $ODRADEK)")
 	flag.StringVar(&o.dir, "dir", os.TempDir(), "directory on the disk to measure")
-	flag.IntVar(&o.rounds, "rounds", 5, "how often each side is measured")
-	flag.DurationVar(&o.length, "length", 3*time.Second, "measured part of each run, after a second of warm-up")
-	flag.Int64Var(&o.bytes, "bytes", 500_000_000, "bytes of messages that are read from the start")
-	flag.StringVar(&o.out, "out", "", "file for the table, besides standard output")
+	flag.IntVar(&o.rounds, "rounds", 5, "number of measurements per broker")
+	flag.DurationVar(&o.length, "length", 3*time.Second, "measured time per run, after a one-second warm-up")
+	flag.Int64Var(&o.bytes, "bytes", 500_000_000, "bytes of messages to read in the catch-up read case")
+	flag.StringVar(&o.out, "out", "", "also write the result table to this file")
 	flag.Parse()
 	if o.binary == "" {
-		fmt.Fprintln(os.Stderr, "jetstream: -binary is missing: build one with go build -o odradek .")
+		fmt.Fprintln(os.Stderr, "jetstream: -binary is required; build the binary with go build -o odradek .")
 		os.Exit(2)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -79,10 +80,14 @@ func cells(binary string) []struct {
 		name         string
 		ours, theirs side
 	}{
-		{"64 publishers, one message of 1 KB each under way, synced before it is acknowledged", ours(binary, true, publish), theirs(true, publishJetStream)},
-		{"the same, not synced (JetStream's default, relaxed)", ours(binary, false, publish), theirs(false, publishJetStream)},
-		{"one publisher, messages of 128 B, 500 under way (here: batches of 16K, 5 under way)", ours(binary, false, stream), theirs(false, streamJetStream)},
-		{"reading messages of 1 KB from the start, one consumer", ours(binary, false, replay), theirs(false, replayJetStream)},
+		{"64 publishers, each with one 1 KB message in flight, with fsync",
+			ours(binary, true, publish), theirs(true, publishJetStream)},
+		{"64 publishers, each with one 1 KB message in flight, without fsync (JetStream's default)",
+			ours(binary, false, publish), theirs(false, publishJetStream)},
+		{"one publisher, 128 B messages, 500 in flight (Odradek: 5 batches of 16K in flight)",
+			ours(binary, false, stream), theirs(false, streamJetStream)},
+		{"one consumer reads 1 KB messages from the beginning",
+			ours(binary, false, replay), theirs(false, replayJetStream)},
 	}
 }
 
@@ -112,7 +117,7 @@ func run(ctx context.Context, o *options, t *section) error {
 			}
 		}
 		t.row(c.name, "messages/s", rates[0], rates[1], false)
-		t.row(c.name, "broker CPU [µs a message]", costs[0], costs[1], true)
+		t.row(c.name, "broker CPU [µs per message]", costs[0], costs[1], true)
 		fmt.Fprintln(os.Stderr, "done:", c.name)
 	}
 	return nil

@@ -32,7 +32,7 @@ func serve(dir string, always bool) error {
 	}
 	s.Start()
 	if !s.ReadyForConnections(20 * time.Second) {
-		return errors.New("the server is not ready")
+		return errors.New("the NATS server did not become ready within 20s")
 	}
 	fmt.Println(s.ClientURL())
 	_, err = io.Copy(io.Discard, os.Stdin)
@@ -69,7 +69,7 @@ func theirs(always bool, do func(ctx context.Context, o *options, url string, us
 		defer func() { err = errors.Join(err, in.Close(), cmd.Wait()) }()
 		url, err := bufio.NewReader(out).ReadString('\n')
 		if err != nil {
-			return 0, 0, fmt.Errorf("the server: %w", err)
+			return 0, 0, fmt.Errorf("cannot start the NATS server: %w", err)
 		}
 		m, err := do(ctx, o, strings.TrimSpace(url), func() (measure.Usage, error) { return measure.ProcessUsage(cmd.Process.Pid) })
 		return float64(m.messages) / m.seconds, m.used.CPU.Seconds() / float64(m.messages), err
@@ -220,7 +220,7 @@ func replayJetStream(ctx context.Context, o *options, url string, usage func() (
 	case <-ctx.Done():
 		return measured{}, ctx.Err()
 	case <-time.After(5 * time.Minute):
-		return measured{}, fmt.Errorf("not all of %d messages came", total)
+		return measured{}, fmt.Errorf("timed out before all %d messages arrived", total)
 	}
 	seconds := time.Since(begun).Seconds()
 	after, err := usage()

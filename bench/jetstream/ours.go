@@ -123,7 +123,8 @@ func replay(o *options, n *target.Node, leader string) (int64, float64, measure.
 		}
 		p := resp.Topics[0].Partitions[0]
 		if p.ErrorCode != 0 || len(p.RecordBatches) == 0 {
-			return 0, 0, before, fmt.Errorf("at %d of %d: %v, %d bytes", seen, r.AllRecords, errcode.Code(p.ErrorCode), len(p.RecordBatches))
+			return 0, 0, before, fmt.Errorf("fetch failed after %d of %d records: %v, %d bytes returned",
+				seen, r.AllRecords, errcode.Code(p.ErrorCode), len(p.RecordBatches))
 		}
 		for it := record.Batches(p.RecordBatches); it.Next(); {
 			for records := it.Batch.Records(nil, nil); records.Next(); {

@@ -38,8 +38,9 @@ func interval(values []float64) string {
 
 // String is the section.
 func (s *section) String() string {
-	return fmt.Sprintf("### NATS JetStream\n\nNATS server %s, stored in files, no replicas. Each side %d rounds of %v after a second of warm-up, A B, B A …; the last one reads %d MB.\n\n"+
-		"| cell | figure | ours | JetStream | ratio |  |\n|---|---|---|---|---|---|\n%s\n",
+	return fmt.Sprintf("### NATS JetStream\n\nNATS server %s with file storage and no replication. Each broker ran "+
+		"%d alternating rounds of %v after a one-second warm-up. The read case reads %d MB.\n\n| cell | metric | "+
+		"Odradek | JetStream | ratio |  |\n|---|---|---|---|---|---|\n%s\n",
 		natsVersion(), s.options.rounds, s.options.length, s.options.bytes/1e6, strings.Join(s.rows, "\n"))
 }
 
@@ -52,5 +53,5 @@ func natsVersion() string {
 			}
 		}
 	}
-	return "of an unknown version"
+	return "(unknown version)"
 }

@@ -195,7 +195,7 @@ func Ready(addresses []string, brokers int) error {
 			return err
 		}
 		if len(m.Brokers) < brokers {
-			return fmt.Errorf("%s knows of %d of %d brokers", address, len(m.Brokers), brokers)
+			return fmt.Errorf("the metadata of broker %s lists only %d of %d brokers", address, len(m.Brokers), brokers)
 		}
 	}
 	return nil

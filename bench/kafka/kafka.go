@@ -52,7 +52,7 @@ var ErrReply = errors.New("malformed response")
 func Produced(frame []byte, topic string) (base record.Offset, code errcode.Code, err error) {
 	at := 4 + 4 + 2 + len(topic) + 4 + 4
 	if len(frame) < at+10 {
-		return 0, 0, fmt.Errorf("%w: Produce in %d bytes", ErrReply, len(frame))
+		return 0, 0, fmt.Errorf("%w: the Produce response has only %d bytes", ErrReply, len(frame))
 	}
 	return record.Offset(binary.BigEndian.Uint64(frame[at+2:])), errcode.Code(binary.BigEndian.Uint16(frame[at:])), nil
 }
@@ -99,7 +99,7 @@ func (c *Conn) Exchange(frame []byte, timeout time.Duration) ([]byte, error) {
 	}
 	n := int(int32(binary.BigEndian.Uint32(head[:])))
 	if n < 4 || n > ReplyMax {
-		return nil, fmt.Errorf("%w: %d bytes", ErrReply, n)
+		return nil, fmt.Errorf("%w: invalid response size %d", ErrReply, n)
 	}
 	if n > cap(c.buf) {
 		c.buf = make([]byte, n)
@@ -144,7 +144,7 @@ func Check(reply []byte, partitions int) error {
 		}
 	}
 	if n != partitions {
-		return fmt.Errorf("%w: %d of %d partitions are answered", ErrReply, n, partitions)
+		return fmt.Errorf("%w: the response covers %d of %d partitions", ErrReply, n, partitions)
 	}
 	return nil
 }

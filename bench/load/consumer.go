@@ -113,7 +113,8 @@ func (c *Consumer) Finish(batches int64, places []Place) (*measure.Histogram, er
 		return h, err
 	}
 	if seen := c.seen.Load(); seen < batches {
-		return h, fmt.Errorf("the consumer has seen %d of %d acknowledged batches after %v", seen, batches, seenMax)
+		return h, fmt.Errorf("the consumer received only %d of %d acknowledged batches within %v",
+			seen, batches, seenMax)
 	}
 	return h, nil
 }
@@ -122,7 +123,7 @@ func (r *reader) run(ctx context.Context) error {
 	for ctx.Err() == nil {
 		resp, err := r.conn.Fetch(r.c.cfg.Topic, r.offsets, fetchWait, fetchMost)
 		if err != nil {
-			return fmt.Errorf("the consumer: %w", err)
+			return fmt.Errorf("consumer fetch failed: %w", err)
 		}
 		now := measure.Now()
 		for i := range resp.Topics {
@@ -139,7 +140,7 @@ func (r *reader) run(ctx context.Context) error {
 // partition takes in the batches of one partition.
 func (r *reader) partition(p *kmsg.FetchResponseTopicPartition, now int64) error {
 	if p.ErrorCode != 0 {
-		return fmt.Errorf("the consumer: partition %d: %v", p.Partition, errcode.Code(p.ErrorCode))
+		return fmt.Errorf("consumer fetch failed for partition %d: %v", p.Partition, errcode.Code(p.ErrorCode))
 	}
 	for it := record.Batches(p.RecordBatches); it.Next(); {
 		b := &it.Batch

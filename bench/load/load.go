@@ -128,10 +128,10 @@ func (l *Load) Run(start int64) (*Result, error) {
 		return sum, err
 	}
 	if sum.Errors > 0 {
-		return sum, fmt.Errorf("%d batches were refused, the first with %s", sum.Errors, sum.FirstError)
+		return sum, fmt.Errorf("the broker rejected %d batches; the first error was %s", sum.Errors, sum.FirstError)
 	}
 	if sum.SinceBatches == 0 {
-		return sum, errors.New("nothing was acknowledged after the warm-up")
+		return sum, errors.New("the broker acknowledged no batches after the warm-up")
 	}
 	return sum, nil
 }

@@ -330,7 +330,7 @@ func (l *loop) event(k *link, events uint32) error {
 	}
 	err := k.receive(func(frame []byte) error {
 		if k.flights.len() == 0 {
-			return fmt.Errorf("%w: an answer to no request", kafka.ErrReply)
+			return fmt.Errorf("%w: received a response without a pending request", kafka.ErrReply)
 		}
 		f := k.flights.pop()
 		l.flying--
@@ -346,7 +346,7 @@ func (l *loop) event(k *link, events uint32) error {
 		return nil
 	})
 	if err != nil {
-		return fmt.Errorf("the broker's connection: %w", err)
+		return fmt.Errorf("the connection to the broker failed: %w", err)
 	}
 	return nil
 }

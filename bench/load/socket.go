@@ -143,7 +143,7 @@ func (s *socket) receive(take func(frame []byte) error) error {
 	for s.w-s.r >= 4 {
 		size := int(binary.BigEndian.Uint32(s.in[s.r:]))
 		if size > len(s.in)-4 {
-			return fmt.Errorf("%w: a Produce response of %d bytes", kafka.ErrReply, size)
+			return fmt.Errorf("%w: the Produce response is too large (%d bytes)", kafka.ErrReply, size)
 		}
 		if s.w-s.r < 4+size {
 			break

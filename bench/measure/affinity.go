@@ -33,7 +33,7 @@ func Apart(pid int) (together func() error, err error) {
 		return nil, err
 	}
 	if pid == 0 {
-		return nil, errors.New("what has no process of its loadCPU cannot be kept apart")
+		return nil, errors.New("cannot pin the broker to a CPU because its process ID is unknown")
 	}
 	var a, b unix.CPUSet
 	a.Set(measuredCPU)
@@ -61,7 +61,7 @@ func confine(pid int, to *unix.CPUSet) error {
 			}
 			done[tid] = true
 			if err := unix.SchedSetaffinity(tid, to); err != nil && !errors.Is(err, unix.ESRCH) { // a thread that has ended meanwhile
-				return fmt.Errorf("processors of thread %d: %w", tid, err)
+				return fmt.Errorf("cannot set the CPU affinity of thread %d: %w", tid, err)
 			}
 		}
 		if len(done) == before {

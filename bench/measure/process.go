@@ -97,12 +97,12 @@ func parseStat(text string) (time.Duration, error) {
 	_, after, _ := cutLast(text, ") ")
 	fields := strings.Fields(after)
 	if len(fields) < 13 {
-		return 0, fmt.Errorf("/proc/PID/stat holds %q", text)
+		return 0, fmt.Errorf("cannot parse /proc/PID/stat: %q", text)
 	}
 	user, err1 := strconv.Atoi(fields[11])
 	system, err2 := strconv.Atoi(fields[12])
 	if err1 != nil || err2 != nil {
-		return 0, fmt.Errorf("/proc/PID/stat holds %q", text)
+		return 0, fmt.Errorf("cannot parse /proc/PID/stat: %q", text)
 	}
 	return time.Duration(user+system) * tick, nil
 }

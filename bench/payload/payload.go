@@ -30,9 +30,9 @@ func About(name string) string {
 	return map[string]string{
 		"log":    "lines of a web server's access log",
 		"json":   "user activity as JSON, keyed by user",
-		"card":   "card payments as JSON, keyed by card: most bytes are digits",
-		"random": "random bytes, which nothing compresses",
-		"zeros":  "zero bytes, which compress to nothing",
+		"card":   "card payments as JSON, keyed by card; mostly digits",
+		"random": "random, incompressible bytes",
+		"zeros":  "zero bytes, which are maximally compressible",
 	}[name]
 }
 
@@ -46,10 +46,10 @@ type Set struct {
 // New makes a set of values of exactly size bytes. The same arguments give the same records.
 func New(name string, size int, seed uint64) (*Set, error) {
 	if size < SizeMin {
-		return nil, fmt.Errorf("a record of %d bytes: the least is %d", size, SizeMin)
+		return nil, fmt.Errorf("invalid record size %d: must be at least %d bytes", size, SizeMin)
 	}
 	if !slices.Contains(Names(), name) {
-		return nil, fmt.Errorf("no payload set %q: there are %v", name, Names())
+		return nil, fmt.Errorf("unknown payload set %q: must be one of %v", name, Names())
 	}
 	n := min(ringBytes/size, ringMost)
 	s := &Set{Name: name}

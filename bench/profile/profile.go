@@ -47,7 +47,8 @@ func Parse(text string) (*Summary, error) {
 	s := new(Summary)
 	_, text, found := strings.Cut(text, "-----")
 	if !found {
-		return nil, errors.New("no stacks: it is not what pprof -traces prints, or a profile without a sample")
+		return nil, errors.New("no stack traces found: the input is not output of pprof -traces, or the profile has " +
+			"no samples")
 	}
 	for block := range strings.SplitSeq(text, "\n-----") {
 		took, stack := parseStack(block)
@@ -66,7 +67,7 @@ func Parse(text string) (*Summary, error) {
 		}
 	}
 	if s.Total == 0 {
-		return nil, errors.New("a profile without a sample")
+		return nil, errors.New("the profile has no samples")
 	}
 	s.Functions, s.Below, s.Packages, s.Calls = ordered(functions), ordered(below), ordered(packages), ordered(calls)
 	return s, nil
@@ -146,7 +147,8 @@ func (s *Summary) Markdown(w io.Writer) error {
 	for _, l := range []struct {
 		title string
 		list  []Share
-	}{{"function, itself", s.Functions}, {"function and what it calls", s.Below}, {"package", s.Packages}, {"system call", s.Calls}} {
+	}{{"function (self time)", s.Functions}, {"function (cumulative time)", s.Below}, {"package", s.Packages},
+		{"system call", s.Calls}} {
 		if _, err := fmt.Fprintf(w, "| %s | share |\n|---|---|\n", l.title); err != nil {
 			return err
 		}
@@ -183,5 +185,6 @@ func (s *Summary) Line() string {
 		return strings.Join(out, ", ")
 	}
 	rest := slices.DeleteFunc(slices.Clone(s.Packages), func(p Share) bool { return through(p.Name + ".Syscall6") })
-	return fmt.Sprintf("system calls %s (%s); besides: %s; %v of samples", s.percent(calls), list(s.Calls), list(rest), s.Total.Round(10*time.Millisecond))
+	return fmt.Sprintf("system calls %s (%s); other packages: %s; %v of samples",
+		s.percent(calls), list(s.Calls), list(rest), s.Total.Round(10*time.Millisecond))
 }

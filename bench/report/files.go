@@ -95,7 +95,8 @@ func number(v float64) string { return strconv.FormatFloat(v, 'g', 6, 64) }
 
 // HistogramLog writes latency.hlog: for each run of a cell an interval each of acknowledgement − due, acknowledgement − sent and end to end.
 func (r *Results) HistogramLog(w io.Writer) error {
-	l, err := measure.NewLog(w, "nanoseconds; tag: cell, then ack (acknowledgement - due), sent (acknowledgement - sent), e2e (record due - at the consumer)")
+	l, err := measure.NewLog(w, "nanoseconds; tag: cell, then ack (from scheduled send time), sent (from actual send "+
+		"time), e2e (from scheduled send time to the consumer)")
 	if err != nil {
 		return err
 	}

@@ -35,10 +35,10 @@ func (r *Results) heats() (out []heat) {
 		batches       []int
 		is            func(cell.Cell) bool
 	}{
-		{"Throughput, MB/s of payload (darker: more)", "throughput", cell.Batches(), func(c cell.Cell) bool {
+		{"Payload throughput in MB/s (darker: higher)", "throughput", cell.Batches(), func(c cell.Cell) bool {
 			return like(c, func(d, c *cell.Cell) { d.Batch, d.Codec = c.Batch, c.Codec })
 		}},
-		{"p99 at 25 000 records/s, ms from due to acknowledged (darker: slower)", "ack_p99", cell.CodecBatches(),
+		{"p99 produce latency in ms at 25 000 records/s (darker: slower)", "ack_p99", cell.CodecBatches(),
 			cell.Cell.Compressed},
 	} {
 		if table := r.heat(h.title, h.metric, h.batches, h.is); table != nil {

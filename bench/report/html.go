@@ -66,10 +66,12 @@ type figure struct{ Name, Value string }
 // calibration is what the machine could do, over all runs.
 func (r *Results) calibration() []figure {
 	names := []struct{ metric, name, unit string }{
-		{"fdatasync_p50", "append 4 KiB + fdatasync, p50", "ms"}, {"fdatasync_p99", "the same, p99", "ms"}, {"disk_write", "sequential write of 32 MiB, synced", "MB/s"},
-		{"loopback", "loopback", "MB/s"}, {"memory_copy", "memory copy", "GB/s"},
-		{"generator_waited", "time in which the generator was ready and had no processor", "%"},
-		{"stolen", "processors' time that the host kept from the machine", "%"}}
+		{"fdatasync_p50", "4 KiB append and fdatasync, p50", "ms"},
+		{"fdatasync_p99", "4 KiB append and fdatasync, p99", "ms"},
+		{"disk_write", "Sequential write of 32 MiB with fsync", "MB/s"},
+		{"loopback", "Loopback throughput", "MB/s"}, {"memory_copy", "Memory copy throughput", "GB/s"},
+		{"generator_waited", "Time that the load generator waited for a CPU", "%"},
+		{"stolen", "CPU steal time (taken by the hypervisor)", "%"}}
 	var out []figure
 	for _, n := range names {
 		var all []float64
@@ -84,7 +86,8 @@ func (r *Results) calibration() []figure {
 		}
 		if len(all) > 0 {
 			i := measure.Bootstrap(all)
-			out = append(out, figure{n.name, fmt.Sprintf("%s %s (least %s, most %s over %d runs)", Digits(i.Median), n.unit, Digits(slices.Min(all)), Digits(slices.Max(all)), len(all))})
+			out = append(out, figure{n.name, fmt.Sprintf("%s %s (min %s, max %s over %d runs)",
+				Digits(i.Median), n.unit, Digits(slices.Min(all)), Digits(slices.Max(all)), len(all))})
 		}
 	}
 	return out

@@ -28,9 +28,13 @@ func clientLike(c cell.Cell, change func(d, c *cell.Cell)) bool {
 // latencyCodec shows how the latency of one application is spread, for each codec, at a rate that all can do.
 func (r *Results) latencyCodec() *chart.Chart {
 	const batch = 16 << 10
-	c := &chart.Chart{Name: "latency-codec", Title: "Latency by codec, at 25 000 records/s", XLabel: "percentile of all records (16K batches, linger 20 ms)", YLabel: "due to acknowledged, ms", LogY: true,
-		Caption: "One client gathers 100-byte records into 16K batches, compresses them, and waits for acks=all. All runs of a codec are one histogram.",
-		Further: "Half of the records are as fast as p50 or faster, and one in 10 000 is slower than p99.99. A percentile is there only if a measurement lies beyond it."}
+	c := &chart.Chart{Name: "latency-codec", Title: "Produce latency by codec at 25 000 records/s",
+		XLabel: "percentile of all records (16K batches, linger 20 ms)", YLabel: "latency from scheduled send time, ms",
+		LogY: true,
+		Caption: "One client collects 100-byte records into 16K batches, compresses them and sends them with " +
+			"acks=all. All runs of a codec are merged into one histogram.",
+		Further: "Half of the records are at least as fast as p50, and one in 10 000 is slower than p99.99. A " +
+			"percentile is shown only if at least one measurement exceeds it."}
 	shares := []float64{50, 90, 99, 99.9, 99.99}
 	for _, p := range shares {
 		c.Categories = append(c.Categories, fmt.Sprintf("p%g", p))
@@ -56,10 +60,13 @@ func (r *Results) latencyCodec() *chart.Chart {
 }
 
 func (r *Results) latencyBatch() *chart.Chart {
-	c := &chart.Chart{Name: "latency-batch", Title: "Latency against batch size, at 25 000 records/s", XLabel: "batch size, bytes (linger 20 ms)",
-		YLabel: "due to acknowledged, ms", LogY: true, Categories: batchNames(),
-		Caption: "One client gathers 100-byte records into batches, linger 20 ms, no codec, acks=all. A record's time counts from when it was due, so waiting for its batch to fill is in it.",
-		Further: "A batch of one record asks for 25 000 requests a second. Larger ones wait to be filled, and from where they do not fill within linger only that counts."}
+	c := &chart.Chart{Name: "latency-batch", Title: "Produce latency by batch size at 25 000 records/s",
+		XLabel: "batch size, bytes (linger 20 ms)",
+		YLabel: "latency from scheduled send time, ms", LogY: true, Categories: batchNames(),
+		Caption: "One client collects 100-byte records into batches, with linger 20 ms, no compression and acks=all. " +
+			"Latency starts at a record's scheduled send time, so it includes the wait for the batch to fill.",
+		Further: "Batches of one record require 25 000 requests per second. Larger batches take longer to fill. Once " +
+			"a batch cannot fill within the linger time, that time determines the latency."}
 	for _, l := range percentiles("ack") {
 		c.Series = append(c.Series, r.collect(l.name, l.metric, func(s *Summary) (float64, bool) {
 			x, known := batchIndex(s.Cell.Batch)
@@ -70,9 +77,12 @@ func (r *Results) latencyBatch() *chart.Chart {
 }
 
 func (r *Results) latencyRate() *chart.Chart {
-	c := &chart.Chart{Name: "latency-rate", Title: "Latency against offered rate", XLabel: "records due per second (100 bytes each, 16K batches)", YLabel: "time from due, ms", LogX: true, LogY: true,
-		Caption: "Prepared 16K batches are sent when the schedule says, whatever the broker does. ack: from due to acknowledged; e2e: from due to a consumer that reads along.",
-		Further: "Where a line turns upwards the broker (or the machine) no longer keeps up, and what is due waits in a queue that grows until the end of the run."}
+	c := &chart.Chart{Name: "latency-rate", Title: "Latency by offered rate", XLabel: "offered records per second " +
+		"(100 bytes each, 16K batches)", YLabel: "latency from scheduled send time, ms", LogX: true, LogY: true,
+		Caption: "Prepared 16K batches are sent on a fixed schedule, regardless of the broker's responses. ack is " +
+			"the time to the acknowledgement, and e2e is the time until a consumer receives the record.",
+		Further: "Where a line turns upward, the broker or the machine is saturated, and requests wait in a queue " +
+			"that grows until the run ends."}
 	for _, l := range []line{{"ack p50", "ack_p50"}, {"ack p99", "ack_p99"}, {"ack p99.9", "ack_p999"}, {"e2e p50", "e2e_p50"}, {"e2e p99", "e2e_p99"}} {
 		c.Series = append(c.Series, r.collect(l.name, l.metric, func(s *Summary) (float64, bool) {
 			return s.Cell.Rate, s.Cell.Open() && like(s.Cell, func(d, c *cell.Cell) { d.Rate = c.Rate })
@@ -82,10 +92,13 @@ func (r *Results) latencyRate() *chart.Chart {
 }
 
 func (r *Results) linger(metric, name, title string) *chart.Chart {
-	c := &chart.Chart{Name: "linger-" + name, Title: title, XLabel: "records acknowledged per second (100 bytes each)", YLabel: "due to acknowledged, " + name + ", ms",
-		LogX: true, LogY: true,
-		Caption: "One client, batch.size 16K, no codec, acks=all, at most 5 requests under way. Each point is a rate of records due.",
-		Further: "Without linger a batch leaves as soon as the connection has room, so batches grow by themselves when it has none. With linger each record pays for company at low rates, and nothing where batches fill before it ends."}
+	c := &chart.Chart{Name: "linger-" + name, Title: title, XLabel: "records acknowledged per second (100 bytes each)",
+		YLabel: "latency from scheduled send time, " + name + ", ms",
+		LogX:   true, LogY: true,
+		Caption: "One client with batch.size 16K, no compression, acks=all and at most 5 requests in flight. Each " +
+			"point is one offered rate.",
+		Further: "Without linger, the client sends a batch as soon as the in-flight limit allows, so batches grow " +
+			"only under load. Linger adds latency at low rates, and none once batches fill before it expires."}
 	for _, linger := range cell.Lingers() {
 		s := chart.Series{Name: fmt.Sprintf("linger %d ms", linger.Milliseconds())}
 		for _, sum := range byRate(r.Cells) {

@@ -13,7 +13,8 @@ import (
 
 // DescribeMachine says what the runs ran on; dir is where the data lies.
 func DescribeMachine(dir string) Machine {
-	m := Machine{CPUs: runtime.NumCPU(), CPU: "unknown processor", MemoryGB: "an unknown amount", Kernel: "of unknown version", Go: runtime.Version()}
+	m := Machine{CPUs: runtime.NumCPU(), CPU: "unknown CPU", MemoryGB: "an unknown amount", Kernel: "(unknown version)",
+		Go: runtime.Version()}
 	if text, err := os.ReadFile("/proc/cpuinfo"); err == nil {
 		if _, after, ok := strings.Cut(string(text), "model name"); ok {
 			name, _, _ := strings.Cut(after, "\n")
@@ -42,7 +43,7 @@ func (m *Machine) Source(who string, on time.Time) string {
 		several = ""
 	}
 	name := strings.Join(strings.Fields(strings.NewReplacer("(R)", "", "(TM)", "", "(tm)", "", " CPU", "", " Processor", "", "@", "").Replace(m.CPU)), " ")
-	line := fmt.Sprintf("%s · %d processor%s, %s, %s", who, m.CPUs, several, name, m.FileSystem)
+	line := fmt.Sprintf("%s · %d CPU%s, %s, %s", who, m.CPUs, several, name, m.FileSystem)
 	if !on.IsZero() {
 		line += " · " + on.UTC().Format("2 January 2006")
 	}
@@ -55,7 +56,8 @@ func fileSystem(dir string) string {
 	if unix.Statfs(dir, &s) != nil {
 		return "an unknown file system"
 	}
-	names := map[int64]string{unix.EXT4_SUPER_MAGIC: "ext4", unix.XFS_SUPER_MAGIC: "XFS", unix.BTRFS_SUPER_MAGIC: "Btrfs", unix.TMPFS_MAGIC: "tmpfs (no disk!)",
+	names := map[int64]string{unix.EXT4_SUPER_MAGIC: "ext4", unix.XFS_SUPER_MAGIC: "XFS",
+		unix.BTRFS_SUPER_MAGIC: "Btrfs", unix.TMPFS_MAGIC: "tmpfs (in memory)",
 		unix.OVERLAYFS_SUPER_MAGIC: "overlayfs"}
 	if n, ok := names[int64(s.Type)]; ok {
 		return n

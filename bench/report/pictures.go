@@ -48,21 +48,25 @@ func (r *Results) source() string {
 
 func (r *Results) charts() []*chart.Chart {
 	return []*chart.Chart{
-		r.byBatch("throughput-batch", "Throughput against batch size", "throughput, MB/s of payload", "throughput", true,
-			"Prepared batches sent as fast as they are acknowledged (acks=all, 4 connections × 5 requests under way, 4 partitions). MB are those of keys and values before compression.",
-			"Every batch costs the broker a request, a write, a share of an fsync and an answer, whatever is in it: small batches measure that, large ones the bytes."),
+		r.byBatch("throughput-batch", "Throughput by batch size", "throughput, MB/s of payload", "throughput", true,
+			"Prepared batches are sent as fast as the broker acknowledges them (acks=all, 4 connections × 5 "+
+				"in-flight requests, 4 partitions). MB counts keys and values before compression.",
+			"Each batch costs the broker a request, a write, part of an fsync and a response, regardless of its "+
+				"size. This fixed cost limits small batches, and the cost per byte limits large ones."),
 		r.gain(), r.latencyCodec(), r.latencyBatch(), r.latencyRate(),
-		r.linger("ack_p50", "p50", "Latency against throughput, by linger (p50)"),
-		r.linger("ack_p99", "p99", "Latency against throughput, by linger (p99)"),
-		r.byBatch("wire-batch", "Bytes on the wire against batch size", "bytes of request per record", "wire_per_record", true,
-			"Whole Produce requests, divided by the records in them. Each record has 100 bytes of payload.",
-			"The batch's header and the request's stand once in each request, and a codec finds the more repetitions the more records it sees at once."),
-		r.byBatch("disk-batch", "Bytes on disk against batch size", "bytes of log file per record", "disk_per_record", true,
-			"The sizes of the topic's log files, divided by the records in them.", "Batches are stored as they came: what the codec saves on the wire it saves on the disk."),
+		r.linger("ack_p50", "p50", "Latency by throughput and linger (p50)"),
+		r.linger("ack_p99", "p99", "Latency by throughput and linger (p99)"),
+		r.byBatch("wire-batch", "Bytes on the wire by batch size", "request bytes per record", "wire_per_record", true,
+			"The size of the Produce requests divided by the number of records. Each record has 100 bytes of payload.",
+			"Larger batches spread the request and batch headers over more records, and give the codec more "+
+				"repetition to compress."),
+		r.byBatch("disk-batch", "Bytes on disk by batch size", "log bytes per record", "disk_per_record", true,
+			"The size of the topic's log files divided by the number of records.",
+			"The broker stores batches as it receives them, so compression saves as much on disk as on the wire."),
 		r.ratios(), r.calls(),
-		r.byBatch("cpu-batch", "Broker CPU against batch size", "broker CPU-seconds per GB of payload", "cpu_per_gb", true,
-			"User and system time of the broker's process from the kernel, divided by keys and values acknowledged meanwhile.",
-			"With a codec the broker decompresses each batch to check its records, but never compresses: that is the client's part."),
+		r.byBatch("cpu-batch", "Broker CPU by batch size", "broker CPU-seconds per GB of payload", "cpu_per_gb", true,
+			"User and system CPU time of the broker process, divided by the size of the acknowledged keys and values.",
+			"The client compresses the batches. The broker only decompresses each batch to validate its records."),
 	}
 }
 
@@ -117,9 +121,11 @@ func (r *Results) byBatch(name, title, label, metric string, logY bool, caption,
 
 // gain shows how many times the throughput without a codec each of them has: over three decades of batch sizes their own curves are one.
 func (r *Results) gain() *chart.Chart {
-	c := r.byBatch("throughput-codec", "Throughput with a codec, times that without", "times the MB/s of payload without a codec", "throughput", true,
-		"The figures of the picture before, each divided by that of the same batches without a codec. Bars are as long as both intervals together allow.",
-		"Above 1 the codec saves the broker more by what it has not to write than it costs to decompress and check the records.")
+	c := r.byBatch("throughput-codec", "Throughput relative to no compression",
+		"throughput ÷ throughput without compression", "throughput", true,
+		"Each value of the previous plot, divided by the value for the same batch size without compression. The "+
+			"error bars combine both confidence intervals.",
+		"Above 1, writing fewer bytes saves the broker more than decompression and validation cost.")
 	without := map[float64]measure.Interval{}
 	for _, p := range c.Series[0].Points {
 		without[p.X] = p.Y
@@ -151,10 +157,13 @@ func (r *Results) gain() *chart.Chart {
 // ratios shows compression by payload set.
 func (r *Results) ratios() *chart.Chart {
 	sets := payload.Names()
-	c := &chart.Chart{Name: "ratio-payload", Title: "Compression by kind of payload", XLabel: "payload set (100-byte records, 64K batches)", YLabel: "payload bytes per byte on the wire", LogY: true,
+	c := &chart.Chart{Name: "ratio-payload", Title: "Compression ratio by payload type", XLabel: "payload set " +
+		"(100-byte records, 64K batches)", YLabel: "payload bytes per byte on the wire", LogY: true,
 		Categories: sets, Unconnected: true,
-		Caption: "Bytes of keys and values divided by bytes of whole requests; below 1 the framing is more than the codec saves.",
-		Further: "What a codec is worth is a property of the data first: zeros and random bytes bound what real records do."}
+		Caption: "The size of the keys and values divided by the size of the requests. Below 1, the protocol " +
+			"overhead exceeds the savings from compression.",
+		Further: "The compression ratio depends mostly on the data. Zeros and random bytes give the upper and lower " +
+			"bounds for real records."}
 	for _, codec := range cell.Codecs() {
 		c.Series = append(c.Series, r.collect(codec, "ratio", func(s *Summary) (float64, bool) {
 			return float64(slices.Index(sets, s.Cell.Payload)), s.Cell.Codec == codec &&
@@ -165,9 +174,11 @@ func (r *Results) ratios() *chart.Chart {
 }
 
 func (r *Results) calls() *chart.Chart {
-	c := &chart.Chart{Name: "calls-batch", Title: "Fsyncs and system calls against batch size", XLabel: "batch size, bytes", YLabel: "calls of the broker per record", LogY: true, Categories: batchNames(),
-		Caption: "Of the broker's process, no codec, acks=all. Calls are reads and writes of files and sockets as the kernel counts them (sendmsg is not among them); fsyncs are the node's own count.",
-		Further: "Group commit: an fsync covers everything written before it begins, so there are fewer of them than requests."}
+	c := &chart.Chart{Name: "calls-batch", Title: "Fsyncs and system calls by batch size", XLabel: "batch size, bytes",
+		YLabel: "broker calls per record", LogY: true, Categories: batchNames(),
+		Caption: "Measured for the broker process, with no compression and acks=all. Reads and writes of files and " +
+			"sockets are counted by the kernel and exclude sendmsg. Fsyncs are counted by the broker.",
+		Further: "With group commit, one fsync covers all earlier writes, so there are fewer fsyncs than requests."}
 	for _, l := range []line{{"read + write", "calls_per_record"}, {"fsyncs", "fsyncs_per_record"}} {
 		c.Series = append(c.Series, r.collect(l.name, l.metric, func(s *Summary) (float64, bool) {
 			x, known := batchIndex(s.Cell.Batch)

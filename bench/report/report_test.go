@@ -155,7 +155,8 @@ func TestWrite(t *testing.T) {
 	if n := strings.Count(string(page), "background: hsl("); n != 5*len(cell.Batches())+5*len(cell.CodecBatches()) {
 		t.Errorf("%d cells of the first tables are filled", n)
 	}
-	for _, want := range []string{"the broker &lt;went&gt; away", "One thing changed", "how to repeat"} {
+	for _, want := range []string{"the broker &lt;went&gt; away", "Effect of single settings",
+		"Reproduce these results"} {
 		if !strings.Contains(strings.ToLower(string(page)), strings.ToLower(want)) {
 			t.Errorf("the page does not say %q", want)
 		}
@@ -244,7 +245,7 @@ func TestSource(t *testing.T) {
 	cells := cell.Quick()[:1]
 	r := results(t, cells, invented(t, cells))
 	r.Target, r.Machine.Revision, r.Machine.CPU = "odradek, embedded node, a=b", "v1.2", "Intel(R) Xeon(R) CPU @ 2.00GHz"
-	const want = "Odradek v1.2, a=b · 2 processors, Intel Xeon 2.00GHz, ext4 · 18 November 2026"
+	const want = "Odradek v1.2, a=b · 2 CPUs, Intel Xeon 2.00GHz, ext4 · 18 November 2026"
 	if got := r.source(); got != want {
 		t.Errorf("%q, want %q", got, want)
 	}

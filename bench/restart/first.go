@@ -35,7 +35,7 @@ func FirstAck(b target.Broker, topic string, fresh bool) (time.Duration, error) 
 			return time.Since(begun), nil
 		}
 		if time.Since(begun) > firstMax || b.Process() == 0 {
-			return 0, fmt.Errorf("nothing was acknowledged after %v: %w", time.Since(begun), err)
+			return 0, fmt.Errorf("the broker acknowledged no record within %v: %w", time.Since(begun), err)
 		}
 		time.Sleep(firstPause)
 	}

@@ -102,7 +102,7 @@ func TestResume(t *testing.T) {
 			t.Errorf("%s was run %d times", c.ID(), times[c.ID()])
 		}
 	}
-	if _, err := Open(dir, plan); err == nil || !strings.Contains(err.Error(), "another measurement") {
+	if _, err := Open(dir, plan); err == nil || !strings.Contains(err.Error(), "locked by another benchmark") {
 		t.Errorf("two sweeps in one directory: %v", err)
 	}
 	_ = s.Close()

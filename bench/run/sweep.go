@@ -59,7 +59,7 @@ func Sweep(ctx context.Context, o Options, s *Store) error {
 	failed := 0
 	for i, t := range turns {
 		if ctx.Err() != nil {
-			return fmt.Errorf("interrupted after %d of %d runs: the same command goes on from here", i, len(turns))
+			return fmt.Errorf("interrupted after %d of %d runs; run the same command again to resume", i, len(turns))
 		}
 		r := One(ctx, &o, t.cell, t.rep)
 		if err := s.Add(*r); err != nil {

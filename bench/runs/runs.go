@@ -34,7 +34,8 @@ type Store[Plan comparable, Record Run] struct {
 const FileName = "runs.jsonl"
 
 // ErrOtherPlan is returned for a directory whose runs were made otherwise.
-var ErrOtherPlan = errors.New("the directory holds runs of another plan: choose another --out")
+var ErrOtherPlan = errors.New("the directory contains results that were measured with different settings; choose " +
+	"another --out")
 
 // Open reads the runs of a directory, or begins a new file, and locks it. A last line that an interruption has cut is left out.
 func Open[Plan comparable, Record Run](dir string, plan Plan) (_ *Store[Plan, Record], err error) {
@@ -49,7 +50,7 @@ func Open[Plan comparable, Record Run](dir string, plan Plan) (_ *Store[Plan, Re
 		}
 	}()
 	if err := unix.Flock(int(s.file.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
-		return nil, fmt.Errorf("%s: another measurement is at work in this directory (%w)", path, err)
+		return nil, fmt.Errorf("%s is locked by another benchmark that uses this directory (%w)", path, err)
 	}
 	text, err := io.ReadAll(s.file)
 	if err != nil {
@@ -100,7 +101,7 @@ func (s *Store[Plan, Record]) read(text []byte) (whole int, err error) {
 				return 0, err
 			}
 			if plan != s.Plan {
-				return 0, fmt.Errorf("%w (it has %+v, this is %+v)", ErrOtherPlan, plan, s.Plan)
+				return 0, fmt.Errorf("%w (stored settings %+v, current settings %+v)", ErrOtherPlan, plan, s.Plan)
 			}
 		} else {
 			var r Record

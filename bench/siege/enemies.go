@@ -75,7 +75,7 @@ func Enemies(only string) ([]Enemy, error) {
 	for _, e := range all {
 		names = append(names, e.name)
 	}
-	return nil, fmt.Errorf("%q is no kind of hostile connection: there are %s", only, strings.Join(names, ", "))
+	return nil, fmt.Errorf("unknown kind of hostile connection %q: must be one of %s", only, strings.Join(names, ", "))
 }
 
 // says is an enemy that says something and waits until the broker ends the connection.
@@ -120,7 +120,7 @@ func noise(c net.Conn, rng *rand.Rand) error {
 
 func greet(c net.Conn, _ *rand.Rand) error {
 	if tls.Client(c, &tls.Config{ServerName: "localhost", MinVersion: tls.VersionTLS12}).Handshake() == nil {
-		return errors.New("a TLS handshake on a plain listener succeeds")
+		return errors.New("a TLS handshake unexpectedly succeeded on a plaintext listener")
 	}
 	return nil
 }

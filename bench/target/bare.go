@@ -25,7 +25,7 @@ func NewBare(dir string) *Bare {
 }
 
 // Name is what it is.
-func (b *Bare) Name() string { return "the bare program" }
+func (b *Bare) Name() string { return "the minimal server" }
 
 // Bootstrap starts it, if it does not run.
 func (b *Bare) Bootstrap(ctx context.Context) ([]string, error) {

@@ -47,7 +47,7 @@ func NewRing(dir string, size int64) (*Ring, error) {
 	}
 	file, err := os.OpenFile(made.Name(), os.O_RDWR|unix.O_DIRECT, 0)
 	if err = errors.Join(err, made.Close(), os.Remove(made.Name())); err != nil {
-		return nil, fmt.Errorf("%w: choose a directory whose file system takes O_DIRECT", err)
+		return nil, fmt.Errorf("%w; choose a directory on a file system that supports O_DIRECT", err)
 	}
 	r := &Ring{file: file, done: make(chan struct{})}
 	r.changed = sync.NewCond(&r.mu)

@@ -29,7 +29,7 @@ type Target interface {
 }
 
 // ErrUnreachable is wrapped by errors about a broker that does not answer.
-var ErrUnreachable = errors.New("the broker does not answer")
+var ErrUnreachable = errors.New("the broker is unreachable")
 
 // External is a broker that runs already.
 type External struct {
@@ -55,7 +55,7 @@ func (e *External) Process() int { return e.PID }
 // Usage reads /proc where the process is known.
 func (e *External) Usage() (measure.Usage, error) {
 	if e.PID == 0 {
-		return measure.Usage{Fsyncs: -1}, errors.New("the broker's process is not known")
+		return measure.Usage{Fsyncs: -1}, errors.New("the broker's process ID is unknown; pass it with --pid")
 	}
 	return measure.ProcessUsage(e.PID)
 }

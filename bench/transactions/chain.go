@@ -61,7 +61,7 @@ func (e *Entrant) chain(ctx context.Context, p *Plan, length time.Duration) (f F
 	reader.Assign(c.outcomes, 0, proto.Earliest())
 	go func() {
 		if err := group.Process(running, worker, c.pass); err != nil {
-			fail(fmt.Errorf("reading, writing and committing: %w", err))
+			fail(fmt.Errorf("the consume-transform-produce loop failed: %w", err))
 		}
 	}()
 	go func() {
@@ -71,7 +71,7 @@ func (e *Entrant) chain(ctx context.Context, p *Plan, length time.Duration) (f F
 			return
 		}
 		if err := c.feed(running, feeder); err != nil {
-			fail(fmt.Errorf("sending: %w", err))
+			fail(fmt.Errorf("producing input records failed: %w", err))
 		}
 	}()
 	h, err := c.read(running, reader)
@@ -119,13 +119,13 @@ func (c *chain) read(ctx context.Context, k *clientlib.Consumer) (*measure.Histo
 	for n := 0; n < c.count; {
 		records, err := k.Poll(ctx)
 		if err != nil {
-			return nil, fmt.Errorf("after %d of %d outcomes: %w", n, c.count, err)
+			return nil, fmt.Errorf("consuming failed after %d of %d output records: %w", n, c.count, err)
 		}
 		now := measure.Now()
 		for i := range records {
 			due := int64(binary.BigEndian.Uint64(records[i].Value))
 			if due <= last {
-				return nil, fmt.Errorf("outcome %d is of a record that was due before that of the last one: it came twice, or out of order", n)
+				return nil, fmt.Errorf("output record %d is a duplicate or out of order", n)
 			}
 			if last = due; n >= c.warm {
 				h.Record(now - due)

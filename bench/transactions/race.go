@@ -60,7 +60,7 @@ func Race(ctx context.Context, entrants []*Entrant, p *Plan, say io.Writer) ([][
 		}
 	}()
 	for _, e := range entrants {
-		fmt.Fprintf(say, "%s: warming for %v\n", e.Name, p.Warm)
+		fmt.Fprintf(say, "%s: warming up for %v\n", e.Name, p.Warm)
 		if err := errors.Join(e.start(ctx, p), e.Broker.Hold()); err != nil {
 			return nil, fmt.Errorf("%s: %w", e.Name, err)
 		}

@@ -54,13 +54,17 @@ func (c *Comparison) Markdown(w io.Writer) error {
 // head says what ran where, and how much of it is met.
 func (c *Comparison) head(b *strings.Builder) {
 	kernel, _, _ := strings.Cut(c.Machine.Kernel, "-") // what is behind it is its builder's
-	fmt.Fprintf(b, "Odradek %s and Apache Kafka %s, %d CPUs (%s), %s, Linux %s, %s, %s. Each run after %v of warm-up, Kafka's brokers warmed %v under load. Device: fdatasync p50 %v, p99 %v, %.0f MB/s written in order; loopback %.0f MB/s.",
+	fmt.Fprintf(b, "This report compares Odradek %s with Apache Kafka %s on %d CPUs (`%s`) with %s of memory, Linux "+
+		"%s, %s and %s. Each run had a warm-up of %v, and Kafka's brokers first ran under load for %v. The machine "+
+		"measured fdatasync p50 %v and p99 %v, sequential writes at %.0f MB/s, and loopback at %.0f MB/s.",
 		c.Machine.Revision, c.Plan.Kafka, c.Machine.CPUs, c.Machine.CPU, c.Machine.MemoryGB, kernel, c.Machine.FileSystem, c.Machine.Go, c.Plan.Warmup, c.Plan.Warm,
 		c.Device.FsyncP50.Round(time.Microsecond), c.Device.FsyncP99.Round(time.Microsecond), c.Device.WriteMBs, c.Device.LoopMBs)
 	if took := c.took(); took > 0 {
-		fmt.Fprintf(b, " All runs together took %v.", took.Round(time.Minute))
+		fmt.Fprintf(b, " The runs took %v in total.", took.Round(time.Minute))
 	}
-	fmt.Fprintf(b, "\n\nKafka's JVM: `%s`. Set on both sides: `%s`; on Kafka also `%s`, since its deleted topics stay on the disk for a minute.\n\n", c.Plan.JVM, strings.Join(c.Settings[:len(c.Settings)-1], " "), c.Settings[len(c.Settings)-1])
+	fmt.Fprintf(b, "\n\nKafka's JVM options were `%s`. Both brokers used `%s`. Kafka also used `%s`, because it "+
+		"otherwise keeps deleted topics on disk for a minute.\n\n",
+		c.Plan.JVM, strings.Join(c.Settings[:len(c.Settings)-1], " "), c.Settings[len(c.Settings)-1])
 	fmt.Fprintf(b, "**%s.**\n\n`%s`\n", c.tally(), c.Command)
 }
 
@@ -74,11 +78,13 @@ func (c *Comparison) took() (sum time.Duration) {
 
 // table writes answers as a table, those of an aim first.
 func table(b *strings.Builder, rows []Row) {
-	b.WriteString("| cell | figure | Odradek | held against | ratio | asked |  |\n|" + strings.Repeat("---|", len(head)-1) + "\n")
+	b.WriteString("| cell | metric | Odradek | baseline | ratio | target | result |\n|" +
+		strings.Repeat("---|", len(head)-1) + "\n")
 	for _, asked := range []bool{true, false} {
 		for i := range rows {
-			if rows[i].asked == asked {
-				b.WriteString("| " + strings.Join(rows[i].row()[1:], " | ") + " |\n")
+			if r := rows[i]; r.asked == asked {
+				r.Ours, r.Theirs = strings.TrimPrefix(reportName(r.Ours), "Odradek "), reportName(r.Theirs)
+				b.WriteString("| " + strings.Join(r.row()[1:], " | ") + " |\n")
 			}
 		}
 	}
@@ -117,14 +123,14 @@ func (c *Comparison) measured(rows []Row) string {
 	var out []string
 	for _, k := range kinds {
 		if len(kinds) == 1 {
-			return "\nEach side: " + k + ".\n"
+			return "\nMeasurements per broker: " + k + ".\n"
 		}
 		out = append(out, strings.Join(cells[k], ", ")+": "+k)
 	}
 	if len(out) == 0 {
 		return ""
 	}
-	return "\nEach side: " + strings.Join(out, "; ") + ".\n"
+	return "\nMeasurements per broker: " + strings.Join(out, "; ") + ".\n"
 }
 
 // stolenLeast is how many per cent of the processors' time must be gone for the page to say so.
@@ -145,20 +151,23 @@ func (c *Comparison) stolen(rows []Row) string {
 				}
 			}
 			if len(all) > 0 && measure.Bootstrap(all).Median >= stolenLeast {
-				out = append(out, fmt.Sprintf("%s, %s %.0f %%", cell.Name, e, measure.Bootstrap(all).Median))
+				out = append(out, fmt.Sprintf("%s, %s %.0f %%",
+					cell.Name, reportName(e.String()), measure.Bootstrap(all).Median))
 			}
 		}
 	}
 	if len(out) == 0 {
 		return ""
 	}
-	return "\nProcessors' time that the host kept from the machine meanwhile (medians): " + strings.Join(out, "; ") + ".\n"
+	return "\nMedian CPU steal time during the runs: " + strings.Join(out, "; ") + ".\n"
 }
 
 // grid writes the ratios of batch sizes × codecs: records a second, and CPU in brackets.
 func (c *Comparison) grid(b *strings.Builder) {
 	won, all, median := c.Medians(codecAim)
-	fmt.Fprintf(b, "%d of %d cells won, median %.3g times. Records/s, Odradek ÷ Kafka, neither synced; in brackets Kafka's CPU per GB ÷ Odradek's.\n\n", won, all, median)
+	fmt.Fprintf(b, "Odradek is faster in %d of %d cells, with a median speed-up of %.3g. The table shows Odradek's "+
+		"records per second divided by Kafka's, both without fsync. The value in parentheses is Kafka's CPU time per "+
+		"GB divided by Odradek's.\n\n", won, all, median)
 	b.WriteString("| batch | " + strings.Join(cell.Codecs(), " | ") + " |\n|" + strings.Repeat("---|", len(cell.Codecs())+1) + "\n")
 	for _, batch := range cell.Batches() {
 		fmt.Fprintf(b, "| %s |", cell.BatchName(batch))
@@ -203,10 +212,10 @@ func (c *Comparison) profiles(b *strings.Builder, rows []Row) error {
 			return err
 		}
 		line, _, _ := strings.Cut(string(text), "\n")
-		lines["- "+s.Cell+", "+s.Entrant+": "+line+".\n"] = ""
+		lines["- "+s.Cell+", "+reportName(s.Entrant)+": "+line+".\n"] = ""
 	}
 	if len(lines) > 0 {
-		b.WriteString("\nProfiles of Odradek:\n\n" + strings.Join(slices.Sorted(maps.Keys(lines)), ""))
+		b.WriteString("\nCPU profiles of Odradek:\n\n" + strings.Join(slices.Sorted(maps.Keys(lines)), ""))
 	}
 	return nil
 }

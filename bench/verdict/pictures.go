@@ -80,7 +80,7 @@ func (c *Comparison) draw(dir string) (names []string, err error) {
 
 // ratios shows how many times better ours is, answer by answer, and what is asked.
 func ratios(s section) *chart.Forest {
-	f := &chart.Forest{Name: s.key, Title: s.title, XLabel: "times better than Kafka (orange: worse)"}
+	f := &chart.Forest{Name: s.key, Title: s.title, XLabel: "Speed-up over Kafka (orange: Kafka is better)"}
 	for _, asked := range []bool{true, false} {
 		for i := range s.rows {
 			r := &s.rows[i]
@@ -90,7 +90,7 @@ func ratios(s section) *chart.Forest {
 			line := chart.Ratio{Name: r.words(), Value: r.Ratio}
 			if asked {
 				line.Asked = r.Want
-				f.XLabel = "times better than Kafka (bar: what was asked; orange: less)"
+				f.XLabel = "Speed-up over Kafka (tick: target; orange: target missed)"
 			}
 			f.Rows = append(f.Rows, line)
 		}
@@ -117,7 +117,8 @@ var lines = map[string][]figure{
 
 // byCell shows a figure of several cells, for each entrant.
 func (c *Comparison) byCell(f figure) *chart.Chart {
-	p := &chart.Chart{Name: f.name, Title: f.title, YLabel: f.label, XLabel: "batch × record", LogY: true, Unconnected: true}
+	p := &chart.Chart{Name: f.name, Title: f.title, YLabel: f.label, XLabel: "batch size × record size",
+		LogY: true, Unconnected: true}
 	var cells []string
 	for _, cell := range c.cells {
 		ran := slices.ContainsFunc(entrants, func(e comparison.Entrant) bool {
@@ -150,10 +151,12 @@ func (c *Comparison) point(x float64, cell, metric string, e comparison.Entrant)
 type times struct{ name, title, label, cell, of string }
 
 var percentiles = map[string][]times{
-	"4": {{"e2e", "End to end at 10 000 messages/s of 1 KB", "from due to consumed, ms", "e2e/10Kx1KB", "e2e"}},
-	"5": {{"synchronous-1", "64 synchronous producers, one partition", "acknowledgement, ms", "synchronous/p1", "ack"},
-		{"synchronous-64", "64 synchronous producers, 64 partitions", "acknowledgement, ms", "synchronous/p64", "ack"}},
-	"pinned": {{"pinned-e2e", "End to end at 10 000 messages/s, processors apart", "from due to consumed, ms", "pinned/e2e/10Kx1KB", "e2e"}},
+	"4": {{"e2e", "End-to-end latency at 10 000 messages/s of 1 KB", "latency from scheduled send time, ms",
+		"e2e/10Kx1KB", "e2e"}},
+	"5": {{"synchronous-1", "64 synchronous producers, one partition", "produce latency, ms", "synchronous/p1", "ack"},
+		{"synchronous-64", "64 synchronous producers, 64 partitions", "produce latency, ms", "synchronous/p64", "ack"}},
+	"pinned": {{"pinned-e2e", "End-to-end latency at 10 000 messages/s, pinned CPUs",
+		"latency from scheduled send time, ms", "pinned/e2e/10Kx1KB", "e2e"}},
 }
 
 func (c *Comparison) percentiles(t times) *chart.Chart {
@@ -177,7 +180,8 @@ func codecCell(batch int, codec string) string {
 
 // codecs shows the ratios of batch sizes × codecs.
 func (c *Comparison) codecs() *chart.Heat {
-	h := &chart.Heat{Name: "codecs", Title: "Records per second: Odradek ÷ Kafka, neither synced", Across: "codec", Down: "batch", Columns: cell.Codecs()}
+	h := &chart.Heat{Name: "codecs", Title: "Records per second: Odradek ÷ Kafka, without fsync", Across: "codec",
+		Down: "batch", Columns: cell.Codecs()}
 	for _, batch := range cell.Batches() {
 		h.Rows = append(h.Rows, cell.BatchName(batch))
 		row := make([]float64, len(h.Columns))

@@ -17,9 +17,12 @@ type section struct {
 
 // further are the sections behind those of the aims, by the beginning of their cells' names.
 var further = []section{
-	{key: "pinned", title: "Processors apart", asked: "Cells of the aims once more, brokers on one processor, the generator on the other. Nothing is asked."},
-	{key: "shape", title: "Shapes in which claims broke", asked: "Many keyed producers, a topic that is full, a backlog that is drained beside producers. Nothing is asked."},
-	{key: "tool", title: "Other people's tools", asked: "Kafka's own perf tools, and librdkafka's. Nothing is asked."},
+	{key: "pinned", title: "Pinned CPUs", asked: "These cells repeat earlier ones with the brokers pinned to one CPU " +
+		"and the load generator to the other. They have no targets."},
+	{key: "shape", title: "Demanding workloads", asked: "These cells measure many producers with keyed records, a " +
+		"topic at its retention limit, and producers that run while consumers read a backlog. They have no targets."},
+	{key: "tool", title: "Third-party load tools", asked: "These cells use the performance tools of Kafka and " +
+		"librdkafka. They have no targets."},
 }
 
 // sections are all that have an answer.

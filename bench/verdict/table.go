@@ -129,9 +129,10 @@ func (c *Comparison) tally() string {
 			}
 		}
 	}
-	out := fmt.Sprintf("%d of %d demands met, %d without a figure", met, asked, none)
+	out := fmt.Sprintf("%d of %d targets met, %d not measured", met, asked, none)
 	if won, all, median := c.Medians(codecAim); all > 0 && !math.IsNaN(median) {
-		out += fmt.Sprintf("; batch sizes × codecs: %d of %d cells won, median %s× (asked 2.5×)", won, all, report.Digits(median))
+		out += fmt.Sprintf("; batch sizes × codecs: Odradek is faster in %d of %d cells, median %s× (target 2.5×)",
+			won, all, report.Digits(median))
 	}
 	if why := c.unable(); len(why) > 0 {
 		out += "; not run: " + strings.Join(why, ", ")

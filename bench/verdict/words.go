@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"cmp"
 	"strings"
 
 	"odradek/bench/comparison"
@@ -8,11 +9,14 @@ import (
 
 // figureWords are figures as people say them.
 var figureWords = map[string]string{
-	"records_rate": "records/s", "batches_rate": "requests/s", "throughput": "MB/s", "cpu_per_gb": "CPU per GB", "cpu_per_gb_kernel": "CPU per GB, kernel too",
-	"cpu_per_record": "CPU per record", "ack_p50": "p50", "ack_p99": "p99", "ack_p999": "p99.9", "e2e_p50": "p50", "e2e_p99": "p99", "e2e_p999": "p99.9",
-	"e2e_p9999": "p99.99", "e2e_max": "longest", "round_p50": "p50", "round_p99": "p99", "idle": "memory, idle", "partitions": "memory, 1 000 partitions",
-	"loaded": "memory, 100 000 records/s", "start": "start", "start_formatted": "start, formatted", "recovery": "start after kill -9", "read": "MB/s read",
-	"read_cpu_per_gb": "CPU per GB read", "drained": "MB/s drained",
+	"records_rate": "records/s", "batches_rate": "requests/s", "throughput": "MB/s", "cpu_per_gb": "CPU per GB",
+	"cpu_per_gb_kernel": "CPU per GB with kernel",
+	"cpu_per_record":    "CPU per record", "ack_p50": "p50", "ack_p99": "p99", "ack_p999": "p99.9", "e2e_p50": "p50", "e2e_p99": "p99", "e2e_p999": "p99.9",
+	"e2e_p9999": "p99.99", "e2e_max": "maximum", "round_p50": "p50", "round_p99": "p99", "idle": "memory, idle",
+	"partitions": "memory, 1 000 partitions",
+	"loaded":     "memory, 100 000 records/s", "start": "startup", "start_formatted": "startup with format",
+	"recovery": "startup after kill -9", "read": "MB/s read",
+	"read_cpu_per_gb": "CPU per GB read", "drained": "backlog MB/s",
 }
 
 // cellWords are cells as people say them; "": the figure says it all.
@@ -20,7 +24,8 @@ var cellWords = map[string]string{
 	"produce/16Kx1KB": "16 KB batches", "produce/1Mx1KB": "1 MB batches", "produce/16Kx100B": "16 KB batches of 100 B", "unbatched/64": "64 connections",
 	"e2e/10Kx1KB": "end to end", "synchronous/p1": "1 partition", "synchronous/p64": "64 partitions", "rounds/p1000": "1 000 partitions", "memory": "", "start": "",
 	"recovery": "", "catchup/16K": "16 KB batches", "catchup/1M": "1 MB batches", "three/16Kx1KB": "16 KB batches", "three/1Mx1KB": "1 MB batches",
-	"shape/50-keyed": "50 keyed producers", "shape/retention": "a full topic", "shape/drain": "beside a backlog", "tool/producer-perf": "producer-perf-test",
+	"shape/50-keyed": "50 keyed producers", "shape/retention": "retention limit", "shape/drain": "backlog reads",
+	"tool/producer-perf": "producer-perf-test",
 	"tool/consumer-perf": "consumer-perf-test", "tool/rdkafka-produce": "rdkafka -P", "tool/rdkafka-consume": "rdkafka -C",
 }
 
@@ -45,22 +50,33 @@ func (r *Row) words() string {
 func pairing(r *Row) string {
 	switch {
 	case r.Theirs == comparison.KafkaFlushed.String():
-		return "both synced"
+		return "both fsync"
 	case r.Ours == comparison.Durable.String():
-		return "only Odradek synced"
+		return "only Odradek fsync"
 	}
-	return "neither synced"
+	return "no fsync"
 }
+
+// reportNames are the names that the Markdown report shows for the entrants in stored results.
+var reportNames = map[string]string{
+	comparison.Durable.String():      "Odradek with fsync",
+	comparison.Relaxed.String():      "Odradek without fsync",
+	comparison.KafkaFlushed.String(): "Kafka with fsync",
+	comparison.KafkaDefault.String(): "Kafka without fsync",
+}
+
+// reportName returns the report's name for an entrant. Other baselines, such as sendfile, keep their names.
+func reportName(stored string) string { return cmp.Or(reportNames[stored], stored) }
 
 // short is an entrant's name at its line.
 func short(e comparison.Entrant) string {
 	switch e {
 	case comparison.Durable:
-		return "Odradek, synced"
+		return "Odradek, fsync"
 	case comparison.Relaxed:
-		return "Odradek, unsynced"
+		return "Odradek, no fsync"
 	case comparison.KafkaFlushed:
-		return "Kafka, synced"
+		return "Kafka, fsync"
 	}
-	return "Kafka, unsynced"
+	return "Kafka, no fsync"
 }

@@ -29,7 +29,7 @@ func TestWords(t *testing.T) {
 		}
 	}
 	r := Row{Cell: "produce/16Kx1KB", Metric: "records_rate", Ours: comparison.Durable.String(), Theirs: comparison.KafkaFlushed.String()}
-	if got := r.words(); got != "records/s, 16 KB batches, both synced" {
+	if got := r.words(); got != "records/s, 16 KB batches, both fsync" {
 		t.Errorf("%q", got)
 	}
 }

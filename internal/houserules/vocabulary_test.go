@@ -71,6 +71,9 @@ func TestVocabulary(t *testing.T) {
 			paths = append(paths, "docs/"+page)
 		}
 	}
+	for _, path := range markdownBelow(t, "../../docs/bench") {
+		paths = append(paths, strings.TrimPrefix(path, "../../"))
+	}
 	for _, path := range paths {
 		for _, problem := range oldWording(readText(t, "../../"+path)) {
 			t.Errorf("%s: %s", path, problem)
