@@ -92,8 +92,8 @@ func TestNoTailOfTooFewTransactions(t *testing.T) {
 	if got := tailOf(rounds); got != "2.00 ms" {
 		t.Errorf("the tail of three rounds is %q, want 2.00 ms", got)
 	}
-	if got := tailOf(append(rounds, transactions.Figures{})); got != "too few" {
-		t.Errorf("with a round that has none it is %q, want too few", got)
+	if got := tailOf(append(rounds, transactions.Figures{})); got != "too few samples" {
+		t.Errorf("with a round that has none it is %q, want too few samples", got)
 	}
 }
 

@@ -69,8 +69,7 @@ func checkServed(n *cluster.Node) {
 				n.SlowUntil+cluster.SlowMost)+loadBound {
 				n.W.Fail(cluster.Liveness, "L8",
 					fmt.Sprintf("%s has led %s-%d for %s, but its coordinator has not loaded the partition",
-						n.Name, name, i,
-						n.W.Now-since))
+						n.Name, name, i, n.W.Now-since))
 			}
 		}
 	}

@@ -127,8 +127,8 @@ func paced() *Cell {
 func apart() []*Cell {
 	var out []*Cell
 	for _, c := range []*Cell{produce()[0], small()[0], paced()} {
-		c.Name, c.About, c.Pinned, c.Quick, c.Rounds = "pinned/"+
-			c.Name, c.About+"; brokers pinned to one CPU and the load generator to another", true, false, 3
+		c.Name, c.Pinned, c.Quick, c.Rounds = "pinned/"+c.Name, true, false, 3
+		c.About += "; brokers pinned to one CPU and the load generator to another"
 		for i := range c.Questions {
 			c.Questions[i].Aim, c.Questions[i].Want = 0, 0
 		}
@@ -170,9 +170,9 @@ func footprint() []*Cell {
 		return []Question{{Aim: 6, Metric: metric, Unit: unit, Lower: true, Ours: Durable, Want: want}, uneven.ratio(0, metric, unit, true, 0)}
 	}
 	two := []Entrant{Durable, KafkaDefault}
-	mem := &Cell{Name: "memory", About: "resident memory after startup, with 1 000 partitions, and its peak at 100 " +
-		"000 records/s of 1 KB", Nodes: 1, Entrants: two, Do: memory, Alone: true, Brief: "this cell measures " +
-		"memory, not CPU time", Rounds: 2, Length: 4 * time.Second, Around: 18 * time.Second,
+	mem := &Cell{Name: "memory", About: "resident memory after startup, with 1 000 partitions, and its peak at " +
+		"100 000 records/s of 1 KB", Nodes: 1, Entrants: two, Do: memory, Alone: true,
+		Brief: "this cell measures memory, not CPU time", Rounds: 2, Length: 4 * time.Second, Around: 18 * time.Second,
 		Questions: append(append(limit("idle", "MB", 20), limit("partitions", "MB", 60)...), limit("loaded", "MB", 80)...)}
 	first := &Cell{Name: "start", About: "time from process start with an empty directory to the first acknowledged " +
 		"record", Nodes: 1, Entrants: two, Do: start, Alone: true, Brief: "the run lasts only a few milliseconds",

@@ -54,7 +54,7 @@ func TestParse(t *testing.T) {
 	if got := shares(s.Below); !strings.Contains(got, "odradek/core.recurse=100ms") || !strings.Contains(got, "golang.org/x/sys/unix.Pwritev=600ms") {
 		t.Errorf("with callees: %s", got)
 	}
-	if got, want := s.Line(), "system calls 90.0 % (pwritev 60.0 %, futex 30.0 %); besides: runtime 30.0 %, slices 10.0 %; 1s of samples"; got != want {
+	if got, want := s.Line(), "system calls 90.0 % (pwritev 60.0 %, futex 30.0 %); other packages: runtime 30.0 %, slices 10.0 %; 1s of samples"; got != want {
 		t.Errorf("in a line: %s", got)
 	}
 	var b strings.Builder

@@ -39,7 +39,7 @@ func KafkaJVM() string { return strings.Join(kafkaJVM, " ") }
 func Classpath(dir string) (classpath, version string, err error) {
 	found, err := filepath.Glob(filepath.Join(dir, "classpath-*"))
 	if err != nil || len(found) == 0 {
-		return "", "", fmt.Errorf("Apache Kafka not found in %s; download it with scripts/kafka-jars %s", dir, dir)
+		return "", "", fmt.Errorf("cannot find Apache Kafka in %s; download it with scripts/kafka-jars %s", dir, dir)
 	}
 	// The file names absolute paths of when it was made; the jars lie beside it.
 	version, _ = strings.CutPrefix(filepath.Base(found[len(found)-1]), "classpath-")
@@ -48,7 +48,7 @@ func Classpath(dir string) (classpath, version string, err error) {
 		return "", "", err
 	}
 	if _, err := os.Stat(jars); err != nil {
-		return "", "", fmt.Errorf("Apache Kafka's jar files not found in %s; download them with scripts/kafka-jars %s",
+		return "", "", fmt.Errorf("cannot find the Kafka jar files in %s; download them with scripts/kafka-jars %s",
 			dir, dir)
 	}
 	return filepath.Join(jars, "*") + ":" + jars, version, nil

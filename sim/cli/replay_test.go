@@ -78,7 +78,8 @@ func TestReplay(t *testing.T) {
 	pieces := recorded(t, scenario.Cluster, 1, crashes)
 	path := fileOf(t, pieces)
 	whole, code := typed(Replay(), "", path, path) // twice is as once
-	leads := regexp.MustCompile(`(?m)^(\S+) .* t0\S*( \S+)?: the leader changes from node \d to node`).FindStringSubmatch(whole)
+	leads := regexp.MustCompile(`(?m)^(\S+) .* t0\S*( \S+)?: the leader changes from node \d to node`).
+		FindStringSubmatch(whole)
 	if code != 0 || leads == nil || strings.Count(whole, "all replayed") != strings.Count(whole, " from 20") {
 		t.Fatalf("exit code %d:\n%s", code, whole)
 	}

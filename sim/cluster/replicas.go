@@ -14,8 +14,7 @@ func (w *World) Apart() (lacking string) {
 	for at, p := range w.PartsApart {
 		lacking += fmt.Sprintf("%s-%d is offline or under-replicated: leader %d, replicas %v, ISR %v, ELR %v, last "+
 			"known ELR %v, directories %v; ", at.Topic, at.Partition, p.Leader, p.Replicas, p.Isr, p.Elr,
-			p.LastKnownElr,
-			p.Directories)
+			p.LastKnownElr, p.Directories)
 	}
 	return lacking
 }

@@ -158,8 +158,7 @@ func (a *Answers) checkTimeout(c *Conn, m *Moment, h *request) {
 	}
 	if h.timeoutMs > 0 && m.Now > due+answerLate && m.Paused < h.at && !m.Stopping {
 		a.stuck("L4", "%s: %v request #%d still has no response %s after its timeout",
-			c.Name, h.request.Key, h.correlation,
-			m.Now-due)
+			c.Name, h.request.Key, h.correlation, m.Now-due)
 	}
 }
 
@@ -249,8 +248,7 @@ func (a *Answers) checkRefusal(c *Conn, m *Moment, h *request, topic string, par
 		if was == now && was.serves {
 			a.broken("refused",
 				"%s: %v for %s-%d returned %v although the partition was available during the whole request",
-				c.Name, h.request.Key,
-				topic, partition, code)
+				c.Name, h.request.Key, topic, partition, code)
 		}
 	}
 }

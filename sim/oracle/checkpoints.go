@@ -90,8 +90,7 @@ func (l *Logs) CheckEntries(d *Directory, opened []contract.Event) {
 			}
 			if at := entries[entryOf(o.Topic, id.Partition)]; at > o.LogEnd {
 				l.broken("checkpoint", "checkpoint file %s has the value %d for %s-%d, beyond the log end offset %d",
-					name, at, o.Topic, id.Partition,
-					o.LogEnd)
+					name, at, o.Topic, id.Partition, o.LogEnd)
 			}
 		}
 	}

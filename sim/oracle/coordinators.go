@@ -26,8 +26,7 @@ func CheckCoordinator(run Run, node, partition string, has coordinator.Machine, 
 	if loads := fresh.AppendStored(nil); !bytes.Equal(state, loads) {
 		f.broken("P4",
 			"%s: the coordinator state of %s differs from a reload of its log; in memory:\n%s\nafter a reload:\n%s",
-			node, partition, state,
-			loads)
+			node, partition, state, loads)
 	} else if says := read.appendStored(nil); !bytes.Equal(state, says) {
 		f.broken("P4", "%s: the coordinator state of %s differs from its log; in memory:\n%s\nin the log:\n%s",
 			node, partition, state, says)

@@ -35,8 +35,7 @@ func (l *Logs) checkDeleted(s *Step, op *contract.DiskOp, o *log) {
 		l.checkRetention(op, o, &now, &keep)
 	case keep.Led && op.To > max(keep.LeaderStart, o.part.Start): // else its leader has deleted them
 		l.broken("R6", "%s: a follower deleted records below offset %d, but the leader's log start offset is %d",
-			o.name, op.To,
-			keep.LeaderStart)
+			o.name, op.To, keep.LeaderStart)
 	}
 }
 

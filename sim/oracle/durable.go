@@ -61,8 +61,7 @@ func (a *Answers) Acknowledged(m *Moment, k *Acknowledgement, d *Directory) {
 				err)
 		} else if !isSame(b, k.Sent) {
 			a.broken("durable", "%s: the batch on disk at offset %d differs from the batch that was acknowledged",
-				folder,
-				r.BaseOffset)
+				folder, r.BaseOffset)
 		}
 		return
 	}

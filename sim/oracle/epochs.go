@@ -49,8 +49,7 @@ func (e *Epochs) Appended(s *Step, op *contract.DiskOp) {
 		last, known := e.last[op.Stream]
 		if known && (epoch < last.epoch || epoch == last.epoch && last.by != by) {
 			e.broken("R8", "%v: a restarted broker appended in leader epoch %d, expected an epoch above %d",
-				op.Stream, epoch,
-				last.epoch)
+				op.Stream, epoch, last.epoch)
 		}
 		e.last[op.Stream] = logEpochOf{epoch, by}
 		return
@@ -61,8 +60,7 @@ func (e *Epochs) Appended(s *Step, op *contract.DiskOp) {
 	at := logEpoch{op.Stream, epoch}
 	if other, known := e.by[at]; known && other != by {
 		e.broken("R8", "%v: n%d appended in leader epoch %d, which another process (on n%d) had already used",
-			op.Stream,
-			by.node-1, epoch, other.node-1)
+			op.Stream, by.node-1, epoch, other.node-1)
 	}
 	e.by[at] = by
 }

@@ -133,8 +133,7 @@ func (a *Answers) CheckParked(m *Moment, s *Step) {
 		}
 		if ok && now.Leading && !now.Failed && p.Offset >= now.LogStart && p.Offset < end {
 			a.stuck("L4", "%s-%d: a fetch at offset %d is waiting, although records below offset %d are available",
-				now.Topic, p.Partition,
-				p.Offset, end)
+				now.Topic, p.Partition, p.Offset, end)
 		}
 	}
 }

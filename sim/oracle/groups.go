@@ -328,8 +328,7 @@ func (l *Groups) checkRemoval(f *fold, r *record.Record, now record.UnixMillis) 
 	if l.heldSince(place) != 0 {
 		l.broken("G4",
 			"group %s: the committed offset of %s-%d was deleted while a transaction had a pending commit for it",
-			k.Group, k.Topic,
-			k.Partition)
+			k.Group, k.Topic, k.Partition)
 	}
 	o, there := f.offsets[place]
 	if !there {
@@ -347,16 +346,14 @@ func (l *Groups) checkRemoval(f *fold, r *record.Record, now record.UnixMillis) 
 		return
 	case g != nil && len(g.Members) > 0 && subscribes(g, k.Topic), f.consumers[k.Group].subscribes(k.Topic):
 		l.broken("G4", "group %s: the committed offset of %s-%d was deleted while members were subscribed to the topic",
-			k.Group,
-			k.Topic, k.Partition)
+			k.Group, k.Topic, k.Partition)
 		return
 	case g != nil && len(g.Members) == 0 && g.ProtocolType != "" && g.Version >= 2 && g.CurrentStateTimestamp >= 0:
 		from, why = record.UnixMillis(g.CurrentStateTimestamp), "the last member left"
 	}
 	if int64(now-from) < l.rules.RetentionMs {
 		l.broken("G4", "group %s: the committed offset of %s-%d was deleted %d ms after %s, but the retention is %d ms",
-			k.Group,
-			k.Topic, k.Partition, now-from, why, l.rules.RetentionMs)
+			k.Group, k.Topic, k.Partition, now-from, why, l.rules.RetentionMs)
 	}
 }
 
@@ -482,8 +479,7 @@ func (l *Groups) checkCommitter(group, name, member string, generation int32, c 
 	switch {
 	case !there:
 		l.broken("G2", "group %s: commit %s was acknowledged but is not in the log, which was read up to offset %d",
-			group, name,
-			l.of(group).folded)
+			group, name, l.of(group).folded)
 	case generation < 0:
 		if c.group != nil && len(c.group.Members) > 0 || len(c.epochs) > 0 {
 			l.broken("G2",
@@ -568,8 +564,7 @@ func (l *Groups) CheckAssigned(group, member string, generation int32, told []by
 			if m := &g.Members[k]; m.MemberID == member {
 				if !bytes.Equal(m.Assignment, told) {
 					l.broken("G1", "group %s, generation %d: member %s received the assignment %v, expected %v",
-						group, generation,
-						member, AssignedIn(told), AssignedIn(m.Assignment))
+						group, generation, member, AssignedIn(told), AssignedIn(m.Assignment))
 				}
 				return
 			}
@@ -620,6 +615,5 @@ func (l *Groups) CheckConsumer(group, id string, epoch int32, call int64) {
 		}
 	}
 	l.broken("G2", "group %s: member %s received epoch %d (requested at event %d), but the log has %v",
-		group, id, epoch, call,
-		versions)
+		group, id, epoch, call, versions)
 }

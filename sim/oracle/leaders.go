@@ -108,8 +108,7 @@ func (r *Replicas) checkEpochs(was, img *image.Image) {
 			case epochs == 0 && from != "1" && to == "1" && min(len(old.Partitions[i].Replicas), len(p.Replicas)) > 1:
 				r.broken("epochs",
 					"%s-%d: flush.messages changed to 1 without a new leader epoch: broker %d still leads in epoch %d",
-					t.Name, i,
-					p.Leader, p.LeaderEpoch)
+					t.Name, i, p.Leader, p.LeaderEpoch)
 			case epochs == 1 && from == to && before.Incarnation == after.Incarnation && !toggled &&
 				len(but(old.Partitions[i].Replicas, p.Replicas)) == 0 && !r.mayHaveDropped(old.Partitions[i], p) &&
 				!cameToBeLost(old.Partitions[i], p) && !r.recallsConsumers(old.Partitions[i], p):

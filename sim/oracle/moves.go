@@ -52,8 +52,7 @@ func (m *Moves) Asked(id stream.ID, target []record.NodeID) {
 func (m *Moves) Granted(id stream.ID) {
 	if k := m.part(id); k.pending {
 		m.broken("M3", "%s: a reassignment to %v was accepted but is not in the metadata: %+v",
-			id, k.asked[len(k.asked)-1],
-			partitionIn(m.newest, id))
+			id, k.asked[len(k.asked)-1], partitionIn(m.newest, id))
 	}
 }
 
@@ -189,8 +188,7 @@ func (m *Moves) Observe(s *Step) {
 			if t, ok := s.Image.Topic(p.Topic); ok && p.Err == errcode.None && int(p.Partition) < len(t.Partitions) &&
 				!slices.Contains(t.Partitions[p.Partition].Replicas, s.Node) && s.Effects.Publish == nil {
 				m.broken("M5", "%s-%d: node %d acknowledged offset %d but is not one of the replicas %v",
-					p.Topic, p.Partition,
-					s.Node, p.BaseOffset, t.Partitions[p.Partition].Replicas)
+					p.Topic, p.Partition, s.Node, p.BaseOffset, t.Partitions[p.Partition].Replicas)
 			}
 		}
 	}

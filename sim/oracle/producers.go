@@ -45,8 +45,7 @@ func (l *Logs) checkAppended(o *log, b *record.Batch, leaps bool) {
 			b.ProducerID, b.ProducerEpoch, b.BaseSequence, was.next, was.epoch)
 	case b.ProducerEpoch == was.epoch && ahead < 0:
 		l.broken("P1", "%s: duplicate batch: producer %d (epoch %d) appended sequence %d again at offset %d",
-			o.name, b.ProducerID,
-			b.ProducerEpoch, b.BaseSequence, b.BaseOffset)
+			o.name, b.ProducerID, b.ProducerEpoch, b.BaseSequence, b.BaseOffset)
 	}
 	if o.producers == nil {
 		o.producers = map[record.ProducerID]sequence{}

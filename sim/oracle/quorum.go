@@ -131,8 +131,7 @@ func (q *Quorum) logChanged(n *quorumNode, op *contract.DiskOp, epoch record.Epo
 		b := BatchOf(&op.Batch)
 		if k := len(n.batches); k > 0 && (b.Base != n.batches[k-1].Next || b.Epoch < n.batches[k-1].Epoch) {
 			q.broken("Q3", "%s appended offset %d with epoch %d to a metadata log that ends at offset %d with epoch %d",
-				n.Name, b.Base,
-				b.Epoch, n.batches[k-1].Next, n.batches[k-1].Epoch)
+				n.Name, b.Base, b.Epoch, n.batches[k-1].Next, n.batches[k-1].Epoch)
 		}
 		if q.changing != nil {
 			q.checkChangeOfVoters(n, &op.Batch)

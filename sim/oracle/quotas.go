@@ -124,8 +124,7 @@ func (q *Quotas) Answered(conn *Owed, u Use, nowMs int64, throttleMs int32) {
 	}
 	if !l.partial && int64(throttleMs) > max(latest-nowMs, 0) {
 		q.broken("U3", "client %s of user %s was throttled for %d ms, but its quota %s=%d requires at most %d ms",
-			u.Client, u.User,
-			throttleMs, u.Key, l.rate, max(latest-nowMs, 0))
+			u.Client, u.User, throttleMs, u.Key, l.rate, max(latest-nowMs, 0))
 	}
 }
 

@@ -199,8 +199,7 @@ func (l *Records) Delivered(client int, id uint64, partition int32, offset recor
 		l.broken("delivery", "%s: the producer received two results for record %s", c.Name, g.name)
 	case partition != g.partition:
 		l.broken("delivery", "%s: record %s was sent to partition %d but was delivered to partition %d",
-			c.Name, g.name, g.partition,
-			partition)
+			c.Name, g.name, g.partition, partition)
 	case code != errcode.None:
 		g.refused = true
 		if !part.lost() { // with its batches the broker lost what it knew of the producer

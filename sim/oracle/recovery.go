@@ -117,8 +117,7 @@ func (l *Logs) reread(r *Recovery, o *log) {
 			end = b.NextOffset()
 			if epoch := epochs.At(max(b.BaseOffset, opened.LogStart)); end > opened.LogStart && epoch != b.LeaderEpoch {
 				l.broken("R10", "%s: offset %d was appended in leader epoch %d, but the leader epoch cache has %d",
-					o.name, b.BaseOffset,
-					b.LeaderEpoch, epoch)
+					o.name, b.BaseOffset, b.LeaderEpoch, epoch)
 			}
 			if b.Idempotent() && !b.Control() {
 				b.Data = nil
@@ -176,8 +175,7 @@ func (l *Logs) checkTimeIndex(path string, base record.Offset, times map[record.
 		if of, ok := times[base+record.Offset(rel)]; !ok || of != ts || ts <= lastTS || rel <= lastRel {
 			l.broken("R12", "%s: wrong entry in %s: it maps offset %d to timestamp %d, but the segment has: batch "+
 				"with that last offset=%t, timestamp %d; the previous entry has timestamp %d and relative offset %d",
-				o.name, path, base+record.Offset(rel), ts, ok, of,
-				lastTS, lastRel)
+				o.name, path, base+record.Offset(rel), ts, ok, of, lastTS, lastRel)
 			return
 		}
 		lastTS, lastRel = ts, rel

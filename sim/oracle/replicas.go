@@ -395,8 +395,7 @@ func (r *Replicas) checkMembers(id stream.ID, p *partition, b Batch, isr []recor
 		left := !may && (n.newDisk || slices.Contains(n.remade, p.name))
 		if slices.Contains(isr, n.ID) && !left {
 			r.broken("R5", "%s: offset %d is committed but is not on the disk of %s, which is in the ISR %v",
-				p.name, b.Base,
-				n.Name, isr)
+				p.name, b.Base, n.Name, isr)
 		}
 		if may {
 			r.broken("R2", "%s: offset %d is committed but is not on the disk of %s, which is eligible to lead", p.name,
@@ -405,8 +404,7 @@ func (r *Replicas) checkMembers(id stream.ID, p *partition, b Batch, isr []recor
 	}
 	if least := min(max(p.topic.MinInsync, 1), max(p.topic.Replicas, 1)); have < least {
 		r.broken("R9", "%s: offset %d is committed, but only %d replicas have it on disk; min.insync.replicas is %d",
-			p.name,
-			b.Base, have, least)
+			p.name, b.Base, have, least)
 	}
 }
 
@@ -511,8 +509,7 @@ func (r *Replicas) checkJoins(was *image.Image, t *image.Topic, partition int) {
 func (r *Replicas) acknowledged(node string, id stream.ID, end record.Offset) {
 	if p := r.part(id); p != nil && p.topic.Durable && end > p.end() {
 		r.broken("R9", "%s: %s acknowledged offset %d with acks=all, but only offsets below %d are committed",
-			p.name, node, end-1,
-			p.end())
+			p.name, node, end-1, p.end())
 	}
 }
 

@@ -73,8 +73,7 @@ func (l *Logs) checkServed(o *log, p *api.FetchResult, extents [][]byte) {
 					b.BaseOffset, old, b.CRC)
 			case b.NextOffset() > p.HighWatermark:
 				l.broken("R4", "%s: a fetch returned offsets up to %d, but the high watermark is %d",
-					o.name, b.LastOffset(),
-					p.HighWatermark)
+					o.name, b.LastOffset(), p.HighWatermark)
 			case next != record.NoOffset && b.BaseOffset != next:
 				l.broken("R4", "%s: a fetch returned offset %d directly after %d", o.name, b.BaseOffset, next-1)
 			}

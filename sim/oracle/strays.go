@@ -59,8 +59,7 @@ func (l *Logs) DeletedKept(img *image.Image, c Core) (text string) {
 			s, here := c.Look(stream.ID{Topic: t.ID, Partition: int32(i)})
 			if here && !s.Failed && s.LogStart == s.LogEnd && s.Bytes > 0 {
 				text += fmt.Sprintf("%s still stores %d bytes of %s-%d, although all its records are deleted; ",
-					l.node.Name, s.Bytes, t.Name,
-					i)
+					l.node.Name, s.Bytes, t.Name, i)
 			}
 		}
 	}

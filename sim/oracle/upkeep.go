@@ -166,8 +166,7 @@ func (r *Replicas) checkMended(n *replicaNode, id stream.ID, base record.Offset)
 	}
 	if end := BaseOffset(files[at+1]); next != end && !Compacts(r.newest, p.topic.Name) {
 		r.broken("M7", "%s: %s repaired %s, but the segment is intact only up to offset %d, expected %d",
-			p.name, n.Name, files[at],
-			next, end)
+			p.name, n.Name, files[at], next, end)
 	}
 }
 

@@ -221,8 +221,7 @@ func (q *Quorum) checkChangeOfVoters(n *quorumNode, batch *record.Batch) {
 			n.Name, before, next, b.Base)
 	case differ == 1 && open:
 		q.broken("V2", "%s changed the voters from %v to %v at offset %d before the previous change was committed",
-			n.Name, before,
-			next, b.Base)
+			n.Name, before, next, b.Base)
 	case differ == 1 && (last < 0 || q.committed[last].Epoch < b.Epoch):
 		q.broken("V2", "%s changed the voters from %v to %v at offset %d before it committed a record in its epoch %d",
 			n.Name, before, next, b.Base, b.Epoch)

@@ -144,8 +144,7 @@ func (q *Quorum) checkVote(n *quorumNode, epoch record.Epoch, candidate record.N
 	if has := q.durableState(n); has.Epoch < epoch || has.Epoch == epoch && has.Voted != candidate {
 		q.broken("Q2",
 			"%s voted for node %d in epoch %d before persisting the vote; its disk has a vote for node %d in epoch %d",
-			n.Name,
-			candidate, epoch, has.Voted, has.Epoch)
+			n.Name, candidate, epoch, has.Voted, has.Epoch)
 	}
 	if !n.Voter {
 		q.broken("Q1", "%s voted but is not a voter", n.Name)

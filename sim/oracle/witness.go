@@ -143,8 +143,7 @@ func (w *Witness) disk(s *Replayed, op *contract.DiskOp) {
 	case b.ProducerEpoch > was.epoch || b.BaseSequence == was.next:
 	case (b.BaseSequence-was.next)&(1<<30) != 0: // numbers go round
 		w.broken("P1", "%s: duplicate batch: producer %d appended sequence %d again at offset %d",
-			l.reign.name, b.ProducerID,
-			b.BaseSequence, b.BaseOffset)
+			l.reign.name, b.ProducerID, b.BaseSequence, b.BaseOffset)
 	default:
 		w.broken("P2", "%s: sequence gap: producer %d appended sequence %d, expected %d", l.reign.name, b.ProducerID,
 			b.BaseSequence, was.next)

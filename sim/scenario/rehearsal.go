@@ -119,8 +119,7 @@ func (r *Rehearsal) checkLevels() error {
 			return fmt.Errorf("%s is at level %d, and an upgrade cannot lower it", l.Name, l.From)
 		case l.From < f.Min || l.To > f.Max:
 			return fmt.Errorf("cannot raise %s from %d to %d: this binary supports the levels %d-%d",
-				l.Name, l.From, l.To,
-				f.Min, f.Max)
+				l.Name, l.From, l.To, f.Min, f.Max)
 		}
 	}
 	elr, metadata := r.level(image.EligibleLeaders), r.level(image.MetadataVersion)

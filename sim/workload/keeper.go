@@ -266,8 +266,7 @@ func (k *keeper) wrote(data []byte, base record.Offset) {
 		if old, taken := k.log[at]; taken {
 			k.c.W.Fail(cluster.Correctness, "T7",
 				fmt.Sprintf("offset %d of topic %s was assigned to a record with key %s, but already belongs to %s=%s",
-					at, KeptTopic, r.Key,
-					old.key, old.value))
+					at, KeptTopic, r.Key, old.key, old.value))
 			return
 		}
 		kept := keptRecord{key: string(r.Key), value: string(r.Value), tombstone: r.Value == nil}

@@ -67,8 +67,7 @@ func (l *link) afterLoss(version int16, frame []byte) {
 	if err := req.ReadFrom(body); err != nil || req.SessionEpoch > 0 {
 		l.c.W.Fail(cluster.Correctness, "session",
 			fmt.Sprintf("%s continued a fetch session with epoch %d after a response was lost (decoding error: %v)",
-				l.ch.Name, req.SessionEpoch,
-				err))
+				l.ch.Name, req.SessionEpoch, err))
 	}
 }
 

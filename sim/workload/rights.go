@@ -167,8 +167,7 @@ func (v *visiting) Answered(_ kmsg.Request, resp kmsg.Response) {
 	if allowed == (code == errcode.TopicAuthorizationFailed) {
 		v.c.W.Fail(cluster.Correctness, "rights",
 			fmt.Sprintf("wrong authorization result for topic %s: the ACLs have allowed=%t, but the response was %v",
-				v.c.topic.Name, allowed,
-				code))
+				v.c.topic.Name, allowed, code))
 	}
 }
 

@@ -390,8 +390,7 @@ func (t *crew) restless() string {
 	for _, tp := range t.members[0].c.W.partitions() {
 		if generation >= 0 && taken[tp] != 1 {
 			return fmt.Sprintf("group %s is not stable: in generation %d, %d members own %s-%d, expected 1",
-				t.group, generation,
-				taken[tp], tp.Topic, tp.Partition)
+				t.group, generation, taken[tp], tp.Topic, tp.Partition)
 		}
 	}
 	if generation < 0 && slices.ContainsFunc(t.members, func(m *subscriber) bool { return m.full }) {
