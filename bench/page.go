@@ -119,9 +119,9 @@ plots are written to the --pictures directory.`,
 	}
 	f.from(cmd.Flags())
 	cmd.Flags().StringVar(&f.profiles, "profiles", "", "directory with the CPU profiles from compare --profiles")
-	cmd.Flags().StringVar(&file, "page", "docs/verification/benchmarks.md",
-		"page to update; race.md in the --pictures directory\ntakes precedence if it has the markers\n")
-	cmd.Flags().StringVar(&pictures, "pictures", "../bench", "directory for the plots, relative to --page")
+	cmd.Flags().StringVar(&file, "page", "docs/BENCHMARKS.md",
+		"page to update; ignored if race.md in the --pictures\ndirectory has the markers, as it does in this repository\n")
+	cmd.Flags().StringVar(&pictures, "pictures", "bench", "directory for the plots, relative to --page")
 	return cmd
 }
 

@@ -7,6 +7,21 @@ import (
 	"strings"
 )
 
+// debControl is the format of the control file: version, architecture and installed size in KiB.
+const debControl = `Package: odradek
+Version: %s
+Architecture: %s
+Maintainer: The Odradek maintainers <maintainers@odradek.invalid>
+Installed-Size: %d
+Depends: passwd
+Section: database
+Priority: optional
+Description: Kafka-compatible event streaming broker
+ A durable, replicated broker that works with unmodified Apache Kafka clients.
+ One binary contains the broker, the controller, the command-line tools and a
+ web console.
+`
+
 // deb is a Debian package: an ar archive of what it is and what it holds.
 func (r *release) deb() ([]byte, error) {
 	content := []entry{
@@ -38,19 +53,7 @@ func (r *release) deb() ([]byte, error) {
 			fmt.Fprintf(&sums, "%x  %s\n", md5.Sum(e.content), strings.TrimPrefix(e.name, "./"))
 		}
 	}
-	control := fmt.Sprintf(`Package: odradek
-Version: %s
-Architecture: %s
-Maintainer: The Odradek maintainers <maintainers@odradek.invalid>
-Installed-Size: %d
-Depends: passwd
-Section: database
-Priority: optional
-Description: Kafka-compatible event streaming broker
- A durable, replicated broker that works with unmodified Apache Kafka clients.
- One binary contains the broker, the controller, the command-line tools and a
- web console.
-`, r.version, r.arch, size/1024)
+	control := fmt.Sprintf(debControl, r.version, r.arch, size/1024)
 	about, err := compressed(r.at, []entry{
 		{"./", 0o755, nil, 0},
 		{"./conffiles", 0o644, []byte("/etc/odradek/server.properties\n"), 0},

@@ -177,11 +177,11 @@ func report(out io.Writer, list []doctor.Finding, asJSON bool) error {
 		}
 	} else {
 		for _, f := range list {
-			if f.Well {
-				fmt.Fprintf(out, "ok     %-12s %s\n", f.Check, f.Found)
-			} else {
-				fmt.Fprintf(out, "FAIL   %-12s %s\n", f.Check, f.Found)
+			status := "well" // scripts match these two words, so they must not change
+			if !f.Well {
+				status = "WRONG"
 			}
+			fmt.Fprintf(out, "%-6s %-12s %s\n", status, f.Check, f.Found)
 			if f.Do != "" {
 				fmt.Fprintf(out, "       %-12s $ %s\n", "", f.Do)
 			}

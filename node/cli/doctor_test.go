@@ -53,7 +53,7 @@ func TestDoctorJoin(t *testing.T) {
 		t.Errorf("exit code %d, %v: %s", code, err, said)
 	}
 	said, code = askDoctor(t, "--join", free[0], "--config", file, "--set", "node.id=4") // another's directories
-	if code != 10 || !strings.Contains(said, "FAIL   directories") || !strings.Contains(said, "$ grep") {
+	if code != 10 || !strings.Contains(said, "WRONG  directories") || !strings.Contains(said, "$ grep") {
 		t.Errorf("exit code %d: %s", code, said)
 	}
 	if err := end(); err != nil {

@@ -39,7 +39,7 @@ FILE is a file from "odradek recording save", or a node's recording directory.
 
 With "why", trace an error or delay that a client saw back to its root cause. SUBJECT is a
 partition, a topic, a group or a node (node-ID). SYMPTOM is one of:
-` + story.Asks + `.
+  ` + story.Asks + `
 
 With --at and without "why" or --html, stop at that time and read debugger commands.
 
