@@ -8,7 +8,7 @@ import (
 
 	"github.com/charmbracelet/lipgloss"
 	"github.com/charmbracelet/lipgloss/table"
-	"github.com/vbauerster/mpb/v8/cwriter"
+	"golang.org/x/term"
 )
 
 // columns of the table in a terminal or a pipe.
@@ -43,7 +43,7 @@ func (r *Results) Table(w io.Writer) error {
 
 // Print prints a table: with lines on a terminal, separated by tabs elsewhere.
 func Print(w io.Writer, head []string, rows [][]string) error {
-	if file, ok := w.(*os.File); ok && cwriter.IsTerminal(int(file.Fd())) {
+	if file, ok := w.(*os.File); ok && term.IsTerminal(int(file.Fd())) {
 		t := table.New().Border(lipgloss.NormalBorder()).Headers(head...).Rows(rows...).StyleFunc(func(_, col int) lipgloss.Style {
 			if col == 0 {
 				return lipgloss.NewStyle()

@@ -11,7 +11,7 @@ import (
 	"github.com/charmbracelet/lipgloss"
 	"github.com/charmbracelet/lipgloss/table"
 	"github.com/spf13/cobra"
-	"github.com/vbauerster/mpb/v8/cwriter"
+	"golang.org/x/term"
 )
 
 // output is the flag -o.
@@ -50,7 +50,7 @@ func count(n int64, what string) string {
 // terminal reports whether a person reads what is written.
 func terminal(out io.Writer) bool {
 	file, ok := out.(*os.File)
-	return ok && cwriter.IsTerminal(int(file.Fd()))
+	return ok && term.IsTerminal(int(file.Fd()))
 }
 
 // rows writes a table with headings on a terminal, tab-separated lines without them elsewhere.
@@ -83,7 +83,7 @@ func width(out io.Writer) int {
 	if !ok {
 		return 0
 	}
-	columns, _, err := cwriter.GetSize(int(file.Fd()))
+	columns, _, err := term.GetSize(int(file.Fd()))
 	if err != nil {
 		return 0
 	}

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/vbauerster/mpb/v8/cwriter"
+	"golang.org/x/term"
 
 	"odradek/clientlib"
 	"odradek/clientlib/health"
@@ -84,7 +84,7 @@ func (s *session) produce(ctx context.Context, f *produceFlags, topic string) er
 // sendLines sends lines until there are no more, or a signal comes. An error is one of reading them.
 func (s *session) sendLines(ctx context.Context, f *produceFlags, topic string, p *clientlib.Producer, t *tally) error {
 	out := json.NewEncoder(s.cmd.OutOrStdout())
-	if file, ok := s.cmd.InOrStdin().(*os.File); ok && cwriter.IsTerminal(int(file.Fd())) {
+	if file, ok := s.cmd.InOrStdin().(*os.File); ok && term.IsTerminal(int(file.Fd())) {
 		s.say("enter one record per line; press Ctrl-D to finish")
 	}
 	lines := newLines(s.cmd.InOrStdin(), s.config.producer.MaxRequestSize)

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/vbauerster/mpb/v8"
-	"github.com/vbauerster/mpb/v8/cwriter"
 	"github.com/vbauerster/mpb/v8/decor"
+	"golang.org/x/term"
 
 	"odradek/linearizability"
 	"odradek/sim"
@@ -128,7 +128,7 @@ func (s *sums) verdict() error {
 // terminal reports whether a person reads what is written.
 func terminal(out io.Writer) bool {
 	file, ok := out.(*os.File)
-	return ok && cwriter.IsTerminal(int(file.Fd()))
+	return ok && term.IsTerminal(int(file.Fd()))
 }
 
 // newBar returns a progress bar where errOut is a terminal, else nothing.
