@@ -17,6 +17,27 @@ import (
 // KIP-848 are not served: its tests skip the last by themselves.
 const franzTests, franzLeftOut = "Group|Consum|Poll|Commit|Coordinator", "Txn|Share"
 
+var (
+	currentTest = regexp.MustCompile(`^=== (?:RUN|CONT|NAME) +(\S+)`)
+	testMessage = regexp.MustCompile(`^ +\w+\.go:\d+: `)
+)
+
+// failureMessages returns the first messages that each failed test logged, from the output of -test.v.
+func failureMessages(output string) (messages []string) {
+	const perTest = 3
+	name, count := "", map[string]int{}
+	for line := range strings.Lines(output) {
+		if m := currentTest.FindStringSubmatch(line); m != nil {
+			name = m[1]
+		} else if testMessage.MatchString(line) && count[name] < perTest &&
+			strings.Contains(output, "--- FAIL: "+name+" ") {
+			count[name]++
+			messages = append(messages, name+": "+strings.TrimSpace(line))
+		}
+	}
+	return messages
+}
+
 // TestFranzGoOwnTests runs franz-go's tests, from its source as the module proxy has it, against one node and against three.
 func TestFranzGoOwnTests(t *testing.T) {
 	const pkg = "github.com/twmb/franz-go/pkg/kgo"
@@ -39,7 +60,11 @@ func TestFranzGoOwnTests(t *testing.T) {
 			}
 		}
 		if err != nil {
-			t.Errorf("%v\n%s\n%s", err, strings.Join(regexp.MustCompile(`(?m)^ *--- FAIL.*(\n    .*)*`).FindAllString(string(out), -1), "\n"), tail(string(out), 3000))
+			t.Errorf("%v\n%s", err, tail(string(out), 3000))
+			// scripts/test shows only the last lines, so each message of a failed test gets a line at the end.
+			for _, message := range failureMessages(string(out)) {
+				t.Error(message)
+			}
 		}
 	}
 	t.Run("one node", func(t *testing.T) { run(t, 1, start(t).address) })
