@@ -177,6 +177,7 @@ type Request struct {
 	Key         api.Key
 	Version     int16
 	ClientID    string
+	FromNode    bool                // replication, repair or other traffic between nodes; client quotas do not apply
 	Enveloped   bool                // a broker has sent it on, and says who asks
 	Address     string              // host:port at which the client reached us: advertised where no listener says otherwise
 	Frame       record.FrameID      // pooled buffer that Produce batches alias

@@ -140,7 +140,7 @@ func (f *Follower) askLeader(m *repair.Mend, rep *replica.Replica) {
 		return
 	}
 	m.Stage = repair.Asking
-	f.Call(of.Leader, addr, contract.LaneMend, repair.Request(rep.ID, m.Wants.From, of.LeaderEpoch),
+	f.Call(of.Leader, addr, contract.LaneMend, repair.Request(f.Self, rep.ID, m.Wants.From, of.LeaderEpoch),
 		env.Continuation{Kind: env.CallMend})
 }
 

@@ -97,12 +97,30 @@ func (pr *Preparer) Prepare(p *Policy, wall UnixMillis, data []byte, frame Frame
 		return Batch{}, refuse(errcode.InvalidRecord, "the base offset of a produced batch is %d, not 0", b.BaseOffset)
 	}
 	if b.Attributes&AttrLogAppendTime != 0 {
+		if refusal := pr.keylessFirst(p, wall, &b); refusal != nil {
+			return Batch{}, refusal
+		}
 		// Kafka refuses this where the topic stamps append time, and elsewhere takes the batch's max timestamp for that of
 		// every record. No client writes it; one answer for both is simpler to rely on.
 		return Batch{}, refuse(errcode.InvalidTimestamp, "the producer must not set the timestamp type to LogAppendTime")
 	}
 	b.Frame = frame
 	return pr.finish(p, wall, b)
+}
+
+// keylessFirst returns the error that Kafka reports instead of the timestamp type, if any. Kafka checks each record's
+// key first. On a LogAppendTime topic, any record that passes that check makes the error INVALID_TIMESTAMP.
+func (pr *Preparer) keylessFirst(p *Policy, wall UnixMillis, b *Batch) *Refusal {
+	raw, refusal := pr.raw(b)
+	if refusal != nil {
+		return refusal
+	}
+	_, refusal = checkRecords(p, wall, b, raw)
+	if refusal != nil && p.LogAppendTime && refusal.Records != nil &&
+		len(refusal.Records) < min(int(b.Count), maxRecordErrors) {
+		return nil
+	}
+	return refusal
 }
 
 // Again prepares a batch anew that was prepared under another policy. It differs from Prepare in what it believes: the append time in

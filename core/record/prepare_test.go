@@ -379,3 +379,29 @@ func TestPrepareBoundsCompressedRecords(t *testing.T) {
 		}
 	}
 }
+
+// Kafka checks each record's key before the timestamp type that the producer set.
+func TestPrepareOrdersKeyAndTimestampTypeErrors(t *testing.T) {
+	keyed, keyless := drawn{timestamp: testWall, key: []byte("k")}, drawn{timestamp: testWall}
+	for _, c := range []struct {
+		logAppendTime bool
+		records       []drawn
+		want          errcode.Code
+	}{
+		{false, []drawn{keyed, keyed}, errcode.InvalidTimestamp},
+		{false, []drawn{keyless, keyed}, errcode.InvalidRecord},
+		{false, []drawn{keyless, keyless}, errcode.InvalidRecord},
+		{true, []drawn{keyed, keyed}, errcode.InvalidTimestamp},
+		{true, []drawn{keyless, keyed}, errcode.InvalidTimestamp},
+		{true, []drawn{keyless, keyless}, errcode.InvalidRecord},
+	} {
+		p := DefaultPolicy()
+		p.Compacted, p.LogAppendTime = true, c.logAppendTime
+		b := build(PlainSpec(0), c.records)
+		b.Attributes |= AttrLogAppendTime
+		b.seal()
+		if _, refusal := Prepare(&p, testWall, nil, b.Data, 1); refusal == nil || refusal.Code != c.want {
+			t.Errorf("%+v: got %v", c, refusal)
+		}
+	}
+}

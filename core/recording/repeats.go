@@ -198,7 +198,7 @@ func (s *sender) asksAgain(r *contract.Request) bool {
 	was, q := &s.request, r.Produce
 	return r.Conn == was.Conn && r.Key == was.Key && r.Version == was.Version && r.Enveloped == was.Enveloped &&
 		r.Fetch == nil && was.Fetch == nil && r.Body == nil && was.Body == nil && r.ByToken == was.ByToken &&
-		q.Acks == s.produce.Acks && q.TimeoutMs == s.produce.TimeoutMs &&
+		r.FromNode == was.FromNode && q.Acks == s.produce.Acks && q.TimeoutMs == s.produce.TimeoutMs &&
 		q.TransactionalID == s.produce.TransactionalID && r.ClientID == was.ClientID &&
 		r.Address == was.Address && r.Host == was.Host && r.Listener == was.Listener &&
 		r.Principal.Type == was.Principal.Type && r.Principal.Name == was.Principal.Name

@@ -2,6 +2,7 @@ package repair
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
@@ -21,9 +22,10 @@ const fetchBytes = 1 << 20
 
 // Request asks a leader for lost offsets as a consumer does. A replica's fetch would claim all that
 // lies below, and would be given what is not committed.
-func Request(id stream.ID, from record.Offset, leaderEpoch record.Epoch) *kmsg.FetchRequest {
+func Request(self record.NodeID, id stream.ID, from record.Offset, leaderEpoch record.Epoch) *kmsg.FetchRequest {
 	req := kmsg.NewPtrFetchRequest()
 	req.Version, req.SessionEpoch, req.MaxBytes = 17, api.FinalSessionEpoch, fetchBytes
+	req.UnknownTags.Set(api.TagRepair, binary.BigEndian.AppendUint32(nil, uint32(self)))
 	p := kmsg.NewFetchRequestTopicPartition()
 	p.Partition, p.FetchOffset, p.PartitionMaxBytes = id.Partition, int64(from), fetchBytes
 	p.CurrentLeaderEpoch = int32(leaderEpoch)

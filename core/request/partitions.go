@@ -5,6 +5,7 @@ import (
 
 	"odradek/core/api"
 	"odradek/core/config"
+	"odradek/core/record"
 )
 
 // partitionSpecs are the requests that read or write the logs of partitions.
@@ -38,7 +39,8 @@ var fetchSpec = Spec{
 }
 
 var listOffsetsSpec = Spec{
-	Key: api.ListOffsets,
+	Key:        api.ListOffsets,
+	FromBroker: namesReplica(func(q *kmsg.ListOffsetsRequest) int32 { return q.ReplicaID }),
 	Shape: Shape{Fixed(4), Fixed(1).Since(2), Array(Text(), Array(Fixed(4), Fixed(4).Since(4), Fixed(8))),
 		Fixed(4).Since(10)},
 	Needs:     []Need{{Always, []Right{{describe, topic}}, Each, noTopic}},
@@ -77,10 +79,11 @@ func authorizeListOffsets(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, Aft
 }
 
 var offsetForLeaderEpochSpec = Spec{
-	Key:       api.OffsetForLeaderEpoch,
-	Shape:     Shape{Fixed(4).Since(3), Array(Text(), Array(Fixed(4), Fixed(4), Fixed(4)))},
-	Needs:     []Need{{Always, []Right{{clusterAction, cluster}, {describe, topic}}, Each, noTopic}},
-	Authorize: authorizeOffsetForLeaderEpoch,
+	Key:        api.OffsetForLeaderEpoch,
+	FromBroker: namesReplica(func(q *kmsg.OffsetForLeaderEpochRequest) int32 { return q.ReplicaID }),
+	Shape:      Shape{Fixed(4).Since(3), Array(Text(), Array(Fixed(4), Fixed(4), Fixed(4)))},
+	Needs:      []Need{{Always, []Right{{clusterAction, cluster}, {describe, topic}}, Each, noTopic}},
+	Authorize:  authorizeOffsetForLeaderEpoch,
 	Errors: several(
 		func(q *kmsg.OffsetForLeaderEpochRequest, r *kmsg.OffsetForLeaderEpochResponse) {
 			for _, t := range q.Topics {
@@ -194,5 +197,14 @@ func authorizeDescribeProducers(j *Judge, s *Spec, r kmsg.Request) (kmsg.Respons
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.DescribeProducersResponse)
 		resp.Topics = append(resp.Topics, s.refuse(&rest, n.Code).(*kmsg.DescribeProducersResponse).Topics...)
+	}
+}
+
+// namesReplica returns the FromBroker of a request in which a follower sends its broker ID, and a
+// client a negative number.
+func namesReplica[Q kmsg.Request](replicaID func(Q) int32) func(kmsg.Request) (record.NodeID, bool) {
+	return func(q kmsg.Request) (record.NodeID, bool) {
+		id := replicaID(q.(Q))
+		return record.NodeID(id), id >= 0
 	}
 }

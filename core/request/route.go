@@ -27,9 +27,6 @@ type Route struct {
 	ReadOnly bool
 	// Protocol names the optional group protocol that the request belongs to, if any.
 	Protocol string
-	// FromBroker reports whether a broker sent the request on behalf of many clients. The shard
-	// must not delay such a request, because others queue behind it. Optional.
-	FromBroker func(kmsg.Request) bool
 	// Oversized reports whether the request holds more than a record can store. Optional; the
 	// coordinator checks it with the function Oversized.
 	Oversized func(kmsg.Request) bool

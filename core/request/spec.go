@@ -12,6 +12,7 @@ import (
 
 	"odradek/core/api"
 	"odradek/core/errcode"
+	"odradek/core/record"
 )
 
 // Spec describes one request key. Key, Shape and Needs are required.
@@ -36,6 +37,9 @@ type Spec struct {
 	Refusal func(kmsg.Request, errcode.Code) kmsg.Response
 	// Audit is set if the request changes something for other clients.
 	Audit *Audit
+	// FromBroker is set if brokers send the request to each other's broker listeners. It reports
+	// whether a request has that form, and returns the sender that it names, or record.NoNode.
+	FromBroker func(kmsg.Request) (sender record.NodeID, ok bool)
 	// Route is set if a coordinator serves the request.
 	Route *Route
 }
@@ -66,4 +70,13 @@ func Lookup(key api.Key) *Spec {
 		return nil
 	}
 	return specs[key]
+}
+
+// Sender reports whether a request has a form that brokers send to each other, and returns the
+// broker that it names, or record.NoNode. Any client can make that claim.
+func Sender(q kmsg.Request) (id record.NodeID, claimed bool) {
+	if s := Lookup(api.Key(q.Key())); s != nil && s.FromBroker != nil {
+		return s.FromBroker(q)
+	}
+	return record.NoNode, false
 }

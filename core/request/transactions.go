@@ -10,6 +10,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
+	"odradek/core/record"
 )
 
 // transactionSpecs are the requests for producer IDs and transactions.
@@ -60,7 +61,8 @@ func authorizeInitProducerID(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, 
 }
 
 var addPartitionsToTxnSpec = Spec{
-	Key: api.AddPartitionsToTxn,
+	Key:        api.AddPartitionsToTxn,
+	FromBroker: func(q kmsg.Request) (record.NodeID, bool) { return record.NoNode, q.GetVersion() >= 4 },
 	Shape: Shape{Array(Text(), Fixed(8), Fixed(2), Fixed(1), Array(Text(), List(Fixed(4)))).Since(4), Text().Until(3),
 		Fixed(8).Until(3), Fixed(2).Until(3), Array(Text(), List(Fixed(4))).Until(3)},
 	Needs: []Need{
@@ -77,7 +79,6 @@ var addPartitionsToTxnSpec = Spec{
 		Merge: merger(func(all, part *kmsg.AddPartitionsToTxnResponse) {
 			all.Transactions = append(all.Transactions, part.Transactions...)
 		}),
-		FromBroker: func(q kmsg.Request) bool { return q.GetVersion() >= 4 },
 	},
 }
 
@@ -220,10 +221,11 @@ var endTxnSpec = Spec{
 }
 
 var writeTxnMarkersSpec = Spec{
-	Key:    api.WriteTxnMarkers,
-	Shape:  Shape{Array(Fixed(8), Fixed(2), Fixed(1), Array(Text(), List(Fixed(4))), Fixed(4), Fixed(1).Since(2))},
-	Needs:  []Need{{Always, []Right{{alter, cluster}, {clusterAction, cluster}}, Whole, noCluster}},
-	Errors: several(nameMarkers, markersParts, nil),
+	Key:        api.WriteTxnMarkers,
+	FromBroker: func(kmsg.Request) (record.NodeID, bool) { return record.NoNode, true },
+	Shape:      Shape{Array(Fixed(8), Fixed(2), Fixed(1), Array(Text(), List(Fixed(4))), Fixed(4), Fixed(1).Since(2))},
+	Needs:      []Need{{Always, []Right{{alter, cluster}, {clusterAction, cluster}}, Whole, noCluster}},
+	Errors:     several(nameMarkers, markersParts, nil),
 }
 
 func nameMarkers(q *kmsg.WriteTxnMarkersRequest, r *kmsg.WriteTxnMarkersResponse) {

@@ -94,8 +94,8 @@ func (of *coordinators) served(name string) int32 {
 // patient reports whether a request holds up nobody while it waits. Another broker has many
 // clients' questions behind the one that it has asked.
 func patient(r *contract.Request) bool {
-	fromBroker := request.RouteOf(r.Key).FromBroker
-	return fromBroker == nil || !fromBroker(r.Body) || r.Conn == contract.LoopbackConn
+	_, fromBroker := request.Sender(r.Body)
+	return !fromBroker || r.Conn == contract.LoopbackConn
 }
 
 // unrouted answers a request that has no parts: it names nothing, or the topic does not exist.

@@ -266,7 +266,8 @@ func (c *Conn) decodeFetch(env *Env, f Frame, v *Verdict) error {
 	}
 	c.fill(&call.request, f, clientID)
 	call.request.Fetch = &call.fetch
-	if env.Rules != nil && c.judgeFetch(env, &call.fetch, v) {
+	call.request.FromNode = c.info.Control || call.sender >= 0 && c.isBroker(env, call.sender)
+	if env.Rules != nil && c.judgeFetch(env, &call.fetch, call.request.FromNode, v) {
 		return nil
 	}
 	v.Request, v.Submit = &call.request, true
@@ -314,6 +315,7 @@ func (c *Conn) decodeCold(env *Env, f Frame, v *Verdict) error {
 
 // take judges a request other than Produce and Fetch, and answers it if the image can.
 func (c *Conn) take(env *Env, req *contract.Request, v *Verdict) error {
+	req.FromNode = c.fromNode(env, req)
 	if request.BarredFromTokens(req.Key, &req.Subject) {
 		v.Request, v.slot.done, v.slot.reply.Body = req, true, request.Refuse(req.Body, errcode.TokenRequestNotAllowed)
 		return nil

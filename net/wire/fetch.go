@@ -2,6 +2,7 @@ package wire
 
 import (
 	"bytes"
+	"encoding/binary"
 	"math"
 
 	"odradek/core/api"
@@ -26,6 +27,9 @@ type fetchCall struct {
 	request contract.Request
 	fetch   api.FetchRequest
 	first   [1]api.FetchPartition
+	// sender is the broker that the request claims to come from, as a follower or for a repair.
+	// It is negative for a consumer.
+	sender record.NodeID
 }
 
 // decodeFetch reads the body of a Fetch request, versions 4–18, into call.
@@ -52,7 +56,11 @@ func decodeFetch(c *cursor, call *fetchCall, version int16, names *names) {
 	if version >= 11 {
 		req.Rack = string(c.text("rack"))
 	}
+	call.sender = record.NoNode
 	c.tags(func(tag uint32, data []byte) {
+		if tag == api.TagRepair && len(data) == 4 {
+			call.sender = record.NodeID(binary.BigEndian.Uint32(data))
+		}
 		if tag == 0 && version >= 12 {
 			cluster := cursor{b: data, flex: true}
 			req.Cluster = names.intern(cluster.str())
@@ -73,6 +81,9 @@ func decodeFetch(c *cursor, call *fetchCall, version int16, names *names) {
 			}
 		}
 	})
+	if req.ReplicaID >= 0 {
+		call.sender = req.ReplicaID
+	}
 }
 
 func decodeFetchTopic(c *cursor, req *api.FetchRequest, version int16, names *names) {

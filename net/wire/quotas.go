@@ -31,20 +31,7 @@ func (env *Env) Limit(cfg *config.Node, meter Meter, before *Env) {
 // Metered reports whether quotas hold for a request, and whose. What nodes ask of one another is
 // never held up.
 func Metered(r *contract.Request) (who quota.Who, ok bool) {
-	who = quota.Who{User: r.Principal.Name, ClientID: r.ClientID}
-	switch r.Key {
-	case api.Fetch:
-		return who, r.Fetch.ReplicaID == -1
-	case api.WriteTxnMarkers:
-		return who, false
-	case api.AddPartitionsToTxn:
-		return who, r.Version < 4
-	case api.OffsetForLeaderEpoch:
-		return who, r.Body.(*kmsg.OffsetForLeaderEpochRequest).ReplicaID < 0
-	case api.ListOffsets:
-		return who, r.Body.(*kmsg.ListOffsetsRequest).ReplicaID < 0
-	}
-	return who, who.User != ""
+	return quota.Who{User: r.Principal.Name, ClientID: r.ClientID}, !r.FromNode
 }
 
 // bill is what is counted when a request is answered.
@@ -57,7 +44,7 @@ type bill struct {
 
 // meter has a request counted, and a fetch ask for no more than its quota allows at once.
 func (c *Conn) meter(env *Env, f Frame, v *Verdict) {
-	if v.Request == nil || c.info.Control {
+	if v.Request == nil {
 		return
 	}
 	who, ok := Metered(v.Request)

@@ -70,8 +70,8 @@ func TestProduceAboveItsQuota(t *testing.T) {
 }
 
 func TestFetchAsksForAWindow(t *testing.T) {
-	for replica, want := range map[int32]int32{-1: 1000, 2: 1 << 20} {
-		c, env := limited(t)
+	for replica, want := range map[int32]int32{-1: 1000, registeredBroker: 1 << 20} {
+		c, env := originConn(t, "no authorizer")
 		v, err := c.Frame(env, frameOf(1, &kmsg.FetchRequest{Version: 12, ReplicaID: replica, MaxBytes: 1 << 20}))
 		if err != nil || v.Request.Fetch.MaxBytes != want {
 			t.Errorf("replica %d: %+v, %v", replica, v.Request.Fetch, err)

@@ -120,7 +120,7 @@ func unreadable(p *api.FetchPartition, code errcode.Code) api.FetchResult {
 // judgeFetch takes out of a Fetch what its client may not read. It reports whether the request is answered by that.
 //
 // An incremental fetch does not name what it goes on with, so its session counts only on the connection on which it was judged, and while the rules are the same; else the client is asked to name all.
-func (c *Conn) judgeFetch(env *Env, req *api.FetchRequest, v *Verdict) (answered bool) {
+func (c *Conn) judgeFetch(env *Env, req *api.FetchRequest, fromNode bool, v *Verdict) (answered bool) {
 	rules := env.Rules
 	answer := func(code errcode.Code) bool {
 		resp := &api.FetchResponse{Err: code, ByID: req.ByID, Isolation: req.Isolation}
@@ -132,11 +132,11 @@ func (c *Conn) judgeFetch(env *Env, req *api.FetchRequest, v *Verdict) (answered
 		v.slot.done, v.slot.reply.Fetch = true, resp
 		return true
 	}
-	node := rules.Allows(&c.subject, kmsg.ACLOperationClusterAction, kmsg.ACLResourceTypeCluster, access.ClusterName)
+	node := c.mayActAsNode(env)
 	if c.info.Control && !node {
 		return answer(errcode.ClusterAuthorizationFailed)
 	}
-	if c.info.Control || req.ReplicaID >= 0 && node {
+	if fromNode || req.ReplicaID >= 0 && node {
 		return false
 	}
 	incremental := req.SessionEpoch > api.InitialSessionEpoch

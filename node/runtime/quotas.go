@@ -35,7 +35,7 @@ func (m *meter) Told(t *quota.Table, kind quota.Kind, who quota.Who, throttleMs 
 
 // Worked counts the time that a request has taken since it began, on its connection or in the core.
 func (n *Node) Worked(t *quota.Table, r *contract.Request, began time.Time) {
-	if who, ok := wire.Metered(r); ok && !n.cfg.ControllerListener(r.Listener) {
+	if who, ok := wire.Metered(r); ok {
 		took := time.Since(began)
 		n.meter.mu.Lock()
 		defer n.meter.mu.Unlock()

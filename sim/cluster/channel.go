@@ -307,6 +307,7 @@ func (c *serverConn) serve(f wire.Frame) {
 			v.Request.Frame = record.NoFrame
 		}
 	}
+	c.checkOrigin(v.Request)
 	if v.Submit && v.Request.Key == api.Metadata && !c.n.Cfg.AutoCreateTopics {
 		c.n.W.Fail(Correctness, "work", c.ch.Name+
 			": a Metadata request reached the core, but should have been served from the published metadata")

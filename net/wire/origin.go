@@ -1,0 +1,34 @@
+package wire
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/access"
+	"odradek/core/contract"
+	"odradek/core/record"
+	"odradek/core/request"
+)
+
+// This file decides whether a request comes from a client or from another node. The result is
+// contract.Request.FromNode, and every quota decision reads that field.
+
+// fromNode classifies a request other than Produce and Fetch.
+func (c *Conn) fromNode(env *Env, r *contract.Request) bool {
+	sender, claimed := request.Sender(r.Body)
+	return c.info.Control || claimed && c.isBroker(env, sender)
+}
+
+// isBroker checks a request's claim to come from a broker. id is record.NoNode if it names none.
+func (c *Conn) isBroker(env *Env, id record.NodeID) bool {
+	if id != record.NoNode && env.Image != nil {
+		if _, registered := env.Image.Broker(id); !registered {
+			return false
+		}
+	}
+	return c.mayActAsNode(env)
+}
+
+func (c *Conn) mayActAsNode(env *Env) bool {
+	return env.Rules == nil ||
+		env.Rules.Allows(&c.subject, kmsg.ACLOperationClusterAction, kmsg.ACLResourceTypeCluster, access.ClusterName)
+}

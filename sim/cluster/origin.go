@@ -1,0 +1,20 @@
+package cluster
+
+import (
+	"fmt"
+
+	"odradek/core/contract"
+)
+
+// checkOrigin fails the run if a node treats another node's request as a client's, because client
+// quotas would then throttle it.
+func (c *serverConn) checkOrigin(r *contract.Request) {
+	// Earlier releases neither mark their repair requests nor classify requests.
+	if r == nil || r.FromNode || c.ch.From == nil || len(c.n.W.Opt.Upgrade.Installs) > 0 {
+		return
+	}
+	if _, registered := c.n.P.env.Image.Broker(c.ch.From.Cfg.NodeID); registered {
+		c.n.W.Fail(Correctness, "origin",
+			fmt.Sprintf("%s: a %v request from another node is treated as client traffic", c.ch.Name, r.Key))
+	}
+}
