@@ -28,7 +28,7 @@ func (f *common) connect(cmd *cobra.Command) (*session, error) {
 	if chosen.Config != "" {
 		files = [][2]string{{"profile", chosen.Config}}
 	}
-	given, ignored, err := settingsFiles(cmd, files)
+	read, err := settingsFiles(cmd, files)
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func (f *common) connect(cmd *cobra.Command) (*session, error) {
 		}
 		f.bootstrap = chosen.Bootstrap
 	}
-	cfg, err := parseSettings(append(given, f.settings...))
+	cfg, err := parseSettings(append(read.given, f.settings...))
 	if err != nil {
 		return nil, err
 	}
@@ -46,8 +46,9 @@ func (f *common) connect(cmd *cobra.Command) (*session, error) {
 	if name != "" {
 		s.sayProfile(name)
 	}
-	if len(ignored) > 0 {
-		s.say("odradek: ignoring client properties that this command does not use: %s", strings.Join(ignored, ", "))
+	if len(read.ignored) > 0 {
+		s.say("odradek: ignoring client properties that this command does not use: %s",
+			strings.Join(read.ignored, ", "))
 	}
 	c := &cfg.client
 	c.Bootstrap = f.bootstrap
@@ -59,7 +60,7 @@ func (f *common) connect(cmd *cobra.Command) (*session, error) {
 		c.Proto.ConnectTimeout = int64(min(defaultTimeout, c.Timeout/time.Duration(several+2))) // one that does not answer is to leave time for the others
 	}
 	cfg.askPassword, cfg.passwordFile = f.passwordOf, f.password != ""
-	if err := cfg.secure(); err != nil {
+	if err := cfg.secure(read.source("security.protocol", f.settings)); err != nil {
 		return nil, usage{err}
 	}
 	if cfg.passwordFile && c.Login == nil {

@@ -98,33 +98,52 @@ func withTopics(cmd *cobra.Command, given []string) []string {
 
 // settingsFiles reads the files of client settings that a command was given, as what -X would be. Of what Kafka's clients know and ours does not, such as serializers, nothing is taken.
 // Each comes with the flag that names it.
-func settingsFiles(cmd *cobra.Command, files [][2]string) (given, ignored []string, err error) {
+func settingsFiles(cmd *cobra.Command, files [][2]string) (*fileSettings, error) {
+	read := &fileSettings{sources: map[string]string{}}
 	for _, file := range files {
 		flag, path := file[0], file[1]
 		text, err := readText(path, settingsMax)
 		if err != nil {
-			return nil, nil, usagef("--%s: %w", flag, err)
+			return nil, usagef("--%s: %w", flag, err)
 		}
 		list, err := properties.Parse(text)
 		if err != nil {
-			return nil, nil, usagef("--%s %s: %w", flag, path, err)
+			return nil, usagef("--%s %s: %w", flag, path, err)
 		}
 		for _, p := range list {
 			if _, known := findSetting(p.Key); known {
-				given = append(given, p.Key+"="+p.Value)
+				read.given = append(read.given, p.Key+"="+p.Value)
+				read.sources[p.Key] = fmt.Sprintf("--%s %s, line %d", flag, path, p.Line)
 			} else if p.Key == "bootstrap.servers" {
 				if f := cmd.Flags().Lookup("bootstrap"); f != nil && !f.Changed {
 					_ = f.Value.Set(p.Value)
 				}
 			} else if near := mistyped(p.Key); near != "" {
-				return nil, nil, usagef("--%s %s, line %d: unknown security property %s: did you mean %s?", flag, path,
+				return nil, usagef("--%s %s, line %d: unknown security property %s: did you mean %s?", flag, path,
 					p.Line, config.Legible(p.Key), near)
 			} else {
-				ignored = append(ignored, config.Legible(p.Key))
+				read.ignored = append(read.ignored, config.Legible(p.Key))
 			}
 		}
 	}
-	return given, ignored, nil
+	return read, nil
+}
+
+// fileSettings is the content of a command's client properties files.
+type fileSettings struct {
+	given   []string          // supported properties, as key=value
+	ignored []string          // keys that the CLI does not use
+	sources map[string]string // flag, file and line of each supported property
+}
+
+// source returns where a property was last set, for error messages. The values of -X override the files.
+func (s *fileSettings) source(key string, overrides []string) string {
+	for _, override := range overrides {
+		if strings.HasPrefix(override, key+"=") {
+			return "-X"
+		}
+	}
+	return s.sources[key]
 }
 
 // settingsMax bounds a file of client settings; one with certificates in it has some kilobytes.

@@ -159,6 +159,10 @@ func TestMistakesInClientProperties(t *testing.T) {
 		{string(wide[2:]), "", exitUsage, "UTF-16"},
 		{strings.ReplaceAll(text, "security.protocol", "security.protcol"), "", exitUsage,
 			"line 2: unknown security property security.protcol: did you mean security.protocol?"},
+		{strings.ReplaceAll(text, "SASL_PLAINTEXT", "TLS"), "", exitUsage,
+			"client.properties, line 2: invalid client property security.protocol=TLS"},
+		{strings.ReplaceAll(text, "SASL_PLAINTEXT", "TLS"), "-Xsecurity.protocol=SASL_PLAINTEXT", 0, ""},
+		{text, "-Xsecurity.protocol=TLS", exitUsage, "-X: invalid client property security.protocol=TLS"},
 		{text + "sasl.password=old\n", "--password-file=" + filepath.Join(dir, "pw"), 0, ""},
 		{"bootstrap.servers=" + at, "--password-file=" + filepath.Join(dir, "pw"), exitUsage, "security.protocol"},
 	} {

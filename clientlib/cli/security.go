@@ -95,14 +95,15 @@ func shown(key, value string) string {
 }
 
 // secure makes of the keys of security what the client needs.
-func (c *clientConfig) secure() error {
+// protocolSource is where security.protocol was set.
+func (c *clientConfig) secure(protocolSource string) error {
 	get := func(key string) (string, bool) { value, ok := c.security[key]; return value, ok }
 	protocol := config.Plaintext
 	if name, given := get("security.protocol"); given {
 		var ok bool
 		if protocol, ok = config.ParseProtocol(name); !ok {
-			return fmt.Errorf("invalid client property security.protocol=%s: expected PLAINTEXT, SSL, SASL_PLAINTEXT "+
-				"or SASL_SSL", name)
+			return fmt.Errorf("%s: invalid client property security.protocol=%s: expected PLAINTEXT, SSL, "+
+				"SASL_PLAINTEXT or SASL_SSL", protocolSource, config.Legible(name))
 		}
 	}
 	if protocol.SASL() {

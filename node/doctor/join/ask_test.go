@@ -91,9 +91,10 @@ func TestClientSettings(t *testing.T) {
 	for text, want := range map[string]string{
 		"securty.protocol=SSL": "line 1: unknown security property securty.protocol: did " +
 			"you mean security.protocol?",
-		"sasl.username=alice":                              "sasl.username requires security.protocol",
-		"security.protocol=TLS":                            "expected PLAINTEXT, SSL",
-		"security.protocol=SASL_SSL\nsasl.mechanism=PLAIN": "no user is named",
+		"sasl.username=alice": "sasl.username requires security.protocol",
+		"security.protocol=TLS": "client.properties, line 1: invalid security.protocol=TLS; " +
+			"expected PLAINTEXT, SSL",
+		"security.protocol=SASL_SSL\nsasl.mechanism=PLAIN":                        "no user is named",
 		"security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.username=a": "no password is set for user a",
 	} {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {

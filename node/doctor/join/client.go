@@ -41,8 +41,8 @@ var rdkafkas = map[string]string{"sasl.mechanisms": "sasl.mechanism", "ssl.ca.lo
 
 // NewClient reads the settings.
 func NewClient(s Settings) (*Client, error) {
-	given := map[string]string{}
-	if err := s.read(given); err != nil {
+	given, sources := map[string]string{}, map[string]string{}
+	if err := s.read(given, sources); err != nil {
 		return nil, err
 	}
 	for _, text := range s.Set {
@@ -54,14 +54,14 @@ func NewClient(s Settings) (*Client, error) {
 			return nil, fmt.Errorf("-X %s is not supported by doctor; the supported keys are %s", config.Legible(key),
 				strings.Join(clientKeys, ", "))
 		}
-		given[key] = value
+		given[key], sources[key] = value, "-X"
 	}
 	get := func(key string) (string, bool) { value, ok := given[key]; return value, ok }
 	c := &Client{Timeout: s.Timeout}
 	protocol, ok := config.ParseProtocol(given["security.protocol"])
 	if !ok && given["security.protocol"] != "" {
-		return nil, fmt.Errorf("invalid security.protocol=%s; expected PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL",
-			config.Legible(given["security.protocol"]))
+		return nil, fmt.Errorf("%s: invalid security.protocol=%s; expected PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL",
+			sources["security.protocol"], config.Legible(given["security.protocol"]))
 	}
 	if _, said := get("security.protocol"); !said && len(given) > 0 {
 		return nil, fmt.Errorf("%s requires security.protocol=SASL_SSL, SASL_PLAINTEXT or SSL",
@@ -98,7 +98,8 @@ func named(key string) string {
 }
 
 // read takes what counts of the file. A key of security that is mistyped would protect nothing.
-func (s *Settings) read(given map[string]string) error {
+// sources receives the file and line of each property.
+func (s *Settings) read(given, sources map[string]string) error {
 	if s.File == "" {
 		return nil
 	}
@@ -113,7 +114,7 @@ func (s *Settings) read(given map[string]string) error {
 	for _, p := range list {
 		key := named(p.Key)
 		if slices.Contains(clientKeys, key) {
-			given[key] = p.Value
+			given[key], sources[key] = p.Value, fmt.Sprintf("--config %s, line %d", s.File, p.Line)
 		} else if k, _ := config.Known(key); k == nil {
 			if near := config.Near(strings.ToLower(key), clientKeys); near != "" {
 				return fmt.Errorf("--config %s, line %d: unknown security property %s: did you mean %s?", s.File,
