@@ -6,6 +6,7 @@
 package osfs
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -30,8 +31,15 @@ func (f *FS) Root() string { return f.root }
 
 func (f *FS) full(path string) string { return filepath.Join(f.root, filepath.FromSlash(path)) }
 
-// Open opens an existing file for reading and writing.
-func (f *FS) Open(path string) (vfs.File, error) { return f.open(path, os.O_RDWR, "open") }
+// Open opens an existing file for reading and writing. A metadata snapshot may be read-only: Apache
+// Kafka removes its write permission, and a snapshot never changes after it is complete.
+func (f *FS) Open(path string) (vfs.File, error) {
+	file, err := f.open(path, os.O_RDWR, "open")
+	if errors.Is(err, os.ErrPermission) && filepath.Ext(path) == ".checkpoint" {
+		return f.open(path, os.O_RDONLY, "open")
+	}
+	return file, err
+}
 
 // Create makes an empty file; vfs.ErrExist if the name is taken.
 func (f *FS) Create(path string) (vfs.File, error) {
