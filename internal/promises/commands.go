@@ -21,7 +21,7 @@ func checkCommands(ctx context.Context, r *run) error {
 		return err
 	}
 	if len(list) < 5 {
-		return fmt.Errorf("the released README has only %d commands: the check would be empty", len(list))
+		return fmt.Errorf("the release's README has only %d commands, too few for a meaningful check", len(list))
 	}
 	further, err := furtherCommands(r.repo)
 	if err != nil {
@@ -42,7 +42,7 @@ func checkCommands(ctx context.Context, r *run) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("the released main: %w", err)
+		return fmt.Errorf("previous release: %w", err)
 	}
 	if program, err = r.today.program(ctx, "."); err != nil {
 		return err
@@ -108,7 +108,7 @@ func differs(before, after string) string {
 		line = strings.TrimRight(line, "\n")
 		i := slices.IndexFunc(left, func(other string) bool { return sameLine(line, other) })
 		if i < 0 {
-			return fmt.Sprintf("no line like %q", line)
+			return fmt.Sprintf("no output line matches %q", line)
 		}
 		left = slices.Delete(left, i, i+1)
 	}
@@ -129,12 +129,12 @@ func jsonLacks(path string, old, now any) string {
 	case map[string]any:
 		n, ok := now.(map[string]any)
 		if !ok {
-			return path + " is no object any more"
+			return path + " is no longer an object"
 		}
 		for _, key := range slices.Sorted(maps.Keys(old)) {
 			value, ok := n[key]
 			if !ok {
-				return path + "." + key + " is gone"
+				return path + "." + key + " was removed"
 			}
 			if what := jsonLacks(path+"."+key, old[key], value); what != "" {
 				return what
@@ -143,7 +143,7 @@ func jsonLacks(path string, old, now any) string {
 	case []any:
 		n, ok := now.([]any)
 		if !ok {
-			return path + " is no list any more"
+			return path + " is no longer an array"
 		}
 		if len(old) > 0 && len(n) > 0 {
 			return jsonLacks(path+"[]", old[0], n[0])
@@ -153,15 +153,15 @@ func jsonLacks(path string, old, now any) string {
 		}
 	case string:
 		if _, ok := now.(string); !ok && now != nil {
-			return path + " is no text any more"
+			return path + " is no longer a string"
 		}
 	case float64:
 		if _, ok := now.(float64); !ok && now != nil {
-			return path + " is no number any more"
+			return path + " is no longer a number"
 		}
 	case bool:
 		if _, ok := now.(bool); !ok {
-			return path + " is neither true nor false any more"
+			return path + " is no longer a boolean"
 		}
 	}
 	return ""

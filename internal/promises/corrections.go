@@ -13,7 +13,7 @@ func readCorrections(path string) (out corrections, err error) {
 	err = eachLine(path, func(line string) error {
 		found, reason, ok := strings.Cut(line, " # ")
 		if !ok || strings.TrimSpace(reason) == "" {
-			return fmt.Errorf("%s: %q has no reason: want FINDING # REASON", path, line)
+			return fmt.Errorf("%s: entry %q has no reason: expected FINDING # REASON", path, line)
 		}
 		out = append(out, strings.TrimSpace(found))
 		return nil

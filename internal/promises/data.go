@@ -28,8 +28,8 @@ type directory struct {
 
 var directories = []directory{
 	{name: "one node, three log directories, kill -9", nodes: 1, dirs: 3, signal: syscall.SIGKILL, short: true},
-	{name: "one node, stopped in order", nodes: 1, dirs: 1, signal: syscall.SIGTERM},
-	{name: "three nodes, one after the other", nodes: 3, signal: syscall.SIGTERM, rolling: true, short: true},
+	{name: "one node, graceful shutdown", nodes: 1, dirs: 1, signal: syscall.SIGTERM},
+	{name: "three nodes, rolling upgrade", nodes: 3, signal: syscall.SIGTERM, rolling: true, short: true},
 	{name: "three nodes, kill -9", nodes: 3, signal: syscall.SIGKILL},
 }
 
@@ -98,32 +98,32 @@ func openOlder(ctx context.Context, r *run, d *directory, dir string) error {
 // through fills the directory with the released main, goes over to today's, writes more, and has that opened again.
 func (u *upgrade) through(ctx context.Context) error {
 	if err := serve(ctx, u.old, u.nodes...); err != nil {
-		return fmt.Errorf("the released main: %w", err)
+		return fmt.Errorf("previous release: %w", err)
 	}
 	if _, err := output(ctx, ".", u.witness, "fill", "-bootstrap", u.where, "-replicas", u.replicas); err != nil {
 		return err
 	}
 	before, err := u.read(ctx)
 	if err != nil {
-		return fmt.Errorf("the released main: %w", err)
+		return fmt.Errorf("previous release: %w", err)
 	}
 	if len(before) < 1000 {
-		return fmt.Errorf("the witness saw only %d lines: the check would be empty", len(before))
+		return fmt.Errorf("the witness program printed only %d lines, too few for a meaningful check", len(before))
 	}
-	u.refuses(ctx, u.new, "today's node beside a released one")
+	u.refuses(ctx, u.new, "the current build, started while the previous release is running,")
 	if err := u.replace(ctx); err != nil {
-		u.broken("data", "%s: today's node does not open what the released main stored: %v", u.of.name, err)
+		u.broken("data", "%s: the current build cannot open the previous release's data: %v", u.of.name, err)
 		return nil
 	}
 	after, err := u.read(ctx)
 	if err != nil {
-		u.broken("data", "%s: what the released main stored cannot be read: %v", u.of.name, err)
+		u.broken("data", "%s: cannot read the data that the previous release stored: %v", u.of.name, err)
 		return nil
 	}
 	u.compare(before, after)
-	u.refuses(ctx, u.old, "a released node beside today's")
+	u.refuses(ctx, u.old, "the previous release, started while the current build is running,")
 	if _, err := output(ctx, ".", u.witness, "more", "-bootstrap", u.where); err != nil {
-		u.broken("data", "%s: the logs do not go on: %v", u.of.name, err)
+		u.broken("data", "%s: cannot produce more records after the upgrade: %v", u.of.name, err)
 		return nil
 	}
 	return u.again(ctx, after)
@@ -167,7 +167,7 @@ func (u *upgrade) refuses(ctx context.Context, program, what string) {
 	args = append(args, "--set", "listeners=PLAINTEXT://"+at[0], "--set", "admin.listener="+at[1])
 	out, err := exec.CommandContext(ctx, program, args...).CombinedOutput()
 	if err == nil || ctx.Err() != nil || !bytes.Contains(out, []byte("in use by another process")) {
-		u.broken("data", "%s: %s does not refuse the directory: %v: %s", u.of.name, what, err, out)
+		u.broken("data", "%s: %s does not reject the locked directory: %v: %s", u.of.name, what, err, out)
 	}
 }
 
@@ -182,12 +182,12 @@ func (u *upgrade) again(ctx context.Context, first []string) error {
 		err = serve(ctx, u.new, u.nodes...)
 	}
 	if err != nil {
-		u.broken("data", "%s: after more records: %v", u.of.name, err)
+		u.broken("data", "%s: after producing more records: %v", u.of.name, err)
 		return nil
 	}
 	after, err := u.read(ctx)
 	if err != nil {
-		u.broken("data", "%s: after more records and a restart: %v", u.of.name, err)
+		u.broken("data", "%s: after producing more records and restarting: %v", u.of.name, err)
 		return nil
 	}
 	u.compare(mixed, after)

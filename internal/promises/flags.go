@@ -79,17 +79,17 @@ func checkFlags(ctx context.Context, r *run) error {
 		}
 		name := map[string]string{".": "odradek", "./bench": "bench"}[pkg]
 		if len(before) < 5 || len(before[""].flags) == 0 {
-			return fmt.Errorf("%s --help was not understood: the check would be empty", name)
+			return fmt.Errorf("cannot parse the output of %s --help: found too few commands or flags to check", name)
 		}
 		for words, old := range before {
 			command := strings.TrimSpace(name + " " + words)
 			now, ok := after[words]
 			if !ok {
-				r.broken("flags", "the command %s is gone", command)
+				r.broken("flags", "the command %s was removed", command)
 				continue
 			}
 			for _, alias := range missingFrom(old.aliases, now.aliases) {
-				r.broken("flags", "%s is no longer called %s, too", command, alias)
+				r.broken("flags", "%s no longer has the alias %s", command, alias)
 			}
 			for _, f := range old.flags {
 				r.compareFlag(command, f, now.flags)
@@ -103,13 +103,13 @@ func (r *run) compareFlag(command string, f flagOf, now []flagOf) {
 	i := slices.IndexFunc(now, func(g flagOf) bool { return g.long == f.long })
 	switch {
 	case i < 0:
-		r.broken("flags", "%s --%s is gone", command, f.long)
+		r.broken("flags", "%s --%s was removed", command, f.long)
 	case now[i].short != f.short && f.short != "":
-		r.broken("flags", "%s -%s no longer stands for --%s", command, f.short, f.long)
+		r.broken("flags", "%s -%s is no longer the short form of --%s", command, f.short, f.long)
 	case now[i].kind != f.kind:
-		r.broken("flags", "%s --%s takes %q instead of %q", command, f.long, now[i].kind, f.kind)
+		r.broken("flags", "%s --%s has the type %q, was %q", command, f.long, now[i].kind, f.kind)
 	case now[i].standard != f.standard:
-		r.broken("flags", "%s --%s is %q if not given, and was %q", command, f.long, now[i].standard, f.standard)
+		r.broken("flags", "%s --%s defaults to %q, was %q", command, f.long, now[i].standard, f.standard)
 	}
 }
 

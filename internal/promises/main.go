@@ -84,26 +84,28 @@ func main() {
 
 type usageError struct{ error }
 
-var errBroken = errors.New("a promise to those who use a released main is broken: mend it, or, where the released main was wrong, say so in internal/promises/corrections.txt")
+var errBroken = errors.New("backward compatibility with a previous release is broken: fix the change or, if the " +
+	"release's behavior was a bug, add the finding to internal/promises/corrections.txt")
 
 func promises(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("promises", flag.ContinueOnError)
-	whole := flags.Bool("whole", false, "every released main and every way to end it, not just the short form")
-	planted := flags.Bool("planted", false, "plant a break of each kind in a copy of the tree, and see that it is found")
-	only := flags.String("only", "", "one check: "+strings.Join(names(checks), ", "))
-	keep := flags.Bool("keep", false, "leave the folder with trees, directories and outputs, and name it")
+	whole := flags.Bool("whole", false, "check every release and every shutdown scenario (default: the short form)")
+	planted := flags.Bool("planted", false,
+		"plant one incompatibility of each kind in a copy of the tree, and verify that it is detected")
+	only := flags.String("only", "", "run only this check: "+strings.Join(names(checks), ", "))
+	keep := flags.Bool("keep", false, "keep the working directory (source trees, data and output) and print its path")
 	if err := flags.Parse(args); err != nil {
 		return usageError{err}
 	}
 	if *only != "" && !slices.Contains(names(checks), *only) {
-		return usageError{fmt.Errorf("-only %s: want one of %s", *only, strings.Join(names(checks), ", "))}
+		return usageError{fmt.Errorf("invalid -only %s: expected one of %s", *only, strings.Join(names(checks), ", "))}
 	}
 	work, err := os.MkdirTemp("", "promises")
 	if err != nil {
 		return err
 	}
 	if *keep {
-		fmt.Println("everything is in", work)
+		fmt.Println("working directory:", work)
 	} else {
 		defer os.RemoveAll(work)
 	}

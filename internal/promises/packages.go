@@ -69,14 +69,14 @@ func checkExamples(ctx context.Context, r *run) error {
 		}
 		today, err := r.today.program(ctx, pkg, "-overlay", overlay)
 		if err != nil {
-			r.broken("examples", "%s of the released main does not compile: %v", pkg, err)
+			r.broken("examples", "%s from the previous release does not compile: %v", pkg, err)
 			continue
 		}
 		got, err := output(ctx, ".", today, "-bootstrap", now.Clients)
 		if err != nil {
 			r.broken("examples", "%s: %v", pkg, err)
 		} else if got != want {
-			r.broken("examples", "%s prints %q; it printed %q", pkg, got, want)
+			r.broken("examples", "%s prints %q, but printed %q with the previous release", pkg, got, want)
 		}
 	}
 	return nil
@@ -106,7 +106,7 @@ func examplesOverlay(r *run) (path string, programs []string, err error) {
 		return path
 	})
 	if err == nil && len(programs) == 0 {
-		err = fmt.Errorf("%s of the released main has no program: the check would be empty", examples)
+		err = fmt.Errorf("%s in the previous release contains no program to check", examples)
 	}
 	if err != nil {
 		return "", nil, err

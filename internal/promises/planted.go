@@ -20,16 +20,27 @@ type plant struct {
 type edit struct{ path, old, new string }
 
 var plants = []plant{
-	{"a function of clientlib has another name", "packages", "EveryBroker: removed", []edit{{"clientlib", "EveryBroker", "AllBrokers"}}},
-	{"what the examples use has another name", "examples", "does not compile", []edit{{"clientlib", "NoPartition", "AnyPartition"}}},
-	{"a flag is gone", "flags", "odradek topic create --if-not-exists is gone", []edit{{"clientlib/cli/topic.go", `"if-not-exists"`, `"unless-there"`}}},
-	{"a key of JSON has another name", "commands", ".replicationFactor is gone", []edit{{"clientlib/cli/topic.go", `"replicationFactor"`, `"replication"`}}},
-	{"an exit code is another one", "commands", "exit code 1, was 6", []edit{{"clientlib/cli/errors.go", "return exitExists", "return exitFailed"}}},
-	{"a metric has another name", "node", "kafka_server_replicamanager_leadercount of type gauge is gone", []edit{{"node/metrics/node.go", "replicamanager_leadercount", "replicamanager_leaders"}}},
-	{"a route is gone", "node", "GET /livez answers 404, was 200", []edit{{"node/admin/admin.go", "GET /livez", "GET /alive"}}},
-	{"a configuration key is refused", "node", "the configuration background.threads=10 is refused", []edit{{"core/config/kafkakeys.go", "\nbackground.threads INT 10", ""}}},
-	{"meta.properties has another field", "data", "today's node does not open", []edit{{"disk/segment/properties.go", `node.id=`, `node.number=`}, {"disk/segment/properties.go", `values["node.id"]`, `values["node.number"]`}}},
-	{"a field of the producer snapshots lies elsewhere", "data", "gone: producer", []edit{{"disk/segment/state.go", "Timestamp: record.UnixMillis(be.Uint64(p[26:]))", "Timestamp: record.UnixMillis(be.Uint64(p[34:]))"}}},
+	{"a clientlib function is renamed", "packages", "EveryBroker: removed", []edit{{"clientlib", "EveryBroker",
+		"AllBrokers"}}},
+	{"an identifier that the examples use is renamed", "examples", "does not compile", []edit{{"clientlib",
+		"NoPartition", "AnyPartition"}}},
+	{"a flag is removed", "flags", "odradek topic create --if-not-exists was removed", []edit{{"clientlib/cli/topic.go",
+		`"if-not-exists"`, `"unless-there"`}}},
+	{"a JSON key is renamed", "commands", ".replicationFactor was removed", []edit{{"clientlib/cli/topic.go",
+		`"replicationFactor"`, `"replication"`}}},
+	{"an exit code is changed", "commands", "exit code 1, was 6", []edit{{"clientlib/cli/errors.go",
+		"return exitExists", "return exitFailed"}}},
+	{"a metric is renamed", "node", "kafka_server_replicamanager_leadercount of type gauge was removed",
+		[]edit{{"node/metrics/node.go", "replicamanager_leadercount", "replicamanager_leaders"}}},
+	{"an HTTP route is removed", "node", "GET /livez returns 404, was 200", []edit{{"node/admin/admin.go", "GET /livez",
+		"GET /alive"}}},
+	{"a configuration key is rejected", "node", "the configuration background.threads=10 is rejected",
+		[]edit{{"core/config/kafkakeys.go", "\nbackground.threads INT 10", ""}}},
+	{"a field of meta.properties is renamed", "data", "the current build cannot open",
+		[]edit{{"disk/segment/properties.go", `node.id=`, `node.number=`}, {"disk/segment/properties.go",
+			`values["node.id"]`, `values["node.number"]`}}},
+	{"a field of the producer snapshot is moved", "data", "gone: producer", []edit{{"disk/segment/state.go",
+		"Timestamp: record.UnixMillis(be.Uint64(p[26:]))", "Timestamp: record.UnixMillis(be.Uint64(p[34:]))"}}},
 }
 
 // plantAll makes each break in a copy of the tree and demands that its check finds it.
@@ -50,7 +61,8 @@ func plantAll(ctx context.Context, repo, work string, rel release, only string) 
 		if err := p.make(dir); err != nil {
 			return err
 		}
-		r := &run{repo: repo, released: released, today: &tree{name: "the planted", dir: dir, out: filepath.Join(dir, ".out")}, work: filepath.Join(work, fmt.Sprintf("run-%d", i))}
+		r := &run{repo: repo, released: released, today: &tree{name: "the modified", dir: dir, out: filepath.Join(dir,
+			".out")}, work: filepath.Join(work, fmt.Sprintf("run-%d", i))}
 		found, err := hold(ctx, r, p.check)
 		if err != nil {
 			return fmt.Errorf("%s: %w", p.name, err)
@@ -64,7 +76,7 @@ func plantAll(ctx context.Context, repo, work string, rel release, only string) 
 		}
 		fmt.Printf("  %s: %s\n", p.name, how)
 		if how == "MISSED" {
-			missed = append(missed, fmt.Errorf("not found: %s: want %q, found %v", p.name, p.found, found))
+			missed = append(missed, fmt.Errorf("not detected: %s: expected %q, found %v", p.name, p.found, found))
 		}
 		if err := os.RemoveAll(dir); err != nil {
 			return err
@@ -100,7 +112,7 @@ func (p *plant) make(dir string) error {
 			return err
 		}
 		if !done {
-			return fmt.Errorf("%s: %s no longer has %q: bring the plant up to date", p.name, e.path, e.old)
+			return fmt.Errorf("%s: %s no longer contains %q: update the planted change", p.name, e.path, e.old)
 		}
 	}
 	return nil

@@ -39,13 +39,13 @@ Flags:
 func TestDiffers(t *testing.T) {
 	for _, c := range []struct{ before, after, what string }{
 		{"a\t1\nb\t2\n", "b\t7\nc\t3\na\t9\tnew\n", ""},
-		{"a\t1\n", "a 1\n", "no line like"},
+		{"a\t1\n", "a 1\n", "no output line matches"},
 		{"  --at string   where\n", "  --at string            where\n  --longer stringArray   what\n", ""},
 		{`{"n": 1, "list": [{"x": true}]}`, `{"n": 2, "more": 0, "list": [{"x": false, "y": 1}]}`, ""},
-		{`{"n": 1}`, `{"N": 1}`, ".n is gone"},
-		{`{"n": 1}`, `{"n": "1"}`, ".n is no number any more"},
+		{`{"n": 1}`, `{"N": 1}`, ".n was removed"},
+		{`{"n": 1}`, `{"n": "1"}`, ".n is no longer a number"},
 		{"{\"offset\":1}\n{\"offset\":2}\n", "{\"offset\":5}\n{\"offset\":6,\"k\":0}\n", ""},
-		{"{\"offset\":1}\n{\"offset\":2}\n", "{\"offset\":5}\n{\"at\":6}\n", "no line like"},
+		{"{\"offset\":1}\n{\"offset\":2}\n", "{\"offset\":5}\n{\"at\":6}\n", "no output line matches"},
 	} {
 		if got := differs(c.before, c.after); !strings.Contains(got, c.what) || (got == "") != (c.what == "") {
 			t.Errorf("%q, then %q: %q, want %q", c.before, c.after, got, c.what)

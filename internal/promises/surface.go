@@ -26,7 +26,7 @@ func checkNode(ctx context.Context, r *run) error {
 	for _, n := range []*node{old, now} { // metrics of topics, and errors, need some
 		if _, err := output(ctx, ".", witness, "fill", "-bootstrap", n.Clients); err != nil {
 			if n == now {
-				r.broken("node", "a program of the released main fails: %v", err)
+				r.broken("node", "a program built from the previous release fails: %v", err)
 				return nil
 			}
 			return err
@@ -45,10 +45,10 @@ func checkNode(ctx context.Context, r *run) error {
 			return err
 		}
 		if len(before) < 10 {
-			return fmt.Errorf("%s has only %d series: the check would be empty", route, len(before))
+			return fmt.Errorf("%s has only %d series, too few for a meaningful check", route, len(before))
 		}
 		for _, m := range missingFrom(before, after) {
-			r.broken("node", "%s: the metric %s is gone", route, m)
+			r.broken("node", "%s: the metric %s was removed", route, m)
 		}
 	}
 	return checkKeys(ctx, r)
@@ -76,7 +76,7 @@ func checkRoutes(ctx context.Context, r *run, old, now *node) error {
 		}
 	}
 	if len(routes) < 5 {
-		return fmt.Errorf("only %d routes were found in node/admin: the check would be empty", len(routes))
+		return fmt.Errorf("found only %d routes in node/admin, too few for a meaningful check", len(routes))
 	}
 	for _, route := range routes {
 		if slices.Contains(slow, route) {
@@ -89,7 +89,7 @@ func checkRoutes(ctx context.Context, r *run, old, now *node) error {
 		if after, _, err := now.Get(ctx, route); err != nil {
 			return err
 		} else if after != before {
-			r.broken("node", "GET %s answers %d, was %d", route, after, before)
+			r.broken("node", "GET %s returns %d, was %d", route, after, before)
 		}
 	}
 	return nil
@@ -105,7 +105,7 @@ var (
 func metricsOf(ctx context.Context, n *node, route string) (out []string, err error) {
 	status, text, err := n.Get(ctx, route)
 	if err != nil || status != 200 {
-		return nil, fmt.Errorf("GET %s: %d, %w", route, status, err)
+		return nil, fmt.Errorf("GET %s: status %d, %w", route, status, err)
 	}
 	for line := range strings.Lines(text) {
 		if m := metricType.FindStringSubmatch(line); m != nil {
@@ -146,17 +146,18 @@ func checkKeys(ctx context.Context, r *run) error {
 		return err
 	}
 	if len(before) < 50 || len(given) < 200 {
-		return fmt.Errorf("config show names only %d keys, and core/config %d: the check would be empty", len(before), len(given))
+		return fmt.Errorf("config show lists only %d keys and core/config only %d, too few for a meaningful check",
+			len(before), len(given))
 	}
 	for _, k := range before {
 		i := slices.IndexFunc(after, func(a shownKey) bool { return a.Key == k.Key })
 		switch {
 		case i < 0:
-			r.broken("node", "config show lacks the key %s", k.Key)
+			r.broken("node", "config show no longer lists the key %s", k.Key)
 		case k.Value != nil && (after[i].Value == nil || *after[i].Value != *k.Value):
-			r.broken("node", "%s is %s if not given, and was %q", k.Key, quoted(after[i].Value), *k.Value)
+			r.broken("node", "%s defaults to %s, was %q", k.Key, quoted(after[i].Value), *k.Value)
 		case k.Acts && !after[i].Acts:
-			r.broken("node", "%s has no effect any more", k.Key)
+			r.broken("node", "%s no longer has any effect", k.Key)
 		}
 		if k.Value != nil {
 			given = append(given, k.Key+"="+*k.Value)
@@ -181,7 +182,7 @@ func checkGiven(ctx context.Context, r *run, given []string) error {
 			continue
 		}
 		if _, err := output(ctx, r.work, old, "config", "show", "--set", assignment); err == nil {
-			r.broken("node", "the configuration %s is refused: %v", assignment, refused)
+			r.broken("node", "the configuration %s is rejected: %v", assignment, refused)
 		}
 	}
 	return nil

@@ -56,7 +56,7 @@ func transcribe(ctx context.Context, program, dir, history string, list []comman
 }
 
 // errNoNamespace is what systems say that let only some processes have a network of their own.
-var errNoNamespace = errors.New("this system gives no user namespace to this process")
+var errNoNamespace = errors.New("this process is not permitted to create a user namespace")
 
 // insideFlag has this program carry out the commands that it reads.
 const insideFlag = "-inside"
@@ -64,7 +64,7 @@ const insideFlag = "-inside"
 // inside carries out the commands of stdin in the folder that it is in.
 func inside(ctx context.Context) error {
 	if err := loopbackUp(); err != nil {
-		return fmt.Errorf("loopback: %w", err)
+		return fmt.Errorf("cannot bring up the loopback interface: %w", err)
 	}
 	var list []command
 	if err := json.NewDecoder(os.Stdin).Decode(&list); err != nil {
@@ -146,7 +146,7 @@ func (s *shell) run(ctx context.Context, c *command) error {
 		}
 	case <-ctx.Done():
 		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
-		return fmt.Errorf("it does not end: %s", last(said.String(), 500))
+		return fmt.Errorf("the command did not exit: %s", last(said.String(), 500))
 	}
 	c.Code, c.Output = cmd.ProcessState.ExitCode(), out.text()
 	c.Lines = strings.Count(c.Output, "\n")
@@ -199,7 +199,7 @@ func (l *lines) quiet(ctx context.Context, n int) error {
 		}
 		before = now
 		if err := pause(ctx, 300*time.Millisecond); err != nil {
-			return fmt.Errorf("%d lines instead of %d: %w", strings.Count(now, "\n"), n, err)
+			return fmt.Errorf("received %d lines, expected %d: %w", strings.Count(now, "\n"), n, err)
 		}
 	}
 }

@@ -16,19 +16,20 @@ import (
 type release struct{ commit, format string }
 
 // errNoHistory says what is missing in a shallow clone.
-var errNoHistory = errors.New("the released mains are not in this clone: git fetch --unshallow gets them")
+var errNoHistory = errors.New("this clone does not contain the release commits: run git fetch --unshallow")
 
 func readReleases(path string) (out []release, err error) {
 	err = eachLine(path, func(line string) error {
 		commit, format, ok := strings.Cut(line, "\t")
 		if !ok {
-			return fmt.Errorf("%s: %q: want COMMIT, a tab, and the format version of its directories", path, line)
+			return fmt.Errorf("%s: invalid line %q: expected a commit, a tab, and the data directory format version",
+				path, line)
 		}
 		out = append(out, release{commit, format})
 		return nil
 	})
 	if err == nil && len(out) == 0 {
-		err = fmt.Errorf("%s names no commit: the check would be empty", path)
+		err = fmt.Errorf("%s lists no release to check", path)
 	}
 	return out, err
 }

@@ -149,7 +149,7 @@ func askForInternal(ctx context.Context, c *clientlib.Client) error {
 		_, err := p.SendWait(short, &clientlib.Record{Topic: name, Partition: 0, Key: []byte("key"), Value: bytes.Repeat([]byte("v"), 100)})
 		cancel()
 		if err != nil {
-			fmt.Printf("%s takes no record: %v\n", name, err)
+			fmt.Printf("cannot produce to %s: %v", name, err)
 		}
 	}
 	return nil

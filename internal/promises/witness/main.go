@@ -30,12 +30,12 @@ func main() {
 
 func run(args []string) error {
 	if len(args) == 0 {
-		return fmt.Errorf("want fill, more, await or read")
+		return fmt.Errorf("expected a command: fill, more, await or read")
 	}
 	flags := flag.NewFlagSet(args[0], flag.ContinueOnError)
 	bootstrap := flags.String("bootstrap", "127.0.0.1:9092", "brokers")
 	replicas := flags.Int("replicas", 1, "replication factor")
-	round := flags.String("round", "more", "what the records say")
+	round := flags.String("round", "more", "text for the keys and values of the produced records")
 	if err := flags.Parse(args[1:]); err != nil {
 		return err
 	}
@@ -60,5 +60,5 @@ func run(args []string) error {
 	case "read":
 		return read(ctx, c, os.Stdout)
 	}
-	return fmt.Errorf("%s: want fill, more, await or read", args[0])
+	return fmt.Errorf("unknown command %s: expected fill, more, await or read", args[0])
 }

@@ -165,7 +165,7 @@ func records(ctx context.Context, c *clientlib.Client, out io.Writer, ends []cli
 	for len(left) > 0 {
 		f, err := k.PollPartition(ctx)
 		if err != nil {
-			return fmt.Errorf("%d partitions are not read to their ends: %w", len(left), err)
+			return fmt.Errorf("%d partitions were not read to the end: %w", len(left), err)
 		}
 		for i := range f.Records {
 			printRecord(out, &f.Records[i])
