@@ -35,10 +35,11 @@ type unaided struct {
 
 func (u *unaided) String() string {
 	if u.Oracle != "" {
-		return fmt.Sprintf("NOT ALONE: %s in seed %d, after %d that only its own catch: %s", u.Oracle, u.Seed, u.Missed,
-			u.Text)
+		return fmt.Sprintf("NOT ALONE: oracle %s also detects the bug in seed %d, after %d seeds in which only the "+
+			"bug's own oracles did: %s", u.Oracle, u.Seed, u.Missed, u.Text)
 	}
-	return fmt.Sprintf("alone: %d seeds pass without its oracles, which catch it in %d of them", u.Seeds, u.Missed)
+	return fmt.Sprintf("alone: %d seeds pass with the bug's oracles disabled; those oracles detect it in %d of "+
+		"the seeds", u.Seeds, u.Missed)
 }
 
 // sweepSilenced has the simulator with a bug run seeds without the bug's oracles.
@@ -52,7 +53,7 @@ func (t *tree) sweepSilenced(ctx context.Context, v *verdict, f *flags) (*unaide
 	cmd.Stderr = &said
 	out, err := cmd.Output()
 	if err != nil {
-		return nil, fmt.Errorf("the seeds without its oracles: %w: %s", err, bytes.TrimSpace(said.Bytes()))
+		return nil, fmt.Errorf("sweep with the bug's oracles disabled: %w: %s", err, bytes.TrimSpace(said.Bytes()))
 	}
 	u := new(unaided)
 	return u, json.Unmarshal(out, u)
@@ -61,7 +62,7 @@ func (t *tree) sweepSilenced(ctx context.Context, v *verdict, f *flags) (*unaide
 // runSilenced is that simulator's part.
 func runSilenced(args []string) error {
 	if len(args) < 4 {
-		return errors.New("silenced: want a profile, how many seeds, how many at once, and oracles")
+		return errors.New("silenced: expected a profile, a seed count, a job count and oracle names")
 	}
 	profile, err := scenario.ParseProfile(args[0], scenario.Usual)
 	seeds, errSeeds := strconv.Atoi(args[1])

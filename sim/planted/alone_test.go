@@ -14,8 +14,9 @@ func TestAlone(t *testing.T) {
 		want      string
 		fine      bool
 	}{
-		{20, "alone: 20 seeds pass without its oracles, which catch it in 4 of them", true},
-		{7, "NOT ALONE: T4 in seed 7, after 2 that only its own catch: it stands", false},
+		{20, "alone: 20 seeds pass with the bug's oracles disabled; those oracles detect it in 4 of the seeds", true},
+		{7, "NOT ALONE: oracle T4 also detects the bug in seed 7, after 2 seeds in which only the bug's own oracles " +
+			"did: it stands", false},
 	} {
 		for _, jobs := range []int{1, 3} {
 			u := tallySeeds(20, jobs, func(seed int, _ *cluster.Codec) sim.Result {

@@ -68,7 +68,7 @@ func parseBug(name, text string) (bug, error) {
 func (b *bug) header(line string) error {
 	key, value, ok := strings.Cut(line, ": ")
 	if !ok {
-		return fmt.Errorf("%q is not a header: want KEY: VALUE", line)
+		return fmt.Errorf("invalid header %q: expected KEY: VALUE", line)
 	}
 	switch key {
 	case "row":
@@ -80,7 +80,7 @@ func (b *bug) header(line string) error {
 	case "profile":
 		b.profile = value
 	default:
-		return fmt.Errorf("header %q: there are row, class, oracles and profile", key)
+		return fmt.Errorf("unknown header %q: expected row, class, oracles or profile", key)
 	}
 	return nil
 }
@@ -103,7 +103,7 @@ func (b *bug) line(line string) error {
 	case ' ':
 		e.old, e.new = e.old+text, e.new+text
 	default:
-		return fmt.Errorf("%q: a line of an edit begins with a minus, a plus or a space", line)
+		return fmt.Errorf("invalid line %q: each line of an edit must begin with a minus, a plus or a space", line)
 	}
 	return nil
 }
@@ -113,23 +113,24 @@ func (b *bug) check() error {
 	limit := seedsOf[b.class]
 	switch {
 	case b.row == "":
-		return errors.New("no row: want one of the corpus, or own")
+		return errors.New("missing row header: specify a row of the bug corpus, or own")
 	case limit == 0:
-		return fmt.Errorf("class %q: want E, M, H or canary", b.class)
+		return fmt.Errorf("invalid class %q: expected E, M, H or canary", b.class)
 	case b.class == harmless && len(b.oracles) > 0:
-		return errors.New("a canary is caught by none")
+		return errors.New("a canary must not list oracles, because no oracle should detect it")
 	case b.class != harmless && len(b.oracles) == 0:
-		return errors.New("no oracles: name those that may catch it")
+		return errors.New("missing oracles header: list the oracles that may detect the bug")
 	case !slices.Contains(scenario.ProfileNames(), b.profile):
-		return fmt.Errorf("profile %q: want one of %s", b.profile, strings.Join(scenario.ProfileNames(), ", "))
+		return fmt.Errorf("unknown profile %q: expected one of %s", b.profile, strings.Join(scenario.ProfileNames(),
+			", "))
 	case b.story == "":
-		return errors.New("no story: say what is decided wrongly, and what a user would see")
+		return errors.New("missing description: describe the wrong behavior and its effect on users")
 	case len(b.edits) == 0:
-		return errors.New("no edit")
+		return errors.New("the bug has no edit")
 	}
 	for _, e := range b.edits {
 		if e.old == "" || e.old == e.new {
-			return fmt.Errorf("the edit of %s replaces nothing", e.path)
+			return fmt.Errorf("the edit of %s changes nothing", e.path)
 		}
 	}
 	return nil
@@ -145,7 +146,7 @@ func (e *edit) apply(text string) (string, error) {
 		}
 	}
 	if n != 1 {
-		return "", fmt.Errorf("the text to replace is there %d times", n)
+		return "", fmt.Errorf("the text to replace occurs %d times, expected once", n)
 	}
 	return strings.Replace(whole, old, "\n"+e.new, 1)[1:], nil
 }

@@ -40,17 +40,17 @@ func TestParse(t *testing.T) {
 // Every way in which a file can be wrong is told with the file's name.
 func TestParseRefuses(t *testing.T) {
 	for _, c := range []struct{ old, new, want string }{
-		{"row: 62\n", "", "no row"},
-		{"class: E", "class: F", "want E, M, H or canary"},
-		{"oracles: S4, R9\n", "", "no oracles"},
-		{"class: E", "class: canary", "caught by none"},
-		{"oracles: S4, R9", "oracle: S4", "line 3: header"},
-		{"row: 62", "row 62", "not a header"},
-		{"oracles", "profile: swarm\noracles", "want one of single, brief, quorum, cluster"},
-		{"A failed write is\ntold to nobody.\n", "", "no story"},
+		{"row: 62\n", "", "missing row"},
+		{"class: E", "class: F", "expected E, M, H or canary"},
+		{"oracles: S4, R9\n", "", "missing oracles"},
+		{"class: E", "class: canary", "must not list oracles"},
+		{"oracles: S4, R9", "oracle: S4", "line 3: unknown header"},
+		{"row: 62", "row 62", "invalid header"},
+		{"oracles", "profile: swarm\noracles", "expected one of single, brief, quorum, cluster"},
+		{"A failed write is\ntold to nobody.\n", "", "missing description"},
 		{"-\t\thalt()", "halt()", "a minus, a plus or a space"},
-		{"-\tanswer()\n", "", "replaces nothing"},
-		{"-\tanswer()\n", "-\tanswer()\n+\tanswer()\n", "replaces nothing"},
+		{"-\tanswer()\n", "", "changes nothing"},
+		{"-\tanswer()\n", "-\tanswer()\n+\tanswer()\n", "changes nothing"},
 		{example[strings.Index(example, "edit"):], "", "no edit"},
 	} {
 		text := strings.Replace(example, c.old, c.new, 1)
@@ -65,9 +65,9 @@ func TestApply(t *testing.T) {
 	for _, c := range []struct{ text, want, err string }{
 		{"a()\n\tb()\nd()\n", "a()\n\tc()\nd()\n", ""},
 		{"\tb()\n", "\tc()\n", ""},
-		{"a()\n", "", "there 0 times"},
-		{"\t\tb()\n", "", "there 0 times"}, // not the whole line
-		{"\tb()\n\tb()\n", "", "there 2 times"},
+		{"a()\n", "", "occurs 0 times"},
+		{"\t\tb()\n", "", "occurs 0 times"}, // not the whole line
+		{"\tb()\n\tb()\n", "", "occurs 2 times"},
 	} {
 		got, err := e.apply(c.text)
 		if got != c.want || (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) {

@@ -31,7 +31,7 @@ func compileAll(ctx context.Context, out io.Writer, t *tree, bugs []bug) error {
 		wrong = append(wrong, broken...)
 	}
 	if len(wrong) > 0 {
-		return fmt.Errorf("%d of %d planted bugs do not fit the tree:\n%w", len(wrong), len(bugs),
+		return fmt.Errorf("%d of %d planted bugs do not apply or do not compile:\n%w", len(wrong), len(bugs),
 			errors.Join(wrong...))
 	}
 	fmt.Fprintf(out, "%d planted bugs compile\n", len(bugs))
@@ -57,8 +57,8 @@ func compileRound(ctx context.Context, t *tree, round []bug) (broken []error, er
 		}
 	}
 	if len(broken) == 0 {
-		broken = append(broken, fmt.Errorf("each compiles alone, and not together: %s: %w", strings.Join(names, ", "),
-			together))
+		broken = append(broken, fmt.Errorf("these bugs compile separately but not together: %s: %w", strings.Join(names,
+			", "), together))
 	}
 	return broken, nil
 }

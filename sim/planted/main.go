@@ -62,22 +62,26 @@ func main() {
 		return
 	}
 	var f flags
-	flag.IntVar(&f.jobs, "jobs", 2, "seeds run at once")
-	flag.StringVar(&f.only, "only", "", "plant this bug alone; several with commas")
-	flag.StringVar(&f.class, "class", "", "plant the bugs of this class: E, M, H or canary")
-	flag.IntVar(&f.sample, "sample", 0, "plant the canary, and so many that sim/planted/results.md says are caught fastest")
-	flag.IntVar(&f.seeds, "seeds", 0, "sweep no more seeds than so many, whatever the class allows; for a first look")
-	flag.StringVar(&f.profile, "profile", "", "sweep seeds of this profile, whatever the bug's file says")
-	flag.StringVar(&f.build, "build", "", "build the simulator with the bug of --only into this file, and sweep nothing")
-	flag.BoolVar(&f.node, "node", false, "with --build: the whole of odradek, for a real node with the bug")
-	flag.BoolVar(&f.compile, "compile", false, "see that each bug compiles, and sweep nothing")
+	flag.IntVar(&f.jobs, "jobs", 2, "number of seeds to run in parallel")
+	flag.StringVar(&f.only, "only", "", "plant only these bugs (comma-separated names)")
+	flag.StringVar(&f.class, "class", "", "plant only the bugs of this class: E, M, H or canary")
+	flag.IntVar(&f.sample, "sample", 0,
+		"plant the canary and this many of the bugs that are detected fastest in sim/planted/results.md")
+	flag.IntVar(&f.seeds, "seeds", 0,
+		"maximum number of seeds per bug, for a quick run (default: the limit of the bug's class)")
+	flag.StringVar(&f.profile, "profile", "", "simulator profile to use instead of the one in the bug's file")
+	flag.StringVar(&f.build, "build", "",
+		"build the simulator with the bug from --only into this file, and run no seeds")
+	flag.BoolVar(&f.node, "node", false, "with --build: build the full odradek binary, to run a real node with the bug")
+	flag.BoolVar(&f.compile, "compile", false, "check that each bug compiles, and run no seeds")
 	flag.BoolVar(&f.alone, "alone", false,
-		"silence the oracles that a bug names, and see that its seeds pass: 100 more, or as many as --seeds says")
-	oracles := flag.Bool("oracles", false, "print the name of every oracle, with a file that has it, and plant nothing")
-	page := flag.Bool("page", false, "write the table into sim/planted/results.md")
-	flag.DurationVar(&f.patience, "patience", 30*time.Minute, "after which a sweep is given up")
+		"disable the bug's own oracles and check that 100 more seeds (or --seeds) pass")
+	oracles := flag.Bool("oracles", false, "list every oracle with a file that defines it, and exit")
+	page := flag.Bool("page", false, "write the results table to sim/planted/results.md")
+	flag.DurationVar(&f.patience, "patience", 30*time.Minute, "timeout for the sweep of one bug")
 	if flag.Parse(); flag.NArg() > 0 { // else a word that is no command would begin the sweep of all bugs
-		fmt.Fprintf(os.Stderr, "planted: no command %q: want sim, mutants, reach, or flags alone\n", flag.Arg(0))
+		fmt.Fprintf(os.Stderr, "planted: unknown command %q: expected sim, mutants, reach, or only flags\n",
+			flag.Arg(0))
 		os.Exit(2)
 	}
 	if *oracles {
@@ -152,7 +156,8 @@ func findRoot() (string, error) {
 		}
 		up := filepath.Dir(dir)
 		if up == dir {
-			return "", errors.New("no go.mod here or above: run it within the tree")
+			return "",
+				errors.New("no go.mod found in this directory or its parents: run the command inside the repository")
 		}
 		dir = up
 	}
@@ -188,7 +193,7 @@ func choose(all []bug, f *flags, root string) ([]bug, error) {
 		names := strings.Split(f.only, ",")
 		keep = slices.DeleteFunc(slices.Clone(keep), func(b bug) bool { return !slices.Contains(names, b.name) })
 		if len(keep) != len(names) {
-			return nil, fmt.Errorf("--only %s: not each is one of %s", f.only, bugsFolder)
+			return nil, fmt.Errorf("--only %s: at least one name is not a bug in %s", f.only, bugsFolder)
 		}
 	}
 	if f.class != "" {
@@ -202,7 +207,7 @@ func choose(all []bug, f *flags, root string) ([]bug, error) {
 		keep = quickest(keep, last, f.sample)
 	}
 	if len(keep) == 0 {
-		return nil, errors.New("no bug is left")
+		return nil, errors.New("no bug matches the given flags")
 	}
 	if f.profile != "" {
 		keep = slices.Clone(keep)
@@ -216,7 +221,7 @@ func choose(all []bug, f *flags, root string) ([]bug, error) {
 // buildOne builds the simulator with one bug.
 func buildOne(ctx context.Context, t *tree, bugs []bug, path string, node bool) error {
 	if len(bugs) != 1 {
-		return fmt.Errorf("--build wants one bug, not %d: name it with --only", len(bugs))
+		return fmt.Errorf("--build requires exactly one bug, but %d are selected: select one with --only", len(bugs))
 	}
 	if err := t.plant(&bugs[0]); err != nil {
 		return err
@@ -251,14 +256,15 @@ func sweepAll(ctx context.Context, out io.Writer, t *tree, bugs []bug, f *flags)
 		verdicts = append(verdicts, v)
 		fmt.Fprintln(out, v.line())
 	}
-	fmt.Fprintf(out, "%d planted, %d not as they should be, %.0f s\n", len(verdicts), failed, time.Since(start).Seconds())
+	fmt.Fprintf(out, "%d bugs planted, %d with unexpected results, %.0f s\n", len(verdicts), failed,
+		time.Since(start).Seconds())
 	if f.page != nil {
 		if err := f.page(verdicts); err != nil {
 			return err
 		}
 	}
 	if failed > 0 {
-		return fmt.Errorf("%d of %d are missed, or caught by oracles that their files do not name", failed,
+		return fmt.Errorf("%d of %d bugs were missed, or detected only by oracles that their files do not list", failed,
 			len(verdicts))
 	}
 	return nil
@@ -287,7 +293,8 @@ func (v *verdict) line() string {
 	also := ""
 	if len(v.others) > 0 {
 		o := &v.others[0]
-		also = fmt.Sprintf(" (%d seeds before by others; %s in seed %d: %s)", len(v.others), o.oracle, o.seed, o.text)
+		also = fmt.Sprintf(" (other oracles failed in %d earlier seeds; %s in seed %d: %s)", len(v.others), o.oracle,
+			o.seed, o.text)
 	}
 	if v.alone != nil {
 		also += "  " + v.alone.String()
@@ -296,9 +303,9 @@ func (v *verdict) line() string {
 	case v.err != nil:
 		return head + " FAILED  " + v.err.Error()
 	case v.bug.class == harmless && v.fine():
-		return fmt.Sprintf("%s not caught, as it must be: %d seeds, %.1f s", head, v.seeds, v.seconds)
+		return fmt.Sprintf("%s not detected, as expected: %d seeds, %.1f s", head, v.seeds, v.seconds)
 	case v.bug.class == harmless:
-		return head + " FIRED   where nothing can be seen" + also
+		return head + " FIRED   although the change is harmless" + also
 	case v.caught == nil:
 		return fmt.Sprintf("%s MISSED  in %d seeds, %.1f s%s", head, v.seeds, v.seconds, also)
 	}

@@ -42,27 +42,33 @@ type mutantFlags struct {
 func mutantsCommand(args []string) error {
 	var f mutantFlags
 	set := flag.NewFlagSet("mutants", flag.ExitOnError)
-	set.Uint64Var(&f.seed, "seed", 1, "of the draw")
-	set.IntVar(&f.count, "count", 20, "mutants that compile, differ from the tree and are run by the seeds")
-	set.StringVar(&f.only, "only", "", "draw from the files whose path begins so; several with commas")
-	set.IntVar(&f.seeds, "seeds", 1000, "seeds of the simulator run against each mutant")
-	set.IntVar(&f.single, "single", 100, "of them of the profile single, which is slow")
-	set.IntVar(&f.quorum, "quorum", 50, "of them of the profile quorum")
-	set.IntVar(&f.duel, "duel", 0, "of them of the profile duel, for what copies, elects and parts")
-	set.IntVar(&f.cluster, "cluster", 50, "of them of the profile cluster, which is slow; the others are of brief")
-	set.IntVar(&f.jobs, "jobs", 2, "mutants at once")
-	set.StringVar(&f.out, "out", ".mutants", "folder for results.txt and the coverage")
-	set.BoolVar(&f.resume, "resume", false, "go on with the results in the folder: what fewer seeds did not kill is tried again")
-	set.StringVar(&f.again, "again", "", "try these places of the draw alone, whatever became of them; several with commas")
-	set.BoolVar(&f.list, "list", false, "print the draw, a line each, and try nothing")
-	set.BoolVar(&f.tests, "tests", false, "run the unit tests against what no seed killed")
-	set.Int64Var(&f.memory, "memory", 2<<30, "bytes of the simulator at which a mutant counts as dead")
-	set.Float64Var(&f.patience, "patience", 1, "by how much the times are longer after which a mutant counts as hung")
+	set.Uint64Var(&f.seed, "seed", 1, "seed for the random selection of mutants")
+	set.IntVar(&f.count, "count", 20,
+		"number of mutants to test, counting those that compile, change the binary and are reached")
+	set.StringVar(&f.only, "only", "", "mutate only files with these path prefixes (comma-separated)")
+	set.IntVar(&f.seeds, "seeds", 1000, "number of simulator seeds to run against each mutant")
+	set.IntVar(&f.single, "single", 100, "how many of --seeds use the single profile (slow)")
+	set.IntVar(&f.quorum, "quorum", 50, "how many of --seeds use the quorum profile")
+	set.IntVar(&f.duel, "duel", 0,
+		"how many of --seeds use the duel profile (replication, elections and log divergence)")
+	set.IntVar(&f.cluster, "cluster", 50,
+		"how many of --seeds use the cluster profile (slow); remaining seeds use the brief profile")
+	set.IntVar(&f.jobs, "jobs", 2, "number of mutants to test in parallel")
+	set.StringVar(&f.out, "out", ".mutants", "directory for results.txt and the coverage data")
+	set.BoolVar(&f.resume, "resume", false,
+		"resume from the results in --out, and retry mutants that survived a run with fewer seeds")
+	set.StringVar(&f.again, "again", "",
+		"test only the mutants with these numbers (comma-separated), whatever their earlier result")
+	set.BoolVar(&f.list, "list", false, "list the selected mutants, one per line, and exit")
+	set.BoolVar(&f.tests, "tests", false, "run the unit tests against mutants that no seed killed")
+	set.Int64Var(&f.memory, "memory", 2<<30, "simulator memory use, in bytes, at which a mutant counts as killed")
+	set.Float64Var(&f.patience, "patience", 1, "multiplier for the timeouts after which a mutant counts as hung")
 	if err := set.Parse(args); err != nil {
 		return err
 	}
 	if min(f.single, f.quorum, f.duel, f.cluster, f.brief()) < 0 || f.seeds < 1 || f.jobs < 1 || f.count < 1 {
-		return errors.New("mutants: want --count and --jobs above 0, and --seeds no less than --single, --quorum, --duel and --cluster together")
+		return errors.New("mutants: --count, --jobs and --seeds must be positive, and --seeds must be at least the " +
+			"sum of --single, --quorum, --duel and --cluster")
 	}
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer cancel()
@@ -148,7 +154,7 @@ func drawMutants(root string, f *mutantFlags) (all []mutant, err error) {
 		return err
 	})
 	if err == nil && len(all) == 0 {
-		err = fmt.Errorf("mutants: nothing to change in %q", f.only)
+		err = fmt.Errorf("mutants: found no code to mutate in %q", f.only)
 	}
 	rng := rand.New(rand.NewPCG(f.seed, 0))
 	rng.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
@@ -198,7 +204,7 @@ func parsePlaces(list string, below int) (ids []int, err error) {
 	for text := range strings.SplitSeq(list, ",") {
 		id, err := strconv.Atoi(text)
 		if err != nil || id < 0 || id >= below {
-			return nil, fmt.Errorf("mutants: --again %q: want numbers below %d", list, below)
+			return nil, fmt.Errorf("mutants: invalid --again %q: expected mutant numbers below %d", list, below)
 		}
 		ids = append(ids, id)
 	}

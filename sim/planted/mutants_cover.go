@@ -111,7 +111,8 @@ func (t *tree) quiet(ctx context.Context, f *mutantFlags) (digests []string, err
 			return nil, err
 		}
 		if len(found) > 0 {
-			return nil, fmt.Errorf("the tree as it is fails in seed %d of %s: oracle %s: %s", found[0].seed, stage.profile, found[0].oracle, found[0].text)
+			return nil, fmt.Errorf("the unmodified tree fails seed %d of profile %s: oracle %s: %s", found[0].seed,
+				stage.profile, found[0].oracle, found[0].text)
 		}
 		digests = append(digests, t.digest)
 	}
@@ -169,7 +170,7 @@ func readCoverage(path string) (coverage, error) {
 		c[name][at].run = c[name][at].run || count > 0
 	}
 	if lines.Err() == nil && len(c) == 0 {
-		return nil, fmt.Errorf("%s says nothing", path)
+		return nil, fmt.Errorf("%s contains no coverage data", path)
 	}
 	return c, lines.Err()
 }

@@ -31,7 +31,7 @@ func (r *mutantResult) line() string {
 func parseMutantResult(line string) (r mutantResult, err error) {
 	f := strings.Split(line, "\t")
 	if len(f) != 10 {
-		return r, fmt.Errorf("%q has %d fields, not 10", line, len(f))
+		return r, fmt.Errorf("result line %q has %d fields, expected 10", line, len(f))
 	}
 	r = mutantResult{place: f[1], operator: f[2], change: f[3], fate: f[4], by: f[5], seed: f[6], reached: f[8], tests: f[9]}
 	var errSeconds error
@@ -75,7 +75,8 @@ func (l *mutantLog) read(path, head string) error {
 	defer file.Close()
 	lines := bufio.NewScanner(file)
 	if lines.Scan(); lines.Text() != head {
-		return fmt.Errorf("%s is of another tree or draw: %q, not %q", path, lines.Text(), head)
+		return fmt.Errorf("%s was written for a different tree or mutant selection: its header is %q, expected %q",
+			path, lines.Text(), head)
 	}
 	for lines.Scan() {
 		r, err := parseMutantResult(lines.Text())
@@ -140,7 +141,9 @@ func (l *mutantLog) summary(count int) string {
 			left = append(left, r.line())
 		}
 	}
-	return fmt.Sprintf("%s\n%d mutants that seeds run: %d dead, %d survived; besides, %d not reached by any seed, %d did not compile, %d changed nothing and %d nothing that a seed shows\ndead: %.1f %% of those reached, %.1f %% of all\n",
+	return fmt.Sprintf("%s\n%d mutants reached by seeds: %d killed, %d survived; in addition, %d were not reached by "+
+		"any seed, %d did not compile, %d left the binary unchanged and %d had no visible effect\nkilled: %.1f %% of "+
+		"reached mutants, %.1f %% of all\n",
 		strings.Join(left, "\n"), n, fates[fateDead], fates[fateSurvived], fates[fateNotReached], fates[fateNoBuild], fates[fateSame], fates[fateUnseen],
 		percent(fates[fateDead], n), percent(fates[fateDead], n+fates[fateNotReached]))
 }

@@ -43,15 +43,18 @@ func TestMutantLog(t *testing.T) {
 	if got := again.again(1000); !reflect.DeepEqual(got, []int{1}) || len(again.again(250)) > 0 {
 		t.Errorf("tried again with 1000 seeds: %v; with 250: %v", got, again.again(250))
 	}
-	want := alive.line() + "\n2 mutants that seeds run: 1 dead, 1 survived; besides, 1 not reached by any seed, 1 did not compile, 1 changed nothing and 0 nothing that a seed shows\ndead: 50.0 % of those reached, 33.3 % of all\n"
+	want := alive.line() + "\n2 mutants reached by seeds: 1 killed, 1 survived; in addition, 1 were not reached by " +
+		"any seed, 1 did not compile, 1 left the binary unchanged and 0 had no visible effect\nkilled: 50.0 % of " +
+		"reached mutants, 33.3 % of all\n"
 
 	if got := again.summary(200); got != want {
 		t.Errorf("%s\nwant\n%s", got, want)
 	}
-	if got := again.summary(1); !strings.Contains(got, "\n1 mutants that seeds run: 1 dead, 0 survived") {
+	if got := again.summary(1); !strings.Contains(got, "\n1 mutants reached by seeds: 1 killed, 0 survived") {
 		t.Errorf("of the first alone: %s", got)
 	}
-	if _, err := openMutantLog(f, fingerprint([]mutant{{path: "b.go", line: 1}})); err == nil || !strings.Contains(err.Error(), "another tree or draw") {
+	if _, err := openMutantLog(f, fingerprint([]mutant{{path: "b.go", line: 1}})); err == nil ||
+		!strings.Contains(err.Error(), "different tree or mutant selection") {
 		t.Error(err)
 	}
 	f.resume = false

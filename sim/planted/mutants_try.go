@@ -105,7 +105,7 @@ func (s *mutantSweep) kill(ctx context.Context, t *tree, r *mutantResult) {
 // apply makes the change.
 func (m *mutant) apply(source string) (string, error) {
 	if m.to > len(source) || source[m.from:m.to] != m.old {
-		return "", fmt.Errorf("%s:%d is not what it was", m.path, m.line)
+		return "", fmt.Errorf("%s:%d has changed since the mutant was generated", m.path, m.line)
 	}
 	return source[:m.from] + m.text + source[m.to:], nil
 }

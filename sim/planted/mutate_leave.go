@@ -12,15 +12,15 @@ var mutated = []string{"core", "disk/segment"}
 
 // leftOutFiles have none: what they make is read by people, or is a table.
 var leftOutFiles = map[string]string{
-	"core/contract/print.go":         "the trace's text",
-	"core/contract/print_effects.go": "the trace's text",
-	"core/notes.go":                  "the log's lines",
-	"core/inspect.go":                "what metrics and the status page show",
-	"core/takenover.go":              "the log's lines about what is kept without effect",
-	"core/api/data.go":               "the table behind docs/COMPATIBILITY.md",
-	"core/api/keys.go":               "the table behind docs/COMPATIBILITY.md",
+	"core/contract/print.go":         "trace formatting",
+	"core/contract/print_effects.go": "trace formatting",
+	"core/notes.go":                  "log messages",
+	"core/inspect.go":                "data for metrics and the status page",
+	"core/takenover.go":              "log messages about unused Kafka data",
+	"core/api/data.go":               "the table of supported APIs",
+	"core/api/keys.go":               "the table of supported APIs",
 	"core/errcode/errcode.go":        "names of error codes",
-	"core/config/kafkakeys.go":       "a table",
+	"core/config/kafkakeys.go":       "the generated table of Kafka's configuration keys",
 }
 
 // leftOutFunctions are functions that make text, whichever file they stand in.

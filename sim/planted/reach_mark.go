@@ -80,7 +80,7 @@ func (t *tree) markBlocks(folders []string) (all []marked, err error) {
 		}
 	}
 	if len(all) == 0 {
-		return nil, fmt.Errorf("reach: no block in %s", strings.Join(folders, ", "))
+		return nil, fmt.Errorf("reach: found no code blocks in %s", strings.Join(folders, ", "))
 	}
 	dir := filepath.Join(t.root, "core", "reached")
 	if err := os.MkdirAll(dir, 0o755); err != nil {

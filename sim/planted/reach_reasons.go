@@ -36,7 +36,8 @@ func parseReasons(text string) (list []outOfReach, err error) {
 		}
 		cells := strings.Split(line, " | ")
 		if len(cells) != 3 || cells[0] == "" || cells[2] == "" {
-			return nil, fmt.Errorf("%s:%d: want a path, a text of the block's first line or nothing, and a reason, with \" | \" between: %q", reasonsFile, i+1, line)
+			return nil, fmt.Errorf("%s:%d: expected PATH | TEXT | REASON, where TEXT is empty or part of the block's "+
+				"first line: %q", reasonsFile, i+1, line)
 		}
 		list = append(list, outOfReach{path: strings.TrimSpace(cells[0]), text: strings.TrimSpace(cells[1]), reason: strings.TrimSpace(cells[2])})
 	}

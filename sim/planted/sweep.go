@@ -58,7 +58,7 @@ func (t *tree) sweep(ctx context.Context, b *bug, f *flags) (v verdict) {
 	v.judge(found)
 	v.err = err
 	if ctx.Err() != nil {
-		v.err = fmt.Errorf("the sweep is not over after %s", f.patience)
+		v.err = fmt.Errorf("the sweep timed out after %s", f.patience)
 	}
 	return v
 }
@@ -101,7 +101,7 @@ func (t *tree) seeds(ctx context.Context, r seedRange, jobs int, stop func(findi
 	case readErr != nil:
 		return found, readErr
 	case err != nil && (!errors.As(err, &exit) || exit.ExitCode() < 20 || exit.ExitCode() > 22):
-		return found, fmt.Errorf("the sweep: %w: %s", err, bytes.TrimSpace(said.Bytes()))
+		return found, fmt.Errorf("the sweep failed: %w: %s", err, bytes.TrimSpace(said.Bytes()))
 	}
 	return found, nil
 }
