@@ -130,7 +130,7 @@ func TestFaultOfOneGroup(t *testing.T) {
 	if code := x.commit("bad", 4); code != errcode.UnknownServerError {
 		t.Errorf("the request that fails is answered %v", code)
 	}
-	x.wantFault("group=bad", "nil pointer", "faults_test.go", "not served until")
+	x.wantFault("group=bad", "nil pointer", "faults_test.go", "unavailable until")
 	if at, code := x.fetch("good"); at != 3 || code != errcode.None {
 		t.Errorf("another group of the partition stands at %d (%v), want 3", at, code)
 	}
@@ -152,7 +152,7 @@ func TestFaultOfARead(t *testing.T) {
 	if _, code := x.fetch("bad"); code != errcode.UnknownServerError {
 		t.Errorf("the request that fails is answered %v", code)
 	}
-	x.wantFault("group=bad", "one request is refused")
+	x.wantFault("group=bad", "one request was rejected")
 	if code := x.commit("bad", 4); code != errcode.None {
 		t.Errorf("the group goes on with %v", code)
 	}
@@ -223,7 +223,7 @@ func TestFaultOfOnePartition(t *testing.T) {
 	if code := write("b"); code != errcode.KafkaStorageError {
 		t.Errorf("the partition is answered %v", code)
 	}
-	x.wantFault("topic=b", "invariant: ", "all other partitions are")
+	x.wantFault("topic=b", "invariant: ", "other partitions are not affected")
 	if code := write("a"); code != errcode.None {
 		t.Errorf("another partition is answered %v", code)
 	}

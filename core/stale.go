@@ -82,7 +82,7 @@ func (c *Core) noteStale(found *controller.StaleReplicas) {
 	if found.Count == 0 {
 		return
 	}
-	remedy := "none is needed: the broker copies the partitions from their leaders"
+	remedy := "no action is needed: the broker copies the partitions from their leaders"
 	if found.Offline > 0 {
 		remedy = "restart the broker with its newest log directories; if they are lost, start all other brokers and " +
 			"run: " + evidence.ElectCommand

@@ -40,11 +40,13 @@ func (c *Core) tellTakenOver() {
 	add(&held, "client-metrics-configs", img.ConfigCount(image.ResourceClientMetrics))
 	for b := range img.Brokers() {
 		if b.ID != c.Self && c.metadata.Quorum.Alone() && b.Fenced {
-			held = append(held, env.Text("broker", fmt.Sprintf("%d is registered and does not take part", b.ID)))
+			held = append(held, env.Text("broker", fmt.Sprintf("%d is registered but not running in this cluster",
+				b.ID)))
 		}
 	}
 	if len(held) > 0 {
-		c.Note(contract.NoteNotTakenOver, append(held, env.Text("meaning", "kept as it is, without effect"))...)
+		c.Note(contract.NoteNotTakenOver, append(held, env.Text("meaning",
+			"Odradek keeps this data unchanged but does not use it"))...)
 	}
 }
 
@@ -63,10 +65,11 @@ func (c *Core) tellUnprotected() {
 		why  string
 	}{
 		{"acls", count(c.Committed.ACLs()), rights != nil,
-			"authorizer.class.name is not set, so every client may do everything"},
-		{"scram-credentials", count(c.Committed.ScramCredentials()), login, "no listener has SASL, so nobody logs in"},
+			"authorizer.class.name is not set, so ACLs are not enforced and every client has full access"},
+		{"scram-credentials", count(c.Committed.ScramCredentials()), login,
+			"no listener uses SASL, so the SCRAM credentials are not used"},
 		{"delegation-tokens", count(c.Committed.Tokens()), c.Config.Delegation != nil,
-			"delegation.token.secret.key is not set, so no token lets anybody in"},
+			"delegation.token.secret.key is not set, so clients cannot authenticate with delegation tokens"},
 	} {
 		if kind.n > 0 && !kind.acts {
 			fields, why = append(fields, env.Text(kind.name, fmt.Sprint(kind.n))), append(why, kind.why)

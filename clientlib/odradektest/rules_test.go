@@ -235,7 +235,7 @@ func TestNonsense(t *testing.T) {
 			t.Errorf("%q: %v", sent, err)
 		}
 	}
-	if report := k.c.Report(); !strings.Contains(report, "HTTP begins") {
+	if report := k.c.Report(); !strings.Contains(report, "looks like an HTTP request") {
 		t.Error(report)
 	}
 }

@@ -236,7 +236,7 @@ func (a *Assigner) dropStrays() {
 		o, _ := a.replica.TakeOpened(id)
 		if a.movedAway(id, o) {
 			a.Note(contract.NoteStrayDeleted, env.Text("topic", o.Topic), env.Text("id", id.String()),
-				env.Text("meaning", "it has moved to other brokers while this one was away"))
+				env.Text("meaning", "the partition was reassigned to other brokers while this broker was down"))
 			a.Disk(contract.DiskOp{Kind: contract.DiskDelete, Stream: id, Dir: o.Dir, All: true, Returns: true})
 			continue
 		}
@@ -264,8 +264,8 @@ func (a *Assigner) dropFolder(id stream.ID, topic string, dir stream.DirID) {
 	if stray {
 		a.Note(contract.NoteStrayKept, env.Text("topic", topic), env.Number("partition", id.Partition),
 			env.Text("id", id.Topic.String()), env.Text("directory", a.logdir.Dirs[dir].Path),
-			env.Text("meaning", "the metadata does not know it and no record deletes it: its folder is kept with a "+
-				"name that ends in -stray; remove it when you do not need its records"))
+			env.Text("meaning", "the cluster metadata neither lists this partition nor records its deletion, so the "+
+				"broker renamed its directory to *-stray; delete the directory if you do not need its records"))
 	}
 	a.Disk(contract.DiskOp{Kind: contract.DiskDelete, Stream: id, Dir: dir, All: true, Stray: stray})
 }

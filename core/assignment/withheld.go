@@ -37,8 +37,10 @@ func (a *Assigner) takeFound(id stream.ID, p *image.Partition) (o *contract.Open
 	if a.withheld[id] = o; !again {
 		a.Note(contract.NoteReplicaWithheld, env.Text("topic", o.Topic), env.Number("partition", id.Partition),
 			env.Text("directory", a.logdir.Dirs[o.Dir].Path),
-			env.Text("description", "this copy may be outdated: the current one is in a log directory that is offline"),
-			env.Text("remedy", "restart the broker with that directory; if it is lost, remove it from log.dirs"))
+			env.Text("description", "this replica may be outdated: the current replica is in an offline log directory"),
+			env.Text("remedy",
+				"restart the broker with the offline log directory; if that directory is lost, remove it from "+
+					"log.dirs"))
 	}
 	return o, false
 }

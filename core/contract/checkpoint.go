@@ -55,22 +55,25 @@ func ParseCheckpoint(text []byte) ([]CheckpointEntry, error) {
 	}
 	lines := strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")
 	if len(lines) < 2 || lines[0] != "0" {
-		return nil, fmt.Errorf("line 1: a checkpoint begins with its version, 0")
+		return nil, fmt.Errorf("line 1: expected checkpoint file version 0")
 	}
 	n, err := strconv.Atoi(lines[1])
 	if err != nil || n != len(lines)-2 {
-		return nil, fmt.Errorf("line 2: %q entries are announced, %d follow", lines[1], len(lines)-2)
+		return nil, fmt.Errorf("line 2: the entry count is %q, but the file contains %d entries", lines[1],
+			len(lines)-2)
 	}
 	var entries []CheckpointEntry
 	for i, line := range lines[2:] {
 		f := strings.Split(line, " ")
 		if len(f) != 3 || f[0] == "" {
-			return nil, fmt.Errorf("line %d: %q is not topic, partition, offset", i+3, line)
+			return nil, fmt.Errorf("line %d: invalid entry %q: expected TOPIC PARTITION OFFSET", i+3, line)
 		}
 		partition, err1 := strconv.ParseInt(f[1], 10, 32)
 		offset, err2 := strconv.ParseInt(f[2], 10, 64)
 		if err1 != nil || err2 != nil || partition < 0 || offset < 0 {
-			return nil, fmt.Errorf("line %d: %q is not topic, partition, offset", i+3, line)
+			return nil,
+				fmt.Errorf("line %d: invalid entry %q: the partition and the offset must be non-negative integers", i+3,
+					line)
 		}
 		entries = append(entries, CheckpointEntry{f[0], int32(partition), record.Offset(offset)})
 	}

@@ -32,7 +32,7 @@ func (l *Loopback) Request(call *Call) Event {
 func (l *Loopback) Answer(reply *Reply) Event {
 	call, ok := l.calls[reply.Correlation]
 	if !ok {
-		panic("invariant: a reply to a call that this node did not make")
+		panic("invariant: received a response to a request that this node did not send")
 	}
 	delete(l.calls, reply.Correlation)
 	reply.Body.SetVersion(call.Body.GetVersion())

@@ -113,7 +113,7 @@ func TestCreateTopicsRefuses(t *testing.T) {
 		{topic("p", number(1, 0)), errcode.InvalidReplicationFactor, "must be positive"},
 		{topic("p", number(1, 3)), errcode.InvalidReplicationFactor, "only 1 broker(s) are registered"},
 		{topic("p", set("flush.message", "1")), errcode.InvalidConfig, `did you mean "flush.messages"?`},
-		{topic("p", set("segment.bytes", "1")), errcode.InvalidConfig, "must lie between"},
+		{topic("p", set("segment.bytes", "1")), errcode.InvalidConfig, "must be between"},
 		{topic("p", set("preallocate", "true")), errcode.InvalidConfig, "can only be"},
 		{topic("p", assign(2)), errcode.InvalidReplicaAssignment, "includes broker 2, but no such broker is registered"},
 		{topic("p", assign(1, 1), func(t *kmsg.CreateTopicsRequestTopic) { t.ReplicaAssignment[1].Replicas = []int32{1, 1} }), errcode.InvalidReplicaAssignment, "includes the broker 1 more than once"},

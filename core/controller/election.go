@@ -40,7 +40,7 @@ type ask struct {
 func (s *State) newElection(img *image.Image, records ...image.Record) *election {
 	next, err := img.Replay(records, img.At())
 	if err != nil {
-		panic("invariant: own record of a broker does not replay: " + err.Error())
+		panic("invariant: cannot apply a broker record that this controller generated: " + err.Error())
 	}
 	return &election{node: s.Config.At(next), img: next, full: s.Sessions.FullDirs(),
 		sessions: s.Sessions, now: s.Now, stale: &s.Stale,

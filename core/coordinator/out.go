@@ -96,7 +96,7 @@ func (o *Out) Write(w Write) {
 	o.Writes = append(o.Writes, w)
 	for _, p := range w.Pairs {
 		if err := o.machine.Replay(o.next, w.Producer, p.Key, p.Value); err != nil {
-			panic("invariant: a coordinator cannot read its own record: " + err.Error())
+			panic("invariant: a coordinator cannot parse a record that it wrote: " + err.Error())
 		}
 		o.next++
 	}

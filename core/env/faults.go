@@ -27,5 +27,5 @@ func (e *Env) NoteFault(f *fault.Fault, meaning string, fields ...contract.KeyVa
 	}
 	e.faultsNoted[key] = e.Now.Mono
 	e.Note(contract.NoteFault, append(fields, Text("reason", f.Reason), Text("where", f.Where),
-		Text("meaning", "an error of Odradek itself, please report it: "+meaning))...)
+		Text("meaning", "internal error in Odradek, please report it: "+meaning))...)
 }

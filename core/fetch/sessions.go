@@ -185,7 +185,7 @@ func (c *Sessions) Add(req *api.FetchRequest, results []api.FetchResult, now int
 func (c *Sessions) touch(s *Session, now int64) {
 	c.unlink(s)
 	if s.newer != nil || s.older != nil {
-		panic("invariant: a fetch session stands at two places in the order of last use")
+		panic("invariant: a fetch session is in the LRU list twice")
 	}
 	s.lastUsed, s.older = now, c.newest
 	if c.newest != nil {

@@ -81,9 +81,9 @@ func (f *Follower) keepsCommitted(rep *replica.Replica, to record.Offset) bool {
 		}
 		c.refused[rep.ID] = rep.Assigned().LeaderEpoch
 		f.Note(contract.NoteTruncationRefused, append(fields, env.Text("description",
-			"the leader lacks committed records, so its disk was restored; "+
-				"this replica keeps them and does not follow"),
-			env.Text("remedy", "see docs/operations/backup.md#resolve-diverged-replicas; to give up these records, "+
+			"the leader lacks committed records, which indicates that its disk was restored; this replica keeps the "+
+				"records and does not follow that leader"),
+			env.Text("remedy", "see docs/operations/backup.md#resolve-diverged-replicas; to discard these records, "+
 				"restart this broker once with --accept-data-loss"))...)
 	}
 	f.delayFetch(rep)

@@ -27,7 +27,7 @@ func (f *Follower) FoundDamaged(rep *replica.Replica, at record.Offset) {
 	if s.tries++; s.tries < readTries || rep.IsLost(at) {
 		return
 	}
-	why := fmt.Sprintf("it was not read as a batch %d times", readTries)
+	why := fmt.Sprintf("the record batch could not be read in %d attempts", readTries)
 	f.Damaged(rep, contract.OffsetRange{From: at, To: at + 1, Why: why})
 }
 
@@ -84,9 +84,9 @@ func (f *Follower) Repair(rep *replica.Replica, p *image.Partition) {
 // copyAnew empties a damaged replica.
 func (f *Follower) copyAnew(rep *replica.Replica) {
 	x := truncation{all: true, base: rep.Start}
-	meaning := "the damaged segments go: the copy needs their space"
+	meaning := "the corrupt segments are deleted, because the new copy needs their disk space"
 	if f.logdir.Dirs[rep.Dir].Free-rep.Bytes() >= logdir.DiskReserve {
-		x.aside, meaning = rep.Lost, "the damaged segments stay in its folder, as *.log.damaged"
+		x.aside, meaning = rep.Lost, "the corrupt segments are kept in the partition directory as *.log.damaged"
 	}
 	s := f.state(rep.ID)
 	f.Repairs.CopiedAnew++

@@ -84,9 +84,9 @@ func (f *Follower) beginMend(rep *replica.Replica) {
 	i := repair.Holding(segments, rep.Lost[0].From)
 	switch {
 	case i < 0 || segments[i].Base == rep.Ends.Log:
-		f.cannotMend(rep, "no segment is left of them")
+		f.cannotMend(rep, "no segment file remains for the corrupt offsets")
 	case f.logdir.Dirs[rep.Dir].Free-int64(segments[i].Size) < logdir.DiskReserve:
-		f.cannotMend(rep, "the log directory has no room to write their segment anew")
+		f.cannotMend(rep, "the log directory has too little free space to rewrite the corrupt segment")
 	default:
 		f.mends.Now = &repair.Mend{Stream: rep.ID, Segment: segments[i]}
 		f.replica.VoidCleaning(rep.ID)

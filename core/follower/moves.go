@@ -32,7 +32,7 @@ func (f *Follower) grantWish(rep *replica.Replica) {
 		return
 	}
 	if m != nil {
-		f.giveUpMove(m, "it was asked to lie in "+f.logdir.Dirs[dir].Path)
+		f.giveUpMove(m, "a newer request assigned the replica to "+f.logdir.Dirs[dir].Path)
 	}
 	if dir != rep.Dir {
 		future := contract.Future{Stream: rep.ID, Topic: rep.Topic, Dir: dir, Name: f.NewUUID()}
@@ -129,10 +129,11 @@ func (f *Follower) hopeless(m *relocate.Move, rep *replica.Replica) string {
 	case rep.Failed() != errcode.None:
 		return "" // it may have handed over: a start tells
 	case len(rep.Lost) > 0 && p != nil && !f.leavesForLost(rep, p):
-		return "the log is damaged, and no other broker has all of it: move its folder while this node is stopped"
+		return "the log is corrupt and no other broker has a complete replica: stop this node and move the partition " +
+			"directory manually"
 	case to.Free-(rep.Bytes()-m.Size) < 2*logdir.DiskReserve:
-		return fmt.Sprintf("%s has %d bytes free, and the copy lacks %d: make room there", to.Path, to.Free,
-			rep.Bytes()-m.Size)
+		return fmt.Sprintf("%s has %d bytes free, but %d bytes remain to be copied: free disk space in that directory",
+			to.Path, to.Free, rep.Bytes()-m.Size)
 	}
 	return ""
 }
@@ -176,7 +177,8 @@ func (f *Follower) OnMoved(done *contract.Moved) {
 		f.arrived(m, rep)
 	case relocate.Damaged:
 		if done.Lost.To <= rep.Start {
-			f.giveUpMove(m, done.Why+": it is deleted, and the log can move when its segment has gone")
+			f.giveUpMove(m, done.Why+
+				"; the corrupt records are already deleted, so retry the move after retention removes their segment")
 		}
 		f.Damaged(rep, done.Lost)
 	case relocate.Failed:

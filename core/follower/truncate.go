@@ -120,7 +120,7 @@ func (f *Follower) beginWithin(rep *replica.Replica, start record.Offset) {
 		return
 	}
 	if err := f.copyBatch(rep, first); err != nil {
-		panic("invariant: the batch for which a log was truncated does not fit: " + err.Error())
+		panic("invariant: cannot append the batch for which the log was truncated: " + err.Error())
 	}
 	rep.Learn(start, &partition.Facts{})
 	rep.DeleteBelow(start)
@@ -190,6 +190,6 @@ func (f *Follower) notTruncated(rep *replica.Replica, o *contract.Opened) {
 
 // Waits counts truncations that have not begun, and moves that have not ended.
 func (f *Follower) Waits() []env.Waiting {
-	return []env.Waiting{{Count: len(f.delayedTruncations), What: "cuts that wait for files"},
-		{Count: len(f.replica.Moves.All()), What: "moves between directories"}}
+	return []env.Waiting{{Count: len(f.delayedTruncations), What: "truncations waiting for segment files"},
+		{Count: len(f.replica.Moves.All()), What: "moves between log directories"}}
 }

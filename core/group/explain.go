@@ -17,7 +17,7 @@ func (g *group) explainRebalance(in *coordinator.In, why *progress.Cause) {
 		because += fmt.Sprintf(": %q at %s", name, why.By.Host)
 	}
 	if why.Reason != "" {
-		because += fmt.Sprintf(", which says %q", why.Reason)
+		because += fmt.Sprintf(", with reason %q", why.Reason)
 	}
 	in.Explain(g.id, why.By.Member, true, because)
 }
@@ -25,16 +25,16 @@ func (g *group) explainRebalance(in *coordinator.In, why *progress.Cause) {
 // explainRemoval says which of its times a member has missed.
 func (g *group) explainRemoval(in *coordinator.In, id, missed string, ms int32) {
 	if in.Explain != nil {
-		in.Explain(g.id, id, false, fmt.Sprintf("%s, %d ms", missed, ms))
+		in.Explain(g.id, id, false, fmt.Sprintf("%s (%d ms)", missed, ms))
 	}
 }
 
 // The times that a member may miss.
 const (
-	missedSession = "it was silent for its session.timeout.ms"
-	missedJoin    = "it did not join again within max.poll.interval.ms, the time for a rebalance"
-	missedSync    = "it did not ask for its assignment within the time for a rebalance"
-	missedRevoke  = "it did not give up its partitions within max.poll.interval.ms"
+	missedSession = "the member sent no heartbeat within session.timeout.ms"
+	missedJoin    = "the member did not rejoin within the rebalance timeout, max.poll.interval.ms"
+	missedSync    = "the member did not send SyncGroup within the rebalance timeout"
+	missedRevoke  = "the member did not revoke its partitions within max.poll.interval.ms"
 )
 
 // Explain says how a group stands, a line for each fact; nothing if it is not here.
@@ -46,20 +46,20 @@ func (s *Shard) Explain(in *coordinator.In, id string) (lines []string) {
 	case g.consumer != nil:
 		lines = append(lines, fmt.Sprintf("consumer protocol, epoch %d", g.consumer.epoch))
 		for _, m := range g.consumer.order {
-			lines = append(lines, fmt.Sprintf("member %q (%s): epoch %d, %d partitions, %d to give up", m.clientID,
-				m.id, m.epoch, len(m.assigned.places), len(m.revoking.places)))
+			lines = append(lines, fmt.Sprintf("member %q (%s): epoch %d, %d partitions assigned, %d to revoke",
+				m.clientID, m.id, m.epoch, len(m.assigned.places), len(m.revoking.places)))
 		}
 	case g.members == nil:
 		lines = append(lines, "no members")
 	default:
-		lines = append(lines, fmt.Sprintf("%v, generation %d is stored", g.members.state, g.metadata.generation))
+		lines = append(lines, fmt.Sprintf("%v, last stored generation %d", g.members.state, g.metadata.generation))
 		for _, m := range g.members.order {
-			lines = append(lines, fmt.Sprintf("member %q (%s), session %d ms", m.clientID, m.id, m.sessionMs))
+			lines = append(lines, fmt.Sprintf("member %q (%s), session timeout %d ms", m.clientID, m.id, m.sessionMs))
 		}
 	}
 	if p := g.progress(in); p != nil {
 		for _, w := range p.Awaited {
-			lines = append(lines, fmt.Sprintf("waits for %q to %v", w.Who.Name(), w.For))
+			lines = append(lines, fmt.Sprintf("waiting for %q to %v", w.Who.Name(), w.For))
 		}
 	}
 	return lines

@@ -49,7 +49,7 @@ type committedOffset struct {
 func (s *Shard) replayOffset(at record.Offset, p coordinator.Producer, key, value []byte) error {
 	var k kmsg.OffsetCommitKey
 	if err := k.UnsafeReadFrom(key); err != nil {
-		return fmt.Errorf("the key of a committed offset: %w", err)
+		return fmt.Errorf("cannot parse the key of an offset commit record: %w", err)
 	}
 	if value == nil {
 		s.removeOffset(k.Group, k.Topic, k.Partition)
@@ -57,7 +57,7 @@ func (s *Shard) replayOffset(at record.Offset, p coordinator.Producer, key, valu
 	}
 	var v kmsg.OffsetCommitValue
 	if err := v.UnsafeReadFrom(value); err != nil {
-		return fmt.Errorf("an offset that group %q committed: %w", k.Group, err)
+		return fmt.Errorf("cannot parse an offset commit record of group %q: %w", k.Group, err)
 	}
 	o := s.offsets(s.find(k.Group), k.Topic).at(k.Partition)
 	c := committedOffset{offset: v.Offset, leaderEpoch: v.LeaderEpoch, at: at,

@@ -65,11 +65,11 @@ func (s *Shard) Replay(at record.Offset, p coordinator.Producer, key, value []by
 	}
 	if value != nil {
 		if len(value) < 2 {
-			return fmt.Errorf("the value of a record of kind %d has less than two bytes", kind)
+			return fmt.Errorf("the value of a record of type %d is shorter than 2 bytes", kind)
 		}
 		if version := int16(binary.BigEndian.Uint16(value)); version < 0 || version > newestValue {
-			return fmt.Errorf("a record of kind %d has a value of version %d, known is up to %d: a newer broker wrote it",
-				kind, version, newestValue)
+			return fmt.Errorf("record of type %d has unsupported value version %d (newest supported: %d): a newer "+
+				"broker wrote it", kind, version, newestValue)
 		}
 	}
 	if kind == keyGroup {
@@ -81,7 +81,7 @@ func (s *Shard) Replay(at record.Offset, p coordinator.Producer, key, value []by
 func (s *Shard) replayGroup(key, value []byte, ended string) error {
 	var k kmsg.GroupMetadataKey
 	if err := k.UnsafeReadFrom(key); err != nil {
-		return fmt.Errorf("the key of a group's metadata: %w", err)
+		return fmt.Errorf("cannot parse the key of a group metadata record: %w", err)
 	}
 	if value == nil {
 		if g := s.groups[k.Group]; g != nil {
@@ -92,7 +92,7 @@ func (s *Shard) replayGroup(key, value []byte, ended string) error {
 	}
 	var v kmsg.GroupMetadataValue
 	if err := v.UnsafeReadFrom(value); err != nil { // its texts lie in value
-		return fmt.Errorf("the metadata of group %q: %w", k.Group, err)
+		return fmt.Errorf("cannot parse the metadata record of group %q: %w", k.Group, err)
 	}
 	since := record.UnixMillis(v.CurrentStateTimestamp)
 	if v.Version < 2 {

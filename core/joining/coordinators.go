@@ -20,9 +20,10 @@ func (j *Joining) ComparePartitions() {
 			continue
 		}
 		key := c.PartitionsKey
-		j.cannotJoin(key, fmt.Sprintf("%s has %d partitions, and %s is %d here: where brokers go by different "+
-			"numbers, clients hear NOT_COORDINATOR for ever", c.Topic, len(t.Partitions), key, configured),
-			fmt.Sprintf("set %s=%d on every node, and restart those that had another number", key, len(t.Partitions)))
+		j.cannotJoin(key, fmt.Sprintf("%s has %d partitions, but %s is %d on this node: if brokers use different "+
+			"values, clients keep receiving NOT_COORDINATOR", c.Topic, len(t.Partitions), key, configured),
+			fmt.Sprintf("set %s=%d on every node, and restart the nodes that had a different value", key,
+				len(t.Partitions)))
 	}
 }
 

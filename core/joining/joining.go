@@ -58,12 +58,12 @@ func (j *Joining) AskedVoter(call quorum.Call, resp kmsg.Response) {
 	if key := api.Key(call.Body.Key()); key != api.Vote && key != api.BeginQuorumEpoch && key != api.Fetch {
 		return
 	}
-	code, leader, outcome := errcode.None, record.NoNode, "no answer"
+	code, leader, outcome := errcode.None, record.NoNode, "no response"
 	if resp != nil {
 		code, leader = judged(resp)
 		outcome = code.String()
 	} else if j.WrongNode {
-		outcome = "another node answers there"
+		outcome = "a different node listens at that address"
 	}
 	q := j.quorum
 	static := j.Config.Quorum.Static && q.KRaftVersion() == 0
@@ -79,9 +79,9 @@ func (j *Joining) AskedVoter(call quorum.Call, resp kmsg.Response) {
 	case !static:
 	case leader != record.NoNode && !slices.Contains(q.VoterIDs(), leader) && (q.Current() || !placed(resp)):
 		// Until this node has read the log, that may yet make the leader a voter.
-		j.cannotJoin("voters", fmt.Sprintf("controller %s says that node %d leads, and "+
-			"controller.quorum.voters names the nodes %v here", named(call), leader, j.Config.Voters()),
-			"name all controllers in controller.quorum.voters, each with its own address")
+		j.cannotJoin("voters", fmt.Sprintf("controller %s reports node %d as the leader, but "+
+			"controller.quorum.voters on this node lists only the nodes %v", named(call), leader, j.Config.Voters()),
+			"list every controller in controller.quorum.voters, each with its own address")
 	case code == errcode.InvalidVoterKey:
 		j.wrongAddress(call)
 	}
@@ -89,8 +89,9 @@ func (j *Joining) AskedVoter(call quorum.Call, resp kmsg.Response) {
 
 // wrongAddress reports that another node of this cluster listens at a static voter's address.
 func (j *Joining) wrongAddress(call quorum.Call) {
-	j.cannotJoin("address", fmt.Sprintf("controller.quorum.voters has node %d at %s, and another node answers "+
-		"there", call.To, address(call.At)), "correct the addresses in controller.quorum.voters")
+	j.cannotJoin("address",
+		fmt.Sprintf("controller.quorum.voters lists node %d at %s, but a different node listens at that address",
+			call.To, address(call.At)), "correct the addresses in controller.quorum.voters")
 }
 
 func address(at quorum.Address) string { return config.Address(at.Host, int32(at.Port)) }
@@ -119,8 +120,8 @@ func placed(resp kmsg.Response) bool {
 
 // NotAdded tells why the leader refuses to make this node a voter.
 func (j *Joining) NotAdded(why string) {
-	j.cannotJoin("voter", "the leader does not make this controller a voter: "+why,
-		"it stays an observer, and asks again, while controller.quorum.auto.join.enable is true")
+	j.cannotJoin("voter", "the active controller did not add this controller as a voter: "+why,
+		"this controller remains an observer and retries while controller.quorum.auto.join.enable is true")
 }
 
 // judged is the error of an answer, of the whole or of the metadata log, and the leader that it
@@ -172,10 +173,11 @@ func (j *Joining) OnWhose(who string, resp kmsg.Response) {
 		return
 	}
 	if r.ClusterID != j.ClusterID {
-		j.cannotJoin("cluster", fmt.Sprintf("controller %s is of cluster %s, and the log directories of "+
-			"this node are of cluster %s", who, r.ClusterID, j.ClusterID),
-			"to join that cluster start this node on new log directories with CLUSTER_ID="+r.ClusterID+
-				"; to go on with its own correct "+j.key())
+		j.cannotJoin("cluster",
+			fmt.Sprintf("controller %s belongs to cluster %s, but this node's log directories belong to cluster %s",
+				who, r.ClusterID, j.ClusterID),
+			"to join that cluster, start this node with empty log directories and CLUSTER_ID="+r.ClusterID+
+				"; to stay in the current cluster, correct "+j.key())
 		return
 	}
 	if j.misdirected != nil {
@@ -189,9 +191,10 @@ func (j *Joining) OnWhose(who string, resp kmsg.Response) {
 		theirs = append(theirs, record.NodeID(r.Brokers[i].NodeID))
 	}
 	if slices.Sort(theirs); j.Config.Quorum.Static && !slices.Equal(theirs, j.Config.Voters()) {
-		j.cannotJoin("voters", fmt.Sprintf("controller.quorum.voters names the nodes %v here, and %v at "+
-			"controller %s", j.Config.Voters(), theirs, strings.Replace(who, " at ", ", ", 1)),
-			"give all nodes the same controller.quorum.voters")
+		j.cannotJoin("voters",
+			fmt.Sprintf("controller.quorum.voters lists the nodes %v on this node, but %v on controller %s",
+				j.Config.Voters(), theirs, strings.Replace(who, " at ", ", ", 1)),
+			"set controller.quorum.voters to the same value on all nodes")
 	}
 }
 
@@ -212,14 +215,14 @@ func (j *Joining) NumberTaken() {
 	if b, ok := j.Committed.Broker(j.Self); ok && len(b.Endpoints) > 0 {
 		at = " at " + config.Address(b.Endpoints[0].Host, int32(b.Endpoints[0].Port))
 	}
-	j.cannotJoin("number", fmt.Sprintf("broker %d is another process, which lives%s", j.Self, at),
-		"give one of the two another node.id")
+	j.cannotJoin("number", fmt.Sprintf("broker ID %d is in use by another running process%s", j.Self, at),
+		"give each of the two nodes a unique node.id")
 }
 
 // RegistrationRefused tells why the controller does not take this broker. kraft is the level of
 // kraft.version, which stands in the log of the quorum.
 func (j *Joining) RegistrationRefused(code errcode.Code, kraft int16) {
-	remedy := "the log of the active controller says more"
+	remedy := "see the log of the active controller for details"
 	if code == errcode.UnsupportedVersion {
 		if j.Committed.Feature(image.MetadataVersion) == 0 {
 			return // what is finalized is not read yet, and this broker asks again
@@ -228,7 +231,8 @@ func (j *Joining) RegistrationRefused(code errcode.Code, kraft int16) {
 	}
 	if cause := "registration " + code.String(); !j.told[cause] {
 		j.Note(contract.NoteRegistrationRefused, env.Text("reason", code.String()))
-		j.cannotJoin(cause, fmt.Sprintf("the active controller refuses broker %d: %v", j.Self, code), remedy)
+		j.cannotJoin(cause, fmt.Sprintf("the active controller rejected the registration of broker %d: %v", j.Self,
+			code), remedy)
 	}
 }
 
@@ -238,9 +242,10 @@ func (j *Joining) Due(leader record.NodeID) {
 		return
 	}
 	if at, _ := j.quorum.Address(leader); leader != record.NoNode {
-		j.cannotJoin("unregistered", fmt.Sprintf("controller %d leads, and does not take this broker's registration "+
-			"at %s", leader, address(at)),
-			"see that "+j.key()+" names each controller with its own port, of a listener in its "+
+		j.cannotJoin("unregistered",
+			fmt.Sprintf("controller %d is the active controller, but this broker cannot register with it at %s", leader,
+				address(at)),
+			"check that "+j.key()+" lists each controller with the port of a listener in that controller's "+
 				"controller.listener.names")
 		return
 	}
@@ -249,7 +254,7 @@ func (j *Joining) Due(leader record.NodeID) {
 		said = append(said, who+": "+outcome)
 	}
 	slices.Sort(said)
-	j.cannotJoin("quorum", "no controller leads, as far as this node hears: "+strings.Join(said, ", "), j.majority())
+	j.cannotJoin("quorum", "this node cannot find an active controller: "+strings.Join(said, ", "), j.majority())
 }
 
 // key is the one by which this node finds the controllers.
@@ -265,17 +270,19 @@ func (j *Joining) majority() string {
 	q := j.quorum
 	voters := q.Voters()
 	if len(voters) == 0 {
-		return "one of controller.quorum.bootstrap.servers must run, and follow a leader; a new cluster begins with " +
-			"one node that is started with --standalone, or with --initial-controllers on each voter"
+		return "at least one node in controller.quorum.bootstrap.servers must be running and know the active " +
+			"controller; to create a new cluster, start one node with --standalone, or each voter with " +
+			"--initial-controllers"
 	}
-	remedy := fmt.Sprintf("%d of the %d controllers must run and reach one another", len(voters)/2+1, len(voters))
+	remedy := fmt.Sprintf("%d of the %d controllers must be running and able to reach each other", len(voters)/2+1,
+		len(voters))
 	i := slices.Index(q.VoterIDs(), j.Self)
 	switch {
 	case q.Abstains():
-		remedy += ", without this one: it was started with --replace, and votes when it has caught up"
+		remedy += ", not counting this one: it was started with --replace and does not vote until it has caught up"
 	case i >= 0 && q.Observer() && j.Config.Controller:
-		remedy += fmt.Sprintf(", without this one: voter %d is the directory %v, and this node has another", j.Self,
-			voters[i].DirectoryID)
+		remedy += fmt.Sprintf(", not counting this one: voter %d has directory ID %v, which differs from this node's "+
+			"directory ID", j.Self, voters[i].DirectoryID)
 	}
 	return remedy
 }

@@ -47,8 +47,9 @@ func TestRefusedForLevels(t *testing.T) {
 		&image.FeatureLevelRecord{Name: "queue.version", Level: 2})
 	j.RegistrationRefused(errcode.UnsupportedVersion, 2)
 	said := j.remedy()
-	for _, want := range []string{"group.version 9 (this release has 0 to 1)", "queue.version 2 (this release has none)",
-		"kraft.version 2 (this release has 0 to 1)"} {
+	for _, want := range []string{"group.version 9 (this release supports 0 to 1)",
+		"queue.version 2 (this release does not support the feature)",
+		"kraft.version 2 (this release supports 0 to 1)"} {
 		if !strings.Contains(said, want) {
 			t.Errorf("%q is not in %q", want, said)
 		}

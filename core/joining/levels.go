@@ -22,10 +22,10 @@ func (j *Joining) levelsRemedy(kraft int16) string {
 		case i >= 0 && level >= offered[i].MinSupportedVersion && level <= offered[i].MaxSupportedVersion:
 			has = append(has, fmt.Sprintf("%s %d", name, level))
 		case i >= 0:
-			lacks = append(lacks, fmt.Sprintf("%s %d (this release has %d to %d)", name, level,
+			lacks = append(lacks, fmt.Sprintf("%s %d (this release supports %d to %d)", name, level,
 				offered[i].MinSupportedVersion, offered[i].MaxSupportedVersion))
 		default:
-			lacks = append(lacks, fmt.Sprintf("%s %d (this release has none)", name, level))
+			lacks = append(lacks, fmt.Sprintf("%s %d (this release does not support the feature)", name, level))
 		}
 	}
 	for name, level := range j.Committed.Features() {
@@ -35,9 +35,9 @@ func (j *Joining) levelsRemedy(kraft int16) string {
 		look(image.KRaftFeature, kraft)
 	}
 	if len(lacks) == 0 {
-		return fmt.Sprintf("this release has all levels that the cluster has finalized (%s): the log of the active "+
-			"controller says more", strings.Join(has, ", "))
+		return fmt.Sprintf("this release supports all of the cluster's finalized feature levels (%s): see the log of "+
+			"the active controller for details", strings.Join(has, ", "))
 	}
-	return fmt.Sprintf("the cluster has finalized %s: start a release that has it, or lower it with kafka-features.sh "+
-		"downgrade where Kafka allows that", strings.Join(lacks, ", "))
+	return fmt.Sprintf("the cluster has finalized %s: run a release that supports that level, or lower the level "+
+		"with kafka-features.sh downgrade if Kafka permits the downgrade", strings.Join(lacks, ", "))
 }

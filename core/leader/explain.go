@@ -26,13 +26,14 @@ func (l *Leader) explainRefusal(rep *replica.Replica, code errcode.Code) {
 	case code == errcode.NotLeaderOrFollower && a.Leader == record.NoNode:
 		because = "the partition has no leader"
 	case code == errcode.NotLeaderOrFollower && a.Leader != l.Self:
-		because = fmt.Sprintf("node %d leads it, in epoch %d", a.Leader, a.LeaderEpoch)
+		because = fmt.Sprintf("the leader is node %d, in epoch %d", a.Leader, a.LeaderEpoch)
 	case code == errcode.NotLeaderOrFollower:
-		because = "this node has not heard of the controller for a whole session, and may have a successor"
+		because = "this node has had no contact with the controller for a full session timeout, so another broker " +
+			"may be the leader"
 	case code == errcode.KafkaStorageError && dir.Failed:
-		because = dir.Path + " is given up"
+		because = dir.Path + " is offline"
 	case code == errcode.KafkaStorageError && rep.Failed() == errcode.None:
-		because = fmt.Sprintf("%s has %d KiB free, and the last %d KiB are kept for metadata", dir.Path,
+		because = fmt.Sprintf("%s has %d KiB free, and the last %d KiB are reserved for metadata", dir.Path,
 			max(dir.Free, 0)>>10, logdir.DiskReserve>>10)
 	default:
 		return

@@ -19,8 +19,8 @@ func (l *Leader) Guard(rep *replica.Replica, do func()) (sound bool) {
 		return true
 	}
 	l.failAcked()
-	l.NoteFault(f, "this replica is not served until others have it, or this node starts again; all other partitions "+
-		"are", env.Text("topic", rep.Topic), env.Number("partition", rep.ID.Partition))
+	l.NoteFault(f, "this replica is offline until other brokers take over the partition or this node restarts; other "+
+		"partitions are not affected", env.Text("topic", rep.Topic), env.Number("partition", rep.ID.Partition))
 	l.replica.Fetchers.Remove(rep.ID)
 	var facts partition.Facts
 	rep.Fail(errcode.KafkaStorageError, &facts)
@@ -47,7 +47,7 @@ func (l *Leader) failAcked() {
 // session.
 func (l *Leader) guardFetch(a *fetching, answer func()) {
 	if f := fault.Catch(answer); f != nil {
-		l.NoteFault(f, "one fetch is refused, and nothing is lost")
+		l.NoteFault(f, "one fetch request was rejected; no data is lost")
 		l.Reply(contract.Reply{Conn: a.conn, Correlation: a.correlation, Key: api.Fetch,
 			Fetch: &api.FetchResponse{Err: errcode.UnknownServerError}})
 	}

@@ -10,10 +10,10 @@ import (
 func (l *Leader) Waits() []env.Waiting {
 	return []env.Waiting{
 		{Count: len(l.delayedProduces), What: "produces"},
-		{Count: len(l.delayedMarkers), What: "requests to end transactions"},
+		{Count: len(l.delayedMarkers), What: "WriteTxnMarkers requests"},
 		{Count: l.replica.Consumers.Waiters.Len() + l.replica.Committers.Waiters.Len(), What: "fetches"},
-		{Count: len(l.delayedDeletes), What: "deletions of records"},
-		{Count: len(l.verifying.open), What: "batches whose transaction is asked for"},
+		{Count: len(l.delayedDeletes), What: "DeleteRecords requests"},
+		{Count: len(l.verifying.open), What: "batches awaiting transaction verification"},
 	}
 }
 

@@ -176,8 +176,8 @@ func Again(code errcode.Code) bool {
 
 // Waits counts what clients wait for.
 func (l *Lifecycle) Waits() []env.Waiting {
-	return []env.Waiting{{Count: len(l.forwards), What: "requests at the active controller"},
-		{Count: len(l.awaits), What: "requests that wait for new topics"}}
+	return []env.Waiting{{Count: len(l.forwards), What: "requests forwarded to the active controller"},
+		{Count: len(l.awaits), What: "requests waiting for topic creation"}}
 }
 
 // Owns reports whether a deadline is that of something which waits here.

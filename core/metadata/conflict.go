@@ -203,7 +203,7 @@ func (l *Log) onConflict(peer record.NodeID, committed evidence.Point) {
 		s.reported = append(s.reported, peer)
 		l.Note(contract.NoteMetadataConflict, env.Number("node", peer), env.Number("committed", committed.End),
 			env.Text("description", "that node has committed metadata that this leader lacks, so it cannot follow"),
-			env.Text("remedy", "read the metadata-conflict line in the log of that node"))
+			env.Text("remedy", "see the metadata-conflict event in the log of that node"))
 	}
 }
 

@@ -107,7 +107,7 @@ func FailAll(body kmsg.Response, why errcode.Code) {
 
 // Waits counts what clients wait for.
 func (l *Log) Waits() []env.Waiting {
-	return []env.Waiting{{Count: len(l.deferredReplies), What: "answers that wait for the metadata log"}}
+	return []env.Waiting{{Count: len(l.deferredReplies), What: "responses waiting for a metadata commit"}}
 }
 
 // Owns reports whether a deadline is that of something which waits here.

@@ -165,7 +165,7 @@ func (l *Log) truncate(to record.Offset) {
 		n--
 	}
 	if n < l.Applied || n == l.Applied && l.within > 0 {
-		panic(fmt.Sprintf("invariant: metadata cut to %d, and what lies behind is applied", to))
+		panic(fmt.Sprintf("invariant: metadata log truncated to offset %d, but later records are already applied", to))
 	}
 	l.Tail = l.Tail[:n]
 	g := l.Quorum.NewGeneration()

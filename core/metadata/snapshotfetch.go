@@ -50,7 +50,7 @@ func (l *Log) fetchSnapshotPiece() {
 	w := l.snaps.fetching
 	addr, ok := l.Address(w.leader)
 	if !ok {
-		l.abandonSnapshot("the address of its leader is not known")
+		l.abandonSnapshot("the leader's address is unknown")
 		return
 	}
 	req := kmsg.NewPtrFetchSnapshotRequest()
@@ -74,7 +74,7 @@ func (l *Log) OnSnapshotPiece(whose any, resp kmsg.Response) {
 	}
 	r, ok := resp.(*kmsg.FetchSnapshotResponse)
 	if !ok || r.ErrorCode != 0 || len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 {
-		l.abandonSnapshot("no answer")
+		l.abandonSnapshot("the leader did not respond")
 		return
 	}
 	q, p := l.Quorum, &r.Topics[0].Partitions[0]
@@ -82,11 +82,11 @@ func (l *Log) OnSnapshotPiece(whose any, resp kmsg.Response) {
 	case code != errcode.None:
 		l.abandonSnapshot(code.String())
 	case q.Role() != quorum.Follower || q.Epoch() != w.epoch:
-		l.abandonSnapshot("the leader is another one")
+		l.abandonSnapshot("the leader has changed")
 	case p.Position != int64(len(w.bytes)) || p.Size > snapshotFetchMax || len(p.Bytes) == 0 && p.Position < p.Size ||
 		int64(len(p.Bytes)) > p.Size-p.Position:
-		l.abandonSnapshot(fmt.Sprintf("%d bytes at %d of %d, asked at %d", len(p.Bytes), p.Position, p.Size,
-			len(w.bytes)))
+		l.abandonSnapshot(fmt.Sprintf("the leader sent %d bytes at position %d of a %d-byte snapshot, but position "+
+			"%d was requested", len(p.Bytes), p.Position, p.Size, len(w.bytes)))
 	default:
 		l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.Receiving(now, w.leader) })
 		if w.bytes = append(w.bytes, p.Bytes...); int64(len(w.bytes)) < p.Size {

@@ -100,7 +100,7 @@ func (l *Log) appendSnapshot(attributes record.Attributes, controls []image.Cont
 	end := func() {
 		b, err := builder.Build(nil)
 		if err != nil {
-			panic("invariant: a snapshot's batch cannot be built: " + err.Error())
+			panic("invariant: cannot build a snapshot batch: " + err.Error())
 		}
 		w.next, w.bytes = b.NextOffset(), append(w.bytes, b.Data...)
 	}
@@ -108,14 +108,14 @@ func (l *Log) appendSnapshot(attributes record.Attributes, controls []image.Cont
 	for _, r := range controls {
 		value, err := image.AppendControl(nil, r)
 		if err != nil {
-			panic("invariant: a control record cannot be written: " + err.Error())
+			panic("invariant: cannot encode a control record: " + err.Error())
 		}
 		builder.Append(l.Now.Wall, record.AppendControlKey(nil, r.ControlType()), value, nil)
 	}
 	for _, r := range records {
 		value, err := image.AppendRecord(nil, r, image.VersionFor(r, w.level))
 		if err != nil {
-			panic("invariant: an image's record cannot be written at its level: " + err.Error())
+			panic("invariant: cannot encode a metadata record at the current metadata.version: " + err.Error())
 		}
 		if builder.Count() > 0 && builder.Size()+len(value) > snapshotBatch {
 			end()

@@ -240,7 +240,7 @@ func (l *Log) dropWorking() {
 	l.Replayer = image.NewReplayer(l.Committed)
 	for _, r := range l.open {
 		if err := l.Replayer.Apply(r.Record, r.at); err != nil {
-			panic("invariant: committed records do not replay twice: " + err.Error())
+			panic("invariant: cannot reapply committed metadata records: " + err.Error())
 		}
 	}
 	for i := range l.Tail[:l.Applied] {
@@ -275,7 +275,7 @@ func (l *Log) Append(records []image.Record) record.Offset {
 	for _, r := range records {
 		var err error
 		if value, err = image.AppendRecord(value[:0], r, image.VersionFor(r, level)); err != nil {
-			panic("invariant: own metadata record cannot be written: " + err.Error())
+			panic("invariant: cannot encode a metadata record that this controller generated: " + err.Error())
 		}
 		l.builder.Append(l.Now.Wall, nil, value, nil)
 	}
@@ -284,11 +284,11 @@ func (l *Log) Append(records []image.Record) record.Offset {
 
 func (l *Log) appendMetadataBatch(records []image.Record) record.Offset {
 	if l.Applied < len(l.Tail) {
-		panic("invariant: metadata appended to an image that lacks some of the log")
+		panic("invariant: metadata appended before the whole metadata log was applied")
 	}
 	b, err := l.builder.Build(nil)
 	if err != nil {
-		panic("invariant: a metadata batch cannot be built: " + err.Error())
+		panic("invariant: cannot build a metadata batch: " + err.Error())
 	}
 	b.Data = slices.Clone(b.Data)
 	l.storeMetadata(&b, l.Quorum.Append(&b))
@@ -300,7 +300,7 @@ func (l *Log) appendMetadataBatch(records []image.Record) record.Offset {
 	for i, r := range records {
 		at := image.At{Offset: b.BaseOffset + record.Offset(i), Epoch: b.LeaderEpoch, Timestamp: b.BaseTimestamp}
 		if err := l.Replayer.Apply(r, at); err != nil {
-			panic("invariant: own metadata record does not replay: " + err.Error())
+			panic("invariant: cannot apply a metadata record that this controller generated: " + err.Error())
 		}
 		l.noteRegistration(r)
 		t.Records = append(t.Records, replayed{at, r})

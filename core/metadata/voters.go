@@ -72,7 +72,7 @@ func (l *Log) appendControls(controls []image.Control) record.Offset {
 	for _, r := range controls {
 		value, err := image.AppendControl(nil, r)
 		if err != nil {
-			panic("invariant: a control record cannot be written: " + err.Error())
+			panic("invariant: cannot encode a control record: " + err.Error())
 		}
 		l.builder.Append(l.Now.Wall, record.AppendControlKey(nil, r.ControlType()), value, nil)
 	}

@@ -27,9 +27,11 @@ func (p *Partition) InSync() bool { return slices.Contains(p.assigned.ISR, p.sel
 func (p *Partition) Accept(b *record.Batch, now record.UnixMillis) (rolled bool, err error) {
 	switch latest := p.Epochs.Latest(); {
 	case b.BaseOffset < p.Ends.Log:
-		return false, fmt.Errorf("the leader sent offset %d, and the log ends at %d", b.BaseOffset, p.Ends.Log)
+		return false, fmt.Errorf("the leader sent offset %d, but this replica's log end offset is %d", b.BaseOffset,
+			p.Ends.Log)
 	case b.LeaderEpoch < latest || b.LeaderEpoch > p.assigned.LeaderEpoch:
-		return false, fmt.Errorf("the leader of epoch %d sent a batch of epoch %d at offset %d; the log's last is %d", p.assigned.LeaderEpoch, b.LeaderEpoch, b.BaseOffset, latest)
+		return false, fmt.Errorf("the leader in epoch %d sent a batch with epoch %d at offset %d, but this replica's "+
+			"latest epoch is %d", p.assigned.LeaderEpoch, b.LeaderEpoch, b.BaseOffset, latest)
 	}
 	p.unsynced += int64(b.LastOffsetDelta) + 1 // a batch that compaction emptied counts, too
 	return p.Log.Accept(b, p.Roll, now), nil

@@ -68,7 +68,7 @@ func (s *Source) Seek(drawn uint64) {
 // N returns a number in [0, n); n must be positive. Lemire's method, without bias.
 func (s *Source) N(n uint64) uint64 {
 	if n == 0 {
-		panic("invariant: a random number below 0 was asked for")
+		panic("invariant: random number requested from an empty range")
 	}
 	hi, lo := bits.Mul64(s.Uint64(), n)
 	for lo < n && lo < -n%n {

@@ -29,7 +29,7 @@ func (t *Transactions) Begin(first record.Offset) {
 func (t *Transactions) End(first, marker record.Offset) {
 	i, found := slices.BinarySearch(t.open, first)
 	if !found {
-		panic("invariant: a transaction ends that has not begun")
+		panic("invariant: end of a transaction that was never started")
 	}
 	t.open = slices.Delete(t.open, i, i+1)
 	n := len(t.ended)

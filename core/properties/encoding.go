@@ -15,7 +15,7 @@ func Decode(file []byte) (string, error) {
 	text := string(file)
 	switch {
 	case strings.HasPrefix(text, "\xff\xfe\x00\x00"), strings.HasPrefix(text, "\x00\x00\xfe\xff"):
-		return "", errors.New("the file is in UTF-32: save it as UTF-8")
+		return "", errors.New("the file is encoded in UTF-32: save it as UTF-8")
 	case strings.HasPrefix(text, "\xff\xfe"):
 		return wide(file[2:], binary.LittleEndian)
 	case strings.HasPrefix(text, "\xfe\xff"):
@@ -23,10 +23,12 @@ func Decode(file []byte) (string, error) {
 	}
 	text = strings.TrimPrefix(text, "\ufeff")
 	if strings.Contains(text, "\x00") {
-		return "", errors.New("the file has bytes that are 0: it is no text, or in UTF-16 without a byte-order mark; save it as UTF-8")
+		return "", errors.New("the file contains NUL bytes, so it is binary or UTF-16 without a byte-order mark: " +
+			"save it as UTF-8")
 	}
 	if i := strings.IndexFunc(text, func(r rune) bool { return r < ' ' && !strings.ContainsRune("\t\n\f\r", r) }); i >= 0 {
-		return "", fmt.Errorf("the file is no text: line %d has the byte %#x", 1+strings.Count(text[:i], "\n"), text[i])
+		return "", fmt.Errorf("the file is not a text file: line %d contains the control byte %#x", 1+
+			strings.Count(text[:i], "\n"), text[i])
 	}
 	if utf8.ValidString(text) {
 		return text, nil
@@ -41,7 +43,7 @@ func Decode(file []byte) (string, error) {
 // wide reads UTF-16.
 func wide(file []byte, order binary.ByteOrder) (string, error) {
 	if len(file)%2 != 0 {
-		return "", errors.New("the file begins as UTF-16 and ends within a character: save it as UTF-8")
+		return "", errors.New("the file is encoded in UTF-16 and ends in the middle of a character: save it as UTF-8")
 	}
 	units := make([]uint16, len(file)/2)
 	for i := range units {

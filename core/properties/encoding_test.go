@@ -23,7 +23,9 @@ func TestEncodings(t *testing.T) {
 	if got, err := Decode([]byte("broker.rack=K\xf6ln")); err != nil || got != "broker.rack=Köln" {
 		t.Errorf("ISO 8859-1: %q, %v", got, err)
 	}
-	for file, want := range map[string]string{"\xff\xfe\x00\x00a\x00\x00\x00": "UTF-32", "a\x00=\x00": "UTF-16 without a byte-order mark", "\xff\xfea": "ends within a character", "a=b\n\x1f\x8b\x08": "no text: line 2"} { // any order: each by itself
+	for file, want := range map[string]string{"\xff\xfe\x00\x00a\x00\x00\x00": "UTF-32",
+		"a\x00=\x00": "UTF-16 without a byte-order mark", "\xff\xfea": "ends in the middle of a character",
+		"a=b\n\x1f\x8b\x08": "not a text file: line 2"} { // any order: each by itself
 		if _, err := Decode([]byte(file)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", file, err, want)
 		}

@@ -121,7 +121,7 @@ func unicode(s string) (r rune, size int, err error) {
 	}
 	first, ok := unit(0)
 	if !ok {
-		return 0, 0, fmt.Errorf(`\u wants four hexadecimal digits`)
+		return 0, 0, fmt.Errorf(`\u must be followed by four hexadecimal digits`)
 	}
 	if utf16.IsSurrogate(first) && strings.HasPrefix(s[5:], `\u`) {
 		if second, ok := unit(6); ok && utf16.DecodeRune(first, second) != '�' {

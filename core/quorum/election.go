@@ -41,7 +41,7 @@ func (q *Quorum) Timeout(now int64, f *Facts) {
 // turn takes a role within an epoch that is not lower than the present one. A vote and a leader are of their epoch.
 func (q *Quorum) turn(role Role, epoch record.Epoch, leader, voted record.NodeID, f *Facts) {
 	if epoch < q.epoch || epoch == q.epoch && q.voted != record.NoNode && voted != q.voted && voted != record.NoNode {
-		panic("invariant: an epoch fell, or a second vote in it")
+		panic("invariant: the quorum epoch decreased, or this node voted twice in one epoch")
 	}
 	changed := epoch != q.epoch || leader != q.leader || voted != q.voted
 	if q.leading {

@@ -181,9 +181,11 @@ func (q *Quorum) diverged(epoch record.Epoch, end record.Offset, f *Facts) {
 func (q *Quorum) Accept(b *record.Batch) (rolled bool, err error) {
 	switch {
 	case b.BaseOffset != q.Ends.Log:
-		return false, fmt.Errorf("the leader sent offset %d, the log ends at %d", b.BaseOffset, q.Ends.Log)
+		return false, fmt.Errorf("the leader sent offset %d, but this node's metadata log ends at offset %d",
+			b.BaseOffset, q.Ends.Log)
 	case b.LeaderEpoch < q.Epochs.Latest() || b.LeaderEpoch > q.epoch:
-		return false, fmt.Errorf("the leader sent a batch of epoch %d at offset %d; the log's last is %d, the leader's own %d", b.LeaderEpoch, b.BaseOffset, q.Epochs.Latest(), q.epoch)
+		return false, fmt.Errorf("the leader sent a batch with epoch %d at offset %d, but the log's latest epoch is "+
+			"%d and the leader's epoch is %d", b.LeaderEpoch, b.BaseOffset, q.Epochs.Latest(), q.epoch)
 	}
 	return q.Log.Accept(b, q.cfg.Limits, b.MaxTimestamp), nil
 }

@@ -87,7 +87,7 @@ func (q *Quorum) noteServed() {
 
 func (q *Quorum) memberTimeout(now int64, f *Facts) {
 	if m := &q.member; m.leaveBy > 0 && now >= m.leaveBy {
-		q.endLeave(f, "no leader has removed it in time, or the other voters have no majority without it")
+		q.endLeave(f, "no leader removed this voter in time, or the remaining voters cannot form a majority")
 	}
 	if now < q.member.due {
 		return
@@ -198,11 +198,11 @@ func (q *Quorum) Leave(now int64, f *Facts) {
 	m.served, m.leaveBy, m.due = true, now+leaveMs*1_000_000, now
 	switch {
 	case q.set().level == 0 && q.voter:
-		q.endLeave(f, "the voters are static, since kraft.version is 0")
+		q.endLeave(f, "the quorum is static (kraft.version is 0)")
 	case q.set().level == 0 || len(q.cfg.Endpoints) == 0 && !q.voter:
 		q.endLeave(f, "")
 	case q.Alone() && q.role == Leader:
-		q.endLeave(f, "it is the last voter")
+		q.endLeave(f, "this controller is the only remaining voter")
 	}
 }
 
@@ -223,7 +223,7 @@ func (q *Quorum) leaveIfSpared(p *kmsg.DescribeQuorumResponseTopicPartition, f *
 	case !named && !q.stands():
 		q.endLeave(f, "")
 	case named && others == 0:
-		q.endLeave(f, "it is the last voter")
+		q.endLeave(f, "this controller is the only remaining voter")
 	case named && alive > others/2:
 		q.askLeader(f, q.removeRequest(q.self()))
 	}

@@ -279,7 +279,7 @@ func (q *Quorum) lastEpoch() record.Epoch { return max(q.Epochs.Latest(), q.belo
 // Append assigns offsets to a batch of metadata.
 func (q *Quorum) Append(b *record.Batch) (rolled bool) {
 	if !q.Active() {
-		panic("invariant: metadata appended without leading")
+		panic("invariant: metadata appended by a node that is not the active controller")
 	}
 	return q.Log.Append(b, q.epoch, q.cfg.Limits, b.MaxTimestamp)
 }

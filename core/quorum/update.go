@@ -97,7 +97,7 @@ func (q *Quorum) WhyStatic() string {
 func (q *Quorum) Raise() []image.Control {
 	voters, why := q.described()
 	if why != "" {
-		panic("invariant: kraft.version is raised: " + why)
+		panic("invariant: kraft.version was raised although it cannot be: " + why)
 	}
 	for i := range voters {
 		if was := (Key{ID: voters[i].ID}); q.peers[was] != nil {

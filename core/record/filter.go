@@ -91,7 +91,7 @@ func (b *Batch) Emptied(dst []byte) []byte {
 	n.BaseTimestamp = NoTimestamp
 	out, err := n.appendTo(dst, nil, nil)
 	if err != nil {
-		panic("invariant: a header alone needs no codec: " + err.Error())
+		panic("invariant: cannot build an empty batch: " + err.Error())
 	}
 	return out
 }

@@ -44,7 +44,7 @@ func NewMarker(id ProducerID, epoch int16, m Marker, at UnixMillis) Batch {
 	build.Append(at, AppendControlKey(nil, kind), binary.BigEndian.AppendUint32([]byte{0, 0}, uint32(m.CoordinatorEpoch)), nil)
 	b, err := build.Build(nil)
 	if err != nil {
-		panic(fmt.Sprintf("invariant: a marker cannot be built: %v", err))
+		panic(fmt.Sprintf("invariant: cannot build a transaction marker: %v", err))
 	}
 	b.Data = slices.Clip(b.Data)
 	return b

@@ -94,7 +94,8 @@ func (pr *Preparer) Prepare(p *Policy, wall UnixMillis, data []byte, frame Frame
 		return Batch{}, refusal
 	}
 	if b.BaseOffset != 0 { // said before the size and the CRC, as Kafka does
-		return Batch{}, refuse(errcode.InvalidRecord, "the base offset of a produced batch is %d, not 0", b.BaseOffset)
+		return Batch{}, refuse(errcode.InvalidRecord, "the base offset of a produced batch must be 0, but is %d",
+			b.BaseOffset)
 	}
 	if b.Attributes&AttrLogAppendTime != 0 {
 		// Kafka refuses this where the topic stamps append time, and elsewhere takes the batch's max timestamp for that of
@@ -131,9 +132,10 @@ func checkBatch(p *Policy, data []byte) (Batch, *Refusal) {
 	case err != nil:
 		return b, noBatch("%v", err)
 	case b.Data == nil:
-		return b, noBatch("the batch declares %d bytes and %d came", b.Size, len(data))
+		return b, noBatch("the batch declares a size of %d bytes, but %d bytes were received", b.Size, len(data))
 	case len(data) != len(b.Data):
-		return b, noBatch("%d bytes follow the batch: a produce request may hold one batch for each partition", len(data)-len(b.Data))
+		return b, noBatch("%d extra bytes follow the batch: a produce request must contain exactly one batch for "+
+			"each partition", len(data)-len(b.Data))
 	case b.Size > p.MaxMessageBytes:
 		return b, tooLarge(p, int(b.Size))
 	}
@@ -147,29 +149,35 @@ func checkBatch(p *Policy, data []byte) (Batch, *Refusal) {
 }
 
 func tooLarge(p *Policy, size int) *Refusal {
-	return refuse(errcode.MessageTooLarge, "the batch has %d bytes; max.message.bytes of the topic is %d", size, p.MaxMessageBytes)
+	return refuse(errcode.MessageTooLarge, "the batch is %d bytes, which exceeds the topic's max.message.bytes of %d",
+		size, p.MaxMessageBytes)
 }
 
 // checkHeader checks what a client's header may say.
 func checkHeader(b *Batch) *Refusal {
-	const horizon = "the delete horizon of a batch is the log cleaner's to set"
+	const horizon = "clients must not set the delete horizon of a batch; only the log cleaner sets it"
 	switch codec := b.Attributes.Codec(); {
 	case b.Count <= 0:
-		return refuse(errcode.InvalidRecord, "the batch declares %d records", b.Count)
+		return refuse(errcode.InvalidRecord, "invalid record count %d: a batch must contain at least one record",
+			b.Count)
 	case b.LastOffsetDelta != b.Count-1:
-		return refuse(errcode.InvalidRecord, "the batch declares %d records and last offset delta %d", b.Count, b.LastOffsetDelta)
+		return refuse(errcode.InvalidRecord, "the batch's record count %d does not match its last offset delta %d",
+			b.Count, b.LastOffsetDelta)
 	case b.Attributes&AttrControl != 0:
 		return refuse(errcode.InvalidRecord, "clients must not write control records")
 	case b.Attributes&AttrDeleteHorizon != 0:
 		return refuse(errcode.InvalidRecord, horizon)
 	case codec > CodecZstd:
-		return refuse(errcode.UnsupportedCompressionType, "codec %d is unknown: use none, gzip, snappy, lz4 or zstd", int(codec))
+		return refuse(errcode.UnsupportedCompressionType,
+			"unknown compression codec %d: use none, gzip, snappy, lz4 or zstd", int(codec))
 	case b.ProducerID < NoProducer:
-		return refuse(errcode.InvalidRecord, "producer id %d is no producer id", b.ProducerID)
+		return refuse(errcode.InvalidRecord, "invalid producer ID %d", b.ProducerID)
 	case b.Idempotent() && b.BaseSequence < 0:
-		return refuse(errcode.InvalidRecord, "producer id %d comes with sequence number %d", b.ProducerID, b.BaseSequence)
+		return refuse(errcode.InvalidRecord, "the batch of producer ID %d has invalid sequence number %d", b.ProducerID,
+			b.BaseSequence)
 	case b.Idempotent() && b.ProducerEpoch < 0:
-		return refuse(errcode.InvalidRecord, "producer id %d comes with producer epoch %d", b.ProducerID, b.ProducerEpoch)
+		return refuse(errcode.InvalidRecord, "the batch of producer ID %d has invalid producer epoch %d", b.ProducerID,
+			b.ProducerEpoch)
 	case !b.Idempotent() && b.Attributes&AttrTransactional != 0:
 		return refuse(errcode.InvalidRecord, "a transactional batch needs a producer id: call InitProducerId first")
 	}
@@ -220,7 +228,8 @@ func (pr *Preparer) raw(b *Batch) ([]byte, *Refusal) {
 		return nil, refuse(errcode.UnsupportedCompressionType, "%v", err)
 	case err != nil:
 		// The CRC is right, so a retry would bring the same bytes: not CORRUPT_MESSAGE, which clients retry.
-		return nil, refuse(errcode.InvalidRecord, "the records do not decompress with %s: %v", b.Attributes.Codec(), err)
+		return nil, refuse(errcode.InvalidRecord, "cannot decompress the records with %s: %v", b.Attributes.Codec(),
+			err)
 	}
 	if b.Attributes.Codec() != CodecNone && cap(raw) <= max(pr.Keep, maxScratch) {
 		pr.scratch = raw
@@ -240,7 +249,7 @@ func (pr *Preparer) recompress(p *Policy, b *Batch, raw []byte) *Refusal {
 		}
 		var err error
 		if data, err = pr.Codec.Compress(data, raw, p.Compression, p.Level); err != nil {
-			return refuse(errcode.UnknownServerError, "compress with %s: %v", p.Compression, err)
+			return refuse(errcode.UnknownServerError, "cannot compress the records with %s: %v", p.Compression, err)
 		}
 	}
 	if int64(len(data)) > int64(p.MaxMessageBytes) {
@@ -266,21 +275,23 @@ func checkRecords(p *Policy, wall UnixMillis, b *Batch, raw []byte) (highest Uni
 			}
 		}
 		if offsetDelta != i {
-			return 0, refuse(errcode.InvalidRecord, "record %d has offset delta %d", i, offsetDelta)
+			return 0, refuse(errcode.InvalidRecord,
+				"record %d has offset delta %d, but offset deltas must be consecutive from 0", i, offsetDelta)
 		}
 		pos = next
 		timestamp := b.BaseTimestamp + UnixMillis(timestampDelta)
 		highest = max(highest, timestamp)
 		if p.Compacted && !hasKey {
-			refusal = refusal.blame(errcode.InvalidRecord, i, "a record of a compacted topic needs a key")
+			refusal = refusal.blame(errcode.InvalidRecord, i, "a record in a compacted topic must have a key")
 		} else if (timestamp < low || timestamp > high) && timestamp != NoTimestamp {
 			refusal = refusal.blame(errcode.InvalidTimestamp, i,
-				"timestamp %d is further than %d ms before or %d ms after the broker's time %d",
+				"timestamp %d is more than %d ms before or %d ms after the broker's time %d",
 				timestamp, p.TimestampBeforeMaxMs, p.TimestampAfterMaxMs, wall)
 		}
 	}
 	if pos != len(raw) {
-		return 0, refuse(errcode.InvalidRecord, "%d bytes follow the last of %d records", len(raw)-pos, b.Count)
+		return 0, refuse(errcode.InvalidRecord, "%d extra bytes follow the last of the batch's %d records",
+			len(raw)-pos, b.Count)
 	}
 	return highest, refusal
 }
@@ -305,7 +316,8 @@ func checkSizes(p *Policy, b *Batch, raw []byte) *Refusal {
 // LogValidator.processRecordErrors).
 func (r *Refusal) blame(code errcode.Code, index int32, format string, args ...any) *Refusal {
 	if r == nil {
-		r = &Refusal{Code: code, Message: "records of the batch were refused; none was written"}
+		r = &Refusal{Code: code,
+			Message: "one or more records in the batch are invalid, so the whole batch was rejected"}
 	}
 	if code == errcode.InvalidTimestamp {
 		r.Code, r.Message = code, "One or more records have been rejected due to invalid timestamp"

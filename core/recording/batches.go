@@ -64,7 +64,7 @@ func beginning(rest []byte) []byte {
 	return kept
 }
 
-var errPacked = errors.New("the headers of batches are cut short")
+var errPacked = errors.New("the recorded batch headers are truncated")
 
 // unpackedMost bounds the batches of one answer.
 const unpackedMost = 1 << 30

@@ -147,7 +147,7 @@ func (c *Comparer) blank(d *Decision, users bool) *Decision {
 	c.form.Write(e, 0, d)
 	c.decoders[i].Bytes = e.Bytes
 	if err := c.form.Read(c.decoders[i], out); err != nil {
-		panic("invariant: a decision cannot be read back: " + err.Error())
+		panic("invariant: cannot decode an encoded decision: " + err.Error())
 	}
 	return out
 }

@@ -36,8 +36,8 @@ type Step struct {
 
 // Errors of reading, besides values.ErrMalformed.
 var (
-	ErrNoRecording = errors.New("it is no recording of Odradek")
-	ErrLater       = errors.New("it is a recording in a later format: a newer release reads it")
+	ErrNoRecording = errors.New("the file is not an Odradek flight recording")
+	ErrLater       = errors.New("the recording has a newer format: use a newer release to read it")
 )
 
 // NewReader reads the beginning of a piece.
@@ -52,7 +52,7 @@ func NewReader(piece []byte) (*Reader, error) {
 	}
 	n, size := binary.Uvarint(d.Bytes[1:])
 	if size <= 0 || n > uint64(len(d.Bytes)-1-size) {
-		return nil, fmt.Errorf("%w: the node's state is cut short", values.ErrMalformed)
+		return nil, fmt.Errorf("%w: the node's state snapshot is truncated", values.ErrMalformed)
 	}
 	d.Bytes = d.Bytes[1+size:]
 	r.State, d.Bytes = d.Bytes[:n], d.Bytes[n:]
@@ -129,13 +129,13 @@ func (r *Reader) event(tag byte) (t told, err error) {
 		return r.repeats.read(r.decoder, tag)
 	case tagEvent, tagGap:
 	default:
-		return t, fmt.Errorf("%w: no event begins with %#x", values.ErrMalformed, tag)
+		return t, fmt.Errorf("%w: unknown event tag %#x", values.ErrMalformed, tag)
 	}
 	if err := r.forms.told.Read(r.decoder, &t); err != nil {
 		return t, err
 	}
 	if t.Event == nil || tag == tagEvent && !complete(t.Event) {
-		return t, fmt.Errorf("%w: an event lacks what its kind has", values.ErrMalformed)
+		return t, fmt.Errorf("%w: an event lacks a field that its type requires", values.ErrMalformed)
 	}
 	if tag == tagEvent {
 		r.repeats.learn(t.Event)

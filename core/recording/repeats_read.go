@@ -75,7 +75,7 @@ func (rs *repeats) read(d *values.Decoder, tag byte) (t told, err error) {
 		t.Event = rs.readProduce(in, tag)
 	}
 	if t.Event == nil || in.failed {
-		err = fmt.Errorf("%w: an event is cut short, or repeats one that is not there", values.ErrMalformed)
+		err = fmt.Errorf("%w: an event is truncated or refers to an earlier event that is missing", values.ErrMalformed)
 	}
 	return t, err
 }

@@ -71,7 +71,7 @@ func TestTake(t *testing.T) {
 		"damaged there, too":     {resp: answer(errcode.CorruptMessage, -1), waits: ErrNoAnswer},
 		"a bad CRC":              {resp: answer(0, 99, rotten, at(12)), waits: ErrNoAnswer},
 		"not committed":          {resp: answer(0, 13, at(10), at(12)), waits: ErrNotCommitted},
-		"deleted there":          {resp: answer(errcode.OffsetOutOfRange, -1), why: "does not have"},
+		"deleted there":          {resp: answer(errcode.OffsetOutOfRange, -1), why: "does not contain"},
 		"no right":               {resp: answer(errcode.TopicAuthorizationFailed, -1), why: "super.users"},
 		"another beginning":      {resp: answer(0, 99, at(9)), why: "within"},
 		"compacted here":         {resp: answer(0, 99, at(10)), cleaned: 11, why: "compacted"},
@@ -82,10 +82,10 @@ func TestTake(t *testing.T) {
 		"a transaction": {resp: answer(0, 99, batchAt(t, 10, of(7, record.AttrTransactional))), taken: 1},
 		"a transaction that a start has not seen": {
 			resp:       answer(0, 99, batchAt(t, 10, of(7, record.AttrTransactional))),
-			incomplete: true, why: "last start"},
+			incomplete: true, why: "at startup"},
 		"forgotten anyway":    {resp: answer(0, 99, batchAt(t, 10, of(7, 0))), incomplete: true, taken: 1},
-		"not to be forgotten": {resp: answer(0, 99, batchAt(t, 10, of(8, 0))), incomplete: true, why: "last start"},
-		"of nobody known":     {resp: answer(0, 99, batchAt(t, 10, of(9, 0))), incomplete: true, why: "last start"},
+		"not to be forgotten": {resp: answer(0, 99, batchAt(t, 10, of(8, 0))), incomplete: true, why: "at startup"},
+		"of nobody known":     {resp: answer(0, 99, batchAt(t, 10, of(9, 0))), incomplete: true, why: "at startup"},
 	} {
 		log := Log{Epochs: &epochs, Producers: &producers, Cleaned: x.cleaned, Incomplete: x.incomplete}
 		got, err := log.Take(x.resp, contract.OffsetRange{From: 10, To: 14})

@@ -45,8 +45,8 @@ type Log struct {
 // Why an answer has brought nothing, though another one may. After any other error of Take the
 // range cannot be mended.
 var (
-	ErrNoAnswer     = errors.New("the leader does not serve them now")
-	ErrNotCommitted = errors.New("they are not committed")
+	ErrNoAnswer     = errors.New("the leader cannot serve these offsets at the moment")
+	ErrNotCommitted = errors.New("the offsets are not committed")
 )
 
 // Take returns a copy of the batches in a leader's answer with which a lost range begins.
@@ -59,9 +59,10 @@ func (l *Log) Take(resp kmsg.Response, wants contract.OffsetRange) ([]byte, erro
 	p := &r.Topics[0].Partitions[0]
 	switch code := errcode.Code(p.ErrorCode); {
 	case code == errcode.OffsetOutOfRange:
-		return nil, errors.New("the leader's log does not have them")
+		return nil, errors.New("the leader's log does not contain these offsets")
 	case code == errcode.TopicAuthorizationFailed:
-		return nil, errors.New("this broker has not the right to read the topic, which takes super.users or an ACL")
+		return nil, errors.New("this broker is not authorized to read the topic: add its principal to super.users or " +
+			"grant it READ with an ACL")
 	case code != errcode.None:
 		return nil, ErrNoAnswer
 	case record.Offset(p.HighWatermark) < wants.To:
@@ -87,13 +88,14 @@ func (l *Log) fits(b *record.Batch, at, to record.Offset) error {
 	_, horizon := b.Horizon()
 	switch {
 	case at < l.Cleaned || horizon || b.Count != b.LastOffsetDelta+1 || b.BaseOffset > at:
-		return errors.New("lies where one of the logs is compacted")
+		return errors.New("is in a range that one of the two replicas has compacted")
 	case b.BaseOffset < at || b.NextOffset() > to:
-		return fmt.Errorf("does not lie within offsets %d to %d", at, to)
+		return fmt.Errorf("is not within offsets %d to %d", at, to)
 	case b.LeaderEpoch != l.Epochs.At(at):
-		return fmt.Errorf("is of epoch %d, and this log has %d there", b.LeaderEpoch, l.Epochs.At(at))
+		return fmt.Errorf("has leader epoch %d, but this replica has epoch %d at that offset", b.LeaderEpoch,
+			l.Epochs.At(at))
 	case l.Incomplete && !l.knowsWithout(b):
-		return errors.New("tells of its producer what the last start could not know")
+		return errors.New("contains producer state that this replica could not recover at startup")
 	}
 	return nil
 }

@@ -34,6 +34,6 @@ func (l *Logs) tellHanging(rep *Replica) {
 	rep.hangs = e.TxnFirst
 	l.Note(contract.NoteTransactionHangs, env.Text("topic", rep.Topic), env.Number("partition", rep.ID.Partition),
 		env.Number("producer", e.ID), env.Number("offset", e.TxnFirst),
-		env.Text("meaning", "who reads what is committed gets nothing from there on; odradek txn abort or "+
-			"kafka-transactions.sh abort ends it"))
+		env.Text("meaning", "read_committed consumers cannot read past this offset; abort the transaction with "+
+			"odradek txn abort or kafka-transactions.sh abort"))
 }

@@ -94,7 +94,7 @@ func ErrorResponse(req kmsg.Request, code errcode.Code, message *string) kmsg.Re
 func Fail(resp kmsg.Response, code errcode.Code) {
 	f := formOf(resp.Key())
 	if f == nil {
-		panic("invariant: an answer that cannot be taken back: " + kmsg.NameForKey(resp.Key()))
+		panic("invariant: cannot convert this response to an error response: " + kmsg.NameForKey(resp.Key()))
 	}
 	f.clear(resp)
 	f.fail(resp, code, nil)

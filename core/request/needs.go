@@ -88,5 +88,5 @@ func (s *Spec) need(when When, on kmsg.ACLResourceType) *Need {
 			return n
 		}
 	}
-	panic("invariant: a judge asks for a need that its key has not")
+	panic("invariant: authorization checked a permission that is not declared for this API key")
 }

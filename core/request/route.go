@@ -64,7 +64,7 @@ func Split(req kmsg.Request, place coordinator.Place) []coordinator.Part {
 func Merge(all, part kmsg.Response) {
 	route := RouteOf(api.Key(all.Key()))
 	if route.Merge == nil {
-		panic("invariant: only one shard answers " + kmsg.NameForKey(all.Key()))
+		panic("invariant: cannot merge responses from several coordinators for " + kmsg.NameForKey(all.Key()))
 	}
 	route.Merge(all, part)
 }

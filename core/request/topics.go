@@ -220,7 +220,7 @@ var deleteTopicsSpec = Spec{
 				a.on(name)
 			}
 			for _, t := range q.Topics {
-				a.on(*cmp.Or(t.Topic, kmsg.StringPtr("a topic by its id")))
+				a.on(*cmp.Or(t.Topic, kmsg.StringPtr("a topic specified by ID")))
 			}
 		}),
 	},

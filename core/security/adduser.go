@@ -17,7 +17,7 @@ func ParseUser(text string, salt []byte) (*image.UserScramCredentialRecord, erro
 	mechanism, of, ok := strings.Cut(strings.TrimSpace(text), "=")
 	s := scramOf(mechanism)
 	if !ok || s == nil || !strings.HasPrefix(of, "[") || !strings.HasSuffix(of, "]") {
-		return nil, fmt.Errorf("want %s=[name=NAME,password=PASSWORD] or %s=[…]", ScramSHA512, ScramSHA256)
+		return nil, fmt.Errorf("expected %s=[name=NAME,password=PASSWORD] or %s=[…]", ScramSHA512, ScramSHA256)
 	}
 	given := map[string]string{}
 	for part := range strings.SplitSeq(of[1:len(of)-1], ",") {
@@ -28,7 +28,8 @@ func ParseUser(text string, salt []byte) (*image.UserScramCredentialRecord, erro
 			ok = false
 		}
 		if !ok {
-			return nil, fmt.Errorf("%s=[…] takes name, password, salt, iterations and saltedpassword as KEY=VALUE; a password with a comma is set with odradek user add", mechanism)
+			return nil, fmt.Errorf("%s=[…] accepts name, password, salt, iterations and saltedpassword as KEY=VALUE; "+
+				"to set a password that contains a comma, use odradek user add", mechanism)
 		}
 		if len(value) > 1 && value[0] == '"' && value[len(value)-1] == '"' {
 			value = value[1 : len(value)-1]
@@ -41,24 +42,24 @@ func ParseUser(text string, salt []byte) (*image.UserScramCredentialRecord, erro
 		iterations, err = strconv.Atoi(text)
 	}
 	if err != nil || iterations < IterationsMin || iterations > IterationsMax {
-		return nil, fmt.Errorf("iterations must lie between %d and %d", IterationsMin, IterationsMax)
+		return nil, fmt.Errorf("iterations must be between %d and %d", IterationsMin, IterationsMax)
 	}
 	if text, ok := given["salt"]; ok {
 		if salt, err = base64.StdEncoding.DecodeString(text); err != nil || len(salt) == 0 {
-			return nil, fmt.Errorf("salt is not in base64")
+			return nil, fmt.Errorf("salt must be valid base64 and not empty")
 		}
 	}
 	name, password := given["name"], Secret(given["password"])
 	switch {
 	case name == "":
-		return nil, fmt.Errorf("%s=[…] names no user", mechanism)
+		return nil, fmt.Errorf("%s=[…] has no user name: add name=NAME", mechanism)
 	case strings.HasPrefix(name, "User:"):
-		return nil, fmt.Errorf("%s=[name=%s,…]: the user logs in as %s: leave User: out", mechanism, name,
+		return nil, fmt.Errorf("%s=[name=%s,…]: remove the User: prefix; the user authenticates as %s", mechanism, name,
 			name[len("User:"):])
 	case given["saltedpassword"] != "" && given["salt"] != "" && password == "":
 		salted, err := base64.StdEncoding.DecodeString(given["saltedpassword"])
 		if err != nil || len(salted) != s.size {
-			return nil, fmt.Errorf("saltedpassword is not %d bytes in base64", s.size)
+			return nil, fmt.Errorf("saltedpassword must be %d bytes, encoded in base64", s.size)
 		}
 		return CredentialOf(name, s.number, salt, salted, iterations), nil
 	case password == "":

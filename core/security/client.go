@@ -16,7 +16,7 @@ func ReadCredentials(get Lookup) (*Credentials, error) {
 			return nil, fmt.Errorf("%s: %w", allModules, err)
 		}
 		if len(modules) != 1 {
-			return nil, fmt.Errorf("%s has %d login modules: leave the one that is meant", allModules, len(modules))
+			return nil, fmt.Errorf("%s contains %d login modules: specify exactly one", allModules, len(modules))
 		}
 		m = &modules[0]
 	}
@@ -36,7 +36,7 @@ func ReadCredentials(get Lookup) (*Credentials, error) {
 		c.User = c.Provider.ClientID
 	}
 	if err := c.Check(); err != nil {
-		return nil, fmt.Errorf("sasl.…: %w", err)
+		return nil, fmt.Errorf("sasl.*: %w", err)
 	}
 	return c, nil
 }

@@ -31,13 +31,13 @@ func (s *scramServer) findToken(k Known) error {
 	t, ok := k.Image.Token(s.user)
 	switch {
 	case k.Delegation == nil:
-		return errors.New("delegation tokens are off: delegation.token.secret.key is not set")
+		return errors.New("delegation tokens are disabled: delegation.token.secret.key is not set")
 	case !ok:
-		return errors.New("there is no such delegation token")
+		return errors.New("the delegation token does not exist")
 	case Ends(t) <= k.Wall:
 		return errors.New("the delegation token has expired")
 	case !strings.HasPrefix(t.Owner, userType):
-		return errors.New("the owner of the delegation token is no user")
+		return errors.New("the owner of the delegation token is not a User principal")
 	}
 	s.token, s.password = t, Secret(base64.StdEncoding.EncodeToString(k.Delegation.HMAC(t.TokenID)))
 	s.credential = &image.UserScramCredentialRecord{Salt: s.hash([]byte(t.TokenID)), Iterations: IterationsMin}

@@ -39,7 +39,7 @@ const (
 // ParseJaas reads a JAAS text as users write it: on one line or several, with or without the section KafkaServer { … } around it. Errors repeat nothing of it but names of options.
 func ParseJaas(text string) ([]Module, error) {
 	if len(text) > jaasMax {
-		return nil, fmt.Errorf("it has more than %d bytes", jaasMax)
+		return nil, fmt.Errorf("the JAAS configuration is larger than %d bytes", jaasMax)
 	}
 	tokens, err := jaasTokens(text)
 	if err != nil {
@@ -56,7 +56,7 @@ func ParseJaas(text string) ([]Module, error) {
 			tokens = tokens[:end]
 		}
 		if end := len(tokens) - 1; end < 0 || !tokens[end].is("}") {
-			return nil, errors.New("its section has no }")
+			return nil, errors.New("the JAAS section has no closing }")
 		} else {
 			tokens = tokens[:end]
 		}
@@ -68,11 +68,11 @@ func ParseJaas(text string) ([]Module, error) {
 			return nil, err
 		}
 		if out = append(out, m); len(out) > modulesMax {
-			return nil, fmt.Errorf("it has more than %d modules", modulesMax)
+			return nil, fmt.Errorf("the JAAS configuration has more than %d login modules", modulesMax)
 		}
 	}
 	if len(out) == 0 {
-		return nil, errors.New("it is empty")
+		return nil, errors.New("the JAAS configuration is empty")
 	}
 	return out, nil
 }
@@ -106,7 +106,8 @@ func jaasTokens(text string) (out []jaasToken, err error) {
 				end = len(text)
 			}
 			if strings.ContainsAny(text[:end], "\u201c\u201d\u201e\u2018\u2019") {
-				return nil, errors.New("it has quotation marks as in a printed text: put \" in their place")
+				return nil,
+					errors.New("the JAAS configuration contains typographic quotation marks: replace them with \"")
 			}
 			out, text = append(out, jaasToken{text: text[:end]}), text[end:]
 		}
@@ -131,24 +132,26 @@ func jaasQuoted(text string) (value, rest string, err error) {
 			b.WriteByte(c)
 		}
 	}
-	return "", "", errors.New("a quotation mark is missing")
+	return "", "", errors.New("a closing quotation mark is missing")
 }
 
 // jaasModule reads CLASS FLAG NAME=VALUE … ;
 func jaasModule(tokens []jaasToken) (m Module, rest []jaasToken, err error) {
 	if len(tokens) < 2 || !isFlag(tokens[1].text) {
-		return m, nil, errors.New("want CLASS required NAME=\"VALUE\" … ;")
+		return m, nil, errors.New("expected CLASS required NAME=\"VALUE\" … ;")
 	}
 	m.Class, tokens = tokens[0].text, tokens[2:]
 	for len(tokens) > 0 && !tokens[0].is(";") {
 		if len(tokens) < 3 || !tokens[1].is("=") || tokens[0].quoted {
-			return m, nil, fmt.Errorf("an option of %s is not NAME=\"VALUE\", or the semicolon at the end is missing", m.Class)
+			return m, nil,
+				fmt.Errorf("an option of %s does not have the form NAME=\"VALUE\", or the final semicolon is missing",
+					m.Class)
 		}
 		m.Options = append(m.Options, Option{tokens[0].text, Secret(tokens[2].text)})
 		tokens = tokens[3:]
 	}
 	if len(tokens) == 0 {
-		return m, nil, errors.New("the semicolon at its end is missing")
+		return m, nil, errors.New("the final semicolon is missing")
 	}
 	return m, tokens[1:], nil
 }

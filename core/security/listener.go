@@ -43,8 +43,8 @@ func lookup(entries []config.Entry, listener string) (get, own Lookup) {
 // Read reads what the configuration says of each listener of a node, and of the one by which it reaches controllers.
 func Read(n *config.Node, entries []config.Entry) ([]*Listener, error) {
 	if _, bad := access.ReadSettings(n.SuperUsers, false); bad != "" {
-		return nil, wrong("super.users", "super.users: %q is not User:NAME, such as User:admin; several have "+
-			"semicolons between them, and * is nobody's name", bad)
+		return nil, wrong("super.users", "super.users: invalid principal %q: expected User:NAME, such as User:admin; "+
+			"separate principals with semicolons, and do not use the wildcard *", bad)
 	}
 	if _, err := n.CheckListenerKeys(entries); err != nil {
 		return nil, err
@@ -94,7 +94,9 @@ func readListener(n *config.Node, entries []config.Entry, name string) (*Listene
 		return nil, err
 	}
 	if !l.TLS.Keys.Set() {
-		return nil, wrong("ssl.keystore.location", "listener %s speaks %s and has no certificate: set ssl.keystore.location to a file with its key and certificate, in PEM or PKCS #12", name, l.Protocol)
+		return nil, wrong("ssl.keystore.location", "listener %s uses %s but has no certificate: set "+
+			"ssl.keystore.location to a PEM or PKCS #12 file that contains the private key and the certificate", name,
+			l.Protocol)
 	}
 	return l, nil
 }
@@ -108,9 +110,12 @@ func (l *Listener) readLogins(n *config.Node, get Lookup) error {
 		mechanism = strings.ToUpper(strings.TrimSpace(mechanism))
 		switch {
 		case !slices.Contains(Mechanisms, mechanism):
-			return wrong(enabled, "listener %s: %s has %q, which is not served: set it to some of %s", l.Name, enabled, mechanism, strings.Join(Mechanisms, ", "))
+			return wrong(enabled, "listener %s: %s contains the unsupported mechanism %q: use one or more of %s",
+				l.Name, enabled, mechanism, strings.Join(Mechanisms, ", "))
 		case controllers && scramOf(mechanism) != nil:
-			return wrong(enabled, "listener %s is the controllers', and %s asks for %s: its users stand in the log that the controllers have yet to agree on. Use PLAIN or OAUTHBEARER there, or SSL with ssl.client.auth=required", l.Name, enabled, mechanism)
+			return wrong(enabled, "listener %s is a controller listener, so %s cannot include %s: SCRAM credentials "+
+				"are stored in the metadata log, which is unavailable until the controllers have connected. Use "+
+				"PLAIN or OAUTHBEARER, or SSL with ssl.client.auth=required", l.Name, enabled, mechanism)
 		}
 		l.Logins.Mechanisms = append(l.Logins.Mechanisms, mechanism)
 		ms, err := l.sessionMs(mechanism, get)
@@ -145,8 +150,8 @@ func (l *Listener) readUsers(get Lookup) error {
 	case err != nil:
 		return err
 	case module == nil && enabled:
-		return wrong(key, `listener %s logs clients in with PLAIN, and nobody is named: set %s to `+
-			`org.apache.kafka.common.security.plain.PlainLoginModule required user_NAME="PASSWORD";`, l.Name, key)
+		return wrong(key, "listener %s enables SASL/PLAIN but defines no users: set %s to "+
+			"org.apache.kafka.common.security.plain.PlainLoginModule required user_NAME=\"PASSWORD\";", l.Name, key)
 	case module == nil:
 		return nil
 	}
@@ -154,12 +159,13 @@ func (l *Listener) readUsers(get Lookup) error {
 		name, isUser := strings.CutPrefix(o.Name, plainUser)
 		if !enabled {
 			if isUser && key != allModules {
-				l.note(key, o.Name+" cannot log in: sasl.enabled.mechanisms of "+l.Name+" lacks PLAIN")
+				l.note(key, o.Name+" cannot authenticate: sasl.enabled.mechanisms of listener "+l.Name+
+					" does not include PLAIN")
 			}
 			continue
 		}
 		if _, twice := l.Logins.users[name]; isUser && twice {
-			l.note(key, o.Name+" stands there twice: the last counts")
+			l.note(key, o.Name+" is defined twice: the last definition applies")
 		}
 		if isUser {
 			l.Logins.users[name] = sha256.Sum256([]byte(o.Value))
@@ -167,7 +173,7 @@ func (l *Listener) readUsers(get Lookup) error {
 		l.noteOption(key, &o)
 	}
 	if enabled && !l.Logins.HasUsers() {
-		l.note(key, `nobody can log in with PLAIN: it names no user_NAME="PASSWORD"`)
+		l.note(key, "no client can authenticate with PLAIN: the value has no user_NAME=\"PASSWORD\" option")
 	}
 	return nil
 }
@@ -205,7 +211,8 @@ func (l *Listener) readOwn(n *config.Node, get Lookup, controllers bool) error {
 	}
 	own := &Credentials{Mechanism: strings.ToUpper(get.text(key, "GSSAPI"))}
 	if !slices.Contains(l.Logins.Mechanisms, own.Mechanism) {
-		return wrong(key, "listener %s is how nodes reach one another, and %s=%s is not among its mechanisms (%s)", l.Name, key, own.Mechanism, strings.Join(l.Logins.Mechanisms, ", "))
+		return wrong(key, "listener %s is used between nodes, but %s=%s is not one of its enabled mechanisms (%s)",
+			l.Name, key, own.Mechanism, strings.Join(l.Logins.Mechanisms, ", "))
 	}
 	module, jaas, err := l.module(own.Mechanism, get)
 	if err != nil {
@@ -217,18 +224,21 @@ func (l *Listener) readOwn(n *config.Node, get Lookup, controllers bool) error {
 			return err
 		}
 		const secret = oauthKeys + "client.credentials.client.secret"
-		return wrong(secret, "listener %s is how nodes reach one another: this node needs its %s", l.Name, secret)
+		return wrong(secret, "listener %s is used between nodes, so this node needs a client secret: set %s", l.Name,
+			secret)
 	}
 	if module != nil {
 		own.User, own.Password = string(module.Get("username")), module.Get("password")
 	}
 	if own.User == "" || own.Password == "" {
-		return wrong(jaas, `listener %s is how nodes reach one another: %s needs username="…" password="…" of this node`, l.Name, jaas)
+		return wrong(jaas,
+			"listener %s is used between nodes, so %s must include this node's username=\"…\" password=\"…\"", l.Name,
+			jaas)
 	}
 	l.Own = own
 	if own.Mechanism == Plain && l.Logins.users[own.User] != sha256.Sum256([]byte(own.Password)) {
-		l.note(jaas, "this node logs in to others as "+own.User+", and here that is not the password of user_"+
-			own.User+": others with the same configuration refuse it")
+		l.note(jaas, "this node authenticates to other nodes as "+own.User+", but its password does not match user_"+
+			own.User+": nodes with the same configuration will reject it")
 	}
 	return nil
 }
@@ -249,7 +259,7 @@ func (l *Listener) module(mechanism string, get Lookup) (m *Module, key string, 
 	}
 	modules, err := ParseJaas(text)
 	if err != nil {
-		return nil, shown, wrong(shown, "%s cannot be read: %w", shown, err)
+		return nil, shown, wrong(shown, "cannot parse %s: %w", shown, err)
 	}
 	class := "ScramLoginModule"
 	switch mechanism {
@@ -263,7 +273,8 @@ func (l *Listener) module(mechanism string, get Lookup) (m *Module, key string, 
 			continue
 		}
 		if m != nil {
-			return nil, shown, wrong(shown, "%s has %s twice: put all that it says into one", shown, class)
+			return nil, shown, wrong(shown, "%s contains %s twice: merge the options into one login module", shown,
+				class)
 		}
 		m = &modules[i]
 	}

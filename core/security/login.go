@@ -80,14 +80,14 @@ func (l *Login) Credential() *image.UserScramCredentialRecord {
 func (l *Login) plain(message []byte) error {
 	parts := strings.Split(string(message), "\x00")
 	if len(parts) != 3 {
-		return errors.New("the message of PLAIN does not have three parts")
+		return errors.New("invalid SASL/PLAIN message: expected three fields")
 	}
 	l.User = parts[1]
 	if l.User == "" {
-		return errors.New("the message of PLAIN names no user")
+		return errors.New("invalid SASL/PLAIN message: the user name is empty")
 	}
 	if parts[0] != "" && parts[0] != l.User {
-		return errors.New("the client wants to act as another user")
+		return errors.New("the authorization ID differs from the user name")
 	}
 	if parts[2] == "" { // as RFC 4616 has it, whatever the configuration says
 		return errors.New("the password is empty")
@@ -95,7 +95,7 @@ func (l *Login) plain(message []byte) error {
 	want, known := l.by.users[l.User]
 	got := sha256.Sum256([]byte(parts[2]))
 	if subtle.ConstantTimeCompare(want[:], got[:]) != 1 || !known {
-		return errors.New("there is no such user, or the password is wrong")
+		return errors.New("unknown user or wrong password")
 	}
 	return nil
 }
@@ -152,13 +152,13 @@ func (c *Credentials) salt(salt []byte, iterations int) ([]byte, error) {
 // Check reports what is missing.
 func (c *Credentials) Check() error {
 	if !slices.Contains(Mechanisms, c.Mechanism) {
-		return fmt.Errorf("the SASL mechanism %q is none of %s", c.Mechanism, strings.Join(Mechanisms, ", "))
+		return fmt.Errorf("unsupported SASL mechanism %q: use one of %s", c.Mechanism, strings.Join(Mechanisms, ", "))
 	}
 	if c.Mechanism == OAuthBearer && c.Provider == nil && c.Tokens == nil {
-		return errors.New("no identity provider is named")
+		return errors.New("no OAuth identity provider is configured")
 	}
 	if c.Mechanism != OAuthBearer && c.User == "" {
-		return errors.New("no user is named")
+		return errors.New("no SASL user name is configured")
 	}
 	return nil
 }

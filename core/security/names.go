@@ -39,7 +39,8 @@ func ParseNameRules(text string) (rules NameRules, err error) {
 				return nil, err
 			}
 		default:
-			return nil, wrong(namesKey, "%s: %q begins with neither RULE: nor DEFAULT", namesKey, rest)
+			return nil, wrong(namesKey, "%s: invalid rule %q: a rule must start with RULE: or be DEFAULT", namesKey,
+				rest)
 		}
 		rules = append(rules, rule)
 		if rest = strings.TrimSpace(rest); rest == "" {
@@ -59,10 +60,14 @@ func parseNameRule(text string) (rule nameRule, rest string, err error) {
 		rule.replacement, rest, ok = cutPart(rest)
 	}
 	if !ok {
-		return rule, "", wrong(namesKey, "%s: %q is not RULE:pattern/replacement/ with L, U or nothing behind it", namesKey, "RULE:"+text)
+		return rule, "", wrong(namesKey,
+			"%s: invalid rule %q: expected RULE:pattern/replacement/, optionally followed by L or U", namesKey, "RULE:"+
+				text)
 	}
 	if rule.pattern, err = regexp.Compile(pattern); err != nil {
-		return rule, "", wrong(namesKey, "%s: the pattern %q cannot be used here (look-ahead and references back are Java's): %w", namesKey, pattern, err)
+		return rule, "", wrong(namesKey,
+			"%s: invalid pattern %q (Java's lookahead and backreferences are not supported): %w", namesKey, pattern,
+			err)
 	}
 	rule.whole = regexp.MustCompile("^(?:" + pattern + ")$")
 	rule.twice = !strings.HasPrefix(pattern, "^") && rule.pattern.MatchString("")

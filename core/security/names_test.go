@@ -33,7 +33,8 @@ func TestNameRules(t *testing.T) {
 			t.Errorf("%s makes %q of %s, want %q", c.rules, got, c.name, c.want)
 		}
 	}
-	for text, want := range map[string]string{"DEFAULTS": "comma is missing", "RULE:a/b": "is not RULE:pattern", "x": "begins with neither", `RULE:(?=a)b/c/`: "look-ahead",
+	for text, want := range map[string]string{"DEFAULTS": "comma is missing", "RULE:a/b": "expected RULE:pattern",
+		"x": "must start with RULE:", `RULE:(?=a)b/c/`: "lookahead",
 		strings.Repeat("DEFAULT,", nameRulesMax+1): "more than"} { // any order: each by itself
 		if _, err := ParseNameRules(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.40s: %v, want %q", text, err, want)

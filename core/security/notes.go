@@ -20,11 +20,12 @@ func (l *Listener) noteOption(key string, o *Option) {
 	user, ok := strings.CutPrefix(o.Name, plainUser)
 	switch {
 	case ok && o.Value == "":
-		l.note(key, "user_"+user+" has an empty password, and nobody can log in so: is a variable not set?")
+		l.note(key, "user_"+user+" has an empty password and cannot authenticate: check for an unset variable")
 	case ok && user == "" || !ok && o.Name != "username" && o.Name != "password" && o.Name != "serviceName":
-		l.note(key, config.Legible(o.Name)+" means nothing there: users are user_NAME=\"PASSWORD\"")
+		l.note(key, config.Legible(o.Name)+
+			" is not a known option and is ignored: define users as user_NAME=\"PASSWORD\"")
 	case strings.HasPrefix(string(o.Value), "${") || strings.HasPrefix(string(o.Value), "$("):
-		l.note(key, o.Name+" is the text that stands there: no variable is put into its place")
+		l.note(key, o.Name+" is used literally: variables in the value are not expanded")
 	}
 }
 
@@ -34,10 +35,11 @@ func Notes(n *config.Node, entries []config.Entry, listeners []*Listener) (out [
 		out = append(out, l.Notes...)
 	}
 	if gave(entries, "authorizer.class.name") && !n.Authorizer {
-		out = append(out, Note{"authorizer.class.name", "it is empty: everybody may do everything"})
+		out = append(out, Note{"authorizer.class.name",
+			"the value is empty, so authorization is disabled and every client has full access"})
 	}
 	if n.SuperUsers != "" && !n.Authorizer {
-		out = append(out, Note{"super.users", "everybody may do everything, until authorizer.class.name=" +
+		out = append(out, Note{"super.users", "every client has full access until you set authorizer.class.name=" +
 			config.StandardAuthorizer})
 	}
 	if s, _ := access.SettingsOf(n); s != nil {
@@ -50,15 +52,17 @@ func Notes(n *config.Node, entries []config.Entry, listeners []*Listener) (out [
 		}
 		if l.Protocol == config.SSL && l.TLS.ClientAuth == NoCertificate && l.TLS.Trusted.Set() && n.Alone() &&
 			!gave(entries, "ssl.client.auth") {
-			out = append(out, Note{"ssl.truststore.location", "clients need no certificate at listener " + l.Name +
-				": ssl.client.auth=required asks for one"})
+			out = append(out, Note{"ssl.truststore.location", "client certificates are not required on listener " +
+				l.Name +
+				": set ssl.client.auth=required to require them"})
 		}
 		if some := l.TLS.latest(); some > 0 && some < len(latestSuites) {
-			out = append(out, Note{"ssl.cipher.suites", "all suites of TLS 1.3 are on, not only those that are named"})
+			out = append(out, Note{"ssl.cipher.suites",
+				"all TLS 1.3 cipher suites are enabled, not only the listed ones"})
 		}
 		for _, mechanism := range l.mechanisms() {
 			if ms := l.Logins.SessionMs(mechanism); ms > 0 && ms < shortSessionMs {
-				out = append(out, Note{"connections.max.reauth.ms", "clients log in again every " +
+				out = append(out, Note{"connections.max.reauth.ms", "clients must re-authenticate every " +
 					strconv.FormatInt(ms, 10) + " milliseconds"})
 				break
 			}
@@ -67,7 +71,7 @@ func Notes(n *config.Node, entries []config.Entry, listeners []*Listener) (out [
 	out = append(out, unspoken(entries, listeners)...)
 	idle, _ := n.CheckListenerKeys(entries) // Read has looked at it
 	for _, key := range idle {
-		out = append(out, Note{config.Legible(key), "this node has no such listener"})
+		out = append(out, Note{config.Legible(key), "the key refers to a listener that this node does not have"})
 	}
 	var once []Note // what holds for all listeners is found at each
 	for _, note := range out {
@@ -97,7 +101,8 @@ func (l *Listener) mechanisms() []string {
 // ofSuperUsers tells of those who are nobody, as far as that is known.
 func ofSuperUsers(s *access.Settings, listeners []*Listener) (out []Note) {
 	if len(s.SuperUsers) == 0 && !s.Everyone {
-		out = append(out, Note{"super.users", "it is empty: nobody may do anything that no ACL allows, nor make one"})
+		out = append(out, Note{"super.users",
+			"the value is empty, so no principal can create ACLs or do anything else unless an ACL allows it"})
 	}
 	known := slices.ContainsFunc(listeners, func(l *Listener) bool { // otherwise than here
 		return l.Logins == nil || slices.ContainsFunc(l.mechanisms(), func(m string) bool { return m != Plain })
@@ -112,10 +117,11 @@ func ofSuperUsers(s *access.Settings, listeners []*Listener) (out []Note) {
 		})
 		switch {
 		case who.Type != "User":
-			out = append(out, Note{"super.users", who.String() + " is nobody: there are users alone"})
+			out = append(out, Note{"super.users", who.String() +
+				" matches no client: only principals of type User are supported"})
 		case !known && !isHere:
-			out = append(out, Note{"super.users", "nobody can log in as " + who.Name +
-				": no sasl.jaas.config has user_" + who.Name})
+			out = append(out, Note{"super.users", "no client can authenticate as " + who.Name +
+				": no sasl.jaas.config defines user_" + who.Name})
 		}
 	}
 	return out
@@ -138,25 +144,28 @@ func unspoken(entries []config.Entry, listeners []*Listener) (out []Note) {
 	const where = " (listeners, listener.security.protocol.map)"
 	if key := set("sasl.enabled.mechanisms", "sasl.jaas.config", "connections.max.reauth.ms"); key != "" &&
 		!speaks(config.Protocol.SASL) {
-		out = append(out, Note{key, "nobody has to log in: no listener speaks SASL_SSL or SASL_PLAINTEXT" + where})
+		out = append(out, Note{key,
+			"clients are not authenticated with SASL: no listener uses SASL_SSL or SASL_PLAINTEXT" + where})
 	}
 	if !slices.ContainsFunc(listeners, func(l *Listener) bool { return slices.Contains(l.mechanisms(), Plain) }) &&
 		strings.Contains(get.text(allModules, ""), plainUser) && speaks(config.Protocol.SASL) {
-		out = append(out, Note{allModules, "its users cannot log in: sasl.enabled.mechanisms lacks PLAIN"})
+		out = append(out, Note{allModules,
+			"the users that it defines cannot authenticate: sasl.enabled.mechanisms does not include PLAIN"})
 	}
 	auth := strings.ToLower(get.text("ssl.client.auth", "none"))
 	switch key := set("ssl.keystore.location", "ssl.keystore.key"); {
 	case auth != "none" && !speaks(config.Protocol.TLS):
-		out = append(out, Note{"ssl.client.auth", "nobody shows a certificate: no listener speaks SSL" + where})
+		out = append(out, Note{"ssl.client.auth", "client certificates are not checked: no listener uses SSL" + where})
 	case auth != "none" && !speaks(func(p config.Protocol) bool { return p == config.SSL }):
 		out = append(out, Note{"ssl.client.auth",
-			"who logs in needs no certificate: listener.name.NAME.ssl.client.auth wants both of one listener"})
+			"SASL clients do not need a certificate: to require both on a listener, set " +
+				"listener.name.NAME.ssl.client.auth"})
 	case get.text("ssl.principal.mapping.rules", "DEFAULT") != "DEFAULT" &&
 		!slices.ContainsFunc(listeners, func(l *Listener) bool { return l.TLS.ClientAuth != NoCertificate }):
 		out = append(out, Note{"ssl.principal.mapping.rules",
-			"nobody shows a certificate: ssl.client.auth=required asks for one"})
+			"the rules have no effect, because clients send no certificate: set ssl.client.auth=required"})
 	case key != "" && !speaks(config.Protocol.TLS):
-		out = append(out, Note{key, "connections are not encrypted: no listener speaks SSL or SASL_SSL" + where})
+		out = append(out, Note{key, "connections are not encrypted: no listener uses SSL or SASL_SSL" + where})
 	}
 	return out
 }

@@ -52,7 +52,7 @@ type Provider struct {
 type Tokens interface{ Token() (Secret, error) }
 
 // ErrNoToken is wrapped by the error of a login that has no token to show. The next one may have.
-var ErrNoToken = errors.New("the client has no token")
+var ErrNoToken = errors.New("the client has no OAuth token")
 
 const oauthKeys = "sasl.oauthbearer."
 
@@ -62,7 +62,7 @@ func (l Lookup) numbers(keys []string, into ...*int64) error {
 		if text := l.text(key, ""); text != "" {
 			n, err := strconv.ParseInt(text, 10, 64)
 			if err != nil || n < 0 || n > 1<<40 {
-				return wrong(key, "%s must be a whole number that is not negative, not %q", key, text)
+				return wrong(key, "%s must be a non-negative integer, not %q", key, text)
 			}
 			*into[i] = n
 		}
@@ -92,7 +92,7 @@ func (l Lookup) readURL(key, what string) (string, error) {
 	url := strings.Trim(l.text(key, ""), `"'`)
 	scheme, _, _ := strings.Cut(url, ":")
 	if !slices.Contains([]string{"https", "http", "file"}, strings.ToLower(scheme)) {
-		return "", wrong(key, "%s needs %s: %s, as https://… or file:/…", OAuthBearer, key, what)
+		return "", wrong(key, "%s requires %s: %s (https://… or file:/…)", OAuthBearer, key, what)
 	}
 	return url, nil
 }
@@ -108,8 +108,9 @@ func (l Lookup) checkHandlers(keys ...string) error {
 		class := l.text(key, "")
 		if class != "" && (!strings.HasPrefix(class, "org.apache.kafka.") ||
 			!slices.Contains(kafkasHandlers, class[strings.LastIndexByte(class, '.')+1:])) {
-			return wrong(key, "%s names %s, which cannot be run here: leave it out; tokens are got by client "+
-				"credentials or from a file, and checked by the keys of their issuer", key, config.Legible(class))
+			return wrong(key, "%s specifies the Java class %s, which Odradek cannot run: remove the key; Odradek "+
+				"obtains tokens with client credentials or from a file, and verifies them with the issuer's "+
+				"public keys", key, config.Legible(class))
 		}
 	}
 	return nil
@@ -137,8 +138,8 @@ func (l *Listener) readIssuer(get Lookup) (*Issuer, error) {
 	}
 	i := &Issuer{Name: get.text(oauthKeys+"expected.issuer", ""), RefreshMs: 3_600_000,
 		UserClaim: cmp.Or(get.text(oauthKeys+"sub.claim.name", ""), "sub")}
-	i.KeysURL, err = get.readURL(oauthKeys+"jwks.endpoint.url", "tokens without a signature are not taken, so say "+
-		"where the provider's keys are")
+	i.KeysURL, err = get.readURL(oauthKeys+"jwks.endpoint.url",
+		"unsigned tokens are not accepted, so set it to the URL of the identity provider's public keys")
 	if err != nil {
 		return nil, err
 	}
@@ -151,11 +152,12 @@ func (l *Listener) readIssuer(get Lookup) (*Issuer, error) {
 		return strings.EqualFold(get.text(oauthKeys+"allow.unverified."+what, ""), "true")
 	}
 	if i.ForAnyone = unverified("audience"); i.Audiences == nil && !i.ForAnyone {
-		l.note(oauthKeys+"expected.audience", "it is empty: every token that names an audience is refused, and "+
-			"others are taken whatever they were meant for")
+		l.note(oauthKeys+"expected.audience", "the value is empty, so tokens with an audience are rejected, and "+
+			"tokens without one are accepted regardless of their purpose")
 	}
 	if i.Name == "" && !unverified("issuer") {
-		l.note(oauthKeys+"expected.issuer", "it is empty: where tenants of a provider share its keys, all of them get in")
+		l.note(oauthKeys+"expected.issuer", "the value is empty, so if tenants of the identity provider share "+
+			"signing keys, tokens of every tenant are accepted")
 	}
 	skew := int64(30)
 	if err := get.numbers([]string{oauthKeys + "clock.skew.seconds", oauthKeys + "jwks.endpoint.refresh.ms"},
@@ -192,11 +194,13 @@ func ReadProvider(get Lookup, m *Module) (*Provider, error) {
 		Secret: first("clientSecret", "client.credentials.client.secret", "client.secret"),
 		Scope:  string(first("scope", "scope"))}
 	var err error
-	if p.URL, err = get.readURL(oauthKeys+"token.endpoint.url", "where tokens are got"); err != nil {
+	if p.URL, err = get.readURL(oauthKeys+"token.endpoint.url", "set it to the URL that issues tokens"); err != nil {
 		return nil, err
 	}
 	if key := oauthKeys + "client.credentials.client.id"; p.ClientID == "" && !p.FromFile() {
-		return nil, wrong(key, "%s needs %s and its client.secret: who asks the provider", OAuthBearer, key)
+		return nil, wrong(key,
+			"%s requires %s and the matching client.secret to request tokens from the identity provider", OAuthBearer,
+			key)
 	}
 	p.Endpoint, err = readEndpoint(get, "sasl.login.retry.backoff", m)
 	return p, err
@@ -222,17 +226,17 @@ func (l *Login) bearer(message []byte) (err error) {
 	}
 	switch {
 	case !header || !comma || !ends || token == "" || as != "" && !strings.HasPrefix(as, "a="):
-		return errors.New("the message of OAUTHBEARER is not in order")
+		return errors.New("the OAUTHBEARER message is malformed")
 	case len(token) > TokenMax:
-		return errors.New("the token has more than " + strconv.Itoa(TokenMax) + " bytes")
+		return errors.New("the token is larger than " + strconv.Itoa(TokenMax) + " bytes")
 	case l.by.Verify == nil:
-		return errors.New("nobody looks at tokens here")
+		return errors.New("OAuth token validation is not configured on this listener")
 	}
 	if l.User, l.HoldsMs, err = l.by.Verify(Secret(token)); err != nil {
 		return err
 	}
 	if as != "" && unescaped(as[len("a="):]) != l.User {
-		return errors.New("the client wants to act as another user")
+		return errors.New("the authorization ID differs from the token's user")
 	}
 	return nil
 }

@@ -29,8 +29,9 @@ func TestReadProvider(t *testing.T) {
 		url + "sasl.oauthbearer.client.id=a|sasl.oauthbearer.client.secret=s":                   "",
 		url + `sasl.jaas.config=OAuthBearerLoginModule required clientId="a" clientSecret="s";`: "",
 		id: "token.endpoint.url", url: "client.id",
-		url + id + "sasl.login.callback.handler.class=com.example.OAuthBearerLoginCallbackHandler": "cannot be run",
-		url + id + "sasl.login.retry.backoff.ms=soon":                                              "whole number",
+		url + id + "sasl.login.callback.handler.class=com.example.OAuthBearerLoginCallbackHandler": "cannot run",
+		url + id +
+			"sasl.login.retry.backoff.ms=soon": "non-negative integer",
 	} {
 		keys := map[string]string{"sasl.mechanism": "oauthbearer"}
 		for pair := range strings.SplitSeq(text, "|") {

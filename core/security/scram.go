@@ -93,7 +93,7 @@ func (s *scram) salted(password Secret, salt []byte, iterations int) ([]byte, er
 func NewCredential(user, mechanism string, password Secret, salt []byte, iterations int) (*image.UserScramCredentialRecord, error) {
 	s := scramOf(mechanism)
 	if s == nil {
-		return nil, fmt.Errorf("%q is neither %s nor %s", mechanism, ScramSHA256, ScramSHA512)
+		return nil, fmt.Errorf("unknown SCRAM mechanism %q: use %s or %s", mechanism, ScramSHA256, ScramSHA512)
 	}
 	salted, err := s.salted(password, salt, iterations)
 	if err != nil {
@@ -118,12 +118,12 @@ func Salted(mechanism int8, password Secret, salt []byte, iterations int) ([]byt
 func attributes(message string, letters string) ([]string, error) {
 	parts := strings.Split(message, ",")
 	if len(parts) < len(letters) {
-		return nil, errors.New("a message of SCRAM lacks a part")
+		return nil, errors.New("the SCRAM message lacks a required attribute")
 	}
 	out := make([]string, len(letters))
 	for i := range letters {
 		if len(parts[i]) < 2 || parts[i][0] != letters[i] || parts[i][1] != '=' {
-			return nil, errors.New("a message of SCRAM is not in order")
+			return nil, errors.New("the SCRAM message is malformed")
 		}
 		out[i] = parts[i][2:]
 	}
@@ -156,11 +156,11 @@ type scramServer struct {
 func (s *scramServer) findUser(k Known) error {
 	credential, ok := k.Image.ScramCredential(s.user, s.number)
 	if !ok {
-		return errors.New("there is no such user, or it has no password for this mechanism")
+		return errors.New("the user does not exist or has no credential for this mechanism")
 	}
 	if credential.Iterations < IterationsMin {
-		return fmt.Errorf("the user's password is kept with %d iterations, fewer than %d: set it anew",
-			credential.Iterations, IterationsMin)
+		return fmt.Errorf("the user's SCRAM credential has %d iterations, fewer than the minimum of %d: set the "+
+			"password again", credential.Iterations, IterationsMin)
 	}
 	s.credential = credential
 	return nil
@@ -170,7 +170,8 @@ func (s *scramServer) findUser(k Known) error {
 func (s *scramServer) begin(message []byte, nonce string, k Known) ([]byte, error) {
 	parts := strings.SplitN(string(message), ",", 3)
 	if len(parts) < 3 || parts[0] != "n" && parts[0] != "y" {
-		return nil, errors.New("the first message of SCRAM is not in order, or wants channel binding")
+		return nil, errors.New("the SCRAM client-first message is malformed or requires channel binding, which is " +
+			"not supported")
 	}
 	s.bare = parts[2]
 	of, err := attributes(s.bare, "nr")
@@ -179,7 +180,7 @@ func (s *scramServer) begin(message []byte, nonce string, k Known) ([]byte, erro
 	}
 	s.user = unescaped(of[0])
 	if authorise, ok := strings.CutPrefix(parts[1], "a="); ok && unescaped(authorise) != s.user || parts[1] != "" && !ok {
-		return nil, errors.New("the client wants to act as another user")
+		return nil, errors.New("the authorization ID differs from the user name")
 	}
 	find := s.findUser
 	if strings.Contains(s.bare+",", ","+tokenAuth+",") {
@@ -199,18 +200,18 @@ func (s *scramServer) end(message []byte) ([]byte, error) {
 	text := string(message)
 	at := strings.LastIndex(text, ",p=")
 	if at < 0 {
-		return nil, errors.New("the last message of SCRAM has no proof")
+		return nil, errors.New("the SCRAM client-final message has no proof")
 	}
 	of, err := attributes(text[:at], "cr")
 	if err != nil {
 		return nil, err
 	}
 	if channel, err := base64.StdEncoding.DecodeString(of[0]); err != nil || !bytes.HasPrefix(channel, []byte("n,")) && !bytes.HasPrefix(channel, []byte("y,")) || !strings.HasSuffix(of[1], s.nonce) { // as in Kafka: librdkafka puts its own nonce before it twice
-		return nil, errors.New("the last message of SCRAM does not fit the first")
+		return nil, errors.New("the SCRAM client-final message does not match the client-first message")
 	}
 	proof, err := base64.StdEncoding.DecodeString(text[at+len(",p="):])
 	if err != nil || len(proof) != s.size {
-		return nil, errors.New("the proof is not in order")
+		return nil, errors.New("the SCRAM client proof is malformed")
 	}
 	if s.token != nil {
 		if s.credential, err = NewCredential(s.user, s.name, s.password, s.credential.Salt, IterationsMin); err != nil {
@@ -254,10 +255,11 @@ func (s *scramClient) prove(message []byte, salted func(salt []byte, iterations 
 	salt, err := base64.StdEncoding.DecodeString(of[1])
 	iterations, bad := strconv.Atoi(of[2])
 	if err != nil || bad != nil || !strings.HasPrefix(of[0], s.nonce) || len(of[0]) == len(s.nonce) {
-		return nil, errors.New("the broker's message of SCRAM is not in order")
+		return nil, errors.New("the SCRAM server-first message is malformed")
 	}
 	if iterations < IterationsMin || iterations > iterationsAccepts {
-		return nil, fmt.Errorf("the broker wants %d iterations: between %d and %d are done", iterations, IterationsMin, iterationsAccepts)
+		return nil, fmt.Errorf("the broker requested %d SCRAM iterations, but the client accepts only %d to %d",
+			iterations, IterationsMin, iterationsAccepts)
 	}
 	password, err := salted(salt, iterations)
 	if err != nil {
@@ -275,7 +277,7 @@ func (s *scramClient) prove(message []byte, salted func(salt []byte, iterations 
 // verify looks whether the broker knows the password, too.
 func (s *scramClient) verify(message []byte) error {
 	if subtle.ConstantTimeCompare(message, []byte(s.expected)) != 1 {
-		return errors.New("the broker does not know the password: it may be a false one")
+		return errors.New("SCRAM server signature is invalid: the server could be impersonating the broker")
 	}
 	return nil
 }

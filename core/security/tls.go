@@ -74,7 +74,7 @@ var versions = []string{"TLSv1.2", "TLSv1.3"}
 func ReadTLS(get Lookup) (TLS, error) {
 	for _, key := range refused {
 		if get.text(key, "") != "" {
-			return TLS{}, wrong(key, "%s names a class of Java's, which cannot be run here: leave it out", key)
+			return TLS{}, wrong(key, "%s specifies a Java class, which Odradek cannot run: remove the key", key)
 		}
 	}
 	t := TLS{
@@ -85,11 +85,12 @@ func ReadTLS(get Lookup) (TLS, error) {
 	for _, of := range []struct{ what, location, inline string }{
 		{"ssl.keystore", "ssl.keystore.location", "ssl.keystore.key"}, {"ssl.truststore", "ssl.truststore.location", "ssl.truststore.certificates"}} {
 		if get.text(of.location, "") != "" && get.text(of.inline, "") != "" {
-			return t, wrong(of.inline, "%s and %s are both set: leave one out", of.location, of.inline)
+			return t, wrong(of.inline, "%s and %s are both set: remove one of them", of.location, of.inline)
 		}
 	}
 	if (t.Keys.Key == "") != (t.Keys.Certificates == "") {
-		return t, wrong("ssl.keystore.key", "ssl.keystore.key and ssl.keystore.certificate.chain belong together: one of them is not set")
+		return t, wrong("ssl.keystore.key",
+			"ssl.keystore.key and ssl.keystore.certificate.chain must be set together, but only one of them is set")
 	}
 	if err := t.readVersions(get.text("ssl.enabled.protocols", "")); err != nil {
 		return t, err
@@ -107,7 +108,9 @@ func ReadTLS(get Lookup) (TLS, error) {
 	case "", "none": // librdkafka's word for it
 		t.AnyName = true
 	default:
-		return t, wrong("ssl.endpoint.identification.algorithm", "ssl.endpoint.identification.algorithm must be https, or empty to take certificates of any name, not %q", algorithm)
+		return t, wrong("ssl.endpoint.identification.algorithm",
+			"ssl.endpoint.identification.algorithm must be https, or empty to disable hostname verification, not %q",
+			algorithm)
 	}
 	return t, nil
 }
@@ -136,7 +139,8 @@ func (t *TLS) boundBySuites() error {
 		t.Least = versions[1]
 	}
 	if t.Least > t.Most {
-		return wrong("ssl.cipher.suites", "ssl.cipher.suites has none for ssl.enabled.protocols: leave one of them out")
+		return wrong("ssl.cipher.suites", "ssl.cipher.suites contains no cipher suite for the versions in "+
+			"ssl.enabled.protocols: change or remove one of the two keys")
 	}
 	return nil
 }
@@ -152,7 +156,9 @@ func (t *TLS) readVersions(list string) error {
 	for version := range strings.SplitSeq(list, ",") {
 		version = strings.TrimSpace(version)
 		if !slices.Contains(versions, version) {
-			return wrong("ssl.enabled.protocols", "ssl.enabled.protocols: %q is none of %s", version, strings.Join(versions, ", "))
+			return wrong("ssl.enabled.protocols",
+				"ssl.enabled.protocols: unsupported version %q: use one or more of %s", version, strings.Join(versions,
+					", "))
 		}
 		on = append(on, version)
 	}
@@ -171,7 +177,8 @@ func (t *TLS) readClientAuth(value string) error {
 		return wrong("ssl.client.auth", "ssl.client.auth must be required, requested or none, not %q", value)
 	}
 	if t.ClientAuth != NoCertificate && !t.Trusted.Set() {
-		return wrong("ssl.client.auth", "ssl.client.auth=%s wants ssl.truststore.location: without it a certificate of any public authority would do", value)
+		return wrong("ssl.client.auth", "ssl.client.auth=%s requires ssl.truststore.location: without a truststore, "+
+			"a certificate from any public CA would be accepted", value)
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ func (h *Host) faultOf(s *Shard, whose string, f *fault.Fault) {
 	fields := []contract.KeyValue{env.Text("topic", of.topic), env.Number("partition", s.Rep.ID.Partition),
 		env.Text(of.whose, whose)}
 	if asked.Request != nil && request.RouteOf(asked.of.request.Key).ReadOnly {
-		h.NoteFault(f, "one request is refused, and nothing is lost", fields...)
+		h.NoteFault(f, "one request was rejected; no data is lost", fields...)
 		return
 	}
 	h.refuseAsked(s, errcode.NotCoordinator)
@@ -37,8 +37,8 @@ func (h *Host) faultOf(s *Shard, whose string, f *fault.Fault) {
 		next.Broken = true
 		return
 	}
-	h.NoteFault(f, "it is not served until this node starts again, or another one takes its coordination over; all "+
-		"others are", fields...)
+	h.NoteFault(f, "this group or transactional ID is unavailable until this node restarts or another broker becomes "+
+		"its coordinator; all others are not affected", fields...)
 	if of.givenUp == nil {
 		of.givenUp = map[string]int32{}
 	}

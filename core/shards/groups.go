@@ -22,13 +22,13 @@ var groupKind = coordinatorKind{
 	diskFloor:  logdir.GroupFloor,
 
 	whose:      "group",
-	waiting:    "requests to groups",
+	waiting:    "group coordinator requests",
 	damaged:    contract.NoteGroupsDamaged,
-	lost:       "what groups had committed there is lost, and older offsets count",
+	lost:       "offset commits in the corrupt range are lost, so the groups resume from older committed offsets",
 	unreadable: contract.NoteGroupsUnreadable,
-	unserved:   "groups of this partition are not served",
+	unserved:   "the consumer groups stored in this partition are unavailable",
 	notCreated: contract.NoteNoGroups,
-	noService:  "no consumer group is served",
+	noService:  "consumer groups are unavailable",
 
 	watchesTopics: true,
 	intercept:     (*Host).interceptGroupRequest,

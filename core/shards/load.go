@@ -116,7 +116,7 @@ func replayBatch(s *Shard, b *record.Batch, whose *[]byte) error {
 			continue
 		}
 		if err := s.Machine.Replay(at, by, r.Key, r.Value); err != nil {
-			return fmt.Errorf("the record at offset %d: %w", at, err)
+			return fmt.Errorf("cannot load the record at offset %d: %w", at, err)
 		}
 	}
 	return records.Err()

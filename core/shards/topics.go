@@ -58,6 +58,7 @@ func (h *Host) CoordinatorsMade(topic string, answer kmsg.Response) {
 	}
 	kind, _ := config.CoordinatorOfTopic(topic)
 	of := &h.byKind[kind]
-	meaning := of.noService + ": " + config.Coordinators[kind].ReplicasKey + " says how many replicas it is to have"
+	meaning := of.noService + ": " + config.Coordinators[kind].ReplicasKey +
+		" sets the number of replicas that the topic requires"
 	h.Note(of.notCreated, env.Text("topic", topic), env.Text("reason", why), env.Text("meaning", meaning))
 }

@@ -50,7 +50,7 @@ func (l *Log) Rest(now record.UnixMillis, index IndexLimits) { l.begin(l.Log, no
 // then Delete below start.
 func (l *Log) DeleteBelow(start record.Offset) (gone bool) {
 	if start < l.Start || start > l.Log {
-		panic("invariant: the log start leaves the log")
+		panic("invariant: the new log start offset is outside the log")
 	}
 	l.Start = start
 	n := 0

@@ -99,7 +99,7 @@ func (r *Ring) Bytes(from, limit record.Offset) int64 {
 func (r *Ring) Extents(dst []Extent, id ID, from, limit record.Offset, maxBytes int64, whole bool) ([]Extent, int64) {
 	i, ok := r.index(from)
 	if !ok {
-		panic("invariant: extents asked below the tail ring")
+		panic("invariant: file ranges requested for an offset before the in-memory tail of the log")
 	}
 	var sum int64
 	for ; i < len(r.entries); i++ {

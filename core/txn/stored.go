@@ -71,7 +71,7 @@ func (s *Shard) Replay(_ record.Offset, _ coordinator.Producer, key, value []byt
 	}
 	var k kmsg.TxnMetadataKey
 	if err := k.ReadFrom(key); err != nil {
-		return fmt.Errorf("the key of a transaction: %w", err)
+		return fmt.Errorf("cannot parse the key of a transaction state record: %w", err)
 	}
 	if value == nil {
 		if t := s.ids[k.TransactionalID]; t != nil {
@@ -82,7 +82,7 @@ func (s *Shard) Replay(_ record.Offset, _ coordinator.Producer, key, value []byt
 	}
 	v, err := parse(value)
 	if err != nil {
-		return fmt.Errorf("the transaction of %q: %w", k.TransactionalID, err)
+		return fmt.Errorf("cannot parse the state record of transactional ID %q: %w", k.TransactionalID, err)
 	}
 	t := s.ids[k.TransactionalID]
 	if t == nil {
@@ -105,17 +105,18 @@ func (s *Shard) count(state State, by int) {
 
 func parse(value []byte) (stored, error) {
 	if len(value) < 2 {
-		return stored{}, fmt.Errorf("a value of %d bytes", len(value))
+		return stored{}, fmt.Errorf("the value is too short (%d bytes)", len(value))
 	}
 	if version := int16(binary.BigEndian.Uint16(value)); version < 0 || version > newestValue {
-		return stored{}, fmt.Errorf("a value of version %d, known is up to %d: a newer broker wrote it", version, newestValue)
+		return stored{}, fmt.Errorf("unsupported value version %d (newest supported: %d): a newer broker wrote it",
+			version, newestValue)
 	}
 	var v kmsg.TxnMetadataValue
 	if err := v.ReadFrom(value); err != nil {
 		return stored{}, err
 	}
 	if v.State < 0 || int(v.State) >= len(stateNames) {
-		return stored{}, fmt.Errorf("state %d, which nobody stores", v.State)
+		return stored{}, fmt.Errorf("unknown transaction state %d", v.State)
 	}
 	out := stored{state: State(v.State), producer: record.ProducerID(v.ProducerID), epoch: v.ProducerEpoch,
 		previous: record.ProducerID(v.PreviousProducerID), next: record.ProducerID(v.NextProducerID),

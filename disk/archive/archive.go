@@ -40,7 +40,7 @@ func packer(to io.Writer) *zstd.Encoder {
 	z, err := zstd.NewWriter(to, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1),
 		zstd.WithWindowSize(window), zstd.WithLowerEncoderMem(true))
 	if err != nil {
-		panic("invariant: the options of zstd: " + err.Error())
+		panic("invariant: invalid zstd options: " + err.Error())
 	}
 	return z
 }
@@ -88,10 +88,10 @@ func unpack(frame io.Reader, most int) ([]byte, error) {
 func (p *Piece) Bytes() ([]byte, error) {
 	b, err := unpack(bytes.NewReader(p.frame), PieceMost+1)
 	if err == nil && len(b) > PieceMost {
-		err = errors.New("it is larger than any that is written")
+		err = errors.New("the decompressed data exceeds the maximum size")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("piece %d of node %d is damaged: %w", p.Head.Piece, p.Head.Node, err)
+		return nil, fmt.Errorf("recording chunk %d of node %d is corrupt: %w", p.Head.Piece, p.Head.Node, err)
 	}
 	return b, nil
 }
@@ -99,18 +99,18 @@ func (p *Piece) Bytes() ([]byte, error) {
 func headOf(frame io.Reader) (recording.Head, error) {
 	begins, err := unpack(frame, recording.HeadMost)
 	if err != nil {
-		return recording.Head{}, fmt.Errorf("it is damaged: %w", err)
+		return recording.Head{}, fmt.Errorf("the recording is corrupt: %w", err)
 	}
 	return recording.ReadHead(begins)
 }
 
 // ErrCutShort says that a file ends within a piece. Those before it are whole.
-var ErrCutShort = errors.New("it ends within a piece: it was not copied whole")
+var ErrCutShort = errors.New("the recording is truncated: the file was not copied completely")
 
 // Split returns the pieces of a saved recording. With an error it returns those before that.
 func Split(data []byte) (pieces []Piece, err error) {
 	if len(data) == 0 {
-		return nil, errors.New("it is empty")
+		return nil, errors.New("the file is empty")
 	}
 	for len(data) > 0 {
 		live := bytes.HasPrefix(data, []byte(magicLive))
@@ -144,7 +144,7 @@ func Open(path string) ([]Piece, error) {
 		return Split(saved.Bytes())
 	}
 	if !info.Mode().IsRegular() || info.Size() > FileMost {
-		return nil, errors.New("it is no plain file of at most 4 GiB: save less, with --last")
+		return nil, errors.New("not a regular file of at most 4 GiB: use --last to save a shorter recording")
 	}
 	data, err := os.ReadFile(path)
 	if err != nil {

@@ -102,8 +102,8 @@ func hold(dir string, f File) (s saved, err error) {
 }
 
 // ErrEmpty says that a folder has no piece.
-var ErrEmpty = errors.New("there is no recording in it: the ring of a node is beside its first log directory, " +
-	"with the ending .recording")
+var ErrEmpty = errors.New("the directory contains no recording: a node records to a directory next to its first log " +
+	"directory, with the suffix .recording")
 
 // Save writes the last of a ring as one file, and before it what a replay needs to get there. last is
 // counted back from the ring's newest event; 0: all of it. A node may be writing meanwhile.
@@ -130,7 +130,7 @@ func save(w io.Writer, dir string, last time.Duration, newest string) error {
 		}
 		s, err := hold(dir, files[i])
 		if errors.Is(err, fs.ErrPermission) {
-			return fmt.Errorf("%w: only the user that runs the node reads its recording", err)
+			return fmt.Errorf("%w: only the user that runs the node can read its recording", err)
 		}
 		if err != nil { // not begun yet, gone meanwhile, or lost with the power
 			continue

@@ -70,7 +70,7 @@ func (v *View) firstAt(
 	if id := b.Attributes.Codec(); id != record.CodecNone {
 		var err error
 		if codec == nil {
-			err = fmt.Errorf("no codec for %s", id)
+			err = fmt.Errorf("no codec is available to decompress %s", id)
 		} else {
 			records, err = codec.Decompress(nil, records, id, record.MaxDecompressed)
 		}
@@ -122,7 +122,8 @@ func checkAll(bytes []byte) error {
 			return err
 		}
 		if sum := record.Checksum(bytes[crcFrom:b.Size]); sum != b.CRC {
-			return flaw(fmt.Sprintf("CRC of the batch at offset %d is %08x, the header says %08x", b.BaseOffset, sum, b.CRC))
+			return flaw(fmt.Sprintf("the batch at offset %d has CRC %08x, but its header specifies %08x", b.BaseOffset,
+				sum, b.CRC))
 		}
 		bytes = bytes[b.Size:]
 	}

@@ -87,7 +87,8 @@ func (p *placing) write(d *Dir) {
 	p.gotRoom = p.room > 0 && allocate(p.file, p.from, p.room)
 	n, err := p.file.WriteAt(p.bufs, p.from)
 	if p.err = err; err == nil && n != p.to-p.from {
-		p.err = fmt.Errorf("%s at %d: %d of %d bytes written: %w", p.log.id, p.from, n, p.to-p.from, vfs.ErrIO)
+		p.err = fmt.Errorf("%s at byte %d: short write, %d of %d bytes written: %w", p.log.id, p.from, n, p.to-p.from,
+			vfs.ErrIO)
 	}
 	from, to := p.from/hastenStep*hastenStep, p.to/hastenStep*hastenStep
 	if h, ok := p.file.(vfs.Hastener); ok && p.err == nil && from < to {
@@ -132,7 +133,8 @@ func (l *Log) put(s *segment, size int64) error {
 	s.makeRoom(end)
 	n, err := s.file.WriteAt(l.bufs, int64(s.size))
 	if err == nil && n != size {
-		err = fmt.Errorf("%s at %d: %d of %d bytes written: %w", l.path(s.base), s.size, n, size, vfs.ErrIO)
+		err = fmt.Errorf("%s at byte %d: short write, %d of %d bytes written: %w", l.path(s.base), s.size, n, size,
+			vfs.ErrIO)
 	}
 	return err
 }

@@ -181,7 +181,7 @@ func (c *Cleaning) read(s *source) error {
 		if err == nil {
 			b.Data = c.rest[:b.Size]
 			if sum := record.Checksum(b.Data[crcFrom:]); sum != b.CRC {
-				err = flaw(fmt.Sprintf("CRC is %08x, the header says %08x", sum, b.CRC))
+				err = flaw(fmt.Sprintf("the batch has CRC %08x, but its header specifies %08x", sum, b.CRC))
 			}
 		}
 		if err != nil {
@@ -218,7 +218,8 @@ func (c *Cleaning) piece(s *source) ([]byte, error) {
 		}
 		p := c.buf[:want]
 		if n, err := c.file.ReadAt(p, c.pos); int64(n) < want {
-			return nil, errors.Join(fmt.Errorf("%s: the file ends at %d", logName(s.base), c.pos+int64(n)), err)
+			return nil, errors.Join(fmt.Errorf("%s: unexpected end of file at byte %d", logName(s.base), c.pos+
+				int64(n)), err)
 		}
 		whole := int64(0)
 		for whole+record.LogOverhead <= want {
@@ -307,7 +308,8 @@ func (c *Cleaning) passEnds() error {
 	}
 	c.mapping, c.file, c.rest, c.pos, c.at, c.txns = false, nil, nil, 0, 0, newTransactionsRead(c.aborted)
 	if c.end <= c.plan.From {
-		return fmt.Errorf("%s: the keys of one batch at offset %d do not fit the map: raise log.cleaner.dedupe.buffer.size", c.folder, c.end)
+		return fmt.Errorf("%s: the keys of the batch at offset %d do not fit in the deduplication buffer: raise "+
+			"log.cleaner.dedupe.buffer.size", c.folder, c.end)
 	}
 	return nil
 }

@@ -251,7 +251,7 @@ func (d *Dir) Keep(job contract.JobID, c *Cleaning, events []contract.Event) []c
 		c.ready = nil
 		if d.logs[c.id] == nil || d.fenced != nil || d.logs[c.id].folder != c.folder {
 			_ = f.close()
-			out.Err, out.Why = errcode.KafkaStorageError, fmt.Sprintf("%s: the log has gone", c.folder)
+			out.Err, out.Why = errcode.KafkaStorageError, fmt.Sprintf("%s: the log no longer exists", c.folder)
 		} else {
 			l := d.logs[c.id]
 			l.cleaned = append(l.cleaned, cleaned{segment: f.segment, last: c.sources[f.to-1].base, suffix: cleanedSuffix})

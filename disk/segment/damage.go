@@ -42,7 +42,7 @@ func (r *recovery) mend(sc *scanner, why error, next record.Offset) (more bool, 
 		r.cut += end - pos
 		return false, r.dir.cutLast(l, s.size)
 	}
-	story := fmt.Sprintf("%s at %d: %v; yet %s", sc.path, pos, why, found)
+	story := fmt.Sprintf("%s at byte %d: %v; this is not an interrupted write, because %s", sc.path, pos, why, found)
 	at, b, err := r.behind(sc, pos)
 	if err != nil {
 		return false, err
@@ -148,11 +148,11 @@ func (r *recovery) goOn() error {
 // could be taken for a lost write; but only above the floor.)
 func (r *recovery) damaged(sc *scanner, pos int64, next record.Offset) (string, error) {
 	if next != record.NoOffset {
-		return fmt.Sprintf("the segment is not the last: %s follows", r.log.path(next)), nil
+		return fmt.Sprintf("the segment is not the last one: %s follows it", r.log.path(next)), nil
 	}
 	if r.log.next < r.floor {
 		if deleted, err := r.deletedUnsynced(sc, pos); !deleted || err != nil {
-			return fmt.Sprintf("offsets below %d were durable", r.floor), err
+			return fmt.Sprintf("offsets below %d had been synced to disk", r.floor), err
 		}
 	}
 	if used, err := sc.used(pos); used == pos || err != nil {
@@ -165,7 +165,8 @@ func (r *recovery) damaged(sc *scanner, pos int64, next record.Offset) (string, 
 				return "", err
 			}
 		}
-		return fmt.Sprintf("the batch, of base offset %d and epoch %d, is whole", b.BaseOffset, b.LeaderEpoch), nil
+		return fmt.Sprintf("the batch with base offset %d and leader epoch %d is complete", b.BaseOffset,
+			b.LeaderEpoch), nil
 	}
 	budget := int64(behindBytesMax)
 	at, b, err := r.search(sc, pos+1, &budget)
@@ -175,11 +176,11 @@ func (r *recovery) damaged(sc *scanner, pos int64, next record.Offset) (string, 
 	var found string
 	switch {
 	case b != nil:
-		found = fmt.Sprintf("a valid batch of offset %d is there (%s at %d)", b.BaseOffset, sc.path, at)
+		found = fmt.Sprintf("a valid batch with offset %d follows (%s at byte %d)", b.BaseOffset, sc.path, at)
 	case budget < 0:
-		found = fmt.Sprintf("a valid batch may be there: the search ended undecided (%s at %d)", sc.path, at)
+		found = fmt.Sprintf("a valid batch may follow: the search reached its limit (%s at byte %d)", sc.path, at)
 	default:
-		found = "no write was interrupted there: the file holds all of it"
+		found = "the file contains the whole batch"
 		short, end, err := r.endsInside(sc, pos)
 		if short || err != nil {
 			return "", err

@@ -48,17 +48,17 @@ func (d *Dir) checkSegment(l *Log) error {
 	if !l.displaced() {
 		return nil
 	}
-	outcome := "the broker has written it back from its open file: restart the node"
+	outcome := "the broker restored the segment from its open file handle: restart the node"
 	if err := d.writeBack(l); err != nil {
-		outcome = fmt.Sprintf("the broker could not write it back (%v): restart the node, which copies the "+
-			"partition from another replica or reports it as damaged", err)
+		outcome = fmt.Sprintf("the broker could not restore the segment (%v): restart the node, which then copies "+
+			"the partition from another replica or reports it as corrupt", err)
 	}
 	for _, id := range d.Streams() {
 		if other := d.logs[id]; other != l && other.displaced() {
 			w := Warning{Message: "another process removed or replaced an active segment",
-				Path: other.path(other.last().base), Hint: "the broker has written it back from its open file"}
+				Path: other.path(other.last().base), Hint: "the broker restored the segment from its open file handle"}
 			if err := d.writeBack(other); err != nil {
-				w.Hint = "the broker could not write it back: " + err.Error()
+				w.Hint = "the broker could not restore the segment: " + err.Error()
 			}
 			d.warn(w)
 		}
@@ -75,7 +75,7 @@ func (l *Log) displaced() bool {
 // way is kept under another name.
 func (d *Dir) writeBack(l *Log) error {
 	if id, err := d.streamIn(l.folder, l.id.Partition); err != nil || id != l.id {
-		return errors.Join(fmt.Errorf("the directory %s is gone or belongs to another topic", l.folder), err)
+		return errors.Join(fmt.Errorf("the directory %s no longer exists or belongs to another topic", l.folder), err)
 	}
 	s := l.last()
 	path := l.path(s.base)

@@ -71,7 +71,7 @@ func TestSegmentDisplacedWhileRunning(t *testing.T) {
 				appendRound(d.Dir, 3, 1, "a", "b") // acknowledged before the check
 				events := run(d.Dir)
 				if len(events) != 1 || events[0].Kind != contract.EvIOFailed ||
-					strings.Contains(events[0].Reason, "has written it back") != (want > 0) {
+					strings.Contains(events[0].Reason, "restored the segment") != (want > 0) {
 					t.Fatalf("the check returns %+v", events)
 				}
 				end, err := d.restart()

@@ -52,7 +52,8 @@ func (d *Dir) fill(l *Log, s *segment, wrote int64) error {
 		return nil // the append is in the file: only one that does not fit is refused
 	}
 	if err == nil && n != step {
-		err = fmt.Errorf("%s at %d: %d of %d zeros written: %w", l.path(s.base), size, n, step, vfs.ErrIO)
+		err = fmt.Errorf("%s at byte %d: short write while preallocating, %d of %d bytes written: %w", l.path(s.base),
+			size, n, step, vfs.ErrIO)
 	}
 	return err
 }

@@ -66,7 +66,8 @@ func (d *Dir) Folders() ([]Folder, error) {
 				return nil, err
 			}
 		} else if strings.HasSuffix(name, straySuffix) {
-			d.leave(name, "it was set aside since the metadata did not know it: remove it when you do not need its records")
+			d.leave(name, "this stray directory holds a partition that is not in the cluster metadata: delete it if "+
+				"you do not need its records")
 		} else if isDeletedName(name) {
 			folders = append(folders, Folder{Name: name, doomed: true})
 		} else if topic, partition, ok := parseFolder(name); ok {
@@ -83,7 +84,7 @@ func (d *Dir) Folders() ([]Folder, error) {
 func (d *Dir) readMarks() error {
 	var err error
 	if d.marks.starts, err = d.readCheckpoint(contract.LogStartCheckpoint); err != nil {
-		return fmt.Errorf("%w: mend it, or remove it and deleted records come back", err)
+		return fmt.Errorf("%w: repair the file, or remove it, in which case deleted records can reappear", err)
 	}
 	if d.list.known || d.clean {
 		d.marks.points, _ = d.readCheckpoint(contract.RecoveryPointCheckpoint)
@@ -106,7 +107,7 @@ func (d *Dir) readCheckpoint(name string) (map[string]record.Offset, error) {
 	}
 	entries, err := contract.ParseCheckpoint(text)
 	if err != nil {
-		return nil, fmt.Errorf("%s, %w", name, err)
+		return nil, fmt.Errorf("cannot parse %s: %w", name, err)
 	}
 	offsets := make(map[string]record.Offset, len(entries))
 	for _, e := range entries {
@@ -166,7 +167,7 @@ func (d *Dir) identify(folder Folder, names []string) (id stream.ID, exists bool
 		return id, false, nil
 	}
 	if slices.ContainsFunc(names, func(n string) bool { return n != metadataFile && !isMade(n) }) {
-		d.leave(folder.Name, "it has the name of a partition, and files of another kind")
+		d.leave(folder.Name, "the directory is named like a partition but contains other files")
 		return id, false, nil
 	}
 	return id, false, d.removeFolder(folder.Name)

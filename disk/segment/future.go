@@ -94,7 +94,7 @@ func (u *Upkeep) copyOn(plan *contract.Move, out *contract.Moved) error {
 	// Before the copy's folder is made: a start takes one without a log for the rest of a lost log.
 	v, done, ok := u.host.View(plan.Stream)
 	if !ok {
-		return fmt.Errorf("%w: the log is not there", errLater)
+		return fmt.Errorf("%w: the log no longer exists", errLater)
 	}
 	defer done()
 	f := u.futures[plan.Name]

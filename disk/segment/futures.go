@@ -76,9 +76,9 @@ func (d *Dir) finishMoves(dirs []*Dir) error {
 			arrived = arrived || has
 		}
 		if !arrived {
-			d.leave(copyName(f, movedSuffix), "its partition has moved to a log directory that is not there: if that "+
-				"one is lost for good and no other broker has the records, name this folder "+
-				folderName(f.Topic, f.Stream.Partition)+"; else remove it")
+			d.leave(copyName(f, movedSuffix), "the partition was moved to a log directory that is now missing: if "+
+				"that log directory is permanently lost and no other broker has the records, rename this directory to "+
+				folderName(f.Topic, f.Stream.Partition)+"; otherwise delete it")
 		} else if err := d.discard(f, movedSuffix); err != nil {
 			return &DirError{d.id, err}
 		}
@@ -122,8 +122,9 @@ func Futures(dirs []*Dir) (all []contract.Future, err error) {
 			knows := func(d *Dir) bool { return d.logs[f.Stream] != nil || d.list.streams[f.Stream] != "" }
 			if all = append(all, f); !slices.ContainsFunc(dirs, knows) {
 				d.list.streams[f.Stream], d.list.torn = f.Topic, true
-				d.leave(copyName(&f, futureSuffix), "it is a part of a partition that was being moved, and the log "+
-					"directory that has all of it is not there: bring that one back, or have other brokers lead")
+				d.leave(copyName(&f, futureSuffix), "this is an incomplete copy from an interrupted move, and the "+
+					"log directory with the complete partition is missing: restore that log directory, or let other "+
+					"brokers lead the partition")
 			}
 		}
 	}

@@ -101,7 +101,7 @@ func (d *Dir) renameFolder(from, to string) error {
 func (h *Handover) complete(u *Upkeep, f *future) error {
 	l := h.log
 	if _, err := f.dir.fs.List(l.folder); !errors.Is(err, vfs.ErrNotExist) {
-		return fmt.Errorf("%w: something else has the name %s there", errLater, l.folder)
+		return fmt.Errorf("%w: %s already exists in the destination log directory", errLater, l.folder)
 	}
 	h.plan.Bytes = math.MaxInt64
 	if err := f.follow(&h.view, h.from, &h.plan, &u.moveBuf, &h.out); err != nil {

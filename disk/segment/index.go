@@ -224,7 +224,7 @@ func (d *Dir) onFile(path string, do func(vfs.File) error) error {
 func writeWhole(file vfs.File, p []byte, off int64) error {
 	n, err := file.WriteAt([][]byte{p}, off)
 	if err == nil && n != int64(len(p)) {
-		err = fmt.Errorf("index at %d: %d of %d bytes written: %w", off, n, len(p), vfs.ErrIO)
+		err = fmt.Errorf("index file at byte %d: short write, %d of %d bytes written: %w", off, n, len(p), vfs.ErrIO)
 	}
 	return err
 }

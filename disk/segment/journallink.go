@@ -25,7 +25,7 @@ const (
 )
 
 // ErrJournalRemoved is the error of a start that would lose the records of a removed journal.
-var ErrJournalRemoved = errors.New("the journal directory was removed after an unclean stop")
+var ErrJournalRemoved = errors.New("the journal directory was removed after an unclean shutdown")
 
 // link gives a new journal file its second name. The caller syncs the root.
 func (j *journal) link(fs vfs.FS) error {
@@ -112,8 +112,8 @@ func (d *Dir) orphanedEntries(names []string, logs *journalTargets) ([]replayed,
 	case otherBroker:
 		return nil, nil
 	case len(entries) == 0:
-		w.Hint = "no copy of it has records; if this file system has no hard links and the machine lost power, " +
-			"the last acknowledged records may be lost"
+		w.Hint = "no remaining link to the journal contains records; if this file system does not support hard links " +
+			"and the machine lost power, the last acknowledged records may be lost"
 	default:
 		w.Hint = "no records are lost; unless Apache Kafka removed it, exclude this directory from cleanup jobs"
 		d.warn(w)

@@ -55,7 +55,7 @@ func (w *journalWrite) write() error {
 	at := j.begins() + j.at - head
 	n, err := j.file.WriteAt([][]byte{b}, at)
 	if err == nil && n != int64(len(b)) {
-		err = fmt.Errorf("%s: %d of %d bytes written: %w", journalFile, n, len(b), vfs.ErrIO)
+		err = fmt.Errorf("%s: short write, %d of %d bytes written: %w", journalFile, n, len(b), vfs.ErrIO)
 	}
 	if err == nil {
 		j.length = max(j.length, at+n)

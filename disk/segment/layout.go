@@ -29,8 +29,8 @@ func CheckLayout(fs vfs.FS, role Role, metadataDir string) error {
 		return err
 	}
 	if !role.Metadata && slices.Contains(names, contract.SnapshotFolder) {
-		return fmt.Errorf("it holds the metadata log (%s), but the configuration puts that log in %s: set "+
-			"metadata.log.dir to this directory, or move %s there while the node is stopped",
+		return fmt.Errorf("the directory contains the metadata log (%s), but the configuration places that log in "+
+			"%s: set metadata.log.dir to this directory, or move %s there while the node is stopped",
 			contract.SnapshotFolder, metadataDir, contract.SnapshotFolder)
 	}
 	if role.Partitions {
@@ -44,9 +44,9 @@ func CheckLayout(fs vfs.FS, role Role, metadataDir string) error {
 		return name == contract.SnapshotFolder || !slices.Contains(files, metadataFile)
 	})
 	if len(partitions) > 0 {
-		return fmt.Errorf("it holds partitions (%s), but it is metadata.log.dir and not in log.dirs: add it to "+
-			"log.dirs, or move the partition directories into one of log.dirs while the node is stopped",
-			someOf(partitions))
+		return fmt.Errorf("the directory contains partitions (%s), but it is metadata.log.dir and is not in "+
+			"log.dirs: add it to log.dirs, or move the partition directories into one of log.dirs while the node "+
+			"is stopped", someOf(partitions))
 	}
 	return nil
 }

@@ -16,7 +16,8 @@ func TestOffsetBeyondTheNextSegment(t *testing.T) {
 	_, dir := lay(t, []record.Offset{0, 60}, [][]byte{wrong, torn[:40]})
 	all, err := recoverAll(dir)
 	check(t, err)
-	if o := all[0]; o.LogEnd != 60 || len(o.Lost) != 1 || !strings.Contains(o.Lost[0].Why, "lies beyond the next segment's 60") {
+	if o := all[0]; o.LogEnd != 60 || len(o.Lost) != 1 ||
+		!strings.Contains(o.Lost[0].Why, "next segment, which begins at offset 60") {
 		t.Error(printOpened(o))
 	}
 }
@@ -40,7 +41,9 @@ func TestOffsetThatWasThereBefore(t *testing.T) {
 	_, dir := lay(t, []record.Offset{0}, [][]byte{slices.Concat(first, second, third)})
 	all, err := recoverAll(dir)
 	check(t, err)
-	if o := all[0]; o.LogEnd != 6 || len(o.Lost) != 1 || o.Lost[0].From != 3 || o.Lost[0].To != 5 || !strings.Contains(o.Lost[0].Why, "base offset 1 does not follow 2") || len(o.Producers) != 0 {
+	if o := all[0]; o.LogEnd != 6 || len(o.Lost) != 1 || o.Lost[0].From != 3 || o.Lost[0].To != 5 ||
+		!strings.Contains(o.Lost[0].Why, "base offset 1 does not follow the previous offset 2") ||
+		len(o.Producers) != 0 {
 		t.Error(printOpened(o))
 	}
 }

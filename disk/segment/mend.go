@@ -37,7 +37,7 @@ func (u *Upkeep) mend(id stream.ID, plan *contract.Mend) (*contract.Mended, []co
 	}
 	v, done, ok := u.host.View(id)
 	if !ok {
-		out.Err, out.Why = errcode.KafkaStorageError, "the log is not there any more"
+		out.Err, out.Why = errcode.KafkaStorageError, "the log no longer exists"
 		return out, nil
 	}
 	defer done()
@@ -54,7 +54,7 @@ func (u *Upkeep) mend(id stream.ID, plan *contract.Mend) (*contract.Mended, []co
 func (u *Upkeep) mendOn(v *View, plan *contract.Mend, out *contract.Mended) error {
 	s, bound := v.sealedAt(plan.Base)
 	if s == nil {
-		return fmt.Errorf("%w: %s: no sealed segment begins at offset %d", errLater, v.folder, plan.Base)
+		return fmt.Errorf("%w: %s: no closed segment begins at offset %d", errLater, v.folder, plan.Base)
 	}
 	if u.mending == nil {
 		file, err := u.host.Dir(v.dir).rewrite(s, v.folder, mendedSuffix, plan.Index)
@@ -65,7 +65,7 @@ func (u *Upkeep) mendOn(v *View, plan *contract.Mend, out *contract.Mended) erro
 	}
 	m := u.mending
 	if !m.out.isOf(s) {
-		return fmt.Errorf("%s has changed meanwhile", v.path(s))
+		return fmt.Errorf("%s changed during the repair", v.path(s))
 	}
 	if err := m.fill(plan.Batches); err != nil {
 		return err
@@ -91,7 +91,8 @@ func (m *mending) fill(batches []byte) error {
 		return nil
 	}
 	if m.hole == nil || int64(m.out.size)+int64(len(batches)) > math.MaxInt32 {
-		return fmt.Errorf("%s has no room for %d bytes", m.out.pathOf(logName(m.out.base)), len(batches))
+		return fmt.Errorf("%s cannot hold %d more bytes of repaired data", m.out.pathOf(logName(m.out.base)),
+			len(batches))
 	}
 	if err := m.out.add(batches); err != nil {
 		return err
@@ -116,7 +117,7 @@ func (m *mending) copyOwn(w *walk, bound record.Offset, bytes int64) error {
 				m.hole = h
 			}
 		case int64(m.out.size)+int64(len(batches)) > math.MaxInt32:
-			return fmt.Errorf("%s would be too large", w.path)
+			return fmt.Errorf("%s would exceed the maximum segment size after the repair", w.path)
 		default:
 			if err := m.out.add(batches); err != nil {
 				return err
@@ -145,7 +146,7 @@ func (u *Upkeep) keepMended(s *segment) error {
 		}
 	})
 	if !m.kept {
-		return errors.New("the log has gone")
+		return errors.New("the log no longer exists")
 	}
 	return nil
 }

@@ -92,11 +92,11 @@ func partitionMetadata(topic record.UUID) []byte {
 func parsePartitionMetadata(text []byte) (record.UUID, error) {
 	lines := strings.Split(strings.TrimRight(string(text), "\n"), "\n")
 	if len(lines) != 2 || lines[0] != "version: 0" || !strings.HasPrefix(lines[1], "topic_id: ") {
-		return record.UUID{}, errors.New("want the two lines \"version: 0\" and \"topic_id: <id>\"")
+		return record.UUID{}, errors.New("expected the two lines \"version: 0\" and \"topic_id: <id>\"")
 	}
 	id, err := record.ParseUUID(strings.TrimPrefix(lines[1], "topic_id: "))
 	if err == nil && id.IsZero() {
-		err = errors.New("topic_id is zero, which names nothing")
+		err = errors.New("topic_id is the zero UUID, which is not a valid topic ID")
 	}
 	return id, err
 }

@@ -63,12 +63,13 @@ func ParseProperties(text []byte) (Properties, error) {
 		values[e.Key] = e.Value
 	}
 	if values["version"] != "1" {
-		return Properties{}, fmt.Errorf("version is %q, want 1: format the directory anew or open it with the Kafka that wrote it", values["version"])
+		return Properties{}, fmt.Errorf("unsupported version %q, expected 1: reformat the directory, or open it with "+
+			"the Kafka release that wrote it", values["version"])
 	}
 	p := Properties{ClusterID: values["cluster.id"]}
 	node, err := strconv.ParseInt(values["node.id"], 10, 32)
 	if err != nil || node < 0 {
-		return p, fmt.Errorf("node.id is %q, want a number from 0 on", values["node.id"])
+		return p, fmt.Errorf("invalid node.id %q: expected a non-negative integer", values["node.id"])
 	}
 	p.NodeID = record.NodeID(node)
 	if p.ClusterID == "" {
@@ -86,9 +87,11 @@ func ParseProperties(text []byte) (Properties, error) {
 func (p *Properties) Belongs(node record.NodeID, cluster string) error {
 	switch {
 	case p.NodeID != node:
-		return fmt.Errorf("%s: it belongs to node %d and this is node %d: set node.id=%d or choose another directory", propertiesFile, p.NodeID, node, p.NodeID)
+		return fmt.Errorf("%s: the directory belongs to node %d, but this is node %d: set node.id=%d or use a "+
+			"different directory", propertiesFile, p.NodeID, node, p.NodeID)
 	case cluster != "" && p.ClusterID != cluster:
-		return fmt.Errorf("%s: it belongs to cluster %s, another directory to %s: name only directories of one cluster", propertiesFile, p.ClusterID, cluster)
+		return fmt.Errorf("%s: the directory belongs to cluster %s, but another log directory belongs to cluster %s: "+
+			"all log directories must belong to the same cluster", propertiesFile, p.ClusterID, cluster)
 	}
 	return nil
 }

@@ -34,7 +34,7 @@ func (d *Dir) Recover(folder Folder, scratch *Scratch) (*Log, *contract.Opened, 
 	}
 	names, err := d.fs.List(folder.Name)
 	if errors.Is(err, vfs.ErrNotDir) {
-		d.leave(folder.Name, "it has the name of a partition, and is a file")
+		d.leave(folder.Name, "the file is named like a partition but is not a directory")
 		return nil, nil, nil
 	}
 	if err != nil {
@@ -132,7 +132,8 @@ func (r *recovery) run(names []string) error {
 		return err
 	}
 	if r.log.next < r.floor {
-		r.lose(r.floor, fmt.Sprintf("the log ends at %d, and held offsets below %d durably", r.log.next, r.floor))
+		r.lose(r.floor, fmt.Sprintf("the log ends at offset %d, but offsets below %d had been synced to disk",
+			r.log.next, r.floor))
 		if len(bases) > 0 {
 			if err := r.goOn(); err != nil {
 				return err
@@ -191,7 +192,8 @@ func (r *recovery) takeIn(base, next record.Offset, names []string) error {
 	}
 	if base > l.next {
 		r.lost = append(r.lost, contract.OffsetRange{From: l.next, To: base, Gap: true,
-			Why: fmt.Sprintf("%s begins at offset %d and what is before it ends at %d", l.path(base), base, l.next)})
+			Why: fmt.Sprintf("%s begins at offset %d, but the previous segment ends at offset %d", l.path(base), base,
+				l.next)})
 		l.next = base
 	}
 	if base > r.from && len(l.segs) > 1 {
@@ -266,7 +268,8 @@ func (r *recovery) batches(sc *scanner, next record.Offset) (why, err error) {
 		if errors.As(err, &f) {
 			old, err := sc.oldFormat(int64(s.size))
 			if old {
-				err = fmt.Errorf("%s at %d: a message of magic 0 or 1: let Kafka 3.x rewrite the topic, or move the folder away", sc.path, s.size)
+				err = fmt.Errorf("%s at byte %d: message format v0 and v1 are not supported: rewrite the topic with "+
+					"Kafka 3.x, or move the partition directory out of the log directory", sc.path, s.size)
 			}
 			return f, err
 		}
@@ -287,16 +290,17 @@ func (r *recovery) batches(sc *scanner, next record.Offset) (why, err error) {
 func (r *recovery) goesOn(sc *scanner, b *record.Batch, next record.Offset) error {
 	l, s := r.log, r.log.last()
 	if b.BaseOffset < l.next {
-		return flaw(fmt.Sprintf("base offset %d does not follow %d", b.BaseOffset, l.next-1))
+		return flaw(fmt.Sprintf("base offset %d does not follow the previous offset %d", b.BaseOffset, l.next-1))
 	}
 	if b.LastOffset()-s.base > math.MaxInt32 { // an index could not name it
-		return flaw(fmt.Sprintf("base offset %d lies too far from the segment's %d", b.BaseOffset, s.base))
+		return flaw(fmt.Sprintf("base offset %d is too far from the segment's base offset %d", b.BaseOffset, s.base))
 	}
 	if next != record.NoOffset && b.LastOffset() >= next { // whatever the next file holds: its name bounds this one
-		return flaw(fmt.Sprintf("base offset %d lies beyond the next segment's %d", b.BaseOffset, next))
+		return flaw(fmt.Sprintf("the batch at base offset %d extends into the next segment, which begins at offset %d",
+			b.BaseOffset, next))
 	}
 	if b.BaseOffset >= r.from && b.LeaderEpoch < r.epoch {
-		return flaw(fmt.Sprintf("leader epoch %d falls from %d", b.LeaderEpoch, r.epoch))
+		return flaw(fmt.Sprintf("leader epoch %d is lower than the previous epoch %d", b.LeaderEpoch, r.epoch))
 	}
 	if b.BaseOffset == l.next && b.LeaderEpoch <= r.epoch {
 		return nil
@@ -306,7 +310,8 @@ func (r *recovery) goesOn(sc *scanner, b *record.Batch, next record.Offset) erro
 	var f flaw
 	switch {
 	case err == nil && behind.BaseOffset < b.NextOffset() && behind.BaseOffset >= l.next && b.BaseOffset > l.next:
-		return flaw(fmt.Sprintf("base offset %d leaps ahead of the next batch's %d", b.BaseOffset, behind.BaseOffset))
+		return flaw(fmt.Sprintf("base offset %d is inconsistent with the next batch's base offset %d", b.BaseOffset,
+			behind.BaseOffset))
 	case err == nil && behind.LeaderEpoch < b.LeaderEpoch && behind.LeaderEpoch >= r.epoch && behind.BaseOffset >= b.NextOffset():
 		if behind.BaseOffset > b.NextOffset() {
 			// Compaction leaves such a gap, and a write of another log that went astray: then nothing follows that goes on from it.
@@ -317,10 +322,11 @@ func (r *recovery) goesOn(sc *scanner, b *record.Batch, next record.Offset) erro
 				return err
 			}
 		}
-		return flaw(fmt.Sprintf("leader epoch %d leaps ahead of the next batch's %d", b.LeaderEpoch, behind.LeaderEpoch))
+		return flaw(fmt.Sprintf("leader epoch %d is higher than the next batch's epoch %d", b.LeaderEpoch,
+			behind.LeaderEpoch))
 	case (err == io.EOF || next == record.NoOffset && errors.As(err, &f)) && b.BaseOffset > l.next:
 		// Nothing behind it vouches for the leap. A torn tail does not either: with the tail cut the next recovery would see none.
-		return flaw(fmt.Sprintf("base offset %d does not follow %d", b.BaseOffset, l.next-1))
+		return flaw(fmt.Sprintf("base offset %d does not follow the previous offset %d", b.BaseOffset, l.next-1))
 	case err != nil && err != io.EOF && !errors.As(err, &f):
 		return err
 	}

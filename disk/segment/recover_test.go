@@ -332,7 +332,8 @@ func TestOldFormatIsRefused(t *testing.T) {
 	binary.BigEndian.PutUint32(old[12:], crc32.ChecksumIEEE(old[16:]))
 	files := [][]byte{append(stamped(spec{n: 1, pid: -1}), old...)}
 	_, dir := lay(t, []record.Offset{0}, files)
-	if _, err := recoverAll(dir); err == nil || !strings.Contains(err.Error(), "00000000000000000000.log at 68: a message of magic 0 or 1") {
+	if _, err := recoverAll(dir); err == nil ||
+		!strings.Contains(err.Error(), "00000000000000000000.log at byte 68: message format v0 and v1") {
 		t.Fatalf("error %v", err)
 	}
 	files[0][len(files[0])-1] ^= 1 // not intact: then it is a torn tail like any other

@@ -67,7 +67,9 @@ func (d *Dir) readJournalAt(path string) ([]replayed, error) {
 	}
 	data := make([]byte, size)
 	if _, err := file.ReadAt(data, 0); err != nil && size > 0 {
-		return nil, fmt.Errorf("%s: %w: what was acknowledged last may be in it alone", path, err)
+		return nil,
+			fmt.Errorf("cannot read the journal %s: %w; it may hold the only copy of the last acknowledged records",
+				path, err)
 	}
 	var parts [][]replayed
 	for part := range slices.Chunk(data, int(d.journal.size)) {
@@ -202,8 +204,8 @@ func (t *journalTargets) apply(entries []replayed) (bytes int64, err error) {
 			}
 		}
 		if n, err := file.WriteAt([][]byte{e.bytes}, e.pos); err != nil || n != int64(len(e.bytes)) {
-			return fmt.Errorf("%s: %d of the journal's %d bytes written: %w", e.path(), n, len(e.bytes),
-				errors.Join(err, vfs.ErrIO))
+			return fmt.Errorf("%s: short write during journal replay, %d of %d bytes written: %w", e.path(), n,
+				len(e.bytes), errors.Join(err, vfs.ErrIO))
 		}
 		bytes += int64(len(e.bytes))
 		return nil

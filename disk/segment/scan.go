@@ -55,7 +55,8 @@ func (s *scanner) window(pos int64, want int) ([]byte, error) {
 	n, err := s.file.ReadAt(p, pos)
 	if n < want {
 		if err == nil || err == io.EOF {
-			err = fmt.Errorf("%s: file ends at %d, inside the %d bytes it was found to have: something else writes here", s.path, pos+int64(n), s.end)
+			err = fmt.Errorf("%s: the file ends at byte %d, but its size was %d bytes: another process is modifying "+
+				"the log directory", s.path, pos+int64(n), s.end)
 		}
 		return nil, err
 	}
@@ -83,7 +84,7 @@ func (s *scanner) batch(pos int64) (record.Batch, error) {
 	}
 	sum, err := s.sum(pos+crcFrom, pos+int64(b.Size))
 	if err == nil && sum != b.CRC {
-		err = flaw(fmt.Sprintf("CRC is %08x, the header says %08x", sum, b.CRC))
+		err = flaw(fmt.Sprintf("the batch has CRC %08x, but its header specifies %08x", sum, b.CRC))
 	}
 	return b, err
 }
@@ -109,21 +110,22 @@ const crcFrom = 21
 // parseHeader reads the first bytes of a batch of which left bytes are there. A flaw if they cannot be one.
 func parseHeader(h []byte, left int64) (record.Batch, error) {
 	if left < record.HeaderSize || len(h) < record.HeaderSize {
-		return record.Batch{}, flaw(fmt.Sprintf("%d bytes are less than a header", left))
+		return record.Batch{}, flaw(fmt.Sprintf("the remaining %d bytes are too short for a batch header", left))
 	}
 	size := int64(int32(binary.BigEndian.Uint32(h[8:]))) + record.LogOverhead
 	if size < record.HeaderSize || size > left || size > math.MaxInt32 {
-		return record.Batch{}, flaw(fmt.Sprintf("length %d, with %d bytes left in the file", size, left))
+		return record.Batch{}, flaw(fmt.Sprintf("invalid batch length %d, with %d bytes left in the file", size, left))
 	}
 	if h[16] != 2 {
-		return record.Batch{}, flaw(fmt.Sprintf("magic %d", h[16]))
+		return record.Batch{}, flaw(fmt.Sprintf("unsupported magic byte %d", h[16]))
 	}
 	b, err := record.ParseHeader(h[:record.HeaderSize])
 	if err != nil {
 		return record.Batch{}, flaw(err.Error())
 	}
 	if b.BaseOffset < 0 || b.LastOffsetDelta < 0 || b.BaseOffset > math.MaxInt64-math.MaxInt32-1 || b.Count < 0 {
-		return b, flaw(fmt.Sprintf("base offset %d, last offset delta %d, %d records", b.BaseOffset, b.LastOffsetDelta, b.Count))
+		return b, flaw(fmt.Sprintf("invalid batch header: base offset %d, last offset delta %d, %d records",
+			b.BaseOffset, b.LastOffsetDelta, b.Count))
 	}
 	return b, nil
 }

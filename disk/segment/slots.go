@@ -39,7 +39,7 @@ func (d *Dir) EndStore(s contract.Store, err error) (ev contract.Event, ok bool)
 func (d *Dir) WriteSlot(s contract.Store) error {
 	name := s.Slot.Name
 	if name == "" || path.Clean(name) != name || name[0] == '/' || name[0] == '.' && len(name) > 1 && name[1] == '.' {
-		return fmt.Errorf("slot %q is no path below log directory %d", name, d.id)
+		return fmt.Errorf("state file name %q is not a relative path inside log directory %d", name, d.id)
 	}
 	folder := folderOf(name)
 	if s.Remove {
@@ -97,12 +97,13 @@ func readSmall(fs vfs.FS, name string, sync bool) ([]byte, error) {
 		return nil, err
 	}
 	if size > slotBytesMax {
-		return nil, fmt.Errorf("%s: %d bytes are more than the %d a small file may have: move it away", name, size, slotBytesMax)
+		return nil, fmt.Errorf("%s: the file is %d bytes, which exceeds the limit of %d for a state file: move it "+
+			"out of the log directory", name, size, slotBytesMax)
 	}
 	text := make([]byte, size)
 	if n, err := file.ReadAt(text, 0); int64(n) < size {
 		if err == nil || err == io.EOF {
-			err = fmt.Errorf("%s: file ends at %d, inside its %d bytes", name, n, size)
+			err = fmt.Errorf("%s: unexpected end of file at byte %d of %d", name, n, size)
 		}
 		return nil, err
 	}

@@ -85,13 +85,15 @@ func FormatSnapshot(entries []producer.Entry) []byte {
 func ParseSnapshot(text []byte) ([]producer.Entry, error) {
 	be := binary.BigEndian
 	if len(text) < snapshotHeader || be.Uint16(text) != 1 {
-		return nil, errors.New("a producer snapshot begins with its version, 1")
+		return nil, errors.New("the producer snapshot is truncated or its version is not 1")
 	}
 	if sum := crc32.Checksum(text[snapshotCRCEnd:], castagnoli); sum != be.Uint32(text[2:]) {
-		return nil, fmt.Errorf("CRC is %08x, the file says %08x", sum, be.Uint32(text[2:]))
+		return nil, fmt.Errorf("the producer snapshot has CRC %08x, but its header specifies %08x", sum,
+			be.Uint32(text[2:]))
 	}
 	if n := int64(be.Uint32(text[snapshotCRCEnd:])); n*snapshotEntry != int64(len(text)-snapshotHeader) {
-		return nil, fmt.Errorf("%d entries are announced, %d bytes follow", n, len(text)-snapshotHeader)
+		return nil, fmt.Errorf("the producer snapshot declares %d entries but contains %d bytes of entries", n,
+			len(text)-snapshotHeader)
 	}
 	window := producerWindows{}
 	for p := text[snapshotHeader:]; len(p) > 0; p = p[snapshotEntry:] {
@@ -157,16 +159,17 @@ func formatEpochs(epochs []stream.EpochStart) []byte {
 func parseEpochs(text []byte) ([]stream.EpochStart, error) {
 	lines := strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")
 	if len(lines) < 2 || lines[0] != "0" || lines[1] != strconv.Itoa(len(lines)-2) || !bytes.HasSuffix(text, []byte("\n")) {
-		return nil, errors.New("want the version 0, the number of entries, and an entry a line")
+		return nil,
+			errors.New("invalid leader epoch checkpoint: expected version 0, the entry count, and one entry per line")
 	}
 	var epochs []stream.EpochStart
 	for _, line := range lines[2:] {
 		var e stream.EpochStart
 		if n, err := fmt.Sscanf(line, "%d %d", &e.Epoch, &e.Start); n != 2 || err != nil {
-			return nil, fmt.Errorf("%q is not epoch and offset", line)
+			return nil, fmt.Errorf("invalid leader epoch entry %q: expected EPOCH OFFSET", line)
 		}
 		if n := len(epochs); n > 0 && (e.Epoch <= epochs[n-1].Epoch || e.Start <= epochs[n-1].Start) {
-			return nil, fmt.Errorf("%q does not rise", line)
+			return nil, fmt.Errorf("invalid leader epoch entry %q: epochs and offsets must increase", line)
 		}
 		epochs = append(epochs, e)
 	}

@@ -40,7 +40,8 @@ func (d *Dir) nobodys(folder Folder, why error) error {
 	if err != nil {
 		return err
 	}
-	d.leave(name, fmt.Sprintf("it was %s, with segments and without the topic they belong to (%v): restore %s and the name, or remove it", folder.Name, why, metadataFile))
+	d.leave(name, fmt.Sprintf("the directory was renamed from %s, because it contains segments but their topic ID is "+
+		"unknown (%v): restore %s and the original name, or delete the directory", folder.Name, why, metadataFile))
 	return errors.Join(d.fs.Rename(folder.Name, name), d.fs.SyncDir(""))
 }
 

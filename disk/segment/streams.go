@@ -64,10 +64,12 @@ func parseStreams(text []byte) (streams map[stream.ID]string, lines int, good in
 	version, is := strings.CutPrefix(string(first), streamsHeader)
 	n, numErr := strconv.Atoi(version)
 	if !ok || !is || numErr != nil {
-		return nil, 0, 0, fmt.Errorf("%s: it does not begin with the format of the directory: restore the file, or remove it if all folders are there", StreamsFile)
+		return nil, 0, 0, fmt.Errorf("%s: the file does not begin with a format version: restore the file, or remove "+
+			"it if no partition directory is missing", StreamsFile)
 	}
 	if n > FormatVersion {
-		return nil, 0, 0, fmt.Errorf("%s: the directory has format %d, this binary knows %d: start the newer Odradek that wrote it", StreamsFile, n, FormatVersion)
+		return nil, 0, 0, fmt.Errorf("%s: the log directory has format version %d, but this release supports up to "+
+			"%d: run the newer Odradek release that wrote it", StreamsFile, n, FormatVersion)
 	}
 	streams, good = map[stream.ID]string{}, int64(len(first)+1)
 	bad := false
@@ -78,7 +80,8 @@ func parseStreams(text []byte) (streams map[stream.ID]string, lines int, good in
 		case err != nil || !whole:
 			bad = true
 		case bad:
-			return nil, 0, 0, fmt.Errorf("%s at %d: a line is damaged and good ones follow: restore the file, or remove it if all folders are there", StreamsFile, good)
+			return nil, 0, 0, fmt.Errorf("%s at byte %d: corrupt line followed by valid lines: restore the file, or "+
+				"remove it if no partition directory is missing", StreamsFile, good)
 		default:
 			lines, good = lines+1, good+int64(len(line)+1)
 			if delete(streams, id); add {
@@ -93,10 +96,10 @@ func parseStreams(text []byte) (streams map[stream.ID]string, lines int, good in
 func parseStreamLine(line []byte) (id stream.ID, topic string, add bool, err error) {
 	f := strings.Split(string(line), " ")
 	if len(f) != 5 || f[0] != "+" && f[0] != "-" {
-		return id, "", false, errors.New("not five words")
+		return id, "", false, errors.New("expected five fields")
 	}
 	if sum := streamCRC(line[:len(line)-len(f[4])-1]); sum != f[4] {
-		return id, "", false, errors.New("wrong CRC")
+		return id, "", false, errors.New("CRC mismatch")
 	}
 	partition, err := strconv.ParseInt(f[2], 10, 32)
 	if err != nil {
@@ -172,7 +175,8 @@ func (d *Dir) Enlist() ([]Found, error) {
 		end := max(d.marks.points[folder], d.marks.watermarks[folder], d.marks.starts[folder])
 		lost = append(lost, Found{Stream: id, Opened: &contract.Opened{
 			Dir: d.id, Exists: true, Topic: topic, LogStart: d.marks.starts[folder], LogEnd: end, Durable: end, HighWatermark: max(d.marks.watermarks[folder], d.marks.starts[folder]),
-			Damage: fmt.Sprintf("folder %s, or its %s, is lost: restore it, or delete the topic", folder, metadataFile)}})
+			Damage: fmt.Sprintf("partition directory %s or its %s file is missing: restore it, or delete the topic",
+				folder, metadataFile)}})
 		l.next = end
 	}
 	fresh := 0

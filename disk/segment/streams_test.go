@@ -53,7 +53,7 @@ func TestFolderOfAnotherTopic(t *testing.T) {
 	d = openDir(disk.Mount())
 	all, err := recoverAll(d)
 	check(t, err)
-	if len(all) != 1 || !strings.Contains(all[0].Damage, "orders-0, or its partition.metadata") {
+	if len(all) != 1 || !strings.Contains(all[0].Damage, "orders-0 or its partition.metadata") {
 		t.Fatalf("%s", printOpened(all[0]))
 	}
 	if data, err := disk.Data("orders-0/" + logName(0)); err != nil || len(data) == 0 {
@@ -69,7 +69,7 @@ func TestStreamsFile(t *testing.T) {
 		lines      int
 	}{
 		{good, "", 1}, {good + line, "", 2}, {good + line[:20], "", 1}, {good + "\x00\x00\x00", "", 1},
-		{good[:20] + "x" + good[21:] + line, "good ones follow", 0},
+		{good[:20] + "x" + good[21:] + line, "followed by valid lines", 0},
 		{"odradek 2\n", "newer Odradek", 0}, {"", "does not begin", 0}, {"odradek one\n", "does not begin", 0},
 	} {
 		_, lines, _, err := ParseStreams([]byte(c.text))

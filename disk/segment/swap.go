@@ -44,7 +44,7 @@ type Swap struct {
 }
 
 // errBeside ends a swap whose directory is about to be given up for what another sync has met.
-var errBeside = errors.New("the directory has failed")
+var errBeside = errors.New("the log directory has failed")
 
 // askSwap has the file for the segment at base take its place, behind those that were asked for before.
 func (d *Dir) askSwap(l *Log, op *contract.DiskOp) error {
@@ -56,7 +56,7 @@ func (d *Dir) askSwap(l *Log, op *contract.DiskOp) error {
 		d.coming = append(d.coming, coming{l, l.cleaned[at]})
 		l.cleaned = slices.Delete(l.cleaned, at, at+1)
 	default:
-		return fmt.Errorf("%s: nothing was written to take the place of segment %d", l.folder, op.Base)
+		return fmt.Errorf("%s: no replacement file was written for segment %d", l.folder, op.Base)
 	}
 	return nil
 }
@@ -89,7 +89,8 @@ func (d *Dir) BeginSwap() *Swap {
 		l.forgetIndexes(&s.old[i]) // they go, and the new ones are durable
 	}
 	if from == to || to == len(l.segs) {
-		s.err = fmt.Errorf("%s: a file for segments %d to %d has none to replace", l.folder, file.segment.base, file.last)
+		s.err = fmt.Errorf("%s: the replacement file for segments %d to %d matches no closed segment", l.folder,
+			file.segment.base, file.last)
 	}
 	d.swap = s
 	return s

@@ -33,11 +33,11 @@ func appendTxn(dst []byte, a *stream.AbortedTxn) []byte {
 func parseTxn(p []byte) (a stream.AbortedTxn, err error) {
 	be := binary.BigEndian
 	if v := be.Uint16(p); v != 0 {
-		return a, fmt.Errorf("version %d", v)
+		return a, fmt.Errorf("unsupported transaction index version %d", v)
 	}
 	a = stream.AbortedTxn{Producer: record.ProducerID(be.Uint64(p[2:])), First: record.Offset(be.Uint64(p[10:])), Last: record.Offset(be.Uint64(p[18:])), Stable: record.Offset(be.Uint64(p[26:]))}
 	if a.First >= a.Last {
-		err = fmt.Errorf("a transaction that begins at %d and ends at %d", a.First, a.Last)
+		err = fmt.Errorf("invalid aborted transaction: first offset %d is not before last offset %d", a.First, a.Last)
 	}
 	return a, err
 }
@@ -78,7 +78,8 @@ func (x *txnIndex) below(base, to record.Offset) (int, error) {
 			}
 			later := a.Last >= to
 			if a.Last <= last || behind && !later {
-				return kept, corrupt{fmt.Errorf("the transaction that ends at %d does not follow", a.Last)}
+				return kept, corrupt{fmt.Errorf("the aborted transaction that ends at offset %d is out of order",
+					a.Last)}
 			}
 			if last, behind = a.Last, behind || later; !behind {
 				kept++

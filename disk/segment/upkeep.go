@@ -67,7 +67,7 @@ func (u *Upkeep) Close() {
 }
 
 // errLater ends a step that may go well another time.
-var errLater = errors.New("not now")
+var errLater = errors.New("temporarily unavailable")
 
 // unread is a failure to read what is copied. It says nothing of the directory that is written to.
 func unread(name string, err error) error { return fmt.Errorf("%w: %s: %v", errLater, name, err) }

@@ -104,7 +104,7 @@ type corrupt struct{ error }
 func locate(path string, pos int64, err error) error {
 	var f flaw
 	if errors.As(err, &f) {
-		return corrupt{fmt.Errorf("%s at %d: %w: the disk changed what was written", path, pos, err)}
+		return corrupt{fmt.Errorf("%s at byte %d: %w: the data on disk is corrupt", path, pos, err)}
 	}
 	return err
 }
@@ -172,7 +172,8 @@ func (v *View) within(s *segment, from, limit record.Offset, room int64, whole b
 		return none, err
 	}
 	if leapt && first.BaseOffset > from {
-		return none, locate(sc.path, start, flaw(fmt.Sprintf("what is before offset %d is no batch", first.BaseOffset)))
+		return none, locate(sc.path, start, flaw(fmt.Sprintf("the data before offset %d is not a valid batch",
+			first.BaseOffset)))
 	}
 	end := start + int64(first.Size)
 	if first.LastOffset() >= limit || int64(first.Size) > room && !whole {
@@ -237,7 +238,8 @@ func find(sc *scanner, s *segment, pos int64, from record.Offset, is func(*recor
 			err = gap(sc, s, walked.pos, pos, &b)
 		}
 		if err == nil && (b.BaseOffset <= last || b.LastOffset() > end.last || stream.Pos(pos)+stream.Pos(b.Size) > end.pos) {
-			err = flaw(fmt.Sprintf("base offset %d and length %d do not fit between offset %d and what the index knows behind", b.BaseOffset, b.Size, last))
+			err = flaw(fmt.Sprintf("the batch with base offset %d and length %d does not fit between offset %d and "+
+				"the next index entry", b.BaseOffset, b.Size, last))
 		}
 		if err == nil && from != record.NoOffset && b.BaseOffset != from && is(&b) {
 			_, err = sc.batch(pos)
@@ -347,7 +349,7 @@ func gap(sc *scanner, s *segment, walked, pos int64, b *record.Batch) error {
 	case err == io.EOF && b.NextOffset() <= s.next, errors.As(err, &f), err == nil && behind.BaseOffset >= b.NextOffset():
 		return nil
 	case err == nil || err == io.EOF:
-		return flaw(fmt.Sprintf("base offset %d leaps ahead of what follows", b.BaseOffset))
+		return flaw(fmt.Sprintf("base offset %d is inconsistent with the data that follows the batch", b.BaseOffset))
 	}
 	return err
 }

@@ -117,7 +117,7 @@ func (x *index) holding(sc *scanner, offset record.Offset) (from stream.Pos, b r
 }
 
 // errState says that the log does not vouch for the file of epochs, or for an index of aborted transactions: the whole log is read.
-var errState = errors.New("the log contradicts what its files say of it")
+var errState = errors.New("the log does not match its leader epoch checkpoint or transaction index")
 
 // vouch demands that the log vouches for what its files say of the segment taken in last, up to but not including end.
 func (r *recovery) vouch(sc *scanner, end record.Offset) error {

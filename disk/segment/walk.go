@@ -55,7 +55,7 @@ func (w *walk) piece(most int64) (batches []byte, h *hole, err error) {
 		most = 0 // a bad sector fails the whole read, good batches before it too
 	}
 	h = &hole{contract.OffsetRange{From: w.next, To: max(w.s.next, w.next)}, int64(w.s.size)}
-	h.Why = fmt.Sprintf("%s at %d: %v", w.path, w.pos, err)
+	h.Why = fmt.Sprintf("%s at byte %d: %v", w.path, w.pos, err)
 	if at, b := w.behind(); b != nil && b.BaseOffset >= w.next && b.LastOffset() < w.s.next {
 		h.pos, h.To = at, b.BaseOffset
 	}
@@ -102,10 +102,10 @@ func (w *walk) check(sc *scanner, p []byte) (record.Batch, error) {
 		return b, err
 	}
 	if b.Data = p[:b.Size]; b.CheckCRC() != nil {
-		return b, flaw("the batch has not the CRC that its header says")
+		return b, flaw("the batch's CRC does not match its header")
 	}
 	if b.BaseOffset < w.next || b.LastOffset() >= w.s.next {
-		return b, flaw(fmt.Sprintf("base offset %d does not lie between %d and %d", b.BaseOffset, w.next, w.s.next))
+		return b, flaw(fmt.Sprintf("base offset %d is not between %d and %d", b.BaseOffset, w.next, w.s.next))
 	}
 	if b.BaseOffset == w.next {
 		return b, nil
@@ -115,7 +115,7 @@ func (w *walk) check(sc *scanner, p []byte) (record.Batch, error) {
 		behind, err = sc.header(w.pos + int64(b.Size))
 	}
 	if err == nil && behind.BaseOffset < b.NextOffset() && behind.BaseOffset >= w.next {
-		return b, flaw(fmt.Sprintf("base offset %d leaps ahead of the next batch's %d", b.BaseOffset,
+		return b, flaw(fmt.Sprintf("base offset %d is inconsistent with the next batch's base offset %d", b.BaseOffset,
 			behind.BaseOffset))
 	}
 	return b, nil

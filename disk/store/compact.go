@@ -11,7 +11,7 @@ import (
 	"odradek/disk/segment"
 )
 
-var errGone = errors.New("the log is not there any more")
+var errGone = errors.New("the log no longer exists")
 
 // restMost bounds the rest after a piece was written: a disk that is slow for another reason does not hold up a compaction for ever.
 const restMost = 20 * time.Millisecond
@@ -26,7 +26,7 @@ func (s *Store) compact(job *contract.Job) {
 	began, total := time.Now(), int64(0)
 	for {
 		if s.jobs.ended() {
-			c.End("the node stops")
+			c.End("the node is shutting down")
 			return
 		}
 		bytes, tell := c.Step()

@@ -58,7 +58,7 @@ func (s *Store) Pin(x stream.Extent) (Pin, error) {
 			return Pin{File: h.file, Off: int64(x.Pos), Len: int64(x.Len), s: s, h: h}, nil
 		}
 	}
-	return Pin{}, fmt.Errorf("segment %d of stream %s is not there any more", x.Base, x.Stream)
+	return Pin{}, fmt.Errorf("segment %d of partition %s no longer exists", x.Base, x.Stream)
 }
 
 // Release gives the extent back; once for each Pin.
@@ -67,7 +67,7 @@ func (p Pin) Release() {
 	defer p.s.mu.Unlock()
 	p.h.pins--
 	if p.h.pins < 0 {
-		panic("a pin was released twice")
+		panic("a reference to a segment file was released twice")
 	}
 	p.s.maybeClose(p.h)
 }

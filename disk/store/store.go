@@ -184,7 +184,8 @@ func (s *Store) recoverAll(dirs []*segment.Dir) ([]Recovered, error) {
 			continue
 		}
 		if other, ok := seen[t.log.ID()]; ok {
-			errs = append(errs, fmt.Errorf("stream %s lies in two folders, %s and %s: move one away", t.log.ID(), other, t.folder.Name))
+			errs = append(errs, fmt.Errorf("partition %s is stored in two directories, %s and %s: move one of them "+
+				"out of the log directories", t.log.ID(), other, t.folder.Name))
 		}
 		seen[t.log.ID()] = t.folder.Name
 		errs = append(errs, t.dir.Add(t.log))
@@ -282,7 +283,7 @@ func (s *Store) Close(ctx context.Context) error {
 	select {
 	case <-done:
 	case <-ctx.Done():
-		return fmt.Errorf("closing the store: %w: not everything was synced", ctx.Err())
+		return fmt.Errorf("closing the log directories: %w: some data was not synced to disk", ctx.Err())
 	}
 	s.upkeep.Close()
 	var errs []error

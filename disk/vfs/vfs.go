@@ -8,11 +8,11 @@ import "errors"
 // The errors that callers tell apart. Implementations wrap them; test with errors.Is.
 var (
 	ErrNotExist = errors.New("does not exist")
-	ErrExist    = errors.New("exists already")
+	ErrExist    = errors.New("already exists")
 	ErrNoSpace  = errors.New("no space left")
 	ErrLocked   = errors.New("locked by another process")
 	ErrIO       = errors.New("input/output error")
-	ErrNotDir   = errors.New("is no directory")
+	ErrNotDir   = errors.New("not a directory")
 
 	// ErrTooMany: the process may have no more descriptors, or no more mappings. Nothing was done, so the call may be made again.
 	ErrTooMany = errors.New("too many open files or mappings")

@@ -274,8 +274,8 @@ func TestIncidentSlowMember(t *testing.T) {
 	frozen.Unlock()
 	until(t, "the second is back", shared)
 	in.explains(in.save(), "billing", `from "billing-2" in group "billing": UNKNOWN_MEMBER_ID`, `removes "billing-2"`,
-		"silent for its session.timeout.ms, 2000 ms", `the last request from "billing-2"`, "connection stayed open",
-		`group "billing" rebalances`, "session expired")
+		`no heartbeat within session.timeout.ms \(2000 ms\)`, `the last request from "billing-2"`,
+		"connection stayed open", `group "billing" rebalances`, "session expired")
 }
 
 // freezing is a connection of a program that may stand still.
@@ -360,7 +360,7 @@ func TestIncidentNetworkPartition(t *testing.T) {
 	network.off.Store(off)
 	in.logs(active, "fenced")
 	in.sells(sold)
-	in.logs(off, "no answer to")
+	in.logs(off, "request timed out: no data received")
 	network.off.Store(0)
 	_, err = in.AwaitInSync(in.ctx, cl, "orders")
 	in.must(err)

@@ -102,7 +102,7 @@ func outlives(t *testing.T, begin func(n *node, p *idp.Provider) writer) {
 	until(t, "its tokens have expired", func() bool { return time.Now().After(expired) })
 	before := w.written()
 	until(t, "it writes with a token of the next key", func() bool { return w.written() > before })
-	if p.Issued("alice") < 2 || w.refused() || strings.Contains(n.Said(), "login refused") {
+	if p.Issued("alice") < 2 || w.refused() || strings.Contains(n.Said(), "authentication failed: ") {
 		t.Fatalf("after %d tokens it is refused: %t", p.Issued("alice"), w.refused())
 	}
 	t.Logf("%d tokens; sessions that ended before it logged in again: %d", p.Issued("alice"),
@@ -192,7 +192,7 @@ func TestOAuthCommands(t *testing.T) {
 	outlives(t, func(n *node, p *idp.Provider) writer {
 		return feeds(t, n, p, exec.Command(path, "produce", "t", "--bootstrap", n.address, "--config",
 			accountFile(t, p, "alice")),
-			`gives client "alice" no token: status 401 "invalid_client"`)
+			`issued no token to client "alice": HTTP status 401 "invalid_client"`)
 	})
 }
 
@@ -206,7 +206,7 @@ func TestOutsideOAuthJava(t *testing.T) {
 			"--command-property", "sasl.login.refresh.buffer.seconds=0",
 			"--command-property", "sasl.login.refresh.window.factor=0.5"))
 		cmd.Env = append(os.Environ(), "JAVA_TOOL_OPTIONS=-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls="+p.TokenURL())
-		return feeds(t, n, p, cmd, "the token has expired")
+		return feeds(t, n, p, cmd, "the token expired")
 	})
 }
 

@@ -123,7 +123,8 @@ func TestBombs(t *testing.T) {
 	lie := binary.AppendUvarint(nil, 900_000) // a raw block of six bytes that claims 900 000
 	lie = append(lie, 1, 2, 3)
 	checkBomb(t, &c, "snappy lie", lie, record.CodecSnappy, limit, ErrCorrupt)
-	if _, err := c.Decompress(nil, lie, record.CodecSnappy, limit); !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), "claims") {
+	if _, err := c.Decompress(nil, lie, record.CodecSnappy, limit); !errors.Is(err, ErrCorrupt) ||
+		!strings.Contains(err.Error(), "impossible decompressed size") {
 		t.Errorf("snappy lie: %v", err)
 	}
 	enc, _ := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(64<<20), zstd.WithSingleSegment(false))

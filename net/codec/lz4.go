@@ -39,8 +39,9 @@ const (
 )
 
 var (
-	errLZ4Magic     = errors.New("it does not begin with an LZ4 frame")
-	errLZ4Dependent = errors.New("its blocks depend on one another, which Kafka's clients cannot read: have the producer write independent ones")
+	errLZ4Magic     = errors.New("the data does not begin with an LZ4 frame")
+	errLZ4Dependent = errors.New("the LZ4 frame uses dependent blocks, which Kafka clients cannot read: configure " +
+		"the producer to write independent blocks")
 )
 
 // lz4Frame returns the first frame of src: Apache Kafka's clients read no further, and none of another kind.

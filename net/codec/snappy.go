@@ -24,7 +24,7 @@ const (
 	snappyRatio = 64
 )
 
-var errSnappyClaim = errors.New("a block claims more bytes than it can hold")
+var errSnappyClaim = errors.New("a block declares an impossible decompressed size")
 
 func unsnappy(dst, src []byte, max int) ([]byte, error) {
 	if !bytes.HasPrefix(src, xerialMagic) {
@@ -34,7 +34,7 @@ func unsnappy(dst, src []byte, max int) ([]byte, error) {
 		return dst, errors.New("xerial header is truncated")
 	}
 	if v := binary.BigEndian.Uint32(src[12:]); v > xerialVersion {
-		return dst, errors.New("xerial framing is of a later version")
+		return dst, errors.New("unsupported xerial framing version")
 	}
 	base := len(dst)
 	for src = src[xerialHeader:]; len(src) > 0; {

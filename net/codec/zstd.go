@@ -38,7 +38,7 @@ func (c *Codec) zstdReader() (*zstd.Decoder, error) {
 
 func (c *Codec) unzstd(dst, src []byte, max int) ([]byte, error) {
 	if len(src) == 0 {
-		return dst, errors.New("no frame")
+		return dst, errors.New("the data contains no zstd frame")
 	}
 	d, err := c.zstdReader()
 	if err != nil {
@@ -111,7 +111,7 @@ func measureZstd(src []byte) (f zstdFrame, err error) {
 	case size > len(src):
 		return f, io.ErrUnexpectedEOF
 	case h.HasFCS && h.FrameContentSize > uint64(most):
-		return f, errors.New("a frame claims more bytes than its blocks can hold")
+		return f, errors.New("a zstd frame declares a larger size than its blocks can hold")
 	case h.HasFCS:
 		most = int(h.FrameContentSize)
 	}

@@ -29,8 +29,8 @@ type CodeFlow struct {
 // NewCodeFlow returns the flow of a client at an issuer. A public client has no secret.
 func NewCodeFlow(issuer *security.Issuer, clientID string, secret security.Secret, scope string) (*CodeFlow, error) {
 	if u, err := url.Parse(issuer.Name); err != nil || u.Host == "" {
-		return nil, errors.New("sasl.oauthbearer.expected.issuer must be the provider's address, such as " +
-			"https://login.example.com: it says where people log in")
+		return nil, errors.New("sasl.oauthbearer.expected.issuer must be the identity provider's URL, such as " +
+			"https://login.example.com: the console sends users there to sign in")
 	}
 	client, err := Client(&issuer.Endpoint)
 	return &CodeFlow{issuer: *issuer, client: client,
@@ -56,7 +56,8 @@ func (f *CodeFlow) config(ctx context.Context, back string) (*oauth2.Config, err
 		}
 		if json.Unmarshal(content, &said) != nil || said.Issuer != f.issuer.Name ||
 			!strings.HasPrefix(said.Auth, "http") || !strings.HasPrefix(said.Token, "http") {
-			return nil, fmt.Errorf("%s does not describe the issuer %s", address, f.issuer.Name)
+			return nil, fmt.Errorf("the OpenID configuration at %s is not valid for the issuer %s", address,
+				f.issuer.Name)
 		}
 		at = &oauth2.Endpoint{AuthURL: said.Auth, TokenURL: said.Token}
 		f.endpoints.Store(at)
@@ -93,7 +94,7 @@ func (f *CodeFlow) Finish(ctx context.Context, back, code string, a Attempt) (*s
 		case last == nil:
 			next, err = c.Exchange(through, code, oauth2.VerifierOption(a.Verifier))
 		case last.RefreshToken == "":
-			err = refusal{errors.New("the login has expired")}
+			err = refusal{errors.New("the session has expired")}
 		default:
 			next, err = c.TokenSource(through, &oauth2.Token{RefreshToken: last.RefreshToken}).Token()
 		}

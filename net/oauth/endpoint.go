@@ -44,7 +44,7 @@ func backoff(e *security.Endpoint, failures int) time.Duration {
 func parse(key, address string) (*url.URL, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "file" && u.Host == "" {
-		return nil, fmt.Errorf("%s is no address: want https://HOST/PATH or file:/PATH", key)
+		return nil, fmt.Errorf("%s is not a valid URL: expected https://HOST/PATH or file:/PATH", key)
 	}
 	return u, nil
 }
@@ -75,7 +75,7 @@ func get(ctx context.Context, client *http.Client, address string) ([]byte, erro
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("it answers with status %d", resp.StatusCode)
+		return nil, fmt.Errorf("the server returned HTTP status %d", resp.StatusCode)
 	}
 	return readAll(resp.Body)
 }
@@ -83,7 +83,7 @@ func get(ctx context.Context, client *http.Client, address string) ([]byte, erro
 func readAll(r io.Reader) ([]byte, error) {
 	content, err := io.ReadAll(io.LimitReader(r, answerMax+1))
 	if len(content) > answerMax {
-		return nil, fmt.Errorf("it has more than %d bytes", answerMax)
+		return nil, fmt.Errorf("the content is larger than %d bytes", answerMax)
 	}
 	return content, err
 }

@@ -131,11 +131,11 @@ func (k *Keys) fetch(ctx context.Context) (map[string][]jose.JSONWebKey, error) 
 func parseKeys(content []byte) (map[string][]jose.JSONWebKey, error) {
 	var set struct{ Keys []json.RawMessage }
 	if json.Unmarshal(content, &set) != nil || set.Keys == nil {
-		return nil, errors.New(`that is no key set: want JSON with "keys", as at the jwks_uri of ` +
-			".well-known/openid-configuration")
+		return nil, errors.New("the content is not a JSON Web Key Set: expected JSON with \"keys\", as served at the " +
+			"jwks_uri in .well-known/openid-configuration")
 	}
 	if len(set.Keys) > keysMax {
-		return nil, fmt.Errorf("it has more than %d keys", keysMax)
+		return nil, fmt.Errorf("the key set has more than %d keys", keysMax)
 	}
 	keys := map[string][]jose.JSONWebKey{}
 	for _, raw := range set.Keys {

@@ -90,7 +90,7 @@ func (s *Source) Token() (security.Secret, error) {
 	if s.used = true; time.Now().Before(s.ends) {
 		return s.token, nil
 	}
-	return "", errors.Join(errors.New("its token has expired"), s.err)
+	return "", errors.Join(errors.New("the OAuth token has expired"), s.err)
 }
 
 // await returns when there is a token, or when the provider has given none.
@@ -111,7 +111,7 @@ func (s *Source) await(ctx context.Context) error {
 	}
 	s.mu.Lock()
 	if ctx.Err() != nil {
-		return fmt.Errorf("no token from %s yet: %w", s.url.Redacted(), ctx.Err())
+		return fmt.Errorf("no token received from %s yet: %w", s.url.Redacted(), ctx.Err())
 	}
 	return s.err
 }
@@ -165,7 +165,7 @@ func (s *Source) get() (security.Secret, time.Time, error) {
 	}
 	text, ends := strings.TrimSpace(t.AccessToken), t.Expiry // by this machine's clock, if the provider says
 	if text == "" || len(text) > security.TokenMax || strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' }) {
-		return "", time.Time{}, refusal{fmt.Errorf("what %s has is no token", s.url.Redacted())}
+		return "", time.Time{}, refusal{fmt.Errorf("%s returned no token, or an invalid one", s.url.Redacted())}
 	}
 	var claims jwt.Claims
 	if parsed, err := jwt.ParseSigned(text, algorithms); ends.IsZero() && err == nil &&
@@ -191,17 +191,18 @@ func (refusal) Is(target error) bool { return target == wire.ErrRefused }
 func (s *Source) explain(err error) error {
 	answered := (*oauth2.RetrieveError)(nil)
 	if !errors.As(err, &answered) {
-		err = fmt.Errorf("no token from %s: %w", s.url.Redacted(), plainly(err))
+		err = fmt.Errorf("no token received from %s: %w", s.url.Redacted(), plainly(err))
 		if s.url.Scheme == "file" {
 			return refusal{err}
 		}
 		return err
 	}
 	status := answered.Response.StatusCode
-	err = fmt.Errorf("%s gives client %q no token: status %d %.40q", s.url.Redacted(), s.of.ClientID, status,
+	err = fmt.Errorf("%s issued no token to client %q: HTTP status %d %.40q", s.url.Redacted(), s.of.ClientID, status,
 		answered.ErrorCode)
 	if status >= 500 || status == http.StatusTooManyRequests || status == http.StatusRequestTimeout {
 		return err
 	}
-	return refusal{fmt.Errorf("%w: look at the address, the client's id and secret, and its account", err)}
+	return refusal{fmt.Errorf("%w: check the token endpoint URL, the client ID and secret, and the client's account",
+		err)}
 }

@@ -38,9 +38,10 @@ func (k *Keys) Verify(token security.Secret) (user string, holdsMs int64, err er
 	user, _ = all[k.of.UserClaim].(string)
 	switch user = strings.TrimSpace(user); {
 	case user == "":
-		return "", 0, fmt.Errorf("the token names nobody in its claim %q (sasl.oauthbearer.sub.claim.name)", k.of.UserClaim)
+		return "", 0, fmt.Errorf("the token has no user name in its claim %q (sasl.oauthbearer.sub.claim.name)",
+			k.of.UserClaim)
 	case len(user) > userMax || strings.ContainsFunc(user, unicode.IsControl) || user == access.Anonymous().Name:
-		return "", 0, fmt.Errorf("the token's claim %q is no name of a user", k.of.UserClaim)
+		return "", 0, fmt.Errorf("the token's claim %q is not a valid user name", k.of.UserClaim)
 	}
 	holds := std.Expiry.Time().Sub(now)
 	if holds < time.Second { // by the issuer's clock it may hold on
@@ -53,14 +54,15 @@ func (k *Keys) Verify(token security.Secret) (user string, holdsMs int64, err er
 func (k *Keys) open(token security.Secret, claims ...any) error {
 	parsed, err := jwt.ParseSigned(string(token), algorithms)
 	if other := (*jose.ErrUnexpectedSignatureAlgorithm)(nil); errors.As(err, &other) {
-		return errors.New("the token is not signed with a public key: its alg is none of RS, PS, ES and EdDSA")
+		return errors.New("the token's signature algorithm (alg) is not supported: use one of the RS, PS, ES or " +
+			"EdDSA algorithms")
 	}
 	if err != nil {
-		return errors.New("the token is no signed JSON Web Token")
+		return errors.New("the token is not a signed JSON Web Token")
 	}
 	header := parsed.Headers[0]
 	if header.KeyID == "" {
-		return errors.New("the token does not say which key has signed it (kid)")
+		return errors.New("the token's header has no key ID (kid)")
 	}
 	for _, fresh := range []bool{false, true} { // the issuer may have a new key
 		keys, known := k.find(header.KeyID, fresh)
@@ -70,17 +72,18 @@ func (k *Keys) open(token security.Secret, claims ...any) error {
 				continue
 			}
 			if parsed.UnsafeClaimsWithoutVerification(claims...) != nil { // it was verified just now
-				return errors.New("a claim of the token is not of its type")
+				return errors.New("a claim in the token has the wrong type")
 			}
 			return nil
 		}
 		switch {
 		case !known:
-			err = errors.New("the node has not got the identity provider's keys yet: its log says why")
+			err = errors.New("the node has not fetched the identity provider's keys yet: see the node's log for " +
+				"the cause")
 		case keys == nil:
 			err = errors.New("the token is signed by a key that the identity provider does not list")
 		default:
-			err = errors.New("the token's signature is wrong, or its key is not fit for it")
+			err = errors.New("the token's signature is invalid, or the signing key does not match its algorithm")
 		}
 	}
 	return err
@@ -88,23 +91,23 @@ func (k *Keys) open(token security.Secret, claims ...any) error {
 
 // check looks at who has issued a token, for whom, and for when.
 func (k *Keys) check(c *jwt.Claims, now time.Time, skew time.Duration) error {
-	const clocks = ": are the clocks right? (sasl.oauthbearer.clock.skew.seconds)"
+	const clocks = ": check the clocks of the node and the identity provider (sasl.oauthbearer.clock.skew.seconds)"
 	switch {
 	case c.Expiry == nil || c.IssuedAt == nil:
-		return errors.New("the token does not say when it was issued, or when it expires (iat, exp)")
+		return errors.New("the token has no issue time (iat) or no expiration time (exp)")
 	case len(k.of.Audiences) == 0 && len(c.Audience) > 0 && !k.of.ForAnyone:
-		return errors.New("the token names an audience, and the node expects none (sasl.oauthbearer.expected.audience)")
+		return errors.New("the token has an audience, but sasl.oauthbearer.expected.audience is not set on the node")
 	}
 	err := c.ValidateWithLeeway(jwt.Expected{Issuer: k.of.Name, AnyAudience: k.of.Audiences, Time: now}, skew)
 	switch {
 	case errors.Is(err, jwt.ErrInvalidIssuer):
-		return errors.New("the token is of another issuer (sasl.oauthbearer.expected.issuer)")
+		return errors.New("the token's issuer does not match sasl.oauthbearer.expected.issuer")
 	case errors.Is(err, jwt.ErrInvalidAudience):
-		return errors.New("the token is for another audience (sasl.oauthbearer.expected.audience)")
+		return errors.New("the token's audience does not match sasl.oauthbearer.expected.audience")
 	case errors.Is(err, jwt.ErrExpired):
-		return fmt.Errorf("the token has expired %v ago", now.Sub(c.Expiry.Time()).Round(time.Second))
+		return fmt.Errorf("the token expired %v ago", now.Sub(c.Expiry.Time()).Round(time.Second))
 	case errors.Is(err, jwt.ErrNotValidYet):
-		return errors.New("the token does not hold yet" + clocks)
+		return errors.New("the token is not valid yet" + clocks)
 	case errors.Is(err, jwt.ErrIssuedInTheFuture):
 		return errors.New("the token was issued in the future" + clocks)
 	}

@@ -61,7 +61,7 @@ func TestStoresAsPeopleHaveThem(t *testing.T) {
 		t.Fatal(err)
 	}
 	none := file("none.p12", string(p12))
-	if _, err := Read(&none); err == nil || !strings.Contains(err.Error(), "belongs to its private key") {
+	if _, err := Read(&none); err == nil || !strings.Contains(err.Error(), "matches the private key") {
 		t.Error(err)
 	}
 }

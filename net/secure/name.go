@@ -28,7 +28,7 @@ type relativeSET attributes
 func NameOf(rawSubject []byte) (string, error) {
 	var parts []relativeSET
 	if rest, err := asn1.Unmarshal(rawSubject, &parts); err != nil || len(rest) > 0 {
-		return "", fmt.Errorf("the name in the certificate cannot be read: %w", err)
+		return "", fmt.Errorf("cannot parse the certificate's subject name: %w", err)
 	}
 	out := make([]string, 0, len(parts))
 	for _, part := range slices.Backward(parts) {

@@ -43,8 +43,8 @@ func pairOf(text []byte) (*tls.Certificate, error) {
 			break
 		}
 		if b.Type == "ENCRYPTED PRIVATE KEY" || strings.Contains(b.Headers["Proc-Type"], "ENCRYPTED") {
-			return nil, errors.New("the private key has a password, which is not read in PEM: take it away with " +
-				"openssl pkey -in key.pem -out plain.pem, or use PKCS #12")
+			return nil, errors.New("encrypted PEM private keys are not supported: decrypt the key with openssl pkey " +
+				"-in key.pem -out plain.pem, or use PKCS #12")
 		}
 		if c, err := x509.ParseCertificate(b.Bytes); err == nil {
 			certificates = append(certificates, c)
@@ -77,7 +77,7 @@ func chained(key crypto.Signer, certificates []*x509.Certificate) (*tls.Certific
 		}
 		return pair, nil
 	}
-	return nil, errors.New("none of its certificates belongs to its private key")
+	return nil, errors.New("no certificate in the keystore matches the private key")
 }
 
 // issuer finds who signed a certificate; nil if it signed itself, or nobody there did.

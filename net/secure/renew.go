@@ -65,7 +65,9 @@ func (c *Certificates) Leaf() *x509.Certificate { return c.now.Load().leaf }
 // Problem says why other nodes and Go's clients would not connect to who shows this certificate; nil: they would.
 func Problem(leaf *x509.Certificate) error {
 	if leaf != nil && len(leaf.DNSNames)+len(leaf.IPAddresses) == 0 {
-		return errors.New("the certificate names no host (subject alternative name): other nodes and our commands refuse it unless ssl.endpoint.identification.algorithm is empty; make it with keytool -ext SAN=dns:HOST or openssl -addext subjectAltName=DNS:HOST")
+		return errors.New("the certificate has no subject alternative name (SAN), so other nodes and odradek " +
+			"commands reject it unless ssl.endpoint.identification.algorithm is empty; create it with keytool -ext " +
+			"SAN=dns:HOST or openssl -addext subjectAltName=DNS:HOST")
 	}
 	return nil
 }
@@ -76,13 +78,14 @@ func usable(old, next *pair) error {
 		return nil
 	}
 	if now := time.Now(); now.After(next.leaf.NotAfter) {
-		return fmt.Errorf("the certificate has expired on %s", next.leaf.NotAfter.Format(time.RFC3339))
+		return fmt.Errorf("the certificate expired on %s", next.leaf.NotAfter.Format(time.RFC3339))
 	} else if now.Before(next.leaf.NotBefore) {
 		return fmt.Errorf("the certificate is not valid before %s", next.leaf.NotBefore.Format(time.RFC3339))
 	}
 	if old.vouches() == nil {
 		if err := next.vouches(); err != nil {
-			return fmt.Errorf("the trust store vouched for the certificate before and does not any more, so that nodes would refuse one another: %w", err)
+			return fmt.Errorf("the truststore no longer trusts this node's certificate, so nodes would reject each "+
+				"other: %w", err)
 		}
 	}
 	return nil

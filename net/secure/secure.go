@@ -53,7 +53,7 @@ func load(t *security.TLS) (*pair, error) {
 		}
 		base.Certificates, p.leaf = []tls.Certificate{*identity}, identity.Leaf
 		if !suits(base, p.leaf) {
-			return nil, fmt.Errorf("ssl.cipher.suites: none of them is for a certificate with a key of %s",
+			return nil, fmt.Errorf("ssl.cipher.suites: no listed cipher suite supports the certificate's key type %s",
 				p.leaf.PublicKeyAlgorithm)
 		}
 	}
@@ -107,7 +107,8 @@ func cipherSuite(name string) (uint16, error) {
 		}
 		known = append(known, s.Name)
 	}
-	return 0, fmt.Errorf("ssl.cipher.suites: %q is none of %s", name, strings.Join(known, ", "))
+	return 0, fmt.Errorf("ssl.cipher.suites: unsupported cipher suite %q: use one or more of %s", name,
+		strings.Join(known, ", "))
 }
 
 // suits reports whether a certificate can be shown with one of the suites that are chosen.
@@ -146,7 +147,8 @@ func User(state *tls.ConnectionState, rules security.NameRules) (access.Principa
 	}
 	user, ok := rules.Apply(name)
 	if !ok {
-		return access.Principal{}, fmt.Errorf("no rule of ssl.principal.mapping.rules fits the certificate's name %q", name)
+		return access.Principal{},
+			fmt.Errorf("no rule in ssl.principal.mapping.rules matches the certificate's subject %q", name)
 	}
 	return access.Principal{Type: "User", Name: user}, nil
 }
@@ -157,13 +159,15 @@ func Reason(err error) (cause, hint string) {
 	var network net.Error
 	switch {
 	case errors.As(err, &header):
-		return "the client speaks no TLS", "set security.protocol=SSL in the client, or SASL_SSL where it logs in"
+		return "the client is not using TLS",
+			"set security.protocol=SSL in the client, or SASL_SSL if it authenticates with SASL"
 	case errors.As(err, &network) && network.Timeout():
-		return "no TLS handshake in time", "nothing, if a load balancer looks whether the port is open"
+		return "the TLS handshake timed out", "no action is needed if the peer is a load balancer's TCP health check"
 	case strings.Contains(err.Error(), "unknown certificate") || strings.Contains(err.Error(), "bad certificate") || strings.Contains(err.Error(), "unknown certificate authority"):
-		return "the client does not trust this node: " + err.Error(), "give the client the authority of the node's certificate: ssl.truststore.location"
+		return "the client does not trust this node's certificate: " + err.Error(),
+			"add the CA that signed the node's certificate to the client's ssl.truststore.location"
 	case strings.Contains(err.Error(), "didn't provide a certificate"):
-		return err.Error(), "set ssl.keystore.location in the client, or ssl.client.auth=requested here"
+		return err.Error(), "set ssl.keystore.location in the client, or ssl.client.auth=requested on this node"
 	}
-	return err.Error(), "look at the certificates of both sides"
+	return err.Error(), "check the certificates of the client and the node"
 }

@@ -145,12 +145,13 @@ func TestBadStores(t *testing.T) {
 		store security.Store
 		want  string
 	}{
-		"missing":        {security.Store{Location: a.Path("none")}, "no such file"},
-		"empty":          {security.Store{Location: a.Write("empty", nil)}, "neither PEM nor PKCS #12"},
-		"huge":           {security.Store{Location: huge}, "larger than"},
-		"not a pair":     {security.Store{Location: a.Write("mixed", append(keyPEM, otherPEM...))}, "does not match"},
-		"wrong password": {security.Store{Location: a.Write("k.p12", p12), Password: "letmein"}, "ssl.keystore.password is not its password"},
-		"encrypted":      {security.Store{Location: a.Write("e.pem", []byte("-----BEGIN ENCRYPTED PRIVATE KEY-----\nAAAA\n-----END ENCRYPTED PRIVATE KEY-----\n"))}, "openssl pkey"},
+		"missing":    {security.Store{Location: a.Path("none")}, "no such file"},
+		"empty":      {security.Store{Location: a.Write("empty", nil)}, "not valid PEM or PKCS #12"},
+		"huge":       {security.Store{Location: huge}, "larger than"},
+		"not a pair": {security.Store{Location: a.Write("mixed", append(keyPEM, otherPEM...))}, "does not match"},
+		"wrong password": {security.Store{Location: a.Write("k.p12", p12), Password: "letmein"},
+			"wrong password in ssl.keystore.password"},
+		"encrypted": {security.Store{Location: a.Write("e.pem", []byte("-----BEGIN ENCRYPTED PRIVATE KEY-----\nAAAA\n-----END ENCRYPTED PRIVATE KEY-----\n"))}, "openssl pkey"},
 	} {
 		if _, err := Identity(&c.store); err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "letmein") {
 			t.Errorf("%s: %v, want %q", name, err, c.want)

@@ -33,7 +33,7 @@ func read(path string) ([]byte, error) {
 	defer f.Close()
 	content, err := io.ReadAll(io.LimitReader(f, storeMax+1))
 	if err == nil && len(content) > storeMax {
-		err = fmt.Errorf("%s is larger than %d bytes: that is no store of certificates", path, storeMax)
+		err = fmt.Errorf("%s is larger than %d bytes, the limit for a keystore or truststore", path, storeMax)
 	}
 	return content, err
 }
@@ -83,7 +83,8 @@ func refuseJKS(content []byte, path string) error {
 		return nil
 	}
 	to := strings.TrimSuffix(path, ".jks") + ".p12"
-	return fmt.Errorf("JKS is not read here; convert it: keytool -importkeystore -srckeystore %s -destkeystore %s -deststoretype PKCS12", path, to)
+	return fmt.Errorf("JKS keystores are not supported; convert the file to PKCS #12: keytool -importkeystore "+
+		"-srckeystore %s -destkeystore %s -deststoretype PKCS12", path, to)
 }
 
 // identityOf reads PKCS #12.
@@ -94,7 +95,7 @@ func identityOf(content []byte, s *security.Store) (*tls.Certificate, error) {
 	}
 	signer, ok := key.(crypto.Signer)
 	if !ok {
-		return nil, fmt.Errorf("a private key of type %T cannot sign", key)
+		return nil, fmt.Errorf("unsupported private key type %T: the key cannot create signatures", key)
 	}
 	return chained(signer, append([]*x509.Certificate{leaf}, chain...))
 }
@@ -102,11 +103,11 @@ func identityOf(content []byte, s *security.Store) (*tls.Certificate, error) {
 func storeError(err error, passwordKey string, given security.Secret) error {
 	if errors.Is(err, pkcs12.ErrIncorrectPassword) || errors.Is(err, pkcs12.ErrDecryption) {
 		if len(given) > 1 && strings.ContainsAny(string(given[:1]), `"'`) && given[0] == given[len(given)-1] {
-			return fmt.Errorf("%s is not its password: leave out the quotation marks", passwordKey)
+			return fmt.Errorf("wrong password in %s: remove the quotation marks around the value", passwordKey)
 		}
-		return fmt.Errorf("%s is not its password", passwordKey)
+		return fmt.Errorf("wrong password in %s", passwordKey)
 	}
-	return fmt.Errorf("it is neither PEM nor PKCS #12 that can be read: %w", err)
+	return fmt.Errorf("the file is not valid PEM or PKCS #12: %w", err)
 }
 
 // Trusted reads the certificates that vouch for others; nil if the store is not set.
@@ -151,7 +152,7 @@ func authorities(s *security.Store) (certificates []*x509.Certificate, err error
 		return nil, fmt.Errorf("%s: %w", what, storeError(err, "ssl.truststore.password", s.Password))
 	}
 	if len(certificates) == 0 {
-		return nil, fmt.Errorf("%s: no certificate is in it", what)
+		return nil, fmt.Errorf("%s: the truststore contains no certificates", what)
 	}
 	return certificates, nil
 }

@@ -87,7 +87,7 @@ func (s *Server) keepPace(l listener) bool {
 		return true
 	}
 	s.lines.write(slog.LevelWarn, kindRate, "new connections wait: more come than max.connection.creation.rate allows", "listener", l.name,
-		"rate", rate, "hint", "look which clients connect over and over, or raise it")
+		"rate", rate, "hint", "find the clients that keep reconnecting, or raise max.connection.creation.rate")
 	return s.sleep(wait)
 }
 
@@ -142,17 +142,19 @@ func (s *Server) admit(p place) (kind, error) {
 	n, ours := s.outside, s.perIP[p.host]
 	switch {
 	case p.inside && s.inside >= insideMax:
-		return kindLimit, fmt.Errorf("%d connections of nodes among themselves are open", s.inside)
+		return kindLimit, fmt.Errorf("the limit of %d connections between nodes is reached", s.inside)
 	case p.inside:
 		s.inside++
 	case n >= s.cfg.MaxConnections:
-		return kindLimit, fmt.Errorf("%d connections are open; raise max.connections or close some", n)
+		return kindLimit, fmt.Errorf("%d connections are open; raise max.connections or close unused connections", n)
 	case s.files+p.files > s.cfg.MaxSockets:
 		return kindLimit, errSockets(n)
 	case ours >= most && override:
-		return kindAddress, fmt.Errorf("%d connections from this address are open; raise its max.connections.per.ip.overrides or close some", ours)
+		return kindAddress, fmt.Errorf("%d connections from this address are open; raise its limit in "+
+			"max.connections.per.ip.overrides or close unused connections", ours)
 	case ours >= most:
-		return kindAddress, fmt.Errorf("%d connections from this address are open; raise max.connections.per.ip or close some", ours)
+		return kindAddress, fmt.Errorf("%d connections from this address are open; raise max.connections.per.ip or "+
+			"close unused connections", ours)
 	}
 	if !p.inside {
 		s.outside++
@@ -164,7 +166,8 @@ func (s *Server) admit(p place) (kind, error) {
 }
 
 func errSockets(n int) error {
-	return fmt.Errorf("%d connections are open, all that the limit of open files leaves; raise it (ulimit -n) or close some", n)
+	return fmt.Errorf("%d connections are open, the most that the open file limit allows; raise the limit (ulimit "+
+		"-n) or close unused connections", n)
 }
 
 var errStopping = errors.New("the node is stopping")

@@ -117,7 +117,7 @@ func (b *addressBook) beginLookup(host string) *lookup {
 			l.addrs, l.err = net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 		}
 		if l.ended = time.Now(); l.err == nil && len(l.addrs) == 0 {
-			l.err = fmt.Errorf("lookup %s: the name has no address", host)
+			l.err = fmt.Errorf("lookup %s: the host name resolves to no address", host)
 		}
 	})
 	return l
@@ -180,7 +180,7 @@ func (b *addressBook) race(ctx context.Context, addrs []netip.Addr, port string)
 		return won, nil
 	}
 	slices.Sort(reasons)
-	return nil, errors.New(cmp.Or(strings.Join(reasons, "; "), "the attempt was canceled"))
+	return nil, errors.New(cmp.Or(strings.Join(reasons, "; "), "the connection attempt was canceled"))
 }
 
 // avoid moves the address of a connection that failed to the end of the order.

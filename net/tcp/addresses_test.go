@@ -50,7 +50,7 @@ func TestAddressBook(t *testing.T) {
 		{"127.0.2.3 127.0.2.2 127.0.2.1", "127.0.2.1:", false},
 		{"127.0.2.2", "127.0.2.2:", false},
 		{"127.0.2.8 127.0.2.9", "127.0.2.8: connect: connection refused; 127.0.2.9: connect", false},
-		{"", "the name has no address", false},
+		{"", "the host name resolves to no address", false},
 	} {
 		records = step.records
 		conn, err := b.dial(t.Context(), "node.test:"+port)

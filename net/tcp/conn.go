@@ -140,11 +140,13 @@ func faultFor(err error) fault {
 		f.kind, f.hint = kindLogin, "set security.protocol and sasl.mechanism in the client"
 	case errors.Is(err, wire.ErrFrame):
 		f.kind = kindFrame
-		f.hint = "a client with TLS or HTTP on a plain listener looks like this; for honest large requests raise socket.request.max.bytes"
+		f.hint = "check whether a TLS or HTTP client is connecting to a plaintext Kafka listener; for legitimate " +
+			"large requests, raise socket.request.max.bytes"
 	case errors.As(err, &unserved):
 		f.kind = kindUnserved
 	case errors.Is(err, errIdle):
-		f.kind, f.hint = kindIdle, "nothing, or raise connections.max.idle.ms"
+		f.kind, f.hint = kindIdle,
+			"no action is needed; to keep idle connections open longer, raise connections.max.idle.ms"
 	}
 	return f
 }
@@ -373,7 +375,8 @@ func (c *conn) reply(r *contract.Reply, pins []Pin) (first bool) {
 	}
 	if err := c.machine.Reply(r); err != nil {
 		release(pins)
-		c.closeLocked(fault{kindBug, "the core and the connection disagree: " + err.Error(), "report this: it is a bug of the broker's"})
+		c.closeLocked(fault{kindBug, "internal error: a response does not match the connection's pending requests: " +
+			err.Error(), "this is a bug in the broker; please report it"})
 		return false
 	}
 	c.end(r.Correlation, r.Key)
@@ -416,7 +419,7 @@ func (c *conn) flush() {
 			f := fault{kindAcks0, out.Reason, "use acks=1 or acks=all to see such errors in the client"}
 			if out.Login {
 				c.s.refusedLogins.Add(1)
-				f.kind, f.hint = kindLogin, "look at the name and the password that the client was given"
+				f.kind, f.hint = kindLogin, "check the client's user name and password"
 			}
 			c.closeLocked(f)
 			break

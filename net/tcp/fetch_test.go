@@ -126,7 +126,7 @@ func TestTruncatedFileCloses(t *testing.T) {
 				c := dial(t, b.server)
 				c.send(1, fetch())
 				c.closes()
-				log.expect(t, "127.0.0.1", "could not be read", "check the disk")
+				log.expect(t, "127.0.0.1", "cannot read a segment file", "check the disk")
 			})
 		}
 	}
@@ -167,7 +167,7 @@ func TestQueueOverflowCloses(t *testing.T) {
 			break
 		}
 	}
-	log.expect(t, "does not read them", "client hangs")
+	log.expect(t, "is not reading them", "client has stopped reading")
 }
 
 // While responses wait for the peer, its requests are not read: the number in memory is bounded without closing anything.

@@ -104,7 +104,7 @@ func (p *Frames) slot(class int) (index uint32, fresh bool) {
 	p.next++
 	if index%chunkFrames == 0 {
 		if index/chunkFrames >= chunksMax {
-			panic("net/tcp: a million frames are held; some are never released")
+			panic("net/tcp: request buffer leak: a million frames are in use")
 		}
 		p.chunks[index/chunkFrames].Store(new([chunkFrames]frame))
 	}
@@ -123,7 +123,7 @@ func (p *Frames) held(id record.FrameID) (*frame, uint32) {
 	}
 	f := p.at(index)
 	if f.refs.Load() <= 0 || f.turn != uint32(id>>32) {
-		panic(fmt.Sprintf("net/tcp: frame %#x was released already", uint64(id)))
+		panic(fmt.Sprintf("net/tcp: frame %#x was already released", uint64(id)))
 	}
 	return f, index
 }
@@ -142,7 +142,7 @@ func (p *Frames) Release(id record.FrameID) {
 		return
 	}
 	if left < 0 {
-		panic(fmt.Sprintf("net/tcp: frame %#x was released too often", uint64(id)))
+		panic(fmt.Sprintf("net/tcp: frame %#x was released too many times", uint64(id)))
 	}
 	size := int64(len(f.buf))
 	if p.poison {

@@ -49,10 +49,11 @@ func TestFloodCannotFillTheLog(t *testing.T) {
 		}
 		return sum
 	}
-	eventually(t, "summary of all that was left out", func() bool { return leftOut()+count("HTTP begins") >= 100 })
+	eventually(t, "summary of all that was left out", func() bool { return leftOut()+count("HTTP request") >= 100 })
 	windows := count(`kind="bad frame"`) + 1 // each but the last has a summary
-	if left, written := leftOut(), count("HTTP begins"); left+written != 100 || written < linesMax || written > windows*linesMax || count("does not serve") != 1 {
-		t.Errorf("%d left out, %d written, %d of the other kind", left, written, count("does not serve"))
+	if left, written := leftOut(), count("HTTP request"); left+written != 100 || written < linesMax ||
+		written > windows*linesMax || count("does not support") != 1 {
+		t.Errorf("%d left out, %d written, %d of the other kind", left, written, count("does not support"))
 	}
 }
 
@@ -131,7 +132,7 @@ func TestStalledFramesGiveWay(t *testing.T) {
 		t.Fatal(corr, err)
 	}
 	first.closes()
-	log.expect(t, "2097152 bytes has been coming for", "queued.max.request.bytes")
+	log.expect(t, "2097152 bytes is still incomplete after", "queued.max.request.bytes")
 }
 
 // Whoever sends one request behind the other, and always a part of the next one, does not stall, however long others wait for memory.
@@ -214,7 +215,7 @@ func TestUnreadOfAllIsBounded(t *testing.T) {
 		all = append(all, c)
 	}
 	eventually(t, "refusals", func() bool { return len(log.all()) >= 3 })
-	if got := log.all()[0]; !strings.Contains(got, "of all connections together") {
+	if got := log.all()[0]; !strings.Contains(got, "across all connections") {
 		t.Error(got)
 	}
 	if n := b.server.unread.Load(); n > 12<<20 {

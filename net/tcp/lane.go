@@ -176,7 +176,7 @@ func (l *Lane) carryOut(fx *wire.PeerEffects) {
 		select {
 		case l.link.write <- fx.Write:
 		default:
-			panic("invariant: a lane has more than one request under way")
+			panic("invariant: a connection between nodes has more than one request in flight")
 		}
 	}
 	l.arm()

@@ -28,13 +28,13 @@ func TestCausesGiveOneLine(t *testing.T) {
 		words []string
 	}{
 		"http": {Config{}, func(_ *fakeBroker, c *client) { _, _ = c.nc.Write([]byte("GET / HTTP/1.1\r\n\r\n")) },
-			[]string{"bad frame", "104857600", "HTTP begins", "TLS or HTTP"}},
+			[]string{"bad frame", "104857600", "HTTP request", "TLS or HTTP"}},
 		"tls": {Config{}, func(_ *fakeBroker, c *client) { _, _ = c.nc.Write([]byte{0x16, 3, 1, 2, 0, 1, 0, 1}) },
-			[]string{"bad frame", "TLS begins"}},
+			[]string{"bad frame", "TLS handshake"}},
 		"large": {Config{FrameMax: 1000}, func(_ *fakeBroker, c *client) { c.send(1, produce(2000, 1)) },
 			[]string{"bad frame", "to 1000", "socket.request.max.bytes"}},
 		"key": {Config{}, func(_ *fakeBroker, c *client) { c.send(1, kmsg.NewPtrGetTelemetrySubscriptionsRequest()) },
-			[]string{"Api71", "does not serve", "client"}},
+			[]string{"Api71", "does not support", "client"}},
 		"idle": {Config{Idle: 20 * time.Millisecond}, func(*fakeBroker, *client) {}, []string{"no traffic", "connections.max.idle.ms"}},
 		"half a frame": {Config{Idle: 20 * time.Millisecond}, func(_ *fakeBroker, c *client) { _, _ = c.nc.Write([]byte{0, 0, 0, 50, 0}) },
 			[]string{"no traffic"}},
@@ -83,8 +83,9 @@ func TestIdleDoesNotCutWaitingRequests(t *testing.T) {
 
 func TestConnectionLimits(t *testing.T) {
 	for name, cfg := range map[string]Config{"raise max.connections": {MaxConnections: 2}, "raise max.connections.per.ip": {MaxConnectionsPerIP: 2},
-		"limit of open files":                        {MaxSockets: 2},
-		"raise its max.connections.per.ip.overrides": {MaxConnectionsPerIP: 1, PerIP: map[string]int{"127.0.0.1": 2, "10.0.0.7": 1}}} {
+		"open file limit": {MaxSockets: 2},
+		"raise its limit in max.connections.per.ip.overrides": {MaxConnectionsPerIP: 1,
+			PerIP: map[string]int{"127.0.0.1": 2, "10.0.0.7": 1}}} {
 		t.Run(name, func(t *testing.T) {
 			b, log := start(t, cfg, 0)
 			first, second := dial(t, b.server), dial(t, b.server)

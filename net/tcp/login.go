@@ -24,7 +24,7 @@ func wall() record.UnixMillis { return record.UnixMillis(time.Now().UnixMilli())
 func newRandom() prng.Source {
 	var seed [32]byte
 	if _, err := rand.Read(seed[:]); err != nil {
-		panic("no randomness: " + err.Error())
+		panic("cannot read random bytes from the operating system: " + err.Error())
 	}
 	return prng.New(seed)
 }
@@ -37,8 +37,8 @@ func (c *conn) awaitLogin() {
 	c.in.Limit(c.by.Logins.MessageMax, false)
 	limit := max(loginMax, c.s.cfg.SetupMax)
 	c.login = time.AfterFunc(limit, func() {
-		c.close(fault{kindLogin, "the client has not logged in within " + limit.String(),
-			"nothing, if it only looked whether the port is open"})
+		c.close(fault{kindLogin, "the client did not authenticate within " + limit.String(),
+			"no action is needed if the peer is a TCP health check"})
 	})
 }
 

@@ -284,7 +284,7 @@ func TestNonsenseBehindARequest(t *testing.T) {
 		t.Error(corr, err)
 	}
 	c.closes()
-	log.expect(t, "HTTP begins")
+	log.expect(t, "HTTP request")
 }
 
 // Connections that come, send and go in all ways, at once: nothing hangs, and each end reaches the core once, after everything else of it.

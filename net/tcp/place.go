@@ -74,7 +74,8 @@ func (c *conn) join(l *loop) {
 	c.away = err != nil
 	c.mu.Unlock()
 	if err != nil { // out of memory, or of fs.epoll.max_user_watches
-		c.close(fault{kindLimit, "it cannot be watched: " + err.Error(), "raise fs.epoll.max_user_watches"})
+		c.close(fault{kindLimit, "cannot register the connection with epoll: " + err.Error(),
+			"raise fs.epoll.max_user_watches"})
 		go c.run()
 	}
 }

@@ -268,6 +268,6 @@ func TestLoopThatCannotWatch(t *testing.T) {
 			}
 		}
 	}()
-	log.expect(t, "cannot be watched", "fs.epoll.max_user_watches")
+	log.expect(t, "cannot register the connection", "fs.epoll.max_user_watches")
 	eventually(t, "end of the connection", func() bool { return b.server.Connections()["PLAINTEXT"] == 0 })
 }

@@ -126,7 +126,7 @@ func (cfg *Config) sizeBuffers(fd int) {
 func descriptor(nc net.Conn) (int, error) {
 	sc, ok := nc.(syscall.Conn)
 	if !ok {
-		return 0, fmt.Errorf("a %T has no descriptor", nc)
+		return 0, fmt.Errorf("a connection of type %T has no file descriptor", nc)
 	}
 	raw, err := sc.SyscallConn()
 	if err != nil {

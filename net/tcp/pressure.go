@@ -41,8 +41,9 @@ func (s *Server) relieve() {
 			began = max(began, c.heard.Load())
 		}
 		if since := time.Duration(clock(now) - began); since > s.stallAfter {
-			c.close(fault{kindMemory, fmt.Sprintf("a request of %d bytes has been coming for %s while others wait for memory", c.claimed.Load(), since.Round(time.Second)),
-				"look why the client stalls, or raise queued.max.request.bytes"})
+			c.close(fault{kindMemory, fmt.Sprintf("a request of %d bytes is still incomplete after %s, while other "+
+				"requests are waiting for memory", c.claimed.Load(), since.Round(time.Second)),
+				"find out why the client sends slowly, or raise queued.max.request.bytes"})
 		}
 	})
 }

@@ -50,7 +50,7 @@ func (s *Server) overRate(l listener, nc net.Conn, p place) bool {
 		return false
 	}
 	s.lines.write(slog.LevelWarn, kindRate, "connection refused: its address is above its connection_creation_rate",
-		"peer", nc.RemoteAddr().String(), "listener", l.name, "hint", "odradek quota list")
+		"peer", nc.RemoteAddr().String(), "listener", l.name, "hint", "to see the quota, run: odradek quota list")
 	if s.held.Add(1) > heldMax {
 		hold = 0
 	}

@@ -83,7 +83,7 @@ func TestPlainOnTLS(t *testing.T) {
 	plain := &client{t: t, nc: nc}
 	plain.send(1, metadata())
 	plain.closes()
-	log.expect(t, "speaks no TLS", "security.protocol=SSL")
+	log.expect(t, "is not using TLS", "security.protocol=SSL")
 }
 
 // What was answered arrives before the end of the connection, which TLS tells of: a client with OpenSSL 3 takes a bare end for an attack.

@@ -170,8 +170,9 @@ func (c *conn) assemble(out wire.Outgoing) ([]item, *fault) {
 
 func (c *conn) nextPin(size int64) (Pin, *fault) {
 	if len(c.pins) == 0 || c.pins[0].Len() != size {
-		return nil, &fault{kindBug, fmt.Sprintf("a reply names an extent of %d bytes, and %d pins that are not it", size, len(c.pins)),
-			"report this: it is a bug of the broker's"}
+		return nil, &fault{kindBug, fmt.Sprintf("internal error: a response refers to a file range of %d bytes that "+
+			"does not match its %d open segment references", size, len(c.pins)),
+			"this is a bug in the broker; please report it"}
 	}
 	pin := c.pins[0]
 	c.pins = slices.Delete(c.pins, 0, 1)
@@ -179,7 +180,8 @@ func (c *conn) nextPin(size int64) (Pin, *fault) {
 }
 
 func shortFile(off int64, err error) *fault {
-	return &fault{kindDisk, fmt.Sprintf("a segment file could not be read at %d: %v", off, err), "check the disk: a file may have been cut by others"}
+	return &fault{kindDisk, fmt.Sprintf("cannot read a segment file at byte %d: %v", off, err),
+		"check the disk, and whether another process truncated the file"}
 }
 
 func faultOf(it item, err error) *fault {
@@ -192,7 +194,7 @@ func faultOf(it item, err error) *fault {
 	return &fault{} // the peer has gone: no line
 }
 
-var errShort = errors.New("the file ends before the extent does")
+var errShort = errors.New("the file ends before the end of the requested range")
 
 // enqueue leaves an item for later: for when the socket takes more, if it is full, else for a goroutine. The item's bytes are copied: the machine's buffer is
 // used again.
@@ -201,12 +203,15 @@ func (c *conn) enqueue(it item, full bool) *fault {
 		it.b = slices.Clone(it.b)
 	}
 	if c.queued > 0 && c.queued+int64(len(it.b)) > c.s.cfg.QueueMax {
-		return &fault{kindUnread, fmt.Sprintf("%d bytes of responses wait, and the peer does not read them", c.queued), "look why the client hangs"}
+		return &fault{kindUnread, fmt.Sprintf("%d bytes of responses are queued, and the client is not reading them",
+			c.queued), "find out why the client has stopped reading"}
 	}
 	if size := int64(len(it.b)); size > 0 && c.s.unread.Add(size) > c.s.cfg.UnreadMax {
 		c.s.unread.Add(-size)
-		return &fault{kindUnread, fmt.Sprintf("%d bytes of responses wait for peers that do not read them, of all connections together", c.s.cfg.UnreadMax),
-			"look which clients hang"}
+		return &fault{kindUnread,
+			fmt.Sprintf("the responses that clients are not reading exceed %d bytes across all connections",
+				c.s.cfg.UnreadMax),
+			"find the clients that have stopped reading"}
 	}
 	c.queued += int64(len(it.b))
 	c.queue = append(c.queue, it)

@@ -124,7 +124,8 @@ type listener struct {
 func ParseListener(s string) (name, address string, err error) {
 	name, address, ok := strings.Cut(s, "://")
 	if !ok || name == "" {
-		return "", "", fmt.Errorf("listener %q: want NAME://host:port, as in PLAINTEXT://127.0.0.1:9092", s)
+		return "", "", fmt.Errorf("invalid listener %q: expected NAME://host:port, such as PLAINTEXT://127.0.0.1:9092",
+			s)
 	}
 	if _, _, err := net.SplitHostPort(address); err != nil {
 		return "", "", fmt.Errorf("listener %q: %w", s, err)

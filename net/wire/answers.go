@@ -45,7 +45,8 @@ func DecodeAnswer(req kmsg.Request, frame []byte) (correlation int32, resp kmsg.
 		}
 	}
 	if len(frame) > most {
-		return 0, nil, fmt.Errorf("%w: %v response of %d bytes; allowed are %d", ErrFrame, api.Key(req.Key()), len(frame), most)
+		return 0, nil, fmt.Errorf("%w: %v response of %d bytes exceeds the limit of %d", ErrFrame, api.Key(req.Key()),
+			len(frame), most)
 	}
 	return DecodeResponse(req, frame)
 }
@@ -122,7 +123,8 @@ func (r *AnswerReader) Next() (answer Answer, ok bool, err error) {
 		}
 		r.size = int(int32(binary.BigEndian.Uint32(r.head[:])))
 		if r.size < 4 || r.size > r.max {
-			return Answer{}, false, fmt.Errorf("%w: an answer of %d bytes; allowed are 4 to %d", ErrFrame, r.size, r.max)
+			return Answer{}, false, fmt.Errorf("%w: response size %d is outside the allowed range of 4 to %d bytes",
+				ErrFrame, r.size, r.max)
 		}
 		r.alloc(min(r.size, max(frameFirst, r.proven)))
 		r.have = 0

@@ -295,14 +295,16 @@ func TestTooManyTagsAndPartitions(t *testing.T) {
 	for range tagsMax + 1 {
 		body = append(body, 9, 0)
 	}
-	if _, err := decodeBody(api.Metadata, 12, body); err == nil || !strings.Contains(err.Error(), "65 tagged fields; allowed are 64") {
+	if _, err := decodeBody(api.Metadata, 12, body); err == nil ||
+		!strings.Contains(err.Error(), "65 tagged fields exceed the limit of 64") {
 		t.Error(err)
 	}
 	req := kmsg.NewPtrProduceRequest()
 	req.SetVersion(9)
 	req.Topics = []kmsg.ProduceRequestTopic{{Topic: "a", Partitions: make([]kmsg.ProduceRequestTopicPartition, ProducePartitionsMax+1)}}
 	_, err := NewConn(Info{Peer: "1.2.3.4:5"}).Decode(&Env{Prepare: plainPrepare}, frameOf(1, req))
-	if err == nil || !strings.Contains(err.Error(), "10001 partitions; allowed are 10000") || !strings.Contains(err.Error(), "1.2.3.4:5") {
+	if err == nil || !strings.Contains(err.Error(), "10001 partitions, but the limit is 10000") ||
+		!strings.Contains(err.Error(), "1.2.3.4:5") {
 		t.Error(err)
 	}
 }

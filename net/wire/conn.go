@@ -169,9 +169,10 @@ func (c *Conn) Decode(env *Env, f Frame) (Verdict, error) {
 	served, ok := api.Find(api.Table(c.info.Control), f.Key)
 	switch {
 	case !ok:
-		return Verdict{}, c.errorf(f, NotServedError("this listener does not serve that API key"))
+		return Verdict{}, c.errorf(f, NotServedError("this listener does not support that API key"))
 	case f.Key != api.ApiVersions && (f.Version < max(served.Min, served.Refused) || f.Version > served.Max):
-		return Verdict{}, c.errorf(f, NotServedError(fmt.Sprintf("this listener serves versions %d to %d", max(served.Min, served.Refused), served.Max)))
+		return Verdict{}, c.errorf(f, NotServedError(fmt.Sprintf("this listener supports versions %d to %d",
+			max(served.Min, served.Refused), served.Max)))
 	}
 	if err := c.gate(env, f.Key); err != nil {
 		return Verdict{}, c.errorf(f, err)
@@ -204,7 +205,7 @@ func (c *Conn) Decode(env *Env, f Frame) (Verdict, error) {
 	return v, nil
 }
 
-var errLater = errors.New("a batch takes longer")
+var errLater = errors.New("batch validation is deferred")
 
 // DecodeLight is Decode for who must not be held up: where preparing some batch takes more than its bytes let expect, later is true, and Decode must be called with
 // the same frame, before anything else.
@@ -350,18 +351,20 @@ func (c *Conn) Begin(v *Verdict) {
 // error, which means that the core or its runtime is broken.
 func (c *Conn) Reply(r *contract.Reply) error {
 	if c.InFlight() == 0 {
-		return fmt.Errorf("a reply to request %d, but none is in flight", r.Correlation)
+		return fmt.Errorf("response to request %d, but no request is in flight", r.Correlation)
 	}
 	i := r.Correlation - c.slots[c.head].number // numbers wrap; their difference does not
 	if i < 0 || int(i) >= c.InFlight() {
-		return fmt.Errorf("a reply to request %d; in flight are %d from %d on", r.Correlation, c.InFlight(), c.slots[c.head].number)
+		return fmt.Errorf("response to request %d, but the %d requests in flight start at number %d", r.Correlation,
+			c.InFlight(), c.slots[c.head].number)
 	}
 	s := &c.slots[c.head+int(i)]
 	if s.done || s.key != r.Key {
-		return fmt.Errorf("a reply %v to request %d, which is %v, answered: %t", r.Key, r.Correlation, s.key, s.done)
+		return fmt.Errorf("unexpected %v response to request %d (request type %v, already answered: %t)", r.Key,
+			r.Correlation, s.key, s.done)
 	}
 	if r.Produce == nil && r.Fetch == nil && r.Body == nil && !s.silent {
-		return fmt.Errorf("an empty reply to request %d, which is %v", r.Correlation, s.key)
+		return fmt.Errorf("empty response to request %d (%v)", r.Correlation, s.key)
 	}
 	s.done, s.reply = true, *r
 	s.judged()
@@ -423,7 +426,8 @@ func failure(resp *api.ProduceResponse) string {
 	}
 	for i := range resp.Partitions {
 		if p := &resp.Partitions[i]; p.Err != errcode.None {
-			return fmt.Sprintf("a produce with acks=0 to %s-%d failed: %v %s", p.Topic, p.Partition, p.Err, p.Message)
+			return fmt.Sprintf("a produce request with acks=0 to %s-%d failed: %v %s", p.Topic, p.Partition, p.Err,
+				p.Message)
 		}
 	}
 	return ""

@@ -29,7 +29,7 @@ func (c *cursor) fail(format string, args ...any) {
 
 func (c *cursor) span(n int) []byte {
 	if n < 0 || n > len(c.b) {
-		c.fail("a field of %d bytes where %d are left", n, len(c.b))
+		c.fail("a field declares %d bytes, but only %d remain", n, len(c.b))
 		return nil
 	}
 	s := c.b[:n:n]
@@ -75,7 +75,7 @@ func (c *cursor) uvarint() uint32 {
 	var v uint64
 	for i := 0; i < 5; i++ {
 		if i >= len(c.b) {
-			c.fail("a varint is cut off")
+			c.fail("a varint is truncated")
 			return 0
 		}
 		b := c.b[i]
@@ -142,10 +142,10 @@ func (c *cursor) array(what string, each, max int) int {
 		c.fail("the array of %s is null", what)
 		return 0
 	case n > max:
-		c.fail("%d %s; allowed are %d", n, what, max)
+		c.fail("too many elements: %d %s, but the limit is %d", n, what, max)
 		return 0
 	case n*each > len(c.b):
-		c.fail("%d %s in %d bytes", n, what, len(c.b))
+		c.fail("%d %s do not fit in the remaining %d bytes", n, what, len(c.b))
 		return 0
 	}
 	return n
@@ -161,7 +161,7 @@ func (c *cursor) tags(known func(tag uint32, data []byte)) {
 	}
 	n := c.uvarint()
 	if n > tagsMax {
-		c.fail("%d tagged fields; allowed are %d", n, tagsMax)
+		c.fail("%d tagged fields exceed the limit of %d", n, tagsMax)
 		return
 	}
 	for i := uint32(0); i < n && c.err == nil; i++ {

@@ -194,10 +194,12 @@ func (r *FrameReader) begin(in []byte) error {
 	}
 	size := int64(int32(binary.BigEndian.Uint32(in)))
 	if r.limited && size > int64(r.max) {
-		return fmt.Errorf("%w: a request of %d bytes%s; allowed are %d until then (sasl.server.max.receive.size)", ErrLogin, size, foreign(in), r.max)
+		return fmt.Errorf("%w: request size %d bytes%s exceeds the limit of %d before authentication "+
+			"(sasl.server.max.receive.size)", ErrLogin, size, foreign(in), r.max)
 	}
 	if size < frameMin || size > int64(r.max) {
-		return fmt.Errorf("%w: it says %d bytes%s; allowed are %d to %d (socket.request.max.bytes)", ErrFrame, size, foreign(in), frameMin, r.max)
+		return fmt.Errorf("%w: request size %d bytes%s is outside the allowed range of %d to %d "+
+			"(socket.request.max.bytes)", ErrFrame, size, foreign(in), frameMin, r.max)
 	}
 	if len(in) < 4+frameMin {
 		return nil
@@ -207,7 +209,8 @@ func (r *FrameReader) begin(in []byte) error {
 		return ErrLogin
 	}
 	if key != api.Produce && size > ColdFrameMax {
-		return fmt.Errorf("%w: %v request of %d bytes; allowed are %d for all but Produce", ErrFrame, key, size, ColdFrameMax)
+		return fmt.Errorf("%w: %v request of %d bytes exceeds the limit of %d for requests other than Produce",
+			ErrFrame, key, size, ColdFrameMax)
 	}
 	r.size, r.key = 4+int(size), key
 	return nil
@@ -217,11 +220,11 @@ func (r *FrameReader) begin(in []byte) error {
 func foreign(in []byte) string {
 	for _, method := range []string{"GET ", "POST", "PUT ", "HEAD", "DELE", "OPTI", "PRI "} {
 		if string(in[:4]) == method {
-			return ", which is how HTTP begins"
+			return " (the data looks like an HTTP request)"
 		}
 	}
 	if in[0] == 0x16 && in[1] == 3 {
-		return ", which is how TLS begins"
+		return " (the data looks like a TLS handshake)"
 	}
 	return ""
 }

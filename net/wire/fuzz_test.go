@@ -218,7 +218,7 @@ var walkedShapes = map[api.Key]request.Shape{
 }
 
 // refusals are what we refuse and kmsg takes: our caps, and a malformed tagged field that kmsg does not know.
-var refusals = []string{"allowed are", "ReplicaState"}
+var refusals = []string{"the limit is", "exceed the limit", "ReplicaState"}
 
 // judgeVerdict decodes with kmsg what the shape says can be decoded, and demands the same verdict. It returns false where we refuse.
 func judgeVerdict(t *testing.T, f Frame, ours error, k kmsg.Request) bool {

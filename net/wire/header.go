@@ -99,7 +99,8 @@ func Split(stream []byte, max int) (frame, rest []byte, ok bool, err error) {
 	c := cursor{b: stream}
 	size := int(c.i32())
 	if size < 4 || size > max {
-		return nil, stream, false, fmt.Errorf("%w: a response of %d bytes; allowed are 4 to %d", ErrFrame, size, max)
+		return nil, stream, false, fmt.Errorf("%w: response size %d is outside the allowed range of 4 to %d bytes",
+			ErrFrame, size, max)
 	}
 	if len(c.b) < size {
 		return nil, stream, false, nil
@@ -112,7 +113,7 @@ func decodeBody(key api.Key, version int16, body []byte) (kmsg.Request, error) {
 	spec := request.Lookup(key)
 	req := kmsg.RequestForKey(int16(key))
 	if spec == nil || spec.OwnDecoder || req == nil || version > req.MaxVersion() {
-		return nil, fmt.Errorf("%w: no decoder", ErrMalformed)
+		return nil, fmt.Errorf("%w: no decoder for this API key and version", ErrMalformed)
 	}
 	req.SetVersion(version)
 	c := cursor{b: body, flex: req.IsFlexible()}

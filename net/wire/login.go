@@ -31,7 +31,7 @@ type login struct {
 }
 
 // ErrLogin is wrapped by the errors of clients that are not served since they have not logged in.
-var ErrLogin = errors.New("the client has not logged in")
+var ErrLogin = errors.New("the client is not authenticated")
 
 // LoggedIn reports whether all requests of the client are served, as far as logins go.
 func (c *Conn) LoggedIn() bool { return c.info.Logins == nil || c.login.mechanism != "" }
@@ -48,12 +48,13 @@ func (c *Conn) gate(env *Env, key api.Key) error {
 	case l.mechanism == "" || l.under != nil:
 		return ErrLogin
 	case l.ends != 0 && c.info.Now() > l.ends:
-		return fmt.Errorf("%w again within connections.max.reauth.ms, or before its token expired", ErrLogin)
+		return fmt.Errorf("%w: it did not re-authenticate within connections.max.reauth.ms or before its token expired",
+			ErrLogin)
 	case l.looked != env.Image && l.token != nil:
 		l.looked = env.Image
 		now, ok := env.Image.Token(l.token.TokenID)
 		if !ok {
-			return fmt.Errorf("%w: its delegation token has been ended", ErrLogin)
+			return fmt.Errorf("%w: its delegation token has expired or was revoked", ErrLogin)
 		}
 		left := min(int64(security.Ends(now)-c.info.Wall()), sessionMostMs)
 		l.ends = min(l.ends, c.info.Now()+max(left, 0)*1_000_000)
@@ -61,9 +62,9 @@ func (c *Conn) gate(env *Env, key api.Key) error {
 		l.looked = env.Image
 		switch now, ok := env.Image.ScramCredential(l.by.Name, l.by.Mechanism); {
 		case !ok:
-			return fmt.Errorf("%w: its user %q has been deleted", ErrLogin, l.by.Name)
+			return fmt.Errorf("%w: its user %q was deleted", ErrLogin, l.by.Name)
 		case !bytes.Equal(now.StoredKey, l.by.StoredKey):
-			return fmt.Errorf("%w: the password of %q is another by now", ErrLogin, l.by.Name)
+			return fmt.Errorf("%w: the password of user %q has changed", ErrLogin, l.by.Name)
 		}
 	}
 	return nil
@@ -103,12 +104,13 @@ func (c *Conn) handshake(req *kmsg.SASLHandshakeRequest) (*kmsg.SASLHandshakeRes
 	resp.SupportedMechanisms = c.info.Logins.Mechanisms
 	if l.mechanism != "" && c.info.Now()-l.since < again {
 		resp.ErrorCode = int16(errcode.SaslAuthenticationFailed)
-		return resp, "it logs in more than once a second"
+		return resp, "the client re-authenticated more than once per second"
 	}
 	if l.under = c.info.Logins.Begin(req.Mechanism); l.under == nil || l.mechanism != "" && l.mechanism != req.Mechanism {
 		l.under = nil
 		resp.ErrorCode = int16(errcode.UnsupportedSaslMechanism)
-		return resp, fmt.Sprintf("it wants to log in with %.40q, which is not enabled (sasl.enabled.mechanisms)", req.Mechanism)
+		return resp, fmt.Sprintf("the client requested SASL mechanism %.40q, which is not in sasl.enabled.mechanisms",
+			req.Mechanism)
 	}
 	return resp, ""
 }
@@ -123,7 +125,7 @@ func (c *Conn) authenticate(env *Env, req *kmsg.SASLAuthenticateRequest) (*kmsg.
 	if l.under == nil {
 		refuse(errcode.IllegalSaslState, "SaslAuthenticate request received after successful authentication")
 		if !c.LoggedIn() {
-			return resp, "it goes on with a login that it has not begun"
+			return resp, "the client sent SaslAuthenticate without a preceding SaslHandshake"
 		}
 		return resp, ""
 	}
@@ -133,11 +135,11 @@ func (c *Conn) authenticate(env *Env, req *kmsg.SASLAuthenticateRequest) (*kmsg.
 	}
 	answer, done, err := l.under.Next(req.SASLAuthBytes, c.nonce(), known)
 	if err == nil && done && l.mechanism != "" && l.under.User != c.subject.Principal.Name {
-		err = errors.New("it logs in again as another user")
+		err = errors.New("the client tried to re-authenticate as a different user")
 	}
 	if err != nil {
 		refuse(errcode.SaslAuthenticationFailed, security.Refusal(l.under.Mechanism, err))
-		return resp, fmt.Sprintf("login refused: %v (user %.100q, %s)", err, l.under.User, l.under.Mechanism)
+		return resp, fmt.Sprintf("authentication failed: %v (user %.100q, %s)", err, l.under.User, l.under.Mechanism)
 	}
 	resp.SASLAuthBytes = answer
 	if done {

@@ -132,7 +132,7 @@ func TestLogins(t *testing.T) {
 		{security.Credentials{Mechanism: security.Plain, User: "alice", Password: "pencil"}, "Invalid username or password"},
 		{security.Credentials{Mechanism: security.ScramSHA512, User: "alice", Password: "pen"}, "invalid credentials with SASL mechanism SCRAM-SHA-512"},
 		{security.Credentials{Mechanism: security.ScramSHA256, User: "bob", Password: "pen,cil="}, "invalid credentials with SASL mechanism SCRAM-SHA-256"},
-		{security.Credentials{Mechanism: "GSSAPI", User: "bob"}, "it takes PLAIN, SCRAM-SHA-256, SCRAM-SHA-512"},
+		{security.Credentials{Mechanism: "GSSAPI", User: "bob"}, "mechanisms are PLAIN, SCRAM-SHA-256, SCRAM-SHA-512"},
 	} {
 		l := newLoggedIn(t, &c.by, "0")
 		if _, _, err := l.ask(someRequest()); !errors.Is(err, ErrLogin) {

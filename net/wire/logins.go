@@ -23,7 +23,7 @@ type Logins struct {
 }
 
 // ErrRefused is wrapped by the error of a login that the broker refuses: to try again does not help.
-var ErrRefused = errors.New("the broker refuses the login")
+var ErrRefused = errors.New("the broker rejected the authentication")
 
 // Begin begins a login.
 func (l *Logins) Begin() kmsg.Request {
@@ -42,9 +42,10 @@ func (l *Logins) Next(answer kmsg.Response) (kmsg.Request, error) {
 	switch resp := answer.(type) {
 	case *kmsg.SASLHandshakeResponse:
 		if code := errcode.Code(resp.ErrorCode); code == errcode.UnsupportedSaslMechanism {
-			return nil, fmt.Errorf("%w: it takes %s, not %s", ErrRefused, strings.Join(resp.SupportedMechanisms, ", "), l.By.Mechanism)
+			return nil, fmt.Errorf("%w: the enabled SASL mechanisms are %s, not %s", ErrRefused,
+				strings.Join(resp.SupportedMechanisms, ", "), l.By.Mechanism)
 		} else if code != errcode.None {
-			return nil, fmt.Errorf("%w: %v: does its listener have SASL?", ErrRefused, code)
+			return nil, fmt.Errorf("%w: %v: check that the broker's listener uses SASL", ErrRefused, code)
 		}
 	case *kmsg.SASLAuthenticateResponse:
 		if code := errcode.Code(resp.ErrorCode); code != errcode.None {
@@ -55,7 +56,7 @@ func (l *Logins) Next(answer kmsg.Response) (kmsg.Request, error) {
 		}
 		message, l.SessionMs = resp.SASLAuthBytes, resp.SessionLifetimeMillis
 	default:
-		return nil, errors.New("an answer that is none to a login")
+		return nil, errors.New("unexpected response during SASL authentication")
 	}
 	var b [18]byte
 	l.Random.Bytes(b[:])

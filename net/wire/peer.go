@@ -170,7 +170,7 @@ func (p *Peer) Call(now contract.Instant, call *contract.Call, fx *PeerEffects) 
 // Connected tells that the connection is made. The other node is asked what it speaks.
 func (p *Peer) Connected(now contract.Instant, fx *PeerEffects) {
 	if p.state != peerDialing {
-		panic("invariant: a connection that nobody asked for")
+		panic("invariant: a connection was established without a connection attempt")
 	}
 	if now < p.until {
 		p.Progress(now)
@@ -190,7 +190,7 @@ func (p *Peer) greet(req kmsg.Request, fx *PeerEffects) {
 // next attempt comes after a while.
 func (p *Peer) Lost(now contract.Instant, reason string, fx *PeerEffects) {
 	if p.state == peerOff {
-		panic("invariant: a connection is lost that there is not")
+		panic("invariant: a connection was lost that was not open")
 	}
 	p.down(now, reason, fx)
 	p.settle(now, fx)
@@ -250,7 +250,7 @@ func (p *Peer) answered(now contract.Instant, answer *Answer, fx *PeerEffects) b
 		p.settle(now, fx)
 		return true
 	default:
-		p.hangUp(now, "an answer to nothing", fx)
+		p.hangUp(now, "received a response with no request in flight", fx)
 		return false
 	}
 	p.settle(now, fx)
@@ -296,7 +296,7 @@ func (p *Peer) greeted(now contract.Instant, frame []byte, fx *PeerEffects) erro
 func (p *Peer) decode(req kmsg.Request, frame []byte) (kmsg.Response, error) {
 	number, resp, err := DecodeAnswer(req, frame)
 	if err == nil && number != p.number {
-		err = fmt.Errorf("%w: an answer to request %d; under way is %d", ErrMalformed, number, p.number)
+		err = fmt.Errorf("%w: received a response to request %d, expected %d", ErrMalformed, number, p.number)
 	}
 	return resp, err
 }
@@ -340,7 +340,8 @@ func (p *Peer) settle(now contract.Instant, fx *PeerEffects) {
 		}
 	case p.state == peerDialing || p.state == peerGreeting:
 		if now >= p.until {
-			reason := fmt.Sprintf("no connection within %d ms (socket.connection.setup.timeout.ms)", p.setupMs())
+			reason := fmt.Sprintf("the connection attempt timed out after %d ms (socket.connection.setup.timeout.ms)",
+				p.setupMs())
 			p.setupTimeouts++
 			p.hangUp(now, reason, fx)
 		}
@@ -362,7 +363,7 @@ func (p *Peer) leave(now contract.Instant, fx *PeerEffects) {
 func (p *Peer) expire(now contract.Instant, fx *PeerEffects) {
 	if p.sent && now >= p.dueOf(&p.queue[0]) {
 		call := &p.queue[0]
-		reason := fmt.Sprintf("no answer to %v in time: the connection was silent for %d ms", api.Key(call.body.Key()),
+		reason := fmt.Sprintf("the %v request timed out: no data received for %d ms", api.Key(call.body.Key()),
 			doubled(call.timeoutMs, p.timeouts, p.limits.TimeoutMaxMs))
 		fx.Hangup = true
 		p.down(now, reason, fx)

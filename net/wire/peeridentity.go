@@ -66,7 +66,7 @@ func (p *Peer) versionsError(resp *kmsg.ApiVersionsResponse) error {
 		return fmt.Errorf("%w, not node %d of cluster %s; check DNS and the addresses in advertised.listeners "+
 			"and controller.quorum.voters", errWrongNode, p.node, p.cluster)
 	default:
-		return fmt.Errorf("ApiVersions is answered %v", code)
+		return fmt.Errorf("the ApiVersions request failed with %v", code)
 	}
 }
 

@@ -87,7 +87,7 @@ func (c *Conn) judge(env *Env, req *contract.Request, v *Verdict) (done bool, er
 	v.slot.audit = j.Act
 	switch {
 	case !ok:
-		return false, NotServedError("nobody has said who may ask for this")
+		return false, NotServedError("no authorization rule is defined for this API key")
 	case refused != nil:
 		v.Submit, v.slot.done, v.slot.reply.Body = false, true, refused
 		v.slot.judged()

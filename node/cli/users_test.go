@@ -29,7 +29,7 @@ func TestFirstUsers(t *testing.T) {
 	t.Setenv(usersFile, file+"\r")
 	wantRefused(t, f, usersFile, "no such file")
 	for text, want := range map[string]string{"\n# nobody\n": "contains no users",
-		"SCRAM-SHA-512=[name=User:admin,password=x]": "leave User: out"} { // any order: each by itself
+		"SCRAM-SHA-512=[name=User:admin,password=x]": "remove the User: prefix"} { // any order: each by itself
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}

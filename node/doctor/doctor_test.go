@@ -99,7 +99,7 @@ func TestSecurity(t *testing.T) {
 		}
 	}
 	for _, want := range []string{"other machines can connect to SSL without authentication",
-		"super.users: everybody may do everything"} {
+		"super.users: every client has full access"} {
 		if !strings.Contains(said, want) {
 			t.Errorf("%q is not in\n%s", want, said)
 		}

@@ -251,7 +251,7 @@ func TestVerifyDamage(t *testing.T) {
 			`position 2: the header announces "2" entries, but 3 lines follow`},
 		{"no topic id", "orders-0/partition.metadata", func([]byte) []byte { return nil },
 			"position 0: expected the two lines"},
-		{"a version", "meta.properties", flip(10, 2), `version is "3"`},
+		{"a version", "meta.properties", flip(10, 2), `unsupported version "3"`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			root := write(t)

@@ -321,7 +321,8 @@ func TestNewerFormat(t *testing.T) {
 	if err := os.WriteFile(path, newer, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if n, err := d.start(); err == nil || !strings.Contains(err.Error(), "format 2, this binary knows 1") {
+	if n, err := d.start(); err == nil ||
+		!strings.Contains(err.Error(), "format version 2, but this release supports up to 1") {
 		if err == nil {
 			n.Kill()
 		}

@@ -332,7 +332,8 @@ func TestDirectoriesOfClusters(t *testing.T) {
 		}
 		stop(t, n)
 	}
-	if _, err := startOn(disks[0], disks[1]); err == nil || !strings.Contains(err.Error(), "/dir/1") || !strings.Contains(err.Error(), "one cluster") {
+	if _, err := startOn(disks[0], disks[1]); err == nil || !strings.Contains(err.Error(), "/dir/1") ||
+		!strings.Contains(err.Error(), "same cluster") {
 		t.Errorf("two clusters: %v", err)
 	}
 	n, err := startOn(disks[2], disks[0])

@@ -100,7 +100,8 @@ func TestReplay(t *testing.T) {
 		{[]string{"--names", "hidden", "--about", "t0"}, "", 0, `topic1\S*( \S+)?: the leader changes from node \d`},
 		{[]string{"--html", page}, "", 0, `all replayed`},
 		{[]string{"--at", leads[1]}, "why\nshow t0-0\nwatch t0-0\nnode 9\nshow x\nnonsense\nquit\nwhy", 0,
-			`because.*= leader \d.*= log from.*no recording of node 9.*no partition or group named "x".*step \[N\]`},
+			`because.*= leader \d.*= log start offset.*no recording of node 9.*` +
+				`no partition or group named "x".*step \[N\]`},
 	} {
 		said, code := typed(Replay(), c.input, append([]string{path}, c.args...)...)
 		if code != c.code || !regexp.MustCompile("(?s)"+c.want).MatchString(said) {
@@ -125,8 +126,8 @@ func TestReplay(t *testing.T) {
 func TestReplayOfBadFiles(t *testing.T) {
 	pieces := recorded(t, scenario.Brief, 3, nil)
 	whole, _ := os.ReadFile(fileOf(t, pieces))
-	for want, data := range map[string][]byte{"is empty": {}, "no recording of Odradek": []byte("hello, world"),
-		"not copied whole": whole[:len(whole)-10]} {
+	for want, data := range map[string][]byte{"is empty": {}, "not an Odradek flight recording": []byte("hello, world"),
+		"not copied completely": whole[:len(whole)-10]} {
 		path := filepath.Join(t.TempDir(), "bad.odr")
 		if err := os.WriteFile(path, data, 0o600); err != nil {
 			t.Fatal(err)

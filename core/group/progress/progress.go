@@ -105,7 +105,7 @@ func (s Step) String() string {
 	if int(s) < len(steps) {
 		return steps[s]
 	}
-	return "do something that a newer coordinator knows"
+	return "complete a step that only a newer release recognizes"
 }
 
 // Append encodes p. What a later version adds stands behind it.
@@ -147,12 +147,12 @@ func Parse(b []byte) (Progress, error) {
 		p.Awaited = append(p.Awaited, Wait{For: Step(r.small()), Until: r.number(), Who: r.client()})
 	}
 	if r.err != nil {
-		return Progress{}, fmt.Errorf("how far a group's rebalance is: %w", r.err)
+		return Progress{}, fmt.Errorf("cannot parse the group's rebalance progress: %w", r.err)
 	}
 	return p, nil
 }
 
-var errShort = errors.New("the coordinator's answer ends early")
+var errShort = errors.New("the coordinator's response is truncated")
 
 // reader takes fields from the front. The first error sticks.
 type reader struct {

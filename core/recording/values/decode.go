@@ -121,7 +121,7 @@ func (d *Decoder) Lacks(typ, name string) bool {
 func (d *Decoder) number() uint64 {
 	n, size := binary.Uvarint(d.Bytes)
 	if size <= 0 {
-		panic(failure{"it ends within a number"})
+		panic(failure{"the data ends in the middle of a number"})
 	}
 	d.Bytes = d.Bytes[size:]
 	return n
@@ -134,7 +134,7 @@ func (d *Decoder) signed() int64 {
 
 func (d *Decoder) take(n uint64) []byte {
 	if n > uint64(len(d.Bytes)) {
-		panic(failure{"a length reaches beyond the end"})
+		panic(failure{"a length exceeds the remaining data"})
 	}
 	b := d.Bytes[:n]
 	d.Bytes = d.Bytes[n:]
@@ -145,7 +145,7 @@ func (d *Decoder) take(n uint64) []byte {
 func (d *Decoder) count() int {
 	n := d.number()
 	if n > uint64(len(d.Bytes)) {
-		panic(failure{"a list reaches beyond the end"})
+		panic(failure{"a list length exceeds the remaining data"})
 	}
 	return int(n)
 }
@@ -153,13 +153,13 @@ func (d *Decoder) count() int {
 // spend counts memory that is about to be taken.
 func (d *Decoder) spend(size uintptr, n int) {
 	if d.allowance -= int64(size) * int64(n); d.allowance < 0 {
-		panic(failure{"a value is larger than any that is written"})
+		panic(failure{"a value exceeds the maximum size"})
 	}
 }
 
 func (d *Decoder) enter() {
 	if d.depth++; d.depth > depthMost {
-		panic(failure{"values are nested deeper than any that are written"})
+		panic(failure{"values exceed the maximum nesting depth"})
 	}
 }
 
@@ -167,7 +167,7 @@ func (d *Decoder) text() string {
 	n := d.number()
 	if n&1 == 1 {
 		if n>>1 >= uint64(len(d.texts)) {
-			panic(failure{"a text is named that was not written"})
+			panic(failure{"reference to an undefined string"})
 		}
 		return d.texts[n>>1]
 	}
@@ -181,7 +181,7 @@ func (d *Decoder) text() string {
 func (d *Decoder) id() [16]byte {
 	n := d.number()
 	if n > uint64(len(d.ids)) {
-		panic(failure{"an id is named that was not written"})
+		panic(failure{"reference to an undefined ID"})
 	}
 	if n > 0 {
 		return d.ids[n-1]
@@ -199,7 +199,7 @@ func (d *Decoder) bytes() []byte {
 	case n&1 == 1:
 		return append([]byte{}, d.take(size)...)
 	case size > zerosMost:
-		panic(failure{"bytes are longer than any that are written"})
+		panic(failure{"a byte string exceeds the maximum length"})
 	case d.graph != nil || size == 0: // a core writes to its buffers
 		d.spend(1, int(size))
 		return make([]byte, size)
@@ -274,14 +274,14 @@ func (d *Decoder) match(r *recalled, s *described, p *plan) {
 	r.lacks = p != nil && found < len(p.fields)
 	if d.graph != nil && (p == nil || r.lacks || found < len(s.names)) {
 		d.graph.other = s.name
-		panic(failure{s.name + " has other fields"})
+		panic(failure{s.name + " has different fields in this release"})
 	}
 }
 
 // value reads what is not nil, into at. If p is nil it is passed over.
 func (d *Decoder) value(w *written, p *plan, at unsafe.Pointer) {
 	if p != nil && p.form != w.form {
-		panic(failure{"a " + p.name + " is written as something else"})
+		panic(failure{"a " + p.name + " was recorded as a different type"})
 	}
 	d.enter()
 	switch w.form {
@@ -311,7 +311,7 @@ func (d *Decoder) value(w *written, p *plan, at unsafe.Pointer) {
 	case formAny:
 		d.boxed(p, at)
 	default:
-		panic(failure{"a value is of no known form"})
+		panic(failure{"a value has an unknown encoding"})
 	}
 	d.depth--
 }
@@ -408,7 +408,7 @@ func (d *Decoder) boxed(p *plan, at unsafe.Pointer) {
 	}
 	if held == nil && d.graph != nil {
 		d.graph.other = name
-		panic(failure{"there is no " + name})
+		panic(failure{"unknown type " + name})
 	}
 	address := d.room(held, 1)
 	if d.element(w, held, address); held != nil {

@@ -196,7 +196,7 @@ func (e *Encoder) value(p *plan, at unsafe.Pointer, keeps bool) {
 		e.form(held)
 		e.element(held, address, false)
 	default:
-		panic(failure{"a " + p.name + " cannot be written"})
+		panic(failure{"a " + p.name + " cannot be encoded"})
 	}
 }
 

@@ -31,8 +31,8 @@ type Restorer interface{ Restored() }
 // Errors of graphs.
 var (
 	ErrTooLarge     = errors.New("too large")
-	ErrOtherProgram = errors.New("written by a program with other types")
-	errUnwritable   = errors.New("cannot be written")
+	ErrOtherProgram = errors.New("written by a release with different data types")
+	errUnwritable   = errors.New("cannot be encoded")
 )
 
 // object is n values of a type, side by side.
@@ -99,7 +99,7 @@ type graphWriter struct {
 }
 
 // tooLarge ends a walk.
-const tooLarge = "it has more than the limit"
+const tooLarge = "the data exceeds the size limit"
 
 // memoryPerByte is about how many bytes of memory one written byte stands for.
 const memoryPerByte = 8
@@ -251,7 +251,7 @@ func (w *graphWriter) refers(e *Encoder, p *plan, at unsafe.Pointer, n int) bool
 		i--
 	}
 	if i < 0 || uintptr(at) >= w.objects[i].end() {
-		panic(failure{"a rule has made a " + p.name})
+		panic(failure{"a masking rule allocated a new " + p.name})
 	}
 	o := w.objects[i]
 	if e.number(uint64(o.number)); o.number == 0 {
@@ -328,14 +328,14 @@ func (r *graphReader) referred(d *Decoder, p *plan, n int) (unsafe.Pointer, bool
 		}
 		if o.plan == nil || !d.tops[o.plan].fits(o.plan) {
 			r.other = name
-			panic(failure{"there is no such " + name})
+			panic(failure{"unknown value of type " + name})
 		}
 		o.at, r.objects = d.room(o.plan, o.n), append(r.objects, o)
 		number = uint64(len(r.objects))
 	}
 	offset := uintptr(d.number())
 	if number > uint64(len(r.objects)) || !r.objects[number-1].plan.holds(r.objects[number-1].n, offset, p, n) {
-		panic(failure{"no " + p.name + " lies where one is named"})
+		panic(failure{"no " + p.name + " exists at the referenced location"})
 	}
 	return unsafe.Add(r.objects[number-1].at, offset), true
 }
@@ -350,7 +350,7 @@ func (r *graphReader) known(d *Decoder, p *plan, at unsafe.Pointer) bool {
 		return false
 	}
 	if number > uint64(len(r.maps)) || r.maps[number-1].Type() != p.typ {
-		panic(failure{"no " + p.name + " was written where one is named"})
+		panic(failure{"no " + p.name + " was recorded at the referenced index"})
 	}
 	p.at(at).Set(r.maps[number-1])
 	return true

@@ -212,7 +212,7 @@ func (ts *Types) find(name string) *plan {
 func (ts *Types) add(t reflect.Type) {
 	if known, ok := ts.named[t.String()]; ok {
 		if known != t {
-			panic("invariant: two types are called " + t.String())
+			panic("invariant: two types have the name " + t.String())
 		}
 		return
 	}

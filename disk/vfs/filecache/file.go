@@ -142,7 +142,7 @@ func (f *File) Allocate(off, length int64) error {
 	if a, ok := under.(vfs.Allocator); ok {
 		return a.Allocate(off, length)
 	}
-	return fmt.Errorf("allocate: %w: not possible here", vfs.ErrIO)
+	return fmt.Errorf("allocate: %w: the file system does not support preallocation", vfs.ErrIO)
 }
 
 // Flush has bytes written, if the file below can. The file is no cleaner than it was.
@@ -302,7 +302,8 @@ func (f *File) Map(length int64) (vfs.Mapping, error) {
 	}
 	if n := fs.maps.Add(1); fs.limits.Maps > 0 && n > int64(fs.limits.Maps) {
 		fs.maps.Add(-1)
-		return nil, fmt.Errorf("map a file: %w: %d are mapped; raise vm.max_map_count (sysctl) or have fewer or larger segments", vfs.ErrTooMany, n-1)
+		return nil, fmt.Errorf("cannot memory-map a file: %w: %d files are already mapped; raise the sysctl "+
+			"vm.max_map_count, or use fewer, larger segments", vfs.ErrTooMany, n-1)
 	}
 	m, err := f.mapped(length)
 	if err != nil {
@@ -344,7 +345,7 @@ func (f *File) Close() error {
 	f.mu.Lock()
 	if f.closed {
 		f.mu.Unlock()
-		return fmt.Errorf("close a file: %w: closed already", vfs.ErrIO)
+		return fmt.Errorf("close a file: %w: already closed", vfs.ErrIO)
 	}
 	if f.users > 0 {
 		panic("invariant: a file is closed while it is in use")

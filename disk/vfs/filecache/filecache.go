@@ -214,7 +214,7 @@ func (fs *FS) orphan(path string) {
 		f.mu.Lock()
 		if f.file == nil && !f.closed {
 			if err := f.reopen(path); err != nil {
-				f.lost = fmt.Errorf("%s is removed and could not be kept open: %w", path, err)
+				f.lost = fmt.Errorf("%s was removed and could not be kept open: %w", path, err)
 			}
 		}
 		fs.mu.Lock()

@@ -242,7 +242,7 @@ func (d *Disk) Wipe(path string) error {
 		return err
 	}
 	if len(d.naming)+len(d.dirty) > 0 || !n.dir {
-		return fmt.Errorf("wipe %s: changes are pending, or it is a file", path)
+		return fmt.Errorf("wipe %s: the path has unsynced changes or is not a directory", path)
 	}
 	n.names, n.listed, n.stable = map[string]*node{}, nil, map[string]*node{}
 	n.carried++
@@ -257,7 +257,7 @@ func (d *Disk) Corrupt(path string, off int64, p []byte) error {
 		return err
 	}
 	if end := off + int64(len(p)); n != d.root.durable(path) || off < 0 || end > int64(len(n.data)) || end > int64(len(n.disk)) {
-		return fmt.Errorf("corrupt %s at %d: not the same %d bytes on the platter", path, off, len(p))
+		return fmt.Errorf("corrupt %s at %d: the %d bytes are not all on the simulated disk", path, off, len(p))
 	}
 	copy(n.data[off:], p)
 	copy(n.disk[off:], p)
@@ -316,7 +316,7 @@ func (n *node) parent(path string) (*node, string, error) {
 	cut := strings.LastIndexByte(path, '/')
 	dir, err := n.find(path[:max(cut, 0)])
 	if err == nil && !dir.dir {
-		err = fmt.Errorf("%s: %w: not in a directory", path, vfs.ErrNotExist)
+		err = fmt.Errorf("%s: %w: the parent is not a directory", path, vfs.ErrNotExist)
 	}
 	return dir, path[cut+1:], err
 }
@@ -362,7 +362,7 @@ func (d *Disk) takeFault(kind OpKind, path string) (fault, bool) {
 	return fault{}, false
 }
 
-var errDead = errors.New("the process that opened this has died")
+var errDead = errors.New("the process that opened the file has exited")
 
 // begin counts an operation and asks the hook. After an error the operation must not take place.
 func (d *Disk) begin(mount int, op Op) error {

@@ -355,7 +355,7 @@ func (f *File) Drop() {}
 // Close ends the file's use, and its lock.
 func (f *File) Close() error {
 	if f.closed {
-		return fmt.Errorf("close %s: %w: closed already", f.node.path, vfs.ErrIO)
+		return fmt.Errorf("close %s: %w: already closed", f.node.path, vfs.ErrIO)
 	}
 	f.closed = true
 	if f.locks && f.fs.mount == f.fs.disk.mount {

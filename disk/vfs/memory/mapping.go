@@ -21,7 +21,8 @@ func (f *File) Map(length int64) (vfs.Mapping, error) {
 	}
 	n, d := f.node, f.fs.disk
 	if length > int64(len(n.data)) {
-		return nil, fmt.Errorf("map %d bytes of %s: %w: it has %d", length, n.path, vfs.ErrIO, len(n.data))
+		return nil, fmt.Errorf("map %d bytes of %s: %w: the file has only %d bytes", length, n.path, vfs.ErrIO,
+			len(n.data))
 	}
 	if n.mappings == 0 {
 		n.captured = slices.Clone(n.data)
@@ -37,7 +38,7 @@ func (m *mapping) Bytes() []byte { return m.bytes }
 func (m *mapping) Unmap() error {
 	n, d := m.file.node, m.file.fs.disk
 	if m.gone {
-		return fmt.Errorf("unmap %s: %w: unmapped already", n.path, vfs.ErrIO)
+		return fmt.Errorf("unmap %s: %w: already unmapped", n.path, vfs.ErrIO)
 	}
 	m.gone, m.bytes = true, nil
 	if m.file.fs.mount != d.mount {

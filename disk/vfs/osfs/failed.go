@@ -15,7 +15,7 @@ type unusable struct{ error }
 
 func (u unusable) Error() string {
 	if errors.Is(u.error, fs.ErrPermission) {
-		return u.error.Error() + ": the directory and all in it must belong to the user who runs the node"
+		return u.error.Error() + ": the directory and its contents must be owned by the user that runs the node"
 	}
 	return u.error.Error()
 }

@@ -89,7 +89,8 @@ func (f *File) WriteAt(bufs [][]byte, off int64) (int64, error) {
 			want += len(b)
 		}
 		if n == 0 && want > 0 {
-			return written, fmt.Errorf("write %s at %d: %w: nothing was written and no error given", f.path, off+written, vfs.ErrIO)
+			return written, fmt.Errorf("write %s at %d: %w: the system call wrote 0 bytes without returning an error",
+				f.path, off+written, vfs.ErrIO)
 		}
 		written += int64(n)
 		bufs, skip = advance(bufs, skip, n, len(vec))
@@ -223,7 +224,7 @@ func (f *File) Close() error {
 	fd := f.fd
 	f.fd = -1
 	if fd < 0 {
-		return fmt.Errorf("close %s: %w: closed already", f.path, vfs.ErrIO)
+		return fmt.Errorf("close %s: %w: already closed", f.path, vfs.ErrIO)
 	}
 	return failed("close", f.path, unix.Close(fd))
 }

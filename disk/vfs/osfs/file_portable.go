@@ -57,7 +57,7 @@ func (f *FS) SyncDir(path string) error {
 func (f *FS) SyncsAll() bool { return false }
 
 // SyncAll fails.
-func (f *FS) SyncAll() error { return failed("sync all", f.root, errors.ErrUnsupported) }
+func (f *FS) SyncAll() error { return failed("sync file system", f.root, errors.ErrUnsupported) }
 
 // SyncFiles is SyncData of each file, several at a time. None is tried again.
 func (f *FS) SyncFiles(files []vfs.File) []error {

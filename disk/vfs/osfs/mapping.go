@@ -31,7 +31,7 @@ func (m *mapping) Bytes() []byte { return m.bytes }
 func (m *mapping) Unmap() error {
 	p := m.bytes
 	if m.gone {
-		return fmt.Errorf("unmap %s: %w: unmapped already", m.path, vfs.ErrIO)
+		return fmt.Errorf("unmap %s: %w: already unmapped", m.path, vfs.ErrIO)
 	}
 	m.bytes, m.gone = nil, true
 	if p == nil {

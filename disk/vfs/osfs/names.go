@@ -23,7 +23,7 @@ func (f *FS) Resolve(path string, open vfs.File) (int64, error) {
 		if same, err := file.is(info); err != nil {
 			return 0, failed("stat", full, err)
 		} else if !same {
-			return 0, fmt.Errorf("%s names a different file now: %w", full, vfs.ErrNotExist)
+			return 0, fmt.Errorf("%s now refers to a different file: %w", full, vfs.ErrNotExist)
 		}
 	}
 	return info.Size(), nil

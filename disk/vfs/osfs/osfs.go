@@ -86,7 +86,7 @@ func (f *FS) Total() (int64, error) {
 // Lock takes the advisory lock of a file, made if missing; vfs.ErrLocked if another holds it. Closing
 // the file gives it up.
 func (f *FS) Lock(path string) (vfs.File, error) {
-	file, err := f.open(path, os.O_RDWR|os.O_CREATE, "open lock")
+	file, err := f.open(path, os.O_RDWR|os.O_CREATE, "open lock file")
 	if err != nil {
 		return nil, err
 	}

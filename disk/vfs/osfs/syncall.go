@@ -91,7 +91,7 @@ func (f *FS) SyncAll() error {
 	if err := unix.Syncfs(int(f.sync.root.Fd())); err != nil {
 		return failed("syncfs", f.root, err)
 	}
-	return failed("flush behind syncfs", f.root, f.sync.flush())
+	return failed("flush after syncfs", f.root, f.sync.flush())
 }
 
 // flush has the drive empty its cache where syncfs may not: an fdatasync of a byte that was just written cannot do without.

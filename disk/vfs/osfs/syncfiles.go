@@ -163,7 +163,7 @@ func (c *aioContext) collect(files []vfs.File, errs []error, left int) int {
 		return int(n), nil
 	})
 	if err != nil {
-		panic("invariant: the kernel does not say how syncs ended that it took: " + err.Error())
+		panic("invariant: cannot collect the results of submitted fsync operations from the kernel: " + err.Error())
 	}
 	for _, e := range c.events[:n] {
 		errs[e.data] = e.failure(files)

@@ -14,7 +14,7 @@ func Space(dir string) (free, total int64, err error) {
 	if err == nil {
 		err = windows.GetDiskFreeSpaceEx(name, &ours, &all, nil)
 	}
-	return int64(ours), int64(all), failed("ask for free space", dir, err)
+	return int64(ours), int64(all), failed("query free disk space of", dir, err)
 }
 
 func lock(fd uintptr) (taken bool, err error) {

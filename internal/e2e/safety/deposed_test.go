@@ -88,7 +88,7 @@ func TestMarkerLeavesFrozenLeader(t *testing.T) {
 	c.nodes[int(others[0])].freeze()
 	x.commit()
 	c.nodes[int(others[1])].awaitStable("orders", 4)
-	x.coordinator.neverLogged("no answer to WriteTxnMarkers")
+	x.coordinator.neverLogged("WriteTxnMarkers request timed out")
 }
 
 // A batch that waits for a frozen transaction coordinator is verified by the new one.
@@ -105,7 +105,7 @@ func TestVerificationLeavesFrozenCoordinator(t *testing.T) {
 	leader.awaitStable("orders", 2)
 	x.coordinator.freeze()
 	x.write("orders")
-	leader.neverLogged("no answer to AddPartitionsToTxn")
+	leader.neverLogged("AddPartitionsToTxn request timed out")
 }
 
 // A broker whose metadata fetch and forwarded request wait for a frozen controller finds the new
@@ -118,6 +118,6 @@ func TestRequestsLeaveFrozenController(t *testing.T) {
 	c.nodes[leader].freeze()
 	c.createTopic("orders", 4)
 	c.produce("orders", "a")
-	broker.neverLogged("no answer to CreateTopics")
-	broker.neverLogged("no answer to Fetch")
+	broker.neverLogged("CreateTopics request timed out")
+	broker.neverLogged("Fetch request timed out")
 }

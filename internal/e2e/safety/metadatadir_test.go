@@ -111,13 +111,14 @@ func TestMetadataLogDirChanged(t *testing.T) {
 	c.createTopic("orders", 1)
 	c.produce("orders", "x")
 	for _, step := range []struct{ metadata, dir, refusal, fix string }{
-		{"a", "b", "it holds partitions (orders-0)", "mkdir -p b; mv a/orders-0 b/"},
+		{"a", "b", "the directory contains partitions (orders-0)", "mkdir -p b; mv a/orders-0 b/"},
 		{"m", "b", "the metadata log is empty", "rm -r m/*; mv a/* m/"},
-		{"n", "m", "it holds the metadata log", ""},
+		{"n", "m", "the directory contains the metadata log", ""},
 	} {
 		n.stop()
 		n.setDirs(step.metadata, step.dir)
-		if out := n.doctor(); strings.HasPrefix(step.refusal, "it holds") && !strings.Contains(out, step.refusal) {
+		out := n.doctor()
+		if strings.HasPrefix(step.refusal, "the directory contains") && !strings.Contains(out, step.refusal) {
 			t.Errorf("doctor does not report %q:\n%s", step.refusal, out)
 		}
 		n.start()

@@ -71,7 +71,7 @@ func TestSlowLinkReplication(t *testing.T) {
 	value := make([]byte, 900_000)
 	_, _ = rand.Read(value)
 	c.produce("orders", string(value))
-	c.nodes[2].neverLogged("no answer to Fetch")
+	c.nodes[2].neverLogged("Fetch request timed out")
 	c.start(3)
 	c.nodes[1].awaitISR("orders", 1, 2, 3)
 }
@@ -113,7 +113,7 @@ func TestSlowLinkMetadata(t *testing.T) {
 	if _, now := follower.metadataLeader(); now != epoch {
 		t.Errorf("the quorum's epoch has changed from %d to %d", epoch, now)
 	}
-	follower.neverLogged("no answer to AlterClientQuotas")
+	follower.neverLogged("AlterClientQuotas request timed out")
 }
 
 // A new broker fetches a snapshot whose pieces take longer than all of the quorum's timeouts.
@@ -156,11 +156,11 @@ func TestTimeoutKeys(t *testing.T) {
 	x.commit()
 	c.nodes[1].freeze()
 	for _, text := range []string{
-		"no answer to Fetch in time: the connection was silent for 1101 ms",
-		"no answer to WriteTxnMarkers in time: the connection was silent for 1102 ms",
-		"no answer to Fetch in time: the connection was silent for 1103 ms",
-		"no answer to BrokerHeartbeat in time: the connection was silent for 1104 ms",
-		"no connection within 505 ms", "no connection within 906 ms",
+		"the Fetch request timed out: no data received for 1101 ms",
+		"the WriteTxnMarkers request timed out: no data received for 1102 ms",
+		"the Fetch request timed out: no data received for 1103 ms",
+		"the BrokerHeartbeat request timed out: no data received for 1104 ms",
+		"connection attempt timed out after 505 ms", "connection attempt timed out after 906 ms",
 	} {
 		x.coordinator.awaitLog(text)
 	}

@@ -82,7 +82,7 @@ func TestPartitionDirectoryRemoved(t *testing.T) {
 	c.produce("orders", "a", "b")
 	n := c.nodes[2]
 	n.inData("rm -r orders-0")
-	n.awaitLog("could not write it back")
+	n.awaitLog("could not restore the segment")
 	n.awaitExit("")
 	n.startReady()
 	c.produce("orders", "c")

@@ -93,7 +93,7 @@ func TestClientSettings(t *testing.T) {
 			"you mean security.protocol?",
 		"sasl.username=alice":                              "sasl.username requires security.protocol",
 		"security.protocol=TLS":                            "expected PLAINTEXT, SSL",
-		"security.protocol=SASL_SSL\nsasl.mechanism=PLAIN": "no user is named",
+		"security.protocol=SASL_SSL\nsasl.mechanism=PLAIN": "no SASL user name is configured",
 		"security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.username=a": "no password is set for user a",
 	} {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
