@@ -73,7 +73,8 @@ func TestSnapshotOfLaterRelease(t *testing.T) {
 	n.files[names[len(names)-1]] = text
 	n.out = &strings.Builder{}
 	n.command([]string{"boot"})
-	if said := n.out.String(); !n.core.Halted || !strings.Contains(said, names[len(names)-1]+": metadata.version") {
+	if said := n.out.String(); !n.core.Halted ||
+		!strings.Contains(said, names[len(names)-1]+": the cluster has finalized metadata.version") {
 		t.Errorf("halted %v:\n%s", n.core.Halted, said)
 	}
 }

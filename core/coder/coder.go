@@ -49,7 +49,7 @@ func (c *Coder) Written() []byte { return c.buf }
 // Finish returns the reader's first error. Unread bytes are an error too.
 func (c *Coder) Finish() error {
 	if c.pos != len(c.buf) {
-		c.fail(c.format.Malformed, "%d bytes are left over", len(c.buf)-c.pos)
+		c.fail(c.format.Malformed, "%d extra bytes after the last field", len(c.buf)-c.pos)
 	}
 	return c.err
 }
@@ -69,7 +69,7 @@ func (c *Coder) take(n int) []byte {
 		return nil
 	}
 	if n < 0 || n > len(c.buf)-c.pos {
-		c.fail(c.format.Malformed, "%d bytes wanted at %d, %d are left", n, c.pos, len(c.buf)-c.pos)
+		c.fail(c.format.Malformed, "need %d bytes at position %d, but only %d remain", n, c.pos, len(c.buf)-c.pos)
 		return nil
 	}
 	b := c.buf[c.pos : c.pos+n]
@@ -153,7 +153,7 @@ func (c *Coder) Uvarint(v *uint32) {
 	}
 	u, n := binary.Uvarint(c.buf[c.pos:])
 	if n <= 0 || n > 5 || u > 1<<32-1 || c.format.Lenient && u > 1<<31-1 {
-		c.fail(c.format.Malformed, "no number of 32 bits at %d", c.pos)
+		c.fail(c.format.Malformed, "invalid 32-bit varint at position %d", c.pos)
 		return
 	}
 	c.pos += n
@@ -170,7 +170,7 @@ func (c *Coder) length(n int, elem int) int {
 		return n
 	}
 	if c.err == nil && int64(u)-1 > int64((len(c.buf)-c.pos)/elem) {
-		c.fail(c.format.Malformed, "length %d at %d reaches beyond the record", u, c.pos)
+		c.fail(c.format.Malformed, "length %d at position %d exceeds the record", u, c.pos)
 	}
 	if c.err != nil {
 		return 0
@@ -182,7 +182,7 @@ func (c *Coder) length(n int, elem int) int {
 func (c *Coder) notNull(n int, elem int) int {
 	if n = c.length(n, elem); n < 0 {
 		if !c.format.Lenient {
-			c.fail(c.format.Malformed, "null at %d", c.pos)
+			c.fail(c.format.Malformed, "unexpected null at position %d", c.pos)
 		}
 		return 0
 	}
@@ -191,7 +191,7 @@ func (c *Coder) notNull(n int, elem int) int {
 
 func (c *Coder) text(n int, s string) string {
 	if n > maxString && !c.format.Lenient {
-		c.fail(c.format.Malformed, "a string of %d bytes", n)
+		c.fail(c.format.Malformed, "a string of %d bytes exceeds the maximum length", n)
 		return ""
 	}
 	if c.writing {
@@ -333,7 +333,7 @@ func (c *Coder) OptInt8(v *int8, def int8) {
 // would lose it.
 func (c *Coder) Lacks(differs bool, field string) {
 	if c.writing && differs {
-		c.fail(c.format.Unsupported, "this version has no %s", field)
+		c.fail(c.format.Unsupported, "this version does not support the field %s", field)
 	}
 }
 
@@ -412,7 +412,7 @@ func (c *Coder) readTags(count uint32, own bool, code func(tag uint32) bool) {
 			continue
 		}
 		if tag < next || tag == 1<<32-1 {
-			c.fail(c.format.Malformed, "tag %d at %d is not in order", tag, c.pos)
+			c.fail(c.format.Malformed, "tag %d at position %d is out of order", tag, c.pos)
 			return
 		}
 		next = tag + 1
@@ -425,7 +425,7 @@ func (c *Coder) readTags(count uint32, own bool, code func(tag uint32) bool) {
 			c.fail(c.format.Malformed, "tag %d belongs to a later version of the record", tag)
 		}
 		if c.err == nil && c.pos-start != int(size) {
-			c.fail(c.format.Malformed, "tag %d declares %d bytes and has %d", tag, size, c.pos-start)
+			c.fail(c.format.Malformed, "tag %d declares %d bytes but contains %d", tag, size, c.pos-start)
 		}
 	}
 }

@@ -28,7 +28,7 @@ func (s *State) CreateACLs(img *image.Image, req *kmsg.CreateACLsRequest) ([]ima
 		out := kmsg.NewCreateACLsResponseResult()
 		p := checkACL(c, img.Feature(image.MetadataVersion))
 		if p == nil && len(records) == aclsMax {
-			p = problem(errcode.PolicyViolation, "A request may create %d ACLs at most", aclsMax)
+			p = problem(errcode.PolicyViolation, "A request can create at most %d ACLs", aclsMax)
 		}
 		if p != nil {
 			out.ErrorCode, out.ErrorMessage = int16(p.Code), &p.Message
@@ -78,7 +78,7 @@ func checkACL(c *kmsg.CreateACLsRequestCreation, level int16) *Problem {
 		return problem(errcode.UnsupportedVersion, "CIDR-based ACL host patterns require metadata version 4.4-IV1 or "+
 			"higher. Raise it with: odradek cluster features upgrade")
 	case strings.Contains(c.Host, "/") && !access.Network(c.Host).IsValid():
-		return invalid("Invalid CIDR notation '%s': want an address, a slash and the number of its bits that count", c.Host)
+		return invalid("Invalid CIDR notation '%s': expected ADDRESS/PREFIX_LENGTH, such as 192.0.2.0/24", c.Host)
 	}
 	return nil
 }

@@ -141,7 +141,8 @@ func (s *State) alter(img *image.Image, of resource, seen map[resource]int, chan
 		}
 	}
 	if already+len(records) > MaxRecords {
-		return nil, problem(errcode.PolicyViolation, "one request may change at most %d configs: split it", MaxRecords)
+		return nil, problem(errcode.PolicyViolation,
+			"a request can change at most %d configs: split it into smaller requests", MaxRecords)
 	}
 	if err := config.CheckTopicName(of.name); err != nil && of.kind == kmsg.ConfigResourceTypeTopic {
 		return nil, problem(errcode.InvalidTopicException, "%v", err)

@@ -140,7 +140,8 @@ func (s *State) switchElr(img *image.Image, level int16, proposed map[string]int
 	for t := range img.Topics() {
 		for i, p := range t.Partitions {
 			if len(p.Isr) == 0 {
-				return nil, fmt.Sprintf("Partition %s-%d has no replica in sync, and only by this feature is known which ones may lead it: start the brokers %v first.",
+				return nil, fmt.Sprintf("Partition %s-%d has no in-sync replica, and only this feature records which "+
+					"replicas can become its leader: start the brokers %v first.",
 					t.Name, i, slices.Concat(p.Elr, p.LastKnownElr))
 			}
 		}

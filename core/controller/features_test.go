@@ -142,7 +142,8 @@ func TestElrGoesWithItsFeature(t *testing.T) {
 	}
 	part := &image.PartitionRecord{TopicID: record.UUID{5}, Replicas: []record.NodeID{1, 2}, Elr: []record.NodeID{1, 2}, Leader: record.NoNode}
 	w.take([]image.Record{&image.TopicRecord{Name: "t", ID: record.UUID{5}}, part})
-	if _, why := w.update(safeDowngrade, elr, 0); !strings.Contains(why, "Partition t-0 has no replica in sync") || !strings.Contains(why, "start the brokers [1 2] first") {
+	if _, why := w.update(safeDowngrade, elr, 0); !strings.Contains(why, "Partition t-0 has no in-sync replica") ||
+		!strings.Contains(why, "start the brokers [1 2] first") {
 		t.Errorf("off while only the ELR is known: %q", why)
 	}
 	c := image.NewPartitionChange()

@@ -21,8 +21,8 @@ func checkCase(img *image.Image, records []image.Record, name string) *Problem {
 	}
 	for _, other := range taken {
 		if strings.EqualFold(other, name) {
-			return problem(errcode.InvalidTopicException, "Topic '%s' collides with existing topic: %s. The "+
-				"node's disk does not tell upper from lower case: choose another name", name, other)
+			return problem(errcode.InvalidTopicException, "Topic '%s' collides with existing topic: %s. The node's "+
+				"file system is case-insensitive: choose a different name", name, other)
 		}
 	}
 	return nil

@@ -53,11 +53,12 @@ func (s *State) createPartitions(img *image.Image, asked *kmsg.CreatePartitionsR
 	case asked.Count < now:
 		return nil, problem(errcode.InvalidPartitions, "The topic %s currently has %d partition(s); %d would not be an increase.", t.Name, now, asked.Count)
 	case asked.Count > image.MaxPartitions:
-		return nil, problem(errcode.InvalidPartitions, "a topic has at most %d partitions", image.MaxPartitions)
+		return nil, problem(errcode.InvalidPartitions, "a topic can have at most %d partitions", image.MaxPartitions)
 	}
 	more := int(asked.Count - now)
 	if already+more > MaxRecords {
-		return nil, problem(errcode.PolicyViolation, "one request may make at most %d partitions: split it", MaxRecords)
+		return nil, problem(errcode.PolicyViolation,
+			"a request can create at most %d partitions: split it into smaller requests", MaxRecords)
 	}
 	if asked.Assignment != nil && len(asked.Assignment) != more {
 		return nil, problem(errcode.InvalidReplicaAssignment, "Attempted to add %d additional partition(s), but only %d assignment(s) were specified.",

@@ -33,7 +33,8 @@ func (s *State) AlterClientQuotas(img *image.Image,
 		case seen[key]:
 			wrong = problem(errcode.InvalidRequest, "Ignoring duplicate entity")
 		case len(records)+len(made) > MaxRecords:
-			wrong = problem(errcode.PolicyViolation, "one request may change at most %d quotas: split it", MaxRecords)
+			wrong = problem(errcode.PolicyViolation,
+				"a request can change at most %d quotas: split it into smaller requests", MaxRecords)
 		default:
 			seen[key] = true
 		}
@@ -96,7 +97,7 @@ func checkEntity(entity []image.QuotaEntity) *Problem {
 		case e.Name != nil && *e.Name == "":
 			return invalid("Empty %s not supported", e.Type)
 		case e.Name != nil && len(*e.Name) > quotaNameMost:
-			return invalid("The name of a %s has at most %d bytes", e.Type, quotaNameMost)
+			return invalid("The name of a %s entity must not exceed %d bytes", e.Type, quotaNameMost)
 		}
 	}
 	for _, e := range entity {
@@ -108,7 +109,7 @@ func checkEntity(entity []image.QuotaEntity) *Problem {
 		}
 		if e.Name != nil {
 			if _, err := netip.ParseAddr(*e.Name); err != nil {
-				return invalid("%s is not a valid IP. Names of hosts are not looked up: give the address.", *e.Name)
+				return invalid("%s is not a valid IP. Host names are not resolved: specify an IP address.", *e.Name)
 			}
 		}
 	}

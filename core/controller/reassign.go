@@ -52,9 +52,11 @@ func (w *reassigner) reassign(topic string, partition int32, replicas []int32) *
 	case partition < 0 || int(partition) >= len(t.Partitions):
 		return problem(errcode.UnknownTopicOrPartition, "Unable to find partition %s:%d.", topic, partition)
 	case w.seen[place{t.ID, partition}]:
-		return problem(errcode.InvalidRequest, "Partition %s:%d is named twice.", topic, partition)
+		return problem(errcode.InvalidRequest, "Partition %s:%d appears more than once in the request.", topic,
+			partition)
 	case len(w.records) == MaxRecords:
-		return problem(errcode.PolicyViolation, "one request may move at most %d partitions: split it", MaxRecords)
+		return problem(errcode.PolicyViolation,
+			"a request can reassign at most %d partitions: split it into smaller requests", MaxRecords)
 	}
 	p := t.Partitions[partition]
 	target, wrong := w.targetOf(p, replicas)

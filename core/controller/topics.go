@@ -96,7 +96,8 @@ func (s *State) createTopic(img *image.Image, t *kmsg.CreateTopicsRequestTopic, 
 	partitions, factor := t.NumPartitions, t.ReplicationFactor
 	if len(t.ReplicaAssignment) > 0 {
 		if partitions != -1 || factor != -1 {
-			return nil, problem(errcode.InvalidRequest, "give either a replica assignment or numbers of partitions and replicas, not both")
+			return nil, problem(errcode.InvalidRequest,
+				"specify either a replica assignment or a partition count and replication factor, not both")
 		}
 		if p := checkAssignment(img, t.ReplicaAssignment); p != nil {
 			return nil, p
@@ -115,12 +116,13 @@ func (s *State) createTopic(img *image.Image, t *kmsg.CreateTopicsRequestTopic, 
 	case factor <= 0:
 		return nil, problem(errcode.InvalidReplicationFactor, "the replication factor must be positive, not %d", factor)
 	case already+int(partitions)+len(t.Configs)+1 > MaxRecords:
-		return nil, problem(errcode.PolicyViolation, "one request may make at most %d partitions: split it", MaxRecords-1)
+		return nil, problem(errcode.PolicyViolation,
+			"a request can create at most %d partitions: split it into smaller requests", MaxRecords-1)
 	}
 	entries := make([]config.Entry, 0, len(t.Configs))
 	for _, kv := range t.Configs {
 		if kv.Value == nil {
-			return nil, problem(errcode.InvalidConfig, "%s has no value", kv.Name)
+			return nil, problem(errcode.InvalidConfig, "the topic config %s has a null value", kv.Name)
 		}
 		entries = append(entries, config.Entry{Key: kv.Name, Value: *kv.Value})
 	}
@@ -198,7 +200,8 @@ func checkAssignment(img *image.Image, list []kmsg.CreateTopicsRequestTopicRepli
 	for i := range list {
 		a := &list[i]
 		if a.Partition < 0 || int(a.Partition) >= len(list) || seen[a.Partition] {
-			return problem(errcode.InvalidReplicaAssignment, "partitions must be numbered 0 to %d, once each", len(list)-1)
+			return problem(errcode.InvalidReplicaAssignment,
+				"the replica assignment must list each partition from 0 to %d exactly once", len(list)-1)
 		}
 		seen[a.Partition] = true
 		if wrong := checkReplicas(img, a.Replicas, factor); wrong != nil {

@@ -361,7 +361,7 @@ func (s *Shard) storeMember(in *coordinator.In, id string, was *candidate, next 
 		pairs = append(pairs, cg.epochPair(id, cg.epoch+1, cg.hash))
 	}
 	if code := in.Refusal(pairs...); code != errcode.None {
-		return refuse(code, "The member cannot be stored now.")
+		return refuse(code, "The coordinator cannot store the member at the moment.")
 	}
 	out.Write(coordinator.Write{Scope: coordinator.ScopeOf(id), Producer: coordinator.NoProducer, Pairs: pairs})
 	if g = s.groups[id]; g.members != nil {

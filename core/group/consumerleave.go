@@ -29,7 +29,7 @@ func (s *Shard) leaveConsumer(in *coordinator.In, q *kmsg.ConsumerGroupHeartbeat
 	case m.id != q.MemberID:
 		return refuse(fencedInstanceID, "Static member %s with instance id %s was fenced by member %s.", q.MemberID, *q.InstanceID, m.id)
 	case in.Refused != errcode.None:
-		return refuse(coordinator.ClientError(in.Refused), "The group cannot be changed now.")
+		return refuse(coordinator.ClientError(in.Refused), "The coordinator cannot update the group at the moment.")
 	}
 	resp.MemberID, resp.MemberEpoch = &m.id, q.MemberEpoch
 	if q.MemberEpoch == epochAway {
@@ -42,7 +42,7 @@ func (s *Shard) leaveConsumer(in *coordinator.In, q *kmsg.ConsumerGroupHeartbeat
 		return nil
 	}
 	if code := s.fence(in, g, []*consumerMember{m}, out); code != errcode.None {
-		return refuse(code, "The group cannot be changed now.")
+		return refuse(code, "The coordinator cannot update the group at the moment.")
 	}
 	return nil
 }

@@ -46,7 +46,7 @@ func (s *Shard) upgrade(in *coordinator.In, g *group, joins string, out *coordin
 		}
 		for _, p := range next.target {
 			if taken[p] { // Kafka cannot load a group of which that is stored
-				return no("its leader has given a partition to two members")
+				return no("the group leader assigned a partition to two members")
 			}
 			taken[p] = true
 		}
@@ -56,7 +56,7 @@ func (s *Shard) upgrade(in *coordinator.In, g *group, joins string, out *coordin
 	pairs = append(pairs, (&consumerGroup{}).epochPair(g.id, ms.generation, 0))
 	pairs = append(append(pairs, last...), targetEpochPair(g.id, ms.generation))
 	if code := in.Refusal(pairs...); code != errcode.None {
-		return refuse(code, "The group cannot be changed now.")
+		return refuse(code, "The coordinator cannot update the group at the moment.")
 	}
 	for _, m := range ms.order {
 		g.answerJoin(m, joinError(m.join.version, m.id, rebalanceInProgress), out)

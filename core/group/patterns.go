@@ -44,7 +44,8 @@ func checkPattern(expression string) *refusal {
 	}
 	if most := 2*len(expression) + patternSteps; stepsOf(re) > most {
 		return refuse(invalidRegularExpression,
-			"SubscribedTopicRegex repeats too much: it has %d steps, and may have %d.", stepsOf(re), most)
+			"SubscribedTopicRegex is too complex: its repetitions expand to %d steps, and the limit is %d.",
+			stepsOf(re), most)
 	}
 	return nil
 }

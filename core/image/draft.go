@@ -11,7 +11,7 @@ import (
 
 // ErrInconsistent is what Replay returns, wrapped, for a record that does not fit what came before it. A committed log never holds
 // one: the caller halts.
-var ErrInconsistent = errors.New("metadata record does not fit the image")
+var ErrInconsistent = errors.New("metadata record is inconsistent with the current metadata")
 
 // MaxPartitions bounds the partitions of one topic, so that a damaged partition id cannot take all memory.
 const MaxPartitions = 1 << 20
@@ -59,7 +59,7 @@ func (d *Draft) Freeze(at At) (*Image, error) {
 
 func (t *Topic) whole() error {
 	if i := slices.Index(t.Partitions, nil); i >= 0 {
-		return inconsistent("topic %q has partition %d and lacks %d", t.Name, len(t.Partitions)-1, i)
+		return inconsistent("topic %q has partition %d, but partition %d is missing", t.Name, len(t.Partitions)-1, i)
 	}
 	return nil
 }
@@ -134,18 +134,18 @@ func (d *Draft) replayAccess(r Record) error {
 		d.quota(r)
 	case *AccessControlEntryRecord:
 		if _, found := d.img.acls.get(uuidKey(r.ID)); found {
-			return inconsistent("an ACL with id %s exists", r.ID)
+			return inconsistent("an ACL with ID %s already exists", r.ID)
 		}
 		d.img.acls.put(&d.own.acls, uuidKey(r.ID), r)
 	case *RemoveAccessControlEntryRecord:
 		if !d.img.acls.remove(&d.own.acls, uuidKey(r.ID)) {
-			return inconsistent("no ACL has id %s", r.ID)
+			return inconsistent("no ACL with ID %s exists", r.ID)
 		}
 	case *UserScramCredentialRecord:
 		d.img.credentials.put(&d.own.credentials, credentialKey{r.Name, r.Mechanism}, r)
 	case *RemoveUserScramCredentialRecord:
 		if !d.img.credentials.remove(&d.own.credentials, credentialKey{r.Name, r.Mechanism}) {
-			return inconsistent("user %q has no credential of mechanism %d", r.Name, r.Mechanism)
+			return inconsistent("user %q has no credential for SCRAM mechanism %d", r.Name, r.Mechanism)
 		}
 	case *DelegationTokenRecord:
 		d.img.tokens.put(&d.own.tokens, nameKey(r.TokenID), r)
@@ -153,17 +153,17 @@ func (d *Draft) replayAccess(r Record) error {
 		d.img.tokens.remove(&d.own.tokens, nameKey(r.TokenID))
 	case *NoOpRecord, *ZkMigrationStateRecord, *BeginTransactionRecord, *EndTransactionRecord, *AbortTransactionRecord:
 	default:
-		return inconsistent("nothing replays it")
+		return inconsistent("this record type cannot be applied")
 	}
 	return nil
 }
 
 func (d *Draft) topic(r *TopicRecord) error {
 	if _, found := d.img.topics.get(nameKey(r.Name)); found {
-		return inconsistent("a topic named %q exists", r.Name)
+		return inconsistent("a topic named %q already exists", r.Name)
 	}
 	if t, found := d.img.topicIDs.get(uuidKey(r.ID)); found {
-		return inconsistent("id %s of topic %q is that of %q", r.ID, r.Name, t.Name)
+		return inconsistent("ID %s of topic %q is already used by topic %q", r.ID, r.Name, t.Name)
 	}
 	d.setTopic(&Topic{Name: r.Name, ID: r.ID})
 	return nil
@@ -186,7 +186,7 @@ func (d *Draft) editTopic(id record.UUID) (*Topic, error) {
 	}
 	old, found := d.img.topicIDs.get(uuidKey(id))
 	if !found {
-		return nil, inconsistent("no topic has id %s", id)
+		return nil, inconsistent("no topic with ID %s exists", id)
 	}
 	t := &Topic{Name: old.Name, ID: old.ID, Partitions: slices.Clone(old.Partitions)}
 	d.setTopic(t)
@@ -196,7 +196,7 @@ func (d *Draft) editTopic(id record.UUID) (*Topic, error) {
 func (d *Draft) removeTopic(r *RemoveTopicRecord) error {
 	t, found := d.img.topicIDs.get(uuidKey(r.TopicID))
 	if !found {
-		return inconsistent("no topic has id %s", r.TopicID)
+		return inconsistent("no topic with ID %s exists", r.TopicID)
 	}
 	d.img.topics.remove(&d.own.topics, nameKey(t.Name))
 	d.img.topicIDs.remove(&d.own.topicIDs, uuidKey(t.ID))
@@ -244,7 +244,8 @@ func (d *Draft) feature(r *FeatureLevelRecord) error {
 
 func (d *Draft) producerIDs(r *ProducerIDsRecord) error {
 	if r.NextProducerID <= d.img.nextProducerID {
-		return inconsistent("next producer id %d is not above %d", r.NextProducerID, d.img.nextProducerID)
+		return inconsistent("next producer ID %d is not greater than the current value %d", r.NextProducerID,
+			d.img.nextProducerID)
 	}
 	d.img.nextProducerID = r.NextProducerID
 	return nil

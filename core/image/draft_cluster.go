@@ -40,7 +40,8 @@ func (d *Draft) brokerChange(r *BrokerRegistrationChangeRecord) error {
 		return err
 	}
 	if r.Fenced < -1 || r.Fenced > 1 || r.InControlledShutdown < 0 || r.InControlledShutdown > 1 {
-		return inconsistent("broker %d: fenced %d, controlled shutdown %d", r.BrokerID, r.Fenced, r.InControlledShutdown)
+		return inconsistent("invalid registration change for broker %d: fenced %d, controlled shutdown %d", r.BrokerID,
+			r.Fenced, r.InControlledShutdown)
 	}
 	b := *old
 	if r.Fenced != 0 {
@@ -62,7 +63,7 @@ func (d *Draft) brokerChange(r *BrokerRegistrationChangeRecord) error {
 // partition creates a partition or replaces it whole. Partitions may come in any order; Freeze demands that none is missing.
 func (d *Draft) partition(r *PartitionRecord) error {
 	if r.PartitionID < 0 || r.PartitionID >= MaxPartitions {
-		return inconsistent("partition %d of topic %s", r.PartitionID, r.TopicID)
+		return inconsistent("invalid partition number %d for topic %s", r.PartitionID, r.TopicID)
 	}
 	directories, err := directoriesFor(r.Directories, r.Replicas, nil)
 	if err != nil {
@@ -93,13 +94,14 @@ func directoriesFor(given []record.UUID, replicas []record.NodeID, before []reco
 		}
 		for _, id := range before {
 			if id != DirMigrating {
-				return nil, inconsistent("%d replicas and no directories for them", len(replicas))
+				return nil, inconsistent("the partition has %d replicas but no directory assignments", len(replicas))
 			}
 		}
 		return tidy(make([]record.UUID, len(replicas))), nil
 	}
 	if len(given) != len(replicas) {
-		return nil, inconsistent("%d replicas and %d directories", len(replicas), len(given))
+		return nil, inconsistent("the partition has %d replicas but %d directory assignments", len(replicas),
+			len(given))
 	}
 	return given, nil
 }
@@ -149,7 +151,7 @@ func (d *Draft) clearElr(r *ClearElrRecord) error {
 	if r.TopicName != "" {
 		t, found := d.img.topics.get(nameKey(r.TopicName))
 		if !found {
-			return inconsistent("no topic is named %q", r.TopicName)
+			return inconsistent("no topic named %q exists", r.TopicName)
 		}
 		return d.clearTopicElr(t)
 	}

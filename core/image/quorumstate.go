@@ -70,7 +70,7 @@ func quoteJSON(s string) string {
 }
 
 // ErrQuorumState is what ParseQuorumState returns, wrapped, for a file it cannot read.
-var ErrQuorumState = errors.New("quorum-state is unreadable")
+var ErrQuorumState = errors.New("cannot parse the quorum-state file")
 
 // ParseQuorumState reads the text of a quorum-state file, version 0 or 1. Unknown keys are ignored; leaderId, leaderEpoch, votedId and
 // data_version must be there.
@@ -81,7 +81,7 @@ func ParseQuorumState(text []byte) (QuorumState, error) {
 	p.object(func(key string) { p.quorumField(&q, key); seen[key] = true })
 	p.space()
 	if p.err == nil && p.pos != len(p.text) {
-		p.fail("text after the end")
+		p.fail("unexpected text after the JSON object")
 	}
 	for _, key := range []string{"leaderId", "leaderEpoch", "votedId", "data_version"} {
 		if p.err == nil && !seen[key] {
@@ -202,7 +202,7 @@ func (p *jsonReader) string() string {
 	var b strings.Builder
 	for p.err == nil {
 		if p.pos >= len(p.text) {
-			p.fail("a string does not end")
+			p.fail("unterminated string")
 			break
 		}
 		c := p.text[p.pos]
@@ -216,12 +216,12 @@ func (p *jsonReader) string() string {
 		case c == '\\' && p.pos+5 <= len(p.text) && p.text[p.pos] == 'u':
 			u, err := strconv.ParseUint(p.text[p.pos+1:p.pos+5], 16, 7)
 			if err != nil {
-				p.fail("an escape that is not ASCII")
+				p.fail("invalid or non-ASCII escape sequence")
 			}
 			b.WriteByte(byte(u))
 			p.pos += 5
 		case c == '\\' || c < 0x20:
-			p.fail("a character that no string has")
+			p.fail("invalid character in a string")
 		default:
 			b.WriteByte(c)
 		}
@@ -238,7 +238,7 @@ func (p *jsonReader) number(bits int) int64 {
 	}
 	n, err := strconv.ParseInt(p.text[p.pos:end], 10, bits)
 	if err != nil {
-		p.fail("not a whole number of " + strconv.Itoa(bits) + " bits")
+		p.fail("expected an integer of " + strconv.Itoa(bits) + " bits")
 		return 0
 	}
 	p.pos = end

@@ -82,7 +82,7 @@ func (l *Leader) producePartition(pending *delayedProduce, p *api.ProducePartiti
 		return false
 	}
 	if code != errcode.UnknownTopicOrPartition && config.InternalTopic(p.Topic) {
-		code, result.Message = errcode.InvalidTopicException, "only coordinators write to internal topics"
+		code, result.Message = errcode.InvalidTopicException, "clients cannot produce to internal topics"
 	}
 	if code == errcode.None {
 		l.configureEarly(rep)
@@ -126,7 +126,8 @@ func (l *Leader) tryAppend(rep *replica.Replica, pending *delayedProduce, b *rec
 		result.Message = "too few in-sync replicas have free disk space: delete topics or add space"
 	}
 	if n, _ := rep.OpenTransactions(); code == errcode.None && n >= producer.MaxIDs && rep.Producers.Opens(b) {
-		code, result.Message = errcode.InvalidTxnState, "the partition has too many open transactions: end some first"
+		code, result.Message = errcode.InvalidTxnState,
+			"the partition has too many open transactions: commit or abort some of them first"
 	}
 	if code != errcode.None {
 		l.refuseProduce(rep, code, false, result)
@@ -139,7 +140,7 @@ func (l *Leader) tryAppend(rep *replica.Replica, pending *delayedProduce, b *rec
 		result.BaseOffset, upTo = b.BaseOffset, b.NextOffset()
 	case producer.Duplicate:
 		if rep.LostWithin(v.Base, v.Last+1) { // nor is it appended again: the original may be mended
-			result.Message = "the batch was appended before, and the disk has damaged it"
+			result.Message = "the batch is a duplicate, and the stored original is corrupt on disk"
 			l.refuseProduce(rep, errcode.KafkaStorageError, false, result)
 			return false
 		}

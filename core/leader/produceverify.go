@@ -39,7 +39,7 @@ func refuseTransactions(req *api.ProduceRequest) {
 			p.Err = errcode.TxnIDAuthorizationFailed
 		case many && p.Err == errcode.None && p.Batch.Attributes&record.AttrTransactional != 0:
 			p.Err, p.Message = errcode.InvalidProducerIDMapping,
-				"the request has transactional batches of several producers"
+				"the request contains transactional batches from more than one producer"
 		}
 	}
 }
@@ -67,7 +67,7 @@ func (l *Leader) holdBatch(rep *replica.Replica, pending *delayedProduce, b *rec
 	code := l.verify(rep, pending.transaction, by, pending.version >= produceAdds, int64(len(b.Data)),
 		verified{batch: &held, produce: id, index: index})
 	if code != errcode.None {
-		return code, "too much waits for coordinators of transactions"
+		return code, "too many batches are waiting for verification by transaction coordinators"
 	}
 	return errcode.None, ""
 }
@@ -92,7 +92,7 @@ func (l *Leader) batchVerified(rep *replica.Replica, b *record.Batch, code errco
 	case code == errcode.None && !known && b.BaseSequence != 0 &&
 		(pending.version >= produceAdds || refused && b.BaseSequence > lowest):
 		code, result.Message = errcode.OutOfOrderSequenceNumber,
-			"nothing is known of the producer, and the batch is not its first one"
+			"the partition has no state for this producer, and the batch does not start at sequence 0"
 	}
 	if code != errcode.None {
 		if !known && (!refused || b.BaseSequence < lowest) && len(l.verifying.lowest) < lowestMax {

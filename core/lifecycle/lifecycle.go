@@ -151,8 +151,8 @@ func (l *Lifecycle) OnRegistered(turn uint64, resp kmsg.Response) {
 			l.joining.NumberFree()
 			wait = l.Config.Replication.HeartbeatMs
 		case errcode.InconsistentClusterID:
-			l.Halt(fmt.Sprintf("the controllers are of another cluster than %s, to which this node's directories "+
-				"belong", l.ClusterID))
+			l.Halt(fmt.Sprintf("the controllers do not belong to cluster %s, which is the cluster ID in this node's "+
+				"log directories", l.ClusterID))
 			return
 		case errcode.NotController, errcode.RequestTimedOut:
 		case errcode.DuplicateBrokerRegistration: // of the last incarnation, whose session is not over yet

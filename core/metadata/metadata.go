@@ -98,11 +98,12 @@ func (l *Log) OnPieceLoaded(loaded *contract.Loaded) {
 	}
 	switch {
 	case loaded.Err != errcode.None:
-		l.Halt(fmt.Sprintf("metadata log cannot be read at offset %d: %v", l.loadedTo, loaded.Err))
+		l.Halt(fmt.Sprintf("cannot read the metadata log at offset %d: %v", l.loadedTo, loaded.Err))
 	case it.Err() != nil:
 		l.Halt(fmt.Sprintf("metadata log at offset %d: %v", l.loadedTo, it.Err()))
 	case len(loaded.Bytes) == 0 && l.loadedTo < l.Quorum.Ends.Log:
-		l.Halt(fmt.Sprintf("metadata log ends at offset %d, recovery had found %d", l.loadedTo, l.Quorum.Ends.Log))
+		l.Halt(fmt.Sprintf("the metadata log ends at offset %d, but recovery found records up to offset %d", l.loadedTo,
+			l.Quorum.Ends.Log))
 	}
 }
 
@@ -131,8 +132,8 @@ func checkLevel(r image.Record) error {
 	f, ok := r.(*image.FeatureLevelRecord)
 	if ok && f.Name == image.MetadataVersion && (f.Level < image.MetadataVersionMin ||
 		f.Level > image.MetadataVersionLatest) {
-		return fmt.Errorf("metadata.version %d is finalized, and this node knows %d to %d: a newer release opens it, "+
-			"or Kafka itself lowers it",
+		return fmt.Errorf("the cluster has finalized metadata.version %d, but this release supports %d to %d: run a "+
+			"newer release, or downgrade metadata.version with Apache Kafka",
 			f.Level, image.MetadataVersionMin, image.MetadataVersionLatest)
 	}
 	return nil

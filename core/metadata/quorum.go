@@ -190,8 +190,8 @@ func (l *Log) OnTruncated(g stream.Generation, o *contract.Opened) {
 		return
 	}
 	if len(o.Lost) > 0 {
-		l.Halt(fmt.Sprintf("the metadata log is damaged, from offset %d on: %s; restore its directory from a backup, "+
-			"or empty it, so that this node copies it anew", o.Lost[0].From, o.Lost[0].Why))
+		l.Halt(fmt.Sprintf("the metadata log is corrupt from offset %d: %s; restore the metadata directory from a "+
+			"backup, or empty it so that this node copies the metadata again", o.Lost[0].From, o.Lost[0].Why))
 		return
 	}
 	log := recoveredLog(o, o.LogEnd)

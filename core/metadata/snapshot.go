@@ -52,7 +52,7 @@ type snapshotReader struct {
 	controls  []image.Control // that say who votes
 }
 
-var errSnapshotEnd = errors.New("it ends without a footer")
+var errSnapshotEnd = errors.New("the snapshot has no footer")
 
 // bootSources begins to read what the metadata starts from: the bootstrap file for an empty log,
 // the newest snapshot that the log goes on from, the log. It returns false, halted, if nothing
@@ -67,8 +67,8 @@ func (l *Log) bootSources(b *contract.Boot) bool {
 		case !alone && i == len(b.Snapshots)-1 && outdated(log, snapshot):
 			newer = &b.Snapshots[i]
 		case alone && snapshot.End > log.Ends.Log:
-			l.Halt(fmt.Sprintf("metadata log ends at offset %d, and the snapshot %s goes up to %d: the log has lost "+
-				"records", log.Ends.Log, snapshot.Name(), snapshot.End))
+			l.Halt(fmt.Sprintf("the metadata log ends at offset %d, but snapshot %s extends to offset %d: the log "+
+				"has lost records", log.Ends.Log, snapshot.Name(), snapshot.End))
 			return false
 		case snapshot.End < log.Start:
 			s.bad = append(s.bad, snapshot) // the log does not go on from it
@@ -100,7 +100,8 @@ func (l *Log) readNewest() bool {
 		s.reading = &snapshotReader{slot: newest.Slot(), snapshot: newest}
 		l.loadSnapshot()
 	case m.Quorum.Start > 0:
-		l.Halt(fmt.Sprintf("metadata log begins at offset %d, and no good snapshot goes up to there", m.Quorum.Start))
+		l.Halt(fmt.Sprintf("the metadata log begins at offset %d, but no valid snapshot covers the earlier offsets",
+			m.Quorum.Start))
 		return false
 	default:
 		m.loadedTo = 0 // ReplaySlice loads the log, if there is one
@@ -143,7 +144,7 @@ func (l *Log) OnSnapshotLoaded(loaded *contract.Loaded) {
 	case it.Err() != nil:
 		err = it.Err()
 	case r.pos < end: // a piece is whole batches, so this is the end of the file
-		err = errors.New("its last batch is cut short")
+		err = errors.New("the snapshot's last batch is truncated")
 	case len(loaded.Bytes) == 0 && !r.footer:
 		err = errSnapshotEnd
 	}
@@ -164,7 +165,8 @@ func (l *Log) OnSnapshotLoaded(loaded *contract.Loaded) {
 // take decodes a batch: header first, footer last, offsets from 0 without a gap.
 func (r *snapshotReader) take(l *Log, b *record.Batch) error {
 	if r.footer || b.BaseOffset != r.next {
-		return fmt.Errorf("a batch at offset %d, where %d was due or nothing", b.BaseOffset, r.next)
+		return fmt.Errorf("unexpected batch at offset %d: expected offset %d or the end of the snapshot", b.BaseOffset,
+			r.next)
 	}
 	if err := b.CheckCRC(); err != nil {
 		return err
@@ -193,7 +195,7 @@ func (r *snapshotReader) control(rec *record.Record) error {
 	switch h := control.(type) {
 	case *image.SnapshotHeader:
 		if r.header {
-			return errors.New("it has a second header")
+			return errors.New("the snapshot has more than one header")
 		}
 		r.header, r.last = true, h.LastContainedTimestamp
 	case *image.SnapshotFooter:
@@ -203,7 +205,7 @@ func (r *snapshotReader) control(rec *record.Record) error {
 		r.controls, r.later = append(r.controls, h), err != nil
 	}
 	if err == nil && !r.header {
-		err = errors.New("it does not begin with a header")
+		err = errors.New("the snapshot does not begin with a header")
 	}
 	return err
 }
@@ -218,7 +220,7 @@ func (r *snapshotReader) data(l *Log, value []byte) error {
 	case err != nil:
 		return err
 	case !r.header:
-		return errors.New("it does not begin with a header")
+		return errors.New("the snapshot does not begin with a header")
 	case r.bootstrap || r.snapshot.End == 0: // no record of the log is in it: it says how the log begins
 		r.records = append(r.records, decoded)
 	default:

@@ -79,7 +79,8 @@ func (s *State) Check(b *record.Batch) Verdict {
 	}
 	e := &s.slots[at].entry
 	if b.ProducerEpoch < e.Epoch {
-		return refused(errcode.InvalidProducerEpoch, "producer %d comes with epoch %d, and the partition has seen %d",
+		return refused(errcode.InvalidProducerEpoch,
+			"producer %d sent epoch %d, which is older than its current epoch %d on this partition",
 			b.ProducerID, b.ProducerEpoch, e.Epoch)
 	}
 	if b.Control() {
@@ -87,7 +88,8 @@ func (s *State) Check(b *record.Batch) Verdict {
 	}
 	if b.ProducerEpoch > e.Epoch {
 		if b.BaseSequence != 0 {
-			return refused(errcode.OutOfOrderSequenceNumber, "producer %d begins epoch %d with sequence %d, not 0",
+			return refused(errcode.OutOfOrderSequenceNumber,
+				"producer %d started epoch %d with sequence number %d, expected 0",
 				b.ProducerID, b.ProducerEpoch, b.BaseSequence)
 		}
 		return Verdict{Kind: Append}
@@ -99,11 +101,12 @@ func (s *State) Check(b *record.Batch) Verdict {
 		}
 	}
 	if next := e.nextSequence(); first != next {
-		return refused(errcode.OutOfOrderSequenceNumber, "producer %d, epoch %d comes with sequence %d where %d follows",
+		return refused(errcode.OutOfOrderSequenceNumber, "producer %d (epoch %d) sent sequence number %d, expected %d",
 			b.ProducerID, b.ProducerEpoch, first, next)
 	}
 	if e.Open && b.Attributes&record.AttrTransactional == 0 {
-		return refused(errcode.InvalidTxnState, "producer %d has a transaction open here and sends a batch outside of it: commit or abort first", b.ProducerID)
+		return refused(errcode.InvalidTxnState, "producer %d sent a non-transactional batch while it has an open "+
+			"transaction on this partition: commit or abort the transaction first", b.ProducerID)
 	}
 	return Verdict{Kind: Append}
 }
@@ -118,11 +121,15 @@ func (s *State) CheckMarker(id record.ProducerID, epoch int16, m record.Marker, 
 	e := &s.slots[at].entry
 	switch {
 	case e.Marked && m.CoordinatorEpoch < e.CoordinatorEpoch:
-		return refused(errcode.TransactionCoordinatorFenced, "a marker of coordinator epoch %d comes for producer %d, and one of epoch %d was here", m.CoordinatorEpoch, id, e.CoordinatorEpoch)
+		return refused(errcode.TransactionCoordinatorFenced,
+			"the transaction marker has coordinator epoch %d, but the current coordinator epoch for producer %d is %d",
+			m.CoordinatorEpoch, id, e.CoordinatorEpoch)
 	case byEpoch && epoch <= e.Epoch:
 		return Verdict{Kind: Duplicate}
 	case epoch < e.Epoch:
-		return refused(errcode.InvalidProducerEpoch, "a marker of epoch %d comes for producer %d, and the partition has seen %d", epoch, id, e.Epoch)
+		return refused(errcode.InvalidProducerEpoch,
+			"the transaction marker has producer epoch %d, but the current epoch of producer %d is %d", epoch, id,
+			e.Epoch)
 	}
 	return Verdict{Kind: Append}
 }

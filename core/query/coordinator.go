@@ -47,12 +47,12 @@ func (v *View) coordinator(kind int8, key string, at api.Reached) kmsg.FindCoord
 	told.Key, told.NodeID, told.Port = key, -1, -1
 	topic := topicOf(kind)
 	if topic == "" && kind != config.ShareKeyType {
-		message := fmt.Sprintf("there is no coordinator of type %d: 0 is a group's, 1 a transactional id's", kind)
+		message := fmt.Sprintf("unknown coordinator type %d: use 0 for a group or 1 for a transactional ID", kind)
 		told.ErrorCode, told.ErrorMessage = int16(errcode.InvalidRequest), &message
 		return told
 	}
 	if topic == "" {
-		message := "share groups are not served yet"
+		message := "share groups are not supported"
 		told.ErrorCode, told.ErrorMessage = int16(errcode.UnsupportedVersion), &message
 		return told
 	}

@@ -43,7 +43,8 @@ func Boot(cfg Config, log stream.Log, state []byte, snapshot record.Epoch, rando
 		q.epoch, q.leader, q.voted = known, record.NoNode, cfg.Self // as if it had voted: it may have
 	}
 	if q.epoch == math.MaxInt32 {
-		return nil, fmt.Errorf("epoch %d is the last there is: nobody can lead the metadata log again", q.epoch)
+		return nil, fmt.Errorf("the quorum epoch has reached its maximum of %d: no further leader can be elected for "+
+			"the metadata log", q.epoch)
 	}
 	if q.empty() && (cfg.Founds == FoundsAtOnce || cfg.Founds == FoundsIfUnknown && q.leader == cfg.Self) {
 		q.found()
@@ -82,8 +83,8 @@ func (q *Quorum) recall(state []byte) (wasAlone bool, err error) {
 	case len(q.cfg.Voters) == 0 && wasAlone && !q.cfg.BrokerOnly: // whatever bootstrap servers are named by now
 		q.cfg.Voters = s.Voters
 	case len(q.cfg.Voters) > 0 && len(s.Voters) > 0 && !slices.Equal(s.Voters, q.cfg.Voters):
-		return false, fmt.Errorf("the metadata quorum has the voters %v, and controller.quorum.voters names %v: they "+
-			"must be the same", s.Voters, q.cfg.Voters)
+		return false, fmt.Errorf("the metadata quorum has the voters %v, but controller.quorum.voters lists %v: the "+
+			"two must match", s.Voters, q.cfg.Voters)
 	}
 	q.epoch, q.schema, q.leader, q.voted, q.votedFor = s.Epoch, s.Version, s.Leader, s.Voted, s.VotedDirectory
 	return wasAlone, nil

@@ -89,15 +89,16 @@ func (q *Quorum) judgeAddition(cluster *string, v *image.Voter, lacking string) 
 	}
 	switch has := q.set().find(v.ID); {
 	case has != nil:
-		return refuse(errcode.DuplicateVoter, "Node %d is a voter already, with the directory %v.", v.ID,
+		return refuse(errcode.DuplicateVoter, "Node %d is already a voter, with directory ID %v.", v.ID,
 			has.DirectoryID)
 	case v.ID == q.cfg.Self: // removed, and about to resign
-		return refuse(errcode.RequestTimedOut, "Node %d is still handing the leadership over.", v.ID)
+		return refuse(errcode.RequestTimedOut, "Node %d is still handing over the quorum leadership.", v.ID)
 	case len(q.set().ids) >= votersMax:
-		return refuse(errcode.InvalidRequest, "A quorum has %d voters at most.", votersMax)
+		return refuse(errcode.InvalidRequest, "A quorum can have at most %d voters.", votersMax)
 	case len(q.cfg.Endpoints) == 0:
-		return refuse(errcode.InvalidRequest, "Controller %d has no listener at which another voter could reach it: "+
-			"name one in controller.listener.names.", q.cfg.Self)
+		return refuse(errcode.InvalidRequest,
+			"Controller %d has no listener that other voters can reach: add one to controller.listener.names.",
+			q.cfg.Self)
 	}
 	return refusal{}
 }
@@ -105,11 +106,12 @@ func (q *Quorum) judgeAddition(cluster *string, v *image.Voter, lacking string) 
 func (q *Quorum) judgeRequest(cluster *string, k Key) refusal {
 	switch {
 	case cluster != nil && *cluster != q.cfg.ClusterID:
-		return refuse(errcode.InconsistentClusterID, "The request is for another cluster than %s.", q.cfg.ClusterID)
+		return refuse(errcode.InconsistentClusterID,
+			"The cluster ID in the request does not match this cluster's ID %s.", q.cfg.ClusterID)
 	case !q.Active():
 		return refusal{code: errcode.NotLeaderOrFollower}
 	case k.ID < 0 || k.Directory.IsZero():
-		return refuse(errcode.InvalidRequest, "A voter is named by its node id and the id of its directory.")
+		return refuse(errcode.InvalidRequest, "A voter must be identified by a valid node ID and directory ID.")
 	}
 	return refusal{}
 }
@@ -117,17 +119,17 @@ func (q *Quorum) judgeRequest(cluster *string, k Key) refusal {
 // unreachable says what is wrong with the endpoints of a voter; "": nothing.
 func (q *Quorum) unreachable(endpoints []image.VoterEndpoint) string {
 	if len(endpoints) > endpointsMax {
-		return fmt.Sprintf("A voter has %d endpoints at most.", endpointsMax)
+		return fmt.Sprintf("A voter can have at most %d endpoints.", endpointsMax)
 	}
 	for i, e := range endpoints {
 		twice := slices.ContainsFunc(endpoints[:i], func(o image.VoterEndpoint) bool { return o.Name == e.Name })
 		if twice || e.Name == "" || len(e.Name) > nameMax || len(e.Host) > nameMax {
-			return fmt.Sprintf("Each endpoint needs a listener's name of its own; names and hosts have %d "+
-				"bytes at most.", nameMax)
+			return fmt.Sprintf("Each endpoint needs a unique listener name, and listener and host names must not "+
+				"exceed %d bytes.", nameMax)
 		}
 	}
 	if q.Reach(endpoints).Host == "" {
-		return fmt.Sprintf("The voter has no endpoint of the listener %s, by which controllers reach one another.",
+		return fmt.Sprintf("The voter has no endpoint for listener %s, which the controllers use to reach each other.",
 			q.cfg.Listener)
 	}
 	return ""
@@ -138,9 +140,9 @@ func (q *Quorum) unreachable(endpoints []image.VoterEndpoint) string {
 func (q *Quorum) unsettled() string {
 	switch {
 	case !q.Ready() || q.stored < q.version:
-		return "The leader has not committed a record of its own epoch yet."
+		return "The leader has not committed a record in its current epoch yet."
 	case q.change != nil || q.set().at >= q.hw:
-		return "Another change of the voters is under way."
+		return "Another voter change is in progress."
 	}
 	return ""
 }
@@ -151,9 +153,9 @@ func (q *Quorum) mayChange(lacking string) refusal {
 		return refusal{errcode.RequestTimedOut, why}
 	case q.set().level == 0:
 		return refuse(errcode.UnsupportedVersion,
-			"The voters are static, since kraft.version is 0: raise it to 1 first.")
+			"The quorum has static voters, because kraft.version is 0: upgrade kraft.version to 1 first.")
 	case lacking != "":
-		return refuse(errcode.InvalidRequest, "%s cannot follow voters that change: upgrade it first.", lacking)
+		return refuse(errcode.InvalidRequest, "%s does not support dynamic voters: upgrade it first.", lacking)
 	}
 	return refusal{}
 }
@@ -168,7 +170,7 @@ func (q *Quorum) onVersions(now int64, asked kmsg.Request, resp kmsg.Response, f
 	r, ok := resp.(*kmsg.ApiVersionsResponse)
 	if !ok || r.ErrorCode != 0 {
 		at := q.Reach(c.voter.Endpoints)
-		q.endChange(f, refuse(errcode.RequestTimedOut, "Node %d does not answer at host %s, port %d.", c.voter.ID,
+		q.endChange(f, refuse(errcode.RequestTimedOut, "Node %d does not respond at host %s, port %d.", c.voter.ID,
 			at.Host, at.Port))
 		return
 	}
@@ -180,10 +182,10 @@ func (q *Quorum) onVersions(now int64, asked kmsg.Request, resp kmsg.Response, f
 	level, p := q.set().level, q.peers[keyOf(&c.voter)]
 	switch {
 	case c.voter.Min > level || c.voter.Max < level:
-		q.endChange(f, refuse(errcode.InvalidRequest, "Node %d cannot run kraft.version %d.", c.voter.ID, level))
+		q.endChange(f, refuse(errcode.InvalidRequest, "Node %d does not support kraft.version %d.", c.voter.ID, level))
 	case p == nil || p.end < 0 || p.caughtUp < 0 || now-p.caughtUp > caughtUpWithin*q.cfg.FetchMs*1_000_000:
-		q.endChange(f, refuse(errcode.RequestTimedOut, "Node %d with the directory %v has not caught up with the "+
-			"leader's log.", c.voter.ID, c.voter.DirectoryID))
+		q.endChange(f, refuse(errcode.RequestTimedOut,
+			"Node %d with directory ID %v has not caught up with the leader's log.", c.voter.ID, c.voter.DirectoryID))
 	default:
 		f.Write = []image.Control{&image.Voters{Voters: append(slices.Clone(q.set().voters), c.voter)}}
 		if c.atAppend {
@@ -202,9 +204,9 @@ func (q *Quorum) RemoveVoter(now int64, token uint64, req *kmsg.RemoveRaftVoterR
 	switch {
 	case r.code != errcode.None:
 	case !q.set().has(k):
-		r = refuse(errcode.VoterNotFound, "Node %d with the directory %v is no voter.", k.ID, k.Directory)
+		r = refuse(errcode.VoterNotFound, "Node %d with directory ID %v is not a voter.", k.ID, k.Directory)
 	case len(q.set().ids) == 1:
-		r = refuse(errcode.InvalidRequest, "Node %d is the last voter: add another one first.", k.ID)
+		r = refuse(errcode.InvalidRequest, "Node %d is the last voter: add another voter first.", k.ID)
 	default:
 		q.change = &change{token: token, request: req, until: now + changeMs*1_000_000}
 		f.Write = []image.Control{&image.Voters{Voters: q.set().without(k.ID)}}

@@ -69,8 +69,8 @@ func (q *Quorum) described() (voters []image.Voter, why string) {
 		if id != q.cfg.Self {
 			p := q.peers[Key{ID: id}]
 			if p == nil || p.said == nil || p.said.DirectoryID != p.directory {
-				return nil, fmt.Sprintf("Controller %d has not told the leader its directory and endpoints: it must "+
-					"run, in a release that knows kraft.version 1.", id)
+				return nil, fmt.Sprintf("Controller %d has not reported its directory ID and endpoints to the "+
+					"leader: it must be running a release that supports kraft.version 1.", id)
 			}
 			v = *p.said
 		}
@@ -78,8 +78,8 @@ func (q *Quorum) described() (voters []image.Voter, why string) {
 			return nil, fmt.Sprintf("Controller %d does not support this feature.", id)
 		}
 		if len(v.Endpoints) == 0 || q.unreachable(v.Endpoints) != "" {
-			return nil, fmt.Sprintf("Controller %d has no listener at which other voters could reach it: the first of "+
-				"controller.listener.names must be the same on all, and be in listeners.", id)
+			return nil, fmt.Sprintf("Controller %d has no listener that other voters can reach: the first entry of "+
+				"controller.listener.names must be the same on all controllers and must be in listeners.", id)
 		}
 		voters = append(voters, v)
 	}

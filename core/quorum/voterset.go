@@ -117,12 +117,13 @@ func Check(r image.Control) error {
 	switch r := r.(type) {
 	case *image.KRaftVersion:
 		if r.Level < 0 || r.Level > image.KRaftDynamic {
-			return fmt.Errorf("kraft.version %d is finalized, and this node knows 0 to %d: a newer release opens it",
+			return fmt.Errorf("the cluster has finalized kraft.version %d, but this release supports 0 to %d: run a "+
+				"newer release",
 				r.Level, image.KRaftDynamic)
 		}
 	case *image.Voters:
 		if ids := newSet(0, 0, r.Voters).ids; len(ids) == 0 || ids[0] < 0 || len(slices.Compact(ids)) < len(r.Voters) {
-			return errors.New("a Voters record names nobody, a number below 0, or one twice")
+			return errors.New("a Voters record is empty, or contains a negative or duplicate node ID")
 		}
 	}
 	return nil

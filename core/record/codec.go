@@ -18,10 +18,10 @@ const MaxDecompressed = 128 << 20
 const DefaultLevel = -1 << 31
 
 // ErrTooLarge is what a Codec returns when decompression would exceed its bound.
-var ErrTooLarge = errors.New("decompresses to more than allowed")
+var ErrTooLarge = errors.New("the decompressed size exceeds the limit")
 
 // errNoCodec is returned for compressed records where no Codec was given.
-var errNoCodec = errors.New("records are compressed and no codec is at hand")
+var errNoCodec = errors.New("the records are compressed, but no codec is available")
 
 // RawRecords returns the bytes of b's records, decompressed. Uncompressed records alias Data and scratch is untouched; others are
 // decompressed into scratch[:0], grown as needed. Data must be held.

@@ -28,7 +28,7 @@ func AppendControlKey(dst []byte, t ControlType) []byte {
 // a key too short for one is an error.
 func ParseControlKey(key []byte) (ControlType, error) {
 	if len(key) < 4 {
-		return 0, fmt.Errorf("%w: a control record's key has %d bytes, not 4", ErrRecord, len(key))
+		return 0, fmt.Errorf("%w: a control record's key has %d bytes, expected 4", ErrRecord, len(key))
 	}
 	return ControlType(binary.BigEndian.Uint16(key[2:])), nil
 }

@@ -26,7 +26,7 @@ func Keys(raw []byte, count int32) KeyIter { return KeyIter{raw: raw, left: coun
 func (it *KeyIter) Next() bool {
 	if it.left <= 0 || it.fault != "" {
 		if it.left == 0 && it.End != len(it.raw) && it.fault == "" {
-			it.fault = "bytes follow the last record"
+			it.fault = "extra bytes follow the last record"
 		}
 		return false
 	}

@@ -55,7 +55,7 @@ func (it *RecordIter) Next() bool {
 	}
 	if it.left <= 0 {
 		if it.pos != len(it.raw) {
-			it.err = fmt.Errorf("%w: %d bytes after the last record", ErrRecord, len(it.raw)-it.pos)
+			it.err = fmt.Errorf("%w: %d extra bytes after the last record", ErrRecord, len(it.raw)-it.pos)
 		}
 		return false
 	}
@@ -120,10 +120,10 @@ func openRecord(raw []byte, pos int) (c cursor, end int, fault string) {
 	c = cursor{data: raw, pos: pos}
 	length := c.varint()
 	if c.bad {
-		return c, 0, "its length is cut short"
+		return c, 0, "the record length is truncated"
 	}
 	if length < 1 || int(length) > len(raw)-c.pos {
-		return c, 0, "its length reaches beyond the batch"
+		return c, 0, "the record length exceeds the batch"
 	}
 	end = c.pos + int(length)
 	c.data = raw[:end]
@@ -143,7 +143,7 @@ func (c *cursor) close(end int) string {
 		return "a field is malformed or longer than the record"
 	}
 	if c.pos != end {
-		return "it is longer than its fields"
+		return "the record has extra bytes after its last field"
 	}
 	return ""
 }

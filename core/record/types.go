@@ -61,7 +61,7 @@ func ParseUUID(s string) (UUID, error) {
 	var u UUID
 	b, err := base64.RawURLEncoding.DecodeString(s)
 	if err != nil || len(b) != len(u) {
-		return u, errors.New("not a Kafka uuid (22 characters of URL-safe base64): " + strconv.Quote(s))
+		return u, errors.New("invalid Kafka UUID (expected 22 characters of URL-safe base64): " + strconv.Quote(s))
 	}
 	copy(u[:], b)
 	return u, nil

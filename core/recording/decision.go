@@ -167,13 +167,19 @@ func (c *Comparer) Effects(done, replayed *contract.Effects) *values.Difference 
 	return c.form.Differ(c.blank(&c.one, false), c.blank(&c.other, false), ignoreNothing)
 }
 
+// isWording reports whether a field holds the text of an error, which a release may reword.
+func isWording(typ, field string) bool {
+	return field == "ErrorMessage" || field == "Message" && typ == "api.ProduceResult" ||
+		field == "Reason" && typ == "contract.Halt"
+}
+
 // Recorded returns how a decision that a reader has read differs from what a replay did. What the
 // recording program did not know, and what it told its operators, is no decision.
 func (c *Comparer) Recorded(r *Reader, recorded *Decision, replayed *contract.Effects) *values.Difference {
 	c.form = r.forms.decision
 	c.other.take(replayed, Mark{})
 	ignored := func(typ, field string) bool {
-		return r.decoder.Lacks(typ, field) || field == "Notes" && typ == "recording.Decision"
+		return r.decoder.Lacks(typ, field) || field == "Notes" && typ == "recording.Decision" || isWording(typ, field)
 	}
 	if c.form.Differ(recorded, &c.other, ignored) == nil {
 		return nil

@@ -206,17 +206,18 @@ func TestVerifyDamage(t *testing.T) {
 		edit       func([]byte) []byte
 		want       string // with the place
 	}{
-		{"a bit of a record", log, flip(100, 1), "position 0: record batch fails its checksum"},
-		{"a bit of a compressed record", second + "log", func(b []byte) []byte { b[len(b)-30] ^= 1; return b }, "record batch fails its checksum"},
+		{"a bit of a record", log, flip(100, 1), "position 0: record batch has an invalid checksum"},
+		{"a bit of a compressed record", second + "log", func(b []byte) []byte { b[len(b)-30] ^= 1; return b },
+			"record batch has an invalid checksum"},
 		{"a base offset that rises too far", log, flip(6, 1),
 			"base offset 10 is not greater than the previous batch's last offset 265"},
 		{"a base offset that falls", second + "log", flip(7, 0x20),
 			"position 0: base offset 18 is not greater than the previous batch's last offset 49"},
 		{"a leader epoch that falls", second + "log", flip(15, 1),
 			"position 0: leader epoch 0 is lower than the previous batch's epoch 1"},
-		{"a cut", log, func(b []byte) []byte { return b[:len(b)-1] }, "record batch is cut short"},
-		{"a length", log, flip(8, 0x80), "position 0: record batch declares an impossible length"},
-		{"a magic byte", log, flip(16, 1), "position 0: record batch is not of format version 2: version 3"},
+		{"a cut", log, func(b []byte) []byte { return b[:len(b)-1] }, "record batch is truncated"},
+		{"a length", log, flip(8, 0x80), "position 0: record batch has an invalid length"},
+		{"a magic byte", log, flip(16, 1), "position 0: record batch does not use message format version 2: version 3"},
 		{"a count under a right checksum", log, reseal(60, 11),
 			"position 0: invalid record count 11 for a batch with offsets 0..9"},
 		{"fewer records than counted", log, reseal(60, 9),
@@ -289,7 +290,8 @@ func TestUnreadableWithoutVerify(t *testing.T) {
 	check(t, err)
 	check(t, os.WriteFile(path, append(data, "garbage"...), 0o644))
 	out, said, err := dump(flags{}, path)
-	if err == nil || strings.Count(out, "\tbatch\t") != 5 || !strings.Contains(said, fmt.Sprintf("position %d: record batch is cut short", len(data))) {
+	if err == nil || strings.Count(out, "\tbatch\t") != 5 ||
+		!strings.Contains(said, fmt.Sprintf("position %d: record batch is truncated", len(data))) {
 		t.Errorf("%v\n%s\n%s", err, said, out)
 	}
 	check(t, os.WriteFile(path, append(data, make([]byte, 100)...), 0o644))

@@ -160,7 +160,7 @@ func TestOnlyMetadataLogDirLeft(t *testing.T) {
 	c.createTopic("orders", 1)
 	c.produce("orders", "x")
 	n.inData("mv a gone; touch a")
-	n.awaitLog("all directories of log.dirs have failed")
+	n.awaitLog("all directories in log.dirs have failed")
 	n.awaitExit("")
 	n.start()
 	n.awaitLog("no directory of log.dirs is usable")
