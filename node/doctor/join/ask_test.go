@@ -94,7 +94,7 @@ func TestClientSettings(t *testing.T) {
 		"sasl.username=alice": "sasl.username requires security.protocol",
 		"security.protocol=TLS": "client.properties, line 1: invalid security.protocol=TLS; " +
 			"expected PLAINTEXT, SSL",
-		"security.protocol=SASL_SSL\nsasl.mechanism=PLAIN":                        "no user is named",
+		"security.protocol=SASL_SSL\nsasl.mechanism=PLAIN":                        "no SASL user name is configured",
 		"security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.username=a": "no password is set for user a",
 	} {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
