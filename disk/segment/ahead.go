@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -47,7 +48,7 @@ func (d *Dir) Ahead(ops []contract.DiskOp) *Ahead {
 			a.deletes = append(a.deletes, *op)
 		}
 		if op.Kind == contract.DiskCreate && d.logs[op.Stream] == nil {
-			folder := folderName(op.Topic, op.Stream.Partition)
+			folder := formats.FolderName(op.Topic, op.Stream.Partition)
 			_, tried := d.ahead[op.Stream] // its Create had to wait: an error is not forgotten because a second try succeeds
 			if !tried && d.folders[folder] == nil && !named[folder] {
 				a.list = append(a.list, madeFolder{folder: folder, id: op.Stream, made: op.Made, topic: op.Topic})
@@ -115,7 +116,7 @@ func (a *Ahead) enlist() {
 	for i := range a.list {
 		if f := &a.list[i]; f.folder != "" {
 			l.streams[f.id] = f.topic
-			lines, made = appendStreamLine(lines, "+", f.id, f.topic), append(made, f)
+			lines, made = formats.AppendStreamLine(lines, "+", f.id, f.topic), append(made, f)
 		}
 	}
 	if len(made) == 0 {
@@ -135,7 +136,7 @@ func (a *Ahead) make(f *madeFolder) {
 	}
 	for _, step := range []func() error{
 		func() error {
-			return a.dir.writeMetadata(f.folder+"/"+metadataFile, partitionMetadata(f.id.Topic))
+			return a.dir.writeMetadata(f.folder+"/"+formats.MetadataFile, formats.PartitionMetadata(f.id.Topic))
 		},
 		func() error { return a.dir.markMade(f.folder, f.made) },
 		func() error { return a.dir.fs.SyncDir(f.folder) },
@@ -202,7 +203,7 @@ func (a *Ahead) strike() {
 		id := a.deletes[i].Stream
 		if topic, ok := l.streams[id]; ok {
 			delete(l.streams, id)
-			lines = appendStreamLine(lines, "-", id, topic)
+			lines = formats.AppendStreamLine(lines, "-", id, topic)
 			n++
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"odradek/core/contract"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/memory"
 )
@@ -75,8 +76,8 @@ func TestCreatesThatWereMadeAheadSyncNothing(t *testing.T) {
 	}
 	d.Write(ops, nil)
 	disk.Before = nil
-	list, _ := disk.DurableData(StreamsFile)
-	if listed, _, _, err := ParseStreams(list); err != nil || len(listed) != 2 || len(d.Streams()) != 2 {
+	list, _ := disk.DurableData(formats.StreamsFile)
+	if listed, _, _, err := formats.ParseStreams(list); err != nil || len(listed) != 2 || len(d.Streams()) != 2 {
 		t.Errorf("the disk lists %v (%v), and the directory has %v", listed, err, d.Streams())
 	}
 }

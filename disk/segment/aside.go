@@ -1,6 +1,10 @@
 package segment
 
-import "strings"
+import (
+	"strings"
+
+	"odradek/disk/segment/formats"
+)
 
 // asideSuffix ends the name of a segment's file that was found damaged and has been replaced by a copy from the leader. Neither Kafka nor this package reads it; it goes
 // with its topic, or when the partition is damaged and copied anew once more: what is kept is at most what one repair found.
@@ -8,7 +12,7 @@ const asideSuffix = ".damaged"
 
 // putAside gives a segment's file a name under which nobody takes it for a part of the log. Its indexes go.
 func (d *Dir) putAside(folder string, s *segment) error {
-	name := folder + "/" + logName(s.base)
+	name := folder + "/" + formats.LogName(s.base)
 	if err := d.fs.Rename(name, name+asideSuffix); err != nil {
 		return err
 	}
@@ -22,7 +26,7 @@ func (d *Dir) dropAside(folder string) error {
 		return err
 	}
 	for _, name := range names {
-		if strings.HasSuffix(name, logSuffix+asideSuffix) {
+		if strings.HasSuffix(name, formats.LogSuffix+asideSuffix) {
 			if err := d.fs.Remove(folder + "/" + name); err != nil {
 				return err
 			}

@@ -11,6 +11,7 @@ import (
 	"odradek/core/producer"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/memory"
 )
 
@@ -112,7 +113,7 @@ func TestEveryBitBesideTheLog(t *testing.T) {
 	names, _ := disk.DurableNames(testFolder)
 	flips := map[string]int{}
 	for _, name := range names {
-		if strings.HasSuffix(name, logSuffix) || name == metadataFile {
+		if strings.HasSuffix(name, formats.LogSuffix) || name == formats.MetadataFile {
 			continue
 		}
 		data, _ := disk.DurableData(testFolder + "/" + name)
@@ -172,8 +173,8 @@ func TestEpochsBehindTheLog(t *testing.T) {
 	want := whatHolds(t, "undamaged", d, all[0], logged)
 	hit, logged := besideLog(t, 12)
 	fs := hit.Mount()
-	check(t, fs.Remove(testFolder+"/"+epochsFile))
-	file, err := fs.Create(testFolder + "/" + epochsFile)
+	check(t, fs.Remove(testFolder+"/"+formats.EpochsFile))
+	file, err := fs.Create(testFolder + "/" + formats.EpochsFile)
 	check(t, err)
 	_, err = file.WriteAt([][]byte{[]byte("0\n1\n3 900\n")}, 0)
 	check(t, err)

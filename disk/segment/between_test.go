@@ -9,6 +9,8 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/formats"
 )
 
 // fiveBatches returns a segment of five batches of two records and where each begins.
@@ -40,8 +42,8 @@ func TestGoodBatchBetweenDamageAndALostWrite(t *testing.T) {
 	file[16] ^= 0x40
 	file = append(file, stamped(spec{base: 2, n: 2, pid: -1, pad: 5})...)
 	good := len(file)
-	file = append(file, stamped(spec{base: 4, n: 1, pid: -1, pad: sector})...)
-	clear(file[good:sector])
+	file = append(file, stamped(spec{base: 4, n: 1, pid: -1, pad: batchscan.Sector})...)
+	clear(file[good:batchscan.Sector])
 	file = append(file, stamped(spec{base: 5, n: 1, pid: -1, pad: 5})...)
 	_, d := lay(t, []record.Offset{0}, [][]byte{file})
 	opened, err := recoverAll(d)
@@ -57,7 +59,7 @@ func TestReadsBehindABadHeader(t *testing.T) {
 	disk, d := lay(t, []record.Offset{0}, [][]byte{file})
 	_, err := recoverAll(d)
 	check(t, err)
-	check(t, disk.Flip(testFolder+"/"+logName(0), int64(at[1]+16), 6))
+	check(t, disk.Flip(testFolder+"/"+formats.LogName(0), int64(at[1]+16), 6))
 	v, _ := d.View(sid("a"))
 	for from := range record.Offset(10) {
 		found := v.Locate(contract.LocatePartition{Stream: stream.ID{}, From: from, Limit: 10, MaxBytes: 1 << 20}, 1<<20, true, nil)
@@ -117,7 +119,7 @@ func TestDamageBeforeAnInterruptedWrite(t *testing.T) {
 	file, at := fiveBatches()
 	file[at[4]+16] ^= 0x40
 	file = append(file, stamped(spec{base: 10, n: 2, pid: -1, pad: 20})[:20]...)
-	file = append(file, make([]byte, 2*sector)...)
+	file = append(file, make([]byte, 2*batchscan.Sector)...)
 	_, d := lay(t, []record.Offset{0}, [][]byte{file})
 	opened, err := recoverAll(d)
 	check(t, err)
@@ -148,7 +150,7 @@ func readsBehind(t *testing.T, file, bad []byte, at []int) {
 	for i := range bad {
 		for bit := range 8 {
 			if (bad[i]^file[i])>>bit&1 == 1 {
-				check(t, disk.Flip(testFolder+"/"+logName(0), int64(i), bit))
+				check(t, disk.Flip(testFolder+"/"+formats.LogName(0), int64(i), bit))
 			}
 		}
 	}
@@ -231,13 +233,13 @@ func TestLeapBelowTheRecoveryPoint(t *testing.T) {
 	disk, d := lay(t, []record.Offset{0, 12}, [][]byte{file, second})
 	_, err := recoverAll(d) // which makes the indexes
 	check(t, err)
-	check(t, disk.Flip(testFolder+"/"+logName(0), int64(at+1), 3))
+	check(t, disk.Flip(testFolder+"/"+formats.LogName(0), int64(at+1), 3))
 	disk.Crash()
 	fs := disk.Mount()
 	for name, text := range map[string][]byte{ // any order: files
-		"recovery-point-offset-checkpoint":  []byte("0\n1\norders 0 14\n"),
-		testFolder + "/" + epochsFile:       []byte("0\n1\n0 0\n"),
-		testFolder + "/" + snapshotName(14): FormatSnapshot(nil),
+		"recovery-point-offset-checkpoint":          []byte("0\n1\norders 0 14\n"),
+		testFolder + "/" + formats.EpochsFile:       []byte("0\n1\n0 0\n"),
+		testFolder + "/" + formats.SnapshotName(14): formats.FormatSnapshot(nil),
 	} {
 		f, err := fs.Create(name)
 		check(t, err)

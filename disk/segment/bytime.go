@@ -8,6 +8,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/record"
+	"odradek/disk/segment/batchscan"
 )
 
 // Decompressor opens the records of a compressed batch: it appends at most max bytes to dst, or fails. It has the shape of core/record's Codec.
@@ -22,7 +23,7 @@ func (v *View) locateTime(q contract.LocatePartition, codec Decompressor, out *c
 		if s.maxTS < q.Timestamp || s.size == 0 {
 			continue
 		}
-		sc := newScanner(s.file, v.path(s), int64(s.size), readerChunk)
+		sc := batchscan.New(s.file, v.path(s), int64(s.size), batchscan.ReaderChunk)
 		start, err := s.index.byTime(sc, q.Timestamp)
 		if err != nil {
 			return err
@@ -75,13 +76,13 @@ func (v *View) firstAt(
 			records, err = codec.Decompress(nil, records, id, record.MaxDecompressed)
 		}
 		if err != nil {
-			return record.NoOffset, 0, locate(v.path(s), pos, flaw(err.Error()))
+			return record.NoOffset, 0, locate(v.path(s), pos, batchscan.Flaw(err.Error()))
 		}
 	}
 	for range b.Count {
 		tsDelta, offsetDelta, rest, ok := nextRecord(records)
 		if !ok {
-			return record.NoOffset, 0, locate(v.path(s), pos, flaw("a record is malformed"))
+			return record.NoOffset, 0, locate(v.path(s), pos, batchscan.Flaw("a record is malformed"))
 		}
 		records = rest
 		ts, offset := b.BaseTimestamp+record.UnixMillis(tsDelta), b.BaseOffset+record.Offset(offsetDelta)
@@ -117,12 +118,13 @@ func nextRecord(p []byte) (tsDelta, offsetDelta int64, rest []byte, ok bool) {
 // checkAll checks header and CRC of each of the batches that bytes holds end to end.
 func checkAll(bytes []byte) error {
 	for len(bytes) > 0 {
-		b, err := parseHeader(bytes[:min(len(bytes), record.HeaderSize)], int64(len(bytes)))
+		b, err := batchscan.ParseHeader(bytes[:min(len(bytes), record.HeaderSize)], int64(len(bytes)))
 		if err != nil {
 			return err
 		}
-		if sum := record.Checksum(bytes[crcFrom:b.Size]); sum != b.CRC {
-			return flaw(fmt.Sprintf("the batch at offset %d has CRC %08x, but its header specifies %08x", b.BaseOffset,
+		if sum := record.Checksum(bytes[batchscan.CRCFrom:b.Size]); sum != b.CRC {
+			return batchscan.Flaw(fmt.Sprintf("the batch at offset %d has CRC %08x, but its header specifies %08x",
+				b.BaseOffset,
 				sum, b.CRC))
 		}
 		bytes = bytes[b.Size:]

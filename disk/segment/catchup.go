@@ -7,6 +7,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -98,7 +99,7 @@ func (p *placing) write(d *Dir) {
 
 // create makes the segment's files, and returns that of its batches.
 func (s *firstSegment) create(d *Dir) (vfs.File, error) {
-	file, err := d.fs.Create(s.folder + "/" + logName(s.base))
+	file, err := d.fs.Create(s.folder + "/" + formats.LogName(s.base))
 	if err != nil {
 		return nil, err
 	}

@@ -7,6 +7,8 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/record"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/memory"
 )
@@ -54,8 +56,9 @@ func TestPlacedBatchesAreTheLog(t *testing.T) {
 				d.writeAll(part)
 			}
 			events := d.syncAll()
-			got, _ := disk.DurableData("a-0/" + logName(0))
-			if len(events) != 1 || events[0].UpTo != 4 || !bytes.HasPrefix(got, want) || trimZeros(got) > len(want) {
+			got, _ := disk.DurableData("a-0/" + formats.LogName(0))
+			if len(events) != 1 || events[0].UpTo != 4 || !bytes.HasPrefix(got, want) ||
+				batchscan.TrimZeros(got) > len(want) {
 				t.Errorf("%d placed, %d at a time: told %v, and the file has %q", placed, each, events, got)
 			}
 		}
@@ -95,7 +98,7 @@ func TestFirstSegmentIsMadeAhead(t *testing.T) {
 		disk.Before = nil
 		d.writeAll(rest)
 		events := d.syncAll()
-		if got, _ := disk.DurableData("a-0/" + logName(1)); len(events) != 1 || events[0].UpTo != 4 ||
+		if got, _ := disk.DurableData("a-0/" + formats.LogName(1)); len(events) != 1 || events[0].UpTo != 4 ||
 			!bytes.Equal(got, want) {
 			t.Errorf("with %d Appends: told %v, and the file has %q", appends, events, got)
 		}

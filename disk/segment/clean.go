@@ -10,6 +10,9 @@ import (
 	"odradek/core/producer"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/compaction"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -57,11 +60,11 @@ type Cleaning struct {
 	rest []byte // of what is read, from pos on
 
 	mapping bool
-	keys    keyMap
-	sums    []keySum      // of a batch's keys
-	fetched record.Offset // so that no compiler leaves out what keyMap.fetch does
-	end     record.Offset // of what the map knows
-	txns    transactionsRead
+	keys    compaction.KeyMap
+	sums    []compaction.KeySum // of a batch's keys
+	fetched record.Offset       // so that no compiler leaves out what keyMap.fetch does
+	end     record.Offset       // of what the map knows
+	txns    compaction.TransactionsRead
 
 	producers map[record.ProducerID]producer.Last
 	epoch     record.Epoch // of the batch before
@@ -109,8 +112,9 @@ func (d *Dir) Clean(v *View, plan *contract.Compaction, codec record.Codec) (*Cl
 	for i := 0; i < len(c.sources) && c.sources[i].base <= plan.From; i++ {
 		read = c.sources[i].base
 	}
-	c.txns = newTransactionsRead(slices.DeleteFunc(slices.Clone(c.aborted), func(a stream.AbortedTxn) bool { return a.Last < read }))
-	c.keys = newKeyMap(plan.MapBytes, int64(plan.To-max(plan.From, c.sources[0].base)), plan.Seeds)
+	c.txns = compaction.NewTransactionsRead(slices.DeleteFunc(slices.Clone(c.aborted),
+		func(a stream.AbortedTxn) bool { return a.Last < read }))
+	c.keys = compaction.NewKeyMap(plan.MapBytes, int64(plan.To-max(plan.From, c.sources[0].base)), plan.Seeds)
 	c.end = c.sources[0].base
 	return c, nil
 }
@@ -158,7 +162,7 @@ func (c *Cleaning) step() error {
 		return c.sourceEnds()
 	}
 	if c.file == nil {
-		file, err := c.dir.fs.Open(c.folder + "/" + logName(s.base))
+		file, err := c.dir.fs.Open(c.folder + "/" + formats.LogName(s.base))
 		if err != nil {
 			return err
 		}
@@ -175,13 +179,13 @@ func (c *Cleaning) read(s *source) error {
 			return err
 		}
 	}
-	path := c.folder + "/" + logName(s.base)
+	path := c.folder + "/" + formats.LogName(s.base)
 	for begun := c.pos; len(c.rest) > 0 && c.pos-begun < cleanSlice; {
-		b, err := parseHeader(c.rest[:min(len(c.rest), record.HeaderSize)], int64(len(c.rest)))
+		b, err := batchscan.ParseHeader(c.rest[:min(len(c.rest), record.HeaderSize)], int64(len(c.rest)))
 		if err == nil {
 			b.Data = c.rest[:b.Size]
-			if sum := record.Checksum(b.Data[crcFrom:]); sum != b.CRC {
-				err = flaw(fmt.Sprintf("the batch has CRC %08x, but its header specifies %08x", sum, b.CRC))
+			if sum := record.Checksum(b.Data[batchscan.CRCFrom:]); sum != b.CRC {
+				err = batchscan.Flaw(fmt.Sprintf("the batch has CRC %08x, but its header specifies %08x", sum, b.CRC))
 			}
 		}
 		if err != nil {
@@ -218,7 +222,7 @@ func (c *Cleaning) piece(s *source) ([]byte, error) {
 		}
 		p := c.buf[:want]
 		if n, err := c.file.ReadAt(p, c.pos); int64(n) < want {
-			return nil, errors.Join(fmt.Errorf("%s: unexpected end of file at byte %d", logName(s.base), c.pos+
+			return nil, errors.Join(fmt.Errorf("%s: unexpected end of file at byte %d", formats.LogName(s.base), c.pos+
 				int64(n)), err)
 		}
 		whole := int64(0)
@@ -246,17 +250,17 @@ func (c *Cleaning) piece(s *source) ([]byte, error) {
 
 // mapBatch enters the keys of a batch, and reports whether they did not all fit.
 func (c *Cleaning) mapBatch(b *record.Batch) (full bool, err error) {
-	aborted, _ := c.txns.read(b)
+	aborted, _ := c.txns.Read(b)
 	if !b.Control() && !aborted && b.LastOffset() >= c.plan.From {
 		raw, err := c.filter.Raw(b)
 		if err != nil {
-			return false, flaw(err.Error())
+			return false, batchscan.Flaw(err.Error())
 		}
 		if err := c.sum(b, raw); err != nil {
 			return false, err
 		}
 		for i := range c.sums {
-			if k := &c.sums[i]; k.at >= c.plan.From && !c.keys.put(k) {
+			if k := &c.sums[i]; k.At >= c.plan.From && !c.keys.Put(k) {
 				return true, nil
 			}
 		}
@@ -271,12 +275,12 @@ func (c *Cleaning) sum(b *record.Batch, raw []byte) error {
 	it := record.Keys(raw, b.Count)
 	for it.Next() {
 		if it.Key != nil {
-			c.sums = append(c.sums, c.keys.sum(it.Key, b.BaseOffset+record.Offset(it.OffsetDelta)))
+			c.sums = append(c.sums, c.keys.Sum(it.Key, b.BaseOffset+record.Offset(it.OffsetDelta)))
 		}
 	}
-	c.fetched |= c.keys.fetch(c.sums)
+	c.fetched |= c.keys.Fetch(c.sums)
 	if err := it.Err(); err != nil {
-		return flaw(err.Error())
+		return batchscan.Flaw(err.Error())
 	}
 	return nil
 }
@@ -306,7 +310,7 @@ func (c *Cleaning) passEnds() error {
 	if c.file != nil {
 		_ = c.file.Close()
 	}
-	c.mapping, c.file, c.rest, c.pos, c.at, c.txns = false, nil, nil, 0, 0, newTransactionsRead(c.aborted)
+	c.mapping, c.file, c.rest, c.pos, c.at, c.txns = false, nil, nil, 0, 0, compaction.NewTransactionsRead(c.aborted)
 	if c.end <= c.plan.From {
 		return fmt.Errorf("%s: the keys of the batch at offset %d do not fit in the deduplication buffer: raise "+
 			"log.cleaner.dedupe.buffer.size", c.folder, c.end)
@@ -316,6 +320,6 @@ func (c *Cleaning) passEnds() error {
 
 func (c *Cleaning) finish() error {
 	c.result.Done, c.result.End = true, c.end
-	c.keys = keyMap{}
+	c.keys = compaction.KeyMap{}
 	return nil
 }

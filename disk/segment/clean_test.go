@@ -11,6 +11,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/record"
+	"odradek/disk/segment/compaction"
 	"odradek/disk/vfs/memory"
 )
 
@@ -298,7 +299,8 @@ func TestCleanerKeepsTheLastOfEachKey(t *testing.T) {
 				w.roll()
 			case "clean":
 				w.now += 10
-				if p, ok := w.plan(retention, rapid.SampledFrom([]int64{10 * keySlotSize, 1 << 20}).Draw(t, "memory")); ok {
+				if p, ok := w.plan(retention,
+					rapid.SampledFrom([]int64{10 * compaction.KeySlotSize, 1 << 20}).Draw(t, "memory")); ok {
 					if err := w.clean(p); err != nil {
 						t.Fatal(err)
 					}

@@ -9,16 +9,19 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/compaction"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
 // copyBatch appends what stays of a batch to the file that is written. last: nothing follows in what the file replaces.
 func (c *Cleaning) copyBatch(b *record.Batch, last bool) error {
 	out := c.out
-	aborted, idle := c.txns.read(b)
+	aborted, idle := c.txns.Read(b)
 	begins := b.LeaderEpoch != c.epoch
 	c.epoch = b.LeaderEpoch
-	if a, ok := c.txns.ended(); ok {
+	if a, ok := c.txns.Ended(); ok {
 		out.aborted = append(out.aborted, a)
 	}
 	from := len(out.text)
@@ -38,7 +41,7 @@ func (c *Cleaning) copyBatch(b *record.Batch, last bool) error {
 		left = b.Count
 	}
 	if err != nil {
-		return flaw(err.Error())
+		return batchscan.Flaw(err.Error())
 	}
 	if len(out.text) == from {
 		switch {
@@ -94,8 +97,8 @@ func (c *Cleaning) horizon() record.UnixMillis {
 }
 
 // stays decides about one record with a key, of a batch below the end of the map.
-func (c *Cleaning) stays(b *record.Batch, r *record.KeyIter, k *keySum) bool {
-	if c.keys.replaced(k) {
+func (c *Cleaning) stays(b *record.Batch, r *record.KeyIter, k *compaction.KeySum) bool {
+	if c.keys.Replaced(k) {
 		return false
 	}
 	horizon, has := b.Horizon()
@@ -134,7 +137,7 @@ func (c *Cleaning) beginFile() error {
 		}
 		out.to++
 	}
-	file, err := c.dir.createNew(c.folder + "/" + logName(first.base) + cleanedSuffix)
+	file, err := c.dir.createNew(c.folder + "/" + formats.LogName(first.base) + formats.CleanedSuffix)
 	if err != nil {
 		return err
 	}
@@ -180,7 +183,7 @@ func (c *Cleaning) endFile() error {
 	s := &out.segment
 	if !out.changed && out.to == out.from+1 {
 		c.out = nil
-		return errors.Join(s.file.Close(), c.dir.fs.Remove(c.folder+"/"+logName(s.base)+cleanedSuffix))
+		return errors.Join(s.file.Close(), c.dir.fs.Remove(c.folder+"/"+formats.LogName(s.base)+formats.CleanedSuffix))
 	}
 	if err := errors.Join(c.write(), s.file.SyncData()); err != nil {
 		return err
@@ -191,20 +194,22 @@ func (c *Cleaning) endFile() error {
 		file    *indexFile
 		name    string
 		entries *[]byte
-	}{{&s.index.files.offsets, indexName(s.base), &s.index.offsets}, {&s.index.files.times, timeIndexName(s.base), &s.index.times}} {
-		if _, err := c.dir.settleFile(f.file, c.folder+"/"+f.name+cleanedSuffix, f.entries, 0, true); err != nil {
+	}{{&s.index.files.offsets, formats.IndexName(s.base), &s.index.offsets},
+		{&s.index.files.times, formats.TimeIndexName(s.base), &s.index.times}} {
+		if _, err := c.dir.settleFile(f.file, c.folder+"/"+f.name+formats.CleanedSuffix, f.entries, 0,
+			true); err != nil {
 			return err
 		}
 	}
 	if len(out.aborted) > 0 {
-		file, err := c.dir.createNew(c.folder + "/" + txnIndexName(s.base) + cleanedSuffix)
+		file, err := c.dir.createNew(c.folder + "/" + formats.TxnIndexName(s.base) + formats.CleanedSuffix)
 		if err != nil {
 			return err
 		}
 		s.txns.file = file
 		var text []byte
 		for i := range out.aborted {
-			text = appendTxn(text, &out.aborted[i])
+			text = formats.AppendTxn(text, &out.aborted[i])
 		}
 		if err := errors.Join(writeWhole(file, text, 0), file.SyncData()); err != nil {
 			return err
@@ -226,7 +231,7 @@ func (c *Cleaning) abandon() {
 			_ = f.close()
 		}
 	}
-	c.file, c.out, c.ready, c.keys = nil, nil, nil, keyMap{}
+	c.file, c.out, c.ready, c.keys = nil, nil, nil, compaction.KeyMap{}
 }
 
 func (f *cleanedFile) close() error {
@@ -254,7 +259,8 @@ func (d *Dir) Keep(job contract.JobID, c *Cleaning, events []contract.Event) []c
 			out.Err, out.Why = errcode.KafkaStorageError, fmt.Sprintf("%s: the log no longer exists", c.folder)
 		} else {
 			l := d.logs[c.id]
-			l.cleaned = append(l.cleaned, cleaned{segment: f.segment, last: c.sources[f.to-1].base, suffix: cleanedSuffix})
+			l.cleaned = append(l.cleaned,
+				cleaned{segment: f.segment, last: c.sources[f.to-1].base, suffix: formats.CleanedSuffix})
 			out.File, out.Done = f.segment.base, false
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"odradek/core/producer"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/memory"
 )
 
@@ -85,7 +86,7 @@ func (w *world) lookForZeros() {
 		names, _ := w.disk.Names(folder)
 		for _, name := range names {
 			data, _ := w.disk.Data(folder + "/" + name)
-			if strings.HasSuffix(name, logSuffix) && len(data)-len(bytes.TrimRight(data, "\x00")) > 30 {
+			if strings.HasSuffix(name, formats.LogSuffix) && len(data)-len(bytes.TrimRight(data, "\x00")) > 30 {
 				w.zeros++
 			}
 		}
@@ -284,7 +285,7 @@ func (w *world) storePoints() bool {
 
 // state is what the core would know of everything appended.
 func (m *model) state() *contract.LogState {
-	s, windows := &contract.LogState{}, producerWindows{}
+	s, windows := &contract.LogState{}, formats.ProducerWindows{}
 	for _, mb := range m.batches {
 		b, err := record.ParseHeader(mb.data)
 		if err != nil {
@@ -294,10 +295,10 @@ func (m *model) state() *contract.LogState {
 			s.Epochs = append(s.Epochs, stream.EpochStart{Epoch: b.LeaderEpoch, Start: b.BaseOffset})
 		}
 		if b.Idempotent() {
-			windows.enter(&b)
+			windows.Enter(&b)
 		}
 	}
-	s.Producers = windows.entries()
+	s.Producers = windows.Entries()
 	return s
 }
 

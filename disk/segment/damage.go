@@ -10,21 +10,19 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/batchscan"
 )
 
 // A crafted tail could make each of its bytes look like the header of a long batch. So many bytes are checksummed in search of a valid one, then
 // the search gives up and the tail counts as damage, which is the answer that destroys nothing.
 const behindBytesMax = 256 << 20
 
-// sector is the unit in which a disk loses writes at a power failure.
-const sector = 512
-
 // lengthEnd is where the length of a batch ends, behind its offset. It is not zero.
 const lengthEnd = 12
 
 // mend ends the log at a flaw in the last segment taken in, if an interrupted write can have left it, and cuts it there; else it enters the offsets as lost and goes
 // on behind the damage. more is true if batches follow in this segment. next is the base of the segment behind it, or NoOffset.
-func (r *recovery) mend(sc *scanner, why error, next record.Offset) (more bool, err error) {
+func (r *recovery) mend(sc *batchscan.Scanner, why error, next record.Offset) (more bool, err error) {
 	l, s := r.log, r.log.last()
 	pos := int64(s.size)
 	found, err := r.damaged(sc, pos, next)
@@ -32,17 +30,17 @@ func (r *recovery) mend(sc *scanner, why error, next record.Offset) (more bool, 
 		return false, err
 	}
 	if found == "" {
-		end, err := sc.filledEnd(pos)
+		end, err := sc.FilledEnd(pos)
 		if err != nil {
 			return false, err
 		}
 		if end == pos {
-			return false, r.keepZeros(sc.end)
+			return false, r.keepZeros(sc.End)
 		}
 		r.cut += end - pos
 		return false, r.dir.cutLast(l, s.size)
 	}
-	story := fmt.Sprintf("%s at byte %d: %v; this is not an interrupted write, because %s", sc.path, pos, why, found)
+	story := fmt.Sprintf("%s at byte %d: %v; this is not an interrupted write, because %s", sc.Path, pos, why, found)
 	at, b, err := r.behind(sc, pos)
 	if err != nil {
 		return false, err
@@ -68,7 +66,7 @@ func (r *recovery) mend(sc *scanner, why error, next record.Offset) (more bool, 
 
 // deletedUnsynced reports whether what the log lacks up to its floor was deleted, maybe before it was durable: a start that deleted records have moved to a relaxed log's end counts as
 // durable, and committed, as if they had been. Only where nothing follows: what does may lie behind the start.
-func (r *recovery) deletedUnsynced(sc *scanner, pos int64) (bool, error) {
+func (r *recovery) deletedUnsynced(sc *batchscan.Scanner, pos int64) (bool, error) {
 	if r.log.next < r.point || r.floor > r.start {
 		return false, nil
 	}
@@ -79,28 +77,28 @@ func (r *recovery) deletedUnsynced(sc *scanner, pos int64) (bool, error) {
 
 // span returns how many offsets the damaged batches at the log's end had, by what is left of their headers: as many as either number of each says, and one for each byte
 // from where no header can be read, so that none of them is given out again.
-func (r *recovery) span(sc *scanner, pos int64) (record.Offset, error) {
-	end, err := sc.filledEnd(pos)
+func (r *recovery) span(sc *batchscan.Scanner, pos int64) (record.Offset, error) {
+	end, err := sc.FilledEnd(pos)
 	if err != nil {
 		return 0, err
 	}
-	defer func(whole int64) { sc.end = whole }(sc.end)
-	sc.end = end // a step of zeros behind them says nothing
+	defer func(whole int64) { sc.End = whole }(sc.End)
+	sc.End = end // a step of zeros behind them says nothing
 	total := record.Offset(0)
 	for {
-		w, err := sc.window(pos, record.HeaderSize)
+		w, err := sc.Window(pos, record.HeaderSize)
 		if err != nil || len(w) < record.HeaderSize {
 			return max(1, total), err
 		}
 		be := binary.BigEndian
 		n := max(1, record.Offset(int32(be.Uint32(w[23:])))+1, record.Offset(int32(be.Uint32(w[57:]))))
-		b, err := parseHeader(w, sc.end-pos)
+		b, err := batchscan.ParseHeader(w, sc.End-pos)
 		if err != nil {
-			end, _ := extent(w, pos, sc.end)
+			end, _ := extent(w, pos, sc.End)
 			if unwritten, err := r.zeroSector(sc, pos, end); unwritten || err != nil {
 				return total + n, err // most of it, at least, was never written
 			}
-			return total + max(n, record.Offset(sc.end-pos)), nil
+			return total + max(n, record.Offset(sc.End-pos)), nil
 		}
 		total += n
 		pos += int64(b.Size)
@@ -146,7 +144,7 @@ func (r *recovery) goOn() error {
 // once (but see deletedUnsynced). Else an interrupted write leaves one of two things: a file that ends inside a batch, or zeros, because files only grow, so that a sector which was never
 // written back reads as zeros from where its last write that was ended. Bit rot leaves neither. (A batch whose own payload has a sector of zeros and that rots
 // could be taken for a lost write; but only above the floor.)
-func (r *recovery) damaged(sc *scanner, pos int64, next record.Offset) (string, error) {
+func (r *recovery) damaged(sc *batchscan.Scanner, pos int64, next record.Offset) (string, error) {
 	if next != record.NoOffset {
 		return fmt.Sprintf("the segment is not the last one: %s follows it", r.log.path(next)), nil
 	}
@@ -155,12 +153,12 @@ func (r *recovery) damaged(sc *scanner, pos int64, next record.Offset) (string, 
 			return fmt.Sprintf("offsets below %d had been synced to disk", r.floor), err
 		}
 	}
-	if used, err := sc.used(pos); used == pos || err != nil {
+	if used, err := sc.Used(pos); used == pos || err != nil {
 		return "", err
 	}
-	if b, err := sc.batch(pos); err == nil {
+	if b, err := sc.Batch(pos); err == nil {
 		// No CRC covers its offset. If a sector ends within the length behind it, the write of just that sector may be lost.
-		if edge := (pos/sector + 1) * sector; edge-pos < lengthEnd {
+		if edge := (pos/batchscan.Sector + 1) * batchscan.Sector; edge-pos < lengthEnd {
 			if lost, err := r.zeroSector(sc, pos, edge); lost || err != nil {
 				return "", err
 			}
@@ -176,9 +174,9 @@ func (r *recovery) damaged(sc *scanner, pos int64, next record.Offset) (string, 
 	var found string
 	switch {
 	case b != nil:
-		found = fmt.Sprintf("a valid batch with offset %d follows (%s at byte %d)", b.BaseOffset, sc.path, at)
+		found = fmt.Sprintf("a valid batch with offset %d follows (%s at byte %d)", b.BaseOffset, sc.Path, at)
 	case budget < 0:
-		found = fmt.Sprintf("a valid batch may follow: the search reached its limit (%s at byte %d)", sc.path, at)
+		found = fmt.Sprintf("a valid batch may follow: the search reached its limit (%s at byte %d)", sc.Path, at)
 	default:
 		found = "the file contains the whole batch"
 		short, end, err := r.endsInside(sc, pos)
@@ -196,13 +194,13 @@ func (r *recovery) damaged(sc *scanner, pos int64, next record.Offset) (string, 
 
 // endsInside reports whether the file ends before the batch at pos does, and else where the batch ends. If the bytes up to the file's end, or up to some place in the
 // zeros before it, have the CRC of its header, they are the batch, and the length is what is wrong: it may end behind the file's end, or within zeros that no batch has.
-func (r *recovery) endsInside(sc *scanner, pos int64) (short bool, end int64, err error) {
-	w, err := sc.window(pos, record.HeaderSize)
-	if err != nil || sc.end-pos < record.HeaderSize {
+func (r *recovery) endsInside(sc *batchscan.Scanner, pos int64) (short bool, end int64, err error) {
+	w, err := sc.Window(pos, record.HeaderSize)
+	if err != nil || sc.End-pos < record.HeaderSize {
 		return true, 0, err
 	}
-	end, fits := extent(w, pos, sc.end)
-	whole, at, err := sc.wholeBut(pos, binary.BigEndian.Uint32(w[17:]))
+	end, fits := extent(w, pos, sc.End)
+	whole, at, err := sc.WholeBut(pos, binary.BigEndian.Uint32(w[17:]))
 	if whole || err != nil {
 		return false, at, err
 	}
@@ -221,11 +219,11 @@ func extent(header []byte, pos, fileEnd int64) (end int64, fits bool) {
 
 // zeroSector reports whether some sector's part of [from, to) is all zeros though it was not written so: a batch of the offset that is due begins with zeros itself,
 // and may end with one.
-func (r *recovery) zeroSector(sc *scanner, from, to int64) (bool, error) {
+func (r *recovery) zeroSector(sc *batchscan.Scanner, from, to int64) (bool, error) {
 	due := binary.BigEndian.AppendUint64(nil, uint64(r.log.next))
 	for at := from; at < to; {
-		end := min(to, (at/sector+1)*sector)
-		w, err := sc.window(at, int(end-at))
+		end := min(to, (at/batchscan.Sector+1)*batchscan.Sector)
+		w, err := sc.Window(at, int(end-at))
 		if err != nil {
 			return false, err
 		}
@@ -243,8 +241,8 @@ func zeros(p []byte) bool { return len(bytes.Trim(p, "\x00")) == 0 }
 
 // behind finds the batch with which the log goes on behind the flaw at pos: the one where the batch at pos would end, if its length is to be believed, else the
 // first valid one that another or the end of the file follows. A payload may hold what looks like a batch: what a log has is a chain of them. nil if none.
-func (r *recovery) behind(sc *scanner, pos int64) (int64, *record.Batch, error) {
-	if b, err := sc.header(pos); err == nil {
+func (r *recovery) behind(sc *batchscan.Scanner, pos int64) (int64, *record.Batch, error) {
+	if b, err := sc.Header(pos); err == nil {
 		at := pos + int64(b.Size)
 		next, err := r.candidate(sc, at)
 		if err != nil {
@@ -256,7 +254,7 @@ func (r *recovery) behind(sc *scanner, pos int64) (int64, *record.Batch, error) 
 	}
 	budget := int64(behindBytesMax)
 	first, firstBatch, err := r.search(sc, pos+1, &budget)
-	used, usedErr := sc.used(pos)
+	used, usedErr := sc.Used(pos)
 	err = errors.Join(err, usedErr)
 	for at, b := first, firstBatch; b != nil && err == nil; at, b, err = r.search(sc, at+1, &budget) {
 		end := at + int64(b.Size)
@@ -279,22 +277,22 @@ func (r *recovery) behind(sc *scanner, pos int64) (int64, *record.Batch, error) 
 
 // beforeLostWrite reports whether the rest of the sector at pos is zeros, where a header would stand: a
 // power loss has taken that write, and the log ends there, whatever was written back of later ones.
-func beforeLostWrite(sc *scanner, pos int64) (bool, error) {
-	rest := int(sector - pos%sector)
-	w, err := sc.window(pos, rest)
+func beforeLostWrite(sc *batchscan.Scanner, pos int64) (bool, error) {
+	rest := int(batchscan.Sector - pos%batchscan.Sector)
+	w, err := sc.Window(pos, rest)
 	return err == nil && rest >= lengthEnd && len(w) >= rest && len(bytes.TrimLeft(w[:rest], "\x00")) == 0, err
 }
 
 // startsAt reports whether what stands at pos begins with the base offset next.
-func startsAt(sc *scanner, pos int64, next record.Offset) (bool, error) {
-	w, err := sc.window(pos, record.HeaderSize)
+func startsAt(sc *batchscan.Scanner, pos int64, next record.Offset) (bool, error) {
+	w, err := sc.Window(pos, record.HeaderSize)
 	return err == nil && len(w) >= record.HeaderSize && record.Offset(binary.BigEndian.Uint64(w)) == next, err
 }
 
 // candidate returns the batch at pos if it is valid and may continue the log, else nil.
-func (r *recovery) candidate(sc *scanner, pos int64) (*record.Batch, error) {
-	b, err := sc.batch(pos)
-	var f flaw
+func (r *recovery) candidate(sc *batchscan.Scanner, pos int64) (*record.Batch, error) {
+	b, err := sc.Batch(pos)
+	var f batchscan.Flaw
 	if errors.As(err, &f) || err == io.EOF {
 		return nil, nil
 	}
@@ -306,10 +304,10 @@ func (r *recovery) candidate(sc *scanner, pos int64) (*record.Batch, error) {
 
 // search tries every position from pos on for a valid batch that could continue the log. A batch counts if its CRC holds and its offset lies not before the
 // log's end. budget falls below zero if the search gave up, at the position returned.
-func (r *recovery) search(sc *scanner, pos int64, budget *int64) (int64, *record.Batch, error) {
+func (r *recovery) search(sc *batchscan.Scanner, pos int64, budget *int64) (int64, *record.Batch, error) {
 	const magicAt = 16
-	for sc.end-pos >= record.HeaderSize {
-		w, err := sc.window(pos, record.HeaderSize)
+	for sc.End-pos >= record.HeaderSize {
+		w, err := sc.Window(pos, record.HeaderSize)
 		if err != nil {
 			return pos, nil, err
 		}
@@ -322,9 +320,9 @@ func (r *recovery) search(sc *scanner, pos int64, budget *int64) (int64, *record
 			pos += int64(skip)
 			continue // the window again, from there on: the header must lie in it whole
 		}
-		if r.plausible(w, sc.end-pos) {
-			b, err := sc.batch(pos)
-			var f flaw
+		if r.plausible(w, sc.End-pos) {
+			b, err := sc.Batch(pos)
+			var f batchscan.Flaw
 			if err == nil {
 				return pos, &b, nil
 			}

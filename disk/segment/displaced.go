@@ -6,6 +6,8 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/stream"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -79,11 +81,11 @@ func (d *Dir) writeBack(l *Log) error {
 	}
 	s := l.last()
 	path := l.path(s.base)
-	file, err := d.createNew(path + tmpSuffix)
+	file, err := d.createNew(path + formats.TmpSuffix)
 	if err != nil {
 		return err
 	}
-	buf := make([]byte, min(int64(s.size), recoverChunk))
+	buf := make([]byte, min(int64(s.size), batchscan.RecoverChunk))
 	for at := int64(0); at < int64(s.size) && err == nil; at += int64(len(buf)) {
 		buf = buf[:min(int64(len(buf)), int64(s.size)-at)]
 		if _, err = s.file.ReadAt(buf, at); err == nil {
@@ -96,7 +98,7 @@ func (d *Dir) writeBack(l *Log) error {
 	if err := d.fs.Rename(path, path+replacedSuffix); err != nil && !errors.Is(err, vfs.ErrNotExist) {
 		return err
 	}
-	if err := d.fs.Rename(path+tmpSuffix, path); err != nil {
+	if err := d.fs.Rename(path+formats.TmpSuffix, path); err != nil {
 		return err
 	}
 	return d.fs.SyncDir(l.folder)

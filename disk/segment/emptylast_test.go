@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"odradek/core/contract"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/memory"
 )
 
@@ -21,7 +22,7 @@ func TestNameOfAnEmptySegment(t *testing.T) {
 	check(t, d.CloseFiles())
 
 	fs := disk.Mount() // as a power loss leaves it before a round has given the segment its name
-	check(t, errors.Join(fs.Rename("orders-0/"+logName(5), "orders-0/"+nextName(5)), fs.SyncDir("orders-0")))
+	check(t, errors.Join(fs.Rename("orders-0/"+formats.LogName(5), "orders-0/"+nextName(5)), fs.SyncDir("orders-0")))
 	_, err := recoverAll(openDir(disk.Mount()))
 	check(t, err)
 	disk.Crash()
@@ -29,12 +30,12 @@ func TestNameOfAnEmptySegment(t *testing.T) {
 	d = openDir(disk.Mount())
 	_, err = recoverAll(d)
 	check(t, err)
-	if names, _ := disk.DurableNames("orders-0"); slices.Contains(names, logName(5)) {
+	if names, _ := disk.DurableNames("orders-0"); slices.Contains(names, formats.LogName(5)) {
 		t.Fatal("somebody has synced the name")
 	}
 	d.writeAll([]contract.DiskOp{{Kind: contract.DiskAppend, Stream: id, Batch: build(spec{base: 5, n: 3, pid: -1}), Sync: true}})
 	d.syncAll()
-	if names, _ := disk.DurableNames("orders-0"); !slices.Contains(names, logName(5)) {
+	if names, _ := disk.DurableNames("orders-0"); !slices.Contains(names, formats.LogName(5)) {
 		t.Errorf("offset 5 is durable, and the disk has %q", names)
 	}
 }

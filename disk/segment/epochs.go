@@ -6,6 +6,7 @@ import (
 
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -19,16 +20,16 @@ func (d *Dir) writeEpochs(l *Log, epochs []stream.EpochStart, end record.Offset)
 	}
 	file := l.epochs
 	if file == nil && l.last() == nil { // recovery does not read it for a log without segments
-		text, err := readSmall(d.fs, l.folder+"/"+epochsFile, false)
+		text, err := readSmall(d.fs, l.folder+"/"+formats.EpochsFile, false)
 		if err != nil && !errors.Is(err, vfs.ErrNotExist) {
 			return err
 		}
-		file, _ = parseEpochs(text) // as good as none
+		file, _ = formats.ParseEpochs(text) // as good as none
 	}
 	if lacksOnlyEmptyEpoch(file, epochs, end) {
 		return nil
 	}
-	if err := d.replace(l, epochsFile, formatEpochs(epochs)); err != nil {
+	if err := d.replace(l, formats.EpochsFile, formats.FormatEpochs(epochs)); err != nil {
 		return err
 	}
 	l.epochs = epochs

@@ -6,6 +6,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/memory"
 )
 
@@ -42,7 +43,7 @@ func TestEpochWithoutRecordsReplacesNoFile(t *testing.T) {
 		if x.wants == nil {
 			x.wants = x.now
 		}
-		if got, _ := disk.DurableData("a-0/" + epochsFile); !bytes.Equal(got, formatEpochs(x.wants)) {
+		if got, _ := disk.DurableData("a-0/" + formats.EpochsFile); !bytes.Equal(got, formats.FormatEpochs(x.wants)) {
 			t.Errorf("%s: the file has %q, want %v", name, got, x.wants)
 		}
 	}

@@ -1,13 +1,10 @@
 package segment
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"math"
 
-	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/vfs"
 )
@@ -81,61 +78,4 @@ func (l *Log) trim() error {
 	}
 	s.filled, s.room = 0, 0
 	return nil
-}
-
-// used returns where the zeros begin with which the file ends, or pos if that is later.
-func (s *scanner) used(pos int64) (int64, error) {
-	for end := s.end; end > pos; {
-		from := max(pos, end-int64(len(s.buf)))
-		w, err := s.window(from, int(end-from))
-		if err != nil {
-			return 0, err
-		}
-		if n := trimZeros(w[:end-from]); n > 0 {
-			return from + int64(n), nil
-		}
-		end = from
-	}
-	return pos, nil
-}
-
-// trimZeros returns the length of p without the zeros at its end: a page at a time, since steps are long.
-func trimZeros(p []byte) int {
-	const page = 4 << 10
-	for len(p) >= page {
-		last := p[len(p)-page:]
-		if last[0] != 0 || !bytes.Equal(last[1:], last[:page-1]) {
-			break
-		}
-		p = p[:len(p)-page]
-	}
-	return len(bytes.TrimRight(p, "\x00"))
-}
-
-// filledEnd is the end of the file as it would be without such zeros: they are left out from the next sector on. It is pos if nothing else is there.
-func (s *scanner) filledEnd(pos int64) (int64, error) {
-	used, err := s.used(pos)
-	if used == pos {
-		return pos, err
-	}
-	return min((used+sector-1)/sector*sector, s.end), err
-}
-
-// endZeros is how many zeros the last batch is taken to end with, at most, by wholeBut.
-const endZeros = 64 << 10
-
-// wholeBut reports whether the bytes from pos on, up to the zeros at the file's end or to some place among them, are a batch of this CRC, and where it ends.
-func (s *scanner) wholeBut(pos int64, crc uint32) (bool, int64, error) {
-	end, err := s.used(pos + record.HeaderSize)
-	if err != nil {
-		return false, 0, err
-	}
-	sum, err := s.sum(pos+crcFrom, end)
-	if err != nil {
-		return false, 0, err
-	}
-	for last := min(s.end, end+endZeros); sum != crc && end < last; end++ {
-		sum = crc32.Update(sum, castagnoli, []byte{0})
-	}
-	return sum == crc, end, nil
 }

@@ -9,6 +9,8 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/memory"
 )
 
@@ -143,7 +145,7 @@ func TestFillIsCutOff(t *testing.T) {
 		}
 		end(f)
 		f.disk.PowerLoss(func(int) int { return 0 }) // keeps nothing that was not synced
-		data, err := f.disk.Data("orders-0/" + logName(0))
+		data, err := f.disk.Data("orders-0/" + formats.LogName(0))
 		check(t, err)
 		if len(data) != batches {
 			t.Errorf("%s: the file has %d bytes, its batches %d", name, len(data), batches)
@@ -172,16 +174,16 @@ func TestZerosAtRecovery(t *testing.T) {
 		batches, long := f.lengths()
 		f.disk.Crash()
 		if c.more > 0 {
-			file, err := f.disk.Mount().Open("orders-0/" + logName(0))
+			file, err := f.disk.Mount().Open("orders-0/" + formats.LogName(0))
 			check(t, err)
 			_, err = file.WriteAt([][]byte{make([]byte, c.more)}, int64(long))
 			check(t, err)
 		}
 		if c.torn {
-			check(t, f.disk.Corrupt("orders-0/"+logName(0), int64(batches+100), []byte{1}))
+			check(t, f.disk.Corrupt("orders-0/"+formats.LogName(0), int64(batches+100), []byte{1}))
 		}
 		f.disk.Before = func(op memory.Op) error {
-			if op.Kind == memory.OpSyncData && path.Ext(op.Path) == logSuffix || op.Kind == memory.OpSyncAll {
+			if op.Kind == memory.OpSyncData && path.Ext(op.Path) == formats.LogSuffix || op.Kind == memory.OpSyncAll {
 				syncs++
 			}
 			return nil
@@ -207,7 +209,7 @@ func TestZerosAtRecovery(t *testing.T) {
 // No segment that another follows ends with zeros: neither one that recovery closes, since it is damaged, nor one whose cut before the next was begun did not reach the disk.
 func TestZerosAreCutBeforeANextSegment(t *testing.T) {
 	for name, leave := range map[string]func(f *filler){ // any order: each for itself
-		"damaged": func(f *filler) { check(t, f.disk.Flip("orders-0/"+logName(0), 12_345, 3)) },
+		"damaged": func(f *filler) { check(t, f.disk.Flip("orders-0/"+formats.LogName(0), 12_345, 3)) },
 		"followed": func(f *filler) {
 			file, err := f.disk.Mount().Create("orders-0/" + nextName(30))
 			check(t, err)
@@ -225,7 +227,7 @@ func TestZerosAreCutBeforeANextSegment(t *testing.T) {
 			t.Fatalf("%s: %d segments", name, v.count())
 		}
 		f.disk.PowerLoss(func(int) int { return 0 })
-		if data, err := f.disk.Data("orders-0/" + logName(0)); err != nil || len(data) != batches {
+		if data, err := f.disk.Data("orders-0/" + formats.LogName(0)); err != nil || len(data) != batches {
 			t.Errorf("%s: the file has %d bytes, its batches %d: %v", name, len(data), batches, err)
 		}
 	}
@@ -256,7 +258,7 @@ func TestRotBeforeZeros(t *testing.T) {
 		t.Fatalf("%d zeros", file-batches)
 	}
 	f.disk.Crash()
-	path := "orders-0/" + logName(0)
+	path := "orders-0/" + formats.LogName(0)
 	data, err := f.disk.Data(path)
 	check(t, err)
 	size := 1 + batches/30
@@ -294,13 +296,14 @@ func TestTornWriteBeforeZeros(t *testing.T) {
 		f.append(30, 1000, true)
 		batches, _ := f.lengths()
 		f.disk.Crash()
-		from, to := (batches-1000)/sector*sector+lost*sector, (batches-1000)/sector*sector+(lost+1)*sector
+		from, to := (batches-1000)/batchscan.Sector*batchscan.Sector+lost*batchscan.Sector,
+			(batches-1000)/batchscan.Sector*batchscan.Sector+(lost+1)*batchscan.Sector
 		from, to = max(from, batches-1000+20), min(to, batches)
 		if from >= to {
 			continue
 		}
-		check(t, f.disk.Corrupt("orders-0/"+logName(0), int64(from), make([]byte, to-from)))
-		if o := f.open()[0]; o.LogEnd != 29 || len(o.Lost) > 0 || o.Cut < 900 || o.Cut > 1000+sector {
+		check(t, f.disk.Corrupt("orders-0/"+formats.LogName(0), int64(from), make([]byte, to-from)))
+		if o := f.open()[0]; o.LogEnd != 29 || len(o.Lost) > 0 || o.Cut < 900 || o.Cut > 1000+batchscan.Sector {
 			t.Errorf("sector %d: %s", lost, printOpened(o))
 		}
 	}
@@ -318,7 +321,7 @@ func TestOffsetsOfALostHeaderBeforeZeros(t *testing.T) {
 	clear(header[23:27]) // both of its counts say one
 	clear(header[57:61])
 	copy(header[8:12], b.Data[8:12])
-	check(t, f.disk.Corrupt("orders-0/"+logName(0), int64(batches-len(b.Data)), header))
+	check(t, f.disk.Corrupt("orders-0/"+formats.LogName(0), int64(batches-len(b.Data)), header))
 	if o := f.open()[0]; len(o.Lost) != 1 || o.Lost[0].From != 30 || o.LogEnd < 35 || o.LogEnd > 30+1000 {
 		t.Error(printOpened(o))
 	}
@@ -332,8 +335,8 @@ func TestBatchInAValueBeforeZeros(t *testing.T) {
 	f.disk.Crash()
 	at := int64(batches / 30 * 28)
 	inner := stamped(spec{base: 29, n: 4, pid: -1})
-	check(t, f.disk.Corrupt("orders-0/"+logName(0), at+200, inner))
-	check(t, f.disk.Corrupt("orders-0/"+logName(0), at+8, []byte{0x7f})) // and its length says nothing
+	check(t, f.disk.Corrupt("orders-0/"+formats.LogName(0), at+200, inner))
+	check(t, f.disk.Corrupt("orders-0/"+formats.LogName(0), at+8, []byte{0x7f})) // and its length says nothing
 	if o := f.open()[0]; len(o.Lost) != 1 || o.Lost[0].From != 28 || o.Lost[0].To != 29 || o.LogEnd != 30 {
 		t.Error(printOpened(o))
 	}
@@ -345,11 +348,12 @@ func TestZerosThatWereFoundAsDamage(t *testing.T) {
 	for i := range 10 {
 		data = append(data, stamped(spec{base: record.Offset(i), n: 1, pid: -1, pad: 1000})...)
 	}
-	clear(data[7*sector : 8*sector])
+	clear(data[7*batchscan.Sector : 8*batchscan.Sector])
 	disk, dir := lay(t, []record.Offset{0}, [][]byte{data})
 	check(t, disk.Mount().SyncAll())
 	for _, point := range []record.Offset{10, 3} {
-		check(t, dir.WriteSlot(contract.Store{Slot: contract.Slot{Name: StreamsFile}, Bytes: []byte("odradek 1\n")}))
+		check(t, dir.WriteSlot(contract.Store{Slot: contract.Slot{Name: formats.StreamsFile},
+			Bytes: []byte("odradek 1\n")}))
 		check(t, dir.WriteSlot(contract.Store{Slot: contract.Slot{Name: contract.RecoveryPointCheckpoint}, Bytes: contract.FormatCheckpoint([]contract.CheckpointEntry{{Topic: "orders", Offset: point}})}))
 		all, err := recoverAll(dir)
 		check(t, err)

@@ -7,6 +7,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/memory"
 )
 
@@ -28,13 +29,13 @@ func TestEveryByteFlipped(t *testing.T) {
 		flips, corrupt, cut := 0, 0, 0
 		for at := int64(0); ; at += int64(step) {
 			disk, logged := twoSegments(t, batches, c.point)
-			data, err := disk.Data("orders-0/" + logName(c.segment))
+			data, err := disk.Data("orders-0/" + formats.LogName(c.segment))
 			check(t, err)
 			if at >= int64(len(data)) {
 				break
 			}
 			disk.Crash()
-			check(t, disk.Flip("orders-0/"+logName(c.segment), at, int(at%8)))
+			check(t, disk.Flip("orders-0/"+formats.LogName(c.segment), at, int(at%8)))
 			d := openDir(disk.Mount())
 			all, err := recoverAll(d)
 			if err != nil {

@@ -10,6 +10,7 @@ import (
 	"odradek/core/evidence"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -29,7 +30,8 @@ type Folder struct {
 
 // smallFiles are those at the root that are replaced as a whole.
 var smallFiles = []string{contract.LogStartCheckpoint, contract.RecoveryPointCheckpoint,
-	contract.HighWatermarkCheckpoint, contract.CleanerCheckpoint, contract.CleanMark, StreamsFile, evidence.HistoryFile,
+	contract.HighWatermarkCheckpoint, contract.CleanerCheckpoint, contract.CleanMark, formats.StreamsFile,
+	evidence.HistoryFile,
 	evidence.ConflictFile}
 
 // marks are what the checkpoint files of a directory say, by folder.
@@ -54,23 +56,24 @@ func (d *Dir) Folders() ([]Folder, error) {
 	}
 	listed := map[string]stream.ID{}
 	for id, topic := range d.list.streams { // any order: a struck name is free before another stream is listed by it
-		listed[folderName(topic, id.Partition)] = id
+		listed[formats.FolderName(topic, id.Partition)] = id
 	}
 	var folders []Folder
 	for _, name := range names {
 		if name == journalWitness {
 			d.warnIfJournalLost()
 		}
-		if small, is := strings.CutSuffix(name, tmpSuffix); is && slices.Contains(smallFiles, small) { // a Store that never finished, and may not be asked for again
+		// a Store that never finished, and may not be asked for again
+		if small, is := strings.CutSuffix(name, formats.TmpSuffix); is && slices.Contains(smallFiles, small) {
 			if err := d.fs.Remove(name); err != nil {
 				return nil, err
 			}
-		} else if strings.HasSuffix(name, straySuffix) {
+		} else if strings.HasSuffix(name, formats.StraySuffix) {
 			d.leave(name, "this stray directory holds a partition that is not in the cluster metadata: delete it if "+
 				"you do not need its records")
-		} else if isDeletedName(name) {
+		} else if formats.IsDeletedName(name) {
 			folders = append(folders, Folder{Name: name, doomed: true})
-		} else if topic, partition, ok := parseFolder(name); ok {
+		} else if topic, partition, ok := formats.ParseFolder(name); ok {
 			id, is := listed[name]
 			folders = append(folders, Folder{Name: name, topic: topic, partition: partition, listed: is, id: id,
 				start: d.marks.starts[name], point: d.marks.points[name], watermark: d.marks.watermarks[name], cleaned: d.marks.cleaned[name]})
@@ -111,7 +114,7 @@ func (d *Dir) readCheckpoint(name string) (map[string]record.Offset, error) {
 	}
 	offsets := make(map[string]record.Offset, len(entries))
 	for _, e := range entries {
-		offsets[folderName(e.Topic, e.Partition)] = e.Offset
+		offsets[formats.FolderName(e.Topic, e.Partition)] = e.Offset
 	}
 	return offsets, nil
 }
@@ -121,7 +124,8 @@ func (d *Dir) removeLeftovers(folder string, names []string) ([]string, error) {
 	var kept []string
 	for _, name := range names {
 		switch {
-		case strings.HasSuffix(name, deletedSuffix), strings.HasSuffix(name, cleanedSuffix), strings.HasSuffix(name, tmpSuffix):
+		case strings.HasSuffix(name, formats.DeletedSuffix), strings.HasSuffix(name, formats.CleanedSuffix),
+			strings.HasSuffix(name, formats.TmpSuffix):
 			if err := d.fs.Remove(folder + "/" + name); err != nil {
 				return nil, err
 			}
@@ -135,14 +139,14 @@ func (d *Dir) removeLeftovers(folder string, names []string) ([]string, error) {
 // identify reads partition.metadata. Without a good one and without a .log file the folder is a Create that never completed: it is removed. Where a listed stream
 // should be, it has lost its file and is left as it is.
 func (d *Dir) identify(folder Folder, names []string) (id stream.ID, exists bool, err error) {
-	text, err := readSmall(d.fs, folder.Name+"/"+metadataFile, false)
+	text, err := readSmall(d.fs, folder.Name+"/"+formats.MetadataFile, false)
 	if err != nil && !errors.Is(err, vfs.ErrNotExist) {
 		return id, false, err
 	}
-	segments := slices.ContainsFunc(names, func(n string) bool { _, is := parseLog(n); return is })
+	segments := slices.ContainsFunc(names, func(n string) bool { _, is := formats.ParseLog(n); return is })
 	if err == nil {
 		var topic record.UUID
-		if topic, err = parsePartitionMetadata(text); err == nil {
+		if topic, err = formats.ParsePartitionMetadata(text); err == nil {
 			id = stream.ID{Topic: topic, Partition: folder.partition}
 			if folder.listed && id != folder.id {
 				return id, false, nil // no CRC covers the file; taken for another topic's, the folder would be deleted as a stray
@@ -160,13 +164,13 @@ func (d *Dir) identify(folder Folder, names []string) (id stream.ID, exists bool
 		return id, false, d.nobodys(folder, err)
 	}
 	if folder.topic == stream.MetadataName { // slots of the quorum may have come before the log: keep them
-		if slices.Contains(names, metadataFile) {
-			err = errors.Join(d.fs.Remove(folder.Name+"/"+metadataFile), d.fs.SyncDir(folder.Name))
+		if slices.Contains(names, formats.MetadataFile) {
+			err = errors.Join(d.fs.Remove(folder.Name+"/"+formats.MetadataFile), d.fs.SyncDir(folder.Name))
 			return id, false, err
 		}
 		return id, false, nil
 	}
-	if slices.ContainsFunc(names, func(n string) bool { return n != metadataFile && !isMade(n) }) {
+	if slices.ContainsFunc(names, func(n string) bool { return n != formats.MetadataFile && !isMade(n) }) {
 		d.leave(folder.Name, "the directory is named like a partition but contains other files")
 		return id, false, nil
 	}
@@ -176,7 +180,7 @@ func (d *Dir) identify(folder Folder, names []string) (id stream.ID, exists bool
 // finishCreate makes a folder durable that has no segments yet: the process may have ended inside Create, so that its file reads well from the page
 // cache only. A segment proves that Create returned.
 func (d *Dir) finishCreate(folder string) error {
-	path := folder + "/" + metadataFile
+	path := folder + "/" + formats.MetadataFile
 	if err := d.onFile(path, func(file vfs.File) error {
 		if _, err := d.reconcile(file, path, 0); err != nil {
 			return err

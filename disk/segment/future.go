@@ -8,6 +8,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/record"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -26,7 +27,7 @@ const (
 
 // copyName is the name of a folder that belongs to a copy.
 func copyName(f *contract.Future, suffix string) string {
-	return fmt.Sprintf("%s.%x%s", folderName(f.Topic, f.Stream.Partition), f.Name[:], suffix)
+	return fmt.Sprintf("%s.%x%s", formats.FolderName(f.Topic, f.Stream.Partition), f.Name[:], suffix)
 }
 
 // future is a copy under way.
@@ -127,12 +128,12 @@ func (f *future) make(topic record.UUID) error {
 		return err
 	}
 	for _, name := range names {
-		if name != metadataFile {
+		if name != formats.MetadataFile {
 			err = errors.Join(err, fs.Remove(f.folder+"/"+name))
 		}
 	}
-	if err == nil && !slices.Contains(names, metadataFile) {
-		err = f.dir.writeMetadata(f.folder+"/"+metadataFile, partitionMetadata(topic))
+	if err == nil && !slices.Contains(names, formats.MetadataFile) {
+		err = f.dir.writeMetadata(f.folder+"/"+formats.MetadataFile, formats.PartitionMetadata(topic))
 	}
 	if err != nil {
 		return err
@@ -204,7 +205,7 @@ func (f *future) dropChanged(v *View) error {
 			continue
 		}
 		f.snapshots = slices.DeleteFunc(f.snapshots, func(at record.Offset) bool { return at == r.base })
-		errs = append(errs, r.remove(), f.dir.removeThese(r.pathOf(snapshotName(r.base))))
+		errs = append(errs, r.remove(), f.dir.removeThese(r.pathOf(formats.SnapshotName(r.base))))
 	}
 	f.segs = kept
 	return errors.Join(errs...)
@@ -225,7 +226,7 @@ func (f *future) seal(r *rewritten, s *segment, from *Dir, folder string) error 
 // copySnapshots copies those that are there, and returns the files to be synced.
 func (f *future) copySnapshots(from *Dir, folder string, offsets ...record.Offset) (paths []string, err error) {
 	for _, at := range offsets {
-		name := snapshotName(at)
+		name := formats.SnapshotName(at)
 		text, err := readSmall(from.fs, folder+"/"+name, false)
 		if errors.Is(err, vfs.ErrNotExist) {
 			continue
@@ -255,7 +256,7 @@ func (d *Dir) discard(f *contract.Future, suffix string) error {
 	if d.failed.Load() {
 		return nil
 	}
-	doomed := copyName(f, deleteSuffix)
+	doomed := copyName(f, formats.DeleteSuffix)
 	err := d.fs.Rename(copyName(f, suffix), doomed)
 	if errors.Is(err, vfs.ErrNotExist) {
 		return nil

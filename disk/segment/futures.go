@@ -9,6 +9,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -24,11 +25,11 @@ func (d *Dir) copies(suffix string) (list []contract.Future, err error) {
 	}
 	for _, name := range names {
 		rest, is := strings.CutSuffix(name, suffix)
-		if !is || !isDeletedName(rest+deleteSuffix) {
+		if !is || !formats.IsDeletedName(rest+formats.DeleteSuffix) {
 			continue
 		}
 		f, dot := contract.Future{Dir: d.id}, strings.LastIndexByte(rest, '.')
-		f.Topic, f.Stream.Partition, _ = parseFolder(rest[:dot])
+		f.Topic, f.Stream.Partition, _ = formats.ParseFolder(rest[:dot])
 		for half := range 2 {
 			n, _ := strconv.ParseUint(rest[dot+1+16*half:][:16], 16, 64) // they are 32 digits
 			binary.BigEndian.PutUint64(f.Name[8*half:], n)
@@ -47,11 +48,11 @@ func (d *Dir) copies(suffix string) (list []contract.Future, err error) {
 // streamIn returns whose a folder says that it is; without a topic id if it does not, or is none.
 func (d *Dir) streamIn(folder string, partition int32) (stream.ID, error) {
 	id := stream.ID{Partition: partition}
-	text, err := readSmall(d.fs, folder+"/"+metadataFile, false)
+	text, err := readSmall(d.fs, folder+"/"+formats.MetadataFile, false)
 	if errors.Is(err, vfs.ErrNotExist) || errors.Is(err, vfs.ErrNotDir) {
 		return id, nil
 	}
-	if topic, bad := parsePartitionMetadata(text); bad == nil {
+	if topic, bad := formats.ParsePartitionMetadata(text); bad == nil {
 		id.Topic = topic
 	}
 	return id, err
@@ -78,7 +79,7 @@ func (d *Dir) finishMoves(dirs []*Dir) error {
 		if !arrived {
 			d.leave(copyName(f, movedSuffix), "the partition was moved to a log directory that is now missing: if "+
 				"that log directory is permanently lost and no other broker has the records, rename this directory to "+
-				folderName(f.Topic, f.Stream.Partition)+"; otherwise delete it")
+				formats.FolderName(f.Topic, f.Stream.Partition)+"; otherwise delete it")
 		} else if err := d.discard(f, movedSuffix); err != nil {
 			return &DirError{d.id, err}
 		}
@@ -88,7 +89,7 @@ func (d *Dir) finishMoves(dirs []*Dir) error {
 
 // finishMove gives a copy its name, if it is here, and reports whether the directory has the log.
 func (d *Dir) finishMove(f *contract.Future) (bool, error) {
-	name := folderName(f.Topic, f.Stream.Partition)
+	name := formats.FolderName(f.Topic, f.Stream.Partition)
 	if _, err := d.fs.List(name); errors.Is(err, vfs.ErrNotExist) {
 		if err := d.fs.Rename(copyName(f, futureSuffix), name); err != nil && !errors.Is(err, vfs.ErrNotExist) {
 			return false, err

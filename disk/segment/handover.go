@@ -10,6 +10,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -143,7 +144,8 @@ func (f *future) copyState(l *Log, from *Dir) ([]string, error) {
 		return !is || !f.segs[i].ended() || !slices.Contains(l.snapshots, at)
 	})
 	for _, name := range names {
-		if at, is := parseSnapshotName(name); is && !slices.Contains(f.snapshots, at) || name == epochsFile {
+		if at, is := formats.ParseSnapshotName(name); is && !slices.Contains(f.snapshots, at) ||
+			name == formats.EpochsFile {
 			if err := f.dir.fs.Remove(f.folder + "/" + name); err != nil {
 				return nil, err
 			}
@@ -157,7 +159,8 @@ func (f *future) copyState(l *Log, from *Dir) ([]string, error) {
 	if f.snapshots = have; err != nil || l.epochs == nil { // a handover that fails does not count these
 		return paths, err
 	}
-	return append(paths, f.folder+"/"+epochsFile), f.writeSmall(epochsFile, formatEpochs(l.epochs))
+	return append(paths, f.folder+"/"+formats.EpochsFile),
+		f.writeSmall(formats.EpochsFile, formats.FormatEpochs(l.epochs))
 }
 
 // arrive makes the copy the log. There is no way back: where its directory fails, the log lies in

@@ -9,6 +9,8 @@ import (
 
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -181,7 +183,8 @@ func (d *Dir) claimIndex(folder string, s *segment, n int, end stream.Pos) error
 	if n == 0 {
 		return nil
 	}
-	if err := d.claim(&x.files.offsets, folder+"/"+indexName(x.base), &x.offsets, n*offsetEntry, s.limit.room(x.offsets, offsetEntry)); err != nil {
+	if err := d.claim(&x.files.offsets, folder+"/"+formats.IndexName(x.base), &x.offsets, n*offsetEntry,
+		s.limit.room(x.offsets, offsetEntry)); err != nil {
 		return err
 	}
 	return d.claimTime(folder, s, n)
@@ -189,7 +192,8 @@ func (d *Dir) claimIndex(folder string, s *segment, n int, end stream.Pos) error
 
 func (d *Dir) claimTime(folder string, s *segment, n int) error {
 	x := &s.index
-	return d.claim(&x.files.times, folder+"/"+timeIndexName(x.base), &x.times, n*timeEntry, s.limit.room(x.times, timeEntry))
+	return d.claim(&x.files.times, folder+"/"+formats.TimeIndexName(x.base), &x.times, n*timeEntry,
+		s.limit.room(x.times, timeEntry))
 }
 
 // claim makes sure that more bytes of entries have their place. It opens the file for that, which happens once for some hundred entries: an open file for each would be two for each partition.
@@ -253,14 +257,16 @@ func (d *Dir) closeIndex(l *Log, s *segment) error {
 		return err
 	}
 	if x.files.offsets.mapping != nil {
-		if err := d.onFile(l.folder+"/"+indexName(x.base), func(file vfs.File) error { return file.Truncate(int64(len(x.offsets))) }); err != nil {
+		if err := d.onFile(l.folder+"/"+formats.IndexName(x.base),
+			func(file vfs.File) error { return file.Truncate(int64(len(x.offsets))) }); err != nil {
 			return err
 		}
 	}
 	if x.files.times.mapping == nil {
 		return nil
 	}
-	return d.onFile(l.folder+"/"+timeIndexName(x.base), func(file vfs.File) error { return file.Truncate(int64(len(x.times))) })
+	return d.onFile(l.folder+"/"+formats.TimeIndexName(x.base),
+		func(file vfs.File) error { return file.Truncate(int64(len(x.times))) })
 }
 
 // release returns the mappings, which are the caller's to give back when no view names them any more. The entries stay named: views share the segments.
@@ -297,8 +303,8 @@ func (l *Log) firstTimestamp() (record.UnixMillis, error) {
 	if s == nil || s.size == 0 {
 		return record.NoTimestamp, nil
 	}
-	b, err := newScanner(s.file, l.path(s.base), int64(s.size), record.HeaderSize).header(0)
-	var f flaw
+	b, err := batchscan.New(s.file, l.path(s.base), int64(s.size), record.HeaderSize).Header(0)
+	var f batchscan.Flaw
 	if errors.As(err, &f) { // a segment that begins with damage
 		return record.NoTimestamp, nil
 	}

@@ -9,12 +9,15 @@ import (
 	"strings"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/memory"
-	"pgregory.net/rapid"
 )
 
 // rebuild makes the two indexes of a segment from its batches, as Kafka does when it recovers one.
@@ -72,7 +75,8 @@ func checkIndexes(disk *memory.Disk, d *Dir) error {
 				have []byte
 				file *indexFile
 				room int64
-			}{{indexName(s.base), offsets, s.index.offsets, &s.index.files.offsets, 8}, {timeIndexName(s.base), times, s.index.times, &s.index.files.times, 12}} {
+			}{{formats.IndexName(s.base), offsets, s.index.offsets, &s.index.files.offsets, 8},
+				{formats.TimeIndexName(s.base), times, s.index.times, &s.index.files.times, 12}} {
 				want := f.want
 				if f.file.mapping == nil {
 					want = want[:min(len(want), f.file.written)]
@@ -124,7 +128,7 @@ func besides(s *segment, log, rebuilt []byte) ([]byte, bool) {
 func isTrue(base record.Offset, log, entry []byte) bool {
 	ts, at := record.UnixMillis(binary.BigEndian.Uint64(entry)), base+record.Offset(binary.BigEndian.Uint32(entry[8:]))
 	for len(log) > 0 {
-		b, _ := parseHeader(log, int64(len(log)))
+		b, _ := batchscan.ParseHeader(log, int64(len(log)))
 		if b.LastOffset() == at {
 			return b.MaxTimestamp == ts
 		}
@@ -212,7 +216,7 @@ func TestIndexLookups(t *testing.T) {
 		}
 		from := record.Offset(rapid.Int64Range(int64(v.segment(0).base), int64(v.Next())).Draw(t, "from"))
 		for p := all; len(p) > 0; {
-			b, _ := parseHeader(p, int64(len(p)))
+			b, _ := batchscan.ParseHeader(p, int64(len(p)))
 			if b.LastOffset() >= from {
 				if got := v.Load(from, 1); got.Err != 0 || !bytes.Equal(got.Bytes, p[:b.Size]) {
 					t.Fatalf("load from %d: %s, %d bytes; want the batch at %d", from, got.Err, len(got.Bytes), b.BaseOffset)
@@ -228,11 +232,11 @@ func TestIndexLookups(t *testing.T) {
 func checkSearches(t *rapid.T, s *segment, log []byte) {
 	starts := map[stream.Pos]record.Batch{}
 	for pos := 0; pos < len(log); {
-		b, _ := parseHeader(log[pos:], int64(len(log)-pos))
+		b, _ := batchscan.ParseHeader(log[pos:], int64(len(log)-pos))
 		starts[stream.Pos(pos)] = b
 		pos += int(b.Size)
 	}
-	sc := newScanner(s.file, "", int64(s.size), readerChunk)
+	sc := batchscan.New(s.file, "", int64(s.size), batchscan.ReaderChunk)
 	position := func(pos stream.Pos, err error) stream.Pos {
 		if err != nil {
 			t.Fatal(err)

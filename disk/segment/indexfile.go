@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"odradek/core/record"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -16,7 +17,7 @@ func (d *Dir) placeIndex(folder string, s *segment, o *Options) error {
 
 // createIndexFiles makes them. It touches nothing of the Dir.
 func (d *Dir) createIndexFiles(folder string, base record.Offset) error {
-	for _, name := range []string{indexName(base), timeIndexName(base)} {
+	for _, name := range []string{formats.IndexName(base), formats.TimeIndexName(base)} {
 		file, err := d.createNew(folder + "/" + name)
 		if err == nil {
 			err = file.Close()
@@ -36,9 +37,11 @@ func (d *Dir) growIndex(l *Log, s *segment) error {
 		d.gone = append(d.gone, FileChange{Stream: l.id, Base: s.base, File: s.file, Maps: maps})
 	}
 	x.files, s.limit = &indexFiles{grows: true}, d.limitsOf(l)
-	err := d.regrow(&x.files.offsets, &was.offsets, l.folder+"/"+indexName(s.base), &x.offsets, s.limit.room(x.offsets, offsetEntry))
+	err := d.regrow(&x.files.offsets, &was.offsets, l.folder+"/"+formats.IndexName(s.base), &x.offsets,
+		s.limit.room(x.offsets, offsetEntry))
 	if err == nil {
-		err = d.regrow(&x.files.times, &was.times, l.folder+"/"+timeIndexName(s.base), &x.times, s.limit.room(x.times, timeEntry))
+		err = d.regrow(&x.files.times, &was.times, l.folder+"/"+formats.TimeIndexName(s.base), &x.times,
+			s.limit.room(x.times, timeEntry))
 	}
 	return err
 }
@@ -94,7 +97,8 @@ func (f *indexFile) write(file vfs.File, entries []byte) error {
 func (d *Dir) writeIndex(folder string, s *segment) error {
 	x := &s.index
 	if f := &x.files.offsets; f.mapping == nil && f.written < len(x.offsets) {
-		if err := d.onFile(folder+"/"+indexName(s.base), func(file vfs.File) error { return f.write(file, x.offsets) }); err != nil {
+		if err := d.onFile(folder+"/"+formats.IndexName(s.base),
+			func(file vfs.File) error { return f.write(file, x.offsets) }); err != nil {
 			return err
 		}
 	}
@@ -102,7 +106,8 @@ func (d *Dir) writeIndex(folder string, s *segment) error {
 	if f.mapping != nil || f.written == len(x.times) {
 		return nil
 	}
-	return d.onFile(folder+"/"+timeIndexName(s.base), func(file vfs.File) error { return f.write(file, x.times) })
+	return d.onFile(folder+"/"+formats.TimeIndexName(s.base),
+		func(file vfs.File) error { return f.write(file, x.times) })
 }
 
 // settleIndex maps the index files of a segment that recovery has read, and makes them hold what it found. Of each, the first keptOffsets and keptTimes bytes
@@ -110,10 +115,11 @@ func (d *Dir) writeIndex(folder string, s *segment) error {
 func (d *Dir) settleIndex(folder string, s *segment, keptOffsets, keptTimes int, durable bool) error {
 	x := &s.index
 	x.files = &indexFiles{}
-	changed, err := d.settleFile(&x.files.offsets, folder+"/"+indexName(s.base), &x.offsets, keptOffsets, durable)
+	changed, err := d.settleFile(&x.files.offsets, folder+"/"+formats.IndexName(s.base), &x.offsets, keptOffsets,
+		durable)
 	var more bool
 	if err == nil {
-		more, err = d.settleFile(&x.files.times, folder+"/"+timeIndexName(s.base), &x.times, keptTimes, durable)
+		more, err = d.settleFile(&x.files.times, folder+"/"+formats.TimeIndexName(s.base), &x.times, keptTimes, durable)
 	}
 	if err == nil && durable && (changed || more) {
 		err = d.fs.SyncDir(folder)
@@ -128,7 +134,7 @@ func (d *Dir) settleIndex(folder string, s *segment, keptOffsets, keptTimes int,
 // up to date in its place. To cut the file to nothing would give its block back: that was most of the
 // start of a node with many small partitions.
 func (d *Dir) renewFinal(folder string, s *segment) error {
-	err := d.onFile(folder+"/"+timeIndexName(s.base), func(file vfs.File) error {
+	err := d.onFile(folder+"/"+formats.TimeIndexName(s.base), func(file vfs.File) error {
 		if size, err := file.Size(); err != nil || size < timeEntry {
 			return err
 		}
@@ -222,16 +228,16 @@ func (d *Dir) createNew(path string) (vfs.File, error) {
 
 // removeSegment removes the files of a segment, the log first: indexes without one are nobody's, and recovery removes them. Nothing is synced.
 func (d *Dir) removeSegment(folder string, s *segment) error {
-	if err := d.fs.Remove(folder + "/" + logName(s.base)); err != nil {
+	if err := d.fs.Remove(folder + "/" + formats.LogName(s.base)); err != nil {
 		return err
 	}
 	return d.removeIndexes(folder, s)
 }
 
 func (d *Dir) removeIndexes(folder string, s *segment) error {
-	names := []string{indexName(s.base), timeIndexName(s.base)}
+	names := []string{formats.IndexName(s.base), formats.TimeIndexName(s.base)}
 	if s.txns.file != nil {
-		names = append(names, txnIndexName(s.base))
+		names = append(names, formats.TxnIndexName(s.base))
 	}
 	for _, name := range names {
 		if err := d.fs.Remove(folder + "/" + name); err != nil && !errors.Is(err, vfs.ErrNotExist) {

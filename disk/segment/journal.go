@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -23,8 +24,8 @@ import (
 //   - A part is written over only when each log with an entry in it was synced since.
 //   - Before a log is cut its files are synced, and an entry says that all earlier ones of the log are void. Entries count for the last segment alone.
 const (
-	journalFolder = "odradek-journal-0.ffffffffffffffffffffffffffffffff" + deleteSuffix
-	journalFile   = journalFolder + "/journal" + deletedSuffix
+	journalFolder = "odradek-journal-0.ffffffffffffffffffffffffffffffff" + formats.DeleteSuffix
+	journalFile   = journalFolder + "/journal" + formats.DeletedSuffix
 )
 
 // Limits of a round that goes into the journal.

@@ -10,6 +10,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/memory"
 )
@@ -156,7 +157,7 @@ func (l *journalledLog) recovered(t *testing.T, seed uint64, disk *memory.Disk, 
 			l.base, l.bytes, l.durable = base, nil, 0
 		}
 	}
-	data, _ := disk.Data(l.topic + "-0/" + logName(l.base))
+	data, _ := disk.Data(l.topic + "-0/" + formats.LogName(l.base))
 	size := 0
 	if n := len(o.Segments); n > 0 {
 		size = int(o.Segments[n-1].Size)
@@ -190,20 +191,21 @@ func TestJournalOfAFolderWithoutIdentity(t *testing.T) {
 	for offset := range record.Offset(2) { // the first round syncs the files, the second goes into the journal
 		appendRound(d, offset, 1, "a", "b")
 	}
-	written, _ := disk.Data("a-0/" + logName(0))
+	written, _ := disk.Data("a-0/" + formats.LogName(0))
 	written = bytes.Clone(written)
 	disk.PowerLoss(func(int) int { return 0 })
-	identity, _ := disk.Data("a-0/" + metadataFile)
-	if err := disk.Corrupt("a-0/"+metadataFile, int64(len(identity)-3), []byte{identity[len(identity)-3] ^ 2}); err != nil {
+	identity, _ := disk.Data("a-0/" + formats.MetadataFile)
+	if err := disk.Corrupt("a-0/"+formats.MetadataFile, int64(len(identity)-3),
+		[]byte{identity[len(identity)-3] ^ 2}); err != nil {
 		t.Fatal(err)
 	}
-	if left, _ := disk.Data("a-0/" + logName(0)); len(left) >= len(written) {
+	if left, _ := disk.Data("a-0/" + formats.LogName(0)); len(left) >= len(written) {
 		t.Fatal("the power loss has taken nothing")
 	}
 	if _, err := OpenDir(disk.Mount(), 0).Replay(nil); err != nil {
 		t.Fatal(err)
 	}
-	if now, _ := disk.Data("a-0/" + logName(0)); !bytes.Equal(now, written) {
+	if now, _ := disk.Data("a-0/" + formats.LogName(0)); !bytes.Equal(now, written) {
 		t.Errorf("%d bytes were acknowledged, and %d are there", len(written), len(now))
 	}
 }

@@ -9,6 +9,8 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/record"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -21,7 +23,7 @@ const (
 	journalLink = "odradek-journal"
 	// journalWitness is an empty file that exists together with journalLink. Earlier releases do not
 	// know the link, but remove a file of this name when they start.
-	journalWitness = StreamsFile + tmpSuffix
+	journalWitness = formats.StreamsFile + formats.TmpSuffix
 )
 
 // ErrJournalRemoved is the error of a start that would lose the records of a removed journal.
@@ -151,7 +153,7 @@ func (t *journalTargets) compare(entries []replayed) (lacking []string, overwrit
 			if end <= len(found) && bytes.Equal(found[at:end], e.bytes[at:end]) {
 				continue
 			}
-			other, err := newScanner(file, e.path(), size, readerChunk).batch(e.pos + int64(at))
+			other, err := batchscan.New(file, e.path(), size, batchscan.ReaderChunk).Batch(e.pos + int64(at))
 			// A torn write can change the offset and the epoch, which the CRC does not cover.
 			overwritten = overwritten || err == nil && other.CRC != it.Batch.CRC
 			lacking = append(lacking, e.folder)

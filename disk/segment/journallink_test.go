@@ -12,6 +12,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/record"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/filecache"
 	"odradek/disk/vfs/osfs"
@@ -54,7 +55,7 @@ func (d *realDir) restart() (record.Offset, error) { return d.open(cached(osfs.N
 func (d *realDir) sh(command string) {
 	d.t.Helper()
 	cmd := exec.Command("sh", "-ec", command)
-	cmd.Dir, cmd.Env = d.root, append(os.Environ(), "A=a-0/"+logName(0))
+	cmd.Dir, cmd.Env = d.root, append(os.Environ(), "A=a-0/"+formats.LogName(0))
 	if out, err := cmd.CombinedOutput(); err != nil {
 		d.t.Fatalf("%s: %v: %s", command, err, out)
 	}
@@ -63,7 +64,7 @@ func (d *realDir) sh(command string) {
 // losePower leaves of log a what its own syncs have covered, followed by other bytes.
 func (d *realDir) losePower(more ...byte) {
 	first := stamped(spec{n: 1, pid: -1})
-	check(d.t, os.WriteFile(filepath.Join(d.root, "a-0", logName(0)), append(first, more...), 0o644))
+	check(d.t, os.WriteFile(filepath.Join(d.root, "a-0", formats.LogName(0)), append(first, more...), 0o644))
 }
 
 func (d *realDir) wantWarning(text string) {

@@ -7,6 +7,7 @@ import (
 	"hash/crc32"
 
 	"odradek/core/record"
+	"odradek/disk/segment/batchscan"
 	"odradek/disk/vfs"
 )
 
@@ -48,7 +49,7 @@ func (w *journalWrite) write() error {
 	binary.BigEndian.PutUint32(r, journalMagic)
 	binary.BigEndian.PutUint32(r[8:], uint32(len(r)-recordHeader))
 	binary.BigEndian.PutUint64(r[12:], j.seq)
-	binary.BigEndian.PutUint32(r[4:], crc32.Checksum(r[8:], castagnoli))
+	binary.BigEndian.PutUint32(r[4:], crc32.Checksum(r[8:], batchscan.Castagnoli))
 	w.head = b[int64(len(b))/j.block()*j.block():]
 	b = b[:length]
 	clear(b[head+w.size:])

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"odradek/core/contract"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -37,11 +38,11 @@ func CheckLayout(fs vfs.FS, role Role, metadataDir string) error {
 		return nil
 	}
 	partitions := slices.DeleteFunc(names, func(name string) bool {
-		if _, _, ok := parseFolder(name); !ok && !strings.HasSuffix(name, futureSuffix) {
+		if _, _, ok := formats.ParseFolder(name); !ok && !strings.HasSuffix(name, futureSuffix) {
 			return true
 		}
 		files, _ := fs.List(name)
-		return name == contract.SnapshotFolder || !slices.Contains(files, metadataFile)
+		return name == contract.SnapshotFolder || !slices.Contains(files, formats.MetadataFile)
 	})
 	if len(partitions) > 0 {
 		return fmt.Errorf("the directory contains partitions (%s), but it is metadata.log.dir and is not in "+

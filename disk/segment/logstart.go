@@ -3,6 +3,7 @@ package segment
 import (
 	"odradek/core/producer"
 	"odradek/core/record"
+	"odradek/disk/segment/formats"
 )
 
 // startAt takes away all that was found: it ends below the log start that was promised, because a relaxed topic lost its tail. The log goes on at start, as
@@ -28,6 +29,6 @@ func (r *recovery) startAt(start record.Offset) error {
 	l.next = start
 	clear(l.dirty)
 	l.dirty = l.dirty[:0]
-	r.kept, r.epochs, r.producers, r.txns = nil, nil, producerWindows{}, producer.Transactions{}
+	r.kept, r.epochs, r.producers, r.txns = nil, nil, formats.ProducerWindows{}, producer.Transactions{}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/record"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/memory"
 )
 
@@ -69,7 +70,7 @@ func TestCleanMark(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]int64{`{"version":0,"brokerEpoch":42}`: 42, `{ "brokerEpoch" : 42 }`: -1, `{"version":0, "brokerEpoch": 7, "x":1}`: 7, `{"brokerEpoch":-1}`: -1, "": -1} { // any order: each by itself
-		if got := brokerEpoch([]byte(text)); got != want {
+		if got := formats.BrokerEpoch([]byte(text)); got != want {
 			t.Errorf("%s: %d", text, got)
 		}
 	}

@@ -9,13 +9,14 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 )
 
 // A damaged segment is written anew beside itself: its own batches where they are good, and those
 // that the core brings where they are not. The file takes its place as a cleaner's does (swap.go).
 
 // mendedSuffix ends the names of its files until then. To a start they are a cleaner's.
-const mendedSuffix = ".mended" + cleanedSuffix
+const mendedSuffix = ".mended" + formats.CleanedSuffix
 
 // mending is a segment that is being written anew.
 type mending struct {
@@ -91,7 +92,7 @@ func (m *mending) fill(batches []byte) error {
 		return nil
 	}
 	if m.hole == nil || int64(m.out.size)+int64(len(batches)) > math.MaxInt32 {
-		return fmt.Errorf("%s cannot hold %d more bytes of repaired data", m.out.pathOf(logName(m.out.base)),
+		return fmt.Errorf("%s cannot hold %d more bytes of repaired data", m.out.pathOf(formats.LogName(m.out.base)),
 			len(batches))
 	}
 	if err := m.out.add(batches); err != nil {

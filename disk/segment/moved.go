@@ -7,6 +7,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -61,11 +62,11 @@ func (d *Dir) takeStart(dirs []*Dir, f *Folder) error {
 		if from == d || f.doomed || start <= f.start {
 			continue
 		}
-		text, err := readSmall(d.fs, f.Name+"/"+metadataFile, false)
+		text, err := readSmall(d.fs, f.Name+"/"+formats.MetadataFile, false)
 		if err != nil {
 			return nil // Recover says what is wrong with it
 		}
-		topic, err := parsePartitionMetadata(text)
+		topic, err := formats.ParsePartitionMetadata(text)
 		if err != nil || from.list.streams[stream.ID{Topic: topic, Partition: f.partition}] != f.topic {
 			continue
 		}
@@ -95,7 +96,7 @@ func (d *Dir) beginsAt(f *Folder, start record.Offset) error {
 // Moved has a directory forget the streams that another one has now. Call it after the last Add and before the first Enlist.
 func Moved(dirs []*Dir) {
 	for _, from := range dirs {
-		for _, id := range sortedStreams(from.list.streams) {
+		for _, id := range formats.SortedStreams(from.list.streams) {
 			if to := slices.IndexFunc(dirs, func(d *Dir) bool { return d.logs[id] != nil }); to >= 0 && dirs[to] != from {
 				delete(from.list.streams, id)
 				from.list.torn = true // so that it is written anew

@@ -4,15 +4,18 @@ import (
 	"errors"
 
 	"odradek/core/record"
+	"odradek/disk/segment/batchscan"
 )
 
 // passedOver finds where the log goes on behind bad, the batch at pos, whose length leads to next at at: there, or before. A length that has rotted may end where
 // a later batch begins, and passes over good ones.
-func (r *recovery) passedOver(sc *scanner, pos, at int64, bad, next *record.Batch) (int64, *record.Batch, error) {
-	if _, err := sc.batch(pos); err == nil || next.BaseOffset == bad.NextOffset() { // its CRC says so, or its count of offsets
+func (r *recovery) passedOver(sc *batchscan.Scanner, pos, at int64, bad, next *record.Batch) (int64, *record.Batch,
+	error) {
+	// its CRC says so, or its count of offsets
+	if _, err := sc.Batch(pos); err == nil || next.BaseOffset == bad.NextOffset() {
 		return at, next, nil
 	}
-	small := newScanner(sc.file, sc.path, at, readerChunk)
+	small := batchscan.New(sc.File, sc.Path, at, batchscan.ReaderChunk)
 	budget := int64(behindBytesMax)
 	var earliest *record.Batch // with a good one behind it, or what is left of one
 	earliestAt := at
@@ -41,11 +44,11 @@ func (r *recovery) passedOver(sc *scanner, pos, at int64, bad, next *record.Batc
 }
 
 // chain walks from b, the good batch at pos, over good batches of which each begins behind the one before. It returns where they end and the offset behind them.
-func chain(sc *scanner, pos int64, b *record.Batch) (end int64, next record.Offset, err error) {
+func chain(sc *batchscan.Scanner, pos int64, b *record.Batch) (end int64, next record.Offset, err error) {
 	end, next = pos+int64(b.Size), b.NextOffset()
-	for end < sc.end {
-		b, err := sc.batch(end)
-		var f flaw
+	for end < sc.End {
+		b, err := sc.Batch(end)
+		var f batchscan.Flaw
 		if errors.As(err, &f) || err == nil && b.BaseOffset < next {
 			break
 		}

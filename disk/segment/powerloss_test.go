@@ -7,6 +7,8 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/record"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/memory"
 )
 
@@ -59,15 +61,15 @@ func TestOffsetOfAnInterruptedWrite(t *testing.T) {
 	for _, c := range []struct {
 		pad int // so that the second batch begins so far before a sector's end
 		cut bool
-	}{{sector - 9 - 70, true}, {sector - 30 - 70, false}} {
+	}{{batchscan.Sector - 9 - 70, true}, {batchscan.Sector - 30 - 70, false}} {
 		one, two := stamped(spec{n: 1, pid: -1, pad: c.pad}), stamped(spec{base: 1, n: 1, pid: -1, pad: 700})
 		lost := slices.Clone(two)
-		clear(lost[:min(9, sector-len(one))])
+		clear(lost[:min(9, batchscan.Sector-len(one))])
 		_, dir := lay(t, []record.Offset{0}, [][]byte{slices.Concat(one, lost)})
 		all, err := recoverAll(dir)
 		check(t, err)
 		if o := all[0]; (o.Cut > 0) != c.cut || (len(o.Lost) > 0) == c.cut {
-			t.Errorf("%d bytes before the sector's end: %s", sector-len(one), printOpened(o))
+			t.Errorf("%d bytes before the sector's end: %s", batchscan.Sector-len(one), printOpened(o))
 		}
 	}
 }
@@ -78,7 +80,8 @@ func TestNothingIsCutBelowTheFloor(t *testing.T) {
 	for _, file := range []string{contract.RecoveryPointCheckpoint, contract.HighWatermarkCheckpoint} {
 		for _, left := range [][]byte{one, slices.Concat(one, make([]byte, 700)), slices.Concat(one, one[:40]), nil} {
 			_, dir := lay(t, []record.Offset{0}, [][]byte{left})
-			check(t, dir.WriteSlot(contract.Store{Slot: contract.Slot{Name: StreamsFile}, Bytes: []byte("odradek 1\n")}))
+			check(t, dir.WriteSlot(contract.Store{Slot: contract.Slot{Name: formats.StreamsFile},
+				Bytes: []byte("odradek 1\n")}))
 			check(t, dir.WriteSlot(contract.Store{Slot: contract.Slot{Name: file}, Bytes: contract.FormatCheckpoint([]contract.CheckpointEntry{{Topic: "orders", Offset: 5}})}))
 			all, err := recoverAll(dir)
 			check(t, err)
@@ -109,7 +112,8 @@ func TestTornTailBelowTheLogStart(t *testing.T) {
 		{"zeros before a batch behind the start", slices.Concat(make([]byte, 1024), kept), 0, false, 6},
 	} {
 		_, dir := lay(t, []record.Offset{0}, [][]byte{slices.Concat(one, c.tail)})
-		check(t, dir.WriteSlot(contract.Store{Slot: contract.Slot{Name: StreamsFile}, Bytes: []byte("odradek 1\n")}))
+		check(t, dir.WriteSlot(contract.Store{Slot: contract.Slot{Name: formats.StreamsFile},
+			Bytes: []byte("odradek 1\n")}))
 		for file, at := range map[string]record.Offset{contract.LogStartCheckpoint: 5, contract.HighWatermarkCheckpoint: 5, contract.RecoveryPointCheckpoint: c.point} { // any order: three files
 			check(t, dir.WriteSlot(contract.Store{Slot: contract.Slot{Name: file}, Bytes: contract.FormatCheckpoint([]contract.CheckpointEntry{{Topic: "orders", Offset: at}})}))
 		}

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"odradek/core/record"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -44,7 +46,7 @@ func (d *Dir) reconcilePath(path string) error {
 // clearErrors discards the write-back errors of the previous process, given the names in the root.
 // Otherwise the first SyncAll would report them, and the directory would go offline once more.
 func (d *Dir) clearErrors(names []string) {
-	if fs, ok := d.fs.(vfs.ErrorClearer); ok && !d.clean && !d.cleared && slices.Contains(names, StreamsFile) {
+	if fs, ok := d.fs.(vfs.ErrorClearer); ok && !d.clean && !d.cleared && slices.Contains(names, formats.StreamsFile) {
 		d.cleared = true
 		fs.ClearErrors()
 	}
@@ -53,11 +55,11 @@ func (d *Dir) clearErrors(names []string) {
 // reconcileTail reconciles the part of the current segment that recovery is about to scan. next is
 // the base of the following segment, or NoOffset. Apache Kafka does not sync a segment before it
 // rolls, so in a directory of Kafka's every scanned segment counts.
-func (r *recovery) reconcileTail(sc *scanner, next record.Offset) error {
+func (r *recovery) reconcileTail(sc *batchscan.Scanner, next record.Offset) error {
 	if r.dir.clean || next != record.NoOffset && r.dir.list.known {
 		return nil
 	}
-	_, err := r.dir.reconcile(sc.file, sc.path, int64(r.log.last().size))
+	_, err := r.dir.reconcile(sc.File, sc.Path, int64(r.log.last().size))
 	return err
 }
 
@@ -76,9 +78,10 @@ func (r *recovery) reconcileState(names []string) error {
 	}
 	for _, name := range names {
 		digits, kind, _ := strings.Cut(name, ".")
-		offset, numbered := parseLog(digits + logSuffix)
-		state := slices.Contains([]string{indexSuffix, timeIndexSuffix, txnIndexSuffix, snapshotSuffix}, "."+kind)
-		if name == epochsFile || numbered && state && offset >= l.segs[first].base {
+		offset, numbered := formats.ParseLog(digits + formats.LogSuffix)
+		state := slices.Contains([]string{formats.IndexSuffix, formats.TimeIndexSuffix, formats.TxnIndexSuffix,
+			formats.SnapshotSuffix}, "."+kind)
+		if name == formats.EpochsFile || numbered && state && offset >= l.segs[first].base {
 			if err := r.dir.reconcilePath(l.folder + "/" + name); err != nil {
 				return err
 			}

@@ -11,6 +11,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/memory"
 )
@@ -23,7 +24,8 @@ type syncWorkload struct {
 	acked map[stream.ID]record.Offset
 }
 
-var workloadLogs = []ListedStream{{stream.Metadata, stream.MetadataName}, {sid("a"), "a"}, {sid("b"), "b"}}
+var workloadLogs = []formats.ListedStream{{ID: stream.Metadata, Topic: stream.MetadataName},
+	{ID: sid("a"), Topic: "a"}, {ID: sid("b"), Topic: "b"}}
 
 // start recovers the directory and reports whether that succeeded.
 func (w *syncWorkload) start(fs vfs.FS) bool {
@@ -42,7 +44,7 @@ func (w *syncWorkload) start(fs vfs.FS) bool {
 }
 
 // do runs one operation on each of the logs, and then sync rounds until none is due.
-func (w *syncWorkload) do(logs []ListedStream, fill func(op *contract.DiskOp)) {
+func (w *syncWorkload) do(logs []formats.ListedStream, fill func(op *contract.DiskOp)) {
 	var ops []contract.DiskOp
 	for _, l := range logs {
 		at := w.next[l.ID]
@@ -61,11 +63,11 @@ func (w *syncWorkload) do(logs []ListedStream, fill func(op *contract.DiskOp)) {
 	}
 }
 
-func (w *syncWorkload) kind(logs []ListedStream, kind contract.DiskKind) {
+func (w *syncWorkload) kind(logs []formats.ListedStream, kind contract.DiskKind) {
 	w.do(logs, func(op *contract.DiskOp) { op.Kind = kind })
 }
 
-func (w *syncWorkload) append(logs []ListedStream, pad int, sync bool) {
+func (w *syncWorkload) append(logs []formats.ListedStream, pad int, sync bool) {
 	w.do(logs, func(op *contract.DiskOp) {
 		op.Kind, op.Sync = contract.DiskAppend, sync
 		op.Batch = build(spec{base: w.next[op.Stream], n: 1, pid: -1, pad: pad})
@@ -74,7 +76,7 @@ func (w *syncWorkload) append(logs []ListedStream, pad int, sync bool) {
 }
 
 // checkpoint moves the recovery points to the log ends, and stores the quorum state.
-func (w *syncWorkload) checkpoint(logs []ListedStream) {
+func (w *syncWorkload) checkpoint(logs []formats.ListedStream) {
 	w.kind(logs, contract.DiskCheckpoint)
 	var points []contract.CheckpointEntry
 	for _, l := range logs {
@@ -166,7 +168,7 @@ func filesOf(disk *memory.Disk, dir string) map[string][]byte {
 	names, _ := disk.Names(dir)
 	for _, name := range names {
 		name = path.Join(dir, name)
-		if data, _ := disk.Data(name); len(data) > 0 && !strings.HasSuffix(name, tmpSuffix) {
+		if data, _ := disk.Data(name); len(data) > 0 && !strings.HasSuffix(name, formats.TmpSuffix) {
 			files[name] = data
 		}
 		for below, data := range filesOf(disk, name) {
@@ -198,9 +200,11 @@ func TestRestartAfterEachFailedSync(t *testing.T) {
 			w.finish(disk)
 		})
 	}
-	for _, want := range []string{"a-0/" + logName(0), stream.MetadataName + "-0/" + logName(0), journalFile,
-		indexSuffix, timeIndexSuffix, snapshotSuffix, epochsFile, metadataFile, StreamsFile, "quorum-state.tmp",
-		contract.RecoveryPointCheckpoint + tmpSuffix, "syncdir a-0", "syncdir ", "syncall "} {
+	for _, want := range []string{"a-0/" + formats.LogName(0), stream.MetadataName + "-0/" + formats.LogName(0),
+		journalFile,
+		formats.IndexSuffix, formats.TimeIndexSuffix, formats.SnapshotSuffix, formats.EpochsFile, formats.MetadataFile,
+		formats.StreamsFile, "quorum-state.tmp",
+		contract.RecoveryPointCheckpoint + formats.TmpSuffix, "syncdir a-0", "syncdir ", "syncall "} {
 		if !slices.ContainsFunc(hit, func(s string) bool { return strings.HasSuffix(s, want) }) {
 			t.Errorf("no failed sync matches %q", want)
 		}

@@ -13,6 +13,8 @@ import (
 	"odradek/core/producer"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -65,7 +67,8 @@ func (d *Dir) Recover(folder Folder, scratch *Scratch) (*Log, *contract.Opened, 
 type Scratch struct{ window []byte }
 
 func (d *Dir) recoverLog(id stream.ID, folder Folder, names []string, scratch *Scratch, distrusts bool) (*recovery, error) {
-	r := &recovery{dir: d, scratch: scratch, log: &Log{id: id, topic: folder.topic, folder: folder.Name}, epoch: record.NoEpoch, producers: producerWindows{},
+	r := &recovery{dir: d, scratch: scratch, log: &Log{id: id, topic: folder.topic, folder: folder.Name},
+		epoch: record.NoEpoch, producers: formats.ProducerWindows{},
 		start: folder.start, point: folder.point, floor: max(folder.point, folder.watermark), watermark: folder.watermark, cleaned: folder.cleaned, distrusts: distrusts}
 	err := r.run(names)
 	if err != nil {
@@ -92,7 +95,7 @@ type recovery struct {
 	from      record.Offset // batches below are known by the files of the log's state
 	epoch     record.Epoch  // of the last batch from there on
 	epochs    []stream.EpochStart
-	producers producerWindows
+	producers formats.ProducerWindows
 	txns      producer.Transactions
 	aborted   []stream.AbortedTxn // read in the segment that is taken in
 	kept      []keptIndex         // of each segment
@@ -111,7 +114,7 @@ type keptIndex struct{ offsets, times int }
 func (r *recovery) run(names []string) error {
 	var bases []record.Offset // sorted, as names are
 	for _, name := range names {
-		if base, ok := parseLog(name); ok {
+		if base, ok := formats.ParseLog(name); ok {
 			bases = append(bases, base)
 		}
 	}
@@ -201,7 +204,7 @@ func (r *recovery) takeIn(base, next record.Offset, names []string) error {
 			return err
 		}
 	}
-	sc := &scanner{file: file, path: l.path(base), end: size, buf: r.window(size)}
+	sc := &batchscan.Scanner{File: file, Path: l.path(base), End: size, Buf: r.window(size)}
 	if next != record.NoOffset && next <= r.from {
 		ok, err := r.known(sc, next)
 		if ok {
@@ -229,14 +232,14 @@ func (r *recovery) takeIn(base, next record.Offset, names []string) error {
 
 // window returns the buffer that scanners share. A node may have many small partitions: no more memory than there is to read.
 func (r *recovery) window(size int64) []byte {
-	if want := min(max(size, readerChunk), recoverChunk); int64(len(r.scratch.window)) < want {
+	if want := min(max(size, batchscan.ReaderChunk), batchscan.RecoverChunk); int64(len(r.scratch.window)) < want {
 		r.scratch.window = make([]byte, 1<<bits.Len64(uint64(want-1))) // of segments that are each a little larger not all make a new one
 	}
 	return r.scratch.window
 }
 
 // scan takes in the batches of the last segment from its end on; next is the base of the segment behind it, or NoOffset.
-func (r *recovery) scan(sc *scanner, next record.Offset) error {
+func (r *recovery) scan(sc *batchscan.Scanner, next record.Offset) error {
 	s := r.log.last()
 	from := s.size
 	for {
@@ -254,29 +257,29 @@ func (r *recovery) scan(sc *scanner, next record.Offset) error {
 }
 
 // batches takes in batches up to the first that is none, and says why it is not. why is nil at the end.
-func (r *recovery) batches(sc *scanner, next record.Offset) (why, err error) {
+func (r *recovery) batches(sc *batchscan.Scanner, next record.Offset) (why, err error) {
 	s := r.log.last()
 	for {
-		b, err := sc.batch(int64(s.size))
+		b, err := sc.Batch(int64(s.size))
 		if err == io.EOF {
 			return nil, nil
 		}
 		if err == nil {
 			err = r.goesOn(sc, &b, next)
 		}
-		var f flaw
+		var f batchscan.Flaw
 		if errors.As(err, &f) {
-			old, err := sc.oldFormat(int64(s.size))
+			old, err := sc.OldFormat(int64(s.size))
 			if old {
 				err = fmt.Errorf("%s at byte %d: message format v0 and v1 are not supported: rewrite the topic with "+
-					"Kafka 3.x, or move the partition directory out of the log directory", sc.path, s.size)
+					"Kafka 3.x, or move the partition directory out of the log directory", sc.Path, s.size)
 			}
 			return f, err
 		}
 		if err != nil {
 			return nil, err
 		}
-		if err := sc.readMarker(int64(s.size), &b); err != nil {
+		if err := sc.ReadMarker(int64(s.size), &b); err != nil {
 			return nil, err
 		}
 		s.take(&b, &r.dir.options)
@@ -287,30 +290,34 @@ func (r *recovery) batches(sc *scanner, next record.Offset) (why, err error) {
 
 // goesOn checks what no CRC covers, against what is before a batch and what is behind it: a batch whose offset or epoch leaps ahead of its successor's is the
 // one that is wrong.
-func (r *recovery) goesOn(sc *scanner, b *record.Batch, next record.Offset) error {
+func (r *recovery) goesOn(sc *batchscan.Scanner, b *record.Batch, next record.Offset) error {
 	l, s := r.log, r.log.last()
 	if b.BaseOffset < l.next {
-		return flaw(fmt.Sprintf("base offset %d does not follow the previous offset %d", b.BaseOffset, l.next-1))
+		return batchscan.Flaw(fmt.Sprintf("base offset %d does not follow the previous offset %d", b.BaseOffset,
+			l.next-1))
 	}
 	if b.LastOffset()-s.base > math.MaxInt32 { // an index could not name it
-		return flaw(fmt.Sprintf("base offset %d is too far from the segment's base offset %d", b.BaseOffset, s.base))
+		return batchscan.Flaw(fmt.Sprintf("base offset %d is too far from the segment's base offset %d", b.BaseOffset,
+			s.base))
 	}
 	if next != record.NoOffset && b.LastOffset() >= next { // whatever the next file holds: its name bounds this one
-		return flaw(fmt.Sprintf("the batch at base offset %d extends into the next segment, which begins at offset %d",
+		return batchscan.Flaw(fmt.Sprintf("the batch at base offset %d extends into the next segment, which begins at offset %d",
 			b.BaseOffset, next))
 	}
 	if b.BaseOffset >= r.from && b.LeaderEpoch < r.epoch {
-		return flaw(fmt.Sprintf("leader epoch %d is lower than the previous epoch %d", b.LeaderEpoch, r.epoch))
+		return batchscan.Flaw(fmt.Sprintf("leader epoch %d is lower than the previous epoch %d", b.LeaderEpoch,
+			r.epoch))
 	}
 	if b.BaseOffset == l.next && b.LeaderEpoch <= r.epoch {
 		return nil
 	}
 	end := int64(s.size) + int64(b.Size)
 	behind, err := r.ahead(sc, end, 0, next)
-	var f flaw
+	var f batchscan.Flaw
 	switch {
 	case err == nil && behind.BaseOffset < b.NextOffset() && behind.BaseOffset >= l.next && b.BaseOffset > l.next:
-		return flaw(fmt.Sprintf("base offset %d is inconsistent with the next batch's base offset %d", b.BaseOffset,
+		return batchscan.Flaw(fmt.Sprintf("base offset %d is inconsistent with the next batch's base offset %d",
+			b.BaseOffset,
 			behind.BaseOffset))
 	case err == nil && behind.LeaderEpoch < b.LeaderEpoch && behind.LeaderEpoch >= r.epoch && behind.BaseOffset >= b.NextOffset():
 		if behind.BaseOffset > b.NextOffset() {
@@ -322,11 +329,12 @@ func (r *recovery) goesOn(sc *scanner, b *record.Batch, next record.Offset) erro
 				return err
 			}
 		}
-		return flaw(fmt.Sprintf("leader epoch %d is higher than the next batch's epoch %d", b.LeaderEpoch,
+		return batchscan.Flaw(fmt.Sprintf("leader epoch %d is higher than the next batch's epoch %d", b.LeaderEpoch,
 			behind.LeaderEpoch))
 	case (err == io.EOF || next == record.NoOffset && errors.As(err, &f)) && b.BaseOffset > l.next:
 		// Nothing behind it vouches for the leap. A torn tail does not either: with the tail cut the next recovery would see none.
-		return flaw(fmt.Sprintf("base offset %d does not follow the previous offset %d", b.BaseOffset, l.next-1))
+		return batchscan.Flaw(fmt.Sprintf("base offset %d does not follow the previous offset %d", b.BaseOffset,
+			l.next-1))
 	case err != nil && err != io.EOF && !errors.As(err, &f):
 		return err
 	}
@@ -334,11 +342,11 @@ func (r *recovery) goesOn(sc *scanner, b *record.Batch, next record.Offset) erro
 }
 
 // ahead returns the header that lies skip bytes behind pos; those of the next segment are behind the end of this one. io.EOF if there is none.
-func (r *recovery) ahead(sc *scanner, pos, skip int64, next record.Offset) (record.Batch, error) {
-	if pos+skip < sc.end || next == record.NoOffset {
-		return sc.header(pos + skip)
+func (r *recovery) ahead(sc *batchscan.Scanner, pos, skip int64, next record.Offset) (record.Batch, error) {
+	if pos+skip < sc.End || next == record.NoOffset {
+		return sc.Header(pos + skip)
 	}
-	if pos < sc.end {
+	if pos < sc.End {
 		skip = 0
 	}
 	file, err := r.dir.fs.Open(r.log.path(next))
@@ -353,7 +361,7 @@ func (r *recovery) ahead(sc *scanner, pos, skip int64, next record.Offset) (reco
 	if size == 0 {
 		return record.Batch{BaseOffset: next, LeaderEpoch: math.MaxInt32}, nil
 	}
-	return newScanner(file, r.log.path(next), size, record.HeaderSize).header(skip)
+	return batchscan.New(file, r.log.path(next), size, record.HeaderSize).Header(skip)
 }
 
 // take moves the segment's end behind b.
@@ -428,7 +436,7 @@ func (r *recovery) keep() {
 func (r *recovery) opened() *contract.Opened {
 	l := r.log
 	o := &contract.Opened{Dir: r.dir.id, Exists: true, Topic: l.topic, LogEnd: l.next, Epochs: r.epochs, Cut: r.cut, Scanned: r.scanned, Lost: r.lost,
-		Producers: r.producers.entries()}
+		Producers: r.producers.Entries()}
 	if len(l.segs) > 0 {
 		o.LogStart = l.segs[0].base
 	}
@@ -471,7 +479,7 @@ func startAt(o *contract.Opened, start record.Offset) {
 func (r *recovery) dropStrayState(names []string) error {
 	l := r.log
 	for _, name := range names {
-		at, ok := parseSnapshotName(name)
+		at, ok := formats.ParseSnapshotName(name)
 		if !ok {
 			continue
 		}
@@ -506,17 +514,17 @@ func (r *recovery) dropStrayState(names []string) error {
 func (d *Dir) removeOrphans(folder string, names []string) error {
 	logs := map[string]bool{}
 	for _, name := range names {
-		if _, ok := parseLog(name); ok {
-			logs[strings.TrimSuffix(name, logSuffix)] = true
+		if _, ok := formats.ParseLog(name); ok {
+			logs[strings.TrimSuffix(name, formats.LogSuffix)] = true
 		}
 	}
 	for _, name := range names {
-		digits, is := strings.CutSuffix(name, indexSuffix)
+		digits, is := strings.CutSuffix(name, formats.IndexSuffix)
 		if !is {
-			digits, is = strings.CutSuffix(name, timeIndexSuffix)
+			digits, is = strings.CutSuffix(name, formats.TimeIndexSuffix)
 		}
 		if !is {
-			digits, is = strings.CutSuffix(name, txnIndexSuffix)
+			digits, is = strings.CutSuffix(name, formats.TxnIndexSuffix)
 		}
 		if is && !logs[digits] {
 			if err := d.fs.Remove(folder + "/" + name); err != nil && !errors.Is(err, vfs.ErrNotExist) {

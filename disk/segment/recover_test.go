@@ -15,6 +15,8 @@ import (
 	"odradek/core/producer"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/memory"
 )
 
@@ -38,12 +40,12 @@ func lay(t rapid.TB, bases []record.Offset, files [][]byte) (*memory.Disk, *Dir)
 		}
 	}
 	must(fs.Mkdir(testFolder))
-	f, err := fs.Create(testFolder + "/" + metadataFile)
+	f, err := fs.Create(testFolder + "/" + formats.MetadataFile)
 	must(err)
-	_, err = f.WriteAt([][]byte{partitionMetadata(sid("a").Topic)}, 0)
+	_, err = f.WriteAt([][]byte{formats.PartitionMetadata(sid("a").Topic)}, 0)
 	must(err)
 	for i := range bases {
-		f, err := fs.Create(testFolder + "/" + logName(bases[i]))
+		f, err := fs.Create(testFolder + "/" + formats.LogName(bases[i]))
 		must(err)
 		_, err = f.WriteAt([][]byte{files[i]}, 0)
 		must(err)
@@ -186,7 +188,7 @@ func sameRecords(b *laid, gaps bool, files [][]byte) bool {
 func zeroTail(b *laid, files [][]byte) bool {
 	p := files[b.file]
 	for at := b.at; at < min(len(p), b.at+len(b.data)); {
-		end := min((at/sector+1)*sector, b.at+len(b.data), len(p))
+		end := min((at/batchscan.Sector+1)*batchscan.Sector, b.at+len(b.data), len(p))
 		if zeros(p[at:end]) {
 			return true
 		}
@@ -291,7 +293,7 @@ func byTime(t *rapid.T, v *View, all []byte, end record.Offset) {
 	ts := record.UnixMillis(rapid.IntRange(0, 60).Draw(t, "time"))
 	offset, stamp := record.NoOffset, record.NoTimestamp
 	for p := all; len(p) > 0 && offset < 0; {
-		b, _ := parseHeader(p, int64(len(p)))
+		b, _ := batchscan.ParseHeader(p, int64(len(p)))
 		for i := range b.Count {
 			if at := b.BaseTimestamp + record.UnixMillis(i); at >= ts && offset < 0 {
 				offset, stamp = b.BaseOffset+record.Offset(i), at
@@ -307,7 +309,7 @@ func byTime(t *rapid.T, v *View, all []byte, end record.Offset) {
 
 // A batch longer than the scanner's window, and a view of one.
 func TestLargeBatches(t *testing.T) {
-	big := stamped(spec{base: 0, n: 3, pad: recoverChunk, pid: -1})
+	big := stamped(spec{base: 0, n: 3, pad: batchscan.RecoverChunk, pid: -1})
 	tail := stamped(spec{base: 3, n: 1, pid: -1})
 	files := [][]byte{append(slices.Clone(big), tail...)}
 	_, dir := lay(t, []record.Offset{0}, files)
@@ -316,7 +318,7 @@ func TestLargeBatches(t *testing.T) {
 	if all[0].LogEnd != 4 || all[0].Cut != 0 {
 		t.Fatal(printOpened(all[0]))
 	}
-	files[0][2*recoverChunk] ^= 1
+	files[0][2*batchscan.RecoverChunk] ^= 1
 	_, dir = lay(t, []record.Offset{0}, files)
 	all, err = recoverAll(dir)
 	check(t, err)

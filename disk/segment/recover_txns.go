@@ -8,20 +8,9 @@ import (
 	"odradek/core/producer"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/formats"
 )
-
-// markerMax bounds a marker's batch: no transaction is ended by a larger one.
-const markerMax = 1024
-
-// readMarker reads the records of a control batch that may be a marker.
-func (s *scanner) readMarker(pos int64, b *record.Batch) error {
-	if !b.Control() || !b.Idempotent() || b.Size > markerMax {
-		return nil
-	}
-	b.Data = make([]byte, b.Size)
-	_, err := s.file.ReadAt(b.Data, pos)
-	return err
-}
 
 // takeProducers takes over what a snapshot says.
 func (r *recovery) takeProducers(entries []producer.Entry) {
@@ -35,7 +24,7 @@ func (r *recovery) takeProducers(entries []producer.Entry) {
 
 // enter takes in a batch of a producer that is read anew.
 func (r *recovery) enter(b *record.Batch) {
-	change := r.producers.enter(b)
+	change := r.producers.Enter(b)
 	r.txns.Change(change)
 	r.txns.Stable(change.Marker + 1) // how it ended is known
 	if change.Kind == producer.TxnAborted {
@@ -47,7 +36,7 @@ func (r *recovery) enter(b *record.Batch) {
 // the base of the segment behind it, or NoOffset.
 func (r *recovery) openAborted(names []string, next record.Offset) error {
 	s := r.log.last()
-	name := txnIndexName(s.base)
+	name := formats.TxnIndexName(s.base)
 	if s.base >= r.from || !slices.Contains(names, name) {
 		return nil
 	}
@@ -60,24 +49,24 @@ func (r *recovery) openAborted(names []string, next record.Offset) error {
 	if err != nil {
 		return err
 	}
-	s.txns.count = int32(size / txnEntry)
+	s.txns.count = int32(size / formats.TxnEntry)
 	kept, err := s.txns.below(s.base, r.from)
 	var damage corrupt
 	if err != nil && !errors.As(err, &damage) {
 		return err
 	}
-	more := int64(kept)*txnEntry < size
-	if closed := next != record.NoOffset && next <= r.from; err != nil || size%txnEntry != 0 || closed && more {
+	more := int64(kept)*formats.TxnEntry < size
+	if closed := next != record.NoOffset && next <= r.from; err != nil || size%formats.TxnEntry != 0 || closed && more {
 		return fmt.Errorf("%w: %s", errState, name)
 	}
 	if s.txns.count = int32(kept); more {
-		return file.Truncate(int64(kept) * txnEntry)
+		return file.Truncate(int64(kept) * formats.TxnEntry)
 	}
 	return nil
 }
 
 // vouchAborted demands that the marker of the last aborted transaction stands where the index of the segment taken in last says: a sector's end may have cut its entry in two.
-func (r *recovery) vouchAborted(sc *scanner) error {
+func (r *recovery) vouchAborted(sc *batchscan.Scanner) error {
 	s := r.log.last()
 	if s.txns.count == 0 {
 		return nil
@@ -86,10 +75,10 @@ func (r *recovery) vouchAborted(sc *scanner) error {
 	if err != nil {
 		return err
 	}
-	_, b, err := s.index.holding(newScanner(sc.file, sc.path, sc.end, readerChunk), list[0].Last)
+	_, b, err := s.index.holding(batchscan.New(sc.File, sc.Path, sc.End, batchscan.ReaderChunk), list[0].Last)
 	ok, err := there(err)
 	if err == nil && (!ok || b.LastOffset() != list[0].Last || b.ProducerID != list[0].Producer || !b.Control()) {
-		err = fmt.Errorf("%w: %s", errState, txnIndexName(s.base))
+		err = fmt.Errorf("%w: %s", errState, formats.TxnIndexName(s.base))
 	}
 	return err
 }
@@ -99,14 +88,14 @@ func (r *recovery) vouchAborted(sc *scanner) error {
 func (r *recovery) settleAborted(i int, names []string) error {
 	l, s, list := r.log, &r.log.segs[i], r.aborted
 	r.aborted = nil
-	fs, name := r.dir.fs, txnIndexName(s.base)
+	fs, name := r.dir.fs, formats.TxnIndexName(s.base)
 	path := l.folder + "/" + name
 	if s.txns.file == nil && slices.Contains(names, name) {
 		if len(list) == 0 {
 			l.names = true
 			return fs.Remove(path)
 		}
-		aside := path + tmpSuffix
+		aside := path + formats.TmpSuffix
 		file, err := r.dir.createNew(aside)
 		if err != nil {
 			return err

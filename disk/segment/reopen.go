@@ -8,13 +8,15 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
 // reopened tells what recovery would find of a log that has just been cut: its segments, and from the newest good snapshot on the epochs and producers of what is
 // left. Everything it reads was checked before or written by this process: batches are known by their headers.
 func (d *Dir) reopened(l *Log) (*contract.Opened, error) {
-	r := &recovery{dir: d, log: l, epoch: record.NoEpoch, producers: producerWindows{}}
+	r := &recovery{dir: d, log: l, epoch: record.NoEpoch, producers: formats.ProducerWindows{}}
 	if err := r.stateBefore(); err != nil {
 		return nil, err
 	}
@@ -46,11 +48,11 @@ func (r *recovery) stateBefore() error {
 		if at > l.next || at > l.stateEnd || at <= r.from { // recovery may have written one of what it read, and no file of epochs with it
 			continue
 		}
-		text, err := readSmall(r.dir.fs, l.folder+"/"+snapshotName(at), false)
+		text, err := readSmall(r.dir.fs, l.folder+"/"+formats.SnapshotName(at), false)
 		if err != nil && !errors.Is(err, vfs.ErrNotExist) {
 			return err
 		}
-		entries, bad := ParseSnapshot(text)
+		entries, bad := formats.ParseSnapshot(text)
 		if err != nil || bad != nil {
 			continue
 		}
@@ -69,10 +71,10 @@ func (r *recovery) stateBefore() error {
 // headers walks the batches of a segment. Where one cannot be read, as behind damage that recovery found, it goes on where the log does.
 func (r *recovery) headers(s *segment) error {
 	path := r.log.path(s.base)
-	sc := newScanner(s.file, path, int64(s.size), readerChunk)
+	sc := batchscan.New(s.file, path, int64(s.size), batchscan.ReaderChunk)
 	for pos := int64(0); pos < int64(s.size); {
-		b, err := sc.header(pos)
-		var f flaw
+		b, err := sc.Header(pos)
+		var f batchscan.Flaw
 		if errors.As(err, &f) {
 			i := slices.IndexFunc(s.leaps, func(x leap) bool { return int64(x.pos) > pos })
 			if i < 0 {
@@ -84,7 +86,7 @@ func (r *recovery) headers(s *segment) error {
 		if err != nil && err != io.EOF {
 			return locate(path, pos, err)
 		}
-		if err := sc.readMarker(pos, &b); err != nil {
+		if err := sc.ReadMarker(pos, &b); err != nil {
 			return err
 		}
 		r.note(&b)
@@ -161,14 +163,14 @@ func (d *Dir) cutEpochs(l *Log, to record.Offset) error {
 	kept := stream.NewEpochs(l.epochs)
 	kept.TruncateTo(to)
 	if entries := kept.Entries(); len(entries) < len(l.epochs) {
-		if err := d.replace(l, epochsFile, formatEpochs(entries)); err != nil {
+		if err := d.replace(l, formats.EpochsFile, formats.FormatEpochs(entries)); err != nil {
 			return err
 		}
-		if err := syncPath(d.fs, l.folder+"/"+epochsFile); err != nil {
+		if err := syncPath(d.fs, l.folder+"/"+formats.EpochsFile); err != nil {
 			return err
 		}
 		l.epochs = entries
-		l.forgetUnsynced(func(name string) bool { return name == epochsFile })
+		l.forgetUnsynced(func(name string) bool { return name == formats.EpochsFile })
 	}
 	return nil
 }

@@ -10,6 +10,8 @@ import (
 
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -37,12 +39,12 @@ func (d *Dir) Replay(others []*Dir) (bytes int64, err error) {
 	if unread != nil && !errors.Is(unread, vfs.ErrNotExist) {
 		return 0, unread
 	}
-	text, err := readSmall(d.fs, StreamsFile, false)
+	text, err := readSmall(d.fs, formats.StreamsFile, false)
 	if err != nil && !errors.Is(err, vfs.ErrNotExist) {
 		return 0, err
 	}
 	logs := &journalTargets{dir: d, others: others}
-	logs.listed, _, _, _ = parseStreams(text) // one that is damaged stops the start later
+	logs.listed, _, _, _ = formats.ParseStreamMap(text) // one that is damaged stops the start later
 	if unread != nil && marked {
 		if entries, err = d.orphanedEntries(names, logs); err != nil {
 			return 0, err
@@ -96,7 +98,7 @@ func parsePart(data []byte) (entries []replayed) {
 	for next := uint64(0); len(data) >= recordHeader; {
 		length, seq := int64(binary.BigEndian.Uint32(data[8:])), binary.BigEndian.Uint64(data[12:])
 		if binary.BigEndian.Uint32(data) != journalMagic || length > int64(len(data)-recordHeader) || next != 0 && seq != next ||
-			crc32.Checksum(data[8:recordHeader+length], castagnoli) != binary.BigEndian.Uint32(data[4:]) {
+			crc32.Checksum(data[8:recordHeader+length], batchscan.Castagnoli) != binary.BigEndian.Uint32(data[4:]) {
 			break
 		}
 		found, ok := parseRecord(seq, data[recordHeader:recordHeader+length])
@@ -131,7 +133,7 @@ func parseRecord(seq uint64, b []byte) (entries []replayed, ok bool) {
 	return entries, true
 }
 
-func (e *replayed) path() string { return e.folder + "/" + logName(e.base) }
+func (e *replayed) path() string { return e.folder + "/" + formats.LogName(e.base) }
 
 // journalTargets finds the segment files that the entries of a journal belong to.
 type journalTargets struct {
@@ -176,7 +178,8 @@ func (t *journalTargets) each(entries []replayed, visit func(e *replayed, file v
 func (t *journalTargets) find(e *replayed) (vfs.File, error) {
 	topic, is := t.listed[e.id]
 	for _, in := range append([]*Dir{t.dir}, t.others...) {
-		file, err := in.journalled(e, e.path(), in == t.dir && is && folderName(topic, e.id.Partition) == e.folder)
+		file, err := in.journalled(e, e.path(), in == t.dir && is &&
+			formats.FolderName(topic, e.id.Partition) == e.folder)
 		if file != nil {
 			t.open = append(t.open, file)
 		}
@@ -221,14 +224,14 @@ func (t *journalTargets) apply(entries []replayed) (bytes int64, err error) {
 // may be damaged, and be restored later. What is before a log's last segment was synced when that began, and may have been replaced since.
 func (d *Dir) journalled(e *replayed, path string, listed bool) (vfs.File, error) {
 	if !listed {
-		text, err := readSmall(d.fs, e.folder+"/"+metadataFile, false)
+		text, err := readSmall(d.fs, e.folder+"/"+formats.MetadataFile, false)
 		if errors.Is(err, vfs.ErrNotExist) {
 			return nil, nil
 		}
 		if err != nil {
 			return nil, err
 		}
-		if topic, err := parsePartitionMetadata(text); err != nil || topic != e.id.Topic {
+		if topic, err := formats.ParsePartitionMetadata(text); err != nil || topic != e.id.Topic {
 			return nil, nil
 		}
 	}
@@ -236,7 +239,8 @@ func (d *Dir) journalled(e *replayed, path string, listed bool) (vfs.File, error
 	if errors.Is(err, vfs.ErrNotExist) {
 		return nil, nil
 	}
-	if err != nil || slices.ContainsFunc(names, func(name string) bool { base, is := parseLog(name); return is && base > e.base }) {
+	if err != nil || slices.ContainsFunc(names,
+		func(name string) bool { base, is := formats.ParseLog(name); return is && base > e.base }) {
 		return nil, err
 	}
 	file, err := d.fs.Open(path)

@@ -7,6 +7,8 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/record"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/memory"
 )
 
@@ -25,7 +27,7 @@ func TestTornReuseOfJournalPart(t *testing.T) {
 		for offset := range record.Offset(5) {
 			appendRound(d, 1+2*offset, 2, "a")
 		}
-		want, _ := disk.Data("a-0/" + logName(0))
+		want, _ := disk.Data("a-0/" + formats.LogName(0))
 		reused := false
 		disk.Before = func(op memory.Op) error {
 			if reused && op.Kind == memory.OpSyncData {
@@ -40,10 +42,10 @@ func TestTornReuseOfJournalPart(t *testing.T) {
 		}
 		_, err = recoverAll(OpenDirWith(disk.Mount(), 0, options))
 		check(t, err)
-		if got, _ := disk.Data("a-0/" + logName(0)); !bytes.Equal(trimmed(got), trimmed(want)) {
+		if got, _ := disk.Data("a-0/" + formats.LogName(0)); !bytes.Equal(trimmed(got), trimmed(want)) {
 			t.Errorf("seed %d: the log has changed: %d bytes, want %d", seed, len(got), len(want))
 		}
 	}
 }
 
-func trimmed(p []byte) []byte { return p[:trimZeros(p)] }
+func trimmed(p []byte) []byte { return p[:batchscan.TrimZeros(p)] }

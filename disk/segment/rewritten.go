@@ -5,6 +5,7 @@ import (
 
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -23,7 +24,7 @@ type rewritten struct {
 
 // rewrite begins with an empty file.
 func (d *Dir) rewrite(source *segment, folder, suffix string, x stream.IndexLimits) (*rewritten, error) {
-	file, err := d.createNew(folder + "/" + logName(source.base) + suffix)
+	file, err := d.createNew(folder + "/" + formats.LogName(source.base) + suffix)
 	if err != nil {
 		return nil, err
 	}
@@ -69,7 +70,7 @@ func (r *rewritten) end(source *segment, sealed bool, more ...string) error {
 	}
 	x := &r.index
 	x.files = &indexFiles{}
-	offsets, times := r.pathOf(indexName(r.base)), r.pathOf(timeIndexName(r.base))
+	offsets, times := r.pathOf(formats.IndexName(r.base)), r.pathOf(formats.TimeIndexName(r.base))
 	if _, err := r.dir.settleFile(&x.files.offsets, offsets, &x.offsets, 0, false); err != nil {
 		return err
 	}
@@ -86,11 +87,11 @@ func (r *rewritten) end(source *segment, sealed bool, more ...string) error {
 }
 
 func (r *rewritten) copyAborted(from *txnIndex) (err error) {
-	text := make([]byte, int(from.count)*txnEntry)
+	text := make([]byte, int(from.count)*formats.TxnEntry)
 	if n, err := from.file.ReadAt(text, 0); n < len(text) {
-		return unread(txnIndexName(r.base), err)
+		return unread(formats.TxnIndexName(r.base), err)
 	}
-	file, err := r.dir.createNew(r.pathOf(txnIndexName(r.base)))
+	file, err := r.dir.createNew(r.pathOf(formats.TxnIndexName(r.base)))
 	if err != nil {
 		return err
 	}
@@ -116,8 +117,9 @@ func (r *rewritten) close() { _ = (&cleaned{segment: r.segment}).close() } // no
 // remove closes it, and removes what it has of files.
 func (r *rewritten) remove() error {
 	r.close()
-	return r.dir.removeThese(r.pathOf(logName(r.base)), r.pathOf(indexName(r.base)), r.pathOf(timeIndexName(r.base)),
-		r.pathOf(txnIndexName(r.base)))
+	return r.dir.removeThese(r.pathOf(formats.LogName(r.base)), r.pathOf(formats.IndexName(r.base)),
+		r.pathOf(formats.TimeIndexName(r.base)),
+		r.pathOf(formats.TxnIndexName(r.base)))
 }
 
 // removeThese removes the files that are there.

@@ -9,6 +9,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/memory"
 )
 
@@ -68,7 +69,7 @@ func TestZeroFilledStepsAreReclaimed(t *testing.T) {
 			appendRound(d, next, 1, "a")
 			next++
 		}
-		data, _ := disk.Data("a-0/" + logName(0))
+		data, _ := disk.Data("a-0/" + formats.LogName(0))
 		return len(data) - int(d.logs[sid("a")].last().size)
 	}
 	if zerosAfter(50) == 0 {

@@ -8,6 +8,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -57,13 +58,13 @@ func (d *Dir) WriteSlot(s contract.Store) error {
 	} else if !errors.Is(err, vfs.ErrExist) {
 		return err
 	}
-	if err := d.fs.Remove(name + tmpSuffix); err != nil && !errors.Is(err, vfs.ErrNotExist) {
+	if err := d.fs.Remove(name + formats.TmpSuffix); err != nil && !errors.Is(err, vfs.ErrNotExist) {
 		return err
 	}
-	if err := d.writeMetadata(name+tmpSuffix, s.Bytes); err != nil {
+	if err := d.writeMetadata(name+formats.TmpSuffix, s.Bytes); err != nil {
 		return err
 	}
-	if err := d.fs.Rename(name+tmpSuffix, name); err != nil {
+	if err := d.fs.Rename(name+formats.TmpSuffix, name); err != nil {
 		return err
 	}
 	return d.fs.SyncDir(folder)

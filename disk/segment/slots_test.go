@@ -7,23 +7,25 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/record"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/memory"
 )
 
 func TestProperties(t *testing.T) {
-	p := Properties{ClusterID: `a=b:c\d`, NodeID: 7, DirectoryID: record.UUID{1, 2}}
-	got, err := ParseProperties(p.Format())
+	p := formats.Properties{ClusterID: `a=b:c\d`, NodeID: 7, DirectoryID: record.UUID{1, 2}}
+	got, err := formats.ParseProperties(p.Format())
 	if err != nil || got != p {
 		t.Fatalf("%v %v", got, err)
 	}
-	got, err = ParseProperties([]byte("#\n#Mon Jan 01\nnode.id=1\ndirectory.id=AQIAAAAAAAAAAAAAAAAAAA\r\nversion=1\ncluster.id = xyz\nother=1\n"))
-	if want := (Properties{ClusterID: "xyz", NodeID: 1, DirectoryID: record.UUID{1, 2}}); err != nil || got != want {
+	got, err = formats.ParseProperties([]byte("#\n#Mon Jan 01\nnode.id=1\ndirectory.id=AQIAAAAAAAAAAAAAAAAAAA\r\nversion=1\ncluster.id = xyz\nother=1\n"))
+	if want := (formats.Properties{ClusterID: "xyz", NodeID: 1, DirectoryID: record.UUID{1, 2}}); err != nil ||
+		got != want {
 		t.Fatalf("as Kafka writes it: %v %v", got, err)
 	}
 	for _, bad := range []string{"", "version=0\nbroker.id=1\n", "version=1\nnode.id=x\n", "version=1\nnode.id=1\n", "version=1\nline\n",
 		"version=1\nnode.id=1\ncluster.id=a\ndirectory.id=short\n"} {
-		if _, err := ParseProperties([]byte(bad)); err == nil {
+		if _, err := formats.ParseProperties([]byte(bad)); err == nil {
 			t.Errorf("%q was read", bad)
 		}
 	}

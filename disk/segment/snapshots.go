@@ -12,6 +12,7 @@ import (
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -41,7 +42,8 @@ func (d *Dir) Snapshots() (found []contract.Snapshot, bootstrap bool, err error)
 		path := contract.SnapshotFolder + "/" + name
 		s, ok := parseSnapshot(name)
 		switch {
-		case strings.HasSuffix(name, imageSuffix+partSuffix), strings.HasSuffix(name, imageSuffix+deletedSuffix), strings.HasSuffix(name, imageSuffix+tmpSuffix):
+		case strings.HasSuffix(name, imageSuffix+partSuffix), strings.HasSuffix(name,
+			imageSuffix+formats.DeletedSuffix), strings.HasSuffix(name, imageSuffix+formats.TmpSuffix):
 			err = d.fs.Remove(path)
 		case ok:
 			if s.Bytes, s.Last, err = d.settleSnapshot(path); err == nil {
@@ -51,12 +53,13 @@ func (d *Dir) Snapshots() (found []contract.Snapshot, bootstrap bool, err error)
 		if err != nil {
 			return nil, false, fmt.Errorf("%s: %w", path, err)
 		}
-		identified = identified || name == metadataFile
+		identified = identified || name == formats.MetadataFile
 	}
 	if len(found) > 0 && !identified {
 		// Whole or not at all: beside segments a torn one would stop every start from here on.
-		slot := contract.Slot{Dir: d.id, Name: contract.SnapshotFolder + "/" + metadataFile}
-		if err := d.WriteSlot(contract.Store{Slot: slot, Bytes: partitionMetadata(stream.MetadataTopic)}); err != nil {
+		slot := contract.Slot{Dir: d.id, Name: contract.SnapshotFolder + "/" + formats.MetadataFile}
+		if err := d.WriteSlot(contract.Store{Slot: slot,
+			Bytes: formats.PartitionMetadata(stream.MetadataTopic)}); err != nil {
 			return nil, false, err
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/memory"
 )
@@ -127,7 +128,7 @@ func TestCopiedMetadataFolder(t *testing.T) {
 		disk := memory.New()
 		fs := disk.Mount()
 		check(t, fs.Mkdir(contract.SnapshotFolder))
-		for _, name := range []string{"00000000000000000009-0000000001.checkpoint", logName(9)} {
+		for _, name := range []string{"00000000000000000009-0000000001.checkpoint", formats.LogName(9)} {
 			file, err := fs.Create(contract.SnapshotFolder + "/" + name)
 			check(t, err)
 			check(t, file.Close())

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"odradek/core/contract"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/memory"
 )
@@ -49,7 +50,7 @@ func TestSpreadWritesEachLogOnce(t *testing.T) {
 	d.WantAll()
 	d.syncAll()
 	for _, topic := range spreadTopics {
-		if got, _ := disk.DurableData(topic + "-0/" + logName(1)); !bytes.Equal(got, want) {
+		if got, _ := disk.DurableData(topic + "-0/" + formats.LogName(1)); !bytes.Equal(got, want) {
 			t.Errorf("%s has %q", topic, got)
 		}
 	}

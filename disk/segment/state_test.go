@@ -10,6 +10,7 @@ import (
 	"odradek/core/producer"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/memory"
 )
 
@@ -28,14 +29,14 @@ func TestSnapshotRoundTrip(t *testing.T) {
 			}
 			want = append(want, e)
 		}
-		text := FormatSnapshot(want)
-		got, err := ParseSnapshot(text)
+		text := formats.FormatSnapshot(want)
+		got, err := formats.ParseSnapshot(text)
 		if err != nil || !slices.Equal(got, want) {
 			t.Fatalf("%v, want %v: %v", got, want, err)
 		}
 		bad := slices.Clone(text)
 		bad[rapid.IntRange(0, len(bad)-1).Draw(t, "at")] ^= 1 << rapid.IntRange(0, 7).Draw(t, "bit")
-		if got, err := ParseSnapshot(bad); err == nil {
+		if got, err := formats.ParseSnapshot(bad); err == nil {
 			t.Fatalf("a flipped bit reads as %v", got)
 		}
 	})
@@ -43,11 +44,11 @@ func TestSnapshotRoundTrip(t *testing.T) {
 
 func TestEpochsFile(t *testing.T) {
 	want := []stream.EpochStart{{Epoch: 0, Start: 0}, {Epoch: 4, Start: 70}}
-	if got, err := parseEpochs(formatEpochs(want)); err != nil || !slices.Equal(got, want) {
+	if got, err := formats.ParseEpochs(formats.FormatEpochs(want)); err != nil || !slices.Equal(got, want) {
 		t.Fatalf("%v, %v", got, err)
 	}
 	for _, bad := range []string{"", "0\n", "1\n0\n", "0\n2\n0 0\n", "0\n1\n0 0", "0\n1\n0 x\n", "0\n2\n0 0\n0 5\n", "0\n2\n0 5\n1 5\n"} {
-		if got, err := parseEpochs([]byte(bad)); err == nil {
+		if got, err := formats.ParseEpochs([]byte(bad)); err == nil {
 			t.Errorf("%q reads as %v", bad, got)
 		}
 	}
@@ -94,7 +95,7 @@ func TestDeletedProducersWithoutEpochs(t *testing.T) {
 	d.syncAll()
 	d.Store(contract.Store{Slot: contract.Slot{Name: contract.RecoveryPointCheckpoint}, Bytes: contract.FormatCheckpoint([]contract.CheckpointEntry{{Topic: "orders", Offset: 3}})})
 	d.writeAll([]contract.DiskOp{{Kind: contract.DiskDelete, Stream: id, To: 2}})
-	check(t, disk.Mount().Remove("orders-0/"+epochsFile))
+	check(t, disk.Mount().Remove("orders-0/"+formats.EpochsFile))
 	all, err := recoverAll(openDir(disk.Mount()))
 	check(t, err)
 	if o := all[0]; o.LogStart != 2 || o.LogEnd != 3 || len(o.Producers) != 1 || o.Producers[0].ID != 7 {
@@ -200,7 +201,7 @@ func TestTornSnapshotOfWhatGoes(t *testing.T) {
 			{Kind: contract.DiskAppend, Stream: id, Batch: build(spec{base: 2, n: 1, pid: -1}), Sync: true}})
 		d.syncAll()
 		fs := disk.Mount()
-		name := testFolder + "/" + snapshotName(2)
+		name := testFolder + "/" + formats.SnapshotName(2)
 		if torn == "missing" {
 			check(t, fs.Remove(name))
 		} else {
@@ -231,7 +232,7 @@ func TestTornSnapshotOfTheEnd(t *testing.T) {
 		Batches: [5]producer.Appended{{LastSequence: 1, LastOffset: 1, Timestamp: 1}}}}}
 	d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "orders"}, {Kind: contract.DiskAppend, Stream: id, Batch: build(spec{n: 2, pid: 7}), Sync: true}})
 	d.syncAll()
-	f, err := disk.Mount().Create(testFolder + "/" + snapshotName(2)) // a power loss has left its size
+	f, err := disk.Mount().Create(testFolder + "/" + formats.SnapshotName(2)) // a power loss has left its size
 	check(t, err)
 	_, err = f.WriteAt([][]byte{make([]byte, 100)}, 0)
 	check(t, err)
@@ -261,7 +262,7 @@ func TestEpochThatRotMovedBelowTheLogStart(t *testing.T) {
 		for name, at := range map[string]record.Offset{contract.RecoveryPointCheckpoint: 6, contract.LogStartCheckpoint: 2} { // any order: two files
 			d.Store(contract.Store{Slot: contract.Slot{Name: name}, Bytes: contract.FormatCheckpoint([]contract.CheckpointEntry{{Topic: "orders", Offset: at}})})
 		}
-		f, err := disk.Mount().Open("orders-0/" + epochsFile)
+		f, err := disk.Mount().Open("orders-0/" + formats.EpochsFile)
 		check(t, err)
 		text := "0\n1\n3 " + start + "\n"
 		if start == "4" {

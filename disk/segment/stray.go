@@ -9,6 +9,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 )
 
 // Left is an entry of the root that stays as it is although it looks like something of ours, and why.
@@ -41,7 +42,8 @@ func (d *Dir) nobodys(folder Folder, why error) error {
 		return err
 	}
 	d.leave(name, fmt.Sprintf("the directory was renamed from %s, because it contains segments but their topic ID is "+
-		"unknown (%v): restore %s and the original name, or delete the directory", folder.Name, why, metadataFile))
+		"unknown (%v): restore %s and the original name, or delete the directory", folder.Name, why,
+		formats.MetadataFile))
 	return errors.Join(d.fs.Rename(folder.Name, name), d.fs.SyncDir(""))
 }
 
@@ -95,7 +97,7 @@ func (d *Dir) strayName(topic string, id stream.ID) (string, error) {
 		return "", err
 	}
 	for {
-		name := asideName(topic, id, straySuffix)
+		name := formats.AsideName(topic, id, formats.StraySuffix)
 		if _, taken := slices.BinarySearch(names, name); !taken {
 			return name, nil
 		}

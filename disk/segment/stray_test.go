@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"odradek/core/contract"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/memory"
 )
@@ -16,7 +17,7 @@ func TestStrayIsKept(t *testing.T) {
 	d := openDir(disk.Mount())
 	d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: sid("a"), Topic: "orders"}, {Kind: contract.DiskAppend, Stream: sid("a"), Batch: build(spec{n: 6, pid: 7})}})
 	stray := contract.DiskOp{Kind: contract.DiskDelete, Stream: sid("a"), All: true, Stray: true}
-	name := asideName("orders", sid("a"), straySuffix)
+	name := formats.AsideName("orders", sid("a"), formats.StraySuffix)
 	for _, want := range []string{name, strings.Replace(name, "61-", "62-", 1)} {
 		d.writeAll([]contract.DiskOp{stray})
 		check(t, d.Err())
@@ -83,7 +84,9 @@ func TestStrangersStay(t *testing.T) {
 	d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: notes, Topic: "notes"}, {Kind: contract.DiskCreate, Stream: photos, Topic: "photos"},
 		{Kind: contract.DiskDelete, Stream: notes, All: true}, {Kind: contract.DiskDelete, Stream: photos, All: true}})
 	check(t, d.Err())
-	for _, path := range []string{asideName("notes", notes, straySuffix), asideName("photos", photos, straySuffix) + "/a.txt", asideName("photos", photos, straySuffix) + "/draft.tmp", "to-delete/a.txt", "logs-1/server.log", "old-0.backup-delete/a.txt"} {
+	for _, path := range []string{formats.AsideName("notes", notes, formats.StraySuffix),
+		formats.AsideName("photos", photos, formats.StraySuffix) + "/a.txt", formats.AsideName("photos", photos,
+			formats.StraySuffix) + "/draft.tmp", "to-delete/a.txt", "logs-1/server.log", "old-0.backup-delete/a.txt"} {
 		if data, err := disk.Data(path); err != nil || string(data) != "mine" {
 			t.Errorf("%s: %q, %v", path, data, err)
 		}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"odradek/core/contract"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/memory"
 )
 
@@ -16,7 +17,7 @@ func TestLostFolder(t *testing.T) {
 		create := contract.DiskOp{Kind: contract.DiskCreate, Stream: sid("a"), Topic: "orders"}
 		d.writeAll([]contract.DiskOp{create, {Kind: contract.DiskAppend, Stream: sid("a"), Batch: build(spec{n: 6, pid: 7})}})
 		fs := disk.Mount()
-		check(t, fs.Remove("orders-0/"+metadataFile))
+		check(t, fs.Remove("orders-0/"+formats.MetadataFile))
 		if lost == "folder" {
 			check(t, fs.Rename("orders-0", "elsewhere"))
 		}
@@ -46,9 +47,9 @@ func TestFolderOfAnotherTopic(t *testing.T) {
 	disk := memory.New()
 	d := openDir(disk.Mount())
 	d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: sid("a"), Topic: "orders"}, {Kind: contract.DiskAppend, Stream: sid("a"), Batch: build(spec{n: 6, pid: 7})}})
-	file, err := disk.Mount().Open("orders-0/" + metadataFile)
+	file, err := disk.Mount().Open("orders-0/" + formats.MetadataFile)
 	check(t, err)
-	_, err = file.WriteAt([][]byte{partitionMetadata(sid("b").Topic)}, 0)
+	_, err = file.WriteAt([][]byte{formats.PartitionMetadata(sid("b").Topic)}, 0)
 	check(t, err)
 	d = openDir(disk.Mount())
 	all, err := recoverAll(d)
@@ -56,14 +57,14 @@ func TestFolderOfAnotherTopic(t *testing.T) {
 	if len(all) != 1 || !strings.Contains(all[0].Damage, "orders-0 or its partition.metadata") {
 		t.Fatalf("%s", printOpened(all[0]))
 	}
-	if data, err := disk.Data("orders-0/" + logName(0)); err != nil || len(data) == 0 {
+	if data, err := disk.Data("orders-0/" + formats.LogName(0)); err != nil || len(data) == 0 {
 		t.Fatalf("the folder was touched: %v", err)
 	}
 }
 
 func TestStreamsFile(t *testing.T) {
-	good := string(appendStreamLine([]byte("odradek 1\n"), "+", sid("a"), "orders"))
-	line := string(appendStreamLine(nil, "-", sid("b"), "pay"))
+	good := string(formats.AppendStreamLine([]byte("odradek 1\n"), "+", sid("a"), "orders"))
+	line := string(formats.AppendStreamLine(nil, "-", sid("b"), "pay"))
 	for _, c := range []struct {
 		text, want string
 		lines      int
@@ -72,7 +73,7 @@ func TestStreamsFile(t *testing.T) {
 		{good[:20] + "x" + good[21:] + line, "followed by valid lines", 0},
 		{"odradek 2\n", "newer Odradek", 0}, {"", "does not begin", 0}, {"odradek one\n", "does not begin", 0},
 	} {
-		_, lines, _, err := ParseStreams([]byte(c.text))
+		_, lines, _, err := formats.ParseStreams([]byte(c.text))
 		if c.want == "" && (err != nil || lines != c.lines) || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%q: %d lines, %v", c.text, lines, err)
 		}

@@ -10,6 +10,8 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/formats"
 )
 
 // A file that a cleaner has written takes the place of the segments that it was made from, so that a power loss at any moment leaves either them or it. Of names that were not synced it may keep any:
@@ -128,7 +130,7 @@ func (s *Swap) next() error {
 	names := s.file.names()
 	switch s.step {
 	case 0:
-		return s.dir.renameAll(s.folder, names, s.file.suffix, swapSuffix)
+		return s.dir.renameAll(s.folder, names, s.file.suffix, formats.SwapSuffix)
 	case 1:
 		for i := range s.old {
 			if err := s.dir.removeSegment(s.folder, &s.old[i]); err != nil {
@@ -137,7 +139,7 @@ func (s *Swap) next() error {
 		}
 		return s.dir.fs.SyncDir(s.folder)
 	}
-	return s.dir.renameAll(s.folder, names, swapSuffix, "")
+	return s.dir.renameAll(s.folder, names, formats.SwapSuffix, "")
 }
 
 // EndSwap takes the file into its log when the last step is made, and appends Swapped to events; or IOFailed, if one has failed.
@@ -177,11 +179,11 @@ func (d *Dir) renameAll(folder string, names []string, from, to string) error {
 // names are those of a file's segment, the log last.
 func (c *cleaned) names() []string {
 	base := c.segment.base
-	names := []string{indexName(base), timeIndexName(base)}
+	names := []string{formats.IndexName(base), formats.TimeIndexName(base)}
 	if c.segment.txns.file != nil {
-		names = append(names, txnIndexName(base))
+		names = append(names, formats.TxnIndexName(base))
 	}
-	return append(names, logName(base))
+	return append(names, formats.LogName(base))
 }
 
 func (c *cleaned) close() error {
@@ -212,7 +214,7 @@ func (d *Dir) dropCleaned(l *Log) error {
 		return err
 	}
 	for _, name := range names {
-		if strings.HasSuffix(name, cleanedSuffix) && !strings.HasSuffix(name, mendedSuffix) {
+		if strings.HasSuffix(name, formats.CleanedSuffix) && !strings.HasSuffix(name, mendedSuffix) {
 			if err := d.fs.Remove(l.folder + "/" + name); err != nil {
 				return err
 			}
@@ -223,17 +225,17 @@ func (d *Dir) dropCleaned(l *Log) error {
 
 // finishSwaps ends what an interruption left of swaps, ours or Kafka's, before anything of the folder is read, and returns the names of its files then.
 func (d *Dir) finishSwaps(folder string, names []string) ([]string, error) {
-	if !slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(name, swapSuffix) }) {
+	if !slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(name, formats.SwapSuffix) }) {
 		return names, nil
 	}
 	lowest := "~" // of the files that were not all renamed
 	for _, name := range names {
-		if strings.HasSuffix(name, cleanedSuffix) {
+		if strings.HasSuffix(name, formats.CleanedSuffix) {
 			lowest = min(lowest, digitsOf(name))
 		}
 	}
 	for _, name := range names {
-		if strings.HasSuffix(name, swapSuffix) && digitsOf(name) >= lowest {
+		if strings.HasSuffix(name, formats.SwapSuffix) && digitsOf(name) >= lowest {
 			if err := d.fs.Remove(folder + "/" + name); err != nil {
 				return nil, err
 			}
@@ -244,7 +246,8 @@ func (d *Dir) finishSwaps(folder string, names []string) ([]string, error) {
 		return nil, err
 	}
 	for _, name := range names {
-		if base, ok := parseLog(strings.TrimSuffix(name, swapSuffix)); ok && strings.HasSuffix(name, swapSuffix) {
+		if base, ok := formats.ParseLog(strings.TrimSuffix(name, formats.SwapSuffix)); ok &&
+			strings.HasSuffix(name, formats.SwapSuffix) {
 			if err := d.finishSwap(folder, names, name, base); err != nil {
 				return nil, err
 			}
@@ -252,8 +255,8 @@ func (d *Dir) finishSwaps(folder string, names []string) ([]string, error) {
 	}
 	// Indexes whose log has its name already.
 	for _, name := range names {
-		final, is := strings.CutSuffix(name, swapSuffix)
-		if _, isLog := parseLog(final); is && !isLog {
+		final, is := strings.CutSuffix(name, formats.SwapSuffix)
+		if _, isLog := formats.ParseLog(final); is && !isLog {
 			if err := d.fs.Rename(folder+"/"+name, folder+"/"+final); err != nil {
 				return nil, err
 			}
@@ -279,10 +282,11 @@ func (d *Dir) finishSwap(folder string, names []string, name string, base record
 	}
 	for _, other := range names {
 		digits := digitsOf(other)
-		if !slices.Contains([]string{logSuffix, indexSuffix, timeIndexSuffix, txnIndexSuffix}, strings.TrimPrefix(other, digits)) {
+		if !slices.Contains([]string{formats.LogSuffix, formats.IndexSuffix, formats.TimeIndexSuffix,
+			formats.TxnIndexSuffix}, strings.TrimPrefix(other, digits)) {
 			continue
 		}
-		if at, ok := parseLog(digits + logSuffix); ok && (at == base || at > base && at < next) {
+		if at, ok := formats.ParseLog(digits + formats.LogSuffix); ok && (at == base || at > base && at < next) {
 			if err := d.fs.Remove(folder + "/" + other); err != nil {
 				return err
 			}
@@ -291,7 +295,7 @@ func (d *Dir) finishSwap(folder string, names []string, name string, base record
 	if err := d.fs.SyncDir(folder); err != nil {
 		return err
 	}
-	if err := d.fs.Rename(folder+"/"+name, folder+"/"+logName(base)); err != nil {
+	if err := d.fs.Rename(folder+"/"+name, folder+"/"+formats.LogName(base)); err != nil {
 		return err
 	}
 	return d.fs.SyncDir(folder)
@@ -308,10 +312,10 @@ func (d *Dir) endOfLog(path string, base record.Offset) (record.Offset, error) {
 	if err != nil {
 		return 0, err
 	}
-	sc := newScanner(file, path, size, readerChunk)
+	sc := batchscan.New(file, path, size, batchscan.ReaderChunk)
 	for pos := int64(0); ; {
-		b, err := sc.header(pos)
-		var f flaw
+		b, err := sc.Header(pos)
+		var f batchscan.Flaw
 		switch {
 		case err == io.EOF:
 			return base, nil

@@ -8,6 +8,8 @@ import (
 
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -20,12 +22,12 @@ func (r *recovery) readState(names []string, bases []record.Offset) error {
 	}
 	r.from = bases[0]
 	l := r.log
-	if !r.distrusts && slices.Contains(names, epochsFile) {
-		text, err := readSmall(r.dir.fs, l.folder+"/"+epochsFile, false)
+	if !r.distrusts && slices.Contains(names, formats.EpochsFile) {
+		text, err := readSmall(r.dir.fs, l.folder+"/"+formats.EpochsFile, false)
 		if err != nil {
 			return err
 		}
-		l.epochs, _ = parseEpochs(text) // as good as none
+		l.epochs, _ = formats.ParseEpochs(text) // as good as none
 	}
 	limit := max(bases[0], r.point)
 	if l.epochs == nil {
@@ -47,7 +49,7 @@ func (r *recovery) readState(names []string, bases []record.Offset) error {
 // readSnapshot reads the newest good snapshot at or below limit and returns its offset, or NoOffset.
 func (r *recovery) readSnapshot(names []string, limit record.Offset) (record.Offset, error) {
 	for i := len(names) - 1; i >= 0; i-- { // names are sorted
-		at, ok := parseSnapshotName(names[i])
+		at, ok := formats.ParseSnapshotName(names[i])
 		if !ok || at > limit {
 			continue
 		}
@@ -55,7 +57,7 @@ func (r *recovery) readSnapshot(names []string, limit record.Offset) (record.Off
 		if err != nil {
 			return at, err
 		}
-		entries, err := ParseSnapshot(text)
+		entries, err := formats.ParseSnapshot(text)
 		if err != nil {
 			continue // Kafka, too, takes the one before
 		}
@@ -68,22 +70,22 @@ func (r *recovery) readSnapshot(names []string, limit record.Offset) (record.Off
 // renewSnapshot sees that the snapshot at a segment's base, or at the log's end, is whole, since it is all that tells of producers when what is before it is deleted; a power loss may have
 // left its name without its bytes. What it must hold is known here: everything below is read.
 func (r *recovery) renewSnapshot(base record.Offset) error {
-	name := snapshotName(base)
+	name := formats.SnapshotName(base)
 	text, err := readSmall(r.dir.fs, r.log.folder+"/"+name, false)
 	if err == nil {
-		if _, err = ParseSnapshot(text); err == nil {
+		if _, err = formats.ParseSnapshot(text); err == nil {
 			return nil
 		}
 	} else if !errors.Is(err, vfs.ErrNotExist) {
 		return err
 	}
 	r.renewed = append(r.renewed, base)
-	return r.dir.replace(r.log, name, FormatSnapshot(r.producers.entries()))
+	return r.dir.replace(r.log, name, formats.FormatSnapshot(r.producers.Entries()))
 }
 
 // known takes over a closed segment from its indexes: only the batches behind the last entry are looked at. ok is false, and nothing is changed, if they do not
 // fit the log or reach into the segment behind it, which begins at next: no CRC covers an offset.
-func (r *recovery) known(sc *scanner, next record.Offset) (ok bool, err error) {
+func (r *recovery) known(sc *batchscan.Scanner, next record.Offset) (ok bool, err error) {
 	s := r.log.last()
 	x := index{base: s.base, files: &indexFiles{}}
 	defer func() {
@@ -91,10 +93,11 @@ func (r *recovery) known(sc *scanner, next record.Offset) (ok bool, err error) {
 			err = errors.Join(err, x.drop())
 		}
 	}()
-	if ok, err = r.mapWhole(&x.files.offsets, r.log.folder+"/"+indexName(s.base), &x.offsets, offsetEntry); !ok {
+	if ok, err = r.mapWhole(&x.files.offsets, r.log.folder+"/"+formats.IndexName(s.base), &x.offsets,
+		offsetEntry); !ok {
 		return false, err
 	}
-	if ok, err = r.mapWhole(&x.files.times, r.log.folder+"/"+timeIndexName(s.base), &x.times, timeEntry); !ok {
+	if ok, err = r.mapWhole(&x.files.times, r.log.folder+"/"+formats.TimeIndexName(s.base), &x.times, timeEntry); !ok {
 		return false, err
 	}
 	end := *s
@@ -103,10 +106,10 @@ func (r *recovery) known(sc *scanner, next record.Offset) (ok bool, err error) {
 		end.maxTS, end.maxAt = x.timeEntry(n - 1)
 	}
 	first := true
-	for pos := int64(x.indexed()); pos < sc.end; {
-		b, err := sc.header(pos)
+	for pos := int64(x.indexed()); pos < sc.End; {
+		b, err := sc.Header(pos)
 		if err != nil {
-			var f flaw
+			var f batchscan.Flaw
 			if errors.As(err, &f) {
 				err = nil
 			}
@@ -124,11 +127,11 @@ func (r *recovery) known(sc *scanner, next record.Offset) (ok bool, err error) {
 		pos += int64(b.Size)
 		end.size, end.next = stream.Pos(pos), b.NextOffset()
 	}
-	if int64(end.size) != sc.end {
+	if int64(end.size) != sc.End {
 		return false, nil
 	}
 	if n := len(x.times) / timeEntry; n > 0 {
-		small := newScanner(sc.file, sc.path, sc.end, readerChunk)
+		small := batchscan.New(sc.File, sc.Path, sc.End, batchscan.ReaderChunk)
 		if _, ok, err := x.timeVouched(small, n-1); !ok || err != nil {
 			return false, err
 		}
@@ -164,7 +167,7 @@ func (r *recovery) mapWhole(f *indexFile, path string, entries *[]byte, entry in
 
 // resume finds the place in the segment from which on batches have to be read, and takes over the index entries before it. They are good if they lie below the
 // recovery point; behind may be zeros or what a crash left. Where they do not fit the log, the whole segment is read.
-func (r *recovery) resume(sc *scanner, next record.Offset) error {
+func (r *recovery) resume(sc *batchscan.Scanner, next record.Offset) error {
 	s := r.log.last()
 	s.next = r.log.next
 	if r.from <= s.base {
@@ -172,21 +175,21 @@ func (r *recovery) resume(sc *scanner, next record.Offset) error {
 	}
 	x := index{base: s.base}
 	var err error
-	if x.offsets, err = r.prefix(indexName(s.base), offsetEntry, func(e []byte) bool {
+	if x.offsets, err = r.prefix(formats.IndexName(s.base), offsetEntry, func(e []byte) bool {
 		rel := record.Offset(binary.BigEndian.Uint32(e))
-		return rel > 0 && s.base+rel < r.from && int64(binary.BigEndian.Uint32(e[4:])) < sc.end
+		return rel > 0 && s.base+rel < r.from && int64(binary.BigEndian.Uint32(e[4:])) < sc.End
 	}); err != nil || len(x.offsets) == 0 {
 		return err
 	}
-	if x.times, err = r.prefix(timeIndexName(s.base), timeEntry, func(e []byte) bool {
+	if x.times, err = r.prefix(formats.TimeIndexName(s.base), timeEntry, func(e []byte) bool {
 		rel := record.Offset(binary.BigEndian.Uint32(e[8:]))
 		return binary.BigEndian.Uint64(e)|uint64(rel) != 0 && s.base+rel < r.from
 	}); err != nil || len(x.times) == 0 {
 		return err
 	}
 	last, pos := x.entry(x.count() - 1)
-	b, err := sc.header(int64(pos))
-	var f flaw
+	b, err := sc.Header(int64(pos))
+	var f batchscan.Flaw
 	if errors.As(err, &f) || err == io.EOF || err == nil && b.LastOffset() != last {
 		return nil
 	}
@@ -201,7 +204,8 @@ func (r *recovery) resume(sc *scanner, next record.Offset) error {
 	if b.BaseOffset < due {
 		return nil
 	}
-	if ok, err := x.timesReach(newScanner(sc.file, sc.path, sc.end, readerChunk), int64(pos)); !ok || err != nil {
+	if ok, err := x.timesReach(batchscan.New(sc.File, sc.Path, sc.End, batchscan.ReaderChunk), int64(pos)); !ok ||
+		err != nil {
 		return err
 	}
 	r.log.next = b.BaseOffset // what is between lies below the recovery point

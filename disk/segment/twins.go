@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 )
 
 // A replica may leave a broker while its directory is down, and come back into another one. A start
@@ -53,7 +54,8 @@ func (t *twin) read() error {
 	}
 	names, err := t.dir.fs.List(t.folder.Name)
 	t.made = madeIn(names)
-	if !t.folder.listed && !slices.ContainsFunc(names, func(n string) bool { _, is := parseLog(n); return is }) {
+	if !t.folder.listed && !slices.ContainsFunc(names,
+		func(n string) bool { _, is := formats.ParseLog(n); return is }) {
 		t.made = -1
 	}
 	return err
@@ -92,7 +94,7 @@ func dropEarlier(a, b *twin) error {
 	if a.made > b.made {
 		a = b
 	}
-	name := deletedName(a.folder.topic, a.id)
+	name := formats.DeletedName(a.folder.topic, a.id)
 	if err := a.dir.fs.Rename(a.folder.Name, name); err != nil { // Recover syncs that
 		return &DirError{a.dir.id, err}
 	}

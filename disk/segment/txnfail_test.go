@@ -8,12 +8,13 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/memory"
 )
 
 // A disk may be full in the middle of an entry of .txnindex. The next start must not take its half for damage, and read the whole log.
 func TestHalfAnAbortedTransaction(t *testing.T) {
-	for kept := range int64(txnEntry) {
+	for kept := range int64(formats.TxnEntry) {
 		t.Run(fmt.Sprint(kept), func(t *testing.T) {
 			disk := memory.New()
 			d, id := openDir(disk.Mount()), sid("a")

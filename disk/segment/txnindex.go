@@ -1,7 +1,6 @@
 package segment
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,6 +8,8 @@ import (
 
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -18,40 +19,19 @@ type txnIndex struct {
 	count int32
 }
 
-// txnEntry is the size of an entry in Kafka's layout: version i16, then producer id, first offset, offset of the marker and last stable offset, i64 each.
-const txnEntry = 34
-
 // txnChunk is how many entries are read at a time.
 const txnChunk = 512
 
-func appendTxn(dst []byte, a *stream.AbortedTxn) []byte {
-	be := binary.BigEndian
-	dst = be.AppendUint64(be.AppendUint16(dst, 0), uint64(a.Producer))
-	return be.AppendUint64(be.AppendUint64(be.AppendUint64(dst, uint64(a.First)), uint64(a.Last)), uint64(a.Stable))
-}
-
-func parseTxn(p []byte) (a stream.AbortedTxn, err error) {
-	be := binary.BigEndian
-	if v := be.Uint16(p); v != 0 {
-		return a, fmt.Errorf("unsupported transaction index version %d", v)
-	}
-	a = stream.AbortedTxn{Producer: record.ProducerID(be.Uint64(p[2:])), First: record.Offset(be.Uint64(p[10:])), Last: record.Offset(be.Uint64(p[18:])), Stable: record.Offset(be.Uint64(p[26:]))}
-	if a.First >= a.Last {
-		err = fmt.Errorf("invalid aborted transaction: first offset %d is not before last offset %d", a.First, a.Last)
-	}
-	return a, err
-}
-
 // entries reads n entries from i on.
 func (x *txnIndex) entries(i, n int) ([]stream.AbortedTxn, error) {
-	buf := make([]byte, n*txnEntry)
-	if _, err := x.file.ReadAt(buf, int64(i*txnEntry)); err != nil {
+	buf := make([]byte, n*formats.TxnEntry)
+	if _, err := x.file.ReadAt(buf, int64(i*formats.TxnEntry)); err != nil {
 		return nil, err
 	}
 	list := make([]stream.AbortedTxn, n)
 	for j := range list {
 		var err error
-		if list[j], err = parseTxn(buf[j*txnEntry:]); err != nil {
+		if list[j], err = formats.ParseTxn(buf[j*formats.TxnEntry:]); err != nil {
 			return nil, corrupt{err}
 		}
 	}
@@ -61,18 +41,18 @@ func (x *txnIndex) entries(i, n int) ([]stream.AbortedTxn, error) {
 // below counts the entries whose markers lie below an offset, up to which the file is durable. What a crash left behind them may be entries of later markers, or zeros. Anything else is damage.
 func (x *txnIndex) below(base, to record.Offset) (int, error) {
 	kept, last, behind := 0, base-1, false
-	buf := make([]byte, min(int(x.count), txnChunk)*txnEntry)
+	buf := make([]byte, min(int(x.count), txnChunk)*formats.TxnEntry)
 	for at := 0; at < int(x.count); at += txnChunk {
-		buf = buf[:min(int(x.count)-at, txnChunk)*txnEntry]
-		if _, err := x.file.ReadAt(buf, int64(at*txnEntry)); err != nil {
+		buf = buf[:min(int(x.count)-at, txnChunk)*formats.TxnEntry]
+		if _, err := x.file.ReadAt(buf, int64(at*formats.TxnEntry)); err != nil {
 			return kept, err
 		}
-		for p := range slices.Chunk(buf, txnEntry) {
+		for p := range slices.Chunk(buf, formats.TxnEntry) {
 			if zeros(p) {
 				behind = true
 				continue
 			}
-			a, err := parseTxn(p)
+			a, err := formats.ParseTxn(p)
 			if err != nil {
 				return kept, corrupt{err}
 			}
@@ -110,16 +90,16 @@ func (d *Dir) addAborted(l *Log, s *segment, list []stream.AbortedTxn) error {
 	}
 	var text []byte
 	for i := range list {
-		text = appendTxn(text, &list[i])
+		text = formats.AppendTxn(text, &list[i])
 	}
 	if s.txns.file == nil {
-		file, err := d.createNew(l.folder + "/" + txnIndexName(s.base))
+		file, err := d.createNew(l.folder + "/" + formats.TxnIndexName(s.base))
 		if err != nil {
 			return err
 		}
 		s.txns.file, l.names = file, true
 	}
-	end := int64(s.txns.count) * txnEntry
+	end := int64(s.txns.count) * formats.TxnEntry
 	if err := writeWhole(s.txns.file, text, end); err != nil {
 		return errors.Join(err, s.txns.file.Truncate(end)) // half an entry would have the next start read the whole log
 	}
@@ -137,7 +117,7 @@ func (d *Dir) cutAborted(s *segment, to record.Offset) error {
 		return err
 	}
 	s.txns.count = int32(n)
-	return s.txns.file.Truncate(int64(n) * txnEntry)
+	return s.txns.file.Truncate(int64(n) * formats.TxnEntry)
 }
 
 // release returns the file for whoever closes files when no view names them any more.
@@ -200,7 +180,8 @@ func (v *View) endOf(extents []stream.Extent, limit record.Offset) record.Offset
 	x := extents[len(extents)-1]
 	for i := range v.count() {
 		if s := v.segment(i); s.base == x.Base {
-			b, err := newScanner(s.file, v.path(s), int64(s.size), record.HeaderSize).header(int64(x.Pos) + int64(x.Len))
+			b, err := batchscan.New(s.file, v.path(s), int64(s.size),
+				record.HeaderSize).Header(int64(x.Pos) + int64(x.Len))
 			if err == nil {
 				return min(limit, b.BaseOffset)
 			}

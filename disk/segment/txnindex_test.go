@@ -11,6 +11,7 @@ import (
 	"odradek/core/producer"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/memory"
 )
 
@@ -140,7 +141,7 @@ func TestDamagedTxnIndex(t *testing.T) {
 		m.append(record.NewMarker(7, 0, record.Marker{}, 0)), {Kind: contract.DiskRoll, Stream: id, Base: 2, State: m.state()}, m.append(build(spec{n: 1, pid: -1})), {Kind: contract.DiskCheckpoint, Stream: id, State: m.state()}})
 	d.syncAll()
 	d.Store(contract.Store{Slot: contract.Slot{Name: contract.RecoveryPointCheckpoint}, Bytes: contract.FormatCheckpoint([]contract.CheckpointEntry{{Topic: "orders", Offset: 3}})})
-	file, err := d.fs.Open("orders-0/" + txnIndexName(0))
+	file, err := d.fs.Open("orders-0/" + formats.TxnIndexName(0))
 	check(t, err)
 	check(t, file.Truncate(20))
 	check(t, file.SyncData())
@@ -157,9 +158,9 @@ func TestDamagedTxnIndex(t *testing.T) {
 // TestZerosAreNoTransactions: a power loss may leave zeros where the last entries were, and in the first segment these read as a transaction at offset 0. Nothing may stand behind them that was durable.
 func TestZerosAreNoTransactions(t *testing.T) {
 	entry := func(first, last record.Offset) []byte {
-		return appendTxn(nil, &stream.AbortedTxn{Producer: 7, First: first, Last: last, Stable: last + 1})
+		return formats.AppendTxn(nil, &stream.AbortedTxn{Producer: 7, First: first, Last: last, Stable: last + 1})
 	}
-	lost := make([]byte, txnEntry)
+	lost := make([]byte, formats.TxnEntry)
 	for name, c := range map[string]struct {
 		entries [][]byte
 		kept    int

@@ -6,6 +6,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/record"
+	"odradek/disk/segment/formats"
 )
 
 // A segment may begin before what is before it is durable: syncing a gigabyte takes most of a second, and no append shall wait for that. Its file then has another
@@ -18,10 +19,10 @@ import (
 // else removes it, and no promise is broken. One log has one such file at a time.
 
 // nextSuffix ends the name of a segment's file that does not have its own name yet.
-const nextSuffix = logSuffix + ".next"
+const nextSuffix = formats.LogSuffix + ".next"
 
 func nextName(base record.Offset) string {
-	return logName(base) + strings.TrimPrefix(nextSuffix, logSuffix)
+	return formats.LogName(base) + strings.TrimPrefix(nextSuffix, formats.LogSuffix)
 }
 
 func parseNext(name string) (record.Offset, bool) {
@@ -29,7 +30,7 @@ func parseNext(name string) (record.Offset, bool) {
 	if !is {
 		return 0, false
 	}
-	return parseLog(digits + logSuffix)
+	return formats.ParseLog(digits + formats.LogSuffix)
 }
 
 // sealsLater decides whether a roll leaves it to a round to make durable what was written so far. With little to write, doing it at once costs one round less.
@@ -41,7 +42,7 @@ func (d *Dir) sealsLater(l *Log, base record.Offset) bool {
 // by another one.
 func (d *Dir) sealed(l *Log, asked bool) error {
 	base := l.last().base
-	if err := d.fs.Rename(l.path(base), l.folder+"/"+logName(base)); err != nil {
+	if err := d.fs.Rename(l.path(base), l.folder+"/"+formats.LogName(base)); err != nil {
 		return err
 	}
 	l.unsealed, l.names = false, true
@@ -91,7 +92,7 @@ func (r *recovery) takeNext(names []string) ([]string, error) {
 		if err := fs.Rename(path, l.path(base)); err != nil {
 			return nil, err
 		}
-		kept = append(kept, logName(base))
+		kept = append(kept, formats.LogName(base))
 		l.names = true
 		if err := r.segment(base, record.NoOffset, names); err != nil {
 			return nil, err

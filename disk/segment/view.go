@@ -11,6 +11,8 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -73,7 +75,7 @@ func (v *View) segment(i int) *segment {
 	return &v.sealed[i]
 }
 
-func (v *View) path(s *segment) string { return v.folder + "/" + logName(s.base) }
+func (v *View) path(s *segment) string { return v.folder + "/" + formats.LogName(s.base) }
 
 // Locate finds the batches that q asks for, of at most budget bytes; with whole, the first batch is given whatever its size. Extents are
 // consecutive, at most one for each segment. By time, codec opens compressed batches.
@@ -102,7 +104,7 @@ type corrupt struct{ error }
 
 // locate says where a flaw was met. Readers only look at batches that were valid when they were written or recovered.
 func locate(path string, pos int64, err error) error {
-	var f flaw
+	var f batchscan.Flaw
 	if errors.As(err, &f) {
 		return corrupt{fmt.Errorf("%s at byte %d: %w: the data on disk is corrupt", path, pos, err)}
 	}
@@ -162,7 +164,7 @@ func (v *View) extents(from, limit record.Offset, room int64, whole bool) ([]str
 // within finds the extent in one segment; Len 0 if its first batch is too much, io.EOF if it holds no batch from there on.
 func (v *View) within(s *segment, from, limit record.Offset, room int64, whole bool) (stream.Extent, error) {
 	none := stream.Extent{}
-	sc := newScanner(s.file, v.path(s), int64(s.size), readerChunk)
+	sc := batchscan.New(s.file, v.path(s), int64(s.size), batchscan.ReaderChunk)
 	begin, err := s.before(sc, from)
 	if err != nil {
 		return none, err
@@ -172,7 +174,7 @@ func (v *View) within(s *segment, from, limit record.Offset, room int64, whole b
 		return none, err
 	}
 	if leapt && first.BaseOffset > from {
-		return none, locate(sc.path, start, flaw(fmt.Sprintf("the data before offset %d is not a valid batch",
+		return none, locate(sc.Path, start, batchscan.Flaw(fmt.Sprintf("the data before offset %d is not a valid batch",
 			first.BaseOffset)))
 	}
 	end := start + int64(first.Size)
@@ -189,11 +191,11 @@ func (v *View) within(s *segment, from, limit record.Offset, room int64, whole b
 		}
 	}
 	for {
-		b, err := sc.header(end)
+		b, err := sc.Header(end)
 		if err == io.EOF {
 			break
 		}
-		var f flaw
+		var f batchscan.Flaw
 		if errors.As(err, &f) {
 			break // who asks for what is there is told
 		}
@@ -209,7 +211,7 @@ func (v *View) within(s *segment, from, limit record.Offset, room int64, whole b
 }
 
 // before returns a batch boundary at or before the batch that holds offset, with nothing between that recovery found damaged.
-func (s *segment) before(sc *scanner, offset record.Offset) (stream.Pos, error) {
+func (s *segment) before(sc *batchscan.Scanner, offset record.Offset) (stream.Pos, error) {
 	pos, err := s.index.vouchedBefore(sc, offset)
 	for _, l := range s.leaps {
 		if l.offset <= offset {
@@ -225,12 +227,13 @@ const extentMax = 1 << 30
 // find walks headers from pos on to the first batch that is asked for; io.EOF if there is none. Where what stands there is no batch, it goes on at the next one,
 // or the next that the index knows; then leapt is true. A batch that does not begin with offset from, if there is
 // one, must have a good CRC, too: it may be that only a bad header reaches there.
-func find(sc *scanner, s *segment, pos int64, from record.Offset, is func(*record.Batch) bool) (at int64, b record.Batch, leapt bool, err error) {
+func find(sc *batchscan.Scanner, s *segment, pos int64, from record.Offset, is func(*record.Batch) bool) (at int64,
+	b record.Batch, leapt bool, err error) {
 	last := s.base - 1
 	walked := behind{-1, last} // the batch before pos
 	end, vouched := s.index.end(stream.Pos(pos), s.next), false
 	for {
-		b, err := sc.header(pos)
+		b, err := sc.Header(pos)
 		if stream.Pos(pos) >= end.pos {
 			end, vouched = s.index.end(stream.Pos(pos), s.next), false
 		}
@@ -238,13 +241,13 @@ func find(sc *scanner, s *segment, pos int64, from record.Offset, is func(*recor
 			err = gap(sc, s, walked.pos, pos, &b)
 		}
 		if err == nil && (b.BaseOffset <= last || b.LastOffset() > end.last || stream.Pos(pos)+stream.Pos(b.Size) > end.pos) {
-			err = flaw(fmt.Sprintf("the batch with base offset %d and length %d does not fit between offset %d and "+
+			err = batchscan.Flaw(fmt.Sprintf("the batch with base offset %d and length %d does not fit between offset %d and "+
 				"the next index entry", b.BaseOffset, b.Size, last))
 		}
 		if err == nil && from != record.NoOffset && b.BaseOffset != from && is(&b) {
-			_, err = sc.batch(pos)
+			_, err = sc.Batch(pos)
 		}
-		var f flaw
+		var f batchscan.Flaw
 		if errors.As(err, &f) && !vouched { // is it the index that is wrong?
 			if end, err = s.index.vouchedEnd(sc, stream.Pos(pos), s.next); err != nil {
 				return pos, b, leapt, err
@@ -258,7 +261,7 @@ func find(sc *scanner, s *segment, pos int64, from record.Offset, is func(*recor
 				return pos, b, leapt, more
 			}
 			if next == 0 {
-				return pos, b, leapt, locate(sc.path, pos, err)
+				return pos, b, leapt, locate(sc.Path, pos, err)
 			}
 			pos, leapt, walked = next, true, behind{-1, last}
 			continue
@@ -284,10 +287,10 @@ type behind struct {
 // resync finds where the log goes on behind a header that is none, at or before what the index knows: at the first batch there whose CRC holds and which another
 // follows, else where the index says; 0 if it says nothing. Without it, one bad header would hide all good batches up to the next entry. walked is the batch before,
 // -1 if there is none: where its CRC fails it may be its length that is wrong.
-func resync(sc *scanner, walked, at behind, end indexEnd) (int64, error) {
+func resync(sc *batchscan.Scanner, walked, at behind, end indexEnd) (int64, error) {
 	if walked.pos >= 0 {
-		var f flaw
-		if _, err := sc.batch(walked.pos); errors.As(err, &f) {
+		var f batchscan.Flaw
+		if _, err := sc.Batch(walked.pos); errors.As(err, &f) {
 			at = walked
 		} else if err != nil {
 			return 0, err
@@ -298,20 +301,21 @@ func resync(sc *scanner, walked, at behind, end indexEnd) (int64, error) {
 	if end.pos != math.MaxInt64 {
 		known = int64(end.pos)
 	}
-	limit := min(int64(end.pos), sc.end, pos+resyncMax)
+	limit := min(int64(end.pos), sc.End, pos+resyncMax)
 	for at := pos + 1; limit-at >= record.HeaderSize; at++ {
-		w, err := sc.window(at, record.HeaderSize)
+		w, err := sc.Window(at, record.HeaderSize)
 		if err != nil {
 			return 0, err
 		}
 		if w[16] != 2 {
 			continue
 		}
-		if b, err := parseHeader(w, limit-at); err != nil || b.BaseOffset <= last || b.LastOffset() > end.last {
+		if b, err := batchscan.ParseHeader(w, limit-at); err != nil || b.BaseOffset <= last ||
+			b.LastOffset() > end.last {
 			continue
 		}
-		b, err := sc.batch(at)
-		var f flaw
+		b, err := sc.Batch(at)
+		var f batchscan.Flaw
 		if errors.As(err, &f) {
 			continue
 		}
@@ -319,7 +323,7 @@ func resync(sc *scanner, walked, at behind, end indexEnd) (int64, error) {
 			return 0, err
 		}
 		next := at + int64(b.Size)
-		if next == known || next == sc.end {
+		if next == known || next == sc.End {
 			return at, nil
 		}
 		if follows, err := startsAt(sc, next, b.NextOffset()); follows || err != nil {
@@ -334,22 +338,23 @@ const resyncMax = 4 << 20
 
 // gap checks a batch before which offsets are missing, as compaction leaves them or damage does: no CRC covers its offset. What follows must begin behind it; and the
 // batch before, from which the walk came, must be good: a bad length may lead to a batch, too. walked is -1 if there is none.
-func gap(sc *scanner, s *segment, walked, pos int64, b *record.Batch) error {
+func gap(sc *batchscan.Scanner, s *segment, walked, pos int64, b *record.Batch) error {
 	if walked >= 0 {
-		if _, err := sc.batch(walked); err != nil {
+		if _, err := sc.Batch(walked); err != nil {
 			return err
 		}
 	}
 	if last, known := s.index.at(stream.Pos(pos)); known && last == b.LastOffset() {
 		return nil
 	}
-	behind, err := sc.header(pos + int64(b.Size))
-	var f flaw
+	behind, err := sc.Header(pos + int64(b.Size))
+	var f batchscan.Flaw
 	switch {
 	case err == io.EOF && b.NextOffset() <= s.next, errors.As(err, &f), err == nil && behind.BaseOffset >= b.NextOffset():
 		return nil
 	case err == nil || err == io.EOF:
-		return flaw(fmt.Sprintf("base offset %d is inconsistent with the data that follows the batch", b.BaseOffset))
+		return batchscan.Flaw(fmt.Sprintf("base offset %d is inconsistent with the data that follows the batch",
+			b.BaseOffset))
 	}
 	return err
 }

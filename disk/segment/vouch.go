@@ -8,6 +8,7 @@ import (
 
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/batchscan"
 )
 
 // No CRC covers an index file or leader-epoch-checkpoint, and what lies on a disk may rot. So what they say counts only where the log vouches for it: an entry of
@@ -18,16 +19,16 @@ import (
 const vouchTries = 200
 
 // vouched reports whether the log vouches for entry i.
-func (x *index) vouched(sc *scanner, i int) (bool, error) {
+func (x *index) vouched(sc *batchscan.Scanner, i int) (bool, error) {
 	last, pos := x.entry(i)
-	b, err := sc.header(int64(pos))
+	b, err := sc.Header(int64(pos))
 	ok, err := there(err)
 	return ok && b.LastOffset() == last, err
 }
 
 // there tells a header that cannot be read from an error of the file system.
 func there(err error) (bool, error) {
-	var f flaw
+	var f batchscan.Flaw
 	if err == io.EOF || errors.As(err, &f) {
 		return false, nil
 	}
@@ -36,7 +37,7 @@ func there(err error) (bool, error) {
 
 // vouchedBefore returns a batch boundary at or before the batch that holds offset: the last that the index knows and the log vouches for, or 0. Entries that have
 // rotted may lie in any order.
-func (x *index) vouchedBefore(sc *scanner, offset record.Offset) (stream.Pos, error) {
+func (x *index) vouchedBefore(sc *batchscan.Scanner, offset record.Offset) (stream.Pos, error) {
 	n := x.upTo(offset)
 	for i := n - 1; i >= max(0, n-vouchTries); i-- {
 		last, pos := x.entry(i)
@@ -51,7 +52,7 @@ func (x *index) vouchedBefore(sc *scanner, offset record.Offset) (stream.Pos, er
 }
 
 // vouchedEnd is end by the next entry that the log vouches for.
-func (x *index) vouchedEnd(sc *scanner, pos stream.Pos, next record.Offset) (indexEnd, error) {
+func (x *index) vouchedEnd(sc *batchscan.Scanner, pos stream.Pos, next record.Offset) (indexEnd, error) {
 	n := sort.Search(x.count(), func(i int) bool { _, at := x.entry(i); return at > pos })
 	for i := n; i < min(n+vouchTries, x.count()); i++ {
 		if last, at := x.entry(i); at > pos {
@@ -64,7 +65,7 @@ func (x *index) vouchedEnd(sc *scanner, pos stream.Pos, next record.Offset) (ind
 }
 
 // byTime returns a batch boundary before which every timestamp is below at.
-func (x *index) byTime(sc *scanner, at record.UnixMillis) (stream.Pos, error) {
+func (x *index) byTime(sc *batchscan.Scanner, at record.UnixMillis) (stream.Pos, error) {
 	n := sort.Search(len(x.times)/timeEntry, func(i int) bool {
 		ts, _ := x.timeEntry(i)
 		return ts > at
@@ -81,7 +82,7 @@ func (x *index) byTime(sc *scanner, at record.UnixMillis) (stream.Pos, error) {
 }
 
 // timeVouched reports whether the log vouches for time entry i, and returns a batch boundary at or before the batch that it names.
-func (x *index) timeVouched(sc *scanner, i int) (stream.Pos, bool, error) {
+func (x *index) timeVouched(sc *batchscan.Scanner, i int) (stream.Pos, bool, error) {
 	ts, offset := x.timeEntry(i)
 	from, b, err := x.holding(sc, offset)
 	ok, err := there(err)
@@ -89,13 +90,13 @@ func (x *index) timeVouched(sc *scanner, i int) (stream.Pos, bool, error) {
 }
 
 // timesReach reports whether the log vouches for the last time entry, and no batch from there to the one at pos has a larger timestamp.
-func (x *index) timesReach(sc *scanner, pos int64) (bool, error) {
+func (x *index) timesReach(sc *batchscan.Scanner, pos int64) (bool, error) {
 	n := len(x.times)/timeEntry - 1
 	at, ok, err := x.timeVouched(sc, n)
 	ts, offset := x.timeEntry(n)
 	for ok && err == nil && int64(at) <= pos {
 		var b record.Batch
-		if b, err = sc.header(int64(at)); err == nil {
+		if b, err = sc.Header(int64(at)); err == nil {
 			ok = b.LastOffset() < offset || b.MaxTimestamp <= ts
 			at += stream.Pos(b.Size)
 		}
@@ -105,12 +106,12 @@ func (x *index) timesReach(sc *scanner, pos int64) (bool, error) {
 }
 
 // holding walks to the first batch that does not end before offset, and returns the boundary from which it walked, too.
-func (x *index) holding(sc *scanner, offset record.Offset) (from stream.Pos, b record.Batch, err error) {
+func (x *index) holding(sc *batchscan.Scanner, offset record.Offset) (from stream.Pos, b record.Batch, err error) {
 	if from, err = x.vouchedBefore(sc, offset); err != nil {
 		return from, b, err
 	}
 	for pos := int64(from); ; pos += int64(b.Size) {
-		if b, err = sc.header(pos); err != nil || b.LastOffset() >= offset {
+		if b, err = sc.Header(pos); err != nil || b.LastOffset() >= offset {
 			return from, b, err
 		}
 	}
@@ -120,7 +121,7 @@ func (x *index) holding(sc *scanner, offset record.Offset) (from stream.Pos, b r
 var errState = errors.New("the log does not match its leader epoch checkpoint or transaction index")
 
 // vouch demands that the log vouches for what its files say of the segment taken in last, up to but not including end.
-func (r *recovery) vouch(sc *scanner, end record.Offset) error {
+func (r *recovery) vouch(sc *batchscan.Scanner, end record.Offset) error {
 	if err := r.vouchEpochs(sc, &r.log.last().index, end); err != nil {
 		return err
 	}
@@ -129,9 +130,9 @@ func (r *recovery) vouch(sc *scanner, end record.Offset) error {
 
 // vouchEpochs demands that the batches of the segment taken in last have the epochs that the file says, up to but not including end: that one of it begins where
 // an epoch does, and that those before it and at the end have the one before.
-func (r *recovery) vouchEpochs(sc *scanner, x *index, end record.Offset) error {
+func (r *recovery) vouchEpochs(sc *batchscan.Scanner, x *index, end record.Offset) error {
 	first := max(r.log.segs[0].base, r.start) // of an epoch that begins before it the batches were deleted
-	small := newScanner(sc.file, sc.path, sc.end, readerChunk)
+	small := batchscan.New(sc.File, sc.Path, sc.End, batchscan.ReaderChunk)
 	offsets := []record.Offset{max(first, x.base), end - 1} // also where the log starts: the epoch there may begin with what was deleted
 	for _, e := range r.epochs {
 		if e.Start >= max(first, x.base) && e.Start < end {

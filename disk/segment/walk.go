@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/record"
+	"odradek/disk/segment/batchscan"
 	"odradek/disk/vfs"
 )
 
@@ -64,15 +65,15 @@ func (w *walk) piece(most int64) (batches []byte, h *hole, err error) {
 
 // read returns at least one batch, or why there is none.
 func (w *walk) read(most int64) ([]byte, error) {
-	sc := newScanner(w.s.file, w.path, int64(w.s.size), record.HeaderSize)
-	first, err := sc.header(w.pos)
+	sc := batchscan.New(w.s.file, w.path, int64(w.s.size), record.HeaderSize)
+	first, err := sc.Header(w.pos)
 	if err == nil && first.Size > walkPiece { // no memory for a length that has rotted
-		_, err = newScanner(w.s.file, w.path, sc.end, recoverChunk).batch(w.pos)
+		_, err = batchscan.New(w.s.file, w.path, sc.End, batchscan.RecoverChunk).Batch(w.pos)
 	}
 	if err != nil {
 		return nil, err
 	}
-	n := min(max(most, int64(first.Size)), sc.end-w.pos)
+	n := min(max(most, int64(first.Size)), sc.End-w.pos)
 	if int64(len(*w.buf)) < n {
 		*w.buf = make([]byte, n)
 	}
@@ -96,26 +97,27 @@ func (w *walk) read(most int64) ([]byte, error) {
 
 // check judges the batch with which p begins. No CRC covers its offset: one that leaps, as
 // compaction leaves them, must not leap beyond its successor's.
-func (w *walk) check(sc *scanner, p []byte) (record.Batch, error) {
-	b, err := parseHeader(p, int64(len(p)))
+func (w *walk) check(sc *batchscan.Scanner, p []byte) (record.Batch, error) {
+	b, err := batchscan.ParseHeader(p, int64(len(p)))
 	if err != nil {
 		return b, err
 	}
 	if b.Data = p[:b.Size]; b.CheckCRC() != nil {
-		return b, flaw("the batch's CRC does not match its header")
+		return b, batchscan.Flaw("the batch's CRC does not match its header")
 	}
 	if b.BaseOffset < w.next || b.LastOffset() >= w.s.next {
-		return b, flaw(fmt.Sprintf("base offset %d is not between %d and %d", b.BaseOffset, w.next, w.s.next))
+		return b, batchscan.Flaw(fmt.Sprintf("base offset %d is not between %d and %d", b.BaseOffset, w.next, w.s.next))
 	}
 	if b.BaseOffset == w.next {
 		return b, nil
 	}
-	behind, err := parseHeader(p[b.Size:], sc.end-w.pos-int64(b.Size))
+	behind, err := batchscan.ParseHeader(p[b.Size:], sc.End-w.pos-int64(b.Size))
 	if len(p)-int(b.Size) < record.HeaderSize {
-		behind, err = sc.header(w.pos + int64(b.Size))
+		behind, err = sc.Header(w.pos + int64(b.Size))
 	}
 	if err == nil && behind.BaseOffset < b.NextOffset() && behind.BaseOffset >= w.next {
-		return b, flaw(fmt.Sprintf("base offset %d is inconsistent with the next batch's base offset %d", b.BaseOffset,
+		return b, batchscan.Flaw(fmt.Sprintf("base offset %d is inconsistent with the next batch's base offset %d",
+			b.BaseOffset,
 			behind.BaseOffset))
 	}
 	return b, nil
@@ -124,14 +126,14 @@ func (w *walk) check(sc *scanner, p []byte) (record.Batch, error) {
 // behind finds the batch that follows damage, as recovery does; nil if there is none. Over what
 // cannot be read only the index leads.
 func (w *walk) behind() (int64, *record.Batch) {
-	sc := newScanner(w.s.file, w.path, int64(w.s.size), readerChunk)
+	sc := batchscan.New(w.s.file, w.path, int64(w.s.size), batchscan.ReaderChunk)
 	r := &recovery{log: &Log{segs: []segment{{base: w.s.base}}, next: w.next}, epoch: record.NoEpoch}
 	if at, b, err := r.behind(sc, w.pos); err == nil {
 		return at, b
 	}
 	for i := range w.s.index.count() {
 		if last, pos := w.s.index.entry(i); int64(pos) > w.pos {
-			if b, err := sc.batch(int64(pos)); err == nil && b.LastOffset() == last {
+			if b, err := sc.Batch(int64(pos)); err == nil && b.LastOffset() == last {
 				return int64(pos), &b
 			}
 		}

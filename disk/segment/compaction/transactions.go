@@ -1,16 +1,18 @@
-package segment
+package compaction
 
 import (
 	"odradek/core/record"
 	"odradek/core/stream"
 )
 
-// transactionsRead follows the transactions of a log that is read from its start, as Kafka's CleanedTransactionMetadata does.
-type transactionsRead struct {
+// TransactionsRead follows the transactions of a log that is read from its start, as Kafka's
+// CleanedTransactionMetadata does.
+type TransactionsRead struct {
 	coming  []stream.AbortedTxn // by first offset
 	aborted map[record.ProducerID]*abortedRead
-	data    map[record.ProducerID]bool // producers that have data of a committed transaction here, whose marker is to come
-	done    *stream.AbortedTxn
+	// producers that have data of a committed transaction here, whose marker is to come
+	data map[record.ProducerID]bool
+	done *stream.AbortedTxn
 }
 
 type abortedRead struct {
@@ -18,12 +20,14 @@ type abortedRead struct {
 	data bool // some of it is here
 }
 
-func newTransactionsRead(aborted []stream.AbortedTxn) transactionsRead {
-	return transactionsRead{coming: aborted, aborted: map[record.ProducerID]*abortedRead{}, data: map[record.ProducerID]bool{}}
+func NewTransactionsRead(aborted []stream.AbortedTxn) TransactionsRead {
+	return TransactionsRead{coming: aborted, aborted: map[record.ProducerID]*abortedRead{},
+		data: map[record.ProducerID]bool{}}
 }
 
-// read takes in the next batch. aborted: it is data of an aborted transaction. idle: it is a marker, and no data of its transaction is left.
-func (t *transactionsRead) read(b *record.Batch) (aborted, idle bool) {
+// Read takes in the next batch. aborted: it is data of an aborted transaction. idle: it is a marker, and no
+// data of its transaction is left.
+func (t *TransactionsRead) Read(b *record.Batch) (aborted, idle bool) {
 	t.done = nil
 	for len(t.coming) > 0 && t.coming[0].First <= b.LastOffset() {
 		if a := t.coming[0]; t.aborted[a.Producer] == nil {
@@ -61,8 +65,8 @@ func (t *transactionsRead) read(b *record.Batch) (aborted, idle bool) {
 	return false, !a.data
 }
 
-// ended returns the aborted transaction that the batch read last ended, if data of it is here: it stays in the index.
-func (t *transactionsRead) ended() (stream.AbortedTxn, bool) {
+// Ended returns the aborted transaction that the batch read last ended, if data of it is here: it stays in the index.
+func (t *TransactionsRead) Ended() (stream.AbortedTxn, bool) {
 	if t.done == nil {
 		return stream.AbortedTxn{}, false
 	}

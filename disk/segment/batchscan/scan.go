@@ -1,0 +1,174 @@
+// Package batchscan reads and verifies the record batches of a segment file through a bounded buffer.
+package batchscan
+
+import (
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"math"
+
+	"odradek/core/record"
+	"odradek/disk/vfs"
+)
+
+var Castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// Bytes held while scanning: recovery reads far, a reader looks at a few headers.
+const (
+	RecoverChunk = 256 << 10 // what is read stays in a processor's cache for its CRC
+	ReaderChunk  = 8 << 10
+	jumpChunk    = 512 // who skips what was in the window goes from header to header of large batches
+)
+
+// Flaw says why the bytes at a position are no batch. Errors of the file system are never flaws.
+type Flaw string
+
+func (f Flaw) Error() string { return string(f) }
+
+// Scanner reads batches from a file through a window of bounded size.
+type Scanner struct {
+	File vfs.File
+	Path string // for messages
+	End  int64  // bytes of the file that count
+	Buf  []byte // the window: buf[:n] are the bytes from off on
+	off  int64
+	n    int
+}
+
+func New(file vfs.File, path string, end int64, chunk int) *Scanner {
+	return &Scanner{File: file, Path: path, End: end, Buf: make([]byte, min(int64(chunk), end))}
+}
+
+// Window returns bytes from pos on: want of them, fewer only at the end. They are valid until the next call.
+// want ≤ len(buf).
+func (s *Scanner) Window(pos int64, want int) ([]byte, error) {
+	want = int(min(int64(want), s.End-pos))
+	if pos >= s.off && pos+int64(want) <= s.off+int64(s.n) {
+		at := int(pos - s.off)
+		return s.Buf[at:s.n], nil
+	}
+	ahead := len(s.Buf)
+	if s.n > 0 && pos > s.off+int64(s.n) {
+		ahead = max(want, min(jumpChunk, ahead))
+	}
+	s.off, s.n = pos, 0
+	p := s.Buf[:min(int64(ahead), s.End-pos)]
+	n, err := s.File.ReadAt(p, pos)
+	if n < want {
+		if err == nil || err == io.EOF {
+			err = fmt.Errorf("%s: the file ends at byte %d, but its size was %d bytes: another process is modifying "+
+				"the log directory", s.Path, pos+int64(n), s.End)
+		}
+		return nil, err
+	}
+	s.n = n
+	return s.Buf[:n], nil
+}
+
+// Header reads the batch header at pos: io.EOF at the end, a flaw if no batch of version 2 can stand there.
+func (s *Scanner) Header(pos int64) (record.Batch, error) {
+	if pos >= s.End {
+		return record.Batch{}, io.EOF
+	}
+	h, err := s.Window(pos, record.HeaderSize)
+	if err != nil {
+		return record.Batch{}, err
+	}
+	return ParseHeader(h, s.End-pos)
+}
+
+// Batch reads the header at pos and checks the CRC of what follows, a window at a time.
+func (s *Scanner) Batch(pos int64) (record.Batch, error) {
+	b, err := s.Header(pos)
+	if err != nil {
+		return b, err
+	}
+	sum, err := s.sum(pos+CRCFrom, pos+int64(b.Size))
+	if err == nil && sum != b.CRC {
+		err = Flaw(fmt.Sprintf("the batch has CRC %08x, but its header specifies %08x", sum, b.CRC))
+	}
+	return b, err
+}
+
+// sum is the CRC of the bytes from at up to end.
+func (s *Scanner) sum(at, end int64) (uint32, error) {
+	sum := uint32(0)
+	for at < end {
+		p, err := s.Window(at, 1)
+		if err != nil {
+			return 0, err
+		}
+		p = p[:min(int64(len(p)), end-at)]
+		sum = crc32.Update(sum, Castagnoli, p)
+		at += int64(len(p))
+	}
+	return sum, nil
+}
+
+// CRCFrom is the place in a batch from which on its CRC counts: the attributes.
+const CRCFrom = 21
+
+// ParseHeader reads the first bytes of a batch of which left bytes are there. A flaw if they cannot be one.
+func ParseHeader(h []byte, left int64) (record.Batch, error) {
+	if left < record.HeaderSize || len(h) < record.HeaderSize {
+		return record.Batch{}, Flaw(fmt.Sprintf("the remaining %d bytes are too short for a batch header", left))
+	}
+	size := int64(int32(binary.BigEndian.Uint32(h[8:]))) + record.LogOverhead
+	if size < record.HeaderSize || size > left || size > math.MaxInt32 {
+		return record.Batch{}, Flaw(fmt.Sprintf("invalid batch length %d, with %d bytes left in the file", size, left))
+	}
+	if h[16] != 2 {
+		return record.Batch{}, Flaw(fmt.Sprintf("unsupported magic byte %d", h[16]))
+	}
+	b, err := record.ParseHeader(h[:record.HeaderSize])
+	if err != nil {
+		return record.Batch{}, Flaw(err.Error())
+	}
+	if b.BaseOffset < 0 || b.LastOffsetDelta < 0 || b.BaseOffset > math.MaxInt64-math.MaxInt32-1 || b.Count < 0 {
+		return b, Flaw(fmt.Sprintf("invalid batch header: base offset %d, last offset delta %d, %d records",
+			b.BaseOffset, b.LastOffsetDelta, b.Count))
+	}
+	return b, nil
+}
+
+// OldFormat reports whether a whole, intact message of magic 0 or 1 stands at pos. A magic byte alone proves
+// nothing: zeroes have it too.
+func (s *Scanner) OldFormat(pos int64) (bool, error) {
+	if s.End-pos < 26 { // the shortest message of magic 0
+		return false, nil
+	}
+	h, err := s.Window(pos, 26)
+	if err != nil {
+		return false, err
+	}
+	end := pos + record.LogOverhead + int64(int32(binary.BigEndian.Uint32(h[8:])))
+	want := binary.BigEndian.Uint32(h[12:])
+	if h[16] > 1 || end > s.End || end < pos+26 {
+		return false, nil
+	}
+	sum := uint32(0)
+	for at := pos + 16; at < end; {
+		p, err := s.Window(at, 1)
+		if err != nil {
+			return false, err
+		}
+		p = p[:min(int64(len(p)), end-at)]
+		sum = crc32.Update(sum, crc32.IEEETable, p)
+		at += int64(len(p))
+	}
+	return sum == want, nil
+}
+
+// markerMax bounds a marker's batch: no transaction is ended by a larger one.
+const markerMax = 1024
+
+// ReadMarker reads the records of a control batch that may be a marker.
+func (s *Scanner) ReadMarker(pos int64, b *record.Batch) error {
+	if !b.Control() || !b.Idempotent() || b.Size > markerMax {
+		return nil
+	}
+	b.Data = make([]byte, b.Size)
+	_, err := s.File.ReadAt(b.Data, pos)
+	return err
+}

@@ -1,0 +1,33 @@
+package segment
+
+import (
+	"odradek/core/producer"
+	"odradek/disk/segment/formats"
+)
+
+// These names of package formats are also part of this package's API.
+
+// The list of streams in a log directory.
+const (
+	StreamsFile   = formats.StreamsFile
+	FormatVersion = formats.FormatVersion
+)
+
+type (
+	// Properties is the content of meta.properties.
+	Properties = formats.Properties
+	// ListedStream is one entry of StreamsFile.
+	ListedStream = formats.ListedStream
+)
+
+// ParseProperties parses meta.properties.
+func ParseProperties(text []byte) (Properties, error) { return formats.ParseProperties(text) }
+
+// ParseStreams parses StreamsFile; see formats.ParseStreams.
+func ParseStreams(text []byte) ([]ListedStream, int, int64, error) { return formats.ParseStreams(text) }
+
+// FormatSnapshot encodes a producer snapshot.
+func FormatSnapshot(entries []producer.Entry) []byte { return formats.FormatSnapshot(entries) }
+
+// ParseSnapshot decodes a producer snapshot.
+func ParseSnapshot(text []byte) ([]producer.Entry, error) { return formats.ParseSnapshot(text) }
