@@ -80,15 +80,15 @@ Exit codes: 0 success, 1 failure, 2 invalid usage, 3 broker unreachable.`,
 	flags.StringSliceVar(&f.bootstrap, "bootstrap", nil, "measure a running broker at these addresses (HOST:PORT,...)")
 	flags.IntVar(&f.pid, "pid", 0, "process ID of a local --bootstrap broker, to measure CPU and memory")
 	flags.StringArrayVar(&f.set, "set", nil, "configuration property of the embedded node, as KEY=VALUE; repeatable")
-	flags.IntVar(&f.reps, "reps", 0, "runs per cell (default 5, or 3 with --quick)")
+	flags.IntVar(&f.reps, "reps", 0, "runs per cell; 0 means 5, or 3 with --quick")
 	flags.DurationVar(&f.plan.Warmup, "warmup", defaultWarmup, "unmeasured time at the start of each run")
-	flags.DurationVar(&f.plan.Length, "length", 0, "measured time per run (default 2s, or 1.5s with --quick)")
+	flags.DurationVar(&f.plan.Length, "length", 0, "measured time per run; 0 means 2s, or 1.5s with --quick")
 	flags.Uint64Var(&f.plan.Seed, "seed", 1, "random seed for payloads, cell order and arrival times")
 	flags.BoolVar(&f.plan.Poisson, "poisson", false, "use Poisson arrivals instead of evenly spaced ones")
 	flags.IntVar(&f.plan.Workers, "workers", 1, "number of load generator threads")
 	flags.BoolVar(&f.plan.Spin, "spin", false, "busy-wait for responses instead of sleeping; uses a full CPU")
 	flags.IntVar(&f.plan.Replicas, "replicas", 0,
-		"replication factor of the topics, for a --bootstrap cluster\n(default 1)")
+		"replication factor of the topics, for a --bootstrap cluster;\n0 means 1")
 	flags.DurationVar(&f.plan.Pause, "stall", 0, "suspend the embedded node for this long in each run")
 	return cmd
 }

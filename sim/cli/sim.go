@@ -190,7 +190,7 @@ Exit codes:
 
 // register adds the flags of `odradek sim` to cmd.
 func (f *flags) register(cmd *cobra.Command) {
-	cmd.Flags().Uint64Var(&f.seed, "seed", 0, "seed of a single run (default 0)")
+	cmd.Flags().Uint64Var(&f.seed, "seed", 0, "seed of a single run; 0 if not given")
 	cmd.Flags().StringVar(&f.seeds, "seeds", "", "run a sweep over this inclusive range of seeds, such as 0-999")
 	cmd.Flags().IntVar(&f.jobs, "jobs", runtime.GOMAXPROCS(0), "number of seeds that a sweep runs in parallel")
 	cmd.Flags().StringVar(&f.trace, "trace", "", "write every event and effect of the run to this file, one per line")
