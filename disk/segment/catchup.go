@@ -7,6 +7,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -87,7 +88,8 @@ func (p *placing) write(d *Dir) {
 	p.gotRoom = p.room > 0 && allocate(p.file, p.from, p.room)
 	n, err := p.file.WriteAt(p.bufs, p.from)
 	if p.err = err; err == nil && n != p.to-p.from {
-		p.err = fmt.Errorf("%s at %d: %d of %d bytes written: %w", p.log.id, p.from, n, p.to-p.from, vfs.ErrIO)
+		p.err = fmt.Errorf("%s at byte %d: short write, %d of %d bytes written: %w", p.log.id, p.from, n, p.to-p.from,
+			vfs.ErrIO)
 	}
 	from, to := p.from/hastenStep*hastenStep, p.to/hastenStep*hastenStep
 	if h, ok := p.file.(vfs.Hastener); ok && p.err == nil && from < to {
@@ -97,7 +99,7 @@ func (p *placing) write(d *Dir) {
 
 // create makes the segment's files, and returns that of its batches.
 func (s *firstSegment) create(d *Dir) (vfs.File, error) {
-	file, err := d.fs.Create(s.folder + "/" + logName(s.base))
+	file, err := d.fs.Create(s.folder + "/" + formats.LogName(s.base))
 	if err != nil {
 		return nil, err
 	}
@@ -132,7 +134,8 @@ func (l *Log) put(s *segment, size int64) error {
 	s.makeRoom(end)
 	n, err := s.file.WriteAt(l.bufs, int64(s.size))
 	if err == nil && n != size {
-		err = fmt.Errorf("%s at %d: %d of %d bytes written: %w", l.path(s.base), s.size, n, size, vfs.ErrIO)
+		err = fmt.Errorf("%s at byte %d: short write, %d of %d bytes written: %w", l.path(s.base), s.size, n, size,
+			vfs.ErrIO)
 	}
 	return err
 }

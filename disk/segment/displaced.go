@@ -6,6 +6,8 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/stream"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -48,17 +50,17 @@ func (d *Dir) checkSegment(l *Log) error {
 	if !l.displaced() {
 		return nil
 	}
-	outcome := "the broker has written it back from its open file: restart the node"
+	outcome := "the broker restored the segment from its open file handle: restart the node"
 	if err := d.writeBack(l); err != nil {
-		outcome = fmt.Sprintf("the broker could not write it back (%v): restart the node, which copies the "+
-			"partition from another replica or reports it as damaged", err)
+		outcome = fmt.Sprintf("the broker could not restore the segment (%v): restart the node, which then copies "+
+			"the partition from another replica or reports it as corrupt", err)
 	}
 	for _, id := range d.Streams() {
 		if other := d.logs[id]; other != l && other.displaced() {
 			w := Warning{Message: "another process removed or replaced an active segment",
-				Path: other.path(other.last().base), Hint: "the broker has written it back from its open file"}
+				Path: other.path(other.last().base), Hint: "the broker restored the segment from its open file handle"}
 			if err := d.writeBack(other); err != nil {
-				w.Hint = "the broker could not write it back: " + err.Error()
+				w.Hint = "the broker could not restore the segment: " + err.Error()
 			}
 			d.warn(w)
 		}
@@ -75,15 +77,15 @@ func (l *Log) displaced() bool {
 // way is kept under another name.
 func (d *Dir) writeBack(l *Log) error {
 	if id, err := d.streamIn(l.folder, l.id.Partition); err != nil || id != l.id {
-		return errors.Join(fmt.Errorf("the directory %s is gone or belongs to another topic", l.folder), err)
+		return errors.Join(fmt.Errorf("the directory %s no longer exists or belongs to another topic", l.folder), err)
 	}
 	s := l.last()
 	path := l.path(s.base)
-	file, err := d.createNew(path + tmpSuffix)
+	file, err := d.createNew(path + formats.TmpSuffix)
 	if err != nil {
 		return err
 	}
-	buf := make([]byte, min(int64(s.size), recoverChunk))
+	buf := make([]byte, min(int64(s.size), batchscan.RecoverChunk))
 	for at := int64(0); at < int64(s.size) && err == nil; at += int64(len(buf)) {
 		buf = buf[:min(int64(len(buf)), int64(s.size)-at)]
 		if _, err = s.file.ReadAt(buf, at); err == nil {
@@ -96,7 +98,7 @@ func (d *Dir) writeBack(l *Log) error {
 	if err := d.fs.Rename(path, path+replacedSuffix); err != nil && !errors.Is(err, vfs.ErrNotExist) {
 		return err
 	}
-	if err := d.fs.Rename(path+tmpSuffix, path); err != nil {
+	if err := d.fs.Rename(path+formats.TmpSuffix, path); err != nil {
 		return err
 	}
 	return d.fs.SyncDir(l.folder)

@@ -9,6 +9,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -24,11 +25,11 @@ func (d *Dir) copies(suffix string) (list []contract.Future, err error) {
 	}
 	for _, name := range names {
 		rest, is := strings.CutSuffix(name, suffix)
-		if !is || !isDeletedName(rest+deleteSuffix) {
+		if !is || !formats.IsDeletedName(rest+formats.DeleteSuffix) {
 			continue
 		}
 		f, dot := contract.Future{Dir: d.id}, strings.LastIndexByte(rest, '.')
-		f.Topic, f.Stream.Partition, _ = parseFolder(rest[:dot])
+		f.Topic, f.Stream.Partition, _ = formats.ParseFolder(rest[:dot])
 		for half := range 2 {
 			n, _ := strconv.ParseUint(rest[dot+1+16*half:][:16], 16, 64) // they are 32 digits
 			binary.BigEndian.PutUint64(f.Name[8*half:], n)
@@ -47,11 +48,11 @@ func (d *Dir) copies(suffix string) (list []contract.Future, err error) {
 // streamIn returns whose a folder says that it is; without a topic id if it does not, or is none.
 func (d *Dir) streamIn(folder string, partition int32) (stream.ID, error) {
 	id := stream.ID{Partition: partition}
-	text, err := readSmall(d.fs, folder+"/"+metadataFile, false)
+	text, err := readSmall(d.fs, folder+"/"+formats.MetadataFile, false)
 	if errors.Is(err, vfs.ErrNotExist) || errors.Is(err, vfs.ErrNotDir) {
 		return id, nil
 	}
-	if topic, bad := parsePartitionMetadata(text); bad == nil {
+	if topic, bad := formats.ParsePartitionMetadata(text); bad == nil {
 		id.Topic = topic
 	}
 	return id, err
@@ -76,9 +77,9 @@ func (d *Dir) finishMoves(dirs []*Dir) error {
 			arrived = arrived || has
 		}
 		if !arrived {
-			d.leave(copyName(f, movedSuffix), "its partition has moved to a log directory that is not there: if that "+
-				"one is lost for good and no other broker has the records, name this folder "+
-				folderName(f.Topic, f.Stream.Partition)+"; else remove it")
+			d.leave(copyName(f, movedSuffix), "the partition was moved to a log directory that is now missing: if "+
+				"that log directory is permanently lost and no other broker has the records, rename this directory to "+
+				formats.FolderName(f.Topic, f.Stream.Partition)+"; otherwise delete it")
 		} else if err := d.discard(f, movedSuffix); err != nil {
 			return &DirError{d.id, err}
 		}
@@ -88,7 +89,7 @@ func (d *Dir) finishMoves(dirs []*Dir) error {
 
 // finishMove gives a copy its name, if it is here, and reports whether the directory has the log.
 func (d *Dir) finishMove(f *contract.Future) (bool, error) {
-	name := folderName(f.Topic, f.Stream.Partition)
+	name := formats.FolderName(f.Topic, f.Stream.Partition)
 	if _, err := d.fs.List(name); errors.Is(err, vfs.ErrNotExist) {
 		if err := d.fs.Rename(copyName(f, futureSuffix), name); err != nil && !errors.Is(err, vfs.ErrNotExist) {
 			return false, err
@@ -122,8 +123,9 @@ func Futures(dirs []*Dir) (all []contract.Future, err error) {
 			knows := func(d *Dir) bool { return d.logs[f.Stream] != nil || d.list.streams[f.Stream] != "" }
 			if all = append(all, f); !slices.ContainsFunc(dirs, knows) {
 				d.list.streams[f.Stream], d.list.torn = f.Topic, true
-				d.leave(copyName(&f, futureSuffix), "it is a part of a partition that was being moved, and the log "+
-					"directory that has all of it is not there: bring that one back, or have other brokers lead")
+				d.leave(copyName(&f, futureSuffix), "this is an incomplete copy from an interrupted move, and the "+
+					"log directory with the complete partition is missing: restore that log directory, or let other "+
+					"brokers lead the partition")
 			}
 		}
 	}

@@ -9,6 +9,8 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/record"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -21,11 +23,11 @@ const (
 	journalLink = "odradek-journal"
 	// journalWitness is an empty file that exists together with journalLink. Earlier releases do not
 	// know the link, but remove a file of this name when they start.
-	journalWitness = StreamsFile + tmpSuffix
+	journalWitness = formats.StreamsFile + formats.TmpSuffix
 )
 
 // ErrJournalRemoved is the error of a start that would lose the records of a removed journal.
-var ErrJournalRemoved = errors.New("the journal directory was removed after an unclean stop")
+var ErrJournalRemoved = errors.New("the journal directory was removed after an unclean shutdown")
 
 // link gives a new journal file its second name. The caller syncs the root.
 func (j *journal) link(fs vfs.FS) error {
@@ -112,8 +114,8 @@ func (d *Dir) orphanedEntries(names []string, logs *journalTargets) ([]replayed,
 	case otherBroker:
 		return nil, nil
 	case len(entries) == 0:
-		w.Hint = "no copy of it has records; if this file system has no hard links and the machine lost power, " +
-			"the last acknowledged records may be lost"
+		w.Hint = "no remaining link to the journal contains records; if this file system does not support hard links " +
+			"and the machine lost power, the last acknowledged records may be lost"
 	default:
 		w.Hint = "no records are lost; unless Apache Kafka removed it, exclude this directory from cleanup jobs"
 		d.warn(w)
@@ -151,7 +153,7 @@ func (t *journalTargets) compare(entries []replayed) (lacking []string, overwrit
 			if end <= len(found) && bytes.Equal(found[at:end], e.bytes[at:end]) {
 				continue
 			}
-			other, err := newScanner(file, e.path(), size, readerChunk).batch(e.pos + int64(at))
+			other, err := batchscan.New(file, e.path(), size, batchscan.ReaderChunk).Batch(e.pos + int64(at))
 			// A torn write can change the offset and the epoch, which the CRC does not cover.
 			overwritten = overwritten || err == nil && other.CRC != it.Batch.CRC
 			lacking = append(lacking, e.folder)

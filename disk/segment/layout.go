@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"odradek/core/contract"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
 
@@ -29,24 +30,24 @@ func CheckLayout(fs vfs.FS, role Role, metadataDir string) error {
 		return err
 	}
 	if !role.Metadata && slices.Contains(names, contract.SnapshotFolder) {
-		return fmt.Errorf("it holds the metadata log (%s), but the configuration puts that log in %s: set "+
-			"metadata.log.dir to this directory, or move %s there while the node is stopped",
+		return fmt.Errorf("the directory contains the metadata log (%s), but the configuration places that log in "+
+			"%s: set metadata.log.dir to this directory, or move %s there while the node is stopped",
 			contract.SnapshotFolder, metadataDir, contract.SnapshotFolder)
 	}
 	if role.Partitions {
 		return nil
 	}
 	partitions := slices.DeleteFunc(names, func(name string) bool {
-		if _, _, ok := parseFolder(name); !ok && !strings.HasSuffix(name, futureSuffix) {
+		if _, _, ok := formats.ParseFolder(name); !ok && !strings.HasSuffix(name, futureSuffix) {
 			return true
 		}
 		files, _ := fs.List(name)
-		return name == contract.SnapshotFolder || !slices.Contains(files, metadataFile)
+		return name == contract.SnapshotFolder || !slices.Contains(files, formats.MetadataFile)
 	})
 	if len(partitions) > 0 {
-		return fmt.Errorf("it holds partitions (%s), but it is metadata.log.dir and not in log.dirs: add it to "+
-			"log.dirs, or move the partition directories into one of log.dirs while the node is stopped",
-			someOf(partitions))
+		return fmt.Errorf("the directory contains partitions (%s), but it is metadata.log.dir and is not in "+
+			"log.dirs: add it to log.dirs, or move the partition directories into one of log.dirs while the node "+
+			"is stopped", someOf(partitions))
 	}
 	return nil
 }
