@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/bench/target"
+	"odradek/internal/input/repeatflag"
 )
 
 // Exit codes.
@@ -36,17 +37,26 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop) // a second signal ends the process at once
+	if err := rootCommand().ExecuteContext(ctx); err != nil {
+		fmt.Fprintln(os.Stderr, "bench: "+err.Error())
+		os.Exit(exitCode(err))
+	}
+}
+
+// rootCommand returns the tree of all commands.
+func rootCommand() *cobra.Command {
 	root := &cobra.Command{Use: "bench", Short: "Benchmark a Kafka-compatible broker",
 		SilenceUsage: true, SilenceErrors: true}
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
 	root.AddCommand(sweepCommand(), compareCommand(), pageCommand(), reportCommand(), agreeCommand(),
 		calibrateCommand(), groupsCommand(), transactionsCommand(), compactCommand(),
 		restartCommand(), siegeCommand(), limitCommand(), sinceCommand(), fakeCommand(), bareCommand())
-	if err := root.ExecuteContext(ctx); err != nil {
-		fmt.Fprintln(os.Stderr, "bench: "+err.Error())
-		os.Exit(exitCode(err))
-	}
+	repeatflag.Install(root, onRepeatedFlag)
+	return root
 }
+
+// onRepeatedFlag always warns, because no benchmark changes security settings or deletes your data.
+func onRepeatedFlag(*cobra.Command, string) repeatflag.Action { return repeatflag.Warn }
 
 func exitCode(err error) int {
 	var usage usageError

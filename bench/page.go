@@ -16,7 +16,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"odradek/bench/comparison"
+	"odradek/bench/report"
 	"odradek/bench/verdict"
+	"odradek/internal/input/textfile"
 )
 
 // from are the flags about what a page of the race is made from besides its runs.
@@ -101,13 +103,13 @@ plots are written to the --pictures directory.`,
 		Example: "  go run ./bench page /var/tmp/compare --profiles /var/tmp/compare/profiles",
 		Args:    oneOf(cobra.ExactArgs(1)),
 		RunE: func(_ *cobra.Command, args []string) error {
-			text, err := os.ReadFile(filepath.Join(args[0], "compare.json"))
+			text, err := textfile.Read(filepath.Join(args[0], "compare.json"), report.FileLimit)
 			if err != nil {
 				return usageError{err}
 			}
-			c, err := verdict.Read(comparison.Cells(), text)
+			c, err := verdict.Read(comparison.Cells(), []byte(text))
 			if err != nil {
-				return err
+				return fmt.Errorf("%s: %w", filepath.Join(args[0], "compare.json"), err)
 			}
 			dir := filepath.Join(filepath.Dir(file), pictures)
 			c.From, c.From.Profiles, c.From.Pictures = f.sources, f.profiles, pictures+"/"
@@ -127,17 +129,17 @@ plots are written to the --pictures directory.`,
 
 // marked reports whether a page has a place for the race.
 func marked(file string) bool {
-	page, err := os.ReadFile(file)
-	return err == nil && bytes.Contains(page, []byte(raceBegins))
+	page, err := textfile.Read(file, report.FileLimit)
+	return err == nil && strings.Contains(page, raceBegins)
 }
 
 // putPage writes a page's part of the race anew, and the pictures into a directory.
 func putPage(c *verdict.Comparison, file, pictures string) error {
-	page, err := os.ReadFile(file)
+	page, err := textfile.Read(file, report.FileLimit)
 	if err != nil {
 		return usageError{err}
 	}
-	before, rest, ok := bytes.Cut(page, []byte(raceBegins))
+	before, rest, ok := bytes.Cut([]byte(page), []byte(raceBegins))
 	_, after, ok2 := bytes.Cut(rest, []byte(raceEnds))
 	if !ok || !ok2 {
 		return usageError{errors.New(file + " lacks the marker comments for the report; add these two lines:\n" +

@@ -346,22 +346,25 @@ func TestGuarantees(t *testing.T) {
 }
 
 func TestRefusedHistories(t *testing.T) {
+	op := func(kind, fields string) string {
+		return `{"op":"` + kind + `","process":0,"topic":"t","call":5,"offset":4,` + fields + `}`
+	}
+	seek := op("seek", `"return":6`)
 	for line, want := range map[string]string{
-		`{"op":"poll","topic":"t","call":5,"return":3}`: "operation 1 (poll by " +
-			"process 0): \"return\" (3) is earlier than \"call\" (5)",
-		`{"op":"poll","topic":"t","call":5,"return":-1}`: "only a produce or commit " +
-			"may have",
-		`{"op":"poll","topic":"t","call":5,"return":6,"offsets":[1]}`:                   `has 1 entries and "values" has 0`,
-		`{"op":"produce","topic":"t","call":5,"return":6}`:                              `"values" is missing`,
-		`{"op":"produce","topic":"t","call":5,"return":6,"values":[1]}`:                 `outcome "": must be ok, fail or unknown`,
-		`{"op":"produce","topic":"t","call":5,"return":-1,"values":[1],"outcome":"ok"}`: "the outcome unknown, not ok",
-		`{"op":"client","process":3,"guarantee":"twice"}`:                               `guarantee "twice": must be at-most-once, at-least-once or exactly-once`,
-		`{"op":"pray","topic":"t"}`:                                                     `"op" must be one of`,
-		`{"op":"poll"}`:                                                                 `"topic" is missing`,
-		`{"op":"poll","from":3}`:                                                        `unknown field "from"`,
-		`{"op":"damaged","topic":"t","offset":3,"next":3}`:                              "offset range 3 to 3 is empty",
-		`{"op":"seek","topic":"t"}` + "\n" + `{`:                                        "operation 2: unexpected EOF",
-		`{"op":"poll","topic":"t","call":5,"return":6,"offset":4,"next":3}`:             `(4) is greater than "next" (3)`,
+		op("poll", `"return":3`):                                    `line 1: "return" (3) is earlier than "call" (5) (operation 1, poll by process 0)`,
+		op("poll", `"return":-1`):                                   "only a produce or commit may have",
+		op("poll", `"return":6,"offsets":[1]`):                      `"values" is missing`,
+		op("poll", `"return":6,"next":5,"offsets":[4],"values":[]`): `has 1 entries and "values" has 0`,
+		op("produce", `"return":6,"outcome":"ok","values":[]`):      `"values" is missing or empty`,
+		op("produce", `"return":6,"outcome":"","values":[1]`):       `outcome "": must be ok, fail or unknown`,
+		op("produce", `"return":-1,"values":[1],"outcome":"ok"`):    "the outcome unknown, not ok",
+		`{"op":"client","process":3,"guarantee":"twice"}`:           `guarantee "twice": must be at-most-once`,
+		op("pray", `"return":6`):                                    `"op" must be one of`,
+		`{"op":"poll","from":3}`:                                    `unknown field "from"`,
+		op("damaged", `"return":6,"next":4`):                        "offset range 4 to 4 is empty",
+		seek + "\n{":                                                "line 2: invalid JSON",
+		op("poll", `"return":6,"next":3`):                           `(4) is greater than "next" (3)`,
+		seek + "\n\n" + op("seek", `"return":6,"partition":1`):      `line 1: field "partition" is missing`,
 	} {
 		if _, err := Read(strings.NewReader(line)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", line, err, want)

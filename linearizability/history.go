@@ -1,5 +1,5 @@
 // Package linearizability judges what clients of a partitioned log did and were told: histories, recorded by the simulator or by any real client. Two
-// judges look at each history, independent of each other and of everything else in the project, of which this package imports nothing: the anomalies of
+// judges look at each history, independent of each other and of the broker, of which this package imports nothing: the anomalies of
 // Jepsen's kafka workload (jepsen.tests.kafka), found without a search, and Porcupine, which looks for an order in which a single log could have done it
 // all (Herlihy and Wing, "Linearizability", 1990).
 package linearizability
@@ -82,26 +82,6 @@ func (h History) Write(w io.Writer) error {
 		}
 	}
 	return out.Flush()
-}
-
-// Read reads a history. The error names the line that is wrong.
-func Read(r io.Reader) (History, error) {
-	var h History
-	dec := json.NewDecoder(r)
-	dec.DisallowUnknownFields()
-	for n := 1; ; n++ {
-		var op Operation
-		switch err := dec.Decode(&op); {
-		case errors.Is(err, io.EOF):
-			return h, nil
-		case err != nil:
-			return nil, fmt.Errorf("operation %d: %w", n, err)
-		}
-		if err := op.check(); err != nil {
-			return nil, fmt.Errorf("operation %d (%s by process %d): %w", n, op.Op, op.Process, err)
-		}
-		h = append(h, op)
-	}
 }
 
 // check finds what no recorder may write.

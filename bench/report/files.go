@@ -13,6 +13,7 @@ import (
 	"odradek/bench/cell"
 	"odradek/bench/measure"
 	"odradek/bench/run"
+	"odradek/internal/input/textfile"
 )
 
 // Results is results.json.
@@ -35,14 +36,17 @@ type Machine struct {
 	Revision   string `json:"revision"`
 }
 
+// FileLimit is the maximum size of a result file or page that the benchmark reads, in bytes.
+const FileLimit = 1 << 30
+
 // Before reads the results.json of a directory: who makes a report anew is perhaps another machine, or another revision. ok false: there is none.
 func Before(dir string) (r *Results, ok bool) {
-	text, err := os.ReadFile(filepath.Join(dir, "results.json"))
+	text, err := textfile.Read(filepath.Join(dir, "results.json"), FileLimit)
 	if err != nil {
 		return nil, false
 	}
 	r = new(Results)
-	return r, json.Unmarshal(text, r) == nil && r.Machine.CPU != ""
+	return r, json.Unmarshal([]byte(text), r) == nil && r.Machine.CPU != ""
 }
 
 // JSON writes results.json.

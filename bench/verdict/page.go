@@ -6,7 +6,6 @@ import (
 	"io"
 	"io/fs"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,6 +14,8 @@ import (
 	"odradek/bench/cell"
 	"odradek/bench/comparison"
 	"odradek/bench/measure"
+	"odradek/bench/report"
+	"odradek/internal/input/textfile"
 )
 
 // Sources are what a page is made from besides the runs; each may be missing.
@@ -205,13 +206,13 @@ func (c *Comparison) profiles(b *strings.Builder, rows []Row) error {
 			continue
 		}
 		s := comparison.Suspect{Cell: r.Cell, Entrant: r.Ours}
-		text, err := os.ReadFile(filepath.Join(c.From.Profiles, s.FileName()+".md"))
+		text, err := textfile.Read(filepath.Join(c.From.Profiles, s.FileName()+".md"), report.FileLimit)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		} else if err != nil {
 			return err
 		}
-		line, _, _ := strings.Cut(string(text), "\n")
+		line, _, _ := strings.Cut(text, "\n")
 		lines["- "+s.Cell+", "+reportName(s.Entrant)+": "+line+".\n"] = ""
 	}
 	if len(lines) > 0 {
@@ -225,11 +226,11 @@ func include(b *strings.Builder, dir, name string) error {
 	if dir == "" {
 		return nil
 	}
-	text, err := os.ReadFile(filepath.Join(dir, name))
+	text, err := textfile.Read(filepath.Join(dir, name), report.FileLimit)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	} else if err == nil {
-		b.WriteString("\n" + strings.ReplaceAll(strings.TrimSpace(string(text)), "](../", "](") + "\n") // links of docs/bench/limits, from the folder above
+		b.WriteString("\n" + strings.ReplaceAll(strings.TrimSpace(text), "](../", "](") + "\n") // links of docs/bench/limits, from the folder above
 	}
 	return err
 }

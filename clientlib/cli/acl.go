@@ -76,8 +76,7 @@ func (r *resources) does() (out []kmsg.ACLOperation, err error) {
 
 func aclAdd() *cobra.Command {
 	var of resources
-	var allow, deny []string
-	var host string
+	var allow, deny, hosts []string
 	var producer, consumer bool
 	cmd := onCluster(&cobra.Command{
 		Use: "add", Short: "Create ACLs that allow or deny operations",
@@ -90,9 +89,13 @@ func aclAdd() *cobra.Command {
   odradek acl add --deny '*' --operation delete --topic orders`,
 		Args: args(cobra.NoArgs, "no arguments"),
 	}, func(ctx context.Context, s *session, _ []string) error {
-		acls, err := of.newACLs(s.cmd, allow, deny, host, producer, consumer)
-		if err != nil {
-			return err
+		var acls []clientlib.ACL
+		for _, host := range distinctOr(hosts, "*") {
+			forHost, err := of.newACLs(s.cmd, allow, deny, host, producer, consumer)
+			if err != nil {
+				return err
+			}
+			acls = append(acls, forHost...)
 		}
 		if err := s.admin().CreateACLs(ctx, acls...); err != nil {
 			return err
@@ -107,8 +110,8 @@ func aclAdd() *cobra.Command {
 	of.add(cmd, "literal")
 	cmd.Flags().StringArrayVar(&allow, "allow", nil, "user to allow, or * for all users (repeatable)")
 	cmd.Flags().StringArrayVar(&deny, "deny", nil, "user to deny, or * for all users (repeatable)")
-	cmd.Flags().StringVar(&host, "host", "*",
-		"client IP address that the ACL applies to, or a range such as 10.0.0.0/8")
+	cmd.Flags().StringArrayVar(&hosts, "host", nil,
+		"client IP address that the ACL applies to, or a range such as 10.0.0.0/8 (repeatable; default: *)")
 	cmd.Flags().BoolVar(&producer, "producer", false, "select the operations that a producer needs on each resource")
 	cmd.Flags().BoolVar(&consumer, "consumer", false, "select the operations that a consumer needs on each resource")
 	return cmd
@@ -255,9 +258,29 @@ func (r *resources) filters(cmd *cobra.Command, who string) (out []clientlib.ACL
 	return out, nil
 }
 
+// filtersForUsers returns the filters for each user, or for all users if none is given.
+func (r *resources) filtersForUsers(cmd *cobra.Command, users []string) (all []clientlib.ACLFilter, err error) {
+	for _, user := range distinctOr(users, "") {
+		filters, err := r.filters(cmd, user)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, filters...)
+	}
+	return all, nil
+}
+
+// distinctOr returns the values of a list flag without duplicates, or its default if the flag was not given.
+func distinctOr(values []string, fallback string) []string {
+	if len(values) == 0 {
+		return []string{fallback}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(values)))
+}
+
 func aclList() *cobra.Command {
 	var of resources
-	var who string
+	var users []string
 	cmd := onCluster(&cobra.Command{
 		Use: "list", Short: "List ACLs",
 		Example: `  odradek acl list
@@ -265,7 +288,7 @@ func aclList() *cobra.Command {
   odradek acl list --topic orders --resource-pattern-type match    # include prefixed and * ACLs`,
 		Args: args(cobra.NoArgs, "no arguments"),
 	}, func(ctx context.Context, s *session, _ []string) error {
-		filters, err := of.filters(s.cmd, who)
+		filters, err := of.filtersForUsers(s.cmd, users)
 		if err != nil {
 			return err
 		}
@@ -280,24 +303,24 @@ func aclList() *cobra.Command {
 		return s.showACLs(all)
 	})
 	of.add(cmd, "any")
-	cmd.Flags().StringVar(&who, "user", "", "list only the ACLs of this user")
+	cmd.Flags().StringArrayVar(&users, "user", nil, "list only the ACLs of this user (repeatable)")
 	return cmd
 }
 
 func aclDelete() *cobra.Command {
 	var of resources
-	var who string
+	var users []string
 	cmd := onCluster(&cobra.Command{
 		Use: "delete", Short: "Delete ACLs and print the deleted entries",
 		Example: `  odradek acl delete --user alice --topic orders
   odradek acl delete --topic logs- --resource-pattern-type prefixed --operation write`,
 		Args: args(cobra.NoArgs, "no arguments"),
 	}, func(ctx context.Context, s *session, _ []string) error {
-		filters, err := of.filters(s.cmd, who)
+		filters, err := of.filtersForUsers(s.cmd, users)
 		if err != nil {
 			return err
 		}
-		if who == "" && len(of.topics)+len(of.groups)+len(of.txns) == 0 && !of.cluster {
+		if len(users) == 0 && len(of.topics)+len(of.groups)+len(of.txns) == 0 && !of.cluster {
 			return usagef("this command would delete all ACLs: specify --user, or a resource such as --topic NAME")
 		}
 		var gone []clientlib.ACL
@@ -313,6 +336,6 @@ func aclDelete() *cobra.Command {
 		return s.showACLs(gone)
 	})
 	of.add(cmd, "any")
-	cmd.Flags().StringVar(&who, "user", "", "delete only the ACLs of this user")
+	cmd.Flags().StringArrayVar(&users, "user", nil, "delete only the ACLs of this user (repeatable)")
 	return cmd
 }

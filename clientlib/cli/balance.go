@@ -8,6 +8,7 @@ import (
 
 	"odradek/clientlib/balance"
 	"odradek/clientlib/moves"
+	"odradek/internal/input/textfile"
 )
 
 // sampleMost bounds --sample.
@@ -91,7 +92,7 @@ func clusterBalance() *cobra.Command {
 
 // planFrom reads the file of a plan, and holds it against the cluster.
 func (s *session) planFrom(ctx context.Context, path string) (*moves.Survey, *moves.Change, error) {
-	text, err := readText(path, moves.FileMost)
+	text, err := textfile.Read(path, moves.FileMost)
 	if err != nil {
 		return nil, nil, usage{err}
 	}

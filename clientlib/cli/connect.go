@@ -26,7 +26,7 @@ func (f *common) connect(cmd *cobra.Command) (*session, error) {
 		return nil, err
 	}
 	if chosen.Config != "" {
-		files = [][2]string{{"profile", chosen.Config}}
+		files = [][2]string{{profileSource + name + ", file", chosen.Config}}
 	}
 	read, err := settingsFiles(cmd, files)
 	if err != nil {
@@ -38,7 +38,7 @@ func (f *common) connect(cmd *cobra.Command) (*session, error) {
 		}
 		f.bootstrap = chosen.Bootstrap
 	}
-	cfg, err := parseSettings(append(read.given, f.settings...))
+	cfg, err := read.parse(cmd, f.settings, name, chosen)
 	if err != nil {
 		return nil, err
 	}
@@ -60,8 +60,8 @@ func (f *common) connect(cmd *cobra.Command) (*session, error) {
 		c.Proto.ConnectTimeout = int64(min(defaultTimeout, c.Timeout/time.Duration(several+2))) // one that does not answer is to leave time for the others
 	}
 	cfg.askPassword, cfg.passwordFile = f.passwordOf, f.password != ""
-	if err := cfg.secure(read.source("security.protocol", f.settings)); err != nil {
-		return nil, usage{err}
+	if err := cfg.secure(); err != nil {
+		return nil, usage{read.sources.Annotate(err, "sasl.mechanism", "security.protocol")}
 	}
 	if cfg.passwordFile && c.Login == nil {
 		return nil, usagef("--password-file requires SASL authentication: set security.protocol=SASL_SSL, " +
@@ -79,7 +79,7 @@ func (f *common) connect(cmd *cobra.Command) (*session, error) {
 		}
 	}
 	if s.client, err = clientlib.New(*c); err != nil {
-		return nil, usage{err}
+		return nil, usage{read.sources.Annotate(err, bootstrapKey)}
 	}
 	return s, nil
 }

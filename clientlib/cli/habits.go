@@ -13,6 +13,8 @@ import (
 
 	"odradek/core/config"
 	"odradek/core/properties"
+	"odradek/internal/input/origin"
+	"odradek/internal/input/textfile"
 )
 
 // What hands that know Apache Kafka's tools type works where it can mean one thing. Else the message says what it is called here.
@@ -99,51 +101,41 @@ func withTopics(cmd *cobra.Command, given []string) []string {
 // settingsFiles reads the files of client settings that a command was given, as what -X would be. Of what Kafka's clients know and ours does not, such as serializers, nothing is taken.
 // Each comes with the flag that names it.
 func settingsFiles(cmd *cobra.Command, files [][2]string) (*fileSettings, error) {
-	read := &fileSettings{sources: map[string]string{}}
+	read := &fileSettings{sources: origin.Sources{}}
 	for _, file := range files {
 		flag, path := file[0], file[1]
-		text, err := readText(path, settingsMax)
+		if !strings.HasPrefix(flag, profileSource) {
+			flag = "--" + flag
+		}
+		text, err := textfile.Read(path, settingsMax)
 		if err != nil {
-			return nil, usagef("--%s: %w", flag, err)
+			return nil, usagef("%s: %w", flag, err)
+		}
+		if strings.TrimSpace(text) == "" {
+			cmd.PrintErrf("odradek: warning: %s %s is empty\n", flag, path)
 		}
 		list, err := properties.Parse(text)
 		if err != nil {
-			return nil, usagef("--%s %s: %w", flag, path, err)
+			return nil, usagef("%s %s: %w", flag, path, err)
 		}
 		for _, p := range list {
+			source := fmt.Sprintf("%s %s, line %d", flag, path, p.Line)
 			if _, known := findSetting(p.Key); known {
-				read.given = append(read.given, p.Key+"="+p.Value)
-				read.sources[p.Key] = fmt.Sprintf("--%s %s, line %d", flag, path, p.Line)
-			} else if p.Key == "bootstrap.servers" {
+				read.add(p.Key+"="+p.Value, source)
+			} else if p.Key == bootstrapKey {
 				if f := cmd.Flags().Lookup("bootstrap"); f != nil && !f.Changed {
 					_ = f.Value.Set(p.Value)
+					read.sources[p.Key] = source
 				}
 			} else if near := mistyped(p.Key); near != "" {
-				return nil, usagef("--%s %s, line %d: unknown security property %s: did you mean %s?", flag, path,
-					p.Line, config.Legible(p.Key), near)
+				return nil, usagef("%s: unknown security property %s: did you mean %s?", source,
+					config.Legible(p.Key), near)
 			} else {
 				read.ignored = append(read.ignored, config.Legible(p.Key))
 			}
 		}
 	}
 	return read, nil
-}
-
-// fileSettings is the content of a command's client properties files.
-type fileSettings struct {
-	given   []string          // supported properties, as key=value
-	ignored []string          // keys that the CLI does not use
-	sources map[string]string // flag, file and line of each supported property
-}
-
-// source returns where a property was last set, for error messages. The values of -X override the files.
-func (s *fileSettings) source(key string, overrides []string) string {
-	for _, override := range overrides {
-		if strings.HasPrefix(override, key+"=") {
-			return "-X"
-		}
-	}
-	return s.sources[key]
 }
 
 // settingsMax bounds a file of client settings; one with certificates in it has some kilobytes.
@@ -177,8 +169,8 @@ var elsewhere = map[string]string{
 	"isolation-level":               "use -X isolation.level=read_committed",
 	"under-replicated-partitions":   "use odradek topic list --unhealthy to list the affected topics",
 	"unavailable-partitions":        "use odradek topic list --unhealthy to list the affected topics",
-	"allow-host":                    "use --host ADDRESS, and run a separate command for each host",
-	"deny-host":                     "use --host ADDRESS, and run a separate command for each host",
+	"allow-host":                    "use --host ADDRESS, and repeat the flag for each host",
+	"deny-host":                     "use --host ADDRESS, and repeat the flag for each host",
 	"remove":                        "use the command odradek acl delete",
 	"entity-type":                   "use --topic NAME, --broker ID or --brokers to select the configuration",
 	"entity-name":                   "use --topic NAME or --broker ID to select the configuration",

@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+
+	"odradek/internal/input/textfile"
 )
 
 // lineMax bounds a line where max.request.size is not given: no record can be longer.
@@ -24,20 +26,30 @@ type line struct {
 	err  error
 }
 
-func newLines(in io.Reader, most int) *lines {
+// inputLines reads stdin as text, or unchanged apart from the LF separators if binary is set.
+func (s *session) inputLines(binary bool) *lines {
+	in, most := s.cmd.InOrStdin(), s.config.producer.MaxRequestSize
+	if binary {
+		return newLines(in, most, func(line []byte) []byte { return bytes.TrimSuffix(line, []byte("\n")) })
+	}
+	notify := func(message string) { s.say("odradek: %s; to send binary data, use --binary", message) }
+	return newLines(textfile.NewReader(in, notify), most, textfile.TrimLine)
+}
+
+func newLines(in io.Reader, most int, trim func([]byte) []byte) *lines {
 	if most <= 0 {
 		most = lineMax
 	}
 	l := &lines{list: make(chan line, 64)}
 	go func() {
 		defer close(l.list)
-		l.err = readLines(bufio.NewReaderSize(in, 64<<10), most, l.list)
+		l.err = readLines(bufio.NewReaderSize(in, 64<<10), most, trim, l.list)
 	}()
 	return l
 }
 
 // readLines passes over what is beyond most bytes of a line.
-func readLines(in *bufio.Reader, most int, to chan<- line) error {
+func readLines(in *bufio.Reader, most int, trim func([]byte) []byte, to chan<- line) error {
 	var text []byte
 	size := 0
 	for {
@@ -52,8 +64,8 @@ func readLines(in *bufio.Reader, most int, to chan<- line) error {
 		case size > most:
 			to <- line{err: fmt.Errorf("the line is longer than the maximum request size of %d bytes (raise it with "+
 				"-X max.request.size=BYTES)", most)}
-		case err == nil || size > 0:
-			to <- line{text: bytes.TrimSuffix(bytes.TrimSuffix(text, []byte("\n")), []byte("\r"))}
+		case err == nil || size > 0 && err == io.EOF:
+			to <- line{text: trim(text)}
 		}
 		text, size = nil, 0
 		if err != nil {

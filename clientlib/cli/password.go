@@ -3,14 +3,12 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"strings"
 
 	"golang.org/x/term"
 
-	"odradek/core/properties"
 	"odradek/core/security"
+	"odradek/internal/input/textfile"
 	"odradek/node/system"
 )
 
@@ -74,7 +72,7 @@ func typePassword(questions ...string) ([]security.Secret, error) {
 // readPassword reads a file that holds a password and nothing else, as editors save it; the end of
 // its line does not count.
 func readPassword(flag, path string) (security.Secret, error) {
-	text, err := readText(path, passwordMax)
+	text, err := textfile.Read(path, passwordMax)
 	if err != nil {
 		return "", usagef("--%s: %w", flag, err)
 	}
@@ -86,26 +84,4 @@ func readPassword(flag, path string) (security.Secret, error) {
 		return "", usagef("--%s %s has more than one line: the file must contain only the password", flag, path)
 	}
 	return security.Secret(password), nil
-}
-
-// readText reads a file in the encodings that editors write. One that is larger is refused: it is
-// another than was meant.
-func readText(path string, most int64) (string, error) {
-	file, err := os.Open(path)
-	if err != nil {
-		return "", err
-	}
-	defer file.Close()
-	content, err := io.ReadAll(io.LimitReader(file, most+1))
-	if err != nil {
-		return "", err
-	}
-	if int64(len(content)) > most {
-		return "", fmt.Errorf("%s is larger than the limit of %d bytes: check that the path is correct", path, most)
-	}
-	text, err := properties.Decode(content)
-	if err != nil {
-		return "", fmt.Errorf("%s: %w", path, err)
-	}
-	return text, nil
 }

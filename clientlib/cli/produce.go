@@ -22,6 +22,7 @@ type produceFlags struct {
 	acks      string
 	null      bool
 	create    bool
+	binary    bool
 	parsed    []clientlib.Header
 }
 
@@ -32,6 +33,8 @@ func produceCommand() *cobra.Command {
 		Long: "Send each line of stdin as one record. The command exits when the broker has acknowledged all " +
 			"records, or with --acks 0 when all records are sent. With -o json, it prints the partition and offset " +
 			"of each record.\n\n" +
+			"The input is text: the command removes byte-order marks and CRLF line endings, and converts UTF-16 " +
+			"that has a byte-order mark to UTF-8. Use --binary to keep every byte except the LF between records.\n\n" +
 			"If a record is rejected, the command prints the line number and the error to stderr, sends the " +
 			"remaining records and exits with code 1.",
 		Example: `  echo hello | odradek produce greetings --create
@@ -68,6 +71,7 @@ func produceCommand() *cobra.Command {
 	flags.Float64Var(&f.rate, "rate", 0, "maximum number of records per second (default: no limit)")
 	flags.StringVar(&f.acks, "acks", "", "required acknowledgements: all, 1 or 0 (default: all)")
 	flags.BoolVarP(&f.null, "null", "Z", false, "send empty keys and values as null")
+	flags.BoolVar(&f.binary, "binary", false, "split the input at LF and send all other bytes unchanged")
 	flags.BoolVar(&f.create, "create", false, "create a missing topic, if the broker allows automatic topic creation")
 	_ = cmd.RegisterFlagCompletionFunc("compression", cobra.FixedCompletions(codecs, cobra.ShellCompDirectiveNoFileComp))
 	return cmd

@@ -9,6 +9,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/core/properties"
+	"odradek/internal/input/textfile"
 )
 
 func profileCommand() *cobra.Command {
@@ -98,7 +99,7 @@ func usable(file string, names bool) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	text, err := readText(path, settingsMax)
+	text, err := textfile.Read(path, settingsMax)
 	if err != nil {
 		return "", usagef("--config: %w", err)
 	}

@@ -15,6 +15,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/core/config"
+	"odradek/internal/input/jsonfile"
+	"odradek/internal/input/textfile"
 )
 
 // profile is a cluster that has a name. Logins are in its client.properties, never here.
@@ -47,20 +49,28 @@ func readProfiles() (*profiles, error) {
 	if err != nil { // as in a container without a home
 		return out, nil
 	}
-	text, err := readText(path, profilesMax)
-	if errors.Is(err, os.ErrNotExist) {
-		return out, nil
-	}
-	if err == nil {
-		err = json.Unmarshal([]byte(text), out)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("cannot read the profiles file %s: %w", path, err)
-	}
-	if out.Profiles == nil {
-		out.Profiles = map[string]profile{}
+	if err := out.read(path); err != nil && !errors.Is(err, os.ErrNotExist) {
+		return nil, fmt.Errorf("cannot read the profiles file: %w; correct or delete the file", err)
 	}
 	return out, nil
+}
+
+func (p *profiles) read(path string) error {
+	text, err := textfile.Read(path, profilesMax)
+	if err != nil {
+		return err
+	}
+	root, err := jsonfile.Decode(text, p, jsonfile.IgnoreUnknown)
+	if err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	for _, entry := range root.Member("profiles").Children {
+		if p.Profiles[entry.Name] == (profile{}) { // A command would connect to the default address.
+			return fmt.Errorf("%s: %w", path,
+				entry.Errorf(`profile %s needs the field "bootstrap" or "config"`, entry.Name))
+		}
+	}
+	return nil
 }
 
 // write replaces the file in one step.
@@ -117,6 +127,9 @@ func (f *common) named(cmd *cobra.Command, file bool) (name string, p profile, e
 	if name = cmp.Or(f.profile, list.Current); name == "" {
 		return "", p, nil
 	}
-	p, err = list.find(name)
+	if p, err = list.find(name); err != nil && f.profile == "" {
+		path, _ := profilesPath()
+		err = fmt.Errorf(`%s: field "current": %w`, path, err)
+	}
 	return name, p, err
 }

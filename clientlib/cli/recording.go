@@ -18,6 +18,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/disk/archive"
+	"odradek/internal/input/textfile"
 	"odradek/node/weborigin"
 )
 
@@ -176,18 +177,20 @@ func (f *saveFlags) getter() (func(ctx context.Context, address string, to io.Wr
 		scheme = "https://"
 	}
 	if f.ca != "" {
-		pem, err := os.ReadFile(f.ca)
+		pem, err := textfile.Read(f.ca, settingsMax)
 		transport.TLSClientConfig = &tls.Config{RootCAs: x509.NewCertPool()}
-		if err != nil || !transport.TLSClientConfig.RootCAs.AppendCertsFromPEM(pem) {
+		if err != nil || !transport.TLSClientConfig.RootCAs.AppendCertsFromPEM([]byte(pem)) {
 			return nil, usagef("invalid --admin-ca %s: expected a readable file with a PEM certificate", f.ca)
 		}
 	}
 	if f.token != "" {
-		text, err := os.ReadFile(f.token)
+		text, err := textfile.Read(f.token, passwordMax)
 		if err != nil {
 			return nil, usagef("--token-file: %v", err)
 		}
-		token = strings.TrimSpace(strings.TrimPrefix(string(text), "\ufeff"))
+		if token = strings.TrimSpace(text); token == "" {
+			return nil, usagef("--token-file %s is empty", f.token)
+		}
 	}
 	client := &http.Client{Transport: transport, Timeout: savePatience,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}

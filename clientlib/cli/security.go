@@ -8,6 +8,7 @@ import (
 
 	"odradek/core/config"
 	"odradek/core/security"
+	"odradek/internal/input/textfile"
 	"odradek/net/oauth"
 	"odradek/net/secure"
 )
@@ -95,15 +96,14 @@ func shown(key, value string) string {
 }
 
 // secure makes of the keys of security what the client needs.
-// protocolSource is where security.protocol was set.
-func (c *clientConfig) secure(protocolSource string) error {
+func (c *clientConfig) secure() error {
 	get := func(key string) (string, bool) { value, ok := c.security[key]; return value, ok }
 	protocol := config.Plaintext
 	if name, given := get("security.protocol"); given {
 		var ok bool
 		if protocol, ok = config.ParseProtocol(name); !ok {
-			return fmt.Errorf("%s: invalid client property security.protocol=%s: expected PLAINTEXT, SSL, "+
-				"SASL_PLAINTEXT or SASL_SSL", protocolSource, config.Legible(name))
+			return fmt.Errorf("invalid client property security.protocol=%s: expected PLAINTEXT, SSL, "+
+				"SASL_PLAINTEXT or SASL_SSL", config.Legible(name))
 		}
 	}
 	if protocol.SASL() {
@@ -140,7 +140,7 @@ func (c *clientConfig) secure(protocolSource string) error {
 func (c *clientConfig) separateFiles() error {
 	for file, key := range map[string]string{"ssl.certificate.location": "ssl.keystore.certificate.chain", "ssl.key.location": "ssl.keystore.key"} { // any order: two files
 		if path := c.security[file]; path != "" {
-			text, err := readText(path, settingsMax)
+			text, err := textfile.Read(path, settingsMax)
 			if err != nil {
 				return fmt.Errorf("client property %s: %w", file, err)
 			}

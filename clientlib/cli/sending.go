@@ -16,6 +16,7 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/health"
 	"odradek/clientlib/proto"
+	"odradek/internal/input/textfile"
 )
 
 // tally counts what became of the records.
@@ -87,12 +88,15 @@ func (s *session) sendLines(ctx context.Context, f *produceFlags, topic string, 
 	if file, ok := s.cmd.InOrStdin().(*os.File); ok && term.IsTerminal(int(file.Fd())) {
 		s.say("enter one record per line; press Ctrl-D to finish")
 	}
-	lines := newLines(s.cmd.InOrStdin(), s.config.producer.MaxRequestSize)
+	lines := s.inputLines(f.binary)
 	began := time.Now()
 	for n := int64(1); ; n++ {
 		line, err := lines.next(ctx)
 		if errors.Is(err, io.EOF) {
 			return nil
+		}
+		if errors.Is(err, textfile.ErrEncoding) {
+			err = fmt.Errorf("%w; to send binary data, use --binary", err)
 		}
 		if err != nil {
 			return fmt.Errorf("line %d: %w", n, err)

@@ -188,12 +188,12 @@ func findSetting(key string) (int, bool) {
 }
 
 // parseSettings reads -X key=value.
-func parseSettings(given []string) (*clientConfig, error) {
+func parseSettings(given []givenSetting) (*clientConfig, error) {
 	c := &clientConfig{security: map[string]string{}}
 	for _, g := range given {
-		key, value, ok := strings.Cut(g, "=")
+		key, value, ok := strings.Cut(g.text, "=")
 		if !ok {
-			return nil, usagef("invalid -X %s: expected key=value", config.Legible(g))
+			return nil, usagef("invalid -X %s: expected key=value", config.Legible(g.text))
 		}
 		i, found := findSetting(key)
 		if !found {
@@ -204,7 +204,7 @@ func parseSettings(given []string) (*clientConfig, error) {
 			value = config.Unquoted(k, value)
 		}
 		if err := settings[i].set(c, value); err != nil {
-			return nil, usagef("-X %s: %w", shown(key, value), err)
+			return nil, g.invalid(shown(key, value), err)
 		}
 	}
 	return c, nil

@@ -1,18 +1,17 @@
 package moves
 
 import (
-	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"odradek/clientlib/balance"
+	"odradek/internal/input/jsonfile"
 )
 
 // File is a plan as kafka-reassign-partitions takes it with --reassignment-json-file.
 type File struct {
-	Version    int     `json:"version"`
+	Version    int     `json:"version" input:"optional"`
 	Partitions []Entry `json:"partitions"`
 }
 
@@ -38,30 +37,24 @@ const fileForm = `{"version":1,"partitions":[{"topic":"orders","partition":0,"re
 // ReadFile reads a plan.
 func ReadFile(text string) (*File, error) {
 	f := &File{Version: 1}
-	err := json.Unmarshal([]byte(text), f)
-	var syntax *json.SyntaxError
-	var kind *json.UnmarshalTypeError
-	switch {
-	case errors.As(err, &syntax):
-		line := 1 + strings.Count(text[:min(int(syntax.Offset), len(text))], "\n")
-		return nil, fmt.Errorf("invalid JSON on line %d (%w): expected a single plan such as %s", line, err, fileForm)
-	case errors.As(err, &kind) && kind.Field != "":
-		return nil, fmt.Errorf("field %s cannot be a JSON %s: expected a plan such as %s", kind.Field, kind.Value,
-			fileForm)
-	case err != nil || f.Partitions == nil:
-		return nil, fmt.Errorf("the file has no partitions list: expected a plan such as %s", fileForm)
-	case f.Version != 1:
-		return nil, fmt.Errorf("unsupported plan version %d: expected 1", f.Version)
+	root, err := jsonfile.Decode(text, f, jsonfile.IgnoreUnknown)
+	if err != nil {
+		return nil, fmt.Errorf("%w; expected a plan such as %s", err, fileForm)
 	}
+	if f.Version != 1 {
+		return nil, root.Member("version").Errorf("unsupported plan version %d: expected 1", f.Version)
+	}
+	entries := root.Member("partitions").Children
 	for i, e := range f.Partitions {
-		if e.Topic == "" || e.Partition == nil {
-			return nil, fmt.Errorf("entry %d is missing its topic or partition: expected a plan such as %s", i+1,
-				fileForm)
-		}
-		if len(e.LogDirs) > 0 && len(e.LogDirs) != len(e.Replicas) {
-			return nil, fmt.Errorf("%s-%d has %d replicas but %d log_dirs: specify a path or %q for each replica",
-				e.Topic,
-				*e.Partition, len(e.Replicas), len(e.LogDirs), anyDir)
+		switch entry := &entries[i]; {
+		case e.Topic == "":
+			return nil, entry.Member("topic").Errorf("field \"partitions[%d].topic\" is empty", i)
+		case len(e.Replicas) == 0:
+			return nil, entry.Member("replicas").Errorf("field \"partitions[%d].replicas\" is empty: list the "+
+				"brokers for %s-%d", i, e.Topic, *e.Partition)
+		case len(e.LogDirs) > 0 && len(e.LogDirs) != len(e.Replicas):
+			return nil, entry.Member("log_dirs").Errorf("%s-%d has %d replicas but %d log_dirs: specify a path or "+
+				"%q for each replica", e.Topic, *e.Partition, len(e.Replicas), len(e.LogDirs), anyDir)
 		}
 	}
 	return f, nil

@@ -194,11 +194,13 @@ func TestFilesThatAreWrong(t *testing.T) {
 	s := moving(0, 100, func(*Survey) {})
 	entry := func(rest string) string { return `{"partitions":[{"topic":"t","partition":0,` + rest + `}]}` }
 	for text, want := range map[string]string{
-		"": "invalid JSON on line 1", "{\n\"version\": 1,\n]": "invalid JSON on line 3", "[]": "no partitions list",
-		`{"topics":[]}`:                 "no partitions list",
-		`{"version":2,"partitions":[]}`: "version 2", `{"partitions":[{"topic":"t"}]}`: "entry 1 is missing",
-		entry(`"replicas":["1"]`):                    "partitions.replicas cannot be a JSON string",
-		entry(`"replicas":[4294967297]`):             "cannot be",
+		"": "the file is empty", "{\n\"version\": 1,\n]": "line 3: invalid JSON", "[]": "cannot be an array",
+		`{"topics":[]}`:                              `"partitions" is missing`,
+		`{"version":2,"partitions":[]}`:              "version 2",
+		`{"partitions":[{"topic":"t"}]}`:             `"partitions[0].partition" is missing`,
+		entry(`"replicas":["1"]`):                    `"partitions[0].replicas[0]" cannot be a string`,
+		entry(`"replicas":[4294967297]`):             "in the range of int32",
+		entry(`"replicas":[]`):                       `line 1: field "partitions[0].replicas" is empty`,
 		entry(`"replicas":[1],"log_dirs":["a","b"]`): "1 replicas but 2 log_dirs",
 		entry(`"replicas":[1],"log_dirs":["/x"]`):    "cannot find log directory /x on broker 1, which has /d",
 		entry(`"replicas":[1,3],"from":[1,2]`):       "out of date",

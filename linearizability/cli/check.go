@@ -10,10 +10,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"odradek/internal/input/textfile"
 	"odradek/linearizability"
 )
 
@@ -60,7 +62,7 @@ See docs/verification/history-checker.md for the file format.
 
 Exit codes:
   0   the history is valid
-  1   the file cannot be read or parsed
+  1   the file cannot be read or parsed, lacks a required field, or has no operations
   2   invalid usage
   22  a guarantee was violated`,
 		Example: `  odradek check history.jsonl
@@ -98,7 +100,7 @@ func run(f *flags, path string, stdin io.Reader, out io.Writer) error {
 	}
 	h, err := read(path, stdin)
 	if err != nil {
-		return fmt.Errorf("%s: %w", path, err)
+		return err
 	}
 	if f.pages != "" {
 		if err := os.MkdirAll(f.pages, 0o755); err != nil {
@@ -125,15 +127,20 @@ func run(f *flags, path string, stdin io.Reader, out io.Writer) error {
 }
 
 func read(path string, stdin io.Reader) (linearizability.History, error) {
-	if path == "-" {
-		return linearizability.Read(stdin)
-	}
-	file, err := os.Open(path)
+	text, err := textfile.ReadArgument(path, stdin)
 	if err != nil {
-		return nil, errors.Unwrap(err) // the path is said once
+		return nil, err
 	}
-	defer file.Close()
-	return linearizability.Read(file)
+	h, err := linearizability.Read(strings.NewReader(text))
+	if err == nil && !slices.ContainsFunc(h, func(op linearizability.Operation) bool {
+		return op.Op != linearizability.Client
+	}) {
+		err = errors.New("the history is empty: it has no operations to check; verify that the recorder wrote them")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", textfile.ArgumentName(path), err)
+	}
+	return h, nil
 }
 
 // findingsShown bounds what a person is shown of one anomaly.

@@ -53,7 +53,7 @@ func TestCheck(t *testing.T) {
 		{"-o json -", 22, []string{`{"good":false,"forbidden":{"duplicate":1},"allowed":{},"findings":[{"anomaly":"duplicate","partition":"t-0","process":1,"call":1,`}},
 		{"--html " + pages + " " + path, 22, []string{"inconsistent-offsets: t-0, process 2 at time 5: offset 2 held " +
 			"two different values, 8 and 9\n", "phantom: ", "nonlinearizable: "}},
-		{torn, 1, []string{torn + ": operation 3: unexpected EOF\n"}},
+		{torn, 1, []string{torn + ": line 3: invalid JSON: the input ends within a value"}},
 		{dir + "/none", 1, []string{dir + "/none: no such file or directory\n"}},
 		{"--guarantee twice -", 2,
 			[]string{`--guarantee: invalid guarantee "twice": must be at-most-once, at-least-once or exactly-once`}},

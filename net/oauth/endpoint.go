@@ -10,11 +10,10 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"os"
 	"time"
 
-	"odradek/core/properties"
 	"odradek/core/security"
+	"odradek/internal/input/textfile"
 	"odradek/net/secure"
 )
 
@@ -51,16 +50,7 @@ func parse(key, address string) (*url.URL, error) {
 
 // readFile reads the text that a file: address names.
 func readFile(u *url.URL) (string, error) {
-	file, err := os.Open(cmp.Or(u.Path, u.Opaque))
-	if err != nil {
-		return "", err
-	}
-	defer file.Close()
-	content, err := readAll(file)
-	if err != nil {
-		return "", err
-	}
-	return properties.Decode(content)
+	return textfile.Read(cmp.Or(u.Path, u.Opaque), answerMax)
 }
 
 // get returns a document of a provider's.

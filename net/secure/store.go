@@ -9,14 +9,13 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"slices"
 	"strings"
 
 	"software.sslmate.com/src/go-pkcs12"
 
 	"odradek/core/security"
+	"odradek/internal/input/textfile"
 )
 
 // storeMax bounds a file of keys or certificates: all public authorities together take a quarter of it.
@@ -26,16 +25,7 @@ const storeMax = 4 << 20
 var jks = []byte{0xfe, 0xed, 0xfe, 0xed}
 
 func read(path string) ([]byte, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	content, err := io.ReadAll(io.LimitReader(f, storeMax+1))
-	if err == nil && len(content) > storeMax {
-		err = fmt.Errorf("%s is larger than %d bytes: that is no store of certificates", path, storeMax)
-	}
-	return content, err
+	return textfile.ReadTextOrBinary(path, storeMax)
 }
 
 // inline is PEM of a configuration value. In a variable of the environment \n stands for the end of a line.

@@ -6,15 +6,13 @@ import (
 	"crypto/subtle"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net"
-	"os"
 	"strings"
 
 	"odradek/core/config"
-	"odradek/core/properties"
 	"odradek/core/security"
+	"odradek/internal/input/textfile"
 	"odradek/net/oauth"
 	"odradek/net/secure"
 	"odradek/node/admin"
@@ -103,18 +101,12 @@ const tokenLeast = 16
 
 // readSecret reads a file that holds a secret of at least so many bytes, and nothing else.
 func readSecret(path string, least int) (string, error) {
-	file, err := os.Open(path)
+	text, err := textfile.Read(path, 4*security.TokenMax) // UTF-16 needs more bytes for each character.
 	if err != nil {
 		return "", err
 	}
-	defer file.Close()
-	content, err := io.ReadAll(io.LimitReader(file, security.TokenMax+1))
-	if err != nil {
-		return "", err
-	}
-	text, err := properties.Decode(content)
-	if text = strings.TrimSpace(text); err != nil || len(text) < least || len(content) > security.TokenMax ||
-		strings.ContainsAny(text, "\r\n") {
+	if text = strings.TrimSpace(text); len(text) < least || len(text) > security.TokenMax ||
+		strings.Contains(text, "\n") {
 		return "", fmt.Errorf("%s must contain one line of %d to %d characters, such as the output of openssl rand "+
 			"-hex 20",
 			path, least, security.TokenMax)

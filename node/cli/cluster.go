@@ -13,6 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/core/record"
+	"odradek/internal/input/jsonfile"
+	"odradek/internal/input/textfile"
 	"odradek/node/freeport"
 	"odradek/node/settings"
 	"odradek/node/system"
@@ -147,13 +149,16 @@ func planFor(data string, nodes int) (*plan, error) {
 	return p, os.Rename(aside, path)
 }
 
+// clusterFileLimit is the maximum size of a local cluster's file, in bytes.
+const clusterFileLimit = 1 << 20
+
 func readPlan(path string) (*plan, error) {
-	text, err := os.ReadFile(path)
+	text, err := textfile.Read(path, clusterFileLimit)
 	if err != nil {
 		return nil, err
 	}
 	p := new(plan)
-	if err := json.Unmarshal(text, p); err != nil {
+	if _, err := jsonfile.Decode(text, p, jsonfile.IgnoreUnknown); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return p, nil

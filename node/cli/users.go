@@ -3,7 +3,6 @@ package cli
 import (
 	"crypto/rand"
 	"fmt"
-	"io"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -11,8 +10,8 @@ import (
 
 	"odradek/core/config"
 	"odradek/core/image"
-	"odradek/core/properties"
 	"odradek/core/security"
+	"odradek/internal/input/textfile"
 )
 
 // usersFile names a file with users as --add-scram takes them, one a line: a command line is seen by others, and a secret of Kubernetes is a file.
@@ -82,21 +81,9 @@ func userLines(path string) (lines []string, err error) {
 		return nil, fmt.Errorf("the variable is empty; set it to the path of a file with lines such as " +
 			"SCRAM-SHA-512=[name=admin,password=…], or unset it")
 	}
-	file, err := os.Open(path)
+	text, err := textfile.Read(path, usersMax)
 	if err != nil {
 		return nil, err
-	}
-	defer file.Close()
-	content, err := io.ReadAll(io.LimitReader(file, usersMax+1))
-	if err == nil && len(content) > usersMax {
-		err = fmt.Errorf("%s is larger than the limit of %d bytes; check that it is the right file", path, usersMax)
-	}
-	if err != nil {
-		return nil, err
-	}
-	text, err := properties.Decode(content)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	for line := range strings.Lines(text) {
 		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {

@@ -12,6 +12,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/properties"
 	"odradek/core/security"
+	"odradek/internal/input/textfile"
 )
 
 // Sources are the places to look, the later ones of greater weight: the file, the environment, --set.
@@ -34,6 +35,7 @@ type Settings struct {
 	Ignored   []string // KAFKA_* variables that name no key of Kafka's
 	Twice     []string // keys that the file gives two values, and where the later one stands
 	jaasFile  bool     // KAFKA_OPTS names a file with logins, for Java
+	blankFile bool     // The properties file contains only white space.
 }
 
 // Gather reads all sources. The error says where the mistake is.
@@ -54,6 +56,10 @@ func Gather(s Sources) (*Settings, error) {
 			return nil, err
 		}
 		out.add(key, value, bySet)
+	}
+	if out.blankFile && len(out.Given) == 0 {
+		return nil, fmt.Errorf("the configuration file %s is empty: restore its content, or omit the file to use "+
+			"the defaults", s.File)
 	}
 	if err := out.checkEmpty(); err != nil {
 		return nil, err
@@ -87,15 +93,15 @@ func (s *Settings) add(key, value, origin string) {
 	s.Given = append(s.Given, Given{config.Entry{Key: key, Value: config.Unquoted(config.Shown(key), value)}, origin})
 }
 
+// fileLimit is the maximum size of a server.properties file, in bytes.
+const fileLimit = 64 << 20
+
 func (s *Settings) file(path string) error {
-	file, err := os.ReadFile(path)
+	text, err := textfile.Read(path, fileLimit)
 	if err != nil {
 		return fmt.Errorf("--config: %w", err)
 	}
-	text, err := properties.Decode(file)
-	if err != nil {
-		return fmt.Errorf("%s: %w", path, err)
-	}
+	s.blankFile = strings.TrimSpace(text) == ""
 	entries, err := properties.Parse(text)
 	if err != nil {
 		return fmt.Errorf("%s: %w", path, err)

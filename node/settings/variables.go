@@ -2,15 +2,13 @@ package settings
 
 import (
 	"fmt"
-	"io"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 
 	"odradek/core/config"
-	"odradek/core/properties"
+	"odradek/internal/input/textfile"
 )
 
 // others match the variables, without KAFKA_, of Kafka's start scripts and images, and those by
@@ -89,23 +87,8 @@ const secretMax = 64 << 10
 
 // readSecret reads a file that holds a password and nothing else.
 func readSecret(path string) (string, error) {
-	file, err := os.Open(path)
-	if err != nil {
-		return "", err
-	}
-	defer file.Close()
-	content, err := io.ReadAll(io.LimitReader(file, secretMax+1))
-	if err == nil && len(content) > secretMax {
-		err = fmt.Errorf("password file %s is larger than the limit of %d bytes", path, secretMax)
-	}
-	if err != nil {
-		return "", err
-	}
-	text, err := properties.Decode(content)
-	if err != nil {
-		return "", fmt.Errorf("%s: %w", path, err)
-	}
-	return strings.TrimSpace(text), nil
+	text, err := textfile.Read(path, secretMax)
+	return strings.TrimSpace(text), err
 }
 
 // checkEmpty refuses an authorizer that a variable gives as empty, or that --set takes back: mostly

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,6 +9,8 @@ import (
 	"os"
 	"runtime"
 
+	"odradek/internal/input/jsonfile"
+	"odradek/internal/input/textfile"
 	"odradek/sim/mark"
 	"odradek/sim/scenario"
 )
@@ -19,22 +20,12 @@ const rehearsalMax = 16 << 20
 
 // readRehearsal reads what Rehearse has written of a cluster.
 func readRehearsal(path string) (*scenario.Rehearsal, error) {
-	file, err := os.Open(path)
+	text, err := textfile.Read(path, rehearsalMax)
 	if err != nil {
 		return nil, err
-	}
-	defer file.Close()
-	text, err := io.ReadAll(io.LimitReader(file, rehearsalMax+1))
-	if err != nil {
-		return nil, err
-	}
-	if len(text) > rehearsalMax {
-		return nil, fmt.Errorf("%s is larger than %d MiB; remove some topics from it", path, rehearsalMax>>20)
 	}
 	own := &scenario.Rehearsal{}
-	decoder := json.NewDecoder(bytes.NewReader(bytes.TrimPrefix(text, []byte("\ufeff"))))
-	decoder.DisallowUnknownFields()
-	if err := decoder.Decode(own); err != nil {
+	if _, err := jsonfile.Decode(text, own, jsonfile.RejectUnknown); err != nil {
 		return nil, fmt.Errorf("%s is not a valid rehearsal file (create one with odradek cluster features upgrade "+
 			"--rehearse --save FILE): %w", path, err)
 	}

@@ -16,6 +16,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/recording"
 	"odradek/disk/archive"
+	"odradek/internal/input/textfile"
 	"odradek/sim/story"
 )
 
@@ -160,7 +161,7 @@ const chainsMost = 8
 
 func (f *replayFlags) tell(cmd *cobra.Command, s *story.Story, filter story.Filter, q story.Question, asks bool) error {
 	if f.page == "" && f.at != "" && !asks {
-		s.Step(cmd.InOrStdin(), cmd.OutOrStdout(), q.At)
+		s.Step(textfile.NewReader(cmd.InOrStdin(), nil), cmd.OutOrStdout(), q.At)
 		return nil
 	}
 	out := bufio.NewWriter(cmd.OutOrStdout())

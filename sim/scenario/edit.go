@@ -9,9 +9,9 @@ import (
 // A run that is given one does what it says and draws none of it, so that parts can be left out and the rest happens when it did. The whole list of a seed gives the
 // run of that seed, event for event.
 type Edit struct {
-	Faults  []Blow       `json:"faults"`  // in the order in which they fall
-	Clients []ClientEdit `json:"clients"` // by client
-	Ends    Time         `json:"ends"`    // when faults stop, at the latest
+	Faults  []Blow       `json:"faults" input:"nullable"`  // in the order in which they fall
+	Clients []ClientEdit `json:"clients" input:"nullable"` // by client
+	Ends    Time         `json:"ends"`                     // when faults stop, at the latest
 	CalmNet bool         `json:"calm-network,omitempty"`
 	CalmHD  bool         `json:"calm-disk,omitempty"` // and the host's delays
 	Salt    uint64       `json:"salt,omitempty"`      // draws other delays, and other things that a power loss keeps
@@ -58,7 +58,7 @@ func (f *Fault) UnmarshalText(name []byte) error {
 
 // ClientEdit is what one client does. Whatever it does not, it makes its topic.
 type ClientEdit struct {
-	Batches  []Give `json:"batches"`
+	Batches  []Give `json:"batches" input:"nullable"`
 	NoReads  bool   `json:"no-reads,omitempty"`
 	Steady   bool   `json:"steady,omitempty"` // it reads, and neither seeks nor pauses nor is at something else
 	NoChurn  bool   `json:"no-churn,omitempty"`

@@ -15,7 +15,7 @@ type Rehearsal struct {
 	Nodes    []Roles           `json:"nodes"`
 	Dirs     int               `json:"directories"` // of a broker
 	Levels   []Level           `json:"levels"`
-	Settings map[string]string `json:"settings"` // of brokers, those of RehearsedNodeKeys
+	Settings map[string]string `json:"settings" input:"optional,nullable"` // of brokers, those of RehearsedNodeKeys
 	Topics   []RehearsedTopic  `json:"topics"`
 }
 
@@ -37,7 +37,7 @@ type RehearsedTopic struct {
 	Name       string            `json:"name"`
 	Partitions int32             `json:"partitions"`
 	Replicas   int               `json:"replicas"`
-	Configs    map[string]string `json:"configs"` // those of RehearsedTopicKeys
+	Configs    map[string]string `json:"configs" input:"optional,nullable"` // those of RehearsedTopicKeys
 }
 
 // The keys that worlds take from the cluster. Times and sizes stay the simulator's: with those of

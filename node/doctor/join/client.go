@@ -2,9 +2,7 @@ package join
 
 import (
 	"fmt"
-	"io"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +10,8 @@ import (
 	"odradek/core/config"
 	"odradek/core/properties"
 	"odradek/core/security"
+	"odradek/internal/input/origin"
+	"odradek/internal/input/textfile"
 	"odradek/net/oauth"
 	"odradek/net/secure"
 )
@@ -41,7 +41,7 @@ var rdkafkas = map[string]string{"sasl.mechanisms": "sasl.mechanism", "ssl.ca.lo
 
 // NewClient reads the settings.
 func NewClient(s Settings) (*Client, error) {
-	given, sources := map[string]string{}, map[string]string{}
+	given, sources := map[string]string{}, origin.Sources{}
 	if err := s.read(given, sources); err != nil {
 		return nil, err
 	}
@@ -64,12 +64,12 @@ func NewClient(s Settings) (*Client, error) {
 			sources["security.protocol"], config.Legible(given["security.protocol"]))
 	}
 	if _, said := get("security.protocol"); !said && len(given) > 0 {
-		return nil, fmt.Errorf("%s requires security.protocol=SASL_SSL, SASL_PLAINTEXT or SSL",
-			slices.Sorted(maps.Keys(given))[0])
+		return nil, sources.Annotate(fmt.Errorf("%s requires security.protocol=SASL_SSL, SASL_PLAINTEXT or SSL",
+			slices.Sorted(maps.Keys(given))[0]))
 	}
 	if protocol.SASL() {
 		if err := c.login(get, s.PasswordFile); err != nil {
-			return nil, err
+			return nil, sources.Annotate(err, "sasl.mechanism", "security.protocol")
 		}
 	} else if s.PasswordFile != "" {
 		return nil, fmt.Errorf("--password-file requires SASL; also set security.protocol=SASL_SSL, sasl.mechanism " +
@@ -78,11 +78,11 @@ func NewClient(s Settings) (*Client, error) {
 	if protocol.TLS() {
 		asked, err := security.ReadTLS(get)
 		if err != nil {
-			return nil, err
+			return nil, sources.Annotate(err, "security.protocol")
 		}
 		certificates, err := secure.Read(&asked)
 		if err != nil {
-			return nil, err
+			return nil, sources.Annotate(err, "security.protocol")
 		}
 		c.TLS = certificates.Client("")
 	}
@@ -103,7 +103,7 @@ func (s *Settings) read(given, sources map[string]string) error {
 	if s.File == "" {
 		return nil
 	}
-	text, err := readText(s.File)
+	text, err := textfile.Read(s.File, fileMax)
 	if err != nil {
 		return fmt.Errorf("--config: %w", err)
 	}
@@ -133,11 +133,14 @@ func (c *Client) login(get security.Lookup, passwordFile string) error {
 		return err
 	}
 	if passwordFile != "" {
-		text, err := readText(passwordFile)
+		text, err := textfile.Read(passwordFile, fileMax)
 		if err != nil {
 			return fmt.Errorf("--password-file: %w", err)
 		}
-		by.Tell(security.Secret(strings.TrimRight(text, "\r\n")))
+		if text = strings.TrimRight(text, "\n"); text == "" {
+			return fmt.Errorf("--password-file %s is empty", passwordFile)
+		}
+		by.Tell(security.Secret(text))
 	}
 	if by.Missing() {
 		return fmt.Errorf("no password is set for user %s; set sasl.password in the --config file, or use "+
@@ -145,25 +148,4 @@ func (c *Client) login(get security.Lookup, passwordFile string) error {
 	}
 	c.Login = by
 	return oauth.Equip(by)
-}
-
-// readText reads a file in the encodings that editors write.
-func readText(path string) (string, error) {
-	file, err := os.Open(path)
-	if err != nil {
-		return "", err
-	}
-	defer file.Close()
-	content, err := io.ReadAll(io.LimitReader(file, fileMax+1))
-	if err != nil {
-		return "", err
-	}
-	if len(content) > fileMax {
-		return "", fmt.Errorf("%s is larger than the limit of %d bytes; check that it is the right file", path, fileMax)
-	}
-	text, err := properties.Decode(content)
-	if err != nil {
-		return "", fmt.Errorf("%s: %w", path, err)
-	}
-	return text, nil
 }

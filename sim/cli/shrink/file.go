@@ -1,11 +1,12 @@
 package shrink
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"os"
 
+	"odradek/internal/input/jsonfile"
+	"odradek/internal/input/textfile"
 	"odradek/sim/scenario"
 )
 
@@ -27,16 +28,17 @@ func (s *Saved) Write(path string) error {
 	return os.WriteFile(path, append(text, '\n'), 0o644)
 }
 
+// fileLimit is the maximum size of a file of decisions, in bytes.
+const fileLimit = 256 << 20
+
 // Read reads one, which must be of the seed and profile.
 func Read(path string, o *scenario.Options) (*scenario.Edit, error) {
-	text, err := os.ReadFile(path)
+	text, err := textfile.Read(path, fileLimit)
 	if err != nil {
 		return nil, err
 	}
 	var s Saved
-	dec := json.NewDecoder(bytes.NewReader(text))
-	dec.DisallowUnknownFields()
-	if err := dec.Decode(&s); err != nil {
+	if _, err := jsonfile.Decode(text, &s, jsonfile.RejectUnknown); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	if s.Seed != o.Seed || s.Profile != o.Profile.Name || s.Rate != o.Profile.Rate {

@@ -1,0 +1,9 @@
+package main
+
+import (
+	"testing"
+
+	"odradek/internal/input/repeatflag/flagtest"
+)
+
+func TestRepeatedFlags(t *testing.T) { flagtest.Run(t, rootCommand, onRepeatedFlag) }
