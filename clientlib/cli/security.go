@@ -3,11 +3,13 @@ package cli
 import (
 	"crypto/tls"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
 	"odradek/core/config"
 	"odradek/core/security"
+	"odradek/internal/input/jaasfile"
 	"odradek/internal/input/textfile"
 	"odradek/net/oauth"
 	"odradek/net/secure"
@@ -24,6 +26,7 @@ var securityKeys = []securityKey{
 	{"sasl.login.read.timeout.ms", "", "maximum time to wait for a response from the identity provider"},
 	{"sasl.login.retry.backoff.max.ms", "", "maximum delay between retries of a token request"},
 	{"sasl.login.retry.backoff.ms", "", "initial delay between retries of a token request"},
+	{"sasl.oauthbearer.audience", "", "audience to request, for providers such as Auth0"},
 	{"sasl.oauthbearer.client.credentials.client.id", "sasl.oauthbearer.client.id",
 		"OAuth client ID for token requests"},
 	{"sasl.oauthbearer.client.credentials.client.secret", "sasl.oauthbearer.client.secret",
@@ -155,6 +158,10 @@ func (c *clientConfig) readLogin(get security.Lookup) error {
 	if _, ok := get("sasl.mechanism"); !ok {
 		return fmt.Errorf("client property sasl.mechanism is missing: set it to one of %s",
 			strings.Join(security.Mechanisms, ", "))
+	}
+	get, err := jaasfile.WithClient(get, os.Getenv("KAFKA_OPTS"))
+	if err != nil {
+		return err
 	}
 	login, err := security.ReadCredentials(get)
 	if err != nil {

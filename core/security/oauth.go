@@ -45,6 +45,7 @@ type Provider struct {
 	ClientID string
 	Secret   Secret
 	Scope    string
+	Audience string // sent as the parameter audience, which some providers require
 	Endpoint
 }
 
@@ -171,7 +172,8 @@ func (l *Listener) readIssuer(get Lookup) (*Issuer, error) {
 
 // ProviderKeys are the keys of a client that ReadProvider reads, as Java and librdkafka have them.
 var ProviderKeys = []string{"https.ca.location", "sasl.login.callback.handler.class", "sasl.login.read.timeout.ms",
-	"sasl.login.retry.backoff.max.ms", "sasl.login.retry.backoff.ms", oauthKeys + "client.credentials.client.id",
+	"sasl.login.retry.backoff.max.ms", "sasl.login.retry.backoff.ms", oauthKeys + "audience",
+	oauthKeys + "client.credentials.client.id",
 	oauthKeys + "client.credentials.client.secret", oauthKeys + "client.id", oauthKeys + "client.secret",
 	oauthKeys + "jwt.retriever.class", oauthKeys + "method", oauthKeys + "scope", oauthKeys + "token.endpoint.url"}
 
@@ -192,7 +194,7 @@ func ReadProvider(get Lookup, m *Module) (*Provider, error) {
 	}
 	p := &Provider{ClientID: string(first("clientId", "client.credentials.client.id", "client.id")),
 		Secret: first("clientSecret", "client.credentials.client.secret", "client.secret"),
-		Scope:  string(first("scope", "scope"))}
+		Scope:  string(first("scope", "scope")), Audience: string(first("audience", "audience"))}
 	var err error
 	if p.URL, err = get.readURL(oauthKeys+"token.endpoint.url", "set it to the URL that issues tokens"); err != nil {
 		return nil, err

@@ -37,6 +37,9 @@ func NewCodeFlow(issuer *security.Issuer, clientID string, secret security.Secre
 		of: security.Provider{ClientID: clientID, Secret: secret, Scope: scope, Endpoint: issuer.Endpoint}}, err
 }
 
+// RequestAudience makes the flow request tokens for an audience. Call it before Begin.
+func (f *CodeFlow) RequestAudience(audience string) { f.of.Audience = audience }
+
 // Attempt is a login that has begun. The browser keeps it, and nobody else may see its verifier.
 type Attempt struct{ State, Verifier string }
 
@@ -73,7 +76,11 @@ func (f *CodeFlow) Begin(ctx context.Context, back string) (to string, a Attempt
 		return "", a, err
 	}
 	a = Attempt{rand.Text(), oauth2.GenerateVerifier()}
-	return c.AuthCodeURL(a.State, oauth2.S256ChallengeOption(a.Verifier)), a, nil
+	options := []oauth2.AuthCodeOption{oauth2.S256ChallengeOption(a.Verifier)}
+	if f.of.Audience != "" {
+		options = append(options, oauth2.SetAuthURLParam("audience", f.of.Audience))
+	}
+	return c.AuthCodeURL(a.State, options...), a, nil
 }
 
 // Finish trades the code with which a browser has come back for credentials. They last for as long

@@ -10,6 +10,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"runtime"
 	"time"
 
 	"odradek/core/security"
@@ -20,7 +21,7 @@ import (
 // answerMax bounds what a provider says, and a file that stands for it.
 const answerMax = 1 << 20
 
-// Client returns what asks a provider. It follows no redirect, which would take a secret elsewhere.
+// Client returns what asks a provider. See checkRedirect for the redirects that it follows.
 func Client(e *security.Endpoint) (*http.Client, error) {
 	certificates, err := secure.Read(&e.TLS)
 	if err != nil {
@@ -29,7 +30,24 @@ func Client(e *security.Endpoint) (*http.Client, error) {
 	return &http.Client{Timeout: milliseconds(cmp.Or(e.TimeoutMs, 10_000)),
 		Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: certificates.Client(""),
 			DisableKeepAlives: true},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}, nil
+		CheckRedirect: checkRedirect}, nil
+}
+
+const redirectsMax = 10
+
+// checkRedirect lets a request for a public document follow redirects, unless one leaves HTTPS. A
+// token request follows none, because it carries a secret.
+func checkRedirect(next *http.Request, via []*http.Request) error {
+	switch {
+	case via[0].Method != http.MethodGet:
+		return http.ErrUseLastResponse
+	case len(via) > redirectsMax:
+		return fmt.Errorf("the server redirected more than %d times", redirectsMax)
+	case via[len(via)-1].URL.Scheme == "https" && next.URL.Scheme != "https":
+		return errors.New("the server redirected from HTTPS to an unencrypted URL")
+	}
+	next.Header.Del("Referer") // the URL may contain a secret
+	return nil
 }
 
 func milliseconds(n int64) time.Duration { return time.Duration(n) * time.Millisecond }
@@ -50,7 +68,7 @@ func parse(key, address string) (*url.URL, error) {
 
 // readFile reads the text that a file: address names.
 func readFile(u *url.URL) (string, error) {
-	return textfile.Read(cmp.Or(u.Path, u.Opaque), answerMax)
+	return textfile.Read(textfile.PathOfURL(u, runtime.GOOS), answerMax)
 }
 
 // get returns a document of a provider's.

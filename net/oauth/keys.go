@@ -2,12 +2,11 @@ package oauth
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
-	"fmt"
 	"log/slog"
+	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"sync"
 	"time"
 
@@ -19,11 +18,12 @@ import (
 // Keys are the public keys of an issuer, and look at its tokens. While the issuer is away the keys
 // that it had last go on holding.
 type Keys struct {
-	of     security.Issuer
-	url    *url.URL
-	client *http.Client
-	log    *slog.Logger
-	wanted chan struct{} // somebody has a token that no key fits
+	of      security.Issuer
+	url     *url.URL
+	client  *http.Client
+	log     *slog.Logger
+	wanted  chan struct{} // somebody has a token that no key fits
+	skipped []skippedKey  // by the last fetch; only Run uses it
 
 	mu   sync.Mutex
 	keys map[string][]jose.JSONWebKey // by kid; nil: never got
@@ -36,6 +36,8 @@ const (
 	// awaitMost is how long a login waits for keys.
 	awaitMost = 5 * time.Second
 	keysMax   = 1000
+	// keysWithoutIDMax bounds the keys that are tried for a token without a key ID.
+	keysWithoutIDMax = 16
 )
 
 // NewKeys returns keys that Run is yet to get.
@@ -108,43 +110,38 @@ func (k *Keys) find(id string, fresh bool) (keys []jose.JSONWebKey, known bool) 
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.keys[id], k.keys != nil
+	if id != "" {
+		return k.keys[id], k.keys != nil
+	}
+	for _, id := range slices.Sorted(maps.Keys(k.keys)) {
+		keys = append(keys, k.keys[id]...)
+	}
+	return keys[:min(len(keys), keysWithoutIDMax)], k.keys != nil
 }
 
+// fetch loads the key set. It logs each unusable key once, not at every refresh.
 func (k *Keys) fetch(ctx context.Context) (map[string][]jose.JSONWebKey, error) {
-	if k.url.Scheme == "file" {
-		text, err := readFile(k.url)
-		if err != nil {
-			return nil, err
-		}
-		return parseKeys([]byte(text))
-	}
-	content, err := get(ctx, k.client, k.url.String())
+	content, err := k.download(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return parseKeys(content)
-}
-
-// parseKeys reads a key set (RFC 7517). Keys of unknown kinds, and those that are not for signatures,
-// are passed over: providers list them beside the others.
-func parseKeys(content []byte) (map[string][]jose.JSONWebKey, error) {
-	var set struct{ Keys []json.RawMessage }
-	if json.Unmarshal(content, &set) != nil || set.Keys == nil {
-		return nil, errors.New("the content is not a JSON Web Key Set: expected JSON with \"keys\", as served at the " +
-			"jwks_uri in .well-known/openid-configuration")
+	keys, skipped, err := parseKeys(content)
+	if err != nil {
+		return nil, err
 	}
-	if len(set.Keys) > keysMax {
-		return nil, fmt.Errorf("the key set has more than %d keys", keysMax)
-	}
-	keys := map[string][]jose.JSONWebKey{}
-	for _, raw := range set.Keys {
-		var key jose.JSONWebKey
-		if key.UnmarshalJSON(raw) == nil && (key.Use == "" || key.Use == "sig") {
-			if key = key.Public(); key.Valid() {
-				keys[key.KeyID] = append(keys[key.KeyID], key)
-			}
+	for _, key := range skipped {
+		if !slices.Contains(k.skipped, key) {
+			k.log.Warn("jwks-key-skipped", "url", k.url.Redacted(), "kid", key.id, "reason", key.reason)
 		}
 	}
+	k.skipped = skipped
 	return keys, nil
+}
+
+func (k *Keys) download(ctx context.Context) ([]byte, error) {
+	if k.url.Scheme == "file" {
+		text, err := readFile(k.url)
+		return []byte(text), err
+	}
+	return get(ctx, k.client, k.url.String())
 }

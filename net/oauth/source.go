@@ -52,6 +52,9 @@ func Equip(c *security.Credentials) error {
 	s := &Source{of: *c.Provider, url: u}
 	grant := clientcredentials.Config{ClientID: s.of.ClientID, ClientSecret: string(s.of.Secret), TokenURL: u.String(),
 		Scopes: strings.Fields(s.of.Scope)}
+	if s.of.Audience != "" {
+		grant.EndpointParams = url.Values{"audience": {s.of.Audience}}
+	}
 	s.ask = func() (*oauth2.Token, error) {
 		if u.Scheme == "file" {
 			text, err := readFile(u)

@@ -1,7 +1,6 @@
 package oauth
 
 import (
-	"crypto/rsa"
 	"errors"
 	"fmt"
 	"strings"
@@ -61,14 +60,10 @@ func (k *Keys) open(token security.Secret, claims ...any) error {
 		return errors.New("the token is not a signed JSON Web Token")
 	}
 	header := parsed.Headers[0]
-	if header.KeyID == "" {
-		return errors.New("the token's header has no key ID (kid)")
-	}
 	for _, fresh := range []bool{false, true} { // the issuer may have a new key
 		keys, known := k.find(header.KeyID, fresh)
 		for _, key := range keys {
-			if of, ok := key.Key.(*rsa.PublicKey); ok && of.N.BitLen() < rsaBitsMin ||
-				key.Algorithm != "" && key.Algorithm != header.Algorithm || parsed.Claims(key.Key) != nil {
+			if key.Algorithm != "" && key.Algorithm != header.Algorithm || parsed.Claims(key.Key) != nil {
 				continue
 			}
 			if parsed.UnsafeClaimsWithoutVerification(claims...) != nil { // it was verified just now

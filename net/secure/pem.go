@@ -85,6 +85,11 @@ func issuer(of *x509.Certificate, among []*x509.Certificate) *x509.Certificate {
 	if bytes.Equal(of.RawIssuer, of.RawSubject) {
 		return nil
 	}
+	for _, c := range among { // a renewed CA has the same name as the old one
+		if bytes.Equal(c.RawSubject, of.RawIssuer) && of.CheckSignatureFrom(c) == nil {
+			return c
+		}
+	}
 	for _, c := range among {
 		if bytes.Equal(c.RawSubject, of.RawIssuer) {
 			return c

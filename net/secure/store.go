@@ -136,8 +136,8 @@ func authorities(s *security.Store) (certificates []*x509.Certificate, err error
 			}
 		}
 	} else if certificates, err = pkcs12.DecodeTrustStore(content, string(s.Password)); err != nil {
-		if _, first, others, failed := pkcs12.DecodeChain(content, string(s.Password)); failed == nil {
-			return trustedBeside(first, others), nil
+		if trusted := trustedInKeystore(content, string(s.Password)); trusted != nil {
+			return trusted, nil
 		}
 		return nil, fmt.Errorf("%s: %w", what, storeError(err, "ssl.truststore.password", s.Password))
 	}
@@ -147,15 +147,40 @@ func authorities(s *security.Store) (certificates []*x509.Certificate, err error
 	return certificates, nil
 }
 
-// trustedBeside are the certificates in a key store that Java trusts: that of the key, and those
-// that were imported by themselves, as CARoot is in Kafka's documentation. The latter are there
-// twice, since they vouch for that of the key, too.
-func trustedBeside(first *x509.Certificate, others []*x509.Certificate) []*x509.Certificate {
-	out := []*x509.Certificate{first}
-	for i, c := range others {
-		if slices.ContainsFunc(others[:i], c.Equal) && !slices.ContainsFunc(out, c.Equal) {
-			out = append(out, c)
+// javaTrustedEntry is the OID of the attribute with which keytool marks an imported certificate.
+const javaTrustedEntry = "2.16.840.1.113894.746875.1.1"
+
+// trustedInKeystore returns the certificates that Java trusts in a PKCS #12 file with a private key:
+// the key's own certificate and the imported ones, but not the rest of the key's chain. It returns nil
+// for any other file.
+//
+// The library does not expose attributes. It only reveals, by an error, whether any entry is imported.
+// keytool stores nothing but the chain and the imported entries, so those are what the chain leaves over.
+func trustedInKeystore(content []byte, password string) []*x509.Certificate {
+	key, first, others, err := pkcs12.DecodeChain(content, password)
+	signer, ok := key.(crypto.Signer)
+	if err != nil || !ok {
+		return nil
+	}
+	all := append([]*x509.Certificate{first}, others...)
+	pair, err := chained(signer, all)
+	if err != nil {
+		return nil
+	}
+	var chain []*x509.Certificate
+	for _, raw := range pair.Certificate {
+		if i := slices.IndexFunc(all, func(c *x509.Certificate) bool { return bytes.Equal(c.Raw, raw) }); i >= 0 {
+			chain = append(chain, all[i])
+			all = slices.Delete(all, i, i+1)
 		}
 	}
-	return out
+	//lint:ignore SA1019 only the error is used
+	_, err = pkcs12.ToPEM(content, password)
+	switch imported := err != nil && strings.Contains(err.Error(), javaTrustedEntry); {
+	case !imported: // a file from another tool marks trust by repeating a certificate of the chain
+		all = slices.DeleteFunc(all, func(c *x509.Certificate) bool { return !slices.ContainsFunc(chain, c.Equal) })
+	case len(all) == 0: // the imported CA completes the chain
+		all = chain[len(chain)-1:]
+	}
+	return append(all, pair.Leaf)
 }

@@ -137,5 +137,10 @@ func codeFlow(given *settings.Settings, door *runtime.Door) (*oauth.CodeFlow, er
 			return nil, fmt.Errorf("console.oidc.client.secret.file: %w", err)
 		}
 	}
-	return oauth.NewCodeFlow(door.Issuer, id, security.Secret(secret), given.Process("console.oidc.scope"))
+	flow, err := oauth.NewCodeFlow(door.Issuer, id, security.Secret(secret), given.Process("console.oidc.scope"))
+	if err != nil {
+		return nil, err
+	}
+	flow.RequestAudience(given.Process("console.oidc.audience"))
+	return flow, nil
 }

@@ -26,6 +26,9 @@ func tellGiven(log *slog.Logger, given *settings.Settings, cfg *config.Node) {
 		log.Warn("configuration keys stand in the file twice, with two values: the last counts", "keys",
 			strings.Join(given.Twice, ","))
 	}
+	if given.JaasSkipped != "" {
+		log.Warn("jaas-file-skipped", "reason", given.JaasSkipped)
+	}
 	if len(given.Ignored) > 0 {
 		log.Warn("variables that name no configuration key are ignored", "variables", strings.Join(given.Ignored, ","))
 	}

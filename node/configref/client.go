@@ -103,6 +103,8 @@ var clientKeys = []Property{
 	{Key: "sasl.mechanism", Type: "string",
 		Valid:       "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER",
 		Description: "SASL mechanism with which the client authenticates."},
+	{Key: "sasl.oauthbearer.audience", Type: "string",
+		Description: "Audience that the client requests for its OAuth tokens. Providers such as Auth0 require it."},
 	{Key: "sasl.oauthbearer.client.credentials.client.id", Type: "string",
 		Description: "OAuth client ID with which the client requests tokens."},
 	{Key: "sasl.oauthbearer.client.credentials.client.secret", Type: "password",

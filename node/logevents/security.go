@@ -67,6 +67,9 @@ var securityEvents = []Event{
 	{Msg: "new certificates cannot be used: the old ones stay", Level: slog.LevelError, Fields: "listener reason",
 		Description: "reloading the TLS certificates failed; the previous ones remain in use",
 		Action:      "Correct the files according to `reason`."},
+	{Msg: "jwks-key-skipped", Level: slog.LevelWarn, Fields: "url kid reason",
+		Description: "a key of the identity provider cannot verify tokens; tokens signed with it are rejected",
+		Action:      "None if it is an encryption key. Otherwise replace the key at the provider."},
 	{Msg: "the identity provider's keys cannot be got: tokens are judged by those of before, if any",
 		Level: slog.LevelWarn, Fields: "url reason",
 		Description: "loading the OAuth public keys (JWKS) failed; the broker verifies tokens with its cached keys, " +

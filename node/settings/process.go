@@ -25,6 +25,8 @@ var ProcessKeys = []config.Key{
 	{Name: "console.mode", Type: config.String, Valid: []string{"", "off", "read", "write"},
 		Doc: "Access mode of the web console on admin.listener: off, read (read-only) or write. If empty, the mode " +
 			"is write on a loopback address and off on other addresses."},
+	{Name: "console.oidc.audience", Type: config.String,
+		Doc: "Audience that the console requests for access tokens. Providers such as Auth0 require it."},
 	{Name: "console.oidc.client.id", Type: config.String,
 		Doc: "Client ID of the console at the OAUTHBEARER identity provider. It enables single sign-on with OpenID " +
 			"Connect (OIDC)."},

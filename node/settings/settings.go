@@ -12,6 +12,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/properties"
 	"odradek/core/security"
+	"odradek/internal/input/jaasfile"
 	"odradek/internal/input/textfile"
 )
 
@@ -34,8 +35,10 @@ type Settings struct {
 	ClusterID string   // CLUSTER_ID of the environment: of a directory that is new
 	Ignored   []string // KAFKA_* variables that name no key of Kafka's
 	Twice     []string // keys that the file gives two values, and where the later one stands
-	jaasFile  bool     // KAFKA_OPTS names a file with logins, for Java
-	blankFile bool     // The properties file contains only white space.
+	// JaasSkipped explains why the JAAS file that KAFKA_OPTS names is not used.
+	JaasSkipped string
+	jaasPath    string
+	blankFile   bool // The properties file contains only white space.
 }
 
 // Gather reads all sources. The error says where the mistake is.
@@ -70,6 +73,7 @@ func Gather(s Sources) (*Settings, error) {
 	if s.File == "" && !slices.ContainsFunc(out.Given, func(g Given) bool { return g.Origin != bySet || g.Key == "controller.quorum.voters" }) {
 		out.Given = slices.Insert(out.Given, 0, Given{config.Entry{Key: "group.initial.rebalance.delay.ms", Value: "0"}, Embedded})
 	}
+	out.addJaasFile()
 	return out, nil
 }
 
@@ -129,7 +133,9 @@ func (s *Settings) environment(environ []string) error {
 			s.ClusterID = strings.TrimSpace(value) // a file of variables may have been saved by Windows
 			continue
 		}
-		s.jaasFile = s.jaasFile || name == "KAFKA_OPTS" && strings.Contains(value, "java.security.auth.login.config")
+		if name == "KAFKA_OPTS" {
+			s.jaasPath = jaasfile.Path(value)
+		}
 		rest, ok := strings.CutPrefix(name, "KAFKA_")
 		if !ok {
 			continue
@@ -197,9 +203,8 @@ func (s *Settings) Parse() (*config.Node, error) {
 		_, err = security.Read(node, s.Entries())
 	}
 	if about := new(config.KeyError); errors.As(err, &about) {
-		if strings.HasSuffix(about.Key, "sasl.jaas.config") && s.jaasFile {
-			err = fmt.Errorf("%w (Odradek does not read the JAAS file in KAFKA_OPTS; copy its login module entry "+
-				"into sasl.jaas.config)", err)
+		if strings.HasSuffix(about.Key, jaasKey) && s.JaasSkipped != "" {
+			err = fmt.Errorf("%w (%s)", err, s.JaasSkipped)
 		}
 		if origin := s.Origin(about.Key); origin != "" {
 			return nil, fmt.Errorf("%s: %w", origin, err)

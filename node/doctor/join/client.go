@@ -3,6 +3,7 @@ package join
 import (
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/properties"
 	"odradek/core/security"
+	"odradek/internal/input/jaasfile"
 	"odradek/internal/input/origin"
 	"odradek/internal/input/textfile"
 	"odradek/net/oauth"
@@ -128,6 +130,10 @@ func (s *Settings) read(given, sources map[string]string) error {
 
 // login reads as whom the client logs in.
 func (c *Client) login(get security.Lookup, passwordFile string) error {
+	get, err := jaasfile.WithClient(get, os.Getenv("KAFKA_OPTS"))
+	if err != nil {
+		return err
+	}
 	by, err := security.ReadCredentials(get)
 	if err != nil {
 		return err
