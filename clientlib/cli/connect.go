@@ -60,7 +60,7 @@ func (f *common) connect(cmd *cobra.Command) (*session, error) {
 		c.Proto.ConnectTimeout = int64(min(defaultTimeout, c.Timeout/time.Duration(several+2))) // one that does not answer is to leave time for the others
 	}
 	cfg.askPassword, cfg.passwordFile = f.passwordOf, f.password != ""
-	if err := cfg.secure(); err != nil {
+	if err := cfg.secure(read.sources); err != nil {
 		return nil, usage{read.sources.Annotate(err, "sasl.mechanism", "security.protocol")}
 	}
 	if cfg.passwordFile && c.Login == nil {
@@ -68,7 +68,7 @@ func (f *common) connect(cmd *cobra.Command) (*session, error) {
 			"sasl.mechanism and sasl.username with --config or -X; to set a user's password, use odradek user add " +
 			"--new-password-file")
 	}
-	first := &firstContact{s: s, left: map[string]bool{}}
+	first := &firstContact{s: s, left: map[string]bool{}, source: read.sources[bootstrapKey]}
 	for address := range strings.SplitSeq(f.bootstrap, ",") {
 		first.left[strings.TrimSpace(address)] = true
 	}
@@ -90,6 +90,8 @@ type firstContact struct {
 	mu   sync.Mutex
 	left map[string]bool // addresses of --bootstrap of which nothing is known
 	met  bool
+
+	source string // Where the addresses were set; empty for the default.
 }
 
 func (f *firstContact) dial(ctx context.Context, address string) (net.Conn, error) {
@@ -110,6 +112,9 @@ func (f *firstContact) dial(ctx context.Context, address string) (net.Conn, erro
 			"--bootstrap HOST:PORT"
 		if why := starts(ctx, address, defaultAdmin); why != "" {
 			hint = why
+		}
+		if f.source != "" && f.source != "--bootstrap" {
+			hint += " (the address is set by " + f.source + ")"
 		}
 		f.s.giveUp(&proto.Error{Op: "connecting", Partition: -1, Cause: errors.Join(proto.ErrUnreachable), Hint: err.Error() + "; " + hint})
 	}

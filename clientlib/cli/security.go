@@ -8,6 +8,7 @@ import (
 
 	"odradek/core/config"
 	"odradek/core/security"
+	"odradek/internal/input/origin"
 	"odradek/internal/input/textfile"
 	"odradek/net/oauth"
 	"odradek/net/secure"
@@ -96,7 +97,7 @@ func shown(key, value string) string {
 }
 
 // secure makes of the keys of security what the client needs.
-func (c *clientConfig) secure() error {
+func (c *clientConfig) secure(sources origin.Sources) error {
 	get := func(key string) (string, bool) { value, ok := c.security[key]; return value, ok }
 	protocol := config.Plaintext
 	if name, given := get("security.protocol"); given {
@@ -120,7 +121,7 @@ func (c *clientConfig) secure() error {
 		}
 		return nil
 	}
-	if err := c.separateFiles(); err != nil {
+	if err := c.separateFiles(sources); err != nil {
 		return err
 	}
 	asked, err := security.ReadTLS(get)
@@ -137,7 +138,7 @@ func (c *clientConfig) secure() error {
 }
 
 // separateFiles reads the certificate and its key where each has a file of its own, as librdkafka wants it.
-func (c *clientConfig) separateFiles() error {
+func (c *clientConfig) separateFiles(sources origin.Sources) error {
 	for file, key := range map[string]string{"ssl.certificate.location": "ssl.keystore.certificate.chain", "ssl.key.location": "ssl.keystore.key"} { // any order: two files
 		if path := c.security[file]; path != "" {
 			text, err := textfile.Read(path, settingsMax)
@@ -145,6 +146,7 @@ func (c *clientConfig) separateFiles() error {
 				return fmt.Errorf("client property %s: %w", file, err)
 			}
 			c.security[key] = text
+			sources[key] = sources[file] + " (" + file + ")"
 		}
 	}
 	return nil
@@ -168,5 +170,9 @@ func (c *clientConfig) readLogin(get security.Lookup) error {
 		login.Tell(password)
 	}
 	c.client.Login = login
-	return oauth.Equip(login) // once for all clients of a command
+	err = oauth.Equip(login) // once for all clients of a command
+	if path := c.security["https.ca.location"]; err != nil && path != "" && strings.Contains(err.Error(), path) {
+		return fmt.Errorf("client property https.ca.location: %w", err) // The message calls it a trust store.
+	}
+	return err
 }

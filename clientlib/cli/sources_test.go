@@ -2,6 +2,7 @@ package cli
 
 import (
 	"io"
+	"net"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -82,7 +83,7 @@ func TestPropertyErrorsNameTheSource(t *testing.T) {
 			if got := connectionError(t); !strings.Contains(got, "profile p, file "+file+", line 2") {
 				t.Errorf("%s in a profile: %s", property, got)
 			}
-			if got := connectionError(t, "--config", baseFile, "-X", property); !strings.Contains(got, "odradek: -X") {
+			if got := connectionError(t, "--config", baseFile, "-X", property); !strings.Contains(got, "odradek: -X") && !strings.Contains(got, s.key+" is set by -X") {
 				t.Errorf("%s in -X: %s", property, got)
 			}
 		}
@@ -104,7 +105,7 @@ func withoutProperty(properties, key string) (rest string) {
 
 func TestBootstrapErrorsNameTheSource(t *testing.T) {
 	isolateProfiles(t)
-	const invalid = "127.0.0.1:port"
+	const invalid = "no-port"
 	expect := func(want string, args ...string) {
 		t.Helper()
 		if got := connectionError(t, args...); !strings.Contains(got, want) {
@@ -122,4 +123,16 @@ func TestBootstrapErrorsNameTheSource(t *testing.T) {
 	expect(`profiles.json: field "current": profile deleted does not exist`)
 	t.Setenv(bootstrapVariable, invalid)
 	expect(bootstrapVariable)
+
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv(bootstrapVariable, listener.Addr().String())
+	listener.Close()
+	var stderr strings.Builder
+	command(t.Context(), []string{"topic", "list"}, nil, io.Discard, &stderr)
+	if !strings.Contains(stderr.String(), "the address is set by "+bootstrapVariable) {
+		t.Errorf("refused connection: %s", &stderr)
+	}
 }
