@@ -55,6 +55,7 @@ func startBroker(t *testing.T) string {
 type textInput struct{ line, text, want string }
 
 // textInputs are keyed by command and flag. "*" stands for the commands that have the common client flags.
+// serve gets a file as its data directory, so that it cannot start even if it misreads the properties.
 func textInputs(t *testing.T) map[string]textInput {
 	const sasl = " -X security.protocol=SASL_PLAINTEXT -X sasl.mechanism=PLAIN -X sasl.username=ann"
 	client := func(line string) textInput {
@@ -79,8 +80,8 @@ func textInputs(t *testing.T) map[string]textInput {
 		"doctor --password-file":       blank("doctor --join BROKER --password-file FILE" + sasl),
 		"profile add --config":         {"profile add p --config FILE", "bootstrap.servers=BROKER\n", "p\t\tFILE"},
 		"recording save --token-file":  blank("recording save --token-file FILE"),
-		"serve":                        server("serve FILE"),
-		"serve --config":               server("serve --config FILE"),
+		"serve":                        server("serve FILE --data FILE"),
+		"serve --config":               server("serve --config FILE --data FILE"),
 		"sim --edit":                   json("sim --seed 1 --edit FILE", "seed"),
 		"sim --rehearsal":              json("sim --seed 1 --rehearsal FILE", "nodes"),
 		"sim shrink --rehearsal":       json("sim shrink --seed 1 --rehearsal FILE", "nodes"),

@@ -83,7 +83,8 @@ func TestPropertyErrorsNameTheSource(t *testing.T) {
 			if got := connectionError(t); !strings.Contains(got, "profile p, file "+file+", line 2") {
 				t.Errorf("%s in a profile: %s", property, got)
 			}
-			if got := connectionError(t, "--config", baseFile, "-X", property); !strings.Contains(got, "odradek: -X") && !strings.Contains(got, s.key+" is set by -X") {
+			got = connectionError(t, "--config", baseFile, "-X", property)
+			if !strings.Contains(got, "odradek: -X") && !strings.Contains(got, s.key+" is set by -X") {
 				t.Errorf("%s in -X: %s", property, got)
 			}
 		}

@@ -24,8 +24,9 @@ const e2eModule = "internal/e2e"
 // notLaunchers may start a node or mention the serve command without counting as a launcher.
 var notLaunchers = []string{
 	"node/cli", "clientlib/odradektest/internal/rig", "internal/packages", // the product
-	"node/runtime",               // testcluster imports it, so its own tests cannot use testcluster
-	"node/admin/cmdline_test.go", // it only redacts a command line
+	"node/runtime",                          // testcluster imports it, so its own tests cannot use testcluster
+	"node/admin/cmdline_test.go",            // it only redacts a command line
+	"repeatedflags.go", "textinput_test.go", // their tables list every command
 	"internal/houserules",
 }
 
