@@ -12,6 +12,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os/exec"
@@ -200,6 +201,10 @@ func (s *securitySetup) addKeySetCases() {
 func (s *securitySetup) check() {
 	var all sync.WaitGroup
 	for _, a := range s.attempts {
+		until(s.t, "the listener of "+a.name+" is open", func() bool { // Kafka opens them one after another
+			conn, err := net.Dial("tcp", a.address)
+			return err == nil && conn.Close() == nil
+		})
 		c, ctx := client(s.t, &node{address: a.address}, a.option), deadline(s.t, time.Minute)
 		all.Go(func() {
 			if err := c.Ping(ctx); (err == nil) != a.accepted {
