@@ -26,13 +26,17 @@ import (
 type Config struct {
 	Bootstrap string                // bootstrap.servers: host:port, host:port, …
 	ClientID  string                // client.id; empty: odradek
-	Timeout   time.Duration         // default.api.timeout.ms: for an operation with all its tries; 0: a minute. A context ends it sooner
+	Timeout   time.Duration         // the time limit for an operation, including retries; 0: one minute
 	TLS       *tls.Config           // nil: plain. ServerName is taken from the address if it is empty
 	Login     *security.Credentials // with which the client logs in (SASL); nil: it does not
 	Refused   func(error)           // told when a broker refuses the login. It must not call the client; nil: operations fail, all else goes on trying
 	// Dial opens connections; nil: TCP. TLS, if any, goes over them.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
+	// Connection holds the timeouts, backoffs and limits of connections.
+	Connection ConnectionConfig
 	// Proto holds the rest: timeouts, pauses, limits. Bootstrap, ClientID, Seed and Codec of it are set from here.
+	//
+	// Deprecated: Its durations are integers that count nanoseconds. Use Connection.
 	Proto proto.Config
 }
 
@@ -61,7 +65,10 @@ type Client struct {
 
 // New returns a client. It connects when it is first asked for something: an unreachable cluster is no error here.
 func New(cfg Config) (*Client, error) {
-	p := cfg.Proto
+	p, err := cfg.protocol()
+	if err != nil {
+		return nil, err
+	}
 	for address := range strings.SplitSeq(cfg.Bootstrap, ",") {
 		if address = strings.TrimSpace(address); address == "" {
 			continue

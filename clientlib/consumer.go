@@ -58,7 +58,18 @@ type Moved struct {
 	From, To  int64
 }
 
+// NewConsumer creates the client's consumer. A client can have only one.
+func (c *Client) NewConsumer(cfg ConsumerConfig) (*Consumer, error) {
+	settings, err := cfg.protocol()
+	if err != nil {
+		return nil, err
+	}
+	return c.Consumer(settings)
+}
+
 // Consumer makes the client's consumer. A client has one.
+//
+// Deprecated: The MaxWait of proto.ConsumerConfig is an integer that counts nanoseconds. Use NewConsumer.
 func (c *Client) Consumer(cfg proto.ConsumerConfig) (*Consumer, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -32,19 +32,19 @@ func Example() {
 		log.Fatal(err)
 	}
 
-	producer, err := client.Producer(proto.ProducerConfig{})
+	producer, err := client.NewProducer(clientlib.ProducerConfig{})
 	if err != nil {
 		log.Fatal(err)
 	}
 	for _, item := range []string{"book", "lamp"} {
-		record := &clientlib.Record{Topic: "orders", Partition: clientlib.NoPartition, Value: []byte(item)}
-		if _, err := producer.SendWait(ctx, record); err != nil {
+		record := &clientlib.Message{Topic: "orders", Value: []byte(item)}
+		if _, err := producer.ProduceWait(ctx, record); err != nil {
 			log.Fatal(err)
 		}
 	}
 
 	group, err := client.Group(clientlib.GroupConfig{ID: "billing", Topics: []string{"orders"},
-		Consumer: proto.ConsumerConfig{Reset: proto.ResetEarliest}})
+		Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest}})
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -34,11 +34,14 @@ type GroupConfig struct {
 	Assignors      []proto.Assignor // [AssignRange, AssignCooperativeSticky]. Eager unless all are cooperative
 	ServerAssignor string           // of NextGen
 
-	SessionTimeout    time.Duration // session.timeout.ms [45 s]
-	HeartbeatInterval time.Duration // heartbeat.interval.ms [3 s]
-	MaxPollInterval   time.Duration // max.poll.interval.ms [5 min]: who does not poll for so long loses its partitions
-	AutoCommit        time.Duration // auto.commit.interval.ms [5 s]; negative: the application commits
-	Consumer          proto.ConsumerConfig
+	SessionTimeout    time.Duration  // the coordinator removes a member that sends no heartbeat for this long [45 s]
+	HeartbeatInterval time.Duration  // the interval between heartbeats [3 s]
+	MaxPollInterval   time.Duration  // a member that does not poll for this long loses its partitions [5 min]
+	AutoCommit        time.Duration  // the interval between automatic commits [5 s]; negative: the application commits
+	Fetch             ConsumerConfig // how the member fetches records
+
+	// Deprecated: Its MaxWait is an integer that counts nanoseconds. Use Fetch.
+	Consumer proto.ConsumerConfig
 
 	// They are called within Poll, one at a time, and never for no partitions. In Assigned the
 	// application may seek, in Revoked it may still commit; after Lost others may read the
@@ -63,13 +66,18 @@ type Group struct {
 // Group makes the client a member of a consumer group; it joins with the first Poll. A client has a
 // Consumer or a Group, one of them.
 func (c *Client) Group(cfg GroupConfig) (*Group, error) {
+	fetch, err := cfg.consumer()
+	if err != nil {
+		return nil, err
+	}
 	of, err := cfg.proto()
 	if err != nil {
 		return nil, err
 	}
+	of.Rack = fetch.Rack
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	k, err := c.newConsumer(cfg.Consumer)
+	k, err := c.newConsumer(fetch)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +94,7 @@ func (cfg *GroupConfig) proto() (out proto.GroupConfig, err error) {
 	out = proto.GroupConfig{ID: cfg.ID, InstanceID: cfg.InstanceID, Topics: cfg.Topics, Assignors: cfg.Assignors,
 		SessionTimeout:    int64(cfg.SessionTimeout),
 		HeartbeatInterval: int64(cfg.HeartbeatInterval), MaxPollInterval: int64(cfg.MaxPollInterval),
-		AutoCommit: int64(cfg.AutoCommit), Rack: cfg.Consumer.Rack, NextGen: cfg.Protocol == NextGen, ServerAssignor: cfg.ServerAssignor}
+		AutoCommit: int64(cfg.AutoCommit), NextGen: cfg.Protocol == NextGen, ServerAssignor: cfg.ServerAssignor}
 	switch {
 	case cfg.Protocol > NextGen:
 		return wrong("unknown Protocol %d: expected Classic or NextGen", cfg.Protocol)

@@ -10,6 +10,8 @@ import (
 )
 
 // Record is one record to send. A nil Key or Value is null.
+//
+// Deprecated: A Record whose Partition is not set goes to partition 0, whatever its key. Use Message.
 type Record struct {
 	Topic      string
 	Partition  int32 // as wanted; NoPartition leaves it to the key, or else to the producer
@@ -36,7 +38,7 @@ type Sent struct {
 }
 
 // Producer sends records: see proto.Producer for what it promises. It may be used by any number of goroutines; the order of records of one partition is that
-// in which Send was called.
+// in which Produce was called.
 type Producer struct {
 	c       *Client
 	machine *proto.Producer
@@ -44,8 +46,22 @@ type Producer struct {
 	room    chan struct{} // closed and made anew when there is less to wait for
 }
 
+// NewProducer creates the client's producer. A client can have only one.
+func (c *Client) NewProducer(cfg ProducerConfig) (*Producer, error) {
+	settings, err := cfg.protocol()
+	if err != nil {
+		return nil, err
+	}
+	return c.Producer(settings)
+}
+
 // Producer makes the client's producer. A client has one.
+//
+// Deprecated: The durations of proto.ProducerConfig are integers that count nanoseconds. Use NewProducer.
 func (c *Client) Producer(cfg proto.ProducerConfig) (*Producer, error) {
+	if err := checkProducerTimeouts(&cfg); err != nil {
+		return nil, err
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
@@ -65,6 +81,8 @@ func (c *Client) Producer(cfg proto.ProducerConfig) (*Producer, error) {
 // them, one after the other, in the order of offsets for each partition. done may call the client, but should not take long: while callbacksMax outcomes wait to be
 // told, or buffer.memory is full, Send waits, until ctx ends. A Send in a callback can wait for callbacks behind its own: give it a ctx that ends. An error of Send
 // means that the record was not taken and done will not be called.
+//
+// Deprecated: Use Produce, which partitions by key by default.
 func (p *Producer) Send(ctx context.Context, r *Record, done func(Sent, error)) error {
 	return p.give(ctx, r, outcome{done: done})
 }
@@ -117,6 +135,8 @@ func (p *Producer) send(now time.Time, topic string, partition int32, m *proto.M
 }
 
 // SendWait sends a record at once and waits for what becomes of it. If ctx ends first, nobody knows. It may be called in a callback.
+//
+// Deprecated: Use ProduceWait, which partitions by key by default.
 func (p *Producer) SendWait(ctx context.Context, r *Record) (Sent, error) {
 	answer := make(chan told, 1)
 	if err := p.give(ctx, r, outcome{answer: answer}); err != nil {

@@ -39,6 +39,8 @@ func (p *Producer) Begin(ctx context.Context) (*Txn, error) {
 }
 
 // Send is Producer.Send within the transaction. A record that is not delivered has the transaction aborted, so done may be nil.
+//
+// Deprecated: Use Produce, which partitions by key by default.
 func (t *Txn) Send(ctx context.Context, r *Record, done func(Sent, error)) error {
 	if err := t.open("Send"); err != nil {
 		return err

@@ -33,18 +33,18 @@ func (e *Entrant) chain(ctx context.Context, p *Plan, length time.Duration) (f F
 	if err := makeTopics(ctx, e.address, clientlib.NewTopic{Name: c.source, Partitions: 1}, clientlib.NewTopic{Name: c.outcomes, Partitions: 1}); err != nil {
 		return f, err
 	}
-	feeding, feeder, err := newProducer(e.address, proto.ProducerConfig{Linger: -1})
+	feeding, feeder, err := newProducer(e.address, clientlib.ProducerConfig{Linger: -1})
 	if err != nil {
 		return f, err
 	}
 	defer feeding.Close()
-	working, worker, err := newProducer(e.address, proto.ProducerConfig{TransactionalID: fmt.Sprint("chain-", e.chains)})
+	working, worker, err := newProducer(e.address, clientlib.ProducerConfig{TransactionalID: fmt.Sprint("chain-", e.chains)})
 	if err != nil {
 		return f, err
 	}
 	defer working.Close()
 	owned := make(chan struct{})
-	group, err := working.Group(clientlib.GroupConfig{ID: fmt.Sprint("chain-", e.chains), Topics: []string{c.source}, Consumer: proto.ConsumerConfig{Reset: proto.ResetEarliest},
+	group, err := working.Group(clientlib.GroupConfig{ID: fmt.Sprint("chain-", e.chains), Topics: []string{c.source}, Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest},
 		Assigned: func(context.Context, []clientlib.TopicPartition) { close(owned) }})
 	if err != nil {
 		return f, err
@@ -54,7 +54,7 @@ func (e *Entrant) chain(ctx context.Context, p *Plan, length time.Duration) (f F
 		return f, err
 	}
 	defer reading.Close()
-	reader, err := reading.Consumer(proto.ConsumerConfig{ReadCommitted: true})
+	reader, err := reading.NewConsumer(clientlib.ConsumerConfig{ReadCommitted: true})
 	if err != nil {
 		return f, err
 	}
@@ -95,7 +95,7 @@ func (c *chain) feed(ctx context.Context, p *clientlib.Producer) error {
 	for range c.count {
 		time.Sleep(time.Duration(slots.Due() - measure.Now()))
 		binary.BigEndian.PutUint64(value, uint64(slots.Due()))
-		if err := p.Send(ctx, &clientlib.Record{Topic: c.source, Value: value}, nil); err != nil {
+		if err := p.Produce(ctx, &clientlib.Message{Topic: c.source, Partition: new(int32(0)), Value: value}, nil); err != nil {
 			return err
 		}
 		slots.Advance()
@@ -106,7 +106,7 @@ func (c *chain) feed(ctx context.Context, p *clientlib.Producer) error {
 // pass writes an outcome of each record.
 func (c *chain) pass(ctx context.Context, t *clientlib.Txn, records []clientlib.Consumed) error {
 	for i := range records {
-		if err := t.Send(ctx, &clientlib.Record{Topic: c.outcomes, Value: records[i].Value}, nil); err != nil {
+		if err := t.Produce(ctx, &clientlib.Message{Topic: c.outcomes, Partition: new(int32(0)), Value: records[i].Value}, nil); err != nil {
 			return err
 		}
 	}

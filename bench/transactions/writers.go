@@ -10,7 +10,6 @@ import (
 	"odradek/bench/measure"
 	"odradek/bench/target"
 	"odradek/clientlib"
-	"odradek/clientlib/proto"
 )
 
 // writers are producers that do nothing but commit transactions.
@@ -31,13 +30,13 @@ func newWriters(ctx context.Context, address string, p *Plan) (*writers, error) 
 		return w, err
 	}
 	for i := range p.Producers {
-		c, producer, err := newProducer(address, proto.ProducerConfig{TransactionalID: fmt.Sprintf("writer-%d", i)})
+		c, producer, err := newProducer(address, clientlib.ProducerConfig{TransactionalID: fmt.Sprintf("writer-%d", i)})
 		if err != nil {
 			return w, err
 		}
 		w.clients, w.producers = append(w.clients, c), append(w.producers, producer)
 	}
-	c, plain, err := newProducer(address, proto.ProducerConfig{Linger: -1})
+	c, plain, err := newProducer(address, clientlib.ProducerConfig{Linger: -1})
 	if err != nil {
 		return w, err
 	}
@@ -56,7 +55,7 @@ func (w *writers) close() {
 // records it sends one by itself instead.
 func (w *writers) write(ctx context.Context, i, records int) error {
 	if records == 0 {
-		_, err := w.plain.SendWait(ctx, &clientlib.Record{Topic: written, Value: w.value})
+		_, err := w.plain.ProduceWait(ctx, &clientlib.Message{Topic: written, Partition: new(int32(0)), Value: w.value})
 		return err
 	}
 	txn, err := w.producers[i].Begin(ctx)
@@ -64,7 +63,7 @@ func (w *writers) write(ctx context.Context, i, records int) error {
 		return err
 	}
 	for range records {
-		if err := txn.Send(ctx, &clientlib.Record{Topic: written, Partition: int32(i), Value: w.value}, nil); err != nil {
+		if err := txn.Produce(ctx, &clientlib.Message{Topic: written, Partition: new(int32(i)), Value: w.value}, nil); err != nil {
 			return err
 		}
 	}
@@ -116,12 +115,12 @@ func makeTopics(ctx context.Context, address string, topics ...clientlib.NewTopi
 }
 
 // newProducer connects a client that has a producer; the client is nil where that fails.
-func newProducer(address string, cfg proto.ProducerConfig) (*clientlib.Client, *clientlib.Producer, error) {
+func newProducer(address string, cfg clientlib.ProducerConfig) (*clientlib.Client, *clientlib.Producer, error) {
 	c, err := clientlib.New(clientlib.Config{Bootstrap: address})
 	if err != nil {
 		return nil, nil, err
 	}
-	producer, err := c.Producer(cfg)
+	producer, err := c.NewProducer(cfg)
 	if err != nil {
 		c.Close()
 		return nil, nil, err

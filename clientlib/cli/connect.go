@@ -55,8 +55,12 @@ func (f *common) connect(cmd *cobra.Command) (*session, error) {
 		c.Timeout = f.timeout
 	}
 	cfg.within(c.Timeout, cmd.Flags().Changed("timeout"))
-	if several := strings.Count(f.bootstrap, ","); several > 0 && c.Proto.ConnectTimeout == 0 && c.Timeout > 0 {
-		c.Proto.ConnectTimeout = int64(min(defaultTimeout, c.Timeout/time.Duration(several+2))) // one that does not answer is to leave time for the others
+	if c.Timeout > 0 && c.Timeout < time.Millisecond {
+		return nil, usagef("invalid --timeout %v: the minimum is 1ms", c.Timeout)
+	}
+	if several := strings.Count(f.bootstrap, ","); several > 0 && c.Connection.ConnectTimeout == 0 && c.Timeout > 0 {
+		share := c.Timeout / time.Duration(several+2) // one that does not answer is to leave time for the others
+		c.Connection.ConnectTimeout = max(min(defaultTimeout, share), time.Millisecond)
 	}
 	cfg.askPassword, cfg.passwordFile = f.passwordOf, f.password != ""
 	if err := cfg.secure(); err != nil {

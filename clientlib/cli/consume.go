@@ -136,7 +136,7 @@ func (s *session) consume(ctx context.Context, f *consumeFlags, topics []string)
 	if !s.set("auto.offset.reset") {
 		s.config.consumer.Reset = proto.ResetNone // an offset outside the log is an error
 	}
-	k, err := s.client.Consumer(s.config.consumer)
+	k, err := s.client.NewConsumer(s.config.consumer)
 	if err != nil {
 		return err
 	}

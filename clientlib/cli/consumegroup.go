@@ -33,23 +33,19 @@ func (s *session) consumeInGroup(ctx context.Context, f *consumeFlags, topics []
 	if len(f.partitions) > 0 {
 		return usagef("--group and --partition cannot be combined: the consumer group assigns the partitions")
 	}
-	cfg := clientlib.GroupConfig{ID: f.group, Topics: topics, Consumer: s.config.consumer, Assignors: []proto.Assignor{
-		proto.AssignRange, proto.AssignCooperativeSticky, proto.AssignRoundRobin,
-		proto.AssignSticky}} // whatever the others have
-	of := &s.config.group
-	cfg.InstanceID, cfg.AutoCommit, cfg.SessionTimeout = of.InstanceID, time.Duration(of.AutoCommit),
-		time.Duration(of.SessionTimeout)
-	cfg.HeartbeatInterval, cfg.MaxPollInterval = time.Duration(of.HeartbeatInterval), time.Duration(of.MaxPollInterval)
-	if cfg.ServerAssignor = of.ServerAssignor; of.NextGen {
-		cfg.Protocol, cfg.Assignors = clientlib.NextGen, nil
+	cfg := s.config.group
+	cfg.ID, cfg.Topics, cfg.Fetch = f.group, topics, s.config.consumer
+	if cfg.Protocol == clientlib.Classic {
+		cfg.Assignors = []proto.Assignor{proto.AssignRange, proto.AssignCooperativeSticky, proto.AssignRoundRobin,
+			proto.AssignSticky} // whatever the others have
 	}
 	switch {
 	case isStart(f.from):
 		if !s.set("auto.offset.reset") {
-			cfg.Consumer.Reset = proto.ResetEarliest
+			cfg.Fetch.Reset = proto.ResetEarliest
 		}
 	case isEnd(f.from):
-		cfg.Consumer.Reset = proto.ResetLatest
+		cfg.Fetch.Reset = proto.ResetLatest
 	default:
 		return usagef("--group and --from %s cannot be combined: a group resumes from its committed offsets; change "+
 			"them with odradek group reset-offsets",

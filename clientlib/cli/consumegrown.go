@@ -17,7 +17,7 @@ const metadataAge = 5 * time.Minute
 func (s *session) watchPartitions(ctx context.Context, topics []string,
 	known []clientlib.TopicPartition) <-chan []clientlib.TopicPartition {
 	grown := make(chan []clientlib.TopicPartition)
-	age := time.Duration(s.config.client.Proto.MetadataMaxAge)
+	age := s.config.client.Connection.MetadataMaxAge
 	if age <= 0 {
 		age = metadataAge
 	}

@@ -192,7 +192,7 @@ func (s *session) ages(ctx context.Context, parts map[clientlib.TopicPartition]*
 	}
 	defer client.Close()
 	// The whole first batch comes in any case, and no more is needed.
-	k, err := client.Consumer(proto.ConsumerConfig{PartitionMaxBytes: 1, Reset: proto.ResetEarliest})
+	k, err := client.NewConsumer(clientlib.ConsumerConfig{PartitionMaxBytes: 1, Reset: proto.ResetEarliest})
 	if err != nil {
 		return
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
-	"odradek/clientlib/proto"
 )
 
 // TestGroupLag compares the lag of partitions whose first record that is not committed is an hour old, and ten minutes; that have none; and where nothing is committed.
@@ -25,14 +24,14 @@ func TestGroupLag(t *testing.T) {
 	if _, err := c.Admin().CreateTopics(ctx, false, clientlib.NewTopic{Name: "t", Partitions: 4}); err != nil {
 		t.Fatal(err)
 	}
-	p, err := c.Producer(proto.ProducerConfig{})
+	p, err := c.NewProducer(clientlib.ProducerConfig{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	now := time.Now()
 	for partition := range int32(4) {
 		for _, age := range []time.Duration{time.Hour, 10 * time.Minute, time.Minute} {
-			if _, err := p.SendWait(ctx, &clientlib.Record{Topic: "t", Partition: partition, Timestamp: now.Add(-age), Value: []byte("v")}); err != nil {
+			if _, err := p.ProduceWait(ctx, &clientlib.Message{Topic: "t", Partition: new(partition), Timestamp: now.Add(-age), Value: []byte("v")}); err != nil {
 				t.Fatal(err)
 			}
 		}

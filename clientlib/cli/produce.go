@@ -101,8 +101,11 @@ func (f *produceFlags) apply(c *clientConfig) error {
 }
 
 // record makes one of a line.
-func (f *produceFlags) record(topic string, line []byte) *clientlib.Record {
-	r := &clientlib.Record{Topic: topic, Partition: f.partition, Value: line, Headers: f.parsed}
+func (f *produceFlags) record(topic string, line []byte) *clientlib.Message {
+	r := &clientlib.Message{Topic: topic, Value: line, Headers: f.parsed}
+	if f.partition != clientlib.NoPartition {
+		r.Partition = &f.partition
+	}
 	if f.key != "" {
 		if key, value, ok := strings.Cut(string(line), f.key); ok {
 			r.Key, r.Value = []byte(key), []byte(value)

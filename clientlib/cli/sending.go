@@ -58,7 +58,7 @@ func (t *tally) add(err error, tell func()) {
 const toldMax = 10
 
 func (s *session) produce(ctx context.Context, f *produceFlags, topic string) error {
-	p, err := s.client.Producer(s.config.producer)
+	p, err := s.client.NewProducer(s.config.producer)
 	if err != nil {
 		return err
 	}
@@ -101,7 +101,7 @@ func (s *session) sendLines(ctx context.Context, f *produceFlags, topic string, 
 			return nil
 		}
 		if err = line.err; err == nil {
-			err = p.Send(ctx, f.record(topic, line.text), func(sent clientlib.Sent, err error) {
+			err = p.Produce(ctx, f.record(topic, line.text), func(sent clientlib.Sent, err error) {
 				t.add(err, func() { s.say("line %d: %v", n, err) })
 				if err == nil && s.json() {
 					_ = out.Encode(sentJSON{sent.Topic, sent.Partition, sent.Offset})

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -18,9 +19,9 @@ import (
 // clientConfig is what -X sets.
 type clientConfig struct {
 	client      clientlib.Config
-	producer    proto.ProducerConfig
-	consumer    proto.ConsumerConfig
-	group       proto.GroupConfig // its times and instance id
+	producer    clientlib.ProducerConfig
+	consumer    clientlib.ConsumerConfig
+	group       clientlib.GroupConfig // its times and instance id
 	askPassword func(user string) (security.Secret, error)
 
 	passwordFile bool              // --password-file was given
@@ -34,15 +35,15 @@ func (c *clientConfig) within(timeout time.Duration, given bool) {
 		return
 	}
 	p := &c.producer
-	p.TopicTimeout = int64(timeout)
+	p.TopicTimeout = timeout
 	if !given {
 		return
 	}
 	if p.DeliveryTimeout == 0 {
-		p.DeliveryTimeout = int64(timeout)
+		p.DeliveryTimeout = timeout
 	}
-	if r := &c.client.Proto.RequestTimeout; *r == 0 {
-		*r = int64(min(timeout, defaultAnswerTime))
+	if r := &c.client.Connection.RequestTimeout; *r == 0 {
+		*r = min(timeout, defaultAnswerTime)
 	}
 }
 
@@ -51,8 +52,8 @@ const defaultAnswerTime = 30 * time.Second
 
 // answerTime is how long a broker may take to answer a request.
 func (c *clientConfig) answerTime() time.Duration {
-	if t := c.client.Proto.RequestTimeout; t > 0 {
-		return time.Duration(t)
+	if t := c.client.Connection.RequestTimeout; t > 0 {
+		return t
 	}
 	return defaultAnswerTime
 }
@@ -63,13 +64,20 @@ type setting struct {
 	set      func(c *clientConfig, value string) error
 }
 
-// millis sets a time given in milliseconds.
-func millis(field func(c *clientConfig) *int64) func(c *clientConfig, value string) error {
+// millis sets a time given in milliseconds. 0 becomes the shortest valid time, because a zero field
+// selects the default.
+func millis(field func(c *clientConfig) *time.Duration) func(c *clientConfig, value string) error {
+	return millisOr(time.Millisecond, field)
+}
+
+// noWait is the value of a waiting time that the user set to 0.
+const noWait = -1
+
+// millisOr is millis with another replacement for 0.
+func millisOr(zero time.Duration, field func(c *clientConfig) *time.Duration) func(*clientConfig, string) error {
 	return func(c *clientConfig, value string) error {
 		n, err := strconv.ParseUint(value, 10, 40)
-		if *field(c) = int64(n) * int64(time.Millisecond); n == 0 {
-			*field(c) = 1 // 0 would be the default
-		}
+		*field(c) = cmp.Or(time.Duration(n)*time.Millisecond, zero)
 		return err
 	}
 }
@@ -104,7 +112,7 @@ var settings = sorted([]setting{
 		choice(func(c *clientConfig) *proto.Acks { return &c.producer.Acks }, []string{"all", "-1", "1", "0"},
 			[]proto.Acks{proto.AcksAll, proto.AcksAll, proto.AcksLeader, proto.AcksNone})},
 	{"auto.commit.interval.ms", "interval between automatic offset commits",
-		millis(func(c *clientConfig) *int64 { return &c.group.AutoCommit })},
+		millis(func(c *clientConfig) *time.Duration { return &c.group.AutoCommit })},
 	{"auto.offset.reset", "where to start if the offset is missing or out of range: earliest, latest or none",
 		choice(func(c *clientConfig) *proto.Reset { return &c.consumer.Reset }, []string{"earliest", "latest", "none"},
 			[]proto.Reset{proto.ResetEarliest, proto.ResetLatest, proto.ResetNone})},
@@ -120,67 +128,61 @@ var settings = sorted([]setting{
 		choice(func(c *clientConfig) *record.CodecID { return &c.producer.Compression }, codecs,
 			[]record.CodecID{0, 1, 2, 3, 4})},
 	{"connections.max.idle.ms", "time after which an idle connection is closed",
-		millis(func(c *clientConfig) *int64 { return &c.client.Proto.ConnectionIdle })},
+		millis(func(c *clientConfig) *time.Duration { return &c.client.Connection.ConnectionIdle })},
 	{"default.api.timeout.ms", "time limit for a request, including retries; same as --timeout",
-		millis(func(c *clientConfig) *int64 { return (*int64)(&c.client.Timeout) })},
+		millis(func(c *clientConfig) *time.Duration { return &c.client.Timeout })},
 	{"delivery.timeout.ms", "time limit for delivering a record, including retries",
-		millis(func(c *clientConfig) *int64 { return &c.producer.DeliveryTimeout })},
+		millis(func(c *clientConfig) *time.Duration { return &c.producer.DeliveryTimeout })},
 	{"enable.idempotence", "whether the producer is idempotent: true or false",
 		choice(func(c *clientConfig) *bool { return &c.producer.NotIdempotent }, []string{"true", "false"},
 			[]bool{false, true})},
 	{"fetch.max.bytes", "maximum size of a fetch response, in bytes",
 		whole(func(c *clientConfig) *int32 { return &c.consumer.MaxBytes })},
 	{"fetch.max.wait.ms", "maximum time that a broker waits for fetch.min.bytes",
-		millis(func(c *clientConfig) *int64 { return &c.consumer.MaxWait })},
+		millisOr(noWait, func(c *clientConfig) *time.Duration { return &c.consumer.MaxWait })},
 	{"fetch.min.bytes", "minimum size of a fetch response, in bytes",
 		whole(func(c *clientConfig) *int32 { return &c.consumer.MinBytes })},
 	{"group.instance.id", "instance ID for static group membership",
 		text(func(c *clientConfig) *string { return &c.group.InstanceID })},
 	{"group.protocol", "group protocol: classic, or consumer for server-side assignment",
-		choice(func(c *clientConfig) *bool { return &c.group.NextGen }, []string{"classic", "consumer"},
-			[]bool{false, true})},
+		choice(func(c *clientConfig) *clientlib.GroupProtocol { return &c.group.Protocol },
+			[]string{"classic", "consumer"}, []clientlib.GroupProtocol{clientlib.Classic, clientlib.NextGen})},
 	{"group.remote.assignor", "server-side assignor for group.protocol=consumer: uniform or range",
 		text(func(c *clientConfig) *string { return &c.group.ServerAssignor })},
 	{"heartbeat.interval.ms", "interval between heartbeats to the group coordinator",
-		millis(func(c *clientConfig) *int64 { return &c.group.HeartbeatInterval })},
+		millis(func(c *clientConfig) *time.Duration { return &c.group.HeartbeatInterval })},
 	{"isolation.level", "visibility of transactional records: read_uncommitted or read_committed",
 		choice(func(c *clientConfig) *bool { return &c.consumer.ReadCommitted },
 			[]string{"read_uncommitted", "read_committed"}, []bool{false, true})},
 	{"linger.ms", "time that the producer waits for more records before it sends a batch",
-		func(c *clientConfig, value string) error {
-			err := millis(func(c *clientConfig) *int64 { return &c.producer.Linger })(c, value)
-			if c.producer.Linger == 1 {
-				c.producer.Linger = -1 // none
-			}
-			return err
-		}},
+		millisOr(noWait, func(c *clientConfig) *time.Duration { return &c.producer.Linger })},
 	{"max.in.flight.requests.per.connection", "maximum number of unacknowledged produce requests per connection",
 		whole(func(c *clientConfig) *int { return &c.producer.InFlight })},
 	{"max.partition.fetch.bytes", "maximum size of one partition's data in a fetch response, in bytes",
 		whole(func(c *clientConfig) *int32 { return &c.consumer.PartitionMaxBytes })},
 	{"max.poll.interval.ms", "maximum time between polls before the member leaves the group",
-		millis(func(c *clientConfig) *int64 { return &c.group.MaxPollInterval })},
+		millis(func(c *clientConfig) *time.Duration { return &c.group.MaxPollInterval })},
 	{"max.request.size", "maximum size of a produce request, and therefore of a record, in bytes",
 		whole(func(c *clientConfig) *int { return &c.producer.MaxRequestSize })},
 	{"metadata.max.age.ms", "interval between metadata refreshes",
-		millis(func(c *clientConfig) *int64 { return &c.client.Proto.MetadataMaxAge })},
+		millis(func(c *clientConfig) *time.Duration { return &c.client.Connection.MetadataMaxAge })},
 	{"partitioner.class", "partitioner for records without a key: round-robin or sticky",
 		choice(func(c *clientConfig) *proto.Partitioner { return &c.producer.Partitioner },
 			[]string{"round-robin", "sticky"}, []proto.Partitioner{proto.RoundRobin, proto.Sticky})},
 	{"reconnect.backoff.max.ms", "maximum delay between attempts to reconnect",
-		millis(func(c *clientConfig) *int64 { return &c.client.Proto.ReconnectBackoffMax })},
+		millis(func(c *clientConfig) *time.Duration { return &c.client.Connection.ReconnectBackoffMax })},
 	{"reconnect.backoff.ms", "initial delay between attempts to reconnect",
-		millis(func(c *clientConfig) *int64 { return &c.client.Proto.ReconnectBackoff })},
+		millis(func(c *clientConfig) *time.Duration { return &c.client.Connection.ReconnectBackoff })},
 	{"request.timeout.ms", "maximum time to wait for a response from a broker",
-		millis(func(c *clientConfig) *int64 { return &c.client.Proto.RequestTimeout })},
+		millis(func(c *clientConfig) *time.Duration { return &c.client.Connection.RequestTimeout })},
 	{"retry.backoff.max.ms", "maximum delay between retries of a request",
-		millis(func(c *clientConfig) *int64 { return &c.client.Proto.RetryBackoffMax })},
+		millis(func(c *clientConfig) *time.Duration { return &c.client.Connection.RetryBackoffMax })},
 	{"retry.backoff.ms", "initial delay between retries of a request",
-		millis(func(c *clientConfig) *int64 { return &c.client.Proto.RetryBackoff })},
+		millis(func(c *clientConfig) *time.Duration { return &c.client.Connection.RetryBackoff })},
 	{"session.timeout.ms", "time without heartbeats after which the coordinator removes the member",
-		millis(func(c *clientConfig) *int64 { return &c.group.SessionTimeout })},
+		millis(func(c *clientConfig) *time.Duration { return &c.group.SessionTimeout })},
 	{"socket.connection.setup.timeout.ms", "time limit for establishing a connection",
-		millis(func(c *clientConfig) *int64 { return &c.client.Proto.ConnectTimeout })},
+		millis(func(c *clientConfig) *time.Duration { return &c.client.Connection.ConnectTimeout })},
 }, securitySettings())
 
 func findSetting(key string) (int, bool) {

@@ -90,14 +90,14 @@ func (c *Console) produce(w http.ResponseWriter, r *http.Request, s *session) er
 	if err != nil {
 		return err
 	}
-	out := clientlib.Record{Topic: t.Name, Partition: clientlib.NoPartition}
+	out := clientlib.Message{Topic: t.Name}
 	if text := strings.TrimSpace(r.FormValue("partition")); text != "" {
 		n, err := strconv.ParseInt(text, 10, 32)
 		if err != nil || n < 0 || int(n) >= len(t.Partitions) {
 			return wrong("topic %s has no partition %q: its partition count is %d, numbered from 0", t.Name, text,
 				len(t.Partitions))
 		}
-		out.Partition = int32(n)
+		out.Partition = new(int32(n))
 	}
 	if out.Key, err = bytesOf(r, "key"); err != nil {
 		return err
@@ -123,15 +123,15 @@ func (c *Console) produce(w http.ResponseWriter, r *http.Request, s *session) er
 }
 
 // send writes one record with a client of its own: it tries no longer than its user waits.
-func (s *session) send(ctx context.Context, r *clientlib.Record) (clientlib.Sent, error) {
+func (s *session) send(ctx context.Context, r *clientlib.Message) (clientlib.Sent, error) {
 	client, err := clientlib.New(s.config)
 	if err != nil {
 		return clientlib.Sent{}, err
 	}
 	defer client.Close()
-	p, err := client.Producer(proto.ProducerConfig{Acks: proto.AcksAll, DeliveryTimeout: int64(requestTimeout) / 2, TopicTimeout: int64(requestTimeout) / 2})
+	p, err := client.NewProducer(clientlib.ProducerConfig{Acks: proto.AcksAll, DeliveryTimeout: requestTimeout / 2, TopicTimeout: requestTimeout / 2})
 	if err != nil {
 		return clientlib.Sent{}, err
 	}
-	return p.SendWait(ctx, r)
+	return p.ProduceWait(ctx, r)
 }

@@ -64,7 +64,7 @@ func TestCoordinatorsInWords(t *testing.T) {
 	fill(t, at, "orders", 10, time.Now())
 	for i, protocol := range []clientlib.GroupProtocol{clientlib.Classic, clientlib.NextGen} {
 		group, err := connect().Group(clientlib.GroupConfig{ID: fmt.Sprint("billing-", i), Topics: []string{"orders"}, Protocol: protocol,
-			Consumer: proto.ConsumerConfig{Reset: proto.ResetEarliest}})
+			Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -82,7 +82,7 @@ func TestCoordinatorsInWords(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	producer, err := client.Producer(proto.ProducerConfig{TransactionalID: "ledger-writer-7"})
+	producer, err := client.NewProducer(clientlib.ProducerConfig{TransactionalID: "ledger-writer-7"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,7 +90,7 @@ func TestCoordinatorsInWords(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := txn.Send(ctx, &clientlib.Record{Topic: "orders", Partition: 1, Value: []byte("one")}, nil); err != nil {
+	if err := txn.Produce(ctx, &clientlib.Message{Topic: "orders", Partition: new(int32(1)), Value: []byte("one")}, nil); err != nil {
 		t.Fatal(err)
 	}
 	if err := txn.Commit(ctx); err != nil {

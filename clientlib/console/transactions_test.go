@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"odradek/clientlib"
-	"odradek/clientlib/proto"
 )
 
 // TestTransactions: who wonders why a consumer gets no more finds the transaction that it waits
@@ -25,7 +24,7 @@ func TestTransactions(t *testing.T) {
 	if _, err := client.Admin().CreateTopics(ctx, false, clientlib.NewTopic{Name: "ledger", Partitions: 1}); err != nil {
 		t.Fatal(err)
 	}
-	producer, err := client.Producer(proto.ProducerConfig{TransactionalID: "ledger-writer-7"})
+	producer, err := client.NewProducer(clientlib.ProducerConfig{TransactionalID: "ledger-writer-7"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +32,7 @@ func TestTransactions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := txn.Send(ctx, &clientlib.Record{Topic: "ledger", Value: []byte("in doubt")}, nil); err != nil {
+	if err := txn.Produce(ctx, &clientlib.Message{Topic: "ledger", Partition: new(int32(0)), Value: []byte("in doubt")}, nil); err != nil {
 		t.Fatal(err)
 	}
 	if err := producer.Flush(ctx); err != nil {
@@ -64,7 +63,7 @@ func TestTransactions(t *testing.T) {
 	if txn, err = producer.Begin(ctx); err != nil {
 		t.Fatal(err)
 	}
-	if err := txn.Send(ctx, &clientlib.Record{Topic: "ledger", Value: []byte("taken back")}, nil); err != nil {
+	if err := txn.Produce(ctx, &clientlib.Message{Topic: "ledger", Partition: new(int32(0)), Value: []byte("taken back")}, nil); err != nil {
 		t.Fatal(err)
 	}
 	if err := producer.Flush(ctx); err != nil {

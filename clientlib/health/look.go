@@ -38,6 +38,9 @@ const (
 
 // Look asks a cluster how it is. The error says that no broker answers.
 func (l *Looker) Look(ctx context.Context) (*Report, error) {
+	if err := proto.CheckDuration("Looker.Patience", int64(l.Patience)); err != nil {
+		return nil, err
+	}
 	a := l.Client.Admin()
 	cluster, err := a.Cluster(ctx)
 	if err != nil {

@@ -66,7 +66,7 @@ func (r *Reader) read(ctx context.Context, unknown map[place][]*Partition) map[p
 		return found
 	}
 	if r.reads == nil { // the whole first batch comes in any case, and no more is needed
-		k, err := r.client.Consumer(proto.ConsumerConfig{PartitionMaxBytes: 1, Reset: proto.ResetEarliest})
+		k, err := r.client.NewConsumer(clientlib.ConsumerConfig{PartitionMaxBytes: 1, Reset: proto.ResetEarliest})
 		if err != nil {
 			r.client = nil // it reads something else: ages stay what looks tell
 			return found

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"odradek/clientlib"
-	"odradek/clientlib/proto"
 	"odradek/internal/testcluster"
 )
 
@@ -26,13 +25,13 @@ func TestAgeAfterRestart(t *testing.T) {
 		clientlib.NewTopic{Name: "orders", Partitions: 2}); err != nil {
 		t.Fatal(err)
 	}
-	p, err := c.Producer(proto.ProducerConfig{})
+	p, err := c.NewProducer(clientlib.ProducerConfig{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, age := range []time.Duration{2 * time.Hour, time.Hour, time.Minute} {
 		for partition := range int32(2) {
-			if _, err := p.SendWait(t.Context(), &clientlib.Record{Topic: "orders", Partition: partition,
+			if _, err := p.ProduceWait(t.Context(), &clientlib.Message{Topic: "orders", Partition: new(partition),
 				Timestamp: time.Now().Add(-age), Value: []byte("v")}); err != nil {
 				t.Fatal(err)
 			}

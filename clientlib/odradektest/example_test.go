@@ -7,7 +7,6 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/odradektest"
-	"odradek/clientlib/proto"
 	"odradek/internal/exampletb"
 )
 
@@ -20,13 +19,13 @@ func Example() {
 	k := odradektest.Start(t, odradektest.Topic("orders", 1))
 	dropped := k.On(odradektest.Produce).Topic("orders").Once().LoseAnswer()
 
-	producer, err := k.Client().Producer(proto.ProducerConfig{}) // or any Kafka client on k.Addr()
+	producer, err := k.Client().NewProducer(clientlib.ProducerConfig{}) // or any Kafka client on k.Addr()
 	if err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	if _, err := producer.SendWait(ctx, &clientlib.Record{Topic: "orders", Value: []byte("book")}); err != nil {
+	if _, err := producer.ProduceWait(ctx, &clientlib.Message{Topic: "orders", Value: []byte("book")}); err != nil {
 		t.Fatal(err)
 	}
 

@@ -34,7 +34,7 @@ func check(t testing.TB, err error) {
 func overTCP(t testing.TB, k *Broker) *clientlib.Client {
 	t.Helper()
 	c, err := clientlib.New(clientlib.Config{Bootstrap: k.Addr(), ClientID: "shop",
-		Proto: proto.Config{RetryBackoff: 5}})
+		Connection: clientlib.ConnectionConfig{RetryBackoff: time.Millisecond}})
 	check(t, err)
 	t.Cleanup(c.Close)
 	return c
@@ -42,12 +42,12 @@ func overTCP(t testing.TB, k *Broker) *clientlib.Client {
 
 // seller sends values to partition 0 of orders, and waits for each.
 func seller(t testing.TB, c *clientlib.Client) func(values ...string) {
-	p, err := c.Producer(proto.ProducerConfig{})
+	p, err := c.NewProducer(clientlib.ProducerConfig{})
 	check(t, err)
 	return func(values ...string) {
 		t.Helper()
 		for _, v := range values {
-			_, err := p.SendWait(t.Context(), &clientlib.Record{Topic: "orders", Value: []byte(v)})
+			_, err := p.ProduceWait(t.Context(), &clientlib.Message{Topic: "orders", Partition: new(int32(0)), Value: []byte(v)})
 			check(t, err)
 		}
 	}
@@ -220,11 +220,11 @@ func TestAdvance(t *testing.T) {
 	for _, nodes := range []int{1, 3} {
 		k := Start(t, Nodes(nodes), Topic("orders", 1, "retention.ms=3600000"), Topic("paid", 1))
 		k.Send("orders", Message{Value: []byte("old")})
-		p, err := k.Client().Producer(proto.ProducerConfig{TransactionalID: "till"})
+		p, err := k.Client().NewProducer(clientlib.ProducerConfig{TransactionalID: "till"})
 		check(t, err)
 		txn, err := p.Begin(t.Context())
 		check(t, err)
-		check(t, txn.Send(t.Context(), &clientlib.Record{Topic: "paid", Value: []byte("open")}, nil))
+		check(t, txn.Produce(t.Context(), &clientlib.Message{Topic: "paid", Partition: new(int32(0)), Value: []byte("open")}, nil))
 		check(t, p.Flush(t.Context()))
 		k.Send("paid", Message{Value: []byte("behind it")})
 		want(t, k.Records("paid"))
@@ -269,7 +269,7 @@ func TestFakeClock(t *testing.T) {
 
 func join(t testing.TB, c *clientlib.Client, protocol clientlib.GroupProtocol) *clientlib.Group {
 	g, err := c.Group(clientlib.GroupConfig{ID: "billing", Topics: []string{"orders"}, Protocol: protocol,
-		AutoCommit: -1, Consumer: proto.ConsumerConfig{Reset: proto.ResetEarliest}})
+		AutoCommit: -1, Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest}})
 	check(t, err)
 	return g
 }

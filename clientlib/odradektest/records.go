@@ -3,6 +3,7 @@ package odradektest
 import (
 	"context"
 
+	"odradek/clientlib"
 	"odradek/clientlib/odradektest/internal/rig"
 )
 
@@ -44,9 +45,31 @@ func (k *Broker) WaitRecords(topic string, n int) (all []Message) {
 }
 
 // Send puts records into a topic, each into its Partition. A topic that is missing is made.
+// A record without a Partition goes to partition 0; to partition by key, use Produce.
 func (k *Broker) Send(topic string, records ...Message) {
 	k.t.Helper()
 	k.do("Send", func(ctx context.Context) error { return k.c.Send(ctx, topic, records...) })
+}
+
+// Produce stores messages as a producer would: the key selects the partition unless a message sets
+// Partition. It creates missing topics.
+func (k *Broker) Produce(messages ...clientlib.Message) {
+	k.t.Helper()
+	var topics []string
+	records := map[string][]Message{}
+	for _, m := range messages {
+		r := Message{Partition: AnyPartition, Timestamp: m.Timestamp, Key: m.Key, Value: m.Value, Headers: m.Headers}
+		if m.Partition != nil {
+			r.Partition = *m.Partition
+		}
+		if records[m.Topic] == nil {
+			topics = append(topics, m.Topic)
+		}
+		records[m.Topic] = append(records[m.Topic], r)
+	}
+	for _, topic := range topics {
+		k.do("Produce", func(ctx context.Context) error { return k.c.Send(ctx, topic, records[topic]...) })
+	}
 }
 
 // Committed returns the offset that a group has committed for a partition; -1: none.

@@ -13,6 +13,9 @@ const (
 )
 
 // Config is what a Client is made from. Zero values stand for the defaults in brackets, which are Kafka's of the same name.
+//
+// Durations count nanoseconds, although Kafka's properties count milliseconds. Applications use
+// clientlib.ConnectionConfig, whose durations have the type time.Duration.
 type Config struct {
 	ClientID            string            // [odradek]
 	Bootstrap           []string          // host:port; at least one

@@ -14,6 +14,9 @@ import (
 )
 
 // ConsumerConfig is what a Consumer is made from. Zero values stand for the defaults in brackets, which are Kafka's of the same name.
+//
+// Durations count nanoseconds, although Kafka's properties count milliseconds. Applications use
+// clientlib.ConsumerConfig, whose durations have the type time.Duration.
 type ConsumerConfig struct {
 	MinBytes          int32 // fetch.min.bytes [1]
 	MaxBytes          int32 // fetch.max.bytes: of one answer [50 MiB]

@@ -12,6 +12,9 @@ import (
 
 // GroupConfig is what a Group is made from. Zero values stand for the defaults in brackets, which
 // are Kafka's of the same name.
+//
+// Durations count nanoseconds, although Kafka's properties count milliseconds. Applications use
+// clientlib.GroupConfig, whose durations have the type time.Duration.
 type GroupConfig struct {
 	ID                string         // group.id
 	InstanceID        string         // group.instance.id; empty: a dynamic member

@@ -12,6 +12,9 @@ import (
 )
 
 // ProducerConfig is what a Producer is made from. Zero values stand for the defaults in brackets, which are Kafka's unless something else is said.
+//
+// Durations count nanoseconds, although Kafka's properties count milliseconds. Applications use
+// clientlib.ProducerConfig, whose durations have the type time.Duration.
 type ProducerConfig struct {
 	Acks            Acks           // acks [all]
 	NotIdempotent   bool           // enable.idempotence=false: a retry may write a record twice. Acks below all imply it

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"odradek/clientlib"
-	"odradek/clientlib/proto"
 	"odradek/internal/e2e/brokers"
 	"odradek/internal/e2e/browser"
 )
@@ -113,12 +112,12 @@ func byKeyboard(t *testing.T, bootstrap, console string) {
 	if _, err := client.Admin().CreateTopics(ctx, false, clientlib.NewTopic{Name: "payments", Partitions: 2, ReplicationFactor: 1}); err != nil {
 		t.Fatal(err)
 	}
-	producer, err := client.Producer(proto.ProducerConfig{})
+	producer, err := client.NewProducer(clientlib.ProducerConfig{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	send := func(value string, at time.Time) {
-		if _, err := producer.SendWait(ctx, &clientlib.Record{Topic: "payments", Partition: 1, Key: []byte("of " + value), Value: []byte(value), Timestamp: at}); err != nil {
+		if _, err := producer.ProduceWait(ctx, &clientlib.Message{Topic: "payments", Partition: new(int32(1)), Key: []byte("of " + value), Value: []byte(value), Timestamp: at}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -269,11 +268,12 @@ func (h *hands) doubtful(bootstrap, console string) {
 	client, err := clientlib.New(clientlib.Config{Bootstrap: bootstrap})
 	h.must(err)
 	defer client.Close()
-	producer, err := client.Producer(proto.ProducerConfig{TransactionalID: "ledger-writer"})
+	producer, err := client.NewProducer(clientlib.ProducerConfig{TransactionalID: "ledger-writer"})
 	h.must(err)
 	txn, err := producer.Begin(h.ctx)
 	h.must(err)
-	h.must(txn.Send(h.ctx, &clientlib.Record{Topic: "payments", Value: []byte("in doubt")}, nil))
+	h.must(txn.Produce(h.ctx, &clientlib.Message{Topic: "payments", Partition: new(int32(0)),
+		Value: []byte("in doubt")}, nil))
 	h.must(producer.Flush(h.ctx))
 	h.must(h.Visit(h.ctx, console))
 	h.to("Transactions")

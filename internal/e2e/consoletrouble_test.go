@@ -74,7 +74,7 @@ func standStill(ctx context.Context, t *testing.T, at string) {
 	t.Helper()
 	join := func() *clientlib.Group {
 		g, err := ownClient(t, at).Group(clientlib.GroupConfig{ID: "fraud", Topics: []string{"orders"},
-			Consumer: proto.ConsumerConfig{Reset: proto.ResetEarliest}, HeartbeatInterval: 100 * time.Millisecond})
+			Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest}, HeartbeatInterval: 100 * time.Millisecond})
 		if err != nil {
 			t.Fatal(err)
 		}

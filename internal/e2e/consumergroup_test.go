@@ -95,12 +95,12 @@ func filled(t *testing.T, at, name string, partitions int32, records int) string
 		Partitions: partitions}); err != nil {
 		t.Fatal(err)
 	}
-	p, err := c.Producer(proto.ProducerConfig{})
+	p, err := c.NewProducer(clientlib.ProducerConfig{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for i := range records {
-		err = errors.Join(err, p.Send(ctx, &clientlib.Record{Topic: name, Partition: int32(i) % partitions,
+		err = errors.Join(err, p.Produce(ctx, &clientlib.Message{Topic: name, Partition: new(int32(i) % partitions),
 			Value: fmt.Append(nil, i)}, nil))
 	}
 	if err := errors.Join(err, p.Flush(ctx)); err != nil {
@@ -137,7 +137,7 @@ func joinGroupOf(t *testing.T, c *clientlib.Client, cfg clientlib.GroupConfig) *
 		}
 	}
 	cfg.Assigned, cfg.Revoked, cfg.Lost = note("assigned"), note("revoked"), note("lost")
-	cfg.Consumer.Reset = proto.ResetEarliest
+	cfg.Fetch.Reset = proto.ResetEarliest
 	if cfg.HeartbeatInterval == 0 {
 		cfg.HeartbeatInterval = 100 * time.Millisecond
 	}

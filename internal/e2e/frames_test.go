@@ -127,7 +127,7 @@ func readOurs(t *testing.T, ctx context.Context, n *node, count int) (got []stri
 		t.Fatal(err)
 	}
 	defer c.Close()
-	k, err := c.Consumer(proto.ConsumerConfig{})
+	k, err := c.NewConsumer(clientlib.ConsumerConfig{})
 	if err != nil {
 		t.Fatal(err)
 	}

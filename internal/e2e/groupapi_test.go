@@ -20,7 +20,7 @@ func groupCommits(t *testing.T, at string) {
 	topic := filled(t, at, "commits", 1, 10)
 	tp := clientlib.TopicPartition{Topic: topic}
 	cfg := clientlib.GroupConfig{ID: "of-" + topic, Topics: []string{topic}, AutoCommit: -1,
-		Consumer: proto.ConsumerConfig{Reset: proto.ResetEarliest}}
+		Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest}}
 	g, err := ownClient(t, at).Group(cfg)
 	if err != nil {
 		t.Fatal(err)
@@ -122,7 +122,7 @@ func groupStatic(t *testing.T, at string) {
 func groupPattern(t *testing.T, at string) {
 	first := filled(t, at, "pattern", 1, 3)
 	c, err := clientlib.New(clientlib.Config{Bootstrap: at,
-		Proto: proto.Config{MetadataMaxAge: int64(200 * time.Millisecond)}})
+		Connection: clientlib.ConnectionConfig{MetadataMaxAge: 200 * time.Millisecond}})
 	if err != nil {
 		t.Fatal(err)
 	}

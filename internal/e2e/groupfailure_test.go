@@ -70,10 +70,10 @@ func groupRestart(t *testing.T, at string, restart func()) {
 	until(t, "all is read", func() bool { return len(all()) == 400 })
 	restart()
 	ctx := deadline(t, time.Minute)
-	p, err := ownClient(t, at).Producer(proto.ProducerConfig{})
+	p, err := ownClient(t, at).NewProducer(clientlib.ProducerConfig{})
 	for i := range 100 {
-		r := &clientlib.Record{Topic: topic, Partition: int32(i) % 4, Value: fmt.Append(nil, "later ", i)}
-		err = errors.Join(err, p.Send(ctx, r, nil))
+		r := &clientlib.Message{Topic: topic, Partition: new(int32(i) % 4), Value: fmt.Append(nil, "later ", i)}
+		err = errors.Join(err, p.Produce(ctx, r, nil))
 	}
 	if err := errors.Join(err, p.Flush(ctx)); err != nil {
 		t.Fatal(err)

@@ -150,7 +150,7 @@ func ownMember(brokers []string, topic, group string, options []string) error {
 		return func(_ context.Context, all []clientlib.TopicPartition) { fmt.Println(what, len(all)) }
 	}
 	cfg := clientlib.GroupConfig{ID: group, Topics: []string{topic}, AutoCommit: -1, Assigned: tell("assigned"), Revoked: tell("revoked"), Lost: tell("lost"),
-		Consumer: proto.ConsumerConfig{Reset: proto.ResetEarliest}}
+		Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest}}
 	if pattern := option(options, "pattern"); pattern != "" {
 		cfg.Topics, cfg.Pattern = nil, pattern
 	}

@@ -51,7 +51,7 @@ func transactions(t *testing.T, at string) {
 
 func txnProducer(t *testing.T, at, id string, timeout time.Duration) *clientlib.Producer {
 	t.Helper()
-	p, err := ownClient(t, at).Producer(proto.ProducerConfig{TransactionalID: id, TransactionTimeout: int64(timeout)})
+	p, err := ownClient(t, at).NewProducer(clientlib.ProducerConfig{TransactionalID: id, TransactionTimeout: timeout})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -69,7 +69,7 @@ func begun(t *testing.T, ctx context.Context, p *clientlib.Producer) *clientlib.
 
 func sendIn(t *testing.T, ctx context.Context, txn *clientlib.Txn, topic string, partition int32, value string) {
 	t.Helper()
-	if err := txn.Send(ctx, &clientlib.Record{Topic: topic, Partition: partition, Value: []byte(value)}, nil); err != nil {
+	if err := txn.Produce(ctx, &clientlib.Message{Topic: topic, Partition: new(partition), Value: []byte(value)}, nil); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -77,7 +77,7 @@ func sendIn(t *testing.T, ctx context.Context, txn *clientlib.Txn, topic string,
 // committedIn reads what is committed in a topic, until it has so many records of each partition, each of which it then holds in order.
 func committedIn(t *testing.T, ctx context.Context, at, topic string, want [][]string) {
 	t.Helper()
-	k, err := ownClient(t, at).Consumer(proto.ConsumerConfig{ReadCommitted: true})
+	k, err := ownClient(t, at).NewConsumer(clientlib.ConsumerConfig{ReadCommitted: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -105,7 +105,7 @@ func txnAllOrNothing(t *testing.T, at string) {
 	ctx := deadline(t, 2*time.Minute)
 	topic := filled(t, at, "all", 3, 0)
 	p := txnProducer(t, at, topic, time.Minute)
-	if err := p.Send(ctx, &clientlib.Record{Topic: topic}, nil); err == nil ||
+	if err := p.Produce(ctx, &clientlib.Message{Topic: topic}, nil); err == nil ||
 		!strings.Contains(err.Error(), "only inside a transaction") {
 		t.Errorf("outside a transaction: %v", err)
 	}
@@ -138,7 +138,7 @@ func txnAllOrNothing(t *testing.T, at string) {
 		if err := txn.Abort(ctx); err != nil {
 			t.Errorf("an abort after the end: %v", err)
 		}
-		if err := txn.Send(ctx, &clientlib.Record{Topic: topic}, nil); err == nil {
+		if err := txn.Produce(ctx, &clientlib.Message{Topic: topic}, nil); err == nil {
 			t.Error("a transaction that has ended takes a record")
 		}
 	}
@@ -212,7 +212,7 @@ func txnTooLate(t *testing.T, at string) {
 func txnOffsets(t *testing.T, at string) {
 	ctx := deadline(t, time.Minute)
 	topic := filled(t, at, "offsets", 1, 10)
-	g, err := ownClient(t, at).Group(clientlib.GroupConfig{ID: topic, Topics: []string{topic}, AutoCommit: -1, Consumer: proto.ConsumerConfig{Reset: proto.ResetEarliest}})
+	g, err := ownClient(t, at).Group(clientlib.GroupConfig{ID: topic, Topics: []string{topic}, AutoCommit: -1, Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -260,14 +260,14 @@ func txnProcess(t *testing.T, at string) {
 	ctx := deadline(t, 2*time.Minute)
 	const partitions, count = 3, 600
 	from, to := filled(t, at, "from", partitions, 0), filled(t, at, "to", partitions, 0)
-	p, err := ownClient(t, at).Producer(proto.ProducerConfig{BatchSize: 100}) // small batches, and so many transactions
+	p, err := ownClient(t, at).NewProducer(clientlib.ProducerConfig{BatchSize: 100}) // small batches, and so many transactions
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := make([][]string, partitions)
 	for i := range count {
 		value := fmt.Sprint(i)
-		if err := p.Send(ctx, &clientlib.Record{Topic: from, Partition: int32(i % partitions), Value: []byte(value)}, nil); err != nil {
+		if err := p.Produce(ctx, &clientlib.Message{Topic: from, Partition: new(int32(i % partitions)), Value: []byte(value)}, nil); err != nil {
 			t.Fatal(err)
 		}
 		want[i%partitions] = append(want[i%partitions], value)
@@ -299,18 +299,18 @@ func copyRecords(ctx context.Context, at, from, to string, member, life int) err
 		return err
 	}
 	defer c.Close()
-	g, err := c.Group(clientlib.GroupConfig{ID: from, Topics: []string{from}, Consumer: proto.ConsumerConfig{Reset: proto.ResetEarliest, PartitionMaxBytes: 300}})
+	g, err := c.Group(clientlib.GroupConfig{ID: from, Topics: []string{from}, Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest, PartitionMaxBytes: 300}})
 	if err != nil {
 		return err
 	}
-	p, err := c.Producer(proto.ProducerConfig{TransactionalID: fmt.Sprint(from, member)})
+	p, err := c.NewProducer(clientlib.ProducerConfig{TransactionalID: fmt.Sprint(from, member)})
 	if err != nil {
 		return err
 	}
 	rounds := 0
 	err = g.Process(ctx, p, func(ctx context.Context, txn *clientlib.Txn, records []clientlib.Consumed) error {
 		for _, r := range records {
-			if err := txn.Send(ctx, &clientlib.Record{Topic: to, Partition: r.Partition, Value: r.Value}, nil); err != nil {
+			if err := txn.Produce(ctx, &clientlib.Message{Topic: to, Partition: new(r.Partition), Value: r.Value}, nil); err != nil {
 				return err
 			}
 		}

@@ -49,18 +49,18 @@ func TestOutsideJavaRack(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	p, err := c.Producer(proto.ProducerConfig{})
+	p, err := c.NewProducer(clientlib.ProducerConfig{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	k, err := c.Consumer(proto.ConsumerConfig{Rack: "b"})
+	k, err := c.NewConsumer(clientlib.ConsumerConfig{Rack: "b"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	k.Assign("t", 0, proto.Earliest())
 	moves := func(n int) {
 		t.Helper()
-		if _, err := p.SendWait(ctx, &clientlib.Record{Topic: "t", Partition: 0, Value: fmt.Appendf(nil, "%d", n)}); err != nil {
+		if _, err := p.ProduceWait(ctx, &clientlib.Message{Topic: "t", Partition: new(int32(0)), Value: fmt.Appendf(nil, "%d", n)}); err != nil {
 			t.Fatal(err)
 		}
 		records, err := k.Poll(ctx)

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"odradek/clientlib"
-	"odradek/clientlib/proto"
 	"odradek/internal/testcluster"
 )
 
@@ -49,10 +48,10 @@ func Fill(t *testing.T, client *clientlib.Client, topic string, replicas ...int3
 	}
 	cluster, _ := client.Admin().Cluster(t.Context())
 	own := Client(t, cluster.Brokers[0].Address) // a client has one producer
-	p, err := own.Producer(proto.ProducerConfig{})
+	p, err := own.NewProducer(clientlib.ProducerConfig{})
 	value := []byte(strings.Repeat(rand.Text(), 1260))
 	for i := 0; err == nil && i < 64; i++ {
-		_, err = p.SendWait(t.Context(), &clientlib.Record{Topic: topic, Value: value})
+		_, err = p.ProduceWait(t.Context(), &clientlib.Message{Topic: topic, Value: value})
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -15,8 +15,8 @@ import (
 	"odradek/clientlib/odradektest/internal/rig"
 )
 
-// bodyMax bounds what a verb is sent.
-const bodyMax = 16 << 20
+// bodyMax bounds what a verb is sent. It holds the largest record in base64.
+const bodyMax = rig.MaxSendBytes / 2 * 3
 
 // verb takes a JSON object and returns one; nil stands for an empty one.
 type verb func(ctx context.Context, body []byte) (any, error)

@@ -34,15 +34,15 @@ func run(ctx context.Context, bootstrap string, out io.Writer) error {
 	if err := example.Topic(ctx, c, "activity", 1); err != nil {
 		return err
 	}
-	p, err := c.Producer(proto.ProducerConfig{Acks: proto.AcksLeader}) // one click more or less: no need to wait for every replica
+	p, err := c.NewProducer(clientlib.ProducerConfig{Acks: proto.AcksLeader}) // one click more or less: no need to wait for every replica
 	if err != nil {
 		return err
 	}
 	begin := time.Now().Add(-24 * time.Hour)
 	for hour := range 24 {
 		for user := range 3 {
-			r := &clientlib.Record{Topic: "activity", Partition: clientlib.NoPartition, Key: fmt.Appendf(nil, "user-%d", user), Value: []byte(actions[(hour+user)%len(actions)]), Timestamp: begin.Add(time.Duration(hour) * time.Hour)}
-			if err := p.Send(ctx, r, nil); err != nil {
+			r := &clientlib.Message{Topic: "activity", Key: fmt.Appendf(nil, "user-%d", user), Value: []byte(actions[(hour+user)%len(actions)]), Timestamp: begin.Add(time.Duration(hour) * time.Hour)}
+			if err := p.Produce(ctx, r, nil); err != nil {
 				return err
 			}
 		}
@@ -50,7 +50,7 @@ func run(ctx context.Context, bootstrap string, out io.Writer) error {
 	if err := p.Flush(ctx); err != nil {
 		return err
 	}
-	k, err := c.Consumer(proto.ConsumerConfig{})
+	k, err := c.NewConsumer(clientlib.ConsumerConfig{})
 	if err != nil {
 		return err
 	}

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"odradek/clientlib"
-	"odradek/clientlib/proto"
 	"odradek/docs/examples/internal/example"
 )
 
@@ -77,7 +76,7 @@ func run(ctx context.Context, bootstrap string, out io.Writer) error {
 	if err := example.Topic(ctx, c, "views", 1); err != nil {
 		return err
 	}
-	p, err := c.Producer(proto.ProducerConfig{})
+	p, err := c.NewProducer(clientlib.ProducerConfig{})
 	if err != nil {
 		return err
 	}
@@ -92,7 +91,7 @@ func run(ctx context.Context, bootstrap string, out io.Writer) error {
 			at = begin // far too late
 		}
 		page := []string{"/", "/docs", "/"}[i%3]
-		if err := p.Send(ctx, &clientlib.Record{Topic: "views", Partition: clientlib.NoPartition, Key: []byte(page), Timestamp: at}, nil); err != nil {
+		if err := p.Produce(ctx, &clientlib.Message{Topic: "views", Key: []byte(page), Timestamp: at}, nil); err != nil {
 			return err
 		}
 	}

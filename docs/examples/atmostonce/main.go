@@ -32,7 +32,7 @@ func run(ctx context.Context, bootstrap string, out io.Writer) error {
 	}
 	defer c.Close()
 	g, err := c.Group(clientlib.GroupConfig{ID: "mailers", Topics: []string{"reminders"}, AutoCommit: -1,
-		Consumer: proto.ConsumerConfig{Reset: proto.ResetEarliest}})
+		Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest}})
 	if err != nil {
 		return err
 	}

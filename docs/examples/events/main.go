@@ -42,11 +42,11 @@ func (s *service) run(ctx context.Context, bootstrap string) error {
 		return err
 	}
 	defer c.Close()
-	k, err := c.Consumer(proto.ConsumerConfig{})
+	k, err := c.NewConsumer(clientlib.ConsumerConfig{})
 	if err != nil {
 		return err
 	}
-	p, err := c.Producer(proto.ProducerConfig{Linger: -1}) // at once: somebody waits
+	p, err := c.NewProducer(clientlib.ProducerConfig{Linger: -1}) // at once: somebody waits
 	if err != nil {
 		return err
 	}
@@ -78,7 +78,7 @@ func publish(ctx context.Context, p *clientlib.Producer, e event) error {
 	if err != nil {
 		return err
 	}
-	_, err = p.SendWait(ctx, &clientlib.Record{Topic: "orders", Partition: clientlib.NoPartition, Key: []byte(e.Order), Value: value})
+	_, err = p.ProduceWait(ctx, &clientlib.Message{Topic: "orders", Key: []byte(e.Order), Value: value})
 	return err
 }
 
@@ -118,7 +118,7 @@ func run(ctx context.Context, bootstrap string, out io.Writer) error {
 	for _, s := range services() {
 		go func() { ended <- s.run(serving, bootstrap) }()
 	}
-	p, err := shop.Producer(proto.ProducerConfig{Linger: -1})
+	p, err := shop.NewProducer(clientlib.ProducerConfig{Linger: -1})
 	if err != nil {
 		stop()
 		return err
@@ -142,7 +142,7 @@ func run(ctx context.Context, bootstrap string, out io.Writer) error {
 
 // watch prints the ends of orders.
 func watch(ctx context.Context, c *clientlib.Client, orders int, out io.Writer) error {
-	k, err := c.Consumer(proto.ConsumerConfig{})
+	k, err := c.NewConsumer(clientlib.ConsumerConfig{})
 	if err != nil {
 		return err
 	}

@@ -31,8 +31,8 @@ func run(ctx context.Context, bootstrap string, out io.Writer) error {
 		return err
 	}
 	defer c.Close()
-	g, errGroup := c.Group(clientlib.GroupConfig{ID: "billing", Topics: []string{"orders"}, Consumer: proto.ConsumerConfig{Reset: proto.ResetEarliest, ReadCommitted: true}})
-	p, errProducer := c.Producer(proto.ProducerConfig{TransactionalID: "billing-1"}) // each process has its own, and keeps it when it starts again
+	g, errGroup := c.Group(clientlib.GroupConfig{ID: "billing", Topics: []string{"orders"}, Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest, ReadCommitted: true}})
+	p, errProducer := c.NewProducer(clientlib.ProducerConfig{TransactionalID: "billing-1"}) // each process has its own, and keeps it when it starts again
 	if err := errors.Join(errGroup, errProducer); err != nil {
 		return err
 	}
@@ -49,7 +49,7 @@ func run(ctx context.Context, bootstrap string, out io.Writer) error {
 
 func bill(ctx context.Context, t *clientlib.Txn, orders []clientlib.Consumed) error {
 	for _, o := range orders {
-		err := t.Send(ctx, &clientlib.Record{Topic: "invoices", Partition: clientlib.NoPartition, Key: o.Key, Value: fmt.Appendf(nil, "invoice for %s", o.Value)}, nil)
+		err := t.Produce(ctx, &clientlib.Message{Topic: "invoices", Key: o.Key, Value: fmt.Appendf(nil, "invoice for %s", o.Value)}, nil)
 		if err != nil {
 			return err // Process aborts the transaction, and begins it again if that can help
 		}

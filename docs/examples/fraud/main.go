@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"odradek/clientlib"
-	"odradek/clientlib/proto"
 	"odradek/docs/examples/internal/example"
 )
 
@@ -72,7 +71,7 @@ func run(ctx context.Context, bootstrap string, out io.Writer) error {
 	if err := example.Topic(ctx, c, "alarms", 1); err != nil {
 		return err
 	}
-	p, err := c.Producer(proto.ProducerConfig{})
+	p, err := c.NewProducer(clientlib.ProducerConfig{})
 	if err != nil {
 		return err
 	}
@@ -89,7 +88,7 @@ func run(ctx context.Context, bootstrap string, out io.Writer) error {
 			cards[one.Card] = &past{}
 		}
 		if why := cards[one.Card].suspect(one, r.Timestamp); why != "" {
-			_ = p.Send(ctx, &clientlib.Record{Topic: "alarms", Partition: 0, Key: r.Key, Value: []byte(why)}, nil)
+			_ = p.Produce(ctx, &clientlib.Message{Topic: "alarms", Partition: new(int32(0)), Key: r.Key, Value: []byte(why)}, nil)
 		}
 	})
 	if err != nil {
@@ -117,7 +116,7 @@ func pay(ctx context.Context, p *clientlib.Producer, begin time.Time) error {
 		if err != nil {
 			return err
 		}
-		return p.Send(ctx, &clientlib.Record{Topic: "payments", Partition: clientlib.NoPartition, Key: []byte(one.Card), Value: value, Timestamp: at}, nil)
+		return p.Produce(ctx, &clientlib.Message{Topic: "payments", Key: []byte(one.Card), Value: value, Timestamp: at}, nil)
 	}
 	for i := range 200 {
 		card := i % 40

@@ -22,7 +22,7 @@ func ourProducer(process int) Client {
 			return err
 		}
 		defer c.Close()
-		p, err := c.Producer(proto.ProducerConfig{Linger: 2 * int64(time.Millisecond)})
+		p, err := c.NewProducer(clientlib.ProducerConfig{Linger: 2 * time.Millisecond})
 		if err != nil {
 			return err
 		}
@@ -30,7 +30,7 @@ func ourProducer(process int) Client {
 		under := make(slots, window)
 		for under.take(ctx, r.pace()) {
 			op := r.begin(process, r.pick(), -1)
-			err := p.Send(context.Background(), &clientlib.Record{Topic: r.Topic, Partition: op.Partition, Value: encode(op)}, func(s clientlib.Sent, err error) {
+			err := p.Produce(context.Background(), &clientlib.Message{Topic: r.Topic, Partition: new(op.Partition), Value: encode(op)}, func(s clientlib.Sent, err error) {
 				r.sent(op, s.Offset, err)
 				<-under
 			})
@@ -51,7 +51,7 @@ func ourConsumer(process int) Client {
 			return err
 		}
 		defer c.Close()
-		k, err := c.Consumer(proto.ConsumerConfig{MaxWait: 100 * int64(time.Millisecond)})
+		k, err := c.NewConsumer(clientlib.ConsumerConfig{MaxWait: 100 * time.Millisecond})
 		if err != nil {
 			return err
 		}

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -38,7 +39,8 @@ type Record struct {
 // rule strikes; and it is new, so it knows nothing of the past.
 func (c *Cluster) ask(do func(*clientlib.Client) error) error {
 	cfg := clientlib.Config{Bootstrap: c.options.Elsewhere, ClientID: "odradektest", Timeout: Patience,
-		Proto: proto.Config{RetryBackoff: 2, RetryBackoffMax: 100}}
+		Connection: clientlib.ConnectionConfig{RetryBackoff: time.Millisecond,
+			RetryBackoffMax: 20 * time.Millisecond}}
 	if cfg.Bootstrap == "" {
 		var all []string
 		for _, n := range c.brokers() {
@@ -210,7 +212,7 @@ func read(ctx context.Context, client *clientlib.Client, topic string) (all []Re
 	if err != nil {
 		return nil, err
 	}
-	consumer, err := client.Consumer(proto.ConsumerConfig{ReadCommitted: true, NoSessions: true, MaxWait: 1,
+	consumer, err := client.NewConsumer(clientlib.ConsumerConfig{ReadCommitted: true, NoSessions: true, MaxWait: -1,
 		Reset: proto.ResetEarliest})
 	if err != nil {
 		return nil, err
@@ -233,6 +235,10 @@ func read(ctx context.Context, client *clientlib.Client, topic string) (all []Re
 	return all, nil
 }
 
+// MaxSendBytes limits the size of a record in Send. It is the default of socket.request.max.bytes, so
+// that in practice the topic's max.message.bytes decides.
+const MaxSendBytes = 100 << 20
+
 // Send returns when the records are in a topic, which is made if it is missing. Those without a
 // timestamp get the nodes' time.
 func (c *Cluster) Send(ctx context.Context, topic string, records ...Record) error {
@@ -240,7 +246,8 @@ func (c *Cluster) Send(ctx context.Context, topic string, records ...Record) err
 		if err := c.prepare(ctx, client.Admin(), topic, records); err != nil {
 			return err
 		}
-		producer, err := client.Producer(proto.ProducerConfig{})
+		producer, err := client.NewProducer(clientlib.ProducerConfig{MaxRequestSize: MaxSendBytes,
+			BufferMemory: 2 * MaxSendBytes, BatchSize: batchSize(ctx, client.Admin(), topic)})
 		if err != nil {
 			return err
 		}
@@ -249,9 +256,12 @@ func (c *Cluster) Send(ctx context.Context, topic string, records ...Record) err
 			if r.Timestamp.IsZero() {
 				r.Timestamp = time.Now().Add(time.Duration(c.ahead.Load()))
 			}
-			out := &clientlib.Record{Topic: topic, Partition: r.Partition, Key: r.Key, Value: r.Value,
+			out := &clientlib.Message{Topic: topic, Key: r.Key, Value: r.Value,
 				Headers: r.Headers, Timestamp: r.Timestamp}
-			if err := producer.Send(ctx, out, func(_ clientlib.Sent, err error) { errs <- err }); err != nil {
+			if r.Partition >= 0 {
+				out.Partition = &r.Partition
+			}
+			if err := producer.Produce(ctx, out, func(_ clientlib.Sent, err error) { errs <- err }); err != nil {
 				return err
 			}
 		}
@@ -261,6 +271,17 @@ func (c *Cluster) Send(ctx context.Context, topic string, records ...Record) err
 		}
 		return err
 	})
+}
+
+// batchSize returns a batch size that the topic's max.message.bytes allows, so that the broker never
+// rejects valid records because they share a batch.
+func batchSize(ctx context.Context, admin *clientlib.Admin, topic string) int {
+	const key, usual = "max.message.bytes", 16 << 10
+	values, _ := admin.TopicValues(ctx, []string{topic}, key) // without it, the usual size applies
+	if limit, err := strconv.Atoi(values[topic][key]); err == nil {
+		return min(max(limit/2, 1), usual)
+	}
+	return usual
 }
 
 // prepare sees to it that records have their topic. A producer would wait for it, or for a

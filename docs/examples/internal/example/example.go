@@ -46,16 +46,16 @@ func Fill(ctx context.Context, bootstrap, topic string, records ...string) error
 	if err := Topic(ctx, c, topic, 1); err != nil {
 		return err
 	}
-	p, err := c.Producer(proto.ProducerConfig{})
+	p, err := c.NewProducer(clientlib.ProducerConfig{})
 	if err != nil {
 		return err
 	}
 	for _, text := range records {
-		r := &clientlib.Record{Topic: topic, Partition: clientlib.NoPartition, Value: []byte(text)}
+		r := &clientlib.Message{Topic: topic, Value: []byte(text)}
 		if key, value, ok := strings.Cut(text, ":"); ok {
 			r.Key, r.Value = []byte(key), []byte(value)
 		}
-		if err := p.Send(ctx, r, nil); err != nil {
+		if err := p.Produce(ctx, r, nil); err != nil {
 			return err
 		}
 	}
@@ -81,7 +81,7 @@ func ReadAll(ctx context.Context, bootstrap, topic string, each func(*clientlib.
 	if err != nil {
 		return err
 	}
-	k, err := c.Consumer(proto.ConsumerConfig{})
+	k, err := c.NewConsumer(clientlib.ConsumerConfig{})
 	if err != nil {
 		return err
 	}
@@ -123,7 +123,7 @@ func ReadCommitted(ctx context.Context, bootstrap, topic string, count int, each
 		return err
 	}
 	defer c.Close()
-	k, err := c.Consumer(proto.ConsumerConfig{ReadCommitted: true})
+	k, err := c.NewConsumer(clientlib.ConsumerConfig{ReadCommitted: true})
 	if err != nil {
 		return err
 	}

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"odradek/clientlib"
-	"odradek/clientlib/proto"
 	"odradek/internal/e2e/brokers"
 )
 
@@ -75,7 +74,7 @@ func use(ctx context.Context, bootstrap string) error {
 	if _, err := client.Admin().CreateTopics(ctx, false, clientlib.NewTopic{Name: "orders", Partitions: 2}); err != nil {
 		return err
 	}
-	producer, err := client.Producer(proto.ProducerConfig{})
+	producer, err := client.NewProducer(clientlib.ProducerConfig{})
 	if err != nil {
 		return err
 	}
@@ -84,7 +83,7 @@ func use(ctx context.Context, bootstrap string) error {
 		return err
 	}
 	for end := time.Now().Add(traffic); time.Now().Before(end); {
-		if _, err := producer.SendWait(ctx, &clientlib.Record{Topic: "orders", Partition: clientlib.NoPartition, Value: []byte("x")}); err != nil {
+		if _, err := producer.ProduceWait(ctx, &clientlib.Message{Topic: "orders", Value: []byte("x")}); err != nil {
 			return err
 		}
 		short, cancel := context.WithTimeout(ctx, 200*time.Millisecond)

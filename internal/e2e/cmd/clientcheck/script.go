@@ -143,16 +143,16 @@ func (p *player) produce() {
 			p.see("connect", "", err)
 			return
 		}
-		out, err := c.Producer(proto.ProducerConfig{Compression: codec, BatchSize: 4000})
+		out, err := c.NewProducer(clientlib.ProducerConfig{Compression: codec, BatchSize: 4000})
 		if err != nil {
 			p.see("producer", "", err)
 			return
 		}
 		delivered, failed := 0, error(nil)
 		for i := range count {
-			r := &clientlib.Record{Topic: "a", Partition: clientlib.NoPartition, Key: fmt.Appendf(nil, "key-%d", i%50), Value: fmt.Appendf(nil, "%d of codec %d %s", i, codec, strings.Repeat("x", i%97)),
+			r := &clientlib.Message{Topic: "a", Key: fmt.Appendf(nil, "key-%d", i%50), Value: fmt.Appendf(nil, "%d of codec %d %s", i, codec, strings.Repeat("x", i%97)),
 				Headers: []clientlib.Header{{Key: "n", Value: fmt.Appendf(nil, "%d", i)}, {Key: "null"}}}
-			if err := out.Send(p.ctx, r, func(_ clientlib.Sent, err error) {
+			if err := out.Produce(p.ctx, r, func(_ clientlib.Sent, err error) {
 				if err != nil {
 					failed = err
 					return
@@ -180,7 +180,7 @@ func (p *player) bootstrap() string {
 }
 
 func (p *player) consume() {
-	k, err := p.c.Consumer(proto.ConsumerConfig{Reset: proto.ResetNone})
+	k, err := p.c.NewConsumer(clientlib.ConsumerConfig{Reset: proto.ResetNone})
 	if err != nil {
 		p.see("consumer", "", err)
 		return
@@ -216,14 +216,14 @@ func (p *player) consume() {
 }
 
 func (p *player) offsets() {
-	out, err := p.c.Producer(proto.ProducerConfig{})
+	out, err := p.c.NewProducer(clientlib.ProducerConfig{})
 	if err != nil {
 		p.see("producer", "", err)
 		return
 	}
 	base := time.UnixMilli(time.Now().Add(-time.Hour).UnixMilli())
 	for i := range 10 {
-		s, err := out.SendWait(p.ctx, &clientlib.Record{Topic: "times", Partition: 0, Value: []byte("v"), Timestamp: base.Add(time.Duration(i) * time.Minute)})
+		s, err := out.ProduceWait(p.ctx, &clientlib.Message{Topic: "times", Partition: new(int32(0)), Value: []byte("v"), Timestamp: base.Add(time.Duration(i) * time.Minute)})
 		if err != nil || s.Offset != int64(i) {
 			p.see("produce with a time", fmt.Sprint(s.Offset), err)
 		}
@@ -263,22 +263,22 @@ func (p *player) refusals() {
 		return
 	}
 	defer out.Close()
-	send, err := out.Producer(proto.ProducerConfig{DeliveryTimeout: int64(3 * time.Second)})
+	send, err := out.NewProducer(clientlib.ProducerConfig{DeliveryTimeout: 3 * time.Second})
 	if err != nil {
 		p.see("producer", "", err)
 		return
 	}
 	for _, r := range []struct {
 		what string
-		r    clientlib.Record
+		r    clientlib.Message
 	}{
-		{"larger than max.message.bytes", clientlib.Record{Topic: "a", Partition: 0, Value: bytes.Repeat([]byte("x"), 60_000)}},
-		{"to a partition that there is not", clientlib.Record{Topic: "a", Partition: 9}},
-		{"to no topic", clientlib.Record{Topic: "none", Partition: clientlib.NoPartition}},
-		{"from the future", clientlib.Record{Topic: "times", Partition: 0, Timestamp: time.Now().Add(100 * time.Hour)}},
-		{"that is good", clientlib.Record{Topic: "times", Partition: 0}},
+		{"larger than max.message.bytes", clientlib.Message{Topic: "a", Partition: new(int32(0)), Value: bytes.Repeat([]byte("x"), 60_000)}},
+		{"to a partition that there is not", clientlib.Message{Topic: "a", Partition: new(int32(9))}},
+		{"to no topic", clientlib.Message{Topic: "none"}},
+		{"from the future", clientlib.Message{Topic: "times", Partition: new(int32(0)), Timestamp: time.Now().Add(100 * time.Hour)}},
+		{"that is good", clientlib.Message{Topic: "times", Partition: new(int32(0))}},
 	} {
-		s, err := send.SendWait(p.ctx, &r.r)
+		s, err := send.ProduceWait(p.ctx, &r.r)
 		p.see("a record "+r.what, fmt.Sprint(s.Offset), err)
 	}
 }

@@ -31,7 +31,7 @@ func ourProduce(ctx context.Context, at, topic string, c cell) error {
 		return err
 	}
 	defer client.Close()
-	p, err := client.Producer(proto.ProducerConfig{BatchSize: c.batch, Linger: int64(linger), MaxRequestSize: partitions*c.batch + 1<<20})
+	p, err := client.NewProducer(clientlib.ProducerConfig{BatchSize: c.batch, Linger: linger, MaxRequestSize: partitions*c.batch + 1<<20})
 	if err != nil {
 		return err
 	}
@@ -43,7 +43,7 @@ func ourProduce(ctx context.Context, at, topic string, c cell) error {
 		}
 	}
 	for i := range c.records {
-		if err := p.Send(ctx, &clientlib.Record{Topic: topic, Partition: int32(i % partitions), Value: v}, done); err != nil {
+		if err := p.Produce(ctx, &clientlib.Message{Topic: topic, Partition: new(int32(i % partitions)), Value: v}, done); err != nil {
 			return err
 		}
 	}
@@ -66,7 +66,7 @@ func ourConsume(ctx context.Context, at, topic string, c cell) error {
 		return err
 	}
 	defer client.Close()
-	k, err := client.Consumer(proto.ConsumerConfig{})
+	k, err := client.NewConsumer(clientlib.ConsumerConfig{})
 	if err != nil {
 		return err
 	}
