@@ -99,8 +99,6 @@ func hint(code errcode.Code) string {
 		return "check the name; odradek topic list shows the topics"
 	case errcode.NotEnoughReplicas, errcode.NotEnoughReplicasAppend:
 		return "restore the offline replicas, or lower min.insync.replicas"
-	case errcode.TopicAuthorizationFailed, errcode.ClusterAuthorizationFailed:
-		return "ask an administrator for an ACL that allows this operation"
 	case errcode.SecurityDisabled:
 		return "authorization is disabled, so all requests are allowed; to enable it, configure every node with " +
 			"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"

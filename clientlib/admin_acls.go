@@ -108,3 +108,22 @@ func (a *Admin) DeleteACLs(ctx context.Context, f ACLFilter) ([]ACL, error) {
 	}
 	return out, errors.Join(failed...)
 }
+
+// Restricted reports whether ACLs restrict the client's principal, so that brokers may omit resources
+// from listings. It is false without an authorizer, and for a principal that may manage ACLs.
+func (a *Admin) Restricted(ctx context.Context) (bool, error) {
+	req := kmsg.NewPtrDescribeClusterRequest()
+	req.EndpointType, req.IncludeClusterAuthorizedOperations = 1, true
+	resp, broker, err := ask[*kmsg.DescribeClusterResponse](ctx, a, req, proto.Any(), nil)
+	if errors.Is(err, proto.ErrUnsupported) { // before Kafka 2.8
+		return false, nil
+	}
+	if err == nil {
+		err = refusal("DescribeCluster", "", -1, broker, resp.ErrorCode, resp.ErrorMessage)
+	}
+	if err != nil {
+		return false, err
+	}
+	allowed := resp.ClusterAuthorizedOperations // negative if the broker omits it
+	return allowed >= 0 && allowed&(1<<kmsg.ACLOperationAlter) == 0, nil
+}

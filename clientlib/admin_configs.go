@@ -79,13 +79,20 @@ func (a *Admin) Configs(ctx context.Context, of Resource, keys ...string) ([]Con
 		if err := configRefusal("DescribeConfigs", of, broker, told.ErrorCode, told.ErrorMessage); err != nil {
 			return nil, err
 		}
-		for j := range told.Configs {
-			e := &told.Configs[j]
-			out = append(out, ConfigEntry{e.Name, e.Value, e.Source.String(), e.Source == kmsg.ConfigSourceDefaultConfig, e.ReadOnly, e.IsSensitive})
-		}
+		out = append(out, configEntries(told.Configs)...)
+	}
+	return out, nil
+}
+
+// configEntries converts the configs of one resource and sorts them by name.
+func configEntries(configs []kmsg.DescribeConfigsResponseResourceConfig) (out []ConfigEntry) {
+	for i := range configs {
+		e := &configs[i]
+		out = append(out, ConfigEntry{e.Name, e.Value, e.Source.String(), e.Source == kmsg.ConfigSourceDefaultConfig,
+			e.ReadOnly, e.IsSensitive})
 	}
 	slices.SortFunc(out, func(a, b ConfigEntry) int { return cmp.Compare(a.Name, b.Name) })
-	return out, nil
+	return out
 }
 
 func configRefusal(op string, of Resource, broker string, code int16, message *string) error {

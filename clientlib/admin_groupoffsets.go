@@ -19,6 +19,57 @@ func (a *Admin) GroupOffsets(ctx context.Context, id string, of ...TopicPartitio
 	return list, err
 }
 
+// OffsetsOfGroups returns the committed offsets of many groups by group ID, each sorted by topic and
+// partition. A group whose offsets cannot be fetched completely is missing from the map, and its error
+// is joined into the returned error.
+func (a *Admin) OffsetsOfGroups(ctx context.Context, ids ...string) (map[string][]CommitOffset, error) {
+	fetched := perCoordinator(ctx, a, proto.GroupCoordinator, ids,
+		func(ids []string, to proto.Target) (map[string]outcomeOf[[]CommitOffset], error) {
+			req := proto.CommittedRequest(ids[0], nil, false)
+			for _, id := range ids[1:] {
+				g := kmsg.NewOffsetFetchRequestGroup()
+				g.Group = id
+				req.Groups = append(req.Groups, g)
+			}
+			resp, broker, err := do[*kmsg.OffsetFetchResponse](ctx, a,
+				Operation{Request: req, Target: to, MaxVersion: namedTopics, OneTry: true})
+			if err != nil {
+				return nil, err
+			}
+			out := map[string]outcomeOf[[]CommitOffset]{}
+			if len(resp.Groups) == 0 { // before version 8
+				out[ids[0]] = groupOffsets(ids[0], broker, resp)
+			}
+			for i, g := range resp.Groups {
+				out[g.Group] = groupOffsets(g.Group, broker, &kmsg.OffsetFetchResponse{Groups: resp.Groups[i : i+1]})
+			}
+			return out, nil
+		})
+	out := make(map[string][]CommitOffset, len(fetched))
+	for id, o := range fetched {
+		if o.err == nil {
+			out[id] = o.value
+		}
+	}
+	_, err := inOrder(ids, fetched)
+	return out, err
+}
+
+// groupOffsets reads an OffsetFetch response that contains one group.
+func groupOffsets(id, broker string, resp *kmsg.OffsetFetchResponse) (out outcomeOf[[]CommitOffset]) {
+	list, code := proto.Committed(resp)
+	failed := []error{refusal("OffsetFetch "+id, "", -1, broker, int16(code), nil)}
+	for _, o := range list {
+		if o.Code != errcode.None {
+			failed = append(failed, refusal("OffsetFetch "+id, o.Topic, o.Partition, broker, int16(o.Code), nil))
+		}
+		out.value = append(out.value, commitOffset(o.GroupOffset))
+	}
+	slices.SortFunc(out.value, func(a, b CommitOffset) int { return a.compare(b.TopicPartition) })
+	out.err = errors.Join(failed...)
+	return out
+}
+
 // AlterGroupOffsets sets where a group goes on. It must have no members; one that does not exist is
 // made. Offsets of partitions that are not among the errors are set.
 func (a *Admin) AlterGroupOffsets(ctx context.Context, id string, to ...CommitOffset) error {

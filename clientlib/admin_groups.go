@@ -119,45 +119,30 @@ type DescribedMember struct {
 
 // DescribeGroups describes groups, in the order given. One that does not exist is an error.
 func (a *Admin) DescribeGroups(ctx context.Context, ids ...string) ([]DescribedGroup, error) {
-	var mu sync.Mutex
-	var out []DescribedGroup
-	err := inParallel(ids, func(id string) error {
-		g, err := a.describeClassic(ctx, id)
-		if Code(err) == groupIDNotFound {
-			if next, unlike := a.describeNextGen(ctx, id); unlike == nil {
-				g, err = next, nil
+	described := perCoordinator(ctx, a, proto.GroupCoordinator, ids,
+		func(ids []string, to proto.Target) (map[string]outcomeOf[DescribedGroup], error) {
+			req := kmsg.NewPtrDescribeGroupsRequest()
+			req.Groups = ids
+			resp, broker, err := askOnce[*kmsg.DescribeGroupsResponse](ctx, a, req, to)
+			if err != nil {
+				return nil, err
 			}
-		}
-		if err != nil {
-			return err
-		}
-		mu.Lock()
-		defer mu.Unlock()
-		out = append(out, g)
-		return nil
-	})
-	slices.SortStableFunc(out, func(a, b DescribedGroup) int {
-		return cmp.Compare(slices.Index(ids, a.ID), slices.Index(ids, b.ID))
-	})
-	return out, err
+			out := map[string]outcomeOf[DescribedGroup]{}
+			var others []string
+			for i := range resp.Groups {
+				id := resp.Groups[i].Group
+				g, err := classicGroup(&resp.Groups[i], broker)
+				if out[id] = (outcomeOf[DescribedGroup]{g, err}); Code(err) == groupIDNotFound {
+					others = append(others, id)
+				}
+			}
+			return out, a.describeNextGen(ctx, others, to, out)
+		})
+	return inOrder(ids, described)
 }
 
-func (a *Admin) describeClassic(ctx context.Context, id string) (DescribedGroup, error) {
-	req := kmsg.NewPtrDescribeGroupsRequest()
-	req.Groups = []string{id}
-	resp, broker, err := askCoordinator(ctx, a, id, req, func(r *kmsg.DescribeGroupsResponse) int16 {
-		if len(r.Groups) != 1 {
-			return 0
-		}
-		return r.Groups[0].ErrorCode
-	})
-	if err != nil {
-		return DescribedGroup{}, err
-	}
-	if len(resp.Groups) != 1 {
-		return DescribedGroup{}, refusal("DescribeGroups "+id, "", -1, broker, int16(errcode.UnknownServerError), nil)
-	}
-	told := &resp.Groups[0]
+func classicGroup(told *kmsg.DescribeGroupsResponseGroup, broker string) (DescribedGroup, error) {
+	id := told.Group
 	if told.ErrorCode == 0 && told.State == "Dead" { // so do versions below 6 say that there is none
 		told.ErrorCode = int16(groupIDNotFound)
 	}
@@ -203,24 +188,31 @@ func (m *DescribedMember) assign(topic string, partitions []int32) {
 	slices.SortFunc(m.Assignment, TopicPartition.compare)
 }
 
-// describeNextGen describes a group of KIP-848.
-func (a *Admin) describeNextGen(ctx context.Context, id string) (DescribedGroup, error) {
+// describeNextGen replaces the outcomes of those groups that use the protocol of KIP-848.
+func (a *Admin) describeNextGen(ctx context.Context, ids []string, to proto.Target,
+	out map[string]outcomeOf[DescribedGroup]) error {
+	if len(ids) == 0 {
+		return nil
+	}
 	req := kmsg.NewPtrConsumerGroupDescribeRequest()
-	req.Groups = []string{id}
-	resp, broker, err := askCoordinator(ctx, a, id, req, func(r *kmsg.ConsumerGroupDescribeResponse) int16 {
-		if len(r.Groups) != 1 {
-			return 0
+	req.Groups = ids
+	resp, broker, err := askOnce[*kmsg.ConsumerGroupDescribeResponse](ctx, a, req, to)
+	if errors.Is(err, proto.ErrUnsupported) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	for i := range resp.Groups {
+		g, err := nextGenGroup(&resp.Groups[i], broker)
+		if code := Code(err); code != groupIDNotFound && code != errcode.UnsupportedVersion {
+			out[resp.Groups[i].Group] = outcomeOf[DescribedGroup]{g, err}
 		}
-		return r.Groups[0].ErrorCode
-	})
-	if err != nil {
-		return DescribedGroup{}, err
 	}
-	if len(resp.Groups) != 1 {
-		err := refusal("ConsumerGroupDescribe "+id, "", -1, broker, int16(errcode.UnknownServerError), nil)
-		return DescribedGroup{}, err
-	}
-	told := &resp.Groups[0]
+	return nil
+}
+
+func nextGenGroup(told *kmsg.ConsumerGroupDescribeResponseGroup, broker string) (DescribedGroup, error) {
+	id := told.Group
 	if err := refusal("ConsumerGroupDescribe "+id, "", -1, broker, told.ErrorCode, told.ErrorMessage); err != nil {
 		return DescribedGroup{}, err
 	}
@@ -241,30 +233,20 @@ func (a *Admin) describeNextGen(ctx context.Context, id string) (DescribedGroup,
 
 // DeleteGroups deletes groups with their offsets, and returns which. A group with members stays.
 func (a *Admin) DeleteGroups(ctx context.Context, ids ...string) ([]string, error) {
-	var mu sync.Mutex
-	var out []string
-	err := inParallel(ids, func(id string) error {
-		req := kmsg.NewPtrDeleteGroupsRequest()
-		req.Groups = []string{id}
-		resp, broker, err := askCoordinator(ctx, a, id, req, func(r *kmsg.DeleteGroupsResponse) int16 {
-			if len(r.Groups) != 1 {
-				return 0
+	deleted := perCoordinator(ctx, a, proto.GroupCoordinator, ids,
+		func(ids []string, to proto.Target) (map[string]outcomeOf[string], error) {
+			req := kmsg.NewPtrDeleteGroupsRequest()
+			req.Groups = ids
+			resp, broker, err := askOnce[*kmsg.DeleteGroupsResponse](ctx, a, req, to)
+			if err != nil {
+				return nil, err
 			}
-			return r.Groups[0].ErrorCode
+			out := map[string]outcomeOf[string]{}
+			for _, g := range resp.Groups {
+				out[g.Group] = outcomeOf[string]{g.Group,
+					refusal("DeleteGroups "+g.Group, "", -1, broker, g.ErrorCode, g.ErrorMessage)}
+			}
+			return out, nil
 		})
-		if err != nil {
-			return err
-		}
-		for _, g := range resp.Groups {
-			if err := refusal("DeleteGroups "+id, "", -1, broker, g.ErrorCode, g.ErrorMessage); err != nil {
-				return err
-			}
-			mu.Lock()
-			out = append(out, g.Group)
-			mu.Unlock()
-		}
-		return nil
-	})
-	slices.SortFunc(out, func(a, b string) int { return cmp.Compare(slices.Index(ids, a), slices.Index(ids, b)) })
-	return out, err
+	return inOrder(ids, deleted)
 }

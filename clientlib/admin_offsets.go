@@ -274,6 +274,10 @@ func (a *Admin) leaders(ctx context.Context, partitions []TopicPartition) (group
 	if err != nil && Code(err) == errcode.None {
 		return nil, nil, err
 	}
+	hidden := map[string]bool{}
+	for _, p := range proto.MissingPermissions(err) {
+		hidden[p.Name] = true
+	}
 	leaders := make(map[TopicPartition]int32, len(partitions))
 	for i := range topics {
 		for j := range topics[i].Partitions {
@@ -285,6 +289,9 @@ func (a *Admin) leaders(ctx context.Context, partitions []TopicPartition) (group
 		code := errcode.LeaderNotAvailable
 		if !known {
 			leader, code = -1, errcode.UnknownTopicOrPartition
+		}
+		if hidden[tp.Topic] {
+			code = errcode.TopicAuthorizationFailed
 		}
 		if leader < 0 {
 			unled = append(unled, decided{tp, code, refusal("Metadata", tp.Topic, tp.Partition, "", int16(code), nil)})

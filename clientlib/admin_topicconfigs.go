@@ -19,7 +19,22 @@ const topicsAtOnce = 500
 func (a *Admin) TopicValues(
 	ctx context.Context, topics []string, keys ...string,
 ) (map[string]map[string]string, error) {
-	out := map[string]map[string]string{}
+	configs, err := a.TopicConfigs(ctx, topics, keys...)
+	out := make(map[string]map[string]string, len(configs))
+	for topic, entries := range configs {
+		out[topic] = map[string]string{}
+		for _, e := range entries {
+			if e.Value != nil {
+				out[topic][e.Name] = *e.Value
+			}
+		}
+	}
+	return out, err
+}
+
+// TopicConfigs is Configs for many topics. It returns the entries by topic name.
+func (a *Admin) TopicConfigs(ctx context.Context, topics []string, keys ...string) (map[string][]ConfigEntry, error) {
+	out := map[string][]ConfigEntry{}
 	var failed []error
 	for some := range slices.Chunk(topics, topicsAtOnce) {
 		req := kmsg.NewPtrDescribeConfigsRequest()
@@ -37,12 +52,7 @@ func (a *Admin) TopicValues(
 				failed = append(failed, err)
 				continue
 			}
-			out[r.ResourceName] = map[string]string{}
-			for _, c := range r.Configs {
-				if c.Value != nil {
-					out[r.ResourceName][c.Name] = *c.Value
-				}
-			}
+			out[r.ResourceName] = configEntries(r.Configs)
 		}
 	}
 	return out, errors.Join(failed...)

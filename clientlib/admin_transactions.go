@@ -71,43 +71,28 @@ type DescribedTransaction struct {
 
 // DescribeTransactions describes transactional ids, in the order given. One that does not exist is an error.
 func (a *Admin) DescribeTransactions(ctx context.Context, ids ...string) ([]DescribedTransaction, error) {
-	found := make([]*DescribedTransaction, len(ids))
-	places := make([]int, len(ids))
-	for i := range places {
-		places[i] = i
-	}
-	err := inParallel(places, func(i int) (err error) {
-		found[i], err = a.describeTransaction(ctx, ids[i])
-		return err
-	})
-	var out []DescribedTransaction
-	for _, t := range found {
-		if t != nil {
-			out = append(out, *t)
-		}
-	}
-	return out, err
+	described := perCoordinator(ctx, a, proto.TxnCoordinator, ids,
+		func(ids []string, to proto.Target) (map[string]outcomeOf[DescribedTransaction], error) {
+			req := kmsg.NewPtrDescribeTransactionsRequest()
+			req.TransactionalIDs = ids
+			resp, broker, err := askOnce[*kmsg.DescribeTransactionsResponse](ctx, a, req, to)
+			if err != nil {
+				return nil, err
+			}
+			out := map[string]outcomeOf[DescribedTransaction]{}
+			for i := range resp.TransactionStates {
+				t := &resp.TransactionStates[i]
+				out[t.TransactionalID] = outcomeOf[DescribedTransaction]{describedTransaction(t, broker),
+					refusal("DescribeTransactions "+t.TransactionalID, "", -1, broker, t.ErrorCode, nil)}
+			}
+			return out, nil
+		})
+	return inOrder(ids, described)
 }
 
-func (a *Admin) describeTransaction(ctx context.Context, id string) (*DescribedTransaction, error) {
-	req := kmsg.NewPtrDescribeTransactionsRequest()
-	req.TransactionalIDs = []string{id}
-	code := func(r *kmsg.DescribeTransactionsResponse) int16 {
-		if len(r.TransactionStates) != 1 {
-			return int16(errcode.UnknownServerError)
-		}
-		return r.TransactionStates[0].ErrorCode
-	}
-	resp, broker, err := ask(ctx, a, req, proto.Coordinator(proto.TxnCoordinator, id),
-		func(r *kmsg.DescribeTransactionsResponse) errcode.Code { return passingForGroups(code(r)) })
-	if err == nil {
-		err = refusal("DescribeTransactions "+id, "", -1, broker, code(resp), nil)
-	}
-	if err != nil {
-		return nil, err
-	}
-	told := &resp.TransactionStates[0]
-	t := &DescribedTransaction{ID: id, State: told.State, ProducerID: told.ProducerID, ProducerEpoch: told.ProducerEpoch,
+func describedTransaction(told *kmsg.DescribeTransactionsResponseTransactionState, broker string) DescribedTransaction {
+	id := told.TransactionalID
+	t := DescribedTransaction{ID: id, State: told.State, ProducerID: told.ProducerID, ProducerEpoch: told.ProducerEpoch,
 		Timeout: time.Duration(told.TimeoutMillis) * time.Millisecond, Coordinator: broker}
 	if told.StartTimestamp >= 0 {
 		t.Begun = time.UnixMilli(told.StartTimestamp)
@@ -118,7 +103,7 @@ func (a *Admin) describeTransaction(ctx context.Context, id string) (*DescribedT
 		}
 	}
 	slices.SortFunc(t.Partitions, TopicPartition.compare)
-	return t, nil
+	return t
 }
 
 // FenceProducer aborts the open transaction of a transactional id, if there is one, and ends the producer that has the id: it gets ErrFenced.

@@ -28,6 +28,9 @@ func (s *session) sampled(ctx context.Context, sample time.Duration) (*moves.Sur
 		s.say("measuring partition throughput for %v", sample)
 	}
 	look, err := s.mover().LookBusy(ctx, sample)
+	if err == nil {
+		err = s.mover().SeesAll(ctx, look)
+	}
 	if err != nil {
 		return nil, err
 	}

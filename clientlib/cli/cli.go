@@ -79,7 +79,7 @@ func onCluster(cmd *cobra.Command, run func(ctx context.Context, s *session, arg
 			if cause := context.Cause(ctx); err != nil && cause != nil && !errors.Is(cause, context.Canceled) {
 				return cause
 			}
-			return err
+			return s.withGrants(abridged(err))
 		})
 	}
 	return cmd

@@ -34,7 +34,8 @@ func clusterInfo() *cobra.Command {
 	return onCluster(&cobra.Command{
 		Use: "info", Short: "List the brokers of a cluster",
 		Long: "List the ID, address and rack of each online broker. If a broker is also the active controller (the " +
-			"leader of the controller quorum), its role is shown as controller.",
+			"leader of the controller quorum), its role is shown as controller. Without the DESCRIBE permission on " +
+			"the cluster, the command lists the brokers without roles and exits with code 4.",
 		Example: `  odradek cluster info
   odradek cluster info --bootstrap broker-1:9092 -o json`,
 		Args: args(cobra.NoArgs, "no arguments"),
@@ -44,8 +45,11 @@ func clusterInfo() *cobra.Command {
 			return err
 		}
 		controller := cluster.Controller // of a cluster without ZooKeeper that is any broker
+		var denied error
 		if q, known, err := s.quorum(ctx); err != nil {
-			controller = -1
+			if controller = -1; codeOf(err) == exitAuth {
+				denied = fmt.Errorf("cannot identify the active controller: %w", err)
+			}
 		} else if known {
 			controller = q.Leader
 		}
@@ -62,7 +66,7 @@ func clusterInfo() *cobra.Command {
 		if out := s.cmd.OutOrStdout(); terminal(out) && !s.json() {
 			fmt.Fprintf(out, "cluster %s\n\n", cluster.ID)
 		}
-		return s.show(told, []string{"ID", "ADDRESS", "RACK", "ROLE"}, lines, nil)
+		return s.show(told, []string{"ID", "ADDRESS", "RACK", "ROLE"}, lines, denied)
 	})
 }
 

@@ -87,6 +87,9 @@ func (f *common) connect(cmd *cobra.Command) (*session, error) {
 	return s, nil
 }
 
+// dialBroker opens the connections of commands. Tests replace it to observe requests.
+var dialBroker = new(net.Dialer).DialContext
+
 // firstContact ends a command at once when every broker that it was given refuses: waiting for one to come is for applications.
 type firstContact struct {
 	s    *session
@@ -96,8 +99,7 @@ type firstContact struct {
 }
 
 func (f *firstContact) dial(ctx context.Context, address string) (net.Conn, error) {
-	var d net.Dialer
-	conn, err := d.DialContext(ctx, "tcp", address)
+	conn, err := dialBroker(ctx, "tcp", address)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if err == nil {

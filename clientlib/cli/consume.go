@@ -184,6 +184,11 @@ func (s *session) partitions(ctx context.Context, names []string, wanted []int32
 	if err != nil {
 		return nil, err
 	}
+	return selectPartitions(topics, wanted)
+}
+
+// selectPartitions returns the wanted partitions of each topic, or all if wanted is empty.
+func selectPartitions(topics []clientlib.Topic, wanted []int32) ([]clientlib.TopicPartition, error) {
 	var out []clientlib.TopicPartition
 	for i := range topics {
 		t := &topics[i]

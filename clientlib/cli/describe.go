@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"time"
@@ -50,15 +51,9 @@ func topicDescribe() *cobra.Command {
 		Args: args(cobra.MinimumNArgs(1), "one or more topic names"), ValidArgsFunction: completeTopics(true),
 	}, func(ctx context.Context, s *session, names []string) error {
 		topics, err := s.admin().TopicsMoving(ctx, names...)
-		kafkas := s.kafkas(ctx)
-		list := []describedJSON{}
-		for i := range topics {
-			d, wrong := s.described(ctx, &topics[i])
-			d.mark(kafkas)
-			if ctx.Err() != nil {
-				return ctx.Err()
-			}
-			list, err = append(list, d), errors.Join(err, wrong)
+		list, incomplete := s.described(ctx, topics)
+		if err = errors.Join(err, incomplete); ctx.Err() != nil {
+			return ctx.Err()
 		}
 		if len(list) == 0 {
 			return err
@@ -76,43 +71,55 @@ func topicDescribe() *cobra.Command {
 // lookPatience is how long a look at a topic tries again what a partition refuses: it is to show the trouble, not to wait for its end.
 const lookPatience = time.Second
 
-// described gathers what can be said of a topic; err is why some of it cannot.
-func (s *session) described(ctx context.Context, t *clientlib.Topic) (describedJSON, error) {
-	d := describedJSON{Name: t.Name, ID: topicID(t.ID), Internal: t.Internal, Partitions: []partitionJSON{}, Configs: []configJSON{}}
-	eligible, wrong := s.admin().Eligible(ctx, t.Name)
-	var led []clientlib.TopicPartition
-	for i := range t.Partitions {
-		p := &t.Partitions[i]
-		d.Partitions = append(d.Partitions, partitionJSON{p.Partition, p.Leader, p.LeaderEpoch, p.Replicas, p.ISR, -1, -1,
-			some(eligible[clientlib.TopicPartition{Topic: t.Name, Partition: p.Partition}].ELR), some(p.Offline), stateOf(p), nil})
-		if p.Leader >= 0 {
-			led = append(led, clientlib.TopicPartition{Topic: t.Name, Partition: p.Partition})
-		}
+// described gathers the details of topics with requests that cover all of them. The error explains
+// the details that are missing.
+func (s *session) described(ctx context.Context, topics []clientlib.Topic) ([]describedJSON, error) {
+	if len(topics) == 0 {
+		return nil, nil
 	}
-	for _, spec := range []clientlib.OffsetSpec{clientlib.OffsetEarliest, clientlib.OffsetLatest} {
-		offsets, err := s.admin().Impatient(lookPatience).Offsets(ctx, spec, false, led...)
-		wrong = errors.Join(wrong, err)
-		led = nil // of those that cannot say the one, the other is not asked for
-		for _, o := range offsets {
-			led = append(led, o.TopicPartition)
-			for i := range d.Partitions {
-				switch p := &d.Partitions[i]; {
-				case p.Partition != o.Partition:
-				case spec == clientlib.OffsetEarliest:
-					p.LogStart = o.Offset
-				default:
-					p.HighWatermark = o.Offset
-				}
+	var names []string
+	var led []clientlib.TopicPartition
+	for i := range topics {
+		names = append(names, topics[i].Name)
+		for _, p := range topics[i].Partitions {
+			if p.Leader >= 0 {
+				led = append(led, clientlib.TopicPartition{Topic: topics[i].Name, Partition: p.Partition})
 			}
 		}
 	}
-	entries, err := s.admin().Configs(ctx, clientlib.TopicResource(t.Name))
-	for i := range entries {
-		if !entries[i].Default {
-			d.Configs = append(d.Configs, configOf(&entries[i]))
+	names = slices.Compact(names)
+	eligible, eligibleErr := s.admin().Eligible(ctx, names...)
+	starts, startsErr := s.offsetsByPartition(ctx, clientlib.OffsetEarliest, led)
+	ends, endsErr := s.offsetsByPartition(ctx, clientlib.OffsetLatest, slices.Collect(maps.Keys(starts)))
+	configs, configsErr := s.admin().TopicConfigs(ctx, names)
+	kafkas := s.kafkas(ctx)
+	list := make([]describedJSON, len(topics))
+	for i := range topics {
+		t, d := &topics[i], &list[i]
+		*d = describedJSON{Name: t.Name, ID: topicID(t.ID), Internal: t.Internal, Partitions: []partitionJSON{},
+			Configs: []configJSON{}}
+		for j := range t.Partitions {
+			p := &t.Partitions[j]
+			tp := clientlib.TopicPartition{Topic: t.Name, Partition: p.Partition}
+			d.Partitions = append(d.Partitions, partitionJSON{p.Partition, p.Leader, p.LeaderEpoch, p.Replicas, p.ISR,
+				offsetIn(starts, tp), offsetIn(ends, tp), some(eligible[tp].ELR), some(p.Offline), stateOf(p), nil})
 		}
+		for _, e := range configs[t.Name] {
+			if !e.Default {
+				d.Configs = append(d.Configs, configOf(&e))
+			}
+		}
+		d.mark(kafkas)
 	}
-	return d, errors.Join(wrong, err)
+	return list, errors.Join(eligibleErr, startsErr, endsErr, configsErr)
+}
+
+// offsetIn returns the offset of a partition, or -1 if it is unknown.
+func offsetIn(offsets map[clientlib.TopicPartition]int64, tp clientlib.TopicPartition) int64 {
+	if offset, ok := offsets[tp]; ok {
+		return offset
+	}
+	return -1
 }
 
 // some is a list as JSON has it: empty, not null.

@@ -51,6 +51,9 @@ func (s *session) offlinePartitions(ctx context.Context, names []string) (offlin
 	}
 	slices.Sort(topicNames)
 	topics, err := s.admin().Topics(ctx, slices.Compact(topicNames)...)
+	if err == nil {
+		err = s.requireVisibleTopics(ctx, len(topics))
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -1,12 +1,14 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
 )
@@ -79,7 +81,7 @@ func groupList() *cobra.Command {
 		Use: "list", Short: "List consumer groups",
 		Long: "List the name, type, state and coordinator of each consumer group. On a terminal, or with --lag, also " +
 			"print the total consumer lag in records. The lag includes assigned partitions that have no committed " +
-			"offset yet.",
+			"offset yet. If the lag of a group is unknown, the command prints - and exits with a non-zero code.",
 		Example: `  odradek group list
   odradek group list --lag | sort -t "$(printf '\t')" -k 5 -n
   odradek group list --state Empty -o json`,
@@ -91,8 +93,10 @@ func groupList() *cobra.Command {
 		})
 		headings := []string{"GROUP", "TYPE", "STATE", "COORDINATOR"}
 		var lags map[string]int64
-		if behind || terminal(s.cmd.OutOrStdout()) && !s.json() && s.fewGroups(len(groups)) {
-			headings, lags = append(headings, "LAG"), s.lags(ctx, groups)
+		if behind || terminal(s.cmd.OutOrStdout()) && !s.json() {
+			var failed error
+			lags, failed = s.lags(ctx, groups)
+			headings, err = append(headings, "LAG"), cmp.Or(err, failed)
 		}
 		list, lines := []listedGroupJSON{}, [][]string(nil)
 		for _, g := range groups {
@@ -108,6 +112,9 @@ func groupList() *cobra.Command {
 		}
 		if len(lines) == 0 && err == nil {
 			s.say("%s", noGroups(len(all)))
+		}
+		if len(all) == 0 && err == nil {
+			s.noteHidden(ctx, kmsg.ACLResourceTypeGroup)
 		}
 		return s.show(list, headings, lines, err)
 	})
@@ -200,6 +207,8 @@ func oneGroup(cmd *cobra.Command, given []string) (string, error) {
 
 // ofTopics are the partitions that --topic TOPIC and TOPIC:0,1 name.
 func (s *session) ofTopics(ctx context.Context, given []string) (out []clientlib.TopicPartition, err error) {
+	var names []string
+	var selections [][]int32
 	for _, g := range given {
 		name, numbers, some := strings.Cut(g, ":")
 		var wanted []int32
@@ -212,7 +221,21 @@ func (s *session) ofTopics(ctx context.Context, given []string) (out []clientlib
 				wanted = append(wanted, n)
 			}
 		}
-		parts, err := s.partitions(ctx, []string{name}, wanted)
+		names, selections = append(names, name), append(selections, wanted)
+	}
+	if len(names) == 0 {
+		return nil, nil
+	}
+	topics, err := s.admin().Topics(ctx, slices.Compact(slices.Sorted(slices.Values(names)))...)
+	if err != nil {
+		return nil, err
+	}
+	byName := map[string][]clientlib.Topic{}
+	for i := range topics {
+		byName[topics[i].Name] = topics[i : i+1]
+	}
+	for i, name := range names {
+		parts, err := selectPartitions(byName[name], selections[i])
 		if err != nil {
 			return nil, err
 		}

@@ -1,20 +1,16 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
-	"odradek/clientlib/proto"
-	"odradek/core/record"
 )
 
 type describedGroupJSON struct {
@@ -61,7 +57,7 @@ func groupDescribe() *cobra.Command {
 		Use: "describe GROUP...", Short: "Describe the offsets, lag and members of consumer groups",
 		Long: "For each partition, print the committed offset, the log end offset, the consumer lag and the assigned " +
 			"member with its host and client ID. LAG-SECONDS is the age of the oldest unconsumed record, or - if it " +
-			"is unknown.\n\n" +
+			"is unknown. It requires the READ permission on the topic.\n\n" +
 			"Use --members to list the members and --state to summarize the group. JSON output includes all " +
 			"three views.\n\n" +
 			"During a rebalance, the command also prints the cause, the members that the group is waiting for and " +
@@ -82,13 +78,14 @@ func groupDescribe() *cobra.Command {
 		groups, err := s.admin().DescribeGroups(ctx, ids...)
 		list := []describedGroupJSON{}
 		for i := range groups {
-			d := describedGroup(&groups[i])
-			if s.json() || !members && !state {
-				err = errors.Join(err, s.groupOffsets(ctx, &groups[i], &d))
-				s.printGroupSum(ctx, &d)
-			}
-			if list = append(list, d); len(d.Members) == 0 && !s.json() {
-				s.say("odradek: group %s has no active members", d.Group)
+			list = append(list, describedGroup(&groups[i]))
+		}
+		if s.json() || !members && !state {
+			err = errors.Join(err, s.addOffsets(ctx, groups, list), s.printGroupSums(ctx, list))
+		}
+		for i := range groups {
+			if len(groups[i].Members) == 0 && !s.json() {
+				s.say("odradek: group %s has no active members", groups[i].ID)
 			}
 			if !s.json() {
 				s.sayRebalance(&groups[i], state)
@@ -117,6 +114,9 @@ func (s *session) describable(ctx context.Context, given []string, all bool) (id
 		return groupsGiven(s.cmd, given)
 	}
 	groups, err := s.admin().Groups(ctx)
+	if err == nil && len(groups) == 0 {
+		s.noteHidden(ctx, kmsg.ACLResourceTypeGroup)
+	}
 	for _, g := range groups {
 		if g.Type == "" || g.Type == "classic" || g.Type == "consumer" {
 			ids = append(ids, g.ID)
@@ -136,98 +136,6 @@ func describedGroup(g *clientlib.DescribedGroup) describedGroupJSON {
 		d.Members = append(d.Members, out)
 	}
 	return d
-}
-
-// groupOffsets adds where a group stands, also in partitions that are read and have no offset yet.
-func (s *session) groupOffsets(ctx context.Context, g *clientlib.DescribedGroup, d *describedGroupJSON) error {
-	committed, err := s.admin().GroupOffsets(ctx, g.ID)
-	if err != nil {
-		return err
-	}
-	parts := map[clientlib.TopicPartition]*groupOffsetJSON{}
-	of := func(tp clientlib.TopicPartition) *groupOffsetJSON {
-		if parts[tp] == nil {
-			parts[tp] = &groupOffsetJSON{Topic: tp.Topic, Partition: tp.Partition, Offset: -1, End: -1, Lag: -1}
-		}
-		return parts[tp]
-	}
-	for _, o := range committed {
-		p := of(o.TopicPartition)
-		p.Offset, p.Metadata = o.Offset, o.Metadata
-	}
-	for _, m := range g.Members {
-		for _, tp := range m.Assignment {
-			p := of(tp)
-			p.Member, p.Host, p.ClientID = m.ID, m.Host, m.ClientID
-		}
-	}
-	var names []clientlib.TopicPartition
-	for tp := range parts {
-		names = append(names, tp)
-	}
-	ends, err := s.admin().Impatient(lookPatience).Offsets(ctx, clientlib.OffsetLatest, false, names...)
-	for _, e := range ends {
-		p := of(e.TopicPartition)
-		if p.End = e.Offset; p.Offset >= 0 {
-			p.Lag = max(p.End-p.Offset, 0)
-		}
-	}
-	s.ages(ctx, parts)
-	for _, p := range parts {
-		d.Offsets = append(d.Offsets, *p)
-	}
-	slices.SortFunc(d.Offsets, func(a, b groupOffsetJSON) int {
-		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
-	})
-	return err
-}
-
-// ages finds out for how long the first record that a group has not read has been waiting, by
-// reading it.
-func (s *session) ages(ctx context.Context, parts map[clientlib.TopicPartition]*groupOffsetJSON) {
-	cfg := s.config.client
-	client, err := clientlib.New(cfg)
-	if err != nil {
-		return
-	}
-	defer client.Close()
-	// The whole first batch comes in any case, and no more is needed.
-	k, err := client.NewConsumer(clientlib.ConsumerConfig{PartitionMaxBytes: 1, Reset: proto.ResetEarliest})
-	if err != nil {
-		return
-	}
-	left := 0
-	for tp, p := range parts {
-		switch {
-		case p.Lag == 0:
-			p.LagSeconds = new(float64)
-		case p.Lag > 0:
-			left++
-			k.Assign(tp.Topic, tp.Partition, proto.At(record.Offset(p.Offset)))
-		}
-	}
-	ctx, cancel := context.WithTimeout(ctx, 2*lookPatience)
-	defer cancel()
-	for left > 0 {
-		records, err := k.Poll(ctx)
-		if ctx.Err() != nil {
-			return
-		}
-		var of *proto.Error
-		tp := clientlib.TopicPartition{}
-		switch {
-		case len(records) > 0:
-			tp = clientlib.TopicPartition{Topic: records[0].Topic, Partition: records[0].Partition}
-			age := max(time.Since(records[0].Timestamp).Seconds(), 0)
-			parts[tp].LagSeconds = &age
-		case errors.As(err, &of) && of.Partition >= 0:
-			tp = clientlib.TopicPartition{Topic: of.Topic, Partition: of.Partition}
-		default:
-			return
-		}
-		k.Unassign(tp.Topic, tp.Partition)
-		left--
-	}
 }
 
 func (s *session) showOffsets(list []describedGroupJSON, err error) error {

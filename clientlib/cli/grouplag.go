@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	"odradek/clientlib"
 	"odradek/clientlib/lag"
@@ -17,30 +16,15 @@ func noGroups(others int) string {
 	return fmt.Sprintf("no groups match the filter (%d in total)", others)
 }
 
-// lagsMost is how many groups are asked how far they are behind where nobody wants to know it: a
-// request for each takes its time.
-const lagsMost = 500
-
-// fewGroups reports whether a list may have the lag by itself, and says how to get it where not.
-func (s *session) fewGroups(n int) bool {
-	if n > lagsMost {
-		s.say("odradek: lag is omitted because there are %d groups; use --lag to fetch it", n)
-	}
-	return n <= lagsMost
-}
-
 // lags are how far groups are behind, in records, by their ids. Those that could not be asked are left out.
-func (s *session) lags(ctx context.Context, of []clientlib.ListedGroup) map[string]int64 {
-	ctx, cancel := context.WithTimeout(ctx, s.config.client.Timeout)
-	defer cancel()
+func (s *session) lags(ctx context.Context, of []clientlib.ListedGroup) (map[string]int64, error) {
 	wanted := make(map[string]bool, len(of))
 	for i := range of {
 		wanted[of[i].ID] = true
 	}
 	groups, err := lag.Once(ctx, s.admin(), func(g *clientlib.ListedGroup) bool { return wanted[g.ID] })
 	if err != nil {
-		why, _, _ := strings.Cut(err.Error(), "\n")
-		s.say("odradek: could not fetch the lag of some groups: %s", why)
+		err = fmt.Errorf("could not fetch the lag of some groups: %w", err)
 	}
 	out := map[string]int64{}
 	for i := range groups {
@@ -48,5 +32,5 @@ func (s *session) lags(ctx context.Context, of []clientlib.ListedGroup) map[stri
 			out[groups[i].ID] = groups[i].Lag
 		}
 	}
-	return out
+	return out, err
 }

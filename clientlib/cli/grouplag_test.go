@@ -7,8 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"odradek/clientlib"
 )
 
@@ -82,18 +80,5 @@ func TestGroupLag(t *testing.T) {
 	if want := "group g: Stable, 1 member, lag 8 (5 after committed offsets, 3 in 1 partition without a committed " +
 		"offset), age of the oldest unconsumed record 1h0m"; !strings.HasPrefix(shown, want) {
 		t.Errorf("%s\nwant %s", shown, want)
-	}
-}
-
-// TestFewGroups: a list of thousands is not held up by what nobody asked for.
-func TestFewGroups(t *testing.T) {
-	var say bytes.Buffer
-	s := &session{cmd: &cobra.Command{}}
-	s.cmd.SetErr(&say)
-	if !s.fewGroups(lagsMost) || say.Len() > 0 {
-		t.Errorf("%d groups are too many: %s", lagsMost, say.String())
-	}
-	if s.fewGroups(lagsMost+1) || !strings.Contains(say.String(), "--lag") {
-		t.Errorf("%d groups are few: %s", lagsMost+1, say.String())
 	}
 }

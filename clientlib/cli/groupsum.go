@@ -8,24 +8,41 @@ import (
 	"odradek/clientlib"
 )
 
-// printGroupSum says in one line how a group is, above the table that a terminal gets.
-func (s *session) printGroupSum(ctx context.Context, d *describedGroupJSON) {
-	out := s.cmd.OutOrStdout()
-	if s.json() || !terminal(out) || len(d.Offsets) == 0 {
-		return
+// printGroupSums prints a summary line for each group, if the output is a terminal.
+func (s *session) printGroupSums(ctx context.Context, list []describedGroupJSON) error {
+	if s.json() || !terminal(s.cmd.OutOrStdout()) {
+		return nil
 	}
-	var behind, fresh int64
-	var none []clientlib.TopicPartition // in which nothing is committed
-	ends := map[clientlib.TopicPartition]int64{}
+	var uncommitted []clientlib.TopicPartition
+	for i := range list {
+		for j := range list[i].Offsets {
+			if o := &list[i].Offsets[j]; o.End >= 0 && o.Offset < 0 {
+				uncommitted = append(uncommitted, o.partition())
+			}
+		}
+	}
+	starts, err := s.offsetsByPartition(ctx, clientlib.OffsetEarliest, uncommitted)
+	for i := range list {
+		if len(list[i].Offsets) > 0 {
+			s.printGroupSum(&list[i], starts)
+		}
+	}
+	return err
+}
+
+// printGroupSum says in one line how a group is, above the table that a terminal gets.
+func (s *session) printGroupSum(d *describedGroupJSON, starts map[clientlib.TopicPartition]int64) {
+	var behind, fresh, uncommitted int64
 	unknown, oldest := 0, -1.0
 	for i := range d.Offsets {
 		o := &d.Offsets[i]
-		tp := clientlib.TopicPartition{Topic: o.Topic, Partition: o.Partition}
+		start, hasStart := starts[o.partition()]
 		switch {
-		case o.End < 0:
+		case o.End < 0, o.Offset < 0 && !hasStart:
 			unknown++
 		case o.Offset < 0:
-			none, ends[tp] = append(none, tp), o.End
+			uncommitted++
+			fresh += max(o.End-start, 0)
 		default:
 			behind += o.Lag
 		}
@@ -33,17 +50,10 @@ func (s *session) printGroupSum(ctx context.Context, d *describedGroupJSON) {
 			oldest = max(oldest, *o.LagSeconds)
 		}
 	}
-	if len(none) > 0 {
-		starts, _ := s.admin().Impatient(lookPatience).Offsets(ctx, clientlib.OffsetEarliest, false, none...)
-		for _, o := range starts {
-			fresh += max(ends[o.TopicPartition]-o.Offset, 0)
-		}
-		unknown += len(none) - len(starts)
-	}
 	text := fmt.Sprintf("group %s: %s, %s, lag %d", d.Group, d.State, count(int64(len(d.Members)), "member"), behind+fresh)
 	if fresh > 0 {
 		text += fmt.Sprintf(" (%d after committed offsets, %d in %s without a committed offset)", behind, fresh,
-			count(int64(len(none)), "partition"))
+			count(uncommitted, "partition"))
 	}
 	if oldest > 0 {
 		text += ", age of the oldest unconsumed record " +
@@ -52,5 +62,5 @@ func (s *session) printGroupSum(ctx context.Context, d *describedGroupJSON) {
 	if unknown > 0 {
 		text += fmt.Sprintf("; the lag of %s is unknown", count(int64(unknown), "partition"))
 	}
-	fmt.Fprintf(out, "%s\n\n", text)
+	fmt.Fprintf(s.cmd.OutOrStdout(), "%s\n\n", text)
 }

@@ -33,7 +33,9 @@ func clusterHealth() *cobra.Command {
 		Long: "Check that every broker responds, the controller quorum has a leader and its followers are connected, " +
 			"no partition is offline or under-replicated, and every log directory is online and has free disk space. " +
 			"Problems are grouped by cause, most severe first.\n\n" +
-			"The command exits with code 10 if the cluster is not healthy, and with code 3 if no broker is reachable.",
+			"The command exits with code 10 if the cluster is not healthy, and with code 3 if no broker is " +
+			"reachable. It needs the DESCRIBE permission on the cluster and on all topics. Without that, it exits " +
+			"with code 4, unless it finds a problem anyway.",
 		Example: `  odradek cluster health
   odradek cluster health --wait --timeout 60s     # wait until the cluster is healthy
   odradek cluster health --partitions             # list offline and under-replicated partitions
@@ -48,7 +50,7 @@ func clusterHealth() *cobra.Command {
 			switch {
 			case err != nil && (over || codeOf(err) != exitUnreachable):
 				return err
-			case err == nil && (found.Healthy() || over):
+			case err == nil && (found.Faults() == 0 || over):
 				return s.printHealth(found, partitions)
 			}
 			select {
@@ -97,8 +99,16 @@ func (s *session) printHealth(found *health.Report, partitions bool) error {
 			fmt.Fprintln(out, line)
 		}
 	}
-	if !found.Healthy() {
+	if found.Faults() > 0 {
 		return errUnhealthy
+	}
+	return incompleteCheck(found)
+}
+
+// incompleteCheck returns an error if missing permissions prevented some checks.
+func incompleteCheck(found *health.Report) error {
+	if err := found.Denied(); err != nil {
+		return fmt.Errorf("the check is incomplete: %w", err)
 	}
 	return nil
 }

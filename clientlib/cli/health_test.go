@@ -87,7 +87,7 @@ func TestHealthOfTopicsUnseen(t *testing.T) {
 	const want = "2 topics could not be checked"
 	for _, args := range [][]string{{"cluster", "health"}, {"cluster", "status"}} {
 		var out, say bytes.Buffer
-		if code := command(t.Context(), append(args, "--bootstrap", at), nil, &out, &say); code != exitUnhealthy ||
+		if code := command(t.Context(), append(args, "--bootstrap", at), nil, &out, &say); code != exitAuth ||
 			!strings.Contains(out.String()+say.String(), want) {
 			t.Errorf("%v: exit code %d, %q %q", args, code, out.String(), say.String())
 		}

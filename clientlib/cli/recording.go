@@ -82,10 +82,13 @@ func (f *saveFlags) run(ctx context.Context, s *session, _ []string) error {
 		return err
 	}
 	saved, lines := []savedJSON{}, [][]string(nil)
+	var denial error
 	for _, from := range sources {
 		one, err := f.save(ctx, from)
 		if err != nil {
-			s.say("%s: %v", from.name, err)
+			if s.say("%s: %v", from.name, err); codeOf(err) == exitAuth {
+				denial = err
+			}
 			continue
 		}
 		saved = append(saved, one)
@@ -97,7 +100,9 @@ func (f *saveFlags) run(ctx context.Context, s *session, _ []string) error {
 		err = s.table([]string{"NODE", "FILE", "SIZE", "FROM"}, lines)
 	}
 	if err == nil && len(saved) < len(sources) {
-		return fmt.Errorf("could not save %d of %d recordings", len(sources)-len(saved), len(sources))
+		if err = fmt.Errorf("could not save %d of %d recordings", len(sources)-len(saved), len(sources)); denial != nil {
+			return worded{denial, err.Error()}
+		}
 	}
 	return err
 }
@@ -207,7 +212,11 @@ func (f *saveFlags) getter() (func(ctx context.Context, address string, to io.Wr
 		defer resp.Body.Close()
 		if resp.StatusCode != http.StatusOK {
 			said, _ := io.ReadAll(io.LimitReader(resp.Body, 200))
-			return fmt.Errorf("%s returned %s: %q", address, resp.Status, strings.TrimSpace(string(said)))
+			err := fmt.Errorf("%s returned %s: %q", address, resp.Status, strings.TrimSpace(string(said)))
+			if resp.StatusCode == http.StatusUnauthorized || resp.StatusCode == http.StatusForbidden {
+				return coded{fmt.Errorf("%w; pass the node's admin token with --token-file", err), exitAuth}
+			}
+			return err
 		}
 		_, err = io.Copy(to, io.LimitReader(resp.Body, archive.FileMost))
 		return err

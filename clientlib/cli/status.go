@@ -21,6 +21,9 @@ type statusJSON struct {
 	Leaderless      int          `json:"leaderless"`
 	Nodes           []statusNode `json:"nodes"`
 	Healthy         bool         `json:"healthy"`
+
+	verdict      error // why Healthy is false
+	quorumHidden bool  // the principal may not describe the quorum
 }
 
 type statusNode struct {
@@ -40,8 +43,9 @@ func clusterStatus() *cobra.Command {
 		Long: "List every registered node with its state (serving or fenced), its role in the controller quorum, the " +
 			"number of partitions that it leads, its replica count and the number of its replicas that are out " +
 			"of sync.\n\n" +
-			"The command exits with code 10 if there is no active controller, a broker is fenced, a partition is " +
-			"offline or under-replicated, or you lack permission to describe some topics.",
+			"The command exits with code 10 if there is no active controller, a broker is fenced, or a " +
+			"partition is offline or under-replicated. Otherwise it exits with code 4 if you lack the DESCRIBE " +
+			"permission on the cluster or on some topics.",
 		Example: `  odradek cluster status
   odradek cluster status -o json`,
 		Args: args(cobra.NoArgs, "no arguments"),
@@ -55,18 +59,18 @@ func clusterStatus() *cobra.Command {
 			lines = append(lines, []string{strconv.Itoa(int(n.ID)), n.Address, n.Rack, n.State, n.Quorum, strconv.Itoa(n.Leads), strconv.Itoa(n.Has), strconv.Itoa(n.Behind)})
 		}
 		if out := s.cmd.OutOrStdout(); terminal(out) && !s.json() {
-			fmt.Fprintf(out, "cluster %s, controller %d, epoch %d\n"+
-				"%s: %d under-replicated, %d offline\n\n", told.ID, told.Controller, told.Epoch,
+			quorum := fmt.Sprintf("controller %d, epoch %d", told.Controller, told.Epoch)
+			if told.quorumHidden {
+				quorum = "controller not visible to you"
+			}
+			fmt.Fprintf(out, "cluster %s, %s\n%s: %d under-replicated, %d offline\n\n", told.ID, quorum,
 				count(int64(told.Partitions), "partition"), told.UnderReplicated, told.Leaderless)
 		}
 		if err := s.show(told, []string{"NODE", "ADDRESS", "RACK", "STATE", "QUORUM", "LEADERS", "REPLICAS",
 			"OUT OF SYNC"}, lines, nil); err != nil {
 			return err
 		}
-		if !told.Healthy {
-			return errUnhealthy
-		}
-		return nil
+		return told.verdict
 	})
 }
 
@@ -79,7 +83,7 @@ func (s *session) status(ctx context.Context) (statusJSON, error) {
 	if err != nil {
 		return told, err
 	}
-	told.ID = found.Cluster.ID
+	told.ID, told.quorumHidden = found.Cluster.ID, found.QuorumDenied != nil
 	fenced := false
 	for _, b := range found.Brokers {
 		n := statusNode{ID: b.ID, Address: b.Address, Rack: b.Rack, State: "serving"}
@@ -96,7 +100,11 @@ func (s *session) status(ctx context.Context) (statusJSON, error) {
 		s.say("%s could not be checked: this user needs the DESCRIBE permission on all topics",
 			count(int64(found.Unseen), "topic"))
 	}
-	told.Healthy = !found.Leaderless && !fenced && found.Unseen == 0 && told.UnderReplicated == 0 && told.Leaderless == 0
+	told.verdict = incompleteCheck(found)
+	if found.Leaderless || fenced || told.UnderReplicated > 0 || told.Leaderless > 0 {
+		told.verdict = errUnhealthy
+	}
+	told.Healthy = told.verdict == nil
 	return told, nil
 }
 

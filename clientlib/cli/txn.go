@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
 	"odradek/clientlib/health"
@@ -41,6 +43,9 @@ func txnList() *cobra.Command {
 		Args: args(cobra.NoArgs, "no arguments"),
 	}, func(ctx context.Context, s *session, _ []string) error {
 		listed, failed := s.admin().Transactions(ctx)
+		if failed == nil && len(listed) == 0 {
+			s.noteHidden(ctx, kmsg.ACLResourceTypeTransactionalId)
+		}
 		listed = slices.DeleteFunc(listed, func(t clientlib.ListedTransaction) bool { return !among(states, t.State) })
 		var open []string
 		for i := range listed {
@@ -51,9 +56,11 @@ func txnList() *cobra.Command {
 		details, err := s.admin().DescribeTransactions(ctx, open...)
 		list := []txnJSON{}
 		for _, t := range listed {
-			i := slices.IndexFunc(details, func(d clientlib.DescribedTransaction) bool { return d.ID == t.ID })
+			i, described := slices.BinarySearchFunc(details, t.ID, func(d clientlib.DescribedTransaction, id string) int {
+				return strings.Compare(d.ID, id)
+			})
 			one := txnJSON{ID: t.ID, State: t.State, ProducerID: t.ProducerID, ProducerEpoch: -1, Partitions: []groupAssignedJSON{}}
-			if i >= 0 {
+			if described {
 				one = txnTold(&details[i])
 			}
 			one.Coordinator = fmt.Sprint(t.Coordinator)

@@ -48,6 +48,9 @@ func txnFindHanging() *cobra.Command {
 		if err == nil && len(topics) == 0 {
 			parts, err = s.partitions(ctx, nil, nil)
 		}
+		if err == nil {
+			err = s.requireVisibleTopics(ctx, len(parts))
+		}
 		if err != nil {
 			return err
 		}

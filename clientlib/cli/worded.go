@@ -2,6 +2,7 @@ package cli
 
 import (
 	"errors"
+	"fmt"
 	"regexp"
 	"strings"
 
@@ -35,4 +36,20 @@ func inWords(err error) error {
 		return worded{err, text + "; you can set it in a file with --config client.properties"}
 	}
 	return err
+}
+
+// errorLinesMax limits the lines of an error, which can have one for each partition or group.
+const errorLinesMax = 20
+
+// abridged shortens the text of many joined errors.
+func abridged(err error) error {
+	if err == nil {
+		return nil
+	}
+	lines := strings.Split(err.Error(), "\n")
+	if len(lines) <= errorLinesMax {
+		return err
+	}
+	return worded{err, fmt.Sprintf("%s\nand %s", strings.Join(lines[:errorLinesMax], "\n"),
+		count(int64(len(lines)-errorLinesMax), "more error"))}
 }

@@ -78,7 +78,7 @@ func (s *session) cluster(ctx context.Context) (*state, error) {
 	s.troubles.Note(found)
 	out := &state{Report: found}
 	for _, b := range found.Brokers {
-		row := brokerRow{Registered: b, Silent: found.Silent[b.ID] != nil, Cordoned: found.Cordoned(b.ID)}
+		row := brokerRow{Registered: b, Silent: found.Unresponsive(b.ID), Cordoned: found.Cordoned(b.ID)}
 		for _, d := range found.Dirs {
 			if d.Broker == b.ID {
 				row.Dirs = append(row.Dirs, d)

@@ -23,6 +23,7 @@ var sectionsByKey = map[string]string{
 	"keeps":       trouble.Restore,
 	"topics":      trouble.Page + "#clients-cannot-connect",
 	"refuses":     trouble.Page + "#authentication-or-authorization-fails",
+	"denied":      trouble.Page + "#authentication-or-authorization-fails",
 	"unseen":      trouble.Page + "#authentication-or-authorization-fails",
 	"group":       trouble.Page + "#consumer-lag-grows",
 	"transaction": trouble.Page + "#hanging-transaction",

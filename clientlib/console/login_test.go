@@ -29,6 +29,13 @@ func TestLogin(t *testing.T) {
 	alice.Jar, _ = cookiejar.New(nil)
 	page = alice.post(http.StatusOK, "/login", "user", "alice", "password", "rabbit", "mechanism", "PLAIN", "next", "//elsewhere.example/")
 	alice.wants(page, "Overview", "alice Sign out")
+	for _, path := range []string{"/", "/cluster"} {
+		page := alice.get(path)
+		alice.wants(page, "needs the DESCRIBE permission on the cluster")
+		if text := words(page); strings.Contains(text, "no controller") || strings.Contains(text, "not responding") {
+			t.Errorf("%s shows a missing permission as an outage: %s", path, text)
+		}
+	}
 	if page := alice.get("/topics"); strings.Contains(words(page), "orders") {
 		t.Errorf("alice sees what she may not: %s", words(page))
 	}

@@ -102,7 +102,8 @@ func (c *Console) fail(w http.ResponseWriter, r *http.Request, s *session, err e
 			status = http.StatusNotFound
 		case errcode.InvalidTopicException, errcode.InvalidConfig, errcode.InvalidRequest, errcode.InvalidPartitions, errcode.InvalidReplicationFactor:
 			status = http.StatusBadRequest
-		case errcode.TopicAuthorizationFailed, errcode.GroupAuthorizationFailed, errcode.ClusterAuthorizationFailed:
+		case errcode.TopicAuthorizationFailed, errcode.GroupAuthorizationFailed, errcode.ClusterAuthorizationFailed,
+			errcode.TxnIDAuthorizationFailed:
 			status = http.StatusForbidden
 		case errcode.None:
 		default:

@@ -101,7 +101,10 @@ func (a *assessment) brokers() {
 		b := &a.Brokers[i]
 		if !b.Fenced {
 			err := a.Silent[b.ID]
-			if code := clientlib.Code(err); code != errcode.None { // it refuses, and so it is there
+			if code := clientlib.Code(err); denied(err) { // permissions reports it
+				a.report.Online++
+				continue
+			} else if code != errcode.None { // it refuses, and so it is there
 				a.tell(Trouble{Urgency: Soon, Broker: -1, Key: fmt.Sprint("refuses ", b.ID),
 					Text: fmt.Sprintf("broker %d rejected the request to describe its log directories: %v", b.ID,
 						code)})

@@ -59,6 +59,9 @@ func (r *Report) Summary() string {
 
 // Headline counts the problems, and names the problem if there is only one.
 func (r *Report) Headline() string {
+	if r.Count() > 0 && r.Faults() == 0 {
+		return "The health check is incomplete because you lack permissions."
+	}
 	switch n := r.Count(); n {
 	case 0:
 		return "The cluster is healthy."
@@ -88,7 +91,7 @@ func (r *Report) PartitionSummary() string {
 	}
 	if r.Offline() > 0 {
 		count(r.Offline(), "offline")
-	} else if !r.Healthy() && r.TopicsErr == nil && r.Unseen == 0 { // otherwise some partitions were not checked
+	} else if !r.Healthy() && r.TopicsErr == nil && r.Denied() == nil { // otherwise some partitions were not checked
 		sentences = append(sentences, "No partition is offline.")
 	}
 	return strings.Join(sentences, " ")
@@ -117,6 +120,8 @@ type State struct {
 
 	Transactions []clientlib.DescribedTransaction // that are open
 
+	QuorumDenied error // the principal may not describe the quorum
+
 	truncated map[int32]evidence.Truncations // by broker
 }
 
@@ -127,6 +132,7 @@ func (s *State) Assess() *Report {
 	a.brokers()
 	a.directories()
 	a.truncations()
+	a.permissions()
 	a.partitions()
 	a.followers()
 	a.moves()

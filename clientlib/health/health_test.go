@@ -109,9 +109,15 @@ func TestAssess(t *testing.T) {
 			"now: broker 3 at h3 is not responding; clients cannot " +
 				"produce to or consume from the 34 partitions that it leads\n"},
 		{"a broker that does not tell", func(s *State) {
-			s.Silent[3] = &proto.Error{Partition: -1, Code: errcode.ClusterAuthorizationFailed}
+			s.Silent[3] = &proto.Error{Partition: -1, Code: errcode.InvalidRequest}
 		}, "1 problem: FIRST. No partition is offline.",
-			"soon: broker 3 rejected the request to describe its log directories: CLUSTER_AUTHORIZATION_FAILED\n"},
+			"soon: broker 3 rejected the request to describe its log directories: INVALID_REQUEST\n"},
+		{"no permission on the cluster", func(s *State) {
+			s.QuorumDenied = &proto.Error{Partition: -1, Code: errcode.ClusterAuthorizationFailed}
+			s.Quorum, s.Silent[3] = nil, s.QuorumDenied
+		}, "The health check is incomplete because you lack permissions.",
+			"soon: the controller quorum and the log directories could not be checked: this user needs the " +
+				"DESCRIBE permission on the cluster\n"},
 		{"a group that does not come to rest", func(s *State) { s.Groups = []clientlib.DescribedGroup{rebalance} },
 			"The cluster is healthy.",
 			"watch: group fraud is stuck in a rebalance and is not consuming: it is waiting for fraud-1 to join, " +
@@ -122,7 +128,8 @@ func TestAssess(t *testing.T) {
 				{ID: "u", State: "Ongoing", Timeout: time.Minute, Begun: time.Unix(950, 0)}}
 		}, "The cluster is healthy.",
 			"watch: transaction t is stuck and blocks read_committed consumers in 2 partitions, since 900\n"},
-		{"topics that nobody may see", func(s *State) { s.Unseen = 2 }, "1 problem: FIRST.",
+		{"topics that nobody may see", func(s *State) { s.Unseen = 2 },
+			"The health check is incomplete because you lack permissions.",
 			"soon: 2 topics could not be checked: this user needs the DESCRIBE permission on all topics\n"},
 	} {
 		s := cluster()

@@ -113,6 +113,8 @@ func (l *Looker) quorum(ctx context.Context, s *State) {
 	switch {
 	case errors.Is(err, proto.ErrUnsupported): // before Kafka 3.3, or one with ZooKeeper
 		s.Leaderless = s.Cluster.Controller < 0
+	case denied(err):
+		s.QuorumDenied = err
 	case err != nil || q.Leader < 0:
 		s.Leaderless = true
 	default:

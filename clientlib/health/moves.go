@@ -33,7 +33,8 @@ func (a *assessment) moves() {
 		id := a.Brokers[i].ID
 		if t := a.of(id); t != nil && waiting[id] > 0 && t.Effect == "" {
 			t.Effect, t.Next = "this blocks "+trouble.Plural(waiting[id], "reassignment"), "odradek cluster moves"
-		} else if t != nil && has[id] == 0 && a.fenced(id) && t.Effect == "" && a.TopicsErr == nil && a.Unseen == 0 {
+		} else if t != nil && has[id] == 0 && a.fenced(id) && t.Effect == "" && a.TopicsErr == nil &&
+			a.Denied() == nil {
 			t.Next = fmt.Sprintf("the broker has no replicas; to decommission it, run odradek broker remove %d", id)
 		}
 		if a.Cordoned(id) {

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/clientlib"
-	"odradek/core/errcode"
 	"odradek/node/runtime/trouble"
 )
 
@@ -16,7 +14,7 @@ func (a *assessment) partitions() {
 			a.TopicsErr)})
 	}
 	if a.Unseen > 0 {
-		a.tell(Trouble{Urgency: Soon, Broker: -1, Key: "unseen",
+		a.tell(Trouble{Urgency: Soon, Broker: -1, Key: unseenKey,
 			Text: fmt.Sprintf("%s could not be checked: this user needs the DESCRIBE permission on all topics",
 				trouble.Plural(a.Unseen, "topic")),
 			Next: "odradek acl add --allow USER --operation describe --topic '*'"})
@@ -50,8 +48,7 @@ func (a *assessment) partitions() {
 
 // silent reports whether a broker does not answer that the cluster still counts on.
 func (a *assessment) silent(id int32) bool {
-	err := a.Silent[id]
-	return err != nil && clientlib.Code(err) == errcode.None && !a.away(id)
+	return a.Unresponsive(id) && !a.away(id)
 }
 
 // followers tells of brokers whose replicas are missed. Where a broker has a trouble already, that

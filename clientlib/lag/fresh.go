@@ -2,13 +2,15 @@ package lag
 
 import (
 	"context"
+	"errors"
 
 	"odradek/clientlib"
 )
 
 // addFresh counts what is in partitions that members have, and in which nothing is committed: a group
 // that has read nothing yet is behind by all of it, unless it begins at the end.
-func (r *Reader) addFresh(ctx context.Context, groups []Group, committed [][]clientlib.CommitOffset, read [][]clientlib.TopicPartition) {
+func (r *Reader) addFresh(ctx context.Context, groups []Group, committed [][]clientlib.CommitOffset,
+	read [][]clientlib.TopicPartition) error {
 	of := map[clientlib.TopicPartition][]int{} // groups, by what is fresh to them
 	var parts []clientlib.TopicPartition
 	for i := range groups {
@@ -28,10 +30,10 @@ func (r *Reader) addFresh(ctx context.Context, groups []Group, committed [][]cli
 		}
 	}
 	if len(parts) == 0 {
-		return
+		return nil
 	}
-	starts, _ := r.admin.Offsets(ctx, clientlib.OffsetEarliest, false, parts...) // what nobody can say is not counted
-	ends, _ := r.admin.Offsets(ctx, clientlib.OffsetLatest, false, parts...)
+	starts, startsErr := r.admin.Offsets(ctx, clientlib.OffsetEarliest, false, parts...)
+	ends, endsErr := r.admin.Offsets(ctx, clientlib.OffsetLatest, false, parts...)
 	held := map[clientlib.TopicPartition]int64{}
 	for _, o := range starts {
 		held[o.TopicPartition] = -o.Offset
@@ -49,4 +51,5 @@ func (r *Reader) addFresh(ctx context.Context, groups []Group, committed [][]cli
 			groups[i].Partly = true
 		}
 	}
+	return errors.Join(startsErr, endsErr)
 }

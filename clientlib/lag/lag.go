@@ -110,9 +110,6 @@ func (r *Reader) Last() ([]Group, time.Time, error) {
 	return r.groups, r.at, r.err
 }
 
-// askedAtOnce bounds the requests that are under way.
-const askedAtOnce = 32
-
 // Once asks for the groups that only chooses, without the times of what they have not read.
 func Once(ctx context.Context, admin *clientlib.Admin, only func(*clientlib.ListedGroup) bool) ([]Group, error) {
 	return (&Reader{admin: admin.Impatient(time.Second), only: only, ends: history{}}).look(ctx)
@@ -123,32 +120,7 @@ func (r *Reader) look(ctx context.Context) ([]Group, error) {
 	listed = slices.DeleteFunc(listed, func(g clientlib.ListedGroup) bool {
 		return g.Type != "" && g.Type != "classic" && g.Type != "consumer" || r.only != nil && !r.only(&g)
 	})
-	groups := make([]Group, len(listed))
-	errs := make([]error, len(listed))
-	committed := make([][]clientlib.CommitOffset, len(listed))
-	read := make([][]clientlib.TopicPartition, len(listed))
-	var asking sync.WaitGroup
-	free := make(chan struct{}, askedAtOnce)
-	for i := range listed {
-		free <- struct{}{}
-		asking.Go(func() {
-			defer func() { <-free }()
-			groups[i] = Group{ListedGroup: listed[i], Members: -1}
-			committed[i], errs[i] = r.admin.GroupOffsets(ctx, listed[i].ID)
-			if listed[i].State == "Empty" || listed[i].State == "Dead" {
-				groups[i].Members = 0
-				return
-			}
-			described, err := r.admin.DescribeGroups(ctx, listed[i].ID)
-			if errs[i] = errors.Join(errs[i], err); len(described) == 1 {
-				groups[i].Members = len(described[0].Members)
-				for _, m := range described[0].Members {
-					read[i] = append(read[i], m.Assignment...)
-				}
-			}
-		})
-	}
-	asking.Wait()
+	groups, committed, read, failed := r.describe(ctx, listed)
 	var parts []clientlib.TopicPartition
 	for _, list := range committed {
 		for _, o := range list {
@@ -171,12 +143,44 @@ func (r *Reader) look(ctx context.Context) ([]Group, error) {
 	}
 	r.settle(ctx, now, stands)
 	for i := range groups {
-		groups[i].Partly = errs[i] != nil
 		groups[i].sum()
 	}
-	r.addFresh(ctx, groups, committed, read)
-	return groups, errors.Join(append(errs, err, unknown)...)
+	return groups, errors.Join(err, failed, unknown, r.addFresh(ctx, groups, committed, read))
 }
+
+// describe fetches the committed offsets and the assigned partitions of groups, in the order of listed.
+// It marks a group as Partly if it could not fetch one of them.
+func (r *Reader) describe(ctx context.Context, listed []clientlib.ListedGroup) (groups []Group,
+	committed [][]clientlib.CommitOffset, assigned [][]clientlib.TopicPartition, err error) {
+	var all, active []string
+	for _, g := range listed {
+		if all = append(all, g.ID); !idle(&g) {
+			active = append(active, g.ID)
+		}
+	}
+	offsets, offsetsErr := r.admin.OffsetsOfGroups(ctx, all...)
+	described, membersErr := r.admin.DescribeGroups(ctx, active...)
+	members := make(map[string][]clientlib.DescribedMember, len(described))
+	for i := range described {
+		members[described[i].ID] = described[i].Members
+	}
+	for _, g := range listed {
+		own, hasOffsets := offsets[g.ID]
+		list, hasMembers := members[g.ID]
+		group := Group{ListedGroup: g, Members: len(list), Partly: !hasOffsets}
+		if !hasMembers && !idle(&g) {
+			group.Members, group.Partly = -1, true
+		}
+		var parts []clientlib.TopicPartition
+		for _, m := range list {
+			parts = append(parts, m.Assignment...)
+		}
+		groups, committed, assigned = append(groups, group), append(committed, own), append(assigned, parts)
+	}
+	return groups, committed, assigned, errors.Join(offsetsErr, membersErr)
+}
+
+func idle(g *clientlib.ListedGroup) bool { return g.State == "Empty" || g.State == "Dead" }
 
 // trend says of each group whether its lag grows; both lists are sorted by id.
 func trend(groups, before []Group) {

@@ -9,6 +9,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/balance"
+	"odradek/clientlib/proto"
 	"odradek/core/errcode"
 )
 
@@ -97,8 +98,9 @@ func (m *Mover) Apply(ctx context.Context, s *Survey, c *Change, throttle int64)
 			_, _ = m.Tidy(ctx) // err says what is wrong, and the next command tidies up
 		}
 	}()
+	copies := c.copies(s)
 	if throttle > 0 {
-		if err := m.throttle(ctx, s, c.copies(s), throttle); err != nil {
+		if err := m.throttle(ctx, s, &copies, throttle); err != nil {
 			return fmt.Errorf("%w: %w", ErrNoThrottle, err)
 		}
 	}
@@ -114,7 +116,7 @@ func (m *Mover) Apply(ctx context.Context, s *Survey, c *Change, throttle int64)
 	}
 	// Once more: another command may have taken them for throttles of moves that are over.
 	quiet := Mover{Admin: m.Admin}
-	return quiet.throttle(ctx, s, c.copies(s), throttle)
+	return quiet.throttle(ctx, s, &copies, throttle)
 }
 
 func (m *Mover) reassign(ctx context.Context, s *Survey, c *Change) error {
@@ -139,25 +141,49 @@ func (m *Mover) reassign(ctx context.Context, s *Survey, c *Change) error {
 	return nil
 }
 
-func (m *Mover) moveInside(ctx context.Context, list []balance.DirMove) error {
-	type place struct {
-		broker int32
-		dir    string
-	}
-	var order []place
-	into := map[place][]partition{}
+// destination is a log directory of a broker.
+type destination struct {
+	broker int32
+	dir    string
+}
+
+func byDestination(list []balance.DirMove) (order []destination, into map[destination][]partition) {
+	into = map[destination][]partition{}
 	for i := range list {
-		at := place{list[i].Broker, list[i].To}
+		at := destination{list[i].Broker, list[i].To}
 		if into[at] == nil {
 			order = append(order, at)
 		}
 		into[at] = append(into[at], replicaOf(&list[i]).partition)
 	}
+	return order, into
+}
+
+func (m *Mover) moveInside(ctx context.Context, list []balance.DirMove) error {
+	order, into := byDestination(list)
 	var failed []error
 	for _, at := range order {
 		failed = append(failed, m.Admin.MoveReplicas(ctx, at.broker, at.dir, into[at]...))
 	}
 	return errors.Join(failed...)
+}
+
+// keepInside cancels the moves of replicas out of a directory, and returns those that it cancelled.
+func (m *Mover) keepInside(ctx context.Context, at destination, list []partition) ([]partition, error) {
+	failed := each(m.Admin.MoveReplicas(ctx, at.broker, at.dir, list...))
+	rejected := map[partition]bool{}
+	for i, err := range failed {
+		var e *proto.Error
+		if !errors.As(err, &e) || e.Topic == "" {
+			return nil, err // the whole request failed
+		}
+		tp := partition{Topic: e.Topic, Partition: e.Partition}
+		if rejected[tp] = true; e.Code == errcode.InvalidReplicaAssignment {
+			failed[i] = fmt.Errorf("%s cannot stay in the cordoned log directory %s: run odradek broker undrain %d "+
+				"first", nameOf(tp), at.dir, at.broker)
+		}
+	}
+	return slices.DeleteFunc(list, func(tp partition) bool { return rejected[tp] }), errors.Join(failed...)
 }
 
 // settleInside asks again for the directories of new replicas, until their brokers have made them.
@@ -179,7 +205,11 @@ func (m *Mover) settleInside(ctx context.Context, list []balance.DirMove) error 
 func (m *Mover) Cancel(
 	ctx context.Context, s *Survey, only ...clientlib.TopicPartition,
 ) ([]clientlib.TopicPartition, error) {
-	meant := func(tp partition) bool { return len(only) == 0 || slices.Contains(only, tp) }
+	named := make(map[partition]bool, len(only))
+	for _, tp := range only {
+		named[tp] = true
+	}
+	meant := func(tp partition) bool { return len(only) == 0 || named[tp] }
 	var list []clientlib.Assignment
 	for _, r := range s.Moving {
 		if meant(r.TopicPartition) {
@@ -189,19 +219,17 @@ func (m *Mover) Cancel(
 	done, err := m.Admin.Reassign(ctx, false, list...)
 	failed := []error{but(err, errcode.NoReassignmentInProgress, errcode.UnknownTopicOrPartition)}
 	m.awaitUnlisted(ctx, done)
+	var back []balance.DirMove
 	for _, r := range s.futures() {
-		at, ok := s.current[r]
-		if !ok || !meant(r.partition) {
-			continue
+		if at, ok := s.current[r]; ok && meant(r.partition) {
+			back = append(back, balance.DirMove{Broker: r.broker, To: at.dir,
+				Stored: balance.Stored{Topic: r.Topic, Partition: r.Partition}})
 		}
-		err := m.Admin.MoveReplicas(ctx, r.broker, at.dir, r.partition)
-		if clientlib.Code(err) == errcode.InvalidReplicaAssignment {
-			err = fmt.Errorf("%s cannot stay in the cordoned log directory %s: run odradek broker undrain %d first",
-				nameOf(r.partition), at.dir, r.broker)
-		}
-		if failed = append(failed, err); err == nil {
-			done = append(done, r.partition)
-		}
+	}
+	order, into := byDestination(back)
+	for _, at := range order {
+		kept, err := m.keepInside(ctx, at, into[at])
+		done, failed = append(done, kept...), append(failed, err)
 	}
 	slices.SortFunc(done, byName)
 	return slices.Compact(done), but(errors.Join(failed...))

@@ -228,7 +228,7 @@ func TestBrokerThatLeavesStopsNoThrottle(t *testing.T) {
 	m := three(t)
 	s := must(m.Look(t.Context()))
 	s.Brokers = append(s.Brokers, Broker{Registered: clientlib.Registered{Broker: clientlib.Broker{ID: 9}}})
-	if err := m.throttle(t.Context(), s, throttles{inside: []int32{1, 9}}, 1<<20); err != nil {
+	if err := m.throttle(t.Context(), s, &throttles{inside: []int32{1, 9}}, 1<<20); err != nil {
 		t.Fatal(err)
 	}
 	if m.hasLeft(t.Context(), 1) {

@@ -305,7 +305,8 @@ func (m *Mover) SeesAll(ctx context.Context, s *Survey) error {
 	_, err := m.Admin.Topics(ctx, slices.Sorted(maps.Keys(unknown))...) // others were deleted meanwhile
 	for _, err := range each(err) {
 		if clientlib.Code(err) == errcode.TopicAuthorizationFailed {
-			return fmt.Errorf("this command requires the DESCRIBE permission on all topics: %w", err)
+			return fmt.Errorf("this command requires the DESCRIBE permission on all topics: %w",
+				&proto.Error{Op: "Metadata", Topic: everything, Partition: -1, Code: errcode.TopicAuthorizationFailed})
 		}
 	}
 	return nil

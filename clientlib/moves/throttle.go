@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -61,21 +60,35 @@ func (b *Broker) rate(key string) int64 {
 // set reports whether a rate is set for this very broker, and whether by us.
 func (b *Broker) set(key string) (set, ours bool) {
 	set = b.configs[key].Source == "DYNAMIC_BROKER_CONFIG" && b.rate(key) > 0
-	return set, set && b.rate(key)%1000 == rateMark
+	return set, set && (b.rate(key)%1000 == rateMark || b.rate(key)%1000 == wildcardMark)
 }
 
 // throttles are what is to be slowed down.
 type throttles struct {
 	copies []clientlib.Reassignment
 	inside []int32 // brokers that copy between their directories
+	mark   int64   // the last three digits of the rates; 0 until throttle has chosen them
 }
 
 // throttle slows copies down to a rate for each broker. Rates of ours that are there already are
 // changed, too: a broker has one for all its copies.
-func (m *Mover) throttle(ctx context.Context, s *Survey, what throttles, rate int64) error {
-	if err := m.listReplicas(ctx, what.copies); err != nil {
+func (m *Mover) throttle(ctx context.Context, s *Survey, what *throttles, rate int64) error {
+	lists, wildcards, err := m.listChanges(ctx, what.copies)
+	if err != nil {
 		return err
 	}
+	if what.mark == 0 {
+		what.mark = m.markFor(ctx, s, wildcards)
+	}
+	// Rates first: their mark identifies a "*" in the lists as ours.
+	if err := m.setRates(ctx, s, what, rate-rate%1000+what.mark); err != nil {
+		return err
+	}
+	return but(m.Admin.AlterTopics(ctx, lists), errcode.UnknownTopicOrPartition)
+}
+
+// setRates sets a rate on each broker that takes part in a copy.
+func (m *Mover) setRates(ctx context.Context, s *Survey, what *throttles, rate int64) error {
 	keys := map[int32][]string{}
 	for _, id := range what.inside {
 		keys[id] = []string{dirRate}
@@ -98,7 +111,7 @@ func (m *Mover) throttle(ctx context.Context, s *Survey, what throttles, rate in
 					b.ID, key, units.Size(b.rate(key)), b.ID, key)
 				continue
 			}
-			changes = append(changes, clientlib.ConfigChange{Name: key, Value: fmt.Sprint(rate - rate%1000 + rateMark)})
+			changes = append(changes, clientlib.ConfigChange{Name: key, Value: fmt.Sprint(rate)})
 		}
 		if len(changes) > 0 && !b.Away() {
 			err := m.Admin.AlterConfigs(ctx, clientlib.BrokerResource(b.ID), false, changes...)
@@ -125,46 +138,6 @@ func (m *Mover) hasLeft(ctx context.Context, id int32) bool {
 	return b.Away() && ctx.Err() == nil
 }
 
-// listReplicas enters copies in the lists of their topics: who may send, and who takes. It appends,
-// so that two commands at a time lose nothing of each other's.
-func (m *Mover) listReplicas(ctx context.Context, copies []clientlib.Reassignment) error {
-	wanted := map[string]map[string][]string{}
-	for _, r := range copies {
-		if wanted[r.Topic] == nil {
-			wanted[r.Topic] = map[string][]string{}
-		}
-		for key, brokers := range map[string][]int32{leaderList: r.Former(), followerList: r.Adding} { // any order
-			for _, id := range append(slices.Clone(brokers), listMark) {
-				wanted[r.Topic][key] = append(wanted[r.Topic][key], fmt.Sprintf("%d:%d", r.Partition, id))
-			}
-		}
-	}
-	topics := slices.Sorted(maps.Keys(wanted))
-	has, err := m.Admin.TopicValues(ctx, topics, leaderList, followerList)
-	if err := but(err, errcode.UnknownTopicOrPartition); err != nil {
-		return err
-	}
-	changes := map[string][]clientlib.ConfigChange{}
-	for _, topic := range topics {
-		for _, key := range []string{leaderList, followerList} {
-			there := items(has[topic][key])
-			more := strings.Join(without(wanted[topic][key], there), ",")
-			if more == "" || slices.Contains(there, everything) {
-				continue
-			}
-			if len(has[topic][key])+len(more) >= valueMost {
-				return fmt.Errorf("too many partitions of %s are being reassigned to list in the throttle config: "+
-					"throttle the whole topic with odradek config alter --topic %s '%s=*' '%s=*' and try again", topic,
-					topic, leaderList,
-					followerList)
-			}
-			changes[topic] = append(changes[topic],
-				clientlib.ConfigChange{Name: key, Op: clientlib.ConfigAppend, Value: more})
-		}
-	}
-	return but(m.Admin.AlterTopics(ctx, changes), errcode.UnknownTopicOrPartition)
-}
-
 // underWay is all that a survey has seen copied.
 func (s *Survey) underWay() (all throttles) {
 	for _, r := range s.Moving {
@@ -181,7 +154,7 @@ func (s *Survey) underWay() (all throttles) {
 // Throttle gives all that moves now another rate for each broker; 0: no throttle of ours.
 func (m *Mover) Throttle(ctx context.Context, s *Survey, rate int64) error {
 	if rate > 0 {
-		return m.throttle(ctx, s, s.underWay(), rate)
+		return m.throttle(ctx, s, new(s.underWay()), rate)
 	}
 	_, err := m.untie(ctx, s, throttles{})
 	return err
@@ -254,6 +227,9 @@ func (m *Mover) untie(ctx context.Context, s *Survey, needed throttles) (bool, e
 	changes := m.staleLists(ctx, s, needed)
 	removed := len(changes) > 0
 	failed := []error{but(m.Admin.AlterTopics(ctx, changes), errcode.UnknownTopicOrPartition)}
+	if failed[0] != nil && s.ownsWildcards() {
+		return removed, failed[0] // the next attempt needs the mark of the rates
+	}
 	for i := range s.Brokers {
 		b := &s.Brokers[i]
 		if gone := staleRates(b, needed); len(gone) > 0 {
@@ -275,11 +251,14 @@ func (m *Mover) staleLists(ctx context.Context, s *Survey, needed throttles) map
 		moving[r.TopicPartition] = true
 	}
 	has, _ := m.Admin.TopicValues(ctx, topics, leaderList, followerList) // who may not read one has set nothing in it
-	changes := map[string][]clientlib.ConfigChange{}
+	changes, wildcards := map[string][]clientlib.ConfigChange{}, s.staleWildcards(needed)
 	for topic, values := range has { // any order: each by itself
 		for _, key := range []string{leaderList, followerList} {
 			all := items(values[key])
 			stale := staleEntries(all, func(n int32) bool { return moving[partition{Topic: topic, Partition: n}] })
+			if wildcards[topic] && values[key] == everything {
+				stale = all
+			}
 			change := clientlib.ConfigChange{Name: key, Op: clientlib.ConfigSubtract, Value: strings.Join(stale, ",")}
 			if len(stale) == len(all) {
 				change.Op = clientlib.ConfigDelete // an empty list would stay in the topic's description

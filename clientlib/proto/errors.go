@@ -50,6 +50,9 @@ func (e *Error) Error() string {
 	if e.Broker != "" {
 		b.WriteString(" from " + e.Broker)
 	}
+	if p, denied := e.MissingPermission(); denied {
+		b.WriteString(": you need an ACL that allows " + p.String())
+	}
 	if e.Hint != "" {
 		b.WriteString(": " + e.Hint)
 	}

@@ -142,8 +142,13 @@ func (p *Producer) initialised(c *Client, init *kmsg.InitProducerIDResponse) {
 	if code := p.denied; code != errcode.None || init.ProducerID < 0 {
 		p.notYet(c)
 		if code != errcode.None && !Retriable(code) {
-			p.giveUp(c, &Error{Op: "InitProducerId", Partition: -1, Code: code,
-				Hint: "to produce without a producer ID, set enable.idempotence=false"})
+			err := &Error{Op: "InitProducerId", Partition: -1, Code: code}
+			if code != errcode.ClusterAuthorizationFailed { // which also means that no topic is writable
+				err.Hint = "to produce without a producer ID, set enable.idempotence=false"
+			} else if len(p.active) > 0 {
+				err.Topic = p.active[0].topic
+			}
+			p.giveUp(c, err)
 		}
 		return
 	}
