@@ -26,7 +26,7 @@ var exitCodes = [][2]string{
 	{"1", "The command failed. For example, the broker rejected a request, or a record was not sent."},
 	{"2", "The command line is invalid."},
 	{"3", "No broker was reachable, or none responded in time."},
-	{"4", "Authentication failed, or permission was denied."},
+	{"4", "Authentication failed, or permission was denied. The error names the missing ACL."},
 	{"5", "The topic, partition or group does not exist."},
 	{"6", "The topic already exists."},
 	{"10", "`cluster health`, `cluster status`: the cluster is not healthy. `doctor`: a check failed."},

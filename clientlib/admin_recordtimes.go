@@ -116,7 +116,8 @@ func (r *recordTimes) fetch(ctx context.Context, a *Admin, list []TopicPartition
 			switch {
 			case r.probes[tp] == nil, code == errcode.OffsetOutOfRange: // retention has just deleted the record
 			case code != errcode.None:
-				done = append(done, decided{tp, code, refusal("Fetch", tp.Topic, tp.Partition, broker, p.ErrorCode, nil)})
+				done = append(done,
+					decided{tp, code, refusal("Fetch", tp.Topic, tp.Partition, broker, p.ErrorCode, nil)})
 			default:
 				if err := r.advance(tp, p); err != nil {
 					done = append(done, decided{tp, errcode.UnknownServerError, err}) // a code that is not retried

@@ -117,7 +117,8 @@ func configTypes(t *testing.T) (names []string) {
 				t.Fatal(err)
 			}
 			for node := range ast.Preorder(file) {
-				if s, ok := node.(*ast.TypeSpec); ok && s.Name.IsExported() && strings.HasSuffix(s.Name.Name, "Config") {
+				s, ok := node.(*ast.TypeSpec)
+				if ok && s.Name.IsExported() && strings.HasSuffix(s.Name.Name, "Config") {
 					names = append(names, prefix+s.Name.Name)
 				}
 			}
@@ -146,7 +147,8 @@ func TestEveryFieldReachesTheStateMachine(t *testing.T) {
 			setNonZero(field)
 			converted, err := c.convert()
 			got := reflect.ValueOf(converted).FieldByName(name)
-			if err != nil || !got.IsValid() || !reflect.DeepEqual(got.Convert(field.Type()).Interface(), field.Interface()) {
+			if err != nil || !got.IsValid() ||
+				!reflect.DeepEqual(got.Convert(field.Type()).Interface(), field.Interface()) {
 				t.Errorf("%s.%s is %v after the conversion, want %v (%v)", from.Type(), name, got, field, err)
 			}
 		}

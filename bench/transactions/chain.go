@@ -38,13 +38,15 @@ func (e *Entrant) chain(ctx context.Context, p *Plan, length time.Duration) (f F
 		return f, err
 	}
 	defer feeding.Close()
-	working, worker, err := newProducer(e.address, clientlib.ProducerConfig{TransactionalID: fmt.Sprint("chain-", e.chains)})
+	working, worker, err := newProducer(e.address,
+		clientlib.ProducerConfig{TransactionalID: fmt.Sprint("chain-", e.chains)})
 	if err != nil {
 		return f, err
 	}
 	defer working.Close()
 	owned := make(chan struct{})
-	group, err := working.Group(clientlib.GroupConfig{ID: fmt.Sprint("chain-", e.chains), Topics: []string{c.source}, Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest},
+	group, err := working.Group(clientlib.GroupConfig{ID: fmt.Sprint("chain-", e.chains), Topics: []string{c.source},
+		Fetch:    clientlib.ConsumerConfig{Reset: proto.ResetEarliest},
 		Assigned: func(context.Context, []clientlib.TopicPartition) { close(owned) }})
 	if err != nil {
 		return f, err
@@ -95,7 +97,8 @@ func (c *chain) feed(ctx context.Context, p *clientlib.Producer) error {
 	for range c.count {
 		time.Sleep(time.Duration(slots.Due() - measure.Now()))
 		binary.BigEndian.PutUint64(value, uint64(slots.Due()))
-		if err := p.Produce(ctx, &clientlib.Message{Topic: c.source, Partition: new(int32(0)), Value: value}, nil); err != nil {
+		if err := p.Produce(ctx, &clientlib.Message{Topic: c.source, Partition: new(int32(0)), Value: value},
+			nil); err != nil {
 			return err
 		}
 		slots.Advance()
@@ -106,7 +109,8 @@ func (c *chain) feed(ctx context.Context, p *clientlib.Producer) error {
 // pass writes an outcome of each record.
 func (c *chain) pass(ctx context.Context, t *clientlib.Txn, records []clientlib.Consumed) error {
 	for i := range records {
-		if err := t.Produce(ctx, &clientlib.Message{Topic: c.outcomes, Partition: new(int32(0)), Value: records[i].Value}, nil); err != nil {
+		if err := t.Produce(ctx,
+			&clientlib.Message{Topic: c.outcomes, Partition: new(int32(0)), Value: records[i].Value}, nil); err != nil {
 			return err
 		}
 	}

@@ -63,7 +63,8 @@ func (w *writers) write(ctx context.Context, i, records int) error {
 		return err
 	}
 	for range records {
-		if err := txn.Produce(ctx, &clientlib.Message{Topic: written, Partition: new(int32(i)), Value: w.value}, nil); err != nil {
+		if err := txn.Produce(ctx, &clientlib.Message{Topic: written, Partition: new(int32(i)), Value: w.value},
+			nil); err != nil {
 			return err
 		}
 	}

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -108,6 +109,7 @@ func (s *session) planFrom(ctx context.Context, path string) (*moves.Survey, *mo
 	}
 	c, err := look.Given(file)
 	if err != nil {
+		err = errors.Join(s.mover().SeesAll(ctx, look), err) // a hidden topic looks like a missing one
 		return nil, nil, worded{err, path + ": " + err.Error() + "; no reassignment was started"}
 	}
 	return look, c, nil

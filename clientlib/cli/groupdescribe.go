@@ -82,6 +82,9 @@ func groupDescribe() *cobra.Command {
 		}
 		if s.json() || !members && !state {
 			err = errors.Join(err, s.addOffsets(ctx, groups, list), s.printGroupSums(ctx, list))
+			if err == nil && len(list) == 1 && len(list[0].Offsets) == 0 {
+				s.noteHidden(ctx, kmsg.ACLResourceTypeTopic)
+			}
 		}
 		for i := range groups {
 			if len(groups[i].Members) == 0 && !s.json() {

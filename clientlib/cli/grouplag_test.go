@@ -29,7 +29,8 @@ func TestGroupLag(t *testing.T) {
 	now := time.Now()
 	for partition := range int32(4) {
 		for _, age := range []time.Duration{time.Hour, 10 * time.Minute, time.Minute} {
-			if _, err := p.ProduceWait(ctx, &clientlib.Message{Topic: "t", Partition: new(partition), Timestamp: now.Add(-age), Value: []byte("v")}); err != nil {
+			if _, err := p.ProduceWait(ctx, &clientlib.Message{Topic: "t", Partition: new(partition),
+				Timestamp: now.Add(-age), Value: []byte("v")}); err != nil {
 				t.Fatal(err)
 			}
 		}

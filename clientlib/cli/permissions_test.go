@@ -14,7 +14,7 @@ import (
 // permissionCase is a command line that a principal without any ACL runs.
 type permissionCase struct {
 	line string
-	// first is the exit code without any ACL. It is 0 only for the results of filteredListing and public.
+	// first is the outcome without any ACL.
 	first outcome
 	// granted is the exit code after the principal has received every ACL that the command asked for.
 	granted int
@@ -67,7 +67,7 @@ var permissionCases = []permissionCase{
 	{line: "broker dirs"},
 	{line: "broker drain 1 --dry-run", granted: exitFailed},
 	{line: "broker undrain 1"},
-	{line: "broker move 1 orders-0 --to /missing", granted: exitFailed},
+	{line: "broker move 1 orders-0 --to /missing", granted: exitNotFound},
 	{line: "broker remove 1", granted: exitFailed},
 	{line: "quorum status"},
 	{line: "quorum add 2", granted: exitFailed},
@@ -146,7 +146,6 @@ func (c permissionCase) check(t *testing.T, line, asAdmin string) {
 		}
 		r = runLine(t, line)
 	}
-	t.Log(granted)
 	if r.code != c.granted {
 		t.Errorf("exit code %d after %v, want %d\n%s%s", r.code, granted, c.granted, r.stdout, r.stderr)
 	}

@@ -100,7 +100,8 @@ func (f *saveFlags) run(ctx context.Context, s *session, _ []string) error {
 		err = s.table([]string{"NODE", "FILE", "SIZE", "FROM"}, lines)
 	}
 	if err == nil && len(saved) < len(sources) {
-		if err = fmt.Errorf("could not save %d of %d recordings", len(sources)-len(saved), len(sources)); denial != nil {
+		err = fmt.Errorf("could not save %d of %d recordings", len(sources)-len(saved), len(sources))
+		if denial != nil {
 			return worded{denial, err.Error()}
 		}
 	}

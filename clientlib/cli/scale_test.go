@@ -15,10 +15,15 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/internal/nodes"
+	"odradek/disk/vfs/osfs"
 	"odradek/internal/testcluster"
+	"odradek/node/runtime"
 )
 
 var fullScale = flag.Bool("full-scale", false, "run TestCommandsAtScale with 10,000 partitions and 5,000 groups")
+
+// requestLimit is below the number of topics, groups and transactional IDs even in the short form.
+const requestLimit = 250
 
 // scaleCase is a listing or planning command. TOPICS, TOPICFLAGS, GROUPS and TXNS stand for all names.
 type scaleCase struct {
@@ -45,7 +50,7 @@ var scaleCases = []scaleCase{
 	{line: "txn find-hanging"},
 	{line: "config describe --topic wide"},
 	{line: "cluster info"},
-	{line: "cluster status", tolerant: "it prints the controller's view, which needs no other broker"},
+	{line: "cluster status"},
 	{line: "cluster health"},
 	{line: "cluster features"},
 	{line: "cluster features upgrade --dry-run"},
@@ -87,13 +92,12 @@ func TestCommandsAtScale(t *testing.T) {
 
 	big := startLargeCluster(t)
 	network := observeNetwork(t)
-	limit := int64(45 + (big.counts["partitions"]+big.counts["groups"])/100)
 	complete := func(t *testing.T, c scaleCase) result {
 		network.requests.Store(0)
 		r := mustRun(t, big.expand(c.line)+" --timeout 2m")
 		sent := network.requests.Load()
-		if t.Logf("%d requests", sent); sent > limit {
-			t.Errorf("%d requests, want at most %d", sent, limit)
+		if t.Logf("%d requests", sent); sent > requestLimit {
+			t.Errorf("%d requests, want at most %d", sent, requestLimit)
 		}
 		if got := strings.Count(r.stdout, "\n"); got < big.counts[c.rows] {
 			t.Errorf("%d lines, want one for each of %d %s", got, big.counts[c.rows], c.rows)
@@ -110,7 +114,8 @@ func TestCommandsAtScale(t *testing.T) {
 			defer network.blocked.Store(nil)
 			r := runLine(t, big.expand(c.line)+" --timeout 300ms") // if it expires early, the command fails as it may
 			if r.code == 0 && shapeOf(r.stdout) != shapeOf(whole.stdout) {
-				t.Errorf("exit code 0 with %s, but the complete result has %s", shapeOf(r.stdout), shapeOf(whole.stdout))
+				t.Errorf("exit code 0 with %s, but the complete result has %s", shapeOf(r.stdout),
+					shapeOf(whole.stdout))
 			}
 		})
 	}
@@ -182,15 +187,23 @@ func numbered(prefix string, n int) (names []string) {
 	return names
 }
 
+// emptyDisk reports all of its space as free, so that plans do not depend on how full the machine's disk is.
+type emptyDisk struct{ *osfs.FS }
+
+func (d emptyDisk) Total() (int64, error) { return d.Free() }
+
 func startLargeCluster(t *testing.T) *largeCluster {
-	partitions, groupCount, txnCount := 400, 600, 100
+	partitions, groupCount, txnCount := 1_200, 600, 300
 	if *fullScale {
 		partitions, groupCount, txnCount = 10_000, 5_000, 1_000
 	}
 	cluster := testcluster.InProcess(t, testcluster.Config{Nodes: 3, Voters: []int{1}, Settings: []string{
 		"log.flush.interval.messages=100000", "broker.session.timeout.ms=120000", "offsets.topic.num.partitions=3",
 		"transaction.state.log.num.partitions=3", "allow.everyone.if.no.acl.found=true",
-		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"}})
+		"offsets.topic.replication.factor=1", "transaction.state.log.replication.factor=1",
+		"transaction.state.log.min.isr=1",
+		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"}},
+		func(_ int, o *runtime.Options) { o.FS[0] = emptyDisk{o.FS[0].(*osfs.FS)} })
 	c := &largeCluster{first: cluster.Node(1).Address(), second: cluster.Node(2).Address()}
 	mustRun(t, "cluster health --wait --timeout 2m --bootstrap "+c.first)
 	small, groups, txns := numbered("small-", partitions/4), numbered("group-", groupCount), numbered("txn-", txnCount)

@@ -56,9 +56,8 @@ func txnList() *cobra.Command {
 		details, err := s.admin().DescribeTransactions(ctx, open...)
 		list := []txnJSON{}
 		for _, t := range listed {
-			i, described := slices.BinarySearchFunc(details, t.ID, func(d clientlib.DescribedTransaction, id string) int {
-				return strings.Compare(d.ID, id)
-			})
+			i, described := slices.BinarySearchFunc(details, t.ID,
+				func(d clientlib.DescribedTransaction, id string) int { return strings.Compare(d.ID, id) })
 			one := txnJSON{ID: t.ID, State: t.State, ProducerID: t.ProducerID, ProducerEpoch: -1, Partitions: []groupAssignedJSON{}}
 			if described {
 				one = txnTold(&details[i])

@@ -195,8 +195,9 @@ func fill(t *testing.T, at, topic string, n int, began time.Time) {
 		t.Fatal(err)
 	}
 	for i := range n {
-		r := clientlib.Message{Topic: topic, Partition: new(int32(i % 2)), Key: fmt.Appendf(nil, "key-%03d", i), Timestamp: began.Add(time.Duration(i) * time.Second),
-			Value: fmt.Appendf(nil, `{"n":%d,"big":9007199254740993,"in":{"list":[%d]}}`, i, i), Headers: []clientlib.Header{{Key: "trace", Value: fmt.Append(nil, i)}}}
+		r := clientlib.Message{Topic: topic, Partition: new(int32(i % 2)), Key: fmt.Appendf(nil, "key-%03d", i),
+			Timestamp: began.Add(time.Duration(i) * time.Second),
+			Value:     fmt.Appendf(nil, `{"n":%d,"big":9007199254740993,"in":{"list":[%d]}}`, i, i), Headers: []clientlib.Header{{Key: "trace", Value: fmt.Append(nil, i)}}}
 		if err := producer.Produce(t.Context(), &r, nil); err != nil {
 			t.Fatal(err)
 		}
@@ -215,7 +216,8 @@ func (p *person) groups(at string) {
 	}
 	defer client.Close()
 	id := hostile[1]
-	group, err := client.Group(clientlib.GroupConfig{ID: id, Topics: []string{"orders"}, Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest}})
+	group, err := client.Group(clientlib.GroupConfig{ID: id, Topics: []string{"orders"},
+		Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest}})
 	if err != nil {
 		p.t.Fatal(err)
 	}

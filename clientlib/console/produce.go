@@ -129,7 +129,8 @@ func (s *session) send(ctx context.Context, r *clientlib.Message) (clientlib.Sen
 		return clientlib.Sent{}, err
 	}
 	defer client.Close()
-	p, err := client.NewProducer(clientlib.ProducerConfig{Acks: proto.AcksAll, DeliveryTimeout: requestTimeout / 2, TopicTimeout: requestTimeout / 2})
+	p, err := client.NewProducer(clientlib.ProducerConfig{Acks: proto.AcksAll, DeliveryTimeout: requestTimeout / 2,
+		TopicTimeout: requestTimeout / 2})
 	if err != nil {
 		return clientlib.Sent{}, err
 	}

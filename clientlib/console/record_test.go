@@ -90,7 +90,8 @@ func TestCoordinatorsInWords(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := txn.Produce(ctx, &clientlib.Message{Topic: "orders", Partition: new(int32(1)), Value: []byte("one")}, nil); err != nil {
+	if err := txn.Produce(ctx, &clientlib.Message{Topic: "orders", Partition: new(int32(1)), Value: []byte("one")},
+		nil); err != nil {
 		t.Fatal(err)
 	}
 	if err := txn.Commit(ctx); err != nil {

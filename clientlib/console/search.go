@@ -54,7 +54,8 @@ func (s *session) reader(bytes int32, committed bool) (*reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	k, err := client.NewConsumer(clientlib.ConsumerConfig{MaxBytes: fetchBytes, PartitionMaxBytes: bytes, MaxWait: 50 * time.Millisecond, Reset: proto.ResetEarliest,
+	k, err := client.NewConsumer(clientlib.ConsumerConfig{MaxBytes: fetchBytes, PartitionMaxBytes: bytes,
+		MaxWait: 50 * time.Millisecond, Reset: proto.ResetEarliest,
 		ReadCommitted: committed})
 	if err != nil {
 		client.Close()

@@ -25,7 +25,8 @@ func TestDeleteInUse(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer client.Close()
-		group, err := client.Group(clientlib.GroupConfig{ID: "mailer", Topics: []string{"emails"}, Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest}})
+		group, err := client.Group(clientlib.GroupConfig{ID: "mailer", Topics: []string{"emails"},
+			Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest}})
 		if err != nil {
 			t.Fatal(err)
 		}

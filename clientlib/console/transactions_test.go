@@ -32,7 +32,8 @@ func TestTransactions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := txn.Produce(ctx, &clientlib.Message{Topic: "ledger", Partition: new(int32(0)), Value: []byte("in doubt")}, nil); err != nil {
+	if err := txn.Produce(ctx, &clientlib.Message{Topic: "ledger", Partition: new(int32(0)), Value: []byte("in doubt")},
+		nil); err != nil {
 		t.Fatal(err)
 	}
 	if err := producer.Flush(ctx); err != nil {
@@ -63,7 +64,8 @@ func TestTransactions(t *testing.T) {
 	if txn, err = producer.Begin(ctx); err != nil {
 		t.Fatal(err)
 	}
-	if err := txn.Produce(ctx, &clientlib.Message{Topic: "ledger", Partition: new(int32(0)), Value: []byte("taken back")}, nil); err != nil {
+	if err := txn.Produce(ctx,
+		&clientlib.Message{Topic: "ledger", Partition: new(int32(0)), Value: []byte("taken back")}, nil); err != nil {
 		t.Fatal(err)
 	}
 	if err := producer.Flush(ctx); err != nil {

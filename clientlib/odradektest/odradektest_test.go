@@ -47,7 +47,8 @@ func seller(t testing.TB, c *clientlib.Client) func(values ...string) {
 	return func(values ...string) {
 		t.Helper()
 		for _, v := range values {
-			_, err := p.ProduceWait(t.Context(), &clientlib.Message{Topic: "orders", Partition: new(int32(0)), Value: []byte(v)})
+			_, err := p.ProduceWait(t.Context(),
+				&clientlib.Message{Topic: "orders", Partition: new(int32(0)), Value: []byte(v)})
 			check(t, err)
 		}
 	}
@@ -224,7 +225,8 @@ func TestAdvance(t *testing.T) {
 		check(t, err)
 		txn, err := p.Begin(t.Context())
 		check(t, err)
-		check(t, txn.Produce(t.Context(), &clientlib.Message{Topic: "paid", Partition: new(int32(0)), Value: []byte("open")}, nil))
+		check(t, txn.Produce(t.Context(),
+			&clientlib.Message{Topic: "paid", Partition: new(int32(0)), Value: []byte("open")}, nil))
 		check(t, p.Flush(t.Context()))
 		k.Send("paid", Message{Value: []byte("behind it")})
 		want(t, k.Records("paid"))

@@ -117,7 +117,8 @@ func byKeyboard(t *testing.T, bootstrap, console string) {
 		t.Fatal(err)
 	}
 	send := func(value string, at time.Time) {
-		if _, err := producer.ProduceWait(ctx, &clientlib.Message{Topic: "payments", Partition: new(int32(1)), Key: []byte("of " + value), Value: []byte(value), Timestamp: at}); err != nil {
+		if _, err := producer.ProduceWait(ctx, &clientlib.Message{Topic: "payments", Partition: new(int32(1)),
+			Key: []byte("of " + value), Value: []byte(value), Timestamp: at}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -75,7 +75,8 @@ func TestCoordinatorKilled(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(own.Close)
-		g, err := own.Group(clientlib.GroupConfig{ID: "g", Topics: []string{"t"}, AutoCommit: -1, Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest}})
+		g, err := own.Group(clientlib.GroupConfig{ID: "g", Topics: []string{"t"}, AutoCommit: -1,
+			Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest}})
 		if err != nil {
 			t.Fatal(err)
 		}

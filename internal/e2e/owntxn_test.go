@@ -69,7 +69,8 @@ func begun(t *testing.T, ctx context.Context, p *clientlib.Producer) *clientlib.
 
 func sendIn(t *testing.T, ctx context.Context, txn *clientlib.Txn, topic string, partition int32, value string) {
 	t.Helper()
-	if err := txn.Produce(ctx, &clientlib.Message{Topic: topic, Partition: new(partition), Value: []byte(value)}, nil); err != nil {
+	if err := txn.Produce(ctx, &clientlib.Message{Topic: topic, Partition: new(partition), Value: []byte(value)},
+		nil); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -212,7 +213,8 @@ func txnTooLate(t *testing.T, at string) {
 func txnOffsets(t *testing.T, at string) {
 	ctx := deadline(t, time.Minute)
 	topic := filled(t, at, "offsets", 1, 10)
-	g, err := ownClient(t, at).Group(clientlib.GroupConfig{ID: topic, Topics: []string{topic}, AutoCommit: -1, Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest}})
+	g, err := ownClient(t, at).Group(clientlib.GroupConfig{ID: topic, Topics: []string{topic}, AutoCommit: -1,
+		Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -260,14 +262,16 @@ func txnProcess(t *testing.T, at string) {
 	ctx := deadline(t, 2*time.Minute)
 	const partitions, count = 3, 600
 	from, to := filled(t, at, "from", partitions, 0), filled(t, at, "to", partitions, 0)
-	p, err := ownClient(t, at).NewProducer(clientlib.ProducerConfig{BatchSize: 100}) // small batches, and so many transactions
+	// small batches, and so many transactions
+	p, err := ownClient(t, at).NewProducer(clientlib.ProducerConfig{BatchSize: 100})
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := make([][]string, partitions)
 	for i := range count {
 		value := fmt.Sprint(i)
-		if err := p.Produce(ctx, &clientlib.Message{Topic: from, Partition: new(int32(i % partitions)), Value: []byte(value)}, nil); err != nil {
+		if err := p.Produce(ctx, &clientlib.Message{Topic: from, Partition: new(int32(i % partitions)),
+			Value: []byte(value)}, nil); err != nil {
 			t.Fatal(err)
 		}
 		want[i%partitions] = append(want[i%partitions], value)
@@ -299,7 +303,8 @@ func copyRecords(ctx context.Context, at, from, to string, member, life int) err
 		return err
 	}
 	defer c.Close()
-	g, err := c.Group(clientlib.GroupConfig{ID: from, Topics: []string{from}, Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest, PartitionMaxBytes: 300}})
+	g, err := c.Group(clientlib.GroupConfig{ID: from, Topics: []string{from},
+		Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest, PartitionMaxBytes: 300}})
 	if err != nil {
 		return err
 	}
@@ -310,7 +315,8 @@ func copyRecords(ctx context.Context, at, from, to string, member, life int) err
 	rounds := 0
 	err = g.Process(ctx, p, func(ctx context.Context, txn *clientlib.Txn, records []clientlib.Consumed) error {
 		for _, r := range records {
-			if err := txn.Produce(ctx, &clientlib.Message{Topic: to, Partition: new(r.Partition), Value: r.Value}, nil); err != nil {
+			if err := txn.Produce(ctx, &clientlib.Message{Topic: to, Partition: new(r.Partition), Value: r.Value},
+				nil); err != nil {
 				return err
 			}
 		}

@@ -60,7 +60,8 @@ func TestOutsideJavaRack(t *testing.T) {
 	k.Assign("t", 0, proto.Earliest())
 	moves := func(n int) {
 		t.Helper()
-		if _, err := p.ProduceWait(ctx, &clientlib.Message{Topic: "t", Partition: new(int32(0)), Value: fmt.Appendf(nil, "%d", n)}); err != nil {
+		if _, err := p.ProduceWait(ctx,
+			&clientlib.Message{Topic: "t", Partition: new(int32(0)), Value: fmt.Appendf(nil, "%d", n)}); err != nil {
 			t.Fatal(err)
 		}
 		records, err := k.Poll(ctx)

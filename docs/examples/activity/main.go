@@ -34,14 +34,16 @@ func run(ctx context.Context, bootstrap string, out io.Writer) error {
 	if err := example.Topic(ctx, c, "activity", 1); err != nil {
 		return err
 	}
-	p, err := c.NewProducer(clientlib.ProducerConfig{Acks: proto.AcksLeader}) // one click more or less: no need to wait for every replica
+	// Losing a click is acceptable, so the producer waits only for the leader.
+	p, err := c.NewProducer(clientlib.ProducerConfig{Acks: proto.AcksLeader})
 	if err != nil {
 		return err
 	}
 	begin := time.Now().Add(-24 * time.Hour)
 	for hour := range 24 {
 		for user := range 3 {
-			r := &clientlib.Message{Topic: "activity", Key: fmt.Appendf(nil, "user-%d", user), Value: []byte(actions[(hour+user)%len(actions)]), Timestamp: begin.Add(time.Duration(hour) * time.Hour)}
+			r := &clientlib.Message{Topic: "activity", Key: fmt.Appendf(nil, "user-%d", user),
+				Value: []byte(actions[(hour+user)%len(actions)]), Timestamp: begin.Add(time.Duration(hour) * time.Hour)}
 			if err := p.Produce(ctx, r, nil); err != nil {
 				return err
 			}

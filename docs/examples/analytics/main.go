@@ -91,7 +91,8 @@ func run(ctx context.Context, bootstrap string, out io.Writer) error {
 			at = begin // far too late
 		}
 		page := []string{"/", "/docs", "/"}[i%3]
-		if err := p.Produce(ctx, &clientlib.Message{Topic: "views", Key: []byte(page), Timestamp: at}, nil); err != nil {
+		view := &clientlib.Message{Topic: "views", Key: []byte(page), Timestamp: at}
+		if err := p.Produce(ctx, view, nil); err != nil {
 			return err
 		}
 	}

@@ -31,8 +31,10 @@ func run(ctx context.Context, bootstrap string, out io.Writer) error {
 		return err
 	}
 	defer c.Close()
-	g, errGroup := c.Group(clientlib.GroupConfig{ID: "billing", Topics: []string{"orders"}, Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest, ReadCommitted: true}})
-	p, errProducer := c.NewProducer(clientlib.ProducerConfig{TransactionalID: "billing-1"}) // each process has its own, and keeps it when it starts again
+	g, errGroup := c.Group(clientlib.GroupConfig{ID: "billing", Topics: []string{"orders"},
+		Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest, ReadCommitted: true}})
+	// Each process needs its own transactional ID, and keeps it across restarts.
+	p, errProducer := c.NewProducer(clientlib.ProducerConfig{TransactionalID: "billing-1"})
 	if err := errors.Join(errGroup, errProducer); err != nil {
 		return err
 	}
@@ -49,7 +51,8 @@ func run(ctx context.Context, bootstrap string, out io.Writer) error {
 
 func bill(ctx context.Context, t *clientlib.Txn, orders []clientlib.Consumed) error {
 	for _, o := range orders {
-		err := t.Produce(ctx, &clientlib.Message{Topic: "invoices", Key: o.Key, Value: fmt.Appendf(nil, "invoice for %s", o.Value)}, nil)
+		invoice := fmt.Appendf(nil, "invoice for %s", o.Value)
+		err := t.Produce(ctx, &clientlib.Message{Topic: "invoices", Key: o.Key, Value: invoice}, nil)
 		if err != nil {
 			return err // Process aborts the transaction, and begins it again if that can help
 		}

@@ -88,7 +88,7 @@ func run(ctx context.Context, bootstrap string, out io.Writer) error {
 			cards[one.Card] = &past{}
 		}
 		if why := cards[one.Card].suspect(one, r.Timestamp); why != "" {
-			_ = p.Produce(ctx, &clientlib.Message{Topic: "alarms", Partition: new(int32(0)), Key: r.Key, Value: []byte(why)}, nil)
+			_ = p.Produce(ctx, &clientlib.Message{Topic: "alarms", Key: r.Key, Value: []byte(why)}, nil)
 		}
 	})
 	if err != nil {
@@ -116,7 +116,8 @@ func pay(ctx context.Context, p *clientlib.Producer, begin time.Time) error {
 		if err != nil {
 			return err
 		}
-		return p.Produce(ctx, &clientlib.Message{Topic: "payments", Key: []byte(one.Card), Value: value, Timestamp: at}, nil)
+		payment := &clientlib.Message{Topic: "payments", Key: []byte(one.Card), Value: value, Timestamp: at}
+		return p.Produce(ctx, payment, nil)
 	}
 	for i := range 200 {
 		card := i % 40

@@ -34,7 +34,8 @@ func run(ctx context.Context, bootstrap string, out io.Writer) error {
 	if err := example.Topic(ctx, shipper, "logs", 3, clientlib.ConfigValue{Name: "retention.ms", Value: fmt.Sprint((7 * 24 * time.Hour).Milliseconds())}); err != nil {
 		return err
 	}
-	p, err := shipper.NewProducer(clientlib.ProducerConfig{Compression: record.CodecZstd, Linger: 20 * time.Millisecond})
+	p, err := shipper.NewProducer(clientlib.ProducerConfig{Compression: record.CodecZstd,
+		Linger: 20 * time.Millisecond})
 	if err != nil {
 		return err
 	}
@@ -44,7 +45,9 @@ func run(ctx context.Context, bootstrap string, out io.Writer) error {
 		if i%50 < 3 {
 			level = "error"
 		}
-		line := &clientlib.Message{Topic: "logs", Key: []byte(host), Value: fmt.Appendf(nil, "level=%s request %d", level, i), Headers: []clientlib.Header{{Key: "level", Value: []byte(level)}}}
+		line := &clientlib.Message{Topic: "logs", Key: []byte(host),
+			Value:   fmt.Appendf(nil, "level=%s request %d", level, i),
+			Headers: []clientlib.Header{{Key: "level", Value: []byte(level)}}}
 		if err := p.Produce(ctx, line, func(_ clientlib.Sent, err error) {
 			if err != nil {
 				fmt.Fprintln(os.Stderr, "lost:", err) // a real shipper keeps the line and tries later

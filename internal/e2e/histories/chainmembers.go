@@ -60,15 +60,18 @@ func (c *Chain) ours(ctx context.Context, bootstrap, name string) error {
 	}
 	defer k.Close()
 	g, errGroup := k.Group(clientlib.GroupConfig{ID: c.group(), Topics: []string{c.From}, Assignors: []proto.Assignor{proto.AssignRange}, SessionTimeout: memberSession,
-		HeartbeatInterval: memberSession / 10, Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest, ReadCommitted: true, MaxWait: 100 * time.Millisecond}})
-	p, errProducer := k.NewProducer(clientlib.ProducerConfig{TransactionalID: c.To + "-" + name, TransactionTimeout: transactionTimeout})
+		HeartbeatInterval: memberSession / 10, Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest,
+			ReadCommitted: true, MaxWait: 100 * time.Millisecond}})
+	p, errProducer := k.NewProducer(clientlib.ProducerConfig{TransactionalID: c.To + "-" + name,
+		TransactionTimeout: transactionTimeout})
 	if err := errors.Join(errGroup, errProducer); err != nil {
 		return err
 	}
 	err = g.Process(ctx, p, func(ctx context.Context, t *clientlib.Txn, records []clientlib.Consumed) error {
 		for i := range records {
 			at := records[i].Offset
-			if err := t.Produce(ctx, &clientlib.Message{Topic: c.To, Partition: new(records[i].Partition), Key: strconv.AppendInt(nil, at, 10)}, nil); err != nil {
+			if err := t.Produce(ctx, &clientlib.Message{Topic: c.To, Partition: new(records[i].Partition),
+				Key: strconv.AppendInt(nil, at, 10)}, nil); err != nil {
 				return err
 			}
 		}

@@ -52,7 +52,8 @@ func (g *GroupJudge) ours(ctx context.Context, bootstrap, topic, name string) er
 	defer c.Close()
 	a := g.attend(name)
 	m, err := c.Group(clientlib.GroupConfig{ID: g.ID, Topics: []string{topic}, Assignors: []proto.Assignor{proto.AssignRange}, SessionTimeout: memberSession,
-		HeartbeatInterval: memberSession / 10, AutoCommit: -1, Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest, MaxWait: 100 * time.Millisecond},
+		HeartbeatInterval: memberSession / 10, AutoCommit: -1,
+		Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest, MaxWait: 100 * time.Millisecond},
 		Assigned: func(_ context.Context, list []clientlib.TopicPartition) {
 			for _, tp := range list {
 				a.given(tp.Partition)

@@ -30,7 +30,8 @@ func ourProducer(process int) Client {
 		under := make(slots, window)
 		for under.take(ctx, r.pace()) {
 			op := r.begin(process, r.pick(), -1)
-			err := p.Produce(context.Background(), &clientlib.Message{Topic: r.Topic, Partition: new(op.Partition), Value: encode(op)}, func(s clientlib.Sent, err error) {
+			err := p.Produce(context.Background(), &clientlib.Message{Topic: r.Topic, Partition: new(op.Partition),
+				Value: encode(op)}, func(s clientlib.Sent, err error) {
 				r.sent(op, s.Offset, err)
 				<-under
 			})

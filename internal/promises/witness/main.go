@@ -42,7 +42,7 @@ func run(args []string) error {
 	defer cancel()
 	// A client has one producer, and each codec wants its own.
 	connect := func() (*clientlib.Client, error) {
-		return clientlib.New(clientlib.Config{Bootstrap: *bootstrap, ClientID: "witness", Timeout: timeout, Connection: clientlib.ConnectionConfig{}})
+		return clientlib.New(clientlib.Config{Bootstrap: *bootstrap, ClientID: "witness", Timeout: timeout})
 	}
 	c, err := connect()
 	if err != nil {

@@ -150,7 +150,8 @@ func (p *player) produce() {
 		}
 		delivered, failed := 0, error(nil)
 		for i := range count {
-			r := &clientlib.Message{Topic: "a", Key: fmt.Appendf(nil, "key-%d", i%50), Value: fmt.Appendf(nil, "%d of codec %d %s", i, codec, strings.Repeat("x", i%97)),
+			r := &clientlib.Message{Topic: "a", Key: fmt.Appendf(nil, "key-%d", i%50),
+				Value:   fmt.Appendf(nil, "%d of codec %d %s", i, codec, strings.Repeat("x", i%97)),
 				Headers: []clientlib.Header{{Key: "n", Value: fmt.Appendf(nil, "%d", i)}, {Key: "null"}}}
 			if err := out.Produce(p.ctx, r, func(_ clientlib.Sent, err error) {
 				if err != nil {
@@ -223,7 +224,8 @@ func (p *player) offsets() {
 	}
 	base := time.UnixMilli(time.Now().Add(-time.Hour).UnixMilli())
 	for i := range 10 {
-		s, err := out.ProduceWait(p.ctx, &clientlib.Message{Topic: "times", Partition: new(int32(0)), Value: []byte("v"), Timestamp: base.Add(time.Duration(i) * time.Minute)})
+		s, err := out.ProduceWait(p.ctx, &clientlib.Message{Topic: "times", Partition: new(int32(0)),
+			Value: []byte("v"), Timestamp: base.Add(time.Duration(i) * time.Minute)})
 		if err != nil || s.Offset != int64(i) {
 			p.see("produce with a time", fmt.Sprint(s.Offset), err)
 		}
@@ -272,10 +274,12 @@ func (p *player) refusals() {
 		what string
 		r    clientlib.Message
 	}{
-		{"larger than max.message.bytes", clientlib.Message{Topic: "a", Partition: new(int32(0)), Value: bytes.Repeat([]byte("x"), 60_000)}},
+		{"larger than max.message.bytes",
+			clientlib.Message{Topic: "a", Partition: new(int32(0)), Value: bytes.Repeat([]byte("x"), 60_000)}},
 		{"to a partition that there is not", clientlib.Message{Topic: "a", Partition: new(int32(9))}},
 		{"to no topic", clientlib.Message{Topic: "none"}},
-		{"from the future", clientlib.Message{Topic: "times", Partition: new(int32(0)), Timestamp: time.Now().Add(100 * time.Hour)}},
+		{"from the future",
+			clientlib.Message{Topic: "times", Partition: new(int32(0)), Timestamp: time.Now().Add(100 * time.Hour)}},
 		{"that is good", clientlib.Message{Topic: "times", Partition: new(int32(0))}},
 	} {
 		s, err := send.ProduceWait(p.ctx, &r.r)

@@ -31,7 +31,8 @@ func ourProduce(ctx context.Context, at, topic string, c cell) error {
 		return err
 	}
 	defer client.Close()
-	p, err := client.NewProducer(clientlib.ProducerConfig{BatchSize: c.batch, Linger: linger, MaxRequestSize: partitions*c.batch + 1<<20})
+	p, err := client.NewProducer(clientlib.ProducerConfig{BatchSize: c.batch, Linger: linger,
+		MaxRequestSize: partitions*c.batch + 1<<20})
 	if err != nil {
 		return err
 	}
@@ -43,7 +44,8 @@ func ourProduce(ctx context.Context, at, topic string, c cell) error {
 		}
 	}
 	for i := range c.records {
-		if err := p.Produce(ctx, &clientlib.Message{Topic: topic, Partition: new(int32(i % partitions)), Value: v}, done); err != nil {
+		if err := p.Produce(ctx, &clientlib.Message{Topic: topic, Partition: new(int32(i % partitions)), Value: v},
+			done); err != nil {
 			return err
 		}
 	}
