@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -36,7 +37,10 @@ func (s *session) sampled(ctx context.Context, sample time.Duration) (*moves.Sur
 		return nil, err
 	}
 	for i := range look.Brokers {
-		if b := &look.Brokers[i]; b.Away() {
+		if b := &look.Brokers[i]; b.Silent != nil {
+			return nil, fmt.Errorf("cannot plan without the replica sizes of broker %d; if it is down, try again "+
+				"after it is fenced: %w", b.ID, b.Silent)
+		} else if b.Fenced {
 			s.say("odradek: broker %d is offline; its partitions will not be reassigned", b.ID)
 		}
 	}

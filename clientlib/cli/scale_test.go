@@ -1,12 +1,9 @@
 package cli
 
 import (
-	"context"
-	"encoding/binary"
 	"errors"
 	"flag"
 	"fmt"
-	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -29,11 +26,9 @@ const requestLimit = 250
 type scaleCase struct {
 	line string
 	rows string // the least number of output lines: partitions, topics, groups, txns, or empty for none
-	// tolerant explains why the command may succeed with other output while a broker is unreachable.
+	// tolerant explains why the command may succeed with other output while requests fail.
 	tolerant string
 }
-
-const plansAroundOffline = "a plan for a cluster with an offline broker is complete, and the command warns about it"
 
 var scaleCases = []scaleCase{
 	{line: "topic list", rows: "topics"},
@@ -54,12 +49,12 @@ var scaleCases = []scaleCase{
 	{line: "cluster health"},
 	{line: "cluster features"},
 	{line: "cluster features upgrade --dry-run"},
-	{line: "cluster balance --sample 1ms", tolerant: plansAroundOffline},
+	{line: "cluster balance --sample 1ms"},
 	{line: "cluster moves"},
 	{line: "cluster elect"},
-	{line: "broker add 3 --sample 0 --dry-run", tolerant: plansAroundOffline},
+	{line: "broker add 3 --sample 0 --dry-run"},
 	{line: "broker dirs --replicas", rows: "partitions"},
-	{line: "broker drain 3 --dry-run", tolerant: plansAroundOffline},
+	{line: "broker drain 3 --dry-run", tolerant: "a plan that uses fewer brokers still drains the broker"},
 	{line: "quorum status"},
 	{line: "user list"},
 	{line: "acl list"},
@@ -93,9 +88,9 @@ func TestCommandsAtScale(t *testing.T) {
 	big := startLargeCluster(t)
 	network := observeNetwork(t)
 	complete := func(t *testing.T, c scaleCase) result {
-		network.requests.Store(0)
+		network.reset()
 		r := mustRun(t, big.expand(c.line)+" --timeout 2m")
-		sent := network.requests.Load()
+		sent, _ := network.seen()
 		if t.Logf("%d requests", sent); sent > requestLimit {
 			t.Errorf("%d requests, want at most %d", sent, requestLimit)
 		}
@@ -106,16 +101,8 @@ func TestCommandsAtScale(t *testing.T) {
 	}
 	for _, c := range scaleCases {
 		t.Run(c.line, func(t *testing.T) {
-			whole := complete(t, c)
-			if c.tolerant != "" {
-				return
-			}
-			network.blocked.Store(&big.second)
-			defer network.blocked.Store(nil)
-			r := runLine(t, big.expand(c.line)+" --timeout 300ms") // if it expires early, the command fails as it may
-			if r.code == 0 && shapeOf(r.stdout) != shapeOf(whole.stdout) {
-				t.Errorf("exit code 0 with %s, but the complete result has %s", shapeOf(r.stdout),
-					shapeOf(whole.stdout))
+			if whole := complete(t, c); c.tolerant == "" {
+				checkPartialResults(t, network, big.expand(c.line), whole, big.second)
 			}
 		})
 	}
@@ -124,48 +111,28 @@ func TestCommandsAtScale(t *testing.T) {
 	}
 }
 
+// checkPartialResults repeats a command while one kind of request fails, for each kind that it has sent, and
+// while one broker is unreachable. The command must fail or print the complete result.
+func checkPartialResults(t *testing.T, network *observedNetwork, line string, whole result, broker string) {
+	check := func(fault, flags string) {
+		r := runLine(t, line+" --timeout 400ms"+flags) // on a busy machine the command fails anyway, which is valid
+		if got, want := shapeOf(r.stdout), shapeOf(whole.stdout); r.code == 0 && got != want {
+			t.Errorf("%s: exit code 0 with %s, but the complete result has %s", fault, got, want)
+		}
+	}
+	var runs sync.WaitGroup
+	_, keys := network.seen()
+	for _, key := range keys {
+		runs.Go(func() { check("without "+key.String(), " -X client.id="+failingClientID(key)) })
+	}
+	runs.Wait()
+	network.blocked.Store(&broker)
+	defer network.blocked.Store(nil)
+	check("without a broker", "")
+}
+
 func shapeOf(output string) string {
 	return fmt.Sprintf("%d lines and %d unknown values", strings.Count(output, "\n"), strings.Count(output, "\t-"))
-}
-
-// observedNetwork counts the requests of commands and can make one broker unreachable for them.
-type observedNetwork struct {
-	requests atomic.Int64
-	blocked  atomic.Pointer[string]
-}
-
-func observeNetwork(t *testing.T) *observedNetwork {
-	n, dial := &observedNetwork{}, dialBroker
-	t.Cleanup(func() { dialBroker = dial })
-	dialBroker = func(ctx context.Context, network, address string) (net.Conn, error) {
-		if blocked := n.blocked.Load(); blocked != nil && *blocked == address {
-			return nil, errors.New("blocked by the test")
-		}
-		conn, err := dial(ctx, network, address)
-		if err != nil {
-			return nil, err
-		}
-		return &countingConn{Conn: conn, requests: &n.requests}, nil
-	}
-	return n
-}
-
-// countingConn counts the frames that are written to it.
-type countingConn struct {
-	net.Conn
-	requests *atomic.Int64
-	pending  []byte
-}
-
-func (c *countingConn) Write(p []byte) (int, error) {
-	for c.pending = append(c.pending, p...); len(c.pending) >= 4; c.requests.Add(1) {
-		size := 4 + int(binary.BigEndian.Uint32(c.pending))
-		if len(c.pending) < size {
-			break
-		}
-		c.pending = c.pending[size:]
-	}
-	return c.Conn.Write(p)
 }
 
 // largeCluster has three brokers. Half of its partitions belong to the topic wide, and the others to small
