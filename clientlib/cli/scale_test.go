@@ -85,6 +85,7 @@ func TestCommandsAtScale(t *testing.T) {
 	}
 	requireEveryCommand(t, "scaleCases, scaleChanges or unscaled", lines)
 
+	t.Chdir(t.TempDir()) // a drain writes its undo file into the working directory
 	big := startLargeCluster(t)
 	network := observeNetwork(t)
 	complete := func(t *testing.T, c scaleCase) result {
