@@ -2,6 +2,8 @@ package cli
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -29,11 +31,17 @@ func (s *session) sampled(ctx context.Context, sample time.Duration) (*moves.Sur
 		s.say("measuring partition throughput for %v", sample)
 	}
 	look, err := s.mover().LookBusy(ctx, sample)
+	if err == nil {
+		err = s.mover().SeesAll(ctx, look)
+	}
 	if err != nil {
 		return nil, err
 	}
 	for i := range look.Brokers {
-		if b := &look.Brokers[i]; b.Away() {
+		if b := &look.Brokers[i]; b.Silent != nil {
+			return nil, fmt.Errorf("cannot plan without the replica sizes of broker %d; if it is down, try again "+
+				"after it is fenced: %w", b.ID, b.Silent)
+		} else if b.Fenced {
 			s.say("odradek: broker %d is offline; its partitions will not be reassigned", b.ID)
 		}
 	}
@@ -106,6 +114,7 @@ func (s *session) planFrom(ctx context.Context, path string) (*moves.Survey, *mo
 	}
 	c, err := look.Given(file)
 	if err != nil {
+		err = errors.Join(s.mover().SeesAll(ctx, look), err) // a hidden topic looks like a missing one
 		return nil, nil, worded{err, path + ": " + err.Error() + "; no reassignment was started"}
 	}
 	return look, c, nil

@@ -56,8 +56,12 @@ func (f *common) connect(cmd *cobra.Command) (*session, error) {
 		c.Timeout = f.timeout
 	}
 	cfg.within(c.Timeout, cmd.Flags().Changed("timeout"))
-	if several := strings.Count(f.bootstrap, ","); several > 0 && c.Proto.ConnectTimeout == 0 && c.Timeout > 0 {
-		c.Proto.ConnectTimeout = int64(min(defaultTimeout, c.Timeout/time.Duration(several+2))) // one that does not answer is to leave time for the others
+	if c.Timeout > 0 && c.Timeout < time.Millisecond {
+		return nil, usagef("invalid --timeout %v: the minimum is 1ms", c.Timeout)
+	}
+	if several := strings.Count(f.bootstrap, ","); several > 0 && c.Connection.ConnectTimeout == 0 && c.Timeout > 0 {
+		share := c.Timeout / time.Duration(several+2) // one that does not answer is to leave time for the others
+		c.Connection.ConnectTimeout = max(min(defaultTimeout, share), time.Millisecond)
 	}
 	cfg.askPassword, cfg.passwordFile = f.passwordOf, f.password != ""
 	if err := cfg.secure(read.sources); err != nil {
@@ -84,6 +88,9 @@ func (f *common) connect(cmd *cobra.Command) (*session, error) {
 	return s, nil
 }
 
+// dialBroker opens the connections of commands. Tests replace it to observe requests.
+var dialBroker = new(net.Dialer).DialContext
+
 // firstContact ends a command at once when every broker that it was given refuses: waiting for one to come is for applications.
 type firstContact struct {
 	s    *session
@@ -95,8 +102,7 @@ type firstContact struct {
 }
 
 func (f *firstContact) dial(ctx context.Context, address string) (net.Conn, error) {
-	var d net.Dialer
-	conn, err := d.DialContext(ctx, "tcp", address)
+	conn, err := dialBroker(ctx, "tcp", address)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if err == nil {

@@ -136,7 +136,7 @@ func (s *session) consume(ctx context.Context, f *consumeFlags, topics []string)
 	if !s.set("auto.offset.reset") {
 		s.config.consumer.Reset = proto.ResetNone // an offset outside the log is an error
 	}
-	k, err := s.client.Consumer(s.config.consumer)
+	k, err := s.client.NewConsumer(s.config.consumer)
 	if err != nil {
 		return err
 	}
@@ -184,6 +184,11 @@ func (s *session) partitions(ctx context.Context, names []string, wanted []int32
 	if err != nil {
 		return nil, err
 	}
+	return selectPartitions(topics, wanted)
+}
+
+// selectPartitions returns the wanted partitions of each topic, or all if wanted is empty.
+func selectPartitions(topics []clientlib.Topic, wanted []int32) ([]clientlib.TopicPartition, error) {
 	var out []clientlib.TopicPartition
 	for i := range topics {
 		t := &topics[i]

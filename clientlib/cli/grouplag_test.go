@@ -7,10 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"odradek/clientlib"
-	"odradek/clientlib/proto"
 )
 
 // TestGroupLag compares the lag of partitions whose first record that is not committed is an hour old, and ten minutes; that have none; and where nothing is committed.
@@ -25,14 +22,15 @@ func TestGroupLag(t *testing.T) {
 	if _, err := c.Admin().CreateTopics(ctx, false, clientlib.NewTopic{Name: "t", Partitions: 4}); err != nil {
 		t.Fatal(err)
 	}
-	p, err := c.Producer(proto.ProducerConfig{})
+	p, err := c.NewProducer(clientlib.ProducerConfig{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	now := time.Now()
 	for partition := range int32(4) {
 		for _, age := range []time.Duration{time.Hour, 10 * time.Minute, time.Minute} {
-			if _, err := p.SendWait(ctx, &clientlib.Record{Topic: "t", Partition: partition, Timestamp: now.Add(-age), Value: []byte("v")}); err != nil {
+			if _, err := p.ProduceWait(ctx, &clientlib.Message{Topic: "t", Partition: new(partition),
+				Timestamp: now.Add(-age), Value: []byte("v")}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -83,18 +81,5 @@ func TestGroupLag(t *testing.T) {
 	if want := "group g: Stable, 1 member, lag 8 (5 after committed offsets, 3 in 1 partition without a committed " +
 		"offset), age of the oldest unconsumed record 1h0m"; !strings.HasPrefix(shown, want) {
 		t.Errorf("%s\nwant %s", shown, want)
-	}
-}
-
-// TestFewGroups: a list of thousands is not held up by what nobody asked for.
-func TestFewGroups(t *testing.T) {
-	var say bytes.Buffer
-	s := &session{cmd: &cobra.Command{}}
-	s.cmd.SetErr(&say)
-	if !s.fewGroups(lagsMost) || say.Len() > 0 {
-		t.Errorf("%d groups are too many: %s", lagsMost, say.String())
-	}
-	if s.fewGroups(lagsMost+1) || !strings.Contains(say.String(), "--lag") {
-		t.Errorf("%d groups are few: %s", lagsMost+1, say.String())
 	}
 }

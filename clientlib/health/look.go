@@ -38,6 +38,9 @@ const (
 
 // Look asks a cluster how it is. The error says that no broker answers.
 func (l *Looker) Look(ctx context.Context) (*Report, error) {
+	if err := proto.CheckDuration("Looker.Patience", int64(l.Patience)); err != nil {
+		return nil, err
+	}
 	a := l.Client.Admin()
 	cluster, err := a.Cluster(ctx)
 	if err != nil {
@@ -110,6 +113,8 @@ func (l *Looker) quorum(ctx context.Context, s *State) {
 	switch {
 	case errors.Is(err, proto.ErrUnsupported): // before Kafka 3.3, or one with ZooKeeper
 		s.Leaderless = s.Cluster.Controller < 0
+	case denied(err):
+		s.QuorumDenied = err
 	case err != nil || q.Leader < 0:
 		s.Leaderless = true
 	default:
