@@ -161,7 +161,8 @@ func (s *securitySetup) addKeySetCases() {
 	s.keysURL = provider.URL + "/keys"
 	const module = "org.apache.kafka.common.security.oauthbearer.OAuthBearer"
 	address := s.listen("OAUTH", "SASL_PLAINTEXT", map[string]string{"sasl.enabled.mechanisms": "OAUTHBEARER",
-		"oauthbearer.sasl.jaas.config":                   module + `LoginModule required unsecuredLoginStringClaim_sub="unused";`,
+		"oauthbearer.sasl.jaas.config": module +
+			`LoginModule required unsecuredLoginStringClaim_sub="unused";`,
 		"oauthbearer.sasl.server.callback.handler.class": module + "ValidatorCallbackHandler"})
 	maps.Copy(s.set, map[string]string{"sasl.oauthbearer.jwks.endpoint.url": s.keysURL,
 		"sasl.oauthbearer.expected.issuer": "idp", "sasl.oauthbearer.expected.audience": "kafka"})
@@ -189,7 +190,8 @@ func (s *securitySetup) addKeySetCases() {
 		}
 		signer, _ := jose.NewSigner(signing, nil)
 		token, err := jwt.Signed(signer).Claims(jwt.Claims{Issuer: "idp", Subject: "alice", Audience: []string{"kafka"},
-			IssuedAt: jwt.NewNumericDate(time.Now()), Expiry: jwt.NewNumericDate(time.Now().Add(time.Hour))}).Serialize()
+			IssuedAt: jwt.NewNumericDate(time.Now()),
+			Expiry:   jwt.NewNumericDate(time.Now().Add(time.Hour))}).Serialize()
 		if err != nil {
 			s.t.Fatal(err)
 		}
