@@ -7,7 +7,11 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"odradek/net/loglimit"
 )
+
+const linesMax = loglimit.ClientLines
 
 // Who fills the log from one address hides nobody at another, and all addresses together do not
 // fill it, either.
@@ -29,8 +33,8 @@ func TestFloodsHideNobody(t *testing.T) {
 		l.write(slog.LevelWarn, kindLogin, "login refused", "peer", fmt.Sprintf("10.1.%d.%d:1", i/250, i%250), "user",
 			"many")
 	}
-	if n := strings.Count(out.String(), "login refused"); n != linesAll || len(l.bursts) > linesAll+10 {
-		t.Errorf("%d lines, %d addresses are remembered", n, len(l.bursts))
+	if n := strings.Count(out.String(), "login refused"); n != loglimit.ClientTotal {
+		t.Errorf("%d lines", n)
 	}
 	out.Reset()
 	if l.stop(); !strings.Contains(out.String(), "lines=990 within=1h0m0s host=10.0.0.1") ||

@@ -1,6 +1,7 @@
 package tcp
 
 import (
+	"context"
 	"crypto/rand"
 	"log/slog"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"odradek/core/prng"
 	"odradek/core/record"
 	"odradek/core/request"
+	"odradek/net/loglimit"
 )
 
 // loginMax is how long a client may take until it has logged in.
@@ -73,5 +75,5 @@ func (s *Server) audit(a *request.Act) {
 		s.lines.write(slog.LevelInfo, kindFailed, "change", args...)
 		return
 	}
-	s.cfg.Log.Info("change", args...)
+	s.cfg.Log.Log(loglimit.With(context.Background(), loglimit.Rule{}), slog.LevelInfo, "change", args...)
 }

@@ -22,6 +22,7 @@ import (
 	"odradek/core/contract"
 	"odradek/disk/vfs/filecache"
 	"odradek/disk/vfs/osfs"
+	"odradek/net/loglimit"
 	"odradek/node/admin"
 	"odradek/node/buildinfo"
 	"odradek/node/logevents"
@@ -157,6 +158,7 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	defer said.Close(time.Second)
 	out = said
 	log := logger(out, given, cfg)
+	defer loglimit.Flush(log)
 	adm, err := listenAdmin(ctx, cfg, given, log)
 	if err != nil {
 		return err
@@ -222,6 +224,7 @@ func logger(out io.Writer, given *settings.Settings, cfg *config.Node) *slog.Log
 			p.TellLost(lostLines)
 		}
 	}
+	log = logevents.Limit(log)
 	build := buildinfo.Get()
 	log.Info("odradek starts", "version", build.Version, "revision", build.Revision, "go", build.Go, "node", int(cfg.NodeID))
 	return log

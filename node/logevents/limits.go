@@ -1,0 +1,49 @@
+package logevents
+
+import (
+	"log/slog"
+	"slices"
+
+	"odradek/net/loglimit"
+)
+
+// changes are the events that are never suppressed. Each records a change of state, so a failing request cannot
+// cause one, and a missing record would leave the reader with the wrong state.
+var changes = []string{
+	"topic-created", "topic-deleted", "partitions-created", "config-changed", "leader-changed", "unclean-election",
+	"segments-deleted", "compacted", "move-begun", "moved", "mended", "committed-cut", "fenced", "voters",
+	"disk-full", "disk-room", "given up", "node connected", "node not reached",
+}
+
+// resourceFields name something that exists on the node or in the cluster. Records about different resources are
+// counted separately, so that the log names every corrupt partition, for example.
+var resourceFields = []string{"topic", "partition", "id", "from", "path", "file", "key", "listener", "broker", "node"}
+
+// widespread are the events that are counted by msg alone, because one cause affects any number of resources.
+var widespread = []string{"fetch-refused", "fault"}
+
+// Limit returns a logger that suppresses repeated events. An event is limited unless this file exempts it.
+func Limit(log *slog.Logger) *slog.Logger { return loglimit.Wrap(log, ruleFor) }
+
+func ruleFor(r slog.Record) loglimit.Rule {
+	kind := r.Message
+	if event, ok := Find(kind); ok {
+		kind = event.Msg // without the cause
+	}
+	if slices.Contains(changes, kind) {
+		return loglimit.Rule{}
+	}
+	var host, resource string
+	r.Attrs(func(a slog.Attr) bool {
+		if a.Key == "host" {
+			host = a.Value.String()
+		} else if slices.Contains(resourceFields, a.Key) && !slices.Contains(widespread, kind) {
+			resource += a.String() + " "
+		}
+		return true
+	})
+	if host != "" {
+		return loglimit.ForClient(kind, host)
+	}
+	return loglimit.ForEvent(kind, resource)
+}
