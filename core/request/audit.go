@@ -18,7 +18,10 @@ type Act struct {
 
 	Changes bool     // it changes something for others
 	Done    bool     // some of it was done, whatever Code says of the rest
+	Unknown bool     // there was no response; Done then means that it may have been done
 	Denied  []string // rights that were lacking, the first ones
+
+	effective bool // see Submit
 }
 
 // actNames is how many names an act tells.
@@ -81,6 +84,26 @@ func (a *Act) Outcome(resp kmsg.Response) {
 		s.Audit.Outcome(a, resp)
 	default:
 		s.Errors.parts(resp, func(code *int16, _ **string) { a.note(*code) })
+		a.Done = a.Done && (s.Audit.Resources == nil || len(a.On) > 0)
+	}
+}
+
+// Submit records whether the request still names something to change after authorization has removed the denied parts.
+func (a *Act) Submit(req kmsg.Request) {
+	if a == nil || !a.Changes {
+		return
+	}
+	a.effective = Lookup(a.What).Audit.Resources == nil || len(ActOf(&a.Who, req).On) > 0
+}
+
+// Abandon records that the connection closed before the response. The change may still happen.
+func (a *Act) Abandon() { a.Unknown, a.Done = true, a.effective }
+
+// noteRequest records a code that covers several parts of a response. Success there does not mean
+// that any part succeeded.
+func (a *Act) noteRequest(code int16) {
+	if code != 0 {
+		a.note(code)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"odradek/core/api"
 	"odradek/core/config"
+	"odradek/core/errcode"
 )
 
 // clusterSpecs are the requests that discover and administer the cluster.
@@ -161,7 +162,15 @@ var electLeadersSpec = Spec{
 		func(r *kmsg.ElectLeadersResponse) { r.Topics = nil }),
 	Audit: &Audit{
 		Outcome: outcome(func(a *Act, r *kmsg.ElectLeadersResponse) {
-			a.note(r.ErrorCode)
+			a.noteRequest(r.ErrorCode)
+			for _, t := range r.Topics {
+				for _, p := range t.Partitions {
+					a.note(p.ErrorCode)
+				}
+			}
+			if a.Done { // most partitions of a successful request need no election
+				a.Code = errcode.Code(r.ErrorCode)
+			}
 		}),
 	},
 }
@@ -196,6 +205,14 @@ var alterReassignmentsSpec = Spec{
 				a.on(t.Topic)
 			}
 		}),
+		Outcome: outcome(func(a *Act, r *kmsg.AlterPartitionAssignmentsResponse) {
+			a.noteRequest(r.ErrorCode)
+			for _, t := range r.Topics {
+				for _, p := range t.Partitions {
+					a.note(p.ErrorCode)
+				}
+			}
+		}),
 	},
 }
 
@@ -222,7 +239,13 @@ var updateFeaturesSpec = Spec{
 	Shape:  Shape{Fixed(4), Array(Text(), Fixed(2), Fixed(1)), Fixed(1).Since(1)},
 	Needs:  altersCluster,
 	Errors: one(func(r *kmsg.UpdateFeaturesResponse, v Visit) { v(&r.ErrorCode, &r.ErrorMessage) }),
-	Audit:  &Audit{},
+	Audit: &Audit{
+		Resources: resources(func(a *Act, q *kmsg.UpdateFeaturesRequest) {
+			for _, u := range q.FeatureUpdates {
+				a.on(u.Feature)
+			}
+		}),
+	},
 }
 
 var unregisterBrokerSpec = Spec{

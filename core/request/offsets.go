@@ -309,6 +309,14 @@ var offsetDeleteSpec = Spec{
 		Resources: resources(func(a *Act, q *kmsg.OffsetDeleteRequest) {
 			a.on(q.Group)
 		}),
+		Outcome: outcome(func(a *Act, r *kmsg.OffsetDeleteResponse) {
+			a.noteRequest(r.ErrorCode)
+			for _, t := range r.Topics {
+				for _, p := range t.Partitions {
+					a.note(p.ErrorCode)
+				}
+			}
+		}),
 	},
 	Route: &Route{
 		Kind:  config.GroupCoordinator,

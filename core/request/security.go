@@ -82,8 +82,9 @@ var deleteACLsSpec = Spec{
 	Audit: &Audit{
 		Outcome: outcome(func(a *Act, r *kmsg.DeleteACLsResponse) {
 			for _, result := range r.Results {
-				a.note(result.ErrorCode)
+				a.noteRequest(result.ErrorCode) // a filter that matches nothing changes nothing
 				for _, m := range result.MatchingACLs {
+					a.note(m.ErrorCode)
 					a.on(aclText(m.PermissionType, m.Principal, m.Operation, m.ResourceType, m.ResourceName))
 				}
 			}

@@ -487,6 +487,9 @@ func (c *conn) closeLocked(f fault) {
 		info := c.machine.Info()
 		c.s.lines.write(slog.LevelWarn, f.kind, "connection closed: "+f.cause, "peer", info.Peer, "listener", info.Listener, "hint", f.hint)
 	}
+	for _, act := range c.machine.PendingAudits() {
+		c.s.audit(act)
+	}
 	c.machine.Close()
 	release(c.pins)
 	c.pins = nil

@@ -64,14 +64,16 @@ func (s *Server) audit(a *request.Act) {
 		return
 	}
 	outcome := "done"
-	if a.Code != errcode.None {
+	if a.Unknown {
+		outcome = "unknown"
+	} else if a.Code != errcode.None {
 		outcome = a.Code.String()
 	}
 	if args = append(args, "on", a.On); a.More > 0 {
 		args = append(args, "more", a.More)
 	}
 	args = append(args, "outcome", outcome)
-	if a.Code != errcode.None && !a.Done {
+	if !a.Done { // every part failed, or the request had none
 		s.lines.write(slog.LevelInfo, kindFailed, "change", args...)
 		return
 	}

@@ -94,6 +94,7 @@ func (c *Conn) judge(env *Env, req *contract.Request, v *Verdict) (done bool, er
 		return true, nil
 	}
 	v.slot.after = after
+	j.Act.Submit(req.Body)
 	return false, nil
 }
 
@@ -110,6 +111,20 @@ func (s *slot) judged() {
 			s.reply.Fetch.Partitions = append(s.reply.Fetch.Partitions, unreadable(p, errcode.TopicAuthorizationFailed))
 		}
 	}
+}
+
+// PendingAudits returns the audit entries of the requests in flight. Call it once, before Close: the broker carries out
+// a request even if its client does not wait for the response.
+func (c *Conn) PendingAudits() (acts []*request.Act) {
+	for i := c.head; i < len(c.slots); i++ {
+		if s := &c.slots[i]; s.audit != nil {
+			if !s.done {
+				s.audit.Abandon()
+			}
+			acts = append(acts, s.audit)
+		}
+	}
+	return acts
 }
 
 func unreadable(p *api.FetchPartition, code errcode.Code) api.FetchResult {
