@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"odradek/node/metrics/label"
 )
 
 // patience bounds how long a scrape waits for groups. Then it tells what was known before.
@@ -21,6 +23,7 @@ func (c *Collector) Describe(chan<- *prometheus.Desc) {}
 
 var (
 	ofPartition = []string{"consumergroup", "topic", "partition"}
+	ofTopic     = []string{"consumergroup", "topic"}
 
 	current = prometheus.NewDesc("kafka_consumergroup_current_offset",
 		"Offset that the consumer group has committed for the partition.", ofPartition, nil)
@@ -29,6 +32,10 @@ var (
 	seconds = prometheus.NewDesc("kafka_consumergroup_lag_seconds",
 		"Age in seconds of the oldest record in the partition that the group has not consumed.",
 		ofPartition, nil)
+	currentSum = prometheus.NewDesc("kafka_consumergroup_current_offset_sum",
+		"Sum of the offsets that the consumer group has committed for the partitions of the topic.", ofTopic, nil)
+	behindSum = prometheus.NewDesc("kafka_consumergroup_lag_sum",
+		"Consumer lag of the group in the topic, in records: the sum of kafka_consumergroup_lag.", ofTopic, nil)
 	members = prometheus.NewDesc("kafka_consumergroup_members", "Number of members in the consumer group.",
 		ofPartition[:1], nil)
 )
@@ -40,25 +47,35 @@ func (c *Collector) Collect(out chan<- prometheus.Metric) {
 	case <-time.After(patience):
 	}
 	groups, _, _ := c.reader.Last()
+	for i := range groups {
+		collectGroup(out, &groups[i])
+	}
+}
+
+func collectGroup(out chan<- prometheus.Metric, g *Group) {
 	send := func(d *prometheus.Desc, value float64, labels ...string) {
-		if m, err := prometheus.NewConstMetric(d, prometheus.GaugeValue, value, labels...); err == nil { // an id that is no UTF-8 has no series
-			out <- m
+		out <- label.Sample(d, prometheus.GaugeValue, value, labels...)
+	}
+	if g.Members >= 0 {
+		send(members, float64(g.Members), g.ID)
+	}
+	offsets, lags := map[string]float64{}, map[string]float64{}
+	for _, p := range g.Partitions {
+		labels := []string{g.ID, p.Topic, strconv.Itoa(int(p.Partition))}
+		send(current, float64(p.Offset), labels...)
+		offsets[p.Topic] += float64(p.Offset)
+		if p.Lag >= 0 {
+			send(behind, float64(p.Lag), labels...)
+			lags[p.Topic] += float64(p.Lag)
+		}
+		if p.Seconds >= 0 {
+			send(seconds, p.Seconds, labels...)
 		}
 	}
-	for i := range groups {
-		g := &groups[i]
-		if g.Members >= 0 {
-			send(members, float64(g.Members), g.ID)
-		}
-		for _, p := range g.Partitions {
-			labels := []string{g.ID, p.Topic, strconv.Itoa(int(p.Partition))}
-			send(current, float64(p.Offset), labels...)
-			if p.Lag >= 0 {
-				send(behind, float64(p.Lag), labels...)
-			}
-			if p.Seconds >= 0 {
-				send(seconds, p.Seconds, labels...)
-			}
-		}
+	for topic, sum := range offsets {
+		send(currentSum, sum, g.ID, topic)
+	}
+	for topic, sum := range lags { // a topic with no known lag has no series: 0 would scale consumers down
+		send(behindSum, sum, g.ID, topic)
 	}
 }

@@ -19,8 +19,9 @@ func TestLabelsOfMetrics(t *testing.T) {
 	if len(found) == 0 {
 		t.Fatal(w.Body)
 	}
+	ofTheCluster := []string{"topic", "partition", "id", "address"}
 	for _, m := range found {
-		if !slices.Contains(ofTheNode, m[1]) && m[1] != "topic" && m[1] != "partition" {
+		if !slices.Contains(ofTheNode, m[1]) && !slices.Contains(ofTheCluster, m[1]) {
 			t.Errorf("the label %s is new: add it to ofTheNode, unless it names what is in the cluster", m[1])
 		}
 	}

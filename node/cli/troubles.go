@@ -3,6 +3,7 @@ package cli
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
+	"odradek/node/metrics/label"
 	"odradek/node/runtime/trouble"
 )
 
@@ -23,6 +24,6 @@ func (t troubles) Collect(out chan<- prometheus.Metric) {
 		count[list[i].Urgency]++
 	}
 	for urgency, n := range count { // any order: each is a series
-		out <- prometheus.MustNewConstMetric(troublesDesc, prometheus.GaugeValue, float64(n), urgency.String())
+		out <- label.Sample(troublesDesc, prometheus.GaugeValue, float64(n), urgency.String())
 	}
 }

@@ -21,6 +21,7 @@ import (
 	"odradek/core/stream"
 	"odradek/disk/store"
 	"odradek/net/tcp"
+	"odradek/node/metrics/label"
 	"odradek/node/runtime"
 )
 
@@ -122,7 +123,7 @@ func (s *scrape) sample(kind prometheus.ValueType, name, help string, value floa
 	for i := 0; i < len(labels); i += 2 {
 		names, values = append(names, labels[i]), append(values, labels[i+1])
 	}
-	s.out <- prometheus.MustNewConstMetric(prometheus.NewDesc(name, help, names, nil), kind, value, values...)
+	s.out <- label.Sample(prometheus.NewDesc(name, help, names, nil), kind, value, values...)
 }
 
 func (s *scrape) gauge(name, help string, value int64, labels ...string) {

@@ -2,6 +2,7 @@ package metrics
 
 import (
 	"math"
+	"net"
 	"os"
 	goruntime "runtime"
 	"runtime/debug"
@@ -22,6 +23,7 @@ func (s *scrape) node() {
 		"version", build.Version, "revision", build.Revision, "goversion", build.Go)
 	s.gauge("kafka_server_kafkaserver_brokerstate", "State of the broker in Kafka's numbering. Always 3 (running).", 3)
 	s.replicas()
+	s.brokerInfo()
 	var brokers, fenced, partitions, offline, elsewhere int64
 	for b := range s.img.Brokers() {
 		brokers++
@@ -70,6 +72,18 @@ func (s *scrape) node() {
 	s.counter("kafka_server_fetchsessioncache_incrementalfetchsessionevictions_total",
 		"Incremental fetch sessions that were evicted to free a slot for a new session.", f.Evicted)
 	s.process()
+}
+
+// brokerInfo reports the brokers that clients see in a Metadata response.
+func (s *scrape) brokerInfo() {
+	for b := range s.img.Brokers() {
+		if b.Fenced || len(b.Endpoints) == 0 {
+			continue
+		}
+		address := net.JoinHostPort(b.Endpoints[0].Host, strconv.Itoa(int(b.Endpoints[0].Port)))
+		s.gauge("kafka_broker_info", "Always 1. The labels are the ID and the first advertised address of an active "+
+			"(unfenced) broker.", 1, "id", strconv.Itoa(int(b.ID)), "address", address)
+	}
 }
 
 // replicas tells of the replicas of this node. What is wrong with a partition is told by its leader

@@ -40,7 +40,8 @@ func (*complete) Latencies() map[api.Key]tcp.LatencyCounts {
 func newComplete(t *testing.T) *complete {
 	id := record.UUID{1}
 	img, err := image.Empty().Replay([]image.Record{
-		&image.RegisterBrokerRecord{BrokerID: 1}, &image.TopicRecord{Name: "orders", ID: id},
+		&image.RegisterBrokerRecord{BrokerID: 1, EndPoints: []image.Endpoint{{Host: "broker-1", Port: 9092}}},
+		&image.TopicRecord{Name: "orders", ID: id},
 		&image.PartitionRecord{TopicID: id, Replicas: []record.NodeID{1}, Isr: []record.NodeID{1}, Leader: 1},
 	}, image.At{Offset: 3})
 	if err != nil {
@@ -91,7 +92,10 @@ func submatches(pattern *regexp.Regexp, text string) (out []string) {
 
 // sources returns the code of packages, without tests and with concatenated string literals joined.
 func sources(t *testing.T, dirs ...string) string {
-	var all []byte
+	return continued.ReplaceAllString(strings.Join(readSources(t, dirs...), ""), "")
+}
+
+func readSources(t *testing.T, dirs ...string) (all []string) {
 	for _, dir := range dirs {
 		files, _ := filepath.Glob(dir + "/*.go")
 		for _, file := range files {
@@ -100,11 +104,11 @@ func sources(t *testing.T, dirs ...string) string {
 				t.Fatal(err)
 			}
 			if !strings.HasSuffix(file, "_test.go") {
-				all = append(all, text...)
+				all = append(all, string(text))
 			}
 		}
 	}
-	return continued.ReplaceAllString(string(all), "")
+	return all
 }
 
 // declared returns the metrics of the collectors that `odradek serve` passes to Handlers. This package must not
@@ -136,6 +140,8 @@ configuration and recommended alerts, see [Monitoring](../operations/monitoring.
   partition metrics by topic and omits the two partition leader metrics. With more than %d topics, it sums all but the
   busiest topics under ´topic="(others)"´.
 - The ´kafka_server_brokertopicmetrics_´ metrics also have a series without a ´topic´ label, which is the broker's total.
+- In a label value, each byte that is not valid UTF-8 appears as U+FFFD followed by two hexadecimal digits. The bytes of
+  U+FFFD itself are escaped in the same way, so different names always have different series.
 - The node also exports the standard ´go_´ and ´process_´ metrics of the Prometheus Go client.
 
 To update this page, run ´go test ./node/metrics -run TestPage -rewrite´.

@@ -1,8 +1,6 @@
 package metrics
 
 import (
-	"strings"
-
 	"github.com/prometheus/client_golang/prometheus"
 
 	"odradek/core/quota"
@@ -19,10 +17,10 @@ func (s *scrape) quotas(whole bool) {
 			"Seconds for which clients were throttled because they exceeded a quota, by kind of quota.",
 			float64(sums[kind])/1000, "kind", kind.String())
 	}
-	// Clients choose their ids: those that are no text may become the same one.
+	// An empty name and a name that the quota omits give the same labels.
 	waits := map[[3]string]int64{}
 	for _, w := range worst {
-		waits[[3]string{w.Kind.String(), strings.ToValidUTF8(w.User, "?"), strings.ToValidUTF8(w.ClientID, "?")}] += w.Ms
+		waits[[3]string{w.Kind.String(), w.User, w.ClientID}] += w.Ms
 	}
 	for of, ms := range waits { // any order: Prometheus sorts
 		s.sample(prometheus.CounterValue, "odradek_throttled_entity_seconds_total",

@@ -10,6 +10,7 @@ import (
 
 	"odradek/core/api"
 	"odradek/net/tcp"
+	"odradek/node/metrics/label"
 	"odradek/node/system"
 )
 
@@ -119,5 +120,5 @@ func (s *scrape) histogram(request string, c *tcp.LatencyCounts, total int64) {
 	}
 	desc := prometheus.NewDesc("odradek_kafka_request_latency_seconds",
 		"Request latency in seconds, from the arrival of a request to its response.", []string{"request"}, nil)
-	s.out <- prometheus.MustNewConstHistogram(desc, uint64(total), float64(c.Sum)/1e6, buckets, request)
+	s.out <- label.Histogram(desc, uint64(total), float64(c.Sum)/1e6, buckets, request)
 }
