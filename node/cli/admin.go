@@ -23,34 +23,52 @@ import (
 	"odradek/node/weborigin"
 )
 
+// adminSetup is how the admin listener is protected.
+type adminSetup struct {
+	certificates *secure.Certificates // nil without TLS
+	guard        admin.Guard
+}
+
+// readAdmin checks the admin.* settings and reads the files that they name.
+func readAdmin(cfg *config.Node, given *settings.Settings) (a adminSetup, err error) {
+	if cfg.AdminListener == "" {
+		return a, nil
+	}
+	if _, _, err := net.SplitHostPort(cfg.AdminListener); err != nil {
+		return a, UsageError{fmt.Errorf("invalid admin.listener=%s; expected HOST:PORT, such as 127.0.0.1:9644, or "+
+			"an empty value to disable it", cfg.AdminListener)}
+	}
+	if a.certificates, err = adminCertificates(given); err != nil {
+		return a, UsageError{fmt.Errorf("admin.ssl: %w", err)}
+	}
+	a.guard.Logins = asksForLogins(cfg, given.Entries())
+	if token := given.Process("admin.token.file"); token != "" {
+		if _, err := readSecret(token, tokenLeast); err != nil {
+			return a, UsageError{fmt.Errorf("admin.token.file: %w", err)}
+		}
+		a.guard.Token = func(shown string) bool { return isToken(token, shown) }
+	}
+	return a, nil
+}
+
+// adminUnbound adds the fix to an error from binding admin.listener.
+func adminUnbound(err error) error {
+	return fmt.Errorf("admin.listener: %w (another node may be using this address; choose a free one with "+
+		"--set admin.listener=HOST:PORT)", err)
+}
+
 // listenAdmin opens the admin listener; nil: there is none.
-func listenAdmin(ctx context.Context, cfg *config.Node, given *settings.Settings, log *slog.Logger) (*admin.Server, error) {
+func listenAdmin(ctx context.Context, cfg *config.Node, a adminSetup, log *slog.Logger) (*admin.Server, error) {
 	if cfg.AdminListener == "" {
 		return nil, nil
 	}
-	if _, _, err := net.SplitHostPort(cfg.AdminListener); err != nil {
-		return nil, UsageError{fmt.Errorf("invalid admin.listener=%s; expected HOST:PORT, such as 127.0.0.1:9644, or "+
-			"an empty value to disable it", cfg.AdminListener)}
-	}
-	certificates, err := adminCertificates(given)
+	a.guard.Log = log
+	adm, err := admin.ListenGuarded(cfg.AdminListener, a.certificates, a.guard)
 	if err != nil {
-		return nil, UsageError{fmt.Errorf("admin.ssl: %w", err)}
-	}
-	logins, token := asksForLogins(cfg, given.Entries()), given.Process("admin.token.file")
-	guard := admin.Guard{Log: log, Logins: logins}
-	if token != "" {
-		if _, err := readSecret(token, tokenLeast); err != nil {
-			return nil, UsageError{fmt.Errorf("admin.token.file: %w", err)}
-		}
-		guard.Token = func(shown string) bool { return isToken(token, shown) }
-	}
-	adm, err := admin.ListenGuarded(cfg.AdminListener, certificates, guard)
-	if err != nil {
-		return nil, fmt.Errorf("admin.listener: %w (another node may be using this address; choose a free one with "+
-			"--set admin.listener=HOST:PORT)", err)
+		return nil, adminUnbound(err)
 	}
 	go adm.Renew(ctx, log)
-	tellAdminOpen(log, adm, logins || token != "", certificates != nil)
+	tellAdminOpen(log, adm, a.guard.Logins || a.guard.Token != nil, a.certificates != nil)
 	adm.Starting(cfg.NodeID)
 	return adm, nil
 }

@@ -1,12 +1,14 @@
 package cli
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -42,13 +44,15 @@ func Doctor() *cobra.Command {
 the clock, file systems, free disk space, fsync latency, memory mappings, advertised addresses,
 certificates, listeners without authentication, and the replication factor. The command changes
 nothing and connects only to this node's own addresses. For each failed check, it suggests a command
-or a setting.
+or a setting. It also runs the startup validation of "odradek serve", so pass the same flags and
+environment variables, and run it as the user who runs the node.
 
 With --join, the command checks whether this node can join a running Kafka or Odradek cluster. It
 compares feature versions, group types, quorum voters, internal topics, properties and log
-directories, and looks for replicas that are out of sync. It connects to the given broker and to the
-cluster's other nodes, and changes nothing. Pass the node's server.properties as the argument. If
-the cluster needs TLS or SASL, also pass a client.properties with --config.
+directories, looks for replicas that are out of sync, and runs the startup validation. It connects
+to the given broker and to the cluster's other nodes, and changes nothing. Pass the node's
+server.properties as the argument. If the cluster needs TLS or SASL, also pass a client.properties
+with --config.
 
 The exit code is 0 if all checks pass, 10 if a check fails, and 3 if the broker does not respond.`,
 		Example: `  odradek doctor --config /etc/odradek/server.properties
@@ -71,6 +75,7 @@ The exit code is 0 if all checks pass, 10 if a check fails, and 3 if the broker 
 		},
 	}
 	f.add(cmd)
+	f.quorum.add(cmd)
 	_ = cmd.Flags().MarkHidden("add-scram")
 	flags := cmd.Flags()
 	flags.Lookup("config").Usage = "path of the node's server.properties; with --join and a file argument, path of a " +
@@ -119,7 +124,8 @@ func (f *doctorFlags) look(cmd *cobra.Command) ([]doctor.Finding, error) {
 		if err != nil {
 			return nil, UsageError{err}
 		}
-		return doctor.Look(&doctor.Patient{Config: cfg, Entries: given.Entries()}), nil
+		list := doctor.Look(&doctor.Patient{Config: cfg, Entries: given.Entries()})
+		return withRejections(list, f.dryRun(given, cfg)), nil
 	}
 	if _, _, err := net.SplitHostPort(f.join); err != nil {
 		return nil, UsageError{fmt.Errorf("invalid --join %s; expected HOST:PORT, such as kafka-1:9092", f.join)}
@@ -146,7 +152,23 @@ func (f *doctorFlags) look(cmd *cobra.Command) ([]doctor.Finding, error) {
 	if err != nil {
 		return nil, UsageError{err}
 	}
-	return client.Compare(cmd.Context(), running, node), nil
+	list := client.Compare(cmd.Context(), running, node)
+	if node.Config == nil {
+		return list, nil
+	}
+	return withRejections(list, f.dryRunJoin(node, running.ID)), nil
+}
+
+// dryRunJoin is dryRun for a node that joins the cluster with an ID. Without --cluster-id it assumes that ID, because
+// the directories finding tells you to pass it.
+func (f *doctorFlags) dryRunJoin(node *join.Node, id string) (errs []error) {
+	f.cluster = cmp.Or(f.cluster, node.Given.ClusterID, id)
+	formatted := slices.ContainsFunc(node.Dirs, func(d join.Dir) bool { return d.Cluster != "" })
+	if !formatted && f.cluster != id {
+		errs = append(errs, fmt.Errorf("the cluster ID is set to %s, but %s belongs to cluster %s; correct "+
+			"--cluster-id or CLUSTER_ID", f.cluster, f.join, id))
+	}
+	return append(errs, f.dryRun(node.Given, node.Config)...)
 }
 
 // unreachable is the outcome where the cluster cannot be asked.

@@ -101,9 +101,6 @@ By default (flush.messages=1), the broker syncs each record to disk before it ac
 				}
 				f.config = args[0]
 			}
-			if err := system.KeepsLogs(); err != nil {
-				return err
-			}
 			return f.asLogged(serve(cmd.Context(), &f, cmd.ErrOrStderr()))
 		},
 	}
@@ -159,16 +156,17 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	out = said
 	log := logger(out, given, cfg)
 	defer loglimit.Flush(log)
-	adm, err := listenAdmin(ctx, cfg, given, log)
+	checked, errs := f.validate(given, cfg, log)
+	if len(errs) > 0 {
+		return errs[0]
+	}
+	adm, err := listenAdmin(ctx, cfg, checked.admin, log)
 	if err != nil {
 		return err
 	}
 	defer adm.Close()
 	tellGiven(log, given, cfg)
-	options, err := f.options(given, cfg, log)
-	if err != nil {
-		return UsageError{err}
-	}
+	options := checked.options
 	if err := openDirs(ctx, &options, cfg.Directories(), log); err != nil {
 		return err
 	}
@@ -232,11 +230,10 @@ func logger(out io.Writer, given *settings.Settings, cfg *config.Node) *slog.Log
 
 // openDirs opens the directories. One that cannot be made or reached is given up while the others serve, but for the first, which holds the metadata log.
 func openDirs(ctx context.Context, o *runtime.Options, dirs []string, log *slog.Logger) error {
-	var seen []os.FileInfo
 	limits, sockets := fileLimits(len(dirs))
 	o.Sockets = sockets
 	for i, dir := range dirs {
-		fs, info, err := openDir(dir)
+		fs, err := openDir(dir)
 		if err != nil && i == 0 {
 			return fmt.Errorf("log directory %s: %w", dir, err)
 		}
@@ -244,35 +241,29 @@ func openDirs(ctx context.Context, o *runtime.Options, dirs []string, log *slog.
 			log.Error("log directory given up: its partitions are offline until the node is started with it", "path", dir, "reason", err.Error())
 			continue
 		}
-		for j := range seen {
-			if os.SameFile(seen[j], info) {
-				return fmt.Errorf("log.dirs: %s and %s are the same directory; list it only once", o.Paths[j], dir)
-			}
-		}
 		cache := filecache.New(reserve.New(ctx, fs, i == 0, log), limits)
-		o.FS, o.Paths, seen = append(o.FS, cache), append(o.Paths, dir), append(seen, info)
+		o.FS, o.Paths = append(o.FS, cache), append(o.Paths, dir)
 	}
 	return nil
 }
 
 // openDir makes the directory if it is missing, synced into its parent, and opens it.
-func openDir(dir string) (*osfs.FS, os.FileInfo, error) {
+func openDir(dir string) (*osfs.FS, error) {
 	path, err := filepath.Abs(dir)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if err := os.MkdirAll(path, 0o755); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if parent, err := os.Open(filepath.Dir(path)); err == nil {
 		err = parent.Sync()
 		parent.Close()
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 	}
-	info, err := os.Stat(path)
-	return osfs.New(path), info, err
+	return osfs.New(path), nil
 }
 
 // listening are the addresses of a node, for clients and for controllers.

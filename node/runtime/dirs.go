@@ -29,8 +29,9 @@ type logDir struct {
 // wrong says of which directory an error is.
 func (d *logDir) wrong(err error) error { return fmt.Errorf("log directory %s: %w", d.path, err) }
 
-// openDirs locks the directories and identifies them: first those that say whose they are, so that a new one joins their cluster.
-func (n *Node) openDirs(o Options, entries []config.Entry) (*contract.Boot, error) {
+// identifyDirs locks the directories and identifies them: first those that say whose they are, so that a new one joins
+// their cluster.
+func (n *Node) identifyDirs(o Options, entries []config.Entry) (*contract.Boot, error) {
 	boot := &contract.Boot{NodeID: n.cfg.NodeID, Incarnation: newUUID(), Users: o.Users, Delegation: n.cfg.Delegation}
 	for _, e := range entries {
 		boot.Config = append(boot.Config, contract.KeyValue{Key: e.Key, Value: e.Value})
@@ -56,20 +57,25 @@ func (n *Node) openDirs(o Options, entries []config.Entry) (*contract.Boot, erro
 	if err := n.planQuorum(&o.Quorum, entries, boot); err != nil {
 		return nil, err
 	}
-	isNew := boot.ClusterID == ""
 	if err := n.nameCluster(boot, o.ClusterID); err != nil {
 		return nil, err
 	}
-	if err := n.eachDir(func(d *logDir) error { return n.claim(d, boot, &o.Quorum) }); err != nil {
-		return nil, err
+	return boot, n.checkDirSet()
+}
+
+// claimDirs formats the directories that are new, and prepares all of them for recovery.
+func (n *Node) claimDirs(given *Quorum, boot *contract.Boot) error {
+	isNew := !slices.ContainsFunc(n.dirs, func(d *logDir) bool { return d.props.ClusterID != "" })
+	if err := n.eachDir(func(d *logDir) error { return n.claim(d, boot, given) }); err != nil {
+		return err
 	}
-	if err := n.resolveConflict(&o.Quorum, boot); err != nil {
-		return nil, n.dirs[0].wrong(err)
+	if err := n.resolveConflict(given, boot); err != nil {
+		return n.dirs[0].wrong(err)
 	}
 	if isNew {
 		n.tellNew(boot)
 	}
-	return boot, nil
+	return nil
 }
 
 // nameCluster settles whose the directories are: those that say it count before what is given.
@@ -167,7 +173,10 @@ func (n *Node) identify(d *logDir, boot *contract.Boot) (err error) {
 			return err
 		}
 	}
-	if d.lock, err = dir.Lock(); errors.Is(err, vfs.ErrLocked) {
+	if !n.dryRun {
+		d.lock, err = dir.Lock()
+	}
+	if errors.Is(err, vfs.ErrLocked) {
 		d.lock = nil
 		return errors.New("the directory is in use by another process or is listed twice; stop that process, or " +
 			"choose another directory with --data or log.dirs")
@@ -238,9 +247,8 @@ func (n *Node) claim(d *logDir, boot *contract.Boot, given *Quorum) (err error) 
 // recover opens the store on the directories. One that cannot be read is given up, as by eachDir.
 func (n *Node) recover(boot *contract.Boot) ([]store.Recovered, error) {
 	for {
-		if n.cfg.Broker && len(n.dirs) == 1 && n.cfg.MetadataOnly(n.dirs[0].path) {
-			return nil, fmt.Errorf("no directory in log.dirs is usable (%s); repair one of them or add another",
-				strings.Join(n.absent, ", "))
+		if err := n.checkDirSet(); err != nil {
+			return nil, err
 		}
 		var dirs []*segment.Dir
 		for i, d := range n.dirs {

@@ -17,11 +17,7 @@ import (
 
 // listen binds the controller's sockets: other nodes reach this one while it starts. The brokers' listeners are added when it serves, so clients that connect find a
 // node that does; before that they are refused, and ask another one.
-func (n *Node) listen(sockets int) error {
-	perIP, err := resolve(n.cfg.PerIP)
-	if err != nil {
-		return err
-	}
+func (n *Node) listen(sockets int) (err error) {
 	var controllers []string
 	for _, l := range n.cfg.Controllers {
 		controllers = append(controllers, l.Name)
@@ -32,10 +28,10 @@ func (n *Node) listen(sockets int) error {
 	}
 	n.server, err = tcp.Listen(tcp.Config{Heavy: &n.heavy, Listeners: addresses(n.cfg.Controllers), Controllers: controllers, Inside: inside, FrameMax: int(n.cfg.RequestMaxBytes),
 		ReceiveBuffer: n.cfg.SocketReceive, SendBuffer: n.cfg.SocketSend,
-		MaxConnections: n.cfg.MaxConnections, MaxConnectionsPerIP: perAddress(n.cfg), PerIP: perIP, MaxSockets: sockets,
-		CreationRate: n.cfg.ConnectionRate,
-		SetupMax:     time.Duration(n.cfg.Timeouts.Setup.MaxMs) * time.Millisecond,
-		Idle:         time.Duration(min(n.cfg.MaxIdleMs, maxIdleMs)) * time.Millisecond, Security: n.guard.listeners,
+		MaxConnections: n.cfg.MaxConnections, MaxConnectionsPerIP: perAddress(n.cfg), PerIP: n.perIP,
+		MaxSockets: sockets, CreationRate: n.cfg.ConnectionRate,
+		SetupMax: time.Duration(n.cfg.Timeouts.Setup.MaxMs) * time.Millisecond,
+		Idle:     time.Duration(min(n.cfg.MaxIdleMs, maxIdleMs)) * time.Millisecond, Security: n.guard.listeners,
 		Bind: n.around.Bind, Quotas: n, Log: n.log}, n)
 	return unbound(err)
 }

@@ -25,7 +25,7 @@ func checkMounted(dir string) error { return checkMountedIn("/", dir) }
 func checkMountedIn(root, dir string) error {
 	path, err := filepath.Abs(dir)
 	if err == nil {
-		path, err = filepath.EvalSymlinks(path)
+		path, err = resolveLinks(path)
 	}
 	if err != nil {
 		return nil // whoever opens it says why
@@ -51,6 +51,16 @@ func checkMountedIn(root, dir string) error {
 		}
 	}
 	return nil
+}
+
+// resolveLinks follows the symbolic links in an absolute path that need not exist yet.
+func resolveLinks(path string) (string, error) {
+	resolved, err := filepath.EvalSymlinks(path)
+	if parent := filepath.Dir(path); errors.Is(err, os.ErrNotExist) && parent != path {
+		resolved, err = resolveLinks(parent)
+		resolved = filepath.Join(resolved, filepath.Base(path))
+	}
+	return resolved, err
 }
 
 // wantedMount is a mount point that a file of the machine's configuration names.

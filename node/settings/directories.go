@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 
@@ -23,6 +24,18 @@ func ResolveDirs(cfg *config.Node, data string) {
 			cfg.MetadataLogDir = dir
 		}
 	}
+}
+
+// CheckDistinct rejects a list that names one directory twice.
+func CheckDistinct(dirs []string) error {
+	for i, dir := range dirs {
+		for _, earlier := range dirs[:i] {
+			if sameDir(earlier, dir) {
+				return fmt.Errorf("log.dirs: %s and %s are the same directory; list it only once", earlier, dir)
+			}
+		}
+	}
+	return nil
 }
 
 // sameDir reports whether two paths name one directory, which need not exist yet.

@@ -35,7 +35,7 @@ func (n *node) holding(pattern string) (dirs []string) {
 // doctor returns the output of odradek doctor for the node's settings.
 func (n *node) doctor() string {
 	args := n.Args()
-	args = args[:len(args)-len(n.Flags)] // doctor does not take the flags of serve
+	args = args[:len(args)-len(n.Flags)]
 	out, _ := exec.Command(binary, append([]string{"doctor"}, args[1:]...)...).CombinedOutput()
 	return string(out)
 }

@@ -1,0 +1,72 @@
+package cli
+
+import (
+	"fmt"
+	"log/slog"
+	"net"
+	"slices"
+	"strconv"
+
+	"odradek/core/config"
+	"odradek/node/runtime"
+	"odradek/node/settings"
+	"odradek/node/system"
+)
+
+// startup is what a node starts with, apart from its directories.
+type startup struct {
+	options runtime.Options
+	admin   adminSetup
+}
+
+// validate checks the flags and the settings of the process, and reads the files that they name. serve and doctor both
+// call it. Checks of the broker properties and the log directories belong in runtime.Validate.
+func (f *serveFlags) validate(given *settings.Settings, cfg *config.Node, log *slog.Logger) (s startup, errs []error) {
+	check := func(err error) {
+		if err != nil {
+			errs = append(errs, err)
+		}
+	}
+	check(system.KeepsLogs())
+	var err error
+	s.admin, err = readAdmin(cfg, given)
+	check(err)
+	if s.options, err = f.options(given, cfg, log); err != nil {
+		check(UsageError{err})
+	}
+	check(settings.CheckDistinct(cfg.Directories()))
+	check(checkPorts(listenAddresses(cfg)))
+	return s, errs
+}
+
+// listenAddress is an address that a node binds.
+type listenAddress struct {
+	name       string // for error messages
+	host, port string
+}
+
+const adminListener = "admin.listener"
+
+func listenAddresses(cfg *config.Node) (out []listenAddress) {
+	if host, port, err := net.SplitHostPort(cfg.AdminListener); err == nil {
+		out = append(out, listenAddress{adminListener, host, port})
+	}
+	for _, l := range slices.Concat(cfg.Controllers, cfg.Listeners) {
+		out = append(out, listenAddress{"listener " + l.Name, l.Host, strconv.Itoa(int(l.Port))})
+	}
+	return out
+}
+
+// checkPorts rejects two listeners of one node that need the same port.
+func checkPorts(all []listenAddress) error {
+	wildcard := func(host string) bool { return host == "" || net.ParseIP(host).IsUnspecified() }
+	for i, a := range all {
+		for _, b := range all[:i] {
+			if a.port == b.port && a.port != "0" && (a.host == b.host || wildcard(a.host) || wildcard(b.host)) {
+				return fmt.Errorf("%s and %s both use port %s; choose another port for one of them", b.name, a.name,
+					a.port)
+			}
+		}
+	}
+	return nil
+}
