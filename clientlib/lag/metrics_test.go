@@ -44,7 +44,8 @@ func TestGroupMetrics(t *testing.T) {
 			`lag{consumergroup="ID",partition="1",topic="a"} 4`,
 			`lag_sum{consumergroup="ID",topic="a"} 7`,
 		} {
-			if want := "kafka_consumergroup_" + strings.Replace(series, "ID", id, 1); !strings.Contains(page, want+"\n") {
+			want := "kafka_consumergroup_" + strings.Replace(series, "ID", id, 1)
+			if !strings.Contains(page, want+"\n") {
 				t.Errorf("%s is missing from:\n%s", want, page)
 			}
 		}

@@ -16,8 +16,8 @@ import (
 
 const (
 	withACLs = "--set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer "
-	asVoter  = "--set controller.listener.names=C --set listener.security.protocol.map=C:PLAINTEXT,PLAINTEXT:PLAINTEXT " +
-		"--set listeners=PLAINTEXT://127.0.0.1:0,C://FREE "
+	asVoter  = "--set controller.listener.names=C --set listeners=PLAINTEXT://127.0.0.1:0,C://FREE " +
+		"--set listener.security.protocol.map=C:PLAINTEXT,PLAINTEXT:PLAINTEXT "
 	inQuorum    = asVoter + "--set controller.quorum.voters=1@FREE,2@TAKEN "
 	directoryID = "JEXY6aqzQY-32P5TStzaFg"
 	ownerFile   = "version=1\ncluster.id=CLUSTER\nnode.id=1\ndirectory.id=" + directoryID + "\n"

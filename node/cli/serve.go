@@ -201,16 +201,21 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 		notify("STOPPING=1")
 		adm.Ready(false)
 		beside.stop()
-		bounded, cancel := context.WithTimeout(context.Background(), stopTimeout)
-		defer cancel()
-		if err := node.Stop(bounded); err != nil {
-			return err
-		}
-		log.Info("stopped")
-		return nil
+		return shutDown(node, log)
 	case reason := <-node.Halted():
 		return errors.New("the node stopped because of a fatal error: " + reason)
 	}
+}
+
+// shutDown stops the node gracefully, within stopTimeout.
+func shutDown(node *runtime.Node, log *slog.Logger) error {
+	bounded, cancel := context.WithTimeout(context.Background(), stopTimeout)
+	defer cancel()
+	if err := node.Stop(bounded); err != nil {
+		return err
+	}
+	log.Info("stopped")
+	return nil
 }
 
 // logger writes log lines as log.format says; the first tells which release runs.

@@ -21,7 +21,8 @@ var serveOnly = map[string]struct {
 	failures int
 	reason   string
 }{
-	"cli.serve":               {15, "passes on the errors of the others, and of the running node"},
+	"cli.serve":               {14, "passes on the errors of the others, and of the running node"},
+	"cli.shutDown":            {2, "runs after the node has started"},
 	"cli.listenAdmin":         {2, "binds a port; probeAddress predicts the result"},
 	"cli.openDirs":            {2, "creates directories; probeDir predicts the result"},
 	"cli.openDir":             {7, "creates a directory; probeDir predicts the result"},
