@@ -1,6 +1,7 @@
 package tcp
 
 import (
+	"context"
 	"crypto/rand"
 	"log/slog"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"odradek/core/prng"
 	"odradek/core/record"
 	"odradek/core/request"
+	"odradek/net/loglimit"
 )
 
 // loginMax is how long a client may take until it has logged in.
@@ -62,16 +64,18 @@ func (s *Server) audit(a *request.Act) {
 		return
 	}
 	outcome := "done"
-	if a.Code != errcode.None {
+	if a.Unknown {
+		outcome = "unknown"
+	} else if a.Code != errcode.None {
 		outcome = a.Code.String()
 	}
 	if args = append(args, "on", a.On); a.More > 0 {
 		args = append(args, "more", a.More)
 	}
 	args = append(args, "outcome", outcome)
-	if a.Code != errcode.None && !a.Done {
+	if !a.Done { // every part failed, or the request had none
 		s.lines.write(slog.LevelInfo, kindFailed, "change", args...)
 		return
 	}
-	s.cfg.Log.Info("change", args...)
+	s.cfg.Log.Log(loglimit.With(context.Background(), loglimit.Rule{}), slog.LevelInfo, "change", args...)
 }
