@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"odradek/clientlib"
+	"odradek/clientlib/proto"
 )
 
 // timeout is for all that one call does.
@@ -42,7 +43,7 @@ func run(args []string) error {
 	defer cancel()
 	// A client has one producer, and each codec wants its own.
 	connect := func() (*clientlib.Client, error) {
-		return clientlib.New(clientlib.Config{Bootstrap: *bootstrap, ClientID: "witness", Timeout: timeout})
+		return clientlib.New(clientlib.Config{Bootstrap: *bootstrap, ClientID: "witness", Timeout: timeout, Proto: proto.Config{}})
 	}
 	c, err := connect()
 	if err != nil {

@@ -18,6 +18,10 @@ func (k *kafka) refused() error {
 	cmd := brokers.Java(k.tool.classpath, "kafka.Kafka", k.config())
 	cmd.Dir = k.dir
 	out, err := exec.CommandContext(ctx, cmd.Path, cmd.Args[1:]...).CombinedOutput()
+	// Kafka recovers the metadata log before it takes the lock, and can fail there, on a temporary file.
+	for ctx.Err() == nil && strings.Contains(string(out), "leader-epoch-checkpoint.tmp") {
+		out, err = exec.CommandContext(ctx, cmd.Path, cmd.Args[1:]...).CombinedOutput()
+	}
 	if err == nil || ctx.Err() != nil || !strings.Contains(string(out), "lock") {
 		return fmt.Errorf("beside our node on one directory Kafka says %v, want that it cannot lock it\n%s", err, tail(string(out)))
 	}
