@@ -28,7 +28,8 @@ func TestOutsideJavaErrorTable(t *testing.T) {
 			t.Fatal(err)
 		}
 		if code != errcode.None {
-			if told := (&proto.Error{Op: "x", Partition: -1, Code: code}).Error(); told != "x: "+name {
+			told := (&proto.Error{Op: "x", Partition: -1, Code: code}).Error()
+			if named, _, _ := strings.Cut(told, ": you need an ACL"); named != "x: "+name {
 				t.Errorf("code %d is %q, not %s", code, told, name)
 			}
 		}

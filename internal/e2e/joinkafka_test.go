@@ -96,7 +96,8 @@ func TestOutsideJoinKafka(t *testing.T) {
 		t.Errorf("with the configuration by which the topic was made it says %+v", wrong)
 	}
 	wrong, _, code = look("offsets.topic.num.partitions=50")
-	if code != 10 || len(wrong) != 1 || !strings.Contains(wrong[0].Found, "__consumer_offsets has 1 partition, and offsets.topic.num.partitions is 50 here") ||
+	if code != 10 || len(wrong) != 1 || !strings.Contains(wrong[0].Found,
+		"__consumer_offsets has 1 partition, but offsets.topic.num.partitions is 50 on this node") ||
 		!strings.HasSuffix(wrong[0].Do, "--set offsets.topic.num.partitions=1") {
 		t.Errorf("with another number it says %+v, exit code %d", wrong, code)
 	}

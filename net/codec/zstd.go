@@ -24,7 +24,8 @@ func zstdLevel(level int) zstd.EncoderLevel {
 	if level == DefaultLevel || level == 0 {
 		return zstd.SpeedDefault
 	}
-	return zstd.EncoderLevelFromZstd(level)
+	// Higher levels need about 100 MB for each encoder, and are up to 40 times slower.
+	return min(zstd.EncoderLevelFromZstd(level), zstd.SpeedBestCompression)
 }
 
 func (c *Codec) zstdReader() (*zstd.Decoder, error) {

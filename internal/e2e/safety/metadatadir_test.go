@@ -163,7 +163,7 @@ func TestOnlyMetadataLogDirLeft(t *testing.T) {
 	n.awaitLog("all directories in log.dirs have failed")
 	n.awaitExit("")
 	n.start()
-	n.awaitLog("no directory of log.dirs is usable")
+	n.awaitLog("no directory in log.dirs is usable")
 	n.awaitExit("")
 	n.inData("rm a; mv gone a")
 	n.startReady()

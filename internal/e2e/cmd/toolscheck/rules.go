@@ -42,7 +42,7 @@ var rules = []rule{
 		kafka: []rewrite{re(`Unknown topic config name: (\w+)$`, "unknown $1"), re(`( or some brokers have all their log directories cordoned)\.`, "."),
 			re(`RecordTooLargeException: The request included a message .*`, "RecordTooLargeException")},
 		ours: []rewrite{re(`unknown configuration key "(\w+)": did you mean .*`, "unknown $1"),
-			re(`RecordTooLargeException: the batch has \d+ bytes; .*`, "RecordTooLargeException")}},
+			re(`RecordTooLargeException: the batch is \d+ bytes, .*`, "RecordTooLargeException")}},
 	{name: "auto-create", kafka: []rewrite{gone(`WARN .* reported a recoverable issue .*\{made=UNKNOWN_TOPIC_OR_PARTITION\}.*`)}},
 	{name: "max-timestamp-deleted", kafka: []rewrite{gone(`defaults:0:\d+`)}},
 	{name: "written-anew", kafka: []rewrite{re(`("partition":"configured-0","size":)\d+`, "${1}N")}, ours: []rewrite{re(`("partition":"configured-0","size":)\d+`, "${1}N")}},
