@@ -31,7 +31,7 @@ func calibrateCommand() *cobra.Command {
 			return calibrate(cmd.Context(), dir, cmd.OutOrStdout())
 		},
 	}
-	cmd.Flags().StringVar(&dir, "dir", ".", "directory on the disk to measure")
+	cmd.Flags().StringVar(&dir, "dir", ".", "directory in which to create test files; its disk is the one\nmeasured")
 	return cmd
 }
 
@@ -67,12 +67,14 @@ func calibrate(ctx context.Context, dir string, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "generator, prepared batches\t%.2f million records/s of 100 bytes from one thread\n", float64(r.Records)/r.Seconds()/1e6)
+	fmt.Fprintf(out, "load generator, prebuilt batches\t%.2f million records/s (100-byte records, one thread)\n",
+		float64(r.Records)/r.Seconds()/1e6)
 	c.Mode = cell.Client
 	if r, err = null(address, c, false); err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "generator, records gathered\t%.2f million records/s of 100 bytes from one thread\n", float64(r.Records)/r.Seconds()/1e6)
+	fmt.Fprintf(out, "load generator, client-side batching\t%.2f million records/s (100-byte records, one thread)\n",
+		float64(r.Records)/r.Seconds()/1e6)
 	c = cell.Default()
 	for _, spin := range []bool{false, true} {
 		for _, rate := range []float64{2_000, 10_000} {
@@ -106,7 +108,8 @@ func added(address string, c cell.Cell, spin bool, out io.Writer) error {
 	slices.Sort(late)
 	slices.Sort(back)
 	slices.Sort(waited)
-	_, err := fmt.Fprintf(out, "%s\tadds at p99 before sending %v, after the answer %v (least of %d; medians %v, %v; waited for a processor %.1f %% of the time)\n", name,
+	_, err := fmt.Fprintf(out, "%s\tadds a p99 latency of %v before sending and %v after the response (best of %d "+
+		"runs; medians %v and %v; waited for a CPU %.1f %% of the time)\n", name,
 		late[0], back[0], tries, late[tries/2], back[tries/2], float64(waited[tries/2])/10)
 	return err
 }
@@ -149,7 +152,7 @@ func startFake(ctx context.Context) (address string, end func(), err error) {
 	end = func() { in.Close(); _ = cmd.Wait() }
 	if address, err = bufio.NewReader(out).ReadString('\n'); err != nil {
 		end()
-		return "", nil, fmt.Errorf("cannot start the no-op broker: %w", err)
+		return "", nil, fmt.Errorf("cannot start the stub broker that calibrates the load generator: %w", err)
 	}
 	return strings.TrimSpace(address), end, nil
 }

@@ -37,15 +37,17 @@ func compactCommand() *cobra.Command {
 		},
 	}
 	s := cmd.Flags()
-	s.StringVar(&f.dir, "dir", "", "data directory on the disk to measure (default: a temporary one)")
-	s.StringVar(&f.kafkaDir, "kafka", "", "also measure Apache Kafka from this directory (see scripts/kafka-jars)")
+	s.StringVar(&f.dir, "dir", "",
+		"directory for broker data, on the disk that you want to measure (default: a\ntemporary directory)")
+	s.StringVar(&f.kafkaDir, "kafka", "",
+		"also benchmark the Apache Kafka installation in this directory (download it\nwith scripts/kafka-jars)")
 	s.IntVar(&f.plan.Records, "records", 5_000_000, "number of records in the log to compact")
 	s.IntVar(&f.plan.Keys, "keys", 1_000_000, "number of distinct keys")
-	s.IntVar(&f.plan.Size, "size", 200, "size of a key plus its value, in bytes")
+	s.IntVar(&f.plan.Size, "size", 200, "size of each record (key plus value), in bytes")
 	s.IntVar(&f.plan.Segment, "segment", 128<<20, "segment size in bytes")
 	s.Int64Var(&f.mapBytes, "map", 128<<20, "log.cleaner.dedupe.buffer.size of both brokers")
 	s.DurationVar(&f.plan.Quiet, "quiet", 10*time.Second,
-		"time to measure latency before and after compaction")
+		"how long to measure produce latency before and after\ncompaction")
 	s.DurationVar(&f.plan.Every, "every", time.Millisecond, "interval between produce requests")
 	s.BoolVar(&f.timeline, "timeline", false, "print produce latency and file operations for each second")
 	return cmd

@@ -78,31 +78,42 @@ Exit codes: 0 success (even if targets are missed), 1 failure, 2 invalid usage,
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.kafka, "kafka", ".kafka", "Apache Kafka directory from scripts/kafka-jars")
+	flags.StringVar(&f.kafka, "kafka", ".kafka",
+		"directory of the Apache Kafka installation to compare with (download it\nwith scripts/kafka-jars)")
 	flags.StringVar(&f.out, "out", "bench-compare", "directory for results and broker data")
-	flags.StringVar(&f.rdkafka, "rdkafka", "", "rdkafka_performance binary from "+
-		"scripts/rdkafka-performance\n(default: .clients/rdkafka_performance, if it exists)")
-	flags.BoolVar(&f.list, "list", false, "list the cells with their aims, rounds and durations, then exit")
+	flags.StringVar(&f.rdkafka, "rdkafka", "", "path of librdkafka's rdkafka_performance tool; build it "+
+		"with\nscripts/rdkafka-performance (default: .clients/rdkafka_performance, if\nit exists)")
+	flags.BoolVar(&f.list, "list", false,
+		"list each cell (workload) with its aim (performance goal), number of\nrounds and duration, then exit")
 	flags.BoolVar(&f.plan.Quick, "quick", false,
-		"smoke test: a few cells, two rounds of 1s; too short for\nreliable results")
-	flags.StringArrayVar(&f.cells, "cells", nil, "run the cells that match this pattern (* is a wildcard); repeatable")
-	flags.IntSliceVar(&f.aims, "aim", nil, "run the cells of this aim number; repeatable")
-	flags.IntVar(&f.rounds, "rounds", 0, "measurements per broker and cell (default: as in --list, or 2\nwith --quick)")
+		"run a smoke test of a few workloads, each for two rounds of 1s; too\nshort for reliable results")
+	flags.StringArrayVar(&f.cells, "cells", nil,
+		"run only the cells (workloads) whose names match this pattern, where *\nis a wildcard (repeatable)")
+	flags.IntSliceVar(&f.aims, "aim", nil,
+		"run only the workloads of this numbered performance goal; --list shows\nthe numbers (repeatable)")
+	flags.IntVar(&f.rounds, "rounds", 0,
+		"how many times to measure each workload on each broker (default: as\nshown by --list, or 2 with --quick)")
 	flags.DurationVar(&f.within, "within", compareWithin,
-		"start no new cell after this time, which drops the last rounds;\n0 runs all rounds")
-	flags.DurationVar(&f.plan.Warm, "warm", compareWarm, "warm-up load on Kafka before its first measurement")
-	flags.DurationVar(&f.plan.Warmup, "warmup", compareWarmup, "unmeasured time at the start of each run")
+		"time limit after which no new workload is started and the remaining\nrounds are skipped; 0 means no limit")
+	flags.DurationVar(&f.plan.Warm, "warm", compareWarm, "how long to run a warm-up load on Kafka before measuring\nit")
+	flags.DurationVar(&f.plan.Warmup, "warmup", compareWarmup,
+		"warm-up period at the start of each run, excluded from the\nresults")
 	flags.DurationVar(&f.plan.Length, "length", 0,
-		"minimum measured time per run (default: as in --list, or 1s\nwith --quick)")
-	flags.StringVar(&f.recover, "recover", "5G", "data size in bytes for the crash recovery cell")
-	flags.StringVar(&f.backlog, "backlog", "1G", "backlog size in bytes for the shape/drain cell")
-	flags.StringVar(&f.reread, "reread", "1G", "data size in bytes for the catch-up read cells")
+		"minimum duration of the measurement in each run (default: as shown by\n--list, or 1s with --quick)")
+	flags.StringVar(&f.recover, "recover", "5G",
+		"bytes of data to write before killing the broker in the crash recovery\nworkload")
+	flags.StringVar(&f.backlog, "backlog", "1G",
+		"size in bytes of the backlog that consumers read in the workload named\nshape/drain")
+	flags.StringVar(&f.reread, "reread", "1G",
+		"bytes of data to read in the workloads in which consumers catch up from\nthe earliest offset")
 	flags.Int64Var(&f.plan.Messages, "messages", compareMessages,
-		"messages per run of the Kafka and librdkafka tools; a fifth of\nthis with fsync, and 100000 with --quick")
+		"number of messages in each run of the Kafka and librdkafka performance\ntools; runs with fsync use a fifth "+
+			"of this number, and --quick uses\n100000")
 	flags.StringVar(&f.side, "side", "", "measure only one broker: odradek or kafka (default: both)")
-	flags.StringVar(&f.profiles, "profiles", "", "write CPU profiles of Odradek for missed targets to this directory")
+	flags.StringVar(&f.profiles, "profiles", "", "profile Odradek's CPU usage in each workload that misses its "+
+		"performance\ntarget, and write the profiles to this directory")
 	f.from(flags)
-	flags.Uint64Var(&f.plan.Seed, "seed", 1, "random seed for the payloads")
+	flags.Uint64Var(&f.plan.Seed, "seed", 1, "random seed for generating record payloads")
 	return cmd
 }
 
@@ -207,7 +218,7 @@ func (f *compareFlags) carryOut(
 	if err := measure.TouchPages(scratch, touched); err != nil {
 		return err
 	}
-	fmt.Fprintf(stderr, "comparing %d cells with Apache Kafka %s; a complete run takes about %v\n",
+	fmt.Fprintf(stderr, "comparing Odradek on %d workloads with Apache Kafka %s; a complete run takes about %v\n",
 		len(cells), f.plan.Kafka, f.expected(cells).Round(time.Minute))
 	a := &comparison.Arena{
 		Binary: binary, Classpath: classpath, Rdkafka: f.tool(), Dir: scratch, Plan: f.plan, Cells: cells, Says: stderr,

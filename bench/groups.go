@@ -28,14 +28,17 @@ func groupsCommand() *cobra.Command {
 		},
 	}
 	f := cmd.PersistentFlags()
-	f.StringVar(&dir, "dir", "", "data directory on the disk to measure (default: a temporary one)")
-	f.StringVar(&kafkaDir, "kafka", "", "also measure Apache Kafka from this directory (see scripts/kafka-jars)")
+	f.StringVar(&dir, "dir", "",
+		"directory for broker data, on the disk that you want to measure (default:\na temporary directory)")
+	f.StringVar(&kafkaDir, "kafka", "",
+		"also benchmark the Apache Kafka installation in this directory (download\nit with scripts/kafka-jars)")
 	f = cmd.Flags()
 	f.IntVar(&p.Size.Groups, "groups", 10_000, "number of consumer groups")
 	f.IntVar(&p.Size.Members, "members", 10, "number of members per group")
-	f.IntVar(&p.Size.Connections, "connections", 200, "number of connections that the members share")
-	f.DurationVar(&p.Size.Beat, "beat", 15*time.Second, "heartbeat interval of each member")
-	f.DurationVar(&p.Rest, "rest", time.Minute, "how long to measure memory and CPU with stable groups")
+	f.IntVar(&p.Size.Connections, "connections", 200, "number of broker connections that the group members share")
+	f.DurationVar(&p.Size.Beat, "beat", 15*time.Second, "interval between the heartbeats of each group member")
+	f.DurationVar(&p.Rest, "rest", time.Minute,
+		"how long to measure the broker's memory and CPU usage after all groups\nhave finished rebalancing")
 	f.IntVar(&p.Clients, "clients", 64, "number of clients that commit offsets synchronously")
 	f.DurationVar(&p.Length, "length", 20*time.Second, "how long to measure offset commits")
 	cmd.AddCommand(largeGroupCommand(&dir, &kafkaDir))

@@ -53,6 +53,6 @@ func largeGroupCommand(dir, kafkaDir *string) *cobra.Command {
 	f := cmd.Flags()
 	f.IntVar(&size.Members, "members", 1000, "number of group members")
 	f.IntVar(&size.Partitions, "partitions", 10_000, "number of partitions in the subscribed topic")
-	f.IntVar(&size.Connections, "connections", 50, "number of connections that the members share")
+	f.IntVar(&size.Connections, "connections", 50, "number of broker connections that the group members share")
 	return cmd
 }

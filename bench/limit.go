@@ -33,10 +33,12 @@ file and responds, so it gives an upper bound for any broker that uses fsync.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&dir, "dir", "", "data directory on the disk to measure (default: a temporary one)")
-	f.StringVar(&kafkaDir, "kafka", ".kafka", "Apache Kafka directory from scripts/kafka-jars")
-	f.IntVar(&rounds, "rounds", 7, "number of measurements per server and workload")
-	f.DurationVar(&plan.Warm, "warm", compareWarm, "warm-up load on Kafka before its first measurement")
+	f.StringVar(&dir, "dir", "",
+		"directory for broker data, on the disk that you want to measure (default: a\ntemporary directory)")
+	f.StringVar(&kafkaDir, "kafka", ".kafka",
+		"directory of the Apache Kafka installation to compare with (download it with\nscripts/kafka-jars)")
+	f.IntVar(&rounds, "rounds", 7, "how many times to measure each workload on each server")
+	f.DurationVar(&plan.Warm, "warm", compareWarm, "how long to run a warm-up load on Kafka before measuring it")
 	return cmd
 }
 
@@ -66,7 +68,8 @@ func bareCommand() *cobra.Command {
 			}
 			f, err := target.NewFake(target.FakeOptions{Address: args[0], Ring: ring})
 			if err != nil {
-				return errors.Join(fmt.Errorf("cannot start the minimal server: %w", err), ring.Close())
+				return errors.Join(fmt.Errorf("cannot start the minimal server that measures the throughput limit: %w",
+					err), ring.Close())
 			}
 			<-cmd.Context().Done()
 			f.Close()

@@ -24,9 +24,9 @@ import (
 // from are the flags about what a page of the race is made from besides its runs.
 func (f *compareFlags) from(flags *pflag.FlagSet) {
 	flags.StringVar(&f.sources.Limits, "limits", "docs/bench/limits",
-		"directory with the analysis to append to each report section,\nas SECTION.md")
+		"directory of Markdown files (SECTION.md) whose text is appended to the\nreport section of the same name")
 	flags.StringVar(&f.sources.JetStream, "jetstream", "",
-		"include this result table from bench/jetstream in the report")
+		"file with a result table from bench/jetstream to include in the report")
 }
 
 // expected is how long a comparison takes that begins anew.
@@ -96,10 +96,10 @@ func pageCommand() *cobra.Command {
 	var file, pictures string
 	cmd := &cobra.Command{
 		Use:   "page DIR",
-		Short: "Update the documentation with the results that compare wrote to DIR",
-		Long: `Replace the text between the two marker comments of a Markdown page with the comparison report. Each
-aim gets a section with its table, plots, CPU profile summaries and the analysis from --limits. The
-plots are written to the --pictures directory.`,
+		Short: "Update the documentation with the benchmark results that the compare command wrote to DIR",
+		Long: "Replace the text between the two marker comments of a Markdown page with the comparison report. " +
+			"Each\nperformance goal gets a section with its table, plots, CPU profile summaries and the analysis " +
+			"from\n--limits. The plots are written to the --pictures directory.",
 		Example: "  go run ./bench page /var/tmp/compare --profiles /var/tmp/compare/profiles",
 		Args:    oneOf(cobra.ExactArgs(1)),
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -120,10 +120,12 @@ plots are written to the --pictures directory.`,
 		},
 	}
 	f.from(cmd.Flags())
-	cmd.Flags().StringVar(&f.profiles, "profiles", "", "directory with the CPU profiles from compare --profiles")
+	cmd.Flags().StringVar(&f.profiles, "profiles", "", "directory with the CPU profiles that compare --profiles wrote")
 	cmd.Flags().StringVar(&file, "page", "docs/BENCHMARKS.md",
-		"page to update; ignored if race.md in the --pictures\ndirectory has the markers, as it does in this repository\n")
-	cmd.Flags().StringVar(&pictures, "pictures", "bench", "directory for the plots, relative to --page")
+		"Markdown file to write the report into; if race.md in the --pictures\ndirectory contains the marker "+
+			"comments, that file is updated instead\n")
+	cmd.Flags().StringVar(&pictures, "pictures", "bench",
+		"directory to write the plots to, relative to the --page\nfile")
 	return cmd
 }
 

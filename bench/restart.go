@@ -32,12 +32,14 @@ kill -9. Startup time runs from process start to the first acknowledged record.`
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&dir, "dir", "", "data directory on the disk to measure (default: a temporary one)")
-	f.StringVar(&kafkaDir, "kafka", "", "also measure Apache Kafka from this directory (see scripts/kafka-jars)")
+	f.StringVar(&dir, "dir", "",
+		"directory for broker data, on the disk that you want to measure (default: a\ntemporary directory)")
+	f.StringVar(&kafkaDir, "kafka", "",
+		"also benchmark the Apache Kafka installation in this directory (download it\nwith scripts/kafka-jars)")
 	f.IntVar(&p.Partitions, "partitions", 1000, "number of partitions")
-	f.IntVar(&p.Rounds, "rounds", 3, "number of graceful shutdowns, and of kills")
-	f.Int64Var(&p.Bytes, "bytes", 5<<30, "bytes to write before the first kill")
-	f.Int64Var(&p.Again, "again", 1<<30, "bytes to write before each later kill")
+	f.IntVar(&p.Rounds, "rounds", 3, "how many graceful shutdowns to measure, and how many restarts after kill\n-9")
+	f.Int64Var(&p.Bytes, "bytes", 5<<30, "bytes to produce before the broker is killed for the first\ntime")
+	f.Int64Var(&p.Again, "again", 1<<30, "additional bytes to produce before each later kill -9 of the\nbroker")
 	return cmd
 }
 

@@ -42,14 +42,21 @@ expected to be late.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&dir, "dir", "", "data directory on the disk to measure (default: a temporary one)")
-	f.StringVar(&kafkaDir, "kafka", "", "also measure Apache Kafka from this directory (see scripts/kafka-jars)")
+	f.StringVar(&dir, "dir", "",
+		"directory for broker data, on the disk that you want to measure (default:\na temporary directory)")
+	f.StringVar(&kafkaDir, "kafka", "",
+		"also benchmark the Apache Kafka installation in this directory (download\nit with scripts/kafka-jars)")
 	f.IntVar(&p.Idle, "idle", 10_000, "number of idle connections")
-	f.IntVar(&p.Enemies, "enemies", 100, "number of hostile connections, spread over all kinds")
-	f.StringVar(&only, "only", "", "use only this kind of hostile connection, such as bombs (default: all)")
-	f.DurationVar(&p.Pause, "pause", 100*time.Millisecond, "pause between two requests of a hostile connection")
-	f.DurationVar(&p.Every, "every", 2*time.Millisecond, "interval between records from the normal clients")
-	f.IntVar(&p.Rounds, "rounds", 3, "number of rounds, each with a normal and a hostile phase")
+	f.IntVar(&p.Enemies, "enemies", 100,
+		"number of hostile (misbehaving) connections, divided among all kinds of\nmisbehavior")
+	f.StringVar(&only, "only", "",
+		"use only this kind of hostile connection, such as bombs for decompression\nbombs (default: all kinds)")
+	f.DurationVar(&p.Pause, "pause", 100*time.Millisecond,
+		"how long each hostile (misbehaving) connection waits between\nrequests")
+	f.DurationVar(&p.Every, "every", 2*time.Millisecond,
+		"interval between the records that the well-behaved clients\nsend")
+	f.IntVar(&p.Rounds, "rounds", 3,
+		"number of rounds; each round measures latency first without and then with\nhostile connections")
 	f.DurationVar(&p.Length, "length", 5*time.Second, "duration of each phase")
 	return cmd
 }

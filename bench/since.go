@@ -20,9 +20,10 @@ func sinceCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "since BINARY",
 		Short: "Compare the performance of this source tree with an earlier build",
-		Long: `Run cells of the comparison benchmark alternately against this source tree and BINARY, an earlier
-build of Odradek. The command prints the speed-up for each metric; a value below 1 is a regression.
-Without --aim or --cells, it runs the cells of aims 1, 3, 4 and 5.`,
+		Long: "Run workloads of the comparison benchmark alternately against this source tree and BINARY, " +
+			"an\nearlier build of Odradek. The command prints the speed-up for each metric; a value below 1 is " +
+			"a\nregression. Without --aim or --cells, it runs the workloads of aims (performance goals) 1, " +
+			"3, 4\nand 5.",
 		Args: oneOf(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if rounds < 0 || plan.Warm < 0 {
@@ -49,11 +50,16 @@ Without --aim or --cells, it runs the cells of aims 1, 3, 4 and 5.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&dir, "dir", "", "data directory on the disk to measure (default: a temporary one)")
-	f.StringVar(&kafkaDir, "kafka", ".kafka", "Apache Kafka directory from scripts/kafka-jars")
-	f.IntSliceVar(&aims, "aim", nil, "run the cells of this aim number; repeatable")
-	f.StringArrayVar(&names, "cells", nil, "run the cells that match this pattern (* is a wildcard); repeatable")
-	f.IntVar(&rounds, "rounds", 0, "measurements per build and cell (default: as in compare --list)")
-	f.DurationVar(&plan.Warm, "warm", compareWarm, "warm-up load on Kafka before its first measurement")
+	f.StringVar(&dir, "dir", "",
+		"directory for broker data, on the disk that you want to measure\n(default: a temporary directory)")
+	f.StringVar(&kafkaDir, "kafka", ".kafka",
+		"directory of the Apache Kafka installation to compare with (download it\nwith scripts/kafka-jars)")
+	f.IntSliceVar(&aims, "aim", nil,
+		"run only the workloads of this numbered performance goal; compare --list\nshows the numbers (repeatable)")
+	f.StringArrayVar(&names, "cells", nil,
+		"run only the cells (workloads) whose names match this pattern, where *\nis a wildcard (repeatable)")
+	f.IntVar(&rounds, "rounds", 0,
+		"how many times to measure each workload on each build (default: as shown\nby compare --list)")
+	f.DurationVar(&plan.Warm, "warm", compareWarm, "how long to run a warm-up load on Kafka before measuring\nit")
 	return cmd
 }

@@ -73,23 +73,32 @@ Exit codes: 0 success, 1 failure, 2 invalid usage, 3 broker unreachable.`,
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&f.out, "out", "bench-out", "directory for results and broker data")
-	flags.BoolVar(&f.quick, "quick", false, "run only nine cells, three times each, in under 2 minutes")
-	flags.BoolVar(&f.list, "list", false, "list the cell names, then exit")
+	flags.BoolVar(&f.quick, "quick", false, "run only nine workloads, three times each, which takes under 2 minutes")
+	flags.BoolVar(&f.list, "list", false, "list the names of the cells (workloads), then exit")
 	flags.StringArrayVar(&f.cells, "cells", nil,
-		"cells to run: a name pattern, or KEY=VALUE,... to modify the\ndefault cell; repeatable")
+		"cells (workloads) to run: a name pattern, or KEY=VALUE,... to change\nsettings of the default workload "+
+			"(repeatable)")
 	flags.StringSliceVar(&f.bootstrap, "bootstrap", nil, "measure a running broker at these addresses (HOST:PORT,...)")
-	flags.IntVar(&f.pid, "pid", 0, "process ID of a local --bootstrap broker, to measure CPU and memory")
-	flags.StringArrayVar(&f.set, "set", nil, "configuration property of the embedded node, as KEY=VALUE; repeatable")
-	flags.IntVar(&f.reps, "reps", 0, "runs per cell; 0 means 5, or 3 with --quick")
-	flags.DurationVar(&f.plan.Warmup, "warmup", defaultWarmup, "unmeasured time at the start of each run")
-	flags.DurationVar(&f.plan.Length, "length", 0, "measured time per run; 0 means 2s, or 1.5s with --quick")
-	flags.Uint64Var(&f.plan.Seed, "seed", 1, "random seed for payloads, cell order and arrival times")
-	flags.BoolVar(&f.plan.Poisson, "poisson", false, "use Poisson arrivals instead of evenly spaced ones")
+	flags.IntVar(&f.pid, "pid", 0,
+		"process ID of the broker at --bootstrap, if it runs on this machine;\nenables CPU and memory measurements")
+	flags.StringArrayVar(&f.set, "set", nil,
+		"configuration property, as KEY=VALUE, for the broker that the benchmark\nstarts (repeatable)")
+	flags.IntVar(&f.reps, "reps", 0,
+		"how many times to run each workload; 0 selects the default (5, or 3 with\n--quick)")
+	flags.DurationVar(&f.plan.Warmup, "warmup", defaultWarmup,
+		"warm-up period at the start of each run, excluded from the\nresults")
+	flags.DurationVar(&f.plan.Length, "length", 0,
+		"duration of the measurement in each run; 0 selects the default (2s, or\n1.5s with --quick)")
+	flags.Uint64Var(&f.plan.Seed, "seed", 1,
+		"random seed that determines the payloads, the order of the workloads and\nthe send times")
+	flags.BoolVar(&f.plan.Poisson, "poisson", false,
+		"send records at random (Poisson-distributed) times instead of at even\nintervals")
 	flags.IntVar(&f.plan.Workers, "workers", 1, "number of load generator threads")
 	flags.BoolVar(&f.plan.Spin, "spin", false, "busy-wait for responses instead of sleeping; uses a full CPU")
 	flags.IntVar(&f.plan.Replicas, "replicas", 0,
-		"replication factor of the topics, for a --bootstrap cluster;\n0 means 1")
-	flags.DurationVar(&f.plan.Pause, "stall", 0, "suspend the embedded node for this long in each run")
+		"replication factor of the benchmark topics when you use --bootstrap; 0\nselects the default of 1")
+	flags.DurationVar(&f.plan.Pause, "stall", 0,
+		"in each run, suspend the broker that the benchmark starts for this\nduration")
 	return cmd
 }
 
@@ -109,8 +118,8 @@ func (f *sweepFlags) choose() ([]cell.Cell, error) {
 		return nil, errors.New("--reps, --length and --workers must be positive, and --warmup must not be negative")
 	}
 	if len(f.bootstrap) > 0 && (len(f.set) > 0 || f.plan.Pause > 0) {
-		return nil, errors.New("--set and --stall apply only to the embedded node and cannot be combined with " +
-			"--bootstrap")
+		return nil, errors.New("--set and --stall apply only to a broker that the benchmark starts, so you cannot " +
+			"combine them with --bootstrap")
 	}
 	if len(f.cells) == 0 {
 		return from, nil
@@ -161,7 +170,7 @@ func sweep(ctx context.Context, f *sweepFlags, stdout, stderr io.Writer) error {
 	if _, err := t.Bootstrap(ctx); err != nil {
 		return err
 	}
-	fmt.Fprintf(stderr, "%d cells × %d runs against %s\n", len(cells), f.reps, t.Name())
+	fmt.Fprintf(stderr, "running %d workloads, %d times each, against %s\n", len(cells), f.reps, t.Name())
 	failure := carryOut(ctx, f, t, cells, scratch, store, stderr)
 	made := &report.Results{Machine: report.DescribeMachine(f.out), Command: command(os.Args[1:])}
 	return errors.Join(failure, publish(f.out, made, cells, store, stdout, stderr))

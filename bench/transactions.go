@@ -41,14 +41,18 @@ The command prints the median of the rounds for these workloads:
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&dir, "dir", "", "data directory on the disk to measure (default: a temporary one)")
-	f.StringVar(&kafkaDir, "kafka", "", "also measure Apache Kafka from this directory (see scripts/kafka-jars)")
+	f.StringVar(&dir, "dir", "",
+		"directory for broker data, on the disk that you want to measure (default: a temporary directory)")
+	f.StringVar(&kafkaDir, "kafka", "",
+		"also benchmark the Apache Kafka installation in this directory (download it with scripts/kafka-jars)")
 	f.IntVar(&p.Producers, "producers", 16, "number of concurrent transactional producers")
-	f.IntSliceVar(&p.Records, "records", []int{1, 10, 100}, "records per transaction, one workload for each value")
+	f.IntSliceVar(&p.Records, "records", []int{1, 10, 100},
+		"numbers of records per transaction; the benchmark runs one workload for each number")
 	f.IntVar(&p.Size, "size", 100, "record size in bytes")
-	f.IntVar(&p.Rate, "rate", 1000, "records per second in the pipeline workload")
-	f.IntVar(&p.Rounds, "rounds", 3, "number of measurements per broker and workload")
-	f.DurationVar(&p.Warm, "warm", 20*time.Second, "warm-up load on each broker before the first round")
+	f.IntVar(&p.Rate, "rate", 1000, "input rate of the consume-transform-produce workload, in records per second")
+	f.IntVar(&p.Rounds, "rounds", 3, "how many times to measure each workload on each broker")
+	f.DurationVar(&p.Warm, "warm", 20*time.Second,
+		"how long to run a warm-up load on each broker before the first round")
 	f.DurationVar(&p.Length, "length", 3*time.Second, "duration of each measurement")
 	return cmd
 }

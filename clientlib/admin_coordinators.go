@@ -97,7 +97,8 @@ func inBatches[T any](byBroker map[int32][]string, call batchCall[T]) map[string
 					omitted = append(omitted, batch{b.broker, []string{key}})
 				default:
 					out[key] = outcomeOf[T]{err: &proto.Error{Op: key, Partition: -1,
-						Cause: errors.New("the broker's response has no result for this ID")}}
+						Cause: errors.New(
+							"the broker's response has no result for the requested group or transactional ID")}}
 				}
 			}
 			return nil

@@ -65,7 +65,8 @@ func (a *Admin) Quorum(ctx context.Context) (Quorum, error) {
 	}
 	if err == nil && (len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1) {
 		err = &proto.Error{Op: "DescribeQuorum", Partition: -1, Broker: broker,
-			Cause: errors.New("the response does not describe exactly one partition, the metadata log")}
+			Cause: errors.New(
+				"the DescribeQuorum response should describe exactly one partition (the metadata log), but does not")}
 	}
 	if err != nil {
 		return Quorum{}, err
@@ -87,12 +88,13 @@ func (a *Admin) Quorum(ctx context.Context) (Quorum, error) {
 
 func inabilities(voters []kmsg.DescribeQuorumResponseTopicPartitionReplicaState) (why map[int32]string) {
 	for i := range voters {
-		text := "its disk was wiped or restored and it has not rejoined yet, or it runs without the controller role"
+		text := "the node's disk was wiped or restored and the node has not rejoined yet, or the node runs without " +
+			"the controller role"
 		switch evidence.InabilityOf(&voters[i]) {
 		case evidence.CanVote:
 			continue
 		case evidence.Disconnected:
-			text = "it is not connected to the leader"
+			text = "the node is not connected to the quorum leader"
 		}
 		if why == nil {
 			why = map[int32]string{}

@@ -28,7 +28,8 @@ func (m *Message) record() (Record, error) {
 	}
 	if r.Partition = *m.Partition; r.Partition < 0 {
 		return r, &proto.Error{Op: "Produce", Topic: m.Topic, Partition: -1,
-			Cause: errors.New("the message has a negative Partition"), Hint: "leave it nil to partition by key"}
+			Cause: errors.New("the message has a negative Partition"), Hint: "leave Partition nil to choose the " +
+				"partition by key"}
 	}
 	return r, nil
 }

@@ -22,9 +22,10 @@ func (p *part) given() {
 		for i, v := range op.Values {
 			switch by := p.sent[v]; {
 			case by == nil:
-				p.report(Phantom, op, "offset %d holds value %d, which no client produced", op.Offsets[i], v)
+				p.report(Phantom, op, "offset %d holds the record value %d, which no client produced", op.Offsets[i], v)
 			case by.Outcome == Fail:
-				p.report(AbortedRead, op, "offset %d holds value %d, although the produce by process %d had failed",
+				p.report(AbortedRead, op, "offset %d holds the record value %d, although the produce request of "+
+					"client process %d was reported as failed",
 					op.Offsets[i], v, by.Process)
 			}
 		}
@@ -48,7 +49,8 @@ func (p *part) twiceIn(op *Operation, value uint64, places []slot) {
 	for i, a := range places {
 		for _, b := range places[i+1:] {
 			if p.slots[a].sure && p.slots[b].sure && a.first <= p.until(b) && b.first <= p.until(a) {
-				p.report(Duplicate, op, "value %d is stored twice, at offset %d and at offset %d",
+				p.report(Duplicate, op,
+					"the record value %d should be stored once, but appears at offset %d and at offset %d",
 					value, a.offset, b.offset)
 			}
 		}
@@ -71,7 +73,7 @@ func (p *part) lost() {
 		for i, v := range op.Values {
 			if op.Offset == NoOffset {
 				if len(p.places[v]) == 0 && p.final.Offset == 0 && len(p.ends) == 0 && len(p.damaged) == 0 {
-					p.report(LostWrite, op, "value %d was sent but is missing from the log", v)
+					p.report(LostWrite, op, "the record value %d was sent but is missing from the log", v)
 				}
 				continue
 			}
@@ -92,7 +94,8 @@ func (p *part) lostAt(op *Operation, offset int64, value uint64, highest int64) 
 		if offset > highest {
 			a = Unseen
 		}
-		p.report(a, op, "value %d was acknowledged at offset %d but is missing there in the final read", value, offset)
+		p.report(a, op, "the record value %d was acknowledged at offset %d, but the final read of the partition did "+
+			"not find it at that offset", value, offset)
 		return
 	}
 }
@@ -119,13 +122,14 @@ func (p *part) readers() {
 
 func (p *part) poll(op *Operation, at int64) {
 	if op.Offset < at {
-		p.report(NonmonotonicPoll, op, "the consumer was at %d but read from %d without a seek", at, op.Offset)
+		p.report(NonmonotonicPoll, op,
+			"the consumer's position was offset %d, but the consumer read from offset %d without a seek", at, op.Offset)
 	}
 	last := op.Offset - 1
 	for _, o := range op.Offsets {
 		if o <= last || o >= op.Next {
 			p.report(NonmonotonicPoll, op,
-				"offset %d is out of order or out of range: it follows %d in a read from %d to %d",
+				"a poll returned offset %d after offset %d, but its offsets should ascend within the range %d to %d",
 				o, last, op.Offset, op.Next)
 		}
 		last = o
@@ -140,7 +144,9 @@ func (p *part) poll(op *Operation, at int64) {
 			i++
 		}
 		if (i == len(op.Offsets) || op.Offsets[i] != o) && o >= at && !p.isDamaged(o) && (op.Op == Poll || p.slots[p.at(o, lo)].shown < maxTime) {
-			p.report(PollSkip, op, "the consumer advanced from %d to %d and skipped offset %d", at, op.Next, o)
+			p.report(PollSkip, op,
+				"the consumer's position advanced from %d to %d without returning the record at offset %d",
+				at, op.Next, o)
 			return
 		}
 	}
@@ -168,7 +174,8 @@ func (p *part) senders() {
 			}
 			if before, ok := last[op.Process]; ok && offset < before.offset {
 				p.report(NonmonotonicSend, op,
-					"value %d is at offset %d, before value %d at offset %d, which was sent earlier",
+					"records were reordered: value %d (offset %d) is stored before value %d (offset %d), which was "+
+						"sent earlier",
 					v, offset, before.value, before.offset)
 				continue
 			}

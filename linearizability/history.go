@@ -88,7 +88,8 @@ func (h History) Write(w io.Writer) error {
 func (o *Operation) check() error {
 	switch {
 	case o.Return >= 0 && o.Return < o.Call:
-		return fmt.Errorf("\"return\" (%d) is earlier than \"call\" (%d)", o.Return, o.Call)
+		return fmt.Errorf("the operation's \"return\" time (%d) is earlier than its \"call\" time (%d)",
+			o.Return, o.Call)
 	case o.Op == Client:
 		return o.Guarantee.check()
 	case o.ofTransaction():
@@ -96,7 +97,8 @@ func (o *Operation) check() error {
 	case o.Topic == "":
 		return errors.New("\"topic\" is missing or empty")
 	case o.Return < 0 && o.Op != Produce && o.Op != Commit:
-		return errors.New("only a produce or commit may have a negative \"return\"; remove this unfinished operation")
+		return errors.New("this operation never returned (\"return\" is negative), which is allowed only for produce " +
+			"and commit; remove the operation from the history")
 	case o.ofGroup() && o.Group == "":
 		return errors.New("\"group\" is missing or empty")
 	}
@@ -127,7 +129,8 @@ func (o *Operation) checkTransaction() error {
 	case o.Op != TxnInit && (len(o.Values) != 1 || o.Values[0] == 0):
 		return errors.New("\"values\" must contain exactly one transaction number, which must not be 0")
 	case o.Return < 0 && o.Op != TxnCommit:
-		return errors.New("only a txn-commit may have a negative \"return\"; remove this unfinished operation")
+		return errors.New("this operation never returned (\"return\" is negative), which among transaction " +
+			"operations is allowed only for txn-commit; remove the operation from the history")
 	}
 	return o.checkOutcome()
 }
@@ -155,7 +158,8 @@ func (o *Operation) checkRead() error {
 		return fmt.Errorf("\"offsets\" has %d entries and \"values\" has %d; the lengths must be equal",
 			len(o.Offsets), len(o.Values))
 	case o.Next < o.Offset:
-		return fmt.Errorf("\"offset\" (%d) is greater than \"next\" (%d)", o.Offset, o.Next)
+		return fmt.Errorf("the first offset of the read (\"offset\": %d) is greater than its end offset (\"next\": %d)",
+			o.Offset, o.Next)
 	}
 	return nil
 }

@@ -206,7 +206,7 @@ func (p *part) linearize(draw func(name string) (io.WriteCloser, error)) error {
 	left = math.MaxInt // what it has found is stepped again
 	why, by := stuck(model, deeds, &info)
 	if undecided {
-		p.report(Undecided, by, "the search reached its limit of %d steps without a result; %s",
+		p.report(Undecided, by, "the linearizability check reached its limit of %d search steps without a result; %s",
 			effortLeast+effort*len(deeds), why)
 	} else {
 		p.report(Nonlinearizable, by, "the operations are not linearizable; %s", why)

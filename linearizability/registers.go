@@ -108,7 +108,7 @@ func (r *register) linearize(report func(Anomaly, *Operation, string, ...any), d
 	_, info := porcupine.CheckOperationsVerbose(model, deeds, 0)
 	left = math.MaxInt // what it has found is stepped again
 	if why, by := stuck(model, deeds, &info); undecided {
-		report(Undecided, by, "the search reached its limit of %d steps without a result; %s",
+		report(Undecided, by, "the linearizability check reached its limit of %d search steps without a result; %s",
 			effortLeast+effort*len(deeds), why)
 	} else {
 		report(Nonlinearizable, by, "%s are not linearizable; %s", r.holds, why)

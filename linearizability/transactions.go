@@ -84,7 +84,8 @@ func transactionModel(left *int) porcupine.Model {
 			return fmt.Sprintf("%s %d by process %d", op.Op, op.transaction(), op.Process)
 		},
 		DescribeState: func(s any) string {
-			return fmt.Sprintf("owned by process %d, open transaction %d", s.(holder).process, s.(holder).open)
+			return fmt.Sprintf("the transactional ID is owned by client process %d, and its open transaction is %d",
+				s.(holder).process, s.(holder).open)
 		},
 	}
 }

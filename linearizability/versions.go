@@ -212,7 +212,8 @@ func (p *part) put(op *Operation, offset int64, value uint64, lo, hi int) *holdi
 	}
 	if !found {
 		other := p.slots[p.at(offset, hi)]
-		p.report(InconsistentOffsets, op, "offset %d held two different values, %d and %d", offset, other.value, value)
+		p.report(InconsistentOffsets, op, "reads of offset %d returned two different record values, %d and %d",
+			offset, other.value, value)
 		return nil
 	}
 	h := &holding{value: value, shown: maxTime, lo: lo, hi: hi, sure: sure}

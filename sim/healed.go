@@ -39,7 +39,8 @@ func (w *run) checkHealed() {
 	switch {
 	case busy != "" && w.Now > w.Healed+workload.LeaderBound && w.Frozen, busy != "" &&
 		w.Now > w.Healed+workload.AgreedBound:
-		w.Fail(cluster.Liveness, "L3", fmt.Sprintf("%s after the faults stopped: %s", w.Now-w.Healed, busy))
+		w.Fail(cluster.Liveness, "L3", fmt.Sprintf("the cluster has not recovered %s after the faults stopped: %s",
+			w.Now-w.Healed, busy))
 	case busy != "":
 	case w.Frozen:
 		w.Frozen, w.Healed, w.SteadyFrom = false, w.Now, 0

@@ -39,7 +39,8 @@ func (w *run) unnamed() string {
 				found = found || r.ControllerID == v.Self() && r.IncarnationID == v.P.Incarnation
 			}
 			if !found {
-				return n.Name + " has no current registration for controller " + v.Name + "; "
+				return n.Name + " does not have the current registration of controller " + v.Name +
+					" in its metadata; "
 			}
 		}
 	}
@@ -80,13 +81,17 @@ func (w *run) checkQuiet() {
 	case waits == "" && left == "" && misplaced == "":
 		w.Enter(cluster.PhaseStop)
 	case misplaced != "" && w.Now > w.quietSince+quietBound:
-		w.Fail(cluster.Liveness, "M6", fmt.Sprintf("%s after the last client disconnected: %s", w.Now-w.quietSince,
+		w.Fail(cluster.Liveness, "M6", fmt.Sprintf(
+			"replicas are still in the wrong log directories %s after the last client disconnected: %s",
+			w.Now-w.quietSince,
 			misplaced))
 	case left != "" && w.Now > w.quietSince+quietBound:
-		w.Fail(cluster.Liveness, "M5", fmt.Sprintf("%s after the last client disconnected: %s",
+		w.Fail(cluster.Liveness, "M5", fmt.Sprintf(
+			"obsolete files still exist %s after the last client disconnected: %s",
 			w.Now-w.quietSince, left))
 	case w.Now > w.quietSince+quietBound:
-		w.Fail(cluster.Liveness, "L6", fmt.Sprintf("%s after the last client disconnected: %s",
+		w.Fail(cluster.Liveness, "L6", fmt.Sprintf(
+			"the cluster is still not idle %s after the last client disconnected: %s",
 			w.Now-w.quietSince, waits))
 	default:
 		w.After(quietLook, cluster.Event{Kind: cluster.EvQuiet})

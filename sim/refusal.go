@@ -139,21 +139,23 @@ func (w *run) judgeRefusal() {
 		w.judgeReason()
 	case !n.Serving():
 		w.Fail(cluster.Liveness, "refusal",
-			fmt.Sprintf("%s after the last fault, the node is neither serving requests nor has it reported an error",
+			fmt.Sprintf("%s after the last injected fault, the node should have either started or reported an error, "+
+				"but has done neither",
 				refusalTime))
 	case r.Wiped[0] && n.P.Streams > 0: // an empty directory says nothing of what was beside it
-		w.Fail(cluster.Correctness, "wipe", "the node serves requests although its metadata directory was wiped and "+
-			"its other log directory still has data")
+		w.Fail(cluster.Correctness, "wipe", "the node should have failed to start, because its metadata directory "+
+			"was wiped while its other log directory still has data, but the node is serving requests")
 	case r.Wiped[0]:
 		if w.Opt.Dirs == 1 && n.P.View.ClusterID == r.Cluster || n.P.View.Image.TopicCount() > 0 {
 			w.Fail(cluster.Correctness, "wipe",
-				fmt.Sprintf("the disk was wiped, but the node kept old state: it serves as cluster %s, and the "+
-					"previous cluster was %s", n.P.View.ClusterID,
+				fmt.Sprintf("the node should have started with no state after its disk was wiped, but kept old state "+
+					"(cluster ID now %s, previously %s)", n.P.View.ClusterID,
 					r.Cluster))
 		}
 	case r.Rotten && !r.Above && !r.Unread:
 		w.Fail(cluster.Correctness, "metadata",
-			"the node serves requests although a metadata record below the recovery point is corrupt")
+			"the node should have failed to start, because a metadata record that was already synced to disk is "+
+				"corrupt, but the node is serving requests")
 	default:
 		w.judgeServed()
 	}
@@ -205,7 +207,9 @@ func (w *run) judgeServed() {
 				fmt.Sprintf("%s-%d is offline although its log directory is intact", s.Topic, s.Stream.Partition))
 		case !gone && p != nil && w.Durable(s.Topic) && s.LogEnd < p.AckedEnd:
 			w.Fail(cluster.Correctness, "R9",
-				fmt.Sprintf("%s-%d ends at %d, but offsets below %d were acknowledged", s.Topic,
+				fmt.Sprintf(
+					"the log of %s-%d ends at %d, but all offsets below %d were acknowledged and should have survived",
+					s.Topic,
 					s.Stream.Partition, s.LogEnd, p.AckedEnd))
 		}
 	}

@@ -41,7 +41,8 @@ func (w *run) judgeHeld() {
 			for _, path := range r.Before.Logs[folder] {
 				if !slices.Contains(now, path) && !slices.Contains(r.Wiped, true) {
 					w.Fail(cluster.Correctness, "S5",
-						fmt.Sprintf("%s was deleted, although only the partition.metadata of %s was corrupt",
+						fmt.Sprintf("the broker deleted %s, although the only damage was a corrupt "+
+							"partition.metadata file in %s",
 							path, folder))
 				}
 			}
@@ -57,17 +58,22 @@ func (w *run) judgeImage(was, is *image.Image) {
 	before, after := lasting(was), lasting(is)
 	if is.NextProducerID() < was.NextProducerID() {
 		w.Fail(cluster.Correctness, "metadata",
-			fmt.Sprintf("the next producer ID decreased from %d to %d", was.NextProducerID(), is.NextProducerID()))
+			fmt.Sprintf("the next producer ID in the cluster metadata must never decrease, but a restart changed it "+
+				"from %d to %d", was.NextProducerID(), is.NextProducerID()))
 	}
 	for i := range max(len(before), len(after)) {
 		switch {
 		case i >= len(before):
-			w.Fail(cluster.Correctness, "metadata", "the metadata has an extra record after the last fault: "+after[i])
+			w.Fail(cluster.Correctness, "metadata", "a restart should leave the cluster metadata unchanged, but added this record: "+
+				after[i])
 		case i >= len(after):
-			w.Fail(cluster.Correctness, "metadata", "the metadata is missing a record after the last fault: "+before[i])
+			w.Fail(cluster.Correctness, "metadata", "a restart should leave the cluster metadata unchanged, but lost this record: "+
+				before[i])
 		case before[i] != after[i]:
 			w.Fail(cluster.Correctness, "metadata",
-				fmt.Sprintf("the metadata changed after the last fault: it has %s, expected %s", after[i], before[i]))
+				fmt.Sprintf(
+					"a restart should leave the cluster metadata unchanged, but a record is now %s, expected %s",
+					after[i], before[i]))
 		}
 	}
 }

@@ -87,7 +87,8 @@ func Run(cfg cluster.Config) (result Result) {
 	for w.Failure == nil && w.Phase != cluster.PhaseDone {
 		e, ok := w.Heap.Pop()
 		if !ok {
-			w.Fail(cluster.Liveness, "progress", "the simulation has no pending events, but the run is not finished")
+			w.Fail(cluster.Liveness, "progress",
+				"the simulation is stuck: no events are pending, but the run has not finished")
 			break
 		}
 		w.Now = e.At

@@ -68,7 +68,8 @@ func checkServed(n *cluster.Node) {
 			if p.Watched.Unserved[id] = since; n.W.Now > max(since, n.PausedUntil,
 				n.SlowUntil+cluster.SlowMost)+loadBound {
 				n.W.Fail(cluster.Liveness, "L8",
-					fmt.Sprintf("%s has led %s-%d for %s, but its coordinator has not loaded the partition",
+					fmt.Sprintf("%s has been the leader of %s-%d for %s, but the coordinator on that node has still "+
+						"not loaded the partition",
 						n.Name, name, i, n.W.Now-since))
 			}
 		}
@@ -88,7 +89,8 @@ func checkLetIn(n *cluster.Node) {
 		p.Watched.Registered = w.Now
 	}
 	if waited := w.Now - p.Watched.Registered; waited > letInBound {
-		w.Fail(cluster.Liveness, "L9", fmt.Sprintf("%s is still fenced %s after it read its own registration", n.Name,
+		w.Fail(cluster.Liveness, "L9", fmt.Sprintf("broker %s should have been unfenced, but is still fenced %s "+
+			"after it read its own registration from the metadata log", n.Name,
 			waited))
 	}
 }

@@ -151,7 +151,7 @@ func Pick(from []Cell, expressions []string) ([]Cell, error) {
 			}
 		}
 		if len(out) == before {
-			return nil, fmt.Errorf("no cell matches %q; use --list to see the cell names", e)
+			return nil, fmt.Errorf("no benchmark cell (workload) matches %q; use --list to see the cell names", e)
 		}
 	}
 	return unique(out), nil
@@ -219,8 +219,8 @@ func set(c *Cell, key, value string) (err error) {
 		n, err = parseScaled(value, 1000)
 		c.Rate = float64(n)
 	default:
-		return fmt.Errorf("unknown cell parameter; the parameters are mode, batch, linger, codec, record, payload, " +
-			"keys, acks, partitions, producers, inflight, rate and relaxed")
+		return fmt.Errorf("unknown workload parameter in --cells; the parameters are mode, batch, linger, codec, " +
+			"record, payload, keys, acks, partitions, producers, inflight, rate and relaxed")
 	}
 	return err
 }
@@ -261,7 +261,9 @@ func (c Cell) Check() error {
 	}
 	switch {
 	case c.Mode != Broker && c.Mode != Client:
-		return fmt.Errorf("unknown mode %q: must be broker or client", c.Mode)
+		return fmt.Errorf(
+			"unknown load mode %q: must be broker (send prebuilt batches) or client (batch records in the client)",
+			c.Mode)
 	case c.Batch < 0 || c.Batch > batchMax:
 		return fmt.Errorf("invalid batch size %d: must be between 0 and %d bytes", c.Batch, batchMax)
 	case c.Record < payload.SizeMin || c.Record > recordMax:

@@ -194,7 +194,7 @@ func (a *Arena) warm(ctx context.Context, which team, b target.Target) error {
 		begun := time.Now()
 		r := run.One(ctx, &run.Options{Target: b, Plan: a.loadPlan(which.nodes, 0, long), Scratch: a.Dir, Configs: Entrant{which.side, false}.Configs()}, *c.Load, 0)
 		if r.Error != "" {
-			return fmt.Errorf("warm-up with cell %s failed: %s", c.Name, r.Error)
+			return fmt.Errorf("the warm-up with workload %s failed: %s", c.Name, r.Error)
 		}
 		done += min(long, time.Since(begun))
 	}

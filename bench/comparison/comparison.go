@@ -171,12 +171,13 @@ func Pick(from []*Cell, aims []int, patterns []string) ([]*Cell, error) {
 	}
 	for _, n := range aims {
 		if !slices.ContainsFunc(out, func(c *Cell) bool { return slices.Contains(c.Aims(), n) }) {
-			return nil, fmt.Errorf("no cell belongs to aim %d; use --list to see the aims", n)
+			return nil, fmt.Errorf(
+				"no workload belongs to aim (performance goal) %d; use --list to see the valid numbers", n)
 		}
 	}
 	for _, p := range patterns {
 		if !slices.ContainsFunc(out, func(c *Cell) bool { return matches(p, c.Name) }) {
-			return nil, fmt.Errorf("no cell matches %q; use --list to see the cell names", p)
+			return nil, fmt.Errorf("no benchmark cell (workload) matches %q; use --list to see the cell names", p)
 		}
 	}
 	return out, nil

@@ -54,10 +54,11 @@ func Profile(ctx context.Context, a *Arena, cells []*Cell, suspects []Suspect, d
 					continue
 				}
 				if r := a.one(ctx, c, e, 0); r.Error != "" {
-					errs = append(errs, fmt.Errorf("cannot profile %s, %s: %s", c.Name, e, r.Error))
+					errs = append(errs, fmt.Errorf("cannot record a CPU profile of workload %s (%s): %s",
+						c.Name, e, r.Error))
 					continue
 				}
-				fmt.Fprintf(a.Says, "recorded the CPU profile of %s, %s\n", c.Name, e)
+				fmt.Fprintf(a.Says, "recorded a CPU profile of workload %s (%s)\n", c.Name, e)
 				errs = append(errs, tell(ctx, s, path))
 			}
 		}

@@ -46,7 +46,8 @@ func Run(ctx context.Context, a *Arena, cells []*Cell, rounds int, s *Store, don
 	for i, t := range turns {
 		if begins := i == 0 || turns[i-1].cell != t.cell; begins && !a.Until.IsZero() && time.Now().After(a.Until) {
 			fmt.Fprintf(a.Says,
-				"reached the --within limit after %d of %d runs; run the same command again to resume\n", i, len(turns))
+				"reached the --within time limit after %d of %d runs; run the same command again to resume\n",
+				i, len(turns))
 			break
 		}
 		if ctx.Err() != nil {
@@ -118,7 +119,7 @@ func (p *Plan) LengthOf(c *Cell) time.Duration {
 // able reports Unable where the machine has not what a cell needs.
 func (a *Arena) able(c *Cell) error {
 	if c.Pinned && !measure.CanPart() {
-		return Unable{"this cell requires two CPUs"}
+		return Unable{"this workload requires a machine with at least two CPUs"}
 	}
 	return nil
 }

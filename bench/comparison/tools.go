@@ -102,7 +102,7 @@ func lastLines(out string) string {
 func numbers(out, pattern string) ([]float64, error) {
 	all := regexp.MustCompile(pattern).FindAllStringSubmatch(out, -1)
 	if len(all) == 0 {
-		return nil, fmt.Errorf("the tool's output does not match the expected pattern %q", pattern)
+		return nil, fmt.Errorf("the output of the performance tool does not match the expected pattern %q", pattern)
 	}
 	var values []float64
 	for _, s := range all[len(all)-1][1:] {

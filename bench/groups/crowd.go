@@ -119,7 +119,7 @@ func gather(lines []*line, group string) error {
 			return err
 		}
 	}
-	return fmt.Errorf("the members of group %s did not converge on one generation", group)
+	return fmt.Errorf("the members of group %s did not all join the same group generation", group)
 }
 
 func together(lines []*line, do func(int, *line) error) error {

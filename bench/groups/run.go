@@ -77,7 +77,7 @@ func MeasureRest(ctx context.Context, b Broker, p *Plan, say io.Writer) (r AtRes
 	took := time.Since(from).Seconds()
 	r.CPU, r.Beats, r.Refused = after.Sub(before).CPU.Seconds()/took, float64(sent)/took, refused
 	r.Full, _ = measure.Memory(b.Process())
-	fmt.Fprintf(say, "%s: measured stable groups for %.0f s\n", b.Name(), took)
+	fmt.Fprintf(say, "%s: measured memory and CPU usage for %.0f s with all groups stable\n", b.Name(), took)
 	c.close()
 	return r, again(ctx, b, p.Size, &r)
 }

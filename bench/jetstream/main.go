@@ -37,10 +37,12 @@ func main() {
 	var o options
 	flag.StringVar(&o.binary, "binary", os.Getenv("ODRADEK"),
 		"path of the odradek binary to measure (default: $ODRADEK)")
-	flag.StringVar(&o.dir, "dir", os.TempDir(), "directory on the disk to measure")
-	flag.IntVar(&o.rounds, "rounds", 5, "number of measurements per broker")
-	flag.DurationVar(&o.length, "length", 3*time.Second, "measured time per run, after a one-second warm-up")
-	flag.Int64Var(&o.bytes, "bytes", 500_000_000, "bytes of messages to read in the catch-up read case")
+	flag.StringVar(&o.dir, "dir", os.TempDir(), "directory for broker data, on the disk that you want to measure")
+	flag.IntVar(&o.rounds, "rounds", 5, "how many times to measure each broker")
+	flag.DurationVar(&o.length, "length", 3*time.Second,
+		"duration of the measurement in each run, after a one-second warm-up")
+	flag.Int64Var(&o.bytes, "bytes", 500_000_000,
+		"bytes of messages that the consumer reads in the workload that reads from the beginning")
 	flag.StringVar(&o.out, "out", "", "also write the result table to this file")
 	flag.Parse()
 	if o.binary == "" {

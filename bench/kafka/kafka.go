@@ -138,7 +138,8 @@ func Check(reply []byte, partitions int) error {
 	for _, t := range resp.(*kmsg.ProduceResponse).Topics {
 		for _, p := range t.Partitions {
 			if p.ErrorCode != 0 {
-				return fmt.Errorf("Produce to %s %d: %v", t.Topic, p.Partition, errcode.Code(p.ErrorCode))
+				return fmt.Errorf("the Produce request for topic %s, partition %d failed: %v",
+					t.Topic, p.Partition, errcode.Code(p.ErrorCode))
 			}
 			n++
 		}

@@ -32,7 +32,7 @@ func About(name string) string {
 		"json":   "user activity as JSON, keyed by user",
 		"card":   "card payments as JSON, keyed by card; mostly digits",
 		"random": "random, incompressible bytes",
-		"zeros":  "zero bytes, which are maximally compressible",
+		"zeros":  "records that contain only zero bytes and so compress best",
 	}[name]
 }
 

@@ -66,9 +66,9 @@ type figure struct{ Name, Value string }
 // calibration is what the machine could do, over all runs.
 func (r *Results) calibration() []figure {
 	names := []struct{ metric, name, unit string }{
-		{"fdatasync_p50", "4 KiB append and fdatasync, p50", "ms"},
-		{"fdatasync_p99", "4 KiB append and fdatasync, p99", "ms"},
-		{"disk_write", "Sequential write of 32 MiB with fsync", "MB/s"},
+		{"fdatasync_p50", "Disk latency (p50) of a 4 KiB append plus fdatasync", "ms"},
+		{"fdatasync_p99", "Disk latency (p99) of a 4 KiB append plus fdatasync", "ms"},
+		{"disk_write", "Disk throughput of a sequential 32 MiB write with fsync", "MB/s"},
 		{"loopback", "Loopback throughput", "MB/s"}, {"memory_copy", "Memory copy throughput", "GB/s"},
 		{"generator_waited", "Time that the load generator waited for a CPU", "%"},
 		{"stolen", "CPU steal time (taken by the hypervisor)", "%"}}

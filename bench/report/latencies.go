@@ -33,8 +33,8 @@ func (r *Results) latencyCodec() *chart.Chart {
 		LogY: true,
 		Caption: "One client collects 100-byte records into 16K batches, compresses them and sends them with " +
 			"acks=all. All runs of a codec are merged into one histogram.",
-		Further: "Half of the records are at least as fast as p50, and one in 10 000 is slower than p99.99. A " +
-			"percentile is shown only if at least one measurement exceeds it."}
+		Further: "p50 is the median latency, and one record in 10 000 is slower than p99.99. A percentile is shown " +
+			"only if at least one measurement exceeds it."}
 	shares := []float64{50, 90, 99, 99.9, 99.99}
 	for _, p := range shares {
 		c.Categories = append(c.Categories, fmt.Sprintf("p%g", p))

@@ -123,9 +123,10 @@ func (r *Results) byBatch(name, title, label, metric string, logY bool, caption,
 func (r *Results) gain() *chart.Chart {
 	c := r.byBatch("throughput-codec", "Throughput relative to no compression",
 		"throughput ÷ throughput without compression", "throughput", true,
-		"Each value of the previous plot, divided by the value for the same batch size without compression. The "+
-			"error bars combine both confidence intervals.",
-		"Above 1, writing fewer bytes saves the broker more than decompression and validation cost.")
+		"Each point is the throughput with a codec divided by the throughput without compression at the same batch "+
+			"size. The error bars combine both confidence intervals.",
+		"A ratio above 1 means that compression raises throughput: the broker saves more time by writing fewer bytes "+
+			"than it spends on decompression and validation.")
 	without := map[float64]measure.Interval{}
 	for _, p := range c.Series[0].Points {
 		without[p.X] = p.Y
@@ -160,8 +161,8 @@ func (r *Results) ratios() *chart.Chart {
 	c := &chart.Chart{Name: "ratio-payload", Title: "Compression ratio by payload type", XLabel: "payload set " +
 		"(100-byte records, 64K batches)", YLabel: "payload bytes per byte on the wire", LogY: true,
 		Categories: sets, Unconnected: true,
-		Caption: "The size of the keys and values divided by the size of the requests. Below 1, the protocol " +
-			"overhead exceeds the savings from compression.",
+		Caption: "The compression ratio is the size of the keys and values divided by the size of the Produce " +
+			"requests. A ratio below 1 means that protocol overhead exceeds the savings from compression.",
 		Further: "The compression ratio depends mostly on the data. Zeros and random bytes give the upper and lower " +
 			"bounds for real records."}
 	for _, codec := range cell.Codecs() {
@@ -176,8 +177,8 @@ func (r *Results) ratios() *chart.Chart {
 func (r *Results) calls() *chart.Chart {
 	c := &chart.Chart{Name: "calls-batch", Title: "Fsyncs and system calls by batch size", XLabel: "batch size, bytes",
 		YLabel: "broker calls per record", LogY: true, Categories: batchNames(),
-		Caption: "Measured for the broker process, with no compression and acks=all. Reads and writes of files and " +
-			"sockets are counted by the kernel and exclude sendmsg. Fsyncs are counted by the broker.",
+		Caption: "The counts are for the broker process, with no compression and acks=all. The kernel counts the " +
+			"reads and writes of files and sockets, excluding sendmsg. The broker counts its own fsyncs.",
 		Further: "With group commit, one fsync covers all earlier writes, so there are fewer fsyncs than requests."}
 	for _, l := range []line{{"read + write", "calls_per_record"}, {"fsyncs", "fsyncs_per_record"}} {
 		c.Series = append(c.Series, r.collect(l.name, l.metric, func(s *Summary) (float64, bool) {

@@ -34,8 +34,8 @@ type Store[Plan comparable, Record Run] struct {
 const FileName = "runs.jsonl"
 
 // ErrOtherPlan is returned for a directory whose runs were made otherwise.
-var ErrOtherPlan = errors.New("the directory contains results that were measured with different settings; choose " +
-	"another --out")
+var ErrOtherPlan = errors.New("the output directory contains results that were measured with different settings; " +
+	"choose another directory with --out")
 
 // Open reads the runs of a directory, or begins a new file, and locks it. A last line that an interruption has cut is left out.
 func Open[Plan comparable, Record Run](dir string, plan Plan) (_ *Store[Plan, Record], err error) {

@@ -151,7 +151,7 @@ func (n *Node) Allocations() (count int64, err error) {
 	}
 	_, after, ok := strings.Cut(heap, "# Mallocs = ")
 	if !ok {
-		return 0, errors.New("the heap profile has no Mallocs line")
+		return 0, errors.New("cannot count allocations: the broker's heap profile has no Mallocs line")
 	}
 	_, err = fmt.Sscan(after, &count)
 	return count, err

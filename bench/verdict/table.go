@@ -129,7 +129,7 @@ func (c *Comparison) tally() string {
 			}
 		}
 	}
-	out := fmt.Sprintf("%d of %d targets met, %d not measured", met, asked, none)
+	out := fmt.Sprintf("%d of %d performance targets met, %d not measured", met, asked, none)
 	if won, all, median := c.Medians(codecAim); all > 0 && !math.IsNaN(median) {
 		out += fmt.Sprintf("; batch sizes × codecs: Odradek is faster in %d of %d cells, median %s× (target 2.5×)",
 			won, all, report.Digits(median))

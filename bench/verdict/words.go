@@ -10,7 +10,7 @@ import (
 // figureWords are figures as people say them.
 var figureWords = map[string]string{
 	"records_rate": "records/s", "batches_rate": "requests/s", "throughput": "MB/s", "cpu_per_gb": "CPU per GB",
-	"cpu_per_gb_kernel": "CPU per GB with kernel",
+	"cpu_per_gb_kernel": "broker + kernel CPU/GB",
 	"cpu_per_record":    "CPU per record", "ack_p50": "p50", "ack_p99": "p99", "ack_p999": "p99.9",
 	"e2e_p50": "p50", "e2e_p99": "p99", "e2e_p999": "p99.9",
 	"e2e_p9999": "p99.99", "e2e_max": "maximum", "round_p50": "p50", "round_p99": "p99", "idle": "memory, idle",

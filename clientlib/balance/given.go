@@ -38,7 +38,8 @@ func Given(c *Cluster, wanted []Move) (plan Plan, warnings []string, err error) 
 	}
 	plan = s.plan()
 	if fewer > 0 {
-		warnings = append(warnings, fmt.Sprintf("%d of the partitions will span fewer racks than now", fewer))
+		warnings = append(warnings, fmt.Sprintf(
+			"%d of the partitions will span fewer racks after the reassignment than they do now", fewer))
 	}
 	for i := range plan.After {
 		if in := plan.After[i].In; in > 0 && in > s.nodes[i].room {

@@ -31,7 +31,7 @@ func (r *resources) add(cmd *cobra.Command, pattern string) {
 	f.StringArrayVar(&r.topics, "topic", nil, "topic name, or * for all topics (repeatable)")
 	f.StringArrayVar(&r.groups, "group", nil, "consumer group ID, or * for all groups (repeatable)")
 	f.StringArrayVar(&r.txns, "transactional-id", nil, "transactional ID, or * for all IDs (repeatable)")
-	f.BoolVar(&r.cluster, "cluster", false, "use the cluster as the resource")
+	f.BoolVar(&r.cluster, "cluster", false, "use the cluster as the ACL's resource")
 	f.StringVar(&r.pattern, "resource-pattern-type", pattern,
 		"resource pattern type: literal for an exact name, prefixed for a prefix"+
 			map[bool]string{true: "; to filter, also match (all ACLs that apply to the name) or any (every " +

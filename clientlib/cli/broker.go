@@ -100,9 +100,10 @@ func brokerDrain() *cobra.Command {
 		}
 		return d.run(ctx, s, look)
 	})
-	cmd.Flags().StringVar(&d.Dir, "dir", "", "drain only this log directory, into the broker's other log directories")
+	cmd.Flags().StringVar(&d.Dir, "dir", "",
+		"drain only this log directory, by moving its replicas to the broker's other log directories")
 	cmd.Flags().BoolVar(&d.FewerRacks, "fewer-racks", false,
-		"allow a partition to span fewer racks than now if there is no other placement")
+		"allow the drain to reduce the number of racks that a partition spans, if no other placement is possible")
 	return cmd
 }
 
@@ -164,7 +165,7 @@ func unmovable(stuck []balance.Stuck, rest string) error {
 func brokerUndrain() *cobra.Command {
 	var dir string
 	cmd := onCluster(&cobra.Command{
-		Use: "undrain ID...", Short: "Uncordon brokers and cancel their drain",
+		Use: "undrain ID...", Short: "Cancel the drain of brokers and let them accept new replicas again",
 		Long: "Uncordon the brokers so that they accept new replicas, and cancel the reassignments that move " +
 			"replicas off them. Replicas that have already moved do not return. To move replicas back, run odradek " +
 			"broker add.",
@@ -192,7 +193,8 @@ func brokerUndrain() *cobra.Command {
 		}
 		return s.tidy(ctx)
 	})
-	cmd.Flags().StringVar(&dir, "dir", "", "uncordon only this log directory")
+	cmd.Flags().StringVar(&dir, "dir", "",
+		"let only this log directory accept new replicas again, instead of the whole broker")
 	return cmd
 }
 
@@ -228,8 +230,8 @@ func brokerAdd() *cobra.Command {
 			return err
 		}
 		if c.Empty() {
-			s.say("nothing to reassign: the brokers already have their share, or rack and disk space limits " +
-				"allow no more")
+			s.say("nothing to reassign: the brokers already have an even share of the replicas, or rack and disk " +
+				"space limits prevent further moves")
 		} else if !f.dry && !f.noWait {
 			s.verdict("added", brokers, "")
 		}

@@ -79,7 +79,7 @@ func brokerDirs() *cobra.Command {
 		headings, lines := s.dirLines(told, replicas)
 		return s.show(told, headings, lines, err)
 	})
-	cmd.Flags().BoolVar(&replicas, "replicas", false, "list each replica instead of each directory")
+	cmd.Flags().BoolVar(&replicas, "replicas", false, "print one row per replica instead of one row per log directory")
 	return cmd
 }
 

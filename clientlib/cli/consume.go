@@ -72,14 +72,15 @@ func consumeCommand() *cobra.Command {
 		"records of each partition), a local time, or a relative time such as -10m")
 	flags.Int32SliceVarP(&f.partitions, "partition", "p", nil, "comma-separated partitions to read (default: all)")
 	flags.BoolVarP(&f.follow, "follow", "F", false, "wait for new records at the end of the log")
-	flags.BoolVarP(&f.exit, "exit", "e", false, "exit at the end of the log, even with --from latest")
+	flags.BoolVarP(&f.exit, "exit", "e", false,
+		"exit at the end of the log instead of waiting for new records, even with --from latest")
 	flags.Int64VarP(&f.count, "count", "n", 0, "exit after this many records (default: no limit)")
 	flags.StringVarP(&f.layout, "format", "f", "", "format string for each record (default: '%v\\n')")
 	flags.StringVarP(&f.group, "group", "g", "", "join this consumer group and commit offsets")
 	flags.BoolVar(&f.beginning, "from-beginning", false,
 		"same as --from earliest, for compatibility with Kafka's tools")
 	_ = flags.MarkHidden("from-beginning")
-	flags.BoolVar(&f.kcat, "kcat", false, "interpret -f as a kcat format string")
+	flags.BoolVar(&f.kcat, "kcat", false, "interpret the -f format string in kcat's syntax")
 	return cmd
 }
 

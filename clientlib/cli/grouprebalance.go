@@ -71,9 +71,9 @@ func (s *session) sayRebalance(g *clientlib.DescribedGroup, always bool) {
 		}
 		switch {
 		case p.Gathering:
-			state += "; it accepts new members for another " + span(p.Until-p.Now)
+			state += "; the group accepts new members for another " + span(p.Until-p.Now)
 		case len(p.Awaited) > 0:
-			state += fmt.Sprintf("; it is waiting for %d of its members", len(p.Awaited))
+			state += fmt.Sprintf("; the coordinator is waiting for %d of the group's members", len(p.Awaited))
 		}
 		s.say("odradek: group %s is %s", g.ID, state)
 		for _, w := range p.Awaited {
@@ -92,7 +92,8 @@ func (s *session) sayRebalance(g *clientlib.DescribedGroup, always bool) {
 		s.say("odradek: group %s has not rebalanced for %s: %s", g.ID, span(p.Now-p.Cause.At), cause)
 		return
 	}
-	s.say("odradek: group %s started its last rebalance %s ago (the %s under this coordinator): %s", g.ID,
+	s.say("odradek: group %s started its last rebalance %s ago (the %s rebalance since this coordinator took over "+
+		"the group): %s", g.ID,
 		span(p.Now-p.Cause.At), ordinal(p.Rebalances), cause)
 }
 

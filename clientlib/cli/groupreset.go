@@ -61,7 +61,8 @@ func groupReset() *cobra.Command {
 	flags.BoolVar(&f.allTopics, "all-topics", false, "reset all partitions for which the group has a committed offset")
 	flags.BoolVar(&f.earliest, "to-earliest", false, "reset to the log start offset")
 	flags.BoolVar(&f.latest, "to-latest", false, "reset to the log end offset")
-	flags.BoolVar(&f.current, "to-current", false, "keep the current offset, adjusted if it is outside the log")
+	flags.BoolVar(&f.current, "to-current", false,
+		"keep the committed offset, but move it to the log start or end offset if it is out of range")
 	flags.Int64Var(&f.offset, "to-offset", 0, "reset to this offset")
 	flags.Int64Var(&f.shift, "shift-by", 0, "move the offset forward by this many records, or backward if negative")
 	flags.StringVar(&f.datetime, "to-datetime", "",

@@ -41,7 +41,7 @@ func onMoves(cmd *cobra.Command, f *moving, run func(context.Context, *session, 
 	cmd.Flags().StringVar(&f.throttle, "throttle", "", throttleHelp+", or off (default: "+
 		units.Size(moves.LeastUsualThrottle)+", more if producers write to the moving partitions)")
 	cmd.Flags().StringVar(&f.undo, "undo-file", "",
-		"file in which to save the current assignment (default: before-TIME.json)")
+		"file in which to save the current replica assignment, so that you can roll back (default: before-TIME.json)")
 	cmd.Flags().BoolVar(&f.noWait, "no-wait", false, "exit as soon as the reassignments have started")
 	cmd.Flags().BoolVar(&f.dry, "dry-run", false, "print the plan without applying it")
 	return onCluster(cmd, func(ctx context.Context, s *session, args []string) (err error) {
@@ -164,7 +164,7 @@ func (s *session) printPlan(ctx context.Context, f *moving, look *moves.Survey, 
 	}
 	s.sayStuck(c.Stuck)
 	if n := len(c.Moves) + len(c.Dirs); n > 0 {
-		takes := "unthrottled: use --throttle to limit the rate"
+		takes := "the reassignments are not throttled: use --throttle to limit their rate"
 		if throttle > 0 {
 			takes = fmt.Sprintf("about %s at %s/s per broker", units.Seconds(float64(c.Takes(throttle))),
 				units.Size(throttle))

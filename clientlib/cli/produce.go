@@ -71,7 +71,8 @@ func produceCommand() *cobra.Command {
 	flags.Float64Var(&f.rate, "rate", 0, "maximum number of records per second (default: no limit)")
 	flags.StringVar(&f.acks, "acks", "", "required acknowledgements: all, 1 or 0 (default: all)")
 	flags.BoolVarP(&f.null, "null", "Z", false, "send empty keys and values as null")
-	flags.BoolVar(&f.binary, "binary", false, "split the input at LF and send all other bytes unchanged")
+	flags.BoolVar(&f.binary, "binary", false,
+		"treat the input as binary: split records at each newline (LF) and send all other bytes unchanged")
 	flags.BoolVar(&f.create, "create", false, "create a missing topic, if the broker allows automatic topic creation")
 	_ = cmd.RegisterFlagCompletionFunc("compression", cobra.FixedCompletions(codecs, cobra.ShellCompDirectiveNoFileComp))
 	return cmd

@@ -80,15 +80,15 @@ func quorumRemove() *cobra.Command {
 		Example: `  odradek quorum remove 2`,
 	}, (*voterChange).remove)
 	cmd.Flags().BoolVar(&c.force, "force", false,
-		"remove the voter even if no majority of the remaining voters responds; metadata changes then stop until a "+
-			"majority is back")
+		"remove the voter even if a majority of the remaining voters is unreachable; metadata changes then stop "+
+			"until a majority is available")
 	return cmd
 }
 
 func quorumReplace() *cobra.Command {
 	c := new(voterChange)
 	cmd := c.command(&cobra.Command{
-		Use: "replace NODE", Short: "Replace a voter's lost metadata directory with its new one",
+		Use: "replace NODE", Short: "Replace a voter's directory ID after the voter lost its metadata directory",
 		Long: "Use this command after a voter of a dynamic quorum has lost its disk and restarted with an empty one. " +
 			"It removes the old directory ID from the voter set, and adds the new one after the node has caught up. " +
 			"If the command is interrupted, run it again.\n\n" +
@@ -101,9 +101,9 @@ func quorumReplace() *cobra.Command {
 
 func (c *voterChange) newVoterFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&c.address, "address", "",
-		"HOST:PORT of the node's controller listener, if the leader does not report it")
+		"HOST:PORT of the node's controller listener; needed only if the quorum leader does not report that address")
 	cmd.Flags().StringVar(&c.directory, "directory", "",
-		"directory.id of the node, if several processes use the same node ID")
+		"directory.id of the node; needed only if several processes use the same node ID")
 }
 
 // command has a step taken, again and again while it has to wait.

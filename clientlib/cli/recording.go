@@ -45,7 +45,7 @@ func recordingCommand() *cobra.Command {
 	}, f.run)
 	flags := save.Flags()
 	flags.DurationVar(&f.last, "last", 0,
-		"save only this much time before each node's newest event (default: everything)")
+		"save only the most recent events, covering this duration, such as 15m (default: everything)")
 	flags.StringVar(&f.out, "out", ".", "output directory")
 	flags.StringSliceVar(&f.admins, "admin", nil,
 		"comma-separated admin.listener addresses to download from, instead of discovering the brokers")

@@ -62,7 +62,8 @@ func (r *rehearsing) flags(cmd *cobra.Command) {
 	cmd.Example += "\n  odradek cluster features upgrade --rehearse          # test the upgrade in the simulator"
 	cmd.Flags().BoolVar(&r.on, "rehearse", false,
 		"test the upgrade in simulations of this cluster, without changing the cluster")
-	cmd.Flags().StringVar(&r.seeds, "seeds", "0-99", "with --rehearse, the range of simulation seeds, as A-B")
+	cmd.Flags().StringVar(&r.seeds, "seeds", "0-99",
+		"with --rehearse, the range of random seeds to simulate, one run per seed, such as 0-999")
 	cmd.Flags().StringVar(&r.save, "save", "",
 		"with --rehearse, save the cluster description to this file for odradek sim --rehearsal")
 }
@@ -87,7 +88,7 @@ func (r *rehearsing) run(ctx context.Context, s *session, levels map[string]int1
 	if writing := s.show(told, raisedHeadings, raisedLines(told.Levels), nil); writing != nil {
 		return writing
 	}
-	s.say("%d seeds, %d failed; features were upgraded in %d runs, and a node was rolled back in %d", told.Seeds,
+	s.say("%d simulations, %d failed; features were upgraded in %d runs, and a node was rolled back in %d", told.Seeds,
 		len(told.Failed),
 		told.Raised, told.WentBack)
 	return err

@@ -69,7 +69,7 @@ func txnFindHanging() *cobra.Command {
 	cmd.Flags().DurationVar(&after, "older-than", hangingAfter,
 		"report only transactions that have been idle for at least this long")
 	cmd.Flags().IntVar(&minutes, "max-transaction-timeout", 0,
-		"same as --older-than but in minutes, for compatibility with Kafka's tools")
+		"same as --older-than, but in minutes; provided for compatibility with Kafka's tools")
 	_ = cmd.Flags().MarkHidden("max-transaction-timeout")
 	return cmd
 }

@@ -29,7 +29,8 @@ func (a *assessment) controllers() {
 			continue // a broker that is away is told as one
 		}
 		if why := a.Quorum.CannotVote[v.ID]; a.replaced(v) {
-			t := trouble.CannotVote(v.ID, "its metadata directory ID differs from the one in the voter set")
+			t := trouble.CannotVote(v.ID,
+				"the controller's metadata directory ID differs from the ID recorded in the quorum's voter set")
 			t.Next = fmt.Sprint("odradek quorum replace ", v.ID)
 			a.tell(t)
 			continue

@@ -56,7 +56,7 @@ func (a *assessment) silent(id int32) bool {
 func (a *assessment) followers() {
 	for id, n := range a.waits { // any order: each has its own trouble
 		if t := a.of(id); t != nil {
-			t.Effect = fmt.Sprintf("clients cannot produce to or consume from the %s that it leads",
+			t.Effect = fmt.Sprintf("clients cannot produce to or consume from the %s that the broker leads",
 				trouble.Plural(n, "partition"))
 		}
 	}

@@ -99,8 +99,9 @@ func listChange(topic, key, current string, entries []string) (clientlib.ConfigC
 	case len(current)+len(more) < valueMost:
 		return clientlib.ConfigChange{Name: key, Op: clientlib.ConfigAppend, Value: more}, nil
 	case len(staleEntries(there, func(int32) bool { return false })) < len(there):
-		return clientlib.ConfigChange{}, fmt.Errorf("%s of topic %s has entries from another tool and no space for "+
-			"these reassignments: throttle the whole topic with odradek config alter --topic %s '%s=*' and try again",
+		return clientlib.ConfigChange{}, fmt.Errorf("%s of topic %s has entries from another tool, and adding these "+
+			"reassignments would exceed its size limit: throttle the whole topic with odradek config alter --topic "+
+			"%s '%s=*' and try again",
 			key, topic, topic, key)
 	}
 	return clientlib.ConfigChange{Name: key, Value: everything}, nil

@@ -179,9 +179,9 @@ func TestIncidentLeaderKilled(t *testing.T) {
 	})
 	files, dead := in.save(), fmt.Sprint("node ", leader)
 	in.explains(files, "orders-0 refused", "NOT_ENOUGH_REPLICAS", "2 of 3 replicas are in sync", dead+" leaves the ISR",
-		"fences "+dead, dead+" +its recording ends without", "troubleshooting.md#broker-down")
+		"fences "+dead, dead+" +the node's recording ends without", "troubleshooting.md#broker-down")
 	in.explains(files, "orders-0 leader", "leader changes from "+dead, "fences "+
-		dead, dead+" +its recording ends without")
+		dead, dead+" +the node's recording ends without")
 	in.keptItsPromises(files)
 }
 
@@ -273,8 +273,8 @@ func TestIncidentSlowMember(t *testing.T) {
 	until(t, "the first has both", func() bool { return parts[0].Load() == 2 })
 	frozen.Unlock()
 	until(t, "the second is back", shared)
-	in.explains(in.save(), "billing", `from "billing-2" in group "billing": UNKNOWN_MEMBER_ID`, `removes "billing-2"`,
-		`no heartbeat within session.timeout.ms \(2000 ms\)`, `the last request from "billing-2"`,
+	in.explains(in.save(), "billing", `from "billing-2" in group "billing": UNKNOWN_MEMBER_ID`, `removes member "billing-2"`,
+		`no heartbeat within session.timeout.ms \(2000 ms\)`, `the last request from member "billing-2"`,
 		"connection stayed open", `group "billing" rebalances`, "session expired")
 }
 
@@ -407,6 +407,6 @@ func TestIncidentPowerLoss(t *testing.T) {
 	}
 	in.explains(in.save(), "orders-0", `OFFSET_OUT_OF_RANGE to consumer "billing"`, "requested offset 50",
 		"acknowledged up to 50",
-		"acknowledges without fsync", "starts after an unclean shutdown", "its recording ends without",
+		"acknowledges without fsync", "starts after an unclean shutdown", "the node's recording ends without",
 		"guarantees.md#durability")
 }

@@ -10,14 +10,14 @@ var storageEvents = []Event{
 		Action:      "See [Disk failure](../operations/troubleshooting.md#disk-failure)."},
 	{Msg: "left alone in a log directory", Level: slog.LevelWarn, Fields: "path reason",
 		Description: "the broker ignores a file or directory that it does not recognize",
-		Action:      "Inspect `path`, and delete it if you do not need it."},
+		Action:      "Inspect the file or directory named in the `path` field, and delete it if you do not need it."},
 	{Msg: "the metadata log is not in the first of log.dirs, and Apache Kafka cannot open this layout",
 		Level: slog.LevelWarn, Fields: "path hint",
 		Description: "Odradek supports this directory layout, but a rollback to Kafka would fail",
-		Action:      "Follow `hint` before you roll back to Kafka."},
+		Action:      "Before you roll back to Kafka, follow the steps in the `hint` field."},
 	{Msg: "another process removed or replaced an active segment", Level: slog.LevelWarn, Fields: "path hint",
 		Description: "a segment file disappeared while the broker was writing to it",
-		Action: "Check `hint`, which states whether the broker restored the file. Exclude the log directories " +
+		Action: "The `hint` field states whether the broker restored the segment file. Exclude the log directories " +
 			"from cleanup jobs."},
 	{Msg: "another process removed or replaced the journal", Level: slog.LevelWarn, Fields: "path hint",
 		Description: "the write-ahead journal disappeared while the broker was running; no records are lost",
@@ -28,7 +28,7 @@ var storageEvents = []Event{
 		Action: "Exclude `odradek-journal*` from cleanup jobs."},
 	{Msg: "the journal directory was removed while the node was down", Level: slog.LevelWarn, Fields: "path hint",
 		Description: "the directory of the write-ahead journal is missing",
-		Action:      "Follow `hint`, and exclude `odradek-journal*` from cleanup jobs."},
+		Action:      "Follow the advice in the `hint` field, and exclude `odradek-journal*` from cleanup jobs."},
 	{Msg: "rewrote data that an earlier failed write had left only in the page cache", Level: slog.LevelWarn,
 		Fields:      "path hint",
 		Description: "the broker recovered from an earlier disk write error; no records are lost",
@@ -48,12 +48,13 @@ var storageEvents = []Event{
 	{Msg: "nothing more is recorded, and the node goes on", Level: slog.LevelWarn,
 		Fields:      "path reason what-to-do where",
 		Description: "flight recorder stopped; the broker still serves produce and fetch requests",
-		Action:      "Follow `what-to-do`. After an internal error, the level is ERROR."},
+		Action: "Follow the advice in the `what-to-do` field. If an internal error stopped the flight recorder, " +
+			"the event is logged at level ERROR."},
 	{Msg: "the recording goes on", Level: slog.LevelInfo, Fields: "path",
 		Description: "flight recorder resumed"},
 	{Msg: "the node's state is not recorded: once its start has left the ring, its recording is told but not replayed",
 		Level: slog.LevelWarn, Fields: "reason what-to-do",
-		Description: "the flight recorder cannot save state snapshots; once its oldest data is overwritten, you can " +
-			"read recordings but not replay them",
+		Description: "the flight recorder cannot save snapshots of the node's state; once the oldest recorded events " +
+			"are overwritten, you can view a recording but not replay it",
 		Action: "Follow `what-to-do`."},
 }

@@ -39,7 +39,7 @@ func (p *progress) tell(now shrink.Size, left time.Duration) {
 	if !p.said {
 		p.whole = now
 	}
-	text := fmt.Sprintf("faults %s, clients %s, batches %s, at most %.0f s remaining",
+	text := fmt.Sprintf("shrinking the failing run: faults %s, clients %s, batches %s, at most %.0f s remaining",
 		fell(p.whole.Faults, now.Faults), fell(p.whole.Clients, now.Clients),
 		fell(p.whole.Batches, now.Batches), left.Seconds())
 	p.text.Store(text)

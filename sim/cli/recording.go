@@ -48,7 +48,8 @@ func judgeRecordings(out, errOut io.Writer, paths []string) error {
 	}
 	switch {
 	case found > 0:
-		fmt.Fprintf(out, "%s  %s: %s\n%d acknowledgements checked, %d violations\n", story.Clock(firstAt), oracle,
+		fmt.Fprintf(out, "%s  %s: %s\n%d produce acknowledgements checked, %d violations\n",
+			story.Clock(firstAt), oracle,
 			first, judged, found)
 		return Failure{sim.Correctness, "the recording violates a guarantee: oracle " + oracle}
 	case s.Differs():

@@ -53,16 +53,16 @@ The exit code is 23 if this binary makes a different decision than the recorded 
 		RunE: f.run,
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.at, "at", "", "with \"why\", the time of the symptom, such as 02:38:36;\notherwise, stop at "+
-		"this time and read debugger commands")
+	flags.StringVar(&f.at, "at", "", "with \"why\", explain the error or delay at this time, such as "+
+		"02:38:36;\nwithout \"why\", replay up to this time and start the debugger")
 	flags.StringVar(&f.from, "from", "", "show only events at or after this time, such as 02:38:36")
 	flags.StringVar(&f.to, "to", "", "show only events at or before this time, such as 02:40:00")
 	flags.StringVar(&f.about, "about", "", "show only events for this partition, topic, group or node (node-ID)")
 	flags.StringVar(&f.page, "html", "", "write the timeline to this file as an HTML page")
 	flags.StringVar(&f.names, "names", "shown",
-		"shown, or hidden to replace topic, group, client and host names\nwith pseudonyms")
+		"how to print topic, group, client and host names: shown (unchanged)\nor hidden (replaced with pseudonyms)")
 	flags.DurationVar(&f.slow, "slow", story.DefaultSlow,
-		"threshold for a slow acknowledgement or fsync")
+		"report an acknowledgement or fsync as slow if it takes longer than this duration")
 	flags.BoolVar(&f.all, "all", false, "also show minor events")
 	return cmd
 }
@@ -178,7 +178,8 @@ func (f *replayFlags) tell(cmd *cobra.Command, s *story.Story, filter story.Filt
 			chain.Print(out)
 		}
 		if len(chains) > chainsMost {
-			fmt.Fprintf(out, "\n%d more not shown; specify a subject, or a time with --at\n", len(chains)-chainsMost)
+			fmt.Fprintf(out, "\n%d more not shown; to narrow the search, specify a partition, topic, group or node, "+
+				"or a time with --at\n", len(chains)-chainsMost)
 		}
 		if len(chains) == 0 {
 			err = errors.New("the recordings contain no matching errors or delays; run odradek replay without " +

@@ -93,7 +93,7 @@ func TestReplay(t *testing.T) {
 		{nil, "", 0, `node 2: .*its clock was (19\.9|20\.0) s ahead`},
 		{nil, "", 0, `node 3: .*its clock was (6\.9|7\.0) s behind`},
 		{[]string{"WHY", "t0", "Leader", "--at", leads[1]}, "",
-			0, `the leader changes from.*because.*its recording ends without a shutdown`},
+			0, `the leader changes from.*because.*the node's recording ends without a graceful shutdown`},
 		{[]string{"why", "no-such-topic"}, "", 1, `no matching errors or delays`},
 		{[]string{"why", "one", "two"}, "", 2, `at most one partition`},
 		{[]string{"--at", "at night"}, "", 2, `invalid time`},

@@ -53,19 +53,24 @@ The exit code is that of the failure (20, 21 or 22), or 1 if the seed does not f
 			return f.shrink(cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
 	}
-	cmd.Flags().Uint64Var(&f.seed, "seed", 0, "failing seed to shrink (required)")
+	cmd.Flags().Uint64Var(&f.seed, "seed", 0, "seed of the failing simulation to reduce to a minimal run (required)")
 	_ = cmd.MarkFlagRequired("seed") // the flag is there
-	cmd.Flags().IntVar(&f.jobs, "jobs", runtime.GOMAXPROCS(0), "number of parallel runs; does not affect the result")
-	cmd.Flags().DurationVar(&f.most, "most", time.Minute, "stop after this time with the smallest run so far")
+	cmd.Flags().IntVar(&f.jobs, "jobs", runtime.GOMAXPROCS(0),
+		"number of simulations to run in parallel; does not affect the result")
+	cmd.Flags().DurationVar(&f.most, "most", time.Minute,
+		"stop searching after this duration and report the smallest failing run found")
 	cmd.Flags().StringVar(&f.out, "out", "", "file to save the minimal run to (default shrunk-SEED.json)")
 	cmd.Flags().StringVar(&f.page, "html", "", "write an HTML report with a timeline to this file")
 	cmd.Flags().StringVar(&f.profile, "profile", scenario.Standard.Name,
-		"scenario profile of the failing run")
-	cmd.Flags().StringVar(&f.rate, "rate", scenario.Standard.Rate, "rate of the failing run: usual or low")
-	cmd.Flags().StringArrayVar(&f.recordings, "recording", nil, "flight recording that the failing run was based on")
-	cmd.Flags().StringVar(&f.rehearsal, "rehearsal", "", "rehearsal file that the failing run was based on")
+		"value of --profile (the kind of scenario) with which the seed failed")
+	cmd.Flags().StringVar(&f.rate, "rate", scenario.Standard.Rate,
+		"value of --rate (how often records and faults occur) with which the seed failed: usual or low")
+	cmd.Flags().StringArrayVar(&f.recordings, "recording", nil,
+		"flight recording file, if the seed failed in odradek sim --recording")
+	cmd.Flags().StringVar(&f.rehearsal, "rehearsal", "",
+		"cluster description file, if the seed failed in odradek sim --rehearsal")
 	cmd.Flags().BoolVar(&f.blackBox, "black-box", false,
-		"disable the oracles that inspect disks and internal broker state")
+		"disable the invariant checks (oracles) that inspect disks and internal broker state")
 	return cmd
 }
 

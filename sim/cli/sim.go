@@ -190,10 +190,14 @@ Exit codes:
 
 // register adds the flags of `odradek sim` to cmd.
 func (f *flags) register(cmd *cobra.Command) {
-	cmd.Flags().Uint64Var(&f.seed, "seed", 0, "seed of a single run; 0 if not given")
-	cmd.Flags().StringVar(&f.seeds, "seeds", "", "run a sweep over this inclusive range of seeds, such as 0-999")
-	cmd.Flags().IntVar(&f.jobs, "jobs", runtime.GOMAXPROCS(0), "number of seeds that a sweep runs in parallel")
-	cmd.Flags().StringVar(&f.trace, "trace", "", "write every event and effect of the run to this file, one per line")
+	cmd.Flags().Uint64Var(&f.seed, "seed", 0,
+		"random seed that determines the scenario and faults of a single simulation (default: 0)")
+	cmd.Flags().StringVar(&f.seeds, "seeds", "",
+		"run one simulation for each seed in this inclusive range, such as 0-999")
+	cmd.Flags().IntVar(&f.jobs, "jobs", runtime.GOMAXPROCS(0),
+		"with --seeds, the number of simulations to run in parallel")
+	cmd.Flags().StringVar(&f.trace, "trace", "",
+		"write a trace of the run to this file: each simulated event and each action of the broker, one per line")
 	cmd.Flags().StringVar(&f.history, "history", "",
 		"write the clients' operations and results to this file,\nfor odradek check")
 	cmd.Flags().StringVar(&f.pages, "html", "",
@@ -201,20 +205,21 @@ func (f *flags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.profile, "profile", scenario.Standard.Name,
 		"kind of scenario to simulate:\n"+scenario.DescribeProfiles())
 	cmd.Flags().StringVar(&f.rate, "rate", scenario.Standard.Rate,
-		"rate of records and faults: usual, or low, which adds long\nidle periods")
+		"how often clients produce and faults occur: usual, or low\n(adds long idle periods)")
 	cmd.Flags().StringVar(&f.edit, "edit", "", "repeat the minimal run that odradek sim shrink saved to this file")
 	cmd.Flags().BoolVar(&f.blackBox, "black-box", false,
-		"disable the oracles that inspect disks and internal broker state")
-	cmd.Flags().BoolVar(&f.judges, "judges", false, "check correctness with the history checker only (as odradek "+
-		"check\ndoes); crashes and liveness failures still fail the run")
+		"disable the invariant checks (oracles) that inspect disks and internal broker state")
+	cmd.Flags().BoolVar(&f.judges, "judges", false, "check only the results that clients observe, as odradek check "+
+		"does;\ncrashes and lack of progress still fail the run")
 	cmd.Flags().StringArrayVar(&f.recordings, "recording", nil,
-		"check these flight recordings against the oracles; with --seed or\n--seeds, simulate runs that resemble them")
+		"check these flight recordings for violated guarantees; with --seed\nor --seeds, simulate workloads that "+
+			"resemble the recordings")
 	cmd.Flags().StringVar(&f.rehearsal, "rehearsal", "",
 		"simulate the cluster in this file, which is written by\nodradek cluster features upgrade --rehearse")
 	cmd.Flags().BoolVar(&f.shadow, "shadow", true,
-		"verify that a replay of each node's recording matches the node;\n--shadow=false halves the run time")
-	cmd.Flags().BoolVar(&f.coverage, "coverage", false, "after a sweep, print fault combinations and rare states "+
-		"reached\n(always printed if the output is not a terminal)")
+		"record each simulated node and verify that a replay behaves the same;\n--shadow=false halves the run time")
+	cmd.Flags().BoolVar(&f.coverage, "coverage", false, "with --seeds, print the fault combinations and rare states "+
+		"covered\n(always printed if the output is not a terminal)")
 }
 
 func parseSeeds(s string) (first, last uint64, err error) {

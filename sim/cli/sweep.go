@@ -227,7 +227,8 @@ func (s *sums) coverage(out io.Writer) {
 	rarest := []string{"none"}
 	least := int64(math.MaxInt64)
 	fmt.Fprintln(out,
-		"injected faults (index, kind, count, then the number of seeds that combined it with kind 0, 1, ...):")
+		"injected faults, one row per kind (columns: index, name, times injected, then the number of seeds in which "+
+			"the fault occurred together with fault 0, fault 1, and so on):")
 	for k, name := range names {
 		fmt.Fprintf(out, "%2d %-26s %8d ", k, name, s.faults[k])
 		for other, n := range s.pairs[k][:k] {

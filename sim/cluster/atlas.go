@@ -193,7 +193,8 @@ func (w *World) Unmended() (text string) {
 			}
 			if _, s, ok := w.Leads(w.Opt.Topics[i].Name, int32(p)); ok && s.HighWatermark < s.LogEnd {
 				// with acks=1 it is acknowledged before
-				text += fmt.Sprintf("%s-%d ends at %d but is committed only up to %d; ", w.Opt.Topics[i].Name, p,
+				text += fmt.Sprintf("the log of %s-%d ends at offset %d, but the high watermark has reached only %d; ",
+					w.Opt.Topics[i].Name, p,
 					s.LogEnd, s.HighWatermark)
 			}
 		}

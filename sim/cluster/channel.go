@@ -310,7 +310,7 @@ func (c *serverConn) serve(f wire.Frame) {
 	c.checkOrigin(v.Request)
 	if v.Submit && v.Request.Key == api.Metadata && !c.n.Cfg.AutoCreateTopics {
 		c.n.W.Fail(Correctness, "work", c.ch.Name+
-			": a Metadata request reached the core, but should have been served from the published metadata")
+			": a Metadata request was passed to the broker's event loop, but should have been served directly from the cached cluster metadata")
 	}
 	if v.Submit {
 		if l, ok := c.ch.End.(RequestWatcher); ok {
@@ -392,7 +392,8 @@ func (c *serverConn) reply(r *contract.Reply, extents [][]byte) {
 		c.markCopied(r, extents)
 	}
 	if err := c.Machine.Reply(r); err != nil {
-		c.n.W.Fail(Crash, "reply", "the connection cannot match the core's response to a request: "+err.Error())
+		c.n.W.Fail(Crash, "reply", "the broker produced a response that matches no pending request on the connection: "+
+			err.Error())
 		return
 	}
 	c.extents = append(c.extents, extents...)

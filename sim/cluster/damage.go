@@ -74,7 +74,8 @@ func (n *Node) checkLost(root, folder string, o *contract.Opened) {
 	if !ok {
 		if r := n.W.Refusal; len(o.Lost) > 0 && (r == nil || !r.Rotten) {
 			n.W.Fail(Correctness, "damage",
-				fmt.Sprintf("%s: recovery reported offsets %d to %d as lost, but no fault corrupted them: %s",
+				fmt.Sprintf("%s: log recovery reported offsets %d to %d as lost, but the simulator had not corrupted "+
+					"those offsets: %s",
 					folder, o.Lost[0].From, o.Lost[0].To, o.Lost[0].Why))
 		}
 		return
@@ -88,8 +89,8 @@ func (n *Node) checkLost(root, folder string, o *contract.Opened) {
 	for _, x := range o.Lost {
 		n.W.Reach(mark.LostRange)
 		if x.From >= x.To {
-			n.W.Fail(Correctness, "damage", fmt.Sprintf("%s: recovery reported the empty offset range %d to %d as "+
-				"lost: %s",
+			n.W.Fail(Correctness, "damage", fmt.Sprintf(
+				"%s: log recovery reported a loss of data, but the reported offset range %d to %d is empty: %s",
 				folder, x.From, x.To, x.Why))
 		}
 		if x.To == o.LogEnd {
@@ -97,7 +98,8 @@ func (n *Node) checkLost(root, folder string, o *contract.Opened) {
 		}
 		if at, bad := p.unexplained(x); bad && !slices.Contains(known, x) || !p.HurtHere(n) {
 			n.W.Fail(Correctness, "damage",
-				fmt.Sprintf("%s: recovery reported offset %d as lost, but no fault corrupted it: %s",
+				fmt.Sprintf(
+					"%s: log recovery reported offset %d as lost, but the simulator had not corrupted that offset: %s",
 					folder, at, x.Why))
 			return
 		}
@@ -112,8 +114,9 @@ func (n *Node) checkLost(root, folder string, o *contract.Opened) {
 	}
 	for _, h := range p.Damaged {
 		if o.LogEnd < min(h.To, p.AckedEnd) {
-			n.W.Fail(Correctness, "damage", fmt.Sprintf("%s: offsets %d to %d were corrupted and the log now ends at "+
-				"%d, so acknowledged offsets will be reused", folder, h.From, h.To, o.LogEnd))
+			n.W.Fail(Correctness, "damage", fmt.Sprintf("%s: offsets %d to %d were corrupted, and after recovery the "+
+				"log ends at %d, so new records would reuse acknowledged offsets",
+				folder, h.From, h.To, o.LogEnd))
 		}
 	}
 }

@@ -28,8 +28,8 @@ func (w *World) checkFenced(was *image.Image) {
 		if now, there := w.Newest.Broker(n.Self()); known && there && now.Fenced && !before.Fenced &&
 			now.Epoch == before.Epoch && !now.InControlledShutdown && w.Now-n.P.answered < kafkasPatience {
 			w.Fail(Correctness, "L7",
-				fmt.Sprintf("%s, which sends heartbeats at Apache Kafka's interval, was fenced only %s after its "+
-					"last heartbeat", n.Name, w.Now-n.P.answered))
+				fmt.Sprintf("the controller fenced %s too early, only %s after its last heartbeat; the node sends "+
+					"heartbeats at Apache Kafka's default interval", n.Name, w.Now-n.P.answered))
 		}
 	}
 }

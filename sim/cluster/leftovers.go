@@ -60,8 +60,8 @@ func (n *Node) checkPutBack() {
 	for _, b := range n.Back {
 		if !n.has(&b) {
 			n.W.Fail(Correctness, "stray",
-				fmt.Sprintf("%s: the broker deleted the unknown directory %s or its records, but must leave it "+
-					"untouched", n.Name, b.Name))
+				fmt.Sprintf("%s: the broker deleted the directory %s or its records, but must not modify a directory "+
+					"that it does not recognize", n.Name, b.Name))
 			return
 		}
 	}

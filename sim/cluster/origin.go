@@ -15,6 +15,7 @@ func (c *serverConn) checkOrigin(r *contract.Request) {
 	}
 	if _, registered := c.n.P.env.Image.Broker(c.ch.From.Cfg.NodeID); registered {
 		c.n.W.Fail(Correctness, "origin",
-			fmt.Sprintf("%s: a %v request from another node is treated as client traffic", c.ch.Name, r.Key))
+			fmt.Sprintf("%s: the broker classified a %v request from another node as client traffic instead of "+
+				"inter-node traffic", c.ch.Name, r.Key))
 	}
 }

@@ -85,7 +85,8 @@ func (n *Node) CheckFrames() {
 		}
 	}
 	if len(p.pool.live) > held {
-		n.W.Fail(Crash, "frames", fmt.Sprintf("%d request buffers were never released", len(p.pool.live)-held))
+		n.W.Fail(Crash, "frames", fmt.Sprintf("memory leak: the broker never released %d request buffers",
+			len(p.pool.live)-held))
 	}
 }
 

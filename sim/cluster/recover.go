@@ -237,7 +237,8 @@ func (d *LogDir) enlist(boot *contract.Boot, events []contract.Event) ([]contrac
 			events = append(events, contract.Event{Kind: contract.EvOpened, Stream: f.Stream, Opened: f.Opened})
 			continue
 		}
-		d.n.W.Fail(Correctness, "damage", fmt.Sprintf("log %s is reported as corrupt, but no fault corrupted it: %s",
+		d.n.W.Fail(Correctness, "damage", fmt.Sprintf(
+			"the broker reported log %s as corrupt, but the simulator had not corrupted that log: %s",
 			f.Stream, f.Opened.Damage))
 	}
 	return events, err

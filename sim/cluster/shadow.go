@@ -84,7 +84,8 @@ func (n *Node) beginPiece(now contract.Now, ev *contract.Event) {
 	}
 	if err != nil {
 		s.off = true
-		n.W.Fail(Correctness, "D2", fmt.Sprintf("%s: cannot save and restore a state snapshot: %v", n.Name, err))
+		n.W.Fail(Correctness, "D2", fmt.Sprintf(
+			"%s: the flight recorder cannot save and restore a snapshot of the node's state: %v", n.Name, err))
 	}
 }
 
@@ -114,8 +115,10 @@ func (n *Node) replay(ev *contract.Event) {
 	s.off = true
 	found := fmt.Sprintf("diverges at %s: %s", ev.Brief(nil), why)
 	if s.head.Piece == 0 {
-		n.W.Fail(Correctness, "D1", n.Name+", replayed from its start, "+found)
+		n.W.Fail(Correctness, "D1", "the flight recording of "+n.Name+", replayed from the node's start, "+
+			found)
 	} else {
-		n.W.Fail(Correctness, "D2", n.Name+", replayed from a state snapshot, "+found)
+		n.W.Fail(Correctness, "D2", "the flight recording of "+n.Name+", replayed from a state snapshot, "+
+			found)
 	}
 }

@@ -101,7 +101,8 @@ func (d *LogDir) finish(clean bool) {
 		if d.round = d.Dir.BeginSync(); d.round != nil {
 			if clean {
 				d.n.W.Fail(Crash, "stop",
-					fmt.Sprintf("%d logs are not synced after a graceful shutdown", d.round.Streams()))
+					fmt.Sprintf("a graceful shutdown should sync all logs to disk, but left %d logs unsynced",
+						d.round.Streams()))
 			}
 			d.round.Run()
 			d.Dir.EndSync(d.round, nil)

@@ -157,7 +157,8 @@ func (a *Answers) checkTimeout(c *Conn, m *Moment, h *request) {
 		due += lossyLate
 	}
 	if h.timeoutMs > 0 && m.Now > due+answerLate && m.Paused < h.at && !m.Stopping {
-		a.stuck("L4", "%s: %v request #%d still has no response %s after its timeout",
+		a.stuck("L4",
+			"%s: %v request #%d should have received a response by its timeout, but is still waiting %s later",
 			c.Name, h.request.Key, h.correlation, m.Now-due)
 	}
 }
@@ -212,7 +213,8 @@ func (a *Answers) checkAnswer(c *Conn, m *Moment, h *request, r *contract.Reply)
 			p := &r.Produce.Partitions[i]
 			a.checkRefusal(c, m, h, p.Topic, p.Partition, p.Err)
 			if p.Err == errcode.RequestTimedOut && m.failed(p.Topic, p.Partition) {
-				a.broken("refused", "%s: a produce to %s-%d returned %v although its log directory is offline", c.Name,
+				a.broken("refused", "%s: a produce request to %s-%d returned %v, but should have failed immediately "+
+					"because the partition's log directory is offline", c.Name,
 					p.Topic, p.Partition, p.Err)
 			}
 			if p.Err == errcode.NotLeaderOrFollower {
@@ -257,7 +259,8 @@ func (a *Answers) checkRefusal(c *Conn, m *Moment, h *request, topic string, par
 // that its version knows.
 func (a *Answers) checkListCode(c *Conn, code errcode.Code, version int16) {
 	if code == errcode.OffsetNotAvailable && version < 5 || code == errcode.LeaderNotAvailable && version >= 5 {
-		a.broken("refused", "%s: ListOffsets v%d returned %v, which is the wrong error code for that version",
+		a.broken("refused", "%s: ListOffsets v%d returned the error %v, which a broker must not return to a client "+
+			"of that request version",
 			c.Name, version, code)
 	}
 }
@@ -271,7 +274,8 @@ func (a *Answers) checkLowWatermark(m *Moment, topic string, p *kmsg.DeleteRecor
 		return
 	}
 	if at := int64(now.start); at < p.LowWatermark || a.alone && a.rules.Deletes && at > p.LowWatermark {
-		a.broken("trimmed", "%s-%d: the log start offset is %d, but DeleteRecords returned the low watermark %d",
+		a.broken("trimmed",
+			"%s-%d: the log start offset is %d, which does not match the low watermark %d that DeleteRecords returned",
 			topic, p.Partition, at, p.LowWatermark)
 	}
 }

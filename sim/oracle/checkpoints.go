@@ -38,7 +38,8 @@ func (l *Logs) checkpoint(d *Directory, name string) map[string]record.Offset {
 func (l *Logs) CheckStopped(d *Directory, img *image.Image) {
 	_, marked := l.node.Disk.DurableData(d.Root + contract.CleanMark)
 	if marked && d.Lost || !marked && !d.Lost && !d.Failed {
-		l.broken("stop", "wrong clean shutdown marker in log directory %d: marker present=%t, directory offline=%t",
+		l.broken("stop", "after a graceful shutdown, log directory %d should have a clean shutdown marker unless the "+
+			"directory is offline (marker present=%t, directory offline=%t)",
 			d.ID, marked, d.Lost)
 	}
 	if d.Lost || d.Failed || l.node.Disk.Rotten[d.Root+contract.RecoveryPointCheckpoint] || img == nil {
@@ -73,7 +74,9 @@ func (l *Logs) checkStoppedLog(d *Directory, id stream.ID, topic string, points 
 			rest -= int64(it.Batch.Size)
 		}
 		if rest > 0 {
-			l.broken("stop", "after a graceful shutdown, %s has %d extra bytes after its last batch", file, rest)
+			l.broken("stop",
+				"after a graceful shutdown, segment file %s should end with its last batch, but has %d extra bytes",
+				file, rest)
 		}
 	}
 }
@@ -89,7 +92,8 @@ func (l *Logs) CheckEntries(d *Directory, opened []contract.Event) {
 				continue
 			}
 			if at := entries[entryOf(o.Topic, id.Partition)]; at > o.LogEnd {
-				l.broken("checkpoint", "checkpoint file %s has the value %d for %s-%d, beyond the log end offset %d",
+				l.broken("checkpoint",
+					"checkpoint file %s has the entry %d for %s-%d, but an entry must not exceed the log end offset %d",
 					name, at, o.Topic, id.Partition, o.LogEnd)
 			}
 		}
@@ -101,8 +105,9 @@ func (l *Logs) CheckEntries(d *Directory, opened []contract.Event) {
 func (l *Logs) CheckCreated(d *Directory, op *contract.DiskOp) {
 	for _, name := range checkpointFiles {
 		if at, ok := l.checkpoint(d, name)[entryOf(op.Topic, op.Stream.Partition)]; ok {
-			l.broken("checkpoint", "%s-%d was created while checkpoint file %s still has the value %d for a deleted "+
-				"partition of the same name", op.Topic, op.Stream.Partition,
+			l.broken("checkpoint", "partition %s-%d was created while checkpoint file %s still records offset %d for "+
+				"a deleted partition of the same name; the stale entry should have been removed first",
+				op.Topic, op.Stream.Partition,
 				name, at)
 		}
 	}
@@ -128,7 +133,8 @@ func (l *Logs) CheckStored(d *Directory, s *contract.Store, img *image.Image) {
 		}
 		folder := fmt.Sprintf("%s%s-%d", d.Root, e.Topic, e.Partition)
 		if end := max(l.durableEnd(d, folder, id), starts[entryOf(e.Topic, e.Partition)]); e.Offset > end {
-			l.broken("checkpoint", "checkpoint file %s has the value %d for %s, but the log is durable only up to %d",
+			l.broken("checkpoint",
+				"checkpoint file %s records offset %d for %s, but the log is synced to disk only up to offset %d",
 				s.Slot.Name, e.Offset, folder, end)
 		}
 	}

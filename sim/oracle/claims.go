@@ -37,7 +37,7 @@ func (r *Replicas) checkClaim(n *replicaNode, id stream.ID, offset record.Offset
 		return
 	}
 	if last := batches[len(batches)-1]; last.Next == offset && !r.mustKeep(n, id, p, last) {
-		r.broken("copies", "%s: %s fetched from offset %d, which can admit it to the ISR, before the batch at offset "+
-			"%d was on its disk", p.name, n.Name, offset, last.Base)
+		r.broken("copies", "%s: follower %s reported offset %d in a fetch, which can admit the follower to the ISR, "+
+			"before it had synced the batch at offset %d to disk", p.name, n.Name, offset, last.Base)
 	}
 }

@@ -25,10 +25,12 @@ func CheckCoordinator(run Run, node, partition string, has coordinator.Machine, 
 	f, state := findings{run}, has.(*group.Shard).AppendStored(nil)
 	if loads := fresh.AppendStored(nil); !bytes.Equal(state, loads) {
 		f.broken("P4",
-			"%s: the coordinator state of %s differs from a reload of its log; in memory:\n%s\nafter a reload:\n%s",
+			"%s: the coordinator's in-memory state for %s differs from the state after a reload from the log; in "+
+				"memory:\n%s\nafter a reload:\n%s",
 			node, partition, state, loads)
 	} else if says := read.appendStored(nil); !bytes.Equal(state, says) {
-		f.broken("P4", "%s: the coordinator state of %s differs from its log; in memory:\n%s\nin the log:\n%s",
+		f.broken("P4", "%s: the coordinator's in-memory state for %s differs from the records in the log; in "+
+			"memory:\n%s\nin the log:\n%s",
 			node, partition, state, says)
 	} else if len(state) > 0 {
 		f.reach(mark.GroupsCompared)

@@ -81,11 +81,13 @@ func (c *Copies) checkFetch(s *Step, call *contract.Call, now clock.Time) {
 			inSync := slices.Contains(p.Isr, s.Node)
 			switch {
 			case catchesUp && inSync:
-				c.broken("copies", "%s: node %d is in the ISR but used the fetcher for replicas that are catching up",
+				c.broken("copies", "%s: node %d is in the ISR, but replicated the partition with the fetcher that is "+
+					"reserved for out-of-sync replicas",
 					id, s.Node)
 			case !catchesUp && !inSync && slices.Contains(p.Adding, s.Node) && !c.apart[id]:
 				c.broken("copies",
-					"%s: node %d started to replicate a reassigned partition with the fetcher for in-sync replicas",
+					"%s: node %d should copy a newly assigned replica with the fetcher for out-of-sync replicas, but "+
+						"used the fetcher for in-sync replicas",
 					id, s.Node)
 			case catchesUp && c.throttled(s, id) && now < c.paid-2*clock.Millisecond:
 				c.broken("throttle", "%s: node %d fetched %s earlier than its replication throttle allows",

@@ -24,7 +24,9 @@ func (l *Logs) checkDeleted(s *Step, op *contract.DiskOp, o *log) {
 		l.reach(mark.RetainedAll)
 	}
 	if op.To > now.HighWatermark {
-		l.broken("R6", "%s: segments below offset %d were deleted, but the high watermark is only %d", o.name, op.To,
+		l.broken("R6",
+			"%s: segments below offset %d were deleted, but deletion must not go past the high watermark, %d",
+			o.name, op.To,
 			now.HighWatermark)
 	}
 	keep := l.ledger.Retention(l.node.ID, o.topic.Name, o.partition)
@@ -34,7 +36,8 @@ func (l *Logs) checkDeleted(s *Step, op *contract.DiskOp, o *log) {
 	case now.Leading || l.alone:
 		l.checkRetention(op, o, &now, &keep)
 	case keep.Led && op.To > max(keep.LeaderStart, o.part.Start): // else its leader has deleted them
-		l.broken("R6", "%s: a follower deleted records below offset %d, but the leader's log start offset is %d",
+		l.broken("R6", "%s: a follower deleted records below offset %d, but must not delete past the leader's log "+
+			"start offset, %d",
 			o.name, op.To, keep.LeaderStart)
 	}
 }
@@ -57,8 +60,9 @@ func (l *Logs) checkRetention(op *contract.DiskOp, o *log, now *LogState, keep *
 			continue // it stays, or an earlier leader has deleted it
 		}
 		if (keep.Bytes < 0 || left < keep.Bytes) && (keep.Ms < 0 || int64(keep.Now)-int64(youngest) <= keep.Ms) {
-			l.broken("R9", "%s: retention deleted records below offset %d too early: %s is not older than %d ms, and "+
-				"only %d bytes follow it", o.name, op.To, paths[i], keep.Ms, left)
+			l.broken("R9", "%s: retention deleted records below offset %d too early: segment %s is within "+
+				"retention.ms (%d), and the %d bytes in later segments do not reach retention.bytes",
+				o.name, op.To, paths[i], keep.Ms, left)
 			return
 		}
 		left += int64(len(data))

@@ -40,7 +40,7 @@ func Differ(img *image.Image, logs []*Logs, cores []Core) (text string) {
 			}
 			for _, r := range p.Isr {
 				if why := differs(logs[p.Leader-1], logs[r-1], id, t.Name, from, to); why != "" {
-					text += fmt.Sprintf("%s-%d: replica %d differs from leader %d: it has %s; ",
+					text += fmt.Sprintf("%s-%d: in-sync replica %d should have the same log as leader %d, but %s; ",
 						t.Name, i, r, p.Leader, why)
 				}
 			}
@@ -65,7 +65,7 @@ func differsByBatch(leader, other *Logs, id stream.ID, topic string, from, to re
 	if leader.sumBatches(id, topic, from, to) == other.sumBatches(id, topic, from, to) {
 		return ""
 	}
-	return fmt.Sprintf("different batches from offset %d to %d", from, to)
+	return fmt.Sprintf("the replica's batches differ from the leader's from offset %d to %d", from, to)
 }
 
 // differsByRecord compares what two nodes have of a compacted log. Each replica cleans by itself:
@@ -74,7 +74,7 @@ func differsByRecord(leader, other *Logs, id stream.ID, topic string, from, to r
 	all, has := leader.sumRecords(id, topic, from, to), other.sumRecords(id, topic, from, to)
 	for at := from; at < to; at++ {
 		if a, b := all[at], has[at]; a != 0 && b != 0 && a != b {
-			return fmt.Sprintf("a different record at offset %d", at)
+			return fmt.Sprintf("the replica's record at offset %d differs from the leader's", at)
 		}
 	}
 	return ""

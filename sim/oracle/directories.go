@@ -46,7 +46,8 @@ func (l *Logs) CheckGivenUp(s *Step, d *Directory) {
 // directory up.
 func (l *Logs) CheckPassedOver(d *Directory, failed string) {
 	if d.Files.Err() == nil {
-		l.broken("passed over", "an operation on %s failed, but its log directory stayed online", failed)
+		l.broken("passed over",
+			"a file operation on %s failed, but the broker did not take the affected log directory offline", failed)
 	}
 }
 
@@ -65,7 +66,8 @@ func (l *Logs) CheckLeftovers(d *Directory) {
 func (l *Logs) CheckCleanMark(path string, had, clean bool) {
 	if _, gone := l.node.Disk.Peek(path); clean != had || gone == nil {
 		l.broken("stop",
-			"startup mishandled the clean shutdown marker %s: present before=%t, reported as clean=%t, removed=%t",
+			"startup should detect and then remove the clean shutdown marker %s, but did not (marker was present=%t, "+
+				"shutdown reported as clean=%t, marker removed=%t)",
 			path, had, clean, gone != nil)
 	}
 }
@@ -127,10 +129,12 @@ func (l *Logs) checkFiles(d *Directory, c Core, id stream.ID, deletes bool) {
 		l.broken("mirror", "%s: the segment files end at offset %d, but the log in memory ends at %d",
 			name, view.Next(), now.LogEnd)
 	case size != now.Bytes && !l.isFilled(last, size-now.Bytes):
-		l.broken("mirror", "%s: the segment files with base offsets %v hold %d bytes, but the log in memory counts %d",
+		l.broken("mirror",
+			"%s: the segment files with base offsets %v hold %d bytes, but the broker's in-memory log size is %d bytes",
 			name, bases, size, now.Bytes)
 	case deletes && len(bases) > 1 && bases[1] <= now.LogStart:
-		l.broken("mirror", "%s: a segment below the log start offset %d was not deleted; the base offsets are %v",
+		l.broken("mirror", "%s: segments below the log start offset %d should have been deleted, but the remaining "+
+			"segments have the base offsets %v",
 			name, now.LogStart, bases)
 	}
 }

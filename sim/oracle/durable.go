@@ -31,7 +31,8 @@ func (a *Answers) Acknowledged(m *Moment, k *Acknowledgement, d *Directory) {
 		a.replicas.acknowledged(l.node.Name, k.ID, r.BaseOffset+record.Offset(k.Sent.Count))
 	}
 	if d.Lost && k.Single {
-		a.broken("directory", "%s-%d: offset %d was acknowledged in an offline log directory", r.Topic,
+		a.broken("directory", "%s-%d: the broker acknowledged offset %d, but should have rejected the write because "+
+			"the partition's log directory is offline", r.Topic,
 			r.Partition, r.BaseOffset)
 	}
 	if !k.Durable || !k.Single && !a.alone && m.Image != nil && !m.part(r.Topic, r.Partition).serves {

@@ -59,7 +59,8 @@ func (e *Epochs) Appended(s *Step, op *contract.DiskOp) {
 	}
 	at := logEpoch{op.Stream, epoch}
 	if other, known := e.by[at]; known && other != by {
-		e.broken("R8", "%v: n%d appended in leader epoch %d, which another process (on n%d) had already used",
+		e.broken("R8", "%v: node n%d appended records in leader epoch %d, but another broker process (on node n%d) "+
+			"had already used that epoch",
 			op.Stream, by.node-1, epoch, other.node-1)
 	}
 	e.by[at] = by

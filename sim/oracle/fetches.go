@@ -44,7 +44,8 @@ func (a *Answers) checkFetchTime(c *Conn, m *Moment) {
 	}
 	due := f.at + clock.Time(f.request.MaxWaitMs)*clock.Millisecond
 	if m.Now > due+FetchLate && max(m.Paused, m.Slow) < due {
-		a.stuck("L4", "%s: fetch #%d still has no response %s after its maximum wait time",
+		a.stuck("L4", "%s: fetch request #%d should have received a response within its maximum wait time, but is "+
+			"still waiting %s later",
 			c.Name, f.correlation, m.Now-due)
 	}
 }
@@ -132,7 +133,8 @@ func (a *Answers) CheckParked(m *Moment, s *Step) {
 			continue // a follower of Kafka's may wait for its leader to hear of an epoch, any for a throttle
 		}
 		if ok && now.Leading && !now.Failed && p.Offset >= now.LogStart && p.Offset < end {
-			a.stuck("L4", "%s-%d: a fetch at offset %d is waiting, although records below offset %d are available",
+			a.stuck("L4", "%s-%d: a fetch at offset %d should have returned the records that are available below "+
+				"offset %d, but is still waiting",
 				now.Topic, p.Partition, p.Offset, end)
 		}
 	}

@@ -191,7 +191,7 @@ func (l *Groups) commit(s *Step, p *groupLog, id stream.ID) {
 			return
 		}
 		if b.BaseOffset > p.folded {
-			l.broken("P4", "%s leads %s-%d but is missing the committed offsets %d to %d",
+			l.broken("P4", "%s leads partition %s-%d, but its log is missing the committed records at offsets %d to %d",
 				l.nodes[s.Node-1].Name, config.GroupsTopic, id.Partition, p.folded, b.BaseOffset)
 			return
 		}
@@ -249,7 +249,8 @@ func (l *Groups) enterOffset(f *fold, got *storedRecord) {
 		v.offset = o.Offset
 		l.commits[o.Metadata] = l.commitRecord(f, got, &o)
 		if code, refused := l.refused[o.Metadata]; refused {
-			l.broken("G2", "group %s: commit %s is in the log at offset %d, but the client received %s",
+			l.broken("G2", "group %s: offset commit %s was written to __consumer_offsets at offset %d, although the "+
+				"client received the error %s",
 				got.group, o.Metadata, got.at, code)
 		}
 	} else {
@@ -437,7 +438,8 @@ func (l *Groups) CheckFetched(a *Asked, topic string, partition int32, offset in
 	if offset == -1 && until >= from {
 		return // nothing was committed yet
 	}
-	l.broken("G3", "group %s: %s returned the committed offset %d for %s-%d (requested at event %d), but the log has%s",
+	l.broken("G3", "group %s: %s returned the committed offset %d for %s-%d (requested at simulator event %d), but "+
+		"__consumer_offsets has%s",
 		place.group, l.nodes[a.node-1].Name, offset, place.topic, place.partition, a.Call, l.versions(place))
 }
 
@@ -469,7 +471,8 @@ func (l *Groups) CheckCommitted(group, name, member string, generation int32,
 		return linearizability.Unknown // it may be in a log, and come to be committed
 	}
 	if l.refused[name] = code; there {
-		l.broken("G2", "group %s: commit %s is in the log at offset %d, but the client received %s", group,
+		l.broken("G2", "group %s: offset commit %s was written to __consumer_offsets at offset %d, although the "+
+			"client received the error %s", group,
 			name, c.at, code)
 	}
 	return linearizability.Fail
@@ -478,12 +481,14 @@ func (l *Groups) CheckCommitted(group, name, member string, generation int32,
 func (l *Groups) checkCommitter(group, name, member string, generation int32, c commitRecord, there bool) {
 	switch {
 	case !there:
-		l.broken("G2", "group %s: commit %s was acknowledged but is not in the log, which was read up to offset %d",
+		l.broken("G2", "group %s: offset commit %s was acknowledged but is missing from __consumer_offsets (checked "+
+			"up to offset %d)",
 			group, name, l.of(group).folded)
 	case generation < 0:
 		if c.group != nil && len(c.group.Members) > 0 || len(c.epochs) > 0 {
 			l.broken("G2",
-				"group %s: commit %s from a non-member was accepted at offset %d while the group had members",
+				"group %s: offset commit %s came from a non-member while the group had members and should have been "+
+					"rejected, but was stored at offset %d",
 				group, name, c.at)
 		}
 	case c.epochs != nil:
@@ -491,13 +496,15 @@ func (l *Groups) checkCommitter(group, name, member string, generation int32, c 
 		since, has := c.since[member]
 		if epoch, there := c.epochs[member]; !there || epoch != generation &&
 			(epoch < generation || !has || generation < since) {
-			l.broken("G2", "group %s: commit %s from member %s with epoch %d was accepted at offset %d, but the log "+
-				"has the member epochs %v and the partition's assignment epochs %v",
+			l.broken("G2", "group %s: offset commit %s should have been rejected because member %s sent the wrong "+
+				"epoch %d, but was stored at offset %d; __consumer_offsets has the member epochs %v and the "+
+				"partition's assignment epochs %v",
 				group, name, member, generation, c.at, c.epochs, c.since)
 		}
 	case c.group == nil || c.group.Generation != generation || !hasMember(c.group, member):
 		l.broken("G2",
-			"group %s: commit %s from member %s in generation %d was accepted at offset %d, but the log has%s",
+			"group %s: offset commit %s should have been rejected because %s is not a current member of generation "+
+				"%d, but was stored at offset %d; __consumer_offsets has%s",
 			group, name, member, generation, c.at, describe(c.group))
 	}
 }
@@ -510,7 +517,7 @@ func describe(g *kmsg.GroupMetadataValue) string {
 	if g == nil {
 		return " no such group"
 	}
-	text := fmt.Sprintf(" generation %d with the members", g.Generation)
+	text := fmt.Sprintf(" group generation %d, whose members are:", g.Generation)
 	for i := range g.Members {
 		text += " " + g.Members[i].MemberID
 	}
@@ -536,8 +543,9 @@ func (l *Groups) CheckMember(a *Asked, member string, generation int32, what str
 		func(v consumerVersion) bool { return v.epoch == generation }) {
 		return // the coordinator assigns: its generation is the member's epoch
 	}
-	l.broken("G2", "group %s: %s from %s in generation %d (sent at event %d) was accepted by %s, but the sender was "+
-		"not a member of that generation; the log has%s",
+	l.broken("G2", "group %s: a %s request from %s for generation %d (sent at simulator event %d) was accepted by "+
+		"%s, but should have been rejected because the sender was not a member of that generation; "+
+		"__consumer_offsets has%s",
 		group, what, member, generation, a.Call, l.nodes[a.node-1].Name, l.last(group))
 }
 
@@ -590,7 +598,8 @@ func (l *Groups) enterConsumers(f *fold, group string) {
 	}
 	for id, m := range g.members { // any order: each by itself
 		if !m.agrees() {
-			l.broken("G2", "group %s: member %s has the stored assignment epochs %v, expected %v", group,
+			l.broken("G2", "group %s: __consumer_offsets records that member %s received its partitions in the "+
+				"epochs %v, expected %v", group,
 				id, m.stored, m.since)
 		}
 		key := group + " " + id
@@ -614,6 +623,7 @@ func (l *Groups) CheckConsumer(group, id string, epoch int32, call int64) {
 			break
 		}
 	}
-	l.broken("G2", "group %s: member %s received epoch %d (requested at event %d), but the log has %v",
+	l.broken("G2", "group %s: the coordinator gave member %s epoch %d (requested at simulator event %d), which is "+
+		"not among the member's epochs in __consumer_offsets: %v",
 		group, id, epoch, call, versions)
 }

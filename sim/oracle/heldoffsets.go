@@ -69,8 +69,9 @@ func (l *Groups) heldSince(place offsetPlace) (since int64) {
 // the answer (G3).
 func (l *Groups) CheckStable(a *Asked, topic string, partition int32) {
 	if since := l.heldSince(offsetPlace{a.group, topic, partition}); since != 0 && since < l.since(a) {
-		l.broken("G3", "group %s: %s returned a stable offset for %s-%d (requested at event %d), but a transaction "+
-			"has had a pending commit since event %d",
+		l.broken("G3", "group %s: %s returned a committed offset for %s-%d (requested at simulator event %d), but "+
+			"should have returned UNSTABLE_OFFSET_COMMIT because a transactional commit has been pending "+
+			"since event %d",
 			a.group, l.nodes[a.node-1].Name, topic, partition, a.Call, since)
 	}
 }

@@ -35,7 +35,8 @@ func (r *Replicas) FirstPublished(img *image.Image) {
 			for _, id := range p.Replicas {
 				if takesPart(img, p, id) && (unclean || slices.Contains(able, id)) {
 					r.broken("leaderless",
-						"%s-%d has no leader although replica %d is eligible: replicas %v, ISR %v, ELR %v, %s=%t",
+						"%s-%d has no leader, although replica %d is eligible for election (replicas %v, ISR %v, "+
+							"eligible leader replicas %v, %s=%t)",
 						t.Name, i, id, p.Replicas, p.Isr, p.Elr, UncleanElection, unclean)
 				}
 			}
@@ -76,8 +77,8 @@ func (r *Replicas) checkISR(img *image.Image, t *image.Topic, i int) {
 	for _, id := range p.Isr {
 		if !takesPart(img, p, id) {
 			b, _ := img.Broker(id)
-			r.broken("members", "%s-%d: replica %d is in the ISR %v although its broker or its log directory %v is "+
-				"offline; broker: %+v", t.Name, i, id,
+			r.broken("members", "%s-%d: replica %d should have left the ISR %v, because its broker or its log "+
+				"directory %v is offline; broker registration: %+v", t.Name, i, id,
 				p.Isr, p.DirectoryOf(id), b)
 		}
 	}
@@ -107,7 +108,8 @@ func (r *Replicas) checkEpochs(was, img *image.Image) {
 			switch epochs := p.LeaderEpoch - old.Partitions[i].LeaderEpoch; {
 			case epochs == 0 && from != "1" && to == "1" && min(len(old.Partitions[i].Replicas), len(p.Replicas)) > 1:
 				r.broken("epochs",
-					"%s-%d: flush.messages changed to 1 without a new leader epoch: broker %d still leads in epoch %d",
+					"%s-%d: changing flush.messages to 1 should start a new leader epoch, but broker %d still leads "+
+						"in epoch %d",
 					t.Name, i, p.Leader, p.LeaderEpoch)
 			case epochs == 1 && from == to && before.Incarnation == after.Incarnation && !toggled &&
 				len(but(old.Partitions[i].Replicas, p.Replicas)) == 0 && !r.mayHaveDropped(old.Partitions[i], p) &&

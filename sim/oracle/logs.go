@@ -215,14 +215,17 @@ func (l *Logs) checkEnds(s *Step, id stream.ID, o *log) {
 	case now.LogStart > now.HighWatermark || now.HighWatermark > now.LogEnd || now.Durable > now.LogEnd ||
 		now.Written > now.LogEnd:
 		l.broken("R6",
-			"%s: log offsets are out of order: log start %d, high watermark %d, durable %d, written %d, log end %d",
+			"%s: the log's offsets should be in ascending order, but are: log start %d, high watermark %d, synced to "+
+				"disk %d, written %d, log end %d",
 			o.name, now.LogStart, now.HighWatermark, now.Durable, now.Written, now.LogEnd)
 	case (now.HighWatermark < o.hw || now.LogStart < o.start) && stays:
-		l.broken("R6", "%s: the high watermark or log start offset decreased: they are %d and %d, and were %d and %d",
+		l.broken("R6", "%s: the high watermark and log start offset must never decrease, but are now %d and %d after "+
+			"being %d and %d",
 			o.name, now.HighWatermark, now.LogStart, o.hw, o.start)
 	case o.isDurable() && !now.Failed && now.HighWatermark > max(o.durable, now.LogStart) && (now.Leading || l.alone):
 		// A follower hears of it before its own disk is done.
-		l.broken("R9", "%s: the high watermark is %d, but only offsets below %d are durable", o.name,
+		l.broken("R9", "%s: the high watermark advanced to %d, although only offsets below %d are synced to disk",
+			o.name,
 			now.HighWatermark, o.durable)
 	}
 	o.hw, o.start = now.HighWatermark, now.LogStart

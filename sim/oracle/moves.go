@@ -118,7 +118,8 @@ func (m *Moves) checkStep(name string, id stream.ID, was, is *image.Partition) {
 		m.reach(mark.MoveCancelled)
 	case !slices.Equal(now, target) && !asked(now):
 		m.broken("M3",
-			"%s: the target replicas changed to %v, which no client requested: the partition is %+v and was %+v",
+			"%s: the target replicas of the reassignment changed to %v, although no client requested that change; "+
+				"the partition state is now %+v and was %+v",
 			name, now, is, was)
 	case moves && moved && !slices.Equal(now, target):
 		m.reach(mark.MoveRetargeted)
@@ -156,7 +157,8 @@ func (m *Moves) checkEnd(name string, id stream.ID, former []record.NodeID, is *
 // may (M1).
 func (m *Moves) checkKept(name string, id stream.ID, is *image.Partition) {
 	if len(is.Isr)+len(is.Elr)+len(is.LastKnownElr) == 0 {
-		m.broken("M1", "%s: replicas were removed, and no remaining replica is in the ISR or ELR: %+v", name, is)
+		m.broken("M1", "%s: a reassignment removed replicas and left none that is in the ISR or is an eligible "+
+			"leader replica (ELR); partition state: %+v", name, is)
 	}
 	p := m.replicas.part(id)
 	if p == nil || !p.topic.Durable {
@@ -165,8 +167,8 @@ func (m *Moves) checkKept(name string, id stream.ID, is *image.Partition) {
 	for _, who := range slices.Concat(is.Isr, is.Elr) {
 		for _, b := range p.committed {
 			if n := m.replicas.node(who); !m.replicas.mustKeep(n, id, p, b) {
-				m.broken("M1", "%s: replicas were removed, and %s, which is eligible to lead, is missing the "+
-					"committed batch at offset %d", name, n.Name, b.Base)
+				m.broken("M1", "%s: after a reassignment removed replicas, %s is eligible to become leader but is "+
+					"missing the committed batch at offset %d", name, n.Name, b.Base)
 				return
 			}
 		}
@@ -178,7 +180,8 @@ func (m *Moves) checkKept(name string, id stream.ID, is *image.Partition) {
 func (m *Moves) Observe(s *Step) {
 	for i := range s.Effects.Disk {
 		if op := &s.Effects.Disk[i]; op.Kind == contract.DiskDelete && op.All && m.replicas.mayLead(op.Stream, s.Node) {
-			m.broken("M1", "%s: node %d deleted its replica while it was eligible to lead", op.Stream, s.Node)
+			m.broken("M1", "%s: node %d deleted its replica, although the replica was still eligible to become leader",
+				op.Stream, s.Node)
 		}
 	}
 	for i := range s.Effects.Replies {
@@ -187,7 +190,8 @@ func (m *Moves) Observe(s *Step) {
 			p := &r.Partitions[0]
 			if t, ok := s.Image.Topic(p.Topic); ok && p.Err == errcode.None && int(p.Partition) < len(t.Partitions) &&
 				!slices.Contains(t.Partitions[p.Partition].Replicas, s.Node) && s.Effects.Publish == nil {
-				m.broken("M5", "%s-%d: node %d acknowledged offset %d but is not one of the replicas %v",
+				m.broken("M5", "%s-%d: node %d acknowledged a write at offset %d, although the node is not among the "+
+					"partition's replicas %v",
 					p.Topic, p.Partition, s.Node, p.BaseOffset, t.Partitions[p.Partition].Replicas)
 			}
 		}
@@ -204,7 +208,8 @@ func (m *Moves) Leftovers() (text string) {
 			name := fmt.Sprintf("%s-%d", t.Name, i)
 			for _, n := range m.replicas.nodes {
 				if !slices.Contains(p.Replicas, n.ID) && n.Disk.hasFolder(name, t.ID) {
-					text += fmt.Sprintf("%s still has a directory for %s but is not one of the replicas %v; ",
+					text += fmt.Sprintf("%s should have deleted its directory for partition %s, because the node is "+
+						"no longer among the replicas %v; ",
 						n.Name, name, p.Replicas)
 				}
 			}

@@ -15,15 +15,17 @@ var wrongs = []struct {
 	at    int
 	bytes []byte
 }{
-	{"a last offset delta that does not match the record count", 23, []byte{0, 0, 3, 0xe8}},
-	{"no records", 57, []byte{0, 0, 0, 0}},
-	{"the control batch flag set", 22, []byte{0x20}},
-	{"the delete horizon flag set", 22, []byte{0x40}},
-	{"an unknown compression codec", 22, []byte{0x07}},
-	{"a negative producer ID", 43, []byte{0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xfe}},
-	{"a producer ID and a negative sequence number", 43, []byte{0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0xff, 0xff, 0xff, 0xff}},
-	{"a negative producer epoch", 43, []byte{0, 0, 0, 0, 0, 0, 0, 1, 0xff, 0xff, 0, 0, 0, 0}},
-	{"a record count that is far too large", 57, []byte{0x7f, 0xff, 0xff, 0xff}},
+	{"the batch's last offset delta does not match its record count", 23, []byte{0, 0, 3, 0xe8}},
+	{"the batch has no records", 57, []byte{0, 0, 0, 0}},
+	{"the batch is marked as a control batch, which clients must not send", 22, []byte{0x20}},
+	{"the batch has the delete horizon flag, which only log compaction may set", 22, []byte{0x40}},
+	{"the batch specifies an unknown compression codec", 22, []byte{0x07}},
+	{"the batch has an invalid negative producer ID", 43, []byte{0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xfe}},
+	{"the batch has a producer ID but a negative sequence number",
+		43, []byte{0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0xff, 0xff, 0xff, 0xff}},
+	{"the batch has a producer ID but a negative producer epoch",
+		43, []byte{0, 0, 0, 0, 0, 0, 0, 1, 0xff, 0xff, 0, 0, 0, 0}},
+	{"the batch header declares far more records than the batch contains", 57, []byte{0x7f, 0xff, 0xff, 0xff}},
 }
 
 // CheckPrepare shows the validation of what clients produce the same batch with a header that is
@@ -36,7 +38,7 @@ func CheckPrepare(run Run, data []byte, takes func(batch []byte) bool) {
 	bad := slices.Clone(data)
 	copy(bad[wrong.at:], wrong.bytes)
 	if seal(bad); takes(bad) {
-		f.broken("prepare", "validation accepted a batch with %s", wrong.name)
+		f.broken("prepare", "the broker accepted a record batch that it should have rejected: %s", wrong.name)
 	}
 	// A first record whose length takes six bytes, of which a number of 32 bits has at most five.
 	// Where the batch is compressed, or the length takes more than one byte anyway, there is none.
@@ -47,7 +49,8 @@ func CheckPrepare(run Run, data []byte, takes func(batch []byte) bool) {
 	bad[record.HeaderSize] |= 0x80
 	binary.BigEndian.PutUint32(bad[8:], uint32(len(bad)-record.LogOverhead))
 	if seal(bad); takes(bad) {
-		f.broken("prepare", "validation accepted a batch with a six-byte varint as a record length")
+		f.broken("prepare", "the broker accepted a record batch that it should have rejected: a record length is "+
+			"encoded as a six-byte varint, and the maximum is five bytes")
 	}
 }
 

@@ -130,7 +130,7 @@ func (l *Logs) checkOutlived(r *Recovery, o *log) {
 		}
 	}
 	if lost >= 0 && !l.rules.Forgets && o.pointed == l.powers && !l.node.Disk.rotIn(r.Folder) {
-		l.broken("P4", "%s: recovery lost the state of a producer whose last batch, at offset %d, is durable (the "+
-			"log is durable up to %d)", o.name, lost, o.promised)
+		l.broken("P4", "%s: log recovery lost a producer's state, although the producer's last batch (offset %d) was "+
+			"on disk; the log was synced up to offset %d", o.name, lost, o.promised)
 	}
 }

@@ -130,7 +130,8 @@ func (q *Quorum) logChanged(n *quorumNode, op *contract.DiskOp, epoch record.Epo
 	case contract.DiskAppend:
 		b := BatchOf(&op.Batch)
 		if k := len(n.batches); k > 0 && (b.Base != n.batches[k-1].Next || b.Epoch < n.batches[k-1].Epoch) {
-			q.broken("Q3", "%s appended offset %d with epoch %d to a metadata log that ends at offset %d with epoch %d",
+			q.broken("Q3", "%s appended a metadata batch at offset %d (epoch %d) that does not continue its metadata "+
+				"log, which ends at offset %d (epoch %d)",
 				n.Name, b.Base, b.Epoch, n.batches[k-1].Next, n.batches[k-1].Epoch)
 		}
 		if q.changing != nil {
@@ -187,7 +188,8 @@ func (q *Quorum) end() record.Offset {
 // (leader completeness).
 func (q *Quorum) checkLeader(n *quorumNode, now *QuorumState) {
 	if now.Epoch < n.epoch {
-		q.broken("Q1", "the quorum epoch of %s decreased from %d to %d", n.Name, n.epoch, now.Epoch)
+		q.broken("Q1", "the controller quorum epoch on %s must never decrease, but went from %d to %d",
+			n.Name, n.epoch, now.Epoch)
 	}
 	led := n.leads && n.epoch == now.Epoch
 	// Who needs no vote but its own leads when its disk knows of it: until then nobody has heard.
@@ -264,7 +266,8 @@ func (q *Quorum) checkCommitted(n *quorumNode, now *QuorumState) {
 		}
 		if last := n.batches[n.checked-1]; n.leads && last.Next == n.hw && last.Epoch != n.epoch {
 			q.broken("Q5",
-				"%s, the quorum leader in epoch %d, committed offset %d of epoch %d before any batch of its own epoch",
+				"quorum leader %s (epoch %d) committed offset %d from the earlier epoch %d, but Raft requires a "+
+					"leader to commit a batch of its own epoch first",
 				n.Name, n.epoch, last.Base, last.Epoch)
 		}
 	}
@@ -294,7 +297,8 @@ func (q *Quorum) Published(id record.NodeID, img *image.Image) (first bool) {
 	n, sum := q.node(id), q.sum(img)
 	if was, seen := q.images[img.Offset()]; seen {
 		if was.sum != sum {
-			q.broken("Q4", "%s and %s published different metadata images for offset %d", n.Name, was.by, img.Offset())
+			q.broken("Q4", "%s and %s should have identical cluster metadata at metadata log offset %d, but their "+
+				"metadata differs", n.Name, was.by, img.Offset())
 		}
 		return false
 	}
@@ -322,7 +326,8 @@ func (q *Quorum) checkChange(at record.Offset) {
 		}
 	}
 	if changes == 1 { // of two, the second may have taken back what the first did
-		q.broken("Q8", "a metadata batch had no effect: the image at offset %d equals the image at offset %d", at,
+		q.broken("Q8", "the controller wrote a metadata batch that changed nothing: the cluster metadata at offset "+
+			"%d equals the metadata at offset %d", at,
 			before)
 	}
 }

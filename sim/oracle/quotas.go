@@ -123,7 +123,7 @@ func (q *Quotas) Answered(conn *Owed, u Use, nowMs int64, throttleMs int32) {
 		q.reach(mark.ClientThrottled)
 	}
 	if !l.partial && int64(throttleMs) > max(latest-nowMs, 0) {
-		q.broken("U3", "client %s of user %s was throttled for %d ms, but its quota %s=%d requires at most %d ms",
+		q.broken("U3", "client %s of user %s was throttled for %d ms, but its quota %s=%d justifies at most %d ms",
 			u.Client, u.User, throttleMs, u.Key, l.rate, max(latest-nowMs, 0))
 	}
 }
@@ -132,6 +132,7 @@ func (q *Quotas) Answered(conn *Owed, u Use, nowMs int64, throttleMs int32) {
 // more than the span and one window allow, up to the connection's last answer (U1).
 func (q *Quotas) Begins(conn *Owed, name string, nowMs int64) {
 	if nowMs < conn.untilMs {
-		q.broken("U1", "a request from %s was processed %d ms earlier than its quota allows", name, conn.untilMs-nowMs)
+		q.broken("U1", "the broker processed a request from throttled client %s %d ms before the throttle time ended",
+			name, conn.untilMs-nowMs)
 	}
 }

@@ -196,7 +196,8 @@ func (l *Records) Delivered(client int, id uint64, partition int32, offset recor
 	part := &l.parts[c.Topic][g.partition]
 	switch {
 	case g.acked || g.refused:
-		l.broken("delivery", "%s: the producer received two results for record %s", c.Name, g.name)
+		l.broken("delivery", "%s: the producer should report one delivery result for record %s, but reported two",
+			c.Name, g.name)
 	case partition != g.partition:
 		l.broken("delivery", "%s: record %s was sent to partition %d but was delivered to partition %d",
 			c.Name, g.name, g.partition, partition)

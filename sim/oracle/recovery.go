@@ -45,7 +45,8 @@ func (l *Logs) Recovered(r *Recovery) {
 		l.reach(mark.TornTail)
 	}
 	if o.part != nil && !l.damaged(o) && opened.LogEnd < o.promised {
-		l.broken("S1", "%s: the recovered log ends at %d, but offsets below %d were durable",
+		l.broken("S1", "%s: the recovered log ends at %d, but all offsets below %d had been synced to disk and "+
+			"should have survived",
 			o.name, opened.LogEnd, o.promised)
 	}
 	// Also where damage keeps the log from being read here: other batches will come to these
@@ -116,7 +117,8 @@ func (l *Logs) reread(r *Recovery, o *log) {
 			ends[pos], times[b.LastOffset()] = b.LastOffset(), b.MaxTimestamp
 			end = b.NextOffset()
 			if epoch := epochs.At(max(b.BaseOffset, opened.LogStart)); end > opened.LogStart && epoch != b.LeaderEpoch {
-				l.broken("R10", "%s: offset %d was appended in leader epoch %d, but the leader epoch cache has %d",
+				l.broken("R10", "%s: offset %d was appended in leader epoch %d, but the leader epoch cache maps that "+
+					"offset to epoch %d",
 					o.name, b.BaseOffset, b.LeaderEpoch, epoch)
 			}
 			if b.Idempotent() && !b.Control() {
@@ -153,8 +155,9 @@ func (l *Logs) checkIndex(path string, base record.Offset, ends map[int64]record
 			return
 		}
 		if last, ok := ends[int64(pos)]; !ok || last != base+record.Offset(rel) {
-			l.broken("R12", "%s: wrong entry in %s: it maps position %d to last offset %d, but the segment has: "+
-				"batch at that position=%t, last offset %d", o.name, path, pos, base+record.Offset(rel), ok, last)
+			l.broken("R12", "%s: offset index %s does not match its segment: an entry maps file position %d to a "+
+				"batch with last offset %d (in the segment: batch found at that position=%t, last offset %d)",
+				o.name, path, pos, base+record.Offset(rel), ok, last)
 		}
 	}
 }
@@ -173,8 +176,9 @@ func (l *Logs) checkTimeIndex(path string, base record.Offset, times map[record.
 			return
 		}
 		if of, ok := times[base+record.Offset(rel)]; !ok || of != ts || ts <= lastTS || rel <= lastRel {
-			l.broken("R12", "%s: wrong entry in %s: it maps offset %d to timestamp %d, but the segment has: batch "+
-				"with that last offset=%t, timestamp %d; the previous entry has timestamp %d and relative offset %d",
+			l.broken("R12", "%s: time index %s has an entry that is out of order or does not match its segment: the "+
+				"entry maps offset %d to timestamp %d (in the segment: batch found=%t, timestamp %d; previous entry: "+
+				"timestamp %d, relative offset %d)",
 				o.name, path, base+record.Offset(rel), ts, ok, of, lastTS, lastRel)
 			return
 		}
@@ -240,7 +244,8 @@ func (l *Logs) checkWork(r *Recovery, o *log) {
 	}
 	if opened.Scanned > must {
 		l.broken("work",
-			"%s: recovery scanned %d bytes, but the segments from the recovery point %d onward hold only %d bytes",
+			"%s: recovery scanned %d bytes, but should scan only the segments from the recovery point (offset %d) "+
+				"onward, which hold %d bytes",
 			o.name, opened.Scanned, point, must)
 	}
 }

@@ -85,8 +85,9 @@ func (r *Replicas) checkLosses(n *replicaNode, l *replica, now *LogState, epoch 
 			continue
 		}
 		if losers := bits.OnesCount64(c.lost); losers <= budget && c.in < epoch && r.rules.Eligible {
-			r.broken("R1", "%s: %s leads in epoch %d without the committed batch at offset %d (epoch %d), although "+
-				"at most %d replicas can have lost it; min.insync.replicas is %d", p.name, n.Name, epoch, c.Base,
+			r.broken("R1", "%s: %s became leader in epoch %d without the committed batch at offset %d (epoch %d); "+
+				"the batch should have survived, because at most %d replicas lost unsynced data and "+
+				"min.insync.replicas is %d", p.name, n.Name, epoch, c.Base,
 				c.Epoch, losers, p.topic.MinInsync)
 			return
 		}

@@ -268,8 +268,9 @@ func (r *Replicas) logChanged(n *replicaNode, op *contract.DiskOp) {
 			b := l.batches[k-1]
 			below := op.All && b.Next <= op.Base // its leader's log start: there all may go
 			if p != nil && p.topic.Durable && p.has(b) && !below && r.mayLead(l.id, n.ID) {
-				r.broken("R7", "%s: %s, which is eligible to lead, truncated its log to %d and removed the committed "+
-					"batch at offset %d (epoch %d)", p.name, n.Name, op.To, b.Base, b.Epoch)
+				r.broken("R7", "%s: replica %s truncated its log to %d and removed the committed batch at offset %d "+
+					"(epoch %d), although the replica is eligible to become leader",
+					p.name, n.Name, op.To, b.Base, b.Epoch)
 			}
 			l.batches = l.batches[:k-1]
 		}
@@ -333,7 +334,8 @@ func (r *Replicas) checkReplica(n *replicaNode, l *replica, s *Step, now *LogSta
 	if began && !r.damage.LeadsDamaged(n.ID, l.id) {
 		for i, b := range p.committed {
 			if p.in[i] < epoch && b.Next > now.LogStart && !slices.Contains(l.batches, b) {
-				r.broken("R1", "%s: %s leads in epoch %d without the committed batch at offset %d (epoch %d)",
+				r.broken("R1", "%s: %s is the leader in epoch %d, but its log is missing the committed batch at "+
+					"offset %d (epoch %d)",
 					p.name, n.Name, epoch, b.Base, b.Epoch)
 				return
 			}
@@ -398,7 +400,9 @@ func (r *Replicas) checkMembers(id stream.ID, p *partition, b Batch, isr []recor
 				p.name, b.Base, n.Name, isr)
 		}
 		if may {
-			r.broken("R2", "%s: offset %d is committed but is not on the disk of %s, which is eligible to lead", p.name,
+			r.broken("R2",
+				"%s: offset %d is committed but is not on the disk of replica %s, which is eligible to become leader",
+				p.name,
 				b.Base, n.Name)
 		}
 	}

@@ -38,8 +38,8 @@ func (l *Logs) checkNews(o *log, p *api.FetchResult, asked, now clock.Time) {
 	case o.behind == 0:
 		o.behind = now
 	case asked-o.behind > newsLate:
-		l.stuck("L4", "%s: fetch responses have reported the high watermark %d for %s, although offsets below %d are "+
-			"acknowledged", o.name,
+		l.stuck("L4", "%s: the high watermark in fetch responses has stayed at %d for %s, although the broker has "+
+			"acknowledged all offsets below %d", o.name,
 			p.HighWatermark, now-o.behind, o.part.AckedEnd)
 	}
 }
@@ -49,7 +49,8 @@ func (l *Logs) servedNothing(c Core, id stream.ID, offset record.Offset) {
 	now, ok := c.Look(id)
 	end := min(now.HighWatermark, now.Written)
 	if o := l.log(id); ok && !now.Failed && now.Leading && !l.damaged(o) && offset >= now.LogStart && offset < end {
-		l.stuck("L4", "%s: a fetch at %d returned no records, although offsets below %d are available", o.name, offset,
+		l.stuck("L4", "%s: a fetch at offset %d returned no records, although records below offset %d are available",
+			o.name, offset,
 			end)
 	}
 }
@@ -72,10 +73,13 @@ func (l *Logs) checkServed(o *log, p *api.FetchResult, extents [][]byte) {
 					"%s: the batch at offset %d changed between two fetches: its CRC was %08x and is now %08x", o.name,
 					b.BaseOffset, old, b.CRC)
 			case b.NextOffset() > p.HighWatermark:
-				l.broken("R4", "%s: a fetch returned offsets up to %d, but the high watermark is %d",
+				l.broken("R4",
+					"%s: a fetch returned offsets up to %d, but must not return records beyond the high watermark, %d",
 					o.name, b.LastOffset(), p.HighWatermark)
 			case next != record.NoOffset && b.BaseOffset != next:
-				l.broken("R4", "%s: a fetch returned offset %d directly after %d", o.name, b.BaseOffset, next-1)
+				l.broken("R4",
+					"%s: a fetch should return consecutive offsets, but returned offset %d directly after offset %d",
+					o.name, b.BaseOffset, next-1)
 			}
 			o.batches[b.BaseOffset] = b.CRC
 			next = b.NextOffset()

@@ -58,7 +58,8 @@ func (l *Logs) DeletedKept(img *image.Image, c Core) (text string) {
 		for i := range t.Partitions {
 			s, here := c.Look(stream.ID{Topic: t.ID, Partition: int32(i)})
 			if here && !s.Failed && s.LogStart == s.LogEnd && s.Bytes > 0 {
-				text += fmt.Sprintf("%s still stores %d bytes of %s-%d, although all its records are deleted; ",
+				text += fmt.Sprintf("%s still stores %d bytes for partition %s-%d, although all records of the "+
+					"partition were deleted; ",
 					l.node.Name, s.Bytes, t.Name, i)
 			}
 		}

@@ -251,12 +251,13 @@ func (l *Txns) wrongStep(last, next *kmsg.TxnMetadataValue) string {
 	switch next.State {
 	case txnEmpty:
 		if !complete || !raised && !anew {
-			return "a new producer needs a completed transaction and the next epoch or a new producer ID"
+			return "initializing a producer requires that the previous transaction is complete, and must increment " +
+				"the producer epoch or assign a new producer ID"
 		}
 	case txnOngoing:
 		if !complete && last.State != txnOngoing || !same {
-			return "a transaction can start or add partitions only in the producer's current epoch and not while it " +
-				"is ending"
+			return "a producer can start a transaction or add partitions only in its current epoch, and not while a " +
+				"commit or abort is in progress"
 		}
 		if last.State == txnOngoing && slices.ContainsFunc(txnPlaces(last),
 			func(p proto.TopicPartition) bool { return !slices.Contains(txnPlaces(next), p) }) {
@@ -264,17 +265,18 @@ func (l *Txns) wrongStep(last, next *kmsg.TxnMetadataValue) string {
 		}
 	case txnPrepareCommit, txnPrepareAbort:
 		if last.State != txnOngoing && !(complete && next.State == txnPrepareAbort && raised) || !same && !raised {
-			return "the producer has no ongoing transaction to end"
+			return "the coordinator began a commit or abort, but the producer has no ongoing transaction in that epoch"
 		}
 		if last.State == txnOngoing && !slices.Equal(txnPlaces(last), txnPlaces(next)) {
-			return "the partitions changed when the transaction ended"
+			return "the transaction's set of partitions changed when the commit or abort began"
 		}
 	case txnCompleteCommit, txnCompleteAbort:
 		if last.State != next.State-2 || !same && !anew {
-			return "the completed state does not match the prepared state"
+			return "CompleteCommit must follow PrepareCommit, and CompleteAbort must follow PrepareAbort, in the " +
+				"same producer epoch"
 		}
 	default:
-		return "this state must never be stored"
+		return "the coordinator must never write this transaction state to __transaction_state"
 	}
 	return ""
 }
@@ -298,7 +300,7 @@ func txnState(v *kmsg.TxnMetadataValue) string {
 	if v == nil {
 		return "no state"
 	}
-	return fmt.Sprintf("state %d (producer %d, epoch %d, partitions %v)",
+	return fmt.Sprintf("transaction state %d (producer %d, epoch %d, partitions %v)",
 		v.State, v.ProducerID, v.ProducerEpoch, txnPlaces(v))
 }
 
@@ -314,8 +316,9 @@ func (l *Txns) checkDecided(p *txnLog, b *record.Batch, commit bool) {
 		}
 	}
 	if times == 0 {
-		l.broken("T6", "%s-%d received a transaction marker for producer %d (epoch %d) at offset %d (commit=%t) "+
-			"without a matching coordinator decision", at.Topic, at.Partition, of.producer, of.epoch, b.BaseOffset,
+		l.broken("T6", "%s-%d received a transaction marker for producer %d (epoch %d) at offset %d (commit=%t), but "+
+			"the transaction coordinator never decided on that outcome",
+			at.Topic, at.Partition, of.producer, of.epoch, b.BaseOffset,
 			commit)
 	}
 }
@@ -347,8 +350,8 @@ func (l *Txns) readData(p *txnLog, b *record.Batch) {
 		if !open {
 			p.open[b.ProducerID] = txnOpen{name, len(l.ended[b.ProducerID])}
 		} else if other.name != name && !l.programs.Mixed(other.name, name) {
-			l.broken("T5", "%s-%d: records of the transactions %s and %s (at offset %d) have no marker between them; "+
-				"producer %d, epoch %d",
+			l.broken("T5", "%s-%d: transaction %s should have ended with a commit or abort marker before transaction "+
+				"%s wrote offset %d (producer %d, epoch %d)",
 				p.topic, p.id.Partition, other.name, name, b.BaseOffset, of.producer, of.epoch)
 		}
 	}

@@ -29,8 +29,8 @@ func (l *Logs) checkHandovers(s *Step) {
 		}
 		p := partitionIn(s.image(), op.Stream)
 		if to := l.dirs[op.Move.Dir].ID; p == nil || p.DirectoryOf(s.Node) != to {
-			l.broken("M6", "%s-%d: %s switched to the future replica in log directory %s before the metadata "+
-				"assigned that directory: %+v", op.Move.Topic,
+			l.broken("M6", "%s-%d: %s switched to its copy of the replica in log directory %s before the controller "+
+				"had assigned the replica to that directory; partition state: %+v", op.Move.Topic,
 				op.Stream.Partition, l.node.Name, to, p)
 		}
 	}
@@ -61,8 +61,8 @@ func (l *Logs) HandedOver(m *contract.Move, to *Directory) {
 		rest, begins := bytes.CutPrefix(had, has)
 		return BaseOffset(a) == BaseOffset(b) && begins && len(bytes.Trim(rest, "\x00")) == 0
 	}) {
-		l.broken("M6", "%s: after %s moved the replica to another log directory, the durable files %v differ from "+
-			"the original files %v", name, l.node.Name, is, was)
+		l.broken("M6", "%s: after %s moved the replica to another log directory, the copied files on disk %v differ "+
+			"from the original files %v", name, l.node.Name, is, was)
 	}
 }
 
@@ -80,7 +80,8 @@ func (l *Logs) Misplaced(img *image.Image) (text string) {
 		names, _ := disk.Names(strings.TrimSuffix(disk.Root(dir), "/"))
 		for _, name := range names {
 			if strings.HasSuffix(name, "-future") {
-				text += fmt.Sprintf("%s still has the future replica %s%s; ", l.node.Name, disk.Root(dir), name)
+				text += fmt.Sprintf("%s should have finished or removed the future replica %s%s (a copy made for a "+
+					"move between log directories); ", l.node.Name, disk.Root(dir), name)
 			}
 		}
 		for t := range img.Topics() {
@@ -89,8 +90,8 @@ func (l *Logs) Misplaced(img *image.Image) (text string) {
 				named := p.DirectoryOf(l.node.ID)
 				if has := slices.Contains(names, name); slices.Contains(p.Replicas, l.node.ID) &&
 					named != image.DirLost && has != (named == l.dirs[dir].ID) {
-					text += fmt.Sprintf("%s: replica %s in log directory %s has exists=%t, but the metadata assigns "+
-						"it to %s; ", l.node.Name, name,
+					text += fmt.Sprintf("%s: replica %s should exist only in its assigned log directory, but "+
+						"directory %s has the replica=%t and the metadata assigns directory %s; ", l.node.Name, name,
 						l.dirs[dir].ID, has, named)
 				}
 			}
@@ -125,7 +126,8 @@ func (r *Replicas) checkMends(n *replicaNode, s *Step) {
 		p := r.part(job.Stream)
 		for it := record.Batches(job.Mend.Batches); p != nil && p.topic.Durable && it.Next(); {
 			if b := BatchOf(&it.Batch); !p.has(b) {
-				r.broken("M7", "%s: %s repaired its log with batch %+v, which is not committed", p.name, n.Name, b)
+				r.broken("M7", "%s: %s repaired its corrupt log with the uncommitted batch %+v, but may use only "+
+					"committed batches", p.name, n.Name, b)
 			}
 		}
 	}
@@ -159,7 +161,8 @@ func (r *Replicas) checkMended(n *replicaNode, id stream.ID, base record.Offset)
 			slices.SortFunc(l.batches, func(a, b Batch) int { return cmp.Compare(a.Base, b.Base) })
 			l.checked = min(l.checked, i)
 		} else if l.batches[i] != b {
-			r.broken("M7", "%s: %s repaired %s with batch %+v, expected %+v", p.name, n.Name, files[at], b,
+			r.broken("M7", "%s: %s repaired the corrupt segment %s with batch %+v, expected batch %+v",
+				p.name, n.Name, files[at], b,
 				l.batches[i])
 		}
 		next = b.Next

@@ -217,13 +217,15 @@ func (q *Quorum) checkChangeOfVoters(n *quorumNode, batch *record.Batch) {
 	last := len(q.committed) - 1
 	switch {
 	case differ > 1:
-		q.broken("V2", "%s changed more than one voter at once, from %v to %v, at offset %d",
+		q.broken("V2",
+			"%s changed the quorum voters from %v to %v at offset %d, but may add or remove only one voter at a time",
 			n.Name, before, next, b.Base)
 	case differ == 1 && open:
 		q.broken("V2", "%s changed the voters from %v to %v at offset %d before the previous change was committed",
 			n.Name, before, next, b.Base)
 	case differ == 1 && (last < 0 || q.committed[last].Epoch < b.Epoch):
-		q.broken("V2", "%s changed the voters from %v to %v at offset %d before it committed a record in its epoch %d",
+		q.broken("V2", "quorum leader %s changed the voters from %v to %v at offset %d, but must first commit a "+
+			"record in its own epoch %d",
 			n.Name, before, next, b.Base, b.Epoch)
 	}
 }
@@ -248,7 +250,7 @@ func (q *Quorum) checkElected(n *quorumNode) {
 func (q *Quorum) checkAsked(n *quorumNode, req *kmsg.VoteRequest) {
 	asked := Voter{record.NodeID(req.VoterID), req.Topics[0].Partitions[0].VoterDirectoryID}
 	if voters := q.votersOf(n); !slices.Contains(voters, asked) {
-		q.broken("V2", "%s requested a vote from %v, which is not among the voters in its log, %v",
+		q.broken("V2", "%s requested a vote from %v, which is not one of the voters %v in the candidate's metadata log",
 			n.Name, Voters{asked}, voters)
 	}
 }
@@ -261,7 +263,7 @@ func (q *Quorum) checkSnapshotVoters(n *quorumNode, end record.Offset, file []by
 	}
 	has, want := votersIn(&it.Batch), q.changing.committedBelow(end)
 	if !slices.Equal(has, want) && !(has == nil && want.Static()) {
-		q.broken("V2", "%s stored a snapshot up to offset %d with the voters %v, expected %v", n.Name,
+		q.broken("V2", "%s stored a metadata snapshot at offset %d that lists the voters %v, expected %v", n.Name,
 			end, has,
 			want)
 	}

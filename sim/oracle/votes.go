@@ -64,8 +64,8 @@ func (q *Quorum) checkTold(n *quorumNode, ev *contract.Event, epoch record.Epoch
 		return
 	}
 	if told := record.Offset(p.HighWatermark); told < knew && !q.released[epoch] {
-		found := fmt.Sprintf("node %d, the quorum leader in epoch %d, sent %s the high watermark %d, which is below "+
-			"the %d that it already had",
+		found := fmt.Sprintf("quorum leader %d (epoch %d) sent %s the high watermark %d, although that follower had "+
+			"already received the higher value %d",
 			p.CurrentLeader.LeaderID, epoch, n.Name, told, knew)
 		if q.changing != nil {
 			q.broken("V4", "%s", found)
@@ -112,7 +112,8 @@ func (q *Quorum) checkCall(n *quorumNode, c *contract.Call) {
 	switch b := c.Body.(type) {
 	case *kmsg.VoteRequest:
 		if !n.Voter {
-			q.broken("Q1", "%s requested votes but is not a voter", n.Name)
+			q.broken("Q1", "%s requested votes in a controller election, although the node is not a quorum voter",
+				n.Name)
 		}
 		if q.changing != nil {
 			q.checkAsked(n, b)
@@ -147,7 +148,7 @@ func (q *Quorum) checkVote(n *quorumNode, epoch record.Epoch, candidate record.N
 			n.Name, candidate, epoch, has.Voted, has.Epoch)
 	}
 	if !n.Voter {
-		q.broken("Q1", "%s voted but is not a voter", n.Name)
+		q.broken("Q1", "%s voted in a controller election, although the node is not a quorum voter", n.Name)
 	}
 }
 
@@ -164,7 +165,7 @@ func (q *Quorum) DiskLost(id record.NodeID) {
 // checkEpoch: an epoch that others hear of is on disk (Q2).
 func (q *Quorum) checkEpoch(n *quorumNode, epoch record.Epoch, what string) {
 	if has := q.durableState(n); has.Epoch < epoch {
-		q.broken("Q2", "%s %s in epoch %d before persisting that epoch; its disk has epoch %d",
+		q.broken("Q2", "%s %s in quorum epoch %d, but must first write that epoch to disk; the epoch on disk is %d",
 			n.Name, what, epoch, has.Epoch)
 	}
 }
@@ -195,7 +196,8 @@ func (q *Quorum) checkFetchOffset(n *quorumNode, offset record.Offset) {
 		}
 		if !n.keeps(b) {
 			q.broken("Q3",
-				"%s fetched metadata from offset %d before the batch at offset %d (epoch %d) was on its disk", n.Name,
+				"%s reported metadata offset %d in a fetch before it had synced the batch at offset %d (epoch "+
+					"%d) to disk", n.Name,
 				offset, b.Base, b.Epoch)
 		}
 		return

@@ -184,7 +184,9 @@ func (w *Witness) answered(s *Replayed, q *contract.Request, reply *contract.Rep
 			continue
 		}
 		if l.synced != record.NoOffset && l.synced < end {
-			w.broken("R9", "%s: node %d acknowledged up to offset %d, but had synced only up to %d", l.reign.name,
+			w.broken("R9",
+				"%s: node %d acknowledged records up to offset %d, but had synced its log to disk only up to offset %d",
+				l.reign.name,
 				s.Node, end, l.synced)
 		}
 		if q.Produce.Acks != -1 {
@@ -207,8 +209,8 @@ func (w *Witness) End() {
 		for _, epoch := range keysBy(w.reigns[id], cmp.Compare) {
 			r := w.reigns[id][epoch]
 			if most != nil && r.begins < most.acknowledged && !w.unclean[r.topic] {
-				w.broken("R1", "%s: acknowledged records were lost: node %d had acknowledged up to offset %d, but "+
-					"node %d, the leader in epoch %d, continued at %d",
+				w.broken("R1", "%s: acknowledged records were lost: node %d had acknowledged records up to offset "+
+					"%d, but the new leader, node %d (epoch %d), resumed writing at offset %d",
 					r.name, most.node, most.acknowledged, r.node, r.epoch, r.begins)
 			}
 			if most == nil || r.acknowledged > most.acknowledged {

@@ -62,6 +62,7 @@ func announce(out io.Writer, own *scenario.Rehearsal, release scenario.Release, 
 			"binary with scripts/releases --build")
 	}
 	if len(told.LeftOut) > 0 {
-		fmt.Fprintf(out, "cluster properties that the rehearsal ignores: %s\n", strings.Join(told.LeftOut, ", "))
+		fmt.Fprintf(out, "the simulated upgrade ignores these properties of your cluster: %s\n",
+			strings.Join(told.LeftOut, ", "))
 	}
 }

@@ -141,7 +141,7 @@ func (s *Stop) String() string {
 		return fmt.Sprintf("%s was %s in the recording and is %s in the replay", d.Path[1:], d.One, d.Other)
 	}
 	if s.Kind == Differs {
-		return "the replay produces different disk writes, requests or responses"
+		return "the replay produced disk writes, requests or responses that differ from the recording"
 	}
 	return s.Why
 }

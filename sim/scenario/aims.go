@@ -63,7 +63,8 @@ func (a Aim) String() string {
 	if a.Sleep {
 		since += "with a long duration, "
 	}
-	return fmt.Sprintf("%sat %s number %d, delayed by %s, targeting %s", since, occasionNames[a.At], a.Nth, a.After,
+	return fmt.Sprintf("%sinject the fault at %s (occurrence %d), after a delay of %s, on %s",
+		since, occasionNames[a.At], a.Nth, a.After,
 		[Whoms]string{"the acting node", "its peer", "the previous target", "the leader"}[a.Whom])
 }
 

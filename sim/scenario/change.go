@@ -21,7 +21,8 @@ func (m *MoveOptions) lines() []string {
 	if m.Every == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("moves every<=%s leader-rate=%d follower-rate=%d racks=%d last-broker-after=%s",
+	return []string{fmt.Sprintf("partition reassignment settings: interval<=%s leader-throttle=%d "+
+		"follower-throttle=%d racks=%d last-broker-starts-after=%s",
 		m.Every, m.LeaderRate, m.FollowerRate, m.Racks, m.Newcomer)}
 }
 

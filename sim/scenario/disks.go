@@ -24,7 +24,8 @@ func (d *DiskOptions) lines() []string {
 	if d.Every == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("disks every<=%s rate=%d scrub-ms=%d rots=%t aims=%t", d.Every, d.Rate, d.ScrubMs,
+	return []string{fmt.Sprintf("log directory settings: move-interval<=%s move-throttle=%d "+
+		"corruption-scan-interval-ms=%d corrupt-data=%t targeted-faults=%t", d.Every, d.Rate, d.ScrubMs,
 		d.Rots, d.Aims)}
 }
 

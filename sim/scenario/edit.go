@@ -86,14 +86,16 @@ func (e *Edit) Clone() Edit {
 // Check finds what cannot be carried out in a world of these options.
 func (e *Edit) Check(o *Options) error {
 	if len(e.Clients) != len(o.Clients) {
-		return fmt.Errorf("the file has %d clients, but the seed generates %d", len(e.Clients), len(o.Clients))
+		return fmt.Errorf("the saved run does not match this seed: the file has %d clients, but the seed generates %d",
+			len(e.Clients), len(o.Clients))
 	}
 	for i, b := range e.Faults {
 		if !slices.Contains([]Origin{FromKind, FromTopUp, FromStart, FromAim, FromEnd}, b.From) {
-			return fmt.Errorf("fault %d has the unknown origin %q", i, b.From)
+			return fmt.Errorf("fault %d in the saved run has an unknown value for its origin: %q", i, b.From)
 		}
 		if FaultKind(b.Kind).IsLast() != (b.From == FromEnd) {
-			return fmt.Errorf("fault %d: kind %s cannot have the origin %q", i, b.Kind, b.From)
+			return fmt.Errorf("fault %d in the saved run is invalid: a fault of kind %s cannot have the origin %q",
+				i, b.Kind, b.From)
 		}
 	}
 	return nil

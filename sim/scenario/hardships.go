@@ -22,8 +22,9 @@ func (h *Hardships) lines() []string {
 	if *h == (Hardships{}) {
 		return nil
 	}
-	return []string{fmt.Sprintf("hardships coordinators' segment.bytes=%d hands=%d meddlers=%d scribes=%t expires=%t "+
-		"forgets=%t late-answers=1/%d", h.SegmentBytes, h.Hands, h.Meddlers, h.Scribes, h.Expires, h.Forgets,
+	return []string{fmt.Sprintf("coordinator stress settings: segment.bytes=%d transactional-offset-committers=%d "+
+		"random-request-clients=%d continuous-metadata-writes=%t transactional-ids-expire=%t producer-ids-expire=%t "+
+		"delayed-verifications=1/%d", h.SegmentBytes, h.Hands, h.Meddlers, h.Scribes, h.Expires, h.Forgets,
 		h.LateAnswers)}
 }
 

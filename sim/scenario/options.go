@@ -472,16 +472,19 @@ func drawClient(rng *prng.Source, topic int, p Profile) ClientOptions {
 
 // Lines returns the options as text, one line for each part.
 func (o *Options) Lines() []string {
-	out := []string{fmt.Sprintf("seed=%d profile=%s rate=%s safety=%s downtime<=%s directories=%d", o.Seed, o.Profile.Name, o.Profile.Rate, o.Safety, o.Downtime, o.Dirs)}
+	out := []string{fmt.Sprintf("simulation settings: seed=%d profile=%s rate=%s safety=%s downtime<=%s directories=%d",
+		o.Seed, o.Profile.Name, o.Profile.Rate, o.Safety, o.Downtime, o.Dirs)}
 	for i := range o.Nodes {
 		out = append(out, fmt.Sprintf("n%d %s", i, o.Nodes[i].line()))
 	}
 	for _, kv := range o.Node {
 		out = append(out, "node "+kv.Key+"="+kv.Value)
 	}
-	out = append(out, fmt.Sprintf("life metadata-end=%d epoch=%d next-producer=%d first-sequence=%d", o.Life.MetadataEnd, o.Life.Epoch, o.Life.NextProducer, o.Life.FirstSequence))
+	out = append(out, fmt.Sprintf(
+		"initial cluster state: metadata-log-end-offset=%d epoch=%d next-producer-id=%d first-sequence-number=%d",
+		o.Life.MetadataEnd, o.Life.Epoch, o.Life.NextProducer, o.Life.FirstSequence))
 	if o.Stays {
-		out = append(out, "nodes are not restarted when the faults stop")
+		out = append(out, "the simulator does not restart the nodes when fault injection ends")
 	}
 	out = append(out, o.Groups.lines()...)
 	if o.BrokerFlush > 0 {
@@ -498,17 +501,25 @@ func (o *Options) Lines() []string {
 	out = append(out, o.upgradeLines()...)
 	out = append(out, o.Hardships.lines()...)
 	for _, t := range o.Topics {
-		out = append(out, fmt.Sprintf("topic %s partitions=%d flush.messages=%d inherited=%t flush.ms=%d segment.bytes=%d append-time=%t compression=%s replicas=%d min-insync=%d",
+		out = append(out, fmt.Sprintf("settings of topic %s: partitions=%d flush.messages=%d "+
+			"flush-setting-from-broker=%t flush.ms=%d segment.bytes=%d log-append-time=%t compression.type=%s "+
+			"replication.factor=%d min.insync.replicas=%d",
 			t.Name, t.Partitions, t.FlushMessages, t.Inherits, t.FlushMs, t.SegmentBytes, t.AppendTime, t.Compression, max(t.Replicas, 1), t.MinInsync))
 	}
 	for i, c := range o.Clients {
-		out = append(out, fmt.Sprintf("client c%d topic=%s idempotent=%t acks=%d in-flight=%d codec=%s batches=%d of<=%d timeout=%s timeout.ms=%d "+
-			"produce=v%d fetch=v%d list-offsets=v%d metadata=v%d min=%d max=%d wait=%dms churn=%d alters=%d trims=%d rights=%d sessions=%t reset=%v linger=%s batch.size=%d buffer=%d", i, o.Topics[c.Topic].Name, c.Idempotent, c.Acks, c.InFlight, c.Codec, c.Batches, c.BatchMax,
+		out = append(out, fmt.Sprintf("settings of client c%d: topic=%s idempotent=%t acks=%d in-flight=%d codec=%s "+
+			"batches=%d records-per-batch<=%d client-timeout=%s timeout.ms=%d produce=v%d fetch=v%d list-offsets=v%d "+
+			"metadata=v%d fetch.min.bytes=%d fetch.max.bytes=%d fetch.max.wait=%dms topic-creations-and-deletions=%d "+
+			"topic-changes=%d record-deletions=%d acl-changes=%d fetch-sessions=%t auto.offset.reset=%v linger=%s "+
+			"batch.size=%d buffer.memory=%d",
+			i, o.Topics[c.Topic].Name, c.Idempotent, c.Acks, c.InFlight, c.Codec, c.Batches, c.BatchMax,
 			c.Timeout, c.TimeoutMs, c.Versions.Produce, c.Versions.Fetch, c.Versions.ListOffsets, c.Versions.Metadata, c.MinBytes, c.MaxBytes, c.MaxWaitMs, c.Churn, c.Alters, c.Trims, c.Rights, c.Sessions,
 			c.Reset, c.Linger, c.BatchSize, c.BufferMemory))
 	}
 	for i, a := range o.Admins {
-		out = append(out, fmt.Sprintf("admin a%d requests=%d timeout.ms=%d patience=%s levels=%t", i, a.Requests, a.TimeoutMs, a.Patience, a.Levels))
+		out = append(out, fmt.Sprintf(
+			"settings of admin client a%d: requests=%d timeout.ms=%d client-timeout=%s changes-feature-levels=%t",
+			i, a.Requests, a.TimeoutMs, a.Patience, a.Levels))
 	}
 	out = append(out, fmt.Sprintf("network delay=%s..%s..%s slow=%d cut=%d", Time(o.Network.Least), Time(o.Network.Usual), Time(o.Network.Most), o.Network.Slow, o.Network.Cut))
 	out = append(out, fmt.Sprintf("disk delay=%s..%s..%s slow=%d sync-all>%d seal>%d fill=%d journal=%d/%d", o.Disk.Least, o.Disk.Usual, o.Disk.Most, o.Disk.Slow, o.SyncAll, o.Seal, o.Fill, o.Journal.Part, o.Journal.Least))

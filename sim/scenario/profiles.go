@@ -46,36 +46,36 @@ func profileTable() []profileSpec {
 		someBytes = []int32{1, 1, 1, 1, 1, 300, 5000}
 	)
 	return []profileSpec{
-		{name: Single, summary: "one node and four clients for one minute",
+		{name: Single, summary: "simulate one node and four clients for one minute",
 			draw: drawOneNode, clients: 4, faultPhase: minute, batches: manyBatches,
 			fetchWaitMs: longWait, fetchMinBytes: someBytes, minFaults: 20},
-		{name: Brief, summary: "one node and two clients for a few seconds",
+		{name: Brief, summary: "simulate one node and two clients for a few seconds",
 			draw: drawOneNode, clients: 2, faultPhase: short,
 			fetchWaitMs: shortWait, fetchMinBytes: anyBytes},
-		{name: Quorum, summary: "controller elections and metadata replication",
+		{name: Quorum, summary: "test controller elections and metadata replication",
 			draw: drawQuorum, clients: 4, faultPhase: []Time{10 * Second, 20 * Second, 30 * Second},
 			fetchWaitMs: shortWait, fetchMinBytes: anyBytes, metadataOnly: true},
 		{name: Cluster, summary: "brokers with replicated partitions",
 			draw: drawCluster, clients: 2, faultPhase: []Time{8 * Second, 12 * Second, 20 * Second},
 			fetchWaitMs: midWait, fetchMinBytes: anyBytes, replicated: true, hardships: drawControllerHardships},
-		{name: Duel, summary: "two or three brokers, with faults aimed at replication",
+		{name: Duel, summary: "test replication under faults, with two or three brokers",
 			draw: drawDuel, clients: 1, faultPhase: shortest, batches: fewBatches,
 			fetchWaitMs: shortWait, fetchMinBytes: anyBytes, replicated: true, hardships: drawControllerHardships},
-		{name: Groups, summary: "consumer groups and committed offsets",
+		{name: Groups, summary: "test consumer groups and committed offsets",
 			draw: drawGroupWorld, clients: 1, faultPhase: short, batches: fewBatches,
 			fetchWaitMs: shortWait, fetchMinBytes: anyBytes, replicated: true, hardships: drawCoordinatorHardships},
 		{name: Txns, summary: "transactional read-process-write applications",
 			draw: drawTxnWorld, clients: 1, faultPhase: short, batches: fewBatches,
 			fetchWaitMs: shortWait, fetchMinBytes: anyBytes, replicated: true, hardships: drawTransactionHardships},
-		{name: Change, summary: "partition reassignments, log directory moves and quotas",
+		{name: Change, summary: "test partition reassignments, log directory moves and quotas",
 			draw: drawChange, clients: 4, faultPhase: shortest, batches: fewBatches,
 			fetchWaitMs: midWait, fetchMinBytes: someBytes, replicated: true, rotsTails: true},
-		{name: Voters, summary: "controllers are added, removed and replaced",
+		{name: Voters, summary: "test adding, removing and replacing controllers",
 			draw: drawVoters, clients: 4, faultPhase: minute,
 			fetchWaitMs: shortWait, fetchMinBytes: anyBytes},
-		{name: Upgrade, summary: "rolling upgrade and rollback (needs scripts/releases)",
+		{name: Upgrade, summary: "test a rolling upgrade and rollback (run with scripts/releases)",
 			derive: drawUpgrade, replicated: true, needsRelease: true},
-		{name: Rehearse, summary: "rolling restart and feature upgrade of a given cluster",
+		{name: Rehearse, summary: "test a rolling restart and feature upgrade on a model of your cluster",
 			derive: drawRehearsal, replicated: true},
 	}
 }
@@ -98,7 +98,7 @@ func DescribeProfiles() (text string) {
 	for _, row := range profileTable() {
 		text += fmt.Sprintf(format+"\n", row.name, row.summary)
 	}
-	return text + fmt.Sprintf(format, All, "random, except upgrade and rehearsal")
+	return text + fmt.Sprintf(format, All, "choose a random profile for each seed, except upgrade and rehearsal")
 }
 
 // spec returns the row of the profile. Options that a test builds by hand have no profile, and get an

@@ -101,7 +101,7 @@ func checkKeys(values map[string]string, taken []string, table []config.Key) err
 		}
 	}
 	if known < len(values) {
-		return fmt.Errorf("unsupported key; the supported keys are %v", taken)
+		return fmt.Errorf("a rehearsal does not support this configuration key; the supported keys are %v", taken)
 	}
 	return nil
 }
@@ -116,7 +116,8 @@ func (r *Rehearsal) checkLevels() error {
 	for _, f := range image.Supported() {
 		switch l := r.level(f.Name); {
 		case l.To < l.From:
-			return fmt.Errorf("%s is at level %d, and an upgrade cannot lower it", l.Name, l.From)
+			return fmt.Errorf("feature %s is already at level %d, and an upgrade cannot lower the level",
+				l.Name, l.From)
 		case l.From < f.Min || l.To > f.Max:
 			return fmt.Errorf("cannot raise %s from %d to %d: this binary supports the levels %d-%d",
 				l.Name, l.From, l.To, f.Min, f.Max)

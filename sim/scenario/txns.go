@@ -125,10 +125,15 @@ func (t *TxnOptions) lines() (out []string) {
 	if t.Version == 0 {
 		return nil
 	}
-	out = append(out, fmt.Sprintf("transactions version=%d loses-ends=1/%d late=1/%d only-ends=%t", t.Version, t.LosesEnds, t.Lates, t.OnlyEnds))
+	out = append(out, fmt.Sprintf("transaction settings: transaction.version=%d lost-EndTxn-responses=1/%d "+
+		"delayed-requests=1/%d delay-only-EndTxn=%t", t.Version, t.LosesEnds, t.Lates, t.OnlyEnds))
 	for i, s := range t.Stages {
 		for k, w := range s.Workers {
-			out = append(out, fmt.Sprintf("stage %d worker %d partitions=%d next-gen=%t timeout=%s session=%s restless=%d max=%d linger=%s keeps-epoch=%t patience=%s thinks=%s aborts=1/%d delivers=%s", i, k, s.Partitions, s.NextGen, w.Timeout, w.Session, w.Restless,
+			out = append(out, fmt.Sprintf("settings of pipeline stage %d, transactional worker %d: partitions=%d "+
+				"consumer-group-protocol=%t transaction-timeout=%s session-timeout=%s disrupted-transactions=1/%d "+
+				"max-fetch-bytes=%d linger=%s keeps-epoch-after-abort=%t request-timeout=%s max-pause=%s "+
+				"aborted-transactions=1/%d delivery-timeout=%s",
+				i, k, s.Partitions, s.NextGen, w.Timeout, w.Session, w.Restless,
 				w.MaxBytes, w.Linger, w.Keeps, w.Patience, w.Thinks, w.Aborts, w.Delivers))
 		}
 	}

@@ -40,14 +40,17 @@ func (o *Options) upgradeLines() []string {
 	out := []string{fmt.Sprintf("upgrade from=%s like=%s finalizes=%t", from, u.Like, u.Finalizes)}
 	if own := o.Profile.Own; own != nil {
 		for _, l := range own.Levels {
-			out = append(out, fmt.Sprintf("level %s=%d to %d, requested after %s", l.Name, l.From, l.To, u.Asks))
+			out = append(out, fmt.Sprintf("feature %s is upgraded from level %d to %d, requested after %s",
+				l.Name, l.From, l.To, u.Asks))
 		}
 		for _, t := range o.Topics {
-			out = append(out, fmt.Sprintf("%s is modeled on %q", t.Name, t.StandsFor))
+			out = append(out, fmt.Sprintf("simulated topic %s uses the settings of the real topic %q",
+				t.Name, t.StandsFor))
 		}
 	}
 	for _, in := range u.Installs {
-		out = append(out, fmt.Sprintf("install at=%s n%d back=%t by %s", in.At, in.Node, in.Back,
+		out = append(out, fmt.Sprintf("at %s, node n%d changes its release (rollback=%t) after the fault: %s",
+			in.At, in.Node, in.Back,
 			FaultTable[in.Ends].Name))
 	}
 	return out

@@ -23,8 +23,9 @@ func (o *VoterOptions) lines() []string {
 	if o.First == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("voters first=%d static=%t raised=%t asks=%t auto-join=%t leaves=%t "+
-		"changes=%d aimed=%d away=%s", o.First, o.Static, o.Raised, o.Asks, o.AutoJoin, o.Leaves,
+	return []string{fmt.Sprintf("controller quorum settings: initial-voters=%d static=%t upgrade-kraft.version=%t "+
+		"query-bootstrap-servers=%t auto-join=%t leave-on-shutdown=%t voter-changes=%d leader-failure-percent=%d "+
+		"isolate-voter-at=%s", o.First, o.Static, o.Raised, o.Asks, o.AutoJoin, o.Leaves,
 		o.Changes, o.Aimed, o.Away)}
 }
 

@@ -122,9 +122,10 @@ func (r *reader) removed(why *contract.Reason) *Happening {
 	if m != nil {
 		name = m.client
 		silent = &Happening{Kind: Silent, Quiet: true, At: m.heard, Group: why.Group, Member: why.Member, Lines: []string{},
-			Text: fmt.Sprintf("receives the last request from %q before its removal", name),
-			Because: "the connection stayed open, so the client was paused or overloaded, or the network dropped all " +
-				"packets"}
+			Text: fmt.Sprintf("receives the last request from member %q before the member is removed from its group",
+				name),
+			Because: "the client's connection stayed open, so the client was paused or overloaded, or the network " +
+				"dropped all packets"}
 		switch closed := r.groups.closed[m.conn]; {
 		case !closed.IsZero():
 			silent.Because = fmt.Sprintf("the connection closed %s later, so the client exited without leaving the "+
@@ -135,7 +136,7 @@ func (r *reader) removed(why *contract.Reason) *Happening {
 		r.tell(silent)
 	}
 	return r.tell(r.ofGroup(why.Group, &Happening{Kind: Removed, Member: why.Member, Because: why.Because, cause: silent,
-		Text: fmt.Sprintf("removes %q from group %q", name, why.Group)}))
+		Text: fmt.Sprintf("removes member %q from group %q", name, why.Group)}))
 }
 
 // codeOf is the first error in an answer to a member.
@@ -174,7 +175,8 @@ func (r *reader) memberHears(q *groupRequest, body kmsg.Response, removed *Happe
 		})
 	case joins && code == errcode.None && waited >= joinLeast:
 		h := &Happening{Kind: JoinWaits, cause: removed,
-			Text:    fmt.Sprintf("completes the join of %q to group %q after %s", q.client, q.group, span(waited)),
+			Text: fmt.Sprintf("responds to the JoinGroup request of member %q in group %q after %s",
+				q.client, q.group, span(waited)),
 			Because: "the first rebalance waits group.initial.rebalance.delay.ms for more members"}
 		if last := r.player.Step.Event.Request; last != nil {
 			h.Because = fmt.Sprintf("the rebalance waited for all members to join, and %q joined last", last.ClientID)

@@ -119,8 +119,9 @@ func (r *reader) ofNote(n *contract.Note) *Happening {
 	case contract.NoteFenced:
 		id, _ := strconv.ParseInt(field["broker"], 10, 32)
 		h.Kind, h.Other, h.Text = Fenced, record.NodeID(id), "the controller fences node "+field["broker"]
-		h.Because = fmt.Sprintf("the controller received no heartbeat from the node for %s ms "+
-			"(broker.session.timeout.ms)", field["silent-ms"])
+		h.Because = fmt.Sprintf(
+			"the controller received no heartbeat from the node for %s ms (broker.session.timeout.ms)",
+			field["silent-ms"])
 	case contract.NoteDiskFull:
 		h.Kind, h.Text = DiskFull, "runs out of disk space: "+field["path"]
 	case contract.NoteDiskRoom:

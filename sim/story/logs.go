@@ -101,11 +101,11 @@ func (r *reader) watchDisk(op *contract.DiskOp) {
 			l.unsynced = append(l.unsynced, appended{op.Batch.NextOffset(), r.now})
 		}
 	case op.Kind == contract.DiskTruncate && op.Stream != stream.Metadata:
-		h := &Happening{Kind: Cut, Other: r.leaderOf(op.Stream), Text: "deletes its log of " + r.name(op.Stream) +
-			" to replicate it again"}
+		h := &Happening{Kind: Cut, Other: r.leaderOf(op.Stream), Text: "deletes its replica of " + r.name(op.Stream) +
+			" in order to copy the partition again from the leader"}
 		if !op.All {
-			h.Text = fmt.Sprintf("truncates %s at offset %d", r.name(op.Stream), op.To)
-			h.Because = fmt.Sprintf("the leader, node %d, does not have these records", h.Other)
+			h.Text = fmt.Sprintf("truncates the log of %s at offset %d", r.name(op.Stream), op.To)
+			h.Because = fmt.Sprintf("the leader, node %d, does not have the truncated records", h.Other)
 		}
 		r.tell(r.about(op.Stream, h))
 	}
@@ -126,18 +126,19 @@ func (r *reader) opened(id stream.ID, o *contract.Opened) {
 		return
 	}
 	h := &Happening{Kind: Lost, Topic: o.Topic, cause: r.life.started,
-		Text: fmt.Sprintf("recovers %s-%d only up to offset %d, but had written up to %d", o.Topic, id.Partition,
+		Text: fmt.Sprintf("recovers %s-%d only up to offset %d, but had written up to offset %d", o.Topic, id.Partition,
 			o.LogEnd, was.written)}
 	if was.acknowledged > o.LogEnd {
 		h.Text += fmt.Sprintf(" and acknowledged up to %d", was.acknowledged)
 	}
 	switch {
 	case o.LogEnd < was.synced:
-		h.Because = fmt.Sprintf("the disk had confirmed an fsync up to offset %d, so it lost data or was replaced",
+		h.Because = fmt.Sprintf(
+			"the disk had confirmed an fsync up to offset %d, so the disk lost data or was replaced",
 			was.synced)
 	case was.relaxed:
-		h.Because = fmt.Sprintf("the topic acknowledges without fsync (flush.messages is not 1), and only offsets up "+
-			"to %d were synced; a power loss destroys the rest", was.synced)
+		h.Because = fmt.Sprintf("for this topic, the broker acknowledges without fsync (flush.messages is not 1); "+
+			"only offsets up to %d were synced, and a power loss destroys unsynced records", was.synced)
 	default:
 		h.Because, h.Quiet = "the missing records were neither synced nor acknowledged", true
 	}
@@ -219,8 +220,8 @@ func (r *reader) fetched(reply *contract.Reply) {
 			return r.about(id, &Happening{Kind: Idle, Quiet: true,
 				Text: fmt.Sprintf("a fetch from %q waits %s for records of %s",
 					f.client, span(r.now.Sub(f.at)), r.name(id)),
-				Because: fmt.Sprintf("the fetch asked for at least %s from offset %d, and less was committed within "+
-					"fetch.max.wait.ms", counted(int(f.MinBytes), "byte"), p.Offset)})
+				Because: fmt.Sprintf("the fetch requested at least %s from offset %d, but less data than that was "+
+					"committed within fetch.max.wait.ms", counted(int(f.MinBytes), "byte"), p.Offset)})
 		})
 	}
 }

@@ -118,7 +118,8 @@ func (r *reader) whyDecided(began bool) *Happening {
 			break
 		}
 		if told.Kind == Fenced {
-			h.cause, h.Text, h.Because = told, "the controller removes the fenced broker as leader and from the ISRs",
+			h.cause, h.Text, h.Because = told,
+				"the controller removes the fenced broker from all ISRs and partition leaderships",
 				""
 		}
 	}
@@ -194,7 +195,7 @@ func (s *Story) tellPartitions() {
 		case c.kind == InSync:
 			h.Text = fmt.Sprintf("%s: node %d rejoins the ISR", name, c.to)
 		case c.from < 0:
-			h.Text = fmt.Sprintf("%s: node %d becomes the leader after a period without one", name, c.to)
+			h.Text = fmt.Sprintf("%s: node %d becomes the leader of the partition, which had no leader", name, c.to)
 		default:
 			h.Text = fmt.Sprintf("%s: the leader changes from node %d to %s", name, c.from, nodeOrNobody(c.to))
 		}

@@ -111,7 +111,8 @@ func (r *reader) unanswered(x *exchange) {
 		Quiet:   !r.life.ready || other != nil && !other.Quiet}
 	if waited := x.ended.Sub(x.began); waited > min(x.patience*9/10, time.Second) {
 		h.worst = waited
-		h.At, h.Because = x.began, fmt.Sprintf("its %v request timed out after %s", x.key, span(h.worst))
+		h.At, h.Because = x.began, fmt.Sprintf("the %v request to the other node timed out after %s",
+			x.key, span(h.worst))
 	}
 	p.silent[at], h.lasts = r.tell(h), true
 }

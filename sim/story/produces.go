@@ -102,7 +102,8 @@ func (r *reader) refused(p *produce, b *batch, topic string, code errcode.Code, 
 		}
 	}
 	if waited := r.now.Sub(p.at); waited > 0 {
-		h.Text = fmt.Sprintf("fails a batch from %q for %s-%d with %v after %s", p.client, topic, b.id.Partition,
+		h.Text = fmt.Sprintf("fails a produce request from client %q for %s-%d with error %v after %s",
+			p.client, topic, b.id.Partition,
 			code, span(waited))
 		h.Other, h.Because = r.waitedFor(p, b)
 		h.worst = waited
@@ -125,11 +126,12 @@ func (r *reader) waitedFor(p *produce, b *batch) (record.NodeID, string) {
 	}
 	for _, id := range b.inSync {
 		if p.acks == -1 && id != r.node.ID && l.followers[id] < b.end {
-			return id, fmt.Sprintf("%s; node %d was in the ISR when the batch arrived and has not fetched it", own, id)
+			return id, fmt.Sprintf(
+				"%s; follower node %d was in the ISR when the batch arrived, but has not fetched the batch", own, id)
 		}
 	}
 	if p.acks == -1 && b.copied.After(b.synced) && (l.relaxed || !b.synced.IsZero()) {
-		return b.last, fmt.Sprintf("%s; node %d was the last to replicate it, after %s",
+		return b.last, fmt.Sprintf("%s; node %d was the last follower to replicate the batch, after %s",
 			own, b.last, span(b.copied.Sub(p.at)))
 	}
 	return record.NoNode, own

@@ -152,7 +152,8 @@ func (r *reader) step() {
 
 func (r *reader) tellStop() {
 	stop, head := r.player.Stop, r.player.Head()
-	h := &Happening{Kind: Replay, Text: "the replay stops here; later events are read but not executed",
+	h := &Happening{Kind: Replay, Text: "the replay stops here; later events in the recording are shown but not " +
+		"re-executed",
 		Because: stop.String()}
 	switch stop.Kind {
 	case replay.Differs:
@@ -166,8 +167,8 @@ func (r *reader) tellStop() {
 		h.Kind, h.Text = Ended, "panics while processing an event; this is a bug in Odradek, please report it"
 		h.Lines = r.stepLines()
 	case replay.OtherProgram:
-		h.Because = fmt.Sprintf("the recording no longer includes the node's start, and only %s can read its state "+
-			"snapshot; replay it with that binary", releaseOf(head))
+		h.Because = fmt.Sprintf("the recording no longer includes the node's startup, and only %s can read the "+
+			"recording's state snapshot; replay the recording with that binary", releaseOf(head))
 	}
 	r.run.Stops = append(r.run.Stops, r.tell(h))
 }

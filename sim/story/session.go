@@ -163,7 +163,7 @@ func (x *Session) print() {
 		fmt.Fprintln(x.out, line)
 	}
 	if !x.player.Ran {
-		fmt.Fprintln(x.out, "(this event was read but not executed)")
+		fmt.Fprintln(x.out, "(this event is shown from the recording but was not re-executed)")
 	}
 	for _, h := range x.told() {
 		h.Print(x.out)

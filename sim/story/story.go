@@ -210,7 +210,8 @@ func (s *Story) tellEnds() {
 			})
 			if !r.stopped && (i+1 < len(n.Runs) || missed) {
 				s.Happenings = append(s.Happenings, &Happening{At: r.To, Until: r.To, Node: n.ID, Kind: Ended,
-					Other: record.NoNode, Count: 1, run: r, Text: "its recording ends without a shutdown",
+					Other: record.NoNode, Count: 1, run: r, Text: "the node's recording ends without a " +
+						"graceful shutdown",
 					Because: "the process was killed or crashed, or the machine lost power"})
 			}
 		}

@@ -184,8 +184,8 @@ func (s *Story) away(id record.NodeID, h *Happening, lasted time.Duration) *Happ
 		return paused
 	}
 	if !s.covers(id, h.At) {
-		return conclusion(h, fmt.Sprintf("the files contain no recording of node %d for that time; add one to trace "+
-			"the cause further", id), "")
+		return conclusion(h, fmt.Sprintf("the files contain no recording of node %d for that time; add that node's "+
+			"recording to trace the cause further", id), "")
 	}
 	return nil
 }

@@ -221,8 +221,8 @@ func (a *admin) settled(there bool, code, already errcode.Code) {
 	case errcode.None, already:
 		if code == errcode.None && !could || code == already && !can {
 			a.w.Fail(cluster.Correctness, "metadata",
-				fmt.Sprintf("creating or deleting topic %s (create=%t) returned %v, which contradicts earlier "+
-					"responses (may exist=%t, may be absent=%t)",
+				fmt.Sprintf("a request to create or delete topic %s (create=%t) returned %v, which contradicts "+
+					"earlier responses (according to those, the topic may exist=%t, may be absent=%t)",
 					a.topicName(a.topic), there, code, t.there || t.made, t.gone || t.wiped))
 		}
 		t.there, t.gone = there, !there
@@ -268,8 +268,8 @@ func (a *admin) judge(img *image.Image) {
 	for i, t := range a.known {
 		if _, there := img.Topic(a.topicName(i)); there && !t.there && !t.made || !there && !t.gone && !t.wiped {
 			a.w.Fail(cluster.Correctness, "metadata",
-				fmt.Sprintf("topic %s has exists=%t in the metadata, which contradicts the responses to CreateTopics "+
-					"and DeleteTopics", a.topicName(i), there))
+				fmt.Sprintf("the cluster metadata contradicts the earlier CreateTopics and DeleteTopics responses "+
+					"for topic %s (topic is in the metadata=%t)", a.topicName(i), there))
 		}
 	}
 }

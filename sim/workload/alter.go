@@ -134,7 +134,8 @@ func (a *altering) Answered(_ kmsg.Request, resp kmsg.Response) {
 		case errcode.RequestTimedOut, errcode.NotController: // it may yet commit, before whatever is asked next
 		default:
 			a.c.W.Fail(cluster.Correctness, "configs",
-				fmt.Sprintf("topic %s: the configuration change %v was rejected: %v", a.c.topic.Name, a.wants, code))
+				fmt.Sprintf("topic %s: the valid configuration change %v was rejected: %v",
+					a.c.topic.Name, a.wants, code))
 		}
 	case *kmsg.CreatePartitionsResponse:
 		a.grown(errcode.Code(r.Topics[0].ErrorCode), settled)
@@ -148,8 +149,8 @@ func (a *altering) grown(code errcode.Code, settled bool) {
 	switch {
 	case code == errcode.None && !more, code == errcode.InvalidPartitions && more && a.sure:
 		a.c.W.Fail(cluster.Correctness, "partitions",
-			fmt.Sprintf("topic %s: CreatePartitions returned the unexpected result %v for %d partitions; the topic "+
-				"has %d", a.c.topic.Name, code, a.wanted,
+			fmt.Sprintf("topic %s: CreatePartitions returned the unexpected result %v for a request of %d "+
+				"partitions; the topic has %d partitions", a.c.topic.Name, code, a.wanted,
 				a.count))
 	case code == errcode.None:
 		a.count, a.sure = a.wanted, settled

@@ -139,15 +139,15 @@ func (r *churning) settled(there bool, code, already errcode.Code) {
 	case errcode.None, already:
 		if code == already && r.sure {
 			w.Fail(cluster.Correctness, "metadata",
-				fmt.Sprintf("creating or deleting topic %s returned %v, which contradicts the previous response "+
-					"(exists=%t)", cluster.ChurnTopic, code,
+				fmt.Sprintf("a request to create or delete topic %s returned %v, which contradicts the previous "+
+					"response (according to that response, the topic exists=%t)", cluster.ChurnTopic, code,
 					r.there))
 			return
 		}
 		if code == errcode.None && r.sure && r.there == there {
 			w.Fail(cluster.Correctness, "metadata",
-				fmt.Sprintf("topic %s was created or deleted without a request: a request for exists=%t succeeded "+
-					"twice in a row", cluster.ChurnTopic, there))
+				fmt.Sprintf("topic %s was created or deleted without a request: two identical requests in a row "+
+					"succeeded (create=%t), but the second should have failed", cluster.ChurnTopic, there))
 			return
 		}
 		r.there, r.sure = there, r.line.Ch.Life > r.doubt

@@ -101,7 +101,9 @@ func (f *finalizer) Unfinished() string {
 	for _, n := range f.w.Nodes {
 		for _, l := range f.wants {
 			if n.Serving() && n.P.View.Image != nil && n.P.View.Image.Feature(l.Name) != l.To {
-				return fmt.Sprintf("the upgrade to %s=%d succeeded, but %s has level %d", l.Name, l.To, n.Name,
+				return fmt.Sprintf(
+					"the upgrade of feature %s to level %d was reported as successful, but %s has level %d",
+					l.Name, l.To, n.Name,
 					n.P.View.Image.Feature(l.Name))
 			}
 		}

@@ -85,17 +85,17 @@ func (w *Driver) checkSteady() (why string) {
 		return "no new quorum leader was elected: " + w.States()
 	case w.SteadyFrom == 0:
 	case w.Now < w.SteadyFrom:
-		return "waiting to confirm that the leader is stable while one voter is disconnected"
+		return "the simulator is still checking that the quorum leader stays in place while one voter is disconnected"
 	case w.steadyEpoch == 0:
 		w.steadyEpoch = w.Quorum.Epoch()
-		return "waiting to confirm that the leader is stable while one voter is disconnected"
+		return "the simulator is still checking that the quorum leader stays in place while one voter is disconnected"
 	case w.Quorum.Epoch() > w.steadyEpoch:
 		w.Fail(cluster.Liveness, "L3",
-			fmt.Sprintf("unnecessary election: a majority could reach the leader, but within %s the epoch rose from "+
-				"%d to %d: %s",
+			fmt.Sprintf("unnecessary controller election: a majority of the voters could reach the leader, but "+
+				"within %s the quorum epoch rose from %d to %d: %s",
 				w.Now-w.SteadyFrom, w.steadyEpoch, w.Quorum.Epoch(), w.States()))
 	case w.Now < w.SteadyFrom+steadyFor:
-		return "waiting to confirm that the leader is stable while one voter is disconnected"
+		return "the simulator is still checking that the quorum leader stays in place while one voter is disconnected"
 	}
 	return ""
 }
@@ -115,7 +115,9 @@ func (w *Driver) Unsettled() string {
 			continue
 		}
 		if q := n.Quorum(); cluster.Leads(&q) && q.Epoch < w.Quorum.Epoch() {
-			return n.Name + " still acts as quorum leader without contact to a majority: " + w.States()
+			return n.Name +
+				" should have resigned as quorum leader after losing contact with a majority of the voters: " +
+				w.States()
 		}
 	}
 	return w.checkSteady()

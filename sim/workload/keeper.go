@@ -265,7 +265,8 @@ func (k *keeper) wrote(data []byte, base record.Offset) {
 		r, at := &records.Record, base+record.Offset(records.Record.OffsetDelta)
 		if old, taken := k.log[at]; taken {
 			k.c.W.Fail(cluster.Correctness, "T7",
-				fmt.Sprintf("offset %d of topic %s was assigned to a record with key %s, but already belongs to %s=%s",
+				fmt.Sprintf("the broker assigned offset %d of topic %s to a record with key %s, but that offset "+
+					"already holds the record %s=%s",
 					at, KeptTopic, r.Key, old.key, old.value))
 			return
 		}
@@ -313,7 +314,8 @@ func (k *keeper) Unfinished() string {
 	if k.finished {
 		return ""
 	}
-	return fmt.Sprintf("the compacted topic has been read only up to offset %d", k.all.next)
+	return fmt.Sprintf("the consumer of the compacted topic has not finished; it has read only up to offset %d",
+		k.all.next)
 }
 
 // notAt reports whether another node leads a partition than a line leads to: then the line goes there.

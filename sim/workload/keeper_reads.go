@@ -57,7 +57,8 @@ func (k *keeper) fetched(a *kmsg.FetchResponse) {
 		fallthrough
 	default:
 		w.Fail(cluster.Correctness, "T7",
-			fmt.Sprintf("a fetch at the valid offset %d of topic %s returned %v", r.next, KeptTopic, code))
+			fmt.Sprintf("a fetch at the valid offset %d of topic %s returned the unexpected error %v",
+				r.next, KeptTopic, code))
 		return
 	}
 	k.stable(record.Offset(p.LastStableOffset), record.Offset(p.HighWatermark))
@@ -83,14 +84,15 @@ func (k *keeper) stable(stable, mark record.Offset) {
 	for i := range k.producers {
 		if p := &k.producers[i]; len(p.open) > 0 && stable > p.open[0] {
 			k.c.W.Fail(cluster.Correctness, "T3",
-				fmt.Sprintf("the last stable offset of topic %s is %d, but a transaction that starts at %d is still "+
-					"open", KeptTopic,
+				fmt.Sprintf("the last stable offset of topic %s advanced to %d, although the transaction that starts "+
+					"at offset %d is still open", KeptTopic,
 					stable, p.open[0]))
 		}
 	}
 	if stable > mark {
 		k.c.W.Fail(cluster.Correctness, "T3",
-			fmt.Sprintf("the last stable offset of %s is %d, above the high watermark %d", KeptTopic, stable, mark))
+			fmt.Sprintf("the last stable offset of %s is %d, but must not exceed the high watermark, %d",
+				KeptTopic, stable, mark))
 	}
 }
 
@@ -131,8 +133,9 @@ func (k *keeper) take(p *kmsg.FetchResponseTopicPartition) {
 				w.Reach(mark.TxnHidden)
 			case hidden != (was.state == keptAborted) && r.isolation == 1, was.state == keptOpen && r.isolation == 1:
 				w.Fail(cluster.Correctness, "T2",
-					fmt.Sprintf("a read_committed fetch of topic %s misclassified the record at offset %d: treated "+
-						"as aborted=%t, but its transaction state is %d", KeptTopic, at, hidden, was.state))
+					fmt.Sprintf("a read_committed fetch of topic %s should skip aborted records and return only "+
+						"committed records, but mishandled offset %d (skipped as aborted=%t, actual "+
+						"transaction state %d)", KeptTopic, at, hidden, was.state))
 				return
 			case !hidden:
 				r.seen[at] = true

@@ -66,7 +66,8 @@ func (l *link) afterLoss(version int16, frame []byte) {
 	}
 	if err := req.ReadFrom(body); err != nil || req.SessionEpoch > 0 {
 		l.c.W.Fail(cluster.Correctness, "session",
-			fmt.Sprintf("%s continued a fetch session with epoch %d after a response was lost (decoding error: %v)",
+			fmt.Sprintf("%s should have started a new fetch session after a response was lost, but continued the old "+
+				"session with epoch %d (decoding error: %v)",
 				l.ch.Name, req.SessionEpoch, err))
 	}
 }

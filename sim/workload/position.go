@@ -44,7 +44,7 @@ func (r *reading) positions() {
 			r.found(i, at)
 			p.at = at
 		default:
-			r.fail("position", i, "the consumer's position is %d, expected %d", at, p.at)
+			r.fail("position", i, "the consumer's position is offset %d, expected offset %d", at, p.at)
 			return
 		}
 	}
@@ -114,14 +114,16 @@ func (r *reading) refused(i int, err error) {
 	p := &r.parts[i]
 	switch outside := errors.Is(err, proto.ErrOffsetOutOfRange); {
 	case outside && r.reset != proto.ResetNone:
-		r.fail("reads", i, "the consumer returned %v despite auto.offset.reset=%v", err, r.reset)
+		r.fail("reads", i,
+			"the consumer returned the error %v, but should have reset its position because auto.offset.reset=%v",
+			err, r.reset)
 	case outside && r.outside(i), errors.Is(err, proto.ErrTruncated) && r.excused(i):
 		r.seek(i, sought{kind: soughtEarliest})
 	case p.at == record.NoOffset && len(r.c.W.Ledger.Part(r.c.opt.Topic, int32(i)).Damaged) > 0:
 		// Who looks for a time may meet what the disk has damaged.
 		r.seek(i, sought{kind: soughtEarliest})
 	default:
-		r.fail("reads", i, "unexpected error at position %d: %v", p.at, err)
+		r.fail("reads", i, "the consumer returned an unexpected error at offset %d: %v", p.at, err)
 	}
 }
 
@@ -159,7 +161,8 @@ func (r *reading) moved(m *proto.Moved) {
 	i := int(m.Partition)
 	p := &r.parts[i]
 	if m.From != p.at || r.reset == proto.ResetNone || !r.outside(i) {
-		r.fail("position", i, "unexpected offset reset from %d to %d; the position was %d and auto.offset.reset=%v",
+		r.fail("position", i, "the consumer unexpectedly reset its position from offset %d to %d (expected position "+
+			"%d, auto.offset.reset=%v)",
 			m.From, m.To, p.at, r.reset)
 		return
 	}
@@ -198,7 +201,8 @@ func (r *reading) found(i int, at record.Offset) {
 		return
 	}
 	if at < least || at > most {
-		r.fail("position", i, "the seek %+v resolved to %d, expected an offset between %d and %d", s, at, least, most)
+		r.fail("position", i, "the consumer's seek %+v resolved to offset %d, expected an offset between %d and %d",
+			s, at, least, most)
 	}
 }
 
@@ -262,11 +266,14 @@ func (r *reading) hears(resp *kmsg.FetchResponse) {
 		}
 		hw, start := record.Offset(told.HighWatermark), record.Offset(told.LogStartOffset)
 		if hw < p.mark && r.c.W.Alone() {
-			r.fail("watermark", i, "the high watermark decreased from %d to %d", p.mark, hw)
+			r.fail("watermark", i,
+				"the high watermark that the consumer received must never decrease, but went from %d to %d", p.mark, hw)
 		}
 		// another leader may not have deleted as much yet
 		if start >= 0 && start < p.start && (r.c.W.Alone() || !r.c.W.Opt.Deletes) {
-			r.fail("log start", i, "the log start offset decreased from %d to %d", p.start, start)
+			r.fail("log start", i,
+				"the log start offset that the consumer received must never decrease, but went from %d to %d",
+				p.start, start)
 		}
 		p.mark, p.start, p.told = hw, max(start, p.start), max(hw, p.told)
 		if len(told.RecordBatches) > 0 {
@@ -298,8 +305,9 @@ func (r *reading) heard(resp *kmsg.FetchResponse, floors []record.Offset) {
 		case p.behind == 0:
 			p.behind = now
 		case now-p.behind > newsMax:
-			r.fail("session", i, "the fetch session returned no update for %s; the last high watermark was %d, but "+
-				"offsets below %d are acknowledged", now-p.behind, p.told, floors[i])
+			r.fail("session", i, "the incremental fetch session returned no update for %s: the consumer last "+
+				"received the high watermark %d, although all offsets below %d are acknowledged",
+				now-p.behind, p.told, floors[i])
 		}
 	}
 }

@@ -215,7 +215,8 @@ func (p *producing) delivered(d *proto.Delivery) {
 		c.W.Records.Delivered(int(c.id), id, d.Partition, offset, code, c.powers)
 	}
 	if b := p.p.Buffered(); b < 0 || b > c.opt.BufferMemory {
-		c.W.Fail(cluster.Correctness, "buffer", fmt.Sprintf("%s has buffered %d bytes, outside its limit of 0 to %d",
+		c.W.Fail(cluster.Correctness, "buffer", fmt.Sprintf(
+			"producer %s reports %d buffered bytes, expected between 0 and buffer.memory (%d)",
 			c.name, b, c.opt.BufferMemory))
 	}
 }
@@ -240,9 +241,9 @@ func (p *producing) unfinished() string {
 	case !p.c.known:
 		return "the topic has not been created"
 	case n > 0:
-		return fmt.Sprintf("%d buffered bytes have not been delivered", n)
+		return fmt.Sprintf("the producer has not yet delivered %d buffered bytes", n)
 	case len(p.rest) > 0 && unclear == 0:
-		return "part of a batch has not been passed to the producer"
+		return "the simulated application has not yet passed all records of its current batch to the producer"
 	}
 	return ""
 }

@@ -319,7 +319,7 @@ func (r *reading) unfinished() string {
 		p, until := &r.parts[i], r.acked(i)
 		switch {
 		case r.final && p.end == record.NoOffset:
-			return fmt.Sprintf("the end offset of partition %d is still unknown", i)
+			return fmt.Sprintf("the consumer has not yet obtained the end offset of partition %d", i)
 		case r.final:
 			until = p.end
 		case r.c.opt.MinBytes > r.c.opt.MaxBytes || len(r.c.W.Ledger.Part(r.c.opt.Topic, int32(i)).Damaged) > 0:
@@ -330,7 +330,8 @@ func (r *reading) unfinished() string {
 			}
 		}
 		if p.at < until {
-			return fmt.Sprintf("partition %d has been read only up to offset %d of %d", i, p.at, until)
+			return fmt.Sprintf("the consumer has read partition %d only up to offset %d; the end offset is %d",
+				i, p.at, until)
 		}
 	}
 	if r.final && len(r.parts) == 0 {

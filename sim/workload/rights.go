@@ -166,7 +166,8 @@ func (v *visiting) Answered(_ kmsg.Request, resp kmsg.Response) {
 	}
 	if allowed == (code == errcode.TopicAuthorizationFailed) {
 		v.c.W.Fail(cluster.Correctness, "rights",
-			fmt.Sprintf("wrong authorization result for topic %s: the ACLs have allowed=%t, but the response was %v",
+			fmt.Sprintf("the broker's authorization decision for topic %s contradicts the ACLs (access allowed by "+
+				"the ACLs=%t, response %v)",
 				v.c.topic.Name, allowed, code))
 	}
 }

@@ -90,8 +90,8 @@ func (w *Driver) checkStableOffset(img *image.Image, at cluster.Place, stalls ma
 	w.stalls[at.ID] = s
 	if w.Now > s.since+Time(s.holder.TimeoutMs)*Millisecond+stableBound+stableTrips*w.Opt.LongestTrip() {
 		w.Fail(cluster.Liveness, "L11",
-			fmt.Sprintf("%s-%d: the last stable offset on %s is stuck at %d while the log ends at %d; %s, and the "+
-				"nodes involved have had no fault for %s", at.Topic, at.ID.Partition, leader.Name, stable,
+			fmt.Sprintf("%s-%d: the last stable offset on %s is stuck at %d while the log ends at %d; %s, and no "+
+				"fault has affected the nodes involved for %s", at.Topic, at.ID.Partition, leader.Name, stable,
 				state.LogEnd, s.reason(), w.Now-s.since))
 	}
 }
@@ -99,7 +99,7 @@ func (w *Driver) checkStableOffset(img *image.Image, at cluster.Place, stalls ma
 func (s *stall) reason() string {
 	switch {
 	case s.holder.ID == "":
-		return "no transaction starts at that offset"
+		return "no transaction starts at the last stable offset"
 	case s.holder.Open:
 		return fmt.Sprintf("the transaction of %s is open, with a timeout of %d ms", s.holder.ID, s.holder.TimeoutMs)
 	}

@@ -362,7 +362,9 @@ func (m *subscriber) Unfinished() string {
 		longest = max(longest, o.opt.Session+o.opt.Rebalance)
 	}
 	if why != "" && w.Phase == cluster.PhaseDrain && w.Now > w.Healed+longest+restBound {
-		w.Fail(cluster.Liveness, "G5", fmt.Sprintf("%s after the faults stopped, %s; the log has\n%s", w.Now-w.Healed,
+		w.Fail(cluster.Liveness, "G5", fmt.Sprintf(
+			"a consumer group has not recovered %s after the faults stopped: %s; __consumer_offsets has\n%s",
+			w.Now-w.Healed,
 			why,
 			w.Groups.Stored(t.group)))
 	}
@@ -379,7 +381,8 @@ func (t *crew) restless() string {
 		case m.dead, m.full:
 			continue
 		case !m.synced || m.wants != nil || m.nextGen && !m.told || generation >= 0 && m.generation != generation:
-			return fmt.Sprintf("group %s is not stable: member %s is in generation %d with synced=%t",
+			return fmt.Sprintf(
+				"group %s has not finished rebalancing: member %s is in generation %d (assignment received=%t)",
 				t.group, m.name, m.generation, m.synced)
 		}
 		generation = m.generation
@@ -389,12 +392,13 @@ func (t *crew) restless() string {
 	}
 	for _, tp := range t.members[0].c.W.partitions() {
 		if generation >= 0 && taken[tp] != 1 {
-			return fmt.Sprintf("group %s is not stable: in generation %d, %d members own %s-%d, expected 1",
+			return fmt.Sprintf("group %s has not finished rebalancing: in generation %d, %d members own %s-%d, "+
+				"expected exactly one owner",
 				t.group, generation, taken[tp], tp.Topic, tp.Partition)
 		}
 	}
 	if generation < 0 && slices.ContainsFunc(t.members, func(m *subscriber) bool { return m.full }) {
-		return t.group + " has no members but rejects joins because it is full"
+		return t.group + " has no members, but the coordinator rejects new members as if the group were full"
 	}
 	return ""
 }

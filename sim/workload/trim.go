@@ -84,6 +84,7 @@ func (t *trimming) listed(p *kmsg.ListOffsetsResponseTopicPartition) string {
 	if errcode.Code(p.ErrorCode) != errcode.None || (start >= t.told || t.replicated) && (start <= t.asked || t.loose) {
 		return ""
 	}
-	return fmt.Sprintf("%s-%d has the log start offset %d, but DeleteRecords requested at most %d and confirmed %d",
+	return fmt.Sprintf("%s-%d has the log start offset %d, but DeleteRecords requested deletion only up to offset %d "+
+		"and confirmed deletion up to offset %d",
 		t.topic, t.partition, start, t.asked, t.told)
 }

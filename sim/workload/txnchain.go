@@ -301,7 +301,8 @@ func (t *txnChain) unfinished() string {
 			if at, behind := t.behind(proto.TopicPartition{Topic: s.to, Partition: i}); behind {
 				read = false
 				if t.w.Now > t.w.Healed+cluster.DrainBound {
-					return fmt.Sprintf("%s-%d has been read only up to offset %d", s.to, i, at)
+					return fmt.Sprintf("the consumer has read %s-%d only up to offset %d and has not reached the end",
+						s.to, i, at)
 				}
 			}
 		}
@@ -335,10 +336,12 @@ func (t *txnChain) lacks(name string, at proto.TopicPartition, offset record.Off
 			}
 			if read && s.committed[at] > offset {
 				t.broken(s, "G6",
-					"group %s committed offset %d of %s-%d, but the input record at offset %d (%s) produced no output",
+					"group %s committed offset %d of %s-%d, but the transactional pipeline wrote no output for the "+
+						"earlier input record at offset %d (%s)",
 					s.group, s.committed[at], at.Topic, at.Partition, offset, name)
 			}
-			return fmt.Sprintf("input record %s has no output in topic %s yet", name, s.to)
+			return fmt.Sprintf("the transactional pipeline has not yet written output for input record %s to topic %s",
+				name, s.to)
 		}
 		at, offset = seen.at, seen.offset
 	}

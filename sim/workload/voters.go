@@ -255,8 +255,8 @@ func (c *voting) CheckHealed() {
 		}
 	}
 	if why != "" && w.Now > c.since+electsBound {
-		w.Fail(cluster.Liveness, "V5", fmt.Sprintf("no progress although a majority of the voters %v has been "+
-			"available for %s: %s", w.Quorum.InQuestion(),
+		w.Fail(cluster.Liveness, "V5", fmt.Sprintf("the controller quorum has made no progress, although a majority "+
+			"of the voters %v has been available for %s: %s", w.Quorum.InQuestion(),
 			w.Now-c.since,
 			why))
 	}

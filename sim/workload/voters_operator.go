@@ -154,7 +154,8 @@ func (a *voterOperator) Answered(req kmsg.Request, resp kmsg.Response) {
 		a.again = min(a.again, a.w.Now+200*Millisecond)
 	default:
 		a.w.Fail(cluster.Correctness, "metadata",
-			fmt.Sprintf("a voter change returned the unexpected error %v", errcode.Code(code)))
+			fmt.Sprintf("a request to add or remove a quorum voter returned the unexpected error %v",
+				errcode.Code(code)))
 	}
 }
 
@@ -162,8 +163,8 @@ func (a *voterOperator) wantCommitted(votes bool) {
 	since := a.w.Quorum.CommittedSince(a.seen)
 	if !slices.ContainsFunc(since, func(s oracle.Voters) bool { return s.Has(a.voter) == votes }) {
 		a.w.Fail(cluster.Correctness, "V3",
-			fmt.Sprintf("the change of %v to voter=%t succeeded, but none of the voter sets committed since the "+
-				"request reflects it: %v", oracle.Voters{a.voter}, votes, since))
+			fmt.Sprintf("a request to add or remove voter %v (add=%t) was reported as successful, but no voter set "+
+				"committed since then contains the change: %v", oracle.Voters{a.voter}, votes, since))
 	}
 }
 

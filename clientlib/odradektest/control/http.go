@@ -29,7 +29,8 @@ func taking[T any](do func(context.Context, *T) (any, error)) verb {
 		d := json.NewDecoder(bytes.NewReader(bytes.TrimPrefix(body, []byte("\ufeff"))))
 		d.DisallowUnknownFields()
 		if err := d.Decode(args); err != nil && err != io.EOF {
-			return nil, fmt.Errorf("expected a JSON object with the verb's fields: %w", err)
+			return nil, fmt.Errorf(
+				"the request body must be a JSON object with the fields of the requested operation: %w", err)
 		}
 		return do(ctx, args)
 	}

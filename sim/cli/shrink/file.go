@@ -42,7 +42,8 @@ func Read(path string, o *scenario.Options) (*scenario.Edit, error) {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	if s.Seed != o.Seed || s.Profile != o.Profile.Name || s.Rate != o.Profile.Rate {
-		return nil, fmt.Errorf("%s was saved for a different run; use --seed %d --profile %s --rate %s",
+		return nil, fmt.Errorf(
+			"%s was saved for a different simulation run; to replay it, use --seed %d --profile %s --rate %s",
 			path, s.Seed, s.Profile, s.Rate)
 	}
 	if err := s.Edit.Check(o); err != nil {

@@ -134,7 +134,8 @@ var nodeEvents = strings.NewReplacer(
 
 var phases = map[string]string{"phase 1": "fault injection stops; clients send their remaining records",
 	"phase 2": "new consumers read all partitions from the beginning",
-	"phase 3": "graceful shutdown begins", "phase 5": "unrecoverable damage is injected; the node must report it"}
+	"phase 3": "graceful shutdown begins", "phase 5": "the simulator injects unrecoverable data damage, which the " +
+		"node must report"}
 
 // hear takes a line of the trace.
 func (t *Story) hear(line []byte) {
@@ -215,7 +216,7 @@ func (t *Story) told(o *Op) []Line {
 		case o.Open:
 			return out
 		case o.Outcome != linearizability.OK:
-			return append(out, line(o.To, "%s to %s: failed with an error", names(o.Values), part))
+			return append(out, line(o.To, "sending %s to %s: failed with an error", names(o.Values), part))
 		case o.Offset == linearizability.NoOffset:
 			return append(out, line(o.To, "%s to %s: sent without acknowledgement (acks=0)", names(o.Values), part))
 		}
@@ -227,7 +228,8 @@ func (t *Story) told(o *Op) []Line {
 	case linearizability.Latest:
 		return []Line{line(o.To, "requests the end offset of %s: %d", part, o.Operation.Offset)}
 	case linearizability.End:
-		return []Line{{At: o.To, Who: "n0", Sort: Node, Text: fmt.Sprintf("%s is recovered up to offset %d", part, o.Operation.Offset)}}
+		return []Line{{At: o.To, Who: "n0", Sort: Node, Text: fmt.Sprintf("partition %s is recovered up to offset %d",
+			part, o.Operation.Offset)}}
 	case linearizability.Damaged:
 		return []Line{{At: o.To, Who: "n0", Sort: Node, Text: fmt.Sprintf("%s: offsets %d to %d are corrupt",
 			part, o.Operation.Offset, o.Next)}}
@@ -372,13 +374,14 @@ func (t *Story) left() (out []string) {
 		out = append(out, fmt.Sprintf("client c%d on topic %s: %s",
 			i, t.Options.Topics[t.Options.Clients[i].Topic].Name, does))
 	}
-	quiet := map[[2]bool]string{{true, true}: "low, constant network and disk latency",
+	quiet := map[[2]bool]string{{true, true}: "network and disk latency is low and constant",
 		{true, false}: "low, constant network latency", {false, true}: "low, constant disk latency"}
 	if s := quiet[[2]bool{t.Edit.CalmNet, t.Edit.CalmHD}]; s != "" {
 		out = append(out, s)
 	}
 	if t.Edit.Salt > 0 {
-		out = append(out, fmt.Sprintf("alternative random delays (variant %d)", t.Edit.Salt))
+		out = append(out, fmt.Sprintf("network and disk delays use a different random sequence (variant %d)",
+			t.Edit.Salt))
 	}
 	return append(out, "fault injection ends at "+Clock(min(t.Edit.Ends, t.Options.Safety)))
 }

@@ -78,7 +78,7 @@ func (p *process) boot(b *oldcontract.Boot) {
 		entries = append(entries, oldconfig.Entry{Key: kv.Key, Value: kv.Value})
 	}
 	cfg, err := oldconfig.ParseNode(entries)
-	must("the release reads its configuration", err)
+	must("the previous release cannot read its configuration", err)
 	p.view = oldquery.View{Self: b.NodeID, ClusterID: b.ClusterID, Config: cfg}
 	p.rights, _ = oldaccess.SettingsOf(cfg)
 	p.publish(oldimage.Empty(), false)

@@ -79,15 +79,15 @@ func refold(old *oldimage.Image) *image.Image {
 	draft, level := image.Empty().Draft(), old.Feature(oldimage.MetadataVersion)
 	for r := range old.Records() {
 		value, err := oldimage.AppendRecord(nil, r, oldimage.VersionFor(r, level))
-		must("the release writes its metadata", err)
+		must("the previous release cannot encode its metadata", err)
 		read, _, err := image.ParseRecord(value)
-		must("today's code reads the release's metadata", err)
-		must("today's code replays the release's metadata", draft.Replay(read))
+		must("the current release cannot decode the previous release's metadata", err)
+		must("the current release cannot apply the previous release's metadata", draft.Replay(read))
 	}
 	at := old.At()
 	img, err := draft.Freeze(image.At{Offset: record.Offset(at.Offset), Epoch: record.Epoch(at.Epoch),
 		Timestamp: record.UnixMillis(at.Timestamp)})
-	must("today's code replays the release's metadata", err)
+	must("the current release cannot apply the previous release's metadata", err)
 	return img
 }
 

@@ -98,11 +98,12 @@ func (s *Spec) check() error {
 	case !slices.Contains(actions, s.Action):
 		return fmt.Errorf("unknown action %q: expected one of %v", s.Action, actions)
 	case s.From < 0 || s.Times < 0 || s.Partition != nil && *s.Partition < 0:
-		return errors.New("times, from and partition must not be negative")
+		return errors.New("the fault rule's times, from and partition values must not be negative")
 	case timed && (s.Duration < time.Millisecond || s.Duration > durationMax):
 		return fmt.Errorf("invalid %s duration %v: expected 1ms to %v", s.Action, s.Duration, durationMax)
 	case s.Action == Error && !refusable(s.Key):
-		return fmt.Errorf("the %v response has no error code field: close the connection instead", s.Key)
+		return fmt.Errorf("cannot inject an error because the %v response has no error code field: use a rule that "+
+			"closes the connection instead", s.Key)
 	}
 	return nil
 }
@@ -188,7 +189,8 @@ func (rs *Rules) Add(s Spec) (*Rule, error) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	if len(rs.list) >= rulesMax {
-		return nil, fmt.Errorf("a test can have at most %d rules: let one rule match several requests", rulesMax)
+		return nil, fmt.Errorf(
+			"a test can have at most %d fault rules: combine rules so that each matches several requests", rulesMax)
 	}
 	r := &Rule{Spec: s, of: rs}
 	rs.list = append(rs.list, r)

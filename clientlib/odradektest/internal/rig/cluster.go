@@ -180,7 +180,7 @@ func (c *Cluster) Report() string {
 		text += "\nnode events:\n  " + strings.Join(lines, "\n  ")
 	}
 	if c.options.Record != "" {
-		text += "\nto inspect the nodes' decisions, run: odradek replay"
+		text += "\nto inspect what the brokers did during the test, run: odradek replay"
 		for _, n := range c.nodes {
 			text += ` "` + n.recorder().Dir + `"`
 		}
