@@ -67,13 +67,13 @@ func TestRehearse(t *testing.T) {
 	}
 
 	for want, args := range map[string][]string{
-		"require --rehearse": {"--seeds", "0-1"},
-		"cannot be combined": {"--rehearse", "--dry-run"},
-		"range FIRST-LAST":   {"--rehearse", "--seeds", "7"},
-		"--profile voters":   {"--rehearse", "kraft.version=1"},
-		"unknown feature":    {"--rehearse", "fluff=1"},
-		"cannot lower it":    {"--rehearse", "metadata.version=20"},
-		"the levels 7-33":    {"--rehearse", "metadata.version=99"},
+		"require --rehearse":     {"--seeds", "0-1"},
+		"cannot be combined":     {"--rehearse", "--dry-run"},
+		"range FIRST-LAST":       {"--rehearse", "--seeds", "7"},
+		"--profile voters":       {"--rehearse", "kraft.version=1"},
+		"unknown feature":        {"--rehearse", "fluff=1"},
+		"cannot lower the level": {"--rehearse", "metadata.version=20"},
+		"the levels 7-33":        {"--rehearse", "metadata.version=99"},
 	} {
 		_, _, err := run(t, append([]string{"cluster", "features", "upgrade", "--bootstrap", k.Addr()}, args...)...)
 		if err == nil || !strings.Contains(err.Error(), want) {

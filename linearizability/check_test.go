@@ -351,8 +351,8 @@ func TestRefusedHistories(t *testing.T) {
 	}
 	seek := op("seek", `"return":6`)
 	for line, want := range map[string]string{
-		op("poll", `"return":3`):                                    `line 1: "return" (3) is earlier than "call" (5) (operation 1, poll by process 0)`,
-		op("poll", `"return":-1`):                                   "only a produce or commit may have",
+		op("poll", `"return":3`):                                    `line 1: the operation's "return" time (3) is earlier than its "call" time (5) (operation 1, poll by process 0)`,
+		op("poll", `"return":-1`):                                   "allowed only for produce and commit",
 		op("poll", `"return":6,"offsets":[1]`):                      `"values" is missing`,
 		op("poll", `"return":6,"next":5,"offsets":[4],"values":[]`): `has 1 entries and "values" has 0`,
 		op("produce", `"return":6,"outcome":"ok","values":[]`):      `"values" is missing or empty`,
@@ -363,7 +363,7 @@ func TestRefusedHistories(t *testing.T) {
 		`{"op":"poll","from":3}`:                                    `unknown field "from"`,
 		op("damaged", `"return":6,"next":4`):                        "offset range 4 to 4 is empty",
 		seek + "\n{":                                                "line 2: invalid JSON",
-		op("poll", `"return":6,"next":3`):                           `(4) is greater than "next" (3)`,
+		op("poll", `"return":6,"next":3`):                           `4) is greater than its end offset ("next": 3)`,
 		seek + "\n\n" + op("seek", `"return":6,"partition":1`):      `line 1: field "partition" is missing`,
 	} {
 		if _, err := Read(strings.NewReader(line)); err == nil || !strings.Contains(err.Error(), want) {

@@ -229,7 +229,7 @@ func TestUntil(t *testing.T) {
 	}
 	cells := []*Cell{c("one"), c("two")}
 	if err := Run(context.Background(), a, cells, 0, s, func(int, int, *Record) {}); err != nil || ran != 2 ||
-		!strings.Contains(says.String(), "--within limit after 2 of 4 runs") {
+		!strings.Contains(says.String(), "--within time limit after 2 of 4 runs") {
 		t.Errorf("%d ran: %v, %q", ran, err, says.String())
 	}
 	a.Until = time.Now().Add(time.Hour)

@@ -107,7 +107,7 @@ func TestAssess(t *testing.T) {
 		{"a broker that hangs", func(s *State) { s.Silent[3] = errors.New("no answer in time") },
 			"1 problem: FIRST. 34 of 100 partitions are offline.",
 			"now: broker 3 at h3 is not responding; clients cannot " +
-				"produce to or consume from the 34 partitions that it leads\n"},
+				"produce to or consume from the 34 partitions that the broker leads\n"},
 		{"a broker that does not tell", func(s *State) {
 			s.Silent[3] = &proto.Error{Partition: -1, Code: errcode.InvalidRequest}
 		}, "1 problem: FIRST. No partition is offline.",

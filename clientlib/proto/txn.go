@@ -94,7 +94,7 @@ func (p *Producer) Begin(c *Client, now int64) uint64 {
 	case t.broken != nil:
 		c.done(id, t.broken)
 	case t.phase == txnOpen || t.begins != 0:
-		c.done(id, t.error("Begin", errTxnOpen, "commit or abort the open transaction first"))
+		c.done(id, t.error("Begin", errTxnOpen, "commit or abort that transaction before you begin a new one"))
 	default:
 		t.begins = id
 		c.run(now)

@@ -150,7 +150,7 @@ func unspoken(entries []config.Entry, listeners []*Listener) (out []Note) {
 	if !slices.ContainsFunc(listeners, func(l *Listener) bool { return slices.Contains(l.mechanisms(), Plain) }) &&
 		strings.Contains(get.text(allModules, ""), plainUser) && speaks(config.Protocol.SASL) {
 		out = append(out, Note{allModules,
-			"the users that it defines cannot authenticate: sasl.enabled.mechanisms does not include PLAIN"})
+			"the users that this property defines cannot authenticate: sasl.enabled.mechanisms does not include PLAIN"})
 	}
 	auth := strings.ToLower(get.text("ssl.client.auth", "none"))
 	switch key := set("ssl.keystore.location", "ssl.keystore.key"); {

@@ -45,14 +45,15 @@ func TestCheck(t *testing.T) {
 		code int
 		want []string
 	}{
-		{"-", 22, []string{"duplicate: t-0, process 1 at time 1: value 7 is stored twice, at offset 0 and at offset " +
-			"1\n", "FORBIDDEN duplicate: 1\n", "verdict=bad operations=3 values=2 partitions=1 wall=",
+		{"-", 22, []string{"duplicate: t-0, process 1 at time 1: the record value 7 should be stored once, but " +
+			"appears at offset 0 and at offset 1\n",
+			"FORBIDDEN duplicate: 1\n", "verdict=bad operations=3 values=2 partitions=1 wall=",
 			"-: 1 anomalies"}},
 		{"--guarantee at-least-once -", 0, []string{"allowed duplicate: 1\n", "verdict=good"}},
 		{"--guarantee at-most-once -", 22, []string{"FORBIDDEN duplicate: 1\n"}},
 		{"-o json -", 22, []string{`{"good":false,"forbidden":{"duplicate":1},"allowed":{},"findings":[{"anomaly":"duplicate","partition":"t-0","process":1,"call":1,`}},
-		{"--html " + pages + " " + path, 22, []string{"inconsistent-offsets: t-0, process 2 at time 5: offset 2 held " +
-			"two different values, 8 and 9\n", "phantom: ", "nonlinearizable: "}},
+		{"--html " + pages + " " + path, 22, []string{"inconsistent-offsets: t-0, process 2 at time 5: reads of " +
+			"offset 2 returned two different record values, 8 and 9\n", "phantom: ", "nonlinearizable: "}},
 		{torn, 1, []string{torn + ": line 3: invalid JSON: the input ends within a value"}},
 		{dir + "/none", 1, []string{dir + "/none: no such file or directory\n"}},
 		{"--guarantee twice -", 2,

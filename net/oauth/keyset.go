@@ -57,9 +57,9 @@ func parseKeys(content []byte) (keys map[string][]jose.JSONWebKey, skipped []ski
 func (p *publishedKey) signingKey() (key jose.JSONWebKey, err error) {
 	switch {
 	case p.Use != "" && p.Use != "sig":
-		return key, fmt.Errorf("its use is %.20q, not \"sig\"", p.Use)
+		return key, fmt.Errorf("the key's \"use\" field is %.20q, but a signing key must have \"sig\"", p.Use)
 	case len(p.KeyOps) > 0 && !slices.Contains(p.KeyOps, "verify"):
-		return key, errors.New("its key_ops do not include \"verify\"")
+		return key, errors.New("the key's \"key_ops\" field does not include \"verify\"")
 	case slices.Contains(algorithms, jose.SignatureAlgorithm(p.Alg)): // other names, such as RSA, restrict nothing
 		key.Algorithm = p.Alg
 	}
@@ -71,10 +71,10 @@ func (p *publishedKey) signingKey() (key jose.JSONWebKey, err error) {
 	case "OKP":
 		x := decodeMember(p.X)
 		if key.Key = ed25519.PublicKey(x); p.Crv != "Ed25519" || len(x) != ed25519.PublicKeySize {
-			err = fmt.Errorf("it is not a valid Ed25519 key (curve %.20q)", p.Crv)
+			err = fmt.Errorf("the key is not a valid Ed25519 key (curve %.20q)", p.Crv)
 		}
 	default:
-		err = fmt.Errorf("its type %.20q is not supported: expected RSA, EC or OKP", p.Kty)
+		err = fmt.Errorf("the key type %.20q is not supported: expected RSA, EC or OKP", p.Kty)
 	}
 	return key, err
 }
@@ -85,9 +85,9 @@ func (p *publishedKey) rsaKey() (*rsa.PublicKey, error) {
 	n, e := new(big.Int).SetBytes(decodeMember(p.N)), new(big.Int).SetBytes(decodeMember(p.E))
 	switch {
 	case n.Sign() == 0 || e.BitLen() < 2 || e.BitLen() > 31:
-		return nil, errors.New("its modulus (n) or exponent (e) is missing or invalid")
+		return nil, errors.New("the RSA key's modulus (n) or exponent (e) is missing or invalid")
 	case n.BitLen() < rsaBitsMin || n.BitLen() > rsaBitsMax:
-		return nil, fmt.Errorf("it has %d bits; RSA keys need %d to %d", n.BitLen(), rsaBitsMin, rsaBitsMax)
+		return nil, fmt.Errorf("the key has %d bits; RSA keys need %d to %d bits", n.BitLen(), rsaBitsMin, rsaBitsMax)
 	}
 	return &rsa.PublicKey{N: n, E: int(e.Int64())}, nil
 }
@@ -96,7 +96,7 @@ func (p *publishedKey) ecKey() (*ecdsa.PublicKey, error) {
 	curves := map[string]elliptic.Curve{"P-256": elliptic.P256(), "P-384": elliptic.P384(), "P-521": elliptic.P521()}
 	curve := curves[p.Crv]
 	if curve == nil {
-		return nil, fmt.Errorf("its curve %.20q is not supported: expected P-256, P-384 or P-521", p.Crv)
+		return nil, fmt.Errorf("the key's curve %.20q is not supported: expected P-256, P-384 or P-521", p.Crv)
 	}
 	point, size := []byte{4}, (curve.Params().BitSize+7)/8
 	for _, member := range []string{p.X, p.Y} { // providers add and drop leading zeros
@@ -106,7 +106,7 @@ func (p *publishedKey) ecKey() (*ecdsa.PublicKey, error) {
 	}
 	key, err := ecdsa.ParseUncompressedPublicKey(curve, point)
 	if err != nil {
-		return nil, errors.New("its coordinates (x, y) are missing or not on the curve")
+		return nil, errors.New("the EC key's coordinates (x, y) are missing or not on the curve")
 	}
 	return key, nil
 }

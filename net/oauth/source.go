@@ -168,7 +168,7 @@ func (s *Source) get() (security.Secret, time.Time, error) {
 	}
 	text, ends := strings.TrimSpace(t.AccessToken), t.Expiry // by this machine's clock, if the provider says
 	if text == "" || len(text) > security.TokenMax || strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' }) {
-		return "", time.Time{}, refusal{fmt.Errorf("%s returned no token, or an invalid one", s.url.Redacted())}
+		return "", time.Time{}, refusal{fmt.Errorf("%s returned no token, or an invalid token", s.url.Redacted())}
 	}
 	var claims jwt.Claims
 	if parsed, err := jwt.ParseSigned(text, algorithms); ends.IsZero() && err == nil &&

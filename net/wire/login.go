@@ -48,13 +48,14 @@ func (c *Conn) gate(env *Env, key api.Key) error {
 	case l.mechanism == "" || l.under != nil:
 		return ErrLogin
 	case l.ends != 0 && c.info.Now() > l.ends:
-		return fmt.Errorf("%w: it did not re-authenticate within connections.max.reauth.ms or before its token expired",
+		return fmt.Errorf(
+			"%w: the client did not re-authenticate within connections.max.reauth.ms or before its token expired",
 			ErrLogin)
 	case l.looked != env.Image && l.token != nil:
 		l.looked = env.Image
 		now, ok := env.Image.Token(l.token.TokenID)
 		if !ok {
-			return fmt.Errorf("%w: its delegation token has expired or was revoked", ErrLogin)
+			return fmt.Errorf("%w: the client's delegation token has expired or was revoked", ErrLogin)
 		}
 		left := min(int64(security.Ends(now)-c.info.Wall()), sessionMostMs)
 		l.ends = min(l.ends, c.info.Now()+max(left, 0)*1_000_000)
@@ -62,7 +63,7 @@ func (c *Conn) gate(env *Env, key api.Key) error {
 		l.looked = env.Image
 		switch now, ok := env.Image.ScramCredential(l.by.Name, l.by.Mechanism); {
 		case !ok:
-			return fmt.Errorf("%w: its user %q was deleted", ErrLogin, l.by.Name)
+			return fmt.Errorf("%w: the client's user %q was deleted", ErrLogin, l.by.Name)
 		case !bytes.Equal(now.StoredKey, l.by.StoredKey):
 			return fmt.Errorf("%w: the password of user %q has changed", ErrLogin, l.by.Name)
 		}

@@ -43,7 +43,7 @@ var nodeEvents = []Event{
 		Level: slog.LevelWarn, Fields: "hint",
 		Description: "the node kept its local metadata log, because the log does not conflict with the " +
 			"cluster's metadata",
-		Action: "Remove the flag."},
+		Action: "Remove `--discard-metadata` from the command line."},
 	{Msg: "the metadata log is set aside; this node copies the metadata from the controllers", Level: slog.LevelWarn,
 		Fields: "path",
 		Description: "because of --discard-metadata, the node renamed its local metadata log and will fetch the " +

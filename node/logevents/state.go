@@ -19,7 +19,7 @@ var stateEvents = []Event{
 		Action:      "Find the `cannot-join` event in the same log; that event names the setting to correct."},
 	{Msg: "cannot-join", Level: slog.LevelWarn, Fields: "reason remedy",
 		Description: "this node cannot join its cluster and keeps retrying",
-		Action:      "Follow `remedy`."},
+		Action:      "Follow the advice in the `remedy` field."},
 	{Msg: "topic-created", Level: slog.LevelInfo, Fields: "topic id partitions",
 		Description: "a topic was created"},
 	{Msg: "topic-deleted", Level: slog.LevelInfo, Fields: "topic id partitions",
@@ -148,7 +148,7 @@ var stateEvents = []Event{
 	{Msg: "replica-withheld", Level: slog.LevelError, Fields: "topic partition directory remedy",
 		Description: "this copy of a partition may be outdated, because the current copy is in an offline log " +
 			"directory",
-		Action: "Follow `remedy`."},
+		Action: "Follow the advice in the `remedy` field."},
 	{Msg: "truncation-refused", Level: slog.LevelError, Fields: "topic partition from offsets leader remedy",
 		Description: "this replica holds committed records that the leader lacks, so the replica keeps the records " +
 			"and stops replicating from the leader",

@@ -48,13 +48,13 @@ var storageEvents = []Event{
 	{Msg: "nothing more is recorded, and the node goes on", Level: slog.LevelWarn,
 		Fields:      "path reason what-to-do where",
 		Description: "flight recorder stopped; the broker still serves produce and fetch requests",
-		Action: "Follow the advice in the `what-to-do` field. If an internal error stopped the flight recorder, " +
-			"the event is logged at level ERROR."},
+		Action: "Follow the advice in the `what-to-do` field. If an internal error stopped the flight recorder, the " +
+			"level is ERROR."},
 	{Msg: "the recording goes on", Level: slog.LevelInfo, Fields: "path",
 		Description: "flight recorder resumed"},
 	{Msg: "the node's state is not recorded: once its start has left the ring, its recording is told but not replayed",
 		Level: slog.LevelWarn, Fields: "reason what-to-do",
 		Description: "the flight recorder cannot save snapshots of the node's state; once the oldest recorded events " +
 			"are overwritten, you can view a recording but not replay it",
-		Action: "Follow `what-to-do`."},
+		Action: "Follow the advice in the `what-to-do` field."},
 }

@@ -16,9 +16,9 @@ func TestProgress(t *testing.T) {
 		p.tell(shrink.Size{Faults: at.faults, Clients: 2, Batches: at.batches}, time.Duration(at.left)*time.Second)
 	}
 	p.end()
-	const want = `faults 45, clients 2, batches 70, at most 60 s remaining
-faults 45 → 9, clients 2, batches 70, at most 50 s remaining
-faults 45 → 2, clients 2, batches 70 → 3, at most 31 s remaining
+	const want = `shrinking the failing run: faults 45, clients 2, batches 70, at most 60 s remaining
+shrinking the failing run: faults 45 → 9, clients 2, batches 70, at most 50 s remaining
+shrinking the failing run: faults 45 → 2, clients 2, batches 70 → 3, at most 31 s remaining
 `
 	if out.String() != want {
 		t.Errorf("it says\n%s", out.String())

@@ -23,9 +23,9 @@ func TestReadRehearsal(t *testing.T) {
 		{edited(`"directories": 1`, `"directories": 0`), "directories: must be at least 1, got 0"},
 		{edited(`"replicas": 1`, `"replicas": 0`), `topic "orders": partitions and replicas must be`},
 		{edited(`"5"`, `"soon"`), "flush.ms"},
-		{edited("flush.ms", "segment.ms"), "unsupported key"},
+		{edited("flush.ms", "segment.ms"), "does not support this configuration key"},
 		{edited("metadata.version", "kraft.version"), "is unknown or listed twice"},
-		{edited(`"to": 30`, `"to": 28`), "cannot lower it"},
+		{edited(`"to": 30`, `"to": 28`), "cannot lower the level"},
 		{smallCluster + strings.Repeat(" ", rehearsalMax), "is larger than the limit"},
 	} {
 		file := filepath.Join(t.TempDir(), "cluster.json")

@@ -472,7 +472,7 @@ func drawClient(rng *prng.Source, topic int, p Profile) ClientOptions {
 
 // Lines returns the options as text, one line for each part.
 func (o *Options) Lines() []string {
-	out := []string{fmt.Sprintf("simulation settings: seed=%d profile=%s rate=%s safety=%s downtime<=%s directories=%d",
+	out := []string{fmt.Sprintf("seed=%d profile=%s rate=%s safety=%s downtime<=%s directories=%d",
 		o.Seed, o.Profile.Name, o.Profile.Rate, o.Safety, o.Downtime, o.Dirs)}
 	for i := range o.Nodes {
 		out = append(out, fmt.Sprintf("n%d %s", i, o.Nodes[i].line()))
@@ -522,7 +522,9 @@ func (o *Options) Lines() []string {
 			i, a.Requests, a.TimeoutMs, a.Patience, a.Levels))
 	}
 	out = append(out, fmt.Sprintf("network delay=%s..%s..%s slow=%d cut=%d", Time(o.Network.Least), Time(o.Network.Usual), Time(o.Network.Most), o.Network.Slow, o.Network.Cut))
-	out = append(out, fmt.Sprintf("disk delay=%s..%s..%s slow=%d sync-all>%d seal>%d fill=%d journal=%d/%d", o.Disk.Least, o.Disk.Usual, o.Disk.Most, o.Disk.Slow, o.SyncAll, o.Seal, o.Fill, o.Journal.Part, o.Journal.Least))
+	out = append(out, fmt.Sprintf("simulated disk settings: latency=%s..%s..%s slow=%d sync-all-above-steps=%d "+
+		"roll-unsynced-above-bytes=%d preallocate-bytes=%d journal=%d/%d",
+		o.Disk.Least, o.Disk.Usual, o.Disk.Most, o.Disk.Slow, o.SyncAll, o.Seal, o.Fill, o.Journal.Part, o.Journal.Least))
 	out = append(out, fmt.Sprintf("core delay=%s..%s..%s slow=%d", o.Core.Least, o.Core.Usual, o.Core.Most, o.Core.Slow))
 	for i, a := range o.Aims {
 		out = append(out, fmt.Sprintf("targeted fault %d: %v", i, a))

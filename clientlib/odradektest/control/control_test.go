@@ -74,7 +74,7 @@ func TestVerbs(t *testing.T) {
 		on {"request":"Produce","action":"close","topik":"orders"} => 400 topik
 		on {"request":"Produce","action":"explode"} => 400 expected one of
 		on {"request":"Produce","action":"delay"} => 400 expected 1ms
-		on [ => 400 expected a JSON object
+		on [ => 400 must be a JSON object
 		hits {"rule":1} => 200 "hits":0
 		finish => 200 error NOT_LEADER_OR_FOLLOWER never matched
 		hits {"rule":1} => 400 removed when their test ends

@@ -44,7 +44,7 @@ func TestClash(t *testing.T) {
 		history []linearizability.Operation
 		want    string
 	}{
-		{"t0-0: offset 4 held two different values, 4294967297 and 8589934593",
+		{"t0-0: reads of offset 4 returned two different record values, 4294967297 and 8589934593",
 			[]linearizability.Operation{first, other, second, empty}, "13"},
 		{"t0-0: record c0-000001 was acknowledged at offset 4 but is missing from the log",
 			[]linearizability.Operation{other, first, empty}, "23"},
@@ -53,23 +53,24 @@ func TestClash(t *testing.T) {
 		{`t0-0: the record at offset 4 changed from "c0-000001" to "c1-000001" between two reads`,
 			[]linearizability.Operation{read(linearizability.Poll, 4, 5, []int64{4}, a), other,
 				read(linearizability.Poll, 4, 5, []int64{4}, b)}, "13"},
-		{"t0-0: value 4294967297 is stored twice, at offset 4 and at offset 6",
+		{"t0-0: the record value 4294967297 should be stored once, but appears at offset 4 and at offset 6",
 			[]linearizability.Operation{first, other, read(linearizability.Poll, 5, 7, []int64{5, 6}, 1<<32|7, a)},
 			"13"},
-		{"t0-0: offset 4 holds value 4294967297, although the produce by process 0 had failed",
+		{"t0-0: offset 4 holds the record value 4294967297, although the produce request of client process 0 was " +
+			"reported as failed",
 			[]linearizability.Operation{sent(-1, linearizability.Fail, a), other,
 				read(linearizability.Poll, 4, 5, []int64{4}, a)}, "13"},
-		{"t0-0: the consumer advanced from 4 to 6 and skipped offset 4",
+		{"t0-0: the consumer's position advanced from 4 to 6 without returning the record at offset 4",
 			[]linearizability.Operation{first, other, read(linearizability.Poll, 4, 6, []int64{5}, 1<<32|7)}, "13"},
 		{"t0-0: the batch acknowledged at offset 4 is not on disk", []linearizability.Operation{first, other}, "1"},
-		{"t0-0: offset 4 is committed but is not on the disk of n1, which is eligible to lead",
+		{"t0-0: offset 4 is committed but is not on the disk of replica n1, which is eligible to become leader",
 			[]linearizability.Operation{first, other}, ""},
 		{"t0-0: the operations are not linearizable; the longest valid order has 3 of 9 operations (state: log ends " +
 			"at 5, visible up to 5, incarnation 0), and operation latest 3 (time 4 to 4) cannot follow",
 			[]linearizability.Operation{first, latest(5), latest(3), latest(5)}, "13"},
 		{"t0-0: ListOffsets returned the latest offset 4, but the highest offset already acknowledged or returned " +
 			"was 5", []linearizability.Operation{sent(0, linearizability.OK, 1<<32|7), first}, "2"},
-		{"t0-0: the recovered log ends at 4, but offsets below 5 were durable",
+		{"t0-0: the recovered log ends at 4, but all offsets below 5 had been synced to disk and should have survived",
 			[]linearizability.Operation{first, other}, ""},
 	} {
 		s := told(c.finding, c.history...)
