@@ -351,7 +351,8 @@ func TestRefusedHistories(t *testing.T) {
 	}
 	seek := op("seek", `"return":6`)
 	for line, want := range map[string]string{
-		op("poll", `"return":3`):                                    `line 1: the operation's "return" time (3) is earlier than its "call" time (5) (operation 1, poll by process 0)`,
+		op("poll", `"return":3`): `line 1: the operation's "return" ` +
+			`time (3) is earlier than its "call" time (5) (operation 1, poll by process 0)`,
 		op("poll", `"return":-1`):                                   "allowed only for produce and commit",
 		op("poll", `"return":6,"offsets":[1]`):                      `"values" is missing`,
 		op("poll", `"return":6,"next":5,"offsets":[4],"values":[]`): `has 1 entries and "values" has 0`,

@@ -64,11 +64,13 @@ func (w *run) judgeImage(was, is *image.Image) {
 	for i := range max(len(before), len(after)) {
 		switch {
 		case i >= len(before):
-			w.Fail(cluster.Correctness, "metadata", "a restart should leave the cluster metadata unchanged, but added this record: "+
-				after[i])
+			w.Fail(cluster.Correctness, "metadata",
+				"a restart should leave the cluster metadata unchanged, but added this record: "+
+					after[i])
 		case i >= len(after):
-			w.Fail(cluster.Correctness, "metadata", "a restart should leave the cluster metadata unchanged, but lost this record: "+
-				before[i])
+			w.Fail(cluster.Correctness, "metadata",
+				"a restart should leave the cluster metadata unchanged, but lost this record: "+
+					before[i])
 		case before[i] != after[i]:
 			w.Fail(cluster.Correctness, "metadata",
 				fmt.Sprintf(

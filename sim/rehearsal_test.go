@@ -83,16 +83,16 @@ func TestReleaseTakesPartIfItRunsTheLevels(t *testing.T) {
 
 func TestRehearsalsThatCannotBe(t *testing.T) {
 	for want, spoil := range map[string]func(*scenario.Rehearsal){
-		"one voter and one broker":                    func(r *scenario.Rehearsal) { r.Nodes = r.Nodes[:5] },
-		"directories: must be":                        func(r *scenario.Rehearsal) { r.Dirs = 0 },
-		"topics: at least one":                        func(r *scenario.Rehearsal) { r.Topics = nil },
-		"partitions and replicas":                     func(r *scenario.Rehearsal) { r.Topics[0].Replicas = 0 },
-		"compression.type":                            func(r *scenario.Rehearsal) { r.Topics[0].Configs["compression.type"] = "rar" },
-		"settings: a rehearsal does not support this": func(r *scenario.Rehearsal) { r.Settings["node.id"] = "1" },
-		"cannot lower the level":                      func(r *scenario.Rehearsal) { r.Levels[0].To = 13 },
-		"supports the levels 7-":                      func(r *scenario.Rehearsal) { r.Levels[0].To = 99 },
-		"requires metadata.version 23":                func(r *scenario.Rehearsal) { r.Levels[0].To = 22 },
-		`"kraft.version" is unknown`:                  func(r *scenario.Rehearsal) { r.Levels[1].Name = image.KRaftFeature },
+		"one voter and one broker":     func(r *scenario.Rehearsal) { r.Nodes = r.Nodes[:5] },
+		"directories: must be":         func(r *scenario.Rehearsal) { r.Dirs = 0 },
+		"topics: at least one":         func(r *scenario.Rehearsal) { r.Topics = nil },
+		"partitions and replicas":      func(r *scenario.Rehearsal) { r.Topics[0].Replicas = 0 },
+		"compression.type":             func(r *scenario.Rehearsal) { r.Topics[0].Configs["compression.type"] = "rar" },
+		"settings: a rehearsal does":   func(r *scenario.Rehearsal) { r.Settings["node.id"] = "1" },
+		"cannot lower the level":       func(r *scenario.Rehearsal) { r.Levels[0].To = 13 },
+		"supports the levels 7-":       func(r *scenario.Rehearsal) { r.Levels[0].To = 99 },
+		"requires metadata.version 23": func(r *scenario.Rehearsal) { r.Levels[0].To = 22 },
+		`"kraft.version" is unknown`:   func(r *scenario.Rehearsal) { r.Levels[1].Name = image.KRaftFeature },
 	} {
 		r := kafkaLeft()
 		if err := r.Check(); err != nil {

@@ -50,7 +50,8 @@ func TestPick(t *testing.T) {
 func TestPickRefuses(t *testing.T) {
 	for expression, word := range map[string]string{
 		"broker/3K":    "no benchmark cell",
-		"codec=brotli": "brotli", "batch=2M": "1048576", "record=8": "16", "payload=poems": "poems", "acks=2": "acks", "color=red": "color",
+		"codec=brotli": "brotli", "batch=2M": "1048576", "record=8": "16", "payload=poems": "poems",
+		"acks=2": "acks", "color=red": "color",
 		"partitions=0": "partition count", "producers=x": "producers", "mode=server": "server", "rate=1000M": "rate", "linger=2h": "linger", "inflight=0": "flight",
 	} {
 		if _, err := Pick(Sweep(), []string{expression}); err == nil || !strings.Contains(err.Error(), word) {

@@ -73,7 +73,7 @@ func TestKeysThatProtectNothing(t *testing.T) {
 		{sasl, "sasl.jaas.config=" + plainModule + `user_a="x" user_a="y";`, "", "the last definition applies"},
 		{sasl, "sasl.jaas.config=" + plainModule + `username="a" password="x";`, "", "has no user_NAME"},
 		{sasl, "sasl.enabled.mechanisms=SCRAM-SHA-256", "",
-			"it defines cannot authenticate: sasl.enabled.mechanisms does not include PLAIN"},
+			"defines cannot authenticate: sasl.enabled.mechanisms does not include PLAIN"},
 		{sasl, "listener.name.login.sasl.enabled.mechanisms=SCRAM-SHA-256", "", ""},
 		{append(sasl, "listener.name.login.plain.sasl.jaas.config="+plainModule+`user_b="x";`),
 			"listener.name.login.sasl.enabled.mechanisms=SCRAM-SHA-256", "",

@@ -273,7 +273,8 @@ func TestIncidentSlowMember(t *testing.T) {
 	until(t, "the first has both", func() bool { return parts[0].Load() == 2 })
 	frozen.Unlock()
 	until(t, "the second is back", shared)
-	in.explains(in.save(), "billing", `from "billing-2" in group "billing": UNKNOWN_MEMBER_ID`, `removes member "billing-2"`,
+	in.explains(in.save(), "billing", `from "billing-2" in group "billing": UNKNOWN_MEMBER_ID`,
+		`removes member "billing-2"`,
 		`no heartbeat within session.timeout.ms \(2000 ms\)`, `the last request from member "billing-2"`,
 		"connection stayed open", `group "billing" rebalances`, "session expired")
 }

@@ -66,7 +66,7 @@ The exit code is that of the failure (20, 21 or 22), or 1 if the seed does not f
 	cmd.Flags().StringVar(&f.rate, "rate", scenario.Standard.Rate,
 		"value of --rate (how often records and faults occur) with which the seed failed: usual or low")
 	cmd.Flags().StringArrayVar(&f.recordings, "recording", nil,
-		"flight recording file, if the seed failed in odradek sim --recording")
+		"flight recording to use, if the seed failed in odradek sim --recording")
 	cmd.Flags().StringVar(&f.rehearsal, "rehearsal", "",
 		"cluster description file, if the seed failed in odradek sim --rehearsal")
 	cmd.Flags().BoolVar(&f.blackBox, "black-box", false,

@@ -310,7 +310,8 @@ func (c *serverConn) serve(f wire.Frame) {
 	c.checkOrigin(v.Request)
 	if v.Submit && v.Request.Key == api.Metadata && !c.n.Cfg.AutoCreateTopics {
 		c.n.W.Fail(Correctness, "work", c.ch.Name+
-			": a Metadata request was passed to the broker's event loop, but should have been served directly from the cached cluster metadata")
+			": a Metadata request was passed to the broker's event loop, but should have been "+
+			"served directly from the cached cluster metadata")
 	}
 	if v.Submit {
 		if l, ok := c.ch.End.(RequestWatcher); ok {

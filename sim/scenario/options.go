@@ -524,7 +524,8 @@ func (o *Options) Lines() []string {
 	out = append(out, fmt.Sprintf("network delay=%s..%s..%s slow=%d cut=%d", Time(o.Network.Least), Time(o.Network.Usual), Time(o.Network.Most), o.Network.Slow, o.Network.Cut))
 	out = append(out, fmt.Sprintf("simulated disk settings: latency=%s..%s..%s slow=%d sync-all-above-steps=%d "+
 		"roll-unsynced-above-bytes=%d preallocate-bytes=%d journal=%d/%d",
-		o.Disk.Least, o.Disk.Usual, o.Disk.Most, o.Disk.Slow, o.SyncAll, o.Seal, o.Fill, o.Journal.Part, o.Journal.Least))
+		o.Disk.Least, o.Disk.Usual, o.Disk.Most, o.Disk.Slow, o.SyncAll, o.Seal, o.Fill,
+		o.Journal.Part, o.Journal.Least))
 	out = append(out, fmt.Sprintf("core delay=%s..%s..%s slow=%d", o.Core.Least, o.Core.Usual, o.Core.Most, o.Core.Slow))
 	for i, a := range o.Aims {
 		out = append(out, fmt.Sprintf("targeted fault %d: %v", i, a))
