@@ -42,17 +42,17 @@ The command prints the median of the rounds for these workloads:
 	}
 	f := cmd.Flags()
 	f.StringVar(&dir, "dir", "",
-		"directory for broker data, on the disk that you want to measure (default: a temporary directory)")
+		"directory for broker data, on the disk that you want to measure\n(default: a temporary directory)")
 	f.StringVar(&kafkaDir, "kafka", "",
-		"also benchmark the Apache Kafka installation in this directory (download it with scripts/kafka-jars)")
+		"also benchmark the Apache Kafka installation in this directory\n(download it with scripts/kafka-jars)")
 	f.IntVar(&p.Producers, "producers", 16, "number of concurrent transactional producers")
 	f.IntSliceVar(&p.Records, "records", []int{1, 10, 100},
-		"numbers of records per transaction; the benchmark runs one workload for each number")
+		"numbers of records per transaction; the benchmark runs one workload\nfor each number")
 	f.IntVar(&p.Size, "size", 100, "record size in bytes")
-	f.IntVar(&p.Rate, "rate", 1000, "input rate of the consume-transform-produce workload, in records per second")
+	f.IntVar(&p.Rate, "rate", 1000, "input rate of the consume-transform-produce workload, in records\nper second")
 	f.IntVar(&p.Rounds, "rounds", 3, "how many times to measure each workload on each broker")
 	f.DurationVar(&p.Warm, "warm", 20*time.Second,
-		"how long to run a warm-up load on each broker before the first round")
+		"how long to run a warm-up load on each broker before the\nfirst round")
 	f.DurationVar(&p.Length, "length", 3*time.Second, "duration of each measurement")
 	return cmd
 }

@@ -131,7 +131,7 @@ func TestTransactionErrors(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = p.Begin(ctx)
-	says(err, nil, "is already open", "commit or abort that transaction")
+	says(err, nil, "is already open", "commit or abort it first")
 	if err := txn.Send(ctx, &Record{Topic: "t", Partition: 0, Value: bytes.Repeat([]byte("x"), 900_000)}, nil); err != nil {
 		t.Fatal(err)
 	}
@@ -141,7 +141,7 @@ func TestTransactionErrors(t *testing.T) {
 	if err := p.Flush(ctx); err != nil { // now it knows of the refusal
 		t.Fatal(err)
 	}
-	says(txn.Send(ctx, &Record{Topic: "t"}, nil), ErrAborted, "t-9", "abort the transaction and begin a new one")
+	says(txn.Send(ctx, &Record{Topic: "t"}, nil), ErrAborted, "t-9", "abort it and begin a new transaction")
 	says(txn.Commit(ctx), ErrAborted, "does not have this partition")
 	says(txn.Send(ctx, &Record{Topic: "t"}, nil), nil, "Commit or Abort was already called")
 	other := txnProducer(t, at, proto.ProducerConfig{TransactionalID: "id"})

@@ -233,7 +233,7 @@ const (
 )
 
 // errOldFeatures is why a connection is made anew: a broker says in the handshake alone what it serves.
-var errOldFeatures = errors.New("the cluster's feature levels have changed since the client connected to this broker")
+var errOldFeatures = errors.New("the cluster's features have changed since the connection was made")
 
 // askFrom is ask for a request that may only go in a version from least on.
 func (c *Client) askFrom(p *peer, req kmsg.Request, least, most int16, t tag, timeout int64) askedFrom {

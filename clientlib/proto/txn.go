@@ -94,7 +94,7 @@ func (p *Producer) Begin(c *Client, now int64) uint64 {
 	case t.broken != nil:
 		c.done(id, t.broken)
 	case t.phase == txnOpen || t.begins != 0:
-		c.done(id, t.error("Begin", errTxnOpen, "commit or abort that transaction before you begin a new one"))
+		c.done(id, t.error("Begin", errTxnOpen, "commit or abort it first"))
 	default:
 		t.begins = id
 		c.run(now)
@@ -213,7 +213,7 @@ func (t *transactions) fail(why error) {
 		return
 	}
 	e := &Error{Op: "transaction " + t.id, Partition: -1, Cause: fmt.Errorf("%w: %w", ErrAborted, why),
-		Hint: "abort the transaction and begin a new one"}
+		Hint: "abort it and begin a new transaction"}
 	var told *Error
 	if errors.As(why, &told) {
 		e.Topic, e.Partition, e.Broker = told.Topic, told.Partition, ""

@@ -29,7 +29,7 @@ var (
 
 	errNoTxn    = errors.New("no transaction is open")
 	errTxnOpen  = errors.New("a transaction is already open")
-	errTxnEnded = errors.New("the producer has already begun a later transaction")
+	errTxnEnded = errors.New("a later transaction has begun")
 	errTxnLate  = errors.New("the transaction exceeded transaction.timeout.ms")
 )
 
