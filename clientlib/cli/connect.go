@@ -52,16 +52,8 @@ func (f *common) connect(cmd *cobra.Command) (*session, error) {
 	}
 	c := &cfg.client
 	c.Bootstrap = f.bootstrap
-	if c.Timeout == 0 || cmd.Flags().Changed("timeout") {
-		c.Timeout = f.timeout
-	}
-	cfg.within(c.Timeout, cmd.Flags().Changed("timeout"))
-	if c.Timeout > 0 && c.Timeout < time.Millisecond {
-		return nil, usagef("invalid --timeout %v: the minimum is 1ms", c.Timeout)
-	}
-	if several := strings.Count(f.bootstrap, ","); several > 0 && c.Connection.ConnectTimeout == 0 && c.Timeout > 0 {
-		share := c.Timeout / time.Duration(several+2) // one that does not answer is to leave time for the others
-		c.Connection.ConnectTimeout = max(min(defaultTimeout, share), time.Millisecond)
+	if err := f.setTimeouts(cmd, cfg); err != nil {
+		return nil, err
 	}
 	cfg.askPassword, cfg.passwordFile = f.passwordOf, f.password != ""
 	if err := cfg.secure(read.sources); err != nil {
@@ -86,6 +78,23 @@ func (f *common) connect(cmd *cobra.Command) (*session, error) {
 		return nil, usage{read.sources.Annotate(err, bootstrapKey)}
 	}
 	return s, nil
+}
+
+// setTimeouts applies --timeout, and divides it among the bootstrap addresses.
+func (f *common) setTimeouts(cmd *cobra.Command, cfg *clientConfig) error {
+	c := &cfg.client
+	if c.Timeout == 0 || cmd.Flags().Changed("timeout") {
+		c.Timeout = f.timeout
+	}
+	cfg.within(c.Timeout, cmd.Flags().Changed("timeout"))
+	if c.Timeout > 0 && c.Timeout < time.Millisecond {
+		return usagef("invalid --timeout %v: the minimum is 1ms", c.Timeout)
+	}
+	if several := strings.Count(f.bootstrap, ","); several > 0 && c.Connection.ConnectTimeout == 0 && c.Timeout > 0 {
+		share := c.Timeout / time.Duration(several+2) // one that does not answer is to leave time for the others
+		c.Connection.ConnectTimeout = max(min(defaultTimeout, share), time.Millisecond)
+	}
+	return nil
 }
 
 // dialBroker opens the connections of commands. Tests replace it to observe requests.

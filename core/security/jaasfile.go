@@ -14,8 +14,6 @@ type JaasSection struct {
 	Modules Secret
 }
 
-var jaasEscapes = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`, "\r", `\r`, "\t", `\t`)
-
 // SplitJaasFile returns the sections of a JAAS file. It does not parse their login modules, because
 // a file can have sections for other programs.
 func SplitJaasFile(text string) (sections []JaasSection, err error) {
@@ -23,6 +21,7 @@ func SplitJaasFile(text string) (sections []JaasSection, err error) {
 	if err != nil {
 		return nil, err
 	}
+	jaasEscapes := strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`, "\r", `\r`, "\t", `\t`)
 	for len(tokens) > 0 {
 		end := slices.IndexFunc(tokens, func(t jaasToken) bool { return t.is("}") })
 		if len(tokens) < 2 || !tokens[1].is("{") || end < 2 {

@@ -205,7 +205,7 @@ func (t *txnChain) ended(x *txnAttempt, from proto.TopicPartition, offsets []pro
 	x.times.told = t.w.Past.event()
 	if !committed {
 		if x.told = toldAborted; x.seen > 0 && !t.excused(x) {
-			t.anomalous(x, abortedRead, "was told that it is aborted, and a record of it is committed")
+			t.anomalous(x, abortedRead, "was reported as aborted, but one of its records is committed")
 		}
 		return
 	}
@@ -227,7 +227,8 @@ func (t *txnChain) sees(at proto.TopicPartition, r *proto.Received) {
 		x.times.read = t.w.Past.event()
 	}
 	if x.seen++; (x.told == toldAborted || !x.asked) && !t.excused(x) {
-		t.anomalous(x, abortedRead, "%s, and %s-%d has %s of it at offset %d", x.fate(), at.Topic, at.Partition, name, r.Offset)
+		t.anomalous(x, abortedRead, "%s, but %s-%d contains its committed record %s at offset %d", x.fate(),
+			at.Topic, at.Partition, name, r.Offset)
 		return
 	}
 	if other, twice := x.stage.seen[name]; twice {
@@ -243,13 +244,13 @@ func (t *txnChain) sees(at proto.TopicPartition, r *proto.Received) {
 func (x *txnAttempt) fate() string {
 	switch {
 	case x.told == toldCommitted:
-		return "was told that it is committed"
+		return "was reported as committed"
 	case x.told == toldAborted:
-		return "was told that it is aborted"
+		return "was reported as aborted"
 	case x.asked:
-		return "asked for the commit and was told nothing"
+		return "received no response to its commit request"
 	}
-	return "never asked for the commit"
+	return "never sent a commit request"
 }
 
 // broken ends the run with a broken promise. Where something late has mixed transactions up, as by the first protocol it can, records are read twice, or never.
@@ -301,7 +302,8 @@ func (t *txnChain) unfinished() string {
 			if at, behind := t.behind(proto.TopicPartition{Topic: s.to, Partition: i}); behind {
 				read = false
 				if t.w.Now > t.w.Healed+cluster.DrainBound {
-					return fmt.Sprintf("%s-%d has been read only up to offset %d", s.to, i, at)
+					return fmt.Sprintf("the consumer has read %s-%d only up to offset %d and has not reached the end",
+						s.to, i, at)
 				}
 			}
 		}
@@ -335,10 +337,12 @@ func (t *txnChain) lacks(name string, at proto.TopicPartition, offset record.Off
 			}
 			if read && s.committed[at] > offset {
 				t.broken(s, "G6",
-					"group %s committed offset %d of %s-%d, but the input record at offset %d (%s) produced no output",
+					"group %s committed offset %d of %s-%d, but the transactional pipeline wrote no output for the "+
+						"earlier input record at offset %d (%s)",
 					s.group, s.committed[at], at.Topic, at.Partition, offset, name)
 			}
-			return fmt.Sprintf("input record %s has no output in topic %s yet", name, s.to)
+			return fmt.Sprintf("the transactional pipeline has not yet written output for input record %s to topic %s",
+				name, s.to)
 		}
 		at, offset = seen.at, seen.offset
 	}
@@ -357,7 +361,7 @@ func (t *txnChain) judge() {
 		case x.seen > 0 && (x.told == toldAborted || !x.asked):
 			t.anomalous(x, abortedRead, "%s, and %d of its %d records are committed", x.fate(), x.seen, wrote)
 		case x.seen == 0 && x.told == toldCommitted:
-			t.anomalous(x, lostWrite, "%s, and none of its %d records is", x.fate(), wrote)
+			t.anomalous(x, lostWrite, "%s, but none of its %d records is committed", x.fate(), wrote)
 		case x.seen != 0 && x.seen != wrote:
 			t.anomalous(x, tornTransaction, "%s, and %d of its %d records are committed", x.fate(), x.seen, wrote)
 		}
