@@ -17,12 +17,14 @@ type section struct {
 
 // further are the sections behind those of the aims, by the beginning of their cells' names.
 var further = []section{
-	{key: "pinned", title: "Pinned CPUs", asked: "These cells repeat earlier ones with the brokers pinned to one CPU " +
-		"and the load generator to the other. They have no targets."},
-	{key: "shape", title: "Demanding workloads", asked: "These cells measure many producers with keyed records, a " +
-		"topic at its retention limit, and producers that run while consumers read a backlog. They have no targets."},
-	{key: "tool", title: "Third-party load tools", asked: "These cells use the performance tools of Kafka and " +
-		"librdkafka. They have no targets."},
+	{key: "pinned", title: "Pinned CPUs", asked: "These benchmark cases repeat earlier cases with the brokers " +
+		"pinned to one CPU and the load generator pinned to the other CPU. The cases with pinned CPUs have no " +
+		"performance targets."},
+	{key: "shape", title: "Demanding workloads", asked: "These benchmark cases measure three workloads: many " +
+		"producers with keyed records, a topic at its retention limit, and producers that run while consumers read " +
+		"a backlog. These three workloads have no performance targets."},
+	{key: "tool", title: "Third-party load tools", asked: "These benchmark cases use the performance tools of Kafka " +
+		"and librdkafka. The cases with third-party tools have no performance targets."},
 }
 
 // sections are all that have an answer.

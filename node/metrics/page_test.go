@@ -139,7 +139,7 @@ configuration and recommended alerts, see [Monitoring](../operations/monitoring.
 - ´/metrics/detail´ has a series for each topic and partition. With more than %d partitions, ´/metrics´ sums the
   partition metrics by topic and omits the two partition leader metrics. With more than %d topics, it sums all but the
   busiest topics under ´topic="(others)"´.
-- The ´kafka_server_brokertopicmetrics_´ metrics also have a series without a ´topic´ label, which is the broker's total.
+- The ´kafka_server_brokertopicmetrics_´ metrics also have a series without a ´topic´ label: the broker's total.
 - In a label value, each byte that is not valid UTF-8 appears as U+FFFD followed by two hexadecimal digits. The bytes of
   U+FFFD itself are escaped in the same way, so different names always have different series.
 - The node also exports the standard ´go_´ and ´process_´ metrics of the Prometheus Go client.
