@@ -124,14 +124,14 @@ func (c *Comparison) measured(rows []Row) string {
 	var out []string
 	for _, k := range kinds {
 		if len(kinds) == 1 {
-			return "\nMeasurements per broker: " + k + ".\n"
+			return "\nRuns of each product: " + k + ".\n"
 		}
 		out = append(out, strings.Join(cells[k], ", ")+": "+k)
 	}
 	if len(out) == 0 {
 		return ""
 	}
-	return "\nMeasurements per broker: " + strings.Join(out, "; ") + ".\n"
+	return "\nRuns of each product: " + strings.Join(out, "; ") + ".\n"
 }
 
 // stolenLeast is how many per cent of the processors' time must be gone for the page to say so.

@@ -119,6 +119,12 @@ func (s *session) showMoves(ctx context.Context, look *moves.Survey, only []clie
 	if err := s.printMoves(list); err != nil {
 		return err
 	}
+	for i := range look.Brokers {
+		if b := &look.Brokers[i]; b.Silent != nil {
+			return fmt.Errorf("the list is incomplete, because broker %d did not report the moves between its log "+
+				"directories: %w", b.ID, b.Silent)
+		}
+	}
 	if len(list) > 0 {
 		s.say("%s", moves.Sum(list))
 	} else {
