@@ -29,7 +29,7 @@ func drainPart(r *run) {
 	before := c.assignment()
 	c.odradek("broker remove 4").ends(1, "has replicas", "odradek broker drain 4")
 	c.odradek("broker drain 4 --dry-run").ends(0, "at 10 MiB/s per broker (change the rate with --throttle")
-	c.odradek("broker drain 4 --dry-run --throttle off").ends(0, "unthrottled")
+	c.odradek("broker drain 4 --dry-run --throttle off").ends(0, "not throttled")
 
 	first := c.odradek("broker drain 4 --throttle 64KB --undo-file before.json")
 	c.awaitSaying("cluster moves", "the throttle of broker")
