@@ -69,7 +69,8 @@ func (c *Coder) take(n int) []byte {
 		return nil
 	}
 	if n < 0 || n > len(c.buf)-c.pos {
-		c.fail(c.format.Malformed, "need %d bytes at position %d, but only %d remain", n, c.pos, len(c.buf)-c.pos)
+		c.fail(c.format.Malformed, "the record is truncated: a field needs %d bytes at position %d, but only %d "+
+			"remain", n, c.pos, len(c.buf)-c.pos)
 		return nil
 	}
 	b := c.buf[c.pos : c.pos+n]
@@ -425,7 +426,7 @@ func (c *Coder) readTags(count uint32, own bool, code func(tag uint32) bool) {
 			c.fail(c.format.Malformed, "tag %d belongs to a later version of the record", tag)
 		}
 		if c.err == nil && c.pos-start != int(size) {
-			c.fail(c.format.Malformed, "tag %d declares %d bytes but contains %d", tag, size, c.pos-start)
+			c.fail(c.format.Malformed, "tagged field %d declares %d bytes but contains %d", tag, size, c.pos-start)
 		}
 	}
 }

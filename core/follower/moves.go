@@ -132,7 +132,8 @@ func (f *Follower) hopeless(m *relocate.Move, rep *replica.Replica) string {
 		return "the log is corrupt and no other broker has a complete replica: stop this node and move the partition " +
 			"directory manually"
 	case to.Free-(rep.Bytes()-m.Size) < 2*logdir.DiskReserve:
-		return fmt.Sprintf("%s has %d bytes free, but %d bytes remain to be copied: free disk space in that directory",
+		return fmt.Sprintf("log directory %s has %d bytes free, but %d bytes remain to be copied: free disk space in "+
+			"that directory",
 			to.Path, to.Free, rep.Bytes()-m.Size)
 	}
 	return ""

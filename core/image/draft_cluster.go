@@ -133,7 +133,8 @@ func (d *Draft) partitionChange(r *PartitionChangeRecord) error {
 	replace(&p.LastKnownElr, r.LastKnownElr)
 	replace(&p.Unflushed, r.Unflushed)
 	if p.Directories, err = directoriesFor(r.Directories, p.Replicas, p.Directories); err != nil {
-		return inconsistent("topic %q partition %d: %v", t.Name, r.PartitionID, err)
+		return inconsistent("invalid log directory assignment for topic %q partition %d: %v", t.Name, r.PartitionID,
+			err)
 	}
 	t.Partitions[r.PartitionID] = &p
 	return nil

@@ -143,7 +143,7 @@ type jsonReader struct {
 
 func (p *jsonReader) fail(what string) {
 	if p.err == nil {
-		p.err = fmt.Errorf("%w: at byte %d: %s", ErrQuorumState, p.pos, what)
+		p.err = fmt.Errorf("%w: invalid JSON at byte %d: %s", ErrQuorumState, p.pos, what)
 	}
 }
 

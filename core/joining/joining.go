@@ -279,9 +279,9 @@ func (j *Joining) majority() string {
 	i := slices.Index(q.VoterIDs(), j.Self)
 	switch {
 	case q.Abstains():
-		remedy += ", not counting this one: it was started with --replace and does not vote until it has caught up"
+		remedy += ", not counting this node, which was started with --replace and does not vote until it has caught up"
 	case i >= 0 && q.Observer() && j.Config.Controller:
-		remedy += fmt.Sprintf(", not counting this one: voter %d has directory ID %v, which differs from this node's "+
+		remedy += fmt.Sprintf(", not counting this node: voter %d has directory ID %v, which differs from this node's "+
 			"directory ID", j.Self, voters[i].DirectoryID)
 	}
 	return remedy

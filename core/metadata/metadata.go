@@ -91,7 +91,7 @@ func (l *Log) OnPieceLoaded(loaded *contract.Loaded) {
 	for it.Next() {
 		b := it.Batch
 		if err := l.decode(&b); err != nil {
-			l.Halt(fmt.Sprintf("metadata log at offset %d: %v", b.BaseOffset, err))
+			l.Halt(fmt.Sprintf("cannot decode the metadata log at offset %d: %v", b.BaseOffset, err))
 			return
 		}
 		l.loadedTo = b.NextOffset()
@@ -100,7 +100,7 @@ func (l *Log) OnPieceLoaded(loaded *contract.Loaded) {
 	case loaded.Err != errcode.None:
 		l.Halt(fmt.Sprintf("cannot read the metadata log at offset %d: %v", l.loadedTo, loaded.Err))
 	case it.Err() != nil:
-		l.Halt(fmt.Sprintf("metadata log at offset %d: %v", l.loadedTo, it.Err()))
+		l.Halt(fmt.Sprintf("cannot decode the metadata log at offset %d: %v", l.loadedTo, it.Err()))
 	case len(loaded.Bytes) == 0 && l.loadedTo < l.Quorum.Ends.Log:
 		l.Halt(fmt.Sprintf("the metadata log ends at offset %d, but recovery found records up to offset %d", l.loadedTo,
 			l.Quorum.Ends.Log))

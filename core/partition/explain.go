@@ -19,7 +19,8 @@ func (p *Partition) ExplainFollower(id record.NodeID, now int64) string {
 	case f.end >= p.Ends.Log:
 		return fmt.Sprintf("node %d is caught up at offset %d", id, f.end)
 	default:
-		return fmt.Sprintf("node %d is at offset %d of %d, was last caught up %d ms ago, and last fetched %d ms ago",
+		return fmt.Sprintf("follower node %d is at offset %d of %d, was last caught up %d ms ago, and last fetched "+
+			"%d ms ago",
 			id, f.end, p.Ends.Log, now-f.caught, now-f.fetched)
 	}
 }

@@ -53,5 +53,5 @@ func (it *KeyIter) Err() error {
 	if it.fault == "" {
 		return nil
 	}
-	return fmt.Errorf("%w: at byte %d: %s", ErrRecord, it.End, it.fault)
+	return fmt.Errorf("%w: cannot parse the record at byte %d: %s", ErrRecord, it.End, it.fault)
 }

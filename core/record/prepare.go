@@ -289,7 +289,7 @@ func checkRecords(p *Policy, wall UnixMillis, b *Batch, raw []byte) (highest Uni
 		if !ok {
 			var fault string
 			if timestampDelta, offsetDelta, hasKey, next, fault = skim(raw, pos); fault != "" {
-				return 0, refuse(errcode.InvalidRecord, "record %d of %d: %s", i, b.Count, fault)
+				return 0, refuse(errcode.InvalidRecord, "cannot parse record %d of %d: %s", i, b.Count, fault)
 			}
 		}
 		if offsetDelta != i {

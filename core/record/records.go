@@ -61,7 +61,7 @@ func (it *RecordIter) Next() bool {
 	}
 	next, fault := readRecord(it.raw, it.pos, &it.Record)
 	if fault != "" {
-		it.err = fmt.Errorf("%w: at byte %d: %s", ErrRecord, it.pos, fault)
+		it.err = fmt.Errorf("%w: cannot parse the record at byte %d: %s", ErrRecord, it.pos, fault)
 		return false
 	}
 	it.pos = next

@@ -28,7 +28,7 @@ func ParseNameRules(text string) (rules NameRules, err error) {
 	rest := strings.TrimSpace(text)
 	for rest != "" {
 		if len(rules) == nameRulesMax {
-			return nil, wrong(namesKey, "%s has more than %d rules", namesKey, nameRulesMax)
+			return nil, wrong(namesKey, "the setting %s has more than %d rules", namesKey, nameRulesMax)
 		}
 		var rule nameRule
 		switch {

@@ -93,7 +93,8 @@ func (l Lookup) readURL(key, what string) (string, error) {
 	url := strings.Trim(l.text(key, ""), `"'`)
 	scheme, _, _ := strings.Cut(url, ":")
 	if !slices.Contains([]string{"https", "http", "file"}, strings.ToLower(scheme)) {
-		return "", wrong(key, "%s requires %s: %s (https://… or file:/…)", OAuthBearer, key, what)
+		return "", wrong(key, "SASL mechanism %s requires the setting %s: %s (https://… or file:/…)", OAuthBearer,
+			key, what)
 	}
 	return url, nil
 }

@@ -105,7 +105,7 @@ func (s *Shard) count(state State, by int) {
 
 func parse(value []byte) (stored, error) {
 	if len(value) < 2 {
-		return stored{}, fmt.Errorf("the value is too short (%d bytes)", len(value))
+		return stored{}, fmt.Errorf("the transaction state record value is too short (%d bytes)", len(value))
 	}
 	if version := int16(binary.BigEndian.Uint16(value)); version < 0 || version > newestValue {
 		return stored{}, fmt.Errorf("unsupported value version %d (newest supported: %d): a newer broker wrote it",

@@ -40,7 +40,8 @@ func (r *recovery) mend(sc *batchscan.Scanner, why error, next record.Offset) (m
 		r.cut += end - pos
 		return false, r.dir.cutLast(l, s.size)
 	}
-	story := fmt.Sprintf("%s at byte %d: %v; this is not an interrupted write, because %s", sc.Path, pos, why, found)
+	story := fmt.Sprintf("corrupt data in segment file %s at byte %d: %v; this is not an interrupted write, because "+
+		"%s", sc.Path, pos, why, found)
 	at, b, err := r.behind(sc, pos)
 	if err != nil {
 		return false, err

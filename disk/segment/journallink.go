@@ -27,7 +27,7 @@ const (
 )
 
 // ErrJournalRemoved is the error of a start that would lose the records of a removed journal.
-var ErrJournalRemoved = errors.New("the journal directory was removed after an unclean shutdown")
+var ErrJournalRemoved = errors.New("the write-ahead journal directory was removed after an unclean shutdown")
 
 // link gives a new journal file its second name. The caller syncs the root.
 func (j *journal) link(fs vfs.FS) error {
@@ -110,11 +110,13 @@ func (d *Dir) orphanedEntries(names []string, logs *journalTargets) ([]replayed,
 			journalFolder, journalLink, journalFile, journalLink, journalFolder)
 	case len(lacking) > 0:
 		w.Hint = "another broker has run on this log directory, and the logs of " + someOf(lacking) + " differ " +
-			"from the journal; if it started after a power loss without odradek recover, their last records are lost"
+			"from the write-ahead journal; if that broker started after a power loss without odradek recover, the " +
+			"last records of those logs are lost"
 	case otherBroker:
 		return nil, nil
 	case len(entries) == 0:
-		w.Hint = "no remaining link to the journal contains records; if this file system does not support hard links " +
+		w.Hint = "no remaining hard link to the write-ahead journal contains records; if this file system does not " +
+			"support hard links " +
 			"and the machine lost power, the last acknowledged records may be lost"
 	default:
 		w.Hint = "no records are lost; unless Apache Kafka removed it, exclude this directory from cleanup jobs"

@@ -66,7 +66,7 @@ func (u *Upkeep) mendOn(v *View, plan *contract.Mend, out *contract.Mended) erro
 	}
 	m := u.mending
 	if !m.out.isOf(s) {
-		return fmt.Errorf("%s changed during the repair", v.path(s))
+		return fmt.Errorf("segment file %s changed during the repair", v.path(s))
 	}
 	if err := m.fill(plan.Batches); err != nil {
 		return err

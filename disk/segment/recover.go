@@ -195,7 +195,8 @@ func (r *recovery) takeIn(base, next record.Offset, names []string) error {
 	}
 	if base > l.next {
 		r.lost = append(r.lost, contract.OffsetRange{From: l.next, To: base, Gap: true,
-			Why: fmt.Sprintf("%s begins at offset %d, but the previous segment ends at offset %d", l.path(base), base,
+			Why: fmt.Sprintf("segment %s begins at offset %d, but the previous segment ends at offset %d",
+				l.path(base), base,
 				l.next)})
 		l.next = base
 	}

@@ -70,7 +70,8 @@ func (d *Dir) readJournalAt(path string) ([]replayed, error) {
 	data := make([]byte, size)
 	if _, err := file.ReadAt(data, 0); err != nil && size > 0 {
 		return nil,
-			fmt.Errorf("cannot read the journal %s: %w; it may hold the only copy of the last acknowledged records",
+			fmt.Errorf("cannot read the write-ahead journal %s: %w; the journal may hold the only copy of the last "+
+				"acknowledged records",
 				path, err)
 	}
 	var parts [][]replayed
@@ -207,7 +208,8 @@ func (t *journalTargets) apply(entries []replayed) (bytes int64, err error) {
 			}
 		}
 		if n, err := file.WriteAt([][]byte{e.bytes}, e.pos); err != nil || n != int64(len(e.bytes)) {
-			return fmt.Errorf("%s: short write during journal replay, %d of %d bytes written: %w", e.path(), n,
+			return fmt.Errorf("%s: short write during write-ahead journal replay, %d of %d bytes written: %w",
+				e.path(), n,
 				len(e.bytes), errors.Join(err, vfs.ErrIO))
 		}
 		bytes += int64(len(e.bytes))

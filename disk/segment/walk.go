@@ -56,7 +56,7 @@ func (w *walk) piece(most int64) (batches []byte, h *hole, err error) {
 		most = 0 // a bad sector fails the whole read, good batches before it too
 	}
 	h = &hole{contract.OffsetRange{From: w.next, To: max(w.s.next, w.next)}, int64(w.s.size)}
-	h.Why = fmt.Sprintf("%s at byte %d: %v", w.path, w.pos, err)
+	h.Why = fmt.Sprintf("cannot read segment file %s at byte %d: %v", w.path, w.pos, err)
 	if at, b := w.behind(); b != nil && b.BaseOffset >= w.next && b.LastOffset() < w.s.next {
 		h.pos, h.To = at, b.BaseOffset
 	}
@@ -106,7 +106,8 @@ func (w *walk) check(sc *batchscan.Scanner, p []byte) (record.Batch, error) {
 		return b, batchscan.Flaw("the batch's CRC does not match its header")
 	}
 	if b.BaseOffset < w.next || b.LastOffset() >= w.s.next {
-		return b, batchscan.Flaw(fmt.Sprintf("base offset %d is not between %d and %d", b.BaseOffset, w.next, w.s.next))
+		return b, batchscan.Flaw(fmt.Sprintf("the record batch's base offset %d is not between %d and %d",
+			b.BaseOffset, w.next, w.s.next))
 	}
 	if b.BaseOffset == w.next {
 		return b, nil

@@ -43,7 +43,7 @@ func Rewrite(file File, from int64) (done Reconciled, err error) {
 	for ; from < size; from += rewriteChunk {
 		chunk := buf[:min(size-from, rewriteChunk)]
 		if n, err := file.ReadAt(chunk, from); n < len(chunk) {
-			return done, fmt.Errorf("read %d bytes at %d: %w", len(chunk), from, err)
+			return done, fmt.Errorf("cannot read %d bytes at file position %d: %w", len(chunk), from, err)
 		}
 		if bytes.Count(chunk, []byte{0}) == len(chunk) {
 			continue

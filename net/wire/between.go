@@ -18,7 +18,7 @@ func DecodeRequest(frame []byte) (correlation int32, clientID string, req kmsg.R
 	key, version, correlation := api.Key(c.i16()), c.i16(), c.i32()
 	served, ok := api.Lookup(key)
 	if c.err != nil || !ok || version < max(served.Min, served.Refused) || version > served.Max {
-		return 0, "", nil, NotServedError(fmt.Sprintf("%v version %d is not supported", key, version))
+		return 0, "", nil, NotServedError(fmt.Sprintf("API %v version %d is not supported", key, version))
 	}
 	c = cursor{b: frame}
 	clientID = string(readHeader(&c, flexible(key, version)))

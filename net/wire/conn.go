@@ -171,7 +171,7 @@ func (c *Conn) Decode(env *Env, f Frame) (Verdict, error) {
 	case !ok:
 		return Verdict{}, c.errorf(f, NotServedError("this listener does not support that API key"))
 	case f.Key != api.ApiVersions && (f.Version < max(served.Min, served.Refused) || f.Version > served.Max):
-		return Verdict{}, c.errorf(f, NotServedError(fmt.Sprintf("this listener supports versions %d to %d",
+		return Verdict{}, c.errorf(f, NotServedError(fmt.Sprintf("this listener supports versions %d to %d of that API",
 			max(served.Min, served.Refused), served.Max)))
 	}
 	if err := c.gate(env, f.Key); err != nil {
@@ -220,7 +220,7 @@ func (c *Conn) DecodeLight(env *Env, f Frame) (v Verdict, later bool, err error)
 }
 
 func (c *Conn) errorf(f Frame, err error) error {
-	return fmt.Errorf("%v request version %d from %s: %w", f.Key, f.Version, c.info.Peer, err)
+	return fmt.Errorf("cannot handle %v request version %d from %s: %w", f.Key, f.Version, c.info.Peer, err)
 }
 
 // fill writes into req what every request carries.
@@ -357,7 +357,8 @@ func (c *Conn) Reply(r *contract.Reply) error {
 	}
 	i := r.Correlation - c.slots[c.head].number // numbers wrap; their difference does not
 	if i < 0 || int(i) >= c.InFlight() {
-		return fmt.Errorf("response to request %d, but the %d requests in flight start at number %d", r.Correlation,
+		return fmt.Errorf("got a response to request %d, but the %d requests in flight start at number %d",
+			r.Correlation,
 			c.InFlight(), c.slots[c.head].number)
 	}
 	s := &c.slots[c.head+int(i)]

@@ -145,7 +145,7 @@ func (c *cursor) array(what string, each, max int) int {
 		c.fail("too many elements: %d %s, but the limit is %d", n, what, max)
 		return 0
 	case n*each > len(c.b):
-		c.fail("%d %s do not fit in the remaining %d bytes", n, what, len(c.b))
+		c.fail("the declared array elements (%d %s) do not fit in the remaining %d bytes", n, what, len(c.b))
 		return 0
 	}
 	return n

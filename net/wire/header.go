@@ -85,7 +85,8 @@ func DecodeResponse(req kmsg.Request, frame []byte) (correlation int32, resp kms
 	resp = req.ResponseKind()
 	resp.SetVersion(req.GetVersion())
 	if err := resp.ReadFrom(c.b); err != nil {
-		return correlation, nil, fmt.Errorf("%w: %v response v%d: %v", ErrMalformed, api.Key(req.Key()), req.GetVersion(), err)
+		return correlation, nil, fmt.Errorf("%w: cannot decode the %v response v%d: %v", ErrMalformed,
+			api.Key(req.Key()), req.GetVersion(), err)
 	}
 	return correlation, resp, nil
 }

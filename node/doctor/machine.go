@@ -57,7 +57,7 @@ func directory(dir string) (out []Finding) {
 	if err != nil {
 		return append(out, Finding{"space", false, err.Error(), "df -h " + dir})
 	}
-	room := Finding{"space", true, fmt.Sprintf("%s has %d of %d GiB free", dir, free>>30, total>>30), ""}
+	room := Finding{"space", true, fmt.Sprintf("log directory %s has %d of %d GiB free", dir, free>>30, total>>30), ""}
 	if total > 0 && free*100/total < roomWanted {
 		room.Well, room.Do = false, "du -sh "+dir+"/* | sort -h | tail    # then: odradek config alter --topic TOPIC retention.ms=…"
 	}

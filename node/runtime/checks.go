@@ -119,7 +119,7 @@ func (n *Node) checkSpace() Check {
 			c.Well = c.Well && t.Urgency == trouble.Watch
 			continue
 		}
-		texts = append(texts, fmt.Sprintf("%s has %d of %d MiB free", d.Path, d.Free>>20, d.Total>>20))
+		texts = append(texts, fmt.Sprintf("log directory %s has %d of %d MiB free", d.Path, d.Free>>20, d.Total>>20))
 	}
 	c.Text = strings.Join(texts, "; ")
 	return c

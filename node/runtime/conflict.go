@@ -60,7 +60,7 @@ func (n *Node) diverged() *trouble.Trouble {
 
 func (n *Node) cannotVote() *trouble.Trouble {
 	return troubleSince(n.health.noVote.Load(), trouble.CannotVote(int32(n.cfg.NodeID),
-		"it has not caught up yet, or the voter set does not have its metadata directory"))
+		"this controller has not caught up yet, or the voter set does not have this controller's metadata directory"))
 }
 
 func (n *Node) keepsCommitted() *trouble.Trouble {

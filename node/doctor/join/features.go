@@ -37,12 +37,14 @@ func (r *Running) levels() (out []doctor.Finding) {
 				name, level))
 		case level > offered[i].MaxSupportedVersion:
 			out = append(out, wrong("features", r.lower(name, offered[i].MaxSupportedVersion),
-				"the cluster has finalized %s %d, but this release supports %d to %d", name, level,
+				"the cluster has finalized feature %s at version %d, but this release supports versions %d to %d",
+				name, level,
 				offered[i].MinSupportedVersion,
 				offered[i].MaxSupportedVersion))
 		case level < offered[i].MinSupportedVersion:
 			out = append(out, wrong("features", r.tool("kafka-features", fmt.Sprintf("upgrade --feature %s=%d", name,
-				offered[i].MinSupportedVersion)), "the cluster has finalized %s %d, but this release needs at least %d",
+				offered[i].MinSupportedVersion)),
+				"the cluster has finalized feature %s at version %d, but this release needs at least version %d",
 				name, level,
 				offered[i].MinSupportedVersion))
 		default:

@@ -42,11 +42,13 @@ func (r *Running) directories(n *Node) (out []doctor.Finding) {
 			out = append(out, wrong("directories", "ls -ld "+d.Path, "%s: %v", d.Path, d.Err))
 		case d.Cluster == "":
 		case d.Cluster != r.ID:
-			out = append(out, wrong("directories", at, "%s belongs to cluster %s, but %s belongs to cluster %s", d.Path,
+			out = append(out, wrong("directories", at,
+				"log directory %s belongs to cluster %s, but the broker at %s belongs to cluster %s", d.Path,
 				d.Cluster,
 				r.Address, r.ID))
 		case d.NodeID != "" && d.NodeID != id:
-			out = append(out, wrong("directories", at, "%s belongs to node %s, but node.id is %s", d.Path, d.NodeID,
+			out = append(out, wrong("directories", at, "log directory %s belongs to node %s, but node.id is %s",
+				d.Path, d.NodeID,
 				id))
 		default:
 			owned++

@@ -100,7 +100,8 @@ func TestTroubles(t *testing.T) {
 		check, found, say string
 	}{
 		"metadata": {func(w *world) { w.r.Levels["metadata.version"] = 99 }, "features",
-			"metadata.version 99, but this release supports", "downgrade --feature metadata.version="},
+			"metadata.version at version 99, but this release supports",
+			"downgrade --feature metadata.version="},
 		"feature": {func(w *world) { w.r.Levels["queue.version"] = 1 }, "features",
 			"queue.version 1, but this release does not support", "queue.version=0"},
 		"old": {func(w *world) { w.r.Levels["metadata.version"] = 1 }, "features", "needs at least",
@@ -109,7 +110,7 @@ func TestTroubles(t *testing.T) {
 			w.r.Levels[kraftVersion], w.lines["node.id"] = 1, "4"
 			w.lines["process.roles"], w.lines["listeners"], w.meta = "broker", "PLAINTEXT://127.0.0.1:9094", ""
 			delete(w.lines, votersKey)
-		}, "quorum", "lists none of its voters", serversKey + "=127.0.0.1:"},
+		}, "quorum", "lists none of the quorum's voters", serversKey + "=127.0.0.1:"},
 		"share": {func(w *world) { w.r.Levels["share.version"] = 1; w.r.Brokers[2].Groups = []Group{{"share", "workers"}} },
 			"groups", "share groups are in use (workers)", "downgrade --feature share.version=0"},
 		"streams": {func(w *world) { w.r.Levels["streams.version"] = 1; w.r.Brokers[0].Groups = []Group{{"streams", "app"}} },
@@ -120,7 +121,8 @@ func TestTroubles(t *testing.T) {
 		}, "groups", "__share_group_state", "share.version=0"},
 		"tiered": {func(w *world) { w.r.Partitions[0].Topic = "__remote_log_metadata"; w.lines[offsetsPartitions] = "49" }, "tiered", "tiered storage", "remote.storage.enable=false"},
 		"cluster": {func(w *world) { w.meta = "cluster.id=other\nnode.id=1\n" }, "directories",
-			"belongs to cluster other, but 127.0.0.1:1 belongs to cluster " + clusterID, "meta.properties"},
+			"belongs to cluster other, but the broker at 127.0.0.1:1 belongs to cluster " + clusterID,
+			"meta.properties"},
 		"node": {func(w *world) { w.meta = "cluster.id=" + clusterID + "\nnode.id=3\n" }, "directories",
 			"belongs to node 3, but node.id is 1", "meta.properties"},
 		"empty": {func(w *world) { w.meta = "" }, "directories", "log directories here are empty", "log.dir"},
@@ -134,7 +136,7 @@ func TestTroubles(t *testing.T) {
 			"__consumer_offsets has 50 partitions, but offsets.topic.num.partitions is 7 on this node",
 			offsetsPartitions + "=50"},
 		"transactions": {func(w *world) { w.r.Brokers[1].Settings[txnPartitions] = "5" }, "coordinators",
-			"broker 2 would create __transaction_state with 5 partitions",
+			"broker 2 would create the topic __transaction_state with 5 partitions",
 			txnPartitions + "=5"},
 		"moves": {func(w *world) { w.r.Moving = []string{"a-0"} }, "moves", "1 partition is being reassigned (a-0)",
 			"kafka-reassign-partitions.sh --bootstrap-server 127.0.0.1:1 --list"},

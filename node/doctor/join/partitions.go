@@ -23,7 +23,7 @@ func (r *Running) internalTopics(n *Node) (out []doctor.Finding) {
 		if has == 0 {
 			var by int32
 			has, by = r.made(key, int32(n.Config.NodeID), int(here))
-			said = fmt.Sprintf("broker %d would create %s with", by, name)
+			said = fmt.Sprintf("broker %d would create the topic %s with", by, name)
 		}
 		if has != int(here) {
 			out = append(out, wrong("coordinators", fmt.Sprintf("odradek serve … --set %s=%d", key, has),

@@ -39,13 +39,15 @@ func (r *Running) quorumOf(ctx context.Context, n *Node) []doctor.Finding {
 	for i := 0; same && i < len(here); i++ {
 		own := config.Address(here[i].Host, here[i].Port)
 		if there := r.Voters[i].Address; there != "" && !sameAddress(ctx, own, there) {
-			return []doctor.Finding{wrong("voters", set, "%s lists controller %d at %s, but the quorum has it at %s",
+			return []doctor.Finding{wrong("voters", set,
+				"the setting %s lists controller %d at address %s, but the quorum has it at %s",
 				votersKey,
 				here[i].ID, own, there)}
 		}
 	}
 	if !same {
-		return []doctor.Finding{wrong("voters", set, "%s lists the nodes %v, but the quorum has %s", votersKey,
+		return []doctor.Finding{wrong("voters", set,
+			"the setting %s lists the nodes %v, but the quorum has the voters %s", votersKey,
 			n.Config.Voters(), r.voters())}
 	}
 	return []doctor.Finding{well("voters", "the configured voters match the quorum: %s", r.voters())}
@@ -68,12 +70,14 @@ func (r *Running) found(ctx context.Context, n *Node) doctor.Finding {
 		if own || slices.ContainsFunc(named, func(at config.Voter) bool {
 			return at.Host != "" && (v.Address == "" || sameAddress(ctx, config.Address(at.Host, at.Port), v.Address))
 		}) {
-			return well("quorum", "the quorum is %s with the voters %s, and this node's configuration leads to it",
+			return well("quorum",
+				"the controller quorum is %s with the voters %s, and this node is configured to find it",
 				kind, r.voters())
 		}
 	}
 	return wrong("quorum", "odradek serve … --set "+serversKey+"="+strings.Join(servers, ","),
-		"the quorum is %s, but %s lists none of its voters (%s)", kind, serversKey, r.voters())
+		"the controller quorum is %s, but the setting %s lists none of the quorum's voters (%s)", kind, serversKey,
+		r.voters())
 }
 
 // only reports whether the cluster is one node, and this is it.

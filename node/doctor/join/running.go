@@ -108,7 +108,8 @@ func refused(l *link, what string, code int16, message *string) error {
 	if message != nil && *message != "" {
 		text += ": " + *message
 	}
-	return &refusal{errcode.Code(code), fmt.Sprintf("%s responded to %s with %s", l.address, what, text)}
+	return &refusal{errcode.Code(code), fmt.Sprintf("the node at %s responded to the %s request with the error %s",
+		l.address, what, text)}
 }
 
 // passing are refusals that end by themselves, when a controller or a coordinator has taken over.
