@@ -75,7 +75,7 @@ func checkExamples(ctx context.Context, r *run) error {
 		got, err := output(ctx, ".", today, "-bootstrap", now.Clients)
 		if err != nil {
 			r.broken("examples", "%s: %v", pkg, err)
-		} else if got != want {
+		} else if !sameExampleOutput(pkg, got, want) {
 			r.broken("examples", "%s prints %q, but printed %q with the previous release", pkg, got, want)
 		}
 	}
@@ -117,4 +117,13 @@ func examplesOverlay(r *run) (path string, programs []string, err error) {
 	}
 	path = filepath.Join(r.work, "overlay.json")
 	return path, programs, os.WriteFile(path, text, 0o644)
+}
+
+// sameExampleOutput compares two outputs of an example. exactlyonce prints the first two invoices from
+// any partitions, so only their number is deterministic.
+func sameExampleOutput(pkg, got, want string) bool {
+	if strings.HasSuffix(pkg, "/exactlyonce") {
+		return strings.Count(got, ": invoice for ") == strings.Count(want, ": invoice for ")
+	}
+	return got == want
 }
