@@ -117,7 +117,8 @@ func TestCommandsAtScale(t *testing.T) {
 func checkPartialResults(t *testing.T, network *observedNetwork, line string, whole result, broker string) {
 	check := func(fault, flags string) {
 		r := runLine(t, line+" --timeout 400ms"+flags) // on a busy machine the command fails anyway, which is valid
-		if r.code == 0 && flags == "" && strings.HasPrefix(line, "cluster moves") { // its complete result is empty here
+		// The complete result of cluster moves is empty here, so its shape proves nothing.
+		if r.code == 0 && flags == "" && strings.HasPrefix(line, "cluster moves") {
 			t.Errorf("%s: exit code 0, although that broker may be moving replicas between directories", fault)
 		}
 		if got, want := shapeOf(r.stdout), shapeOf(whole.stdout); r.code == 0 && got != want {
