@@ -53,31 +53,38 @@ func checkExamples(ctx context.Context, r *run) error {
 	if err != nil {
 		return err
 	}
-	old, now, err := r.pair(ctx, "examples")
+	for _, pkg := range programs {
+		if err := checkExample(ctx, r, pkg, overlay); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkExample runs one example on new nodes, because examples use the same topic names.
+func checkExample(ctx context.Context, r *run, pkg, overlay string) error {
+	old, now, err := r.pair(ctx, "example-"+filepath.Base(pkg))
 	if err != nil {
 		return err
 	}
 	defer func() { _ = endAll(syscall.SIGKILL, old, now) }()
-	for _, pkg := range programs {
-		before, err := r.released.program(ctx, pkg)
-		if err != nil {
-			return err
-		}
-		want, err := output(ctx, ".", before, "-bootstrap", old.Clients)
-		if err != nil {
-			return err
-		}
-		today, err := r.today.program(ctx, pkg, "-overlay", overlay)
-		if err != nil {
-			r.broken("examples", "%s from the previous release does not compile: %v", pkg, err)
-			continue
-		}
-		got, err := output(ctx, ".", today, "-bootstrap", now.Clients)
-		if err != nil {
-			r.broken("examples", "%s: %v", pkg, err)
-		} else if !sameExampleOutput(pkg, got, want) {
-			r.broken("examples", "%s prints %q, but printed %q with the previous release", pkg, got, want)
-		}
+	before, err := r.released.program(ctx, pkg)
+	if err != nil {
+		return err
+	}
+	want, err := output(ctx, ".", before, "-bootstrap", old.Clients)
+	if err != nil {
+		return err
+	}
+	today, err := r.today.program(ctx, pkg, "-overlay", overlay)
+	if err != nil {
+		r.broken("examples", "%s from the previous release does not compile: %v", pkg, err)
+		return nil
+	}
+	if got, err := output(ctx, ".", today, "-bootstrap", now.Clients); err != nil {
+		r.broken("examples", "%s: %v", pkg, err)
+	} else if got != want {
+		r.broken("examples", "%s prints %q, but printed %q with the previous release", pkg, got, want)
 	}
 	return nil
 }
@@ -117,13 +124,4 @@ func examplesOverlay(r *run) (path string, programs []string, err error) {
 	}
 	path = filepath.Join(r.work, "overlay.json")
 	return path, programs, os.WriteFile(path, text, 0o644)
-}
-
-// sameExampleOutput compares two outputs of an example. exactlyonce prints the first two invoices from
-// any partitions, so only their number is deterministic.
-func sameExampleOutput(pkg, got, want string) bool {
-	if strings.HasSuffix(pkg, "/exactlyonce") {
-		return strings.Count(got, ": invoice for ") == strings.Count(want, ": invoice for ")
-	}
-	return got == want
 }
