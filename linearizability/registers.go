@@ -35,7 +35,7 @@ func registers(h History) []*register {
 		}
 		r := all[name]
 		if r == nil {
-			r = &register{name: name, txn: op.ofTransaction(), holds: "the offset commits and reads"}
+			r = &register{name: name, txn: op.ofTransaction(), holds: "the commits and reads of the group's offset"}
 			if r.txn {
 				r.holds = "the transactions"
 			}

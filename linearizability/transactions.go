@@ -84,7 +84,8 @@ func transactionModel(left *int) porcupine.Model {
 			return fmt.Sprintf("%s %d by process %d", op.Op, op.transaction(), op.Process)
 		},
 		DescribeState: func(s any) string {
-			return fmt.Sprintf("the transactional ID is owned by client process %d, and its open transaction is %d",
+			return fmt.Sprintf("client process %d owns the transactional ID; the open transaction has the number %d "+
+				"(0 means none)",
 				s.(holder).process, s.(holder).open)
 		},
 	}

@@ -41,7 +41,7 @@ func (w *run) judgeHeld() {
 			for _, path := range r.Before.Logs[folder] {
 				if !slices.Contains(now, path) && !slices.Contains(r.Wiped, true) {
 					w.Fail(cluster.Correctness, "S5",
-						fmt.Sprintf("the broker deleted %s, although the only damage was a corrupt "+
+						fmt.Sprintf("the broker deleted %s, although the only fault was a corrupt "+
 							"partition.metadata file in %s",
 							path, folder))
 				}

@@ -186,7 +186,7 @@ func (a *Arena) warm(ctx context.Context, which team, b target.Target) error {
 	loads := a.loads(which)
 	most := a.Plan.warm(which.side)
 	if most > 0 {
-		fmt.Fprintf(a.Says, "warming up %s for %v\n", b.Name(), most)
+		fmt.Fprintf(a.Says, "running a warm-up load on broker %s for %v\n", b.Name(), most)
 	}
 	long := min(slice, max(most/time.Duration(len(loads)), 500*time.Millisecond))
 	for i, done := 0, time.Duration(0); done < most && ctx.Err() == nil; i++ {

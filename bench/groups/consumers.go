@@ -82,7 +82,8 @@ func MeasureLarge(ctx context.Context, b Broker, size Large, say io.Writer) (r S
 	if r.Joined, r.JoinCPU, err = t.settle(ctx, b); err != nil {
 		return r, err
 	}
-	fmt.Fprintf(say, "%s: %d members share %d partitions after %v\n", b.Name(), size.Members, size.Partitions, r.Joined.Round(time.Millisecond))
+	fmt.Fprintf(say, "%s: the group finished rebalancing with %d members and %d partitions after %v\n", b.Name(),
+		size.Members, size.Partitions, r.Joined.Round(time.Millisecond))
 	if _, err := t.beat(t.conns[0], &consumer{id: t.of[0][0].id, epoch: -1, told: true}); err != nil {
 		return r, err
 	}

@@ -57,7 +57,8 @@ func MeasureRest(ctx context.Context, b Broker, p *Plan, say io.Writer) (r AtRes
 		return r, err
 	}
 	r.Filled = time.Since(from)
-	fmt.Fprintf(say, "%s: %d members have joined in %v\n", b.Name(), p.Size.Groups*p.Size.Members, r.Filled.Round(time.Second))
+	fmt.Fprintf(say, "%s: %d members joined their consumer groups in %v\n", b.Name(), p.Size.Groups*p.Size.Members,
+		r.Filled.Round(time.Second))
 	if _, _, err := c.beat(ctx, p.Size.Beat); err != nil { // the first round is not measured: garbage of the joins is collected in it
 		return r, err
 	}

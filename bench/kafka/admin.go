@@ -115,7 +115,8 @@ func (c *Conn) Leaders(topic string, partitions int) ([]string, error) {
 			return leaders, err
 		}
 		if time.Now().After(deadline) {
-			return nil, fmt.Errorf("%d of %d partitions of %s have no leader after %v", missing, partitions, topic, leaderTimeout)
+			return nil, fmt.Errorf("%d of %d partitions of topic %s have no leader after %v", missing, partitions,
+				topic, leaderTimeout)
 		}
 	}
 }

@@ -107,7 +107,8 @@ func featuresUpgrade(by Rehearser) *cobra.Command {
 		list := []Raised{}
 		for _, r := range raises(has.List, levels) {
 			if r.To < r.From {
-				return fmt.Errorf("%s is already at level %d, and this command cannot downgrade: use kafka-features "+
+				return fmt.Errorf("feature %s is already at level %d, and this command cannot downgrade: use "+
+					"kafka-features "+
 					"downgrade, which works only if the metadata format is the same at both levels", r.Name, r.From)
 			}
 			levels[r.Name] = r.To

@@ -77,7 +77,8 @@ func (s *session) sayRebalance(g *clientlib.DescribedGroup, always bool) {
 		}
 		s.say("odradek: group %s is %s", g.ID, state)
 		for _, w := range p.Awaited {
-			s.say("odradek: group %s waits up to %s longer for %s to %s", g.ID, span(w.Until-p.Now), person(&w.Who),
+			s.say("odradek: group %s waits up to %s longer for %s to %s", g.ID, span(w.Until-p.Now),
+				person(&w.Who),
 				w.For)
 		}
 	}
@@ -86,7 +87,7 @@ func (s *session) sayRebalance(g *clientlib.DescribedGroup, always bool) {
 		cause += ": " + person(&p.Cause.By)
 	}
 	if p.Cause.Reason != "" {
-		cause += fmt.Sprintf(", with the reason %q", p.Cause.Reason)
+		cause += fmt.Sprintf("; the client gave this reason for the rebalance: %q", p.Cause.Reason)
 	}
 	if p.Rebalances == 0 {
 		s.say("odradek: group %s has not rebalanced for %s: %s", g.ID, span(p.Now-p.Cause.At), cause)

@@ -135,7 +135,8 @@ func (f *saveFlags) sources(ctx context.Context, s *session) (sources []source, 
 		sources = append(sources, source{fmt.Sprint("node ", b.ID), func(ctx context.Context, to io.Writer) error {
 			if b.Fenced {
 				return errors.New("the node is down: on its host, run odradek recording save --ring " +
-					"DIRECTORY.recording")
+					"DIRECTORY.recording, where DIRECTORY is the node's metadata directory, to save the flight " +
+					"recording from disk")
 			}
 			address, err := adminOf(ctx, s, b.ID, b.Address)
 			if err != nil {
@@ -154,8 +155,9 @@ func adminOf(ctx context.Context, s *session, id int32, address string) (string,
 		return "", err
 	}
 	if len(configs) == 0 || configs[0].Value == nil || *configs[0].Value == "" {
-		return "", errors.New("the node has no admin.listener: on its host, run odradek recording save --ring " +
-			"DIRECTORY.recording")
+		return "", errors.New("cannot download the flight recording because the node has no admin.listener: " +
+			"on the node's host, run odradek recording save --ring DIR, where DIR is the recording directory " +
+			"(recorder.path; by default, the metadata directory's path plus .recording)")
 	}
 	reached, _, _ := net.SplitHostPort(address)
 	host, port, err := net.SplitHostPort(*configs[0].Value)

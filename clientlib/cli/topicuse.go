@@ -47,7 +47,7 @@ func (s *session) returning(ctx context.Context, names []string) map[string]stri
 	}
 	for topic, group := range s.readers(ctx) { // any order: each has its own line
 		if slices.Contains(names, topic) {
-			why[topic] = strings.TrimPrefix(why[topic]+", group "+group+" reads it", ", ")
+			why[topic] = strings.TrimPrefix(why[topic]+", group "+group+" consumes the topic", ", ")
 		}
 	}
 	return why

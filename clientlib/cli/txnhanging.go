@@ -121,7 +121,8 @@ func (s *session) abortKnown(ctx context.Context, ids []string) error {
 	aborted, lines := []string{}, [][]string(nil)
 	for i := range details {
 		if t := &details[i]; t.State != "Ongoing" {
-			err = cmp.Or(err, fmt.Errorf("%s has no transaction that can be aborted: its state is %s", t.ID, t.State))
+			err = cmp.Or(err, fmt.Errorf("transactional ID %s has no transaction that can be aborted: the "+
+				"transaction state is %s", t.ID, t.State))
 			continue
 		}
 		if failed := s.admin().FenceProducer(ctx, details[i].ID); failed != nil {
@@ -151,7 +152,8 @@ func (s *session) abortHanging(ctx context.Context, at clientlib.TopicPartition,
 		return err
 	}
 	if !slices.ContainsFunc(known, func(p clientlib.ActiveProducer) bool { return p.TxnStart == start }) {
-		return fmt.Errorf("the transaction at offset %d of %s-%d is not hanging, because its coordinator tracks it: "+
+		return fmt.Errorf("the transaction at offset %d of %s-%d is not hanging, because a coordinator tracks the "+
+			"transaction: "+
 			"find its ID with odradek txn list and pass that to odradek txn abort", start, at.Topic, at.Partition)
 	}
 	if err := s.admin().AbortTransaction(ctx, producers[i]); err != nil {

@@ -107,7 +107,8 @@ func (s *session) keepsOld(ctx context.Context, name string, mechanisms []string
 	for _, u := range users {
 		for _, m := range u.Mechanisms {
 			if !slices.Contains(mechanisms, m.Name) {
-				s.say("odradek: %s keeps the old password for %s: omit --mechanism to change both passwords", name,
+				s.say("odradek: user %s keeps the old password for %s: omit --mechanism to change both "+
+					"passwords", name,
 					m.Name)
 			}
 		}

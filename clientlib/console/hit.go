@@ -42,7 +42,7 @@ func (c *Console) hit(r *http.Request, s *session, way string) (to string, nothi
 		return "", nil, err
 	}
 	if way != hitAfter && way != hitBefore {
-		return "", nil, wrong("invalid hit=%s: expected %s or %s", way, hitAfter, hitBefore)
+		return "", nil, wrong("invalid URL parameter hit=%s: expected %s or %s", way, hitAfter, hitBefore)
 	}
 	look := &search{topic: p.Topic, want: 1}
 	if look.filter, err = parseFilter(q.Get("filter")); err != nil {

@@ -270,7 +270,7 @@ func (s *session) look(ctx context.Context, page *messagesPage, look *search, pa
 		}
 		page.flags += " --from " + at.UTC().Format("2006-01-02T15:04:05.000Z")
 	default:
-		return wrong("invalid from=%s: expected newest, start, offset or time", page.From)
+		return wrong("invalid URL parameter from=%s: expected newest, start, offset or time", page.From)
 	}
 	if at := q.Get("at"); at != "" { // an earlier page goes on here
 		given, err := parsePositions(at)

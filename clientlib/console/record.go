@@ -241,7 +241,7 @@ func (c *Console) save(w http.ResponseWriter, r *http.Request, s *session) error
 	case "key":
 		content = found.Key
 	default:
-		return wrong("part=%s: want key or value", part)
+		return wrong("invalid URL parameter part=%s: expected key or value", part)
 	}
 	name := strings.Join([]string{found.Topic, strconv.Itoa(int(found.Partition)), strconv.FormatInt(found.Offset, 10), part}, "-") + ".bin"
 	w.Header().Set("Content-Type", "application/octet-stream")

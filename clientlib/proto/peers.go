@@ -69,7 +69,7 @@ func (c *Client) tidy() {
 		at, ok := p.deadline(c)
 		switch {
 		case c.meta.moved(p):
-			c.close(p, fmt.Errorf("the broker is no longer at %s", p.address))
+			c.close(p, fmt.Errorf("the broker no longer advertises the address %s", p.address))
 			c.peers = slices.Delete(c.peers, i, i+1)
 			i--
 		case !ok || c.now < at || p.id == 0:

@@ -126,7 +126,7 @@ func (w *World) mended(topic int, partition int32) {
 	}
 	name := fmt.Sprintf("%s-%d", w.Opt.Topics[topic].Name, partition)
 	w.Replicas.Remade(part.HurtBy.Self(), name)
-	w.Note(part.HurtBy.Name, "no damage is left in "+name)
+	w.Note(part.HurtBy.Name, "all corrupt data has been repaired in this node's replica of partition "+name)
 	w.Reach(mark.ReplicaMended)
 	part.Damaged, part.Posed, part.WasHurt, part.MendedAt, part.HurtBy = nil, nil, true, w.Now, nil
 }
@@ -189,7 +189,8 @@ func (w *World) Unmended() (text string) {
 				continue
 			}
 			if slices.ContainsFunc(part.harms, func(h Harm) bool { return h.told }) {
-				text += fmt.Sprintf("%s-%d is still corrupt on %s; ", w.Opt.Topics[i].Name, p, part.HurtBy.Name)
+				text += fmt.Sprintf("partition %s-%d is still corrupt on node %s; ", w.Opt.Topics[i].Name, p,
+					part.HurtBy.Name)
 			}
 			if _, s, ok := w.Leads(w.Opt.Topics[i].Name, int32(p)); ok && s.HighWatermark < s.LogEnd {
 				// with acks=1 it is acknowledged before

@@ -35,7 +35,8 @@ func (w *World) States() (text string) {
 			continue
 		}
 		q := n.Quorum()
-		text += fmt.Sprintf("%s: leader %d epoch %d committed %d end %d; ", n.Name, q.Leader, q.Epoch, q.HighWatermark,
+		text += fmt.Sprintf("node %s reports quorum leader %d, epoch %d, high watermark %d and log end offset %d; ",
+			n.Name, q.Leader, q.Epoch, q.HighWatermark,
 			q.LogEnd)
 	}
 	return text

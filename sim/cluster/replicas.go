@@ -68,7 +68,7 @@ func (w *World) Unscrubbed() (text string) {
 			for _, h := range part.harms {
 				at := slices.Index(paths, h.Path)
 				if here && at >= 0 && at < len(paths)-1 && h.ends() > log.LogStart && !part.HurtBy.onlyCopy(id) {
-					text += fmt.Sprintf("%s has unrepaired corruption in %s at byte %d; ",
+					text += fmt.Sprintf("node %s has unrepaired corruption in file %s at byte %d; ",
 						part.HurtBy.Name, h.Path, h.At)
 				}
 			}

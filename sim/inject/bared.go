@@ -57,7 +57,8 @@ func (w *Injector) bared(n *cluster.Node) {
 		w.Fail(cluster.Crash, "bared", err.Error())
 	}
 	n.Gone = &gone
-	w.Note(n.Name, fmt.Sprintf("%s has lost %d index files", gone.Folder, len(gone.Entries)))
+	w.Note(n.Name, fmt.Sprintf("partition directory %s: the simulator deleted %d index files", gone.Folder,
+		len(gone.Entries)))
 }
 
 // alters reports whether a client changes how the topic of a folder is indexed.

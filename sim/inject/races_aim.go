@@ -23,7 +23,7 @@ func (w *Injector) delayQuestion(n *cluster.Node, call *contract.Call, id string
 			continue
 		}
 		d := 500*Millisecond + Time(w.lateAnswer.N(uint64(1500*Millisecond)))
-		w.Note(n.Name, "hears of the transaction of "+id+" in "+d.String())
+		w.Note(n.Name, "receives the coordinator's response for transactional ID "+id+" after a delay of "+d.String())
 		l.Ch.Stall(true, d)
 		if offsets {
 			w.ClientHooks.PauseProducer(id, d)

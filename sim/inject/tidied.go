@@ -48,9 +48,9 @@ func tidied(n *cluster.Node) {
 			to = n.Disk.Root(1) + name
 		}
 		if _, twin := n.Disk.DurableNames(to); twin {
-			n.W.Note(n.Name, moved+" is in both directories")
+			n.W.Note(n.Name, moved+" is not moved, because both log directories contain this partition")
 		} else if err = fs.Rename(moved, to); err == nil {
-			n.W.Note(n.Name, fmt.Sprintf("%s is moved to %s", moved, to))
+			n.W.Note(n.Name, fmt.Sprintf("the simulator moves partition directory %s to %s", moved, to))
 			n.W.Reach(mark.FolderMoved)
 		}
 	}
@@ -107,7 +107,8 @@ func copyBack(n *cluster.Node, fs vfs.FS, folder string) error {
 	}
 	n.Back = append(n.Back, back)
 	n.Copies++
-	n.W.Note(n.Name, fmt.Sprintf("%s is put back as %s%s", folder, root, back.Name))
+	n.W.Note(n.Name, fmt.Sprintf("the simulator restores a copy of partition directory %s as %s%s", folder, root,
+		back.Name))
 	return nil
 }
 

@@ -214,7 +214,8 @@ func (g *foldedGroup) owners() (owner map[foldedPlace]string, twice string) {
 	for _, id := range sortedKeys(g.members) {
 		for _, p := range slices.Concat(g.members[id].has, g.members[id].gives) {
 			if other, taken := owner[p]; taken {
-				twice = fmt.Sprintf("partition %d of topic %s is owned by both %s and %s",
+				twice = fmt.Sprintf("partition %d of topic %s must have one owner, but is owned by group members %s "+
+					"and %s",
 					p.partition, p.topic, other, id)
 			}
 			owner[p] = id

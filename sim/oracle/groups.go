@@ -303,7 +303,8 @@ func (l *Groups) checkGeneration(id string, g *kmsg.GroupMetadataValue) {
 		}
 		for _, tp := range AssignedIn(m.Assignment) {
 			if other, taken := owner[tp]; taken {
-				l.broken("G1", "group %s, generation %d: %s-%d is assigned to both %s and %s", id,
+				l.broken("G1", "group %s, generation %d: partition %s-%d must have one owner, but is assigned to "+
+					"members %s and %s", id,
 					g.Generation, tp.Topic, tp.Partition, other, m.MemberID)
 			}
 			owner[tp] = m.MemberID
@@ -328,7 +329,8 @@ func (l *Groups) checkRemoval(f *fold, r *record.Record, now record.UnixMillis) 
 	place := offsetPlace{k.Group, k.Topic, k.Partition}
 	if l.heldSince(place) != 0 {
 		l.broken("G4",
-			"group %s: the committed offset of %s-%d was deleted while a transaction had a pending commit for it",
+			"group %s: the committed offset of %s-%d was deleted while a transaction had a pending offset commit for "+
+				"that partition",
 			k.Group, k.Topic, k.Partition)
 	}
 	o, there := f.offsets[place]
@@ -517,7 +519,7 @@ func describe(g *kmsg.GroupMetadataValue) string {
 	if g == nil {
 		return " no such group"
 	}
-	text := fmt.Sprintf(" group generation %d, whose members are:", g.Generation)
+	text := fmt.Sprintf(" generation %d of the consumer group, with these member IDs:", g.Generation)
 	for i := range g.Members {
 		text += " " + g.Members[i].MemberID
 	}

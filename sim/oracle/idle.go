@@ -56,7 +56,8 @@ func (o *Idle) Look(now clock.Time, img *image.Image, processes []Process) {
 					since = now
 				}
 				if o.since[at] = since; now > since+idleBound {
-					o.stuck("L5", "%s-%d: replica %d has been caught up with leader %d for %s but is not in the ISR %v",
+					o.stuck("L5", "%s-%d: replica %d has been caught up with leader %d for %s and should have been "+
+						"added to the ISR %v",
 						t.Name, i, r, p.Leader, now-since, p.Isr)
 				}
 			}

@@ -39,14 +39,15 @@ func (l *Logs) CheckMemory(id stream.ID, now *LogState, known []Producer) {
 				"%s: the log contains batches from producer %+v, but %s has no state for that producer in memory",
 				o.name, is, l.node.Name)
 		case !l.agrees(known[i], is, now.LogStart):
-			l.broken("memory", "%s: producer state mismatch: the log has %+v, but %s has %+v in memory",
+			l.broken("memory", "%s: producer state mismatch: the log has %+v, but node %s has %+v in memory",
 				o.name, is, l.node.Name, known[i])
 		}
 	}
 	for _, k := range known {
 		if k.Last >= now.LogStart && !slices.ContainsFunc(says, func(p Producer) bool { return p.ID == k.ID }) {
 			l.broken("memory",
-				"%s: %s has state for producer %+v in memory, but the log has no batch from that producer",
+				"partition %s: node %s has state for producer %+v in memory, but the log has no batch from that "+
+					"producer",
 				o.name, l.node.Name, k)
 		}
 	}

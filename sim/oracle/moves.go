@@ -113,7 +113,8 @@ func (m *Moves) checkStep(name string, id stream.ID, was, is *image.Partition) {
 	back := sameSet(is.Replicas, former)
 	switch {
 	case moves && !sameSet(but(is.Replicas, is.Adding), former):
-		m.broken("M3", "%s: the original replicas %v changed during a reassignment: %+v", name, former, is)
+		m.broken("M3", "%s: a reassignment in progress must keep the original replicas %v, but the partition state "+
+			"is %+v", name, former, is)
 	case moved && back && asked(nil):
 		m.reach(mark.MoveCancelled)
 	case !slices.Equal(now, target) && !asked(now):

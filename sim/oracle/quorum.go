@@ -198,7 +198,8 @@ func (q *Quorum) checkLeader(n *quorumNode, now *QuorumState) {
 		return
 	}
 	if other, known := q.leaders[n.epoch]; known && other != n.ID {
-		q.broken(q.rule("Q1", "V1"), "nodes %d and %d are both quorum leader in epoch %d", other, n.ID, n.epoch)
+		q.broken(q.rule("Q1", "V1"), "nodes %d and %d are both quorum leader in epoch %d, but an epoch may have only "+
+			"one leader", other, n.ID, n.epoch)
 	}
 	if q.changing != nil {
 		q.checkElected(n)
@@ -241,7 +242,8 @@ func (q *Quorum) missing(n *quorumNode, epoch record.Epoch) (Batch, bool) {
 // It is never unsaid.
 func (q *Quorum) checkCommitted(n *quorumNode, now *QuorumState) {
 	if now.HighWatermark < n.hw {
-		q.broken(q.rule("Q3", "V4"), "the metadata high watermark of %s decreased from %d to %d",
+		q.broken(q.rule("Q3", "V4"),
+			"the metadata high watermark of node %s must never decrease, but went from offset %d to %d",
 			n.Name, n.hw, now.HighWatermark)
 	}
 	n.hw = now.HighWatermark
@@ -297,8 +299,9 @@ func (q *Quorum) Published(id record.NodeID, img *image.Image) (first bool) {
 	n, sum := q.node(id), q.sum(img)
 	if was, seen := q.images[img.Offset()]; seen {
 		if was.sum != sum {
-			q.broken("Q4", "%s and %s should have identical cluster metadata at metadata log offset %d, but their "+
-				"metadata differs", n.Name, was.by, img.Offset())
+			q.broken("Q4",
+				"nodes %s and %s should have identical cluster metadata at metadata log offset %d, but their "+
+					"metadata differs", n.Name, was.by, img.Offset())
 		}
 		return false
 	}

@@ -334,8 +334,9 @@ func (r *Replicas) checkReplica(n *replicaNode, l *replica, s *Step, now *LogSta
 	if began && !r.damage.LeadsDamaged(n.ID, l.id) {
 		for i, b := range p.committed {
 			if p.in[i] < epoch && b.Next > now.LogStart && !slices.Contains(l.batches, b) {
-				r.broken("R1", "%s: %s is the leader in epoch %d, but its log is missing the committed batch at "+
-					"offset %d (epoch %d)",
+				r.broken("R1",
+					"partition %s: node %s is the leader in epoch %d, but its log is missing the committed batch at "+
+						"offset %d (epoch %d)",
 					p.name, n.Name, epoch, b.Base, b.Epoch)
 				return
 			}
@@ -351,7 +352,8 @@ func (r *Replicas) checkReplica(n *replicaNode, l *replica, s *Step, now *LogSta
 			// It had rotted on the leader before that committed what follows it.
 		case b.Base < p.end():
 			r.broken("R3",
-				"%s: %s considers batch %+v committed, but other replicas committed a different batch at those offsets",
+				"partition %s: node %s considers batch %+v committed, but other replicas committed a different batch "+
+					"at those offsets",
 				p.name, n.Name, b)
 		case !now.Leading:
 			r.broken("R4", "%s: follower %s considers offset %d committed, but no leader has committed it", p.name,
@@ -501,7 +503,8 @@ func (r *Replicas) checkJoins(was *image.Image, t *image.Topic, partition int) {
 			continue
 		}
 		if last := p.committed[len(p.committed)-1]; !r.mustKeep(n, id, p, last) {
-			r.broken("R2", "%s: %s joined the ISR %v without the committed batch at offset %d (epoch %d)", p.name,
+			r.broken("R2",
+				"partition %s: node %s joined the ISR %v without the committed batch at offset %d (epoch %d)", p.name,
 				n.Name, isr, last.Base, last.Epoch)
 		} else {
 			r.reach(mark.ISRJoined)
@@ -530,8 +533,9 @@ func (r *Replicas) toldLatest(node string, id stream.ID, told record.Offset, epo
 			continue
 		}
 		if told < p.committed[k].Next {
-			r.broken("watermark", "%s: %s, the leader in epoch %d, returned %d as the latest offset, but an earlier "+
-				"leader had committed up to %d", p.name, node, epoch, told, p.committed[k].Next)
+			r.broken("watermark",
+				"partition %s: node %s, the leader in epoch %d, returned %d as the latest offset, but an earlier "+
+					"leader had committed up to %d", p.name, node, epoch, told, p.committed[k].Next)
 		}
 		return
 	}

@@ -261,7 +261,7 @@ func (l *Txns) wrongStep(last, next *kmsg.TxnMetadataValue) string {
 		}
 		if last.State == txnOngoing && slices.ContainsFunc(txnPlaces(last),
 			func(p proto.TopicPartition) bool { return !slices.Contains(txnPlaces(next), p) }) {
-			return "a partition was removed from the ongoing transaction"
+			return "a partition was removed from the ongoing transaction, which may only gain partitions"
 		}
 	case txnPrepareCommit, txnPrepareAbort:
 		if last.State != txnOngoing && !(complete && next.State == txnPrepareAbort && raised) || !same && !raised {
@@ -300,7 +300,7 @@ func txnState(v *kmsg.TxnMetadataValue) string {
 	if v == nil {
 		return "no state"
 	}
-	return fmt.Sprintf("transaction state %d (producer %d, epoch %d, partitions %v)",
+	return fmt.Sprintf("transaction state code %d (producer ID %d, producer epoch %d, partitions %v)",
 		v.State, v.ProducerID, v.ProducerEpoch, txnPlaces(v))
 }
 

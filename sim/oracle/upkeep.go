@@ -161,14 +161,15 @@ func (r *Replicas) checkMended(n *replicaNode, id stream.ID, base record.Offset)
 			slices.SortFunc(l.batches, func(a, b Batch) int { return cmp.Compare(a.Base, b.Base) })
 			l.checked = min(l.checked, i)
 		} else if l.batches[i] != b {
-			r.broken("M7", "%s: %s repaired the corrupt segment %s with batch %+v, expected batch %+v",
+			r.broken("M7", "partition %s: node %s repaired the corrupt segment %s with batch %+v, expected batch %+v",
 				p.name, n.Name, files[at], b,
 				l.batches[i])
 		}
 		next = b.Next
 	}
 	if end := BaseOffset(files[at+1]); next != end && !Compacts(r.newest, p.topic.Name) {
-		r.broken("M7", "%s: %s repaired %s, but the segment is intact only up to offset %d, expected %d",
+		r.broken("M7",
+			"partition %s: node %s repaired segment %s, but the segment is intact only up to offset %d, expected %d",
 			p.name, n.Name, files[at], next, end)
 	}
 }

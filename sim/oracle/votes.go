@@ -165,7 +165,8 @@ func (q *Quorum) DiskLost(id record.NodeID) {
 // checkEpoch: an epoch that others hear of is on disk (Q2).
 func (q *Quorum) checkEpoch(n *quorumNode, epoch record.Epoch, what string) {
 	if has := q.durableState(n); has.Epoch < epoch {
-		q.broken("Q2", "%s %s in quorum epoch %d, but must first write that epoch to disk; the epoch on disk is %d",
+		q.broken("Q2",
+			"node %s %s in quorum epoch %d, but must first write that epoch to disk; the epoch on disk is %d",
 			n.Name, what, epoch, has.Epoch)
 	}
 }
@@ -226,7 +227,8 @@ func (q *Quorum) checkSnapshot(n *quorumNode, s *contract.Store) {
 	if err != nil {
 		q.broken("Q7", "%s: %v", s.Slot.Name, err)
 	} else if q.sum(img) != want.sum {
-		q.broken("Q7", "%s stored the snapshot %s, which differs from the result of replaying the metadata log",
+		q.broken("Q7",
+			"node %s stored the metadata snapshot %s, which differs from the result of replaying the metadata log",
 			n.Name, s.Slot.Name)
 	}
 }

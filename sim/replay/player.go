@@ -138,7 +138,8 @@ func (p *Player) Next() (bool, error) {
 
 func (s *Stop) String() string {
 	if d := s.Difference; d != nil {
-		return fmt.Sprintf("%s was %s in the recording and is %s in the replay", d.Path[1:], d.One, d.Other)
+		return fmt.Sprintf("the value of %s was %s in the recording and is %s in the replay", d.Path[1:], d.One,
+			d.Other)
 	}
 	if s.Kind == Differs {
 		return "the replay produced disk writes, requests or responses that differ from the recording"

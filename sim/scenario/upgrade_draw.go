@@ -40,10 +40,12 @@ func (o *Options) upgradeLines() []string {
 	out := []string{fmt.Sprintf("upgrade from=%s like=%s finalizes=%t", from, u.Like, u.Finalizes)}
 	if own := o.Profile.Own; own != nil {
 		for _, l := range own.Levels {
-			out = append(out, fmt.Sprintf("level %s=%d to %d, requested after %s", l.Name, l.From, l.To, u.Asks))
+			out = append(out, fmt.Sprintf("feature %s is upgraded from level %d to %d, requested after %s", l.Name,
+				l.From, l.To, u.Asks))
 		}
 		for _, t := range o.Topics {
-			out = append(out, fmt.Sprintf("%s is modeled on %q", t.Name, t.StandsFor))
+			out = append(out, fmt.Sprintf("simulated topic %s is modeled on your cluster's topic %q", t.Name,
+				t.StandsFor))
 		}
 	}
 	for _, in := range u.Installs {

@@ -75,7 +75,7 @@ func (r *reader) tellStart(b *contract.Boot) {
 	how := " after an unclean shutdown"
 	switch {
 	case !b.Metadata.Exists:
-		how = " with an empty log directory"
+		how = " with an empty log directory (a new node, or a replaced disk)"
 	case len(b.Dirs) > 0 && b.Dirs[0].Clean:
 		how = " after a graceful shutdown"
 	}
@@ -130,7 +130,7 @@ func (r *reader) ofNote(n *contract.Note) *Happening {
 		h.Kind, h.Text, h.Because = CannotCopy, "cannot replicate "+name+" from node "+field["leader"], field["reason"]
 	case contract.NoteSegmentsDeleted:
 		h.Kind, h.Quiet = Deleted, true
-		h.Text = fmt.Sprintf("retention deletes %s up to offset %s", name, field["logStart"])
+		h.Text = fmt.Sprintf("retention deletes the records of partition %s up to offset %s", name, field["logStart"])
 	case contract.NoteLogCut:
 		h.Text = fmt.Sprintf("truncates %s bytes of an interrupted write from %s", field["bytes"], name)
 	}

@@ -218,7 +218,7 @@ func (r *reader) fetched(reply *contract.Reply) {
 		id := r.streamOf(p.Topic, p.TopicID, p.Partition)
 		r.once(repeat{Idle, id, f.client, 0}, func() *Happening {
 			return r.about(id, &Happening{Kind: Idle, Quiet: true,
-				Text: fmt.Sprintf("a fetch from %q waits %s for records of %s",
+				Text: fmt.Sprintf("a fetch from client %q waits %s for records of partition %s",
 					f.client, span(r.now.Sub(f.at)), r.name(id)),
 				Because: fmt.Sprintf("the fetch requested at least %s from offset %d, but less data than that was "+
 					"committed within fetch.max.wait.ms", counted(int(f.MinBytes), "byte"), p.Offset)})
@@ -227,7 +227,7 @@ func (r *reader) fetched(reply *contract.Reply) {
 }
 
 func (r *reader) missing(id stream.ID, f *fetch, code errcode.Code) *Happening {
-	h := &Happening{Kind: Missing, Code: code, Text: fmt.Sprintf("returns %v to consumer %q for %s",
+	h := &Happening{Kind: Missing, Code: code, Text: fmt.Sprintf("returns the error %v to consumer %q for partition %s",
 		code, f.client, r.name(id))}
 	state, _ := r.player.Core.Look(id)
 	h.Because = fmt.Sprintf("the log starts at offset %d and ends at %d", state.LogStart, state.LogEnd)

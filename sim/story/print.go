@@ -35,7 +35,7 @@ func (s *Story) Summary() (lines []string) {
 			case r.Ran == r.Events:
 				line += "; all replayed, no divergence"
 			default:
-				line += fmt.Sprintf("; %d replayed, no divergence", r.Ran)
+				line += fmt.Sprintf("; the first %d events were replayed, with no divergence from the recording", r.Ran)
 			}
 			lines = append(lines, line)
 		}

@@ -95,7 +95,8 @@ func (r *reader) concerns(id stream.ID) bool {
 
 func (r *reader) refused(p *produce, b *batch, topic string, code errcode.Code, message string) *Happening {
 	h := &Happening{Kind: Refused, Code: code, Topic: topic, Because: message, Other: record.NoNode,
-		Text: fmt.Sprintf("rejects a batch from %q for %s-%d: %v", p.client, topic, b.id.Partition, code)}
+		Text: fmt.Sprintf("rejects a batch from client %q for partition %s-%d: %v", p.client, topic, b.id.Partition,
+			code)}
 	for _, why := range r.player.Effects.Reasons {
 		if why.Rule == contract.RuleRefuses && why.Stream == b.id {
 			h.Because = why.Because
@@ -147,6 +148,7 @@ func (r *reader) slow(p *produce, b *batch, took time.Duration) {
 	}
 	if took > h.worst {
 		h.worst, h.Because = took, because
-		h.Text = fmt.Sprintf("takes %s to acknowledge a batch from %q for %s", span(took), p.client, r.name(b.id))
+		h.Text = fmt.Sprintf("takes %s to acknowledge a batch from client %q for partition %s", span(took), p.client,
+			r.name(b.id))
 	}
 }

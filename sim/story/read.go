@@ -158,7 +158,8 @@ func (r *reader) tellStop() {
 	switch stop.Kind {
 	case replay.Differs:
 		r.run.Differs = true
-		h.Text = fmt.Sprintf("the replay diverges: this binary makes a different decision than %s did at event %d",
+		h.Text = fmt.Sprintf("the replay diverges: this binary makes a different decision than the recorded binary "+
+			"(%s) did at event %d",
 			releaseOf(head), r.run.Events)
 		h.Lines = r.stepLines()
 	case replay.Panics:

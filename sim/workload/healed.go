@@ -64,12 +64,12 @@ func (w *Driver) PartFromLeader() {
 	n := voters[(slices.Index(voters, leader)+1)%len(voters)]
 	w.PartLater, w.Healed = false, w.Now
 	if w.partWhole {
-		w.Note(leader.Name, "leads, and is cut off")
+		w.Note(leader.Name, "the simulator disconnects this node, the quorum leader, from the other nodes")
 		w.nextEpoch = w.Quorum.Epoch() + 1
 		w.Isolate(leader, 1<<60)
 		return
 	}
-	w.Note(n.Name, "stays cut off from the leader, "+leader.Name)
+	w.Note(n.Name, "the simulator keeps this voter disconnected from the quorum leader, node "+leader.Name)
 	w.CutBetween(int(n.ID), int(leader.ID), 1<<60)
 	w.CutBetween(int(leader.ID), int(n.ID), 1<<60)
 	w.SteadyFrom, w.steadyEpoch = w.Now+steadyAfter, 0

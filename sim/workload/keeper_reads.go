@@ -126,7 +126,8 @@ func (k *keeper) take(p *kmsg.FetchResponseTopicPartition) {
 			got := keptRecord{key: string(records.Record.Key), value: string(records.Record.Value), tombstone: records.Record.Value == nil, state: was.state}
 			switch {
 			case !written || got != was:
-				w.Fail(cluster.Correctness, "T7", fmt.Sprintf("offset %d of topic %s holds %s=%s, expected %s=%s",
+				w.Fail(cluster.Correctness, "T7", fmt.Sprintf("offset %d of topic %s holds the record %s=%s "+
+					"(key=value), but the producer wrote %s=%s",
 					at, KeptTopic, got.key, got.value, was.key, was.value))
 				return
 			case hidden && was.state == keptAborted:

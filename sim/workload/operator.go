@@ -72,7 +72,7 @@ func (o *operator) tellLate() {
 	for _, id := range p.Isr {
 		if late := w.Nodes[id-1]; id != p.Leader {
 			w.CutBetween(int(decides.ID), int(late.ID), w.Now+wait)
-			w.Note(late.Name, "hears nothing from "+decides.Name+" for "+wait.String())
+			w.Note(late.Name, "the simulator disconnects this node from node "+decides.Name+" for "+wait.String())
 			w.HoldUp()
 			return
 		}

@@ -60,7 +60,7 @@ func (r *reading) took(chunk *proto.Chunk) {
 	w, i := r.c.W, int(chunk.Partition)
 	p := &r.parts[i]
 	if p.paused {
-		r.fail("paused", i, "the consumer returned records for a paused partition")
+		r.fail("paused", i, "the consumer returned records for a paused partition, which must deliver none")
 	}
 	received, err := chunk.Records(w.Codec, nil)
 	if err == nil {
@@ -74,7 +74,8 @@ func (r *reading) took(chunk *proto.Chunk) {
 		return
 	}
 	if len(received) == 0 {
-		r.fail("gap", i, "the consumer returned an empty set of records at offset %d", p.at)
+		r.fail("gap", i,
+			"the consumer returned an empty set of records at offset %d, but a delivery must contain a record", p.at)
 		return
 	}
 	if s := p.sought; s.kind == soughtTime && !r.c.topic.AppendTime && !r.excused(i) && r.oneLeader(i) && p.at < s.floor && received[0].Timestamp < s.time {
@@ -85,7 +86,8 @@ func (r *reading) took(chunk *proto.Chunk) {
 	from := p.at
 	for k := range received {
 		if received[k].Offset != p.at {
-			r.fail("gap", i, "the consumer returned offset %d, expected %d", received[k].Offset, p.at)
+			r.fail("gap", i, "the consumer returned the record at offset %d, but the next record should be at offset "+
+				"%d", received[k].Offset, p.at)
 			return
 		}
 		p.at++

@@ -76,7 +76,7 @@ func (p *program) arm(at Time) {
 // holdUp has the program do nothing for a while.
 func (p *program) holdUp(d Time) {
 	p.until = p.w.Now + d
-	p.w.Note(p.name, "is held up for "+d.String())
+	p.w.Note(p.name, "the simulator pauses this client for "+d.String())
 	p.armed = 0
 	p.arm(p.until)
 }

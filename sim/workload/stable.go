@@ -101,7 +101,8 @@ func (s *stall) reason() string {
 	case s.holder.ID == "":
 		return "no transaction starts at the last stable offset"
 	case s.holder.Open:
-		return fmt.Sprintf("the transaction of %s is open, with a timeout of %d ms", s.holder.ID, s.holder.TimeoutMs)
+		return fmt.Sprintf("the transaction with transactional ID %s is open, with a timeout of %d ms", s.holder.ID,
+			s.holder.TimeoutMs)
 	}
-	return fmt.Sprintf("the transaction of %s is already committed or aborted", s.holder.ID)
+	return fmt.Sprintf("the transaction with transactional ID %s is already committed or aborted", s.holder.ID)
 }

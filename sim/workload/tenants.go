@@ -137,7 +137,7 @@ func (t *tenant) Deadline(now Time) (Time, bool) { return t.again, t.again > now
 
 func (t *tenant) Unfinished() string {
 	if t.healed < tenantGetsOn {
-		return "U3: a client makes no progress although it is within its quota"
+		return "U3: a client makes no progress although the client is within its quota"
 	}
 	return ""
 }

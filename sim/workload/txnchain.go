@@ -205,7 +205,7 @@ func (t *txnChain) ended(x *txnAttempt, from proto.TopicPartition, offsets []pro
 	x.times.told = t.w.Past.event()
 	if !committed {
 		if x.told = toldAborted; x.seen > 0 && !t.excused(x) {
-			t.anomalous(x, abortedRead, "was reported as aborted, but one of its records is committed")
+			t.anomalous(x, abortedRead, "was reported as aborted, but one of the transaction's records is committed")
 		}
 		return
 	}
@@ -361,9 +361,10 @@ func (t *txnChain) judge() {
 		case x.seen > 0 && (x.told == toldAborted || !x.asked):
 			t.anomalous(x, abortedRead, "%s, and %d of its %d records are committed", x.fate(), x.seen, wrote)
 		case x.seen == 0 && x.told == toldCommitted:
-			t.anomalous(x, lostWrite, "%s, but none of its %d records is committed", x.fate(), wrote)
+			t.anomalous(x, lostWrite, "%s, but none of the transaction's %d records is committed", x.fate(), wrote)
 		case x.seen != 0 && x.seen != wrote:
-			t.anomalous(x, tornTransaction, "%s, and %d of its %d records are committed", x.fate(), x.seen, wrote)
+			t.anomalous(x, tornTransaction, "%s, and atomicity is violated: only %d of the transaction's %d records "+
+				"are committed", x.fate(), x.seen, wrote)
 		}
 	}
 }

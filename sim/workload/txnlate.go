@@ -57,7 +57,7 @@ func (a *txnWorker) sends(l *programLink, key api.Key, correlation int32) {
 	}
 	l.late = true
 	t.held = append(t.held, heldUp{l.ch, a.attempt})
-	w.Note(a.p.name, l.ch.Name+" is held up on its way")
+	w.Note(a.p.name, "the simulator delays the requests on connection "+l.ch.Name)
 	l.ch.Stall(false, lateMost)
 }
 
@@ -102,7 +102,8 @@ func (a *txnWorker) overtaken(of *txnAttempt) {
 		return
 	}
 	w.Reach(mark.TxnLate)
-	w.Note(a.p.name, fmt.Sprintf("a request of %s arrives within %s", of.name, a.attempt.name))
+	w.Note(a.p.name, fmt.Sprintf("a delayed request of transaction %s arrives during transaction %s", of.name,
+		a.attempt.name))
 	a.slot.chain.hit(a.attempt)
 }
 
@@ -147,5 +148,5 @@ func (t *txnChain) anomalous(x *txnAttempt, anomaly, format string, args ...any)
 		return
 	}
 	t.known = append(t.known, Known{anomaly, text})
-	t.w.Note("world", "known of the first protocol: "+anomaly+": "+text)
+	t.w.Note("world", "known anomaly of transaction.version 1: "+anomaly+": "+text)
 }

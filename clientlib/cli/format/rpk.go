@@ -172,7 +172,7 @@ func textFormat(inner string) (as func(dst, text []byte) []byte, rest string, er
 // enclosed reads text between delimiters, such as [%F] or ##%F##, and the brace after it.
 func enclosed(s string) (text, rest string, err error) {
 	if s == "" {
-		return "", "", errors.New("expected a format in brackets")
+		return "", "", errors.New("the format string is incomplete: expected a format in brackets")
 	}
 	n := len(s) - len(strings.TrimLeft(s, s[:1]))
 	closing := s[:1]

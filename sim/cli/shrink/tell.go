@@ -134,7 +134,8 @@ var nodeEvents = strings.NewReplacer(
 
 var phases = map[string]string{"phase 1": "fault injection stops; clients send their remaining records",
 	"phase 2": "new consumers read all partitions from the beginning",
-	"phase 3": "graceful shutdown begins", "phase 5": "the simulator injects unrecoverable data damage, which the " +
+	"phase 3": "graceful shutdown begins",
+	"phase 5": "the simulator injects unrecoverable data corruption, which the " +
 		"node must report"}
 
 // hear takes a line of the trace.
@@ -226,7 +227,8 @@ func (t *Story) told(o *Op) []Line {
 	case linearizability.Final:
 		return []Line{line(o.To, "reads all of %s, offsets %d to %d: %s", part, o.Operation.Offset, o.Next, names(o.Values))}
 	case linearizability.Latest:
-		return []Line{line(o.To, "requests the end offset of %s: %d", part, o.Operation.Offset)}
+		return []Line{line(o.To, "requests the end offset of partition %s and receives offset %d", part,
+			o.Operation.Offset)}
 	case linearizability.End:
 		return []Line{{At: o.To, Who: "n0", Sort: Node, Text: fmt.Sprintf("partition %s is recovered up to offset %d",
 			part, o.Operation.Offset)}}
