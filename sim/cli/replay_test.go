@@ -184,7 +184,7 @@ func TestSeedsLikeARecording(t *testing.T) {
 	path := fileOf(t, recorded(t, scenario.Cluster, 1, crashes))
 	said, code := typed(Command(), "", "--recording", path, "--seed", "5")
 	for _, want := range []string{"n2 ", "partitions=2 flush.messages=1 ",
-		"replication.factor=3 min.insync.replicas=3", "idempotent=true", "power loss"} {
+		"replicas=3 min-insync=3", "idempotent=true", "power loss"} {
 		if code != 0 || !strings.Contains(said, want) {
 			t.Fatalf("exit code %d, want %q:\n%s", code, want, said)
 		}
