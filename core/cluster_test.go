@@ -31,6 +31,9 @@ type voters struct {
 	apart     map[NodePair]bool
 	calls     func(from int, body kmsg.Request)     // nil: nobody listens
 	late      func(to int, body kmsg.Request) int64 // ms that the answer to a call takes more; nil: none
+
+	settings func(i int) []contract.KeyValue // replaces the configuration of a node; nil: three combined nodes
+	stepped  func(i int)                     // called after each step of a node, if it is set
 }
 
 // NodePair is one direction between two nodes.
@@ -148,6 +151,9 @@ func (v *voters) start(i int) {
 			{Key: "controller.listener.names", Value: "CONTROLLER"}},
 		Dirs: dirs, QuorumState: n.state, Metadata: *n.opened(), Streams: len(n.found),
 		Bootstrap: v.bootstrap != nil}
+	if v.settings != nil {
+		boot.Config, boot.Quorum.Joins = v.settings(i), true
+	}
 	v.step(i, contract.Event{Kind: contract.EvBoot, Boot: boot})
 	for _, ev := range n.found {
 		v.step(i, ev)
@@ -188,6 +194,9 @@ func (v *voters) step(i int, ev contract.Event) {
 	n := v.nodes[i]
 	n.fx.Reset()
 	n.core.Step(contract.Now{Mono: v.now, Wall: contract.UnixMillis(v.now / 1_000_000)}, &ev, &n.fx)
+	if v.stepped != nil {
+		v.stepped(i)
+	}
 	v.carryOut(i)
 }
 
@@ -380,6 +389,9 @@ func (v *voters) send(from int, call contract.Call) {
 	}
 	v.after(int64(call.TimeoutMs), from, func() { answer(nil) })
 	to := int(call.Node)
+	if to < 0 { // bootstrap servers have the IDs -2, -3, ...
+		to = -2 - to
+	}
 	life := v.nodes[from].life
 	if to == from { // through its own door, as the runtime does
 		v.after(v.delay(), from, func() {

@@ -170,8 +170,8 @@ func (l *Log) Inability(voter quorum.Key) evidence.Inability {
 }
 
 // OwesVote reports whether the operator counts on this node as a voter although it cannot vote, or
-// has not caught up since its start.
+// has not caught up since its start. Until a controller has caught up, it does not know whether the voter set has it.
 func (l *Log) OwesVote() bool {
 	q := l.Quorum
-	return q != nil && q.ShouldVote() && !(q.Votes() && l.stale.caughtUp)
+	return q != nil && (l.Config.Controller && !l.stale.caughtUp || q.ShouldVote() && !q.Votes())
 }

@@ -1,0 +1,53 @@
+package core
+
+import (
+	"fmt"
+	"testing"
+
+	"odradek/core/contract"
+	"odradek/core/env"
+	"odradek/core/prng"
+	"odradek/core/stream"
+)
+
+// controllerSettings configures nodes 0 and 1 as voters, and node 2 as a controller that has to look for them.
+func controllerSettings(autoJoin bool) func(int) []contract.KeyValue {
+	return func(i int) []contract.KeyValue {
+		settings := []contract.KeyValue{{Key: "node.id", Value: fmt.Sprint(i)},
+			{Key: "process.roles", Value: "controller"}, {Key: "listeners", Value: "CONTROLLER://h:9093"},
+			{Key: "controller.listener.names", Value: "CONTROLLER"}}
+		if i < 2 {
+			return append(settings, contract.KeyValue{Key: "controller.quorum.voters", Value: "0@h0:9093,1@h1:9093"})
+		}
+		return append(settings, contract.KeyValue{Key: "controller.quorum.bootstrap.servers", Value: "h0:9093,h1:9093"},
+			contract.KeyValue{Key: "controller.quorum.auto.join.enable", Value: fmt.Sprint(autoJoin)})
+	}
+}
+
+// A controller serves as soon as it knows the leader, but it only knows whether it is a voter when it has caught up.
+// If /readyz passed in between, a rolling restart could stop the next voter too early.
+func TestControllerIsNotReadyBeforeItHasCaughtUp(t *testing.T) {
+	for _, autoJoin := range []bool{false, true} {
+		v := &voters{t: t, rng: prng.FromNumber(1, 3), apart: map[NodePair]bool{}}
+		v.settings = controllerSettings(autoJoin)
+		ready := func(c *Core) bool { return c.Stage == env.StageReady && !c.Trouble().NoVote }
+		var caughtUp [3]bool
+		v.stepped = func(i int) {
+			c := v.nodes[i].core
+			caughtUp[i] = caughtUp[i] || c.metadata.Quorum.CaughtUp() || c.metadata.Quorum.Ready()
+			if ready(c) && !caughtUp[i] {
+				t.Fatalf("auto join %t: controller %d is ready before it has caught up", autoJoin, i)
+			}
+		}
+		for i := range 3 {
+			v.nodes = append(v.nodes, &voterNode{id: i, history: map[stream.DirID][]byte{}})
+			v.start(i)
+		}
+		v.run(10_000)
+		for i, n := range v.nodes {
+			if !ready(n.core) {
+				t.Errorf("auto join %t: controller %d never becomes ready", autoJoin, i)
+			}
+		}
+	}
+}
