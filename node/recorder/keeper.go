@@ -39,6 +39,7 @@ type keeper struct {
 	failing  bool
 	sleep    func(time.Duration)
 
+	warned    bool        // the log says that recording has stopped
 	wasScarce bool        // at the last measurement of free space
 	handBack  atomic.Bool // the recorder is to end the piece that it writes, to free its space
 
@@ -150,21 +151,27 @@ func (k *keeper) prepare() {
 		k.fail(err)
 		return
 	}
-	if k.failing {
+	if k.warned {
 		k.log.Info("the recording goes on", "path", k.dir)
 	}
-	k.failing = false
+	k.failing, k.warned = false, false
 	k.handBack.Store(false)
 	k.ready <- p
 }
 
 // fail records that a file is wanted and none is ready, so that run retries.
 func (k *keeper) fail(err error) {
-	if !k.failing {
+	k.warn(err)
+	k.failing = true
+}
+
+// warn logs once per interruption that recording has stopped.
+func (k *keeper) warn(err error) {
+	if !k.warned {
 		k.log.Warn("nothing more is recorded, and the node goes on", "path", k.dir, "reason", err.Error(),
 			"what-to-do", "free disk space there, or set recorder.path to another disk")
 	}
-	k.failing = true
+	k.warned = true
 }
 
 // own makes the ring this node's.

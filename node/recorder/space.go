@@ -49,5 +49,9 @@ func (k *keeper) freeSpace() {
 		k.log.Warn("flight recordings were deleted to free disk space", "path", k.dir, "files", deleted,
 			"hint", "set recorder.path to another disk to keep them")
 	}
-	k.handBack.Store(len(k.inUse) > 0 && k.scarce())
+	handBack := len(k.inUse) > 0 && k.scarce()
+	if handBack { // an idle node may not ask for the next file until there is space again
+		k.warn(errScarce)
+	}
+	k.handBack.Store(handBack)
 }
