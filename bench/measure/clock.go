@@ -2,6 +2,7 @@
 package measure
 
 import (
+	"fmt"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -23,3 +24,14 @@ func kernelMono() int64 {
 
 // Now is CLOCK_MONOTONIC in nanoseconds, the same in all processes of a machine. It makes no system call.
 func Now() int64 { return baseMono + int64(time.Since(base)) }
+
+// processCPU returns the CPU time that all threads of a process have used. It reads the process's CPU-time clock,
+// because /proc/PID/stat counts in steps of 10 ms, which is more than a short measurement uses.
+func processCPU(pid int) (time.Duration, error) {
+	const scheduled = 2 // CPUCLOCK_SCHED; the clock ID is the one that clock_getcpuclockid(3) returns
+	var used unix.Timespec
+	if err := unix.ClockGettime(int32(^pid<<3|scheduled), &used); err != nil {
+		return 0, fmt.Errorf("cannot read the CPU time of process %d: %w", pid, err)
+	}
+	return time.Duration(used.Nano()), nil
+}

@@ -155,6 +155,20 @@ func TestProcessUsage(t *testing.T) {
 	}
 }
 
+// A measurement that is much shorter than a tick of /proc/PID/stat must not report zero.
+func TestProcessCPUIsFinerThanATick(t *testing.T) {
+	for range 20 {
+		u, err := ProcessUsage(os.Getpid())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if u.CPU%tick != 0 {
+			return
+		}
+	}
+	t.Error("CPU time advances in whole ticks")
+}
+
 func TestNow(t *testing.T) {
 	if d := Now() - kernelMono(); d > int64(time.Second) || d < -int64(time.Second) {
 		t.Errorf("the clock is %d ns from the kernel's", d)

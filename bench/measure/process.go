@@ -45,14 +45,11 @@ const tick = 10 * time.Millisecond
 // ProcessUsage reads /proc. Fsyncs are not known there.
 func ProcessUsage(pid int) (Usage, error) {
 	u := Usage{Fsyncs: -1}
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid))
 	if err != nil {
 		return u, err
 	}
-	if u.CPU, err = parseStat(string(text)); err != nil {
-		return u, err
-	}
-	if text, err = os.ReadFile(fmt.Sprintf("/proc/%d/io", pid)); err != nil {
+	if u.CPU, err = processCPU(pid); err != nil {
 		return u, err
 	}
 	u.Reads, u.Writes = field(string(text), "syscr:"), field(string(text), "syscw:")
