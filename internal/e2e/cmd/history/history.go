@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -19,6 +20,8 @@ import (
 const (
 	topic      = "history"
 	partitions = 12
+
+	lostResponses = 3 // a run lasts until the lossy producer has repeated this many requests
 )
 
 func run(ctx context.Context, binary, dir string, operations int, out string) error {
@@ -32,8 +35,11 @@ func run(ctx context.Context, binary, dir string, operations int, out string) er
 	}
 	r := &histories.Recorder{Topic: topic, Partitions: partitions, Start: time.Now(), Drain: 30 * time.Second}
 	var made hits
-	told, err := r.Work(ctx, node.Address, histories.Producers(1), histories.Consumers(), func(ctx context.Context) (err error) {
-		made, err = disturb(ctx, node, func() bool { ended, _, _ := r.Counts(); return ended >= operations })
+	var lost atomic.Int64
+	producers := append(histories.Producers(1), histories.LossyProducer(&lost))
+	done := func() bool { ended, _, _ := r.Counts(); return ended >= operations && lost.Load() >= lostResponses }
+	told, err := r.Work(ctx, node.Address, producers, histories.Consumers(), func(ctx context.Context) (err error) {
+		made, err = disturb(ctx, node, done)
 		return err
 	})
 	if err = errors.Join(told, err); err != nil {
