@@ -142,7 +142,7 @@ func TestTransactionErrors(t *testing.T) {
 		t.Fatal(err)
 	}
 	says(txn.Send(ctx, &Record{Topic: "t"}, nil), ErrAborted, "t-9", "abort it and begin a new transaction")
-	says(txn.Commit(ctx), ErrAborted, "does not have this partition")
+	says(txn.Commit(ctx), ErrAborted, "has no partition with this number")
 	says(txn.Send(ctx, &Record{Topic: "t"}, nil), nil, "Commit or Abort was already called")
 	other := txnProducer(t, at, proto.ProducerConfig{TransactionalID: "id"})
 	if _, err := other.Begin(ctx); err != nil {

@@ -152,7 +152,7 @@ func TestFaultOfARead(t *testing.T) {
 	if _, code := x.fetch("bad"); code != errcode.UnknownServerError {
 		t.Errorf("the request that fails is answered %v", code)
 	}
-	x.wantFault("group=bad", "one request was rejected")
+	x.wantFault("group=bad", "rejected the request that caused the error")
 	if code := x.commit("bad", 4); code != errcode.None {
 		t.Errorf("the group goes on with %v", code)
 	}

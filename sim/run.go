@@ -198,7 +198,7 @@ func (w *run) Enter(p cluster.Phase) {
 		}
 		w.After(cluster.DrainBound, cluster.Event{Kind: cluster.EvPhase, N: uint64(cluster.PhaseStuck)})
 	case cluster.PhaseStuck:
-		w.Fail(cluster.Liveness, "stop", "the node did not finish its graceful shutdown")
+		w.Fail(cluster.Liveness, "stop", "the simulated node was asked to shut down gracefully, but never finished")
 	}
 	for _, l := range w.workloads {
 		l.Enter(p)

@@ -176,8 +176,8 @@ func footprint() []*Cell {
 		Rounds: 2, Length: 4 * time.Second, Around: 18 * time.Second,
 		Questions: append(append(limit("idle", "MB", 20), limit("partitions", "MB", 60)...), limit("loaded", "MB", 80)...)}
 	first := &Cell{Name: "start", About: "time from process start with an empty directory to the first acknowledged " +
-		"record", Nodes: 1, Entrants: two, Do: start, Alone: true, Brief: "the run lasts only a few milliseconds, " +
-		"which is too short for a CPU profile",
+		"record", Nodes: 1, Entrants: two, Do: start, Alone: true,
+		Brief:  "this workload lasts only a few milliseconds, which is too short for a CPU profile",
 		Rounds: 5, Around: 2 * time.Second, Quick: true,
 		Questions: append(limit("start", "ms", 25), uneven.ratio(0, "start_formatted", "ms", true, 0))}
 	again := &Cell{Name: "recovery", About: "time from restart after kill -9 to the first acknowledged record, 1 000 " +

@@ -57,9 +57,9 @@ func printSince(out io.Writer, c *Cell, runs map[Entrant][]Values) error {
 		fmt.Fprintln(table)
 	}
 	if kafka := runs[KafkaDefault]; kafka != nil {
-		fmt.Fprintf(table, "  speed-up of the current build over Kafka without fsync\t%s\n",
+		fmt.Fprintf(table, "  speed-up of the current build over Kafka (Kafka without fsync)\t%s\n",
 			ratios(runs[Durable], kafka, speed))
-		fmt.Fprintf(table, "  speed-up of the earlier build over Kafka without fsync\t%s\n",
+		fmt.Fprintf(table, "  speed-up of the earlier build over Kafka (Kafka without fsync)\t%s\n",
 			ratios(runs[Entrant{Earlier, true}], kafka, speed))
 	}
 	return table.Flush()

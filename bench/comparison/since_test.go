@@ -23,8 +23,8 @@ func TestSinceSaysHowManyTimesBetter(t *testing.T) {
 	}
 	said := strings.Join(strings.Fields(out.String()), " ")
 	for _, line := range []string{"records_rate 3.00 (3.00–3.00) 0.50 (0.50–0.50)", "ack_p99 2.00 (2.00–2.00) –",
-		"speed-up of the current build over Kafka without fsync 1.50",
-		"speed-up of the earlier build over Kafka without fsync 0.50"} {
+		"speed-up of the current build over Kafka (Kafka without fsync) 1.50",
+		"speed-up of the earlier build over Kafka (Kafka without fsync) 0.50"} {
 		if strings.Count(said, line) != 1 {
 			t.Errorf("want %q once in\n%s", line, &out)
 		}

@@ -22,7 +22,7 @@ const (
 
 // ErrLostPartitions is why offsets of partitions cannot be committed that the member no longer has:
 // another one may have gone on with them.
-var ErrLostPartitions = errors.New("the partition has been reassigned to another member")
+var ErrLostPartitions = errors.New("the partition has been reassigned to another member of the consumer group")
 
 // ErrNoCommittedOffset is why a group cannot begin to read a partition where auto.offset.reset is
 // none.

@@ -313,7 +313,7 @@ func (g *Group) Obstacle(c *Client) *Error {
 	case find.broker < 0:
 		e.Hint = "the group coordinator has not been found yet"
 	default:
-		e.Hint = "waiting for the other members to join"
+		e.Hint = "waiting for the other members to join the consumer group"
 	}
 	return e
 }

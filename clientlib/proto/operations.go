@@ -93,7 +93,8 @@ func (c *Client) Do(now int64, o Operation) uint64 {
 	ops.last++
 	op := &operation{Operation: o, id: ops.last, until: c.now + o.Timeout, begun: c.now}
 	if len(ops.list) >= c.cfg.Operations {
-		c.fx.Done = append(c.fx.Done, Completion{ID: op.id, Err: op.fail("too many requests are in flight", nil)})
+		c.fx.Done = append(c.fx.Done, Completion{ID: op.id,
+			Err: op.fail("the client has too many requests in flight", nil)})
 		return op.id
 	}
 	ops.list = append(ops.list, op)

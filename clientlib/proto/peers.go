@@ -260,7 +260,7 @@ func (c *Client) TransactionVersion() int16 { return c.transactionVersion }
 
 // unsupported is the error of a request that a broker serves in no version that we know.
 func (c *Client) unsupported(p *peer, op string, key api.Key, most int16) *Error {
-	hint := "a newer broker version is required"
+	hint := "this operation requires a newer broker version"
 	if served, ok := p.link.versions[int16(key)]; ok {
 		hint = fmt.Sprintf("the broker supports versions %d to %d, and this client supports up to version %d",
 			served[0], served[1], most)

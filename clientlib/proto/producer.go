@@ -219,7 +219,7 @@ func (p *Producer) place(c *Client, t *outTopic, told *topic, id uint64, partiti
 	}
 	if int(partition) >= len(told.partitions) {
 		p.refuse(c, id, t.name, partition, size, &Error{Op: "Produce", Topic: t.name, Partition: partition,
-			Code: errcode.UnknownTopicOrPartition, Hint: "the topic does not have this partition"})
+			Code: errcode.UnknownTopicOrPartition, Hint: "the topic has no partition with this number"})
 		return true
 	}
 	for len(t.lanes) <= int(partition) {

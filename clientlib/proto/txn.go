@@ -124,7 +124,8 @@ func (p *Producer) end(c *Client, now int64, txn uint64, commit bool) uint64 {
 	case t == nil:
 		c.done(id, &Error{Op: "EndTxn", Partition: -1, Cause: errNoTxn})
 	case t.number != txn:
-		c.done(id, t.error("EndTxn", errTxnEnded, "the outcome of this transaction is no longer available"))
+		c.done(id, t.error("EndTxn", errTxnEnded,
+			"the producer no longer knows whether this transaction was committed or aborted"))
 	case t.phase < txnOpen && !commit:
 		c.done(id, nil)
 	case t.phase < txnOpen:

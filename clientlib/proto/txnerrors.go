@@ -29,7 +29,7 @@ var (
 
 	errNoTxn    = errors.New("no transaction is open")
 	errTxnOpen  = errors.New("a transaction is already open")
-	errTxnEnded = errors.New("a later transaction has begun")
+	errTxnEnded = errors.New("this transaction has ended, and the producer has begun a later one")
 	errTxnLate  = errors.New("the transaction exceeded transaction.timeout.ms")
 )
 

@@ -49,7 +49,7 @@ func (c *Coder) Written() []byte { return c.buf }
 // Finish returns the reader's first error. Unread bytes are an error too.
 func (c *Coder) Finish() error {
 	if c.pos != len(c.buf) {
-		c.fail(c.format.Malformed, "%d extra bytes after the last field", len(c.buf)-c.pos)
+		c.fail(c.format.Malformed, "the record has %d extra bytes after its last field", len(c.buf)-c.pos)
 	}
 	return c.err
 }
@@ -171,7 +171,7 @@ func (c *Coder) length(n int, elem int) int {
 		return n
 	}
 	if c.err == nil && int64(u)-1 > int64((len(c.buf)-c.pos)/elem) {
-		c.fail(c.format.Malformed, "length %d at position %d exceeds the record", u, c.pos)
+		c.fail(c.format.Malformed, "the field length %d at position %d exceeds the size of the record", u, c.pos)
 	}
 	if c.err != nil {
 		return 0
@@ -183,7 +183,7 @@ func (c *Coder) length(n int, elem int) int {
 func (c *Coder) notNull(n int, elem int) int {
 	if n = c.length(n, elem); n < 0 {
 		if !c.format.Lenient {
-			c.fail(c.format.Malformed, "unexpected null at position %d", c.pos)
+			c.fail(c.format.Malformed, "the record has an unexpected null value at position %d", c.pos)
 		}
 		return 0
 	}
@@ -334,7 +334,7 @@ func (c *Coder) OptInt8(v *int8, def int8) {
 // would lose it.
 func (c *Coder) Lacks(differs bool, field string) {
 	if c.writing && differs {
-		c.fail(c.format.Unsupported, "this version does not support the field %s", field)
+		c.fail(c.format.Unsupported, "this version of the record format does not support the field %s", field)
 	}
 }
 
@@ -413,7 +413,7 @@ func (c *Coder) readTags(count uint32, own bool, code func(tag uint32) bool) {
 			continue
 		}
 		if tag < next || tag == 1<<32-1 {
-			c.fail(c.format.Malformed, "tag %d at position %d is out of order", tag, c.pos)
+			c.fail(c.format.Malformed, "tagged field %d at position %d is out of order", tag, c.pos)
 			return
 		}
 		next = tag + 1
@@ -423,7 +423,7 @@ func (c *Coder) readTags(count uint32, own bool, code func(tag uint32) bool) {
 		}
 		start := c.pos
 		if !code(tag) {
-			c.fail(c.format.Malformed, "tag %d belongs to a later version of the record", tag)
+			c.fail(c.format.Malformed, "tagged field %d belongs to a later version of the record format", tag)
 		}
 		if c.err == nil && c.pos-start != int(size) {
 			c.fail(c.format.Malformed, "tagged field %d declares %d bytes but contains %d", tag, size, c.pos-start)

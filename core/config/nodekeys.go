@@ -490,7 +490,7 @@ var NodeKeys = []Key{
 	{Name: "transactional.id.expiration.ms", Type: Int, Default: "604800000", Min: 1, Max: math.MaxInt32,
 		Doc: "Time in milliseconds after which the coordinator discards an unused transactional ID."},
 	{Name: "unclean.leader.election.enable", Type: Bool, Default: "false",
-		Doc: "Default for whether an out-of-sync replica can become leader when no in-sync replica is available. " +
+		Doc: "Whether, by default, an out-of-sync replica can become leader when no in-sync replica is available. " +
 			"This can lose acknowledged records."},
 	{Name: machineKey, Type: String, Internal: true,
 		Doc: "Host name that the node advertises for a listener without a host. If empty, the node uses the host " +

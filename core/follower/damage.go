@@ -84,7 +84,7 @@ func (f *Follower) Repair(rep *replica.Replica, p *image.Partition) {
 // copyAnew empties a damaged replica.
 func (f *Follower) copyAnew(rep *replica.Replica) {
 	x := truncation{all: true, base: rep.Start}
-	meaning := "the corrupt segments are deleted, because the new copy needs their disk space"
+	meaning := "the broker deletes the corrupt segments, because the new copy of the partition needs their disk space"
 	if f.logdir.Dirs[rep.Dir].Free-rep.Bytes() >= logdir.DiskReserve {
 		x.aside, meaning = rep.Lost, "the corrupt segments are kept in the partition directory as *.log.damaged"
 	}

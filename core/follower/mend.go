@@ -84,7 +84,7 @@ func (f *Follower) beginMend(rep *replica.Replica) {
 	i := repair.Holding(segments, rep.Lost[0].From)
 	switch {
 	case i < 0 || segments[i].Base == rep.Ends.Log:
-		f.cannotMend(rep, "no segment file remains for the corrupt offsets")
+		f.cannotMend(rep, "the segment file that held the corrupt offsets no longer exists")
 	case f.logdir.Dirs[rep.Dir].Free-int64(segments[i].Size) < logdir.DiskReserve:
 		f.cannotMend(rep, "the log directory has too little free space to rewrite the corrupt segment")
 	default:

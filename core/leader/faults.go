@@ -47,7 +47,7 @@ func (l *Leader) failAcked() {
 // session.
 func (l *Leader) guardFetch(a *fetching, answer func()) {
 	if f := fault.Catch(answer); f != nil {
-		l.NoteFault(f, "one fetch request was rejected; no data is lost")
+		l.NoteFault(f, "the broker rejected the fetch request that caused the error; no data is lost")
 		l.Reply(contract.Reply{Conn: a.conn, Correlation: a.correlation, Key: api.Fetch,
 			Fetch: &api.FetchResponse{Err: errcode.UnknownServerError}})
 	}

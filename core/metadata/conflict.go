@@ -47,8 +47,8 @@ type suspicion struct {
 }
 
 const (
-	remedyForked = "To keep the newer metadata, start this node with the directories that it had. If they are " +
-		"lost and another controller has the newer metadata, stop all restored or wiped controllers, then start " +
+	remedyForked = "To keep the newer metadata, start this node with its newest directories. If those directories " +
+		"are lost and another controller has the newer metadata, stop all restored or wiped controllers, then start " +
 		"each once with --discard-metadata --accept-data-loss. To continue with this node's older metadata, start " +
 		"it once with --accept-data-loss. See docs/operations/backup.md#restored-or-wiped-controllers"
 	remedyDiverged = "if the leader was restored or wiped, stop it and see " +
@@ -92,8 +92,9 @@ func (l *Log) Loaded() {
 			"directory __cluster_metadata-0.*-stray back and remove " + evidence.ConflictFile + ", or restore a backup")
 	case s.acceptsLoss || !s.older || !l.Config.Controller:
 	case alone:
-		l.Halt("the metadata log is older than this node's log directories: it was restored without them. Start the " +
-			"node with the metadata directory that it had. To continue with the older metadata, start it once with " +
+		l.Halt("the metadata log is older than this node's log directories, because only the metadata directory was " +
+			"restored. Start the node with its newest metadata directory. To continue with the older metadata, start " +
+			"it once with " +
 			"--accept-data-loss")
 	default:
 		l.behind(l.Self)
@@ -202,8 +203,9 @@ func (l *Log) onConflict(peer record.NodeID, committed evidence.Point) {
 	} else if !slices.Contains(s.reported, peer) && len(s.reported) < conflictsReported {
 		s.reported = append(s.reported, peer)
 		l.Note(contract.NoteMetadataConflict, env.Number("node", peer), env.Number("committed", committed.End),
-			env.Text("description", "that node has committed metadata that this leader lacks, so it cannot follow"),
-			env.Text("remedy", "see the metadata-conflict event in the log of that node"))
+			env.Text("description", "the other node has committed metadata that this quorum leader lacks, so the "+
+				"other node cannot follow this leader"),
+			env.Text("remedy", "see the metadata-conflict event in the log of the other node"))
 	}
 }
 

@@ -87,7 +87,8 @@ func (q *Quorum) noteServed() {
 
 func (q *Quorum) memberTimeout(now int64, f *Facts) {
 	if m := &q.member; m.leaveBy > 0 && now >= m.leaveBy {
-		q.endLeave(f, "no leader removed this voter in time, or the remaining voters cannot form a majority")
+		q.endLeave(f, "the quorum leader did not remove this voter in time, or the remaining voters cannot form a "+
+			"majority")
 	}
 	if now < q.member.due {
 		return

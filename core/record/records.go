@@ -88,7 +88,7 @@ func readRecord(raw []byte, pos int, r *Record) (next int, fault string) {
 	for ; count > 0 && !c.bad; count-- {
 		key := c.bytes()
 		if key == nil && !c.bad {
-			return 0, "a header has no key"
+			return 0, "a record header has no key"
 		}
 		r.Headers = append(r.Headers, Header{Key: key, Value: c.bytes()})
 	}
@@ -107,7 +107,7 @@ func skim(raw []byte, pos int) (timestampDelta int64, offsetDelta int32, hasKey 
 	c.bytes()
 	for count := c.headerCount(); count > 0 && !c.bad; count-- {
 		if c.bytes() == nil && !c.bad {
-			return 0, 0, false, 0, "a header has no key"
+			return 0, 0, false, 0, "a record header has no key"
 		}
 		c.bytes()
 	}

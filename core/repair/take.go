@@ -48,7 +48,7 @@ type Log struct {
 // range cannot be mended.
 var (
 	ErrNoAnswer     = errors.New("the leader cannot serve these offsets at the moment")
-	ErrNotCommitted = errors.New("the offsets are not committed")
+	ErrNotCommitted = errors.New("the requested offsets are not committed yet")
 )
 
 // Take returns a copy of the batches in a leader's answer with which a lost range begins.

@@ -71,7 +71,8 @@ func Notes(n *config.Node, entries []config.Entry, listeners []*Listener) (out [
 	out = append(out, unspoken(entries, listeners)...)
 	idle, _ := n.CheckListenerKeys(entries) // Read has looked at it
 	for _, key := range idle {
-		out = append(out, Note{config.Legible(key), "the key refers to a listener that this node does not have"})
+		out = append(out, Note{config.Legible(key),
+			"the property name refers to a listener that this node does not have"})
 	}
 	var once []Note // what holds for all listeners is found at each
 	for _, note := range out {
@@ -102,7 +103,8 @@ func (l *Listener) mechanisms() []string {
 func ofSuperUsers(s *access.Settings, listeners []*Listener) (out []Note) {
 	if len(s.SuperUsers) == 0 && !s.Everyone {
 		out = append(out, Note{"super.users",
-			"the value is empty, so no principal can create ACLs or do anything else unless an ACL allows it"})
+			"no super user is defined, so every request needs an ACL, including the request that creates the first " +
+				"ACL"})
 	}
 	known := slices.ContainsFunc(listeners, func(l *Listener) bool { // otherwise than here
 		return l.Logins == nil || slices.ContainsFunc(l.mechanisms(), func(m string) bool { return m != Plain })
@@ -158,7 +160,8 @@ func unspoken(entries []config.Entry, listeners []*Listener) (out []Note) {
 		out = append(out, Note{"ssl.client.auth", "client certificates are not checked: no listener uses SSL" + where})
 	case auth != "none" && !speaks(func(p config.Protocol) bool { return p == config.SSL }):
 		out = append(out, Note{"ssl.client.auth",
-			"SASL clients do not need a certificate: to require both on a listener, set " +
+			"clients of SASL listeners are not asked for a certificate: to require a certificate in addition to " +
+				"SASL, set " +
 				"listener.name.NAME.ssl.client.auth"})
 	case get.text("ssl.principal.mapping.rules", "DEFAULT") != "DEFAULT" &&
 		!slices.ContainsFunc(listeners, func(l *Listener) bool { return l.TLS.ClientAuth != NoCertificate }):

@@ -26,7 +26,7 @@ func (h *Host) faultOf(s *Shard, whose string, f *fault.Fault) {
 	fields := []contract.KeyValue{env.Text("topic", of.topic), env.Number("partition", s.Rep.ID.Partition),
 		env.Text(of.whose, whose)}
 	if asked.Request != nil && request.RouteOf(asked.of.request.Key).ReadOnly {
-		h.NoteFault(f, "one request was rejected; no data is lost", fields...)
+		h.NoteFault(f, "the broker rejected the request that caused the error; no data is lost", fields...)
 		return
 	}
 	h.refuseAsked(s, errcode.NotCoordinator)

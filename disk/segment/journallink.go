@@ -119,7 +119,8 @@ func (d *Dir) orphanedEntries(names []string, logs *journalTargets) ([]replayed,
 			"support hard links " +
 			"and the machine lost power, the last acknowledged records may be lost"
 	default:
-		w.Hint = "no records are lost; unless Apache Kafka removed it, exclude this directory from cleanup jobs"
+		w.Hint = "no records are lost; exclude the journal directory from cleanup jobs, unless Apache Kafka removed " +
+			"that directory"
 		d.warn(w)
 		return entries, nil // the logs may have them in the page cache only
 	}

@@ -174,8 +174,9 @@ func (v *View) within(s *segment, from, limit record.Offset, room int64, whole b
 		return none, err
 	}
 	if leapt && first.BaseOffset > from {
-		return none, locate(sc.Path, start, batchscan.Flaw(fmt.Sprintf("the data before offset %d is not a valid batch",
-			first.BaseOffset)))
+		return none, locate(sc.Path, start,
+			batchscan.Flaw(fmt.Sprintf("the data before offset %d is not a valid record batch",
+				first.BaseOffset)))
 	}
 	end := start + int64(first.Size)
 	if first.LastOffset() >= limit || int64(first.Size) > room && !whole {

@@ -195,7 +195,7 @@ var errNothing net.Error = nothing{}
 
 type nothing struct{}
 
-func (nothing) Error() string   { return "no data is available yet" }
+func (nothing) Error() string   { return "no data is available on the connection yet" }
 func (nothing) Timeout() bool   { return true }
 func (nothing) Temporary() bool { return true }
 

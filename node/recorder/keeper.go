@@ -169,7 +169,7 @@ func (k *keeper) fail(err error) {
 func (k *keeper) warn(err error) {
 	if !k.warned {
 		k.log.Warn("nothing more is recorded, and the node goes on", "path", k.dir, "reason", err.Error(),
-			"what-to-do", "free disk space there, or set recorder.path to another disk")
+			"what-to-do", "free space on the disk of the recording directory, or set recorder.path to another disk")
 	}
 	k.warned = true
 }

@@ -47,7 +47,7 @@ func (k *keeper) freeSpace() {
 	}
 	if deleted > 0 {
 		k.log.Warn("flight recordings were deleted to free disk space", "path", k.dir, "files", deleted,
-			"hint", "set recorder.path to another disk to keep them")
+			"hint", "to keep flight recordings when this disk is full, set recorder.path to another disk")
 	}
 	handBack := len(k.inUse) > 0 && k.scarce()
 	if handBack { // an idle node may not ask for the next file until there is space again

@@ -137,7 +137,7 @@ func (n *Node) fenced() *trouble.Trouble {
 		return nil
 	}
 	t := trouble.Fenced(int32(n.cfg.NodeID), "")
-	t.Since, t.Effect = *since, "the controller receives no heartbeats from it"
+	t.Since, t.Effect = *since, "the controller receives no heartbeats from the broker"
 	return &t
 }
 

@@ -18,7 +18,7 @@ func machineName() string {
 		return host
 	}
 	files := net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
-		return nil, errors.New("only the hosts file is read")
+		return nil, errors.New("this check resolves host names only from the hosts file")
 	}}
 	addresses, _ := files.LookupHost(context.Background(), host)
 	for _, address := range addresses {

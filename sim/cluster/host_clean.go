@@ -22,7 +22,7 @@ func (n *Node) compact(job *contract.Job) {
 	d := n.P.Where[job.Stream]
 	v, ok := n.view(job.Stream)
 	failed := contract.Compacted{Err: errcode.OffsetNotAvailable, File: record.NoOffset,
-		Why: "the log to compact no longer exists on this broker"}
+		Why: "the log that was selected for compaction no longer exists on this broker"}
 	if ok {
 		c, err := d.Dir.Clean(&v, job.Compact, n.codec())
 		if n.Cut {

@@ -226,7 +226,7 @@ var Names = [Kinds]string{
 		"overwritten or deleted",
 	TxnIDExpired:      "a transactional ID expired",
 	ProducerExpired:   "a leader expired the state of an idle producer",
-	JoinedAmidWrites:  "a broker was unfenced during continuous metadata writes",
+	JoinedAmidWrites:  "the controller unfenced a broker while the metadata log was under constant write load",
 	CoordinatorStruck: "a fault was injected during a coordinator operation",
 	SmallFileFailed:   "a write or fsync of a small state file, such as a checkpoint, failed",
 	AnswerUnread:      "a client that sends random requests disconnected with requests in flight",

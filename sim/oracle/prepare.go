@@ -15,7 +15,7 @@ var wrongs = []struct {
 	at    int
 	bytes []byte
 }{
-	{"the batch's last offset delta does not match its record count", 23, []byte{0, 0, 3, 0xe8}},
+	{"the batch header has a lastOffsetDelta that is not the record count minus one", 23, []byte{0, 0, 3, 0xe8}},
 	{"the batch has no records", 57, []byte{0, 0, 0, 0}},
 	{"the batch is marked as a control batch, which clients must not send", 22, []byte{0x20}},
 	{"the batch has the delete horizon flag, which only log compaction may set", 22, []byte{0x40}},

@@ -140,7 +140,7 @@ func (r *reader) opened(id stream.ID, o *contract.Opened) {
 		h.Because = fmt.Sprintf("for this topic, the broker acknowledges without fsync (flush.messages is not 1); "+
 			"only offsets up to %d were synced, and a power loss destroys unsynced records", was.synced)
 	default:
-		h.Because, h.Quiet = "the missing records were neither synced nor acknowledged", true
+		h.Because, h.Quiet = "the missing records had been neither synced to disk nor acknowledged to a producer", true
 	}
 	r.tell(r.about(id, h))
 }

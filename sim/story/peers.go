@@ -107,7 +107,7 @@ func (r *reader) unanswered(x *exchange) {
 		return
 	}
 	h := &Happening{Kind: Unanswered, Other: x.to, Text: fmt.Sprintf("receives no response from node %d", x.to),
-		Because: "the connection was refused or closed",
+		Because: "the connection to the other node was refused or closed",
 		Quiet:   !r.life.ready || other != nil && !other.Quiet}
 	if waited := x.ended.Sub(x.began); waited > min(x.patience*9/10, time.Second) {
 		h.worst = waited

@@ -123,7 +123,7 @@ func (r *reader) waitedFor(p *produce, b *batch) (record.NodeID, string) {
 	case !b.synced.IsZero():
 		own = "the leader synced the batch to disk after " + span(b.synced.Sub(p.at))
 	case l.relaxed && l.written >= b.end:
-		own = "the leader had written the batch"
+		own = "the leader had written the batch to its log"
 	}
 	for _, id := range b.inSync {
 		if p.acks == -1 && id != r.node.ID && l.followers[id] < b.end {

@@ -192,8 +192,9 @@ func (a *admin) Answered(req kmsg.Request, resp kmsg.Response) {
 		case errcode.NotController, errcode.RequestTimedOut:
 			a.elsewhere()
 		default:
-			a.w.Fail(cluster.Correctness, "metadata", fmt.Sprintf("UpdateFeatures returned the unexpected error %v",
-				code))
+			a.w.Fail(cluster.Correctness, "metadata",
+				fmt.Sprintf("an UpdateFeatures request returned the unexpected error %v",
+					code))
 		}
 	case *kmsg.UnregisterControllerResponse:
 		a.again = max(a.again, a.w.Now+10*Millisecond)

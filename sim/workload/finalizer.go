@@ -78,7 +78,8 @@ func (f *finalizer) Answered(_ kmsg.Request, resp kmsg.Response) {
 		f.w.Reach(mark.LevelRefused)
 	case errcode.NotController, errcode.RequestTimedOut:
 	default:
-		f.w.Fail(cluster.Correctness, "metadata", fmt.Sprintf("UpdateFeatures returned the unexpected error %v", code))
+		f.w.Fail(cluster.Correctness, "metadata",
+			fmt.Sprintf("an UpdateFeatures request returned the unexpected error %v", code))
 	}
 }
 

@@ -239,7 +239,7 @@ func (p *producing) unfinished() string {
 	}
 	switch n := p.p.Buffered() - unclear; {
 	case !p.c.known:
-		return "the topic has not been created"
+		return "the client is still waiting for its topic to be created"
 	case n > 0:
 		return fmt.Sprintf("the producer has not yet delivered %d buffered bytes", n)
 	case len(p.rest) > 0 && unclear == 0:

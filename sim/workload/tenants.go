@@ -73,8 +73,9 @@ func (l *quotaAdmin) Answered(_ kmsg.Request, resp kmsg.Response) {
 	l.busy = false
 	code := errcode.Code(resp.(*kmsg.AlterClientQuotasResponse).Entries[0].ErrorCode)
 	if code != errcode.None && code != errcode.NotController && code != errcode.RequestTimedOut {
-		l.c.W.Fail(cluster.Correctness, "metadata", fmt.Sprintf("AlterClientQuotas returned the unexpected error %v",
-			code))
+		l.c.W.Fail(cluster.Correctness, "metadata",
+			fmt.Sprintf("an AlterClientQuotas request returned the unexpected error %v",
+				code))
 	}
 }
 

@@ -291,7 +291,7 @@ func (t *txnChain) behind(tp proto.TopicPartition) (at record.Offset, behind boo
 // unfinished says what is still to come: each record of the first topic leads to one in every other.
 func (t *txnChain) unfinished() string {
 	if t.made < len(t.stages) {
-		return "the topics have not been created"
+		return "the client is still waiting for its topics to be created"
 	}
 	if t.judged {
 		return ""

@@ -74,7 +74,7 @@ func (rs *rules) find(id int) (*faults.Rule, error) {
 	if r := rs.byID[id]; r != nil {
 		return r, nil
 	}
-	return nil, fmt.Errorf("rule %d does not exist: rules are removed when their test ends", id)
+	return nil, fmt.Errorf("fault rule %d does not exist: fault rules are removed when their test ends", id)
 }
 
 func (rs *rules) hits(ctx context.Context, a *struct{ Rule, Least int }) (any, error) {

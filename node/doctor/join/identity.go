@@ -100,7 +100,7 @@ func (r *Running) number(n *Node) []doctor.Finding {
 				"to this node", id,
 			b.Address)}
 	}
-	return []doctor.Finding{well("node.id", "this node is broker %d at %s", id, b.Address)}
+	return []doctor.Finding{well("node.id", "this node is registered in the cluster as broker %d at %s", id, b.Address)}
 }
 
 // advertises reports whether one of the node's addresses has the port that clients know. Its host may

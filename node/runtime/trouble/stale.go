@@ -18,7 +18,8 @@ const truncationAlarm = time.Hour
 // CannotVote is a controller that the quorum counts on, or should, and that does not vote.
 func CannotVote(id int32, why string) Trouble {
 	return Trouble{Urgency: Soon, Broker: -1, Key: fmt.Sprint("controller ", id), Next: Voters,
-		Text: fmt.Sprintf("controller %d cannot vote: %s", id, why), Effect: "the quorum tolerates one fewer failure"}
+		Text:   fmt.Sprintf("controller %d cannot vote: %s", id, why),
+		Effect: "the quorum can tolerate one controller failure less than usual"}
 }
 
 // Diverged is a node whose committed metadata the active controller lacks.

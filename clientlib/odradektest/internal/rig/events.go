@@ -32,7 +32,7 @@ func (c *Cluster) befall(ctx context.Context, id int32, runs bool, what string, 
 	n.busy <- struct{}{}
 	switch is := n.runs.Load() != nil; {
 	case c.ctx.Err() != nil:
-		err = errors.New("the test has already ended")
+		err = errors.New("the test that started this broker has already ended")
 	case is && !runs:
 		err = fmt.Errorf("node %d is already running", id)
 	case !is && runs:

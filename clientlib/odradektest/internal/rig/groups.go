@@ -42,7 +42,7 @@ func (c *Cluster) Expire(ctx context.Context, group, member string) error {
 				others = append(others, m.ClientID)
 				continue
 			}
-			c.log.add("the test expires the session of member %q of group %q", m.ID, group)
+			c.log.add("the test forces a session timeout of member %q of group %q", m.ID, group)
 			if _, err := client.Do(ctx, leave(group, m.ID)); err != nil {
 				return err
 			}
