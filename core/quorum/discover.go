@@ -22,3 +22,30 @@ func (q *Quorum) discover(now int64, nodes []Call, f *Facts) {
 func (q *Quorum) endProbe(call Call) {
 	q.probes = slices.DeleteFunc(q.probes, func(c Call) bool { return c.Body == call.Body })
 }
+
+// doubtLeader makes an observer ask the other voters for a newer leader until its own leader responds again. Voters
+// tell each other of an election, but not the observers. A broker that waited for its fetch timeout could miss the
+// session timeout of the new controller, and be fenced.
+func (q *Quorum) doubtLeader(now int64) {
+	if q.role == Follower && !q.stands() && q.pull.askOthersAt == 0 {
+		q.pull.askOthersAt = now + discoverMs*1_000_000
+	}
+}
+
+// maybeAskOthers sends the next of those requests.
+func (q *Quorum) maybeAskOthers(now int64, f *Facts) {
+	if q.pull.askOthersAt == 0 || now < q.pull.askOthersAt {
+		return
+	}
+	if q.pull.askOthersAt = 0; !q.follows() || q.stands() {
+		return
+	}
+	if q.Ends.Durable < q.Ends.Log { // the offset in a fetch must be durable
+		q.doubtLeader(now)
+		return
+	}
+	voters, _ := q.informants()
+	retry := q.pull.retry // of the fetch from the leader, which continues
+	q.discover(now, slices.DeleteFunc(voters, func(c Call) bool { return c.To == q.leader }), f)
+	q.pull.retry, q.pull.askOthersAt = retry, q.pull.retry
+}

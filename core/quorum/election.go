@@ -35,6 +35,7 @@ func (q *Quorum) Timeout(now int64, f *Facts) {
 	}
 	q.memberTimeout(now, f)
 	q.maybeFound(now, f)
+	q.maybeAskOthers(now, f)
 	q.maybeFetch(now, f)
 }
 
@@ -304,6 +305,7 @@ func (q *Quorum) observe(now int64, epoch record.Epoch, leader record.NodeID, at
 		return true
 	case epoch == q.epoch && known && q.role != Follower && q.role != Leader && (q.leader == record.NoNode || q.leader == leader):
 		q.becomeFollower(now, epoch, leader, f)
+		q.doubtLeader(now) // the voter that names it may be about to elect another one
 	default:
 		return false
 	}

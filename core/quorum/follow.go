@@ -22,6 +22,7 @@ type pull struct {
 	failed bool          // the last fetch came to nothing
 
 	ended          bool  // the leader has sent EndQuorumEpoch
+	askOthersAt    int64 // when an observer that doubts its leader asks another voter; 0: it has no doubt
 	receivingUntil int64 // until then, a transfer from the leader counts as making progress
 }
 
@@ -91,7 +92,7 @@ func (q *Quorum) onFetched(now int64, call Call, req *kmsg.FetchRequest, resp km
 	// One that was given up for too slow counts, too: the next may be no faster.
 	counts := q.follows() && record.Epoch(asked.CurrentLeaderEpoch) == q.epoch && (q.role != Follower ||
 		call.To == q.leader)
-	if !counts && !server {
+	if !counts && !server && q.pull.askOthersAt == 0 {
 		return
 	}
 	r, ok := resp.(*kmsg.FetchResponse)
@@ -109,7 +110,7 @@ func (q *Quorum) onFetched(now int64, call Call, req *kmsg.FetchRequest, resp km
 		q.backOff(now)
 		return
 	}
-	q.pull.heard, q.pull.failed, q.restart.over = true, false, true
+	q.pull.heard, q.pull.failed, q.pull.askOthersAt, q.restart.over = true, false, 0, true
 	q.wait(now, q.fetchTime())
 	switch {
 	case p.SnapshotID.EndOffset >= 0 && p.SnapshotID.Epoch >= 0:
@@ -162,6 +163,7 @@ func (q *Quorum) Learn(f *Facts) {
 
 func (q *Quorum) backOff(now int64) {
 	q.pull.retry, q.pull.failed = now+max(q.cfg.RetryMs, 1)*1_000_000, true
+	q.doubtLeader(now)
 }
 
 // diverged has the log cut where it parts from the leader's: at the end of the leader's epoch, or of this log's epochs up to that one if they end before. Below the high

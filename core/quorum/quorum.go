@@ -204,6 +204,9 @@ func (q *Quorum) Deadline() int64 {
 		at = min(at, q.leaderDue())
 	}
 	at = min(at, q.memberDue())
+	if q.pull.askOthersAt > 0 {
+		at = min(at, q.pull.askOthersAt)
+	}
 	if q.follows() && !q.pull.busy && q.Ends.Durable == q.Ends.Log {
 		at = min(at, q.pull.retry)
 	}
