@@ -5,6 +5,7 @@ import (
 
 	"odradek/linearizability"
 	"odradek/sim/cluster"
+	"odradek/sim/drill"
 	"odradek/sim/inject"
 	"odradek/sim/mark"
 	"odradek/sim/scenario"
@@ -54,6 +55,7 @@ type run struct {
 	restartedLife uint32
 	restartedAt   Time
 	workloads     []workload.Workload
+	drill         *drill.Drill // nil until the drill begins
 }
 
 // workloads lists the constructors of all workloads. The order determines the sequence numbers of events,
@@ -75,6 +77,7 @@ func newRun(cfg cluster.Config) *run {
 func Run(cfg cluster.Config) (result Result) {
 	w := newRun(cfg)
 	defer func() {
+		w.drill.Close()
 		if !cfg.Panic {
 			if r := recover(); r != nil {
 				w.Failure = &cluster.Failure{Outcome: cluster.Crash, Oracle: "panic", Found: fmt.Sprint(r)}
@@ -175,6 +178,11 @@ func (w *run) Enter(p cluster.Phase) {
 	}
 	if p == cluster.PhaseDone && w.Refusal != nil {
 		w.judgeRefusal()
+	}
+	if p == cluster.PhaseStop && w.drill == nil {
+		if w.drill = drill.Start(w.Injector); w.drill != nil {
+			p = cluster.PhaseDrill
+		}
 	}
 	w.Phase = p
 	w.Note("world", fmt.Sprintf("phase %d", p))

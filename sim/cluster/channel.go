@@ -37,6 +37,7 @@ type Channel struct {
 	Taken      bool   // it was accepted
 	broken     bool   // it was reset, or refused
 	LosesReply bool   // it breaks when the next answer is about to be sent
+	Requests   int    // that the node has read from it
 	times      []int64
 }
 
@@ -292,6 +293,7 @@ func (c *serverConn) pump() {
 // serve takes one request through the machine to the core, as the production server does.
 func (c *serverConn) serve(f wire.Frame) {
 	p := c.n.P
+	c.ch.Requests++
 	v, err := c.Machine.Frame(p.env, f)
 	if err != nil {
 		if f.ID != record.NoFrame {

@@ -157,6 +157,7 @@ const (
 	PhaseRefuse // what one copy cannot replace is gone: the node must say so
 	PhaseStuck  // the nodes have not stopped in time
 	PhaseQuiet  // between phaseRead and phaseStop: no client is left
+	PhaseDrill  // before PhaseStop, in some runs: see package sim/drill
 )
 
 // Failure ends a run.

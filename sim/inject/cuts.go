@@ -83,3 +83,15 @@ func (w *Injector) MendWays() {
 		}
 	}
 }
+
+// Rejoin ends the isolation of one node. Its connections to other nodes break, as in MendWays.
+func (w *Injector) Rejoin(n *cluster.Node) {
+	for i := range w.Nodes {
+		w.Cuts[n.ID][i], w.Cuts[i][n.ID] = 0, 0
+	}
+	for _, ch := range w.OpenLinks() {
+		if ch.From != nil && (ch.From == n || ch.Node == n) {
+			ch.Reset(true)
+		}
+	}
+}

@@ -101,6 +101,9 @@ const (
 	LevelRefused
 	LevelRaised
 	StayedUp
+	DrillSkipped
+	DrillOutage
+	DrillFailover
 	LoadedCompacted
 	RecordGivenUp
 	HandsCrossed
@@ -220,6 +223,9 @@ var Names = [Kinds]string{
 	LevelRefused:    "the new metadata.version was rejected during an upgrade",
 	LevelRaised:     "higher feature levels were finalized after an upgrade",
 	StayedUp:        "a broker process kept running, without a restart, after fault injection ended",
+	DrillSkipped:    "the final drill was skipped, because the cluster did not become healthy or a broker is cordoned",
+	DrillOutage:     "a node was out for a long time during the final drill",
+	DrillFailover:   "the active controller was out for a long time during the final drill",
 	LoadedCompacted: "a coordinator loaded a compacted log",
 	RecordGivenUp:   "a transactional producer's record exceeded its delivery timeout",
 	HandsCrossed: "a transaction committed after the consumer offset that it contained had been " +

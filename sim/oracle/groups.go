@@ -26,6 +26,8 @@ import (
 // and of what a leader has said to be committed, the state of groups at every moment. Times are
 // numbers of events.
 type Groups struct {
+	deleted []string // groups that a client has asked to delete
+
 	findings
 	rules GroupRules
 	nodes []Node      // by node.id, from 1
@@ -318,12 +320,15 @@ func (l *Groups) checkGeneration(id string, g *kmsg.GroupMetadataValue) {
 	}
 }
 
+// Deleting is told that a client asks to delete a group, and with it the group's offsets.
+func (l *Groups) Deleting(group string) { l.deleted = append(l.deleted, group) }
+
 // checkRemoval: a committed offset is only removed when its time is over (G4). Where administrators
 // delete, too, nobody can tell.
 func (l *Groups) checkRemoval(f *fold, r *record.Record, now record.UnixMillis) {
 	var k kmsg.OffsetCommitKey
 	if r.Value != nil || len(r.Key) < 2 || r.Key[0] != 0 || r.Key[1] > 1 || k.ReadFrom(r.Key) != nil ||
-		l.rules.Deletes {
+		l.rules.Deletes || slices.Contains(l.deleted, k.Group) {
 		return
 	}
 	place := offsetPlace{k.Group, k.Topic, k.Partition}

@@ -24,7 +24,7 @@ func oraclesOf(root string) (map[string]string, error) {
 		oracles[string(a)] = "linearizability"
 	}
 	var paths []string
-	for _, dir := range []string{"", "cluster", "inject", "workload", "workload/*", "oracle"} {
+	for _, dir := range []string{"", "cluster", "inject", "drill", "workload", "workload/*", "oracle"} {
 		found, err := filepath.Glob(filepath.Join(root, "sim", dir, "*.go"))
 		if err != nil {
 			return nil, err

@@ -1,0 +1,102 @@
+package drill
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/api"
+	"odradek/net/wire"
+	"odradek/sim/cluster"
+	"odradek/sim/simnet"
+)
+
+const clientID = "drill"
+
+// conn is a connection with at most one request in flight.
+type conn struct {
+	d          *Drill
+	node       *cluster.Node
+	ch         *cluster.Channel
+	open, lost bool
+	in         []byte
+
+	correlation int32
+	req         kmsg.Request
+	resp        kmsg.Response
+	sent        Time
+}
+
+// send sends a request to a broker, over an idle connection if there is one.
+func (d *Drill) send(n *cluster.Node, req kmsg.Request) *conn {
+	var c *conn
+	for list := d.idle[n]; c == nil || c.lost; list = d.idle[n] {
+		if len(list) == 0 {
+			c = &conn{d: d, node: n}
+			c.ch = d.w.Dial(c, clientID, n.Address(false))
+			break
+		}
+		c, d.idle[n] = list[len(list)-1], list[:len(list)-1]
+	}
+	c.correlation++
+	c.req, c.resp, c.sent = req, nil, d.w.Now
+	if c.open {
+		c.write()
+	}
+	return c
+}
+
+func (c *conn) write() {
+	frame := wire.AppendRequest(nil, c.correlation, clientID, c.req)
+	c.ch.Note("sends", api.Key(c.req.Key()), c.correlation, frame)
+	c.ch.Send(simnet.Client, frame)
+}
+
+func (c *conn) close() {
+	c.lost = true
+	c.ch.Reset(true)
+	c.ch.Net.Learn(simnet.Client)
+}
+
+// disconnect closes all idle connections.
+func (d *Drill) disconnect() {
+	for _, n := range d.w.Nodes {
+		for _, c := range d.idle[n] {
+			c.close()
+		}
+		delete(d.idle, n)
+	}
+}
+
+// Connected is called when the connection attempt has ended.
+func (c *conn) Connected(ch *cluster.Channel, ok bool) {
+	if !ok || c.lost {
+		c.Lost(ch)
+		return
+	}
+	c.open = true
+	c.write()
+}
+
+// Arrived is called with a part of the response.
+func (c *conn) Arrived(ch *cluster.Channel, p []byte) {
+	c.in = append(c.in, p...)
+	frame, rest, complete, err := wire.Split(c.in, cluster.FrameMax)
+	if err == nil && !complete {
+		return
+	}
+	var correlation int32
+	if err == nil {
+		ch.Note("hears", api.Key(c.req.Key()), c.correlation, frame)
+		correlation, c.resp, err = wire.DecodeResponse(c.req, frame)
+	}
+	if err != nil || correlation != c.correlation || len(rest) > 0 {
+		c.d.w.Fail(cluster.Correctness, "protocol", "the drill cannot parse the response to "+describe(c.req))
+	}
+	c.in = nil
+	c.d.w.WakeAt(c.d.w.Now, c.d.actor)
+}
+
+// Lost is called when the connection has broken.
+func (c *conn) Lost(*cluster.Channel) {
+	c.lost = true
+	c.d.w.WakeAt(c.d.w.Now, c.d.actor)
+}

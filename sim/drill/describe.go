@@ -1,0 +1,92 @@
+package drill
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/stream"
+)
+
+// checkDescriptions compares the responses that describe the cluster with the committed metadata.
+func (d *Drill) checkDescriptions() {
+	d.propagate()
+	var brokers, partitions []string
+	for _, n := range d.brokers() {
+		brokers = append(brokers, fmt.Sprint(n.Self(), "@", n.Address(false)))
+	}
+	for t := range d.image().Topics() {
+		for i, p := range t.Partitions {
+			if t.Name == d.orders.name {
+				partitions = append(partitions, fmt.Sprint(i, p.Leader, p.Replicas, p.Isr))
+			}
+		}
+	}
+
+	metadata := call[*kmsg.MetadataResponse](d, d.anyBroker,
+		&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: &d.orders.name}}})
+	d.equal("brokers in Metadata", printed(metadata.Brokers, func(b kmsg.MetadataResponseBroker) string {
+		return fmt.Sprint(b.NodeID, "@", b.Host, ":", b.Port)
+	}), brokers)
+	d.equal("partitions in Metadata", printed(metadata.Topics[0].Partitions,
+		func(p kmsg.MetadataResponseTopicPartition) string {
+			return fmt.Sprint(p.Partition, p.Leader, p.Replicas, p.ISR)
+		}), partitions)
+
+	cluster := call[*kmsg.DescribeClusterResponse](d, d.anyBroker, kmsg.NewPtrDescribeClusterRequest())
+	d.equal("brokers in DescribeCluster", printed(cluster.Brokers, func(b kmsg.DescribeClusterResponseBroker) string {
+		return fmt.Sprint(b.NodeID, "@", b.Host, ":", b.Port)
+	}), brokers)
+
+	req := kmsg.NewPtrDescribeTopicPartitionsRequest()
+	req.Topics = []kmsg.DescribeTopicPartitionsRequestTopic{{Topic: d.orders.name}}
+	described := call[*kmsg.DescribeTopicPartitionsResponse](d, d.anyBroker, req)
+	d.equal("partitions in DescribeTopicPartitions", printed(described.Topics[0].Partitions,
+		func(p kmsg.DescribeTopicPartitionsResponseTopicPartition) string {
+			return fmt.Sprint(p.Partition, p.LeaderID, p.Replicas, p.ISR)
+		}), partitions)
+
+	if !d.w.Alone() {
+		d.equal("leader in DescribeQuorum", d.describeQuorum().LeaderID, d.w.QuorumLeader().Self())
+	}
+	d.checkLogDirs()
+}
+
+// checkLogDirs: a broker lists exactly the replicas that are assigned to it.
+func (d *Drill) checkLogDirs() {
+	n := d.anyBroker()
+	var got, want []string
+	for t := range d.image().Topics() {
+		for i, p := range t.Partitions {
+			if slices.Contains(p.Replicas, n.Self()) {
+				want = append(want, fmt.Sprint(t.Name, "-", i))
+			}
+		}
+	}
+	for _, dir := range call[*kmsg.DescribeLogDirsResponse](d, fixed(n), &kmsg.DescribeLogDirsRequest{}).Dirs {
+		for _, t := range dir.Topics {
+			for _, p := range t.Partitions {
+				got = append(got, fmt.Sprint(t.Topic, "-", p.Partition))
+			}
+		}
+	}
+	slices.Sort(got)
+	slices.Sort(want)
+	d.equal("replicas in DescribeLogDirs of "+n.Name, got, want)
+}
+
+func (d *Drill) describeQuorum() *kmsg.DescribeQuorumResponseTopicPartition {
+	req := &kmsg.DescribeQuorumRequest{Topics: []kmsg.DescribeQuorumRequestTopic{{Topic: stream.MetadataName,
+		Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}}
+	return &call[*kmsg.DescribeQuorumResponse](d, d.anyBroker, req).Topics[0].Partitions[0]
+}
+
+// printed formats each item, and sorts the results.
+func printed[T any](items []T, format func(T) string) (list []string) {
+	for _, item := range items {
+		list = append(list, format(item))
+	}
+	slices.Sort(list)
+	return list
+}

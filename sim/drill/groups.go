@@ -1,0 +1,200 @@
+package drill
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/config"
+	"odradek/core/errcode"
+	"odradek/core/image"
+)
+
+const sessionMs = 30_000
+
+// member is a member of a classic group.
+type member struct {
+	to         route
+	group, id  string
+	generation int32
+}
+
+func (m *member) join(topic, protocol string) *kmsg.JoinGroupRequest {
+	subscription := kmsg.ConsumerMemberMetadata{Topics: []string{topic}}
+	return &kmsg.JoinGroupRequest{Group: m.group, MemberID: m.id, SessionTimeoutMillis: sessionMs,
+		RebalanceTimeoutMillis: sessionMs, ProtocolType: "consumer",
+		Protocols: []kmsg.JoinGroupRequestProtocol{{Name: protocol, Metadata: subscription.AppendTo(nil)}}}
+}
+
+func (m *member) heartbeat() *kmsg.HeartbeatRequest {
+	return &kmsg.HeartbeatRequest{Group: m.group, MemberID: m.id, Generation: m.generation}
+}
+
+func (m *member) commit(topic string, offset int64) *kmsg.OffsetCommitRequest {
+	return &kmsg.OffsetCommitRequest{Group: m.group, MemberID: m.id, Generation: m.generation,
+		Topics: []kmsg.OffsetCommitRequestTopic{{Topic: topic,
+			Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: offset, LeaderEpoch: -1}}}}}
+}
+
+// newMember returns a member of a new group, or nil if the group has no coordinator that can store it.
+func (d *Drill) newMember() *member {
+	m := &member{group: d.newName(), generation: -1}
+	if m.to = d.coordinator(config.GroupsTopic, m.group); m.to == nil {
+		return nil
+	}
+	return m
+}
+
+// committed returns the offsets of all topics and partitions for which a group has one.
+func (d *Drill) committed(m *member) (offsets []int64) {
+	for _, t := range call[*kmsg.OffsetFetchResponse](d, m.to, &kmsg.OffsetFetchRequest{Group: m.group}).Topics {
+		for _, p := range t.Partitions {
+			offsets = append(offsets, p.Offset)
+		}
+	}
+	return offsets
+}
+
+func (d *Drill) checkClassicGroup() {
+	d.settle()
+	m, topic := d.newMember(), d.orders.name
+	if m == nil {
+		return
+	}
+	found := call[*kmsg.FindCoordinatorResponse](d, d.anyBroker, &kmsg.FindCoordinatorRequest{CoordinatorKey: m.group})
+	d.equal("coordinator in FindCoordinator", found.NodeID, m.to().Self())
+	short := m.join(topic, "range")
+	short.SessionTimeoutMillis = d.config().Groups.MinSessionMs - 1
+	d.rejects("a session timeout below the minimum", errcode.InvalidSessionTimeout, m.to, short)
+	m.id = d.do(step{to: m.to, req: m.join(topic, "range"), want: errcode.MemberIDRequired,
+		why: "no member ID"}).(*kmsg.JoinGroupResponse).MemberID
+	joined := d.do(step{to: m.to, req: m.join(topic, "range"),
+		waits: Time(d.config().Groups.InitialDelayMs) * millisecond}).(*kmsg.JoinGroupResponse)
+	d.equal("members in the leader's JoinGroup response", len(joined.Members), 1)
+	m.generation = joined.Generation
+	assignment := (&kmsg.ConsumerMemberAssignment{
+		Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: topic, Partitions: []int32{0}}}}).AppendTo(nil)
+	synced := call[*kmsg.SyncGroupResponse](d, m.to, &kmsg.SyncGroupRequest{Group: m.group, MemberID: m.id,
+		Generation:      m.generation,
+		GroupAssignment: []kmsg.SyncGroupRequestGroupAssignment{{MemberID: m.id, MemberAssignment: assignment}}})
+	d.equal("assignment in SyncGroup", synced.MemberAssignment, assignment)
+	d.do(step{to: m.to, req: m.heartbeat()})
+	d.do(step{to: m.to, req: m.commit(topic, 1)})
+
+	d.checkMemberRejections(m)
+	described := call[*kmsg.DescribeGroupsResponse](d, m.to, &kmsg.DescribeGroupsRequest{Groups: []string{m.group}})
+	d.equal("state in DescribeGroups", described.Groups[0].State, "Stable")
+	d.equal("members in DescribeGroups", printed(described.Groups[0].Members,
+		func(m kmsg.DescribeGroupsResponseGroupMember) string { return m.MemberID }), []string{m.id})
+	d.do(step{to: m.to, req: &kmsg.LeaveGroupRequest{Group: m.group, MemberID: m.id}})
+	d.rejects("a member that has left", errcode.UnknownMemberID, m.to, m.heartbeat())
+	d.deleteGroup(m)
+}
+
+// checkMemberRejections needs a stable classic group that has committed offset 1.
+func (d *Drill) checkMemberRejections(m *member) {
+	topic := d.orders.name
+	stranger, outdated, outsider := *m, *m, *m
+	stranger.id, outdated.generation, outsider.id, outsider.generation = "stranger", m.generation+1, "", -1
+	large := m.commit(topic, 2)
+	large.Topics[0].Partitions[0].Metadata = kmsg.StringPtr(strings.Repeat("x", d.config().Groups.MetadataMax+1))
+	for _, s := range []step{
+		{why: "an unknown member", want: errcode.UnknownMemberID, req: stranger.heartbeat()},
+		{why: "an unknown member", want: errcode.UnknownMemberID, req: stranger.commit(topic, 2)},
+		{why: "an unknown member", want: errcode.UnknownMemberID, req: stranger.join(topic, "range")},
+		{why: "a wrong generation", want: errcode.IllegalGeneration, req: outdated.heartbeat()},
+		{why: "a wrong generation", want: errcode.IllegalGeneration, req: outdated.commit(topic, 2)},
+		{why: "no member, for an active group", want: errcode.UnknownMemberID, req: outsider.commit(topic, 2)},
+		{why: "another protocol", want: errcode.InconsistentGroupProtocol, req: outsider.join(topic, "other")},
+		{why: "metadata above offset.metadata.max.bytes", want: errcode.OffsetMetadataTooLarge, req: large},
+		{why: "an unknown topic", want: errcode.UnknownTopicOrPartition, req: m.commit(d.newName(), 2)},
+	} {
+		s.to = m.to
+		d.do(s)
+	}
+	if n := d.nonLeader(m.to); n != nil {
+		d.rejects("a group of another coordinator", errcode.NotCoordinator, fixed(n), m.commit(topic, 2))
+	}
+	d.checkActiveGroup(m)
+}
+
+// checkActiveGroup needs a group of either protocol that has a member, and has committed offset 1.
+func (d *Drill) checkActiveGroup(m *member) {
+	d.rejects("an active group", errcode.NonEmptyGroup, m.to, &kmsg.DeleteGroupsRequest{Groups: []string{m.group}})
+	d.rejects("a topic that the group consumes", errcode.GroupSubscribedToTopic, m.to, &kmsg.OffsetDeleteRequest{
+		Group: m.group, Topics: []kmsg.OffsetDeleteRequestTopic{{Topic: d.orders.name,
+			Partitions: []kmsg.OffsetDeleteRequestTopicPartition{{}}}}})
+	d.equal("offsets in OffsetFetch", d.committed(m), []int64{1})
+	d.equal("the group is in ListGroups", d.listed(m), true)
+}
+
+func (d *Drill) listed(m *member) bool {
+	return slices.ContainsFunc(call[*kmsg.ListGroupsResponse](d, m.to, &kmsg.ListGroupsRequest{}).Groups,
+		func(g kmsg.ListGroupsResponseGroup) bool { return g.Group == m.group })
+}
+
+func (d *Drill) deleteGroup(m *member) {
+	req := &kmsg.DeleteGroupsRequest{Groups: []string{m.group}}
+	if d.w.Groups != nil {
+		d.w.Groups.Deleting(m.group)
+	}
+	d.do(step{to: m.to, req: req})
+	d.rejects("a deleted group", errcode.GroupIDNotFound, m.to, req)
+	d.equal("offsets of a deleted group", d.committed(m), []int64{})
+	d.equal("the deleted group is in ListGroups", d.listed(m), false)
+}
+
+// checkConsumerGroup uses the consumer protocol of KIP-848.
+func (d *Drill) checkConsumerGroup() {
+	d.settle()
+	m := d.newMember()
+	if m == nil || d.image().Feature(image.GroupVersion) == 0 {
+		return
+	}
+	m.id = "member"
+	heartbeat := func(id string, epoch int32) *kmsg.ConsumerGroupHeartbeatRequest {
+		return &kmsg.ConsumerGroupHeartbeatRequest{Version: 1, Group: m.group, MemberID: id, MemberEpoch: epoch,
+			RebalanceTimeoutMillis: sessionMs, SubscribedTopicNames: []string{d.orders.name},
+			Topics: []kmsg.ConsumerGroupHeartbeatRequestTopic{}}
+	}
+	unsupported := heartbeat(m.id, 0)
+	unsupported.ServerAssignor = kmsg.StringPtr("none")
+	d.rejects("an unknown assignor", errcode.UnsupportedAssignor, m.to, unsupported)
+	joined := call[*kmsg.ConsumerGroupHeartbeatResponse](d, m.to, heartbeat(m.id, 0))
+	assigned := 0
+	for i := 0; joined.Assignment != nil && i < len(joined.Assignment.Topics); i++ {
+		assigned += len(joined.Assignment.Topics[i].Partitions)
+	}
+	d.equal("partitions of a group's only member", assigned, len(d.orders.values))
+
+	commit := func(epoch int32, offset int64) kmsg.Request {
+		m.generation = epoch
+		req := m.commit(d.orders.name, offset)
+		req.Version = 9
+		return req
+	}
+	d.do(step{to: m.to, req: commit(joined.MemberEpoch, 1)})
+	d.rejects("a future member epoch", errcode.StaleMemberEpoch, m.to, commit(joined.MemberEpoch+1, 2))
+	d.rejects("a future member epoch", errcode.FencedMemberEpoch, m.to, heartbeat(m.id, joined.MemberEpoch+1))
+	d.rejects("an unknown member", errcode.UnknownMemberID, m.to, heartbeat("stranger", joined.MemberEpoch))
+	d.checkActiveGroup(m)
+	described := call[*kmsg.ConsumerGroupDescribeResponse](d, m.to,
+		&kmsg.ConsumerGroupDescribeRequest{Groups: []string{m.group}})
+	d.equal("members in ConsumerGroupDescribe", len(described.Groups[0].Members), 1)
+	d.do(step{to: m.to, req: heartbeat(m.id, -1)})
+	d.deleteGroup(m)
+}
+
+// commitDuringFailure: an offset commit that is under way when a node fails completes.
+func (d *Drill) commitDuringFailure() {
+	d.failSoon()
+	m := d.newMember()
+	if m == nil {
+		return
+	}
+	d.do(step{to: m.to, req: m.commit(d.orders.name, 1)})
+	if d.settle(); d.w.Opt.Groups.WallSpeed == 0 { // a fast wall clock expires the offset during the failover
+		d.equal("offsets after a failover", d.committed(m), []int64{1})
+	}
+}

@@ -1,0 +1,55 @@
+package drill
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
+	"odradek/core/image"
+	"odradek/core/quota"
+)
+
+func quotaRequest(entity []image.QuotaEntity, ops ...kmsg.AlterClientQuotasRequestEntryOp) kmsg.Request {
+	entry := kmsg.AlterClientQuotasRequestEntry{Ops: ops}
+	for _, e := range entity {
+		entry.Entity = append(entry.Entity, kmsg.AlterClientQuotasRequestEntryEntity{Type: e.Type, Name: e.Name})
+	}
+	return &kmsg.AlterClientQuotasRequest{Entries: []kmsg.AlterClientQuotasRequestEntry{entry}}
+}
+
+// removeDefaultQuotas removes the quotas that the run has left and that apply to the drill.
+func (d *Drill) removeDefaultQuotas() {
+	d.settled = d.w.Now + d.electionBound() // until the last fault of the run has no effect
+	for q := range d.image().Quotas() {
+		if slices.ContainsFunc(q.Entity, func(e image.QuotaEntity) bool { return e.Name != nil }) {
+			continue
+		}
+		var ops []kmsg.AlterClientQuotasRequestEntryOp
+		for _, v := range q.Values {
+			ops = append(ops, kmsg.AlterClientQuotasRequestEntryOp{Key: v.Key, Remove: true})
+		}
+		d.do(step{to: d.anyBroker, req: quotaRequest(q.Entity, ops...)})
+	}
+	d.propagate()
+}
+
+// checkQuota: the tightest quotas of another client, and of another user with this client ID, do not slow the drill.
+func (d *Drill) checkQuota() {
+	other, own := d.newName(), clientID
+	tight := []kmsg.AlterClientQuotasRequestEntryOp{{Key: quota.Keys[quota.Produce], Value: 1},
+		{Key: quota.Keys[quota.Fetch], Value: 1}}
+	client := []image.QuotaEntity{{Type: quota.ClientID, Name: &other}}
+	d.do(step{to: d.anyBroker, req: quotaRequest(client, tight...)})
+	d.do(step{to: d.anyBroker, req: quotaRequest([]image.QuotaEntity{{Type: quota.User, Name: &other},
+		{Type: quota.ClientID, Name: &own}}, tight...)})
+	d.rejects("a quota of zero", errcode.InvalidRequest, d.anyBroker,
+		quotaRequest(client, kmsg.AlterClientQuotasRequestEntryOp{Key: tight[0].Key}))
+	d.propagate()
+	described := call[*kmsg.DescribeClientQuotasResponse](d, d.anyBroker, &kmsg.DescribeClientQuotasRequest{
+		Components: []kmsg.DescribeClientQuotasRequestComponent{{EntityType: quota.ClientID, Match: &other}}})
+	d.equal("entities in DescribeClientQuotas", len(described.Entries), 1)
+	d.equal("values in DescribeClientQuotas", len(described.Entries[0].Values), len(tight))
+	d.settle()
+	d.checkRecords()
+}

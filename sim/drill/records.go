@@ -1,0 +1,284 @@
+package drill
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
+	"odradek/core/record"
+	"odradek/sim/cluster"
+	"odradek/sim/scenario"
+)
+
+// The timestamps with which ListOffsets asks for the ends of a log.
+const (
+	latest   = -1
+	earliest = -2
+)
+
+// topic is the drill's model of one of its topics.
+type topic struct {
+	name   string
+	values [][]string // by partition and offset; "" stands for a transaction marker
+}
+
+// producer is an idempotent producer.
+type producer struct {
+	transactionalID *string
+	id              int64
+	epoch           int16
+	sequences       map[string]int32 // the next one, by topic and partition
+}
+
+func (d *Drill) newProducer() producer {
+	resp := call[*kmsg.InitProducerIDResponse](d, d.anyBroker, kmsg.NewPtrInitProducerIDRequest())
+	return producer{id: resp.ProducerID, epoch: resp.ProducerEpoch, sequences: map[string]int32{}}
+}
+
+// request returns a Produce request with one record. skip is added to the producer's next sequence number.
+func (p *producer) request(topic string, partition, skip int32, value string) *kmsg.ProduceRequest {
+	spec := record.PlainSpec(0)
+	spec.ProducerID, spec.ProducerEpoch = record.ProducerID(p.id), p.epoch
+	spec.BaseSequence = p.sequences[fmt.Sprint(topic, "-", partition)] + skip
+	if p.transactionalID != nil {
+		spec.Attributes = record.AttrTransactional
+	}
+	req := produceRequest(topic, partition, spec, scenario.WallBase, value)
+	req.TransactionID = p.transactionalID
+	return req
+}
+
+func produceRequest(topic string, partition int32, spec record.Spec, at record.UnixMillis,
+	value string) *kmsg.ProduceRequest {
+	var b record.Builder
+	b.Reset(spec)
+	b.Append(at, nil, []byte(value), nil)
+	batch, err := b.Build(nil)
+	if err != nil {
+		panic(err) // an uncompressed batch with one record always builds
+	}
+	return &kmsg.ProduceRequest{Acks: -1, TimeoutMillis: timeoutMs, Topics: []kmsg.ProduceRequestTopic{{Topic: topic,
+		Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: partition, Records: batch.Data}}}}}
+}
+
+// produce appends a record, and returns the request.
+func (d *Drill) produce(p *producer, t *topic, partition int32) *kmsg.ProduceRequest {
+	offset := len(t.values[partition])
+	value := fmt.Sprint("v", offset)
+	req := p.request(t.name, partition, 0, value)
+	resp := call[*kmsg.ProduceResponse](d, d.leader(t.name, partition), req)
+	d.equal("offset of a new record", resp.Topics[0].Partitions[0].BaseOffset, offset)
+	p.sequences[fmt.Sprint(t.name, "-", partition)]++
+	t.values[partition] = append(t.values[partition], value)
+	return req
+}
+
+func fetchRequest(topic string, partition int32, offset int) *kmsg.FetchRequest {
+	p := kmsg.NewFetchRequestTopicPartition()
+	p.Partition, p.FetchOffset, p.PartitionMaxBytes = partition, int64(offset), 1<<20
+	req := kmsg.NewPtrFetchRequest()
+	req.ReplicaID, req.SessionEpoch = -1, -1
+	req.Topics = []kmsg.FetchRequestTopic{{Topic: topic, Partitions: []kmsg.FetchRequestTopicPartition{p}}}
+	return req
+}
+
+// valuesOf decodes the complete batches of a Fetch response, each of which has one record.
+func valuesOf(resp *kmsg.FetchResponse) (values []string) {
+	for data := resp.Topics[0].Partitions[0].RecordBatches; ; {
+		var b kmsg.RecordBatch
+		var r kmsg.Record
+		if b.ReadFrom(data) != nil || r.ReadFrom(b.Records) != nil {
+			return values
+		}
+		if record.Attributes(b.Attributes)&record.AttrControl != 0 {
+			r.Value = nil
+		}
+		values, data = append(values, string(r.Value)), data[12+b.Length:]
+	}
+}
+
+func listOffsetsRequest(topic string, partition int32, timestamp int64) *kmsg.ListOffsetsRequest {
+	p := kmsg.NewListOffsetsRequestTopicPartition()
+	p.Partition, p.Timestamp = partition, timestamp
+	return &kmsg.ListOffsetsRequest{ReplicaID: -1,
+		Topics: []kmsg.ListOffsetsRequestTopic{{Topic: topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{p}}}}
+}
+
+func (d *Drill) listOffset(req *kmsg.ListOffsetsRequest) int64 {
+	to := d.leader(req.Topics[0].Topic, req.Topics[0].Partitions[0].Partition)
+	return call[*kmsg.ListOffsetsResponse](d, to, req).Topics[0].Partitions[0].Offset
+}
+
+// readAll compares a partition with the model.
+func (d *Drill) readAll(t *topic, partition int32) {
+	want := t.values[partition]
+	d.equal("latest offset", d.listOffset(listOffsetsRequest(t.name, partition, latest)), len(want))
+	var got []string
+	for len(got) < len(want) {
+		sent := d.w.Now
+		more := valuesOf(call[*kmsg.FetchResponse](d, d.leader(t.name, partition),
+			fetchRequest(t.name, partition, len(got))))
+		if got = append(got, more...); len(more) == 0 && sent >= d.settled { // a new leader may lack the watermark
+			break
+		}
+	}
+	d.equal(fmt.Sprintf("records of %s-%d", t.name, partition), got, want)
+}
+
+// writablePartitions returns the partitions of the drill's main topic that the outage leaves writable.
+func (d *Drill) writablePartitions() (list []int32) {
+	t, _ := d.image().Topic(d.orders.name)
+	for i := range int32(len(t.Partitions)) {
+		if d.writable(t, i) {
+			list = append(list, i)
+		}
+	}
+	return list
+}
+
+func (d *Drill) anyPartition() int32 { return scenario.Pick(&d.rng, d.writablePartitions()...) }
+
+// checkRecords writes to every partition and reads it back.
+func (d *Drill) checkRecords() {
+	for _, partition := range d.writablePartitions() {
+		d.produce(&d.writer, d.orders, partition)
+		d.readAll(d.orders, partition)
+	}
+}
+
+// checkLongPoll: a fetch that waits on an idle partition returns as soon as there is a record, and not before.
+func (d *Drill) checkLongPoll() {
+	d.settle()
+	partition := d.anyPartition()
+	req := fetchRequest(d.orders.name, partition, len(d.orders.values[partition]))
+	req.MinBytes, req.MaxWaitMillis = 1, timeoutMs
+	d.pickVersion(req)
+	c := d.send(d.leader(d.orders.name, partition)(), req)
+	d.sleep(latencyBound)
+	if c.resp != nil {
+		d.fail("waste", "%s responded to a fetch without records before the fetch's maximum wait time", c.node.Name)
+	}
+	d.produce(&d.writer, d.orders, partition)
+	resp, problem := d.finish(c, step{req: req, waits: d.w.Now - c.sent})
+	if problem != "" {
+		d.fail("no-cause", "a waiting fetch failed although the nodes that it needs are healthy: %s", problem)
+	}
+	values := d.orders.values[partition]
+	d.equal("records of a waiting fetch", valuesOf(resp.(*kmsg.FetchResponse)), values[len(values)-1:])
+}
+
+// nonLeader returns a healthy broker that does not lead a partition, or nil.
+func (d *Drill) nonLeader(leader route) *cluster.Node {
+	if n := d.anyBroker(); n != leader() {
+		return n
+	}
+	return nil
+}
+
+func (d *Drill) checkProduceRejections() {
+	d.settle()
+	t, partition, p := d.orders, d.anyPartition(), d.newProducer()
+	to, plain := d.leader(t.name, partition), record.PlainSpec(0)
+	p.epoch++
+	first := d.produce(&p, t, partition)
+	again := call[*kmsg.ProduceResponse](d, to, first).Topics[0].Partitions[0].BaseOffset
+	d.equal("offset of a repeated batch", again, len(t.values[partition])-1)
+
+	if d.heartbeatsOften() {
+		d.rejects("a gap in the sequence numbers", errcode.OutOfOrderSequenceNumber, to,
+			p.request(t.name, partition, 1, "x"))
+	}
+	p.epoch--
+	d.rejects("an old producer epoch", errcode.InvalidProducerEpoch, to, p.request(t.name, partition, 0, "x"))
+	d.rejects("a batch above max.message.bytes", errcode.MessageTooLarge, to,
+		produceRequest(t.name, partition, plain, scenario.WallBase, strings.Repeat("x", maxMessageBytes)))
+	d.rejects("a timestamp a year ahead", errcode.InvalidTimestamp, to,
+		produceRequest(t.name, partition, plain, scenario.WallBase+365*24*3_600_000, "x"))
+	d.rejects("an unknown topic", errcode.UnknownTopicOrPartition, to,
+		produceRequest(d.newName(), 0, plain, scenario.WallBase, "x"))
+	d.rejects("an unknown partition", errcode.UnknownTopicOrPartition, to,
+		produceRequest(t.name, int32(len(t.values)), plain, scenario.WallBase, "x"))
+	req := produceRequest(t.name, partition, plain, scenario.WallBase, "x")
+	if n := d.nonLeader(to); n != nil {
+		d.rejects("a partition that another broker leads", errcode.NotLeaderOrFollower, fixed(n), req)
+	}
+	req.Acks = 2
+	d.rejects("acks=2", errcode.InvalidRequiredAcks, to, req)
+	d.readAll(t, partition) // no rejected record was stored
+}
+
+func (d *Drill) checkReadRejections() {
+	d.settle()
+	t, partition := d.orders, d.anyPartition()
+	to, end := d.leader(t.name, partition), len(t.values[partition])
+	if d.heartbeatsOften() {
+		d.rejects("an offset beyond the log end", errcode.OffsetOutOfRange, to, fetchRequest(t.name, partition, end+1))
+	}
+	d.rejects("an offset beyond the high watermark", errcode.OffsetOutOfRange, to,
+		deleteRecordsRequest(t.name, partition, end+1))
+	if n := d.nonLeader(to); n != nil {
+		d.rejects("a partition that another broker leads", errcode.NotLeaderOrFollower, fixed(n),
+			listOffsetsRequest(t.name, partition, latest))
+	}
+	described, _ := d.image().Topic(t.name)
+	epoch := int32(described.Partitions[partition].LeaderEpoch)
+	for _, req := range requestsInEpoch(t.name, partition, epoch) {
+		d.do(step{to: to, req: req})
+	}
+	for _, req := range requestsInEpoch(t.name, partition, epoch+1) {
+		d.rejects("a future leader epoch", errcode.UnknownLeaderEpoch, to, req)
+	}
+	for _, req := range requestsInEpoch(t.name, partition, epoch-1) {
+		if epoch > 0 {
+			d.rejects("an old leader epoch", errcode.FencedLeaderEpoch, to, req)
+		}
+	}
+	session := fetchRequest(t.name, partition, 0)
+	session.Version, session.SessionID, session.SessionEpoch = 7, 1<<30, 1
+	unknown := errcode.FetchSessionIDNotFound
+	if d.config().Authorizer { // a session is valid only on the connection on which it was authorized
+		unknown = errcode.InvalidFetchSessionEpoch
+	}
+	d.rejects("an unknown fetch session", unknown, to, session)
+}
+
+// requestsInEpoch returns each kind of request in which a client states the leader epoch that it knows.
+func requestsInEpoch(topic string, partition, epoch int32) []kmsg.Request {
+	fetch, list := fetchRequest(topic, partition, 0), listOffsetsRequest(topic, partition, latest)
+	fetch.Version, fetch.Topics[0].Partitions[0].CurrentLeaderEpoch = 9, epoch
+	list.Version, list.Topics[0].Partitions[0].CurrentLeaderEpoch = 4, epoch
+	return []kmsg.Request{fetch, list, &kmsg.OffsetForLeaderEpochRequest{ReplicaID: -1,
+		Topics: []kmsg.OffsetForLeaderEpochRequestTopic{{Topic: topic,
+			Partitions: []kmsg.OffsetForLeaderEpochRequestTopicPartition{{Partition: partition,
+				CurrentLeaderEpoch: epoch}}}}}}
+}
+
+func deleteRecordsRequest(topic string, partition int32, offset int) *kmsg.DeleteRecordsRequest {
+	return &kmsg.DeleteRecordsRequest{TimeoutMillis: timeoutMs, Topics: []kmsg.DeleteRecordsRequestTopic{{Topic: topic,
+		Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Partition: partition, Offset: int64(offset)}}}}}
+}
+
+// checkMinInsync raises min.insync.replicas above the number of healthy replicas of a partition, and lowers it again.
+func (d *Drill) checkMinInsync() {
+	t, _ := d.image().Topic(d.orders.name)
+	partition := d.anyPartition()
+	p := t.Partitions[partition]
+	if len(p.Isr) == len(p.Replicas) {
+		return
+	}
+	d.alterTopic(t.Name, "min.insync.replicas", fmt.Sprint(len(p.Replicas)))
+	d.rejects("fewer in-sync replicas than min.insync.replicas", errcode.NotEnoughReplicas, d.leader(t.Name, partition),
+		d.writer.request(t.Name, partition, 0, "x"))
+	d.alterTopic(t.Name, "min.insync.replicas", fmt.Sprint(minInsync(len(p.Replicas))))
+	d.checkRecords()
+}
+
+// produceDuringFailure: writes that are under way when a node fails complete, each exactly once.
+func (d *Drill) produceDuringFailure() {
+	d.failSoon()
+	if !d.w.Opt.Hardships.Forgets { // a retry is a duplicate if the producer ID expires during the failover
+		d.checkRecords()
+	}
+}

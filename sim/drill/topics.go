@@ -1,0 +1,211 @@
+package drill
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/sim/cluster"
+	"odradek/sim/scenario"
+)
+
+const maxMessageBytes = 500
+
+// minInsync is the setting with which a partition tolerates the loss of one replica.
+func minInsync(replicas int) int { return max(1, replicas-1) }
+
+func createRequest(name string, partitions int32, replicas int, configs ...string) *kmsg.CreateTopicsRequest {
+	t := kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: partitions, ReplicationFactor: int16(replicas)}
+	for i := 0; i < len(configs); i += 2 {
+		t.Configs = append(t.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: configs[i], Value: &configs[i+1]})
+	}
+	return &kmsg.CreateTopicsRequest{TimeoutMillis: timeoutMs, Topics: []kmsg.CreateTopicsRequestTopic{t}}
+}
+
+// createTopic lets the controller place the replicas.
+func (d *Drill) createTopic(partitions int32, replicas int) *topic {
+	t := &topic{name: d.newName(), values: make([][]string, partitions)}
+	d.do(step{to: d.anyBroker, req: createRequest(t.name, partitions, replicas, "retention.ms", "-1",
+		"retention.bytes", "-1", "flush.messages", "1", "max.message.bytes", fmt.Sprint(maxMessageBytes),
+		"min.insync.replicas", fmt.Sprint(minInsync(replicas)))})
+	d.leadersChanged()
+	created, ok := d.image().Topic(t.name)
+	d.equal("the created topic is in the metadata", ok && len(created.Partitions) == int(partitions), true)
+	for _, p := range created.Partitions {
+		d.equal("replicas of a new partition", len(p.Replicas), replicas)
+		// As in Kafka, the controller spreads replicas over racks even if a rack has only fenced brokers.
+		if len(p.Isr) < replicas && d.w.Opt.Moves.Racks == 0 {
+			d.fail("waste", "a new partition has the replicas %v and the ISR %v, although %d brokers are healthy",
+				p.Replicas, p.Isr, len(d.brokers()))
+		}
+	}
+	return t
+}
+
+func (d *Drill) deleteTopic(t *topic) {
+	d.do(step{to: d.anyBroker, req: &kmsg.DeleteTopicsRequest{TimeoutMillis: timeoutMs, TopicNames: []string{t.name}}})
+	d.propagate()
+	d.rejects("a deleted topic", errcode.UnknownTopicOrPartition, d.anyBroker, fetchRequest(t.name, 0, 0))
+}
+
+func alterRequest(topic, key, value string) *kmsg.IncrementalAlterConfigsRequest {
+	return &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
+		ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic,
+		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: key, Value: &value}}}}}
+}
+
+// alterTopic sets a topic config, and reads it back from any broker.
+func (d *Drill) alterTopic(topic, key, value string) {
+	d.do(step{to: d.anyBroker, req: alterRequest(topic, key, value)})
+	d.propagate()
+	d.equal("value of "+key, d.topicConfig(topic, key), value)
+}
+
+func (d *Drill) topicConfig(topic, key string) string {
+	resp := call[*kmsg.DescribeConfigsResponse](d, d.anyBroker, &kmsg.DescribeConfigsRequest{
+		Resources: []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeTopic,
+			ResourceName: topic, ConfigNames: []string{key}}}})
+	if configs := resp.Resources[0].Configs; len(configs) == 1 && configs[0].Value != nil {
+		return *configs[0].Value
+	}
+	return "nothing"
+}
+
+// alterDuringFailure: an administrative request that is under way when a node fails completes.
+func (d *Drill) alterDuringFailure() {
+	d.failSoon()
+	d.alterTopic(d.orders.name, "segment.jitter.ms", "7")
+}
+
+func growRequest(topic string, partitions int) *kmsg.CreatePartitionsRequest {
+	return &kmsg.CreatePartitionsRequest{TimeoutMillis: timeoutMs,
+		Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: topic, Count: int32(partitions)}}}
+}
+
+// checkTopicLifecycle creates, grows, trims, compacts and deletes a topic.
+func (d *Drill) checkTopicLifecycle() {
+	t, p := d.createTopic(1, d.replicationFactor()), d.newProducer()
+	d.do(step{to: d.anyBroker, req: growRequest(t.name, 2)})
+	t.values = append(t.values, nil)
+	d.leadersChanged()
+	d.settle()
+	for _, partition := range []int32{0, 1, 1} {
+		d.produce(&p, t, partition)
+	}
+	to := d.leader(t.name, 1)
+	// The leader responds when its followers have reported the new log start offset in a fetch.
+	d.do(step{to: to, req: deleteRecordsRequest(t.name, 1, 1), waits: 2 * d.followerDelay()})
+	d.equal("earliest offset after DeleteRecords", d.listOffset(listOffsetsRequest(t.name, 1, earliest)), 1)
+	d.rejects("an offset below the log start", errcode.OffsetOutOfRange, to, fetchRequest(t.name, 1, 0))
+	d.readAll(t, 0)
+
+	d.alterTopic(t.name, "cleanup.policy", "compact")
+	keyless := p.request(t.name, 1, 0, "x")
+	keyless.Version = 8
+	d.rejects("a record without a key for a compacted topic", errcode.InvalidRecord, to, keyless)
+	d.rejects("a compacted topic", errcode.PolicyViolation, to, deleteRecordsRequest(t.name, 1, 2))
+	d.deleteTopic(t)
+}
+
+func (d *Drill) checkAdminRejections() {
+	name, unknown, offset := d.orders.name, d.newName(), d.image().Offset()
+	validated := createRequest(unknown, 1, 1)
+	validated.ValidateOnly = true
+	d.do(step{to: d.anyBroker, req: validated})
+	for _, s := range []step{
+		{why: "an existing topic", want: errcode.TopicAlreadyExists, req: createRequest(name, 1, 1)},
+		{why: "an invalid name", want: errcode.InvalidTopicException, req: createRequest("a b", 1, 1)},
+		{why: "no partitions", want: errcode.InvalidPartitions, req: createRequest(unknown, 0, 1)},
+		{why: "more replicas than brokers", want: errcode.InvalidReplicationFactor,
+			req: createRequest(unknown, 1, d.w.Opt.BrokerCount()+1)},
+		{why: "an unknown config", want: errcode.InvalidConfig, req: createRequest(unknown, 1, 1, "no.such", "1")},
+		{why: "as many partitions as before", want: errcode.InvalidPartitions,
+			req: growRequest(name, len(d.orders.values))},
+		{why: "an unknown topic", want: errcode.UnknownTopicOrPartition, req: growRequest(unknown, 2)},
+		{why: "an unknown topic", want: errcode.UnknownTopicOrPartition,
+			req: &kmsg.DeleteTopicsRequest{TimeoutMillis: timeoutMs, TopicNames: []string{unknown}}},
+		{why: "an unknown topic", want: errcode.UnknownTopicOrPartition, req: alterRequest(unknown, "flush.ms", "1")},
+		{why: "an invalid value", want: errcode.InvalidConfig, req: alterRequest(name, "min.insync.replicas", "0")},
+		{why: "an unknown broker", want: errcode.InvalidReplicaAssignment, req: reassignRequest(name, []int32{99})},
+		{why: "a repeated broker", want: errcode.InvalidReplicaAssignment,
+			req: reassignRequest(name, []int32{int32(d.brokers()[0].Self()), int32(d.brokers()[0].Self())})},
+		{why: "nothing to cancel", want: errcode.NoReassignmentInProgress, req: reassignRequest(name, nil)},
+		{why: "an unknown broker", want: errcode.BrokerIDNotRegistered, req: &kmsg.UnregisterBrokerRequest{BrokerID: 99}},
+	} {
+		s.to = d.anyBroker
+		d.do(s)
+	}
+	d.equal("end of the metadata log after requests that change nothing", d.image().Offset(), offset)
+}
+
+func reassignRequest(topic string, replicas []int32) *kmsg.AlterPartitionAssignmentsRequest {
+	req := kmsg.NewPtrAlterPartitionAssignmentsRequest()
+	req.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: topic,
+		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Replicas: replicas}}}}
+	return req
+}
+
+// checkReassignment moves a partition to another healthy broker. If a broker is out, it first starts a reassignment
+// to that broker, which cannot finish, and cancels it.
+func (d *Drill) checkReassignment() {
+	t, p := d.createTopic(1, 1), d.newProducer()
+	d.produce(&p, t, 0)
+	source, target := d.leader(t.name, 0)(), d.anyBroker()
+	if out := d.outage.node; out != nil && d.w.Opt.Nodes[out.ID].Broker {
+		d.reassign(t, out)
+		d.equal("reassignments in progress", d.reassignments(), []string{t.name})
+		d.reassign(t)
+		d.leadersChanged()
+		d.equal("leader after a cancelled reassignment", d.leader(t.name, 0)() == source, true)
+		d.produce(&p, t, 0)
+	}
+	d.reassign(t, target)
+	d.within(responseBound+4*d.followerDelay(), func() string {
+		moved, _ := d.image().Topic(t.name)
+		if !slices.Equal(moved.Partitions[0].Replicas, []record.NodeID{target.Self()}) {
+			return fmt.Sprintf("the reassignment from %s to %s has not finished", source.Name, target.Name)
+		}
+		return ""
+	})
+	d.leadersChanged()
+	d.equal("reassignments in progress", d.reassignments(), []string{})
+	d.produce(&p, t, 0)
+	d.readAll(t, 0)
+	d.deleteTopic(t)
+}
+
+// reassign starts a reassignment of partition 0, or cancels one if there is no target.
+func (d *Drill) reassign(t *topic, target ...*cluster.Node) {
+	var ids []record.NodeID
+	var replicas []int32
+	for _, n := range target {
+		ids, replicas = append(ids, n.Self()), append(replicas, int32(n.Self()))
+	}
+	described, _ := d.image().Topic(t.name)
+	d.w.Moves.Asked(stream.ID{Topic: described.ID}, ids)
+	d.do(step{to: d.anyBroker, req: reassignRequest(t.name, replicas)})
+}
+
+func (d *Drill) reassignments() (topics []string) {
+	for _, t := range call[*kmsg.ListPartitionReassignmentsResponse](d, d.anyBroker,
+		kmsg.NewPtrListPartitionReassignmentsRequest()).Topics {
+		topics = append(topics, t.Topic)
+	}
+	return topics
+}
+
+// electPreferred gives every partition its preferred leader, so that the controller has no reason to move one later.
+func (d *Drill) electPreferred() {
+	d.settled = max(d.settled, d.w.Now+responseBound) // the run or the outage has only just ended
+	d.do(step{to: fixed(scenario.Pick(&d.rng, d.brokers()...)), req: &kmsg.ElectLeadersRequest{TimeoutMillis: timeoutMs}})
+	d.leadersChanged()
+	for t := range d.image().Topics() {
+		for i, p := range t.Partitions {
+			d.equal(fmt.Sprintf("leader of %s-%d after a preferred election", t.Name, i), p.Leader, p.Replicas[0])
+		}
+	}
+}

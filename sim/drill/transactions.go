@@ -1,0 +1,161 @@
+package drill
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/config"
+	"odradek/core/errcode"
+)
+
+// transactional is a transactional producer. It uses the requests of transaction protocol 1, which every
+// transaction.version accepts.
+type transactional struct {
+	producer
+	to route
+}
+
+func (d *Drill) initRequest(id string) *kmsg.InitProducerIDRequest {
+	req := kmsg.NewPtrInitProducerIDRequest()
+	req.TransactionalID, req.TransactionTimeoutMillis = &id, d.config().Transactions.MaxTimeoutMs
+	return req
+}
+
+// newTransactional returns nil if the transactional ID has no coordinator that can store it.
+func (d *Drill) newTransactional(id string) *transactional {
+	to := d.coordinator(config.TransactionsTopic, id)
+	if to == nil {
+		return nil
+	}
+	resp := call[*kmsg.InitProducerIDResponse](d, to, d.initRequest(id))
+	return &transactional{producer{&id, resp.ProducerID, resp.ProducerEpoch, map[string]int32{}}, to}
+}
+
+func (p *transactional) add(topic string, partition int32) *kmsg.AddPartitionsToTxnRequest {
+	return &kmsg.AddPartitionsToTxnRequest{TransactionalID: *p.transactionalID, ProducerID: p.id,
+		ProducerEpoch: p.epoch,
+		Topics:        []kmsg.AddPartitionsToTxnRequestTopic{{Topic: topic, Partitions: []int32{partition}}}}
+}
+
+func (p *transactional) end(commit bool) *kmsg.EndTxnRequest {
+	return &kmsg.EndTxnRequest{TransactionalID: *p.transactionalID, ProducerID: p.id, ProducerEpoch: p.epoch,
+		Commit: commit}
+}
+
+func (d *Drill) lastStable(partition int32) int64 {
+	req := listOffsetsRequest(d.orders.name, partition, latest)
+	req.IsolationLevel = 1
+	return d.listOffset(req)
+}
+
+// begin opens a transaction with one record, and returns the record's partition and offset.
+func (d *Drill) begin(p *transactional) (partition int32, offset int) {
+	partition = d.anyPartition()
+	offset = len(d.orders.values[partition])
+	d.do(step{to: p.to, req: p.add(d.orders.name, partition)})
+	d.produce(&p.producer, d.orders, partition)
+	return partition, offset
+}
+
+// awaitMarker waits until read_committed consumers can read past a transaction that has ended.
+func (d *Drill) awaitMarker(partition int32, offset int, bound Time) {
+	for ended := d.w.Now; d.lastStable(partition) <= int64(offset); d.sleep(pollInterval / 4) {
+		if d.settled < never && d.w.Now > max(ended, d.settled)+bound {
+			d.fail("deadline", "%s after a transaction has ended, it still blocks read_committed consumers of %s-%d",
+				d.w.Now-ended, d.orders.name, partition)
+		}
+	}
+	// A coordinator repeats a marker if it has not received the response.
+	for d.settle(); len(d.orders.values[partition]) < int(d.lastStable(partition)); {
+		d.orders.values[partition] = append(d.orders.values[partition], "")
+	}
+}
+
+func (d *Drill) checkTransaction() {
+	d.settle()
+	p, t := d.newTransactional(d.newName()), d.orders
+	if p == nil {
+		return
+	}
+	long := d.initRequest(*p.transactionalID)
+	long.TransactionTimeoutMillis++
+	d.rejects("a timeout above transaction.max.timeout.ms", errcode.InvalidTxnTimeout, p.to, long)
+	d.rejects("no open transaction", errcode.InvalidTxnState, p.to, p.end(true))
+	early := d.anyPartition()
+	stray := p.request(t.name, early, 0, "x")
+	stray.Version = 11 // earlier versions get INVALID_TXN_STATE
+	d.rejects("a partition that is not in the transaction", errcode.TransactionAbortable, d.leader(t.name, early), stray)
+
+	partition, offset := d.begin(p)
+	d.equal("last stable offset during a transaction", d.lastStable(partition), offset)
+	d.describeTransaction(p, partition, offset)
+	impostor, future := *p, *p
+	impostor.id, future.epoch = p.id+1, p.epoch+1
+	d.rejects("a wrong producer ID", errcode.InvalidProducerIDMapping, p.to, impostor.end(true))
+	d.rejects("a wrong producer epoch", errcode.ProducerFenced, p.to, future.end(true))
+	d.rejects("a wrong producer epoch", errcode.ProducerFenced, p.to, future.add(t.name, partition))
+	commit := d.rng.IntN(2) == 0
+	m := d.commitInTransaction(p)
+	d.do(step{to: p.to, req: p.end(commit)})
+	d.awaitMarker(partition, offset, latencyBound)
+	d.sleep(latencyBound) // for the other markers, and for the coordinator's last record
+	d.rejects("the opposite outcome", errcode.InvalidTxnState, p.to, p.end(!commit))
+
+	fetch := fetchRequest(t.name, partition, offset)
+	fetch.IsolationLevel = 1
+	fetched := call[*kmsg.FetchResponse](d, d.leader(t.name, partition), fetch).Topics[0].Partitions[0]
+	d.equal("the fetch lists an aborted transaction", len(fetched.AbortedTransactions) > 0, !commit)
+	if m != nil {
+		d.equal("the group has the transaction's offset", len(d.committed(m)) > 0, commit)
+	}
+}
+
+// commitInTransaction adds an offset of a new group to the open transaction, and returns nil if it cannot.
+func (d *Drill) commitInTransaction(p *transactional) *member {
+	m := d.newMember()
+	if m == nil {
+		return nil
+	}
+	d.do(step{to: p.to, req: &kmsg.AddOffsetsToTxnRequest{TransactionalID: *p.transactionalID, ProducerID: p.id,
+		ProducerEpoch: p.epoch, Group: m.group}})
+	d.do(step{to: m.to, req: &kmsg.TxnOffsetCommitRequest{TransactionalID: *p.transactionalID, ProducerID: p.id,
+		ProducerEpoch: p.epoch, Group: m.group, Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: d.orders.name,
+			Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: 1, LeaderEpoch: -1}}}}}})
+	d.equal("offsets of an open transaction", d.committed(m), []int64{})
+	return m
+}
+
+// describeTransaction: the coordinator and the partition leader both show an open transaction.
+func (d *Drill) describeTransaction(p *transactional, partition int32, offset int) {
+	id := *p.transactionalID
+	state := call[*kmsg.DescribeTransactionsResponse](d, p.to,
+		&kmsg.DescribeTransactionsRequest{TransactionalIDs: []string{id}}).TransactionStates[0]
+	d.equal("state in DescribeTransactions", state.State, "Ongoing")
+	d.equal("topics in DescribeTransactions", len(state.Topics), 1)
+	listed := call[*kmsg.ListTransactionsResponse](d, p.to, &kmsg.ListTransactionsRequest{}).TransactionStates
+	d.equal("the transaction is in ListTransactions", slices.ContainsFunc(listed,
+		func(t kmsg.ListTransactionsResponseTransactionState) bool { return t.TransactionalID == id }), true)
+	var starts []int64
+	for _, active := range call[*kmsg.DescribeProducersResponse](d, d.leader(d.orders.name, partition),
+		&kmsg.DescribeProducersRequest{Topics: []kmsg.DescribeProducersRequestTopic{{Topic: d.orders.name,
+			Partitions: []int32{partition}}}}).Topics[0].Partitions[0].ActiveProducers {
+		if active.CurrentTxnStartOffset >= 0 {
+			starts = append(starts, active.CurrentTxnStartOffset)
+		}
+	}
+	d.equal("open transactions in DescribeProducers", starts, []int{offset})
+}
+
+// transactDuringFailure: a commit that is under way when a node fails reaches its partition.
+func (d *Drill) transactDuringFailure() {
+	p := d.newTransactional(d.newName())
+	if p == nil || d.w.Opt.Hardships.Expires { // an ID that expires during the failover rejects the retry
+		d.failSoon()
+		return
+	}
+	partition, offset := d.begin(p)
+	d.failSoon()
+	d.do(step{to: p.to, req: p.end(true)})
+	d.awaitMarker(partition, offset, responseBound)
+}
