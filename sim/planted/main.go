@@ -4,7 +4,7 @@
 //	go run ./sim/planted                        all
 //	go run ./sim/planted --only lost-answer     one
 //	go run ./sim/planted --class E              those of a class
-//	go run ./sim/planted --sample 4             so many, of those that an earlier run caught fastest
+//	go run ./sim/planted --sample 4             so many, in rotation, of those that an earlier run caught quickly
 //	go run ./sim/planted --only X --alone       and no other oracle catches it than those that its file names
 //	go run ./sim/planted --compile              each compiles; no sweep
 //	go run ./sim/planted --only X --build FILE  the simulator with the bug, to run by hand: FILE sim --seed N
@@ -39,6 +39,7 @@ type flags struct {
 	sample   int
 	profile  string // sweep this one, whatever the file says
 	seeds    int    // at most; 0: as many as the class allows
+	share    int    // seeds with which the share of detecting seeds is measured; 0: it is not
 	compile  bool
 	alone    bool
 	build    string                // where the simulator with the bug goes; "": it is swept
@@ -66,7 +67,8 @@ func main() {
 	flag.StringVar(&f.only, "only", "", "plant only these bugs (comma-separated names)")
 	flag.StringVar(&f.class, "class", "", "plant only the bugs of this class: E, M, H or canary")
 	flag.IntVar(&f.sample, "sample", 0,
-		"plant the canary and this many of the bugs that are detected fastest in sim/planted/results.md")
+		"plant the canary and this many quickly detected bugs; the selection changes with every commit to core")
+	flag.IntVar(&f.share, "share", 0, "measure which share of this many seeds detects each bug")
 	flag.IntVar(&f.seeds, "seeds", 0,
 		"maximum number of seeds per bug, for a quick run (default: the limit of the bug's class)")
 	flag.StringVar(&f.profile, "profile", "", "simulator profile to use instead of the one in the bug's file")
@@ -204,7 +206,11 @@ func choose(all []bug, f *flags, root string) ([]bug, error) {
 		if err != nil {
 			return nil, err
 		}
-		keep = quickest(keep, last, f.sample)
+		turn, err := rotation(root)
+		if err != nil {
+			return nil, err
+		}
+		keep = sample(keep, last, f.sample, turn)
 	}
 	if len(keep) == 0 {
 		return nil, errors.New("no bug matches the given flags")
@@ -280,6 +286,9 @@ func try(ctx context.Context, t *tree, b *bug, f *flags) verdict {
 	if err == nil {
 		v = t.sweep(ctx, b, f)
 	}
+	if f.share > 0 && v.err == nil && v.caught != nil {
+		v.share, v.err = t.measureShare(ctx, &v, f)
+	}
 	if f.alone && v.err == nil && v.caught != nil {
 		v.alone, v.err = t.sweepSilenced(ctx, &v, f)
 	}
@@ -295,6 +304,9 @@ func (v *verdict) line() string {
 		o := &v.others[0]
 		also = fmt.Sprintf(" (other oracles failed in %d earlier seeds; %s in seed %d: %s)", len(v.others), o.oracle,
 			o.seed, o.text)
+	}
+	if v.share.of > 0 {
+		also += "  detected in " + v.share.String() + " seeds"
 	}
 	if v.alone != nil {
 		also += "  " + v.alone.String()

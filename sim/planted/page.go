@@ -18,6 +18,7 @@ type pageRow struct {
 	name, row, class string
 	oracle           string // that caught it; "missed", or "none" of a canary
 	seed, seconds    string
+	share            string // of the seeds that detect it; "": not measured
 }
 
 const (
@@ -25,22 +26,25 @@ const (
 	none   = "none"
 )
 
-var pageHead = []string{"| bug | row | class | caught by | seed | seconds |", "|---|---|---|---|---|---|"}
+var pageHead = []string{"| bug | row | class | caught by | seed | seconds | share |",
+	"|---|---|---|---|---|---|---|"}
 
 func (r *pageRow) line() string {
-	return fmt.Sprintf("| [%s](bugs/%s.txt) | %s | %s | %s | %s | %s |", r.name, r.name, r.row, r.class, r.oracle, r.seed, r.seconds)
+	return fmt.Sprintf("| [%s](bugs/%s.txt) | %s | %s | %s | %s | %s | %s |", r.name, r.name, r.row, r.class, r.oracle,
+		r.seed, r.seconds, r.share)
 }
 
 // parsePage returns the rows of the page's table.
 func parsePage(text string) (rows []pageRow) {
 	for line := range strings.SplitSeq(text, "\n") {
-		cells := strings.Split(line, " | ")
+		cells := strings.Split(strings.TrimSuffix(line, " |"), " | ")
 		name, ok := strings.CutPrefix(cells[0], "| [")
-		if !ok || len(cells) != 6 {
+		if !ok || len(cells) < 6 {
 			continue
 		}
 		name, _, _ = strings.Cut(name, "]")
-		rows = append(rows, pageRow{name, cells[1], cells[2], cells[3], cells[4], strings.TrimSuffix(cells[5], " |")})
+		cells = append(cells, "") // the share may be missing
+		rows = append(rows, pageRow{name, cells[1], cells[2], cells[3], cells[4], cells[5], cells[6]})
 	}
 	return rows
 }
@@ -58,6 +62,7 @@ func rowOf(v *verdict) pageRow {
 		r.oracle = none
 	case v.err == nil && v.caught != nil:
 		r.oracle, r.seed = v.caught.oracle, strconv.Itoa(v.caught.seed)
+		r.share = v.share.String()
 	}
 	return r
 }
@@ -132,25 +137,4 @@ func writePage(root string, all []bug, verdicts []verdict) error {
 		return err
 	}
 	return os.WriteFile(path, []byte(renderPage(string(text), all, verdicts, oracles)), 0o644)
-}
-
-// quickest returns the canary and the n bugs that were caught in the lowest seeds and the least time, no two by one oracle.
-func quickest(bugs []bug, last []pageRow, n int) []bug {
-	last = slices.Clone(last)
-	slices.SortStableFunc(last, func(a, b pageRow) int { return cmp.Compare(rowSeconds(a), rowSeconds(b)) })
-	var names, oracles []string
-	for _, r := range last {
-		if r.class == string(easy) && r.oracle != missed && len(names) < n && !slices.Contains(oracles, r.oracle) {
-			names, oracles = append(names, r.name), append(oracles, r.oracle)
-		}
-	}
-	return slices.DeleteFunc(slices.Clone(bugs), func(b bug) bool { return b.class != harmless && !slices.Contains(names, b.name) })
-}
-
-func rowSeconds(r pageRow) float64 {
-	s, err := strconv.ParseFloat(r.seconds, 64)
-	if err != nil {
-		return 1e9
-	}
-	return s
 }

@@ -39,25 +39,16 @@ func TestPage(t *testing.T) {
 func TestRenderPage(t *testing.T) {
 	all := []bug{{name: "a", row: "own", class: easy}, {name: "b", row: "62", class: medium}, {name: "c", row: "9", class: easy}, {name: "d", row: "own", class: harmless}}
 	before := "# Page\n\n| old | head |\n|---|---|\n| [b](x) | 62 | M | R9 | 7 | 1.0 |\n| [gone](x) | 1 | E | R9 | 7 | 1.0 |\n\n" + silentHead + "S1.\nend\n"
-	got := renderPage(before, all, []verdict{{bug: &all[0], caught: &finding{seed: 3, oracle: "P1"}, seconds: 0.25}, {bug: &all[2], seconds: 9}, {bug: &all[3], seconds: 2}},
+	got := renderPage(before, all, []verdict{
+		{bug: &all[0], caught: &finding{seed: 3, oracle: "P1"}, seconds: 0.25, share: share{4, 40}},
+		{bug: &all[2], seconds: 9}, {bug: &all[3], seconds: 2}},
 		map[string]string{"R9": "", "P1": "", "log start": "", "S5": ""})
-	want := []pageRow{{"c", "9", "E", missed, "", "9.0"}, {"b", "62", "M", "R9", "7", "1.0"}, {"a", "own", "E", "P1", "3", "0.2"}, {"d", "own", "canary", none, "", "2.0"}}
+	want := []pageRow{{"c", "9", "E", missed, "", "9.0", ""}, {"b", "62", "M", "R9", "7", "1.0", ""},
+		{"a", "own", "E", "P1", "3", "0.2", "4/40"}, {"d", "own", "canary", none, "", "2.0", ""}}
 	if rows := parsePage(got); !reflect.DeepEqual(rows, want) {
 		t.Errorf("%+v; want %+v", rows, want)
 	}
 	if !strings.HasPrefix(got, "# Page\n\n"+strings.Join(pageHead, "\n")+"\n| [c](") || !strings.HasSuffix(got, " |\n\n"+silentHead+"S5, log start.\nend\n") {
 		t.Errorf("page:\n%s", got)
-	}
-}
-
-func TestQuickest(t *testing.T) {
-	bugs := []bug{{name: "slow", class: easy}, {name: "fast", class: easy}, {name: "fast too", class: easy}, {name: "rare", class: medium}, {name: "canary", class: harmless}}
-	last := []pageRow{{"slow", "own", "E", "R9", "3", "2.0"}, {"fast", "own", "E", "P1", "3", "0.2"}, {"fast too", "own", "E", "P1", "0", "0.3"}, {"rare", "own", "M", "S1", "0", "0.1"}}
-	var names []string
-	for _, b := range quickest(bugs, last, 2) {
-		names = append(names, b.name)
-	}
-	if want := []string{"slow", "fast", "canary"}; !reflect.DeepEqual(names, want) {
-		t.Errorf("%v; want %v", names, want)
 	}
 }

@@ -30,9 +30,10 @@ type verdict struct {
 	caught  *finding  // the first seed in which an oracle fired that its file names
 	others  []finding // seeds before it in which another one did
 	alone   *unaided  // nil: not asked
-	seeds   int       // of the sweep, at most
-	seconds float64   // of the sweep
-	err     error     // it did not come to a sweep, or the sweep did not come to an end
+	share   share
+	seeds   int     // of the sweep, at most
+	seconds float64 // of the sweep
+	err     error   // it did not come to a sweep, or the sweep did not come to an end
 }
 
 // fine reports whether it is as the file says: caught, or, of a canary, not.

@@ -1,0 +1,45 @@
+package main
+
+import (
+	"fmt"
+	"hash/fnv"
+	"math/rand/v2"
+	"os/exec"
+	"slices"
+	"strconv"
+
+	"odradek/sim/scenario"
+)
+
+// sampleSeconds is the longest sweep that CI can afford for one bug.
+const sampleSeconds = 5
+
+// rotation returns a number that changes with every commit to core. A rerun on the same commit tests the same bugs.
+func rotation(root string) (uint64, error) {
+	tree, err := exec.Command("git", "-C", root, "rev-parse", "HEAD:core").Output()
+	if err != nil {
+		return 0, fmt.Errorf("git rev-parse HEAD:core: %w", err)
+	}
+	sum := fnv.New64a()
+	sum.Write(tree)
+	return sum.Sum64(), nil
+}
+
+// sample returns the canary and n bugs that the last run detected quickly. turn selects them, so that over many
+// commits CI notices each of these rows of the results if it goes stale.
+func sample(bugs []bug, last []pageRow, n int, turn uint64) []bug {
+	var quick, canaries []bug
+	for _, b := range bugs {
+		at := slices.IndexFunc(last, func(r pageRow) bool { return r.name == b.name })
+		switch {
+		case b.class == harmless:
+			canaries = append(canaries, b)
+		case at >= 0 && last[at].oracle != missed && b.profile != scenario.Upgrade:
+			if seconds, err := strconv.ParseFloat(last[at].seconds, 64); err == nil && seconds <= sampleSeconds {
+				quick = append(quick, b)
+			}
+		}
+	}
+	rand.New(rand.NewPCG(turn, 0)).Shuffle(len(quick), func(i, j int) { quick[i], quick[j] = quick[j], quick[i] })
+	return append(quick[:min(n, len(quick))], canaries...)
+}

@@ -1,0 +1,25 @@
+package main
+
+import (
+	"maps"
+	"slices"
+	"testing"
+)
+
+func TestSampleRotatesThroughQuickBugs(t *testing.T) {
+	bugs := []bug{{name: "a"}, {name: "b"}, {name: "c"}, {name: "slow"}, {name: "missed"}, {name: "new"},
+		{name: "canary", class: harmless}}
+	last := []pageRow{{name: "a", seconds: "0.1"}, {name: "b", seconds: "2.0"}, {name: "c", seconds: "5.0"},
+		{name: "slow", seconds: "5.1"}, {name: "missed", oracle: missed, seconds: "0.1"}}
+	seen := map[string]bool{}
+	for turn := range uint64(20) {
+		got := sample(bugs, last, 2, turn)
+		if len(got) != 3 || got[0].name == got[1].name || got[2].name != "canary" {
+			t.Fatalf("turn %d selects %v, expected two bugs and the canary", turn, got)
+		}
+		seen[got[0].name] = true
+	}
+	if names := slices.Sorted(maps.Keys(seen)); !slices.Equal(names, []string{"a", "b", "c"}) {
+		t.Errorf("the samples begin with %v, expected a, b and c", names)
+	}
+}
