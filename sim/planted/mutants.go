@@ -28,6 +28,7 @@ type mutantFlags struct {
 	quorum   int // quorum,
 	duel     int // duel,
 	cluster  int // and of cluster; the others are of brief
+	others   int // and of each remaining profile, in addition to seeds
 	jobs     int // mutants at once, each with one seed at a time
 	out      string
 	resume   bool
@@ -44,7 +45,7 @@ func mutantsCommand(args []string) error {
 	set := flag.NewFlagSet("mutants", flag.ExitOnError)
 	set.Uint64Var(&f.seed, "seed", 1, "seed for the random selection of mutants")
 	set.IntVar(&f.count, "count", 20,
-		"number of mutants to test, counting those that compile, change the binary and are reached")
+		"number of mutants to test, counting those that compile, are reached and change a run")
 	set.StringVar(&f.only, "only", "", "mutate only files with these path prefixes (comma-separated)")
 	set.IntVar(&f.seeds, "seeds", 1000, "number of simulator seeds to run against each mutant")
 	set.IntVar(&f.single, "single", 100, "how many of --seeds use the single profile (slow)")
@@ -53,6 +54,8 @@ func mutantsCommand(args []string) error {
 		"how many of --seeds use the duel profile (replication, elections and log divergence)")
 	set.IntVar(&f.cluster, "cluster", 50,
 		"how many of --seeds use the cluster profile (slow); remaining seeds use the brief profile")
+	set.IntVar(&f.others, "others", 50,
+		"number of seeds, in addition to --seeds, for each profile that has no flag of its own")
 	set.IntVar(&f.jobs, "jobs", 2, "number of mutants to test in parallel")
 	set.StringVar(&f.out, "out", ".mutants", "directory for results.txt and the coverage data")
 	set.BoolVar(&f.resume, "resume", false,
@@ -66,7 +69,7 @@ func mutantsCommand(args []string) error {
 	if err := set.Parse(args); err != nil {
 		return err
 	}
-	if min(f.single, f.quorum, f.duel, f.cluster, f.brief()) < 0 || f.seeds < 1 || f.jobs < 1 || f.count < 1 {
+	if min(f.single, f.quorum, f.duel, f.cluster, f.others, f.brief()) < 0 || f.seeds < 1 || f.jobs < 1 || f.count < 1 {
 		return errors.New("mutants: --count, --jobs and --seeds must be positive, and --seeds must be at least the " +
 			"sum of --single, --quorum, --duel and --cluster")
 	}
@@ -83,7 +86,7 @@ func mutantsCommand(args []string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(runMutants(ctx, root, t, &f), t.remove())
+	return errors.Join(runMutants(ctx, t, &f), t.remove())
 }
 
 // wants reports whether --only names a file.
@@ -91,7 +94,7 @@ func (f *mutantFlags) wants(name string) bool {
 	return slices.ContainsFunc(strings.Split(f.only, ","), func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }
 
-func runMutants(ctx context.Context, root string, t *tree, f *mutantFlags) error {
+func runMutants(ctx context.Context, t *tree, f *mutantFlags) error {
 	all, err := drawMutants(t.root, f)
 	if err != nil {
 		return err
@@ -105,25 +108,14 @@ func runMutants(ctx context.Context, root string, t *tree, f *mutantFlags) error
 	if err != nil {
 		return err
 	}
-	if err := t.buildBare(ctx); err != nil {
-		return err
-	}
-	same, err := fileSum(filepath.Join(t.root, simulator))
-	if err != nil {
-		return err
-	}
-	digests, err := t.checkClean(ctx, f, same)
-	if err != nil {
-		return err
-	}
-	s := &mutantSweep{digests: digests, f: f, all: all, log: log, reach: reach, same: same, again: log.again(f.seeds), want: f.count}
+	s := &mutantSweep{f: f, all: all, log: log, reach: reach, again: log.again(f.seeds), want: f.count}
 	if f.again != "" {
 		if s.again, err = parsePlaces(f.again, len(all)); err != nil {
 			return err
 		}
 		s.want = 0
 	}
-	if err := s.work(ctx, root); err != nil {
+	if err := s.work(ctx, t); err != nil {
 		return err
 	}
 	if f.tests {
@@ -181,22 +173,18 @@ func fingerprint(all []mutant) string {
 	return fmt.Sprintf("# %d mutants, %x", len(all), sum.Sum(nil)[:8])
 }
 
-// mutantSweep hands mutants out to workers, in the order of the draw: so many that the asked number of them counts.
+// mutantSweep tests mutants in the order of the draw, until the requested number of them counts.
 type mutantSweep struct {
 	f     *mutantFlags
 	all   []mutant
 	log   *mutantLog
 	reach *reach
-	same  string // the sum of the simulator of the tree as it is
-	want  int    // so many are to count
+	want  int // so many are to count
 
 	digests []string // of the stages, run on the tree as it is; none: not known
+	again   []int    // to be tried before new ones are
 
-	mu       sync.Mutex
-	again    []int // to be tried before new ones are
-	next     int
-	under    int // way, of those that were not tried before
-	released *sync.Cond
+	mu sync.Mutex // for log
 }
 
 // parsePlaces reads a list of places in the draw.
@@ -211,80 +199,79 @@ func parsePlaces(list string, below int) (ids []int, err error) {
 	return ids, nil
 }
 
-// take returns the next mutant. While those under way may be enough, it waits for them.
-func (s *mutantSweep) take(ctx context.Context) (int, bool) {
+// batchFactor is how many mutants that seeds reach go into a build for each one that is still wanted. The others do
+// not compile or change no run.
+const batchFactor = 3
+
+// nextBatch returns the numbers of the mutants to try next, or nothing if the sweep is complete.
+func (s *mutantSweep) nextBatch() (ids []int) {
+	ids, s.again = s.again, nil
+	wanted := batchFactor * (s.want - s.log.counted())
+	for id := 0; id < len(s.all) && wanted > 0; id++ {
+		if s.log.has(id) || slices.Contains(ids, id) {
+			continue
+		}
+		if ids = append(ids, id); s.reach.of(&s.all[id]) == reachedBySeeds {
+			wanted--
+		}
+	}
+	return ids
+}
+
+// work builds and tests one batch after another.
+func (s *mutantSweep) work(ctx context.Context, t *tree) error {
+	for ids := s.nextBatch(); len(ids) > 0; ids = s.nextBatch() {
+		batch := map[int]*mutant{}
+		for _, id := range ids {
+			batch[id] = &s.all[id]
+		}
+		invalid, err := t.buildBatch(ctx, batch)
+		if err == nil && s.digests == nil {
+			s.digests, err = t.quiet(ctx, s.f) // no mutant is active
+		}
+		if err != nil {
+			return err
+		}
+		errs := make([]error, s.f.jobs)
+		var workers sync.WaitGroup
+		for w := range s.f.jobs {
+			workers.Go(func() { errs[w] = s.worker(ctx, *t, &ids, invalid) })
+		}
+		if workers.Wait(); errors.Join(errs...) != nil {
+			return errors.Join(errs...)
+		}
+	}
+	return nil
+}
+
+// take removes the next mutant from a batch, and reports false if no more is needed.
+func (s *mutantSweep) take(ids *[]int) (id int, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.again) > 0 && ctx.Err() == nil {
-		id := s.again[0]
-		s.again = s.again[1:]
-		return id, true
+	if len(*ids) == 0 || s.want > 0 && s.log.counted() >= s.want && !s.log.has((*ids)[0]) {
+		return 0, false
 	}
-	for ctx.Err() == nil {
-		counted := s.log.counted()
-		for s.next < len(s.all) && s.log.has(s.next) {
-			s.next++
-		}
-		switch {
-		case counted >= s.want || s.next == len(s.all):
-			return 0, false
-		case counted+s.under < s.want:
-			s.under++
-			s.next++
-			return s.next - 1, true
-		}
-		s.released.Wait()
-	}
-	return 0, false
+	id, *ids = (*ids)[0], (*ids)[1:]
+	return id, true
 }
 
-func (s *mutantSweep) give(r mutantResult) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	defer s.released.Broadcast()
-	if !s.log.has(r.id) {
-		s.under--
-	}
-	return s.log.add(r)
-}
-
-// work runs the workers. Each has a copy of the tree.
-func (s *mutantSweep) work(ctx context.Context, root string) error {
-	s.released = sync.NewCond(&s.mu)
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	defer context.AfterFunc(ctx, s.released.Broadcast)() // who waits sees that it is over
-	errs := make([]error, s.f.jobs)
-	var workers sync.WaitGroup
-	for w := range s.f.jobs {
-		workers.Go(func() {
-			if errs[w] = s.worker(ctx, root); errs[w] != nil {
-				cancel()
-			}
-		})
-	}
-	workers.Wait()
-	return errors.Join(errs...)
-}
-
-func (s *mutantSweep) worker(ctx context.Context, root string) error {
-	t, err := copyTree(root)
-	if err != nil {
-		return err
-	}
+// worker has its own tree value, and shares the tree's files with the other workers.
+func (s *mutantSweep) worker(ctx context.Context, t tree, ids *[]int, invalid map[int]bool) error {
 	t.memory = s.f.memory
-	t.env = []string{"GOMAXPROCS=1"}
-	for id, ok := s.take(ctx); ok; id, ok = s.take(ctx) {
+	for id, ok := s.take(ids); ok; id, ok = s.take(ids) {
 		start := time.Now()
-		r, err := s.try(ctx, t, &s.all[id])
-		if err != nil || ctx.Err() != nil {
-			return errors.Join(err, ctx.Err(), t.remove())
+		r := s.try(ctx, &t, id, invalid[id])
+		if ctx.Err() != nil {
+			return ctx.Err()
 		}
-		r.id, r.seconds = id, time.Since(start).Seconds()
-		if err := s.give(r); err != nil {
-			return errors.Join(err, t.remove())
+		r.seconds = time.Since(start).Seconds()
+		s.mu.Lock()
+		err := s.log.add(r)
+		s.mu.Unlock()
+		if err != nil {
+			return err
 		}
 		fmt.Println(r.line())
 	}
-	return errors.Join(ctx.Err(), t.remove())
+	return nil
 }

@@ -38,7 +38,7 @@ func (r *reach) of(m *mutant) string {
 	switch {
 	case r.seeds.runs(m):
 		return reachedBySeeds
-	case r.tests.runs(m):
+	case r.tests != nil && r.tests.runs(m):
 		return reachedByTests
 	}
 	return reachedByNone
@@ -61,7 +61,7 @@ const mutatedPackages = "./core/...,./disk/segment/..."
 
 // kinds says how many seeds of what are run, in the name of a file.
 func (f *mutantFlags) kinds() string {
-	return fmt.Sprintf("%d-%d-%d-%d-%d", f.brief(), f.single, f.quorum, f.duel, f.cluster)
+	return fmt.Sprintf("%d-%d-%d-%d-%d-%d", f.brief(), f.single, f.quorum, f.duel, f.cluster, f.others)
 }
 
 // coverage runs the very seeds that mutants are tried with, and the unit tests, on the tree as it is. Nothing may fire.
@@ -76,31 +76,18 @@ func (t *tree) coverage(ctx context.Context, f *mutantFlags) (*reach, error) {
 			return nil, err
 		}
 	}
+	r := &reach{}
+	if r.seeds, err = readCoverage(seeds); err != nil || !f.tests {
+		return r, err
+	}
 	if _, err := os.Stat(tests); err != nil || !f.resume {
 		list := strings.Split(mutatedPackages, ",")
 		if err := t.run(ctx, append([]string{"test", "-trimpath", "-coverpkg=" + mutatedPackages, "-coverprofile=" + tests}, list...)...); err != nil {
 			return nil, err
 		}
 	}
-	r := &reach{}
-	if r.seeds, err = readCoverage(seeds); err == nil {
-		r.tests, err = readCoverage(tests)
-	}
+	r.tests, err = readCoverage(tests)
 	return r, err
-}
-
-// checkClean sees that nothing fires on the tree as it is, in the very seeds that mutants are tried with: with --resume the simulator may be another one than that
-// of the coverage, and what it calls dead would mean nothing. It is done once for each simulator. It returns the digest of each stage: a mutant that changes none of them cannot be seen.
-func (t *tree) checkClean(ctx context.Context, f *mutantFlags, sum string) ([]string, error) {
-	mark := filepath.Join(f.out, fmt.Sprintf("clean-%s-%.16s", f.kinds(), sum))
-	if text, err := os.ReadFile(mark); err == nil && len(strings.Fields(string(text))) == len(f.stages()) {
-		return strings.Fields(string(text)), nil
-	}
-	digests, err := t.quiet(ctx, f)
-	if err != nil {
-		return nil, err
-	}
-	return digests, os.WriteFile(mark, []byte(strings.Join(digests, "\n")), 0o644)
 }
 
 // quiet runs the seeds on the simulator that is built; any that fails is an error.

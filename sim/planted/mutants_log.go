@@ -142,9 +142,10 @@ func (l *mutantLog) summary(count int) string {
 		}
 	}
 	return fmt.Sprintf("%s\n%d mutants reached by seeds: %d killed, %d survived; in addition, %d were not reached by "+
-		"any seed, %d did not compile, %d left the binary unchanged and %d had no visible effect\nkilled: %.1f %% of "+
+		"any seed, %d did not compile and %d had no visible effect\nkilled: %.1f %% of "+
 		"reached mutants, %.1f %% of all\n",
-		strings.Join(left, "\n"), n, fates[fateDead], fates[fateSurvived], fates[fateNotReached], fates[fateNoBuild], fates[fateSame], fates[fateUnseen],
+		strings.Join(left, "\n"), n, fates[fateDead], fates[fateSurvived], fates[fateNotReached], fates[fateNoBuild],
+		fates[fateUnseen],
 		percent(fates[fateDead], n), percent(fates[fateDead], n+fates[fateNotReached]))
 }
 

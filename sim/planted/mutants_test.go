@@ -20,7 +20,7 @@ func TestMutantLog(t *testing.T) {
 	dead := mutantResult{0, "a.go:1", opDrop, "g() => (nothing)", fateDead, "R9", "brief 3", 1.5, reachedBySeeds, ""}
 	alive := mutantResult{1, "a.go:2", opNegate, "a => !(a)", fateSurvived, "", "250", 30, reachedBySeeds, ""}
 	unreached := mutantResult{3, "a.go:3", opFlip, "true => false", fateNotReached, "", "1000", 2, reachedByNone, ""}
-	for _, r := range []mutantResult{dead, alive, {id: 2, fate: fateNoBuild}, unreached, {id: 4, fate: fateSame}} {
+	for _, r := range []mutantResult{dead, alive, {id: 2, fate: fateNoBuild}, unreached, {id: 4, fate: fateNoBuild}} {
 		if err := l.add(r); err != nil {
 			t.Fatal(err)
 		}
@@ -44,7 +44,7 @@ func TestMutantLog(t *testing.T) {
 		t.Errorf("tried again with 1000 seeds: %v; with 250: %v", got, again.again(250))
 	}
 	want := alive.line() + "\n2 mutants reached by seeds: 1 killed, 1 survived; in addition, 1 were not reached by " +
-		"any seed, 1 did not compile, 1 left the binary unchanged and 0 had no visible effect\nkilled: 50.0 % of " +
+		"any seed, 2 did not compile and 0 had no visible effect\nkilled: 50.0 % of " +
 		"reached mutants, 33.3 % of all\n"
 
 	if got := again.summary(200); got != want {
@@ -137,44 +137,40 @@ func TestMutantsDie(t *testing.T) {
 	s := &mutantSweep{f: &mutantFlags{seeds: 20, patience: 1, jobs: 1}, reach: &reach{}}
 	tr.memory = 256 << 20 // a fine one takes some 40 MiB
 	ctx := context.Background()
-	if err := tr.buildBare(ctx); err != nil {
-		t.Fatal(err)
-	}
-	same, err := fileSum(filepath.Join(tr.root, simulator))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if s.digests, err = tr.quiet(ctx, s.f); err != nil {
-		t.Fatal(err)
-	}
-	for _, c := range []struct {
+	cases := []struct {
 		path, old, text string
 		fate, by        string
 	}{
-		{"core/replica/append.go", "op.Sync = rep.SyncNow()", "op.Sync = rep.SyncNow(/* now */)", fateSame, ""},
 		{"core/replica/append.go", "op.Sync = rep.SyncNow()", "op.Sync = !!rep.SyncNow() || len(l.Replicas) == 1<<40", fateUnseen, ""},
 		{"core/replica/append.go", "op.Sync = rep.SyncNow()", "op.Sync = true", fateSurvived, ""},
 		{"core/replica/append.go", "op.Sync = rep.SyncNow()", "op.Sync = false", fateDead, "any"},
 		{"core/replica/append.go", "op.Sync = rep.SyncNow()", "op.Sync = SyncNow()", fateNoBuild, ""},
 		{"core/replica/append.go", "op.Sync = rep.SyncNow()", "op.Sync = func() bool { var all [][]byte; for { all = append(all, make([]byte, 1<<24)); for i := range all[len(all)-1] { all[len(all)-1][i] = 1 } } }()", fateDead, "memory"},
 		{"core/replica/append.go", "op.Sync = rep.SyncNow()", "op.Sync = func() bool { for { } }()", fateDead, "time"},
-	} {
-		s.same, s.f.patience = same, 4
-		if c.by == "time" {
+	}
+	s.all = make([]mutant, len(cases))
+	batch := map[int]*mutant{}
+	for id, c := range cases {
+		source, err := os.ReadFile(filepath.Join(tr.root, c.path))
+		from := strings.Index(string(source), c.old)
+		if err != nil || from < 0 {
+			t.Fatalf("%q is not in %s: %v", c.old, c.path, err)
+		}
+		s.all[id] = mutant{path: c.path, from: from, to: from + len(c.old), text: c.text, old: c.old}
+		batch[id] = &s.all[id]
+	}
+	invalid, err := tr.buildBatch(ctx, batch)
+	if err == nil {
+		s.digests, err = tr.quiet(ctx, s.f)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	for id, c := range cases {
+		if s.f.patience = 4; c.by == "time" {
 			s.f.patience = 0.2
 		}
-		source, err := os.ReadFile(filepath.Join(tr.root, c.path))
-		if err != nil {
-			t.Fatal(err)
-		}
-		from := strings.Index(string(source), c.old)
-		if from < 0 {
-			t.Fatalf("%q is not in %s", c.old, c.path)
-		}
-		r, err := s.try(ctx, tr, &mutant{path: c.path, operator: opPersist, from: from, to: from + len(c.old), text: c.text, old: c.old})
-		if err != nil {
-			t.Fatal(err)
-		}
+		r := s.try(ctx, tr, id, invalid[id])
 		if r.fate != c.fate || c.by != "any" && r.by != c.by || c.by == "any" && r.seed == "" {
 			t.Errorf("%s: %s by %q in seed %s; want %s by %q", c.text, r.fate, r.by, r.seed, c.fate, c.by)
 		}

@@ -1,17 +1,17 @@
 package main
 
 import (
+	"cmp"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
-	"os"
 	"path"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"odradek/sim/scenario"
 )
 
 // What becomes of a mutant.
@@ -21,7 +21,6 @@ const (
 	fateUnseen     = "unseen"      // every seed is the same run with it: nobody can tell
 	fateNotReached = "not reached" // none of the seeds runs it: none can kill it
 	fateNoBuild    = "does not compile"
-	fateSame       = "same binary"
 )
 
 // brief is how many of the seeds are of that profile.
@@ -31,6 +30,12 @@ func (f *mutantFlags) brief() int { return f.seeds - f.single - f.quorum - f.due
 func (f *mutantFlags) stages() []seedRange {
 	quick := min(100, f.brief())
 	list := []seedRange{{"brief", 0, quick, false}, {"single", 0, f.single, false}, {"quorum", 0, f.quorum, false}, {"duel", 0, f.duel, false}, {"cluster", 0, f.cluster, false}, {"brief", quick, f.brief(), false}}
+	for _, name := range scenario.ProfileNames() {
+		flagged := slices.ContainsFunc(list, func(r seedRange) bool { return r.profile == name })
+		if !flagged && name != scenario.Upgrade && name != scenario.Rehearse {
+			list = append(list, seedRange{name, 0, f.others, false})
+		}
+	}
 	return slices.DeleteFunc(list, func(r seedRange) bool { return r.from == r.end })
 }
 
@@ -39,38 +44,25 @@ var secondsOfSeed = map[string]float64{"brief": 0.1, "single": 0.8, "quorum": 0.
 
 // limit is after what time a stage counts as hung.
 func (f *mutantFlags) limit(r seedRange) time.Duration {
-	return time.Duration(f.patience * (15 + secondsOfSeed[r.profile]*float64(r.end-r.from)) * float64(time.Second))
+	perSeed := cmp.Or(secondsOfSeed[r.profile], secondsOfSeed[scenario.Cluster])
+	return time.Duration(f.patience * (15 + perSeed*float64(r.end-r.from)) * float64(time.Second))
 }
 
-// try makes one mutant, builds it, and runs the seeds until one kills it.
-func (s *mutantSweep) try(ctx context.Context, t *tree, m *mutant) (r mutantResult, err error) {
-	r.place, r.operator, r.change = fmt.Sprintf("%s:%d", m.path, m.line), m.operator, m.change()
-	r.reached = s.reach.of(m)
-	if err := t.change(m.path, m.apply); err != nil {
-		return r, err
-	}
-	defer func() { err = errors.Join(err, t.revert()) }()
-	if r.reached != reachedBySeeds { // it need only compile
-		if r.fate, r.seed = fateNotReached, strconv.Itoa(s.f.seeds); t.run(ctx, "build", "-trimpath", "./"+path.Dir(m.path)) != nil {
-			r.fate, r.seed = fateNoBuild, ""
-		}
-		return r, nil
-	}
-	if t.buildBare(ctx) != nil {
-		r.fate = fateNoBuild
-		return r, nil
-	}
-	sum, err := fileSum(filepath.Join(t.root, simulator))
+// try runs the seeds with one mutant of the built batch, until a seed kills it.
+func (s *mutantSweep) try(ctx context.Context, t *tree, id int, invalid bool) mutantResult {
+	m := &s.all[id]
+	r := mutantResult{id: id, place: fmt.Sprintf("%s:%d", m.path, m.line), operator: m.operator, change: m.change(),
+		reached: s.reach.of(m), fate: fateSurvived, seed: strconv.Itoa(s.f.seeds)}
 	switch {
-	case err != nil:
-		return r, err
-	case sum == s.same:
-		r.fate = fateSame
+	case invalid:
+		r.fate, r.seed = fateNoBuild, ""
+	case r.reached != reachedBySeeds:
+		r.fate = fateNotReached
 	default:
-		r.fate, r.seed = fateSurvived, strconv.Itoa(s.f.seeds)
+		t.env = []string{"GOMAXPROCS=1", fmt.Sprint(mutantVariable, "=", id)}
 		s.kill(ctx, t, &r)
 	}
-	return r, nil
+	return r
 }
 
 // kill runs the seeds. A mutant that crashes the simulator itself, hangs it, or uses up its memory is dead, too.
@@ -125,11 +117,6 @@ func short(text string) string {
 		text = text[:107] + "..."
 	}
 	return text
-}
-
-func fileSum(path string) (string, error) {
-	data, err := os.ReadFile(path)
-	return fmt.Sprintf("%x", sha256.Sum256(data)), err
 }
 
 // runTests runs the unit tests of the mutant's package, and of core, against what no seed killed.

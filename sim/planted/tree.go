@@ -117,11 +117,6 @@ func (t *tree) buildFor(ctx context.Context, b *bug) error {
 	return nil
 }
 
-// buildBare makes a simulator in which nothing says from which text it was made: two that do the same are the same, byte by byte.
-func (t *tree) buildBare(ctx context.Context) error {
-	return t.run(ctx, "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w -buildid=", "-o", simulator, "./sim/planted")
-}
-
 // compile compiles the packages that bugs change.
 func (t *tree) compile(ctx context.Context, bugs []bug) error {
 	args := []string{"build", "-trimpath"}

@@ -1,0 +1,140 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// A build takes longer than the seeds that kill most mutants, so one simulator contains a whole batch of them. Each
+// mutated function begins with a copy of its body that has the change, and runs that copy if the environment selects
+// the mutant.
+
+// mutantVariable is the environment variable with the number of the active mutant.
+const mutantVariable = "ODRADEK_MUTANT"
+
+// selectorPackage exists only in the copy of the tree.
+const (
+	selectorPath    = "core/mutation/mutation.go"
+	selectorPackage = `package mutation
+
+import "os"
+
+var Active = os.Getenv("` + mutantVariable + `")
+`
+)
+
+// weave returns a file's source with a guarded copy of the enclosing function for each mutant, by number.
+func weave(source string, mutants map[int]*mutant) (string, error) {
+	files := token.NewFileSet()
+	file, err := parser.ParseFile(files, "", source, parser.SkipObjectResolution)
+	if err != nil {
+		return "", err
+	}
+	offset := func(p token.Pos) int { return files.Position(p).Offset }
+	text := func(n ast.Node) string { return source[offset(n.Pos()):offset(n.End())] }
+	done := offset(file.Name.End())
+	var out strings.Builder
+	out.WriteString(source[:done] + `; import "odradek/core/mutation"; `)
+	for _, decl := range file.Decls {
+		fn, ok := decl.(*ast.FuncDecl)
+		if !ok || fn.Body == nil {
+			continue
+		}
+		begin, end := offset(fn.Body.Lbrace), offset(fn.Body.End())
+		out.WriteString(source[done : begin+1])
+		done = begin + 1
+		for _, id := range slices.Sorted(maps.Keys(mutants)) {
+			if m := mutants[id]; m.from > begin && m.to < end {
+				out.WriteString(guardedCopy(id, fn, source[begin:m.from]+m.text+source[m.to:end], text))
+			}
+		}
+	}
+	return out.String() + source[done:], nil
+}
+
+// guardedCopy returns the statement that runs a changed body. The body is a function literal with the same parameters
+// and results, so its declarations and labels mean what they did. The line directives make the compiler name the
+// mutant in its errors.
+func guardedCopy(id int, fn *ast.FuncDecl, body string, text func(ast.Node) string) string {
+	var params, args []string
+	for _, field := range fn.Type.Params.List {
+		kind := text(field.Type)
+		if rest, variadic := strings.CutPrefix(kind, "..."); variadic {
+			kind = "[]" + rest
+		}
+		for _, name := range field.Names {
+			if name.Name != "_" {
+				params, args = append(params, name.Name+" "+kind), append(args, name.Name)
+			}
+		}
+	}
+	format := "func(%s) %s%s(%s); return"
+	results := ""
+	if fn.Type.Results != nil {
+		format, results = "return func(%s) %s%s(%s)", text(fn.Type.Results)+" "
+	}
+	call := fmt.Sprintf(format, strings.Join(params, ", "), results, body, strings.Join(args, ", "))
+	return fmt.Sprintf("if mutation.Active == \"%d\" { /*line mutant-%d.go:1:1*/%s /*line original.go:1:1*/};",
+		id, id, call)
+}
+
+var mutantInError = regexp.MustCompile(`mutant-(\d+)\.go:`)
+
+// buildBatch builds one simulator with the given mutants, by number, and returns those that do not compile.
+func (t *tree) buildBatch(ctx context.Context, batch map[int]*mutant) (invalid map[int]bool, err error) {
+	selector := filepath.Join(t.root, selectorPath)
+	if err := os.MkdirAll(filepath.Dir(selector), 0o755); err != nil {
+		return nil, err
+	}
+	if err := os.WriteFile(selector, []byte(selectorPackage), 0o644); err != nil {
+		return nil, err
+	}
+	invalid = map[int]bool{}
+	for { // the compiler stops at the lowest packages that have errors
+		if err := t.weaveAll(batch, invalid); err != nil {
+			return nil, err
+		}
+		failure := t.run(ctx, "build", "-trimpath", "-buildvcs=false", "-gcflags=odradek/...=-e", "-o", simulator,
+			"./sim/planted")
+		if err := t.revert(); err != nil || failure == nil {
+			return invalid, err
+		}
+		before := len(invalid)
+		for _, match := range mutantInError.FindAllStringSubmatch(failure.Error(), -1) {
+			id, _ := strconv.Atoi(match[1]) // the pattern matches only digits
+			invalid[id] = true
+		}
+		if len(invalid) == before {
+			return nil, failure
+		}
+	}
+}
+
+func (t *tree) weaveAll(batch map[int]*mutant, invalid map[int]bool) error {
+	byFile := map[string]map[int]*mutant{}
+	for id, m := range batch { // any order: weave sorts them
+		if invalid[id] {
+			continue
+		}
+		if byFile[m.path] == nil {
+			byFile[m.path] = map[int]*mutant{}
+		}
+		byFile[m.path][id] = m
+	}
+	for path, mutants := range byFile { // any order: each file is changed by itself
+		if err := t.change(path, func(source string) (string, error) { return weave(source, mutants) }); err != nil {
+			return fmt.Errorf("%s: %w", path, err)
+		}
+	}
+	return nil
+}
