@@ -7,6 +7,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/stream"
 	"odradek/sim/cluster"
+	"odradek/sim/mark"
 	"odradek/sim/oracle"
 	"odradek/sim/workload"
 )
@@ -135,7 +136,11 @@ func checkCleaned(n *cluster.Node) {
 		}
 	}
 	busy := p.Cleaner != nil || slices.ContainsFunc(p.Dirs, func(d *cluster.LogDir) bool { return d.Swap != nil })
-	if dirty == "" || busy || p.Watched.Cleans == 0 || w.Opt.Disks.Every > 0 || w.Findings().WasFull() {
+	if dirty != "" && !busy && n.CleanerBlocked() {
+		w.Reach(mark.ExemptCleanerBlocked)
+		busy = true
+	}
+	if dirty == "" || busy || p.Watched.Cleans == 0 {
 		p.Watched.Cleans = w.Now
 	}
 	pause := Time(n.Cfg.Cleaner.BackoffMs) * Millisecond

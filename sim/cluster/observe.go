@@ -44,7 +44,7 @@ func (n *Node) lastStep() *oracle.Step { return &n.P.did }
 func (n *Node) observe(ev *contract.Event) {
 	w := n.W
 	n.P.did = oracle.Step{Node: n.Self(), Life: n.Life, Event: ev, Effects: &n.P.Fx, Core: CoreView{n.P.Core},
-		Image: n.P.View.Image, Released: n.P.Core.Released()}
+		Image: n.P.View.Image, Released: n.P.Core.Released(), Wall: n.wall()}
 	if !w.Alone() && n.P.Booted && !w.Cfg.BlackBox {
 		if !n.halts() {
 			w.Quorum.Observe(n.lastStep())

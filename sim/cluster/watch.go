@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"odradek/core/config"
 	"odradek/core/contract"
@@ -16,6 +18,7 @@ type watched struct {
 	Cleans     Time               // when its cleaner last had something to do, or no reason to
 	Next       int                // of its replicas: the one whose memory is looked at next
 	markers    []markerCall
+	scarce     map[stream.DirID]bool // the last free space that the core has received is too little to compact
 	Races      races
 }
 
@@ -42,6 +45,12 @@ func (n *Node) anyDirFailed() bool {
 // noteCompaction notes what the cleaner does, and that a coordinator reads a log that it has been at.
 func (n *Node) noteCompaction(ev *contract.Event) {
 	switch ev.Kind {
+	case contract.EvSpace:
+		if n.P.Watched.scarce == nil {
+			n.P.Watched.scarce = map[stream.DirID]bool{}
+		}
+		n.P.Watched.scarce[ev.Dir] = ev.Free < 2*FullAt
+		n.P.Watched.Cleans = n.W.Now
 	case contract.EvSwapped:
 		n.compacted[ev.Stream] = true
 		fallthrough
@@ -54,6 +63,19 @@ func (n *Node) noteCompaction(ev *contract.Event) {
 			n.W.Reach(mark.LoadedCompacted)
 		}
 	}
+}
+
+// CleanerBlocked reports whether compaction on this node has a reason to wait: a log directory lacks space, or a
+// replica is being moved between log directories.
+func (n *Node) CleanerBlocked() bool {
+	for i, d := range n.P.Dirs {
+		names, _ := n.Disk.Names(strings.TrimSuffix(d.root, "/"))
+		if n.P.Watched.scarce[stream.DirID(i)] ||
+			slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(name, "-future") }) {
+			return true
+		}
+	}
+	return n.RoomAt > 0
 }
 
 // Coordinates reports whether a log is of a coordinator's topic.

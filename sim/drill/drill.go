@@ -123,7 +123,7 @@ func (d *Drill) round() {
 	d.checkRecords()
 	for _, check := range []func(){d.checkLongPoll, d.checkProduceRejections, d.checkReadRejections, d.checkMinInsync,
 		d.checkDescriptions, d.checkAdminRejections, d.checkClassicGroup, d.checkConsumerGroup, d.checkTransaction,
-		d.checkQuota, d.checkTopicLifecycle, d.checkReassignment} {
+		d.checkQuota, d.checkDeleteRecords, d.checkTopicLifecycle, d.checkReassignment} {
 		if d.rng.IntN(2) == 0 {
 			check()
 		}

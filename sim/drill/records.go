@@ -2,6 +2,7 @@ package drill
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -21,7 +22,8 @@ const (
 // topic is the drill's model of one of its topics.
 type topic struct {
 	name   string
-	values [][]string // by partition and offset; "" stands for a transaction marker
+	values [][]string    // by partition and offset; "" stands for a transaction marker
+	start  map[int32]int // the log start offset, by partition
 }
 
 // producer is an idempotent producer.
@@ -115,7 +117,7 @@ func (d *Drill) listOffset(req *kmsg.ListOffsetsRequest) int64 {
 func (d *Drill) readAll(t *topic, partition int32) {
 	want := t.values[partition]
 	d.equal("latest offset", d.listOffset(listOffsetsRequest(t.name, partition, latest)), len(want))
-	var got []string
+	got := slices.Clone(want[:t.start[partition]])
 	for len(got) < len(want) {
 		sent := d.w.Now
 		more := valuesOf(call[*kmsg.FetchResponse](d, d.leader(t.name, partition),
@@ -224,13 +226,13 @@ func (d *Drill) checkReadRejections() {
 	}
 	described, _ := d.image().Topic(t.name)
 	epoch := int32(described.Partitions[partition].LeaderEpoch)
-	for _, req := range requestsInEpoch(t.name, partition, epoch) {
+	for _, req := range t.requestsInEpoch(partition, epoch) {
 		d.do(step{to: to, req: req})
 	}
-	for _, req := range requestsInEpoch(t.name, partition, epoch+1) {
+	for _, req := range t.requestsInEpoch(partition, epoch+1) {
 		d.rejects("a future leader epoch", errcode.UnknownLeaderEpoch, to, req)
 	}
-	for _, req := range requestsInEpoch(t.name, partition, epoch-1) {
+	for _, req := range t.requestsInEpoch(partition, epoch-1) {
 		if epoch > 0 {
 			d.rejects("an old leader epoch", errcode.FencedLeaderEpoch, to, req)
 		}
@@ -245,12 +247,12 @@ func (d *Drill) checkReadRejections() {
 }
 
 // requestsInEpoch returns each kind of request in which a client states the leader epoch that it knows.
-func requestsInEpoch(topic string, partition, epoch int32) []kmsg.Request {
-	fetch, list := fetchRequest(topic, partition, 0), listOffsetsRequest(topic, partition, latest)
+func (t *topic) requestsInEpoch(partition, epoch int32) []kmsg.Request {
+	fetch, list := fetchRequest(t.name, partition, t.start[partition]), listOffsetsRequest(t.name, partition, latest)
 	fetch.Version, fetch.Topics[0].Partitions[0].CurrentLeaderEpoch = 9, epoch
 	list.Version, list.Topics[0].Partitions[0].CurrentLeaderEpoch = 4, epoch
 	return []kmsg.Request{fetch, list, &kmsg.OffsetForLeaderEpochRequest{ReplicaID: -1,
-		Topics: []kmsg.OffsetForLeaderEpochRequestTopic{{Topic: topic,
+		Topics: []kmsg.OffsetForLeaderEpochRequestTopic{{Topic: t.name,
 			Partitions: []kmsg.OffsetForLeaderEpochRequestTopicPartition{{Partition: partition,
 				CurrentLeaderEpoch: epoch}}}}}}
 }
@@ -258,6 +260,18 @@ func requestsInEpoch(topic string, partition, epoch int32) []kmsg.Request {
 func deleteRecordsRequest(topic string, partition int32, offset int) *kmsg.DeleteRecordsRequest {
 	return &kmsg.DeleteRecordsRequest{TimeoutMillis: timeoutMs, Topics: []kmsg.DeleteRecordsRequestTopic{{Topic: topic,
 		Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Partition: partition, Offset: int64(offset)}}}}}
+}
+
+// checkDeleteRecords deletes the oldest record of a partition.
+func (d *Drill) checkDeleteRecords() {
+	t, partition := d.orders, d.anyPartition()
+	to, start := d.leader(t.name, partition), t.start[partition]+1
+	// The leader responds when its followers have reported the new log start offset in a fetch.
+	d.do(step{to: to, req: deleteRecordsRequest(t.name, partition, start), waits: 2 * d.followerDelay()})
+	t.start[partition] = start
+	d.equal("earliest offset after DeleteRecords", d.listOffset(listOffsetsRequest(t.name, partition, earliest)), start)
+	d.rejects("an offset below the log start", errcode.OffsetOutOfRange, to, fetchRequest(t.name, partition, start-1))
+	d.readAll(t, partition)
 }
 
 // checkMinInsync raises min.insync.replicas above the number of healthy replicas of a partition, and lowers it again.

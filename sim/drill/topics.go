@@ -28,7 +28,7 @@ func createRequest(name string, partitions int32, replicas int, configs ...strin
 
 // createTopic lets the controller place the replicas.
 func (d *Drill) createTopic(partitions int32, replicas int) *topic {
-	t := &topic{name: d.newName(), values: make([][]string, partitions)}
+	t := &topic{name: d.newName(), values: make([][]string, partitions), start: map[int32]int{}}
 	d.do(step{to: d.anyBroker, req: createRequest(t.name, partitions, replicas, "retention.ms", "-1",
 		"retention.bytes", "-1", "flush.messages", "1", "max.message.bytes", fmt.Sprint(maxMessageBytes),
 		"min.insync.replicas", fmt.Sprint(minInsync(replicas)))})
@@ -86,7 +86,7 @@ func growRequest(topic string, partitions int) *kmsg.CreatePartitionsRequest {
 		Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: topic, Count: int32(partitions)}}}
 }
 
-// checkTopicLifecycle creates, grows, trims, compacts and deletes a topic.
+// checkTopicLifecycle creates, grows, compacts and deletes a topic.
 func (d *Drill) checkTopicLifecycle() {
 	t, p := d.createTopic(1, d.replicationFactor()), d.newProducer()
 	d.do(step{to: d.anyBroker, req: growRequest(t.name, 2)})
@@ -97,10 +97,6 @@ func (d *Drill) checkTopicLifecycle() {
 		d.produce(&p, t, partition)
 	}
 	to := d.leader(t.name, 1)
-	// The leader responds when its followers have reported the new log start offset in a fetch.
-	d.do(step{to: to, req: deleteRecordsRequest(t.name, 1, 1), waits: 2 * d.followerDelay()})
-	d.equal("earliest offset after DeleteRecords", d.listOffset(listOffsetsRequest(t.name, 1, earliest)), 1)
-	d.rejects("an offset below the log start", errcode.OffsetOutOfRange, to, fetchRequest(t.name, 1, 0))
 	d.readAll(t, 0)
 
 	d.alterTopic(t.name, "cleanup.policy", "compact")

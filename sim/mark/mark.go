@@ -104,6 +104,8 @@ const (
 	DrillSkipped
 	DrillOutage
 	DrillFailover
+	ExemptOffsetDeleted
+	ExemptCleanerBlocked
 	LoadedCompacted
 	RecordGivenUp
 	HandsCrossed
@@ -211,23 +213,25 @@ var Names = [Kinds]string{
 	DirMoveGivenUp:  "a replica's move to another log directory was aborted",
 	HandoverCut: "log recovery found that a crash had interrupted the last step of a replica's move between " +
 		"log directories",
-	ScrubFound:      "a scrub found corruption",
-	RangeMended:     "a corrupt segment was repaired from the leader",
-	NotMended:       "a corrupt replica could not be repaired, so the broker deleted its log to replicate it again",
-	TwoReleases:     "two releases ran together",
-	WentBack:        "a node rolled back to the previous release",
-	ReleaseLeads:    "a follower on the new release replicated from a leader on the previous release",
-	TodayLeads:      "a follower on the previous release replicated from a leader on the new release",
-	ReleaseControls: "a node on the new release replicated metadata from a controller on the previous release",
-	TodayControls:   "a node on the previous release replicated metadata from a controller on the new release",
-	LevelRefused:    "the new metadata.version was rejected during an upgrade",
-	LevelRaised:     "higher feature levels were finalized after an upgrade",
-	StayedUp:        "a broker process kept running, without a restart, after fault injection ended",
-	DrillSkipped:    "the final drill was skipped, because the cluster did not become healthy or a broker is cordoned",
-	DrillOutage:     "a node was out for a long time during the final drill",
-	DrillFailover:   "the active controller was out for a long time during the final drill",
-	LoadedCompacted: "a coordinator loaded a compacted log",
-	RecordGivenUp:   "a transactional producer's record exceeded its delivery timeout",
+	ScrubFound:           "a scrub found corruption",
+	RangeMended:          "a corrupt segment was repaired from the leader",
+	NotMended:            "a corrupt replica could not be repaired, so the broker deleted its log to replicate it again",
+	TwoReleases:          "two releases ran together",
+	WentBack:             "a node rolled back to the previous release",
+	ReleaseLeads:         "a follower on the new release replicated from a leader on the previous release",
+	TodayLeads:           "a follower on the previous release replicated from a leader on the new release",
+	ReleaseControls:      "a node on the new release replicated metadata from a controller on the previous release",
+	TodayControls:        "a node on the previous release replicated metadata from a controller on the new release",
+	LevelRefused:         "the new metadata.version was rejected during an upgrade",
+	LevelRaised:          "higher feature levels were finalized after an upgrade",
+	StayedUp:             "a broker process kept running, without a restart, after fault injection ended",
+	DrillSkipped:         "the final drill was skipped, because the cluster did not become healthy or a broker is cordoned",
+	DrillOutage:          "a node was out for a long time during the final drill",
+	DrillFailover:        "the active controller was out for a long time during the final drill",
+	ExemptOffsetDeleted:  "exemption from G4: an offset was removed early, after a client had asked to delete it",
+	ExemptCleanerBlocked: "exemption from L10: compaction waited for disk space or for a move between log directories",
+	LoadedCompacted:      "a coordinator loaded a compacted log",
+	RecordGivenUp:        "a transactional producer's record exceeded its delivery timeout",
 	HandsCrossed: "a transaction committed after the consumer offset that it contained had been " +
 		"overwritten or deleted",
 	TxnIDExpired:      "a transactional ID expired",

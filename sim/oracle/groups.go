@@ -26,7 +26,7 @@ import (
 // and of what a leader has said to be committed, the state of groups at every moment. Times are
 // numbers of events.
 type Groups struct {
-	deleted []string // groups that a client has asked to delete
+	deleted []string // groups whose offsets a client has asked to delete
 
 	findings
 	rules GroupRules
@@ -320,19 +320,23 @@ func (l *Groups) checkGeneration(id string, g *kmsg.GroupMetadataValue) {
 	}
 }
 
-// Deleting is told that a client asks to delete a group, and with it the group's offsets.
-func (l *Groups) Deleting(group string) { l.deleted = append(l.deleted, group) }
+// Deleting is called when a client asks to delete a group or some of its offsets.
+func (l *Groups) Deleting(group string) {
+	if !slices.Contains(l.deleted, group) {
+		l.deleted = append(l.deleted, group)
+	}
+}
 
-// checkRemoval: a committed offset is only removed when its time is over (G4). Where administrators
-// delete, too, nobody can tell.
+// checkRemoval: a committed offset is only removed when its time is over, or when a client has asked to delete
+// offsets of its group, and never while members consume its topic (G4).
 func (l *Groups) checkRemoval(f *fold, r *record.Record, now record.UnixMillis) {
 	var k kmsg.OffsetCommitKey
-	if r.Value != nil || len(r.Key) < 2 || r.Key[0] != 0 || r.Key[1] > 1 || k.ReadFrom(r.Key) != nil ||
-		l.rules.Deletes || slices.Contains(l.deleted, k.Group) {
+	if r.Value != nil || len(r.Key) < 2 || r.Key[0] != 0 || r.Key[1] > 1 || k.ReadFrom(r.Key) != nil {
 		return
 	}
 	place := offsetPlace{k.Group, k.Topic, k.Partition}
-	if l.heldSince(place) != 0 {
+	asked := slices.Contains(l.deleted, k.Group)
+	if l.heldSince(place) != 0 && !asked {
 		l.broken("G4",
 			"group %s: the committed offset of %s-%d was deleted while a transaction had a pending offset commit for "+
 				"that partition",
@@ -346,7 +350,7 @@ func (l *Groups) checkRemoval(f *fold, r *record.Record, now record.UnixMillis) 
 	g := f.groups[k.Group]
 	switch {
 	case o.Version == 1:
-		if now < record.UnixMillis(o.ExpireTimestamp) {
+		if now < record.UnixMillis(o.ExpireTimestamp) && !l.exempt(asked, mark.ExemptOffsetDeleted) {
 			l.broken("G4",
 				"group %s: the committed offset of %s-%d was deleted %d ms before the expiry time that the client set",
 				k.Group, k.Topic, k.Partition, record.UnixMillis(o.ExpireTimestamp)-now)
@@ -359,7 +363,7 @@ func (l *Groups) checkRemoval(f *fold, r *record.Record, now record.UnixMillis) 
 	case g != nil && len(g.Members) == 0 && g.ProtocolType != "" && g.Version >= 2 && g.CurrentStateTimestamp >= 0:
 		from, why = record.UnixMillis(g.CurrentStateTimestamp), "the last member left"
 	}
-	if int64(now-from) < l.rules.RetentionMs {
+	if int64(now-from) < l.rules.RetentionMs && !l.exempt(asked, mark.ExemptOffsetDeleted) {
 		l.broken("G4", "group %s: the committed offset of %s-%d was deleted %d ms after %s, but the retention is %d ms",
 			k.Group, k.Topic, k.Partition, now-from, why, l.rules.RetentionMs)
 	}

@@ -17,14 +17,15 @@ import (
 // numbers.
 type Logs struct {
 	findings
-	rules  Rules
-	node   Node
-	alone  bool // there is no other node
-	ledger Ledger
-	codec  record.Codec
-	logs   map[stream.ID]*log
-	powers int            // power losses so far
-	dirs   []contract.Dir // of the last start
+	rules        Rules
+	node         Node
+	alone        bool // there is no other node
+	ledger       Ledger
+	codec        record.Codec
+	logs         map[stream.ID]*log
+	powers       int               // power losses so far
+	wall, latest record.UnixMillis // the node's clock at its last step, and the latest time that it has shown
+	dirs         []contract.Dir    // of the last start
 }
 
 // log is what is known of one log.
@@ -39,7 +40,8 @@ type log struct {
 	durable    record.Offset // what the host has told to be durable, or recovery to be committed
 	behind     clock.Time    // since when it tells less than was acknowledged; 0: it does not
 	producers  map[record.ProducerID]sequence
-	generation stream.Generation // the latest that the disk has heard of
+	appended   map[record.ProducerID]record.UnixMillis // when each last appended records
+	generation stream.Generation                       // the latest that the disk has heard of
 	truncating bool
 	uncut      record.Offset     // what was durable before the last truncation
 	truncated  stream.Generation // that a truncation began: what is told of earlier ones does not count
@@ -112,6 +114,7 @@ func (l *Logs) damaged(o *log) bool {
 
 // Observe is shown each Step of the node, and the newest metadata; nil: there is no other node.
 func (l *Logs) Observe(s *Step, newest *image.Image) {
+	l.wall, l.latest = s.Wall, max(l.latest, s.Wall)
 	l.checkRefused(s)
 	l.observeEvent(s)
 	l.checkHandovers(s)
@@ -184,6 +187,7 @@ func (o *log) truncate(op *contract.DiskOp) {
 	}
 	o.uncut = o.durable
 	o.promised, o.durable = min(o.promised, op.To), min(o.durable, op.To)
+	o.appended = nil
 	o.producers, o.outlive, o.truncating, o.truncated = nil, nil, true, op.Generation
 	if !o.isDurable() {
 		o.batches = nil // who leads now has lost some of what this node served, as one of a relaxed topic may

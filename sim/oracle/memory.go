@@ -32,7 +32,7 @@ func (l *Logs) CheckMemory(id stream.ID, now *LogState, known []Producer) {
 	for _, is := range says {
 		i := slices.IndexFunc(known, func(p Producer) bool { return p.ID == is.ID })
 		switch {
-		case i < 0 && l.rules.Forgets && !is.Open:
+		case i < 0 && !is.Open && l.mayHaveExpired(o, is.ID):
 			l.reach(mark.ProducerExpired)
 		case i < 0:
 			l.broken("memory",

@@ -41,6 +41,14 @@ func (f findings) stuck(oracle, format string, args ...any) {
 
 func (f findings) reach(m mark.Mark) { f.run.Reach(m) }
 
+// exempt returns applies, and counts the use of an exemption. Call it last, when the oracle would otherwise fail.
+func (f findings) exempt(applies bool, exemption mark.Mark) bool {
+	if applies {
+		f.reach(exemption)
+	}
+	return applies
+}
+
 // Node is a machine as oracles know it.
 type Node struct {
 	ID    record.NodeID
@@ -52,7 +60,8 @@ type Node struct {
 // Step is what a node has just done.
 type Step struct {
 	Node    record.NodeID
-	Life    uint32 // of its process: no two have the same
+	Life    uint32            // of its process: no two have the same
+	Wall    record.UnixMillis // the node's clock
 	Event   *contract.Event
 	Effects *contract.Effects
 	Core    Core         // behind the event

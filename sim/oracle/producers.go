@@ -54,12 +54,24 @@ func (l *Logs) checkAppended(o *log, b *record.Batch, leaps bool) {
 	if next < b.BaseSequence {
 		l.reach(mark.SequenceWrapped)
 	}
+	if o.appended == nil {
+		o.appended = map[record.ProducerID]record.UnixMillis{}
+	}
+	o.appended[b.ProducerID] = l.wall
 	o.producers[b.ProducerID] = sequence{b.ProducerEpoch, next, b.LastOffset(),
 		b.Attributes&record.AttrTransactional != 0}
 	if o.outlive == nil {
 		o.outlive = map[record.ProducerID]lastBatch{}
 	}
 	o.outlive[b.ProducerID] = lastBatch{b.ProducerEpoch, b.LastOffset()}
+}
+
+// mayHaveExpired reports whether this node may have dropped the state of a producer. If the running process has
+// appended the producer's last batch, that takes producer.id.expiration.ms on the node's clock. State that was loaded
+// from the disk may be older than it looks.
+func (l *Logs) mayHaveExpired(o *log, id record.ProducerID) bool {
+	at, appended := o.appended[id]
+	return l.rules.Forgets && (!appended || int64(l.latest-at) >= l.rules.ExpiryMs)
 }
 
 // checkRefused checks P2 from its other side, in a Produce that is answered at once: what follows

@@ -23,6 +23,7 @@ type Recovery struct {
 func (l *Logs) Started() {
 	for _, o := range l.logs { // any order: each by itself
 		o.hw, o.start, o.durable, o.behind, o.producers, o.truncating, o.truncated = 0, 0, 0, 0, nil, false, 0
+		o.appended = nil
 		o.generation = 0
 	}
 }
@@ -56,7 +57,7 @@ func (l *Logs) Recovered(r *Recovery) {
 			delete(o.outlive, producer)
 		}
 	}
-	o.producers = map[record.ProducerID]sequence{}
+	o.producers, o.appended = map[record.ProducerID]sequence{}, nil
 	for j := range opened.Producers {
 		if e := &opened.Producers[j]; e.Count > 0 {
 			last := &e.Batches[e.Count-1]

@@ -34,6 +34,7 @@ type Rules struct {
 	Moves    bool    // somebody moves partitions
 	Nearest  bool    // consumers read from their rack
 	Forgets  bool    // producer ids expire within the run
+	ExpiryMs int64   // producer.id.expiration.ms, if they do
 	Fill     int64   // zeros that a durable log's file is given at a time
 }
 

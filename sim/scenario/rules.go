@@ -1,11 +1,20 @@
 package scenario
 
-import "odradek/sim/oracle"
+import (
+	"strconv"
+
+	"odradek/sim/oracle"
+)
 
 // Rules are what oracles know of the world's topics.
 func (o *Options) Rules() oracle.Rules {
 	r := oracle.Rules{Eligible: o.Eligible, Deletes: o.Deletes, Fill: o.Fill, Moves: o.Moves.Every > 0}
 	r.Nearest, r.Forgets = o.Moves.Racks > 0, o.Hardships.Forgets
+	for _, setting := range o.Node {
+		if setting.Key == "producer.id.expiration.ms" {
+			r.ExpiryMs, _ = strconv.ParseInt(setting.Value, 10, 64) // the scenario has drawn a number
+		}
+	}
 	for i := range o.Topics {
 		t := &o.Topics[i]
 		r.Topics = append(r.Topics, oracle.Topic{Name: t.Name, Durable: t.Durable(), Partitions: t.Partitions,

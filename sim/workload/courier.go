@@ -122,6 +122,7 @@ func (r *courier) ask() kmsg.Request {
 
 // remove is what an administrator does with offsets, or with all of a group.
 func (r *courier) remove() kmsg.Request {
+	r.m.c.W.Groups.Deleting(r.m.crew.group)
 	if r.rng.IntN(2) == 0 {
 		req := kmsg.NewPtrDeleteGroupsRequest()
 		req.SetVersion(2)
