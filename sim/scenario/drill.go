@@ -10,6 +10,10 @@ const drillOneIn = 4
 // an earlier release have none, because the drill's limits and expected errors are those of generated clusters.
 func (o *Options) Drills() bool {
 	rng := Source(o.Seed, ForDrill)
-	spec := o.Profile.spec()
-	return rng.IntN(drillOneIn) == 0 && spec.draw != nil && o.Profile.Like == nil
+	return rng.IntN(drillOneIn) == 0 && o.Profile.generated()
+}
+
+// generated reports whether the seed alone determines the cluster, and all its nodes run the current code.
+func (p Profile) generated() bool {
+	return p.spec().draw != nil && p.Like == nil && p.Own == nil && !p.upgrades()
 }

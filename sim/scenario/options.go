@@ -255,6 +255,7 @@ func Draw(seed uint64, p Profile) Options {
 	o.Stays = end.IntN(2) == 0
 	if p.Like == nil {
 		drawHardships(&o)
+		drawSettings(&o)
 	}
 	return o
 }
