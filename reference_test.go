@@ -24,11 +24,12 @@ Commands write data to standard output and messages to standard error. For profi
 var exitCodes = [][2]string{
 	{"0", "Success."},
 	{"1", "The command failed. For example, the broker rejected a request, or a record was not sent."},
-	{"2", "The command line is invalid."},
+	{"2", "The command line is invalid. `apply`: an input file is invalid."},
 	{"3", "No broker was reachable, or none responded in time."},
 	{"4", "Authentication failed, or permission was denied. The error names the missing ACL."},
 	{"5", "The topic, partition or group does not exist."},
 	{"6", "The topic already exists."},
+	{"7", "`apply --check`: the cluster differs from the files."},
 	{"10", "`cluster health`, `cluster status`: the cluster is not healthy. `doctor`: a check failed."},
 	{"20, 21, 22", "`sim`: a crash, a liveness failure, a violated guarantee. `check` also uses 22."},
 	{"23", "`replay`, `sim --recording`: this binary made a different decision than the recorded node."},

@@ -13,7 +13,7 @@ import (
 var (
 	// rejectingCommands manage security, or can delete or move data.
 	rejectingCommands = []string{
-		"acl add", "acl delete", "acl explain", "acl list",
+		"acl add", "acl delete", "acl explain", "acl list", "apply",
 		"broker add", "broker drain", "broker move", "broker remove", "broker undrain",
 		"cluster balance", "cluster elect", "cluster features upgrade", "cluster moves", "cluster stop",
 		"config alter",
@@ -28,7 +28,7 @@ var (
 	warningCommands = []string{
 		"broker dirs", "check",
 		"cluster", "cluster health", "cluster info", "cluster start", "cluster status", "cluster features",
-		"config describe", "config explain", "config show", "console", "consume", "doctor", "dump",
+		"config describe", "config explain", "config show", "console", "consume", "doctor", "dump", "export",
 		"group describe", "group list", "produce", "profile add", "profile list", "profile use",
 		"quorum status", "quota list", "recording save", "replay", "serve", "sim", "sim shrink", "test-broker",
 		"topic create", "topic describe", "topic list", "txn describe", "txn find-hanging", "txn list", "version",

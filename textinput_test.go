@@ -72,6 +72,7 @@ func textInputs(t *testing.T) map[string]textInput {
 		"* --producer.config":          client("produce t --producer.config FILE"),
 		"* --consumer.config":          client("consume t --consumer.config FILE"),
 		"* --password-file":            blank("topic list --password-file FILE" + sasl),
+		"apply --filename":             {"apply -f FILE", "kind: Topic\nzwölf: 1\n", `:2: unknown field "zwölf"`},
 		"check":                        json("check FILE", "op"),
 		"cluster balance":              json("cluster balance FILE", "partitions"),
 		"config show --config":         server("config show --config FILE"),

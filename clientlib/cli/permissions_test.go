@@ -84,6 +84,10 @@ var permissionCases = []permissionCase{
 	{line: "quota set --user bob --produce 1MB"},
 	{line: "quota list"},
 	{line: "quota delete --user bob"},
+	{line: "apply -f testdata/apply/native.yaml --check", granted: exitDiffers},
+	{line: "apply -f testdata/apply/native.yaml --secrets testdata/apply/secrets"},
+	{line: "apply -f testdata/apply/native.yaml --prune --scope topics=orders --yes"},
+	{line: "export"},
 	{line: "recording save --out DIR", granted: exitFailed},
 }
 

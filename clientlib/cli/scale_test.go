@@ -60,6 +60,8 @@ var scaleCases = []scaleCase{
 	{line: "acl list"},
 	{line: "acl explain alice read topic:wide"},
 	{line: "quota list"},
+	{line: "export", rows: "topics"},
+	{line: "apply -f MANIFEST --dry-run --prune --scope topics=*", rows: "topics"},
 }
 
 // scaleChanges run last and in this order, because they change the cluster.
@@ -182,6 +184,7 @@ func startLargeCluster(t *testing.T) *largeCluster {
 	topics := append([]string{"wide"}, small...)
 	c.counts = map[string]int{"partitions": partitions, "topics": len(topics), "groups": groupCount, "txns": txnCount}
 	c.names = strings.NewReplacer("TOPICS", strings.Join(topics, " "), "GROUPS", strings.Join(groups, " "),
+		"MANIFEST", writeManifest(t, "kind: Topic\nname: wide\nconfig: {retention.ms: 1h}\n"),
 		"TXNS", strings.Join(txns, " "), "TOPICFLAGS", "--topic "+strings.Join(topics, " --topic "))
 	mustRun(t, c.expand(fmt.Sprint("topic create wide -r 1 --timeout 2m -p ", partitions/2)))
 	mustRun(t, c.expand("topic create -r 1 -p 2 --timeout 2m "+strings.Join(small, " ")))

@@ -18,6 +18,7 @@ var pages = []string{
 	"get-started/docker.md", "get-started/install.md", "get-started/migrate-from-kafka.md",
 	"get-started/quick-start.md",
 	"internals/architecture.md", "internals/cluster.md", "internals/fault-model.md",
+	"operations/apply.md",
 	"operations/backup.md", "operations/configuration.md", "operations/consumer-groups.md",
 	"operations/controller-quorum.md", "operations/flight-recorder.md", "operations/kubernetes.md",
 	"operations/monitoring.md", "operations/production.md", "operations/quotas.md", "operations/scaling.md",

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"odradek/internal/e2e/cmd/applycheck"
 	"odradek/internal/e2e/cmd/beside"
 	"odradek/internal/e2e/cmd/boards"
 	"odradek/internal/e2e/cmd/chart"
@@ -34,6 +35,7 @@ import (
 )
 
 var commands = []harness.Command{
+	applycheck.Command,
 	beside.Command, boards.Command, chart.Command, clientcheck.Command, clientrace.Command, differ.Command,
 	dumpcheck.Command, failover.Command, gotests.ForeignClients, history.Command, kafkaclasses.Command,
 	dumpcheck.KafkaDirCommand, suite.Command, moves.Command, pictures.Command, powerloss.Command, quotas.Command,

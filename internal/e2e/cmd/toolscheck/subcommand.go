@@ -13,9 +13,11 @@ var Command = harness.Command{
 	Summary: "Compare the output of Kafka's tools on Odradek and Apache Kafka",
 	Help: `Runs a script of Apache Kafka's command-line tools against Apache Kafka and against a node of
 BINARY. The output and exit codes must be equal, except for the documented differences from Kafka.
-The script is internal/e2e/cmd/toolscheck/testdata/script.txt.
+The script is internal/e2e/cmd/toolscheck/testdata/script.txt. The short form of apply-check then
+runs against the same Kafka broker.
 
-Exit code 1: there is an undocumented difference, or a rule no longer matches any difference.
+Exit code 1: there is an undocumented difference, a rule no longer matches any difference, or
+apply-check failed.
 Exit code 3: Kafka's jars or the Java compiler are not available.`,
 	Run: subcommand,
 }

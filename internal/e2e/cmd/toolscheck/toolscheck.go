@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"odradek/internal/e2e/brokers"
+	"odradek/internal/e2e/cmd/applycheck"
 )
 
 //go:embed testdata/script.txt
@@ -58,5 +59,6 @@ func check(binary, classpath, dir string, verbose, rewrite bool) (bool, error) {
 	}
 	ok := r.print(os.Stdout)
 	fmt.Printf("in %ds\n", int(time.Since(began).Seconds()))
-	return ok, nil
+	// Kafka is running with an authorizer, so the short form of apply-check needs no JVM of its own.
+	return ok, applycheck.Run(binary, kafka.Address, filepath.Join(dir, "apply"), applycheck.ShortTopics)
 }

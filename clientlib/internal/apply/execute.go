@@ -1,0 +1,208 @@
+package apply
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"odradek/clientlib"
+	"odradek/clientlib/internal/apply/plan"
+	"odradek/core/errcode"
+	"odradek/core/security"
+)
+
+// Passwords holds the passwords that a plan sets, by user name.
+type Passwords map[string]security.Secret
+
+// ChangeError is the reason why one change failed.
+type ChangeError struct {
+	plan.ID
+	Err error
+}
+
+func (e *ChangeError) Error() string { return e.ID.String() + ": " + e.Err.Error() }
+func (e *ChangeError) Unwrap() error { return e.Err }
+
+const (
+	// recordsPerRequest stays below the 10,000 metadata records that a controller accepts at once.
+	recordsPerRequest = 9000
+	// assumedPartitions represents the broker's num.partitions in the size of a batch.
+	assumedPartitions = 64
+	// passwordRecords is the weight of a password, which is sent in its own requests.
+	passwordRecords = recordsPerRequest / 10
+	// throttleLimit is how long a request is repeated while a mutation quota rejects all of it.
+	throttleLimit = 5 * time.Minute
+)
+
+// records estimates the number of metadata records that a change writes.
+func records(c plan.Change) int {
+	switch {
+	case c.Kind == plan.KindUser && c.Action != plan.Delete:
+		return passwordRecords
+	case c.Kind != plan.KindTopic || c.Action == plan.Delete:
+		return 1 + len(c.Values)
+	case c.Action == plan.Create && c.Partitions == 0:
+		return 1 + len(c.Values) + assumedPartitions
+	}
+	return 1 + len(c.Values) + int(c.Partitions-c.OldPartitions)
+}
+
+// batches splits changes into consecutive groups that each fit into one request.
+func batches(changes []plan.Change) (groups [][]plan.Change) {
+	start, size := 0, 0
+	for i, c := range changes {
+		first := changes[start]
+		sameRequest := c.Kind == first.Kind && (c.Action == first.Action ||
+			c.Kind != plan.KindTopic && c.Action != plan.Delete && first.Action != plan.Delete)
+		if i > start && (!sameRequest || size+records(c) > recordsPerRequest) {
+			groups, start, size = append(groups, changes[start:i]), i, 0
+		}
+		size += records(c)
+	}
+	if start < len(changes) {
+		groups = append(groups, changes[start:])
+	}
+	return groups
+}
+
+// step is a request, and the errors that it returns if an earlier attempt has already succeeded.
+// The client repeats a request whose response was lost; Await detects a change that is missing.
+type step struct {
+	send     request
+	repeated []errcode.Code
+}
+
+func (c *Cluster) steps(change plan.Change, passwords Passwords) []step {
+	switch deletes := change.Action == plan.Delete; {
+	case change.Kind == plan.KindQuota:
+		return []step{{send: c.alterQuotas}}
+	case change.Kind == plan.KindACL && deletes:
+		return []step{{send: c.deleteACLs}}
+	case change.Kind == plan.KindACL:
+		return []step{{send: c.createACLs}}
+	case change.Kind == plan.KindUser && deletes:
+		gone := []errcode.Code{errcode.ResourceNotFound}
+		return []step{{c.deleteCredentials(security.ScramSHA256), gone}, {c.deleteCredentials(security.ScramSHA512), gone}}
+	case change.Kind == plan.KindUser:
+		return []step{{send: c.setPasswords(passwords)}}
+	case deletes:
+		return []step{{c.deleteTopics, []errcode.Code{errcode.UnknownTopicOrPartition, errcode.UnknownTopicID}}}
+	case change.Action == plan.Create:
+		return []step{{c.createTopics, []errcode.Code{errcode.TopicAlreadyExists}}}
+	}
+	return []step{{send: c.alterConfigs}, {c.createPartitions, []errcode.Code{errcode.InvalidPartitions}}}
+}
+
+// Validate asks the brokers whether they would accept the changes, and changes nothing. It returns
+// all errors; those of single changes have the type *ChangeError.
+func (c *Cluster) Validate(ctx context.Context, changes []plan.Change) (errs []error) {
+	checkedUsers := false
+	for _, batch := range batches(changes) {
+		if batch[0].Kind == plan.KindUser { // the same permission decides for all users
+			if checkedUsers {
+				continue
+			}
+			checkedUsers = true
+		}
+		for _, s := range c.steps(batch[0], nil) {
+			rejected, err := s.send(ctx, batch, true)
+			if !onlyRejections([]error{err}) {
+				return append(errs, err)
+			} else if err != nil {
+				errs = append(errs, err)
+			}
+			errs = append(errs, changeErrors(batch, rejected, errcode.ThrottlingQuotaExceeded)...)
+		}
+	}
+	return errs
+}
+
+func changeErrors(batch []plan.Change, rejected rejections, ignored ...errcode.Code) (errs []error) {
+	for _, change := range batch {
+		if err := without(rejected[change.Name], ignored...); err != nil {
+			errs = append(errs, &ChangeError{change.ID, err})
+		}
+	}
+	return errs
+}
+
+// Execute applies changes in order, and returns how many are known to be complete. It stops after
+// the first request with an error, so nothing is deleted unless all earlier changes succeeded.
+func (c *Cluster) Execute(ctx context.Context, changes []plan.Change, passwords Passwords) (int, []error) {
+	done := 0
+	for _, batch := range batches(changes) {
+		for _, s := range c.steps(batch[0], passwords) {
+			if errs := c.executeStep(ctx, s, batch); len(errs) > 0 {
+				return done, errs
+			}
+		}
+		done += len(batch)
+	}
+	return done, nil
+}
+
+// executeStep repeats the changes that the quota controller_mutation_rate rejects.
+func (c *Cluster) executeStep(ctx context.Context, s step, batch []plan.Change) []error {
+	for progress := time.Now(); ; {
+		rejected, err := s.send(ctx, batch, false)
+		if err != nil {
+			return []error{err}
+		}
+		throttled := slices.DeleteFunc(slices.Clone(batch), func(change plan.Change) bool {
+			return clientlib.Code(rejected[change.Name]) != errcode.ThrottlingQuotaExceeded
+		})
+		if len(throttled) < len(batch) {
+			progress = time.Now()
+		}
+		ignored := s.repeated
+		if time.Since(progress) < throttleLimit {
+			ignored = append(slices.Clone(ignored), errcode.ThrottlingQuotaExceeded)
+		}
+		if errs := changeErrors(batch, rejected, ignored...); len(errs) > 0 || len(throttled) == 0 {
+			return errs
+		}
+		c.Warn("the quota controller_mutation_rate limits your changes; waiting for it")
+		if err := pause(ctx, time.Second); err != nil {
+			return []error{err}
+		}
+		batch = throttled
+	}
+}
+
+// Await waits until the cluster has the desired state. Brokers learn of a change shortly after the
+// controller confirms it, so a plan made at once could repeat the change.
+func (c *Cluster) Await(ctx context.Context, desired plan.State, options plan.Options) error {
+	options.Rotate = nil
+	deadline := time.Now().Add(c.Timeout)
+	for delay := 20 * time.Millisecond; ; delay = min(2*delay, time.Second) {
+		expired := time.Now().After(deadline) // checked first, so that one slow read is not the last
+		actual, err := c.Read(ctx, desired, options.Prune)
+		if err != nil {
+			return fmt.Errorf("the brokers accepted all changes, but the result cannot be verified: %w", err)
+		}
+		rest := plan.Compute(actual, desired, options)
+		if !rest.Differs() {
+			return nil
+		}
+		if expired {
+			return stillDiffers(rest, c.Timeout)
+		}
+		if err := pause(ctx, delay); err != nil {
+			return err
+		}
+	}
+}
+
+func stillDiffers(rest plan.Plan, waited time.Duration) error {
+	errs := []error{fmt.Errorf("the brokers accepted all changes, but the cluster still differs after %v; a broker "+
+		"may be lagging, or another client may be changing the same resources", waited)}
+	for _, problem := range rest.Problems {
+		errs = append(errs, fmt.Errorf("%s: %s", problem.ID, problem.Text))
+	}
+	for _, change := range rest.Changes {
+		errs = append(errs, fmt.Errorf("still needed: %s %s %s", change.Action, change.ID, change.Details()))
+	}
+	return errors.Join(errs...)
+}
