@@ -302,7 +302,7 @@ func TestApplyRequestCount(t *testing.T) {
 		t.Logf("%d topics in the input and %d in the cluster: %d requests", n, existing, sent)
 		counts = append(counts, sent)
 	}
-	if counts[1] > counts[0]+3 { // one asks for the missing topics, and the client may refresh its metadata
+	if counts[1] > counts[0]+5 { // each 60 KiB of names takes a request, and the client may refresh metadata
 		t.Errorf("%d requests for 10 topics, but %d for 5,000", counts[0], counts[1])
 	}
 }

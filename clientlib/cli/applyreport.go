@@ -8,6 +8,7 @@ import (
 	"io"
 	"strings"
 	"text/tabwriter"
+	"time"
 
 	"odradek/clientlib/internal/apply"
 	"odradek/clientlib/internal/apply/plan"
@@ -26,7 +27,7 @@ type applyReport struct {
 
 func (r *applyReport) cluster() *apply.Cluster {
 	r.seen, r.warnings = map[string]bool{}, []string{}
-	return &apply.Cluster{Client: r.client, Timeout: max(r.config.client.Timeout, defaultTimeout), Warn: r.warn}
+	return &apply.Cluster{Client: r.client, Timeout: max(r.config.client.Timeout, time.Minute), Warn: r.warn}
 }
 
 func (r *applyReport) warn(message string) {

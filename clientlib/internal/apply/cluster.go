@@ -22,6 +22,8 @@ type Cluster struct {
 	Timeout time.Duration
 	// Warn reports a limit of the result that is not an error.
 	Warn func(message string)
+
+	defaultPartitions int // the broker's num.partitions; set by Validate if a change depends on it
 }
 
 // send sends a request that any broker can serve.

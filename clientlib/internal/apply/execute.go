@@ -25,47 +25,8 @@ type ChangeError struct {
 func (e *ChangeError) Error() string { return e.ID.String() + ": " + e.Err.Error() }
 func (e *ChangeError) Unwrap() error { return e.Err }
 
-const (
-	// recordsPerRequest stays below the 10,000 metadata records that a controller accepts at once.
-	recordsPerRequest = 9000
-	// assumedPartitions represents the broker's num.partitions in the size of a batch.
-	assumedPartitions = 64
-	// passwordRecords is the weight of a password, which is sent in its own requests.
-	passwordRecords = recordsPerRequest / 10
-	// throttleLimit is how long a request is repeated while a mutation quota rejects all of it.
-	throttleLimit = 5 * time.Minute
-)
-
-// records estimates the number of metadata records that a change writes.
-func records(c plan.Change) int {
-	switch {
-	case c.Kind == plan.KindUser && c.Action != plan.Delete:
-		return passwordRecords
-	case c.Kind != plan.KindTopic || c.Action == plan.Delete:
-		return 1 + len(c.Values)
-	case c.Action == plan.Create && c.Partitions == 0:
-		return 1 + len(c.Values) + assumedPartitions
-	}
-	return 1 + len(c.Values) + int(c.Partitions-c.OldPartitions)
-}
-
-// batches splits changes into consecutive groups that each fit into one request.
-func batches(changes []plan.Change) (groups [][]plan.Change) {
-	start, size := 0, 0
-	for i, c := range changes {
-		first := changes[start]
-		sameRequest := c.Kind == first.Kind && (c.Action == first.Action ||
-			c.Kind != plan.KindTopic && c.Action != plan.Delete && first.Action != plan.Delete)
-		if i > start && (!sameRequest || size+records(c) > recordsPerRequest) {
-			groups, start, size = append(groups, changes[start:i]), i, 0
-		}
-		size += records(c)
-	}
-	if start < len(changes) {
-		groups = append(groups, changes[start:])
-	}
-	return groups
-}
+// throttleLimit is how long a request is repeated while a mutation quota rejects all of it.
+const throttleLimit = 5 * time.Minute
 
 // step is a request, and the errors that it returns if an earlier attempt has already succeeded.
 // The client repeats a request whose response was lost; Await detects a change that is missing.
@@ -98,14 +59,10 @@ func (c *Cluster) steps(change plan.Change, passwords Passwords) []step {
 // Validate asks the brokers whether they would accept the changes, and changes nothing. It returns
 // all errors; those of single changes have the type *ChangeError.
 func (c *Cluster) Validate(ctx context.Context, changes []plan.Change) (errs []error) {
-	checkedUsers := false
-	for _, batch := range batches(changes) {
-		if batch[0].Kind == plan.KindUser { // the same permission decides for all users
-			if checkedUsers {
-				continue
-			}
-			checkedUsers = true
-		}
+	if err := c.learnDefaultPartitions(ctx, changes); err != nil {
+		return []error{err}
+	}
+	for _, batch := range batches(changes, c.defaultPartitions) {
 		for _, s := range c.steps(batch[0], nil) {
 			rejected, err := s.send(ctx, batch, true)
 			if !onlyRejections([]error{err}) {
@@ -119,6 +76,27 @@ func (c *Cluster) Validate(ctx context.Context, changes []plan.Change) (errs []e
 	return errs
 }
 
+// learnDefaultPartitions validates one topic without a partition count, if there is one. The response
+// has the broker's num.partitions, which determines how many such topics fit into a request.
+func (c *Cluster) learnDefaultPartitions(ctx context.Context, changes []plan.Change) error {
+	i := slices.IndexFunc(changes, func(change plan.Change) bool {
+		return change.Kind == plan.KindTopic && change.Action == plan.Create && change.Partitions == 0
+	})
+	if i < 0 {
+		return nil
+	}
+	topic := clientlib.NewTopic{Name: changes[i].Name, ReplicationFactor: changes[i].ReplicationFactor}
+	created, err := c.Client.Admin().CreateTopics(ctx, true, topic)
+	if !onlyRejections([]error{err}) {
+		return err
+	}
+	c.defaultPartitions = 64 // a cautious guess, if the broker rejects the topic or omits the number
+	if len(created) == 1 && created[0].Partitions > 0 {
+		c.defaultPartitions = int(created[0].Partitions)
+	}
+	return nil
+}
+
 func changeErrors(batch []plan.Change, rejected rejections, ignored ...errcode.Code) (errs []error) {
 	for _, change := range batch {
 		if err := without(rejected[change.Name], ignored...); err != nil {
@@ -128,11 +106,11 @@ func changeErrors(batch []plan.Change, rejected rejections, ignored ...errcode.C
 	return errs
 }
 
-// Execute applies changes in order, and returns how many are known to be complete. It stops after
-// the first request with an error, so nothing is deleted unless all earlier changes succeeded.
+// Execute applies validated changes in order, and returns how many are known to be complete. It
+// stops at the first request with an error, so it deletes only if all earlier changes succeeded.
 func (c *Cluster) Execute(ctx context.Context, changes []plan.Change, passwords Passwords) (int, []error) {
 	done := 0
-	for _, batch := range batches(changes) {
+	for _, batch := range batches(changes, c.defaultPartitions) {
 		for _, s := range c.steps(batch[0], passwords) {
 			if errs := c.executeStep(ctx, s, batch); len(errs) > 0 {
 				return done, errs

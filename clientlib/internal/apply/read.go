@@ -16,9 +16,6 @@ import (
 	"odradek/core/errcode"
 )
 
-// topicsPerRead keeps a DescribeConfigs response at about 20 MB.
-const topicsPerRead = 10_000
-
 // Read returns the part of the cluster's state that a plan needs. It requests only the kinds that
 // the desired state or the prune scope mentions, so that the others require no permission.
 func (c *Cluster) Read(ctx context.Context, desired plan.State, prune plan.Scope) (plan.State, error) {
@@ -98,14 +95,14 @@ func (c *Cluster) readTopics(ctx context.Context, state plan.State, required []s
 	}
 	add(topics)
 	unlisted := slices.DeleteFunc(required, func(name string) bool { return state.Topics[name].Partitions > 0 })
-	for batch := range slices.Chunk(unlisted, topicsPerRead) {
+	for _, batch := range nameBatches(unlisted, metadataOverhead) {
 		topics, err := c.Client.Admin().Topics(ctx, batch...)
 		if err = without(err, errcode.UnknownTopicOrPartition); err != nil {
 			return err
 		}
 		add(topics)
 	}
-	for batch := range slices.Chunk(names, topicsPerRead) {
+	for _, batch := range nameBatches(names, describeOverhead) {
 		if err := c.readConfigs(ctx, state, batch); err != nil {
 			return err
 		}

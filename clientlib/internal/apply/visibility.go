@@ -35,7 +35,7 @@ func (c *Cluster) RequireVisible(ctx context.Context, scope plan.Scope) error {
 	}
 	probes := probesFor(scope, acls)
 	var errs []error
-	for batch := range slices.Chunk(slices.Sorted(maps.Keys(probes)), topicsPerRead) {
+	for _, batch := range nameBatches(slices.Sorted(maps.Keys(probes)), metadataOverhead) {
 		req := kmsg.NewPtrMetadataRequest()
 		for _, name := range batch {
 			req.Topics = append(req.Topics, kmsg.MetadataRequestTopic{Topic: &name})
