@@ -90,23 +90,11 @@ func (n securedNode) unchanged(do func()) {
 func TestApplyAndExport(t *testing.T) {
 	n := startSecuredNode(t)
 	const input = nativeInput + " -f testdata/apply/strimzi.yaml"
-	const want = `create	topic	Parcel_Events	partitions=3; replicationFactor=1; retention.ms=7200000; segment.bytes=1073741824
-create	topic	invoices	partitions=2; replicationFactor=1; min.cleanable.dirty.ratio=0.5; retention.ms=604800000
-create	topic	invoices.archive	cleanup.policy=delete,compact; min.cleanable.dirty.ratio=0.5; retention.ms=604800000
-create	quota	user=CN=scanner	request_percentage=55
-create	quota	user=billing	producer_byte_rate=1048576
-create	quota	user=shipping	consumer_byte_rate=2097152; controller_mutation_rate=0.5
-create	user	billing	mechanisms=SCRAM-SHA-256,SCRAM-SHA-512
-create	user	shipping	mechanisms=SCRAM-SHA-512
-create	user	tracking	mechanisms=SCRAM-SHA-512
-create	acl	User:CN=scanner deny write on transactionalId scan
-create	acl	User:billing deny write on topic invoices.archive
-create	acl	User:CN=scanner allow idempotentWrite on cluster kafka-cluster
-create	acl	User:billing allow read on topic prefixed invoices
-create	acl	User:billing allow write on topic prefixed invoices
-create	acl	User:shipping allow describe on topic prefixed Parcel_
-create	acl	User:shipping allow read on topic prefixed Parcel_
-`
+	golden, err := os.ReadFile("testdata/apply/plan.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := string(golden)
 	n.unchanged(func() {
 		n.admin("apply --dry-run"+input, 0, want, "skipping topic __consumer_offsets", "skipping topic legacy")
 		n.admin("apply --check"+input, exitDiffers, want)
@@ -274,7 +262,7 @@ func TestApplyWaitsForMutationQuota(t *testing.T) {
 	mustRun(t, "topic describe a b"+at)
 }
 
-// TestApplyRequestCount plans 5,000 topics. They exist only with -full-scale, which takes minutes.
+// TestApplyRequestCount plans 5,000 topics. All of them exist only with -full-scale.
 func TestApplyRequestCount(t *testing.T) {
 	cluster := testcluster.InProcess(t, testcluster.Config{Settings: []string{"broker.session.timeout.ms=120000"}})
 	at := " --timeout 10m --bootstrap " + cluster.Node(1).Address()
@@ -282,7 +270,8 @@ func TestApplyRequestCount(t *testing.T) {
 	topics := func(n int, retention string) string {
 		var text strings.Builder
 		for i := range n {
-			fmt.Fprintf(&text, "---\n{kind: Topic, name: t%d, partitions: 1, config: {retention.ms: %s}}\n", i, retention)
+			fmt.Fprintf(&text, "---\n{kind: Topic, name: t%d, partitions: 1, config: {retention.ms: %s}}\n",
+				i, retention)
 		}
 		return " -f " + writeManifest(t, text.String())
 	}

@@ -121,7 +121,8 @@ func (s *session) confirmPlan(ctx context.Context, p plan.Plan, stdin io.Reader)
 	}
 	summary := "the plan " + strings.Join(effects, ", ")
 	if file, isFile := stdin.(io.Writer); !isFile || !terminal(file) {
-		return usagef("%s; nothing was changed, because standard input is not a terminal: add --yes to confirm", summary)
+		return usagef("%s; nothing was changed, because standard input is not a terminal: add --yes to confirm",
+			summary)
 	}
 	fmt.Fprintf(s.cmd.ErrOrStderr(), "%s\nType yes to apply it: ", summary)
 	reply, err := interruptible(ctx, func() (string, error) {

@@ -59,7 +59,8 @@ func (s *session) export(ctx context.Context, scope plan.Scope) error {
 		report.warn("passwords cannot be exported; to create the users in another cluster, see --secrets in " +
 			"odradek apply --help")
 	}
-	s.say("exported %s, %s, %s and %s", count(int64(len(state.Topics)), "topic"), count(int64(len(state.Users)), "user"),
+	s.say("exported %s, %s, %s and %s",
+		count(int64(len(state.Topics)), "topic"), count(int64(len(state.Users)), "user"),
 		count(int64(len(state.ACLs)), "ACL"), count(int64(len(state.Quotas)), "quota"))
 	return nil
 }

@@ -20,7 +20,8 @@ func TestNameBatchesFitIntoRequests(t *testing.T) {
 		for _, name := range groups[0] {
 			req.Topics = append(req.Topics, kmsg.MetadataRequestTopic{Topic: &name})
 		}
-		if size := len(req.AppendTo(nil)); size > 63<<10 || size < 50<<10 || len(slices.Concat(groups...)) != len(names) {
+		size := len(req.AppendTo(nil))
+		if size > 63<<10 || size < 50<<10 || len(slices.Concat(groups...)) != len(names) {
 			t.Errorf("names of %d bytes: a request of %d bytes in %d groups", length, size, len(groups))
 		}
 	}

@@ -45,7 +45,8 @@ func (c *Cluster) steps(change plan.Change, passwords Passwords) []step {
 		return []step{{send: c.createACLs}}
 	case change.Kind == plan.KindUser && deletes:
 		gone := []errcode.Code{errcode.ResourceNotFound}
-		return []step{{c.deleteCredentials(security.ScramSHA256), gone}, {c.deleteCredentials(security.ScramSHA512), gone}}
+		return []step{{c.deleteCredentials(security.ScramSHA256), gone},
+			{c.deleteCredentials(security.ScramSHA512), gone}}
 	case change.Kind == plan.KindUser:
 		return []step{{send: c.setPasswords(passwords)}}
 	case deletes:

@@ -28,7 +28,7 @@ func Load(paths []string, stdin io.Reader) (*Manifest, error) {
 				strings.Join(extensions, ", ")))
 		}
 	}
-	if len(l.errs) == 0 && l.State.Len()+len(l.Unmanaged) == 0 {
+	if len(l.errs) == 0 && l.resources == 0 {
 		return nil, errors.New("the input defines no topic, user, ACL or quota; check the paths given with -f")
 	}
 	return l.finish()

@@ -22,6 +22,7 @@ const (
 	maxTotalBytes = 128 << 20
 	maxFiles      = 100_000
 	maxDocuments  = 100_000 // the items of a list count as documents
+	maxSeparators = 500_000 // in one document; the YAML library needs about 1 KB for each value
 	maxDepth      = 32
 	maxAliasCost  = 16 << 20 // bytes that all aliases may expand to
 	maxTextBytes  = 32_767   // the limit of a string in the Kafka protocol
@@ -48,6 +49,7 @@ type Manifest struct {
 	secrets     map[secretKey][]secretValue
 	clusters    map[string]bool // the values of Strimzi's cluster label
 	documents   int
+	resources   int // documents that describe a topic, user, ACL or quota, even if they are skipped
 	aliasCost   int
 	aclBytes    int
 	errs        []error
@@ -101,6 +103,11 @@ func (m *Manifest) stopped() bool {
 // parse adds the documents of a file. Relative paths in the file start at dir.
 func (m *Manifest) parse(file, dir, text string) {
 	r := &reader{Manifest: m, file: file, dir: dir}
+	if line := oversizedDocument(text); line > 0 {
+		r.fail(&yaml.Node{Line: line}, "the document has more than %d lines, commas, brackets and list items; "+
+			"split it into several documents", maxSeparators)
+		return
+	}
 	limits := loaderlimits.New(loaderlimits.DepthFunc(func(depth int, _ *yaml.DepthContext) error {
 		if depth > maxDepth {
 			return errTooDeep
@@ -122,6 +129,24 @@ func (m *Manifest) parse(file, dir, text string) {
 	if err != nil && !errors.Is(err, io.EOF) {
 		r.syntaxError(err)
 	}
+}
+
+// oversizedDocument returns the line at which a document exceeds maxSeparators, or 0. It runs before
+// the YAML library, which has no limit on the number of nodes that it allocates.
+func oversizedDocument(text string) int {
+	number, separators := 0, 0
+	for line := range strings.Lines(text) {
+		if number++; strings.HasPrefix(line, "---\n") || strings.HasPrefix(line, "--- ") {
+			separators = 0
+		}
+		for _, separator := range []string{"\n", ",", "[", "{", "- ", "? ", "\u0085", "\u2028", "\u2029"} {
+			separators += strings.Count(line, separator)
+		}
+		if separators > maxSeparators {
+			return number
+		}
+	}
+	return 0
 }
 
 var errTooDeep = fmt.Errorf("the document is nested more than %d levels deep", maxDepth)

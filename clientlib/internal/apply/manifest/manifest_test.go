@@ -77,6 +77,7 @@ var invalidInputs = [][2]string{
 
 	{"a: " + strings.Repeat("[", maxDepth) + strings.Repeat("]", maxDepth), "1: the document is nested more than"},
 	{strings.Repeat("[", 100_000), "1: invalid YAML: the document is nested more than"},
+	{"# large\n[" + strings.Repeat("a,", maxSeparators) + "]", "2: the document has more than 500000 lines"},
 	{"a: &a [*a]", "1: the document is nested more than"},
 	{"a: &a " + strings.Repeat("x", 1000) + aliasLevel("b", "a") + aliasLevel("c", "b") + aliasLevel("d", "c"),
 		"4: YAML aliases expand to more than"},
@@ -159,6 +160,10 @@ func TestLoad(t *testing.T) {
 	if err != nil || len(m.State.Topics) != 5 {
 		t.Fatalf("%+v, %v; want the topics a to e", m, err)
 	}
+	certificateOnly := kafkaUser + "  authentication: {type: tls}"
+	if _, err := Load([]string{"-"}, strings.NewReader(certificateOnly)); err != nil {
+		t.Errorf("a user that needs no change: %v", err)
+	}
 	for stdin, want := range map[string]string{
 		named("b"):                          "standard input:1: topic b is already defined at " + dir,
 		"\n":                                "standard input is empty",
@@ -225,8 +230,8 @@ func requireRoundTrip(t interface{ Fatalf(string, ...any) }, state plan.State) {
 }
 
 func TestExportRoundTrip(t *testing.T) {
-	special := rapid.SampledFrom([]string{"null", "~", "007", "1e3", "true", "no", "*", "<<", "2026-01-01", " a ", "a: b",
-		"#", "a\n---\nb", "\n", "\ufeff", "\u0085", "\u2028", "\x7f", "=", plan.Default})
+	special := rapid.SampledFrom([]string{"null", "~", "007", "1e3", "true", "no", "*", "<<", "2026-01-01",
+		" a ", "a: b", "#", "a\n---\nb", "\n", "\ufeff", "\u0085", "\u2028", "\x7f", "=", plan.Default})
 	name := rapid.OneOf(special, rapid.StringN(1, 5, -1))
 	rapid.Check(t, func(t *rapid.T) {
 		s := plan.NewState()

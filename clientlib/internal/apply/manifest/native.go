@@ -30,6 +30,9 @@ func (r *reader) document(n *yaml.Node) {
 			apiVersion)
 		return
 	}
+	if slices.Contains(nativeKinds, kind) || kind == "KafkaTopic" || kind == "KafkaUser" {
+		r.resources++
+	}
 	switch o.what = "a document of kind " + kind; kind {
 	case "": // already reported
 	case "Topic":

@@ -120,7 +120,8 @@ func (m *Manifest) Password(user, secretsDir string) (security.Secret, error) {
 	case len(found) == 1:
 		return found[0], nil // byte for byte, as Strimzi uses it
 	case !filepath.IsLocal(path) || filepath.Base(source.secret.name) != source.secret.name:
-		return "", fmt.Errorf("%s is not in the input and cannot be a file name; set password.file or password.env", name)
+		return "", fmt.Errorf("%s is not in the input and cannot be a file name; set password.file or password.env",
+			name)
 	case secretsDir == "":
 		return "", fmt.Errorf("no password is available: put it in the file %q and pass --secrets DIR, add %s to "+
 			"the input, or set password.file or password.env in a User document", filepath.Join("DIR", path), name)

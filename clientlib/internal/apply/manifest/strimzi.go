@@ -23,9 +23,11 @@ var (
 		"ConfigMap"}
 	metadataFields = []string{"name", "namespace", "labels", "annotations", "generateName", "uid", "resourceVersion",
 		"generation", "creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds", "ownerReferences",
-		"finalizers", "managedFields", "selfLink", "clusterName"}
+		"finalizers", "managedFields", "selfLink", "clusterName",
+		"finalizer"} // as Strimzi's documentation spells it
 	// strimziQuotas are in the order of quota.Keys.
-	strimziQuotas       = []string{"producerByteRate", "consumerByteRate", "requestPercentage", "controllerMutationRate"}
+	strimziQuotas = []string{"producerByteRate", "consumerByteRate", "requestPercentage",
+		"controllerMutationRate"}
 	strimziPatternTypes = []string{literal: "literal", "prefix"}
 )
 

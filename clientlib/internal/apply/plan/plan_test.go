@@ -188,7 +188,8 @@ func TestFullPruneLeavesOnlyTheDesiredState(t *testing.T) {
 		options := Options{Prune: Everything(), Self: "root"}
 		options.Prune[KindTopic] = []Pattern{"*", "_*"}
 		result := execute(t, actual, Compute(actual, desired, options).Changes)
-		if result.Len() != desired.Len() || !reflect.DeepEqual(result.Users, desired.Users) {
+		size := func(s State) [3]int { return [3]int{len(s.Topics), len(s.ACLs), len(s.Quotas)} }
+		if size(result) != size(desired) || !reflect.DeepEqual(result.Users, desired.Users) {
 			t.Fatalf("the result is %v, want %v", result, desired)
 		}
 	})

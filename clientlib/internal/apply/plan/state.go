@@ -50,9 +50,6 @@ func NewState() State {
 	return State{map[string]Topic{}, map[string][]string{}, map[ACL]bool{}, map[Entity]map[string]string{}}
 }
 
-// Len returns the number of resources.
-func (s State) Len() int { return len(s.Topics) + len(s.Users) + len(s.ACLs) + len(s.Quotas) }
-
 // Topic holds the settings of a topic. In a desired state, a count of zero selects the broker's
 // default for a new topic and leaves an existing topic unchanged.
 type Topic struct {

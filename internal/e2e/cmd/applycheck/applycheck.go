@@ -78,7 +78,8 @@ func Run(binary, kafkaAddress, dir string, topics int) error {
 	c.run(ours, "", 0, "cluster features upgrade metadata.version=32") // for the ACL with an address range
 	c.converge(ours, exported, " --secrets secrets")
 	for _, b := range []broker{kafka, ours} {
-		c.run(b, exported, 0, "apply -f - --check --prune --scope topics=* --scope users=* --scope acls=* --scope quotas=*")
+		c.run(b, exported, 0, "apply -f - --check --prune --scope topics=* --scope users=* "+
+			"--scope acls=* --scope quotas=*")
 		c.run(b, input.String(), 0, "apply -f - --check")
 	}
 	if again := c.run(ours, "", 0, "export"); c.err == nil && again != exported {
@@ -118,7 +119,7 @@ func (c *check) run(b broker, stdin string, want int, line string) string {
 	fmt.Printf("%s: %s: exit code %d in %.1f s: %s\n", b.name, line, cmd.ProcessState.ExitCode(),
 		time.Since(start).Seconds(), messages[len(messages)-1])
 	if cmd.ProcessState.ExitCode() != want {
-		c.err = errors.Join(fmt.Errorf("%s: %s: want exit code %d\n%.5000s%s", b.name, line, want, stdout, &stderr), err)
+		c.err = fmt.Errorf("%s: %s: %v, want exit code %d\n%.5000s%s", b.name, line, err, want, stdout, &stderr)
 	}
 	return string(stdout)
 }
