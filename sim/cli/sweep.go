@@ -40,8 +40,9 @@ type sums struct {
 	acked, read   int64
 	virtual       sim.Time
 	faults        []int64
-	least         int                             // faults of the seed that had fewest
-	pairs         [][]int64                       // seeds in which both kinds struck
+	least         int       // faults of the seed that had fewest
+	pairs         [][]int64 // seeds in which both kinds struck
+	combinations  combinations
 	marks         []int                           // seeds that reached each
 	allowed       map[linearizability.Anomaly]int // found by the judges of histories where a client's settings allow it
 	judged        int64                           // operations that they judged
@@ -78,7 +79,7 @@ func runSeeds(ctx context.Context, out, errOut io.Writer, f *flags, first, last 
 	defer cancel()
 	s := &sums{out: out, next: first, last: last, faults: make([]int64, len(scenario.FaultNames())), least: math.MaxInt,
 		marks:   make([]int, len(mark.Names)),
-		allowed: map[linearizability.Anomaly]int{}}
+		allowed: map[linearizability.Anomaly]int{}, combinations: combinations{}}
 	for range s.faults {
 		s.pairs = append(s.pairs, make([]int64, len(s.faults)))
 	}
@@ -183,6 +184,7 @@ func (s *sums) run(seed uint64, f *flags, shared *cluster.Codec) {
 		s.allowed[a] += n
 	}
 	s.count(&r)
+	s.combinations.add(&cfg.Options, r.Faults[:])
 	if twice {
 		s.twice++
 	}
@@ -245,6 +247,7 @@ func (s *sums) coverage(out io.Writer) {
 	fmt.Fprintf(out,
 		"pairs of fault kinds that never occurred together: %d; the rarest pair occurred in %d seeds: %s\n",
 		missing, least, strings.Join(rarest, " and "))
+	s.combinations.print(out)
 	for m, seeds := range s.marks {
 		if seeds > 0 {
 			fmt.Fprintf(out, "reached by %d seeds: %s\n", seeds, mark.Names[m])
