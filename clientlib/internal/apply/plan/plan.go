@@ -226,8 +226,8 @@ func (p *planner) pruneUsers() {
 		case len(extra) == 0 || p.Unmanaged[id]:
 		case !p.Prune.Has(KindUser, name):
 			if p.desired.Users[name] != nil {
-				p.warn(id, "the password for %s is not in the files, but stays valid; to delete it, use --prune "+
-					"with a users scope", strings.Join(extra, ","))
+				p.warn(id, "the password for %s is not in the files, but stays valid; to delete that password, "+
+					"add --prune --scope users=NAME", strings.Join(extra, ","))
 			}
 		case name == p.Self:
 			p.warn(id, "not pruned, because you are authenticated as this user; use odradek user delete")

@@ -77,7 +77,8 @@ func (n counts) wanted() string {
 	for i, reason := range reasons {
 		reasons[i] = fmt.Sprintf("%s (%d)", reason, n.lacking[reason])
 	}
-	return "\nUnsupported features that these tests need: " + strings.Join(reasons, ", ") + ".\n"
+	return "\nUnsupported features that these tests need, with the number of tests: " + strings.Join(reasons, ", ") +
+		".\n"
 }
 
 func writeDocs(root string, all []class, l list, results *results) error {
