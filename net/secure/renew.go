@@ -42,7 +42,7 @@ func Read(t *security.TLS) (*Certificates, error) {
 func (c *Certificates) look() [sha256.Size]byte {
 	sum := sha256.New()
 	for _, s := range []*security.Store{&c.settings.Keys, &c.settings.Trusted} {
-		content, _ := read(s.Location)
+		content, _ := readKeystore(s.Location)
 		fmt.Fprintf(sum, "%d:", len(content))
 		sum.Write(content)
 	}

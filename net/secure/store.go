@@ -42,7 +42,7 @@ func Identity(s *security.Store) (*tls.Certificate, error) {
 		}
 		return pair, nil
 	}
-	content, err := readStore(s.Location)
+	content, err := readKeystore(s.Location)
 	var pair *tls.Certificate
 	switch {
 	case err != nil:
