@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"strings"
 	"time"
 )
 
@@ -54,13 +55,7 @@ func (r *release) image() ([]byte, error) {
 	layer := newBlob("application/vnd.oci.image.layer.v1.tar+gzip", packed)
 	config, err := jsonBlob("application/vnd.oci.image.config.v1+json", map[string]any{
 		"created": r.at.Format(time.RFC3339), "architecture": r.arch, "os": "linux",
-		"config": map[string]any{
-			"User": fmt.Sprintf("%d:%d", user, user), "Entrypoint": []string{"/usr/bin/odradek"}, "Cmd": []string{"serve"}, "WorkingDir": "/var/lib/odradek", "StopSignal": "SIGTERM",
-			"Env":          []string{"PATH=/usr/bin", "KAFKA_LOG_DIRS=/var/lib/odradek/data", "KAFKA_LISTENERS=PLAINTEXT://:9092", "KAFKA_ADMIN_LISTENER=:9644"},
-			"ExposedPorts": map[string]any{"9092/tcp": struct{}{}, "9644/tcp": struct{}{}},
-			"Volumes":      map[string]any{"/var/lib/odradek": struct{}{}},
-			"Labels":       map[string]string{"org.opencontainers.image.version": r.version, "org.opencontainers.image.licenses": "Apache-2.0"},
-		},
+		"config": json.RawMessage(r.file("image.json")),
 		"rootfs": map[string]any{"type": "layers", "diff_ids": []string{newBlob("", plain).Digest}},
 	})
 	if err != nil {
@@ -71,15 +66,44 @@ func (r *release) image() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	index, err := json.Marshal(map[string]any{"schemaVersion": 2, "mediaType": "application/vnd.oci.image.index.v1+json", "manifests": []map[string]any{{
-		"mediaType": manifest.MediaType, "digest": manifest.Digest, "size": manifest.Size, "platform": map[string]string{"os": "linux", "architecture": r.arch},
-		"annotations": map[string]string{"org.opencontainers.image.ref.name": "odradek:" + r.version}}}})
+	return r.imageArchive(manifest, config, layer)
+}
+
+// imageName is the name and tag of the image. A tag cannot contain the + and ~ of a version.
+func (r *release) imageName() string {
+	return "odradek:" + strings.NewReplacer("+", "_", "~", "_").Replace(r.version)
+}
+
+// imageArchive writes the format of docker save: an OCI layout with an additional manifest.json. Docker's classic image
+// store reads only manifest.json. Its containerd store reads index.json, and takes the name from an annotation.
+func (r *release) imageArchive(manifest, config, layer blob) ([]byte, error) {
+	index, err := json.Marshal(map[string]any{
+		"schemaVersion": 2, "mediaType": "application/vnd.oci.image.index.v1+json",
+		"manifests": []map[string]any{{
+			"mediaType": manifest.MediaType, "digest": manifest.Digest, "size": manifest.Size,
+			"platform": map[string]string{"os": "linux", "architecture": r.arch},
+			"annotations": map[string]string{"org.opencontainers.image.ref.name": r.imageName(),
+				"io.containerd.image.name": "docker.io/library/" + r.imageName()},
+		}}})
 	if err != nil {
 		return nil, err
 	}
-	out := []entry{{"oci-layout", 0o644, []byte(`{"imageLayoutVersion":"1.0.0"}`), 0}, {"index.json", 0o644, index, 0}, {"blobs/", 0o755, nil, 0}, {"blobs/sha256/", 0o755, nil, 0}}
+	docker, err := json.Marshal([]map[string]any{
+		{"Config": config.path(), "RepoTags": []string{r.imageName()}, "Layers": []string{layer.path()}}})
+	if err != nil {
+		return nil, err
+	}
+	out := []entry{
+		{"oci-layout", 0o644, []byte(`{"imageLayoutVersion":"1.0.0"}`), 0},
+		{"index.json", 0o644, index, 0},
+		{"manifest.json", 0o644, docker, 0},
+		{"blobs/", 0o755, nil, 0},
+		{"blobs/sha256/", 0o755, nil, 0},
+	}
 	for _, b := range []blob{manifest, config, layer} {
-		out = append(out, entry{"blobs/sha256/" + b.Digest[len("sha256:"):], 0o644, b.content, 0})
+		out = append(out, entry{b.path(), 0o644, b.content, 0})
 	}
 	return tarball(r.at, out)
 }
+
+func (b blob) path() string { return "blobs/" + strings.Replace(b.Digest, ":", "/", 1) }

@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-//go:embed files
+//go:embed all:files
 var files embed.FS
 
 // release is what is packaged.
@@ -165,4 +165,6 @@ func (r *release) file(name string) []byte {
 	return []byte(strings.ReplaceAll(string(content), "VERSION", r.version))
 }
 
-func (r *release) kubernetes() ([]byte, error) { return r.file("kubernetes.yaml"), nil }
+func (r *release) kubernetes() ([]byte, error) {
+	return []byte(strings.ReplaceAll(string(r.file("kubernetes.yaml")), "odradek:"+r.version, r.imageName())), nil
+}

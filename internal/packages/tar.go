@@ -63,11 +63,15 @@ func compressed(at time.Time, entries []entry) ([]byte, error) {
 // archive is for every Linux: unpack it, and run ./odradek serve.
 func (r *release) archive() ([]byte, error) {
 	top := "odradek-" + r.version + "/"
+	manifest, err := r.kubernetes()
+	if err != nil {
+		return nil, err
+	}
 	return compressed(r.at, append([]entry{
 		{top, 0o755, nil, 0},
 		{top + "LICENSE", 0o644, r.license, 0},
 		{top + "NOTICE", 0o644, r.notice, 0},
-		{top + "kubernetes.yaml", 0o644, r.file("kubernetes.yaml"), 0},
+		{top + "kubernetes.yaml", 0o644, manifest, 0},
 		{top + "odradek", 0o755, r.binary, 0},
 		{top + "odradek.bash", 0o644, r.bash, 0},
 		{top + "odradek.service", 0o644, r.file("odradek.service"), 0},
