@@ -18,6 +18,7 @@ var (
 		"cluster balance", "cluster elect", "cluster features upgrade", "cluster moves", "cluster stop",
 		"config alter",
 		"group delete", "group delete-offsets", "group reset-offsets",
+		"kubernetes init", "kubernetes preflight",
 		"profile delete",
 		"quorum add", "quorum remove", "quorum replace", "quorum unregister",
 		"quota delete", "quota set",

@@ -15,6 +15,7 @@ import (
 	"odradek/internal/e2e/cmd/chart"
 	"odradek/internal/e2e/cmd/clientcheck"
 	"odradek/internal/e2e/cmd/clientrace"
+	"odradek/internal/e2e/cmd/compose"
 	"odradek/internal/e2e/cmd/differ"
 	"odradek/internal/e2e/cmd/dumpcheck"
 	"odradek/internal/e2e/cmd/failover"
@@ -34,10 +35,11 @@ import (
 )
 
 var commands = []harness.Command{
-	beside.Command, boards.Command, chart.Command, clientcheck.Command, clientrace.Command, differ.Command,
-	dumpcheck.Command, failover.Command, gotests.ForeignClients, history.Command, kafkaclasses.Command,
-	dumpcheck.KafkaDirCommand, suite.Command, moves.Command, pictures.Command, powerloss.Command, quotas.Command,
-	recording.Command, stalls.Command, gotests.Streams, toolscheck.Command, torture.Command, beside.VotersCommand,
+	beside.Command, boards.Command, chart.Command, clientcheck.Command, clientrace.Command, compose.Command,
+	differ.Command, dumpcheck.Command, failover.Command, gotests.ForeignClients, history.Command, kafkaclasses.Command,
+	dumpcheck.KafkaDirCommand, suite.Command, chart.KubernetesCommand, moves.Command, pictures.Command,
+	powerloss.Command, quotas.Command, recording.Command, stalls.Command, gotests.Streams, toolscheck.Command,
+	torture.Command, beside.VotersCommand,
 
 	powerloss.Worker, torture.Worker, torture.Relay, // internal
 }

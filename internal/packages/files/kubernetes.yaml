@@ -1,6 +1,6 @@
 # Three controllers and three brokers for Kubernetes 1.31 or later. Before you run `kubectl apply -f kubernetes.yaml`,
 # set a unique cluster ID (22 characters), the image name in your registry, and the volume sizes.
-# Clients inside the Kubernetes cluster connect to odradek-broker:9092.
+# Clients inside the Kubernetes cluster connect to odradek-broker.NAMESPACE.svc:9092.
 # To add controllers, scale the StatefulSet odradek-controller. Before you scale it down, run odradek quorum remove: see
 # docs/operations/kubernetes.md.
 apiVersion: v1
@@ -72,10 +72,11 @@ spec:
           envFrom: [{configMapRef: {name: odradek}}]
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: KAFKA_PROCESS_ROLES, value: controller}
             - {name: KAFKA_CONTROLLER_QUORUM_AUTO_JOIN_ENABLE, value: "true"}
             - {name: KAFKA_LISTENERS, value: "CONTROLLER://:9093"}
-            - {name: KAFKA_ADVERTISED_LISTENERS, value: "CONTROLLER://$(POD).odradek-controller:9093"}
+            - {name: KAFKA_ADVERTISED_LISTENERS, value: "CONTROLLER://$(POD).odradek-controller.$(NAMESPACE).svc:9093"}
           ports:
             - {name: controllers, containerPort: 9093}
             - {name: admin, containerPort: 9644}
@@ -153,9 +154,10 @@ spec:
           envFrom: [{configMapRef: {name: odradek}}]
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: KAFKA_PROCESS_ROLES, value: broker}
             - {name: KAFKA_LISTENERS, value: "PLAINTEXT://:9092"}
-            - {name: KAFKA_ADVERTISED_LISTENERS, value: "PLAINTEXT://$(POD).odradek-broker:9092"}
+            - {name: KAFKA_ADVERTISED_LISTENERS, value: "PLAINTEXT://$(POD).odradek-broker.$(NAMESPACE).svc:9092"}
           ports:
             - {name: clients, containerPort: 9092}
             - {name: admin, containerPort: 9644}

@@ -6,9 +6,13 @@ import (
 	"fmt"
 	"os"
 
+	monitoring "github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring/v1"
+	admission "k8s.io/api/admissionregistration/v1"
 	apps "k8s.io/api/apps/v1"
+	batch "k8s.io/api/batch/v1"
 	core "k8s.io/api/core/v1"
 	policy "k8s.io/api/policy/v1"
+	rbac "k8s.io/api/rbac/v1"
 	"sigs.k8s.io/yaml"
 )
 
@@ -19,8 +23,18 @@ func main() {
 	}
 }
 
-var types = map[string]func() any{"Service": func() any { return new(core.Service) }, "PodDisruptionBudget": func() any { return new(policy.PodDisruptionBudget) },
-	"StatefulSet": func() any { return new(apps.StatefulSet) }, "ConfigMap": func() any { return new(core.ConfigMap) }}
+func newOf[T any]() any { return new(T) }
+
+var types = map[string]func() any{
+	"ClusterRole": newOf[rbac.ClusterRole], "ClusterRoleBinding": newOf[rbac.ClusterRoleBinding],
+	"ConfigMap": newOf[core.ConfigMap], "Job": newOf[batch.Job],
+	"PodDisruptionBudget": newOf[policy.PodDisruptionBudget],
+	"Role":                newOf[rbac.Role], "RoleBinding": newOf[rbac.RoleBinding],
+	"Service": newOf[core.Service], "ServiceAccount": newOf[core.ServiceAccount],
+	"ServiceMonitor": newOf[monitoring.ServiceMonitor], "StatefulSet": newOf[apps.StatefulSet],
+	"ValidatingAdmissionPolicy":        newOf[admission.ValidatingAdmissionPolicy],
+	"ValidatingAdmissionPolicyBinding": newOf[admission.ValidatingAdmissionPolicyBinding],
+}
 
 func check(path string) error {
 	text, err := os.ReadFile(path)

@@ -29,7 +29,6 @@ const (
 // guard is what a cluster needs where everybody logs in over TLS. Without one nobody does.
 type guard struct {
 	authority *testcerts.Authority
-	onlyScram bool // the administrator, too
 }
 
 // folder lets certificates of tests be made where there is no test.
@@ -99,7 +98,7 @@ func (g *guard) login(as user) []kgo.Opt {
 	pool := x509.NewCertPool()
 	pool.AddCert(g.authority.Leaf)
 	how := scram.Auth{User: string(as), Pass: string(as)}.AsSha256Mechanism()
-	if as == administrator && !g.onlyScram {
+	if as == administrator {
 		how = plain.Auth{User: string(as), Pass: string(as)}.AsMechanism()
 	}
 	return []kgo.Opt{kgo.DialTLSConfig(&tls.Config{RootCAs: pool}), kgo.SASL(how)}

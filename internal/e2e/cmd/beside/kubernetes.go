@@ -69,23 +69,17 @@ func (q *quorum) pod(s *statefulSet, ordinal int) error {
 	line := exec.Command(q.binary, s.args...)
 	line.Env = []string{"KAFKA_LOG_DIRS=" + q.data(ordinal), "KAFKA_ADMIN_LISTENER=" + m.Admin}
 	own := strings.NewReplacer("$(POD)", fmt.Sprintf("%s-%d", s.name, ordinal), "=hostname", fmt.Sprint("=", ordinal),
-		"://:9093", "://"+m.Controllers, "://:9092", "://"+m.Clients,
-		"://:9094", "://"+q.between(ordinal), "$(NODE_PASSWORD)", "of-nodes", "/etc/odradek/", q.dir+"/")
+		"://:9093", "://"+m.Controllers, "://:9092", "://"+m.Clients, "$(NAMESPACE)", "shop")
 	for _, variable := range s.env {
 		line.Env = append(line.Env, podAddress.ReplaceAllStringFunc(own.Replace(variable), func(address string) string {
 			parts := podAddress.FindStringSubmatch(address)
 			id, _ := strconv.Atoi(parts[1])
-			return map[string]string{"9092": q.all[id].Clients, "9093": q.all[id].Controllers,
-				"9094": q.between(id)}[parts[2]]
+			return map[string]string{"9092": q.all[id].Clients, "9093": q.all[id].Controllers}[parts[2]]
 		}))
 	}
 	q.members = append(q.members, m)
 	return m.Run(line)
 }
-
-// between is where brokers reach one of three pods that has a listener for that: at the place of a
-// node that does not run.
-func (q *quorum) between(ordinal int) string { return q.all[3+ordinal%3].Clients }
 
 // scale does what a StatefulSet with the policy Parallel does: it starts all pods that are missing
 // and waits for their readiness probes, or sends SIGTERM to all that are too many.

@@ -40,7 +40,6 @@ var stories = map[string]func(*quorum, context.Context) error{
 	"static":        func(q *quorum, ctx context.Context) error { return q.raised(ctx) },
 	"static-mix":    func(q *quorum, ctx context.Context) error { return q.raised(ctx, 3) },
 	"lost-majority": (*quorum).losesMajority,
-	"helm":          (*quorum).upgraded,
 	"elections":     (*quorum).elects,
 	"kubernetes":    func(q *quorum, ctx context.Context) error { return q.scales(ctx, false) },
 	"lost-volume":   func(q *quorum, ctx context.Context) error { return q.scales(ctx, true) },

@@ -79,9 +79,3 @@ func runScenario(ctx context.Context, env *harness.Env, binary, name string) (er
 	}
 	return err
 }
-
-// UpgradeChart installs and upgrades a rendered Helm chart under load, with processes as its pods.
-// manifests is a directory with install.yaml and upgrade.yaml. The nodes keep their files in dir.
-func UpgradeChart(ctx context.Context, binary, manifests, dir string) error {
-	return tell(ctx, plan{binary: binary, dir: dir, story: "helm", example: manifests})
-}

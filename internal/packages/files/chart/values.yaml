@@ -1,29 +1,38 @@
+# See docs/operations/kubernetes.md. An unknown or invalid value fails the install.
+
 # Cluster ID (required). Never change it after the first install. To generate one, run:
 #   head -c 16 /dev/urandom | basenc --base64url | head -c 22
 clusterId: ""
 
 # Number of nodes. You can scale up at any time. Before you scale down, run `odradek broker drain` and
-# `odradek quorum remove` for each node that will be removed.
+# `odradek quorum remove` for each node that will be removed. Otherwise the upgrade fails.
 replicas: 3
 
 image:
   repository: odradek # the image name in your registry
   tag: "" # if empty, the chart's appVersion
+  pullPolicy: "" # if empty, the Kubernetes default
+imagePullSecrets: [] # for example [{name: registry}]
 
+# Kubernetes does not let you change these values after the install.
 storage:
   size: 20Gi # size of each node's persistent volume
   className: "" # if empty, the default storage class
+  additionalVolumes: [] # more log directories for each node, for example [{name: disk2, size: 1Ti, className: hdd}]
 
 resources:
   requests: {cpu: 500m, memory: 512Mi}
   limits: {memory: 1Gi}
 
-# To enable TLS on all Kafka protocol listeners, set tls.secret to the name of a Secret. The certificate must be valid
-# for *.RELEASE.NAMESPACE.svc and RELEASE.NAMESPACE.svc. Nodes reload a renewed certificate without a restart.
+# To enable TLS on all Kafka protocol listeners, set tls.secret to the name of a kubernetes.io/tls Secret. The
+# certificate must be valid for *.RELEASE.NAMESPACE.svc and RELEASE.NAMESPACE.svc. Nodes reload a renewed certificate
+# without a restart.
 tls:
   secret: ""
-  keystore: tls-combined.pem # Secret key with the private key and certificate (cert-manager's CombinedPEM format)
-  truststore: ca.crt # Secret key with the CA certificate
+  # Secret key with the private key and the certificate. If the Secret has no tls-combined.pem, the node uses tls.key
+  # and tls.crt.
+  keystore: tls-combined.pem
+  truststore: ca.crt # Secret key with the CA certificate; if empty, the node trusts the public CAs
 
 # To enable SCRAM authentication and ACLs, set users.secret to the name of a Secret. This requires tls.secret.
 # The Secret must have these keys:
@@ -33,8 +42,90 @@ users:
   secret: ""
   administrator: admin # super user, who has all permissions
 
-metrics:
-  annotations: true # add prometheus.io annotations, so that Prometheus scrapes port 9644
+# Access from outside the Kubernetes cluster: one Service for each pod, and one for bootstrapping. The listener
+# EXTERNAL has the same TLS and authentication settings as the listener for clients inside the cluster.
+external:
+  enabled: false
+  type: LoadBalancer # or NodePort
+  port: 9095 # port of the Services
+  # Each pod advertises the address of its load balancer or of its Kubernetes node, unless you set one of these two:
+  domain: "" # pod RELEASE-0 advertises RELEASE-0.DOMAIN
+  addresses: [] # HOST or HOST:PORT for pod 0, pod 1 and so on
+  nodeAddressTypes: [ExternalIP, InternalIP] # NodePort: the node address to advertise, in order of preference
+  bootstrapNodePort: 0 # with 0, Kubernetes chooses a port
+  firstNodePort: 0 # node port of pod 0; pod N uses this port plus N; with 0, Kubernetes chooses the ports
+  tlsSecret: "" # a kubernetes.io/tls Secret for the external names; if empty, tls.secret must cover them
+  annotations: {} # of each Service; $(POD) in a value becomes the pod's name, or RELEASE for the bootstrap Service
+  externalTrafficPolicy: Cluster # Local preserves the addresses of clients
+  loadBalancerClass: ""
+  loadBalancerSourceRanges: []
 
-# Broker properties, as in server.properties. A change causes a rolling restart.
+# Set broker.rack from a label of the pod's Kubernetes node. The chart then creates a ClusterRole that can read nodes.
+rackAwareness:
+  enabled: false
+  nodeLabel: topology.kubernetes.io/zone
+
+metrics:
+  annotations: true # add prometheus.io annotations, so that Prometheus scrapes the admin listener
+  serviceMonitor: # for the Prometheus Operator
+    enabled: false
+    labels: {}
+    interval: 30s
+    # More fields of the endpoint, such as basicAuth, authorization, tlsConfig or relabelings. On a cluster with
+    # authentication, Prometheus needs basicAuth or authorization to scrape the metrics of topics and groups.
+    endpoint: {}
+
+# Broker properties, as in server.properties. A change causes a rolling restart. In a value, $(POD) becomes the name of
+# the pod, and $(NAME) becomes the variable NAME from extraEnv.
 config: {}
+
+nodeSelector: {}
+tolerations: []
+affinity: {} # unless you set podAntiAffinity, the pods prefer different nodes
+topologySpreadConstraints: [] # a constraint without labelSelector applies to the pods of this release
+priorityClassName: ""
+podAnnotations: {}
+podLabels: {}
+terminationGracePeriodSeconds: 60
+
+# To let the platform assign the IDs, as OpenShift does, set runAsUser, runAsGroup and fsGroup to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+
+# Timing of the probes. Their port and scheme follow admin.listener and admin.ssl.
+readinessProbe: {periodSeconds: 5}
+livenessProbe: {initialDelaySeconds: 10}
+
+extraArgs: [] # flags of `odradek serve`
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
+serviceAccount:
+  name: "" # an existing service account; if empty, the chart creates one when it needs one
+  annotations: {} # of the service account that the chart creates
+rbac:
+  create: true # create the roles that external access and rack awareness need
+
+# Before each upgrade and rollback, a Job checks the new configuration and rejects an unsafe scale-down.
+preflight:
+  enabled: true
+  podAnnotations: {}
+  podLabels: {}
+
+# Also reject a scale-down with kubectl or an autoscaler. This creates a ValidatingAdmissionPolicy, which requires
+# Kubernetes 1.30 and the permissions of a cluster administrator.
+scaleDownPolicy:
+  enabled: false
+
+# Do not change this value. The chart uses it to detect `helm upgrade --reuse-values` from a chart with fewer values.
+schemaVersion: 2

@@ -1,8 +1,9 @@
+{{- include "odradek.load" . }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ quote .odradek.name }}
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: {app.kubernetes.io/name: odradek, app.kubernetes.io/instance: {{ quote .Release.Name }}}
+    matchLabels: {{ toJson .odradek.selector }}

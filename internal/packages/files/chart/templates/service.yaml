@@ -1,14 +1,17 @@
+{{- include "odradek.load" . }}
+{{- $m := .odradek }}
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}
-  labels: {app.kubernetes.io/name: odradek, app.kubernetes.io/instance: {{ quote .Release.Name }}}
+  name: {{ quote $m.name }}
+  labels: {{ toJson $m.selector }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true # nodes must resolve each other before they can become ready
-  selector: {app.kubernetes.io/name: odradek, app.kubernetes.io/instance: {{ quote .Release.Name }}}
+  selector: {{ toJson $m.selector }}
   ports:
-    - {name: clients, port: 9092}
-    - {name: controllers, port: 9093}
-    - {name: nodes, port: 9094}
-    - {name: admin, port: 9644}
+    {{- range append $m.listeners (merge (dict "portName" "admin") $m.admin) }}
+    {{- if .exposed }}
+    - {name: {{ .portName }}, port: {{ .port }}}
+    {{- end }}
+    {{- end }}

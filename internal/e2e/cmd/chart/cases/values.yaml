@@ -1,0 +1,147 @@
+# Values that chart-check renders. The output must contain each text of has and none of lacks, or Helm must fail with
+# the text of error. With notes, the output is NOTES.txt. chart-check -short runs only the cases with short.
+
+# The forms of a property.
+- short: true
+  values: |
+    config:
+      log.retention.ms: 604800000
+      log.cleaner.min.cleanable.ratio: 0.25
+      log.cleaner.io.max.bytes.per.second: 1.7976931348623157E308
+      log.flush.interval.messages: 9223372036854775807
+      log.retention.bytes: -1
+      log.roll.ms: "9007199254740993"
+      log.cleanup.policy: [compact, delete]
+      super.users: [User:a, "User:CN=b,O=c"]
+      auto.create.topics.enable: false
+      console.mode: off
+      Num.Partitions: 4
+      broker.rack: null
+      cluster.name: "a \"b\" \\ $(HOME) $$ {{ c }} #d\ne"
+      machine.name: $(POD)
+      delegation.token.secret.key: $(POD)
+      message: {max: {bytes: 2000000}}
+  flags: [--set, config.log.retention.hours=720, --set, 'config.log.segment\.bytes=1048576']
+  has:
+    - 'LOG_RETENTION_MS, value: "604800000"'
+    - 'RATIO, value: "0.25"'
+    - 'PER_SECOND, value: "1.7976931348623157e+308"'
+    - 'INTERVAL_MESSAGES, value: "9223372036854775807"'
+    - 'RETENTION_BYTES, value: "-1"'
+    - 'ROLL_MS, value: "9007199254740993"'
+    - 'POLICY, value: "compact,delete"'
+    - 'SUPER_USERS, value: "User:a;User:CN=b,O=c"'
+    - 'TOPICS_ENABLE, value: "false"'
+    - 'CONSOLE_MODE, value: "off"'
+    - 'NUM_PARTITIONS, value: "4"'
+    - 'CLUSTER_NAME, value: "a \"b\" \\ $$(HOME) $$$$ {{ c }} #d\ne"'
+    - 'MACHINE_NAME, value: "$(POD)"'
+    - 'SECRET_KEY, value: "$$(POD)"'
+    - 'MESSAGE_MAX_BYTES, value: "2000000"'
+    - 'RETENTION_HOURS, value: "720"'
+    - 'SEGMENT_BYTES, value: "1048576"'
+  lacks: [BROKER_RACK]
+- {short: true, values: "config: {log.retention.hour: 1}", error: is not a broker property}
+- {values: "config: {retention.ms: 1}", error: is not a broker property}
+- {values: "config: {listener.name.clients.ssl.clientauth: required}", error: is not a broker property}
+- {values: "config: {listener.name.client.ssl.client.auth: required}", error: applies to no listener}
+- {short: true, values: "config: {log.retention.hours: 30d}", error: expected an integer}
+- {values: "config: {num.partitions: 1.5}", error: expected an integer}
+- {values: "config: {num.partitions: 0}", error: expected an integer from 1}
+- {values: "config: {log.retention.ms: '9223372036854775808'}", error: expected an integer}
+- {values: "config: {log.retention.ms: 9007199254740993}", error: quote it}
+- {values: "config: {cluster.name: 1.10}", error: quote it}
+- {values: "config: {ssl.key.password: no}", error: quote it}
+- {values: "config: {log.cleaner.min.cleanable.ratio: 50}", error: from 0 to 1}
+- {values: "config: {delete.topic.enable: 1}", error: true or false}
+- {values: "config: {log.cleanup.policy: [compact, remove]}", error: expected one of}
+- {values: "config: {log.preallocate: true}", error: no other value}
+- {values: "config: {num.partitions: [1, 2]}", error: not a list}
+- {values: "config: {super.users: [{User: a}]}", error: must be strings}
+- {values: "config: {num.partitions: 1}", flags: [--set, config.num.partitions=2], error: two different values}
+
+# Properties that cannot work in a pod.
+- {short: true, values: "config: {log.dirs: /data}", error: not on a writable volume}
+- {values: "config: {metadata.log.dir: /var/lib/odradek/../metadata}", error: not on a writable volume}
+- {values: "config: {recorder.path: /etc/odradek/client}", error: not on a writable volume}
+- {values: "config: {admin.token.file: /etc/odradek/token}", error: not on a volume}
+- {short: true, values: "config: {log.dir: /var/lib/odradek/a}", error: set log.dirs}
+- {values: "config: {node.id: 1}", error: from the name of its pod}
+- {values: "config: {admin.listener: ''}", error: the probes need admin.listener}
+- {values: "config: {admin.listener: ':9092'}", error: both use port 9092}
+- {values: "config: {admin.ssl: true}", error: needs a certificate}
+- {values: "config: {listeners: 'PLAINTEXT://:9092'}", error: has no listener CONTROLLER}
+- {values: "config: {listeners: 'CLIENTS://:0,CONTROLLER://:9093,NODES://:9094'}", error: needs a port}
+- {values: "config: {listeners: 'CONTROLLER://:9093,NODES://localhost:9094'}", error: loopback address}
+- {values: "config: {advertised.listeners: 'OUT://a:1'}", error: but listeners does not}
+- {values: "config: {listener.security.protocol.map: 'CLIENTS:SSL'}", error: has no certificate}
+- {values: "config: {controller.quorum.voters: '0@a:1,1@b:1'}", error: does not list node 2}
+- {values: "config: {process.roles: broker}", error: lacks controller}
+- values: "config: {authorizer.class.name: org.apache.kafka.metadata.authorizer.StandardAuthorizer}"
+  error: would deny the nodes
+
+# Other values.
+- {short: true, values: "nodeSelectors: {a: b}", error: nodeSelectors}
+- {values: "tls: {secretName: a}", error: secretName}
+- {values: "podSecurityContext: {runAsUsr: 1}", error: runAsUsr}
+- {values: "external: {type: Ingress}", error: type}
+- {flags: [--set, clusterId=], error: clusterId is required}
+- {values: "replicas: 0", error: at least 1}
+- {values: "users: {secret: users}", error: needs tls.secret}
+- {values: "external: {enabled: true, addresses: [a, b]}", error: 2 entries for 3 replicas}
+- {values: "external: {enabled: true, tlsSecret: a}", error: does not use TLS}
+- {values: "external: {enabled: true, firstNodePort: 30000, bootstrapNodePort: 30002}", error: port of pod 2}
+- {values: "{rackAwareness: {enabled: true}, config: {broker.rack: a}}", error: remove broker.rack}
+- {values: "extraEnv: [{name: KAFKA_ADMIN_SSL, value: 'true'}]", error: the chart manages}
+- {values: "extraArgs: [--set=admin.ssl=true]", error: cannot follow --set}
+- {values: "extraVolumes: [{name: data, emptyDir: {}}]", error: two volumes}
+- {values: "podLabels: {app.kubernetes.io/name: a}", error: the chart sets the label}
+- short: true
+  values: |
+    podSecurityContext: {runAsUser: null, runAsGroup: null, fsGroup: null}
+    priorityClassName: high
+    serviceAccount: {name: mine}
+    rbac: {create: false}
+    external: {enabled: true, type: NodePort, firstNodePort: 30000, domain: example.test}
+    config: {advertised.listeners: "CLIENTS://$(POD).example.test:9092"}
+  has:
+    - 'priorityClassName: "high"'
+    - 'serviceAccountName: "mine"'
+    - "nodePort: 30002"
+    - --domain=example.test
+    - CLIENTS://$(POD).example.test:9092,CONTROLLER://$(POD).shop.prod.svc:9093
+  lacks: [runAsUser, "kind: Role", "kind: ServiceAccount", --node-address-type]
+- {values: "{podSecurityContext: null, securityContext: null}", lacks: [securityContext]}
+
+# Values of the released chart. It needed no RBAC objects, and its images lack the preflight command.
+- short: true
+  values: |
+    replicas: "2"
+    image: {repository: registry.test/odradek, tag: 1.9.0}
+    storage: {size: 1Ti, className: fast}
+    resources: null
+    tls: {secret: certificate, keystore: node.pem, truststore: root.pem}
+    users: {secret: users, administrator: root}
+    metrics: {annotations: false}
+    config: {num.io.threads: 8}
+    global: {a: b}
+  has: ["replicas: 2", registry.test/odradek:1.9.0, /tls/node.pem, /tls/root.pem, "User:node;User:root", IO_THREADS]
+  lacks: [prometheus.io, "kind: Job", rbac., initContainers]
+- {values: "{image: {tag: 2}, config: null, tls: {secret: null}}", has: ['"odradek:2"', "kind: Job"]}
+- {values: "image: {tag: 1.10.0-corp}", has: ["kind: Job"]}
+
+# The notes.
+- notes: true
+  has: ["bootstrap.servers=shop.prod.svc:9092", authentication is disabled]
+  lacks: [security.protocol]
+- notes: true
+  values: "{tls: {secret: a}, external: {enabled: true}, config: {num.io.threads: 8}}"
+  has: [security.protocol=SSL, authentication is disabled, EXTERNAL accepts clients, "no effect in Odradek: num.io"]
+- notes: true
+  values: "config: {log.dirs: /var/lib/odradek/, controller.quorum.auto.join.enable: false}"
+  has: [Set recorder.path, odradek quorum add]
+- notes: true
+  short: true
+  values: "{tls: {secret: a}, users: {secret: b}}"
+  has: [security.protocol=SASL_SSL, sasl.mechanism=SCRAM-SHA-512]
+  lacks: [WARNING]

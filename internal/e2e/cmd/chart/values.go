@@ -1,0 +1,75 @@
+package chart
+
+import (
+	"context"
+	_ "embed"
+	"fmt"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+)
+
+var (
+	//go:embed cases/values.yaml
+	valueCases []byte
+	//go:embed cases/every-feature.yaml
+	everyFeature string
+)
+
+// valueCase is an entry of cases/values.yaml.
+type valueCase struct {
+	Values, Error string
+	Flags         []string
+	Has, Lacks    []string
+	Notes, Short  bool
+}
+
+// checkValues renders each case, and compares the manifests or the error with its expectations.
+func checkValues(ctx context.Context, h *helm, short bool) error {
+	var cases []valueCase
+	if err := yaml.Unmarshal(valueCases, &cases); err != nil {
+		return err
+	}
+	cases = slices.DeleteFunc(cases, func(c valueCase) bool { return short && !c.Short })
+	if err := inParallel(cases, 2, func(_ int, c *valueCase) error {
+		if err := c.check(ctx, h); err != nil {
+			return fmt.Errorf("with the values %s %s: %w", c.Values, c.Flags, err)
+		}
+		return nil
+	}); err != nil {
+		return err
+	}
+	fmt.Printf("%d sets of values are rendered as intended, or rejected with the expected error\n", len(cases))
+	return nil
+}
+
+func (c *valueCase) check(ctx context.Context, h *helm) error {
+	var text string
+	var err error
+	if c.Notes { // helm template omits the notes
+		text, err = h.run(ctx, c.Values, "install", release, h.chart, "--dry-run=client", "--namespace", "prod",
+			"--set", setClusterID, "--values", "-")
+		_, text, _ = strings.Cut(text, "\nNOTES:\n")
+	} else {
+		text, err = h.template(ctx, "prod", c.Values, c.Flags...)
+	}
+	if c.Error != "" && (err == nil || !strings.Contains(err.Error(), c.Error)) {
+		return fmt.Errorf("expected an error with %q, got: %v", c.Error, err)
+	} else if c.Error != "" {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	for _, want := range c.Has {
+		if !strings.Contains(text, want) {
+			return fmt.Errorf("the output lacks %s", want)
+		}
+	}
+	for _, unwanted := range c.Lacks {
+		if strings.Contains(text, unwanted) {
+			return fmt.Errorf("the output contains %s", unwanted)
+		}
+	}
+	return nil
+}

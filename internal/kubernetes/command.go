@@ -1,0 +1,43 @@
+// Package kubernetes implements the commands that the Helm chart runs in its pods. They are hidden, because the chart
+// is their only caller. See docs/decisions/0047-helm-chart.md.
+package kubernetes
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"net/http"
+
+	"github.com/spf13/cobra"
+)
+
+// Command returns the command `odradek kubernetes`.
+func Command() *cobra.Command {
+	cmd := &cobra.Command{Use: "kubernetes", Short: "Commands that the Helm chart runs in its pods", Hidden: true}
+	cmd.AddCommand(initCommand(), preflightCommand(), &cobra.Command{
+		Use:   "probe URL",
+		Short: "Probe an admin listener that is bound to a loopback address",
+		Args:  cobra.ExactArgs(1),
+		RunE:  func(cmd *cobra.Command, args []string) error { return probe(cmd.Context(), args[0]) },
+	})
+	return cmd
+}
+
+// probe fails unless url returns 200. Like the kubelet's HTTP probe, it sends no credentials and does not verify the
+// certificate. The kubelet enforces the timeout.
+func probe(ctx context.Context, url string) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	if err != nil {
+		return err
+	}
+	transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
+	response, err := transport.RoundTrip(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return fmt.Errorf("%s returned %s", url, response.Status)
+	}
+	return nil
+}

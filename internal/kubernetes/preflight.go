@@ -1,0 +1,140 @@
+package kubernetes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"net"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"odradek/clientlib"
+	"odradek/node/settings"
+)
+
+// preflight checks a Helm upgrade or rollback before Helm changes any resource. It changes nothing itself.
+type preflight struct {
+	name, domain string // of the StatefulSet and its headless Service
+	replicas     int32
+	minISR       string // min.insync.replicas, if the values set it
+	timeout      time.Duration
+
+	// The values of the installed revision. Both are empty if its chart did not record them.
+	installedReplicas, installedMinISR string
+
+	resolves func(ctx context.Context, host string) bool
+}
+
+func preflightCommand() *cobra.Command {
+	p := preflight{resolves: resolves}
+	cmd := &cobra.Command{
+		Use:   "preflight",
+		Short: "Check the configuration and the scale-down of a Helm upgrade",
+		Args:  cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			p.installedReplicas = os.Getenv("INSTALLED_REPLICAS")
+			p.installedMinISR = os.Getenv("INSTALLED_MIN_INSYNC_REPLICAS")
+			if err := p.run(cmd.Context(), os.Environ()); err != nil {
+				return err
+			}
+			fmt.Fprintln(cmd.OutOrStdout(), "preflight checks passed")
+			return nil
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&p.name, "name", "", "name of the StatefulSet")
+	f.StringVar(&p.domain, "domain", "", "DNS name of the headless Service")
+	f.Int32Var(&p.replicas, "replicas", 0, "number of pods after the upgrade")
+	f.StringVar(&p.minISR, "min-insync-replicas", "", "min.insync.replicas after the upgrade")
+	f.DurationVar(&p.timeout, "timeout", 30*time.Second, "time limit for each request to the cluster")
+	return cmd
+}
+
+// resolves reports false only if DNS states that the name does not exist.
+func resolves(ctx context.Context, host string) bool {
+	_, err := net.DefaultResolver.LookupHost(ctx, host)
+	var dns *net.DNSError
+	return !errors.As(err, &dns) || !dns.IsNotFound
+}
+
+// run takes the environment of pod 0. It contacts the cluster only if a check needs it, so that an upgrade can repair
+// a cluster that is down.
+func (p *preflight) run(ctx context.Context, environ []string) error {
+	given, err := settings.Gather(settings.Sources{Environ: environ})
+	if err != nil {
+		return err
+	}
+	cfg, err := given.Parse()
+	if err != nil {
+		return fmt.Errorf("the nodes would not start with the new configuration: %w", err)
+	}
+	end := p.podsEnd(ctx)
+	changesMinISR := p.minISR != "" && p.installedReplicas != "" && p.minISR != p.installedMinISR
+	if end <= p.replicas && !changesMinISR {
+		return nil
+	}
+	client, err := connectAsNode(cfg, given.Entries(), p.domain, p.timeout)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	if changesMinISR {
+		if err := p.checkMinISR(ctx, client.Admin()); err != nil {
+			return err
+		}
+	}
+	if end <= p.replicas {
+		return nil
+	}
+	return p.checkScaleDown(ctx, client.Admin(), end)
+}
+
+// podsEnd returns the ordinal after the last pod that may exist. The installed values miss pods that kubectl scale has
+// added, and DNS misses pods that are pending, so it uses both. If the installed values are unknown and the cluster
+// exists, there is no bound.
+func (p *preflight) podsEnd(ctx context.Context) int32 {
+	installed, err := strconv.ParseInt(p.installedReplicas, 10, 32)
+	if err != nil && p.resolves(ctx, p.domain) {
+		return math.MaxInt32
+	}
+	const maxProbes = 1000 // a wildcard record or a DNS outage makes every name resolve
+	end := max(int32(installed), p.replicas)
+	for limit := end + maxProbes; p.resolves(ctx, fmt.Sprintf("%s-%d.%s", p.name, end, p.domain)); end++ {
+		if end == limit {
+			return math.MaxInt32
+		}
+	}
+	return end
+}
+
+func (p *preflight) checkScaleDown(ctx context.Context, admin *clientlib.Admin, end int32) error {
+	nodes, err := readDuties(ctx, admin, p.replicas)
+	if err != nil {
+		return fmt.Errorf("cannot verify that replicas=%d removes no node that the cluster needs: %w; repair the "+
+			"cluster, or skip the check with --no-hooks if you are not lowering replicas", p.replicas, err)
+	}
+	if blockers := scaleDownBlockers(nodes, p.replicas, end); len(blockers) > 0 {
+		return fmt.Errorf("cannot scale down to replicas=%d:\n  %s", p.replicas, strings.Join(blockers, "\n  "))
+	}
+	return nil
+}
+
+// checkMinISR rejects a value that would have no effect: the first start of a cluster stores min.insync.replicas as a
+// dynamic default, which overrides the static configuration.
+func (p *preflight) checkMinISR(ctx context.Context, admin *clientlib.Admin) error {
+	const key = "min.insync.replicas"
+	stored, err := dynamicDefault(ctx, admin, key)
+	if err != nil {
+		return fmt.Errorf("cannot verify that %s=%s takes effect: %w", key, p.minISR, err)
+	}
+	if stored != "" && stored != p.minISR {
+		return fmt.Errorf("%s=%s would have no effect, because the cluster has stored the value %s; first run: "+
+			"odradek config alter --brokers %[1]s=%[2]s", key, p.minISR, stored)
+	}
+	return nil
+}

@@ -1,0 +1,37 @@
+package kubernetes
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// duties is what the cluster expects of one node.
+type duties struct {
+	replicas   int  // partition replicas, including those that a reassignment adds or removes
+	uncordoned bool // the broker is running and can receive new replicas
+	voter      bool
+}
+
+// scaleDownBlockers explains why the pods with ordinals from replicas to below end cannot be removed. It returns
+// nothing if they can.
+func scaleDownBlockers(nodes map[int32]duties, replicas, end int32) (blockers []string) {
+	for _, id := range slices.Sorted(maps.Keys(nodes)) {
+		if id < replicas || id >= end {
+			continue
+		}
+		d := nodes[id]
+		if d.replicas > 0 {
+			blockers = append(blockers, fmt.Sprintf("broker %d holds %d partition replicas; run: odradek broker "+
+				"drain %[1]d", id, d.replicas))
+		} else if d.uncordoned { // it could receive a replica between this check and its removal
+			blockers = append(blockers, fmt.Sprintf("broker %d can receive new partitions; run: odradek broker "+
+				"drain %[1]d", id))
+		}
+		if d.voter {
+			blockers = append(blockers, fmt.Sprintf("node %d is a voter of the controller quorum; run: odradek "+
+				"quorum remove %[1]d", id))
+		}
+	}
+	return blockers
+}
