@@ -44,6 +44,8 @@ spec:
       {{- include "odradek.podSettings" $m | nindent 6 }}
       {{- with $m.account }}
       serviceAccountName: {{ quote . }}
+      # The API server copies the name to this alias. Unless Helm owns both fields, it cannot remove the name again.
+      serviceAccount: {{ quote . }}
       {{- end }}
       terminationGracePeriodSeconds: {{ int $v.terminationGracePeriodSeconds }}
       affinity: {{ include "odradek.withoutNulls" $affinity | default "{}" }}
