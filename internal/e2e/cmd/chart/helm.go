@@ -26,20 +26,24 @@ type helm struct {
 	chart, home, kubeconfig string
 }
 
-// newHelm takes a packaged chart, or a source directory, in a copy of which it fills in the version.
+// newHelm unpacks a packaged chart, or copies a source directory and fills in its version.
 func newHelm(dir, chart string) (*helm, error) {
 	home, err := os.MkdirTemp(dir, "helm")
 	if err != nil {
 		return nil, err
 	}
-	h := &helm{chart: chart, home: home, kubeconfig: filepath.Join(home, "no-cluster")}
+	h := &helm{chart: filepath.Join(home, "odradek"), home: home, kubeconfig: filepath.Join(home, "no-cluster")}
 	if err := os.WriteFile(h.kubeconfig, nil, 0o600); err != nil {
 		return nil, err
 	}
-	if info, err := os.Stat(chart); err != nil || !info.IsDir() {
-		return h, err
+	if info, err := os.Stat(chart); err != nil {
+		return nil, err
+	} else if !info.IsDir() {
+		if out, err := exec.Command("tar", "-xzf", chart, "-C", home).CombinedOutput(); err != nil {
+			return nil, fmt.Errorf("unpacking %s: %w: %s", chart, err, out)
+		}
+		return h, nil
 	}
-	h.chart = filepath.Join(home, "odradek")
 	if err := os.CopyFS(h.chart, os.DirFS(chart)); err != nil {
 		return nil, err
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	_ "embed"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -25,8 +27,20 @@ type valueCase struct {
 	Notes, Short  bool
 }
 
+// helm template omits NOTES.txt, and a dry run of Helm 3 needs a cluster. This template prints the notes on request.
+const (
+	notesTemplate = "templates/notes.yaml"
+	notesText     = `{{ if .Capabilities.APIVersions.Has "notes" -}}
+notes: {{ include (print .Template.BasePath "/NOTES.txt") . | quote }}
+{{- end }}`
+)
+
 // checkValues renders each case, and compares the manifests or the error with its expectations.
 func checkValues(ctx context.Context, h *helm, short bool) error {
+	if err := os.WriteFile(filepath.Join(h.chart, notesTemplate), []byte(notesText), 0o644); err != nil {
+		return err
+	}
+	defer os.Remove(filepath.Join(h.chart, notesTemplate))
 	var cases []valueCase
 	if err := yaml.Unmarshal(valueCases, &cases); err != nil {
 		return err
@@ -45,15 +59,11 @@ func checkValues(ctx context.Context, h *helm, short bool) error {
 }
 
 func (c *valueCase) check(ctx context.Context, h *helm) error {
-	var text string
-	var err error
-	if c.Notes { // helm template omits the notes
-		text, err = h.run(ctx, c.Values, "install", release, h.chart, "--dry-run=client", "--namespace", "prod",
-			"--set", setClusterID, "--values", "-")
-		_, text, _ = strings.Cut(text, "\nNOTES:\n")
-	} else {
-		text, err = h.template(ctx, "prod", c.Values, c.Flags...)
+	flags := c.Flags
+	if c.Notes {
+		flags = []string{"--api-versions", "notes", "--show-only", notesTemplate}
 	}
+	text, err := h.template(ctx, "prod", c.Values, flags...)
 	if c.Error != "" && (err == nil || !strings.Contains(err.Error(), c.Error)) {
 		return fmt.Errorf("expected an error with %q, got: %v", c.Error, err)
 	} else if c.Error != "" {

@@ -128,6 +128,9 @@
   has: ["replicas: 2", registry.test/odradek:1.9.0, /tls/node.pem, /tls/root.pem, "User:node;User:root", IO_THREADS]
   lacks: [prometheus.io, "kind: Job", rbac., initContainers]
 - {values: "{image: {tag: 2}, config: null, tls: {secret: null}}", has: ['"odradek:2"', "kind: Job"]}
+- {flags: [--set, clusterId=1234567890], has: ['"1234567890"']}
+- values: "{schemaVersion: null, external: null, preflight: {enabled: false}, metrics: {annotations: false}}"
+  lacks: ["kind: Job", prometheus.io] # as with --reuse-values
 - {values: "image: {tag: 1.10.0-corp}", has: ["kind: Job"]}
 
 # The notes.

@@ -36,7 +36,7 @@ securityContext: {{ . }}
 {{/* odradek.env prints the variables of a node, except POD. It takes (list MODEL PROPERTIES). */}}
 {{- define "odradek.env" -}}
 {{- $v := (index . 0).values -}}
-- {name: CLUSTER_ID, value: {{ toString $v.clusterId | replace "$" "$$" | quote }}}
+- {name: CLUSTER_ID, value: {{ quote $v.clusterId }}}
 {{- with $v.users.secret }}
 - {name: NODE_PASSWORD, valueFrom: {secretKeyRef: {name: {{ quote . }}, key: node-password}}}
 - {name: ODRADEK_ADD_SCRAM_FILE, value: "/etc/odradek/users/first-users"}
