@@ -96,7 +96,7 @@ var notTextInputs = []string{
 	// Output files.
 	"broker add --undo-file", "broker drain --undo-file", "broker move --undo-file", "cluster balance --undo-file",
 	"cluster features upgrade --save", "replay --html", "sim --history", "sim --trace", "sim shrink --html",
-	"sim shrink --out",
+	"kubernetes init", "sim shrink --out",
 	// Files that a node wrote, which must be read byte for byte.
 	"dump", "dump --files", "replay",
 	// The help mentions ODRADEK_ADD_SCRAM_FILE, which is tested in node/cli.

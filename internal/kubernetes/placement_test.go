@@ -18,7 +18,8 @@ func TestPlacement(t *testing.T) {
 	}
 	var n node
 	if err := json.Unmarshal([]byte(`{"metadata": {"labels": {"zone": "a"}}, "status": {"addresses": [
-		{"type": "InternalIP", "address": "fd00::1"}, {"type": "ExternalIP", "address": "192.0.2.1"}]}}`), &n); err != nil {
+		{"type": "InternalIP", "address": "fd00::1"},
+		{"type": "ExternalIP", "address": "192.0.2.1"}]}}`), &n); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
@@ -27,7 +28,8 @@ func TestPlacement(t *testing.T) {
 	}{
 		{placement{rackLabel: "zone"}, "", "broker.rack=a"},
 		{placement{rackLabel: "region"}, "", "has no label region"},
-		{placement{addressTypes: []string{"ExternalIP", "InternalIP"}}, nodePort, "=A://a:1,EXTERNAL://192.0.2.1:30001"},
+		{placement{addressTypes: []string{"ExternalIP", "InternalIP"}}, nodePort,
+			"=A://a:1,EXTERNAL://192.0.2.1:30001"},
 		{placement{addressTypes: []string{"ExternalDNS", "InternalIP"}}, nodePort, "EXTERNAL://[fd00::1]:30001"},
 		{placement{addressTypes: []string{"ExternalDNS"}}, nodePort, "no address of type ExternalDNS"},
 		{placement{domain: "example.test"}, nodePort, "EXTERNAL://shop-1.example.test:30001"},

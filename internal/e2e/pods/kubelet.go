@@ -41,7 +41,8 @@ type Running struct {
 
 // Admit creates the network of a pod, with the DNS search domains of Kubernetes.
 func (h *Host) Admit(m *Manifest, cluster Cluster) (*Running, error) {
-	pod, err := h.NewPod(m.Metadata.Name, m.Metadata.Namespace+".svc.cluster.local", "svc.cluster.local", "cluster.local")
+	pod, err := h.NewPod(m.Metadata.Name,
+		m.Metadata.Namespace+".svc.cluster.local", "svc.cluster.local", "cluster.local")
 	return &Running{Pod: pod, Spec: &m.Spec.Containers[0], manifest: m, cluster: cluster,
 		volumes: map[string]string{}}, err
 }

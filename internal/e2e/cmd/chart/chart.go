@@ -18,8 +18,8 @@ var Command = harness.Command{
 	Name:    "chart-check",
 	Usage:   "CHART [BINARY]",
 	Summary: "Render the Helm chart with valid and invalid values, and run its pods",
-	Help: `Checks the Helm chart without an API server. CHART is the archive that scripts/package builds, or the
-directory internal/packages/files/chart.
+	Help: `Checks the Helm chart without an API server. CHART is the archive that scripts/package builds, or
+the directory internal/packages/files/chart.
 
 It renders the cases in internal/e2e/cmd/chart/cases, runs helm lint, and decodes the manifests with
 the Kubernetes API types. With BINARY, it also sets every broker property in some case, starts the
@@ -75,7 +75,8 @@ func checkTypes(ctx context.Context, env *harness.Env, h *helm) error {
 		return err
 	}
 	for _, values := range []string{"", everyFeature} {
-		if _, err := h.run(ctx, values, "lint", "--strict", h.chart, "--set", setClusterID, "--values", "-"); err != nil {
+		_, err := h.run(ctx, values, "lint", "--strict", h.chart, "--set", setClusterID, "--values", "-")
+		if err != nil {
 			return err
 		}
 		manifest, err := h.template(ctx, "prod", values)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"odradek/internal/e2e/harness"
@@ -75,13 +74,14 @@ func (c *cluster) uninstall(ctx context.Context) error {
 // odradek runs a command in pod 0, like kubectl exec.
 func (c *cluster) odradek(command string) (string, error) {
 	return c.agent.pod(c.namespace, release+"-0").Exec("",
-		slices.Concat([]string{"odradek"}, strings.Fields(command), []string{"--config", clientProperties}, c.cliFlags)...)
+		append(strings.Fields("odradek "+command+" --config "+clientProperties), c.cliFlags...)...)
 }
 
 // nodePods returns the pods of the StatefulSet.
 func (c *cluster) nodePods() ([]pods.Manifest, error) {
 	var list struct{ Items []pods.Manifest }
-	err := c.api.do("GET", corePath(c.namespace, "pods", "")+"?labelSelector=app.kubernetes.io/name=odradek", nil, &list)
+	path := corePath(c.namespace, "pods", "") + "?labelSelector=app.kubernetes.io/name=odradek"
+	err := c.api.do("GET", path, nil, &list)
 	return list.Items, err
 }
 
@@ -103,7 +103,8 @@ func (c *cluster) keepsPods(count int, change func() error) error {
 	}
 	after, err := c.nodePods()
 	for i := range count {
-		if i >= len(after) || after[i].Metadata.UID != before[i].Metadata.UID || after[i].Metadata.DeletionTimestamp != "" {
+		if i >= len(after) || after[i].Metadata.UID != before[i].Metadata.UID ||
+			after[i].Metadata.DeletionTimestamp != "" {
 			return fmt.Errorf("pod %d was restarted or removed", i)
 		}
 	}

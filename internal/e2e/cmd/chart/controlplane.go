@@ -65,8 +65,9 @@ func startControlPlane(ctx context.Context, host *pods.Host) (*controlPlane, err
 	}
 	start("etcd", "--data-dir", filepath.Join(dir, "etcd"), "--unsafe-no-fsync")
 	start("kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", "--bind-address=127.0.0.1",
-		"--advertise-address="+pods.HostIP, "--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.96.0.0/16",
-		"--tls-cert-file="+cert, "--tls-private-key-file="+key, "--token-auth-file="+tokens, "--authorization-mode=RBAC",
+		"--advertise-address="+pods.HostIP, "--endpoint-reconciler-type=none",
+		"--service-cluster-ip-range=10.96.0.0/16", "--authorization-mode=RBAC",
+		"--tls-cert-file="+cert, "--tls-private-key-file="+key, "--token-auth-file="+tokens,
 		"--service-account-issuer=https://kubernetes.default.svc", "--service-account-key-file="+cert,
 		"--service-account-signing-key-file="+key, "--disable-admission-plugins=TaintNodesByCondition",
 		"--kubelet-preferred-address-types=InternalIP")
@@ -74,7 +75,8 @@ func startControlPlane(ctx context.Context, host *pods.Host) (*controlPlane, err
 		return nil, err
 	}
 	common := []string{"--kubeconfig=" + c.kubeconfig, "--leader-elect=false", "--secure-port=0"}
-	start("kube-controller-manager", append(common, "--controllers="+controllers, "--root-ca-file="+ca.Path("ca.pem"))...)
+	start("kube-controller-manager",
+		append(common, "--controllers="+controllers, "--root-ca-file="+ca.Path("ca.pem"))...)
 	start("kube-scheduler", common...)
 	_, err = pods.Forward(pods.HostIP+":443", func() string { return apiAddress })
 	return c, errors.Join(err, context.Cause(ctx))

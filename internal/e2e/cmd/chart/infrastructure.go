@@ -31,7 +31,8 @@ func registerNodes(api *controlPlane) (err error) {
 			"metadata": {"name": "node-%d", "labels": {"kubernetes.io/hostname": "node-%[1]d", %s}},
 			"spec": {"taints": [%s]},
 			"status": {"capacity": {"cpu": "64", "memory": "256Gi", "pods": "110"},
-				"conditions": [{"type": "Ready", "status": "True"}], "daemonEndpoints": {"kubeletEndpoint": {"Port": 10250}},
+				"conditions": [{"type": "Ready", "status": "True"}],
+				"daemonEndpoints": {"kubeletEndpoint": {"Port": 10250}},
 				"addresses": [{"type": "InternalIP", "address": %q}, {"type": "ExternalIP", "address": %q}]}}`,
 			i, labels, taints, pods.HostIP, nodeIP(i)), nil))
 	}
@@ -118,7 +119,8 @@ func (f *infrastructure) externalAddresses(s *serviceObject) (addresses []string
 		if f.balancers[s.Metadata.UID] == "" {
 			f.balancers[s.Metadata.UID] = loadBalancerIP(len(f.balancers))
 			err = f.api.do("PATCH", corePath(s.Metadata.Namespace, "services", s.Metadata.Name)+"/status",
-				fmt.Sprintf(`{"status": {"loadBalancer": {"ingress": [{"ip": %q}]}}}`, f.balancers[s.Metadata.UID]), nil)
+				fmt.Sprintf(`{"status": {"loadBalancer": {"ingress": [{"ip": %q}]}}}`,
+					f.balancers[s.Metadata.UID]), nil)
 		}
 		addresses = []string{fmt.Sprint(f.balancers[s.Metadata.UID], ":", s.Spec.Ports[0].Port)}
 	}

@@ -83,7 +83,8 @@ func (c *cluster) lifecycle(ctx context.Context) []step {
 		c.commands("broker add 3 4 --sample 0", awaitHealth),
 		c.rejectedUpgrade(ctx, "replicas=3", "broker 3 holds", "broker 4 holds", "node 4 is a voter"),
 		{"helm rollback to three replicas is rejected", func() error {
-			return c.rejected(ctx, func() error { return c.runHelm(ctx, "", "rollback", release, "2") }, "broker 3 holds")
+			rollback := func() error { return c.runHelm(ctx, "", "rollback", release, "2") }
+			return c.rejected(ctx, rollback, "broker 3 holds")
 		}},
 		{"delete the revision in the state pending-rollback", func() error {
 			_, err := c.kubectl(ctx, "delete", "secret", "-l", "owner=helm,name="+release+",status=pending-rollback")
@@ -218,7 +219,9 @@ func (c *cluster) released(ctx context.Context) error {
 			}
 			return err
 		}},
-		step{"helm rollback to the released chart", func() error { return c.runHelm(ctx, "", "rollback", release, "1") }},
+		step{"helm rollback to the released chart", func() error {
+			return c.runHelm(ctx, "", "rollback", release, "1")
+		}},
 		step{"helm uninstall", func() error { return c.uninstall(ctx) }})
 }
 

@@ -61,7 +61,7 @@ func readSettingCases() (cases []settingCase, properties int, err error) {
 			continue
 		}
 		if needsCase.MatchString(p.Key) {
-			return nil, 0, fmt.Errorf("add the property %s to a case in internal/e2e/cmd/chart/cases/settings.yaml", p.Key)
+			return nil, 0, fmt.Errorf("add the property %s to internal/e2e/cmd/chart/cases/settings.yaml", p.Key)
 		}
 		if rest[p.Key] = p.Default; strings.HasSuffix(p.Key, ".replication.factor") {
 			rest[p.Key] = "1" // the case has one node

@@ -63,7 +63,8 @@ func (r *staticRelease) check(ctx context.Context, h *helm) error {
 	if err := r.start(ctx); err != nil {
 		return err
 	}
-	return errors.Join(r.checkProperties(), r.checkPorts(ctx), r.checkScrapes(), r.checkClient(ctx), r.checkPreflight(ctx))
+	return errors.Join(r.checkProperties(), r.checkPorts(ctx), r.checkScrapes(), r.checkClient(ctx),
+		r.checkPreflight(ctx))
 }
 
 // start does what the StatefulSet controller, the headless Service and the kubelet would do.
@@ -112,7 +113,8 @@ func (r *staticRelease) start(ctx context.Context) error {
 func (r *staticRelease) checkClient(ctx context.Context) error {
 	m := r.objects["Job"].Spec.Template
 	m.Metadata.Name, m.Metadata.Namespace = "client", "elsewhere"
-	m.Spec.Containers = []pods.ContainerSpec{{Args: []string{"version"}, VolumeMounts: m.Spec.Containers[0].VolumeMounts}}
+	m.Spec.Containers = []pods.ContainerSpec{{Args: []string{"version"},
+		VolumeMounts: m.Spec.Containers[0].VolumeMounts}}
 	client, err := r.host.Admit(&m, r)
 	if err != nil {
 		return err
@@ -130,7 +132,7 @@ const clientProperties = "/etc/odradek/client/client.properties"
 func roundTrip(c *pods.Container, flags []string) (err error) {
 	out := ""
 	for _, command := range []string{"topic create greetings", "produce greetings", "consume greetings"} {
-		if out, err = c.Exec("hello\n", slices.Concat([]string{"odradek"}, strings.Fields(command), flags)...); err != nil {
+		if out, err = c.Exec("hello\n", append(strings.Fields("odradek "+command), flags...)...); err != nil {
 			return err
 		}
 	}
@@ -158,7 +160,8 @@ func (r *staticRelease) checkPreflight(ctx context.Context) error {
 	}
 	_, err = job.Exec("", "odradek", "kubernetes", "preflight", "--name="+release, "--replicas=2",
 		"--domain="+release+"."+r.namespace+".svc")
-	if err == nil || !strings.Contains(err.Error(), "broker 2 holds") || !strings.Contains(err.Error(), "2 is a voter") {
+	if err == nil || !strings.Contains(err.Error(), "broker 2 holds") ||
+		!strings.Contains(err.Error(), "2 is a voter") {
 		return fmt.Errorf("the preflight Job must reject the removal of node 2, got: %v", err)
 	}
 	return nil

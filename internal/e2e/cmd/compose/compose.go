@@ -73,7 +73,8 @@ func run(ctx context.Context, env *harness.Env) error {
 	}
 	return pods.Sandbox(ctx, env, binary, func(host *pods.Host) error {
 		for _, e := range examples {
-			if !strings.Contains(string(manual), "`"+e.host+"`") || !strings.Contains(string(manual), "`"+e.internal+"`") {
+			if !strings.Contains(string(manual), "`"+e.host+"`") ||
+				!strings.Contains(string(manual), "`"+e.internal+"`") {
 				return fmt.Errorf("the manual does not state the addresses %s and %s", e.host, e.internal)
 			}
 			p := &project{host: host, name: e.file}
@@ -83,7 +84,8 @@ func run(ctx context.Context, env *harness.Env) error {
 			if err := p.check(ctx, string(manual), e.host, e.internal); err != nil {
 				return fmt.Errorf("%s: %w", e.file, err)
 			}
-			fmt.Printf("%s: healthy; clients on the host and in a container work; records survive down and up\n", e.file)
+			fmt.Printf("%s: healthy; clients on the host and in a container work; records survive down and up\n",
+				e.file)
 		}
 		return nil
 	})
@@ -132,7 +134,8 @@ func (p *project) check(ctx context.Context, manual, fromHost, fromContainer str
 	if err != nil {
 		return err
 	}
-	if _, err := application.Exec("container\n", "odradek", "produce", topic, "--bootstrap", fromContainer); err != nil {
+	_, err = application.Exec("container\n", "odradek", "produce", topic, "--bootstrap", fromContainer)
+	if err != nil {
 		return err
 	}
 	if err := useFromHost(ctx, fromHost, topic); err != nil {
@@ -151,7 +154,8 @@ func (p *project) check(ctx context.Context, manual, fromHost, fromContainer str
 // useFromHost produces one record and consumes two. The brokers must advertise published ports.
 func useFromHost(ctx context.Context, bootstrap, topic string) error {
 	published := strings.Split(bootstrap, ",")
-	client, err := kgo.NewClient(kgo.SeedBrokers(published...), kgo.ConsumeTopics(topic), kgo.DefaultProduceTopic(topic))
+	client, err := kgo.NewClient(kgo.SeedBrokers(published...), kgo.ConsumeTopics(topic),
+		kgo.DefaultProduceTopic(topic))
 	if err != nil {
 		return err
 	}

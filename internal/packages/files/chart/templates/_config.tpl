@@ -88,7 +88,9 @@ so it joins their keys with dots. It takes (list MODEL PREFIX MAP).
 {{- $expected := "" }}
 {{- if and $p.optional (eq $text "") }}
 {{- else if hasKey $p "only" }}
-  {{- if ne (lower $text) $p.only }}{{ $expected = printf "%q, because Odradek supports no other value" $p.only }}{{ end }}
+  {{- if ne (lower $text) $p.only }}
+    {{- $expected = printf "%q, because Odradek supports no other value" $p.only }}
+  {{- end }}
 {{- else if eq $p.type "boolean" }}
   {{- if not (has (lower $text) (list "true" "false")) }}{{ $expected = "true or false" }}{{ end }}
 {{- else if eq $p.type "integer" }}

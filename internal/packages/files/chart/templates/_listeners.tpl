@@ -38,7 +38,8 @@ advertised.listeners and listener.security.protocol.map override the chart's ent
   {{- $map = append $map (printf "%s:%s" $l.name $l.protocol) }}
   {{- $host := ternary (print "$(POD)." $.domain) $l.host $l.exposed }}
   {{- if not (and $v.external.enabled (eq $l.name "EXTERNAL")) }}
-    {{- $addresses = append $addresses (get $advertised $l.name | default (printf "%s://%s:%d" $l.name $host $l.port)) }}
+    {{- $default := printf "%s://%s:%d" $l.name $host $l.port }}
+    {{- $addresses = append $addresses (get $advertised $l.name | default $default) }}
   {{- end }}
 {{- end }}
 {{- range $name, $_ := $advertised }}

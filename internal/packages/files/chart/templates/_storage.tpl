@@ -34,7 +34,9 @@ is read-only, and anything on it would be lost when the pod restarts.
   {{- if not (has .name $names) }}{{ fail (printf "extraVolumeMounts: extraVolumes has no volume %s" .name) }}{{ end }}
 {{- end }}
 {{- $_ := merge . (dict "claims" $claims "volumes" $volumes "mounts" $mounts) }}
-{{- if hasKey .user "log.dir" }}{{ fail "config: the image sets log.dirs, which overrides log.dir; set log.dirs" }}{{ end }}
+{{- if hasKey .user "log.dir" }}
+  {{- fail "config: the image sets log.dirs, which overrides log.dir; set log.dirs" }}
+{{- end }}
 {{- $first := get .user "log.dirs" | splitList "," | first | trim | clean }}
 {{- range $mounts }}
   {{- if and (eq (clean .mountPath) $first) (not (get $.user "recorder.path")) }}
@@ -45,13 +47,15 @@ is read-only, and anything on it would be lost when the pod restarts.
   {{- $written := has $key (list "log.dirs" "metadata.log.dir" "recorder.path") }}
   {{- if or $written (regexMatch "(store\\.location|\\.token\\.file|\\.secret\\.file)$" $key) }}
     {{- range ternary (splitList "," $text) (list $text) (eq $key "log.dirs") }}
-      {{- if or (trim .) (eq $key "log.dirs") }}{{ include "odradek.checkPath" (list $ $key (trim .) $written) }}{{ end }}
+      {{- if or (trim .) (eq $key "log.dirs") }}
+        {{- include "odradek.checkPath" (list $ $key (trim .) $written) }}
+      {{- end }}
     {{- end }}
   {{- end }}
 {{- end }}
 {{- end }}
 
-{{/* odradek.checkPath takes (list MODEL KEY PATH WRITTEN). A relative path starts at the image's working directory. */}}
+{{/* odradek.checkPath takes (list MODEL KEY PATH WRITTEN). A relative path starts at /var/lib/odradek. */}}
 {{- define "odradek.checkPath" }}
 {{- $written := index . 3 }}
 {{- $path := index . 2 | trimAll "\"'" }}

@@ -16,7 +16,8 @@
   {{- if or .secret .configMap .projected .csi }}{{ $_ := set $volumes .name . }}{{ end }}
 {{- end }}
 {{- $env := include "odradek.env" (list $m (set (deepCopy $m.properties) "node.id" "0")) | fromYamlArray }}
-{{- range $variable, $key := dict "INSTALLED_REPLICAS" "replicas" "INSTALLED_MIN_INSYNC_REPLICAS" "min-insync-replicas" }}
+{{- range $variable, $key := dict "INSTALLED_REPLICAS" "replicas"
+  "INSTALLED_MIN_INSYNC_REPLICAS" "min-insync-replicas" }}
   {{- $source := dict "configMapKeyRef" (dict "name" (print $m.name "-chart") "key" $key) }}
   {{- $env = append $env (dict "name" $variable "valueFrom" $source) }}
 {{- end }}
