@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -26,7 +27,9 @@ type helm struct {
 	chart, home, kubeconfig string
 }
 
-// newHelm unpacks a packaged chart, or copies a source directory and fills in its version.
+var appVersion = regexp.MustCompile(`(?m)^appVersion: .*`)
+
+// newHelm unpacks a packaged chart, or copies a source directory. The copy has the appVersion that the cases expect.
 func newHelm(dir, chart string) (*helm, error) {
 	home, err := os.MkdirTemp(dir, "helm")
 	if err != nil {
@@ -42,14 +45,12 @@ func newHelm(dir, chart string) (*helm, error) {
 		if out, err := exec.Command("tar", "-xzf", chart, "-C", home).CombinedOutput(); err != nil {
 			return nil, fmt.Errorf("unpacking %s: %w: %s", chart, err, out)
 		}
-		return h, nil
-	}
-	if err := os.CopyFS(h.chart, os.DirFS(chart)); err != nil {
+	} else if err := os.CopyFS(h.chart, os.DirFS(chart)); err != nil {
 		return nil, err
 	}
 	path := filepath.Join(h.chart, "Chart.yaml")
 	text, err := os.ReadFile(path)
-	filled := strings.NewReplacer("SEMANTIC", "1.10.0", "VERSION", "1.10.0").Replace(string(text))
+	filled := appVersion.ReplaceAllString(strings.Replace(string(text), "SEMANTIC", "1.10.0", 1), "appVersion: 1.10.0")
 	return h, errors.Join(err, os.WriteFile(path, []byte(filled), 0o644))
 }
 
