@@ -107,8 +107,14 @@ func (d *Drill) run() {
 		return
 	}
 	d.note("%s of %s", d.outage.kind, d.outage.node.Name)
-	scenario.Pick(&d.rng, d.produceDuringFailure, d.commitDuringFailure, d.transactDuringFailure,
-		d.alterDuringFailure)()
+	inFlight := []func(){d.produceDuringFailure, d.alterDuringFailure}
+	if d.w.Groups != nil {
+		inFlight = append(inFlight, d.commitDuringFailure)
+	}
+	if d.w.Txns != nil {
+		inFlight = append(inFlight, d.transactDuringFailure, d.transactDuringFailure)
+	}
+	scenario.Pick(&d.rng, inFlight...)()
 	d.settle()
 	d.round()
 	d.watchIdle()

@@ -85,6 +85,9 @@ func (d *Drill) planOutage() bool {
 	if len(spare) == 0 {
 		return false
 	}
+	if slices.Contains(spare, controller) && d.rng.IntN(3) == 0 { // its outage affects the most requests
+		spare = []*cluster.Node{controller}
+	}
 	d.outage = outage{node: scenario.Pick(&d.rng, spare...), kind: scenario.Pick(&d.rng, crash, shutdown, freeze,
 		isolation), begin: never, controller: controller, epoch: controller.Quorum().Epoch}
 	return true
