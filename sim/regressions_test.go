@@ -29,6 +29,8 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Cluster, 19224, "a log rots between its last copy and the handover"},
 		{scenario.Change, 8537,
 			"a directory's report is refused while the replica is away, and it comes back unnoticed"},
+		{scenario.Quorum, 5, "the sync of a metadata batch completes before its write, and the voters' fetches wait"},
+		{scenario.Quorum, 33, "a broker that is not a voter must find a new controller before its session ends"},
 		{scenario.Brief, 11666, "a whole batch has gone astray into a folder that an operator would copy"},
 	} {
 		if r := Run(cluster.Config{Options: scenario.Draw(c.seed,
