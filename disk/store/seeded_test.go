@@ -1,0 +1,208 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"sync"
+	"testing"
+	"time"
+
+	"odradek/core/contract"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/disk/segment"
+	"odradek/internal/seeded"
+)
+
+// seededBound is the virtual time in which the store must finish any work that it was given.
+const seededBound = 2 * time.Minute
+
+// TestSeeded runs the store on two directories through several restarts, and compares its events,
+// its reads and its recovered logs with a model (design record 51).
+func TestSeeded(t *testing.T) {
+	seeded.Suite{Package: "./disk/store", Short: 20, Scenario: storeScenario,
+		Reaches: []string{"durable", "truncated", "swapped", "moved", "stored", "pinned reads", "recovered records",
+			"failed directories", "end: power loss", "end: close"},
+	}.Test(t)
+}
+
+// storeWorld takes the place of the core. Like the real mailbox, it also calls Do from Complete.
+type storeWorld struct {
+	*seeded.Run
+	disks   []*seeded.Disk
+	store   *Store
+	readers sync.WaitGroup // holders of pins
+
+	mu     sync.Mutex // never held during a call of the store that does I/O
+	rng    *rand.Rand
+	logs   []*logModel
+	slots  []*slotModel
+	frames map[record.FrameID][]byte
+	jobs   map[contract.JobID]func(*contract.Event) (done bool)
+	serial int // source of unique numbers
+
+	// Of the current process.
+	work      storeWork // not yet passed to Do
+	attending bool      // a goroutine is calling Do
+	stopping  bool
+	dead      bool // the disks reject all calls
+	failed    bool // a directory has reported a failure
+}
+
+type storeWork struct {
+	ops    []contract.DiskOp
+	stores []contract.Store
+	jobs   []contract.Job
+}
+
+func storeScenario(r *seeded.Run) {
+	w := &storeWorld{Run: r, rng: r.Rand("workload"), frames: map[record.FrameID][]byte{},
+		jobs:  map[contract.JobID]func(*contract.Event) bool{},
+		disks: []*seeded.Disk{r.NewDisk("dir0"), r.NewDisk("dir1")}}
+	plan := r.Rand("plan")
+	w.logs = []*logModel{{id: stream.Metadata, topic: "__cluster_metadata"}}
+	for i := range seeded.Pick(plan, 1, 2, 3, 6, 20) {
+		w.logs = append(w.logs, &logModel{id: sid(i), topic: fmt.Sprint("topic", i)})
+	}
+	w.slots = []*slotModel{{Slot: contract.Slot{Name: "slot"}}, {Slot: contract.Slot{Dir: 1, Name: "slot"}}}
+	for range 3 {
+		w.open()
+		w.load(plan)
+		w.end(seeded.Pick(plan, "power loss", "power loss", "crash", "close", "close"))
+	}
+	w.open()
+	w.end("close")
+}
+
+func (w *storeWorld) locked(do func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	do()
+}
+
+// open starts a process and checks what it recovers.
+func (w *storeWorld) open() {
+	var dirs []*segment.Dir
+	for i, d := range w.disks {
+		dirs = append(dirs, segment.OpenDirWith(d.Mount(), stream.DirID(i), segment.Options{IndexBytes: 1 << 14}))
+	}
+	w.stopping, w.dead, w.failed = false, false, false
+	var found []Recovered
+	var err error
+	w.Within(seededBound, "Open", func() {
+		w.store, found, err = Open(Options{Dirs: dirs, Complete: w.complete, Release: w.release})
+	})
+	w.Must("Open", err)
+	for _, s := range w.slots {
+		text, _ := dirs[s.Dir].ReadSlot(s.Name)
+		w.Must("recovery", s.recovered(string(text)))
+	}
+	w.locked(func() { w.recovered(found) })
+	w.flush()
+	w.Await(seededBound, "reading the recovered logs", w.outstanding)
+}
+
+// load issues random work, with at most one disk fault.
+func (w *storeWorld) load(plan *rand.Rand) {
+	ctx, cancel := context.WithCancel(context.Background())
+	var poller sync.WaitGroup
+	poller.Go(func() { w.store.PollFree(ctx, 200*time.Millisecond) })
+	defer poller.Wait()
+	defer cancel()
+	if plan.IntN(3) == 0 {
+		seeded.Pick(plan, w.disks...).Arm(seeded.Pick(plan, seeded.Faults...), plan.IntN(80))
+	}
+	pace := seeded.Pick(plan, 100*time.Microsecond, 2*time.Millisecond, 10*time.Millisecond, 40*time.Millisecond)
+	for range 10 + plan.IntN(60) {
+		w.locked(func() {
+			for range 1 + w.rng.IntN(5) {
+				w.issue()
+			}
+		})
+		w.flush()
+		w.Sleep(time.Duration(plan.Int64N(int64(pace))))
+		switch plan.IntN(30) {
+		case 0:
+			seeded.Pick(plan, w.disks...).SetScarce(plan.IntN(2) == 0)
+		case 1, 2, 3:
+			w.Await(seededBound, "completion of all work", w.outstanding)
+		}
+	}
+}
+
+// end stops the process, with work in progress, and checks for leaks.
+func (w *storeWorld) end(how string) {
+	w.Count("end: " + how)
+	w.Logf("end: %s", how)
+	w.locked(func() { w.stopping, w.dead = true, how != "close" })
+	for _, d := range w.disks {
+		if how == "power loss" || how == "crash" && d.Failed() {
+			d.PowerLoss()
+		} else if how == "crash" {
+			d.Crash()
+		}
+	}
+	w.Await(seededBound, "Do", func() (err error) {
+		w.locked(func() {
+			if w.attending {
+				err = errors.New("it has not returned")
+			}
+		})
+		return err
+	})
+	var err error
+	w.Within(seededBound, "Close", func() { err = w.store.Close(context.Background()) })
+	w.Within(seededBound, "release of all pins", w.readers.Wait)
+	w.locked(func() { w.closed(err) })
+	for _, d := range w.disks {
+		w.Await(time.Second, "leak check", d.Leaks)
+		if how == "close" {
+			d.PowerLoss()
+		}
+	}
+}
+
+// flush passes the pending work to Do, unless another goroutine is doing so already.
+func (w *storeWorld) flush() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.attending {
+		return
+	}
+	w.attending = true
+	for len(w.work.ops)+len(w.work.stores)+len(w.work.jobs) > 0 {
+		work := w.work
+		w.work = storeWork{}
+		w.mu.Unlock()
+		w.store.Do(work.ops, work.stores, work.jobs)
+		clear(work.ops) // the caller of Do reuses its slices
+		clear(work.stores)
+		clear(work.jobs)
+		w.mu.Lock()
+	}
+	w.attending = false
+}
+
+func (w *storeWorld) complete(events []contract.Event) {
+	w.Delay(fmt.Sprint("complete ", events[0].Kind))
+	w.locked(func() {
+		for i := range events {
+			w.observe(&events[i])
+		}
+	})
+	w.flush()
+}
+
+// release overwrites the batch, so that a frame that is released before its write corrupts the log.
+func (w *storeWorld) release(id record.FrameID) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	data, held := w.frames[id]
+	if !held {
+		w.Errorf("frame %d was released twice", id)
+	}
+	clear(data)
+	delete(w.frames, id)
+}

@@ -1,0 +1,206 @@
+package runtime
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
+	"odradek/core/record"
+	"odradek/internal/seeded"
+)
+
+// The clients of TestSeeded, and their model of the topic.
+
+const (
+	seededTopic      = "seeded"
+	seededPartitions = 2
+	// seededResponse is the virtual time in which a node must respond or close the connection.
+	seededResponse = time.Minute
+)
+
+// ledger holds the value of each offset that a client has seen acknowledged or has fetched. Such a
+// value must never change or disappear.
+type ledger struct {
+	mu     sync.Mutex
+	values [seededPartitions]map[record.Offset]string
+	end    [seededPartitions]record.Offset
+	places map[string]record.Offset // no value is sent twice, so none may be stored twice
+}
+
+func (w *clusterWorld) observe(how string, partition int32, offset record.Offset, value string) {
+	w.Count(how + " records")
+	l := &w.ledger
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.places == nil {
+		l.places = map[string]record.Offset{}
+	}
+	if l.values[partition] == nil {
+		l.values[partition] = map[record.Offset]string{}
+	}
+	if known, ok := l.values[partition][offset]; ok && known != value {
+		w.Errorf("partition %d, offset %d: %s %.20q, but it was %.20q", partition, offset, how, value, known)
+	}
+	if known, ok := l.places[value]; ok && known != offset {
+		w.Errorf("partition %d: %.20q is %s at offset %d, but it was at %d", partition, value, how, offset, known)
+	}
+	l.values[partition][offset], l.places[value] = value, offset
+	l.end[partition] = max(l.end[partition], offset+1)
+}
+
+// errRetry is an error code in a response, which a client handles by trying another node.
+var errRetry = errors.New("error response")
+
+// session runs talk on a connection to a random node. A fault may end the connection, but it never
+// excuses a malformed, misordered or overdue response.
+func (w *clusterWorld) session(name string, talk func(*client) error) error {
+	nc, err := w.network.Dial(context.Background(), name, w.nodes[w.IntN(name, len(w.nodes))].address(9092))
+	if err != nil {
+		return err
+	}
+	defer nc.Close()
+	_ = nc.SetDeadline(time.Now().Add(seededResponse))
+	err = talk(&client{nc: nc})
+	if err != nil && !errors.Is(err, errRetry) && !seeded.Disconnected(err) {
+		w.Errorf("%s: %v", name, err)
+	}
+	return err
+}
+
+func (w *clusterWorld) createTopic() error {
+	return w.session("admin", func(c *client) error {
+		req := kmsg.NewPtrCreateTopicsRequest()
+		req.Version, req.TimeoutMillis = 5, 10_000
+		req.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: seededTopic, NumPartitions: seededPartitions,
+			ReplicationFactor: int16(len(w.nodes)), Configs: []kmsg.CreateTopicsRequestTopicConfig{
+				{Name: "internal.segment.bytes", Value: kmsg.StringPtr("65536")},
+				{Name: "min.insync.replicas", Value: kmsg.StringPtr(fmt.Sprint(len(w.nodes)/2 + 1))}}}}
+		resp, err := c.ask(req)
+		if err != nil {
+			return err
+		}
+		code := errcode.Code(resp.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode)
+		if code != errcode.None && code != errcode.TopicAlreadyExists {
+			return fmt.Errorf("%w: %v", errRetry, code)
+		}
+		return nil
+	})
+}
+
+// produce pipelines bursts of records with acks=all until the faults are over.
+func (w *clusterWorld) produce(name string, partition int32) {
+	rng, serial := w.Rand(name), 0
+	burst := func(c *client) error {
+		values := make([]string, 1+rng.IntN(6))
+		for i := range values {
+			serial++
+			padding := strings.Repeat("x", rng.IntN(seeded.Pick(rng, 50, 50, 50, 50, 1000, 1000, 20_000)))
+			values[i] = fmt.Sprint(name, " ", serial, " ", padding)
+		}
+		return w.send(c, partition, values)
+	}
+	for !w.calm.Load() {
+		_ = w.session(name, func(c *client) (err error) {
+			for n := 0; n < 20 && err == nil && !w.calm.Load(); n++ {
+				err = burst(c)
+				w.Sleep(time.Duration(rng.IntN(int(150 * time.Millisecond))))
+			}
+			return err
+		})
+		w.Sleep(time.Duration(rng.IntN(int(100 * time.Millisecond))))
+	}
+}
+
+// send produces one batch for each value, and records the acknowledgements.
+func (w *clusterWorld) send(c *client, partition int32, values []string) (err error) {
+	var requests []kmsg.Request
+	for _, value := range values {
+		requests = append(requests, produceOf(seededTopic, partition, -1, batchOf(value)))
+	}
+	_ = c.nc.SetDeadline(time.Now().Add(seededResponse))
+	if err := c.send(requests...); err != nil {
+		return err
+	}
+	last := record.NoOffset
+	for _, value := range values {
+		resp, failed := c.receive()
+		if failed != nil {
+			return failed
+		}
+		offset, code := producedAt(resp)
+		if code != errcode.None {
+			err = w.rejected(code)
+			continue
+		}
+		if offset <= last {
+			w.Errorf("pipelined records are reordered: offset %d follows %d", offset, last)
+		}
+		last = offset
+		w.observe("acknowledged", partition, offset, value)
+	}
+	return err
+}
+
+// rejected fails the seed for an error code that means that a buffer was overwritten or data lost.
+func (w *clusterWorld) rejected(code errcode.Code) error {
+	if code == errcode.CorruptMessage || code == errcode.InvalidRecord || code == errcode.UnknownServerError {
+		w.Errorf("a valid request failed with %v", code)
+	}
+	return fmt.Errorf("%w: %v", errRetry, code)
+}
+
+// consume follows a partition. At times it starts over, or disconnects with a Fetch in progress.
+func (w *clusterWorld) consume(name string, partition int32) {
+	rng := w.Rand(name)
+	for next := record.Offset(0); !w.calm.Load(); w.Sleep(time.Duration(rng.IntN(int(100 * time.Millisecond)))) {
+		_ = w.session(name, func(c *client) (err error) {
+			for n := rng.IntN(10); n > 0 && err == nil && !w.calm.Load(); n-- {
+				next, err = w.fetch(c, partition, next)
+			}
+			if err == nil {
+				next = record.Offset(rng.Int64N(int64(next) + 1))
+				err = c.send(fetchOf(seededTopic, partition, next, 300))
+				w.Delay(name)
+			}
+			return err
+		})
+	}
+}
+
+// fetch records one response's values, and returns the offset after them.
+func (w *clusterWorld) fetch(c *client, partition int32, from record.Offset) (record.Offset, error) {
+	_ = c.nc.SetDeadline(time.Now().Add(seededResponse))
+	resp, err := c.ask(fetchOf(seededTopic, partition, from, 300))
+	if err != nil {
+		return from, err
+	}
+	p := &resp.(*kmsg.FetchResponse).Topics[0].Partitions[0]
+	if code := errcode.Code(p.ErrorCode); code != errcode.None {
+		return from, w.rejected(code)
+	}
+	values, err := appendValues(make([]string, from), p.RecordBatches)
+	for offset := from; offset < record.Offset(len(values)); offset++ {
+		w.observe("fetched", partition, offset, values[offset])
+	}
+	return record.Offset(len(values)), err
+}
+
+// verify requires that the partition accepts a new record and still has every earlier one.
+func (w *clusterWorld) verify(partition int32) error {
+	return w.session("verifier", func(c *client) error {
+		err := w.send(c, partition, []string{fmt.Sprint("last ", w.IntN("last", 1<<60))})
+		for next := record.Offset(0); err == nil && next < w.ledger.end[partition]; {
+			from := next
+			if next, err = w.fetch(c, partition, from); err == nil && next == from {
+				return fmt.Errorf("%w: the partition ends at %d, want %d", errRetry, next, w.ledger.end[partition])
+			}
+		}
+		return err
+	})
+}

@@ -1,0 +1,228 @@
+package runtime
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"net"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"odradek/core/contract"
+	"odradek/disk/segment"
+	"odradek/disk/vfs"
+	"odradek/internal/seeded"
+)
+
+// seededBound is the virtual time in which a cluster without faults must start, serve or stop.
+const seededBound = 2 * time.Minute
+
+// TestSeeded runs one node or three under load, through disk faults, connection resets, power
+// losses and graceful shutdowns, and checks what the clients observe (design record 51).
+func TestSeeded(t *testing.T) {
+	seeded.Suite{Package: "./node/runtime", Short: 6, Scenario: clusterScenario,
+		Reaches: []string{"acknowledged records", "fetched records", "end: power loss", "end: stop", "nodes: 1",
+			"nodes: 3"},
+	}.Test(t)
+}
+
+type clusterWorld struct {
+	*seeded.Run
+	plan     *rand.Rand // of the scenario's goroutine
+	network  *seeded.Network
+	nodes    []*seededNode
+	settings []string
+	ledger   ledger
+	calm     atomic.Bool // the clients are to finish
+}
+
+// seededNode is what survives the restarts of a node.
+type seededNode struct {
+	name string
+	id   int
+	disk *seeded.Disk
+
+	// Of the current process.
+	cancel  context.CancelFunc
+	started chan struct{} // closed when Start has returned
+	node    *Node
+	err     error
+}
+
+func (n *seededNode) address(port int) string { return fmt.Sprintf("127.0.0.%d:%d", n.id, port) }
+
+func clusterScenario(r *seeded.Run) {
+	w := &clusterWorld{Run: r, plan: r.Rand("plan"), network: r.NewNetwork()}
+	var voters []string
+	for id := 1; id <= []int{1, 1, 3}[r.Seed%3]; id++ {
+		n := &seededNode{name: fmt.Sprint("node", id), id: id, disk: r.NewDisk(fmt.Sprint("disk", id))}
+		w.nodes, voters = append(w.nodes, n), append(voters, fmt.Sprint(id, "@", n.address(9093)))
+	}
+	r.Count(fmt.Sprint("nodes: ", len(w.nodes)))
+	w.settings = []string{"process.roles=broker,controller", "controller.listener.names=CONTROLLER",
+		"controller.quorum.voters=" + strings.Join(voters, ","), "log.index.size.max.bytes=16384",
+		"inter.broker.listener.name=BROKERS", "broker.session.timeout.ms=3000", "broker.heartbeat.interval.ms=500",
+		"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,BROKERS:PLAINTEXT,CONTROLLER:PLAINTEXT",
+		"socket.request.max.bytes=32768", "queued.max.request.bytes=" + seeded.Pick(w.plan, "-1", "32768")}
+	for _, n := range w.nodes {
+		w.start(n)
+	}
+	w.awaitReady()
+	r.Await(seededBound, "creating the topic", w.createTopic)
+	var clients sync.WaitGroup
+	for i := range 2 + w.plan.IntN(3) {
+		clients.Go(func() { w.produce(fmt.Sprint("producer", i), int32(i%seededPartitions)) })
+	}
+	for p := range int32(seededPartitions) {
+		clients.Go(func() { w.consume(fmt.Sprint("consumer", p), p) })
+	}
+	for range 2 + w.plan.IntN(3) {
+		w.pause()
+		w.disturb()
+	}
+	w.calm.Store(true)
+	r.Within(seededBound, "the end of the clients", clients.Wait)
+	for p := range int32(seededPartitions) {
+		r.Await(seededBound, "reading all acknowledged records", func() error { return w.verify(p) })
+	}
+	for i, n := range w.nodes {
+		if i < len(w.nodes)-1 || i == 0 {
+			w.end(n, "stop")
+		} else {
+			w.end(n, "hurried stop") // it has no quorum any more
+		}
+	}
+}
+
+func (w *clusterWorld) pause() {
+	limit := seeded.Pick(w.plan, 30*time.Millisecond, 300*time.Millisecond, time.Second)
+	w.Sleep(time.Duration(w.plan.Int64N(int64(limit))))
+}
+
+// disturb injects one fault, and returns when all nodes run again.
+func (w *clusterWorld) disturb() {
+	victims := []*seededNode{seeded.Pick(w.plan, w.nodes...)}
+	how := seeded.Pick(w.plan, "power loss", "power loss", "crash", "stop", "hurried stop")
+	switch w.plan.IntN(6) {
+	case 0:
+		w.Count("connection resets")
+		w.network.Reset(victims[0].name, 2)
+		return
+	case 1:
+		victims, how = w.nodes, "power loss"
+		for _, n := range victims {
+			n.disk.PowerLoss()
+		}
+	case 2, 3:
+		victims[0].disk.Arm(seeded.Pick(w.plan, seeded.Faults...), w.plan.IntN(30))
+		w.pause()
+	}
+	for _, n := range victims {
+		w.end(n, how)
+	}
+	w.pause()
+	for _, n := range victims {
+		if w.start(n); w.plan.IntN(3) == 0 {
+			w.pause()
+			w.end(n, seeded.Pick(w.plan, "power loss", "hurried stop")) // often while it starts
+			w.start(n)
+		}
+	}
+	w.awaitReady()
+}
+
+// start returns at once, because a node is not ready before a majority of the voters runs.
+func (w *clusterWorld) start(n *seededNode) {
+	o := Options{ClusterID: "4L6g3nShT-eMCtK--X86sw", FS: []vfs.FS{n.disk.Mount()}, Paths: []string{"/" + n.name},
+		Log: slog.New(slog.NewTextHandler(w.LogWriter(n.name), nil)), Index: segment.Options{IndexBytes: 1 << 14},
+		Surroundings: Surroundings{
+			Bind: func(at string) (net.Listener, error) { return w.network.Listen(n.name, at) },
+			Dial: func(ctx context.Context, to string) (net.Conn, error) { return w.network.Dial(ctx, n.name, to) }}}
+	own := []string{fmt.Sprint("node.id=", n.id), fmt.Sprintf("listeners=PLAINTEXT://%s,BROKERS://%s,CONTROLLER://%s",
+		n.address(9092), n.address(9094), n.address(9093))}
+	for _, setting := range append(own, w.settings...) {
+		key, value, _ := strings.Cut(setting, "=")
+		o.Config = append(o.Config, contract.KeyValue{Key: key, Value: value})
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	n.cancel, n.started = cancel, make(chan struct{})
+	go func() {
+		defer close(n.started)
+		n.node, n.err = Start(ctx, o)
+	}()
+}
+
+func (w *clusterWorld) awaitReady() {
+	for _, n := range w.nodes {
+		w.Within(seededBound, "the start of "+n.name, func() { <-n.started })
+		w.Must("the start of "+n.name, n.err)
+	}
+}
+
+// end stops a node's process and checks that the process has released everything.
+func (w *clusterWorld) end(n *seededNode, how string) {
+	w.Count("end: " + how)
+	w.Logf("%s: %s", n.name, how)
+	killed := how == "power loss" || how == "crash"
+	if how == "power loss" {
+		n.disk.PowerLoss()
+	} else if killed {
+		n.disk.Crash()
+	}
+	n.cancel()
+	w.Within(seededBound, "the cancelled start of "+n.name, func() { <-n.started })
+	if n.err != nil {
+		w.Count("interrupted starts")
+		if !killed && !errors.Is(n.err, context.Canceled) {
+			w.Must("the start of "+n.name, n.err)
+		}
+	} else {
+		w.stop(n, how)
+	}
+	w.Await(5*time.Second, "leak check after "+how, func() error {
+		if n.node != nil && n.node.frames.InUse() != 0 {
+			return fmt.Errorf("%s holds %d bytes of frames", n.name, n.node.frames.InUse())
+		}
+		return errors.Join(n.disk.Leaks(), w.network.Leaks(n.name))
+	})
+	if n.disk.Crash(); n.disk.Failed() || !killed && w.plan.IntN(2) == 0 {
+		n.disk.PowerLoss()
+	}
+}
+
+func (w *clusterWorld) stop(n *seededNode, how string) {
+	if how == "power loss" || how == "crash" {
+		w.network.Reset(n.name, 1)
+		w.Within(seededBound, "Discard", n.node.Discard)
+		_ = n.node.unlock() // the end of the process releases the locks
+		return
+	}
+	timeout := seededBound / 2
+	if how == "hurried stop" {
+		timeout = time.Duration(w.plan.Int64N(int64(100 * time.Millisecond)))
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	var err error
+	w.Within(timeout+10*time.Second, "Stop", func() { err = n.node.Stop(ctx) })
+	if how == "stop" && !n.disk.Failed() {
+		w.Must("Stop without a fault", err)
+	}
+	if err != nil {
+		// After a timeout, Stop leaves the files to the end of the process.
+		n.disk.Crash()
+		w.Within(seededBound, "closing the store", func() { _ = n.node.store.Close(context.Background()) })
+	}
+	select {
+	case reason := <-n.node.Halted():
+		if w.Count("halts"); !n.disk.Failed() {
+			w.Errorf("%s halted without a fault: %s", n.name, reason)
+		}
+	default:
+	}
+}
