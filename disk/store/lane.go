@@ -116,7 +116,10 @@ func (l *lane) unshiftInline() {
 	rest := l.queue
 	l.queue = make([]contract.DiskOp, 0, len(rest)+len(l.inline))
 	for i := range l.inline {
-		l.push(&l.inline[i])
+		// Not push: it would put the append behind a later operation in the folder queue. The folder
+		// stage waits for pending operations of the write stage.
+		l.queue = append(l.queue, l.inline[i])
+		l.pending[l.inline[i].Stream]++
 	}
 	l.queue = append(l.queue, rest...)
 	clear(l.inline)
