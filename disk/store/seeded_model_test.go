@@ -127,7 +127,7 @@ func (w *storeWorld) observe(ev *contract.Event) {
 			delete(w.jobs, ev.Job)
 		}
 	default:
-		w.observeLog(w.logs[slices.IndexFunc(w.logs, func(l *logModel) bool { return l.id == ev.Stream })], ev)
+		w.observeLog(w.log(ev.Stream), ev)
 	}
 }
 
@@ -162,7 +162,7 @@ func (w *storeWorld) observeLog(l *logModel, ev *contract.Event) {
 		if w.expectSuccess(l, "move", ev.Moved.Err, ev.Moved.Why) && !w.stopping {
 			w.Count("moved")
 			l.dir = m.Dir
-			w.moveStep(l, m, contract.MoveClear, func() { l.busy = false })
+			w.moveStep(l, m, contract.MoveClear, func() { l.busy, w.moves = false, false })
 		}
 	}
 }
@@ -252,9 +252,18 @@ func (w *storeWorld) recovered(found []Recovered) {
 		w.verify(l, l.start, l.durable)
 		w.sync(l)
 	}
-	for _, f := range w.store.Futures() {
-		l := w.logs[slices.IndexFunc(w.logs, func(l *logModel) bool { return l.id == f.Stream })]
-		w.moveStep(l, contract.Move{Future: f, From: l.dir}, contract.MoveDrop, func() {})
+	w.dropCopies(w.store.Futures())
+}
+
+func (w *storeWorld) log(id stream.ID) *logModel {
+	return w.logs[slices.IndexFunc(w.logs, func(l *logModel) bool { return l.id == id })]
+}
+
+// dropCopies removes what interrupted moves have left.
+func (w *storeWorld) dropCopies(left []contract.Future) {
+	if len(left) > 0 {
+		l := w.log(left[0].Stream)
+		w.moveStep(l, contract.Move{Future: left[0], From: l.dir}, contract.MoveDrop, func() { w.dropCopies(left[1:]) })
 	}
 }
 

@@ -47,6 +47,7 @@ type storeWorld struct {
 	work      storeWork // not yet passed to Do
 	attending bool      // a goroutine is calling Do
 	stopping  bool
+	moves     bool // a move is in progress; the core runs one step of all moves at a time
 	dead      bool // the disks reject all calls
 	failed    bool // a directory has reported a failure
 }
@@ -88,7 +89,7 @@ func (w *storeWorld) open() {
 	for i, d := range w.disks {
 		dirs = append(dirs, segment.OpenDirWith(d.Mount(), stream.DirID(i), segment.Options{IndexBytes: 1 << 14}))
 	}
-	w.stopping, w.dead, w.failed = false, false, false
+	w.stopping, w.moves, w.dead, w.failed = false, false, false, false
 	var found []Recovered
 	var err error
 	w.Within(seededBound, "Open", func() {

@@ -48,7 +48,7 @@ func (w *storeWorld) issue() {
 		w.remove(l)
 	case n < 96 && settled && l.stable():
 		w.compact(l)
-	case settled && l.stable():
+	case settled && l.stable() && !w.moves:
 		w.move(l)
 	}
 }
@@ -149,7 +149,7 @@ func (w *storeWorld) compact(l *logModel) {
 // move takes the log to the other directory: copy, then DiskMove, then removal of the old files.
 func (w *storeWorld) move(l *logModel) {
 	w.serial++
-	l.busy = true
+	l.busy, w.moves = true, true
 	l.changes++
 	m := contract.Move{From: l.dir, Bytes: 20_000, Future: contract.Future{Stream: l.id, Topic: l.topic,
 		Dir: 1 - l.dir, Name: record.UUID{1, byte(w.serial), byte(w.serial >> 8)}}}
