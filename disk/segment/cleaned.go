@@ -273,3 +273,22 @@ type cleaned struct {
 	last    record.Offset // base of the last segment that it replaces
 	suffix  string        // behind the names of its files
 }
+
+// closeUnswapped closes the compacted and repaired files that have not replaced their segments. The
+// next start removes them, so errors do not matter.
+func (d *Dir) closeUnswapped() {
+	for i := range d.coming {
+		_ = d.coming[i].file.close()
+	}
+	d.coming = nil
+	for _, id := range d.Streams() {
+		l := d.logs[id]
+		for i := range l.cleaned {
+			_ = l.cleaned[i].close()
+		}
+		if l.mended != nil {
+			_ = l.mended.close()
+		}
+		l.cleaned, l.mended = nil, nil
+	}
+}

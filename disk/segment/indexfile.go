@@ -251,6 +251,7 @@ func (d *Dir) removeIndexes(folder string, s *segment) error {
 // used any more. For a clean stop; the Dir writes nothing afterwards.
 func (d *Dir) CloseIndexes() error {
 	var errs []error
+	d.closeUnswapped()
 	for _, id := range d.Streams() {
 		l := d.logs[id]
 		for i := range l.segs {

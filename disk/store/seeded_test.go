@@ -86,8 +86,9 @@ func (w *storeWorld) locked(do func()) {
 // open starts a process and checks what it recovers.
 func (w *storeWorld) open() {
 	var dirs []*segment.Dir
+	options := segment.Options{IndexBytes: 1 << 14, SealAbove: 1 << (8 + w.IntN("seal", 16))}
 	for i, d := range w.disks {
-		dirs = append(dirs, segment.OpenDirWith(d.Mount(), stream.DirID(i), segment.Options{IndexBytes: 1 << 14}))
+		dirs = append(dirs, segment.OpenDirWith(GuardRoot(d.Mount()), stream.DirID(i), options))
 	}
 	w.stopping, w.moves, w.dead, w.failed = false, false, false, false
 	var found []Recovered

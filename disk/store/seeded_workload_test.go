@@ -39,7 +39,7 @@ func (w *storeWorld) issue() {
 			contract.Store{Slot: s.Slot, Version: s.issued, Bytes: fmt.Append(nil, s.issued)})
 	case n < 85 && !l.busy:
 		w.truncate(l)
-	case n < 88 && !l.busy && l.durable > l.start+1:
+	case n < 88 && !l.busy && l.durable > l.start+1 && l.id.Topic[15]%2 == 1: // the other logs are compacted
 		l.start += record.Offset(w.rng.Int64N(int64(l.durable - l.start)))
 		l.deletedTo = max(l.deletedTo, l.start)
 		l.changes++

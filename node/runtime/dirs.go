@@ -252,7 +252,7 @@ func (n *Node) recover(boot *contract.Boot) ([]store.Recovered, error) {
 		}
 		var dirs []*segment.Dir
 		for i, d := range n.dirs {
-			dirs = append(dirs, segment.OpenDirWith(d.fs, stream.DirID(i), n.index))
+			dirs = append(dirs, segment.OpenDirWith(store.GuardRoot(d.fs), stream.DirID(i), n.index))
 			if d.dir.Clean {
 				dirs[i].TakeUpClean()
 			}

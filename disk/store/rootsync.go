@@ -1,0 +1,88 @@
+package store
+
+import (
+	"errors"
+	"fmt"
+	"sync"
+
+	"odradek/disk/vfs"
+)
+
+// GuardRoot returns fs with one change: after a sync of its root directory has failed, no later or
+// overlapping one succeeds. Open the directories of a Store on it.
+//
+// Several stages sync the root at the same time, each for its own names. A failed sync may drop the
+// names of all stages, and only its caller gets the error. The folder stage would then list a
+// partition, and acknowledge its records, although a power loss removes the partition's directory.
+func GuardRoot(fs vfs.FS) vfs.FS { return &rootGuard{FS: fs, running: map[chan struct{}]bool{}} }
+
+type rootGuard struct {
+	vfs.FS
+
+	mu      sync.Mutex
+	running map[chan struct{}]bool // syncs of the root; each closes its channel when its result is known
+	failed  error
+}
+
+// SyncDir lets syncs of the root run in parallel, so that the file system can merge their commits.
+func (g *rootGuard) SyncDir(path string) error {
+	if path != "" {
+		return g.FS.SyncDir(path)
+	}
+	own := make(chan struct{})
+	g.mu.Lock()
+	g.running[own] = true
+	g.mu.Unlock()
+	err := g.note(g.FS.SyncDir(""))
+	var others []chan struct{}
+	g.mu.Lock()
+	delete(g.running, own)
+	for other := range g.running {
+		others = append(others, other)
+	}
+	g.mu.Unlock()
+	if close(own); err != nil {
+		return err
+	}
+	for _, other := range others {
+		<-other
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.failed != nil {
+		return fmt.Errorf("an earlier sync of the log directory failed: %w", g.failed)
+	}
+	return nil
+}
+
+// SyncAll covers the root too. SyncDir does not wait for it, because it can take as long as other
+// programs' writes do.
+func (g *rootGuard) SyncAll() error { return g.note(g.FS.SyncAll()) }
+
+// note remembers an error, unless the sync was never attempted.
+func (g *rootGuard) note(err error) error {
+	if err != nil && !errors.Is(err, vfs.ErrTooMany) {
+		g.mu.Lock()
+		g.failed = err
+		g.mu.Unlock()
+	}
+	return err
+}
+
+// SyncFiles forwards to the underlying file system.
+func (g *rootGuard) SyncFiles(files []vfs.File) []error { return vfs.SyncFiles(g.FS, files) }
+
+// Link forwards to the underlying file system.
+func (g *rootGuard) Link(from, to string) error {
+	if under, ok := g.FS.(vfs.Linker); ok {
+		return under.Link(from, to)
+	}
+	return errors.ErrUnsupported
+}
+
+// ClearErrors forwards to the underlying file system.
+func (g *rootGuard) ClearErrors() {
+	if under, ok := g.FS.(vfs.ErrorClearer); ok {
+		under.ClearErrors()
+	}
+}
