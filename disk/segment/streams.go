@@ -21,6 +21,7 @@ type streamList struct {
 	lines   int   // in the file
 	size    int64 // bytes of good lines
 	torn    bool  // something follows them
+	failed  error // of an append; a further line would follow a gap
 }
 
 // CheckFormat refuses a directory that a newer binary wrote. It touches nothing.
@@ -120,6 +121,9 @@ func (d *Dir) enlist(lines []byte, n int) error {
 	if !d.list.known {
 		return d.writeList() // a directory that was never recovered: tests and tools
 	}
+	if d.list.failed != nil {
+		return d.list.failed
+	}
 	err := d.onFile(formats.StreamsFile, func(file vfs.File) error {
 		if err := writeWhole(file, lines, d.list.size); err != nil {
 			return err
@@ -127,6 +131,7 @@ func (d *Dir) enlist(lines []byte, n int) error {
 		return file.SyncData()
 	})
 	d.list.lines, d.list.size = d.list.lines+n, d.list.size+int64(len(lines))
+	d.list.failed = err
 	return err
 }
 

@@ -51,15 +51,9 @@ func (f createdFS) Create(path string) (vfs.File, error) {
 }
 
 func TestCloseClosesCompactedFiles(t *testing.T) {
-	fs, k, id := createdFS{osfs.New(t.TempDir()), make(chan vfs.File, 100)}, newSink(t), sid(0)
+	fs, k := createdFS{osfs.New(t.TempDir()), make(chan vfs.File, 100)}, newSink(t)
 	s, _ := open(t, fs, k)
-	s.Do([]contract.DiskOp{createOp(id, "orders"), appendOp(t, id, 0, 1, true),
-		{Kind: contract.DiskRoll, Stream: id, Base: 1}, appendOp(t, id, 1, 1, true),
-		{Kind: contract.DiskRoll, Stream: id, Base: 2}, appendOp(t, id, 2, 1, true)}, nil, nil)
-	k.durable(id, 0, 3)
-	plan := &contract.Compaction{To: 2, MapBytes: 1 << 10, Segment: 1 << 20, Rate: 1 << 40}
-	s.Do(nil, nil, []contract.Job{{Kind: contract.JobCompact, ID: 1, Stream: id, Compact: plan}})
-	k.wait("a compacted file", func(ev *contract.Event) bool { return ev.Kind == contract.EvCompacted })
+	compactTwoSegments(t, s, k)
 	closeStore(t, s)
 	close(fs.files)
 	for file := range fs.files {
@@ -67,4 +61,16 @@ func TestCloseClosesCompactedFiles(t *testing.T) {
 			t.Errorf("a file of %d bytes is open after Close", size)
 		}
 	}
+}
+
+// compactTwoSegments leaves a log of three records whose compacted file waits for its swap.
+func compactTwoSegments(t *testing.T, s *Store, k *sink) {
+	id := sid(0)
+	s.Do([]contract.DiskOp{createOp(id, "orders"), appendOp(t, id, 0, 1, true),
+		{Kind: contract.DiskRoll, Stream: id, Base: 1}, appendOp(t, id, 1, 1, true),
+		{Kind: contract.DiskRoll, Stream: id, Base: 2}, appendOp(t, id, 2, 1, true)}, nil, nil)
+	k.durable(id, 0, 3)
+	plan := &contract.Compaction{To: 2, MapBytes: 1 << 10, Segment: 1 << 20, Rate: 1 << 40}
+	s.Do(nil, nil, []contract.Job{{Kind: contract.JobCompact, ID: 1, Stream: id, Compact: plan}})
+	k.wait("a compacted file", func(ev *contract.Event) bool { return ev.Kind == contract.EvCompacted })
 }

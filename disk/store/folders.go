@@ -172,6 +172,7 @@ func (l *lane) carryOutFolder(ops []contract.DiskOp) (done int) {
 	ended := l.ended
 	l.queueMu.Unlock()
 	l.begin()
+	l.beginSwap()
 	l.dirMu.Unlock()
 	l.releaseFrames(ops[:done])
 	l.tell(events)

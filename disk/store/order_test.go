@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"testing"
+	"testing/synctest"
 
 	"odradek/core/contract"
 	"odradek/disk/vfs/osfs"
@@ -35,4 +36,20 @@ func TestInlineAppendKeepsItsPlace(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A swap behind a catch-up append goes through the folder stage. It must begin without any further
+// write to the directory.
+func TestSwapBehindCatchUpBegins(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k, id := newSink(t), sid(0)
+		s, _ := open(t, osfs.New(t.TempDir()), k)
+		defer closeStore(t, s)
+		compactTwoSegments(t, s, k)
+		synctest.Wait() // the end of a sync would begin the swap too
+		catchingUp := appendOp(t, id, 3, 1, false)
+		catchingUp.CatchesUp = true
+		s.Do([]contract.DiskOp{catchingUp, {Kind: contract.DiskSwap, Stream: id}}, nil, nil)
+		k.wait("the swap", func(ev *contract.Event) bool { return ev.Kind == contract.EvSwapped })
+	})
 }

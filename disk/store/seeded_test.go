@@ -86,7 +86,8 @@ func (w *storeWorld) locked(do func()) {
 // open starts a process and checks what it recovers.
 func (w *storeWorld) open() {
 	var dirs []*segment.Dir
-	options := segment.Options{IndexBytes: 1 << 14, SealAbove: 1 << (8 + w.IntN("seal", 16))}
+	options := segment.Options{IndexBytes: 1 << 14, SealAbove: seeded.Pick[int64](w.rng, 0, 500, 10_000),
+		SyncAllAbove: seeded.Pick(w.rng, 0, 2), JournalPart: seeded.Pick[int64](w.rng, 0, 0, 64<<10, -1)}
 	for i, d := range w.disks {
 		dirs = append(dirs, segment.OpenDirWith(GuardRoot(d.Mount()), stream.DirID(i), options))
 	}
