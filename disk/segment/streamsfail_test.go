@@ -24,7 +24,7 @@ func TestStreamListEndsAtAFailure(t *testing.T) {
 		}
 		part := d.Part(stream.Metadata)
 		fail(disk)
-		for i, dir := range []*Dir{d, part} {
+		for i, dir := range []*Dir{d, part, part} {
 			id := stream.ID{Topic: record.UUID{15: 10}, Partition: int32(i)}
 			dir.Write([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "orders"}}, nil)
 		}

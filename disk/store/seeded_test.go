@@ -32,6 +32,7 @@ func TestSeeded(t *testing.T) {
 type storeWorld struct {
 	*seeded.Run
 	disks   []*seeded.Disk
+	options segment.Options
 	store   *Store
 	readers sync.WaitGroup // holders of pins
 
@@ -63,6 +64,8 @@ func storeScenario(r *seeded.Run) {
 		jobs:  map[contract.JobID]func(*contract.Event) bool{},
 		disks: []*seeded.Disk{r.NewDisk("dir0"), r.NewDisk("dir1")}}
 	plan := r.Rand("plan")
+	w.options = segment.Options{IndexBytes: 1 << 14, SealAbove: seeded.Pick[int64](plan, 0, 500, 10_000),
+		SyncAllAbove: seeded.Pick(plan, 0, 2), JournalPart: seeded.Pick[int64](plan, 0, 0, 64<<10, -1)}
 	w.logs = []*logModel{{id: stream.Metadata, topic: "__cluster_metadata"}}
 	for i := range seeded.Pick(plan, 1, 2, 3, 6, 20) {
 		w.logs = append(w.logs, &logModel{id: sid(i), topic: fmt.Sprint("topic", i)})
@@ -86,10 +89,8 @@ func (w *storeWorld) locked(do func()) {
 // open starts a process and checks what it recovers.
 func (w *storeWorld) open() {
 	var dirs []*segment.Dir
-	options := segment.Options{IndexBytes: 1 << 14, SealAbove: seeded.Pick[int64](w.rng, 0, 500, 10_000),
-		SyncAllAbove: seeded.Pick(w.rng, 0, 2), JournalPart: seeded.Pick[int64](w.rng, 0, 0, 64<<10, -1)}
 	for i, d := range w.disks {
-		dirs = append(dirs, segment.OpenDirWith(GuardRoot(d.Mount()), stream.DirID(i), options))
+		dirs = append(dirs, segment.OpenDirWith(GuardRoot(d.Mount()), stream.DirID(i), w.options))
 	}
 	w.stopping, w.moves, w.dead, w.failed = false, false, false, false
 	var found []Recovered

@@ -68,6 +68,13 @@ func (w *serverWorld) newClient(name string, h habit) *seededClient {
 			req := produce(size, seeded.Pick[int16](rng, -1, -1, 1, 0))
 			req.Topics[0].Partitions[0].Records = w.content[rng.IntN(seededFile-size):][:size]
 			c.requests = append(c.requests, req)
+		case rng.IntN(30) == 0:
+			large := fetch() // it takes its turn with the other expensive requests
+			large.Topics = []kmsg.FetchRequestTopic{{Topic: "t", Partitions: make([]kmsg.FetchRequestTopicPartition, 2100)}}
+			for i := range large.Topics[0].Partitions {
+				large.Topics[0].Partitions[i].Partition = int32(i)
+			}
+			c.requests = append(c.requests, large)
 		case n%3 == 0:
 			c.requests = append(c.requests, metadata())
 		default:

@@ -73,24 +73,55 @@ func (w *clusterWorld) session(name string, talk func(*client) error) error {
 	return err
 }
 
-func (w *clusterWorld) createTopic() error {
-	return w.session("admin", func(c *client) error {
-		req := kmsg.NewPtrCreateTopicsRequest()
-		req.Version, req.TimeoutMillis = 5, 10_000
-		req.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: seededTopic, NumPartitions: seededPartitions,
-			ReplicationFactor: int16(len(w.nodes)), Configs: []kmsg.CreateTopicsRequestTopicConfig{
-				{Name: "internal.segment.bytes", Value: kmsg.StringPtr("65536")},
-				{Name: "min.insync.replicas", Value: kmsg.StringPtr(fmt.Sprint(len(w.nodes)/2 + 1))}}}}
-		resp, err := c.ask(req)
-		if err != nil {
-			return err
-		}
-		code := errcode.Code(resp.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode)
-		if code != errcode.None && code != errcode.TopicAlreadyExists {
-			return fmt.Errorf("%w: %v", errRetry, code)
-		}
-		return nil
-	})
+func (w *clusterWorld) createTopic(c *client, name, flushMessages string) error {
+	req := kmsg.NewPtrCreateTopicsRequest()
+	req.Version, req.TimeoutMillis = 5, 10_000
+	req.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: name, NumPartitions: seededPartitions,
+		ReplicationFactor: int16(len(w.nodes)), Configs: []kmsg.CreateTopicsRequestTopicConfig{
+			{Name: "flush.messages", Value: &flushMessages},
+			{Name: "internal.segment.bytes", Value: kmsg.StringPtr("65536")},
+			{Name: "min.insync.replicas", Value: kmsg.StringPtr(fmt.Sprint(len(w.nodes)/2 + 1))}}}}
+	resp, err := c.ask(req)
+	if err != nil {
+		return err
+	}
+	code := errcode.Code(resp.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode)
+	if code != errcode.None && code != errcode.TopicAlreadyExists {
+		return fmt.Errorf("%w: %v", errRetry, code)
+	}
+	return nil
+}
+
+// churn creates a topic without fsync, whose appends the store writes inline, and deletes it while
+// it receives records. The records have no guarantee, but the node must neither fail nor leak.
+func (w *clusterWorld) churn() {
+	const topic = "churn"
+	for rng := w.Rand(topic); !w.calm.Load(); w.Sleep(time.Duration(rng.IntN(int(time.Second)))) {
+		_ = w.session(topic, func(c *client) error {
+			if err := w.createTopic(c, topic, "9223372036854775807"); err != nil {
+				return err
+			}
+			var deletion sync.WaitGroup
+			defer deletion.Wait()
+			deletion.Go(func() {
+				w.Sleep(time.Duration(w.IntN("deletion", int(50*time.Millisecond))))
+				_ = w.session("deletion", func(c *client) error {
+					_, err := c.ask(&kmsg.DeleteTopicsRequest{Version: 5, TopicNames: []string{topic}, TimeoutMillis: 5000})
+					return err
+				})
+			})
+			for range 30 {
+				resp, err := c.ask(produceOf(topic, rng.Int32N(seededPartitions), 1, batchOf("x")))
+				if err != nil {
+					return err
+				}
+				if _, code := producedAt(resp); code == errcode.None {
+					w.Count("records without fsync")
+				}
+			}
+			return nil
+		})
+	}
 }
 
 // produce pipelines bursts of records with acks=all until the faults are over.

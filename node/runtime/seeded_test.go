@@ -73,7 +73,9 @@ func clusterScenario(r *seeded.Run) {
 		w.start(n)
 	}
 	w.awaitReady()
-	r.Await(seededBound, "creating the topic", w.createTopic)
+	r.Await(seededBound, "creating the topic", func() error {
+		return w.session("admin", func(c *client) error { return w.createTopic(c, seededTopic, "1") })
+	})
 	var clients sync.WaitGroup
 	for i := range 2 + w.plan.IntN(3) {
 		clients.Go(func() { w.produce(fmt.Sprint("producer", i), int32(i%seededPartitions)) })
@@ -81,6 +83,7 @@ func clusterScenario(r *seeded.Run) {
 	for p := range int32(seededPartitions) {
 		clients.Go(func() { w.consume(fmt.Sprint("consumer", p), p) })
 	}
+	clients.Go(w.churn)
 	for range 2 + w.plan.IntN(3) {
 		w.pause()
 		w.disturb()
@@ -153,8 +156,27 @@ func (w *clusterWorld) start(n *seededNode) {
 	n.cancel, n.started = cancel, make(chan struct{})
 	go func() {
 		defer close(n.started)
-		n.node, n.err = Start(ctx, o)
+		if n.node, n.err = Start(ctx, o); n.err == nil {
+			go w.monitor(ctx, n.name, n.node)
+		}
 	}()
+}
+
+// monitor inspects a node as a metrics scrape does, until ctx ends.
+func (w *clusterWorld) monitor(ctx context.Context, name string, node *Node) {
+	for ctx.Err() == nil {
+		bounded, cancel := context.WithTimeout(ctx, seededResponse)
+		_, err := node.Inspect(bounded)
+		if cancel(); errors.Is(err, context.DeadlineExceeded) {
+			w.Errorf("%s: Inspect: %v", name, err)
+		}
+		node.Peers()
+		node.Connections()
+		select {
+		case <-time.After(time.Duration(w.IntN(name+" monitor", int(time.Second)))):
+		case <-ctx.Done():
+		}
+	}
 }
 
 func (w *clusterWorld) awaitReady() {
