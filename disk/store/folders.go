@@ -93,6 +93,7 @@ func (l *lane) folderStage() {
 		ops = l.folders.take(ops[:0])
 		l.await(func() bool { return l.behind(ops) })
 		l.queueMu.Unlock()
+		l.awaitTruncations()
 		l.makeAhead(ops)
 		for rest := ops; len(rest) > 0; {
 			n := 1
@@ -175,7 +176,7 @@ func (l *lane) carryOutFolder(ops []contract.DiskOp) (done int) {
 	l.beginSwap()
 	l.dirMu.Unlock()
 	l.releaseFrames(ops[:done])
-	l.tell(events)
+	l.tellWritten(events)
 	l.queueMu.Lock()
 	defer l.queueMu.Unlock()
 	l.folders.done(ops[:done]) // not before the events are told: those of what comes next must not overtake them

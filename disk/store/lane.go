@@ -37,6 +37,9 @@ type lane struct {
 	closing    bool
 	foldersEnd bool // the folder stage has ended
 
+	unreported int        // results of write with a Truncated event that is not delivered yet (order.go)
+	reported   *sync.Cond // signals that it has fallen
+
 	scarcity scarcity
 
 	rounds    chan *segment.Round
@@ -60,6 +63,7 @@ func newLane(s *Store, d *segment.Dir) *lane {
 	l := &lane{store: s, dir: d, pending: map[stream.ID]int{}, rounds: make(chan *segment.Round, 1),
 		unwritten: make(chan Pin, behindMost)}
 	l.wake, l.slots, l.making = sync.NewCond(&l.queueMu), sync.NewCond(&l.queueMu), sync.NewCond(&l.queueMu)
+	l.reported = sync.NewCond(&l.queueMu)
 	return l
 }
 
@@ -193,7 +197,7 @@ func (l *lane) carryOut(ops []contract.DiskOp) {
 	l.beginSwap()
 	l.dirMu.Unlock()
 	l.releaseFrames(ops[:done])
-	l.written = l.tell(events)
+	l.written = l.tellWritten(events)
 }
 
 // write has the directory do ops, as many as it can. Caller holds dirMu.
@@ -208,6 +212,9 @@ func (l *lane) write(ops []contract.DiskOp, events []contract.Event) (int, []con
 	l.endHolds(ops[:done])
 	l.queueMu.Lock()
 	defer l.queueMu.Unlock()
+	if hasTruncated(events) {
+		l.unreported++
+	}
 	for i := range ops[:done] {
 		id := ops[i].Stream
 		if l.pending[id]--; l.pending[id] == 0 {

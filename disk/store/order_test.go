@@ -2,10 +2,13 @@ package store
 
 import (
 	"context"
+	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"odradek/core/contract"
+	"odradek/disk/segment"
 	"odradek/disk/vfs/osfs"
 )
 
@@ -52,4 +55,45 @@ func TestSwapBehindCatchUpBegins(t *testing.T) {
 		s.Do([]contract.DiskOp{catchingUp, {Kind: contract.DiskSwap, Stream: id}}, nil, nil)
 		k.wait("the swap", func(ev *contract.Event) bool { return ev.Kind == contract.EvSwapped })
 	})
+}
+
+// The core must receive a log's truncations and swaps in the order of their execution, although
+// different goroutines report them.
+func TestTruncationIsNotOvertaken(t *testing.T) {
+	id := sid(0)
+	catchingUp := appendOp(t, id, 4, 1, false)
+	catchingUp.CatchesUp = true // it takes the operations behind it to the folder stage
+	for name, next := range map[string][]contract.DiskOp{
+		"truncation": {catchingUp, {Kind: contract.DiskTruncate, Stream: id, To: 3}},
+		"swap":       {{Kind: contract.DiskSwap, Stream: id}},
+	} {
+		t.Run(name, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { truncateBefore(t, next) }) })
+	}
+}
+
+// truncateBefore delays the report of a truncation, behind which it issues next.
+func truncateBefore(t *testing.T, next []contract.DiskOp) {
+	k, id := newSink(t), sid(0)
+	first := func(ev contract.Event) bool { return ev.Kind == contract.EvTruncated && ev.Opened.LogEnd == 4 }
+	s, _, err := Open(Options{Dirs: []*segment.Dir{segment.OpenDir(osfs.New(t.TempDir()), 0)},
+		Complete: func(events []contract.Event) {
+			if slices.ContainsFunc(events, first) {
+				time.Sleep(time.Minute) // virtual: until everything else has happened
+			}
+			k.complete(events)
+		}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	compactTwoSegments(t, s, k)
+	s.Do([]contract.DiskOp{appendOp(t, id, 3, 1, false), appendOp(t, id, 4, 1, false)}, nil, nil)
+	s.Do(append([]contract.DiskOp{{Kind: contract.DiskTruncate, Stream: id, To: 4}}, next...), nil, nil)
+	time.Sleep(2 * time.Minute)
+	closeStore(t, s)
+	order := slices.DeleteFunc(k.all, func(ev contract.Event) bool {
+		return ev.Kind != contract.EvTruncated && ev.Kind != contract.EvSwapped
+	})
+	if len(order) != 2 || !first(order[0]) {
+		t.Errorf("%d events, and the first truncation is not the first of them", len(order))
+	}
 }

@@ -37,7 +37,7 @@ func (w *storeWorld) issue() {
 		s.issued++
 		w.work.stores = append(w.work.stores,
 			contract.Store{Slot: s.Slot, Version: s.issued, Bytes: fmt.Append(nil, s.issued)})
-	case n < 85 && !l.busy:
+	case n < 85 && (!l.busy || w.jobs[l.compaction] != nil):
 		w.truncate(l)
 	case n < 88 && !l.busy && l.durable > l.start+1 && l.id.Topic[15]%2 == 1: // the other logs are compacted
 		l.start += record.Offset(w.rng.Int64N(int64(l.durable - l.start)))
@@ -109,7 +109,7 @@ func (w *storeWorld) append(l *logModel) {
 }
 
 func (w *storeWorld) truncate(l *logModel) {
-	least := max(l.start+1, l.compactedTo)
+	least := max(l.start, l.compactedTo) + 1
 	if l.end() <= least {
 		return
 	}

@@ -23,6 +23,7 @@ func (l *lane) swap(s *segment.Swap) {
 		events = l.dir.EndSwap(s, events[:0])
 		l.publish([]stream.ID{s.ID()})
 		l.dirMu.Unlock()
+		l.awaitTruncations()
 		events = l.tell(events)
 		l.dirMu.Lock()
 		s = l.dir.BeginSwap() // what waited for the one that has ended may go on only now

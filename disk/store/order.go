@@ -1,0 +1,37 @@
+package store
+
+import (
+	"slices"
+
+	"odradek/core/contract"
+)
+
+// The core relies on receiving a log's Truncated and Swapped events in the order of execution. The
+// write stage, the folder stage and swaps each report their own events after they release dirMu,
+// so a stage that could overtake a truncation waits until that truncation is reported.
+
+func hasTruncated(events []contract.Event) bool {
+	return slices.ContainsFunc(events, func(ev contract.Event) bool { return ev.Kind == contract.EvTruncated })
+}
+
+// tellWritten is tell for the events that write has returned.
+func (l *lane) tellWritten(events []contract.Event) []contract.Event {
+	truncated := hasTruncated(events)
+	events = l.tell(events)
+	if truncated {
+		l.queueMu.Lock()
+		l.unreported--
+		l.reported.Broadcast()
+		l.queueMu.Unlock()
+	}
+	return events
+}
+
+// awaitTruncations returns when all truncations that were executed are reported.
+func (l *lane) awaitTruncations() {
+	l.queueMu.Lock()
+	defer l.queueMu.Unlock()
+	for l.unreported > 0 {
+		l.reported.Wait()
+	}
+}
