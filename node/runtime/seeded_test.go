@@ -157,9 +157,20 @@ func (w *clusterWorld) start(n *seededNode) {
 	go func() {
 		defer close(n.started)
 		if n.node, n.err = Start(ctx, o); n.err == nil {
+			w.delayTurns(n.name, n.node)
 			go w.monitor(ctx, n.name, n.node)
 		}
 	}()
+}
+
+// delayTurns makes turns take time. Events then pile up in the mailbox, as they do under load.
+func (w *clusterWorld) delayTurns(name string, node *Node) {
+	defer node.Pause()()
+	slowest := []time.Duration{1, time.Millisecond, 20 * time.Millisecond}[w.IntN(name+" speed", 3)]
+	node.mailbox.turn = func(events []contract.Event) {
+		w.Sleep(time.Duration(w.IntN(name+" turn", int(slowest))))
+		node.turn(events)
+	}
 }
 
 // monitor inspects a node as a metrics scrape does, until ctx ends.
