@@ -27,7 +27,8 @@ func TestFailedWriteEndsAllWaiting(t *testing.T) {
 		s.Do([]contract.DiskOp{createOp(id, "orders")}, nil, nil)
 		synctest.Wait()
 		disk.FailWrite("orders-0/00000000000000000000.log", 0)
-		s.Do([]contract.DiskOp{appendOp(t, id, 0, 1, true), {Kind: contract.DiskMove, Stream: id, Move: move}}, nil, nil)
+		waiting := contract.DiskOp{Kind: contract.DiskMove, Stream: id, Move: move}
+		s.Do([]contract.DiskOp{appendOp(t, id, 0, 1, true), waiting}, nil, nil)
 		ctx, cancel := context.WithTimeout(context.Background(), seededBound)
 		defer cancel()
 		if err := s.Close(ctx); err == nil || ctx.Err() != nil {

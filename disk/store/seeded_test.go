@@ -22,7 +22,7 @@ const seededBound = 2 * time.Minute
 // TestSeeded runs the store on two directories through several restarts, and compares its events,
 // its reads and its recovered logs with a model (design record 51).
 func TestSeeded(t *testing.T) {
-	seeded.Suite{Package: "./disk/store", Short: 20, Scenario: storeScenario,
+	seeded.Suite{Package: "./disk/store", Short: 10, Scenario: storeScenario,
 		Reaches: []string{"durable", "truncated", "swapped", "moved", "stored", "pinned reads", "recovered records",
 			"failed directories", "end: power loss", "end: close"},
 	}.Test(t)

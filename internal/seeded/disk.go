@@ -149,6 +149,9 @@ func (d *Disk) inject(op memory.Op) error {
 // operation and its result.
 func (d *Disk) call(kind memory.OpKind, path string, do func() error) error {
 	seam := d.name + " " + string(kind) + " " + path
+	if kind == "close" {
+		seam = "close" // the store closes the files of all disks in map order
+	}
 	wait := d.run.latency(seam)
 	if kind == d.slow {
 		wait *= 10

@@ -47,18 +47,19 @@ func (r *Run) Delay(seam string) { r.park(seam, r.latency(seam), false) }
 // timer fires.
 func (r *Run) DelayLocked(seam string) { r.park(seam, r.latency(seam), true) }
 
-// latency is mostly short, with a long tail.
+// latency is mostly short, with a long tail. Even half of it is never zero: calls that do not park
+// run in the order that Go's scheduler chooses.
 func (r *Run) latency(seam string) time.Duration {
 	limit := 100 * time.Millisecond
 	switch n := r.IntN(seam, 200); {
 	case n < 50:
-		return 0
+		limit = time.Microsecond
 	case n < 180:
 		limit = 200 * time.Microsecond
 	case n < 199:
 		limit = 5 * time.Millisecond
 	}
-	return time.Duration(r.IntN(seam, int(limit)))
+	return 2 + time.Duration(r.IntN(seam, int(limit)))
 }
 
 func (s *scheduler) park(seam string, d time.Duration, holder bool) {

@@ -70,7 +70,8 @@ func (w *serverWorld) newClient(name string, h habit) *seededClient {
 			c.requests = append(c.requests, req)
 		case rng.IntN(30) == 0:
 			large := fetch() // it takes its turn with the other expensive requests
-			large.Topics = []kmsg.FetchRequestTopic{{Topic: "t", Partitions: make([]kmsg.FetchRequestTopicPartition, 2100)}}
+			large.Topics = []kmsg.FetchRequestTopic{{Topic: "t"}}
+			large.Topics[0].Partitions = make([]kmsg.FetchRequestTopicPartition, 2100)
 			for i := range large.Topics[0].Partitions {
 				large.Topics[0].Partitions[i].Partition = int32(i)
 			}
@@ -175,7 +176,7 @@ func (c *seededClient) read(conn net.Conn) error {
 		number := int32(c.done + 1)
 		correlation, resp, err := wire.DecodeResponse(req, frame)
 		if err != nil || correlation != number || !c.matches(number, req, resp) {
-			c.w.Errorf("%s: wrong response to request %d: correlation ID %d, error %v", c.name, number, correlation, err)
+			c.w.Errorf("%s: wrong response to request %d: correlation ID %d: %v", c.name, number, correlation, err)
 			return err
 		}
 		c.w.Count("responses to " + kmsg.NameForKey(req.Key()))

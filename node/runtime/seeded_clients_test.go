@@ -106,7 +106,8 @@ func (w *clusterWorld) churn() {
 			deletion.Go(func() {
 				w.Sleep(time.Duration(w.IntN("deletion", int(50*time.Millisecond))))
 				_ = w.session("deletion", func(c *client) error {
-					_, err := c.ask(&kmsg.DeleteTopicsRequest{Version: 5, TopicNames: []string{topic}, TimeoutMillis: 5000})
+					req := &kmsg.DeleteTopicsRequest{Version: 5, TopicNames: []string{topic}, TimeoutMillis: 5000}
+					_, err := c.ask(req)
 					return err
 				})
 			})
