@@ -123,7 +123,7 @@ func (r *FrameReader) makeRoom() {
 	case own && r.w < len(r.buf): // it has been given less than it says
 	default:
 		// Invariant: no more than frameFirst, or what this stream has proven to send, or four times what has come, before the bytes are there.
-		most := max(frameFirst, r.proven)
+		most := max(frameFirst, r.proven, 2*(r.w-r.r)) // move must have room for all that has come
 		if own {
 			most = max(most, 4*len(r.buf))
 		}
