@@ -1,0 +1,99 @@
+package store
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"odradek/core/contract"
+	"odradek/disk/segment"
+	"odradek/disk/vfs/osfs"
+)
+
+// An append without sync is written inline, or queued if the directory is busy. In both cases it
+// must precede the later operations of the same Do, including those that the folder stage executes.
+func TestInlineAppendKeepsItsPlace(t *testing.T) {
+	id := sid(0)
+	catchingUp := appendOp(t, id, 2, 1, false)
+	catchingUp.CatchesUp = true
+	for name, next := range map[string]contract.DiskOp{
+		"synced append":   appendOp(t, id, 2, 1, true),
+		"catch-up append": catchingUp,
+		"catch-up roll":   {Kind: contract.DiskRoll, Stream: id, Base: 2, CatchesUp: true},
+		"deletion":        {Kind: contract.DiskDelete, Stream: id, All: true},
+		"stray":           {Kind: contract.DiskDelete, Stream: id, All: true, Stray: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			fs, k := osfs.New(t.TempDir()), newSink(t)
+			s, _ := open(t, fs, k)
+			s.Do([]contract.DiskOp{createOp(id, "orders"), appendOp(t, id, 0, 1, true)}, nil, nil)
+			closeStore(t, s)
+			s, _ = open(t, fs, k) // now nothing of the log is queued
+			s.dirs[0].dirMu.Lock()
+			s.Do([]contract.DiskOp{appendOp(t, id, 1, 1, false), next}, nil, nil)
+			s.dirs[0].dirMu.Unlock()
+			if err := s.Close(context.Background()); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+}
+
+// A swap behind a catch-up append goes through the folder stage. It must begin without any further
+// write to the directory.
+func TestSwapBehindCatchUpBegins(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k, id := newSink(t), sid(0)
+		s, _ := open(t, osfs.New(t.TempDir()), k)
+		defer closeStore(t, s)
+		compactTwoSegments(t, s, k)
+		synctest.Wait() // the end of a sync would begin the swap too
+		catchingUp := appendOp(t, id, 3, 1, false)
+		catchingUp.CatchesUp = true
+		s.Do([]contract.DiskOp{catchingUp, {Kind: contract.DiskSwap, Stream: id}}, nil, nil)
+		k.wait("the swap", func(ev *contract.Event) bool { return ev.Kind == contract.EvSwapped })
+	})
+}
+
+// The core must receive a log's truncations and swaps in the order of their execution, although
+// different goroutines report them.
+func TestTruncationIsNotOvertaken(t *testing.T) {
+	id := sid(0)
+	catchingUp := appendOp(t, id, 4, 1, false)
+	catchingUp.CatchesUp = true // it takes the operations behind it to the folder stage
+	for name, next := range map[string][]contract.DiskOp{
+		"truncation": {catchingUp, {Kind: contract.DiskTruncate, Stream: id, To: 3}},
+		"swap":       {{Kind: contract.DiskSwap, Stream: id}},
+	} {
+		t.Run(name, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { truncateBefore(t, next) }) })
+	}
+}
+
+// truncateBefore delays the report of a truncation, behind which it issues next.
+func truncateBefore(t *testing.T, next []contract.DiskOp) {
+	k, id := newSink(t), sid(0)
+	first := func(ev contract.Event) bool { return ev.Kind == contract.EvTruncated && ev.Opened.LogEnd == 4 }
+	s, _, err := Open(Options{Dirs: []*segment.Dir{segment.OpenDir(osfs.New(t.TempDir()), 0)},
+		Complete: func(events []contract.Event) {
+			if slices.ContainsFunc(events, first) {
+				time.Sleep(time.Minute) // virtual: until everything else has happened
+			}
+			k.complete(events)
+		}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	compactTwoSegments(t, s, k)
+	s.Do([]contract.DiskOp{appendOp(t, id, 3, 1, false), appendOp(t, id, 4, 1, false)}, nil, nil)
+	s.Do(append([]contract.DiskOp{{Kind: contract.DiskTruncate, Stream: id, To: 4}}, next...), nil, nil)
+	time.Sleep(2 * time.Minute)
+	closeStore(t, s)
+	order := slices.DeleteFunc(k.all, func(ev contract.Event) bool {
+		return ev.Kind != contract.EvTruncated && ev.Kind != contract.EvSwapped
+	})
+	if len(order) != 2 || !first(order[0]) {
+		t.Errorf("%d events, and the first truncation is not the first of them", len(order))
+	}
+}
