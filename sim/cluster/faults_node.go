@@ -34,6 +34,8 @@ type ailments struct {
 	Met       bool    // a write has met it
 	Shut      [2]Time // by simnet.Side of its clients' connections that receives: nothing reaches it before
 
+	DownUntil Time // no process starts before
+
 	Tidy int // somebody works in the directories before the next start: what is drawn for it, from 1 on
 	Bare int // somebody removes index files before the next start: likewise
 

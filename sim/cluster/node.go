@@ -57,6 +57,10 @@ type Node struct {
 	moveCut  bool // a start has found what a move between directories had left
 	RotsTail bool // what rots just now need not be committed
 
+	Incarnations []record.UUID // of all its processes so far
+	Outdated     []stream.ID   // replicas that were restored or wiped, and have not been in sync since
+	outdatedBy   int           // how many Incarnations there were at the last restore
+
 	installed
 	ailments
 	injected string // the path of an operation that was made to fail; "": none that was not looked for yet

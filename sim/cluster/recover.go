@@ -32,7 +32,7 @@ func (n *Node) config(entries []config.Entry) (cfg *config.Node, err error) {
 func (n *Node) recoverDirs() ([]contract.Event, error) {
 	p := n.P
 	boot := &contract.Boot{NodeID: n.Self(), Incarnation: n.NewUUID()}
-	p.Incarnation = boot.Incarnation
+	p.Incarnation, n.Incarnations = boot.Incarnation, append(n.Incarnations, boot.Incarnation)
 	n.ids.Bytes(boot.Seed[:])
 	boot.Config = append(n.identity(), n.W.Opt.Node...)
 	if n.W.Opt.Nodes[n.ID].Kafkas {

@@ -116,6 +116,8 @@ func (w *Injector) hit(k scenario.FaultKind, b *cluster.Strike) bool {
 	case scenario.ClockSkew:
 		runSkewed(n, int64(b.Size/Microsecond)%200_000-100_000, 10*b.Size)
 		return true
+	default:
+		return w.hitOperator(k, b)
 	}
 	return false
 }

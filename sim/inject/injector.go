@@ -20,6 +20,7 @@ type Injector struct {
 	lastHit    int32    // the node that an aimed blow hit last
 	rough      rough    // until Options.Settles
 	deposed    deposed
+	restoring  *restore // nil: none is in progress
 }
 
 // NewInjector returns the injector of a cluster, and installs its hooks.
@@ -74,12 +75,15 @@ func (w *Injector) HandleFault(e *cluster.Event) bool {
 }
 
 // DelaysStart implements cluster.FaultHooks.
-func (w *Injector) DelaysStart(n *cluster.Node) bool { return w.awaitsDisk(n) || w.awaitsDir(n) }
+func (w *Injector) DelaysStart(n *cluster.Node) bool {
+	return w.keptDown(n) || w.awaitsDisk(n) || w.awaitsDir(n)
+}
 
 // BeforeRecovery implements cluster.FaultHooks.
 func (w *Injector) BeforeRecovery(n *cluster.Node) {
 	tidied(n)
 	w.bared(n)
+	w.backUp(n)
 }
 
 // Intercepts implements cluster.FaultHooks.

@@ -115,6 +115,8 @@ const (
 	EpochAmidQuestion
 	LeadReturned
 	AskedAfterSuccessor
+	LastReplicaRestored
+	OperatorElected
 	Kinds
 )
 
@@ -238,4 +240,6 @@ var Names = [Kinds]string{
 	LeadReturned: "a coordinator moved to another node and back within one second",
 	AskedAfterSuccessor: "a request reached a former coordinator after the new coordinator had responded to the " +
 		"same client",
+	LastReplicaRestored: "a replica was restored or wiped while it was the last in its ISR, or in the ELR",
+	OperatorElected:     "a partition stayed offline after a restore until the operator elected a leader",
 }

@@ -2,6 +2,7 @@ package oracle
 
 import (
 	"math"
+	"slices"
 
 	"odradek/core/contract"
 	"odradek/core/image"
@@ -14,18 +15,19 @@ import (
 // disk holds, and what each says to be committed, over all processes.
 type Quorum struct {
 	findings
-	nodes     []*quorumNode  // by node.id, from 1
-	committed []Batch        // by anybody's word
-	in        []record.Epoch // by place in committed: the epoch whose leader made it so
-	leaders   map[record.Epoch]record.NodeID
-	epoch     record.Epoch // the latest with a leader
-	votes     map[vote]record.NodeID
-	images    map[record.Offset]imageSeen
-	controls  map[Batch]bool // batches that only say who leads, or where a snapshot begins
-	latest    record.Offset  // in images
-	text      []byte
-	released  map[record.Epoch]bool // in which a released main leads
-	changing  *changing             // nil: the voters never change
+	nodes      []*quorumNode  // by node.id, from 1
+	committed  []Batch        // by anybody's word
+	in         []record.Epoch // by place in committed: the epoch whose leader made it so
+	leaders    map[record.Epoch]record.NodeID
+	epoch      record.Epoch // the latest with a leader
+	votes      map[vote]record.NodeID
+	images     map[record.Offset]imageSeen
+	controls   map[Batch]bool // batches that only say who leads, or where a snapshot begins
+	latest     record.Offset  // in images
+	text       []byte
+	released   map[record.Epoch]bool // in which a released main leads
+	rolledBack []confirmation        // what voters had when they were restored or wiped
+	changing   *changing             // nil: the voters never change
 }
 
 // quorumNode is a node with its metadata log as its core has it, and how far the node says that it
@@ -261,7 +263,10 @@ func (q *Quorum) checkCommitted(n *quorumNode, now *QuorumState) {
 		if q.changing != nil && q.changing.written[b] != nil {
 			q.changing.committed = append(q.changing.committed, b)
 		}
-		if voters := q.votersOf(n); !voters.Majority(func(v Voter) bool { return q.voterKeeps(v, b) }) {
+		confirmed := func(v Voter) bool {
+			return q.voterKeeps(v, b) || slices.Contains(q.rolledBack, confirmation{v.ID, now.Epoch, b})
+		}
+		if voters := q.votersOf(n); !voters.Majority(confirmed) {
 			q.broken(q.rule("Q3", "V3"),
 				"%s considers metadata offset %d committed, but no majority of the voters %v has it on disk",
 				n.Name, b.Base, voters)

@@ -49,7 +49,7 @@ func (r *Replicas) checkRelaxed(n *replicaNode, l *replica, s *Step, now *LogSta
 		}
 		p.relaxed = append(p.relaxed, c)
 		if b.Epoch == epoch && r.isDurable(s, l.id) { // what was written before may have been committed before
-			r.checkMembers(l.id, p, b, isr)
+			r.checkMembers(s.image(), l.id, p, b, isr)
 		}
 	}
 }

@@ -68,6 +68,8 @@ type replicaNode struct {
 
 	dropped map[stream.ID][]Batch // what replicas had that have moved away
 
+	rolledBack map[hadBatch]bool // what it had when it was restored or wiped
+
 	had      map[hadBatch]bool
 	anew     map[stream.ID]record.Offset // where a log last began anew: an earlier leader had deleted the rest
 	proposal *kmsg.AlterPartitionRequest // its last one
@@ -360,7 +362,7 @@ func (r *Replicas) checkReplica(n *replicaNode, l *replica, s *Step, now *LogSta
 				n.Name, b.Base)
 		default:
 			p.committed, p.in = append(p.committed, b), append(p.in, epoch)
-			r.checkMembers(l.id, p, b, isr)
+			r.checkMembers(s.image(), l.id, p, b, isr)
 		}
 	}
 }
@@ -385,12 +387,12 @@ func leaderEpoch(img *image.Image, id stream.ID) (record.Epoch, []record.NodeID)
 
 // checkMembers: what has just been committed is on the disk of all who are in the ISR, by the
 // leader's word and by the newest metadata, and of min.insync.replicas at least.
-func (r *Replicas) checkMembers(id stream.ID, p *partition, b Batch, isr []record.NodeID) {
+func (r *Replicas) checkMembers(img *image.Image, id stream.ID, p *partition, b Batch, isr []record.NodeID) {
 	have := 0
 	for _, n := range r.nodes {
 		has, may := r.mustKeep(n, id, p, b), r.mayLead(id, n.ID)
 		// A leader that has not heard of the end of a move counts what a replica had before it went.
-		if has || !may && slices.Contains(n.dropped[id], b) {
+		if has || !may && slices.Contains(n.dropped[id], b) || n.lostToRestore(img, id, b) {
 			have++
 			continue
 		}
@@ -502,7 +504,7 @@ func (r *Replicas) checkJoins(was *image.Image, t *image.Topic, partition int) {
 		if !slices.Contains(isr, n.ID) || slices.Contains(before, n.ID) {
 			continue
 		}
-		if last := p.committed[len(p.committed)-1]; !r.mustKeep(n, id, p, last) {
+		if last := p.committed[len(p.committed)-1]; !r.mustKeep(n, id, p, last) && !n.lostToRestore(was, id, last) {
 			r.broken("R2",
 				"partition %s: node %s joined the ISR %v without the committed batch at offset %d (epoch %d)", p.name,
 				n.Name, isr, last.Base, last.Epoch)

@@ -68,7 +68,7 @@ var (
 
 // strikes reports whether a kind is drawn in a world.
 func (k FaultKind) strikes(o *Options) bool {
-	if len(o.Topics) == 0 && slices.Contains(rotKinds, k) {
+	if k >= firstOperatorKind || len(o.Topics) == 0 && slices.Contains(rotKinds, k) {
 		return false
 	}
 	if len(o.Nodes) > 1 {

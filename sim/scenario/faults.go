@@ -58,8 +58,17 @@ const (
 	// who leads the metadata quorum or a partition is cut off, and back when the next leader falls
 	LeaderDeposed
 	IndexesGone // while a node is down somebody removes index files of a partition
+
+	// The remaining kinds occur only in the operator profile.
+
+	RestoredBackup   // a node or a log directory is restored from a backup of the stopped node
+	RestoredSnapshot // likewise, from a disk snapshot of the running node
+	WipedInService   // likewise, it is wiped although the cluster counts on it, and keeps its flags
 	FaultKinds
 )
+
+// firstOperatorKind is the first of the kinds that only the operator profile injects.
+const firstOperatorKind = RestoredBackup
 
 // FaultNames are the kinds' names, in the order of Result.Faults.
 func FaultNames() []string {
@@ -86,6 +95,9 @@ var FaultTable = [FaultKinds]struct {
 	{"isolated node", 50}, {"split", 40}, {"cut between nodes", 50}, {"lossy network", 25}, {"rolling restart", 20},
 	{"node wiped", 25}, {"power loss of all nodes", 25}, {"directory wiped", 60}, {"folders moved", 30},
 	{"leader deposed", 40}, {"indexes removed", 30},
+	{"backup restored", 35},
+	{"snapshot restored", 35},
+	{"wiped in service", 25},
 }
 
 // LastFaults are the kinds after which a run ends.

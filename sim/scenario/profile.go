@@ -28,6 +28,8 @@ const (
 	Txns    = "txn"    // groups whose members write transactions
 	Change  = "change" // two to four brokers for some seconds, among which partitions move
 	Voters  = "voters" // a metadata quorum whose voters are added and removed, and whose disks are replaced
+	// Operator is a node or a cluster under the faults of operators and hostile environments.
+	Operator = "operator"
 	// Upgrade is nodes of a released main that get today's code one by one; some go back.
 	Upgrade = "upgrade"
 	// Rehearse is a given cluster whose nodes restart one by one, and whose features get higher

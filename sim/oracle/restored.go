@@ -1,0 +1,77 @@
+package oracle
+
+import (
+	"slices"
+
+	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+// A restore takes away batches that a node has confirmed. A leader may still count such a confirmation,
+// so the oracles exempt exactly those batches on that node. No oracle about leaders or readers is relaxed:
+// the simulator restores a node only if the guarantees page promises that nothing is lost.
+
+// Replaceable reports whether one of the given nodes has on its disk all that a node's replica may
+// have helped to commit.
+func (r *Replicas) Replaceable(node record.NodeID, id stream.ID, name string, others []record.NodeID) bool {
+	var last Batch
+	if p := r.part(id); p != nil && len(p.committed) > 0 {
+		last = p.committed[len(p.committed)-1]
+	} else if own := r.node(node).log(id).batches; p == nil && len(own) > 0 { // an internal topic
+		last = own[len(own)-1]
+	} else {
+		return true
+	}
+	return slices.ContainsFunc(others, func(other record.NodeID) bool {
+		disk := r.node(other).Disk
+		has, _ := disk.Keeps(disk.FolderOf(name), last)
+		return other != node && has
+	})
+}
+
+// Restored records that the given replicas of a node go back to an earlier state.
+func (r *Replicas) Restored(node record.NodeID, ids []stream.ID) {
+	n := r.node(node)
+	if n.rolledBack == nil {
+		n.rolledBack = map[hadBatch]bool{}
+	}
+	for _, l := range n.logs {
+		for _, b := range l.batches {
+			if slices.Contains(ids, l.id) {
+				n.rolledBack[hadBatch{l.id, b}] = true
+			}
+		}
+	}
+}
+
+// lostToRestore reports whether a node had a batch before it was restored, and the given metadata
+// still has the registration of a process from before that.
+func (n *replicaNode) lostToRestore(img *image.Image, id stream.ID, b Batch) bool {
+	return n.rolledBack[hadBatch{id, b}] && n.spokeBeforeItsEnd(img)
+}
+
+// Stores reports whether a node has the committed metadata record at an offset on its disk.
+func (q *Quorum) Stores(node record.NodeID, offset record.Offset) bool {
+	i := slices.IndexFunc(q.committed, func(b Batch) bool { return b.Base <= offset && offset < b.Next })
+	return i >= 0 && q.node(node).keeps(q.committed[i])
+}
+
+// Restored records that the metadata directory of a node goes back to an earlier state. The node
+// forgets its votes, and the current leader may still count the batches that the node had confirmed.
+func (q *Quorum) Restored(node record.NodeID) {
+	q.DiskLost(node)
+	n := q.node(node)
+	for _, b := range n.batches {
+		if n.keeps(b) {
+			q.rolledBack = append(q.rolledBack, confirmation{node, n.epoch, b})
+		}
+	}
+}
+
+// confirmation is a metadata batch that a voter had on its disk in a quorum epoch.
+type confirmation struct {
+	voter record.NodeID
+	epoch record.Epoch
+	batch Batch
+}

@@ -1,0 +1,106 @@
+package scenario
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/core/prng"
+)
+
+// The purposes of the operator profile's PRNG streams.
+const (
+	forOperatorWorld Purpose = 0x2300
+	// ForRecovery is the stream of the operator who brings offline partitions back.
+	ForRecovery Purpose = 0x2301
+)
+
+// backgroundKinds are the ordinary faults that also occur in the operator profile. Data corruption
+// is left out: together with a restore, it could destroy the last copy of a record.
+var backgroundKinds = []FaultKind{ProcessCrash, PowerLoss, PowerLossAt, CleanRestart, ConnReset, NodePause, SlowDisk,
+	ReplyLost, IsolateNode, CutWay, Darkness}
+
+// Operated reports whether the run has the faults of operators and hostile environments.
+func (o *Options) Operated() bool { return o.Profile.spec().operated }
+
+// drawOperator generates a scenario in which operators, cleanup jobs and the environment work
+// against the nodes. The cluster is a single node, runs transactions, or has plain replicated topics.
+func drawOperator(seed uint64, p Profile) (o Options) {
+	rng := Source(seed, forOperatorWorld)
+	switch rng.IntN(8) {
+	case 0:
+		o = drawOneNode(seed, p)
+	case 1, 2:
+		o = drawTxnWorld(seed, p)
+	default:
+		o = drawOperatedCluster(&rng, seed, p)
+	}
+	if o.Txns.OnlyEnds { // that scenario has no faults
+		o = drawOperatedCluster(&rng, seed, p)
+	}
+	drawOperatorFaults(&rng, &o)
+	return o
+}
+
+// drawOperatedCluster generates a cluster with the settings that the guarantees after a restore need.
+func drawOperatedCluster(rng *prng.Source, seed uint64, p Profile) Options {
+	o := Options{Seed: seed, Profile: p, Dirs: Pick(rng, 1, 1, 2), SyncAll: Pick(rng, 16, 16, 1),
+		Seal: drawSeal(seed), Fill: drawFill(seed), Journal: drawJournal(seed),
+		Index: Indexing{Bytes: 1000, Interval: 300}, Eligible: rng.IntN(4) > 0}
+	brokers, voters, dedicated := Pick(rng, 2, 3, 3, 3), Pick(rng, 1, 3, 3), rng.IntN(2) == 0
+	for i := range brokers {
+		o.Nodes = append(o.Nodes, NodeOptions{Broker: true, Voter: !dedicated && i < voters})
+	}
+	for o.VoterCount() < voters {
+		o.Nodes = append(o.Nodes, NodeOptions{Voter: true})
+	}
+	drawPatience(rng, &o)
+	if rng.IntN(3) == 0 {
+		o.Node = append(o.Node, drawSnapshots(seed)...)
+	}
+	t := drawTopic(rng, 0)
+	t.Inherits, t.FlushMessages, t.FlushMs = false, 1, 0
+	t.Replicas = Pick(rng, brokers, brokers, 2)
+	t.MinInsync = Between(rng, 1, 2)
+	o.Topics = []TopicOptions{t}
+	for range Between(rng, 1, 2) {
+		c := drawClient(rng, 0, p)
+		c.Churn, c.Acks = 0, -1
+		o.Clients = append(o.Clients, c)
+	}
+	drawDelays(rng, &o)
+	o.Downtime = Pick(rng, 20*Millisecond, 200*Millisecond, Second)
+	o.Settles = Second
+	o.Safety = o.Settles + p.safety(rng)
+	drawMachines(&o)
+	drawGroups(&o)
+	return o
+}
+
+// drawOperatorFaults enables a few background faults and at least one operator fault.
+func drawOperatorFaults(rng *prng.Source, o *Options) {
+	clear(o.Faults[:])
+	for _, k := range backgroundKinds {
+		if mean := o.Safety / Pick[Time](rng, 1, 2, 4); rng.IntN(4) == 0 && k.strikes(o) {
+			o.Faults[k] = mean * o.Profile.rare()
+		}
+	}
+	enabled := func(mean Time) bool { return mean > 0 }
+	for round := 0; round < 5 && !slices.ContainsFunc(o.Faults[firstOperatorKind:], enabled); round++ {
+		for k := firstOperatorKind; k < FaultKinds; k++ {
+			own := Source(o.Seed, ForFaults+Purpose(k))
+			chance, mean := own.IntN(100), (o.Safety-o.Settles)/Pick[Time](&own, 2, 3, 5)
+			if k.suits(o) && chance < FaultTable[k].percent+25*round {
+				o.Faults[k] = mean * o.Profile.rare()
+			}
+		}
+	}
+}
+
+// suits reports whether an operator fault applies to the cluster of a scenario.
+func (k FaultKind) suits(o *Options) bool {
+	switch k {
+	case RestoredBackup, RestoredSnapshot, WipedInService:
+		return o.BrokerCount() > 1
+	}
+	panic(fmt.Sprintf("invariant: %s is not an operator fault", Fault(k)))
+}

@@ -1,0 +1,109 @@
+package workload
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/prng"
+	"odradek/sim/cluster"
+	"odradek/sim/mark"
+	"odradek/sim/scenario"
+)
+
+const (
+	// recoveryEvery is how often the operator looks for offline partitions.
+	recoveryEvery = 100 * Millisecond
+	// recoveryPatience is how long all brokers must have been up before the operator acts.
+	recoveryPatience = 3 * Second
+)
+
+// Recovery returns the workload of an operator who follows "Offline partitions after a restore" in the
+// manual, once the faults have stopped: start all brokers, then run cluster elect --accept-data-loss.
+// Some replica has every committed record, so the oracles still demand that the election loses nothing.
+func Recovery(w *Driver) Workload { return &recovery{w: w} }
+
+type recovery struct {
+	Defaults
+	w     *Driver
+	rng   prng.Source
+	line  *Line
+	actor cluster.ActorID
+	due   Time // of the next election
+	busy  bool
+}
+
+func (r *recovery) Enter(p cluster.Phase) {
+	w := r.w
+	if p != cluster.PhaseDrain || !slices.ContainsFunc(w.Nodes, func(n *cluster.Node) bool { return len(n.Outdated) > 0 }) {
+		return
+	}
+	r.rng, r.actor, r.due = scenario.Source(w.Opt.Seed, scenario.ForRecovery), w.AddActor(r), w.Now+recoveryPatience
+	r.line = &Line{W: w, C: r, Name: "recovery", Talk: r, Patient: 2 * Second}
+	w.WakeAt(w.Now, r.actor)
+}
+
+// Wake implements cluster.Actor.
+func (r *recovery) Wake() {
+	w := r.w
+	if w.Phase != cluster.PhaseDrain {
+		if r.line.Ch != nil {
+			r.line.drop("the operator is done")
+		}
+		return
+	}
+	if !r.allBrokersUp() {
+		r.due = w.Now + recoveryPatience
+	}
+	r.line.Work()
+	w.WakeAt(w.Now+recoveryEvery, r.actor)
+}
+
+func (r *recovery) allBrokersUp() bool {
+	return !slices.ContainsFunc(r.w.Nodes, func(n *cluster.Node) bool {
+		if !r.w.Opt.Nodes[n.ID].Broker {
+			return false
+		}
+		b, ok := r.w.Newest.Broker(n.Self())
+		return !ok || b.Fenced || !n.Serving() || n.P.Ends() || b.Incarnation != n.P.Incarnation
+	})
+}
+
+func (r *recovery) Poll(now Time) kmsg.Request {
+	if r.busy || now < r.due {
+		return nil
+	}
+	req := kmsg.NewPtrElectLeadersRequest()
+	req.SetVersion(2)
+	req.ElectionType, req.TimeoutMillis = 1, 1000 // unclean
+	for t := range r.w.Newest.Topics() {
+		offline := kmsg.ElectLeadersRequestTopic{Topic: t.Name}
+		for i := range int32(len(t.Partitions)) {
+			if r.w.AwaitsOperator(cluster.PlaceOf(t, i)) {
+				offline.Partitions = append(offline.Partitions, i)
+			}
+		}
+		if len(offline.Partitions) > 0 {
+			req.Topics = append(req.Topics, offline)
+		}
+	}
+	if len(req.Topics) == 0 {
+		return nil
+	}
+	r.w.Reach(mark.OperatorElected)
+	r.busy, r.due = true, now+recoveryPatience
+	return req
+}
+
+// Answered ignores errors: the operator repeats the command while partitions are offline.
+func (r *recovery) Answered(kmsg.Request, kmsg.Response) { r.busy = false }
+
+func (r *recovery) Lost() { r.busy = false }
+
+func (r *recovery) Deadline(Time) (Time, bool) { return 0, false }
+
+func (r *recovery) Unfinished() string { return "" }
+
+func (r *recovery) poke() {} // it polls
+
+func (r *recovery) random() *prng.Source { return &r.rng }
