@@ -41,6 +41,7 @@ func (w *run) watch() {
 		}
 	}
 	w.CheckStableOffsets()
+	w.CheckFullReplicas()
 }
 
 // checkServed: who leads a partition of a coordinator's topic serves it within a bound, whatever

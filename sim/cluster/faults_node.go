@@ -35,6 +35,7 @@ type ailments struct {
 	Shut      [2]Time // by simnet.Side of its clients' connections that receives: nothing reaches it before
 
 	DownUntil Time // no process starts before
+	Shortage  Shortage
 
 	Tidy int // somebody works in the directories before the next start: what is drawn for it, from 1 on
 	Bare int // somebody removes index files before the next start: likewise
@@ -76,7 +77,7 @@ func (n *Node) tellRoom() {
 	default:
 		for i := range n.P.Dirs {
 			n.Tell(Lane{Kind: contract.EvSpace},
-				contract.Event{Kind: contract.EvSpace, Dir: stream.DirID(i), Free: 1 << 40})
+				contract.Event{Kind: contract.EvSpace, Dir: stream.DirID(i), Free: n.freeIn(i)})
 		}
 	}
 }
@@ -111,7 +112,8 @@ func (n *Node) before(op memory.Op) error {
 		n.markNext(op)
 		return nil
 	}
-	if !n.Armed[scenario.WriteError] && !n.Armed[scenario.ShortWrite] && !n.Armed[scenario.SyncError] {
+	if !n.Armed[scenario.WriteError] && !n.Armed[scenario.ShortWrite] && !n.Armed[scenario.SyncError] &&
+		!n.Armed[scenario.FailedWriteback] {
 		return nil
 	}
 	small := isSmallFile(op)
@@ -134,6 +136,10 @@ func (n *Node) before(op memory.Op) error {
 		op.Kind == memory.OpSyncAll):
 		n.Disarm(scenario.SyncError)
 		n.synced, n.injected = true, op.Path
+		return vfs.ErrIO
+	case n.Armed[scenario.FailedWriteback] && op.Kind == memory.OpSyncData && here:
+		n.Disarm(scenario.FailedWriteback)
+		n.injected = op.Path
 		return vfs.ErrIO
 	}
 	return nil

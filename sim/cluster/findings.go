@@ -59,7 +59,7 @@ func (f findings) Unclear(client int, partition int32) bool {
 
 // WasFull reports whether a disk has had no room.
 func (f findings) WasFull() bool {
-	return f.w.Counts[scenario.DiskFull]+f.w.Counts[scenario.NoSpace] > 0
+	return f.w.Counts[scenario.DiskFull]+f.w.Counts[scenario.NoSpace]+f.w.Counts[scenario.FilledDisk] > 0
 }
 
 // Retention says what of a node's replica is to be kept.

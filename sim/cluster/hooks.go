@@ -16,6 +16,8 @@ type FaultHooks interface {
 	DelaysStart(n *Node) bool
 	// BeforeRecovery is called when a process starts, before it reads its log directories.
 	BeforeRecovery(n *Node)
+	// RestoreJournals is called when a node does not start because its journal was removed.
+	RestoreJournals(n *Node)
 	// Intercepts reports whether the injector ended the process instead of letting it see the event.
 	Intercepts(n *Node, ev *contract.Event) bool
 	// AfterStep is called after each step of a core, before the oracles see its effects.

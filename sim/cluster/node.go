@@ -109,6 +109,7 @@ type process struct {
 	handsOver contract.Move
 	lacks     []stream.ID // logs of which the start has found a copy alone
 	told      map[Lane]Time
+	knownFree []int64 // by DirID: the free space that the core last received
 }
 
 func newNode(w *World, id int32) *Node {
@@ -270,7 +271,11 @@ func (n *Node) Heal() {
 	n.Heals()
 	if n.W.Opt.Stays && n.P != nil && !n.needsRestart() {
 		n.W.Reach(mark.StayedUp)
-		n.tellRoom()
+		if n.W.Opt.Operated {
+			n.MeasureSpace()
+		} else {
+			n.tellRoom()
+		}
 		return
 	}
 	n.PausedUntil = 0
@@ -322,6 +327,13 @@ func (n *Node) start() {
 		n.Disk.Crash()
 		n.W.Reach(mark.NoRoomAtStart)
 		n.Down("for want of space")
+		return
+	}
+	if errors.Is(err, segment.ErrJournalRemoved) && n.W.Counts[scenario.CleanupJob] > 0 {
+		n.Disk.Crash()
+		n.W.Reach(mark.JournalRestored)
+		n.W.FaultHooks.RestoreJournals(n)
+		n.Down("halted: " + segment.ErrJournalRemoved.Error())
 		return
 	}
 	if err != nil && n.W.Refusal.refuses(err.Error()) {

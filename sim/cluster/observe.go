@@ -56,6 +56,9 @@ func (n *Node) observe(ev *contract.Event) {
 		w.Moves.Observe(n.lastStep())
 		n.catchUp.Observe(n.lastStep(), w.Now)
 	}
+	if w.Opt.Operated && !w.Cfg.BlackBox {
+		n.checkFloors(ev)
+	}
 	if w.Groups != nil {
 		w.Groups.Observe(n.lastStep(), w.Newest)
 		w.FaultHooks.AfterGroupStep(n, ev)

@@ -126,10 +126,14 @@ func (n *Node) openDirs(boot *contract.Boot) error {
 			}
 			fs = below{disk, d.root}
 		}
+		if n.W.Opt.Operated {
+			fs = linking{fs, disk, d.root}
+		}
 		d.Dir = segment.OpenDirWith(fs, stream.DirID(i), segment.Options{IndexInterval: int64(n.W.Opt.Index.Interval),
 			IndexBytes: int64(n.W.Opt.Index.Bytes), SyncAllAbove: n.W.Opt.SyncAll,
 			SealAbove: n.W.Opt.Seal, FillStep: n.W.Opt.Fill, JournalPart: n.W.Opt.Journal.Part,
 			JournalLeast: n.W.Opt.Journal.Least})
+		d.Dir.OnWarning(n.noteWarning)
 		if n.W.Opt.Ahead() {
 			d.Dir.RemoveLater()
 			d.Dir.SpreadWrites(2, backwards)
@@ -186,8 +190,11 @@ func (n *Node) claim(dir *segment.Dir, props segment.Properties, boot *contract.
 		return err
 	}
 	free, err := dir.FS().Free()
-	if clean {
+	if free = min(free, n.freeIn(int(dir.ID()))); clean {
 		n.W.Reach(mark.CleanStart)
+	}
+	if clean && n.W.Opt.Operated {
+		dir.TakeUpClean()
 	}
 	boot.Dirs = append(boot.Dirs, contract.Dir{ID: props.DirectoryID, Path: DirPath(int(dir.ID())), Clean: clean,
 		Epoch: epoch, Free: free})

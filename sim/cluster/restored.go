@@ -16,6 +16,9 @@ func (w *World) Restored(n *Node, ids []stream.ID, metadata bool) {
 	if metadata {
 		w.Quorum.Restored(n.Self())
 	}
+	if w.outdatedIn == nil {
+		w.outdatedIn = map[stream.ID]int64{}
+	}
 	n.Outdated, n.outdatedBy = append(n.Outdated, ids...), len(n.Incarnations)
 }
 
@@ -27,6 +30,7 @@ func (w *World) followRestores(img *image.Image) {
 			continue
 		}
 		n.Outdated = slices.DeleteFunc(n.Outdated, func(id stream.ID) bool {
+			w.outdatedIn[id] = int64(w.Events)
 			t, ok := img.TopicByID(id.Topic)
 			return !ok || t.Partitions[id.Partition].Leader != record.NoNode &&
 				slices.Contains(t.Partitions[id.Partition].Isr, n.Self())
@@ -41,4 +45,19 @@ func (w *World) AwaitsOperator(p Place) bool {
 	current := func(id record.NodeID) bool { return !outdated(id) }
 	return p.Leader == record.NoNode && slices.ContainsFunc(p.Replicas, outdated) &&
 		!slices.ContainsFunc(slices.Concat(p.Isr, p.Elr), current)
+}
+
+// OutdatedSince reports whether a replica of a partition has been outdated at or after an event. A wiped
+// replica returns KAFKA_STORAGE_ERROR until it has a leader to copy from.
+func (w *World) OutdatedSince(topic string, partition int32, event int64) bool {
+	if w.outdatedIn == nil {
+		return false
+	}
+	t, ok := w.Newest.Topic(topic)
+	if !ok {
+		return false
+	}
+	id := stream.ID{Topic: t.ID, Partition: partition}
+	return w.outdatedIn[id] >= event ||
+		slices.ContainsFunc(w.Nodes, func(n *Node) bool { return slices.Contains(n.Outdated, id) })
 }

@@ -7,6 +7,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/image"
 	"odradek/core/prng"
+	"odradek/core/stream"
 	"odradek/linearizability"
 	"odradek/net/codec"
 	"odradek/sim/mark"
@@ -105,6 +106,9 @@ type World struct {
 	images   *oracle.Images // of the one node
 	Cuts     [][]Time       // by node that sends, by node that receives: nothing gets through before
 	Links    []*Channel
+
+	outdatedIn map[stream.ID]int64  // the last event in which a replica was seen in Node.Outdated
+	fullSince  map[fullReplica]Time // since when a replica should have left its ISR
 
 	Txns *oracle.Txns // likewise
 

@@ -117,6 +117,9 @@ const (
 	AskedAfterSuccessor
 	LastReplicaRestored
 	OperatorElected
+	ReserveUsed
+	JournalRestored
+	CacheRewritten
 	Kinds
 )
 
@@ -242,4 +245,7 @@ var Names = [Kinds]string{
 		"same client",
 	LastReplicaRestored: "a replica was restored or wiped while it was the last in its ISR, or in the ELR",
 	OperatorElected:     "a partition stayed offline after a restore until the operator elected a leader",
+	ReserveUsed:         "a node with a full disk wrote a transaction marker or a record of an internal topic",
+	JournalRestored:     "a node did not start until the operator restored the journal that a cleanup job had removed",
+	CacheRewritten:      "recovery rewrote data that a failed fsync had left only in the page cache",
 }

@@ -17,6 +17,12 @@ import (
 // own files do not have yet.
 const JournalFolder = "odradek-journal-0.ffffffffffffffffffffffffffffffff-delete"
 
+// The names of the journal's file in a log directory.
+const (
+	JournalFile = JournalFolder + "/journal.deleted"
+	JournalLink = "odradek-journal" // a hard link, from which an operator can restore a removed JournalFile
+)
+
 // journalBytes are bytes of a log's file that the journal has.
 type journalBytes struct {
 	seq   uint64
@@ -80,7 +86,10 @@ type durableJournal struct {
 // journalOf returns what a directory's journal durably has of each file, oldest first, without what
 // a later entry makes void.
 func (d *Disk) journalOf(root string) map[string][]journalBytes {
-	path := root + JournalFolder + "/journal.deleted"
+	path := root + JournalFile
+	if _, ok := d.DurableData(path); !ok {
+		path = root + JournalLink
+	}
 	at := d.DurableStamp(path)
 	if j := d.journals[root]; j.at == at {
 		return j.files

@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/image"
 	"odradek/core/stream"
+	"odradek/disk/segment"
 )
 
 // halfDone are the endings of what somebody has begun to write or to remove. When all is at rest nobody is at it any more.
@@ -22,6 +23,8 @@ func (l *Logs) Strays() (text string) {
 		for _, name := range names {
 			switch {
 			case name == JournalFolder: // its name is for others
+				continue
+			case name == segment.StreamsFile+".tmp" && slices.Contains(names, JournalLink): // the link's marker file
 				continue
 			case isStray(name, nil):
 				text += name + ", "

@@ -64,6 +64,10 @@ const (
 	RestoredBackup   // a node or a log directory is restored from a backup of the stopped node
 	RestoredSnapshot // likewise, from a disk snapshot of the running node
 	WipedInService   // likewise, it is wiped although the cluster counts on it, and keeps its flags
+	FailedWriteback  // an fsync fails, and the node restarts without a reboot
+	FilledDisk       // another program fills the disk of any node for some seconds
+	CleanupJob       // another process removes the *-delete directories, with the journal
+	SegmentRemoved   // another process removes an active segment
 	FaultKinds
 )
 
@@ -98,6 +102,10 @@ var FaultTable = [FaultKinds]struct {
 	{"backup restored", 35},
 	{"snapshot restored", 35},
 	{"wiped in service", 25},
+	{"sync error without reboot", 30},
+	{"disk filled", 30},
+	{"cleanup job", 25},
+	{"active segment removed", 15},
 }
 
 // LastFaults are the kinds after which a run ends.

@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	"fmt"
 	"slices"
 
 	"odradek/core/prng"
@@ -19,9 +18,6 @@ const (
 var backgroundKinds = []FaultKind{ProcessCrash, PowerLoss, PowerLossAt, CleanRestart, ConnReset, NodePause, SlowDisk,
 	ReplyLost, IsolateNode, CutWay, Darkness}
 
-// Operated reports whether the run has the faults of operators and hostile environments.
-func (o *Options) Operated() bool { return o.Profile.spec().operated }
-
 // drawOperator generates a scenario in which operators, cleanup jobs and the environment work
 // against the nodes. The cluster is a single node, runs transactions, or has plain replicated topics.
 func drawOperator(seed uint64, p Profile) (o Options) {
@@ -37,6 +33,7 @@ func drawOperator(seed uint64, p Profile) (o Options) {
 	if o.Txns.OnlyEnds { // that scenario has no faults
 		o = drawOperatedCluster(&rng, seed, p)
 	}
+	o.Operated = true
 	drawOperatorFaults(&rng, &o)
 	return o
 }
@@ -101,6 +98,8 @@ func (k FaultKind) suits(o *Options) bool {
 	switch k {
 	case RestoredBackup, RestoredSnapshot, WipedInService:
 		return o.BrokerCount() > 1
+	case CleanupJob:
+		return o.Journal.Part > 0
 	}
-	panic(fmt.Sprintf("invariant: %s is not an operator fault", Fault(k)))
+	return true
 }

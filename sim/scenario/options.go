@@ -110,6 +110,7 @@ type Options struct {
 	Disks       DiskOptions
 	Hardships   Hardships
 	Upgrade     UpgradeOptions
+	Operated    bool // the run has the faults of operators and hostile environments
 }
 
 // Ahead reports whether folders are made ahead of their Creates and removed behind their Deletes, as the production store has it; else these do it all.

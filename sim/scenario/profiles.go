@@ -27,7 +27,6 @@ type profileSpec struct {
 	replicated   bool // partitions have several replicas
 	metadataOnly bool // clients change metadata and produce no records
 	rotsTails    bool // a follower's uncommitted batches may be corrupted at a power loss
-	operated     bool // operators and the environment cause faults
 	needsRelease bool // it runs only in a simulator that has a released version built in
 }
 
@@ -76,7 +75,7 @@ func profileTable() []profileSpec {
 			fetchWaitMs: shortWait, fetchMinBytes: anyBytes},
 		{name: Operator, summary: "test restores, full disks, cleanup jobs, slow links and rolling changes",
 			draw: drawOperator, clients: 2, faultPhase: []Time{5 * Second, 8 * Second}, batches: manyBatches,
-			fetchWaitMs: midWait, fetchMinBytes: someBytes, replicated: true, operated: true},
+			fetchWaitMs: midWait, fetchMinBytes: someBytes, replicated: true},
 		{name: Upgrade, summary: "test a rolling upgrade and rollback (run with scripts/releases)",
 			derive: drawUpgrade, replicated: true, needsRelease: true},
 		{name: Rehearse, summary: "test a rolling restart and feature upgrade on a model of your cluster",

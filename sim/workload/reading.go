@@ -280,6 +280,7 @@ func (r *reading) listed(i int, floor record.Offset, call int64, told *kmsg.List
 	case code == errcode.OffsetNotAvailable, code == errcode.LeaderNotAvailable,
 		// Of a replica whose disk is new, while nobody leads that it could be copied from.
 		code == errcode.KafkaStorageError && (w.MayLose() || w.Marks[mark.ReplicaWiped]),
+		code == errcode.KafkaStorageError && w.OutdatedSince(r.c.topic.Name, int32(i), call),
 		// Of a partition that a full disk has no space to create: it has no records yet.
 		code == errcode.KafkaStorageError && w.Findings().WasFull() && max(floor, p.latest) <= 0:
 		return

@@ -99,6 +99,7 @@ type node struct {
 	dirty   bool      // in Disk.dirty
 	failed  bool      // a failed sync has dropped pending changes
 
+	unlinked int    // how often Unlink has removed one of its names
 	sortedAt int    // carried, when sorted was made
 	mappings int    // open ones; their memory is data
 	captured []byte // what data was when stores through mappings were last made pending changes; nil: not mapped

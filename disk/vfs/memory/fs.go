@@ -31,7 +31,7 @@ func (f *FS) Open(path string) (vfs.File, error) {
 	if n.dir {
 		return nil, fmt.Errorf("open %s: %w: it is a directory", path, vfs.ErrIO)
 	}
-	return &File{fs: f, node: n}, nil
+	return &File{fs: f, node: n, unlinked: n.unlinked}, nil
 }
 
 // Create makes an empty file.
@@ -226,6 +226,8 @@ type File struct {
 	node   *node
 	locks  bool
 	closed bool
+
+	unlinked int // of the node, when it was opened
 }
 
 func (f *File) begin(kind OpKind, off, length int64) error {

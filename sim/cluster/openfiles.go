@@ -1,0 +1,67 @@
+package cluster
+
+import (
+	"fmt"
+	"strings"
+
+	"odradek/disk/segment"
+	"odradek/disk/vfs"
+	"odradek/disk/vfs/memory"
+	"odradek/sim/mark"
+	"odradek/sim/oracle"
+)
+
+// linking is a log directory on a file system with hard links.
+type linking struct {
+	vfs.FS
+	disk *memory.FS
+	root string
+}
+
+// Link implements vfs.Linker.
+func (l linking) Link(from, to string) error { return l.disk.HardLink(l.root+from, l.root+to) }
+
+// CheckOpenFiles looks for segments and journals that another process has removed, as the production
+// store does once per second. It returns false if a sync in flight has postponed the check of a journal.
+func (n *Node) CheckOpenFiles() (done bool) {
+	if n.P == nil {
+		return true
+	}
+	done = true
+	for _, d := range n.P.Dirs {
+		events := d.Dir.CheckSegments(d.Dir.Streams(), nil)
+		if d.round == nil {
+			events = d.Dir.CheckJournal(events)
+		}
+		if n.Cut {
+			break
+		}
+		done = done && d.round == nil
+		n.upkept(events)
+	}
+	n.settle()
+	return done
+}
+
+// ActiveFiles returns the segment files of a partition directory, if the running process has its log open.
+func (n *Node) ActiveFiles(folder string) []string {
+	for _, d := range n.P.Dirs {
+		for _, id := range d.Dir.Streams() {
+			if s, ok := n.P.Core.Look(id); ok && folder == fmt.Sprintf("%s%s-%d", d.root, s.Topic, id.Partition) {
+				names, _ := n.Disk.Names(folder)
+				return oracle.WrittenFiles(folder, names)
+			}
+		}
+	}
+	return nil
+}
+
+// AnyDirFailed reports whether a log directory of the running process is offline.
+func (n *Node) AnyDirFailed() bool { return n.anyDirFailed() }
+
+// noteWarning sets the coverage marks for the warnings of a log directory.
+func (n *Node) noteWarning(w segment.Warning) {
+	if strings.Contains(w.Message, "page cache") {
+		n.W.Reach(mark.CacheRewritten)
+	}
+}

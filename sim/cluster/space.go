@@ -1,0 +1,157 @@
+package cluster
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"odradek/core/config"
+	"odradek/core/contract"
+	"odradek/core/logdir"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/sim/mark"
+)
+
+// ampleSpace is the free space of a log directory that no fault has filled.
+const ampleSpace = 1 << 40
+
+// Shortage is the free space of a node's log directories while another program fills them. Writes
+// still succeed, as they do while the reserve file lasts.
+type Shortage struct {
+	Dirs []int // the affected log directories; none: there is no shortage
+	Free int64
+}
+
+func (n *Node) freeIn(dir int) int64 {
+	if slices.Contains(n.Shortage.Dirs, dir) {
+		return n.Shortage.Free
+	}
+	return ampleSpace
+}
+
+// MeasureSpace reports the free space to the core and the log directories, as the production host does
+// periodically.
+func (n *Node) MeasureSpace() {
+	if n.P == nil || !n.P.Booted || n.P.Stopping {
+		return
+	}
+	for i, d := range n.P.Dirs {
+		free := n.freeIn(i)
+		n.Tell(Lane{Kind: contract.EvSpace}, contract.Event{Kind: contract.EvSpace, Dir: d.Dir.ID(), Free: free})
+		d.Dir.SetScarce(free < logdir.ScarceSpace)
+		events := d.Dir.Reclaim(func(stream.ID) bool { return false }, nil)
+		if n.Cut {
+			break
+		}
+		n.upkept(events)
+		d.armSync()
+	}
+	n.settle()
+}
+
+// The free space below which the manual says that producers' records, and markers, are no longer written.
+const (
+	markerFloor   = 2 << 20
+	leaderFloor   = 16 << 20
+	followerFloor = 6 << 20
+)
+
+// checkFloors checks that a step writes no records of producers into the space that is reserved for
+// coordinators, markers and metadata.
+func (n *Node) checkFloors(ev *contract.Event) {
+	p := n.P
+	switch ev.Kind {
+	case contract.EvBoot:
+		for _, d := range ev.Boot.Dirs {
+			p.knownFree = append(p.knownFree, d.Free)
+		}
+	case contract.EvSpace:
+		p.knownFree[ev.Dir] = ev.Free
+	}
+	for i := range p.Fx.Disk {
+		op := &p.Fx.Disk[i]
+		d := p.Where[op.Stream]
+		if op.Kind != contract.DiskAppend || d == nil || p.knownFree[d.Dir.ID()] >= leaderFloor {
+			continue
+		}
+		log, _ := p.Core.Look(op.Stream)
+		switch free := p.knownFree[d.Dir.ID()]; {
+		case op.Stream == stream.Metadata:
+		case config.InternalTopic(log.Topic) || op.Batch.Control():
+			n.W.Reach(mark.ReserveUsed)
+		case !op.Copied || free < followerFloor:
+			n.W.Fail(Correctness, "space", fmt.Sprintf("%s appended a producer's batch to %s-%d, although the log "+
+				"directory has only %d bytes free", n.Name, log.Topic, op.Stream.Partition, free))
+		}
+	}
+}
+
+// fullReplica is a replica in a full log directory.
+type fullReplica struct {
+	id   stream.ID
+	node record.NodeID
+}
+
+// CheckFullReplicas checks that a replica in a full log directory leaves the ISR, and with it the
+// leadership, within a broker session timeout if the other in-sync replicas satisfy min.insync.replicas.
+func (w *World) CheckFullReplicas() {
+	was := w.fullSince
+	if w.fullSince = nil; w.Newest == nil || !slices.ContainsFunc(w.Nodes, (*Node).isShort) {
+		return
+	}
+	w.fullSince = map[fullReplica]Time{}
+	calm := w.calmSince()
+	for t := range w.Newest.Topics() {
+		for i := range int32(len(t.Partitions)) {
+			p := PlaceOf(t, i)
+			for _, id := range w.expendable(p) {
+				at := fullReplica{p.ID, id}
+				since := max(cmp.Or(was[at], w.Now), calm)
+				if w.fullSince[at] = since; w.Now > since+w.Opt.Session()+4*w.Opt.LongestTrip() {
+					w.Fail(Liveness, "full", fmt.Sprintf("%s-%d: broker %d has had a full disk for %s and is still in "+
+						"the ISR %v (leader %d), although the other replicas satisfy min.insync.replicas",
+						p.Topic, i, id, w.Now-since, p.Isr, p.Leader))
+				}
+			}
+		}
+	}
+}
+
+func (n *Node) isShort() bool { return len(n.Shortage.Dirs) > 0 }
+
+// expendable returns the members of an ISR whose log directory is full, if the others are enough.
+func (w *World) expendable(p Place) (full []record.NodeID) {
+	leader := w.LeaderIn(p)
+	if leader == nil {
+		return nil
+	}
+	for _, id := range p.Isr {
+		n := w.Nodes[id-1]
+		if n.P == nil || n.P.Where[p.ID] == nil {
+			return nil
+		}
+		if n.P.knownFree != nil && n.P.knownFree[n.P.Where[p.ID].Dir.ID()] < leaderFloor {
+			full = append(full, id)
+		}
+	}
+	if s, _ := leader.P.Core.Look(p.ID); len(p.Isr)-len(full) < min(int(s.MinInsync), len(p.Replicas)) {
+		return nil
+	}
+	return full
+}
+
+// calmSince returns when a fault last affected any node or the metadata quorum.
+func (w *World) calmSince() (since Time) {
+	if leader := w.QuorumLeader(); leader == nil || !leader.Quorum().Active {
+		return w.Now
+	}
+	all := slices.Repeat([]bool{true}, len(w.Nodes))
+	for _, n := range w.Nodes {
+		since = max(since, n.disturbedUntil(all))
+	}
+	return min(since, w.Now)
+}
+
+// blocksMarkers reports whether a disk is too full even for transaction markers.
+func (n *Node) blocksMarkers() bool { return n.isShort() && n.Shortage.Free < markerFloor }
