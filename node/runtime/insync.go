@@ -3,11 +3,10 @@ package runtime
 import (
 	"context"
 	"fmt"
-	"slices"
 	"sync/atomic"
 	"time"
 
-	"odradek/core/image"
+	"odradek/core"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/node/runtime/trouble"
@@ -27,37 +26,20 @@ const (
 // min.insync.replicas. Once it is over a replica that falls behind does not bring it back.
 type comeback struct{ over atomic.Bool }
 
-// behind returns the replicas of this broker that are not in sync with a leader elsewhere. Those
-// without a leader, or on an offline disk, do not come back by waiting, and nobody counts on one that a
-// move is adding.
+// behind returns the replicas of this broker that its readiness waits for.
 func (n *Node) behind() (ids []stream.ID, told *trouble.Trouble) {
-	var example string
-	all := 0
 	img := n.Image()
-	self, ok := img.Broker(n.cfg.NodeID)
-	if !ok || !n.cfg.Broker {
+	if ids = core.OutOfSync(img, n.cfg.NodeID, len(n.OfflineDirs()) > 0); len(ids) == 0 || !n.cfg.Broker {
 		return nil, nil
 	}
-	offline := len(n.OfflineDirs()) > 0 // else a replica in a missing directory is about to be copied again
+	all := 0
 	for t := range img.Topics() {
 		all += len(t.Partitions)
-		for i, p := range t.Partitions {
-			if p.Leader == record.NoNode || p.Leader == self.ID || !slices.Contains(p.Replicas, self.ID) ||
-				slices.Contains(p.Isr, self.ID) || slices.Contains(p.Adding, self.ID) ||
-				offline && !image.DirOnline(p.DirectoryOf(self.ID), self.LogDirs) {
-				continue
-			}
-			if ids = append(ids, stream.ID{Topic: t.ID, Partition: int32(i)}); len(ids) == 1 {
-				example = fmt.Sprintf("%s-%d", t.Name, i)
-			}
-		}
 	}
-	if len(ids) > 0 {
-		t := trouble.Behind(int32(self.ID), len(ids), all)
-		t.Effect = "one example is " + example
-		told = &t
-	}
-	return ids, told
+	example, _ := img.TopicByID(ids[0].Topic)
+	t := trouble.Behind(int32(n.cfg.NodeID), len(ids), all)
+	t.Effect = fmt.Sprintf("one example is %s-%d", example.Name, ids[0].Partition)
+	return ids, &t
 }
 
 // returning says what the node still copies after its start; nothing: its replicas are in sync, or

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
 
 	"odradek/core/contract"
 	"odradek/core/env"
@@ -27,6 +28,8 @@ type PeerLane struct {
 	Ch    *Channel
 	fx    wire.PeerEffects
 	armed Time // of the evPeer that is coming; 0: none
+
+	transfer transfer
 }
 
 // callPeer brings a call to another node on its way.
@@ -88,9 +91,11 @@ func (l *PeerLane) carryOut() {
 		l.Ch = nil
 	}
 	if fx.Dial != "" {
-		l.Ch = w.Dial(l, fmt.Sprintf("%s-%v", l.n.Name, l.Lane), fx.Dial)
-		l.Ch.From, l.Ch.fromLife = l.n, l.life
+		addr := l.n.resolve(fx.Dial)
+		l.Ch = w.Dial(l, fmt.Sprintf("%s-%v", l.n.Name, l.Lane), addr)
+		l.Ch.From, l.Ch.fromLife, l.Ch.misrouted, l.transfer = l.n, l.life, addr != fx.Dial, transfer{}
 	}
+	l.transfer.up = l.transfer.up || fx.Up
 	if len(fx.Write) > 0 && l.Ch != nil { // else it was for a connection that is given up
 		l.Ch.Send(simnet.Client, fx.Write)
 		Spoil(fx.Write)
@@ -117,6 +122,7 @@ func (l *PeerLane) due(at Time) {
 	}
 	l.armed = 0
 	l.m.Timeout(l.n.mono(), &l.fx)
+	l.checkTimeout()
 	l.carryOut()
 }
 
@@ -140,6 +146,8 @@ func (l *PeerLane) Arrived(ch *Channel, p []byte) {
 		return
 	}
 	l.m.Received(l.n.mono(), p, &l.fx)
+	l.transfer.received(l.n.W.Now, l.fx.Up ||
+		slices.ContainsFunc(l.fx.Answers, func(a wire.PeerAnswer) bool { return !a.Receiving }))
 	Spoil(p)
 	l.carryOut()
 }

@@ -37,6 +37,8 @@ type Channel struct {
 	Taken      bool   // it was accepted
 	broken     bool   // it was reset, or refused
 	LosesReply bool   // it breaks when the next answer is about to be sent
+	throttled  bool   // it has had limited bandwidth
+	misrouted  bool   // it leads to another node than the address should
 	times      []int64
 }
 
@@ -172,6 +174,7 @@ func (ch *Channel) arrive(e *Event) {
 		}
 		ch.End.Arrived(ch, piece)
 	default:
+		ch.acknowledged()
 		ch.Server.arrived(piece)
 		ch.Node.settle()
 	}
@@ -292,6 +295,7 @@ func (c *serverConn) pump() {
 // serve takes one request through the machine to the core, as the production server does.
 func (c *serverConn) serve(f wire.Frame) {
 	p := c.n.P
+	c.checkIdentity(f.Key)
 	v, err := c.Machine.Frame(p.env, f)
 	if err != nil {
 		if f.ID != record.NoFrame {
@@ -504,6 +508,11 @@ func Spoil(p []byte) []byte {
 // weather is how the network between two ends is: where packets are lost between nodes, what they carried comes when they are sent again.
 func (ch *Channel) weather() *simnet.Weather {
 	w := ch.w
+	if rate := ch.bandwidth(); rate > 0 {
+		limited := w.Opt.Network
+		limited.Bandwidth, ch.throttled = rate, true
+		return &limited
+	}
 	if ch.From == nil || w.Now >= w.LossyUntil {
 		return &w.Opt.Network
 	}

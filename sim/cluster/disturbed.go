@@ -156,10 +156,11 @@ func (w *World) needQuorum(needed []bool) bool {
 // disturbedUntil is when the faults end of a node, and of its ways to some others.
 func (n *Node) disturbedUntil(others []bool) Time {
 	w := n.W
-	if !n.Serving() || n.P.Ends() || n.anyDirFailed() || n.blocksMarkers() {
+	if !n.Serving() || n.P.Ends() || n.anyDirFailed() || n.blocksMarkers() || n.Misrouted != nil {
 		return w.Now
 	}
 	until := max(n.P.started, n.PausedUntil, n.SlowUntil+SlowMost, n.RoomAt, n.Shut[0], n.Shut[1], w.LossyUntil)
+	until = max(until, n.Bottleneck.Until)
 	for i, needed := range others {
 		if needed {
 			until = max(until, w.Cuts[n.ID][i])
@@ -167,9 +168,11 @@ func (n *Node) disturbedUntil(others []bool) Time {
 	}
 	for _, l := range n.P.Peers {
 		switch {
-		case l.Ch == nil || !others[l.To-1]:
+		case l.Ch == nil || l.To < 1 || !others[l.To-1]:
 		case l.Ch.broken: // and the node has not learned of it
 			until = max(until, w.Now)
+		case l.Ch.throttled:
+			until = max(until, Time(l.Ch.Net.StalledUntil()), Time(l.Ch.Net.BusyUntil()))
 		default:
 			until = max(until, Time(l.Ch.Net.StalledUntil()))
 		}

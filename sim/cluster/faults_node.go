@@ -34,8 +34,11 @@ type ailments struct {
 	Met       bool    // a write has met it
 	Shut      [2]Time // by simnet.Side of its clients' connections that receives: nothing reaches it before
 
-	DownUntil Time // no process starts before
-	Shortage  Shortage
+	DownUntil  Time // no process starts before
+	Bottleneck Bottleneck
+	Misrouted  map[*Node]*Node // which node it reaches when it connects to another
+	CutAtReuse bool            // the power fails after the next write over the start of a journal part
+	Shortage   Shortage
 
 	Tidy int // somebody works in the directories before the next start: what is drawn for it, from 1 on
 	Bare int // somebody removes index files before the next start: likewise
@@ -107,6 +110,10 @@ func (n *Node) before(op memory.Op) error {
 		n.W.Note(n.Name, fmt.Sprintf("before operation %d %s %s", op.N, op.Kind, op.Path))
 		n.LosePower()
 		return nil
+	}
+	if n.CutAtReuse && n.reusesJournal(op) {
+		n.CutAtReuse, n.CutAt = false, op.N+1
+		n.W.Struck(scenario.JournalReuseCut, n.Name)
 	}
 	if !n.Serving() {
 		n.markNext(op)

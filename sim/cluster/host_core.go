@@ -32,7 +32,10 @@ func (n *Node) timer() {
 	p := n.P
 	p.armed = 0
 	if at, ok := p.Core.Deadline(); ok && at <= n.mono() {
-		n.step(&timeout)
+		leader := n.receivingFrom()
+		if n.step(&timeout); n.P == p {
+			n.checkContact(leader)
+		}
 	} else {
 		n.arm()
 	}
@@ -83,6 +86,9 @@ func (n *Node) step(ev *contract.Event) {
 	n.carryOut()
 	if n.P != p || n.Cut {
 		return // it has ended
+	}
+	if n.W.Opt.Operated && !n.W.Cfg.BlackBox {
+		n.checkReady()
 	}
 	n.arm()
 }

@@ -57,9 +57,10 @@ type Node struct {
 	moveCut  bool // a start has found what a move between directories had left
 	RotsTail bool // what rots just now need not be committed
 
-	Incarnations []record.UUID // of all its processes so far
-	Outdated     []stream.ID   // replicas that were restored or wiped, and have not been in sync since
-	outdatedBy   int           // how many Incarnations there were at the last restore
+	Settings     []contract.KeyValue // that a rolling change has added to its configuration
+	Incarnations []record.UUID       // of all its processes so far
+	Outdated     []stream.ID         // replicas that were restored or wiped, and have not been in sync since
+	outdatedBy   int                 // how many Incarnations there were at the last restore
 
 	installed
 	ailments
@@ -109,6 +110,7 @@ type process struct {
 	handsOver contract.Move
 	lacks     []stream.ID // logs of which the start has found a copy alone
 	told      map[Lane]Time
+	comeback  comeback
 	knownFree []int64 // by DirID: the free space that the core last received
 }
 
@@ -312,7 +314,7 @@ func (n *Node) start() {
 	p.answers = oracle.NewAnswers(findings{n.W}, n.Logs, n.W.Replicas, n.W.Txns)
 	p.prepare.Codec = n.W.Codec
 	p.upkeep = segment.NewUpkeep(upkeepHost{n})
-	n.P = p
+	n.P, p.comeback = p, n.W.newComeback()
 	if n.W.Phase == PhaseSafety && n.W.Opt.Faults[scenario.PowerLossAt] > 0 && n.W.Cfg.Edit == nil {
 		n.CutSoon()
 	}

@@ -65,3 +65,12 @@ func (n *Node) noteWarning(w segment.Warning) {
 		n.W.Reach(mark.CacheRewritten)
 	}
 }
+
+// reusesJournal reports whether an operation is the first write over an old part of a journal.
+func (n *Node) reusesJournal(op memory.Op) bool {
+	if op.Kind != memory.OpWrite || !strings.HasSuffix(op.Path, oracle.JournalFile) || op.Off%n.W.Opt.Journal.Part != 0 {
+		return false
+	}
+	data, _ := n.Disk.DurableData(op.Path)
+	return int64(len(data)) > 3*n.W.Opt.Journal.Part && op.Off < int64(len(data))
+}

@@ -34,7 +34,7 @@ func (n *Node) recoverDirs() ([]contract.Event, error) {
 	boot := &contract.Boot{NodeID: n.Self(), Incarnation: n.NewUUID()}
 	p.Incarnation, n.Incarnations = boot.Incarnation, append(n.Incarnations, boot.Incarnation)
 	n.ids.Bytes(boot.Seed[:])
-	boot.Config = append(n.identity(), n.W.Opt.Node...)
+	boot.Config = slices.Concat(n.identity(), n.W.Opt.Node, n.Settings)
 	if n.W.Opt.Nodes[n.ID].Kafkas {
 		boot.Config = append(boot.Config, scenario.KafkasTimes()...)
 	}

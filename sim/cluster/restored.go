@@ -8,14 +8,11 @@ import (
 	"odradek/core/stream"
 )
 
-// Restored tells the oracles that replicas of a stopped node, and perhaps its metadata log, are about to
-// be replaced with an earlier or an empty copy.
-func (w *World) Restored(n *Node, ids []stream.ID, metadata bool) {
+// Restored tells the oracles that replicas of a stopped node are about to be replaced with an earlier or
+// an empty copy.
+func (w *World) Restored(n *Node, ids []stream.ID) {
 	w.Replicas.Restored(n.Self(), ids)
 	n.Logs.DirLost(ids)
-	if metadata {
-		w.Quorum.Restored(n.Self())
-	}
 	if w.outdatedIn == nil {
 		w.outdatedIn = map[stream.ID]int64{}
 	}

@@ -21,6 +21,7 @@ type Injector struct {
 	rough      rough    // until Options.Settles
 	deposed    deposed
 	restoring  *restore // nil: none is in progress
+	rollingOut bool
 }
 
 // NewInjector returns the injector of a cluster, and installs its hooks.

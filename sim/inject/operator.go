@@ -20,6 +20,14 @@ func (w *Injector) hitOperator(k scenario.FaultKind, b *cluster.Strike) bool {
 		return w.runCleanupJob(b)
 	case scenario.SegmentRemoved:
 		return w.removeSegment(b)
+	case scenario.LimitedBandwidth:
+		return w.limitBandwidth(b)
+	case scenario.SwappedAddresses, scenario.StaleDNS:
+		return w.misroute(k, b)
+	case scenario.ReadinessRollout, scenario.RollingChange:
+		return w.beginRollout(k, b)
+	case scenario.JournalReuseCut:
+		b.N.CutAtReuse = true
 	}
 	return false
 }

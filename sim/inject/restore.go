@@ -180,15 +180,21 @@ func (w *Injector) restorable(r *restore) bool {
 	return true
 }
 
-// quorumSurvives reports whether each other voter can prove that the copy is outdated, or else has
-// all that this voter has confirmed, with no election under way.
+func (w *Injector) otherVoters(n *cluster.Node) []*cluster.Node {
+	return slices.DeleteFunc(w.Voters(), func(v *cluster.Node) bool { return v == n })
+}
+
+// provable reports whether each other voter has stored a controller registration that the copy lacks.
+func (w *Injector) provable(r *restore) bool {
+	return r.registeredAt > 0 && !slices.ContainsFunc(w.otherVoters(r.n), func(v *cluster.Node) bool {
+		return !w.Quorum.Stores(v.Self(), r.registeredAt)
+	})
+}
+
+// quorumSurvives reports whether the restore is provable, or else each other voter has all that this
+// voter has confirmed, with no election under way.
 func (w *Injector) quorumSurvives(r *restore) bool {
-	others := slices.DeleteFunc(w.Voters(), func(v *cluster.Node) bool { return v == r.n })
-	cannotProve := func(v *cluster.Node) bool { return !w.Quorum.Stores(v.Self(), r.registeredAt) }
-	if r.registeredAt > 0 && !slices.ContainsFunc(others, cannotProve) {
-		return true
-	}
-	return !slices.ContainsFunc(others, func(v *cluster.Node) bool {
+	return w.provable(r) || !slices.ContainsFunc(w.otherVoters(r.n), func(v *cluster.Node) bool {
 		if v.P == nil || !v.P.Booted || !w.Quorum.Replaces(v.Self(), r.n.Self()) {
 			return true
 		}
@@ -210,7 +216,9 @@ func (w *Injector) putBack(r *restore) {
 	w.Struck(r.kind, n.Name)
 	w.Note(n.Name, "operator: the files are replaced"+r.scope())
 	cutPower(n)
-	w.Restored(n, ids, r.dir < 1)
+	if w.Restored(n, ids); r.dir < 1 {
+		w.Quorum.Restored(n.Self(), w.provable(r))
+	}
 	if err := n.Disk.Restore(r.path(), r.backup); err != nil {
 		w.Fail(cluster.Crash, "wipe", err.Error())
 	}

@@ -120,6 +120,9 @@ const (
 	ReserveUsed
 	JournalRestored
 	CacheRewritten
+	SlowMetadataTransfer
+	WrongNodeReached
+	RolledOut
 	Kinds
 )
 
@@ -243,9 +246,12 @@ var Names = [Kinds]string{
 	LeadReturned: "a coordinator moved to another node and back within one second",
 	AskedAfterSuccessor: "a request reached a former coordinator after the new coordinator had responded to the " +
 		"same client",
-	LastReplicaRestored: "a replica was restored or wiped while it was the last in its ISR, or in the ELR",
-	OperatorElected:     "a partition stayed offline after a restore until the operator elected a leader",
-	ReserveUsed:         "a node with a full disk wrote a transaction marker or a record of an internal topic",
-	JournalRestored:     "a node did not start until the operator restored the journal that a cleanup job had removed",
-	CacheRewritten:      "recovery rewrote data that a failed fsync had left only in the page cache",
+	LastReplicaRestored:  "a replica was restored or wiped while it was the last in its ISR, or in the ELR",
+	OperatorElected:      "a partition stayed offline after a restore until the operator elected a leader",
+	ReserveUsed:          "a node with a full disk wrote a transaction marker or a record of an internal topic",
+	JournalRestored:      "a node did not start until the operator restored the journal that a cleanup job had removed",
+	CacheRewritten:       "recovery rewrote data that a failed fsync had left only in the page cache",
+	SlowMetadataTransfer: "a timer of a quorum follower fired while the leader's response was arriving slowly",
+	WrongNodeReached:     "a node reached another node than the one whose address it used",
+	RolledOut:            "a rolling restart that waits for readiness has restarted every node",
 }

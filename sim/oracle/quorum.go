@@ -25,9 +25,10 @@ type Quorum struct {
 	controls   map[Batch]bool // batches that only say who leads, or where a snapshot begins
 	latest     record.Offset  // in images
 	text       []byte
-	released   map[record.Epoch]bool // in which a released main leads
-	rolledBack []confirmation        // what voters had when they were restored or wiped
-	changing   *changing             // nil: the voters never change
+	released   map[record.Epoch]bool           // in which a released main leads
+	owed       map[record.NodeID]record.Offset // the metadata that a restored voter must regain before it votes
+	rolledBack []confirmation                  // what voters had when they were restored or wiped
+	changing   *changing                       // nil: the voters never change
 }
 
 // quorumNode is a node with its metadata log as its core has it, and how far the node says that it
@@ -62,7 +63,7 @@ const metadataFolder = stream.MetadataName + "-0"
 func NewQuorum(run Run, nodes []Node) *Quorum {
 	q := &Quorum{findings: findings{run}, leaders: map[record.Epoch]record.NodeID{},
 		votes: map[vote]record.NodeID{}, images: map[record.Offset]imageSeen{}, controls: map[Batch]bool{},
-		released: map[record.Epoch]bool{}}
+		released: map[record.Epoch]bool{}, owed: map[record.NodeID]record.Offset{}}
 	for _, n := range nodes {
 		q.nodes = append(q.nodes, &quorumNode{Node: n})
 	}

@@ -59,13 +59,26 @@ func (q *Quorum) Stores(node record.NodeID, offset record.Offset) bool {
 
 // Restored records that the metadata directory of a node goes back to an earlier state. The node
 // forgets its votes, and the current leader may still count the batches that the node had confirmed.
-func (q *Quorum) Restored(node record.NodeID) {
+// provable says that every other voter has evidence of the restore.
+func (q *Quorum) Restored(node record.NodeID, provable bool) {
 	q.DiskLost(node)
 	n := q.node(node)
+	if provable {
+		q.owed[node] = max(q.owed[node], min(q.EndOf(node), q.end()))
+	}
 	for _, b := range n.batches {
 		if n.keeps(b) {
 			q.rolledBack = append(q.rolledBack, confirmation{node, n.epoch, b})
 		}
+	}
+}
+
+// checkCaughtUp checks that a restored voter does not vote before it has regained the committed
+// metadata that it had.
+func (q *Quorum) checkCaughtUp(n *quorumNode, epoch record.Epoch) {
+	if end := max(q.EndOf(n.ID), n.start); end < q.owed[n.ID] {
+		q.broken("restored", "%s voted in epoch %d although its metadata log ends at offset %d, and had committed "+
+			"records up to offset %d before its disk was restored or wiped", n.Name, epoch, end, q.owed[n.ID])
 	}
 }
 
@@ -74,4 +87,13 @@ type confirmation struct {
 	voter record.NodeID
 	epoch record.Epoch
 	batch Batch
+}
+
+// CommittedEnds returns where the committed records of each partition with fsync end.
+func (r *Replicas) CommittedEnds() map[stream.ID]record.Offset {
+	ends := map[stream.ID]record.Offset{}
+	for id, p := range r.parts { // any order: into a map
+		ends[id] = p.end()
+	}
+	return ends
 }

@@ -142,6 +142,7 @@ func (q *Quorum) checkVote(n *quorumNode, epoch record.Epoch, candidate record.N
 			n.Name, candidate, epoch, was)
 	}
 	q.votes[v] = candidate
+	q.checkCaughtUp(n, epoch)
 	if has := q.durableState(n); has.Epoch < epoch || has.Epoch == epoch && has.Voted != candidate {
 		q.broken("Q2",
 			"%s voted for node %d in epoch %d before persisting the vote; its disk has a vote for node %d in epoch %d",

@@ -68,6 +68,12 @@ const (
 	FilledDisk       // another program fills the disk of any node for some seconds
 	CleanupJob       // another process removes the *-delete directories, with the journal
 	SegmentRemoved   // another process removes an active segment
+	LimitedBandwidth // the links between a node and the others carry few bytes per second
+	SwappedAddresses // two nodes get each other's addresses for a while
+	StaleDNS         // one node resolves two names to each other's addresses for a while
+	ReadinessRollout // the nodes restart one by one, each when the previous one is ready
+	RollingChange    // likewise, and each gets a new setting
+	JournalReuseCut  // the power fails during the first write over an old part of a journal
 	FaultKinds
 )
 
@@ -106,6 +112,12 @@ var FaultTable = [FaultKinds]struct {
 	{"disk filled", 30},
 	{"cleanup job", 25},
 	{"active segment removed", 15},
+	{"limited bandwidth", 25},
+	{"swapped addresses", 15},
+	{"stale DNS", 15},
+	{"rolling restart by readiness", 20},
+	{"rolling change", 25},
+	{"power loss at journal reuse", 30},
 }
 
 // LastFaults are the kinds after which a run ends.

@@ -3,6 +3,8 @@ package scenario
 import (
 	"slices"
 
+	"odradek/core/config"
+	"odradek/core/contract"
 	"odradek/core/prng"
 )
 
@@ -33,7 +35,8 @@ func drawOperator(seed uint64, p Profile) (o Options) {
 	if o.Txns.OnlyEnds { // that scenario has no faults
 		o = drawOperatedCluster(&rng, seed, p)
 	}
-	o.Operated = true
+	// The larger parts of the journal span several pages, and 5000 is not aligned with them.
+	o.Operated, o.Journal.Part = true, Pick[int64](&rng, 1500, 5000, 5000, 8192, 8192, 1<<20, -1)
 	drawOperatorFaults(&rng, &o)
 	return o
 }
@@ -70,6 +73,7 @@ func drawOperatedCluster(rng *prng.Source, seed uint64, p Profile) Options {
 	o.Safety = o.Settles + p.safety(rng)
 	drawMachines(&o)
 	drawGroups(&o)
+	o.Moves.Racks = Pick(rng, 0, 0, brokers) // for a rolling change that enables fetching from followers
 	return o
 }
 
@@ -98,8 +102,31 @@ func (k FaultKind) suits(o *Options) bool {
 	switch k {
 	case RestoredBackup, RestoredSnapshot, WipedInService:
 		return o.BrokerCount() > 1
-	case CleanupJob:
+	case LimitedBandwidth, SwappedAddresses, StaleDNS, ReadinessRollout, RollingChange:
+		return len(o.Nodes) > 1
+	case CleanupJob, JournalReuseCut:
 		return o.Journal.Part > 0
 	}
 	return true
+}
+
+// DrawChange generates a setting that an operator changes on one node after another.
+func (o *Options) DrawChange(rng *prng.Source) contract.KeyValue {
+	changes := [][]string{
+		{"broker.heartbeat.interval.ms", "50", "150"},
+		{"broker.session.timeout.ms", "600", "1000"},
+		{"controller.quorum.election.timeout.ms", "200", "1000"},
+		{"controller.quorum.fetch.timeout.ms", "500", "2000"},
+		{"replica.lag.time.max.ms", "500", "5000"},
+		{"replica.fetch.max.bytes", "100", "1048576"},
+		{"replica.socket.timeout.ms", "1000", "30000"},
+		{"replica.high.watermark.checkpoint.interval.ms", "100", "5000"},
+		{"auto.leader.rebalance.enable", "false", "true"},
+		{"metadata.log.max.record.bytes.between.snapshots", "300", "20971520"},
+	}
+	change := Pick(rng, changes...)
+	if o.Moves.Racks > 0 && rng.IntN(2) == 0 {
+		change = []string{"replica.selector.class", config.RackAwareSelector}
+	}
+	return contract.KeyValue{Key: change[0], Value: Pick(rng, change[1:]...)}
 }

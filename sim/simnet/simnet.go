@@ -26,7 +26,11 @@ type Weather struct {
 	Least, Usual, Most int64 // delays lie between Least and Usual, and up to Most when slow
 	Slow               int   // chance that a piece is slow
 	Cut                int   // chance that a sent piece is cut in two, and each half again
+	Bandwidth          int64 // of one direction, in bytes per second; 0: no limit
 }
+
+// PieceTime is the longest time that one piece takes on a connection with limited bandwidth.
+const PieceTime = 50_000_000
 
 // Delay draws one.
 func (w *Weather) Delay(rng *prng.Source) int64 {
@@ -61,6 +65,10 @@ func (c *Conn) Send(from Side, now int64, p []byte, w *Weather, rng *prng.Source
 		for n > 1 && rng.Chance(w.Cut) {
 			n = 1 + rng.IntN(n-1)
 		}
+		if w.Bandwidth > 0 {
+			n = min(n, max(int(w.Bandwidth*PieceTime/1e9), 1))
+			s.last = max(s.last, now) + int64(n)*1e9/w.Bandwidth
+		}
 		s.last = max(s.last, now+w.Delay(rng))
 		s.pieces = append(s.pieces, rest[:n:n])
 		arrivals = append(arrivals, s.last)
@@ -92,6 +100,9 @@ func (c *Conn) Stall(to Side, until int64) { c.to[to].until = max(c.to[to].until
 
 // StalledUntil is when both sides receive again.
 func (c *Conn) StalledUntil() int64 { return max(c.to[Client].until, c.to[Server].until) }
+
+// BusyUntil is when the last piece arrives that is under way.
+func (c *Conn) BusyUntil() int64 { return max(c.to[Client].last, c.to[Server].last) }
 
 // Release ends the stall of what one side receives at a time, and returns how many pieces are to be fetched with Arrive then.
 func (c *Conn) Release(to Side, at int64) int {

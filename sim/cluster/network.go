@@ -1,0 +1,128 @@
+package cluster
+
+import (
+	"fmt"
+
+	"odradek/core/api"
+	"odradek/core/contract"
+	"odradek/core/quorum"
+	"odradek/sim/mark"
+	"odradek/sim/simnet"
+)
+
+// Bottleneck limits the bandwidth of each connection between a node and the other nodes.
+type Bottleneck struct {
+	BytesPerSecond int64
+	Until          Time
+}
+
+// bandwidth returns the limit of a connection in bytes per second, or 0 if it has none.
+func (ch *Channel) bandwidth() int64 {
+	if ch.From == nil {
+		return 0
+	}
+	for _, n := range [...]*Node{ch.From, ch.Node} {
+		if ch.w.Now < n.Bottleneck.Until {
+			return n.Bottleneck.BytesPerSecond
+		}
+	}
+	return 0
+}
+
+// transfer is what the oracles know of the progress on a lane's connection.
+type transfer struct {
+	moved     Time // when bytes last arrived at either end
+	receiving Time // since when the current response has been arriving without a pause; 0: none has
+	up        bool // the handshake is over
+}
+
+// progressGap is the longest pause of a transfer that makes progress. Every timeout between nodes is longer.
+const progressGap = 2 * Time(simnet.PieceTime)
+
+// acknowledged tells the node that dialed that the other host has received bytes, as TCP_INFO does.
+func (ch *Channel) acknowledged() {
+	l, ok := ch.End.(*PeerLane)
+	if !ok || !ch.throttled || l.Ch != ch || ch.orphaned() {
+		return
+	}
+	if today, ok := l.m.(interface{ Progress(contract.Instant) }); ok {
+		today.Progress(l.n.mono())
+		l.transfer.moved = ch.w.Now
+	}
+}
+
+// received records that bytes of a response have arrived, and whether more of it will follow.
+func (t *transfer) received(now Time, complete bool) {
+	switch {
+	case complete:
+		t.receiving = 0
+	case t.receiving == 0 || now > t.moved+progressGap:
+		t.receiving = now
+	}
+	t.moved = now
+}
+
+// checkTimeout checks that a timeout has not closed a connection that is making progress. A forwarded
+// request is exempt, because it has its client's timeout.
+func (l *PeerLane) checkTimeout() {
+	w := l.n.W
+	if l.fx.Down != "" && l.Ch != nil && l.Ch.throttled && l.Lane != contract.LaneForward &&
+		w.Now <= l.transfer.moved+progressGap {
+		w.Fail(Liveness, "timeout", fmt.Sprintf("%s closed connection %s, although the transfer had made progress %s "+
+			"earlier: %s", l.n.Name, l.Ch.Name, w.Now-l.transfer.moved, l.fx.Down))
+	}
+}
+
+// contactAfter is how long a response must have been arriving before the core is sure to know of it.
+const contactAfter = 400 * Millisecond
+
+// receivingFrom returns the quorum leader from which this follower is receiving a long response, or nil.
+func (n *Node) receivingFrom() *Node {
+	for _, l := range n.P.Peers {
+		t := &l.transfer
+		if l.Lane != contract.LaneQuorum || l.Ch == nil || !l.Ch.throttled || !t.up || t.receiving == 0 ||
+			n.W.Now < t.receiving+contactAfter || n.W.Now > t.moved+progressGap {
+			continue
+		}
+		if q, leader := n.Quorum(), n.W.QuorumLeader(); q.Role == quorum.Follower && leader == l.Ch.Node &&
+			q.Leader == leader.Self() && q.Epoch == leader.Quorum().Epoch {
+			return leader
+		}
+	}
+	return nil
+}
+
+// checkContact checks that a follower has not given up on the leader whose response it is receiving.
+func (n *Node) checkContact(leader *Node) {
+	if leader == nil {
+		return
+	}
+	if n.W.Reach(mark.SlowMetadataTransfer); n.Quorum().Role == quorum.Prospective {
+		n.W.Fail(Liveness, "timeout", fmt.Sprintf("%s started an election while it was receiving metadata from the "+
+			"quorum leader %s", n.Name, leader.Name))
+	}
+}
+
+// resolve returns the address that a node really reaches when it connects to addr.
+func (n *Node) resolve(addr string) string {
+	meant, control := n.W.listens(addr)
+	if to := n.Misrouted[meant]; to != nil {
+		if other, _ := n.W.listens(to.Address(control)); other != nil {
+			return to.Address(control)
+		}
+	}
+	return addr
+}
+
+// checkIdentity checks that a node sends nothing but the handshake to a node that it did not mean to
+// reach. Bootstrap servers are exempt, because their IDs are not known in advance.
+func (c *serverConn) checkIdentity(key api.Key) {
+	l, ok := c.ch.End.(*PeerLane)
+	if !ok || !c.ch.misrouted || l.To < 0 || l.To == c.n.Self() {
+		return
+	}
+	if c.n.W.Reach(mark.WrongNodeReached); key != api.ApiVersions {
+		c.n.W.Fail(Correctness, "identity", fmt.Sprintf("%s sent a %v request for node %d to node %d, which had "+
+			"taken over the address", l.n.Name, key, l.To, c.n.Self()))
+	}
+}

@@ -1,0 +1,68 @@
+package cluster
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/core"
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+// comeback is what a process must catch up with before it may report that it is ready.
+type comeback struct {
+	over      bool                        // it has reported that
+	metadata  record.Offset               // the last metadata record that was committed at its start
+	committed map[stream.ID]record.Offset // the end of the committed records of each partition at its start
+}
+
+func (w *World) newComeback() comeback {
+	if !w.Opt.Operated || w.Newest == nil {
+		return comeback{}
+	}
+	return comeback{metadata: w.Newest.Offset(), committed: w.Replicas.CommittedEnds()}
+}
+
+// Readyz reports whether /readyz would succeed. The production host ignores a missing controller and
+// stalled metadata for some seconds, so they are ignored here.
+func (n *Node) Readyz() bool {
+	if !n.Serving() || n.P.Ends() {
+		return false
+	}
+	if t := n.P.Core.Trouble(); t.Diverged || t.NoVote || t.Fenced || t.Keeps || t.Full {
+		return false
+	}
+	return n.P.comeback.over || !n.W.Opt.Nodes[n.ID].Broker ||
+		len(core.OutOfSync(n.P.View.Image, n.Self(), n.anyDirFailed())) == 0
+}
+
+// checkReady checks, when a process first reports that it is ready, that the next node of a rolling
+// restart may stop: this node can vote, and has what was committed before it started.
+func (n *Node) checkReady() {
+	w, p := n.W, n.P
+	if w.Alone() || p.comeback.over || p.View.Image == nil || !n.Readyz() {
+		return
+	}
+	p.comeback.over = true
+	if w.Opt.Nodes[n.ID].Voter && p.comeback.metadata > 0 && w.Quorum.EndOf(n.Self()) <= p.comeback.metadata &&
+		p.View.Image.Offset() < p.comeback.metadata {
+		w.Fail(Correctness, "ready", fmt.Sprintf("controller %s reports that it is ready, but lacks the metadata up "+
+			"to offset %d, which was committed before it started", n.Name, p.comeback.metadata))
+	}
+	if n.anyDirFailed() {
+		return
+	}
+	for t := range p.View.Image.Topics() {
+		for i, part := range t.Partitions {
+			id := stream.ID{Topic: t.ID, Partition: int32(i)}
+			if part.Leader == record.NoNode || !slices.Contains(part.Replicas, n.Self()) {
+				continue
+			}
+			if log, _ := p.Core.Look(id); log.LogEnd < p.comeback.committed[id] {
+				w.Fail(Correctness, "ready", fmt.Sprintf("broker %s reports that it is ready, but its replica of %s-%d "+
+					"ends at offset %d, and offsets below %d were committed before it started",
+					n.Name, t.Name, i, log.LogEnd, p.comeback.committed[id]))
+			}
+		}
+	}
+}
