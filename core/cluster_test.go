@@ -60,6 +60,7 @@ type voterNode struct {
 	marks   map[string][]byte
 	history map[stream.DirID][]byte
 	stopped string
+	disk    byte // changes the ID of the metadata directory
 	refuse  bool // a halt is expected
 	mayLose bool // so is the end of a directory
 	dirs    int  // more directories than one
@@ -127,7 +128,7 @@ func (v *voters) start(i int) {
 	n.log = n.log[:n.synced]
 	n.core, n.replies, n.self = New(), map[int32]func(*contract.Reply){}, contract.Loopback{}
 	n.marks, n.stopped = map[string][]byte{}, ""
-	dir := contract.Dir{ID: record.UUID{15: byte(200 + i)}, Free: 1 << 40}
+	dir := contract.Dir{ID: record.UUID{0: n.disk, 15: byte(200 + i)}, Free: 1 << 40}
 	if mark, ok := clean[contract.CleanMark]; ok {
 		_, err := fmt.Sscanf(string(mark), `{"version":0,"brokerEpoch":%d}`, &dir.Epoch)
 		dir.Clean = err == nil

@@ -30,6 +30,7 @@ type stale struct {
 	committed      record.Offset  // of that log, by its recovery point and the histories
 	founded        bool           // this process has written the first record of the log
 	older          bool           // another log directory shows that the log once went further
+	noHistory      bool           // the metadata directory listed no incarnations at the start
 	registered     []record.UUID  // incarnations of this controller that its log has registered
 	times          epochTimes
 	voterCommitted evidence.Point // by the latest request of a candidate or leader
@@ -68,6 +69,7 @@ func (l *Log) bootConflict(b *contract.Boot) bool {
 	conflict, explanation := evidence.ParseConflict(b.Quorum.Conflict)
 	s.acceptsLoss, s.booted, s.conflict = b.Quorum.AcceptsLoss, l.Now.Wall, conflict
 	s.keepsOwn = s.acceptsLoss && conflict != evidence.Discarded
+	s.noHistory = len(b.Dirs[contract.MetadataDir].History) == 0
 	s.committed = l.logdir.BootHistories(b.Dirs, end)
 	if s.older = s.committed > end; s.older {
 		s.committed = 0
@@ -240,6 +242,9 @@ func (l *Log) reviewConflict(f *quorum.Facts) {
 		if l.onConflict(x.peer, x.committed); s.stopping == "" {
 			l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.Overtake(now, x.epoch, f) })
 		}
+	}
+	if q.Role() == quorum.Prospective {
+		l.checkOwnRegistration()
 	}
 	if !q.CaughtUp() && !q.Ready() {
 		return

@@ -90,10 +90,42 @@ func (l *Log) noteRegistration(r image.Record) {
 // unless this process has begun the log. named is true if the peer addresses this voter by its
 // directory: the quorum is dynamic, even if this node's log does not say so yet.
 func (l *Log) forgotten(p *evidence.Position, named bool) bool {
-	own := evidence.Fingerprint(l.logdir.Dirs[contract.MetadataDir].ID)
-	anyDisk := l.stale.founded || l.Config.Quorum.Static && l.Quorum.KRaftVersion() == 0 && !named
-	return !p.Receiver.IsZero() && (p.Directory == own || anyDisk) &&
+	return !p.Receiver.IsZero() && l.standsFor(p.Directory, named) &&
 		!l.logdir.RanAs(p.Receiver) && !slices.Contains(l.stale.registered, p.Receiver)
+}
+
+// standsFor reports whether the quorum takes this node's disk for the directory with a fingerprint.
+func (l *Log) standsFor(directory int16, named bool) bool {
+	anyDisk := l.stale.founded || l.Config.Quorum.Static && l.Quorum.KRaftVersion() == 0 && !named
+	return anyDisk || directory == l.fingerprint()
+}
+
+func (l *Log) fingerprint() int16 { return evidence.Fingerprint(l.logdir.Dirs[contract.MetadataDir].ID) }
+
+// mayBeRestored reports whether a candidate knows an incarnation of this voter that the directory's
+// history lacks, while the log is still being read. Only the whole log shows whether the disk is outdated.
+func (l *Log) mayBeRestored(req *kmsg.VoteRequest) bool {
+	p, ok := evidence.PositionIn(&req.UnknownTags)
+	return l.reading && ok && !p.Receiver.IsZero() && l.standsFor(p.Directory, false) && !l.logdir.RanAs(p.Receiver)
+}
+
+// checkOwnRegistration makes this controller abstain if its log last registered it with an incarnation
+// that never ran on its disk. It has then copied that record after a restore or a wipe, and may still
+// lack later records that it had confirmed. No peer can prove that, because the log names the incarnation.
+func (l *Log) checkOwnRegistration() {
+	if l.reading || l.stale.caughtUp || l.Stop != env.Serving || !l.Config.Controller || l.Quorum.Alone() {
+		return
+	}
+	r := l.registration(l.Self)
+	if r == nil || evidence.Level(r.Features) == 0 || l.logdir.RanAs(r.IncarnationID) {
+		return
+	}
+	directory := evidence.Level(r.Features)
+	// An operator has moved the log into a new metadata.log.dir, which has no history yet.
+	moved := l.stale.noHistory && l.stale.bootEnd.End > 0 && directory != l.fingerprint()
+	if !moved && l.standsFor(directory, false) {
+		l.behind(l.Self)
+	}
 }
 
 // onPeerPosition looks at the position in the request of a candidate or a new leader of this cluster.
@@ -101,7 +133,7 @@ func (l *Log) onPeerPosition(body kmsg.Request) {
 	ours := func(cluster *string) bool { return cluster != nil && *cluster == l.ClusterID }
 	switch req := body.(type) {
 	case *kmsg.VoteRequest:
-		if ours(req.ClusterID) && req.VoterID == int32(l.Self) && len(req.Topics) == 1 &&
+		if l.checkOwnRegistration(); ours(req.ClusterID) && req.VoterID == int32(l.Self) && len(req.Topics) == 1 &&
 			len(req.Topics[0].Partitions) == 1 {
 			p := &req.Topics[0].Partitions[0]
 			l.onVoterPosition(record.NodeID(p.CandidateID), record.Epoch(p.CandidateEpoch), p.VoterDirectoryID,

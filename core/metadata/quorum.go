@@ -216,7 +216,11 @@ func (l *Log) OnPeerRequest(r *contract.Request) {
 	l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) {
 		switch req := r.Body.(type) {
 		case *kmsg.VoteRequest:
-			q.Vote(now, token, req, f)
+			if l.mayBeRestored(req) {
+				q.Abstain(now, token, req, f)
+			} else {
+				q.Vote(now, token, req, f)
+			}
 		case *kmsg.BeginQuorumEpochRequest:
 			q.BeginEpoch(now, token, req, f)
 		case *kmsg.EndQuorumEpochRequest:

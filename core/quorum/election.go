@@ -148,6 +148,15 @@ func (q *Quorum) voteRequest(to record.NodeID, epoch record.Epoch, pre bool) kms
 
 // Vote answers a request for a vote. An error that it returns is of the whole request.
 func (q *Quorum) Vote(now int64, token uint64, req *kmsg.VoteRequest, f *Facts) {
+	q.answerVote(now, token, req, false, f)
+}
+
+// Abstain responds to a Vote request like Vote, but never grants the vote.
+func (q *Quorum) Abstain(now int64, token uint64, req *kmsg.VoteRequest, f *Facts) {
+	q.answerVote(now, token, req, true, f)
+}
+
+func (q *Quorum) answerVote(now int64, token uint64, req *kmsg.VoteRequest, abstain bool, f *Facts) {
 	resp := req.ResponseKind().(*kmsg.VoteResponse)
 	if len(req.Topics) != 1 || len(req.Topics[0].Partitions) != 1 || req.Topics[0].Topic != stream.MetadataName || req.Topics[0].Partitions[0].Partition != 0 {
 		resp.ErrorCode = int16(errcode.InvalidRequest)
@@ -161,7 +170,7 @@ func (q *Quorum) Vote(now int64, token uint64, req *kmsg.VoteRequest, f *Facts) 
 		return
 	}
 	out := kmsg.NewVoteResponseTopicPartition()
-	code, granted := q.vote(now, p, f)
+	code, granted := q.vote(now, p, abstain, f)
 	leader, at := q.Named()
 	out.ErrorCode, out.VoteGranted, out.LeaderID, out.LeaderEpoch = int16(code), granted, int32(leader), int32(q.epoch)
 	resp.Topics = []kmsg.VoteResponseTopic{{Topic: stream.MetadataName, Partitions: []kmsg.VoteResponseTopicPartition{out}}}
@@ -173,7 +182,7 @@ func (q *Quorum) Vote(now int64, token uint64, req *kmsg.VoteRequest, f *Facts) 
 
 // vote decides. Of a dynamic quorum it does not ask whether the candidate or this node are voters:
 // the candidate's log may know more than this one.
-func (q *Quorum) vote(now int64, p *kmsg.VoteRequestTopicPartition, f *Facts) (errcode.Code, bool) {
+func (q *Quorum) vote(now int64, p *kmsg.VoteRequestTopicPartition, abstain bool, f *Facts) (errcode.Code, bool) {
 	epoch, candidate, pre := record.Epoch(p.CandidateEpoch), record.NodeID(p.CandidateID), p.PreVote
 	lastEpoch, end := record.Epoch(p.LastOffsetEpoch), record.Offset(p.LastOffset)
 	switch {
@@ -192,7 +201,7 @@ func (q *Quorum) vote(now int64, p *kmsg.VoteRequestTopicPartition, f *Facts) (e
 	current := lastEpoch > q.lastEpoch() || lastEpoch == q.lastEpoch() && end >= q.Ends.Log
 	// A static candidate takes this disk for whichever had its number, and knows nothing of what that
 	// one has promised.
-	if p.VoterDirectoryID == [16]byte{} && (q.abstains || !q.voter) || q.distrusted {
+	if p.VoterDirectoryID == [16]byte{} && (q.abstains || !q.voter) || q.distrusted || abstain {
 		return errcode.None, false
 	}
 	if pre {
