@@ -120,6 +120,7 @@ func (w *run) begin() {
 	w.BeginHistory()
 	w.Decisions = scenario.Edit{Ends: o.Safety, Clients: make([]scenario.ClientEdit, len(o.Clients))}
 	w.Found()
+	w.UseFirstBootFlags()
 	for _, l := range w.workloads {
 		l.Prepare()
 	}

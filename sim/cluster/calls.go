@@ -29,7 +29,8 @@ type PeerLane struct {
 	fx    wire.PeerEffects
 	armed Time // of the evPeer that is coming; 0: none
 
-	transfer transfer
+	transfer  transfer
+	slowMoved Time // when bytes last arrived on any of its connections with limited bandwidth
 }
 
 // callPeer brings a call to another node on its way.
@@ -146,6 +147,9 @@ func (l *PeerLane) Arrived(ch *Channel, p []byte) {
 		return
 	}
 	l.m.Received(l.n.mono(), p, &l.fx)
+	if ch.throttled {
+		l.slowMoved = l.n.W.Now
+	}
 	l.transfer.received(l.n.W.Now, l.fx.Up ||
 		slices.ContainsFunc(l.fx.Answers, func(a wire.PeerAnswer) bool { return !a.Receiving }))
 	Spoil(p)

@@ -170,6 +170,8 @@ func (n *Node) carryOut() {
 		case contract.NoteStopped:
 			n.finishStop(fx.Notes[i].Fields[0].Value == "true")
 			return
+		case contract.NoteMetadataConflict:
+			n.stopIfForkedEarlier()
 		case contract.NoteFault:
 			n.W.Fail(Crash, "panic", fmt.Sprint(fx.Notes[i].Fields))
 		case contract.NoteBadSnapshot:
@@ -200,6 +202,11 @@ func (n *Node) obeyHalts() (lives bool) {
 			// The others are served: see judgeServed.
 		case h.Scope == contract.HaltStream && slices.Contains(p.lacks, h.Stream):
 		case h.Scope == contract.HaltNode && n.mayBeReplaced() && strings.HasPrefix(h.Reason, "another process registered"):
+			n.Disk.Crash()
+			n.Down("halted: " + h.Reason)
+			return false
+		case h.Scope == contract.HaltNode && n.Forked && strings.Contains(h.Reason, "--discard-metadata"):
+			n.ForkHalted = true
 			n.Disk.Crash()
 			n.Down("halted: " + h.Reason)
 			return false

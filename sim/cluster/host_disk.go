@@ -89,7 +89,9 @@ func (n *Node) queueDisk() {
 		op := &p.Fx.Disk[i]
 		switch op.Kind {
 		case contract.DiskAppend:
-			n.W.Epochs.Appended(n.lastStep(), op)
+			if !n.Forked {
+				n.W.Epochs.Appended(n.lastStep(), op)
+			}
 		case contract.DiskCreate:
 			n.Logs.CheckCreated(p.Dirs[op.Dir].known(), op)
 		}

@@ -47,7 +47,7 @@ func (ch *Channel) acknowledged() {
 	}
 	if today, ok := l.m.(interface{ Progress(contract.Instant) }); ok {
 		today.Progress(l.n.mono())
-		l.transfer.moved = ch.w.Now
+		l.transfer.moved, l.slowMoved = ch.w.Now, ch.w.Now
 	}
 }
 
@@ -71,6 +71,17 @@ func (l *PeerLane) checkTimeout() {
 		w.Fail(Liveness, "timeout", fmt.Sprintf("%s closed connection %s, although the transfer had made progress %s "+
 			"earlier: %s", l.n.Name, l.Ch.Name, w.Now-l.transfer.moved, l.fx.Down))
 	}
+}
+
+// forwarding returns when a request that this node forwards last made progress on a slow link. The
+// request's timeout restarts with each progress.
+func (n *Node) forwarding() (moved Time) {
+	for _, l := range n.P.Peers {
+		if l.Lane == contract.LaneForward {
+			moved = max(moved, l.slowMoved)
+		}
+	}
+	return moved
 }
 
 // contactAfter is how long a response must have been arriving before the core is sure to know of it.

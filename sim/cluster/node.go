@@ -60,6 +60,11 @@ type Node struct {
 	Settings     []contract.KeyValue // that a rolling change has added to its configuration
 	Incarnations []record.UUID       // of all its processes so far
 	Outdated     []stream.ID         // replicas that were restored or wiped, and have not been in sync since
+	StaleCopy    stream.ID           // the one of Outdated whose directory alone was restored
+	MayFork      bool                // it was wiped and has --standalone
+	Forked       bool                // it has started a second cluster
+	ForkHalted   bool                // it has noticed that and halted
+	forkedIn     uint32              // the Life in which it started that cluster
 	outdatedBy   int                 // how many Incarnations there were at the last restore
 
 	installed

@@ -45,7 +45,7 @@ func (n *Node) observe(ev *contract.Event) {
 	w := n.W
 	n.P.did = oracle.Step{Node: n.Self(), Life: n.Life, Event: ev, Effects: &n.P.Fx, Core: CoreView{n.P.Core},
 		Image: n.P.View.Image, Released: n.P.Core.Released()}
-	if !w.Alone() && n.P.Booted && !w.Cfg.BlackBox {
+	if n.followFork(); !w.Alone() && n.P.Booted && !w.Cfg.BlackBox && !n.Forked {
 		if !n.halts() {
 			w.Quorum.Observe(n.lastStep())
 		}
@@ -94,13 +94,14 @@ func (n *Node) observe(ev *contract.Event) {
 func (n *Node) moment() *oracle.Moment {
 	return &oracle.Moment{Now: n.W.Now, Paused: n.PausedUntil, Slow: n.SlowUntil + SlowMost, Lossy: n.W.LossyUntil,
 		Stopping: n.P.Stopping, Unheard: !n.W.Alone() && n.W.Now-n.P.answered > n.session/2,
-		Released: n.P.Core.Released(), Core: CoreView{n.P.Core}, Image: n.P.View.Image}
+		Forwarding: n.forwarding(), Released: n.P.Core.Released(), Core: CoreView{n.P.Core}, Image: n.P.View.Image}
 }
 
 // observeImage shows the oracles metadata that are about to be published.
 func (n *Node) observeImage(img *image.Image) {
 	w := n.W
 	switch {
+	case n.Forked:
 	case !w.Alone():
 		w.publishes(img)
 		if !w.Cfg.BlackBox && w.Quorum.Published(n.Self(), img) {
@@ -114,7 +115,7 @@ func (n *Node) observeImage(img *image.Image) {
 // observeStart shows the oracles what recovery has made of the disk.
 func (n *Node) observeStart(opened []contract.Event) {
 	w := n.W
-	if !w.Alone() {
+	if !w.Alone() && !n.Forked {
 		w.Quorum.Recovered(n.Self())
 		w.Replicas.Started(n.Self())
 		n.catchUp = oracle.NewCopies(findings{w}, w.Opt.Moves.FollowerRate)

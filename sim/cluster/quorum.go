@@ -17,7 +17,7 @@ func Leads(q *core.QuorumState) bool { return q.Role == quorum.Leader }
 // QuorumLeader is the node that leads in the latest epoch; nil if none is known.
 func (w *World) QuorumLeader() *Node {
 	for _, n := range w.Voters() {
-		if n.P == nil || !n.P.Booted {
+		if n.P == nil || !n.P.Booted || n.Forked {
 			continue
 		}
 		if q := n.Quorum(); Leads(&q) && q.Epoch == w.Quorum.Epoch() {

@@ -40,7 +40,7 @@ func (n *Node) Readyz() bool {
 // restart may stop: this node can vote, and has what was committed before it started.
 func (n *Node) checkReady() {
 	w, p := n.W, n.P
-	if w.Alone() || p.comeback.over || p.View.Image == nil || !n.Readyz() {
+	if w.Alone() || n.Forked || p.comeback.over || p.View.Image == nil || !n.Readyz() {
 		return
 	}
 	p.comeback.over = true

@@ -6,6 +6,7 @@ import (
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/sim/mark"
 )
 
 // Restored tells the oracles that replicas of a stopped node are about to be replaced with an earlier or
@@ -57,4 +58,43 @@ func (w *World) OutdatedSince(topic string, partition int32, event int64) bool {
 	id := stream.ID{Topic: t.ID, Partition: partition}
 	return w.outdatedIn[id] >= event ||
 		slices.ContainsFunc(w.Nodes, func(n *Node) bool { return slices.Contains(n.Outdated, id) })
+}
+
+// followFork notices when a wiped controller with --standalone has started a second cluster. It may do
+// that if no other controller responds. Until it halts, the quorum oracles ignore that node, and check
+// that no other node follows it.
+func (n *Node) followFork() {
+	if !n.MayFork || n.Forked || !n.P.Booted || n.Quorum().Observer {
+		return
+	}
+	if n.Forked = !n.W.Quorum.IsVoter(n.Self()); n.Forked {
+		n.forkedIn = n.Life
+		n.W.Reach(mark.SecondCluster)
+	}
+}
+
+// stopIfForkedEarlier is the operator's response to a metadata-conflict event. Only the process that has
+// started a second cluster must halt by itself: a later one cannot tell which history is the outdated one.
+func (n *Node) stopIfForkedEarlier() {
+	if n.Forked && n.Life != n.forkedIn && !n.ForkHalted {
+		n.W.Note(n.Name, "operator: the node is stopped because of the metadata conflict")
+		n.ForkHalted = true
+		n.beginStop()
+	}
+}
+
+// hasStaleCopy reports whether a node's replica is a restored partition directory that has not caught up.
+func (n *Node) hasStaleCopy(topic string, partition int32) bool {
+	if n.StaleCopy == (stream.ID{}) || n.StaleCopy.Partition != partition || !slices.Contains(n.Outdated, n.StaleCopy) {
+		return false
+	}
+	t, ok := n.W.Newest.Topic(topic)
+	return ok && t.ID == n.StaleCopy.Topic
+}
+
+// RegisteredSinceWipe reports whether the metadata has no controller registration from before the node's
+// last wipe or restore.
+func (n *Node) RegisteredSinceWipe() bool {
+	c := n.W.Newest.Controller(n.Self())
+	return c == nil || slices.Contains(n.Incarnations[n.outdatedBy:], c.IncarnationID)
 }

@@ -20,7 +20,8 @@ type Injector struct {
 	lastHit    int32    // the node that an aimed blow hit last
 	rough      rough    // until Options.Settles
 	deposed    deposed
-	restoring  *restore // nil: none is in progress
+	restoring  *restore   // nil: none is in progress
+	firstBoot  *firstBoot // nil: the quorum is static, or the voters profile runs it
 	rollingOut bool
 }
 
@@ -84,14 +85,20 @@ func (w *Injector) DelaysStart(n *cluster.Node) bool {
 func (w *Injector) BeforeRecovery(n *cluster.Node) {
 	tidied(n)
 	w.bared(n)
-	w.backUp(n)
+	if w.firstBoot != nil {
+		w.firstBoot.prepare(n)
+	}
+	w.whileStopped(n)
 }
 
 // Intercepts implements cluster.FaultHooks.
 func (w *Injector) Intercepts(n *cluster.Node, ev *contract.Event) bool { return aimAtTail(n, ev) }
 
 // AfterStep implements cluster.FaultHooks.
-func (w *Injector) AfterStep(n *cluster.Node) { w.takeAim(n) }
+func (w *Injector) AfterStep(n *cluster.Node) {
+	w.takeAim(n)
+	w.interruptCatchUp(n)
+}
 
 // AfterGroupStep implements cluster.FaultHooks.
 func (w *Injector) AfterGroupStep(n *cluster.Node, ev *contract.Event) { w.noteRaces(n, ev) }

@@ -10,7 +10,7 @@ import (
 // hitOperator is hit for the faults of the operator profile.
 func (w *Injector) hitOperator(k scenario.FaultKind, b *cluster.Strike) bool {
 	switch k {
-	case scenario.RestoredBackup, scenario.RestoredSnapshot, scenario.WipedInService:
+	case scenario.RestoredBackup, scenario.RestoredSnapshot, scenario.WipedInService, scenario.RestoredPartition:
 		w.beginRestore(k, b)
 	case scenario.FailedWriteback:
 		w.failWriteback(b)

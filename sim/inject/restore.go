@@ -2,9 +2,11 @@ package inject
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
+	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/vfs/memory"
@@ -34,18 +36,23 @@ const (
 
 // restore is one restore in progress.
 type restore struct {
-	kind  scenario.FaultKind
-	n     *cluster.Node
-	dir   int // the log directory, or wholeDisk
-	order startOrder
-	age   Time // of the copy when it is put back
-	lead  Time // by which the first nodes start before the others
+	kind   scenario.FaultKind
+	n      *cluster.Node
+	dir    int       // the log directory, or wholeDisk
+	part   stream.ID // with RestoredPartition
+	folder string    // its directory
+	order  startOrder
+	age    Time // of the copy when it is put back
+	lead   Time // by which the first nodes start before the others
 
 	copied       bool
 	backup       memory.Backup
 	incarnations int           // how many processes the node had started when it was copied
 	registeredAt record.Offset // a metadata offset by which a later controller process is registered; 0: none
 	due          Time
+	stopping     bool          // the node shuts down for the restore of a partition
+	done         bool          // the copy is back in place
+	failover     record.Offset // the quorum leader crashes when the node has caught up beyond this; 0: never
 
 	inSync map[stream.ID][]record.NodeID // the ISRs before the other brokers failed
 }
@@ -53,8 +60,8 @@ type restore struct {
 const wholeDisk = -1
 
 func (r *restore) path() string {
-	if r.dir == wholeDisk {
-		return ""
+	if r.dir == wholeDisk || r.folder != "" {
+		return r.folder
 	}
 	return strings.TrimSuffix(r.n.Disk.Root(r.dir), "/")
 }
@@ -66,15 +73,21 @@ func (w *Injector) beginRestore(k scenario.FaultKind, b *cluster.Strike) {
 	if dir := b.RNG.IntN(2); w.Opt.Dirs > 1 && b.Half && w.Opt.Nodes[r.n.ID].Broker {
 		r.dir = dir
 	}
+	if k == scenario.WipedInService && w.Opt.FirstBoot == scenario.Standalone && b.Small%4 > 0 {
+		r.n, r.order = w.Voters()[0], scenario.Pick(b.RNG, r.order, startsFirst)
+	}
 	if k == scenario.WipedInService && r.dir == 0 { // without its metadata directory, a node refuses to start
 		r.dir = wholeDisk
 	}
-	if w.restoring != nil || r.n.P == nil || !r.n.P.Booted || r.dir < 1 && w.Opt.Nodes[r.n.ID].Voter && len(w.Voters()) < 3 {
+	if k == scenario.RestoredPartition && !w.choosePartition(r, b) {
+		return
+	}
+	if w.restoring != nil || r.n.P == nil || !r.n.P.Booted || w.hitsVoter(r) && len(w.Voters()) < 3 {
 		return
 	}
 	w.restoring = r
 	switch k {
-	case scenario.RestoredBackup:
+	case scenario.RestoredBackup, scenario.RestoredPartition:
 		r.n.Strike(scenario.CleanRestart) // BeforeRecovery takes the backup
 	case scenario.RestoredSnapshot:
 		w.copied(r, r.n.Disk.Snapshot(r.path()), "a snapshot is taken")
@@ -84,14 +97,46 @@ func (w *Injector) beginRestore(k scenario.FaultKind, b *cluster.Strike) {
 	w.poll(func() bool { return w.advanceRestore(r) })
 }
 
-// backUp copies the directories of a stopped node, if a restore waits for that.
-func (w *Injector) backUp(n *cluster.Node) {
+// choosePartition selects a partition of a client's topic on the node, and reports whether there is one.
+func (w *Injector) choosePartition(r *restore, b *cluster.Strike) bool {
+	topic, partition := w.partitionDraw(b)
+	if w.Newest == nil {
+		return false
+	}
+	t, ok := w.Newest.Topic(w.Opt.Topics[topic].Name)
+	if !ok {
+		return false
+	}
+	r.dir, r.part = wholeDisk, stream.ID{Topic: t.ID, Partition: partition}
+	r.folder = r.n.Disk.FolderOf(fmt.Sprintf("%s-%d", t.Name, partition))
+	_, err := r.n.Disk.Peek(r.folder + "/partition.metadata")
+	return err == nil
+}
+
+// hitsMetadata reports whether the restore includes the metadata log.
+func (r *restore) hitsMetadata() bool { return r.dir < 1 && r.folder == "" }
+
+func (w *Injector) hitsVoter(r *restore) bool { return r.hitsMetadata() && w.Opt.Nodes[r.n.ID].Voter }
+
+// whileStopped takes the steps of a restore that need a stopped node: it takes a backup, or replaces a
+// partition directory after a graceful shutdown.
+func (w *Injector) whileStopped(n *cluster.Node) {
 	r := w.restoring
-	if r == nil || r.n != n || r.copied || w.Phase != cluster.PhaseSafety {
+	if r == nil || r.n != n || w.Phase != cluster.PhaseSafety {
 		return
 	}
-	backup, _ := n.Disk.Backup(r.path()) // a directory that does not exist yet is an empty one
-	w.copied(r, backup, "a backup is taken")
+	if !r.copied {
+		backup, _ := n.Disk.Backup(r.path()) // a directory that does not exist yet is an empty one
+		w.copied(r, backup, "a backup is taken")
+	}
+	if r.stopping {
+		_, unclean := n.Disk.Peek(path.Join(path.Dir(r.folder), contract.CleanMark))
+		if _, gone := n.Disk.Peek(r.folder); unclean == nil && gone == nil && w.restorable(r) {
+			asAnotherProcess(n, n.Disk.Mount().SyncAll)
+			w.replaceFiles(r)
+		}
+		r.stopping = false
+	}
 }
 
 func (w *Injector) copied(r *restore, backup memory.Backup, what string) {
@@ -100,7 +145,10 @@ func (w *Injector) copied(r *restore, backup memory.Backup, what string) {
 }
 
 func (r *restore) scope() string {
-	if r.dir == wholeDisk {
+	switch {
+	case r.folder != "":
+		return " (directory " + r.folder + ")"
+	case r.dir == wholeDisk:
 		return ""
 	}
 	return " (log directory " + cluster.DirPath(r.dir) + ")"
@@ -120,16 +168,21 @@ func (w *Injector) advanceRestore(r *restore) bool {
 		r.registeredAt = w.Newest.Offset()
 	}
 	switch {
-	case w.Now < r.due:
+	case r.done:
+		return w.caughtUp(r)
+	case w.Now < r.due || r.stopping:
 	case r.order == leadsLastAlone && r.inSync == nil:
 		w.failOtherBrokers(r)
-	case w.restorable(r):
-		w.putBack(r)
-		w.poll(func() bool { return w.caughtUp(r) })
-		return true
 	case w.Now > r.due+restorePatience:
 		w.restoring = nil
 		return true
+	case !w.restorable(r):
+	case r.folder != "":
+		r.stopping = r.n.Strike(scenario.CleanRestart)
+	default:
+		cutPower(r.n)
+		w.replaceFiles(r)
+		w.orderStarts(r)
 	}
 	return false
 }
@@ -153,8 +206,10 @@ func (w *Injector) failOtherBrokers(r *restore) {
 func (w *Injector) placesOn(r *restore) (places []cluster.Place) {
 	for t := range w.Newest.Topics() {
 		for i, p := range t.Partitions {
-			if slices.Contains(p.Replicas, r.n.Self()) && (r.dir == wholeDisk || inDir(r.n, t, i, r.dir)) {
-				places = append(places, cluster.PlaceOf(t, int32(i)))
+			at := cluster.PlaceOf(t, int32(i))
+			if slices.Contains(p.Replicas, r.n.Self()) && (r.dir == wholeDisk || inDir(r.n, t, i, r.dir)) &&
+				(r.folder == "" || at.ID == r.part) {
+				places = append(places, at)
 			}
 		}
 	}
@@ -163,13 +218,13 @@ func (w *Injector) placesOn(r *restore) (places []cluster.Place) {
 
 // restorable reports whether the guarantees promise that the restore loses nothing now.
 func (w *Injector) restorable(r *restore) bool {
-	if r.dir < 1 && w.Opt.Nodes[r.n.ID].Voter && !w.quorumSurvives(r) {
+	if w.hitsVoter(r) && (!w.quorumSurvives(r) || w.firstBoot != nil && !w.firstBoot.complete()) {
 		return false
 	}
 	b, registered := w.Newest.Broker(r.n.Self())
 	for _, p := range w.placesOn(r) {
 		others := p.Replicas
-		if !registered || !r.missedBy(b.Incarnation) {
+		if !registered || !r.missedBy(b.Incarnation) || r.folder != "" {
 			// The restore looks like a crash, so only replicas that were in sync are compared.
 			others = slices.Concat(p.Isr, r.inSync[p.ID])
 		}
@@ -203,8 +258,8 @@ func (w *Injector) quorumSurvives(r *restore) bool {
 	})
 }
 
-// putBack replaces the node's files with the copy.
-func (w *Injector) putBack(r *restore) {
+// replaceFiles puts the copy in place. The node is down, and all its files are synced.
+func (w *Injector) replaceFiles(r *restore) {
 	n := r.n
 	var ids []stream.ID
 	for _, p := range w.placesOn(r) {
@@ -215,27 +270,57 @@ func (w *Injector) putBack(r *restore) {
 	}
 	w.Struck(r.kind, n.Name)
 	w.Note(n.Name, "operator: the files are replaced"+r.scope())
-	cutPower(n)
-	if w.Restored(n, ids); r.dir < 1 {
+	if r.done, n.StaleCopy = true, r.part; w.hitsVoter(r) && r.order == othersRun {
+		r.failover = r.registeredAt
+	}
+	if w.Restored(n, ids); r.hitsMetadata() {
 		w.Quorum.Restored(n.Self(), w.provable(r))
 	}
 	if err := n.Disk.Restore(r.path(), r.backup); err != nil {
 		w.Fail(cluster.Crash, "wipe", err.Error())
 	}
-	for _, other := range w.Nodes {
-		if other != n && (r.order == startsFirst || r.order == startsLast) {
-			cutPower(other)
+	if r.kind == scenario.WipedInService && w.firstBoot != nil {
+		w.firstBoot.wiped(n)
+	}
+}
+
+// orderStarts makes all nodes lose power if the restored node is to start first or last. The other
+// controllers wait only for a restored controller.
+func (w *Injector) orderStarts(r *restore) {
+	if r.order != startsFirst && r.order != startsLast {
+		return
+	}
+	for _, n := range w.Nodes {
+		if n != r.n {
+			cutPower(n)
 		}
-		if other != n && r.order == startsFirst && w.Opt.Nodes[other.ID].Broker || other == n && r.order == startsLast {
-			other.DownUntil = w.Now + r.lead
+		waits := n != r.n && (w.Opt.Nodes[n.ID].Broker || w.hitsVoter(r))
+		if r.order == startsFirst && waits || r.order == startsLast && n == r.n {
+			n.DownUntil = w.Now + r.lead
 		}
 	}
+}
+
+// interruptCatchUp crashes the quorum leader when a restored voter has copied only a part of the
+// metadata, which includes its own last registration.
+func (w *Injector) interruptCatchUp(n *cluster.Node) {
+	r := w.restoring
+	if r == nil || r.n != n || r.failover == 0 || w.Quorum.EndOf(n.Self()) <= r.failover {
+		return
+	}
+	r.failover = 0
+	w.later(0, func() {
+		if leader := w.QuorumLeader(); leader != nil {
+			leader.DownUntil = w.Now + Second + r.lead
+			leader.Strike(scenario.ProcessCrash)
+		}
+	})
 }
 
 // caughtUp ends a restore once the node has what it had lost, so that the next one can begin.
 func (w *Injector) caughtUp(r *restore) bool {
 	n := r.n
-	if n.P == nil || !n.P.Booted || w.Quorum.EndOf(n.Self()) <= w.Newest.Offset() || len(n.Outdated) > 0 ||
+	if n.P == nil || !n.P.Booted || n.Forked || w.Quorum.EndOf(n.Self()) <= w.Newest.Offset() || len(n.Outdated) > 0 ||
 		!w.Quorum.Stores(n.Self(), w.Newest.Offset()) {
 		return false
 	}

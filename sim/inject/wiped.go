@@ -56,6 +56,7 @@ func spared(n *cluster.Node) bool {
 func replaceDisk(n *cluster.Node) {
 	n.W.Quorum.DiskLost(n.Self())
 	n.Back, n.Wiped = nil, true
+	n.W.Restored(n, nil)
 	if err := n.Disk.Wipe(""); err != nil {
 		n.W.Fail(cluster.Crash, "wipe", err.Error())
 		return
@@ -151,7 +152,8 @@ func (w *Injector) spares(n *cluster.Node) bool {
 func (w *Injector) Abstaining() (count int) {
 	for _, v := range w.Voters() {
 		_, err := v.Disk.Peek(evidence.ConflictFile)
-		if err == nil || v.Wiped && w.Newest != nil && w.Quorum.EndOf(v.Self()) <= w.Newest.Offset() {
+		if err == nil || v.Wiped && w.Newest != nil &&
+			(w.Quorum.EndOf(v.Self()) <= w.Newest.Offset() || !v.RegisteredSinceWipe()) {
 			count++
 		}
 	}

@@ -123,6 +123,8 @@ const (
 	SlowMetadataTransfer
 	WrongNodeReached
 	RolledOut
+	SecondCluster
+	ShortLogFound
 	Kinds
 )
 
@@ -254,4 +256,6 @@ var Names = [Kinds]string{
 	SlowMetadataTransfer: "a timer of a quorum follower fired while the leader's response was arriving slowly",
 	WrongNodeReached:     "a node reached another node than the one whose address it used",
 	RolledOut:            "a rolling restart that waits for readiness has restarted every node",
+	SecondCluster:        "a wiped controller with --standalone started a second cluster",
+	ShortLogFound:        "recovery found that a restored partition directory lacked records",
 }

@@ -44,6 +44,7 @@ type Moment struct {
 	Now clock.Time
 	// Until then the process does nothing, its disk is slow, and packets between nodes are lost.
 	Paused, Slow, Lossy clock.Time
+	Forwarding          clock.Time // when a forwarded request last made progress on a slow link
 	Stopping            bool
 	Unheard             bool // the controller has not answered it for long: others may lead what it leads
 	Released            bool // as of a Step
@@ -151,7 +152,7 @@ func (a *Answers) checkTimeout(c *Conn, m *Moment, h *request) {
 	if !a.alone && h.request.Produce == nil {
 		// It is sent on to the controller, as soon as there is one, and its time begins anew there,
 		// as with Kafka.
-		due += clock.Time(h.timeoutMs) * clock.Millisecond
+		due = max(due, m.Forwarding) + clock.Time(h.timeoutMs)*clock.Millisecond
 	}
 	if m.Lossy > h.at {
 		due += lossyLate

@@ -97,3 +97,8 @@ func (r *Replicas) CommittedEnds() map[stream.ID]record.Offset {
 	}
 	return ends
 }
+
+// IsVoter reports whether a voter set that may count has a node with its current disk.
+func (q *Quorum) IsVoter(node record.NodeID) bool {
+	return slices.ContainsFunc(q.InQuestion(), func(s Voters) bool { return s.Has(q.node(node).disk()) })
+}

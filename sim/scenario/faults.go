@@ -61,19 +61,20 @@ const (
 
 	// The remaining kinds occur only in the operator profile.
 
-	RestoredBackup   // a node or a log directory is restored from a backup of the stopped node
-	RestoredSnapshot // likewise, from a disk snapshot of the running node
-	WipedInService   // likewise, it is wiped although the cluster counts on it, and keeps its flags
-	FailedWriteback  // an fsync fails, and the node restarts without a reboot
-	FilledDisk       // another program fills the disk of any node for some seconds
-	CleanupJob       // another process removes the *-delete directories, with the journal
-	SegmentRemoved   // another process removes an active segment
-	LimitedBandwidth // the links between a node and the others carry few bytes per second
-	SwappedAddresses // two nodes get each other's addresses for a while
-	StaleDNS         // one node resolves two names to each other's addresses for a while
-	ReadinessRollout // the nodes restart one by one, each when the previous one is ready
-	RollingChange    // likewise, and each gets a new setting
-	JournalReuseCut  // the power fails during the first write over an old part of a journal
+	RestoredBackup    // a node or a log directory is restored from a backup of the stopped node
+	RestoredSnapshot  // likewise, from a disk snapshot of the running node
+	WipedInService    // likewise, it is wiped although the cluster counts on it, and keeps its flags
+	FailedWriteback   // an fsync fails, and the node restarts without a reboot
+	FilledDisk        // another program fills the disk of any node for some seconds
+	CleanupJob        // another process removes the *-delete directories, with the journal
+	SegmentRemoved    // another process removes an active segment
+	LimitedBandwidth  // the links between a node and the others carry few bytes per second
+	SwappedAddresses  // two nodes get each other's addresses for a while
+	StaleDNS          // one node resolves two names to each other's addresses for a while
+	ReadinessRollout  // the nodes restart one by one, each when the previous one is ready
+	RollingChange     // likewise, and each gets a new setting
+	JournalReuseCut   // the power fails during the first write over an old part of a journal
+	RestoredPartition // one partition's directory is restored from a backup
 	FaultKinds
 )
 
@@ -105,9 +106,9 @@ var FaultTable = [FaultKinds]struct {
 	{"isolated node", 50}, {"split", 40}, {"cut between nodes", 50}, {"lossy network", 25}, {"rolling restart", 20},
 	{"node wiped", 25}, {"power loss of all nodes", 25}, {"directory wiped", 60}, {"folders moved", 30},
 	{"leader deposed", 40}, {"indexes removed", 30},
-	{"backup restored", 35},
-	{"snapshot restored", 35},
-	{"wiped in service", 25},
+	{"backup restored", 45},
+	{"snapshot restored", 45},
+	{"wiped in service", 35},
 	{"sync error without reboot", 30},
 	{"disk filled", 30},
 	{"cleanup job", 25},
@@ -118,6 +119,7 @@ var FaultTable = [FaultKinds]struct {
 	{"rolling restart by readiness", 20},
 	{"rolling change", 25},
 	{"power loss at journal reuse", 30},
+	{"partition restored", 30},
 }
 
 // LastFaults are the kinds after which a run ends.

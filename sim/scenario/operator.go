@@ -15,6 +15,12 @@ const (
 	ForRecovery Purpose = 0x2301
 )
 
+// The flags with which the controllers of a dynamic quorum first start.
+const (
+	InitialControllers = "--initial-controllers"
+	Standalone         = "--standalone" // on the first controller; the others join automatically
+)
+
 // backgroundKinds are the ordinary faults that also occur in the operator profile. Data corruption
 // is left out: together with a restore, it could destroy the last copy of a record.
 var backgroundKinds = []FaultKind{ProcessCrash, PowerLoss, PowerLossAt, CleanRestart, ConnReset, NodePause, SlowDisk,
@@ -53,7 +59,13 @@ func drawOperatedCluster(rng *prng.Source, seed uint64, p Profile) Options {
 	for o.VoterCount() < voters {
 		o.Nodes = append(o.Nodes, NodeOptions{Voter: true})
 	}
+	if flag := Pick(rng, "", InitialControllers, Standalone); voters == 3 && o.Eligible && (dedicated || flag != Standalone) {
+		if o.FirstBoot = flag; flag != "" {
+			o.Dirs = 1
+		}
+	}
 	drawPatience(rng, &o)
+	o.set("controller.quorum.fetch.max.bytes", Pick(rng, "1024", "1024", "1048576"))
 	if rng.IntN(3) == 0 {
 		o.Node = append(o.Node, drawSnapshots(seed)...)
 	}
@@ -95,12 +107,15 @@ func drawOperatorFaults(rng *prng.Source, o *Options) {
 			}
 		}
 	}
+	if o.FirstBoot != "" { // the flags matter only after a wipe
+		o.Faults[WipedInService] = o.Safety / 8 * o.Profile.rare()
+	}
 }
 
 // suits reports whether an operator fault applies to the cluster of a scenario.
 func (k FaultKind) suits(o *Options) bool {
 	switch k {
-	case RestoredBackup, RestoredSnapshot, WipedInService:
+	case RestoredBackup, RestoredSnapshot, WipedInService, RestoredPartition:
 		return o.BrokerCount() > 1
 	case LimitedBandwidth, SwappedAddresses, StaleDNS, ReadinessRollout, RollingChange:
 		return len(o.Nodes) > 1

@@ -110,7 +110,8 @@ type Options struct {
 	Disks       DiskOptions
 	Hardships   Hardships
 	Upgrade     UpgradeOptions
-	Operated    bool // the run has the faults of operators and hostile environments
+	Operated    bool   // the run has the faults of operators and hostile environments
+	FirstBoot   string // the flag that formats a dynamic quorum in such a run; "": the quorum is static
 }
 
 // Ahead reports whether folders are made ahead of their Creates and removed behind their Deletes, as the production store has it; else these do it all.
@@ -490,6 +491,9 @@ func (o *Options) Lines() []string {
 	}
 	if len(o.Nodes) > 1 && !o.Eligible {
 		out = append(out, "formatted without eligible.leader.replicas.version")
+	}
+	if o.FirstBoot != "" {
+		out = append(out, "the controllers keep the flag "+o.FirstBoot)
 	}
 	out = append(out, o.Txns.lines()...)
 	out = append(out, o.Voters.lines()...)

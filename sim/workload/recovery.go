@@ -43,6 +43,16 @@ func (r *recovery) Enter(p cluster.Phase) {
 	w.WakeAt(w.Now, r.actor)
 }
 
+// Pending keeps the run going until a controller that has started a second cluster has halted.
+func (r *recovery) Pending() string {
+	for _, n := range r.w.Nodes {
+		if n.Forked {
+			return "controller " + n.Name + " has started a second cluster and has not halted"
+		}
+	}
+	return ""
+}
+
 // Wake implements cluster.Actor.
 func (r *recovery) Wake() {
 	w := r.w
