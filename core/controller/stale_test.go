@@ -130,6 +130,8 @@ func TestUnverifiedReplicaWaitsForWitnesses(t *testing.T) {
 	diverged := evidence.Report{End: 9, Epochs: []stream.EpochStart{{}, {Epoch: 1, Start: 3}}}
 	damaged, relaxed, trimmed := logTo(5, 5), logTo(5, 5), logTo(5, 5)
 	damaged.Damaged, relaxed.Relaxed, trimmed.Start = true, true, 2
+	shortened := damaged
+	shortened.Shortened = true
 	type reports = map[record.NodeID]evidence.Report
 	for _, c := range []struct {
 		name          string
@@ -148,6 +150,10 @@ func TestUnverifiedReplicaWaitsForWitnesses(t *testing.T) {
 		{"a witness proves a loss", doubted(logTo(5, 5), 2), reports{2: logTo(9, 9)}, 0, 0},
 		{"a loss without fsync", doubted(relaxed, 2), reports{2: logTo(9, 9)}, 2, 2},
 		{"a witness has the damaged records", doubted(damaged, 2), reports{2: logTo(5, 5)}, 2, 2},
+		{"a witness has committed the missing end", doubted(shortened, 2), reports{2: logTo(5, 5)}, 2, 2},
+		{"a witness may have the missing end", doubted(shortened, 2), reports{2: logTo(5, 3)}, 0, 0},
+		{"a witness may have it in a later epoch", doubted(shortened, 2), reports{2: diverged}, 0, 0},
+		{"no witness has the missing end", doubted(shortened, 2), reports{2: logTo(3, 3)}, 1, 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := offline(t, true, 1)

@@ -139,15 +139,27 @@ func (e *election) verified(d *draft, candidates []record.NodeID, unclean bool) 
 			best = id
 		}
 	}
+	if other := e.mostComplete(d); e.logOf(d, best).Shortened && other != record.NoNode && !e.logOf(d, other).Damaged {
+		// The other log has records where this one has lost its own, but does not know that they are
+		// committed. Under this leader it could truncate their only copy, so the operator must decide.
+		if unclean {
+			return other
+		}
+		return record.NoNode
+	}
 	return best
 }
 
-// mostComplete returns the serving replica that has reported the most recent log, or NoNode.
+// mostComplete returns the serving replica that has reported the most recent log, or NoNode. Of
+// equally recent logs, it prefers one that has not lost its last records.
 func (e *election) mostComplete(d *draft) record.NodeID {
 	best := record.NoNode
 	for _, id := range d.replicas {
 		r := e.logOf(d, id)
-		if r != nil && e.serves(d, id) && (best == record.NoNode || r.Ahead(&e.logOf(d, best).Report)) {
+		if r == nil || !e.serves(d, id) {
+			continue
+		}
+		if b := e.logOf(d, best); b == nil || r.Ahead(&b.Report) || b.Shortened && !b.Ahead(&r.Report) {
 			best = id
 		}
 	}

@@ -31,6 +31,7 @@ type Report struct {
 	Gone       bool // the directory of the replica was wiped or removed
 	Damaged    bool // the log has corrupt ranges
 	Relaxed    bool // the broker acknowledges without fsync, so a power loss may shorten the log
+	Shortened  bool // the records at the end of the log are missing, and its Epochs may not cover them
 }
 
 // LastEpoch returns the log's latest leader epoch, or NoEpoch.
@@ -65,7 +66,7 @@ func (r *Report) Replaces(other *Report) bool {
 // AppendReport encodes a report.
 func AppendReport(dst []byte, r *Report) []byte {
 	dst = appendInts(append(dst, r.ID.Topic[:]...), int64(r.ID.Partition), int64(r.LeaderEpoch), int64(r.Start),
-		int64(r.HighWatermark), int64(r.End), flags(r.Unverified, r.Stale, r.Gone, r.Damaged, r.Relaxed),
+		int64(r.HighWatermark), int64(r.End), flags(r.Unverified, r.Stale, r.Gone, r.Damaged, r.Relaxed, r.Shortened),
 		int64(len(r.Epochs)))
 	for _, e := range r.Epochs {
 		dst = appendInts(dst, int64(e.Epoch), int64(e.Start))
@@ -94,7 +95,7 @@ func Reports(req *kmsg.BrokerHeartbeatRequest) (reports []Report, ok bool) {
 	for r.more() {
 		x := Report{ID: stream.ID{Topic: r.uuid(), Partition: int32(r.int())}, LeaderEpoch: record.Epoch(r.int()),
 			Start: record.Offset(r.int()), HighWatermark: record.Offset(r.int()), End: record.Offset(r.int())}
-		r.flags(&x.Unverified, &x.Stale, &x.Gone, &x.Damaged, &x.Relaxed)
+		r.flags(&x.Unverified, &x.Stale, &x.Gone, &x.Damaged, &x.Relaxed, &x.Shortened)
 		for n := r.count(); n > 0 && !r.bad; n-- {
 			x.Epochs = append(x.Epochs, stream.EpochStart{Epoch: record.Epoch(r.int()), Start: record.Offset(r.int())})
 		}
