@@ -420,6 +420,11 @@ func (v *voters) ask(i int, body kmsg.Request, back func(*contract.Reply)) {
 			Partitions: []api.FetchPartition{{TopicID: f.Topics[0].TopicID,
 				CurrentEpoch: record.Epoch(p.CurrentLeaderEpoch), Offset: record.Offset(p.FetchOffset),
 				LastFetchedEpoch: record.Epoch(p.LastFetchedEpoch), MaxBytes: p.PartitionMaxBytes}}}
+		f.UnknownTags.Each(func(tag uint32, value []byte) {
+			if tag == evidence.Tag {
+				r.Fetch.Position = value
+			}
+		})
 	}
 	v.step(i, contract.Event{Kind: contract.EvRequest, Request: r})
 }

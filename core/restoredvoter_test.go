@@ -104,3 +104,31 @@ func TestMovedMetadataLogsElectLeader(t *testing.T) {
 	}
 	v.leader(-1)
 }
+
+// A broker that has followed a second cluster keeps that cluster's epoch after the operator has discarded it.
+func TestLeaderOvertakesEpochOfObserver(t *testing.T) {
+	v := newVoters(t, 1)
+	leader := v.leader(-1)
+	var fetch kmsg.FetchRequest
+	v.calls = func(_ int, body kmsg.Request) {
+		if req, ok := body.(*kmsg.FetchRequest); ok {
+			fetch = *req
+		}
+	}
+	v.run(2000)
+	v.calls = nil
+	later := v.nodes[leader].core.Quorum().Epoch + 5
+	fetch.ReplicaState.ID, fetch.Topics = 7, slices.Clone(fetch.Topics)
+	fetch.Topics[0].Partitions = slices.Clone(fetch.Topics[0].Partitions)
+	fetch.Topics[0].Partitions[0].CurrentLeaderEpoch = int32(later)
+	for second := range 8 {
+		if epoch := v.nodes[leader].core.Quorum().Epoch; second < 5 && epoch >= later {
+			t.Fatalf("the leader gave up its epoch after only %d s", second)
+		}
+		v.ask(leader, &fetch, func(*contract.Reply) {})
+		v.run(1000)
+	}
+	if epoch := v.nodes[v.leader(-1)].core.Quorum().Epoch; epoch <= later {
+		t.Errorf("the quorum is in epoch %d, want one above the observer's epoch %d", epoch, later)
+	}
+}

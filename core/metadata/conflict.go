@@ -35,6 +35,7 @@ type stale struct {
 	times          epochTimes
 	voterCommitted evidence.Point // by the latest request of a candidate or leader
 	suspicion      *suspicion
+	laterEpoch     laterEpoch
 	reported       []record.NodeID // peers whose conflict this leader has logged
 }
 
@@ -187,6 +188,7 @@ func (l *Log) contradicts(peer record.NodeID, epoch record.Epoch, p *evidence.Po
 			l.onConflict(peer, p.Last)
 			return true
 		}
+		l.noteEpoch(epoch)
 	case epoch <= q.Epoch():
 		l.onConflict(peer, p.Committed)
 		return true
@@ -194,6 +196,29 @@ func (l *Log) contradicts(peer record.NodeID, epoch record.Epoch, p *evidence.Po
 		s.suspicion = &suspicion{peer, epoch, p.Committed, l.Append([]image.Record{&image.NoOpRecord{}})}
 	}
 	return false
+}
+
+// laterEpoch is since when a leader has had requests from a later epoch than its own.
+type laterEpoch struct {
+	own   record.Epoch
+	since contract.Instant
+}
+
+// laterEpochWait is how long a leader ignores such requests, in nanoseconds. An election in that epoch
+// would have deposed it by then.
+const laterEpochWait = 5_000_000_000
+
+// noteEpoch moves the quorum past the epoch of a peer that keeps using a later one. That peer has learned
+// its epoch from a second history that was discarded since, and would reject this leader forever.
+func (l *Log) noteEpoch(epoch record.Epoch) {
+	own, seen := l.Quorum.Epoch(), &l.stale.laterEpoch
+	switch {
+	case epoch <= own:
+	case seen.own != own:
+		*seen = laterEpoch{own, l.Now.Mono}
+	case l.Now.Mono-seen.since >= laterEpochWait:
+		l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.Overtake(now, epoch, f) })
+	}
 }
 
 // onConflict acts on a proven conflict, as the leader.

@@ -100,7 +100,9 @@ func (l *Log) standsFor(directory int16, named bool) bool {
 	return anyDisk || directory == l.fingerprint()
 }
 
-func (l *Log) fingerprint() int16 { return evidence.Fingerprint(l.logdir.Dirs[contract.MetadataDir].ID) }
+func (l *Log) fingerprint() int16 {
+	return evidence.Fingerprint(l.logdir.Dirs[contract.MetadataDir].ID)
+}
 
 // mayBeRestored reports whether a candidate knows an incarnation of this voter that the directory's
 // history lacks, while the log is still being read. Only the whole log shows whether the disk is outdated.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"odradek/core/contract"
+	"odradek/core/evidence"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/vfs/memory"
@@ -320,8 +321,11 @@ func (w *Injector) interruptCatchUp(n *cluster.Node) {
 // caughtUp ends a restore once the node has what it had lost, so that the next one can begin.
 func (w *Injector) caughtUp(r *restore) bool {
 	n := r.n
+	if _, abstains := n.Disk.DurableData(n.Disk.Root(0) + evidence.ConflictFile); abstains {
+		return false
+	}
 	if n.P == nil || !n.P.Booted || n.Forked || w.Quorum.EndOf(n.Self()) <= w.Newest.Offset() || len(n.Outdated) > 0 ||
-		!w.Quorum.Stores(n.Self(), w.Newest.Offset()) {
+		!w.Quorum.Stores(n.Self(), w.Newest.Offset()) || !n.RegisteredSinceWipe() {
 		return false
 	}
 	w.restoring = nil
