@@ -105,7 +105,8 @@ func TestDuelSeeds(t *testing.T) {
 func TestClusterEdits(t *testing.T) {
 	t.Parallel()
 	for _, p := range []scenario.Profile{{Name: scenario.Quorum, Rate: scenario.Usual},
-		{Name: scenario.Duel, Rate: scenario.Usual}, {Name: scenario.Cluster, Rate: scenario.Usual}} {
+		{Name: scenario.Duel, Rate: scenario.Usual}, {Name: scenario.Cluster, Rate: scenario.Usual},
+		{Name: scenario.Operator, Rate: scenario.Usual}} {
 		for seed := range fewer(4) {
 			whole := Run(cluster.Config{Options: scenario.Draw(seed, p)})
 			if again := Run(cluster.Config{Options: scenario.Draw(seed, p),

@@ -115,6 +115,7 @@ type process struct {
 	handsOver contract.Move
 	lacks     []stream.ID // logs of which the start has found a copy alone
 	told      map[Lane]Time
+	awaited   []awaitedCall
 	comeback  comeback
 	knownFree []int64 // by DirID: the free space that the core last received
 }

@@ -58,6 +58,7 @@ func (n *Node) observe(ev *contract.Event) {
 	}
 	if w.Opt.Operated && !w.Cfg.BlackBox {
 		n.checkFloors(ev)
+		n.checkDeposed(ev)
 	}
 	if w.Groups != nil {
 		w.Groups.Observe(n.lastStep(), w.Newest)

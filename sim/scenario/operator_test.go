@@ -1,0 +1,20 @@
+package scenario
+
+import "testing"
+
+// The seeds of the other profiles must keep their runs when an operator fault is added.
+func TestOperatorFaultsOccurOnlyInTheirProfile(t *testing.T) {
+	for _, row := range profileTable() {
+		var enabled [FaultKinds]bool
+		for seed := uint64(0); seed < 200 && row.draw != nil; seed++ {
+			for k, mean := range Draw(seed, Profile{Name: row.name, Rate: Usual}).Faults {
+				enabled[k] = enabled[k] || mean > 0
+			}
+		}
+		for k := firstOperatorKind; k < FaultKinds; k++ {
+			if want := row.name == Operator; enabled[k] != want {
+				t.Errorf("profile %s enables the fault %q: %t, want %t", row.name, Fault(k), enabled[k], want)
+			}
+		}
+	}
+}
