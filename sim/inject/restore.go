@@ -300,6 +300,9 @@ func (w *Injector) orderStarts(r *restore) {
 			n.DownUntil = w.Now + r.lead
 		}
 	}
+	if w.hitsVoter(r) && r.order == startsLast && r.lead < Second { // it still reads its log during the election
+		r.n.DownUntil, r.n.SlowUntil, r.n.SlowBy = 0, w.Now+w.Opt.Downtime+pollEvery, 2000
+	}
 }
 
 // interruptCatchUp crashes the quorum leader when a restored voter has copied only a part of the
