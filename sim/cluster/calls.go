@@ -92,7 +92,7 @@ func (l *PeerLane) carryOut() {
 		l.Ch = nil
 	}
 	if fx.Dial != "" {
-		addr := l.n.resolve(fx.Dial)
+		addr := resolve(l.n, fx.Dial)
 		l.Ch = w.Dial(l, fmt.Sprintf("%s-%v", l.n.Name, l.Lane), addr)
 		l.Ch.From, l.Ch.fromLife, l.Ch.misrouted, l.transfer = l.n, l.life, addr != fx.Dial, transfer{}
 	}

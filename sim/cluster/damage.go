@@ -80,7 +80,7 @@ func (n *Node) checkLost(root, folder string, o *contract.Opened) {
 		}
 		return
 	}
-	if n.hasStaleCopy(n.W.Opt.Topics[topic].Name, partition) {
+	if hasStaleCopy(n, n.W.Opt.Topics[topic].Name, partition) {
 		if len(o.Lost) > 0 {
 			n.W.Reach(mark.ShortLogFound)
 		}
@@ -162,7 +162,7 @@ func (p *partLedger) HurtFrom(offset record.Offset) bool {
 // hurtIn reports whether a partition was hit.
 func (n *Node) hurtIn(topic string, partition int32) bool {
 	p := n.W.Ledger.Named(topic, partition)
-	return p != nil && p.HurtHere(n) || n.hasStaleCopy(topic, partition)
+	return p != nil && p.HurtHere(n) || hasStaleCopy(n, topic, partition)
 }
 
 // Named finds a partition; nil if no client's ledger has it.

@@ -24,7 +24,7 @@ const deposedBound = 100 * Millisecond
 
 // checkDeposed checks that a request to a former controller or a fenced leader does not delay the
 // request to its successor.
-func (n *Node) checkDeposed(ev *contract.Event) {
+func checkDeposed(n *Node, ev *contract.Event) {
 	p, now := n.P, n.W.Now
 	p.awaited = slices.DeleteFunc(p.awaited, func(c awaitedCall) bool {
 		return ev.Kind == contract.EvAnswered && ev.Call == c.id ||
@@ -40,7 +40,7 @@ func (n *Node) checkDeposed(ev *contract.Event) {
 	}
 	for i := range p.awaited {
 		switch c := &p.awaited[i]; {
-		case p.Ends() || !n.knowsDeposed(c):
+		case p.Ends() || !knowsDeposed(n, c):
 			c.deposed = 0
 		case c.deposed == 0:
 			c.deposed = now
@@ -51,7 +51,7 @@ func (n *Node) checkDeposed(ev *contract.Event) {
 	}
 }
 
-func (n *Node) knowsDeposed(c *awaitedCall) bool {
+func knowsDeposed(n *Node, c *awaitedCall) bool {
 	if c.key != api.WriteTxnMarkers {
 		leader := n.Quorum().Leader
 		return leader != record.NoNode && leader != c.to

@@ -156,7 +156,7 @@ func (w *World) needQuorum(needed []bool) bool {
 // disturbedUntil is when the faults end of a node, and of its ways to some others.
 func (n *Node) disturbedUntil(others []bool) Time {
 	w := n.W
-	if !n.Serving() || n.P.Ends() || n.anyDirFailed() || n.blocksMarkers() || n.Misrouted != nil {
+	if !n.Serving() || n.P.Ends() || n.anyDirFailed() || blocksMarkers(n) || n.Misrouted != nil {
 		return w.Now
 	}
 	until := max(n.P.started, n.PausedUntil, n.SlowUntil+SlowMost, n.RoomAt, n.Shut[0], n.Shut[1], w.LossyUntil)

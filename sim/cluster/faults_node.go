@@ -80,7 +80,7 @@ func (n *Node) tellRoom() {
 	default:
 		for i := range n.P.Dirs {
 			n.Tell(Lane{Kind: contract.EvSpace},
-				contract.Event{Kind: contract.EvSpace, Dir: stream.DirID(i), Free: n.freeIn(i)})
+				contract.Event{Kind: contract.EvSpace, Dir: stream.DirID(i), Free: freeIn(n, i)})
 		}
 	}
 }
@@ -111,7 +111,7 @@ func (n *Node) before(op memory.Op) error {
 		n.LosePower()
 		return nil
 	}
-	if n.CutAtReuse && n.reusesJournal(op) {
+	if n.CutAtReuse && reusesJournal(n, op) {
 		n.CutAtReuse, n.CutAt = false, op.N+1
 		n.W.Struck(scenario.JournalReuseCut, n.Name)
 	}

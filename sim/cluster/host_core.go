@@ -32,9 +32,9 @@ func (n *Node) timer() {
 	p := n.P
 	p.armed = 0
 	if at, ok := p.Core.Deadline(); ok && at <= n.mono() {
-		leader := n.receivingFrom()
+		leader := receivingFrom(n)
 		if n.step(&timeout); n.P == p {
-			n.checkContact(leader)
+			checkContact(n, leader)
 		}
 	} else {
 		n.arm()
@@ -88,7 +88,7 @@ func (n *Node) step(ev *contract.Event) {
 		return // it has ended
 	}
 	if n.W.Opt.Operated && !n.W.Cfg.BlackBox {
-		n.checkReady()
+		checkReady(n)
 	}
 	n.arm()
 }
@@ -171,7 +171,7 @@ func (n *Node) carryOut() {
 			n.finishStop(fx.Notes[i].Fields[0].Value == "true")
 			return
 		case contract.NoteMetadataConflict:
-			n.stopIfForkedEarlier()
+			stopIfForkedEarlier(n)
 		case contract.NoteFault:
 			n.W.Fail(Crash, "panic", fmt.Sprint(fx.Notes[i].Fields))
 		case contract.NoteBadSnapshot:

@@ -75,7 +75,7 @@ func (l *PeerLane) checkTimeout() {
 
 // forwarding returns when a request that this node forwards last made progress on a slow link. The
 // request's timeout restarts with each progress.
-func (n *Node) forwarding() (moved Time) {
+func forwarding(n *Node) (moved Time) {
 	for _, l := range n.P.Peers {
 		if l.Lane == contract.LaneForward {
 			moved = max(moved, l.slowMoved)
@@ -88,7 +88,7 @@ func (n *Node) forwarding() (moved Time) {
 const contactAfter = 400 * Millisecond
 
 // receivingFrom returns the quorum leader from which this follower is receiving a long response, or nil.
-func (n *Node) receivingFrom() *Node {
+func receivingFrom(n *Node) *Node {
 	for _, l := range n.P.Peers {
 		t := &l.transfer
 		if l.Lane != contract.LaneQuorum || l.Ch == nil || !l.Ch.throttled || !t.up || t.receiving == 0 ||
@@ -104,7 +104,7 @@ func (n *Node) receivingFrom() *Node {
 }
 
 // checkContact checks that a follower has not given up on the leader whose response it is receiving.
-func (n *Node) checkContact(leader *Node) {
+func checkContact(n *Node, leader *Node) {
 	if leader == nil {
 		return
 	}
@@ -115,7 +115,7 @@ func (n *Node) checkContact(leader *Node) {
 }
 
 // resolve returns the address that a node really reaches when it connects to addr.
-func (n *Node) resolve(addr string) string {
+func resolve(n *Node, addr string) string {
 	meant, control := n.W.listens(addr)
 	if to := n.Misrouted[meant]; to != nil {
 		if other, _ := n.W.listens(to.Address(control)); other != nil {

@@ -280,7 +280,7 @@ func (n *Node) Heal() {
 	if n.W.Opt.Stays && n.P != nil && !n.needsRestart() {
 		n.W.Reach(mark.StayedUp)
 		if n.W.Opt.Operated {
-			n.MeasureSpace()
+			MeasureSpace(n)
 		} else {
 			n.tellRoom()
 		}

@@ -45,7 +45,7 @@ func (n *Node) observe(ev *contract.Event) {
 	w := n.W
 	n.P.did = oracle.Step{Node: n.Self(), Life: n.Life, Event: ev, Effects: &n.P.Fx, Core: CoreView{n.P.Core},
 		Image: n.P.View.Image, Released: n.P.Core.Released()}
-	if n.followFork(); !w.Alone() && n.P.Booted && !w.Cfg.BlackBox && !n.Forked {
+	if followFork(n); !w.Alone() && n.P.Booted && !w.Cfg.BlackBox && !n.Forked {
 		if !n.halts() {
 			w.Quorum.Observe(n.lastStep())
 		}
@@ -57,8 +57,8 @@ func (n *Node) observe(ev *contract.Event) {
 		n.catchUp.Observe(n.lastStep(), w.Now)
 	}
 	if w.Opt.Operated && !w.Cfg.BlackBox {
-		n.checkFloors(ev)
-		n.checkDeposed(ev)
+		checkFloors(n, ev)
+		checkDeposed(n, ev)
 	}
 	if w.Groups != nil {
 		w.Groups.Observe(n.lastStep(), w.Newest)
@@ -95,7 +95,7 @@ func (n *Node) observe(ev *contract.Event) {
 func (n *Node) moment() *oracle.Moment {
 	return &oracle.Moment{Now: n.W.Now, Paused: n.PausedUntil, Slow: n.SlowUntil + SlowMost, Lossy: n.W.LossyUntil,
 		Stopping: n.P.Stopping, Unheard: !n.W.Alone() && n.W.Now-n.P.answered > n.session/2,
-		Forwarding: n.forwarding(), Released: n.P.Core.Released(), Core: CoreView{n.P.Core}, Image: n.P.View.Image}
+		Forwarding: forwarding(n), Released: n.P.Core.Released(), Core: CoreView{n.P.Core}, Image: n.P.View.Image}
 }
 
 // observeImage shows the oracles metadata that are about to be published.

@@ -23,7 +23,7 @@ func (l linking) Link(from, to string) error { return l.disk.HardLink(l.root+fro
 
 // CheckOpenFiles looks for segments and journals that another process has removed, as the production
 // store does once per second. It returns false if a sync in flight has postponed the check of a journal.
-func (n *Node) CheckOpenFiles() (done bool) {
+func CheckOpenFiles(n *Node) (done bool) {
 	if n.P == nil {
 		return true
 	}
@@ -44,7 +44,7 @@ func (n *Node) CheckOpenFiles() (done bool) {
 }
 
 // ActiveFiles returns the segment files of a partition directory, if the running process has its log open.
-func (n *Node) ActiveFiles(folder string) []string {
+func ActiveFiles(n *Node, folder string) []string {
 	for _, d := range n.P.Dirs {
 		for _, id := range d.Dir.Streams() {
 			if s, ok := n.P.Core.Look(id); ok && folder == fmt.Sprintf("%s%s-%d", d.root, s.Topic, id.Partition) {
@@ -57,18 +57,19 @@ func (n *Node) ActiveFiles(folder string) []string {
 }
 
 // AnyDirFailed reports whether a log directory of the running process is offline.
-func (n *Node) AnyDirFailed() bool { return n.anyDirFailed() }
+func AnyDirFailed(n *Node) bool { return n.anyDirFailed() }
 
 // noteWarning sets the coverage marks for the warnings of a log directory.
-func (n *Node) noteWarning(w segment.Warning) {
+func noteWarning(n *Node, w segment.Warning) {
 	if strings.Contains(w.Message, "page cache") {
 		n.W.Reach(mark.CacheRewritten)
 	}
 }
 
 // reusesJournal reports whether an operation is the first write over an old part of a journal.
-func (n *Node) reusesJournal(op memory.Op) bool {
-	if op.Kind != memory.OpWrite || !strings.HasSuffix(op.Path, oracle.JournalFile) || op.Off%n.W.Opt.Journal.Part != 0 {
+func reusesJournal(n *Node, op memory.Op) bool {
+	if op.Kind != memory.OpWrite || !strings.HasSuffix(op.Path, oracle.JournalFile) ||
+		op.Off%n.W.Opt.Journal.Part != 0 {
 		return false
 	}
 	data, _ := n.Disk.DurableData(op.Path)

@@ -25,7 +25,7 @@ func (w *World) newComeback() comeback {
 
 // Readyz reports whether /readyz would succeed. The production host ignores a missing controller and
 // stalled metadata for some seconds, so they are ignored here.
-func (n *Node) Readyz() bool {
+func Readyz(n *Node) bool {
 	if !n.Serving() || n.P.Ends() {
 		return false
 	}
@@ -38,9 +38,9 @@ func (n *Node) Readyz() bool {
 
 // checkReady checks, when a process first reports that it is ready, that the next node of a rolling
 // restart may stop: this node can vote, and has what was committed before it started.
-func (n *Node) checkReady() {
+func checkReady(n *Node) {
 	w, p := n.W, n.P
-	if w.Alone() || n.Forked || p.comeback.over || p.View.Image == nil || !n.Readyz() {
+	if w.Alone() || n.Forked || p.comeback.over || p.View.Image == nil || !Readyz(n) {
 		return
 	}
 	p.comeback.over = true
@@ -59,8 +59,8 @@ func (n *Node) checkReady() {
 				continue
 			}
 			if log, _ := p.Core.Look(id); log.LogEnd < p.comeback.committed[id] {
-				w.Fail(Correctness, "ready", fmt.Sprintf("broker %s reports that it is ready, but its replica of %s-%d "+
-					"ends at offset %d, and offsets below %d were committed before it started",
+				w.Fail(Correctness, "ready", fmt.Sprintf("broker %s reports that it is ready, but its replica of "+
+					"%s-%d ends at offset %d, and offsets below %d were committed before it started",
 					n.Name, t.Name, i, log.LogEnd, p.comeback.committed[id]))
 			}
 		}

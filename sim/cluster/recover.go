@@ -133,7 +133,7 @@ func (n *Node) openDirs(boot *contract.Boot) error {
 			IndexBytes: int64(n.W.Opt.Index.Bytes), SyncAllAbove: n.W.Opt.SyncAll,
 			SealAbove: n.W.Opt.Seal, FillStep: n.W.Opt.Fill, JournalPart: n.W.Opt.Journal.Part,
 			JournalLeast: n.W.Opt.Journal.Least})
-		d.Dir.OnWarning(n.noteWarning)
+		d.Dir.OnWarning(func(w segment.Warning) { noteWarning(n, w) })
 		if n.W.Opt.Ahead() {
 			d.Dir.RemoveLater()
 			d.Dir.SpreadWrites(2, backwards)
@@ -190,7 +190,7 @@ func (n *Node) claim(dir *segment.Dir, props segment.Properties, boot *contract.
 		return err
 	}
 	free, err := dir.FS().Free()
-	if free = min(free, n.freeIn(int(dir.ID()))); clean {
+	if free = min(free, freeIn(n, int(dir.ID()))); clean {
 		n.W.Reach(mark.CleanStart)
 	}
 	if clean && n.W.Opt.Operated {

@@ -63,7 +63,7 @@ func (w *World) OutdatedSince(topic string, partition int32, event int64) bool {
 // followFork notices when a wiped controller with --standalone has started a second cluster. It may do
 // that if no other controller responds. Until it halts, the quorum oracles ignore that node, and check
 // that no other node follows it.
-func (n *Node) followFork() {
+func followFork(n *Node) {
 	if !n.MayFork || n.Forked || !n.P.Booted || n.Quorum().Observer {
 		return
 	}
@@ -75,7 +75,7 @@ func (n *Node) followFork() {
 
 // stopIfForkedEarlier is the operator's response to a metadata-conflict event. Only the process that has
 // started a second cluster must halt by itself: a later one cannot tell which history is the outdated one.
-func (n *Node) stopIfForkedEarlier() {
+func stopIfForkedEarlier(n *Node) {
 	if n.Forked && n.Life != n.forkedIn && !n.ForkHalted {
 		n.W.Note(n.Name, "operator: the node is stopped because of the metadata conflict")
 		n.ForkHalted = true
@@ -84,7 +84,7 @@ func (n *Node) stopIfForkedEarlier() {
 }
 
 // hasStaleCopy reports whether a node's replica is a restored partition directory that has not caught up.
-func (n *Node) hasStaleCopy(topic string, partition int32) bool {
+func hasStaleCopy(n *Node, topic string, partition int32) bool {
 	if n.StaleCopy == (stream.ID{}) || n.StaleCopy.Partition != partition || !slices.Contains(n.Outdated, n.StaleCopy) {
 		return false
 	}
@@ -94,7 +94,7 @@ func (n *Node) hasStaleCopy(topic string, partition int32) bool {
 
 // RegisteredSinceWipe reports whether the metadata has no controller registration from before the node's
 // last wipe or restore.
-func (n *Node) RegisteredSinceWipe() bool {
+func RegisteredSinceWipe(n *Node) bool {
 	c := n.W.Newest.Controller(n.Self())
 	return c == nil || slices.Contains(n.Incarnations[n.outdatedBy:], c.IncarnationID)
 }

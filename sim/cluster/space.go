@@ -23,7 +23,7 @@ type Shortage struct {
 	Free int64
 }
 
-func (n *Node) freeIn(dir int) int64 {
+func freeIn(n *Node, dir int) int64 {
 	if slices.Contains(n.Shortage.Dirs, dir) {
 		return n.Shortage.Free
 	}
@@ -32,12 +32,12 @@ func (n *Node) freeIn(dir int) int64 {
 
 // MeasureSpace reports the free space to the core and the log directories, as the production host does
 // periodically.
-func (n *Node) MeasureSpace() {
+func MeasureSpace(n *Node) {
 	if n.P == nil || !n.P.Booted || n.P.Stopping {
 		return
 	}
 	for i, d := range n.P.Dirs {
-		free := n.freeIn(i)
+		free := freeIn(n, i)
 		n.Tell(Lane{Kind: contract.EvSpace}, contract.Event{Kind: contract.EvSpace, Dir: d.Dir.ID(), Free: free})
 		d.Dir.SetScarce(free < logdir.ScarceSpace)
 		events := d.Dir.Reclaim(func(stream.ID) bool { return false }, nil)
@@ -59,7 +59,7 @@ const (
 
 // checkFloors checks that a step writes no records of producers into the space that is reserved for
 // coordinators, markers and metadata.
-func (n *Node) checkFloors(ev *contract.Event) {
+func checkFloors(n *Node, ev *contract.Event) {
 	p := n.P
 	switch ev.Kind {
 	case contract.EvBoot:
@@ -97,7 +97,7 @@ type fullReplica struct {
 // leadership, within a broker session timeout if the other in-sync replicas satisfy min.insync.replicas.
 func (w *World) CheckFullReplicas() {
 	was := w.fullSince
-	if w.fullSince = nil; w.Newest == nil || !slices.ContainsFunc(w.Nodes, (*Node).isShort) {
+	if w.fullSince = nil; w.Newest == nil || !slices.ContainsFunc(w.Nodes, isShort) {
 		return
 	}
 	w.fullSince = map[fullReplica]Time{}
@@ -118,7 +118,7 @@ func (w *World) CheckFullReplicas() {
 	}
 }
 
-func (n *Node) isShort() bool { return len(n.Shortage.Dirs) > 0 }
+func isShort(n *Node) bool { return len(n.Shortage.Dirs) > 0 }
 
 // expendable returns the members of an ISR whose log directory is full, if the others are enough.
 func (w *World) expendable(p Place) (full []record.NodeID) {
@@ -154,4 +154,4 @@ func (w *World) calmSince() (since Time) {
 }
 
 // blocksMarkers reports whether a disk is too full even for transaction markers.
-func (n *Node) blocksMarkers() bool { return n.isShort() && n.Shortage.Free < markerFloor }
+func blocksMarkers(n *Node) bool { return isShort(n) && n.Shortage.Free < markerFloor }

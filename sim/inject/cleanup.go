@@ -40,7 +40,7 @@ func (w *Injector) runCleanupJob(b *cluster.Strike) (removed bool) {
 	if !removed {
 		return false
 	}
-	w.later(b.Size, func() { w.poll(n.CheckOpenFiles) })
+	w.later(b.Size, func() { w.poll(func() bool { return cluster.CheckOpenFiles(n) }) })
 	if b.Half {
 		w.later(Time(b.Small)*b.Size/40, func() { cutPower(n) })
 	}
@@ -52,18 +52,18 @@ func (w *Injector) runCleanupJob(b *cluster.Strike) (removed bool) {
 func (w *Injector) removeSegment(b *cluster.Strike) bool {
 	n := b.N
 	folders := partitionFolders(n)
-	if !n.Serving() || n.P.Ends() || n.AnyDirFailed() || len(folders) == 0 {
+	if !n.Serving() || n.P.Ends() || cluster.AnyDirFailed(n) || len(folders) == 0 {
 		return false
 	}
 	folder := folders[b.Small%len(folders)]
-	files := n.ActiveFiles(folder)
+	files := cluster.ActiveFiles(n, folder)
 	if len(files) == 0 {
 		return false
 	}
 	w.Note(n.Name, "operator: a cleanup job removes "+files[len(files)-1])
 	asAnotherProcess(n, func() error {
 		err := errors.Join(n.Disk.Unlink(files[len(files)-1]), n.Disk.Mount().SyncDir(folder))
-		n.CheckOpenFiles()
+		cluster.CheckOpenFiles(n)
 		return err
 	})
 	w.restartSoon(n, b)
@@ -90,7 +90,8 @@ func (w *Injector) RestoreJournals(n *cluster.Node) {
 				continue
 			}
 			_ = fs.Mkdir(root + oracle.JournalFolder) // if it fails, so does the link
-			if linking := fs.HardLink(root+oracle.JournalLink, root+oracle.JournalFile); !errors.Is(linking, vfs.ErrExist) {
+			linking := fs.HardLink(root+oracle.JournalLink, root+oracle.JournalFile)
+			if !errors.Is(linking, vfs.ErrExist) {
 				err = errors.Join(err, linking)
 			}
 		}

@@ -116,10 +116,8 @@ func (w *Injector) hit(k scenario.FaultKind, b *cluster.Strike) bool {
 	case scenario.ClockSkew:
 		runSkewed(n, int64(b.Size/Microsecond)%200_000-100_000, 10*b.Size)
 		return true
-	default:
-		return w.hitOperator(k, b)
 	}
-	return false
+	return w.hitOperator(k, b)
 }
 
 // dirOf draws where a write or fsync fails: of two directories, mostly in the second, which the node can do without.

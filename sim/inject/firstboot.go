@@ -67,7 +67,8 @@ func (f *firstBoot) Identity(*cluster.Node, []string) []contract.KeyValue {
 
 // Start implements cluster.Membership.
 func (f *firstBoot) Start(n *cluster.Node) contract.QuorumStart {
-	start := contract.QuorumStart{Joins: true, Founds: f.founds(n), Standalone: f.founds(n), AcceptsLoss: f.discard[n.ID]}
+	start := contract.QuorumStart{Joins: true, Founds: f.founds(n), Standalone: f.founds(n),
+		AcceptsLoss: f.discard[n.ID]}
 	f.discard[n.ID] = false
 	return start
 }

@@ -7,7 +7,7 @@ import (
 	"odradek/sim/scenario"
 )
 
-// hitOperator is hit for the faults of the operator profile.
+// hitOperator is hit for the faults of the operator profile. It returns false for other kinds.
 func (w *Injector) hitOperator(k scenario.FaultKind, b *cluster.Strike) bool {
 	switch k {
 	case scenario.RestoredBackup, scenario.RestoredSnapshot, scenario.WipedInService, scenario.RestoredPartition:
@@ -67,7 +67,7 @@ func (w *Injector) fillDisk(b *cluster.Strike) bool {
 			n.Shortage = cluster.Shortage{}
 			w.Note(n.Name, "operator: the disk has free space again")
 		}
-		n.MeasureSpace()
+		cluster.MeasureSpace(n)
 	}
 	measure()
 	return true

@@ -328,7 +328,7 @@ func (w *Injector) caughtUp(r *restore) bool {
 		return false
 	}
 	if n.P == nil || !n.P.Booted || n.Forked || w.Quorum.EndOf(n.Self()) <= w.Newest.Offset() || len(n.Outdated) > 0 ||
-		!w.Quorum.Stores(n.Self(), w.Newest.Offset()) || !n.RegisteredSinceWipe() {
+		!w.Quorum.Stores(n.Self(), w.Newest.Offset()) || !cluster.RegisteredSinceWipe(n) {
 		return false
 	}
 	w.restoring = nil

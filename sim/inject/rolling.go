@@ -46,7 +46,7 @@ func (w *Injector) rollOn(r *rollout) {
 	started := len(n.Incarnations)
 	n.Strike(scenario.CleanRestart)
 	w.poll(func() bool {
-		if len(n.Incarnations) == started || !n.Readyz() {
+		if len(n.Incarnations) == started || !cluster.Readyz(n) {
 			return false
 		}
 		w.rollOn(r)

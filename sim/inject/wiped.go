@@ -153,7 +153,7 @@ func (w *Injector) Abstaining() (count int) {
 	for _, v := range w.Voters() {
 		_, err := v.Disk.Peek(evidence.ConflictFile)
 		if err == nil || v.Wiped && w.Newest != nil &&
-			(w.Quorum.EndOf(v.Self()) <= w.Newest.Offset() || !v.RegisteredSinceWipe()) {
+			(w.Quorum.EndOf(v.Self()) <= w.Newest.Offset() || !cluster.RegisteredSinceWipe(v)) {
 			count++
 		}
 	}

@@ -66,9 +66,8 @@ type replicaNode struct {
 	remade  []string // partitions of which its replica was damaged, and is copied anew
 	ended   int64    // the epoch of its broker when a process last did not stop in order
 
-	dropped map[stream.ID][]Batch // what replicas had that have moved away
-
-	rolledBack map[hadBatch]bool // what it had when it was restored or wiped
+	dropped    map[stream.ID][]Batch // what replicas had that have moved away
+	rolledBack map[hadBatch]bool     // what it had when it was restored or wiped
 
 	had      map[hadBatch]bool
 	anew     map[stream.ID]record.Offset // where a log last began anew: an earlier leader had deleted the rest
@@ -110,7 +109,8 @@ type batchPlace struct {
 func NewReplicas(run Run, nodes []Node, rules Rules, damage Damage) *Replicas {
 	r := &Replicas{findings: findings{run}, rules: rules, damage: damage, parts: map[stream.ID]*partition{}}
 	for _, n := range nodes {
-		r.nodes = append(r.nodes, &replicaNode{Node: n, had: map[hadBatch]bool{}, anew: map[stream.ID]record.Offset{}})
+		r.nodes = append(r.nodes, &replicaNode{Node: n, had: map[hadBatch]bool{}, anew: map[stream.ID]record.Offset{},
+			rolledBack: map[hadBatch]bool{}})
 	}
 	return r
 }

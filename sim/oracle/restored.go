@@ -32,15 +32,9 @@ func (r *Replicas) Replaceable(node record.NodeID, id stream.ID, name string, ot
 
 // Restored records that the given replicas of a node go back to an earlier state.
 func (r *Replicas) Restored(node record.NodeID, ids []stream.ID) {
-	n := r.node(node)
-	if n.rolledBack == nil {
-		n.rolledBack = map[hadBatch]bool{}
-	}
-	for _, l := range n.logs {
-		for _, b := range l.batches {
-			if slices.Contains(ids, l.id) {
-				n.rolledBack[hadBatch{l.id, b}] = true
-			}
+	for _, id := range ids {
+		for _, b := range r.node(node).log(id).batches {
+			r.node(node).rolledBack[hadBatch{id, b}] = true
 		}
 	}
 }

@@ -59,7 +59,8 @@ func drawOperatedCluster(rng *prng.Source, seed uint64, p Profile) Options {
 	for o.VoterCount() < voters {
 		o.Nodes = append(o.Nodes, NodeOptions{Voter: true})
 	}
-	if flag := Pick(rng, "", InitialControllers, Standalone); voters == 3 && o.Eligible && (dedicated || flag != Standalone) {
+	flag := Pick(rng, "", InitialControllers, Standalone)
+	if voters == 3 && o.Eligible && (dedicated || flag != Standalone) {
 		if o.FirstBoot = flag; flag != "" {
 			o.Dirs = 1
 		}

@@ -35,7 +35,8 @@ type recovery struct {
 
 func (r *recovery) Enter(p cluster.Phase) {
 	w := r.w
-	if p != cluster.PhaseDrain || !slices.ContainsFunc(w.Nodes, func(n *cluster.Node) bool { return len(n.Outdated) > 0 }) {
+	outdated := func(n *cluster.Node) bool { return len(n.Outdated) > 0 }
+	if p != cluster.PhaseDrain || !slices.ContainsFunc(w.Nodes, outdated) {
 		return
 	}
 	r.rng, r.actor, r.due = scenario.Source(w.Opt.Seed, scenario.ForRecovery), w.AddActor(r), w.Now+recoveryPatience

@@ -2,7 +2,6 @@ package memory
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 )
 
@@ -56,7 +55,12 @@ func (n *node) clone(path string, synced bool, seen map[*node]*node) *node {
 	if path != "" {
 		path += "/"
 	}
-	for _, name := range slices.Sorted(maps.Keys(names)) {
+	sorted := make([]string, 0, len(names))
+	for name := range names { // any order: sorted below
+		sorted = append(sorted, name)
+	}
+	slices.Sort(sorted) // a file with several names keeps the first as its path
+	for _, name := range sorted {
 		c.names[name] = names[name].clone(path+name, synced, seen)
 		c.stable[name] = c.names[name]
 	}
