@@ -60,6 +60,7 @@ type voterNode struct {
 	marks   map[string][]byte
 	history map[stream.DirID][]byte
 	stopped string
+	flags   contract.QuorumStart
 	disk    byte // changes the ID of the metadata directory
 	refuse  bool // a halt is expected
 	mayLose bool // so is the end of a directory
@@ -148,7 +149,7 @@ func (v *voters) start(i int) {
 			{Key: "listeners", Value: "PLAINTEXT://h:9092,CONTROLLER://h:9093"},
 			{Key: "controller.listener.names", Value: "CONTROLLER"}},
 		Dirs: dirs, QuorumState: n.state, Metadata: *n.opened(), Streams: len(n.found),
-		Bootstrap: v.bootstrap != nil}
+		Bootstrap: v.bootstrap != nil, Quorum: n.flags}
 	v.step(i, contract.Event{Kind: contract.EvBoot, Boot: boot})
 	for _, ev := range n.found {
 		v.step(i, ev)

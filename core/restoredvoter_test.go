@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/contract"
+	"odradek/core/evidence"
 	"odradek/core/quorum"
 )
 
@@ -59,15 +60,19 @@ func TestRestoredVoterDeniesVotes(t *testing.T) {
 		name    string
 		partial bool
 		waitMs  int64
+		known   bool // an earlier process has noticed the restore, and the candidate has no proof
 	}{
-		{"while it reads its log", false, 0},
-		{"after it has read its log", false, 100},
-		{"while it reads a partly copied log", true, 0},
-		{"after it has read a partly copied log", true, 100},
+		{"while it reads its log", false, 0, false},
+		{"after it has read its log", false, 100, false},
+		{"while it reads a partly copied log", true, 0, false},
+		{"after it has read a partly copied log", true, 100, false},
+		{"while it reads its log after another restart", false, 0, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := newRestoredVoter(t, c.partial)
-			r.kill(r.lagging)
+			if r.kill(r.lagging); c.known {
+				r.nodes[r.restored].flags.Conflict, r.preVote.UnknownTags = evidence.Behind.File(""), kmsg.Tags{}
+			}
 			r.start(r.restored)
 			r.run(c.waitMs)
 			var response *kmsg.VoteResponse

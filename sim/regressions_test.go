@@ -30,6 +30,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Change, 8537,
 			"a directory's report is refused while the replica is away, and it comes back unnoticed"},
 		{scenario.Brief, 11666, "a whole batch has gone astray into a folder that an operator would copy"},
+		{scenario.Operator, 2263, "a wiped voter restarts before it has caught up, and is asked for its vote"},
 	} {
 		if r := Run(cluster.Config{Options: scenario.Draw(c.seed,
 			scenario.Profile{Name: c.profile, Rate: scenario.Usual})}); r.Outcome != cluster.OK {

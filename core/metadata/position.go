@@ -104,9 +104,14 @@ func (l *Log) fingerprint() int16 {
 	return evidence.Fingerprint(l.logdir.Dirs[contract.MetadataDir].ID)
 }
 
-// mayBeRestored reports whether a candidate knows an incarnation of this voter that the directory's
-// history lacks, while the log is still being read. Only the whole log shows whether the disk is outdated.
+// mayBeRestored reports whether this voter must deny a vote while it is still reading its log: an
+// earlier process had not caught up yet, or the candidate knows an incarnation that the directory's
+// history lacks. Once the log is read, Loaded and onVoterPosition decide.
 func (l *Log) mayBeRestored(req *kmsg.VoteRequest) bool {
+	s := &l.stale
+	if l.reading && !s.acceptsLoss && (s.conflict == evidence.Behind || s.conflict == evidence.Discarded) {
+		return true
+	}
 	p, ok := evidence.PositionIn(&req.UnknownTags)
 	return l.reading && ok && !p.Receiver.IsZero() && l.standsFor(p.Directory, false) && !l.logdir.RanAs(p.Receiver)
 }

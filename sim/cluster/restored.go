@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"odradek/core/image"
+	"odradek/core/quorum"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/mark"
@@ -64,11 +65,14 @@ func (w *World) OutdatedSince(topic string, partition int32, event int64) bool {
 // that if no other controller responds. Until it halts, the quorum oracles ignore that node, and check
 // that no other node follows it.
 func followFork(n *Node) {
+	if n.Forked && n.P.Booted && n.Quorum().LogEnd == 0 && n.Quorum().Role == quorum.Follower {
+		n.Forked = false // it has found the first cluster before it had committed anything of its own
+	}
 	if !n.MayFork || n.Forked || !n.P.Booted || n.Quorum().Observer {
 		return
 	}
 	if n.Forked = !n.W.Quorum.IsVoter(n.Self()); n.Forked {
-		n.forkedIn = n.Life
+		n.forkedIn, n.W.Quorum.Forked = n.Life, n.Self()
 		n.W.Reach(mark.SecondCluster)
 	}
 }

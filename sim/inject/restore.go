@@ -331,6 +331,6 @@ func (w *Injector) caughtUp(r *restore) bool {
 		!w.Quorum.Stores(n.Self(), w.Newest.Offset()) || !cluster.RegisteredSinceWipe(n) {
 		return false
 	}
-	w.restoring = nil
+	w.restoring, w.Quorum.Forked = nil, 0
 	return true
 }

@@ -128,9 +128,9 @@ func (r *Replicas) mayHaveDropped(was, is *image.Partition) bool {
 	return r.rules.Moves && is.PartitionEpoch > was.PartitionEpoch+1
 }
 
-// recallsConsumers reports whether a follower has left the ISR, where consumers read from followers.
+// recallsConsumers reports whether a follower may have left the ISR, where consumers read from followers.
 func (r *Replicas) recallsConsumers(was, is *image.Partition) bool {
-	return r.rules.Nearest && len(but(was.Isr, is.Isr)) > 0
+	return r.rules.Nearest && (len(but(was.Isr, is.Isr)) > 0 || is.PartitionEpoch > was.PartitionEpoch+1)
 }
 
 func flushMessages(img *image.Image, topic string) string { return configOf(img, topic, FlushMessages) }

@@ -27,6 +27,7 @@ type Quorum struct {
 	text       []byte
 	released   map[record.Epoch]bool           // in which a released main leads
 	owed       map[record.NodeID]record.Offset // the metadata that a restored voter must regain before it votes
+	Forked     record.NodeID                   // the leader of a second cluster; 0: there is none
 	rolledBack []confirmation                  // what voters had when they were restored or wiped
 	changing   *changing                       // nil: the voters never change
 }

@@ -9,8 +9,7 @@ import (
 )
 
 // A restore takes away batches that a node has confirmed. A leader may still count such a confirmation,
-// so the oracles exempt exactly those batches on that node. No oracle about leaders or readers is relaxed:
-// the simulator restores a node only if the guarantees page promises that nothing is lost.
+// so the oracles exempt exactly those batches on that node.
 
 // Replaceable reports whether one of the given nodes has on its disk all that a node's replica may
 // have helped to commit.

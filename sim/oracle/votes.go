@@ -63,7 +63,8 @@ func (q *Quorum) checkTold(n *quorumNode, ev *contract.Event, epoch record.Epoch
 	if p.ErrorCode != 0 || record.Epoch(p.CurrentLeader.LeaderEpoch) != epoch || p.HighWatermark < 0 {
 		return
 	}
-	if told := record.Offset(p.HighWatermark); told < knew && !q.released[epoch] {
+	if told := record.Offset(p.HighWatermark); told < knew && !q.released[epoch] &&
+		record.NodeID(p.CurrentLeader.LeaderID) != q.Forked {
 		found := fmt.Sprintf("quorum leader %d (epoch %d) sent %s the high watermark %d, although that follower had "+
 			"already received the higher value %d",
 			p.CurrentLeader.LeaderID, epoch, n.Name, told, knew)
