@@ -31,6 +31,7 @@ func TestSeedsThatFailed(t *testing.T) {
 			"a directory's report is refused while the replica is away, and it comes back unnoticed"},
 		{scenario.Brief, 11666, "a whole batch has gone astray into a folder that an operator would copy"},
 		{scenario.Operator, 2263, "a wiped voter restarts before it has caught up, and is asked for its vote"},
+		{scenario.Operator, 2484, "a wiped controller meets the real leader just after it has begun a second log"},
 	} {
 		if r := Run(cluster.Config{Options: scenario.Draw(c.seed,
 			scenario.Profile{Name: c.profile, Rate: scenario.Usual})}); r.Outcome != cluster.OK {

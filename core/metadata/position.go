@@ -162,7 +162,11 @@ func (l *Log) onVoterPosition(from record.NodeID, epoch record.Epoch, directory 
 		return
 	}
 	l.stale.voterCommitted = p.Committed
-	if l.Quorum.Role() == quorum.Leader {
+	if l.stale.founded && !l.Quorum.Active() && l.forgotten(&p, false) && l.startedBefore(p.Last) {
+		// The first batch of its second cluster has the offset and epoch of the real first batch, so
+		// following the real leader would not replace it.
+		l.stopForked(from, p.Last)
+	} else if l.Quorum.Role() == quorum.Leader {
 		l.contradicts(from, epoch, &p)
 	} else if l.forgotten(&p, !directory.IsZero()) && !l.pointAt(l.Quorum.Ends.Log).After(p.Last) {
 		l.behind(from)
