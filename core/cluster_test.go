@@ -63,6 +63,8 @@ type voterNode struct {
 	marks   map[string][]byte
 	history map[stream.DirID][]byte
 	stopped string
+	flags   contract.QuorumStart
+	disk    byte // changes the ID of the metadata directory
 	refuse  bool // a halt is expected
 	mayLose bool // so is the end of a directory
 	dirs    int  // more directories than one
@@ -130,7 +132,7 @@ func (v *voters) start(i int) {
 	n.log = n.log[:n.synced]
 	n.core, n.replies, n.self = New(), map[int32]func(*contract.Reply){}, contract.Loopback{}
 	n.marks, n.stopped = map[string][]byte{}, ""
-	dir := contract.Dir{ID: record.UUID{15: byte(200 + i)}, Free: 1 << 40}
+	dir := contract.Dir{ID: record.UUID{0: n.disk, 15: byte(200 + i)}, Free: 1 << 40}
 	if mark, ok := clean[contract.CleanMark]; ok {
 		_, err := fmt.Sscanf(string(mark), `{"version":0,"brokerEpoch":%d}`, &dir.Epoch)
 		dir.Clean = err == nil
@@ -150,7 +152,7 @@ func (v *voters) start(i int) {
 			{Key: "listeners", Value: "PLAINTEXT://h:9092,CONTROLLER://h:9093"},
 			{Key: "controller.listener.names", Value: "CONTROLLER"}},
 		Dirs: dirs, QuorumState: n.state, Metadata: *n.opened(), Streams: len(n.found),
-		Bootstrap: v.bootstrap != nil}
+		Bootstrap: v.bootstrap != nil, Quorum: n.flags}
 	if v.settings != nil {
 		boot.Config, boot.Quorum.Joins = v.settings(i), true
 	}
@@ -431,6 +433,11 @@ func (v *voters) ask(i int, body kmsg.Request, back func(*contract.Reply)) {
 			Partitions: []api.FetchPartition{{TopicID: f.Topics[0].TopicID,
 				CurrentEpoch: record.Epoch(p.CurrentLeaderEpoch), Offset: record.Offset(p.FetchOffset),
 				LastFetchedEpoch: record.Epoch(p.LastFetchedEpoch), MaxBytes: p.PartitionMaxBytes}}}
+		f.UnknownTags.Each(func(tag uint32, value []byte) {
+			if tag == evidence.Tag {
+				r.Fetch.Position = value
+			}
+		})
 	}
 	v.step(i, contract.Event{Kind: contract.EvRequest, Request: r})
 }

@@ -32,6 +32,8 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Quorum, 5, "the sync of a metadata batch completes before its write, and the voters' fetches wait"},
 		{scenario.Quorum, 33, "a broker that is not a voter must find a new controller before its session ends"},
 		{scenario.Brief, 11666, "a whole batch has gone astray into a folder that an operator would copy"},
+		{scenario.Operator, 2263, "a wiped voter restarts before it has caught up, and is asked for its vote"},
+		{scenario.Operator, 2484, "a wiped controller meets the real leader just after it has begun a second log"},
 	} {
 		if r := Run(cluster.Config{Options: scenario.Draw(c.seed,
 			scenario.Profile{Name: c.profile, Rate: scenario.Usual})}); r.Outcome != cluster.OK {

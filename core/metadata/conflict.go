@@ -30,10 +30,12 @@ type stale struct {
 	committed      record.Offset  // of that log, by its recovery point and the histories
 	founded        bool           // this process has written the first record of the log
 	older          bool           // another log directory shows that the log once went further
+	noHistory      bool           // the metadata directory listed no incarnations at the start
 	registered     []record.UUID  // incarnations of this controller that its log has registered
 	times          epochTimes
 	voterCommitted evidence.Point // by the latest request of a candidate or leader
 	suspicion      *suspicion
+	laterEpoch     laterEpoch
 	reported       []record.NodeID // peers whose conflict this leader has logged
 }
 
@@ -68,6 +70,7 @@ func (l *Log) bootConflict(b *contract.Boot) bool {
 	conflict, explanation := evidence.ParseConflict(b.Quorum.Conflict)
 	s.acceptsLoss, s.booted, s.conflict = b.Quorum.AcceptsLoss, l.Now.Wall, conflict
 	s.keepsOwn = s.acceptsLoss && conflict != evidence.Discarded
+	s.noHistory = len(b.Dirs[contract.MetadataDir].History) == 0
 	s.committed = l.logdir.BootHistories(b.Dirs, end)
 	if s.older = s.committed > end; s.older {
 		s.committed = 0
@@ -186,6 +189,7 @@ func (l *Log) contradicts(peer record.NodeID, epoch record.Epoch, p *evidence.Po
 			l.onConflict(peer, p.Last)
 			return true
 		}
+		l.noteEpoch(epoch)
 	case epoch <= q.Epoch():
 		l.onConflict(peer, p.Committed)
 		return true
@@ -193,6 +197,29 @@ func (l *Log) contradicts(peer record.NodeID, epoch record.Epoch, p *evidence.Po
 		s.suspicion = &suspicion{peer, epoch, p.Committed, l.Append([]image.Record{&image.NoOpRecord{}})}
 	}
 	return false
+}
+
+// laterEpoch is since when a leader has had requests from a later epoch than its own.
+type laterEpoch struct {
+	own   record.Epoch
+	since contract.Instant
+}
+
+// laterEpochWait is how long a leader ignores such requests, in nanoseconds. An election in that epoch
+// would have deposed it by then.
+const laterEpochWait = 5_000_000_000
+
+// noteEpoch moves the quorum past the epoch of a peer that keeps using a later one. That peer has learned
+// its epoch from a second history that was discarded since, and would reject this leader forever.
+func (l *Log) noteEpoch(epoch record.Epoch) {
+	own, seen := l.Quorum.Epoch(), &l.stale.laterEpoch
+	switch {
+	case epoch <= own:
+	case seen.own != own:
+		*seen = laterEpoch{own, l.Now.Mono}
+	case l.Now.Mono-seen.since >= laterEpochWait:
+		l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.Overtake(now, epoch, f) })
+	}
 }
 
 // onConflict acts on a proven conflict, as the leader.
@@ -242,6 +269,9 @@ func (l *Log) reviewConflict(f *quorum.Facts) {
 		if l.onConflict(x.peer, x.committed); s.stopping == "" {
 			l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.Overtake(now, x.epoch, f) })
 		}
+	}
+	if q.Role() == quorum.Prospective {
+		l.checkOwnRegistration()
 	}
 	if !q.CaughtUp() && !q.Ready() {
 		return

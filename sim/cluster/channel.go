@@ -38,6 +38,8 @@ type Channel struct {
 	broken     bool   // it was reset, or refused
 	LosesReply bool   // it breaks when the next answer is about to be sent
 	Requests   int    // that the node has read from it
+	throttled  bool   // it has had limited bandwidth
+	misrouted  bool   // it leads to another node than the address should
 	times      []int64
 }
 
@@ -173,6 +175,7 @@ func (ch *Channel) arrive(e *Event) {
 		}
 		ch.End.Arrived(ch, piece)
 	default:
+		ch.acknowledged()
 		ch.Server.arrived(piece)
 		ch.Node.settle()
 	}
@@ -294,6 +297,7 @@ func (c *serverConn) pump() {
 func (c *serverConn) serve(f wire.Frame) {
 	p := c.n.P
 	c.ch.Requests++
+	c.checkIdentity(f.Key)
 	v, err := c.Machine.Frame(p.env, f)
 	if err != nil {
 		if f.ID != record.NoFrame {
@@ -506,6 +510,11 @@ func Spoil(p []byte) []byte {
 // weather is how the network between two ends is: where packets are lost between nodes, what they carried comes when they are sent again.
 func (ch *Channel) weather() *simnet.Weather {
 	w := ch.w
+	if rate := ch.bandwidth(); rate > 0 {
+		limited := w.Opt.Network
+		limited.Bandwidth, ch.throttled = rate, true
+		return &limited
+	}
 	if ch.From == nil || w.Now >= w.LossyUntil {
 		return &w.Opt.Network
 	}

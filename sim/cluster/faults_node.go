@@ -34,6 +34,12 @@ type ailments struct {
 	Met       bool    // a write has met it
 	Shut      [2]Time // by simnet.Side of its clients' connections that receives: nothing reaches it before
 
+	DownUntil  Time // no process starts before
+	Bottleneck Bottleneck
+	Misrouted  map[*Node]*Node // which node it reaches when it connects to another
+	CutAtReuse bool            // the power fails after the next write over the start of a journal part
+	Shortage   Shortage
+
 	Tidy int // somebody works in the directories before the next start: what is drawn for it, from 1 on
 	Bare int // somebody removes index files before the next start: likewise
 
@@ -74,7 +80,7 @@ func (n *Node) tellRoom() {
 	default:
 		for i := range n.P.Dirs {
 			n.Tell(Lane{Kind: contract.EvSpace},
-				contract.Event{Kind: contract.EvSpace, Dir: stream.DirID(i), Free: 1 << 40})
+				contract.Event{Kind: contract.EvSpace, Dir: stream.DirID(i), Free: freeIn(n, i)})
 		}
 	}
 }
@@ -105,11 +111,16 @@ func (n *Node) before(op memory.Op) error {
 		n.LosePower()
 		return nil
 	}
+	if n.CutAtReuse && reusesJournal(n, op) {
+		n.CutAtReuse, n.CutAt = false, op.N+1
+		n.W.Struck(scenario.JournalReuseCut, n.Name)
+	}
 	if !n.Serving() {
 		n.markNext(op)
 		return nil
 	}
-	if !n.Armed[scenario.WriteError] && !n.Armed[scenario.ShortWrite] && !n.Armed[scenario.SyncError] {
+	if !n.Armed[scenario.WriteError] && !n.Armed[scenario.ShortWrite] && !n.Armed[scenario.SyncError] &&
+		!n.Armed[scenario.FailedWriteback] {
 		return nil
 	}
 	small := isSmallFile(op)
@@ -132,6 +143,10 @@ func (n *Node) before(op memory.Op) error {
 		op.Kind == memory.OpSyncAll):
 		n.Disarm(scenario.SyncError)
 		n.synced, n.injected = true, op.Path
+		return vfs.ErrIO
+	case n.Armed[scenario.FailedWriteback] && op.Kind == memory.OpSyncData && here:
+		n.Disarm(scenario.FailedWriteback)
+		n.injected = op.Path
 		return vfs.ErrIO
 	}
 	return nil

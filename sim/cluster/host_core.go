@@ -32,7 +32,10 @@ func (n *Node) timer() {
 	p := n.P
 	p.armed = 0
 	if at, ok := p.Core.Deadline(); ok && at <= n.mono() {
-		n.step(&timeout)
+		leader := receivingFrom(n)
+		if n.step(&timeout); n.P == p {
+			checkContact(n, leader)
+		}
 	} else {
 		n.arm()
 	}
@@ -83,6 +86,9 @@ func (n *Node) step(ev *contract.Event) {
 	n.carryOut()
 	if n.P != p || n.Cut {
 		return // it has ended
+	}
+	if n.W.Opt.Operated && !n.W.Cfg.BlackBox {
+		checkReady(n)
 	}
 	n.arm()
 }
@@ -164,6 +170,8 @@ func (n *Node) carryOut() {
 		case contract.NoteStopped:
 			n.finishStop(fx.Notes[i].Fields[0].Value == "true")
 			return
+		case contract.NoteMetadataConflict:
+			stopIfForkedEarlier(n)
 		case contract.NoteFault:
 			n.W.Fail(Crash, "panic", fmt.Sprint(fx.Notes[i].Fields))
 		case contract.NoteBadSnapshot:
@@ -194,6 +202,11 @@ func (n *Node) obeyHalts() (lives bool) {
 			// The others are served: see judgeServed.
 		case h.Scope == contract.HaltStream && slices.Contains(p.lacks, h.Stream):
 		case h.Scope == contract.HaltNode && n.mayBeReplaced() && strings.HasPrefix(h.Reason, "another process registered"):
+			n.Disk.Crash()
+			n.Down("halted: " + h.Reason)
+			return false
+		case h.Scope == contract.HaltNode && n.Forked && strings.Contains(h.Reason, "--discard-metadata"):
+			n.ForkHalted = true
 			n.Disk.Crash()
 			n.Down("halted: " + h.Reason)
 			return false

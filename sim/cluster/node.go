@@ -57,6 +57,16 @@ type Node struct {
 	moveCut  bool // a start has found what a move between directories had left
 	RotsTail bool // what rots just now need not be committed
 
+	Settings     []contract.KeyValue // that a rolling change has added to its configuration
+	Incarnations []record.UUID       // of all its processes so far
+	Outdated     []stream.ID         // replicas that were restored or wiped, and have not been in sync since
+	StaleCopy    stream.ID           // the one of Outdated whose directory alone was restored
+	MayFork      bool                // it was wiped and has --standalone
+	Forked       bool                // it has started a second cluster
+	ForkHalted   bool                // it has noticed that and halted
+	forkedIn     uint32              // the Life in which it started that cluster
+	outdatedBy   int                 // how many Incarnations there were at the last restore
+
 	installed
 	ailments
 	injected string // the path of an operation that was made to fail; "": none that was not looked for yet
@@ -105,6 +115,9 @@ type process struct {
 	handsOver contract.Move
 	lacks     []stream.ID // logs of which the start has found a copy alone
 	told      map[Lane]Time
+	awaited   []awaitedCall
+	comeback  comeback
+	knownFree []int64 // by DirID: the free space that the core last received
 }
 
 func newNode(w *World, id int32) *Node {
@@ -266,7 +279,11 @@ func (n *Node) Heal() {
 	n.Heals()
 	if n.W.Opt.Stays && n.P != nil && !n.needsRestart() {
 		n.W.Reach(mark.StayedUp)
-		n.tellRoom()
+		if n.W.Opt.Operated {
+			MeasureSpace(n)
+		} else {
+			n.tellRoom()
+		}
 		return
 	}
 	n.PausedUntil = 0
@@ -303,7 +320,7 @@ func (n *Node) start() {
 	p.answers = oracle.NewAnswers(findings{n.W}, n.Logs, n.W.Replicas, n.W.Txns)
 	p.prepare.Codec = n.W.Codec
 	p.upkeep = segment.NewUpkeep(upkeepHost{n})
-	n.P = p
+	n.P, p.comeback = p, n.W.newComeback()
 	if n.W.Phase == PhaseSafety && n.W.Opt.Faults[scenario.PowerLossAt] > 0 && n.W.Cfg.Edit == nil {
 		n.CutSoon()
 	}
@@ -318,6 +335,13 @@ func (n *Node) start() {
 		n.Disk.Crash()
 		n.W.Reach(mark.NoRoomAtStart)
 		n.Down("for want of space")
+		return
+	}
+	if errors.Is(err, segment.ErrJournalRemoved) && n.W.Counts[scenario.CleanupJob] > 0 {
+		n.Disk.Crash()
+		n.W.Reach(mark.JournalRestored)
+		n.W.FaultHooks.RestoreJournals(n)
+		n.Down("halted: " + segment.ErrJournalRemoved.Error())
 		return
 	}
 	if err != nil && n.W.Refusal.refuses(err.Error()) {

@@ -32,9 +32,9 @@ func (n *Node) config(entries []config.Entry) (cfg *config.Node, err error) {
 func (n *Node) recoverDirs() ([]contract.Event, error) {
 	p := n.P
 	boot := &contract.Boot{NodeID: n.Self(), Incarnation: n.NewUUID()}
-	p.Incarnation = boot.Incarnation
+	p.Incarnation, n.Incarnations = boot.Incarnation, append(n.Incarnations, boot.Incarnation)
 	n.ids.Bytes(boot.Seed[:])
-	boot.Config = append(n.identity(), n.W.Opt.Node...)
+	boot.Config = slices.Concat(n.identity(), n.W.Opt.Node, n.Settings)
 	if n.W.Opt.Nodes[n.ID].Kafkas {
 		boot.Config = append(boot.Config, scenario.KafkasTimes()...)
 	}
@@ -126,10 +126,14 @@ func (n *Node) openDirs(boot *contract.Boot) error {
 			}
 			fs = below{disk, d.root}
 		}
+		if n.W.Opt.Operated {
+			fs = linking{fs, disk, d.root}
+		}
 		d.Dir = segment.OpenDirWith(fs, stream.DirID(i), segment.Options{IndexInterval: int64(n.W.Opt.Index.Interval),
 			IndexBytes: int64(n.W.Opt.Index.Bytes), SyncAllAbove: n.W.Opt.SyncAll,
 			SealAbove: n.W.Opt.Seal, FillStep: n.W.Opt.Fill, JournalPart: n.W.Opt.Journal.Part,
 			JournalLeast: n.W.Opt.Journal.Least})
+		d.Dir.OnWarning(func(w segment.Warning) { noteWarning(n, w) })
 		if n.W.Opt.Ahead() {
 			d.Dir.RemoveLater()
 			d.Dir.SpreadWrites(2, backwards)
@@ -186,8 +190,11 @@ func (n *Node) claim(dir *segment.Dir, props segment.Properties, boot *contract.
 		return err
 	}
 	free, err := dir.FS().Free()
-	if clean {
+	if free = min(free, freeIn(n, int(dir.ID()))); clean {
 		n.W.Reach(mark.CleanStart)
+	}
+	if clean && n.W.Opt.Operated {
+		dir.TakeUpClean()
 	}
 	boot.Dirs = append(boot.Dirs, contract.Dir{ID: props.DirectoryID, Path: DirPath(int(dir.ID())), Clean: clean,
 		Epoch: epoch, Free: free})

@@ -20,6 +20,9 @@ type Injector struct {
 	lastHit    int32    // the node that an aimed blow hit last
 	rough      rough    // until Options.Settles
 	deposed    deposed
+	restoring  *restore   // nil: none is in progress
+	firstBoot  *firstBoot // nil: the quorum is static, or the voters profile runs it
+	rollingOut bool
 }
 
 // NewInjector returns the injector of a cluster, and installs its hooks.
@@ -74,19 +77,28 @@ func (w *Injector) HandleFault(e *cluster.Event) bool {
 }
 
 // DelaysStart implements cluster.FaultHooks.
-func (w *Injector) DelaysStart(n *cluster.Node) bool { return w.awaitsDisk(n) || w.awaitsDir(n) }
+func (w *Injector) DelaysStart(n *cluster.Node) bool {
+	return w.keptDown(n) || w.awaitsDisk(n) || w.awaitsDir(n)
+}
 
 // BeforeRecovery implements cluster.FaultHooks.
 func (w *Injector) BeforeRecovery(n *cluster.Node) {
 	tidied(n)
 	w.bared(n)
+	if w.firstBoot != nil {
+		w.firstBoot.prepare(n)
+	}
+	w.whileStopped(n)
 }
 
 // Intercepts implements cluster.FaultHooks.
 func (w *Injector) Intercepts(n *cluster.Node, ev *contract.Event) bool { return aimAtTail(n, ev) }
 
 // AfterStep implements cluster.FaultHooks.
-func (w *Injector) AfterStep(n *cluster.Node) { w.takeAim(n) }
+func (w *Injector) AfterStep(n *cluster.Node) {
+	w.takeAim(n)
+	w.interruptCatchUp(n)
+}
 
 // AfterGroupStep implements cluster.FaultHooks.
 func (w *Injector) AfterGroupStep(n *cluster.Node, ev *contract.Event) { w.noteRaces(n, ev) }

@@ -120,6 +120,16 @@ const (
 	EpochAmidQuestion
 	LeadReturned
 	AskedAfterSuccessor
+	LastReplicaRestored
+	OperatorElected
+	ReserveUsed
+	JournalRestored
+	CacheRewritten
+	SlowMetadataTransfer
+	WrongNodeReached
+	RolledOut
+	SecondCluster
+	ShortLogFound
 	Kinds
 )
 
@@ -248,4 +258,14 @@ var Names = [Kinds]string{
 	LeadReturned: "a coordinator moved to another node and back within one second",
 	AskedAfterSuccessor: "a request reached a former coordinator after the new coordinator had responded to the " +
 		"same client",
+	LastReplicaRestored:  "a replica was restored or wiped while it was the last in its ISR, or in the ELR",
+	OperatorElected:      "a partition stayed offline after a restore until the operator elected a leader",
+	ReserveUsed:          "a node with a full disk wrote a transaction marker or a record of an internal topic",
+	JournalRestored:      "a node did not start until the operator restored the journal that a cleanup job had removed",
+	CacheRewritten:       "recovery rewrote data that a failed fsync had left only in the page cache",
+	SlowMetadataTransfer: "a timer of a quorum follower fired while the leader's response was arriving slowly",
+	WrongNodeReached:     "a node reached another node than the one whose address it used",
+	RolledOut:            "a rolling restart that waits for readiness has restarted every node",
+	SecondCluster:        "a wiped controller with --standalone started a second cluster",
+	ShortLogFound:        "recovery found that a restored partition directory lacked records",
 }

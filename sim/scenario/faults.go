@@ -58,8 +58,28 @@ const (
 	// who leads the metadata quorum or a partition is cut off, and back when the next leader falls
 	LeaderDeposed
 	IndexesGone // while a node is down somebody removes index files of a partition
+
+	// The remaining kinds occur only in the operator profile.
+
+	RestoredBackup    // a node or a log directory is restored from a backup of the stopped node
+	RestoredSnapshot  // likewise, from a disk snapshot of the running node
+	WipedInService    // likewise, it is wiped although the cluster counts on it, and keeps its flags
+	FailedWriteback   // an fsync fails, and the node restarts without a reboot
+	FilledDisk        // another program fills the disk of any node for some seconds
+	CleanupJob        // another process removes the *-delete directories, with the journal
+	SegmentRemoved    // another process removes an active segment
+	LimitedBandwidth  // the links between a node and the others carry few bytes per second
+	SwappedAddresses  // two nodes get each other's addresses for a while
+	StaleDNS          // one node resolves two names to each other's addresses for a while
+	ReadinessRollout  // the nodes restart one by one, each when the previous one is ready
+	RollingChange     // likewise, and each gets a new setting
+	JournalReuseCut   // the power fails during the first write over an old part of a journal
+	RestoredPartition // one partition's directory is restored from a backup
 	FaultKinds
 )
+
+// firstOperatorKind is the first of the kinds that only the operator profile injects.
+const firstOperatorKind = RestoredBackup
 
 // FaultNames are the kinds' names, in the order of Result.Faults.
 func FaultNames() []string {
@@ -86,6 +106,20 @@ var FaultTable = [FaultKinds]struct {
 	{"isolated node", 50}, {"split", 40}, {"cut between nodes", 50}, {"lossy network", 25}, {"rolling restart", 20},
 	{"node wiped", 25}, {"power loss of all nodes", 25}, {"directory wiped", 60}, {"folders moved", 30},
 	{"leader deposed", 40}, {"indexes removed", 30},
+	{"backup restored", 45},
+	{"snapshot restored", 45},
+	{"wiped in service", 35},
+	{"sync error without reboot", 30},
+	{"disk filled", 30},
+	{"cleanup job", 25},
+	{"active segment removed", 15},
+	{"limited bandwidth", 25},
+	{"swapped addresses", 15},
+	{"stale DNS", 15},
+	{"rolling restart by readiness", 20},
+	{"rolling change", 25},
+	{"power loss at journal reuse", 30},
+	{"partition restored", 30},
 }
 
 // LastFaults are the kinds after which a run ends.

@@ -1,0 +1,104 @@
+package cluster
+
+import (
+	"slices"
+
+	"odradek/core/image"
+	"odradek/core/quorum"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/sim/mark"
+)
+
+// Restored tells the oracles that replicas of a stopped node are about to be replaced with an earlier or
+// an empty copy.
+func (w *World) Restored(n *Node, ids []stream.ID) {
+	w.Replicas.Restored(n.Self(), ids)
+	n.Logs.DirLost(ids)
+	if w.outdatedIn == nil {
+		w.outdatedIn = map[stream.ID]int64{}
+	}
+	n.Outdated, n.outdatedBy = append(n.Outdated, ids...), len(n.Incarnations)
+}
+
+// followRestores takes the replicas off Node.Outdated that are in sync again.
+func (w *World) followRestores(img *image.Image) {
+	for _, n := range w.Nodes {
+		b, ok := img.Broker(n.Self())
+		if len(n.Outdated) == 0 || !ok || !slices.Contains(n.Incarnations[n.outdatedBy:], b.Incarnation) {
+			continue
+		}
+		n.Outdated = slices.DeleteFunc(n.Outdated, func(id stream.ID) bool {
+			w.outdatedIn[id] = int64(w.Events)
+			t, ok := img.TopicByID(id.Topic)
+			return !ok || t.Partitions[id.Partition].Leader != record.NoNode &&
+				slices.Contains(t.Partitions[id.Partition].Isr, n.Self())
+		})
+	}
+}
+
+// AwaitsOperator reports whether a partition may stay offline until an operator accepts data loss: one
+// of its replicas was restored or wiped, and no other replica is eligible.
+func (w *World) AwaitsOperator(p Place) bool {
+	outdated := func(id record.NodeID) bool { return slices.Contains(w.Nodes[id-1].Outdated, p.ID) }
+	current := func(id record.NodeID) bool { return !outdated(id) }
+	return p.Leader == record.NoNode && slices.ContainsFunc(p.Replicas, outdated) &&
+		!slices.ContainsFunc(slices.Concat(p.Isr, p.Elr), current)
+}
+
+// OutdatedSince reports whether a replica of a partition has been outdated at or after an event. A wiped
+// replica returns KAFKA_STORAGE_ERROR until it has a leader to copy from.
+func (w *World) OutdatedSince(topic string, partition int32, event int64) bool {
+	if w.outdatedIn == nil {
+		return false
+	}
+	t, ok := w.Newest.Topic(topic)
+	if !ok {
+		return false
+	}
+	id := stream.ID{Topic: t.ID, Partition: partition}
+	return w.outdatedIn[id] >= event ||
+		slices.ContainsFunc(w.Nodes, func(n *Node) bool { return slices.Contains(n.Outdated, id) })
+}
+
+// followFork notices when a wiped controller with --standalone has started a second cluster. It may do
+// that if no other controller responds. Until it halts, the quorum oracles ignore that node, and check
+// that no other node follows it.
+func followFork(n *Node) {
+	if n.Forked && n.P.Booted && n.Quorum().LogEnd == 0 && n.Quorum().Role == quorum.Follower {
+		n.Forked = false // it has found the first cluster before it had committed anything of its own
+	}
+	if !n.MayFork || n.Forked || !n.P.Booted || n.Quorum().Observer {
+		return
+	}
+	if n.Forked = !n.W.Quorum.IsVoter(n.Self()); n.Forked {
+		n.forkedIn, n.W.Quorum.Forked = n.Life, n.Self()
+		n.W.Reach(mark.SecondCluster)
+	}
+}
+
+// stopIfForkedEarlier is the operator's response to a metadata-conflict event. Only the process that has
+// started a second cluster must halt by itself: a later one cannot tell which history is the outdated one.
+func stopIfForkedEarlier(n *Node) {
+	if n.Forked && n.Life != n.forkedIn && !n.ForkHalted {
+		n.W.Note(n.Name, "operator: the node is stopped because of the metadata conflict")
+		n.ForkHalted = true
+		n.beginStop()
+	}
+}
+
+// hasStaleCopy reports whether a node's replica is a restored partition directory that has not caught up.
+func hasStaleCopy(n *Node, topic string, partition int32) bool {
+	if n.StaleCopy == (stream.ID{}) || n.StaleCopy.Partition != partition || !slices.Contains(n.Outdated, n.StaleCopy) {
+		return false
+	}
+	t, ok := n.W.Newest.Topic(topic)
+	return ok && t.ID == n.StaleCopy.Topic
+}
+
+// RegisteredSinceWipe reports whether the metadata has no controller registration from before the node's
+// last wipe or restore.
+func RegisteredSinceWipe(n *Node) bool {
+	c := n.W.Newest.Controller(n.Self())
+	return c == nil || slices.Contains(n.Incarnations[n.outdatedBy:], c.IncarnationID)
+}

@@ -1,0 +1,336 @@
+package inject
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"odradek/core/contract"
+	"odradek/core/evidence"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/disk/vfs/memory"
+	"odradek/sim/cluster"
+	"odradek/sim/mark"
+	"odradek/sim/scenario"
+)
+
+// An operator copies a node's disk or one of its log directories, and later puts the copy back. A wipe
+// is the restore of an empty copy. One fault decision covers both steps, so that shrinking keeps or
+// drops them together. The restore happens only in a state for which the guarantees page promises
+// that no acknowledged record is lost.
+
+// restorePatience is how long a restore waits for such a state.
+const restorePatience = 2 * Second
+
+// startOrder says what happens to the other nodes around a restore.
+type startOrder int
+
+const (
+	othersRun       startOrder = iota
+	startsFirst                // all nodes lose power, and the restored node starts first
+	startsLast                 // likewise, and it starts last
+	leadsLastAlone             // the other brokers fail earlier, and the restored node starts first
+	startOrderCount            // the number of orders
+)
+
+// restore is one restore in progress.
+type restore struct {
+	kind   scenario.FaultKind
+	n      *cluster.Node
+	dir    int       // the log directory, or wholeDisk
+	part   stream.ID // with RestoredPartition
+	folder string    // its directory
+	order  startOrder
+	age    Time // of the copy when it is put back
+	lead   Time // by which the first nodes start before the others
+
+	copied       bool
+	backup       memory.Backup
+	incarnations int           // how many processes the node had started when it was copied
+	registeredAt record.Offset // a metadata offset by which a later controller process is registered; 0: none
+	due          Time
+	stopping     bool          // the node shuts down for the restore of a partition
+	done         bool          // the copy is back in place
+	failover     record.Offset // the quorum leader crashes when the node has caught up beyond this; 0: never
+
+	inSync map[stream.ID][]record.NodeID // the ISRs before the other brokers failed
+}
+
+const wholeDisk = -1
+
+func (r *restore) path() string {
+	if r.dir == wholeDisk || r.folder != "" {
+		return r.folder
+	}
+	return strings.TrimSuffix(r.n.Disk.Root(r.dir), "/")
+}
+
+// beginRestore takes the copy. Only one node at a time is restored and catching up.
+func (w *Injector) beginRestore(k scenario.FaultKind, b *cluster.Strike) {
+	r := &restore{kind: k, n: b.N, dir: wholeDisk, order: startOrder(b.RNG.IntN(int(startOrderCount))),
+		age: Second/4 + 2*b.Size, lead: Time(1+b.Small) * 50 * Millisecond}
+	if dir := b.RNG.IntN(2); w.Opt.Dirs > 1 && b.Half && w.Opt.Nodes[r.n.ID].Broker {
+		r.dir = dir
+	}
+	if k == scenario.WipedInService && w.Opt.FirstBoot == scenario.Standalone && b.Small%4 > 0 {
+		r.n, r.order = w.Voters()[0], scenario.Pick(b.RNG, r.order, startsFirst)
+	}
+	if k == scenario.WipedInService && r.dir == 0 { // without its metadata directory, a node refuses to start
+		r.dir = wholeDisk
+	}
+	if k == scenario.RestoredPartition && !w.choosePartition(r, b) {
+		return
+	}
+	if w.restoring != nil || r.n.P == nil || !r.n.P.Booted || w.hitsVoter(r) && len(w.Voters()) < 3 {
+		return
+	}
+	w.restoring = r
+	switch k {
+	case scenario.RestoredBackup, scenario.RestoredPartition:
+		r.n.Strike(scenario.CleanRestart) // BeforeRecovery takes the backup
+	case scenario.RestoredSnapshot:
+		w.copied(r, r.n.Disk.Snapshot(r.path()), "a snapshot is taken")
+	default:
+		r.copied, r.due = true, w.Now+pollEvery
+	}
+	w.poll(func() bool { return w.advanceRestore(r) })
+}
+
+// choosePartition selects a partition of a client's topic on the node, and reports whether there is one.
+func (w *Injector) choosePartition(r *restore, b *cluster.Strike) bool {
+	topic, partition := w.partitionDraw(b)
+	if w.Newest == nil {
+		return false
+	}
+	t, ok := w.Newest.Topic(w.Opt.Topics[topic].Name)
+	if !ok {
+		return false
+	}
+	r.dir, r.part = wholeDisk, stream.ID{Topic: t.ID, Partition: partition}
+	r.folder = r.n.Disk.FolderOf(fmt.Sprintf("%s-%d", t.Name, partition))
+	_, err := r.n.Disk.Peek(r.folder + "/partition.metadata")
+	return err == nil
+}
+
+// hitsMetadata reports whether the restore includes the metadata log.
+func (r *restore) hitsMetadata() bool { return r.dir < 1 && r.folder == "" }
+
+func (w *Injector) hitsVoter(r *restore) bool { return r.hitsMetadata() && w.Opt.Nodes[r.n.ID].Voter }
+
+// whileStopped takes the steps of a restore that need a stopped node: it takes a backup, or replaces a
+// partition directory after a graceful shutdown.
+func (w *Injector) whileStopped(n *cluster.Node) {
+	r := w.restoring
+	if r == nil || r.n != n || w.Phase != cluster.PhaseSafety {
+		return
+	}
+	if !r.copied {
+		backup, _ := n.Disk.Backup(r.path()) // a directory that does not exist yet is an empty one
+		w.copied(r, backup, "a backup is taken")
+	}
+	if r.stopping {
+		_, unclean := n.Disk.Peek(path.Join(path.Dir(r.folder), contract.CleanMark))
+		if _, gone := n.Disk.Peek(r.folder); unclean == nil && gone == nil && w.restorable(r) {
+			asAnotherProcess(n, n.Disk.Mount().SyncAll)
+			w.replaceFiles(r)
+		}
+		r.stopping = false
+	}
+}
+
+func (w *Injector) copied(r *restore, backup memory.Backup, what string) {
+	r.copied, r.backup, r.incarnations, r.due = true, backup, len(r.n.Incarnations), w.Now+r.age
+	w.Note(r.n.Name, "operator: "+what+r.scope())
+}
+
+func (r *restore) scope() string {
+	switch {
+	case r.folder != "":
+		return " (directory " + r.folder + ")"
+	case r.dir == wholeDisk:
+		return ""
+	}
+	return " (log directory " + cluster.DirPath(r.dir) + ")"
+}
+
+// missedBy reports whether a process of the node started after the copy was taken.
+func (r *restore) missedBy(incarnation record.UUID) bool {
+	return slices.Contains(r.n.Incarnations[r.incarnations:], incarnation)
+}
+
+// advanceRestore takes the next step of a restore. It returns true if there is none left.
+func (w *Injector) advanceRestore(r *restore) bool {
+	if !r.copied || w.Newest == nil {
+		return false
+	}
+	if c := w.Newest.Controller(r.n.Self()); r.registeredAt == 0 && c != nil && r.missedBy(c.IncarnationID) {
+		r.registeredAt = w.Newest.Offset()
+	}
+	switch {
+	case r.done:
+		return w.caughtUp(r)
+	case w.Now < r.due || r.stopping:
+	case r.order == leadsLastAlone && r.inSync == nil:
+		w.failOtherBrokers(r)
+	case w.Now > r.due+restorePatience:
+		w.restoring = nil
+		return true
+	case !w.restorable(r):
+	case r.folder != "":
+		r.stopping = r.n.Strike(scenario.CleanRestart)
+	default:
+		cutPower(r.n)
+		w.replaceFiles(r)
+		w.orderStarts(r)
+	}
+	return false
+}
+
+// failOtherBrokers stops the other brokers for longer than a session, so that the node to be
+// restored is the last replica in each ISR.
+func (w *Injector) failOtherBrokers(r *restore) {
+	r.inSync, r.due = map[stream.ID][]record.NodeID{}, w.Now+w.Opt.Session()+Second/4
+	for _, p := range w.placesOn(r) {
+		r.inSync[p.ID] = p.Isr
+	}
+	for _, n := range w.Nodes {
+		if o := w.Opt.Nodes[n.ID]; n != r.n && o.Broker && !o.Voter {
+			n.DownUntil = r.due + r.lead
+			n.Strike(scenario.ProcessCrash)
+		}
+	}
+}
+
+// placesOn returns the partitions that a restore affects.
+func (w *Injector) placesOn(r *restore) (places []cluster.Place) {
+	for t := range w.Newest.Topics() {
+		for i, p := range t.Partitions {
+			at := cluster.PlaceOf(t, int32(i))
+			if slices.Contains(p.Replicas, r.n.Self()) && (r.dir == wholeDisk || inDir(r.n, t, i, r.dir)) &&
+				(r.folder == "" || at.ID == r.part) {
+				places = append(places, at)
+			}
+		}
+	}
+	return places
+}
+
+// restorable reports whether the guarantees promise that the restore loses nothing now.
+func (w *Injector) restorable(r *restore) bool {
+	if w.hitsVoter(r) && (!w.quorumSurvives(r) || w.firstBoot != nil && !w.firstBoot.complete()) {
+		return false
+	}
+	b, registered := w.Newest.Broker(r.n.Self())
+	for _, p := range w.placesOn(r) {
+		others := p.Replicas
+		if !registered || !r.missedBy(b.Incarnation) || r.folder != "" {
+			// The restore looks like a crash, so only replicas that were in sync are compared.
+			others = slices.Concat(p.Isr, r.inSync[p.ID])
+		}
+		if !w.Replicas.Replaceable(r.n.Self(), p.ID, fmt.Sprintf("%s-%d", p.Topic, p.ID.Partition), others) {
+			return false
+		}
+	}
+	return true
+}
+
+func (w *Injector) otherVoters(n *cluster.Node) []*cluster.Node {
+	return slices.DeleteFunc(w.Voters(), func(v *cluster.Node) bool { return v == n })
+}
+
+// provable reports whether each other voter has stored a controller registration that the copy lacks.
+func (w *Injector) provable(r *restore) bool {
+	return r.registeredAt > 0 && !slices.ContainsFunc(w.otherVoters(r.n), func(v *cluster.Node) bool {
+		return !w.Quorum.Stores(v.Self(), r.registeredAt)
+	})
+}
+
+// quorumSurvives reports whether the restore is provable, or else each other voter has all that this
+// voter has confirmed, with no election under way.
+func (w *Injector) quorumSurvives(r *restore) bool {
+	return w.provable(r) || !slices.ContainsFunc(w.otherVoters(r.n), func(v *cluster.Node) bool {
+		if v.P == nil || !v.P.Booted || !w.Quorum.Replaces(v.Self(), r.n.Self()) {
+			return true
+		}
+		q := v.Quorum()
+		return !q.Led || q.Epoch != w.Quorum.Epoch() || q.Epoch < w.Quorum.StoredEpoch(r.n.Self())
+	})
+}
+
+// replaceFiles puts the copy in place. The node is down, and all its files are synced.
+func (w *Injector) replaceFiles(r *restore) {
+	n := r.n
+	var ids []stream.ID
+	for _, p := range w.placesOn(r) {
+		ids = append(ids, p.ID)
+		if slices.Contains(p.Isr, n.Self()) && len(p.Isr) == 1 || slices.Contains(p.Elr, n.Self()) {
+			w.Reach(mark.LastReplicaRestored)
+		}
+	}
+	w.Struck(r.kind, n.Name)
+	w.Note(n.Name, "operator: the files are replaced"+r.scope())
+	if r.done, n.StaleCopy = true, r.part; w.hitsVoter(r) && r.order == othersRun {
+		r.failover = r.registeredAt
+	}
+	if w.Restored(n, ids); r.hitsMetadata() {
+		w.Quorum.Restored(n.Self(), w.provable(r))
+	}
+	if err := n.Disk.Restore(r.path(), r.backup); err != nil {
+		w.Fail(cluster.Crash, "wipe", err.Error())
+	}
+	if r.kind == scenario.WipedInService && w.firstBoot != nil {
+		w.firstBoot.wiped(n)
+	}
+}
+
+// orderStarts makes all nodes lose power if the restored node is to start first or last. The other
+// controllers wait only for a restored controller.
+func (w *Injector) orderStarts(r *restore) {
+	if r.order != startsFirst && r.order != startsLast {
+		return
+	}
+	for _, n := range w.Nodes {
+		if n != r.n {
+			cutPower(n)
+		}
+		waits := n != r.n && (w.Opt.Nodes[n.ID].Broker || w.hitsVoter(r))
+		if r.order == startsFirst && waits || r.order == startsLast && n == r.n {
+			n.DownUntil = w.Now + r.lead
+		}
+	}
+	if w.hitsVoter(r) && r.order == startsLast && r.lead < Second { // it still reads its log during the election
+		r.n.DownUntil, r.n.SlowUntil, r.n.SlowBy = 0, w.Now+w.Opt.Downtime+pollEvery, 2000
+	}
+}
+
+// interruptCatchUp crashes the quorum leader when a restored voter has copied only a part of the
+// metadata, which includes its own last registration.
+func (w *Injector) interruptCatchUp(n *cluster.Node) {
+	r := w.restoring
+	if r == nil || r.n != n || r.failover == 0 || w.Quorum.EndOf(n.Self()) <= r.failover {
+		return
+	}
+	r.failover = 0
+	w.later(0, func() {
+		if leader := w.QuorumLeader(); leader != nil {
+			leader.DownUntil = w.Now + Second + r.lead
+			leader.Strike(scenario.ProcessCrash)
+		}
+	})
+}
+
+// caughtUp ends a restore once the node has what it had lost, so that the next one can begin.
+func (w *Injector) caughtUp(r *restore) bool {
+	n := r.n
+	if _, abstains := n.Disk.DurableData(n.Disk.Root(0) + evidence.ConflictFile); abstains {
+		return false
+	}
+	if n.P == nil || !n.P.Booted || n.Forked || w.Quorum.EndOf(n.Self()) <= w.Newest.Offset() || len(n.Outdated) > 0 ||
+		!w.Quorum.Stores(n.Self(), w.Newest.Offset()) || !cluster.RegisteredSinceWipe(n) {
+		return false
+	}
+	w.restoring, w.Quorum.Forked = nil, 0
+	return true
+}

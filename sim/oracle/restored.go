@@ -1,0 +1,97 @@
+package oracle
+
+import (
+	"slices"
+
+	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+// A restore takes away batches that a node has confirmed. A leader may still count such a confirmation,
+// so the oracles exempt exactly those batches on that node.
+
+// Replaceable reports whether one of the given nodes has on its disk all that a node's replica may
+// have helped to commit.
+func (r *Replicas) Replaceable(node record.NodeID, id stream.ID, name string, others []record.NodeID) bool {
+	var last Batch
+	if p := r.part(id); p != nil && len(p.committed) > 0 {
+		last = p.committed[len(p.committed)-1]
+	} else if own := r.node(node).log(id).batches; p == nil && len(own) > 0 { // an internal topic
+		last = own[len(own)-1]
+	} else {
+		return true
+	}
+	return slices.ContainsFunc(others, func(other record.NodeID) bool {
+		disk := r.node(other).Disk
+		has, _ := disk.Keeps(disk.FolderOf(name), last)
+		return other != node && has
+	})
+}
+
+// Restored records that the given replicas of a node go back to an earlier state.
+func (r *Replicas) Restored(node record.NodeID, ids []stream.ID) {
+	for _, id := range ids {
+		for _, b := range r.node(node).log(id).batches {
+			r.node(node).rolledBack[hadBatch{id, b}] = true
+		}
+	}
+}
+
+// lostToRestore reports whether a node had a batch before it was restored, and the given metadata
+// still has the registration of a process from before that.
+func (n *replicaNode) lostToRestore(img *image.Image, id stream.ID, b Batch) bool {
+	return n.rolledBack[hadBatch{id, b}] && n.spokeBeforeItsEnd(img)
+}
+
+// Stores reports whether a node has the committed metadata record at an offset on its disk.
+func (q *Quorum) Stores(node record.NodeID, offset record.Offset) bool {
+	i := slices.IndexFunc(q.committed, func(b Batch) bool { return b.Base <= offset && offset < b.Next })
+	return i >= 0 && q.node(node).keeps(q.committed[i])
+}
+
+// Restored records that the metadata directory of a node goes back to an earlier state. The node
+// forgets its votes, and the current leader may still count the batches that the node had confirmed.
+// provable says that every other voter has evidence of the restore.
+func (q *Quorum) Restored(node record.NodeID, provable bool) {
+	q.DiskLost(node)
+	n := q.node(node)
+	if provable {
+		q.owed[node] = max(q.owed[node], min(q.EndOf(node), q.end()))
+	}
+	for _, b := range n.batches {
+		if n.keeps(b) {
+			q.rolledBack = append(q.rolledBack, confirmation{node, n.epoch, b})
+		}
+	}
+}
+
+// checkCaughtUp checks that a restored voter does not vote before it has regained the committed
+// metadata that it had.
+func (q *Quorum) checkCaughtUp(n *quorumNode, epoch record.Epoch) {
+	if end := max(q.EndOf(n.ID), n.start); end < q.owed[n.ID] {
+		q.broken("restored", "%s voted in epoch %d although its metadata log ends at offset %d, and had committed "+
+			"records up to offset %d before its disk was restored or wiped", n.Name, epoch, end, q.owed[n.ID])
+	}
+}
+
+// confirmation is a metadata batch that a voter had on its disk in a quorum epoch.
+type confirmation struct {
+	voter record.NodeID
+	epoch record.Epoch
+	batch Batch
+}
+
+// CommittedEnds returns where the committed records of each partition with fsync end.
+func (r *Replicas) CommittedEnds() map[stream.ID]record.Offset {
+	ends := map[stream.ID]record.Offset{}
+	for id, p := range r.parts { // any order: into a map
+		ends[id] = p.end()
+	}
+	return ends
+}
+
+// IsVoter reports whether a voter set that may count has a node with its current disk.
+func (q *Quorum) IsVoter(node record.NodeID) bool {
+	return slices.ContainsFunc(q.InQuestion(), func(s Voters) bool { return s.Has(q.node(node).disk()) })
+}
