@@ -13,6 +13,7 @@ import (
 	"odradek/net/wire"
 	"odradek/sim/mark"
 	"odradek/sim/oracle"
+	"odradek/sim/oracle/validation"
 )
 
 // Tell brings an event to the core after a drawn delay. Events of one key arrive in the order in which they were told, others in any: this is all the order
@@ -264,7 +265,7 @@ func (n *Node) readExtents() [][][]byte {
 // prepare runs record.Prepare on a connection's behalf.
 func (n *Node) prepare(policy *record.Policy, data []byte, frame record.FrameID) (record.Batch, *record.Refusal) {
 	if !n.W.Cfg.BlackBox {
-		oracle.CheckPrepare(findings{n.W}, data, func(batch []byte) bool {
+		validation.CheckPrepare(findings{n.W}, data, func(batch []byte) bool {
 			_, refusal := n.P.prepare.Prepare(policy, n.wall(), batch, record.NoFrame)
 			return refusal == nil
 		})

@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"math"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -37,8 +38,9 @@ func (d *Drill) removeDefaultQuotas() {
 // checkQuota: the tightest quotas of another client, and of another user with this client ID, do not slow the drill.
 func (d *Drill) checkQuota() {
 	other, own := d.newName(), clientID
-	tight := []kmsg.AlterClientQuotasRequestEntryOp{{Key: quota.Keys[quota.Produce], Value: 1},
-		{Key: quota.Keys[quota.Fetch], Value: 1}}
+	const one = 1023 << 52 // the bits of 1.0
+	tight := []kmsg.AlterClientQuotasRequestEntryOp{{Key: quota.Keys[quota.Produce], Value: math.Float64frombits(one)},
+		{Key: quota.Keys[quota.Fetch], Value: math.Float64frombits(one)}}
 	client := []image.QuotaEntity{{Type: quota.ClientID, Name: &other}}
 	d.do(step{to: d.anyBroker, req: quotaRequest(client, tight...)})
 	d.do(step{to: d.anyBroker, req: quotaRequest([]image.QuotaEntity{{Type: quota.User, Name: &other},

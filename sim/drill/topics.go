@@ -10,7 +10,6 @@ import (
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/cluster"
-	"odradek/sim/scenario"
 )
 
 const maxMessageBytes = 500
@@ -130,7 +129,8 @@ func (d *Drill) checkAdminRejections() {
 		{why: "a repeated broker", want: errcode.InvalidReplicaAssignment,
 			req: reassignRequest(name, []int32{int32(d.brokers()[0].Self()), int32(d.brokers()[0].Self())})},
 		{why: "nothing to cancel", want: errcode.NoReassignmentInProgress, req: reassignRequest(name, nil)},
-		{why: "an unknown broker", want: errcode.BrokerIDNotRegistered, req: &kmsg.UnregisterBrokerRequest{BrokerID: 99}},
+		{why: "an unknown broker", want: errcode.BrokerIDNotRegistered,
+			req: &kmsg.UnregisterBrokerRequest{BrokerID: 99}},
 	} {
 		s.to = d.anyBroker
 		d.do(s)
@@ -197,7 +197,7 @@ func (d *Drill) reassignments() (topics []string) {
 // electPreferred gives every partition its preferred leader, so that the controller has no reason to move one later.
 func (d *Drill) electPreferred() {
 	d.settled = max(d.settled, d.w.Now+responseBound) // the run or the outage has only just ended
-	d.do(step{to: fixed(scenario.Pick(&d.rng, d.brokers()...)), req: &kmsg.ElectLeadersRequest{TimeoutMillis: timeoutMs}})
+	d.do(step{to: fixed(d.anyBroker()), req: &kmsg.ElectLeadersRequest{TimeoutMillis: timeoutMs}})
 	d.leadersChanged()
 	for t := range d.image().Topics() {
 		for i, p := range t.Partitions {

@@ -85,7 +85,8 @@ func (d *Drill) checkTransaction() {
 	early := d.anyPartition()
 	stray := p.request(t.name, early, 0, "x")
 	stray.Version = 11 // earlier versions get INVALID_TXN_STATE
-	d.rejects("a partition that is not in the transaction", errcode.TransactionAbortable, d.leader(t.name, early), stray)
+	d.rejects("a partition that is not in the transaction", errcode.TransactionAbortable,
+		d.leader(t.name, early), stray)
 
 	partition, offset := d.begin(p)
 	d.equal("last stable offset during a transaction", d.lastStable(partition), offset)

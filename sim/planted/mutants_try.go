@@ -30,9 +30,8 @@ func (f *mutantFlags) brief() int { return f.seeds - f.single - f.quorum - f.due
 func (f *mutantFlags) stages() []seedRange {
 	quick := min(100, f.brief())
 	list := []seedRange{{"brief", 0, quick, false}, {"single", 0, f.single, false}, {"quorum", 0, f.quorum, false}, {"duel", 0, f.duel, false}, {"cluster", 0, f.cluster, false}, {"brief", quick, f.brief(), false}}
-	for _, name := range scenario.ProfileNames() {
-		flagged := slices.ContainsFunc(list, func(r seedRange) bool { return r.profile == name })
-		if !flagged && name != scenario.Upgrade && name != scenario.Rehearse {
+	for _, name := range scenario.GeneratedProfiles() {
+		if !slices.ContainsFunc(list, func(r seedRange) bool { return r.profile == name }) {
 			list = append(list, seedRange{name, 0, f.others, false})
 		}
 	}

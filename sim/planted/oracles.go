@@ -15,7 +15,7 @@ import (
 
 // oracleCall is how the simulator names the oracle that ends a run.
 var oracleCall = regexp.MustCompile(
-	`(?:\.[Ff]ail\((?:(?:cluster\.)?(?:Correctness|Liveness|Crash), )?|(?:broken|stuck)\((?:[a-z.]+, )?)"([^"]+)"`)
+	`(?:\.[Ff]ail\((?:(?:cluster\.)?(?:Correctness|Liveness|Crash), )?|(?:[Bb]roken|stuck)\((?:[a-z.]+, )?)"([^"]+)"`)
 
 // oraclesOf returns the oracles of the simulator, each with a file that has it.
 func oraclesOf(root string) (map[string]string, error) {
@@ -24,7 +24,7 @@ func oraclesOf(root string) (map[string]string, error) {
 		oracles[string(a)] = "linearizability"
 	}
 	var paths []string
-	for _, dir := range []string{"", "cluster", "inject", "drill", "workload", "workload/*", "oracle"} {
+	for _, dir := range []string{"", "cluster", "inject", "drill", "workload", "workload/*", "oracle", "oracle/*"} {
 		found, err := filepath.Glob(filepath.Join(root, "sim", dir, "*.go"))
 		if err != nil {
 			return nil, err

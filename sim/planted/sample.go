@@ -34,7 +34,7 @@ func sample(bugs []bug, last []pageRow, n int, turn uint64) []bug {
 		switch {
 		case b.class == harmless:
 			canaries = append(canaries, b)
-		case at >= 0 && last[at].oracle != missed && b.profile != scenario.Upgrade:
+		case at >= 0 && last[at].oracle != missed && slices.Contains(scenario.GeneratedProfiles(), b.profile):
 			if seconds, err := strconv.ParseFloat(last[at].seconds, 64); err == nil && seconds <= sampleSeconds {
 				quick = append(quick, b)
 			}

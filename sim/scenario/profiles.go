@@ -95,6 +95,16 @@ func ProfileNames() (names []string) {
 	return names
 }
 
+// GeneratedProfiles returns the names of the profiles that need neither an earlier release nor a user's cluster.
+func GeneratedProfiles() (names []string) {
+	for _, row := range profileTable() {
+		if row.draw != nil {
+			names = append(names, row.name)
+		}
+	}
+	return names
+}
+
 // DescribeProfiles returns one line of help text for each value of --profile.
 func DescribeProfiles() (text string) {
 	const format = "%-10s %s"

@@ -1,4 +1,5 @@
-package oracle
+// Package validation is the oracle that checks that the broker rejects malformed record batches.
+package validation
 
 import (
 	"encoding/binary"
@@ -6,6 +7,7 @@ import (
 	"slices"
 
 	"odradek/core/record"
+	"odradek/sim/oracle"
 )
 
 // wrongs are ways in which a client may get the header of a batch wrong: where, how many bytes, and
@@ -30,15 +32,15 @@ var wrongs = []struct {
 
 // CheckPrepare shows the validation of what clients produce the same batch with a header that is
 // wrong, under a CRC that is right: each seed has many, and which is tried its own bytes say.
-func CheckPrepare(run Run, data []byte, takes func(batch []byte) bool) {
+func CheckPrepare(run oracle.Run, data []byte, takes func(batch []byte) bool) {
 	if len(data) < record.HeaderSize {
 		return
 	}
-	f, wrong := findings{run}, &wrongs[int(data[len(data)-1]^data[20])%len(wrongs)]
+	wrong := &wrongs[int(data[len(data)-1]^data[20])%len(wrongs)]
 	bad := slices.Clone(data)
 	copy(bad[wrong.at:], wrong.bytes)
 	if seal(bad); takes(bad) {
-		f.broken("prepare", "the broker accepted a record batch that it should have rejected: %s", wrong.name)
+		run.Broken("prepare", "the broker accepted a record batch that it should have rejected: "+wrong.name)
 	}
 	// A first record whose length takes six bytes, of which a number of 32 bits has at most five.
 	// Where the batch is compressed, or the length takes more than one byte anyway, there is none.
@@ -49,7 +51,7 @@ func CheckPrepare(run Run, data []byte, takes func(batch []byte) bool) {
 	bad[record.HeaderSize] |= 0x80
 	binary.BigEndian.PutUint32(bad[8:], uint32(len(bad)-record.LogOverhead))
 	if seal(bad); takes(bad) {
-		f.broken("prepare", "the broker accepted a record batch that it should have rejected: a record length is "+
+		run.Broken("prepare", "the broker accepted a record batch that it should have rejected: a record length is "+
 			"encoded as a six-byte varint, and the maximum is five bytes")
 	}
 }
