@@ -4,11 +4,16 @@ import (
 	"maps"
 	"slices"
 	"testing"
+
+	"odradek/sim/scenario"
 )
 
 func TestSampleRotatesThroughQuickBugs(t *testing.T) {
 	bugs := []bug{{name: "a"}, {name: "b"}, {name: "c"}, {name: "slow"}, {name: "missed"}, {name: "new"},
 		{name: "canary", class: harmless}}
+	for i := range bugs {
+		bugs[i].profile = scenario.Brief
+	}
 	last := []pageRow{{name: "a", seconds: "0.1"}, {name: "b", seconds: "2.0"}, {name: "c", seconds: "5.0"},
 		{name: "slow", seconds: "5.1"}, {name: "missed", oracle: missed, seconds: "0.1"}}
 	seen := map[string]bool{}
