@@ -41,8 +41,11 @@ func (d *Drill) watchIdle() {
 
 // shortestInterval is the least time between two requests on an idle connection between nodes.
 func (d *Drill) shortestInterval() Time {
-	r := &d.config().Replication
-	return Time(min(r.HeartbeatMs, int64(r.WaitMs), 100)) * millisecond
+	ms := int64(100)
+	for _, n := range d.w.Nodes {
+		ms = min(ms, n.Cfg.Replication.HeartbeatMs, int64(n.Cfg.Replication.WaitMs))
+	}
+	return Time(ms) * millisecond
 }
 
 // connectionLimit is how often a node may try to connect while the cluster is idle. Between healthy nodes, it allows

@@ -67,11 +67,10 @@ func produceRequest(topic string, partition int32, spec record.Spec, at record.U
 
 // produce appends a record, and returns the request.
 func (d *Drill) produce(p *producer, t *topic, partition int32) *kmsg.ProduceRequest {
-	offset := len(t.values[partition])
-	value := fmt.Sprint("v", offset)
+	value := fmt.Sprint("v", len(t.values[partition]))
 	req := p.request(t.name, partition, 0, value)
 	resp := call[*kmsg.ProduceResponse](d, d.leader(t.name, partition), req)
-	d.equal("offset of a new record", resp.Topics[0].Partitions[0].BaseOffset, offset)
+	d.expectEnd("offset of a new record", t, partition, resp.Topics[0].Partitions[0].BaseOffset)
 	p.sequences[fmt.Sprint(t.name, "-", partition)]++
 	t.values[partition] = append(t.values[partition], value)
 	return req
@@ -113,10 +112,19 @@ func (d *Drill) listOffset(req *kmsg.ListOffsetsRequest) int64 {
 	return call[*kmsg.ListOffsetsResponse](d, to, req).Topics[0].Partitions[0].Offset
 }
 
+// expectEnd compares an offset with the end of the model's partition. A new transaction coordinator may repeat a
+// marker, so after a first marker the model takes unknown offsets for markers; readAll then verifies that they are.
+func (d *Drill) expectEnd(what string, t *topic, partition int32, end int64) {
+	for slices.Contains(t.values[partition], "") && int64(len(t.values[partition])) < end {
+		t.values[partition] = append(t.values[partition], "")
+	}
+	d.equal(what, end, len(t.values[partition]))
+}
+
 // readAll compares a partition with the model.
 func (d *Drill) readAll(t *topic, partition int32) {
+	d.expectEnd("latest offset", t, partition, d.listOffset(listOffsetsRequest(t.name, partition, latest)))
 	want := t.values[partition]
-	d.equal("latest offset", d.listOffset(listOffsetsRequest(t.name, partition, latest)), len(want))
 	got := slices.Clone(want[:t.start[partition]])
 	for len(got) < len(want) {
 		sent := d.w.Now

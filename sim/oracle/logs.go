@@ -40,7 +40,7 @@ type log struct {
 	durable    record.Offset // what the host has told to be durable, or recovery to be committed
 	behind     clock.Time    // since when it tells less than was acknowledged; 0: it does not
 	producers  map[record.ProducerID]sequence
-	appended   map[record.ProducerID]record.UnixMillis // when each last appended records
+	appended   map[record.ProducerID]record.UnixMillis // when each last appended a batch
 	generation stream.Generation                       // the latest that the disk has heard of
 	truncating bool
 	uncut      record.Offset     // what was durable before the last truncation

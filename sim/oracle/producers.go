@@ -19,6 +19,10 @@ type lastBatch struct {
 // (P1), no epoch after a later one (P3). leaps: the batch is copied from a log that compaction has
 // taken others from.
 func (l *Logs) checkAppended(o *log, b *record.Batch, leaps bool) {
+	if o.appended == nil {
+		o.appended = map[record.ProducerID]record.UnixMillis{}
+	}
+	o.appended[b.ProducerID] = l.wall
 	if was, known := o.producers[b.ProducerID]; known && b.Control() {
 		was.open = false
 		o.producers[b.ProducerID] = was
@@ -54,10 +58,6 @@ func (l *Logs) checkAppended(o *log, b *record.Batch, leaps bool) {
 	if next < b.BaseSequence {
 		l.reach(mark.SequenceWrapped)
 	}
-	if o.appended == nil {
-		o.appended = map[record.ProducerID]record.UnixMillis{}
-	}
-	o.appended[b.ProducerID] = l.wall
 	o.producers[b.ProducerID] = sequence{b.ProducerEpoch, next, b.LastOffset(),
 		b.Attributes&record.AttrTransactional != 0}
 	if o.outlive == nil {
