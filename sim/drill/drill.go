@@ -93,6 +93,11 @@ func (d *Drill) Close() {
 }
 
 func (d *Drill) run() {
+	for _, ch := range d.w.OpenLinks() {
+		if ch.From == nil && Time(ch.Net.StalledUntil()) > d.w.Now { // it may hold a request of the run's operators
+			ch.Reset(true)
+		}
+	}
 	if !d.awaitHealthy() {
 		d.w.Reach(mark.DrillSkipped)
 		return
