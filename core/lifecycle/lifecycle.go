@@ -211,14 +211,6 @@ func (l *Lifecycle) nameController() {
 	if !l.Config.Controller || l.named || l.naming {
 		return
 	}
-	// If this node's disk was restored, its previous registration is how the other voters prove that. The
-	// registration must therefore stay until this node has caught up.
-	if !l.metadata.HasCaughtUp() && l.metadata.Quorum.LeaderID() != l.Self {
-		if !l.Config.Broker {
-			l.After(env.Key(env.TimerLife, 0), RetryLifeMs)
-		}
-		return
-	}
 	l.naming = true
 	if !l.ask(contract.LaneForward, l.Config.Timeouts.Controller.FirstMs,
 		l.controllerRegistration(),
