@@ -10,6 +10,7 @@ import (
 	"odradek/core/evidence"
 	"odradek/core/image"
 	"odradek/core/metadata"
+	"odradek/core/record"
 	"odradek/core/stream"
 )
 
@@ -36,10 +37,16 @@ func (c *Core) noteElections(old *image.Image, t *metadata.TailBatch) {
 			continue
 		}
 		changes = append(changes, change)
-		if topic, ok := c.Committed.TopicByID(change.TopicID); ok && change.RecoveryState == 1 {
-			if p := topic.Partitions[change.PartitionID]; slices.Contains(p.Replicas, c.Self) {
-				c.follower.UncleanElection(stream.ID{Topic: topic.ID, Partition: change.PartitionID}, p.LeaderEpoch)
-			}
+		topic, ok := c.Committed.TopicByID(change.TopicID)
+		if !ok || !slices.Contains(topic.Partitions[change.PartitionID].Replicas, c.Self) {
+			continue
+		}
+		if change.Isr != nil {
+			c.historyDue = c.Committed.Offset() + 1 // after a crash, replicas that left before it are no witnesses
+		}
+		if change.RecoveryState == 1 {
+			c.follower.UncleanElection(stream.ID{Topic: topic.ID, Partition: change.PartitionID},
+				topic.Partitions[change.PartitionID].LeaderEpoch)
 		}
 	}
 	if c.Stage <= env.StageRegistering && c.logdir.AnyUnverified() {
@@ -56,6 +63,10 @@ func (c *Core) reviewEvidence() {
 	if changed && c.Stage > env.StageRegistered {
 		c.lifecycle.Communicate()
 	}
+	if c.history != historyStarted && c.historyDue > 0 && c.historyDue <= c.durablyCommitted() &&
+		c.logdir.AdvanceHistories(c.durablyCommitted()) {
+		c.historyDue = 0
+	}
 	if c.history == historyVerified {
 		return
 	}
@@ -68,7 +79,12 @@ func (c *Core) reviewEvidence() {
 	}
 	c.history = stage
 	verified := stage == historyVerified && c.Config.Broker // a node without that role has not looked at its replicas
-	c.logdir.UpdateHistories(min(c.Committed.Offset()+1, c.metadata.Quorum.Ends.Durable), verified)
+	c.logdir.UpdateHistories(c.durablyCommitted(), verified)
+}
+
+// durablyCommitted returns the offset below which the metadata log is committed and on this node's disk.
+func (c *Core) durablyCommitted() record.Offset {
+	return min(c.Committed.Offset()+1, c.metadata.Quorum.Ends.Durable)
 }
 
 // named reports whether the committed image has this incarnation as a controller.

@@ -34,6 +34,11 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Brief, 11666, "a whole batch has gone astray into a folder that an operator would copy"},
 		{scenario.Operator, 2263, "a wiped voter restarts before it has caught up, and is asked for its vote"},
 		{scenario.Operator, 2484, "a wiped controller meets the real leader just after it has begun a second log"},
+		{scenario.Operator, 100056, "a restored partition directory has a batch that was never committed"},
+		{scenario.Operator, 100178, "an ISR proposal waits for a controller until the next leader epoch"},
+		{scenario.Operator, 100377, "one log directory is restored from a snapshot of the same run"},
+		{scenario.Operator, 100525, "a wiped controller discards its uncommitted second log and follows the leader"},
+		{scenario.Operator, 100862, "a restored voter asks to register before it has caught up, and then restarts"},
 	} {
 		if r := Run(cluster.Config{Options: scenario.Draw(c.seed,
 			scenario.Profile{Name: c.profile, Rate: scenario.Usual})}); r.Outcome != cluster.OK {

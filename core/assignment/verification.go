@@ -122,7 +122,7 @@ func (a *Assigner) doubt(id stream.ID, p *image.Partition) {
 		dir = rep.Dir
 	}
 	since, unverified := a.logdir.Unverified(dir)
-	if rep != nil && shortened(rep) {
+	if rep != nil && rep.Shortened() {
 		since = 0 // the log is shorter than it was: an earlier copy of the partition's directory, perhaps
 	} else if !unverified {
 		return
@@ -134,11 +134,6 @@ func (a *Assigner) doubt(id stream.ID, p *image.Partition) {
 		}
 		a.verification.unverified[id] = d
 	}
-}
-
-// shortened reports whether a log has lost its last records.
-func shortened(rep *replica.Replica) bool {
-	return len(rep.Lost) > 0 && rep.Lost[len(rep.Lost)-1].To == rep.Ends.Log
 }
 
 // gone reports whether the replica was in a directory that the operator has wiped or removed.
@@ -177,7 +172,7 @@ func (a *Assigner) report(id stream.ID, p *image.Partition) evidence.Report {
 		r.Epochs = epochs[max(len(epochs)-evidence.ReportedEpochs, 0):]
 		r.Start, r.HighWatermark, r.End = rep.Start, rep.HighWatermark(), rep.Ends.Log
 		r.Damaged, r.Relaxed = len(rep.Lost) > 0 || rep.Failed() != errcode.None, !rep.Durable()
-		r.Shortened = shortened(rep)
+		r.Shortened = rep.Shortened()
 		atRest = rep.Assigned().LeaderEpoch == p.LeaderEpoch && !a.logdir.Dirs[rep.Dir].Failed &&
 			(rep.Settled() || rep.Failed() != errcode.None)
 	}

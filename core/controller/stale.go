@@ -107,3 +107,12 @@ func skipProducerIDs(img *image.Image, req *kmsg.BrokerRegistrationRequest) []im
 	return []image.Record{&image.ProducerIDsRecord{BrokerID: record.NodeID(req.BrokerID), BrokerEpoch: -1,
 		NextProducerID: img.NextProducerID() + lostProducerIDs}}
 }
+
+// provesRestore reports whether a controller's previous registration names an incarnation that its disk does not list.
+// That registration is the other voters' only proof of the restore, so it stays until the controller has caught up. The
+// controller then sends its request without a history.
+func provesRestore(previous *image.RegisterControllerRecord, req *kmsg.ControllerRegistrationRequest) bool {
+	dir, ok := evidence.MetadataDirectory(req)
+	return ok && previous != nil && evidence.Level(previous.Features) > 0 &&
+		!slices.Contains(dir.Incarnations, previous.IncarnationID)
+}

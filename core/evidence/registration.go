@@ -49,19 +49,39 @@ type Directory struct {
 
 // SetDirectories adds the histories of a broker's directories to its registration.
 func SetDirectories(req *kmsg.BrokerRegistrationRequest, dirs []Directory) {
-	var b []byte
+	req.UnknownTags.Set(Tag, encodeDirectories(dirs))
+}
+
+// SetMetadataDirectory adds the history of a controller's metadata directory to its registration.
+func SetMetadataDirectory(req *kmsg.ControllerRegistrationRequest, dir Directory) {
+	req.UnknownTags.Set(Tag, encodeDirectories([]Directory{dir}))
+}
+
+// MetadataDirectory returns the history in a controller's registration, if it has one.
+func MetadataDirectory(req *kmsg.ControllerRegistrationRequest) (dir Directory, ok bool) {
+	if dirs := parseDirectories(&req.UnknownTags); len(dirs) == 1 {
+		return dirs[0], true
+	}
+	return dir, false
+}
+
+func encodeDirectories(dirs []Directory) (b []byte) {
 	for _, d := range dirs {
 		b = appendInts(append(b, d.ID[:]...), int64(len(d.Incarnations)))
 		for _, id := range d.Incarnations {
 			b = append(b, id[:]...)
 		}
 	}
-	req.UnknownTags.Set(Tag, b)
+	return b
 }
 
 // Directories returns the histories in a registration, or nil if it has none.
-func Directories(req *kmsg.BrokerRegistrationRequest) (dirs []Directory) {
-	r := reader{rest: tagged(&req.UnknownTags)}
+func Directories(req *kmsg.BrokerRegistrationRequest) []Directory {
+	return parseDirectories(&req.UnknownTags)
+}
+
+func parseDirectories(tags *kmsg.Tags) (dirs []Directory) {
+	r := reader{rest: tagged(tags)}
 	for r.more() {
 		d := Directory{ID: r.uuid()}
 		for n := r.count(); n > 0 && !r.bad; n-- {

@@ -41,7 +41,7 @@ func (l *Leader) nearer(req *api.FetchRequest, rep *replica.Replica, p *api.Fetc
 // followerServes reports whether consumers may read from a replica that does not lead. One that has
 // fallen behind, or would not hear of it, lets them go: they would wait there for minutes.
 func (l *Leader) followerServes(rep *replica.Replica) bool {
-	return rep.Following() && !rep.Cutting() && rep.InSync() && !l.lifecycle.Isolated()
+	return rep.Following() && !rep.Cutting() && rep.InSync() && !rep.Shortened() && !l.lifecycle.Isolated()
 }
 
 // followerCode is what a replica that does not lead says to a partition of a fetch.

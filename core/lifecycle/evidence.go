@@ -32,8 +32,15 @@ func (l *Lifecycle) controllerRegistration() kmsg.Request {
 	req := controller.ControllerRegistration(l.Config, l.Incarnation)
 	req.Features = append(req.Features, kmsg.ControllerRegistrationRequestFeature{Name: evidence.Feature,
 		MaxSupportedVersion: evidence.Fingerprint(l.logdir.Dirs[contract.MetadataDir].ID)})
+	if !l.metadata.HasCaughtUp() {
+		evidence.SetMetadataDirectory(req, l.logdir.MetadataHistory())
+	}
 	return req
 }
+
+// RegistrationPostponed reports whether the active controller keeps this controller's previous registration, because
+// this node's disk is older than that. The node registers when it has caught up.
+func (l *Lifecycle) RegistrationPostponed() bool { return l.postponed }
 
 // SetReports sets the encoded reports that heartbeats carry. It returns true if they have changed.
 func (l *Lifecycle) SetReports(reports []byte) (changed bool) {

@@ -14,7 +14,7 @@ type history struct {
 	evidence.History
 	missed  bool   // the directory was not in use during the previous incarnation
 	version uint64 // of the latest Store
-	stored  bool   // the file has this incarnation
+	stored  uint64 // the latest version that is on the disk; 0: the file lacks this incarnation
 }
 
 // BootHistories adds this incarnation to the history of each directory. metadataEnd is where the
@@ -33,8 +33,11 @@ func (l *Dirs) BootHistories(dirs []contract.Dir, metadataEnd record.Offset) (co
 		switch {
 		case committed > metadataEnd || h.missed || anyClean && !dirs[i].Clean:
 			h.Doubt(0) // the metadata log does not tell how old this directory is
-		case !dirs[i].Clean:
+		case dirs[i].Clean:
+		case stream.DirID(i) == contract.MetadataDir || len(h.Incarnations) == 0:
 			h.Doubt(metadataEnd)
+		default:
+			h.Doubt(h.MetadataEnd) // it may be an earlier snapshot than the metadata directory
 		}
 		h.Add(l.Incarnation)
 	}
@@ -44,23 +47,44 @@ func (l *Dirs) BootHistories(dirs []contract.Dir, metadataEnd record.Offset) (co
 // StoreHistories writes the history of each working directory.
 func (l *Dirs) StoreHistories() {
 	for i := range l.histories {
-		if h := &l.histories[i]; !l.Dirs[i].Failed {
-			h.version++
-			l.Effects.Stores = append(l.Effects.Stores, contract.Store{
-				Slot: contract.Slot{Dir: stream.DirID(i), Name: evidence.HistoryFile}, Version: h.version,
-				Bytes: h.Append(nil)})
+		if !l.Dirs[i].Failed {
+			l.storeHistory(stream.DirID(i))
 		}
 	}
 }
 
+func (l *Dirs) storeHistory(dir stream.DirID) {
+	h := &l.histories[dir]
+	h.version++
+	l.Effects.Stores = append(l.Effects.Stores, contract.Store{
+		Slot: contract.Slot{Dir: dir, Name: evidence.HistoryFile}, Version: h.version, Bytes: h.Append(nil)})
+}
+
+// AdvanceHistories records in each directory without a metadata log that it was in use at metadataEnd, which must be
+// committed and durable. It returns false if a directory is still writing its history: call it again later.
+func (l *Dirs) AdvanceHistories(metadataEnd record.Offset) (done bool) {
+	done = true
+	for i := range l.histories {
+		switch h, dir := &l.histories[i], stream.DirID(i); {
+		case dir == contract.MetadataDir || l.Dirs[i].Failed || h.MetadataEnd >= metadataEnd:
+		case h.stored < h.version:
+			done = false
+		default:
+			h.MetadataEnd = metadataEnd
+			l.storeHistory(dir)
+		}
+	}
+	return done
+}
+
 // HistoryStored is called when the history of a directory is on the disk.
-func (l *Dirs) HistoryStored(dir stream.DirID) { l.histories[dir].stored = true }
+func (l *Dirs) HistoryStored(dir stream.DirID, version uint64) { l.histories[dir].stored = version }
 
 // HistoriesStored reports whether each working directory has this incarnation on the disk. The node
 // must not register earlier.
 func (l *Dirs) HistoriesStored() bool {
 	for i := range l.histories {
-		if !l.histories[i].stored && !l.Dirs[i].Failed {
+		if l.histories[i].stored == 0 && !l.Dirs[i].Failed {
 			return false
 		}
 	}
@@ -75,6 +99,12 @@ func (l *Dirs) Histories() (dirs []evidence.Directory) {
 		}
 	}
 	return dirs
+}
+
+// MetadataHistory returns the history of the metadata directory.
+func (l *Dirs) MetadataHistory() evidence.Directory {
+	return evidence.Directory{ID: l.Dirs[contract.MetadataDir].ID,
+		Incarnations: l.histories[contract.MetadataDir].Incarnations}
 }
 
 // RanAs reports whether an incarnation has used the metadata directory.

@@ -212,6 +212,9 @@ func (l *Log) Inability(voter quorum.Key) evidence.Inability {
 	return link.why
 }
 
+// HasCaughtUp reports whether this node has, since its start, led the quorum or had all that its leader had committed.
+func (l *Log) HasCaughtUp() bool { return l.stale.caughtUp }
+
 // OwesVote reports whether the operator counts on this node as a voter although it cannot vote, or
 // has not caught up since its start. Until a controller has caught up, it does not know whether the voter set has it.
 func (l *Log) OwesVote() bool {

@@ -89,6 +89,10 @@ func (r *Replica) IsLost(offset record.Offset) bool {
 	return false
 }
 
+// Shortened reports whether the log has lost its last records. It may be an earlier copy of the partition's directory,
+// so the records that remain may include some that were never committed.
+func (r *Replica) Shortened() bool { return len(r.Lost) > 0 && r.Lost[len(r.Lost)-1].To == r.Ends.Log }
+
 // LostWithin reports whether those of any offset from one on and below another are.
 func (r *Replica) LostWithin(from, to record.Offset) bool {
 	return r.IsLost(from) || r.Whole(from, to) < to

@@ -67,6 +67,7 @@ func (w *World) OutdatedSince(topic string, partition int32, event int64) bool {
 func followFork(n *Node) {
 	if n.Forked && n.P.Booted && n.Quorum().LogEnd == 0 && n.Quorum().Role == quorum.Follower {
 		n.Forked = false // it has found the first cluster before it had committed anything of its own
+		return
 	}
 	if !n.MayFork || n.Forked || !n.P.Booted || n.Quorum().Observer {
 		return

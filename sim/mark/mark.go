@@ -106,6 +106,7 @@ const (
 	DrillFailover
 	ExemptOffsetDeleted
 	ExemptCleanerBlocked
+	ExemptShortenedFollower
 	LoadedCompacted
 	RecordGivenUp
 	HandsCrossed
@@ -240,8 +241,10 @@ var Names = [Kinds]string{
 	DrillFailover:        "the active controller was out for a long time during the final drill",
 	ExemptOffsetDeleted:  "exemption from G4: an offset was removed early, after a client had asked to delete it",
 	ExemptCleanerBlocked: "exemption from L10: compaction waited for disk space or for a move between log directories",
-	LoadedCompacted:      "a coordinator loaded a compacted log",
-	RecordGivenUp:        "a transactional producer's record exceeded its delivery timeout",
+
+	ExemptShortenedFollower: "exemption from R3: a restored follower has an uncommitted batch, and awaits repair",
+	LoadedCompacted:         "a coordinator loaded a compacted log",
+	RecordGivenUp:           "a transactional producer's record exceeded its delivery timeout",
 	HandsCrossed: "a transaction committed after the consumer offset that it contained had been " +
 		"overwritten or deleted",
 	TxnIDExpired:      "a transactional ID expired",

@@ -20,8 +20,12 @@ func (r *Replicas) checkProposals(n *replicaNode, s *Step) {
 		n.proposal = req
 		for _, t := range req.Topics {
 			for _, p := range t.Partitions {
+				id := stream.ID{Topic: t.TopicID, Partition: p.Partition}
+				if epoch, _ := leaderEpoch(s.image(), id); record.Epoch(p.LeaderEpoch) < epoch {
+					continue // it waited for a controller since an earlier leader epoch, so it will be rejected
+				}
 				for _, m := range p.NewEpochISR {
-					r.checkProposed(n, s, stream.ID{Topic: t.TopicID, Partition: p.Partition}, r.node(record.NodeID(m.BrokerID)))
+					r.checkProposed(n, s, id, r.node(record.NodeID(m.BrokerID)))
 				}
 			}
 		}

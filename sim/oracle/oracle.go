@@ -88,6 +88,7 @@ type LogState struct {
 	Bytes                           int64         // in its segments
 	Leading                         bool
 	Failed                          bool // its directory is given up
+	Shortened                       bool // it has lost its last records
 }
 
 // QuorumState is a node's part in the metadata quorum.

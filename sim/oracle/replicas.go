@@ -347,6 +347,9 @@ func (r *Replicas) checkReplica(n *replicaNode, l *replica, s *Step, now *LogSta
 	}
 	for l.checked < len(l.batches) && l.batches[l.checked].Next <= l.hw {
 		b := l.batches[l.checked]
+		if !p.has(b) && r.exempt(now.Shortened && !now.Leading, mark.ExemptShortenedFollower) {
+			return // it serves no consumer, and the batch is checked again when the log is repaired or leads
+		}
 		l.checked++
 		switch {
 		case p.has(b):
