@@ -36,6 +36,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Operator, 2484, "a wiped controller meets the real leader just after it has begun a second log"},
 		{scenario.Operator, 100056, "a restored partition directory has a batch that was never committed"},
 		{scenario.Operator, 100178, "an ISR proposal waits for a controller until the next leader epoch"},
+		{scenario.Operator, 100303, "a wiped controller is asked for its vote after it has discarded its second log"},
 		{scenario.Operator, 100377, "one log directory is restored from a snapshot of the same run"},
 		{scenario.Operator, 100525, "a wiped controller discards its uncommitted second log and follows the leader"},
 		{scenario.Operator, 100862, "a restored voter asks to register before it has caught up, and then restarts"},

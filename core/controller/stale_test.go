@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/errcode"
 	"odradek/core/evidence"
 	"odradek/core/image"
 	"odradek/core/record"
@@ -229,5 +230,36 @@ func TestWipedReplicaIsRecreatedOnlyOnRequest(t *testing.T) {
 	w.electUnclean()
 	if p := w.partition("t"); p.Leader != 1 || p.DirectoryOf(1) != image.DirUnassigned {
 		t.Errorf("leader %d, directories %v", p.Leader, p.Directories)
+	}
+}
+
+func TestRestoredControllerRegistersOnlyWhenCaughtUp(t *testing.T) {
+	before, now := record.UUID{1}, record.UUID{2}
+	for _, c := range []struct {
+		name    string
+		level   int16         // of the previous registration; 0: by a release without histories
+		history []record.UUID // nil: the controller has caught up
+		want    errcode.Code
+	}{
+		{"restarted", 7, []record.UUID{before, now}, errcode.None},
+		{"restored", 7, []record.UUID{now}, errcode.StaleBrokerEpoch},
+		{"restored and caught up", 7, nil, errcode.None},
+		{"upgraded", 0, []record.UUID{now}, errcode.None},
+	} {
+		w := newWorld(t, true)
+		first := ControllerRegistration(w.s.Config, before)
+		first.Features = append(first.Features,
+			kmsg.ControllerRegistrationRequestFeature{Name: evidence.Feature, MaxSupportedVersion: c.level})
+		records, _ := w.s.RegisterController(w.img, first)
+		w.take(records)
+
+		req := ControllerRegistration(w.s.Config, now)
+		if c.history != nil {
+			evidence.SetMetadataDirectory(req, evidence.Directory{Incarnations: c.history})
+		}
+		records, resp := w.s.RegisterController(w.img, req)
+		if errcode.Code(resp.ErrorCode) != c.want || (len(records) == 1) != (c.want == errcode.None) {
+			t.Errorf("%s: error %d and %d records, want %v", c.name, resp.ErrorCode, len(records), c.want)
+		}
 	}
 }

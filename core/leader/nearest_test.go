@@ -6,6 +6,7 @@ import (
 	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/image"
+	"odradek/core/partition"
 	"odradek/core/record"
 )
 
@@ -50,5 +51,16 @@ func TestConsumerIsSentOnlyWhereItIsServed(t *testing.T) {
 		if sent != (name == served) {
 			t.Errorf("%s: the consumer is sent to the follower: %t", name, sent)
 		}
+	}
+}
+
+// A restored partition directory can hold batches that were never committed, below the checkpointed high watermark.
+func TestShortenedFollowerServesNoConsumer(t *testing.T) {
+	n, rep := newNode(t)
+	n.assign(rep, 2, 2, n.Self)
+	rep.Learn(rep.Ends.Log, &partition.Facts{})
+	rep.Lost = []contract.OffsetRange{{From: 1, To: rep.Ends.Log}}
+	if r := n.fetch(rep, record.NoNode, "a", 0); r == nil || !r.Redirects || r.Preferred != 2 {
+		t.Errorf("the consumer must be sent to the leader, got %+v", r)
 	}
 }

@@ -168,6 +168,7 @@ func (l *Log) truncate(to record.Offset) {
 		panic(fmt.Sprintf("invariant: metadata log truncated to offset %d, but later records are already applied", to))
 	}
 	l.Tail = l.Tail[:n]
+	l.stale.founded = l.stale.founded && to > 0 // otherwise, nothing is left of the log that this process began
 	g := l.Quorum.NewGeneration()
 	l.Disk(contract.DiskOp{Kind: contract.DiskTruncate, Stream: stream.Metadata, Generation: g, To: to})
 }
