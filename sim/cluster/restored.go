@@ -69,6 +69,9 @@ func followFork(n *Node) {
 		n.Forked = false // it has found the first cluster before it had committed anything of its own
 		return
 	}
+	if n.MayFork && !n.Forked && n.P.Booted && n.Quorum().Observer && n.W.Quorum.Stores(n.Self(), 0) {
+		n.MayFork = false // its disk has the first cluster's log
+	}
 	if !n.MayFork || n.Forked || !n.P.Booted || n.Quorum().Observer {
 		return
 	}
