@@ -64,6 +64,7 @@ type Node struct {
 	MayFork      bool                // it was wiped and has --standalone
 	Forked       bool                // it has started a second cluster
 	ForkHalted   bool                // it has noticed that and halted
+	emptyLog     bool                // while it may fork: its metadata log was empty after its last step
 	forkedIn     uint32              // the Life in which it started that cluster
 	outdatedBy   int                 // how many Incarnations there were at the last restore
 

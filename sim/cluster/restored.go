@@ -65,14 +65,19 @@ func (w *World) OutdatedSince(topic string, partition int32, event int64) bool {
 // that if no other controller responds. Until it halts, the quorum oracles ignore that node, and check
 // that no other node follows it.
 func followFork(n *Node) {
-	if n.Forked && n.P.Booted && n.Quorum().LogEnd == 0 && n.Quorum().Role == quorum.Follower {
+	if !n.MayFork && !n.Forked || !n.P.Booted {
+		return
+	}
+	q, wasEmpty := n.Quorum(), n.emptyLog
+	n.emptyLog = q.LogEnd == 0
+	if q.Role == quorum.Follower && (n.emptyLog || wasEmpty && q.Observer) {
 		n.Forked = false // it has found the first cluster before it had committed anything of its own
 		return
 	}
-	if n.MayFork && !n.Forked && n.P.Booted && n.Quorum().Observer && n.W.Quorum.Stores(n.Self(), 0) {
+	if !n.Forked && q.Observer && n.W.Quorum.Stores(n.Self(), 0) {
 		n.MayFork = false // its disk has the first cluster's log
 	}
-	if !n.MayFork || n.Forked || !n.P.Booted || n.Quorum().Observer {
+	if n.Forked || q.Observer {
 		return
 	}
 	if n.Forked = !n.W.Quorum.IsVoter(n.Self()); n.Forked {
