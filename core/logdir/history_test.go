@@ -46,7 +46,8 @@ func TestEachDirectoryHasItsOwnAge(t *testing.T) {
 		l := start(2, [2][]byte{files[0], c.file}, 50)
 		for dir, want := range []record.Offset{50, c.since} {
 			if since, unverified := l.Unverified(stream.DirID(dir)); !unverified || since != want {
-				t.Errorf("%s: directory %d: unverified %t since %d, want since %d", c.name, dir, unverified, since, want)
+				t.Errorf("%s: directory %d: unverified %t since %d, want since %d",
+					c.name, dir, unverified, since, want)
 			}
 		}
 	}
