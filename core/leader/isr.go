@@ -38,8 +38,8 @@ const alterRetryMs = 50
 
 // updateFollowerFetchState takes what a follower's fetch claims: everything below the offsets that
 // it asks for. What it asks in another epoch, or where its log has parted from this one, claims
-// nothing.
-func (l *Leader) updateFollowerFetchState(req *api.FetchRequest) {
+// nothing. It returns true if it has ignored a partition.
+func (l *Leader) updateFollowerFetchState(req *api.FetchRequest) (ignored bool) {
 	registered := l.BrokerEpochOf(req.ReplicaID)
 	if len(l.replica.LocalChanges) > 0 { // the ISR may be one of before the registration
 		registered, l.alterPartition.heard = env.NoBroker, record.NoOffset
@@ -49,6 +49,7 @@ func (l *Leader) updateFollowerFetchState(req *api.FetchRequest) {
 		p := &req.Partitions[i]
 		rep, code := l.fetchable(req, p)
 		if code != errcode.None || p.CurrentEpoch != rep.Assigned().LeaderEpoch || diverges(req, rep, p) {
+			ignored = true
 			continue
 		}
 		// A fetch may come late, on a connection that the follower has left. Its present session would
@@ -66,6 +67,7 @@ func (l *Leader) updateFollowerFetchState(req *api.FetchRequest) {
 			}
 		}
 	}
+	return ignored
 }
 
 // RetryFollowerStates enters what followers claimed before their registration was known here: they
