@@ -113,6 +113,17 @@ func (x *index) timeEntry(i int) (record.UnixMillis, record.Offset) {
 	return record.UnixMillis(binary.BigEndian.Uint64(e)), x.base + record.Offset(binary.BigEndian.Uint32(e[8:]))
 }
 
+// timesRise reports whether the timestamps of the time index are strictly increasing.
+func (x *index) timesRise() bool {
+	for i := 1; i < len(x.times)/timeEntry; i++ {
+		before, _ := x.timeEntry(i - 1)
+		if ts, _ := x.timeEntry(i); ts <= before {
+			return false
+		}
+	}
+	return true
+}
+
 // indexed returns the position of the last entry; 0 if there is none.
 func (x *index) indexed() stream.Pos {
 	if x.count() == 0 {

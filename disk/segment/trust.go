@@ -100,6 +100,9 @@ func (r *recovery) known(sc *batchscan.Scanner, next record.Offset) (ok bool, er
 	if ok, err = r.mapWhole(&x.files.times, r.log.folder+"/"+formats.TimeIndexName(s.base), &x.times, timeEntry); !ok {
 		return false, err
 	}
+	if x.count() == 0 && !x.timesRise() {
+		return false, nil // a power loss has undone a part of renewFinal
+	}
 	end := *s
 	end.index = x
 	if n := len(x.times) / timeEntry; n > 0 {
