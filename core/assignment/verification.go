@@ -30,7 +30,7 @@ type verification struct {
 // doubt is why a replica must not lead yet.
 type doubt struct {
 	witnesses []record.NodeID
-	stale     bool // it is an outdated copy from a directory that was offline
+	stale     bool // it is an outdated copy: from a directory that was offline, or a superseded one
 }
 
 // MetadataReplayed is called, until the broker has registered, for each committed batch of the
@@ -122,12 +122,14 @@ func (a *Assigner) doubt(id stream.ID, p *image.Partition) {
 		dir = rep.Dir
 	}
 	since, unverified := a.logdir.Unverified(dir)
-	if rep != nil && rep.Shortened() {
+	superseded := rep != nil && rep.Superseded
+	if superseded || rep != nil && rep.Shortened() {
 		since = 0 // the log is shorter than it was: an earlier copy of the partition's directory, perhaps
 	} else if !unverified {
 		return
 	}
 	d := doubt{witnesses: a.witnesses(id, p, since), stale: a.logdir.Missed(dir) && a.recordedElsewhere(p, dir)}
+	d.stale = d.stale || superseded
 	if len(d.witnesses) > 0 || d.stale || rep != nil && rep.Epochs.Latest() > p.LeaderEpoch {
 		if a.verification.unverified == nil {
 			a.verification.unverified = map[stream.ID]doubt{}

@@ -31,6 +31,11 @@ type History struct {
 	// peers. The directory is known to be at least as recent as the metadata offset Since.
 	Unverified bool
 	Since      record.Offset
+	// LastEpochs describes the logs at the last clean shutdown. Until the next start has confirmed that no other
+	// process has run since, Stopped is set, and StoppedIn is the broker epoch of that shutdown.
+	LastEpochs []LastEpoch
+	Stopped    bool
+	StoppedIn  int64
 }
 
 // ParseHistory reads a history file. It skips lines that it cannot read: a lost line makes a
@@ -45,6 +50,12 @@ func ParseHistory(text []byte) (h History) {
 		case key == "unverified.since":
 			if h.Unverified, h.Since = true, 0; err == nil {
 				h.Since = record.Offset(offset)
+			}
+		case key == "stopped.in":
+			h.Stopped, h.StoppedIn = true, int64(offset)
+		case key == "last.epoch":
+			if e, err := parseLastEpoch(value); err == nil {
+				h.LastEpochs = append(h.LastEpochs, e)
 			}
 		case key == "incarnation":
 			if id, err := record.ParseUUID(value); err == nil {
@@ -63,6 +74,12 @@ func (h *History) Append(dst []byte) []byte {
 	}
 	for _, id := range h.Incarnations {
 		dst = fmt.Appendf(dst, "incarnation=%v\n", id)
+	}
+	if h.Stopped {
+		dst = fmt.Appendf(dst, "stopped.in=%d\n", h.StoppedIn)
+	}
+	for _, e := range h.LastEpochs {
+		dst = e.append(dst)
 	}
 	return dst
 }

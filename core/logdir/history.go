@@ -15,6 +15,9 @@ type history struct {
 	missed  bool   // the directory was not in use during the previous incarnation
 	version uint64 // of the latest Store
 	stored  uint64 // the latest version that is on the disk; 0: the file lacks this incarnation
+
+	lastEpochs map[stream.ID]record.Epoch // LastEpochs at the start
+	superseded []evidence.LastEpoch       // those that the log does not reach
 }
 
 // BootHistories adds this incarnation to the history of each directory. metadataEnd is where the
@@ -40,6 +43,7 @@ func (l *Dirs) BootHistories(dirs []contract.Dir, metadataEnd record.Offset) (co
 			h.Doubt(h.MetadataEnd) // it may be an earlier snapshot than the metadata directory
 		}
 		h.Add(l.Incarnation)
+		h.takeLastEpochs(&dirs[i])
 	}
 	return committed
 }
@@ -136,6 +140,9 @@ func (l *Dirs) UpdateHistories(metadataEnd record.Offset, verified bool) {
 		h := &l.histories[i]
 		h.Registered(metadataEnd)
 		h.Unverified = h.Unverified && !verified
+		if verified && !h.Stopped {
+			h.LastEpochs, h.lastEpochs = h.superseded, nil // a crash before the repair must not hide these
+		}
 	}
 	l.StoreHistories()
 }

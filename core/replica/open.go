@@ -22,9 +22,13 @@ func (l *Logs) Open(id stream.ID, t *image.Topic, o *contract.Opened, found bool
 		l.tellIgnored(t.Name, ignored)
 	}
 	log := stream.NewLog(id, o.Dir, o.LogStart, o.LogEnd, o.Durable, o.Segments, o.Epochs)
-	rep := &Replica{Partition: partition.New(l.Self, t.Name, log, o.HighWatermark, settingsOf(t.Name, &cfg)),
+	committed, superseded := o.HighWatermark, found && l.superseded(id, o)
+	if superseded {
+		committed = o.LogStart // the checkpoint describes the log that this copy has replaced
+	}
+	rep := &Replica{Partition: partition.New(l.Self, t.Name, log, committed, settingsOf(t.Name, &cfg)),
 		settings: settings{cfg.Policy.MaxMessageBytes, l.Committed.Config(image.ResourceTopic, t.Name), l.NodeConfig()},
-		hangs:    record.NoOffset}
+		hangs:    record.NoOffset, Superseded: superseded}
 	rep.Cleaned = min(o.Cleaned, o.LogEnd)
 	if found {
 		rep.listed = checkpoint.All // as the last incarnation may have left them

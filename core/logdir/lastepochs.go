@@ -1,0 +1,52 @@
+package logdir
+
+import (
+	"odradek/core/contract"
+	"odradek/core/evidence"
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+// takeLastEpochs discards the last epochs if the directory has been in use since they were written, for example by
+// an earlier release, which may have truncated the logs.
+func (h *history) takeLastEpochs(dir *contract.Dir) {
+	if h.Stopped && (!dir.Clean || dir.Epoch != h.StoppedIn) {
+		h.LastEpochs = nil
+	}
+	h.Stopped, h.lastEpochs = false, make(map[stream.ID]record.Epoch, len(h.LastEpochs))
+	for _, e := range h.LastEpochs {
+		h.lastEpochs[e.ID] = e.Epoch
+	}
+}
+
+// Superseded reports whether a log that ends in epoch last had a record of a later epoch at the last clean shutdown.
+func (l *Dirs) Superseded(dir stream.DirID, id stream.ID, last record.Epoch) bool {
+	if int(dir) >= len(l.histories) {
+		return false
+	}
+	h := &l.histories[dir]
+	had, known := h.lastEpochs[id]
+	if !known || had <= last {
+		return false
+	}
+	h.superseded = append(h.superseded, evidence.LastEpoch{ID: id, Epoch: had})
+	return true
+}
+
+// StoreLastEpochs writes the last epochs of a directory's logs during a clean shutdown.
+func (l *Dirs) StoreLastEpochs(dir stream.DirID, brokerEpoch int64, epochs []evidence.LastEpoch) {
+	if h := &l.histories[dir]; len(epochs)+len(h.LastEpochs) > 0 && !l.Dirs[dir].Failed {
+		h.LastEpochs, h.Stopped, h.StoppedIn = epochs, true, brokerEpoch
+		l.storeHistory(dir)
+	}
+}
+
+// LastEpochsStored reports whether all that StoreLastEpochs has written is on the disks that work.
+func (l *Dirs) LastEpochsStored() bool {
+	for i := range l.histories {
+		if h := &l.histories[i]; h.Stopped && h.stored < h.version && !l.Dirs[i].Failed {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,34 @@
+package replica
+
+import (
+	"odradek/core/contract"
+	"odradek/core/evidence"
+	"odradek/core/stream"
+)
+
+// StoreLastEpochs records, during a clean shutdown, the epoch in which each replicated log ends. It leaves out logs
+// that cannot have an earlier copy with a lower epoch, and damaged logs.
+func (l *Logs) StoreLastEpochs(brokerEpoch int64) {
+	epochs := make([][]evidence.LastEpoch, len(l.logdir.Dirs))
+	for _, id := range l.SortedReplicas() {
+		rep := l.Replicas[id]
+		if !rep.stands() || len(rep.Lost) > 0 || rep.Ends.Log <= rep.Start || len(rep.Assigned().Replicas) < 2 {
+			continue
+		}
+		if last := rep.Epochs.At(rep.Ends.Log - 1); last > 0 {
+			epochs[rep.Dir] = append(epochs[rep.Dir], evidence.LastEpoch{ID: id, Epoch: last})
+		}
+	}
+	for dir := range epochs {
+		l.logdir.StoreLastEpochs(stream.DirID(dir), brokerEpoch, epochs[dir])
+	}
+}
+
+// superseded reports whether a log that has all its offsets ends in an earlier epoch than it did at the shutdown.
+// A copy that lacks offsets is handled as a damaged log.
+func (l *Logs) superseded(id stream.ID, o *contract.Opened) bool {
+	if o.Damage != "" || len(o.Lost) > 0 || o.LogEnd <= o.LogStart || len(o.Epochs) == 0 {
+		return false
+	}
+	return l.logdir.Superseded(o.Dir, id, o.Epochs[len(o.Epochs)-1].Epoch)
+}
