@@ -40,6 +40,11 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Operator, 100377, "one log directory is restored from a snapshot of the same run"},
 		{scenario.Operator, 100525, "a wiped controller discards its uncommitted second log and follows the leader"},
 		{scenario.Operator, 100862, "a restored voter asks to register before it has caught up, and then restarts"},
+		{scenario.Operator, 102094, "a broker is wiped while the creation of a topic is being committed"},
+		{scenario.Operator, 102309, "a voter is wiped while its vote is on the way to the candidate"},
+		{scenario.Operator, 102620, "a power loss undoes the truncation of a time index, but not the write to it"},
+		{scenario.Operator, 103038, "a leader learns of its epoch between a follower's fetch and the response"},
+		{scenario.Operator, 103242, "a restored partition directory is as long as the log that it replaces"},
 	} {
 		if r := Run(cluster.Config{Options: scenario.Draw(c.seed,
 			scenario.Profile{Name: c.profile, Rate: scenario.Usual})}); r.Outcome != cluster.OK {

@@ -8,6 +8,7 @@ import (
 	"odradek/core/access"
 	"odradek/core/config"
 	"odradek/core/contract"
+	"odradek/core/image"
 	"odradek/core/prng"
 	"odradek/core/query"
 	"odradek/core/record"
@@ -61,6 +62,7 @@ type Node struct {
 	Incarnations []record.UUID       // of all its processes so far
 	Outdated     []stream.ID         // replicas that were restored or wiped, and have not been in sync since
 	StaleCopy    stream.ID           // the one of Outdated whose directory alone was restored
+	RestoredAt   *image.Image        // the newest metadata at the restore; nil once the broker has registered again
 	MayFork      bool                // it was wiped and has --standalone
 	Forked       bool                // it has started a second cluster
 	ForkHalted   bool                // it has noticed that and halted

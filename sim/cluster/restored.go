@@ -21,13 +21,33 @@ func (w *World) Restored(n *Node, ids []stream.ID) {
 	n.Outdated, n.outdatedBy = append(n.Outdated, ids...), len(n.Incarnations)
 }
 
+// outdateNewReplicas adds the replicas to Node.Outdated that were assigned to the node's previous registration, but
+// were not visible at the restore. The controller cannot know that they never had a record.
+func outdateNewReplicas(n *Node, img *image.Image) {
+	for t := range img.Topics() {
+		before, known := n.RestoredAt.TopicByID(t.ID)
+		for i, p := range t.Partitions {
+			id := stream.ID{Topic: t.ID, Partition: int32(i)}
+			if (!known || i >= len(before.Partitions)) && slices.Contains(p.Replicas, n.Self()) &&
+				!slices.Contains(n.Outdated, id) {
+				n.Outdated = append(n.Outdated, id)
+			}
+		}
+	}
+}
+
 // followRestores takes the replicas off Node.Outdated that are in sync again.
 func (w *World) followRestores(img *image.Image) {
 	for _, n := range w.Nodes {
 		b, ok := img.Broker(n.Self())
-		if len(n.Outdated) == 0 || !ok || !slices.Contains(n.Incarnations[n.outdatedBy:], b.Incarnation) {
+		if n.RestoredAt != nil && ok {
+			outdateNewReplicas(n, img)
+		}
+		if len(n.Outdated) == 0 && n.RestoredAt == nil || !ok ||
+			!slices.Contains(n.Incarnations[n.outdatedBy:], b.Incarnation) {
 			continue
 		}
+		n.RestoredAt = nil
 		n.Outdated = slices.DeleteFunc(n.Outdated, func(id stream.ID) bool {
 			w.outdatedIn[id] = int64(w.Events)
 			t, ok := img.TopicByID(id.Topic)

@@ -274,6 +274,9 @@ func (w *Injector) replaceFiles(r *restore) {
 	if r.done, n.StaleCopy = true, r.part; w.hitsVoter(r) && r.order == othersRun {
 		r.failover = r.registeredAt
 	}
+	if r.folder == "" {
+		n.RestoredAt = w.Newest
+	}
 	if w.Restored(n, ids); r.hitsMetadata() {
 		w.Quorum.Restored(n.Self(), w.provable(r))
 	}

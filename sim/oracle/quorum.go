@@ -21,6 +21,7 @@ type Quorum struct {
 	leaders    map[record.Epoch]record.NodeID
 	epoch      record.Epoch // the latest with a leader
 	votes      map[vote]record.NodeID
+	lostVotes  map[vote]record.NodeID // cast by a disk that was lost since; they still count for their candidate
 	images     map[record.Offset]imageSeen
 	controls   map[Batch]bool // batches that only say who leads, or where a snapshot begins
 	latest     record.Offset  // in images

@@ -234,9 +234,11 @@ func (q *Quorum) checkChangeOfVoters(n *quorumNode, batch *record.Batch) {
 func (q *Quorum) checkElected(n *quorumNode) {
 	voters := q.votersOf(n)
 	if !voters.Majority(func(v Voter) bool {
-		for given, candidate := range q.votes { // any order: one is enough
-			if given.epoch == n.epoch && candidate == n.ID && v.Is(given.by) {
-				return true
+		for _, votes := range []map[vote]record.NodeID{q.votes, q.lostVotes} {
+			for given, candidate := range votes { // any order: one is enough
+				if given.epoch == n.epoch && candidate == n.ID && v.Is(given.by) {
+					return true
+				}
 			}
 		}
 		return v.Is(n.disk())

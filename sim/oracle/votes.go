@@ -157,8 +157,12 @@ func (q *Quorum) checkVote(n *quorumNode, epoch record.Epoch, candidate record.N
 // DiskLost forgets what a node has voted. Its disk is only lost when nobody can ask for those votes
 // again.
 func (q *Quorum) DiskLost(id record.NodeID) {
-	for v := range q.votes { // any order: each by itself
+	if q.lostVotes == nil {
+		q.lostVotes = map[vote]record.NodeID{}
+	}
+	for v, candidate := range q.votes { // any order: each by itself
 		if v.by.ID == id {
+			q.lostVotes[v] = candidate
 			delete(q.votes, v)
 		}
 	}

@@ -35,7 +35,7 @@ type recovery struct {
 
 func (r *recovery) Enter(p cluster.Phase) {
 	w := r.w
-	outdated := func(n *cluster.Node) bool { return len(n.Outdated) > 0 }
+	outdated := func(n *cluster.Node) bool { return len(n.Outdated) > 0 || n.RestoredAt != nil }
 	if p != cluster.PhaseDrain || !slices.ContainsFunc(w.Nodes, outdated) {
 		return
 	}
