@@ -310,7 +310,7 @@ func (n *Node) needsRestart() bool {
 			}
 		}
 	}
-	return slices.ContainsFunc(n.P.Dirs, func(d *LogDir) bool { return d.Lost })
+	return slices.ContainsFunc(n.P.Dirs, func(d *LogDir) bool { return d.Lost || d.Dir.Err() != nil })
 }
 
 // start begins a process: it identifies the directories and recovers them. The power may fail at any file

@@ -6,6 +6,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/errcode"
+	"odradek/core/image"
 	"odradek/core/stream"
 )
 
@@ -89,4 +91,15 @@ func printed[T any](items []T, format func(T) string) (list []string) {
 	}
 	slices.Sort(list)
 	return list
+}
+
+// checkFeatureUpdate validates the current metadata.version, and a level that no node supports.
+func (d *Drill) checkFeatureUpdate() {
+	update := func(level int16) kmsg.Request {
+		return &kmsg.UpdateFeaturesRequest{Version: 1, TimeoutMillis: timeoutMs, ValidateOnly: true,
+			FeatureUpdates: []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: image.MetadataVersion,
+				MaxVersionLevel: level, UpgradeType: 1}}}
+	}
+	d.do(step{to: d.anyBroker, req: update(d.image().Feature(image.MetadataVersion))})
+	d.rejects("an unsupported level", errcode.InvalidUpdateVersion, d.anyBroker, update(1000))
 }

@@ -108,6 +108,7 @@ func (d *Drill) run() {
 	d.electPreferred()
 	d.round()
 	if !d.planOutage() {
+		d.checkBackgroundWork()
 		d.watchIdle()
 		return
 	}
@@ -124,8 +125,11 @@ func (d *Drill) run() {
 	d.round()
 	d.watchIdle()
 	d.endOutage()
-	d.electPreferred()
+	if d.rng.IntN(2) == 0 || !d.awaitRebalance() {
+		d.electPreferred()
+	}
 	d.checkRecords()
+	d.checkBackgroundWork()
 }
 
 // round runs a random half of the checks, and always those of the records.
@@ -134,7 +138,8 @@ func (d *Drill) round() {
 	d.checkRecords()
 	for _, check := range []func(){d.checkLongPoll, d.checkProduceRejections, d.checkReadRejections, d.checkMinInsync,
 		d.checkDescriptions, d.checkAdminRejections, d.checkClassicGroup, d.checkConsumerGroup, d.checkTransaction,
-		d.checkQuota, d.checkDeleteRecords, d.checkTopicLifecycle, d.checkReassignment} {
+		d.checkQuota, d.checkDeleteRecords, d.checkTopicLifecycle, d.checkReassignment, d.checkRebalance,
+		d.checkLogDirMove, d.checkFencing, d.checkFeatureUpdate} {
 		if d.rng.IntN(2) == 0 {
 			check()
 		}

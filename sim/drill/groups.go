@@ -40,11 +40,13 @@ func (m *member) commit(topic string, offset int64) *kmsg.OffsetCommitRequest {
 // newMember returns a member of a new group, or nil if the group has no coordinator that can store it.
 func (d *Drill) newMember() *member {
 	m := &member{group: d.newName(), generation: -1}
-	if m.to = d.coordinator(config.GroupsTopic, m.group); m.to == nil {
+	if m.to = d.groupCoordinator(m.group); m.to == nil {
 		return nil
 	}
 	return m
 }
+
+func (d *Drill) groupCoordinator(group string) route { return d.coordinator(config.GroupsTopic, group) }
 
 // committed returns the offsets of all topics and partitions for which a group has one.
 func (d *Drill) committed(m *member) (offsets []int64) {
@@ -85,6 +87,7 @@ func (d *Drill) checkClassicGroup() {
 	d.checkMemberRejections(m)
 	described := call[*kmsg.DescribeGroupsResponse](d, m.to, &kmsg.DescribeGroupsRequest{Groups: []string{m.group}})
 	d.equal("state in DescribeGroups", described.Groups[0].State, "Stable")
+	d.equal("protocol in DescribeGroups", described.Groups[0].Protocol, "range")
 	d.equal("members in DescribeGroups", printed(described.Groups[0].Members,
 		func(m kmsg.DescribeGroupsResponseGroupMember) string { return m.MemberID }), []string{m.id})
 	d.do(step{to: m.to, req: &kmsg.LeaveGroupRequest{Group: m.group, MemberID: m.id}})
@@ -145,22 +148,29 @@ func (d *Drill) deleteGroup(m *member) {
 	d.equal("the deleted group is in ListGroups", d.listed(m), false)
 }
 
+func (d *Drill) hasConsumerProtocol() bool { return d.image().Feature(image.GroupVersion) > 0 }
+
+func (m *member) consumerHeartbeat(topic, id string, epoch int32) *kmsg.ConsumerGroupHeartbeatRequest {
+	return &kmsg.ConsumerGroupHeartbeatRequest{Version: 1, Group: m.group, MemberID: id, MemberEpoch: epoch,
+		RebalanceTimeoutMillis: sessionMs, SubscribedTopicNames: []string{topic},
+		Topics: []kmsg.ConsumerGroupHeartbeatRequestTopic{}}
+}
+
 // checkConsumerGroup uses the consumer protocol of KIP-848.
 func (d *Drill) checkConsumerGroup() {
 	d.settle()
 	m := d.newMember()
-	if m == nil || d.image().Feature(image.GroupVersion) == 0 {
+	if m == nil || !d.hasConsumerProtocol() {
 		return
 	}
 	m.id = "member"
 	heartbeat := func(id string, epoch int32) *kmsg.ConsumerGroupHeartbeatRequest {
-		return &kmsg.ConsumerGroupHeartbeatRequest{Version: 1, Group: m.group, MemberID: id, MemberEpoch: epoch,
-			RebalanceTimeoutMillis: sessionMs, SubscribedTopicNames: []string{d.orders.name},
-			Topics: []kmsg.ConsumerGroupHeartbeatRequestTopic{}}
+		return m.consumerHeartbeat(d.orders.name, id, epoch)
 	}
 	unsupported := heartbeat(m.id, 0)
 	unsupported.ServerAssignor = kmsg.StringPtr("none")
 	d.rejects("an unknown assignor", errcode.UnsupportedAssignor, m.to, unsupported)
+	d.checkHeartbeatForms(m)
 	joined := call[*kmsg.ConsumerGroupHeartbeatResponse](d, m.to, heartbeat(m.id, 0))
 	assigned := 0
 	for i := 0; joined.Assignment != nil && i < len(joined.Assignment.Topics); i++ {
@@ -183,7 +193,32 @@ func (d *Drill) checkConsumerGroup() {
 		&kmsg.ConsumerGroupDescribeRequest{Groups: []string{m.group}})
 	d.equal("members in ConsumerGroupDescribe", len(described.Groups[0].Members), 1)
 	d.do(step{to: m.to, req: heartbeat(m.id, -1)})
+	m.id = ""
+	d.do(step{to: m.to, req: commit(-1, 3)}) // an empty group accepts offsets from an administrator
+	d.equal("offsets of an empty group", d.committed(m), []int64{3})
 	d.deleteGroup(m)
+}
+
+// checkHeartbeatForms sends first heartbeats that each have one invalid field.
+func (d *Drill) checkHeartbeatForms(m *member) {
+	type request = kmsg.ConsumerGroupHeartbeatRequest
+	for _, c := range []struct {
+		why   string
+		spoil func(*request)
+	}{
+		{"no member ID", func(r *request) { r.MemberID = "" }},
+		{"an empty instance ID", func(r *request) { r.InstanceID = new(string) }},
+		{"an empty rack", func(r *request) { r.RackID = new(string) }},
+		{"the epoch -2 but no instance ID", func(r *request) { r.MemberEpoch = -2 }},
+		{"an epoch below -2", func(r *request) { r.MemberEpoch = -3 }},
+		{"no rebalance timeout", func(r *request) { r.RebalanceTimeoutMillis = -1 }},
+		{"no list of owned partitions", func(r *request) { r.Topics = nil }},
+		{"no subscription", func(r *request) { r.SubscribedTopicNames = nil }},
+	} {
+		req := m.consumerHeartbeat(d.orders.name, m.id, 0)
+		c.spoil(req)
+		d.rejects(c.why, errcode.InvalidRequest, m.to, req)
+	}
 }
 
 // commitDuringFailure: an offset commit that is under way when a node fails completes.

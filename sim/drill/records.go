@@ -54,9 +54,14 @@ func (p *producer) request(topic string, partition, skip int32, value string) *k
 
 func produceRequest(topic string, partition int32, spec record.Spec, at record.UnixMillis,
 	value string) *kmsg.ProduceRequest {
+	return keyedRequest(topic, partition, spec, at, nil, value)
+}
+
+func keyedRequest(topic string, partition int32, spec record.Spec, at record.UnixMillis, key []byte,
+	value string) *kmsg.ProduceRequest {
 	var b record.Builder
 	b.Reset(spec)
-	b.Append(at, nil, []byte(value), nil)
+	b.Append(at, key, []byte(value), nil)
 	batch, err := b.Build(nil)
 	if err != nil {
 		panic(err) // an uncompressed batch with one record always builds
@@ -90,13 +95,16 @@ func valuesOf(resp *kmsg.FetchResponse) (values []string) {
 	for data := resp.Topics[0].Partitions[0].RecordBatches; ; {
 		var b kmsg.RecordBatch
 		var r kmsg.Record
-		if b.ReadFrom(data) != nil || r.ReadFrom(b.Records) != nil {
+		if b.ReadFrom(data) != nil {
 			return values
+		}
+		if data = data[12+b.Length:]; r.ReadFrom(b.Records) != nil {
+			continue // compaction has emptied the batch
 		}
 		if record.Attributes(b.Attributes)&record.AttrControl != 0 {
 			r.Value = nil
 		}
-		values, data = append(values, string(r.Value)), data[12+b.Length:]
+		values = append(values, string(r.Value))
 	}
 }
 

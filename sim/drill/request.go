@@ -57,6 +57,8 @@ type step struct {
 	why  string // the condition that want is documented for
 	// waits is how long the broker may hold the request on purpose.
 	waits Time
+	// exact keeps the request's version, for results that depend on it.
+	exact bool
 }
 
 // call sends a valid request, and returns the successful response.
@@ -71,7 +73,9 @@ func (d *Drill) rejects(why string, want errcode.Code, to route, req kmsg.Reques
 
 // do sends a request until it has the expected result. It retries only while errors have a cause.
 func (d *Drill) do(s step) kmsg.Response {
-	d.pickVersion(s.req)
+	if !s.exact {
+		d.pickVersion(s.req)
+	}
 	for {
 		sent, problem := d.w.Now, "no broker is available"
 		if n := s.to(); n != nil {

@@ -16,19 +16,19 @@ type transactional struct {
 	to route
 }
 
-func (d *Drill) initRequest(id string) *kmsg.InitProducerIDRequest {
+func initRequest(id string, timeoutMs int32) *kmsg.InitProducerIDRequest {
 	req := kmsg.NewPtrInitProducerIDRequest()
-	req.TransactionalID, req.TransactionTimeoutMillis = &id, d.config().Transactions.MaxTimeoutMs
+	req.TransactionalID, req.TransactionTimeoutMillis = &id, timeoutMs
 	return req
 }
 
 // newTransactional returns nil if the transactional ID has no coordinator that can store it.
-func (d *Drill) newTransactional(id string) *transactional {
+func (d *Drill) newTransactional(id string, timeoutMs int32) *transactional {
 	to := d.coordinator(config.TransactionsTopic, id)
 	if to == nil {
 		return nil
 	}
-	resp := call[*kmsg.InitProducerIDResponse](d, to, d.initRequest(id))
+	resp := call[*kmsg.InitProducerIDResponse](d, to, initRequest(id, timeoutMs))
 	return &transactional{producer{&id, resp.ProducerID, resp.ProducerEpoch, map[string]int32{}}, to}
 }
 
@@ -74,12 +74,11 @@ func (d *Drill) awaitMarker(partition int32, offset int, bound Time) {
 
 func (d *Drill) checkTransaction() {
 	d.settle()
-	p, t := d.newTransactional(d.newName()), d.orders
+	p, t := d.newTransactional(d.newName(), d.config().Transactions.MaxTimeoutMs), d.orders
 	if p == nil {
 		return
 	}
-	long := d.initRequest(*p.transactionalID)
-	long.TransactionTimeoutMillis++
+	long := initRequest(*p.transactionalID, d.config().Transactions.MaxTimeoutMs+1)
 	d.rejects("a timeout above transaction.max.timeout.ms", errcode.InvalidTxnTimeout, p.to, long)
 	d.rejects("no open transaction", errcode.InvalidTxnState, p.to, p.end(true))
 	early := d.anyPartition()
@@ -150,7 +149,7 @@ func (d *Drill) describeTransaction(p *transactional, partition int32, offset in
 
 // transactDuringFailure: a commit that is under way when a node fails reaches its partition.
 func (d *Drill) transactDuringFailure() {
-	p := d.newTransactional(d.newName())
+	p := d.newTransactional(d.newName(), d.config().Transactions.MaxTimeoutMs)
 	if p == nil || d.w.Opt.Hardships.Expires { // an ID that expires during the failover rejects the retry
 		d.failSoon()
 		return
@@ -159,4 +158,25 @@ func (d *Drill) transactDuringFailure() {
 	d.failSoon()
 	d.do(step{to: p.to, req: p.end(true)})
 	d.awaitMarker(partition, offset, responseBound)
+}
+
+// checkFencing: producer IDs are unique, and a new instance of a producer fences the old one in every request version.
+func (d *Drill) checkFencing() {
+	d.settle()
+	timeout := d.config().Transactions.MaxTimeoutMs
+	old, other := d.newTransactional(d.newName(), timeout), d.newTransactional(d.newName(), timeout)
+	if old == nil || other == nil {
+		return
+	}
+	d.equal("two new producers have the same ID", old.id == other.id || other.id == d.newProducer().id, false)
+	successor := d.newTransactional(*old.transactionalID, timeout)
+	d.equal("ID and epoch of a producer's successor", []any{successor.id, successor.epoch}, []any{old.id, old.epoch + 1})
+	for _, req := range []kmsg.Request{old.end(true), old.add(d.orders.name, 0)} {
+		req.SetVersion(int16(d.rng.IntN(4)))
+		want := errcode.ProducerFenced
+		if req.GetVersion() < 2 {
+			want = errcode.InvalidProducerEpoch
+		}
+		d.do(step{to: old.to, req: req, exact: true, want: want, why: "the epoch of a fenced producer"})
+	}
 }

@@ -1,0 +1,222 @@
+package drill
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/sim/cluster"
+	"odradek/sim/scenario"
+)
+
+// No request fails if a broker's periodic work stops, so the drill gives each job something to do and waits for the
+// result.
+
+const (
+	// longestPeriod is the longest interval for which the drill waits in a cluster, where idle time costs heartbeats.
+	longestPeriod = 16 * second
+	// longestPeriodAlone is that interval for a single node.
+	longestPeriodAlone = 300 * second
+
+	oldRecords    = 5
+	oldBatchBytes = 71
+	oldTimestamp  = scenario.WallBase - 30*24*3_600_000
+)
+
+// job is work that a broker does by itself.
+type job struct {
+	periodMs int64 // how often it runs; 0: never
+	// prepare gives the job work. The function that it returns describes what is not done yet, or returns "".
+	prepare func() (missing func() string)
+}
+
+// checkBackgroundWork checks a random half of the jobs whose interval is short enough to wait for.
+func (d *Drill) checkBackgroundWork() {
+	c, longest := d.config(), longestPeriod
+	if d.w.Alone() {
+		longest = longestPeriodAlone
+	}
+	for _, j := range []job{
+		{c.RetentionCheckMs, d.prepareRetention},
+		{c.Cleaner.BackoffMs, d.prepareCompaction},
+		{c.HighWatermarkMs, d.prepareCheckpoint},
+		{int64(c.Groups.MinSessionMs), d.prepareSilentMember},
+		{int64(c.Groups.ConsumerSessionMs), d.prepareSilentConsumer},
+		{abandonedMs, d.prepareAbandonedTransaction},
+		{c.Metadata.SnapshotMs, d.prepareSnapshots},
+		{deleteDelayMs, d.preparePurge},
+		{c.ScrubMs, d.prepareScrub},
+	} {
+		if period := Time(j.periodMs) * millisecond; period > 0 && period <= longest && d.rng.IntN(2) == 0 {
+			d.settle()
+			d.runJob(period, j.prepare())
+		}
+	}
+}
+
+// runJob allows two periods, because the job may have started just before it got its work.
+func (d *Drill) runJob(period Time, missing func() string) {
+	if missing == nil {
+		return
+	}
+	for until := d.w.Now + 2*period + responseBound + 2*d.followerDelay(); missing() != ""; d.sleep(period / 8) {
+		if d.w.Now > until {
+			d.fail("deadline", "a job that runs every %s has not done its work: %s", period, missing())
+		}
+	}
+}
+
+// fillSegments creates a topic in which each of oldRecords old records with the same key has a segment of its own.
+func (d *Drill) fillSegments() *topic {
+	t := d.createTopic(1, d.replicationFactor())
+	d.alterTopic(t.name, "internal.segment.bytes", "100")
+	for i := range oldRecords {
+		value := fmt.Sprint("v", i)
+		req := keyedRequest(t.name, 0, record.PlainSpec(0), oldTimestamp, []byte("k"), value)
+		d.do(step{to: d.leader(t.name, 0), req: req})
+		t.values[0] = append(t.values[0], value)
+	}
+	return t
+}
+
+// eachReplica returns the first complaint about a healthy replica of a topic's partition 0.
+func (d *Drill) eachReplica(t *topic, complain func(n *cluster.Node, id stream.ID) string) string {
+	described, _ := d.image().Topic(t.name)
+	for _, id := range described.Partitions[0].Isr {
+		if text := complain(d.node(id), stream.ID{Topic: described.ID}); text != "" {
+			return text
+		}
+	}
+	return ""
+}
+
+func (d *Drill) prepareRetention() func() string {
+	t, start := d.fillSegments(), oldRecords
+	if d.rng.IntN(2) == 0 {
+		d.alterTopic(t.name, "retention.ms", "86400000")
+	} else {
+		start -= 2 // the log keeps at least retention.bytes
+		d.alterTopic(t.name, "retention.bytes", "100")
+	}
+	return func() string {
+		return d.eachReplica(t, func(n *cluster.Node, id stream.ID) string {
+			s, _ := n.P.Core.Look(id)
+			if int(s.LogStart) > start {
+				d.equal("log start offset after retention on "+n.Name, s.LogStart, start)
+			}
+			if int(s.LogStart) < start {
+				return fmt.Sprintf("the log of %s starts at offset %d on %s, expected %d", t.name, s.LogStart, n.Name, start)
+			}
+			return ""
+		})
+	}
+}
+
+// prepareCompaction: of the sealed segments, only the last record remains.
+func (d *Drill) prepareCompaction() func() string {
+	if !d.config().Cleaner.Enabled || slices.ContainsFunc(d.brokers(), (*cluster.Node).CleanerBlocked) {
+		return nil
+	}
+	t := d.fillSegments()
+	d.alterTopic(t.name, "min.compaction.lag.ms", "0")
+	d.alterTopic(t.name, "cleanup.policy", "compact")
+	return func() string {
+		values := valuesOf(call[*kmsg.FetchResponse](d, d.leader(t.name, 0), fetchRequest(t.name, 0, 0)))
+		if len(values) == 0 || values[0] != t.values[0][oldRecords-2] {
+			return fmt.Sprintf("the compacted topic %s begins with the values %v of one key", t.name, values)
+		}
+		return ""
+	}
+}
+
+func (d *Drill) prepareCheckpoint() func() string {
+	t := d.fillSegments()
+	line := fmt.Sprintf("\n%s 0 %d\n", t.name, oldRecords)
+	return func() string {
+		return d.eachReplica(t, func(n *cluster.Node, _ stream.ID) string {
+			for dir := range n.P.Dirs {
+				text, _ := n.Disk.DurableData(n.Disk.Root(dir) + "replication-offset-checkpoint")
+				if strings.Contains(string(text), line) {
+					return ""
+				}
+			}
+			return fmt.Sprintf("%s has not stored the high watermark %d of %s", n.Name, oldRecords, t.name)
+		})
+	}
+}
+
+// prepareSilentMember: a member of a classic group is removed when its session expires, and not earlier.
+func (d *Drill) prepareSilentMember() func() string {
+	m := d.newMember()
+	if m == nil {
+		return nil
+	}
+	session := d.config().Groups.MinSessionMs
+	join := func() *kmsg.JoinGroupRequest {
+		req := m.join(d.orders.name, "range")
+		req.SessionTimeoutMillis = session
+		return req
+	}
+	m.id = d.do(step{to: m.to, req: join(), want: errcode.MemberIDRequired,
+		why: "no member ID"}).(*kmsg.JoinGroupResponse).MemberID
+	d.do(step{to: m.to, req: join(), waits: Time(d.config().Groups.InitialDelayMs) * millisecond})
+	return d.expiry("the silent member of "+m.group, Time(session)*millisecond, func() bool {
+		req := &kmsg.DescribeGroupsRequest{Groups: []string{m.group}}
+		return len(call[*kmsg.DescribeGroupsResponse](d, m.to, req).Groups[0].Members) == 0
+	})
+}
+
+// prepareSilentConsumer is prepareSilentMember for the consumer protocol.
+func (d *Drill) prepareSilentConsumer() func() string {
+	m := d.newMember()
+	if m == nil || !d.hasConsumerProtocol() {
+		return nil
+	}
+	d.do(step{to: m.to, req: m.consumerHeartbeat(d.orders.name, "member", 0)})
+	return d.expiry("the silent member of "+m.group, Time(d.config().Groups.ConsumerSessionMs)*millisecond, func() bool {
+		listed := call[*kmsg.ListGroupsResponse](d, m.to, &kmsg.ListGroupsRequest{Version: 4}).Groups
+		return !slices.ContainsFunc(listed, func(g kmsg.ListGroupsResponseGroup) bool {
+			return g.Group == m.group && g.GroupState != "Empty"
+		})
+	})
+}
+
+// abandonedMs is the timeout of a transaction that the drill never ends.
+const abandonedMs = 400
+
+func (d *Drill) prepareAbandonedTransaction() func() string {
+	if d.w.Opt.Groups.WallSpeed != 0 { // transactions time out by the wall clock
+		return nil
+	}
+	p := d.newTransactional(d.newName(), abandonedMs)
+	if p == nil {
+		return nil
+	}
+	partition, offset := d.begin(p)
+	return d.expiry("the open transaction of "+*p.transactionalID, abandonedMs*millisecond, func() bool {
+		ended := d.lastStable(partition) > int64(offset)
+		if ended {
+			d.awaitMarker(partition, offset, 0)
+		}
+		return ended
+	})
+}
+
+// expiry describes something that began with the last requests, and must end after a timeout, but not before.
+func (d *Drill) expiry(what string, timeout Time, ended func() bool) func() string {
+	earliest := d.w.Now + timeout - 2*latencyBound
+	return func() string {
+		if !ended() {
+			return what + " has not expired"
+		}
+		if d.w.Now < earliest {
+			d.fail("precondition", "%s has expired before its timeout of %s", what, timeout)
+		}
+		return ""
+	}
+}
