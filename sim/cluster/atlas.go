@@ -267,3 +267,15 @@ func (p *partLedger) Unfound() (list []oracle.Batch) {
 	}
 	return list
 }
+
+// corrupt reports whether a fault has damaged a segment file of the node.
+func (n *Node) corrupt(path string) bool {
+	for _, topic := range n.W.Ledger.topics {
+		for i := range topic {
+			if topic[i].HurtHere(n) && slices.ContainsFunc(topic[i].harms, func(h Harm) bool { return h.Path == path }) {
+				return true
+			}
+		}
+	}
+	return false
+}

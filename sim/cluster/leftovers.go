@@ -38,6 +38,7 @@ func (n *Node) checkIndexed() {
 				continue
 			}
 			data, err := n.Disk.Peek(gone.Folder + "/" + base + ending)
+			had = had && !n.corrupt(gone.Folder+"/"+name) // the indexed batch may be unreadable
 			if err != nil || had && name != last && strings.Trim(string(data), "\x00") == "" {
 				n.W.Fail(Correctness, "indexed",
 					fmt.Sprintf("%s: index file %s/%s%s was deleted, and recovery did not rebuild it", n.Name,

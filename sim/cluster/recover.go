@@ -193,6 +193,9 @@ func (n *Node) claim(dir *segment.Dir, props segment.Properties, boot *contract.
 	if free = min(free, freeIn(n, int(dir.ID()))); clean {
 		n.W.Reach(mark.CleanStart)
 	}
+	if n.RoomAt > 0 {
+		n.full() // the core learns of the quota before a write meets it
+	}
 	if clean && n.W.Opt.Operated {
 		dir.TakeUpClean()
 	}
