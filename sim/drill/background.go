@@ -44,7 +44,7 @@ func (d *Drill) checkBackgroundWork() {
 	for _, j := range []job{
 		{c.RetentionCheckMs, d.prepareRetention},
 		{c.Cleaner.BackoffMs, d.prepareCompaction},
-		{c.HighWatermarkMs, d.prepareCheckpoint},
+		{d.slowestCheckpointMs(), d.prepareCheckpoint},
 		{int64(c.Groups.MinSessionMs), d.prepareSilentMember},
 		{int64(c.Groups.ConsumerSessionMs), d.prepareSilentConsumer},
 		{abandonedMs, d.prepareAbandonedTransaction},
@@ -132,6 +132,14 @@ func (d *Drill) prepareCompaction() func() string {
 		}
 		return ""
 	}
+}
+
+// slowestCheckpointMs looks at all brokers, because a rolling change of the interval may not have reached all of them.
+func (d *Drill) slowestCheckpointMs() (ms int64) {
+	for _, n := range d.brokers() {
+		ms = max(ms, n.Cfg.HighWatermarkMs)
+	}
+	return ms
 }
 
 func (d *Drill) prepareCheckpoint() func() string {
