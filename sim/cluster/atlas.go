@@ -270,9 +270,10 @@ func (p *partLedger) Unfound() (list []oracle.Batch) {
 
 // corrupt reports whether a fault has damaged a segment file of the node.
 func (n *Node) corrupt(path string) bool {
+	inFile := func(h Harm) bool { return h.Path == path }
 	for _, topic := range n.W.Ledger.topics {
 		for i := range topic {
-			if topic[i].HurtHere(n) && slices.ContainsFunc(topic[i].harms, func(h Harm) bool { return h.Path == path }) {
+			if topic[i].HurtHere(n) && slices.ContainsFunc(topic[i].harms, inFile) {
 				return true
 			}
 		}

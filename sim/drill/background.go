@@ -110,7 +110,8 @@ func (d *Drill) prepareRetention() func() string {
 				d.equal("log start offset after retention on "+n.Name, s.LogStart, start)
 			}
 			if int(s.LogStart) < start {
-				return fmt.Sprintf("the log of %s starts at offset %d on %s, expected %d", t.name, s.LogStart, n.Name, start)
+				return fmt.Sprintf("the log of %s starts at offset %d on %s, expected %d",
+					t.name, s.LogStart, n.Name, start)
 			}
 			return ""
 		})
@@ -186,7 +187,8 @@ func (d *Drill) prepareSilentConsumer() func() string {
 		return nil
 	}
 	d.do(step{to: m.to, req: m.consumerHeartbeat(d.orders.name, "member", 0)})
-	return d.expiry("the silent member of "+m.group, Time(d.config().Groups.ConsumerSessionMs)*millisecond, func() bool {
+	session := Time(d.config().Groups.ConsumerSessionMs) * millisecond
+	return d.expiry("the silent member of "+m.group, session, func() bool {
 		listed := call[*kmsg.ListGroupsResponse](d, m.to, &kmsg.ListGroupsRequest{Version: 4}).Groups
 		return !slices.ContainsFunc(listed, func(g kmsg.ListGroupsResponseGroup) bool {
 			return g.Group == m.group && g.GroupState != "Empty"

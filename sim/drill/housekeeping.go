@@ -68,7 +68,8 @@ func (d *Drill) awaitRebalance() bool {
 		for t := range d.image().Topics() {
 			for i, p := range t.Partitions {
 				if p.Leader != p.Replicas[0] {
-					return fmt.Sprintf("broker %d leads %s-%d, which has the replicas %v", p.Leader, t.Name, i, p.Replicas)
+					return fmt.Sprintf("broker %d leads %s-%d, which has the replicas %v",
+						p.Leader, t.Name, i, p.Replicas)
 				}
 			}
 		}
@@ -88,12 +89,14 @@ func (d *Drill) preparePurge() func() string {
 	}
 	t := d.fillSegments()
 	d.alterTopic(t.name, "file.delete.delay.ms", fmt.Sprint(deleteDelayMs))
-	d.do(step{to: d.leader(t.name, 0), req: deleteRecordsRequest(t.name, 0, oldRecords-1), waits: 2 * d.followerDelay()})
+	d.do(step{to: d.leader(t.name, 0), req: deleteRecordsRequest(t.name, 0, oldRecords-1),
+		waits: 2 * d.followerDelay()})
 	d.sleep(Time(d.config().RetentionCheckMs) * millisecond)
 	return func() string {
 		return d.eachReplica(t, func(n *cluster.Node, _ stream.ID) string {
 			names, _ := n.Disk.Names(n.Disk.FolderOf(t.name + "-0"))
-			if slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, firstSegment+".log") }) {
+			isFirst := func(name string) bool { return strings.HasPrefix(name, firstSegment+".log") }
+			if slices.ContainsFunc(names, isFirst) {
 				return fmt.Sprintf("%s keeps the deleted records of %s in the files %v", n.Name, t.name, names)
 			}
 			return ""

@@ -17,7 +17,8 @@ func moveRequest(topic, dir string) *kmsg.AlterReplicaLogDirsRequest {
 // dirsOf returns the log directories in which a broker has partition 0 of a topic, or a future replica of it.
 func (d *Drill) dirsOf(n *cluster.Node, topic string) (dirs []string) {
 	for _, dir := range call[*kmsg.DescribeLogDirsResponse](d, fixed(n), &kmsg.DescribeLogDirsRequest{}).Dirs {
-		if slices.ContainsFunc(dir.Topics, func(t kmsg.DescribeLogDirsResponseDirTopic) bool { return t.Topic == topic }) {
+		isTopic := func(t kmsg.DescribeLogDirsResponseDirTopic) bool { return t.Topic == topic }
+		if slices.ContainsFunc(dir.Topics, isTopic) {
 			dirs = append(dirs, dir.Dir)
 		}
 	}

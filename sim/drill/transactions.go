@@ -170,7 +170,8 @@ func (d *Drill) checkFencing() {
 	}
 	d.equal("two new producers have the same ID", old.id == other.id || other.id == d.newProducer().id, false)
 	successor := d.newTransactional(*old.transactionalID, timeout)
-	d.equal("ID and epoch of a producer's successor", []any{successor.id, successor.epoch}, []any{old.id, old.epoch + 1})
+	d.equal("ID and epoch of a producer's successor", []any{successor.id, successor.epoch},
+		[]any{old.id, old.epoch + 1})
 	for _, req := range []kmsg.Request{old.end(true), old.add(d.orders.name, 0)} {
 		req.SetVersion(int16(d.rng.IntN(4)))
 		want := errcode.ProducerFenced

@@ -153,7 +153,7 @@ func TestLoad(t *testing.T) {
 		"kustomization.yaml": "apiVersion: kustomize.config.k8s.io/v1beta1\nkind: Kustomization"})
 	for link, target := range map[string]string{"loop": dir, "linked": linked} {
 		if err := os.Symlink(target, filepath.Join(dir, link)); err != nil {
-			t.Skip(err)
+			t.Fatal(err)
 		}
 	}
 	m, err := Load([]string{dir, filepath.Join(dir, "sub"), "-", "-"}, strings.NewReader(named("e")))
