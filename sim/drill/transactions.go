@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"math"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -170,6 +171,11 @@ func (d *Drill) checkFencing() {
 	}
 	d.equal("two new producers have the same ID", old.id == other.id || other.id == d.newProducer().id, false)
 	successor := d.newTransactional(*old.transactionalID, timeout)
+	if old.epoch == math.MaxInt16-1 { // the epochs of this producer ID are exhausted
+		d.equal("a successor after the last epoch has a new ID and epoch 0",
+			successor.id != old.id && successor.epoch == 0, true)
+		return
+	}
 	d.equal("ID and epoch of a producer's successor", []any{successor.id, successor.epoch},
 		[]any{old.id, old.epoch + 1})
 	for _, req := range []kmsg.Request{old.end(true), old.add(d.orders.name, 0)} {
