@@ -51,3 +51,27 @@ func TestControllerIsNotReadyBeforeItHasCaughtUp(t *testing.T) {
 		}
 	}
 }
+
+// Until a wiped voter has replaced its registration, a restart makes it abstain again. The next voter must not be
+// wiped before that.
+func TestWipedVoterIsNotReadyBeforeItHasRegistered(t *testing.T) {
+	for seed := range uint64(8) {
+		v := newVoters(t, seed)
+		v.run(5000)
+		wiped := v.other(v.leader(-1))
+		n := v.nodes[wiped]
+		v.kill(wiped)
+		n.log, n.synced, n.state, n.exists = nil, 0, nil, false
+		n.disk++
+		clear(n.history)
+		v.stepped = func(i int) {
+			if c := n.core; i == wiped && c.metadata.Quorum != nil && !c.Trouble().NoVote && !c.named() {
+				t.Fatalf("seed %d: the wiped voter counts as a voter before it has registered", seed)
+			}
+		}
+		v.start(wiped)
+		if v.run(10_000); n.core.Trouble().NoVote {
+			t.Errorf("seed %d: the wiped voter never counts as a voter", seed)
+		}
+	}
+}

@@ -21,7 +21,7 @@ func (c *Core) Trouble() Trouble {
 	t := Trouble{Uncontrolled: c.metadata.Quorum != nil && !c.metadata.Quorum.Led()}
 	t.Waits = c.metadata.Quorum != nil && c.metadata.Quorum.Waits()
 	t.Diverged, t.Keeps = c.metadata.Diverged(), c.follower.KeepsCommitted()
-	t.NoVote = c.metadata.OwesVote() || c.lifecycle.RegistrationPostponed()
+	t.NoVote = c.metadata.OwesVote()
 	if c.Config.Broker && c.Stage == env.StageReady {
 		b, ok := c.Committed.Broker(c.Self)
 		t.Fenced = !ok || b.Fenced

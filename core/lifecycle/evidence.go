@@ -38,10 +38,6 @@ func (l *Lifecycle) controllerRegistration() kmsg.Request {
 	return req
 }
 
-// RegistrationPostponed reports whether the active controller keeps this controller's previous registration, because
-// this node's disk is older than that. The node registers when it has caught up.
-func (l *Lifecycle) RegistrationPostponed() bool { return l.postponed }
-
 // SetReports sets the encoded reports that heartbeats carry. It returns true if they have changed.
 func (l *Lifecycle) SetReports(reports []byte) (changed bool) {
 	changed = !bytes.Equal(l.reports.Bytes, reports)

@@ -35,7 +35,6 @@ type Lifecycle struct {
 	communicateAgain bool   // something changed since it was sent
 	named            bool   // the controller knows this incarnation as a controller, or wants to hear nothing of it
 	naming           bool
-	postponed        bool  // see RegistrationPostponed
 	displaced        int   // how often another incarnation's registration as a controller has replaced that
 	shuttingDown     bool  // until other brokers lead what this one led
 	shutdownBy       int64 // no longer than until then, in ms
@@ -231,7 +230,6 @@ func (l *Lifecycle) OnNamed(asked record.NodeID, resp kmsg.Response) {
 		code = errcode.Code(r.ErrorCode)
 	}
 	l.named = code != errcode.NotController && code != errcode.RequestTimedOut && code != errcode.StaleBrokerEpoch
-	l.postponed = !l.named && (l.postponed || code == errcode.StaleBrokerEpoch)
 	// The level was too low. Who has seen such a level will see it rise, and is told to ask again
 	// then.
 	if level := l.Committed.Feature(image.MetadataVersion); code == errcode.UnsupportedVersion {

@@ -219,5 +219,13 @@ func (l *Log) HasCaughtUp() bool { return l.stale.caughtUp }
 // has not caught up since its start. Until a controller has caught up, it does not know whether the voter set has it.
 func (l *Log) OwesVote() bool {
 	q := l.Quorum
-	return q != nil && (l.Config.Controller && !l.stale.caughtUp || q.ShouldVote() && !q.Votes())
+	return q != nil && (l.Config.Controller && (!l.stale.caughtUp || l.registrationProvesRestore()) ||
+		q.ShouldVote() && !q.Votes())
+}
+
+// registrationProvesRestore reports whether this controller's committed registration names a process that its disk
+// does not list. After a restart, the controller would abstain again.
+func (l *Log) registrationProvesRestore() bool {
+	r := l.Committed.Controller(l.Self)
+	return r != nil && evidence.Level(r.Features) > 0 && !l.logdir.RanAs(r.IncarnationID)
 }
