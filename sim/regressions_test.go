@@ -44,6 +44,8 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Operator, 102309, "a voter is wiped while its vote is on the way to the candidate"},
 		{scenario.Operator, 102620, "a power loss undoes the truncation of a time index, but not the write to it"},
 		{scenario.Operator, 103038, "a leader learns of its epoch between a follower's fetch and the response"},
+		{scenario.Operator, 306118, "a full disk gets space while a paused broker is starting"},
+		{scenario.Voters, 312079, "a wiped voter restarts after it has caught up, but before it has registered"},
 		{scenario.Operator, 103242, "a restored partition directory is as long as the log that it replaces"},
 	} {
 		if r := Run(cluster.Config{Options: scenario.Draw(c.seed,

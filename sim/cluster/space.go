@@ -33,7 +33,11 @@ func freeIn(n *Node, dir int) int64 {
 // MeasureSpace reports the free space to the core and the log directories, as the production host does
 // periodically.
 func MeasureSpace(n *Node) {
-	if n.P == nil || !n.P.Booted || n.P.Stopping {
+	if n.P == nil || n.P.Stopping {
+		return
+	}
+	if !n.P.Booted { // the boot event carries an older measurement
+		n.tellRoom()
 		return
 	}
 	for i, d := range n.P.Dirs {

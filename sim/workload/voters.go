@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"odradek/core/contract"
+	"odradek/core/evidence"
 	"odradek/core/image"
 	"odradek/core/metadata"
 	"odradek/core/prng"
@@ -173,12 +174,22 @@ func (c *voting) staticSpares(n *cluster.Node, static bool) bool {
 				return false
 			}
 		}
-		if static && c.disks[v.ID][0].static && (v.Abstains() ||
+		if static && c.disks[v.ID][0].static && (v.Abstains() || !listsRegistration(v) ||
 			w.Quorum.StoredEpoch(v.Self()) < w.Quorum.StoredEpoch(n.Self())) {
 			return false
 		}
 	}
 	return !static || !inject.StillHeard(n) && len(w.Quorum.InQuestion()) == 1
+}
+
+// listsRegistration reports whether a voter's disk lists the process of its last registration. Otherwise the voter is
+// not ready, and abstains again after a restart.
+func listsRegistration(v *cluster.Node) bool {
+	if v.W.Newest == nil || v.W.Newest.Controller(v.Self()) == nil {
+		return true
+	}
+	text, _ := v.Disk.Peek(evidence.HistoryFile) // a missing file lists nothing
+	return slices.Contains(evidence.ParseHistory(text).Incarnations, v.W.Newest.Controller(v.Self()).IncarnationID)
 }
 
 func (c *voting) putBack(n *cluster.Node, i int) {
