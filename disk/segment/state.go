@@ -41,9 +41,7 @@ func (d *Dir) replace(l *Log, name string, text []byte) error {
 		return err
 	}
 	l.names = true
-	if !slices.Contains(l.unsynced, name) {
-		l.unsynced = append(l.unsynced, name)
-	}
+	l.addUnsynced(name)
 	return d.fs.Rename(aside, l.folder+"/"+name)
 }
 
@@ -75,9 +73,14 @@ func (l *Log) indexUnsynced(base record.Offset) {
 		names = append(names, formats.TxnIndexName(base))
 	}
 	for _, name := range names {
-		if !slices.Contains(l.unsynced, name) {
-			l.unsynced = append(l.unsynced, name)
-		}
+		l.addUnsynced(name)
+	}
+}
+
+// addUnsynced notes that the next checkpoint must sync a file.
+func (l *Log) addUnsynced(name string) {
+	if !slices.Contains(l.unsynced, name) {
+		l.unsynced = append(l.unsynced, name)
 	}
 }
 

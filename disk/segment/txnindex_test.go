@@ -186,3 +186,32 @@ func TestZerosAreNoTransactions(t *testing.T) {
 		}
 	}
 }
+
+// A checkpoint covers what is appended until its sync begins. That includes the first abort marker of a segment, whose
+// transaction index did not exist when the checkpoint was requested.
+func TestCheckpointSyncsLaterTransactionIndex(t *testing.T) {
+	for seed := range uint64(50) {
+		disk := memory.New()
+		d, id := openDir(disk.Mount()), sid("a")
+		m := txnLog{opened: map[record.ProducerID]record.Offset{}}
+		d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "orders"},
+			m.append(build(spec{n: 1, pid: 1, attr: record.AttrTransactional})),
+			{Kind: contract.DiskCheckpoint, Stream: id, State: m.state()}})
+		d.writeAll([]contract.DiskOp{m.append(record.NewMarker(1, 0, record.Marker{}, 0))})
+		d.syncAll()
+		d.Store(contract.Store{Slot: contract.Slot{Name: contract.RecoveryPointCheckpoint},
+			Bytes: contract.FormatCheckpoint([]contract.CheckpointEntry{{Topic: "orders", Offset: m.end}})})
+		d.writeAll([]contract.DiskOp{{Kind: contract.DiskRoll, Stream: id, Base: m.end, State: m.state()},
+			{Kind: contract.DiskSync, Stream: id}})
+		d.syncAll()
+		disk.PowerLoss(rand.New(rand.NewPCG(seed, 1)).IntN)
+
+		d = openDir(disk.Mount())
+		_, err := recoverAll(d)
+		check(t, err)
+		v, _ := d.View(id)
+		if got, err := v.aborted(0, m.end); err != nil || !slices.Equal(got, m.aborted) {
+			t.Fatalf("seed %d: the aborted transactions are %+v (%v), want %+v", seed, got, err, m.aborted)
+		}
+	}
+}
