@@ -3,6 +3,7 @@ package controller
 import (
 	"math"
 
+	"odradek/core/evidence"
 	"odradek/core/image"
 	"odradek/core/record"
 )
@@ -15,6 +16,8 @@ type Sessions struct {
 	full   FullDirs
 
 	reports map[record.NodeID]reports
+	// histories holds the directory histories of the registrations that this controller has accepted.
+	histories map[record.NodeID][]evidence.Directory
 }
 
 type session struct {
@@ -25,7 +28,7 @@ type session struct {
 // Begin gives every broker a whole session: a new controller knows of none since when it is silent, and one that is fenced may be starting.
 func (v *Sessions) Begin(img *image.Image, now int64) {
 	*v = Sessions{heard: map[record.NodeID]session{}, leaves: map[record.NodeID]record.Offset{},
-		reports: map[record.NodeID]reports{}}
+		reports: map[record.NodeID]reports{}, histories: map[record.NodeID][]evidence.Directory{}}
 	for b := range img.Brokers() {
 		v.touch(b.ID, now, record.NoOffset)
 	}

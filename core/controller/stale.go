@@ -44,6 +44,13 @@ func staleOn(old *image.Broker, req *kmsg.BrokerRegistrationRequest) func(*image
 	return func(p *image.Partition) bool { return len(stale) > 0 && image.DirOnline(p.DirectoryOf(old.ID), stale) }
 }
 
+// superseded reports whether a process ran on a broker's disks before the registered one. Its late registration request
+// would look like that of a restored broker.
+func (v *Sessions) superseded(registered *image.Broker, incarnation record.UUID) bool {
+	return incarnation != registered.Incarnation && slices.ContainsFunc(v.histories[registered.ID],
+		func(d evidence.Directory) bool { return slices.Contains(d.Incarnations, incarnation) })
+}
+
 // electable reports whether a replica can become leader without catching up first.
 func electable(p *image.Partition, id record.NodeID) bool {
 	return slices.Contains(p.Isr, id) || slices.Contains(p.Elr, id) || slices.Contains(p.LastKnownElr, id)

@@ -263,3 +263,31 @@ func TestRestoredControllerRegistersOnlyWhenCaughtUp(t *testing.T) {
 		}
 	}
 }
+
+// The request of a dead process can arrive after its successor has registered and stopped. Its history lacks the
+// successor, like that of a restored disk.
+func TestLateRegistrationIsNoRestore(t *testing.T) {
+	w := newWorld(t, true)
+	cfg, dirs := *w.s.Config, []record.UUID{{8, 1}}
+	cfg.NodeID = 1
+	register := func(history ...record.UUID) errcode.Code {
+		req := BrokerRegistration(&cfg, "c", history[len(history)-1], dirs, -1)
+		req.Features = append(req.Features,
+			kmsg.BrokerRegistrationRequestFeature{Name: evidence.Feature, MaxSupportedVersion: evidence.Verified})
+		evidence.SetDirectories(req, []evidence.Directory{{ID: dirs[0], Incarnations: history}})
+		records, resp := w.s.RegisterBroker(w.img, req)
+		w.take(records)
+		return errcode.Code(resp.ErrorCode)
+	}
+	dead, successor, next := record.UUID{1}, record.UUID{2}, record.UUID{3}
+	register(dead, successor)
+	w.heartbeat(1, nil)
+	w.topic("t", on(1))
+	w.silence(1)
+	if code := register(dead); code != errcode.DuplicateBrokerRegistration {
+		t.Errorf("the late registration returns %v", code)
+	}
+	if code := register(dead, successor, next); code != errcode.None || !electable(w.partition("t"), 1) {
+		t.Errorf("the next process gets %v, and its partition is %+v", code, w.partition("t"))
+	}
+}
