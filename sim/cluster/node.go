@@ -310,7 +310,9 @@ func (n *Node) needsRestart() bool {
 			}
 		}
 	}
-	return slices.ContainsFunc(n.P.Dirs, func(d *LogDir) bool { return d.Lost || d.Dir.Err() != nil })
+	return slices.ContainsFunc(n.P.Dirs, func(d *LogDir) bool {
+		return d.Lost || d.Dir.Err() != nil || d.unsynced != ""
+	})
 }
 
 // start begins a process: it identifies the directories and recovers them. The power may fail at any file

@@ -61,6 +61,9 @@ func (w *Driver) PartFromLeader() {
 	if leader == nil || slices.ContainsFunc(voters, func(v *cluster.Node) bool { return v.P == nil || !v.P.Booted }) {
 		return
 	}
+	if w.Abstaining() >= (len(voters)-1)/2 { // the other voters would be no majority
+		return
+	}
 	n := voters[(slices.Index(voters, leader)+1)%len(voters)]
 	w.PartLater, w.Healed = false, w.Now
 	if w.partWhole {
