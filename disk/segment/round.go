@@ -42,6 +42,9 @@ type roundStream struct {
 	file       vfs.File // the last segment's, and its size
 	size       int64
 
+	// stateAt limits a checkpoint. The state files and the transaction index do not cover later appends.
+	stateAt record.Offset
+
 	checkpoint bool // a Checkpointed is due
 	seals      bool // the log's last segment is not in it
 	asked      bool // with seals: it was wanted
@@ -71,6 +74,7 @@ func (d *Dir) BeginSync() *Round {
 		l.forgetCopy()
 		at := len(r.streams)
 		r.streams = append(r.streams, roundStream{log: l, gen: l.gen, upTo: l.next, folder: l.folder, checkpoint: l.checkpoint, seals: l.unsealed, asked: l.asked})
+		r.streams[at].stateAt = l.stateAt
 		if s := l.last(); s != nil {
 			r.streams[at].file, r.streams[at].size = s.file, int64(s.size)
 		}
@@ -302,8 +306,10 @@ func (d *Dir) EndSync(r *Round, events []contract.Event) []contract.Event {
 		if !s.checkpoint {
 			continue
 		}
-		events = append(events, contract.Event{Kind: contract.EvCheckpointed, Stream: s.log.id, Generation: s.gen, UpTo: s.upTo})
-		if err := d.checkpointed(s.log, s.upTo); err != nil {
+		point := min(s.upTo, s.stateAt)
+		events = append(events,
+			contract.Event{Kind: contract.EvCheckpointed, Stream: s.log.id, Generation: s.gen, UpTo: point})
+		if err := d.checkpointed(s.log, point); err != nil {
 			return d.fence(s.log.id, err, events)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 // writeState puts down what lies below offset at, unsynced: the next checkpoint syncs it. A crash leaves files that are whole or that recovery sees through:
 // the snapshot has a CRC and the epochs their number.
 func (d *Dir) writeState(l *Log, at record.Offset, s *contract.LogState) error {
-	if s == nil {
+	if l.stateAt = at; s == nil {
 		return nil
 	}
 	if err := d.writeEpochs(l, s.Epochs, at); err != nil {

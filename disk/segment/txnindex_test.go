@@ -187,31 +187,36 @@ func TestZerosAreNoTransactions(t *testing.T) {
 	}
 }
 
-// A checkpoint covers what is appended until its sync begins. That includes the first abort marker of a segment, whose
-// transaction index did not exist when the checkpoint was requested.
-func TestCheckpointSyncsLaterTransactionIndex(t *testing.T) {
-	for seed := range uint64(50) {
+// A batch that is appended between the request for a checkpoint and its sync may be the first abort marker of its
+// segment, and the first batch of a leader epoch. The checkpoint has synced neither file for it.
+func TestCheckpointExcludesLaterAppends(t *testing.T) {
+	for seed := range uint64(200) {
 		disk := memory.New()
 		d, id := openDir(disk.Mount()), sid("a")
 		m := txnLog{opened: map[record.ProducerID]record.Offset{}}
 		d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "orders"},
 			m.append(build(spec{n: 1, pid: 1, attr: record.AttrTransactional})),
 			{Kind: contract.DiskCheckpoint, Stream: id, State: m.state()}})
-		d.writeAll([]contract.DiskOp{m.append(record.NewMarker(1, 0, record.Marker{}, 0))})
-		d.syncAll()
+		marker := m.append(record.NewMarker(1, 0, record.Marker{}, 0))
+		marker.Batch.LeaderEpoch, m.epochs = 2, append(m.epochs, stream.EpochStart{Epoch: 2, Start: 1})
+		d.writeAll([]contract.DiskOp{marker})
+		events := d.syncAll()
+		point := contract.CheckpointEntry{Topic: "orders", Offset: events[len(events)-1].UpTo}
 		d.Store(contract.Store{Slot: contract.Slot{Name: contract.RecoveryPointCheckpoint},
-			Bytes: contract.FormatCheckpoint([]contract.CheckpointEntry{{Topic: "orders", Offset: m.end}})})
-		d.writeAll([]contract.DiskOp{{Kind: contract.DiskRoll, Stream: id, Base: m.end, State: m.state()},
-			{Kind: contract.DiskSync, Stream: id}})
-		d.syncAll()
+			Bytes: contract.FormatCheckpoint([]contract.CheckpointEntry{point})})
+		d.writeAll([]contract.DiskOp{{Kind: contract.DiskRoll, Stream: id, Base: m.end, State: m.state()}})
+		check(t, syncPath(d.fs, "orders-0/"+formats.SnapshotName(m.end))) // the kernel may write it back at any time
 		disk.PowerLoss(rand.New(rand.NewPCG(seed, 1)).IntN)
 
 		d = openDir(disk.Mount())
-		_, err := recoverAll(d)
+		all, err := recoverAll(d)
 		check(t, err)
+		if !slices.Equal(all[0].Epochs, m.epochs) {
+			t.Errorf("seed %d: the leader epochs are %v, want %v", seed, all[0].Epochs, m.epochs)
+		}
 		v, _ := d.View(id)
 		if got, err := v.aborted(0, m.end); err != nil || !slices.Equal(got, m.aborted) {
-			t.Fatalf("seed %d: the aborted transactions are %+v (%v), want %+v", seed, got, err, m.aborted)
+			t.Errorf("seed %d: the aborted transactions are %+v (%v), want %+v", seed, got, err, m.aborted)
 		}
 	}
 }
