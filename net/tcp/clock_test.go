@@ -31,6 +31,14 @@ func TestClockSetForward(t *testing.T) {
 	if _, _, err := c.receive(metadata()); err != nil {
 		t.Fatalf("%v: %s", err, log.all())
 	}
-	b.server.each(func(c *conn) { c.checkIdle(time.Now().Add(2 * time.Minute)) })
+	// The client can read the response before the server has noted that the request is complete.
+	later := time.Now()
+	for open, end := true, later.Add(time.Minute); open && time.Now().Before(end); time.Sleep(time.Millisecond) {
+		open, later = false, later.Add(2*time.Minute)
+		b.server.each(func(c *conn) {
+			open = true
+			c.checkIdle(later)
+		})
+	}
 	c.closes()
 }

@@ -57,8 +57,9 @@ func TestDiskFull(t *testing.T) {
 		switch {
 		case code == errcode.KafkaStorageError && offset == -1:
 			refused++
-		case code == errcode.None && refused == 0 && offset == ends[topic]:
+		case code == errcode.None && offset == ends[topic]:
 			ends[topic]++
+			refused = 0 // once per second, the node reclaims space that it does not need for logs
 		default:
 			t.Fatalf("produce %d to %s: offset %d, %v; %d were refused before", i, topic, offset, code, refused)
 		}
