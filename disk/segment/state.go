@@ -41,7 +41,9 @@ func (d *Dir) replace(l *Log, name string, text []byte) error {
 		return err
 	}
 	l.names = true
-	l.addUnsynced(name)
+	if !slices.Contains(l.unsynced, name) {
+		l.unsynced = append(l.unsynced, name)
+	}
 	return d.fs.Rename(aside, l.folder+"/"+name)
 }
 
@@ -73,14 +75,9 @@ func (l *Log) indexUnsynced(base record.Offset) {
 		names = append(names, formats.TxnIndexName(base))
 	}
 	for _, name := range names {
-		l.addUnsynced(name)
-	}
-}
-
-// addUnsynced notes that the next checkpoint must sync a file.
-func (l *Log) addUnsynced(name string) {
-	if !slices.Contains(l.unsynced, name) {
-		l.unsynced = append(l.unsynced, name)
+		if !slices.Contains(l.unsynced, name) {
+			l.unsynced = append(l.unsynced, name)
+		}
 	}
 }
 
