@@ -125,6 +125,9 @@ func (s *Server) take(l listener, nc net.Conn) {
 		s.conns.Done()
 	}
 	_ = nc.Close()
+	if errors.Is(err, errStopping) {
+		return // a shutdown closes every other connection without a warning too
+	}
 	s.lines.write(slog.LevelWarn, k, "connection refused: "+err.Error(), "peer", nc.RemoteAddr().String(), "listener", l.name)
 }
 

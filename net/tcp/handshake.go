@@ -47,6 +47,9 @@ func (s *Server) refuseHandshake(l listener, nc net.Conn, p place, err error) {
 	if errors.Is(err, io.EOF) || errors.Is(err, net.ErrClosed) { // who goes without a word has only looked
 		return
 	}
+	if errors.Is(err, errStopping) {
+		return // the client did nothing wrong
+	}
 	cause, hint := secure.Reason(err)
 	s.refusedLogins.Add(1)
 	s.lines.write(slog.LevelWarn, kindHandshake, "connection refused: "+cause, "peer", nc.RemoteAddr().String(),
