@@ -44,6 +44,13 @@ var bounds = []struct {
 // requests is how many are sent to learn what one costs, after as many that are not counted.
 const requests = 4000
 
+// withoutCheckpoints returns the settings that keep periodic checkpoints out of a measurement. Their fsyncs depend on
+// how long the machine takes, not on the requests.
+func withoutCheckpoints() []string {
+	return []string{"log.flush.offset.checkpoint.interval.ms=3600000",
+		"replica.high.watermark.checkpoint.interval.ms=3600000"}
+}
+
 func TestCostOfARequest(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds the node, and sends for seconds")
@@ -55,7 +62,7 @@ func TestCostOfARequest(t *testing.T) {
 	}
 	for _, b := range bounds {
 		t.Run(b.name, func(t *testing.T) {
-			set := []string{}
+			set := withoutCheckpoints()
 			if b.relaxed {
 				set = append(set, "log.flush.interval.messages=10000000")
 			}
@@ -158,7 +165,7 @@ func TestCostOfAFetch(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := target.NewNode(binary, dir, []string{"log.flush.interval.messages=10000000"})
+	n := target.NewNode(binary, dir, append(withoutCheckpoints(), "log.flush.interval.messages=10000000"))
 	defer n.Close()
 	if _, err := measured(n, func(c *cell.Cell) { c.Batch, c.Partitions = 16<<10, 1 }); err != nil {
 		t.Fatal(err)
