@@ -49,7 +49,7 @@ type flags struct {
 
 // subcommands are those besides sim and the planting of bugs.
 var subcommands = map[string]func([]string) error{"mutants": mutantsCommand, "reach": reachCommand,
-	"reached": runReached, "silenced": runSilenced}
+	"reached": runReached, "silenced": runSilenced, "listed": runListedSeeds}
 
 func main() {
 	if len(os.Args) > 1 && os.Args[1] == "sim" {

@@ -37,6 +37,8 @@ type mutantFlags struct {
 	tests    bool
 	memory   int64
 	patience float64
+
+	most, unchanged int // limits on the seeds of one mutant; 0: none
 }
 
 // mutantsCommand draws mutants, runs seeds against each until an oracle fires, and writes down what became of it.
@@ -56,6 +58,9 @@ func mutantsCommand(args []string) error {
 		"how many of --seeds use the cluster profile (slow); remaining seeds use the brief profile")
 	set.IntVar(&f.others, "others", 50,
 		"number of seeds, in addition to --seeds, for each profile that has no flag of its own")
+	set.IntVar(&f.most, "most", 0, "run at most this many of the seeds that reach a mutant (default: all)")
+	set.IntVar(&f.unchanged, "unchanged", 0,
+		"leave a mutant out of the sample if it changes none of its first this many runs (default: all)")
 	set.IntVar(&f.jobs, "jobs", 2, "number of mutants to test in parallel")
 	set.StringVar(&f.out, "out", ".mutants", "directory for results.txt and the coverage data")
 	set.BoolVar(&f.resume, "resume", false,
@@ -104,11 +109,11 @@ func runMutants(ctx context.Context, t *tree, f *mutantFlags) error {
 		return err
 	}
 	defer log.file.Close()
-	reach, err := t.coverage(ctx, f)
+	tests, err := t.testCoverage(ctx, f)
 	if err != nil {
 		return err
 	}
-	s := &mutantSweep{f: f, all: all, log: log, reach: reach, again: log.again(f.seeds), want: f.count}
+	s := &mutantSweep{f: f, all: all, log: log, tests: tests, again: log.again(f.seeds), want: f.count}
 	if f.again != "" {
 		if s.again, err = parsePlaces(f.again, len(all)); err != nil {
 			return err
@@ -178,11 +183,11 @@ type mutantSweep struct {
 	f     *mutantFlags
 	all   []mutant
 	log   *mutantLog
-	reach *reach
-	want  int // so many are to count
+	tests coverage // of the unit tests; nil without --tests
+	want  int      // so many are to count
 
-	digests []string // of the stages, run on the tree as it is; none: not known
-	again   []int    // to be tried before new ones are
+	pool  []seedRun // the results of the current batch with no active mutant
+	again []int     // to be tried before new ones are
 
 	mu sync.Mutex // for log
 }
@@ -199,9 +204,9 @@ func parsePlaces(list string, below int) (ids []int, err error) {
 	return ids, nil
 }
 
-// batchFactor is how many mutants that seeds reach go into a build for each one that is still wanted. The others do
-// not compile or change no run.
-const batchFactor = 3
+// batchFactor is how many mutants go into a build for each one that is still wanted. The others do not compile, are
+// not reached or change no run.
+const batchFactor = 4
 
 // nextBatch returns the numbers of the mutants to try next, or nothing if the sweep is complete.
 func (s *mutantSweep) nextBatch() (ids []int) {
@@ -211,9 +216,8 @@ func (s *mutantSweep) nextBatch() (ids []int) {
 		if s.log.has(id) || slices.Contains(ids, id) {
 			continue
 		}
-		if ids = append(ids, id); s.reach.of(&s.all[id]) == reachedBySeeds {
-			wanted--
-		}
+		ids = append(ids, id)
+		wanted--
 	}
 	return ids
 }
@@ -226,8 +230,8 @@ func (s *mutantSweep) work(ctx context.Context, t *tree) error {
 			batch[id] = &s.all[id]
 		}
 		invalid, err := t.buildBatch(ctx, batch)
-		if err == nil && s.digests == nil {
-			s.digests, err = t.quiet(ctx, s.f) // no mutant is active
+		if err == nil {
+			s.pool, err = t.baseline(ctx, s.f)
 		}
 		if err != nil {
 			return err
@@ -260,13 +264,13 @@ func (s *mutantSweep) worker(ctx context.Context, t tree, ids *[]int, invalid ma
 	t.memory = s.f.memory
 	for id, ok := s.take(ids); ok; id, ok = s.take(ids) {
 		start := time.Now()
-		r := s.try(ctx, &t, id, invalid[id])
-		if ctx.Err() != nil {
-			return ctx.Err()
+		r, err := s.try(ctx, &t, id, invalid[id])
+		if err != nil {
+			return err
 		}
 		r.seconds = time.Since(start).Seconds()
 		s.mu.Lock()
-		err := s.log.add(r)
+		err = s.log.add(r)
 		s.mu.Unlock()
 		if err != nil {
 			return err

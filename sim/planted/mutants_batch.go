@@ -17,21 +17,37 @@ import (
 
 // A build takes longer than the seeds that kill most mutants, so one simulator contains a whole batch of them. Each
 // mutated function begins with a copy of its body that has the change, and runs that copy if the environment selects
-// the mutant.
+// the mutant. In the original body, a probe before the mutated statement records which seeds reach it.
 
 // mutantVariable is the environment variable with the number of the active mutant.
 const mutantVariable = "ODRADEK_MUTANT"
 
-// selectorPackage exists only in the copy of the tree.
-const (
-	selectorPath    = "core/mutation/mutation.go"
-	selectorPackage = `package mutation
+// generatedFiles exist only in the copy of the tree.
+var generatedFiles = map[string]string{
+	"core/mutation/mutation.go": `package mutation
 
 import "os"
 
 var Active = os.Getenv("` + mutantVariable + `")
-`
-)
+
+var Reached [1 << 18]bool
+`,
+	"sim/planted/probes.go": `package main
+
+import "odradek/core/mutation"
+
+func init() {
+	takeReached = func() (ids []int) {
+		for id, reached := range &mutation.Reached {
+			if reached {
+				ids = append(ids, id)
+			}
+		}
+		clear(mutation.Reached[:])
+		return ids
+	}
+}
+`}
 
 // weave returns a file's source with a guarded copy of the enclosing function for each mutant, by number.
 func weave(source string, mutants map[int]*mutant) (string, error) {
@@ -42,24 +58,45 @@ func weave(source string, mutants map[int]*mutant) (string, error) {
 	}
 	offset := func(p token.Pos) int { return files.Position(p).Offset }
 	text := func(n ast.Node) string { return source[offset(n.Pos()):offset(n.End())] }
-	done := offset(file.Name.End())
-	var out strings.Builder
-	out.WriteString(source[:done] + `; import "odradek/core/mutation"; `)
+	inserts := map[int]string{offset(file.Name.End()): `; import "odradek/core/mutation"; `}
 	for _, decl := range file.Decls {
 		fn, ok := decl.(*ast.FuncDecl)
 		if !ok || fn.Body == nil {
 			continue
 		}
 		begin, end := offset(fn.Body.Lbrace), offset(fn.Body.End())
-		out.WriteString(source[done : begin+1])
-		done = begin + 1
 		for _, id := range slices.Sorted(maps.Keys(mutants)) {
 			if m := mutants[id]; m.from > begin && m.to < end {
-				out.WriteString(guardedCopy(id, fn, source[begin:m.from]+m.text+source[m.to:end], text))
+				inserts[begin+1] += guardedCopy(id, fn, source[begin:m.from]+m.text+source[m.to:end], text)
+				probe := statementAt(fn.Body, fn.Body.Lbrace+token.Pos(m.from-begin))
+				inserts[offset(probe)] += fmt.Sprintf("mutation.Reached[%d] = true; ", id)
 			}
 		}
 	}
-	return out.String() + source[done:], nil
+	for _, at := range slices.Backward(slices.Sorted(maps.Keys(inserts))) {
+		source = source[:at] + inserts[at] + source[at:]
+	}
+	return source, nil
+}
+
+// statementAt returns the start of the innermost statement around a position before which another can be inserted.
+func statementAt(body *ast.BlockStmt, at token.Pos) (start token.Pos) {
+	ast.Inspect(body, func(n ast.Node) bool {
+		var list []ast.Stmt
+		switch n := n.(type) {
+		case *ast.BlockStmt:
+			list = n.List
+		case *ast.CaseClause:
+			list = n.Body
+		}
+		for _, s := range list {
+			if _, clause := s.(*ast.CaseClause); !clause && s.Pos() <= at && at < s.End() {
+				start = s.Pos()
+			}
+		}
+		return true
+	})
+	return start
 }
 
 // guardedCopy returns the statement that runs a changed body. The body is a function literal with the same parameters
@@ -92,12 +129,14 @@ var mutantInError = regexp.MustCompile(`mutant-(\d+)\.go:`)
 
 // buildBatch builds one simulator with the given mutants, by number, and returns those that do not compile.
 func (t *tree) buildBatch(ctx context.Context, batch map[int]*mutant) (invalid map[int]bool, err error) {
-	selector := filepath.Join(t.root, selectorPath)
-	if err := os.MkdirAll(filepath.Dir(selector), 0o755); err != nil {
-		return nil, err
-	}
-	if err := os.WriteFile(selector, []byte(selectorPackage), 0o644); err != nil {
-		return nil, err
+	for name, source := range generatedFiles { // any order: each file is written by itself
+		path := filepath.Join(t.root, name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+			return nil, err
+		}
+		if err := os.WriteFile(path, []byte(source), 0o644); err != nil {
+			return nil, err
+		}
 	}
 	invalid = map[int]bool{}
 	for { // the compiler stops at the lowest packages that have errors

@@ -3,7 +3,6 @@ package main
 import (
 	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -30,15 +29,9 @@ func (b *block) has(line, col int) bool {
 // coverage of files.
 type coverage map[string][]block
 
-// reach says what runs which part of the source.
-type reach struct{ seeds, tests coverage }
-
-// of returns what runs the place of a mutant. What is in no block counts as run.
-func (r *reach) of(m *mutant) string {
-	switch {
-	case r.seeds.runs(m):
-		return reachedBySeeds
-	case r.tests != nil && r.tests.runs(m):
+// reach returns what executes a mutant that no seed reaches. c is the coverage of the unit tests, or nil.
+func (c coverage) reach(m *mutant) string {
+	if c != nil && c.runs(m) {
 		return reachedByTests
 	}
 	return reachedByNone
@@ -59,68 +52,19 @@ func (c coverage) runs(m *mutant) bool {
 // mutatedPackages are patterns for the go command.
 const mutatedPackages = "./core/...,./disk/segment/..."
 
-// kinds says how many seeds of what are run, in the name of a file.
-func (f *mutantFlags) kinds() string {
-	return fmt.Sprintf("%d-%d-%d-%d-%d-%d", f.brief(), f.single, f.quorum, f.duel, f.cluster, f.others)
-}
-
-// coverage runs the very seeds that mutants are tried with, and the unit tests, on the tree as it is. Nothing may fire.
-func (t *tree) coverage(ctx context.Context, f *mutantFlags) (*reach, error) {
-	seeds, err := filepath.Abs(filepath.Join(f.out, fmt.Sprintf("seeds-%s.cover", f.kinds())))
-	if err != nil {
+// testCoverage runs the unit tests on the unmodified tree. Without --tests, it returns nil.
+func (t *tree) testCoverage(ctx context.Context, f *mutantFlags) (coverage, error) {
+	file, err := filepath.Abs(filepath.Join(f.out, "tests.cover"))
+	if err != nil || !f.tests {
 		return nil, err
 	}
-	tests := filepath.Join(filepath.Dir(seeds), "tests.cover")
-	if _, err := os.Stat(seeds); err != nil || !f.resume {
-		if err := t.coverSeeds(ctx, f, seeds); err != nil {
+	if _, err := os.Stat(file); err != nil || !f.resume {
+		args := []string{"test", "-trimpath", "-coverpkg=" + mutatedPackages, "-coverprofile=" + file}
+		if err := t.run(ctx, append(args, strings.Split(mutatedPackages, ",")...)...); err != nil {
 			return nil, err
 		}
 	}
-	r := &reach{}
-	if r.seeds, err = readCoverage(seeds); err != nil || !f.tests {
-		return r, err
-	}
-	if _, err := os.Stat(tests); err != nil || !f.resume {
-		list := strings.Split(mutatedPackages, ",")
-		if err := t.run(ctx, append([]string{"test", "-trimpath", "-coverpkg=" + mutatedPackages, "-coverprofile=" + tests}, list...)...); err != nil {
-			return nil, err
-		}
-	}
-	r.tests, err = readCoverage(tests)
-	return r, err
-}
-
-// quiet runs the seeds on the simulator that is built; any that fails is an error.
-func (t *tree) quiet(ctx context.Context, f *mutantFlags) (digests []string, err error) {
-	for _, stage := range f.stages() {
-		found, err := t.seeds(ctx, stage, f.jobs, func(finding) bool { return true })
-		if err != nil {
-			return nil, err
-		}
-		if len(found) > 0 {
-			return nil, fmt.Errorf("the unmodified tree fails seed %d of profile %s: oracle %s: %s", found[0].seed,
-				stage.profile, found[0].oracle, found[0].text)
-		}
-		digests = append(digests, t.digest)
-	}
-	return digests, nil
-}
-
-func (t *tree) coverSeeds(ctx context.Context, f *mutantFlags, to string) error {
-	// The command itself must be among them: it is what writes the counts when it ends.
-	if err := t.run(ctx, "build", "-trimpath", "-cover", "-coverpkg=./sim/planted,"+mutatedPackages, "-o", simulator, "./sim/planted"); err != nil {
-		return err
-	}
-	dir := filepath.Join(t.root, "coverage")
-	if err := os.Mkdir(dir, 0o755); err != nil {
-		return err
-	}
-	t.env = []string{"GOCOVERDIR=" + dir}
-	defer func() { t.env = nil }()
-	if _, err := t.quiet(ctx, f); err != nil {
-		return err
-	}
-	return errors.Join(t.run(ctx, "tool", "covdata", "textfmt", "-i="+dir, "-o="+to), os.RemoveAll(dir))
+	return readCoverage(file)
 }
 
 // readCoverage reads what go test -coverprofile writes. A block may be there several times.

@@ -100,22 +100,32 @@ func TestPlaces(t *testing.T) {
 	}
 }
 
-func TestStages(t *testing.T) {
-	f := mutantFlags{seeds: 1000, single: 150, quorum: 30, cluster: 20}
-	if got, want := f.stages(), []seedRange{{"brief", 0, 100, false}, {"single", 0, 150, false}, {"quorum", 0, 30, false}, {"cluster", 0, 20, false}, {"brief", 100, 800, false}}; !reflect.DeepEqual(got, want) {
-		t.Errorf("%v; want %v", got, want)
+func TestPool(t *testing.T) {
+	pool := (&mutantFlags{seeds: 1000, single: 150, quorum: 30, cluster: 20}).pool()
+	all, first, distinct := map[string]int{}, map[string]int{}, map[string]bool{}
+	for i, r := range pool {
+		if all[r.Profile]++; i < len(pool)/5 {
+			first[r.Profile]++
+		}
+		distinct[r.String()] = true
 	}
-	f = mutantFlags{seeds: 1200, duel: 1000, cluster: 200}
-	if got, want := f.stages(), []seedRange{{"duel", 0, 1000, false}, {"cluster", 0, 200, false}}; !reflect.DeepEqual(got, want) {
-		t.Errorf("duels first: %v, want %v", got, want)
+	want := map[string]int{"brief": 800, "single": 150, "quorum": 30, "cluster": 20}
+	if !reflect.DeepEqual(all, want) || len(distinct) != len(pool) || len(first) != len(want) {
+		t.Errorf("%d distinct seeds %v, of which %v come first; want %v, interleaved", len(distinct), all, first, want)
 	}
-	f = mutantFlags{seeds: 40}
-	if got, want := f.stages(), []seedRange{{"brief", 0, 40, false}}; !reflect.DeepEqual(got, want) {
-		t.Errorf("%v; want %v", got, want)
+}
+
+// A probe precedes the innermost statement around its mutant. For the condition of a case, that is the switch.
+func TestProbes(t *testing.T) {
+	const source = "package p\n\nfunc f() {\n\tswitch {\n\tcase a:\n\t\tx = func() { g() }\n\t}\n}\n"
+	found, err := mutantsOf("p.go", source)
+	if err != nil {
+		t.Fatal(err)
 	}
-	for _, r := range (&mutantFlags{seeds: 400, single: 1, quorum: 1, cluster: 1}).stages() {
-		if secondsOfSeed[r.profile] == 0 {
-			t.Errorf("nobody says what a seed of %s takes", r.profile)
+	woven, err := weave(source, map[int]*mutant{0: &found[0], 1: &found[1], 2: &found[2]})
+	for _, want := range []string{"Reached[0] = true; switch", "Reached[1] = true; x =", "Reached[2] = true; g()"} {
+		if err != nil || !strings.Contains(woven, want) {
+			t.Errorf("no %q in %s (%v)", want, woven, err)
 		}
 	}
 }
@@ -134,7 +144,7 @@ func TestMutantsDie(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	s := &mutantSweep{f: &mutantFlags{seeds: 20, patience: 1, jobs: 1}, reach: &reach{}}
+	s := &mutantSweep{f: &mutantFlags{seeds: 20, patience: 1, jobs: 1}}
 	tr.memory = 256 << 20 // a fine one takes some 40 MiB
 	ctx := context.Background()
 	cases := []struct {
@@ -142,7 +152,7 @@ func TestMutantsDie(t *testing.T) {
 		fate, by        string
 	}{
 		{"core/replica/append.go", "op.Sync = rep.SyncNow()", "op.Sync = !!rep.SyncNow() || len(l.Replicas) == 1<<40", fateUnseen, ""},
-		{"core/replica/append.go", "op.Sync = rep.SyncNow()", "op.Sync = true", fateSurvived, ""},
+		{"core/replica/append.go", "op.Sync = rep.SyncNow()", "op.Sync = true", fateSurvived, "any"},
 		{"core/replica/append.go", "op.Sync = rep.SyncNow()", "op.Sync = false", fateDead, "any"},
 		{"core/replica/append.go", "op.Sync = rep.SyncNow()", "op.Sync = SyncNow()", fateNoBuild, ""},
 		{"core/replica/append.go", "op.Sync = rep.SyncNow()", "op.Sync = func() bool { var all [][]byte; for { all = append(all, make([]byte, 1<<24)); for i := range all[len(all)-1] { all[len(all)-1][i] = 1 } } }()", fateDead, "memory"},
@@ -161,7 +171,7 @@ func TestMutantsDie(t *testing.T) {
 	}
 	invalid, err := tr.buildBatch(ctx, batch)
 	if err == nil {
-		s.digests, err = tr.quiet(ctx, s.f)
+		s.pool, err = tr.baseline(ctx, s.f)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -170,7 +180,10 @@ func TestMutantsDie(t *testing.T) {
 		if s.f.patience = 4; c.by == "time" {
 			s.f.patience = 0.2
 		}
-		r := s.try(ctx, tr, id, invalid[id])
+		r, err := s.try(ctx, tr, id, invalid[id])
+		if err != nil {
+			t.Fatal(err)
+		}
 		if r.fate != c.fate || c.by != "any" && r.by != c.by || c.by == "any" && r.seed == "" {
 			t.Errorf("%s: %s by %q in seed %s; want %s by %q", c.text, r.fate, r.by, r.seed, c.fate, c.by)
 		}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"odradek/sim/scenario"
@@ -26,71 +27,89 @@ const (
 // brief is how many of the seeds are of that profile.
 func (f *mutantFlags) brief() int { return f.seeds - f.single - f.quorum - f.duel - f.cluster }
 
-// stages are the seeds that a mutant must live through: a quick look first, which kills most.
-func (f *mutantFlags) stages() []seedRange {
-	quick := min(100, f.brief())
-	list := []seedRange{{"brief", 0, quick, false}, {"single", 0, f.single, false}, {"quorum", 0, f.quorum, false}, {"duel", 0, f.duel, false}, {"cluster", 0, f.cluster, false}, {"brief", quick, f.brief(), false}}
+// pool returns the seeds of the test, with the profiles evenly interleaved. Runs that end with a drill come first,
+// because they apply the most oracles.
+func (f *mutantFlags) pool() (seeds []seedRun) {
+	counts := map[string]int{scenario.Brief: f.brief(), scenario.Single: f.single, scenario.Quorum: f.quorum,
+		scenario.Duel: f.duel, scenario.Cluster: f.cluster}
 	for _, name := range scenario.GeneratedProfiles() {
-		if !slices.ContainsFunc(list, func(r seedRange) bool { return r.profile == name }) {
-			list = append(list, seedRange{name, 0, f.others, false})
+		if _, own := counts[name]; !own {
+			counts[name] = f.others
+		}
+		for seed := range counts[name] {
+			seeds = append(seeds, seedRun{Profile: name, Seed: seed})
 		}
 	}
-	return slices.DeleteFunc(list, func(r seedRange) bool { return r.from == r.end })
+	rank := func(r seedRun) float64 {
+		rank := float64(r.Seed+1) / float64(counts[r.Profile])
+		if o := (scenario.Options{Seed: uint64(r.Seed), Profile: scenario.Profile{Name: r.Profile}}); !o.Drills() {
+			rank++
+		}
+		return rank
+	}
+	slices.SortStableFunc(seeds, func(a, b seedRun) int { return cmp.Compare(rank(a), rank(b)) })
+	return seeds
 }
 
-// secondsOfSeed is some ten times what a seed of each profile takes.
-var secondsOfSeed = map[string]float64{"brief": 0.1, "single": 0.8, "quorum": 0.4, "duel": 0.4, "cluster": 1.2}
-
-// limit is after what time a stage counts as hung.
-func (f *mutantFlags) limit(r seedRange) time.Duration {
-	perSeed := cmp.Or(secondsOfSeed[r.profile], secondsOfSeed[scenario.Cluster])
-	return time.Duration(f.patience * (15 + perSeed*float64(r.end-r.from)) * float64(time.Second))
+// limit is the time after which a seed counts as hung.
+func (f *mutantFlags) limit() time.Duration {
+	return time.Duration(f.patience * float64(30*time.Second))
 }
 
-// try runs the seeds with one mutant of the built batch, until a seed kills it.
-func (s *mutantSweep) try(ctx context.Context, t *tree, id int, invalid bool) mutantResult {
+// baseline runs the pool with no active mutant, to learn which seeds reach which mutants. No seed may fail.
+func (t *tree) baseline(ctx context.Context, f *mutantFlags) ([]seedRun, error) {
+	pool, errs := f.pool(), make([]error, f.jobs)
+	var workers sync.WaitGroup
+	for w := range f.jobs {
+		part := pool[w*len(pool)/f.jobs : (w+1)*len(pool)/f.jobs]
+		workers.Go(func() {
+			errs[w] = t.runSeeds(ctx, part, f.limit(), func(r seedRun) bool {
+				part[0], part = r, part[1:]
+				return r.Oracle == ""
+			})
+		})
+	}
+	workers.Wait()
+	for _, r := range pool {
+		if r.Oracle != "" && ctx.Err() == nil {
+			errs = append(errs, fmt.Errorf("the unmodified tree fails seed %d of profile %s: oracle %s: %s", r.Seed,
+				r.Profile, r.Oracle, r.Found))
+		}
+	}
+	return pool, errors.Join(errs...)
+}
+
+// try runs the seeds that reach one mutant of the built batch, until a seed kills it. The other seeds cannot.
+func (s *mutantSweep) try(ctx context.Context, t *tree, id int, invalid bool) (mutantResult, error) {
 	m := &s.all[id]
 	r := mutantResult{id: id, place: fmt.Sprintf("%s:%d", m.path, m.line), operator: m.operator, change: m.change(),
-		reached: s.reach.of(m), fate: fateSurvived, seed: strconv.Itoa(s.f.seeds)}
+		reached: reachedBySeeds, fate: fateUnseen, seed: strconv.Itoa(s.f.seeds)}
+	seeds := slices.DeleteFunc(slices.Clone(s.pool), func(r seedRun) bool { return !slices.Contains(r.Reached, id) })
 	switch {
 	case invalid:
-		r.fate, r.seed = fateNoBuild, ""
-	case r.reached != reachedBySeeds:
-		r.fate = fateNotReached
-	default:
-		t.env = []string{"GOMAXPROCS=1", fmt.Sprint(mutantVariable, "=", id)}
-		s.kill(ctx, t, &r)
+		r.fate, r.seed, r.reached = fateNoBuild, "", ""
+		return r, nil
+	case len(seeds) == 0:
+		r.fate, r.reached = fateNotReached, s.tests.reach(m)
+		return r, nil
 	}
-	return r
-}
-
-// kill runs the seeds. A mutant that crashes the simulator itself, hangs it, or uses up its memory is dead, too.
-func (s *mutantSweep) kill(ctx context.Context, t *tree, r *mutantResult) {
-	seen := len(s.digests) == 0
-	for i, stage := range s.f.stages() {
-		limited, cancel := context.WithTimeout(ctx, s.f.limit(stage))
-		found, err := t.seeds(limited, stage, 1, func(finding) bool { return true })
-		late := limited.Err() != nil
-		cancel()
-		switch {
-		case len(found) > 0:
-			r.fate, r.by, r.seed = fateDead, found[0].oracle, fmt.Sprintf("%s %d", stage.profile, found[0].seed)
-		case late:
-			r.fate, r.by, r.seed = fateDead, "time", stage.profile
-		case err != nil:
-			r.fate, r.by, r.seed = fateDead, "memory", stage.profile
-			if !strings.Contains(err.Error(), "signal: killed") {
-				r.by = "crash"
-			}
+	t.env = []string{fmt.Sprint(mutantVariable, "=", id)}
+	ran, changed := 0, 0
+	err := t.runSeeds(ctx, seeds, s.f.limit(), func(run seedRun) bool {
+		if run.Oracle != "" {
+			r.fate, r.by, r.seed = fateDead, run.Oracle, run.String()
+			return false
 		}
-		if r.fate == fateDead {
-			return
+		if run.Digest != seeds[ran].Digest {
+			changed++
 		}
-		seen = seen || t.digest != s.digests[i]
-	}
-	if !seen {
-		r.fate = fateUnseen
-	}
+		if ran++; changed == 0 {
+			return ran != s.f.unchanged
+		}
+		r.fate, r.by = fateSurvived, fmt.Sprintf("changed %d of %d runs", changed, ran)
+		return s.f.most == 0 || ran < s.f.most
+	})
+	return r, err
 }
 
 // apply makes the change.

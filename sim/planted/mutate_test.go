@@ -111,12 +111,12 @@ func TestWhereItIsRun(t *testing.T) {
 			t.Errorf("%s at %d, by %d: %t", m.change(), m.line, m.probeLine, !want)
 		}
 	}
-	r := reach{coverage{"p.go": {{1, 1, 9, 1, false}}}, coverage{"p.go": {{1, 1, 9, 1, true}}}}
-	if got := r.of(&found[0]); got != reachedByTests {
+	tests := coverage{"p.go": {{1, 1, 9, 1, true}}}
+	if got := tests.reach(&found[0]); got != reachedByTests {
 		t.Error(got)
 	}
-	r.tests["p.go"][0].run = false
-	if got := r.of(&found[0]); got != reachedByNone {
+	tests["p.go"][0].run = false
+	if got := tests.reach(&found[0]); got != reachedByNone {
 		t.Error(got)
 	}
 }

@@ -13,7 +13,6 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 )
 
@@ -75,7 +74,7 @@ type seedRange struct {
 func (t *tree) seeds(ctx context.Context, r seedRange, jobs int, stop func(finding) bool) ([]finding, error) {
 	cmd := exec.CommandContext(ctx, filepath.Join(t.root, simulator), "sim", "--seeds", fmt.Sprintf("%d-%d", r.from, r.end-1), "--jobs", strconv.Itoa(jobs), "--profile", r.profile,
 		"--shadow="+strconv.FormatBool(r.shadow))
-	cmd.Env, cmd.WaitDelay = append(os.Environ(), t.env...), 10*time.Second
+	cmd.WaitDelay = 10 * time.Second
 	var said bytes.Buffer
 	cmd.Stderr = &said
 	out, err := cmd.StdoutPipe()
@@ -85,12 +84,8 @@ func (t *tree) seeds(ctx context.Context, r seedRange, jobs int, stop func(findi
 	if err != nil {
 		return nil, err
 	}
-	if t.memory > 0 {
-		defer watchMemory(cmd.Process, t.memory)()
-	}
 	stopped := false // one interrupt is enough: another may come when it no longer listens, and end it by the signal
-	t.digest = ""
-	found, readErr := findings(out, &t.digest, func(found finding) {
+	found, readErr := findings(out, func(found finding) {
 		if !stopped && stop(found) {
 			stopped = true
 			_ = cmd.Process.Signal(os.Interrupt) // it may be over by now
@@ -121,16 +116,11 @@ func (v *verdict) judge(found []finding) {
 
 var failedSeed = regexp.MustCompile(`^FAILED seed (\d+): [a-z]+: oracle (.+?): (.*)$`)
 
-const digestLine = "digest of all seeds: "
-
-// findings reads what a sweep prints, and tells each failing seed as it comes. digest becomes that of all seeds, if the sweep comes to its end.
-func findings(out io.Reader, digest *string, tell func(finding)) (all []finding, err error) {
+// findings reads what a sweep prints, and tells each failing seed as it comes.
+func findings(out io.Reader, tell func(finding)) (all []finding, err error) {
 	lines := bufio.NewScanner(out)
 	lines.Buffer(nil, 1<<20)
 	for lines.Scan() {
-		if text, ok := strings.CutPrefix(lines.Text(), digestLine); ok {
-			*digest = text
-		}
 		m := failedSeed.FindStringSubmatch(lines.Text())
 		if m == nil {
 			continue

@@ -17,9 +17,8 @@ digest of all seeds: 0a0b
 // The lowest seed counts, in whatever order they end; those of oracles that are not named are told, too, and do not count.
 func TestJudge(t *testing.T) {
 	var told []int
-	var digest string
-	found, err := findings(strings.NewReader(printed), &digest, func(f finding) { told = append(told, f.seed) })
-	if err != nil || len(found) != 3 || len(told) != 3 || digest != "0a0b" || found[1] != (finding{7, "log start", "oracle X: waits"}) {
+	found, err := findings(strings.NewReader(printed), func(f finding) { told = append(told, f.seed) })
+	if err != nil || len(found) != 3 || len(told) != 3 || found[1] != (finding{7, "log start", "oracle X: waits"}) {
 		t.Fatal(err, found, told)
 	}
 	for _, c := range []struct {

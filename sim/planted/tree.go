@@ -22,7 +22,6 @@ type tree struct {
 	pristine map[string]string // files that a bug has changed, as they were
 	env      []string          // of the simulator, besides our own
 	memory   int64             // bytes at which the simulator is ended; 0: none
-	digest   string            // of the seeds that were run last
 }
 
 // copyTree copies the files that git knows, and those that it would take, into a new folder.

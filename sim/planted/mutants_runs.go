@@ -1,0 +1,102 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"runtime/debug"
+	"strings"
+	"time"
+
+	"odradek/sim"
+	"odradek/sim/cluster"
+	"odradek/sim/scenario"
+)
+
+// seedRun is one seed of a mutation test. The simulator of the batch fills in the result.
+type seedRun struct {
+	Profile string
+	Seed    int
+
+	Digest        string
+	Oracle, Found string // of the failure, if any
+	Reached       []int  // the mutants whose statements the run executed
+}
+
+func (r *seedRun) String() string { return fmt.Sprint(r.Profile, " ", r.Seed) }
+
+// takeReached returns the mutants that were reached since the last call. A generated file replaces it in the
+// simulator of a batch.
+var takeReached = func() []int { return nil }
+
+// runListedSeeds is the simulator's side of runSeeds. Each argument is a profile and a seed.
+func runListedSeeds(args []string) error {
+	debug.SetGCPercent(400) // with the ballast, the same as in a sweep
+	defer runtime.KeepAlive(make([]byte, 24<<20))
+	codec, out := cluster.NewCodec(), json.NewEncoder(os.Stdout)
+	for _, arg := range args {
+		var r seedRun
+		_, errArg := fmt.Sscan(arg, &r.Profile, &r.Seed)
+		profile, err := scenario.ParseProfile(r.Profile, scenario.Usual)
+		if err := errors.Join(errArg, err); err != nil {
+			return fmt.Errorf("%q is not a profile and a seed: %w", arg, err)
+		}
+		result := sim.Run(sim.Config{Options: scenario.Draw(uint64(r.Seed), profile), Codec: codec})
+		r.Digest, r.Oracle, r.Found, r.Reached = result.Digest.String(), result.Oracle, result.Found, takeReached()
+		if err := out.Encode(&r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// runSeeds runs seeds in order, and passes each result to more until that returns false. A seed that hangs the
+// simulator, crashes it or uses up its memory is the last, and has "time", "crash" or "memory" as its oracle.
+func (t *tree) runSeeds(ctx context.Context, seeds []seedRun, limit time.Duration, more func(seedRun) bool) error {
+	running, stop := context.WithCancel(ctx)
+	defer stop()
+	cmd := exec.CommandContext(running, filepath.Join(t.root, simulator), "listed")
+	for i := range seeds {
+		cmd.Args = append(cmd.Args, seeds[i].String())
+	}
+	var stderr strings.Builder
+	cmd.Env, cmd.Stderr = append(append(os.Environ(), "GOMAXPROCS=1"), t.env...), &stderr
+	out, err := cmd.StdoutPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		return err
+	}
+	if t.memory > 0 {
+		defer watchMemory(cmd.Process, t.memory)()
+	}
+	hung, results := time.AfterFunc(limit, stop), json.NewDecoder(out)
+	defer hung.Stop()
+	for _, seed := range seeds {
+		r := seedRun{Profile: seed.Profile, Seed: seed.Seed}
+		if results.Decode(&r) != nil {
+			switch exit := fmt.Sprint(cmd.Wait()); {
+			case running.Err() != nil:
+				r.Oracle = "time"
+			case exit == "signal: killed":
+				r.Oracle = "memory"
+			default:
+				r.Oracle, r.Found = "crash", stderr.String()
+			}
+			more(r)
+			return ctx.Err()
+		}
+		if hung.Reset(limit); !more(r) {
+			break
+		}
+	}
+	stop()
+	_ = cmd.Wait() // it has delivered every result that is needed
+	return ctx.Err()
+}
