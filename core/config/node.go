@@ -4,6 +4,7 @@ import (
 	"math"
 	"strings"
 
+	"odradek/core/limit"
 	"odradek/core/record"
 )
 
@@ -16,6 +17,9 @@ type Metadata struct {
 	RetentionBytes int64
 	RetentionMs    int64
 }
+
+// LimitScale is the property that sets Node.Limits.
+const LimitScale = "internal.limit.scale"
 
 // Quorum is what holds among the controllers.
 type Quorum struct {
@@ -102,6 +106,7 @@ type Node struct {
 	Live
 	NodeID               record.NodeID
 	Broker, Controller   bool // process.roles
+	Limits               limit.Scale
 	Quorum               Quorum
 	Replication          Replication
 	Listeners            []Listener // of clients and brokers
@@ -172,6 +177,7 @@ func ParseNode(entries []Entry) (*Node, error) {
 		given:             entries,
 		machine:           v.text(machineKey),
 		NodeID:            record.NodeID(v.long("node.id")),
+		Limits:            limit.Scale(v.long(LimitScale)),
 		Rack:              v.text("broker.rack"),
 		DeleteTopics:      v.flag("delete.topic.enable"),
 		IgnoreCase:        v.flag(IgnoreCase),

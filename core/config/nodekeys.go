@@ -159,6 +159,8 @@ var NodeKeys = []Key{
 		Doc: "For tests only. Number of members above which group.consumer.assignment.interval.ms applies to a group."},
 	{Name: firstEpoch, Type: Short, Default: "0", Min: 0, Max: math.MaxInt16 - 1, Internal: true,
 		Doc: "For tests only. Initial producer epoch of a new transactional ID, to test epoch exhaustion."},
+	{Name: LimitScale, Type: Int, Default: "0", Min: 0, Max: 30, Internal: true,
+		Doc: "For tests only. Number of times that the limits on the work of one step or request are halved."},
 	{Name: "internal.metadata.log.segment.bytes", Type: Int, Min: 1, Max: math.MaxInt32, Optional: true, Internal: true,
 		Doc: "For tests only. Overrides metadata.log.segment.bytes and allows very small segments."},
 	{Name: "leader.imbalance.check.interval.seconds", Type: Long, Default: "300", Min: 1, Max: math.MaxInt64,

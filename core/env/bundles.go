@@ -75,7 +75,7 @@ func sendBundle[T any](e *Env, b *Bundles[T], to record.NodeID, how *Bundled[T])
 		delete(b.busy, to)
 		return
 	}
-	body, n := how.Pack(items[:min(len(items), bundleMax)])
+	body, n := how.Pack(items[:min(len(items), e.Config.Limits.Of(bundleMax))])
 	sent := items[:n:n]
 	b.waiting[to], b.busy[to] = items[n:], true
 	send(e, b, to, how, sent, body)

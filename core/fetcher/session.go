@@ -8,6 +8,7 @@ import (
 
 	"odradek/core/config"
 	"odradek/core/errcode"
+	"odradek/core/limit"
 	"odradek/core/record"
 	"odradek/core/stream"
 )
@@ -18,6 +19,7 @@ type Broker struct {
 	ID        record.NodeID
 	Epoch     int64
 	Config    *config.Replication
+	Limits    limit.Scale
 }
 
 func (by *Broker) request() *kmsg.FetchRequest {
@@ -37,7 +39,7 @@ func (s *Fetchers) Fetch(f *Fetcher, by *Broker, position func(stream.ID) Positi
 	f.fetching = true
 	req := by.request()
 	req.SessionID, req.SessionEpoch = f.session, f.epoch
-	n := min(len(f.changed), partitionsPerFetch)
+	n := min(len(f.changed), by.Limits.Of(partitionsPerFetch))
 	slices.SortFunc(f.changed[:n], stream.ID.Compare)
 	for _, id := range f.changed[:n] {
 		s.name(req, position(id), by.Config.MaxBytes)

@@ -35,7 +35,8 @@ func (f *Follower) fetch(from *fetcher.Fetcher) {
 		f.setFetcherTimer(f.replica.Fetchers.DelayAll(from))
 		return
 	}
-	by := fetcher.Broker{ClusterID: f.ClusterID, ID: f.Self, Epoch: f.BrokerEpoch(), Config: &f.Config.Replication}
+	by := fetcher.Broker{ClusterID: f.ClusterID, ID: f.Self, Epoch: f.BrokerEpoch(), Config: &f.Config.Replication,
+		Limits: f.Config.Limits}
 	then := env.Continuation{Kind: env.CallFetch, Whose: from}
 	if !from.CatchingUp {
 		req := f.replica.Fetchers.Fetch(from, &by, f.replica.Position)

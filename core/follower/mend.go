@@ -73,8 +73,8 @@ func (f *Follower) MendSlice() {
 	case m.Wants.From < m.Wants.To && m.Batches == nil:
 		f.askLeader(m, rep)
 	default:
-		f.mendStep(m, repair.Writing, &contract.Mend{Base: m.Segment.Base, Batches: m.Batches, Bytes: mendBytes,
-			Index: rep.Roll.Index})
+		f.mendStep(m, repair.Writing, &contract.Mend{Base: m.Segment.Base, Batches: m.Batches,
+			Bytes: f.Config.Limits.Bytes(mendBytes), Index: rep.Roll.Index})
 	}
 }
 

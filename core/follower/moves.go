@@ -78,7 +78,7 @@ func (f *Follower) MoveSlice() {
 	if f.Stop == env.Serving {
 		f.reviewMoves()
 	}
-	bytes, wait := int64(relocate.StepBytes), int64(relocate.PauseMs)
+	bytes, wait := f.Config.Limits.Bytes(relocate.StepBytes), int64(relocate.PauseMs)
 	if rate := f.NodeConfig().AlterLogDirsRate; rate > 0 {
 		bytes = min(bytes, quota.Share(rate))
 		if debt := f.movePace.Wait(f.NowMs(), rate); debt > 0 {

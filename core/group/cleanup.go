@@ -57,7 +57,7 @@ func (s *Shard) cleanupDue(in *coordinator.In, out *coordinator.Out) {
 		s.setTimer(timerCleanup, in.Mono+retryMs*millisecond, out)
 		return
 	}
-	for range groupsPerStep {
+	for range s.config.Limits.Of(groupsPerStep) {
 		if len(s.cleanup) == 0 {
 			return
 		}

@@ -1,7 +1,11 @@
 package group
 
+import "odradek/core/limit"
+
 // Config holds the limits of groups, under the names of Kafka's keys.
 type Config struct {
+	Limits limit.Scale
+
 	MaxSize           int   // group.max.size
 	MinSessionMs      int32 // group.min.session.timeout.ms
 	MaxSessionMs      int32 // group.max.session.timeout.ms

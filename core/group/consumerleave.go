@@ -127,7 +127,7 @@ const fencedAtOnce = 1000
 // fenceAll removes members, as many at once as fit a batch.
 func (s *Shard) fenceAll(in *coordinator.In, g *group, gone []*consumerMember, out *coordinator.Out) errcode.Code {
 	for cg := g.consumer; len(gone) > 0; {
-		n := min(len(gone), fencedAtOnce)
+		n := min(len(gone), s.config.Limits.Of(fencedAtOnce))
 		for n > 1 && coordinator.Size(cg.without(g.id, gone[:n])) > int(in.MaxBatch) {
 			n = (n + 1) / 2
 		}

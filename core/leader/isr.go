@@ -197,7 +197,7 @@ func (l *Leader) propose() bool {
 	req := kmsg.NewPtrAlterPartitionRequest()
 	req.Version = 3
 	req.BrokerID, req.BrokerEpoch = int32(l.Self), l.BrokerEpoch()
-	n := min(len(a.pending), partitionsPerAlter)
+	n := min(len(a.pending), l.Config.Limits.Of(partitionsPerAlter))
 	replica.SortIDs(a.pending[:n])
 	for _, id := range a.pending[:n] {
 		delete(a.wants, id)

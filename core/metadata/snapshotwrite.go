@@ -77,7 +77,7 @@ func (l *Log) SnapshotSlice() {
 		return
 	}
 	w := l.snaps.writing
-	if records := w.cursor.Next(snapshotRecords); len(records) > 0 {
+	if records := w.cursor.Next(l.Config.Limits.Of(snapshotRecords)); len(records) > 0 {
 		l.appendSnapshot(0, nil, records)
 		return
 	}

@@ -48,7 +48,7 @@ func (l *Logs) BeginPass(d *logdir.DirState, closing bool) {
 
 // debit enters bytes that a directory is given.
 func (l *Logs) debit(dir stream.DirID, bytes int64) {
-	if d := &l.logdir.Dirs[dir]; d.Append(bytes) >= checkpointBytes {
+	if d := &l.logdir.Dirs[dir]; d.Append(bytes) >= l.Config.Limits.Bytes(checkpointBytes) {
 		l.BeginPass(d, false)
 	}
 }
@@ -113,7 +113,7 @@ func (l *Logs) maybeEndPass(dir stream.DirID) {
 		return
 	}
 	l.logdir.Files.WantOutdated(dir, checkpoint.RecoveryPoints)
-	if d.Appended() >= checkpointBytes && l.Stop == env.Serving {
+	if d.Appended() >= l.Config.Limits.Bytes(checkpointBytes) && l.Stop == env.Serving {
 		l.BeginPass(d, false)
 	}
 }

@@ -71,8 +71,10 @@ func (l *Logs) readOn() bool {
 		if rep := l.Replicas[due.Stream]; rep != nil && rep.stands() && !rep.Cutting() {
 			segments := rep.Segments()
 			if i := repair.Holding(segments, due.Base); i >= 0 && segments[i].Base == due.Base {
+				piece := x.Read(&segments[i], rep.Generation)
+				piece.Bytes = l.Config.Limits.Bytes(piece.Bytes)
 				l.Effects.Jobs = append(l.Effects.Jobs, contract.Job{Kind: contract.JobScrub,
-					ID: contract.JobID(l.NewID()), Stream: rep.ID, Scrub: x.Read(&segments[i], rep.Generation)})
+					ID: contract.JobID(l.NewID()), Stream: rep.ID, Scrub: piece})
 				return true
 			}
 		}

@@ -50,7 +50,7 @@ func (h *Host) groupConfig() group.Config {
 		RetentionMs: g.RetentionMs, RetentionCheckMs: g.RetentionCheckMs,
 		ConsumerAssignMs: g.ConsumerAssignMs, LargeAbove: g.LargeAbove, Assignors: g.Assignors, Upgrade: g.Upgrade,
 		Downgrade:      g.Downgrade,
-		RegexRefreshMs: g.RegexRefreshMs, ClassicOnly: g.ClassicOnly}
+		RegexRefreshMs: g.RegexRefreshMs, ClassicOnly: g.ClassicOnly, Limits: h.Config.Limits}
 }
 
 // GroupTotals returns the counters of all group shards since the node started.

@@ -13,7 +13,7 @@ func (s *Shard) expiryDue(in *coordinator.In, out *coordinator.Out) {
 		next(in.Mono + retryMs*millisecond)
 		return
 	}
-	more := coordinator.Sweep(&s.order, &s.sweep, idsPerStep, func(t *transaction) {
+	more := coordinator.Sweep(&s.order, &s.sweep, s.config.Limits.Of(idsPerStep), func(t *transaction) {
 		in.Whose = t.id
 		if t.state == Ongoing || t.state.decided() || int64(in.Wall-t.updated) < s.config.ExpirationMs {
 			return

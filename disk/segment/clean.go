@@ -180,7 +180,7 @@ func (c *Cleaning) read(s *source) error {
 		}
 	}
 	path := c.folder + "/" + formats.LogName(s.base)
-	for begun := c.pos; len(c.rest) > 0 && c.pos-begun < cleanSlice; {
+	for begun := c.pos; len(c.rest) > 0 && c.pos-begun < c.dir.options.Limits.Bytes(cleanSlice); {
 		b, err := batchscan.ParseHeader(c.rest[:min(len(c.rest), record.HeaderSize)], int64(len(c.rest)))
 		if err == nil {
 			b.Data = c.rest[:b.Size]
@@ -207,7 +207,7 @@ func (c *Cleaning) read(s *source) error {
 		c.pos += int64(b.Size)
 		c.result.Read += int64(b.Size)
 	}
-	if c.out != nil && len(c.out.text) >= cleanPiece {
+	if c.out != nil && len(c.out.text) >= c.dir.options.Limits.Of(cleanPiece) {
 		return c.write()
 	}
 	return nil
@@ -215,7 +215,7 @@ func (c *Cleaning) read(s *source) error {
 
 // piece reads whole batches: as many as fit the buffer, which grows for a large one.
 func (c *Cleaning) piece(s *source) ([]byte, error) {
-	want := min(int64(cleanPiece), s.size-c.pos)
+	want := min(c.dir.options.Limits.Bytes(cleanPiece), s.size-c.pos)
 	for {
 		if int64(len(c.buf)) < want {
 			c.buf = make([]byte, want)

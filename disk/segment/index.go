@@ -7,6 +7,7 @@ import (
 	"math"
 	"sort"
 
+	"odradek/core/limit"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/segment/batchscan"
@@ -23,6 +24,8 @@ type Options struct {
 	JournalPart   int64 // bytes of each part of the journal (journal.go); below zero: none is kept, and each file is synced by itself
 	JournalLeast  int   // a round of fewer logs syncs their files. (2: one file is synced as fast as the journal)
 	FillStep      int64 // a busy durable log's file grows by so many zeros at a time, or fewer (fill.go)
+
+	Limits limit.Scale // shrinks the buffers of loads and compaction, for tests
 }
 
 // DefaultOptions are Kafka's.

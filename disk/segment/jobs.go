@@ -27,7 +27,7 @@ func load(job *contract.Job, views Views, codec Decompressor) *contract.Loaded {
 		return &contract.Loaded{Err: errcode.KafkaStorageError}
 	}
 	defer done()
-	l := v.Load(job.From, contract.LoadBytes)
+	l := v.Load(job.From, v.load)
 	if job.Plain && l.Err == errcode.None {
 		l = plain(l.Bytes, codec)
 	}

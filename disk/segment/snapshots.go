@@ -138,7 +138,7 @@ func (d *Dir) loadSlot(name string, pos int64) ([]byte, error) {
 		}
 		return buf, nil
 	}
-	bytes, err := read(contract.LoadBytes)
+	bytes, err := read(d.options.Limits.Bytes(contract.LoadBytes))
 	if err != nil || int64(len(bytes)) == size-pos {
 		return bytes, err
 	}

@@ -26,6 +26,7 @@ type View struct {
 	last   segment   // if any
 	any    bool
 	next   record.Offset
+	load   int64 // bytes that one load reads
 
 	replaced []segment // that a Swap has removed, and replies may still name
 }
@@ -36,7 +37,8 @@ func (d *Dir) View(id stream.ID) (v View, ok bool) {
 	if l == nil {
 		return View{}, false
 	}
-	v = View{id: id, dir: d.id, folder: l.folder, next: l.next, replaced: l.replaced}
+	v = View{id: id, dir: d.id, folder: l.folder, next: l.next, replaced: l.replaced,
+		load: d.options.Limits.Bytes(contract.LoadBytes)}
 	if n := len(l.segs); n > 0 {
 		v.sealed, v.last, v.any = l.segs[:n-1:n-1], l.segs[n-1], true
 	}
