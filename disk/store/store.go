@@ -173,7 +173,7 @@ func (s *Store) recoverAll(dirs []*segment.Dir) ([]Recovered, error) {
 	wg.Wait()
 	var found []Recovered
 	var errs []error
-	seen := map[stream.ID]string{}
+	seen := map[stream.ID]*contract.Opened{}
 	for i := range tasks {
 		t := &tasks[i]
 		if t.err != nil {
@@ -184,10 +184,11 @@ func (s *Store) recoverAll(dirs []*segment.Dir) ([]Recovered, error) {
 			continue
 		}
 		if other, ok := seen[t.log.ID()]; ok {
-			errs = append(errs, fmt.Errorf("partition %s is stored in two directories, %s and %s: move one of them "+
-				"out of the log directories", t.log.ID(), other, t.folder.Name))
+			errs = append(errs, fmt.Errorf("partition %s is stored in two directories, where it ends at the offsets %d "+
+				"and %d in the order of log.dirs: move the outdated copy out of the log directories; after a "+
+				"restore, that is the copy in the restored directory", t.folder.Name, other.LogEnd, t.opened.LogEnd))
 		}
-		seen[t.log.ID()] = t.folder.Name
+		seen[t.log.ID()] = t.opened
 		errs = append(errs, t.dir.Add(t.log))
 		found = append(found, Recovered{Stream: t.log.ID(), Opened: t.opened})
 	}
