@@ -50,7 +50,7 @@ func (t *tree) sweepSilenced(ctx context.Context, v *verdict, f *flags) (*unaide
 	args := append([]string{"silenced", v.bug.profile, strconv.Itoa(seeds), strconv.Itoa(f.jobs)}, v.bug.oracles...)
 	cmd := exec.CommandContext(ctx, filepath.Join(t.root, simulator), args...)
 	var said bytes.Buffer
-	cmd.Stderr = &said
+	cmd.Env, cmd.Stderr = append(os.Environ(), t.env...), &said
 	out, err := cmd.Output()
 	if err != nil {
 		return nil, fmt.Errorf("sweep with the bug's oracles disabled: %w: %s", err, bytes.TrimSpace(said.Bytes()))

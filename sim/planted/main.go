@@ -251,7 +251,14 @@ func sweepAll(ctx context.Context, out io.Writer, t *tree, bugs []bug, f *flags)
 	start := time.Now()
 	var verdicts []verdict
 	failed := 0
+	envs, err := t.buildTogether(ctx, bugs)
+	if err != nil {
+		return err
+	}
+	// The first separate build replaces the shared simulator.
+	slices.SortStableFunc(bugs, func(a, b bug) int { return len(envs[b.name]) - len(envs[a.name]) })
 	for i := range bugs {
+		t.env = envs[bugs[i].name]
 		v := try(ctx, t, &bugs[i], f)
 		if ctx.Err() != nil {
 			return errors.New("interrupted")
@@ -279,7 +286,7 @@ func sweepAll(ctx context.Context, out io.Writer, t *tree, bugs []bug, f *flags)
 // try plants one bug, builds, sweeps, and takes it out again.
 func try(ctx context.Context, t *tree, b *bug, f *flags) verdict {
 	err := t.plant(b)
-	if err == nil {
+	if err == nil && t.env == nil {
 		err = t.buildFor(ctx, b)
 	}
 	v := verdict{bug: b, err: err}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"go/ast"
@@ -26,7 +27,9 @@ const mutantVariable = "ODRADEK_MUTANT"
 var generatedFiles = map[string]string{
 	"core/mutation/mutation.go": `package mutation
 
-import "os"
+import (
+	"os"
+)
 
 var Active = os.Getenv("` + mutantVariable + `")
 
@@ -67,9 +70,11 @@ func weave(source string, mutants map[int]*mutant) (string, error) {
 		begin, end := offset(fn.Body.Lbrace), offset(fn.Body.End())
 		for _, id := range slices.Sorted(maps.Keys(mutants)) {
 			if m := mutants[id]; m.from > begin && m.to < end {
-				inserts[begin+1] += guardedCopy(id, fn, source[begin:m.from]+m.text+source[m.to:end], text)
-				probe := statementAt(fn.Body, fn.Body.Lbrace+token.Pos(m.from-begin))
-				inserts[offset(probe)] += fmt.Sprintf("mutation.Reached[%d] = true; ", id)
+				body := source[begin:m.from] + m.text + source[m.to:end]
+				inserts[begin+1] += guardedCopy(id, cmp.Or(m.bug, strconv.Itoa(id)), fn, body, text)
+				if probe := statementAt(fn.Body, fn.Body.Lbrace+token.Pos(m.from-begin)); m.bug == "" {
+					inserts[offset(probe)] += fmt.Sprintf("mutation.Reached[%d] = true; ", id)
+				}
 			}
 		}
 	}
@@ -102,7 +107,7 @@ func statementAt(body *ast.BlockStmt, at token.Pos) (start token.Pos) {
 // guardedCopy returns the statement that runs a changed body. The body is a function literal with the same parameters
 // and results, so its declarations and labels mean what they did. The line directives make the compiler name the
 // mutant in its errors.
-func guardedCopy(id int, fn *ast.FuncDecl, body string, text func(ast.Node) string) string {
+func guardedCopy(id int, selector string, fn *ast.FuncDecl, body string, text func(ast.Node) string) string {
 	var params, args []string
 	for _, field := range fn.Type.Params.List {
 		kind := text(field.Type)
@@ -121,8 +126,8 @@ func guardedCopy(id int, fn *ast.FuncDecl, body string, text func(ast.Node) stri
 		format, results = "return func(%s) %s%s(%s)", text(fn.Type.Results)+" "
 	}
 	call := fmt.Sprintf(format, strings.Join(params, ", "), results, body, strings.Join(args, ", "))
-	return fmt.Sprintf("if mutation.Active == \"%d\" { /*line mutant-%d.go:1:1*/%s /*line original.go:1:1*/};",
-		id, id, call)
+	return fmt.Sprintf("if mutation.Active == %q { /*line mutant-%d.go:1:1*/%s /*line original.go:1:1*/};",
+		selector, id, call)
 }
 
 var mutantInError = regexp.MustCompile(`mutant-(\d+)\.go:`)

@@ -74,7 +74,7 @@ type seedRange struct {
 func (t *tree) seeds(ctx context.Context, r seedRange, jobs int, stop func(finding) bool) ([]finding, error) {
 	cmd := exec.CommandContext(ctx, filepath.Join(t.root, simulator), "sim", "--seeds", fmt.Sprintf("%d-%d", r.from, r.end-1), "--jobs", strconv.Itoa(jobs), "--profile", r.profile,
 		"--shadow="+strconv.FormatBool(r.shadow))
-	cmd.WaitDelay = 10 * time.Second
+	cmd.Env, cmd.WaitDelay = append(os.Environ(), t.env...), 10*time.Second
 	var said bytes.Buffer
 	cmd.Stderr = &said
 	out, err := cmd.StdoutPipe()
