@@ -69,6 +69,7 @@ type Node struct {
 	emptyLog     bool                // while it may fork: its metadata log was empty after its last step
 	forkedIn     uint32              // the Life in which it started that cluster
 	outdatedBy   int                 // how many Incarnations there were at the last restore
+	lostDirUntil int64               // the last event at which an earlier process had an offline log directory
 
 	installed
 	ailments
@@ -231,6 +232,9 @@ func (n *Node) settle() {
 func (n *Node) Down(why string) {
 	n.Cut, n.Armed, n.injected = false, [scenario.FaultKinds]bool{}, "" // nobody is left to hear of an error
 	n.W.Note(n.Name, "down "+why)
+	if n.hasLostDir() {
+		n.lostDirUntil = int64(n.W.Events)
+	}
 	if n.P != nil && !n.P.Ready {
 		n.W.Reach(mark.ReplayedTwice)
 	}

@@ -57,6 +57,9 @@ func (n *Node) observe(ev *contract.Event) {
 		w.Moves.Observe(n.lastStep())
 		n.catchUp.Observe(n.lastStep(), w.Now)
 	}
+	if w.OnStep != nil {
+		w.OnStep(n, &n.P.Fx)
+	}
 	if w.Opt.Operated && !w.Cfg.BlackBox {
 		checkFloors(n, ev)
 		checkDeposed(n, ev)

@@ -55,7 +55,8 @@ func checkReady(n *Node) {
 	for t := range p.View.Image.Topics() {
 		for i, part := range t.Partitions {
 			id := stream.ID{Topic: t.ID, Partition: int32(i)}
-			if part.Leader == record.NoNode || !slices.Contains(part.Replicas, n.Self()) {
+			if part.Leader == record.NoNode || !slices.Contains(part.Replicas, n.Self()) ||
+				slices.Contains(part.Adding, n.Self()) { // nothing depends on a replica that is still being added
 				continue
 			}
 			if log, _ := p.Core.Look(id); log.LogEnd < p.comeback.committed[id] {

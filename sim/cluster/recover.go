@@ -132,7 +132,7 @@ func (n *Node) openDirs(boot *contract.Boot) error {
 		d.Dir = segment.OpenDirWith(fs, stream.DirID(i), segment.Options{IndexInterval: int64(n.W.Opt.Index.Interval),
 			IndexBytes: int64(n.W.Opt.Index.Bytes), SyncAllAbove: n.W.Opt.SyncAll,
 			SealAbove: n.W.Opt.Seal, FillStep: n.W.Opt.Fill, JournalPart: n.W.Opt.Journal.Part,
-			JournalLeast: n.W.Opt.Journal.Least})
+			JournalLeast: n.W.Opt.Journal.Least, Limits: n.W.Opt.Limits})
 		d.Dir.OnWarning(func(w segment.Warning) { noteWarning(n, w) })
 		if n.W.Opt.Ahead() {
 			d.Dir.RemoveLater()

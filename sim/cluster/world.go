@@ -135,7 +135,8 @@ type World struct {
 	FaultHooks  FaultHooks
 	ClientHooks ClientHooks
 	Phases      Phases
-	Membership  Membership // nil if the voters never change
+	Membership  Membership                     // nil if the voters never change
+	OnStep      func(*Node, *contract.Effects) // sees the effects of every step; may be nil
 	actors      []Actor
 }
 
@@ -246,11 +247,6 @@ func (w *World) Dispatch(e *Event) {
 		w.Nodes[e.Who].handle(e)
 	}
 }
-
-// MayLose reports whether an answer may come just now from a node that had given a directory up. After the
-// last faults only those that were under way do; who asks
-// again must get on.
-func (w *World) MayLose() bool { return w.Opt.Dirs > 1 && w.Phase <= PhaseDrain }
 
 // Reach notes that a rare state was reached.
 func (w *World) Reach(m mark.Mark) { w.Marks[m] = true }

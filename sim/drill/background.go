@@ -51,6 +51,7 @@ func (d *Drill) checkBackgroundWork() {
 		{c.Metadata.SnapshotMs, d.prepareSnapshots},
 		{deleteDelayMs, d.preparePurge},
 		{c.ScrubMs, d.prepareScrub},
+		{flushMs, d.prepareFlush},
 	} {
 		if period := Time(j.periodMs) * millisecond; period > 0 && period <= longest && d.rng.IntN(2) == 0 {
 			d.settle()
@@ -124,6 +125,9 @@ func (d *Drill) prepareCompaction() func() string {
 		return nil
 	}
 	t := d.fillSegments()
+	if d.w.Alone() { // where waiting costs no heartbeats
+		d.checkCompactionLag(t)
+	}
 	d.alterTopic(t.name, "min.compaction.lag.ms", "0")
 	d.alterTopic(t.name, "cleanup.policy", "compact")
 	return func() string {

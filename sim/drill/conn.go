@@ -1,8 +1,11 @@
 package drill
 
 import (
+	"slices"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/net/wire"
 	"odradek/sim/cluster"
@@ -13,11 +16,12 @@ const clientID = "drill"
 
 // conn is a connection with at most one request in flight.
 type conn struct {
-	d          *Drill
-	node       *cluster.Node
-	ch         *cluster.Channel
-	open, lost bool
-	in         []byte
+	d             *Drill
+	node          *cluster.Node
+	ch            *cluster.Channel
+	user, address string
+	open, lost    bool
+	in            []byte
 
 	correlation int32
 	req         kmsg.Request
@@ -25,16 +29,18 @@ type conn struct {
 	sent        Time
 }
 
-// send sends a request to a broker, over an idle connection if there is one.
-func (d *Drill) send(n *cluster.Node, req kmsg.Request) *conn {
-	var c *conn
-	for list := d.idle[n]; c == nil || c.lost; list = d.idle[n] {
-		if len(list) == 0 {
-			c = &conn{d: d, node: n}
-			c.ch = d.w.Dial(c, clientID, n.Address(false))
-			break
-		}
-		c, d.idle[n] = list[len(list)-1], list[:len(list)-1]
+// send sends a request as the super user.
+func (d *Drill) send(n *cluster.Node, req kmsg.Request) *conn { return d.sendAs("", n, req) }
+
+// sendAs sends a request to a node, over an idle connection of the user if there is one.
+func (d *Drill) sendAs(user string, n *cluster.Node, req kmsg.Request) *conn {
+	c := &conn{d: d, node: n, user: user, address: n.Address(toController(req))}
+	usable := func(idle *conn) bool { return !idle.lost && idle.user == user && idle.address == c.address }
+	if at := slices.IndexFunc(d.idle[n], usable); at >= 0 {
+		c = d.idle[n][at]
+		d.idle[n] = slices.Delete(d.idle[n], at, at+1)
+	} else {
+		c.ch = d.w.Dial(c, clientID, c.address)
 	}
 	c.correlation++
 	c.req, c.resp, c.sent = req, nil, d.w.Now
@@ -42,6 +48,14 @@ func (d *Drill) send(n *cluster.Node, req kmsg.Request) *conn {
 		c.write()
 	}
 	return c
+}
+
+// User implements cluster.Authenticated.
+func (c *conn) User() access.Principal {
+	if c.user == "" {
+		return access.Anonymous()
+	}
+	return access.Principal{Type: "User", Name: c.user}
 }
 
 func (c *conn) write() {

@@ -93,13 +93,20 @@ func printed[T any](items []T, format func(T) string) (list []string) {
 	return list
 }
 
-// checkFeatureUpdate validates the current metadata.version, and a level that no node supports.
+// checkFeatureUpdate validates the levels that the nodes support, and levels that they do not.
 func (d *Drill) checkFeatureUpdate() {
-	update := func(level int16) kmsg.Request {
+	update := func(feature string, level int16) kmsg.Request {
 		return &kmsg.UpdateFeaturesRequest{Version: 1, TimeoutMillis: timeoutMs, ValidateOnly: true,
-			FeatureUpdates: []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: image.MetadataVersion,
-				MaxVersionLevel: level, UpgradeType: 1}}}
+			FeatureUpdates: []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: feature, MaxVersionLevel: level,
+				UpgradeType: 1}}}
 	}
-	d.do(step{to: d.anyBroker, req: update(d.image().Feature(image.MetadataVersion))})
-	d.rejects("an unsupported level", errcode.InvalidUpdateVersion, d.anyBroker, update(1000))
+	level := d.image().Feature(image.MetadataVersion)
+	d.rejectsAll(d.anyBroker, []step{
+		{req: update(image.MetadataVersion, level)},
+		{req: update(image.EligibleLeaders, 1)},
+		{req: update(image.TransactionVersion, 2)},
+		{why: "an unsupported level", want: errcode.InvalidUpdateVersion, req: update(image.MetadataVersion, 1000)},
+		{why: "a lower level", want: errcode.InvalidUpdateVersion, req: update(image.MetadataVersion, level-1)},
+		{why: "an unknown feature", want: errcode.InvalidUpdateVersion, req: update("no.such", 1)},
+	})
 }

@@ -16,6 +16,8 @@ import (
 	"fmt"
 	"iter"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/image"
 	"odradek/core/prng"
 	"odradek/sim/clock"
@@ -55,6 +57,7 @@ type Drill struct {
 
 	orders *topic // lives as long as the drill
 	writer producer
+	denied map[kmsg.Key]permission // what the denied user of each request type lacks
 }
 
 // stopped unwinds the coroutine when the run has ended.
@@ -103,6 +106,7 @@ func (d *Drill) run() {
 		return
 	}
 	d.removeDefaultQuotas()
+	d.createUsers()
 	d.orders = d.createTopic(int32(len(d.brokers())), d.replicationFactor())
 	d.writer = d.newProducer()
 	d.electPreferred()
@@ -132,10 +136,19 @@ func (d *Drill) run() {
 	d.checkBackgroundWork()
 }
 
-// round runs a random half of the checks, and always those of the records.
+// round runs a random selection of the checks, and always those of the records.
 func (d *Drill) round() {
 	d.settle()
 	d.checkRecords()
+	for _, check := range []func(){d.checkBrokerRejections, d.checkISRRejections, d.checkElectionRejections,
+		d.checkVoterRejections, d.checkUsers, d.checkBrokerConfigs, d.checkFetchLimits, d.checkPaging,
+		d.checkDuplicateWindow, d.checkStaticMember, d.checkReconciliation, d.checkOffsets, d.checkTimestamps,
+		d.checkAssignedTopic, d.checkRolling, d.checkEpochBump, d.checkImplicitTransaction, d.checkPendingOffsets} {
+		if d.rng.IntN(3) == 0 {
+			d.settle()
+			check()
+		}
+	}
 	for _, check := range []func(){d.checkLongPoll, d.checkProduceRejections, d.checkReadRejections, d.checkMinInsync,
 		d.checkDescriptions, d.checkAdminRejections, d.checkClassicGroup, d.checkConsumerGroup, d.checkTransaction,
 		d.checkQuota, d.checkDeleteRecords, d.checkTopicLifecycle, d.checkReassignment, d.checkRebalance,

@@ -135,7 +135,7 @@ func (d *Drill) propagate() {
 		d.settle()
 	}
 	// With a short metadata retention, a node may have to retry because the leader has just deleted a snapshot.
-	d.within(latencyBound+2*Time(d.config().Quorum.RetryMs)*millisecond, d.lagging)
+	d.within(latencyBound+d.slack()+2*Time(d.config().Quorum.RetryMs)*millisecond, d.lagging)
 }
 
 // followerDelay is how long a follower may take to start fetching a partition that has a new leader.

@@ -19,7 +19,8 @@ func (d *Drill) watchIdle() {
 	for i, ch := range d.w.Links {
 		requests[i] = ch.Requests
 	}
-	d.sleep(period)
+	work := idleWork{d, period, map[*cluster.Node]map[string]int{}}
+	d.watchEffects(work.complain, func() { d.sleep(period) })
 	if now := d.image().Offset(); now != offset {
 		d.fail("waste", "the metadata log grew from offset %d to %d in %s without a request", offset, now, period)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"odradek/core/errcode"
 	"odradek/core/record"
+	"odradek/core/stream"
 	"odradek/sim/cluster"
 	"odradek/sim/scenario"
 )
@@ -285,6 +286,11 @@ func (d *Drill) checkDeleteRecords() {
 	// The leader responds when its followers have reported the new log start offset in a fetch.
 	d.do(step{to: to, req: deleteRecordsRequest(t.name, partition, start), waits: 2 * d.followerDelay()})
 	t.start[partition] = start
+	described, _ := d.image().Topic(t.name)
+	for _, id := range described.Partitions[partition].Isr {
+		s, _ := d.node(id).P.Core.Look(stream.ID{Topic: described.ID, Partition: partition})
+		d.equal("log start offset on "+d.node(id).Name+" after DeleteRecords", s.LogStart, start)
+	}
 	d.equal("earliest offset after DeleteRecords", d.listOffset(listOffsetsRequest(t.name, partition, earliest)), start)
 	d.rejects("an offset below the log start", errcode.OffsetOutOfRange, to, fetchRequest(t.name, partition, start-1))
 	d.readAll(t, partition)

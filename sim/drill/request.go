@@ -59,6 +59,9 @@ type step struct {
 	waits Time
 	// exact keeps the request's version, for results that depend on it.
 	exact bool
+	// user sends the request. If it is empty, Drill.authorize chooses one, unless the request is privileged.
+	user       string
+	privileged bool
 }
 
 // call sends a valid request, and returns the successful response.
@@ -71,16 +74,43 @@ func (d *Drill) rejects(why string, want errcode.Code, to route, req kmsg.Reques
 	d.do(step{to: to, req: req, want: want, why: why})
 }
 
+// rejectsAll sends requests that must each be rejected, and checks that none of them changes the metadata.
+func (d *Drill) rejectsAll(to route, steps []step) {
+	offset := d.image().Offset()
+	for _, s := range steps {
+		s.to = to
+		d.do(s)
+	}
+	d.equal("end of the metadata log after requests that change nothing", d.image().Offset(), offset)
+}
+
+// change sends a valid request that changes the metadata, and waits until all nodes have the change.
+func (d *Drill) change(req kmsg.Request) {
+	d.do(step{to: d.anyBroker, req: req})
+	d.propagate()
+}
+
+// slack is the extra time that any work may take if small limits divide it into many steps.
+func (d *Drill) slack() Time {
+	if d.w.Opt.Limits > 0 {
+		return responseBound / 2
+	}
+	return 0
+}
+
 // do sends a request until it has the expected result. It retries only while errors have a cause.
 func (d *Drill) do(s step) kmsg.Response {
 	if !s.exact {
 		d.pickVersion(s.req)
 	}
+	if s.user == "" {
+		s.user = d.authorize(s)
+	}
 	for {
 		sent, problem := d.w.Now, "no broker is available"
 		if n := s.to(); n != nil {
 			var resp kmsg.Response
-			if resp, problem = d.finish(d.send(n, s.req), s); problem == "" {
+			if resp, problem = d.finish(d.sendAs(s.user, n, s.req), s); problem == "" {
 				return resp
 			}
 		}
@@ -99,6 +129,7 @@ func (d *Drill) pickVersion(req kmsg.Request) {
 
 // finish waits for a response and checks it. It returns the response, or the problem that a client would retry after.
 func (d *Drill) finish(c *conn, s step) (resp kmsg.Response, problem string) {
+	s.waits += d.slack()
 	overdue := func() bool { return d.settled < never && d.w.Now > max(c.sent, d.settled)+s.waits+responseBound }
 	d.await(never, func() bool { return c.resp != nil || c.lost || d.outage.abandons(c.node) || overdue() })
 	switch {

@@ -26,11 +26,11 @@ func createRequest(name string, partitions int32, replicas int, configs ...strin
 }
 
 // createTopic lets the controller place the replicas.
-func (d *Drill) createTopic(partitions int32, replicas int) *topic {
+func (d *Drill) createTopic(partitions int32, replicas int, configs ...string) *topic {
 	t := &topic{name: d.newName(), values: make([][]string, partitions), start: map[int32]int{}}
-	d.do(step{to: d.anyBroker, req: createRequest(t.name, partitions, replicas, "retention.ms", "-1",
-		"retention.bytes", "-1", "flush.messages", "1", "max.message.bytes", fmt.Sprint(maxMessageBytes),
-		"min.insync.replicas", fmt.Sprint(minInsync(replicas)))})
+	configs = append(configs, "retention.ms", "-1", "retention.bytes", "-1", "flush.messages", "1",
+		"max.message.bytes", fmt.Sprint(maxMessageBytes), "min.insync.replicas", fmt.Sprint(minInsync(replicas)))
+	d.do(step{to: d.anyBroker, req: createRequest(t.name, partitions, replicas, configs...)})
 	d.leadersChanged()
 	created, ok := d.image().Topic(t.name)
 	d.equal("the created topic is in the metadata", ok && len(created.Partitions) == int(partitions), true)
@@ -46,8 +46,7 @@ func (d *Drill) createTopic(partitions int32, replicas int) *topic {
 }
 
 func (d *Drill) deleteTopic(t *topic) {
-	d.do(step{to: d.anyBroker, req: &kmsg.DeleteTopicsRequest{TimeoutMillis: timeoutMs, TopicNames: []string{t.name}}})
-	d.propagate()
+	d.change(&kmsg.DeleteTopicsRequest{TimeoutMillis: timeoutMs, TopicNames: []string{t.name}})
 	d.rejects("a deleted topic", errcode.UnknownTopicOrPartition, d.anyBroker, fetchRequest(t.name, 0, 0))
 }
 
@@ -59,8 +58,7 @@ func alterRequest(topic, key, value string) *kmsg.IncrementalAlterConfigsRequest
 
 // alterTopic sets a topic config, and reads it back from any broker.
 func (d *Drill) alterTopic(topic, key, value string) {
-	d.do(step{to: d.anyBroker, req: alterRequest(topic, key, value)})
-	d.propagate()
+	d.change(alterRequest(topic, key, value))
 	d.equal("value of "+key, d.topicConfig(topic, key), value)
 }
 
@@ -107,11 +105,11 @@ func (d *Drill) checkTopicLifecycle() {
 }
 
 func (d *Drill) checkAdminRejections() {
-	name, unknown, offset := d.orders.name, d.newName(), d.image().Offset()
+	name, unknown := d.orders.name, d.newName()
 	validated := createRequest(unknown, 1, 1)
 	validated.ValidateOnly = true
-	d.do(step{to: d.anyBroker, req: validated})
-	for _, s := range []step{
+	d.rejectsAll(d.anyBroker, []step{
+		{req: validated},
 		{why: "an existing topic", want: errcode.TopicAlreadyExists, req: createRequest(name, 1, 1)},
 		{why: "an invalid name", want: errcode.InvalidTopicException, req: createRequest("a b", 1, 1)},
 		{why: "no partitions", want: errcode.InvalidPartitions, req: createRequest(unknown, 0, 1)},
@@ -131,11 +129,7 @@ func (d *Drill) checkAdminRejections() {
 		{why: "nothing to cancel", want: errcode.NoReassignmentInProgress, req: reassignRequest(name, nil)},
 		{why: "an unknown broker", want: errcode.BrokerIDNotRegistered,
 			req: &kmsg.UnregisterBrokerRequest{BrokerID: 99}},
-	} {
-		s.to = d.anyBroker
-		d.do(s)
-	}
-	d.equal("end of the metadata log after requests that change nothing", d.image().Offset(), offset)
+	})
 }
 
 func reassignRequest(topic string, replicas []int32) *kmsg.AlterPartitionAssignmentsRequest {

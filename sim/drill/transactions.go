@@ -97,7 +97,10 @@ func (d *Drill) checkTransaction() {
 	d.rejects("a wrong producer epoch", errcode.ProducerFenced, p.to, future.end(true))
 	d.rejects("a wrong producer epoch", errcode.ProducerFenced, p.to, future.add(t.name, partition))
 	commit := d.rng.IntN(2) == 0
-	m := d.commitInTransaction(p)
+	m := d.newMember()
+	if m != nil {
+		d.commitInTransaction(p, m)
+	}
 	d.do(step{to: p.to, req: p.end(commit)})
 	d.awaitMarker(partition, offset, latencyBound)
 	d.sleep(latencyBound) // for the other markers, and for the coordinator's last record
@@ -112,19 +115,14 @@ func (d *Drill) checkTransaction() {
 	}
 }
 
-// commitInTransaction adds an offset of a new group to the open transaction, and returns nil if it cannot.
-func (d *Drill) commitInTransaction(p *transactional) *member {
-	m := d.newMember()
-	if m == nil {
-		return nil
-	}
+// commitInTransaction adds the first offset of a group to a transaction.
+func (d *Drill) commitInTransaction(p *transactional, m *member) {
 	d.do(step{to: p.to, req: &kmsg.AddOffsetsToTxnRequest{TransactionalID: *p.transactionalID, ProducerID: p.id,
 		ProducerEpoch: p.epoch, Group: m.group}})
 	d.do(step{to: m.to, req: &kmsg.TxnOffsetCommitRequest{TransactionalID: *p.transactionalID, ProducerID: p.id,
 		ProducerEpoch: p.epoch, Group: m.group, Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: d.orders.name,
 			Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: 1, LeaderEpoch: -1}}}}}})
 	d.equal("offsets of an open transaction", d.committed(m), []int64{})
-	return m
 }
 
 // describeTransaction: the coordinator and the partition leader both show an open transaction.

@@ -229,6 +229,10 @@ func (w *Injector) restorable(r *restore) bool {
 			// The restore looks like a crash, so only replicas that were in sync are compared.
 			others = slices.Concat(p.Isr, r.inSync[p.ID])
 		}
+		// A reassignment that ends before the cluster has noticed the restore may delete these replicas.
+		others = slices.DeleteFunc(slices.Clone(others), func(id record.NodeID) bool {
+			return slices.Contains(p.Adding, id) || slices.Contains(p.Removing, id)
+		})
 		if !w.Replicas.Replaceable(r.n.Self(), p.ID, fmt.Sprintf("%s-%d", p.Topic, p.ID.Partition), others) {
 			return false
 		}
@@ -283,9 +287,30 @@ func (w *Injector) replaceFiles(r *restore) {
 	if err := n.Disk.Restore(r.path(), r.backup); err != nil {
 		w.Fail(cluster.Crash, "wipe", err.Error())
 	}
+	if r.dir != wholeDisk {
+		w.removeDuplicates(r)
+	}
 	if r.kind == scenario.WipedInService && w.firstBoot != nil {
 		w.firstBoot.wiped(n)
 	}
+}
+
+// removeDuplicates follows the instructions of a node that finds a partition in the restored log directory and in the
+// one to which the partition has moved since the backup.
+func (w *Injector) removeDuplicates(r *restore) {
+	disk := r.n.Disk
+	names, _ := disk.Names(r.path())
+	for _, name := range names {
+		if _, err := disk.Peek(disk.Root(1-r.dir) + name + "/partition.metadata"); err == nil {
+			w.Note(r.n.Name, "operator: the outdated copy of "+name+" is removed")
+			asAnotherProcess(r.n, func() error { return disk.Unlink(disk.Root(r.dir) + name) })
+		}
+	}
+}
+
+// Restoring reports whether a node is about to be restored, or has not caught up since.
+func (w *Injector) Restoring() bool {
+	return w.restoring != nil && w.restoring.copied && w.Now > w.restoring.due-Second/4
 }
 
 // orderStarts makes all nodes lose power if the restored node is to start first or last. The other

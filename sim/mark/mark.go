@@ -107,6 +107,18 @@ const (
 	ExemptOffsetDeleted
 	ExemptCleanerBlocked
 	ExemptShortenedFollower
+	ExemptExpiredProducer
+	ExemptRepeatedMarker
+	ExemptCorruptProducers
+	ExemptLeaderOnlyAck
+	ExemptDeletedRecord
+	ExemptReordered
+	ExemptStorageError
+	ExemptDeletedTarget
+	ExemptLogStartBack
+	ExemptHistory
+	ExemptRemovedReplica
+	ExemptRestoredReplica
 	LoadedCompacted
 	RecordGivenUp
 	HandsCrossed
@@ -243,6 +255,18 @@ var Names = [Kinds]string{
 	ExemptCleanerBlocked: "exemption from L10: compaction waited for disk space or for a move between log directories",
 
 	ExemptShortenedFollower: "exemption from R3: a restored follower has an uncommitted batch, and awaits repair",
+	ExemptExpiredProducer:   "exemption from P1 to P4 and memory: a producer's ID may have expired on that node",
+	ExemptRepeatedMarker:    "exemption from T5: a marker that ends no transaction repeats, and producer IDs expire",
+	ExemptCorruptProducers:  "exemption from P1 to P3: corruption has destroyed producer state of the partition",
+	ExemptLeaderOnlyAck:     "exemption from R9: a record with acks=1 was lost in a leader change",
+	ExemptDeletedRecord:     "exemption from R9: an acknowledged record is below the log start offset",
+	ExemptReordered:         "exemption from order: the producer's settings allow records to be reordered",
+	ExemptStorageError:      "exemption from watermark: a replica's log directory has failed or was replaced",
+	ExemptDeletedTarget:     "exemption from position: the record that a seek should find was deleted",
+	ExemptLogStartBack:      "exemption from log start: the offset decreased after a restart or leader change",
+	ExemptHistory:           "exemption from the history checker: a partition may lose acknowledged records",
+	ExemptRemovedReplica:    "exemption from R1: a reassignment removed a replica of a batch without fsync",
+	ExemptRestoredReplica:   "exemption from M1, R2, R5 and R9: a replica confirmed a batch before it was restored",
 	LoadedCompacted:         "a coordinator loaded a compacted log",
 	RecordGivenUp:           "a transactional producer's record exceeded its delivery timeout",
 	HandsCrossed: "a transaction committed after the consumer offset that it contained had been " +

@@ -53,6 +53,15 @@ func (q *Quorum) sum(img *image.Image) uint64 {
 			b.number(int64(v.ValueBits))
 		}
 	}
+	for acl := range img.ACLs() {
+		b.ids(acl.ID)
+		b.string(acl.Principal)
+		b.string(acl.ResourceName)
+	}
+	for user := range img.ScramCredentials() {
+		b.string(user.Name)
+		b.string(string(user.StoredKey))
+	}
 	q.text = b
 	return xxhash.Sum64(b)
 }

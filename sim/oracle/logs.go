@@ -54,6 +54,8 @@ type log struct {
 	outlive  map[record.ProducerID]lastBatch
 	pointed  int // power losses before its last Checkpoint
 	deleted  bool
+
+	unexpired map[record.ProducerID]record.Offset // last offsets of the producers that the previous process had kept
 }
 
 // sequence is where a producer has come to.
@@ -134,7 +136,7 @@ func (l *Logs) Observe(s *Step, newest *image.Image) {
 			if op.Copied {
 				o.forgets(&op.Batch)
 			}
-			l.checkAppended(o, &op.Batch, op.Copied && isCompacted(newest, op.Stream))
+			l.checkAppended(o, &op.Batch, op.Copied, op.Copied && isCompacted(newest, op.Stream))
 		case contract.DiskRoll:
 			l.reach(mark.Rolled)
 		case contract.DiskTruncate:
@@ -213,7 +215,7 @@ func (l *Logs) checkEnds(s *Step, id stream.ID, o *log) {
 	l.named(o, now.Topic)
 	// A replica of a relaxed topic follows a leader that has lost some. One that is damaged, or
 	// behind what its leader has deleted, begins anew.
-	emptied := !l.alone && l.rules.Deletes && !now.Leading && now.HighWatermark == now.LogStart
+	emptied := !l.alone && o.part != nil && o.part.Start > 0 && !now.Leading && now.HighWatermark == now.LogStart
 	stays := l.alone || o.isDurable() && !l.damaged(o) && !emptied
 	switch {
 	case now.LogStart > now.HighWatermark || now.HighWatermark > now.LogEnd || now.Durable > now.LogEnd ||

@@ -38,7 +38,7 @@ func (l *Logs) CheckMemory(id stream.ID, now *LogState, known []Producer) {
 			l.broken("memory",
 				"%s: the log contains batches from producer %+v, but %s has no state for that producer in memory",
 				o.name, is, l.node.Name)
-		case !l.agrees(known[i], is, now.LogStart):
+		case !l.agrees(o, known[i], is, now.LogStart):
 			l.broken("memory", "%s: producer state mismatch: the log has %+v, but node %s has %+v in memory",
 				o.name, is, l.node.Name, known[i])
 		}
@@ -53,17 +53,16 @@ func (l *Logs) CheckMemory(id stream.ID, now *LogState, known []Producer) {
 	}
 }
 
-func (l *Logs) agrees(known, says Producer, start record.Offset) bool {
+func (l *Logs) agrees(o *log, known, says Producer, start record.Offset) bool {
 	if known.Open && known.First < start { // its beginning is deleted
 		known.First = says.First
-	}
-	if l.rules.Forgets && !says.Open { // a marker may have come when it was forgotten
-		return !known.Open
 	}
 	if known.Last < start {
 		known.Last = record.NoOffset
 	}
-	return known == says
+	// A marker may have arrived after the producer had expired.
+	return known == says ||
+		l.exempt(!says.Open && !known.Open && l.mayHaveExpired(o, says.ID), mark.ExemptExpiredProducer)
 }
 
 // producersOf reads a log from its start on, and returns where it ends.

@@ -167,7 +167,8 @@ func (m *Moves) checkKept(name string, id stream.ID, is *image.Partition) {
 	}
 	for _, who := range slices.Concat(is.Isr, is.Elr) {
 		for _, b := range p.committed {
-			if n := m.replicas.node(who); !m.replicas.mustKeep(n, id, p, b) {
+			if n := m.replicas.node(who); !m.replicas.mustKeep(n, id, p, b) &&
+				!m.exempt(n.lostToRestore(m.newest, id, b), mark.ExemptRestoredReplica) {
 				m.broken("M1", "%s: after a reassignment removed replicas, %s is eligible to become leader but is "+
 					"missing the committed batch at offset %d", name, n.Name, b.Base)
 				return

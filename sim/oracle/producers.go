@@ -18,11 +18,14 @@ type lastBatch struct {
 // checkAppended: what a producer may have in a log: sequences one after another (P2), none twice
 // (P1), no epoch after a later one (P3). leaps: the batch is copied from a log that compaction has
 // taken others from.
-func (l *Logs) checkAppended(o *log, b *record.Batch, leaps bool) {
+func (l *Logs) checkAppended(o *log, b *record.Batch, copied, leaps bool) {
 	if o.appended == nil {
 		o.appended = map[record.ProducerID]record.UnixMillis{}
 	}
-	o.appended[b.ProducerID] = l.wall
+	expired := !o.producers[b.ProducerID].open && l.mayHaveExpired(o, b.ProducerID)
+	if !expired || !b.Control() { // a marker does not bring back the sequence of an expired producer
+		o.appended[b.ProducerID] = l.wall
+	}
 	if was, known := o.producers[b.ProducerID]; known && b.Control() {
 		was.open = false
 		o.producers[b.ProducerID] = was
@@ -39,8 +42,10 @@ func (l *Logs) checkAppended(o *log, b *record.Batch, leaps bool) {
 		ahead += 1 << 31
 	}
 	switch {
-	case !known || l.damaged(o) || o.part != nil && o.part.LedDamaged: // a leader that had lost some of it did not know
-	case l.rules.Forgets && !was.open:
+	case !known, b.ProducerEpoch == was.epoch && ahead == 0, b.ProducerEpoch > was.epoch && b.BaseSequence == 0:
+	case l.exempt(l.damaged(o) || o.part != nil && o.part.LedDamaged, mark.ExemptCorruptProducers):
+	case l.exempt(expired, mark.ExemptExpiredProducer):
+	case copied && l.rules.Forgets && !was.open: // the leader's clock decides, and its append was checked
 	case b.ProducerEpoch < was.epoch:
 		l.broken("P3", "%s: stale producer epoch: producer %d appended with epoch %d after epoch %d",
 			o.name, b.ProducerID, b.ProducerEpoch, was.epoch)
@@ -74,6 +79,22 @@ func (l *Logs) mayHaveExpired(o *log, id record.ProducerID) bool {
 	return l.rules.Forgets && (!appended || int64(l.latest-at) >= l.rules.ExpiryMs)
 }
 
+// noteUnexpired records, when a process has ended, which producers it cannot have expired.
+func (l *Logs) noteUnexpired(o *log) {
+	o.unexpired = map[record.ProducerID]record.Offset{}
+	for id, at := range o.producers { // any order: into a map
+		if at.open || !l.mayHaveExpired(o, id) {
+			o.unexpired[id] = at.last
+		}
+	}
+}
+
+// expiredBeforeRestart reports whether an earlier process may have expired a producer after the given batch.
+func (l *Logs) expiredBeforeRestart(o *log, id record.ProducerID, last record.Offset) bool {
+	at, kept := o.unexpired[id]
+	return l.exempt(l.rules.Forgets && (!kept || at != last), mark.ExemptExpiredProducer)
+}
+
 // checkRefused checks P2 from its other side, in a Produce that is answered at once: what follows
 // upon a producer's last batch is not refused as out of order. Clients would not tell: they begin
 // anew under another id.
@@ -94,7 +115,8 @@ func (l *Logs) checkRefused(s *Step) {
 				continue
 			}
 			was, known := o.producers[p.Batch.ProducerID]
-			if known && (was.open || !l.rules.Forgets) && was.epoch == p.Batch.ProducerEpoch && was.next == p.Batch.BaseSequence {
+			if known && was.epoch == p.Batch.ProducerEpoch && was.next == p.Batch.BaseSequence &&
+				!l.exempt(!was.open && l.mayHaveExpired(o, p.Batch.ProducerID), mark.ExemptExpiredProducer) {
 				l.broken("P2", "%s: producer %d (epoch %d) sent the expected sequence %d, but the broker rejected it "+
 					"as out of order", o.name,
 					p.Batch.ProducerID, was.epoch, was.next)
@@ -137,11 +159,13 @@ func (l *Logs) checkOutlived(r *Recovery, o *log) {
 		case was.offset >= o.promised:
 			delete(o.outlive, producer)
 		case !ok || now.epoch < was.epoch || now.epoch == was.epoch && now.offset < was.offset:
-			lost = max(lost, was.offset)
+			if !l.expiredBeforeRestart(o, producer, was.offset) {
+				lost = max(lost, was.offset)
+			}
 			delete(o.outlive, producer) // where it may be forgotten it stays so
 		}
 	}
-	if lost >= 0 && !l.rules.Forgets && o.pointed == l.powers && !l.node.Disk.rotIn(r.Folder) {
+	if lost >= 0 && o.pointed == l.powers && !l.node.Disk.rotIn(r.Folder) {
 		l.broken("P4", "%s: log recovery lost a producer's state, although the producer's last batch (offset %d) was "+
 			"on disk; the log was synced up to offset %d", o.name, lost, o.promised)
 	}

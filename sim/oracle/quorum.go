@@ -144,6 +144,9 @@ func (q *Quorum) logChanged(n *quorumNode, op *contract.DiskOp, epoch record.Epo
 		}
 		n.batches = append(n.batches, b)
 		if op.Batch.Control() {
+			if !q.controls[b] && !op.Copied {
+				q.checkLeaderChange(n, &op.Batch)
+			}
 			q.controls[b] = true
 		}
 	case contract.DiskTruncate:

@@ -22,6 +22,7 @@ type Recovery struct {
 // Started begins a process: nothing is known of what it does.
 func (l *Logs) Started() {
 	for _, o := range l.logs { // any order: each by itself
+		l.noteUnexpired(o)
 		o.hw, o.start, o.durable, o.behind, o.producers, o.truncating, o.truncated = 0, 0, 0, 0, nil, false, 0
 		o.appended = nil
 		o.generation = 0
@@ -205,11 +206,12 @@ func (l *Logs) checkProducers(r *Recovery, o *log, last map[record.ProducerID]re
 	}
 	lowest := record.NoOffset
 	for id, b := range last { // any order: a minimum
-		if at := b.LastOffset(); !known[id] && b.NextOffset() > r.Opened.LogStart && (lowest < 0 || at < lowest) {
+		if at := b.LastOffset(); !known[id] && b.NextOffset() > r.Opened.LogStart &&
+			!l.expiredBeforeRestart(o, id, at) && (lowest < 0 || at < lowest) {
 			lowest = at
 		}
 	}
-	if lowest >= 0 && !l.rules.Forgets {
+	if lowest >= 0 {
 		l.broken("P4",
 			"%s: recovery lost the state of producers that have batches in the log, such as the batch at offset %d",
 			o.name, lowest)

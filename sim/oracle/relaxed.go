@@ -84,7 +84,8 @@ func (r *Replicas) checkLosses(n *replicaNode, l *replica, now *LogState, epoch 
 			left = append(left, c)
 			continue
 		}
-		if losers := bits.OnesCount64(c.lost); losers <= budget && c.in < epoch && r.rules.Eligible {
+		if losers := bits.OnesCount64(c.lost); losers <= budget && c.in < epoch && r.rules.Eligible &&
+			!r.exempt(bits.OnesCount64(c.lost|r.removedWith(l.id, c.Batch)) > budget, mark.ExemptRemovedReplica) {
 			r.broken("R1", "%s: %s became leader in epoch %d without the committed batch at offset %d (epoch %d); "+
 				"the batch should have survived, because at most %d replicas lost unsynced data and "+
 				"min.insync.replicas is %d", p.name, n.Name, epoch, c.Base,
@@ -95,6 +96,18 @@ func (r *Replicas) checkLosses(n *replicaNode, l *replica, now *LogState, epoch 
 		p.overrun = true
 	}
 	p.relaxed = left
+}
+
+// removedWith returns the nodes whose replica had a batch when a reassignment removed it, a bit for each.
+func (r *Replicas) removedWith(id stream.ID, b Batch) (nodes uint64) {
+	t, ok := r.newest.TopicByID(id.Topic)
+	for _, n := range r.nodes {
+		removed := ok && !slices.Contains(t.Partitions[id.Partition].Replicas, n.ID) && n.had[hadBatch{id, b}]
+		if removed || slices.Contains(n.dropped[id], b) {
+			nodes |= n.bit()
+		}
+	}
+	return nodes
 }
 
 // Overrun reports whether somebody has led a relaxed partition without committed batches, since too

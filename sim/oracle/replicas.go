@@ -180,6 +180,9 @@ func (r *Replicas) DiskLost(id record.NodeID, lost []stream.ID) {
 	n.logs = slices.DeleteFunc(n.logs, func(l *replica) bool { return slices.Contains(lost, l.id) })
 }
 
+// HasNewDisk reports whether a disk or log directory of a node was ever replaced with an empty one.
+func (r *Replicas) HasNewDisk(id record.NodeID) bool { return r.node(id).newDisk }
+
 // Remade is told that a node's damaged replica is whole again.
 func (r *Replicas) Remade(id record.NodeID, partition string) {
 	n := r.node(id)
@@ -396,7 +399,8 @@ func (r *Replicas) checkMembers(img *image.Image, id stream.ID, p *partition, b 
 	for _, n := range r.nodes {
 		has, may := r.mustKeep(n, id, p, b), r.mayLead(id, n.ID)
 		// A leader that has not heard of the end of a move counts what a replica had before it went.
-		if has || !may && slices.Contains(n.dropped[id], b) || n.lostToRestore(img, id, b) {
+		if has || !may && slices.Contains(n.dropped[id], b) ||
+			r.exempt(n.lostToRestore(img, id, b), mark.ExemptRestoredReplica) {
 			have++
 			continue
 		}

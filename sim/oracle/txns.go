@@ -334,7 +334,7 @@ func (l *Txns) readData(p *txnLog, b *record.Batch) {
 				l.reach(mark.TxnOverlap)
 				l.programs.EndedLate(open.name)
 			}
-		} else if p.ends[of] > len(l.decisions[of]) && (was || !l.rules.Forgets) {
+		} else if p.ends[of] > len(l.decisions[of]) && !l.exempt(!was && l.rules.Forgets, mark.ExemptRepeatedMarker) {
 			l.broken("T5", "%s-%d has a duplicate transaction marker for producer %d (epoch %d) at offset %d", p.topic,
 				p.id.Partition, of.producer, of.epoch, b.BaseOffset)
 		}

@@ -28,12 +28,13 @@ var Features = []Feature{
 		return len(o.Admins) > 0 || anyClient(func(c ClientOptions) bool { return c.Alters+c.Churn > 0 })(o)
 	}},
 	{"fetch sessions", anyClient(func(c ClientOptions) bool { return c.Sessions })},
-	{"ACLs", anyClient(func(c ClientOptions) bool { return c.Rights > 0 })},
+	{"ACLs", func(o *Options) bool { return o.has("authorizer.class.name") }},
 	{"groups", func(o *Options) bool { return o.Groups.Partitions > 0 }},
 	{"transactions", func(o *Options) bool { return o.Txns.Version > 0 }},
 	{"reassignments", func(o *Options) bool { return o.Moves.Every > 0 }},
 	{"moves between log directories", func(o *Options) bool { return o.Disks.Every > 0 }},
 	{"quotas", func(o *Options) bool { return o.Quotas.Every > 0 }},
 	{"voter changes", func(o *Options) bool { return o.Voters.First > 0 }},
+	{"small limits", func(o *Options) bool { return o.Limits > 0 }},
 	{"drill", (*Options).Drills},
 }

@@ -8,6 +8,7 @@ import (
 	"odradek/clientlib/proto"
 	"odradek/core/access"
 	"odradek/core/contract"
+	"odradek/core/limit"
 	"odradek/core/prng"
 	"odradek/core/record"
 	"odradek/sim/simnet"
@@ -76,6 +77,7 @@ type Options struct {
 	Seed     uint64
 	Profile  Profile
 	Node     []contract.KeyValue // configuration of every node
+	Limits   limit.Scale         // of the core and the storage layer
 	Nodes    []NodeOptions
 	Topics   []TopicOptions
 	Clients  []ClientOptions
@@ -258,6 +260,8 @@ func Draw(seed uint64, p Profile) Options {
 	if p.Like == nil {
 		drawHardships(&o)
 		drawSettings(&o)
+		drawLimits(&o)
+		drawExtras(&o)
 	}
 	return o
 }
@@ -540,10 +544,14 @@ func drawRights(o *Options) {
 	rng := Source(o.Seed, ForRights+0xff)
 	if n, who := Between(&rng, 5, 40), rng.IntN(len(o.Clients)); rng.IntN(6) == 0 {
 		o.Clients[who].Rights = n
-		o.Node = append(o.Node, contract.KeyValue{Key: "authorizer.class.name",
-			Value: "org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
-			contract.KeyValue{Key: "super.users", Value: access.Anonymous().String()})
+		o.enableAuthorizer()
 	}
+}
+
+// enableAuthorizer turns ACLs on. Clients and nodes that do not authenticate are super users.
+func (o *Options) enableAuthorizer() {
+	o.set("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
+	o.set("super.users", access.Anonymous().String())
 }
 
 // drawTrims has one client of one seed in four delete records of its topic.

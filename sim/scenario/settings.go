@@ -1,11 +1,5 @@
 package scenario
 
-import (
-	"slices"
-
-	"odradek/core/contract"
-)
-
 // ForSettings selects the optional settings of a run.
 const ForSettings Purpose = 0x3100
 
@@ -45,8 +39,7 @@ func drawSettings(o *Options) {
 	}
 	for _, s := range optionalSettings {
 		value := Pick(&rng, s.values...)
-		isSet := slices.ContainsFunc(o.Node, func(kv contract.KeyValue) bool { return kv.Key == s.key })
-		if rng.IntN(3) == 0 && !isSet {
+		if rng.IntN(3) == 0 && !o.has(s.key) {
 			o.set(s.key, value)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"odradek/core/record"
 	"odradek/linearizability"
 	"odradek/sim/cluster"
+	"odradek/sim/mark"
 	"odradek/sim/oracle"
 )
 
@@ -239,8 +240,9 @@ func (h *history) judge() {
 	}
 	// A leader that is cut off from the others, and has not heard that another one leads, answers with the latest offset that it knows: as Kafka's, it promises no more.
 	all := slices.DeleteFunc(h.SoFar(), func(op linearizability.Operation) bool {
-		return op.ID != "" && !h.w.chain.judges(op.ID) || op.Topic != "" && op.Group == "" && (!h.w.Keeps(op.Topic) ||
-			h.w.Ledger.LedHurt(op.Topic, op.Partition)) || op.Op == linearizability.Latest && !h.w.Alone()
+		return op.ID != "" && !h.w.chain.judges(op.ID) || op.Topic != "" && op.Group == "" &&
+			h.w.Exempt(!h.w.Keeps(op.Topic) || h.w.Ledger.LedHurt(op.Topic, op.Partition), mark.ExemptHistory) ||
+			op.Op == linearizability.Latest && !h.w.Alone()
 	})
 	v, err := linearizability.Check(withoutLost(all), linearizability.Options{Draw: h.w.Cfg.Draw})
 	if err != nil {

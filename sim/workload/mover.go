@@ -39,7 +39,7 @@ func (m *mover) Poll(now Time) kmsg.Request {
 		return nil
 	}
 	m.again = now + 1 + Time(m.rng.N(uint64(m.w.Opt.Moves.Every)))
-	if !m.c.known || m.w.Newest == nil || m.w.Newest.TopicCount() == 0 {
+	if !m.c.known || m.w.Newest == nil || m.w.Newest.TopicCount() == 0 || m.w.Restoring() {
 		return nil
 	}
 	req := m.next()
@@ -123,7 +123,7 @@ func (m *mover) drain(topics []*image.Topic) kmsg.Request {
 		return nil
 	}
 	gone := m.drained
-	if m.drained = 0; named || !inject.LosesDisk(m.w.Nodes[gone-1]) {
+	if m.drained = 0; named || m.w.Opt.Operated || !inject.LosesDisk(m.w.Nodes[gone-1]) {
 		return nil
 	}
 	m.w.Reach(mark.BrokerDrained)

@@ -194,8 +194,10 @@ func (r *reading) found(i int, at record.Offset) {
 			most = max(first, start)
 		}
 	}
-	if w.Opt.Deletes {
-		most = end // the log start that was told may not have outlived a power loss
+	// The log start offset at the time of the seek may not have survived a power loss. A black box run does not know it.
+	deleted := at <= part.Start || s.kind == soughtTime && part.Start > 0 && most <= part.Start
+	if at > most && w.Exempt(deleted || w.Cfg.BlackBox && w.Opt.Deletes, mark.ExemptDeletedTarget) {
+		most = end
 	}
 	// A wrong read, once: the lookup checks no CRC of what it passes.
 	if s.kind == soughtTime && at > most && part.Doubts > 0 {
@@ -271,18 +273,21 @@ func (r *reading) hears(resp *kmsg.FetchResponse) {
 			r.fail("watermark", i,
 				"the high watermark that the consumer received must never decrease, but went from %d to %d", p.mark, hw)
 		}
-		// another leader may not have deleted as much yet
-		if start >= 0 && start < p.start && (r.c.W.Alone() || !r.c.W.Opt.Deletes) {
+		// Another replica may not have deleted as much yet, and a crash can undo what retention has deleted.
+		if start >= 0 && start < p.start && !r.c.W.Exempt(!r.oneLeader(i) || r.c.W.Opt.Moves.Racks > 0 ||
+			p.startLives != r.c.W.Lives(), mark.ExemptLogStartBack) {
 			r.fail("log start", i,
 				"the log start offset that the consumer received must never decrease, but went from %d to %d",
 				p.start, start)
 		}
-		p.mark, p.start, p.told = hw, max(start, p.start), max(hw, p.told)
+		if p.mark, p.told = hw, max(hw, p.told); start >= 0 {
+			p.start, p.startLives = start, r.heardLives
+		}
 		if len(told.RecordBatches) > 0 {
 			p.fetched = r.c.powers
 		}
 	})
-	r.heardAt = r.c.W.Past.event()
+	r.heardAt, r.heardLives = r.c.W.Past.event(), r.c.W.Lives()
 }
 
 // newsMax is how long a partition may go without news of what was acknowledged while others of its session have some: longer than a node that has just started needs
@@ -340,13 +345,10 @@ func (r *reading) each(resp *kmsg.FetchResponse, do func(i int, told *kmsg.Fetch
 	}
 }
 
-// lost forgets what answers of a connection said. What retention deletes is not gone for good before the disk says so: a later process may have it again.
+// lost forgets what answers of a connection said.
 func (r *reading) lost() {
 	for i := range r.parts {
 		p := &r.parts[i]
 		p.mark, p.behind = 0, 0
-		if r.c.W.Opt.Deletes {
-			p.start = 0
-		}
 	}
 }

@@ -20,18 +20,19 @@ import (
 // partition from its log start up to what its latest offset was. What they are given position.go
 // judges.
 type reading struct {
-	c       *Client
-	k       *proto.Consumer
-	rng     prng.Source
-	reset   proto.Reset
-	parts   []cursor // empty: nothing is assigned yet
-	next    Time     // of the application's own doings
-	busy    Time     // until then it takes nothing
-	asks    bool     // a latest offset is asked for
-	final   bool
-	heardAt int64 // the event in which the last answer came
-	read    read  // what is being taken
-	edit    *scenario.ClientEdit
+	c          *Client
+	k          *proto.Consumer
+	rng        prng.Source
+	reset      proto.Reset
+	parts      []cursor // empty: nothing is assigned yet
+	next       Time     // of the application's own doings
+	busy       Time     // until then it takes nothing
+	asks       bool     // a latest offset is asked for
+	final      bool
+	heardAt    int64  // the event in which the last answer came
+	heardLives uint32 // World.Lives at that time
+	read       read   // what is being taken
+	edit       *scenario.ClientEdit
 }
 
 // cursor is one partition as its reader must find it.
@@ -47,10 +48,12 @@ type cursor struct {
 	fetched int           // losses before the process that gave the last records
 	told    record.Offset // highest high watermark
 	behind  Time          // since when that is below what was acknowledged; 0: it is not
-	mark    record.Offset // high watermark on the present connection
-	start   record.Offset // log start, too
-	latest  record.Offset // by ListOffsets
-	end     record.Offset // final: where to stop; NoOffset: not known yet
+
+	startLives uint32        // World.Lives before the request that returned start
+	mark       record.Offset // high watermark on the present connection
+	start      record.Offset // log start, too
+	latest     record.Offset // by ListOffsets
+	end        record.Offset // final: where to stop; NoOffset: not known yet
 }
 
 // sought is what an application sought.
@@ -279,7 +282,8 @@ func (r *reading) listed(i int, floor record.Offset, call int64, told *kmsg.List
 	switch code := errcode.Code(told.ErrorCode); {
 	case code == errcode.OffsetNotAvailable, code == errcode.LeaderNotAvailable,
 		// Of a replica whose disk is new, while nobody leads that it could be copied from.
-		code == errcode.KafkaStorageError && (w.MayLose() || w.Marks[mark.ReplicaWiped]),
+		code == errcode.KafkaStorageError &&
+			w.Exempt(w.StorageFailedSince(r.c.topic.Name, int32(i), call), mark.ExemptStorageError),
 		code == errcode.KafkaStorageError && w.OutdatedSince(r.c.topic.Name, int32(i), call),
 		// Of a partition that a full disk has no space to create: it has no records yet.
 		code == errcode.KafkaStorageError && w.Findings().WasFull() && max(floor, p.latest) <= 0:

@@ -1,0 +1,42 @@
+package cluster
+
+import (
+	"slices"
+
+	"odradek/sim/mark"
+)
+
+// Exempt returns applies, and counts the use of an exemption. Call it last, when a check would otherwise fail.
+func (w *World) Exempt(applies bool, exemption mark.Mark) bool {
+	if applies {
+		w.Reach(exemption)
+	}
+	return applies
+}
+
+// Lives returns a number that changes whenever a process of any node ends.
+func (w *World) Lives() (sum uint32) {
+	for _, n := range w.Nodes {
+		sum += n.Life
+	}
+	return sum
+}
+
+// hasLostDir reports whether the running process has taken a log directory offline.
+func (n *Node) hasLostDir() bool {
+	return n.P != nil && slices.ContainsFunc(n.P.Dirs, func(d *LogDir) bool { return d.Lost })
+}
+
+// StorageFailedSince reports whether a node that has hosted a partition may return KAFKA_STORAGE_ERROR for it: the
+// node has had an offline log directory at or after an event, or it got an empty one and replicas still catch up.
+func (w *World) StorageFailedSince(topic string, partition int32, event int64) bool {
+	return slices.ContainsFunc(w.Nodes, func(n *Node) bool {
+		if !w.Alone() && w.Opt.Moves.Every == 0 { // after a reassignment, a former replica may have responded
+			if t, ok := w.Newest.Topic(topic); ok && !slices.Contains(t.Partitions[partition].Replicas, n.Self()) {
+				return false
+			}
+		}
+		return n.hasLostDir() || n.lostDirUntil >= event ||
+			!w.Alone() && w.Phase <= PhaseDrain && w.Replicas.HasNewDisk(n.Self())
+	})
+}

@@ -1,0 +1,182 @@
+package drill
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
+	"odradek/sim/scenario"
+)
+
+// If the cluster has an authorizer, the drill sends valid requests twice: as a user who may do everything except one
+// operation that the request needs, and then as a user who may do only what it needs.
+
+// permission is an operation on all resources of a type.
+type permission struct {
+	on kmsg.ACLResourceType
+	op kmsg.ACLOperation
+}
+
+const (
+	onTopic       = kmsg.ACLResourceTypeTopic
+	onGroup       = kmsg.ACLResourceTypeGroup
+	onCluster     = kmsg.ACLResourceTypeCluster
+	onTransaction = kmsg.ACLResourceTypeTransactionalId
+
+	toRead     = kmsg.ACLOperationRead
+	toWrite    = kmsg.ACLOperationWrite
+	toDelete   = kmsg.ACLOperationDelete
+	toAlter    = kmsg.ACLOperationAlter
+	toDescribe = kmsg.ACLOperationDescribe
+)
+
+var denials = map[kmsg.ACLResourceType]errcode.Code{onTopic: errcode.TopicAuthorizationFailed,
+	onGroup: errcode.GroupAuthorizationFailed, onCluster: errcode.ClusterAuthorizationFailed,
+	onTransaction: errcode.TxnIDAuthorizationFailed}
+
+// required lists the permissions that Kafka demands for each request. It is independent of the broker's own table.
+var required = map[kmsg.Key][]permission{
+	kmsg.Produce:                 {{onTopic, toWrite}},
+	kmsg.Fetch:                   {{onTopic, toRead}},
+	kmsg.ListOffsets:             {{onTopic, toDescribe}},
+	kmsg.Metadata:                {{onTopic, toDescribe}},
+	kmsg.OffsetForLeaderEpoch:    {{onTopic, toDescribe}},
+	kmsg.DescribeTopicPartitions: {{onTopic, toDescribe}},
+	kmsg.DescribeProducers:       {{onTopic, toRead}},
+	kmsg.DeleteRecords:           {{onTopic, toDelete}},
+	kmsg.CreateTopics:            {{onTopic, kmsg.ACLOperationCreate}},
+	kmsg.DeleteTopics:            {{onTopic, toDelete}},
+	kmsg.CreatePartitions:        {{onTopic, toAlter}},
+	kmsg.DescribeConfigs:         {{onTopic, kmsg.ACLOperationDescribeConfigs}},
+	kmsg.AlterConfigs:            {{onTopic, kmsg.ACLOperationAlterConfigs}},
+	kmsg.IncrementalAlterConfigs: {{onTopic, kmsg.ACLOperationAlterConfigs}},
+
+	kmsg.FindCoordinator:        {{onGroup, toDescribe}},
+	kmsg.JoinGroup:              {{onGroup, toRead}},
+	kmsg.SyncGroup:              {{onGroup, toRead}},
+	kmsg.Heartbeat:              {{onGroup, toRead}},
+	kmsg.LeaveGroup:             {{onGroup, toRead}},
+	kmsg.DescribeGroups:         {{onGroup, toDescribe}},
+	kmsg.DeleteGroups:           {{onGroup, toDelete}},
+	kmsg.OffsetCommit:           {{onGroup, toRead}, {onTopic, toRead}},
+	kmsg.OffsetDelete:           {{onGroup, toDelete}, {onTopic, toRead}},
+	kmsg.OffsetFetch:            {{onGroup, toDescribe}},
+	kmsg.ConsumerGroupHeartbeat: {{onGroup, toRead}},
+	kmsg.ConsumerGroupDescribe:  {{onGroup, toDescribe}},
+
+	kmsg.InitProducerID:       {{onTransaction, toWrite}},
+	kmsg.AddPartitionsToTxn:   {{onTransaction, toWrite}, {onTopic, toWrite}},
+	kmsg.AddOffsetsToTxn:      {{onTransaction, toWrite}, {onGroup, toRead}},
+	kmsg.TxnOffsetCommit:      {{onTransaction, toWrite}, {onGroup, toRead}, {onTopic, toRead}},
+	kmsg.EndTxn:               {{onTransaction, toWrite}},
+	kmsg.DescribeTransactions: {{onTransaction, toDescribe}},
+
+	kmsg.AlterPartitionAssignments:    {{onCluster, toAlter}},
+	kmsg.ListPartitionReassignments:   {{onCluster, toDescribe}},
+	kmsg.AlterReplicaLogDirs:          {{onCluster, toAlter}},
+	kmsg.AlterClientQuotas:            {{onCluster, kmsg.ACLOperationAlterConfigs}},
+	kmsg.DescribeClientQuotas:         {{onCluster, kmsg.ACLOperationDescribeConfigs}},
+	kmsg.AlterUserSCRAMCredentials:    {{onCluster, toAlter}},
+	kmsg.DescribeUserSCRAMCredentials: {{onCluster, toDescribe}},
+	kmsg.DescribeQuorum:               {{onCluster, toDescribe}},
+	kmsg.UpdateFeatures:               {{onCluster, toAlter}},
+}
+
+// guardedPerDrill is the number of request types for which one drill creates users.
+const guardedPerDrill = 8
+
+func minimalUser(key kmsg.Key) string { return "only-" + key.Name() }
+func deniedUser(key kmsg.Key) string  { return "not-" + key.Name() }
+
+func (p permission) acl(user string, kind kmsg.ACLPermissionType) kmsg.CreateACLsRequestCreation {
+	acl := kmsg.CreateACLsRequestCreation{ResourceType: p.on, ResourceName: "drill-", Principal: "User:" + user,
+		ResourcePatternType: kmsg.ACLResourcePatternTypePrefixed, Host: "*", Operation: p.op, PermissionType: kind}
+	if p.on == onCluster {
+		acl.ResourceName, acl.ResourcePatternType = "kafka-cluster", kmsg.ACLResourcePatternTypeLiteral
+	}
+	return acl
+}
+
+// createUsers creates the ACLs of the two users of some request types.
+func (d *Drill) createUsers() {
+	if !d.config().Authorizer {
+		return
+	}
+	const allow, deny = kmsg.ACLPermissionTypeAllow, kmsg.ACLPermissionTypeDeny
+	denied, keys := map[kmsg.Key]permission{}, slices.Sorted(maps.Keys(required))
+	for range guardedPerDrill {
+		at := d.rng.IntN(len(keys))
+		key := keys[at]
+		keys, denied[key] = slices.Delete(keys, at, at+1), scenario.Pick(&d.rng, required[key]...)
+		// Responses omit the topics that a user may not describe.
+		acls := []kmsg.CreateACLsRequestCreation{denied[key].acl(deniedUser(key), deny),
+			permission{onTopic, toDescribe}.acl(minimalUser(key), allow)}
+		for _, p := range required[key] {
+			acls = append(acls, p.acl(minimalUser(key), allow),
+				permission{p.on, kmsg.ACLOperationAll}.acl(deniedUser(key), allow))
+		}
+		d.do(step{to: d.anyBroker, req: &kmsg.CreateACLsRequest{Version: 1, Creations: acls}})
+		d.propagate()
+	}
+	d.denied = denied
+}
+
+// authorize sends a valid request as a user who lacks a permission, and returns the user who has just enough. It
+// returns "", the super user, for all other requests. Later checks notice if the denied request had an effect.
+func (d *Drill) authorize(s step) string {
+	key := kmsg.Key(s.req.Key())
+	lacking, guarded := d.denied[key]
+	if !guarded || s.want != errcode.None || s.privileged || d.w.Now < d.settled {
+		return ""
+	}
+	denial := step{to: s.to, req: s.req, exact: true, user: deniedUser(key), want: denials[lacking.on],
+		why: fmt.Sprintf("a user who is denied %v on the %v", lacking.op, lacking.on)}
+	switch req := s.req.(type) {
+	case *kmsg.InitProducerIDRequest:
+		if req.TransactionalID == nil {
+			return ""
+		}
+	case *kmsg.ProduceRequest:
+		if req.TransactionID != nil {
+			denial.user, denial.want = minimalUser(key), denials[onTransaction]
+			denial.why = "a user who has no ACL for the transactional ID"
+			d.do(denial)
+			return ""
+		}
+	}
+	d.do(denial)
+	return minimalUser(key)
+}
+
+// checkUsers creates, describes and deletes a SCRAM credential.
+func (d *Drill) checkUsers() {
+	type request = kmsg.AlterUserSCRAMCredentialsRequest
+	name, mechanism := d.newName(), int8(1+d.rng.IntN(2))
+	upsert := func(name string, mechanism int8, iterations int32) *request {
+		return &request{Upsertions: []kmsg.AlterUserSCRAMCredentialsRequestUpsertion{{Name: name, Mechanism: mechanism,
+			Iterations: iterations, Salt: []byte("salt"), SaltedPassword: []byte("password")}}}
+	}
+	remove := &request{Deletions: []kmsg.AlterUserSCRAMCredentialsRequestDeletion{{Name: name, Mechanism: mechanism}}}
+	look := &kmsg.DescribeUserSCRAMCredentialsRequest{
+		Users: []kmsg.DescribeUserSCRAMCredentialsRequestUser{{Name: name}}}
+	twice := upsert(name, mechanism, 4096)
+	twice.Upsertions = append(twice.Upsertions, twice.Upsertions...)
+	d.rejectsAll(d.anyBroker, []step{
+		{why: "too few iterations", want: errcode.UnacceptableCredential, req: upsert(name, mechanism, 4095)},
+		{why: "too many iterations", want: errcode.UnacceptableCredential, req: upsert(name, mechanism, 16385)},
+		{why: "no user name", want: errcode.UnacceptableCredential, req: upsert("", mechanism, 4096)},
+		{why: "an unknown mechanism", want: errcode.UnsupportedSaslMechanism, req: upsert(name, 3, 4096)},
+		{why: "a repeated user", want: errcode.DuplicateResource, req: twice},
+		{why: "an unknown user", want: errcode.ResourceNotFound, req: remove},
+	})
+	iterations := scenario.Pick[int32](&d.rng, 4096, 16384)
+	d.change(upsert(name, mechanism, iterations))
+	found := call[*kmsg.DescribeUserSCRAMCredentialsResponse](d, d.anyBroker, look).Results[0].CredentialInfos
+	d.equal("credentials of a user", found, []kmsg.DescribeUserSCRAMCredentialsResponseResultCredentialInfo{{
+		Mechanism: mechanism, Iterations: iterations}})
+	d.change(remove)
+	d.rejects("a deleted user", errcode.ResourceNotFound, d.anyBroker, look)
+}

@@ -1,0 +1,107 @@
+package drill
+
+import (
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
+	"odradek/core/image"
+)
+
+// assignedRequest creates a topic with one partition for each list of replicas.
+func assignedRequest(name string, replicas ...[]int32) *kmsg.CreateTopicsRequest {
+	req := createRequest(name, -1, -1)
+	for i, list := range replicas {
+		req.Topics[0].ReplicaAssignment = append(req.Topics[0].ReplicaAssignment,
+			kmsg.CreateTopicsRequestTopicReplicaAssignment{Partition: int32(i), Replicas: list})
+	}
+	return req
+}
+
+// checkAssignedTopic creates a topic on a chosen broker, changes its configs in every way, and deletes it by ID.
+func (d *Drill) checkAssignedTopic() {
+	base, id := d.newName(), int32(d.anyBroker().Self())
+	name := base + ".a"
+	counted, gap, twice := assignedRequest(name, []int32{id}), assignedRequest(name, []int32{id}),
+		createRequest(name, 1, 1)
+	counted.Topics[0].NumPartitions, gap.Topics[0].ReplicaAssignment[0].Partition = 1, 1
+	twice.Topics = append(twice.Topics, twice.Topics...)
+	d.rejectsAll(d.anyBroker, []step{
+		{why: "both an assignment and a partition count", want: errcode.InvalidRequest, req: counted},
+		{why: "a repeated topic", want: errcode.InvalidRequest, req: twice},
+		{why: "no partition 0", want: errcode.InvalidReplicaAssignment, req: gap},
+		{why: "a repeated broker", want: errcode.InvalidReplicaAssignment, req: assignedRequest(name, []int32{id, id})},
+		{why: "an unknown broker", want: errcode.InvalidReplicaAssignment, req: assignedRequest(name, []int32{99})},
+	})
+	req := assignedRequest(name, []int32{id})
+	req.Version = 7
+	created := d.do(step{to: d.anyBroker, req: req, privileged: true}).(*kmsg.CreateTopicsResponse).Topics[0]
+	d.leadersChanged()
+	t, _ := d.image().Topic(name)
+	d.equal("replicas of an assigned partition", t.Partitions[0].Replicas, []int32{id})
+	d.equal("ID and size of the topic in CreateTopics",
+		[]any{created.TopicID, created.NumPartitions, created.ReplicationFactor}, []any{[16]byte(t.ID), 1, 1})
+	d.rejects("a name that collides in metrics", errcode.InvalidTopicException, d.anyBroker,
+		createRequest(base+"_a", 1, 1))
+	d.checkConfigOperations(name)
+	remove := &kmsg.DeleteTopicsRequest{Version: 6, TimeoutMillis: timeoutMs,
+		Topics: []kmsg.DeleteTopicsRequestTopic{{TopicID: t.ID}}}
+	d.change(remove)
+	d.rejects("the ID of a deleted topic", errcode.UnknownTopicID, d.anyBroker, remove)
+}
+
+func (d *Drill) checkConfigOperations(topic string) {
+	const key = "cleanup.policy"
+	for _, c := range []struct {
+		op          kmsg.IncrementalAlterConfigOp
+		value, want string
+		dryRun      bool
+	}{
+		{kmsg.IncrementalAlterConfigOpSet, "compact", "delete", true},
+		{kmsg.IncrementalAlterConfigOpAppend, "compact", "delete,compact", false},
+		{kmsg.IncrementalAlterConfigOpSubtract, "delete", "compact", false},
+		{kmsg.IncrementalAlterConfigOpDelete, "", "delete", false},
+		{kmsg.IncrementalAlterConfigOpSet, "compact", "compact", false},
+	} {
+		req := alterRequest(topic, key, c.value)
+		req.Resources[0].Configs[0].Op, req.ValidateOnly = c.op, c.dryRun
+		d.change(req)
+		d.equal(fmt.Sprintf("%s after %v %q", key, c.op, c.value), d.topicConfig(topic, key), c.want)
+	}
+	d.change(&kmsg.AlterConfigsRequest{Resources: []kmsg.AlterConfigsRequestResource{{ResourceName: topic,
+		ResourceType: kmsg.ConfigResourceTypeTopic,
+		Configs:      []kmsg.AlterConfigsRequestResourceConfig{{Name: "flush.ms", Value: kmsg.StringPtr("77")}}}}})
+	d.equal("configs after AlterConfigs has replaced them",
+		[]string{d.topicConfig(topic, key), d.topicConfig(topic, "flush.ms")}, []string{"delete", "77"})
+}
+
+// brokerConfigRequest sets a config of one broker, or of all if broker is "". An empty value deletes the config.
+func brokerConfigRequest(broker, key, value string) kmsg.Request {
+	req := alterRequest(broker, key, value)
+	if req.Resources[0].ResourceType = kmsg.ConfigResourceTypeBroker; value == "" {
+		req.Resources[0].Configs[0].Op = kmsg.IncrementalAlterConfigOpDelete
+	}
+	return req
+}
+
+// checkBrokerConfigs: a topic inherits a cluster-wide default until that is deleted.
+func (d *Drill) checkBrokerConfigs() {
+	n := d.anyBroker()
+	steps := []step{
+		{why: "a static property", want: errcode.InvalidRequest, req: brokerConfigRequest("", "log.dirs", "/x")},
+	}
+	if d.image().Feature(image.EligibleLeaders) > 0 {
+		const key, why = "min.insync.replicas", "a change of min.insync.replicas that would invalidate ELRs"
+		steps = append(steps, step{why: why, want: errcode.InvalidConfig, req: brokerConfigRequest("", key, "")},
+			step{why: why, want: errcode.InvalidConfig, req: brokerConfigRequest(fmt.Sprint(n.Self()), key, "9")})
+	}
+	d.rejectsAll(fixed(n), steps)
+	const key = "message.timestamp.before.max.ms"
+	before := d.topicConfig(d.orders.name, key)
+	for _, c := range [][2]string{{"86400000000", "86400000000"}, {"", before}} {
+		d.do(step{to: d.anyBroker, req: brokerConfigRequest("", "log."+key, c[0]), privileged: true})
+		d.propagate()
+		d.equal("inherited value of "+key, d.topicConfig(d.orders.name, key), c[1])
+	}
+}

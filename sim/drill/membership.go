@@ -1,0 +1,149 @@
+package drill
+
+import (
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
+	"odradek/sim/scenario"
+)
+
+// checkStaticMember: a static member of a classic group returns without a rebalance, and fences its predecessor.
+func (d *Drill) checkStaticMember() {
+	m, instance := d.newMember(), "instance"
+	if m == nil {
+		return
+	}
+	start := func(waits Time, assignment []byte) (member, []byte) {
+		join := m.join(d.orders.name, "range")
+		join.Version, join.InstanceID = 5, &instance
+		joined := d.do(step{to: m.to, req: join, waits: waits}).(*kmsg.JoinGroupResponse)
+		sync := &kmsg.SyncGroupRequest{Version: 3, Group: m.group, MemberID: joined.MemberID, InstanceID: &instance,
+			Generation: joined.Generation}
+		if assignment != nil {
+			sync.GroupAssignment = []kmsg.SyncGroupRequestGroupAssignment{
+				{MemberID: joined.MemberID, MemberAssignment: assignment}}
+		}
+		return member{m.to, m.group, joined.MemberID, joined.Generation},
+			call[*kmsg.SyncGroupResponse](d, m.to, sync).MemberAssignment
+	}
+	old, assigned := start(Time(d.config().Groups.InitialDelayMs)*millisecond,
+		new(kmsg.ConsumerMemberAssignment).AppendTo(nil))
+	successor, inherited := start(0, nil)
+	d.equal("generation and assignment of a static member that has returned", []any{successor.generation, inherited},
+		[]any{old.generation, assigned})
+	heartbeat, commit := old.heartbeat(), old.commit(d.orders.name, 1)
+	heartbeat.Version, heartbeat.InstanceID, commit.Version, commit.InstanceID = 3, &instance, 7, &instance
+	d.rejects("a replaced static member", errcode.FencedInstanceID, m.to, heartbeat)
+	d.rejects("a replaced static member", errcode.FencedInstanceID, m.to, commit)
+	d.do(step{to: m.to, req: &kmsg.LeaveGroupRequest{Version: 3, Group: m.group,
+		Members: []kmsg.LeaveGroupRequestMember{{InstanceID: &instance}}}})
+	d.rejects("a member that an administrator has removed", errcode.UnknownMemberID, m.to, successor.heartbeat())
+}
+
+// consumer is a member of a group with the consumer protocol.
+type consumer struct {
+	*member
+	instance *string
+	owned    []kmsg.ConsumerGroupHeartbeatRequestTopic
+}
+
+func newConsumer(group *member, id string, instance *string) *consumer {
+	return &consumer{&member{to: group.to, group: group.group, id: id}, instance,
+		[]kmsg.ConsumerGroupHeartbeatRequestTopic{}}
+}
+
+func (c *consumer) request(topic string) kmsg.Request {
+	req := c.consumerHeartbeat(topic, c.id, c.generation)
+	req.InstanceID, req.Topics = c.instance, c.owned
+	return req
+}
+
+func (c *consumer) partitions() (n int) {
+	for _, t := range c.owned {
+		n += len(t.Partitions)
+	}
+	return n
+}
+
+// beat sends a heartbeat, and accepts the epoch and the assignment of its response.
+func (d *Drill) beat(c *consumer) {
+	resp := call[*kmsg.ConsumerGroupHeartbeatResponse](d, c.to, c.request(d.orders.name))
+	if c.generation = resp.MemberEpoch; resp.Assignment != nil {
+		c.owned = c.owned[:0:0]
+		for _, t := range resp.Assignment.Topics {
+			c.owned = append(c.owned, kmsg.ConsumerGroupHeartbeatRequestTopic(t))
+		}
+	}
+}
+
+// checkReconciliation: two consumers share the partitions evenly after a few heartbeats, a stable group writes
+// nothing, and a static consumer returns to its partitions.
+func (d *Drill) checkReconciliation() {
+	m, instance, total := d.newMember(), "instance", len(d.orders.values)
+	if m == nil || !d.hasConsumerProtocol() || d.config().Groups.LargeAbove < 2 { // large groups assign with a delay
+		return
+	}
+	first, second := newConsumer(m, "first", &instance), newConsumer(m, "second", nil)
+	d.beat(first)
+	d.rejects("an instance ID that is in use", errcode.UnreleasedInstanceID, m.to,
+		newConsumer(m, "twin", &instance).request(d.orders.name))
+	d.beat(second)
+	d.equal("partitions of a new consumer before any is revoked", second.partitions(), 0)
+	for _, c := range []*consumer{first, first, second, second} {
+		d.beat(c)
+	}
+	a, b := first.partitions(), second.partitions()
+	d.equal("partitions of two consumers", []int{min(a, b), max(a, b)}, []int{total / 2, total - total/2})
+	described := call[*kmsg.ConsumerGroupDescribeResponse](d, m.to,
+		&kmsg.ConsumerGroupDescribeRequest{Groups: []string{m.group}}).Groups[0]
+	d.equal("state and epochs of a reconciled group", []any{described.State, described.Epoch, described.AssignmentEpoch},
+		[]any{"Stable", first.generation, second.generation})
+	d.writesNothing("a heartbeat in a stable group", m.group, func() { d.beat(scenario.Pick(&d.rng, first, second)) })
+	if d.config().Groups.ConsumerMaxSize == 2 {
+		d.rejects("a full group", errcode.GroupMaxSizeReached, m.to, newConsumer(m, "third", nil).request(d.orders.name))
+	} else {
+		before := fmt.Sprint(first.generation, first.partitions())
+		first.generation = -2
+		d.beat(first)
+		first = newConsumer(m, "successor", &instance)
+		d.beat(first)
+		d.equal("epoch and partitions of a static consumer that has returned",
+			fmt.Sprint(first.generation, first.partitions()), before)
+	}
+	second.generation = -1
+	d.beat(second)
+	d.beat(first)
+	d.equal("partitions of the remaining consumer", first.partitions(), total)
+	first.generation = -1
+	d.beat(first)
+}
+
+// checkOffsets: a committed offset returns with all of its fields, until it is deleted.
+func (d *Drill) checkOffsets() {
+	m, topic := d.newMember(), d.orders.name
+	if m == nil || d.w.Opt.Groups.WallSpeed != 0 { // a fast wall clock expires the offset
+		return
+	}
+	fetched := func() []any {
+		p := call[*kmsg.OffsetFetchResponse](d, m.to, &kmsg.OffsetFetchRequest{Version: int16(8 + d.rng.IntN(2)),
+			Groups: []kmsg.OffsetFetchRequestGroup{{Group: m.group, MemberEpoch: -1,
+				Topics: []kmsg.OffsetFetchRequestGroupTopic{{Topic: topic, Partitions: []int32{0}}}}}}).
+			Groups[0].Topics[0].Partitions[0]
+		return []any{p.Offset, p.LeaderEpoch, p.Metadata != nil && *p.Metadata == "note"}
+	}
+	remove := &kmsg.OffsetDeleteRequest{Group: m.group, Topics: []kmsg.OffsetDeleteRequestTopic{{Topic: topic,
+		Partitions: []kmsg.OffsetDeleteRequestTopicPartition{{}}}}}
+	d.rejects("an unknown group", errcode.GroupIDNotFound, m.to, remove)
+	commit := m.commit(topic, 7)
+	p := &commit.Topics[0].Partitions[0]
+	commit.Version, p.LeaderEpoch, p.Metadata = 6, 3, kmsg.StringPtr("note")
+	d.do(step{to: m.to, req: commit})
+	d.equal("offset, leader epoch and metadata of a commit", fetched(), []any{7, 3, true})
+	if d.w.Groups != nil {
+		d.w.Groups.Deleting(m.group)
+	}
+	d.do(step{to: m.to, req: remove})
+	d.equal("offset, leader epoch and metadata after OffsetDelete", fetched(), []any{-1, -1, false})
+}

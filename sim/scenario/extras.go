@@ -1,0 +1,68 @@
+package scenario
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/core/config"
+	"odradek/core/contract"
+	"odradek/core/limit"
+)
+
+// The purposes of the streams that select the runs with small limits and with extra features.
+const (
+	forLimits Purpose = 0x3285
+	forExtras Purpose = 0x3441
+)
+
+// drawLimits shrinks the broker's size limits in an eighth of the runs, so that small workloads cross them.
+func drawLimits(o *Options) {
+	if rng := Source(o.Seed, forLimits); rng.IntN(8) == 0 && o.Profile.generated() {
+		o.Limits = Pick[limit.Scale](&rng, 7, 9, 14, 20)
+		o.set(config.LimitScale, fmt.Sprint(o.Limits))
+	}
+}
+
+// drawExtras gives an eighth of the runs features that their profile otherwise lacks, so that each feature meets the
+// faults and the features of the other profiles. Each of the draw functions enables its feature only in some seeds.
+func drawExtras(o *Options) {
+	rng := Source(o.Seed, forExtras)
+	if rng.IntN(8) != 0 || !o.Profile.generated() {
+		return
+	}
+	if !o.has("authorizer.class.name") && o.Drills() && o.Quotas.Every == 0 {
+		o.enableAuthorizer()
+	}
+	if len(o.Topics) == 0 || o.Txns.OnlyEnds {
+		return
+	}
+	if !o.has("max.incremental.fetch.session.cache.slots") {
+		o.Node = append(o.Node, drawSessions(o.Seed, o.Clients)...)
+	}
+	if o.Txns.Version == 0 { // transactional applications must read every input record, with verification on
+		if !o.Deletes {
+			drawRetention(o)
+			drawTrims(o)
+		}
+		if !o.has("log.cleaner.backoff.ms") {
+			drawKeeper(o)
+		}
+	}
+	if o.BrokerCount() < 2 {
+		return
+	}
+	if o.Moves == (MoveOptions{}) && rng.IntN(2) == 0 {
+		drawMoves(&rng, o, Pick(&rng, 400*Millisecond, Second))
+	}
+	if o.Disks.Every == 0 && o.Dirs > 1 && rng.IntN(2) == 0 {
+		o.Disks.Every = o.Safety / 10
+	}
+	if o.Quotas.Every == 0 && !o.has("authorizer.class.name") { // tenants have no ACLs
+		drawQuotas(o)
+	}
+}
+
+// has reports whether the run sets a broker property.
+func (o *Options) has(key string) bool {
+	return slices.ContainsFunc(o.Node, func(kv contract.KeyValue) bool { return kv.Key == key })
+}
