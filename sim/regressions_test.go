@@ -52,6 +52,9 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Operator, 306118, "a full disk gets space while a paused broker is starting"},
 		{scenario.Voters, 312079, "a wiped voter restarts after it has caught up, but before it has registered"},
 		{scenario.Operator, 103242, "a restored partition directory is as long as the log that it replaces"},
+		{scenario.Duel, 550013, "retention deletes each metadata snapshot before a node has fetched all of it"},
+		{scenario.Change, 300071, "a cancelled reassignment removes one of two copies of a batch without fsync"},
+		{scenario.Operator, 108663, "a log directory is restored from before a partition was moved out of it"},
 	} {
 		if r := Run(cluster.Config{Options: scenario.Draw(c.seed,
 			scenario.Profile{Name: c.profile, Rate: scenario.Usual})}); r.Outcome != cluster.OK {

@@ -35,6 +35,8 @@ type snapshots struct {
 	fetching *snapshotFetch   // on its way from the leader
 	bytes    int64            // of the log since the last one ends, committed or read back
 	since    contract.Instant // when the last one was begun, or the node
+
+	held map[record.Offset]contract.Instant // until when each snapshot in transfer is kept, by its end
 }
 
 // snapshotReader is a file of a snapshot's layout on its way into memory.

@@ -238,7 +238,9 @@ func (l *Log) OnLoadedForOthers(whose any, loaded *contract.Loaded) {
 	w := whose.(*snapshotReply)
 	p := &w.response.Topics[0].Partitions[0]
 	if p.ErrorCode = int16(loaded.Err); loaded.Err == errcode.None {
-		p.Bytes = loaded.Bytes
+		if p.Bytes = loaded.Bytes; int64(len(p.Bytes)) < p.Size {
+			l.holdSnapshot(record.Offset(p.SnapshotID.EndOffset))
+		}
 	}
 	r := w.request
 	l.Answer(r, w.response)

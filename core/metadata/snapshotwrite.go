@@ -176,7 +176,7 @@ func (l *Log) DeleteOld() {
 		}
 		bySize := limits.RetentionBytes >= 0 && total > limits.RetentionBytes
 		byTime := limits.RetentionMs >= 0 && int64(l.Now.Wall)-int64(s.kept[0].Last) > limits.RetentionMs
-		if !bySize && !byTime {
+		if !bySize && !byTime || !l.releaseSnapshot(s.kept[0].End) {
 			return
 		}
 		l.removeSnapshot(s.kept[0])
