@@ -48,7 +48,7 @@ func (d *Drill) checkBackgroundWork() {
 		{int64(c.Groups.MinSessionMs), d.prepareSilentMember},
 		{int64(c.Groups.ConsumerSessionMs), d.prepareSilentConsumer},
 		{abandonedMs, d.prepareAbandonedTransaction},
-		{c.Metadata.SnapshotMs, d.prepareSnapshots},
+		{snapshotPeriodMs, d.prepareSnapshots},
 		{deleteDelayMs, d.preparePurge},
 		{c.ScrubMs, d.prepareScrub},
 		{flushMs, d.prepareFlush},

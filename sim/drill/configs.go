@@ -2,11 +2,13 @@ package drill
 
 import (
 	"fmt"
+	"maps"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/errcode"
 	"odradek/core/image"
+	"odradek/core/record"
 )
 
 // assignedRequest creates a topic with one partition for each list of replicas.
@@ -97,11 +99,32 @@ func (d *Drill) checkBrokerConfigs() {
 			step{why: why, want: errcode.InvalidConfig, req: brokerConfigRequest(fmt.Sprint(n.Self()), key, "9")})
 	}
 	d.rejectsAll(fixed(n), steps)
-	const key = "message.timestamp.before.max.ms"
-	before := d.topicConfig(d.orders.name, key)
-	for _, c := range [][2]string{{"86400000000", "86400000000"}, {"", before}} {
-		d.do(step{to: d.anyBroker, req: brokerConfigRequest("", "log."+key, c[0]), privileged: true})
+	const key, value = "message.timestamp.before.max.ms", "86400000000"
+	before := d.topicConfigs(fixed(n), d.orders.name)
+	changed := maps.Clone(before)
+	changed[key] = value
+	for _, c := range []struct {
+		value string
+		want  map[string]string
+	}{{value, changed}, {"", before}} {
+		d.do(step{to: d.anyBroker, req: brokerConfigRequest("", "log."+key, c.value), privileged: true})
 		d.propagate()
-		d.equal("inherited value of "+key, d.topicConfig(d.orders.name, key), c[1])
+		d.equal("configs of a topic after a change of the default "+key, d.topicConfigs(fixed(n), d.orders.name), c.want)
 	}
+}
+
+// checkRewriting: the broker applies a topic's compression.type and message.timestamp.type to each batch.
+func (d *Drill) checkRewriting() {
+	codec, appendTime := 1+d.rng.IntN(3), d.rng.IntN(2)
+	t := d.createTopic(1, 1, "compression.type", []string{1: "gzip", "snappy", "lz4"}[codec],
+		"message.timestamp.type", []string{"CreateTime", "LogAppendTime"}[appendTime])
+	to := d.leader(t.name, 0)
+	stamp := call[*kmsg.ProduceResponse](d, to, produceRequest(t.name, 0, record.PlainSpec(0), oldTimestamp, "v")).
+		Topics[0].Partitions[0].LogAppendTime
+	d.equal("the Produce response has an append time", stamp > int64(oldTimestamp), appendTime == 1)
+	var b kmsg.RecordBatch
+	err := b.ReadFrom(call[*kmsg.FetchResponse](d, to, fetchRequest(t.name, 0, 0)).Topics[0].Partitions[0].RecordBatches)
+	d.equal("attributes and timestamp of a rewritten batch", []any{err, b.Attributes, b.MaxTimestamp},
+		[]any{nil, appendTime<<3 | codec, max(stamp, int64(oldTimestamp))})
+	d.deleteTopic(t)
 }

@@ -50,7 +50,7 @@ func (d *Drill) checkDescriptions() {
 		}), partitions)
 
 	if !d.w.Alone() {
-		d.equal("leader in DescribeQuorum", d.describeQuorum().LeaderID, d.w.QuorumLeader().Self())
+		d.checkQuorum()
 	}
 	d.checkLogDirs()
 }
@@ -78,8 +78,21 @@ func (d *Drill) checkLogDirs() {
 	d.equal("replicas in DescribeLogDirs of "+n.Name, got, want)
 }
 
+// checkQuorum: DescribeQuorum shows the leader's state, and a fetch time for each healthy node.
+func (d *Drill) checkQuorum() {
+	q, leader := d.describeQuorum(), d.w.QuorumLeader()
+	d.equal("leader, epoch and high watermark in DescribeQuorum", []any{q.LeaderID, q.LeaderEpoch, q.HighWatermark},
+		[]any{leader.Self(), leader.Quorum().Epoch, d.image().Offset() + 1})
+	for _, n := range d.up() {
+		d.equal("DescribeQuorum has a fetch time for "+n.Name, slices.ContainsFunc(
+			slices.Concat(q.CurrentVoters, q.Observers), func(r kmsg.DescribeQuorumResponseTopicPartitionReplicaState) bool {
+				return r.ReplicaID == int32(n.Self()) && r.LastFetchTimestamp > 0
+			}), true)
+	}
+}
+
 func (d *Drill) describeQuorum() *kmsg.DescribeQuorumResponseTopicPartition {
-	req := &kmsg.DescribeQuorumRequest{Topics: []kmsg.DescribeQuorumRequestTopic{{Topic: stream.MetadataName,
+	req := &kmsg.DescribeQuorumRequest{Version: 1, Topics: []kmsg.DescribeQuorumRequestTopic{{Topic: stream.MetadataName,
 		Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}}
 	return &call[*kmsg.DescribeQuorumResponse](d, d.anyBroker, req).Topics[0].Partitions[0]
 }

@@ -119,7 +119,7 @@ func (d *Drill) run() {
 	d.note("%s of %s", d.outage.kind, d.outage.node.Name)
 	inFlight := []func(){d.produceDuringFailure, d.alterDuringFailure}
 	if d.w.Groups != nil {
-		inFlight = append(inFlight, d.commitDuringFailure)
+		inFlight = append(inFlight, d.commitDuringFailure, d.expireDuringFailure, d.expireDuringFailure)
 	}
 	if d.w.Txns != nil {
 		inFlight = append(inFlight, d.transactDuringFailure, d.transactDuringFailure)
@@ -143,7 +143,8 @@ func (d *Drill) round() {
 	for _, check := range []func(){d.checkBrokerRejections, d.checkISRRejections, d.checkElectionRejections,
 		d.checkVoterRejections, d.checkUsers, d.checkBrokerConfigs, d.checkFetchLimits, d.checkPaging,
 		d.checkDuplicateWindow, d.checkStaticMember, d.checkReconciliation, d.checkOffsets, d.checkTimestamps,
-		d.checkAssignedTopic, d.checkRolling, d.checkEpochBump, d.checkImplicitTransaction, d.checkPendingOffsets} {
+		d.checkAssignedTopic, d.checkRolling, d.checkEpochBump, d.checkImplicitTransaction, d.checkPendingOffsets,
+		d.checkRewriting, d.checkGrowingTopic} {
 		if d.rng.IntN(3) == 0 {
 			d.settle()
 			check()

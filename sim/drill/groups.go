@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -66,6 +67,10 @@ func (d *Drill) checkClassicGroup() {
 	}
 	found := call[*kmsg.FindCoordinatorResponse](d, d.anyBroker, &kmsg.FindCoordinatorRequest{CoordinatorKey: m.group})
 	d.equal("coordinator in FindCoordinator", found.NodeID, m.to().Self())
+	batched := call[*kmsg.FindCoordinatorResponse](d, d.anyBroker,
+		&kmsg.FindCoordinatorRequest{Version: 4, CoordinatorKeys: []string{m.group}}).Coordinators[0]
+	d.equal("coordinator in a batched FindCoordinator", []any{batched.Key, fmt.Sprint(batched.Host, ":", batched.Port)},
+		[]any{m.group, m.to().Address(false)})
 	short := m.join(topic, "range")
 	short.SessionTimeoutMillis = d.config().Groups.MinSessionMs - 1
 	d.rejects("a session timeout below the minimum", errcode.InvalidSessionTimeout, m.to, short)

@@ -10,6 +10,9 @@ import (
 	"odradek/sim/oracle"
 )
 
+// snapshotPeriodMs is the longest metadata.log.max.snapshot.interval.ms for which the drill waits.
+const snapshotPeriodMs = 500
+
 // prepareSnapshots changes the metadata twice. Each node must then have a snapshot of all of it, and must have deleted
 // the metadata files that exceed its retention.
 func (d *Drill) prepareSnapshots() func() string {
@@ -30,21 +33,26 @@ func metadataFilesComplaint(n *cluster.Node, end int64) string {
 	folder := n.Disk.Root(0) + stream.MetadataName + "-0/"
 	names, _ := n.Disk.Names(strings.TrimSuffix(folder, "/"))
 	var snapshots []int64
+	var bytes int64
 	for _, name := range names {
 		var offset, epoch int64
 		if _, err := fmt.Sscanf(name, "%d-%d.checkpoint", &offset, &epoch); err == nil && offset > 0 &&
 			strings.HasSuffix(name, ".checkpoint") {
-			snapshots = append(snapshots, offset)
+			data, _ := n.Disk.Peek(folder + name)
+			snapshots, bytes = append(snapshots, offset), bytes+int64(len(data))
 		}
 	}
 	segments := oracle.LogFiles(folder, names)
 	switch limits := &n.Cfg.Metadata; {
-	case limits.SnapshotMs == 0:
-	case len(snapshots) == 0 || slices.Max(snapshots) < end:
+	case limits.SnapshotMs > 0 && limits.SnapshotMs <= snapshotPeriodMs &&
+		(len(snapshots) == 0 || slices.Max(snapshots) < end):
 		return fmt.Sprintf("has metadata snapshots at the offsets %v, but none at %d", snapshots, end)
-	case limits.RetentionBytes != 1:
-	case len(snapshots) > 1:
-		return fmt.Sprintf("keeps the metadata snapshots %v although metadata.max.retention.bytes is 1", snapshots)
+	case len(snapshots) == 0 || limits.RetentionBytes < 0:
+	case n.W.Opt.Limits > 0: // a transfer in several requests delays the deletion
+	case len(snapshots) > 1 && bytes > limits.RetentionBytes && slices.Max(snapshots) >= end:
+		return fmt.Sprintf("keeps the metadata snapshots %v with %d bytes, although metadata.max.retention.bytes is %d",
+			snapshots, bytes, limits.RetentionBytes)
+	case limits.RetentionBytes != 1 || slices.Max(snapshots) < end:
 	case len(segments) > 1 && int64(oracle.BaseOffset(segments[1])) < snapshots[0]:
 		return fmt.Sprintf("keeps the metadata segment %s, which its only snapshot has replaced", segments[0])
 	}

@@ -68,8 +68,10 @@ func (c *consumer) partitions() (n int) {
 }
 
 // beat sends a heartbeat, and accepts the epoch and the assignment of its response.
-func (d *Drill) beat(c *consumer) {
-	resp := call[*kmsg.ConsumerGroupHeartbeatResponse](d, c.to, c.request(d.orders.name))
+func (d *Drill) beat(c *consumer) { d.beatFor(c, d.orders.name) }
+
+func (d *Drill) beatFor(c *consumer, topic string) {
+	resp := call[*kmsg.ConsumerGroupHeartbeatResponse](d, c.to, c.request(topic))
 	if c.generation = resp.MemberEpoch; resp.Assignment != nil {
 		c.owned = c.owned[:0:0]
 		for _, t := range resp.Assignment.Topics {
@@ -146,4 +148,31 @@ func (d *Drill) checkOffsets() {
 	}
 	d.do(step{to: m.to, req: remove})
 	d.equal("offset, leader epoch and metadata after OffsetDelete", fetched(), []any{-1, -1, false})
+}
+
+// checkGrowingTopic: a consumer gets the partitions that are added to its topic.
+func (d *Drill) checkGrowingTopic() {
+	m := d.newMember()
+	if m == nil || !d.hasConsumerProtocol() || d.w.Opt.Limits > 0 { // slow metadata can outlast a session
+		return
+	}
+	t, c := d.createTopic(1, 1), newConsumer(m, "member", nil)
+	d.beatFor(c, t.name)
+	d.change(growRequest(t.name, 2))
+	d.beatFor(c, t.name)
+	d.equal("partitions of a consumer after its topic has grown", c.partitions(), 2)
+	c.generation = -1
+	d.beatFor(c, t.name)
+	d.deleteTopic(t)
+}
+
+// expireDuringFailure: a member or transaction that its client has abandoned also expires under a new coordinator.
+func (d *Drill) expireDuringFailure() {
+	g := &d.config().Groups
+	j := scenario.Pick(&d.rng, job{int64(g.MinSessionMs), d.prepareSilentMember},
+		job{int64(g.ConsumerSessionMs), d.prepareSilentConsumer}, job{abandonedMs, d.prepareAbandonedTransaction})
+	missing := j.prepare()
+	d.failSoon()
+	d.settle()
+	d.runJob(Time(j.periodMs)*millisecond, missing)
 }

@@ -63,13 +63,23 @@ func (d *Drill) alterTopic(topic, key, value string) {
 }
 
 func (d *Drill) topicConfig(topic, key string) string {
-	resp := call[*kmsg.DescribeConfigsResponse](d, d.anyBroker, &kmsg.DescribeConfigsRequest{
+	configs := d.topicConfigs(d.anyBroker, topic, key)
+	d.equal("number of configs in the response for one name", len(configs), 1)
+	return configs[key]
+}
+
+// topicConfigs returns the given configs of a topic, or all of them.
+func (d *Drill) topicConfigs(to route, topic string, keys ...string) map[string]string {
+	resp := call[*kmsg.DescribeConfigsResponse](d, to, &kmsg.DescribeConfigsRequest{
 		Resources: []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeTopic,
-			ResourceName: topic, ConfigNames: []string{key}}}})
-	if configs := resp.Resources[0].Configs; len(configs) == 1 && configs[0].Value != nil {
-		return *configs[0].Value
+			ResourceName: topic, ConfigNames: keys}}})
+	configs := map[string]string{}
+	for _, c := range resp.Resources[0].Configs {
+		if c.Value != nil {
+			configs[c.Name] = *c.Value
+		}
 	}
-	return "nothing"
+	return configs
 }
 
 // alterDuringFailure: an administrative request that is under way when a node fails completes.
