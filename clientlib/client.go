@@ -38,6 +38,8 @@ type Config struct {
 	//
 	// Deprecated: Its durations are integers that count nanoseconds. Use Connection.
 	Proto proto.Config
+	// ConditionalAppends enables Client.AppendAt.
+	ConditionalAppends bool
 }
 
 const defaultTimeout = time.Minute
@@ -88,6 +90,7 @@ func New(cfg Config) (*Client, error) {
 		return nil, err
 	}
 	p.ClientID, p.Seed, p.Codec = cfg.ClientID, binary.LittleEndian.Uint64(seed[:]), new(codec.Codec)
+	p.ConditionalAppends = p.ConditionalAppends || cfg.ConditionalAppends
 	if cfg.Login != nil {
 		if err := cfg.Login.Check(); err != nil {
 			return nil, &proto.Error{Op: "login", Partition: -1, Cause: err}

@@ -33,6 +33,8 @@ type Config struct {
 	MaxVersions         map[api.Key]int16 // the highest version of a request to send, where a broker does not keep to what it says [the highest that both sides know]
 	Codec               record.Codec
 	Login               *security.Credentials // as whom the client logs in (SASL) [it does not]
+
+	ConditionalAppends bool // each handshake asks whether the broker supports AppendAt
 }
 
 func (c Config) withDefaults() Config {

@@ -19,6 +19,7 @@ type Link struct {
 
 	transactionVersion int16 // finalized in the cluster, as the handshake said
 	featuresEpoch      int64 // of the finalized features; -1: none are told
+	conditionalAppends bool  // the broker announced them in the handshake
 
 	asked    []asked // by order of sending, which is the order of answers
 	last     int32
@@ -69,6 +70,9 @@ func (l *Link) handshake(now int64, version int16) {
 	req := kmsg.NewPtrApiVersionsRequest()
 	req.SetVersion(version)
 	req.ClientSoftwareName, req.ClientSoftwareVersion = SoftwareName, SoftwareVersion
+	if l.cfg.ConditionalAppends {
+		req.UnknownTags.Set(api.TagConditionalAppend, nil)
+	}
 	l.send(now, req, tag{}, l.cfg.RequestTimeout)
 }
 
@@ -247,6 +251,7 @@ func (l *Link) handshaken(now int64, a *asked, frame []byte) error {
 	for _, k := range resp.ApiKeys {
 		l.versions[k.ApiKey] = [2]int16{k.MinVersion, k.MaxVersion}
 	}
+	_, l.conditionalAppends = api.Tagged(&resp.UnknownTags, api.TagConditionalAppend)
 	l.featuresEpoch = resp.FinalizedFeaturesEpoch
 	for _, f := range resp.FinalizedFeatures {
 		if f.Name == "transaction.version" {

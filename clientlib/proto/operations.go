@@ -180,6 +180,11 @@ func (o *operations) try(c *Client, op *operation) {
 		}
 		return
 	}
+	if err := op.checkConditional(p); err != nil {
+		c.meta.stale = true // the leadership may have moved
+		o.end(c, op, Completion{Err: err})
+		return
+	}
 	if !c.ask(p, op.Request, op.MaxVersion, tag{ownOperation, op.id}, min(c.cfg.RequestTimeout, op.until-c.now)+second) {
 		most := op.MaxVersion
 		if most < 0 {

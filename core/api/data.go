@@ -24,6 +24,9 @@ type ProducePartition struct {
 	Errors    []RecordError // the offending records, for Err
 	NoBatch   bool          // Err does not depend on the log: it comes before anything that does
 	Batch     record.Batch
+
+	Conditional    bool // the batch is appended only if the log ends at ExpectedOffset
+	ExpectedOffset record.Offset
 }
 
 // RecordError names one offending record of a batch (KIP-467).

@@ -105,7 +105,8 @@ func CheckVariable(key string) error {
 // Mistyped returns the key that a name probably meant; "" if it is none of ours with a letter or two wrong.
 func Mistyped(name string) string {
 	best, distance := nearestKnown(name)
-	if distance > typo {
+	// Plug-ins and clients use schema.registry.url, which is two letters from schema.registry.ssl.
+	if distance > typo || name == "schema.registry.url" || name == "http.proxy.url" {
 		return ""
 	}
 	return best

@@ -64,7 +64,7 @@ func TestKeysAreKafkas(t *testing.T) {
 		k := &NodeKeys[i]
 		kafka, ok := kafkas[k.Name]
 		if !ok {
-			if !slices.Contains(ours, k.Name) {
+			if !slices.Contains(ours, k.Name) && !inList([]string{"http.proxy.", "schema.registry."}, k.Name) {
 				t.Errorf("%s is no key of Kafka's", k.Name)
 			}
 			continue

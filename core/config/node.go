@@ -140,6 +140,8 @@ type Node struct {
 	QuotaWindowMs        int64 // quota.window.size.seconds
 	MutationBurstMs      int64 // controller.quota.window.num times controller.quota.window.size.seconds
 	AdminListener        string
+	Registry             Registry
+	HTTPProxy            HTTPProxy
 	Delegation           *Delegation // nil: there are no delegation tokens
 	Metadata             Metadata
 	Topic                Topic // what a topic without entries of its own gets
@@ -209,11 +211,10 @@ func ParseNode(entries []Entry) (*Node, error) {
 	n.replicate(&v)
 	n.group(&v)
 	n.transactions(&v)
-	if err := n.identify(&v); err != nil {
-		return nil, err
-	}
-	if err := n.listen(&v); err != nil {
-		return nil, err
+	for _, read := range []func(*values) error{n.identify, n.listen, n.readRegistry} {
+		if err := read(&v); err != nil {
+			return nil, err
+		}
 	}
 	if n.ownDefaults, err = n.defaults(); err == nil {
 		n.topicDefaults = n.ownDefaults

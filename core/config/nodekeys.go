@@ -504,6 +504,34 @@ var NodeKeys = []Key{
 	{Name: "cluster.name", Type: String, Internal: true,
 		Doc: "Name of the cluster in the console. Use the same value on all nodes. If empty, the console shows the " +
 			"cluster ID."},
+	{Name: HTTPProxyListenerKey, Type: String, Internal: true,
+		Doc: "Address, as HOST:PORT, of the HTTP API for producing and reading records. The usual port is 8082. An " +
+			"empty value disables it."},
+	{Name: "http.proxy.ssl", Type: Bool, Default: "false", Internal: true,
+		Doc: "Whether http.proxy.listener uses TLS, with the node's certificate."},
+	{Name: "schema.registry.advertised.url", Type: String, Internal: true,
+		Doc: "URL of this node's schema registry that the CLI and the console discover. If empty, the node derives " +
+			"it from schema.registry.listener."},
+	{Name: "schema.registry.compatibility.level", Type: String, Default: "BACKWARD", AnyCase: true, Internal: true,
+		Valid: []string{"none", "backward", "backward_transitive", "forward", "forward_transitive", "full",
+			"full_transitive"},
+		Doc: "Compatibility level of the schema registry until you set one with PUT /config. Use the same value on " +
+			"all nodes."},
+	{Name: RegistryListenerKey, Type: String, Internal: true,
+		Doc: "HTTP address, as HOST:PORT, of the schema registry. The usual port is 8081. An empty value disables it."},
+	{Name: "schema.registry.max.schema.bytes", Type: Int, Default: "1000000", Min: 1, Max: 4 << 20, Internal: true,
+		Doc: "Maximum size in bytes of the text of a new schema."},
+	{Name: "schema.registry.max.writes.per.second", Type: Int, Default: "100", Min: 1, Max: math.MaxInt32,
+		Internal: true,
+		Doc: "Maximum rate of schema registry requests that contain a schema or make a change, per user " +
+			"and node."},
+	{Name: "schema.registry.ssl", Type: Bool, Default: "false", Internal: true,
+		Doc: "Whether schema.registry.listener uses TLS, with the node's certificate."},
+	{Name: "schema.registry.topic", Type: String, Default: "_schemas", Internal: true,
+		Doc: "Topic that stores the schemas. Use the same value on all brokers, because schema validation reads it."},
+	{Name: "schema.registry.yield.group", Type: String, Default: "schema-registry", Internal: true,
+		Doc: "Leader election group of another schema registry that uses the same topic. While this group has " +
+			"members, the built-in registry is read-only. An empty value disables the check."},
 }
 
 // StandardAuthorizer is the one class that authorizer.class.name may name: what it does is done here.

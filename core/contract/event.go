@@ -122,6 +122,8 @@ type Boot struct {
 	Snapshots   []Snapshot                         // of the metadata log, by rising end
 	Users       []*image.UserScramCredentialRecord // whom a new cluster begins with
 	Bootstrap   bool                               // bootstrap.checkpoint is there: what kafka-storage format wants a new cluster to begin with
+
+	ValidatesSchemas bool // the host can validate records against the schema registry
 }
 
 // KeyValue is one configuration entry as it was given.

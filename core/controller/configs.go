@@ -161,6 +161,8 @@ func (s *State) alter(img *image.Image, of resource, seen map[resource]int, chan
 		}
 	} else if err := config.CheckTopicChange(s.Config, before, after); err != nil {
 		return nil, problem(errcode.InvalidConfig, "%v", err)
+	} else if p := checkValidationSupport(img, before, after); p != nil {
+		return nil, p
 	}
 	if _, ok := img.Topic(of.name); !ok && of.kind == kmsg.ConfigResourceTypeTopic { // as in Kafka, the values are looked at first
 		return nil, problem(errcode.UnknownTopicOrPartition, "The topic '%s' does not exist.", of.name)

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 
@@ -20,6 +21,8 @@ type placed[T any] struct {
 type Refused struct {
 	incremental []placed[kmsg.IncrementalAlterConfigsResponseResource]
 	whole       []placed[kmsg.AlterConfigsResponseResource]
+	deletions   []placed[kmsg.DeleteTopicsResponseTopic]
+	partitions  []placed[kmsg.CreatePartitionsResponseTopic]
 }
 
 // Put puts them among the controller's. nil: there are none.
@@ -32,6 +35,10 @@ func (r *Refused) Put(resp kmsg.Response) {
 		all.Resources = merge(all.Resources, r.incremental)
 	case *kmsg.AlterConfigsResponse:
 		all.Resources = merge(all.Resources, r.whole)
+	case *kmsg.DeleteTopicsResponse:
+		all.Topics = merge(all.Topics, r.deletions)
+	case *kmsg.CreatePartitionsResponse:
+		all.Topics = merge(all.Topics, r.partitions)
 	}
 }
 
@@ -51,7 +58,7 @@ func (s *State) Foreign(body kmsg.Request) (rest kmsg.Request, refused *Refused)
 		}
 		for i, r := range req.Resources {
 			of := resource{r.ResourceType, r.ResourceName}
-			p := s.foreign(of, incremental(r.Configs))
+			p := cmp.Or(s.foreign(of, incremental(r.Configs)), s.checkSchemasPolicy(of, incremental(r.Configs), false))
 			// The controller refuses it for another reason
 			if p == nil || seen[of] > 1 || checkChanges(incremental(r.Configs)) != nil {
 				kept.Resources = append(kept.Resources, r)
@@ -76,7 +83,7 @@ func (s *State) Foreign(body kmsg.Request) (rest kmsg.Request, refused *Refused)
 		}
 		for i, r := range req.Resources {
 			of := resource{r.ResourceType, r.ResourceName}
-			p := s.foreign(of, whole(r.Configs))
+			p := cmp.Or(s.foreign(of, whole(r.Configs)), s.checkSchemasPolicy(of, whole(r.Configs), true))
 			if p == nil || seen[of] > 1 || checkChanges(whole(r.Configs)) != nil {
 				kept.Resources = append(kept.Resources, r)
 				continue

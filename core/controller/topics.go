@@ -129,6 +129,9 @@ func (s *State) createTopic(img *image.Image, t *kmsg.CreateTopicsRequestTopic, 
 	if err := config.CheckTopic(s.Config, entries); err != nil {
 		return nil, problem(errcode.InvalidConfig, "%v", err)
 	}
+	if p := checkValidationSupport(img, nil, entries); p != nil {
+		return nil, p
+	}
 	id := s.NewID()
 	placed, wrong := s.placeTopic(img, t, id, partitions, factor)
 	if wrong != nil {
@@ -223,18 +226,6 @@ func describeConfigs(node *config.Node, entries []config.Entry) []kmsg.CreateTop
 	}
 	sort.Slice(out, func(i, j int) bool { return out[i].Name < out[j].Name })
 	return out
-}
-
-// AutoCreate returns the records for those of the names that can be made, with the node's default numbers.
-func (s *State) AutoCreate(img *image.Image, names []string) []image.Record {
-	req := kmsg.NewPtrCreateTopicsRequest()
-	for _, name := range names {
-		t := kmsg.NewCreateTopicsRequestTopic()
-		t.Topic, t.NumPartitions, t.ReplicationFactor = name, -1, -1
-		req.Topics = append(req.Topics, t)
-	}
-	records, _ := s.CreateTopics(img, req)
-	return records
 }
 
 // deletionDisabled refuses each topic, whether it exists or not.

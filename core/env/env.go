@@ -23,6 +23,8 @@ type Env struct {
 	Incarnation record.UUID
 	Random      prng.Source
 
+	ValidatesSchemas bool // see contract.Boot
+
 	// Of the Step that runs.
 	Now     contract.Now
 	Effects *contract.Effects

@@ -90,6 +90,9 @@ func (l *Leader) producePartition(pending *delayedProduce, p *api.ProducePartiti
 	if code == errcode.None && p.Err != errcode.None {
 		code, result.Message, result.Errors = p.Err, p.Message, p.Errors
 	}
+	if code == errcode.None && p.Conditional {
+		code, result.Message = checkCondition(rep, p, acks)
+	}
 	if code == errcode.None && l.asksCoordinator(rep, pending, &p.Batch) {
 		if code, result.Message = l.holdBatch(rep, pending, &p.Batch, id, index); code == errcode.None {
 			return true

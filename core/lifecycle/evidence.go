@@ -23,6 +23,10 @@ func (l *Lifecycle) brokerRegistration() kmsg.Request {
 	if l.metadata.Lost() {
 		req.Features = append(req.Features, kmsg.BrokerRegistrationRequestFeature{Name: evidence.MetadataLost})
 	}
+	if l.ValidatesSchemas {
+		req.Features = append(req.Features,
+			kmsg.BrokerRegistrationRequestFeature{Name: controller.ValidatesSchemas, MaxSupportedVersion: 1})
+	}
 	evidence.SetDirectories(req, l.logdir.Histories())
 	return req
 }

@@ -78,6 +78,9 @@ func DescribeCluster(v *View, req *kmsg.DescribeClusterRequest, at api.Reached) 
 		out := kmsg.NewDescribeClusterResponseBroker()
 		out.NodeID, out.Rack, out.IsFenced = int32(b.ID), b.Rack, b.Fenced
 		out.Host, out.Port = host, port
+		if _, asked := api.Tagged(&req.UnknownTags, api.TagRegistryURL); asked && b.ID == v.Self {
+			response.UnknownTags.Set(api.TagRegistryURL, []byte(v.Config.Registry.URL(host)))
+		}
 		if b.Ours() {
 			out.UnknownTags.Set(api.TagOurs, nil)
 		}

@@ -22,6 +22,7 @@ type Policy struct {
 	Compression          CodecID
 	Level                int  // of Compression, where that is a codec
 	Compacted            bool // cleanup.policy has compact: every record needs a key
+	Schemas              SchemaPolicy
 }
 
 // DefaultPolicy is that of a topic without configuration (Kafka 4.x defaults).
@@ -48,6 +49,8 @@ type Refusal struct {
 	Message string
 	Records []RecordError
 	NoBatch bool // there is not one batch: refused whatever log it is for
+
+	UnknownSchema bool // a newer state of the schema registry could accept a rejected record
 }
 
 // Error makes a Refusal readable in logs and tests.
@@ -72,7 +75,8 @@ func Prepare(p *Policy, wall UnixMillis, codec Codec, data []byte, frame FrameID
 // Preparer runs Prepare with a buffer for decompressed records that it reuses. One call at a time.
 type Preparer struct {
 	Codec   Codec
-	Keep    int // the largest buffer kept between calls, in bytes; 0: maxScratch
+	Schemas SchemaChecker // for policies with schema validation
+	Keep    int           // the largest buffer kept between calls, in bytes; 0: maxScratch
 	scratch []byte
 }
 
@@ -116,7 +120,7 @@ func (pr *Preparer) keylessFirst(p *Policy, wall UnixMillis, b *Batch) *Refusal 
 	if refusal != nil {
 		return refusal
 	}
-	_, refusal = checkRecords(p, wall, b, raw)
+	_, refusal = checkRecords(p, wall, b, raw, nil)
 	if refusal != nil && p.LogAppendTime && refusal.Records != nil &&
 		len(refusal.Records) < min(int(b.Count), maxRecordErrors) {
 		return nil
@@ -208,7 +212,7 @@ func (pr *Preparer) finish(p *Policy, wall UnixMillis, b Batch) (Batch, *Refusal
 	if refusal != nil {
 		return Batch{}, refusal
 	}
-	highest, refusal := checkRecords(p, wall, &b, raw)
+	highest, refusal := pr.checkWithSchemas(p, wall, &b, raw)
 	if refusal != nil {
 		return Batch{}, refusal
 	}
@@ -280,15 +284,17 @@ func (pr *Preparer) recompress(p *Policy, b *Batch, raw []byte) *Refusal {
 }
 
 // checkRecords parses every record of b, from first byte to last, and returns the highest of their timestamps.
-func checkRecords(p *Policy, wall UnixMillis, b *Batch, raw []byte) (highest UnixMillis, refusal *Refusal) {
+// schemas is nil unless the topic validates schemas.
+func checkRecords(p *Policy, wall UnixMillis, b *Batch, raw []byte,
+	schemas *schemaWalk) (highest UnixMillis, refusal *Refusal) {
 	highest = NoTimestamp
 	low, high := p.bounds(wall)
 	pos := 0
 	for i := int32(0); i < b.Count; i++ {
-		timestampDelta, offsetDelta, hasKey, next, ok := skimShort(raw, pos)
+		timestampDelta, offsetDelta, hasKey, next, ok := skimShort(raw, pos, schemas)
 		if !ok {
 			var fault string
-			if timestampDelta, offsetDelta, hasKey, next, fault = skim(raw, pos); fault != "" {
+			if timestampDelta, offsetDelta, hasKey, next, fault = skim(raw, pos, schemas); fault != "" {
 				return 0, refuse(errcode.InvalidRecord, "cannot parse record %d of %d: %s", i, b.Count, fault)
 			}
 		}
@@ -305,6 +311,8 @@ func checkRecords(p *Policy, wall UnixMillis, b *Batch, raw []byte) (highest Uni
 			refusal = refusal.blame(errcode.InvalidTimestamp, i,
 				"timestamp %d is more than %d ms before or %d ms after the broker's time %d",
 				timestamp, p.TimestampBeforeMaxMs, p.TimestampAfterMaxMs, wall)
+		} else if !ok && schemas != nil {
+			refusal = schemas.check(refusal, i)
 		}
 	}
 	if pos != len(raw) {

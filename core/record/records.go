@@ -96,20 +96,28 @@ func readRecord(raw []byte, pos int, r *Record) (next int, fault string) {
 }
 
 // skim is readRecord without the headers kept: what validation needs of a record.
-func skim(raw []byte, pos int) (timestampDelta int64, offsetDelta int32, hasKey bool, next int, fault string) {
+// It stores the fields that schema validation needs in schemas, unless that is nil.
+func skim(raw []byte, pos int,
+	schemas *schemaWalk) (timestampDelta int64, offsetDelta int32, hasKey bool, next int, fault string) {
 	c, end, fault := openRecord(raw, pos)
 	if fault != "" {
 		return 0, 0, false, 0, fault
 	}
 	timestampDelta = c.varlong()
 	offsetDelta = c.varint()
-	hasKey = c.bytes() != nil
-	c.bytes()
+	key, value := c.bytes(), c.bytes()
+	hasKey = key != nil
+	if schemas != nil {
+		schemas.key.data, schemas.key.header, schemas.value.data, schemas.value.header = key, nil, value, nil
+	}
 	for count := c.headerCount(); count > 0 && !c.bad; count-- {
-		if c.bytes() == nil && !c.bad {
+		name := c.bytes()
+		if name == nil && !c.bad {
 			return 0, 0, false, 0, "a record header has no key"
 		}
-		c.bytes()
+		if header := c.bytes(); schemas != nil {
+			schemas.noteHeader(name, header)
+		}
 	}
 	return timestampDelta, offsetDelta, hasKey, end, c.close(end)
 }

@@ -10,12 +10,12 @@ import (
 // agree compares skimShort with skim at every position of raw, and says at how many skimShort read a record.
 func agree(t rapid.TB, raw []byte) (short int) {
 	for pos := 0; pos <= len(raw); pos++ {
-		ts, offset, hasKey, next, ok := skimShort(raw, pos)
+		ts, offset, hasKey, next, ok := skimShort(raw, pos, nil)
 		if !ok {
 			continue
 		}
 		short++
-		wantTs, wantOffset, wantKey, wantNext, fault := skim(raw, pos)
+		wantTs, wantOffset, wantKey, wantNext, fault := skim(raw, pos, nil)
 		if fault != "" || ts != wantTs || offset != wantOffset || hasKey != wantKey || next != wantNext {
 			t.Fatalf("at %d of %x: %d %d %t %d; skim: %d %d %t %d %q", pos, raw, ts, offset, hasKey, next, wantTs, wantOffset, wantKey, wantNext, fault)
 		}
@@ -74,12 +74,12 @@ func TestSkimShortReads(t *testing.T) {
 		data := build(PlainSpec(0), records).Data[HeaderSize:]
 		short := 0
 		for pos := 0; pos < len(data); {
-			_, _, _, next, ok := skimShort(data, pos)
+			_, _, _, next, ok := skimShort(data, pos, nil)
 			if ok {
 				short++
 			} else {
 				var fault string
-				if _, _, _, next, fault = skim(data, pos); fault != "" {
+				if _, _, _, next, fault = skim(data, pos, nil); fault != "" {
 					t.Fatalf("%s: at %d: %s", name, pos, fault)
 				}
 			}

@@ -2,6 +2,7 @@ package recording
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -12,13 +13,14 @@ import (
 	"odradek/core/evidence"
 	"odradek/core/image"
 	"odradek/core/mask"
+	"odradek/core/record"
 )
 
 // Rules say what stands for secrets in events, effects and what the core keeps of them. Bytes of a type
 // that has no rule are written as zeros, so a new kind of bytes is safe until somebody says otherwise.
 func Rules(m *mask.Masks) []mask.Rule {
 	return slices.Concat(image.Masks(m, config.Secret), config.Masks(m), memberRules(m), userRules(m),
-		rightRules(m), tokenRules(m), configRules(), []mask.Rule{
+		rightRules(m), tokenRules(m), configRules(), schemaRules(), []mask.Rule{
 			mask.Of(func(p *access.Principal) { p.Name = m.User(p.Name) }),
 			mask.Keep[kmsg.Tags](),
 			// Their bytes are evidence of restores: ids and offsets, no payload.
@@ -91,6 +93,19 @@ func tokenRules(m *mask.Masks) []mask.Rule {
 func maskToken(m *mask.Masks, r *kmsg.CreateDelegationTokenResponse) {
 	r.PrincipalName, r.HMAC = m.User(r.PrincipalName), m.Zeros(r.HMAC)
 	r.TokenRequesterPrincipalName = m.User(r.TokenRequesterPrincipalName)
+}
+
+// schemaRules mask the reasons of schema validation errors, which can quote a record's data.
+func schemaRules() []mask.Rule {
+	reason := func(message string) string {
+		if before, problem, ok := strings.Cut(message, record.SchemaFailure); ok {
+			return before + record.SchemaFailure + mask.Text(problem)
+		}
+		return message
+	}
+	return []mask.Rule{
+		mask.Of(func(e *api.RecordError) { e.Message = reason(e.Message) }),
+	}
 }
 
 func configRules() []mask.Rule {

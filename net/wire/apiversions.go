@@ -63,6 +63,9 @@ func apiVersions(version int16, body []byte, control bool, env *Env) (*kmsg.ApiV
 		}
 		resp.ApiKeys = append(resp.ApiKeys, rangeOf(r))
 	}
+	if _, ok := api.Tagged(&asked.UnknownTags, api.TagConditionalAppend); ok && !control {
+		resp.UnknownTags.Set(api.TagConditionalAppend, nil)
+	}
 	if version >= 3 && features != nil {
 		resp.SupportedFeatures = reachable(f.Supported, version)
 		resp.FinalizedFeatures = f.Finalized

@@ -106,6 +106,7 @@ func (p *Policies) of(view *query.View, topic string) *record.Policy {
 			p.known = make(map[string]*record.Policy)
 		}
 		own := *policyOf(view, topic) // a copy: an idle connection must not hold on to a view of long ago
+		own.Schemas.Topic = topic
 		policy = &own
 		p.known[topic] = policy
 	}

@@ -1,6 +1,8 @@
 package wire
 
 import (
+	"encoding/binary"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
@@ -56,7 +58,7 @@ func (conn *Conn) readProduce(env *Env, c *cursor, call *produceCall, f Frame) (
 		for ; partitions > 0 && c.err == nil; partitions-- {
 			index := c.i32()
 			data := c.bytes()
-			c.tags(nil)
+			expected, conditional := readCondition(c)
 			if c.err != nil {
 				return batches, false
 			}
@@ -70,12 +72,28 @@ func (conn *Conn) readProduce(env *Env, c *cursor, call *produceCall, f Frame) (
 			if p.Err == errcode.None && p.Batch.Frame != record.NoFrame {
 				batches++
 			}
+			p.Conditional, p.ExpectedOffset = conditional, expected
 			req.Partitions = append(req.Partitions, p)
 		}
 		c.tags(nil)
 	}
 	c.tags(nil)
 	return batches, false
+}
+
+// readCondition reads the tagged fields of a partition, and returns the offset of a conditional append.
+func readCondition(c *cursor) (expected record.Offset, conditional bool) {
+	c.tags(func(tag uint32, data []byte) {
+		if tag != api.TagExpectedOffset {
+			return
+		}
+		if len(data) != 8 {
+			c.fail("the expected offset of a conditional append has %d bytes instead of 8", len(data))
+			return
+		}
+		expected, conditional = record.Offset(binary.BigEndian.Uint64(data)), true
+	})
+	return expected, conditional
 }
 
 // prepare prepares the i-th batch of a frame, unless that has been done.

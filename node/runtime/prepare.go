@@ -102,37 +102,44 @@ func (l *large) init(c *codec.Codec) {
 }
 
 // prepare prepares one batch.
-func (l *large) prepare(p *record.Policy, now record.UnixMillis, data []byte, frame record.FrameID) (record.Batch, *record.Refusal) {
+func (l *large) prepare(p *record.Policy, schemas record.SchemaChecker, now record.UnixMillis, data []byte,
+	frame record.FrameID) (record.Batch, *record.Refusal) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.memory == nil {
 		l.memory = system.Reserve(largeBuffer) // without it the heap serves
 	}
+	l.work.Schemas = schemas
+	defer func() { l.work.Schemas = nil }()
 	l.work.Use(l.memory)
 	defer l.work.Use(nil)
 	defer l.drop.Reset(largeKept)
 	return l.work.Prepare(p, now, data, frame)
 }
 
-// prepare runs record.Prepare with a buffer of its own. A refusal leaves the data as it was, so it can be tried again.
-func (n *Node) prepare(p *record.Policy, data []byte, frame record.FrameID) (record.Batch, *record.Refusal) {
+// prepareOnce runs record.Prepare with a buffer of its own. A refusal leaves the data as it was, so it can be
+// tried again.
+func (n *Node) prepareOnce(p *record.Policy, data []byte, frame record.FrameID) (record.Batch, *record.Refusal) {
 	pr := n.prepares.Get().(*preparation)
-	pr.beyond = false
+	pr.beyond, pr.Schemas = false, n.checkerFor(p, false)
 	b, refusal := pr.Prepare(p, n.wall(), data, frame)
 	beyond := pr.beyond
 	n.prepares.Put(pr)
 	if !beyond {
 		return b, refusal
 	}
-	n.heavy.Do(func() { b, refusal = n.large.prepare(p, n.wall(), data, frame) })
+	n.heavy.Do(func() { b, refusal = n.large.prepare(p, n.checkerFor(p, false), n.wall(), data, frame) })
 	return b, refusal
 }
 
 // prepareLight prepares a batch if that takes little. Later: it takes more, and the data is as it was.
 func (n *Node) prepareLight(p *record.Policy, data []byte, frame record.FrameID) (b record.Batch, refusal *record.Refusal, later bool) {
+	if p.Schemas.Payload && p.Schemas.Enabled() {
+		return b, nil, true
+	}
 	pr := n.lights.Get().(*preparation)
 	defer n.lights.Put(pr)
-	pr.beyond, pr.light = false, true
+	pr.beyond, pr.light, pr.Schemas = false, true, n.checkerFor(p, true)
 	b, refusal = pr.Prepare(p, n.wall(), data, frame)
-	return b, refusal, pr.beyond
+	return b, refusal, pr.beyond || refusal != nil && refusal.UnknownSchema
 }

@@ -1,0 +1,37 @@
+package runtime
+
+import (
+	"odradek/core/errcode"
+	"odradek/core/record"
+)
+
+// Schemas gives the node the registered schemas for broker-side validation.
+type Schemas interface {
+	// Snapshot returns a checker for the schemas that are known now, without blocking. A quick
+	// checker runs on the network event loop: it reports a schema as unknown instead of parsing it.
+	Snapshot(quick bool) record.SchemaChecker
+	// CatchUp waits, for a bounded time, until snapshots contain every acknowledged schema.
+	CatchUp() error
+}
+
+// checkerFor returns the checker that a policy needs, if any.
+func (n *Node) checkerFor(p *record.Policy, quick bool) record.SchemaChecker {
+	if !p.Schemas.Enabled() || n.schemas == nil {
+		return nil
+	}
+	return n.schemas.Snapshot(quick)
+}
+
+// prepare validates a batch on its connection's goroutine. A producer may use a schema right after
+// registering it on another node, so an unknown schema is rejected only after catching up.
+func (n *Node) prepare(p *record.Policy, data []byte, frame record.FrameID) (record.Batch, *record.Refusal) {
+	b, refusal := n.prepareOnce(p, data, frame)
+	if refusal == nil || !refusal.UnknownSchema {
+		return b, refusal
+	}
+	if err := n.schemas.CatchUp(); err != nil {
+		return record.Batch{}, &record.Refusal{Code: errcode.RequestTimedOut,
+			Message: "cannot read the topic " + n.cfg.Registry.Topic + " for schema validation: " + err.Error()}
+	}
+	return n.prepareOnce(p, data, frame)
+}
