@@ -1,6 +1,7 @@
 package main
 
 import (
+	"log/slog"
 	"net/http"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -8,12 +9,13 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/console"
 	"odradek/clientlib/lag"
+	"odradek/clientlib/registry"
 	node "odradek/node/cli"
 	"odradek/node/runtime"
 )
 
 // beside is what a node runs with that is a client of it.
-var beside = node.Beside{Console: consoleOf, Groups: groupsOf}
+var beside = node.Beside{Console: consoleOf, Groups: groupsOf, Registry: registryOf}
 
 func through(d *runtime.Door) clientlib.Config {
 	return clientlib.Config{Bootstrap: d.Address, Login: d.Login, Dial: d.Dial}
@@ -39,4 +41,13 @@ func groupsOf(d runtime.Door) (prometheus.Collector, func(), error) {
 	}
 	ours := func(g *clientlib.ListedGroup) bool { return g.Coordinator == d.NodeID }
 	return lag.NewCollector(lag.New(client, ours)), client.Close, nil
+}
+
+func registryOf(broker *runtime.Node, log *slog.Logger) (node.Registry, error) {
+	store, err := registry.NewStore(broker, log)
+	if err != nil {
+		return node.Registry{}, err
+	}
+	server := registry.NewServer(store)
+	return node.Registry{Handler: server, Metrics: server.Metrics(), Stop: store.Close}, nil
 }

@@ -8,10 +8,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
-	"time"
 
 	"odradek/core/access"
+	"odradek/node/internal/authlimit"
 	"odradek/node/runtime"
 	"odradek/node/weborigin"
 )
@@ -30,7 +29,7 @@ type Guard struct {
 // Protect has who comes from another machine show what a guard says.
 func (s *Server) Protect(g Guard) {
 	if g.Logins || g.Token != nil {
-		s.strangers.Store(&strangers{Guard: g, refused: map[string][]time.Time{}})
+		s.strangers.Store(&strangers{Guard: g})
 	}
 }
 
@@ -57,38 +56,14 @@ func (s *Server) Admit(visit func(user, password, host string) error) {
 	}
 }
 
-// Limits of refused logins.
-const (
-	refusedMax     = 5 // in refusedWindow, from one address
-	refusedWindow  = time.Minute
-	refusedSources = 1000 // addresses that are remembered
-)
-
 // strangers are the addresses from which logins were refused lately.
 type strangers struct {
 	Guard
-
-	mu      sync.Mutex
-	refused map[string][]time.Time
-}
-
-// mayTry reports whether an address may try another password.
-func (s *strangers) mayTry(host string) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for from, times := range s.refused { // any order: each by itself
-		times = slices.DeleteFunc(times, func(at time.Time) bool { return time.Since(at) > refusedWindow })
-		if s.refused[from] = times; len(times) == 0 {
-			delete(s.refused, from)
-		}
-	}
-	return len(s.refused[host]) < refusedMax && (len(s.refused) < refusedSources || s.refused[host] != nil)
+	failures authlimit.Limiter
 }
 
 func (s *strangers) note(host, user string, reason error) {
-	s.mu.Lock()
-	s.refused[host] = append(s.refused[host], time.Now())
-	s.mu.Unlock()
+	s.failures.Fail(host, "")
 	s.Log.Warn("login refused at admin.listener", "user", user, "host", host, "reason", reason.Error())
 }
 
@@ -135,7 +110,7 @@ func (s *Server) judge(by *strangers, r *http.Request, user, password string) (s
 	visit := s.visit.Load()
 	host := access.Host(r.RemoteAddr)
 	switch {
-	case !by.mayTry(host):
+	case !by.failures.Allows(host):
 		return http.StatusTooManyRequests, "too many failed authentication attempts; try again in a minute"
 	case by.Token != nil && by.Token(password):
 		return http.StatusOK, ""

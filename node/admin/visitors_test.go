@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"odradek/node/internal/authlimit"
 )
 
 const numbers = `# TYPE a gauge
@@ -101,7 +103,7 @@ func TestStrangers(t *testing.T) {
 	if code, _ := ask("127.0.0.1", "/metrics/detail", "", "X-Forwarded-For", "10.0.0.9"); code != 401 {
 		t.Errorf("through a proxy: %d", code)
 	}
-	for range refusedMax {
+	for range authlimit.MaxFailures {
 		if code, _ := ask("10.0.0.8", "/metrics", "eve"); code != 401 {
 			t.Errorf("a wrong login: %d", code)
 		}

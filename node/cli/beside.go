@@ -25,6 +25,8 @@ type Beside struct {
 	Console func(Pages) (handler http.Handler, stop func(), err error)
 	// Groups tells Prometheus how far the groups are behind that the node of this door coordinates; nil: nobody does.
 	Groups func(runtime.Door) (groups prometheus.Collector, stop func(), err error)
+	// Registry starts the schema registry of a broker. If it is nil, the node serves no registry.
+	Registry func(*runtime.Node, *slog.Logger) (Registry, error)
 }
 
 // Pages are what a console is to show, and to whom.
@@ -38,8 +40,10 @@ type Pages struct {
 
 // attached is what runs beside a node.
 type attached struct {
-	console string // its address; nothing: there is none
-	stops   []func()
+	console  string // its address; nothing: there is none
+	registry string // the URL of the schema registry, if any
+	metrics  []prometheus.Collector
+	stops    []func()
 }
 
 func (a *attached) stop() {
@@ -50,16 +54,15 @@ func (a *attached) stop() {
 }
 
 // attach lets the admin listener look at the node, and starts what runs beside it. What fails is told, and the node serves without it.
-func attach(b *Beside, node *runtime.Node, adm *admin.Server, given *settings.Settings, cfg *config.Node,
-	log *slog.Logger) *attached {
-	a := new(attached)
+func (a *attached) attach(b *Beside, node *runtime.Node, adm *admin.Server, given *settings.Settings, cfg *config.Node,
+	log *slog.Logger) {
 	if adm == nil {
-		return a
+		return
 	}
 	adm.Troubles(node.Troubles)
 	adm.Checks(node.Checks)
 	admit(adm, node)
-	more := []prometheus.Collector{troubles{node.Assess}}
+	more := append([]prometheus.Collector{troubles{node.Assess}}, a.metrics...)
 	own, ok := node.OwnDoor()
 	switch {
 	case b.Groups == nil:
@@ -85,7 +88,7 @@ func attach(b *Beside, node *runtime.Node, adm *admin.Server, given *settings.Se
 		adm.Hosts(hosts(given.Process("console.hosts")))
 	}
 	if b.Console == nil {
-		return a
+		return
 	}
 	door, ok := node.UsersDoor()
 	mode, off := consoleMode(given.Process("console.mode"), local, &door)
@@ -94,7 +97,7 @@ func attach(b *Beside, node *runtime.Node, adm *admin.Server, given *settings.Se
 	}
 	if off != "" {
 		adm.Console(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, off, http.StatusNotFound) }))
-		return a
+		return
 	}
 	asked := given.Process("console.mode") != ""
 	var pages http.Handler
@@ -106,14 +109,13 @@ func attach(b *Beside, node *runtime.Node, adm *admin.Server, given *settings.Se
 	}
 	if err != nil {
 		log.Warn("there is no console", "reason", err.Error())
-		return a
+		return
 	}
 	if len(door.Mechanisms) > 0 {
 		adm.ConsoleHasLogins()
 	}
 	adm.Console(pages)
 	a.console, a.stops = adm.URL(), append(a.stops, stop)
-	return a
 }
 
 // consoleMode is what a console may do, or why there is none.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/core/config"
 	"odradek/core/record"
 	"odradek/internal/input/jsonfile"
 	"odradek/internal/input/textfile"
@@ -30,6 +31,9 @@ const nodesMax = 32
 // be typed as it stands there.
 const firstBroker = 19092
 
+// firstRegistry is the port of the first node's schema registry, if that range of ports is free.
+const firstRegistry = 18081
+
 // clusterFile keeps what a local cluster was started with, in its directory: the same again on the same data.
 const clusterFile = "cluster.json"
 
@@ -45,6 +49,7 @@ type planNode struct {
 	Broker     int `json:"broker"`
 	Controller int `json:"controller,omitempty"` // 0: it is no controller
 	Admin      int `json:"admin"`
+	Registry   int `json:"registry,omitempty"` // 0 in the file of an earlier release, whose nodes serve none
 }
 
 // RunCluster makes `odradek cluster --nodes N` of the command that looks at clusters.
@@ -60,6 +65,8 @@ data in DIR/n1, DIR/n2 and so on. The first three nodes are brokers and controll
 only brokers. When all nodes are ready, the command prints their addresses:
 
   bootstrap 127.0.0.1:19092,127.0.0.1:19093,127.0.0.1:19094
+
+Each node also serves the schema registry, on port 18081 and up if those ports are free.
 
 If you run the command again with the same --data, the cluster keeps its ports and data. If a node
 exits, the command reports it, and you can restart the node with "odradek cluster start". Ctrl-C
@@ -110,7 +117,7 @@ func checkSet(set []string) error {
 		}
 		switch key {
 		case "node.id", "broker.id", "process.roles", "listeners", "advertised.listeners", "controller.listener.names", "controller.quorum.voters", "log.dir", "log.dirs",
-			"metadata.log.dir", "admin.listener", "inter.broker.listener.name":
+			"metadata.log.dir", "admin.listener", "inter.broker.listener.name", config.RegistryListenerKey:
 			return fmt.Errorf("--set %s is not allowed, because a local cluster sets this property for each node; to "+
 				"choose it yourself, run the nodes with odradek serve", key)
 		}
@@ -172,13 +179,17 @@ func newPlan(nodes int) (*plan, error) {
 		}
 	}
 	p := &plan{ClusterID: id.String()}
-	ports, err := freeport.Ports(3 * nodes)
+	ports, err := freeport.Ports(4 * nodes)
 	if err != nil {
 		return nil, err
 	}
+	registries := freeport.Run(firstRegistry, nodes)
+	if registries == nil || slices.ContainsFunc(registries, func(port int) bool { return slices.Contains(ports, port) }) {
+		registries = ports[3*nodes:]
+	}
 	preferBrokers(ports, freeport.Run(firstBroker, nodes))
 	for i := range nodes {
-		n := planNode{ID: i + 1, Broker: ports[3*i], Admin: ports[3*i+1]}
+		n := planNode{ID: i + 1, Broker: ports[3*i], Admin: ports[3*i+1], Registry: registries[i]}
 		if i < votersMax {
 			n.Controller = ports[3*i+2]
 		}
@@ -219,6 +230,9 @@ func (p *plan) arguments(n planNode, data string, set []string) []string {
 		{"controller.listener.names", "CONTROLLER"}, {"controller.quorum.voters", strings.Join(voters, ",")}, {"inter.broker.listener.name", "PLAINTEXT"},
 		{"log.dirs", ""}, {"log.dir", ""}, {"admin.listener", fmt.Sprintf("127.0.0.1:%d", n.Admin)}} {
 		args = append(args, "--set", entry[0]+"="+entry[1])
+	}
+	if n.Registry != 0 {
+		args = append(args, "--set", fmt.Sprintf("%s=127.0.0.1:%d", config.RegistryListenerKey, n.Registry))
 	}
 	return args
 }

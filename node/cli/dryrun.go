@@ -35,7 +35,7 @@ func (f *serveFlags) dryRun(given *settings.Settings, cfg *config.Node) []error 
 	errs = append(errs, runtime.Validate(s.options)...)
 	_, err := os.Stat(filepath.Join(dirs[0], "meta.properties"))
 	mayBeRunning := !errors.Is(err, os.ErrNotExist)
-	for _, address := range listenAddresses(cfg) {
+	for _, address := range s.listenAddresses(cfg) {
 		if err := probeAddress(address, mayBeRunning); err != nil {
 			errs = append(errs, err)
 		}

@@ -16,16 +16,19 @@ import (
 
 // tellReady tells what runs where: who collects logs in a line of them, and people by the banner.
 func tellReady(out io.Writer, given *settings.Settings, log *slog.Logger, node *runtime.Node, cfg *config.Node,
-	adm *admin.Server, console string) {
+	adm *admin.Server, beside *attached) {
 	if given.Process("log.format") != "json" {
-		banner(out, node, cfg, adm, console)
+		banner(out, node, cfg, adm, beside)
 		return
 	}
 	clients, controllers := listening(node, cfg)
 	said := []any{"clients", strings.Join(clients, ","), "controllers", strings.Join(controllers, ","), "data",
 		strings.Join(cfg.LogDirs, ","), "durable", cfg.Topic.Durable()}
 	if adm != nil {
-		said = append(said, "admin", adm.URL(), "console", console)
+		said = append(said, "admin", adm.URL(), "console", beside.console)
+	}
+	if beside.registry != "" {
+		said = append(said, "registry", beside.registry)
 	}
 	log.Info("Odradek is ready", said...)
 }

@@ -77,7 +77,8 @@ func Serve(beside Beside) *cobra.Command {
 		Use:   "serve [SERVER.PROPERTIES]",
 		Short: "Run a node as a broker, a controller or both",
 		Long: `Runs a node. By default, the node is both broker and controller, stores its data in ./odradek-data
-and listens on 127.0.0.1:9092. You need no configuration and no format step.
+and listens on 127.0.0.1:9092. You need no configuration and no format step. Without a configuration,
+the node also serves the schema registry on 127.0.0.1:8081.
 
 You can set Kafka's broker properties in a server.properties file (--config), in KAFKA_* environment
 variables (KAFKA_NUM_PARTITIONS for num.partitions) and with --set. Each source overrides the
@@ -167,6 +168,10 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	defer adm.Close()
 	tellGiven(log, given, cfg)
 	options := checked.options
+	if err := checked.registry.listen(&f.beside, &options); err != nil {
+		return err
+	}
+	defer checked.registry.endpoint.Close()
 	if err := openDirs(ctx, &options, cfg.Directories(), log); err != nil {
 		return err
 	}
@@ -188,12 +193,22 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	}
 	maintainReserves(node, &options)
 	adm.Stats(func() any { return stats(node, options.FS) })
-	beside := attach(&f.beside, node, adm, given, cfg, log)
+	beside := new(attached)
 	defer beside.stop()
+	if err := checked.registry.serve(&f.beside, beside, node, log); err != nil {
+		return errors.Join(err, shutDown(node, log))
+	}
+	beside.attach(&f.beside, node, adm, given, cfg, log)
 	adm.Ready(true)
-	tellReady(out, given, log, node, cfg, adm, beside.console)
+	tellReady(out, given, log, node, cfg, adm, beside)
 	serves()
 	go renewOnHangup(ctx, hangup, node, f, given, log)
+	return awaitShutdown(ctx, stop, node, adm, beside, log)
+}
+
+// awaitShutdown returns after a signal has stopped the node, or after a fatal error.
+func awaitShutdown(ctx context.Context, stop func(), node *runtime.Node, adm *admin.Server, beside *attached,
+	log *slog.Logger) error {
 	select {
 	case <-ctx.Done():
 		stop() // a second signal ends the process at once
@@ -284,7 +299,7 @@ func listening(node *runtime.Node, cfg *config.Node) (clients, controllers []str
 }
 
 // banner tells a person what runs where, and what an acknowledgement means here.
-func banner(out io.Writer, node *runtime.Node, cfg *config.Node, adm *admin.Server, console string) {
+func banner(out io.Writer, node *runtime.Node, cfg *config.Node, adm *admin.Server, beside *attached) {
 	clients, controllers := listening(node, cfg)
 	durability := "durable: acks=1 and acks=all wait for fsync (flush.messages=1, group commit)"
 	if !cfg.Topic.Durable() {
@@ -305,7 +320,8 @@ func banner(out io.Writer, node *runtime.Node, cfg *config.Node, adm *admin.Serv
 	if adm != nil {
 		line("admin", adm.URL())
 	}
-	line("console", console)
+	line("console", beside.console)
+	line("registry", beside.registry)
 	_, _ = out.Write(text)
 }
 

@@ -15,8 +15,9 @@ import (
 
 // startup is what a node starts with, apart from its directories.
 type startup struct {
-	options runtime.Options
-	admin   adminSetup
+	options  runtime.Options
+	admin    adminSetup
+	registry registryListener
 }
 
 // validate checks the flags and the settings of the process, and reads the files that they name. serve and doctor both
@@ -31,11 +32,13 @@ func (f *serveFlags) validate(given *settings.Settings, cfg *config.Node, log *s
 	var err error
 	s.admin, err = readAdmin(cfg, given)
 	check(err)
+	s.registry, err = readRegistry(cfg, given, log)
+	check(err)
 	if s.options, err = f.options(given, cfg, log); err != nil {
 		check(UsageError{err})
 	}
 	check(settings.CheckDistinct(cfg.Directories()))
-	check(checkPorts(listenAddresses(cfg)))
+	check(checkPorts(s.listenAddresses(cfg)))
 	return s, errs
 }
 
@@ -47,10 +50,16 @@ type listenAddress struct {
 
 const adminListener = "admin.listener"
 
-func listenAddresses(cfg *config.Node) (out []listenAddress) {
-	if host, port, err := net.SplitHostPort(cfg.AdminListener); err == nil {
-		out = append(out, listenAddress{adminListener, host, port})
+// httpAddress returns the address of an HTTP listener, or nothing if the listener is disabled.
+func httpAddress(key, address string) []listenAddress {
+	if host, port, err := net.SplitHostPort(address); err == nil {
+		return []listenAddress{{key, host, port}}
 	}
+	return nil
+}
+
+func (s *startup) listenAddresses(cfg *config.Node) []listenAddress {
+	out := slices.Concat(httpAddress(adminListener, cfg.AdminListener), s.registry.addresses())
 	for _, l := range slices.Concat(cfg.Controllers, cfg.Listeners) {
 		out = append(out, listenAddress{"listener " + l.Name, l.Host, strconv.Itoa(int(l.Port))})
 	}

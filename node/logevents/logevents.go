@@ -22,7 +22,7 @@ type Event struct {
 	Action      string // Markdown; empty if the operator has nothing to do
 }
 
-var events = slices.Concat(stateEvents, nodeEvents, configEvents, storageEvents, securityEvents)
+var events = slices.Concat(stateEvents, nodeEvents, configEvents, storageEvents, securityEvents, registryEvents)
 
 // Find returns the event of a msg value.
 func Find(msg string) (Event, bool) {

@@ -52,6 +52,7 @@ func TestPage(t *testing.T) {
 		{"Configuration", configEvents},
 		{"Disks and the flight recorder", storageEvents},
 		{"Client connections and security", securityEvents},
+		{"Schema registry and HTTP listeners", registryEvents},
 	} {
 		page += "\n## " + section.title + "\n\n| `msg` | Level | Fields | Meaning | Action |\n|---|---|---|---|---|\n"
 		byMsg := func(a, b Event) int { return strings.Compare(strings.ToLower(a.Msg), strings.ToLower(b.Msg)) }

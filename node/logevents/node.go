@@ -6,7 +6,7 @@ import "log/slog"
 var nodeEvents = []Event{
 	{Msg: "odradek starts", Level: slog.LevelInfo, Fields: "version revision go node",
 		Description: "the node is starting"},
-	{Msg: "Odradek is ready", Level: slog.LevelInfo, Fields: "clients controllers data durable admin console",
+	{Msg: "Odradek is ready", Level: slog.LevelInfo, Fields: "clients controllers data durable admin console registry",
 		Description: "the node accepts connections at the listed addresses"},
 	{Msg: "stopping", Level: slog.LevelInfo,
 		Description: "graceful shutdown has begun"},

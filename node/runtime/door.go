@@ -93,6 +93,15 @@ func (n *Node) door(listener string) (Door, bool) {
 	if host, port, err := net.SplitHostPort(bound); err == nil && net.ParseIP(host).IsUnspecified() {
 		bound = net.JoinHostPort("127.0.0.1", port)
 	}
+	dial := tcp.Dial
+	if n.around.Bind != nil && n.around.Dial != nil { // an in-memory network knows only the configured address
+		dial = n.around.Dial
+		for _, l := range n.cfg.Listeners {
+			if l.Name == listener {
+				bound = net.JoinHostPort(l.Host, strconv.Itoa(int(l.Port)))
+			}
+		}
+	}
 	var told string
 	for _, a := range n.cfg.Advertised {
 		if a.Name == listener {
@@ -103,7 +112,7 @@ func (n *Node) door(listener string) (Door, bool) {
 		if address == told {
 			address = bound
 		}
-		return tcp.Dial(ctx, address)
+		return dial(ctx, address)
 	}}, true
 }
 
@@ -188,3 +197,6 @@ func aloneLogin(cfg *config.Node, entries []config.Entry) *security.Credentials 
 	}
 	return nil
 }
+
+// Config returns the configuration that the node started with. You must not modify it.
+func (n *Node) Config() *config.Node { return n.cfg }

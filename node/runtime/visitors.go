@@ -22,7 +22,7 @@ type visitors struct {
 }
 
 // visitorsMax is how many are remembered.
-const visitorsMax = 100
+const visitorsMax = 10_000
 
 // Errors of Visit.
 var (
@@ -36,18 +36,35 @@ var (
 // mechanisms the listeners have, and those of PLAIN. Without a name the password is a token of an
 // identity provider's.
 func (n *Node) Visit(user string, password security.Secret, host string) error {
-	if user == "" {
-		var err error
-		if user, err = n.bearer(password); err != nil {
-			return err
-		}
-	} else if !n.knows(user, password) {
-		return ErrVisitor
+	principal, err := n.Authenticate(user, password)
+	if err != nil {
+		return err
 	}
-	who := &access.Subject{Principal: access.Principal{Type: "User", Name: user}, Host: host}
-	if env := n.env.Load(); env != nil && env.Rules != nil && !env.Rules.Allows(who, kmsg.ACLOperationDescribe,
+	who := &access.Subject{Principal: principal, Host: host}
+	if rules := n.ACLs(); rules != nil && !rules.Allows(who, kmsg.ACLOperationDescribe,
 		kmsg.ACLResourceTypeCluster, access.ClusterName) {
 		return ErrMayNot
+	}
+	return nil
+}
+
+// Authenticate verifies the password of a PLAIN or SCRAM user. If user is empty, the secret is an OAuth token.
+func (n *Node) Authenticate(user string, secret security.Secret) (principal access.Principal, err error) {
+	if user == "" {
+		user, err = n.bearer(secret)
+	} else if !n.knows(user, secret) {
+		err = ErrVisitor
+	}
+	if err != nil {
+		return principal, err
+	}
+	return access.Principal{Type: "User", Name: user}, nil
+}
+
+// ACLs returns the current authorization rules, or nil if the node has no authorizer.
+func (n *Node) ACLs() *access.Rules {
+	if env := n.env.Load(); env != nil {
+		return env.Rules
 	}
 	return nil
 }

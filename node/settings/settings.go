@@ -72,6 +72,10 @@ func Gather(s Sources) (*Settings, error) {
 	}
 	if s.File == "" && !slices.ContainsFunc(out.Given, func(g Given) bool { return g.Origin != bySet || g.Key == "controller.quorum.voters" }) {
 		out.Given = slices.Insert(out.Given, 0, Given{config.Entry{Key: "group.initial.rebalance.delay.ms", Value: "0"}, Embedded})
+		if out.Origin("listeners") == "" {
+			registry := config.Entry{Key: config.RegistryListenerKey, Value: "127.0.0.1:8081"}
+			out.Given = slices.Insert(out.Given, 1, Given{registry, Embedded})
+		}
 	}
 	out.addJaasFile()
 	return out, nil

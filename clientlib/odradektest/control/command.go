@@ -75,6 +75,8 @@ func Command() *cobra.Command {
 	cmd.Flags().StringArrayVar(&f.set, "set", nil, "broker config as key=value (repeatable)")
 	cmd.Flags().BoolVar(&f.LikeProduction, "like-production", false,
 		"use the production defaults instead of the settings that speed up tests")
+	cmd.Flags().BoolVar(&f.Registry, "registry", false,
+		"serve the schema registry on a free port, and print its URL in the field \"registry\"")
 	cmd.Flags().IntVar(&f.Port, "port", 0,
 		"port of the first broker; other brokers use the following ports (default: free ports)")
 	cmd.Flags().BoolVar(&f.ignoreStdin, "ignore-stdin", false,
@@ -137,8 +139,11 @@ func run(ctx context.Context, o rig.Options, out io.Writer) error {
 	secret := "/" + rand.Text() // a page in a browser reaches this port, too
 	server := &http.Server{Handler: newVerbs(c).at(secret), ReadHeaderTimeout: headerTime}
 	go server.Serve(l)
-	err = json.NewEncoder(out).Encode(map[string]string{"bootstrap": c.Addr(),
-		"control": "http://" + l.Addr().String() + secret})
+	addresses := map[string]string{"bootstrap": c.Addr(), "control": "http://" + l.Addr().String() + secret}
+	if url, _, err := c.Registry(); err == nil {
+		addresses["registry"] = url
+	}
+	err = json.NewEncoder(out).Encode(addresses)
 	if err == nil {
 		<-ctx.Done()
 	}

@@ -146,7 +146,7 @@ func (o *Operation) retry(step Step) Step {
 
 // Expire ends an operation that has run out of time. After a Timeout error, a write may or may not take effect.
 func (o *Operation) Expire() Step {
-	err := cmp.Or(o.cause, Errorf(Timeout, "The write timed out behind other writes to the schemas topic."))
+	err := cmp.Or(o.cause, Errorf(Timeout, "The write to the schemas topic timed out."))
 	switch {
 	case o.committed:
 		return Step{Response: o.pending.Response}

@@ -45,6 +45,7 @@ type Options struct {
 	Topics         []Topic
 	Settings       map[string]string
 	LikeProduction bool
+	Registry       bool   // serve the schema registry
 	Port           int    // of the first broker, the others' follow; 0: free ones
 	InMemory       bool   // there are no sockets: clients come by Dial
 	Record         string // folder in which each node records itself; empty: none does
@@ -55,14 +56,15 @@ type Options struct {
 type Cluster struct {
 	Rules faults.Rules
 
-	options Options
-	network *network
-	nodes   []*node // the brokers by id, then the controller
-	ahead   atomic.Int64
-	log     logLines
-	ctx     context.Context // ends with Close
-	end     context.CancelFunc
-	running sync.WaitGroup
+	options  Options
+	network  *network
+	registry *registryFront // nil unless options.Registry is set
+	nodes    []*node        // the brokers by id, then the controller
+	ahead    atomic.Int64
+	log      logLines
+	ctx      context.Context // ends with Close
+	end      context.CancelFunc
+	running  sync.WaitGroup
 
 	mu   sync.Mutex
 	made []string // topics, elsewhere
@@ -75,6 +77,9 @@ func Start(ctx context.Context, o Options) (*Cluster, error) {
 	}
 	if err := checkSettings(o.Settings); err != nil {
 		return nil, err
+	}
+	if o.Registry && o.Elsewhere != "" {
+		return nil, fmt.Errorf("cannot start a schema registry: %w", ErrElsewhere)
 	}
 	c := &Cluster{options: o, network: newNetwork()}
 	c.ctx, c.end = context.WithCancel(context.Background())
@@ -95,6 +100,11 @@ func (c *Cluster) startNodes(ctx context.Context) error {
 	for id := range int32(c.options.Nodes) {
 		n := c.newNode(id + 1)
 		if err := n.openDoor(); err != nil {
+			return err
+		}
+	}
+	if c.options.Registry {
+		if err := c.openRegistry(); err != nil {
 			return err
 		}
 	}
@@ -191,6 +201,7 @@ func (c *Cluster) Report() string {
 // Close ends everything. Elsewhere it deletes the topics that it has made.
 func (c *Cluster) Close() error {
 	c.end()
+	c.closeRegistry()
 	for _, n := range c.nodes {
 		if n.door != nil {
 			_ = n.door.Close()

@@ -31,6 +31,8 @@ type node struct {
 	busy   chan struct{}                // taken by who starts, ends or pauses it
 	runs   atomic.Pointer[runtime.Node] // nil: it does not
 	paused atomic.Pointer[pause]        // nil: it is not
+
+	registry atomic.Pointer[nodeRegistry] // nil while the node serves no schema registry
 }
 
 // pause is a time in which a node does nothing.
@@ -119,7 +121,7 @@ func (n *node) start(ctx context.Context) error {
 		return fmt.Errorf("node %d failed to start: %w", n.id, err)
 	}
 	n.runs.Store(r)
-	return nil
+	return n.startRegistry(r)
 }
 
 // kill ends the node, if it runs. Network and disk go first: nothing of its end reaches anybody.
@@ -128,6 +130,7 @@ func (n *node) kill(power bool) {
 	n.c.network.plug(n.id, false)
 	n.disk.crash(power)
 	n.resume()
+	n.stopRegistry()
 	if r != nil {
 		r.Discard()
 	}
@@ -135,6 +138,7 @@ func (n *node) kill(power bool) {
 
 func (n *node) stop(ctx context.Context) error {
 	n.resume()
+	n.stopRegistry()
 	err := n.runs.Swap(nil).Stop(ctx)
 	n.kill(true)
 	return err

@@ -52,6 +52,10 @@ func checkSettings(set map[string]string) error {
 		if slices.Contains(fixed, key) {
 			return fmt.Errorf("%s cannot be set: the test broker manages its own addresses and storage", key)
 		}
+		if key == config.RegistryListenerKey || key == "schema.registry.ssl" {
+			return fmt.Errorf("%s cannot be set: use --registry or odradektest.Registry() to serve the schema "+
+				"registry on a free port", key)
+		}
 		if err := config.CheckKnown(key); err != nil {
 			return err
 		}
@@ -85,6 +89,9 @@ func (c *Cluster) settings(n *node) (list []contract.KeyValue) {
 		all["process.roles"], all["listeners"] = "controller", "CONTROLLER://"+address(n.id, controllersPort)
 		delete(all, "advertised.listeners")
 		delete(all, "inter.broker.listener.name")
+	}
+	if c.registry != nil && n.id != Controller {
+		all[config.RegistryListenerKey] = c.registry.address
 	}
 	if !c.options.LikeProduction {
 		maps.Copy(all, forTests)

@@ -1,0 +1,109 @@
+package rig
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"net"
+	"net/http"
+
+	"odradek/clientlib/registry"
+	"odradek/core/config"
+	"odradek/node/httpapi"
+	"odradek/node/runtime"
+)
+
+// registryInMemory is the address of the schema registry on the in-memory network.
+const registryInMemory = "registry.invalid:8081"
+
+// registryFront is the cluster's one registry address. Like a load balancer, it passes each request to a running
+// broker, so the URL keeps working when a test stops brokers.
+type registryFront struct {
+	address   string
+	server    *http.Server
+	transport *http.Transport
+}
+
+// nodeRegistry is the schema registry of one running broker.
+type nodeRegistry struct {
+	store   *registry.Store
+	handler http.Handler
+}
+
+// openRegistry must be called after the brokers are in c.nodes, and before they start.
+func (c *Cluster) openRegistry() error {
+	brokers := c.brokers()
+	front := &registryFront{address: registryInMemory}
+	front.server = &http.Server{ReadHeaderTimeout: Patience,
+		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			for _, n := range brokers {
+				if running := n.registry.Load(); running != nil && n.serving() != nil {
+					running.handler.ServeHTTP(w, r)
+					return
+				}
+			}
+			httpapi.WriteError(w, http.StatusServiceUnavailable, "No broker of the test cluster is running.")
+		})}
+	front.transport = &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return c.network.dial(ctx, outside, registryInMemory)
+	}}
+	c.registry = front
+	inMemory, err := c.network.listen(outside, registryInMemory)
+	if err != nil {
+		return err
+	}
+	c.running.Go(func() { _ = front.server.Serve(inMemory) })
+	if c.options.InMemory {
+		return nil
+	}
+	socket, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return err
+	}
+	front.address = socket.Addr().String()
+	c.running.Go(func() { _ = front.server.Serve(socket) })
+	return nil
+}
+
+func (c *Cluster) closeRegistry() {
+	if c.registry != nil {
+		_ = c.registry.server.Close()
+		c.registry.transport.CloseIdleConnections()
+	}
+}
+
+// Registry returns the URL of the schema registry, and an HTTP client that reaches it without a socket.
+func (c *Cluster) Registry() (url string, client *http.Client, err error) {
+	if c.registry == nil {
+		return "", nil, errors.New("the schema registry is not enabled: pass odradektest.Registry() to Start")
+	}
+	return "http://" + c.registry.address, &http.Client{Transport: c.registry.transport}, nil
+}
+
+func (n *node) startRegistry(broker *runtime.Node) error {
+	if n.c.registry == nil || n.id == Controller {
+		return nil
+	}
+	var entries []config.Entry
+	for _, setting := range n.c.settings(n) {
+		entries = append(entries, config.Entry{Key: setting.Key, Value: setting.Value})
+	}
+	log, cfg := slog.New(nodeLog{n}), broker.Config()
+	endpoint, err := httpapi.New(httpapi.Options{Name: "schema.registry", Address: n.c.registry.address, Log: log},
+		cfg, entries)
+	if err != nil {
+		return err
+	}
+	store, err := registry.NewStore(broker, log)
+	if err != nil {
+		return err
+	}
+	n.registry.Store(&nodeRegistry{store, endpoint.Guard(broker, registry.NewServer(store))})
+	return nil
+}
+
+func (n *node) stopRegistry() {
+	if running := n.registry.Swap(nil); running != nil {
+		running.store.Close()
+	}
+}

@@ -1,0 +1,204 @@
+// Package registry is the schema registry that runs inside a broker. A [Store] keeps the schemas topic in memory and
+// appends to it, and a [Server] serves Confluent's REST API. Package state makes all decisions.
+//
+// To use a registry from an application, see package odradek/clientlib/schema.
+package registry
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"odradek/clientlib"
+	"odradek/clientlib/registry/state"
+	"odradek/clientlib/schema"
+	"odradek/core/config"
+	"odradek/node/runtime"
+)
+
+var errStopping = errors.New("the node is shutting down")
+
+// Store is a broker's copy of the schemas topic. It opens no connection and starts no goroutine until it is used.
+type Store struct {
+	node    *runtime.Node
+	nodeID  int32
+	cfg     config.Registry
+	log     *slog.Logger
+	formats *formatCache
+	// A broker responds in order on each connection, so long polls and appends have their own clients.
+	reads, polls, writes *clientlib.Client
+
+	catchUpTimeout, writeTimeout time.Duration
+
+	view      atomic.Pointer[state.View]
+	loaded    atomic.Bool   // the store has reached the end of the topic at least once
+	conflicts atomic.Int64  // appends whose condition failed
+	wake      chan struct{} // signals that requested has increased
+	writing   chan struct{} // held while a request appends, so that this node's writes do not conflict
+	reader    *reader       // owned by the goroutine that runs the rounds
+
+	ctx     context.Context
+	cancel  context.CancelFunc
+	running sync.WaitGroup
+
+	mu                   sync.Mutex
+	requested, completed uint64        // catch-up calls that have started, and that a round has satisfied
+	progress             chan struct{} // closed when completed increases
+	failure              error         // of the latest round
+}
+
+// NewStore returns the store of a running broker. It connects as the node's own principal.
+func NewStore(node *runtime.Node, log *slog.Logger) (*Store, error) {
+	cfg := node.Config().Registry
+	door, ok := node.OwnDoor()
+	if !ok {
+		return nil, fmt.Errorf("the node has no credentials to read the topic %s; set "+
+			"sasl.mechanism.inter.broker.protocol, and add the username and password of a super user to "+
+			"sasl.jaas.config", cfg.Topic)
+	}
+	return newStore(node, door, cfg, log)
+}
+
+func newStore(node *runtime.Node, door runtime.Door, cfg config.Registry, log *slog.Logger) (*Store, error) {
+	s := &Store{node: node, nodeID: door.NodeID, cfg: cfg, log: log, formats: newFormatCache(),
+		catchUpTimeout: 5 * time.Second, writeTimeout: 10 * time.Second,
+		wake: make(chan struct{}, 1), writing: make(chan struct{}, 1), progress: make(chan struct{})}
+	for _, client := range []**clientlib.Client{&s.reads, &s.polls, &s.writes} {
+		var err error
+		*client, err = clientlib.New(clientlib.Config{Bootstrap: door.Address, Login: door.Login, Dial: door.Dial,
+			ClientID: "odradek-schema-registry", ConditionalAppends: true, Timeout: transferTimeout,
+			Connection: clientlib.ConnectionConfig{RequestTimeout: transferTimeout}})
+		if err != nil {
+			return nil, err
+		}
+	}
+	s.reader = &reader{store: s,
+		state: state.New(state.Options{Formats: s.formats, Level: cfg.Compatibility, MaxSchemaBytes: cfg.MaxSchemaBytes})}
+	s.view.Store(s.reader.state.View())
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	return s, nil
+}
+
+// Close fails the pending calls and closes the store's connections.
+func (s *Store) Close() {
+	s.mu.Lock()
+	s.cancel()
+	s.mu.Unlock()
+	s.reads.Close()
+	s.polls.Close()
+	s.writes.Close()
+	s.running.Wait()
+}
+
+// View returns the current snapshot without taking a lock. It is empty until the first catch-up has finished. After
+// a catch-up has found the topic, the store follows it in the background.
+func (s *Store) View() *state.View { return s.view.Load() }
+
+// Parsed parses a version of the given view, or returns it from a bounded cache.
+func (s *Store) Parsed(view *state.View, version *state.Version) (schema.Parsed, error) {
+	return s.formats.parse(view, version.Subject, &version.Schema, true)
+}
+
+// CatchUp waits, for at most five seconds, until View includes every change that any node acknowledged before the
+// call. Concurrent calls share one request to the partition's leader. It never creates the topic.
+func (s *Store) CatchUp(ctx context.Context) error {
+	ticket := s.requestRound()
+	ctx, cancel := context.WithTimeout(ctx, s.catchUpTimeout)
+	defer cancel()
+	for {
+		s.mu.Lock()
+		done, progress, failure := s.completed >= ticket, s.progress, s.failure
+		s.mu.Unlock()
+		switch {
+		case done:
+			return nil
+		case ctx.Err() != nil:
+			return cmp.Or(failure, fmt.Errorf("timed out reading %s from its leader", s.cfg.Topic))
+		}
+		select {
+		case <-progress:
+		case <-ctx.Done():
+		case <-s.ctx.Done():
+			return errStopping
+		}
+	}
+}
+
+func (s *Store) requestRound() (ticket uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.requested++; s.requested == 1 && s.ctx.Err() == nil {
+		s.running.Go(s.runRounds)
+	}
+	select {
+	case s.wake <- struct{}{}:
+	default:
+	}
+	return s.requested
+}
+
+// runRounds catches up whenever a caller asks, and retries until it succeeds.
+func (s *Store) runRounds() {
+	for {
+		select {
+		case <-s.wake:
+		case <-s.ctx.Done():
+			return
+		}
+		started, warned := time.Now(), false
+		for backoff := 5 * time.Millisecond; ; backoff = min(2*backoff, 500*time.Millisecond) {
+			err := s.round()
+			if err == nil || !sleep(s.ctx, backoff) {
+				break
+			}
+			if !warned && time.Since(started) > s.catchUpTimeout {
+				warned = true
+				s.log.Warn("schemas-unavailable", "topic", s.cfg.Topic, "reason", err.Error())
+			}
+		}
+	}
+}
+
+// round satisfies only the callers that arrived before it began. Later ones may know of a later write.
+func (s *Store) round() error {
+	s.mu.Lock()
+	tickets := s.requested
+	s.mu.Unlock()
+	err := s.reader.readToEnd(s.ctx)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.failure = err; err == nil {
+		s.loaded.Store(true)
+		close(s.progress)
+		s.completed, s.progress = tickets, make(chan struct{})
+	}
+	return err
+}
+
+// follow starts a round whenever the topic grows, so that deletions reach a node that only serves hits from memory.
+func (s *Store) follow() {
+	for s.ctx.Err() == nil {
+		_, err := s.fetch(s.ctx, s.polls, s.View().End(), 1, pollWait)
+		if _, exists := s.node.Image().Topic(s.cfg.Topic); exists || s.View().End() > 0 {
+			err = errors.Join(err, s.CatchUp(s.ctx))
+		}
+		if err != nil {
+			sleep(s.ctx, time.Second)
+		}
+	}
+}
+
+// sleep returns false if the context ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return ctx.Err() == nil
+	case <-ctx.Done():
+		return false
+	}
+}

@@ -1,0 +1,97 @@
+package cli
+
+import (
+	"fmt"
+	"log/slog"
+	"net/http"
+	"slices"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"odradek/core/config"
+	"odradek/core/contract"
+	"odradek/node/httpapi"
+	"odradek/node/runtime"
+	"odradek/node/settings"
+)
+
+// Registry is a running schema registry.
+type Registry struct {
+	Handler http.Handler
+	Metrics prometheus.Collector
+	Stop    func()
+}
+
+// registryListener is the HTTP listener of the schema registry.
+type registryListener struct {
+	endpoint *httpapi.Endpoint // nil if the node does not serve the registry
+	optional bool              // the user did not ask for it, so a failure is only a warning
+}
+
+// readRegistry validates the registry's settings. A node that is only a controller ignores them, so that all nodes can
+// share a configuration file.
+func readRegistry(cfg *config.Node, given *settings.Settings, log *slog.Logger) (r registryListener, err error) {
+	if cfg.Registry.Listener == "" || !cfg.Broker {
+		return r, nil
+	}
+	r.optional = given.Origin(config.RegistryListenerKey) == settings.Embedded
+	r.endpoint, err = httpapi.New(httpapi.Options{Name: "schema.registry", Address: cfg.Registry.Listener,
+		TLS: cfg.Registry.TLS, Hosts: hosts(given.Process("console.hosts") + "," + cfg.Registry.AdvertisedURL),
+		Log: log}, cfg, given.Entries())
+	if err = r.tolerate(err, log); err != nil {
+		return r, UsageError{err}
+	}
+	return r, nil
+}
+
+// addresses returns the address that must be free for the node to start, if there is one.
+func (r *registryListener) addresses() []listenAddress {
+	if r.endpoint == nil || r.optional {
+		return nil
+	}
+	return httpAddress(config.RegistryListenerKey, r.endpoint.Address())
+}
+
+// tolerate disables an optional registry after an error, and returns the error of a configured one.
+func (r *registryListener) tolerate(err error, log *slog.Logger) error {
+	if err == nil || !r.optional {
+		return err
+	}
+	log.Warn("schema-registry-disabled", "reason", err.Error())
+	r.endpoint.Close()
+	r.endpoint = nil
+	return nil
+}
+
+// listen binds the listener before the node starts, so that the node advertises only an address that it holds.
+func (r *registryListener) listen(b *Beside, o *runtime.Options) error {
+	if b.Registry == nil {
+		r.endpoint = nil
+	}
+	if r.endpoint != nil {
+		if err := r.tolerate(r.endpoint.Listen(), o.Log); err != nil {
+			return err
+		}
+	}
+	if r.endpoint != nil {
+		o.Config = append(o.Config, contract.KeyValue{Key: config.RegistryListenerKey, Value: r.endpoint.Address()})
+	} else if r.optional {
+		o.Config = slices.DeleteFunc(o.Config, func(e contract.KeyValue) bool { return e.Key == config.RegistryListenerKey })
+	}
+	return nil
+}
+
+// serve starts the registry of a running node.
+func (r *registryListener) serve(b *Beside, a *attached, node *runtime.Node, log *slog.Logger) error {
+	if r.endpoint == nil {
+		return nil
+	}
+	registry, err := b.Registry(node, log)
+	if err != nil {
+		return r.tolerate(fmt.Errorf("%s: %w", config.RegistryListenerKey, err), log)
+	}
+	r.endpoint.Serve(node, registry.Handler)
+	a.registry, a.metrics = r.endpoint.URL(), append(a.metrics, registry.Metrics)
+	a.stops = append(a.stops, r.endpoint.Close, registry.Stop)
+	return nil
+}
