@@ -1,0 +1,154 @@
+package schema
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+)
+
+// Serde converts between JSON and keys or values in the wire format. It caches schemas, so use one Serde for each set
+// of credentials. It is safe for concurrent use.
+type Serde struct {
+	client  *Client
+	format  Format
+	schemas cache
+}
+
+// NewSerde returns a Serde that fetches schemas with the client. Pass formats.Parse to support every schema type.
+func NewSerde(client *Client, format Format) *Serde { return &Serde{client: client, format: format} }
+
+// Decode converts a key or value to one line of JSON. Pass the value of the record's last [KeyHeader] or
+// [ValueHeader], or nil. Decode returns [ErrNoID] for null and for data that is not in the wire format.
+func (s *Serde) Decode(ctx context.Context, data, header []byte) ([]byte, error) {
+	frame, err := ParseFrame(data, header)
+	// Registries assign IDs from 1. Five zero bytes are how a small 64-bit integer starts.
+	if data == nil || err == nil && !frame.HasGUID && frame.ID <= 0 {
+		err = ErrNoID
+	}
+	if err != nil {
+		return nil, err
+	}
+	key := schemaKey{frame.ID, frame.GUID, frame.HasGUID}
+	parsed, err := s.fetch(ctx, key)
+	if err != nil {
+		return nil, err
+	}
+	payload, index, err := frame.Payload(parsed.Type())
+	if err == nil {
+		data, err = parsed.Decode(payload, index)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("the data does not match schema %s: %w", key, err)
+	}
+	return data, nil
+}
+
+// Encoder returns an encoder for the schema with an ID. The message is the full name of a Protobuf message, or empty
+// for the first message and for the other formats.
+func (s *Serde) Encoder(ctx context.Context, id int, message string) (*Encoder, error) {
+	parsed, err := s.fetch(ctx, schemaKey{id: id})
+	if err != nil {
+		return nil, err
+	}
+	return newEncoder(parsed, id, message)
+}
+
+// SubjectEncoder is like Encoder, for a version of a subject or the [Latest] one. It always asks the registry.
+func (s *Serde) SubjectEncoder(ctx context.Context, subject string, version int, message string) (*Encoder, error) {
+	found, err := s.client.Version(ctx, subject, version)
+	if err != nil {
+		return nil, err
+	}
+	parsed, _, err := s.parse(ctx, found)
+	if err != nil {
+		return nil, err
+	}
+	return newEncoder(parsed, found.ID, message)
+}
+
+type schemaKey struct {
+	id      int
+	guid    GUID
+	hasGUID bool
+}
+
+func (k schemaKey) String() string {
+	if k.hasGUID {
+		return k.guid.String()
+	}
+	return strconv.Itoa(k.id)
+}
+
+func (s *Serde) fetch(ctx context.Context, key schemaKey) (Parsed, error) {
+	parsed, err := s.schemas.get(ctx, key, func() (Parsed, int, error) {
+		path := "/schemas/ids/"
+		if key.hasGUID {
+			path = "/schemas/guids/"
+		}
+		found, err := s.client.getSchema(ctx, path+key.String())
+		if err != nil {
+			return nil, 0, err
+		}
+		return s.parse(ctx, found)
+	})
+	if err != nil {
+		return nil, fmt.Errorf("cannot load schema %s: %w", key, err)
+	}
+	return parsed, nil
+}
+
+// parse fetches a schema's references and parses it. It also returns the size of all text.
+func (s *Serde) parse(ctx context.Context, found Schema) (Parsed, int, error) {
+	size := len(found.Text)
+	imports, err := ResolveImports(qualified(found), true, func(ref Reference) (string, []Reference, error) {
+		imported, err := s.client.getSchema(ctx, versionPath(ref.Subject, ref.Version)+"?deleted=true")
+		size += len(imported.Text)
+		return imported.Text, qualified(imported), err
+	})
+	if err != nil {
+		return nil, 0, err
+	}
+	parsed, err := s.format(Source{Type: found.Type, Text: found.Text, Imports: imports, Lenient: true})
+	return parsed, size, err
+}
+
+// qualified returns a schema's references. Those that name no context get the context of the schema's subject.
+func qualified(s Schema) (references []Reference) {
+	for _, ref := range s.References {
+		if strings.HasPrefix(s.Subject, ":.") && !strings.HasPrefix(ref.Subject, ":.") {
+			context, _, _ := strings.Cut(s.Subject[1:], ":")
+			ref.Subject = ":" + context + ":" + ref.Subject
+		}
+		references = append(references, ref)
+	}
+	return references
+}
+
+// Encoder converts JSON to keys or values of one schema. It is safe for concurrent use.
+type Encoder struct {
+	parsed Parsed
+	id     int
+	index  []int
+}
+
+func newEncoder(parsed Parsed, id int, message string) (*Encoder, error) {
+	index, err := parsed.MessageIndex(message)
+	if err != nil {
+		return nil, err
+	}
+	return &Encoder{parsed, id, index}, nil
+}
+
+// Type returns the type of the encoder's schema.
+func (e *Encoder) Type() Type { return e.parsed.Type() }
+
+// Encode converts a JSON value to the wire format. The error names the field that does not match the schema.
+func (e *Encoder) Encode(json []byte) ([]byte, error) {
+	payload, err := e.parsed.Encode(json, e.index)
+	if err != nil {
+		return nil, err
+	}
+	prefix := AppendPrefix(make([]byte, 0, idPrefixSize+1+len(e.index)+len(payload)), e.Type(), e.id, e.index)
+	return append(prefix, payload...), nil
+}
