@@ -6,9 +6,14 @@ import (
 	"fmt"
 
 	"odradek/clientlib/schema"
+	"odradek/clientlib/schema/avro"
+	"odradek/clientlib/schema/jsonschema"
+	"odradek/clientlib/schema/protobuf"
 )
 
-var byType = map[schema.Type]schema.Format{}
+var byType = map[schema.Type]schema.Format{
+	schema.Avro: avro.Parse, schema.Protobuf: protobuf.Parse, schema.JSON: jsonschema.Parse,
+}
 
 // Parse is the [schema.Format] that selects the parser by the source's type.
 func Parse(source schema.Source) (schema.Parsed, error) {

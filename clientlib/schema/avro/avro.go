@@ -1,0 +1,53 @@
+// Package avro implements the Avro schema format. Canonical text and compatibility match Apache Avro's Java library.
+package avro
+
+import (
+	"fmt"
+	"sync"
+
+	codec "github.com/twmb/avro"
+
+	"odradek/clientlib/schema"
+	"odradek/clientlib/schema/internal/jsontree"
+	"odradek/clientlib/schema/internal/walk"
+)
+
+// Parse is the [schema.Format] for Avro.
+func Parse(source schema.Source) (schema.Parsed, error) {
+	p := parser{named: map[name]*node{}, lenient: true}
+	for _, imported := range source.Imports {
+		if _, err := p.document(imported.Text); err != nil {
+			return nil, fmt.Errorf("reference %q: %w", imported.Name, err)
+		}
+	}
+	p.lenient = source.Lenient
+	root, err := p.document(source.Text)
+	if err == nil {
+		err = p.finish()
+	}
+	if err != nil {
+		return nil, err
+	}
+	s := &parsed{root: root, document: p.documents}
+	s.codec = sync.OnceValues(func() (*codec.Schema, error) { return compile(root) })
+	if p.forwardReferences && !source.Lenient { // printing moves each definition to its first use
+		if err := jsontree.Check([]byte(s.Canonical()), false); err != nil {
+			return nil, err
+		}
+	}
+	return s, nil
+}
+
+type parsed struct {
+	walk.NoMessages
+	root     *node
+	document int
+	codec    func() (*codec.Schema, error)
+}
+
+func (s *parsed) Type() schema.Type  { return schema.Avro }
+func (s *parsed) Canonical() string  { return s.print(false) }
+func (s *parsed) Normalized() string { return s.print(true) }
+func (s *parsed) Serialized() string { return s.Canonical() }
+
+func (s *parsed) RecordName([]int) (string, error) { return s.root.String(), nil }

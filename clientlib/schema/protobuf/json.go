@@ -1,0 +1,77 @@
+package protobuf
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/dynamicpb"
+
+	"odradek/clientlib/schema/internal/jsontree"
+	"odradek/clientlib/schema/internal/walk"
+)
+
+func (s *parsed) Encode(text []byte, index []int) (payload []byte, err error) {
+	defer walk.Recover(&err)
+	descriptor, err := s.message(index)
+	if err == nil {
+		err = jsontree.Check(text, false)
+	}
+	if err != nil {
+		return nil, err
+	}
+	message := dynamicpb.NewMessage(descriptor)
+	if err := (protojson.UnmarshalOptions{Resolver: s.types}).Unmarshal(text, message); err != nil {
+		return nil, nameField(err, text)
+	}
+	payload, err = proto.MarshalOptions{Deterministic: true}.Marshal(message)
+	return payload, plain(err)
+}
+
+// nameField adds the field to those errors of the JSON mapping that have only a position.
+func nameField(err error, text []byte) error {
+	_, located, _ := strings.Cut(err.Error(), "(line ")
+	_, cause, _ := strings.Cut(located, "): ")
+	var line, column int
+	if n, _ := fmt.Sscanf(located, "%d:%d", &line, &column); n < 2 || strings.Contains(cause, " field ") {
+		return plain(err)
+	}
+	rest := text
+	for ; line > 1; line-- {
+		_, rest, _ = bytes.Cut(rest, []byte("\n"))
+	}
+	for ; column > 1; column-- {
+		_, size := utf8.DecodeRune(rest)
+		rest = rest[size:]
+	}
+	if path := jsontree.PathAt(text, len(text)-len(rest)); path != "" {
+		return fmt.Errorf("field %.200q: %.500s", path, cause)
+	}
+	return fmt.Errorf("%.500s", cause)
+}
+
+func (s *parsed) Decode(payload []byte, index []int) (_ []byte, err error) {
+	defer walk.Recover(&err)
+	descriptor, err := s.message(index)
+	if err == nil {
+		err = (&checker{types: s.types, decoding: true}).message(descriptor, payload, 0)
+	}
+	if err != nil {
+		return nil, err
+	}
+	message := dynamicpb.NewMessage(descriptor)
+	if err := (proto.UnmarshalOptions{Resolver: s.types, DiscardUnknown: true}).Unmarshal(payload, message); err != nil {
+		return nil, plain(err)
+	}
+	text, err := protojson.MarshalOptions{Resolver: s.types}.Marshal(message)
+	if err != nil {
+		return nil, plain(err)
+	}
+	var compact bytes.Buffer // the library varies its spacing on purpose
+	err = json.Compact(&compact, text)
+	return compact.Bytes(), err
+}

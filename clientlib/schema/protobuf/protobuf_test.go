@@ -1,0 +1,213 @@
+package protobuf
+
+import (
+	"bytes"
+	"encoding/base64"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protodesc"
+	"google.golang.org/protobuf/types/descriptorpb"
+
+	"odradek/clientlib/schema"
+	ft "odradek/clientlib/schema/internal/formattest"
+)
+
+var format = ft.Format(Parse)
+
+func proto3(text string) string { return `syntax = "proto3"; ` + text }
+func fields(text string) string {
+	return proto3("message M {" + text + "} message A {} message B {} enum E { ZERO = 0; }")
+}
+
+const order = `syntax = "proto3";
+package shop; // a comment with {
+import "google/type/money.proto";
+import "google/protobuf/timestamp.proto";
+import "confluent/meta.proto";
+import "confluent/types/decimal.proto";
+option java_package = "com.example";
+option go_package = "example/shop";
+message Order {
+  message Line { string sku = 1; }
+  map<string, int32> counts = 7;
+  message Note { string text = 1 [json_name = "body"]; }
+  int64 order_id = 1 [deprecated = true, (confluent.field_meta) = {
+    tags: ["PII"], params: [{key: "b", value: "1"}, {key: "a", value: "2"}, {key: "c", value: "3"}]}];
+  oneof price { google.type.Money money = 9; confluent.type.Decimal exact = 2; }
+  optional google.protobuf.Timestamp at = 3;
+  map<string, Line> lines = 4;
+  reserved 20 to 30;
+}
+service Shop { rpc Place(stream Order) returns (Order.Note); }`
+
+const legacy = `import "google/protobuf/descriptor.proto";
+extend google.protobuf.MessageOptions { optional string owner = 5000; }
+message M { option (owner) = "a\"b"; message N {} optional group G = 2 { required bytes b = 1 [default = "\001"]; }
+  repeated E e = 1 [packed = true]; extensions 10 to max; enum E { option allow_alias = true; X = 1; Y = 1; } }
+extend M { optional float f = 10 [default = inf]; }`
+
+func encodeDescriptor(t *testing.T, descriptor proto.Message) string {
+	data, err := proto.Marshal(descriptor)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return base64.StdEncoding.EncodeToString(data)
+}
+
+func TestOneIdentityForAllForms(t *testing.T) {
+	text := format.Must(t, order)
+	descriptor := protodesc.ToFileDescriptorProto(text.(*parsed).file)
+	descriptor.Name = new("other/name.proto")
+	for _, field := range descriptor.MessageType[0].Field {
+		field.JsonName = nil
+	}
+	for range 10 { // options that are maps must print in a fixed order
+		if got := format.Must(t, encodeDescriptor(t, descriptor)).Canonical(); got != text.Canonical() {
+			t.Fatalf("got\n%s\nwant\n%s", got, text.Canonical())
+		}
+	}
+	if got := text.Canonical(); strings.Contains(got, "comment") || !strings.Contains(got, "PII") {
+		t.Errorf("canonical text:\n%s", got)
+	}
+	java := fields(`repeated .M.TagsEntry tags = 1;
+		message TagsEntry { option map_entry = true; string key = 1; int32 value = 2; }`)
+	if got := format.Must(t, java).Canonical(); got != format.Must(t, fields("map<string, int32> tags = 1;")).Canonical() {
+		t.Errorf("explicit map entry:\n%s", got)
+	}
+}
+
+func TestNormalize(t *testing.T) {
+	const anyFile, empty = `import public "google/protobuf/any.proto";`, `import "google/protobuf/empty.proto";`
+	unsorted := format.Must(t, fields("A c = 2; oneof o { A b = 3; A a = 1; }")+empty+anyFile)
+	sorted := format.Must(t, fields("oneof o { A a = 1; A b = 3; } A c = 2;")+anyFile+empty)
+	if unsorted.Normalized() != sorted.Canonical() || unsorted.Canonical() == sorted.Canonical() {
+		t.Errorf("got\n%s\nwant\n%s", unsorted.Normalized(), sorted.Canonical())
+	}
+}
+
+func TestPrintingKeepsMessageIndexes(t *testing.T) {
+	original := format.Must(t, order)
+	for _, text := range []string{order, original.Canonical(), original.Normalized()} {
+		s := format.Must(t, text)
+		for name, want := range map[string][]int{"shop.Order": {0}, "shop.Order.Line": {0, 0}, "shop.Order.Note": {0, 2}} {
+			index, err := s.MessageIndex(name)
+			if back, _ := s.RecordName(index); !slices.Equal(index, want) || back != name {
+				t.Errorf("%s has the index %v (%v) in\n%s", name, index, err, text)
+			}
+		}
+	}
+	ft.WantError(t, ft.Second(original.MessageIndex("google.type.Money")), `such as "shop.Order"`)
+	ft.WantError(t, ft.Second(original.RecordName([]int{0, 9})), "no message at the index [0 9]")
+}
+
+func TestInvalid(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := os.WriteFile("local.proto", []byte(proto3("")), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for text, want := range map[string]string{
+		"": "empty", "abcd": "neither .proto text nor", "message M {\n int32": "line 2",
+		fields("Missing m = 1;"): "unknown type Missing", fields("A a = 1; A b = 1;"): "same tag",
+		proto3(`import "local.proto";`): `cannot resolve the import "local.proto"`,
+	} {
+		ft.WantError(t, format.Error(text), want)
+	}
+	cycle := proto3(`import "a";`)
+	ft.WantError(t, ft.Second(Parse(schema.Source{Text: cycle, Imports: []schema.Import{{Name: "a", Text: cycle}}})),
+		"imports itself")
+}
+
+func TestLenient(t *testing.T) {
+	text := fields(`string a = 1 [(undeclared) = true, json_name = "b"];`)
+	ft.WantError(t, format.Error(text), "undeclared")
+	s, err := Parse(schema.Source{Text: text, Lenient: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := ft.RoundTrip(s, `{"a":"x"}`); got != `{"b":"x"}` {
+		t.Error(got)
+	}
+}
+
+func TestJSON(t *testing.T) {
+	s := format.Must(t, order)
+	for _, c := range [][2]string{
+		{`{"order_id": 5, "money": {"units": 3}, "at": "2020-01-02T03:04:05Z"}`,
+			`{"orderId":"5","money":{"units":"3"},"at":"2020-01-02T03:04:05Z"}`},
+		{`{"nope":1}`, `unknown field "nope"`},
+		{`{"orderId":true}`, `invalid value for int64 field orderId: true`},
+		{`{"lines":{"é":{},"b":5}}`, `field "lines.b": unexpected token 5`},
+	} {
+		if got := ft.RoundTrip(s, c[0]); got != c[1] {
+			t.Errorf("%s: got %s, want %s", c[0], got, c[1])
+		}
+	}
+	const value = `{"g":{"b":"AQ=="},"e":["X"],"[f]":1.5}`
+	if got := ft.RoundTrip(format.Must(t, legacy), value); got != value {
+		t.Error(got)
+	}
+	for payload, want := range map[string]string{
+		"\x0a\x05a": "unexpected EOF", "\x08\x01": "not encoded as string", "\x10\x01": "no field with the number 2",
+		"\x0a\x01\xff": "not UTF-8",
+	} {
+		ft.WantError(t, s.Validate([]byte(payload), []int{0, 0}), want)
+	}
+	ft.WantError(t, format.Must(t, legacy).Validate([]byte("\x13\x14"), nil), "required field M.G.b")
+}
+
+func TestLimits(t *testing.T) {
+	format.Must(t, ft.Nest(31, "message M {", "", "}"))
+	nestedDescriptor := func(levels int) string {
+		var messages []*descriptorpb.DescriptorProto
+		for range levels {
+			messages = []*descriptorpb.DescriptorProto{{Name: new("M"), NestedType: messages}}
+		}
+		return encodeDescriptor(t, &descriptorpb.FileDescriptorProto{MessageType: messages})
+	}
+	for name, text := range map[string]string{
+		"32 messages": ft.Nest(32, "message M {", "", "}"), "80,000 messages": ft.Nest(80_000, "message M {", "", "}"),
+		"32 in a descriptor": nestedDescriptor(32), "5,000 in a descriptor": nestedDescriptor(5000),
+		"option value": "option (a) = " + ft.Nest(200_000, "{a:", "1", "}"),
+		"option name":  "option (a)" + strings.Repeat(".a", 400_000) + " = 1;",
+		"long name":    "message " + strings.Repeat("M", 2000) + "{}",
+	} {
+		ft.WantLimit(t, name, 4, func() error { return format.Error(text) })
+	}
+	s := format.Must(t, fields("repeated M m = 1; google.protobuf.Any any = 2;")+`import "google/protobuf/any.proto";`)
+	var deep, deepAny []byte
+	for range 300 {
+		deep = protowire.AppendBytes([]byte{0x0a}, deep)
+		deepAny = protowire.AppendBytes([]byte{0x12}, protowire.AppendBytes([]byte("\x0a\x02/M\x12"), deepAny))
+	}
+	for name, payload := range map[string][]byte{"deep": deep, "wide": bytes.Repeat([]byte{0x0a, 0}, 1_000_001)} {
+		ft.WantLimit(t, name+" payload", 4, func() error { return s.Validate(payload, nil) })
+		ft.WantLimit(t, name+" payload decoded", 4, func() error { return ft.Second(s.Decode(payload, nil)) })
+	}
+	ft.WantLimit(t, "deep Any", 4, func() error { return ft.Second(s.Decode(deepAny, nil)) })
+}
+
+var fuzzSeeds = []string{order, legacy, fields("repeated M m = 1; repeated E e = 2; map<int32, A> a = 3;"),
+	`edition = "2023"; message M { M m = 1 [features.message_encoding = DELIMITED]; }`}
+
+func FuzzProtobufText(f *testing.F) {
+	for _, text := range fuzzSeeds {
+		f.Add(text, []byte("\x0a\x02\x10\x00"))
+		f.Add(text, []byte(`{"e":[1],"m":[{}]}`))
+	}
+	f.Fuzz(func(t *testing.T, text string, data []byte) { format.CheckProperties(t, text, data) })
+}
+
+func FuzzProtobufDescriptor(f *testing.F) {
+	for _, text := range fuzzSeeds {
+		descriptor, _ := base64.StdEncoding.DecodeString(format.Must(f, text).Serialized())
+		f.Add(descriptor)
+	}
+	f.Fuzz(func(t *testing.T, descriptor []byte) {
+		format.CheckProperties(t, base64.StdEncoding.EncodeToString(descriptor), nil)
+	})
+}

@@ -1,0 +1,118 @@
+package protobuf
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/bufbuild/protocompile/ast"
+	"github.com/bufbuild/protocompile/linker"
+	"github.com/bufbuild/protocompile/options"
+	"github.com/bufbuild/protocompile/parser"
+	"github.com/bufbuild/protocompile/reporter"
+	descriptors "github.com/bufbuild/protocompile/walk"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/descriptorpb"
+)
+
+// compileText converts .proto text to a serialized descriptor.
+func (l *loader) compileText(path, text string, lenient bool) (data []byte, err error) {
+	if err := checkNesting(text); err != nil {
+		return nil, err
+	}
+	tree, err := parser.Parse(path, strings.NewReader(text), reporter.NewHandler(nil))
+	if err == nil {
+		data, err = l.compileTree(tree, lenient, false)
+		if _, inText := err.(reporter.ErrorWithPos); inText && lenient {
+			// Other registries accept options that are undeclared or have the wrong type.
+			data, err = l.compileTree(tree, true, true)
+		}
+	}
+	if located, ok := err.(reporter.ErrorWithPos); ok {
+		at := located.GetPosition()
+		return nil, fmt.Errorf("line %d, column %d: %.500s", at.Line, at.Col, located.Unwrap())
+	}
+	return data, err
+}
+
+func (l *loader) compileTree(tree *ast.FileNode, lenient, dropOptions bool) ([]byte, error) {
+	handler := reporter.NewHandler(nil)
+	result, err := parser.ResultFromAST(tree, false, handler)
+	if err != nil {
+		return nil, err
+	}
+	descriptor := result.FileDescriptorProto()
+	if err = checkDeclarations(descriptor); err == nil && !lenient {
+		err = validate(tree)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if dropOptions {
+		dropUnneededOptions(descriptor)
+	}
+	imports := make(linker.Files, len(descriptor.Dependency))
+	for i, path := range descriptor.Dependency {
+		file, err := l.load(path)
+		if err == nil {
+			imports[i], err = linker.NewFileRecursive(file)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	symbols := new(linker.Symbols)
+	linked, err := linker.Link(result, imports, symbols, handler)
+	if err != nil {
+		return nil, err
+	}
+	if _, err = options.InterpretOptions(linked, handler); err == nil && !lenient {
+		err = linked.ValidateOptions(handler, symbols)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return proto.Marshal(descriptor)
+}
+
+// validate runs the compiler's checks, but allows an explicit map_entry option. Java serializers print maps that way.
+func validate(tree *ast.FileNode) error {
+	_, err := parser.ResultFromAST(tree, true, reporter.NewHandler(reporter.NewReporter(
+		func(err reporter.ErrorWithPos) error {
+			if strings.Contains(err.Error(), "map_entry option should not be set") {
+				return nil
+			}
+			return err
+		}, nil)))
+	if errors.Is(err, reporter.ErrInvalidSource) {
+		return nil
+	}
+	return err
+}
+
+// dropUnneededOptions removes the options that do not affect data.
+func dropUnneededOptions(file *descriptorpb.FileDescriptorProto) {
+	needed := []string{"allow_alias", "default", "features", "json_name", "map_entry", "packed"}
+	drop := func(_ protoreflect.FullName, declaration proto.Message) error {
+		parent := declaration.ProtoReflect()
+		field := parent.Descriptor().Fields().ByName("options")
+		if !parent.Has(field) {
+			return nil
+		}
+		holder := parent.Mutable(field).Message()
+		list, kept := holder.Mutable(holder.Descriptor().Fields().ByName("uninterpreted_option")).List(), 0
+		for i := range list.Len() {
+			name := list.Get(i).Message().Interface().(*descriptorpb.UninterpretedOption).Name[0]
+			if !name.GetIsExtension() && slices.Contains(needed, name.GetNamePart()) {
+				list.Set(kept, list.Get(i))
+				kept++
+			}
+		}
+		list.Truncate(kept)
+		return nil
+	}
+	_ = drop("", file) // drop never fails
+	_ = descriptors.DescriptorProtos(file, drop)
+}
