@@ -61,7 +61,7 @@ type run struct {
 // workloads lists the constructors of all workloads. The order determines the sequence numbers of events,
 // and so the outcome of every seed: only append.
 var workloads = []func(*workload.Driver) workload.Workload{workload.VoterChanges, workload.Clients,
-	workload.Transactions, workload.Admins, workload.Recovery}
+	workload.Transactions, workload.Admins, workload.Recovery, workload.Registries}
 
 // newRun connects the layers of a run.
 func newRun(cfg cluster.Config) *run {

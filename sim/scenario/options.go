@@ -108,6 +108,7 @@ type Options struct {
 	Moves       MoveOptions
 	Quotas      QuotaOptions
 	Disks       DiskOptions
+	Registry    RegistryOptions
 	Hardships   Hardships
 	Upgrade     UpgradeOptions
 	Operated    bool   // the run has the faults of operators and hostile environments
@@ -501,6 +502,7 @@ func (o *Options) Lines() []string {
 	out = append(out, o.Moves.lines()...)
 	out = append(out, o.Quotas.lines()...)
 	out = append(out, o.Disks.lines()...)
+	out = append(out, o.Registry.lines()...)
 	out = append(out, o.upgradeLines()...)
 	out = append(out, o.Hardships.lines()...)
 	for _, t := range o.Topics {

@@ -47,7 +47,7 @@ const All = "all"
 // other decisions depend on the remainders of the seed.
 func (p Profile) Of(seed uint64) Profile {
 	if p.Name == All {
-		rows := slices.DeleteFunc(profileTable(), func(row profileSpec) bool { return row.draw == nil })
+		rows := slices.DeleteFunc(profileTable(), func(row profileSpec) bool { return row.draw == nil || row.notInAll })
 		rng := Source(seed, ForProfile)
 		p.Name = Pick(&rng, rows...).name
 	}

@@ -28,6 +28,7 @@ type profileSpec struct {
 	metadataOnly bool // clients change metadata and produce no records
 	rotsTails    bool // a follower's uncommitted batches may be corrupted at a power loss
 	needsRelease bool // it runs only in a simulator that has a released version built in
+	notInAll     bool // adding it to All would change the profile of every recorded seed
 }
 
 // profileTable returns all profiles. It is a function because the draw functions read the table: as a
@@ -76,6 +77,9 @@ func profileTable() []profileSpec {
 		{name: Operator, summary: "test restores, full disks, cleanup jobs, slow links and rolling changes",
 			draw: drawOperator, clients: 2, faultPhase: []Time{5 * Second, 8 * Second}, batches: manyBatches,
 			fetchWaitMs: midWait, fetchMinBytes: someBytes, replicated: true},
+		{name: Registry, summary: "test concurrent writes to the schema registry",
+			draw: drawRegistry, clients: 1, faultPhase: shortest, batches: fewBatches,
+			fetchWaitMs: midWait, fetchMinBytes: someBytes, replicated: true, notInAll: true},
 		{name: Upgrade, summary: "test a rolling upgrade and rollback (run with scripts/releases)",
 			derive: drawUpgrade, replicated: true, needsRelease: true},
 		{name: Rehearse, summary: "test a rolling restart and feature upgrade on a model of your cluster",
@@ -111,7 +115,7 @@ func DescribeProfiles() (text string) {
 	for _, row := range profileTable() {
 		text += fmt.Sprintf(format+"\n", row.name, row.summary)
 	}
-	return text + fmt.Sprintf(format, All, "choose a random profile for each seed, except upgrade and rehearsal")
+	return text + fmt.Sprintf(format, All, "choose a random profile per seed, except registry, upgrade and rehearsal")
 }
 
 // spec returns the row of the profile. Options that a test builds by hand have no profile, and get an
