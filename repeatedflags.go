@@ -22,6 +22,7 @@ var (
 		"profile delete",
 		"quorum add", "quorum remove", "quorum replace", "quorum unregister",
 		"quota delete", "quota set",
+		"schema config", "schema delete", "schema import", "schema register",
 		"topic alter", "topic delete",
 		"txn abort",
 		"user add", "user delete", "user list",
@@ -32,6 +33,7 @@ var (
 		"config describe", "config explain", "config show", "console", "consume", "doctor", "dump", "export",
 		"group describe", "group list", "produce", "profile add", "profile list", "profile use",
 		"quorum status", "quota list", "recording save", "replay", "serve", "sim", "sim shrink", "test-broker",
+		"schema check", "schema export", "schema get", "schema list",
 		"topic create", "topic describe", "topic list", "txn describe", "txn find-hanging", "txn list", "version",
 	}
 )

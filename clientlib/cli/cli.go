@@ -149,6 +149,8 @@ type session struct {
 	giveUp context.CancelCauseFunc
 	waits  bool // for brokers that are about to start
 	saying sync.Mutex
+
+	profileRegistry string // the schema registry URL of the profile in use
 }
 
 func (s *session) admin() *clientlib.Admin { return s.client.Admin() }

@@ -42,7 +42,7 @@ func (f *common) connect(cmd *cobra.Command) (*session, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &session{cmd: cmd, config: cfg, output: f.output}
+	s := &session{cmd: cmd, config: cfg, output: f.output, profileRegistry: chosen.Registry}
 	if name != "" {
 		s.sayProfile(name)
 	}

@@ -14,6 +14,7 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/cli/format"
 	"odradek/clientlib/health"
+	"odradek/clientlib/internal/schemacmd"
 	"odradek/clientlib/proto"
 )
 
@@ -28,6 +29,8 @@ type consumeFlags struct {
 	kcat       bool
 	beginning  bool
 	group      string
+	decoding   bool
+	decode     func(*clientlib.Consumed) // nil without --decode
 }
 
 const verbHelp = "Format strings (-f) are the same as in rpk topic consume:\n" +
@@ -62,10 +65,20 @@ func consumeCommand() *cobra.Command {
   odradek consume orders --from -10 --follow     # the last 10 of each partition, then new records
   odradek consume orders --from -1h -f '%d{strftime[%T]} %p:%o %k %v\n'
   odradek consume orders -p 0 --from 42 -n 1 -o json
+  odradek consume orders --decode                # print Avro or Protobuf records as JSON
   odradek consume orders --group billing --follow
   odradek consume orders --kcat -f '%t [%p] at offset %o: key %k: %s\n'`,
 		Args: args(cobra.MinimumNArgs(1), "one or more topic names"), ValidArgsFunction: completeTopics(true),
-	}, func(ctx context.Context, s *session, topics []string) error { return s.consume(ctx, f, topics) })
+	}, func(ctx context.Context, s *session, topics []string) error {
+		if !f.decoding {
+			return s.consume(ctx, f, topics)
+		}
+		return schemacmd.Decoding(ctx, s.forSchemas(), func(decode func(*clientlib.Consumed)) error {
+			f.decode = decode
+			return s.consume(ctx, f, topics)
+		})
+	})
+	registryFlag(cmd)
 	topicFlag(cmd)
 	flags := cmd.Flags()
 	flags.StringVar(&f.from, "from", "earliest", "start position: earliest, latest, an offset, -N (the last N "+
@@ -80,6 +93,8 @@ func consumeCommand() *cobra.Command {
 	flags.BoolVar(&f.beginning, "from-beginning", false,
 		"same as --from earliest, for compatibility with Kafka's tools")
 	_ = flags.MarkHidden("from-beginning")
+	flags.BoolVar(&f.decoding, "decode", false,
+		"convert keys and values that have a schema ID to JSON; exit with code 1 at the end if any cannot be decoded")
 	flags.BoolVar(&f.kcat, "kcat", false, "interpret the -f format string in kcat's syntax")
 	return cmd
 }
@@ -141,7 +156,8 @@ func (s *session) consume(ctx context.Context, f *consumeFlags, topics []string)
 	if err != nil {
 		return err
 	}
-	r := &reading{s: s, k: k, print: print, watch: s.watcher(), left: f.count, counted: f.count > 0, out: bufio.NewWriterSize(s.cmd.OutOrStdout(), 64<<10)}
+	r := &reading{s: s, k: k, print: print, decode: f.decode, watch: s.watcher(), left: f.count, counted: f.count > 0,
+		out: bufio.NewWriterSize(s.cmd.OutOrStdout(), 64<<10)}
 	why := &awaited{s: s, of: (*health.Report).Unread}
 	if !f.follow && (!atEnd || f.exit) {
 		over := why.afterPatience(ctx, parts)

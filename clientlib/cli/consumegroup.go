@@ -60,7 +60,7 @@ func (s *session) consumeInGroup(ctx context.Context, f *consumeFlags, topics []
 		return err
 	}
 	r := &groupReading{follow: f.follow, moved: time.Now(), reading: reading{s: s, print: print, watch: s.watcher(),
-		left: f.count, counted: f.count > 0, out: bufio.NewWriterSize(s.cmd.OutOrStdout(), 64<<10)}}
+		decode: f.decode, left: f.count, counted: f.count > 0, out: bufio.NewWriterSize(s.cmd.OutOrStdout(), 64<<10)}}
 	if !f.follow {
 		if r.ends, err = s.ends(ctx, parts); err != nil {
 			return err

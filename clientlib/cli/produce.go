@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
+	"odradek/clientlib/internal/schemacmd"
 	"odradek/core/errcode"
 )
 
@@ -24,6 +25,7 @@ type produceFlags struct {
 	create    bool
 	binary    bool
 	parsed    []clientlib.Header
+	encoding  schemacmd.Encoding
 }
 
 func produceCommand() *cobra.Command {
@@ -39,7 +41,8 @@ func produceCommand() *cobra.Command {
 			"remaining records and exits with code 1.",
 		Example: `  echo hello | odradek produce greetings --create
   printf 'de:Berlin\nfr:Paris\n' | odradek produce capitals -k :
-  odradek produce logs -z zstd -H host=web-1 --rate 100 < access.log`,
+  odradek produce logs -z zstd -H host=web-1 --rate 100 < access.log
+  echo '{"id": 1}' | odradek produce orders --value-schema latest`,
 		Args: args(cobra.ExactArgs(1), "a topic name"), ValidArgsFunction: completeTopics(false),
 	}, func(ctx context.Context, s *session, args []string) error {
 		if err := f.apply(s.config); err != nil {
@@ -58,9 +61,14 @@ func produceCommand() *cobra.Command {
 				return noPartition(args[0], f.partition, n)
 			}
 		}
+		if err := f.encoding.Prepare(ctx, s.forSchemas(), args[0], f.key); err != nil {
+			return err
+		}
 		return s.produce(ctx, f, args[0])
 	})
 	topicFlag(cmd)
+	registryFlag(cmd)
+	f.encoding.AddFlags(cmd)
 	flags := cmd.Flags()
 	flags.StringVarP(&f.key, "key", "k", "",
 		"separator between key and value, such as : or \\t; a line without the separator has no key")
@@ -112,8 +120,8 @@ func (f *produceFlags) record(topic string, line []byte) *clientlib.Message {
 		r.Partition = &f.partition
 	}
 	if f.key != "" {
-		if key, value, ok := strings.Cut(string(line), f.key); ok {
-			r.Key, r.Value = []byte(key), []byte(value)
+		if key, value, ok := f.encoding.Cut(line, f.key); ok {
+			r.Key, r.Value = key, value
 		}
 	}
 	if f.null {

@@ -22,6 +22,7 @@ type profileJSON struct {
 	Bootstrap string `json:"bootstrap"`
 	Config    string `json:"config"`
 	Current   bool   `json:"current"`
+	Registry  string `json:"registry,omitempty"`
 }
 
 // local makes a command of one that asks no cluster.
@@ -41,7 +42,7 @@ func local(cmd *cobra.Command, run func(s *session, args []string) error) *cobra
 }
 
 func profileAdd() *cobra.Command {
-	var bootstrap, file string
+	var bootstrap, file, registry string
 	cmd := local(&cobra.Command{
 		Use: "add NAME", Short: "Create or update a connection profile",
 		Long: "Save the connection settings of a cluster under a name. The first profile becomes the current " +
@@ -56,7 +57,10 @@ func profileAdd() *cobra.Command {
 		if !profileName.MatchString(name) {
 			return usagef("invalid profile name %q: use letters, digits, dots, underscores and hyphens", name)
 		}
-		p := profile{Bootstrap: bootstrap}
+		if err := checkProfileRegistry(registry); err != nil {
+			return err
+		}
+		p := profile{Bootstrap: bootstrap, Registry: registry}
 		if bootstrap == "" && file == "" {
 			return usagef("missing cluster address: specify --bootstrap HOST:PORT, or --config with a file that sets " +
 				"bootstrap.servers")
@@ -90,6 +94,7 @@ func profileAdd() *cobra.Command {
 	})
 	cmd.Flags().StringVar(&bootstrap, "bootstrap", "", "comma-separated bootstrap brokers, as HOST:PORT")
 	cmd.Flags().StringVar(&file, "config", "", "client properties file in Kafka's format")
+	cmd.Flags().StringVar(&registry, "registry", "", "URL of the schema registry (default: the cluster's own registry)")
 	return cmd
 }
 
@@ -199,7 +204,7 @@ func (s *session) showProfiles(list *profiles, names ...string) error {
 		if name == list.Current {
 			mark = "used"
 		}
-		all = append(all, profileJSON{name, p.Bootstrap, p.Config, name == list.Current})
+		all = append(all, profileJSON{name, p.Bootstrap, p.Config, name == list.Current, p.Registry})
 		lines = append(lines, []string{name, p.Bootstrap, p.Config, mark})
 	}
 	return s.show(all, []string{"NAME", "BOOTSTRAP", "CONFIG", "CURRENT"}, lines, nil)

@@ -22,7 +22,8 @@ import (
 // profile is a cluster that has a name. Logins are in its client.properties, never here.
 type profile struct {
 	Bootstrap string `json:"bootstrap,omitempty"`
-	Config    string `json:"config,omitempty"` // the path of a client.properties
+	Config    string `json:"config,omitempty"`   // the path of a client.properties
+	Registry  string `json:"registry,omitempty"` // the URL of a schema registry
 }
 
 // profiles is the file of named clusters.
@@ -65,7 +66,7 @@ func (p *profiles) read(path string) error {
 		return fmt.Errorf("%s: %w", path, err)
 	}
 	for _, entry := range root.Member("profiles").Children {
-		if p.Profiles[entry.Name] == (profile{}) { // A command would connect to the default address.
+		if e := p.Profiles[entry.Name]; e.Bootstrap+e.Config == "" { // A command would connect to the default address.
 			return fmt.Errorf("%s: %w", path,
 				entry.Errorf(`profile %s needs the field "bootstrap" or "config"`, entry.Name))
 		}

@@ -16,6 +16,7 @@ import (
 type reading struct {
 	s       *session
 	k       *clientlib.Consumer
+	decode  func(*clientlib.Consumed) // may be nil
 	print   func(dst []byte, p *clientlib.Fetched, r *clientlib.Consumed) []byte
 	out     *bufio.Writer
 	flushed time.Time
@@ -94,6 +95,9 @@ func (r *reading) show(f *clientlib.Fetched) (over bool, err error) {
 	for i := range f.Records {
 		if r.ends != nil && (!bounded || f.Records[i].Offset >= end) {
 			break // it came after the beginning
+		}
+		if r.decode != nil {
+			r.decode(&f.Records[i])
 		}
 		r.scratch = r.print(r.scratch[:0], f, &f.Records[i])
 		if _, err := r.out.Write(r.scratch); err != nil {

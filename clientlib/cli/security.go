@@ -95,7 +95,8 @@ func shownAs(key string) *config.Key {
 	if k, _ := config.Known(key); k != nil {
 		return k
 	}
-	if key == "sasl.password" || strings.HasSuffix(key, ".secret") || strings.HasSuffix(key, ".pem") {
+	if key == registryUserKey || strings.HasSuffix(key, ".password") || strings.HasSuffix(key, ".secret") ||
+		strings.HasSuffix(key, ".pem") {
 		return &config.Key{Name: key, Type: config.Password}
 	}
 	return &config.Key{Name: key, Type: config.String}

@@ -104,8 +104,12 @@ func (s *session) sendLines(ctx context.Context, f *produceFlags, topic string, 
 		if f.rate > 0 && pause(ctx, began.Add(time.Duration(float64(n-1)/f.rate*float64(time.Second)))) != nil {
 			return nil
 		}
+		message := f.record(topic, line.text)
 		if err = line.err; err == nil {
-			err = p.Produce(ctx, f.record(topic, line.text), func(sent clientlib.Sent, err error) {
+			err = f.encoding.Encode(message)
+		}
+		if err == nil {
+			err = p.Produce(ctx, message, func(sent clientlib.Sent, err error) {
 				t.add(err, func() { s.say("line %d: %v", n, err) })
 				if err == nil && s.json() {
 					_ = out.Encode(sentJSON{sent.Topic, sent.Partition, sent.Offset})

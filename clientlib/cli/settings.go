@@ -185,7 +185,7 @@ var settings = sorted([]setting{
 		millis(func(c *clientConfig) *time.Duration { return &c.group.SessionTimeout })},
 	{"socket.connection.setup.timeout.ms", "time limit for establishing a connection to a broker, in milliseconds",
 		millis(func(c *clientConfig) *time.Duration { return &c.client.Connection.ConnectTimeout })},
-}, securitySettings())
+}, securitySettings(), registrySettings())
 
 func findSetting(key string) (int, bool) {
 	return slices.BinarySearchFunc(settings, key, func(s setting, key string) int { return strings.Compare(s.key, key) })

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -50,16 +51,32 @@ func (c *Client) getSchema(ctx context.Context, path string) (Schema, error) {
 	return s, err
 }
 
-// Subjects lists the subjects. Set deleted to include those that are soft-deleted.
-func (c *Client) Subjects(ctx context.Context, deleted bool) (subjects []string, err error) {
-	err = c.Do(ctx, http.MethodGet, "/subjects?deleted="+strconv.FormatBool(deleted), nil, &subjects)
-	return subjects, err
+// Subjects lists the subjects in sorted order. Set deleted to include those that are soft-deleted.
+func (c *Client) Subjects(ctx context.Context, deleted bool) ([]string, error) {
+	return list[string](ctx, c, "/subjects", deleted)
 }
 
-// Versions lists the versions of a subject. Set deleted to include those that are soft-deleted.
-func (c *Client) Versions(ctx context.Context, subject string, deleted bool) (versions []int, err error) {
-	err = c.Do(ctx, http.MethodGet, versionsPath(subject)+"?deleted="+strconv.FormatBool(deleted), nil, &versions)
-	return versions, err
+// Versions lists the versions of a subject in ascending order. Set deleted to include those that are soft-deleted.
+func (c *Client) Versions(ctx context.Context, subject string, deleted bool) ([]int, error) {
+	return list[int](ctx, c, versionsPath(subject), deleted)
+}
+
+// list reads all pages. Some registries truncate long lists without notice, and others ignore the offset.
+func list[T cmp.Ordered](ctx context.Context, c *Client, path string, deleted bool) (all []T, err error) {
+	const smallestPage = 100
+	for {
+		var page []T
+		known := len(all)
+		query := "?deleted=" + strconv.FormatBool(deleted) + "&offset=" + strconv.Itoa(known)
+		if err := c.Do(ctx, http.MethodGet, path+query, nil, &page); err != nil {
+			return nil, err
+		}
+		all = append(all, page...)
+		slices.Sort(all)
+		if all = slices.Compact(all); len(all)-known < smallestPage {
+			return all, nil
+		}
+	}
 }
 
 // Version returns a version of a subject, or the [Latest] one.

@@ -15,6 +15,9 @@ var clientKeys = []Property{
 		Valid: "earliest, latest, none",
 		Description: "Where a consumer continues if it has no valid offset. If not set, consume fails on an offset " +
 			"outside the log, and consume --group follows --from."},
+	{Key: "basic.auth.user.info", Type: "password",
+		Description: "Credentials for the schema registry, as USER:PASSWORD. If not set, the CLI sends its SASL " +
+			"credentials, but only over HTTPS or to a loopback address."},
 	{Key: "batch.size", Type: "int", Default: "16384",
 		Description: "Maximum size in bytes of a producer's record batch, before compression."},
 	{Key: "buffer.memory", Type: "long", Default: "33554432",
@@ -123,6 +126,14 @@ var clientKeys = []Property{
 			"command line."},
 	{Key: "sasl.username", Type: "string",
 		Description: "SASL user name."},
+	{Key: "schema.registry.ssl.truststore.location", Type: "string",
+		Description: "File with the CA certificates of the schema registry, in PEM or PKCS #12 format. If not set, " +
+			"the CLI trusts the same certificates as for the brokers."},
+	{Key: "schema.registry.ssl.truststore.password", Type: "password",
+		Description: "Password of the file in schema.registry.ssl.truststore.location."},
+	{Key: "schema.registry.url", Type: "string",
+		Description: "Comma-separated URLs of the schema registry. --registry and ODRADEK_REGISTRY override it. If " +
+			"not set, the CLI uses the URL of the profile, or else the URL that the cluster advertises."},
 	{Key: "security.protocol", Type: "string", Default: "PLAINTEXT",
 		Valid:       "PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL",
 		Description: "Security protocol of the connections to brokers."},
