@@ -22,9 +22,9 @@ func Console() *cobra.Command {
 	var readOnly bool
 	cmd := onCluster(&cobra.Command{
 		Use: "console", Short: "Run the web console for any Kafka-compatible cluster",
-		Long: "Serve a web console that shows the topics, messages, consumer groups and brokers of an Odradek or " +
-			"Apache Kafka cluster. The console uses the credentials and permissions of this command. It listens only " +
-			"on a loopback address, so other hosts cannot reach it.",
+		Long: "Serve a web console that shows the topics, messages, schemas, consumer groups and brokers of an " +
+			"Odradek or Apache Kafka cluster. The console uses the credentials and permissions of this command. It " +
+			"listens only on a loopback address, so other hosts cannot reach it.",
 		Example: `  odradek console
   odradek console --bootstrap broker-1:9092 --config client.properties
   odradek console --bootstrap broker-1:9092 --name shop-prod --color red
@@ -42,12 +42,17 @@ func Console() *cobra.Command {
 			return err
 		}
 		bootstrap, _ := s.cmd.Flags().GetString("bootstrap")
-		pages, err := console.New(console.Options{Cluster: s.config.client, ReadOnly: readOnly, Bootstrap: bootstrap, Name: name, Color: color, Refuse: func(r *http.Request) string {
-			if !weborigin.Named(r, nil) || !weborigin.Direct(r) {
-				return "this console accepts only local requests: open the URL that odradek console printed"
-			}
-			return ""
-		}})
+		registry, err := s.registryConfig()
+		if err != nil {
+			return err
+		}
+		pages, err := console.New(console.Options{Cluster: s.config.client, ReadOnly: readOnly, Bootstrap: bootstrap,
+			Registry: registry, Name: name, Color: color, Refuse: func(r *http.Request) string {
+				if !weborigin.Named(r, nil) || !weborigin.Direct(r) {
+					return "this console accepts only local requests: open the URL that odradek console printed"
+				}
+				return ""
+			}})
 		if err != nil {
 			return err
 		}
@@ -59,6 +64,7 @@ func Console() *cobra.Command {
 		s.say("odradek: serving the console at http://%s for %s; press Ctrl-C to stop", l.Addr(), bootstrap)
 		return serveUntil(ctx, l, pages)
 	})
+	registryFlag(cmd)
 	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:9645", "loopback address to listen on, as HOST:PORT")
 	cmd.Flags().StringVar(&name, "name", "", "cluster name to display (default: cluster.name, or else the cluster ID)")
 	cmd.Flags().StringVar(&color, "color", "", "colour of the page header: "+strings.Join(console.Colors(), ", ")+

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"odradek/clientlib"
+	"odradek/clientlib/schema"
 	"odradek/net/oauth"
 )
 
@@ -29,6 +30,9 @@ type Options struct {
 	Name, Color string
 	// Refuse says why a request is not served; nothing: it is.
 	Refuse func(*http.Request) string
+	// Registry configures the schema registry. By default, the console uses the URL that the cluster advertises, with
+	// the TLS settings of Cluster and the credentials of each user.
+	Registry schema.ClientConfig
 }
 
 // Limits of what all who use a console may do at a time.
@@ -62,7 +66,7 @@ func New(o Options) (*Console, error) {
 	}
 	c := &Console{options: o, searches: make(chan struct{}, searchesMax), logins: logins{sessions: map[string]*session{}, failed: map[string][]time.Time{}}}
 	if len(o.Mechanisms) == 0 {
-		s, err := newSession(&o.Cluster, "")
+		s, err := newSession(&o.Cluster, o.Registry, "")
 		if err != nil {
 			return nil, err
 		}
@@ -91,7 +95,7 @@ func (c *Console) routes(mux *http.ServeMux) {
 	for path, p := range map[string]page{ // any order: the mux knows which counts
 		"/{$}": c.overview, "/topics": c.topics, "/topic": c.topic, "/messages": c.messages, "/record": c.record, "/save": c.save, "/groups": c.groups, "/group": c.group,
 		"/reset": c.previewReset, "/cluster": c.cluster, "/transactions": c.transactions, "/find": c.find, "/produce": c.produceForm,
-		"/moves": c.moves, "/drain": c.previewDrain, manualRoot: c.manual,
+		"/moves": c.moves, "/drain": c.previewDrain, manualRoot: c.manual, "/schemas": c.subjects, "/schema": c.schema,
 	} {
 		mux.HandleFunc("GET "+path, c.serve(p))
 	}

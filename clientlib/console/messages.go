@@ -23,6 +23,8 @@ type messagesPage struct {
 	Value      string // offset or time
 	Filter     string
 	Committed  bool // only what consumers with read_committed get
+	Raw        bool // do not decode with schemas
+	Decoder    *decoder
 	Rows       []messageRow
 	Looked     int
 	Over       bool      // the budget is spent
@@ -50,6 +52,9 @@ func (p *messagesPage) To(changes ...string) string {
 	if p.Committed {
 		set("committed", "1")
 	}
+	if p.Raw {
+		set("raw", "1")
+	}
 	for i := 0; i < len(changes); i += 2 {
 		set(changes[i], changes[i+1])
 	}
@@ -65,7 +70,7 @@ func (p *messagesPage) Stable() string { return "/messages?" + p.stable.Encode()
 // keep begins Stable with what was chosen.
 func (p *messagesPage) keep(q url.Values) {
 	p.stable = url.Values{}
-	for _, key := range []string{"topic", "partition", "filter", "committed", "at"} {
+	for _, key := range []string{"topic", "partition", "filter", "committed", "raw", "at"} {
 		if value := q.Get(key); value != "" {
 			p.stable.Set(key, value)
 		}
@@ -94,9 +99,11 @@ func (p *messagesPage) Record(m messageRow) string {
 }
 
 // searchKeys are what the address of a record keeps of the search that found it.
-var searchKeys = []string{"filter", "committed", "from", "value"}
+var searchKeys = []string{"filter", "committed", "raw", "from", "value"}
 
-func (p *messagesPage) command() string { return "odradek consume " + shell(p.Topic) + p.flags }
+func (p *messagesPage) command() string {
+	return "odradek consume " + shell(p.Topic) + p.flags + p.Decoder.flag()
+}
 
 // messages shows what an address says of a topic's records.
 func (c *Console) messages(w http.ResponseWriter, r *http.Request, s *session) error {
@@ -107,7 +114,8 @@ func (c *Console) messages(w http.ResponseWriter, r *http.Request, s *session) e
 	}
 	page := &messagesPage{Topic: t.Name, Partitions: len(t.Partitions), Partition: q.Get("partition"), From: q.Get("from"), Value: strings.TrimSpace(q.Get("value")), Filter: q.Get("filter"), Committed: q.Has("committed")}
 	page.begin()
-	look := &search{topic: t.Name, want: shownMax}
+	look := &search{topic: t.Name, want: shownMax, decoder: s.decoder(r)}
+	page.Raw, page.Decoder = q.Has("raw"), look.decoder
 	if look.filter, err = parseFilter(page.Filter); err != nil {
 		return c.mistyped(w, r, s, page, err)
 	}

@@ -14,11 +14,13 @@ import (
 // produceForm is a record as the form has it.
 type produceForm struct {
 	Topic, Partition string
-	Key, KeyKind     string // kinds: text, null, base64
+	Key, KeyKind     string // kinds: text, null, base64, schema
 	Value, ValueKind string
 	Headers          string // name: value, one a line
 	BinaryHeaders    bool   // the record to send again has headers that this form cannot hold
 	Partitions       int
+	Schemas          []schemaChoice // of the key and the value
+	Error            string
 }
 
 func (p *produceForm) command() string {
@@ -28,7 +30,7 @@ func (p *produceForm) command() string {
 	return "odradek produce " + shell(p.Topic)
 }
 
-var kinds = []string{"text", "null", "base64"}
+var kinds = []string{"text", "null", "base64", schemaKind}
 
 // Kinds are the ways to write a key or a value.
 func (p *produceForm) Kinds() []string { return kinds }
@@ -45,7 +47,7 @@ func formOf(b []byte) (text, kind string) {
 
 func (c *Console) produceForm(w http.ResponseWriter, r *http.Request, s *session) error {
 	q := r.URL.Query()
-	form := &produceForm{Topic: q.Get("topic"), KeyKind: "null", ValueKind: "text"}
+	form := &produceForm{Topic: q.Get("topic"), KeyKind: "null", ValueKind: "text", Schemas: schemaChoices(r)}
 	if q.Get("offset") != "" { // "send this again"
 		found, _, err := s.one(r)
 		if err != nil {
@@ -81,7 +83,7 @@ func bytesOf(r *http.Request, field string) ([]byte, error) {
 		}
 		return b, nil
 	default:
-		return nil, wrong("invalid %s-kind=%s: expected text, null or base64", field, kind)
+		return nil, wrong("invalid %s-kind=%s: expected text, null, base64 or schema", field, kind)
 	}
 }
 
@@ -99,11 +101,10 @@ func (c *Console) produce(w http.ResponseWriter, r *http.Request, s *session) er
 		}
 		out.Partition = new(int32(n))
 	}
-	if out.Key, err = bytesOf(r, "key"); err != nil {
-		return err
-	}
-	if out.Value, err = bytesOf(r, "value"); err != nil {
-		return err
+	for i, data := range []*[]byte{&out.Key, &out.Value} {
+		if *data, err = s.encode(r, t.Name, schemaChoices(r)[i]); err != nil {
+			return c.rejectRecord(w, r, s, err)
+		}
 	}
 	for line := range strings.Lines(r.FormValue("headers")) {
 		if line = strings.TrimRight(line, "\r\n"); line == "" {

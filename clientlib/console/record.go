@@ -126,6 +126,8 @@ type shownPart struct {
 	Text  string
 	Bytes int
 	Cut   bool
+
+	Schema string // the ID or GUID with which it was decoded
 }
 
 // showValue is showPart of what may be for a schema registry.
@@ -181,11 +183,13 @@ type recordPage struct {
 	Asked   string // the offset that was asked for, if there is none
 	Last    bool   // there is none after it
 	Missed  *miss  // a search that has found nothing more
+	Decoder *decoder
 	kept    url.Values
 }
 
 func (p *recordPage) command() string {
-	return "odradek consume " + shell(p.Topic) + " -p " + strconv.Itoa(int(p.Partition)) + " --from " + strconv.FormatInt(p.Offset, 10) + " -n 1 -o json"
+	return "odradek consume " + shell(p.Topic) + " -p " + strconv.Itoa(int(p.Partition)) + " --from " +
+		strconv.FormatInt(p.Offset, 10) + " -n 1 -o json" + p.Decoder.flag()
 }
 
 var codecs = []string{"none", "gzip", "snappy", "lz4", "zstd"}
@@ -209,13 +213,14 @@ func (c *Console) record(w http.ResponseWriter, r *http.Request, s *session) err
 	}
 	whole := q.Has("whole")
 	page := &recordPage{Consumed: found, Codec: "unknown", Txn: found.Attributes&16 != 0, Last: found.Offset+1 >= end, Missed: missed, kept: kept(q)}
+	page.Decoder = s.decoder(r)
 	if stored.Coordinators(found.Topic) {
 		key, value := showPart("key", found.Key, whole), showPart("value", found.Value, whole)
 		about, lines := stored.Record(found.Topic, found.Key, found.Value)
 		key.Words, value.Words = about, strings.Join(lines, "\n")
 		page.Parts = []shownPart{key, value}
 	} else {
-		page.Parts = []shownPart{showValue("key", found.Key, whole), showValue("value", found.Value, whole)}
+		page.Parts = page.Decoder.show(found, whole)
 	}
 	if codec := int(found.Attributes & 7); codec < len(codecs) {
 		page.Codec = codecs[codec]
@@ -272,5 +277,6 @@ func (p *recordPage) At(offset int64) string  { return p.address("/record", offs
 func (p *recordPage) Before() int64           { return p.Offset - 1 }
 func (p *recordPage) After() int64            { return p.Offset + 1 }
 func (p *recordPage) Whole() string           { return p.address("/record", p.Offset, "whole", "1") }
+func (p *recordPage) Raw() string             { return p.address("/record", p.Offset, "raw", "1") }
 func (p *recordPage) Save(part string) string { return p.address("/save", p.Offset, "part", part) }
 func (p *recordPage) Again() string           { return p.address("/produce", p.Offset) }

@@ -16,6 +16,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/health"
+	"odradek/clientlib/internal/schemas"
 	"odradek/clientlib/proto"
 	"odradek/clientlib/units"
 	"odradek/core/errcode"
@@ -94,6 +95,8 @@ func (c *Console) fail(w http.ResponseWriter, r *http.Request, s *session, err e
 	switch {
 	case errors.As(err, &own):
 		status = own.status
+	case schemas.Status(err)/100 == 4:
+		status = schemas.Status(err)
 	case errors.Is(err, proto.ErrLogin):
 		status = http.StatusUnauthorized
 	default:

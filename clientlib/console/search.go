@@ -35,6 +35,8 @@ type search struct {
 	from   map[int32]int64 // first offset of each partition that is looked at
 	to     map[int32]int64 // first that is not
 
+	decoder *decoder
+
 	looked int
 	bytes  int64
 	oldest time.Time // of what was looked at
@@ -236,11 +238,12 @@ func (q *search) merge(inOrder, sooner func(a, b *clientlib.Consumed) bool) (res
 
 // take looks at a record, unless the budget is spent.
 func (q *search) take(r *clientlib.Consumed) verdict {
-	if q.bytes >= searchBytes {
+	if q.bytes >= searchBytes || q.decoder.spent > searchTime {
 		q.over = true
 		return stop
 	}
 	q.looked++
+	r = new(q.decoder.record(*r))
 	q.bytes += int64(len(r.Key) + len(r.Value))
 	if q.oldest.IsZero() || r.Timestamp.Before(q.oldest) {
 		q.oldest = r.Timestamp

@@ -16,6 +16,7 @@ import (
 	"odradek/clientlib/health"
 	"odradek/clientlib/lag"
 	"odradek/clientlib/moves"
+	"odradek/clientlib/schema"
 	"odradek/core/security"
 )
 
@@ -49,6 +50,7 @@ type session struct {
 
 	troubles health.Memory
 	rates    rates
+	schemas  registryCache
 	watcher  moves.Watcher
 	drains   sync.Map      // by the id of a broker, what ends following its drain
 	search   chan struct{} // holds one while this user searches; nil: all use this session
@@ -57,12 +59,13 @@ type session struct {
 	used  time.Time // under the mutex of logins
 }
 
-func newSession(cfg *clientlib.Config, user string) (*session, error) {
+func newSession(cfg *clientlib.Config, registry schema.ClientConfig, user string) (*session, error) {
 	client, err := clientlib.New(*cfg)
 	if err != nil {
 		return nil, err
 	}
-	return &session{user: user, config: *cfg, client: client, lags: lag.New(client, nil), began: time.Now(), used: time.Now()}, nil
+	return &session{user: user, config: *cfg, client: client, lags: lag.New(client, nil), began: time.Now(),
+		used: time.Now(), schemas: registryCache{config: registry}}, nil
 }
 
 // lapsed reports whether the identity provider has not renewed the session's token.
@@ -236,7 +239,7 @@ func (c *Console) enter(w http.ResponseWriter, r *http.Request, form *loginPage,
 	ctx, giveUp := context.WithCancelCause(ctx)
 	defer giveUp(nil)
 	cfg.Refused = func(err error) { giveUp(err) }
-	s, err := newSession(&cfg, login.User)
+	s, err := newSession(&cfg, c.options.Registry, login.User)
 	if err == nil {
 		if _, err = s.admin().Cluster(ctx); err != nil {
 			s.close()

@@ -1,0 +1,128 @@
+package console
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"sync"
+	"time"
+
+	"odradek/clientlib"
+	"odradek/clientlib/console/stored"
+	"odradek/clientlib/internal/schemas"
+	"odradek/clientlib/schema"
+	"odradek/clientlib/schema/formats"
+)
+
+const (
+	// registryTimeout is below searchTime, so that a search still shows records while the registry is down.
+	registryTimeout = 3 * time.Second
+	// registryLifetime bounds how long a session uses a discovered URL, and schemas that it may no longer read.
+	registryLifetime = time.Minute
+)
+
+// registryCache is a session's connection to the schema registry.
+type registryCache struct {
+	config  schema.ClientConfig
+	mutex   sync.Mutex
+	client  *schema.Client
+	serde   *schema.Serde
+	expires time.Time
+}
+
+func (s *session) registry(ctx context.Context) (*schema.Client, *schema.Serde, error) {
+	ctx, cancel := context.WithTimeout(ctx, registryTimeout)
+	defer cancel()
+	c := &s.schemas
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	if time.Now().After(c.expires) {
+		client, err := schemas.Connect(ctx, c.config, s.admin(), &s.config)
+		if err != nil {
+			return nil, nil, err
+		}
+		c.client, c.serde, c.expires = client, schema.NewSerde(client, formats.Parse), time.Now().Add(registryLifetime)
+	}
+	return c.client, c.serde, nil
+}
+
+// decoder converts the records of one request to JSON. It contacts the registry only if a record has a schema ID.
+type decoder struct {
+	ctx     context.Context
+	session *session
+	serde   *schema.Serde
+	off     bool          // the user asked for raw data, or there is no registry
+	spent   time.Duration // in all conversions
+	wasted  time.Duration // in those that failed
+	Decoded bool          // at least one conversion succeeded
+	Failure string        // the first error
+}
+
+func (s *session) decoder(r *http.Request) *decoder {
+	return &decoder{ctx: r.Context(), session: s, off: r.URL.Query().Has("raw")}
+}
+
+// flag returns the option with which odradek consume prints the same records.
+func (d *decoder) flag() string {
+	if d.Decoded {
+		return " --decode"
+	}
+	return ""
+}
+
+// record returns a copy of a record in which the key and the value are JSON, where that is possible.
+func (d *decoder) record(r clientlib.Consumed) clientlib.Consumed {
+	for _, part := range schemas.Parts(&r) {
+		if decoded := d.part(&r, part); decoded != nil {
+			*part.Data = decoded
+		}
+	}
+	return r
+}
+
+// part returns the JSON of a key or value, or nil.
+func (d *decoder) part(r *clientlib.Consumed, part schemas.Part) (decoded []byte) {
+	_, err := schema.ParseFrame(*part.Data, part.Header)
+	if d.off || errors.Is(err, schema.ErrNoID) || stored.Coordinators(r.Topic) {
+		return nil
+	}
+	began := time.Now()
+	if d.serde == nil {
+		_, d.serde, err = d.session.registry(d.ctx)
+		d.off = err != nil
+	}
+	if !d.off {
+		ctx, cancel := context.WithTimeout(d.ctx, registryTimeout-d.wasted) // cached schemas need no time
+		defer cancel()
+		decoded, err = d.serde.Decode(ctx, *part.Data, part.Header)
+	}
+	d.spent, d.Decoded = d.spent+time.Since(began), d.Decoded || decoded != nil
+	if err == nil || errors.Is(err, schema.ErrNoID) || errors.Is(err, schemas.ErrNoRegistry) {
+		return decoded
+	}
+	// Eight bytes without a known schema are most likely a 64-bit integer.
+	if d.wasted += time.Since(began); d.Failure == "" && (len(*part.Data) != 8 || schemas.Status(err) != http.StatusNotFound) {
+		d.Failure = fmt.Sprintf("Cannot decode the %s at offset %d of partition %d: %v", part.Name, r.Offset, r.Partition, err)
+	}
+	return nil
+}
+
+// show returns the key and the value for a record's page.
+func (d *decoder) show(r *clientlib.Consumed, whole bool) (parts []shownPart) {
+	for _, part := range schemas.Parts(r) {
+		decoded := d.part(r, part)
+		if decoded == nil {
+			parts = append(parts, showValue(part.Name, *part.Data, whole))
+			continue
+		}
+		shown := showPart(part.Name, decoded, whole)
+		frame, _ := schema.ParseFrame(*part.Data, part.Header)
+		shown.Kind, shown.Bytes, shown.Schema = "JSON", len(*part.Data), fmt.Sprint(frame.ID)
+		if frame.HasGUID {
+			shown.Schema = frame.GUID.String()
+		}
+		parts = append(parts, shown)
+	}
+	return parts
+}
