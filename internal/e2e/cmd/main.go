@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"odradek/internal/e2e/cmd/applycheck"
+	"odradek/internal/e2e/cmd/avrocheck"
 	"odradek/internal/e2e/cmd/beside"
 	"odradek/internal/e2e/cmd/boards"
 	"odradek/internal/e2e/cmd/chart"
@@ -36,7 +37,7 @@ import (
 )
 
 var commands = []harness.Command{
-	applycheck.Command,
+	applycheck.Command, avrocheck.Command,
 	beside.Command, boards.Command, chart.Command, clientcheck.Command, clientrace.Command, compose.Command,
 	differ.Command, dumpcheck.Command, failover.Command, gotests.ForeignClients, history.Command, kafkaclasses.Command,
 	dumpcheck.KafkaDirCommand, suite.Command, chart.KubernetesCommand, moves.Command, pictures.Command,
