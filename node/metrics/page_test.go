@@ -142,6 +142,7 @@ configuration and recommended alerts, see [Monitoring](../operations/monitoring.
 - The ´kafka_server_brokertopicmetrics_´ metrics also have a series without a ´topic´ label: the broker's total.
 - In a label value, each byte that is not valid UTF-8 appears as U+FFFD followed by two hexadecimal digits. The bytes of
   U+FFFD itself are escaped in the same way, so different names always have different series.
+- A broker that serves the schema registry has [more metrics](../operations/schema-registry.md#metrics).
 - The node also exports the standard ´go_´ and ´process_´ metrics of the Prometheus Go client.
 
 To update this page, run ´go test ./node/metrics -run TestPage -rewrite´.
