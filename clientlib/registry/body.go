@@ -75,7 +75,8 @@ var unsupportedConfigs = []string{"aliasForDeks", "compatibilityGroup", "default
 func parseConfigBody(body []byte, r *state.Request) *state.Error {
 	var update configUpdate
 	var all map[string]json.RawMessage
-	if err := cmp.Or(decodeBody(body, &update, state.InvalidLevel), decodeBody(body, &all, state.InvalidLevel)); err != nil {
+	err := cmp.Or(decodeBody(body, &update, state.InvalidLevel), decodeBody(body, &all, state.InvalidLevel))
+	if err != nil {
 		return err
 	}
 	for _, name := range unsupportedConfigs {

@@ -42,7 +42,9 @@ func (c *formatCache) acquire() (release func()) {
 // Parse implements state.Formats.
 func (c *formatCache) Parse(view *state.View, subject string, s *state.Schema, lenient bool) (state.Parsed, error) {
 	parsed, err := c.parse(view, subject, s, lenient)
-	if err != nil {
+	if errors.Is(err, schema.ErrLimit) && !lenient {
+		return nil, state.Errorf(state.InvalidSchema, "Invalid schema: %v", err)
+	} else if err != nil {
 		return nil, err
 	}
 	return parsedSchema{parsed, c}, nil

@@ -73,6 +73,8 @@ func (s *Store) partitionError(request string, code int16, message *string) erro
 // listOffset returns the earliest or the latest offset. Unlike a fetch, ListOffsets fails while the high watermark of a
 // new leader is still behind that of its predecessor.
 func (s *Store) listOffset(ctx context.Context, to leadership, which clientlib.OffsetSpec) (int64, error) {
+	ctx, cancel := context.WithTimeout(ctx, 3*s.catchUpTimeout) // the response is small, so silence means a dead link
+	defer cancel()
 	request := kmsg.NewPtrListOffsetsRequest()
 	request.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: s.cfg.Topic,
 		Partitions: []kmsg.ListOffsetsRequestTopicPartition{{CurrentLeaderEpoch: to.epoch, Timestamp: int64(which)}}}}
@@ -99,7 +101,8 @@ func (s *Store) fetch(
 	partition.FetchOffset, partition.PartitionMaxBytes, partition.CurrentLeaderEpoch = offset, maxBytes, to.epoch
 	request := kmsg.NewPtrFetchRequest()
 	request.MinBytes, request.MaxWaitMillis = 1, int32(wait.Milliseconds())
-	request.Topics = []kmsg.FetchRequestTopic{{Topic: s.cfg.Topic, Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
+	request.Topics = []kmsg.FetchRequestTopic{{Topic: s.cfg.Topic,
+		Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
 	response, err := s.send(ctx, client, to, request, fetchByName)
 	if err != nil {
 		return nil, err

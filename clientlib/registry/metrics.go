@@ -42,10 +42,10 @@ func newMetrics(store *Store) *metrics {
 	m := &metrics{store: store}
 	m.requests = prometheus.NewCounterVec(prometheus.CounterOpts{Name: metricPrefix + "requests_total",
 		Help: "Authenticated schema registry requests, by operation and error_code (200 for success)."},
-		[]string{"api", "code"})
+		[]string{"request", "code"})
 	m.durations = prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: metricPrefix + "request_seconds",
 		Help:    "Time to handle a schema registry request, in seconds.",
-		Buckets: prometheus.ExponentialBuckets(0.001, 4, 8)}, []string{"api"})
+		Buckets: prometheus.ExponentialBuckets(0.001, 4, 8)}, []string{"request"})
 	for _, metric := range storeMetrics {
 		m.fromStore = append(m.fromStore, prometheus.NewDesc(metricPrefix+metric.name, metric.help, nil, nil))
 	}

@@ -36,7 +36,8 @@ func (s *Store) prepareWrite(ctx context.Context) error {
 	if policy, _ := metadata.ConfigValue(image.ResourceTopic, name, "cleanup.policy"); policy == "compact" {
 		return nil
 	}
-	values, err := s.writes.Admin().TopicValues(ctx, []string{name}, "cleanup.policy", "retention.ms", "retention.bytes")
+	values, err := s.writes.Admin().TopicValues(ctx, []string{name},
+		"cleanup.policy", "retention.ms", "retention.bytes")
 	if v := values[name]; err == nil && strings.Contains(v["cleanup.policy"], "delete") &&
 		(v["retention.ms"] != "-1" || v["retention.bytes"] != "-1") {
 		return state.Errorf(state.StoreError, "The topic %s has cleanup.policy=%s, so retention would delete schemas. "+

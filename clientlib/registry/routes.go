@@ -78,7 +78,8 @@ func findRoute(method string, segments []string) (*route, *state.Error) {
 		}
 	}
 	if len(allowed) > 0 {
-		return nil, state.Errorf(http.StatusMethodNotAllowed, "This path supports only %s.", strings.Join(allowed, ", "))
+		return nil, state.Errorf(http.StatusMethodNotAllowed, "This path supports only %s.",
+			strings.Join(allowed, ", "))
 	}
 	return nil, state.Errorf(http.StatusNotFound, "The schema registry has no such path. Write a slash in a subject "+
 		"name as %%2F.")

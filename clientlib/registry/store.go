@@ -77,8 +77,8 @@ func newStore(node *runtime.Node, door runtime.Door, cfg config.Registry, log *s
 			return nil, err
 		}
 	}
-	s.reader = &reader{store: s,
-		state: state.New(state.Options{Formats: s.formats, Level: cfg.Compatibility, MaxSchemaBytes: cfg.MaxSchemaBytes})}
+	s.reader = &reader{store: s, state: state.New(state.Options{Formats: s.formats, Level: cfg.Compatibility,
+		MaxSchemaBytes: cfg.MaxSchemaBytes})}
 	s.view.Store(s.reader.state.View())
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	return s, nil

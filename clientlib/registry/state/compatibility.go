@@ -26,7 +26,8 @@ func (v *View) differences(c *candidate, earlier []*Version, config Config) ([]s
 
 func (v *View) compare(c *candidate, version *Version, level, policy string) (all []string, err error) {
 	if version.Type != c.Type {
-		return []string{fmt.Sprintf("version %d has the schema type %s, not %s", version.Number, version.Type, c.Type)}, nil
+		return []string{fmt.Sprintf("version %d has the schema type %s, not %s",
+			version.Number, version.Type, c.Type)}, nil
 	}
 	old, err := v.parse(version)
 	if err != nil {

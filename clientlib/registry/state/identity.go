@@ -3,11 +3,15 @@ package state
 import (
 	"cmp"
 	"crypto/sha256"
+	"errors"
 	"slices"
 	"strings"
 )
 
-const maxDirectReferences = 100
+const (
+	maxDirectReferences = 100
+	maxRuleFields       = 20_000 // checked before decoding, because an empty rule takes 60 times its size in memory
+)
 
 // candidate is the schema of a request, with canonical or normalized text.
 type candidate struct {
@@ -31,6 +35,9 @@ func (d *decision) parseCandidate() (*candidate, *Error) {
 	if strings.TrimSpace(c.Text) == "" {
 		return nil, invalidSchema(`the schema is empty; send its text in the field "schema"`)
 	}
+	if strings.Count(c.RuleSet, ",") > maxRuleFields {
+		return nil, invalidSchema("the rule set has more than %d fields", maxRuleFields)
+	}
 	if err := c.canonicalizeContract(); err != nil {
 		return nil, invalidSchema("%v", err)
 	}
@@ -40,6 +47,9 @@ func (d *decision) parseCandidate() (*candidate, *Error) {
 	var err error
 	if c.parsed, err = d.view.options.Formats.Parse(d.view, r.Subject, &c.Schema, false); err != nil {
 		c.rejected = invalidSchema("%v", err)
+		if final, ok := errors.AsType[*Error](err); ok && !d.hasVersionWith(c.References) {
+			return nil, final
+		}
 		if c.parsed, err = d.view.options.Formats.Parse(d.view, r.Subject, &c.Schema, true); err != nil {
 			return nil, c.rejected
 		}
@@ -67,9 +77,16 @@ func (d *decision) hasOversizedVersion() bool {
 	})
 }
 
+// hasVersionWith reports whether the subject has a version with these references, which may exceed today's limits.
+func (d *decision) hasVersionWith(references []Reference) bool {
+	return len(references) > 0 && slices.ContainsFunc(d.view.history(d.request.Subject, true), func(v *Version) bool {
+		return slices.Equal(v.References, references)
+	})
+}
+
 // resolveReferences checks the direct references, and replaces Latest with the version's number.
 func (d *decision) resolveReferences(c *candidate) *Error {
-	if len(c.References) > maxDirectReferences {
+	if len(c.References) > maxDirectReferences && !d.hasVersionWith(c.References) {
 		return invalidSchema("it has %d references; the limit is %d", len(c.References), maxDirectReferences)
 	}
 	c.References = slices.Clone(c.References)
@@ -132,7 +149,8 @@ func (v *View) sameDefinition(stored *Version, c *candidate, normalize bool) boo
 func (v *View) match(history []*Version, c *candidate) (inherited *Version) {
 	for _, stored := range slices.Backward(history) {
 		exact := stored.sameContract(&c.Schema)
-		inherits := (c.Metadata == "" || c.Metadata == stored.Metadata) && (c.RuleSet == "" || c.RuleSet == stored.RuleSet)
+		inherits := (c.Metadata == "" || c.Metadata == stored.Metadata) &&
+			(c.RuleSet == "" || c.RuleSet == stored.RuleSet)
 		if inherits && v.sameDefinition(stored, c, c.normalized) {
 			if exact {
 				return stored

@@ -180,7 +180,9 @@ func (d *decision) listReferrers() *Error {
 
 func (d *decision) listContexts() *Error {
 	names := []string{defaultContext}
-	for declared := range d.view.settings.within(func(s *setting) int { return strings.Compare(s.key.kind, keyContext) }) {
+	for declared := range d.view.settings.within(func(s *setting) int {
+		return strings.Compare(s.key.kind, keyContext)
+	}) {
 		if d.allows(Describe, joinSubject(declared.key.subject, "")) {
 			names = append(names, declared.key.subject)
 		}

@@ -42,7 +42,8 @@ func (d *decision) register() *Error {
 		return err
 	}
 	if version.context != defaultContext && d.view.setting(keyContext, version.context) == nil {
-		d.write(recordKey{kind: keyContext, subject: version.context}, marshal(contextValue{"default", version.context}))
+		d.write(recordKey{kind: keyContext, subject: version.context},
+			marshal(contextValue{"default", version.context}))
 	}
 	d.writeVersion(version)
 	d.response.Version = version
@@ -54,7 +55,8 @@ func (d *decision) assignNew(version *Version, c *candidate) *Error {
 	r := &d.request
 	switch {
 	case r.ID > 0:
-		return Errorf(NotPermitted, "Subject '%s' is not in IMPORT mode; omit the id, or set the mode first.", r.Subject)
+		return Errorf(NotPermitted, "Subject '%s' is not in IMPORT mode; omit the id, or set the mode first.",
+			r.Subject)
 	case c.rejected != nil:
 		return c.rejected
 	case r.Version > 0 && r.Version != version.Number:
@@ -79,7 +81,8 @@ func (d *decision) assignNew(version *Version, c *candidate) *Error {
 	}
 	highest := d.view.maxID(version.context)
 	if highest == math.MaxInt32 {
-		return Errorf(NotPermitted, "Context '%s' has used the highest schema ID; use another context.", version.context)
+		return Errorf(NotPermitted, "Context '%s' has used the highest schema ID; use another context.",
+			version.context)
 	}
 	version.Schema, version.ID, version.GUID, version.canonical = c.Schema, highest+1, c.guid(), true
 	return nil
@@ -89,7 +92,8 @@ func (d *decision) assignNew(version *Version, c *candidate) *Error {
 func (d *decision) assignImported(version *Version, c *candidate) *Error {
 	r := &d.request
 	if r.ID <= 0 {
-		return Errorf(NotPermitted, "Subject '%s' is in IMPORT mode; send an id, or set the mode to READWRITE.", r.Subject)
+		return Errorf(NotPermitted, "Subject '%s' is in IMPORT mode; send an id, or set the mode to READWRITE.",
+			r.Subject)
 	}
 	if r.Version > 0 {
 		version.Number = r.Version

@@ -52,7 +52,8 @@ func digestOf(text string) [sha256.Size]byte { return sha256.Sum256([]byte(text)
 // Formats parses schemas.
 type Formats interface {
 	// Parse parses a schema of the given subject, and resolves its references in the view. If lenient is set, it
-	// accepts mistakes that older registries accepted.
+	// accepts mistakes that older registries accepted. An *Error reports an exceeded limit, which also applies to an
+	// import.
 	Parse(view *View, subject string, schema *Schema, lenient bool) (Parsed, error)
 }
 

@@ -207,7 +207,8 @@ func (d *decision) deleteMode() *Error {
 
 func (d *decision) deleteSetting(kind string) *Error {
 	if d.removeSetting(kind); len(d.records) == 0 && d.request.Subject != "" {
-		return Errorf(SubjectNotFound, "%s has no %s to delete.", describeScope(d.request.Subject), strings.ToLower(kind))
+		return Errorf(SubjectNotFound, "%s has no %s to delete.",
+			describeScope(d.request.Subject), strings.ToLower(kind))
 	}
 	return nil
 }

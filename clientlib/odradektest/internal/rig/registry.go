@@ -44,6 +44,14 @@ func (c *Cluster) openRegistry() error {
 			}
 			httpapi.WriteError(w, http.StatusServiceUnavailable, "No broker of the test cluster is running.")
 		})}
+	front.server.ConnState = func(_ net.Conn, state http.ConnState) { // no goroutine may outlive a synctest bubble
+		switch state {
+		case http.StateNew:
+			c.running.Add(1)
+		case http.StateClosed:
+			c.running.Done()
+		}
+	}
 	front.transport = &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return c.network.dial(ctx, outside, registryInMemory)
 	}}

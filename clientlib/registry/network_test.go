@@ -1,0 +1,87 @@
+package registry_test
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"odradek/clientlib/registry"
+	"odradek/clientlib/registry/state"
+	"odradek/internal/testcluster"
+	"odradek/node/httpapi"
+	"odradek/node/runtime"
+)
+
+// badLink is a slow connection to the broker that loses the response to every other append.
+type badLink struct {
+	net.Conn
+	appends *atomic.Int32
+	doomed  atomic.Bool
+}
+
+func (l *badLink) Write(p []byte) (int, error) {
+	if bytes.Contains(p, []byte(state.WriteIDHeader)) && l.appends.Add(1)%2 == 1 {
+		l.doomed.Store(true)
+	}
+	return l.Conn.Write(p)
+}
+
+func (l *badLink) Read(p []byte) (int, error) {
+	n, err := l.Conn.Read(p[:min(len(p), 256)])
+	if time.Sleep(time.Millisecond); l.doomed.Load() {
+		return 0, net.ErrClosed
+	}
+	return n, err
+}
+
+func serveOverBadLink(t *testing.T, node *runtime.Node, appends *atomic.Int32) api {
+	door, _ := node.OwnDoor()
+	dial, log := door.Dial, slog.New(slog.DiscardHandler)
+	door.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+		conn, err := dial(ctx, address)
+		return &badLink{Conn: conn, appends: appends}, err
+	}
+	endpoint, err := httpapi.New(httpapi.Options{Log: log}, node.Config(), nil)
+	must(t, err)
+	server := httptest.NewServer(endpoint.Guard(node, registry.NewServer(registry.NewTestStore(t, node, door, log))))
+	t.Cleanup(server.Close)
+	return api{t, server.Client(), server.URL}
+}
+
+func TestCompetingWritersOverASlowLinkThatLosesResponses(t *testing.T) {
+	node := testcluster.InProcess(t, testcluster.Config{}).Node(1).Node
+	var appends, deletes atomic.Int32
+	servers := []api{serveOverBadLink(t, node, &appends), serveOverBadLink(t, node, &appends)}
+	servers[0].run(registerInt)
+	var writers sync.WaitGroup
+	for i := range 6 {
+		writers.Go(func() {
+			if servers[i%2].send("DELETE /subjects/a") == "[1]" {
+				deletes.Add(1)
+			}
+			text := fmt.Sprintf(`{"type":"int","writer":%d}`, i)
+			var id int
+			response := servers[i%2].send(fmt.Sprintf(`POST /subjects/shared/versions {"schema":%q}`, text))
+			if _, err := fmt.Sscanf(response, `{"id":%d`, &id); err != nil {
+				t.Error(response)
+			}
+			servers[1-i%2].run(fmt.Sprintf("GET /schemas/ids/%d/schema => %s", id, text))
+		})
+	}
+	writers.Wait()
+	if deletes.Load() != 1 {
+		t.Errorf("%d identical deletes succeeded", deletes.Load())
+	}
+	servers[0].run("GET /subjects/shared/versions => [1,2,3,4,5,6]\nDELETE /subjects/a?permanent=true => [1]")
+	eventually(t, "the deletion reaches a server that only serves hits", func() bool {
+		return strings.HasPrefix(servers[1].send("GET /schemas/ids/1"), "40403 ")
+	})
+}

@@ -1,0 +1,155 @@
+package httpapi
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"odradek/core/access"
+	"odradek/core/security"
+	"odradek/internal/testcerts"
+	"odradek/node/settings"
+)
+
+// oneUser accepts "secret" as a password or a token.
+type oneUser struct{}
+
+func (oneUser) ACLs() *access.Rules { return nil }
+
+func (oneUser) Authenticate(_ string, secret security.Secret) (access.Principal, error) {
+	if secret != "secret" {
+		return access.Principal{}, errors.New("invalid credentials")
+	}
+	return access.Principal{Type: "User", Name: "app"}, nil
+}
+
+var printCaller = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	fmt.Fprint(w, CallerOf(r.Context()).Principal)
+})
+
+func newEndpoint(t *testing.T, withTLS bool, set ...string) (*Endpoint, error) {
+	given, err := settings.Gather(settings.Sources{Set: set})
+	if err != nil {
+		t.Fatal(err)
+	}
+	cfg, err := given.Parse()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return New(Options{Name: "test", Address: "127.0.0.1:0", TLS: withTLS, Hosts: []string{"allowed.test"},
+		Log: slog.New(slog.DiscardHandler)}, cfg, given.Entries())
+}
+
+// expect calls the endpoint's handler directly, with one header.
+func expect(t *testing.T, e *Endpoint, host, header, value, want string) {
+	t.Helper()
+	w, r := httptest.NewRecorder(), httptest.NewRequest("POST", "http://"+host, nil)
+	r.Header.Set(header, value)
+	if e.Guard(oneUser{}, printCaller).ServeHTTP(w, r); !strings.Contains(w.Body.String(), want) {
+		t.Errorf("%s with %s: %s: got %s, want %s", host, header, value, w.Body, want)
+	}
+}
+
+func TestAnOpenListenerRejectsOnlyForeignWebPages(t *testing.T) {
+	e, err := newEndpoint(t, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	expect(t, e, "localhost:8081", "Authorization", "Bearer unused", "User:ANONYMOUS")
+	expect(t, e, "allowed.test", "Accept", "*/*", "User:ANONYMOUS")
+	expect(t, e, "rebound.test", "Accept", "*/*", "40301")
+	expect(t, e, "localhost:8081", "Origin", "http://page.test", "40301")
+}
+
+func TestFailedAttemptsAreLimited(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		e, err := newEndpoint(t, false, "listeners=PLAINTEXT://127.0.0.1:1,SASL_PLAINTEXT://127.0.0.1:2",
+			"sasl.enabled.mechanisms=SCRAM-SHA-512")
+		if err != nil {
+			t.Fatal(err)
+		}
+		try := func(authorization, want string) { expect(t, e, "localhost", "Authorization", authorization, want) }
+		for range 10 {
+			try("", "40101")
+			try("Bearer expired", "40101")
+		}
+		try("Basic YXBwOnNlY3JldA==", "User:app")
+		for guess := range 4 {
+			try(fmt.Sprint("Bearer ", guess), "40101")
+		}
+		try("Bearer secret", "42901")
+		time.Sleep(2 * time.Minute) // simulated
+		try("Bearer secret", "User:app")
+	})
+}
+
+func TestMutualTLS(t *testing.T) {
+	ca := testcerts.New(t)
+	set := []string{"listeners=SSL://127.0.0.1:1", "inter.broker.listener.name=SSL", "ssl.client.auth=required",
+		"ssl.keystore.location=" + ca.Identity("node"), "ssl.truststore.location=" + ca.Path("ca.pem"),
+		"ssl.principal.mapping.rules=RULE:^CN=(.*)$/$1/"}
+	if _, err := newEndpoint(t, false, set...); !strings.Contains(fmt.Sprint(err), "test.ssl=true") {
+		t.Errorf("without TLS: %v", err)
+	}
+	if _, err := newEndpoint(t, true); !strings.Contains(fmt.Sprint(err), "ssl.keystore.location") {
+		t.Errorf("without a certificate: %v", err)
+	}
+	e, err := newEndpoint(t, true, set...)
+	if err == nil {
+		err = e.Listen()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer e.Close()
+	e.Serve(oneUser{}, printCaller)
+	roots := x509.NewCertPool()
+	roots.AddCert(ca.Leaf)
+	get := func(identity string) string {
+		pair, _ := tls.LoadX509KeyPair(identity, identity)
+		client := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots,
+			GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &pair, nil }}}}
+		response, err := client.Get(e.URL())
+		if err != nil {
+			return "connection failed"
+		}
+		defer response.Body.Close()
+		body, _ := io.ReadAll(response.Body)
+		return string(body)
+	}
+	for identity, want := range map[string]string{ca.Identity("billing"): "User:billing", "": "40101",
+		testcerts.New(t).Identity("billing"): "connection failed"} {
+		if got := get(identity); !strings.Contains(got, want) {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestTheConnectionLimitClosesIdleConnectionsFirst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		limit := newConnectionLimit(2)
+		var conns []net.Conn
+		for _, state := range []http.ConnState{http.StateActive, http.StateIdle, http.StateActive, http.StateActive} {
+			conn, _ := net.Pipe()
+			limit.track(conn, http.StateNew)
+			limit.track(conn, state)
+			conns = append(conns, conn)
+		}
+		synctest.Wait()
+		for i, conn := range conns {
+			if closed := conn.SetDeadline(time.Time{}) != nil; closed != (i%2 == 1) {
+				t.Errorf("connection %d: closed is %t", i, closed)
+			}
+		}
+	})
+}
