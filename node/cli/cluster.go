@@ -111,13 +111,17 @@ shuts down all nodes gracefully.`
 // checkSet refuses what each node must have for itself.
 func checkSet(set []string) error {
 	for _, text := range set {
-		key, _, err := settings.Split(text)
+		key, value, err := settings.Split(text)
 		if err != nil {
 			return err
 		}
+		if key == config.RegistryListenerKey && value != "" {
+			return fmt.Errorf("--set %s can only be empty, which disables the registry; a local cluster chooses a "+
+				"port for each node", key)
+		}
 		switch key {
 		case "node.id", "broker.id", "process.roles", "listeners", "advertised.listeners", "controller.listener.names", "controller.quorum.voters", "log.dir", "log.dirs",
-			"metadata.log.dir", "admin.listener", "inter.broker.listener.name", config.RegistryListenerKey:
+			"metadata.log.dir", "admin.listener", "inter.broker.listener.name":
 			return fmt.Errorf("--set %s is not allowed, because a local cluster sets this property for each node; to "+
 				"choose it yourself, run the nodes with odradek serve", key)
 		}
@@ -231,10 +235,22 @@ func (p *plan) arguments(n planNode, data string, set []string) []string {
 		{"log.dirs", ""}, {"log.dir", ""}, {"admin.listener", fmt.Sprintf("127.0.0.1:%d", n.Admin)}} {
 		args = append(args, "--set", entry[0]+"="+entry[1])
 	}
-	if n.Registry != 0 {
+	if n.servesRegistry(set) {
 		args = append(args, "--set", fmt.Sprintf("%s=127.0.0.1:%d", config.RegistryListenerKey, n.Registry))
 	}
 	return args
+}
+
+// servesRegistry reports whether a node gets a registry listener. With TLS or SASL, the registry can need more settings
+// to start, so it stays off unless the user sets schema.registry.ssl.
+func (n planNode) servesRegistry(set []string) bool {
+	given := map[string]bool{}
+	for _, text := range set {
+		key, _, _ := settings.Split(text)
+		given[key] = true
+	}
+	return n.Registry != 0 && !given[config.RegistryListenerKey] &&
+		(!given["listener.security.protocol.map"] || given["schema.registry.ssl"])
 }
 
 // bootstrap is where clients begin.

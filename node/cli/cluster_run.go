@@ -194,7 +194,7 @@ func (c *clusterRun) start(n planNode) error {
 		return fmt.Errorf("node %d: %w", n.ID, err)
 	}
 	fmt.Fprintf(c.log, "node %d: process %d, clients 127.0.0.1:%d, admin http://127.0.0.1:%d, log %s\n", n.ID, node.cmd.Process.Pid, n.Broker, n.Admin, node.log)
-	if n.Registry != 0 {
+	if n.servesRegistry(c.set) {
 		fmt.Fprintf(c.log, "schema registry of node %d: http://127.0.0.1:%d\n", n.ID, n.Registry)
 	}
 	c.nodes[n.ID] = node
