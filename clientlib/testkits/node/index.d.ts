@@ -19,6 +19,8 @@ export interface Options {
   /** The brokers' configuration, by Kafka's keys. */
   settings?: Settings
   likeProduction?: boolean
+  /** Also start the schema registry. */
+  registry?: boolean
   /** The context of node:test: the broker ends with the test, and tells a failed one its last requests. */
   test?: { after(fn: () => unknown): void }
 }
@@ -84,6 +86,8 @@ export interface Rule {
 export interface Broker {
   /** bootstrap.servers: host:port, and of a cluster several with commas between them. */
   readonly bootstrap: string
+  /** schema.registry.url, if the option registry is set. */
+  readonly registryUrl?: string
   /** The same as a list. */
   readonly brokers: string[]
   /** Ends the broker. It fails if a rule never struck. */

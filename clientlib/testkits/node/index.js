@@ -23,14 +23,17 @@ function binary() {
 const encode = (data) => (data === null || data === undefined ? null : Buffer.from(data).toString('base64'))
 const decode = (text) => (text === null ? null : Buffer.from(text, 'base64'))
 
-async function start({ nodes = 1, topics = {}, settings = {}, likeProduction = false, test, ...unknown } = {}) {
+async function start({
+  nodes = 1, topics = {}, settings = {}, likeProduction = false, registry = false, test, ...unknown
+} = {}) {
   for (const name of Object.keys(unknown)) {
-    throw new OdradekError(`unknown start option ${name}: expected nodes, topics, settings, likeProduction or test`)
+    throw new OdradekError(
+      `unknown start option ${name}: expected nodes, topics, settings, likeProduction, registry or test`)
   }
   const args = ['test-broker', `--nodes=${nodes}`,
     ...Object.entries(topics).map(([name, count]) => `--topic=${name}:${count}`),
     ...Object.entries(settings).map(([key, value]) => `--set=${key}=${value}`),
-    ...(likeProduction ? ['--like-production'] : [])]
+    ...(likeProduction ? ['--like-production'] : []), ...(registry ? ['--registry'] : [])]
   const child = spawn(binary(), args, { windowsHide: true }) // it ends with its standard input, and so with us
   let line = ''
   let said = ''
@@ -51,9 +54,10 @@ async function start({ nodes = 1, topics = {}, settings = {}, likeProduction = f
 class Broker {
   #control; #child; #ended; #test; #closed
 
-  constructor({ bootstrap, control }, child, ended, test) {
+  constructor({ bootstrap, control, registry }, child, ended, test) {
     this.bootstrap = bootstrap
     this.brokers = bootstrap.split(',')
+    this.registryUrl = registry
     this.#control = control
     this.#child = child
     this.#ended = ended

@@ -55,11 +55,12 @@ def _decode(text):
 class Broker:
     """One broker, or a cluster of `nodes`. `topics` maps names to numbers of partitions."""
 
-    def __init__(self, nodes=1, topics=None, settings=None, like_production=False):
+    def __init__(self, nodes=1, topics=None, settings=None, like_production=False, registry=False):
         command = [_binary(), "test-broker", f"--nodes={nodes}"]
         command += [f"--topic={name}:{count}" for name, count in (topics or {}).items()]
         command += [f"--set={key}={_text(value)}" for key, value in (settings or {}).items()]
         command += ["--like-production"] if like_production else []
+        command += ["--registry"] if registry else []
         self._said = tempfile.TemporaryFile()
         try:  # it ends with its standard input, and so with this process
             self._process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self._said)
@@ -73,6 +74,8 @@ class Broker:
         started = json.loads(line)
         self.bootstrap = started["bootstrap"]
         """bootstrap.servers: host:port, and of a cluster several with commas between them."""
+        self.registry_url = started.get("registry")
+        """schema.registry.url, or None without registry=True."""
         self._control = urllib.parse.urlsplit(started["control"])
 
     def __enter__(self):

@@ -6,7 +6,8 @@ from . import Broker, NeedsFaults, OdradekError
 
 
 def pytest_configure(config):
-    config.addinivalue_line("markers", "kafka(nodes, topics, settings, like_production): configure the kafka fixture")
+    config.addinivalue_line(
+        "markers", "kafka(nodes, topics, settings, like_production, registry): configure the kafka fixture")
 
 
 @pytest.fixture

@@ -123,7 +123,14 @@ func (r *staticRelease) checkClient(ctx context.Context) error {
 	if err := client.Run(ctx); err != nil {
 		return err
 	}
-	return roundTrip(client.Container, append([]string{"--config", clientProperties}, r.Client...))
+	flags := append([]string{"--config", clientProperties}, r.Client...)
+	if strings.Contains(r.Values, "schema.registry.listener") { // the CLI discovers the URL and authenticates
+		command := strings.Fields("odradek schema config --compatibility FULL")
+		if _, err := client.Exec("", append(command, flags...)...); err != nil {
+			return err
+		}
+	}
+	return roundTrip(client.Container, flags)
 }
 
 const clientProperties = "/etc/odradek/client/client.properties"

@@ -60,6 +60,10 @@ external:
   loadBalancerClass: ""
   loadBalancerSourceRanges: []
 
+# Serve the schema registry on port 8081 of each pod, with the same TLS certificate, users and ACLs as Kafka clients.
+registry:
+  enabled: false
+
 # Set broker.rack from a label of the pod's Kubernetes node. The chart then creates a ClusterRole that can read nodes.
 rackAwareness:
   enabled: false

@@ -26,6 +26,7 @@ public final class OdradekBroker extends TestBroker implements BeforeAllCallback
     @Override public OdradekBroker nodes(int n) { super.nodes(n); return this; }
     @Override public OdradekBroker set(String key, Object value) { super.set(key, value); return this; }
     @Override public OdradekBroker likeProduction() { super.likeProduction(); return this; }
+    @Override public OdradekBroker registry() { super.registry(); return this; }
 
     @Override
     public void beforeAll(ExtensionContext context) { beforeEach(context); }

@@ -25,6 +25,7 @@ final class Program {
     private static String binary;
 
     final String bootstrap;
+    final String registry;
     private final Process process;
     private final BufferedReader said;
     private final String control;
@@ -41,6 +42,7 @@ final class Program {
             }
             Map<?, ?> started = Json.read(line);
             bootstrap = (String) started.get("bootstrap");
+            registry = (String) started.get("registry");
             control = (String) started.get("control");
         } catch (IOException e) {
             throw new OdradekException("the broker failed to start: " + e);

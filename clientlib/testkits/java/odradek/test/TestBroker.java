@@ -34,6 +34,9 @@ public class TestBroker implements AutoCloseable {
     /** Takes back the settings by which tests need not wait. */
     public TestBroker likeProduction() { return flag("--like-production"); }
 
+    /** Also starts the schema registry. */
+    public TestBroker registry() { return flag("--registry"); }
+
     private synchronized TestBroker flag(String flag) {
         if (program != null) {
             throw new OdradekException("the broker is already running: set " + flag + " before it starts");
@@ -73,6 +76,9 @@ public class TestBroker implements AutoCloseable {
     /** bootstrap.servers: host:port, and of a cluster several with commas between them. It starts the broker. */
     public String bootstrap() { return program().bootstrap; }
     /** The same, as Testcontainers calls it. */
+    /** schema.registry.url, or null without registry(). It starts the broker. */
+    public String registryUrl() { return program().registry; }
+
     public String getBootstrapServers() { return bootstrap(); }
 
     public void createTopic(String name, int partitions, Map<String, String> configs) {

@@ -7,6 +7,7 @@ external:
   annotations: {example.test/name: $(POD).example.test}
   externalTrafficPolicy: Local
   loadBalancerSourceRanges: [127.0.0.0/8]
+registry: {enabled: true}
 rackAwareness: {enabled: true}
 scaleDownPolicy: {enabled: true}
 storage:

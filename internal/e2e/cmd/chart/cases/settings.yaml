@@ -24,6 +24,8 @@
       listener.security.protocol.map: LOCAL:PLAINTEXT
       controller.listener.names: QUORUM
       inter.broker.listener.name: REPLICATION
+      schema.registry.listener: :18081
+      http.proxy.listener: :18082
       admin.listener: :8443
       admin.ssl: true
       super.users: [User:admin]

@@ -148,3 +148,12 @@
   values: "{tls: {secret: a}, users: {secret: b}}"
   has: [security.protocol=SASL_SSL, sasl.mechanism=SCRAM-SHA-512]
   lacks: [WARNING]
+
+# The schema registry.
+- short: true
+  flags: [--set, 'registry.enabled=true,tls.secret=certificate']
+  has: ['REGISTRY_LISTENER, value: ":8081"', 'REGISTRY_SSL, value: "true"', '{name: registry, port: 8081}']
+- {flags: [--set, registry=null], lacks: [SCHEMA_REGISTRY, 'name: registry']}
+- {flags: [--set, registry.enabled=true], notes: true, has: ['schema.registry.url=http://']}
+- {flags: [--set, 'registry.enabled=true,config.admin.listener=:8081'], error: both use port 8081}
+- {flags: [--set, 'registry.enabled=true,config.schema.registry.ssl=true'], error: needs a certificate}

@@ -6,6 +6,7 @@ odradek.load validates the values and stores everything that the templates deriv
   ignored     the properties under config that have no effect
   listeners   a list of {name, port, portName, protocol, exposed}
   admin       {host, port, scheme, exposed}
+  published   the listeners, the admin listener and the HTTP APIs, each with {port, portName, exposed}
   properties  the properties of a node, as values of Kubernetes environment variables
 */}}
 {{- define "odradek.load" }}
@@ -28,6 +29,7 @@ odradek.load validates the values and stores everything that the templates deriv
   {{- include "odradek.quorum" $m }}
   {{- include "odradek.security" $m }}
   {{- include "odradek.admin" $m }}
+  {{- include "odradek.httpAPIs" $m }}
   {{- include "odradek.storage" $m }}
   {{- include "odradek.placement" $m }}
   {{- include "odradek.properties" $m }}

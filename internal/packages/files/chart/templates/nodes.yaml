@@ -106,7 +106,7 @@ spec:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             {{- include "odradek.env" (list $m $properties) | nindent 12 }}
           ports:
-            {{- range append $m.listeners (merge (dict "portName" "admin") $m.admin) }}
+            {{- range $m.published }}
             {{- if .exposed }}
             - {name: {{ .portName }}, containerPort: {{ .port }}}
             {{- end }}

@@ -10,7 +10,7 @@ spec:
   publishNotReadyAddresses: true # nodes must resolve each other before they can become ready
   selector: {{ toJson $m.selector }}
   ports:
-    {{- range append $m.listeners (merge (dict "portName" "admin") $m.admin) }}
+    {{- range $m.published }}
     {{- if .exposed }}
     - {name: {{ .portName }}, port: {{ .port }}}
     {{- end }}
