@@ -197,7 +197,7 @@ func TestStoresOfKafkasImage(t *testing.T) {
 		t.Errorf("%+v, %v", s, err)
 	}
 	if s, err = Gather(Sources{Environ: []string{store, "KAFKA_SSL_KEY_CREDENTIALS=no-such-file"}}); err != nil ||
-		len(s.Given) != 1 {
+		len(s.Given) != 2 {
 		t.Errorf("without TLS: %+v, %v", s, err)
 	}
 	_, err = Gather(Sources{Environ: []string{store, "KAFKA_SSL_KEY_CREDENTIALS=no-such-file",

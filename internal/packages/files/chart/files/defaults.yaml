@@ -34,6 +34,8 @@ external:
   externalTrafficPolicy: Cluster
   loadBalancerClass: ""
   loadBalancerSourceRanges: []
+registry:
+  enabled: false
 rackAwareness:
   enabled: false
   nodeLabel: topology.kubernetes.io/zone
