@@ -38,7 +38,7 @@ type Config struct {
 	//
 	// Deprecated: Its durations are integers that count nanoseconds. Use Connection.
 	Proto proto.Config
-	// ConditionalAppends enables Client.AppendAt.
+	// ConditionalAppends lets Do send the request of proto.AppendAt.
 	ConditionalAppends bool
 }
 

@@ -12,24 +12,6 @@ import (
 	"odradek/core/errcode"
 )
 
-// AppendAt appends an encoded record batch without a producer ID to partition 0 of a topic, provided
-// that the log ends at the expected offset. It returns nil when the batch is committed there.
-//
-// If the log ends elsewhere, the error has the code OFFSET_OUT_OF_RANGE. AppendAt resends the batch
-// after a lost response, so after any error you must read the expected offset to learn whether the
-// batch was appended. The error wraps proto.ErrUnsupported if the leader has no conditional appends.
-// The client needs Config.ConditionalAppends.
-func (c *Client) AppendAt(ctx context.Context, topic string, expected int64, batch []byte) error {
-	o := proto.AppendAt(topic, expected, batch, int64(c.timeoutOf(ctx)))
-	resp, broker, err := c.DoFrom(ctx, Operation{Request: o.Request, Target: o.Target, MaxVersion: o.MaxVersion,
-		Refused: o.Refused})
-	if err != nil {
-		return err
-	}
-	result := proto.AppendResult(resp)
-	return refusal("Produce", topic, 0, broker, result.ErrorCode, result.ErrorMessage)
-}
-
 // CreateSchemasTopic creates the topic of a schema registry unless it exists. The given broker must
 // serve that registry, and chooses the same replication factor as for __consumer_offsets.
 func (a *Admin) CreateSchemasTopic(ctx context.Context, broker int32, name string) error {
