@@ -8,14 +8,16 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/console"
+	"odradek/clientlib/httpproxy"
 	"odradek/clientlib/lag"
 	"odradek/clientlib/registry"
+	"odradek/clientlib/registry/validation"
 	node "odradek/node/cli"
 	"odradek/node/runtime"
 )
 
 // beside is what a node runs with that is a client of it.
-var beside = node.Beside{Console: consoleOf, Groups: groupsOf, Registry: registryOf}
+var beside = node.Beside{Console: consoleOf, Groups: groupsOf, Registry: registryOf, Proxy: proxyOf}
 
 func through(d *runtime.Door) clientlib.Config {
 	return clientlib.Config{Bootstrap: d.Address, Login: d.Login, Dial: d.Dial}
@@ -43,11 +45,22 @@ func groupsOf(d runtime.Door) (prometheus.Collector, func(), error) {
 	return lag.NewCollector(lag.New(client, ours)), client.Close, nil
 }
 
-func registryOf(broker *runtime.Node, log *slog.Logger) (node.Registry, error) {
-	store, err := registry.NewStore(broker, log)
-	if err != nil {
-		return node.Registry{}, err
+func registryOf() (runtime.Schemas, node.StartRegistry) {
+	validator := new(validation.Validator)
+	return validator, func(broker *runtime.Node, log *slog.Logger) (node.Registry, error) {
+		store, err := registry.NewStore(broker, log)
+		if validator.Attach(store, err); err != nil {
+			return node.Registry{}, err
+		}
+		if broker.Config().Registry.Listener == "" {
+			return node.Registry{Stop: store.Close}, nil
+		}
+		server := registry.NewServer(store)
+		return node.Registry{Handler: server, Metrics: server.Metrics(), Stop: store.Close}, nil
 	}
-	server := registry.NewServer(store)
-	return node.Registry{Handler: server, Metrics: server.Metrics(), Stop: store.Close}, nil
+}
+
+func proxyOf(broker *runtime.Node, schemas http.Handler) (http.Handler, func()) {
+	proxy := httpproxy.New(broker, schemas)
+	return proxy, proxy.Close
 }

@@ -25,8 +25,11 @@ type Beside struct {
 	Console func(Pages) (handler http.Handler, stop func(), err error)
 	// Groups tells Prometheus how far the groups are behind that the node of this door coordinates; nil: nobody does.
 	Groups func(runtime.Door) (groups prometheus.Collector, stop func(), err error)
-	// Registry starts the schema registry of a broker. If it is nil, the node serves no registry.
-	Registry func(*runtime.Node, *slog.Logger) (Registry, error)
+	// Registry returns the schema validator for a new broker, and the function that connects it to the registry.
+	// If it is nil, the node has neither.
+	Registry func() (runtime.Schemas, StartRegistry)
+	// Proxy starts the HTTP API for records. registry may be nil. If Proxy is nil, the node serves no such API.
+	Proxy func(broker *runtime.Node, registry http.Handler) (handler http.Handler, stop func())
 }
 
 // Pages are what a console is to show, and to whom.
@@ -42,6 +45,7 @@ type Pages struct {
 type attached struct {
 	console  string // its address; nothing: there is none
 	registry string // the URL of the schema registry, if any
+	proxy    string // the URL of the HTTP API, if any
 	metrics  []prometheus.Collector
 	stops    []func()
 }

@@ -30,6 +30,9 @@ func tellReady(out io.Writer, given *settings.Settings, log *slog.Logger, node *
 	if beside.registry != "" {
 		said = append(said, "registry", beside.registry)
 	}
+	if beside.proxy != "" {
+		said = append(said, "proxy", beside.proxy)
+	}
 	log.Info("Odradek is ready", said...)
 }
 

@@ -15,7 +15,10 @@ import (
 	"odradek/node/settings"
 )
 
-// Registry is a running schema registry.
+// StartRegistry starts the schema registry of a running broker.
+type StartRegistry func(*runtime.Node, *slog.Logger) (Registry, error)
+
+// Registry is a running schema registry. Without a listener, it only supports validation and has only Stop.
 type Registry struct {
 	Handler http.Handler
 	Metrics prometheus.Collector
@@ -26,6 +29,7 @@ type Registry struct {
 type registryListener struct {
 	endpoint *httpapi.Endpoint // nil if the node does not serve the registry
 	optional bool              // the user did not ask for it, so a failure is only a warning
+	start    StartRegistry
 }
 
 // readRegistry validates the registry's settings. A node that is only a controller ignores them, so that all nodes can
@@ -67,6 +71,8 @@ func (r *registryListener) tolerate(err error, log *slog.Logger) error {
 func (r *registryListener) listen(b *Beside, o *runtime.Options) error {
 	if b.Registry == nil {
 		r.endpoint = nil
+	} else {
+		o.Schemas, r.start = b.Registry()
 	}
 	if r.endpoint != nil {
 		if err := r.tolerate(r.endpoint.Listen(), o.Log); err != nil {
@@ -81,17 +87,21 @@ func (r *registryListener) listen(b *Beside, o *runtime.Options) error {
 	return nil
 }
 
-// serve starts the registry of a running node.
-func (r *registryListener) serve(b *Beside, a *attached, node *runtime.Node, log *slog.Logger) error {
-	if r.endpoint == nil {
-		return nil
+// serve starts schema validation on a running broker. It returns the registry's handler, if the node serves it.
+func (r *registryListener) serve(a *attached, node *runtime.Node, log *slog.Logger) (http.Handler, error) {
+	if r.start == nil || !node.Config().Broker {
+		return nil, nil
 	}
-	registry, err := b.Registry(node, log)
-	if err != nil {
-		return r.tolerate(fmt.Errorf("%s: %w", config.RegistryListenerKey, err), log)
+	registry, err := r.start(node, log)
+	switch {
+	case err != nil && r.endpoint == nil:
+		return nil, nil // only producers to validated topics are affected, and they receive the error
+	case err != nil:
+		return nil, r.tolerate(fmt.Errorf("%s: %w", config.RegistryListenerKey, err), log)
+	case r.endpoint != nil:
+		r.endpoint.Serve(node, registry.Handler)
+		a.registry, a.metrics = r.endpoint.URL(), append(a.metrics, registry.Metrics)
 	}
-	r.endpoint.Serve(node, registry.Handler)
-	a.registry, a.metrics = r.endpoint.URL(), append(a.metrics, registry.Metrics)
 	a.stops = append(a.stops, r.endpoint.Close, registry.Stop)
-	return nil
+	return registry.Handler, nil
 }

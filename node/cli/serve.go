@@ -168,10 +168,10 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	defer adm.Close()
 	tellGiven(log, given, cfg)
 	options := checked.options
-	if err := checked.registry.listen(&f.beside, &options); err != nil {
+	defer checked.closeHTTP()
+	if err := checked.listenHTTP(&f.beside, &options); err != nil {
 		return err
 	}
-	defer checked.registry.endpoint.Close()
 	if err := openDirs(ctx, &options, cfg.Directories(), log); err != nil {
 		return err
 	}
@@ -195,7 +195,7 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	adm.Stats(func() any { return stats(node, options.FS) })
 	beside := new(attached)
 	defer beside.stop()
-	if err := checked.registry.serve(&f.beside, beside, node, log); err != nil {
+	if err := checked.serveHTTP(&f.beside, beside, node, log); err != nil {
 		return errors.Join(err, shutDown(node, log))
 	}
 	beside.attach(&f.beside, node, adm, given, cfg, log)
@@ -322,6 +322,7 @@ func banner(out io.Writer, node *runtime.Node, cfg *config.Node, adm *admin.Serv
 	}
 	line("console", beside.console)
 	line("registry", beside.registry)
+	line("http proxy", beside.proxy)
 	_, _ = out.Write(text)
 }
 

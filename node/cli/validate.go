@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"odradek/core/config"
+	"odradek/node/httpapi"
 	"odradek/node/runtime"
 	"odradek/node/settings"
 	"odradek/node/system"
@@ -18,6 +19,7 @@ type startup struct {
 	options  runtime.Options
 	admin    adminSetup
 	registry registryListener
+	proxy    *httpapi.Endpoint // nil if the node does not serve the HTTP API
 }
 
 // validate checks the flags and the settings of the process, and reads the files that they name. serve and doctor both
@@ -33,6 +35,8 @@ func (f *serveFlags) validate(given *settings.Settings, cfg *config.Node, log *s
 	s.admin, err = readAdmin(cfg, given)
 	check(err)
 	s.registry, err = readRegistry(cfg, given, log)
+	check(err)
+	s.proxy, err = readProxy(cfg, given, log)
 	check(err)
 	if s.options, err = f.options(given, cfg, log); err != nil {
 		check(UsageError{err})
@@ -60,6 +64,9 @@ func httpAddress(key, address string) []listenAddress {
 
 func (s *startup) listenAddresses(cfg *config.Node) []listenAddress {
 	out := slices.Concat(httpAddress(adminListener, cfg.AdminListener), s.registry.addresses())
+	if s.proxy != nil {
+		out = append(out, httpAddress(config.HTTPProxyListenerKey, s.proxy.Address())...)
+	}
 	for _, l := range slices.Concat(cfg.Controllers, cfg.Listeners) {
 		out = append(out, listenAddress{"listener " + l.Name, l.Host, strconv.Itoa(int(l.Port))})
 	}

@@ -6,7 +6,8 @@ import "log/slog"
 var nodeEvents = []Event{
 	{Msg: "odradek starts", Level: slog.LevelInfo, Fields: "version revision go node",
 		Description: "the node is starting"},
-	{Msg: "Odradek is ready", Level: slog.LevelInfo, Fields: "clients controllers data durable admin console registry",
+	{Msg: "Odradek is ready", Level: slog.LevelInfo,
+		Fields:      "clients controllers data durable admin console registry proxy",
 		Description: "the node accepts connections at the listed addresses"},
 	{Msg: "stopping", Level: slog.LevelInfo,
 		Description: "graceful shutdown has begun"},

@@ -63,11 +63,30 @@ func (n *Node) UsersDoor() (d Door, ok bool) {
 	if len(listeners) == 0 {
 		return d, false
 	}
-	name := listeners[0].Name
+	d, ok = n.usersDoor(listeners[0].Name)
+	d.ByLeaf = ok && rank(listeners[0]) == 2
+	return d, ok
+}
+
+// SASLDoors is UsersDoor for each listener with SASL. The inter-broker listener is last.
+func (n *Node) SASLDoors() []Door {
+	var clients, brokers []Door
+	for _, l := range n.cfg.Listeners {
+		switch d, _ := n.usersDoor(l.Name); {
+		case len(d.Mechanisms) == 0:
+		case l.Name == n.cfg.InterBroker:
+			brokers = append(brokers, d)
+		default:
+			clients = append(clients, d)
+		}
+	}
+	return append(clients, brokers...)
+}
+
+func (n *Node) usersDoor(name string) (d Door, ok bool) {
 	if d, ok = n.door(name); !ok {
 		return d, false
 	}
-	d.ByLeaf = rank(listeners[0]) == 2
 	by := n.guard.listeners[name]
 	if by != nil && by.Logins != nil && n.cfg.Protocol(name).SASL() {
 		d.Mechanisms, d.Issuer = by.Logins.Mechanisms, by.Logins.Issuer

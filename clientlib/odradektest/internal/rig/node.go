@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"odradek/clientlib/odradektest/internal/faults"
+	"odradek/clientlib/registry/validation"
 	"odradek/disk/vfs"
 	"odradek/node/recorder"
 	"odradek/node/runtime"
@@ -109,7 +110,8 @@ func (n *node) awake(ctx context.Context) {
 func (n *node) start(ctx context.Context) error {
 	c := n.c
 	c.network.plug(n.id, true)
-	r, err := runtime.Start(ctx, runtime.Options{ClusterID: clusterID, Config: c.settings(n),
+	validator := new(validation.Validator)
+	r, err := runtime.Start(ctx, runtime.Options{ClusterID: clusterID, Config: c.settings(n), Schemas: validator,
 		FS: []vfs.FS{n.disk.mount()}, Paths: []string{fmt.Sprintf("/odradektest/node-%d", n.id)},
 		Log: slog.New(nodeLog{n}), Recorder: n.recorder(), Surroundings: runtime.Surroundings{
 			Bind:  func(at string) (net.Listener, error) { return c.network.listen(n.id, at) },
@@ -121,7 +123,7 @@ func (n *node) start(ctx context.Context) error {
 		return fmt.Errorf("node %d failed to start: %w", n.id, err)
 	}
 	n.runs.Store(r)
-	return n.startRegistry(r)
+	return n.startRegistry(r, validator)
 }
 
 // kill ends the node, if it runs. Network and disk go first: nothing of its end reaches anybody.

@@ -8,6 +8,7 @@ import (
 	"net/http"
 
 	"odradek/clientlib/registry"
+	"odradek/clientlib/registry/validation"
 	"odradek/core/config"
 	"odradek/node/httpapi"
 	"odradek/node/runtime"
@@ -88,21 +89,29 @@ func (c *Cluster) Registry() (url string, client *http.Client, err error) {
 	return "http://" + c.registry.address, &http.Client{Transport: c.registry.transport}, nil
 }
 
-func (n *node) startRegistry(broker *runtime.Node) error {
-	if n.c.registry == nil || n.id == Controller {
+// startRegistry starts schema validation, and the REST API if the cluster has a registry.
+func (n *node) startRegistry(broker *runtime.Node, validator *validation.Validator) error {
+	if n.id == Controller {
 		return nil
+	}
+	log, cfg := slog.New(nodeLog{n}), broker.Config()
+	store, err := registry.NewStore(broker, log)
+	validator.Attach(store, err)
+	if n.c.registry == nil {
+		if err == nil {
+			n.registry.Store(&nodeRegistry{store: store})
+		}
+		return nil
+	}
+	if err != nil {
+		return err
 	}
 	var entries []config.Entry
 	for _, setting := range n.c.settings(n) {
 		entries = append(entries, config.Entry{Key: setting.Key, Value: setting.Value})
 	}
-	log, cfg := slog.New(nodeLog{n}), broker.Config()
 	endpoint, err := httpapi.New(httpapi.Options{Name: "schema.registry", Address: n.c.registry.address, Log: log},
 		cfg, entries)
-	if err != nil {
-		return err
-	}
-	store, err := registry.NewStore(broker, log)
 	if err != nil {
 		return err
 	}

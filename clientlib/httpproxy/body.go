@@ -1,0 +1,77 @@
+package httpproxy
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+)
+
+const (
+	maxBodyBytes   = 4 << 20
+	smallBodyBytes = 64 << 10
+	maxLargeBodies = 16      // in memory at the same time
+	maxItems       = 100_000 // records or headers in a request
+)
+
+// readBody decodes the JSON body of a request.
+func (c *call) readBody(into any) error {
+	if encoding := c.r.Header.Get("Content-Encoding"); encoding != "" && encoding != "identity" {
+		return errorf(http.StatusUnsupportedMediaType, "Content-Encoding %.20q is not supported; send the body "+
+			"uncompressed.", encoding)
+	}
+	var body bytes.Buffer
+	var err error
+	if c.r.ContentLength <= maxBodyBytes {
+		_, err = io.CopyN(&body, c.r.Body, smallBodyBytes)
+	}
+	if body.Len() == smallBodyBytes {
+		if err := c.hold(c.largeBodies); err != nil {
+			return err
+		}
+		_, err = io.CopyN(&body, c.r.Body, maxBodyBytes+1-smallBodyBytes)
+	}
+	switch err {
+	case io.EOF:
+		return decodeBody(body.Bytes(), into)
+	case nil:
+		return errorf(http.StatusRequestEntityTooLarge, "The body exceeds the limit of %d bytes; send fewer records "+
+			"per request.", maxBodyBytes)
+	}
+	return errorf(http.StatusBadRequest, "Cannot read the body: %v.", err)
+}
+
+func decodeBody(body []byte, into any) error {
+	err := json.Unmarshal(body, into)
+	if _, ours := errors.AsType[*apiError](err); ours || err == nil {
+		return err
+	}
+	if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		return errorf(http.StatusUnprocessableEntity, "Unexpected %.40s in %s; check the request format.", e.Value,
+			cmp.Or(e.Field, "the body"))
+	}
+	return errorf(http.StatusBadRequest, "The body must be one valid JSON object: %v.", err)
+}
+
+// boundedList is a JSON array whose decoding stops at maxItems, because tiny items take far more memory than text.
+type boundedList[T any] []T
+
+func (l *boundedList[T]) UnmarshalJSON(data []byte) error {
+	if *l = nil; !bytes.HasPrefix(data, []byte("[")) {
+		return json.Unmarshal(data, (*[]T)(l)) // null, or an error
+	}
+	decoder := json.NewDecoder(bytes.NewReader(data))
+	_, err := decoder.Token()
+	for err == nil && decoder.More() {
+		if len(*l) == maxItems {
+			return errorf(http.StatusRequestEntityTooLarge, "A request can have at most %d records or headers.",
+				maxItems)
+		}
+		var item T
+		err = decoder.Decode(&item)
+		*l = append(*l, item)
+	}
+	return err
+}

@@ -1,0 +1,142 @@
+package httpproxy
+
+import (
+	"cmp"
+	"math"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/clientlib"
+	"odradek/clientlib/proto"
+	"odradek/core/errcode"
+)
+
+const (
+	defaultWaitMillis, maxWaitMillis = 1000, 20_000
+	defaultReadBytes, maxReadBytes   = 1 << 20, 4 << 20
+	fetchByName                      = 12 // the last version of Fetch with topic names
+)
+
+// readRequest holds the parameters of a read.
+type readRequest struct {
+	format                       format
+	offset, waitMillis, maxBytes int64
+}
+
+func parseRead(query url.Values, accept string) (r readRequest, err error) {
+	number := func(name string, fallback, limit int64) int64 {
+		if !query.Has(name) && fallback >= 0 {
+			return fallback
+		}
+		n, bad := strconv.ParseUint(query.Get(name), 10, 63)
+		if bad != nil {
+			err = errorf(http.StatusBadRequest, "The query parameter %s must be a number from 0, not %.20q.", name,
+				query.Get(name))
+		}
+		return min(int64(n), limit)
+	}
+	r.offset = number("offset", -1, math.MaxInt64)
+	r.waitMillis = number("timeout", defaultWaitMillis, maxWaitMillis)
+	r.maxBytes = max(number("max_bytes", defaultReadBytes, maxReadBytes), 1)
+	for mediaType := range strings.SplitSeq(accept, ",") {
+		if f, ok := formatOf(mediaType); ok && !strings.Contains(mediaType, v2ContentType) {
+			r.format = f
+			return r, err
+		}
+	}
+	for _, generic := range []string{"*/*", "application/*", "application/json", v2ContentType} {
+		if accept == "" || strings.Contains(accept, generic) {
+			r.format = formatBinary
+			return r, err
+		}
+	}
+	return r, errorf(http.StatusNotAcceptable, "Set Accept to %s.", mediaTypes)
+}
+
+func (c *call) read() error {
+	partition, badPartition := c.pathPartition()
+	req, badQuery := parseRead(c.r.URL.Query(), c.r.Header.Get("Accept"))
+	if err := cmp.Or(c.authorize(kmsg.ACLOperationRead), badPartition, badQuery); err != nil {
+		return err
+	}
+	if schemaTypes[req.format] != "" && c.schemas == nil {
+		return errNoRegistry
+	}
+	p := &page{call: c, readRequest: req, partition: *partition, records: []readRecord{}}
+	if err := c.withSession(c.reads, p.fill); err != nil {
+		return err
+	}
+	c.respond(http.StatusOK, req.format.mediaType(), p.records)
+	return nil
+}
+
+// fill fetches until the page has a record or the wait is over. A fetch can return only transaction
+// markers, and the caller could not know the offset after them.
+func (p *page) fill() error {
+	count, err := p.partitions(false)
+	if err = cmp.Or(err, p.checkPartition(&p.partition, count)); err != nil {
+		return err
+	}
+	deadline := time.Now().Add(time.Duration(p.waitMillis) * time.Millisecond)
+	for {
+		from := p.offset
+		batches, err := p.fetch(max(time.Until(deadline), 0))
+		if err == nil && len(batches) > 0 {
+			err = p.addBatches(batches)
+		}
+		if len(p.records) > 0 {
+			return nil // the next request starts at the record that failed, if any
+		}
+		if err != nil || p.offset == from {
+			return err
+		}
+	}
+}
+
+func (p *page) fetch(wait time.Duration) ([]byte, error) {
+	req, partition := kmsg.NewPtrFetchRequest(), kmsg.NewFetchRequestTopicPartition()
+	partition.Partition, partition.FetchOffset, partition.PartitionMaxBytes = p.partition, p.offset, int32(p.maxBytes)
+	req.MinBytes, req.MaxWaitMillis = 1, int32(wait.Milliseconds())
+	req.Topics = []kmsg.FetchRequestTopic{{Topic: p.topic, Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
+	result := func(r kmsg.Response) ([]byte, errcode.Code) {
+		resp := r.(*kmsg.FetchResponse)
+		if len(resp.Topics) == 0 || len(resp.Topics[0].Partitions) == 0 { // throttled by a quota
+			return nil, errcode.Code(resp.ErrorCode)
+		}
+		return resp.Topics[0].Partitions[0].RecordBatches, errcode.Code(resp.Topics[0].Partitions[0].ErrorCode)
+	}
+	resp, err := p.session.client.Do(p.ctx, clientlib.Operation{Request: req, MaxVersion: fetchByName,
+		Target:  proto.Leader(p.topic, p.partition),
+		Refused: func(r kmsg.Response) errcode.Code { _, code := result(r); return code }})
+	if err != nil {
+		return nil, err
+	}
+	switch batches, code := result(resp); code {
+	case errcode.None:
+		return batches, nil
+	case errcode.OffsetOutOfRange:
+		return nil, p.outOfRange()
+	default:
+		return nil, &proto.Error{Op: "Fetch", Topic: p.topic, Partition: p.partition, Code: code}
+	}
+}
+
+// outOfRange names the valid offsets, because the API has no other way to find them.
+func (p *page) outOfRange() error {
+	var bounds []int64
+	for _, which := range []clientlib.OffsetSpec{clientlib.OffsetEarliest, clientlib.OffsetLatest} {
+		found, err := p.session.client.Admin().Offsets(p.ctx, which, false,
+			clientlib.TopicPartition{Topic: p.topic, Partition: p.partition})
+		if err != nil {
+			return err
+		}
+		bounds = append(bounds, found[0].Offset)
+	}
+	return errorf(codeRejected, "Offset %d is out of range; use an offset from %d to %d.", p.offset, bounds[0],
+		bounds[1])
+}

@@ -1,0 +1,146 @@
+package httpproxy
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"time"
+
+	"odradek/clientlib/schema"
+	"odradek/clientlib/schema/formats"
+)
+
+const (
+	// registrationTTL keeps clients that send their schema with every request below the registry's rate limit.
+	registrationTTL  = 10 * time.Second
+	maxRegistrations = 256 // per session
+)
+
+var errNoRegistry = errorf(codeInvalidSchema, "Formats with a schema need the schema registry; set "+
+	"schema.registry.listener on this node.")
+
+// schemas calls the node's registry as the caller in the context. All callers share the cache of
+// parsed schemas, so each request must call requireReadable first.
+type schemas struct {
+	client *schema.Client
+	serde  *schema.Serde
+}
+
+func newSchemas(registry http.Handler) *schemas {
+	if registry == nil {
+		return nil
+	}
+	client, _ := schema.NewClient(schema.ClientConfig{URL: "http://localhost", // only an invalid URL fails
+		HTTPClient: &http.Client{Transport: localTransport{registry}}})
+	return &schemas{client, schema.NewSerde(client, formats.Parse)}
+}
+
+// schemaChoice selects a schema by ID, by text, or as a version of a subject. The default is the latest version.
+type schemaChoice struct {
+	Type    format `json:"type"`
+	Subject string `json:"subject,omitempty"`
+	ID      int    `json:"schema_id,omitempty"`
+	Version int    `json:"schema_version,omitempty"`
+	Text    string `json:"schema,omitempty"`
+}
+
+type registration struct {
+	id, version int
+	at          time.Time
+}
+
+// schemaEncoder returns the encoder of a schema, and completes the choice.
+func (c *call) schemaEncoder(choice *schemaChoice) (encoder, error) {
+	var err error
+	switch {
+	case c.schemas == nil:
+		err = errNoRegistry
+	case choice.ID != 0:
+	case choice.Text != "":
+		err = c.register(choice)
+	default:
+		var found schema.Schema
+		found, err = c.schemas.client.Version(c.ctx, choice.Subject, cmp.Or(choice.Version, schema.Latest))
+		choice.ID, choice.Version = found.ID, found.Version
+	}
+	if err == nil {
+		err = c.requireReadable(schema.Frame{ID: choice.ID})
+	}
+	if err != nil {
+		return nil, err
+	}
+	e, err := c.schemas.serde.Encoder(c.ctx, choice.ID, "")
+	if err != nil {
+		return nil, c.unlessTransient(err, codeInvalidSchema)
+	}
+	for f, t := range schemaTypes {
+		if t == e.Type() && (choice.Type == "" || choice.Type == f) {
+			choice.Type = f
+			return e.Encode, nil
+		}
+	}
+	return nil, errorf(codeInvalidSchema, "Schema %d has the type %s, but the request uses %s.", choice.ID, e.Type(),
+		choice.Type)
+}
+
+// unlessTransient gives a code to a Serde's error, unless the registry or a timeout caused it.
+func (c *call) unlessTransient(err error, code int) error {
+	if _, fromRegistry := errors.AsType[*schema.Error](err); fromRegistry || c.ctx.Err() != nil {
+		return err
+	}
+	return errorf(code, "%v", err)
+}
+
+func (c *call) register(choice *schemaChoice) error {
+	key := sha256.Sum256(fmt.Appendf(nil, "%s %q %s", choice.Type, choice.Subject, choice.Text))
+	known := c.session.registered
+	if time.Since(known[key].at) > registrationTTL {
+		s, err := c.schemas.client.Register(c.ctx, choice.Subject,
+			schema.Schema{Type: schemaTypes[choice.Type], Text: choice.Text}, false)
+		if err != nil {
+			return err
+		}
+		if len(known) >= maxRegistrations {
+			clear(known)
+		}
+		known[key] = registration{s.ID, s.Version, time.Now()}
+	}
+	choice.ID, choice.Version = known[key].id, known[key].version
+	return nil
+}
+
+// requireReadable lets the registry check that the caller may read a frame's schema.
+func (c *call) requireReadable(frame schema.Frame) (err error) {
+	path := fmt.Sprintf("/schemas/ids/%d", frame.ID)
+	if frame.HasGUID {
+		path = "/schemas/guids/" + frame.GUID.String()
+	}
+	if !c.readable[path] {
+		err = c.schemas.client.Do(c.ctx, http.MethodGet, path, nil, nil)
+		c.readable[path] = err == nil
+	}
+	return err
+}
+
+// localTransport passes requests to a handler, without a connection.
+type localTransport struct{ handler http.Handler }
+
+func (t localTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	w := &bufferedResponse{header: http.Header{}, status: http.StatusOK}
+	t.handler.ServeHTTP(w, r)
+	return &http.Response{StatusCode: w.status, Header: w.header, Body: io.NopCloser(w), Request: r}, nil
+}
+
+type bufferedResponse struct {
+	bytes.Buffer
+	header http.Header
+	status int
+}
+
+func (w *bufferedResponse) Header() http.Header { return w.header }
+
+func (w *bufferedResponse) WriteHeader(status int) { w.status = status }

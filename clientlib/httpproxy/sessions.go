@@ -1,0 +1,165 @@
+package httpproxy
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"odradek/clientlib"
+	"odradek/clientlib/proto"
+	"odradek/core/access"
+	"odradek/core/security"
+	"odradek/node/httpapi"
+	"odradek/node/runtime"
+)
+
+const (
+	maxIdleSessions = 128
+	idleTimeout     = 5 * time.Minute
+)
+
+// session is a Kafka client with one caller's credentials. It serves one request at a time, so an
+// invalid record never shares a batch with another request, and a waiting read delays no other.
+type session struct {
+	credentials [sha256.Size]byte
+	door        runtime.Door
+	client      *clientlib.Client
+	producer    *clientlib.Producer // created on first use
+	partitions  map[string]int32    // of the topics that the producer has used
+	registered  map[[sha256.Size]byte]registration
+	expiry      *time.Timer
+}
+
+// sessionPool keeps idle sessions, because connecting and authenticating cost more than a request.
+type sessionPool struct {
+	mu     sync.Mutex
+	idle   []*session // the most recently used one is last
+	closed bool
+}
+
+func (p *sessionPool) get(ctx context.Context, node *runtime.Node, caller *httpapi.Caller) (*session, error) {
+	key := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", caller.Principal, caller.User, string(caller.Secret)))
+	if s := p.take(func(s *session) bool { return s.credentials == key }); s != nil {
+		return s, nil
+	}
+	err := errorf(codeUnauthenticated, "No Kafka listener of this node accepts the credentials of %s; check "+
+		"sasl.enabled.mechanisms and the node's inter-broker credentials.", caller.Principal)
+	for _, door := range doorsFor(node, caller) {
+		var client *clientlib.Client
+		if client, err = connect(ctx, door); err == nil {
+			return &session{credentials: key, door: door, client: client,
+				registered: map[[sha256.Size]byte]registration{}}, nil
+		}
+		if !errors.Is(err, proto.ErrLogin) {
+			break
+		}
+	}
+	return nil, err
+}
+
+// take removes the most recently used idle session that matches, if there is one.
+func (p *sessionPool) take(matches func(*session) bool) *session {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for i, s := range slices.Backward(p.idle) {
+		if matches(s) {
+			s.expiry.Stop()
+			p.idle = slices.Delete(p.idle, i, i+1)
+			return s
+		}
+	}
+	return nil
+}
+
+func (p *sessionPool) put(s *session, reusable bool) {
+	surplus := s
+	p.mu.Lock()
+	if reusable && !p.closed {
+		s.expiry = time.AfterFunc(idleTimeout, func() {
+			if p.take(func(other *session) bool { return other == s }) != nil {
+				s.client.Close()
+			}
+		})
+		if p.idle, surplus = append(p.idle, s), nil; len(p.idle) > maxIdleSessions {
+			surplus = p.idle[0]
+			surplus.expiry.Stop()
+			p.idle = slices.Delete(p.idle, 0, 1)
+		}
+	}
+	p.mu.Unlock()
+	if surplus != nil {
+		surplus.client.Close()
+	}
+}
+
+func (p *sessionPool) close() {
+	p.mu.Lock()
+	idle := p.idle
+	p.idle, p.closed = nil, true
+	p.mu.Unlock()
+	for _, s := range idle {
+		s.expiry.Stop()
+		s.client.Close()
+	}
+}
+
+type bearerToken struct{ token security.Secret }
+
+func (t *bearerToken) Token() (security.Secret, error) { return t.token, nil }
+
+// doorsFor lists the listeners and credentials to try for a caller. A client certificate cannot be
+// forwarded, so its requests use the node's own identity, and call.authorize alone enforces the ACLs.
+func doorsFor(node *runtime.Node, caller *httpapi.Caller) (doors []runtime.Door) {
+	if caller.User == "" && caller.Secret == "" {
+		door, ok := node.UsersDoor()
+		if caller.Principal != access.Anonymous() {
+			door, ok = node.OwnDoor()
+		}
+		if ok {
+			doors = append(doors, door)
+		}
+		return doors
+	}
+	for _, door := range node.SASLDoors() {
+		for _, mechanism := range mechanismsFor(node, caller.User) {
+			door.Login = &security.Credentials{Mechanism: mechanism, User: caller.User, Password: caller.Secret}
+			if mechanism == security.OAuthBearer {
+				door.Login = &security.Credentials{Mechanism: mechanism, Tokens: &bearerToken{caller.Secret}}
+			}
+			if slices.Contains(door.Mechanisms, mechanism) {
+				doors = append(doors, door)
+			}
+		}
+	}
+	return doors
+}
+
+func mechanismsFor(node *runtime.Node, user string) (mechanisms []string) {
+	if user == "" {
+		return []string{security.OAuthBearer}
+	}
+	for _, scram := range []string{security.ScramSHA256, security.ScramSHA512} {
+		if _, ok := node.Image().ScramCredential(user, security.ScramNumber(scram)); ok {
+			mechanisms = append(mechanisms, scram)
+		}
+	}
+	return append(mechanisms, "PLAIN")
+}
+
+// connect returns a client whose credentials the listener has accepted.
+func connect(ctx context.Context, door runtime.Door) (*clientlib.Client, error) {
+	client, err := clientlib.New(clientlib.Config{Bootstrap: door.Address, Login: door.Login, Dial: door.Dial,
+		ClientID: "odradek-http-proxy", Timeout: deliveryTimeout})
+	if err != nil || door.Login == nil {
+		return client, err
+	}
+	if _, err := client.Admin().Cluster(ctx); err != nil {
+		client.Close()
+		return nil, err
+	}
+	return client, nil
+}
