@@ -49,7 +49,7 @@ func rootCommand() *cobra.Command {
 		SilenceUsage: true, SilenceErrors: true}
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
 	root.AddCommand(sweepCommand(), compareCommand(), pageCommand(), reportCommand(), agreeCommand(),
-		calibrateCommand(), groupsCommand(), transactionsCommand(), compactCommand(),
+		calibrateCommand(), groupsCommand(), transactionsCommand(), compactCommand(), schemasCommand(),
 		restartCommand(), siegeCommand(), limitCommand(), sinceCommand(), fakeCommand(), bareCommand())
 	repeatflag.Install(root, onRepeatedFlag)
 	return root
