@@ -19,8 +19,9 @@ import (
 
 func TestSchemasTopic(t *testing.T) {
 	// Only node 2 has the registry's listener, and it forwards to the controller.
-	nodes := testcluster.InProcess(t, testcluster.Config{Nodes: 2, Voters: []int{1},
-		Settings: []string{"num.partitions=3", "offsets.topic.replication.factor=2"}}, func(id int, o *runtime.Options) {
+	cluster := testcluster.Config{Nodes: 2, Voters: []int{1},
+		Settings: []string{"num.partitions=3", "offsets.topic.replication.factor=2"}}
+	nodes := testcluster.InProcess(t, cluster, func(id int, o *runtime.Options) {
 		if id == 2 {
 			o.Config = append(o.Config, contract.KeyValue{Key: config.RegistryListenerKey, Value: "0.0.0.0:8081"})
 		}
@@ -94,7 +95,8 @@ func testSchemasProtection(t *testing.T, c *Client, id record.UUID) {
 	policy := func(op kmsg.IncrementalAlterConfigOp, value string) int16 {
 		return send(&kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
 			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "_schemas",
-			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: "cleanup.policy", Op: op, Value: &value}},
+			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
+				{Name: "cleanup.policy", Op: op, Value: &value}},
 		}}}, 0).(*kmsg.IncrementalAlterConfigsResponse).Resources[0].ErrorCode
 	}
 	both := send(&kmsg.DeleteTopicsRequest{TopicNames: []string{"_schemas", "other"}, TimeoutMillis: 60_000},

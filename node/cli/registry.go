@@ -82,7 +82,8 @@ func (r *registryListener) listen(b *Beside, o *runtime.Options) error {
 	if r.endpoint != nil {
 		o.Config = append(o.Config, contract.KeyValue{Key: config.RegistryListenerKey, Value: r.endpoint.Address()})
 	} else if r.optional {
-		o.Config = slices.DeleteFunc(o.Config, func(e contract.KeyValue) bool { return e.Key == config.RegistryListenerKey })
+		o.Config = slices.DeleteFunc(o.Config,
+			func(e contract.KeyValue) bool { return e.Key == config.RegistryListenerKey })
 	}
 	return nil
 }

@@ -46,7 +46,7 @@ func TestATakenPortStopsOnlyAConfiguredRegistry(t *testing.T) {
 	}
 	defer taken.Close()
 	f := flagsFor(t.TempDir(), "schema.registry.listener="+taken.Addr().String())
-	f.beside.Registry = func(*runtime.Node, *slog.Logger) (Registry, error) { return Registry{}, nil }
+	f.beside.Registry = func() (runtime.Schemas, StartRegistry) { return nil, nil }
 	wantRefused(t, f, "--set schema.registry.listener=HOST:PORT")
 
 	given, cfg := parseSources(t, settings.Sources{})

@@ -72,7 +72,8 @@ func TestBrokerValidatesBatches(t *testing.T) {
 	expect(errcode.None, 0, truncated)
 	expect(errcode.InvalidRecord, 0, []byte("plain text"))
 	rejected := expect(errcode.InvalidRecord, 1, good, framed(8, ""), framed(9, "")).ErrorRecords
-	if len(rejected) != 2 || rejected[0].RelativeOffset != 1 || !strings.Contains(*rejected[1].ErrorMessage, "schema 9") {
+	if len(rejected) != 2 || rejected[0].RelativeOffset != 1 ||
+		!strings.Contains(*rejected[1].ErrorMessage, "schema 9") {
 		t.Errorf("record errors: %+v", rejected)
 	}
 
