@@ -77,13 +77,30 @@ func (n *registryNode) appendAt(offset int64, records []state.Record, then func(
 			l.ch.LosesReply = true
 		}
 	}
-	n.call(proto.AppendAt(schemasTopic, offset, batch.Data, int64(o.Timeout)), func(resp kmsg.Response, _ error) {
-		then(errcode.Code(proto.AppendResult(resp).ErrorCode))
+	produce := proto.AppendAt(schemasTopic, offset, batch.Data, int64(o.Timeout))
+	produce.OneTry, produce.Refused = true, nil // as in production, state.Operation decides about resending
+	n.call(produce, func(resp kmsg.Response, _ error) {
+		code := errcode.Code(proto.AppendResult(resp).ErrorCode)
+		if code == errcode.None || code == errcode.OffsetOutOfRange {
+			then(code)
+			return
+		}
+		n.latestOffset(func(int64, error) { then(code) }) // makes the client find the current leader
 	})
 }
 
 // catchUp applies at least the records that are committed now.
 func (n *registryNode) catchUp(then func(error)) {
+	n.latestOffset(func(end int64, err error) {
+		if err != nil {
+			then(err)
+			return
+		}
+		n.read(n.state.View().End(), end, nil, then)
+	})
+}
+
+func (n *registryNode) latestOffset(then func(int64, error)) {
 	req := &kmsg.ListOffsetsRequest{ReplicaID: -1, Topics: []kmsg.ListOffsetsRequestTopic{{Topic: schemasTopic,
 		Partitions: []kmsg.ListOffsetsRequestTopicPartition{{CurrentLeaderEpoch: -1, Timestamp: -1}}}}}
 	latest := func(r kmsg.Response) *kmsg.ListOffsetsResponseTopicPartition {
@@ -93,10 +110,10 @@ func (n *registryNode) catchUp(then func(error)) {
 		Refused: func(r kmsg.Response) errcode.Code { return errcode.Code(latest(r).ErrorCode) },
 	}, func(resp kmsg.Response, err error) {
 		if err != nil {
-			then(err)
+			then(0, err)
 			return
 		}
-		n.read(n.state.View().End(), latest(resp).Offset, nil, then)
+		then(latest(resp).Offset, nil)
 	})
 }
 

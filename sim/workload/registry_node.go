@@ -128,18 +128,15 @@ func (n *registryNode) perform(step state.Step) {
 	}
 }
 
-// appended reports the result of an append. The client resends a batch after a lost response, so a
-// failed condition does not prove that no copy was appended.
 func (n *registryNode) appended(code errcode.Code) {
-	if code == errcode.None {
-		n.perform(n.operation.Appended(state.Committed, nil))
-		return
+	outcome := state.Unknown
+	switch code {
+	case errcode.None:
+		outcome = state.Committed
+	case errcode.OffsetOutOfRange, errcode.NotEnoughReplicas:
+		outcome = state.NotAppended
 	}
-	step := n.operation.Appended(state.Unknown, nil)
-	if code == errcode.OffsetOutOfRange {
-		step = n.operation.Appended(state.NotAppended, nil)
-	}
-	n.perform(step)
+	n.perform(n.operation.Appended(outcome, nil))
 }
 
 func (n *registryNode) respond(response state.Response) {
