@@ -13,6 +13,7 @@ import (
 	"odradek/clientlib/registry"
 	"odradek/clientlib/registry/validation"
 	node "odradek/node/cli"
+	"odradek/node/httpapi"
 	"odradek/node/runtime"
 )
 
@@ -26,8 +27,12 @@ func through(d *runtime.Door) clientlib.Config {
 func consoleOf(p node.Pages) (http.Handler, func(), error) {
 	cfg := through(&p.Door)
 	cfg.ClientID = "odradek-console"
-	c, err := console.New(console.Options{Cluster: cfg, Mechanisms: p.Door.Mechanisms, ReadOnly: p.ReadOnly,
-		Provider: p.Provider, URL: p.URL, Bootstrap: p.Door.Address, Refuse: p.Refuse})
+	options := console.Options{Cluster: cfg, Mechanisms: p.Door.Mechanisms, ReadOnly: p.ReadOnly,
+		Provider: p.Provider, URL: p.URL, Bootstrap: p.Door.Address, Refuse: p.Refuse}
+	if p.Registry != nil { // the node may be unable to reach its advertised URL, or to verify its own certificate
+		options.Registry.URL, options.Registry.HTTPClient = "http://localhost", httpapi.LocalClient(p.Registry)
+	}
+	c, err := console.New(options)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -1,17 +1,16 @@
 package httpproxy
 
 import (
-	"bytes"
 	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"time"
 
 	"odradek/clientlib/schema"
 	"odradek/clientlib/schema/formats"
+	"odradek/node/httpapi"
 )
 
 const (
@@ -35,7 +34,7 @@ func newSchemas(registry http.Handler) *schemas {
 		return nil
 	}
 	client, _ := schema.NewClient(schema.ClientConfig{URL: "http://localhost", // only an invalid URL fails
-		HTTPClient: &http.Client{Transport: localTransport{registry}}})
+		HTTPClient: httpapi.LocalClient(registry)})
 	return &schemas{client, schema.NewSerde(client, formats.Parse)}
 }
 
@@ -125,22 +124,3 @@ func (c *call) requireReadable(frame schema.Frame) (err error) {
 	}
 	return err
 }
-
-// localTransport passes requests to a handler, without a connection.
-type localTransport struct{ handler http.Handler }
-
-func (t localTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	w := &bufferedResponse{header: http.Header{}, status: http.StatusOK}
-	t.handler.ServeHTTP(w, r)
-	return &http.Response{StatusCode: w.status, Header: w.header, Body: io.NopCloser(w), Request: r}, nil
-}
-
-type bufferedResponse struct {
-	bytes.Buffer
-	header http.Header
-	status int
-}
-
-func (w *bufferedResponse) Header() http.Header { return w.header }
-
-func (w *bufferedResponse) WriteHeader(status int) { w.status = status }

@@ -39,6 +39,7 @@ type Pages struct {
 	Provider *oauth.CodeFlow            // where people log in; nil: by their passwords
 	URL      string                     // console.url
 	Refuse   func(*http.Request) string // why a request is not served; nothing: it is
+	Registry http.Handler               // the node's schema registry, with authentication; may be nil
 }
 
 // attached is what runs beside a node.
@@ -48,6 +49,8 @@ type attached struct {
 	proxy    string // the URL of the HTTP API, if any
 	metrics  []prometheus.Collector
 	stops    []func()
+
+	guardedRegistry http.Handler // for the console
 }
 
 func (a *attached) stop() {
@@ -109,7 +112,7 @@ func (a *attached) attach(b *Beside, node *runtime.Node, adm *admin.Server, give
 	provider, err := codeFlow(given, &door)
 	if err == nil {
 		pages, stop, err = b.Console(Pages{door, mode == "read", provider, given.Process("console.url"),
-			func(r *http.Request) string { return refusal(r, node, &door, local, asked) }})
+			func(r *http.Request) string { return refusal(r, node, &door, local, asked) }, a.guardedRegistry})
 	}
 	if err != nil {
 		log.Warn("there is no console", "reason", err.Error())

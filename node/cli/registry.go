@@ -101,6 +101,7 @@ func (r *registryListener) serve(a *attached, node *runtime.Node, log *slog.Logg
 		return nil, r.tolerate(fmt.Errorf("%s: %w", config.RegistryListenerKey, err), log)
 	case r.endpoint != nil:
 		r.endpoint.Serve(node, registry.Handler)
+		a.guardedRegistry = r.endpoint.Guard(node, registry.Handler)
 		a.registry, a.metrics = r.endpoint.URL(), append(a.metrics, registry.Metrics)
 	}
 	a.stops = append(a.stops, r.endpoint.Close, registry.Stop)
