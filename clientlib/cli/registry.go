@@ -37,8 +37,9 @@ func Schema() *cobra.Command {
 }
 
 func registryFlag(cmd *cobra.Command) {
-	cmd.Flags().String("registry", "", "URL of the schema registry (default: "+registryVariable+", the client property "+
-		registryURLKey+", the profile, or the cluster's own registry)")
+	cmd.Flags().String("registry", "",
+		"URL of the schema registry (default: "+registryVariable+", the client property "+
+			registryURLKey+", the profile, or the cluster's own registry)")
 }
 
 func registrySettings() (list []setting) {
@@ -49,7 +50,10 @@ func registrySettings() (list []setting) {
 
 		"schema.registry.ssl.truststore.password": "password of the file in " + registryTrustKey,
 	} {
-		list = append(list, setting{key, doc, func(c *clientConfig, v string) error { c.security[key] = v; return nil }})
+		list = append(list, setting{key, doc, func(c *clientConfig, v string) error {
+			c.security[key] = v
+			return nil
+		}})
 	}
 	return list
 }
@@ -84,7 +88,10 @@ func (s *session) registryConfig() (config schema.ClientConfig, err error) {
 	if given[registryTrustKey] == "" {
 		return config, nil
 	}
-	wanted, err := security.ReadTLS(func(key string) (string, bool) { v, ok := given["schema.registry."+key]; return v, ok })
+	wanted, err := security.ReadTLS(func(key string) (string, bool) {
+		v, ok := given["schema.registry."+key]
+		return v, ok
+	})
 	var trusted *secure.Certificates
 	if err == nil {
 		trusted, err = secure.Read(&wanted)

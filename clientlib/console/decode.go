@@ -102,8 +102,10 @@ func (d *decoder) part(r *clientlib.Consumed, part schemas.Part) (decoded []byte
 		return decoded
 	}
 	// Eight bytes without a known schema are most likely a 64-bit integer.
-	if d.wasted += time.Since(began); d.Failure == "" && (len(*part.Data) != 8 || schemas.Status(err) != http.StatusNotFound) {
-		d.Failure = fmt.Sprintf("Cannot decode the %s at offset %d of partition %d: %v", part.Name, r.Offset, r.Partition, err)
+	d.wasted += time.Since(began)
+	if d.Failure == "" && (len(*part.Data) != 8 || schemas.Status(err) != http.StatusNotFound) {
+		d.Failure = fmt.Sprintf("Cannot decode the %s at offset %d of partition %d: %v", part.Name, r.Offset,
+			r.Partition, err)
 	}
 	return nil
 }

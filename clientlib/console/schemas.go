@@ -115,7 +115,9 @@ func (p *schemaPage) loadID(ctx context.Context, client *schema.Client, id strin
 	return client.Do(ctx, http.MethodGet, path, nil, &p.Schema)
 }
 
-func (p *schemaPage) loadVersion(ctx context.Context, client *schema.Client, subject, version, compare string) (err error) {
+func (p *schemaPage) loadVersion(
+	ctx context.Context, client *schema.Client, subject, version, compare string,
+) (err error) {
 	number, versionErr := strconv.Atoi(cmp.Or(version, strconv.Itoa(schema.Latest)))
 	if p.Compared, err = strconv.Atoi(cmp.Or(compare, "0")); err != nil || versionErr != nil {
 		return wrong("invalid URL parameter: version and compare must be version numbers")
@@ -124,7 +126,8 @@ func (p *schemaPage) loadVersion(ctx context.Context, client *schema.Client, sub
 		return err
 	}
 	// A user may be allowed to read a referenced version, but neither its subject nor the configuration.
-	if p.Versions, err = client.Versions(ctx, subject, false); err != nil && schemas.Status(err) != http.StatusForbidden {
+	p.Versions, err = client.Versions(ctx, subject, false)
+	if err != nil && schemas.Status(err) != http.StatusForbidden {
 		return err
 	}
 	var config struct{ CompatibilityLevel string }

@@ -43,7 +43,8 @@ func FuzzSchemaFrame(f *testing.F) {
 			frame, _ := ParseFrame(data, header)
 			payload, index, _ := frame.Payload(Protobuf)
 			again, _ := ParseFrame(append(AppendPrefix(nil, Protobuf, frame.ID, index), payload...), nil)
-			if same, _, err := again.Payload(Protobuf); err != nil || again.ID != frame.ID || !bytes.Equal(same, payload) {
+			same, _, err := again.Payload(Protobuf)
+			if err != nil || again.ID != frame.ID || !bytes.Equal(same, payload) {
 				t.Errorf("%q with the header %q does not round-trip: %v", data, header, err)
 			}
 		}

@@ -66,17 +66,21 @@ func (g *generator) schema(place, space string, depth int, inUnion bool) generat
 	case depth < 4 && kind < 5 && !inUnion:
 		return g.union(place, space, depth)
 	case depth < 4 && kind == 5:
-		return generated{object{"type": "array", "items": g.schema(place+"a", space, depth+1, false).json}, "array", []int{}}
+		return generated{object{"type": "array", "items": g.schema(place+"a", space, depth+1, false).json}, "array",
+			[]int{}}
 	case depth < 4 && kind == 6:
-		return generated{object{"type": "map", "values": g.schema(place+"m", space, depth+1, false).json}, "map", object{}}
+		return generated{object{"type": "map", "values": g.schema(place+"m", space, depth+1, false).json}, "map",
+			object{}}
 	case kind == 7:
 		return g.named("enum", place, space, depth)
 	case kind == 8:
 		return g.named("fixed", place, space, depth)
 	case kind == 9 && len(g.defined) > 0:
-		// A record can contain itself only through a union or a collection.
 		target := g.defined[g.choose(place+"target", len(g.defined))]
-		if inUnion || target.example != nil {
+		if target.example == nil && space != "" && !strings.Contains(target.name, ".") {
+			break // a namespace cannot refer to an enclosing record that has no namespace
+		}
+		if inUnion || target.example != nil { // a record can contain itself only through a union or a collection
 			return target
 		}
 		return generated{object{"type": "array", "items": target.json}, "array", []int{}}

@@ -13,9 +13,11 @@ import (
 
 func checkCommand() Command {
 	cmd := &cobra.Command{
-		Use: "check SUBJECT FILE", Short: "Check whether a schema is compatible with a subject", Args: cobra.ExactArgs(2),
-		Long: "Check the schema in FILE, or in stdin if FILE is -, against the subject's compatibility level, without " +
-			"registering it. If the schema is incompatible, the command prints each difference and exits with code 1.",
+		Use: "check SUBJECT FILE", Short: "Check whether a schema is compatible with a subject",
+		Args: cobra.ExactArgs(2),
+		Long: "Check the schema in FILE, or in stdin if FILE is -, against the subject's compatibility level, " +
+			"without registering it. If the schema is incompatible, the command prints each difference and exits " +
+			"with code 1.",
 		Example: "  odradek schema check orders-value order.avsc",
 	}
 	file := addSchemaFlags(cmd)
@@ -52,7 +54,8 @@ func checkCommand() Command {
 
 func showVerdict(s *Session, compatible bool, lines []string) error {
 	if s.JSON {
-		return s.Show(map[string]any{"compatible": compatible, "differences": append([]string{}, lines...)}, nil, nil, nil)
+		return s.Show(map[string]any{"compatible": compatible, "differences": append([]string{}, lines...)}, nil, nil,
+			nil)
 	}
 	if compatible {
 		lines = []string{"compatible"}

@@ -51,7 +51,8 @@ func configCommand() Command {
 		}
 		client, err := s.Connect(ctx)
 		if err == nil {
-			err = configure(ctx, client, cmp.Or(args...), configChange{given["compatibility"], given["policy"]}, given["mode"])
+			err = configure(ctx, client, cmp.Or(args...), configChange{given["compatibility"], given["policy"]},
+				given["mode"])
 		}
 		if err != nil {
 			return err
@@ -65,7 +66,9 @@ type configChange struct {
 	Policy string `json:"compatibilityPolicy,omitempty"`
 }
 
-func configure(ctx context.Context, client *schema.Client, subject string, change configChange, mode string) (err error) {
+func configure(
+	ctx context.Context, client *schema.Client, subject string, change configChange, mode string,
+) (err error) {
 	readOnly := strings.HasPrefix(mode, "READONLY") // such a mode also blocks changes of the configuration
 	if mode != "" && !readOnly {
 		err = setMode(ctx, client, subject, mode, "")

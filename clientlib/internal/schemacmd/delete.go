@@ -36,7 +36,8 @@ func deleteCommand() Command {
 		case code == codeSubjectNotSoftDeleted || code == codeVersionNotSoftDeleted:
 			return fmt.Errorf("%s is not soft-deleted: first run this command without --permanent", args[0])
 		case code == codeSubjectSoftDeleted || code == codeVersionSoftDeleted:
-			return exitError{fmt.Errorf("%s is already soft-deleted: add --permanent to remove it", args[0]), exitNotFound}
+			return exitError{fmt.Errorf("%s is already soft-deleted: add --permanent to remove it", args[0]),
+				exitNotFound}
 		case err != nil:
 			return err
 		}

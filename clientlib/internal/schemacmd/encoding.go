@@ -52,7 +52,8 @@ func (e *Encoding) Prepare(ctx context.Context, s *Session, topic, separator str
 		if err != nil {
 			return err
 		}
-		p.encoder, err = schemas.Encoder(ctx, schema.NewSerde(client, formats.Parse), p.selector, topic+"-"+p.name, p.message)
+		p.encoder, err = schemas.Encoder(ctx, schema.NewSerde(client, formats.Parse), p.selector, topic+"-"+p.name,
+			p.message)
 		if err != nil {
 			return WithExitCode(fmt.Errorf("--%s-schema %s: %w", p.name, p.selector, err))
 		}

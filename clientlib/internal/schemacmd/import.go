@@ -89,7 +89,8 @@ func (j *importJob) plan(ctx context.Context, content *archive) error {
 				"empty registry, or delete that version permanently", v.key(), v.ID, old.ID)
 		}
 		// If the text differs, the registry decides whether it is the same schema.
-		send := old == nil || old.Text != v.Text || !slices.Equal(old.References, v.References) || old.Deleted && !v.Deleted
+		send := old == nil || old.Text != v.Text || !slices.Equal(old.References, v.References) ||
+			old.Deleted && !v.Deleted
 		if send {
 			j.register = append(j.register, v)
 		}
@@ -168,7 +169,8 @@ func (j *importJob) setConfig(ctx context.Context, s settings) error {
 	}
 	for _, field := range slices.Sorted(maps.Keys(s.Config)) {
 		if !slices.Contains([]string{"compatibility", "compatibilityPolicy", "normalize", "alias"}, field) {
-			j.log("odradek: warning: skipping the unsupported setting %s of %s", field, cmp.Or(s.Subject, "the registry"))
+			j.log("odradek: warning: skipping the unsupported setting %s of %s", field,
+				cmp.Or(s.Subject, "the registry"))
 			delete(s.Config, field)
 		}
 	}

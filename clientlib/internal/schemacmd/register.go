@@ -14,7 +14,8 @@ import (
 
 func registerCommand() Command {
 	cmd := &cobra.Command{
-		Use: "register SUBJECT FILE", Short: "Register a schema as the next version of a subject", Args: cobra.ExactArgs(2),
+		Use: "register SUBJECT FILE", Short: "Register a schema as the next version of a subject",
+		Args: cobra.ExactArgs(2),
 		Long: "Register the schema in FILE, or in stdin if FILE is -, and print its version and ID. If the subject " +
 			"already has the schema, the command prints the existing version. By default, serializers use the " +
 			"subjects TOPIC-key and TOPIC-value.",

@@ -39,7 +39,9 @@ func addSchemaFlags(cmd *cobra.Command) *schemaFile {
 }
 
 // load reads the schema and connects. It replaces "latest" in references with a number, which every registry accepts.
-func (f *schemaFile) load(ctx context.Context, s *Session, subject, path string) (*schema.Client, schema.Schema, error) {
+func (f *schemaFile) load(
+	ctx context.Context, s *Session, subject, path string,
+) (*schema.Client, schema.Schema, error) {
 	loaded, err := f.read(s.Command, path)
 	if err != nil {
 		return nil, loaded, exitError{err, exitUsage}
@@ -60,7 +62,8 @@ func (f *schemaFile) read(cmd *cobra.Command, path string) (s schema.Schema, err
 		equals := strings.LastIndexByte(text, '=') // a $ref value can have a query
 		subject, version, err := schemas.SplitVersion(text[equals+1:])
 		if err != nil || equals < 1 || version == 0 {
-			return s, fmt.Errorf("invalid --reference %q: expected NAME=SUBJECT@VERSION, such as money.proto=money@1", text)
+			return s, fmt.Errorf("invalid --reference %q: expected NAME=SUBJECT@VERSION, such as money.proto=money@1",
+				text)
 		}
 		s.References = append(s.References, schema.Reference{Name: text[:equals], Subject: subject, Version: version})
 	}

@@ -8,7 +8,6 @@ import (
 	codec "github.com/twmb/avro"
 
 	"odradek/clientlib/schema"
-	"odradek/clientlib/schema/internal/jsontree"
 	"odradek/clientlib/schema/internal/walk"
 )
 
@@ -30,9 +29,11 @@ func Parse(source schema.Source) (schema.Parsed, error) {
 	}
 	s := &parsed{root: root, document: p.documents}
 	s.codec = sync.OnceValues(func() (*codec.Schema, error) { return compile(root) })
-	if p.forwardReferences && !source.Lenient { // printing moves each definition to its first use
-		if err := jsontree.Check([]byte(s.Canonical()), false); err != nil {
-			return nil, err
+	// Printing moves each definition to its first use, which can exceed the nesting limit.
+	if p.forwardReferences && !source.Lenient {
+		if canonical := s.Canonical(); canonical != source.Text {
+			source.Text = canonical
+			return Parse(source)
 		}
 	}
 	return s, nil

@@ -48,6 +48,8 @@ func TestInvalid(t *testing.T) {
 	} {
 		ft.WantError(t, format.Error(text), want)
 	}
+	nested := withType(`{"type":"record","name":"a.S","fields":[{"name":"r","type":["null","R"]}]}`)
+	ft.WantError(t, format.Error(nested), `unknown type "a.R"`)
 }
 
 func TestLenientWithReferences(t *testing.T) {
@@ -68,11 +70,13 @@ func TestRules(t *testing.T) {
 	format.CheckRules(t, schema.Strict, withType, []ft.Rule{
 		{"promotion", `"long"`, `"float"`, `"int"`, "TYPE_MISMATCH at /f"},
 		{"union", `["null","int"]`, `["long","null"]`, `["int","string"]`, "MISSING_UNION_BRANCH"},
-		{"new field", `"int"`, `"int"},{"name":"g","type":["null"],"default":null`, `"int"},{"name":"g","type":["null"]`,
+		{"new field", `"int"`, `"int"},{"name":"g","type":["null"],"default":null`,
+			`"int"},{"name":"g","type":["null"]`,
 			"READER_FIELD_MISSING_DEFAULT_VALUE at /g"},
 		{"symbols", enum + `["A","B"]}`, enum + `["A"],"default":"A"}`, enum + `["A"]}`, `symbols ["B"]`},
 		{"namespace", fixed + `"a.F"}`, fixed + `"b.F"}`, fixed + `"a.G"}`, "NAME_MISMATCH"},
-		{"alias", fixed + `"a.F"}`, fixed + `"a.G","aliases":["F"]}`, fixed + `"b.G","aliases":["F"]}`, "NAME_MISMATCH"},
+		{"alias", fixed + `"a.F"}`, fixed + `"a.G","aliases":["F"]}`, fixed + `"b.G","aliases":["F"]}`,
+			"NAME_MISMATCH"},
 	})
 }
 

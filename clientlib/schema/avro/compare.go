@@ -94,7 +94,8 @@ func (c *comparison) named(reader, writer *node, at *walk.Path) (found walk.Find
 	}
 	if reader.defaultSymbol == nil || !reader.has(reader.defaultSymbol.Text) {
 		if missing := slices.DeleteFunc(slices.Clone(writer.symbols), reader.has); len(missing) > 0 {
-			return walk.Found("MISSING_ENUM_SYMBOLS", at, "the reader's enum %q has no default, and lacks the symbols %q",
+			return walk.Found("MISSING_ENUM_SYMBOLS", at,
+				"the reader's enum %q has no default, and lacks the symbols %q",
 				reader, missing)
 		}
 	}
@@ -112,8 +113,9 @@ func (c *comparison) field(f *field, writer *node, at *walk.Path) walk.Findings 
 	for _, fieldName := range append([]string{f.name}, f.aliases...) {
 		i, ok := writer.positions[fieldName]
 		if ok && match != nil && match != writer.fields[i] {
-			return walk.Found("AMBIGUOUS_FIELD_ALIAS", at, "the reader's field %q matches both %q and %q in the writer; "+
-				"remove an alias", f.name, match.name, fieldName)
+			return walk.Found("AMBIGUOUS_FIELD_ALIAS", at,
+				"the reader's field %q matches both %q and %q in the writer; "+
+					"remove an alias", f.name, match.name, fieldName)
 		}
 		if ok {
 			match = writer.fields[i]

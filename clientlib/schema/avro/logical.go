@@ -51,7 +51,8 @@ func (l logicalType) formatDecimal(data []byte) string {
 
 // parseDecimal converts a JSON number, if it fits the precision and scale exactly.
 func (l logicalType) parseDecimal(literal string) (*big.Rat, bool) {
-	if _, exponent, _ := strings.Cut(strings.ToLower(literal), "e"); len(exponent) > 4 || len(literal) > 2*maxPrecision {
+	_, exponent, _ := strings.Cut(strings.ToLower(literal), "e")
+	if len(exponent) > 4 || len(literal) > 2*maxPrecision {
 		return nil, false
 	}
 	number, ok := new(big.Rat).SetString(literal)

@@ -76,8 +76,9 @@ type node struct {
 	branches   []*node // of a union
 
 	name     name
-	serial   int // distinguishes the named types
-	document int // the number of the schema or reference that defines the type
+	serial   int  // distinguishes the named types
+	document int  // the number of the schema or reference that defines the type
+	complete bool // the parser has reached the end of the definition
 	aliases  []name
 	doc      *jsontree.Value
 

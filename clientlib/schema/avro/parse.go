@@ -98,7 +98,11 @@ func (p *parser) lookup(text, space string) *node {
 		}
 		return p.primitives[k]
 	}
-	if n := cmp.Or(p.named[qualify(text, space)], p.named[qualify(text, "")]); n != nil {
+	if n := p.named[qualify(text, space)]; n != nil {
+		return n
+	}
+	// Java also finds a type without a namespace, but only after the end of its definition.
+	if n := p.named[qualify(text, "")]; n != nil && (n.complete || p.lenient && n.kind != kindUndefined) {
 		return n
 	}
 	p.forwardReferences = true
@@ -152,6 +156,7 @@ func (p *parser) define(k kind, v *jsontree.Value, space string) (*node, error) 
 	if err := p.fill(n, v); err != nil {
 		return nil, fmt.Errorf("%s %q: %w", k, full, err)
 	}
+	n.complete = true
 	return n, nil
 }
 
@@ -161,8 +166,7 @@ func (p *parser) fill(n *node, v *jsontree.Value) error {
 		return err
 	}
 	for _, alias := range aliases {
-		full := qualify(alias, n.name.space)
-		n.aliases = append(n.aliases, full)
+		n.aliases = append(n.aliases, qualify(alias, n.name.space))
 	}
 	n.aliases = distinct(n.aliases)
 	switch n.kind {

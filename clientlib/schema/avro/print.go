@@ -19,7 +19,8 @@ type printer struct {
 
 func (s *parsed) print(normalize bool) string {
 	p := printer{
-		json: jsontree.Printer{SortKeys: normalize, Number: javaNumber}, document: s.document, printed: map[*node]bool{},
+		json: jsontree.Printer{SortKeys: normalize, Number: javaNumber}, document: s.document,
+		printed: map[*node]bool{},
 	}
 	p.node(s.root, "")
 	return string(p.out)

@@ -60,7 +60,9 @@ func TestCompatibleReaderDecodesWriterData(t *testing.T) {
 			continue
 		}
 		compatible++
-		plain := func(text string) *codec.Schema { return codec.MustParse(strings.ReplaceAll(text, "logicalType", "x")) }
+		plain := func(text string) *codec.Schema {
+			return codec.MustParse(strings.ReplaceAll(text, "logicalType", "x"))
+		}
 		resolved, err := codec.Resolve(plain(writerText), plain(readerText))
 		if err == nil {
 			_, err = resolved.Decode(payload, new(any))
@@ -84,7 +86,8 @@ func checkRoundTrip(t *testing.T, s schema.Parsed, payload []byte) {
 	s = format.Must(t, strings.ReplaceAll(s.Canonical(), `"default"`, `"x"`))
 	var want, got any
 	again := ft.RoundTrip(s, string(decoded))
-	if json.Unmarshal(decoded, &want) != nil || json.Unmarshal([]byte(again), &got) != nil || !reflect.DeepEqual(got, want) {
+	if json.Unmarshal(decoded, &want) != nil || json.Unmarshal([]byte(again), &got) != nil ||
+		!reflect.DeepEqual(got, want) {
 		t.Errorf("%s changes %s to %s", s.Canonical(), decoded, again)
 	}
 }

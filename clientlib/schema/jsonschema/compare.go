@@ -160,6 +160,7 @@ func (c *comparison) someBranch(p pair, at *walk.Path) walk.Findings {
 	if len(details) == 1 {
 		return details[0]
 	}
-	return walk.Found("SUM_TYPE_NARROWED", at, "no branch of the reader's %s accepts all of the writer's values of type %s",
+	return walk.Found("SUM_TYPE_NARROWED", at,
+		"no branch of the reader's %s accepts all of the writer's values of type %s",
 		r.keyword, missing)
 }

@@ -174,7 +174,8 @@ func reachable(pending []*node) (nodes []*node) {
 		pending = append(pending, slices.Concat(inPlace(n), references(n), prefix)...)
 		pending = append(pending, rest, n.Contains, n.UnevaluatedItems, n.PropertyNames, n.UnevaluatedProperties,
 			asNode(n.AdditionalProperties))
-		pending = slices.AppendSeq(slices.AppendSeq(pending, maps.Values(n.Properties)), maps.Values(n.PatternProperties))
+		pending = slices.AppendSeq(pending, maps.Values(n.Properties))
+		pending = slices.AppendSeq(pending, maps.Values(n.PatternProperties))
 	}
 	return nodes
 }

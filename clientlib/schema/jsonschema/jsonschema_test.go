@@ -17,7 +17,8 @@ var format = ft.Format(Parse)
 func TestCanonical(t *testing.T) {
 	s := format.Must(t, "{\"title\": \"\\u0041<\",\r\n \"minimum\": 1.50}")
 	name, _ := s.RecordName(nil)
-	if s.Canonical() != `{"title":"A<","minimum":1.50}` || s.Normalized() != `{"minimum":1.50,"title":"A<"}` || name != "A<" {
+	if s.Canonical() != `{"title":"A<","minimum":1.50}` || s.Normalized() != `{"minimum":1.50,"title":"A<"}` ||
+		name != "A<" {
 		t.Error(s.Canonical(), s.Normalized(), name)
 	}
 }
@@ -25,14 +26,17 @@ func TestCanonical(t *testing.T) {
 func TestInvalid(t *testing.T) {
 	for text, want := range map[string]string{
 		`"string"`: "must be an object", `{"pattern":"("}`: "missing closing )", `{"$ref":"#/a"}`: `"#/a" not found`,
-		object("properties:{a:{type:text}}"): `keyword "properties.a.type"`, `{"$ref":"a.json"}`: `cannot resolve "a.json"`,
+		object("properties:{a:{type:text}}"): `keyword "properties.a.type"`,
+		`{"$ref":"a.json"}`:                  `cannot resolve "a.json"`,
 	} {
 		ft.WantError(t, format.Error(text), want)
 	}
 }
 
 func TestNeverOpensURLsOrFiles(t *testing.T) {
-	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("got a request") }))
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		t.Error("got a request")
+	}))
 	defer server.Close()
 	file := filepath.ToSlash(filepath.Join(t.TempDir(), "a.json"))
 	if err := os.WriteFile(file, []byte("{}"), 0o600); err != nil {
@@ -99,7 +103,8 @@ func TestLimits(t *testing.T) {
 		"subschemas": `{"allOf":[` + ft.Series(26_000, "{}", ",") + "]}",
 		"resources":  `{"allOf":[` + ft.Series(6000, `{"$id":"aTHIS"}`, ",") + "]}",
 		"patterns":   `{"pattern":"` + strings.Repeat("a{1000}b{1000}", 1000) + `"}`,
-		"long paths": `{"properties":{"` + strings.Repeat("a", 500_000) + `":{"allOf":[` + ft.Series(999, "{}", ",") + "]}}}",
+		"long paths": `{"properties":{"` + strings.Repeat("a", 500_000) + `":{"allOf":[` + ft.Series(999, "{}", ",") +
+			"]}}}",
 	} {
 		ft.WantLimit(t, name, 32, func() error { return format.Error(text) })
 	}

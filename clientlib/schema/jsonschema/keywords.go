@@ -39,7 +39,8 @@ func (c *comparison) keywords(p pair, w *part, at *walk.Path) walk.Findings {
 	if p.types&typeString != 0 {
 		k.counts("Length", k.r.MinLength, k.r.MaxLength, w.MinLength, w.MaxLength)
 		if k.r.Pattern != nil && (w.Pattern == nil || w.Pattern.String() != k.r.Pattern.String()) {
-			k.report("PATTERN_CHANGED", "pattern", "the reader requires the pattern %q, but the writer does not", k.r.Pattern)
+			k.report("PATTERN_CHANGED", "pattern", "the reader requires the pattern %q, but the writer does not",
+				k.r.Pattern)
 		}
 	}
 	if p.types&typeArray != 0 {
@@ -120,7 +121,8 @@ func (k *keywordCheck) numbers(types typeSet) {
 		step = big.NewRat(1, 1)
 	}
 	if r.MultipleOf != nil && (step == nil || !new(big.Rat).Quo(step, r.MultipleOf).IsInt()) {
-		k.report("MULTIPLE_OF_CHANGED", "multipleOf", "the reader's multipleOf %s does not divide the writer's, which is %s",
+		k.report("MULTIPLE_OF_CHANGED", "multipleOf",
+			"the reader's multipleOf %s does not divide the writer's, which is %s",
 			bound{value: r.MultipleOf}, bound{value: w.MultipleOf})
 	}
 }

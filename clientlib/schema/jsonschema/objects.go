@@ -18,7 +18,8 @@ func (k *keywordCheck) objects() {
 	for _, name := range r.Required {
 		if k.writerPart(func(p *part) bool { return p.required[name] }) == nil && !hasDefault(r.Properties[name]) {
 			k.report("REQUIRED_ATTRIBUTE_ADDED", "required",
-				"the reader requires the property %q, but the writer does not; make it optional or give it a default", name)
+				"the reader requires the property %q, but the writer does not; "+
+					"make it optional or give it a default", name)
 		}
 	}
 	for _, name := range r.names {
@@ -104,9 +105,10 @@ func (k *keywordCheck) readerProperty(name string, at *walk.Path) {
 		k.found.Add(k.property(name, declaring, at))
 	case k.lenient || k.property(name, k.w, at) == nil:
 	case len(k.partsOf(k.governing(k.w, name)[0])) == 0:
-		k.found.Add(walk.Found("PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL", at, "the reader adds the property %q, for which "+
-			"the writer allows any value; use additionalProperties: false from the first version, "+
-			"or set compatibilityPolicy=LENIENT", name))
+		k.found.Add(walk.Found("PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL", at,
+			"the reader adds the property %q, for which "+
+				"the writer allows any value; use additionalProperties: false from the first version, "+
+				"or set compatibilityPolicy=LENIENT", name))
 	default:
 		k.found.Add(walk.Found("PROPERTY_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL", at, "the reader's new "+
 			"property %q rejects values that the writer's additionalProperties or patternProperties allow", name))
@@ -135,7 +137,8 @@ func (k *keywordCheck) writerProperties() {
 			}
 			if k.property(name, w, at) != nil {
 				k.found.Add(walk.Found(rule, at,
-					"the reader does not declare the writer's property %q, and rejects it as an additional property", name))
+					"the reader does not declare the writer's property %q, and rejects it as an additional property",
+					name))
 			}
 		}
 	}
@@ -172,7 +175,8 @@ func requiredDependencies(n *node) iter.Seq2[string, []string] {
 }
 
 func (k *keywordCheck) dependencies() {
-	names := slices.Concat(slices.Collect(maps.Keys(k.r.Dependencies)), slices.Collect(maps.Keys(k.r.DependentRequired)),
+	names := slices.Concat(slices.Collect(maps.Keys(k.r.Dependencies)),
+		slices.Collect(maps.Keys(k.r.DependentRequired)),
 		slices.Collect(maps.Keys(k.r.DependentSchemas)))
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
@@ -194,5 +198,6 @@ func (k *keywordCheck) dependencies() {
 
 func dependency(n *node, name string) ([]string, *node) {
 	names, _ := n.Dependencies[name].([]string)
-	return slices.Concat(names, n.DependentRequired[name]), cmp.Or(n.DependentSchemas[name], asNode(n.Dependencies[name]))
+	return slices.Concat(names, n.DependentRequired[name]),
+		cmp.Or(n.DependentSchemas[name], asNode(n.Dependencies[name]))
 }

@@ -53,12 +53,14 @@ func explain(err error, noun string) error {
 	}
 	causes := leaves(nil, root)
 	location := slices.MinFunc(causes, func(a, b *lib.ValidationError) int {
-		return cmp.Or(len(b.InstanceLocation)-len(a.InstanceLocation), slices.Compare(a.InstanceLocation, b.InstanceLocation))
+		return cmp.Or(len(b.InstanceLocation)-len(a.InstanceLocation),
+			slices.Compare(a.InstanceLocation, b.InstanceLocation))
 	}).InstanceLocation
 	var reasons []string
 	for _, cause := range causes {
 		if len(reasons) < 3 && slices.Equal(cause.InstanceLocation, location) {
-			reasons = append(reasons, withoutBase(cause.ErrorKind.LocalizedString(message.NewPrinter(language.English))))
+			reasons = append(reasons,
+				withoutBase(cause.ErrorKind.LocalizedString(message.NewPrinter(language.English))))
 		}
 	}
 	reason := strings.Join(slices.Compact(reasons), "; ")

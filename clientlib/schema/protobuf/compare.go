@@ -87,7 +87,8 @@ func (c *comparison) fields(reader, writer protoreflect.MessageDescriptor) {
 		}
 	}
 	for i := range reader.RequiredNumbers().Len() {
-		if read := reader.Fields().ByNumber(reader.RequiredNumbers().Get(i)); writer.Fields().ByNumber(read.Number()) == nil {
+		read := reader.Fields().ByNumber(reader.RequiredNumbers().Get(i))
+		if writer.Fields().ByNumber(read.Number()) == nil {
 			c.report("REQUIRED_FIELD_ADDED", read, "the reader's required field %q (%d) is missing in the writer",
 				read.Name(), read.Number())
 		}

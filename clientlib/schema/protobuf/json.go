@@ -64,7 +64,8 @@ func (s *parsed) Decode(payload []byte, index []int) (_ []byte, err error) {
 		return nil, err
 	}
 	message := dynamicpb.NewMessage(descriptor)
-	if err := (proto.UnmarshalOptions{Resolver: s.types, DiscardUnknown: true}).Unmarshal(payload, message); err != nil {
+	options := proto.UnmarshalOptions{Resolver: s.types, DiscardUnknown: true}
+	if err := options.Unmarshal(payload, message); err != nil {
 		return nil, plain(err)
 	}
 	text, err := protojson.MarshalOptions{Resolver: s.types}.Marshal(message)

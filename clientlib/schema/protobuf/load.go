@@ -50,7 +50,8 @@ func (l *loader) load(path string) (protoreflect.FileDescriptor, error) {
 	}
 	text, ok := l.texts[path]
 	if !ok {
-		return nil, fmt.Errorf("cannot resolve the import %.200q; register that file, and add a reference with this name",
+		return nil, fmt.Errorf(
+			"cannot resolve the import %.200q; register that file, and add a reference with this name",
 			path)
 	}
 	file, err := l.compile(path, text, true)
@@ -104,7 +105,8 @@ func (l *loader) link(
 		if strings.Contains(err.Error(), "recursion") {
 			return nil, false, errBrackets
 		}
-		return nil, false, fmt.Errorf("the schema is neither .proto text nor a base64 FileDescriptorProto: %w", plain(err))
+		return nil, false, fmt.Errorf("the schema is neither .proto text nor a base64 FileDescriptorProto: %w",
+			plain(err))
 	}
 	discarded = proto.Size(descriptor) != len(data)
 	descriptor.Name, descriptor.SourceCodeInfo = &path, nil

@@ -76,7 +76,8 @@ func TestOneIdentityForAllForms(t *testing.T) {
 	}
 	java := fields(`repeated .M.TagsEntry tags = 1;
 		message TagsEntry { option map_entry = true; string key = 1; int32 value = 2; }`)
-	if got := format.Must(t, java).Canonical(); got != format.Must(t, fields("map<string, int32> tags = 1;")).Canonical() {
+	got := format.Must(t, java).Canonical()
+	if got != format.Must(t, fields("map<string, int32> tags = 1;")).Canonical() {
 		t.Errorf("explicit map entry:\n%s", got)
 	}
 }
@@ -94,7 +95,8 @@ func TestPrintingKeepsMessageIndexes(t *testing.T) {
 	original := format.Must(t, order)
 	for _, text := range []string{order, original.Canonical(), original.Normalized()} {
 		s := format.Must(t, text)
-		for name, want := range map[string][]int{"shop.Order": {0}, "shop.Order.Line": {0, 0}, "shop.Order.Note": {0, 2}} {
+		for name, want := range map[string][]int{"shop.Order": {0}, "shop.Order.Line": {0, 0},
+			"shop.Order.Note": {0, 2}} {
 			index, err := s.MessageIndex(name)
 			if back, _ := s.RecordName(index); !slices.Equal(index, want) || back != name {
 				t.Errorf("%s has the index %v (%v) in\n%s", name, index, err, text)

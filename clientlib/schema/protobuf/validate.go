@@ -58,7 +58,8 @@ func (c *checker) message(descriptor protoreflect.MessageDescriptor, data []byte
 	}
 	for i := 0; i < required.Len() && c.Err == nil; i++ {
 		if !seen[required.Get(i)] {
-			return fmt.Errorf("the required field %s is missing", descriptor.Fields().ByNumber(required.Get(i)).FullName())
+			return fmt.Errorf("the required field %s is missing",
+				descriptor.Fields().ByNumber(required.Get(i)).FullName())
 		}
 	}
 	return c.Err

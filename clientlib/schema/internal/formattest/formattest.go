@@ -98,7 +98,8 @@ func (f Format) CheckProperties(t testing.TB, text string, data []byte) {
 	if again := other.Normalized(); again != normalized {
 		t.Errorf("normalization changes\n%s\nto\n%s", normalized, again)
 	}
-	if found, err := other.Compare(parsed, schema.Strict); found != nil || err != nil && !errors.Is(err, schema.ErrLimit) {
+	found, err := other.Compare(parsed, schema.Strict)
+	if found != nil || err != nil && !errors.Is(err, schema.ErrLimit) {
 		t.Errorf("%s is incompatible with its normalized form: %v, %v", text, found, err)
 	}
 }
