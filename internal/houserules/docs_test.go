@@ -20,6 +20,7 @@ var pages = []string{
 	"operations/schema-registry.md", "reference/schema-registry-api.md",
 	"internals/architecture.md", "internals/cluster.md", "internals/fault-model.md",
 	"operations/apply.md",
+	"develop/schemas.md", "reference/schema-compatibility.md",
 	"operations/backup.md", "operations/configuration.md", "operations/consumer-groups.md",
 	"operations/controller-quorum.md", "operations/flight-recorder.md", "operations/kubernetes.md",
 	"operations/monitoring.md", "operations/production.md", "operations/quotas.md", "operations/scaling.md",
