@@ -133,15 +133,18 @@ func (v *View) sameDefinition(stored *Version, c *candidate, normalize bool) boo
 	case stored.canonical && !normalize:
 		return false
 	}
-	digests := stored.digests.Load()
-	if digests == nil {
-		digests = new(textDigests) // an invalid schema matches only its exact text
-		if parsed, err := v.parse(stored); err == nil {
-			digests = &textDigests{digestOf(parsed.Canonical()), digestOf(parsed.Normalized())}
-		}
-		stored.digests.Store(digests)
+	cached, text := &stored.digests.canonical, Parsed.Canonical
+	if normalize {
+		cached, text = &stored.digests.normalized, Parsed.Normalized
 	}
-	return digests.canonical == c.digest || normalize && digests.normalized == c.digest
+	if cached.Load() == nil {
+		var digest [sha256.Size]byte // an invalid schema matches only its exact text
+		if parsed, err := v.parse(stored); err == nil {
+			digest = digestOf(text(parsed))
+		}
+		cached.Store(&digest)
+	}
+	return *cached.Load() == c.digest
 }
 
 // match returns the latest of a subject's versions that equals the candidate. A candidate without metadata or a rule

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"sync/atomic"
 )
 
 // WriteIDHeader is the record header that stores Record.WriteID.
@@ -155,7 +154,7 @@ func decodeVersion(key recordKey, offset int64, data []byte) (*Version, error) {
 	}
 	v := &Version{Subject: key.subject, Number: key.version, ID: *value.ID, Deleted: value.Deleted,
 		canonical: value.Canonical, context: contextOf(key.subject), offset: offset,
-		digests: new(atomic.Pointer[textDigests]),
+		digests: new(textDigests),
 		Schema: Schema{cmp.Or(value.Type, defaultType), *value.Schema, value.References, string(value.Metadata),
 			string(value.RuleSet)}}
 	_ = v.canonicalizeContract() // a contract of an unknown shape is served as it was stored

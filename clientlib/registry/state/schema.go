@@ -41,11 +41,13 @@ type Version struct {
 	canonical bool // the text is known to be canonical, without parsing it
 	context   string
 	offset    int64
-	digests   *atomic.Pointer[textDigests] // computed on first use, so that loading the topic parses no schema
+	digests   *textDigests // computed on first use, so that loading the topic parses no schema
 }
 
 // textDigests identify the canonical and the normalized text of a stored schema.
-type textDigests struct{ canonical, normalized [sha256.Size]byte }
+type textDigests struct {
+	canonical, normalized atomic.Pointer[[sha256.Size]byte]
+}
 
 func digestOf(text string) [sha256.Size]byte { return sha256.Sum256([]byte(text)) }
 

@@ -157,3 +157,18 @@ func TestALostResponseIsResolvedByWriteID(t *testing.T) {
 		}
 	}
 }
+
+func BenchmarkLoad100000(b *testing.B) {
+	var records []Record
+	for id := range int32(100_000) {
+		v := Version{Subject: fmt.Sprint("subject", id), Number: 1, ID: id, canonical: true,
+			Schema: Schema{Type: defaultType, Text: fmt.Sprint(id, strings.Repeat(`{"name":"f","type":"int"},`, 16))}}
+		v.GUID = v.guid()
+		records = append(records, Record{Key: v.key().encode(), Value: v.encode()})
+	}
+	for b.Loop() {
+		if err := newLog(Options{}).append(records...); err != nil {
+			b.Fatal(err)
+		}
+	}
+}
