@@ -188,7 +188,8 @@ func newPlan(nodes int) (*plan, error) {
 		return nil, err
 	}
 	registries := freeport.Run(firstRegistry, nodes)
-	if registries == nil || slices.ContainsFunc(registries, func(port int) bool { return slices.Contains(ports, port) }) {
+	taken := func(port int) bool { return slices.Contains(ports, port) }
+	if registries == nil || slices.ContainsFunc(registries, taken) {
 		registries = ports[3*nodes:]
 	}
 	preferBrokers(ports, freeport.Run(firstBroker, nodes))
