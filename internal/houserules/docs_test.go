@@ -18,6 +18,7 @@ var pages = []string{
 	"get-started/docker.md", "get-started/install.md", "get-started/migrate-from-kafka.md",
 	"get-started/migrate-schema-registry.md", "get-started/quick-start.md", "get-started/schema-registry.md",
 	"operations/schema-registry.md", "reference/schema-registry-api.md",
+	"operations/schema-validation.md", "develop/http-api.md",
 	"internals/architecture.md", "internals/cluster.md", "internals/fault-model.md",
 	"operations/apply.md",
 	"develop/schemas.md", "reference/schema-compatibility.md",
