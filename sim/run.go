@@ -10,6 +10,7 @@ import (
 	"odradek/sim/mark"
 	"odradek/sim/scenario"
 	"odradek/sim/workload"
+	"odradek/sim/workload/registry"
 )
 
 // Result is what a run tells.
@@ -61,7 +62,7 @@ type run struct {
 // workloads lists the constructors of all workloads. The order determines the sequence numbers of events,
 // and so the outcome of every seed: only append.
 var workloads = []func(*workload.Driver) workload.Workload{workload.VoterChanges, workload.Clients,
-	workload.Transactions, workload.Admins, workload.Recovery, workload.Registries}
+	workload.Transactions, workload.Admins, workload.Recovery, registry.New}
 
 // newRun connects the layers of a run.
 func newRun(cfg cluster.Config) *run {

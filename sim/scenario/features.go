@@ -35,5 +35,6 @@ var Features = []Feature{
 	{"moves between log directories", func(o *Options) bool { return o.Disks.Every > 0 }},
 	{"quotas", func(o *Options) bool { return o.Quotas.Every > 0 }},
 	{"voter changes", func(o *Options) bool { return o.Voters.First > 0 }},
+	{"schema registry", func(o *Options) bool { return o.Registry.Nodes > 0 }},
 	{"drill", (*Options).Drills},
 }

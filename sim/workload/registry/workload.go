@@ -1,4 +1,6 @@
-package workload
+// Package registry simulates schema registry nodes. They run the production state machine and write
+// protocol, and their combined history must be linearizable.
+package registry
 
 import (
 	"fmt"
@@ -9,29 +11,29 @@ import (
 	model "odradek/linearizability/registry"
 	"odradek/sim/cluster"
 	"odradek/sim/scenario"
+	"odradek/sim/workload"
 )
 
-// Registries returns the workload of the schema registry nodes. They run the production state
-// machine and write protocol, and their combined history must be linearizable.
-func Registries(w *Driver) Workload { return &registries{w: w} }
+// New returns the workload.
+func New(w *workload.Driver) workload.Workload { return &registries{w: w} }
 
 type registries struct {
-	Defaults
-	w       *Driver
-	nodes   []*registryNode
+	workload.Defaults
+	w       *workload.Driver
+	nodes   []*node
 	legacy  []state.Record // written by an earlier registry, with another form of the keys
 	history []model.Operation
 	clock   int64 // orders the beginnings and ends of requests
 	maxID   int   // the highest ID in any response
 }
 
-var registrySubjects = []string{"a", "b", "c"}
+var subjects = []string{"a", "b", "c"}
 
 func (r *registries) Start() {
 	if r.w.Opt.Registry.Nodes == 0 {
 		return
 	}
-	for i, subject := range registrySubjects {
+	for i, subject := range subjects {
 		v := model.Version{Subject: subject, Number: 1, ID: i + 1, Schema: i + 1}
 		r.legacy = append(r.legacy, state.Record{
 			Key:   fmt.Appendf(nil, `{"subject":%q,"version":1,"magic":0,"keytype":"SCHEMA"}`, subject),
@@ -40,7 +42,7 @@ func (r *registries) Start() {
 			Request:  model.Request{Kind: model.Register, Subject: subject, Schema: v.Schema},
 			Response: model.Response{Versions: []model.Version{v}, Wrote: true}})
 	}
-	r.nodes = make([]*registryNode, r.w.Opt.Registry.Nodes)
+	r.nodes = make([]*node, r.w.Opt.Registry.Nodes)
 	for i := range r.nodes {
 		r.startNode(i, scenario.Source(r.w.Opt.Seed, scenario.ForRegistry+1+scenario.Purpose(i)))
 	}
@@ -49,7 +51,7 @@ func (r *registries) Start() {
 func (r *registries) Pending() string {
 	for _, n := range r.nodes {
 		if !n.finished {
-			return n.p.name + " has not completed its final requests"
+			return n.name + " has not completed its final requests"
 		}
 	}
 	return ""
@@ -88,7 +90,7 @@ func (r *registries) drawRequest(rng *prng.Source, previous model.Request) model
 		previous.Permanent = true
 		return previous
 	}
-	subject := scenario.Pick(rng, registrySubjects...)
+	subject := scenario.Pick(rng, subjects...)
 	register := model.Request{Kind: model.Register, Subject: subject, Schema: scenario.Between(rng, 1, 12)}
 	return scenario.Pick(rng, register, register, register, register, model.Request{Kind: model.List},
 		model.Request{Kind: model.GetLatest, Subject: subject},
@@ -98,7 +100,7 @@ func (r *registries) drawRequest(rng *prng.Source, previous model.Request) model
 		model.Request{Kind: model.DeleteVersion, Subject: subject, Number: scenario.Between(rng, 1, 3)})
 }
 
-var registryKinds = map[model.Kind]state.Kind{model.Register: state.Register, model.GetLatest: state.GetVersion,
+var stateKinds = map[model.Kind]state.Kind{model.Register: state.Register, model.GetLatest: state.GetVersion,
 	model.GetByID: state.GetByID, model.List: state.ListSchemas, model.DeleteVersion: state.DeleteVersion,
 	model.DeleteSubject: state.DeleteSubject}
 
@@ -106,7 +108,7 @@ func stateRequest(r model.Request) state.Request {
 	if r.Kind == model.GetLatest {
 		r.Number = state.Latest
 	}
-	return state.Request{Kind: registryKinds[r.Kind], Subject: r.Subject, Version: int32(r.Number), ID: int32(r.ID),
+	return state.Request{Kind: stateKinds[r.Kind], Subject: r.Subject, Version: int32(r.Number), ID: int32(r.ID),
 		Schema: state.Schema{Text: strconv.Itoa(r.Schema)}, Permanent: r.Permanent, Deleted: r.Kind == model.List}
 }
 

@@ -1,4 +1,4 @@
-package workload
+package registry
 
 import (
 	"slices"
@@ -11,6 +11,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/errcode"
 	"odradek/core/record"
+	"odradek/sim/clock"
 )
 
 const schemasTopic = "_schemas"
@@ -22,8 +23,8 @@ type schemasRecord struct {
 }
 
 // call sends a request to the cluster. An error code that o.Refused finds becomes an error.
-func (n *registryNode) call(o proto.Operation, then func(kmsg.Response, error)) {
-	o.Timeout = int64(n.p.w.Opt.Registry.Timeout)
+func (n *node) call(o proto.Operation, then func(kmsg.Response, error)) {
+	o.Timeout = int64(n.all.w.Opt.Registry.Timeout)
 	n.onResponse = func(d *proto.Completion) {
 		if d.Err == nil && o.Refused != nil && o.Refused(d.Response) != errcode.None {
 			then(d.Response, &proto.Error{Topic: schemasTopic, Code: o.Refused(d.Response)})
@@ -31,13 +32,13 @@ func (n *registryNode) call(o proto.Operation, then func(kmsg.Response, error)) 
 		}
 		then(d.Response, d.Err)
 	}
-	n.p.m.Do(n.p.now(), o)
+	n.p.Do(o)
 }
 
 // load reads the topic before the node serves requests. The first node also creates the topic and
 // writes the legacy records.
-func (n *registryNode) load() {
-	retry := func() { n.after(100*Millisecond, n.load) }
+func (n *node) load() {
+	retry := func() { n.after(100*clock.Millisecond, n.load) }
 	n.catchUp(func(err error) {
 		switch {
 		case n.state.View().End() > 0:
@@ -52,8 +53,8 @@ func (n *registryNode) load() {
 	})
 }
 
-func (n *registryNode) createTopic() proto.Operation {
-	o := n.p.w.Opt
+func (n *node) createTopic() proto.Operation {
+	o := n.all.w.Opt
 	topic := kmsg.CreateTopicsRequestTopic{Topic: schemasTopic, NumPartitions: 1,
 		ReplicationFactor: int16(o.BrokerCount())}
 	for _, e := range append(config.SchemasTopicConfigs(), config.Entry{Key: "min.cleanable.dirty.ratio", Value: "0.1"},
@@ -64,18 +65,16 @@ func (n *registryNode) createTopic() proto.Operation {
 		Request: &kmsg.CreateTopicsRequest{Topics: []kmsg.CreateTopicsRequestTopic{topic}, TimeoutMillis: 1000}}
 }
 
-func (n *registryNode) appendAt(offset int64, records []state.Record, then func(errcode.Code)) {
+func (n *node) appendAt(offset int64, records []state.Record, then func(errcode.Code)) {
 	var b record.Builder
 	b.Reset(record.PlainSpec(0))
 	for _, r := range records {
 		b.Append(0, r.Key, r.Value, []record.Header{{Key: []byte(state.WriteIDHeader), Value: []byte(r.WriteID)}})
 	}
 	batch, _ := b.Build(nil) // only compression can fail
-	o := &n.p.w.Opt.Registry
-	if n.mayCrash() && n.p.rng.IntN(o.LosesReplies) == 0 {
-		for _, l := range n.p.links {
-			l.ch.LosesReply = true
-		}
+	o := &n.all.w.Opt.Registry
+	if n.mayCrash() && n.p.Random().IntN(o.LosesReplies) == 0 {
+		n.p.LoseReplies()
 	}
 	produce := proto.AppendAt(schemasTopic, offset, batch.Data, int64(o.Timeout))
 	produce.OneTry, produce.Refused = true, nil // as in production, state.Operation decides about resending
@@ -90,7 +89,7 @@ func (n *registryNode) appendAt(offset int64, records []state.Record, then func(
 }
 
 // catchUp applies at least the records that are committed now.
-func (n *registryNode) catchUp(then func(error)) {
+func (n *node) catchUp(then func(error)) {
 	n.latestOffset(func(end int64, err error) {
 		if err != nil {
 			then(err)
@@ -100,7 +99,7 @@ func (n *registryNode) catchUp(then func(error)) {
 	})
 }
 
-func (n *registryNode) latestOffset(then func(int64, error)) {
+func (n *node) latestOffset(then func(int64, error)) {
 	req := &kmsg.ListOffsetsRequest{ReplicaID: -1, Topics: []kmsg.ListOffsetsRequestTopic{{Topic: schemasTopic,
 		Partitions: []kmsg.ListOffsetsRequestTopicPartition{{CurrentLeaderEpoch: -1, Timestamp: -1}}}}}
 	latest := func(r kmsg.Response) *kmsg.ListOffsetsResponseTopicPartition {
@@ -119,7 +118,7 @@ func (n *registryNode) latestOffset(then func(int64, error)) {
 
 // read fetches up to the end offset and then applies the records. Each response can raise the end,
 // because compaction may have replaced a record below it with a later one.
-func (n *registryNode) read(next, end int64, records []schemasRecord, then func(error)) {
+func (n *node) read(next, end int64, records []schemasRecord, then func(error)) {
 	if next >= end {
 		n.apply(records, next)
 		then(nil)
@@ -155,8 +154,8 @@ func (n *registryNode) read(next, end int64, records []schemasRecord, then func(
 
 // apply passes records to the state machine. Tombstones outlive any run, so half of the starting
 // nodes see the log as it would be days later: fully compacted, and without tombstones.
-func (n *registryNode) apply(records []schemasRecord, end int64) {
-	if n.state.View().End() == 0 && n.p.rng.IntN(2) == 0 {
+func (n *node) apply(records []schemasRecord, end int64) {
+	if n.state.View().End() == 0 && n.p.Random().IntN(2) == 0 {
 		latest := map[string]int64{}
 		for _, r := range records {
 			latest[string(r.Key)] = r.offset
