@@ -100,8 +100,9 @@ func TestLimits(t *testing.T) {
 	format.Must(t, ft.Nest(200, `{"not":`, "true", "}"))
 	for name, text := range map[string]string{
 		"201 levels": ft.Nest(201, `{"not":`, "true", "}"), "exponent": `{"minimum":1e999999}`,
-		"subschemas": `{"allOf":[` + ft.Series(26_000, "{}", ",") + "]}",
-		"resources":  `{"allOf":[` + ft.Series(6000, `{"$id":"aTHIS"}`, ",") + "]}",
+		"subschemas": `{"allOf":[` + ft.Series(10_100, "{}", ",") + "]}",
+		"values":     `{"allOf":[` + ft.Series(61_000, "1", ",") + "]}",
+		"resources":  `{"allOf":[` + ft.Series(2500, `{"$id":"aTHIS"}`, ",") + "]}",
 		"patterns":   `{"pattern":"` + strings.Repeat("a{1000}b{1000}", 1000) + `"}`,
 		"long paths": `{"properties":{"` + strings.Repeat("a", 500_000) + `":{"allOf":[` + ft.Series(999, "{}", ",") +
 			"]}}}",

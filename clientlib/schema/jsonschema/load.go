@@ -17,7 +17,8 @@ import (
 // The library's compiler takes quadratic time in the number of subschemas, and more for each $id and for each $ref to
 // a location that the draft does not define. It also stores the full path of every subschema.
 const (
-	maxSubschemas  = 25_000
+	maxSubschemas  = 10_000
+	maxValues      = 60_000 // outside enums; each can cause an error that the library keeps
 	resourceWeight = 20
 	maxPathBytes   = 16 << 20
 	storedFactor   = 10 // stored schemas get this much more time and memory
@@ -25,7 +26,7 @@ const (
 
 var (
 	errTooComplex = fmt.Errorf("%w: the schema and its references are too complex to compile; "+
-		"use fewer than 25,000 subschemas, and fewer $id and $ref keywords", schema.ErrLimit)
+		"use fewer than 10,000 subschemas, and fewer $id and $ref keywords", schema.ErrLimit)
 	errNumber = fmt.Errorf("%w: a number has more than 400 digits or an exponent beyond 400", schema.ErrLimit)
 )
 
@@ -39,8 +40,8 @@ type loader struct {
 	ids     map[string]string // the text of the imports by $id; built on demand
 	anchors []string          // the locations of dynamic and recursive anchors
 
-	subschemas, pathBytes int
-	resources             map[string]bool
+	subschemas, values, pathBytes int
+	resources                     map[string]bool
 }
 
 func newLoader(root *jsontree.Value, source schema.Source) *loader {
@@ -121,13 +122,17 @@ func (l *loader) scan(value any, location string) bool {
 		factor = storedFactor
 	}
 	steps := int64(l.subschemas) * int64(l.subschemas+resourceWeight*len(l.resources)) / int64(factor)
-	if l.pathBytes += len(location); l.pathBytes > maxPathBytes*factor || steps > maxSubschemas*maxSubschemas {
+	l.values, l.pathBytes = l.values+1, l.pathBytes+len(location)
+	if l.values > maxValues*factor || l.pathBytes > maxPathBytes*factor || steps > maxSubschemas*maxSubschemas {
 		return false
 	}
 	switch value := value.(type) {
 	case bool:
 		l.subschemas++
 	case []any:
+		if strings.HasSuffix(location, "/enum") {
+			l.values -= len(value)
+		}
 		for i, element := range value {
 			if !l.scan(element, location+"/"+strconv.Itoa(i)) {
 				return false

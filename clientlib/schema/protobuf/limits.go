@@ -16,7 +16,8 @@ import (
 
 const (
 	maxMessageDepth = 31
-	maxBrackets     = 100 // also covers the values of options
+	maxBrackets     = 100  // also covers the values of options
+	maxOneofs       = 2000 // in one message, where the libraries take quadratic time
 )
 
 var (
@@ -69,7 +70,11 @@ func checkDeclarations(file *descriptorpb.FileDescriptorProto) error {
 	if messageDepth(file.MessageType) > maxMessageDepth {
 		return errMessageDepth
 	}
-	return descriptors.DescriptorProtos(file, func(name protoreflect.FullName, _ proto.Message) error {
+	return descriptors.DescriptorProtos(file, func(name protoreflect.FullName, declaration proto.Message) error {
+		if message, ok := declaration.(*descriptorpb.DescriptorProto); ok && len(message.OneofDecl) > maxOneofs {
+			return fmt.Errorf("%w: the message %.100s has more than %d oneofs and proto3 optional fields",
+				schema.ErrLimit, name, maxOneofs)
+		}
 		if len(name) > walk.MaxName {
 			return walk.ErrName
 		}

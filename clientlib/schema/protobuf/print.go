@@ -2,7 +2,9 @@ package protobuf
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/jhump/protoreflect/v2/protoprint"
 	"google.golang.org/protobuf/reflect/protodesc"
@@ -35,7 +37,17 @@ func (s *parsed) print(normalize bool) (_ string, err error) {
 		return "", plain(err)
 	}
 	printer := protoprint.Printer{Compact: true, OmitComments: protoprint.CommentsAll, ForceFullyQualifiedNames: true}
-	return printer.PrintProtoToString(file)
+	text, err := printer.PrintProtoToString(file)
+	return fixExtensionNames(text), err
+}
+
+// fixExtensionNames removes the leading dot that the printer gives an extension inside an option's value, where the
+// grammar does not allow one.
+func fixExtensionNames(text string) string {
+	if !strings.Contains(text, "[.") {
+		return text
+	}
+	return regexp.MustCompile(`("(?:[^"\\]|\\.)*")|(\[)\.`).ReplaceAllString(text, "$1$2")
 }
 
 // layout assigns the source positions that determine the printer's order. A map or group field implicitly declares a

@@ -46,10 +46,11 @@ message Order {
 service Shop { rpc Place(stream Order) returns (Order.Note); }`
 
 const legacy = `import "google/protobuf/descriptor.proto";
-extend google.protobuf.MessageOptions { optional string owner = 5000; }
+extend google.protobuf.MessageOptions { optional string owner = 5000; optional M sample = 5001; }
 message M { option (owner) = "a\"b"; message N {} optional group G = 2 { required bytes b = 1 [default = "\001"]; }
   repeated E e = 1 [packed = true]; extensions 10 to max; enum E { option allow_alias = true; X = 1; Y = 1; } }
-extend M { optional float f = 10 [default = inf]; }`
+extend M { optional float f = 10 [default = inf]; }
+message O { option (owner) = "[.kept"; option (sample) = { [f]: 1 }; }`
 
 func encodeDescriptor(t *testing.T, descriptor proto.Message) string {
 	data, err := proto.Marshal(descriptor)
@@ -72,6 +73,9 @@ func TestOneIdentityForAllForms(t *testing.T) {
 		}
 	}
 	if got := text.Canonical(); strings.Contains(got, "comment") || !strings.Contains(got, "PII") {
+		t.Errorf("canonical text:\n%s", got)
+	}
+	if got := format.Must(t, legacy).Canonical(); !strings.Contains(got, `"[.kept"`) {
 		t.Errorf("canonical text:\n%s", got)
 	}
 	java := fields(`repeated .M.TagsEntry tags = 1;
@@ -180,6 +184,8 @@ func TestLimits(t *testing.T) {
 	} {
 		ft.WantLimit(t, name, 4, func() error { return format.Error(text) })
 	}
+	oneofs := fields(ft.Series(2001, "optional bool fNEXT = NEXT;", ""))
+	ft.WantLimit(t, "oneofs", 16, func() error { return format.Error(oneofs) })
 	s := format.Must(t, fields("repeated M m = 1; google.protobuf.Any any = 2;")+`import "google/protobuf/any.proto";`)
 	var deep, deepAny []byte
 	for range 300 {
