@@ -27,7 +27,7 @@ func importCommand() Command {
 		Example: "  odradek schema import schemas.json",
 	}
 	return Command{cmd, "a file", func(ctx context.Context, s *Session, args []string) error {
-		content, err := readArchive(args[0], cmd.InOrStdin())
+		content, err := readArchive(cmd, args[0])
 		if err != nil {
 			return err
 		}

@@ -3,8 +3,9 @@ package schemacmd
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"slices"
+
+	"github.com/spf13/cobra"
 
 	"odradek/clientlib/internal/schemas"
 	"odradek/clientlib/schema"
@@ -30,8 +31,8 @@ func (a *archive) index() map[versionKey]*archivedVersion {
 }
 
 // readArchive reads and checks a whole export, so that a mistake in it changes nothing.
-func readArchive(path string, stdin io.Reader) (*archive, error) {
-	text, err := textfile.ReadArgument(path, stdin)
+func readArchive(cmd *cobra.Command, path string) (*archive, error) {
+	text, err := textfile.ReadArgument(path, cmd.InOrStdin())
 	if err != nil {
 		return nil, exitError{err, exitUsage}
 	}
