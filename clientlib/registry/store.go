@@ -57,9 +57,7 @@ func NewStore(node *runtime.Node, log *slog.Logger) (*Store, error) {
 	cfg := node.Config().Registry
 	door, ok := node.OwnDoor()
 	if !ok {
-		return nil, fmt.Errorf("the node has no credentials to read the topic %s; set "+
-			"sasl.mechanism.inter.broker.protocol, and add the username and password of a super user to "+
-			"sasl.jaas.config", cfg.Topic)
+		return nil, fmt.Errorf("cannot read the topic %s: %w", cfg.Topic, runtime.ErrNoOwnCredentials)
 	}
 	return newStore(node, door, cfg, log)
 }

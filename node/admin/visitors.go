@@ -171,8 +171,8 @@ func plain(r *http.Request, next http.Handler) *page {
 // strangers.
 var (
 	label     = regexp.MustCompile(`[{,]([a-zA-Z_]+)="`)
-	ofTheNode = []string{"area", "current_state", "directory", "gc", "goversion", "kind", "lane", "le", "listener", "node",
-		"protocol", "quantile", "request", "revision", "state", "version"}
+	ofTheNode = []string{"area", "current_state", "directory", "gc", "goversion", "kind", "lane", "le", "listener",
+		"node", "protocol", "quantile", "request", "revision", "state", "version"}
 )
 
 // nameless answers with the metrics that name nothing.

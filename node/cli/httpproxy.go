@@ -37,7 +37,7 @@ func (s *startup) listenHTTP(b *Beside, o *runtime.Options) error {
 
 // serveHTTP starts the schema registry and the HTTP API of a running node.
 func (s *startup) serveHTTP(b *Beside, a *attached, node *runtime.Node, log *slog.Logger) error {
-	registry, err := s.registry.serve(a, node, log)
+	registry, err := s.registry.launch(a, node, log)
 	if err != nil || s.proxy == nil {
 		return err
 	}

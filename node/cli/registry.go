@@ -29,7 +29,7 @@ type Registry struct {
 type registryListener struct {
 	endpoint *httpapi.Endpoint // nil if the node does not serve the registry
 	optional bool              // the user did not ask for it, so a failure is only a warning
-	start    StartRegistry
+	starter  StartRegistry
 }
 
 // readRegistry validates the registry's settings. A node that is only a controller ignores them, so that all nodes can
@@ -42,6 +42,9 @@ func readRegistry(cfg *config.Node, given *settings.Settings, log *slog.Logger) 
 	r.endpoint, err = httpapi.New(httpapi.Options{Name: "schema.registry", Address: cfg.Registry.Listener,
 		TLS: cfg.Registry.TLS, Hosts: hosts(given.Process("console.hosts") + "," + cfg.Registry.AdvertisedURL),
 		Log: log}, cfg, given.Entries())
+	if missing := runtime.CheckOwnDoor(cfg, given.Entries()); err == nil && missing != nil {
+		err = fmt.Errorf("%s: %w", config.RegistryListenerKey, missing)
+	}
 	if err = r.tolerate(err, log); err != nil {
 		return r, UsageError{err}
 	}
@@ -72,7 +75,7 @@ func (r *registryListener) listen(b *Beside, o *runtime.Options) error {
 	if b.Registry == nil {
 		r.endpoint = nil
 	} else {
-		o.Schemas, r.start = b.Registry()
+		o.Schemas, r.starter = b.Registry()
 	}
 	if r.endpoint != nil {
 		if err := r.tolerate(r.endpoint.Listen(), o.Log); err != nil {
@@ -88,12 +91,12 @@ func (r *registryListener) listen(b *Beside, o *runtime.Options) error {
 	return nil
 }
 
-// serve starts schema validation on a running broker. It returns the registry's handler, if the node serves it.
-func (r *registryListener) serve(a *attached, node *runtime.Node, log *slog.Logger) (http.Handler, error) {
-	if r.start == nil || !node.Config().Broker {
+// launch starts schema validation on a running broker. It returns the registry's handler, if the node serves it.
+func (r *registryListener) launch(a *attached, node *runtime.Node, log *slog.Logger) (http.Handler, error) {
+	if r.starter == nil || !node.Config().Broker {
 		return nil, nil
 	}
-	registry, err := r.start(node, log)
+	registry, err := r.starter(node, log)
 	switch {
 	case err != nil && r.endpoint == nil:
 		return nil, nil // only producers to validated topics are affected, and they receive the error

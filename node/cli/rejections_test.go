@@ -55,6 +55,11 @@ var rejections = []rejection{
 		want: "none"},
 	{args: withACLs + "--set super.users=User:ANONYMOUS --set listeners=PLAINTEXT://:0", want: "anyone could act"},
 	{args: withACLs + inQuorum, want: "cannot identify this node"},
+	{args: "--set schema.registry.listener=FREE --set listeners=PLAINTEXT://FREE", want: "both use port"},
+	{args: "--set schema.registry.listener=FREE --set schema.registry.ssl=true", want: "no certificate is configured"},
+	{args: "--set schema.registry.listener=FREE --set listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT " +
+		"--set inter.broker.listener.name=PLAINTEXT --set sasl.enabled.mechanisms=SCRAM-SHA-512",
+		want: "no SASL credentials of its own"},
 	{args: "--add-scram alice", want: "--add-scram"},
 	{env: usersFile + "=DIR/none", want: usersFile},
 	{env: "ODRADEK_SCRAM_FILE=x", want: "did you mean"},

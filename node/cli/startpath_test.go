@@ -13,7 +13,7 @@ import (
 
 // sharedWithDoctor are the functions that both serve and doctor call.
 var sharedWithDoctor = []string{"cli.gather", "cli.validate", "runtime.newNode", "runtime.validate",
-	"runtime.checkDirSet", "runtime.eachDir", "runtime.wrong", "runtime.unbound", "cli.adminUnbound"}
+	"runtime.checkDirSet", "runtime.eachDir", "runtime.wrong", "runtime.unbound", "cli.adminUnbound", "cli.tolerate"}
 
 // serveOnly lists the other functions on the startup path that can fail, with the number of places where each
 // assigns or returns an error, and the reason why validation cannot replace it.
@@ -21,9 +21,14 @@ var serveOnly = map[string]struct {
 	failures int
 	reason   string
 }{
-	"cli.serve":               {14, "passes on the errors of the others, and of the running node"},
+	"cli.serve":               {17, "passes on the errors of the others, and of the running node"},
 	"cli.shutDown":            {2, "runs after the node has started"},
 	"cli.listenAdmin":         {2, "binds a port; probeAddress predicts the result"},
+	"cli.awaitShutdown":       {2, "runs after the node has started"},
+	"cli.listenHTTP":          {3, "binds ports; probeAddress predicts the result"},
+	"cli.listen":              {3, "binds the registry's port; probeAddress predicts the result"},
+	"cli.serveHTTP":           {2, "passes on the error of launch"},
+	"cli.launch":              {2, "needs the running node; runtime.CheckOwnDoor predicts the result"},
 	"cli.openDirs":            {2, "creates directories; probeDir predicts the result"},
 	"cli.openDir":             {7, "creates a directory; probeDir predicts the result"},
 	"runtime.Start":           {8, "passes on the errors of the others"},

@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"net"
 	"slices"
 	"strconv"
@@ -219,3 +220,18 @@ func aloneLogin(cfg *config.Node, entries []config.Entry) *security.Credentials 
 
 // Config returns the configuration that the node started with. You must not modify it.
 func (n *Node) Config() *config.Node { return n.cfg }
+
+// ErrNoOwnCredentials is the reason why a broker has no OwnDoor.
+var ErrNoOwnCredentials = errors.New("the node has no SASL credentials of its own; set " +
+	"sasl.mechanism.inter.broker.protocol, and add the username and password of a super user to sasl.jaas.config")
+
+// CheckOwnDoor predicts whether a broker with this configuration has an OwnDoor.
+func CheckOwnDoor(cfg *config.Node, entries []config.Entry) error {
+	listeners, err := security.Read(cfg, entries)
+	for _, l := range listeners {
+		if l.Name == cfg.InterBroker && l.Protocol.SASL() && l.Own == nil && aloneLogin(cfg, entries) == nil {
+			return ErrNoOwnCredentials
+		}
+	}
+	return err
+}
