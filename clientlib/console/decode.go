@@ -59,8 +59,8 @@ type decoder struct {
 	Failure string        // the first error
 }
 
-func (s *session) decoder(r *http.Request) *decoder {
-	return &decoder{ctx: r.Context(), session: s, off: r.URL.Query().Has("raw")}
+func (s *session) decoder(r *http.Request) decoder {
+	return decoder{ctx: r.Context(), session: s, off: r.URL.Query().Has("raw")}
 }
 
 // flag returns the option with which odradek consume prints the same records.

@@ -44,7 +44,7 @@ func (c *Console) hit(r *http.Request, s *session, way string) (to string, nothi
 	if way != hitAfter && way != hitBefore {
 		return "", nil, wrong("invalid URL parameter hit=%s: expected %s or %s", way, hitAfter, hitBefore)
 	}
-	look := &search{topic: p.Topic, want: 1, decoder: s.decoder(r)}
+	look := &search{topic: p.Topic, want: 1, decoder: new(s.decoder(r))}
 	if look.filter, err = parseFilter(q.Get("filter")); err != nil {
 		return "", nil, err
 	}

@@ -24,7 +24,7 @@ type messagesPage struct {
 	Filter     string
 	Committed  bool // only what consumers with read_committed get
 	Raw        bool // do not decode with schemas
-	Decoder    *decoder
+	Decoder    decoder
 	Rows       []messageRow
 	Looked     int
 	Over       bool      // the budget is spent
@@ -114,8 +114,8 @@ func (c *Console) messages(w http.ResponseWriter, r *http.Request, s *session) e
 	}
 	page := &messagesPage{Topic: t.Name, Partitions: len(t.Partitions), Partition: q.Get("partition"), From: q.Get("from"), Value: strings.TrimSpace(q.Get("value")), Filter: q.Get("filter"), Committed: q.Has("committed")}
 	page.begin()
-	look := &search{topic: t.Name, want: shownMax, decoder: s.decoder(r)}
-	page.Raw, page.Decoder = q.Has("raw"), look.decoder
+	look := &search{topic: t.Name, want: shownMax, decoder: &page.Decoder}
+	page.Raw, page.Decoder = q.Has("raw"), s.decoder(r)
 	if look.filter, err = parseFilter(page.Filter); err != nil {
 		return c.mistyped(w, r, s, page, err)
 	}

@@ -183,7 +183,7 @@ type recordPage struct {
 	Asked   string // the offset that was asked for, if there is none
 	Last    bool   // there is none after it
 	Missed  *miss  // a search that has found nothing more
-	Decoder *decoder
+	Decoder decoder
 	kept    url.Values
 }
 
