@@ -89,6 +89,8 @@ func TestSchemaCommands(t *testing.T) {
 	s.run("schema list --deleted", 0, "a/b@c\t2\t2\tAVRO\ttrue\ncopy\t1\t1\tAVRO\tfalse\n")
 	s.run("schema delete a/b@c@2 --permanent", 0)
 	s.run("schema get --id 2", exitNotFound)
+	s.run("schema config --mode import", exitFailed, "force")
+	s.run("schema config --mode import --force", 0, "IMPORT")
 	for _, line := range []string{"get", "get copy --id 1", "delete copy@", "delete copy@0", "config --mode=",
 		"register s missing.avsc", "register s v1.avsc --reference x", `register s - < {"type":"string"}`,
 		"list --registry localhost:8081", "list --registry=", `import - < {"schemas":[{"subject":"s","schema":"1"}]}`} {

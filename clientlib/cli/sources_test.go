@@ -15,8 +15,9 @@ import (
 func TestIncompleteProfiles(t *testing.T) {
 	read := func(path string) error { return new(profiles).read(path) }
 	fieldtest.Format{Type: reflect.TypeFor[profiles](), Read: read,
-		Sample:   `{"current":"a","profiles":{"a":{"bootstrap":"127.0.0.1:1","config":"/client.properties"}}}`,
-		Optional: []string{"profiles.bootstrap", "profiles.config"}}.Run(t)
+		Sample: `{"current":"a","profiles":{"a":{"bootstrap":"127.0.0.1:1","config":"/client.properties",` +
+			`"registry":"http://127.0.0.1:2"}}}`,
+		Optional: []string{"profiles.bootstrap", "profiles.config", "profiles.registry"}}.Run(t)
 	err := read(writeTemp(t, "{\"current\":\"\",\"profiles\":{\n\"a\":{\"bootstrp\":\"127.0.0.1:1\"}}}"))
 	if err == nil || !strings.Contains(err.Error(), `line 2: profile a needs the field "bootstrap" or "config"`) {
 		t.Errorf("profile without a cluster: %v", err)

@@ -69,7 +69,7 @@ func WithExitCode(err error) error {
 			"other credentials, set the client property basic.auth.user.info=USER:PASSWORD", err), exitAuth}
 	case status == http.StatusForbidden:
 		return exitError{err, exitAuth}
-	case status == http.StatusNotFound:
+	case status == http.StatusNotFound && errorCode(err) != 0:
 		return exitError{err, exitNotFound}
 	case network || status == http.StatusServiceUnavailable || errorCode(err) == codeTimeout:
 		return exitError{err, exitUnreachable}

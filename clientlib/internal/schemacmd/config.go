@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -40,6 +41,7 @@ func configCommand() Command {
 		cmd.Flags().String(flag.name, "", flag.help+": "+strings.Join(flag.values, ", "))
 		complete(cmd, flag.name, flag.values)
 	}
+	force := cmd.Flags().Bool("force", false, "allow --mode IMPORT although schemas exist")
 	return Command{cmd, "at most one subject", func(ctx context.Context, s *Session, args []string) error {
 		given := map[string]string{}
 		for _, flag := range configFlags {
@@ -52,7 +54,7 @@ func configCommand() Command {
 		client, err := s.Connect(ctx)
 		if err == nil {
 			err = configure(ctx, client, cmp.Or(args...), configChange{given["compatibility"], given["policy"]},
-				given["mode"])
+				given["mode"], *force)
 		}
 		if err != nil {
 			return err
@@ -67,23 +69,24 @@ type configChange struct {
 }
 
 func configure(
-	ctx context.Context, client *schema.Client, subject string, change configChange, mode string,
+	ctx context.Context, client *schema.Client, subject string, change configChange, mode string, force bool,
 ) (err error) {
 	readOnly := strings.HasPrefix(mode, "READONLY") // such a mode also blocks changes of the configuration
 	if mode != "" && !readOnly {
-		err = setMode(ctx, client, subject, mode, "")
+		err = setMode(ctx, client, subject, mode, force)
 	}
 	if err == nil && change != (configChange{}) {
 		err = client.Do(ctx, http.MethodPut, schemas.Path("/config", subject), change, nil)
 	}
 	if err == nil && readOnly {
-		err = setMode(ctx, client, subject, mode, "")
+		err = setMode(ctx, client, subject, mode, force)
 	}
 	return err
 }
 
-func setMode(ctx context.Context, client *schema.Client, subject, mode, query string) error {
-	return client.Do(ctx, http.MethodPut, schemas.Path("/mode", subject)+query, map[string]string{"mode": mode}, nil)
+func setMode(ctx context.Context, client *schema.Client, subject, mode string, force bool) error {
+	path := schemas.Path("/mode", subject) + "?force=" + strconv.FormatBool(force)
+	return client.Do(ctx, http.MethodPut, path, map[string]string{"mode": mode}, nil)
 }
 
 func showConfig(ctx context.Context, s *Session, client *schema.Client, subject string) error {

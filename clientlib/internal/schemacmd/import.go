@@ -124,7 +124,7 @@ func (j *importJob) apply(ctx context.Context) error {
 		return nil
 	}
 	for _, scope := range slices.Sorted(maps.Keys(j.modes)) {
-		err := setMode(ctx, j.client, scope, modeImport, "?force=true")
+		err := setMode(ctx, j.client, scope, modeImport, true)
 		if schemas.Status(err)/100 != 4 { // after a lost response, the mode may have changed
 			j.modes[scope] = modeImport
 		}
@@ -184,7 +184,7 @@ func (j *importJob) setConfig(ctx context.Context, s settings) error {
 func (j *importJob) finish(ctx context.Context) error {
 	for _, scope := range slices.Sorted(maps.Keys(j.finalModes)) {
 		if mode := j.finalModes[scope]; mode != j.modes[scope] {
-			if err := setMode(ctx, j.client, scope, mode, "?force=true"); err != nil {
+			if err := setMode(ctx, j.client, scope, mode, true); err != nil {
 				return fmt.Errorf("cannot set the mode of %s to %s; repeat the import: %w",
 					cmp.Or(scope, "the registry"), mode, err)
 			}
