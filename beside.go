@@ -1,19 +1,24 @@
 package main
 
 import (
+	"log/slog"
 	"net/http"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"odradek/clientlib"
 	"odradek/clientlib/console"
+	"odradek/clientlib/httpproxy"
 	"odradek/clientlib/lag"
+	"odradek/clientlib/registry"
+	"odradek/clientlib/registry/validation"
 	node "odradek/node/cli"
+	"odradek/node/httpapi"
 	"odradek/node/runtime"
 )
 
 // beside is what a node runs with that is a client of it.
-var beside = node.Beside{Console: consoleOf, Groups: groupsOf}
+var beside = node.Beside{Console: consoleOf, Groups: groupsOf, Registry: registryOf, Proxy: proxyOf}
 
 func through(d *runtime.Door) clientlib.Config {
 	return clientlib.Config{Bootstrap: d.Address, Login: d.Login, Dial: d.Dial}
@@ -22,8 +27,12 @@ func through(d *runtime.Door) clientlib.Config {
 func consoleOf(p node.Pages) (http.Handler, func(), error) {
 	cfg := through(&p.Door)
 	cfg.ClientID = "odradek-console"
-	c, err := console.New(console.Options{Cluster: cfg, Mechanisms: p.Door.Mechanisms, ReadOnly: p.ReadOnly,
-		Provider: p.Provider, URL: p.URL, Bootstrap: p.Door.Address, Refuse: p.Refuse})
+	options := console.Options{Cluster: cfg, Mechanisms: p.Door.Mechanisms, ReadOnly: p.ReadOnly,
+		Provider: p.Provider, URL: p.URL, Bootstrap: p.Door.Address, Refuse: p.Refuse}
+	if p.Registry != nil { // the node may be unable to reach its advertised URL, or to verify its own certificate
+		options.Registry.URL, options.Registry.HTTPClient = "http://localhost", httpapi.LocalClient(p.Registry)
+	}
+	c, err := console.New(options)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -39,4 +48,24 @@ func groupsOf(d runtime.Door) (prometheus.Collector, func(), error) {
 	}
 	ours := func(g *clientlib.ListedGroup) bool { return g.Coordinator == d.NodeID }
 	return lag.NewCollector(lag.New(client, ours)), client.Close, nil
+}
+
+func registryOf() (runtime.Schemas, node.StartRegistry) {
+	validator := new(validation.Validator)
+	return validator, func(broker *runtime.Node, log *slog.Logger) (node.Registry, error) {
+		store, err := registry.NewStore(broker, log)
+		if validator.Attach(store, err); err != nil {
+			return node.Registry{}, err
+		}
+		if broker.Config().Registry.Listener == "" {
+			return node.Registry{Stop: store.Close}, nil
+		}
+		server := registry.NewServer(store)
+		return node.Registry{Handler: server, Metrics: server.Metrics(), Stop: store.Close}, nil
+	}
+}
+
+func proxyOf(broker *runtime.Node, schemas http.Handler) (http.Handler, func()) {
+	proxy := httpproxy.New(broker, schemas)
+	return proxy, proxy.Close
 }

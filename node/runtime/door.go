@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"net"
 	"slices"
 	"strconv"
@@ -63,11 +64,30 @@ func (n *Node) UsersDoor() (d Door, ok bool) {
 	if len(listeners) == 0 {
 		return d, false
 	}
-	name := listeners[0].Name
+	d, ok = n.usersDoor(listeners[0].Name)
+	d.ByLeaf = ok && rank(listeners[0]) == 2
+	return d, ok
+}
+
+// SASLDoors is UsersDoor for each listener with SASL. The inter-broker listener is last.
+func (n *Node) SASLDoors() []Door {
+	var clients, brokers []Door
+	for _, l := range n.cfg.Listeners {
+		switch d, _ := n.usersDoor(l.Name); {
+		case len(d.Mechanisms) == 0:
+		case l.Name == n.cfg.InterBroker:
+			brokers = append(brokers, d)
+		default:
+			clients = append(clients, d)
+		}
+	}
+	return append(clients, brokers...)
+}
+
+func (n *Node) usersDoor(name string) (d Door, ok bool) {
 	if d, ok = n.door(name); !ok {
 		return d, false
 	}
-	d.ByLeaf = rank(listeners[0]) == 2
 	by := n.guard.listeners[name]
 	if by != nil && by.Logins != nil && n.cfg.Protocol(name).SASL() {
 		d.Mechanisms, d.Issuer = by.Logins.Mechanisms, by.Logins.Issuer
@@ -93,6 +113,15 @@ func (n *Node) door(listener string) (Door, bool) {
 	if host, port, err := net.SplitHostPort(bound); err == nil && net.ParseIP(host).IsUnspecified() {
 		bound = net.JoinHostPort("127.0.0.1", port)
 	}
+	dial := tcp.Dial
+	if n.around.Bind != nil && n.around.Dial != nil { // an in-memory network knows only the configured address
+		dial = n.around.Dial
+		for _, l := range n.cfg.Listeners {
+			if l.Name == listener {
+				bound = net.JoinHostPort(l.Host, strconv.Itoa(int(l.Port)))
+			}
+		}
+	}
 	var told string
 	for _, a := range n.cfg.Advertised {
 		if a.Name == listener {
@@ -103,7 +132,7 @@ func (n *Node) door(listener string) (Door, bool) {
 		if address == told {
 			address = bound
 		}
-		return tcp.Dial(ctx, address)
+		return dial(ctx, address)
 	}}, true
 }
 
@@ -187,4 +216,22 @@ func aloneLogin(cfg *config.Node, entries []config.Entry) *security.Credentials 
 		}
 	}
 	return nil
+}
+
+// Config returns the configuration that the node started with. You must not modify it.
+func (n *Node) Config() *config.Node { return n.cfg }
+
+// ErrNoOwnCredentials is the reason why a broker has no OwnDoor.
+var ErrNoOwnCredentials = errors.New("the node has no SASL credentials of its own; set " +
+	"sasl.mechanism.inter.broker.protocol, and add the username and password of a super user to sasl.jaas.config")
+
+// CheckOwnDoor predicts whether a broker with this configuration has an OwnDoor.
+func CheckOwnDoor(cfg *config.Node, entries []config.Entry) error {
+	listeners, err := security.Read(cfg, entries)
+	for _, l := range listeners {
+		if l.Name == cfg.InterBroker && l.Protocol.SASL() && l.Own == nil && aloneLogin(cfg, entries) == nil {
+			return ErrNoOwnCredentials
+		}
+	}
+	return err
 }

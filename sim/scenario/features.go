@@ -36,5 +36,6 @@ var Features = []Feature{
 	{"quotas", func(o *Options) bool { return o.Quotas.Every > 0 }},
 	{"voter changes", func(o *Options) bool { return o.Voters.First > 0 }},
 	{"small limits", func(o *Options) bool { return o.Limits > 0 }},
+	{"schema registry", func(o *Options) bool { return o.Registry.Nodes > 0 }},
 	{"drill", (*Options).Drills},
 }

@@ -40,14 +40,14 @@ const (
 )
 
 // All selects a profile at random for each seed. It leaves out Upgrade and Rehearse, which modify the
-// scenarios of the other profiles.
+// scenarios of the other profiles, and Registry.
 const All = "all"
 
 // Of returns the profile in which a seed runs. For All, the choice has its own PRNG stream, because
 // other decisions depend on the remainders of the seed.
 func (p Profile) Of(seed uint64) Profile {
 	if p.Name == All {
-		rows := slices.DeleteFunc(profileTable(), func(row profileSpec) bool { return row.draw == nil })
+		rows := slices.DeleteFunc(profileTable(), func(row profileSpec) bool { return row.draw == nil || row.notInAll })
 		rng := Source(seed, ForProfile)
 		p.Name = Pick(&rng, rows...).name
 	}

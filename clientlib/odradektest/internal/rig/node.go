@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"odradek/clientlib/odradektest/internal/faults"
+	"odradek/clientlib/registry/validation"
 	"odradek/disk/vfs"
 	"odradek/node/recorder"
 	"odradek/node/runtime"
@@ -31,6 +32,8 @@ type node struct {
 	busy   chan struct{}                // taken by who starts, ends or pauses it
 	runs   atomic.Pointer[runtime.Node] // nil: it does not
 	paused atomic.Pointer[pause]        // nil: it is not
+
+	registry atomic.Pointer[nodeRegistry] // nil while the node serves no schema registry
 }
 
 // pause is a time in which a node does nothing.
@@ -107,7 +110,8 @@ func (n *node) awake(ctx context.Context) {
 func (n *node) start(ctx context.Context) error {
 	c := n.c
 	c.network.plug(n.id, true)
-	r, err := runtime.Start(ctx, runtime.Options{ClusterID: clusterID, Config: c.settings(n),
+	validator := new(validation.Validator)
+	r, err := runtime.Start(ctx, runtime.Options{ClusterID: clusterID, Config: c.settings(n), Schemas: validator,
 		FS: []vfs.FS{n.disk.mount()}, Paths: []string{fmt.Sprintf("/odradektest/node-%d", n.id)},
 		Log: slog.New(nodeLog{n}), Recorder: n.recorder(), Surroundings: runtime.Surroundings{
 			Bind:  func(at string) (net.Listener, error) { return c.network.listen(n.id, at) },
@@ -119,7 +123,7 @@ func (n *node) start(ctx context.Context) error {
 		return fmt.Errorf("node %d failed to start: %w", n.id, err)
 	}
 	n.runs.Store(r)
-	return nil
+	return n.startRegistry(r, validator)
 }
 
 // kill ends the node, if it runs. Network and disk go first: nothing of its end reaches anybody.
@@ -128,6 +132,7 @@ func (n *node) kill(power bool) {
 	n.c.network.plug(n.id, false)
 	n.disk.crash(power)
 	n.resume()
+	n.stopRegistry()
 	if r != nil {
 		r.Discard()
 	}
@@ -135,6 +140,7 @@ func (n *node) kill(power bool) {
 
 func (n *node) stop(ctx context.Context) error {
 	n.resume()
+	n.stopRegistry()
 	err := n.runs.Swap(nil).Stop(ctx)
 	n.kill(true)
 	return err
