@@ -55,6 +55,9 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Duel, 550013, "retention deletes each metadata snapshot before a node has fetched all of it"},
 		{scenario.Change, 300071, "a cancelled reassignment removes one of two copies of a batch without fsync"},
 		{scenario.Operator, 108663, "a log directory is restored from before a partition was moved out of it"},
+		{scenario.Operator, 510975, "a new controller has no report yet of a restored partition directory"},
+		{scenario.Operator, 511052, "another replica has only a part of what a restored partition directory lacks"},
+		{scenario.Voters, 561687, "a broker learns of the topic that it has asked for from a snapshot"},
 	} {
 		if r := Run(cluster.Config{Options: scenario.Draw(c.seed,
 			scenario.Profile{Name: c.profile, Rate: scenario.Usual})}); r.Outcome != cluster.OK {

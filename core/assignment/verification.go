@@ -174,7 +174,9 @@ func (a *Assigner) report(id stream.ID, p *image.Partition) evidence.Report {
 		r.Epochs = epochs[max(len(epochs)-evidence.ReportedEpochs, 0):]
 		r.Start, r.HighWatermark, r.End = rep.Start, rep.HighWatermark(), rep.Ends.Log
 		r.Damaged, r.Relaxed = len(rep.Lost) > 0 || rep.Failed() != errcode.None, !rep.Durable()
-		r.Shortened = rep.Shortened()
+		if r.Shortened = rep.Shortened(); r.Shortened {
+			r.LostFrom = rep.Lost[len(rep.Lost)-1].From
+		}
 		atRest = rep.Assigned().LeaderEpoch == p.LeaderEpoch && !a.logdir.Dirs[rep.Dir].Failed &&
 			(rep.Settled() || rep.Failed() != errcode.None)
 	}

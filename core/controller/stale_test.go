@@ -132,7 +132,7 @@ func TestUnverifiedReplicaWaitsForWitnesses(t *testing.T) {
 	damaged, relaxed, trimmed := logTo(5, 5), logTo(5, 5), logTo(5, 5)
 	damaged.Damaged, relaxed.Relaxed, trimmed.Start = true, true, 2
 	shortened := damaged
-	shortened.Shortened = true
+	shortened.Shortened, shortened.LostFrom = true, 3
 	type reports = map[record.NodeID]evidence.Report
 	for _, c := range []struct {
 		name          string
@@ -154,6 +154,7 @@ func TestUnverifiedReplicaWaitsForWitnesses(t *testing.T) {
 		{"a witness has committed the missing end", doubted(shortened, 2), reports{2: logTo(5, 5)}, 2, 2},
 		{"a witness may have the missing end", doubted(shortened, 2), reports{2: logTo(5, 3)}, 0, 0},
 		{"a witness may have it in a later epoch", doubted(shortened, 2), reports{2: diverged}, 0, 0},
+		{"a witness has a part of the missing end", doubted(shortened, 2), reports{2: logTo(4, 3)}, 0, 0},
 		{"no witness has the missing end", doubted(shortened, 2), reports{2: logTo(3, 3)}, 1, 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -191,13 +192,19 @@ func TestUncleanElectionStopsWaitingForAFencedCandidate(t *testing.T) {
 	}
 }
 
+// A broker that has shut down cleanly can have unverified replicas too: restored partition directories.
 func TestNewControllerWaitsForReports(t *testing.T) {
-	w := offline(t, true, 1)
-	w.reregister(1, restart{level: evidence.Unverified})
-	w.report(1, doubted(logTo(5, 5), 2))
-	w.s.Sessions.Begin(w.img, w.s.Now)
-	if w.take(w.s.Elect(w.img)); w.partition("t").Leader != record.NoNode {
-		t.Error("a controller that has no report elects an unverified replica")
+	for _, start := range []restart{{level: evidence.Unverified}, {level: evidence.Verified}} {
+		w := offline(t, true, 1)
+		w.reregister(1, start)
+		w.report(1, doubted(logTo(5, 5), 2))
+		w.s.Sessions.Begin(w.img, w.s.Now)
+		if w.take(w.s.Elect(w.img)); w.partition("t").Leader != record.NoNode {
+			t.Errorf("level %d: a controller that has no report elects an unverified replica", start.level)
+		}
+		if w.report(1, logTo(5, 5)); w.partition("t").Leader != 1 {
+			t.Errorf("level %d: the replica does not lead after it has reported a verified log", start.level)
+		}
 	}
 }
 

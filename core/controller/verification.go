@@ -90,7 +90,8 @@ func (e *election) unverified(d *draft, id record.NodeID) bool {
 		return r != nil && r.LastEpoch() > d.p.LeaderEpoch
 	}
 	if b, ok := e.img.Broker(id); ok && !heard {
-		return evidence.Level(b.Features) == evidence.Unverified
+		// Also after a clean shutdown, only a heartbeat can tell that a partition directory was restored.
+		return evidence.Level(b.Features) != 0
 	}
 	return r != nil && r.Unverified
 }
@@ -150,8 +151,7 @@ func (e *election) verified(d *draft, candidates []record.NodeID, unclean bool) 
 	return best
 }
 
-// mostComplete returns the serving replica that has reported the most recent log, or NoNode. Of
-// equally recent logs, it prefers one that has not lost its last records.
+// mostComplete returns the serving replica that has reported the most complete log, or NoNode.
 func (e *election) mostComplete(d *draft) record.NodeID {
 	best := record.NoNode
 	for _, id := range d.replicas {
@@ -159,7 +159,7 @@ func (e *election) mostComplete(d *draft) record.NodeID {
 		if r == nil || !e.serves(d, id) {
 			continue
 		}
-		if b := e.logOf(d, best); b == nil || r.Ahead(&b.Report) || b.Shortened && !b.Ahead(&r.Report) {
+		if b := e.logOf(d, best); b == nil || r.MoreComplete(&b.Report) {
 			best = id
 		}
 	}

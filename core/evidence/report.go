@@ -32,6 +32,8 @@ type Report struct {
 	Damaged    bool // the log has corrupt ranges
 	Relaxed    bool // the broker acknowledges without fsync, so a power loss may shorten the log
 	Shortened  bool // the records at the end of the log are missing, and its Epochs may not cover them
+
+	LostFrom record.Offset // if the log is Shortened: the first of the missing offsets
 }
 
 // LastEpoch returns the log's latest leader epoch, or NoEpoch.
@@ -45,6 +47,19 @@ func (r *Report) LastEpoch() record.Epoch {
 // Ahead reports whether the log has a later last epoch than another one, or more of the same epoch.
 func (r *Report) Ahead(other *Report) bool {
 	return cmp.Or(cmp.Compare(r.LastEpoch(), other.LastEpoch()), cmp.Compare(r.End, other.End)) > 0
+}
+
+// MoreComplete is like Ahead, but ignores the missing end of a shortened log. If two logs have the same records, the
+// shortened one is more complete, because it does not assign the lost offsets again.
+func (r *Report) MoreComplete(other *Report) bool {
+	stored := func(log *Report) record.Offset {
+		if log.Shortened {
+			return log.LostFrom
+		}
+		return log.End
+	}
+	return cmp.Or(cmp.Compare(r.LastEpoch(), other.LastEpoch()), cmp.Compare(stored(r), stored(other)),
+		cmp.Compare(r.End, other.End)) > 0
 }
 
 // Replaces reports whether the log has all records of another one, and more of them. Being Ahead is not
@@ -75,6 +90,9 @@ func AppendReport(dst []byte, r *Report) []byte {
 	for _, id := range r.Witnesses {
 		dst = appendInts(dst, int64(id))
 	}
+	if r.Shortened {
+		dst = appendInts(dst, int64(r.LostFrom))
+	}
 	return dst
 }
 
@@ -101,6 +119,9 @@ func Reports(req *kmsg.BrokerHeartbeatRequest) (reports []Report, ok bool) {
 		}
 		for n := r.count(); n > 0 && !r.bad; n-- {
 			x.Witnesses = append(x.Witnesses, record.NodeID(r.int()))
+		}
+		if x.Shortened {
+			x.LostFrom = record.Offset(r.int())
 		}
 		reports = append(reports, x)
 	}
