@@ -13,6 +13,7 @@ import (
 	"odradek/disk/vfs/memory"
 	"odradek/sim/cluster"
 	"odradek/sim/mark"
+	"odradek/sim/oracle"
 	"odradek/sim/scenario"
 )
 
@@ -56,6 +57,7 @@ type restore struct {
 	failover     record.Offset // the quorum leader crashes when the node has caught up beyond this; 0: never
 
 	inSync map[stream.ID][]record.NodeID // the ISRs before the other brokers failed
+	tails  map[stream.ID]oracle.Batch    // the last batch of each replica when the copy was taken
 }
 
 const wholeDisk = -1
@@ -142,6 +144,7 @@ func (w *Injector) whileStopped(n *cluster.Node) {
 
 func (w *Injector) copied(r *restore, backup memory.Backup, what string) {
 	r.copied, r.backup, r.incarnations, r.due = true, backup, len(r.n.Incarnations), w.Now+r.age
+	r.tails = w.Replicas.LastBatches(r.n.Self())
 	w.Note(r.n.Name, "operator: "+what+r.scope())
 }
 
@@ -228,6 +231,10 @@ func (w *Injector) restorable(r *restore) bool {
 		if !registered || !r.missedBy(b.Incarnation) || r.folder != "" {
 			// The restore looks like a crash, so only replicas that were in sync are compared.
 			others = slices.Concat(p.Isr, r.inSync[p.ID])
+			// If the copy has diverged from them, only their high watermarks prove the restore, and a crash loses those.
+			if last, ok := r.tails[p.ID]; ok && r.folder == "" && !w.Replicas.Holds(r.n.Self(), p.ID, last) {
+				return false
+			}
 		}
 		// A reassignment that ends before the cluster has noticed the restore may delete these replicas.
 		others = slices.DeleteFunc(slices.Clone(others), func(id record.NodeID) bool {
@@ -271,6 +278,11 @@ func (w *Injector) replaceFiles(r *restore) {
 		ids = append(ids, p.ID)
 		if slices.Contains(p.Isr, n.Self()) && len(p.Isr) == 1 || slices.Contains(p.Elr, n.Self()) {
 			w.Reach(mark.LastReplicaRestored)
+		}
+	}
+	for _, id := range w.Replicas.On(n.Self()) {
+		if t, ok := w.Newest.TopicByID(id.Topic); ok && !slices.Contains(t.Partitions[id.Partition].Replicas, n.Self()) {
+			n.Logs.DirLost([]stream.ID{id}) // it was reassigned, and the node has not deleted it yet
 		}
 	}
 	w.Struck(r.kind, n.Name)

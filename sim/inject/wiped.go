@@ -131,7 +131,9 @@ func (w *Injector) spares(n *cluster.Node) bool {
 		if v == n {
 			continue
 		}
-		others++
+		if !w.mayAbstain(v) { // it counts as restored until it is ready
+			others++
+		}
 		if v.P == nil || !v.P.Booted {
 			return false
 		}
@@ -151,11 +153,15 @@ func (w *Injector) spares(n *cluster.Node) bool {
 // once they learn that the cluster knew them, so a majority must exist without them.
 func (w *Injector) Abstaining() (count int) {
 	for _, v := range w.Voters() {
-		_, err := v.Disk.Peek(evidence.ConflictFile)
-		if err == nil || v.Wiped && w.Newest != nil &&
-			(w.Quorum.EndOf(v.Self()) <= w.Newest.Offset() || !cluster.RegisteredSinceWipe(v)) {
+		if w.mayAbstain(v) {
 			count++
 		}
 	}
 	return count
+}
+
+func (w *Injector) mayAbstain(v *cluster.Node) bool {
+	_, err := v.Disk.Peek(evidence.ConflictFile)
+	return err == nil || v.Wiped && w.Newest != nil &&
+		(w.Quorum.EndOf(v.Self()) <= w.Newest.Offset() || !cluster.RegisteredSinceWipe(v))
 }

@@ -215,7 +215,8 @@ func (l *Logs) checkEnds(s *Step, id stream.ID, o *log) {
 	l.named(o, now.Topic)
 	// A replica of a relaxed topic follows a leader that has lost some. One that is damaged, or
 	// behind what its leader has deleted, begins anew.
-	emptied := !l.alone && o.part != nil && o.part.Start > 0 && !now.Leading && now.HighWatermark == now.LogStart
+	emptied := !l.alone && o.part != nil && max(o.part.Start, o.part.AnewFrom) > 0 && !now.Leading &&
+		now.HighWatermark == now.LogStart
 	stays := l.alone || o.isDurable() && !l.damaged(o) && !emptied
 	switch {
 	case now.LogStart > now.HighWatermark || now.HighWatermark > now.LogEnd || now.Durable > now.LogEnd ||

@@ -29,6 +29,22 @@ func (r *Replicas) Replaceable(node record.NodeID, id stream.ID, name string, ot
 	})
 }
 
+// LastBatches returns the last batch of each replica on a node that has one.
+func (r *Replicas) LastBatches(node record.NodeID) map[stream.ID]Batch {
+	last := map[stream.ID]Batch{}
+	for _, l := range r.node(node).logs {
+		if len(l.batches) > 0 {
+			last[l.id] = l.batches[len(l.batches)-1]
+		}
+	}
+	return last
+}
+
+// Holds reports whether a node's replica has a batch.
+func (r *Replicas) Holds(node record.NodeID, id stream.ID, b Batch) bool {
+	return slices.Contains(r.node(node).log(id).batches, b)
+}
+
 // Restored records that the given replicas of a node go back to an earlier state.
 func (r *Replicas) Restored(node record.NodeID, ids []stream.ID) {
 	for _, id := range ids {
