@@ -184,8 +184,8 @@ func (s *Store) recoverAll(dirs []*segment.Dir) ([]Recovered, error) {
 			continue
 		}
 		if other, ok := seen[t.log.ID()]; ok {
-			errs = append(errs, fmt.Errorf("partition %s is stored in two directories, where it ends at the offsets %d "+
-				"and %d in the order of log.dirs: move the outdated copy out of the log directories; after a "+
+			errs = append(errs, fmt.Errorf("partition %s is stored in two directories, where it ends at the offsets "+
+				"%d and %d in the order of log.dirs: move the outdated copy out of the log directories; after a "+
 				"restore, that is the copy in the restored directory", t.folder.Name, other.LogEnd, t.opened.LogEnd))
 		}
 		seen[t.log.ID()] = t.opened

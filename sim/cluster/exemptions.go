@@ -22,11 +22,6 @@ func (w *World) Lives() (sum uint32) {
 	return sum
 }
 
-// hasLostDir reports whether the running process has taken a log directory offline.
-func (n *Node) hasLostDir() bool {
-	return n.P != nil && slices.ContainsFunc(n.P.Dirs, func(d *LogDir) bool { return d.Lost })
-}
-
 // StorageFailedSince reports whether a node that has hosted a partition may return KAFKA_STORAGE_ERROR for it: the
 // node has had an offline log directory at or after an event, or it got an empty one and replicas still catch up.
 func (w *World) StorageFailedSince(topic string, partition int32, event int64) bool {
@@ -36,7 +31,7 @@ func (w *World) StorageFailedSince(topic string, partition int32, event int64) b
 				return false
 			}
 		}
-		return n.hasLostDir() || n.lostDirUntil >= event ||
+		return n.P != nil && n.P.Booted && n.anyDirFailed() || n.lostDirUntil >= event ||
 			!w.Alone() && w.Phase <= PhaseDrain && w.Replicas.HasNewDisk(n.Self())
 	})
 }

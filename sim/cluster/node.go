@@ -232,7 +232,7 @@ func (n *Node) settle() {
 func (n *Node) Down(why string) {
 	n.Cut, n.Armed, n.injected = false, [scenario.FaultKinds]bool{}, "" // nobody is left to hear of an error
 	n.W.Note(n.Name, "down "+why)
-	if n.hasLostDir() {
+	if n.P != nil && n.P.Booted && n.anyDirFailed() {
 		n.lostDirUntil = int64(n.W.Events)
 	}
 	if n.P != nil && !n.P.Ready {

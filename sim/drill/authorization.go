@@ -2,7 +2,6 @@ package drill
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -11,8 +10,8 @@ import (
 	"odradek/sim/scenario"
 )
 
-// If the cluster has an authorizer, the drill sends valid requests twice: as a user who may do everything except one
-// operation that the request needs, and then as a user who may do only what it needs.
+// If the cluster has an authorizer, the drill sends valid requests twice: as a user that may do everything except one
+// operation that the request needs, and then as a user that may do only what it needs.
 
 // permission is an operation on all resources of a type.
 type permission struct {
@@ -106,7 +105,12 @@ func (d *Drill) createUsers() {
 		return
 	}
 	const allow, deny = kmsg.ACLPermissionTypeAllow, kmsg.ACLPermissionTypeDeny
-	denied, keys := map[kmsg.Key]permission{}, slices.Sorted(maps.Keys(required))
+	var keys []kmsg.Key
+	for key := range required { // any order: sorted below
+		keys = append(keys, key)
+	}
+	slices.Sort(keys)
+	denied := map[kmsg.Key]permission{}
 	for range guardedPerDrill {
 		at := d.rng.IntN(len(keys))
 		key := keys[at]
@@ -124,7 +128,7 @@ func (d *Drill) createUsers() {
 	d.denied = denied
 }
 
-// authorize sends a valid request as a user who lacks a permission, and returns the user who has just enough. It
+// authorize sends a valid request as a user that lacks a permission, and returns the user that has just enough. It
 // returns "", the super user, for all other requests. Later checks notice if the denied request had an effect.
 func (d *Drill) authorize(s step) string {
 	key := kmsg.Key(s.req.Key())
@@ -133,7 +137,7 @@ func (d *Drill) authorize(s step) string {
 		return ""
 	}
 	denial := step{to: s.to, req: s.req, exact: true, user: deniedUser(key), want: denials[lacking.on],
-		why: fmt.Sprintf("a user who is denied %v on the %v", lacking.op, lacking.on)}
+		why: fmt.Sprintf("a user that is denied %v on the %v", lacking.op, lacking.on)}
 	switch req := s.req.(type) {
 	case *kmsg.InitProducerIDRequest:
 		if req.TransactionalID == nil {
@@ -142,7 +146,7 @@ func (d *Drill) authorize(s step) string {
 	case *kmsg.ProduceRequest:
 		if req.TransactionID != nil {
 			denial.user, denial.want = minimalUser(key), denials[onTransaction]
-			denial.why = "a user who has no ACL for the transactional ID"
+			denial.why = "a user that has no ACL for the transactional ID"
 			d.do(denial)
 			return ""
 		}
@@ -152,7 +156,7 @@ func (d *Drill) authorize(s step) string {
 }
 
 // checkUsers creates, describes and deletes a SCRAM credential.
-func (d *Drill) checkUsers() {
+func checkUsers(d *Drill) {
 	type request = kmsg.AlterUserSCRAMCredentialsRequest
 	name, mechanism := d.newName(), int8(1+d.rng.IntN(2))
 	upsert := func(name string, mechanism int8, iterations int32) *request {

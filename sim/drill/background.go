@@ -36,7 +36,7 @@ type job struct {
 }
 
 // checkBackgroundWork checks a random half of the jobs whose interval is short enough to wait for.
-func (d *Drill) checkBackgroundWork() {
+func checkBackgroundWork(d *Drill) {
 	c, longest := d.config(), longestPeriod
 	if d.w.Alone() {
 		longest = longestPeriodAlone
@@ -126,7 +126,7 @@ func (d *Drill) prepareCompaction() func() string {
 	}
 	t := d.fillSegments()
 	if d.w.Alone() { // where waiting costs no heartbeats
-		d.checkCompactionLag(t)
+		checkCompactionLag(d, t)
 	}
 	d.alterTopic(t.name, "min.compaction.lag.ms", "0")
 	d.alterTopic(t.name, "cleanup.policy", "compact")

@@ -2,7 +2,6 @@ package drill
 
 import (
 	"fmt"
-	"maps"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -22,7 +21,7 @@ func assignedRequest(name string, replicas ...[]int32) *kmsg.CreateTopicsRequest
 }
 
 // checkAssignedTopic creates a topic on a chosen broker, changes its configs in every way, and deletes it by ID.
-func (d *Drill) checkAssignedTopic() {
+func checkAssignedTopic(d *Drill) {
 	base, id := d.newName(), int32(d.anyBroker().Self())
 	name := base + ".a"
 	counted, gap, twice := assignedRequest(name, []int32{id}), assignedRequest(name, []int32{id}),
@@ -46,14 +45,14 @@ func (d *Drill) checkAssignedTopic() {
 		[]any{created.TopicID, created.NumPartitions, created.ReplicationFactor}, []any{[16]byte(t.ID), 1, 1})
 	d.rejects("a name that collides in metrics", errcode.InvalidTopicException, d.anyBroker,
 		createRequest(base+"_a", 1, 1))
-	d.checkConfigOperations(name)
+	checkConfigOperations(d, name)
 	remove := &kmsg.DeleteTopicsRequest{Version: 6, TimeoutMillis: timeoutMs,
 		Topics: []kmsg.DeleteTopicsRequestTopic{{TopicID: t.ID}}}
 	d.change(remove)
 	d.rejects("the ID of a deleted topic", errcode.UnknownTopicID, d.anyBroker, remove)
 }
 
-func (d *Drill) checkConfigOperations(topic string) {
+func checkConfigOperations(d *Drill, topic string) {
 	const key = "cleanup.policy"
 	for _, c := range []struct {
 		op          kmsg.IncrementalAlterConfigOp
@@ -88,7 +87,7 @@ func brokerConfigRequest(broker, key, value string) kmsg.Request {
 }
 
 // checkBrokerConfigs: a topic inherits a cluster-wide default until that is deleted.
-func (d *Drill) checkBrokerConfigs() {
+func checkBrokerConfigs(d *Drill) {
 	n := d.anyBroker()
 	steps := []step{
 		{why: "a static property", want: errcode.InvalidRequest, req: brokerConfigRequest("", "log.dirs", "/x")},
@@ -100,21 +99,17 @@ func (d *Drill) checkBrokerConfigs() {
 	}
 	d.rejectsAll(fixed(n), steps)
 	const key, value = "message.timestamp.before.max.ms", "86400000000"
-	before := d.topicConfigs(fixed(n), d.orders.name)
-	changed := maps.Clone(before)
-	changed[key] = value
-	for _, c := range []struct {
-		value string
-		want  map[string]string
-	}{{value, changed}, {"", before}} {
-		d.do(step{to: d.anyBroker, req: brokerConfigRequest("", "log."+key, c.value), privileged: true})
+	want := d.topicConfigs(fixed(n), d.orders.name)
+	for _, c := range []struct{ set, inherited string }{{value, value}, {"", want[key]}} {
+		d.do(step{to: d.anyBroker, req: brokerConfigRequest("", "log."+key, c.set), privileged: true})
 		d.propagate()
-		d.equal("configs of a topic after a change of the default "+key, d.topicConfigs(fixed(n), d.orders.name), c.want)
+		want[key] = c.inherited
+		d.equal("configs of a topic after a change of the default "+key, d.topicConfigs(fixed(n), d.orders.name), want)
 	}
 }
 
 // checkRewriting: the broker applies a topic's compression.type and message.timestamp.type to each batch.
-func (d *Drill) checkRewriting() {
+func checkRewriting(d *Drill) {
 	codec, appendTime := 1+d.rng.IntN(3), d.rng.IntN(2)
 	t := d.createTopic(1, 1, "compression.type", []string{1: "gzip", "snappy", "lz4"}[codec],
 		"message.timestamp.type", []string{"CreateTime", "LogAppendTime"}[appendTime])
@@ -123,7 +118,8 @@ func (d *Drill) checkRewriting() {
 		Topics[0].Partitions[0].LogAppendTime
 	d.equal("the Produce response has an append time", stamp > int64(oldTimestamp), appendTime == 1)
 	var b kmsg.RecordBatch
-	err := b.ReadFrom(call[*kmsg.FetchResponse](d, to, fetchRequest(t.name, 0, 0)).Topics[0].Partitions[0].RecordBatches)
+	fetched := call[*kmsg.FetchResponse](d, to, fetchRequest(t.name, 0, 0))
+	err := b.ReadFrom(fetched.Topics[0].Partitions[0].RecordBatches)
 	d.equal("attributes and timestamp of a rewritten batch", []any{err, b.Attributes, b.MaxTimestamp},
 		[]any{nil, appendTime<<3 | codec, max(stamp, int64(oldTimestamp))})
 	d.deleteTopic(t)

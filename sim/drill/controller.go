@@ -21,7 +21,7 @@ func toController(req kmsg.Request) bool {
 }
 
 // checkBrokerRejections sends the requests of an outdated or foreign broker.
-func (d *Drill) checkBrokerRejections() {
+func checkBrokerRejections(d *Drill) {
 	if d.w.Alone() {
 		return
 	}
@@ -71,7 +71,7 @@ func (d *Drill) proposeISR(from record.NodeID, t *image.Topic, partition int32,
 }
 
 // checkISRRejections sends proposals that each violate one condition of an ISR change.
-func (d *Drill) checkISRRejections() {
+func checkISRRejections(d *Drill) {
 	if d.w.Alone() {
 		return
 	}
@@ -88,7 +88,8 @@ func (d *Drill) checkISRRejections() {
 	add("a future leader epoch", errcode.NotController, p.Leader, p.Leader).LeaderEpoch++
 	add("an old partition epoch", errcode.InvalidUpdateVersion, p.Leader, p.Leader).PartitionEpoch--
 	add("a future partition epoch", errcode.NotController, p.Leader, p.Leader).PartitionEpoch++
-	add("an unknown partition", errcode.UnknownTopicOrPartition, p.Leader, p.Leader).Partition = int32(len(t.Partitions))
+	add("an unknown partition", errcode.UnknownTopicOrPartition, p.Leader, p.Leader).
+		Partition = int32(len(t.Partitions))
 	add("a return to the recovering state", errcode.InvalidRequest, p.Leader, p.Leader).LeaderRecoveryState = 1
 	add("a broker that is no replica", errcode.InvalidRequest, p.Leader, p.Leader, 99)
 	add("a repeated broker", errcode.InvalidRequest, p.Leader, p.Leader, p.Leader)
@@ -108,7 +109,7 @@ func (d *Drill) checkISRRejections() {
 }
 
 // checkElectionRejections: an election changes no healthy leader, and elects no broker that is out.
-func (d *Drill) checkElectionRejections() {
+func checkElectionRejections(d *Drill) {
 	const preferred, unclean = 0, 1
 	t, _ := d.image().Topic(d.orders.name)
 	partition := d.anyPartition()
@@ -116,7 +117,8 @@ func (d *Drill) checkElectionRejections() {
 		return &kmsg.ElectLeadersRequest{ElectionType: kind, TimeoutMillis: timeoutMs,
 			Topics: []kmsg.ElectLeadersRequestTopic{{Topic: t.Name, Partitions: []int32{partition}}}}
 	}
-	again := step{why: "a preferred replica that leads", want: errcode.ElectionNotNeeded, req: elect(preferred, partition)}
+	again := step{why: "a preferred replica that leads", want: errcode.ElectionNotNeeded,
+		req: elect(preferred, partition)}
 	if d.outage.affects(d.node(t.Partitions[partition].Replicas[0])) {
 		again.why, again.want = "a preferred replica that is out", errcode.PreferredLeaderNotAvailable
 	}
@@ -128,7 +130,7 @@ func (d *Drill) checkElectionRejections() {
 }
 
 // checkVoterRejections asks for voter changes that are invalid, or that a static quorum does not support.
-func (d *Drill) checkVoterRejections() {
+func checkVoterRejections(d *Drill) {
 	if d.w.Alone() || d.outage.node != nil {
 		return
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // checkDescriptions compares the responses that describe the cluster with the committed metadata.
-func (d *Drill) checkDescriptions() {
+func checkDescriptions(d *Drill) {
 	d.propagate()
 	var brokers, partitions []string
 	for _, n := range d.brokers() {
@@ -50,13 +50,13 @@ func (d *Drill) checkDescriptions() {
 		}), partitions)
 
 	if !d.w.Alone() {
-		d.checkQuorum()
+		checkQuorum(d)
 	}
-	d.checkLogDirs()
+	checkLogDirs(d)
 }
 
 // checkLogDirs: a broker lists exactly the replicas that are assigned to it.
-func (d *Drill) checkLogDirs() {
+func checkLogDirs(d *Drill) {
 	n := d.anyBroker()
 	var got, want []string
 	for t := range d.image().Topics() {
@@ -79,21 +79,23 @@ func (d *Drill) checkLogDirs() {
 }
 
 // checkQuorum: DescribeQuorum shows the leader's state, and a fetch time for each healthy node.
-func (d *Drill) checkQuorum() {
+func checkQuorum(d *Drill) {
 	q, leader := d.describeQuorum(), d.w.QuorumLeader()
 	d.equal("leader, epoch and high watermark in DescribeQuorum", []any{q.LeaderID, q.LeaderEpoch, q.HighWatermark},
 		[]any{leader.Self(), leader.Quorum().Epoch, d.image().Offset() + 1})
 	for _, n := range d.up() {
 		d.equal("DescribeQuorum has a fetch time for "+n.Name, slices.ContainsFunc(
-			slices.Concat(q.CurrentVoters, q.Observers), func(r kmsg.DescribeQuorumResponseTopicPartitionReplicaState) bool {
+			slices.Concat(q.CurrentVoters, q.Observers),
+			func(r kmsg.DescribeQuorumResponseTopicPartitionReplicaState) bool {
 				return r.ReplicaID == int32(n.Self()) && r.LastFetchTimestamp > 0
 			}), true)
 	}
 }
 
 func (d *Drill) describeQuorum() *kmsg.DescribeQuorumResponseTopicPartition {
-	req := &kmsg.DescribeQuorumRequest{Version: 1, Topics: []kmsg.DescribeQuorumRequestTopic{{Topic: stream.MetadataName,
-		Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}}
+	req := &kmsg.DescribeQuorumRequest{Version: 1,
+		Topics: []kmsg.DescribeQuorumRequestTopic{{Topic: stream.MetadataName,
+			Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}}
 	return &call[*kmsg.DescribeQuorumResponse](d, d.anyBroker, req).Topics[0].Partitions[0]
 }
 
@@ -107,7 +109,7 @@ func printed[T any](items []T, format func(T) string) (list []string) {
 }
 
 // checkFeatureUpdate validates the levels that the nodes support, and levels that they do not.
-func (d *Drill) checkFeatureUpdate() {
+func checkFeatureUpdate(d *Drill) {
 	update := func(feature string, level int16) kmsg.Request {
 		return &kmsg.UpdateFeaturesRequest{Version: 1, TimeoutMillis: timeoutMs, ValidateOnly: true,
 			FeatureUpdates: []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: feature, MaxVersionLevel: level,

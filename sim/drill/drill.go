@@ -112,7 +112,7 @@ func (d *Drill) run() {
 	d.electPreferred()
 	d.round()
 	if !d.planOutage() {
-		d.checkBackgroundWork()
+		checkBackgroundWork(d)
 		d.watchIdle()
 		return
 	}
@@ -132,30 +132,30 @@ func (d *Drill) run() {
 	if d.rng.IntN(2) == 0 || !d.awaitRebalance() {
 		d.electPreferred()
 	}
-	d.checkRecords()
-	d.checkBackgroundWork()
+	checkRecords(d)
+	checkBackgroundWork(d)
 }
 
 // round runs a random selection of the checks, and always those of the records.
 func (d *Drill) round() {
 	d.settle()
-	d.checkRecords()
-	for _, check := range []func(){d.checkBrokerRejections, d.checkISRRejections, d.checkElectionRejections,
-		d.checkVoterRejections, d.checkUsers, d.checkBrokerConfigs, d.checkFetchLimits, d.checkPaging,
-		d.checkDuplicateWindow, d.checkStaticMember, d.checkReconciliation, d.checkOffsets, d.checkTimestamps,
-		d.checkAssignedTopic, d.checkRolling, d.checkEpochBump, d.checkImplicitTransaction, d.checkPendingOffsets,
-		d.checkRewriting, d.checkGrowingTopic} {
+	checkRecords(d)
+	for _, check := range []func(*Drill){checkBrokerRejections, checkISRRejections, checkElectionRejections,
+		checkVoterRejections, checkUsers, checkBrokerConfigs, checkFetchLimits, checkPaging,
+		checkDuplicateWindow, checkStaticMember, checkReconciliation, checkOffsets, checkTimestamps,
+		checkAssignedTopic, checkRolling, checkEpochBump, checkImplicitTransaction, checkPendingOffsets,
+		checkRewriting, checkGrowingTopic} {
 		if d.rng.IntN(3) == 0 {
 			d.settle()
-			check()
+			check(d)
 		}
 	}
-	for _, check := range []func(){d.checkLongPoll, d.checkProduceRejections, d.checkReadRejections, d.checkMinInsync,
-		d.checkDescriptions, d.checkAdminRejections, d.checkClassicGroup, d.checkConsumerGroup, d.checkTransaction,
-		d.checkQuota, d.checkDeleteRecords, d.checkTopicLifecycle, d.checkReassignment, d.checkRebalance,
-		d.checkLogDirMove, d.checkFencing, d.checkFeatureUpdate} {
+	for _, check := range []func(*Drill){checkLongPoll, checkProduceRejections, checkReadRejections, checkMinInsync,
+		checkDescriptions, checkAdminRejections, checkClassicGroup, checkConsumerGroup, checkTransaction,
+		checkQuota, checkDeleteRecords, checkTopicLifecycle, checkReassignment, checkRebalance,
+		checkLogDirMove, checkFencing, checkFeatureUpdate} {
 		if d.rng.IntN(2) == 0 {
-			check()
+			check(d)
 		}
 	}
 }

@@ -30,7 +30,8 @@ func (d *Drill) watchEffects(complain func(*cluster.Node, *contract.Effects) str
 func (d *Drill) writesNothing(what, key string, action func()) {
 	d.watchEffects(func(n *cluster.Node, fx *contract.Effects) string {
 		for i := range fx.Disk {
-			if op := &fx.Disk[i]; op.Kind == contract.DiskAppend && !op.Copied && bytes.Contains(op.Batch.Data, []byte(key)) {
+			op := &fx.Disk[i]
+			if op.Kind == contract.DiskAppend && !op.Copied && bytes.Contains(op.Batch.Data, []byte(key)) {
 				return fmt.Sprintf("%s appended a record for %s", n.Name, what)
 			}
 		}

@@ -19,7 +19,7 @@ func (d *Drill) lastingProducer() *transactional {
 }
 
 // checkEpochBump: a producer can raise its own epoch and retry that request, but no earlier one (KIP-360).
-func (d *Drill) checkEpochBump() {
+func checkEpochBump(d *Drill) {
 	p := d.lastingProducer()
 	if p == nil {
 		return
@@ -37,7 +37,7 @@ func (d *Drill) checkEpochBump() {
 }
 
 // checkImplicitTransaction uses transaction protocol 2: a write adds its partition, and each end raises the epoch.
-func (d *Drill) checkImplicitTransaction() {
+func checkImplicitTransaction(d *Drill) {
 	p, t, partition := d.lastingProducer(), d.orders, d.anyPartition()
 	if p == nil || d.image().Feature(image.TransactionVersion) < 2 {
 		return
@@ -60,7 +60,7 @@ func (d *Drill) checkImplicitTransaction() {
 }
 
 // checkPendingOffsets: if two transactions hold the same offset, the abort of one does not affect the other.
-func (d *Drill) checkPendingOffsets() {
+func checkPendingOffsets(d *Drill) {
 	aborting, committing, m := d.lastingProducer(), d.lastingProducer(), d.newMember()
 	if aborting == nil || committing == nil || m == nil {
 		return

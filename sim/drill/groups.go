@@ -59,7 +59,7 @@ func (d *Drill) committed(m *member) (offsets []int64) {
 	return offsets
 }
 
-func (d *Drill) checkClassicGroup() {
+func checkClassicGroup(d *Drill) {
 	d.settle()
 	m, topic := d.newMember(), d.orders.name
 	if m == nil {
@@ -89,7 +89,7 @@ func (d *Drill) checkClassicGroup() {
 	d.do(step{to: m.to, req: m.heartbeat()})
 	d.do(step{to: m.to, req: m.commit(topic, 1)})
 
-	d.checkMemberRejections(m)
+	checkMemberRejections(d, m)
 	described := call[*kmsg.DescribeGroupsResponse](d, m.to, &kmsg.DescribeGroupsRequest{Groups: []string{m.group}})
 	d.equal("state in DescribeGroups", described.Groups[0].State, "Stable")
 	d.equal("protocol in DescribeGroups", described.Groups[0].Protocol, "range")
@@ -101,7 +101,7 @@ func (d *Drill) checkClassicGroup() {
 }
 
 // checkMemberRejections needs a stable classic group that has committed offset 1.
-func (d *Drill) checkMemberRejections(m *member) {
+func checkMemberRejections(d *Drill, m *member) {
 	topic := d.orders.name
 	stranger, outdated, outsider := *m, *m, *m
 	stranger.id, outdated.generation, outsider.id, outsider.generation = "stranger", m.generation+1, "", -1
@@ -124,11 +124,11 @@ func (d *Drill) checkMemberRejections(m *member) {
 	if n := d.nonLeader(m.to); n != nil {
 		d.rejects("a group of another coordinator", errcode.NotCoordinator, fixed(n), m.commit(topic, 2))
 	}
-	d.checkActiveGroup(m)
+	checkActiveGroup(d, m)
 }
 
 // checkActiveGroup needs a group of either protocol that has a member, and has committed offset 1.
-func (d *Drill) checkActiveGroup(m *member) {
+func checkActiveGroup(d *Drill, m *member) {
 	d.rejects("an active group", errcode.NonEmptyGroup, m.to, &kmsg.DeleteGroupsRequest{Groups: []string{m.group}})
 	d.rejects("a topic that the group consumes", errcode.GroupSubscribedToTopic, m.to, &kmsg.OffsetDeleteRequest{
 		Group: m.group, Topics: []kmsg.OffsetDeleteRequestTopic{{Topic: d.orders.name,
@@ -162,7 +162,7 @@ func (m *member) consumerHeartbeat(topic, id string, epoch int32) *kmsg.Consumer
 }
 
 // checkConsumerGroup uses the consumer protocol of KIP-848.
-func (d *Drill) checkConsumerGroup() {
+func checkConsumerGroup(d *Drill) {
 	d.settle()
 	m := d.newMember()
 	if m == nil || !d.hasConsumerProtocol() {
@@ -175,7 +175,7 @@ func (d *Drill) checkConsumerGroup() {
 	unsupported := heartbeat(m.id, 0)
 	unsupported.ServerAssignor = kmsg.StringPtr("none")
 	d.rejects("an unknown assignor", errcode.UnsupportedAssignor, m.to, unsupported)
-	d.checkHeartbeatForms(m)
+	checkHeartbeatForms(d, m)
 	joined := call[*kmsg.ConsumerGroupHeartbeatResponse](d, m.to, heartbeat(m.id, 0))
 	assigned := 0
 	for i := 0; joined.Assignment != nil && i < len(joined.Assignment.Topics); i++ {
@@ -193,7 +193,7 @@ func (d *Drill) checkConsumerGroup() {
 	d.rejects("a future member epoch", errcode.StaleMemberEpoch, m.to, commit(joined.MemberEpoch+1, 2))
 	d.rejects("a future member epoch", errcode.FencedMemberEpoch, m.to, heartbeat(m.id, joined.MemberEpoch+1))
 	d.rejects("an unknown member", errcode.UnknownMemberID, m.to, heartbeat("stranger", joined.MemberEpoch))
-	d.checkActiveGroup(m)
+	checkActiveGroup(d, m)
 	described := call[*kmsg.ConsumerGroupDescribeResponse](d, m.to,
 		&kmsg.ConsumerGroupDescribeRequest{Groups: []string{m.group}})
 	d.equal("members in ConsumerGroupDescribe", len(described.Groups[0].Members), 1)
@@ -205,7 +205,7 @@ func (d *Drill) checkConsumerGroup() {
 }
 
 // checkHeartbeatForms sends first heartbeats that each have one invalid field.
-func (d *Drill) checkHeartbeatForms(m *member) {
+func checkHeartbeatForms(d *Drill, m *member) {
 	type request = kmsg.ConsumerGroupHeartbeatRequest
 	for _, c := range []struct {
 		why   string

@@ -26,7 +26,7 @@ func (d *Drill) dirsOf(n *cluster.Node, topic string) (dirs []string) {
 }
 
 // checkLogDirMove moves a replica to the log directory that the request names.
-func (d *Drill) checkLogDirMove() {
+func checkLogDirMove(d *Drill) {
 	if d.w.Opt.Dirs < 2 {
 		return
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // checkStaticMember: a static member of a classic group returns without a rebalance, and fences its predecessor.
-func (d *Drill) checkStaticMember() {
+func checkStaticMember(d *Drill) {
 	m, instance := d.newMember(), "instance"
 	if m == nil {
 		return
@@ -82,7 +82,7 @@ func (d *Drill) beatFor(c *consumer, topic string) {
 
 // checkReconciliation: two consumers share the partitions evenly after a few heartbeats, a stable group writes
 // nothing, and a static consumer returns to its partitions.
-func (d *Drill) checkReconciliation() {
+func checkReconciliation(d *Drill) {
 	m, instance, total := d.newMember(), "instance", len(d.orders.values)
 	if m == nil || !d.hasConsumerProtocol() || d.config().Groups.LargeAbove < 2 { // large groups assign with a delay
 		return
@@ -100,11 +100,13 @@ func (d *Drill) checkReconciliation() {
 	d.equal("partitions of two consumers", []int{min(a, b), max(a, b)}, []int{total / 2, total - total/2})
 	described := call[*kmsg.ConsumerGroupDescribeResponse](d, m.to,
 		&kmsg.ConsumerGroupDescribeRequest{Groups: []string{m.group}}).Groups[0]
-	d.equal("state and epochs of a reconciled group", []any{described.State, described.Epoch, described.AssignmentEpoch},
+	d.equal("state and epochs of a reconciled group",
+		[]any{described.State, described.Epoch, described.AssignmentEpoch},
 		[]any{"Stable", first.generation, second.generation})
 	d.writesNothing("a heartbeat in a stable group", m.group, func() { d.beat(scenario.Pick(&d.rng, first, second)) })
 	if d.config().Groups.ConsumerMaxSize == 2 {
-		d.rejects("a full group", errcode.GroupMaxSizeReached, m.to, newConsumer(m, "third", nil).request(d.orders.name))
+		d.rejects("a full group", errcode.GroupMaxSizeReached, m.to,
+			newConsumer(m, "third", nil).request(d.orders.name))
 	} else {
 		before := fmt.Sprint(first.generation, first.partitions())
 		first.generation = -2
@@ -123,7 +125,7 @@ func (d *Drill) checkReconciliation() {
 }
 
 // checkOffsets: a committed offset returns with all of its fields, until it is deleted.
-func (d *Drill) checkOffsets() {
+func checkOffsets(d *Drill) {
 	m, topic := d.newMember(), d.orders.name
 	if m == nil || d.w.Opt.Groups.WallSpeed != 0 { // a fast wall clock expires the offset
 		return
@@ -151,7 +153,7 @@ func (d *Drill) checkOffsets() {
 }
 
 // checkGrowingTopic: a consumer gets the partitions that are added to its topic.
-func (d *Drill) checkGrowingTopic() {
+func checkGrowingTopic(d *Drill) {
 	m := d.newMember()
 	if m == nil || !d.hasConsumerProtocol() || d.w.Opt.Limits > 0 { // slow metadata can outlast a session
 		return

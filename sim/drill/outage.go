@@ -130,7 +130,7 @@ func (d *Drill) followOutage() {
 	if o.stage <= planned {
 		return
 	}
-	d.checkBystanders()
+	checkBystanders(d)
 	missing, bound := "", Time(0)
 	switch o.stage {
 	case electing:
@@ -184,7 +184,7 @@ func (d *Drill) fencingBound() Time {
 }
 
 // checkBystanders fails the run if the outage has made another node, replica or leader unavailable.
-func (d *Drill) checkBystanders() {
+func checkBystanders(d *Drill) {
 	o, now := &d.outage, d.image()
 	if o.node != o.controller && d.w.Quorum.Epoch() != o.epoch {
 		d.fail("waste", "the controller quorum went from epoch %d to %d although its leader %s is healthy", o.epoch,
@@ -202,12 +202,12 @@ func (d *Drill) checkBystanders() {
 	for t := range before.Topics() {
 		later, ok := now.TopicByID(t.ID)
 		for i := 0; ok && i < len(t.Partitions); i++ {
-			d.checkPartitionChange(fmt.Sprint(t.Name, "-", i), t.Partitions[i], later.Partitions[i])
+			checkPartitionChange(d, fmt.Sprint(t.Name, "-", i), t.Partitions[i], later.Partitions[i])
 		}
 	}
 }
 
-func (d *Drill) checkPartitionChange(name string, was, is *image.Partition) {
+func checkPartitionChange(d *Drill, name string, was, is *image.Partition) {
 	if !slices.Equal(was.Replicas, is.Replicas) {
 		return // the drill reassigns it
 	}

@@ -36,7 +36,7 @@ func (d *Drill) removeDefaultQuotas() {
 }
 
 // checkQuota: the tightest quotas of another client, and of another user with this client ID, do not slow the drill.
-func (d *Drill) checkQuota() {
+func checkQuota(d *Drill) {
 	other, own := d.newName(), clientID
 	const one = 1023 << 52 // the bits of 1.0
 	tight := []kmsg.AlterClientQuotasRequestEntryOp{{Key: quota.Keys[quota.Produce], Value: math.Float64frombits(one)},
@@ -53,5 +53,5 @@ func (d *Drill) checkQuota() {
 	d.equal("entities in DescribeClientQuotas", len(described.Entries), 1)
 	d.equal("values in DescribeClientQuotas", len(described.Entries[0].Values), len(tight))
 	d.settle()
-	d.checkRecords()
+	checkRecords(d)
 }

@@ -15,7 +15,7 @@ import (
 const maxTimestamp = -3
 
 // checkTimestamps writes records whose timestamps are not in order, and looks them up.
-func (d *Drill) checkTimestamps() {
+func checkTimestamps(d *Drill) {
 	t := d.createTopic(1, 1, "internal.segment.bytes", scenario.Pick(&d.rng, "100", "250", "1000"))
 	var times []int64
 	for range 6 {
@@ -37,7 +37,7 @@ func (d *Drill) checkTimestamps() {
 }
 
 // checkFetchLimits: a fetch honors its limits on time and size, and reports the ends of the log.
-func (d *Drill) checkFetchLimits() {
+func checkFetchLimits(d *Drill) {
 	t, partition := d.orders, d.anyPartition()
 	d.produce(&d.writer, t, partition)
 	d.produce(&d.writer, t, partition)
@@ -72,7 +72,7 @@ func (d *Drill) checkFetchLimits() {
 }
 
 // checkPaging reads the partitions of a topic one by one with DescribeTopicPartitions.
-func (d *Drill) checkPaging() {
+func checkPaging(d *Drill) {
 	req := &kmsg.DescribeTopicPartitionsRequest{ResponsePartitionLimit: 1,
 		Topics: []kmsg.DescribeTopicPartitionsRequestTopic{{Topic: d.orders.name}}}
 	for i := range d.orders.values {
@@ -86,7 +86,7 @@ func (d *Drill) checkPaging() {
 }
 
 // checkDuplicateWindow: a leader recognizes retries of a producer's last five batches, and stores no older one again.
-func (d *Drill) checkDuplicateWindow() {
+func checkDuplicateWindow(d *Drill) {
 	const window = 5
 	if d.w.Opt.Hardships.Forgets || !d.heartbeatsOften() {
 		return

@@ -9,7 +9,7 @@ import (
 )
 
 // checkRebalance forms a classic group of two members. A rebalance needs a cause, and must happen if it has one.
-func (d *Drill) checkRebalance() {
+func checkRebalance(d *Drill) {
 	d.settle()
 	first := d.newMember()
 	if first == nil {

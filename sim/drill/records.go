@@ -160,7 +160,7 @@ func (d *Drill) writablePartitions() (list []int32) {
 func (d *Drill) anyPartition() int32 { return scenario.Pick(&d.rng, d.writablePartitions()...) }
 
 // checkRecords writes to every partition and reads it back.
-func (d *Drill) checkRecords() {
+func checkRecords(d *Drill) {
 	for _, partition := range d.writablePartitions() {
 		d.produce(&d.writer, d.orders, partition)
 		d.readAll(d.orders, partition)
@@ -168,7 +168,7 @@ func (d *Drill) checkRecords() {
 }
 
 // checkLongPoll: a fetch that waits on an idle partition returns as soon as there is a record, and not before.
-func (d *Drill) checkLongPoll() {
+func checkLongPoll(d *Drill) {
 	d.settle()
 	partition := d.anyPartition()
 	req := fetchRequest(d.orders.name, partition, len(d.orders.values[partition]))
@@ -196,7 +196,7 @@ func (d *Drill) nonLeader(leader route) *cluster.Node {
 	return nil
 }
 
-func (d *Drill) checkProduceRejections() {
+func checkProduceRejections(d *Drill) {
 	d.settle()
 	t, partition, p := d.orders, d.anyPartition(), d.newProducer()
 	to, plain := d.leader(t.name, partition), record.PlainSpec(0)
@@ -228,7 +228,7 @@ func (d *Drill) checkProduceRejections() {
 	d.readAll(t, partition) // no rejected record was stored
 }
 
-func (d *Drill) checkReadRejections() {
+func checkReadRejections(d *Drill) {
 	d.settle()
 	t, partition := d.orders, d.anyPartition()
 	to, end := d.leader(t.name, partition), len(t.values[partition])
@@ -280,7 +280,7 @@ func deleteRecordsRequest(topic string, partition int32, offset int) *kmsg.Delet
 }
 
 // checkDeleteRecords deletes the oldest record of a partition.
-func (d *Drill) checkDeleteRecords() {
+func checkDeleteRecords(d *Drill) {
 	t, partition := d.orders, d.anyPartition()
 	to, start := d.leader(t.name, partition), t.start[partition]+1
 	// The leader responds when its followers have reported the new log start offset in a fetch.
@@ -297,7 +297,7 @@ func (d *Drill) checkDeleteRecords() {
 }
 
 // checkMinInsync raises min.insync.replicas above the number of healthy replicas of a partition, and lowers it again.
-func (d *Drill) checkMinInsync() {
+func checkMinInsync(d *Drill) {
 	t, _ := d.image().Topic(d.orders.name)
 	partition := d.anyPartition()
 	p := t.Partitions[partition]
@@ -308,13 +308,13 @@ func (d *Drill) checkMinInsync() {
 	d.rejects("fewer in-sync replicas than min.insync.replicas", errcode.NotEnoughReplicas, d.leader(t.Name, partition),
 		d.writer.request(t.Name, partition, 0, "x"))
 	d.alterTopic(t.Name, "min.insync.replicas", fmt.Sprint(minInsync(len(p.Replicas))))
-	d.checkRecords()
+	checkRecords(d)
 }
 
 // produceDuringFailure: writes that are under way when a node fails complete, each exactly once.
 func (d *Drill) produceDuringFailure() {
 	d.failSoon()
 	if !d.w.Opt.Hardships.Forgets { // a retry is a duplicate if the producer ID expires during the failover
-		d.checkRecords()
+		checkRecords(d)
 	}
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // checkRolling: a log rolls when its records span more than segment.ms, and not earlier.
-func (d *Drill) checkRolling() {
+func checkRolling(d *Drill) {
 	const segmentMs = 1000
 	t := d.createTopic(1, 1, "segment.ms", fmt.Sprint(segmentMs), "segment.jitter.ms", "0")
 	to := d.leader(t.name, 0)
@@ -46,7 +46,7 @@ func (d *Drill) prepareFlush() func() string {
 }
 
 // checkCompactionLag: compaction leaves records alone that are younger than min.compaction.lag.ms.
-func (d *Drill) checkCompactionLag(t *topic) {
+func checkCompactionLag(d *Drill, t *topic) {
 	d.alterTopic(t.name, "min.compaction.lag.ms", fmt.Sprint(int64(365*24*3_600_000)))
 	d.alterTopic(t.name, "cleanup.policy", "compact")
 	d.sleep(Time(d.config().Cleaner.BackoffMs)*millisecond + latencyBound)

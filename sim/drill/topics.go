@@ -94,7 +94,7 @@ func growRequest(topic string, partitions int) *kmsg.CreatePartitionsRequest {
 }
 
 // checkTopicLifecycle creates, grows, compacts and deletes a topic.
-func (d *Drill) checkTopicLifecycle() {
+func checkTopicLifecycle(d *Drill) {
 	t, p := d.createTopic(1, d.replicationFactor()), d.newProducer()
 	d.do(step{to: d.anyBroker, req: growRequest(t.name, 2)})
 	t.values = append(t.values, nil)
@@ -114,7 +114,7 @@ func (d *Drill) checkTopicLifecycle() {
 	d.deleteTopic(t)
 }
 
-func (d *Drill) checkAdminRejections() {
+func checkAdminRejections(d *Drill) {
 	name, unknown := d.orders.name, d.newName()
 	validated := createRequest(unknown, 1, 1)
 	validated.ValidateOnly = true
@@ -151,7 +151,7 @@ func reassignRequest(topic string, replicas []int32) *kmsg.AlterPartitionAssignm
 
 // checkReassignment moves a partition to another healthy broker. If a broker is out, it first starts a reassignment
 // to that broker, which cannot finish, and cancels it.
-func (d *Drill) checkReassignment() {
+func checkReassignment(d *Drill) {
 	t, p := d.createTopic(1, 1), d.newProducer()
 	d.produce(&p, t, 0)
 	source, target := d.leader(t.name, 0)(), d.anyBroker()

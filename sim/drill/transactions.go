@@ -73,7 +73,7 @@ func (d *Drill) awaitMarker(partition int32, offset int, bound Time) {
 	}
 }
 
-func (d *Drill) checkTransaction() {
+func checkTransaction(d *Drill) {
 	d.settle()
 	p, t := d.newTransactional(d.newName(), d.config().Transactions.MaxTimeoutMs), d.orders
 	if p == nil {
@@ -160,7 +160,7 @@ func (d *Drill) transactDuringFailure() {
 }
 
 // checkFencing: producer IDs are unique, and a new instance of a producer fences the old one in every request version.
-func (d *Drill) checkFencing() {
+func checkFencing(d *Drill) {
 	d.settle()
 	timeout := d.config().Transactions.MaxTimeoutMs
 	old, other := d.newTransactional(d.newName(), timeout), d.newTransactional(d.newName(), timeout)

@@ -231,7 +231,7 @@ func (w *Injector) restorable(r *restore) bool {
 		if !registered || !r.missedBy(b.Incarnation) || r.folder != "" {
 			// The restore looks like a crash, so only replicas that were in sync are compared.
 			others = slices.Concat(p.Isr, r.inSync[p.ID])
-			// If the copy has diverged from them, only their high watermarks prove the restore, and a crash loses those.
+			// If the copy has diverged, only their high watermarks prove the restore, and a crash loses those.
 			if last, ok := r.tails[p.ID]; ok && r.folder == "" && !w.Replicas.Holds(r.n.Self(), p.ID, last) {
 				return false
 			}
@@ -281,7 +281,8 @@ func (w *Injector) replaceFiles(r *restore) {
 		}
 	}
 	for _, id := range w.Replicas.On(n.Self()) {
-		if t, ok := w.Newest.TopicByID(id.Topic); ok && !slices.Contains(t.Partitions[id.Partition].Replicas, n.Self()) {
+		t, ok := w.Newest.TopicByID(id.Topic)
+		if ok && !slices.Contains(t.Partitions[id.Partition].Replicas, n.Self()) {
 			n.Logs.DirLost([]stream.ID{id}) // it was reassigned, and the node has not deleted it yet
 		}
 	}

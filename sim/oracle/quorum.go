@@ -9,6 +9,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/mark"
+	"odradek/sim/oracle/imagesum"
 )
 
 // Quorum judges the metadata quorum of several nodes. It knows what each has in its log, what each
@@ -25,7 +26,7 @@ type Quorum struct {
 	images     map[record.Offset]imageSeen
 	controls   map[Batch]bool // batches that only say who leads, or where a snapshot begins
 	latest     record.Offset  // in images
-	text       []byte
+	hasher     imagesum.Hasher
 	released   map[record.Epoch]bool           // in which a released main leads
 	owed       map[record.NodeID]record.Offset // the metadata that a restored voter must regain before it votes
 	Forked     record.NodeID                   // the leader of a second cluster; 0: there is none
@@ -307,7 +308,7 @@ func (q *Quorum) Replaces(voter, lost record.NodeID) bool {
 // Published: images of one offset are the same on all nodes (Q4). It reports whether this is the
 // first of its offset.
 func (q *Quorum) Published(id record.NodeID, img *image.Image) (first bool) {
-	n, sum := q.node(id), q.sum(img)
+	n, sum := q.node(id), q.hasher.Sum(img)
 	if was, seen := q.images[img.Offset()]; seen {
 		if was.sum != sum {
 			q.broken("Q4",

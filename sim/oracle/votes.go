@@ -232,7 +232,7 @@ func (q *Quorum) checkSnapshot(n *quorumNode, s *contract.Store) {
 	img, err := readSnapshot(s.Bytes)
 	if err != nil {
 		q.broken("Q7", "%s: %v", s.Slot.Name, err)
-	} else if q.sum(img) != want.sum {
+	} else if q.hasher.Sum(img) != want.sum {
 		q.broken("Q7",
 			"node %s stored the metadata snapshot %s, which differs from the result of replaying the metadata log",
 			n.Name, s.Slot.Name)

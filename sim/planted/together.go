@@ -46,7 +46,7 @@ func (t *tree) buildTogether(ctx context.Context, bugs []bug) (map[string][]stri
 // asMutants plants a bug, and returns a mutant for each function that it changes. It returns nil if the bug needs a
 // build of its own, which also reports any error.
 func (t *tree) asMutants(b *bug) (all []mutant) {
-	if b.profile == scenario.Upgrade || t.plant(b) != nil {
+	if (scenario.Profile{Name: b.profile}).NeedsRelease() || t.plant(b) != nil {
 		return nil
 	}
 	for _, path := range slices.Sorted(maps.Keys(t.pristine)) {

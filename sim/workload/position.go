@@ -194,7 +194,7 @@ func (r *reading) found(i int, at record.Offset) {
 			most = max(first, start)
 		}
 	}
-	// The log start offset at the time of the seek may not have survived a power loss. A black box run does not know it.
+	// The log start offset of the seek may not have survived a power loss. A black box run does not know it.
 	deleted := at <= part.Start || s.kind == soughtTime && part.Start > 0 && most <= part.Start
 	if at > most && w.Exempt(deleted || w.Cfg.BlackBox && w.Opt.Deletes, mark.ExemptDeletedTarget) {
 		most = end

@@ -1,4 +1,5 @@
-package oracle
+// Package imagesum hashes a metadata image, so that oracles can compare the images of different nodes.
+package imagesum
 
 import (
 	"encoding/binary"
@@ -14,9 +15,12 @@ import (
 // not be left out here, too.
 type imageText []byte
 
-// sum returns the hash of an image. Images that answer alike have the same one.
-func (q *Quorum) sum(img *image.Image) uint64 {
-	b := imageText(q.text[:0])
+// Hasher reuses its buffer. The zero value is ready to use.
+type Hasher struct{ text []byte }
+
+// Sum returns the hash of an image. Images that answer alike have the same one.
+func (h *Hasher) Sum(img *image.Image) uint64 {
+	b := imageText(h.text[:0])
 	b.number(int64(img.NextProducerID()))
 	for name, level := range img.Features() {
 		b.string(name)
@@ -62,7 +66,7 @@ func (q *Quorum) sum(img *image.Image) uint64 {
 		b.string(user.Name)
 		b.string(string(user.StoredKey))
 	}
-	q.text = b
+	h.text = b
 	return xxhash.Sum64(b)
 }
 
