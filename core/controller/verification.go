@@ -90,8 +90,10 @@ func (e *election) unverified(d *draft, id record.NodeID) bool {
 		return r != nil && r.LastEpoch() > d.p.LeaderEpoch
 	}
 	if b, ok := e.img.Broker(id); ok && !heard {
-		// Also after a clean shutdown, only a heartbeat can tell that a partition directory was restored.
-		return evidence.Level(b.Features) != 0
+		// After a clean shutdown, a partition directory may have been restored. If the partition has a leader, the
+		// broker reports that replica as lost before it is unfenced. Otherwise only its heartbeats tell.
+		level := evidence.Level(b.Features)
+		return level == evidence.Unverified || level != 0 && d.p.Leader == record.NoNode
 	}
 	return r != nil && r.Unverified
 }
