@@ -194,18 +194,18 @@ func (w *World) EpochOf(topic string, partition int32) record.Epoch {
 	return record.NoEpoch
 }
 
-// ledTwice reports whether a node leads a partition in an earlier epoch than another one.
+// ledTwice reports whether a node leads a partition in an earlier epoch than the committed one.
 func (w *World) ledTwice(topic string, partition int32) bool {
-	leader, _, ok := w.Leads(topic, partition)
 	for _, n := range w.Nodes {
-		if !ok || w.Alone() || n == leader || !n.Serving() || n.P.View.Image == nil {
+		if w.Alone() || !n.Serving() || n.P.View.Image == nil {
 			continue
 		}
 		t, known := n.P.View.Image.Topic(topic)
 		if !known {
 			continue
 		}
-		if s, here := n.P.Core.Look(stream.ID{Topic: t.ID, Partition: partition}); here && s.Leading {
+		if s, here := n.P.Core.Look(stream.ID{Topic: t.ID, Partition: partition}); here && s.Leading &&
+			t.Partitions[partition].LeaderEpoch < w.EpochOf(topic, partition) {
 			return true
 		}
 	}
