@@ -58,6 +58,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Operator, 510975, "a new controller has no report yet of a restored partition directory"},
 		{scenario.Operator, 511052, "another replica has only a part of what a restored partition directory lacks"},
 		{scenario.Voters, 561687, "a broker learns of the topic that it has asked for from a snapshot"},
+		{scenario.Operator, 512428, "a new coordinator reads its log just before the last batch is written"},
 	} {
 		if r := Run(cluster.Config{Options: scenario.Draw(c.seed,
 			scenario.Profile{Name: c.profile, Rate: scenario.Usual})}); r.Outcome != cluster.OK {

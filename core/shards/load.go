@@ -23,7 +23,7 @@ func (h *Host) loadShard(s *Shard) {
 		h.callShard(s, func(in *coordinator.In, out *coordinator.Out) { s.Machine.Loaded(in, out) })
 		return
 	}
-	s.loading = true
+	s.loading, s.complete = true, s.Rep.Ends.Written >= s.from
 	h.Load(contract.Job{Stream: s.Rep.ID, From: s.loadedTo, Plain: true},
 		env.Continuation{Kind: env.LoadShard, Whose: s})
 }
@@ -54,8 +54,8 @@ func (h *Host) replayShard(s *Shard, loaded *contract.Loaded) (more bool) {
 		return false
 	}
 	if len(loaded.Bytes) == 0 {
-		if s.Rep.Ends.Written < s.from {
-			return false
+		if !s.complete { // the last batches may have been written after the read
+			return s.Rep.Ends.Written >= s.from
 		}
 		s.loadedTo = s.from // compaction has left nothing at the end
 		return true
