@@ -43,7 +43,7 @@ func run(ctx context.Context, env *harness.Env) error {
 		return err
 	}
 	output, err := env.Output(ctx, "java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
-		"-Dslf4j.internal.verbosity=ERROR", "-cp", classpath, "clients/AvroOracle.java", input)
+		"-Dslf4j.internal.verbosity=ERROR", "-cp", classpath, "cmd/avrocheck/AvroOracle.java", input)
 	if err != nil {
 		return err
 	}
