@@ -84,7 +84,8 @@ var required = map[kmsg.Key][]permission{
 	kmsg.UpdateFeatures:               {{onCluster, toAlter}},
 }
 
-// guardedPerDrill is the number of request types for which one drill creates users.
+// guardedPerDrill is the number of request types for which a drill creates users in a cluster, where ACLs take time to
+// propagate. On a single node, it creates users for all types.
 const guardedPerDrill = 8
 
 func minimalUser(key kmsg.Key) string { return "only-" + key.Name() }
@@ -111,7 +112,7 @@ func (d *Drill) createUsers() {
 	}
 	slices.Sort(keys)
 	denied := map[kmsg.Key]permission{}
-	for range guardedPerDrill {
+	for len(keys) > 0 && (d.w.Alone() || len(denied) < guardedPerDrill) {
 		at := d.rng.IntN(len(keys))
 		key := keys[at]
 		keys, denied[key] = slices.Delete(keys, at, at+1), scenario.Pick(&d.rng, required[key]...)
