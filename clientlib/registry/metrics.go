@@ -2,9 +2,12 @@ package registry
 
 import (
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"odradek/node/metrics/label"
 )
 
 const metricPrefix = "odradek_schema_registry_"
@@ -31,21 +34,32 @@ var storeMetrics = []struct {
 		prometheus.CounterValue, func(s *Store) int64 { return s.conflicts.Load() }},
 }
 
+var (
+	requestsDesc = prometheus.NewDesc(metricPrefix+"requests_total",
+		"Authenticated schema registry requests, by operation and error_code (200 for success).",
+		[]string{"request", "code"}, nil)
+	durationsDesc = prometheus.NewDesc(metricPrefix+"request_seconds",
+		"Time to handle a schema registry request, in seconds.", []string{"request"}, nil)
+	durationBounds = prometheus.ExponentialBuckets(0.001, 4, 8)
+)
+
+// requestStats describes the requests of one route.
+type requestStats struct {
+	byCode  map[int]uint64
+	buckets map[float64]uint64 // cumulative, by upper bound
+	seconds float64
+}
+
 type metrics struct {
 	store     *Store
-	requests  *prometheus.CounterVec
-	durations *prometheus.HistogramVec
 	fromStore []*prometheus.Desc
+
+	mu       sync.Mutex
+	requests map[string]*requestStats
 }
 
 func newMetrics(store *Store) *metrics {
-	m := &metrics{store: store}
-	m.requests = prometheus.NewCounterVec(prometheus.CounterOpts{Name: metricPrefix + "requests_total",
-		Help: "Authenticated schema registry requests, by operation and error_code (200 for success)."},
-		[]string{"request", "code"})
-	m.durations = prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: metricPrefix + "request_seconds",
-		Help:    "Time to handle a schema registry request, in seconds.",
-		Buckets: prometheus.ExponentialBuckets(0.001, 4, 8)}, []string{"request"})
+	m := &metrics{store: store, requests: map[string]*requestStats{}}
 	for _, metric := range storeMetrics {
 		m.fromStore = append(m.fromStore, prometheus.NewDesc(metricPrefix+metric.name, metric.help, nil, nil))
 	}
@@ -60,13 +74,43 @@ func (m *metrics) observe(r *route, code int, elapsed time.Duration) {
 	if r != nil {
 		name = r.name
 	}
-	m.requests.WithLabelValues(name, strconv.Itoa(code)).Inc()
-	m.durations.WithLabelValues(name).Observe(elapsed.Seconds())
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	stats := m.requests[name]
+	if stats == nil {
+		stats = &requestStats{byCode: map[int]uint64{}, buckets: map[float64]uint64{}}
+		m.requests[name] = stats
+	}
+	stats.byCode[code]++
+	stats.seconds += elapsed.Seconds()
+	for _, bound := range durationBounds {
+		if elapsed.Seconds() <= bound {
+			stats.buckets[bound]++
+		}
+	}
+}
+
+func (m *metrics) requestSamples() (samples []prometheus.Metric) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for name, stats := range m.requests { // any order: Prometheus sorts the samples
+		total, buckets := uint64(0), map[float64]uint64{}
+		for code, n := range stats.byCode { // any order: likewise
+			total += n
+			samples = append(samples,
+				label.Sample(requestsDesc, prometheus.CounterValue, float64(n), name, strconv.Itoa(code)))
+		}
+		for _, bound := range durationBounds {
+			buckets[bound] = stats.buckets[bound]
+		}
+		samples = append(samples, label.Histogram(durationsDesc, total, stats.seconds, buckets, name))
+	}
+	return samples
 }
 
 func (m *metrics) Describe(out chan<- *prometheus.Desc) {
-	m.requests.Describe(out)
-	m.durations.Describe(out)
+	out <- requestsDesc
+	out <- durationsDesc
 	for _, desc := range m.fromStore {
 		out <- desc
 	}
@@ -76,9 +120,10 @@ func (m *metrics) Collect(out chan<- prometheus.Metric) {
 	if _, exists := m.store.node.Image().Topic(m.store.cfg.Topic); exists && m.store.View().End() == 0 {
 		m.store.requestRound() // another node created the topic, and this one has had no request since
 	}
-	m.requests.Collect(out)
-	m.durations.Collect(out)
+	for _, sample := range m.requestSamples() {
+		out <- sample
+	}
 	for i, metric := range storeMetrics {
-		out <- prometheus.MustNewConstMetric(m.fromStore[i], metric.kind, float64(metric.value(m.store)))
+		out <- label.Sample(m.fromStore[i], metric.kind, float64(metric.value(m.store)))
 	}
 }
