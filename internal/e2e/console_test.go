@@ -69,7 +69,9 @@ type hands struct {
 func (h *hands) must(err error) {
 	h.t.Helper()
 	if err != nil {
-		said, _ := h.Ask(context.Background(), "location.href + ' ' + document.body.innerText")
+		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second) // the browser may have been killed
+		defer cancel()
+		said, _ := h.Ask(ctx, "location.href + ' ' + document.body.innerText")
 		h.t.Fatalf("%v\n%s", err, said)
 	}
 }

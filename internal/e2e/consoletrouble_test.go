@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"context"
+	"strings"
 	"testing"
 	"time"
 
@@ -64,8 +65,14 @@ func TestConsoleTellsTrouble(t *testing.T) {
 		h.must(p.Visit(ctx, console+path))
 		h.sees("Some brokers are not responding")
 	}
-	h.must(p.Visit(ctx, console+"/cluster?broker=1"))
-	h.sees("num.partitions")
+	for { // the page gives up on a slow broker after a few seconds, and does not refresh itself
+		h.must(p.Visit(ctx, console+"/cluster?broker=1"))
+		text, err := p.Ask(ctx, "document.body.innerText")
+		if h.must(err); strings.Contains(text, "num.partitions") {
+			return
+		}
+		t.Logf("the page lacks the broker's configuration: %s", text)
+	}
 }
 
 // standStill leaves a group in a rebalance: one of its members has what it had, beats, and asks for
