@@ -57,8 +57,13 @@ func checkServed(n *cluster.Node) {
 			if t.Partitions[i].Leader != n.Self() || p.Core.Coordinating(id) {
 				continue
 			}
-			if s, here := p.Core.Look(id); !here || !s.Leading || s.Failed {
+			s, here := p.Core.Look(id)
+			if !here || !s.Leading || s.Failed {
 				continue
+			}
+			bound := loadBound
+			if n.W.Opt.Limits > 0 { // each batch may need a read of its own
+				bound += Time(s.LogEnd-s.LogStart) * n.W.Opt.LongestTrip()
 			}
 			since, known := was[id]
 			if !known {
@@ -68,7 +73,7 @@ func checkServed(n *cluster.Node) {
 				p.Watched.Unserved = map[stream.ID]Time{}
 			}
 			if p.Watched.Unserved[id] = since; n.W.Now > max(since, n.PausedUntil,
-				n.SlowUntil+cluster.SlowMost)+loadBound {
+				n.SlowUntil+cluster.SlowMost)+bound {
 				n.W.Fail(cluster.Liveness, "L8",
 					fmt.Sprintf("%s has been the leader of %s-%d for %s, but the coordinator on that node has still "+
 						"not loaded the partition",
