@@ -19,6 +19,7 @@ import (
 	"odradek/net/wire"
 	"odradek/sim/mark"
 	"odradek/sim/oracle"
+	"odradek/sim/oracle/local"
 	"odradek/sim/scenario"
 )
 
@@ -86,6 +87,8 @@ type process struct {
 	Fx          contract.Effects
 	did         oracle.Step // the last one
 	answers     *oracle.Answers
+	local       *local.Checker // nil for a released core and in black-box runs
+	moment      oracle.Moment
 	started     Time
 	pool        *pool
 	prepare     record.Preparer

@@ -11,6 +11,7 @@ import (
 	"odradek/core/stream"
 	"odradek/sim/mark"
 	"odradek/sim/oracle"
+	"odradek/sim/oracle/local"
 )
 
 // The judges of sim/oracle are shown every event of the core and what it led to, and what each
@@ -57,6 +58,9 @@ func (n *Node) observe(ev *contract.Event) {
 		w.Moves.Observe(n.lastStep())
 		n.catchUp.Observe(n.lastStep(), w.Now)
 	}
+	if n.P.local != nil {
+		n.P.local.Observe(n.lastStep())
+	}
 	if w.OnStep != nil {
 		w.OnStep(n, &n.P.Fx)
 	}
@@ -95,11 +99,12 @@ func (n *Node) observe(ev *contract.Event) {
 	}
 }
 
-// moment is how things stand with the process.
+// moment is how things stand with the process. The result is valid until the next call.
 func (n *Node) moment() *oracle.Moment {
-	return &oracle.Moment{Now: n.W.Now, Paused: n.PausedUntil, Slow: n.SlowUntil + SlowMost, Lossy: n.W.LossyUntil,
+	n.P.moment = oracle.Moment{Now: n.W.Now, Paused: n.PausedUntil, Slow: n.SlowUntil + SlowMost, Lossy: n.W.LossyUntil,
 		Stopping: n.P.Stopping, Unheard: !n.W.Alone() && n.W.Now-n.P.answered > n.session/2,
 		Forwarding: forwarding(n), Released: n.P.Core.Released(), Core: CoreView{n.P.Core}, Image: n.P.View.Image}
+	return &n.P.moment
 }
 
 // observeImage shows the oracles metadata that are about to be published.
@@ -136,6 +141,9 @@ func (n *Node) observeStart(opened []contract.Event) {
 		n.checkIndexed()
 	}
 	n.Logs.Started()
+	if !n.P.Core.Released() {
+		n.P.local = local.New(findings{w}, n.known())
+	}
 	for i := range opened {
 		id, o := opened[i].Stream, opened[i].Opened
 		d, name := n.P.Where[id], fmt.Sprintf("%s-%d", o.Topic, id.Partition)
@@ -143,7 +151,9 @@ func (n *Node) observeStart(opened []contract.Event) {
 			continue
 		}
 		r := oracle.Recovery{ID: id, Opened: o, Dir: d.known(), Folder: d.root + name + "/"}
-		n.Logs.Recovered(&r)
+		if n.Logs.Recovered(&r); n.P.local != nil {
+			n.P.local.Recovered(&r)
+		}
 		if !w.Alone() && o.Damage == "" {
 			w.Replicas.Recovered(n.Self(), id, o, r.Folder)
 		}

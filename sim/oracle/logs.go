@@ -30,6 +30,8 @@ type Logs struct {
 
 // log is what is known of one log.
 type log struct {
+	lookedUp string // the topic name for which name, topic and part were set
+
 	name      string
 	partition int32
 	topic     *Topic     // nil: no client's
@@ -100,10 +102,10 @@ func (l *Logs) log(id stream.ID) *log {
 
 // named says which topic a log is of.
 func (l *Logs) named(o *log, topic string) {
-	if o.topic != nil || o.part != nil {
+	if o.topic != nil || o.part != nil || topic != "" && o.lookedUp == topic {
 		return
 	}
-	o.name = fmt.Sprintf("%s-%d", topic, o.partition)
+	o.name, o.lookedUp = fmt.Sprintf("%s-%d", topic, o.partition), topic
 	if o.topic = l.rules.topic(topic); o.topic != nil {
 		o.part = l.ledger.Partition(topic, o.partition)
 	}

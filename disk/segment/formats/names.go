@@ -66,12 +66,17 @@ func ParseFolder(name string) (topic string, partition int32, ok bool) {
 	return name[:dash], int32(n), true
 }
 
-func LogName(base record.Offset) string { return fmt.Sprintf("%020d%s", int64(base), LogSuffix) }
+func LogName(base record.Offset) string { return segmentFileName(base, LogSuffix) }
 
-func IndexName(base record.Offset) string { return fmt.Sprintf("%020d%s", int64(base), IndexSuffix) }
+func IndexName(base record.Offset) string { return segmentFileName(base, IndexSuffix) }
 
-func TimeIndexName(base record.Offset) string {
-	return fmt.Sprintf("%020d%s", int64(base), TimeIndexSuffix)
+func TimeIndexName(base record.Offset) string { return segmentFileName(base, TimeIndexSuffix) }
+
+// segmentFileName pads an offset to 20 digits.
+func segmentFileName(base record.Offset, suffix string) string {
+	var buf [20]byte
+	digits := strconv.AppendInt(buf[:0], int64(base), 10)
+	return "00000000000000000000"[len(digits):] + string(digits) + suffix
 }
 
 func ParseLog(name string) (base record.Offset, ok bool) {

@@ -1,0 +1,64 @@
+package local
+
+import (
+	"strconv"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/api"
+	"odradek/core/contract"
+	"odradek/sim/oracle"
+)
+
+// timeoutKeys names the property that sets the timeout of the requests on a lane.
+var timeoutKeys = [contract.LaneFetch + 1]string{
+	contract.LaneQuorum:  "controller.quorum.request.timeout.ms",
+	contract.LaneControl: "controller.socket.timeout.ms",
+	contract.LaneVerify:  "request.timeout.ms",
+	contract.LaneMarkers: "request.timeout.ms",
+	contract.LaneMend:    "replica.socket.timeout.ms",
+	contract.LaneFetch:   "replica.socket.timeout.ms",
+}
+
+// calls is the state of the checks of requests to other nodes.
+type calls struct {
+	timeoutMs  [len(timeoutKeys)]int // 0: the property is not set
+	allocating contract.CallID       // the pending AllocateProducerIds request; 0: none
+}
+
+func (c *calls) configure(properties []contract.KeyValue) {
+	for _, kv := range properties {
+		for lane, key := range timeoutKeys {
+			if kv.Key == key {
+				c.timeoutMs[lane], _ = strconv.Atoi(kv.Value) // the node has validated it
+			}
+		}
+	}
+}
+
+// checkCalls: requests use the configured timeouts, and a broker requests one block of producer IDs at a time.
+func (c *Checker) checkCalls(s *oracle.Step) {
+	if s.Event.Kind == contract.EvAnswered && s.Event.Call == c.calls.allocating {
+		c.calls.allocating = 0
+	}
+	for i := range s.Effects.Calls {
+		call := &s.Effects.Calls[i]
+		lane := min(call.Lane, contract.LaneFetch)
+		want := c.calls.timeoutMs[lane]
+		switch body := call.Body.(type) {
+		case *kmsg.FetchRequest:
+			if want > 0 {
+				want = max(want, int(body.MaxWaitMillis)+500)
+			}
+		case *kmsg.AllocateProducerIDsRequest:
+			if c.calls.allocating != 0 {
+				c.broken("calls", "the broker requested a block of producer IDs while an earlier request was pending")
+			}
+			c.calls.allocating = call.ID
+		}
+		if want > 0 && call.Node != s.Node && int(call.TimeoutMs) != want {
+			c.broken("calls", "a %v request has a timeout of %d ms, but %s requires %d ms", api.Key(call.Body.Key()),
+				call.TimeoutMs, timeoutKeys[lane], want)
+		}
+	}
+}

@@ -1,0 +1,126 @@
+package local
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/contract"
+	"odradek/core/evidence"
+	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/sim/oracle"
+)
+
+// restoreEvidence is what a process must store and report, so that the cluster can detect a restored disk.
+type restoreEvidence struct {
+	// provenAge is, for each directory without a clean shutdown, the metadata offset at which its own files prove
+	// that it was in use. An entry ends with the first write of the directory's history.
+	provenAge  map[stream.DirID]record.Offset
+	committed  record.Offset                 // the part of the metadata log that the histories record as committed
+	registered map[record.NodeID]record.UUID // the controllers' latest registrations that this process has appended
+}
+
+func (e *restoreEvidence) start(boot *contract.Boot) {
+	e.provenAge, e.registered = map[stream.DirID]record.Offset{}, map[record.NodeID]record.UUID{}
+	end := boot.Metadata.LogEnd
+	for _, s := range boot.Snapshots {
+		end = max(end, s.End)
+	}
+	for i := range boot.Dirs {
+		h, age := evidence.ParseHistory(boot.Dirs[i].History), end
+		if stream.DirID(i) != contract.MetadataDir && len(h.Incarnations) > 0 {
+			age = min(age, h.MetadataEnd)
+		}
+		if h.Unverified {
+			age = min(age, h.Since)
+		}
+		if !boot.Dirs[i].Clean {
+			e.provenAge[stream.DirID(i)] = age
+		}
+		e.committed = max(e.committed, h.MetadataEnd)
+	}
+	if e.committed > end { // the metadata log is the restored part
+		e.committed = 0
+	}
+}
+
+func (c *Checker) checkEvidence(s *oracle.Step) {
+	for i := range s.Effects.Stores {
+		if store := &s.Effects.Stores[i]; store.Slot.Name == evidence.HistoryFile {
+			c.checkHistory(store)
+		}
+	}
+	changed := false
+	for i := range s.Effects.Disk {
+		if op := &s.Effects.Disk[i]; op.Stream == stream.Metadata {
+			c.evidence.follow(op)
+			changed = true
+		}
+	}
+	if changed {
+		return // the effects do not tell whether a request was built before or after the change
+	}
+	for i := range s.Effects.Calls {
+		if call := &s.Effects.Calls[i]; call.Lane == contract.LaneQuorum {
+			c.checkPosition(call)
+		}
+	}
+}
+
+// checkHistory: after a crash, a directory is marked as unverified, and as no newer than its own files prove.
+func (c *Checker) checkHistory(store *contract.Store) {
+	age, crashed := c.evidence.provenAge[store.Slot.Dir]
+	if !crashed {
+		return
+	}
+	delete(c.evidence.provenAge, store.Slot.Dir)
+	if h := evidence.ParseHistory(store.Bytes); !h.Unverified || h.Since > age {
+		c.broken("evidence", "log directory %d may be a snapshot from metadata offset %d, but its history has "+
+			"unverified=%t since offset %d", store.Slot.Dir, age, h.Unverified, h.Since)
+	}
+}
+
+func (e *restoreEvidence) follow(op *contract.DiskOp) {
+	if op.Kind == contract.DiskTruncate {
+		clear(e.registered)
+		e.committed = min(e.committed, op.To)
+	}
+	if op.Kind != contract.DiskAppend || op.Batch.Control() {
+		return
+	}
+	const registerController = 27 // the record type, which follows the frame version
+	for it := op.Batch.Records(nil, nil); it.Next(); {
+		if value := it.Record.Value; len(value) > 1 && value[1] == registerController {
+			r, _, _ := image.ParseRecord(slices.Clone(value)) // Q3 reports records that cannot be parsed
+			if c, ok := r.(*image.RegisterControllerRecord); ok {
+				e.registered[c.ControllerID] = c.IncarnationID
+			}
+		}
+	}
+}
+
+// checkPosition: a quorum request tells its receiver all that could prove the receiver's disk outdated.
+func (c *Checker) checkPosition(call *contract.Call) {
+	var p evidence.Position
+	var ok bool
+	switch req := call.Body.(type) {
+	case *kmsg.FetchRequest:
+		p, ok = evidence.PositionIn(&req.UnknownTags)
+	case *kmsg.VoteRequest:
+		p, ok = evidence.PositionIn(&req.UnknownTags)
+	}
+	if !ok {
+		return
+	}
+	if p.Committed.End < c.evidence.committed {
+		c.broken("evidence", "the node reports metadata up to offset %d as committed, but its disk recorded %d",
+			p.Committed.End, c.evidence.committed)
+	}
+	// Registrations of released versions are not reported.
+	if want, known := c.evidence.registered[call.Node]; known && !p.Receiver.IsZero() && p.Receiver != want {
+		c.broken("evidence", "the node reports incarnation %v of controller %d, but its log last registered %v",
+			p.Receiver, call.Node, want)
+	}
+}

@@ -1,0 +1,76 @@
+package local
+
+import (
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"odradek/core/contract"
+	"odradek/core/record"
+	"odradek/sim/oracle"
+)
+
+// Recovered compares the result of a log's recovery with its directory. Later writes reuse file names, so a file that
+// recovery overlooks would be taken for a part of the new log.
+func (c *Checker) Recovered(r *oracle.Recovery) {
+	if r.Opened.Damage != "" {
+		return
+	}
+	names, _ := c.node.Disk.Names(strings.TrimSuffix(r.Folder, "/")) // S5 reports a missing directory
+	for _, name := range names {
+		digits, kind, _ := strings.Cut(name, ".")
+		stale := kind == "log.next"
+		switch kind {
+		case "index", "timeindex", "txnindex":
+			_, found := slices.BinarySearch(names, digits+".log")
+			stale = !found
+		case "snapshot":
+			offset, err := strconv.ParseInt(digits, 10, 64)
+			stale = err == nil && record.Offset(offset) > r.Opened.LogEnd
+		}
+		if stale {
+			c.broken("recovered", "recovery kept %s%s, which belongs to no part of the log that ends at offset %d",
+				r.Folder, name, r.Opened.LogEnd)
+		}
+	}
+	if len(r.Opened.Lost) == 0 {
+		c.checkTimestamps(r)
+	}
+}
+
+// checkTimestamps: retention and ListOffsets rely on each segment's largest timestamp, which recovery usually takes
+// from an index.
+func (c *Checker) checkTimestamps(r *oracle.Recovery) {
+	for _, s := range r.Opened.Segments {
+		path := fmt.Sprintf("%s%020d.log", r.Folder, s.Base)
+		data, _ := c.node.Disk.Peek(path) // S1 reports a missing file
+		for it := record.Batches(data[:min(int(s.Size), len(data))]); it.Next(); {
+			if it.Batch.MaxTimestamp > s.MaxTimestamp && it.Batch.CheckCRC() == nil {
+				c.broken("recovered", "recovery reports %d as the largest timestamp of %s, but offset %d has %d",
+					s.MaxTimestamp, path, it.Batch.BaseOffset, it.Batch.MaxTimestamp)
+			}
+		}
+	}
+}
+
+// checkSnapshots: recovery reports the time of each metadata snapshot as its file has it.
+func (c *Checker) checkSnapshots(snapshots []contract.Snapshot) {
+	for _, s := range snapshots {
+		data, _ := c.node.Disk.Peek(c.node.Disk.Root(int(contract.MetadataDir)) + s.Slot().Name)
+		batches := record.Batches(data)
+		if !batches.Next() || batches.Batch.CheckCRC() != nil {
+			continue // the simulator has corrupted or removed it
+		}
+		header := batches.Batch.Records(nil, nil)
+		if !header.Next() || len(header.Record.Value) < 10 {
+			continue
+		}
+		last := record.UnixMillis(binary.BigEndian.Uint64(header.Record.Value[2:])) // after the version
+		if s.Last != last {
+			c.broken("recovered", "recovery reports the time %d for snapshot %s, but its header has %d", s.Last,
+				s.Name(), last)
+		}
+	}
+}

@@ -1,0 +1,70 @@
+package local
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/contract"
+	"odradek/core/errcode"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/disk/vfs"
+	"odradek/sim/oracle"
+)
+
+// repair follows the repair of one segment. If a repair fails, the broker copies the whole partition instead, so no
+// check of the records notices the failure.
+type repair struct {
+	wants     contract.OffsetRange
+	fetch     contract.CallID
+	received  bool               // the leader has returned the first wanted batch
+	rewritten map[stream.ID]bool // logs whose segments this process has removed, replaced or moved
+}
+
+// checkRepair: a repair fails only for a cause, and uses the batches that it receives.
+func (c *Checker) checkRepair(s *oracle.Step) {
+	r := &c.repair
+	switch ev := s.Event; {
+	case ev.Kind == contract.EvMended:
+		r.wants, r.received = ev.Mended.Wants, false
+		if ev.Mended.Err == errcode.KafkaStorageError && !r.rewritten[ev.Stream] && !isDiskError(ev.Mended.Why) {
+			c.broken("repair", "the repair of a segment of %v failed without a cause: %s", ev.Stream, ev.Mended.Why)
+		}
+	case ev.Kind == contract.EvAnswered && ev.Call == r.fetch:
+		r.received = returnsBatch(ev.Answer, r.wants)
+	}
+	for i := range s.Effects.Disk {
+		switch op := &s.Effects.Disk[i]; op.Kind {
+		case contract.DiskTruncate, contract.DiskDelete, contract.DiskSwap, contract.DiskMove:
+			if r.rewritten == nil {
+				r.rewritten = map[stream.ID]bool{}
+			}
+			r.rewritten[op.Stream] = true
+		}
+	}
+	for i := range s.Effects.Calls {
+		if call := &s.Effects.Calls[i]; call.Lane == contract.LaneMend {
+			if r.fetch = call.ID; r.received {
+				c.broken("repair", "a repair fetches offset %d again, although the leader has returned it", r.wants.From)
+			}
+		}
+	}
+}
+
+func isDiskError(text string) bool {
+	return slices.ContainsFunc([]error{vfs.ErrIO, vfs.ErrNoSpace, vfs.ErrNotExist},
+		func(err error) bool { return strings.Contains(text, err.Error()) })
+}
+
+// returnsBatch reports whether a response begins with an intact batch of a range that is committed.
+func returnsBatch(resp kmsg.Response, wants contract.OffsetRange) bool {
+	fetched, ok := resp.(*kmsg.FetchResponse)
+	if !ok || len(fetched.Topics) != 1 || len(fetched.Topics[0].Partitions) != 1 {
+		return false
+	}
+	p := &fetched.Topics[0].Partitions[0]
+	it := record.Batches(p.RecordBatches)
+	return p.ErrorCode == 0 && record.Offset(p.HighWatermark) >= wants.To && it.Next() && it.Batch.CheckCRC() == nil
+}
