@@ -129,8 +129,8 @@ func (s *Store) confirmAbsent(ctx context.Context) error {
 		}
 		peers++
 		go func() {
-			exists, err := s.knownTo(ctx, int32(broker.ID))
-			results <- result{exists, err}
+			known, err := s.partitionAt(ctx, int32(broker.ID))
+			results <- result{known != nil, err}
 		}()
 	}
 	var failures []error
@@ -148,14 +148,4 @@ func (s *Store) confirmAbsent(ctx context.Context) error {
 		return fmt.Errorf("no other broker is reachable: %w", failures[0])
 	}
 	return nil
-}
-
-func (s *Store) knownTo(ctx context.Context, broker int32) (bool, error) {
-	request := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: &s.cfg.Topic}}}
-	response, err := s.reads.Do(ctx, clientlib.Operation{Request: request, Target: proto.Broker(broker), OneTry: true})
-	if err != nil {
-		return false, err
-	}
-	topics := response.(*kmsg.MetadataResponse).Topics
-	return len(topics) == 1 && len(topics[0].Partitions) > 0, nil
 }

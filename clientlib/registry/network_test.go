@@ -85,3 +85,32 @@ func TestCompetingWritersOverASlowLinkThatLosesResponses(t *testing.T) {
 		return strings.HasPrefix(servers[1].send("GET /schemas/ids/1"), "40403 ")
 	})
 }
+
+// A leader that reaches no follower cannot tell whether one of them has taken over and accepted writes.
+func TestCatchUpNeedsTheFollowers(t *testing.T) {
+	nodes := testcluster.InProcess(t, testcluster.Config{Nodes: 3, Settings: []string{"default.replication.factor=3"}})
+	serveOverBadLink(t, nodes.Node(1).Node, new(atomic.Int32)).run(registerInt)
+	topic, _ := nodes.Node(1).Image().Topic("_schemas")
+	leader := nodes.Node(int(topic.Partitions[0].Leader))
+	door, _ := leader.OwnDoor()
+	var healed atomic.Bool
+	dial := door.Dial
+	door.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+		if address != door.Address && address != leader.Address() && !healed.Load() {
+			return nil, net.ErrClosed
+		}
+		return dial(ctx, address)
+	}
+	store := registry.NewTestStore(t, leader.Node, door, slog.New(slog.DiscardHandler))
+	eventually(t, "the catch-up fails for lack of confirmations", func() bool {
+		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+		defer cancel()
+		err := store.CatchUp(ctx)
+		if err == nil {
+			t.Fatalf("the store trusted the isolated leader of %+v", topic.Partitions[0])
+		}
+		return strings.Contains(err.Error(), "cannot confirm")
+	})
+	healed.Store(true)
+	must(t, store.CatchUp(t.Context()))
+}

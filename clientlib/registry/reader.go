@@ -75,6 +75,9 @@ func (r *reader) pass(ctx context.Context) error {
 	}
 	end, err := r.store.listOffset(ctx, leader, clientlib.OffsetLatest)
 	if err == nil {
+		err = r.store.confirmLeader(ctx, leader)
+	}
+	if err == nil {
 		err = r.verify(ctx, leader, end)
 	}
 	for err == nil && r.next < end {

@@ -47,7 +47,8 @@ func (c *Checker) checkRepair(s *oracle.Step) {
 	for i := range s.Effects.Calls {
 		if call := &s.Effects.Calls[i]; call.Lane == contract.LaneMend {
 			if r.fetch = call.ID; r.received {
-				c.broken("repair", "a repair fetches offset %d again, although the leader has returned it", r.wants.From)
+				c.broken("repair", "a repair fetches offset %d again, although the leader has returned it",
+					r.wants.From)
 			}
 		}
 	}

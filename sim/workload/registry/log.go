@@ -84,24 +84,30 @@ func (n *node) appendAt(offset int64, records []state.Record, then func(errcode.
 			then(code)
 			return
 		}
-		n.latestOffset(func(int64, error) { then(code) }) // makes the client find the current leader
+		n.latestOffset(-1, func(int64, error) { then(code) }) // makes the client find the current leader
 	})
 }
 
 // catchUp applies at least the records that are committed now.
 func (n *node) catchUp(then func(error)) {
-	n.latestOffset(func(end int64, err error) {
+	n.confirmLeader(func(epoch int32, err error) {
 		if err != nil {
-			then(err)
+			n.latestOffset(-1, func(int64, error) { then(err) }) // makes the client find the current leader
 			return
 		}
-		n.read(n.state.View().End(), end, nil, then)
+		n.latestOffset(epoch, func(end int64, err error) {
+			if err != nil {
+				then(err)
+				return
+			}
+			n.read(n.state.View().End(), end, nil, then)
+		})
 	})
 }
 
-func (n *node) latestOffset(then func(int64, error)) {
+func (n *node) latestOffset(epoch int32, then func(int64, error)) {
 	req := &kmsg.ListOffsetsRequest{ReplicaID: -1, Topics: []kmsg.ListOffsetsRequestTopic{{Topic: schemasTopic,
-		Partitions: []kmsg.ListOffsetsRequestTopicPartition{{CurrentLeaderEpoch: -1, Timestamp: -1}}}}}
+		Partitions: []kmsg.ListOffsetsRequestTopicPartition{{CurrentLeaderEpoch: epoch, Timestamp: -1}}}}}
 	latest := func(r kmsg.Response) *kmsg.ListOffsetsResponseTopicPartition {
 		return &r.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0]
 	}

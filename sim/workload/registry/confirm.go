@@ -1,0 +1,51 @@
+package registry
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/clientlib/proto"
+	"odradek/clientlib/registry/state"
+)
+
+var errUnconfirmed = errors.New("the leader is not confirmed")
+
+// confirmLeader finds a leader epoch of which the in-sync followers know no successor.
+func (n *node) confirmLeader(then func(epoch int32, err error)) {
+	n.partitionAt(proto.Leader(schemasTopic, 0), func(p *kmsg.MetadataResponseTopicPartition) {
+		if p == nil {
+			then(0, errUnconfirmed)
+			return
+		}
+		followers := slices.DeleteFunc(slices.Clone(p.ISR), func(id int32) bool { return id == p.Leader })
+		n.confirmWith(followers[:state.Confirmations(len(p.Replicas), len(p.ISR), 1)], p.LeaderEpoch, then)
+	})
+}
+
+func (n *node) confirmWith(followers []int32, epoch int32, then func(int32, error)) {
+	if len(followers) == 0 {
+		then(epoch, nil)
+		return
+	}
+	n.partitionAt(proto.Broker(followers[0]), func(p *kmsg.MetadataResponseTopicPartition) {
+		if p == nil || p.LeaderEpoch > epoch {
+			then(0, errUnconfirmed)
+		} else {
+			n.confirmWith(followers[1:], epoch, then)
+		}
+	})
+}
+
+// partitionAt passes on the schemas partition according to a broker's metadata, or nil after a failure.
+func (n *node) partitionAt(target proto.Target, then func(*kmsg.MetadataResponseTopicPartition)) {
+	req := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: new(schemasTopic)}}}
+	n.call(proto.Operation{Request: req, Target: target, MaxVersion: -1}, func(resp kmsg.Response, err error) {
+		if err != nil || len(resp.(*kmsg.MetadataResponse).Topics[0].Partitions) == 0 {
+			then(nil)
+		} else {
+			then(&resp.(*kmsg.MetadataResponse).Topics[0].Partitions[0])
+		}
+	})
+}
