@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -15,8 +16,9 @@ const (
 	GroupAssigns   = "consumer.assignment.interval.ms"
 )
 
-// groupKeys are those, each with the end of the names of the node's group.consumer.… that it stands for and that bound it.
-var groupKeys = []Key{
+// groupKeys are the configs of all types of groups. A number without a default takes its default and its bounds from
+// the broker.
+var groupKeys = append([]Key{
 	{Name: GroupAssigns, Type: Int,
 		Doc: "Minimum time in milliseconds between two partition assignments of this group, if it has more than 100 " +
 			"members. Overrides group.consumer.assignment.interval.ms."},
@@ -26,10 +28,18 @@ var groupKeys = []Key{
 	{Name: GroupSession, Type: Int,
 		Doc: "Time in milliseconds without a heartbeat after which the coordinator removes a member from this group. " +
 			"Overrides group.consumer.session.timeout.ms."},
-}
+}, shareGroupKeys...)
 
 func nodesKey(bound, name string) string {
-	return "group.consumer." + bound + strings.TrimPrefix(name, "consumer.")
+	protocol, rest, _ := strings.Cut(name, ".")
+	return "group." + protocol + "." + bound + rest
+}
+
+func (k *Key) inheritsFromBroker() bool { return k.Type == Int && k.Default == "" }
+
+// GroupBounds returns the broker properties that bound a group property, if there are any.
+func GroupBounds(k *Key) (least, most string, ok bool) {
+	return nodesKey("min.", k.Name), nodesKey("max.", k.Name), k.inheritsFromBroker()
 }
 
 // GroupSettings lists every config of a group, with where it comes from.
@@ -41,8 +51,16 @@ func GroupSettings(node *Node, entries []Entry) []Setting {
 		if value, ok := lookup(entries, k.Name); ok {
 			s.Synonyms = append(s.Synonyms, Synonym{Name: k.Name, Value: k.Read(value), Source: FromGroup})
 		}
-		nodeKey, _ := Find(NodeKeys, nodesKey("", k.Name))
-		s.Synonyms = append(s.Synonyms, node.synonyms(nodeKey)...)
+		switch {
+		case k.inheritsFromBroker():
+			nodeKey, _ := Find(NodeKeys, nodesKey("", k.Name))
+			s.Synonyms = append(s.Synonyms, node.synonyms(nodeKey)...)
+		case k.Internal && len(s.Synonyms) == 0:
+			continue
+		default:
+			s.Synonyms = append(s.Synonyms, Synonym{Name: k.Name, Value: k.Default, Source: FromDefault,
+				Unlisted: true})
+		}
 		out = append(out, s)
 	}
 	return out
@@ -51,13 +69,19 @@ func GroupSettings(node *Node, entries []Entry) []Setting {
 // CheckGroupChange reports what is wrong with new configs of a group. What was there before may stay.
 func CheckGroupChange(node *Node, before, after []Entry) error {
 	for _, e := range after {
-		_, known := Find(groupKeys, e.Key)
+		k, known := Find(groupKeys, e.Key)
 		if had, kept := entry(before, e.Key); kept && had == e.Value {
 			continue
 		}
 		if !known {
 			//lint:ignore ST1005 these are Kafka's words
 			return fmt.Errorf("Unknown group config name: %s", e.Key)
+		}
+		if !k.inheritsFromBroker() {
+			if err := checkShareValue(k, e.Value); err != nil {
+				return err
+			}
+			continue
 		}
 		if n, err := strconv.ParseInt(e.Value, 10, 32); err != nil {
 			//lint:ignore ST1005 these are Kafka's words
@@ -68,11 +92,13 @@ func CheckGroupChange(node *Node, before, after []Entry) error {
 			return fmt.Errorf("%s must be in the range %d to %d inclusive.", e.Key, least, most)
 		}
 	}
-	return tooSilent(node, before, after)
+	g, s := &node.Groups, &node.Shares.defaults
+	return cmp.Or(tooSilent(before, after, GroupSession, GroupHeartbeat, g.ConsumerSessionMs, g.ConsumerBeatMs),
+		tooSilent(before, after, ShareSession, ShareHeartbeat, s.SessionMs, s.HeartbeatMs))
 }
 
 // tooSilent refuses a session that is over before the next heartbeat, unless it was so before.
-func tooSilent(node *Node, before, after []Entry) error {
+func tooSilent(before, after []Entry, session, heartbeat string, sessionMs, heartbeatMs int32) error {
 	wrong := func(entries []Entry) bool {
 		value := func(key string, nodes int32) int64 {
 			text, _ := entry(entries, key)
@@ -81,10 +107,10 @@ func tooSilent(node *Node, before, after []Entry) error {
 			}
 			return int64(nodes)
 		}
-		return value(GroupSession, node.Groups.ConsumerSessionMs) <= value(GroupHeartbeat, node.Groups.ConsumerBeatMs)
+		return value(session, sessionMs) <= value(heartbeat, heartbeatMs)
 	}
 	if wrong(after) && !wrong(before) {
-		return fmt.Errorf("%s must be greater than %s", GroupSession, GroupHeartbeat)
+		return fmt.Errorf("%s must be greater than %s", session, heartbeat)
 	}
 	return nil
 }

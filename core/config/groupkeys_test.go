@@ -36,7 +36,7 @@ func TestGroupSettings(t *testing.T) {
 		t.Errorf("with a longer session: %v", err)
 	}
 	var described []string
-	for _, s := range GroupSettings(node, []Entry{{Key: GroupSession, Value: "50000"}}) {
+	for _, s := range GroupSettings(node, []Entry{{Key: GroupSession, Value: "50000"}})[:3] {
 		for _, from := range s.Synonyms {
 			described = append(described, from.Name+"="+from.Value)
 		}

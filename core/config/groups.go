@@ -42,9 +42,8 @@ func (n *Node) group(v *values) {
 	}
 	bounds := map[string]int64{}
 	for i := range groupKeys {
-		for _, bound := range []string{"min.", "max."} {
-			name := nodesKey(bound, groupKeys[i].Name)
-			bounds[name] = v.long(name)
+		if least, most, ok := GroupBounds(&groupKeys[i]); ok {
+			bounds[least], bounds[most] = v.long(least), v.long(most)
 		}
 	}
 	policy := strings.ToLower(v.text("group.consumer.migration.policy"))

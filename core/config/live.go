@@ -7,6 +7,8 @@ var liveKeys = [...]string{
 	"log.cleaner.backoff.ms", "log.cleaner.dedupe.buffer.size", "log.cleaner.io.max.bytes.per.second",
 	"max.connection.creation.rate", "max.connections", "max.connections.per.ip", "producer.id.expiration.ms",
 	CordonedLogDirs, LeaderThrottledRate, FollowerThrottledRate, AlterLogDirsRate,
+	"group.share.assignment.interval.ms", "errors.deadletterqueue.auto.create.topics.enable",
+	"errors.deadletterqueue.topic.name.prefix",
 }
 
 // idleKeys are those of Kafka's that it changes while it runs, and that have no effect here. None
@@ -14,7 +16,7 @@ var liveKeys = [...]string{
 var idleKeys = [...]string{
 	"background.threads", "num.io.threads", "num.network.threads", "num.recovery.threads.per.data.dir",
 	"num.replica.fetchers", "log.cleaner.io.buffer.load.factor", "log.cleaner.io.buffer.size", "log.cleaner.threads",
-	"group.coordinator.cached.buffer.max.bytes", "group.share.assignment.interval.ms",
+	"group.coordinator.cached.buffer.max.bytes",
 	"group.consumer.assignor.offload.enable", "group.share.assignor.offload.enable",
 	"group.streams.assignor.offload.enable", "group.streams.assignment.interval.ms", "metric.reporters",
 	"sasl.kerberos.kinit.cmd", "sasl.kerberos.min.time.before.relogin", "sasl.kerberos.ticket.renew.jitter",
@@ -30,6 +32,9 @@ type Live struct {
 	MaxConnectionsPerIP  int
 	ConnectionRate       int // max.connection.creation.rate
 	ProducerExpirationMs int64
+	ShareAssignMs        int32 // group.share.assignment.interval.ms
+	DeadLetterPrefix     string
+	DeadLetterAutoCreate bool
 }
 
 func readLive(v *values) Live {
@@ -42,6 +47,9 @@ func readLive(v *values) Live {
 		MaxConnectionsPerIP:  int(v.long("max.connections.per.ip")),
 		ConnectionRate:       int(v.long("max.connection.creation.rate")),
 		ProducerExpirationMs: v.long("producer.id.expiration.ms"),
+		ShareAssignMs:        int32(v.long("group.share.assignment.interval.ms")),
+		DeadLetterPrefix:     v.text("errors.deadletterqueue.topic.name.prefix"),
+		DeadLetterAutoCreate: v.flag("errors.deadletterqueue.auto.create.topics.enable"),
 	}
 }
 

@@ -138,6 +138,7 @@ type Node struct {
 	VerifiesTransactions bool   // transaction.partition.verification.enable
 	Groups               Groups
 	Transactions         Transactions
+	Shares               Shares
 	RetentionCheckMs     int64
 	ScrubMs              int64 // log.scrub.days; 0: nothing is scrubbed
 	RecoveryPointMs      int64 // log.flush.offset.checkpoint.interval.ms
@@ -217,6 +218,7 @@ func ParseNode(entries []Entry) (*Node, error) {
 	n.replicate(&v)
 	n.group(&v)
 	n.transactions(&v)
+	n.readShares(&v)
 	for _, read := range []func(*values) error{n.identify, n.listen, n.readRegistry} {
 		if err := read(&v); err != nil {
 			return nil, err

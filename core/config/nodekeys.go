@@ -100,11 +100,63 @@ var NodeKeys = []Key{
 		Doc: "Secret from which the passwords of delegation tokens are derived. It must be the same on all nodes. If " +
 			"empty, delegation tokens are disabled."},
 	{Name: "delete.topic.enable", Type: Bool, Default: "true", Doc: "Whether clients can delete topics."},
+	{Name: "errors.deadletterqueue.auto.create.topics.enable", Type: Bool, Default: "false",
+		Doc: "Whether the broker creates a share group's dead-letter topic if it does not exist."},
+	{Name: "errors.deadletterqueue.topic.name.prefix", Type: String, Default: "dlq.",
+		Doc: "Prefix that the name of every dead-letter topic must have. If empty, all names are allowed."},
 	{Name: "fetch.max.bytes", Type: Int, Default: "57671680", Min: 1024, Max: math.MaxInt32,
 		Doc: "Maximum bytes of records in one Fetch response."},
 	{Name: FollowerThrottledRate, Type: Long, Default: "9223372036854775807", Max: math.MaxInt64, Internal: true,
 		Doc: "Maximum bytes per second that this broker fetches for throttled replicas that are not in sync. The " +
 			"topic property follower.replication.throttled.replicas selects the replicas."},
+	{Name: "group.share.assignment.interval.ms", Type: Int, Default: "1000", Min: 0, Max: math.MaxInt32,
+		Doc: "Minimum time in milliseconds between two partition assignments of a share group. Applies only to " +
+			"groups with more than 100 members."},
+	{Name: "group.share.delivery.count.limit", Type: Int, Default: "5", Min: 2, Max: 10,
+		Doc: "Maximum number of times that a share group delivers a record before the broker archives it."},
+	{Name: "group.share.heartbeat.interval.ms", Type: Int, Default: "5000", Min: 1, Max: math.MaxInt32,
+		Doc: "Interval in milliseconds between heartbeats of the members of a share group."},
+	{Name: "group.share.initialize.retry.interval.ms", Type: Int, Default: "30000",
+		Min: 1, Max: math.MaxInt32, Internal: true,
+		Doc: "Maximum time in milliseconds before the group coordinator retries a failed initialization of share " +
+			"partitions."},
+	{Name: "group.share.max.assignment.interval.ms", Type: Int, Default: "15000", Min: 0, Max: math.MaxInt32,
+		Doc: "Maximum value in milliseconds of the group property share.assignment.interval.ms."},
+	{Name: "group.share.max.delivery.count.limit", Type: Int, Default: "10", Min: 5, Max: 25,
+		Doc: "Maximum value of the group property share.delivery.count.limit."},
+	{Name: "group.share.max.heartbeat.interval.ms", Type: Int, Default: "15000", Min: 1, Max: math.MaxInt32,
+		Doc: "Maximum value in milliseconds of the group property share.heartbeat.interval.ms."},
+	{Name: "group.share.max.partition.max.record.locks", Type: Int, Default: "4000", Min: 2000, Max: 10000,
+		Doc: "Maximum value of the group property share.partition.max.record.locks."},
+	{Name: "group.share.max.record.lock.duration.ms", Type: Int, Default: "60000", Min: 30000, Max: 3600000,
+		Doc: "Maximum value in milliseconds of the group property share.record.lock.duration.ms."},
+	{Name: "group.share.max.session.timeout.ms", Type: Int, Default: "60000", Min: 1, Max: math.MaxInt32,
+		Doc: "Maximum value in milliseconds of the group property share.session.timeout.ms."},
+	{Name: "group.share.max.share.sessions", Type: Int, Default: "2000", Min: 1, Max: math.MaxInt32,
+		Doc: "Maximum number of share sessions on this broker. Each share consumer has one session on each " +
+			"broker that it fetches from."},
+	{Name: "group.share.max.size", Type: Int, Default: "200", Min: 1, Max: 1000,
+		Doc: "Maximum number of members in a share group."},
+	{Name: "group.share.min.assignment.interval.ms", Type: Int, Default: "0", Min: 0, Max: math.MaxInt32,
+		Doc: "Minimum value in milliseconds of the group property share.assignment.interval.ms."},
+	{Name: "group.share.min.delivery.count.limit", Type: Int, Default: "2", Min: 2, Max: 5,
+		Doc: "Minimum value of the group property share.delivery.count.limit."},
+	{Name: "group.share.min.heartbeat.interval.ms", Type: Int, Default: "5000", Min: 1, Max: math.MaxInt32,
+		Doc: "Minimum value in milliseconds of the group property share.heartbeat.interval.ms."},
+	{Name: "group.share.min.partition.max.record.locks", Type: Int, Default: "100", Min: 100, Max: 2000,
+		Doc: "Minimum value of the group property share.partition.max.record.locks."},
+	{Name: "group.share.min.record.lock.duration.ms", Type: Int, Default: "15000", Min: 1000, Max: 30000,
+		Doc: "Minimum value in milliseconds of the group property share.record.lock.duration.ms."},
+	{Name: "group.share.min.session.timeout.ms", Type: Int, Default: "45000", Min: 1, Max: math.MaxInt32,
+		Doc: "Minimum value in milliseconds of the group property share.session.timeout.ms."},
+	{Name: "group.share.partition.max.record.locks", Type: Int, Default: "2000", Min: 100, Max: 10000,
+		Doc: "Maximum number of in-flight records for each partition of a share group."},
+	{Name: "group.share.record.lock.duration.ms", Type: Int, Default: "30000", Min: 1000, Max: 3600000,
+		Doc: "Time in milliseconds for which a member of a share group holds a record before the broker delivers " +
+			"it again."},
+	{Name: "group.share.session.timeout.ms", Type: Int, Default: "45000", Min: 1, Max: math.MaxInt32,
+		Doc: "Time in milliseconds without a heartbeat after which the coordinator removes a member from a share " +
+			"group."},
 	{Name: "inter.broker.listener.name", Type: String,
 		Doc: "Name of the listener that brokers use to connect to each other. If empty, " +
 			"security.inter.broker.protocol selects it, or else the first broker listener is used."},
@@ -145,7 +197,7 @@ var NodeKeys = []Key{
 	{Name: "group.coordinator.rebalance.protocols", Type: List, Default: "classic,consumer,streams",
 		Valid: []string{"consumer", "classic", "share", "streams"},
 		Doc: "Enabled rebalance protocols. The list must include classic. Omit consumer to disable the KIP-848 " +
-			"protocol. share and streams are accepted but not supported."},
+			"protocol. share and streams have no effect: the feature share.version enables share groups."},
 	{Name: "group.initial.rebalance.delay.ms", Type: Int, Default: "3000", Min: math.MinInt32, Max: math.MaxInt32,
 		Doc: "Time in milliseconds that the coordinator waits for more members before the first rebalance of an " +
 			"empty classic group."},
@@ -422,6 +474,31 @@ var NodeKeys = []Key{
 	{Name: "security.inter.broker.protocol", Type: String, Default: "PLAINTEXT", Valid: protocolNames,
 		Doc: "Security protocol of the listener that brokers use to connect to each other. An alternative to " +
 			"inter.broker.listener.name."},
+	{Name: "share.coordinator.cold.partition.snapshot.interval.ms", Type: Int, Default: "300000",
+		Min: 1, Max: math.MaxInt32, Internal: true,
+		Doc: "Time in milliseconds after which the share coordinator writes a new snapshot of an idle share " +
+			"partition, so that it can delete older records of __share_group_state."},
+	{Name: "share.coordinator.snapshot.update.records.per.snapshot", Type: Int, Default: "500", Min: 0, Max: 500,
+		Doc: "Number of update records that the share coordinator writes between two snapshots of a share " +
+			"partition."},
+	{Name: "share.coordinator.state.topic.min.isr", Type: Short, Default: "2", Min: 1, Max: math.MaxInt16,
+		Doc: "Value of min.insync.replicas with which the __share_group_state topic is created. It is capped at " +
+			"the topic's replication factor."},
+	{Name: "share.coordinator.state.topic.num.partitions", Type: Int, Default: "50", Min: 1, Max: math.MaxInt32,
+		Doc: "Number of partitions with which the __share_group_state topic is created."},
+	{Name: "share.coordinator.state.topic.prune.interval.ms", Type: Int, Default: "300000",
+		Min: 1, Max: math.MaxInt32, Internal: true,
+		Doc: "Interval in milliseconds at which the share coordinator deletes obsolete records of " +
+			"__share_group_state."},
+	{Name: "share.coordinator.state.topic.replication.factor", Type: Short, Default: "3", Min: 1, Max: math.MaxInt16,
+		Doc: "Replication factor with which the __share_group_state topic is created. If not set, a single-node " +
+			"cluster uses 1."},
+	{Name: "share.coordinator.state.topic.segment.bytes", Type: Int, Default: "104857600", Min: 1, Max: math.MaxInt32,
+		Doc: "Value of segment.bytes with which the __share_group_state topic is created. Values below 1 MiB " +
+			"count as 1 MiB."},
+	{Name: "share.coordinator.write.timeout.ms", Type: Int, Default: "5000", Min: 1, Max: math.MaxInt32,
+		Doc: "Time in milliseconds that the share coordinator waits for the replicas to store a write before it " +
+			"returns an error."},
 	{Name: "socket.connection.setup.timeout.max.ms", Type: Long, Default: "5000",
 		Min: math.MinInt64, Max: math.MaxInt64,
 		Doc: "Limit in milliseconds up to which socket.connection.setup.timeout.ms doubles after each timeout."},

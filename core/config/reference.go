@@ -2,7 +2,7 @@ package config
 
 import "slices"
 
-// GroupKeys returns the properties of a single consumer group.
+// GroupKeys returns the properties of a single group.
 func GroupKeys() []Key { return slices.Clone(groupKeys) }
 
 // IgnoredKeys returns the broker properties of Kafka that a node accepts and ignores, sorted by name.
@@ -33,7 +33,7 @@ func KafkaDefault(name string) (value string, ok bool) {
 
 // BrokerKeyOf returns the broker property that supplies the default of a topic property or a group property.
 func BrokerKeyOf(name string) (string, bool) {
-	if _, ok := Find(groupKeys, name); ok {
+	if k, ok := Find(groupKeys, name); ok && k.inheritsFromBroker() {
 		return nodesKey("", name), true
 	}
 	return synonymOf(name)

@@ -1,6 +1,11 @@
 package coordinator
 
-import "math"
+import (
+	"math"
+	"strconv"
+
+	"odradek/core/record"
+)
 
 // Place says to which part of a request a group, or a transactional id, belongs.
 type Place func(name string) int32
@@ -27,4 +32,9 @@ func PartitionFor(name string, partitions int32) int32 {
 		return 0
 	}
 	return max(h, -h) % partitions
+}
+
+// ShareKey is the name by which PartitionFor places a share partition in __share_group_state.
+func ShareKey(group string, topic record.UUID, partition int32) string {
+	return group + ":" + topic.String() + ":" + strconv.Itoa(int(partition))
 }

@@ -120,11 +120,16 @@ const (
 	UnsupportedEndpointType      Code = 115
 	InvalidRegistration          Code = 119
 	TransactionAbortable         Code = 120
+	InvalidRecordState           Code = 121
+	ShareSessionNotFound         Code = 122
+	InvalidShareSessionEpoch     Code = 123
+	FencedStateEpoch             Code = 124
 	InvalidVoterKey              Code = 125
 	DuplicateVoter               Code = 126
 	VoterNotFound                Code = 127
 	InvalidRegularExpression     Code = 128
 	RebootstrapRequired          Code = 129
+	ShareSessionLimitReached     Code = 133
 	ControllerIDNotRegistered    Code = 136
 )
 
@@ -192,6 +197,11 @@ var codeNames = map[Code]string{
 	ProducerFenced:            "PRODUCER_FENCED",
 	TxnIDNotFound:             "TRANSACTIONAL_ID_NOT_FOUND",
 	TransactionAbortable:      "TRANSACTION_ABORTABLE",
+	InvalidRecordState:        "INVALID_RECORD_STATE",
+	ShareSessionNotFound:      "SHARE_SESSION_NOT_FOUND",
+	InvalidShareSessionEpoch:  "INVALID_SHARE_SESSION_EPOCH",
+	FencedStateEpoch:          "FENCED_STATE_EPOCH",
+	ShareSessionLimitReached:  "SHARE_SESSION_LIMIT_REACHED",
 }
 
 // String returns Kafka's name of c.

@@ -30,3 +30,9 @@ const FlushesEach = "odradek.flushes.each.message"
 func (b *Broker) Ours() bool {
 	return slices.ContainsFunc(b.Features, func(f FeatureRange) bool { return f.Name == FlushesEach })
 }
+
+// ShareVersion is the feature that enables share groups (KIP-932).
+const ShareVersion = "share.version"
+
+// ShareDeadLetters is the level of ShareVersion that adds dead-letter topics (KIP-1191).
+const ShareDeadLetters int16 = 2

@@ -121,10 +121,9 @@ func describe(scope Scope, k *config.Key) Property {
 		p.BrokerKey, _ = config.BrokerKeyOf(k.Name)
 		brokerKey = p.BrokerKey
 	}
-	if scope == Group {
+	if least, most, ok := config.GroupBounds(k); ok && scope == Group {
 		source, _ := config.Known(brokerKey)
-		suffix := strings.TrimPrefix(k.Name, "consumer.")
-		p.Default, p.Valid = source.Default, "group.consumer.min."+suffix+" to group.consumer.max."+suffix
+		p.Default, p.Valid = source.Default, least+" to "+most
 	}
 	if kafka, ok := config.KafkaDefault(brokerKey); ok && !sameValue(k, kafka, p.Default) {
 		p.KafkaDefault = &kafka

@@ -1,0 +1,45 @@
+package request
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/api"
+)
+
+// shareFetchSpecs are the requests that share consumers send to partition leaders.
+var shareFetchSpecs = []*Spec{&shareFetchSpec, &shareAcknowledgeSpec}
+
+// acknowledgedTopics lists topics, their partitions, and the acknowledgement batches of each.
+var acknowledgedTopics = Array(Fixed(16), Array(Fixed(4), Array(Fixed(8), Fixed(8), List(Fixed(1)))))
+
+var consumesShared = []Need{
+	{Always, []Right{{read, group}}, Whole, noGroup},
+	{Always, []Right{{read, topic}}, Each, noTopic},
+}
+
+var shareFetchSpec = Spec{
+	Key: api.ShareFetch,
+	Shape: Shape{Text().OrNull(0), Text().OrNull(0), Fixed(4), Fixed(4), Fixed(4), Fixed(4), Fixed(4), Fixed(4),
+		Fixed(1).Since(2), Fixed(1).Since(2), acknowledgedTopics, Array(Fixed(16), List(Fixed(4)))},
+	Needs:      consumesShared,
+	Authorize:  onShareSession(func(q *kmsg.ShareFetchRequest) *string { return q.GroupID }),
+	LightBytes: memberLightBytes,
+	Errors:     one(func(r *kmsg.ShareFetchResponse, v Visit) { v(&r.ErrorCode, nil) }),
+}
+
+var shareAcknowledgeSpec = Spec{
+	Key:        api.ShareAcknowledge,
+	Shape:      Shape{Text().OrNull(0), Text().OrNull(0), Fixed(4), Fixed(1).Since(2), acknowledgedTopics},
+	Needs:      consumesShared,
+	Authorize:  onShareSession(func(q *kmsg.ShareAcknowledgeRequest) *string { return q.GroupID }),
+	LightBytes: memberLightBytes,
+	Errors:     one(func(r *kmsg.ShareAcknowledgeResponse, v Visit) { v(&r.ErrorCode, nil) }),
+}
+
+// onShareSession authorizes the group. The handler authorizes the topics, because a request does not name all
+// partitions of its session.
+func onShareSession[Q kmsg.Request](name func(Q) *string) Authorizer {
+	return func(j *Judge, s *Spec, req kmsg.Request) (kmsg.Response, After) {
+		return j.whole(s, s.Needs[:1], req, orEmpty(name(req.(Q)))), nil
+	}
+}
