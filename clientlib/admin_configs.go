@@ -18,7 +18,11 @@ import (
 type Resource struct {
 	Broker bool
 	Name   string // of a topic; of a broker its node id, empty for what every broker has by default
+	Group  bool   // Name is a group ID
 }
+
+// GroupResource is a consumer group or a share group. You can configure a group before it exists.
+func GroupResource(id string) Resource { return Resource{Group: true, Name: id} }
 
 // TopicResource is a topic.
 func TopicResource(name string) Resource { return Resource{Name: name} }
@@ -32,6 +36,9 @@ func EveryBroker() Resource { return Resource{Broker: true} }
 func (r Resource) wire() kmsg.ConfigResourceType {
 	if r.Broker {
 		return kmsg.ConfigResourceTypeBroker
+	}
+	if r.Group {
+		return kmsg.ConfigResourceTypeGroupConfig
 	}
 	return kmsg.ConfigResourceTypeTopic
 }
@@ -103,6 +110,8 @@ func configRefusal(op string, of Resource, broker string, code int16, message *s
 	}
 	if e.Topic = of.Name; of.Broker {
 		e.Op, e.Topic = fmt.Sprintf("%s of broker %s", op, of.Name), ""
+	} else if of.Group {
+		e.Op, e.Topic = op+" "+of.Name, ""
 	}
 	return e
 }

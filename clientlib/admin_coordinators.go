@@ -143,3 +143,15 @@ func inOrder[T any](keys []string, outcomes map[string]outcomeOf[T]) (values []T
 	}
 	return values, errors.Join(failed...)
 }
+
+// byKey returns the successful values by key, and joins the distinct errors.
+func byKey[T any](keys []string, outcomes map[string]outcomeOf[T]) (map[string]T, error) {
+	out := make(map[string]T, len(outcomes))
+	for key, o := range outcomes {
+		if o.err == nil {
+			out[key] = o.value
+		}
+	}
+	_, err := inOrder(keys, outcomes)
+	return out, err
+}

@@ -45,14 +45,7 @@ func (a *Admin) OffsetsOfGroups(ctx context.Context, ids ...string) (map[string]
 			}
 			return out, nil
 		})
-	out := make(map[string][]CommitOffset, len(fetched))
-	for id, o := range fetched {
-		if o.err == nil {
-			out[id] = o.value
-		}
-	}
-	_, err := inOrder(ids, fetched)
-	return out, err
+	return byKey(ids, fetched)
 }
 
 // groupOffsets reads an OffsetFetch response that contains one group.

@@ -27,7 +27,7 @@ const (
 type ListedGroup struct {
 	ID           string
 	State        string // such as Stable or Empty; nothing before Kafka 2.6
-	Type         string // such as classic or consumer; nothing before Kafka 3.8
+	Type         string // such as classic, consumer or share; nothing before Kafka 3.8
 	ProtocolType string // consumer; nothing where offsets are committed and nobody has joined
 	Coordinator  int32
 }
@@ -100,7 +100,7 @@ func askCoordinator[R kmsg.Response](ctx context.Context, a *Admin, group string
 type DescribedGroup struct {
 	ID           string
 	State        string
-	Type         string // classic or consumer
+	Type         string // classic, consumer or share
 	ProtocolType string
 	Assignor     string
 	Coordinator  string // host:port
@@ -136,7 +136,10 @@ func (a *Admin) DescribeGroups(ctx context.Context, ids ...string) ([]DescribedG
 					others = append(others, id)
 				}
 			}
-			return out, a.describeNextGen(ctx, others, to, out)
+			if err := a.describeNextGen(ctx, others, to, out); err != nil {
+				return nil, err
+			}
+			return out, a.describeMissingAsShare(ctx, others, to, out)
 		})
 	return inOrder(ids, described)
 }

@@ -61,6 +61,7 @@ type Client struct {
 	waiting  map[uint64]chan proto.Completion
 	producer *Producer
 	consumer *Consumer
+	share    *Share
 	timer    *time.Timer
 	closed   bool
 }
@@ -227,6 +228,9 @@ func (c *Client) carryOut() {
 	if c.consumer != nil {
 		c.consumer.took(fx.Moved)
 		c.consumer.wake()
+	}
+	if c.share != nil {
+		c.share.wake()
 	}
 	if at, ok := c.machine.Deadline(); ok {
 		c.timer.Reset(time.Duration(at - c.now()))

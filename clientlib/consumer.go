@@ -191,22 +191,25 @@ func (k *Consumer) decode(chunk *proto.Chunk) (Fetched, error) {
 	k.received, err = chunk.Records(&k.codec, k.received[:0])
 	f.Records = make([]Consumed, len(k.received))
 	for i := range k.received {
-		r := &k.received[i]
-		out := &f.Records[i]
-		*out = Consumed{Topic: chunk.Topic, Partition: chunk.Partition, Offset: int64(r.Offset), LeaderEpoch: int32(r.Epoch), Key: r.Key, Value: r.Value,
-			Attributes: int16(r.Attributes), ProducerID: int64(r.ProducerID), ProducerEpoch: r.ProducerEpoch}
-		if r.Timestamp != record.NoTimestamp {
-			out.Timestamp = time.UnixMilli(int64(r.Timestamp))
-		}
-		if len(r.Headers) > 0 {
-			out.Headers = make([]Header, len(r.Headers))
-			for j, h := range r.Headers {
-				out.Headers[j] = Header{string(h.Key), h.Value}
-			}
-		}
+		f.Records[i].set(chunk.Topic, chunk.Partition, &k.received[i])
 	}
 	clear(k.received)
 	return f, err
+}
+
+func (c *Consumed) set(topic string, partition int32, r *proto.Received) {
+	*c = Consumed{Topic: topic, Partition: partition, Offset: int64(r.Offset), LeaderEpoch: int32(r.Epoch),
+		Key: r.Key, Value: r.Value,
+		Attributes: int16(r.Attributes), ProducerID: int64(r.ProducerID), ProducerEpoch: r.ProducerEpoch}
+	if r.Timestamp != record.NoTimestamp {
+		c.Timestamp = time.UnixMilli(int64(r.Timestamp))
+	}
+	if len(r.Headers) > 0 {
+		c.Headers = make([]Header, len(r.Headers))
+		for i, h := range r.Headers {
+			c.Headers[i] = Header{string(h.Key), h.Value}
+		}
+	}
 }
 
 // took takes where positions were moved. One that is moved again before anybody asked has come from where it was first. The caller holds the client's mu.

@@ -76,6 +76,7 @@ const (
 	ownTxn // behind the producer: it looks at what that has left to send
 	ownConsumer
 	ownGroup
+	ownShare
 	ownCoordinator // behind all that may ask for one
 	owners
 )

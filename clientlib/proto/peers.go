@@ -18,6 +18,8 @@ const (
 	forAll purpose = iota
 	forFetch
 	forGroup // a JoinGroup waits for the other members
+	forShareGroup
+	forShareSession
 )
 
 // peer is a broker as far as there is, was or will be a connection to it.
