@@ -46,6 +46,8 @@ func (c *Core) onAnswered(ev *contract.Event) {
 		c.leader.OnAlterPartition(resp)
 	case env.CallProducerIDs:
 		c.shards.OnProducerIDs(resp)
+	case env.CallOfGroup:
+		c.shards.OnGroupCallAnswered(whose, resp)
 	case env.CallVerify:
 		c.leader.OnVerified(whose.(uint64), resp)
 	case env.CallMarkers:
@@ -83,6 +85,8 @@ func (c *Core) forwarded(f *lifecycle.Forwarded, answer kmsg.Response) {
 		topic := f.Then.Whose.(string)
 		c.shards.CoordinatorsMade(topic, answer)
 		c.lifecycle.AwaitTopics(f.Request, []string{topic})
+	case env.ForwardShareTopic:
+		c.shards.OnShareTopicMade(answer)
 	case env.ForwardGroupsTopic:
 		c.shards.OnGroupsTopicMade(f.Request, answer)
 	}

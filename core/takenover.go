@@ -14,7 +14,6 @@ import (
 
 // Kafka's internal topics whose coordinators are not here. Clients read them.
 var internalTopics = []struct{ name, holds string }{
-	{"__share_group_state", "share groups"},
 	{"__remote_log_metadata", "tiered segments"},
 }
 
@@ -36,7 +35,7 @@ func (c *Core) tellTakenOver() {
 		}
 	}
 	add(&held, "broker-configs", config.IgnoredBroker(c.Config, img))
-	add(&held, "group-configs", img.ConfigCount(image.ResourceGroup))
+	add(&held, "group-configs", config.IgnoredGroup(img))
 	add(&held, "client-metrics-configs", img.ConfigCount(image.ResourceClientMetrics))
 	for b := range img.Brokers() {
 		if b.ID != c.Self && c.metadata.Quorum.Alone() && b.Fenced {

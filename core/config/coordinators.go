@@ -3,6 +3,8 @@ package config
 import (
 	"slices"
 	"strconv"
+
+	"odradek/core/image"
 )
 
 // CoordinatorKind identifies a kind of coordinator. It is an index into Coordinators.
@@ -12,6 +14,7 @@ type CoordinatorKind int
 const (
 	GroupCoordinator CoordinatorKind = iota
 	TransactionCoordinator
+	ShareCoordinator
 )
 
 // The key types of FindCoordinator.
@@ -25,6 +28,8 @@ const (
 type Coordinator struct {
 	KeyType int8 // in FindCoordinator
 	Topic   string
+	// Feature is set if earlier releases lack the coordinator. See TopicBlocked.
+	Feature string
 	// PartitionsKey and ReplicasKey are the config keys that size the topic.
 	PartitionsKey, ReplicasKey string
 	// Size returns the values of those keys.
@@ -69,6 +74,19 @@ var Coordinators = [...]Coordinator{
 				{"unclean.leader.election.enable", "false"},
 				{"min.insync.replicas", strconv.Itoa(int(min(n.Transactions.InSync, int32(replicas))))},
 				{"segment.bytes", "16777216"}, {"delete.retention.ms", "604800000"}}
+		},
+	},
+	ShareCoordinator: {
+		KeyType:       ShareKeyType,
+		Topic:         ShareStateTopic,
+		Feature:       image.ShareVersion,
+		PartitionsKey: "share.coordinator.state.topic.num.partitions",
+		ReplicasKey:   "share.coordinator.state.topic.replication.factor",
+		Size:          func(n *Node) TopicSize { return n.Shares.StateTopic },
+		TopicConfigs: func(n *Node, replicas int16) [][2]string {
+			return [][2]string{{"cleanup.policy", "delete"}, {"compression.type", "producer"}, {"retention.ms", "-1"},
+				{"min.insync.replicas", strconv.Itoa(int(min(n.Shares.InSync, replicas)))},
+				{"segment.bytes", strconv.FormatInt(n.Shares.SegmentBytes, 10)}}
 		},
 	},
 }

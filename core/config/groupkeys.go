@@ -133,3 +133,15 @@ func OfGroup(img *image.Image, group, key string, brokers int32) int32 {
 	}
 	return brokers
 }
+
+// IgnoredGroup counts the stored group configs that this release does not know.
+func IgnoredGroup(img *image.Image) (n int) {
+	for _, group := range img.Configured(image.ResourceGroup) {
+		for _, e := range img.Config(image.ResourceGroup, group) {
+			if _, known := Find(groupKeys, e.Name); !known {
+				n++
+			}
+		}
+	}
+	return n
+}

@@ -12,5 +12,5 @@ const ShareStateTopic = "__share_group_state"
 // InternalTopic reports whether a topic is one that only coordinators write to. Clients read it.
 func InternalTopic(name string) bool {
 	_, served := CoordinatorOfTopic(name)
-	return served || name == ShareStateTopic
+	return served
 }

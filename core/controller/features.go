@@ -7,13 +7,14 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/config"
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/record"
 )
 
 // kafkaFeatures are the features that Kafka has besides metadata.version. A directory of Kafka's may have any of them finalized: what this release does not run can be turned off.
-var kafkaFeatures = []string{image.EligibleLeaders, image.GroupVersion, kraftVersion, "share.version", "streams.version", image.TransactionVersion}
+var kafkaFeatures = []string{image.EligibleLeaders, image.GroupVersion, kraftVersion, image.ShareVersion, "streams.version", image.TransactionVersion}
 
 // kraftVersion is the level of the quorum's own protocol. The quorum keeps it, not the image.
 const kraftVersion = image.KRaftFeature
@@ -77,6 +78,9 @@ func (s *State) updateFeature(img *image.Image, u *kmsg.UpdateFeaturesRequestFea
 	}
 	if level >= 0 {
 		lacking = s.whoLacks(img, name, level)
+	}
+	if lacking == "" && level > current {
+		lacking = config.FeatureBlocked(img, name, level)
 	}
 	switch {
 	case u.UpgradeType < upgrade || u.UpgradeType > unsafeDowngrade:

@@ -93,6 +93,9 @@ func (s *State) createTopic(img *image.Image, t *kmsg.CreateTopicsRequestTopic, 
 	if p := checkName(img, t.Topic); p != nil {
 		return nil, p
 	}
+	if why := config.TopicBlocked(img, t.Topic); why != "" {
+		return nil, problem(errcode.PolicyViolation, "%s", why)
+	}
 	partitions, factor := t.NumPartitions, t.ReplicationFactor
 	if len(t.ReplicaAssignment) > 0 {
 		if partitions != -1 || factor != -1 {

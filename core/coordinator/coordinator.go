@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/access"
+	"odradek/core/config"
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/prng"
@@ -61,7 +62,7 @@ type Part struct {
 	Request   kmsg.Request
 }
 
-// Owner returns whose state a stored record is: all keys of both topics begin with the version, and
+// Owner returns whose state a stored record is: all keys of these topics begin with the version, and
 // then with the name of the group or the transactional id.
 func Owner(key []byte) []byte {
 	if len(key) < 4 {
@@ -79,6 +80,7 @@ type In struct {
 	Mono     int64 // nanoseconds; only differences count
 	Wall     record.UnixMillis
 	Image    *image.Image
+	Config   *config.Node // with the dynamic configs of Image
 	Random   *prng.Source
 	Epoch    record.Epoch      // leader epoch of the partition: the coordinator epoch of markers
 	Refused  errcode.Code      // not None: nothing may be written now

@@ -16,6 +16,8 @@ type Out struct {
 	Calls   []Call
 	Timers  []Timer
 	TookID  bool // In.NextID is taken
+	// Obsolete, if not 0, is the offset below which the records written so far have replaced the log.
+	Obsolete record.Offset
 
 	machine Machine
 	next    record.Offset

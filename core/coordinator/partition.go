@@ -3,6 +3,7 @@ package coordinator
 import (
 	"math"
 	"strconv"
+	"strings"
 
 	"odradek/core/record"
 )
@@ -37,4 +38,16 @@ func PartitionFor(name string, partitions int32) int32 {
 // ShareKey is the name by which PartitionFor places a share partition in __share_group_state.
 func ShareKey(group string, topic record.UUID, partition int32) string {
 	return group + ":" + topic.String() + ":" + strconv.Itoa(int(partition))
+}
+
+// ParseShareKey is the inverse of ShareKey. The group can contain colons.
+func ParseShareKey(key string) (group string, topic record.UUID, partition int32, ok bool) {
+	second := strings.LastIndexByte(key, ':')
+	first := strings.LastIndexByte(key[:max(second, 0)], ':')
+	if first <= 0 {
+		return "", topic, 0, false
+	}
+	topic, topicErr := record.ParseUUID(key[first+1 : second])
+	number, err := strconv.ParseInt(key[second+1:], 10, 32)
+	return key[:first], topic, int32(number), topicErr == nil && err == nil
 }

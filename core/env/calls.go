@@ -33,6 +33,7 @@ const (
 	CallVerify                                     // whether transactions are open, by bundle
 	CallMarkers                                    // markers of transactions, by bundle
 	CallMend                                       // batches that are damaged here
+	CallOfGroup                                    // a group coordinator's request about share partitions
 )
 
 // Bytes that were loaded.
@@ -50,6 +51,7 @@ const (
 	ForwardAutoCreate                    // topics are made that a Metadata request names
 	ForwardCoordinators                  // a topic of coordinators is made, for who looks for one
 	ForwardGroupsTopic                   // likewise, for AddOffsetsToTxn
+	ForwardShareTopic                    // __share_group_state is created for a group coordinator
 )
 
 // Call is a request to another node, or to this one.

@@ -129,7 +129,9 @@ func (s *Shard) deleteGroups(in *coordinator.In, token uint64, q *kmsg.DeleteGro
 		g := s.groups[id]
 		code := errcode.None
 		switch {
-		case g == nil || g.elsewhere() == shareGroup: // what Kafka's share coordinator has of it would stay
+		case g.elsewhere() == shareType:
+			code = shareUndecided
+		case g == nil:
 			code = groupIDNotFound
 		case g.state() != Empty:
 			code = nonEmptyGroup
@@ -144,7 +146,7 @@ func (s *Shard) deleteGroups(in *coordinator.In, token uint64, q *kmsg.DeleteGro
 		}
 		resp.Groups = append(resp.Groups, kmsg.DeleteGroupsResponseGroup{Group: id, ErrorCode: int16(code)})
 	}
-	reply(out, token, scopeOfAll(q.Groups), resp)
+	s.deleteNextShareGroup(in, newShareClient(in, token, q, resp), out)
 }
 
 // tombstones remove all of a group, the offsets first: without its metadata, what is left of them
@@ -173,7 +175,7 @@ func (s *Shard) deleteOffsets(in *coordinator.In, token uint64, q *kmsg.OffsetDe
 	switch {
 	case q.Group == "":
 		resp.ErrorCode = int16(invalidGroupID)
-	case g == nil || g.elsewhere() == shareGroup:
+	case g == nil || g.elsewhere() == shareType:
 		resp.ErrorCode = int16(groupIDNotFound)
 	case g.state() != Empty && g.protocolType() != consumerType:
 		resp.ErrorCode = int16(nonEmptyGroup)

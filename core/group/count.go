@@ -4,6 +4,7 @@ package group
 type Totals struct {
 	Rebalances                  int64 // that ended with an assignment
 	Committed, Expired, Deleted int64 // offsets; Deleted are those that an administrator deleted
+	ShareRebalances             int64
 }
 
 // Add adds those of another shard.
@@ -12,6 +13,7 @@ func (t *Totals) Add(o Totals) {
 	t.Committed += o.Committed
 	t.Expired += o.Expired
 	t.Deleted += o.Deleted
+	t.ShareRebalances += o.ShareRebalances
 }
 
 // Totals returns the shard's.
@@ -22,6 +24,9 @@ type Tally struct {
 	States           [Dead]int64 // groups by State
 	Consumers        int64       // of them those of the consumer protocol
 	Members, Offsets int64
+
+	ShareStates  [Dead]int64 // share groups by State, which is Empty or Stable
+	ShareMembers int64
 }
 
 // Count adds groups to a tally, from a place on, while n lasts, which each of them lowers. It returns
@@ -36,6 +41,10 @@ func (s *Shard) Count(from int, n *int, t *Tally) (next int, more bool) {
 		g := s.order[from]
 		if g.elsewhere() == "" {
 			t.States[g.state()]++
+		}
+		if g.elsewhere() == shareType {
+			t.ShareStates[g.state()]++
+			t.ShareMembers += int64(len(g.shared.members))
 		}
 		if g.members != nil {
 			t.Members += int64(len(g.members.order))

@@ -38,6 +38,9 @@ func (s *Shard) AppendStored(dst []byte) []byte {
 		if g.consumer != nil {
 			dst = g.consumer.appendStored(dst, g.id)
 		}
+		if g.shared != nil {
+			dst = g.shared.appendStored(dst, g.id)
+		}
 		if g.other != nil {
 			dst = g.other.appendStored(dst, g.id)
 		}

@@ -31,7 +31,7 @@ func MaskStored(m *mask.Masks, key, value []byte) {
 	switch {
 	case kind == records.TypeMemberMetadata:
 		maskMember(m, value)
-	case records.IsConsumer(kind):
+	case records.IsConsumer(kind), records.IsShare(kind):
 	case otherKind(kind) != "":
 		clear(value)
 	case kind == keyOffset0 || kind == keyOffset:

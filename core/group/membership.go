@@ -72,6 +72,9 @@ type waiting struct {
 
 // state is the group's, also when nobody is in it.
 func (g *group) state() State {
+	if g.elsewhere() == shareType && len(g.shared.members) > 0 {
+		return Stable
+	}
 	if g.consumer != nil && len(g.consumer.order) > 0 {
 		return Stable // what a classic group would be called
 	}

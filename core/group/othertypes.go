@@ -11,23 +11,19 @@ import (
 	"odradek/core/group/records"
 )
 
-// Share groups and streams groups are served by Apache Kafka alone. In a directory of Kafka's their
-// names stay theirs: with another group of the same name Kafka could not load what is stored.
+// Streams groups are served by Apache Kafka alone. In a directory of Kafka's their names stay
+// theirs: with another group of the same name Kafka could not load what is stored.
 
 // otherGroup is such a group: what kind it is, and the keys of its records.
 type otherGroup struct {
-	kind string // share or streams, as Kafka names types
+	kind string // as Kafka names types
 	keys [][]byte
 }
 
 const (
-	shareGroup   = "share"
 	streamsGroup = "streams"
 
-	keyShareFirst    = 10
-	keyShare         = 11 // its tombstone ends the group
-	keyShareLast     = 15
-	keyStreams       = 17 // likewise
+	keyStreams       = 17 // its tombstone ends the group
 	keyStreamsFirst  = 19
 	keyStreamsTarget = 20
 	keyStreamsLast   = 23
@@ -36,10 +32,7 @@ const (
 // otherKind is the type of groups that a kind of record is of; "": of none that is served
 // elsewhere.
 func otherKind(key int16) string {
-	switch {
-	case key >= keyShareFirst && key <= keyShareLast:
-		return shareGroup
-	case key == keyStreams || key >= keyStreamsFirst && key <= keyStreamsLast:
+	if key == keyStreams || key >= keyStreamsFirst && key <= keyStreamsLast {
 		return streamsGroup
 	}
 	return ""
@@ -68,7 +61,7 @@ func (s *Shard) replayOther(kind int16, key, value []byte) {
 	if i, found := slices.BinarySearchFunc(g.other.keys, key, compareOtherKeys); found {
 		g.other.keys = slices.Delete(g.other.keys, i, i+1)
 	}
-	if kind == keyShare || kind == keyStreams || len(g.other.keys) == 0 {
+	if kind == keyStreams || len(g.other.keys) == 0 {
 		g.other = nil
 		s.forget(g)
 	}
@@ -79,7 +72,7 @@ func (s *Shard) replayOther(kind int16, key, value []byte) {
 func compareOtherKeys(a, b []byte) int {
 	rank := func(key []byte) int {
 		switch kind := int(binary.BigEndian.Uint16(key)); kind {
-		case keyStreams, keyShare:
+		case keyStreams:
 			return 2
 		case keyStreamsLast: // the topology, which Kafka forgets with the group
 			return 3
@@ -93,12 +86,16 @@ func compareOtherKeys(a, b []byte) int {
 	return bytes.Compare(a, b)
 }
 
-// elsewhere is the type of a group that only Kafka serves; "": it is none.
+// elsewhere is the type of a share group or a streams group. It is "" for classic and consumer groups.
 func (g *group) elsewhere() string {
-	if g == nil || g.other == nil || g.consumer != nil || g.metadata.known {
-		return ""
+	switch {
+	case g == nil || g.consumer != nil || g.metadata.known:
+	case g.shared != nil:
+		return shareType
+	case g.other != nil:
+		return g.other.kind
 	}
-	return g.other.kind
+	return ""
 }
 
 func (g *group) notConsumer() *refusal {
@@ -107,7 +104,7 @@ func (g *group) notConsumer() *refusal {
 
 // checkOther refuses who wants offsets of a share group: it has none.
 func (g *group) checkOther() errcode.Code {
-	if g.elsewhere() == shareGroup {
+	if g.elsewhere() == shareType {
 		return groupIDNotFound
 	}
 	return errcode.None

@@ -144,7 +144,7 @@ func TestNameThatWasTaken(t *testing.T) {
 	if code := b.code(b.send(&kmsg.DeleteGroupsRequest{Version: 2, Groups: []string{"s"}})); code != 0 {
 		t.Errorf("it is deleted with %v", code)
 	}
-	if b.shard.groups["s"].elsewhere() != shareGroup {
+	if b.shard.groups["s"].elsewhere() != shareType {
 		t.Error("the name is not the share group's again")
 	}
 }

@@ -56,6 +56,10 @@ func (s *Shard) Replay(at record.Offset, p coordinator.Producer, key, value []by
 	if records.IsConsumer(kind) {
 		return s.replayConsumer(kind, key, value)
 	}
+	if records.IsShare(kind) {
+		s.replayShare(kind, key, value)
+		return nil
+	}
 	if otherKind(kind) != "" {
 		s.replayOther(kind, key, value)
 		return nil

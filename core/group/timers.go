@@ -13,6 +13,10 @@ func (s *Shard) groupDue(in *coordinator.In, g *group, out *coordinator.Out) {
 		s.consumerDue(in, g, late, out)
 		return
 	}
+	if g.elsewhere() == shareType {
+		s.shareDue(in, g, late, out)
+		return
+	}
 	if g.members == nil {
 		return
 	}

@@ -17,7 +17,7 @@ const TransactionRaises int16 = 2
 func Supported() []FeatureRange {
 	return []FeatureRange{{Name: EligibleLeaders, Min: 0, Max: 1}, {Name: GroupVersion, Min: 0, Max: 1},
 		{Name: KRaftFeature, Min: 0, Max: KRaftDynamic}, {Name: MetadataVersion, Min: MetadataVersionMin, Max: MetadataVersionLatest},
-		{Name: TransactionVersion, Min: 0, Max: TransactionRaises}}
+		{Name: ShareVersion, Min: 0, Max: ShareDeadLetters}, {Name: TransactionVersion, Min: 0, Max: TransactionRaises}}
 }
 
 // FlushesEach is a feature by which a broker tells, in its registration, whether it flushes each message

@@ -9,7 +9,11 @@ import (
 	"odradek/core/config"
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
+	"odradek/core/image"
 )
+
+// firstShareVersion is the first version of FindCoordinator that finds share coordinators.
+const firstShareVersion = 6
 
 // topicOf returns the topic in which the coordinators of a type keep their state; "": this release has none.
 func topicOf(kind int8) string {
@@ -25,36 +29,47 @@ func MissingCoordinators(v *View, req *kmsg.FindCoordinatorRequest) string {
 	if _, made := v.Image.Topic(topic); made {
 		return ""
 	}
+	if req.CoordinatorType == config.ShareKeyType && (req.Version < firstShareVersion ||
+		v.Image.Feature(image.ShareVersion) == 0 || config.TopicBlocked(v.Image, topic) != "") {
+		return ""
+	}
 	return topic
 }
 
-// FindCoordinator names for each group or transactional id the leader of its partition of the internal topic. Share groups get an error with the reason.
+// FindCoordinator names for each group or transactional id the leader of its partition of the internal topic.
 func FindCoordinator(v *View, req *kmsg.FindCoordinatorRequest, at api.Reached) *kmsg.FindCoordinatorResponse {
 	response := req.ResponseKind().(*kmsg.FindCoordinatorResponse)
 	if req.Version < 4 {
-		told := v.coordinator(req.CoordinatorType, req.CoordinatorKey, at)
+		told := v.coordinator(req, req.CoordinatorKey, at)
 		response.ErrorCode, response.ErrorMessage, response.NodeID, response.Host, response.Port = told.ErrorCode, told.ErrorMessage, told.NodeID, told.Host, told.Port
 		return response
 	}
 	for _, key := range req.CoordinatorKeys {
-		response.Coordinators = append(response.Coordinators, v.coordinator(req.CoordinatorType, key, at))
+		response.Coordinators = append(response.Coordinators, v.coordinator(req, key, at))
 	}
 	return response
 }
 
-func (v *View) coordinator(kind int8, key string, at api.Reached) kmsg.FindCoordinatorResponseCoordinator {
+func (v *View) coordinator(req *kmsg.FindCoordinatorRequest, key string,
+	at api.Reached) kmsg.FindCoordinatorResponseCoordinator {
 	told := kmsg.NewFindCoordinatorResponseCoordinator()
 	told.Key, told.NodeID, told.Port = key, -1, -1
+	kind := req.CoordinatorType
 	topic := topicOf(kind)
-	if topic == "" && kind != config.ShareKeyType {
-		message := fmt.Sprintf("unknown coordinator type %d: use 0 for a group or 1 for a transactional ID", kind)
+	if topic == "" {
+		message := fmt.Sprintf("unknown coordinator type %d: use 0 for a group, 1 for a transactional ID or "+
+			"2 for a share partition", kind)
 		told.ErrorCode, told.ErrorMessage = int16(errcode.InvalidRequest), &message
 		return told
 	}
-	if topic == "" {
-		message := "share groups are not supported"
-		told.ErrorCode, told.ErrorMessage = int16(errcode.UnsupportedVersion), &message
-		return told
+	if kind == config.ShareKeyType {
+		group, id, partition, ok := coordinator.ParseShareKey(key)
+		if !ok || req.Version < firstShareVersion {
+			message := "finding a share coordinator needs version 6 and a key of the form GROUP:TOPIC_ID:PARTITION"
+			told.ErrorCode, told.ErrorMessage = int16(errcode.InvalidRequest), &message
+			return told
+		}
+		key = coordinator.ShareKey(group, id, partition)
 	}
 	told.ErrorCode = int16(errcode.CoordinatorNotAvailable)
 	t, ok := v.Image.Topic(topic)

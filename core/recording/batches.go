@@ -192,3 +192,13 @@ func maskTransactions(data []byte) []byte {
 		}
 	})
 }
+
+// maskShareState keeps the snapshots and updates of __share_group_state, which hold only names and offsets.
+func maskShareState(data []byte) []byte {
+	return maskRecords(data, func(key, value []byte) {
+		if len(key) < 2 || key[0] != 0 || key[1] > 1 {
+			clear(key[min(len(key), 2):])
+			clear(value)
+		}
+	})
+}

@@ -203,6 +203,8 @@ func (w *Writer) maskLoaded(data []byte) []byte {
 	}
 	if t, ok := w.image.TopicByID(id.Topic); ok && t.Name == config.TransactionsTopic {
 		return maskTransactions(data)
+	} else if ok && t.Name == config.ShareStateTopic {
+		return maskShareState(data)
 	}
 	return maskGroups(w.masks, data)
 }

@@ -19,7 +19,7 @@ func (h *Host) faultOf(s *Shard, whose string, f *fault.Fault) {
 	of, asked := s.of, s.of.requests[s.asked]
 	if asked.Request != nil {
 		if names := named(asked.Request); len(names) == 1 {
-			whose = names[0]
+			whose = of.ownerOf(names[0])
 		}
 		h.answerPart(of, s.asked, request.CoordinatorError(asked.Request, errcode.UnknownServerError))
 	}

@@ -34,12 +34,16 @@ var groupKind = coordinatorKind{
 	intercept:     (*Host).interceptGroupRequest,
 	disabled:      (*Host).groupProtocolDisabled,
 	onEnd:         func(h *Host, s *Shard) { h.groups.ended.Add(groupTotals(s)) },
+	send:          (*Host).sendGroupCall,
 	masks:         group.Masks,
 }
 
 // groupState is what the host keeps for all group shards together.
 type groupState struct {
 	ended group.Totals // of the shards that this node no longer leads
+
+	creating   bool  // __share_group_state
+	createAtMs int64 // the earliest time for the next attempt
 }
 
 func (h *Host) groupConfig() group.Config {
@@ -75,6 +79,10 @@ func (h *Host) groupProtocolDisabled(route *request.Route) bool {
 }
 
 func (h *Host) interceptGroupRequest(r *contract.Request) bool {
+	if request.RouteOf(r.Key).Protocol == request.ShareProtocol && h.Committed.Feature(image.ShareVersion) == 0 {
+		h.Answer(r, request.CoordinatorError(r.Body, errcode.UnsupportedVersion))
+		return true
+	}
 	if r.Key != api.TxnOffsetCommit {
 		return false
 	}

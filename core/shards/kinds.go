@@ -15,6 +15,7 @@ import (
 var kinds = [len(config.Coordinators)]*coordinatorKind{
 	config.GroupCoordinator:       &groupKind,
 	config.TransactionCoordinator: &transactionKind,
+	config.ShareCoordinator:       &shareKind,
 }
 
 // coordinatorKind holds everything in which the host treats kinds of coordinators differently.
@@ -52,6 +53,24 @@ type coordinatorKind struct {
 	send func(*Host, *Shard, *coordinator.Call)
 	// onEnd runs when the node stops leading a shard or reloads it.
 	onEnd func(*Host, *Shard)
+	// commitMs returns how long a response waits for its commit. The default is offsets.commit.timeout.ms.
+	commitMs func(*config.Node) int64
+	// owner converts the name by which a request is routed to coordinator.Owner of its records, if they differ.
+	owner func(name string) string
 	// masks returns the rules that keep the machine's secrets out of a recorded state.
 	masks func(*mask.Masks) []mask.Rule
+}
+
+func (k *coordinatorKind) ownerOf(name string) string {
+	if k.owner == nil {
+		return name
+	}
+	return k.owner(name)
+}
+
+func (k *coordinatorKind) commitTimeoutMs(n *config.Node) int64 {
+	if k.commitMs == nil {
+		return n.Groups.CommitMs
+	}
+	return k.commitMs(n)
 }

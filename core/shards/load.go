@@ -113,6 +113,7 @@ func replayBatch(s *Shard, b *record.Batch, whose *[]byte) error {
 		}
 		*whose = coordinator.Owner(r.Key)
 		if _, givenUp := s.of.givenUp[string(*whose)]; givenUp {
+			s.partial = true
 			continue
 		}
 		if err := s.Machine.Replay(at, by, r.Key, r.Value); err != nil {

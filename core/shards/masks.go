@@ -21,10 +21,10 @@ func Tables() (tables []any) {
 	return tables
 }
 
-// Examples has a value of each kind of machine.
+// Examples has a value of each kind of machine, and of the continuation of their calls.
 func Examples() (machines []any) {
 	for _, kind := range kinds {
 		machines = append(machines, kind.example)
 	}
-	return machines
+	return append(machines, &groupCall{})
 }

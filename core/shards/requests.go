@@ -85,7 +85,7 @@ func (h *Host) partsOf(of *coordinators, all *splitRequest) (parts []askedPart) 
 
 // served keeps apart what is given up.
 func (of *coordinators) served(name string) int32 {
-	if _, givenUp := of.givenUp[name]; givenUp {
+	if _, givenUp := of.givenUp[of.ownerOf(name)]; givenUp {
 		return 1
 	}
 	return 0

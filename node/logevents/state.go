@@ -108,6 +108,18 @@ var stateEvents = []Event{
 	{Msg: "transaction-hangs", Level: slog.LevelWarn, Fields: "topic partition producer offset meaning",
 		Description: "a transaction has exceeded the maximum timeout and blocks read_committed consumers",
 		Action:      "See [Hanging transaction](../operations/troubleshooting.md#hanging-transaction)."},
+	{Msg: "share-groups-not-served", Level: slog.LevelWarn, Fields: "topic reason meaning",
+		Description: "the __share_group_state topic cannot be created, so share groups are unavailable",
+		Action: "Start at least as many brokers as `share.coordinator.state.topic.replication.factor` requires, or " +
+			"fix the problem that the `reason` field describes."},
+	{Msg: "share-state-damaged", Level: slog.LevelWarn, Fields: "partition from to meaning",
+		Description: "records in __share_group_state are corrupt; share groups may receive records again",
+		Action: "See [Data corruption](../operations/troubleshooting.md#data-corruption). If a share group stops " +
+			"receiving records, reset its offsets."},
+	{Msg: "share-state-unreadable", Level: slog.LevelError, Fields: "partition offset reason meaning",
+		Description: "this release cannot read a record in __share_group_state; the share partitions stored in that " +
+			"partition are unavailable",
+		Action: "Run the newer release that wrote the unreadable record."},
 	{Msg: "transactions-not-served", Level: slog.LevelInfo, Fields: "topic reason meaning",
 		Description: "the __transaction_state topic cannot be created, so transactions are unavailable",
 		Action: "Start at least as many brokers as `transaction.state.log.replication.factor` requires, or fix the " +

@@ -43,7 +43,7 @@ func Key(recordType int16, names ...string) []byte {
 	return c.Written()
 }
 
-// ParseKey returns the group in a key. For the consumer record types that have one, it also returns
+// ParseKey returns the group in a key. For the record types that have one, it also returns
 // the member ID or the regular expression.
 func ParseKey(key []byte) (group, name string, err error) {
 	var recordType int16
@@ -51,7 +51,8 @@ func ParseKey(key []byte) (group, name string, err error) {
 	c.Int16(&recordType)
 	c.KeyString(&group)
 	switch recordType {
-	case TypeMemberMetadata, TypeTargetAssignment, TypeCurrentAssignment, TypeRegularExpression:
+	case TypeMemberMetadata, TypeTargetAssignment, TypeCurrentAssignment, TypeRegularExpression,
+		TypeShareMember, TypeShareTarget, TypeShareAssignment:
 		c.KeyString(&name)
 	}
 	return group, name, c.Err()

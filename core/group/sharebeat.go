@@ -1,0 +1,251 @@
+package group
+
+import (
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/config"
+	"odradek/core/coordinator"
+	"odradek/core/errcode"
+	"odradek/core/group/records"
+)
+
+const (
+	maxShareMemberID = 36 // characters
+	// maxShareTopics limits a subscription, because each change of the group visits the topics of all members.
+	maxShareTopics = 10_000
+	// shareWaitMs is the first heartbeat interval of a member that waits for the initialization of partitions.
+	shareWaitMs = 50
+)
+
+func (s *Shard) shareHeartbeat(in *coordinator.In, r *coordinator.Request, q *kmsg.ShareGroupHeartbeatRequest,
+	out *coordinator.Out) {
+	resp := &kmsg.ShareGroupHeartbeatResponse{Version: q.Version}
+	why := checkShareHeartbeat(q)
+	var m *shareMember
+	if why == nil {
+		m, why = s.admitShareMember(in, q)
+	}
+	switch {
+	case why != nil:
+	case q.MemberEpoch == -1:
+		if why = removeShareMembers(in, s.groups[q.GroupID], []*shareMember{m}, out); why == nil {
+			resp.MemberID, resp.MemberEpoch = &m.id, -1
+		}
+	default:
+		why = s.beatShareMember(in, r, m, resp, out)
+	}
+	resp.ErrorCode, resp.ErrorMessage = why.fields()
+	reply(out, r.Token, coordinator.ScopeOf(q.GroupID), resp)
+}
+
+// fields returns the error code and message of a response. A nil refusal is success.
+func (r *refusal) fields() (int16, *string) {
+	if r == nil {
+		return 0, nil
+	}
+	return int16(r.code), &r.why
+}
+
+func checkShareHeartbeat(q *kmsg.ShareGroupHeartbeatRequest) *refusal {
+	blank := func(s string) bool { return strings.TrimSpace(s) == "" }
+	switch {
+	case blank(q.MemberID) || utf8.RuneCountInString(q.MemberID) > maxShareMemberID:
+		return refuse(errcode.InvalidRequest, "MemberId must have 1 to %d characters.", maxShareMemberID)
+	case blank(q.GroupID):
+		return refuse(errcode.InvalidRequest, "GroupId can't be empty.")
+	case q.RackID != nil && blank(*q.RackID):
+		return refuse(errcode.InvalidRequest, "RackId can't be empty.")
+	case q.MemberEpoch == 0 && len(q.SubscribedTopicNames) == 0:
+		return refuse(errcode.InvalidRequest, "A member that joins must subscribe to at least one topic.")
+	case len(q.SubscribedTopicNames) > maxShareTopics:
+		return refuse(errcode.InvalidRequest, "A member can subscribe to at most %d topics.", maxShareTopics)
+	case q.MemberEpoch < -1:
+		return refuse(errcode.InvalidRequest, "MemberEpoch is invalid.")
+	}
+	return nil
+}
+
+// admitShareMember returns the sender of a heartbeat. A new member is not yet part of the group.
+func (s *Shard) admitShareMember(in *coordinator.In, q *kmsg.ShareGroupHeartbeatRequest) (*shareMember, *refusal) {
+	joins := q.MemberEpoch == 0
+	if why := checkShareBrokers(in); why != nil && joins {
+		return nil, why
+	}
+	if joins && s.groups[q.GroupID] == nil {
+		return &shareMember{}, nil
+	}
+	g, why := s.findShare(q.GroupID)
+	if why != nil {
+		return nil, why
+	}
+	sg := g.shared
+	switch m := sg.member(q.MemberID); {
+	case m != nil && q.MemberEpoch > 0 && q.MemberEpoch != m.epoch && q.MemberEpoch != m.previous:
+		return nil, refuse(fencedMemberEpoch, "The member sent epoch %d, but its epoch is %d. It must rejoin the "+
+			"group.", q.MemberEpoch, m.epoch)
+	case m != nil:
+		return m, nil
+	case !joins:
+		return nil, refuse(unknownMemberID, "Member %s is not a member of group %s.", q.MemberID, q.GroupID)
+	case len(sg.members) >= in.Config.Shares.MaxSize:
+		return nil, refuse(groupMaxSizeReached, "The share group has reached group.share.max.size, which is %d.",
+			in.Config.Shares.MaxSize)
+	case sg.operation != nil && sg.operation.client != nil:
+		return nil, shareBusy()
+	}
+	return &shareMember{}, nil
+}
+
+// checkShareBrokers rejects the cluster's first use of share groups while a broker does not implement them.
+func checkShareBrokers(in *coordinator.In) *refusal {
+	if _, exists := in.Image.Topic(config.ShareStateTopic); exists {
+		return nil
+	}
+	if why := config.TopicBlocked(in.Image, config.ShareStateTopic); why != "" {
+		return refuse(errcode.UnsupportedVersion, "%s", why)
+	}
+	return nil
+}
+
+// beatShareMember keeps a member's session alive even while the log takes no writes.
+func (s *Shard) beatShareMember(in *coordinator.In, r *coordinator.Request, m *shareMember,
+	resp *kmsg.ShareGroupHeartbeatResponse, out *coordinator.Out) *refusal {
+	q := r.Body.(*kmsg.ShareGroupHeartbeatRequest)
+	if why := s.storeShareMember(in, r, m, out); why != nil {
+		return why
+	}
+	g := s.groups[q.GroupID]
+	sg, settings := g.shared, config.ShareGroupOf(in.Config, in.Image, g.id)
+	m = sg.member(q.MemberID)
+	before := m.assigned
+	if in.Refused == errcode.None {
+		s.rebalanceShare(in, g, settings.AssignMs, out)
+		m.reconcile(in, g, q.SubscribedTopicNames != nil, out)
+		s.initializeShare(in, g, out)
+	}
+	m.deadline = in.Mono + int64(settings.SessionMs)*millisecond
+	s.wake(g, m.deadline, out)
+	resp.MemberID, resp.MemberEpoch = &m.id, m.epoch
+	resp.HeartbeatIntervalMillis = sg.nextBeat(in, settings.HeartbeatMs)
+	// A member that sends an older epoch may have missed the response with its assignment.
+	if q.SubscribedTopicNames != nil || q.MemberEpoch != m.epoch || !slices.Equal(before, m.assigned) {
+		a := &kmsg.ShareGroupHeartbeatResponseAssignment{}
+		for _, t := range byTopic(m.assigned) {
+			a.TopicPartitions = append(a.TopicPartitions,
+				kmsg.ShareGroupHeartbeatResponseAssignmentTopicPartition{TopicID: t.id, Partitions: t.partitions})
+		}
+		resp.Assignment = a
+	}
+	return nil
+}
+
+// storeShareMember writes a member's metadata if it has changed. A new subscription starts a new group epoch.
+func (s *Shard) storeShareMember(in *coordinator.In, r *coordinator.Request, m *shareMember,
+	out *coordinator.Out) *refusal {
+	q, next := r.Body.(*kmsg.ShareGroupHeartbeatRequest), m.ShareMember
+	next.ClientID, next.ClientHost = r.ClientID, r.ClientHost()
+	if q.RackID != nil {
+		next.RackID = q.RackID
+	}
+	if q.SubscribedTopicNames != nil {
+		next.Topics = sortedNames(q.SubscribedTopicNames)
+	}
+	sameTopics := slices.Equal(next.Topics, m.Topics)
+	if sameTopics && next.ClientID == m.ClientID && next.ClientHost == m.ClientHost &&
+		text(next.RackID) == text(m.RackID) {
+		return nil
+	}
+	pairs := []coordinator.Pair{sharePair(records.TypeShareMember, &next, q.GroupID, q.MemberID)}
+	if !sameTopics {
+		epoch, members := int32(firstShareEpoch), []*shareMember{{ShareMember: next}}
+		if g := s.groups[q.GroupID]; g != nil {
+			epoch, members = g.shared.epoch, append(members, g.shared.without(m)...)
+		}
+		_, hash := subscribedShareTopics(in.Image, members)
+		pairs = append(pairs, shareEpochPair(q.GroupID, epoch+1, hash))
+	}
+	return writeShare(in, q.GroupID, out, pairs...)
+}
+
+func (sg *shareGroup) without(gone ...*shareMember) []*shareMember {
+	return slices.DeleteFunc(slices.Clone(sg.members), func(m *shareMember) bool { return slices.Contains(gone, m) })
+}
+
+// reconcile moves a member straight to its target: share groups have no revocation. The target can be older than the
+// member's subscription.
+func (m *shareMember) reconcile(in *coordinator.In, g *group, subscribes bool, out *coordinator.Out) {
+	next := records.ShareAssignment{Epoch: m.epoch, PreviousEpoch: m.previous}
+	if m.epoch != g.shared.targetEpoch {
+		next.Epoch, next.PreviousEpoch = g.shared.targetEpoch, m.epoch
+	} else if !subscribes {
+		return
+	}
+	assigned := slices.DeleteFunc(slices.Clone(m.target), func(p place) bool {
+		t, ok := in.Image.TopicByID(p.topic)
+		return !ok || !reads(m.Topics, t.Name)
+	})
+	if next.Epoch != m.epoch || !slices.Equal(assigned, m.assigned) {
+		next.Assigned = storedTopics(assigned, nil)
+		writeShare(in, g.id, out, sharePair(records.TypeShareAssignment, &next, g.id, m.id))
+	}
+}
+
+// nextBeat shortens the heartbeat interval while an assignment is imminent. The longer an initialization takes, the
+// closer the interval gets to the usual one.
+func (sg *shareGroup) nextBeat(in *coordinator.In, usual int32) int32 {
+	switch {
+	case sg.waitingSince != 0:
+		return int32(min(int64(usual), max(shareWaitMs, (in.Mono-sg.waitingSince)/millisecond/4)))
+	case sg.epoch > sg.targetEpoch:
+		return min(usual, soonMs)
+	}
+	return usual
+}
+
+// removeShareMembers writes a batch for each member. Each batch has the new epoch, so any prefix is consistent.
+func removeShareMembers(in *coordinator.In, g *group, gone []*shareMember, out *coordinator.Out) *refusal {
+	sg := g.shared
+	_, hash := subscribedShareTopics(in.Image, sg.without(gone...))
+	for _, m := range gone {
+		pairs := append(shareMemberTombstones(g.id, m.id), shareEpochPair(g.id, sg.epoch+1, hash))
+		if len(sg.members) == 1 {
+			pairs, sg.waitingSince = append(pairs, shareTargetEpochPair(g.id, sg.epoch+1)), 0
+		}
+		if why := writeShare(in, g.id, out, pairs...); why != nil {
+			return why
+		}
+		sg.unusedEpoch = sg.epoch
+	}
+	return nil
+}
+
+// shareDue removes the members whose sessions have expired. It starts a full session for members that were just
+// loaded, and for all members if the timer is so late that the node must have been paused.
+func (s *Shard) shareDue(in *coordinator.In, g *group, late int64, out *coordinator.Out) {
+	if g.shared.unreadable {
+		return
+	}
+	sessionMs := config.ShareGroupOf(in.Config, in.Image, g.id).SessionMs
+	var gone []*shareMember
+	for _, m := range g.shared.members {
+		if session := int64(sessionMs) * millisecond; m.deadline == 0 || late > session/2 {
+			m.deadline = in.Mono + session
+		}
+		if m.deadline > in.Mono {
+			s.wake(g, m.deadline, out)
+		} else {
+			gone = append(gone, m)
+		}
+	}
+	if len(gone) > 0 && removeShareMembers(in, g, gone, out) != nil {
+		s.wake(g, in.Mono+retryMs*millisecond, out)
+		return
+	}
+	for _, m := range gone {
+		g.explainRemoval(in, m.id, missedSession, sessionMs)
+	}
+}

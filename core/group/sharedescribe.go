@@ -1,0 +1,156 @@
+package group
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/coordinator"
+	"odradek/core/errcode"
+	"odradek/core/image"
+)
+
+// firstOfEach removes repeated groups from a request, so that the size of the state bounds that of the response.
+func firstOfEach[T any](list []T, id func(T) string) []T {
+	seen := make(map[string]bool, len(list))
+	return slices.DeleteFunc(slices.Clone(list), func(element T) bool {
+		repeated := seen[id(element)]
+		seen[id(element)] = true
+		return repeated
+	})
+}
+
+func (s *Shard) describeShareGroups(in *coordinator.In, token uint64, q *kmsg.ShareGroupDescribeRequest,
+	out *coordinator.Out) {
+	resp := &kmsg.ShareGroupDescribeResponse{Version: q.Version}
+	for _, id := range firstOfEach(q.GroupIDs, func(id string) string { return id }) {
+		d := kmsg.NewShareGroupDescribeResponseGroup()
+		d.GroupID = id
+		switch g, why := s.findShare(id); {
+		case id == "":
+			d.ErrorCode = int16(invalidGroupID)
+		case why != nil:
+			d.ErrorCode, d.ErrorMessage = why.fields()
+		default:
+			d.GroupState, d.Assignor = g.state().String(), shareAssignor
+			d.GroupEpoch, d.AssignmentEpoch = g.shared.epoch, g.shared.targetEpoch
+			for _, m := range g.shared.members {
+				d.Members = append(d.Members, m.describe(in.Image))
+			}
+			if q.IncludeAuthorizedOperations {
+				d.AuthorizedOperations = allOperations
+			}
+		}
+		resp.Groups = append(resp.Groups, d)
+	}
+	reply(out, token, scopeOfAll(q.GroupIDs), resp)
+}
+
+func (m *shareMember) describe(img *image.Image) kmsg.ShareGroupDescribeResponseGroupMember {
+	d := kmsg.ShareGroupDescribeResponseGroupMember{MemberID: m.id, RackID: m.RackID, MemberEpoch: m.epoch,
+		ClientID: m.ClientID, ClientHost: m.ClientHost, SubscribedTopicNames: m.Topics}
+	for _, assigned := range byTopic(m.assigned) {
+		if t, ok := img.TopicByID(assigned.id); ok {
+			d.Assignment.TopicPartitions = append(d.Assignment.TopicPartitions,
+				kmsg.ShareGroupDescribeResponseGroupMemberAssignmentTopicPartition{TopicID: t.ID, Topic: t.Name,
+					Partitions: assigned.partitions})
+		}
+	}
+	return d
+}
+
+// describeShareOffsets prepares a response without offsets, which one operation for each group then fills in.
+func (s *Shard) describeShareOffsets(in *coordinator.In, token uint64, q *kmsg.DescribeShareGroupOffsetsRequest,
+	out *coordinator.Out) {
+	resp := &kmsg.DescribeShareGroupOffsetsResponse{Version: q.Version}
+	id := func(g kmsg.DescribeShareGroupOffsetsRequestGroup) string { return g.GroupID }
+	for _, asked := range firstOfEach(q.Groups, id) {
+		d := kmsg.DescribeShareGroupOffsetsResponseGroup{GroupID: asked.GroupID}
+		add := func(name string, partitions []int32) {
+			a := kmsg.DescribeShareGroupOffsetsResponseGroupTopic{Topic: name}
+			if t, ok := in.Image.Topic(name); ok {
+				a.TopicID = t.ID
+			}
+			for _, p := range partitions {
+				a.Partitions = append(a.Partitions,
+					kmsg.DescribeShareGroupOffsetsResponseGroupTopicPartition{Partition: p, StartOffset: -1, Lag: -1})
+			}
+			d.Topics = append(d.Topics, a)
+		}
+		for _, t := range asked.Topics {
+			add(t.Topic, t.Partitions)
+		}
+		if g, why := s.findShare(asked.GroupID); why == nil && asked.Topics == nil {
+			for _, initialized := range byTopic(g.shared.initialized) {
+				if t, ok := in.Image.TopicByID(initialized.id); ok {
+					add(t.Name, initialized.partitions)
+				}
+			}
+		}
+		resp.Groups = append(resp.Groups, d)
+	}
+	s.readNextShareOffsets(in, newShareClient(in, token, q, resp), out)
+}
+
+func (s *Shard) readNextShareOffsets(in *coordinator.In, c *shareClient, out *coordinator.Out) {
+	resp := c.response.(*kmsg.DescribeShareGroupOffsetsResponse)
+	for ; c.at < len(resp.Groups); c.at++ {
+		d := &resp.Groups[c.at]
+		var set []place
+		for _, a := range d.Topics {
+			t, _ := in.Image.TopicByID(a.TopicID)
+			for _, p := range a.Partitions {
+				if hasPartition(t, p.Partition) {
+					set = append(set, place{t.ID, p.Partition})
+				}
+			}
+		}
+		switch {
+		case len(set) == 0 || s.groups[d.GroupID].elsewhere() != shareType:
+		case len(s.operations) >= maxShareOperations:
+			d.Topics = nil
+			d.ErrorCode, d.ErrorMessage = shareBusy().fields()
+		default:
+			op := newShareOperation(d.GroupID, readSummaries, sortedPlaces(set), c)
+			s.addShareOperation(in, op)
+			s.setTimer(op.id, in.Mono+soon, out)
+			return
+		}
+	}
+	reply(out, c.token, coordinator.AllScopes, resp)
+}
+
+func hasPartition(t *image.Topic, partition int32) bool {
+	return t != nil && partition >= 0 && int(partition) < len(t.Partitions)
+}
+
+func (t *shareTask) hasLag() bool { return t.start >= 0 && t.completed >= 0 }
+
+// shareOffsetsRead continues with the end offsets after the summaries, and with the next group after those.
+func (s *Shard) shareOffsetsRead(in *coordinator.In, op *shareOperation, resp *kmsg.DescribeShareGroupOffsetsResponse,
+	out *coordinator.Out) {
+	if op.step == readSummaries {
+		op.step = readEndOffsets
+		for i := range op.tasks {
+			if t := &op.tasks[i]; t.hasLag() {
+				t.code = errcode.LeaderNotAvailable
+			}
+		}
+		s.addShareOperation(in, op)
+		s.shareRound(in, op, out)
+		return
+	}
+	for _, a := range resp.Groups[op.client.at].Topics {
+		for i := range a.Partitions {
+			p := &a.Partitions[i]
+			if t := op.task(a.TopicID, p.Partition); t != nil {
+				p.StartOffset, p.LeaderEpoch = t.start, t.leaderEpoch
+				if p.ErrorCode, p.ErrorMessage = op.failure(t).fields(); t.end >= 0 {
+					p.Lag = max(t.end-t.start-int64(t.completed), 0)
+				}
+			}
+		}
+	}
+	op.client.at++
+	s.readNextShareOffsets(in, op.client, out)
+}

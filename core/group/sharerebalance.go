@@ -1,0 +1,121 @@
+package group
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"github.com/cespare/xxhash/v2"
+
+	"odradek/core/coordinator"
+	"odradek/core/errcode"
+	"odradek/core/group/records"
+	"odradek/core/image"
+	"odradek/core/record"
+)
+
+// shareView caches what follows from a group's subscriptions and the metadata, so that a heartbeat in a stable group
+// does not visit other members.
+type shareView struct {
+	image          record.Offset
+	hash           int64
+	ready, missing []place // subscribed partitions that are initialized, and those that are not
+	covered        bool    // the targets consist of exactly the ready partitions
+}
+
+// subscribedShareTopics returns the existing topics of the members, and a hash of their IDs and sizes.
+func subscribedShareTopics(img *image.Image, members []*shareMember) (ids []record.UUID, hash int64) {
+	seen := map[record.UUID]bool{}
+	for i, m := range members {
+		if i > 0 && slices.Equal(m.Topics, members[i-1].Topics) {
+			continue
+		}
+		for _, name := range m.Topics {
+			if t, ok := img.Topic(name); ok && !seen[t.ID] {
+				seen[t.ID], ids = true, append(ids, t.ID)
+				hash += int64(xxhash.Sum64(binary.BigEndian.AppendUint32(t.ID[:], uint32(len(t.Partitions)))))
+			}
+		}
+	}
+	return ids, hash
+}
+
+func (sg *shareGroup) viewAt(img *image.Image) *shareView {
+	if sg.view != nil && sg.view.image == img.Offset() {
+		return sg.view
+	}
+	ids, hash := subscribedShareTopics(img, sg.members)
+	if sg.view == nil || sg.view.hash != hash {
+		v := &shareView{hash: hash}
+		v.ready, v.missing = splitPlaces(allPlaces(img, ids), sg.initialized)
+		var targets []place
+		for _, m := range sg.members {
+			targets = append(targets, m.target...)
+		}
+		v.covered, sg.view = slices.Equal(sortedPlaces(targets), v.ready), v
+	}
+	sg.view.image = img.Offset()
+	return sg.view
+}
+
+// rebalanceShare starts a new group epoch if the assignable partitions have changed, and computes the targets of the
+// current epoch. If a write fails, the next heartbeat retries.
+func (s *Shard) rebalanceShare(in *coordinator.In, g *group, intervalMs int32, out *coordinator.Out) {
+	sg := g.shared
+	v := sg.viewAt(in.Image)
+	if v.hash != sg.hash || !v.covered && sg.targetEpoch >= sg.epoch {
+		writeShare(in, g.id, out, shareEpochPair(g.id, sg.epoch+1, v.hash))
+	}
+	recent := sg.assignedAt != 0 && in.Mono < sg.assignedAt+int64(intervalMs)*millisecond
+	if sg.targetEpoch >= sg.epoch || recent && len(sg.members) > s.config.LargeAbove {
+		return
+	}
+	var pairs []coordinator.Pair
+	for i, target := range assignShares(in.Image, sg.members, v.ready) {
+		if m := sg.members[i]; !slices.Equal(target, m.target) {
+			p := sharePair(records.TypeShareTarget, &records.TargetAssignment{Topics: storedTopics(target, nil)}, g.id,
+				m.id)
+			if pairs = append(pairs, p); in.Refusal(p) != errcode.None {
+				return
+			}
+		}
+	}
+	writeInParts(in, g.scope, append(pairs, shareTargetEpochPair(g.id, sg.epoch)), out)
+	v.covered, sg.assignedAt = true, in.Mono
+	s.totals.ShareRebalances++
+}
+
+// initializeShare asks the share coordinators to create the state of newly subscribed partitions.
+func (s *Shard) initializeShare(in *coordinator.In, g *group, out *coordinator.Out) {
+	sg := g.shared
+	missing := sg.viewAt(in.Image).missing
+	if len(missing) == 0 {
+		sg.waitingSince = 0
+		return
+	}
+	if sg.waitingSince == 0 {
+		sg.waitingSince = in.Mono
+	}
+	if sg.operation == nil {
+		op := newShareOperation(g.id, initializeState, missing, nil)
+		s.changeShareState(in, op, out, sg.beginInitializing(missing).pair(in.Image, g.id))
+	}
+}
+
+// shareInitialized stores the outcome of an initialization. The next heartbeat assigns the partitions.
+func (s *Shard) shareInitialized(in *coordinator.In, op *shareOperation, out *coordinator.Out) *refusal {
+	sg := s.groups[op.group].shared
+	var done []place
+	fenced := false
+	for _, t := range op.tasks {
+		if fenced = fenced || t.code == errcode.FencedStateEpoch; t.code == errcode.None {
+			done = append(done, t.place)
+		}
+	}
+	if fenced { // a Kafka broker has state of an earlier group of this name, and only a higher epoch replaces it
+		writeShare(in, op.group, out, shareEpochPair(op.group, sg.epoch+1, sg.hash))
+	}
+	if len(done) == 0 {
+		return nil
+	}
+	return writeShare(in, op.group, out, sg.endInitializing(done).pair(in.Image, op.group))
+}

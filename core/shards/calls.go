@@ -1,0 +1,60 @@
+package shards
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/config"
+	"odradek/core/contract"
+	"odradek/core/coordinator"
+	"odradek/core/env"
+	"odradek/core/lifecycle"
+)
+
+// groupCall is a request of a group coordinator to a share coordinator or a partition leader.
+type groupCall struct {
+	of   *Shard
+	call uint64
+}
+
+// createAgainMs is the least time between two attempts to create __share_group_state.
+const createAgainMs = 2000
+
+// sendGroupCall sends a call to the leader of its partition. Without a leader there is no response, and the machine
+// retries.
+func (h *Host) sendGroupCall(s *Shard, call *coordinator.Call) {
+	leader, ok := h.ReachableLeader(call.Topic, call.Partition)
+	if !ok {
+		if _, exists := h.Committed.Topic(call.Topic); !exists && call.Topic == config.ShareStateTopic {
+			h.createShareTopic()
+		}
+		h.events = append(h.events, shardEvent{of: s, call: call.ID})
+		return
+	}
+	addr, _ := h.BrokerAddress(leader)
+	h.Call(leader, addr, contract.LaneMarkers, call.Body,
+		env.Continuation{Kind: env.CallOfGroup, Whose: &groupCall{s, call.ID}})
+}
+
+// OnGroupCallAnswered passes a response, or nil, to the shard that made the call.
+func (h *Host) OnGroupCallAnswered(whose any, resp kmsg.Response) {
+	c := whose.(*groupCall)
+	h.events = append(h.events, shardEvent{of: c.of, call: c.call, answer: resp})
+}
+
+func (h *Host) createShareTopic() {
+	if h.groups.creating || h.NowMs() < h.groups.createAtMs ||
+		config.TopicBlocked(h.Committed, config.ShareStateTopic) != "" {
+		return
+	}
+	h.groups.creating = true
+	if f, answer := h.lifecycle.Send(nil, h.CreateCoordinators(config.ShareStateTopic), lifecycle.AutoCreateTimeoutMs,
+		env.Continuation{Kind: env.ForwardShareTopic}); f != nil {
+		h.OnShareTopicMade(answer)
+	}
+}
+
+// OnShareTopicMade takes the controller's response to the creation of __share_group_state.
+func (h *Host) OnShareTopicMade(answer kmsg.Response) {
+	h.groups.creating, h.groups.createAtMs = false, h.NowMs()+createAgainMs
+	h.CoordinatorsMade(config.ShareStateTopic, answer)
+}
