@@ -48,6 +48,10 @@ func (c *Core) onAnswered(ev *contract.Event) {
 		c.shards.OnProducerIDs(resp)
 	case env.CallOfGroup:
 		c.shards.OnGroupCallAnswered(whose, resp)
+	case env.CallSharePartitions:
+		c.sharing.OnStateAnswered(whose.(uint64), resp)
+	case env.CallDeadLetters:
+		c.sharing.OnProduced(whose.(uint64), resp)
 	case env.CallVerify:
 		c.leader.OnVerified(whose.(uint64), resp)
 	case env.CallMarkers:
@@ -81,6 +85,8 @@ func (c *Core) forwarded(f *lifecycle.Forwarded, answer kmsg.Response) {
 		c.lifecycle.AnswerForwarded(f, answer)
 	case env.ForwardAutoCreate:
 		c.lifecycle.AwaitTopics(f.Request, f.Then.Whose.([]string))
+	case env.ForwardDeadLetterTopic:
+		c.sharing.OnTopicCreated(f.Then.Whose.(string), answer)
 	case env.ForwardCoordinators:
 		topic := f.Then.Whose.(string)
 		c.shards.CoordinatorsMade(topic, answer)

@@ -8,6 +8,7 @@ func (c *Core) leaveDeposed() {
 	if c.metadata.Quorum == nil || c.Stop != env.Serving || !c.CancelDeposed(c.metadata.Quorum.LeaderID()) {
 		return
 	}
+	c.sharing.Reroute()
 	c.leader.RerouteVerifications()
 	c.shards.RerouteMarkers()
 }

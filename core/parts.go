@@ -11,6 +11,7 @@ import (
 	"odradek/core/metadata"
 	"odradek/core/replica"
 	"odradek/core/shards"
+	"odradek/core/sharing"
 )
 
 // newParts makes the parts of a node, from the lowest up.
@@ -26,5 +27,6 @@ func newParts() *Core {
 	c.follower = follower.New(env, c.logdir, c.lifecycle, c.replica, c.leader)
 	c.assignment = assignment.New(env, c.logdir, c.replica, c.leader, c.follower)
 	c.shards = shards.New(env, c.logdir, c.lifecycle, c.replica, c.leader)
+	c.sharing = sharing.New(env, c.lifecycle, c.replica)
 	return c
 }

@@ -15,6 +15,7 @@ import (
 	"odradek/core/recording"
 	"odradek/core/recording/values"
 	"odradek/core/shards"
+	"odradek/core/sharing"
 )
 
 // A core is data and nothing else, so it can be written down between two Steps and go on elsewhere. A
@@ -33,7 +34,7 @@ func stateGraph() *values.Graph[Core] {
 // AppendState writes all that the core knows, masked as its events are. It returns
 // values.ErrTooLarge, and soon, where that takes more than most bytes.
 func (c *Core) AppendState(dst []byte, m *mask.Masks, most int) ([]byte, error) {
-	return stateGraph().Append(dst, c, slices.Concat(recording.Rules(m), shards.Masks(m),
+	return stateGraph().Append(dst, c, slices.Concat(recording.Rules(m), shards.Masks(m), sharing.Masks(),
 		metadata.Masks(func(b []byte) []byte { return recording.MaskMetadata(m, b) }), []mask.Rule{
 			mask.Of(func(w *quota.Who) { w.User = m.User(w.User) }),
 			mask.Of(func(x *controller.TokenIndex) { *x = controller.TokenIndex{} }), // made again of the image

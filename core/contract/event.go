@@ -194,6 +194,9 @@ func (r *Request) Reached() api.Reached { return api.Reached{Listener: r.Listene
 // Located answers a Locate job, partition by partition in its order.
 type Located struct {
 	Partitions []LocatedPartition
+
+	Batches     []stream.BatchInfo // of a JobListBatches: consecutive offsets. Partitions has its error
+	DeadLetters *DeadLetterBatch   // of a JobDeadLetters
 }
 
 // LocatedPartition is where the asked batches lie. Err is CORRUPT_MESSAGE, OFFSET_OUT_OF_RANGE or KAFKA_STORAGE_ERROR, or None.

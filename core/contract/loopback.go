@@ -1,6 +1,8 @@
 package contract
 
 import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/api"
 )
 
@@ -21,6 +23,9 @@ func (l *Loopback) Request(call *Call) Event {
 	l.calls[l.last] = &kept
 	r := &Request{Conn: LoopbackConn, Correlation: l.last, Key: api.Key(call.Body.Key()),
 		Version: call.Body.GetVersion(), Body: call.Body}
+	if produce, ok := call.Body.(*kmsg.ProduceRequest); ok {
+		r.Produce, r.Body = ownProduce(produce), nil
+	}
 	if call.For != nil {
 		r.Subject, r.ClientID, r.Enveloped = call.For.Subject, call.For.ClientID, true
 	}
@@ -35,6 +40,9 @@ func (l *Loopback) Answer(reply *Reply) Event {
 		panic("invariant: received a response to a request that this node did not send")
 	}
 	delete(l.calls, reply.Correlation)
+	if reply.Produce != nil {
+		return Event{Kind: EvAnswered, Call: call.ID, Answer: ownProduced(reply.Produce)}
+	}
 	reply.Body.SetVersion(call.Body.GetVersion())
 	return Event{Kind: EvAnswered, Call: call.ID, Answer: reply.Body}
 }

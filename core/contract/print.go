@@ -135,6 +135,7 @@ func (ev *Event) Append(dst []byte) []byte {
 		l.num("version", int64(ev.Version))
 	case EvLocated:
 		ev.Located.print(&l, ev.Job)
+		ev.Located.printShare(&l)
 	case EvLoaded:
 		l.word("Loaded")
 		l.num("job", int64(ev.Job))

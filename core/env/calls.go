@@ -34,6 +34,9 @@ const (
 	CallMarkers                                    // markers of transactions, by bundle
 	CallMend                                       // batches that are damaged here
 	CallOfGroup                                    // a group coordinator's request about share partitions
+
+	CallSharePartitions // reads and writes of share partition state, by bundle
+	CallDeadLetters     // a batch of dead letters, by bundle
 )
 
 // Bytes that were loaded.
@@ -52,6 +55,8 @@ const (
 	ForwardCoordinators                  // a topic of coordinators is made, for who looks for one
 	ForwardGroupsTopic                   // likewise, for AddOffsetsToTxn
 	ForwardShareTopic                    // __share_group_state is created for a group coordinator
+
+	ForwardDeadLetterTopic // the dead-letter topic of a share group, by group ID
 )
 
 // Call is a request to another node, or to this one.

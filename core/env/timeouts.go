@@ -26,7 +26,7 @@ func LaneTimeout(cfg *config.Node, lane contract.Lane) config.Timeout {
 		// The controller is silent until the change is committed, and a second attempt would find
 		// that the topic exists. The quorum detects a dead controller, and the call is canceled.
 		return config.Timeout{FirstMs: t.Controller.MaxMs, MaxMs: t.Controller.MaxMs}
-	case contract.LaneVerify, contract.LaneMarkers:
+	case contract.LaneVerify, contract.LaneMarkers, contract.LaneShare, contract.LaneDeadLetters:
 		return t.Broker
 	}
 	return t.Replica

@@ -44,6 +44,9 @@ const (
 	TimerMoves                            // moves between directories that could not go on
 	TimerScrub                            // the next piece to read, or the next look for one
 	TimerMend                             // a mend has paused
+
+	TimerShareRequest   // a ShareFetch or ShareAcknowledge has waited long enough
+	TimerSharePartition // a lock, delay or retry of a share partition
 )
 
 // OfOne reports whether a deadline is that of one request, log or client. The others come again and

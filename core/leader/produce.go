@@ -192,6 +192,7 @@ func (l *Leader) CompleteDelayed(rep *replica.Replica, facts *partition.Facts) {
 			rep.Listener.OnHighWatermarkUpdated()
 		}
 		l.replica.SwapHeld(rep)
+		l.replica.SharedChanged(rep)
 	}
 }
 

@@ -22,7 +22,7 @@ var shareFetchSpec = Spec{
 	Shape: Shape{Text().OrNull(0), Text().OrNull(0), Fixed(4), Fixed(4), Fixed(4), Fixed(4), Fixed(4), Fixed(4),
 		Fixed(1).Since(2), Fixed(1).Since(2), acknowledgedTopics, Array(Fixed(16), List(Fixed(4)))},
 	Needs:      consumesShared,
-	Authorize:  onShareSession(func(q *kmsg.ShareFetchRequest) *string { return q.GroupID }),
+	Authorize:  authorizeShareFetch,
 	LightBytes: memberLightBytes,
 	Errors:     one(func(r *kmsg.ShareFetchResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
@@ -31,15 +31,27 @@ var shareAcknowledgeSpec = Spec{
 	Key:        api.ShareAcknowledge,
 	Shape:      Shape{Text().OrNull(0), Text().OrNull(0), Fixed(4), Fixed(1).Since(2), acknowledgedTopics},
 	Needs:      consumesShared,
-	Authorize:  onShareSession(func(q *kmsg.ShareAcknowledgeRequest) *string { return q.GroupID }),
+	Authorize:  authorizeShareAcknowledge,
 	LightBytes: memberLightBytes,
 	Errors:     one(func(r *kmsg.ShareAcknowledgeResponse, v Visit) { v(&r.ErrorCode, nil) }),
 }
 
-// onShareSession authorizes the group. The handler authorizes the topics, because a request does not name all
-// partitions of its session.
-func onShareSession[Q kmsg.Request](name func(Q) *string) Authorizer {
-	return func(j *Judge, s *Spec, req kmsg.Request) (kmsg.Response, After) {
-		return j.whole(s, s.Needs[:1], req, orEmpty(name(req.(Q)))), nil
+// authorizeShareFetch authorizes the group, and checks the topics only for the audit log. The handler denies them,
+// because a request does not name all partitions of its session.
+func authorizeShareFetch(j *Judge, s *Spec, req kmsg.Request) (kmsg.Response, After) {
+	q := req.(*kmsg.ShareFetchRequest)
+	refused := j.whole(s, s.Needs[:1], req, orEmpty(q.GroupID))
+	for i := 0; refused == nil && i < len(q.Topics); i++ {
+		j.hasTopic(&s.Needs[1], "", q.Topics[i].TopicID)
 	}
+	return refused, nil
+}
+
+func authorizeShareAcknowledge(j *Judge, s *Spec, req kmsg.Request) (kmsg.Response, After) {
+	q := req.(*kmsg.ShareAcknowledgeRequest)
+	refused := j.whole(s, s.Needs[:1], req, orEmpty(q.GroupID))
+	for i := 0; refused == nil && i < len(q.Topics); i++ {
+		j.hasTopic(&s.Needs[1], "", q.Topics[i].TopicID)
+	}
+	return refused, nil
 }

@@ -11,7 +11,8 @@ const RingSize = 64
 type tailBatch struct {
 	base, next record.Offset
 	segment    record.Offset
-	pos        Pos
+	stamp      record.UnixMillis
+	pos        int32 // a segment that grows is smaller than segment.bytes
 	size       int32
 	total      int64
 }
@@ -28,7 +29,8 @@ func (r *Ring) at(i int) *tailBatch { return &r.entries[(r.first+i)%len(r.entrie
 
 // Push remembers a batch at the log end.
 func (r *Ring) Push(b *record.Batch, segment record.Offset, pos Pos) {
-	t := tailBatch{base: b.BaseOffset, next: b.NextOffset(), segment: segment, pos: pos, size: b.Size, total: r.total}
+	t := tailBatch{base: b.BaseOffset, next: b.NextOffset(), segment: segment, pos: int32(pos), size: b.Size,
+		stamp: b.MaxTimestamp, total: r.total}
 	r.total += int64(b.Size)
 	if len(r.entries) < RingSize {
 		r.entries = append(r.entries, t)
@@ -108,11 +110,12 @@ func (r *Ring) Extents(dst []Extent, id ID, from, limit record.Offset, maxBytes 
 			break
 		}
 		sum += int64(t.size)
-		if k := len(dst) - 1; k >= 0 && sum > int64(t.size) && dst[k].Base == t.segment && dst[k].Pos+Pos(dst[k].Len) == t.pos {
+		if k := len(dst) - 1; k >= 0 && sum > int64(t.size) && dst[k].Base == t.segment &&
+			dst[k].Pos+Pos(dst[k].Len) == Pos(t.pos) {
 			dst[k].Len += t.size
 			continue
 		}
-		dst = append(dst, Extent{Stream: id, Base: t.segment, Pos: t.pos, Len: t.size})
+		dst = append(dst, Extent{Stream: id, Base: t.segment, Pos: Pos(t.pos), Len: t.size})
 	}
 	return dst, sum
 }

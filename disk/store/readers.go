@@ -6,6 +6,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/stream"
 	"odradek/disk/segment"
+	"odradek/disk/segment/sharejobs"
 )
 
 // jobQueue holds jobs that no reader has taken up. Its length is bounded by the requests that connections admit: each has at most one job.
@@ -78,7 +79,7 @@ func (s *Store) read() {
 			s.complete([]contract.Event{s.laneOfSlot(&job.Slot).dir.LoadSlot(&job)})
 			continue
 		}
-		s.complete([]contract.Event{segment.Answer(&job, s.viewed, s.codec)})
+		s.complete([]contract.Event{sharejobs.Answer(&job, s.viewed, s.codec)})
 	}
 }
 

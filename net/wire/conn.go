@@ -140,7 +140,9 @@ func (c *Conn) Info() Info { return c.info }
 func (c *Conn) InFlight() int { return len(c.slots) - c.head }
 
 // Fetching reports whether what is in flight is a Fetch: it may be parked for as long as its client likes, and nothing is lost with it.
-func (c *Conn) Fetching() bool { return c.InFlight() > 0 && c.slots[c.head].key == api.Fetch }
+func (c *Conn) Fetching() bool {
+	return c.InFlight() > 0 && (c.slots[c.head].key == api.Fetch || c.slots[c.head].key == api.ShareFetch)
+}
 
 // CanRead reports whether some request could be taken: only then is more read.
 func (c *Conn) CanRead() bool { return c.Admits(api.Produce) }
@@ -456,6 +458,8 @@ func (c *Conn) encode(s *slot) {
 	case r.Fetch != nil:
 		out = slices.Grow(out, 64*len(r.Fetch.Partitions))
 		out, cuts, beyond = appendFetchResponse(out, cuts, r.Fetch, s.version, r.ThrottleMs)
+	case len(r.Records) > 0:
+		out, cuts, beyond = appendShareFetchResponse(out, cuts, r)
 	case r.Body != nil:
 		r.Body.SetVersion(s.version)
 		if t, ok := r.Body.(kmsg.SetThrottleResponse); ok && r.ThrottleMs != 0 {

@@ -449,6 +449,8 @@ func leastVersion(body kmsg.Request) int16 {
 		}
 	case *kmsg.FetchSnapshotRequest:
 		return 0
+	case *kmsg.WriteShareGroupStateRequest:
+		return 0 // version 1 only adds the count from which lag is computed
 	case *kmsg.BrokerHeartbeatRequest:
 		return 1 // who does not take version 2 has no metadata.version at which directories are cordoned
 	case *kmsg.WriteTxnMarkersRequest:

@@ -55,6 +55,9 @@ func (c *Conn) meter(env *Env, f Frame, v *Verdict) {
 	if fetch := v.Request.Fetch; fetch != nil {
 		fetch.MaxBytes = env.Quotas.FetchBytes(who, fetch.MaxBytes)
 	}
+	if fetch, ok := v.Request.Body.(*kmsg.ShareFetchRequest); ok {
+		fetch.MaxBytes = env.Quotas.FetchBytes(who, fetch.MaxBytes)
+	}
 }
 
 // charge counts a request that is answered, and returns how long its client is to wait: the longest
@@ -66,6 +69,8 @@ func (s *slot) charge() (throttleMs int32) {
 		throttleMs = b.meter.Charge(b.table, quota.Produce, b.who, b.bytes)
 	case r.Fetch != nil && b.table.Has(quota.Fetch):
 		throttleMs = b.meter.Charge(b.table, quota.Fetch, b.who, fetchedBytes(r.Fetch))
+	case s.key == api.ShareFetch && b.table.Has(quota.Fetch):
+		throttleMs = b.meter.Charge(b.table, quota.Fetch, b.who, shareFetchedBytes(r))
 	case s.key == api.CreateTopics || s.key == api.DeleteTopics || s.key == api.CreatePartitions:
 		if throttleMs, _ = r.Body.(kmsg.ThrottleResponse).Throttle(); throttleMs > 0 { // the controller has counted
 			b.meter.Told(b.table, quota.Mutation, b.who, throttleMs)

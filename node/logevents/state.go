@@ -98,6 +98,14 @@ var stateEvents = []Event{
 		Description: "the __consumer_offsets topic cannot be created, so consumer groups are unavailable",
 		Action: "Start at least as many brokers as `offsets.topic.replication.factor` requires, or fix the " +
 			"problem that the `reason` field describes."},
+	{Msg: "dead-letters-lost", Level: slog.LevelWarn, Fields: "group topic partition reason",
+		Description: "a share group archived records without dead letters because its dead-letter topic is " +
+			"misconfigured",
+		Action: "Fix the problem that the `reason` field describes. To keep such records instead, set " +
+			"`odradek.share.dlq.required=true` on the group."},
+	{Msg: "dead-letters-blocked", Level: slog.LevelWarn, Fields: "group topic partition reason",
+		Description: "the broker cannot write a share group's dead letters; it keeps the records and retries",
+		Action:      "Fix the problem that the `reason` field describes before the records fill the group's window."},
 	{Msg: "groups-damaged", Level: slog.LevelWarn, Fields: "partition from to meaning",
 		Description: "records in __consumer_offsets are corrupt; affected groups resume from older offsets",
 		Action:      "See [Data corruption](../operations/troubleshooting.md#data-corruption)."},

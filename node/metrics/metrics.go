@@ -113,6 +113,10 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 	c.recent.send(&s)
 	s.groups(&look.Groups, c.whole)
 	s.transactions(&look.Transactions)
+	s.shareCoordinators(&look.Groups, &look.ShareCoordinators)
+	s.shareRequests(&look.ShareStats)
+	s.shareOutcomes(&look.ShareStats)
+	s.sharePartitions(look.SharePartitions, c.whole)
 	s.topics(c.whole)
 	s.quotas(c.whole)
 }

@@ -50,6 +50,8 @@ func newComplete(t *testing.T) *complete {
 	return &complete{still{img: img, look: runtime.Look{
 		Partitions: []core.PartitionState{{Stream: stream.ID{Topic: id}, Topic: "orders", Leading: true}},
 		Groups:     core.GroupsState{Shards: []core.ShardState{{State: "active"}}},
+
+		SharePartitions: []core.SharePartitionState{{Group: "workers", Topic: "orders"}},
 	}}}
 }
 

@@ -25,6 +25,8 @@ type inspection struct {
 	groups   core.ShardPlace
 	counted  bool // the groups are all counted
 	txns     core.ShardPlace
+	tallied  bool   // the transactional IDs are all counted
+	shares   uint64 // position among the share partitions
 	out      Look
 	done     chan Look
 }
@@ -38,6 +40,10 @@ type Look struct {
 	Groups     core.GroupsState
 
 	Transactions core.TransactionsState
+
+	ShareStats        core.ShareStats
+	ShareCoordinators core.ShareCoordinatorState
+	SharePartitions   []core.SharePartitionState
 }
 
 // Inspect looks at each replica, in slices of turns.
@@ -81,11 +87,17 @@ func (n *Node) inspect() {
 		i.groups, more = n.core.InspectGroups(i.groups, groupsPerTurn, &i.out.Groups)
 		i.counted = !more
 	}
-	if i.counted {
+	if i.counted && !i.tallied {
 		i.txns, more = n.core.InspectTransactions(i.txns, groupsPerTurn, &i.out.Transactions)
+		i.tallied = !more
+	}
+	if i.tallied {
+		i.out.SharePartitions, i.shares = n.core.InspectShares(i.shares, inspectedPerTurn, i.out.SharePartitions)
+		i.out.ShareStats, more = n.core.ShareStats(), i.shares != 0
 	}
 	if !more {
 		i.out.Quorum, i.out.ISR, i.out.Upkeep = n.core.Quorum(), n.core.ISRChanges(), n.core.Upkeep()
+		i.out.ShareCoordinators = n.core.InspectShareCoordinators()
 		i.done <- i.out
 		n.inspecting = nil
 	}

@@ -117,7 +117,7 @@ func (n *Node) answered(answers []wire.PeerAnswer) {
 func (n *Node) newLane(id laneID) *peerLane {
 	l := new(peerLane)
 	var frames *tcp.Frames
-	if id.lane >= contract.LaneFetch { // what comes there goes to a log's file at once
+	if id.lane.Fetches() { // what comes there goes to a log's file at once
 		frames = n.frames
 	}
 	l.Lane = tcp.NewLane(tcp.LaneConfig{
@@ -170,7 +170,7 @@ func answerMax(cfg *config.Node, l contract.Lane) int {
 	switch {
 	case l == contract.LaneQuorum:
 		asked = int(cfg.Quorum.FetchMaxBytes)
-	case l >= contract.LaneFetch, l == contract.LaneMend:
+	case l.Fetches(), l == contract.LaneMend:
 		asked = int(cfg.Replication.ResponseMaxBytes) + int(cfg.RequestMaxBytes)
 	}
 	return asked + answerRoom

@@ -44,7 +44,7 @@ func (n *Node) callPeer(call *contract.Call) {
 	}
 	if l == nil {
 		var pool wire.Pool
-		if call.Lane >= contract.LaneFetch {
+		if call.Lane.Fetches() {
 			pool = p.pool
 		}
 		l = &PeerLane{n: n, life: n.Life, place: len(p.Peers), To: call.Node, Lane: call.Lane,

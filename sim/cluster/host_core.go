@@ -235,28 +235,25 @@ func (n *Node) readExtents() [][][]byte {
 	}
 	out := make([][][]byte, len(replies))
 	for i := range replies {
-		f := replies[i].Fetch
-		if f == nil || n.P.Conns[replies[i].Conn] == nil {
+		if n.P.Conns[replies[i].Conn] == nil {
 			continue
 		}
-		for j := range f.Partitions {
-			for _, x := range f.Partitions[j].Extents {
-				view, ok := n.view(x.Stream)
-				file, found := view.File(x)
-				if !ok || !found {
-					panic(fmt.Sprintf("invariant: a response refers to segment %d of log %s, which does not exist",
-						x.Base, x.Stream))
-				}
-				b := make([]byte, x.Len)
-				if _, err := file.ReadAt(b, int64(x.Pos)); err != nil {
-					if n.Cut {
-						return out
-					}
-					panic(fmt.Sprintf("invariant: a response refers to the segment range %s/%d@%d+%d, which cannot "+
-						"be read: %v", x.Stream, x.Base, x.Pos, x.Len, err))
-				}
-				out[i] = append(out[i], b)
+		for x := range replies[i].Extents {
+			view, ok := n.view(x.Stream)
+			file, found := view.File(x)
+			if !ok || !found {
+				panic(fmt.Sprintf("invariant: a response refers to segment %d of log %s, which does not exist",
+					x.Base, x.Stream))
 			}
+			b := make([]byte, x.Len)
+			if _, err := file.ReadAt(b, int64(x.Pos)); err != nil {
+				if n.Cut {
+					return out
+				}
+				panic(fmt.Sprintf("invariant: a response refers to the segment range %s/%d@%d+%d, which cannot "+
+					"be read: %v", x.Stream, x.Base, x.Pos, x.Len, err))
+			}
+			out[i] = append(out[i], b)
 		}
 	}
 	return out

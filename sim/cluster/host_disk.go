@@ -8,6 +8,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/segment"
+	"odradek/disk/segment/sharejobs"
 )
 
 // Lane names events that must not overtake one another: the Written of a stream, its Durable, the requests of a connection.
@@ -349,7 +350,7 @@ func (n *Node) job(id contract.JobID) {
 		if job.Slot.Name != "" {
 			ev = p.Dirs[job.Slot.Dir].Dir.LoadSlot(&job)
 		} else {
-			ev = segment.Answer(&job, n.viewed, n.codec())
+			ev = sharejobs.Answer(&job, n.viewed, n.codec())
 		}
 		if !n.Cut {
 			n.W.After(n.W.Opt.Core.Draw(&n.RNG), Event{Kind: EvCore, Who: n.ID, Life: n.Life, Core: n.W.eventOf(ev)})

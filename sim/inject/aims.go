@@ -30,7 +30,7 @@ func (w *Injector) takeAim(n *cluster.Node) {
 		call := &n.P.Fx.Calls[i]
 		switch call.Body.(type) {
 		case *kmsg.FetchRequest:
-			if call.Lane >= contract.LaneFetch {
+			if call.Lane.Fetches() {
 				w.seize(scenario.OnFetch, n, call.Node)
 			}
 		case *kmsg.AlterPartitionRequest:

@@ -1,7 +1,6 @@
 package inject
 
 import (
-	"odradek/core/contract"
 	"odradek/sim/cluster"
 	"odradek/sim/scenario"
 )
@@ -23,7 +22,7 @@ const sessionsEnd = 3 * Second
 // older fetch comes late. What is still out of sync afterwards has another cause, and is judged.
 func (w *Injector) endReleasedSessions() {
 	for _, ch := range w.OpenLinks() {
-		if l, ok := ch.End.(*cluster.PeerLane); ok && l.Lane >= contract.LaneFetch && ch.Node.P != nil &&
+		if l, ok := ch.End.(*cluster.PeerLane); ok && l.Lane.Fetches() && ch.Node.P != nil &&
 			ch.Node.P.Core.Released() {
 			ch.Reset(true)
 		}

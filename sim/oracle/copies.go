@@ -46,7 +46,7 @@ func (c *Copies) Observe(s *Step, now clock.Time) {
 		}
 	}
 	for i := range s.Effects.Calls {
-		if call := &s.Effects.Calls[i]; call.Lane >= contract.LaneFetch {
+		if call := &s.Effects.Calls[i]; call.Lane.Fetches() {
 			c.checkFetch(s, call, now)
 		}
 	}

@@ -44,6 +44,9 @@ func (c *Checker) checkCalls(s *oracle.Step) {
 	for i := range s.Effects.Calls {
 		call := &s.Effects.Calls[i]
 		lane := min(call.Lane, contract.LaneFetch)
+		if call.Lane == contract.LaneShare || call.Lane == contract.LaneDeadLetters {
+			lane = contract.LaneMarkers
+		}
 		want := c.calls.timeoutMs[lane]
 		switch body := call.Body.(type) {
 		case *kmsg.FetchRequest:

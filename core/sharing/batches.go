@@ -1,0 +1,113 @@
+package sharing
+
+import (
+	"slices"
+	"sort"
+
+	"odradek/core/contract"
+	"odradek/core/errcode"
+	"odradek/core/leader"
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+// The limits of one JobListBatches.
+const (
+	listedBatches   = 512
+	listedBytes     = 2 << 20
+	redeliveryBytes = 64 << 10
+)
+
+// batchCache remembers where the batches below the tail ring are stored, so that one disk job
+// serves many fetches. Redeliveries have their own list, or they would evict the backlog's.
+type batchCache struct {
+	backlog    []stream.BatchInfo // consecutive offsets, from at most two jobs
+	redelivery []stream.BatchInfo
+	generation stream.Generation
+	refillAt   record.Offset // reading from here on starts the job that extends backlog; 0: never
+
+	job     contract.JobID // 0: none is running
+	jobFrom record.Offset
+}
+
+func search(list []stream.BatchInfo, offset record.Offset) (int, bool) {
+	i := sort.Search(len(list), func(i int) bool { return list[i].Next > offset })
+	return i, i < len(list) && list[i].Base <= offset
+}
+
+// cachedBatch describes the batch that holds an offset, if that needs no disk job.
+func (q *queue) cachedBatch(offset record.Offset) (stream.BatchInfo, bool) {
+	if b, ok := q.rep.Ring.BatchAt(offset); ok &&
+		(!q.group.config.ReadCommitted || len(q.rep.AbortedWithin(b.Next, b.Next)) == 0) {
+		return b, true
+	}
+	for _, list := range [...][]stream.BatchInfo{q.batches.backlog, q.batches.redelivery} {
+		if i, ok := search(list, offset); ok && q.batches.generation == q.rep.Generation &&
+			(list[i].Size == 0 || q.rep.Names(list[i].Extent(q.id))) {
+			return list[i], true
+		}
+	}
+	return stream.BatchInfo{}, false
+}
+
+// batchAt is cachedBatch, but also starts the disk job for a missing batch, or reads ahead.
+func (h *Host) batchAt(q *queue, offset record.Offset) (stream.BatchInfo, bool) {
+	c := &q.batches
+	if c.generation != q.rep.Generation {
+		*c = batchCache{generation: q.rep.Generation}
+	}
+	b, ok := q.cachedBatch(offset)
+	switch {
+	case c.job != 0:
+	case !ok:
+		h.list(q, offset)
+	case c.refillAt > 0 && offset >= c.refillAt:
+		c.refillAt = 0
+		next := c.backlog[len(c.backlog)-1].Next
+		if offset < next && next < q.end() && !q.rep.Ring.Covers(next) && !q.rep.IsLost(next) {
+			h.list(q, next)
+		}
+	}
+	return b, ok
+}
+
+// isRedelivery reports whether an offset is below the backlog's list.
+func (c *batchCache) isRedelivery(offset record.Offset) bool {
+	return len(c.backlog) > 0 && offset < c.backlog[0].Base
+}
+
+func (h *Host) list(q *queue, from record.Offset) {
+	bytes := int64(listedBytes)
+	if q.batches.isRedelivery(from) || q.group.sessions == 0 {
+		bytes = redeliveryBytes
+	}
+	q.batches.jobFrom = from
+	q.batches.job = h.startJob(q, contract.Job{Kind: contract.JobListBatches,
+		Budget: int64(h.Config.Limits.Of(listedBatches)),
+		Locate: []contract.LocatePartition{{Stream: q.id, From: from, Limit: q.rep.Whole(from, q.end()),
+			MaxBytes: int32(h.Config.Limits.Bytes(bytes)), Committed: q.group.config.ReadCommitted}}})
+}
+
+func (h *Host) onListed(q *queue, found *contract.Located) *leader.Damage {
+	c, list := &q.batches, found.Batches
+	c.job = 0
+	h.retryParked(q)
+	switch {
+	case c.generation != q.rep.Generation || c.jobFrom < q.rep.Start:
+	case found.Partitions[0].Err == errcode.CorruptMessage:
+		h.failParked(q, errcode.CorruptMessage)
+		return &leader.Damage{Rep: q.rep, At: c.jobFrom}
+	case len(list) == 0:
+		h.failParked(q, errcode.KafkaStorageError)
+	case c.isRedelivery(c.jobFrom):
+		c.redelivery = list
+	default:
+		var kept []stream.BatchInfo
+		if n := len(c.backlog); n > 0 && c.backlog[n-1].Next == list[0].Base && q.records != nil {
+			i, _ := search(c.backlog, q.records.Start())
+			kept = c.backlog[max(i, n-listedBatches):]
+		}
+		c.backlog, c.refillAt = slices.Concat(kept, list), list[len(list)/2].Base
+	}
+	return nil
+}

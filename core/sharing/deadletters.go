@@ -1,0 +1,304 @@
+package sharing
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/config"
+	"odradek/core/contract"
+	"odradek/core/env"
+	"odradek/core/errcode"
+	"odradek/core/image"
+	"odradek/core/lifecycle"
+	"odradek/core/record"
+	"odradek/core/share"
+)
+
+const (
+	maxLetterRanges  = 1024 // in one batch
+	maxLettering     = 8    // batches that one group holds in memory
+	letterTurn       = 20 * millisecond
+	produceTimeoutMs = 5000
+	blockedAfter     = 30_000 * millisecond // of transient errors
+	warnEvery        = 60_000 * millisecond
+	lossRemembered   = 24 * 3_600_000 * millisecond
+
+	enableKey = "errors.deadletterqueue.group.enable"
+)
+
+// letters is a queue's progress in writing dead letters (KIP-1191). A disk job builds one batch,
+// the broker produces it with acks=all, and only then are its source records archived.
+type letters struct {
+	active bool
+	ranges []share.DeadRange
+	target target
+	job    contract.JobID
+	batch  *contract.DeadLetterBatch
+	retry  backoff
+
+	blocked      string // why no dead letter can be written; "": one can
+	lost         int64
+	lostAt       int64
+	lostBecause  string
+	nextWarnings [2]int64 // of lost and of blocked dead letters
+}
+
+// target is a partition of a dead-letter topic.
+type target struct {
+	topic     string
+	id        record.UUID
+	partition int32
+	maxBytes  int32
+	compacted bool
+}
+
+// obstacle is a reason why dead letters cannot be written.
+type obstacle struct {
+	reason        string
+	misconfigured bool // it lasts until an operator acts
+}
+
+func transient(format string, args ...any) *obstacle {
+	return &obstacle{reason: fmt.Sprintf(format, args...)}
+}
+
+func misconfigured(format string, args ...any) *obstacle {
+	return &obstacle{fmt.Sprintf(format, args...), true}
+}
+
+// advanceLetters starts the next batch of dead letters, and returns when to call it again.
+func (h *Host) advanceLetters(q *queue) (due int64) {
+	l, g := &q.letters, q.group
+	if l.active || q.records == nil {
+		return share.Never
+	}
+	if h.now() < l.retry.until {
+		return l.retry.until
+	}
+	if l.ranges = q.records.DeadRanges(h.Config.Limits.Of(maxLetterRanges)); len(l.ranges) == 0 {
+		l.blocked, l.retry = "", backoff{}
+		return share.Never
+	}
+	if g.config.DeadLetterTopic == "" { // the group no longer wants dead letters
+		h.archiveLetters(q, math.MaxInt64)
+		return share.Never
+	}
+	if o := h.findTarget(q); o != nil {
+		h.lettersFailed(q, o)
+		return share.Never
+	}
+	if g.lettering >= h.Config.Limits.Of(maxLettering) {
+		return h.now() + letterTurn
+	}
+	job := &contract.DeadLetters{Group: g.name, Topic: q.rep.Topic, LogStart: q.rep.Start,
+		Copy: g.config.DeadLetterCopy, MaxBytes: l.target.maxBytes, Timestamp: h.Now.Wall}
+	for _, r := range l.ranges {
+		job.Ranges = append(job.Ranges,
+			contract.DeadLetterRange{First: r.First, Next: r.Next, Count: r.Count, Message: r.Message()})
+	}
+	g.lettering++
+	l.active, l.job = true, h.startJob(q, contract.Job{Kind: contract.JobDeadLetters, DeadLetters: job})
+	return share.Never
+}
+
+// findTarget validates the group's dead-letter topic, and chooses the queue's partition in it.
+func (h *Host) findTarget(q *queue) *obstacle {
+	name, node := q.group.config.DeadLetterTopic, h.NodeConfig()
+	t, exists := h.Committed.Topic(name)
+	switch {
+	case !strings.HasPrefix(name, node.DeadLetterPrefix):
+		return misconfigured("dead-letter topic %q does not begin with %q: change %s of the group, or "+
+			"errors.deadletterqueue.topic.name.prefix of the brokers", name, node.DeadLetterPrefix,
+			config.ShareDeadLetterTopic)
+	case !exists && node.DeadLetterAutoCreate:
+		h.createTopic(q.group)
+		return transient("the broker cannot create dead-letter topic %q (%s): create it with %s=true", name,
+			cmp.Or(q.group.createError, "no response from the controller"), enableKey)
+	case !exists || len(t.Partitions) == 0:
+		return misconfigured("dead-letter topic %q does not exist: create it with %s=true", name, enableKey)
+	}
+	c, _ := config.StoredTopic(node, config.Entries(h.Committed, image.ResourceTopic, name))
+	if !c.DeadLetters {
+		return misconfigured("topic %q does not accept dead letters: set %s=true on it", name, enableKey)
+	}
+	if c.Policy.Schemas.Enabled() {
+		return misconfigured("dead-letter topic %q validates schemas: turn off schema validation for it", name)
+	}
+	q.letters.target = target{name, t.ID, q.id.Partition % int32(len(t.Partitions)), c.Policy.MaxMessageBytes,
+		c.Policy.Compacted}
+	if _, ok := h.targetLeader(q); !ok {
+		return q.letters.target.obstacle(errcode.LeaderNotAvailable)
+	}
+	return nil
+}
+
+func (h *Host) targetLeader(q *queue) (record.NodeID, bool) {
+	return h.ReachableLeader(q.letters.target.topic, q.letters.target.partition)
+}
+
+// obstacle explains the error of a Produce request.
+func (t *target) obstacle(code errcode.Code) *obstacle {
+	switch code {
+	case errcode.TopicAuthorizationFailed:
+		return misconfigured("the broker may not write to dead-letter topic %q: grant WRITE on it to the "+
+			"brokers' principal", t.topic)
+	case errcode.InvalidRecord:
+		return misconfigured("dead-letter topic %q rejects records without a key: set cleanup.policy=delete on it",
+			t.topic)
+	}
+	return transient("writing to partition %d of dead-letter topic %q fails with %v: check that partition with "+
+		"odradek topic describe", t.partition, t.topic, code)
+}
+
+func (h *Host) createTopic(g *group) {
+	if g.creating {
+		return
+	}
+	t := kmsg.CreateTopicsRequestTopic{Topic: g.config.DeadLetterTopic,
+		Configs: []kmsg.CreateTopicsRequestTopicConfig{{Name: enableKey, Value: kmsg.StringPtr("true")}}}
+	t.NumPartitions, t.ReplicationFactor = h.Config.MadeByUse()
+	req := &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: lifecycle.AutoCreateTimeoutMs,
+		Topics: []kmsg.CreateTopicsRequestTopic{t}}
+	g.creating = true
+	then := env.Continuation{Kind: env.ForwardDeadLetterTopic, Whose: g.name}
+	if ended, resp := h.lifecycle.Send(nil, req, lifecycle.AutoCreateTimeoutMs, then); ended != nil {
+		h.OnTopicCreated(g.name, resp)
+	}
+}
+
+// OnTopicCreated takes the controller's response to the creation of a group's dead-letter topic.
+func (h *Host) OnTopicCreated(group string, resp kmsg.Response) {
+	if g := h.groups[group]; g != nil {
+		g.creating, g.createError = false, ""
+		if r, ok := resp.(*kmsg.CreateTopicsResponse); ok && len(r.Topics) == 1 {
+			g.createError = errcode.Code(r.Topics[0].ErrorCode).String()
+		}
+	}
+}
+
+func (h *Host) onLettersBuilt(q *queue, b *contract.DeadLetterBatch) {
+	l := &q.letters
+	if l.job = 0; b.Err == errcode.None {
+		l.batch = b
+	}
+	switch to, reachable := h.targetLeader(q); {
+	case b.Err == errcode.MessageTooLarge:
+		h.lettersFailed(q, misconfigured("the headers of a dead letter exceed max.message.bytes=%d of topic %q: "+
+			"raise that limit", l.target.maxBytes, l.target.topic))
+	case b.Err != errcode.None:
+		h.lettersFailed(q, transient("the broker cannot read the source records (%v): check its disks", b.Err))
+	case b.Records == 0:
+		h.archiveLetters(q, b.Next)
+	case b.Keyless && l.target.compacted:
+		h.lettersFailed(q, l.target.obstacle(errcode.InvalidRecord))
+	case !reachable:
+		h.lettersFailed(q, l.target.obstacle(errcode.LeaderNotAvailable))
+	default:
+		h.letterCalls.Add(to, q)
+	}
+}
+
+func (h *Host) howToProduce() *env.Bundled[*queue] {
+	return &env.Bundled[*queue]{Kind: env.CallDeadLetters, Lane: contract.LaneDeadLetters, Pack: packLetters,
+		Done: h.produced, Recipient: h.targetLeader, Together: func(_, _ *queue) bool { return false }}
+}
+
+func packLetters(queues []*queue) (kmsg.Request, int) {
+	l := &queues[0].letters
+	return &kmsg.ProduceRequest{Version: 11, Acks: -1, TimeoutMillis: produceTimeoutMs,
+		Topics: []kmsg.ProduceRequestTopic{{Topic: l.target.topic, TopicID: l.target.id,
+			Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: l.target.partition, Records: l.batch.Data}}}}}, 1
+}
+
+// OnProduced takes the response to a batch of dead letters, which is nil if none arrived.
+func (h *Host) OnProduced(bundle uint64, resp kmsg.Response) {
+	env.EndBundle(h.Env, &h.letterCalls, h.howToProduce(), bundle, resp)
+}
+
+func (h *Host) produced(queues []*queue, resp kmsg.Response) {
+	code := errcode.NetworkException
+	if r, ok := resp.(*kmsg.ProduceResponse); ok && len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 {
+		code = errcode.Code(r.Topics[0].Partitions[0].ErrorCode)
+	}
+	for _, q := range queues {
+		h.guard(q.group, func() {
+			h.stats.LetterRequests++
+			switch b := q.letters.batch; {
+			case !h.verify(q):
+			case code != errcode.None:
+				h.stats.FailedLetterRequests++
+				h.lettersFailed(q, q.letters.target.obstacle(code))
+			default:
+				h.stats.LettersWritten += int64(b.Records - b.Uncopied)
+				h.stats.LettersUncopied += int64(b.Uncopied)
+				h.archiveLetters(q, b.Next)
+			}
+		})
+	}
+}
+
+// endLetters returns the queue's share of the group's memory for dead letters.
+func (q *queue) endLetters() {
+	if q.letters.active {
+		q.letters.active = false
+		q.group.lettering--
+	}
+}
+
+// archiveLetters archives the current attempt's records below next, and returns their number.
+func (h *Host) archiveLetters(q *queue, next record.Offset) (n int64) {
+	l := &q.letters
+	for _, r := range l.ranges {
+		if r.Next = min(r.Next, next); r.Len() > 0 {
+			q.records.Archive(r.Range)
+			n += r.Len()
+		}
+	}
+	q.endLetters()
+	l.ranges, l.batch, l.blocked, l.retry = nil, nil, "", backoff{}
+	h.wake(q)
+	return n
+}
+
+// lettersFailed retries later. After a misconfiguration it archives the records without dead
+// letters instead, as Kafka does, unless the group requires them.
+func (h *Host) lettersFailed(q *queue, o *obstacle) {
+	l := &q.letters
+	if h.configure(q.group); o.misconfigured && !q.group.config.DeadLetterRequired {
+		next := record.Offset(math.MaxInt64)
+		if l.batch != nil {
+			next = l.batch.Next
+		}
+		n := h.archiveLetters(q, next)
+		l.lost, l.lostAt, l.lostBecause = l.recentlyLost(h.now())+n, h.now(), o.reason
+		h.stats.LettersLost += n
+		h.warn(q, contract.NoteDeadLettersLost, o, &l.nextWarnings[0])
+		return
+	}
+	q.endLetters()
+	l.batch = nil
+	if l.retry.fail(h.now()); o.misconfigured || h.now()-l.retry.since >= blockedAfter {
+		l.blocked = o.reason
+		h.warn(q, contract.NoteDeadLettersBlocked, o, &l.nextWarnings[1])
+	}
+	h.wake(q)
+}
+
+func (l *letters) recentlyLost(now int64) int64 {
+	if now-l.lostAt > lossRemembered {
+		return 0
+	}
+	return l.lost
+}
+
+func (h *Host) warn(q *queue, kind contract.NoteKind, o *obstacle, next *int64) {
+	if h.now() >= *next {
+		*next = h.now() + warnEvery
+		h.Note(kind, env.Text("group", q.group.name), env.Text("topic", q.rep.Topic),
+			env.Number("partition", q.id.Partition), env.Text("reason", o.reason))
+	}
+}

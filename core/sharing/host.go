@@ -1,0 +1,154 @@
+// Package sharing is the partition leader's role in share groups (KIP-932). It serves ShareFetch
+// and ShareAcknowledge, stores the delivery state at the share coordinators, and writes dead
+// letters. Package share makes the decisions about individual records.
+package sharing
+
+import (
+	"slices"
+
+	"odradek/core/contract"
+	"odradek/core/env"
+	"odradek/core/errcode"
+	"odradek/core/fault"
+	"odradek/core/leader"
+	"odradek/core/lifecycle"
+	"odradek/core/replica"
+	"odradek/core/share"
+	"odradek/core/stream"
+)
+
+const millisecond = 1_000_000 // in nanoseconds
+
+// Host serves the share partitions that this broker leads.
+type Host struct {
+	*env.Env
+	lifecycle *lifecycle.Lifecycle
+	replica   *replica.Logs
+
+	sessions share.Sessions
+	groups   map[string]*group
+	queues   []*queue // by ascending number
+	byStream map[stream.ID][]*queue
+	jobs     map[contract.JobID]*queue
+
+	requests map[uint64]*request // without a response, by number
+	byConn   map[contract.ConnID]*request
+
+	// Work finishes these at the end of the Step.
+	woken []*queue
+	ready []*request
+
+	stateCalls  env.Bundles[*queue]
+	letterCalls env.Bundles[*queue]
+
+	acls  aclCache
+	stats Stats
+}
+
+// New returns a Host that uses the components below it.
+func New(env *env.Env, lifecycle *lifecycle.Lifecycle, replica *replica.Logs) *Host {
+	return &Host{Env: env, lifecycle: lifecycle, replica: replica, groups: map[string]*group{},
+		byStream: map[stream.ID][]*queue{}, jobs: map[contract.JobID]*queue{},
+		requests: map[uint64]*request{}, byConn: map[contract.ConnID]*request{}}
+}
+
+func (h *Host) now() int64 { return int64(h.Now.Mono) }
+
+// ReplicaChanged handles a change of a replica's role or readable end.
+func (h *Host) ReplicaChanged(id stream.ID) {
+	for _, q := range h.byStream[id] {
+		h.wake(q)
+	}
+}
+
+// Work serves the requests that can proceed, and sends the calls that the Step has prepared.
+func (h *Host) Work() {
+	for len(h.woken)+len(h.ready)+len(h.stateCalls.Called)+len(h.letterCalls.Called) > 0 && h.Stop == env.Serving {
+		// Parked fetches come first, so that a busy member cannot keep the records from an idle one.
+		for i := 0; i < len(h.woken); i++ {
+			q := h.woken[i]
+			h.woken[i], q.woken = nil, false
+			h.guard(q.group, func() { h.serveParked(q) })
+		}
+		h.woken = h.woken[:0]
+		for i := 0; i < len(h.ready); i++ {
+			r := h.ready[i]
+			h.ready[i] = nil
+			h.guard(r.group, func() { h.proceed(r) })
+		}
+		h.ready = h.ready[:0]
+		if len(h.stateCalls.Called) > 0 {
+			env.SendBundles(h.Env, &h.stateCalls, h.howToStore())
+		}
+		if len(h.letterCalls.Called) > 0 {
+			env.SendBundles(h.Env, &h.letterCalls, h.howToProduce())
+		}
+	}
+}
+
+// Reroute sends pending calls to the current leaders of their partitions.
+func (h *Host) Reroute() {
+	if len(h.queues) > 0 {
+		env.RerouteBundles(h.Env, &h.stateCalls, h.howToStore())
+		env.RerouteBundles(h.Env, &h.letterCalls, h.howToProduce())
+	}
+}
+
+// OnLocated takes the result of a disk job. It returns the corruption that the job found, or nil.
+func (h *Host) OnLocated(job contract.JobID, found *contract.Located) (damage *leader.Damage) {
+	q := h.jobs[job]
+	if delete(h.jobs, job); q == nil || h.Stop != env.Serving {
+		return nil
+	}
+	h.guard(q.group, func() {
+		if !h.verify(q) {
+			return
+		}
+		switch job {
+		case q.batches.job:
+			damage = h.onListed(q, found)
+		case q.letters.job:
+			h.onLettersBuilt(q, found.DeadLetters)
+		case q.store.resetJob:
+			h.onResetLocated(q, &found.Partitions[0])
+		}
+		h.wake(q)
+	})
+	return damage
+}
+
+func (h *Host) startJob(q *queue, job contract.Job) contract.JobID {
+	job.ID, job.Stream = contract.JobID(h.NewID()), q.id
+	h.jobs[job.ID] = q
+	h.Effects.Jobs = append(h.Effects.Jobs, job)
+	return job.ID
+}
+
+// guard confines an error of the code to one group: its requests fail, and its share partitions are
+// loaded again.
+func (h *Host) guard(g *group, do func()) {
+	f := fault.Catch(do)
+	if f == nil {
+		return
+	}
+	h.NoteFault(f, "the broker reloads the share group's partitions and delivers its unacknowledged records again",
+		env.Text("group", g.name))
+	var failed []uint64
+	for number, r := range h.requests { // any order: sorted below
+		if r.group == g {
+			failed = append(failed, number)
+		}
+	}
+	slices.Sort(failed)
+	for _, number := range failed {
+		h.refuse(h.requests[number], errcode.UnknownServerError)
+	}
+	for _, q := range slices.Clone(g.queues) {
+		h.drop(q, errcode.UnknownServerError)
+	}
+}
+
+// Waits counts the requests that have no response yet.
+func (h *Host) Waits() []env.Waiting {
+	return []env.Waiting{{Count: len(h.requests), What: "ShareFetch and ShareAcknowledge requests"}}
+}

@@ -1,0 +1,151 @@
+package sharing
+
+import (
+	"math"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/config"
+	"odradek/core/contract"
+	"odradek/core/coordinator"
+	"odradek/core/env"
+	"odradek/core/errcode"
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+const (
+	// A request takes no more partitions once it has this many state batches, of 20 bytes each.
+	maxWrittenBatches = 20_000
+	// maxReads keeps a response below the limit of 4 MiB, even if all windows are fragmented.
+	maxReads = 16
+)
+
+func (h *Host) howToStore() *env.Bundled[*queue] {
+	return &env.Bundled[*queue]{Kind: env.CallSharePartitions, Lane: contract.LaneShare, Pack: packStateCall,
+		Done: h.stateCallDone, Recipient: h.coordinatorOf, Together: sameCall}
+}
+
+// OnStateAnswered takes a share coordinator's response, which is nil if none arrived.
+func (h *Host) OnStateAnswered(bundle uint64, resp kmsg.Response) {
+	env.EndBundle(h.Env, &h.stateCalls, h.howToStore(), bundle, resp)
+}
+
+func (h *Host) coordinatorOf(q *queue) (record.NodeID, bool) {
+	t, ok := h.Committed.Topic(config.ShareStateTopic)
+	if !ok || len(t.Partitions) == 0 || q.dropped {
+		return record.NoNode, false
+	}
+	if s := &q.store; s.among != len(t.Partitions) {
+		key := coordinator.ShareKey(q.group.name, q.id.Topic, q.id.Partition)
+		s.among, s.partition = len(t.Partitions), coordinator.PartitionFor(key, int32(len(t.Partitions)))
+	}
+	return h.ReachableLeader(config.ShareStateTopic, q.store.partition)
+}
+
+// sameCall reports whether two queues fit into one request. A dropped queue goes alone, because its
+// successor has the same key.
+func sameCall(a, b *queue) bool {
+	return a == b || a.group == b.group && a.store.reading == b.store.reading && !a.dropped && !b.dropped
+}
+
+// packStateCall moves the queues that go with the first one to the front, and builds their request.
+func packStateCall(queues []*queue) (kmsg.Request, int) {
+	first, n, batches := queues[0], 0, 0
+	for i, q := range queues {
+		if !sameCall(first, q) {
+			continue
+		}
+		copy(queues[n+1:i+1], queues[n:i])
+		queues[n] = q
+		if n++; !q.store.reading {
+			batches += len(q.beginWrite().Batches)
+		}
+		if batches >= maxWrittenBatches || q.store.reading && n == maxReads {
+			break
+		}
+	}
+	slices.SortFunc(queues[:n], func(a, b *queue) int { return a.id.Compare(b.id) })
+	if first.store.reading {
+		return readRequest(queues[:n]), n
+	}
+	return writeRequest(queues[:n]), n
+}
+
+func readRequest(queues []*queue) kmsg.Request {
+	req := &kmsg.ReadShareGroupStateRequest{GroupID: queues[0].group.name}
+	for i, q := range queues {
+		if i == 0 || q.id.Topic != queues[i-1].id.Topic {
+			req.Topics = append(req.Topics, kmsg.ReadShareGroupStateRequestTopic{TopicID: q.id.Topic})
+		}
+		t := &req.Topics[len(req.Topics)-1]
+		t.Partitions = append(t.Partitions,
+			kmsg.ReadShareGroupStateRequestTopicPartition{Partition: q.id.Partition, LeaderEpoch: int32(q.epoch)})
+	}
+	return req
+}
+
+func writeRequest(queues []*queue) kmsg.Request {
+	req := &kmsg.WriteShareGroupStateRequest{Version: 1, GroupID: queues[0].group.name}
+	for i, q := range queues {
+		if i == 0 || q.id.Topic != queues[i-1].id.Topic {
+			req.Topics = append(req.Topics, kmsg.WriteShareGroupStateRequestTopic{TopicID: q.id.Topic})
+		}
+		w := q.store.write
+		batches := make([]kmsg.WriteShareGroupStateRequestTopicPartitionStateBatch, len(w.Batches))
+		for j, b := range w.Batches {
+			batches[j].FirstOffset, batches[j].LastOffset = int64(b.First), int64(b.Next-1)
+			batches[j].DeliveryState, batches[j].DeliveryCount = int8(b.State), b.Count
+		}
+		t := &req.Topics[len(req.Topics)-1]
+		t.Partitions = append(t.Partitions, kmsg.WriteShareGroupStateRequestTopicPartition{Partition: q.id.Partition,
+			StateEpoch: q.store.stateEpoch, LeaderEpoch: int32(q.epoch), StartOffset: int64(w.Start),
+			DeliveryCompleteCount: int32(min(w.Completed, math.MaxInt32)), StateBatches: batches})
+		q.store.unanswered++
+	}
+	return req
+}
+
+func (h *Host) stateCallDone(queues []*queue, resp kmsg.Response) {
+	for _, q := range queues {
+		h.guard(q.group, func() {
+			if q.store.calling = false; !h.verify(q) {
+				return
+			}
+			if h.configure(q.group); q.store.reading {
+				code, state := readResult(resp, q.id)
+				h.onRead(q, code, state)
+				return
+			}
+			q.beginWrite() // the call may have ended before it was sent
+			h.onWritten(q, writeResult(resp, q.id))
+		})
+	}
+}
+
+func readResult(resp kmsg.Response, id stream.ID) (errcode.Code, *kmsg.ReadShareGroupStateResponseTopicPartition) {
+	if r, ok := resp.(*kmsg.ReadShareGroupStateResponse); ok {
+		for _, t := range r.Topics {
+			for i := range t.Partitions {
+				if p := &t.Partitions[i]; p.Partition == id.Partition && t.TopicID == id.Topic {
+					return errcode.Code(p.ErrorCode), p
+				}
+			}
+		}
+	}
+	return errcode.NetworkException, nil
+}
+
+func writeResult(resp kmsg.Response, id stream.ID) errcode.Code {
+	if r, ok := resp.(*kmsg.WriteShareGroupStateResponse); ok {
+		for _, t := range r.Topics {
+			for _, p := range t.Partitions {
+				if p.Partition == id.Partition && t.TopicID == id.Topic {
+					return errcode.Code(p.ErrorCode)
+				}
+			}
+		}
+	}
+	return errcode.NetworkException
+}

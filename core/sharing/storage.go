@@ -1,0 +1,233 @@
+package sharing
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/config"
+	"odradek/core/contract"
+	"odradek/core/errcode"
+	"odradek/core/record"
+	"odradek/core/share"
+)
+
+const (
+	// refusalMs is how long a write that no coordinator has accepted is retried before its
+	// acknowledgements fail.
+	refusalMs = 10_000
+	// idleRead is how often a share partition without sessions reads its state again, to notice that
+	// its group was reset or deleted. It stays loaded for its back-offs, dead letters and metrics.
+	idleRead = 30_000 * millisecond
+)
+
+// storage is a queue's exchange with its share coordinator. One read or write is in flight at most.
+type storage struct {
+	partition  int32 // of the state topic
+	among      int   // the number of partitions for which that was computed
+	stateEpoch int32
+	created    int64
+	readAt     int64
+	wantsRead  bool
+	confirmed  bool // the state was read after the group last had no session here
+
+	resolving bool // the stored start offset is -1, and share.auto.offset.reset is being applied
+	resetJob  contract.JobID
+	resetEnd  record.Offset // the result if that job finds no record
+	unstarted bool          // the resolved start offset is not stored yet
+
+	calling bool // a read or write is waiting to be sent, or for its response
+	reading bool // it is a read
+	retry   backoff
+
+	write      *share.Write // begun and not ended
+	unanswered int          // attempts that were sent and not clearly refused: any of them may have stored it
+	writing    []pendingAck // the acknowledgements in write
+	waiting    []pendingAck // those for the next one
+}
+
+// serves reports whether a queue may deliver records.
+func (q *queue) serves() bool { return q.records != nil && q.store.confirmed && !q.store.unstarted }
+
+// advanceStorage starts the next read or write, and returns when to call it again.
+func (h *Host) advanceStorage(q *queue) (due int64) {
+	s := &q.store
+	if s.calling || s.resetJob != 0 {
+		return share.Never
+	}
+	if h.now() < s.retry.until {
+		return s.retry.until
+	}
+	if s.resolving {
+		if h.resolveStart(q); s.resolving {
+			return share.Never
+		}
+	}
+	idle := q.group.sessions == 0
+	s.wantsRead = s.wantsRead || idle && h.now() >= s.readAt+idleRead
+	// A read of a serving queue only checks the state epoch, which a write does too.
+	s.reading = s.write == nil && (q.records == nil || !q.records.Dirty())
+	switch {
+	case s.reading && !s.wantsRead && idle:
+		return s.readAt + idleRead
+	case s.reading && !s.wantsRead:
+		return share.Never
+	case s.reading:
+		s.wantsRead = false
+	}
+	if to, ok := h.coordinatorOf(q); ok {
+		s.calling = true
+		h.stateCalls.Add(to, q)
+	} else if s.reading {
+		h.onRead(q, errcode.CoordinatorNotAvailable, nil)
+	} else {
+		q.beginWrite()
+		h.retryWrite(q)
+	}
+	return share.Never
+}
+
+// beginWrite returns the write to send. It is called as late as possible, so that one write
+// carries all acknowledgements that arrived while the previous call was in flight.
+func (q *queue) beginWrite() *share.Write {
+	s := &q.store
+	if s.write == nil {
+		w := q.records.BeginWrite()
+		s.write, s.unanswered, s.writing, s.waiting = &w, 0, s.waiting, s.writing
+	}
+	return s.write
+}
+
+// finalError returns the error for clients if a coordinator's error means that the queue is
+// obsolete, and None if the call may be retried.
+func finalError(code errcode.Code) errcode.Code {
+	switch code {
+	case errcode.FencedLeaderEpoch, errcode.FencedStateEpoch:
+		return errcode.NotLeaderOrFollower
+	case errcode.UnknownTopicOrPartition, errcode.GroupIDNotFound:
+		return code
+	case errcode.InvalidRequest, errcode.ClusterAuthorizationFailed, errcode.UnsupportedVersion:
+		return errcode.UnknownServerError // as in Kafka; INVALID_REQUEST means that the state is not initialized
+	}
+	return errcode.None
+}
+
+func (h *Host) onWritten(q *queue, code errcode.Code) {
+	s := &q.store
+	switch {
+	case finalError(code) != errcode.None:
+		h.drop(q, finalError(code))
+	case code != errcode.None:
+		// A coordinator that loses its leadership returns NOT_COORDINATOR even for appended records.
+		if code == errcode.CoordinatorLoadInProgress {
+			s.unanswered--
+		}
+		h.retryWrite(q)
+	default:
+		for cause, n := range q.records.Committed(&q.group.rules, h.now()) {
+			h.stats.Archived[cause] += n
+		}
+		if h.stats.Writes++; s.unstarted {
+			h.retryParked(q)
+		}
+		s.write, s.retry, s.unstarted = nil, backoff{}, false
+		h.completeAcks(&s.writing, errcode.None)
+		h.wake(q)
+	}
+}
+
+// retryWrite repeats a failed write. Only a write that is certainly not stored is ever rolled back.
+func (h *Host) retryWrite(q *queue) {
+	s := &q.store
+	h.stats.FailedWrites++
+	s.retry.fail(h.now())
+	if s.unanswered == 0 && !s.unstarted && h.now()-s.retry.since >= int64(h.Config.Limits.Of(refusalMs))*millisecond {
+		q.records.Refused(&q.group.rules, h.now())
+		s.write, s.retry.since = nil, h.now()
+		h.completeAcks(&s.writing, errcode.CoordinatorNotAvailable)
+	}
+	h.wake(q)
+}
+
+func (h *Host) onRead(q *queue, code errcode.Code, state *kmsg.ReadShareGroupStateResponseTopicPartition) {
+	s, idle := &q.store, q.group.sessions == 0
+	switch {
+	case finalError(code) != errcode.None:
+		h.drop(q, finalError(code))
+	case idle && q.records == nil && code != errcode.None,
+		idle && q.records != nil && code == errcode.None && state.StartOffset < 0: // only a fetch resolves it
+		h.drop(q, errcode.NotLeaderOrFollower)
+	case code != errcode.None:
+		s.wantsRead = true
+		s.retry.fail(h.now())
+	default:
+		h.load(q, state)
+		s.retry, s.readAt = backoff{}, h.now()
+		s.confirmed = s.confirmed || !idle && !s.wantsRead
+		h.retryParked(q)
+		if idle && q.records != nil && q.oldest() < q.end() && !q.rep.IsLost(q.oldest()) {
+			h.batchAt(q, q.oldest()) // for the age of the oldest record
+		}
+	}
+	h.wake(q)
+}
+
+// load replaces a queue's state with the stored one, unless they describe the same progress.
+func (h *Host) load(q *queue, state *kmsg.ReadShareGroupStateResponseTopicPartition) {
+	var stored *share.Partition
+	if state.StartOffset >= 0 {
+		batches := make([]share.StateBatch, len(state.StateBatches))
+		for i, b := range state.StateBatches {
+			batches[i] = share.StateBatch{State: share.State(b.DeliveryState), Count: b.DeliveryCount,
+				Range: share.Range{First: record.Offset(b.FirstOffset), Next: record.Offset(b.LastOffset + 1)}}
+		}
+		slices.SortStableFunc(batches, func(a, b share.StateBatch) int { return cmp.Compare(a.First, b.First) })
+		stored = share.Load(record.Offset(state.StartOffset), batches, &q.group.rules, h.now())
+	}
+	s := &q.store
+	if q.records == nil {
+		h.stats.Loads++
+		h.stats.LoadTime += h.now() - s.created
+	} else if stored != nil && s.stateEpoch == state.StateEpoch && stored.Start() == q.records.Start() &&
+		stored.Completed() == q.records.Completed() {
+		return
+	}
+	h.completeAcks(&s.waiting, errcode.NotLeaderOrFollower)
+	q.records, s.stateEpoch, s.resolving = stored, state.StateEpoch, stored == nil
+	q.batches, q.letters.ranges = batchCache{}, nil
+}
+
+// resolveStart applies share.auto.offset.reset.
+func (h *Host) resolveStart(q *queue) {
+	c, rep := &q.group.config, q.rep
+	switch {
+	case c.Reset == config.ResetEarliest:
+		q.startAt(rep.Start)
+	case !rep.Ready(): // the high watermark may still be below that of the previous leader
+	case c.Reset == config.ResetLatest || rep.Start >= rep.ReadEnd():
+		q.startAt(max(rep.Start, rep.ReadEnd()))
+	default:
+		q.store.resetEnd = rep.ReadEnd()
+		q.store.resetJob = h.startJob(q, contract.Job{Kind: contract.JobLocate, Locate: []contract.LocatePartition{{
+			Stream: q.id, From: rep.Start, Limit: rep.ReadEnd(), ByTime: true,
+			Timestamp: max(h.Now.Wall-record.UnixMillis(c.ResetMs), 0)}}})
+	}
+}
+
+func (h *Host) onResetLocated(q *queue, found *contract.LocatedPartition) {
+	switch q.store.resetJob = 0; {
+	case found.Err != errcode.None:
+		h.drop(q, errcode.KafkaStorageError)
+	case found.Offset == record.NoOffset:
+		q.startAt(q.store.resetEnd)
+	default:
+		q.startAt(found.Offset)
+	}
+}
+
+// startAt sets the first start offset. It is stored before any delivery: otherwise the next leader
+// would resolve "latest" again, and skip the records in between.
+func (q *queue) startAt(offset record.Offset) {
+	q.records, q.store.resolving, q.store.unstarted = share.New(offset), false, true
+}

@@ -1,0 +1,141 @@
+// Package sharejobs executes the disk jobs of share partitions: it lists the batches of a log, and
+// builds dead letters.
+package sharejobs
+
+import (
+	"errors"
+	"math"
+	"slices"
+
+	"odradek/core/contract"
+	"odradek/core/errcode"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/disk/segment"
+	"odradek/disk/segment/batchscan"
+)
+
+// Answer executes a job of a share partition, and passes any other to segment.Answer.
+func Answer(job *contract.Job, views segment.Views, codec segment.Decompressor) contract.Event {
+	if job.Kind != contract.JobListBatches && job.Kind != contract.JobDeadLetters {
+		return segment.Answer(job, views, codec)
+	}
+	v, done, ok := views(job.Stream)
+	if ok {
+		defer done()
+	}
+	out := new(contract.Located)
+	switch {
+	case job.Kind == contract.JobDeadLetters && ok:
+		out.DeadLetters = buildDeadLetters(&v, job.Stream.Partition, job.DeadLetters, codec)
+	case job.Kind == contract.JobDeadLetters:
+		out.DeadLetters = &contract.DeadLetterBatch{Err: errcode.KafkaStorageError}
+	case ok:
+		l := lister{view: &v, rest: job.Locate[0], left: job.Budget}
+		code := l.run()
+		out.Batches, out.Partitions = l.batches, []contract.LocatedPartition{{Err: code}}
+	default:
+		out.Partitions = []contract.LocatedPartition{{Err: errcode.KafkaStorageError}}
+	}
+	return contract.Event{Kind: contract.EvLocated, Job: job.ID, Located: out}
+}
+
+// scanChunk is the size of one read.
+const scanChunk = 64 << 10
+
+// lister describes consecutive offsets of a log. It verifies every CRC, because a client rejects
+// the records of a corrupt batch, which archives them although another replica has them intact.
+type lister struct {
+	view    *segment.View
+	rest    contract.LocatePartition // the offsets and bytes that remain
+	left    int64                    // batches that remain
+	batches []stream.BatchInfo
+	buffer  []byte
+}
+
+// run lists batches until a limit is reached. It returns an error only if it has listed nothing.
+func (l *lister) run() errcode.Code {
+	for l.rest.From < l.rest.Limit && l.left > 0 && l.rest.MaxBytes > 0 {
+		from := l.rest.From
+		code := l.listRun()
+		if code != errcode.None && len(l.batches) == 0 {
+			return code
+		}
+		if code != errcode.None || l.rest.From == from {
+			break
+		}
+	}
+	return errcode.None
+}
+
+// listRun lists batches up to the next gap or the end of a segment. Locate then tells a gap that
+// compaction has left from a corrupt base offset, which no CRC covers.
+func (l *lister) listRun() errcode.Code {
+	q := l.rest
+	q.Limit = math.MaxInt64 // a gap ends at the next batch, even if that one is beyond the limit
+	found := l.view.Locate(q, int64(q.MaxBytes), true, nil)
+	if found.Err != errcode.None {
+		return found.Err
+	}
+	if len(found.Extents) == 0 {
+		l.addGap(l.view.Next())
+		return errcode.None
+	}
+	x := found.Extents[0]
+	file, _ := l.view.File(x)
+	if size := min(scanChunk, int(x.Len)); len(l.buffer) < size {
+		l.buffer = make([]byte, size)
+	}
+	sc := batchscan.Scanner{File: file, End: int64(x.Pos) + int64(x.Len), Buf: l.buffer}
+	for pos := x.Pos; int64(pos) < sc.End && l.left > 0; l.left-- {
+		b, err := sc.Batch(int64(pos))
+		if err != nil {
+			return codeOf(err)
+		}
+		if pos == x.Pos {
+			l.addGap(b.BaseOffset)
+		} else if b.BaseOffset != l.rest.From {
+			break
+		}
+		if b.NextOffset() > l.rest.Limit {
+			break
+		}
+		info := stream.BatchInfo{Base: b.BaseOffset, Next: b.NextOffset(), Aborted: aborted(&b, found.Aborted)}
+		if !info.Aborted && b.Count > 0 { // compaction keeps a producer's last batch even if it is empty
+			info.MaxTimestamp, info.Segment, info.File, info.Pos, info.Size = b.MaxTimestamp, x.Base, x.File, pos, b.Size
+		}
+		l.add(info)
+		pos += stream.Pos(b.Size)
+		l.rest.MaxBytes -= b.Size
+	}
+	return errcode.None
+}
+
+func (l *lister) addGap(next record.Offset) {
+	if next = min(next, l.rest.Limit); next > l.rest.From {
+		l.add(stream.BatchInfo{Base: l.rest.From, Next: next})
+	}
+}
+
+func (l *lister) add(b stream.BatchInfo) {
+	l.rest.From = b.Next
+	if n := len(l.batches); n > 0 && b.Size == 0 && l.batches[n-1].Size == 0 && l.batches[n-1].Aborted == b.Aborted {
+		l.batches[n-1].Next = b.Next
+		return
+	}
+	l.batches = append(l.batches, b)
+}
+
+func aborted(b *record.Batch, txns []stream.AbortedTxn) bool {
+	return b.Attributes&record.AttrTransactional != 0 && slices.ContainsFunc(txns, func(a stream.AbortedTxn) bool {
+		return a.Producer == b.ProducerID && a.First <= b.LastOffset() && b.BaseOffset < a.Last
+	})
+}
+
+func codeOf(err error) errcode.Code {
+	var flaw batchscan.Flaw
+	if errors.As(err, &flaw) {
+		return errcode.CorruptMessage
+	}
+	return errcode.KafkaStorageError
+}

@@ -1,0 +1,167 @@
+package sharejobs
+
+import (
+	"bytes"
+	"math"
+	"strconv"
+
+	"odradek/core/contract"
+	"odradek/core/errcode"
+	"odradek/core/record"
+	"odradek/core/share"
+	"odradek/disk/segment"
+)
+
+const (
+	// fullBatch is the size at which a batch takes no more dead letters, whatever the topic allows.
+	fullBatch = 1 << 20
+	// maxSourceBytes bounds what one job reads and decompresses, apart from its last source batch.
+	maxSourceBytes = 16 << 20
+)
+
+// buildDeadLetters builds one batch for as many of the requested offsets as fit.
+func buildDeadLetters(v *segment.View, partition int32, q *contract.DeadLetters,
+	codec segment.Decompressor) *contract.DeadLetterBatch {
+	w := letterWriter{DeadLetters: q, partition: partition, out: new(contract.DeadLetterBatch),
+		source: source{view: v, codec: codec, job: q}}
+	w.batch.Reset(record.PlainSpec(0))
+	for i := range q.Ranges {
+		if !w.addRange(&q.Ranges[i]) {
+			break
+		}
+	}
+	if w.out.Records = w.batch.Count(); w.out.Records > 0 {
+		b, err := w.batch.Build(nil)
+		if err != nil {
+			return &contract.DeadLetterBatch{Err: errcode.MessageTooLarge}
+		}
+		w.out.Err, w.out.Data = errcode.None, b.Data
+	}
+	return w.out
+}
+
+type letterWriter struct {
+	*contract.DeadLetters
+	partition int32
+	source    source
+	batch     record.Builder
+	out       *contract.DeadLetterBatch
+}
+
+// addRange returns false if the batch ends within the range.
+func (w *letterWriter) addRange(r *contract.DeadLetterRange) bool {
+	for offset := r.First; offset < r.Next; offset++ {
+		if w.batch.Size() >= fullBatch || offset >= w.source.next && w.source.bytes >= maxSourceBytes {
+			return false
+		}
+		if w.out.Err = w.source.seek(offset); w.out.Err != errcode.None {
+			return false
+		}
+		if !w.source.isControl(offset) && !w.add(r, offset, w.source.record(offset)) {
+			w.out.Err = errcode.MessageTooLarge
+			return false
+		}
+		w.out.Next = offset + 1
+	}
+	return true
+}
+
+// add appends one dead letter if it fits. A record that is too large even for a batch of its own
+// gets a dead letter without a copy, as does a nil one.
+func (w *letterWriter) add(r *contract.DeadLetterRange, offset record.Offset, original *record.Record) bool {
+	var letter record.Record
+	if original != nil {
+		letter.Key, letter.Value = original.Key, original.Value
+		for _, h := range original.Headers {
+			if !bytes.HasPrefix(h.Key, []byte(share.HeaderPrefix)) {
+				letter.Headers = append(letter.Headers, h)
+			}
+		}
+	}
+	for _, h := range [][2]string{
+		{share.HeaderTopic, w.Topic}, {share.HeaderPartition, strconv.Itoa(int(w.partition))},
+		{share.HeaderOffset, strconv.FormatInt(int64(offset), 10)}, {share.HeaderGroup, w.Group},
+		{share.HeaderDeliveryCount, strconv.Itoa(int(r.Count))}, {share.HeaderMessage, r.Message},
+	} {
+		letter.Headers = append(letter.Headers, record.Header{Key: []byte(h[0]), Value: []byte(h[1])})
+	}
+	before := w.batch
+	if w.batch.Append(w.Timestamp, letter.Key, letter.Value, letter.Headers); w.batch.Size() > int(w.MaxBytes) {
+		w.batch = before
+		return original != nil && w.batch.Count() == 0 && w.add(r, offset, nil)
+	}
+	if w.out.Keyless = w.out.Keyless || letter.Key == nil; w.Copy && original == nil {
+		w.out.Uncopied++
+	}
+	return true
+}
+
+// source reads records at ascending offsets.
+type source struct {
+	view  *segment.View
+	codec segment.Decompressor
+	job   *contract.DeadLetters
+
+	batch   record.Batch
+	next    record.Offset // batch is the only readable one between the last seek and this offset
+	records record.RecordIter
+	valid   bool // records has a current record
+	bytes   int
+}
+
+// seek loads the batch that holds an offset. It fails only if another attempt may succeed.
+func (s *source) seek(offset record.Offset) errcode.Code {
+	if offset < s.next {
+		return errcode.None
+	}
+	s.batch, s.valid = record.Batch{}, false
+	loaded := s.view.Load(offset, 1)
+	it := record.Batches(loaded.Bytes)
+	switch {
+	case loaded.Err == errcode.KafkaStorageError:
+		return loaded.Err
+	case loaded.Err == errcode.CorruptMessage:
+		s.next, s.bytes = offset+1, s.bytes+scanChunk
+	case loaded.Err != errcode.None:
+		s.next = offset + 1
+	case !it.Next():
+		s.next = math.MaxInt64
+	default:
+		s.batch, s.next, s.bytes = it.Batch, it.Batch.NextOffset(), s.bytes+len(loaded.Bytes)
+		if s.job.Copy {
+			s.open()
+		}
+	}
+	return errcode.None
+}
+
+// open begins to read the batch's records, unless they decompress to more than the target takes.
+func (s *source) open() {
+	plain, err := record.Plain(&s.batch, func(dst, src []byte, id record.CodecID, limit int) ([]byte, error) {
+		return s.codec.Decompress(dst, src, id, min(limit, int(s.job.MaxBytes)))
+	})
+	if err != nil {
+		s.bytes += int(s.job.MaxBytes)
+		return
+	}
+	if it := record.Batches(plain); it.Next() {
+		s.records, s.bytes = it.Batch.Records(nil, nil), s.bytes+len(plain)
+		s.valid = s.records.Next()
+	}
+}
+
+func (s *source) isControl(offset record.Offset) bool {
+	return s.batch.Control() && offset >= s.batch.BaseOffset
+}
+
+// record returns the record at the offset of the last seek, or nil.
+func (s *source) record(offset record.Offset) *record.Record {
+	r := &s.records.Record
+	for s.valid && s.batch.BaseOffset+record.Offset(r.OffsetDelta) < offset {
+		s.valid = s.records.Next()
+	}
+	if !s.valid || s.batch.BaseOffset+record.Offset(r.OffsetDelta) != offset || offset < s.job.LogStart {
+		return nil
+	}
+	return r
+}
