@@ -46,7 +46,9 @@ func groupsOf(d runtime.Door) (prometheus.Collector, func(), error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	ours := func(g *clientlib.ListedGroup) bool { return g.Coordinator == d.NodeID }
+	ours := func(g *clientlib.ListedGroup) bool {
+		return g.Coordinator == d.NodeID && g.Type != clientlib.ShareGroupType
+	}
 	return lag.NewCollector(lag.New(client, ours)), client.Close, nil
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"odradek/clientlib/internal/apply"
 	"odradek/clientlib/internal/apply/plan"
+	"odradek/clientlib/internal/table"
 	"odradek/internal/input/textfile"
 )
 
@@ -80,7 +81,7 @@ func (r *applyReport) print(job *apply.Job, errs []error) error {
 	case r.json():
 		err = writeJSON(stdout, out)
 	case terminal(stdout):
-		aligned := tabwriter.NewWriter(stdout, 0, 0, columnGap, ' ', 0)
+		aligned := tabwriter.NewWriter(stdout, 0, 0, table.ColumnGap, ' ', 0)
 		_, err = io.WriteString(aligned, text.String())
 		err = errors.Join(err, aligned.Flush())
 	default:

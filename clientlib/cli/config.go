@@ -12,8 +12,8 @@ import (
 )
 
 func configCommand() *cobra.Command {
-	return also(group("config", "Describe and change the configuration of topics and brokers", configDescribe(),
-		configAlter()), "configs")
+	return also(group("config", "Describe and change the configuration of topics, brokers and groups",
+		configDescribe(), configAlter()), "configs")
 }
 
 type configJSON struct {
@@ -45,13 +45,14 @@ func configLines(list []configJSON) [][]string {
 
 // resourceFlags say whose configuration is meant.
 type resourceFlags struct {
-	topic, broker string
-	brokers       bool
+	topic, broker, group string
+	brokers              bool
 }
 
 func (f *resourceFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringVarP(&f.topic, "topic", "t", "", "use the configuration of this topic")
 	cmd.Flags().StringVarP(&f.broker, "broker", "b", "", "use the configuration of the broker with this node ID")
+	cmd.Flags().StringVar(&f.group, "group", "", "use the configuration of this consumer group or share group")
 	cmd.Flags().BoolVar(&f.brokers, "brokers", false, "use the cluster-wide defaults for all brokers")
 	_ = cmd.RegisterFlagCompletionFunc("topic", func(cmd *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
 		names, err := topicNames(cmd)
@@ -64,6 +65,10 @@ func (f *resourceFlags) add(cmd *cobra.Command) {
 
 func (f *resourceFlags) resource() (clientlib.Resource, error) {
 	switch {
+	case f.group != "":
+		if f.topic == "" && f.broker == "" && !f.brokers {
+			return clientlib.GroupResource(f.group), nil
+		}
 	case f.topic != "" && f.broker == "" && !f.brokers:
 		return clientlib.TopicResource(f.topic), nil
 	case f.broker != "" && f.topic == "" && !f.brokers:
@@ -76,14 +81,14 @@ func (f *resourceFlags) resource() (clientlib.Resource, error) {
 	case f.brokers && f.topic == "" && f.broker == "":
 		return clientlib.EveryBroker(), nil
 	}
-	return clientlib.Resource{}, usagef("specify exactly one of --topic NAME, --broker ID and --brokers")
+	return clientlib.Resource{}, usagef("specify exactly one of --topic NAME, --group ID, --broker ID and --brokers")
 }
 
 func configDescribe() *cobra.Command {
 	var of resourceFlags
 	var given bool
 	cmd := onCluster(&cobra.Command{
-		Use: "describe [KEY...]", Short: "Describe the configuration of a topic or a broker",
+		Use: "describe [KEY...]", Short: "Describe the configuration of a topic, a broker or a group",
 		Long: "Print the key, value and source of each config, as reported by a running broker. To see the " +
 			"configuration that odradek serve would start with, use odradek config show.",
 		Example: `  odradek config describe --topic orders
@@ -142,10 +147,11 @@ func configAlter() *cobra.Command {
 	var remove, add, subtract []string
 	var dry bool
 	cmd := onCluster(&cobra.Command{
-		Use: "alter [KEY=VALUE...]", Short: "Change the configuration of a topic or a broker",
-		Long: "Change the named configs of a topic or a broker. All other configs keep their values.",
+		Use: "alter [KEY=VALUE...]", Short: "Change the configuration of a topic, a broker or a group",
+		Long: "Change the named configs of a topic, a broker or a group. All other configs keep their values.",
 		Example: `  odradek config alter --topic orders retention.ms=3600000
   odradek config alter --topic orders --delete retention.ms
+  odradek config alter --group workers share.auto.offset.reset=earliest
   odradek config alter --brokers log.retention.ms=86400000 --dry-run`,
 	}, func(ctx context.Context, s *session, set []string) error {
 		resource, err := of.resource()

@@ -29,6 +29,7 @@ type consumeFlags struct {
 	kcat       bool
 	beginning  bool
 	group      string
+	share, ack string
 	decoding   bool
 	decode     func(*clientlib.Consumed) // nil without --decode
 }
@@ -60,13 +61,16 @@ func consumeCommand() *cobra.Command {
 			"start-up, or after -n records. With --follow or --from latest, it waits for new records.\n\n" +
 			"With --group, the command joins a consumer group, resumes from the committed offsets and commits the " +
 			"records that it has printed. In that case --from earliest or --from latest applies only to partitions " +
-			"without a committed offset. Without --group, no offsets are committed.\n\n" + verbHelp,
+			"without a committed offset. Without --group, no offsets are committed.\n\n" +
+			"With --share, the command joins a share group, acknowledges the records that it has printed, and exits " +
+			"when no more are available. Each delivery counts towards the group's delivery limit.\n\n" + verbHelp,
 		Example: `  odradek consume orders                         # print all records and exit
   odradek consume orders --from -10 --follow     # the last 10 of each partition, then new records
   odradek consume orders --from -1h -f '%d{strftime[%T]} %p:%o %k %v\n'
   odradek consume orders -p 0 --from 42 -n 1 -o json
   odradek consume orders --decode                # print Avro or Protobuf records as JSON
   odradek consume orders --group billing --follow
+  odradek consume jobs --share workers -n 1      # take one record from a work queue
   odradek consume orders --kcat -f '%t [%p] at offset %o: key %k: %s\n'`,
 		Args: args(cobra.MinimumNArgs(1), "one or more topic names"), ValidArgsFunction: completeTopics(true),
 	}, func(ctx context.Context, s *session, topics []string) error {
@@ -90,6 +94,8 @@ func consumeCommand() *cobra.Command {
 	flags.Int64VarP(&f.count, "count", "n", 0, "exit after this many records (default: no limit)")
 	flags.StringVarP(&f.layout, "format", "f", "", "format string for each record (default: '%v\\n')")
 	flags.StringVarP(&f.group, "group", "g", "", "join this consumer group and commit offsets")
+	flags.StringVar(&f.share, "share", "", "join this share group and acknowledge each record")
+	flags.StringVar(&f.ack, "ack", "accept", "with --share, how to acknowledge records: accept, release or reject")
 	flags.BoolVar(&f.beginning, "from-beginning", false,
 		"same as --from earliest, for compatibility with Kafka's tools")
 	_ = flags.MarkHidden("from-beginning")
@@ -137,6 +143,8 @@ func (s *session) consume(ctx context.Context, f *consumeFlags, topics []string)
 		return usagef("--follow and --exit cannot be combined")
 	case f.count < 0:
 		return usagef("invalid -n %d: the count must not be negative", f.count)
+	case f.share != "" || s.cmd.Flags().Changed("ack"):
+		return s.consumeShared(ctx, f, topics)
 	}
 	if f.group != "" {
 		return s.consumeInGroup(ctx, f, topics)

@@ -69,12 +69,19 @@ func (s *session) consumeInGroup(ctx context.Context, f *consumeFlags, topics []
 	if r.g, err = s.client.Group(cfg); err != nil {
 		return usage{err}
 	}
+	return outlivingStdout(func() error {
+		err := r.run(ctx)
+		closing, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
+		defer cancel()
+		return errors.Join(err, r.g.Close(closing))
+	})
+}
+
+// outlivingStdout delays the exit after a broken pipe, so that a member can leave its group first.
+func outlivingStdout(consume func() error) error {
 	broken := make(chan os.Signal, 1)
-	signal.Notify(broken, syscall.SIGPIPE) // when nobody reads stdout any more the member has to leave first
-	err = r.run(ctx)
-	closing, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
-	defer cancel()
-	err = errors.Join(err, r.g.Close(closing))
+	signal.Notify(broken, syscall.SIGPIPE)
+	err := consume()
 	signal.Stop(broken)
 	if system.BrokenPipe(err) {
 		_, _ = os.Stdout.Write([]byte("\n")) // ends the process by the signal, as it ends other commands

@@ -33,7 +33,7 @@ func filled(cmd *cobra.Command, names ...string) error {
 
 // choosing are flags that say what a command is about, or where its cluster is.
 var choosing = []string{"bootstrap", "broker", "command-config", "config", "consumer.config", "delete", "group",
-	"password-file", "producer.config", "profile", "registry", "state", "topic", "transactional-id"}
+	"password-file", "producer.config", "profile", "registry", "share", "state", "topic", "transactional-id"}
 
 // allFilled refuses a command line whose arguments, or flags that choose, are empty.
 func allFilled(cmd *cobra.Command, given []string) error {

@@ -11,11 +11,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
+	"odradek/clientlib/internal/queues"
 )
 
 func groupCommand() *cobra.Command {
-	return also(group("group", "Manage consumer groups and their offsets",
-		groupList(), groupDescribe(), groupReset(), groupDelete(), groupDeleteOffsets()), "groups")
+	return also(group("group", "Manage consumer groups, share groups and their offsets",
+		groupList(), groupDescribe(), groupReset(), groupDelete(), groupDeleteOffsets(), groupRedrive()), "groups")
 }
 
 // groupsFlag has a command take the groups that are its arguments with --group, too.
@@ -78,8 +79,8 @@ func groupList() *cobra.Command {
 	var states, types []string
 	var behind bool
 	cmd := onCluster(&cobra.Command{
-		Use: "list", Short: "List consumer groups",
-		Long: "List the name, type, state and coordinator of each consumer group. On a terminal, or with --lag, also " +
+		Use: "list", Short: "List consumer groups and share groups",
+		Long: "List the name, type, state and coordinator of each group. On a terminal, or with --lag, also " +
 			"print the total consumer lag in records. The lag includes assigned partitions that have no committed " +
 			"offset yet. If the lag of a group is unknown, the command prints - and exits with a non-zero code.",
 		Example: `  odradek group list
@@ -120,7 +121,7 @@ func groupList() *cobra.Command {
 	})
 	cmd.Flags().BoolVar(&behind, "lag", false, "add the total consumer lag as the last column (- if unknown)")
 	cmd.Flags().StringSliceVar(&states, "state", nil, "list only groups in these states, such as Stable or Empty")
-	cmd.Flags().StringSliceVar(&types, "type", nil, "list only groups of these types: classic, consumer")
+	cmd.Flags().StringSliceVar(&types, "type", nil, "list only groups of these types: classic, consumer, share")
 	return cmd
 }
 
@@ -132,8 +133,8 @@ func among(wanted []string, word string) bool {
 func groupDelete() *cobra.Command {
 	return groupsFlag(onCluster(&cobra.Command{
 		Use: "delete GROUP...", Short: "Delete consumer groups and their committed offsets",
-		Long: "Delete consumer groups and their committed offsets, and print the deleted groups. A group with active " +
-			"members cannot be deleted.",
+		Long: "Delete consumer groups or share groups with their offsets, and print the deleted groups. A group " +
+			"with active members cannot be deleted.",
 		Example: `  odradek group delete billing
   odradek group delete --group billing --group audit`,
 		Args: args(cobra.ArbitraryArgs, "one or more group names"),
@@ -156,7 +157,7 @@ func groupDeleteOffsets() *cobra.Command {
 	cmd := groupsFlag(onCluster(&cobra.Command{
 		Use: "delete-offsets GROUP", Short: "Delete a consumer group's committed offsets for topics",
 		Long: "Delete a consumer group's committed offsets for the given topics, and print the affected partitions. " +
-			"No member of the group may be subscribed to these topics.",
+			"No member of the group may be subscribed to these topics. A share group must have no members.",
 		Example: `  odradek group delete-offsets billing --topic orders
   odradek group delete-offsets billing --topic orders:0,2`,
 		Args: args(cobra.ArbitraryArgs, "a group name"),
@@ -172,7 +173,14 @@ func groupDeleteOffsets() *cobra.Command {
 		if len(parts) == 0 {
 			return usagef("missing --topic: specify TOPIC or TOPIC:PARTITION,...")
 		}
-		if err := s.admin().DeleteGroupOffsets(ctx, id, parts...); err != nil {
+		offsets, err := queues.OffsetsOf(ctx, s.admin(), id)
+		if err != nil {
+			return err
+		}
+		if offsets.Share && strings.Contains(strings.Join(topics, ""), ":") {
+			return usagef("a share group's offsets can be deleted only for whole topics: specify --topic TOPIC")
+		}
+		if err := offsets.Delete(ctx, parts...); err != nil {
 			return err
 		}
 		list, lines := []groupPartitionJSON{}, [][]string(nil)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -49,15 +50,26 @@ type groupOffsetJSON struct {
 	Member     string   `json:"member"` // empty: nobody reads it
 	Host       string   `json:"host"`
 	ClientID   string   `json:"clientId"`
+
+	Share *shareDetailJSON `json:"share,omitempty"`
+}
+
+func (o *groupOffsetJSON) age() string {
+	if o.LagSeconds == nil {
+		return "-"
+	}
+	return strconv.FormatFloat(*o.LagSeconds, 'f', 1, 64)
 }
 
 func groupDescribe() *cobra.Command {
 	var all, members, state, offsets, verbose bool
 	cmd := groupsFlag(onCluster(&cobra.Command{
-		Use: "describe GROUP...", Short: "Describe the offsets, lag and members of consumer groups",
+		Use: "describe GROUP...", Short: "Describe the offsets, lag and members of groups",
 		Long: "For each partition, print the committed offset, the log end offset, the consumer lag and the assigned " +
 			"member with its host and client ID. LAG-SECONDS is the age of the oldest unconsumed record, or - if it " +
 			"is unknown. It requires the READ permission on the topic.\n\n" +
+			"For share groups, print the start offset, the lag, the acquired and delayed records, and the age and " +
+			"holder of the oldest unfinished record.\n\n" +
 			"Use --members to list the members and --state to summarize the group. JSON output includes all " +
 			"three views.\n\n" +
 			"During a rebalance, the command also prints the cause, the members that the group is waiting for and " +
@@ -99,11 +111,13 @@ func groupDescribe() *cobra.Command {
 			return s.showMembers(list, verbose, err)
 		case state:
 			return s.showStates(list, err)
+		case !all && !slices.ContainsFunc(list, func(g describedGroupJSON) bool { return !g.shares() }):
+			return s.showShareOffsets(list, err)
 		}
 		return s.showOffsets(list, err)
 	}))
 	flags := cmd.Flags()
-	flags.BoolVar(&all, "all-groups", false, "describe all consumer groups")
+	flags.BoolVar(&all, "all-groups", false, "describe all consumer groups and share groups")
 	flags.BoolVar(&members, "members", false, "show the members and their partition counts")
 	flags.BoolVar(&state, "state", false, "show the state, coordinator and assignor")
 	flags.BoolVar(&offsets, "offsets", false, "show the offsets and lag (the default view)")
@@ -121,7 +135,7 @@ func (s *session) describable(ctx context.Context, given []string, all bool) (id
 		s.noteHidden(ctx, kmsg.ACLResourceTypeGroup)
 	}
 	for _, g := range groups {
-		if g.Type == "" || g.Type == "classic" || g.Type == "consumer" {
+		if g.Type == "" || g.Type == "classic" || g.Type == "consumer" || g.Type == clientlib.ShareGroupType {
 			ids = append(ids, g.ID)
 		}
 	}
@@ -145,13 +159,8 @@ func (s *session) showOffsets(list []describedGroupJSON, err error) error {
 	var lines [][]string
 	for _, g := range list {
 		for _, o := range g.Offsets {
-			age := "-"
-			if o.LagSeconds != nil {
-				age = strconv.FormatFloat(*o.LagSeconds, 'f', 1, 64)
-			}
 			lines = append(lines, []string{g.Group, o.Topic, fmt.Sprint(o.Partition), known(o.Offset), known(o.End),
-				known(o.Lag), age,
-				dash(o.Member), dash(o.Host), dash(o.ClientID)})
+				known(o.Lag), o.age(), dash(o.Member), dash(o.Host), dash(o.ClientID)})
 		}
 	}
 	return s.show(list, []string{"GROUP", "TOPIC", "PARTITION", "CURRENT-OFFSET", "LOG-END-OFFSET", "LAG",

@@ -16,14 +16,19 @@ import (
 // addOffsets adds the offsets and the lag to each described group, including assigned partitions
 // without a committed offset. The requests cover all groups together.
 func (s *session) addOffsets(ctx context.Context, groups []clientlib.DescribedGroup, list []describedGroupJSON) error {
-	ids := make([]string, len(groups))
+	var ids, shares []string
 	for i := range groups {
-		ids[i] = groups[i].ID
+		if list[i].shares() {
+			shares = append(shares, groups[i].ID)
+		} else {
+			ids = append(ids, groups[i].ID)
+		}
 	}
 	committed, failed := s.admin().OffsetsOfGroups(ctx, ids...)
+	failed = errors.Join(failed, s.addShareOffsets(ctx, shares, groups, list))
 	var parts []clientlib.TopicPartition
 	for i := range groups {
-		if offsets, ok := committed[ids[i]]; ok {
+		if offsets, ok := committed[groups[i].ID]; ok {
 			list[i].Offsets = offsetRows(&groups[i], offsets)
 		}
 		for j := range list[i].Offsets {
@@ -36,11 +41,13 @@ func (s *session) addOffsets(ctx context.Context, groups []clientlib.DescribedGr
 		for j := range list[i].Offsets {
 			o := &list[i].Offsets[j]
 			if end, ok := ends[o.partition()]; ok {
-				if o.End = end; o.Offset >= 0 {
+				if o.End = end; o.Offset >= 0 && !list[i].shares() {
 					o.Lag = max(end-o.Offset, 0)
 				}
 			}
-			rows = append(rows, o)
+			if o.LagSeconds == nil {
+				rows = append(rows, o)
+			}
 		}
 	}
 	return errors.Join(failed, err, s.addAges(ctx, rows))

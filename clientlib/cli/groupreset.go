@@ -11,12 +11,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
+	"odradek/clientlib/internal/queues"
 )
 
 // resetFlags are those of odradek group reset-offsets.
 type resetFlags struct {
 	topics                        []string
-	allTopics                     bool
+	allTopics, share              bool
 	earliest, latest, current     bool
 	offset, shift                 int64
 	datetime, duration            string
@@ -37,7 +38,8 @@ func groupReset() *cobra.Command {
 	cmd := groupsFlag(onCluster(&cobra.Command{
 		Use: "reset-offsets GROUP", Short: "Reset a consumer group's committed offsets",
 		Long: "Preview new committed offsets for a consumer group, and apply them with --execute. The group must " +
-			"have no active members. An offset outside the log is adjusted to the log start or end offset.",
+			"have no active members. An offset outside the log is adjusted to the log start or end offset.\n\n" +
+			"For a share group, the command sets the start offsets and discards all acknowledgements.",
 		Example: `  odradek group reset-offsets billing --topic orders --to-earliest             # preview
   odradek group reset-offsets billing --topic orders --to-earliest --execute
   odradek group reset-offsets billing --topic orders:0,2 --shift-by -10 --execute
@@ -69,6 +71,7 @@ func groupReset() *cobra.Command {
 		"reset to the first record at or after this time, such as 2026-01-31T12:00; UTC if no zone is given")
 	flags.StringVar(&f.duration, "by-duration", "",
 		"reset to the first record that is at most this old, such as 90m or PT1H30M")
+	flags.BoolVar(&f.share, "share", false, "if the group does not exist, create it as a share group")
 	flags.BoolVar(&f.execute, "execute", false, "apply the new offsets")
 	flags.BoolVar(&f.dryRun, "dry-run", false, "only preview the new offsets (the default)")
 	return cmd
@@ -95,14 +98,21 @@ func (f *resetFlags) check() error {
 }
 
 func (s *session) resetOffsets(ctx context.Context, id string, f *resetFlags) error {
-	committed, err := s.admin().GroupOffsets(ctx, id)
+	offsets, err := queues.OffsetsOf(ctx, s.admin(), id)
+	if err != nil {
+		return err
+	}
+	offsets.Share = offsets.Share || f.share
+	committed, err := offsets.Read(ctx)
 	if err != nil {
 		return err
 	}
 	old := map[clientlib.TopicPartition]int64{}
 	var parts []clientlib.TopicPartition
 	for _, o := range committed {
-		old[o.TopicPartition] = o.Offset
+		if o.Offset >= 0 {
+			old[o.TopicPartition] = o.Offset
+		}
 		if f.allTopics {
 			parts = append(parts, o.TopicPartition)
 		}
@@ -127,7 +137,7 @@ func (s *session) resetOffsets(ctx context.Context, id string, f *resetFlags) er
 			strconv.FormatInt(o.Offset, 10)})
 	}
 	if f.execute && len(to) > 0 {
-		if err := s.admin().AlterGroupOffsets(ctx, id, to...); err != nil {
+		if err := offsets.Alter(ctx, to...); err != nil {
 			return err
 		}
 	} else if !f.execute {

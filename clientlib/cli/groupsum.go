@@ -38,7 +38,7 @@ func (s *session) printGroupSum(d *describedGroupJSON, starts map[clientlib.Topi
 		o := &d.Offsets[i]
 		start, hasStart := starts[o.partition()]
 		switch {
-		case o.End < 0, o.Offset < 0 && !hasStart:
+		case o.End < 0, o.Offset < 0 && !hasStart, d.shares() && o.Lag < 0:
 			unknown++
 		case o.Offset < 0:
 			uncommitted++

@@ -119,6 +119,8 @@ type groupPage struct {
 	Topics     []string
 	Rebalance  []string // sentences about the one that is under way
 	Behind     []string // transactional ids that it waits behind
+
+	Share *shareView // nil for a consumer group
 }
 
 func (p *groupPage) command() string { return "odradek group describe " + shell(p.ID) }
@@ -149,6 +151,9 @@ func (c *Console) group(w http.ResponseWriter, r *http.Request, s *session) erro
 	g, err := s.describe(ctx, r.URL.Query().Get("id"))
 	if err != nil {
 		return err
+	}
+	if g.Type == clientlib.ShareGroupType {
+		return c.shareGroup(w, r, s, g)
 	}
 	page := &groupPage{DescribedGroup: *g, Rebalance: rebalance(g.Progress)}
 	committed, err := s.admin().GroupOffsets(ctx, g.ID)

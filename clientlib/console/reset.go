@@ -41,7 +41,7 @@ func (c *Console) previewReset(w http.ResponseWriter, r *http.Request, s *sessio
 		return err
 	}
 	page.Members = g.Members
-	committed, err := s.admin().GroupOffsets(ctx, g.ID)
+	committed, err := s.offsetsOf(g).Read(ctx)
 	if err != nil {
 		return err
 	}
@@ -131,7 +131,7 @@ func (s *session) resetTo(ctx context.Context, to, value string, parts []clientl
 	}
 	for _, start := range starts {
 		tp := start.TopicPartition
-		if _, ok := before[tp]; to == "shift" && !ok {
+		if was, ok := before[tp]; to == "shift" && (!ok || was < 0) {
 			continue // there is nothing to shift
 		}
 		start.Offset = min(max(target(tp), start.Offset), ends[tp])
@@ -155,7 +155,7 @@ func (c *Console) reset(w http.ResponseWriter, r *http.Request, s *session) erro
 			"the offsets were not reset because the group has active members. Stop these consumers first: " +
 				strings.Join(names, ", ")}
 	}
-	committed, err := s.admin().GroupOffsets(r.Context(), g.ID)
+	committed, err := s.offsetsOf(g).Read(r.Context())
 	if err != nil {
 		return err
 	}
@@ -190,7 +190,7 @@ func (c *Console) reset(w http.ResponseWriter, r *http.Request, s *session) erro
 	if len(to) == 0 {
 		return wrong("there are no offsets to reset")
 	}
-	if err := s.admin().AlterGroupOffsets(r.Context(), g.ID, to...); err != nil {
+	if err := s.offsetsOf(g).Alter(r.Context(), to...); err != nil {
 		return err
 	}
 	return back(w, r, "/group", "reset", "id", g.ID)

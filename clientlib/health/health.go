@@ -123,6 +123,7 @@ type State struct {
 	QuorumDenied error // the principal may not describe the quorum
 
 	truncated map[int32]evidence.Truncations // by broker
+	shares    []clientlib.ShareDetail        // sorted by group
 }
 
 // Assess says what is wrong.
@@ -137,6 +138,7 @@ func (s *State) Assess() *Report {
 	a.followers()
 	a.moves()
 	a.groups()
+	a.deadLetters()
 	a.transactions()
 	slices.SortStableFunc(a.report.Troubles, func(a, b Trouble) int { return cmp.Compare(a.Urgency, b.Urgency) })
 	return a.report

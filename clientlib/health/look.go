@@ -234,6 +234,7 @@ func refused(err error) (n int) {
 
 // groups asks why groups are in a rebalance. Who may not see groups has none.
 func (l *Looker) groups(ctx context.Context, s *State) {
+	outer := ctx
 	ctx, cancel := context.WithTimeout(ctx, l.Patience)
 	defer cancel()
 	listed, _ := l.Client.Admin().Groups(ctx)
@@ -249,6 +250,7 @@ func (l *Looker) groups(ctx context.Context, s *State) {
 	if len(ids) > 0 {
 		s.Groups, _ = l.Client.Admin().DescribeGroups(ctx, ids...)
 	}
+	l.shareGroups(outer, s, listed)
 }
 
 // transactions asks about those that are open. Who may not see them has none.

@@ -117,6 +117,7 @@ func Once(ctx context.Context, admin *clientlib.Admin, only func(*clientlib.List
 
 func (r *Reader) look(ctx context.Context) ([]Group, error) {
 	listed, err := r.admin.Groups(ctx)
+	shares, sharesErr := r.shareGroups(ctx, listed)
 	listed = slices.DeleteFunc(listed, func(g clientlib.ListedGroup) bool {
 		return g.Type != "" && g.Type != "classic" && g.Type != "consumer" || r.only != nil && !r.only(&g)
 	})
@@ -145,7 +146,10 @@ func (r *Reader) look(ctx context.Context) ([]Group, error) {
 	for i := range groups {
 		groups[i].sum()
 	}
-	return groups, errors.Join(err, failed, unknown, r.addFresh(ctx, groups, committed, read))
+	err = errors.Join(err, failed, unknown, r.addFresh(ctx, groups, committed, read), sharesErr)
+	groups = append(groups, shares...)
+	slices.SortFunc(groups, func(a, b Group) int { return cmp.Compare(a.ID, b.ID) })
+	return groups, err
 }
 
 // describe fetches the committed offsets and the assigned partitions of groups, in the order of listed.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"odradek/clientlib"
 	"odradek/node/metrics/label"
 )
 
@@ -48,7 +49,9 @@ func (c *Collector) Collect(out chan<- prometheus.Metric) {
 	}
 	groups, _, _ := c.reader.Last()
 	for i := range groups {
-		collectGroup(out, &groups[i])
+		if groups[i].Type != clientlib.ShareGroupType { // they have their own metrics
+			collectGroup(out, &groups[i])
+		}
 	}
 }
 

@@ -1,0 +1,90 @@
+package queues
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"odradek/clientlib"
+	"odradek/clientlib/proto"
+	"odradek/core/record"
+)
+
+// extent is the range of offsets that a log had when it was first read.
+type extent struct{ start, end int64 }
+
+// reader reads records by offset, from one partition at a time.
+type reader struct {
+	admin    *clientlib.Admin
+	consumer *clientlib.Consumer
+	timeout  time.Duration
+	extents  map[clientlib.TopicPartition]extent
+
+	// The result of the latest lookup: all records from a position up to an offset.
+	cachedFrom clientlib.LogPosition
+	cachedTo   int64
+	cached     []clientlib.Consumed
+}
+
+func newReader(client *clientlib.Client, timeout time.Duration) (*reader, error) {
+	// Without a wait, a fetch at the end of one log does not delay the next read from the same broker.
+	consumer, err := client.NewConsumer(clientlib.ConsumerConfig{Reset: proto.ResetNone, MaxWait: -1, NoSessions: true})
+	return &reader{admin: client.Admin(), consumer: consumer, timeout: cmp.Or(timeout, 30*time.Second),
+		extents: map[clientlib.TopicPartition]extent{}}, err
+}
+
+// measure records the current extents of logs.
+func (r *reader) measure(ctx context.Context, parts ...clientlib.TopicPartition) error {
+	starts, err := r.admin.Offsets(ctx, clientlib.OffsetEarliest, false, parts...)
+	if err != nil {
+		return err
+	}
+	ends, err := r.admin.Offsets(ctx, clientlib.OffsetLatest, false, parts...)
+	for _, o := range starts {
+		r.extents[o.TopicPartition] = extent{start: o.Offset}
+	}
+	for _, o := range ends {
+		r.extents[o.TopicPartition] = extent{r.extents[o.TopicPartition].start, o.Offset}
+	}
+	return err
+}
+
+// read returns the records of one fetch from a position below the log end, and the offset after them.
+func (r *reader) read(ctx context.Context, at clientlib.LogPosition) ([]clientlib.Consumed, int64, error) {
+	ctx, cancel := context.WithTimeout(ctx, r.timeout)
+	defer cancel()
+	r.consumer.Assign(at.Topic, at.Partition, proto.At(record.Offset(at.Offset)))
+	defer r.consumer.Unassign(at.Topic, at.Partition)
+	fetched, err := r.consumer.PollPartition(ctx)
+	if err != nil {
+		return nil, 0, fmt.Errorf("cannot read offset %d of %s-%d: %w", at.Offset, at.Topic, at.Partition, err)
+	}
+	next, _, _ := r.consumer.Position(at.Topic, at.Partition)
+	return fetched.Records, next, nil
+}
+
+// lookup returns one record, or nil if retention or compaction has removed it. Ascending lookups share fetches.
+func (r *reader) lookup(ctx context.Context, at clientlib.LogPosition) (_ *clientlib.Consumed, err error) {
+	if _, known := r.extents[at.TopicPartition]; !known {
+		if err := r.measure(ctx, at.TopicPartition); err != nil {
+			return nil, err
+		}
+	}
+	if log := r.extents[at.TopicPartition]; at.Offset < log.start || at.Offset >= log.end {
+		return nil, nil
+	}
+	if at.TopicPartition != r.cachedFrom.TopicPartition || at.Offset < r.cachedFrom.Offset || at.Offset >= r.cachedTo {
+		r.cachedFrom = at
+		if r.cached, r.cachedTo, err = r.read(ctx, at); err != nil {
+			return nil, err
+		}
+	}
+	i, found := slices.BinarySearchFunc(r.cached, at.Offset,
+		func(c clientlib.Consumed, offset int64) int { return cmp.Compare(c.Offset, offset) })
+	if !found {
+		return nil, nil
+	}
+	return &r.cached[i], nil
+}
