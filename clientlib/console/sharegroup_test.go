@@ -1,0 +1,58 @@
+package console
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"odradek/clientlib"
+	"odradek/clientlib/odradektest"
+)
+
+func TestShareGroupPages(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer cancel()
+	check := func(errs ...error) {
+		if t.Helper(); errors.Join(errs...) != nil {
+			t.Fatal(errs)
+		}
+	}
+	broker := odradektest.Start(t, odradektest.Topic("jobs", 1), odradektest.Topic("dlq.jobs", 1))
+	p, id := open(t, Options{Cluster: clientlib.Config{Bootstrap: broker.Addr()}}), hostile[0]
+	client, err := clientlib.New(clientlib.Config{Bootstrap: broker.Addr(), ClientID: "worker-7"})
+	check(err)
+	defer client.Close()
+	set := func(of clientlib.Resource, key, value string) error {
+		return client.Admin().AlterConfigs(ctx, of, false,
+			clientlib.ConfigChange{Name: key, Op: clientlib.ConfigSet, Value: value})
+	}
+	check(set(clientlib.TopicResource("dlq.jobs"), "errors.deadletterqueue.group.enable", "true"),
+		set(clientlib.GroupResource(id), "errors.deadletterqueue.topic.name", "dlq.jobs"),
+		set(clientlib.GroupResource(id), "share.auto.offset.reset", "earliest"))
+	p.post(http.StatusOK, "/produce", "topic", "jobs", "value", "first job")
+	queue, err := client.Share(clientlib.ShareConfig{ID: id, Topics: []string{"jobs"}})
+	check(err)
+	held, err := queue.Poll(ctx)
+	check(err)
+	group := p.get("/group", "id", id)
+	p.wants(group, "Share group", "Held by jobs 0 0 1 1 0", "worker-7", "go to dlq.jobs")
+	p.wants(p.get("/groups"), "share group")
+
+	queue.Reject(held...)
+	check(queue.Close(ctx))
+	for !strings.Contains(words(p.get("/group", "id", id)), "Held by jobs 0 1 0") {
+		check(ctx.Err())
+	}
+	letter := p.get("/record", "topic", "dlq.jobs", "partition", "0", "offset", "0")
+	preview := p.get("/redrive", "id", id)
+	p.wants(letter, "record 0 of jobs")
+	p.wants(preview, "To republish 1", "All groups")
+	p.harmless(group + letter + preview)
+	p.wants(p.post(http.StatusOK, "/redrive", "id", id), "Republished 1")
+	p.wants(p.get("/record", "topic", "jobs", "partition", "0", "offset", "1"), "first job")
+	p.wants(p.get("/reset", "id", id, "to", "earliest"), "rereads 1 record")
+	p.wants(p.post(http.StatusOK, "/reset", "id", id, "set", "0:1:0:jobs"), "Held by jobs 0 0 2")
+}
