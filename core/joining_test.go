@@ -33,7 +33,8 @@ func TestInternalTopicsAreCompared(t *testing.T) {
 	for _, f := range []struct {
 		name string
 		most int16
-	}{{"metadata.version", 30}, {"eligible.leader.replicas.version", 1}, {"group.version", 1}, {"transaction.version", 2}} {
+	}{{"metadata.version", 30}, {"eligible.leader.replicas.version", 1}, {"group.version", 1},
+		{"transaction.version", 2}, {"share.version", 2}} {
 		has := kmsg.NewBrokerRegistrationRequestFeature()
 		has.Name, has.MaxSupportedVersion = f.name, f.most
 		req.Features = append(req.Features, has)

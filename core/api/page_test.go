@@ -159,7 +159,7 @@ var remarks = map[Key]string{
 		"`transaction.version` is 2, the default for new clusters.",
 	ListOffsets: "Without tiered storage, timestamp -4 returns the log start offset, and -5 and -6 " +
 		"return no offset.",
-	FindCoordinator:    "Supports groups and transactional IDs. Returns UNSUPPORTED_VERSION for share groups.",
+	FindCoordinator:    "Supports groups, transactional IDs and, in version 6, share partitions.",
 	AddPartitionsToTxn: "Versions 4 and 5 are for inter-broker use.",
 	SASLHandshake: "Supports PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER. Version 0, which sends" +
 		" tokens without a request header, closes the connection.",

@@ -17,7 +17,10 @@ import (
 var elsewhere = []api.Key{api.Produce, api.Fetch, api.ListOffsets, api.Metadata, api.FindCoordinator, api.ApiVersions, api.DeleteRecords, api.InitProducerID, api.OffsetForLeaderEpoch,
 	api.JoinGroup, api.SyncGroup, api.Heartbeat, api.LeaveGroup, api.OffsetCommit, api.OffsetFetch, api.OffsetDelete, api.DescribeGroups, api.ListGroups, api.DeleteGroups, api.WriteTxnMarkers, api.AddPartitionsToTxn, api.AddOffsetsToTxn, api.EndTxn, api.TxnOffsetCommit, api.DescribeTransactions, api.ListTransactions, api.ConsumerGroupHeartbeat, api.ConsumerGroupDescribe, api.DescribeACLs, api.DescribeConfigs, api.DescribeLogDirs, api.AlterReplicaLogDirs, api.Vote, api.BeginQuorumEpoch, api.EndQuorumEpoch, api.DescribeQuorum,
 	api.Envelope, api.UpdateRaftVoter, api.FetchSnapshot, api.DescribeCluster, api.DescribeProducers, api.ListConfigResources, api.DescribeTopicPartitions, api.SASLHandshake, api.SASLAuthenticate, api.DescribeUserSCRAM, api.DescribeClientQuotas,
-	api.DescribeDelegationToken}
+	api.DescribeDelegationToken, api.ShareGroupHeartbeat, api.ShareGroupDescribe, api.ShareFetch, api.ShareAcknowledge,
+	api.InitializeShareGroupState, api.ReadShareGroupState, api.WriteShareGroupState, api.DeleteShareGroupState,
+	api.ReadShareGroupStateSummary, api.DescribeShareGroupOffsets, api.AlterShareGroupOffsets,
+	api.DeleteShareGroupOffsets}
 
 // lacks names a field that a row has not.
 func lacks(o *Operation) string {

@@ -63,7 +63,6 @@ func TestNamesOfKafkasOtherGroups(t *testing.T) {
 		"commit of a member":    {commit("t", "member", 2, "alpha", 0, 1), unknownMemberID},
 		"commit of transaction": {txnCommit("s"), groupIDNotFound},
 		"delete offsets":        {&kmsg.OffsetDeleteRequest{Group: "s"}, groupIDNotFound},
-		"delete":                {&kmsg.DeleteGroupsRequest{Version: 2, Groups: []string{"s"}}, groupIDNotFound},
 		"heartbeat":             {heartbeat("s", "member", 2), unknownMemberID},
 		"sync":                  {sync("s", "member", 2), unknownMemberID},
 		"leave":                 {leave("t", "member"), unknownMemberID},

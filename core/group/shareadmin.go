@@ -191,12 +191,14 @@ func (s *Shard) deleteNextShareGroup(in *coordinator.In, c *shareClient, out *co
 		if g := s.groups[a.Group]; g.elsewhere() == shareType && g.shared.unreadable && g.shared.operation == nil {
 			sg, why = g.shared, removeShareMembers(in, g, slices.Clone(g.shared.members), out)
 		}
-		if why == nil {
+		if why == nil && len(sg.topics()) == 0 {
+			why = writeShare(in, a.Group, out, shareTombstones(a.Group)...)
+		} else if why == nil {
 			if why = s.deleteShareState(in, a.Group, sg.topics(), c, out); why == nil {
 				return
 			}
 		}
-		a.ErrorCode = int16(why.code)
+		a.ErrorCode, _ = why.fields()
 	}
 	reply(out, c.token, scopeOfAll(c.request.(*kmsg.DeleteGroupsRequest).Groups), resp)
 }

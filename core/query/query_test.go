@@ -130,12 +130,13 @@ func TestFindCoordinator(t *testing.T) {
 	if _, ok := Answer(v, req, at); ok {
 		t.Error("the topic of transactions is not made, and the core is not asked")
 	}
-	req.CoordinatorType = 2
-	if resp = FindCoordinator(v, req, at); errcode.Code(resp.Coordinators[0].ErrorCode) != errcode.UnsupportedVersion || resp.Coordinators[0].ErrorMessage == nil {
-		t.Errorf("%+v", resp)
+	req.Version, req.CoordinatorType, req.CoordinatorKeys = 6, 2, []string{"g:0", "g:h:AAAAAAAAAAAAAAAAAAAAAg:0"}
+	if c := FindCoordinator(v, req, at).Coordinators; errcode.Code(c[0].ErrorCode) != errcode.InvalidRequest ||
+		errcode.Code(c[1].ErrorCode) != errcode.CoordinatorNotAvailable {
+		t.Errorf("%+v", c)
 	}
-	req.Version = 2
-	if resp = FindCoordinator(v, req, at); errcode.Code(resp.ErrorCode) != errcode.UnsupportedVersion || resp.NodeID != -1 {
+	req.Version, req.CoordinatorKey = 2, req.CoordinatorKeys[1]
+	if resp = FindCoordinator(v, req, at); errcode.Code(resp.ErrorCode) != errcode.InvalidRequest || resp.NodeID != -1 {
 		t.Errorf("%+v", resp)
 	}
 	req.CoordinatorType = -1

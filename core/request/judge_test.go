@@ -140,8 +140,8 @@ func judgedCodes(t *testing.T, j *Judge, req kmsg.Request) (out []errcode.Code) 
 func TestUnknownKeysAreNotServed(t *testing.T) {
 	j := &Judge{Rules: access.NewRules(&access.Settings{SuperUsers: []access.Principal{{Type: "User", Name: "root"}}},
 		image.Empty(), true), Subject: user("root"), Image: image.Empty()}
-	if _, _, ok := j.Request(kmsg.NewPtrShareFetchRequest()); ok {
-		t.Error("ShareFetch is served, and nobody has said who may ask for it")
+	if _, _, ok := j.Request(kmsg.NewPtrLeaderAndISRRequest()); ok {
+		t.Error("LeaderAndIsr is served, and nobody has said who may ask for it")
 	}
 }
 

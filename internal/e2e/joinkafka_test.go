@@ -67,12 +67,12 @@ func TestOutsideJoinKafka(t *testing.T) {
 		t.Fatalf("of a fresh cluster it says %+v, exit code %d", wrong, code)
 	}
 	for check, want := range map[string]string{"features": "metadata.version 33", "directories": brokers.ClusterID,
-		"node.id": kafka.Address, "groups": "share.version"} {
+		"node.id": kafka.Address, "groups": "streams.version"} {
 		if !strings.Contains(all[check].Found, want) {
 			t.Errorf("%s: %q is not in %+v", check, want, all[check])
 		}
 	}
-	if !strings.Contains(all["groups"].Do, "downgrade --feature share.version=0") {
+	if !strings.Contains(all["groups"].Do, "downgrade --feature streams.version=0") {
 		t.Errorf("%+v", all["groups"])
 	}
 

@@ -96,7 +96,9 @@ func (d *Drawer) fill(v reflect.Value, name, key string) {
 
 // texts are what fields hold, by the name of the field.
 var texts = map[string][]string{
-	"Group": {"g", "h", "i"}, "Groups": {"g", "h", "i"}, "CoordinatorKey": {"g", "x"}, "CoordinatorKeys": {"g", "x"},
+	"Group": {"g", "h", "i"}, "Groups": {"g", "h", "i", "s"},
+	"CoordinatorKey": {"g", "x"}, "CoordinatorKeys": {"g", "x"},
+	"GroupID": {"s", "s", "t", "g"}, "GroupIDs": {"s", "t", "g"},
 	"TransactionalID": {"x", "y"}, "TransactionalIDs": {"x", "y"}, "InstanceID": {"one", "two"},
 	"ProtocolType": {"consumer", "connect"}, "Protocol": {"range", "uniform"}, "Name": {"range", "uniform", "retention.ms", "cleanup.policy", "segment.ms"},
 	"ServerAssignor": {"range", "uniform"}, "SubscribedTopicRegex": {"a|b", ".*", "new.*", "["},
@@ -126,6 +128,8 @@ var numbers = map[string][]int64{
 	"NumPartitions": {-1, 1, 2}, "ReplicationFactor": {-1, 1}, "Count": {2, 3, 5}, "Acks": {-1, 1, 1}, "ReplicaID": {-1}, "SessionEpoch": {-1, 0, 1, 2},
 	"Timestamp": {-1, -2, -3, -4, 0}, "ResourceType": {2, 4, 32}, "ConfigType": {0, 1, 2}, "CoordinatorType": {0, 1}, "RetentionTimeMillis": {-1, 1000},
 	"MemberEpoch": {-2, -1, 0, 0, 1, 2}, "Generation": {-1, 0, 1, 2}, "ProducerEpoch": {-1, 0, 1, 2}, "ProducerID": {-1, 0, 1, 1000},
+	"ShareSessionEpoch": {-1, 0, 0, 1, 1, 2}, "ShareAcquireMode": {0, 1}, "AcknowledgeTypes": {0, 1, 1, 2, 3, 4},
+	"MaxRecords": {0, 1, 5, 500}, "StateEpoch": {-1, 1, 2, 3},
 	"Partition": {0, 0, 1, 2, 7}, "Partitions": {0, 0, 1, 2, 7}, "BrokerID": {1, 2}, "ElectionType": {0, 1}, "Op": {0, 1, 2, 3}, "KeyType": {0, 1},
 }
 

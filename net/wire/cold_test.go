@@ -36,7 +36,8 @@ func coldRequests() []kmsg.Request {
 	trim := kmsg.NewPtrDeleteRecordsRequest()
 	trim.Topics = []kmsg.DeleteRecordsRequestTopic{{Topic: "a", Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Partition: 1, Offset: 7}, {}}}, {}}
 	all := []kmsg.Request{list, metadata, find, versions, create, drop, trim, kmsg.NewPtrInitProducerIDRequest(), kmsg.NewPtrDescribeClusterRequest()}
-	return slices.Concat(all, adminRequests(), aclRequests(), groupRequests(), quorumRequests(), brokerRequests())
+	return slices.Concat(all, adminRequests(), aclRequests(), groupRequests(), quorumRequests(), brokerRequests(),
+		shareRequests())
 }
 
 // aclRequests are those of coldRequests about access rules.

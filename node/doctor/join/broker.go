@@ -17,7 +17,7 @@ const (
 )
 
 // foreignGroups are the types of groups that this release does not coordinate.
-var foreignGroups = []string{"share", "streams"}
+var foreignGroups = []string{"streams"}
 
 // broker asks a broker of which make it is, which groups it coordinates, and how it is configured.
 func (c *Client) broker(ctx context.Context, b *Broker) error {

@@ -64,12 +64,8 @@ func (r *Running) lower(name string, level int16) string {
 		"Odradek release that supports the version", name, level))
 }
 
-// coordinated are the kinds of groups that this release does not coordinate, the features that allow them,
-// and the topic in which their coordinators keep state of their own.
-var coordinated = []struct{ kind, feature, topic string }{
-	{"share", "share.version", "__share_group_state"},
-	{"streams", "streams.version", ""},
-}
+// coordinated are the kinds of groups that this release does not coordinate, and the features that allow them.
+var coordinated = []struct{ kind, feature string }{{"streams", "streams.version"}}
 
 // groups looks for groups whose coordinator could come to lie with a node that has none for them. At level
 // 0 of its feature nobody can use a group, on any node.
@@ -85,9 +81,6 @@ func (r *Running) groups() (out []doctor.Finding) {
 			}
 		}
 		slices.Sort(there)
-		if of.topic != "" && len(r.topic(of.topic)) > 0 {
-			there = append(there, "topic "+of.topic)
-		}
 		switch {
 		case len(there) > 0 && r.Levels[of.feature] > 0:
 			out = append(out, wrong("groups", r.tool("kafka-features", "downgrade --feature "+of.feature+

@@ -111,14 +111,12 @@ func TestTroubles(t *testing.T) {
 			w.lines["process.roles"], w.lines["listeners"], w.meta = "broker", "PLAINTEXT://127.0.0.1:9094", ""
 			delete(w.lines, votersKey)
 		}, "quorum", "lists none of the quorum's voters", serversKey + "=127.0.0.1:"},
-		"share": {func(w *world) { w.r.Levels["share.version"] = 1; w.r.Brokers[2].Groups = []Group{{"share", "workers"}} },
-			"groups", "share groups are in use (workers)", "downgrade --feature share.version=0"},
 		"streams": {func(w *world) { w.r.Levels["streams.version"] = 1; w.r.Brokers[0].Groups = []Group{{"streams", "app"}} },
 			"groups", "streams groups are in use (app)", "downgrade --feature streams.version=0"},
 		"state": {func(w *world) {
 			w.r.Levels["share.version"] = 1
 			w.r.Partitions = append(w.r.Partitions, Partition{"__share_group_state", 0, 1, []int32{1, 2}, []int32{1, 2}})
-		}, "groups", "__share_group_state", "share.version=0"},
+		}, "coordinators", "__share_group_state", "share.coordinator.state.topic.num.partitions=1"},
 		"tiered": {func(w *world) { w.r.Partitions[0].Topic = "__remote_log_metadata"; w.lines[offsetsPartitions] = "49" }, "tiered", "tiered storage", "remote.storage.enable=false"},
 		"cluster": {func(w *world) { w.meta = "cluster.id=other\nnode.id=1\n" }, "directories",
 			"belongs to cluster other, but the broker at 127.0.0.1:1 belongs to cluster " + clusterID,
@@ -221,9 +219,9 @@ func TestBesideTroubles(t *testing.T) {
 		t.Errorf("it says %+v", list)
 	}
 	w = newWorld(t)
-	w.r.Levels["share.version"] = 1
+	w.r.Levels["share.version"], w.r.Levels["streams.version"] = 2, 1
 	list := w.compare(t)
-	if i := slices.IndexFunc(list, func(f doctor.Finding) bool { return f.Check == "groups" }); i < 0 || !list[i].Well || !strings.HasSuffix(list[i].Do, "downgrade --feature share.version=0") {
+	if i := slices.IndexFunc(list, func(f doctor.Finding) bool { return f.Check == "groups" }); i < 0 || !list[i].Well || !strings.HasSuffix(list[i].Do, "downgrade --feature streams.version=0") {
 		t.Errorf("it says %+v", list)
 	}
 	w = newWorld(t)

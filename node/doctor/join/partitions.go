@@ -32,7 +32,7 @@ func (r *Running) internalTopics(n *Node) (out []doctor.Finding) {
 		}
 	}
 	if len(out) == 0 {
-		keys := strings.Join(partitionKeys(), " and ")
+		keys := strings.Join(partitionKeys(), ", ")
 		out = append(out, well("coordinators", "%s match the cluster", keys))
 	}
 	return out

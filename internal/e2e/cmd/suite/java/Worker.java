@@ -74,7 +74,7 @@ public final class Worker implements TestExecutionListener, ExecutionCondition {
 
     /** A client found that a request is not served. Without these a test would only wait. */
     public static void unserved(String request) {
-        if (request.contains("SHARE") || request.contains("STREAMS")) {
+        if (request.contains("STREAMS")) {
             interrupt(request + " is not served");
         }
     }
