@@ -73,6 +73,7 @@ func (k *Broker) Produce(messages ...clientlib.Message) {
 }
 
 // Committed returns the offset that a group has committed for a partition; -1: none.
+// For a share group, it returns the start offset: all records below it are finished.
 func (k *Broker) Committed(group, topic string, partition int) (offset int64) {
 	k.t.Helper()
 	k.do("Committed", func(ctx context.Context) (err error) {
@@ -91,4 +92,17 @@ func (k *Broker) Leader(topic string, partition int) int {
 		return err
 	})
 	return int(node)
+}
+
+// ConfigureGroup sets group configs, each written as key=value. The group does not have to exist. A share
+// group needs share.auto.offset.reset=earliest to receive the records from before its first fetch.
+func (k *Broker) ConfigureGroup(group string, configs ...string) {
+	k.t.Helper()
+	k.do("ConfigureGroup", func(ctx context.Context) error {
+		pairs, err := rig.Pairs(configs)
+		if err != nil {
+			return err
+		}
+		return k.c.ConfigureGroup(ctx, group, pairs)
+	})
 }

@@ -33,6 +33,9 @@ const (
 	AddOffsetsToTxn        = api.AddOffsetsToTxn
 	TxnOffsetCommit        = api.TxnOffsetCommit
 	EndTxn                 = api.EndTxn
+	ShareGroupHeartbeat    = api.ShareGroupHeartbeat
+	ShareFetch             = api.ShareFetch
+	ShareAcknowledge       = api.ShareAcknowledge
 )
 
 // Request is what When looks at. Its Body is one of package kmsg, and must not be changed.

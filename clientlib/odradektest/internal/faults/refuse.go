@@ -103,6 +103,9 @@ func only(req kmsg.Request, names Names, keep func(string, int32) bool) kmsg.Req
 // nothing.
 func divide(s *Spec, req kmsg.Request, names Names) (refused kmsg.Response, rest kmsg.Request) {
 	key := api.Key(req.Key())
+	if key == api.ShareFetch || key == api.ShareAcknowledge {
+		return divideShare(s, req, names)
+	}
 	if s.Topic == "" && s.Partition == nil || !slices.Contains(mirrored, key) && !slices.Contains(divisible, key) {
 		return refusal(req, s.Code), nil
 	}

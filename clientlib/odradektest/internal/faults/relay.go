@@ -34,6 +34,7 @@ type Relay struct {
 	client, node net.Conn
 	asked        chan *exchange
 	answers      chan []byte
+	shares       shareSessions
 }
 
 // exchange is a request whose answer is to come.
@@ -62,7 +63,7 @@ func (x *exchange) done() {
 
 // Run relays until one side or ctx ends, and closes both.
 func (r *Relay) Run(ctx context.Context, client, node net.Conn) {
-	r.client, r.node = client, node
+	r.client, r.node, r.shares = client, node, shareSessions{}
 	r.asked, r.answers = make(chan *exchange, wire.ProducesMax), make(chan []byte)
 	ctx, end := context.WithCancel(ctx)
 	var all sync.WaitGroup
@@ -152,6 +153,9 @@ func (r *Relay) judge(frame []byte, whole bool) (x *exchange, forward []byte) {
 		return x, frame
 	}
 	req.Key, x.body = api.Key(req.Body.Key()), req.Body
+	if fetch, ok := req.Body.(*kmsg.ShareFetchRequest); ok && r.shares.complete(fetch) {
+		frame = wire.AppendRequest(nil, x.correlation, req.ClientID, fetch)
+	}
 	req.describe(r.Names)
 	produce, _ := req.Body.(*kmsg.ProduceRequest)
 	x.silent = produce != nil && produce.Acks == 0

@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"strings"
@@ -84,7 +85,7 @@ func (r *Request) describe(names Names) {
 	body := reflect.ValueOf(r.Body)
 	topics := append(each(field(body, "Topics")), each(field(body, "TopicNames"))...)
 	for _, g := range append(each(field(body, "Groups")), body) {
-		if name := named(g, "Group"); name != "" {
+		if name := cmp.Or(named(g, "Group"), named(g, "GroupID")); name != "" {
 			r.Groups = append(r.Groups, name)
 		}
 		if g != body {
@@ -103,6 +104,8 @@ func (r *Request) describe(names Names) {
 	switch b := r.Body.(type) {
 	case *kmsg.MetadataRequest:
 		r.allTopics = b.Topics == nil || b.Version == 0 && len(b.Topics) == 0
+	case *kmsg.ShareGroupDescribeRequest:
+		r.Groups = b.GroupIDs
 	case *kmsg.FindCoordinatorRequest:
 		if b.CoordinatorType == 0 && b.Version < 4 {
 			r.Groups = []string{b.CoordinatorKey}

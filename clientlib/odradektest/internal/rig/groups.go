@@ -15,8 +15,12 @@ import (
 func (c *Cluster) Committed(ctx context.Context, group, topic string, partition int32) (offset int64, err error) {
 	offset = -1
 	err = c.ask(func(client *clientlib.Client) error {
-		all, err := client.Admin().GroupOffsets(ctx, group, clientlib.TopicPartition{Topic: topic,
-			Partition: partition})
+		of := clientlib.TopicPartition{Topic: topic, Partition: partition}
+		if start, ok, err := shareStart(ctx, client.Admin(), group, of); ok {
+			offset = start
+			return err
+		}
+		all, err := client.Admin().GroupOffsets(ctx, group, of)
 		if len(all) > 0 {
 			offset = all[0].Offset
 		}
@@ -43,7 +47,11 @@ func (c *Cluster) Expire(ctx context.Context, group, member string) error {
 				continue
 			}
 			c.log.add("the test forces a session timeout of member %q of group %q", m.ID, group)
-			if _, err := client.Do(ctx, leave(group, m.ID)); err != nil {
+			remove := leave
+			if found[0].Type == clientlib.ShareGroupType {
+				remove = leaveShareGroup
+			}
+			if _, err := client.Do(ctx, remove(group, m.ID)); err != nil {
 				return err
 			}
 		}

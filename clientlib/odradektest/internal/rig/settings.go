@@ -38,6 +38,13 @@ var forTests = map[string]string{
 	"replica.lag.time.max.ms":                  "3000",
 	"replica.fetch.backoff.ms":                 "50",
 	"auto.leader.rebalance.enable":             "false",
+
+	"share.coordinator.state.topic.num.partitions": "1",
+	"group.share.min.session.timeout.ms":           "10",
+	"group.share.min.heartbeat.interval.ms":        "1",
+	"group.share.heartbeat.interval.ms":            "100",
+	"group.share.assignment.interval.ms":           "0",
+	"group.share.min.record.lock.duration.ms":      "1000",
 }
 
 // fixed are the keys that say where a node is and what it is.
@@ -75,10 +82,11 @@ func (c *Cluster) settings(n *node) (list []contract.KeyValue) {
 	all["listeners"] = "PLAINTEXT://" + address(n.id, clientsPort) + "," + brokers
 	all["advertised.listeners"] = "PLAINTEXT://" + n.public + "," + brokers
 	replicas := min(c.options.Nodes, replicasMax)
-	for _, key := range []string{"default", "offsets.topic", "transaction.state.log"} {
+	for _, key := range []string{"default", "offsets.topic", "transaction.state.log", "share.coordinator.state.topic"} {
 		all[key+".replication.factor"] = fmt.Sprint(replicas)
 	}
 	all["transaction.state.log.min.isr"] = fmt.Sprint(max(replicas-1, 1))
+	all["share.coordinator.state.topic.min.isr"] = all["transaction.state.log.min.isr"]
 	if c.options.Nodes == 1 {
 		delete(all, "process.roles")
 	} else {
