@@ -29,7 +29,8 @@ const (
 // returns the reason. Call Close afterwards.
 func (q *Share) Process(ctx context.Context, workers int, handle func(context.Context, *Delivery) error) error {
 	if workers < 1 || workers > maxShareWorkers {
-		return q.error(fmt.Errorf("the number of workers is %d, but must be between 1 and %d", workers, maxShareWorkers))
+		return q.error(fmt.Errorf("the number of workers is %d, but must be between 1 and %d", workers,
+			maxShareWorkers))
 	}
 	if err := q.beginPolling(ctx); err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 	"odradek/sim/scenario"
 	"odradek/sim/workload"
 	"odradek/sim/workload/registry"
+	"odradek/sim/workload/share"
 )
 
 // Result is what a run tells.
@@ -62,7 +63,7 @@ type run struct {
 // workloads lists the constructors of all workloads. The order determines the sequence numbers of events,
 // and so the outcome of every seed: only append.
 var workloads = []func(*workload.Driver) workload.Workload{workload.VoterChanges, workload.Clients,
-	workload.Transactions, workload.Admins, workload.Recovery, registry.New}
+	workload.Transactions, workload.Admins, workload.Recovery, registry.New, share.New}
 
 // newRun connects the layers of a run.
 func newRun(cfg cluster.Config) *run {

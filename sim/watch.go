@@ -50,7 +50,7 @@ func (w *run) watch() {
 func checkServed(n *cluster.Node) {
 	p, was := n.P, n.P.Watched.Unserved
 	p.Watched.Unserved = nil
-	for _, name := range []string{config.GroupsTopic, config.TransactionsTopic} {
+	for _, name := range []string{config.GroupsTopic, config.TransactionsTopic, config.ShareStateTopic} {
 		t, there := p.View.Image.Topic(name)
 		for i := 0; there && i < len(t.Partitions); i++ {
 			id := stream.ID{Topic: t.ID, Partition: int32(i)}

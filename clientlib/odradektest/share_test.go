@@ -148,7 +148,8 @@ func TestSharePartitionErrorsKeepTheSession(t *testing.T) {
 		q := shareConsumer(t, k, 1)
 		first := wantPoll(t, q, "0#1")
 		k.On(ShareFetch).Topic("jobs").Partition(0).Once().Error("TOPIC_AUTHORIZATION_FAILED")
-		if _, err := q.Poll(within(t, time.Second)); fmt.Sprint(proto.MissingPermissions(err)) != "[READ on topic jobs]" {
+		if _, err := q.Poll(within(t, time.Second)); fmt.Sprint(proto.MissingPermissions(err)) !=
+			"[READ on topic jobs]" {
 			t.Fatalf("Poll returned %v", err)
 		}
 		q.Accept(append(first, wantPoll(t, q, "1#1")...)...)
@@ -192,7 +193,8 @@ func TestShareProcess(t *testing.T) {
 				mu.Lock()
 				defer mu.Unlock()
 				running--
-				return map[string]error{"1#1": errors.New("busy"), "2#1": fmt.Errorf("bad: %w", clientlib.ErrReject)}[call]
+				return map[string]error{"1#1": errors.New("busy"),
+					"2#1": fmt.Errorf("bad: %w", clientlib.ErrReject)}[call]
 			})
 		wantError(t, err, context.DeadlineExceeded)
 		if slices.Sort(calls); fmt.Sprint(calls) != "[0#1 1#1 1#2 2#1 3#1 4#1]" || most != 3 {

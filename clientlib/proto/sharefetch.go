@@ -158,7 +158,8 @@ func (q *Share) partitionFailed(c *Client, s *shareSession, p *sharePartition,
 	why := q.error("ShareFetch", s.at, r.ErrorCode, r.ErrorMessage)
 	why.Op, why.Topic, why.Partition = api.ShareFetch.String(), p.topic, p.partition
 	moved := why.Code == errcode.NotLeaderOrFollower || why.Code == errcode.FencedLeaderEpoch
-	if l := r.CurrentLeader; moved && c.meta.hint(p.topic, p.partition, leader{l.LeaderID, record.Epoch(l.LeaderEpoch)}) {
+	if l := r.CurrentLeader; moved && c.meta.hint(p.topic, p.partition,
+		leader{l.LeaderID, record.Epoch(l.LeaderEpoch)}) {
 		return
 	}
 	p.backOff(c, why)

@@ -113,7 +113,8 @@ func (q *Share) ackFailed(d *ShareDelivery, why Error) {
 	}
 	for i := range q.ackFailures {
 		f := &q.ackFailures[i]
-		if f.why.Partition == d.Partition && f.why.Topic == d.Topic && f.why.Code == why.Code && f.why.Cause == why.Cause {
+		if f.why.Partition == d.Partition && f.why.Topic == d.Topic && f.why.Code == why.Code &&
+			f.why.Cause == why.Cause {
 			f.first, f.records = min(f.first, d.Offset), f.records+1
 			return
 		}

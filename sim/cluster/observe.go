@@ -72,6 +72,9 @@ func (n *Node) observe(ev *contract.Event) {
 		w.Groups.Observe(n.lastStep(), w.Newest)
 		w.FaultHooks.AfterGroupStep(n, ev)
 	}
+	if w.Shares != nil {
+		w.Shares.Observe(n.lastStep(), w.Now, w.Newest)
+	}
 	if w.Txns != nil {
 		w.Txns.Observe(n.lastStep())
 		n.noteMarkers(ev)

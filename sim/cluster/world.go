@@ -12,6 +12,7 @@ import (
 	"odradek/net/codec"
 	"odradek/sim/mark"
 	"odradek/sim/oracle"
+	"odradek/sim/oracle/sharecheck"
 	"odradek/sim/scenario"
 	"odradek/sim/simnet"
 )
@@ -110,7 +111,8 @@ type World struct {
 	outdatedIn map[stream.ID]int64  // the last event in which a replica was seen in Node.Outdated
 	fullSince  map[fullReplica]Time // since when a replica should have left its ISR
 
-	Txns *oracle.Txns // likewise
+	Txns   *oracle.Txns        // likewise
+	Shares *sharecheck.Checker // nil if the run has no share groups
 
 	LossyUntil Time // packets between nodes are lost before
 	Faults     [scenario.FaultKinds]prng.Source

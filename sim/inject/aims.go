@@ -43,6 +43,12 @@ func (w *Injector) takeAim(n *cluster.Node) {
 			w.seize(scenario.OnVerify, n, call.Node)
 		case *kmsg.WriteTxnMarkersRequest:
 			w.seize(scenario.OnMarker, n, call.Node)
+		case *kmsg.ReadShareGroupStateRequest:
+			w.seize(scenario.OnShareRead, n, call.Node)
+		case *kmsg.WriteShareGroupStateRequest:
+			w.seize(scenario.OnShareWrite, n, call.Node)
+		case *kmsg.ProduceRequest:
+			w.seize(scenario.OnDeadLetter, n, call.Node)
 		}
 	}
 	for i := range n.P.Fx.Jobs {

@@ -143,6 +143,23 @@ const (
 	RolledOut
 	SecondCluster
 	ShortLogFound
+	ShareLockExpired
+	ShareExhausted
+	ShareAckNotHeld
+	ShareWindowFull
+	ShareBackedOff
+	ShareAbortedSkipped
+	ShareDeadLetter
+	ShareArchivingLoaded
+	ShareHoleLoaded
+	ShareWriteFailed
+	ShareLateWrite
+	SharePruned
+	ShareReset
+	ExemptShareRemoved
+	ExemptShareReset
+	ExemptShareDeposedLeader
+	ExemptShareDeposedCoordinator
 	Kinds
 )
 
@@ -295,4 +312,23 @@ var Names = [Kinds]string{
 	RolledOut:            "a rolling restart that waits for readiness has restarted every node",
 	SecondCluster:        "a wiped controller with --standalone started a second cluster",
 	ShortLogFound:        "recovery found that a restored partition directory lacked records",
+
+	ShareLockExpired:     "a record lock expired",
+	ShareExhausted:       "a record reached its share group's delivery limit",
+	ShareAckNotHeld:      "a share consumer acknowledged a record that it did not hold",
+	ShareWindowFull:      "a share partition's window was full",
+	ShareBackedOff:       "a record was redelivered after a back-off",
+	ShareAbortedSkipped:  "a share group skipped an aborted record",
+	ShareDeadLetter:      "a dead letter was committed",
+	ShareArchivingLoaded: "a leader loaded records whose dead letters were pending",
+	ShareHoleLoaded:      "a leader loaded share state with a hole between its batches",
+	ShareWriteFailed:     "a share coordinator returned an error for a write",
+	ShareLateWrite:       "a write of share state was repeated later",
+	SharePruned:          "the share state log was pruned",
+	ShareReset:           "an operator reset or deleted a share partition",
+	ExemptShareRemoved:   "exemption from H4 and H6: the record was deleted, or compaction may have removed it",
+	ExemptShareReset:     "exemption from H2 and H3: a leader delivered from the state before a reset",
+
+	ExemptShareDeposedLeader:      "exemption from H2 and H3: a deposed leader delivered a record",
+	ExemptShareDeposedCoordinator: "exemption from H5: a deposed share coordinator returned earlier state",
 }

@@ -23,15 +23,18 @@ const (
 	OnRegistration                 // a broker registers
 	// a coordinator writes to its log; this and what follows only where a world is about coordinators
 	OnCoordinate
-	OnLoad   // a coordinator reads its log
-	OnVerify // a leader asks whether a transaction is open
-	OnMarker // a coordinator sends markers
+	OnLoad       // a coordinator reads its log
+	OnVerify     // a leader asks whether a transaction is open
+	OnMarker     // a coordinator sends markers
+	OnShareRead  // a leader loads a share partition
+	OnShareWrite // a leader stores the state of a share partition
+	OnDeadLetter // a leader writes dead letters
 	Occasions
 )
 
 var occasionNames = [Occasions]string{"fetch", "copy", "cut", "append", "acknowledge", "election", "members",
 	"proposal", "checkpoint", "vote", "registration",
-	"coordinator's write", "load", "verification", "marker"}
+	"coordinator's write", "load", "verification", "marker", "share state read", "share state write", "dead letter"}
 
 // Aim is a blow that falls when something is under way for the nth time: since the blow before it fell, or
 // since the world began.

@@ -8,10 +8,10 @@ const drillOneIn = 4
 
 // Drills reports whether the run ends with a drill (package sim/drill). Runs that model a user's cluster or include
 // an earlier release have none, because the drill's limits and expected errors are those of generated clusters.
-// Registry runs have none either, because it would repeat the drill of the duel profile.
+// Registry and share runs have none either, because it would repeat the drill of the duel profile.
 func (o *Options) Drills() bool {
 	rng := Source(o.Seed, ForDrill)
-	return rng.IntN(drillOneIn) == 0 && o.Profile.generated() && o.Registry.Nodes == 0
+	return rng.IntN(drillOneIn) == 0 && o.Profile.generated() && o.Registry.Nodes == 0 && len(o.Shares.Groups) == 0
 }
 
 // generated reports whether the seed alone determines the cluster, and all its nodes run the current code.

@@ -17,7 +17,7 @@ const (
 
 // drawLimits shrinks the broker's size limits in an eighth of the runs, so that small workloads cross them.
 func drawLimits(o *Options) {
-	if rng := Source(o.Seed, forLimits); rng.IntN(8) == 0 && o.Profile.generated() {
+	if rng := Source(o.Seed, forLimits); rng.IntN(8) == 0 && o.Profile.generated() && o.Limits == 0 {
 		o.Limits = Pick[limit.Scale](&rng, 7, 9, 14, 20)
 		o.set(config.LimitScale, fmt.Sprint(o.Limits))
 	}

@@ -37,5 +37,6 @@ var Features = []Feature{
 	{"voter changes", func(o *Options) bool { return o.Voters.First > 0 }},
 	{"small limits", func(o *Options) bool { return o.Limits > 0 }},
 	{"schema registry", func(o *Options) bool { return o.Registry.Nodes > 0 }},
+	{"share groups", func(o *Options) bool { return len(o.Shares.Groups) > 0 }},
 	{"drill", (*Options).Drills},
 }

@@ -111,6 +111,7 @@ type Options struct {
 	Quotas      QuotaOptions
 	Disks       DiskOptions
 	Registry    RegistryOptions
+	Shares      ShareOptions
 	Hardships   Hardships
 	Upgrade     UpgradeOptions
 	Operated    bool   // the run has the faults of operators and hostile environments
@@ -507,6 +508,7 @@ func (o *Options) Lines() []string {
 	out = append(out, o.Quotas.lines()...)
 	out = append(out, o.Disks.lines()...)
 	out = append(out, o.Registry.lines()...)
+	out = append(out, o.Shares.lines()...)
 	out = append(out, o.upgradeLines()...)
 	out = append(out, o.Hardships.lines()...)
 	for _, t := range o.Topics {

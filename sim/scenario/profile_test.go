@@ -15,7 +15,7 @@ func TestAllCoversEveryProfileWithEveryRemainder(t *testing.T) {
 	}
 	for _, name := range ProfileNames() {
 		want := period
-		if name == Upgrade || name == Rehearse || name == Registry {
+		if name == Upgrade || name == Rehearse || name == Registry || name == Share {
 			want = 0
 		}
 		if got := len(seen[name]); got != want {

@@ -31,6 +31,12 @@ func (w *Driver) Launch(name string, rng prng.Source, cfg proto.Config, app Appl
 // Random returns the process's random stream.
 func (p Process) Random() *prng.Source { return &p.p.rng }
 
+// Client returns the process's Kafka client.
+func (p Process) Client() *proto.Client { return p.p.m }
+
+// Pause freezes the process. Its connections stay open.
+func (p Process) Pause(d Time) { p.p.holdUp(d) }
+
 // Do starts an operation.
 func (p Process) Do(o proto.Operation) { p.p.m.Do(p.p.now(), o) }
 

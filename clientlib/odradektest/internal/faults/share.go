@@ -99,7 +99,8 @@ func failShareFetch(struck *kmsg.ShareFetchRequest, others kmsg.Request, code er
 		topic := kmsg.ShareFetchResponseTopic{TopicID: t.TopicID}
 		forget := kmsg.ShareFetchRequestForgottenTopicsData{TopicID: t.TopicID}
 		for _, p := range t.Partitions {
-			out := kmsg.ShareFetchResponseTopicPartition{Partition: p.Partition, ErrorCode: int16(code), Records: []byte{}}
+			out := kmsg.ShareFetchResponseTopicPartition{Partition: p.Partition, ErrorCode: int16(code),
+				Records: []byte{}}
 			out.CurrentLeader.LeaderID, out.CurrentLeader.LeaderEpoch = -1, -1
 			if len(p.AcknowledgementBatches) > 0 {
 				out.AcknowledgeErrorCode = int16(code)

@@ -1,0 +1,176 @@
+package sharecheck
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/contract"
+	"odradek/sim/clock"
+	"odradek/sim/mark"
+	"odradek/sim/oracle"
+)
+
+// The acknowledgement types.
+const (
+	ackAccept  = 1
+	ackRelease = 2
+	ackReject  = 3
+	ackRenew   = 4
+)
+
+type ackSet uint8
+
+func (s ackSet) has(kind int8) bool { return s&(1<<kind) != 0 }
+
+type sessionID struct{ group, member string }
+
+type requestID struct {
+	conn        contract.ConnID
+	correlation int32
+}
+
+// request is a ShareFetch or a ShareAcknowledge without a response.
+type request struct {
+	sessionID
+	at          clock.Time
+	strictLimit int64
+	acks        []ack
+}
+
+// ack is the acknowledgement of one offset that was not below the start offset when it arrived.
+type ack struct {
+	load   *load
+	offset int64
+	kind   int8
+	held   *lock // nil if the member did not hold the record
+}
+
+func (c *Checker) onRequest(proc *process, r *contract.Request) {
+	var req *request
+	var epoch int32
+	switch body := r.Body.(type) {
+	case *kmsg.ShareFetchRequest:
+		req, epoch = &request{sessionID: sessionID{*body.GroupID, *body.MemberID}}, body.ShareSessionEpoch
+		if body.ShareAcquireMode == 1 {
+			req.strictLimit = int64(body.MaxRecords)
+		}
+		if epoch == 0 {
+			proc.sessions[req.sessionID] = r.Conn
+		}
+		for _, t := range body.Topics {
+			for _, p := range t.Partitions {
+				for _, b := range p.AcknowledgementBatches {
+					c.addAcks(proc, req, p.Partition, b.FirstOffset, b.LastOffset, b.AcknowledgeTypes)
+				}
+			}
+		}
+	case *kmsg.ShareAcknowledgeRequest:
+		req, epoch = &request{sessionID: sessionID{*body.GroupID, *body.MemberID}}, body.ShareSessionEpoch
+		for _, t := range body.Topics {
+			for _, p := range t.Partitions {
+				for _, b := range p.AcknowledgementBatches {
+					c.addAcks(proc, req, p.Partition, b.FirstOffset, b.LastOffset, b.AcknowledgeTypes)
+				}
+			}
+		}
+	case *kmsg.AlterShareGroupOffsetsRequest:
+		c.resets[body.GroupID]++
+	case *kmsg.DeleteShareGroupOffsetsRequest:
+		c.resets[body.GroupID]++
+	case *kmsg.DeleteGroupsRequest:
+		for _, group := range body.Groups {
+			c.resets[group]++
+		}
+	}
+	if req == nil {
+		return
+	}
+	if req.at, proc.requests[requestID{r.Conn, r.Correlation}] = c.now, req; epoch == -1 {
+		c.endSession(proc, req.sessionID)
+	}
+}
+
+func (c *Checker) addAcks(proc *process, req *request, partition int32, first, last int64, kinds []int8) {
+	l := proc.loads[c.partition(req.group, partition)]
+	if l == nil {
+		return
+	}
+	for o := max(first, l.g.start); o <= last; o++ {
+		a := ack{load: l, offset: o, kind: kinds[min(int(o-first), len(kinds)-1)]}
+		held := l.locks[o]
+		if held != nil && held.member == req.member &&
+			(l.superseded() || !l.released(o, held.count) && !l.g.settled(o)) {
+			a.held = held
+			l.g.history(o).acks |= 1 << a.kind
+			if a.kind != ackRenew && held.ackedAt == 0 && held.orphanedAt == 0 {
+				held.ackedAt = c.run.Event()
+			}
+		}
+		c.count(a.held == nil, mark.ShareAckNotHeld)
+		req.acks = append(req.acks, a)
+	}
+	for o := first; o <= last && o < l.g.start; o++ { // a superseded leader still has these locks
+		if held := l.locks[o]; held != nil && held.member == req.member && held.ackedAt == 0 && held.orphanedAt == 0 {
+			held.ackedAt = c.run.Event()
+		}
+	}
+}
+
+func (c *Checker) endSession(proc *process, id sessionID) {
+	delete(proc.sessions, id)
+	for p, l := range proc.loads { // any order: loads are independent
+		for _, held := range l.locks { // any order: so are locks
+			if p.group.ID == id.group && held.member == id.member && held.orphanedAt == 0 {
+				held.orphanedAt = c.run.Event()
+			}
+		}
+	}
+}
+
+func (c *Checker) onReply(proc *process, s *oracle.Step, r *contract.Reply) {
+	id := requestID{r.Conn, r.Correlation}
+	switch resp := r.Body.(type) {
+	case *kmsg.ShareFetchResponse:
+		c.onFetched(proc, s.Wall, proc.requests[id], resp)
+	case *kmsg.ShareAcknowledgeResponse:
+		req := proc.requests[id]
+		for _, t := range resp.Topics {
+			for _, result := range t.Partitions {
+				c.onAcknowledged(proc, req, c.partition(req.group, result.Partition), result.ErrorCode)
+			}
+		}
+	default:
+		return
+	}
+	delete(proc.requests, id)
+}
+
+// onAcknowledged requires that only holders succeed, and only after their change is committed.
+func (c *Checker) onAcknowledged(proc *process, req *request, p *partition, code int16) {
+	for _, a := range req.acks {
+		switch l := a.load; {
+		case l.p != p || code != 0:
+		case a.held == nil:
+			c.broken("H1", p, "node %d let %s acknowledge offset %d, which it does not hold", proc.node, req.member,
+				a.offset)
+		case a.kind == ackRenew:
+			a.held.deadline = req.at + p.group.Lock
+		case !l.g.settled(a.offset) && (a.kind != ackRelease || !l.released(a.offset, a.held.count)):
+			c.broken("H2", p, "node %d confirmed acknowledgement type %d of offset %d, but the committed state is %+v",
+				proc.node, a.kind, a.offset, l.g.at(a.offset))
+		case a.kind == ackReject && p.group.DeadLetters && !l.g.history(a.offset).archiving:
+			c.broken("H6", p, "node %d confirmed the rejection of offset %d without storing it as archiving", proc.node,
+				a.offset)
+		}
+	}
+}
+
+// CheckConfirmed requires that an accept or reject is committed if a client reports its success.
+func (c *Checker) CheckConfirmed(group string, index int32, offset int64) {
+	p := c.partition(group, index)
+	for _, g := range p.generations {
+		if g.settled(offset) {
+			return
+		}
+	}
+	c.broken("H2", p, "a client reported that offset %d is finished, but that was never committed", offset)
+}

@@ -1,0 +1,161 @@
+package sharecheck
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/record"
+	"odradek/sim/clock"
+	"odradek/sim/mark"
+)
+
+// load is a share partition on a leader, during one leader epoch and one generation.
+type load struct {
+	p      *partition
+	g      *generation
+	node   record.NodeID
+	epoch  int32
+	loaded version
+	locks  map[int64]*lock // the latest of each offset
+}
+
+// superseded reports whether a later leader has requested the state. Acquisitions are not stored, so
+// this leader finds out only from its next write or from the metadata.
+func (l *load) superseded() bool { return l.epoch < l.p.newestEpoch }
+
+// lock is one delivery of an offset.
+type lock struct {
+	member     string
+	count      int16
+	deadline   clock.Time
+	ackedAt    int64 // the event of the holder's first acknowledgement other than a renewal, or 0
+	orphanedAt int64 // the event in which the holder's session ended, or 0
+	written    bool  // the leader has sent a write that ends the lock
+}
+
+func (c *Checker) onFetched(proc *process, wall record.UnixMillis, req *request, resp *kmsg.ShareFetchResponse) {
+	var total int64
+	for _, t := range resp.Topics {
+		for _, r := range t.Partitions {
+			p := c.partition(req.group, r.Partition)
+			c.onAcknowledged(proc, req, p, r.AcknowledgeErrorCode)
+			for _, a := range r.AcquiredRecords {
+				l := proc.loads[p]
+				if l == nil || l.g.start < 0 {
+					c.broken("H4", p, "node %d delivered offset %d before a start offset was stored", proc.node,
+						a.FirstOffset)
+					return
+				}
+				if a.LastOffset >= p.source.end() {
+					c.broken("H7", p, "node %d delivered offset %d, which is not committed", l.node, a.LastOffset)
+					return
+				}
+				for o := a.FirstOffset; o <= a.LastOffset; o, total = o+1, total+1 {
+					c.checkDelivery(l, o, req.member, a.DeliveryCount)
+					c.checkEligible(l, o, a.DeliveryCount, wall)
+					l.locks[o] = &lock{member: req.member, count: a.DeliveryCount, deadline: c.now + p.group.Lock}
+					h := l.g.history(o)
+					h.deliveries = max(h.deliveries, a.DeliveryCount)
+				}
+			}
+			if req.strictLimit > 0 && total > req.strictLimit {
+				c.broken("share-limits", p, "a fetch with a strict limit of %d acquired %d records", req.strictLimit,
+					total)
+			}
+		}
+	}
+}
+
+func (l *load) released(offset int64, count int16) bool {
+	_, ok := l.g.history(offset).releasedAt[count]
+	return ok
+}
+
+// checkDelivery checks H1, H2 and H3.
+func (c *Checker) checkDelivery(l *load, offset int64, member string, count int16) {
+	p, previous, held := l.p, l.loaded.at(offset).count, l.locks[offset]
+	if held != nil {
+		previous = held.count
+	}
+	c.count(!l.g.live(), mark.ExemptShareReset)
+	switch {
+	case held != nil && !l.released(offset, held.count):
+		c.broken("H1", p, "node %d delivered offset %d to %s, but no release by its holder %s is committed",
+			l.node, offset, member, held.member)
+	case l.loaded.settled(offset), l.g.settled(offset) && !c.count(l.superseded(), mark.ExemptShareDeposedLeader):
+		c.broken("H2", p, "node %d delivered the finished offset %d to %s (start offset %d, stored as %+v)",
+			l.node, offset, member, l.g.start, l.g.at(offset))
+	case count != previous+1 || count > p.group.DeliveryLimit:
+		c.broken("H3", p, "node %d delivered offset %d with count %d after count %d; the limit is %d",
+			l.node, offset, count, previous, p.group.DeliveryLimit)
+	case count <= l.g.at(offset).count && !c.count(l.superseded(), mark.ExemptShareDeposedLeader):
+		c.broken("H3", p, "node %d delivered offset %d with count %d, but count %d is already committed",
+			l.node, offset, count, l.g.at(offset).count)
+	}
+}
+
+// checkEligible checks the isolation level, the window, the back-off and the delay.
+func (c *Checker) checkEligible(l *load, offset int64, count int16, wall record.UnixMillis) {
+	p, g, r := l.p, l.p.group, &l.p.source.records[offset]
+	if g.ReadCommitted && (r.aborted || offset >= p.source.stable()) {
+		c.broken("H7", p, "node %d delivered offset %d (aborted: %t, last stable offset: %d)", l.node, offset,
+			r.aborted,
+			p.source.stable())
+	}
+	used := r.batchStart - l.g.start
+	if g.WindowUnfinished || g.Backoff > 0 {
+		used -= int64(l.g.completed)
+	}
+	if c.count(used+offset-r.batchStart+1 >= g.Window, mark.ShareWindowFull) && used >= g.Window {
+		c.broken("share-limits", p, "node %d delivered offset %d, although %d earlier records fill the window of %d",
+			l.node, offset, used, g.Window)
+	}
+	if c.count(count > 1 && g.Backoff > 0, mark.ShareBackedOff) {
+		waited, want := c.now-l.g.history(offset).releasedAt[count-1], min(g.Backoff<<(count-2), g.BackoffMax)
+		if waited < want {
+			c.broken("share-limits", p, "delivery %d of offset %d came after %v, but the back-off is %v", count, offset,
+				waited, want)
+		}
+	}
+	if age := clock.Time(wall-r.batchTime) * clock.Millisecond; g.Delay > 0 && !r.control && age < g.Delay {
+		c.broken("share-limits", p, "offset %d was delivered at the age of %v, but the delay is %v", offset, age,
+			g.Delay)
+	}
+}
+
+// checkWrite requires that no lock ends early, and that a session's end releases all of its records.
+func (c *Checker) checkWrite(l *load, batches []kmsg.WriteShareGroupStateRequestTopicPartitionStateBatch) {
+	var builtAfter int64 // the write was built in or after this event
+	for _, b := range batches {
+		for o := b.FirstOffset; o <= b.LastOffset; o++ {
+			held := l.locks[o]
+			if held == nil || held.count != b.DeliveryCount {
+				continue
+			}
+			switch held.written = true; {
+			case c.now >= held.deadline:
+				c.count(held.ackedAt == 0 && held.orphanedAt == 0, mark.ShareLockExpired)
+			case held.ackedAt != 0:
+				builtAfter = max(builtAfter, held.ackedAt)
+			case held.orphanedAt != 0:
+				builtAfter = max(builtAfter, held.orphanedAt)
+			default:
+				c.broken("H1", l.p, "node %d took offset %d from %s %v before its lock expires", l.node, o, held.member,
+					held.deadline-c.now)
+			}
+		}
+	}
+	for o := l.g.start; o < l.p.source.end(); o++ {
+		if held := l.locks[o]; held != nil && !held.written && held.orphanedAt != 0 && held.orphanedAt <= builtAfter {
+			c.broken("H8", l.p, "node %d keeps offset %d locked, although the session of %s has ended", l.node, o,
+				held.member)
+		}
+	}
+}
+
+// CheckRecord compares a record that a client has delivered with the log.
+func (c *Checker) CheckRecord(group string, index int32, offset int64, value []byte) {
+	if p := c.partition(group, index); p.source.records[offset].value != string(value) {
+		c.broken("H7", p, "a worker received %q for offset %d, but the log has %q", value, offset,
+			p.source.records[offset].value)
+	}
+}

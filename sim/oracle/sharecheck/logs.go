@@ -1,0 +1,146 @@
+package sharecheck
+
+import (
+	"slices"
+
+	"odradek/core/contract"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/sim/oracle"
+)
+
+// committedLog finds the committed batches of a partition among those that its replicas append.
+type committedLog struct {
+	id         stream.ID
+	topic      string
+	tails      [][]record.Batch // by node ID: the batches from end onward
+	start, end record.Offset
+}
+
+func (c *Checker) log(s *oracle.Step, id stream.ID) *committedLog {
+	if id == stream.Metadata {
+		return nil
+	}
+	for _, l := range c.logs {
+		if l.id == id {
+			return l
+		}
+	}
+	state, _ := s.Core.Look(id)
+	if state.Topic != SourceTopic && state.Topic != DeadLetterTopic && state.Topic != stateTopic {
+		return nil
+	}
+	l := &committedLog{id: id, topic: state.Topic}
+	c.logs = append(c.logs, l)
+	return l
+}
+
+func (c *Checker) followLogs(s *oracle.Step) {
+	for i := range s.Effects.Disk {
+		if op := &s.Effects.Disk[i]; op.Kind == contract.DiskAppend {
+			if l := c.log(s, op.Stream); l != nil {
+				l.append(s.Node, op.Batch)
+			}
+		}
+	}
+	for _, l := range c.logs {
+		if int(s.Node) >= len(l.tails) {
+			continue
+		}
+		state, ok := s.Core.Look(l.id)
+		if !ok || !state.Leading && len(l.tails[s.Node]) == 0 {
+			continue
+		}
+		c.commit(l, &l.tails[s.Node], state.HighWatermark)
+		if state.LogStart <= l.start {
+			continue
+		}
+		if l.start = state.LogStart; l.topic == SourceTopic {
+			c.sources[l.id.Partition].deletedBelow = int64(l.start)
+		} else if l.topic == stateTopic {
+			c.checkPruned(l)
+		}
+	}
+}
+
+// append replaces whatever the node had from the batch's offset onward.
+func (l *committedLog) append(node record.NodeID, b record.Batch) {
+	for int(node) >= len(l.tails) {
+		l.tails = append(l.tails, nil)
+	}
+	b.Data = slices.Clone(b.Data)
+	replaced := func(old record.Batch) bool { return old.BaseOffset >= b.BaseOffset }
+	l.tails[node] = append(slices.DeleteFunc(l.tails[node], replaced), b)
+}
+
+func (c *Checker) commit(l *committedLog, tail *[]record.Batch, highWatermark record.Offset) {
+	for ; len(*tail) > 0 && (*tail)[0].NextOffset() <= highWatermark; *tail = (*tail)[1:] {
+		b := &(*tail)[0]
+		if b.BaseOffset != l.end {
+			continue
+		}
+		l.end = b.NextOffset()
+		for records := b.Records(c.codec, nil); records.Next(); {
+			switch r := &records.Record; l.topic {
+			case SourceTopic:
+				c.sources[l.id.Partition].add(b, r)
+			case DeadLetterTopic:
+				c.onDeadLetter(l.id.Partition, r)
+			default:
+				c.onStateRecord(l.id, b.BaseOffset+record.Offset(r.OffsetDelta), r)
+			}
+		}
+	}
+}
+
+// source is everything that was ever committed to a partition of the source topic.
+type source struct {
+	index        int32
+	compacted    bool
+	records      []sourceRecord // by offset
+	lastOfKey    map[string]int64
+	open         map[record.ProducerID]int64 // the first offsets of the open transactions
+	deletedBelow int64
+}
+
+type sourceRecord struct {
+	key, value       string
+	producer         record.ProducerID
+	batchStart       int64
+	batchTime        record.UnixMillis
+	control, aborted bool
+}
+
+func (s *source) end() int64 { return int64(len(s.records)) }
+
+func (s *source) add(b *record.Batch, r *record.Record) {
+	first, open := s.open[b.ProducerID]
+	if marker, ok := b.Marker(); ok {
+		for o := first; open && o < s.end(); o++ {
+			if s.records[o].producer == b.ProducerID {
+				s.records[o].aborted = !marker.Commit
+			}
+		}
+		delete(s.open, b.ProducerID)
+	} else if !open && b.Attributes&record.AttrTransactional != 0 {
+		s.open[b.ProducerID] = s.end()
+	}
+	s.lastOfKey[string(r.Key)] = s.end()
+	s.records = append(s.records, sourceRecord{key: string(r.Key), value: string(r.Value), producer: b.ProducerID,
+		batchStart: int64(b.BaseOffset), batchTime: b.MaxTimestamp, control: b.Control()})
+}
+
+// stable returns the last stable offset.
+func (s *source) stable() int64 {
+	stable := s.end()
+	for _, first := range s.open { // any order: a minimum
+		stable = min(stable, first)
+	}
+	return stable
+}
+
+// removable reports whether deletion has removed a record, or compaction may have.
+func (s *source) removable(offset int64) bool {
+	r := &s.records[offset]
+	return offset < s.deletedBelow || s.compacted && (r.aborted || s.lastOfKey[r.key] > offset)
+}

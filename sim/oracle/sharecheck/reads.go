@@ -1,0 +1,127 @@
+package sharecheck
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/record"
+	"odradek/sim/mark"
+)
+
+// find returns the newest generation that had a matching version at or after an event.
+func (p *partition) find(since int64, matches func(*generation, *version) bool) *generation {
+	for _, g := range slices.Backward(p.generations) {
+		if slices.ContainsFunc(g.versions, func(v *version) bool { return v.until >= since && matches(g, v) }) {
+			return g
+		}
+	}
+	return nil
+}
+
+// onStateResponse checks a share coordinator's response where it arrives.
+func (c *Checker) onStateResponse(proc *process, call sentCall, response kmsg.Response) {
+	succeeded := false
+	switch resp := response.(type) {
+	case *kmsg.ReadShareGroupStateResponse:
+		for _, t := range resp.Topics {
+			for i := range t.Partitions {
+				c.onLoad(proc, call, &t.Partitions[i])
+			}
+		}
+	case *kmsg.ReadShareGroupStateSummaryResponse:
+		for _, t := range resp.Topics {
+			for i := range t.Partitions {
+				c.checkSummary(call, &t.Partitions[i])
+			}
+		}
+	case *kmsg.WriteShareGroupStateResponse:
+		succeeded = len(resp.Topics) > 0
+		for _, t := range resp.Topics {
+			for _, r := range t.Partitions {
+				succeeded = succeeded && r.ErrorCode == 0
+			}
+		}
+		c.count(!succeeded, mark.ShareWriteFailed)
+	case *kmsg.InitializeShareGroupStateResponse:
+		succeeded = len(resp.Topics) > 0
+		for _, t := range resp.Topics {
+			for _, r := range t.Partitions {
+				succeeded = succeeded && r.ErrorCode == 0
+			}
+		}
+	}
+	if succeeded {
+		c.StoredWrites = append(c.StoredWrites, call.Call)
+	}
+}
+
+func (c *Checker) onLoad(proc *process, call sentCall, r *kmsg.ReadShareGroupStateResponseTopicPartition) {
+	if r.ErrorCode != 0 {
+		return
+	}
+	req := call.Body.(*kmsg.ReadShareGroupStateRequest)
+	p := c.partition(req.GroupID, r.Partition)
+	l := &load{p: p, node: proc.node, loaded: version{start: r.StartOffset}, locks: map[int64]*lock{}}
+	for _, t := range req.Topics {
+		for _, asked := range t.Partitions {
+			if asked.Partition == r.Partition {
+				l.epoch = asked.LeaderEpoch
+			}
+		}
+	}
+	for _, b := range r.StateBatches {
+		l.loaded.merge(stateBatch{b.FirstOffset, b.LastOffset, stored{b.DeliveryState, b.DeliveryCount}})
+		c.count(b.DeliveryState == archiving, mark.ShareArchivingLoaded)
+	}
+	c.count(slices.Contains(l.loaded.offsets, stored{}), mark.ShareHoleLoaded)
+	matches := func(g *generation, v *version) bool {
+		return g.stateEpoch == r.StateEpoch && v.start == r.StartOffset && slices.Equal(v.offsets, l.loaded.offsets)
+	}
+	if l.g = c.findRead(p, call, matches); l.g == nil {
+		c.broken("H5", p, "node %d returned state epoch %d, start offset %d and the batches %v, which was not the "+
+			"committed state during the request", call.Node, r.StateEpoch, r.StartOffset, r.StateBatches)
+	} else if old := proc.loads[p]; old == nil || old.epoch < l.epoch || old.epoch == l.epoch && old.g != l.g {
+		proc.loads[p] = l
+	}
+}
+
+// findRead returns the generation whose state a coordinator has returned, or nil.
+func (c *Checker) findRead(p *partition, call sentCall, matches func(*generation, *version) bool) *generation {
+	g := p.find(call.event, matches)
+	if g == nil && c.count(c.deposed(p, call.Node), mark.ExemptShareDeposedCoordinator) {
+		return p.find(0, matches)
+	}
+	return g
+}
+
+func (c *Checker) deposed(p *partition, coordinator record.NodeID) bool {
+	if c.newest == nil {
+		return false
+	}
+	t, ok := c.newest.TopicByID(p.stateLog.Topic)
+	return ok && t.Partitions[p.stateLog.Partition].Leader != coordinator
+}
+
+func (c *Checker) checkSummary(call sentCall, r *kmsg.ReadShareGroupStateSummaryResponseTopicPartition) {
+	p := c.partition(call.Body.(*kmsg.ReadShareGroupStateSummaryRequest).GroupID, r.Partition)
+	if r.ErrorCode == 0 && r.StartOffset >= 0 && c.findRead(p, call, func(g *generation, v *version) bool {
+		return g.stateEpoch == r.StateEpoch && v.start == r.StartOffset && v.completed == r.DeliveryCompleteCount
+	}) == nil {
+		c.broken("H5", p, "node %d returned start offset %d and completed count %d, which was not the committed "+
+			"state during the request", call.Node, r.StartOffset, r.DeliveryCompleteCount)
+	}
+}
+
+// CheckLag requires that a reported lag follows from a committed state and a committed log end.
+func (c *Checker) CheckLag(group string, index int32, start, lag int64) {
+	p := c.partition(group, index)
+	if start >= 0 && p.find(0, func(_ *generation, v *version) bool {
+		end := start + int64(v.completed) + lag
+		return v.start == start && lag >= 0 &&
+			(lag == 0 || end == p.source.end() || end < p.source.end() && p.source.records[end].batchStart == end)
+	}) == nil {
+		c.broken("H5", p, "start offset %d with lag %d matches no committed state; the log ends at %d", start, lag,
+			p.source.end())
+	}
+}

@@ -1,0 +1,144 @@
+package share
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/clientlib/proto"
+	"odradek/core/errcode"
+	"odradek/sim/clock"
+	"odradek/sim/oracle/sharecheck"
+)
+
+// operator sets the groups up, watches their lag, resets and deletes them, and deletes records.
+type operator struct {
+	script
+	caughtUp int // after the faults: the groups that have reported no lag
+}
+
+func (q *queues) startOperator() {
+	o := &operator{}
+	o.launch(q, "shareoperator", proto.Config{}, o)
+	o.after(retryPause, o.setUp)
+}
+
+func (o *operator) wait() {
+	if o.faulty() {
+		o.after(min(1500*clock.Millisecond, max(o.w.Ends()-o.w.Now, 0)+retryPause), o.step)
+	} else {
+		o.after(retryPause, o.step)
+	}
+}
+
+func (o *operator) step() {
+	group := o.Random().IntN(len(o.opt.Groups))
+	switch {
+	case !o.faulty():
+		o.verify()
+	case o.opt.Resets && o.oneIn(2):
+		o.stopped[group] = true
+		o.reset(group, o.resetRequest(o.opt.Groups[group].ID))
+	case o.opt.DeletesRecords && o.oneIn(2):
+		o.deleteRecords()
+	default:
+		o.describe(group, func(bool) { o.wait() })
+	}
+}
+
+// verify ends the workload when every record is finished and every group reports that.
+func (o *operator) verify() {
+	if o.producing > 0 || o.w.Shares.Unfinished() != "" {
+		o.wait()
+		return
+	}
+	o.describe(o.caughtUp, func(noLag bool) {
+		if noLag {
+			o.caughtUp++
+		}
+		if o.verified = o.caughtUp == len(o.opt.Groups); !o.verified {
+			o.wait()
+		}
+	})
+}
+
+// groupError returns the error of a whole group in a response to the operator.
+func groupError(response kmsg.Response) errcode.Code {
+	switch r := response.(type) {
+	case *kmsg.DescribeShareGroupOffsetsResponse:
+		return errcode.Code(r.Groups[0].ErrorCode)
+	case *kmsg.AlterShareGroupOffsetsResponse:
+		return errcode.Code(r.ErrorCode)
+	case *kmsg.DeleteShareGroupOffsetsResponse:
+		return errcode.Code(r.ErrorCode)
+	case *kmsg.DeleteGroupsResponse:
+		return errcode.Code(r.Groups[0].ErrorCode)
+	}
+	return errcode.RequestTimedOut
+}
+
+func (o *operator) askCoordinator(group int, req kmsg.Request, then func(*proto.Completion)) {
+	o.call(proto.Operation{Request: req, Refused: groupError,
+		Target: proto.Coordinator(proto.GroupCoordinator, o.opt.Groups[group].ID)}, then)
+}
+
+func (o *operator) describe(group int, then func(noLag bool)) {
+	id := o.opt.Groups[group].ID
+	req := &kmsg.DescribeShareGroupOffsetsRequest{Groups: []kmsg.DescribeShareGroupOffsetsRequestGroup{{GroupID: id}}}
+	o.askCoordinator(group, req, func(d *proto.Completion) {
+		var finished int32
+		if groupError(d.Response) == errcode.None {
+			for _, t := range d.Response.(*kmsg.DescribeShareGroupOffsetsResponse).Groups[0].Topics {
+				for _, p := range t.Partitions {
+					if p.ErrorCode != 0 {
+						continue
+					}
+					o.w.Shares.CheckLag(id, p.Partition, p.StartOffset, p.Lag)
+					if p.Lag == 0 && p.StartOffset == o.w.Shares.End(p.Partition) {
+						finished++
+					}
+				}
+			}
+		}
+		then(finished == o.opt.Partitions)
+	})
+}
+
+func (o *operator) randomOffset(partition int32) int64 {
+	return int64(o.Random().N(uint64(o.w.Shares.End(partition) + 1)))
+}
+
+func (o *operator) resetRequest(group string) kmsg.Request {
+	switch o.Random().IntN(4) {
+	case 0:
+		return &kmsg.DeleteGroupsRequest{Groups: []string{group}}
+	case 1:
+		return &kmsg.DeleteShareGroupOffsetsRequest{GroupID: group,
+			Topics: []kmsg.DeleteShareGroupOffsetsRequestTopic{{Topic: sharecheck.SourceTopic}}}
+	}
+	topic := kmsg.AlterShareGroupOffsetsRequestTopic{Topic: sharecheck.SourceTopic}
+	for p := range 1 + int32(o.Random().IntN(int(o.opt.Partitions))) {
+		topic.Partitions = append(topic.Partitions,
+			kmsg.AlterShareGroupOffsetsRequestTopicPartition{Partition: p, StartOffset: o.randomOffset(p)})
+	}
+	return &kmsg.AlterShareGroupOffsetsRequest{GroupID: group, Topics: []kmsg.AlterShareGroupOffsetsRequestTopic{topic}}
+}
+
+// reset repeats a request until the group is empty, and then restarts the workers whatever the result.
+func (o *operator) reset(group int, req kmsg.Request) {
+	o.askCoordinator(group, req, func(d *proto.Completion) {
+		if groupError(d.Response) == errcode.NonEmptyGroup && o.faulty() {
+			o.after(4*retryPause, func() { o.reset(group, req) })
+			return
+		}
+		o.stopped[group] = false
+		o.wait()
+	})
+}
+
+func (o *operator) deleteRecords() {
+	p := int32(o.Random().IntN(int(o.opt.Partitions)))
+	req := &kmsg.DeleteRecordsRequest{TimeoutMillis: 500, Topics: []kmsg.DeleteRecordsRequestTopic{{
+		Topic:      sharecheck.SourceTopic,
+		Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Partition: p, Offset: o.randomOffset(p)}}}}}
+	o.call(proto.Operation{Request: req, Target: proto.Leader(sharecheck.SourceTopic, p)},
+		func(*proto.Completion) { o.wait() })
+}

@@ -1,0 +1,115 @@
+package share
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/clientlib/proto"
+	"odradek/core/config"
+	"odradek/core/errcode"
+	"odradek/sim/clock"
+	"odradek/sim/oracle/sharecheck"
+)
+
+const retryPause = 100 * clock.Millisecond
+
+type setting struct {
+	name  string
+	value any
+}
+
+// setUp creates the source topic last, so that a broker that knows it also knows the group configs.
+func (o *operator) setUp() {
+	policy := "delete"
+	if o.opt.Compacted {
+		policy = "compact,delete"
+	}
+	configure := func() {
+		o.configureGroups(func() {
+			o.createTopic(sharecheck.SourceTopic, o.opt.Partitions, o.awaitTopic, setting{"cleanup.policy", policy},
+				setting{"min.cleanable.dirty.ratio", 0.01}, setting{"internal.segment.bytes", o.opt.SegmentBytes},
+				setting{"retention.bytes", o.opt.RetentionBytes})
+		})
+	}
+	if !slices.ContainsFunc(o.opt.Groups, func(g sharecheck.Group) bool { return g.DeadLetters }) {
+		configure()
+		return
+	}
+	o.createTopic(sharecheck.DeadLetterTopic, o.opt.DeadLetterPartitions, configure,
+		setting{"errors.deadletterqueue.group.enable", true})
+}
+
+// insist repeats a request until it succeeds.
+func (o *operator) insist(req kmsg.Request, succeeded func(kmsg.Response) bool, then func()) {
+	o.call(proto.Operation{Request: req, Target: proto.Any()}, func(d *proto.Completion) {
+		if d.Err == nil && succeeded(d.Response) {
+			then()
+			return
+		}
+		o.after(retryPause, func() { o.insist(req, succeeded, then) })
+	})
+}
+
+func (o *operator) createTopic(name string, partitions int32, then func(), settings ...setting) {
+	topic := kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: partitions,
+		ReplicationFactor: int16(o.w.Opt.BrokerCount())}
+	for _, s := range append(settings, setting{"min.insync.replicas", o.opt.MinInsync}) {
+		topic.Configs = append(topic.Configs,
+			kmsg.CreateTopicsRequestTopicConfig{Name: s.name, Value: new(fmt.Sprint(s.value))})
+	}
+	req := &kmsg.CreateTopicsRequest{Topics: []kmsg.CreateTopicsRequestTopic{topic}, TimeoutMillis: 1000}
+	o.insist(req, func(r kmsg.Response) bool {
+		code := errcode.Code(r.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode)
+		return code == errcode.None || code == errcode.TopicAlreadyExists
+	}, then)
+}
+
+func (o *operator) awaitTopic() {
+	req := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: new(sharecheck.SourceTopic)}}}
+	o.insist(req, func(r kmsg.Response) bool {
+		o.topicID = r.(*kmsg.MetadataResponse).Topics[0].TopicID
+		return o.topicID != [16]byte{}
+	}, func() {
+		o.startClients()
+		o.wait()
+	})
+}
+
+func (o *operator) configureGroups(then func()) {
+	req := kmsg.NewPtrIncrementalAlterConfigsRequest()
+	for _, g := range o.opt.Groups {
+		resource := kmsg.IncrementalAlterConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeGroupConfig,
+			ResourceName: g.ID}
+		for _, s := range groupSettings(g) {
+			resource.Configs = append(resource.Configs,
+				kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: s.name, Value: new(fmt.Sprint(s.value))})
+		}
+		req.Resources = append(req.Resources, resource)
+	}
+	o.insist(req, func(r kmsg.Response) bool {
+		return !slices.ContainsFunc(r.(*kmsg.IncrementalAlterConfigsResponse).Resources,
+			func(r kmsg.IncrementalAlterConfigsResponseResource) bool { return r.ErrorCode != 0 })
+	}, then)
+}
+
+func groupSettings(g sharecheck.Group) []setting {
+	ms := func(d clock.Time) int64 { return int64(d / clock.Millisecond) }
+	list := []setting{{config.ShareLockDuration, ms(g.Lock)}, {config.ShareDeliveryLimit, g.DeliveryLimit},
+		{config.ShareMaxLocks, g.Window}, {config.ShareOffsetReset, g.OffsetReset}, {config.ShareRenew, !g.NoRenewal},
+		{config.ShareBackoff, ms(g.Backoff)}, {config.ShareBackoffMax, ms(g.BackoffMax)},
+		{config.ShareDeliveryDelay, ms(g.Delay)}}
+	if g.ReadCommitted {
+		list = append(list, setting{config.ShareIsolation, "read_committed"})
+	}
+	if g.WindowUnfinished {
+		list = append(list, setting{config.ShareWindow, "unfinished"})
+	}
+	if g.DeadLetters {
+		list = append(list, setting{config.ShareDeadLetterTopic, sharecheck.DeadLetterTopic},
+			setting{config.ShareDeadLetterCopy, g.CopyRecords},
+			setting{config.ShareDeadLetterRequired, g.DeadLettersRequired})
+	}
+	return list
+}
