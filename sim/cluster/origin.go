@@ -13,6 +13,9 @@ func (c *serverConn) checkOrigin(r *contract.Request) {
 	if r == nil || r.FromNode || c.ch.From == nil || len(c.n.W.Opt.Upgrade.Installs) > 0 {
 		return
 	}
+	if lane, ok := c.ch.End.(*PeerLane); ok && lane.Lane == contract.LaneDeadLetters {
+		return // as in Kafka, dead letters are ordinary Produce requests
+	}
 	if _, registered := c.n.P.env.Image.Broker(c.ch.From.Cfg.NodeID); registered {
 		c.n.W.Fail(Correctness, "origin",
 			fmt.Sprintf("%s: the broker classified a %v request from another node as client traffic instead of "+

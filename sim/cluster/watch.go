@@ -26,7 +26,7 @@ type watched struct {
 func (n *Node) checkReadable(note *contract.Note) {
 	switch note.Kind {
 	case contract.NoteGroupsUnreadable, contract.NoteTransactionsUnreadable, contract.NoteGroupsDamaged,
-		contract.NoteTransactionsDamaged:
+		contract.NoteTransactionsDamaged, contract.NoteShareStateDamaged, contract.NoteShareStateUnreadable:
 		if n.W.Refusal == nil && !n.anyDirFailed() {
 			n.W.Fail(Correctness, "unreadable", fmt.Sprintf("%s: %s %v", n.Name, note.Kind, note.Fields))
 		}

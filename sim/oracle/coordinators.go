@@ -28,7 +28,7 @@ func CheckCoordinator(run Run, node, partition string, has coordinator.Machine, 
 			"%s: the coordinator's in-memory state for %s differs from the state after a reload from the log; in "+
 				"memory:\n%s\nafter a reload:\n%s",
 			node, partition, state, loads)
-	} else if says := read.appendStored(nil); !bytes.Equal(state, says) {
+	} else if says := read.appendStored(nil); !bytes.Equal(withoutShareGroups(state), says) {
 		f.broken("P4", "%s: the coordinator's in-memory state for %s differs from the records in the log; in "+
 			"memory:\n%s\nin the log:\n%s",
 			node, partition, state, says)
@@ -54,4 +54,14 @@ func replayInto(m coordinator.Machine, b *record.Batch) error {
 		}
 	}
 	return records.Err()
+}
+
+// withoutShareGroups removes the lines of share groups, which only the reload checks.
+func withoutShareGroups(state []byte) (rest []byte) {
+	for line := range bytes.Lines(state) {
+		if !bytes.HasPrefix(line, []byte("share ")) {
+			rest = append(rest, line...)
+		}
+	}
+	return rest
 }
