@@ -10,6 +10,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/core/request"
 )
 
 // shareStep is the kind of request that an operation sends.
@@ -107,6 +108,7 @@ func (op *shareOperation) request(img *image.Image, tasks []*shareTask) kmsg.Req
 	type T = kmsg.ListOffsetsRequestTopic
 	type P = kmsg.ListOffsetsRequestTopicPartition
 	q := &kmsg.ListOffsetsRequest{Version: 7, ReplicaID: -1}
+	q.UnknownTags.Set(request.TagShareLag, nil)
 	q.Topics = nest(tasks, func(id record.UUID, list []P) T {
 		t, _ := img.TopicByID(id)
 		return T{Topic: t.Name, Partitions: list}

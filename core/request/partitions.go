@@ -40,7 +40,7 @@ var fetchSpec = Spec{
 
 var listOffsetsSpec = Spec{
 	Key:        api.ListOffsets,
-	FromBroker: namesReplica(func(q *kmsg.ListOffsetsRequest) int32 { return q.ReplicaID }),
+	FromBroker: listOffsetsSender,
 	Shape: Shape{Fixed(4), Fixed(1).Since(2), Array(Text(), Array(Fixed(4), Fixed(4).Since(4), Fixed(8))),
 		Fixed(4).Since(10)},
 	Needs:     []Need{{Always, []Right{{describe, topic}}, Each, noTopic}},
@@ -207,4 +207,16 @@ func namesReplica[Q kmsg.Request](replicaID func(Q) int32) func(kmsg.Request) (r
 		id := replicaID(q.(Q))
 		return record.NodeID(id), id >= 0
 	}
+}
+
+// TagShareLag is an empty tagged field of the ListOffsets with which a group coordinator computes a share
+// group's lag. A client quota must not throttle that request, because transaction markers share its connection.
+const TagShareLag uint32 = 10_090
+
+func listOffsetsSender(req kmsg.Request) (record.NodeID, bool) {
+	q := req.(*kmsg.ListOffsetsRequest)
+	if _, tagged := api.Tagged(&q.UnknownTags, TagShareLag); tagged {
+		return record.NoNode, true
+	}
+	return record.NodeID(q.ReplicaID), q.ReplicaID >= 0
 }
