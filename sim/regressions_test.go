@@ -59,6 +59,8 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Operator, 511052, "another replica has only a part of what a restored partition directory lacks"},
 		{scenario.Voters, 561687, "a broker learns of the topic that it has asked for from a snapshot"},
 		{scenario.Operator, 512428, "a new coordinator reads its log just before the last batch is written"},
+		{scenario.Share, 0, "a group coordinator requests a log end from another broker, which must not throttle it"},
+		{scenario.Share, 126, "a share coordinator restarts after it has pruned its log within a segment"},
 	} {
 		if r := Run(cluster.Config{Options: scenario.Draw(c.seed,
 			scenario.Profile{Name: c.profile, Rate: scenario.Usual})}); r.Outcome != cluster.OK {

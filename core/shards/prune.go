@@ -38,6 +38,10 @@ func (h *Host) deleteObsolete(s *Shard) bool {
 	if rep.Retain(o.below) {
 		h.replica.DeleteFiles(rep, o.below)
 	}
+	if !rep.BeginsDurably(o.below) { // or recovery would distrust the trimmed leader epochs and scan the whole log
+		h.replica.CheckpointLogStart(rep.ID, o.below)
+		h.replica.WantLogStart(rep)
+	}
 	h.replica.StartMoved(rep)
 	return true
 }
