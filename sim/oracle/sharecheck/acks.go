@@ -91,7 +91,7 @@ func (c *Checker) onRequest(proc *process, r *contract.Request) {
 
 func (c *Checker) addAcks(proc *process, req *request, partition int32, first, last int64, kinds []int8) {
 	l := proc.loads[c.partition(req.group, partition)]
-	if l == nil {
+	if l == nil || l.g.start < 0 { // the offsets may be below a start offset that is not stored yet
 		return
 	}
 	for o := max(first, l.g.start); o <= last; o++ {

@@ -64,6 +64,8 @@ type Checker struct {
 
 	// StoredWrites are the successful Write and Initialize requests.
 	StoredWrites []contract.Call
+	// LostWrites are the Write requests that ended without a response.
+	LostWrites []contract.Call
 }
 
 // partition is a share partition: one group's view of one source partition.

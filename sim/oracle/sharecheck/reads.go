@@ -51,6 +51,9 @@ func (c *Checker) onStateResponse(proc *process, call sentCall, response kmsg.Re
 			}
 		}
 	}
+	if _, isWrite := call.Body.(*kmsg.WriteShareGroupStateRequest); isWrite && response == nil {
+		c.LostWrites = append(c.LostWrites, call.Call)
+	}
 	if succeeded {
 		c.StoredWrites = append(c.StoredWrites, call.Call)
 	}

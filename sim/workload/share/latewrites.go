@@ -6,7 +6,7 @@ import (
 	"odradek/sim/mark"
 )
 
-// startLateWrites repeats successful Write and Initialize requests at the share coordinator. A request
+// startLateWrites repeats earlier Write and Initialize requests at the share coordinator. A request
 // that timed out can arrive after its retry and after later writes, but network faults rarely cause that.
 func (q *queues) startLateWrites() {
 	s := &script{}
@@ -14,7 +14,11 @@ func (q *queues) startLateWrites() {
 	var step func()
 	wait := func(*proto.Completion) { s.after(600*clock.Millisecond, step) }
 	step = func() {
-		switch writes := q.w.Shares.StoredWrites; {
+		writes := q.w.Shares.StoredWrites
+		if lost := q.w.Shares.LostWrites; len(lost) > 0 && s.oneIn(2) {
+			writes = lost
+		}
+		switch {
 		case !q.faulty():
 			s.Kill()
 		case len(writes) == 0:
