@@ -31,7 +31,15 @@ func (c *conn) free() bool {
 	if !c.inside && !c.in.Partial() && !c.frames.room() {
 		return false
 	}
-	return c.admits(api.Produce)
+	return c.admits(api.Produce) || c.watchesForClose()
+}
+
+// watchesForClose reports whether to read although no request may begin. A share consumer that exits
+// during a ShareFetch must release its records at once, and the fetch must not acquire more.
+func (c *conn) watchesForClose() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return !c.over() && c.machine.ShareFetching()
 }
 
 // admits reports whether a request of that key may begin without waiting.

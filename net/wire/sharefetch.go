@@ -3,9 +3,13 @@ package wire
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/stream"
 )
+
+// ShareFetching reports whether the request in flight is a ShareFetch.
+func (c *Conn) ShareFetching() bool { return c.InFlight() > 0 && c.slots[c.head].key == api.ShareFetch }
 
 // appendShareFetchResponse writes the body of a ShareFetch response, versions 1 and 2, without the
 // records. Like appendFetchResponse, it returns where the extents belong and their total size.

@@ -1,0 +1,189 @@
+package sharetest
+
+import (
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/clientlib"
+	"odradek/core/errcode"
+	"odradek/core/share"
+)
+
+func TestClosedConnectionReleasesRecords(t *testing.T) {
+	r := newRig(t, 1)
+	a, b := r.member("a"), r.member("b")
+	a.park()
+	r.produce(10, time.Hour)
+	r.equal(a.fetched(), "0-9#1")
+	a.ack(3, 5, share.AckAccept)
+	r.equal(b.poll(), "")
+	r.equal(b.tryAck(0, 0, share.AckAccept), errcode.InvalidRecordState)
+	d := r.detail()
+	r.equal([]any{d.Lag, d.Acquired, d.OldestHolder, d.OldestAge.Round(time.Hour)}, "[7 7 a 1h0m0s]")
+	a.park()
+	b.park()
+	a.disconnect()
+	r.equal(b.fetched(), "0-2#2 6-9#2")
+}
+
+func TestSessionErrors(t *testing.T) {
+	r := newRig(t, 1, "group.share.max.share.sessions=1", "group.share.max.size=1")
+	a, b := r.member("a"), r.member("b")
+	r.equal(a.poll(), "")
+	r.equal(b.poll(), errcode.ShareSessionLimitReached)
+	r.equal(b.poll(), errcode.ShareSessionNotFound)
+	a.epoch++
+	r.equal(a.poll(), errcode.InvalidShareSessionEpoch)
+	a.epoch = 0
+	req := a.request(1)
+	req.Topics[0].Partitions = make([]kmsg.ShareFetchRequestTopicPartition, 2000)
+	a.send(req)
+	r.equal(a.fetched(), errcode.InvalidRequest)
+}
+
+// KAFKA-19567: a parked fetch must not outlive the leadership.
+func TestParkedFetchEndsWithLeadership(t *testing.T) {
+	r := newRig(t, 3)
+	a := r.member("a")
+	r.produce(3, 0)
+	r.equal(a.fetch(3), "0-2#1")
+	a.park()
+	_, err := r.admin.Reassign(t.Context(), false,
+		clientlib.Assignment{TopicPartition: clientlib.TopicPartition{Topic: topic}, Replicas: []int32{2}})
+	r.must(err)
+	resp := a.receive().(*kmsg.ShareFetchResponse)
+	p := resp.Topics[0].Partitions[0]
+	r.equal(errcode.Code(p.ErrorCode), errcode.NotLeaderOrFollower)
+	r.equal([]any{p.CurrentLeader.LeaderID, resp.NodeEndpoints[0].NodeID}, "[2 2]")
+	r.equal(a.tryAck(0, 2, share.AckAccept), errcode.NotLeaderOrFollower)
+}
+
+func TestParkedFetchEndsWithTopic(t *testing.T) {
+	r := newRig(t, 1)
+	a := r.member("a")
+	a.park()
+	_, err := r.admin.DeleteTopics(t.Context(), topic)
+	r.must(err)
+	r.equal(a.fetched(), errcode.UnknownTopicID)
+}
+
+// A session of a member that has left the group must not hide a reset.
+func TestResetReachesLoadedPartition(t *testing.T) {
+	r := newRig(t, 1)
+	a := r.member("a")
+	r.produce(5, 0)
+	r.equal(a.fetch(5), "0-4#1")
+	a.ack(0, 4, share.AckAccept)
+	r.reset(2)
+	r.equal(r.member("b").fetch(5), "2-4#1")
+}
+
+func TestAutoOffsetResetIsStored(t *testing.T) {
+	r := newRig(t, 1)
+	r.produce(2, 3*time.Hour)
+	r.produce(2, time.Hour)
+	for reset, want := range map[string]int{"earliest": 0, "by_duration:PT2H": 2, "by_duration:PT1M": 4, "latest": 4} {
+		r.configure("share.auto.offset.reset=" + reset)
+		r.reset(-1)
+		a := r.member("a")
+		req := a.request(1)
+		req.MinBytes = 0
+		a.send(req)
+		a.fetched()
+		offsets, err := r.admin.ShareOffsets(t.Context(), group)
+		r.must(err)
+		r.equal([]any{reset, offsets[0].StartOffset}, []any{reset, want})
+		writes := r.stats().Writes
+		a.disconnect()
+		r.await("the record is released", func() bool { return want == 4 || r.stats().Writes > writes })
+	}
+}
+
+func TestReadCommittedSkipsAbortedRecords(t *testing.T) {
+	r := newRig(t, 1)
+	r.configure("share.isolation.level=read_committed")
+	p, err := r.client().NewProducer(clientlib.ProducerConfig{TransactionalID: "t"})
+	r.must(err)
+	txn, err := p.Begin(t.Context())
+	r.must(err)
+	r.must(txn.Produce(t.Context(), &clientlib.Message{Topic: topic}, nil))
+	r.must(p.Flush(t.Context()))
+	r.produce(2, 0)
+	a := r.member("a")
+	r.equal(a.poll(), "")
+	a.park()
+	r.must(txn.Abort(t.Context()))
+	r.equal(a.fetched(), "1-3#1") // with the marker
+}
+
+func TestRevokedTopicAccessStopsSession(t *testing.T) {
+	r := newRig(t, 1, "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+		"allow.everyone.if.no.acl.found=true")
+	a := r.member("a")
+	r.produce(2, 0)
+	r.equal(a.fetch(1), "0-0#1")
+	r.must(r.admin.CreateACLs(t.Context(), clientlib.ACL{Principal: "User:other", Host: "*", Name: topic,
+		Operation: kmsg.ACLOperationRead, Permission: kmsg.ACLPermissionTypeAllow, Type: kmsg.ACLResourceTypeTopic,
+		Pattern: kmsg.ACLResourcePatternTypeLiteral}))
+	r.equal(a.fetch(1), errcode.TopicAuthorizationFailed)
+	r.equal(a.tryAck(0, 0, share.AckAccept), errcode.TopicAuthorizationFailed)
+	details, err := r.admin.ShareDetails(t.Context(), group)
+	r.equal([]any{details, err}, "[[] <nil>]")
+}
+
+func TestFetchQuotaApplies(t *testing.T) {
+	r := newRig(t, 1)
+	r.produceBatches(2, 1000, 0)
+	r.must(r.admin.AlterQuotas(t.Context(), clientlib.QuotaEntity{"client-id": "a"},
+		map[string]float64{"consumer_byte_rate": 1000}))
+	a := r.member("a")
+	a.send(a.request(2000))
+	resp := a.receive().(*kmsg.ShareFetchResponse)
+	r.equal([]any{resp.ThrottleMillis > 0, resp.Topics[0].Partitions[0].AcquiredRecords[0].LastOffset}, "[true 999]")
+}
+
+func TestSlowRecordAndWindow(t *testing.T) {
+	r := newRig(t, 1)
+	r.configure("share.partition.max.record.locks=100")
+	r.produceBatches(20, 10, 0)
+	a := r.member("a")
+	r.equal(a.fetch(500), "0-99#1")
+	a.ack(1, 99, share.AckAccept)
+	r.equal(a.poll(), "")
+	r.equal(r.detail().WindowFull, true)
+	r.configure("odradek.share.window=unfinished")
+	r.equal(a.fetch(500), "100-198#1")
+}
+
+func TestRedeliveryBackoff(t *testing.T) {
+	r := newRig(t, 1)
+	r.configure("odradek.share.redelivery.backoff.ms=3600000")
+	r.produce(2, 0)
+	a, b := r.member("a"), r.member("b")
+	r.equal(a.fetch(1), "0-0#1")
+	a.ack(0, 0, share.AckRelease)
+	a.disconnect()
+	r.equal(b.fetch(2), "1-1#1")
+	r.equal(r.detail().Delayed, 1)
+	r.configure("odradek.share.redelivery.backoff.ms=50")
+	r.equal(b.fetch(2), "0-0#2")
+	released := time.Now()
+	b.ack(0, 0, share.AckRelease)
+	r.equal(b.fetch(2), "0-0#3")
+	r.equal(time.Since(released) >= 100*time.Millisecond, true)
+}
+
+func TestDeliveryDelay(t *testing.T) {
+	r := newRig(t, 1)
+	r.configure("odradek.share.delivery.delay.ms=3600000")
+	r.produce(2, 0)
+	produced := time.Now()
+	r.produce(2, time.Hour-100*time.Millisecond)
+	a := r.member("a")
+	r.equal(a.fetch(10), "2-3#1")
+	r.equal([]any{time.Since(produced) >= 90*time.Millisecond, r.detail().Delayed}, "[true 2]")
+	r.configure("odradek.share.delivery.delay.ms=0")
+	r.equal(a.fetch(10), "0-1#1")
+}

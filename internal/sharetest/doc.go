@@ -1,0 +1,2 @@
+// Package sharetest tests share partition leaders on real nodes, request by request.
+package sharetest
