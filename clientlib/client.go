@@ -19,7 +19,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/security"
 	"odradek/net/codec"
-	"odradek/net/oauth"
+	"odradek/net/sasl"
 )
 
 // Config is what a Client is made from.
@@ -97,12 +97,12 @@ func New(cfg Config) (*Client, error) {
 			return nil, &proto.Error{Op: "login", Partition: -1, Cause: err}
 		}
 		own := *cfg.Login
-		if err := oauth.Equip(&own); err != nil {
+		if err := sasl.Equip(&own); err != nil {
 			return nil, &proto.Error{Op: "login", Partition: -1, Cause: err}
 		}
 		p.Login = &own
 	}
-	c := &Client{refused: cfg.Refused, timeout: cfg.Timeout, dial: oauth.Before(p.Login, dialer(cfg.TLS, cfg.Dial)),
+	c := &Client{refused: cfg.Refused, timeout: cfg.Timeout, dial: sasl.Before(p.Login, dialer(cfg.TLS, cfg.Dial)),
 		began: time.Now(), machine: proto.NewClient(p), conns: map[proto.LinkID]*conn{},
 		waiting: map[uint64]chan proto.Completion{}}
 	if cfg.Login != nil {

@@ -12,7 +12,7 @@ import (
 	"odradek/internal/input/jaasfile"
 	"odradek/internal/input/origin"
 	"odradek/internal/input/textfile"
-	"odradek/net/oauth"
+	"odradek/net/sasl"
 	"odradek/net/secure"
 )
 
@@ -23,6 +23,9 @@ var securityKeys = []securityKey{
 	{"sasl.jaas.config", "", `JAAS configuration: a Kafka login module with username="…" password="…"`},
 	{"https.ca.location", "",
 		"file with the CA certificates of the identity provider (default: the system trust store)"},
+	{"sasl.kerberos.keytab", "", "Kerberos keytab file (default: use the ticket cache of kinit)"},
+	{"sasl.kerberos.principal", "", "Kerberos principal of the client"},
+	{"sasl.kerberos.service.name", "", "first component of the brokers' Kerberos principals (default: kafka)"},
 	{"sasl.login.callback.handler.class", "",
 		"login callback handler class; you can omit this property, and only Kafka's built-in class is accepted"},
 	{"sasl.login.read.timeout.ms", "",
@@ -168,7 +171,8 @@ func (c *clientConfig) separateFiles(sources origin.Sources) error {
 
 // readLogin reads as whom the client logs in.
 func (c *clientConfig) readLogin(get security.Lookup) error {
-	if _, ok := get("sasl.mechanism"); !ok {
+	if _, ok := get("sasl.mechanism"); !ok && c.security["sasl.kerberos.service.name"] == "" &&
+		!strings.Contains(c.security["sasl.jaas.config"], "Krb5LoginModule") {
 		return fmt.Errorf("client property sasl.mechanism is missing: set it to one of %s",
 			strings.Join(security.Mechanisms, ", "))
 	}
@@ -188,7 +192,7 @@ func (c *clientConfig) readLogin(get security.Lookup) error {
 		login.Tell(password)
 	}
 	c.client.Login = login
-	err = oauth.Equip(login) // once for all clients of a command
+	err = sasl.Equip(login) // once for all clients of a command
 	if path := c.security["https.ca.location"]; err != nil && path != "" && strings.Contains(err.Error(), path) {
 		return fmt.Errorf("client property https.ca.location: %w", err) // The message calls it a trust store.
 	}

@@ -196,7 +196,8 @@ func ours(to string) string {
 
 func (c *Console) loginPage(next string) *loginPage {
 	return &loginPage{Next: next, Provider: c.options.Provider != nil, Mechanisms: slices.DeleteFunc(
-		slices.Clone(c.options.Mechanisms), func(m string) bool { return m == security.OAuthBearer })}
+		slices.Clone(c.options.Mechanisms),
+		func(m string) bool { return m == security.OAuthBearer || m == security.GSSAPI })}
 }
 
 func (c *Console) refuseLogin(w http.ResponseWriter, r *http.Request, form *loginPage, status int, text string) {

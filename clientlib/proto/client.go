@@ -154,7 +154,7 @@ func (c *Client) Opened(now int64, id LinkID) {
 	if p := c.peerOf(id); p != nil && p.link == nil {
 		p.link = &Link{cfg: &c.cfg}
 		if c.cfg.Login != nil {
-			p.link.logins = wire.Logins{By: c.cfg.Login, Random: c.rng.Split()}
+			p.link.logins = wire.Logins{By: c.cfg.Login, Random: c.rng.Split(), Address: p.address}
 		}
 		p.link.open(c.now)
 	}

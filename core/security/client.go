@@ -20,6 +20,9 @@ func ReadCredentials(get Lookup) (*Credentials, error) {
 		}
 		m = &modules[0]
 	}
+	if _, named := get(serviceNameKey); c.Mechanism == "" && (named || strings.HasSuffix(m.Class, "Krb5LoginModule")) {
+		c.Mechanism = GSSAPI // the default of Kafka's clients
+	}
 	c.User, c.Password = string(m.Get("username")), m.Get("password")
 	c.Delegated = strings.EqualFold(string(m.Get("tokenauth")), "true")
 	if user, ok := get("sasl.username"); ok {
@@ -35,6 +38,12 @@ func ReadCredentials(get Lookup) (*Credentials, error) {
 		}
 		c.User = c.Provider.ClientID
 	}
+	if c.Mechanism == GSSAPI {
+		var err error
+		if c.Kerberos, err = readKerberos(get, m); err != nil {
+			return nil, fmt.Errorf("sasl.*: %w", err)
+		}
+	}
 	if err := c.Check(); err != nil {
 		return nil, fmt.Errorf("sasl.*: %w", err)
 	}
@@ -46,7 +55,7 @@ func (c *Credentials) Missing() bool {
 	if c.Provider != nil {
 		return c.Provider.Secret == "" && !c.Provider.FromFile()
 	}
-	return c.Password == ""
+	return c.Password == "" && c.Mechanism != GSSAPI
 }
 
 // Tell gives it.

@@ -115,7 +115,7 @@ func (l *Listener) readLogins(n *config.Node, get Lookup) error {
 		case controllers && scramOf(mechanism) != nil:
 			return wrong(enabled, "listener %s is a controller listener, so %s cannot include %s: SCRAM credentials "+
 				"are stored in the metadata log, which is unavailable until the controllers have connected. Use "+
-				"PLAIN or OAUTHBEARER, or SSL with ssl.client.auth=required", l.Name, enabled, mechanism)
+				"PLAIN, OAUTHBEARER or GSSAPI, or SSL with ssl.client.auth=required", l.Name, enabled, mechanism)
 		}
 		l.Logins.Mechanisms = append(l.Logins.Mechanisms, mechanism)
 		ms, err := l.sessionMs(mechanism, get)
@@ -136,6 +136,11 @@ func (l *Listener) readLogins(n *config.Node, get Lookup) error {
 	}
 	if slices.Contains(l.Logins.Mechanisms, OAuthBearer) {
 		if l.Logins.Issuer, err = l.readIssuer(get); err != nil {
+			return err
+		}
+	}
+	if slices.Contains(l.Logins.Mechanisms, GSSAPI) {
+		if l.Logins.Kerberos, err = l.readService(get); err != nil {
 			return err
 		}
 	}
@@ -206,10 +211,14 @@ func (l *Listener) readOwn(n *config.Node, get Lookup, controllers bool) error {
 	if controllers && l.Name != n.ControllersListener() || !controllers && l.Name != n.InterBroker {
 		return nil
 	}
+	own := &Credentials{Mechanism: strings.ToUpper(get.text(key, GSSAPI))}
+	if own.Mechanism == GSSAPI && l.Logins.Kerberos != nil { // a single node uses it to connect to itself
+		own.Kerberos, l.Own = l.Logins.Kerberos, own
+		return nil
+	}
 	if n.Alone() && len(n.Controllers) == 0 {
 		return nil
 	}
-	own := &Credentials{Mechanism: strings.ToUpper(get.text(key, "GSSAPI"))}
 	if !slices.Contains(l.Logins.Mechanisms, own.Mechanism) {
 		return wrong(key, "listener %s is used between nodes, but %s=%s is not one of its enabled mechanisms (%s)",
 			l.Name, key, own.Mechanism, strings.Join(l.Logins.Mechanisms, ", "))
@@ -267,6 +276,8 @@ func (l *Listener) module(mechanism string, get Lookup) (m *Module, key string, 
 		class = "PlainLoginModule"
 	case OAuthBearer:
 		class = "OAuthBearerLoginModule"
+	case GSSAPI:
+		class = "Krb5LoginModule"
 	}
 	for i := range modules {
 		if !strings.HasSuffix(modules[i].Class, "."+class) && modules[i].Class != class {

@@ -19,6 +19,9 @@ type Logins struct {
 	MessageMax int                 // sasl.server.max.receive.size: bytes of a request until it has
 	Issuer     *Issuer             // of the tokens of OAUTHBEARER; nil: that is not enabled
 	Verify     Verifier            // looks at them: who runs the listener sets it
+
+	Kerberos *Kerberos         // nil: GSSAPI is not enabled
+	Accept   func() Acceptance // set by the host that has read the keytab
 }
 
 // SessionMs is after how long who has logged in by a mechanism must do so again; 0: never.
@@ -37,6 +40,8 @@ type Login struct {
 	User      string // whom the client says it is, as far as that is known
 	HoldsMs   int64  // for how long its token does; 0: it has shown none
 	scram     *scramServer
+
+	acceptance Acceptance
 }
 
 // Begin begins a login; nil: the mechanism is not enabled.
@@ -54,6 +59,8 @@ func (l *Login) Next(message []byte, nonce string, k Known) (answer []byte, done
 		return []byte{}, true, l.plain(message)
 	case l.Mechanism == OAuthBearer:
 		return []byte{}, true, l.bearer(message)
+	case l.Mechanism == GSSAPI:
+		return l.kerberos(message)
 	case l.scram == nil:
 		l.scram = &scramServer{scram: scramOf(l.Mechanism)}
 		answer, err = l.scram.begin(message, nonce, k)
@@ -106,6 +113,9 @@ func Refusal(mechanism string, cause error) string {
 	if mechanism == OAuthBearer {
 		return "Authentication failed: invalid_token: " + cause.Error()
 	}
+	if mechanism == GSSAPI {
+		return "Authentication failed: " + cause.Error()
+	}
 	if mechanism == Plain {
 		return "Authentication failed: Invalid username or password"
 	}
@@ -120,6 +130,8 @@ type Credentials struct {
 	Delegated bool      // User and Password are the id and the HMAC, in base64, of a delegation token
 	Provider  *Provider // of OAUTHBEARER: where tokens are got, unless there is
 	Tokens    Tokens
+	Kerberos  *Kerberos // of GSSAPI
+	Tickets   Tickets   // of GSSAPI; nil: created from Kerberos
 
 	salted []salted
 }
@@ -157,7 +169,10 @@ func (c *Credentials) Check() error {
 	if c.Mechanism == OAuthBearer && c.Provider == nil && c.Tokens == nil {
 		return errors.New("no OAuth identity provider is configured")
 	}
-	if c.Mechanism != OAuthBearer && c.User == "" {
+	if c.Mechanism == GSSAPI && c.Kerberos == nil && c.Tickets == nil {
+		return errors.New("GSSAPI needs a keytab or a ticket cache, not a password")
+	}
+	if c.Mechanism != OAuthBearer && c.Mechanism != GSSAPI && c.User == "" {
 		return errors.New("no SASL user name is configured")
 	}
 	return nil
@@ -168,6 +183,8 @@ type ClientLogin struct {
 	by    *Credentials
 	scram scramClient
 	step  int
+
+	initiation Initiation
 }
 
 // Begin begins a login.
@@ -179,6 +196,10 @@ func (c *Credentials) Begin() *ClientLogin {
 func (l *ClientLogin) Next(message []byte, nonce string) (answer []byte, err error) {
 	l.step++
 	switch {
+	case l.initiation != nil:
+		return l.initiation(message)
+	case l.by.Mechanism == GSSAPI:
+		return nil, ErrNoTicket
 	case l.step == 1 && l.by.Mechanism == Plain:
 		return []byte("\x00" + l.by.User + "\x00" + string(l.by.Password)), nil
 	case l.step == 1 && l.by.Mechanism == OAuthBearer:

@@ -25,7 +25,7 @@ const (
 )
 
 // Mechanisms are those that a listener may enable.
-var Mechanisms = []string{Plain, ScramSHA256, ScramSHA512, OAuthBearer}
+var Mechanisms = []string{Plain, ScramSHA256, ScramSHA512, OAuthBearer, GSSAPI}
 
 // scram is one mechanism of SCRAM (RFC 5802, RFC 7677). Its number is Kafka's, as credentials have it.
 type scram struct {

@@ -12,7 +12,7 @@ import (
 	"odradek/clientlib"
 	"odradek/core/config"
 	"odradek/core/security"
-	"odradek/net/oauth"
+	"odradek/net/sasl"
 	"odradek/net/secure"
 	"odradek/net/tcp"
 )
@@ -33,7 +33,7 @@ func connectAsNode(cfg *config.Node, entries []config.Entry, domain string, time
 	l, port := listeners[own], strconv.Itoa(int(registered[at].Port))
 	client := clientlib.Config{ClientID: "odradek-preflight", Timeout: timeout, Login: l.Own,
 		Bootstrap: net.JoinHostPort(registered[at].Host, port) + "," + net.JoinHostPort(domain, port)}
-	if err := oauth.Equip(l.Own); err != nil {
+	if err := sasl.Equip(l.Own); err != nil {
 		return nil, err
 	}
 	if l.Protocol.TLS() {

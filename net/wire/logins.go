@@ -17,7 +17,8 @@ import (
 type Logins struct {
 	By        *security.Credentials // nil: the client does not log in
 	Random    prng.Source
-	SessionMs int64 // of the last login: how long it holds; 0: as long as the connection
+	Address   string // of the broker, for its Kerberos principal
+	SessionMs int64  // of the last login: how long it holds; 0: as long as the connection
 
 	under *security.ClientLogin
 }
@@ -30,7 +31,7 @@ func (l *Logins) Begin() kmsg.Request {
 	if l.By == nil {
 		return nil
 	}
-	l.under = l.By.Begin()
+	l.under = l.By.BeginAt(l.Address)
 	req := kmsg.NewPtrSASLHandshakeRequest()
 	req.Version, req.Mechanism = 1, l.By.Mechanism
 	return req
@@ -61,8 +62,11 @@ func (l *Logins) Next(answer kmsg.Response) (kmsg.Request, error) {
 	var b [18]byte
 	l.Random.Bytes(b[:])
 	ours, err := l.under.Next(message, base64.StdEncoding.EncodeToString(b[:]))
-	if errors.Is(err, security.ErrNoToken) {
+	if errors.Is(err, security.ErrNoToken) || errors.Is(err, security.ErrNoTicket) {
 		return nil, err
+	}
+	if err != nil && l.By.Mechanism == security.GSSAPI {
+		return nil, kerberosFailure{err}
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrRefused, err)
@@ -75,3 +79,8 @@ func (l *Logins) Next(answer kmsg.Response) (kmsg.Request, error) {
 	req.Version, req.SASLAuthBytes = 1, ours
 	return req, nil
 }
+
+// kerberosFailure is as final as ErrRefused, but comes from the client or its KDC.
+type kerberosFailure struct{ error }
+
+func (kerberosFailure) Is(target error) bool { return target == ErrRefused }

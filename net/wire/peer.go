@@ -337,6 +337,7 @@ func (p *Peer) settle(now contract.Instant, fx *PeerEffects) {
 		if len(p.queue) > 0 && now >= p.until {
 			p.state, p.addr, p.until = peerDialing, p.queue[0].addr, after(now, p.setupMs())
 			fx.Dial = p.addr
+			p.logins.Address = p.addr
 		}
 	case p.state == peerDialing || p.state == peerGreeting:
 		if now >= p.until {

@@ -10,6 +10,9 @@ var securityEvents = []Event{
 		Description: "authorization failed: the user lacks a permission",
 		Action: "If the request is legitimate, use `odradek acl add` to grant the permission named in the " +
 			"`lacks` field."},
+	{Msg: "keytab-unreadable", Level: slog.LevelWarn, Fields: "listener reason",
+		Description: "the node could not reload a Kerberos keytab, and keeps the previous keys",
+		Action:      "Restore the keytab before the node restarts."},
 	{Msg: "connection closed: ", Level: slog.LevelWarn, Fields: "peer listener hint",
 		Description: "the broker closed a client connection",
 		Action: "The end of the log message states why the connection was closed. Follow the advice in the " +

@@ -33,7 +33,7 @@ func (n *Node) OwnDoor() (d Door, ok bool) {
 	if d, ok = n.door(n.cfg.InterBroker); !ok {
 		return d, false
 	}
-	if d.Login = n.guard.own[n.cfg.InterBroker]; d.Login == nil {
+	if d.Login = atOwnAddress(n.guard.own[n.cfg.InterBroker], d.Address); d.Login == nil {
 		d.Login = n.guard.alone
 	}
 	if n.cfg.Protocol(n.cfg.InterBroker).SASL() && d.Login == nil {
@@ -188,7 +188,8 @@ func aloneLogin(cfg *config.Node, entries []config.Entry) *security.Credentials 
 		return value
 	}
 	mechanism := get("sasl.mechanism.inter.broker.protocol")
-	if !cfg.Protocol(cfg.InterBroker).SASL() || !slices.Contains(security.Mechanisms, mechanism) {
+	if !cfg.Protocol(cfg.InterBroker).SASL() || !slices.Contains(security.Mechanisms, mechanism) ||
+		mechanism == security.GSSAPI {
 		return nil
 	}
 	if mechanism == security.OAuthBearer {

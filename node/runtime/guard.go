@@ -12,6 +12,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/security"
 	"odradek/net/oauth"
+	"odradek/net/sasl"
 	"odradek/net/secure"
 	"odradek/net/tcp"
 )
@@ -25,6 +26,7 @@ type guard struct {
 	rights    *access.Settings                 // nil: everybody may do everything
 	issuers   []*oauth.Keys                    // of the listeners that take tokens
 	warned    sync.Map                         // listener → days ahead of which its owner was told last
+	keytabs   sync.Map                         // listener → *kerberos.Acceptor
 	visitors  visitors
 }
 
@@ -69,7 +71,10 @@ func (g *guard) readProviders(l *security.Listener) error {
 		}
 		l.Logins.Verify, g.issuers = keys.Verify, append(g.issuers, keys)
 	}
-	return oauth.Equip(l.Own)
+	if err := g.readKeytab(l); err != nil {
+		return err
+	}
+	return sasl.Equip(l.Own)
 }
 
 // getKeys keeps the keys of identity providers current until the context ends.
@@ -106,6 +111,7 @@ func (g *guard) watch(ctx context.Context) {
 }
 
 func (g *guard) renew() {
+	g.reloadKeytabs()
 	for name, by := range g.listeners { // any order: each by itself
 		if by.TLS != nil {
 			by.TLS.Renew(g.log, name)

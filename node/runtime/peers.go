@@ -12,7 +12,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/record"
-	"odradek/net/oauth"
+	"odradek/net/sasl"
 	"odradek/net/tcp"
 	"odradek/net/wire"
 )
@@ -160,7 +160,7 @@ func (n *Node) protect(lane contract.Lane) func(tcp.DialFunc) tcp.DialFunc {
 		if by := n.guard.listeners[name]; by != nil && by.TLS != nil {
 			dial = func(ctx context.Context, addr string) (net.Conn, error) { return by.TLS.Dial(ctx, addr, plain) }
 		}
-		return oauth.Before(n.guard.own[name], dial)
+		return sasl.Before(n.guard.own[name], dial)
 	}
 }
 

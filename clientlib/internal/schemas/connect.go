@@ -73,7 +73,7 @@ func HTTPClient(config *tls.Config) *http.Client {
 func kafkaCredentials(login *security.Credentials) func(*http.Request) error {
 	return func(r *http.Request) error {
 		switch {
-		case r.URL.Scheme != "https" && !weborigin.Loopback(r.URL.Host):
+		case r.URL.Scheme != "https" && !weborigin.Loopback(r.URL.Host), login.Mechanism == security.GSSAPI:
 		case login.Tokens != nil:
 			// With an explicit URL, no broker connection has requested a token yet.
 			noDial := func(context.Context, string) (net.Conn, error) { return nil, nil }

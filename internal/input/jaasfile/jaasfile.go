@@ -49,7 +49,7 @@ func WithClient(get security.Lookup, kafkaOpts string) (security.Lookup, error) 
 	const key = "sasl.jaas.config"
 	path := Path(kafkaOpts)
 	for _, own := range []string{key, "sasl.username", "sasl.oauthbearer.client.credentials.client.id",
-		"sasl.oauthbearer.client.id"} {
+		"sasl.oauthbearer.client.id", "sasl.kerberos.keytab"} {
 		if _, set := get(own); set {
 			return get, nil
 		}

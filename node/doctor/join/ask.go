@@ -17,7 +17,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/prng"
 	"odradek/core/security"
-	"odradek/net/oauth"
+	"odradek/net/sasl"
 	"odradek/net/tcp"
 	"odradek/net/wire"
 	"odradek/node/system"
@@ -55,7 +55,7 @@ type link struct {
 func (c *Client) connect(ctx context.Context, address string) (*link, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
-	conn, err := oauth.Before(c.Login, tcp.Dial)(ctx, address)
+	conn, err := sasl.Before(c.Login, tcp.Dial)(ctx, address)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", address, plainly(err))
 	}
@@ -104,7 +104,8 @@ func (l *link) greet(login *security.Credentials) error {
 	if _, err := rand.Read(seed[:]); err != nil {
 		return err
 	}
-	logins := wire.Logins{By: login, Random: prng.FromNumber(binary.LittleEndian.Uint64(seed[:]), 0)}
+	logins := wire.Logins{By: login, Address: l.address,
+		Random: prng.FromNumber(binary.LittleEndian.Uint64(seed[:]), 0)}
 	for next := logins.Begin(); next != nil; {
 		resp, err := l.exchange(next)
 		if err != nil {

@@ -14,7 +14,7 @@ import (
 	"odradek/internal/input/jaasfile"
 	"odradek/internal/input/origin"
 	"odradek/internal/input/textfile"
-	"odradek/net/oauth"
+	"odradek/net/sasl"
 	"odradek/net/secure"
 )
 
@@ -31,7 +31,7 @@ const fileMax = 4 << 20
 
 // clientKeys are those that count here. librdkafka has other names for some.
 var clientKeys = append([]string{"sasl.jaas.config", "sasl.mechanism", "sasl.password", "sasl.username",
-	"security.protocol",
+	"security.protocol", "sasl.kerberos.keytab", "sasl.kerberos.principal", "sasl.kerberos.service.name",
 	"ssl.cipher.suites", "ssl.enabled.protocols", "ssl.endpoint.identification.algorithm", "ssl.key.password",
 	"ssl.keystore.certificate.chain", "ssl.keystore.key", "ssl.keystore.location", "ssl.keystore.password",
 	"ssl.keystore.type", "ssl.truststore.certificates", "ssl.truststore.location", "ssl.truststore.password",
@@ -153,5 +153,5 @@ func (c *Client) login(get security.Lookup, passwordFile string) error {
 			"--password-file", by.User)
 	}
 	c.Login = by
-	return oauth.Equip(by)
+	return sasl.Equip(by)
 }
