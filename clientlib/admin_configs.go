@@ -19,7 +19,18 @@ type Resource struct {
 	Broker bool
 	Name   string // of a topic; of a broker its node id, empty for what every broker has by default
 	Group  bool   // Name is a group ID
+
+	Loggers       bool // with Broker: its log levels instead of its configuration
+	ClientMetrics bool // Name is a client metrics subscription
 }
+
+// LoggersResource is the log levels of a broker. They last until it restarts.
+func LoggersResource(id int32) Resource {
+	return Resource{Broker: true, Loggers: true, Name: strconv.Itoa(int(id))}
+}
+
+// ClientMetricsResource is a subscription to client metrics (KIP-714). It exists while it has a config.
+func ClientMetricsResource(name string) Resource { return Resource{ClientMetrics: true, Name: name} }
 
 // GroupResource is a consumer group or a share group. You can configure a group before it exists.
 func GroupResource(id string) Resource { return Resource{Group: true, Name: id} }
@@ -34,11 +45,15 @@ func BrokerResource(id int32) Resource { return Resource{Broker: true, Name: str
 func EveryBroker() Resource { return Resource{Broker: true} }
 
 func (r Resource) wire() kmsg.ConfigResourceType {
-	if r.Broker {
+	switch {
+	case r.Loggers:
+		return kmsg.ConfigResourceTypeBrokerLogger
+	case r.Broker:
 		return kmsg.ConfigResourceTypeBroker
-	}
-	if r.Group {
+	case r.Group:
 		return kmsg.ConfigResourceTypeGroupConfig
+	case r.ClientMetrics:
+		return kmsg.ConfigResourceTypeClientMetrics
 	}
 	return kmsg.ConfigResourceTypeTopic
 }
@@ -110,7 +125,7 @@ func configRefusal(op string, of Resource, broker string, code int16, message *s
 	}
 	if e.Topic = of.Name; of.Broker {
 		e.Op, e.Topic = fmt.Sprintf("%s of broker %s", op, of.Name), ""
-	} else if of.Group {
+	} else if of.Group || of.ClientMetrics {
 		e.Op, e.Topic = op+" "+of.Name, ""
 	}
 	return e

@@ -105,7 +105,7 @@ func TestOperations(t *testing.T) {
 	wantError(t, err, errcode.UnknownTopicOrPartition, nil, "ListOffsets t-3")
 	_, err = c.Do(context.Background(), Operation{Request: latest("none", 0), Target: proto.Leader("none", 0)})
 	wantError(t, err, errcode.UnknownTopicOrPartition, nil, "ListOffsets none-0")
-	_, err = c.Do(context.Background(), Operation{Request: kmsg.NewPtrGetTelemetrySubscriptionsRequest(), Target: proto.Any()})
+	_, err = c.Do(context.Background(), Operation{Request: kmsg.NewPtrStopReplicaRequest(), Target: proto.Any()})
 	wantError(t, err, errcode.None, proto.ErrUnsupported, at)
 	_, err = c.Do(context.Background(), Operation{Request: kmsg.NewPtrMetadataRequest(), Target: proto.Broker(7)})
 	wantError(t, err, errcode.None, proto.ErrUnreachable, "not in the cluster metadata")

@@ -36,7 +36,6 @@ func (c *Core) tellTakenOver() {
 	}
 	add(&held, "broker-configs", config.IgnoredBroker(c.Config, img))
 	add(&held, "group-configs", config.IgnoredGroup(img))
-	add(&held, "client-metrics-configs", img.ConfigCount(image.ResourceClientMetrics))
 	for b := range img.Brokers() {
 		if b.ID != c.Self && c.metadata.Quorum.Alone() && b.Fenced {
 			held = append(held, env.Text("broker", fmt.Sprintf("%d is registered but not running in this cluster",

@@ -45,14 +45,16 @@ func configLines(list []configJSON) [][]string {
 
 // resourceFlags say whose configuration is meant.
 type resourceFlags struct {
-	topic, broker, group string
-	brokers              bool
+	topic, broker, group, logger, metrics string
+	brokers                               bool
 }
 
 func (f *resourceFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringVarP(&f.topic, "topic", "t", "", "use the configuration of this topic")
 	cmd.Flags().StringVarP(&f.broker, "broker", "b", "", "use the configuration of the broker with this node ID")
 	cmd.Flags().StringVar(&f.group, "group", "", "use the configuration of this consumer group or share group")
+	cmd.Flags().StringVar(&f.logger, "logger", "", "use the log levels of the broker with this node ID")
+	cmd.Flags().StringVar(&f.metrics, "client-metrics", "", "use the client metrics subscription with this name")
 	cmd.Flags().BoolVar(&f.brokers, "brokers", false, "use the cluster-wide defaults for all brokers")
 	_ = cmd.RegisterFlagCompletionFunc("topic", func(cmd *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
 		names, err := topicNames(cmd)
@@ -64,24 +66,23 @@ func (f *resourceFlags) add(cmd *cobra.Command) {
 }
 
 func (f *resourceFlags) resource() (clientlib.Resource, error) {
-	switch {
-	case f.group != "":
-		if f.topic == "" && f.broker == "" && !f.brokers {
-			return clientlib.GroupResource(f.group), nil
-		}
-	case f.topic != "" && f.broker == "" && !f.brokers:
-		return clientlib.TopicResource(f.topic), nil
-	case f.broker != "" && f.topic == "" && !f.brokers:
-		if _, err := strconv.ParseInt(f.broker, 10, 32); err != nil {
-			return clientlib.Resource{},
-				usagef("invalid --broker %s: expected a node ID; run odradek cluster info to list the brokers",
-					f.broker)
-		}
-		return clientlib.Resource{Broker: true, Name: f.broker}, nil
-	case f.brokers && f.topic == "" && f.broker == "":
-		return clientlib.EveryBroker(), nil
+	given := slices.DeleteFunc([]clientlib.Resource{clientlib.TopicResource(f.topic), clientlib.GroupResource(f.group),
+		clientlib.ClientMetricsResource(f.metrics), {Broker: true, Name: f.broker},
+		{Broker: true, Loggers: true, Name: f.logger}}, func(r clientlib.Resource) bool { return r.Name == "" })
+	if f.brokers {
+		given = append(given, clientlib.EveryBroker())
 	}
-	return clientlib.Resource{}, usagef("specify exactly one of --topic NAME, --group ID, --broker ID and --brokers")
+	if len(given) != 1 {
+		return clientlib.Resource{}, usagef("specify exactly one of --topic NAME, --group ID, --broker ID, " +
+			"--brokers, --logger ID and --client-metrics NAME")
+	}
+	for flag, id := range map[string]string{"--broker": f.broker, "--logger": f.logger} { // any order: one is empty
+		if _, err := strconv.ParseInt(id, 10, 32); id != "" && err != nil {
+			return clientlib.Resource{},
+				usagef("invalid %s %s: expected a node ID; run odradek cluster info to list the brokers", flag, id)
+		}
+	}
+	return given[0], nil
 }
 
 func configDescribe() *cobra.Command {
@@ -152,6 +153,7 @@ func configAlter() *cobra.Command {
 		Example: `  odradek config alter --topic orders retention.ms=3600000
   odradek config alter --topic orders --delete retention.ms
   odradek config alter --group workers share.auto.offset.reset=earliest
+  odradek config alter --logger 1 odradek.request=DEBUG
   odradek config alter --brokers log.retention.ms=86400000 --dry-run`,
 	}, func(ctx context.Context, s *session, set []string) error {
 		resource, err := of.resource()

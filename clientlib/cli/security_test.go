@@ -57,7 +57,7 @@ func TestCommandsLogIn(t *testing.T) {
 			"incorrect user name or password (SCRAM-SHA-512 at "},
 		{"consume t -X security.protocol=sasl_ssl -X ssl.ca.location=DIR/ca.pem -X sasl.mechanisms=PLAIN -X " +
 			"sasl.username=alice -X sasl.password=bob's", exitAuth, "incorrect user name or password (127.0.0.1:"},
-		{"topic list -X security.protocol=sasl_ssl -X sasl.mechanism=GSSAPI -X sasl.username=alice", exitUsage,
+		{"topic list -X security.protocol=sasl_ssl -X sasl.mechanism=NTLM -X sasl.username=alice", exitUsage,
 			"use one of PLAIN"},
 		{"user delete alice --config " + admin, 0, ""},
 		{"user delete alice --config " + admin, exitNotFound, "does not exist"},

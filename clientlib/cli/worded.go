@@ -25,7 +25,8 @@ var loginOf = regexp.MustCompile(`(?:mechanism (\S+) )?from (\S+)$`)
 func inWords(err error) error {
 	text := err.Error()
 	switch {
-	case errors.Is(err, proto.ErrLogin) && strings.Contains(text, "Authentication failed"): // so Kafka's brokers say it, and ours
+	case errors.Is(err, proto.ErrLogin) && strings.Contains(text, "Authentication failed") &&
+		!strings.Contains(text, "GSSAPI") && !strings.Contains(text, "invalid_token"): // these name their cause
 		where := ""
 		if m := loginOf.FindStringSubmatch(text); m != nil {
 			where = " (" + strings.TrimPrefix(m[1]+" at "+m[2], " at ") + ")"

@@ -96,14 +96,15 @@ func (c *Console) routes(mux *http.ServeMux) {
 		"/{$}": c.overview, "/topics": c.topics, "/topic": c.topic, "/messages": c.messages, "/record": c.record, "/save": c.save, "/groups": c.groups, "/group": c.group,
 		"/reset": c.previewReset, "/cluster": c.cluster, "/transactions": c.transactions, "/find": c.find, "/produce": c.produceForm,
 		"/moves": c.moves, "/drain": c.previewDrain, manualRoot: c.manual, "/schemas": c.subjects, "/schema": c.schema,
-		"/redrive": c.redrive,
+		"/redrive": c.redrive, "/clients": c.clients,
 	} {
 		mux.HandleFunc("GET "+path, c.serve(p))
 	}
 	for path, p := range map[string]page{ // any order, likewise
 		"/produce": c.produce, "/topics/create": c.createTopic, "/topic/config": c.configureTopic, "/topic/grow": c.growTopic, "/topic/delete": c.deleteTopic,
 		"/reset": c.reset, "/group/delete": c.deleteGroup, "/redrive": c.redrive,
-		"/drain": c.drain, "/undrain": c.undrain, "/moves/cancel": c.cancelMoves, "/moves/throttle": c.throttleMoves,
+		"/clients/subscribe": c.subscribeToClients,
+		"/drain":             c.drain, "/undrain": c.undrain, "/moves/cancel": c.cancelMoves, "/moves/throttle": c.throttleMoves,
 	} {
 		mux.HandleFunc("POST "+path, c.serve(c.changing(p)))
 	}

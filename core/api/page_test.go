@@ -165,8 +165,8 @@ var remarks = map[Key]string{
 		" tokens without a request header, closes the connection.",
 	CreateDelegationToken: "A cluster holds at most 100,000 tokens, each with at most 100 renewers. Beyond that," +
 		" the request returns POLICY_VIOLATION.",
-	DescribeConfigs: "Supports topics, the receiving broker, the default for all brokers, and the stored " +
-		"values of client metrics and groups. Broker loggers are not supported.",
+	DescribeConfigs: "Supports topics, the receiving broker, the default for all brokers, groups, client " +
+		"metrics and broker loggers.",
 	AlterConfigs:    "Has the same limits as IncrementalAlterConfigs.",
 	WriteTxnMarkers: "For inter-broker use, and for administrators who abort a hanging transaction.",
 	IncrementalAlterConfigs: "Supports topics, groups, and the broker properties that are dynamic in Kafka, except" +
@@ -181,8 +181,7 @@ var remarks = map[Key]string{
 	DescribeGroups: "An Odradek-specific tagged field (10000) contains the cause of the last rebalance " +
 		"and the members that the coordinator is waiting for. `odradek group describe` shows " +
 		"it.",
-	ListConfigResources: "Lists the stored configuration of client metrics and groups. Client metrics have no " +
-		"effect.",
+	PushTelemetry: "Needs no plugin; see [Client telemetry](../operations/client-telemetry.md).",
 	AlterReassignments: "Cancelling always restores the original replicas. A reassignment does not complete " +
 		"with fewer than `min.insync.replicas` in-sync replicas.",
 	AddRaftVoter: "A quorum has at most 32 voters. The new voter must catch up within five fetch " +

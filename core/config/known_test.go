@@ -40,7 +40,7 @@ func TestKafkasOwnFileIsAccepted(t *testing.T) {
 func TestKeysAreKafkas(t *testing.T) {
 	ours := []string{LeaderThrottledRate, FollowerThrottledRate, AlterLogDirsRate, // Kafka has these in the metadata alone
 		"admin.listener", "cluster.color", "cluster.name", "log.scrub.days", IgnoreCase, machineKey, "allow.everyone.if.no.acl.found", "super.users", largeGroup, firstEpoch} // two are of Kafka's authorizer
-	ours = append(ours, LimitScale)
+	ours = append(ours, "client.telemetry.enable", telemetryEndpointKey, LimitScale)
 	differ := map[string]string{
 		"sasl.login.read.timeout.ms": "a provider that does not answer must not hold a login for ever",
 		"listeners":                  "only this machine unless told otherwise", "log.dir": "./odradek-data, by the command", "node.id": "a node needs no configuration",

@@ -6,7 +6,7 @@ import (
 )
 
 // mechanisms are the names of those that a listener may have, as keys have them.
-var mechanisms = []string{"plain", "scram-sha-256", "scram-sha-512"}
+var mechanisms = []string{"plain", "scram-sha-256", "scram-sha-512", "gssapi"}
 
 // byMechanism are the keys that a single mechanism may have.
 var byMechanism = []string{"connections.max.reauth.ms", "sasl.jaas.config"}

@@ -147,6 +147,7 @@ type Node struct {
 	MutationBurstMs      int64 // controller.quota.window.num times controller.quota.window.size.seconds
 	AdminListener        string
 	Registry             Registry
+	Telemetry            Telemetry
 	HTTPProxy            HTTPProxy
 	Delegation           *Delegation // nil: there are no delegation tokens
 	Metadata             Metadata
@@ -219,7 +220,7 @@ func ParseNode(entries []Entry) (*Node, error) {
 	n.group(&v)
 	n.transactions(&v)
 	n.readShares(&v)
-	for _, read := range []func(*values) error{n.identify, n.listen, n.readRegistry} {
+	for _, read := range []func(*values) error{n.identify, n.listen, n.readRegistry, n.readTelemetry} {
 		if err := read(&v); err != nil {
 			return nil, err
 		}

@@ -416,11 +416,16 @@ var NodeKeys = []Key{
 		Doc: "Milliseconds without progress after which a transaction marker or verification request fails. " +
 			"If not set, the broker retries after 5 s and doubles the wait up to the default."},
 	{Name: "sasl.enabled.mechanisms", Type: List, Default: "GSSAPI",
-		Doc: "SASL mechanisms that clients can use: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER. You must " +
-			"set this for a SASL listener, because GSSAPI (Kerberos) is not supported."},
+		Doc: "SASL mechanisms that clients can use: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER and GSSAPI " +
+			"(Kerberos)."},
 	{Name: "sasl.jaas.config", Type: Password,
 		Doc: "JAAS configuration in Kafka's format. It defines the users of the PLAIN mechanism, and the user name " +
-			"and password with which this node authenticates to other nodes."},
+			"and password with which this node authenticates to other nodes, or its Kerberos keytab and principal."},
+	{Name: "sasl.kerberos.principal.to.local.rules", Type: List, Default: "DEFAULT",
+		Doc: "Rules that map Kerberos principals to user names. DEFAULT uses the first component of a principal in " +
+			"the default realm."},
+	{Name: "sasl.kerberos.service.name", Type: String,
+		Doc: "First component of the Kerberos principals of the other nodes. If empty, that of this node's principal."},
 	{Name: "sasl.login.callback.handler.class", Type: Class,
 		Doc: "Java class that obtains SASL credentials. Not required. For OAUTHBEARER, only Kafka's built-in handler " +
 			"is accepted."},
@@ -432,7 +437,7 @@ var NodeKeys = []Key{
 		Doc: "Initial time in milliseconds between attempts to obtain an OAuth token. It doubles after each failure, " +
 			"up to sasl.login.retry.backoff.max.ms."},
 	{Name: "sasl.mechanism.controller.protocol", Type: String, Default: "GSSAPI",
-		Doc: "SASL mechanism with which this node authenticates to controllers: PLAIN or OAUTHBEARER."},
+		Doc: "SASL mechanism with which this node authenticates to controllers: PLAIN, OAUTHBEARER or GSSAPI."},
 	{Name: "sasl.mechanism.inter.broker.protocol", Type: String, Default: "GSSAPI",
 		Doc: "SASL mechanism with which this node authenticates to other brokers."},
 	{Name: "sasl.oauthbearer.client.credentials.client.id", Type: String,
@@ -551,6 +556,8 @@ var NodeKeys = []Key{
 	{Name: "super.users", Type: String, Internal: true,
 		Doc: "Principals that have all permissions regardless of ACLs, separated by semicolons. Example: " +
 			"User:admin;User:broker."},
+	{Name: "telemetry.max.bytes", Type: Int, Default: "1048576", Min: 1, Max: math.MaxInt32,
+		Doc: "Maximum size in bytes of the metrics in one push from a client, before and after decompression."},
 	{Name: "transaction.max.timeout.ms", Type: Int, Default: "900000", Min: 1, Max: math.MaxInt32,
 		Doc: "Maximum transaction timeout in milliseconds that a producer can request."},
 	{Name: "transaction.partition.verification.enable", Type: Bool, Default: "true",
@@ -596,6 +603,10 @@ var NodeKeys = []Key{
 			"full_transitive"},
 		Doc: "Compatibility level of the schema registry until you set one with PUT /config. Use the same value on " +
 			"all nodes."},
+	{Name: "client.telemetry.enable", Type: Bool, Default: "true", Internal: true,
+		Doc: "Whether the broker accepts metrics from clients (KIP-714). Clients push them only if you subscribe."},
+	{Name: telemetryEndpointKey, Type: String, Internal: true,
+		Doc: "OTLP/HTTP URL to which the broker forwards client metrics, such as http://localhost:4318/v1/metrics."},
 	{Name: RegistryListenerKey, Type: String, Internal: true,
 		Doc: "HTTP address, as HOST:PORT, of the schema registry. The usual port is 8081. An empty value disables it."},
 	{Name: "schema.registry.max.schema.bytes", Type: Int, Default: "1000000", Min: 1, Max: 4 << 20, Internal: true,

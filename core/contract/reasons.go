@@ -5,7 +5,7 @@ import (
 	"odradek/core/stream"
 )
 
-// A core explains itself only when Effects.Explain is set, which a replay does and no node. So reasons
+// A core explains itself only when Effects.Explain is set, by a replay or by the log level DEBUG. So reasons
 // cost a branch, may be as long as is useful, and one that is added today explains a recording of last
 // month. They decide nothing.
 

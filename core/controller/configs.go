@@ -155,6 +155,8 @@ func (s *State) alter(img *image.Image, of resource, seen map[resource]int, chan
 		if p := checkMinInsync(img, of.name, before, changes); p != nil {
 			return nil, p
 		}
+	} else if of.kind == kmsg.ConfigResourceTypeClientMetrics {
+		return records, checkSubscription(img, before, after, len(seen))
 	} else if of.kind == kmsg.ConfigResourceTypeGroupConfig {
 		if err := config.CheckGroupChange(s.Config, before, after); err != nil {
 			return nil, problem(errcode.InvalidConfig, "%v", err)
@@ -210,6 +212,11 @@ func checkResource(img *image.Image, of resource) *Problem {
 			return problem(errcode.BrokerIDNotRegistered, "No broker with id %d found.", id)
 		}
 		return nil
+	case kmsg.ConfigResourceTypeClientMetrics:
+		if of.name == "" {
+			return problem(errcode.InvalidRequest, "Subscription name can't be empty")
+		}
+		return nil
 	case kmsg.ConfigResourceTypeGroupConfig:
 		if of.name == "" {
 			return problem(errcode.InvalidRequest, "Default group resources are not allowed.")
@@ -228,6 +235,8 @@ func (s *State) valueAfter(of resource, c change, old string, had bool) (*string
 		table := config.TopicKeys
 		if of.kind == kmsg.ConfigResourceTypeBroker {
 			table = config.NodeKeys
+		} else if of.kind == kmsg.ConfigResourceTypeClientMetrics {
+			table = config.SubscriptionKeys
 		}
 		k, ok := config.Find(table, c.name)
 		if !ok || k.Type != config.List {

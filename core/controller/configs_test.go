@@ -157,7 +157,8 @@ func TestAlterRefusals(t *testing.T) {
 		{steps(brokerType, "2", step("log.retention.ms", set1, "1")), errcode.BrokerIDNotRegistered, "No broker with id 2 found."},
 		{steps(brokerType, "01", step("log.retention.ms", set1, "1")), errcode.InvalidRequest, "Unable to parse broker name"},
 		{steps(brokerType, "-1", step("log.retention.ms", set1, "1")), errcode.InvalidRequest, "Invalid negative broker ID."},
-		{steps(kmsg.ConfigResourceTypeClientMetrics, "m", step("interval.ms", set1, "1")), errcode.InvalidRequest, "Unsupported resource type"},
+		{steps(kmsg.ConfigResourceTypeClientMetrics, "m", step("interval.ms", set1, "1")), errcode.InvalidRequest, "between 100 and"},
+		{steps(kmsg.ConfigResourceTypeClientMetrics, "m", step("match", set1, "id=a")), errcode.InvalidConfig, "REGEX"},
 		{steps(brokerType, "1", step("log.retention.ms", set1, "1")), errcode.None, ""},
 		{steps(brokerType, "", step("log.retention.ms", set1, "1")), errcode.None, ""},
 	} {

@@ -118,6 +118,8 @@ const (
 	StaleMemberEpoch             Code = 113
 	MismatchedEndpointType       Code = 114
 	UnsupportedEndpointType      Code = 115
+	UnknownSubscriptionID        Code = 117
+	TelemetryTooLarge            Code = 118
 	InvalidRegistration          Code = 119
 	TransactionAbortable         Code = 120
 	InvalidRecordState           Code = 121
@@ -198,6 +200,8 @@ var codeNames = map[Code]string{
 	TxnIDNotFound:             "TRANSACTIONAL_ID_NOT_FOUND",
 	TransactionAbortable:      "TRANSACTION_ABORTABLE",
 	InvalidRecordState:        "INVALID_RECORD_STATE",
+	UnknownSubscriptionID:     "UNKNOWN_SUBSCRIPTION_ID",
+	TelemetryTooLarge:         "TELEMETRY_TOO_LARGE",
 	ShareSessionNotFound:      "SHARE_SESSION_NOT_FOUND",
 	InvalidShareSessionEpoch:  "INVALID_SHARE_SESSION_EPOCH",
 	FencedStateEpoch:          "FENCED_STATE_EPOCH",

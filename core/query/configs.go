@@ -58,12 +58,12 @@ func (v *View) settings(asked *kmsg.DescribeConfigsRequestResource) ([]config.Se
 		if why := v.notSelf(name); why != "" {
 			return nil, errcode.InvalidRequest, why
 		}
-		return nil, errcode.None, "" // there are no loggers with levels of their own
+		return nil, errcode.None, "" // the host adds the levels
 	case kmsg.ConfigResourceTypeClientMetrics:
 		if name == "" {
 			return nil, errcode.InvalidRequest, "Client metrics subscription name must not be empty"
 		}
-		return stored(v.Image, image.ResourceClientMetrics, name, config.FromClientMetrics), errcode.None, ""
+		return config.SubscriptionSettings(config.Entries(v.Image, image.ResourceClientMetrics, name)), errcode.None, ""
 	case kmsg.ConfigResourceTypeGroupConfig:
 		if name == "" {
 			return nil, errcode.InvalidRequest, "Group name must not be empty"

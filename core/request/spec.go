@@ -49,7 +49,7 @@ const memberLightBytes = 4 << 10
 
 // specs is indexed by key.
 var specs = makeIndex(partitionSpecs, topicSpecs, configSpecs, groupSpecs, offsetSpecs, transactionSpecs,
-	clusterSpecs, securitySpecs, quorumSpecs, shareFetchSpecs, shareGroupSpecs, shareStateSpecs)
+	clusterSpecs, securitySpecs, quorumSpecs, shareFetchSpecs, shareGroupSpecs, shareStateSpecs, telemetrySpecs)
 
 func makeIndex(families ...[]*Spec) (index []*Spec) {
 	for _, s := range slices.Concat(families...) {

@@ -114,7 +114,7 @@ func Refusal(mechanism string, cause error) string {
 		return "Authentication failed: invalid_token: " + cause.Error()
 	}
 	if mechanism == GSSAPI {
-		return "Authentication failed: " + cause.Error()
+		return "Authentication failed with GSSAPI: " + cause.Error()
 	}
 	if mechanism == Plain {
 		return "Authentication failed: Invalid username or password"

@@ -83,6 +83,12 @@ func (h handler) WithGroup(name string) slog.Handler {
 }
 
 func (h handler) Handle(ctx context.Context, r slog.Record) error {
+	if filter, ok := h.Handler.(interface{ Drops(slog.Record) bool }); ok && filter.Drops(r) {
+		return nil // it must not appear in a count of suppressed records either
+	}
+	if r.Level < slog.LevelInfo { // an operator has asked for every one
+		return h.Handler.Handle(ctx, r)
+	}
 	rule, ok := ctx.Value(ruleKey{}).(Rule)
 	if !ok {
 		rule = h.policy(r)

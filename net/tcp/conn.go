@@ -95,6 +95,7 @@ func (s *Server) newConn(listener string, p place, nc net.Conn, user access.Prin
 	c.turn.L = &c.mu
 	c.socket = open(c)
 	c.heard.Store(clock(time.Now()))
+	s.lines.log.Debug("connection-opened", "peer", peer, "listener", listener)
 	c.awaitLogin()
 	if err := s.enter(c); err != nil {
 		if c.login != nil {
@@ -126,6 +127,7 @@ func (c *conn) run() bool {
 		c.login.Stop()
 	}
 	c.account(false, time.Now())
+	c.s.lines.log.Debug("connection-ended", "peer", c.machine.Info().Peer, "listener", c.name)
 	c.s.forget(c)
 	c.s.broker.Submit([]contract.Event{{Kind: contract.EvConnClosed, Conn: c.id}})
 	return false
@@ -283,6 +285,10 @@ func (c *conn) enter(f wire.Frame, v wire.Verdict, arrived time.Time) (ev contra
 			v.Request.Frame = record.NoFrame
 		}
 	}
+	logged := c.describeRequest(f, v.Request, arrived)
+	if logged != nil && !v.Submit {
+		c.logRequest(logged, v.Reply())
+	}
 	c.mu.Lock()
 	if f.ID == record.NoFrame && v.Submit {
 		c.charged = int64(len(f.Data))
@@ -290,7 +296,7 @@ func (c *conn) enter(f wire.Frame, v wire.Verdict, arrived time.Time) (ev contra
 	}
 	c.machine.Begin(&v)
 	if v.Submit {
-		c.begin(v.Request.Correlation, arrived)
+		c.begin(v.Request.Correlation, arrived, logged)
 	} else {
 		c.flush()
 	}
@@ -379,7 +385,9 @@ func (c *conn) reply(r *contract.Reply, pins []Pin) (first bool) {
 			err.Error(), "this is a bug in the broker; please report it"})
 		return false
 	}
-	c.end(r.Correlation, r.Key)
+	if logged := c.end(r.Correlation, r.Key); logged != nil {
+		c.logRequest(logged, *r)
+	}
 	if c.charged > 0 {
 		c.frames.charge(-c.charged)
 		c.charged = 0
@@ -419,7 +427,7 @@ func (c *conn) flush() {
 			f := fault{kindAcks0, out.Reason, "use acks=1 or acks=all to see such errors in the client"}
 			if out.Login {
 				c.s.refusedLogins.Add(1)
-				f.kind, f.hint = kindLogin, "check the client's user name and password"
+				f.kind, f.hint = kindLogin, "check the client's credentials"
 			}
 			c.closeLocked(f)
 			break

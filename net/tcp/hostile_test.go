@@ -29,7 +29,7 @@ func TestFloodCannotFillTheLog(t *testing.T) {
 		c.closes()
 	}
 	c := dial(t, b.server)
-	c.send(1, kmsg.NewPtrGetTelemetrySubscriptionsRequest())
+	c.send(1, kmsg.NewPtrStopReplicaRequest())
 	c.closes()
 	count := func(word string) (n int) {
 		for _, l := range log.all() {

@@ -83,22 +83,25 @@ func (s *Server) took(key api.Key, d time.Duration) {
 
 // underWay is a request that the core has.
 type underWay struct {
+	logged      *loggedRequest // nil: the request log is off
 	correlation int32
 	at          time.Time
 }
 
 // begin notes that the core gets a request. The caller holds mu.
-func (c *conn) begin(correlation int32, at time.Time) {
-	c.underWay = append(c.underWay, underWay{correlation, at})
+func (c *conn) begin(correlation int32, at time.Time, logged *loggedRequest) {
+	c.underWay = append(c.underWay, underWay{logged, correlation, at})
 }
 
 // end counts the oldest request of that correlation id as answered. The caller holds mu. At most wire.ProducesMax are under way.
-func (c *conn) end(correlation int32, key api.Key) {
+func (c *conn) end(correlation int32, key api.Key) (logged *loggedRequest) {
 	for i := range c.underWay {
 		if c.underWay[i].correlation == correlation {
 			c.s.took(key, time.Since(c.underWay[i].at))
+			logged = c.underWay[i].logged
 			c.underWay = append(c.underWay[:i], c.underWay[i+1:]...)
-			return
+			break
 		}
 	}
+	return logged
 }

@@ -72,6 +72,8 @@ type Config struct {
 
 	// Bind makes the listeners; their connections may be of any kind, and are streams [TCP].
 	Bind func(address string) (net.Listener, error)
+
+	RequestLevel slog.Leveler // at DEBUG or below, each request is logged; may be nil
 }
 
 const (

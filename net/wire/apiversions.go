@@ -27,7 +27,8 @@ func (f *Features) raisesEpochs() bool {
 
 // apiVersions answers ApiVersions with what the listener serves. A version beyond ours gets the body of version 0 with UNSUPPORTED_VERSION and our range of this one key: the
 // client can read that whatever it speaks, and tries again within the range. The connection stays open.
-func apiVersions(version int16, body []byte, control bool, env *Env) (*kmsg.ApiVersionsResponse, error) {
+func (c *Conn) apiVersions(version int16, body []byte, env *Env) (*kmsg.ApiVersionsResponse, error) {
+	control := c.info.Control
 	own, _ := api.Lookup(api.ApiVersions)
 	resp := kmsg.NewPtrApiVersionsResponse()
 	if version < own.Min || version > own.Max {
@@ -51,6 +52,7 @@ func apiVersions(version int16, body []byte, control bool, env *Env) (*kmsg.ApiV
 		resp.ErrorCode = int16(errcode.RebootstrapRequired)
 		return resp, nil
 	}
+	c.client.Software, c.client.Version = clipped(asked.ClientSoftwareName), clipped(asked.ClientSoftwareVersion)
 	var f Features
 	table, features := api.Table(control), env.Features
 	if features != nil {
@@ -58,6 +60,9 @@ func apiVersions(version int16, body []byte, control bool, env *Env) (*kmsg.ApiV
 	}
 	resp.ApiKeys = make([]kmsg.ApiVersionsResponseApiKey, 0, len(table))
 	for _, r := range table {
+		if (r.Key == api.GetTelemetrySubscriptions || r.Key == api.PushTelemetry) && !env.Telemetry {
+			continue
+		}
 		if r.Key == api.Produce && !f.raisesEpochs() {
 			r.Max = api.ProduceBefore
 		}

@@ -36,6 +36,7 @@ func coldRequests() []kmsg.Request {
 	trim := kmsg.NewPtrDeleteRecordsRequest()
 	trim.Topics = []kmsg.DeleteRecordsRequestTopic{{Topic: "a", Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Partition: 1, Offset: 7}, {}}}, {}}
 	all := []kmsg.Request{list, metadata, find, versions, create, drop, trim, kmsg.NewPtrInitProducerIDRequest(), kmsg.NewPtrDescribeClusterRequest()}
+	all = append(all, &kmsg.GetTelemetrySubscriptionsRequest{}, &kmsg.PushTelemetryRequest{Metrics: []byte("otlp")})
 	return slices.Concat(all, adminRequests(), aclRequests(), groupRequests(), quorumRequests(), brokerRequests(),
 		shareRequests())
 }

@@ -59,6 +59,8 @@ type Env struct {
 	Meter      Meter              // counts by them
 	Delegation *config.Delegation // nil: there are no delegation tokens
 	Creates    bool               // Metadata makes topics that do not exist
+	Local      Local              // may be nil
+	Telemetry  bool               // Local serves the telemetry requests
 }
 
 // Verdict is what became of a frame. Batches of its Produce alias the frame; it is 0 for frames in ordinary memory.
@@ -108,6 +110,7 @@ type Conn struct {
 	names    names
 	policies Policies
 	clientID string
+	client   Client
 	light    bool // DecodeLight is at work
 	rights   rights
 	denied   *request.Act           // what the request that is being decoded was refused for the first time
@@ -285,7 +288,7 @@ func (c *Conn) decodeApiVersions(env *Env, f Frame, v *Verdict) error {
 	if cur.err != nil {
 		return cur.err
 	}
-	resp, err := apiVersions(f.Version, cur.b, c.info.Control, env)
+	resp, err := c.apiVersions(f.Version, cur.b, env)
 	if err != nil {
 		return err
 	}
@@ -329,7 +332,7 @@ func (c *Conn) take(env *Env, req *contract.Request, v *Verdict) error {
 			return err
 		}
 	}
-	if env.Query == nil {
+	if c.serveLocally(env, req, v) || env.Query == nil {
 		return nil
 	}
 	if resp, ok := env.Query(req); ok {

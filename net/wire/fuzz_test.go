@@ -28,6 +28,8 @@ var fuzzed = map[api.Key]func(*testing.F){
 	api.SASLHandshake: FuzzSASLHandshake, api.SASLAuthenticate: FuzzSASLAuthenticate, api.DescribeUserSCRAM: FuzzDescribeUserSCRAM, api.DescribeClientQuotas: FuzzDescribeClientQuotas, api.AlterUserSCRAM: FuzzAlterUserSCRAM,
 	api.ConsumerGroupHeartbeat: FuzzConsumerGroupHeartbeat, api.ConsumerGroupDescribe: FuzzConsumerGroupDescribe,
 
+	api.GetTelemetrySubscriptions:  FuzzGetTelemetrySubscriptions,
+	api.PushTelemetry:              FuzzPushTelemetry,
 	api.ShareGroupHeartbeat:        FuzzShareGroupHeartbeat,
 	api.ShareGroupDescribe:         FuzzShareGroupDescribe,
 	api.ShareFetch:                 FuzzShareFetch,
@@ -99,6 +101,8 @@ func FuzzIncrementalAlterConfigs(f *testing.F)    { fuzzCold(f, api.IncrementalA
 func FuzzListPartitionReassignments(f *testing.F) { fuzzCold(f, api.ListPartitionReassignments) }
 func FuzzDescribeCluster(f *testing.F)            { fuzzCold(f, api.DescribeCluster) }
 func FuzzDescribeProducers(f *testing.F)          { fuzzCold(f, api.DescribeProducers) }
+func FuzzGetTelemetrySubscriptions(f *testing.F)  { fuzzCold(f, api.GetTelemetrySubscriptions) }
+func FuzzPushTelemetry(f *testing.F)              { fuzzCold(f, api.PushTelemetry) }
 func FuzzListConfigResources(f *testing.F)        { fuzzCold(f, api.ListConfigResources) }
 func FuzzDescribeTopicPartitions(f *testing.F)    { fuzzCold(f, api.DescribeTopicPartitions) }
 func FuzzOffsetCommit(f *testing.F)               { fuzzCold(f, api.OffsetCommit) }

@@ -26,6 +26,7 @@ type Server struct {
 	ready    atomic.Bool
 	stats    atomic.Pointer[func() any]
 	metrics  atomic.Pointer[[2]http.Handler] // small, detailed
+	clients  atomic.Pointer[http.Handler]
 	troubles atomic.Pointer[func() []string]
 	checks   atomic.Pointer[func() []runtime.Check]
 	waits    atomic.Pointer[func() string] // for what, while the node starts; nil: nobody says
@@ -68,6 +69,7 @@ func ListenGuarded(address string, certificates *secure.Certificates, guard Guar
 	mux.HandleFunc("GET /debug/recording", s.serveRecording)
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) { s.serveMetrics(w, r, 0) })
 	mux.HandleFunc("GET /metrics/detail", func(w http.ResponseWriter, r *http.Request) { s.serveMetrics(w, r, 1) })
+	mux.HandleFunc("GET /metrics/clients", s.serveClientMetrics)
 	mux.HandleFunc("/debug/pprof/", pprof.Index)
 	mux.HandleFunc("/debug/pprof/cmdline", cmdline)
 	mux.HandleFunc("/debug/pprof/profile", pprof.Profile)
@@ -125,6 +127,17 @@ func (s *Server) serveMetrics(w http.ResponseWriter, r *http.Request, which int)
 func (s *Server) Metrics(small, detail http.Handler) {
 	if s != nil {
 		s.metrics.Store(&[2]http.Handler{small, detail})
+	}
+}
+
+// ClientMetrics sets the handler of /metrics/clients.
+func (s *Server) ClientMetrics(handler http.Handler) { s.clients.Store(&handler) }
+
+func (s *Server) serveClientMetrics(w http.ResponseWriter, r *http.Request) {
+	if handler := s.clients.Load(); handler != nil {
+		(*handler).ServeHTTP(w, r)
+	} else {
+		http.Error(w, "not ready", http.StatusServiceUnavailable)
 	}
 }
 

@@ -77,7 +77,7 @@ func (s *Server) guarded(next http.Handler) http.Handler {
 			return
 		}
 		user, password, given := shown(r)
-		private := path == "/metrics/detail" || strings.HasPrefix(path, "/debug/") ||
+		private := strings.HasPrefix(path, "/metrics/") || strings.HasPrefix(path, "/debug/") ||
 			!public(path) && by.Token != nil && !s.consoleLogins.Load()
 		switch {
 		case by == nil:

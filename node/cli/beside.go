@@ -75,8 +75,9 @@ func (a *attached) attach(b *Beside, node *runtime.Node, adm *admin.Server, give
 	case b.Groups == nil:
 	case !ok:
 		tellNoLag(cfg, log)
-	case own.Login != nil && own.Login.Provider == nil && errors.Is(node.Visit(own.Login.User, own.Login.Password, "127.0.0.1"),
-		runtime.ErrVisitor): // it would try again and again
+	case own.Login != nil && own.Login.Provider == nil && own.Login.Kerberos == nil &&
+		errors.Is(node.Visit(own.Login.User, own.Login.Password, "127.0.0.1"),
+			runtime.ErrVisitor): // it would try again and again
 		log.Warn("the lag of groups is not among the metrics: this node's own login is refused", "user", own.Login.User,
 			"listener", cfg.InterBroker,
 			"hint", "set the user's current password in sasl.jaas.config, then restart the node")
@@ -88,6 +89,7 @@ func (a *attached) attach(b *Beside, node *runtime.Node, adm *admin.Server, give
 			more, a.stops = append(more, groups), append(a.stops, stop)
 		}
 	}
+	adm.ClientMetrics(node.Telemetry().Handler())
 	adm.Metrics(metrics.Handlers(node, more...))
 	host, _, _ := net.SplitHostPort(adm.Addr().String())
 	local := weborigin.Loopback(host)

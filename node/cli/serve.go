@@ -26,6 +26,7 @@ import (
 	"odradek/node/admin"
 	"odradek/node/buildinfo"
 	"odradek/node/logevents"
+	"odradek/node/loglevel"
 	"odradek/node/logpipe"
 	"odradek/node/reserve"
 	"odradek/node/runtime"
@@ -155,7 +156,7 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	said := logpipe.New(out)
 	defer said.Close(time.Second)
 	out = said
-	log := logger(out, given, cfg)
+	log, levels := logger(out, given, cfg)
 	defer loglimit.Flush(log)
 	checked, errs := f.validate(given, cfg, log)
 	if len(errs) > 0 {
@@ -168,6 +169,7 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	defer adm.Close()
 	tellGiven(log, given, cfg)
 	options := checked.options
+	options.Levels = levels
 	defer checked.closeHTTP()
 	if err := checked.listenHTTP(&f.beside, &options); err != nil {
 		return err
@@ -234,7 +236,7 @@ func shutDown(node *runtime.Node, log *slog.Logger) error {
 }
 
 // logger writes log lines as log.format says; the first tells which release runs.
-func logger(out io.Writer, given *settings.Settings, cfg *config.Node) *slog.Logger {
+func logger(out io.Writer, given *settings.Settings, cfg *config.Node) (*slog.Logger, *loglevel.Levels) {
 	log := slog.New(logevents.Describe(slog.NewTextHandler(out, nil)))
 	if given.Process("log.format") == "json" {
 		log = slog.New(logevents.Describe(slog.NewJSONHandler(out, nil)))
@@ -242,10 +244,11 @@ func logger(out io.Writer, given *settings.Settings, cfg *config.Node) *slog.Log
 			p.TellLost(lostLines)
 		}
 	}
-	log = logevents.Limit(log)
+	levels, _ := loglevel.Parse(given.Process("log.level")) // the settings are validated
+	log = logevents.Limit(slog.New(levels.Filter(log.Handler(), logevents.LoggerOf)))
 	build := buildinfo.Get()
 	log.Info("odradek starts", "version", build.Version, "revision", build.Revision, "go", build.Go, "node", int(cfg.NodeID))
-	return log
+	return log, levels
 }
 
 // openDirs opens the directories. One that cannot be made or reached is given up while the others serve, but for the first, which holds the metadata log.

@@ -13,7 +13,7 @@ var changes = []string{
 	"topic-created", "topic-deleted", "partitions-created", "config-changed", "leader-changed", "unclean-election",
 	"segments-deleted", "compacted", "move-begun", "moved", "mended", "committed-cut", "fenced", "voters",
 	"disk-full", "disk-room", "given up", "node connected", "node not reached",
-	"new certificates are in use",
+	"new certificates are in use", "log-level-changed",
 }
 
 // resourceFields name something that exists on the node or in the cluster. Records about different resources are

@@ -53,8 +53,10 @@ func TestPage(t *testing.T) {
 		{"Disks and the flight recorder", storageEvents},
 		{"Client connections and security", securityEvents},
 		{"Schema registry and HTTP listeners", registryEvents},
+		{"Log levels and debug output", debugEvents},
 	} {
-		page += "\n## " + section.title + "\n\n| `msg` | Level | Fields | Meaning | Action |\n|---|---|---|---|---|\n"
+		page += "\n## " + section.title + "\n\n| `msg` | Level | Logger | Fields | Meaning | Action |\n" +
+			"|---|---|---|---|---|---|\n"
 		byMsg := func(a, b Event) int { return strings.Compare(strings.ToLower(a.Msg), strings.ToLower(b.Msg)) }
 		for _, e := range slices.SortedFunc(slices.Values(section.events), byMsg) {
 			page += row(e)
@@ -75,5 +77,6 @@ func row(e Event) string {
 	}
 	meaning := golden.Cell(e.Description)
 	meaning = strings.ToUpper(meaning[:1]) + meaning[1:] + "."
-	return fmt.Sprintf("| `%s` | %s | %s | %s | %s |\n", e.Msg, e.Level, e.Fields, meaning, e.Action)
+	return fmt.Sprintf("| `%s` | %s | `%s` | %s | %s | %s |\n", e.Msg, e.Level, LoggerOf(e.Msg), e.Fields, meaning,
+		e.Action)
 }

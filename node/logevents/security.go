@@ -10,6 +10,9 @@ var securityEvents = []Event{
 		Description: "authorization failed: the user lacks a permission",
 		Action: "If the request is legitimate, use `odradek acl add` to grant the permission named in the " +
 			"`lacks` field."},
+	{Msg: "telemetry-not-forwarded", Level: slog.LevelWarn, Fields: "reason",
+		Description: "the broker could not forward client metrics, and dropped them",
+		Action:      "Check the collector at `client.telemetry.otlp.endpoint`."},
 	{Msg: "keytab-unreadable", Level: slog.LevelWarn, Fields: "listener reason",
 		Description: "the node could not reload a Kerberos keytab, and keeps the previous keys",
 		Action:      "Restore the keytab before the node restarts."},

@@ -119,6 +119,7 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 	s.sharePartitions(look.SharePartitions, c.whole)
 	s.topics(c.whole)
 	s.quotas(c.whole)
+	s.clientTelemetry()
 }
 
 // sample sends one sample; labels are names and values in turn.

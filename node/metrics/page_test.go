@@ -22,6 +22,7 @@ import (
 	"odradek/internal/golden"
 	"odradek/net/tcp"
 	"odradek/node/runtime"
+	"odradek/node/telemetry"
 )
 
 // complete is a node that uses every feature that has metrics.
@@ -36,6 +37,7 @@ func (*complete) Peers() []runtime.PeerState {
 func (*complete) Latencies() map[api.Key]tcp.LatencyCounts {
 	return map[api.Key]tcp.LatencyCounts{api.Produce: {}}
 }
+func (*complete) Telemetry() *telemetry.Receiver { return new(telemetry.Receiver) }
 
 func newComplete(t *testing.T) *complete {
 	id := record.UUID{1}

@@ -12,6 +12,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/image"
 	"odradek/net/tcp"
+	"odradek/node/loglevel"
 	"odradek/node/system"
 )
 
@@ -32,7 +33,7 @@ func (n *Node) listen(sockets int) (err error) {
 		MaxSockets: sockets, CreationRate: n.cfg.ConnectionRate,
 		SetupMax: time.Duration(n.cfg.Timeouts.Setup.MaxMs) * time.Millisecond,
 		Idle:     time.Duration(min(n.cfg.MaxIdleMs, maxIdleMs)) * time.Millisecond, Security: n.guard.listeners,
-		Bind: n.around.Bind, Quotas: n, Log: n.log}, n)
+		Bind: n.around.Bind, Quotas: n, Log: n.log, RequestLevel: n.levels.Of(loglevel.Request)}, n)
 	return unbound(err)
 }
 

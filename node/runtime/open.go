@@ -33,6 +33,8 @@ func (g *guard) tellOpen(cfg *config.Node, img *image.Image) {
 				bare = append(bare, l.Name)
 			}
 			continue
+		case by.Logins.Kerberos != nil:
+			continue
 		}
 		nobody = append(nobody, l.Name)
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"odradek/core/config"
+	"odradek/node/loglevel"
 )
 
 // ProcessKeys concern the process around a node, not what it decides: the core never sees them, nor does DescribeConfigs tell them.
@@ -39,6 +40,8 @@ var ProcessKeys = []config.Key{
 			"each request."},
 	{Name: "log.format", Type: config.String, Default: "text", Valid: []string{"text", "json"},
 		Doc: "Format of the node's log output."},
+	{Name: "log.level", Type: config.String, Default: "INFO",
+		Doc: "Log levels at startup: the root level and LOGGER=LEVEL pairs, such as WARN,odradek.group=DEBUG."},
 	{Name: "recorder.max.bytes", Type: config.Long, Default: "268435456", Max: 4 << 30,
 		Doc: "Size in bytes of the flight recorder's ring buffer on disk, at least 1048576. 0 disables the flight " +
 			"recorder."},
@@ -78,6 +81,9 @@ func (s *Settings) checkProcess() error {
 			return fmt.Errorf("%s: invalid value %s=%s; expected one of %s", s.Origin(k.Name), k.Name,
 				config.Legible(value), want)
 		}
+	}
+	if _, err := loglevel.Parse(s.Process("log.level")); err != nil {
+		return fmt.Errorf("%s: log.level: %w", s.Origin("log.level"), err)
 	}
 	_, err := s.Recorder("")
 	return err

@@ -138,7 +138,9 @@ func (s *Settings) environment(environ []string) error {
 			continue
 		}
 		if name == "KAFKA_OPTS" {
-			s.jaasPath = jaasfile.Path(value)
+			if s.jaasPath = jaasfile.Path(value); strings.Contains(value, "-Djava.security.krb5.conf=") {
+				continue // net/kerberos reads it
+			}
 		}
 		rest, ok := strings.CutPrefix(name, "KAFKA_")
 		if !ok {

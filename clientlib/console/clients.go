@@ -1,0 +1,105 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/clientlib"
+	"odradek/clientlib/proto"
+	"odradek/core/errcode"
+	"odradek/node/telemetry"
+)
+
+// The subscription that the Clients page creates. It requests only the metrics that the page shows.
+const (
+	consoleSubscription = "odradek-console"
+	consoleMetrics      = "org.apache.kafka.producer.record.,org.apache.kafka.producer.request.latency," +
+		"org.apache.kafka.producer.node.request.latency,org.apache.kafka.consumer.node.request.latency," +
+		"org.apache.kafka.consumer.fetch.manager.fetch.latency,org.apache.kafka.consumer.fetch.manager.records.consumed"
+)
+
+type clientsPage struct {
+	Search     string
+	Rows       []telemetry.Summary
+	Subscribed bool
+	Missing    int // brokers that do not respond, or do not collect telemetry
+	paging
+}
+
+func (p *clientsPage) command() string {
+	return "odradek config describe --client-metrics " + consoleSubscription
+}
+
+func (c *Console) clients(w http.ResponseWriter, r *http.Request, s *session) error {
+	responses, err := s.listClients(r.Context())
+	if err != nil {
+		return err
+	}
+	page := &clientsPage{Search: strings.TrimSpace(r.URL.Query().Get("q"))}
+	var rows []telemetry.Summary
+	for _, resp := range responses {
+		if resp.ErrorCode != 0 {
+			return &proto.Error{Op: "ListConfigResources", Partition: -1, Code: errcode.Code(resp.ErrorCode)}
+		}
+		clients, collects := telemetry.Summaries(resp)
+		if rows = append(rows, clients...); !collects {
+			page.Missing++
+		}
+		for _, subscription := range resp.ConfigResources {
+			page.Subscribed = page.Subscribed || subscription.Name == consoleSubscription
+		}
+	}
+	rows = slices.DeleteFunc(rows, func(c telemetry.Summary) bool {
+		text := strings.Join([]string{c.ClientID, c.Software, c.Version, c.Host, c.Principal}, " ")
+		return !strings.Contains(strings.ToLower(text), strings.ToLower(page.Search))
+	})
+	slices.SortFunc(rows, func(a, b telemetry.Summary) int {
+		return cmp.Or(cmp.Compare(a.ClientID, b.ClientID), cmp.Compare(a.Instance, b.Instance),
+			cmp.Compare(a.Silent, b.Silent))
+	})
+	// A client that has moved is known to two brokers. The later report counts.
+	rows = slices.CompactFunc(rows, func(a, b telemetry.Summary) bool { return a.Instance == b.Instance })
+	page.Rows, page.paging = cut(r, rows)
+	return c.show(w, r, s, "clients", "Clients", page)
+}
+
+// listClients returns each broker's response, which is empty if the broker failed.
+func (s *session) listClients(ctx context.Context) ([]*kmsg.ListConfigResourcesResponse, error) {
+	cluster, err := s.admin().Cluster(ctx)
+	ctx, cancel := context.WithTimeout(ctx, brokerPatience)
+	defer cancel()
+	responses := make([]*kmsg.ListConfigResourcesResponse, len(cluster.Brokers))
+	var requests sync.WaitGroup
+	for i, b := range cluster.Brokers {
+		responses[i] = &kmsg.ListConfigResourcesResponse{}
+		requests.Go(func() {
+			op := clientlib.Operation{Request: telemetry.SummariesRequest(), Target: proto.Broker(b.ID)}
+			if resp, err := s.client.Do(ctx, op); err == nil {
+				responses[i] = resp.(*kmsg.ListConfigResourcesResponse)
+			}
+		})
+	}
+	requests.Wait()
+	return responses, err
+}
+
+func (c *Console) subscribeToClients(w http.ResponseWriter, r *http.Request, s *session) error {
+	op := clientlib.ConfigSet
+	if r.FormValue("stop") != "" {
+		op = clientlib.ConfigDelete
+	}
+	err := s.admin().AlterConfigs(r.Context(), clientlib.ClientMetricsResource(consoleSubscription), false,
+		clientlib.ConfigChange{Name: "metrics", Op: op, Value: consoleMetrics},
+		clientlib.ConfigChange{Name: "interval.ms", Op: op, Value: "30000"},
+		clientlib.ConfigChange{Name: "match", Op: clientlib.ConfigDelete})
+	if err != nil {
+		return err
+	}
+	return back(w, r, "/clients", "configured")
+}
