@@ -144,7 +144,7 @@ func (d *Drill) round() {
 		checkVoterRejections, checkUsers, checkBrokerConfigs, checkFetchLimits, checkPaging,
 		checkDuplicateWindow, checkStaticMember, checkReconciliation, checkOffsets, checkTimestamps,
 		checkAssignedTopic, checkRolling, checkEpochBump, checkImplicitTransaction, checkPendingOffsets,
-		checkRewriting, checkGrowingTopic} {
+		checkRewriting, checkGrowingTopic, checkSubscriptionChange} {
 		if d.rng.IntN(3) == 0 {
 			d.settle()
 			check(d)
@@ -153,7 +153,7 @@ func (d *Drill) round() {
 	for _, check := range []func(*Drill){checkLongPoll, checkProduceRejections, checkReadRejections, checkMinInsync,
 		checkDescriptions, checkAdminRejections, checkClassicGroup, checkConsumerGroup, checkTransaction,
 		checkQuota, checkDeleteRecords, checkTopicLifecycle, checkReassignment, checkRebalance,
-		checkLogDirMove, checkFencing, checkFeatureUpdate} {
+		checkLogDirMove, checkFencing, checkFeatureUpdate, checkRackFetch} {
 		if d.rng.IntN(2) == 0 {
 			check(d)
 		}

@@ -178,3 +178,31 @@ func (d *Drill) expireDuringFailure() {
 	d.settle()
 	d.runJob(Time(j.periodMs)*millisecond, missing)
 }
+
+// checkSubscriptionChange: a consumer that subscribes to another topic gets its partitions, and the offsets of a topic
+// are deleted with it.
+func checkSubscriptionChange(d *Drill) {
+	m := d.newMember()
+	if m == nil || !d.hasConsumerProtocol() || d.w.Opt.Limits > 0 { // slow metadata can outlast a session
+		return
+	}
+	t, c := d.createTopic(int32(len(d.orders.values)+1), 1), newConsumer(m, "member", nil)
+	d.beat(c)
+	for range 3 { // to revoke, to confirm it, and to be assigned
+		d.beatFor(c, t.name)
+	}
+	d.equal("partitions of a consumer after it has changed its subscription", c.partitions(), len(t.values))
+	c.generation = -1
+	d.beatFor(c, t.name)
+	d.do(step{to: m.to, req: m.commit(t.name, 0)})
+	if d.w.Groups != nil {
+		d.w.Groups.Deleting(m.group)
+	}
+	d.deleteTopic(t)
+	d.runJob(latencyBound, func() string {
+		if len(d.committed(m)) > 0 {
+			return "the group still has an offset of a deleted topic"
+		}
+		return ""
+	})
+}

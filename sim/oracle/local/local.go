@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"odradek/core/contract"
-	"odradek/core/image"
 	"odradek/sim/oracle"
 )
 
@@ -37,10 +36,8 @@ func (c *Checker) Observe(s *oracle.Step) {
 	c.checkCalls(s)
 	c.checkEvidence(s)
 	c.checkRepair(s)
-	if img := s.Effects.Publish; img != nil && img.Feature(image.EligibleLeaders) > 0 {
-		if _, ok := img.ConfigValue(image.ResourceBroker, "", "min.insync.replicas"); !ok {
-			c.broken("metadata", "eligible leader replicas are enabled without a cluster-wide min.insync.replicas, "+
-				"so brokers and controllers can disagree about it")
-		}
+	c.checkQuorumState(s)
+	if s.Effects.Publish != nil {
+		c.checkImage(s.Image, s.Effects.Publish)
 	}
 }
