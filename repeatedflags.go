@@ -22,7 +22,7 @@ var (
 		"profile delete",
 		"quorum add", "quorum remove", "quorum replace", "quorum unregister",
 		"quota delete", "quota set",
-		"schema config", "schema delete", "schema import", "schema register",
+		"schema config", "schema delete", "schema import", "schema register", "group redrive",
 		"topic alter", "topic delete",
 		"txn abort",
 		"user add", "user delete", "user list",

@@ -45,6 +45,11 @@ var permissionCases = []permissionCase{
 	{line: "group reset-offsets billing --topic orders --to-earliest --execute"},
 	{line: "group delete-offsets billing --topic orders:1"},
 	{line: "group delete billing"},
+	{line: "consume orders --share workers -n 1 --ack reject"},
+	{line: "group describe workers"},
+	{line: "group redrive workers"},
+	{line: "config alter --logger 1 odradek.node=INFO"},
+	{line: "config alter --client-metrics all metrics=*"},
 	{line: "txn list", first: filteredListing},
 	{line: "txn describe payments", granted: exitNotFound},
 	{line: "txn find-hanging"},
@@ -107,7 +112,7 @@ func TestEveryCommandNamesMissingACLs(t *testing.T) {
 
 	at := startNodeWith(t, "listeners=SASL_PLAINTEXT://127.0.0.1:0", "sasl.enabled.mechanisms=PLAIN",
 		"sasl.mechanism.inter.broker.protocol=PLAIN", "super.users=User:admin", "offsets.topic.num.partitions=1",
-		"transaction.state.log.num.partitions=1",
+		"transaction.state.log.num.partitions=1", "share.coordinator.state.topic.num.partitions=1",
 		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
 		`sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" `+
 			`password="a" user_admin="a" user_alice="a";`)
@@ -120,6 +125,9 @@ func TestEveryCommandNamesMissingACLs(t *testing.T) {
 		t.Fatal(err)
 	}
 	mustRun(t, "topic create orders -p 2"+as("admin"))
+	mustRun(t, "topic create dlq.orders -c errors.deadletterqueue.group.enable=true"+as("admin"))
+	mustRun(t, "config alter --group workers share.auto.offset.reset=earliest "+
+		"errors.deadletterqueue.topic.name=dlq.orders"+as("admin"))
 	mustRun(t, "produce orders"+as("admin"))
 	mustRun(t, "group reset-offsets billing --topic orders --to-earliest --execute"+as("admin"))
 	for _, c := range permissionCases {

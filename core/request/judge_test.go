@@ -65,7 +65,8 @@ func codes(v reflect.Value, out *[]errcode.Code) {
 // its row; who may do everything by none.
 func TestEveryKeyIsJudged(t *testing.T) {
 	// the last three tell less, and no error
-	open := []api.Key{api.ApiVersions, api.SASLHandshake, api.SASLAuthenticate, api.ListGroups, api.ListTransactions,
+	open := []api.Key{api.GetTelemetrySubscriptions, api.PushTelemetry,
+		api.ApiVersions, api.SASLHandshake, api.SASLAuthenticate, api.ListGroups, api.ListTransactions,
 		api.DescribeCluster}
 	for _, atController := range []bool{false, true} {
 		for _, row := range api.Table(atController) {

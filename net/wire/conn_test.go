@@ -201,7 +201,7 @@ func (s *script) show(o Outgoing) {
 // TestApiVersionsOfOlderTransactions: clients of a cluster that has not finalized transaction.version 2 are told of no version of Produce that needs it.
 func TestApiVersionsOfOlderTransactions(t *testing.T) {
 	for level, want := range map[int16]int16{0: 11, 1: 11, 2: 13} {
-		resp, err := apiVersions(0, nil, false, &Env{Features: func() Features {
+		resp, err := NewConn(Info{}).apiVersions(0, nil, &Env{Features: func() Features {
 			return Features{Finalized: []kmsg.ApiVersionsResponseFinalizedFeature{{Name: "transaction.version", MaxVersionLevel: level}}}
 		}})
 		if err != nil || resp.ApiKeys[0].ApiKey != int16(api.Produce) || resp.ApiKeys[0].MaxVersion != want {
@@ -226,7 +226,8 @@ func TestApiVersionsOfAnotherBroker(t *testing.T) {
 	} {
 		req := kmsg.ApiVersionsRequest{Version: 5, ClientSoftwareName: "a", ClientSoftwareVersion: "1",
 			ClusterID: c.cluster, NodeID: c.node}
-		resp, err := apiVersions(5, req.AppendTo(nil), c.control, &Env{ClusterID: ours, Self: "2"})
+		resp, err := NewConn(Info{Control: c.control}).apiVersions(5, req.AppendTo(nil),
+			&Env{ClusterID: ours, Self: "2"})
 		if err != nil || errcode.Code(resp.ErrorCode) != c.want || (len(resp.ApiKeys) > 0) != (c.want == errcode.None) {
 			t.Errorf("%+v: %v, %+v", c, err, resp)
 		}
@@ -238,7 +239,7 @@ func TestApiVersionsTable(t *testing.T) {
 	for version := int16(0); version <= 5; version++ {
 		req := scriptRequest("apiversions", options{"name": "odradek", "v": fmt.Sprint(version)})
 		c := NewConn(Info{})
-		if _, err := c.Frame(&Env{Features: testFeatures}, frameOf(5, req)); err != nil {
+		if _, err := c.Frame(&Env{Features: testFeatures, Telemetry: true}, frameOf(5, req)); err != nil {
 			t.Fatal(err)
 		}
 		out, _ := c.Next()

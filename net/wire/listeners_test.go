@@ -16,7 +16,7 @@ func TestListenerKinds(t *testing.T) {
 		versions.Version, versions.ClientSoftwareName, versions.ClientSoftwareVersion = 3, "a", "1"
 		c := NewConn(Info{Peer: "p", Control: control})
 		frame := frameOf(1, versions)
-		if _, err := c.Frame(&Env{}, frame); err != nil {
+		if _, err := c.Frame(&Env{Telemetry: true}, frame); err != nil {
 			t.Fatal(err)
 		}
 		out, _ := c.Next()

@@ -47,7 +47,7 @@ func TestPeerVerifiesNode(t *testing.T) {
 				resp = offering(req.Version)
 				if c.checks == atOnce || loggedIn {
 					other := &Env{ClusterID: c.cluster, Self: c.self}
-					resp, _ = apiVersions(req.Version, req.AppendTo(nil), true, other)
+					resp, _ = NewConn(Info{Control: true}).apiVersions(req.Version, req.AppendTo(nil), other)
 				} else if c.checks == unsupported && req.Version > 4 {
 					resp = &kmsg.ApiVersionsResponse{ErrorCode: int16(errcode.UnsupportedVersion)}
 				}

@@ -172,7 +172,7 @@ func plain(r *http.Request, next http.Handler) *page {
 var (
 	label     = regexp.MustCompile(`[{,]([a-zA-Z_]+)="`)
 	ofTheNode = []string{"area", "current_state", "directory", "gc", "goversion", "kind", "lane", "le", "listener",
-		"node", "protocol", "quantile", "request", "revision", "state", "version"}
+		"node", "protocol", "quantile", "request", "revision", "state", "version", "acktype", "cause", "result"}
 )
 
 // nameless answers with the metrics that name nothing.

@@ -93,6 +93,11 @@ var clientKeys = []Property{
 	{Key: "sasl.jaas.config", Type: "password",
 		Description: "JAAS configuration in Kafka's format, with the user name and password. An alternative to " +
 			"sasl.username and sasl.password."},
+	{Key: "sasl.kerberos.keytab", Type: "string",
+		Description: "Kerberos keytab file. If empty, the client uses the ticket cache of kinit."},
+	{Key: "sasl.kerberos.principal", Type: "string", Description: "Kerberos principal of the client."},
+	{Key: "sasl.kerberos.service.name", Type: "string", Default: "kafka",
+		Description: "First component of the brokers' Kerberos principals."},
 	{Key: "sasl.login.callback.handler.class", Type: "class",
 		Description: "Java class that obtains SASL credentials. Not required. Only Kafka's built-in handler is " +
 			"accepted."},
@@ -104,7 +109,7 @@ var clientKeys = []Property{
 		Description: "Initial time in milliseconds between attempts to obtain an OAuth token. It doubles after each " +
 			"failure."},
 	{Key: "sasl.mechanism", Type: "string",
-		Valid:       "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER",
+		Valid:       "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, GSSAPI",
 		Description: "SASL mechanism with which the client authenticates."},
 	{Key: "sasl.oauthbearer.audience", Type: "string",
 		Description: "Audience that the client requests for its OAuth tokens. Providers such as Auth0 require it."},

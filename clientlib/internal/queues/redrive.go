@@ -10,6 +10,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/core/config"
+	"odradek/core/errcode"
 )
 
 // maxRecordBytes is the largest record that a redrive republishes.
@@ -47,13 +48,14 @@ type redriving struct {
 	*reader
 	producer *clientlib.Producer
 	sources  map[clientlib.TopicPartition]bool // the partitions that the group consumes
+	visible  map[string]bool                   // other topics that the user may describe
 	result   Redriven
 }
 
 // Run performs the redrive, with the producer and the consumer of a client that has neither yet. The timeout applies
 // to each read and write.
 func (r *Redrive) Run(ctx context.Context, client *clientlib.Client, timeout time.Duration) (_ Redriven, err error) {
-	run := &redriving{Redrive: r, result: Redriven{Group: r.Group}}
+	run := &redriving{Redrive: r, visible: map[string]bool{}, result: Redriven{Group: r.Group}}
 	if run.reader, err = newReader(client, timeout); err != nil {
 		return run.result, err
 	}
@@ -201,6 +203,9 @@ func (r *redriving) message(ctx context.Context, l letter) (m *clientlib.Message
 	from, copied := l.origin, l.Key != nil || l.Value != nil
 	// Any producer can write these headers. They must not direct an administrator's access to unrelated topics.
 	if !r.sources[from.TopicPartition] && (r.To == "" || !copied) {
+		if err := r.checkVisible(ctx, from.Topic); err != nil {
+			return nil, "", err
+		}
 		return nil, fmt.Sprintf("the group does not consume partition %d of %q", from.Partition, from.Topic), nil
 	}
 	m = &clientlib.Message{Topic: r.To, Key: l.Key, Value: l.Value, Headers: originalHeaders(l.Consumed)}
@@ -220,4 +225,16 @@ func (r *redriving) message(ctx context.Context, l letter) (m *clientlib.Message
 	}
 	m.Key, m.Value, m.Headers = source.Key, source.Value, source.Headers
 	return m, "", nil
+}
+
+// checkVisible fails if the user may not describe a topic, because the group's offsets then omit it.
+func (r *redriving) checkVisible(ctx context.Context, topic string) error {
+	if r.visible[topic] || config.CheckTopicName(topic) != nil {
+		return nil
+	}
+	if _, err := r.admin.Topics(ctx, topic); err != nil && clientlib.Code(err) != errcode.UnknownTopicOrPartition {
+		return err
+	}
+	r.visible[topic] = true
+	return nil
 }
