@@ -29,6 +29,7 @@ import (
 	"odradek/internal/e2e/cmd/powerloss"
 	"odradek/internal/e2e/cmd/quotas"
 	"odradek/internal/e2e/cmd/recording"
+	"odradek/internal/e2e/cmd/sharecheck"
 	"odradek/internal/e2e/cmd/stalls"
 	"odradek/internal/e2e/cmd/suite"
 	"odradek/internal/e2e/cmd/toolscheck"
@@ -41,10 +42,10 @@ var commands = []harness.Command{
 	beside.Command, boards.Command, chart.Command, clientcheck.Command, clientrace.Command, compose.Command,
 	differ.Command, dumpcheck.Command, failover.Command, gotests.ForeignClients, history.Command, kafkaclasses.Command,
 	dumpcheck.KafkaDirCommand, suite.Command, chart.KubernetesCommand, moves.Command, pictures.Command,
-	powerloss.Command, quotas.Command, recording.Command, stalls.Command, gotests.Streams, toolscheck.Command,
-	torture.Command, beside.VotersCommand,
+	powerloss.Command, quotas.Command, recording.Command, sharecheck.Command, stalls.Command, gotests.Streams,
+	toolscheck.Command, torture.Command, beside.VotersCommand,
 
-	powerloss.Worker, torture.Worker, torture.Relay, // internal
+	powerloss.Worker, sharecheck.Worker, torture.Worker, torture.Relay, // internal
 }
 
 func main() {

@@ -1,0 +1,75 @@
+package sharecheck
+
+import (
+	"encoding/binary"
+	"io"
+	"net"
+	"sync"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/api"
+	"odradek/net/wire"
+)
+
+// tap forwards a listener's connections to a broker, and enters their share requests in a ledger.
+// Clients fetch ahead, so only the wire shows whether a delivery followed a commit.
+func tap(listener net.Listener, broker string, l *ledger) {
+	for {
+		client, err := listener.Accept()
+		if err != nil {
+			return
+		}
+		go tapConnection(client, broker, l)
+	}
+}
+
+func tapConnection(client net.Conn, address string, l *ledger) {
+	defer client.Close()
+	broker, err := net.Dial("tcp", address)
+	if err != nil {
+		return
+	}
+	var pending sync.Map // of *exchange, by correlation ID
+	go forward(client, broker, func(frame []byte) {
+		if key := api.Key(binary.BigEndian.Uint16(frame)); key != api.ShareFetch && key != api.ShareAcknowledge {
+			return
+		}
+		correlation, clientID, req, err := wire.DecodeRequest(frame)
+		if l.fail(err); err == nil {
+			pending.Store(uint32(correlation), l.begin(clientID, req))
+		}
+	})
+	forward(broker, client, func(frame []byte) {
+		if x, ok := pending.LoadAndDelete(binary.BigEndian.Uint32(frame)); ok {
+			var resp kmsg.Response
+			_, resp, err = wire.DecodeResponse(x.(*exchange).request, frame)
+			if l.fail(err); err == nil {
+				l.end(x.(*exchange), resp)
+			}
+		}
+	})
+}
+
+// forward copies frames until a connection ends. It shows each to observe first.
+func forward(from, to net.Conn, observe func(frame []byte)) {
+	defer to.Close()
+	for {
+		frame := make([]byte, 4)
+		if _, err := io.ReadFull(from, frame); err != nil {
+			return
+		}
+		size := binary.BigEndian.Uint32(frame)
+		if size < 4 || size > wire.DefaultFrameMax {
+			return
+		}
+		frame = append(frame, make([]byte, size)...)
+		if _, err := io.ReadFull(from, frame[4:]); err != nil {
+			return
+		}
+		observe(frame[4:])
+		if _, err := to.Write(frame); err != nil {
+			return
+		}
+	}
+}
