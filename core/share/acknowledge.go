@@ -27,8 +27,12 @@ type Ack struct {
 	Type AckType
 }
 
+// MaxAcks is the largest number of ranges that one request can acknowledge.
+const MaxAcks = 1 << 16
+
 // AppendAcks appends an acknowledgement batch of a request, which has one type or one per offset.
-// It returns false if the batch is malformed or begins below the last offset of the previous one.
+// It returns false if the batch is malformed, begins below the last offset of the previous one, or
+// exceeds MaxAcks.
 func AppendAcks(acks []Ack, first, last int64, types []int8, mayRenew bool) ([]Ack, bool) {
 	previous := int64(-1)
 	if len(acks) > 0 {
@@ -45,6 +49,8 @@ func AppendAcks(acks []Ack, first, last int64, types []int8, mayRenew bool) ([]A
 			return acks, false
 		case i > 0 && number == types[i-1]:
 			acks[len(acks)-1].Next++
+		case len(acks) == MaxAcks:
+			return acks, false
 		default:
 			acks = append(acks, Ack{Range{offset, offset + 1}, t})
 		}

@@ -31,6 +31,10 @@ type Take struct {
 	done    bool
 }
 
+// maxPerBatch is how many records of one batch enter the window at a time. A compressed batch can
+// have millions, and each could end up with its own span and state batch.
+const maxPerBatch = 8192
+
 // free returns how many new records the window admits.
 func (p *Partition) free(r *Rules) int64 {
 	used := int64(p.end - p.start)
@@ -62,7 +66,10 @@ func (p *Partition) Peek(r *Rules) (record.Offset, bool) { return p.Next(&Take{M
 // Acquire locks records of the batch that holds the offset that Next has returned. The batch ends
 // below next. The result is false if no record was acquired.
 func (p *Partition) Acquire(t *Take, next record.Offset, stamp record.UnixMillis, r *Rules, now int64) bool {
-	before := t.Records
+	before, partial := t.Records, next-t.from > maxPerBatch
+	if partial {
+		next = t.from + maxPerBatch
+	}
 	if t.from >= p.end {
 		t.MaxRecords = min(t.MaxRecords, t.Records+p.free(r))
 	}
@@ -81,7 +88,7 @@ func (p *Partition) Acquire(t *Take, next record.Offset, stamp record.UnixMillis
 		}
 	}
 	p.merge(first-1, i+1)
-	t.from = next
+	t.from, t.done = next, t.done || partial
 	return t.Records > before
 }
 
@@ -156,6 +163,7 @@ func (p *Partition) Skip(offsets Range, cause Cause) {
 
 // Delay withholds the deliverable offsets of a range until a time.
 func (p *Partition) Delay(offsets Range, stamp record.UnixMillis, until int64) {
+	offsets.Next = min(offsets.Next, offsets.First+maxPerBatch)
 	p.extend(offsets.Next)
 	p.change(offsets, func(s *status) {
 		if s.deliverable() {

@@ -3,6 +3,7 @@ package share
 import (
 	"fmt"
 	"math"
+	"slices"
 	"testing"
 
 	"odradek/core/errcode"
@@ -30,6 +31,24 @@ func TestAcquireModes(t *testing.T) {
 	} {
 		if got := fmt.Sprint(take(New(0), request, &Rules{Lock: 9, DeliveryLimit: 5, Window: 45}, 10)); got != want {
 			t.Errorf("%+v acquires %s, want %s", request, got, want)
+		}
+	}
+}
+
+func TestHugeBatchIsAcquiredInParts(t *testing.T) {
+	p, r := New(0), &Rules{Lock: 9, DeliveryLimit: 5, Window: 10_000}
+	for _, want := range []string{"[{{0 8192} 1}]", "[{{8192 16384} 1}]", "[]"} {
+		if got := fmt.Sprint(take(p, Take{MaxRecords: 1 << 30}, r, 1_000_000)); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestTooManyAcksAreRejected(t *testing.T) {
+	types := slices.Repeat([]int8{1, 2}, MaxAcks)
+	for n, want := range map[int]bool{MaxAcks: true, MaxAcks + 1: false} {
+		if _, ok := AppendAcks(nil, 1, int64(n), types[:n], false); ok != want {
+			t.Errorf("%d ranges are valid: %t, want %t", n, ok, want)
 		}
 	}
 }

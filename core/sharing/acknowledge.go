@@ -24,19 +24,24 @@ type pendingAck struct {
 	index   int
 }
 
-func (p *partitionAcks) add(first, last int64, types []int8, mayRenew bool) {
-	var ok bool
-	if p.acks, ok = share.AppendAcks(p.acks, first, last, types, mayRenew); !ok {
+// add parses an acknowledgement batch. total counts the ranges of the whole request.
+func (p *partitionAcks) add(first, last int64, types []int8, mayRenew bool, total *int) {
+	before, ok := len(p.acks), false
+	if *total < share.MaxAcks {
+		p.acks, ok = share.AppendAcks(p.acks, first, last, types, mayRenew)
+	}
+	if *total += len(p.acks) - before; !ok || *total > share.MaxAcks {
 		p.err.Code = errcode.InvalidRequest
 	}
 }
 
 func acksOfFetch(body *kmsg.ShareFetchRequest) (all []partitionAcks) {
+	total := 0
 	for _, t := range body.Topics {
 		for _, p := range t.Partitions {
 			acks := partitionAcks{id: stream.ID{Topic: t.TopicID, Partition: p.Partition}}
 			for _, b := range p.AcknowledgementBatches {
-				acks.add(b.FirstOffset, b.LastOffset, b.AcknowledgeTypes, body.IsRenewAck)
+				acks.add(b.FirstOffset, b.LastOffset, b.AcknowledgeTypes, body.IsRenewAck, &total)
 			}
 			all = append(all, acks)
 		}
@@ -45,11 +50,12 @@ func acksOfFetch(body *kmsg.ShareFetchRequest) (all []partitionAcks) {
 }
 
 func acksOfAcknowledge(body *kmsg.ShareAcknowledgeRequest) (all []partitionAcks) {
+	total := 0
 	for _, t := range body.Topics {
 		for _, p := range t.Partitions {
 			acks := partitionAcks{id: stream.ID{Topic: t.TopicID, Partition: p.Partition}}
 			for _, b := range p.AcknowledgementBatches {
-				acks.add(b.FirstOffset, b.LastOffset, b.AcknowledgeTypes, body.IsRenewAck)
+				acks.add(b.FirstOffset, b.LastOffset, b.AcknowledgeTypes, body.IsRenewAck, &total)
 			}
 			all = append(all, acks)
 		}

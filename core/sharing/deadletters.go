@@ -211,7 +211,8 @@ func packLetters(queues []*queue) (kmsg.Request, int) {
 	l := &queues[0].letters
 	return &kmsg.ProduceRequest{Version: 11, Acks: -1, TimeoutMillis: produceTimeoutMs,
 		Topics: []kmsg.ProduceRequestTopic{{Topic: l.target.topic, TopicID: l.target.id,
-			Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: l.target.partition, Records: l.batch.Data}}}}}, 1
+			Partitions: []kmsg.ProduceRequestTopicPartition{
+				{Partition: l.target.partition, Records: l.batch.Data}}}}}, 1
 }
 
 // OnProduced takes the response to a batch of dead letters, which is nil if none arrived.

@@ -140,7 +140,8 @@ func (h *Host) detailsOf(g *group) (topics []kmsg.DescribeShareGroupOffsetsRespo
 			StartOffset: int64(s.Start), LeaderEpoch: int32(q.epoch), Lag: s.Lag}
 		p.UnknownTags.Set(share.DetailsTag, s.Details.Append(nil))
 		if n := len(topics); n == 0 || topics[n-1].TopicID != q.id.Topic {
-			topics = append(topics, kmsg.DescribeShareGroupOffsetsResponseGroupTopic{Topic: s.Topic, TopicID: q.id.Topic})
+			topics = append(topics,
+				kmsg.DescribeShareGroupOffsetsResponseGroupTopic{Topic: s.Topic, TopicID: q.id.Topic})
 		}
 		t := &topics[len(topics)-1]
 		t.Partitions = append(t.Partitions, p)

@@ -18,7 +18,7 @@ import (
 const (
 	// A request takes no more partitions once it has this many state batches, of 20 bytes each.
 	maxWrittenBatches = 20_000
-	// maxReads keeps a response below the limit of 4 MiB, even if all windows are fragmented.
+	// maxReads normally keeps a response below the limit of 4 MiB. A read that has failed goes alone.
 	maxReads = 16
 )
 
@@ -62,7 +62,7 @@ func packStateCall(queues []*queue) (kmsg.Request, int) {
 		if n++; !q.store.reading {
 			batches += len(q.beginWrite().Batches)
 		}
-		if batches >= maxWrittenBatches || q.store.reading && n == maxReads {
+		if batches >= maxWrittenBatches || q.store.reading && (n == maxReads || q.store.retry.pause > 0) {
 			break
 		}
 	}

@@ -23,7 +23,8 @@ func shareHeap() (bytes int64) {
 	for _, r := range records[:n] {
 		for frames, more := runtime.CallersFrames(r.Stack()), true; more; {
 			var f runtime.Frame
-			if f, more = frames.Next(); strings.HasPrefix(f.Function, prefix) || strings.Contains(f.Function, "/sharejobs.") {
+			f, more = frames.Next()
+			if strings.HasPrefix(f.Function, prefix) || strings.Contains(f.Function, "/sharejobs.") {
 				bytes += r.InUseBytes()
 				break
 			}
@@ -57,9 +58,10 @@ func TestMemoryIsBoundedByWindow(t *testing.T) {
 			types[i] = int8([]share.AckType{share.AckAccept, share.AckReject}[i%2])
 		}
 		req := a.request(0)
-		req.Topics = []kmsg.ShareFetchRequestTopic{{TopicID: r.topicID, Partitions: []kmsg.ShareFetchRequestTopicPartition{{
-			AcknowledgementBatches: []kmsg.ShareFetchRequestTopicPartitionAcknowledgementBatch{
-				{FirstOffset: next, LastOffset: last, AcknowledgeTypes: types}}}}}}
+		req.Topics = []kmsg.ShareFetchRequestTopic{{TopicID: r.topicID,
+			Partitions: []kmsg.ShareFetchRequestTopicPartition{{
+				AcknowledgementBatches: []kmsg.ShareFetchRequestTopicPartitionAcknowledgementBatch{
+					{FirstOffset: next, LastOffset: last, AcknowledgeTypes: types}}}}}}
 		a.send(req)
 		if r.equal(a.fetched(), ""); last < 3*measured && last < backlog-1 {
 			continue

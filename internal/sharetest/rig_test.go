@@ -19,6 +19,8 @@ import (
 	"odradek/internal/testcluster"
 	"odradek/net/codec"
 	"odradek/net/wire"
+	"odradek/node/recorder"
+	"odradek/node/runtime"
 )
 
 const (
@@ -30,6 +32,7 @@ const (
 // rig is a cluster with one partition, led by node 1, and a share group that starts at offset 0.
 type rig struct {
 	*testing.T
+	dir     string
 	nodes   testcluster.LocalCluster
 	admin   *clientlib.Admin
 	topicID [16]byte
@@ -37,9 +40,11 @@ type rig struct {
 }
 
 func newRig(t *testing.T, nodes int, settings ...string) *rig {
-	r := &rig{T: t, nodes: testcluster.InProcess(t, testcluster.Config{Nodes: nodes, Settings: append(settings,
+	r := &rig{T: t, dir: t.TempDir()}
+	recorded := func(id int, o *runtime.Options) { o.Recorder = recorder.In(fmt.Sprint(r.dir, "/recording", id)) }
+	r.nodes = testcluster.InProcess(t, testcluster.Config{Nodes: nodes, Dir: r.dir + "/data", Settings: append(settings,
 		"offsets.topic.num.partitions=1", "share.coordinator.state.topic.num.partitions=1",
-		"transaction.state.log.num.partitions=1", "group.share.record.lock.duration.ms=60000")})}
+		"transaction.state.log.num.partitions=1", "group.share.record.lock.duration.ms=60000")}, recorded)
 	r.admin = r.client().Admin()
 	r.createTopic(topic, 1)
 	topics, err := r.admin.Topics(t.Context(), topic)
