@@ -55,7 +55,8 @@ func (a *Admin) ShareDetails(ctx context.Context, groups ...string) ([]ShareDeta
 		return err
 	})
 	order := func(a, b ShareDetail) int {
-		return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+		return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Topic, b.Topic),
+			cmp.Compare(a.Partition, b.Partition))
 	}
 	// During a leader change, two brokers can list a partition. The one that is further ahead counts.
 	slices.SortFunc(out, func(a, b ShareDetail) int {

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"odradek/core"
 	"odradek/core/image"
 	"odradek/core/quota"
 	"odradek/core/record"
@@ -24,7 +25,7 @@ var oddValues = []string{"K\xe4fka", "K\xf6fka", "K?fka", "K\uFFFDfka", "Kfka"}
 
 // fixedLabels have values that are numbers or constants in the source.
 var fixedLabels = []string{"area", "current_state", "gc", "goversion", "id", "kind", "lane", "le", "node", "partition",
-	"protocol", "quantile", "request", "revision", "state", "version"}
+	"protocol", "quantile", "request", "revision", "state", "version", "acktype", "cause", "result"}
 
 // odd is a node on which every name has each of oddValues.
 type odd struct{ *complete }
@@ -69,6 +70,9 @@ func newOdd(t *testing.T) odd {
 		t.Fatal(err)
 	}
 	node.img = img
+	for _, name := range oddValues {
+		node.look.SharePartitions = append(node.look.SharePartitions, core.SharePartitionState{Group: name})
+	}
 	return odd{node}
 }
 

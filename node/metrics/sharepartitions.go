@@ -57,7 +57,8 @@ func (s *scrape) shareOutcomes(t *core.ShareStats) {
 			"the source record, which was deleted, corrupt or too large) or lost (the topic was misconfigured).",
 			n, "result", result)
 	}
-	requests := map[string]int64{"committed": t.LetterRequests - t.FailedLetterRequests, "failed": t.FailedLetterRequests}
+	requests := map[string]int64{"committed": t.LetterRequests - t.FailedLetterRequests,
+		"failed": t.FailedLetterRequests}
 	for result, n := range requests { // any order: Prometheus sorts
 		s.counter("odradek_share_dead_letter_requests_total",
 			"Produce requests to dead-letter topics, by result (committed or failed).", n, "result", result)
@@ -84,7 +85,8 @@ func (s *scrape) sharePartitions(all []core.SharePartitionState, whole bool) {
 		one.add(p)
 		one.report(s, labels...)
 		s.gauge("kafka_server_sharepartitionmetrics_inflightmessagecount",
-			"Number of offsets from a share partition's start offset to the highest one in flight.", p.InFlight, labels...)
+			"Number of offsets from a share partition's start offset to the highest one in flight.",
+			p.InFlight, labels...)
 		s.gauge("kafka_server_sharepartitionmetrics_inflightbatchcount",
 			"Number of offset ranges that the leader keeps in memory for a share partition.", int64(p.Spans), labels...)
 		s.counter("kafka_server_sharepartitionmetrics_acquisitionlocktimeout_total",
@@ -109,8 +111,8 @@ func (b *shareBacklog) report(s *scrape, labels ...string) {
 	s.gauge("odradek_share_lag", "Number of unfinished records in a share partition. The leader reports it from "+
 		"the group's first fetch onward. /metrics has the broker's sum.", b.lag, labels...)
 	s.sample(prometheus.GaugeValue, "odradek_share_oldest_unfinished_seconds", "Age in seconds of a share "+
-		"partition's oldest unfinished record, by its timestamp. 0 if there is none. /metrics has the broker's maximum.",
-		float64(b.oldestMs)/1e3, labels...)
+		"partition's oldest unfinished record, by its timestamp. 0 if there is none. /metrics has the broker's "+
+		"maximum.", float64(b.oldestMs)/1e3, labels...)
 	s.gauge("odradek_share_window_full", "1 if share.partition.max.record.locks keeps a share partition from "+
 		"delivering waiting records, otherwise 0. /metrics has the broker's sum.", b.full, labels...)
 	s.gauge("odradek_share_dead_letters_blocked", "1 if the broker cannot write a share partition's dead letters "+

@@ -102,7 +102,8 @@ func (l *lister) listRun() errcode.Code {
 		}
 		info := stream.BatchInfo{Base: b.BaseOffset, Next: b.NextOffset(), Aborted: aborted(&b, found.Aborted)}
 		if !info.Aborted && b.Count > 0 { // compaction keeps a producer's last batch even if it is empty
-			info.MaxTimestamp, info.Segment, info.File, info.Pos, info.Size = b.MaxTimestamp, x.Base, x.File, pos, b.Size
+			info.MaxTimestamp = b.MaxTimestamp
+			info.Segment, info.File, info.Pos, info.Size = x.Base, x.File, pos, b.Size
 		}
 		l.add(info)
 		pos += stream.Pos(b.Size)
