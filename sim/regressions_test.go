@@ -61,6 +61,9 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Operator, 512428, "a new coordinator reads its log just before the last batch is written"},
 		{scenario.Share, 0, "a group coordinator requests a log end from another broker, which must not throttle it"},
 		{scenario.Share, 126, "a share coordinator restarts after it has pruned its log within a segment"},
+		{scenario.Share, 414, "retention deletes a transaction marker before it reaches the delivery limit"},
+		{scenario.Share, 1006, "a worker acknowledges a record from before a reset, below the new start offset"},
+		{scenario.Share, 1141, "a fetch quota throttles a share consumer"},
 	} {
 		if r := Run(cluster.Config{Options: scenario.Draw(c.seed,
 			scenario.Profile{Name: c.profile, Rate: scenario.Usual})}); r.Outcome != cluster.OK {

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"odradek/core/api"
 	"odradek/core/contract"
@@ -58,7 +59,7 @@ func (c *serverConn) begins(r *contract.Request, f *wire.Frame) {
 	switch {
 	case r.Produce != nil:
 		u.Key, u.Least, u.Most = quota.Keys[quota.Produce], int64(len(f.Data)), int64(len(f.Data))+4
-	case r.Fetch != nil && c.ch.From == nil:
+	case r.Fetch != nil && c.ch.From == nil, r.Key == api.ShareFetch:
 		u.Key = quota.Keys[quota.Fetch]
 	case r.Key == api.CreateTopics || r.Key == api.DeleteTopics || r.Key == api.CreatePartitions:
 		return
@@ -76,13 +77,20 @@ func (c *serverConn) begins(r *contract.Request, f *wire.Frame) {
 // brings enters the records of a fetch that is answered.
 func (c *serverConn) brings(r *contract.Reply) {
 	u, ok := c.uses[c.last] // a fetch is alone in flight
+	const around = 64 // what an answer and a partition have beside records
+	if ok && r.Key == api.ShareFetch {
+		for _, x := range slices.Concat(r.Records...) {
+			u.Least += int64(x.Len)
+		}
+		u.Most = u.Least + around*int64(1+len(r.Records))
+		c.uses[c.last] = u
+	}
 	if !ok || r.Fetch == nil {
 		return
 	}
 	for i := range r.Fetch.Partitions {
 		u.Least += r.Fetch.Partitions[i].Size()
 	}
-	const around = 64 // what an answer and a partition have beside records
 	u.Most = u.Least + around*int64(1+len(r.Fetch.Partitions))
 	c.uses[c.last] = u
 }

@@ -154,6 +154,7 @@ const (
 	ShareHoleLoaded
 	ShareWriteFailed
 	ShareLateWrite
+	ShareDeposedWrite
 	SharePruned
 	ShareReset
 	ExemptShareRemoved
@@ -324,6 +325,7 @@ var Names = [Kinds]string{
 	ShareHoleLoaded:      "a leader loaded share state with a hole between its batches",
 	ShareWriteFailed:     "a share coordinator returned an error for a write",
 	ShareLateWrite:       "a write of share state was repeated later",
+	ShareDeposedWrite:    "a write of a deposed leader reached a share coordinator",
 	SharePruned:          "the share state log was pruned",
 	ShareReset:           "an operator reset or deleted a share partition",
 	ExemptShareRemoved:   "exemption from H4 and H6: the record was deleted, or compaction may have removed it",

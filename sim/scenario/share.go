@@ -133,12 +133,12 @@ func drawShareSettings(rng *prng.Source, o *Options) {
 	o.Deletes = true // keeps drawExtras from setting a second retention interval
 }
 
-// loseShareCoordinator takes the only replica of the state offline while leaders keep running. With
-// small limits, they soon give up their writes.
+// loseShareCoordinator gives the state a single replica, which the workload stops while leaders keep
+// running. With small limits, they soon give up their writes.
 func (o *Options) loseShareCoordinator() {
 	o.Shares.StateReplicas, o.Downtime, o.Limits = 1, 3*Second, 7
 	o.set(config.LimitScale, fmt.Sprint(o.Limits))
-	o.Faults[CleanRestart] = Second * o.Profile.rare()
+	o.Faults[ConnReset] = Second * o.Profile.rare()
 }
 
 // drawShareFaults selects only faults that cannot destroy committed data.

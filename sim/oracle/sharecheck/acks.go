@@ -72,6 +72,8 @@ func (c *Checker) onRequest(proc *process, r *contract.Request) {
 				}
 			}
 		}
+	case *kmsg.WriteShareGroupStateRequest:
+		c.expectFenced(proc, requestID{r.Conn, r.Correlation}, body)
 	case *kmsg.AlterShareGroupOffsetsRequest:
 		c.resets[body.GroupID]++
 	case *kmsg.DeleteShareGroupOffsetsRequest:
@@ -138,6 +140,8 @@ func (c *Checker) onReply(proc *process, s *oracle.Step, r *contract.Reply) {
 				c.onAcknowledged(proc, req, c.partition(req.group, result.Partition), result.ErrorCode)
 			}
 		}
+	case *kmsg.WriteShareGroupStateResponse:
+		c.checkFenced(proc, id, resp)
 	default:
 		return
 	}
@@ -171,6 +175,10 @@ func (c *Checker) CheckConfirmed(group string, index int32, offset int64) {
 		if g.settled(offset) {
 			return
 		}
+	}
+	// A leader ignores offsets below its start offset, which may not be stored yet after a reset.
+	if c.count(p.resets > 0 && p.generations[len(p.generations)-1].start < 0, mark.ExemptShareReset) {
+		return
 	}
 	c.broken("H2", p, "a client reported that offset %d is finished, but that was never committed", offset)
 }

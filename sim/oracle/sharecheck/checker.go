@@ -90,6 +90,7 @@ type process struct {
 	life     uint32
 	calls    map[contract.CallID]sentCall
 	requests map[requestID]*request
+	fenced   map[requestID][]*partition // writes that must fail
 	sessions map[sessionID]contract.ConnID
 	loads    map[*partition]*load
 }
@@ -141,6 +142,7 @@ func (c *Checker) Observe(s *oracle.Step, now clock.Time, newest *image.Image) {
 	proc := c.processes[s.Node]
 	if proc == nil || proc.life != s.Life {
 		proc = &process{node: s.Node, life: s.Life, calls: map[contract.CallID]sentCall{},
+			fenced:   map[requestID][]*partition{},
 			requests: map[requestID]*request{}, sessions: map[sessionID]contract.ConnID{},
 			loads: map[*partition]*load{}}
 		c.processes[s.Node] = proc

@@ -36,7 +36,9 @@ func (c *Checker) onDeadLetter(target int32, r *record.Record) {
 			expected, h.deadLetter = true, true
 		}
 	}
-	if !c.count(expected, mark.ShareDeadLetter) || p.source.records[offset].control {
+	// The leader cannot tell that a deleted offset was a transaction marker.
+	if !c.count(expected, mark.ShareDeadLetter) ||
+		p.source.records[offset].control && !c.count(offset < p.source.deletedBelow, mark.ExemptShareRemoved) {
 		c.broken("H6", p, "offset %d has a dead letter with count %d, but was not rejected or exhausted", offset, count)
 		return
 	}

@@ -85,7 +85,7 @@ func (c *Checker) onLoad(proc *process, call sentCall, r *kmsg.ReadShareGroupSta
 		c.broken("H5", p, "node %d returned state epoch %d, start offset %d and the batches %v, which was not the "+
 			"committed state during the request", call.Node, r.StateEpoch, r.StartOffset, r.StateBatches)
 	} else if old := proc.loads[p]; old == nil || old.epoch < l.epoch || old.epoch == l.epoch && old.g != l.g {
-		proc.loads[p] = l
+		proc.loads[p], l.g.loadedEpoch = l, max(l.g.loadedEpoch, l.epoch)
 	}
 }
 

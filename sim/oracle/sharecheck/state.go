@@ -43,10 +43,11 @@ func (v *version) merge(b stateBatch) {
 
 // generation is the state of a share partition from one initialization to the next.
 type generation struct {
-	*version   // the newest
-	versions   []*version
-	stateEpoch int32
-	histories  map[int64]*history
+	*version    // the newest
+	versions    []*version
+	stateEpoch  int32
+	loadedEpoch int32 // the highest leader epoch that has received the state
+	histories   map[int64]*history
 }
 
 // history is what has happened to one offset in a generation.

@@ -7,6 +7,7 @@ import (
 
 	"odradek/clientlib/proto"
 	"odradek/core/api"
+	"odradek/core/config"
 	"odradek/core/errcode"
 	"odradek/sim/clock"
 	"odradek/sim/cluster"
@@ -108,6 +109,22 @@ func (k *worker) take() {
 	k.recent = append(k.recent, heldRange{taken[0].Partition, int64(taken[0].Offset), int64(taken[0].Offset)})
 	k.held, k.polling = append(k.held, taken...), false
 	k.after(k.Think, k.step)
+	if taken[0].Count == k.opt.Groups[k.Group].DeliveryLimit && k.stopCoordinator() {
+		k.after(2*clock.Second, k.step)
+	}
+}
+
+// stopCoordinator shuts down the only replica of the state, so that the last attempt of a record ends
+// while no write can succeed.
+func (k *worker) stopCoordinator() bool {
+	if k.opt.StateReplicas == k.w.Opt.BrokerCount() || !k.faulty() {
+		return false
+	}
+	n, _, ok := k.w.Leads(config.ShareStateTopic, 0)
+	if ok = ok && n.Strike(scenario.CleanRestart); ok {
+		k.w.Struck(scenario.CleanRestart, n.Name)
+	}
+	return ok
 }
 
 // step acknowledges some or all of the held records.
