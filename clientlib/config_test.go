@@ -35,6 +35,8 @@ var configEntryPoints = []configEntry{
 	}},
 	{"GroupConfig", func() any { return &GroupConfig{ID: "g", Topics: []string{"t"}} },
 		func(c *Client, cfg any) error { return errorOf(c.Group(*cfg.(*GroupConfig))) }},
+	{"ShareConfig", func() any { return &ShareConfig{ID: "g", Topics: []string{"t"}} },
+		func(c *Client, cfg any) error { return errorOf(c.Share(*cfg.(*ShareConfig))) }},
 	{"ProducerConfig", func() any { return &ProducerConfig{} },
 		func(c *Client, cfg any) error { return errorOf(c.NewProducer(*cfg.(*ProducerConfig))) }},
 	{"ConsumerConfig", func() any { return &ConsumerConfig{} },
@@ -76,7 +78,7 @@ func int64Fields(prefix string, typ reflect.Type, parent []int, into map[string]
 // TestEveryDurationRejectsAMistakenUnit sets each duration of each configuration to a number of
 // milliseconds without a unit, and then to a valid value.
 func TestEveryDurationRejectsAMistakenUnit(t *testing.T) {
-	visited := map[string]bool{"proto.GroupConfig": true} // no function of this package accepts it
+	visited := map[string]bool{"proto.GroupConfig": true, "proto.ShareConfig": true} // no function here accepts them
 	for _, entry := range configEntryPoints {
 		fields := map[string][]int{}
 		int64Fields(entry.name, reflect.TypeOf(entry.fresh()).Elem(), nil, fields, visited)

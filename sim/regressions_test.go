@@ -64,6 +64,8 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Share, 414, "retention deletes a transaction marker before it reaches the delivery limit"},
 		{scenario.Share, 1006, "a worker acknowledges a record from before a reset, below the new start offset"},
 		{scenario.Share, 1141, "a fetch quota throttles a share consumer"},
+		{scenario.Share, 2018, "a client that is not a member fetches a partition whose initialization is repeated"},
+		{scenario.Share, 2066, "a producer's retry is acknowledged after compaction has changed its batch"},
 	} {
 		if r := Run(cluster.Config{Options: scenario.Draw(c.seed,
 			scenario.Profile{Name: c.profile, Rate: scenario.Usual})}); r.Outcome != cluster.OK {

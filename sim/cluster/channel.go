@@ -446,6 +446,10 @@ func (c *serverConn) acknowledges(r *api.ProduceResult, sent *record.Batch, acks
 		own, _ := n.P.Core.lookAtLog(k.ID) // another may lead by now, who has deleted less
 		k.LogStart = max(led, own.LogStart)
 	}
+	if w := n.W; w.Shares != nil && w.Swaps > 0 && k.Durable { // a retry can arrive after compaction
+		k.Durable = !w.Exempt(w.Shares.Compactable(r.Topic, r.Partition, r.BaseOffset, sent.Count),
+			mark.ExemptCompactedBatch)
+	}
 	n.P.answers.Acknowledged(n.moment(), &k, known)
 }
 

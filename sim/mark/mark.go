@@ -159,6 +159,8 @@ const (
 	ShareReset
 	ExemptShareRemoved
 	ExemptShareReset
+	ExemptShareUnassigned
+	ExemptCompactedBatch
 	ExemptShareDeposedLeader
 	ExemptShareDeposedCoordinator
 	Kinds
@@ -331,6 +333,8 @@ var Names = [Kinds]string{
 	ExemptShareRemoved:   "exemption from H4 and H6: the record was deleted, or compaction may have removed it",
 	ExemptShareReset:     "exemption from H2 and H3: a leader delivered from the state before a reset",
 
+	ExemptShareUnassigned:         "exemption from H2 and H4: a partition was fetched before its first assignment",
+	ExemptCompactedBatch:          "exemption from durable: compaction may have changed an acknowledged batch",
 	ExemptShareDeposedLeader:      "exemption from H2 and H3: a deposed leader delivered a record",
 	ExemptShareDeposedCoordinator: "exemption from H5: a deposed share coordinator returned earlier state",
 }

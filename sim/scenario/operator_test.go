@@ -12,7 +12,8 @@ func TestOperatorFaultsOccurOnlyInTheirProfile(t *testing.T) {
 			}
 		}
 		for k := firstOperatorKind; k < FaultKinds; k++ {
-			if want := row.name == Operator; enabled[k] != want {
+			inShare := k == FilledDisk || k == LimitedBandwidth || k == RestoredSnapshot
+			if want := row.name == Operator || row.name == Share && inShare; enabled[k] != want {
 				t.Errorf("profile %s enables the fault %q: %t, want %t", row.name, Fault(k), enabled[k], want)
 			}
 		}

@@ -28,7 +28,7 @@ type requestID struct {
 	correlation int32
 }
 
-// request is a ShareFetch or a ShareAcknowledge without a response.
+// request is a share consumer's request without a response.
 type request struct {
 	sessionID
 	at          clock.Time
@@ -74,6 +74,8 @@ func (c *Checker) onRequest(proc *process, r *contract.Request) {
 		}
 	case *kmsg.WriteShareGroupStateRequest:
 		c.expectFenced(proc, requestID{r.Conn, r.Correlation}, body)
+	case *kmsg.ShareGroupHeartbeatRequest:
+		req = &request{sessionID: sessionID{body.GroupID, body.MemberID}}
 	case *kmsg.AlterShareGroupOffsetsRequest:
 		c.resets[body.GroupID]++
 	case *kmsg.DeleteShareGroupOffsetsRequest:
@@ -142,10 +144,24 @@ func (c *Checker) onReply(proc *process, s *oracle.Step, r *contract.Reply) {
 		}
 	case *kmsg.WriteShareGroupStateResponse:
 		c.checkFenced(proc, id, resp)
+	case *kmsg.ShareGroupHeartbeatResponse:
+		if resp.Assignment != nil {
+			c.onAssigned(proc.requests[id].group, resp.Assignment)
+		}
 	default:
 		return
 	}
 	delete(proc.requests, id)
+}
+
+func (c *Checker) onAssigned(group string, assignment *kmsg.ShareGroupHeartbeatResponseAssignment) {
+	for _, t := range assignment.TopicPartitions {
+		for _, index := range t.Partitions {
+			if g := c.partition(group, index).current(); g != nil {
+				g.assigned = true
+			}
+		}
+	}
 }
 
 // onAcknowledged requires that only holders succeed, and only after their change is committed.
@@ -177,7 +193,7 @@ func (c *Checker) CheckConfirmed(group string, index int32, offset int64) {
 		}
 	}
 	// A leader ignores offsets below its start offset, which may not be stored yet after a reset.
-	if c.count(p.resets > 0 && p.generations[len(p.generations)-1].start < 0, mark.ExemptShareReset) {
+	if c.count(len(p.generations) > 1 && p.generations[len(p.generations)-1].start < 0, mark.ExemptShareReset) {
 		return
 	}
 	c.broken("H2", p, "a client reported that offset %d is finished, but that was never committed", offset)

@@ -144,3 +144,17 @@ func (s *source) removable(offset int64) bool {
 	r := &s.records[offset]
 	return offset < s.deletedBelow || s.compacted && (r.aborted || s.lastOfKey[r.key] > offset)
 }
+
+// Compactable reports whether compaction may have changed a committed batch of the source topic.
+func (c *Checker) Compactable(topic string, partition int32, base record.Offset, records int32) bool {
+	if topic != SourceTopic || !c.rules.Compacted {
+		return false
+	}
+	s := c.sources[partition]
+	for o := int64(base); o < min(int64(base)+int64(records), s.end()); o++ {
+		if s.removable(o) {
+			return true
+		}
+	}
+	return false
+}

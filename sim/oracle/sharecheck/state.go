@@ -47,6 +47,7 @@ type generation struct {
 	versions    []*version
 	stateEpoch  int32
 	loadedEpoch int32 // the highest leader epoch that has received the state
+	assigned    bool  // the group coordinator has assigned the partition to a member
 	histories   map[int64]*history
 }
 
@@ -83,6 +84,13 @@ func (c *Checker) onStateRecord(log stream.ID, at record.Offset, raw *record.Rec
 	g := p.current()
 	if r.snapshot {
 		p.stateLog, p.snapshotAt = log, at
+	}
+	// The group coordinator repeats an initialization until it has recorded the success. Only a client that
+	// ignores its assignment can have fetched by then.
+	if g != nil && c.count(r.snapshot && r.start < 0 && g.start >= 0 && g.versions[0].start < 0 && !g.assigned,
+		mark.ExemptShareUnassigned) {
+		g.until = c.run.Event()
+		g = nil
 	}
 	if g != nil && (raw.Value == nil || r.snapshot && r.stateEpoch != g.stateEpoch) {
 		c.discard(p, g)
