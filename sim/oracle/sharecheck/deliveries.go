@@ -96,10 +96,9 @@ func (c *Checker) checkDelivery(l *load, offset int64, member string, count int1
 // checkEligible checks the isolation level, the window, the back-off and the delay.
 func (c *Checker) checkEligible(l *load, offset int64, count int16, wall record.UnixMillis) {
 	p, g, r := l.p, l.p.group, &l.p.source.records[offset]
-	if g.ReadCommitted && (r.aborted || offset >= p.source.stable()) {
-		c.broken("H7", p, "node %d delivered offset %d (aborted: %t, last stable offset: %d)", l.node, offset,
-			r.aborted,
-			p.source.stable())
+	if g.ReadCommitted && (r.aborted || p.source.unstable(offset)) {
+		c.broken("H7", p, "node %d delivered offset %d (aborted: %t, in or after an open transaction: %t)", l.node,
+			offset, r.aborted, p.source.unstable(offset))
 	}
 	used := r.batchStart - l.g.start
 	if g.WindowUnfinished || g.Backoff > 0 {

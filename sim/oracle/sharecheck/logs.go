@@ -130,13 +130,17 @@ func (s *source) add(b *record.Batch, r *record.Record) {
 		batchStart: int64(b.BaseOffset), batchTime: b.MaxTimestamp, control: b.Control()})
 }
 
-// stable returns the last stable offset.
-func (s *source) stable() int64 {
-	stable := s.end()
-	for _, first := range s.open { // any order: a minimum
-		stable = min(stable, first)
+// unstable reports whether an offset is in or after an open transaction. Deleted records do not hold
+// back later ones, because a replica whose log begins after them has never seen them.
+func (s *source) unstable(offset int64) bool {
+	for producer, first := range s.open { // any order: one suffices
+		for o := max(first, min(s.deletedBelow, offset)); o <= offset; o++ {
+			if s.records[o].producer == producer {
+				return true
+			}
+		}
 	}
-	return stable
+	return false
 }
 
 // removable reports whether deletion has removed a record, or compaction may have.
