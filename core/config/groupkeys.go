@@ -58,8 +58,7 @@ func GroupSettings(node *Node, entries []Entry) []Setting {
 		case k.Internal && len(s.Synonyms) == 0:
 			continue
 		default:
-			s.Synonyms = append(s.Synonyms, Synonym{Name: k.Name, Value: k.Default, Source: FromDefault,
-				Unlisted: true})
+			s.Synonyms = append(s.Synonyms, Synonym{Name: k.Name, Value: k.Default, Source: FromDefault})
 		}
 		out = append(out, s)
 	}

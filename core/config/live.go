@@ -16,7 +16,7 @@ var liveKeys = [...]string{
 var idleKeys = [...]string{
 	"background.threads", "num.io.threads", "num.network.threads", "num.recovery.threads.per.data.dir",
 	"num.replica.fetchers", "log.cleaner.io.buffer.load.factor", "log.cleaner.io.buffer.size", "log.cleaner.threads",
-	"group.coordinator.cached.buffer.max.bytes",
+	"group.coordinator.cached.buffer.max.bytes", "share.coordinator.cached.buffer.max.bytes",
 	"group.consumer.assignor.offload.enable", "group.share.assignor.offload.enable",
 	"group.streams.assignor.offload.enable", "group.streams.assignment.interval.ms", "metric.reporters",
 	"sasl.kerberos.kinit.cmd", "sasl.kerberos.min.time.before.relogin", "sasl.kerberos.ticket.renew.jitter",

@@ -110,8 +110,8 @@ var NodeKeys = []Key{
 		Doc: "Maximum bytes per second that this broker fetches for throttled replicas that are not in sync. The " +
 			"topic property follower.replication.throttled.replicas selects the replicas."},
 	{Name: "group.share.assignment.interval.ms", Type: Int, Default: "1000", Min: 0, Max: math.MaxInt32,
-		Doc: "Minimum time in milliseconds between two partition assignments of a share group. Applies only to " +
-			"groups with more than 100 members."},
+		Doc: "Minimum time in milliseconds between two partition assignments of a share group. A group with up to " +
+			"100 members does not wait if a member or a partition is unassigned."},
 	{Name: "group.share.delivery.count.limit", Type: Int, Default: "5", Min: 2, Max: 10,
 		Doc: "Maximum number of times that a share group delivers a record before the broker archives it."},
 	{Name: "group.share.heartbeat.interval.ms", Type: Int, Default: "5000", Min: 1, Max: math.MaxInt32,

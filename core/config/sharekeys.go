@@ -35,8 +35,8 @@ var shareGroupKeys = []Key{
 			"limit. The topic needs errors.deadletterqueue.group.enable=true. If empty, the broker only " +
 			"archives those records."},
 	{Name: ShareAssignInterval, Type: Int,
-		Doc: "Minimum time in milliseconds between two partition assignments of this share group. Applies only " +
-			"to groups with more than 100 members. Overrides group.share.assignment.interval.ms."},
+		Doc: "Minimum time in milliseconds between two partition assignments of this share group. Overrides " +
+			"group.share.assignment.interval.ms."},
 	{Name: ShareDeliveryLimit, Type: Int,
 		Doc: "Maximum number of times that this share group delivers a record before the broker archives it. " +
 			"Overrides group.share.delivery.count.limit."},

@@ -89,11 +89,11 @@ func (s *Shard) admitShareMember(in *coordinator.In, q *kmsg.ShareGroupHeartbeat
 			"group.", q.MemberEpoch, m.epoch)
 	case m != nil:
 		return m, nil
-	case !joins:
-		return nil, refuse(unknownMemberID, "Member %s is not a member of group %s.", q.MemberID, q.GroupID)
-	case len(sg.members) >= in.Config.Shares.MaxSize:
+	case len(sg.members) >= in.Config.Shares.MaxSize && q.MemberEpoch != -1:
 		return nil, refuse(groupMaxSizeReached, "The share group has reached group.share.max.size, which is %d.",
 			in.Config.Shares.MaxSize)
+	case !joins:
+		return nil, refuse(unknownMemberID, "Member %s is not a member of group %s.", q.MemberID, q.GroupID)
 	case sg.operation != nil && sg.operation.client != nil:
 		return nil, shareBusy()
 	}
@@ -121,18 +121,18 @@ func (s *Shard) beatShareMember(in *coordinator.In, r *coordinator.Request, m *s
 	g := s.groups[q.GroupID]
 	sg, settings := g.shared, config.ShareGroupOf(in.Config, in.Image, g.id)
 	m = sg.member(q.MemberID)
-	before := m.assigned
+	// A member that sends its previous epoch has missed the response with its assignment.
+	before, missed := m.assigned, q.MemberEpoch != m.epoch
 	if in.Refused == errcode.None {
 		s.rebalanceShare(in, g, settings.AssignMs, out)
-		m.reconcile(in, g, q.SubscribedTopicNames != nil, out)
+		m.reconcile(in, g, out)
 		s.initializeShare(in, g, out)
 	}
 	m.deadline = in.Mono + int64(settings.SessionMs)*millisecond
 	s.wake(g, m.deadline, out)
 	resp.MemberID, resp.MemberEpoch = &m.id, m.epoch
 	resp.HeartbeatIntervalMillis = sg.nextBeat(in, settings.HeartbeatMs)
-	// A member that sends an older epoch may have missed the response with its assignment.
-	if q.SubscribedTopicNames != nil || q.MemberEpoch != m.epoch || !slices.Equal(before, m.assigned) {
+	if q.SubscribedTopicNames != nil || missed || !slices.Equal(before, m.assigned) {
 		a := &kmsg.ShareGroupHeartbeatResponseAssignment{}
 		for _, t := range byTopic(m.assigned) {
 			a.TopicPartitions = append(a.TopicPartitions,
@@ -176,12 +176,12 @@ func (sg *shareGroup) without(gone ...*shareMember) []*shareMember {
 }
 
 // reconcile moves a member straight to its target: share groups have no revocation. The target can be older than the
-// member's subscription.
-func (m *shareMember) reconcile(in *coordinator.In, g *group, subscribes bool, out *coordinator.Out) {
+// member's subscription and than the deletion of a topic.
+func (m *shareMember) reconcile(in *coordinator.In, g *group, out *coordinator.Out) {
 	next := records.ShareAssignment{Epoch: m.epoch, PreviousEpoch: m.previous}
 	if m.epoch != g.shared.targetEpoch {
 		next.Epoch, next.PreviousEpoch = g.shared.targetEpoch, m.epoch
-	} else if !subscribes {
+	} else if g.shared.epoch <= g.shared.targetEpoch {
 		return
 	}
 	assigned := slices.DeleteFunc(slices.Clone(m.target), func(p place) bool {
@@ -213,7 +213,8 @@ func removeShareMembers(in *coordinator.In, g *group, gone []*shareMember, out *
 	for _, m := range gone {
 		pairs := append(shareMemberTombstones(g.id, m.id), shareEpochPair(g.id, sg.epoch+1, hash))
 		if len(sg.members) == 1 {
-			pairs, sg.waitingSince = append(pairs, shareTargetEpochPair(g.id, sg.epoch+1)), 0
+			pairs = append(pairs, shareTargetEpochPair(g.id, sg.epoch+1))
+			sg.waitingSince, sg.assignedAt = 0, 0
 		}
 		if why := writeShare(in, g.id, out, pairs...); why != nil {
 			return why

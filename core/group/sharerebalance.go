@@ -20,6 +20,7 @@ type shareView struct {
 	hash           int64
 	ready, missing []place // subscribed partitions that are initialized, and those that are not
 	covered        bool    // the targets consist of exactly the ready partitions
+	idle           bool    // a ready partition has no member, or a member has none of the ready partitions
 }
 
 // subscribedShareTopics returns the existing topics of the members, and a hash of their IDs and sizes.
@@ -50,23 +51,27 @@ func (sg *shareGroup) viewAt(img *image.Image) *shareView {
 		var targets []place
 		for _, m := range sg.members {
 			targets = append(targets, m.target...)
+			v.idle = v.idle || len(m.target) == 0 && len(v.ready) > 0
 		}
-		v.covered, sg.view = slices.Equal(sortedPlaces(targets), v.ready), v
+		targets = sortedPlaces(targets)
+		_, unassigned := splitPlaces(v.ready, targets)
+		v.covered, v.idle, sg.view = slices.Equal(targets, v.ready), v.idle || len(unassigned) > 0, v
 	}
 	sg.view.image = img.Offset()
 	return sg.view
 }
 
 // rebalanceShare starts a new group epoch if the assignable partitions have changed, and computes the targets of the
-// current epoch. If a write fails, the next heartbeat retries.
+// current epoch. A small group skips the assignment interval if that would leave work undone. If a write fails, the
+// next heartbeat retries.
 func (s *Shard) rebalanceShare(in *coordinator.In, g *group, intervalMs int32, out *coordinator.Out) {
 	sg := g.shared
 	v := sg.viewAt(in.Image)
 	if v.hash != sg.hash || !v.covered && sg.targetEpoch >= sg.epoch {
 		writeShare(in, g.id, out, shareEpochPair(g.id, sg.epoch+1, v.hash))
 	}
-	recent := sg.assignedAt != 0 && in.Mono < sg.assignedAt+int64(intervalMs)*millisecond
-	if sg.targetEpoch >= sg.epoch || recent && len(sg.members) > s.config.LargeAbove {
+	urgent := v.idle && len(sg.members) <= s.config.LargeAbove
+	if sg.targetEpoch >= sg.epoch || !urgent && sg.batches(in.Mono, intervalMs) {
 		return
 	}
 	var pairs []coordinator.Pair
@@ -80,8 +85,15 @@ func (s *Shard) rebalanceShare(in *coordinator.In, g *group, intervalMs int32, o
 		}
 	}
 	writeInParts(in, g.scope, append(pairs, shareTargetEpochPair(g.id, sg.epoch)), out)
-	v.covered, sg.assignedAt = true, in.Mono
+	v.covered, v.idle, sg.assignedAt = true, false, in.Mono
 	s.totals.ShareRebalances++
+}
+
+// batches reports whether the next assignment waits for further changes: during the assignment interval, and briefly
+// for partitions that are being initialized.
+func (sg *shareGroup) batches(now int64, intervalMs int32) bool {
+	imminent := len(sg.view.missing) > 0 && (sg.waitingSince == 0 || now < sg.waitingSince+sharePartialMs*millisecond)
+	return sg.assignedAt != 0 && intervalMs > 0 && (imminent || now < sg.assignedAt+int64(intervalMs)*millisecond)
 }
 
 // initializeShare asks the share coordinators to create the state of newly subscribed partitions.

@@ -37,8 +37,8 @@ func search(list []stream.BatchInfo, offset record.Offset) (int, bool) {
 
 // cachedBatch describes the batch that holds an offset, if that needs no disk job.
 func (q *queue) cachedBatch(offset record.Offset) (stream.BatchInfo, bool) {
-	if b, ok := q.rep.Ring.BatchAt(offset); ok &&
-		(!q.group.config.ReadCommitted || len(q.rep.AbortedWithin(b.Next, b.Next)) == 0) {
+	b, inRing := q.rep.Ring.BatchAt(offset)
+	if inRing && !q.group.config.ReadCommitted {
 		return b, true
 	}
 	for _, list := range [...][]stream.BatchInfo{q.batches.backlog, q.batches.redelivery} {
@@ -46,6 +46,10 @@ func (q *queue) cachedBatch(offset record.Offset) (stream.BatchInfo, bool) {
 			(list[i].Size == 0 || q.rep.Names(list[i].Extent(q.id))) {
 			return list[i], true
 		}
+	}
+	// An aborted transaction ahead needs the job anyway. Starting it now keeps the response from ending there.
+	if inRing && len(q.rep.AbortedWithin(b.Next, max(b.Next, q.end()))) == 0 {
+		return b, true
 	}
 	return stream.BatchInfo{}, false
 }

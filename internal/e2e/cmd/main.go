@@ -44,6 +44,7 @@ var commands = []harness.Command{
 	dumpcheck.KafkaDirCommand, suite.Command, chart.KubernetesCommand, moves.Command, pictures.Command,
 	powerloss.Command, quotas.Command, recording.Command, sharecheck.Command, stalls.Command, gotests.Streams,
 	toolscheck.Command, torture.Command, beside.VotersCommand,
+	beside.ShareCommand,
 
 	powerloss.Worker, sharecheck.Worker, torture.Worker, torture.Relay, // internal
 }

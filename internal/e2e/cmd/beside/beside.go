@@ -21,6 +21,7 @@ type plan struct {
 	kafkaOnly           bool
 	apart, secure       bool
 	clients, tools      bool
+	share               bool
 	dir                 string
 	binary              string
 	classpath, versions string // of clients and tools, and of Kafka's nodes
@@ -40,6 +41,10 @@ func (c *cluster) live(ctx context.Context) error {
 		all.apps, err = startApps(ctx, c, l)
 		defer all.apps.end()
 	}
+	if err == nil && c.share {
+		all.shares, err = startShares(ctx, c)
+		defer all.shares.end()
+	}
 	if err == nil {
 		err = c.roll(ctx, all)
 	}
@@ -48,6 +53,10 @@ func (c *cluster) live(ctx context.Context) error {
 	}
 	if err == nil && all.apps != nil {
 		err = all.apps.check(ctx)
+	}
+	if err == nil && c.share {
+		err = all.shares.check(ctx, l)
+		all.shares.end()
 	}
 	if err == nil {
 		err = l.check(ctx, c)

@@ -123,6 +123,9 @@ func (c *cluster) format() error {
 			"transaction.state.log.min.isr=2", "offsets.topic.num.partitions=3", "transaction.state.log.num.partitions=3",
 			"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
 		}, c.guard.settings(m, between[i].Clients))
+		if c.share {
+			settings = append(settings, shareSettings(3)...)
+		}
 		if c.dynamic {
 			settings = append(settings, c.dynamically(m, voters)...)
 		}

@@ -11,7 +11,8 @@ import (
 // load is what the cluster does while its nodes are replaced.
 type load struct {
 	ledger *ledger
-	apps   *apps // nil: none
+	apps   *apps   // nil: none
+	shares *shares // nil: none
 }
 
 // roll replaces nodes by ours, and then puts Kafka back.
@@ -22,6 +23,11 @@ func (c *cluster) roll(ctx context.Context, l load) error {
 	}
 	for _, ours := range []bool{true, false} {
 		for i, m := range replaced {
+			if l.shares != nil && ours {
+				if err := l.shares.doctor(ctx, m); err != nil {
+					return err
+				}
+			}
 			begun := time.Now()
 			if err := c.replace(ctx, m, ours && !c.kafkaOnly); err != nil {
 				return err
@@ -33,6 +39,11 @@ func (c *cluster) roll(ctx context.Context, l load) error {
 			}
 			if l.apps != nil {
 				if err := l.apps.follow(ctx); err != nil {
+					return err
+				}
+			}
+			if l.shares != nil {
+				if err := l.shares.follow(ctx); err != nil {
 					return err
 				}
 			}

@@ -30,7 +30,7 @@ Exit code 3: Kafka's jars are not available.`,
 // variants are the runs of --all.
 var variants = []string{
 	"-tools", "-kill", "-clients", "-secure -clients -tools", "-apart -clients", "-apart -secure -kill",
-	"-dynamic -clients", "-dynamic -apart -secure",
+	"-dynamic -clients", "-dynamic -apart -secure", "-share", "-share -kill",
 	"-version 4.0.1 -clients", "-version 4.1.1 -clients", "-version 4.2.0 -clients", "-version 4.3.1 -clients",
 }
 
@@ -41,6 +41,7 @@ func (p *plan) defineFlags(f *flag.FlagSet) {
 	f.BoolVar(&p.secure, "secure", false, "use SASL over TLS for all connections, and check ACLs on Kafka and Odradek")
 	f.BoolVar(&p.clients, "clients", false, "also run both group protocols, transactions and Kafka Streams;\n"+
 		"each must read every record exactly once")
+	f.BoolVar(&p.share, "share", false, "also run share groups with dead letters, and doctor --join")
 	f.BoolVar(&p.tools, "tools", false, "check that Kafka's tools print the same through Kafka and Odradek brokers")
 	f.BoolVar(&p.dynamic, "dynamic", false, "use a dynamic quorum (kraft.version 1); see also voters-check")
 	f.StringVar(&p.dir, "dir", "", "keep the cluster in this `directory` (default: a temporary one)")
@@ -67,6 +68,9 @@ func rollCommand(ctx context.Context, env *harness.Env) (err error) {
 	}
 	if harness.Numbers(args, &p.nodes) != nil || p.nodes > 6 {
 		return harness.Usagef("NODES is %q; expected 1 to 6", args[0])
+	}
+	if p.share && (p.secure || p.apart || *version != "") {
+		return harness.Usagef("-share cannot be combined with -secure, -apart or -version")
 	}
 	if p.classpath, err = env.Classpath(ctx); err != nil {
 		return err

@@ -22,7 +22,7 @@ type (
 )
 
 // named are the fields that say which element of a list one is: lists are compared by them, since Kafka keeps many in the order of a hash table.
-var named = []string{"Topic", "TopicID", "Name", "Type", "ResourceType", "ResourceName", "Partition", "ApiKey", "Key", "ProducerID", "Dir", "RelativeOffset", "Group", "MemberID", "Principal", "Operation", "PermissionType"}
+var named = []string{"Topic", "TopicID", "Name", "Type", "ResourceType", "ResourceName", "Partition", "ApiKey", "Key", "ProducerID", "Dir", "RelativeOffset", "Group", "GroupID", "MemberID", "Principal", "Operation", "PermissionType"}
 
 // toTree makes a tree of a decoded reply.
 func toTree(v reflect.Value, x *ids) any {
@@ -38,7 +38,7 @@ func toTree(v reflect.Value, x *ids) any {
 			name := v.Type().Field(i).Name
 			switch {
 			case name == "UnknownTags" || name == "Version":
-			case name == "RecordBatches":
+			case name == "RecordBatches" || name == "Records":
 				batches, rest := split(v.Field(i).Bytes())
 				var all list
 				for _, b := range batches {

@@ -2,6 +2,7 @@
 package differ
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -23,14 +24,20 @@ var common = map[string]string{
 var kafkaOnly = map[string]string{"log.cleaner.enable": "false", "log.initial.task.delay.ms": "86400000", "broker.session.timeout.ms": "120000"}
 
 // differ runs one sequence. It reports whether every difference is explained.
-func differ(binary, classpath, dir string, seed uint64, requests, most int, texts, verbose, rights bool) (bool, error) {
-	kafka, ours, end, err := brokers.StartBoth(binary, classpath, dir, withRights(rights), kafkaOnly)
+func differ(binary, classpath, dir string, seed uint64, requests, most int,
+	texts, verbose, rights, share bool) (bool, error) {
+	settings, again := withRights(rights), fmt.Sprintf("scripts/differ %s --seed %d", binary, seed)
+	if share {
+		maps.Copy(settings, shareSettings)
+		rules, again = shareRules, again+" --share"
+	}
+	kafka, ours, end, err := brokers.StartBoth(binary, classpath, dir, settings, kafkaOnly)
 	defer end()
 	if err != nil {
 		return false, err
 	}
 	r := &run{kafka: newSide("Kafka", kafka), ours: newSide("ours", ours), verbose: verbose,
-		report: newReport(fmt.Sprintf("scripts/differ %s --seed %d", binary, seed))}
+		report: newReport(again)}
 	defer r.kafka.link.close()
 	defer r.ours.link.close()
 	if rights {
@@ -47,6 +54,11 @@ func differ(binary, classpath, dir string, seed uint64, requests, most int, text
 			}
 		}
 		if err := r.kafka.settle(); err != nil {
+			return false, err
+		}
+	}
+	if r.gen.sharing = share; share {
+		if err := errors.Join(r.kafka.awaitShareCoordinators(), r.ours.awaitShareCoordinators()); err != nil {
 			return false, err
 		}
 	}

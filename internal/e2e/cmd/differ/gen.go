@@ -35,6 +35,8 @@ type generator struct {
 	producers []*producer
 	sessions  []*session
 	groups    []*group
+	sharing   bool // the sequence is that of -share
+	shares    shareModel
 }
 
 type topic struct {
@@ -110,6 +112,12 @@ var kinds = []kind{
 
 // next makes one request. The first ones create what the others need.
 func (g *generator) next(i int) *op {
+	if g.sharing {
+		if o := g.shareSetup(i); o != nil {
+			return g.named(kmsg.NameForKey(o.req.Key()), func() *op { return o })
+		}
+		return g.oneOf(shareKinds)
+	}
 	if i < 6 {
 		return g.named("CreateTopics", g.createTopic)
 	}
@@ -119,6 +127,10 @@ func (g *generator) next(i int) *op {
 	if g.chance(40) {
 		return g.named("spoiled frame", g.spoiled)
 	}
+	return g.oneOf(kinds)
+}
+
+func (g *generator) oneOf(kinds []kind) *op {
 	total := 0
 	for _, k := range kinds {
 		total += k.weight

@@ -26,7 +26,7 @@ var rules = []rule{
 	}},
 	{name: "coordinators", holds: func(o *op, d *difference, _ kmsg.Response) bool {
 		req, ok := o.req.(*kmsg.FindCoordinatorRequest)
-		return ok && req.CoordinatorType > 1 && d.path != "the broker"
+		return ok && req.CoordinatorType > 2 && d.path != "the broker"
 	}},
 	{name: "durable-default", holds: func(o *op, d *difference, _ kmsg.Response) bool {
 		return strings.HasSuffix(d.plain, "Value") && slices.ContainsFunc([]string{"flush.messages", "log.flush.interval.messages", "file.delete.delay.ms", "log.segment.delete.delay.ms"},

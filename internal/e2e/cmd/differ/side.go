@@ -100,6 +100,8 @@ func (s *side) read(req kmsg.Request, o *outcome) (kmsg.Response, error) {
 		if r.MemberID != noMember {
 			s.ids.learnMember(r.MemberID)
 		}
+	case *kmsg.ShareFetchResponse:
+		keepAcquired(r)
 	case *kmsg.CreateTopicsResponse:
 		s.ids.validated(r)
 	}

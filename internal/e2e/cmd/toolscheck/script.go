@@ -22,6 +22,10 @@ var tools = map[string]string{
 	"kafka-console-consumer":    "org.apache.kafka.tools.consumer.ConsoleConsumer",
 	"kafka-producer-perf-test":  "org.apache.kafka.tools.ProducerPerformance",
 	"kafka-consumer-groups":     groupsTool,
+
+	"kafka-groups":                 "org.apache.kafka.tools.GroupsCommand",
+	"kafka-share-groups":           shareGroupsTool,
+	"kafka-console-share-consumer": "org.apache.kafka.tools.consumer.ConsoleShareConsumer",
 }
 
 // command is one line of the script.
@@ -100,5 +104,5 @@ func words(line string) ([]string, error) {
 
 // changes reports whether a command may change something that Kafka's broker learns from its controller later.
 func (c *command) changes() bool {
-	return slices.ContainsFunc([]string{"--create", "--alter", "--delete", "upgrade", "downgrade"}, func(a string) bool { return slices.Contains(c.args, a) })
+	return slices.ContainsFunc([]string{"--create", "--alter", "--delete", "--execute", "upgrade", "downgrade"}, func(a string) bool { return slices.Contains(c.args, a) })
 }

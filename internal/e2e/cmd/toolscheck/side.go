@@ -37,6 +37,7 @@ type side struct {
 	out     io.ReadCloser
 	mark    int // of the barrier
 	masking []string
+	sharing bool // the share group has its member
 }
 
 // output is what a command left.
@@ -120,6 +121,11 @@ func (s *side) run(c *command) (o output, err error) {
 	defer timer.Stop()
 	if c.tool == groupsTool && s.members == nil {
 		if err := errors.Join(s.stand(standing, kgo.Balancers(kgo.RangeBalancer())), s.stand(modern, byConsumerProtocol())); err != nil {
+			return o, err
+		}
+	}
+	if c.tool == shareGroupsTool && !s.sharing {
+		if err := s.joinShareGroup(); err != nil {
 			return o, err
 		}
 	}

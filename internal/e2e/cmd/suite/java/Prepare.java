@@ -107,6 +107,10 @@ public final class Prepare {
         method("org.apache.kafka.server.UncleanLeaderElectionTest", "getLeaderElectionCount").setBody("return "
             + "suite.Servers.sum(\"kafka_controller_controllerstats_uncleanleaderelections_total\");");
 
+        // The test compares a meter in its own process. That meter gets the count of the nodes first.
+        method("org.apache.kafka.clients.consumer.ShareConsumerTest", "verifyYammerMetricCount")
+            .insertBefore("suite.Servers.copyAcknowledgements($1);");
+
         // Tests of Streams set a config of streams groups also where their group is a classic one.
         for (String name : List.of("setGroupStandbyReplicas", "setGroupStreamsInitialRebalanceDelay")) {
             method("org.apache.kafka.streams.integration.utils.EmbeddedKafkaCluster", name).setBody("{ }");
@@ -164,7 +168,7 @@ public final class Prepare {
                     out.println(path.getFileName() + "\t" + file.getName());
                 }
                 Map<String, String> moved = new HashMap<>();
-                boolean helped = older || file.getName().endsWith(".ProducerIdExpirationTest");
+                boolean helped = older || file.getName().matches(".*\\.(ProducerIdExpiration|ShareConsumer)Test");
                 for (String name : file.getConstPool().getClassNames()) {
                     moved.put(name, newName(helped ? name.replaceAll("^kafka/utils/TestUtils\\b", "kafka/utils/Old")
                         : name));

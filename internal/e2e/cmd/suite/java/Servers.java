@@ -67,6 +67,18 @@ public final class Servers {
             .mapToLong(node -> node.metric("/metrics", metric).orElse(0L)).sum();
     }
 
+    /** Registers the nodes' count of one type of share acknowledgements, given as "ackType=Renew". */
+    public static void copyAcknowledgements(String tag) {
+        String label = "=\"" + tag.substring(tag.indexOf('=') + 1) + "\"";
+        long count = NODES.values().stream().filter(Node::alive).mapToLong(node -> node.metric("/metrics",
+            "kafka_server_sharegroupmetrics_recordacknowledgements_total", label).orElse(0L)).sum();
+        var name = new com.yammer.metrics.core.MetricName("kafka.server", "ShareGroupMetrics", "Acks", null,
+            "kafka.server:type=ShareGroupMetrics," + tag);
+        var meter = org.apache.kafka.server.metrics.KafkaYammerMetrics.defaultRegistry()
+            .newMeter(name, "records", java.util.concurrent.TimeUnit.SECONDS);
+        meter.mark(count - meter.count());
+    }
+
     static Node node(Object server) {
         return VIEWS.get(server).node;
     }
