@@ -67,6 +67,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Share, 2018, "a client that is not a member fetches a partition whose initialization is repeated"},
 		{scenario.Share, 2066, "a producer's retry is acknowledged after compaction has changed its batch"},
 		{scenario.Share, 8173, "a leader's log begins after the deleted first records of an open transaction"},
+		{scenario.Share, 7088, "a deleted group's write is retried after the group is created again"},
 	} {
 		if r := Run(cluster.Config{Options: scenario.Draw(c.seed,
 			scenario.Profile{Name: c.profile, Rate: scenario.Usual})}); r.Outcome != cluster.OK {

@@ -102,6 +102,8 @@ func (s *Shard) write(in *coordinator.In, k Key, w *State, out *coordinator.Out)
 		return r
 	case w.StateEpoch != Unset && (w.StateEpoch != e.StateEpoch || e.unread):
 		return fencedState
+	case !w.Fence.IsZero() && !e.Fence.IsZero() && w.Fence != e.Fence: // a re-created group can repeat a state epoch
+		return fencedState
 	case slices.ContainsFunc(w.Batches, func(b Batch) bool { return !b.valid() }):
 		return invalidBatch
 	case w.Start < e.Start: // a late write must not bring finished records back

@@ -3,6 +3,7 @@ package sharestate
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/api"
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
 	"odradek/core/request"
@@ -45,6 +46,7 @@ func (s *Shard) onWrite(in *coordinator.In, q *kmsg.WriteShareGroupStateRequest,
 		for j, p := range t.Partitions {
 			w := State{StateEpoch: p.StateEpoch, LeaderEpoch: p.LeaderEpoch, Start: p.StartOffset,
 				Completed: p.DeliveryCompleteCount, Batches: make([]Batch, len(p.StateBatches))}
+			w.Fence = coordinator.FenceOf(&p.UnknownTags)
 			for n, b := range p.StateBatches {
 				w.Batches[n] = Batch{b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount}
 			}
@@ -68,6 +70,9 @@ func (s *Shard) onRead(in *coordinator.In, q *kmsg.ReadShareGroupStateRequest, r
 			seen[k] = len(state.Batches) > 0
 			a.ErrorCode, a.ErrorMessage = r.fields()
 			a.StateEpoch, a.StartOffset = state.StateEpoch, state.Start
+			if _, wanted := api.Tagged(&p.UnknownTags, api.TagFence); wanted && !state.Fence.IsZero() {
+				state.Fence.Attach(&a.UnknownTags)
+			}
 			for _, b := range state.Batches {
 				a.StateBatches = append(a.StateBatches, kmsg.ReadShareGroupStateResponseTopicPartitionStateBatch{
 					FirstOffset: b.First, LastOffset: b.Last, DeliveryState: b.State, DeliveryCount: b.Count})

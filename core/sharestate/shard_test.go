@@ -151,6 +151,8 @@ func TestLateRequestsKeepTheState(t *testing.T) {
 	h.want("write without a read", write(50, 0), errcode.FencedStateEpoch)
 	h.want("read", h.readAs(k, 0), errcode.None)
 	h.want("write", write(7, 3), errcode.None)
+	h.want("write for an earlier group with the same state epoch",
+		h.write(h.in, k, &State{StateEpoch: 2, Start: 50, Fence: fenceAt(3)}, h.out), errcode.FencedStateEpoch)
 	h.want("late write", write(5, 4), errcode.None)
 	h.want("late write with the same start", write(7, 1), errcode.None)
 	h.want("repeated initialize", h.initialize(h.in, k, 2, Unset, fenceAt(10), h.out), errcode.None)

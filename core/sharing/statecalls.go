@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/api"
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/coordinator"
@@ -82,6 +83,7 @@ func readRequest(queues []*queue) kmsg.Request {
 		t := &req.Topics[len(req.Topics)-1]
 		t.Partitions = append(t.Partitions,
 			kmsg.ReadShareGroupStateRequestTopicPartition{Partition: q.id.Partition, LeaderEpoch: int32(q.epoch)})
+		t.Partitions[len(t.Partitions)-1].UnknownTags.Set(api.TagFence, nil) // requests the state's fence
 	}
 	return req
 }
@@ -102,6 +104,9 @@ func writeRequest(queues []*queue) kmsg.Request {
 		t.Partitions = append(t.Partitions, kmsg.WriteShareGroupStateRequestTopicPartition{Partition: q.id.Partition,
 			StateEpoch: q.store.stateEpoch, LeaderEpoch: int32(q.epoch), StartOffset: int64(w.Start),
 			DeliveryCompleteCount: int32(min(w.Completed, math.MaxInt32)), StateBatches: batches})
+		if !q.store.fence.IsZero() {
+			q.store.fence.Attach(&t.Partitions[len(t.Partitions)-1].UnknownTags)
+		}
 		q.store.unanswered++
 	}
 	return req

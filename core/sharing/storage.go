@@ -8,6 +8,7 @@ import (
 
 	"odradek/core/config"
 	"odradek/core/contract"
+	"odradek/core/coordinator"
 	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/core/share"
@@ -27,6 +28,7 @@ type storage struct {
 	partition  int32 // of the state topic
 	among      int   // the number of partitions for which that was computed
 	stateEpoch int32
+	fence      coordinator.Fence // identifies the state's initialization; zero if the coordinator sent none
 	created    int64
 	readAt     int64
 	wantsRead  bool
@@ -185,16 +187,16 @@ func (h *Host) load(q *queue, state *kmsg.ReadShareGroupStateResponseTopicPartit
 		slices.SortStableFunc(batches, func(a, b share.StateBatch) int { return cmp.Compare(a.First, b.First) })
 		stored = share.Load(record.Offset(state.StartOffset), batches, &q.group.rules, h.now())
 	}
-	s := &q.store
+	s, fence := &q.store, coordinator.FenceOf(&state.UnknownTags)
 	if q.records == nil {
 		h.stats.Loads++
 		h.stats.LoadTime += h.now() - s.created
 	} else if stored != nil && s.stateEpoch == state.StateEpoch && stored.Start() == q.records.Start() &&
-		stored.Completed() == q.records.Completed() {
+		stored.Completed() == q.records.Completed() && (fence.IsZero() || fence == s.fence) {
 		return
 	}
 	h.completeAcks(&s.waiting, errcode.NotLeaderOrFollower)
-	q.records, s.stateEpoch, s.resolving = stored, state.StateEpoch, stored == nil
+	q.records, s.stateEpoch, s.fence, s.resolving = stored, state.StateEpoch, fence, stored == nil
 	q.batches, q.letters.ranges = batchCache{}, nil
 }
 
