@@ -1,6 +1,7 @@
 package core
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -55,6 +56,29 @@ func TestLocatedBeforeASwap(t *testing.T) {
 		Located: &contract.Located{Partitions: []contract.LocatedPartition{{Extents: []stream.Extent{old}}}}})
 	if got == nil || len(got.Partitions[0].Extents) > 0 || got.Partitions[0].Err != errcode.None {
 		t.Errorf("%+v", got)
+	}
+}
+
+// A restart must not bring deleted records back if a merged segment begins below the log start.
+func TestLogStartMovesDuringASwap(t *testing.T) {
+	n, _, rep, _, jobs := compactedNode(t)
+	n.command(strings.Fields("produce topic=a n=3"))
+	n.command(strings.Fields("timeout after-ms=15000"))
+	n.step(contract.Event{Kind: contract.EvCompacted, Job: (*jobs)[0].ID, Compacted: &contract.Compacted{File: 0}})
+	second := rep.Segments()[1].Base
+	rep.Retain(second)
+	stored := ""
+	n.watch = func(fx *contract.Effects) {
+		for _, s := range fx.Stores {
+			if s.Slot.Name == contract.LogStartCheckpoint {
+				stored = string(s.Bytes)
+			}
+		}
+	}
+	n.step(contract.Event{Kind: contract.EvSwapped, Stream: rep.ID,
+		Swapped: &contract.Swapped{Segment: stream.Segment{Base: 0, File: 1, Size: 50}, Last: second}})
+	if want := fmt.Sprintf("0\n1\na 0 %d\n", second); stored != want {
+		t.Errorf("the log start checkpoint is %q, want %q", stored, want)
 	}
 }
 
