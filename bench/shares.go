@@ -41,7 +41,7 @@ by Apache Kafka's, with the lowest and highest round in parentheses.`,
 		"directory for broker data, on the disk that you want to measure\n(default: a temporary directory)")
 	f.StringVar(&kafkaDir, "kafka", "",
 		"also benchmark the Apache Kafka installation in this directory\n(download it with scripts/kafka-jars)")
-	f.IntVar(&p.Backlog, "backlog", 2_000_000, "number of records in the topic")
+	f.IntVar(&p.Backlog, "backlog", 1_000_000, "number of records in the topic")
 	f.IntVar(&p.Rounds, "rounds", 5, "how many times to measure each workload on each broker")
 	f.DurationVar(&p.Warm, "warm", 90*time.Second,
 		"how long to warm up each Kafka broker; Odradek gets a\ntwentieth of that")

@@ -25,6 +25,10 @@ import (
 // reserve is how far before the end of a partition a pass stops, so that no fetch has to wait.
 const reserve = 5000
 
+// fetchBytes is far below the clients' default of 50 MiB. That favors Kafka, which visits every batch
+// within the limit on each fetch.
+const fetchBytes = 128 << 10
+
 // measure drains the backlog for a duration. Each pass over the backlog uses a new group.
 func (e *Entrant) measure(ctx context.Context, c Cell, length time.Duration) (sum Sample, err error) {
 	for sum.Took < length || sum.Records == 0 {
@@ -99,7 +103,7 @@ type consumer struct {
 func newConsumer(conn net.Conn, group string, i int, topicID [16]byte, records int) *consumer {
 	k := &consumer{conn: conn, in: bufio.NewReaderSize(conn, 32<<10), request: kmsg.ShareFetchRequest{Version: 2,
 		GroupID: &group, MemberID: new(fmt.Sprintf("member-%015d", i)), MaxWaitMillis: 100, MinBytes: 1,
-		MaxBytes: 50 << 20, MaxRecords: int32(records), BatchSize: int32(records),
+		MaxBytes: fetchBytes, MaxRecords: int32(records), BatchSize: int32(records),
 		Topics: []kmsg.ShareFetchRequestTopic{{TopicID: topicID,
 			Partitions: []kmsg.ShareFetchRequestTopicPartition{{Partition: int32(i % partitions)}}}}}}
 	if records == 1 { // the default mode would acquire a whole batch

@@ -62,8 +62,8 @@ type Entrant struct {
 func Run(ctx context.Context, entrants []*Entrant, p *Plan, progress io.Writer) error {
 	for _, e := range entrants {
 		defer e.close()
-		fmt.Fprintf(progress, "%s: producing the backlog and warming up\n", e.Name)
-		if err := errors.Join(e.prepare(ctx, p), e.Broker.Hold()); err != nil {
+		fmt.Fprintf(progress, "%s: starting\n", e.Name)
+		if err := errors.Join(e.prepare(ctx, p, progress), e.Broker.Hold()); err != nil {
 			return fmt.Errorf("%s: %w", e.Name, err)
 		}
 	}
@@ -96,7 +96,7 @@ func (e *Entrant) close() {
 	_ = e.Broker.Close()
 }
 
-func (e *Entrant) prepare(ctx context.Context, p *Plan) (err error) {
+func (e *Entrant) prepare(ctx context.Context, p *Plan, progress io.Writer) (err error) {
 	if _, err = e.Broker.Bootstrap(ctx); err != nil {
 		return err
 	}
@@ -104,6 +104,7 @@ func (e *Entrant) prepare(ctx context.Context, p *Plan) (err error) {
 		return err
 	}
 	e.Samples, e.end = map[Cell][]Sample{}, int64(p.Backlog/partitions)
+	fmt.Fprintf(progress, "%s: producing the backlog\n", e.Name)
 	if err := e.produce(ctx); err != nil {
 		return err
 	}
@@ -113,9 +114,13 @@ func (e *Entrant) prepare(ctx context.Context, p *Plan) (err error) {
 		warm /= 20
 	}
 	for i := range passes * len(Cells) {
-		if _, err := e.measure(ctx, Cells[i%len(Cells)], warm/time.Duration(passes*len(Cells))); err != nil {
+		c := Cells[i%len(Cells)]
+		s, err := e.measure(ctx, c, warm/time.Duration(passes*len(Cells)))
+		if err != nil {
 			return err
 		}
+		fmt.Fprintf(progress, "%s: warming up, %d × %d: %.0f records/s\n", e.Name, c.Consumers, c.Records,
+			float64(s.Records)/s.Took.Seconds())
 	}
 	e.FirstRecord, err = e.subscribe(ctx)
 	return err
@@ -123,7 +128,8 @@ func (e *Entrant) prepare(ctx context.Context, p *Plan) (err error) {
 
 // produce writes the backlog in the producer's default batches of 16 KB.
 func (e *Entrant) produce(ctx context.Context) error {
-	_, err := e.client.Admin().CreateTopics(ctx, false, clientlib.NewTopic{Name: topic, Partitions: partitions})
+	_, err := e.client.Admin().CreateTopics(ctx, false, clientlib.NewTopic{Name: topic, Partitions: partitions,
+		Configs: []clientlib.ConfigValue{{Name: "flush.messages", Value: "1000000"}}}) // producing is not measured
 	if err != nil {
 		return err
 	}
@@ -134,7 +140,12 @@ func (e *Entrant) produce(ctx context.Context) error {
 	m := clientlib.Message{Topic: topic, Partition: new(int32), Value: make([]byte, recordSize)}
 	for i := range e.end * partitions {
 		*m.Partition = int32(i % partitions)
-		if err := producer.Produce(ctx, &m, nil); err != nil {
+		if i < partitions { // waits until the new partition has a leader
+			_, err = producer.ProduceWait(ctx, &m)
+		} else {
+			err = producer.Produce(ctx, &m, nil)
+		}
+		if err != nil {
 			return err
 		}
 	}
