@@ -25,6 +25,7 @@ func (r result) fields() (code int16, message *string) {
 
 var (
 	negativePartition = result{errcode.InvalidRequest, "The partition number must not be negative."}
+	negativeEpoch     = result{errcode.InvalidRequest, "Leader epochs and state epochs must not be negative."}
 	unknownPartition  = result{errcode.UnknownTopicOrPartition, "The topic or the partition does not exist."}
 	uninitialized     = result{errcode.InvalidRequest, "The share partition is not initialized. Join the group " +
 		"first. If the group's state was lost, reset its offsets."}
@@ -47,9 +48,11 @@ func checkPartition(in *coordinator.In, k Key) result {
 func (s *Shard) forLeader(in *coordinator.In, k Key, leaderEpoch int32) (*entry, result) {
 	e := s.entries[k]
 	switch {
+	case leaderEpoch < 0:
+		return nil, negativeEpoch
 	case e == nil:
 		return nil, uninitialized
-	case leaderEpoch != Unset && leaderEpoch < e.LeaderEpoch:
+	case leaderEpoch < e.LeaderEpoch:
 		return nil, fencedLeader
 	}
 	return e, checkPartition(in, k)
@@ -57,6 +60,9 @@ func (s *Shard) forLeader(in *coordinator.In, k Key, leaderEpoch int32) (*entry,
 
 func (s *Shard) initialize(in *coordinator.In, k Key, stateEpoch int32, start int64, fence coordinator.Fence,
 	out *coordinator.Out) result {
+	if stateEpoch < 0 {
+		return negativeEpoch
+	}
 	if r := checkPartition(in, k); !r.ok() {
 		return r
 	}
@@ -68,7 +74,7 @@ func (s *Shard) initialize(in *coordinator.In, k Key, stateEpoch int32, start in
 		switch {
 		case !fence.IsZero() && fence == e.Fence: // a retry must not discard what consumers have done since
 			return result{}
-		case fence.Before(e.Fence), fence.IsZero() && stateEpoch != Unset && stateEpoch < e.StateEpoch:
+		case fence.Before(e.Fence), fence.IsZero() && stateEpoch < e.StateEpoch:
 			return fencedState
 		case stateEpoch < e.StateEpoch && !fence.IsZero(): // left over from an earlier group of this name
 			next.StateEpoch = e.StateEpoch + 1
@@ -98,9 +104,11 @@ func (s *Shard) read(in *coordinator.In, k Key, leaderEpoch int32, out *coordina
 func (s *Shard) write(in *coordinator.In, k Key, w *State, out *coordinator.Out) result {
 	e, r := s.forLeader(in, k, w.LeaderEpoch)
 	switch {
+	case w.StateEpoch < 0:
+		return negativeEpoch
 	case !r.ok():
 		return r
-	case w.StateEpoch != Unset && (w.StateEpoch != e.StateEpoch || e.unread):
+	case w.StateEpoch != e.StateEpoch || e.unread:
 		return fencedState
 	case !w.Fence.IsZero() && !e.Fence.IsZero() && w.Fence != e.Fence: // a re-created group can repeat a state epoch
 		return fencedState

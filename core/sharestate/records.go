@@ -15,7 +15,7 @@ const (
 	TypeUpdate   int16 = 1
 )
 
-// Unset is the value of a start offset, a completed count or an epoch that is not known or does not change.
+// Unset is the value of a start offset or a completed count that is not known or does not change.
 const Unset = -1
 
 var format = coder.Format{Malformed: errors.New("invalid share state record"), Lenient: true}

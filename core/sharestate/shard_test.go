@@ -133,6 +133,8 @@ func TestEpochs(t *testing.T) {
 	h.want("read", h.readAs(k, 5), errcode.None)
 	h.want("older leader reads", h.readAs(k, 4), errcode.FencedLeaderEpoch)
 	h.want("older leader writes", write(2, 4), errcode.FencedLeaderEpoch)
+	h.want("no leader epoch", write(2, -1), errcode.InvalidRequest)
+	h.want("no state epoch", write(-1, 5), errcode.InvalidRequest)
 	h.want("older state", write(1, 5), errcode.FencedStateEpoch)
 	h.want("state of a deleted group", write(3, 5), errcode.FencedStateEpoch)
 	h.want("newer leader writes", write(2, 6), errcode.None)

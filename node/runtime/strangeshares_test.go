@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
+	"odradek/core/request"
 	"odradek/internal/strange"
 )
 
@@ -32,16 +33,31 @@ func TestStrangeShareRequests(t *testing.T) {
 	if err := c.createTopic("a", 3); err != nil {
 		t.Fatal(err)
 	}
+	list := &kmsg.MetadataRequest{Version: 12, Topics: []kmsg.MetadataRequestTopic{{Topic: new("a")}}}
+	session := strangeSession{topic: ask(list).(*kmsg.MetadataResponse).Topics[0].TopicID}
+	ask(&kmsg.FindCoordinatorRequest{CoordinatorKey: "worker"})
+	eventually(t, "start offset of the group", func() bool {
+		alter := &kmsg.AlterShareGroupOffsetsRequest{GroupID: "worker",
+			Topics: []kmsg.AlterShareGroupOffsetsRequestTopic{{Topic: "a",
+				Partitions: []kmsg.AlterShareGroupOffsetsRequestTopicPartition{{}, {Partition: 1}, {Partition: 2}}}}}
+		return ask(alter).(*kmsg.AlterShareGroupOffsetsResponse).ErrorCode == 0
+	})
 	sent, acquired := 0, 0
-	for ; sent < 5**strangeRequests || acquired < 3; sent++ {
+	for ; sent < 5**strangeRequests || acquired < 20; sent++ {
 		if sent == 500**strangeRequests {
 			t.Fatalf("%d requests acquired only %d ranges", sent, acquired)
 		}
 		if sent%10 == 0 {
 			ask(produceOf("a", int32(sent%3), -1, batchOf("job")))
-			ask(&kmsg.MetadataRequest{Version: 12, Topics: []kmsg.MetadataRequestTopic{{Topic: new("a")}}})
+			ask(list)
 		}
-		if r, ok := ask(d.Request()).(*kmsg.ShareFetchResponse); ok {
+		req := d.Request()
+		adopted := sent%4 != 0 && session.adopt(req)
+		resp := ask(req)
+		if adopted {
+			request.VisitErrors(resp, session.advance)
+		}
+		if r, ok := resp.(*kmsg.ShareFetchResponse); ok {
 			for _, topic := range r.Topics {
 				for _, p := range topic.Partitions {
 					acquired += len(p.AcquiredRecords)
@@ -52,5 +68,37 @@ func TestStrangeShareRequests(t *testing.T) {
 	t.Logf("%d requests acquired %d ranges", sent, acquired)
 	if faults := log.with("msg=fault"); len(faults) > 0 {
 		t.Fatalf("%d faults, the first: %s", len(faults), faults[0])
+	}
+}
+
+// strangeSession is a share session that random requests continue.
+type strangeSession struct {
+	topic [16]byte
+	epoch int32
+}
+
+// adopt moves a fetch or an acknowledgement into the session. Its limits and acknowledgements stay random.
+func (s *strangeSession) adopt(req kmsg.Request) bool {
+	switch q := req.(type) {
+	case *kmsg.ShareFetchRequest:
+		q.GroupID, q.MemberID, q.ShareSessionEpoch, q.IsRenewAck = new("worker"), new("m"), s.epoch, false
+		for i := range q.Topics {
+			q.Topics[i].TopicID = s.topic
+		}
+		q.MaxWaitMillis = min(q.MaxWaitMillis, 5)
+	case *kmsg.ShareAcknowledgeRequest:
+		q.GroupID, q.MemberID, q.ShareSessionEpoch = new("worker"), new("m"), s.epoch
+		for i := range q.Topics {
+			q.Topics[i].TopicID = s.topic
+		}
+	default:
+		return false
+	}
+	return true
+}
+
+func (s *strangeSession) advance(code *int16, _ **string) {
+	if s.epoch++; *code != 0 {
+		s.epoch = 0
 	}
 }

@@ -197,7 +197,7 @@ func expectLag(ctx context.Context, admin *clientlib.Admin, group string, partit
 		ok = ok && o.Lag == lag
 	}
 	if err == nil && !ok {
-		err = fmt.Errorf("group %s has the offsets %+v, want %d partitions with lag %d", group, offsets, partitions, lag)
+		err = fmt.Errorf("group %s has offsets %+v, want %d partitions with lag %d", group, offsets, partitions, lag)
 	}
 	return err
 }

@@ -142,7 +142,7 @@ func (s *shares) check(ctx context.Context, l *ledger) error {
 		for p, offsets := range l.acked {
 			for _, offset := range offsets {
 				if _, ok := s.delivered[position{int32(p), offset}]; !ok {
-					return fmt.Errorf("share group %s has not received offset %d of %s-%d", ledgerGroup, offset, topic, p)
+					return fmt.Errorf("share group %s has missed offset %d of %s-%d", ledgerGroup, offset, topic, p)
 				}
 			}
 		}

@@ -38,6 +38,7 @@ type shareModel struct {
 	held        map[string][]acknowledgement
 	stateEpochs [defaultPartitions]int32
 	leaderEpoch int32
+	read        [defaultPartitions]bool // since the last initialization
 }
 
 type acknowledgement = kmsg.ShareFetchRequestTopicPartitionAcknowledgementBatch
@@ -117,7 +118,8 @@ func (g *generator) shareHeartbeat() *op {
 	member := rarely(g, pick(g, "a", "b", "c"), "", "an ID that has more than 36 characters")
 	epoch := g.shares.epochs[member]
 	req := &kmsg.ShareGroupHeartbeatRequest{GroupID: rarely(g, membersGroup, ""), MemberID: member,
-		MemberEpoch: rarely(g, pick(g, epoch, epoch, epoch, -1), 0, -2, epoch+1), RackID: rarely(g, nil, new(""), new("r"))}
+		MemberEpoch: rarely(g, pick(g, epoch, epoch, epoch, -1), 0, -2, epoch+1),
+		RackID:      rarely(g, nil, new(""), new("r"))}
 	if req.MemberEpoch == 0 || g.chance(4) { // only one member reads the topic, so the assignment is determined
 		req.SubscribedTopicNames = rarely(g, []string{pick(g, "never", "never.made")}, []string{})
 		if member == "a" && !g.chance(4) {
@@ -207,6 +209,9 @@ func (g *generator) shareFetch() *op {
 		p.AcknowledgementBatches = g.acknowledgements(member, 1, 1, 3) // a release would race with the fetch
 	}
 	o := g.shareOp(req)
+	if req.Version < 2 || req.ShareAcquireMode == 0 { // the brokers round a redelivery up to different boundaries
+		req.MaxRecords = 500
+	}
 	o.then = func(resp kmsg.Response) {
 		r := resp.(*kmsg.ShareFetchResponse)
 		if r.ErrorCode == 0 {

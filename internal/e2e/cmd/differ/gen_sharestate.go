@@ -55,12 +55,21 @@ func (g *generator) initializeState() *op {
 		for _, t := range resp.(*kmsg.InitializeShareGroupStateResponse).Topics {
 			for _, p := range t.Partitions {
 				if p.ErrorCode == 0 {
-					g.shares.stateEpochs[p.Partition] = epoch
+					g.shares.stateEpochs[p.Partition], g.shares.read[p.Partition] = epoch, false
+					g.shares.leaderEpoch++
 				}
 			}
 		}
 	}
 	return o
+}
+
+// leaderEpoch returns no old epoch between an initialization and the next read. Only Kafka would fence it, from memory.
+func (g *generator) leaderEpoch(partition int32) int32 {
+	if !g.shares.read[partition&1] {
+		return rarely(g, g.shares.leaderEpoch, -1)
+	}
+	return rarely(g, g.shares.leaderEpoch, -1, 0)
 }
 
 func (g *generator) readState() *op {
@@ -71,7 +80,10 @@ func (g *generator) readState() *op {
 	g.shares.leaderEpoch += g.Int32N(2)
 	for _, partition := range partitions {
 		p := add(&t.Partitions)
-		p.Partition, p.LeaderEpoch = partition, rarely(g, g.shares.leaderEpoch, -1, 0)
+		p.Partition, p.LeaderEpoch = partition, g.leaderEpoch(partition)
+		if id == queueID && partition == partition&1 && p.LeaderEpoch > 0 {
+			g.shares.read[partition] = true
+		}
 	}
 	return g.shareOp(req)
 }
@@ -83,12 +95,13 @@ func (g *generator) writeState() *op {
 	t.TopicID = id
 	for _, partition := range partitions {
 		p := add(&t.Partitions)
-		p.Partition, p.LeaderEpoch = partition, rarely(g, g.shares.leaderEpoch, -1, 0)
+		p.Partition, p.LeaderEpoch = partition, g.leaderEpoch(partition)
 		p.StateEpoch = rarely(g, g.shares.stateEpochs[partition&1], -1, 0)
 		p.StartOffset, p.DeliveryCompleteCount = g.Int64N(12)-1, g.Int32N(9)
 		for range g.IntN(4) {
 			b := add(&p.StateBatches)
-			b.FirstOffset, b.DeliveryState, b.DeliveryCount = g.Int64N(30), pick(g, int8(0), 2, 3, 4), int16(1+g.IntN(3))
+			b.FirstOffset = g.Int64N(30)
+			b.DeliveryState, b.DeliveryCount = pick(g, int8(0), 2, 3, 4), int16(1+g.IntN(3))
 			b.LastOffset = b.FirstOffset + g.Int64N(8)
 		}
 	}
