@@ -61,6 +61,13 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Operator, 512428, "a new coordinator reads its log just before the last batch is written"},
 		{scenario.Share, 0, "a group coordinator requests a log end from another broker, which must not throttle it"},
 		{scenario.Share, 126, "a share coordinator restarts after it has pruned its log within a segment"},
+		{scenario.Share, 414, "retention deletes a transaction marker before it reaches the delivery limit"},
+		{scenario.Share, 1006, "a worker acknowledges a record from before a reset, below the new start offset"},
+		{scenario.Share, 1141, "a fetch quota throttles a share consumer"},
+		{scenario.Share, 2018, "a client that is not a member fetches a partition whose initialization is repeated"},
+		{scenario.Share, 2066, "a producer's retry is acknowledged after compaction has changed its batch"},
+		{scenario.Share, 8173, "a leader's log begins after the deleted first records of an open transaction"},
+		{scenario.Share, 7088, "a deleted group's write is retried after the group is created again"},
 	} {
 		if r := Run(cluster.Config{Options: scenario.Draw(c.seed,
 			scenario.Profile{Name: c.profile, Rate: scenario.Usual})}); r.Outcome != cluster.OK {

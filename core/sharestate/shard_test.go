@@ -133,6 +133,8 @@ func TestEpochs(t *testing.T) {
 	h.want("read", h.readAs(k, 5), errcode.None)
 	h.want("older leader reads", h.readAs(k, 4), errcode.FencedLeaderEpoch)
 	h.want("older leader writes", write(2, 4), errcode.FencedLeaderEpoch)
+	h.want("no leader epoch", write(2, -1), errcode.InvalidRequest)
+	h.want("no state epoch", write(-1, 5), errcode.InvalidRequest)
 	h.want("older state", write(1, 5), errcode.FencedStateEpoch)
 	h.want("state of a deleted group", write(3, 5), errcode.FencedStateEpoch)
 	h.want("newer leader writes", write(2, 6), errcode.None)
@@ -151,6 +153,8 @@ func TestLateRequestsKeepTheState(t *testing.T) {
 	h.want("write without a read", write(50, 0), errcode.FencedStateEpoch)
 	h.want("read", h.readAs(k, 0), errcode.None)
 	h.want("write", write(7, 3), errcode.None)
+	h.want("write for an earlier group with the same state epoch",
+		h.write(h.in, k, &State{StateEpoch: 2, Start: 50, Fence: fenceAt(3)}, h.out), errcode.FencedStateEpoch)
 	h.want("late write", write(5, 4), errcode.None)
 	h.want("late write with the same start", write(7, 1), errcode.None)
 	h.want("repeated initialize", h.initialize(h.in, k, 2, Unset, fenceAt(10), h.out), errcode.None)

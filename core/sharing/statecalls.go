@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/api"
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/coordinator"
@@ -18,7 +19,7 @@ import (
 const (
 	// A request takes no more partitions once it has this many state batches, of 20 bytes each.
 	maxWrittenBatches = 20_000
-	// maxReads keeps a response below the limit of 4 MiB, even if all windows are fragmented.
+	// maxReads normally keeps a response below the limit of 4 MiB. A read that has failed goes alone.
 	maxReads = 16
 )
 
@@ -62,7 +63,7 @@ func packStateCall(queues []*queue) (kmsg.Request, int) {
 		if n++; !q.store.reading {
 			batches += len(q.beginWrite().Batches)
 		}
-		if batches >= maxWrittenBatches || q.store.reading && n == maxReads {
+		if batches >= maxWrittenBatches || q.store.reading && (n == maxReads || q.store.retry.pause > 0) {
 			break
 		}
 	}
@@ -82,6 +83,7 @@ func readRequest(queues []*queue) kmsg.Request {
 		t := &req.Topics[len(req.Topics)-1]
 		t.Partitions = append(t.Partitions,
 			kmsg.ReadShareGroupStateRequestTopicPartition{Partition: q.id.Partition, LeaderEpoch: int32(q.epoch)})
+		t.Partitions[len(t.Partitions)-1].UnknownTags.Set(api.TagFence, nil) // requests the state's fence
 	}
 	return req
 }
@@ -102,6 +104,9 @@ func writeRequest(queues []*queue) kmsg.Request {
 		t.Partitions = append(t.Partitions, kmsg.WriteShareGroupStateRequestTopicPartition{Partition: q.id.Partition,
 			StateEpoch: q.store.stateEpoch, LeaderEpoch: int32(q.epoch), StartOffset: int64(w.Start),
 			DeliveryCompleteCount: int32(min(w.Completed, math.MaxInt32)), StateBatches: batches})
+		if !q.store.fence.IsZero() {
+			q.store.fence.Attach(&t.Partitions[len(t.Partitions)-1].UnknownTags)
+		}
 		q.store.unanswered++
 	}
 	return req

@@ -154,10 +154,13 @@ const (
 	ShareHoleLoaded
 	ShareWriteFailed
 	ShareLateWrite
+	ShareDeposedWrite
 	SharePruned
 	ShareReset
 	ExemptShareRemoved
 	ExemptShareReset
+	ExemptShareUnassigned
+	ExemptCompactedBatch
 	ExemptShareDeposedLeader
 	ExemptShareDeposedCoordinator
 	Kinds
@@ -324,11 +327,14 @@ var Names = [Kinds]string{
 	ShareHoleLoaded:      "a leader loaded share state with a hole between its batches",
 	ShareWriteFailed:     "a share coordinator returned an error for a write",
 	ShareLateWrite:       "a write of share state was repeated later",
+	ShareDeposedWrite:    "a write of a deposed leader reached a share coordinator",
 	SharePruned:          "the share state log was pruned",
 	ShareReset:           "an operator reset or deleted a share partition",
 	ExemptShareRemoved:   "exemption from H4 and H6: the record was deleted, or compaction may have removed it",
 	ExemptShareReset:     "exemption from H2 and H3: a leader delivered from the state before a reset",
 
+	ExemptShareUnassigned:         "exemption from H2 and H4: a partition was fetched before its first assignment",
+	ExemptCompactedBatch:          "exemption from durable: compaction may have changed an acknowledged batch",
 	ExemptShareDeposedLeader:      "exemption from H2 and H3: a deposed leader delivered a record",
 	ExemptShareDeposedCoordinator: "exemption from H5: a deposed share coordinator returned earlier state",
 }

@@ -130,17 +130,35 @@ func (s *source) add(b *record.Batch, r *record.Record) {
 		batchStart: int64(b.BaseOffset), batchTime: b.MaxTimestamp, control: b.Control()})
 }
 
-// stable returns the last stable offset.
-func (s *source) stable() int64 {
-	stable := s.end()
-	for _, first := range s.open { // any order: a minimum
-		stable = min(stable, first)
+// unstable reports whether an offset is in or after an open transaction. Deleted records do not hold
+// back later ones, because a replica whose log begins after them has never seen them.
+func (s *source) unstable(offset int64) bool {
+	for producer, first := range s.open { // any order: one suffices
+		for o := max(first, min(s.deletedBelow, offset)); o <= offset; o++ {
+			if s.records[o].producer == producer {
+				return true
+			}
+		}
 	}
-	return stable
+	return false
 }
 
 // removable reports whether deletion has removed a record, or compaction may have.
 func (s *source) removable(offset int64) bool {
 	r := &s.records[offset]
 	return offset < s.deletedBelow || s.compacted && (r.aborted || s.lastOfKey[r.key] > offset)
+}
+
+// Compactable reports whether compaction may have changed a committed batch of the source topic.
+func (c *Checker) Compactable(topic string, partition int32, base record.Offset, records int32) bool {
+	if topic != SourceTopic || !c.rules.Compacted {
+		return false
+	}
+	s := c.sources[partition]
+	for o := int64(base); o < min(int64(base)+int64(records), s.end()); o++ {
+		if s.removable(o) {
+			return true
+		}
+	}
+	return false
 }
