@@ -172,7 +172,7 @@ var elsewhere = map[string]string{
 	"allow-host":                    "use --host ADDRESS, and repeat the flag for each host",
 	"deny-host":                     "use --host ADDRESS, and repeat the flag for each host",
 	"remove":                        "use the command odradek acl delete",
-	"entity-type":                   "use --topic NAME, --group ID, --broker ID or --brokers to select the configuration",
+	"entity-type":                   "use --topic NAME, --group ID, --broker ID or --brokers to select the resource",
 	"entity-name":                   "use --topic NAME, --group ID or --broker ID to select the configuration",
 	"entity-default":                "use --brokers to select the cluster-wide defaults",
 	"add-config":                    "use odradek config alter --topic NAME KEY=VALUE",

@@ -104,7 +104,8 @@ func (c *Console) routes(mux *http.ServeMux) {
 		"/produce": c.produce, "/topics/create": c.createTopic, "/topic/config": c.configureTopic, "/topic/grow": c.growTopic, "/topic/delete": c.deleteTopic,
 		"/reset": c.reset, "/group/delete": c.deleteGroup, "/redrive": c.redrive,
 		"/clients/subscribe": c.subscribeToClients,
-		"/drain":             c.drain, "/undrain": c.undrain, "/moves/cancel": c.cancelMoves, "/moves/throttle": c.throttleMoves,
+		"/drain":             c.drain, "/undrain": c.undrain,
+		"/moves/cancel": c.cancelMoves, "/moves/throttle": c.throttleMoves,
 	} {
 		mux.HandleFunc("POST "+path, c.serve(c.changing(p)))
 	}

@@ -28,6 +28,8 @@ func gone(line string) rewrite { return re("^(stderr: )?("+line+")$", "") }
 
 var rules = []rule{
 	{name: "apis", drop: fewerAPIs},
+	{name: "client-telemetry",
+		ours: []rewrite{re(`^(\t\w*Telemetry\w*\(7[12]\): )0 \[usable: 0\]`, "${1}UNSUPPORTED")}},
 	{name: "features",
 		kafka: []rewrite{gone(`Feature: (group|kraft|streams|transaction)\.version .*`), gone(`[a-z.]+\.version (was|can be) upgraded to \d+\.`), gone(`exit status 0`)},
 		ours:  []rewrite{gone(`(Could|Can) not upgrade .* does not support this feature\.`), gone(`\d out of \d operation\(s\) failed\.`), gone(`exit status 1`)}},

@@ -39,6 +39,8 @@ final class Settings {
         } else {
             keys.remove("inter.broker.listener.name");
         }
+        // Kafka serves client telemetry only with a plugin.
+        keys.putIfAbsent("client.telemetry.enable", "false");
         keys.putIfAbsent("listeners", "PLAINTEXT://:9092");
         for (String key : List.of("listeners", "advertised.listeners")) {
             keys.computeIfPresent(key, (k, listeners) -> withPorts(listeners, ports, key.equals("listeners")));
