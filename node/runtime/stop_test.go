@@ -22,6 +22,7 @@ import (
 	"odradek/core/record"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/memory"
+	"odradek/node/loglevel"
 	"odradek/node/recorder"
 )
 
@@ -273,6 +274,7 @@ func TestFailedSync(t *testing.T) {
 func TestBrokenInvariant(t *testing.T) {
 	events := filepath.Join(t.TempDir(), "events")
 	n := &Node{core: core.New(), log: slog.New(slog.DiscardHandler), started: time.Now(), armed: noInstant, events: events}
+	n.levels = new(loglevel.Levels)
 	n.recorder = recorder.Open(recorder.Options{MaxBytes: recorder.LeastMaxBytes}, n.log)
 	n.mailbox.init(n.turn)
 	defer func() {

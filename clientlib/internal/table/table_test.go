@@ -10,9 +10,11 @@ import (
 // TestFitted: one long name makes no line wrap, and what is short stays as it is.
 func TestFitted(t *testing.T) {
 	long := "events." + strings.Repeat("part.", 30) + "dead-letters"
-	headings, lines := []string{"NAME", "PARTITIONS", "OWNER"}, [][]string{{long, "6", "日本語日本語日本語日本語日本語"}, {"orders", "12", "me"}}
+	headings := []string{"NAME", "PARTITIONS", "OWNER"}
+	lines := [][]string{{long, "6", "日本語日本語日本語日本語日本語"}, {"orders", "12", "me"}}
 	out, cut := Fit(60, headings, lines)
-	if !cut || !strings.HasPrefix(out[0][0], "events.") || !strings.HasSuffix(out[0][0], "letters") || !strings.Contains(out[0][0], "…") {
+	if !cut || !strings.HasPrefix(out[0][0], "events.") || !strings.HasSuffix(out[0][0], "letters") ||
+		!strings.Contains(out[0][0], "…") {
 		t.Errorf("cut to %q", out[0])
 	}
 	if out[1][0] != "orders" || lines[0][0] != long {

@@ -1,10 +1,8 @@
-package state_test
+package state
 
 import (
 	"math/bits"
 	"testing"
-
-	"odradek/clientlib/registry/state"
 )
 
 // Replica 0 is the former leader, and the first inSync replicas are its ISR. Sets of replicas are bit masks.
@@ -12,7 +10,7 @@ func TestConfirmationsRevealEverySuccessor(t *testing.T) {
 	for replicas := 1; replicas <= 5; replicas++ {
 		for inSync := 1; inSync <= replicas; inSync++ {
 			for minISR := 1; minISR <= replicas; minISR++ {
-				needed := state.Confirmations(replicas, inSync, minISR)
+				needed := Confirmations(replicas, inSync, minISR)
 				if canMiss(replicas, inSync, minISR, needed) ||
 					needed > 0 && !canMiss(replicas, inSync, minISR, needed-1) {
 					t.Errorf("replicas=%d ISR=%d min.insync.replicas=%d: %d confirmations are not the safe minimum",

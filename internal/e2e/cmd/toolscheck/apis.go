@@ -19,6 +19,7 @@ const (
 // apiReasons say why a request is not served as Kafka serves it, by a part of its name.
 var apiReasons = [][2]string{
 	{"Streams", "no streams groups (KIP-1071)"},
+	{"Telemetry", "Kafka needs a plugin for client telemetry (KIP-714)"},
 }
 
 var apiLine = regexp.MustCompile(`^\t(\w+\(\d+\)): (UNSUPPORTED|\d+(?: to \d+)?)`)
@@ -46,7 +47,8 @@ func apiTable(kafka, ours []string) (string, error) {
 			return "", fmt.Errorf("%s: %s in Kafka, %s here, and apiReasons has no reason", m[1], m[2], own[m[1]])
 		}
 		here := strings.Replace(own[m[1]], "UNSUPPORTED", notServed, 1)
-		rows += fmt.Sprintf("| %s | %s | %s | %s |\n", m[1], m[2], here, apiReasons[at][1])
+		inKafka := strings.Replace(m[2], "UNSUPPORTED", notServed, 1)
+		rows += fmt.Sprintf("| %s | %s | %s | %s |\n", m[1], inKafka, here, apiReasons[at][1])
 	}
 	return fmt.Sprintf("`%s` reports the same versions for Kafka and Odradek for %d APIs. "+
 		"These differ:\n\n"+
