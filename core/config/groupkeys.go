@@ -3,6 +3,7 @@ package config
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -18,7 +19,9 @@ const (
 
 // groupKeys are the configs of all types of groups. A number without a default takes its default and its bounds from
 // the broker.
-var groupKeys = append([]Key{
+var groupKeys = func() []Key { return slices.Concat(consumerGroupKeys, shareGroupKeys) }()
+
+var consumerGroupKeys = []Key{
 	{Name: GroupAssigns, Type: Int,
 		Doc: "Minimum time in milliseconds between two partition assignments of this group, if it has more than 100 " +
 			"members. Overrides group.consumer.assignment.interval.ms."},
@@ -28,7 +31,7 @@ var groupKeys = append([]Key{
 	{Name: GroupSession, Type: Int,
 		Doc: "Time in milliseconds without a heartbeat after which the coordinator removes a member from this group. " +
 			"Overrides group.consumer.session.timeout.ms."},
-}, shareGroupKeys...)
+}
 
 func nodesKey(bound, name string) string {
 	protocol, rest, _ := strings.Cut(name, ".")

@@ -134,8 +134,7 @@ func (ev *Event) Append(dst []byte) []byte {
 		ev.Slot.print(&l)
 		l.num("version", int64(ev.Version))
 	case EvLocated:
-		ev.Located.print(&l, ev.Job)
-		ev.Located.printShare(&l)
+		ev.printLocated(&l)
 	case EvLoaded:
 		l.word("Loaded")
 		l.num("job", int64(ev.Job))
@@ -402,4 +401,9 @@ func (r *Request) printFetch(l *line) {
 			printResult(l, p.TopicID.String(), p.Partition)
 		}
 	}
+}
+
+func (ev *Event) printLocated(l *line) {
+	ev.Located.print(l, ev.Job)
+	ev.Located.printShare(l)
 }

@@ -9,8 +9,8 @@ import (
 // shareFetchSpecs are the requests that share consumers send to partition leaders.
 var shareFetchSpecs = []*Spec{&shareFetchSpec, &shareAcknowledgeSpec}
 
-// acknowledgedTopics lists topics, their partitions, and the acknowledgement batches of each.
-var acknowledgedTopics = Array(Fixed(16), Array(Fixed(4), Array(Fixed(8), Fixed(8), List(Fixed(1)))))
+// acknowledgedTopic is a topic, its partitions, and the acknowledgement batches of each.
+var acknowledgedTopic = Shape{Fixed(16), Array(Fixed(4), Array(Fixed(8), Fixed(8), List(Fixed(1))))}
 
 var consumesShared = []Need{
 	{Always, []Right{{read, group}}, Whole, noGroup},
@@ -20,7 +20,7 @@ var consumesShared = []Need{
 var shareFetchSpec = Spec{
 	Key: api.ShareFetch,
 	Shape: Shape{Text().OrNull(0), Text().OrNull(0), Fixed(4), Fixed(4), Fixed(4), Fixed(4), Fixed(4), Fixed(4),
-		Fixed(1).Since(2), Fixed(1).Since(2), acknowledgedTopics, Array(Fixed(16), List(Fixed(4)))},
+		Fixed(1).Since(2), Fixed(1).Since(2), Array(acknowledgedTopic...), Array(Fixed(16), List(Fixed(4)))},
 	Needs:      consumesShared,
 	Authorize:  authorizeShareFetch,
 	LightBytes: memberLightBytes,
@@ -29,7 +29,7 @@ var shareFetchSpec = Spec{
 
 var shareAcknowledgeSpec = Spec{
 	Key:        api.ShareAcknowledge,
-	Shape:      Shape{Text().OrNull(0), Text().OrNull(0), Fixed(4), Fixed(1).Since(2), acknowledgedTopics},
+	Shape:      Shape{Text().OrNull(0), Text().OrNull(0), Fixed(4), Fixed(1).Since(2), Array(acknowledgedTopic...)},
 	Needs:      consumesShared,
 	Authorize:  authorizeShareAcknowledge,
 	LightBytes: memberLightBytes,

@@ -18,7 +18,7 @@ type (
 	initResult    = kmsg.InitializeShareGroupStateResponseTopicPartition
 )
 
-var initializeStateSpec = stateSpec(api.InitializeShareGroupState,
+var initializeStateSpec = makeStateSpec(api.InitializeShareGroupState,
 	Shape{Fixed(4), Fixed(4), Fixed(8)},
 	stateRequestOf(
 		func(q *initRequest) (string, *[]initTopic) { return q.GroupID, &q.Topics },
@@ -38,7 +38,7 @@ type (
 	readResult    = kmsg.ReadShareGroupStateResponseTopicPartition
 )
 
-var readStateSpec = stateSpec(api.ReadShareGroupState,
+var readStateSpec = makeStateSpec(api.ReadShareGroupState,
 	Shape{Fixed(4), Fixed(4)},
 	stateRequestOf(
 		func(q *readRequest) (string, *[]readTopic) { return q.GroupID, &q.Topics },
@@ -58,7 +58,7 @@ type (
 	writeResult    = kmsg.WriteShareGroupStateResponseTopicPartition
 )
 
-var writeStateSpec = stateSpec(api.WriteShareGroupState,
+var writeStateSpec = makeStateSpec(api.WriteShareGroupState,
 	Shape{Fixed(4), Fixed(4), Fixed(4), Fixed(8), Fixed(4).Since(1), Array(Fixed(8), Fixed(8), Fixed(1), Fixed(2))},
 	stateRequestOf(
 		func(q *writeRequest) (string, *[]writeTopic) { return q.GroupID, &q.Topics },
@@ -78,7 +78,7 @@ type (
 	deleteResult    = kmsg.DeleteShareGroupStateResponseTopicPartition
 )
 
-var deleteStateSpec = stateSpec(api.DeleteShareGroupState,
+var deleteStateSpec = makeStateSpec(api.DeleteShareGroupState,
 	Shape{Fixed(4)},
 	stateRequestOf(
 		func(q *deleteRequest) (string, *[]deleteTopic) { return q.GroupID, &q.Topics },
@@ -98,7 +98,7 @@ type (
 	summaryResult    = kmsg.ReadShareGroupStateSummaryResponseTopicPartition
 )
 
-var summaryStateSpec = stateSpec(api.ReadShareGroupStateSummary,
+var summaryStateSpec = makeStateSpec(api.ReadShareGroupStateSummary,
 	Shape{Fixed(4), Fixed(4)},
 	stateRequestOf(
 		func(q *summaryRequest) (string, *[]summaryTopic) { return q.GroupID, &q.Topics },

@@ -41,8 +41,8 @@ func stateResponseOf[R, T, P any](topics func(*R) *[]T, topic func(*T) (*[16]byt
 	return stateResponse[R, T, P]{topics, topic, partition}
 }
 
-// stateSpec builds the Spec of a request to the share coordinator from the shape of its partitions.
-func stateSpec[Q, QT, QP, A, AT, AP any](key api.Key, partition Shape, q stateRequest[Q, QT, QP],
+// makeStateSpec builds the Spec of a request to the share coordinator from the shape of its partitions.
+func makeStateSpec[Q, QT, QP, A, AT, AP any](key api.Key, partition Shape, q stateRequest[Q, QT, QP],
 	a stateResponse[A, AT, AP]) *Spec {
 	name := func(req kmsg.Request, resp kmsg.Response) {
 		_, asked := q.fields(any(req).(*Q))

@@ -77,7 +77,7 @@ func (c *serverConn) begins(r *contract.Request, f *wire.Frame) {
 // brings enters the records of a fetch that is answered.
 func (c *serverConn) brings(r *contract.Reply) {
 	u, ok := c.uses[c.last] // a fetch is alone in flight
-	const around = 64 // what an answer and a partition have beside records
+	const around = 64       // what an answer and a partition have beside records
 	if ok && r.Key == api.ShareFetch {
 		for _, x := range slices.Concat(r.Records...) {
 			u.Least += int64(x.Len)
