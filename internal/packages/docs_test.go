@@ -70,6 +70,9 @@ func unpack(t *testing.T, content []byte, program string, args ...string) fs.FS 
 // localLink captures the path of a relative Markdown link.
 var localLink = regexp.MustCompile(`\]\(([^)\s#:]+)(?:#[^)]*)?\)`)
 
+// codeBlock matches a fenced code block, in which brackets are not links.
+var codeBlock = regexp.MustCompile("(?ms)^```.*?^```")
+
 // checkDocs follows the links from the README and from the pages that messages name. Each target must be in the
 // package. Design records may link to source files, so their links are not followed.
 func checkDocs(t *testing.T, unpacked fs.FS, top string) {
@@ -93,7 +96,7 @@ func checkDocs(t *testing.T, unpacked fs.FS, top string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, m := range localLink.FindAllSubmatch(text, -1) {
+		for _, m := range localLink.FindAllSubmatch(codeBlock.ReplaceAll(text, nil), -1) {
 			queue = append(queue, path.Join(path.Dir(name), string(m[1])))
 		}
 	}
