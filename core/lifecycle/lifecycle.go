@@ -194,7 +194,11 @@ func (l *Lifecycle) OnHeartbeat(turn uint64, resp kmsg.Response) {
 // Isolated reports whether the controller has been silent for so long that others may lead what
 // this node leads.
 func (l *Lifecycle) Isolated() bool {
-	return l.controller != l.Self && l.NowMs()-l.lastHeartbeat > l.Config.Replication.SessionMs/2
+	limit := l.Config.Replication.SessionMs / 2
+	if interval := l.Config.Replication.HeartbeatMs; interval >= limit {
+		limit += interval / 2 // halfway between the next heartbeat and the end of the session
+	}
+	return l.controller != l.Self && l.NowMs()-l.lastHeartbeat > limit
 }
 
 // scheduleNextCommunication sets when the controller hears of this broker again.
