@@ -142,7 +142,7 @@ func TestUnknownKeysAreNotServed(t *testing.T) {
 	j := &Judge{Rules: access.NewRules(&access.Settings{SuperUsers: []access.Principal{{Type: "User", Name: "root"}}},
 		image.Empty(), true), Subject: user("root"), Image: image.Empty()}
 	if _, _, ok := j.Request(kmsg.NewPtrLeaderAndISRRequest()); ok {
-		t.Error("LeaderAndIsr is served, and nobody has said who may ask for it")
+		t.Error("LeaderAndIsr is allowed although it has no authorization rule")
 	}
 }
 
