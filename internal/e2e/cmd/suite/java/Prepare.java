@@ -111,11 +111,6 @@ public final class Prepare {
         method("org.apache.kafka.clients.consumer.ShareConsumerTest", "verifyYammerMetricCount")
             .insertBefore("suite.Servers.copyAcknowledgements($1);");
 
-        // Tests of Streams set a config of streams groups also where their group is a classic one.
-        for (String name : List.of("setGroupStandbyReplicas", "setGroupStreamsInitialRebalanceDelay")) {
-            method("org.apache.kafka.streams.integration.utils.EmbeddedKafkaCluster", name).setBody("{ }");
-        }
-
         // Cases that come in a new order each time could not be named in the list.
         method("org.apache.kafka.streams.integration.IQv2StoreIntegrationTest", "data").instrument(new ExprEditor() {
             @Override
@@ -135,10 +130,6 @@ public final class Prepare {
 
     /** What only saves time. */
     private static void shortcuts() throws Exception {
-        for (CtMethod each : method("org.apache.kafka.clients.NodeApiVersions", "latestUsableVersion")
-                .getDeclaringClass().getDeclaredMethods("latestUsableVersion")) {
-            each.insertBefore("if (apiVersion($1) == null) suite.Worker.unserved($1.name());");
-        }
         // To search the whole class path for plug-ins costs each worker of Connect half a minute.
         method("org.apache.kafka.connect.runtime.WorkerConfig", "pluginDiscovery")
             .setBody("return org.apache.kafka.connect.runtime.isolation.PluginDiscoveryMode.SERVICE_LOAD;");

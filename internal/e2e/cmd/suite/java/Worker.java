@@ -72,13 +72,6 @@ public final class Worker implements TestExecutionListener, ExecutionCondition {
         Runtime.getRuntime().halt(0);
     }
 
-    /** A client found that a request is not served. Without these a test would only wait. */
-    public static void unserved(String request) {
-        if (request.contains("STREAMS")) {
-            interrupt(request + " is not served");
-        }
-    }
-
     private static synchronized void interrupt(String why) {
         if (testing && cutShort == null) {
             cutShort = why;
