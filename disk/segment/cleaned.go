@@ -25,13 +25,17 @@ func (c *Cleaning) copyBatch(b *record.Batch, last bool) error {
 		out.aborted = append(out.aborted, a)
 	}
 	from := len(out.text)
-	var err error
+	horizon, has := b.Horizon()
+	needed, err := c.markers.keeps(b, idle && has && horizon <= c.plan.Now)
+	if err != nil {
+		return err
+	}
 	var left int32
-	switch horizon, has := b.Horizon(); {
+	switch {
 	case aborted && b.BaseOffset < c.end:
 	case !b.Control() && b.BaseOffset < c.end:
 		out.text, left, err = c.filtered(out.text, b)
-	case !idle || b.BaseOffset >= c.end:
+	case !idle || needed || b.BaseOffset >= c.end:
 		out.text, left = append(out.text, b.Data...), b.Count
 	case b.Count == 0, has && horizon <= c.plan.Now:
 	case has:
