@@ -31,6 +31,9 @@ func (c *Core) onAnswered(ev *contract.Event) {
 	case env.CallRegister:
 		c.lifecycle.OnRegistered(whose.(uint64), resp)
 	case env.CallHeartbeat:
+		if resp == nil { // the broker's session may end before its fetch of the metadata log times out
+			c.metadata.QuorumStep((*quorum.Quorum).DoubtLeader)
+		}
 		c.lifecycle.OnHeartbeat(whose.(uint64), resp)
 	case env.CallNameController:
 		c.lifecycle.OnNamed(whose.(record.NodeID), resp)

@@ -39,7 +39,7 @@ func (l *Lifecycle) BeginControlledShutdown() bool {
 		!l.Config.Broker || !others || !ok || b.Fenced {
 		return false
 	}
-	l.shuttingDown, l.shutdownBy, l.lastHeartbeat = true, l.NowMs()+leaveMs, l.NowMs()
+	l.shuttingDown, l.shutdownBy = true, l.NowMs()+leaveMs
 	l.After(env.Key(env.TimerLeave, 0), leaveSilentMs)
 	l.Communicate()
 	return true

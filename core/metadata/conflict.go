@@ -27,6 +27,7 @@ type stale struct {
 	booted         record.UnixMillis
 	bootEnd        evidence.Point // of the log that the disk had at the start
 	caughtUp       bool           // since the start it has led, or had all that its leader had committed
+	recovered      bool           // it was found to be behind, and has caught up since
 	committed      record.Offset  // of that log, by its recovery point and the histories
 	founded        bool           // this process has written the first record of the log
 	older          bool           // another log directory shows that the log once went further
@@ -155,6 +156,12 @@ func (l *Log) startedBefore(p evidence.Point) bool {
 	return !s.keepsOwn && l.Config.Controller && p.After(s.bootEnd) && s.bootEnd.Time <= p.Time && p.Time < s.booted
 }
 
+// mayHaveForked reports whether this process may have built on a log that lacked a peer's uncommitted record. After
+// it has abstained and caught up, it has all committed records, and the others were rightly replaced.
+func (l *Log) mayHaveForked(uncommitted evidence.Point) bool {
+	return l.stale.founded || !l.stale.recovered && l.startedBefore(uncommitted)
+}
+
 // stopForked stops this node for good: it has built on metadata that was out of date.
 func (l *Log) stopForked(peer record.NodeID, p evidence.Point) {
 	if s := &l.stale; s.stopping == "" {
@@ -185,7 +192,7 @@ func (l *Log) contradicts(peer record.NodeID, epoch record.Epoch, p *evidence.Po
 	case !q.Active() || l.Lead || l.Stop != env.Serving:
 	case !l.lacks(p.Committed):
 		// After a crash the peer may not know what is committed. It can still prove a restore.
-		if l.reuses(p.Last) || l.lacks(p.Last) && l.forgotten(p, false) && (s.founded || l.startedBefore(p.Last)) {
+		if l.reuses(p.Last) || l.lacks(p.Last) && l.forgotten(p, false) && l.mayHaveForked(p.Last) {
 			l.onConflict(peer, p.Last)
 			return true
 		}
@@ -280,7 +287,7 @@ func (l *Log) reviewConflict(f *quorum.Facts) {
 		if s.conflict == evidence.Behind && !f.Replaced {
 			l.Note(contract.NoteVotesAgain, env.Number("committed", q.HighWatermark()))
 		}
-		s.reported = nil
+		s.reported, s.recovered = nil, s.recovered || s.conflict == evidence.Behind
 		l.setConflict(evidence.NoConflict, "")
 	}
 }

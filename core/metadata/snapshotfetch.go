@@ -155,6 +155,7 @@ func (l *Log) fetchedSnapshotStored(w *snapshotFetch) {
 	w.stored, w.bytes = true, nil
 	l.dropWorking()
 	l.Tail, l.stale.times = nil, nil
+	l.stale.founded = false // nothing is left of the log that this process began
 	l.emptyMetadata(w.snapshot.End)
 }
 

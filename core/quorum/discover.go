@@ -32,6 +32,9 @@ func (q *Quorum) doubtLeader(now int64) {
 	}
 }
 
+// DoubtLeader is called when a request of another kind than the quorum's got no response from the leader.
+func (q *Quorum) DoubtLeader(now int64, _ *Facts) { q.doubtLeader(now) }
+
 // maybeAskOthers sends the next of those requests.
 func (q *Quorum) maybeAskOthers(now int64, f *Facts) {
 	if q.pull.askOthersAt == 0 || now < q.pull.askOthersAt {
