@@ -38,6 +38,7 @@ func (w *run) watch() {
 			checkMemory(n)
 			checkCleaned(n)
 		default:
+			n.P.Watched.Cleans = 0 // the cleaner starts when the broker is ready
 			checkLetIn(n)
 		}
 	}

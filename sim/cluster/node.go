@@ -59,18 +59,19 @@ type Node struct {
 	moveCut  bool // a start has found what a move between directories had left
 	RotsTail bool // what rots just now need not be committed
 
-	Settings     []contract.KeyValue // that a rolling change has added to its configuration
-	Incarnations []record.UUID       // of all its processes so far
-	Outdated     []stream.ID         // replicas that were restored or wiped, and have not been in sync since
-	StaleCopy    stream.ID           // the one of Outdated whose directory alone was restored
-	RestoredAt   *image.Image        // the newest metadata at the restore; nil once the broker has registered again
-	MayFork      bool                // it was wiped and has --standalone
-	Forked       bool                // it has started a second cluster
-	ForkHalted   bool                // it has noticed that and halted
-	emptyLog     bool                // while it may fork: its metadata log was empty after its last step
-	forkedIn     uint32              // the Life in which it started that cluster
-	outdatedBy   int                 // how many Incarnations there were at the last restore
-	lostDirUntil int64               // the last event at which an earlier process had an offline log directory
+	Settings      []contract.KeyValue // that a rolling change has added to its configuration
+	Incarnations  []record.UUID       // of all its processes so far
+	Outdated      []stream.ID         // replicas that were restored or wiped, and have not been in sync since
+	StaleCopy     stream.ID           // the one of Outdated whose directory alone was restored
+	RestoredAt    *image.Image        // the newest metadata at the restore; nil once the broker has registered again
+	MayFork       bool                // it was wiped and has --standalone
+	Forked        bool                // it has started a second cluster
+	ForkHalted    bool                // it has noticed that and halted
+	emptyLog      bool                // while it may fork: its metadata log was empty after its last step
+	forkCommitted bool                // that cluster has committed a record
+	forkedIn      uint32              // the Life in which it started that cluster
+	outdatedBy    int                 // how many Incarnations there were at the last restore
+	lostDirUntil  int64               // the last event at which an earlier process had an offline log directory
 
 	installed
 	ailments

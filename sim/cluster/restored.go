@@ -90,7 +90,8 @@ func followFork(n *Node) {
 	}
 	q, wasEmpty := n.Quorum(), n.emptyLog
 	n.emptyLog = q.LogEnd == 0
-	if q.Role == quorum.Follower && (n.emptyLog || wasEmpty && q.Observer) {
+	n.forkCommitted = n.Forked && (n.forkCommitted || !q.Observer && q.HighWatermark > 0)
+	if q.Role == quorum.Follower && (n.emptyLog || q.Observer && (wasEmpty || n.Forked && !n.forkCommitted)) {
 		n.Forked = false // it has found the first cluster before it had committed anything of its own
 		return
 	}

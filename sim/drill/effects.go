@@ -3,7 +3,9 @@ package drill
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -66,6 +68,9 @@ func (w *idleWork) complain(n *cluster.Node, fx *contract.Effects) (complaint st
 			clear(w.done[n])
 		} else {
 			count(2, "disk operation ", op.Kind, " on ", op.Stream, " at ", op.Base, op.To)
+			if op.Kind == contract.DiskDelete { // retention has changed a log, so checkpoints are due again
+				maps.DeleteFunc(w.done[n], func(work string, _ int) bool { return strings.HasPrefix(work, "storing ") })
+			}
 		}
 	}
 	for i := range fx.Stores {

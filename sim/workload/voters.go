@@ -174,12 +174,18 @@ func (c *voting) staticSpares(n *cluster.Node, static bool) bool {
 				return false
 			}
 		}
-		if static && c.disks[v.ID][0].static && (v.Abstains() || !listsRegistration(v) ||
+		if static && c.disks[v.ID][0].static && (v.Abstains() || !listsRegistration(v) || c.catchingUp(v) ||
 			w.Quorum.StoredEpoch(v.Self()) < w.Quorum.StoredEpoch(n.Self())) {
 			return false
 		}
 	}
 	return !static || !inject.StillHeard(n) && len(w.Quorum.InQuestion()) == 1
+}
+
+// catchingUp reports whether a voter with a replaced disk may lack its new registration. It is not ready then, and
+// counts as restored.
+func (c *voting) catchingUp(v *cluster.Node) bool {
+	return len(c.disks[v.ID]) > 1 && c.w.Newest != nil && c.w.Quorum.EndOf(v.Self()) <= c.w.Newest.Offset()
 }
 
 // listsRegistration reports whether a voter's disk lists the process of its last registration. Otherwise the voter is
@@ -211,7 +217,15 @@ func (c *voting) swap(n *cluster.Node, i int) {
 // lives reports whether a voter can take part.
 func (c *voting) lives(v oracle.Voter) bool {
 	n := c.w.Nodes[v.ID-1]
-	return v.Is(c.disks[n.ID][0].Voter) && !slices.Contains(c.apart, n) && !(v.Directory.IsZero() && n.Abstains())
+	return v.Is(c.disks[n.ID][0].Voter) && !slices.Contains(c.apart, n) &&
+		!(v.Directory.IsZero() && (n.Abstains() || c.abstainsAgain(n)))
+}
+
+// abstainsAgain reports whether a voter with a replaced disk has restarted before it was ready, and has noticed that.
+func (c *voting) abstainsAgain(v *cluster.Node) bool {
+	text, _ := v.Disk.Peek(evidence.ConflictFile) // a missing file records no conflict
+	conflict, _ := evidence.ParseConflict(text)
+	return len(c.disks[v.ID]) > 1 && conflict == evidence.Behind
 }
 
 // canElect reports whether a majority lives of all voters that may count.
