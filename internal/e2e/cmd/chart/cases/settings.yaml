@@ -136,6 +136,8 @@
       sasl.enabled.mechanisms: PLAIN
       sasl.mechanism.inter.broker.protocol: PLAIN
       sasl.mechanism.controller.protocol: PLAIN
+      sasl.kerberos.service.name: kafka
+      sasl.kerberos.principal.to.local.rules: ["RULE:[1:$1@$0](.*@PARTNER.COM)s/@.*//L", DEFAULT]
       sasl.jaas.config: >-
         org.apache.kafka.common.security.plain.PlainLoginModule required
         username="app" password="$(POD)$$" user_app="$(POD)$$";
