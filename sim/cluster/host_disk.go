@@ -200,6 +200,10 @@ func (d *LogDir) choose() []contract.DiskOp {
 		id := queue[rng.IntN(len(queue))].Stream
 		for i := range queue {
 			if queue[i].Stream == id {
+				if createsAfter(&queue[i], rest) {
+					d.queue = nil
+					return queue
+				}
 				ops = append(ops, queue[i])
 			} else {
 				rest = append(rest, queue[i])
@@ -210,6 +214,14 @@ func (d *LogDir) choose() []contract.DiskOp {
 	}
 	d.queue = nil
 	return queue
+}
+
+// createsAfter reports whether an operation creates a partition directory that one of the earlier operations
+// creates, too. The host must keep their order, because each creation replaces the directory of that name.
+func createsAfter(op *contract.DiskOp, earlier []contract.DiskOp) bool {
+	return op.Kind == contract.DiskCreate && slices.ContainsFunc(earlier, func(e contract.DiskOp) bool {
+		return e.Kind == contract.DiskCreate && e.Topic == op.Topic && e.Stream.Partition == op.Stream.Partition
+	})
 }
 
 // takeChanges closes files and unmaps indexes that have left their log: nothing of them is lent out between events.
