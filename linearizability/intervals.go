@@ -91,6 +91,11 @@ func (b *bounds) within(op *porcupine.Operation) (in int, sure bool) {
 	return in, in == b.p.incarnation(op.Return, true)
 }
 
+// onlyIn reports whether an operation began and ended in an incarnation.
+func (b *bounds) onlyIn(op *porcupine.Operation, incarnation int) bool {
+	return b.p.incarnation(op.Call, false) == incarnation && b.p.incarnation(op.Return, true) == incarnation
+}
+
 // telling is an operation that tells that readers can have everything below a level.
 type telling struct {
 	level int64
@@ -103,13 +108,12 @@ func (b *bounds) latestFirst(incarnation int) {
 	for i := range b.deeds {
 		op := &b.deeds[i]
 		d := op.Input.(*deed)
-		in, sure := b.within(op)
 		switch {
 		case d.kind == Produce && d.shows:
 			if by, ok := b.produces[b.p.at(d.offset, incarnation)]; ok && by == i {
 				tellings = append(tellings, telling{d.offset + int64(len(d.values)), i})
 			}
-		case !sure || in != incarnation:
+		case d.kind != Latest && d.kind != Poll || !b.onlyIn(op, incarnation):
 		case d.kind == Latest:
 			tellings = append(tellings, telling{d.offset, i})
 		case d.kind == Poll:

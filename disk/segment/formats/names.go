@@ -88,9 +88,7 @@ func ParseLog(name string) (base record.Offset, ok bool) {
 	return record.Offset(n), err == nil && n >= 0
 }
 
-func TxnIndexName(base record.Offset) string {
-	return fmt.Sprintf("%020d%s", int64(base), TxnIndexSuffix)
-}
+func TxnIndexName(base record.Offset) string { return segmentFileName(base, TxnIndexSuffix) }
 
 func PartitionMetadata(topic record.UUID) []byte {
 	return []byte("version: 0\ntopic_id: " + topic.String() + "\n")
