@@ -139,6 +139,7 @@ type unplaced struct {
 	partition int32
 	message   Message
 	at        int64
+	flushed   bool // Flush was called while it waited, so it does not wait for linger.ms
 }
 
 // NewProducer gives the client its producer. There is one at most.
@@ -201,7 +202,7 @@ func (p *Producer) Send(c *Client, now int64, id uint64, topicName string, parti
 		if len(t.unplaced) == 0 {
 			p.waiting = append(p.waiting, t)
 		}
-		t.unplaced = append(t.unplaced, unplaced{id, partition, m.clone(), c.now})
+		t.unplaced = append(t.unplaced, unplaced{id, partition, m.clone(), c.now, false})
 		c.run(now)
 		return true, nil
 	}
@@ -256,6 +257,9 @@ func (p *Producer) settled() bool { return p.buffered == 0 && len(p.requests) ==
 // Flush has everything sent that was given so far, whatever linger.ms says.
 func (p *Producer) Flush(c *Client, now int64) {
 	c.now = max(c.now, now)
+	for _, t := range p.waiting {
+		t.unplaced[len(t.unplaced)-1].flushed = true // the earlier ones are placed before it
+	}
 	p.seal()
 	c.run(now)
 }
@@ -296,7 +300,9 @@ func (p *Producer) placeWaiting(c *Client) {
 			size := sizeOf(&u.message)
 			switch {
 			case len(told.partitions) > 0:
-				p.place(c, t, told, u.id, u.partition, &u.message, size)
+				if p.place(c, t, told, u.id, u.partition, &u.message, size); u.flushed {
+					p.seal()
+				}
 			case c.now >= u.at+p.cfg.TopicTimeout || told.code != errcode.None && !Retriable(told.code):
 				err := c.obstacle("Produce", t.name, -1)
 				if err == nil {
