@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"odradek/core/contract"
+	"odradek/sim/mark"
 )
 
 // checkOrigin fails the run if a node treats another node's request as a client's, because client
@@ -14,6 +15,7 @@ func (c *serverConn) checkOrigin(r *contract.Request) {
 		return
 	}
 	if lane, ok := c.ch.End.(*PeerLane); ok && lane.Lane == contract.LaneDeadLetters {
+		c.n.W.Reach(mark.ExemptDeadLetterOrigin)
 		return // as in Kafka, dead letters are ordinary Produce requests
 	}
 	if _, registered := c.n.P.env.Image.Broker(c.ch.From.Cfg.NodeID); registered {

@@ -119,6 +119,10 @@ const (
 	ExemptHistory
 	ExemptRemovedReplica
 	ExemptRestoredReplica
+	ExemptOutdatedReplica
+	ExemptUncreatedPartition
+	ExemptDeadLetterOrigin
+	ExemptDeletedTransaction
 	LoadedCompacted
 	RecordGivenUp
 	HandsCrossed
@@ -287,8 +291,13 @@ var Names = [Kinds]string{
 	ExemptHistory:           "exemption from the history checker: a partition may lose acknowledged records",
 	ExemptRemovedReplica:    "exemption from R1: a reassignment removed a replica of a batch without fsync",
 	ExemptRestoredReplica:   "exemption from M1, R2, R5 and R9: a replica confirmed a batch before it was restored",
-	LoadedCompacted:         "a coordinator loaded a compacted log",
-	RecordGivenUp:           "a transactional producer's record exceeded its delivery timeout",
+
+	ExemptOutdatedReplica:    "exemption from watermark: a restored or wiped replica is not in sync yet",
+	ExemptUncreatedPartition: "exemption from watermark: a full disk had no space to create an empty partition",
+	ExemptDeadLetterOrigin:   "exemption from origin: dead letters count as client traffic",
+	ExemptDeletedTransaction: "exemption from H7: the earlier records of an open transaction were deleted",
+	LoadedCompacted:          "a coordinator loaded a compacted log",
+	RecordGivenUp:            "a transactional producer's record exceeded its delivery timeout",
 	HandsCrossed: "a transaction committed after the consumer offset that it contained had been " +
 		"overwritten or deleted",
 	TxnIDExpired:      "a transactional ID expired",

@@ -284,9 +284,11 @@ func (r *reading) listed(i int, floor record.Offset, call int64, told *kmsg.List
 		// Of a replica whose disk is new, while nobody leads that it could be copied from.
 		code == errcode.KafkaStorageError &&
 			w.Exempt(w.StorageFailedSince(r.c.topic.Name, int32(i), call), mark.ExemptStorageError),
-		code == errcode.KafkaStorageError && w.OutdatedSince(r.c.topic.Name, int32(i), call),
+		code == errcode.KafkaStorageError &&
+			w.Exempt(w.OutdatedSince(r.c.topic.Name, int32(i), call), mark.ExemptOutdatedReplica),
 		// Of a partition that a full disk has no space to create: it has no records yet.
-		code == errcode.KafkaStorageError && w.Findings().WasFull() && max(floor, p.latest) <= 0:
+		code == errcode.KafkaStorageError &&
+			w.Exempt(w.Findings().WasFull() && max(floor, p.latest) <= 0, mark.ExemptUncreatedPartition):
 		return
 	// it is asked again
 	case (code == errcode.NotLeaderOrFollower || code == errcode.UnknownTopicOrPartition ||

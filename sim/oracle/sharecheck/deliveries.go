@@ -100,6 +100,7 @@ func (c *Checker) checkEligible(l *load, offset int64, count int16, wall record.
 		c.broken("H7", p, "node %d delivered offset %d (aborted: %t, in or after an open transaction: %t)", l.node,
 			offset, r.aborted, p.source.unstable(offset))
 	}
+	c.count(g.ReadCommitted && p.source.followsOpen(offset), mark.ExemptDeletedTransaction)
 	used := r.batchStart - l.g.start
 	if g.WindowUnfinished || g.Backoff > 0 {
 		used -= int64(l.g.completed)

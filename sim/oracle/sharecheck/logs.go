@@ -143,6 +143,16 @@ func (s *source) unstable(offset int64) bool {
 	return false
 }
 
+// followsOpen reports whether an open transaction began at or before an offset, even with deleted records.
+func (s *source) followsOpen(offset int64) bool {
+	for _, first := range s.open { // any order: one suffices
+		if first <= offset {
+			return true
+		}
+	}
+	return false
+}
+
 // removable reports whether deletion has removed a record, or compaction may have.
 func (s *source) removable(offset int64) bool {
 	r := &s.records[offset]
