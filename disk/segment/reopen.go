@@ -43,9 +43,10 @@ func (r *recovery) stateBefore() error {
 		return nil
 	}
 	r.from = l.segs[0].base
-	for i := len(l.snapshots) - 1; i >= 0 && l.epochs != nil; i-- {
-		at := l.snapshots[i]
-		if at > l.next || at > l.stateEnd || at <= r.from { // recovery may have written one of what it read, and no file of epochs with it
+	for _, at := range slices.Backward(l.snapshots) {
+		// The snapshot at the first segment has the producers of the deleted ones, and needs no earlier epochs.
+		// Recovery may have written a later snapshot without a file of epochs.
+		if at < r.from || at > r.from && (at > l.next || at > l.stateEnd || l.epochs == nil) {
 			continue
 		}
 		text, err := readSmall(r.dir.fs, l.folder+"/"+formats.SnapshotName(at), false)
