@@ -95,6 +95,9 @@ func (n *Node) observe(ev *contract.Event) {
 	if !w.Cfg.BlackBox {
 		n.Logs.Observe(n.lastStep(), w.Newest)
 	}
+	if !w.Cfg.BlackBox && !n.P.Core.Released() {
+		n.checkTruncations(ev)
+	}
 	if slices.ContainsFunc(n.P.Fx.Stores, func(s contract.Store) bool {
 		return strings.HasPrefix(s.Slot.Name, stream.MetadataName) && strings.HasSuffix(s.Slot.Name, ".checkpoint")
 	}) {

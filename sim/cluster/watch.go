@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/config"
 	"odradek/core/contract"
+	"odradek/core/producer"
 	"odradek/core/stream"
 	"odradek/sim/mark"
 )
@@ -20,6 +21,8 @@ type watched struct {
 	markers    []markerCall
 	scarce     map[stream.DirID]bool // the last free space that the core has received is too little to compact
 	Races      races
+
+	truncated map[stream.ID][]producer.Entry // of each log that is being truncated
 }
 
 // checkReadable: no coordinator says that it cannot read its log. No fault here damages one.
