@@ -133,7 +133,28 @@ func (n *Node) setting(k *Key) Setting {
 	if s.Null {
 		s.Synonyms[0].Unlisted = true
 	}
+	if last := len(s.Synonyms) - 1; nullDefaults[k.Name] && s.Synonyms[last].Name == k.Name {
+		s.Synonyms[last].Unlisted = true
+	}
+	// Kafka marks only the names without a listener prefix as writable, although a change needs the prefix.
+	if base := baseKey(k.Name); base != k.Name {
+		inherited := n.setting(Shown(base)).Synonyms
+		s.Synonyms, s.ReadOnly = append(s.Synonyms[:len(s.Synonyms)-1], inherited...), true
+	} else if IsStoreKey(base) {
+		s.ReadOnly = false
+	}
 	return s
+}
+
+// IdleSettings lists the properties that Kafka changes dynamically, that have no effect here, and that are not set.
+func IdleSettings(node *Node) (out []Setting) {
+	for _, name := range idleKeys {
+		_, given := lookup(node.given, name)
+		if k, acts := Known(name); k != nil && !acts && !given && !node.dynamic.names(name) {
+			out = append(out, node.setting(k))
+		}
+	}
+	return out
 }
 
 func (n *Node) synonyms(k *Key) []Synonym {
@@ -141,7 +162,7 @@ func (n *Node) synonyms(k *Key) []Synonym {
 	if value, ok := n.dynamic.ofBroker(k); ok {
 		out = append(out, Synonym{Name: k.Name, Value: k.Read(value), Source: FromBroker})
 	}
-	if value, ok := acting(n.dynamic.cluster, k); ok {
+	if value, ok := n.dynamic.ofCluster(k); ok {
 		out = append(out, Synonym{Name: k.Name, Value: k.Read(value), Source: FromBrokerDefault})
 	}
 	if value, ok := lookup(n.given, k.Name); ok {

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -40,6 +41,12 @@ func (d *dynamic) equal(other *dynamic) bool {
 	return d.eligible == other.eligible && slices.Equal(d.own, other.own) && slices.Equal(d.cluster, other.cluster)
 }
 
+// ofCluster returns the default for all brokers, if it can act.
+func (d *dynamic) ofCluster(k *Key) (string, bool) {
+	value, ok := acting(d.cluster, k)
+	return value, ok && !IsListenerKey(k.Name)
+}
+
 // ofBroker returns the value that this broker alone has of a key, if it can act.
 func (d *dynamic) ofBroker(k *Key) (string, bool) {
 	if d.eligible && k.Name == MinInsync {
@@ -49,11 +56,11 @@ func (d *dynamic) ofBroker(k *Key) (string, bool) {
 }
 
 // Dynamic reports whether the metadata log may set a key of the node: those that give topics their
-// defaults, those that are read anew while it runs, and what Kafka changes so and has no effect
-// here.
+// defaults, those that are read anew while it runs, those of listeners, and what Kafka changes so
+// and has no effect here.
 func (k *Key) Dynamic() bool {
 	return k.Fixed == "" && (slices.Contains(liveKeys[:], k.Name) || slices.Contains(idleKeys[:], k.Name) ||
-		isTopics(k.Name))
+		isTopics(k.Name) || IsListenerKey(k.Name))
 }
 
 func isTopics(name string) bool {
@@ -74,6 +81,7 @@ func (n *Node) with(d dynamic) *Node {
 	next := *n
 	next.dynamic = d
 	next.relive()
+	next.rereadOthers(&n.dynamic)
 	var err error
 	if next.topicDefaults, err = n.defaultsUnder(&d); err == nil {
 		next.Topic, err = ParseTopic(&next, nil)
@@ -136,7 +144,7 @@ func IgnoredBroker(n *Node, img *image.Image) int {
 	}
 	for _, e := range d.cluster {
 		if k, _ := Known(e.Name); k != nil {
-			if _, acts := acting(d.cluster, k); acts {
+			if _, acts := d.ofCluster(k); acts {
 				ignored--
 			}
 		}
@@ -171,10 +179,15 @@ func CheckBrokerChange(before, after []Entry) error {
 			return fmt.Errorf("Cannot update these configs dynamically: [%s]. This is a topic property; the broker "+
 				"property is %s", e.Key, of)
 		}
+		if slices.Contains(storeKeys, e.Key) {
+			//lint:ignore ST1005 this is Kafka's text
+			return fmt.Errorf("These security configs can be dynamically updated only per-listener using the "+
+				"listener prefix: [%s]", e.Key)
+		}
 		if k == nil || !k.Dynamic() {
 			return fmt.Errorf("Cannot update these configs dynamically: [%s]", e.Key)
 		}
-		if err := k.Check(e.Value); err != nil {
+		if err := cmp.Or(k.Check(e.Value), checkListenerValue(e)); err != nil {
 			return err
 		}
 	}

@@ -62,8 +62,8 @@ func TestKeysOfARunningBroker(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	for key, value := range map[string]string{"num.io.threads": "0", "listeners": "PLAINTEXT://:1",
-		"ssl.client.auth": "none", "sasl.enabled.mechanisms": "PLAIN", "process.roles": "broker", "nobody.knows": "1"} {
+	for key, value := range map[string]string{"num.io.threads": "0", "advertised.listeners": "PLAINTEXT://h:1",
+		"ssl.keystore.location": "/k", "super.users": "User:a", "process.roles": "broker", "nobody.knows": "1"} {
 		if err := set(key, value); err == nil {
 			t.Errorf("%s=%s is taken", key, value)
 		}

@@ -75,7 +75,7 @@ func (v *values) take(entries []Entry, check func(*Key, string) error) error {
 	for _, e := range entries {
 		k, ok := Find(v.table, e.Key)
 		if !ok {
-			return unknownTopicKey(e.Key)
+			return &worded{unknownTopicKey(e.Key), unknownTopicKeyText + e.Key}
 		}
 		if err := check(k, e.Value); err != nil {
 			return &KeyError{e.Key, err}

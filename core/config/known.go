@@ -23,6 +23,9 @@ func Known(name string) (k *Key, acts bool) {
 	if k, ok := ofMechanism(name); ok {
 		return k, true
 	}
+	if k := providerKey(name); k != nil {
+		return k, true
+	}
 	if strings.HasPrefix(name, listenerPrefix) || inList(plugInKeys, name) {
 		return &Key{Name: name, Type: typeBehind(name), Min: math.MinInt64, Max: math.MaxInt64, Doc: inertDoc}, false
 	}
@@ -148,4 +151,12 @@ func Inert(entries []Entry) []string {
 		}
 	}
 	return out
+}
+
+// IsOwnBrokerKey reports whether a broker property exists only in Odradek. Kafka defines the two properties of its
+// authorizer outside the broker's list.
+func IsOwnBrokerKey(name string) bool {
+	_, ours := Find(NodeKeys, name)
+	_, kafkas := inertKeys[name]
+	return ours && !kafkas && name != superUsersKey && name != "allow.everyone.if.no.acl.found"
 }

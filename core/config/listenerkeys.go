@@ -115,10 +115,10 @@ func Variable(key string) string {
 }
 
 // ofListeners reports whether a key acts on listeners, which look at its value when they are
-// opened.
+// opened. The keys of config providers also count: only the host reads them.
 func ofListeners(name string) bool {
 	_, ok := ofMechanism(name)
-	return ok || strings.HasPrefix(name, listenerPrefix)
+	return ok || strings.HasPrefix(name, listenerPrefix) || isProviderKey(name)
 }
 
 // ofMechanism reports whether a key is one that holds for a mechanism at every listener, such as

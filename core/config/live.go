@@ -1,6 +1,10 @@
 package config
 
-import "slices"
+import (
+	"cmp"
+	"math"
+	"slices"
+)
 
 // liveKeys are read anew while a node runs: see live.
 var liveKeys = [...]string{
@@ -8,8 +12,16 @@ var liveKeys = [...]string{
 	"max.connection.creation.rate", "max.connections", "max.connections.per.ip", "producer.id.expiration.ms",
 	CordonedLogDirs, LeaderThrottledRate, FollowerThrottledRate, AlterLogDirsRate,
 	"group.share.assignment.interval.ms", "errors.deadletterqueue.auto.create.topics.enable",
-	"errors.deadletterqueue.topic.name.prefix",
+	"errors.deadletterqueue.topic.name.prefix", PerIPOverrides, verificationKey, consumerAssignKey,
 }
+
+// PerIPOverrides is the property that sets Node.PerIP.
+const PerIPOverrides = "max.connections.per.ip.overrides"
+
+const (
+	verificationKey   = "transaction.partition.verification.enable"
+	consumerAssignKey = "group.consumer.assignment.interval.ms"
+)
 
 // idleKeys are those of Kafka's that it changes while it runs, and that have no effect here. None
 // of them protects anything.
@@ -59,6 +71,28 @@ func (n *Node) relive() {
 	if !slices.ContainsFunc(liveKeys[:], n.dynamic.names) {
 		return
 	}
+	v := n.liveValues()
+	n.Live = readLive(&v)
+}
+
+// rereadOthers updates the dynamic settings that are not part of Live. previous is what the metadata log held before.
+func (n *Node) rereadOthers(previous *dynamic) {
+	others := []string{PerIPOverrides, verificationKey, consumerAssignKey}
+	if slices.ContainsFunc(others, n.dynamic.names) || slices.ContainsFunc(others, previous.names) {
+		v := n.liveValues()
+		n.VerifiesTransactions = v.flag(verificationKey)
+		n.Groups.ConsumerAssignMs = int32(v.long(consumerAssignKey))
+		if limits, err := parseHostLimits(v.text(PerIPOverrides)); err == nil {
+			n.PerIP = limits
+		}
+	}
+	if n.MaxConnectionsPerIP == 0 && len(n.PerIP) == 0 { // no client could connect to revert it
+		n.MaxConnectionsPerIP = cmp.Or(n.ownLive.MaxConnectionsPerIP, math.MaxInt32)
+	}
+}
+
+// liveValues returns the effective value of each key in liveKeys.
+func (n *Node) liveValues() values {
 	v := values{NodeKeys, make(map[string]string, len(liveKeys)+1)}
 	for _, name := range append(liveKeys[:], "log.cleaner.enable") {
 		k, _ := Find(NodeKeys, name)
@@ -73,8 +107,5 @@ func (n *Node) relive() {
 			v.set[name] = k.Read(value)
 		}
 	}
-	n.Live = readLive(&v)
-	if n.MaxConnectionsPerIP == 0 && len(n.PerIP) == 0 { // nobody would get in to take it back
-		n.MaxConnectionsPerIP = n.ownLive.MaxConnectionsPerIP
-	}
+	return v
 }

@@ -24,6 +24,9 @@ func (n *Node) Overrides() (out []Override) {
 			continue
 		}
 		static := &s.Synonyms[given]
+		if static.Name != s.Key.Name && IsListenerKey(s.Key.Name) { // it still applies to other listeners
+			continue
+		}
 		o := Override{Key: s.Key.Name, StaticKey: static.Name, Static: static.acting(), Dynamic: stored.acting()}
 		if stored.Source == FromBroker {
 			o.Broker = strconv.Itoa(int(n.NodeID))

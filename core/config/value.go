@@ -60,7 +60,8 @@ func (k *Key) Check(value string) error {
 		return k.checkDecimal(value)
 	case Bool:
 		if value != "true" && value != "false" {
-			return fmt.Errorf("%s must be true or false, not %q", k.Name, value)
+			return k.invalid(value, "Expected value to be either true or false",
+				fmt.Errorf("%s must be true or false, not %q", k.Name, value))
 		}
 	case Int, Long, Short:
 		return k.checkWhole(value)
@@ -93,7 +94,8 @@ func (k *Key) checkWhole(value string) error {
 		return fmt.Errorf("%s must be -1 or between 1 and %d, not 0", k.Name, k.Max)
 	}
 	if n < k.Min || n > k.Max {
-		return fmt.Errorf("%s must be between %d and %d, not %d", k.Name, k.Min, k.Max, n)
+		return k.invalid(value, boundText(n < k.Min, k.Min, k.Max),
+			fmt.Errorf("%s must be between %d and %d, not %d", k.Name, k.Min, k.Max, n))
 	}
 	return nil
 }
@@ -101,10 +103,11 @@ func (k *Key) checkWhole(value string) error {
 func (k *Key) checkDecimal(value string) error {
 	n, ok := parseDecimal(value)
 	if !ok {
-		return fmt.Errorf("%s must be a number, not %q", k.Name, value)
+		return k.invalid(value, "Not a number of type DOUBLE", fmt.Errorf("%s must be a number, not %q", k.Name, value))
 	}
 	if k.Type == Double && !n.fraction() {
-		return fmt.Errorf("%s must be a number from 0 to 1, not %q", k.Name, value)
+		return k.invalid(value, boundText(strings.HasPrefix(value, "-"), 0, 1),
+			fmt.Errorf("%s must be a number from 0 to 1, not %q", k.Name, value))
 	}
 	return nil
 }
@@ -128,6 +131,6 @@ func (k *Key) oneOf(value string) error {
 	if k.Valid == nil || slices.Contains(k.Valid, value) || k.AnyCase && slices.Contains(k.Valid, strings.ToLower(value)) {
 		return nil
 	}
-	return fmt.Errorf("%s must be one of %s, not %q", k.Name, strings.TrimPrefix(strings.Join(k.Valid, ", "), ", "),
-		value)
+	return k.invalid(value, k.choicesText(), fmt.Errorf("%s must be one of %s, not %q", k.Name,
+		strings.TrimPrefix(strings.Join(k.Valid, ", "), ", "), value))
 }

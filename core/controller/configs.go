@@ -70,12 +70,7 @@ func (s *State) AlterConfigs(img *image.Image, req *kmsg.AlterConfigsRequest) ([
 		asked := &req.Resources[i]
 		out := kmsg.NewAlterConfigsResponseResource()
 		out.ResourceType, out.ResourceName = asked.ResourceType, asked.ResourceName
-		changes := whole(asked.Configs)
-		for _, e := range img.Config(image.ResourceType(asked.ResourceType), asked.ResourceName) {
-			if !slices.ContainsFunc(changes, func(c change) bool { return c.name == e.Name }) {
-				changes = append(changes, change{e.Name, kmsg.IncrementalAlterConfigOpDelete, nil})
-			}
-		}
+		changes := replacing(img, asked)
 		made, problem := s.alter(img, resource{asked.ResourceType, asked.ResourceName}, seen, changes, len(records))
 		if problem != nil {
 			out.ErrorCode, out.ErrorMessage = int16(problem.Code), &problem.Message
@@ -85,6 +80,17 @@ func (s *State) AlterConfigs(img *image.Image, req *kmsg.AlterConfigsRequest) ([
 		response.Resources = append(response.Resources, out)
 	}
 	return s.harden(img, s.settleConfigs(img, records)), response
+}
+
+// replacing returns the changes of the older request, which deletes every config that it does not name.
+func replacing(img *image.Image, asked *kmsg.AlterConfigsRequestResource) []change {
+	changes := whole(asked.Configs)
+	for _, e := range img.Config(image.ResourceType(asked.ResourceType), asked.ResourceName) {
+		if !slices.ContainsFunc(changes, func(c change) bool { return c.name == e.Name }) {
+			changes = append(changes, change{e.Name, kmsg.IncrementalAlterConfigOpDelete, nil})
+		}
+	}
+	return changes
 }
 
 // incremental are the changes that a request names.
@@ -148,13 +154,7 @@ func (s *State) alter(img *image.Image, of resource, seen map[resource]int, chan
 		return nil, problem(errcode.InvalidTopicException, "%v", err)
 	}
 	if of.kind == kmsg.ConfigResourceTypeBroker {
-		// Kafka's broker answers so too: INVALID_CONFIG would be better, and clients know this one (KAFKA-13609).
-		if err := config.CheckBrokerChange(before, after); err != nil {
-			return nil, problem(errcode.InvalidRequest, "%v", err)
-		}
-		if p := checkMinInsync(img, of.name, before, changes); p != nil {
-			return nil, p
-		}
+		return records, checkBrokerConfigs(img, of.name, before, after, changes)
 	} else if of.kind == kmsg.ConfigResourceTypeClientMetrics {
 		return records, checkSubscription(img, before, after, len(seen))
 	} else if of.kind == kmsg.ConfigResourceTypeGroupConfig {
@@ -162,7 +162,7 @@ func (s *State) alter(img *image.Image, of resource, seen map[resource]int, chan
 			return nil, problem(errcode.InvalidConfig, "%v", err)
 		}
 	} else if err := config.CheckTopicChange(s.Config, before, after); err != nil {
-		return nil, problem(errcode.InvalidConfig, "%v", err)
+		return nil, problem(errcode.InvalidConfig, "%s", config.KafkaText(err))
 	} else if p := checkValidationSupport(img, before, after); p != nil {
 		return nil, p
 	}
@@ -245,6 +245,10 @@ func (s *State) valueAfter(of resource, c change, old string, had bool) (*string
 				op = "SUBTRACT"
 			}
 			return nil, problem(errcode.InvalidConfig, "Can't %s to key %s because its type is not LIST.", op, c.name)
+		}
+		if !had && config.IsListenerKey(c.name) && of.name != strconv.Itoa(int(s.Self)) {
+			return nil, problem(errcode.InvalidRequest, "only the broker knows its static value of %s: send the "+
+				"request to that broker, or set the complete value", c.name)
 		}
 		if !had {
 			old = s.byDefault(of, k)

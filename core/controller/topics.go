@@ -119,18 +119,17 @@ func (s *State) createTopic(img *image.Image, t *kmsg.CreateTopicsRequestTopic, 
 	case factor <= 0:
 		return nil, problem(errcode.InvalidReplicationFactor, "the replication factor must be positive, not %d", factor)
 	case already+int(partitions)+len(t.Configs)+1 > MaxRecords:
-		return nil, problem(errcode.PolicyViolation,
-			"a request can create at most %d partitions: split it into smaller requests", MaxRecords-1)
+		return nil, problem(errcode.PolicyViolation, config.TooManyPartitions)
 	}
 	entries := make([]config.Entry, 0, len(t.Configs))
 	for _, kv := range t.Configs {
 		if kv.Value == nil {
-			return nil, problem(errcode.InvalidConfig, "the topic config %s has a null value", kv.Name)
+			return nil, problem(errcode.InvalidConfig, "Null value not supported for topic configs: %s", kv.Name)
 		}
 		entries = append(entries, config.Entry{Key: kv.Name, Value: *kv.Value})
 	}
 	if err := config.CheckTopic(s.Config, entries); err != nil {
-		return nil, problem(errcode.InvalidConfig, "%v", err)
+		return nil, problem(errcode.InvalidConfig, "%s", config.KafkaText(err))
 	}
 	if p := checkValidationSupport(img, nil, entries); p != nil {
 		return nil, p

@@ -53,7 +53,7 @@ func (v *View) settings(asked *kmsg.DescribeConfigsRequestResource) ([]config.Se
 		if why := v.notSelf(name); why != "" {
 			return nil, errcode.InvalidRequest, why
 		}
-		return config.NodeSettings(v.Config), errcode.None, ""
+		return append(config.NodeSettings(v.Config), config.IdleSettings(v.Config)...), errcode.None, ""
 	case kmsg.ConfigResourceTypeBrokerLogger:
 		if why := v.notSelf(name); why != "" {
 			return nil, errcode.InvalidRequest, why

@@ -227,12 +227,11 @@ func (v *View) endpoint(b *image.Broker, at api.Reached) (host string, port int3
 // certifiedName is the name that a listener with TLS was told to listen at: clients hold what they
 // are told against the certificate, which seldom has addresses. It is empty for other listeners.
 func (v *View) certifiedName(listener string) string {
-	for _, l := range v.Config.Listeners {
-		if _, err := netip.ParseAddr(l.Host); l.Name == listener && err != nil && v.Config.Protocol(listener).TLS() {
-			return l.Host
-		}
+	host := v.Config.TLSHost(listener)
+	if _, err := netip.ParseAddr(host); err == nil {
+		return ""
 	}
-	return ""
+	return host
 }
 
 // split takes host:port apart.

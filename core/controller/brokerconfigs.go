@@ -1,0 +1,140 @@
+package controller
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/config"
+	"odradek/core/errcode"
+	"odradek/core/image"
+	"odradek/core/record"
+)
+
+// appliesListenerConfigs is the feature in the registration of a node that applies dynamic listener properties and
+// keeps their passwords out of its log. It is never finalized.
+const appliesListenerConfigs = "odradek.listener.configs"
+
+func listenerConfigsFeature() image.FeatureRange {
+	return image.FeatureRange{Name: appliesListenerConfigs, Max: 1}
+}
+
+// checkBrokerConfigs validates the new configs of one broker, or of all if name is empty.
+func checkBrokerConfigs(img *image.Image, name string, before, after []config.Entry, changes []change) *Problem {
+	// INVALID_CONFIG would fit better, but Kafka returns this code and clients expect it (KAFKA-13609).
+	if err := cmp.Or(config.CheckBrokerChange(before, after), config.CheckBrokerScope(name, before, after)); err != nil {
+		return problem(errcode.InvalidRequest, "%s", config.KafkaText(err))
+	}
+	for _, e := range config.ListenerEntries(after) {
+		if slices.Contains(before, e) {
+			continue
+		}
+		for _, id := range earlierReleases(img) {
+			if strconv.Itoa(int(id)) == name {
+				return problem(errcode.InvalidRequest, "cannot set %s, because node %d runs an earlier release "+
+					"that would ignore it: upgrade that node first", e.Key, id)
+			}
+			if config.Secret(e.Key) {
+				return problem(errcode.InvalidRequest, "cannot set %s, because node %d runs an earlier release "+
+					"that would log its value: upgrade that node, or unregister it if it was removed", e.Key, id)
+			}
+		}
+	}
+	return checkMinInsync(img, name, before, changes)
+}
+
+// earlierReleases returns the registered nodes of Odradek that lack appliesListenerConfigs.
+func earlierReleases(img *image.Image) (ids []record.NodeID) {
+	has := func(features []image.FeatureRange, name string) bool {
+		return slices.ContainsFunc(features, func(f image.FeatureRange) bool { return f.Name == name })
+	}
+	for b := range img.Brokers() {
+		if b.Ours() && !has(b.Features, appliesListenerConfigs) {
+			ids = append(ids, b.ID)
+		}
+	}
+	for c := range img.Controllers() {
+		// Kafka's controllers register streams.version, which no earlier controller of Odradek does.
+		_, isBroker := img.Broker(c.ControllerID)
+		if !isBroker && !has(c.Features, appliesListenerConfigs) && !has(c.Features, "streams.version") {
+			ids = append(ids, c.ControllerID)
+		}
+	}
+	return ids
+}
+
+// Proposal is a change to broker properties that only the addressed node can validate, because it needs that node's
+// files, sockets or name resolution.
+type Proposal struct {
+	Resource string         // the node's ID, or empty for the cluster default
+	After    []config.Entry // all dynamic properties of the resource after the change
+	Keys     []string       // the properties that the request names
+	Problem  *Problem       // why the controller would reject the change
+}
+
+// Proposals returns the resources of an AlterConfigs or IncrementalAlterConfigs request that the node with the static
+// configuration cfg must validate. It replaces their list operations with the resulting values, because the
+// controller does not know this node's static values.
+//
+// It skips malformed resources. Authorization lets those pass, so that they get Kafka's error codes.
+func Proposals(cfg *config.Node, img *image.Image, body kmsg.Request) (out []Proposal) {
+	s, seen := &State{Config: cfg, Self: cfg.NodeID}, map[resource]int{}
+	switch req := body.(type) {
+	case *kmsg.IncrementalAlterConfigsRequest:
+		for _, r := range req.Resources {
+			seen[resource{r.ResourceType, r.ResourceName}]++
+		}
+		for _, r := range req.Resources {
+			p, ok := s.propose(img, resource{r.ResourceType, r.ResourceName}, seen, incremental(r.Configs))
+			if !ok {
+				continue
+			}
+			out = append(out, p)
+			for i, c := range r.Configs {
+				if value, set := find(p.After, c.Name); set && config.IsListenerKey(c.Name) {
+					r.Configs[i].Op, r.Configs[i].Value = kmsg.IncrementalAlterConfigOpSet, &value
+				}
+			}
+		}
+	case *kmsg.AlterConfigsRequest:
+		for _, r := range req.Resources {
+			seen[resource{r.ResourceType, r.ResourceName}]++
+		}
+		for _, r := range req.Resources {
+			if p, ok := s.propose(img, resource{r.ResourceType, r.ResourceName}, seen, replacing(img, &r)); ok {
+				out = append(out, p)
+			}
+		}
+	}
+	return out
+}
+
+func (s *State) propose(img *image.Image, of resource, seen map[resource]int, changes []change) (p Proposal, ok bool) {
+	if of.kind != kmsg.ConfigResourceTypeBroker || of.name != "" && of.name != strconv.Itoa(int(s.Self)) ||
+		seen[of] > 1 || checkChanges(changes) != nil {
+		return p, false
+	}
+	for _, c := range changes {
+		p.Keys = append(p.Keys, c.name)
+		ok = ok || config.IsListenerKey(c.name) || c.name == config.PerIPOverrides
+	}
+	if !ok {
+		return p, false
+	}
+	var records []image.Record
+	p.Resource = of.name
+	if records, p.Problem = s.alter(img, of, seen, changes, 0); p.Problem != nil {
+		return p, true
+	}
+	p.After = config.Entries(img, image.ResourceBroker, of.name)
+	for _, r := range records {
+		c := r.(*image.ConfigRecord)
+		p.After = slices.DeleteFunc(p.After, func(e config.Entry) bool { return e.Key == c.Name })
+		if c.Value != nil {
+			p.After = append(p.After, config.Entry{Key: c.Name, Value: *c.Value})
+		}
+	}
+	return p, true
+}
