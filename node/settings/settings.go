@@ -78,6 +78,9 @@ func Gather(s Sources) (*Settings, error) {
 		}
 	}
 	out.addJaasFile()
+	if err := out.resolveReferences(s.Environ); err != nil {
+		return nil, err
+	}
 	return out, nil
 }
 
