@@ -69,6 +69,14 @@ func (a *assessment) truncations() {
 	}
 }
 
+func (a *assessment) dynamicConfigs() {
+	for _, t := range a.unapplied {
+		if t != nil {
+			a.tell(*t)
+		}
+	}
+}
+
 func (a *assessment) fenced(id int32) bool {
 	return slices.ContainsFunc(a.Brokers, func(b clientlib.Registered) bool { return b.ID == id && b.Fenced })
 }

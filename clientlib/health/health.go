@@ -123,6 +123,7 @@ type State struct {
 	QuorumDenied error // the principal may not describe the quorum
 
 	truncated map[int32]evidence.Truncations // by broker
+	unapplied []*Trouble                     // of brokers that cannot apply their dynamic configuration; may contain nil
 	shares    []clientlib.ShareDetail        // sorted by group
 }
 
@@ -133,6 +134,7 @@ func (s *State) Assess() *Report {
 	a.brokers()
 	a.directories()
 	a.truncations()
+	a.dynamicConfigs()
 	a.permissions()
 	a.partitions()
 	a.followers()

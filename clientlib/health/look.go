@@ -15,6 +15,7 @@ import (
 	"odradek/clientlib/proto"
 	"odradek/core/errcode"
 	"odradek/core/evidence"
+	"odradek/node/runtime/trouble"
 )
 
 // Looker is how a cluster is looked at. Everything is asked for at the same time, so that several
@@ -139,13 +140,18 @@ func (l *Looker) registered(ctx context.Context, s *State) {
 func (l *Looker) directories(ctx context.Context, s *State) map[string]bool {
 	dirs, errs := make([][]clientlib.LogDir, len(s.Cluster.Brokers)), make([]error, len(s.Cluster.Brokers))
 	truncated := make([]evidence.Truncations, len(s.Cluster.Brokers))
+	s.unapplied = make([]*Trouble, len(s.Cluster.Brokers))
 	var asking sync.WaitGroup
 	var throttled atomic.Bool
 	for i := range s.Cluster.Brokers {
 		asking.Go(func() {
 			ctx, cancel := context.WithTimeout(ctx, l.Patience)
 			defer cancel()
-			dirs[i], truncated[i], errs[i] = l.dirsOf(ctx, s.Cluster.Brokers[i].ID)
+			var resp *kmsg.DescribeLogDirsResponse
+			if dirs[i], resp, errs[i] = l.dirsOf(ctx, s.Cluster.Brokers[i].ID); errs[i] == nil {
+				truncated[i] = evidence.TruncationsIn(resp)
+				s.unapplied[i] = trouble.ConfigFailureIn(resp, s.Cluster.Brokers[i].ID)
+			}
 			if errs[i] == nil && (&moves.Mover{Admin: l.Client.Admin()}).HasThrottle(ctx, s.Cluster.Brokers[i].ID) {
 				throttled.Store(true)
 			}
@@ -173,19 +179,20 @@ func (l *Looker) directories(ctx context.Context, s *State) map[string]bool {
 
 // dirsOf describes a broker's log directories, without the replicas in them where nobody wants to
 // know: there may be many thousands.
-func (l *Looker) dirsOf(ctx context.Context, broker int32) (out []clientlib.LogDir, t evidence.Truncations, err error) {
+func (l *Looker) dirsOf(ctx context.Context, broker int32) ([]clientlib.LogDir, *kmsg.DescribeLogDirsResponse, error) {
 	req := kmsg.NewPtrDescribeLogDirsRequest()
 	if !l.Hidden {
 		req.Topics = []kmsg.DescribeLogDirsRequestTopic{} // nil would be all
 	}
 	answer, err := l.Client.Do(ctx, clientlib.Operation{Request: req, Target: proto.Broker(broker)})
 	if err != nil {
-		return nil, t, err
+		return nil, nil, err
 	}
 	resp := answer.(*kmsg.DescribeLogDirsResponse)
 	if code := errcode.Code(resp.ErrorCode); code != errcode.None {
-		return nil, t, &proto.Error{Op: "DescribeLogDirs", Partition: -1, Code: code}
+		return nil, nil, &proto.Error{Op: "DescribeLogDirs", Partition: -1, Code: code}
 	}
+	var out []clientlib.LogDir
 	for _, d := range resp.Dirs {
 		dir := clientlib.LogDir{Broker: broker, Path: d.Dir, TotalBytes: d.TotalBytes, FreeBytes: d.UsableBytes,
 			Cordoned: d.IsCordoned}
@@ -197,7 +204,7 @@ func (l *Looker) dirsOf(ctx context.Context, broker int32) (out []clientlib.LogD
 		}
 		out = append(out, dir)
 	}
-	return out, evidence.TruncationsIn(resp), nil
+	return out, resp, nil
 }
 
 // unseen counts topics that this user may not describe: brokers list what they store to whoever may

@@ -77,10 +77,8 @@ func usable(old, next *pair) error {
 	if next.leaf == nil {
 		return nil
 	}
-	if now := time.Now(); now.After(next.leaf.NotAfter) {
-		return fmt.Errorf("the certificate expired on %s", next.leaf.NotAfter.Format(time.RFC3339))
-	} else if now.Before(next.leaf.NotBefore) {
-		return fmt.Errorf("the certificate is not valid before %s", next.leaf.NotBefore.Format(time.RFC3339))
+	if err := checkValidity(next.leaf); err != nil {
+		return err
 	}
 	if old.vouches() == nil {
 		if err := next.vouches(); err != nil {
@@ -91,18 +89,33 @@ func usable(old, next *pair) error {
 	return nil
 }
 
+func checkValidity(leaf *x509.Certificate) error {
+	if now := time.Now(); now.After(leaf.NotAfter) {
+		return fmt.Errorf("the certificate expired on %s", leaf.NotAfter.Format(time.RFC3339))
+	} else if now.Before(leaf.NotBefore) {
+		return fmt.Errorf("the certificate is not valid before %s", leaf.NotBefore.Format(time.RFC3339))
+	}
+	return nil
+}
+
 // vouches reports why our own trust store would refuse our own certificate.
 func (p *pair) vouches() error {
 	if p.leaf == nil || p.client.RootCAs == nil {
 		return nil
 	}
+	return p.trustedBy(p.client.RootCAs)
+}
+
+// trustedBy verifies our own certificate. If roots is nil, it uses the system's CAs.
+func (p *pair) trustedBy(roots *x509.CertPool) error {
 	between := x509.NewCertPool()
 	for _, raw := range p.client.Certificates[0].Certificate[1:] {
 		if c, err := x509.ParseCertificate(raw); err == nil {
 			between.AddCert(c)
 		}
 	}
-	_, err := p.leaf.Verify(x509.VerifyOptions{Roots: p.client.RootCAs, Intermediates: between, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
+	_, err := p.leaf.Verify(x509.VerifyOptions{Roots: roots, Intermediates: between,
+		KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
 	return err
 }
 

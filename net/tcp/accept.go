@@ -105,7 +105,7 @@ func (s *Server) take(l listener, nc net.Conn) {
 	if s.overRate(l, nc, p) {
 		return
 	}
-	by := s.cfg.Security[l.name]
+	by := l.by
 	k, err := s.admit(p)
 	switch {
 	case err != nil:
@@ -125,7 +125,7 @@ func (s *Server) take(l listener, nc net.Conn) {
 		s.conns.Done()
 	}
 	_ = nc.Close()
-	if errors.Is(err, errStopping) {
+	if errors.Is(err, errStopping) || errors.Is(err, errListenerRemoved) {
 		return // a shutdown closes every other connection without a warning too
 	}
 	s.lines.write(slog.LevelWarn, k, "connection refused: "+err.Error(), "peer", nc.RemoteAddr().String(), "listener", l.name)
@@ -185,11 +185,14 @@ func (s *Server) isStopping() bool {
 }
 
 // enter makes a connection known that has its place.
-func (s *Server) enter(c *conn) error {
+func (s *Server) enter(l listener, c *conn) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.isStopping() {
 		return errStopping
+	}
+	if l.removed.Load() {
+		return errListenerRemoved
 	}
 	s.byID[c.id] = c
 	return nil

@@ -80,13 +80,12 @@ type socket interface {
 
 // newConn makes a connection for a client that has its place. nc says where it comes from. The
 // socket that open returns is released in the end, also after an error.
-func (s *Server) newConn(listener string, p place, nc net.Conn, user access.Principal,
+func (s *Server) newConn(l listener, p place, nc net.Conn, user access.Principal,
 	open func(*conn) socket) (*conn, error) {
-	frames := s.broker.Frames()
+	frames, listener, by := s.broker.Frames(), l.name, l.by
 	id, peer := contract.ConnID(s.lastID.Add(1)), nc.RemoteAddr().String()
 	info := wire.Info{Conn: id, Subject: access.Subject{Principal: user, Host: access.Host(peer), Listener: listener}, Address: nc.LocalAddr().String(), Peer: peer,
 		Control: slices.Contains(s.cfg.Controllers, listener)}
-	by := s.cfg.Security[listener]
 	if by != nil && by.Logins != nil {
 		info.Logins, info.Random, info.Now, info.Wall = by.Logins, newRandom(), now, wall
 	}
@@ -97,7 +96,7 @@ func (s *Server) newConn(listener string, p place, nc net.Conn, user access.Prin
 	c.heard.Store(clock(time.Now()))
 	s.lines.log.Debug("connection-opened", "peer", peer, "listener", listener)
 	c.awaitLogin()
-	if err := s.enter(c); err != nil {
+	if err := s.enter(l, c); err != nil {
 		if c.login != nil {
 			c.login.Stop()
 		}

@@ -47,7 +47,7 @@ func (s *Server) refuseHandshake(l listener, nc net.Conn, p place, err error) {
 	if errors.Is(err, io.EOF) || errors.Is(err, net.ErrClosed) { // who goes without a word has only looked
 		return
 	}
-	if errors.Is(err, errStopping) {
+	if errors.Is(err, errStopping) || errors.Is(err, errListenerRemoved) {
 		return // the client did nothing wrong
 	}
 	cause, hint := secure.Reason(err)

@@ -14,3 +14,10 @@ func (s *Server) Limit(most, perIP, rate int) {
 	defer s.mu.Unlock()
 	s.cfg.MaxConnections, s.cfg.MaxConnectionsPerIP, s.pace.rate = most, perIP, rate
 }
+
+// LimitAddresses replaces Config.PerIP. Open connections stay.
+func (s *Server) LimitAddresses(perIP map[string]int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.cfg.PerIP = perIP
+}

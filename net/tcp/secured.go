@@ -55,7 +55,7 @@ func (s *Server) secure(l listener, nc net.Conn, p place, by *Security) error {
 	theirs, err := t.open()
 	var c *conn
 	if err == nil {
-		if c, err = s.newConn(l.name, p, nc, user, polledAt(theirs)); err != nil {
+		if c, err = s.newConn(l, p, nc, user, polledAt(theirs)); err != nil {
 			_ = t.ours.Close()
 		}
 	}

@@ -120,6 +120,8 @@ type Server struct {
 type listener struct {
 	name string
 	net.Listener
+	by      *Security // nil: plain
+	removed *atomic.Bool
 }
 
 // ParseListener splits NAME://host:port.
@@ -170,7 +172,7 @@ func (s *Server) bind(texts []string) (bound []listener, err error) {
 			closeAll(bound)
 			return nil, fmt.Errorf("listener %s: %w", text, err)
 		}
-		bound = append(bound, listener{name, l})
+		bound = append(bound, listener{name, l, s.cfg.Security[name], new(atomic.Bool)})
 	}
 	return bound, nil
 }
@@ -181,6 +183,11 @@ func (s *Server) Add(texts []string) error {
 	if err != nil {
 		return err
 	}
+	return s.adopt(bound)
+}
+
+// adopt accepts connections on listeners that are bound.
+func (s *Server) adopt(bound []listener) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	select {

@@ -62,7 +62,7 @@ func (s *Server) serveStream(l listener, p place, st *streamed, user access.Prin
 			_ = t.SetWriteBuffer(s.cfg.SendBuffer)
 		}
 	}
-	_, err := s.newConn(l.name, p, st.under, user, func(c *conn) socket { st.c = c; return st })
+	_, err := s.newConn(l, p, st.under, user, func(c *conn) socket { st.c = c; return st })
 	if err == nil {
 		go st.read()
 	}

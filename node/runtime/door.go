@@ -33,13 +33,13 @@ func (n *Node) OwnDoor() (d Door, ok bool) {
 	if d, ok = n.door(n.cfg.InterBroker); !ok {
 		return d, false
 	}
-	if d.Login = atOwnAddress(n.guard.own[n.cfg.InterBroker], d.Address); d.Login == nil {
+	if d.Login = atOwnAddress(n.guard.own(n.cfg.InterBroker), d.Address); d.Login == nil {
 		d.Login = n.guard.alone
 	}
 	if n.cfg.Protocol(n.cfg.InterBroker).SASL() && d.Login == nil {
 		return d, false
 	}
-	if by := n.guard.listeners[n.cfg.InterBroker]; by != nil && by.TLS != nil {
+	if by := n.guard.listeners()[n.cfg.InterBroker]; by != nil && by.TLS != nil {
 		plain := d.Dial
 		d.Dial = func(ctx context.Context, address string) (net.Conn, error) {
 			return n.overTLS(ctx, address, plain, by.TLS.Client(""))
@@ -54,12 +54,14 @@ func (n *Node) UsersDoor() (d Door, ok bool) {
 		switch p := n.cfg.Protocol(l.Name); {
 		case p.SASL():
 			return 0
-		case n.guard.wantsCertificates(l.Name):
+		case n.guard.listeners()[l.Name].wantsCertificates():
 			return 2
 		}
 		return 1
 	}
-	listeners := slices.Clone(n.cfg.Listeners)
+	listeners := slices.DeleteFunc(slices.Clone(n.cfg.Listeners), func(l config.Listener) bool {
+		return n.guard.listeners()[l.Name] == nil // removed dynamically
+	})
 	slices.SortStableFunc(listeners, func(a, b config.Listener) int { return rank(a) - rank(b) })
 	if len(listeners) == 0 {
 		return d, false
@@ -88,7 +90,7 @@ func (n *Node) usersDoor(name string) (d Door, ok bool) {
 	if d, ok = n.door(name); !ok {
 		return d, false
 	}
-	by := n.guard.listeners[name]
+	by := n.guard.listeners()[name]
 	if by != nil && by.Logins != nil && n.cfg.Protocol(name).SASL() {
 		d.Mechanisms, d.Issuer = by.Logins.Mechanisms, by.Logins.Issuer
 	}
@@ -105,11 +107,12 @@ func (n *Node) usersDoor(name string) (d Door, ok bool) {
 
 // door finds where a listener is bound. This node's advertised address may not lead back to it, as behind a container's port: it is dialled where it is bound.
 func (n *Node) door(listener string) (Door, bool) {
-	i := slices.IndexFunc(n.Endpoints(), func(e tcp.Endpoint) bool { return e.Listener == listener })
+	endpoints := n.Endpoints()
+	i := slices.IndexFunc(endpoints, func(e tcp.Endpoint) bool { return e.Listener == listener })
 	if i < 0 {
 		return Door{}, false
 	}
-	bound := n.Endpoints()[i].Addr.String()
+	bound := endpoints[i].Addr.String()
 	if host, port, err := net.SplitHostPort(bound); err == nil && net.ParseIP(host).IsUnspecified() {
 		bound = net.JoinHostPort("127.0.0.1", port)
 	}
@@ -146,7 +149,7 @@ func (n *Node) overTLS(ctx context.Context, address string, dial func(context.Co
 	vouched, anyName := by.VerifyConnection, by.InsecureSkipVerify
 	by.InsecureSkipVerify = true // verified below
 	by.VerifyConnection = func(state tls.ConnectionState) error {
-		for _, l := range n.guard.listeners {
+		for _, l := range n.guard.listeners() {
 			if l.TLS != nil && l.TLS.Leaf() != nil && bytes.Equal(l.TLS.Leaf().Raw, state.PeerCertificates[0].Raw) {
 				return nil
 			}

@@ -2,37 +2,31 @@ package runtime
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"odradek/core/access"
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/security"
-	"odradek/net/oauth"
-	"odradek/net/sasl"
-	"odradek/net/secure"
-	"odradek/net/tcp"
 )
 
 // guard is what protects connections, by the names of listeners: of those that come, and of those that this node makes to the listener of that name of others.
 type guard struct {
-	log       *slog.Logger
-	listeners map[string]*tcp.Security
-	own       map[string]*security.Credentials // with which this node logs in to others
-	alone     *security.Credentials            // aloneLogin
-	rights    *access.Settings                 // nil: everybody may do everything
-	issuers   []*oauth.Keys                    // of the listeners that take tokens
-	warned    sync.Map                         // listener → days ahead of which its owner was told last
-	keytabs   sync.Map                         // listener → *kerberos.Acceptor
-	visitors  visitors
+	log      *slog.Logger
+	current  atomic.Pointer[map[string]*protection] // by listener; replaced as a whole
+	alone    *security.Credentials                  // aloneLogin
+	rights   *access.Settings                       // nil: everybody may do everything
+	warned   sync.Map                               // listener → days ahead of which its owner was told last
+	visitors visitors
 }
 
-// read reads what the configuration says of each listener, and the files that it names.
+// read reads what the configuration says of each listener, and the files that it names. A listener with unusable
+// files is left broken: see checkStaticListeners.
 func (g *guard) read(cfg *config.Node, entries []config.Entry, log *slog.Logger) error {
-	g.log, g.listeners, g.own = log, map[string]*tcp.Security{}, map[string]*security.Credentials{}
+	g.log = log
 	listeners, err := security.Read(cfg, entries)
 	if err != nil {
 		return err
@@ -43,44 +37,19 @@ func (g *guard) read(cfg *config.Node, entries []config.Entry, log *slog.Logger)
 		log.Warn("a key of security does not do what it says", "key", note.Key, "reason", note.Why)
 	}
 	for _, l := range listeners {
-		by := &tcp.Security{Names: l.TLS.Names, Logins: l.Logins, RefusedAfter: time.Duration(cfg.RefusedLoginMs) * time.Millisecond}
-		g.own[l.Name] = l.Own
-		if err := g.readProviders(l); err != nil {
-			return fmt.Errorf("listener %s: %w", l.Name, err)
+		p, err := g.protect(cfg, cfg.ListenerSpec(l.Name, nil), l)
+		if err == nil && p.TLS != nil {
+			g.warnOfCertificate(l.Name, p.TLS)
 		}
-		if l.Protocol.TLS() {
-			if by.TLS, err = secure.Read(&l.TLS); err != nil {
-				return fmt.Errorf("listener %s: %w", l.Name, err)
-			}
-			if problem := secure.Problem(by.TLS.Leaf()); problem != nil {
-				log.Warn("other nodes may refuse this one", "listener", l.Name, "reason", problem.Error())
-			}
-		}
-		g.listeners[l.Name] = by
+		g.set(l.Name, p)
 	}
 	return g.knowsItself(cfg)
 }
 
-// readProviders sees to the tokens that a listener takes, and to those that this node shows at others'.
-// No provider is asked yet: a node starts without.
-func (g *guard) readProviders(l *security.Listener) error {
-	if l.Logins != nil && l.Logins.Issuer != nil {
-		keys, err := oauth.NewKeys(l.Logins.Issuer, g.log.With("listener", l.Name))
-		if err != nil {
-			return err
-		}
-		l.Logins.Verify, g.issuers = keys.Verify, append(g.issuers, keys)
-	}
-	if err := g.readKeytab(l); err != nil {
-		return err
-	}
-	return sasl.Equip(l.Own)
-}
-
 // getKeys keeps the keys of identity providers current until the context ends.
 func (g *guard) getKeys(ctx context.Context) {
-	for _, keys := range g.issuers {
-		go keys.Run(ctx)
+	for _, p := range g.sorted() {
+		p.refreshKeys(ctx)
 	}
 }
 
@@ -95,8 +64,8 @@ func listenerOf(cfg *config.Node, lane contract.Lane) string {
 // renewEvery is how often files of certificates are looked at. Who swaps a symbolic link, as Kubernetes does, is seen by that too.
 const renewEvery = 30 * time.Second
 
-// watch reads certificates anew when their files change.
-func (g *guard) watch(ctx context.Context) {
+// watch calls renew periodically, and warns of certificates that expire soon.
+func (g *guard) watch(ctx context.Context, renew func()) {
 	tick := time.NewTicker(renewEvery)
 	defer tick.Stop()
 	for {
@@ -105,14 +74,14 @@ func (g *guard) watch(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
-			g.renew()
+			renew()
 		}
 	}
 }
 
 func (g *guard) renew() {
 	g.reloadKeytabs()
-	for name, by := range g.listeners { // any order: each by itself
+	for name, by := range g.listeners() { // any order: each by itself
 		if by.TLS != nil {
 			by.TLS.Renew(g.log, name)
 		}
@@ -120,11 +89,15 @@ func (g *guard) renew() {
 }
 
 // RenewCertificates reads the files of certificates anew now, if they have changed.
-func (n *Node) RenewCertificates() { n.guard.renew() }
+// It also retries dynamic properties that could not be applied.
+func (n *Node) RenewCertificates() {
+	n.guard.renew()
+	n.dynamic.retry()
+}
 
 // warnOfEnds tells when a certificate ends soon: a month, a week and a day ahead.
 func (g *guard) warnOfEnds() {
-	for name, by := range g.listeners { // any order: each by itself
+	for name, by := range g.listeners() { // any order: each by itself
 		if by.TLS == nil || by.TLS.Leaf() == nil {
 			continue
 		}
@@ -146,7 +119,7 @@ func (g *guard) warnOfEnds() {
 // that vouches for it.
 func (n *Node) CertificateEnds() map[string]time.Time {
 	ends := map[string]time.Time{}
-	for name, by := range n.guard.listeners {
+	for name, by := range n.guard.listeners() {
 		if by.TLS != nil && by.TLS.Leaf() != nil {
 			ends[name], _ = by.TLS.Ends()
 		}

@@ -100,7 +100,7 @@ func (n *Node) Troubles() (list []string) {
 func (n *Node) Assess() (list []trouble.Trouble) {
 	_, behind := n.behind()
 	for _, t := range []*trouble.Trouble{n.uncontrolled(), n.standsStill(), n.cannotVote(), n.fenced(), behind,
-		n.keepsCommitted()} {
+		n.keepsCommitted(), n.dynamic.failure.Load()} {
 		if t != nil {
 			list = append(list, *t)
 		}

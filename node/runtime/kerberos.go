@@ -6,27 +6,29 @@ import (
 )
 
 // readKeytab prepares a listener for GSSAPI, if it enables that mechanism.
-func (g *guard) readKeytab(l *security.Listener) error {
+func readKeytab(l *security.Listener) (*kerberos.Acceptor, error) {
 	if l.Logins == nil || l.Logins.Kerberos == nil {
-		return nil
+		return nil, nil
 	}
 	acceptor, err := kerberos.NewAcceptor(l.Logins.Kerberos)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	l.Logins.Accept = acceptor.Accept
-	g.keytabs.Store(l.Name, acceptor)
 	if l.Own != nil && l.Own.Kerberos != nil {
 		l.Own.User, err = acceptor.OwnUser()
 	}
-	return err
+	return acceptor, err
 }
 
 // reloadKeytabs makes the listeners forget keys that were removed. A new key is found with its first ticket.
 func (g *guard) reloadKeytabs() {
-	for listener, acceptor := range g.keytabs.Range {
-		if err := acceptor.(*kerberos.Acceptor).Reload(); err != nil {
-			g.log.Warn("keytab-unreadable", "listener", listener, "reason", err.Error())
+	for _, p := range g.sorted() {
+		if p.keytab == nil {
+			continue
+		}
+		if err := p.keytab.Reload(); err != nil {
+			g.log.Warn("keytab-unreadable", "listener", p.spec.Name, "reason", err.Error())
 		}
 	}
 }

@@ -20,8 +20,9 @@ import (
 // node that does; before that they are refused, and ask another one.
 func (n *Node) listen(sockets int) (err error) {
 	var controllers []string
+	secured := map[string]*tcp.Security{}
 	for _, l := range n.cfg.Controllers {
-		controllers = append(controllers, l.Name)
+		controllers, secured[l.Name] = append(controllers, l.Name), n.guard.listeners()[l.Name].Security
 	}
 	inside := controllers
 	if len(n.cfg.Listeners) > 1 { // the only one is the clients', too
@@ -32,7 +33,7 @@ func (n *Node) listen(sockets int) (err error) {
 		MaxConnections: n.cfg.MaxConnections, MaxConnectionsPerIP: perAddress(n.cfg), PerIP: n.perIP,
 		MaxSockets: sockets, CreationRate: n.cfg.ConnectionRate,
 		SetupMax: time.Duration(n.cfg.Timeouts.Setup.MaxMs) * time.Millisecond,
-		Idle:     time.Duration(min(n.cfg.MaxIdleMs, maxIdleMs)) * time.Millisecond, Security: n.guard.listeners,
+		Idle:     time.Duration(min(n.cfg.MaxIdleMs, maxIdleMs)) * time.Millisecond, Security: secured,
 		Bind: n.around.Bind, Quotas: n, Log: n.log, RequestLevel: n.levels.Of(loglevel.Request)}, n)
 	return unbound(err)
 }
@@ -102,7 +103,7 @@ func resolve(limits []config.HostLimit) (map[string]int, error) {
 	return out, nil
 }
 
-// limit has the server take as many connections as the metadata log says by now.
+// limit has the server take as many connections as the metadata log says by now, and schedules the other changes.
 func (n *Node) limit(img *image.Image) {
 	next := n.acting.At(img)
 	if next == n.acting {
@@ -110,6 +111,7 @@ func (n *Node) limit(img *image.Image) {
 	}
 	n.acting = next
 	n.server.Limit(next.MaxConnections, perAddress(next), next.ConnectionRate)
+	n.dynamic.request()
 }
 
 // perAddress is how many connections an address may have that has no limit of its own. 0 lets in

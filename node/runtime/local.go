@@ -1,8 +1,6 @@
 package runtime
 
 import (
-	"strconv"
-
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/contract"
@@ -26,16 +24,13 @@ func (n *Node) Telemetry() *telemetry.Receiver { return n.telemetry }
 func (n *Node) serveLocally(r *contract.Request, from wire.Client) (kmsg.Response, request.After) {
 	switch req := r.Body.(type) {
 	case *kmsg.DescribeConfigsRequest:
-		return nil, func(resp kmsg.Response) { n.levels.Describe(req, resp.(*kmsg.DescribeConfigsResponse)) }
+		return nil, n.describeConfigs(req, from)
 	case *kmsg.IncrementalAlterConfigsRequest:
-		results := n.levels.Alter(req, strconv.Itoa(int(n.cfg.NodeID)), n.log)
-		if len(results) > 0 && len(req.Resources) == 0 { // this must work without a controller
-			return &kmsg.IncrementalAlterConfigsResponse{Version: req.Version, Resources: results}, nil
-		}
-		return nil, func(body kmsg.Response) {
-			resp := body.(*kmsg.IncrementalAlterConfigsResponse)
-			resp.Resources = append(resp.Resources, results...)
-		}
+		return n.alterIncrementally(req)
+	case *kmsg.AlterConfigsRequest:
+		return n.alter(req)
+	case *kmsg.DescribeLogDirsRequest:
+		return nil, n.describeLogDirs()
 	}
 	return n.telemetry.Serve(n.Image(), r, from)
 }

@@ -17,19 +17,18 @@ func (g *guard) knowsItself(cfg *config.Node) error {
 	if g.rights == nil {
 		return nil
 	}
-	if slices.Contains(g.rights.SuperUsers, access.Anonymous()) {
-		for _, l := range slices.Concat(cfg.Listeners, cfg.Controllers) {
-			if p := cfg.Protocol(l.Name); !loopback(l.Host) && !p.SASL() && !g.wantsCertificates(l.Name) {
-				return &config.KeyError{Key: "super.users", Err: fmt.Errorf("super.users includes User:ANONYMOUS, "+
-					"and listener %s accepts remote connections without authentication, so anyone could act as an "+
-					"administrator; enable authentication or remove User:ANONYMOUS", l.Name)}
-			}
+	for _, p := range g.sorted() {
+		if err := g.checkAnonymous(p); err != nil {
+			return err
 		}
 	}
 	if cfg.Alone() && len(cfg.Controllers) == 0 {
 		return nil
 	}
 	for _, name := range []string{cfg.ControllersListener(), cfg.InterBroker} {
+		if p := g.listeners()[name]; p != nil && p.broken != nil {
+			continue
+		}
 		who, err := g.self(name)
 		if err != nil || name == "" {
 			return err
@@ -56,15 +55,21 @@ func (g *guard) knowsItself(cfg *config.Node) error {
 	return nil
 }
 
-func (g *guard) wantsCertificates(listener string) bool {
-	by := g.listeners[listener]
-	return by != nil && by.TLS != nil && by.TLS.Server().ClientAuth == tls.RequireAndVerifyClientCert
+// checkAnonymous rejects a listener that would make every remote client a super user.
+func (g *guard) checkAnonymous(p *protection) error {
+	if g.rights == nil || !slices.Contains(g.rights.SuperUsers, access.Anonymous()) || !p.remote() ||
+		p.spec.Protocol.SASL() || p.wantsCertificates() {
+		return nil
+	}
+	return &config.KeyError{Key: "super.users", Err: fmt.Errorf("super.users includes User:ANONYMOUS, "+
+		"and listener %s accepts remote connections without authentication, so anyone could act as an "+
+		"administrator; enable authentication or remove User:ANONYMOUS", p.spec.Name)}
 }
 
 // self is who this node is at a listener of others.
 func (g *guard) self(listener string) (access.Principal, error) {
-	by := g.listeners[listener]
-	switch own := g.own[listener]; {
+	by := g.listeners()[listener]
+	switch own := g.own(listener); {
 	case by == nil:
 		return access.Anonymous(), nil
 	case own != nil:

@@ -1,24 +1,21 @@
 package runtime
 
 import (
-	"slices"
 	"strings"
 
-	"odradek/core/config"
 	"odradek/core/image"
 	"odradek/core/security"
 )
 
 // tellOpen warns of what protects less than its owner may think: listeners that strangers reach without a login, passwords that go over the wire as they are, and logins
 // that nobody has.
-func (g *guard) tellOpen(cfg *config.Node, img *image.Image) {
+func (g *guard) tellOpen(listeners []*protection, img *image.Image) {
 	var open, bare, nobody []string
-	for _, l := range slices.Concat(cfg.Listeners, cfg.Controllers) {
-		p, by := cfg.Protocol(l.Name), g.listeners[l.Name]
-		outside := !loopback(l.Host)
+	for _, by := range listeners {
+		l, p, outside := by.spec, by.spec.Protocol, by.remote()
 		switch {
 		case !p.SASL():
-			if outside && !g.wantsCertificates(l.Name) {
+			if outside && !by.wantsCertificates() {
 				open = append(open, l.Name)
 			}
 			continue

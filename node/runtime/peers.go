@@ -128,7 +128,7 @@ func (n *Node) newLane(id laneID) *peerLane {
 		Frames:    frames,
 		Dial:      n.around.Dial,
 		Protect:   n.protect(id.lane),
-		Login:     n.guard.own[listenerOf(n.cfg, id.lane)],
+		Login:     n.guard.own(listenerOf(n.cfg, id.lane)),
 		Now:       func() contract.Instant { return n.now().Mono },
 		Answer:    n.answered,
 		Changed:   func(up bool, addr, reason string) { n.laneChanged(id, l, up, addr, reason) },
@@ -157,10 +157,12 @@ func (n *Node) protect(lane contract.Lane) func(tcp.DialFunc) tcp.DialFunc {
 	name := listenerOf(n.cfg, lane)
 	return func(plain tcp.DialFunc) tcp.DialFunc {
 		dial := plain
-		if by := n.guard.listeners[name]; by != nil && by.TLS != nil {
+		if by := n.guard.listeners()[name]; by != nil && by.broken != nil {
+			return func(context.Context, string) (net.Conn, error) { return nil, by.broken }
+		} else if by != nil && by.TLS != nil {
 			dial = func(ctx context.Context, addr string) (net.Conn, error) { return by.TLS.Dial(ctx, addr, plain) }
 		}
-		return sasl.Before(n.guard.own[name], dial)
+		return sasl.Before(n.guard.own(name), dial)
 	}
 }
 

@@ -1,6 +1,7 @@
 package runtime
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -36,6 +37,7 @@ func entriesOf(o Options) []config.Entry {
 func (n *Node) validate(o Options) (*contract.Boot, []error) {
 	given := entriesOf(o)
 	errSecurity := n.guard.read(n.cfg, given, n.log)
+	errSecurity = cmp.Or(n.checkStaticListeners(o.FS), errSecurity, n.dynamic.init(n, given))
 	var errHosts error
 	n.perIP, errHosts = resolve(n.cfg.PerIP)
 	boot, errDirs := n.identifyDirs(o, config.Hide(given))

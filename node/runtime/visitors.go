@@ -72,8 +72,11 @@ func (n *Node) ACLs() *access.Rules {
 // bearer returns whose a token is.
 func (n *Node) bearer(token security.Secret) (user string, err error) {
 	err = errors.New("invalid token")
-	for _, keys := range n.guard.issuers {
-		if user, _, err = keys.Verify(token); err == nil {
+	for _, p := range n.guard.sorted() {
+		if p.issuer == nil {
+			continue
+		}
+		if user, _, err = p.issuer.Verify(token); err == nil {
 			break
 		}
 	}
@@ -81,7 +84,7 @@ func (n *Node) bearer(token security.Secret) (user string, err error) {
 }
 
 func (n *Node) knows(user string, password security.Secret) bool {
-	for _, by := range n.guard.listeners { // any order: one is enough
+	for _, by := range n.guard.listeners() { // any order: one is enough
 		if by.Logins != nil && by.Logins.Fits(user, password) {
 			return true
 		}
