@@ -150,7 +150,8 @@ func (n *Node) setting(k *Key) Setting {
 func IdleSettings(node *Node) (out []Setting) {
 	for _, name := range idleKeys {
 		_, given := lookup(node.given, name)
-		if k, acts := Known(name); k != nil && !acts && !given && !node.dynamic.names(name) {
+		internal := strings.HasSuffix(name, ".assignor.offload.enable") // Kafka does not list these
+		if k, acts := Known(name); k != nil && !acts && !given && !internal && !node.dynamic.names(name) {
 			out = append(out, node.setting(k))
 		}
 	}

@@ -13,14 +13,6 @@ import (
 	"odradek/core/record"
 )
 
-// appliesListenerConfigs is the feature in the registration of a node that applies dynamic listener properties and
-// keeps their passwords out of its log. It is never finalized.
-const appliesListenerConfigs = "odradek.listener.configs"
-
-func listenerConfigsFeature() image.FeatureRange {
-	return image.FeatureRange{Name: appliesListenerConfigs, Max: 1}
-}
-
 // checkBrokerConfigs validates the new configs of one broker, or of all if name is empty.
 func checkBrokerConfigs(img *image.Image, name string, before, after []config.Entry, changes []change) *Problem {
 	// INVALID_CONFIG would fit better, but Kafka returns this code and clients expect it (KAFKA-13609).
@@ -45,21 +37,26 @@ func checkBrokerConfigs(img *image.Image, name string, before, after []config.En
 	return checkMinInsync(img, name, before, changes)
 }
 
-// earlierReleases returns the registered nodes of Odradek that lack appliesListenerConfigs.
+// releaseFeatures tell this release from earlier ones, which ignore dynamic listener properties and log their values.
+var releaseFeatures = []string{image.ShareVersion, "streams.version"}
+
+// earlierReleases returns the registered nodes of Odradek that lack one of releaseFeatures. A broker shows a feature
+// by its marker. A controller registers only what it implements, and so do Kafka's.
 func earlierReleases(img *image.Image) (ids []record.NodeID) {
-	has := func(features []image.FeatureRange, name string) bool {
-		return slices.ContainsFunc(features, func(f image.FeatureRange) bool { return f.Name == name })
-	}
-	for b := range img.Brokers() {
-		if b.Ours() && !has(b.Features, appliesListenerConfigs) {
-			ids = append(ids, b.ID)
+	for _, feature := range releaseFeatures {
+		if !image.HasMarker(feature) {
+			continue
 		}
-	}
-	for c := range img.Controllers() {
-		// Kafka's controllers register streams.version, which no earlier controller of Odradek does.
-		_, isBroker := img.Broker(c.ControllerID)
-		if !isBroker && !has(c.Features, appliesListenerConfigs) && !has(c.Features, "streams.version") {
-			ids = append(ids, c.ControllerID)
+		for b := range img.Brokers() {
+			if b.LacksMarker(feature, 1) {
+				ids = append(ids, b.ID)
+			}
+		}
+		for c := range img.Controllers() {
+			has := slices.ContainsFunc(c.Features, func(f image.FeatureRange) bool { return f.Name == feature })
+			if _, isBroker := img.Broker(c.ControllerID); !isBroker && !has {
+				ids = append(ids, c.ControllerID)
+			}
 		}
 	}
 	return ids

@@ -11,7 +11,7 @@ import (
 
 func TestListenerConfigsInMixedClusters(t *testing.T) {
 	const location, password = "listener.name.a.ssl.keystore.location", "listener.name.a.ssl.keystore.password"
-	ours, kafkas := image.FeatureRange{Name: image.FlushesEach}, image.FeatureRange{Name: "streams.version", Max: 1}
+	ours := image.FeatureRange{Name: image.FlushesEach}
 	broker := func(features ...image.FeatureRange) image.Record {
 		return &image.RegisterBrokerRecord{BrokerID: 2, BrokerEpoch: 2, Features: features}
 	}
@@ -25,11 +25,10 @@ func TestListenerConfigsInMixedClusters(t *testing.T) {
 		{broker(ours), "1", location, ""},
 		{broker(ours), "1", password, "node 2 runs an earlier release that would log"},
 		{broker(ours), "2", location, "node 2 runs an earlier release that would ignore"},
-		{broker(ours, listenerConfigsFeature()), "1", password, ""},
-		{broker(kafkas), "2", password, ""},
+		{broker(append(image.Markers(), ours)...), "1", password, ""},
+		{broker(), "2", password, ""}, // Apache Kafka
 		{controller(), "1", password, "node 2 runs an earlier release that would log"},
-		{controller(listenerConfigsFeature()), "1", password, ""},
-		{controller(kafkas), "1", password, ""},
+		{controller(image.Supported()...), "1", password, ""},
 	} {
 		img := replay(t, brokers(t, 1), []image.Record{c.other})
 		records, resp := state(t).IncrementalAlterConfigs(img,
