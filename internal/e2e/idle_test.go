@@ -1,0 +1,39 @@
+package e2e
+
+import (
+	"regexp"
+	"runtime"
+	"strconv"
+	"testing"
+)
+
+// Every command and every node runs all package initializers. Their allocations stand in for their time, which a busy
+// machine cannot measure. To find the cause of a failure, run GODEBUG=inittrace=1 odradek version.
+func TestInitializersStaySmall(t *testing.T) {
+	t.Parallel()
+	const maxBytes, maxAllocations = 4_200_000, 42_000
+	out, err := ownCommand(t, "GODEBUG=inittrace=1").command(t, "version").CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	var bytes, allocations int
+	for _, m := range regexp.MustCompile(`(?m)^init .* (\d+) bytes, (\d+) allocs`).FindAllSubmatch(out, -1) {
+		size, _ := strconv.Atoi(string(m[1]))
+		count, _ := strconv.Atoi(string(m[2]))
+		bytes, allocations = bytes+size, allocations+count
+	}
+	t.Logf("the initializers allocate %d bytes in %d objects", bytes, allocations)
+	if allocations == 0 || bytes > maxBytes || allocations > maxAllocations {
+		t.Errorf("the limits are %d bytes and %d objects", maxBytes, maxAllocations)
+	}
+}
+
+func TestIdleMemory(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("reads /proc")
+	}
+	t.Parallel()
+	n := start(t)
+	until(t, "the idle node has less than 30 MB of resident memory", func() bool { return n.memory() < 30e6 })
+	t.Logf("%d bytes are resident", n.memory())
+}

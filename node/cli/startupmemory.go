@@ -1,0 +1,14 @@
+package cli
+
+import (
+	"runtime/debug"
+
+	"odradek/node/system"
+)
+
+// releaseStartupMemory gives back what only package initializers and recovery needed. An idle node allocates so
+// little that it would otherwise keep their garbage for minutes.
+func releaseStartupMemory() {
+	debug.FreeOSMemory()
+	system.ReleaseStartupPages()
+}
