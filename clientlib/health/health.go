@@ -123,7 +123,7 @@ type State struct {
 	QuorumDenied error // the principal may not describe the quorum
 
 	truncated map[int32]evidence.Truncations // by broker
-	unapplied []*Trouble                     // of brokers that cannot apply their dynamic configuration; may contain nil
+	unapplied []*Trouble                     // by position in Cluster.Brokers; nil if all is applied
 	shares    []clientlib.ShareDetail        // sorted by group
 }
 

@@ -44,9 +44,9 @@ func TestSettingsOutsideLiveFollowTheMetadata(t *testing.T) {
 	if changed.Groups.ConsumerAssignMs != 9 || changed.VerifiesTransactions || changed.PerIP[0] != (HostLimit{"b", 2}) {
 		t.Errorf("changed: %d, %v, %v", changed.Groups.ConsumerAssignMs, changed.VerifiesTransactions, changed.PerIP)
 	}
-	reverted := changed.with(dynamic{})
-	if reverted.Groups.ConsumerAssignMs != 7 || !reverted.VerifiesTransactions || !slices.Equal(reverted.PerIP, n.PerIP) {
-		t.Errorf("reverted: %d, %v, %v", reverted.Groups.ConsumerAssignMs, reverted.VerifiesTransactions, reverted.PerIP)
+	back := changed.with(dynamic{})
+	if back.Groups.ConsumerAssignMs != 7 || !back.VerifiesTransactions || !slices.Equal(back.PerIP, n.PerIP) {
+		t.Errorf("reverted: %d, %v, %v", back.Groups.ConsumerAssignMs, back.VerifiesTransactions, back.PerIP)
 	}
 }
 

@@ -16,7 +16,8 @@ import (
 // checkBrokerConfigs validates the new configs of one broker, or of all if name is empty.
 func checkBrokerConfigs(img *image.Image, name string, before, after []config.Entry, changes []change) *Problem {
 	// INVALID_CONFIG would fit better, but Kafka returns this code and clients expect it (KAFKA-13609).
-	if err := cmp.Or(config.CheckBrokerChange(before, after), config.CheckBrokerScope(name, before, after)); err != nil {
+	err := cmp.Or(config.CheckBrokerChange(before, after), config.CheckBrokerScope(name, before, after))
+	if err != nil {
 		return problem(errcode.InvalidRequest, "%s", config.KafkaText(err))
 	}
 	for _, e := range config.ListenerEntries(after) {

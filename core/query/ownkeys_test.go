@@ -20,7 +20,8 @@ func TestOwnKeysAreListedOnRequest(t *testing.T) {
 		software string
 		names    []string
 		listed   bool
-	}{{"apache-kafka-java", nil, false}, {"apache-kafka-java", []string{own, "node.id"}, true}, {"odradek", nil, true}} {
+	}{{"apache-kafka-java", nil, false}, {"apache-kafka-java", []string{own, "node.id"}, true},
+		{"odradek", nil, true}} {
 		req := &kmsg.DescribeConfigsRequest{Resources: []kmsg.DescribeConfigsRequestResource{
 			{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: "1", ConfigNames: c.names}}}
 		resp := DescribeConfigs(&View{Self: 1, Config: cfg, Image: image.Empty()}, req)

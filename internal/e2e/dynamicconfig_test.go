@@ -112,7 +112,8 @@ func TestOutsideJavaDynamicListeners(t *testing.T) {
 	until(t, "EXTERNAL has the new certificate", func() bool { return presents(external, secured, renewed) })
 	load.advance(t)
 	configs.expect(t, broker+"--alter --add-config listeners=["+listeners+",ADDED://"+added+"],"+
-		"listener.security.protocol.map=["+protocols+",ADDED:SSL],"+store("added", password), "", 0, "Completed updating")
+		"listener.security.protocol.map=["+protocols+",ADDED:SSL],"+store("added", password),
+		"", 0, "Completed updating")
 	until(t, "ADDED has the new certificate", func() bool { return presents(added, secured, renewed) })
 	load.advance(t)
 	if dropped := load.disconnects.Load(); dropped > 0 {
