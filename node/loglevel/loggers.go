@@ -39,10 +39,11 @@ var names = [count]string{
 	Config:     "odradek.config kafka.server.KafkaConfig",
 	Controller: "odradek.controller kafka.controller org.apache.kafka.controller kafka.server.ControllerServer",
 	Group:      "odradek.group kafka.coordinator.group org.apache.kafka.coordinator.group",
-	Network:    "odradek.network kafka.network kafka.network.SocketServer org.apache.kafka.common.network.Selector",
-	Node:       "odradek.node kafka.server.BrokerServer",
-	Quorum:     "odradek.quorum org.apache.kafka.raft",
-	Registry:   "odradek.registry",
+	Network: "odradek.network kafka.network kafka.network.SocketServer org.apache.kafka.common.network.Selector " +
+		"org.apache.kafka.server.quota.ClientQuotaManager$ThrottledChannelReaper",
+	Node:     "odradek.node kafka.server.BrokerServer",
+	Quorum:   "odradek.quorum org.apache.kafka.raft",
+	Registry: "odradek.registry",
 	Replica: "odradek.replica state.change.logger kafka.server.ReplicaManager kafka.cluster.Partition " +
 		"kafka.cluster.Replica",
 	Request:     "odradek.request kafka.request.logger kafka.server.KafkaApis kafka.server.KafkaRequestHandler",
