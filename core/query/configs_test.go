@@ -50,7 +50,7 @@ func TestDescribeConfigs(t *testing.T) {
 		t.Errorf("no name is every name; %d configs", len(all.Configs))
 	}
 	for _, c := range describe(v, kmsg.ConfigResourceTypeBroker, "1").Configs {
-		if c.Name == "listeners" && (!c.ReadOnly || c.Source != kmsg.ConfigSourceDefaultConfig) || c.Name == "log.segment.bytes" && *c.Value != "2097152" {
+		if c.Name == "advertised.listeners" && (!c.ReadOnly || c.Source != kmsg.ConfigSourceDefaultConfig) || c.Name == "log.segment.bytes" && *c.Value != "2097152" {
 			t.Errorf("%+v", c)
 		}
 	}
