@@ -38,8 +38,6 @@ import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.storage.internals.log.LogConfig;
-import org.apache.kafka.storage.internals.log.LogManager;
-import org.apache.kafka.storage.internals.log.ProducerStateManagerConfig;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 import scala.Option;
 
@@ -97,13 +95,6 @@ public final class DynamicConfigs {
             }
         }
         return new LogConfig(values, overridden);
-    }
-
-    /** Replaces LogManager.producerStateManagerConfig. */
-    public static ProducerStateManagerConfig of(LogManager logs) throws Exception {
-        KafkaConfig config = of(owner(logs.liveLogDirs().iterator().next()));
-        return new ProducerStateManagerConfig(config.getInt("producer.id.expiration.ms"),
-            config.getBoolean("transaction.partition.verification.enable"));
     }
 
     /** Replaces DynamicBrokerConfig.reconfigurables: one acceptor for each listener that the node has open. */

@@ -16,7 +16,7 @@ final class PrepareConfigs {
 
     private static final String CONFIG_COMMAND = "org.apache.kafka.tools.ConfigCommandIntegrationTest";
     private static final Set<String> DIVERTED = Set.of("KafkaBroker.config", "UnifiedLog.config",
-        "LogManager.producerStateManagerConfig", "DynamicBrokerConfig.reconfigurables");
+        "DynamicBrokerConfig.reconfigurables");
 
     private PrepareConfigs() { }
 
