@@ -1,10 +1,10 @@
 package reconfiguretest
 
 import (
-	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -20,11 +20,8 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/health"
 	"odradek/clientlib/proto"
-	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/security"
-	"odradek/disk/vfs"
-	"odradek/disk/vfs/osfs"
 	"odradek/internal/testcerts"
 	"odradek/internal/testcluster"
 	"odradek/node/freeport"
@@ -45,7 +42,7 @@ type broker struct {
 	listeners                      string // the static property
 	static                         []string
 	log                            testcluster.Output
-	node                           *runtime.Node
+	node                           *testcluster.LocalNode
 	client                         *clientlib.Client
 }
 
@@ -69,23 +66,30 @@ func newBroker(t *testing.T, static ...string) *broker {
 	return b
 }
 
+// startAttempt lets a test see why a node did not start.
+type startAttempt struct {
+	*testing.T
+	err error
+}
+
+func (a *startAttempt) Fatal(args ...any) { a.err = errors.New(fmt.Sprint(args...)) }
+
 func (b *broker) start() (err error) {
-	o := runtime.Options{FS: []vfs.FS{osfs.New(b.dir)}, Paths: []string{b.dir},
-		Log: slog.New(slog.NewTextHandler(&b.log, nil))}
-	for _, setting := range b.static {
-		key, value, _ := strings.Cut(setting, "=")
-		o.Config = append(o.Config, contract.KeyValue{Key: key, Value: value})
+	attempt := &startAttempt{T: b.t}
+	nodes := testcluster.InProcess(attempt, testcluster.Config{Dir: b.dir, Settings: b.static},
+		func(_ int, o *runtime.Options) { o.Log = slog.New(slog.NewTextHandler(&b.log, nil)) })
+	if attempt.err != nil {
+		return attempt.err
 	}
-	if b.node, err = runtime.Start(b.t.Context(), o); err == nil {
-		b.client, err = clientlib.New(clientlib.Config{Bootstrap: b.admin})
-	}
+	b.node = nodes.Node(1)
+	b.client, err = clientlib.New(clientlib.Config{Bootstrap: b.admin})
 	return err
 }
 
 func (b *broker) stop() {
 	if b.node != nil {
 		b.client.Close()
-		if err := b.node.Stop(context.Background()); err != nil {
+		if err := b.node.Stop(); err != nil {
 			b.t.Error(err)
 		}
 		b.node = nil
