@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/image"
@@ -71,6 +72,9 @@ func (c *Core) noteConfigs(old *image.Image, changed []metadata.ConfigResource) 
 		var set, removed []string
 		for _, e := range after {
 			if !slices.Contains(before, e) {
+				if r.Kind == image.ResourceBroker && config.Secret(e.Name) {
+					e.Value = config.Hidden
+				}
 				set = append(set, e.Name+"="+e.Value)
 			}
 		}

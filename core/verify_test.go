@@ -407,7 +407,9 @@ func TestUnknownTopicBeforeCoordinator(t *testing.T) {
 // partition knows the later epoch.
 func TestReplacedProducerCommitsOffsets(t *testing.T) {
 	x := newTransactor(t)
-	x.core.Config.VerifiesTransactions = false
+	x.ask(&kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
+		ResourceType: kmsg.ConfigResourceTypeBroker, Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{
+			Name: "transaction.partition.verification.enable", Value: new("false")}}}}})
 	x.ask(&kmsg.AddOffsetsToTxnRequest{Version: 3, TransactionalID: "t", ProducerID: x.pid, ProducerEpoch: 0,
 		Group: "g"})
 	commit := func(epoch int16) errcode.Code {

@@ -1,10 +1,12 @@
 package proto
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
 
+	"odradek/core/config"
 	"odradek/core/errcode"
 )
 
@@ -53,8 +55,8 @@ func (e *Error) Error() string {
 	if p, denied := e.MissingPermission(); denied {
 		b.WriteString(": you need an ACL that allows " + p.String())
 	}
-	if e.Hint != "" {
-		b.WriteString(": " + e.Hint)
+	if hint := cmp.Or(e.Hint, config.Advice(e.Message)); hint != "" {
+		b.WriteString(": " + hint)
 	}
 	return b.String()
 }

@@ -49,8 +49,9 @@ var NodeKeys = []Key{
 			"as long as the connection."},
 	{Name: "connections.max.idle.ms", Type: Long, Default: "600000", Min: math.MinInt64, Not0: true, Max: math.MaxInt64,
 		Doc: "Time in milliseconds after which the broker closes an idle connection. -1 keeps idle connections open."},
-	{Name: "config.providers", Type: List, Fixed: "Odradek does not substitute variables in configuration values",
-		Doc: "Providers that resolve variables in configuration values. Not supported."},
+	{Name: "config.providers", Type: List,
+		Doc: "Names of the config providers that resolve references such as ${file:/etc/secrets:password} in " +
+			"configuration values. Each name needs config.providers.NAME.class."},
 	{Name: "controller.listener.names", Type: List,
 		Doc: "Names of the listeners that controllers use. Other nodes connect to the first one. A single-node " +
 			"cluster does not need a controller listener."},
@@ -518,6 +519,10 @@ var NodeKeys = []Key{
 	{Name: "socket.send.buffer.bytes", Type: Int, Default: "-1", Min: -1, Max: math.MaxInt32,
 		Doc: "Size in bytes of the socket send buffer (SO_SNDBUF) of client connections. -1 uses the operating " +
 			"system's default."},
+	{Name: "ssl.allow.dn.changes", Type: Bool, Default: "false",
+		Doc: "Whether a dynamic keystore change can change the subject of a listener's certificate."},
+	{Name: "ssl.allow.san.changes", Type: Bool, Default: "false",
+		Doc: "Whether a dynamic keystore change can remove subject alternative names from a listener's certificate."},
 	{Name: "ssl.cipher.suites", Type: List,
 		Doc: "Names of the enabled TLS 1.2 cipher suites. If empty, a secure default set applies. The TLS 1.3 cipher " +
 			"suites are always enabled."},

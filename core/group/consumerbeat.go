@@ -431,9 +431,12 @@ func (cg *consumerGroup) subscribed() (names []string) {
 // retarget has the partitions assigned anew if the epoch has risen since. Where many join a large group one after the other, that would cost more than they bring: there it is done once for all who
 // have come meanwhile.
 func (s *Shard) retarget(in *coordinator.In, g *group, out *coordinator.Out) {
-	cg := g.consumer
+	cg, assignMs := g.consumer, s.config.ConsumerAssignMs
+	if in.Config != nil { // it has the dynamic value
+		assignMs = in.Config.Groups.ConsumerAssignMs
+	}
 	if cg.epoch <= cg.targetEpoch || len(cg.order) > s.config.LargeAbove && cg.assignedAt != 0 &&
-		in.Mono < cg.assignedAt+int64(config.OfGroup(in.Image, g.id, config.GroupAssigns, s.config.ConsumerAssignMs))*millisecond {
+		in.Mono < cg.assignedAt+int64(config.OfGroup(in.Image, g.id, config.GroupAssigns, assignMs))*millisecond {
 		return
 	}
 	cg.assignedAt = in.Mono

@@ -47,7 +47,8 @@ func refuseTransactions(req *api.ProduceRequest) {
 // asksCoordinator reports whether a batch belongs to a transaction that is not known to be open
 // here. What is refused or was appended already needs no answer.
 func (l *Leader) asksCoordinator(rep *replica.Replica, pending *delayedProduce, b *record.Batch) bool {
-	if b.Attributes&record.AttrTransactional == 0 || !l.Config.VerifiesTransactions && pending.version < produceAdds ||
+	if b.Attributes&record.AttrTransactional == 0 ||
+		!l.NodeConfig().VerifiesTransactions && pending.version < produceAdds ||
 		rep.Producers.Continues(b.ProducerID, b.ProducerEpoch) {
 		return false
 	}

@@ -49,15 +49,8 @@ func Read(n *config.Node, entries []config.Entry) ([]*Listener, error) {
 	if _, err := n.CheckListenerKeys(entries); err != nil {
 		return nil, err
 	}
-	var names []string
-	for _, l := range slices.Concat(n.Listeners, n.Controllers) {
-		names = append(names, l.Name)
-	}
-	if name := n.ControllersListener(); name != "" && !n.Alone() && !slices.Contains(names, name) { // of a broker that is no controller
-		names = append(names, name)
-	}
 	var out []*Listener
-	for _, name := range names {
+	for _, name := range ListenerNames(n) {
 		l, err := readListener(n, entries, name)
 		if err != nil {
 			return nil, err

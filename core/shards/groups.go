@@ -100,7 +100,7 @@ func (h *Host) onTxnOffsetCommit(r *contract.Request) {
 	}
 	by := coordinator.Producer{ID: record.ProducerID(q.ProducerID), Epoch: q.ProducerEpoch}
 	s := h.byKind[config.GroupCoordinator].shard(coordinator.PartitionFor(q.Group, int32(len(t.Partitions))))
-	if !h.Config.VerifiesTransactions && r.Version < offsetsAdd {
+	if !h.NodeConfig().VerifiesTransactions && r.Version < offsetsAdd {
 		if s != nil && s.Serves {
 			// It was replaced, and nobody else looks.
 			if e, known := s.Rep.Producers.Lookup(by.ID); known && by.Epoch < e.Epoch {

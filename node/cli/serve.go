@@ -204,6 +204,7 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	adm.Ready(true)
 	tellReady(out, given, log, node, cfg, adm, beside)
 	serves()
+	go releaseStartupMemory()
 	go renewOnHangup(ctx, hangup, node, f, given, log)
 	return awaitShutdown(ctx, stop, node, adm, beside, log)
 }

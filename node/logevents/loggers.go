@@ -31,7 +31,7 @@ var byPrefix = []struct {
 }{
 	{loglevel.Authorizer, "change,refused by the ACLs,access-not-enforced"},
 	{loglevel.Cleaner, "compacted,not-compacted"},
-	{loglevel.Config, "config-changed,topic-config-ignored"},
+	{loglevel.Config, "config-changed,topic-config-ignored,dynamic-config-"},
 	{loglevel.Controller, "fenced,registration-refused,topic-,partitions-created,unclean-election"},
 	{loglevel.Group, "group-,groups-,share-,streams-,dead-letters-"},
 	{loglevel.Network, "connection-"},

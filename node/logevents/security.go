@@ -78,6 +78,17 @@ var securityEvents = []Event{
 	{Msg: "new certificates cannot be used: the old ones stay", Level: slog.LevelError, Fields: "listener reason",
 		Description: "reloading the TLS certificates failed; the previous certificates remain in use",
 		Action:      "Correct the certificate files. The `reason` field describes the problem."},
+	{Msg: "listener-added", Level: slog.LevelInfo, Fields: "listener address protocol",
+		Description: "the broker opened a listener that its dynamic configuration defines"},
+	{Msg: "listener-removed", Level: slog.LevelInfo, Fields: "listener",
+		Description: "the broker closed a listener that its dynamic configuration does not include"},
+	{Msg: "dynamic-config-failed", Level: slog.LevelError, Fields: "reason",
+		Description: "the node cannot apply a stored listener, keystore or connection limit, and keeps the " +
+			"previous setting",
+		Action: "See [Dynamic broker configuration]" +
+			"(../operations/dynamic-configuration.md#if-a-change-cannot-be-applied)."},
+	{Msg: "dynamic-config-applied", Level: slog.LevelInfo,
+		Description: "all stored dynamic properties are in force again after a failure"},
 	{Msg: "jwks-key-skipped", Level: slog.LevelWarn, Fields: "url kid reason",
 		Description: "the broker cannot use one of the identity provider's public keys, and rejects OAuth tokens " +
 			"signed with that key",

@@ -51,6 +51,8 @@
       ssl.truststore.location: /files/truststore.p12
       ssl.truststore.password: changeit
       ssl.client.auth: required
+      ssl.allow.dn.changes: true
+      ssl.allow.san.changes: true
       ssl.principal.mapping.rules: ["RULE:^CN=(.*)$/$1/", DEFAULT]
       ssl.enabled.protocols: [TLSv1.2]
       ssl.cipher.suites: [TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256]

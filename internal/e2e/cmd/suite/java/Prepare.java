@@ -48,6 +48,7 @@ public final class Prepare {
         server("kafka.server.ControllerServer").writeFile(front);
         helpers();
         shortcuts();
+        CHANGED.addAll(PrepareConfigs.change(POOL));
         for (CtClass changed : CHANGED) {
             changed.writeFile(front);
         }

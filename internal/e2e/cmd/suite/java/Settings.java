@@ -40,6 +40,7 @@ final class Settings {
             keys.remove("inter.broker.listener.name");
         }
         // Kafka serves client telemetry only with a plugin.
+        TelemetryBridge.configure(keys);
         keys.putIfAbsent("client.telemetry.enable", "false");
         keys.putIfAbsent("listeners", "PLAINTEXT://:9092");
         for (String key : List.of("listeners", "advertised.listeners")) {

@@ -35,7 +35,8 @@ public final class Stores {
         for (String key : List.copyOf(keys.keySet())) {
             String store = key.replaceAll("\\.(location|key)$", "");
             String keyPassword = store.replace("keystore", "key.password");
-            if (key.endsWith("store.location") && keys.getOrDefault(store + ".type", "JKS").equals("JKS")) {
+            if (key.endsWith("store.location") && keys.getOrDefault(store + ".type", "JKS").equals("JKS")
+                && !DynamicConfigs.isPkcs12(keys.get(key))) {
                 String password = keys.getOrDefault(store + ".password", "");
                 KeyStore old = KeyStore.getInstance(new File(keys.get(key)), password.toCharArray());
                 write(keys, store, old, keys.getOrDefault(keyPassword, password), node);
