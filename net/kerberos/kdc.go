@@ -139,6 +139,7 @@ func (s *kdcSession) authenticate() (*ticket, error) {
 	if err != nil {
 		return nil, err
 	}
+	req.PAData = nil // the library would send an empty list, which RFC 4120 forbids and ApacheDS rejects
 	reply, err := s.ASExchange(s.owner.realm, req, 0)
 	return &ticket{reply.Ticket, s.owner, reply.DecryptedEncPart.Key, reply.DecryptedEncPart.EndTime}, err
 }
