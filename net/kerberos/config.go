@@ -13,6 +13,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/oiweiwei/gokrb5.fork/v9/iana/etypeID"
+
 	"odradek/internal/input/textfile"
 )
 
@@ -116,6 +118,24 @@ func (p *profile) clockSkew() time.Duration {
 		return time.Duration(seconds) * time.Second
 	}
 	return 5 * time.Minute
+}
+
+// sessionKeyTypes returns the encryption types to request from a KDC: the AES types that the
+// configuration names, or else all of them. Some KDCs reject a request with a type they do not know.
+func (p *profile) sessionKeyTypes() (ids []int32) {
+	names := cmp.Or(p.get("libdefaults default_tgs_enctypes"), p.get("libdefaults permitted_enctypes"))
+	for name := range strings.FieldsSeq(strings.ReplaceAll(strings.ToLower(names), ",", " ")) {
+		if slices.Contains([]string{"default", "aes", "aes-sha1", "aes-sha2"}, name) { // a family
+			return aesTypes
+		}
+		if id := etypeID.ETypesByName[name]; slices.Contains(aesTypes, id) {
+			ids = append(ids, id)
+		}
+	}
+	if ids == nil {
+		return aesTypes
+	}
+	return ids
 }
 
 // realmOf returns the realm of a host according to [domain_realm], or "".

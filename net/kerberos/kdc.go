@@ -67,14 +67,14 @@ func openSession(identity *security.Kerberos) (s *kdcSession, err error) {
 	settings, latest := config.New(), keytab.New()
 	d := &settings.LibDefaults
 	d.UDPPreferenceLimit, d.DNSLookupKDC, d.Clockskew = 1, s.profile.enabled("dns_lookup_kdc"), s.profile.clockSkew()
-	d.DefaultTktEnctypeIDs, d.DefaultTGSEnctypeIDs = nil, aesTypes
+	d.DefaultTktEnctypeIDs, d.DefaultTGSEnctypeIDs = nil, s.profile.sessionKeyTypes()
 	for _, e := range keys {
 		if e.KVNO == keys[0].KVNO {
 			latest.Entries = append(latest.Entries, e)
 			d.DefaultTktEnctypeIDs = append(d.DefaultTktEnctypeIDs, e.Key.KeyType)
 		}
 	}
-	for _, other := range aesTypes { // acceptable for the session key
+	for _, other := range d.DefaultTGSEnctypeIDs { // acceptable for the session key
 		if !slices.Contains(d.DefaultTktEnctypeIDs, other) {
 			d.DefaultTktEnctypeIDs = append(d.DefaultTktEnctypeIDs, other)
 		}
