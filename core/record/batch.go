@@ -55,6 +55,7 @@ type Batch struct {
 	LastOffsetDelta int32
 	Count           int32
 	Attributes      Attributes
+	Legacy          bool // Data is a message of format 0 or 1: see ParseStored
 	BaseTimestamp   UnixMillis
 	MaxTimestamp    UnixMillis
 	ProducerID      ProducerID
@@ -83,6 +84,9 @@ func (b *Batch) LastSequence() int32 { return AddSequence(b.BaseSequence, b.Last
 
 // Stamp writes the assigned base offset and leader epoch into Data. Both lie outside the CRC.
 func (b *Batch) Stamp() {
+	if b.Legacy { // only followers append these, with the offset that the leader has
+		return
+	}
 	binary.BigEndian.PutUint64(b.Data, uint64(b.BaseOffset))
 	binary.BigEndian.PutUint32(b.Data[12:], uint32(b.LeaderEpoch))
 }

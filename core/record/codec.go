@@ -26,6 +26,10 @@ var errNoCodec = errors.New("the records are compressed, but no codec is availab
 // RawRecords returns the bytes of b's records, decompressed. Uncompressed records alias Data and scratch is untouched; others are
 // decompressed into scratch[:0], grown as needed. Data must be held.
 func (b *Batch) RawRecords(codec Codec, scratch []byte) ([]byte, error) {
+	if b.Legacy { // always converted into scratch
+		raw, _, err := b.legacyRaw(scratch[:0], codec)
+		return raw, err
+	}
 	if len(b.Data) < HeaderSize {
 		return nil, ErrShort
 	}

@@ -139,7 +139,7 @@ func (b *Batch) appendTo(dst, records []byte, codec Codec) ([]byte, error) {
 		}
 		out = append(out, packed...)
 	}
-	b.Data = out[at:]
+	b.Data, b.Legacy = out[at:], false
 	b.Stamp()
 	b.seal()
 	return out, nil

@@ -4,6 +4,9 @@ import "bytes"
 
 // Plain returns a whole batch with its records decompressed, under a CRC of its own: for who has no codec. One that is not compressed is returned as it is.
 func Plain(b *Batch, decompress func(dst, src []byte, id CodecID, max int) ([]byte, error)) ([]byte, error) {
+	if b.Legacy { // converted to format 2, compressed or not
+		return b.upgraded(decompress)
+	}
 	id := b.Attributes.Codec()
 	if id == CodecNone {
 		return b.Data, nil

@@ -34,6 +34,10 @@ func (b *Batch) Timestamp(r *Record) UnixMillis {
 //	for it.Next() { use it.Record }
 //	if it.Err() != nil …
 func (b *Batch) Records(codec Codec, scratch []byte) RecordIter {
+	if b.Legacy {
+		raw, count, err := b.legacyRaw(scratch[:0], codec)
+		return RecordIter{raw: raw, left: count, err: err}
+	}
 	raw, err := b.RawRecords(codec, scratch)
 	return RecordIter{raw: raw, left: b.Count, err: err}
 }
