@@ -39,7 +39,7 @@ func (v *View) locateTime(q contract.LocatePartition, codec Decompressor, out *c
 			if b.BaseOffset >= q.Limit {
 				return nil
 			}
-			offset, ts, err := v.firstAt(s, at, &b, q, codec)
+			offset, ts, err := v.firstAt(s, at, b, q, codec)
 			if err != nil {
 				return err
 			}
@@ -58,7 +58,7 @@ func (v *View) locateTime(q contract.LocatePartition, codec Decompressor, out *c
 
 // firstAt reads the batch at pos and returns its first record from q.From on whose timestamp is not below the asked one.
 func (v *View) firstAt(
-	s *segment, pos int64, b *record.Batch, q contract.LocatePartition, codec Decompressor,
+	s *segment, pos int64, b record.Batch, q contract.LocatePartition, codec Decompressor,
 ) (record.Offset, record.UnixMillis, error) {
 	bytes := make([]byte, b.Size)
 	if _, err := s.file.ReadAt(bytes, pos); err != nil {
@@ -66,6 +66,12 @@ func (v *View) firstAt(
 	}
 	if err := checkAll(bytes); err != nil {
 		return record.NoOffset, 0, locate(v.path(s), pos, err)
+	}
+	if b.Legacy {
+		var err error
+		if bytes, err = upgrade(bytes, &b, codec); err != nil {
+			return record.NoOffset, 0, locate(v.path(s), pos, batchscan.Flaw(err.Error()))
+		}
 	}
 	records := bytes[record.HeaderSize:]
 	if id := b.Attributes.Codec(); id != record.CodecNone {
@@ -122,7 +128,7 @@ func checkAll(bytes []byte) error {
 		if err != nil {
 			return err
 		}
-		if sum := record.Checksum(bytes[batchscan.CRCFrom:b.Size]); sum != b.CRC {
+		if sum := batchscan.Checksum(bytes, &b); sum != b.CRC {
 			return batchscan.Flaw(fmt.Sprintf("the batch at offset %d has CRC %08x, but its header specifies %08x",
 				b.BaseOffset,
 				sum, b.CRC))

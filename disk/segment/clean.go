@@ -184,9 +184,12 @@ func (c *Cleaning) read(s *source) error {
 		b, err := batchscan.ParseHeader(c.rest[:min(len(c.rest), record.HeaderSize)], int64(len(c.rest)))
 		if err == nil {
 			b.Data = c.rest[:b.Size]
-			if sum := record.Checksum(b.Data[batchscan.CRCFrom:]); sum != b.CRC {
+			if sum := batchscan.Checksum(b.Data, &b); sum != b.CRC {
 				err = batchscan.Flaw(fmt.Sprintf("the batch has CRC %08x, but its header specifies %08x", sum, b.CRC))
 			}
+		}
+		if err == nil && b.Legacy {
+			err = c.prepareLegacy(&b)
 		}
 		if err != nil {
 			return locate(path, c.pos, err)
@@ -228,7 +231,7 @@ func (c *Cleaning) piece(s *source) ([]byte, error) {
 		whole := int64(0)
 		for whole+record.LogOverhead <= want {
 			size := record.LogOverhead + int64(int32(uint32(p[whole+8])<<24|uint32(p[whole+9])<<16|uint32(p[whole+10])<<8|uint32(p[whole+11])))
-			if size < record.HeaderSize || size > s.size-c.pos-whole {
+			if size < record.MinLegacySize || size > s.size-c.pos-whole {
 				return p, nil // no batch: who parses it says so
 			}
 			if whole+size > want {

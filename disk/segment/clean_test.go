@@ -35,6 +35,7 @@ type cleanLog struct {
 	txnLog
 	disk    *memory.Disk
 	dir     *Dir
+	codec   record.Codec
 	records map[record.Offset]kept
 	ofTxn   map[record.ProducerID][]record.Offset
 	seq     map[record.ProducerID]int32
@@ -47,7 +48,7 @@ type cleanLog struct {
 
 func newCleanLog() *cleanLog {
 	w := &cleanLog{txnLog: txnLog{opened: map[record.ProducerID]record.Offset{}}, disk: memory.New(), records: map[record.Offset]kept{}, ofTxn: map[record.ProducerID][]record.Offset{},
-		seq: map[record.ProducerID]int32{}, now: 1000, gone: map[record.Offset]record.UnixMillis{}}
+		codec: xorBoth{}, seq: map[record.ProducerID]int32{}, now: 1000, gone: map[record.Offset]record.UnixMillis{}}
 	w.dir = openDir(w.disk.Mount())
 	w.dir.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: sid("a"), Topic: "orders"}})
 	return w
@@ -133,7 +134,7 @@ func (w *cleanLog) plan(retention int64, memory int64) (*contract.Compaction, bo
 // clean carries a plan out. It returns an error if the disk fails meanwhile.
 func (w *cleanLog) clean(p *contract.Compaction) error {
 	v, _ := w.dir.View(sid("a"))
-	c, err := w.dir.Clean(&v, p, xorBoth{})
+	c, err := w.dir.Clean(&v, p, w.codec)
 	if err != nil {
 		return err
 	}

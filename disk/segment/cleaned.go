@@ -59,7 +59,7 @@ func (c *Cleaning) copyBatch(b *record.Batch, last bool) error {
 	if len(out.text) == from {
 		return nil
 	}
-	kept, err := record.ParseHeader(out.text[from:])
+	kept, err := record.ParseStored(out.text[from:])
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 
 	"odradek/core/contract"
 	"odradek/core/record"
@@ -88,6 +89,10 @@ func (r *recovery) span(sc *batchscan.Scanner, pos int64) (record.Offset, error)
 	total := record.Offset(0)
 	for {
 		w, err := sc.Window(pos, record.HeaderSize)
+		if b, err := batchscan.ParseHeader(w, sc.End-pos); err == nil && b.Legacy { // it has only its last offset
+			total, pos = total+min(max(1, b.NextOffset()-r.log.next-total), math.MaxInt32), pos+int64(b.Size)
+			continue
+		}
 		if err != nil || len(w) < record.HeaderSize {
 			return max(1, total), err
 		}
@@ -197,6 +202,9 @@ func (r *recovery) damaged(sc *batchscan.Scanner, pos int64, next record.Offset)
 // zeros before it, have the CRC of its header, they are the batch, and the length is what is wrong: it may end behind the file's end, or within zeros that no batch has.
 func (r *recovery) endsInside(sc *batchscan.Scanner, pos int64) (short bool, end int64, err error) {
 	w, err := sc.Window(pos, record.HeaderSize)
+	if b, err := batchscan.ParseHeader(w, sc.End-pos); err == nil && b.Legacy {
+		return false, pos + int64(b.Size), nil
+	}
 	if err != nil || sc.End-pos < record.HeaderSize {
 		return true, 0, err
 	}
@@ -297,7 +305,8 @@ func (r *recovery) candidate(sc *batchscan.Scanner, pos int64) (*record.Batch, e
 	if errors.As(err, &f) || err == io.EOF {
 		return nil, nil
 	}
-	if err != nil || b.BaseOffset < r.log.next || b.LastOffset()-r.log.last().base > 1<<31-1 || b.BaseOffset >= r.from && b.LeaderEpoch < r.epoch {
+	if err != nil || b.BaseOffset < r.log.next || b.LastOffset()-r.log.last().base > 1<<31-1 ||
+		b.BaseOffset >= r.from && b.LeaderEpoch < r.epoch && !b.Legacy {
 		return nil, err
 	}
 	return &b, nil
@@ -306,15 +315,14 @@ func (r *recovery) candidate(sc *batchscan.Scanner, pos int64) (*record.Batch, e
 // search tries every position from pos on for a valid batch that could continue the log. A batch counts if its CRC holds and its offset lies not before the
 // log's end. budget falls below zero if the search gave up, at the position returned.
 func (r *recovery) search(sc *batchscan.Scanner, pos int64, budget *int64) (int64, *record.Batch, error) {
-	const magicAt = 16
-	for sc.End-pos >= record.HeaderSize {
+	for sc.End-pos >= record.MinLegacySize {
 		w, err := sc.Window(pos, record.HeaderSize)
 		if err != nil {
 			return pos, nil, err
 		}
-		skip := bytes.IndexByte(w[magicAt:], 2)
+		skip := batchscan.IndexHeader(w)
 		if skip < 0 {
-			pos += int64(len(w) - magicAt)
+			pos += int64(len(w) - batchscan.MagicAt)
 			continue
 		}
 		if skip > 0 {
@@ -343,7 +351,8 @@ func (r *recovery) search(sc *batchscan.Scanner, pos int64, budget *int64) (int6
 func (r *recovery) plausible(h []byte, left int64) bool {
 	size := int64(int32(binary.BigEndian.Uint32(h[8:]))) + record.LogOverhead
 	base := record.Offset(binary.BigEndian.Uint64(h))
-	return size >= record.HeaderSize && size <= left && base >= r.log.next && base-r.log.last().base < 1<<31
+	long := size >= record.HeaderSize || record.StartsLegacy(h)
+	return long && size <= left && base >= r.log.next && base-r.log.last().base < 1<<31
 }
 
 // cutLast cuts the last segment's file at size, durably.

@@ -37,7 +37,7 @@ func load(job *contract.Job, views Views, codec Decompressor) *contract.Loaded {
 // plain decompresses what is compressed. What cannot be is damaged, though its CRC is right: a producer may have sent it so.
 func plain(bytes []byte, codec Decompressor) contract.Loaded {
 	out := make([]byte, 0, len(bytes))
-	it := record.Batches(bytes)
+	it := record.StoredBatches(bytes)
 	for it.Next() {
 		b, err := record.Plain(&it.Batch, codec.Decompress)
 		if err != nil {

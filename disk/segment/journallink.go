@@ -151,7 +151,7 @@ func (t *journalTargets) compare(entries []replayed) (lacking []string, overwrit
 			return err
 		}
 		at := 0
-		for it := record.Batches(e.bytes); it.Next(); at += int(it.Batch.Size) {
+		for it := record.StoredBatches(e.bytes); it.Next(); at += int(it.Batch.Size) {
 			end := at + int(it.Batch.Size)
 			if end <= len(found) && bytes.Equal(found[at:end], e.bytes[at:end]) {
 				continue

@@ -132,7 +132,7 @@ func (w *journalWrite) appendEntry(b []byte, p *journalled) []byte {
 
 func areBatches(b []byte) bool {
 	left := len(b)
-	for it := record.Batches(b); it.Next(); left -= int(it.Batch.Size) {
+	for it := record.StoredBatches(b); it.Next(); left -= int(it.Batch.Size) {
 		if it.Batch.CheckCRC() != nil {
 			return false
 		}

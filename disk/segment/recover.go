@@ -270,12 +270,7 @@ func (r *recovery) batches(sc *batchscan.Scanner, next record.Offset) (why, err 
 		}
 		var f batchscan.Flaw
 		if errors.As(err, &f) {
-			old, err := sc.OldFormat(int64(s.size))
-			if old {
-				err = fmt.Errorf("%s at byte %d: message format v0 and v1 are not supported: rewrite the topic with "+
-					"Kafka 3.x, or move the partition directory out of the log directory", sc.Path, s.size)
-			}
-			return f, err
+			return f, nil
 		}
 		if err != nil {
 			return nil, err
@@ -305,6 +300,9 @@ func (r *recovery) goesOn(sc *batchscan.Scanner, b *record.Batch, next record.Of
 		return batchscan.Flaw(fmt.Sprintf("the batch at base offset %d extends into the next segment, which begins at offset %d",
 			b.BaseOffset, next))
 	}
+	if b.Legacy {
+		return r.legacyGoesOn(sc, b, next)
+	}
 	if b.BaseOffset >= r.from && b.LeaderEpoch < r.epoch {
 		return batchscan.Flaw(fmt.Sprintf("leader epoch %d is lower than the previous epoch %d", b.LeaderEpoch,
 			r.epoch))
@@ -320,7 +318,8 @@ func (r *recovery) goesOn(sc *batchscan.Scanner, b *record.Batch, next record.Of
 		return batchscan.Flaw(fmt.Sprintf("base offset %d is inconsistent with the next batch's base offset %d",
 			b.BaseOffset,
 			behind.BaseOffset))
-	case err == nil && behind.LeaderEpoch < b.LeaderEpoch && behind.LeaderEpoch >= r.epoch && behind.BaseOffset >= b.NextOffset():
+	case err == nil && !behind.Legacy && behind.LeaderEpoch < b.LeaderEpoch && behind.LeaderEpoch >= r.epoch &&
+		behind.BaseOffset >= b.NextOffset():
 		if behind.BaseOffset > b.NextOffset() {
 			// Compaction leaves such a gap, and a write of another log that went astray: then nothing follows that goes on from it.
 			after, err := r.ahead(sc, end, int64(behind.Size), next)
@@ -378,11 +377,11 @@ func (s *segment) take(b *record.Batch, o *Options) {
 
 // note keeps what the core wants to know of a batch: epoch starts and the producer's last batches.
 func (r *recovery) note(b *record.Batch) {
-	if b.BaseOffset < r.from {
+	if b.BaseOffset < r.from || b.Legacy {
 		return
 	}
-	r.epoch = b.LeaderEpoch
-	if n := len(r.epochs); n == 0 || r.epochs[n-1].Epoch < b.LeaderEpoch {
+	r.epoch = b.LeaderEpoch // none in a legacy message that compaction has converted
+	if n := len(r.epochs); r.epoch != record.NoEpoch && (n == 0 || r.epochs[n-1].Epoch < b.LeaderEpoch) {
 		r.epochs = append(r.epochs, stream.EpochStart{Epoch: b.LeaderEpoch, Start: b.BaseOffset})
 	}
 	if b.Idempotent() {

@@ -3,7 +3,6 @@ package segment
 import (
 	"bytes"
 	"encoding/binary"
-	"hash/crc32"
 	"path"
 	"slices"
 	"strings"
@@ -323,26 +322,6 @@ func TestLargeBatches(t *testing.T) {
 	all, err = recoverAll(dir)
 	check(t, err)
 	if o := all[0]; o.LogEnd != 4 || len(o.Lost) != 1 || o.Lost[0].To != 3 || !strings.Contains(o.Lost[0].Why, "offset 3") {
-		t.Fatal(printOpened(all[0]))
-	}
-}
-
-func TestOldFormatIsRefused(t *testing.T) {
-	old := make([]byte, 40)
-	binary.BigEndian.PutUint32(old[8:], 28)
-	old[16] = 1
-	binary.BigEndian.PutUint32(old[12:], crc32.ChecksumIEEE(old[16:]))
-	files := [][]byte{append(stamped(spec{n: 1, pid: -1}), old...)}
-	_, dir := lay(t, []record.Offset{0}, files)
-	if _, err := recoverAll(dir); err == nil ||
-		!strings.Contains(err.Error(), "00000000000000000000.log at byte 68: message format v0 and v1") {
-		t.Fatalf("error %v", err)
-	}
-	files[0][len(files[0])-1] ^= 1 // not intact: then it is a torn tail like any other
-	_, dir = lay(t, []record.Offset{0}, files)
-	all, err := recoverAll(dir)
-	check(t, err)
-	if all[0].Cut != 40 {
 		t.Fatal(printOpened(all[0]))
 	}
 }

@@ -53,7 +53,7 @@ func (r *rewritten) add(batches []byte) error {
 	if err := writeWhole(r.file, batches, at); err != nil {
 		return err
 	}
-	for it := record.Batches(batches); it.Next(); {
+	for it := record.StoredBatches(batches); it.Next(); {
 		r.take(&it.Batch, r.limit)
 	}
 	if f, ok := r.file.(vfs.Flusher); ok {

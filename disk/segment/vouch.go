@@ -150,7 +150,8 @@ func (r *recovery) vouchEpochs(sc *batchscan.Scanner, x *index, end record.Offse
 		}
 		e, begins := epochAt(r.epochs, at)
 		missing := !ok || b.BaseOffset > at // compaction leaves gaps
-		if begins && (missing || b.BaseOffset != at && at > first) || !missing && b.LeaderEpoch != e {
+		if begins && (missing || b.BaseOffset != at && at > first) || !missing && b.LeaderEpoch != e &&
+			(begins || !b.Legacy) {
 			return fmt.Errorf("%w: the batches do not match leader epoch %d at offset %d", errState, e, at)
 		}
 	}

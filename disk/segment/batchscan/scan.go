@@ -66,7 +66,7 @@ func (s *Scanner) Window(pos int64, want int) ([]byte, error) {
 	return s.Buf[:n], nil
 }
 
-// Header reads the batch header at pos: io.EOF at the end, a flaw if no batch of version 2 can stand there.
+// Header reads the batch header at pos: io.EOF at the end, a flaw if no batch can stand there.
 func (s *Scanner) Header(pos int64) (record.Batch, error) {
 	if pos >= s.End {
 		return record.Batch{}, io.EOF
@@ -84,7 +84,7 @@ func (s *Scanner) Batch(pos int64) (record.Batch, error) {
 	if err != nil {
 		return b, err
 	}
-	sum, err := s.sum(pos+CRCFrom, pos+int64(b.Size))
+	sum, err := s.checksum(pos, &b)
 	if err == nil && sum != b.CRC {
 		err = Flaw(fmt.Sprintf("the batch has CRC %08x, but its header specifies %08x", sum, b.CRC))
 	}
@@ -92,7 +92,7 @@ func (s *Scanner) Batch(pos int64) (record.Batch, error) {
 }
 
 // sum is the CRC of the bytes from at up to end.
-func (s *Scanner) sum(at, end int64) (uint32, error) {
+func (s *Scanner) sum(table *crc32.Table, at, end int64) (uint32, error) {
 	sum := uint32(0)
 	for at < end {
 		p, err := s.Window(at, 1)
@@ -100,7 +100,7 @@ func (s *Scanner) sum(at, end int64) (uint32, error) {
 			return 0, err
 		}
 		p = p[:min(int64(len(p)), end-at)]
-		sum = crc32.Update(sum, Castagnoli, p)
+		sum = crc32.Update(sum, table, p)
 		at += int64(len(p))
 	}
 	return sum, nil
@@ -111,6 +111,9 @@ const CRCFrom = 21
 
 // ParseHeader reads the first bytes of a batch of which left bytes are there. A flaw if they cannot be one.
 func ParseHeader(h []byte, left int64) (record.Batch, error) {
+	if record.StartsLegacy(h) {
+		return parseLegacy(h, left)
+	}
 	if left < record.HeaderSize || len(h) < record.HeaderSize {
 		return record.Batch{}, Flaw(fmt.Sprintf("the remaining %d bytes are too short for a batch header", left))
 	}
@@ -130,34 +133,6 @@ func ParseHeader(h []byte, left int64) (record.Batch, error) {
 			b.BaseOffset, b.LastOffsetDelta, b.Count))
 	}
 	return b, nil
-}
-
-// OldFormat reports whether a whole, intact message of magic 0 or 1 stands at pos. A magic byte alone proves
-// nothing: zeroes have it too.
-func (s *Scanner) OldFormat(pos int64) (bool, error) {
-	if s.End-pos < 26 { // the shortest message of magic 0
-		return false, nil
-	}
-	h, err := s.Window(pos, 26)
-	if err != nil {
-		return false, err
-	}
-	end := pos + record.LogOverhead + int64(int32(binary.BigEndian.Uint32(h[8:])))
-	want := binary.BigEndian.Uint32(h[12:])
-	if h[16] > 1 || end > s.End || end < pos+26 {
-		return false, nil
-	}
-	sum := uint32(0)
-	for at := pos + 16; at < end; {
-		p, err := s.Window(at, 1)
-		if err != nil {
-			return false, err
-		}
-		p = p[:min(int64(len(p)), end-at)]
-		sum = crc32.Update(sum, crc32.IEEETable, p)
-		at += int64(len(p))
-	}
-	return sum == want, nil
 }
 
 // markerMax bounds a marker's batch: no transaction is ended by a larger one.

@@ -59,7 +59,7 @@ func (s *Scanner) WholeBut(pos int64, crc uint32) (bool, int64, error) {
 	if err != nil {
 		return false, 0, err
 	}
-	sum, err := s.sum(pos+CRCFrom, end)
+	sum, err := s.sum(Castagnoli, pos+CRCFrom, end)
 	if err != nil {
 		return false, 0, err
 	}

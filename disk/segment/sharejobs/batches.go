@@ -92,6 +92,7 @@ func (l *lister) listRun() errcode.Code {
 		if err != nil {
 			return codeOf(err)
 		}
+		b.ExtendBack(l.rest.From) // the offsets before a legacy wrapper's can be inside it
 		if pos == x.Pos {
 			l.addGap(b.BaseOffset)
 		} else if b.BaseOffset != l.rest.From {

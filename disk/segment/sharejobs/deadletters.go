@@ -116,7 +116,7 @@ func (s *source) seek(offset record.Offset) errcode.Code {
 	}
 	s.batch, s.valid = record.Batch{}, false
 	loaded := s.view.Load(offset, 1)
-	it := record.Batches(loaded.Bytes)
+	it := record.StoredBatches(loaded.Bytes)
 	switch {
 	case loaded.Err == errcode.KafkaStorageError:
 		return loaded.Err
@@ -145,6 +145,7 @@ func (s *source) open() {
 		return
 	}
 	if it := record.Batches(plain); it.Next() {
+		s.batch.BaseOffset, s.batch.BaseTimestamp = it.Batch.BaseOffset, it.Batch.BaseTimestamp // of a legacy wrapper
 		s.records, s.bytes = it.Batch.Records(nil, nil), s.bytes+len(plain)
 		s.valid = s.records.Next()
 	}

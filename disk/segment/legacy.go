@@ -1,0 +1,48 @@
+package segment
+
+import (
+	"fmt"
+
+	"odradek/core/record"
+	"odradek/disk/segment/batchscan"
+)
+
+// legacyGoesOn is goesOn for a message of format 0 or 1. It has no leader epoch, and the offsets
+// inside a wrapper look like a gap, so only the next offset can contradict it.
+func (r *recovery) legacyGoesOn(sc *batchscan.Scanner, b *record.Batch, next record.Offset) error {
+	if b.BaseOffset == r.log.next {
+		return nil
+	}
+	following, err := r.ahead(sc, int64(r.log.last().size)+int64(b.Size), 0, next)
+	found, err := there(err)
+	if found && following.BaseOffset < b.NextOffset() && following.BaseOffset >= r.log.next {
+		return batchscan.Flaw(fmt.Sprintf("message offset %d is inconsistent with the next batch's offset %d",
+			b.BaseOffset, following.BaseOffset))
+	}
+	return err
+}
+
+// prepareLegacy lets compaction treat a message of format 0 or 1 like a batch. The message is
+// copied unchanged if all its records stay, and is otherwise rewritten in format 2.
+func (c *Cleaning) prepareLegacy(b *record.Batch) error {
+	b.LeaderEpoch = c.epoch // epochs must not decrease in the output
+	if err := b.Resolve(c.filter.Codec); err != nil {
+		return batchscan.Flaw(err.Error())
+	}
+	return nil
+}
+
+// upgrade converts the legacy message in data to an uncompressed batch, and replaces its header b.
+func upgrade(data []byte, b *record.Batch, codec Decompressor) (_ []byte, err error) {
+	if codec == nil && b.Attributes.Codec() != record.CodecNone {
+		return nil, fmt.Errorf("no codec is available to decompress %s", b.Attributes.Codec())
+	}
+	b.Data = data
+	data, err = record.Plain(b, func(dst, src []byte, id record.CodecID, max int) ([]byte, error) {
+		return codec.Decompress(dst, src, id, max)
+	})
+	if err == nil {
+		*b, err = record.ParseHeader(data)
+	}
+	return data, err
+}
