@@ -26,6 +26,7 @@ func Look(p *Patient) []Finding {
 	out := []Finding{openFiles(), clock()}
 	for _, dir := range p.Config.Directories() {
 		out = append(out, directory(dir)...)
+		out = append(out, legacyFormats(dir)...)
 	}
 	out = append(out, Layout(p.Config)...)
 	out = append(out, maps(p.Config.Directories()))

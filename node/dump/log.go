@@ -70,7 +70,7 @@ func (r *reader) next() (record.Batch, error) {
 	if _, err := io.ReadFull(io.NewSectionReader(r.file, r.pos, left), r.buf); err != nil {
 		return record.Batch{}, err
 	}
-	b, err := record.ParseHeader(r.buf)
+	b, err := record.ParseStored(r.buf)
 	if err == nil && int64(b.Size) > left {
 		err = fmt.Errorf("%w: only %d of its %d bytes are in the file", record.ErrShort, left, b.Size)
 	}
@@ -85,7 +85,7 @@ func (r *reader) next() (record.Batch, error) {
 		return record.Batch{}, err
 	}
 	r.pos += int64(b.Size)
-	return record.ParseHeader(r.buf)
+	return record.ParseStored(r.buf)
 }
 
 func (r *reader) room(n int) {
@@ -153,6 +153,9 @@ func (j *job) log() error {
 		case err != nil:
 			return j.stop(at, "%v (the next expected offset was %d)", err, t.next)
 		}
+		if b.Legacy {
+			j.resolveLegacy(&b, at)
+		}
 		j.checkBatch(&b, at, base, t)
 		j.showBatch(&b, at)
 		if j.records || j.verify {
@@ -160,6 +163,13 @@ func (j *job) log() error {
 		}
 		batches++
 		t.next, t.epoch = b.NextOffset(), b.LeaderEpoch // even if they fell: one complaint is enough
+	}
+}
+
+// resolveLegacy reads the first offset and the record count from inside a message of format 0 or 1.
+func (j *job) resolveLegacy(b *record.Batch, at int64) {
+	if err := b.Resolve(&j.codec); err != nil && !j.records && !j.verify { // otherwise recordsOf reports it
+		j.problem(at, "cannot decode the records of the batch at offset %d: %v", b.BaseOffset, err)
 	}
 }
 
@@ -174,8 +184,8 @@ func (j *job) checkBatch(b *record.Batch, at int64, base record.Offset, t *tail)
 		"invalid record count %d for a batch with offsets %d..%d", b.Count, b.BaseOffset, b.LastOffset())
 	j.check(base < 0 || b.LastOffset()-base <= math.MaxInt32, at,
 		"last offset %d is too far from the segment's base offset %d to fit in an index", b.LastOffset(), base)
-	j.check(b.LeaderEpoch >= t.epoch, at, "leader epoch %d is lower than the previous batch's epoch %d", b.LeaderEpoch,
-		t.epoch)
+	j.check(b.Legacy || b.LeaderEpoch >= t.epoch, at, "leader epoch %d is lower than the previous batch's epoch %d",
+		b.LeaderEpoch, t.epoch)
 	j.check(b.Attributes.Codec() <= record.CodecZstd, at, "unknown compression codec %d", b.Attributes.Codec())
 }
 
@@ -196,6 +206,9 @@ func (j *job) showBatch(b *record.Batch, at int64) {
 		if b.Attributes&f.bit != 0 {
 			flags = append(flags, f.name)
 		}
+	}
+	if b.Legacy {
+		flags = append(flags, "magic-"+strconv.Itoa(int(b.Data[record.LegacyCRCFrom])))
 	}
 	if flags == nil {
 		flags = []string{"-"}
