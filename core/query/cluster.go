@@ -81,7 +81,7 @@ func DescribeCluster(v *View, req *kmsg.DescribeClusterRequest, at api.Reached) 
 		if _, asked := api.Tagged(&req.UnknownTags, api.TagRegistryURL); asked && b.ID == v.Self {
 			response.UnknownTags.Set(api.TagRegistryURL, []byte(v.Config.Registry.URL(host)))
 		}
-		if b.Ours() {
+		if _, asked := api.Tagged(&req.UnknownTags, api.TagOurs); asked && b.Ours() {
 			out.UnknownTags.Set(api.TagOurs, nil)
 		}
 		response.Brokers = append(response.Brokers, out)
