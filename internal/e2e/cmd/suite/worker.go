@@ -59,7 +59,9 @@ func startWorker(o *options) (w *worker, err error) {
 		"-XX:-BytecodeVerificationRemote", "-Djava.io.tmpdir="+w.tmp, "-Dsuite.logs="+logs, "-Dsuite.binary="+o.binary,
 		"-Dsuite.kafka="+fmt.Sprint(o.kafka), "-Dlog4j2.configurationFile="+o.built+"/suite/log4j2.properties",
 		"-Dkeystore.pkcs12.keyPbeIterationCount=1", "-Dkeystore.pkcs12.certPbeIterationCount=1",
-		"-Dkeystore.pkcs12.macIterationCount=1", "-cp", path, "suite.Worker")
+		"-Dkeystore.pkcs12.macIterationCount=1",
+		"--add-opens=java.security.jgss/sun.security.krb5=ALL-UNNAMED", // for Kafka's MiniKdc
+		"-cp", path, "suite.Worker")
 	w.cmd = exec.Command(args[0], args[1:]...)
 	w.cmd.Dir, w.cmd.Stderr, w.cmd.SysProcAttr = w.tmp, log, &syscall.SysProcAttr{Setpgid: true}
 	w.in, _ = w.cmd.StdinPipe() // both fail only after Start

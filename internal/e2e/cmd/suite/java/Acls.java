@@ -1,11 +1,6 @@
 package suite;
 
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.Socket;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -14,16 +9,9 @@ import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.internals.Plugin;
 import org.apache.kafka.common.message.CreateAclsRequestData;
 import org.apache.kafka.common.message.DeleteAclsRequestData;
-import org.apache.kafka.common.message.SaslAuthenticateRequestData;
-import org.apache.kafka.common.message.SaslHandshakeRequestData;
-import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
-import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.CreateAclsRequest;
 import org.apache.kafka.common.requests.DeleteAclsRequest;
-import org.apache.kafka.common.requests.RequestHeader;
-import org.apache.kafka.common.requests.SaslAuthenticateRequest;
-import org.apache.kafka.common.requests.SaslHandshakeRequest;
 import org.apache.kafka.metadata.authorizer.StandardAcl;
 import org.apache.kafka.server.authorizer.AclCreateResult;
 import org.apache.kafka.server.authorizer.AclDeleteResult;
@@ -63,23 +51,8 @@ final class Acls {
     }
 
     private static void change(Node controller, AbstractRequest request) throws IOException {
-        try (var socket = new Socket(InetAddress.getLoopbackAddress(), controller.ownPort)) {
-            socket.setSoTimeout(30_000);
-            byte[] token = ("\0" + Logins.USER + "\0" + Logins.PASSWORD).getBytes();
-            ask(socket, new SaslHandshakeRequest(new SaslHandshakeRequestData().setMechanism("PLAIN"), (short) 1));
-            ask(socket, new SaslAuthenticateRequest(new SaslAuthenticateRequestData().setAuthBytes(token), (short) 1));
-            ask(socket, request);
+        try (var socket = Logins.connect(controller.ownControllerPort, Logins.USER)) {
+            Logins.ask(socket, request);
         }
-    }
-
-    private static void ask(Socket socket, AbstractRequest request) throws IOException {
-        var header = new RequestHeader(request.apiKey(), request.version(), "suite", 1);
-        ByteBuffer bytes = request.serializeWithHeader(header);
-        var out = new DataOutputStream(socket.getOutputStream());
-        out.writeInt(bytes.remaining());
-        out.write(bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
-        var in = new DataInputStream(socket.getInputStream());
-        var answer = AbstractResponse.parseResponse(ByteBuffer.wrap(in.readNBytes(in.readInt())), header);
-        answer.errorCounts().keySet().forEach(Errors::maybeThrow);
     }
 }

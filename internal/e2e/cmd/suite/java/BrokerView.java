@@ -16,9 +16,11 @@ import kafka.server.KafkaApis;
 import kafka.server.ReplicaManager;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.network.ListenerName;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.security.authenticator.CredentialCache;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 import org.apache.kafka.common.security.token.delegation.internals.DelegationTokenCache;
+import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.coordinator.group.Group;
 import org.apache.kafka.coordinator.group.GroupCoordinator;
 import org.apache.kafka.metadata.BrokerState;
@@ -27,6 +29,7 @@ import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.security.CredentialProvider;
 import org.apache.kafka.server.BrokerLifecycleManager;
 import org.apache.kafka.storage.internals.log.LogManager;
+import org.apache.kafka.storage.internals.log.LogOffsetMetadata;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 import scala.Option;
 import scala.jdk.javaapi.OptionConverters;
@@ -59,6 +62,7 @@ final class BrokerView {
             entry("authorizerPlugin", args -> Acls.plugin(node)),
             entry("raftManager", args -> ControllerView.raft(node)),
             entry("dataPlaneRequestProcessor", args -> view.apis()),
+            entry("quotaManagers", args -> Quotas.managers(node)),
             entry("replicaManager", args -> view.replicas()),
             entry("logManager", args -> view.logs()),
             entry("credentialProvider", args -> view.credentials()),
@@ -81,6 +85,7 @@ final class BrokerView {
     private KafkaApis apis() {
         return Hollow.of(KafkaApis.class, Map.of(
             "brokerId", args -> node.id,
+            "quotas", args -> Quotas.managers(node),
             "metadataCache", args -> node.image.cache(),
             "authorizerPlugin", args -> Acls.plugin(node),
             "isConsumerGroupProtocolEnabled", args ->
@@ -159,7 +164,24 @@ final class BrokerView {
             "numberOfSegments", args -> !dir.exists() ? 1 : dir.list((d, name) -> name.endsWith(".log")).length,
             "logStartOffset", args -> figure("kafka_log_log_logstartoffset", partition),
             "logEndOffset", args -> figure("kafka_log_log_logendoffset", partition),
+            "logEndOffsetMetadata", args -> new LogOffsetMetadata(figure("kafka_log_log_logendoffset", partition)),
+            "appendAsLeaderWithRecordVersion", args -> plant(partition, dir, (MemoryRecords) args[0]),
+            "maybeIncrementHighWatermark", args -> Optional.empty(), // the node advances it
             "size", args -> figure("kafka_log_log_size", partition))));
+    }
+
+    /** No request can write an old message format, so the records become the first segment during a restart. */
+    private Object plant(TopicPartition partition, File dir, MemoryRecords records) throws Exception {
+        var topic = node.image.read().topics().getTopic(partition.topic());
+        node.stopBroker();
+        Path segment = Files.createDirectories(dir.toPath()).resolve("%020d.log".formatted(0));
+        if (segment.toFile().length() > 0) {
+            throw new ReachesIntoKafka("an append to a log that is not empty");
+        }
+        Files.writeString(segment.resolveSibling("partition.metadata"), "version: 0\ntopic_id: " + topic.id());
+        Files.write(segment, Utils.toArray(records.buffer()));
+        node.startBroker();
+        return null;
     }
 
     private long figure(String name, TopicPartition partition) {

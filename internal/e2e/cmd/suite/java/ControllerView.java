@@ -36,12 +36,14 @@ final class ControllerView {
             },
             "awaitShutdown", args -> null, // shutdown waits
             "socketServer", args -> Hollow.of(SocketServer.class,
-                Map.of("boundPort", a -> node.controllerPorts.get(((ListenerName) a[0]).value()))),
+                Map.of("boundPort", a -> node.controllerPorts.get(((ListenerName) a[0]).value()),
+                    "config", a -> server.config())),
             "metadataCache", args -> node.image.cache(),
             "authorizerPlugin", args -> Acls.plugin(node),
             "raftManager", args -> raft(node),
             "registrationsPublisher", args -> Hollow.of(ControllerRegistrationsPublisher.class,
                 Map.of("controllers", a -> node.image.read().cluster().controllers())),
+            "quotaManagers", args -> Quotas.managers(node),
             "controller", args -> controller(node));
     }
 

@@ -1,25 +1,39 @@
 package suite;
 
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.stream.Collectors;
 import javax.security.auth.login.AppConfigurationEntry;
 import javax.security.auth.login.Configuration;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.network.ListenerName;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.requests.SaslAuthenticateRequest;
+import org.apache.kafka.common.requests.SaslHandshakeRequest;
 import scala.collection.Seq;
 
 /** Who logs in where: what tests say in a JAAS file, and an administrator of the suite's own. */
 public final class Logins {
     static final String USER = "suite";
-    static final String PASSWORD = "suite-secret";
+    static final String LISTENER = "SUITE";
 
-    private static final String LISTENER = "SUITE";
-    private static final String LOGIN = "org.apache.kafka.common.security.plain.PlainLoginModule required username=\""
-        + USER + "\" password=\"" + PASSWORD + "\"";
+    private static final String PASSWORD = "suite-secret";
+    private static final String LISTENER_OF_CONTROLLER = "SUITE_CONTROLLER";
     private static final Map<String, List<String>> MECHANISMS = Map.of("PlainLoginModule", List.of("plain"),
         "ScramLoginModule", List.of("scram-sha-256", "scram-sha-512"),
-        "OAuthBearerLoginModule", List.of("oauthbearer"));
+        "OAuthBearerLoginModule", List.of("oauthbearer"), "Krb5LoginModule", List.of("gssapi"));
 
     private Logins() { }
 
@@ -27,56 +41,51 @@ public final class Logins {
         return !node.config().getString("authorizer.class.name").isEmpty();
     }
 
-    /** Whether the test names users after the listener that they come by, with a class of its own. */
-    private static boolean byListener(Node node) {
-        return String.valueOf(node.config().originals().get("principal.builder.class"))
-            .contains("AbstractAuthorizerIntegrationTest");
-    }
-
     static void add(Map<String, String> keys, Node node, boolean broker, boolean controller) {
         keys.put("listener.security.protocol.map", node.config().effectiveListenerSecurityProtocolMap().entrySet()
             .stream().map(e -> e.getKey().value() + ":" + e.getValue()).collect(Collectors.joining(",")));
         fromFile(keys, node);
-        if (!byListener(node) && keys.entrySet().stream()
-                .anyMatch(key -> key.getKey().endsWith("principal.builder.class") && key.getValue().contains("Test"))) {
-            throw new ReachesIntoKafka("principal.builder.class");
-        }
+        Principals.replace(keys, node, broker);
         if (!hasAuthorizer(node)) {
             return;
         }
         keys.merge("super.users", "User:" + USER, (theirs, ours) -> theirs + ";" + ours);
         if (controller) { // where Acls changes what Kafka's tests change inside the controller
-            listen(keys, node);
-            keys.merge("controller.listener.names", "," + LISTENER, String::concat);
-        }
-        if (byListener(node)) {
-            keys.remove("principal.builder.class");
-            wantLogin(keys, "CONTROLLER");
-            keys.put("sasl.mechanism.controller.protocol", "PLAIN");
-            if (broker) {
-                listen(keys, node);
-                keys.computeIfPresent("advertised.listeners", (key, all) -> all + "," + address(node));
-                keys.put("inter.broker.listener.name", LISTENER);
-                keys.put("sasl.mechanism.inter.broker.protocol", "PLAIN");
-            }
+            listen(keys, LISTENER_OF_CONTROLLER, node.ownControllerPort, List.of());
+            keys.merge("controller.listener.names", "," + LISTENER_OF_CONTROLLER, String::concat);
         }
     }
 
-    private static String address(Node node) {
-        return LISTENER + "://localhost:" + node.ownPort;
+    /** Adds a broker listener for the administrator and some other users. */
+    static void listenAsBroker(Map<String, String> keys, Node node, List<String> users) {
+        String address = listen(keys, LISTENER, node.ownPort, users);
+        keys.computeIfPresent("advertised.listeners", (key, all) -> all + "," + address);
     }
 
-    private static void listen(Map<String, String> keys, Node node) {
-        keys.merge("listeners", "," + address(node), String::concat);
-        wantLogin(keys, LISTENER);
+    private static String listen(Map<String, String> keys, String listener, int port, List<String> users) {
+        String address = listener + "://localhost:" + port;
+        keys.merge("listeners", "," + address, String::concat);
+        require(keys, listener, users);
+        return address;
     }
 
-    private static void wantLogin(Map<String, String> keys, String listener) {
+    /** Makes a listener require SASL/PLAIN. The users have the administrator's password. */
+    static void require(Map<String, String> keys, String listener, List<String> users) {
         String others = keys.get("listener.security.protocol.map").replaceAll("\\b" + listener + ":\\w+,?", "");
         keys.put("listener.security.protocol.map", listener + ":SASL_PLAINTEXT," + others.replaceAll(",$", ""));
         String prefix = "listener.name." + listener.toLowerCase();
         keys.put(prefix + ".sasl.enabled.mechanisms", "PLAIN");
-        keys.put(prefix + ".plain.sasl.jaas.config", LOGIN + " user_" + USER + "=\"" + PASSWORD + "\";");
+        keys.put(prefix + ".plain.sasl.jaas.config", module(USER, PASSWORD) + user(USER, PASSWORD)
+            + users.stream().map(name -> user(name, PASSWORD)).collect(Collectors.joining()) + ";");
+    }
+
+    static String module(String user, String password) {
+        return "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"" + user
+            + "\" password=\"" + password + "\"";
+    }
+
+    static String user(String name, String password) {
+        return " user_" + name + "=\"" + password + "\"";
     }
 
     /** A node reads no JAAS file: its entries become keys of the listeners. */
@@ -108,13 +117,52 @@ public final class Logins {
 
     /** An admin client that is to be a super user for its listener's sake logs in instead. */
     public static Properties ofAdmin(Seq<?> brokers, ListenerName listener, Properties config) {
-        if (brokers.isEmpty() || !listener.value().equals("BROKER") || !byListener(Servers.node(brokers.head()))) {
+        Node node = brokers.isEmpty() ? null : Servers.node(brokers.head());
+        if (node == null || !listener.value().equals("BROKER") || !Principals.byListener(node)) {
             return config;
         }
         var all = new Properties();
         all.putAll(config);
-        all.putAll(Map.of("bootstrap.servers", "localhost:" + Servers.node(brokers.head()).ownPort,
-            "security.protocol", "SASL_PLAINTEXT", "sasl.mechanism", "PLAIN", "sasl.jaas.config", LOGIN + ";"));
+        all.put("bootstrap.servers", "localhost:" + node.ownPort);
+        authenticate(all);
         return all;
+    }
+
+    /** Likewise for an admin client that bootstraps from the controllers. */
+    public static Map<Object, Object> ofControllerAdmin(Map<?, ?> config) {
+        Map<Object, Object> all = new HashMap<>(config);
+        if (Servers.nodes().stream().anyMatch(Principals::byListener)) {
+            authenticate(all);
+        }
+        return all;
+    }
+
+    /** Makes a client authenticate as the administrator. */
+    public static void authenticate(Map<Object, Object> client) {
+        client.putAll(Map.of("security.protocol", "SASL_PLAINTEXT", "sasl.mechanism", "PLAIN",
+            "sasl.jaas.config", module(USER, PASSWORD) + ";"));
+    }
+
+    /** Opens an authenticated connection to a listener that this class has added. */
+    static Socket connect(int port, String user) throws IOException {
+        var socket = new Socket(InetAddress.getLoopbackAddress(), port);
+        socket.setSoTimeout(30_000);
+        byte[] token = ("\0" + user + "\0" + PASSWORD).getBytes();
+        ask(socket, new SaslHandshakeRequest(new SaslHandshakeRequestData().setMechanism("PLAIN"), (short) 1));
+        ask(socket, new SaslAuthenticateRequest(new SaslAuthenticateRequestData().setAuthBytes(token), (short) 1));
+        return socket;
+    }
+
+    /** Sends a request, and throws any error in its response. */
+    static AbstractResponse ask(Socket socket, AbstractRequest request) throws IOException {
+        var header = new RequestHeader(request.apiKey(), request.version(), "suite", 1);
+        ByteBuffer bytes = request.serializeWithHeader(header);
+        var out = new DataOutputStream(socket.getOutputStream());
+        out.writeInt(bytes.remaining());
+        out.write(bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
+        var in = new DataInputStream(socket.getInputStream());
+        var answer = AbstractResponse.parseResponse(ByteBuffer.wrap(in.readNBytes(in.readInt())), header);
+        answer.errorCounts().keySet().forEach(Errors::maybeThrow);
+        return answer;
     }
 }

@@ -36,7 +36,8 @@ final class Node {
     final Image image;
     final Map<String, Integer> brokerPorts = new LinkedHashMap<>(); // by listener
     final Map<String, Integer> controllerPorts = new LinkedHashMap<>();
-    final int ownPort = freePort(); // of the listener that Logins adds
+    final int ownPort = freePort(); // of the listeners that Logins adds
+    final int ownControllerPort = freePort();
     volatile SharedServer shared;
 
     private final int adminPort = freePort();
@@ -159,8 +160,11 @@ final class Node {
         }
         System.err.println("starting " + files.getFileName());
         Servers.use();
-        process = new ProcessBuilder(System.getProperty("suite.binary"), "serve", file(".properties").toString())
-            .redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.appendTo(file(".log").toFile())).start();
+        var command = new ProcessBuilder(System.getProperty("suite.binary"), "serve", file(".properties").toString());
+        Optional.ofNullable(System.getProperty("java.security.krb5.conf")) // MiniKdc's
+            .ifPresent(path -> command.environment().put("KRB5_CONFIG", path));
+        process = command.redirectErrorStream(true)
+            .redirectOutput(ProcessBuilder.Redirect.appendTo(file(".log").toFile())).start();
         process.getOutputStream().close();
     }
 
@@ -237,14 +241,18 @@ final class Node {
         }
     }
 
-    /** The value of the first series of the page that begins with name and has all labels. */
     Optional<Long> metric(String page, String name, String... labels) {
+        return value(page, name, labels).map(Double::longValue);
+    }
+
+    /** The value of the first series of the page that begins with name and has all labels. */
+    Optional<Double> value(String page, String name, String... labels) {
         try (var socket = new Socket(InetAddress.getLoopbackAddress(), adminPort)) {
             socket.setSoTimeout(10_000);
             socket.getOutputStream().write(("GET " + page + " HTTP/1.0\r\nHost: localhost\r\n\r\n").getBytes());
             return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8).lines()
                 .filter(line -> line.startsWith(name) && List.of(labels).stream().allMatch(line::contains))
-                .findFirst().map(line -> (long) Double.parseDouble(line.substring(line.lastIndexOf(' '))));
+                .findFirst().map(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))));
         } catch (IOException e) {
             return Optional.empty();
         }

@@ -37,6 +37,13 @@ public final class Prepare {
     private static final Pattern STARTS_SERVERS = Pattern.compile("common/test/(api/ClusterTe(st|sts|mplate);"
         + "|KafkaClusterTestKit|ClusterInstance)|/QuorumTestHarness|/Embedded(KafkaCluster|Connect)");
 
+    /** Tests of the previous release that need the class Older. */
+    private static final Set<String> CALLS_OLDER_METHODS = Set.of("org.apache.kafka.clients.admin.DeleteTopicTest",
+        "org.apache.kafka.clients.consumer.ConsumerWithLegacyMessageFormatIntegrationTest",
+        "org.apache.kafka.clients.producer.ProducerFailureHandlingTest",
+        "org.apache.kafka.clients.producer.ProducerSendWhileDeletionTest");
+
+    private static final String PRINCIPAL = "org.apache.kafka.common.security.auth.KafkaPrincipal";
     private static final ClassPool POOL = ClassPool.getDefault();
     private static final Set<CtClass> CHANGED = new HashSet<>();
 
@@ -47,6 +54,8 @@ public final class Prepare {
         server("kafka.server.BrokerServer").writeFile(front);
         server("kafka.server.ControllerServer").writeFile(front);
         helpers();
+        principals();
+        quotas();
         shortcuts();
         for (CtClass changed : CHANGED) {
             changed.writeFile(front);
@@ -92,14 +101,15 @@ public final class Prepare {
         method("org.apache.kafka.metadata.storage.Formatter", "setReleaseVersion").insertBefore("if ($1 != null"
             + " && !$1.isProduction() && suite.Servers.isAsked()) $1 = "
             + "org.apache.kafka.server.common.MetadataVersion.latestProduction();");
+        for (String test : List.of("kafka.server.AbstractApiVersionsRequestTest",
+                "org.apache.kafka.clients.MetadataVersionIntegrationTest", "org.apache.kafka.server.KRaftClusterTest",
+                "org.apache.kafka.server.BootstrapControllersIntegrationTest")) { // they look for that level
+            replaceCalls(changed(test), "latestTesting",
+                "org.apache.kafka.server.common.MetadataVersion.latestProduction()");
+        }
 
         // Likewise they would send versions of requests that no release has yet.
         method("kafka.server.GroupCoordinatorBaseRequestTest", "isUnstableApiEnabled").setBody("return false;");
-
-        // These tests tell users apart by a class of their own. Here theirs is who does not log in.
-        method("kafka.api.AbstractAuthorizerIntegrationTest$", "ClientPrincipal")
-            .setBody("return org.apache.kafka.common.security.auth.KafkaPrincipal.ANONYMOUS;");
-        method("kafka.utils.TestUtils$", "createAdminClient").insertBefore("$3 = suite.Logins.ofAdmin($1, $2, $3);");
 
         // Each test of rights ends with a look at the metrics in its own process.
         method("kafka.api.EndToEndAuthorizationTest", "confirmReauthenticationMetrics").setBody("{ }");
@@ -128,19 +138,80 @@ public final class Prepare {
             + " return createTopic(a, b, c, (java.util.Map) d, e, f); }", harness));
     }
 
+    /** The clients' side of Principals and Tokens. */
+    private static void principals() throws Exception {
+        // Where a builder names users after listeners, the test's client does not authenticate, and the others do.
+        String anonymous = PRINCIPAL + ".ANONYMOUS";
+        method("kafka.api.AbstractAuthorizerIntegrationTest$", "ClientPrincipal").setBody("return " + anonymous + ";");
+        method("kafka.utils.TestUtils$", "createAdminClient").insertBefore("$3 = suite.Logins.ofAdmin($1, $2, $3);");
+        for (String test : List.of("org.apache.kafka.clients.security.GroupAuthorizerIntegrationTest",
+                "org.apache.kafka.tools.consumer.group.ConsumerGroupCommandAuthorizationTest")) {
+            changed(test).getClassInitializer().insertAfter("CLIENT_PRINCIPAL = " + anonymous + ";");
+        }
+        method("org.apache.kafka.common.test.ClusterInstance", "admin", "java.util.Map", "boolean")
+            .insertBefore("if ($2) $1 = suite.Logins.ofControllerAdmin($1);");
+        String plaintext = "kafka.api.PlaintextEndToEndAuthorizationTest";
+        method(plaintext, "clientPrincipal").setBody("return " + anonymous + ";");
+        method(plaintext, "doSuperuserSetup").insertAfter("suite.Logins.authenticate(superuserClientConfig());");
+
+        // This builder renames the users of SASL/PLAIN. Here they keep their names.
+        String plain = "kafka.api.SaslPlainSslEndToEndAuthorizationTest";
+        String user = "return new " + PRINCIPAL + "(\"User\", org.apache.kafka.security.JaasTestUtils.";
+        method(plain, "clientPrincipal").setBody(user + "KAFKA_PLAIN_USER);");
+        method(plain, "kafkaPrincipal").setBody(user + "KAFKA_PLAIN_ADMIN);");
+
+        method("kafka.server.BaseRequestTest", "connect").insertBefore("{ java.net.Socket socket = "
+            + "suite.Principals.connect($1.boundPort($2)); if (socket != null) return socket; }");
+        method("org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredJws", "value")
+            .insertAfter("$_ = suite.Tokens.signed($_);");
+    }
+
+    /** The quota tests look up throttle times in their own process. */
+    private static void quotas() throws Exception {
+        method("kafka.api.QuotaTestClients", "throttleMetric")
+            .setBody("return suite.Quotas.throttleTime(leaderNode,"
+                + " $1.toString(), (String) quotaMetricTags($2).apply(\"client-id\"));");
+        method("kafka.api.QuotaTestClients", "brokerRequestMetricsThrottleTimeMs")
+            .setBody("return suite.Quotas.requestThrottleTime(leaderNode, $1.name);");
+    }
+
     /** What only saves time. */
     private static void shortcuts() throws Exception {
         // To search the whole class path for plug-ins costs each worker of Connect half a minute.
         method("org.apache.kafka.connect.runtime.WorkerConfig", "pluginDiscovery")
             .setBody("return org.apache.kafka.connect.runtime.isolation.PluginDiscoveryMode.SERVICE_LOAD;");
+        // Likewise, each start of a KDC would search the class path for its LDAP schemas.
+        method("org.apache.kafka.security.minikdc.MiniKdc", "start").insertBefore("System.setProperty("
+            + "\"schema.resource.location\", org.apache.directory.api.ldap.model.name.Dn.class.getProtectionDomain()"
+            + ".getCodeSource().getLocation().toURI().getPath());");
         // Every cluster draws keys, also without TLS, and that costs more than the rest of most tests.
         method("org.apache.kafka.test.TestSslUtils", "generateKeyPair")
             .insertBefore("if ($1.equals(\"RSA\")) return suite.Stores.rsa();");
     }
 
+    /** Replaces calls of the methods whose names match with an expression, in which %s is the name. */
+    private static void replaceCalls(CtClass in, String names, String expression) throws CannotCompileException {
+        in.instrument(new ExprEditor() {
+            @Override
+            public void edit(MethodCall call) throws CannotCompileException {
+                if (call.getMethodName().matches(names)) {
+                    call.replace("$_ = " + expression.formatted(call.getMethodName()) + ";");
+                }
+            }
+        });
+    }
+
     private static CtMethod method(String of, String name) throws NotFoundException {
-        CHANGED.add(POOL.get(of));
-        return POOL.get(of).getDeclaredMethod(name);
+        return changed(of).getDeclaredMethod(name);
+    }
+
+    private static CtMethod method(String of, String name, String... parameters) throws NotFoundException {
+        return changed(of).getDeclaredMethod(name, POOL.get(parameters));
+    }
+
+    private static CtClass changed(String name) throws NotFoundException {
+        CHANGED.add(POOL.get(name));
+        return POOL.get(name);
     }
 
     private static void list(Path path, PrintWriter out, String front) throws Exception {
@@ -167,7 +238,14 @@ public final class Prepare {
                 }
                 if (!moved.isEmpty()) {
                     file.renameClass(moved);
-                    POOL.makeClass(file, false).writeFile(front);
+                }
+                boolean redirected = CALLS_OLDER_METHODS.contains(file.getName());
+                if (!moved.isEmpty() || redirected) {
+                    CtClass made = POOL.makeClass(file, false);
+                    if (redirected) {
+                        replaceCalls(made, "getLog|liveLogDirs|groupMetadataTopicConfigs", "suite.Older.%s($0, $$)");
+                    }
+                    made.writeFile(front);
                 }
             }
         }
@@ -178,6 +256,7 @@ public final class Prepare {
         return name.replaceAll("^(org/apache/kafka/common/utils/)(AppInfoParser|Exit|Exit.Procedure|LogContext)$",
             "$1internals/$2")
             .replaceAll("^kafka/(coordinator/transaction/CoordinatorEpochAnd|security/JaasTestUtils)", "org/apache/$0")
+            .replaceAll("^kafka/log/LogManager$", "org/apache/kafka/storage/internals/log/LogManager")
             .replace("kafka/utils/Log4jControllerRegistration$", "scala/None$"); // it was only touched
     }
 

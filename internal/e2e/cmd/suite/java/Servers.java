@@ -18,6 +18,7 @@ public final class Servers {
     private static final Map<Object, View> VIEWS = Collections.synchronizedMap(new IdentityHashMap<>());
     private static final Map<String, Node> NODES = new ConcurrentHashMap<>(); // by metadata directory
     private static volatile boolean used;
+    private static volatile String test = "";
 
     private Servers() { }
 
@@ -87,7 +88,13 @@ public final class Servers {
         return NODES.values();
     }
 
-    static void beginTest() {
+    /** The running test, as Class.method[invocation]. */
+    static String test() {
+        return test;
+    }
+
+    static void beginTest(String name) {
+        test = name;
         used = NODES.values().stream().anyMatch(Node::alive);
     }
 

@@ -13,6 +13,13 @@ import org.apache.kafka.common.config.types.Password;
 
 /** The configuration that a test gave Kafka's server, as the file of a process. */
 final class Settings {
+    /** Settings that select Kafka's behavior, for the tests that depend on it. All others use the defaults. */
+    private static final Map<String, Map.Entry<String, String>> KAFKAS_BEHAVIOR = Map.of(
+        "ConsumerProtocolMigrationTest.testDowngradeMigrationPolicy.*",
+        Map.entry("internal.group.consumer.large.above", "0"),
+        "EligibleLeaderReplicasIntegrationTest.test(ElrMemberShouldBeKickOut|LastKnownLeader).*",
+        Map.entry("log.flush.interval.messages", "" + Long.MAX_VALUE));
+
     private Settings() { }
 
     static Map<String, String> of(Node node, boolean broker, boolean controller) throws Exception {
@@ -53,10 +60,16 @@ final class Settings {
         }
         Stores.convert(keys, node);
         Logins.add(keys, node, broker, controller);
+        Tokens.configure(keys, node);
+        KAFKAS_BEHAVIOR.forEach((tests, setting) -> {
+            if (Servers.test().matches(tests)) {
+                keys.putIfAbsent(setting.getKey(), setting.getValue());
+            }
+        });
         return keys;
     }
 
-    private static String text(Object value) {
+    static String text(Object value) {
         if (value instanceof Password password) {
             return password.value();
         }

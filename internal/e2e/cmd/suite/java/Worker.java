@@ -130,7 +130,8 @@ public final class Worker implements TestExecutionListener, ExecutionCondition {
         Exit.setExitProcedure((code, message) -> {
             throw new AssertionError("exit " + code + ": " + message);
         });
-        Servers.beginTest();
+        Servers.beginTest(test.getUniqueIdObject().getSegments().get(1).getValue().replaceAll(".*\\.", "") + "."
+            + name(test.getUniqueIdObject()));
         cutShort = null;
         testing = true;
     }
