@@ -11,6 +11,7 @@ import (
 	"odradek/core/producer"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/batchscan"
 	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/memory"
 )
@@ -62,7 +63,7 @@ func whatHolds(t *testing.T, where string, d *Dir, o *contract.Opened, logged []
 					t.Fatalf("%s: offset %d limit %d: %v and nothing; index %x", where, offset, limit, got.Err, v.segment(0).index.offsets)
 				}
 				data := readExtents(t, &v, got.Extents)
-				if err := checkAll(data); err != nil || !bytes.HasPrefix(data, b.data) {
+				if err := batchscan.CheckAll(data); err != nil || !bytes.HasPrefix(data, b.data) {
 					t.Fatalf("%s: offset %d: %v, or other bytes", where, offset, err)
 				}
 				if end := lastOf(data) + 1; end > limit {

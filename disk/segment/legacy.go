@@ -31,18 +31,3 @@ func (c *Cleaning) prepareLegacy(b *record.Batch) error {
 	}
 	return nil
 }
-
-// upgrade converts the legacy message in data to an uncompressed batch, and replaces its header b.
-func upgrade(data []byte, b *record.Batch, codec Decompressor) (_ []byte, err error) {
-	if codec == nil && b.Attributes.Codec() != record.CodecNone {
-		return nil, fmt.Errorf("no codec is available to decompress %s", b.Attributes.Codec())
-	}
-	b.Data = data
-	data, err = record.Plain(b, func(dst, src []byte, id record.CodecID, max int) ([]byte, error) {
-		return codec.Decompress(dst, src, id, max)
-	})
-	if err == nil {
-		*b, err = record.ParseHeader(data)
-	}
-	return data, err
-}

@@ -377,11 +377,14 @@ func (s *segment) take(b *record.Batch, o *Options) {
 
 // note keeps what the core wants to know of a batch: epoch starts and the producer's last batches.
 func (r *recovery) note(b *record.Batch) {
-	if b.BaseOffset < r.from || b.Legacy {
+	if b.BaseOffset < r.from {
 		return
 	}
-	r.epoch = b.LeaderEpoch // none in a legacy message that compaction has converted
-	if n := len(r.epochs); r.epoch != record.NoEpoch && (n == 0 || r.epochs[n-1].Epoch < b.LeaderEpoch) {
+	if b.LeaderEpoch == record.NoEpoch && !b.Idempotent() { // a legacy message, or one that compaction has converted
+		return
+	}
+	r.epoch = b.LeaderEpoch
+	if n := len(r.epochs); n == 0 || r.epochs[n-1].Epoch < b.LeaderEpoch {
 		r.epochs = append(r.epochs, stream.EpochStart{Epoch: b.LeaderEpoch, Start: b.BaseOffset})
 	}
 	if b.Idempotent() {

@@ -272,7 +272,7 @@ func readBack(t *rapid.T, dir *Dir, o *contract.Opened, files [][]byte, all []la
 		if _, err := file.ReadAt(p, int64(x.Pos)); err != nil {
 			t.Fatal(err)
 		}
-		if err := checkAll(p); err != nil {
+		if err := batchscan.CheckAll(p); err != nil {
 			t.Fatalf("offset %d: %v", at, err)
 		}
 	}

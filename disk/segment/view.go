@@ -376,7 +376,7 @@ func (v *View) Load(from record.Offset, maxBytes int64) contract.Loaded {
 		if _, err := file.ReadAt(part, int64(x.Pos)); err != nil {
 			return contract.Loaded{Err: errcode.KafkaStorageError}
 		}
-		if err := checkAll(part); err != nil {
+		if err := batchscan.CheckAll(part); err != nil {
 			return contract.Loaded{Err: errcode.CorruptMessage}
 		}
 		bytes = append(bytes, part...)

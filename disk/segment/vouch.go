@@ -149,9 +149,11 @@ func (r *recovery) vouchEpochs(sc *batchscan.Scanner, x *index, end record.Offse
 			return err
 		}
 		e, begins := epochAt(r.epochs, at)
+		if b.Legacy && !begins { // it has no epoch
+			continue
+		}
 		missing := !ok || b.BaseOffset > at // compaction leaves gaps
-		if begins && (missing || b.BaseOffset != at && at > first) || !missing && b.LeaderEpoch != e &&
-			(begins || !b.Legacy) {
+		if begins && (missing || b.BaseOffset != at && at > first) || !missing && b.LeaderEpoch != e {
 			return fmt.Errorf("%w: the batches do not match leader epoch %d at offset %d", errState, e, at)
 		}
 	}
