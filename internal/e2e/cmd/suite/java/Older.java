@@ -2,9 +2,7 @@ package suite;
 
 import java.io.File;
 import java.util.List;
-import java.util.Properties;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.coordinator.group.GroupCoordinator;
 import org.apache.kafka.storage.internals.log.LogManager;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 import scala.Option;
@@ -22,11 +20,5 @@ public final class Older {
 
     public static Seq<File> liveLogDirs(LogManager logs) {
         return CollectionConverters.asScala(List.copyOf(logs.liveLogDirs()));
-    }
-
-    public static Properties groupMetadataTopicConfigs(GroupCoordinator coordinator) {
-        var configs = new Properties();
-        configs.putAll(coordinator.groupMetadataTopicConfigs());
-        return configs;
     }
 }

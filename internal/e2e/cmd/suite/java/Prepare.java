@@ -40,7 +40,6 @@ public final class Prepare {
     /** Tests of the previous release that need the class Older. */
     private static final Set<String> CALLS_OLDER_METHODS = Set.of("org.apache.kafka.clients.admin.DeleteTopicTest",
         "org.apache.kafka.clients.consumer.ConsumerWithLegacyMessageFormatIntegrationTest",
-        "org.apache.kafka.clients.producer.ProducerFailureHandlingTest",
         "org.apache.kafka.clients.producer.ProducerSendWhileDeletionTest");
 
     private static final String PRINCIPAL = "org.apache.kafka.common.security.auth.KafkaPrincipal";
@@ -102,11 +101,12 @@ public final class Prepare {
             + " && !$1.isProduction() && suite.Servers.isAsked()) $1 = "
             + "org.apache.kafka.server.common.MetadataVersion.latestProduction();");
         for (String test : List.of("kafka.server.AbstractApiVersionsRequestTest",
-                "org.apache.kafka.clients.MetadataVersionIntegrationTest", "org.apache.kafka.server.KRaftClusterTest",
-                "org.apache.kafka.server.BootstrapControllersIntegrationTest")) { // they look for that level
-            replaceCalls(changed(test), "latestTesting",
-                "org.apache.kafka.server.common.MetadataVersion.latestProduction()");
+                "org.apache.kafka.clients.MetadataVersionIntegrationTest",
+                "org.apache.kafka.server.KRaftClusterTest")) {
+            replaceCalls(changed(test), "latestTesting", "suite.Servers.released($proceed())"); // they look for it
         }
+        replaceCalls(changed("org.apache.kafka.server.BootstrapControllersIntegrationTest"), "metadataVersion",
+            "suite.Servers.released($proceed($$))");
 
         // Likewise they would send versions of requests that no release has yet.
         method("kafka.server.GroupCoordinatorBaseRequestTest", "isUnstableApiEnabled").setBody("return false;");
@@ -243,7 +243,7 @@ public final class Prepare {
                 if (!moved.isEmpty() || redirected) {
                     CtClass made = POOL.makeClass(file, false);
                     if (redirected) {
-                        replaceCalls(made, "getLog|liveLogDirs|groupMetadataTopicConfigs", "suite.Older.%s($0, $$)");
+                        replaceCalls(made, "getLog|liveLogDirs", "suite.Older.%s($0, $$)");
                     }
                     made.writeFile(front);
                 }

@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 import kafka.server.BrokerServer;
 import kafka.server.ControllerServer;
 import kafka.server.SharedServer;
+import org.apache.kafka.server.common.MetadataVersion;
 
 /** Where the calls arrive that tests make of Kafka's servers. Prepare diverts them here. */
 public final class Servers {
@@ -52,6 +53,11 @@ public final class Servers {
     public static boolean isAsked() {
         return StackWalker.getInstance().walk(frames -> frames.anyMatch(frame ->
             frame.getClassName().matches(".*\\.(KafkaClusterTestKit|QuorumTestHarness)")));
+    }
+
+    /** The version with which a cluster is formatted if a test asks for this one. */
+    public static MetadataVersion released(MetadataVersion version) {
+        return version.isProduction() ? version : MetadataVersion.latestProduction();
     }
 
     /** Ends a whole cluster at once. */

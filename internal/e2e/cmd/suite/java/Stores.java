@@ -9,7 +9,6 @@ import java.security.KeyPairGenerator;
 import java.security.KeyStore;
 import java.security.NoSuchAlgorithmException;
 import java.util.Collections;
-import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.config.types.Password;
 
@@ -32,19 +31,26 @@ public final class Stores {
     }
 
     static void convert(Map<String, String> keys, Node node) throws Exception {
-        for (String key : List.copyOf(keys.keySet())) {
+        Map<String, String> given = Map.copyOf(keys);
+        for (String key : given.keySet()) {
             String store = key.replaceAll("\\.(location|key)$", "");
             String keyPassword = store.replace("keystore", "key.password");
-            if (key.endsWith("store.location") && keys.getOrDefault(store + ".type", "JKS").equals("JKS")) {
-                String password = keys.getOrDefault(store + ".password", "");
+            boolean file = key.endsWith("store.location") && new File(given.get(key)).exists();
+            if (file && inherited(given, store + ".type", "JKS").equals("JKS")) {
+                String password = inherited(given, store + ".password", "");
                 KeyStore old = KeyStore.getInstance(new File(keys.get(key)), password.toCharArray());
-                write(keys, store, old, keys.getOrDefault(keyPassword, password), node);
+                write(keys, store, old, inherited(given, keyPassword, password), node);
             } else if (key.endsWith("ssl.keystore.key") && keys.containsKey(keyPassword)) {
                 String password = keys.get(keyPassword);
                 KeyStore old = pem(keys.remove(store + ".certificate.chain"), keys.remove(key), password);
                 write(keys, store, old, password, node);
             }
         }
+    }
+
+    /** A listener's setting defaults to that of the node. */
+    private static String inherited(Map<String, String> keys, String key, String otherwise) {
+        return keys.getOrDefault(key, keys.getOrDefault(key.replaceAll("^listener\\.name\\.[^.]+\\.", ""), otherwise));
     }
 
     private static KeyStore pem(String chain, String key, String password) throws Exception {
