@@ -67,14 +67,14 @@ func openSession(identity *security.Kerberos) (s *kdcSession, err error) {
 	settings, latest := config.New(), keytab.New()
 	d := &settings.LibDefaults
 	d.UDPPreferenceLimit, d.DNSLookupKDC, d.Clockskew = 1, s.profile.enabled("dns_lookup_kdc"), s.profile.clockSkew()
-	d.DefaultTktEnctypeIDs, d.DefaultTGSEnctypeIDs = nil, aesTypes
+	d.DefaultTktEnctypeIDs, d.DefaultTGSEnctypeIDs = nil, s.profile.sessionKeyTypes()
 	for _, e := range keys {
 		if e.KVNO == keys[0].KVNO {
 			latest.Entries = append(latest.Entries, e)
 			d.DefaultTktEnctypeIDs = append(d.DefaultTktEnctypeIDs, e.Key.KeyType)
 		}
 	}
-	for _, other := range aesTypes { // acceptable for the session key
+	for _, other := range d.DefaultTGSEnctypeIDs { // acceptable for the session key
 		if !slices.Contains(d.DefaultTktEnctypeIDs, other) {
 			d.DefaultTktEnctypeIDs = append(d.DefaultTktEnctypeIDs, other)
 		}
@@ -139,6 +139,7 @@ func (s *kdcSession) authenticate() (*ticket, error) {
 	if err != nil {
 		return nil, err
 	}
+	req.PAData = nil // the library would send an empty list, which RFC 4120 forbids and ApacheDS rejects
 	reply, err := s.ASExchange(s.owner.realm, req, 0)
 	return &ticket{reply.Ticket, s.owner, reply.DecryptedEncPart.Key, reply.DecryptedEncPart.EndTime}, err
 }

@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 import kafka.server.BrokerServer;
 import kafka.server.ControllerServer;
 import kafka.server.SharedServer;
+import org.apache.kafka.server.common.MetadataVersion;
 
 /** Where the calls arrive that tests make of Kafka's servers. Prepare diverts them here. */
 public final class Servers {
@@ -18,6 +19,7 @@ public final class Servers {
     private static final Map<Object, View> VIEWS = Collections.synchronizedMap(new IdentityHashMap<>());
     private static final Map<String, Node> NODES = new ConcurrentHashMap<>(); // by metadata directory
     private static volatile boolean used;
+    private static volatile String test = "";
 
     private Servers() { }
 
@@ -51,6 +53,11 @@ public final class Servers {
     public static boolean isAsked() {
         return StackWalker.getInstance().walk(frames -> frames.anyMatch(frame ->
             frame.getClassName().matches(".*\\.(KafkaClusterTestKit|QuorumTestHarness)")));
+    }
+
+    /** The version with which a cluster is formatted if a test asks for this one. */
+    public static MetadataVersion released(MetadataVersion version) {
+        return version.isProduction() ? version : MetadataVersion.latestProduction();
     }
 
     /** Ends a whole cluster at once. */
@@ -87,7 +94,13 @@ public final class Servers {
         return NODES.values();
     }
 
-    static void beginTest() {
+    /** The running test, as Class.method[invocation]. */
+    static String test() {
+        return test;
+    }
+
+    static void beginTest(String name) {
+        test = name;
         used = NODES.values().stream().anyMatch(Node::alive);
     }
 
