@@ -123,6 +123,7 @@ func (a *Admin) DescribeGroups(ctx context.Context, ids ...string) ([]DescribedG
 		func(ids []string, to proto.Target) (map[string]outcomeOf[DescribedGroup], error) {
 			req := kmsg.NewPtrDescribeGroupsRequest()
 			req.Groups = ids
+			req.UnknownTags.Set(progress.Tag, nil)
 			resp, broker, err := askOnce[*kmsg.DescribeGroupsResponse](ctx, a, req, to)
 			if err != nil {
 				return nil, err

@@ -130,6 +130,7 @@ type Registered struct {
 func (a *Admin) Registered(ctx context.Context) ([]Registered, error) {
 	req := kmsg.NewPtrDescribeClusterRequest()
 	req.EndpointType, req.IncludeFencedBrokers = 1, true
+	req.UnknownTags.Set(api.TagOurs, nil)
 	resp, broker, err := ask[*kmsg.DescribeClusterResponse](ctx, a, req, proto.Any(), nil)
 	if err == nil {
 		err = refusal("DescribeCluster", "", -1, broker, resp.ErrorCode, resp.ErrorMessage)

@@ -33,12 +33,15 @@ func (c *Core) decide(o *controller.Operation, r *contract.Request) ([]image.Rec
 	var throttleMs int32
 	if who := (quota.Who{User: r.Principal.Name, ClientID: r.ClientID}); mutates && who.User != "" &&
 		(c.lifecycle.FromClient(r) || r.Enveloped) {
-		s.Mutations = func(partitions int) (ok bool) {
+		s.Mutations = func(partitions int) bool {
 			if r.Version < since {
 				throttleMs = m.meter.Charge(m.table, quota.Mutation, who, int64(partitions)*1000, c.NowMs())
 				return true
 			}
-			throttleMs, ok = m.meter.Admit(m.table, quota.Mutation, who, int64(partitions)*1000, c.NowMs())
+			wait, ok := m.meter.Admit(m.table, quota.Mutation, who, int64(partitions)*1000, c.NowMs())
+			if !ok { // as in Kafka, only a rejection has a throttle time
+				throttleMs = wait
+			}
 			return ok
 		}
 	}

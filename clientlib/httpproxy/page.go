@@ -44,7 +44,7 @@ func (p *page) addBatches(data []byte) error {
 		return err
 	}
 	defer p.decoders.release()
-	batches := record.Batches(data)
+	batches := record.StoredBatches(data)
 	for batches.Next() {
 		b := &batches.Batch
 		if err := b.CheckCRC(); err != nil {

@@ -265,7 +265,7 @@ func (k *Consumer) partition(c *Client, w *told, from *peer, q *kmsg.FetchRespon
 		return
 	}
 	chunk := &Chunk{Topic: p.topic, Partition: p.partition, HighWatermark: p.watermark, LogStart: p.logStart, LastStable: record.Offset(q.LastStableOffset), from: p.next, data: q.RecordBatches, aborted: q.AbortedTransactions}
-	it := record.Batches(q.RecordBatches)
+	it := record.StoredBatches(q.RecordBatches)
 	next, epoch := p.next, p.epoch
 	for it.Next() {
 		next, epoch = max(next, it.Batch.NextOffset()), it.Batch.LeaderEpoch
@@ -317,7 +317,7 @@ func received(b *record.Batch, r *record.Record) Received {
 // was before it is returned with it.
 func (ch *Chunk) Records(codec record.Codec, out []Received) ([]Received, error) {
 	aborts := newAborts(ch.aborted)
-	it := record.Batches(ch.data)
+	it := record.StoredBatches(ch.data)
 	for it.Next() {
 		b := it.Batch
 		if err := b.CheckCRC(); err != nil {

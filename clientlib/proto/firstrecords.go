@@ -13,7 +13,7 @@ import (
 func FirstTimestamps(codec record.Codec, topic string, partition int32, batches []byte, offsets []int64) (
 	found []record.UnixMillis, next record.Offset, err error) {
 	next = record.NoOffset
-	for it := record.Batches(batches); it.Next(); {
+	for it := record.StoredBatches(batches); it.Next(); {
 		next = it.Batch.NextOffset()
 	}
 	chunk := Chunk{Topic: topic, Partition: partition, from: record.Offset(offsets[0]), data: batches}

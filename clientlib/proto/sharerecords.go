@@ -51,6 +51,7 @@ func (a *acquisition) readBatch(codec record.Codec, b *record.Batch) error {
 	if err := b.CheckCRC(); err != nil {
 		return err
 	}
+	b.ExtendBack(a.next) // the offsets before a legacy wrapper's can be inside it
 	if a.skipTo(b.BaseOffset, ackGap); !b.Control() && a.reaches(b.NextOffset()) {
 		records := b.Records(codec, nil)
 		for a.reaches(b.NextOffset()) && records.Next() {
@@ -78,7 +79,7 @@ func (a *acquisition) read(codec record.Codec, data []byte) (failed error) {
 		expected += int(min(max(r.LastOffset-r.FirstOffset+1, 0), preallocated))
 	}
 	a.out = make([]ShareDelivery, 0, min(expected, preallocated, len(data)/smallestRecord))
-	batches := record.Batches(data)
+	batches := record.StoredBatches(data)
 	for len(a.ranges) > 0 && batches.Next() {
 		b := batches.Batch
 		if err := a.readBatch(codec, &b); err != nil {

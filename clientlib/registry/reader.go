@@ -103,7 +103,7 @@ func (r *reader) verify(ctx context.Context, leader leadership, end int64) error
 		if err != nil && clientlib.Code(err) != errcode.OffsetOutOfRange {
 			return err
 		}
-		if batches := record.Batches(data); !batches.Next() || idOf(&batches.Batch) != r.last {
+		if batches := record.StoredBatches(data); !batches.Next() || idOf(&batches.Batch) != r.last {
 			r.restart(fmt.Sprintf("the batch at offset %d was replaced or compacted", r.last.offset))
 		}
 	}
@@ -136,10 +136,10 @@ func (r *reader) readMore(ctx context.Context, leader leadership) error {
 	if err != nil {
 		return err
 	}
-	batches := record.Batches(data)
+	batches := record.StoredBatches(data)
 	for batches.Next() {
 		b := &batches.Batch
-		if r.complete && (int64(b.BaseOffset) > r.next || b.Count <= b.LastOffsetDelta) {
+		if r.complete && !b.Legacy && (int64(b.BaseOffset) > r.next || b.Count <= b.LastOffsetDelta) {
 			r.restart("records were compacted before this node read them") // they may have included tombstones
 			return nil
 		}

@@ -83,6 +83,7 @@ type FetchRequest struct {
 	SessionEpoch int32
 	Rack         string
 	Listener     string // on which a request with a Rack arrived; the leader sets it
+	AnyReplica   bool   // a follower may serve it; the leader sets it
 	Cluster      string // id of the cluster that a replica believes to be in; "": not said
 	Position     []byte // of a replica of the metadata log: an encoded evidence.Position; nil: not said
 	ByID         bool   // topics are named by id (version 13 on)

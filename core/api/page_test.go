@@ -178,7 +178,7 @@ var remarks = map[Key]string{
 		"move and logs the reason if the target is full, or if the log is corrupt and has no " +
 		"other replica.",
 	DescribeLogDirs: "Does not list the metadata log.",
-	DescribeGroups: "An Odradek-specific tagged field (10000) contains the cause of the last rebalance " +
+	DescribeGroups: "If the request has the tagged field 10000, that field contains the cause of the last rebalance " +
 		"and the members that the coordinator is waiting for. `odradek group describe` shows " +
 		"it.",
 	PushTelemetry: "Needs no plugin; see [Client telemetry](../operations/client-telemetry.md).",

@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/api"
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
 	"odradek/core/group/progress"
@@ -55,7 +56,8 @@ func (s *Shard) describeGroups(in *coordinator.In, token uint64, q *kmsg.Describ
 		g := s.groups[id]
 		if g != nil && g.consumer == nil && g.elsewhere() == "" {
 			d := g.describe()
-			if p := g.progress(in); p != nil {
+			_, asked := api.Tagged(&q.UnknownTags, progress.Tag)
+			if p := g.progress(in); asked && p != nil {
 				d.UnknownTags.Set(progress.Tag, p.Append(nil))
 			}
 			resp.Groups = append(resp.Groups, d)

@@ -13,7 +13,12 @@ import (
 // told asks as a client does, and decodes what stands beside Kafka's answer.
 func (b *broker) told(group string) *progress.Progress {
 	b.t.Helper()
-	r := ask[*kmsg.DescribeGroupsResponse](b, &kmsg.DescribeGroupsRequest{Version: 6, Groups: []string{group}})
+	req := &kmsg.DescribeGroupsRequest{Version: 6, Groups: []string{group}}
+	if ask[*kmsg.DescribeGroupsResponse](b, req).Groups[0].UnknownTags.Len() > 0 {
+		b.t.Error("the response has a tagged field that the client did not request")
+	}
+	req.UnknownTags.Set(progress.Tag, nil)
+	r := ask[*kmsg.DescribeGroupsResponse](b, req)
 	var p *progress.Progress
 	r.Groups[0].UnknownTags.Each(func(tag uint32, value []byte) {
 		got, err := progress.Parse(value)

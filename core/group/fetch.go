@@ -61,6 +61,7 @@ func (s *Shard) fetchGroup(img *image.Image, q *kmsg.OffsetFetchRequest,
 		resp.Topics = g.fetchAll(img, q)
 		return resp
 	}
+	var unknown []kmsg.OffsetFetchResponseGroupTopic // as in Kafka, unknown topic IDs come last
 	for i := range asked.Topics {
 		t := &asked.Topics[i]
 		answer := kmsg.OffsetFetchResponseGroupTopic{Topic: t.Topic, TopicID: t.TopicID,
@@ -80,8 +81,13 @@ func (s *Shard) fetchGroup(img *image.Image, q *kmsg.OffsetFetchRequest,
 			}
 			answer.Partitions[j] = g.offset(name, p).answer(p, id, q.RequireStable)
 		}
-		resp.Topics = append(resp.Topics, answer)
+		if !known && q.Version >= 10 {
+			unknown = append(unknown, answer)
+		} else {
+			resp.Topics = append(resp.Topics, answer)
+		}
 	}
+	resp.Topics = append(resp.Topics, unknown...)
 	return resp
 }
 

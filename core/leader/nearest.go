@@ -19,6 +19,15 @@ import (
 // byRack reports whether a fetch is one of such a consumer.
 func byRack(req *api.FetchRequest) bool { return req.ReplicaID < 0 && req.Rack != "" }
 
+// debuggingReplica is the replica ID with which a tool reads from any replica.
+const debuggingReplica = -2
+
+// anyReplica reports whether a follower may serve a fetch. As in Kafka, it serves every consumer
+// whose request version has a rack field, whether the consumer has set a rack or not.
+func anyReplica(req *api.FetchRequest, version int16) bool {
+	return byRack(req) || req.ReplicaID == record.NoNode && version >= 11 || req.ReplicaID == debuggingReplica
+}
+
 // nearer returns the follower from which a consumer is to read a partition that this node leads.
 // A leader that has lost the controller names no follower: it would not learn of a follower's
 // failure, and followers that have lost the controller too send their consumers back.
@@ -46,9 +55,17 @@ func (l *Leader) followerServes(rep *replica.Replica) bool {
 
 // followerCode is what a replica that does not lead says to a partition of a fetch.
 func (l *Leader) followerCode(req *api.FetchRequest, rep *replica.Replica, p *api.FetchPartition) errcode.Code {
-	if !byRack(req) || !l.followerServes(rep) || p.CurrentEpoch >= 0 && p.CurrentEpoch != rep.Assigned().LeaderEpoch ||
-		p.Offset < rep.Start || p.Offset > rep.Ends.Log || rep.IsLost(p.Offset) ||
-		p.LastFetchedEpoch > rep.Epochs.Latest() || diverges(req, rep, p) {
+	epoch := rep.Assigned().LeaderEpoch
+	otherEpoch := p.CurrentEpoch >= 0 && p.CurrentEpoch != epoch
+	switch {
+	case !req.AnyReplica || !l.followerServes(rep) || otherEpoch && byRack(req):
+		return errcode.NotLeaderOrFollower
+	case otherEpoch && p.CurrentEpoch < epoch:
+		return errcode.FencedLeaderEpoch
+	case otherEpoch:
+		return errcode.UnknownLeaderEpoch
+	case p.Offset < rep.Start || p.Offset > rep.Ends.Log || rep.IsLost(p.Offset) ||
+		p.LastFetchedEpoch > rep.Epochs.Latest() || diverges(req, rep, p):
 		return errcode.NotLeaderOrFollower
 	}
 	return errcode.None

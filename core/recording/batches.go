@@ -22,6 +22,7 @@ const (
 	packedWhole         // a marker, or a batch without records
 	packedHeader        // of a batch whose CRC is right
 	packedWrong         // a header, and the CRC that its bytes had
+	packedLegacy        // see packLegacy
 )
 
 const (
@@ -35,9 +36,13 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // pack appends what is written of batches with payloads. sound says that their CRCs are right.
 func pack(dst, data []byte, sound bool) []byte {
-	it := record.Batches(data)
+	it := record.StoredBatches(data)
 	for it.Next() {
 		b, crc := &it.Batch, it.Batch.CRC
+		if b.Legacy {
+			dst = packLegacy(dst, b)
+			continue
+		}
 		if !sound {
 			crc = crc32.Checksum(b.Data[crcFrom:], castagnoli)
 		}
@@ -74,7 +79,14 @@ func unpack(packed []byte, left *int) ([]byte, error) {
 	out := []byte{}
 	for len(packed) > 0 && packed[0] != packedRest {
 		kind, in := packed[0], packed[1:]
-		b, err := record.ParseHeader(in)
+		if kind == packedLegacy {
+			var err error
+			if out, packed, err = unpackLegacy(out, in, left); err != nil {
+				return nil, err
+			}
+			continue
+		}
+		b, err := record.ParseStored(in)
 		taken := [...]int{packedWhole: int(b.Size), packedHeader: record.HeaderSize, packedWrong: record.HeaderSize + 4}
 		if *left -= int(b.Size); err != nil || kind > packedWrong || taken[kind] > len(in) || *left < 0 {
 			return nil, errPacked
@@ -109,16 +121,20 @@ func forge(batch []byte, want uint32) {
 	if len(batch) < record.HeaderSize+bodyLeast {
 		return
 	}
-	end := len(batch) - bodyLeast
+	forgeCRC(batch[crcFrom:], want, crc32.Castagnoli, castagnoli)
+}
+
+func forgeCRC(covered []byte, want, polynomial uint32, table *crc32.Table) {
+	end := len(covered) - bodyLeast
 	register := ^want
 	for range 32 {
 		if register&(1<<31) != 0 {
-			register = (register^crc32.Castagnoli)<<1 | 1
+			register = (register^polynomial)<<1 | 1
 		} else {
 			register <<= 1
 		}
 	}
-	binary.LittleEndian.PutUint32(batch[end:], register^^crc32.Checksum(batch[crcFrom:end], castagnoli))
+	binary.LittleEndian.PutUint32(covered[end:], register^^crc32.Checksum(covered[:end], table))
 }
 
 // maskRecords returns a copy of batches that the core reads, with each record masked. Batches that it

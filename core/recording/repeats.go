@@ -186,7 +186,8 @@ func (rs *repeats) senderOf(ev *contract.Event) *sender {
 		p := &q.Partitions[i]
 		l := rs.find(stream.ID{Topic: p.TopicID, Partition: p.Partition})
 		if l == nil || l.topic != p.Topic || p.Err != 0 || p.Message != "" || p.Errors != nil || p.NoBatch ||
-			p.Conditional || p.ExpectedOffset != 0 || p.Batch.Size == 0 || len(p.Batch.Data) != int(p.Batch.Size) {
+			p.Conditional || p.ExpectedOffset != 0 || p.Batch.Size == 0 || len(p.Batch.Data) != int(p.Batch.Size) ||
+			p.Batch.Legacy {
 			return nil
 		}
 	}

@@ -71,7 +71,8 @@ func (l *Log) Take(resp kmsg.Response, wants contract.OffsetRange) ([]byte, erro
 		return nil, ErrNotCommitted
 	}
 	size, next := 0, wants.From
-	for it := record.Batches(p.RecordBatches); next < wants.To && it.Next() && it.Batch.CheckCRC() == nil; {
+	it := record.StoredBatches(p.RecordBatches)
+	for next < wants.To && it.Next() && it.Batch.CheckCRC() == nil {
 		if err := l.fits(&it.Batch, next, wants.To); err != nil {
 			return nil, fmt.Errorf("the leader's batch at offset %d %w", it.Batch.BaseOffset, err)
 		}

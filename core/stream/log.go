@@ -66,7 +66,9 @@ func (l *Log) Accept(b *record.Batch, limits RollLimits, now record.UnixMillis) 
 	active.Size += Pos(b.Size)
 	active.MaxTimestamp, active.Touched = max(active.MaxTimestamp, b.MaxTimestamp), now
 	active.Index.add(pos, active.MaxTimestamp, l.index)
-	l.Epochs.Assign(b.LeaderEpoch, b.BaseOffset)
+	if b.LeaderEpoch != record.NoEpoch { // records from before Kafka 0.11 have none
+		l.Epochs.Assign(b.LeaderEpoch, b.BaseOffset)
+	}
 	l.Log = b.NextOffset()
 	return rolled
 }

@@ -35,6 +35,7 @@ func NewEnv(committed *query.View, prepare PrepareBatch, light PrepareLight) *En
 		Self:       strconv.Itoa(int(view.Self)),
 		ClusterID:  view.ClusterID,
 		Query: func(r *contract.Request) (kmsg.Response, bool) {
+			query.ImplyExtensions(r.Body, r.ClientID)
 			return query.Answer(view, r.Body, r.Reached())
 		},
 		Prepare: func(known *Policies, topic string, id record.UUID, partition int32, data []byte, frame record.FrameID, version int16) api.ProducePartition {

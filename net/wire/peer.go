@@ -71,7 +71,7 @@ func sound(answer kmsg.Response) bool {
 	}
 	for i := range r.Topics {
 		for j := range r.Topics[i].Partitions {
-			for it := record.Batches(r.Topics[i].Partitions[j].RecordBatches); it.Next(); {
+			for it := record.StoredBatches(r.Topics[i].Partitions[j].RecordBatches); it.Next(); {
 				if it.Batch.CheckCRC() != nil {
 					return false
 				}
