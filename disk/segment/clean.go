@@ -23,7 +23,7 @@ import (
 //
 //   - the last record of each key. One without a value, a tombstone, until the horizon of its batch: the first pass that keeps it sets that;
 //   - a marker while there is data of its transaction, then until a horizon, too; nothing else of an aborted transaction;
-//   - a marker whose transaction is open in a producer snapshot (snapshotmarkers.go);
+//   - a marker whose transaction is open in a producer snapshot (compaction.SnapshotMarkers);
 //   - records without a key: nothing replaces them;
 //   - the header of a batch that has no record left, if it is the last of its producer, whose next sequence nothing else tells; the first of a leader epoch, which replicas compare; or the last of the segments
 //     that a file replaces. A file without that would end earlier than they did, and the recovery of a swap that was interrupted would keep some of them.
@@ -66,7 +66,7 @@ type Cleaning struct {
 	fetched record.Offset       // so that no compiler leaves out what keyMap.fetch does
 	end     record.Offset       // of what the map knows
 	txns    compaction.TransactionsRead
-	markers snapshotMarkers
+	markers compaction.SnapshotMarkers
 
 	producers map[record.ProducerID]producer.Last
 	epoch     record.Epoch // of the batch before
@@ -117,7 +117,8 @@ func (d *Dir) Clean(v *View, plan *contract.Compaction, codec record.Codec) (*Cl
 	c.txns = compaction.NewTransactionsRead(slices.DeleteFunc(slices.Clone(c.aborted),
 		func(a stream.AbortedTxn) bool { return a.Last < read }))
 	c.keys = compaction.NewKeyMap(plan.MapBytes, int64(plan.To-max(plan.From, c.sources[0].base)), plan.Seeds)
-	c.end, c.markers = c.sources[0].base, newSnapshotMarkers(d.fs, v.folder)
+	c.end, c.markers = c.sources[0].base, compaction.NewSnapshotMarkers(d.fs, v.folder,
+		func(path string) ([]byte, error) { return readSmall(d.fs, path, false) })
 	return c, nil
 }
 

@@ -26,7 +26,7 @@ func (c *Cleaning) copyBatch(b *record.Batch, last bool) error {
 	}
 	from := len(out.text)
 	horizon, has := b.Horizon()
-	needed, err := c.markers.keeps(b, idle && has && horizon <= c.plan.Now)
+	needed, err := c.markers.Keeps(b, idle && has && horizon <= c.plan.Now)
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-package segment
+package compaction
 
 import (
 	"errors"
@@ -9,12 +9,13 @@ import (
 	"odradek/disk/vfs"
 )
 
-// snapshotMarkers finds the transaction markers that compaction must keep for the sake of a producer snapshot.
+// SnapshotMarkers finds the transaction markers that compaction must keep for the sake of a producer snapshot.
 // Recovery and truncation load a snapshot and replay the log from there. If the snapshot has an open transaction
 // and the log has lost its marker, that transaction stays open and blocks the last stable offset.
-type snapshotMarkers struct {
+type SnapshotMarkers struct {
 	fs     vfs.FS
 	folder string
+	load   func(path string) ([]byte, error)
 
 	offsets  []record.Offset // of the snapshots, ascending; listed when the first marker is about to be removed
 	listed   bool
@@ -22,14 +23,15 @@ type snapshotMarkers struct {
 	previous map[record.ProducerID]record.Offset          // the offset after each producer's latest marker
 }
 
-func newSnapshotMarkers(fs vfs.FS, folder string) snapshotMarkers {
-	return snapshotMarkers{fs: fs, folder: folder, open: map[record.Offset]map[record.ProducerID]bool{},
+// NewSnapshotMarkers prepares one compaction pass over the log in a directory. load reads a snapshot file.
+func NewSnapshotMarkers(fs vfs.FS, folder string, load func(path string) ([]byte, error)) SnapshotMarkers {
+	return SnapshotMarkers{fs: fs, folder: folder, load: load, open: map[record.Offset]map[record.ProducerID]bool{},
 		previous: map[record.ProducerID]record.Offset{}}
 }
 
-// keeps reports whether a removable marker ends a transaction that is open in a snapshot. Call it for every batch
+// Keeps reports whether a removable marker ends a transaction that is open in a snapshot. Call it for every batch
 // of the log, in offset order.
-func (s *snapshotMarkers) keeps(b *record.Batch, removable bool) (bool, error) {
+func (s *SnapshotMarkers) Keeps(b *record.Batch, removable bool) (bool, error) {
 	if !b.Control() || b.Count == 0 {
 		return false, nil
 	}
@@ -54,7 +56,7 @@ func (s *snapshotMarkers) keeps(b *record.Batch, removable bool) (bool, error) {
 	return false, nil
 }
 
-func (s *snapshotMarkers) list() error {
+func (s *SnapshotMarkers) list() error {
 	if s.listed {
 		return nil
 	}
@@ -69,12 +71,12 @@ func (s *snapshotMarkers) list() error {
 }
 
 // read returns the producers that have an open transaction in a snapshot.
-func (s *snapshotMarkers) read(at record.Offset) (map[record.ProducerID]bool, error) {
+func (s *SnapshotMarkers) read(at record.Offset) (map[record.ProducerID]bool, error) {
 	open, known := s.open[at]
 	if known {
 		return open, nil
 	}
-	text, err := readSmall(s.fs, s.folder+"/"+formats.SnapshotName(at), false)
+	text, err := s.load(s.folder + "/" + formats.SnapshotName(at))
 	if err != nil && !errors.Is(err, vfs.ErrNotExist) {
 		return nil, err
 	}
