@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/errcode"
+	"odradek/core/image"
 	"odradek/sim/cluster"
 	"odradek/sim/scenario"
 )
@@ -76,12 +77,19 @@ func (d *Drill) rejects(why string, want errcode.Code, to route, req kmsg.Reques
 
 // rejectsAll sends requests that must each be rejected, and checks that none of them changes the metadata.
 func (d *Drill) rejectsAll(to route, steps []step) {
-	offset := d.image().Offset()
-	for _, s := range steps {
-		s.to = to
-		d.do(s)
+	var before *image.Image
+	// Each broker may prefetch a block of producer IDs meanwhile. The requests are then repeated.
+	for range len(d.w.Nodes) + 1 {
+		before = d.image()
+		for _, s := range steps {
+			s.to = to
+			d.do(s)
+		}
+		if d.image().NextProducerID() == before.NextProducerID() {
+			break
+		}
 	}
-	d.equal("end of the metadata log after requests that change nothing", d.image().Offset(), offset)
+	d.equal("end of the metadata log after requests that change nothing", d.image().Offset(), before.Offset())
 }
 
 // change sends a valid request that changes the metadata, and waits until all nodes have the change.
