@@ -1,0 +1,99 @@
+package streams
+
+import "slices"
+
+// MemberState is how far a member is from its target. The numbers are those of the stored records.
+type MemberState int8
+
+// The states of a member.
+const (
+	Stable     MemberState = 1
+	Unrevoked  MemberState = 2 // it must give up tasks first
+	Unreleased MemberState = 3 // it waits for tasks that other members still hold
+)
+
+// Current is the tasks that a member holds.
+type Current struct {
+	Epoch, PreviousEpoch int32
+	State                MemberState
+	Assigned             Assignment
+	Revoking             Assignment // held until the member reports that it has given them up
+	// Since has the member epoch in which each active task, assigned or revoking, was granted.
+	Since map[Task]int32
+}
+
+// Reconciled reports whether the member has reached the target of an epoch.
+func (c *Current) Reconciled(targetEpoch int32) bool {
+	return c.State == Stable && c.Epoch == targetEpoch
+}
+
+// Held returns the tasks that the member may be running in any role.
+func (c *Current) Held() Tasks { return Union(c.Assigned.All(), c.Revoking.All()) }
+
+// RunsActive reports whether the member may be running a task as its owner.
+func (c *Current) RunsActive(t Task) bool {
+	return c.Assigned.Active.Has(t) || c.Revoking.Active.Has(t)
+}
+
+// OwnedIn reports whether the member has owned a task without interruption since an epoch.
+func (c *Current) OwnedIn(epoch int32, t Task) bool { return c.RunsActive(t) && c.Since[t] <= epoch }
+
+// Step is the input of one reconciliation.
+type Step struct {
+	TargetEpoch int32
+	Target      Assignment
+	// Reported is what the member runs according to its heartbeat, or nil if the heartbeat does not say.
+	Reported *Assignment
+	// ActiveElsewhere reports whether another member runs a task as its owner.
+	ActiveElsewhere func(Task) bool
+	// InProcess reports whether another member of the same process holds a task in any role.
+	InProcess func(Task) bool
+}
+
+// Next moves a member toward its target, and reports whether anything changed. A member gives up tasks before it gets
+// new ones, and gets a task only when it is free. A task that changes its role within the member is never closed in
+// between, so it keeps its in-memory state.
+func (c *Current) Next(s *Step) (next Current, changed bool) {
+	if c.Reconciled(s.TargetEpoch) || c.State == Unrevoked && s.stillRuns(c.Revoking) {
+		return *c, false
+	}
+	next = Current{Epoch: c.Epoch, PreviousEpoch: c.Epoch, State: Unrevoked}
+	kept, lost := &next.Assigned, &next.Revoking
+	kept.Active, lost.Active = c.Assigned.Active.Split(s.Target.Active.Has)
+	kept.Warmup, lost.Warmup = c.Assigned.Warmup.Split(s.Target.Warmup.Has)
+	kept.Standby, lost.Standby = c.Assigned.Standby.Split(func(t Task) bool {
+		return s.Target.Standby.Has(t) || s.Target.Active.Has(t)
+	})
+	demoted, _ := lost.Active.Split(s.Target.Standby.Has)
+	kept.Standby = Union(kept.Standby, demoted)
+	if lost.Empty() || !s.stillRuns(*lost) {
+		next.grant(s)
+	} else if c.State == Unrevoked {
+		next.Epoch++ // the current epoch would still let the member commit for the tasks that it has just released
+	}
+	next.Since = map[Task]int32{}
+	for _, t := range slices.Concat(kept.Active, lost.Active) {
+		if next.Since[t] = next.Epoch; c.Assigned.Active.Has(t) {
+			next.Since[t] = c.Since[t]
+		}
+	}
+	return next, next.Epoch != c.Epoch || next.State != c.State || !kept.Equal(c.Assigned) || !lost.Equal(c.Revoking)
+}
+
+func (s *Step) stillRuns(tasks Assignment) bool {
+	return s.Reported == nil || s.Reported.Overlaps(tasks)
+}
+
+// grant enters the target epoch, and adds the tasks of the target that are free.
+func (c *Current) grant(s *Step) {
+	a := &c.Assigned
+	blockedActive, active := s.Target.Active.Minus(a.Active).Split(func(t Task) bool {
+		return s.ActiveElsewhere(t) || s.InProcess(t)
+	})
+	blockedStandby, standby := s.Target.Standby.Minus(a.Standby).Split(s.InProcess)
+	a.Active, a.Standby = Union(a.Active, active), Union(a.Standby.Minus(active), standby)
+	c.Epoch, c.State, c.Revoking = s.TargetEpoch, Stable, Assignment{}
+	if len(blockedActive)+len(blockedStandby) > 0 {
+		c.State = Unreleased
+	}
+}
