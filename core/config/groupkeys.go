@@ -19,7 +19,7 @@ const (
 
 // groupKeys are the configs of all types of groups. A number without a default takes its default and its bounds from
 // the broker.
-var groupKeys = func() []Key { return slices.Concat(consumerGroupKeys, shareGroupKeys) }()
+var groupKeys = func() []Key { return slices.Concat(consumerGroupKeys, shareGroupKeys, streamsGroupKeys) }()
 
 var consumerGroupKeys = []Key{
 	{Name: GroupAssigns, Type: Int,
@@ -38,11 +38,15 @@ func nodesKey(bound, name string) string {
 	return "group." + protocol + "." + bound + rest
 }
 
-func (k *Key) inheritsFromBroker() bool { return k.Type == Int && k.Default == "" }
+func (k *Key) boundedByBroker() bool { return k.Type == Int && k.Default == "" }
+
+func (k *Key) inheritsFromBroker() bool {
+	return k.boundedByBroker() || k.ofStreams() && k.Name != StreamsAssignor
+}
 
 // GroupBounds returns the broker properties that bound a group property, if there are any.
 func GroupBounds(k *Key) (least, most string, ok bool) {
-	return nodesKey("min.", k.Name), nodesKey("max.", k.Name), k.inheritsFromBroker()
+	return nodesKey("min.", k.Name), nodesKey("max.", k.Name), k.boundedByBroker()
 }
 
 // GroupSettings lists every config of a group, with where it comes from.
@@ -55,11 +59,11 @@ func GroupSettings(node *Node, entries []Entry) []Setting {
 			s.Synonyms = append(s.Synonyms, Synonym{Name: k.Name, Value: k.Read(value), Source: FromGroup})
 		}
 		switch {
+		case k.Internal && len(s.Synonyms) == 0:
+			continue
 		case k.inheritsFromBroker():
 			nodeKey, _ := Find(NodeKeys, nodesKey("", k.Name))
 			s.Synonyms = append(s.Synonyms, node.synonyms(nodeKey)...)
-		case k.Internal && len(s.Synonyms) == 0:
-			continue
 		default:
 			s.Synonyms = append(s.Synonyms, Synonym{Name: k.Name, Value: k.Default, Source: FromDefault})
 		}
@@ -79,8 +83,8 @@ func CheckGroupChange(node *Node, before, after []Entry) error {
 			//lint:ignore ST1005 these are Kafka's words
 			return fmt.Errorf("Unknown group config name: %s", e.Key)
 		}
-		if !k.inheritsFromBroker() {
-			if err := checkShareValue(k, e.Value); err != nil {
+		if !k.boundedByBroker() {
+			if err := checkGroupValue(node, k, e.Value); err != nil {
 				return err
 			}
 			continue
@@ -94,9 +98,17 @@ func CheckGroupChange(node *Node, before, after []Entry) error {
 			return fmt.Errorf("%s must be in the range %d to %d inclusive.", e.Key, least, most)
 		}
 	}
-	g, s := &node.Groups, &node.Shares.defaults
+	g, s, t := &node.Groups, &node.Shares.defaults, &node.Streams.defaults
 	return cmp.Or(tooSilent(before, after, GroupSession, GroupHeartbeat, g.ConsumerSessionMs, g.ConsumerBeatMs),
-		tooSilent(before, after, ShareSession, ShareHeartbeat, s.SessionMs, s.HeartbeatMs))
+		tooSilent(before, after, ShareSession, ShareHeartbeat, s.SessionMs, s.HeartbeatMs),
+		tooSilent(before, after, StreamsSession, StreamsHeartbeat, t.SessionMs, t.HeartbeatMs))
+}
+
+func checkGroupValue(node *Node, k *Key, value string) error {
+	if k.ofStreams() {
+		return checkStreamsValue(node, k, value)
+	}
+	return checkShareValue(k, value)
 }
 
 // tooSilent refuses a session that is over before the next heartbeat, unless it was so before.

@@ -139,6 +139,7 @@ type Node struct {
 	Groups               Groups
 	Transactions         Transactions
 	Shares               Shares
+	Streams              Streams
 	RetentionCheckMs     int64
 	ScrubMs              int64 // log.scrub.days; 0: nothing is scrubbed
 	RecoveryPointMs      int64 // log.flush.offset.checkpoint.interval.ms
@@ -220,6 +221,7 @@ func ParseNode(entries []Entry) (*Node, error) {
 	n.group(&v)
 	n.transactions(&v)
 	n.readShares(&v)
+	n.readStreams(&v)
 	for _, read := range []func(*values) error{n.identify, n.listen, n.readRegistry, n.readTelemetry} {
 		if err := read(&v); err != nil {
 			return nil, err

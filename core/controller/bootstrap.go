@@ -13,8 +13,7 @@ const MetadataVersion = 29
 // Bootstrap returns what the first leader of an empty metadata log writes, as Kafka's does, in one
 // metadata transaction where the level knows them: the records of bootstrap.checkpoint, if
 // kafka-storage format left one. Else the node finalizes metadata.version, eligible leader
-// replicas, group.version, transaction.version and share.version, as kafka-storage would; every other feature
-// waits until what it turns on exists.
+// replicas, group.version, transaction.version, share.version and streams.version, as kafka-storage would.
 //
 // users are whom the node was told to begin with: without one nobody could log in to make the
 // first. Eligible leader replicas need a min.insync.replicas that is the same for all brokers.
@@ -23,7 +22,8 @@ func Bootstrap(format []image.Record, minInsync int32, users []*image.UserScramC
 	if records == nil {
 		records = []image.Record{&image.FeatureLevelRecord{Name: image.MetadataVersion, Level: MetadataVersion}, &image.FeatureLevelRecord{Name: image.EligibleLeaders, Level: 1},
 			&image.FeatureLevelRecord{Name: image.GroupVersion, Level: 1}, &image.FeatureLevelRecord{Name: image.TransactionVersion, Level: image.TransactionRaises},
-			&image.FeatureLevelRecord{Name: image.ShareVersion, Level: image.ShareDeadLetters}}
+			&image.FeatureLevelRecord{Name: image.ShareVersion, Level: image.ShareDeadLetters},
+			&image.FeatureLevelRecord{Name: image.StreamsVersion, Level: 1}}
 	}
 	var level int16
 	elr := false

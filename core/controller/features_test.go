@@ -71,7 +71,7 @@ func TestUpdateFeatures(t *testing.T) {
 		{22, upgrade, []any{elr, 1}, "Invalid update version 1 for feature eligible.leader.replicas.version. eligible.leader.replicas.version could not be set to 1 because it depends on metadata.version level 23"},
 		{22, upgrade, []any{elr, 1, metadata, 23}, ""},
 		{29, upgrade, []any{"group.version", 1}, ""},
-		{29, upgrade, []any{"streams.version", 1}, "Invalid update version 1 for feature streams.version. Local controller 1 does not support this feature."},
+		{29, upgrade, []any{"streams.version", 1}, ""},
 		{29, safeDowngrade, []any{"group.version", 0}, ""},
 		{29, upgrade, []any{"kraft.version", 0}, ""},
 		{29, upgrade, []any{"fluff", 0}, "Invalid update version 0 for feature fluff. Feature fluff not found."},
@@ -91,8 +91,7 @@ func TestUpdateFeatures(t *testing.T) {
 	}
 }
 
-// TestUpgradeToARelease: kafka-features upgrade --release-version 4.3 raises what there is; what no
-// node here runs stays as it was.
+// TestUpgradeToARelease: kafka-features upgrade --release-version 4.3 raises what there is.
 func TestUpgradeToARelease(t *testing.T) {
 	w := featured(t, 29)
 	records, why := w.update(upgrade, metadata, 30, "group.version", 1, "transaction.version", 2, elr, 1,
@@ -102,7 +101,7 @@ func TestUpgradeToARelease(t *testing.T) {
 	}
 	w.take(records)
 	for name, want := range map[string]int16{metadata: 30, "group.version": 1, "transaction.version": 2, elr: 1,
-		"share.version": 1, "streams.version": 0} { // any order: each by itself
+		"share.version": 1, "streams.version": 1} { // any order: each by itself
 		if got := w.img.Feature(name); got != want {
 			t.Errorf("%s is finalized as %d, want %d", name, got, want)
 		}

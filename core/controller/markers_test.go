@@ -67,3 +67,24 @@ func TestMarkerProtectsReleasedBrokers(t *testing.T) {
 	expect("a restart during the upgrade", w.registerReleased(2), errcode.None)
 	expect("a rollback during the upgrade", w.registerReleased(1), errcode.None)
 }
+
+func TestMarkerProtectsStreamsGroupsWhileTheyAreReported(t *testing.T) {
+	w := newWorld(t, false)
+	w.up(1)
+	w.take([]image.Record{&image.FeatureLevelRecord{Name: image.StreamsVersion, Level: 1}})
+	if code := w.registerReleased(2); code != errcode.None {
+		t.Fatalf("a released broker before the first use: %v", code)
+	}
+	w.up(2)
+	b, _ := w.img.Broker(1)
+	beat := &kmsg.BrokerHeartbeatRequest{BrokerID: 1, BrokerEpoch: b.Epoch, CurrentMetadataOffset: b.Epoch}
+	ReportStreamsGroups(beat)
+	w.s.Heartbeat(w.img, beat)
+	if code := w.registerReleased(2); code != errcode.UnsupportedVersion {
+		t.Fatalf("a rollback while a broker coordinates a streams group: %v", code)
+	}
+	w.s.Now += streamsUseNanos
+	if code := w.registerReleased(2); code != errcode.None {
+		t.Fatalf("a rollback after the last streams group is gone: %v", code)
+	}
+}

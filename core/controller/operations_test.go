@@ -20,7 +20,8 @@ var elsewhere = []api.Key{api.Produce, api.Fetch, api.ListOffsets, api.Metadata,
 	api.DescribeDelegationToken, api.ShareGroupHeartbeat, api.ShareGroupDescribe, api.ShareFetch, api.ShareAcknowledge,
 	api.InitializeShareGroupState, api.ReadShareGroupState, api.WriteShareGroupState, api.DeleteShareGroupState,
 	api.ReadShareGroupStateSummary, api.DescribeShareGroupOffsets, api.AlterShareGroupOffsets,
-	api.DeleteShareGroupOffsets, api.GetTelemetrySubscriptions, api.PushTelemetry}
+	api.DeleteShareGroupOffsets, api.GetTelemetrySubscriptions, api.PushTelemetry, api.StreamsGroupHeartbeat,
+	api.StreamsGroupDescribe, api.StreamsGroupTopologyDescriptionUpdate}
 
 // lacks names a field that a row has not.
 func lacks(o *Operation) string {

@@ -209,7 +209,8 @@ func TestRegistration(t *testing.T) {
 	req := BrokerRegistration(&cfg, "c", record.UUID{5}, nil, -1)
 	w.img = replay(t, w.img, []image.Record{&image.FeatureLevelRecord{Name: image.EligibleLeaders, Level: 1}, &image.FeatureLevelRecord{Name: image.GroupVersion, Level: 1},
 		&image.FeatureLevelRecord{Name: image.TransactionVersion, Level: 2},
-		&image.FeatureLevelRecord{Name: image.ShareVersion, Level: 2}})
+		&image.FeatureLevelRecord{Name: image.ShareVersion, Level: 2},
+		&image.FeatureLevelRecord{Name: image.StreamsVersion, Level: 1}})
 	for i := range image.Supported() { // they come first
 		older := req.Features[i]
 		if older.Name == image.KRaftFeature { // who lacks it is admitted, and keeps the voters from changing

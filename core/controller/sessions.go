@@ -18,6 +18,8 @@ type Sessions struct {
 	reports map[record.NodeID]reports
 	// histories holds the directory histories of the registrations that this controller has accepted.
 	histories map[record.NodeID][]evidence.Directory
+
+	streamsUntil int64 // until when streams groups count as in use
 }
 
 type session struct {

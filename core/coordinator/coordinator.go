@@ -100,6 +100,8 @@ type In struct {
 type Rules interface {
 	// MayDescribe reports whether a client may know of a topic.
 	MayDescribe(s *access.Subject, topic string) bool
+	// MayCreate reports whether a client may create a topic.
+	MayCreate(s *access.Subject, topic string) bool
 }
 
 // Refusal is what a client hears if these records cannot be written as one batch now; None if they

@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/access"
 	"odradek/core/record"
 )
 
@@ -57,13 +58,22 @@ const (
 	LaneMarkers
 )
 
-// Call is a request to the leader of a partition.
+// Call is a request to the leader of a partition, or to the active controller.
 type Call struct {
 	ID        uint64
 	Lane      Lane
 	Topic     string
 	Partition int32
 	Body      kmsg.Request
+	// For is set if Body is a CreateTopics request that the controller gets on behalf of a client. The machine has
+	// checked the client's permissions.
+	For *Client
+}
+
+// Client is the sender of a request.
+type Client struct {
+	access.Subject
+	ID string
 }
 
 // Timer sets the machine's timer of this ID, in place of what it was set to. At is on the scale of

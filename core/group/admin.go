@@ -35,6 +35,8 @@ func (s *Shard) listGroups(token uint64, q *kmsg.ListGroupsRequest, out *coordin
 		kind, state := "classic", g.state().String()
 		if g.consumer != nil {
 			kind, state = consumerType, g.consumer.stateName()
+		} else if g.elsewhere() == streamsType {
+			kind, state = streamsType, g.streams.stateName()
 		} else if other := g.elsewhere(); other != "" {
 			kind = other
 		}
@@ -163,8 +165,8 @@ func (g *group) tombstones() (pairs []coordinator.Pair) {
 	if g.consumer != nil {
 		pairs = append(pairs, g.consumer.tombstones(g.id)...)
 	}
-	if g.elsewhere() == streamsGroup {
-		pairs = append(pairs, g.other.tombstones()...)
+	if g.elsewhere() == streamsType {
+		pairs = append(pairs, g.streams.tombstones(g.id)...)
 	}
 	return pairs
 }
@@ -177,7 +179,7 @@ func (s *Shard) deleteOffsets(in *coordinator.In, token uint64, q *kmsg.OffsetDe
 		resp.ErrorCode = int16(invalidGroupID)
 	case g == nil || g.elsewhere() == shareType:
 		resp.ErrorCode = int16(groupIDNotFound)
-	case g.state() != Empty && g.protocolType() != consumerType:
+	case g.state() != Empty && g.protocolType() != consumerType && g.elsewhere() != streamsType:
 		resp.ErrorCode = int16(nonEmptyGroup)
 	case in.Refused != errcode.None:
 		resp.ErrorCode = int16(coordinator.ClientError(in.Refused))

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/access"
+	"odradek/core/config"
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
 	"odradek/core/image"
@@ -40,11 +41,14 @@ type logged struct {
 	commit     bool
 }
 
+var defaultNode, _ = config.ParseNode(nil)
+
 func newBroker(t testing.TB, config Config) *broker {
 	random := prng.FromNumber(1, 1)
 	b := &broker{t: t, config: config, shard: New(config), answers: map[uint64]kmsg.Response{}, client: "client"}
 	b.in = coordinator.In{Mono: 1, Wall: 1_700_000_000_000, Random: &random, MaxBatch: 8 << 20,
 		Image: topics(t, "alpha", "beta"), Rules: b}
+	b.in.Config = defaultNode
 	b.out = coordinator.NewOut(b.shard, 0)
 	b.do(func() { b.shard.Loaded(&b.in, b.out) })
 	return b
@@ -52,6 +56,9 @@ func newBroker(t testing.TB, config Config) *broker {
 
 // MayDescribe has everybody know of all topics but the secret one.
 func (b *broker) MayDescribe(_ *access.Subject, topic string) bool { return topic != b.secret }
+
+// MayCreate allows all topics but the secret one.
+func (b *broker) MayCreate(_ *access.Subject, topic string) bool { return topic != b.secret }
 
 // topics returns an image with topics of four partitions each.
 func topics(t testing.TB, names ...string) *image.Image {

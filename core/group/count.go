@@ -39,8 +39,11 @@ func (s *Shard) Count(from int, n *int, t *Tally) (next int, more bool) {
 		}
 		*n--
 		g := s.order[from]
-		if g.elsewhere() == "" {
+		if g.elsewhere() != shareType {
 			t.States[g.state()]++
+		}
+		if g.elsewhere() == streamsType {
+			t.Members += int64(len(g.streams.members))
 		}
 		if g.elsewhere() == shareType {
 			t.ShareStates[g.state()]++

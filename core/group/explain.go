@@ -45,6 +45,8 @@ func (s *Shard) Explain(in *coordinator.In, id string) (lines []string) {
 		return nil
 	case g.elsewhere() == shareType:
 		return g.shared.explain()
+	case g.elsewhere() == streamsType:
+		return g.streams.explain()
 	case g.consumer != nil:
 		lines = append(lines, fmt.Sprintf("consumer protocol, epoch %d", g.consumer.epoch))
 		for _, m := range g.consumer.order {

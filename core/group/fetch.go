@@ -144,8 +144,8 @@ func (g *group) checkFetch(q *kmsg.OffsetFetchRequestGroup) errcode.Code {
 	if q.MemberID == nil && q.MemberEpoch < 0 {
 		return errcode.None
 	}
-	if g.elsewhere() == streamsGroup {
-		return unknownMemberID
+	if g.elsewhere() == streamsType {
+		return g.streams.checkFetch(q)
 	}
 	if g == nil || g.consumer == nil {
 		return errcode.None

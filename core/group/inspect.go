@@ -41,8 +41,8 @@ func (s *Shard) AppendStored(dst []byte) []byte {
 		if g.shared != nil {
 			dst = g.shared.appendStored(dst, g.id)
 		}
-		if g.other != nil {
-			dst = g.other.appendStored(dst, g.id)
+		if g.streams != nil {
+			dst = g.streams.appendStored(dst, g.id)
 		}
 		for _, t := range g.topics {
 			for _, o := range t.partitions {

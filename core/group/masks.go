@@ -18,7 +18,6 @@ func Masks(m *mask.Masks) []mask.Rule {
 		mask.Of(func(s *member) { s.assignment = m.Assignment(s.assignment) }),
 		mask.Of(func(p *protocol) { p.metadata = m.Subscription(p.metadata) }),
 		mask.Of(func(c *committedOffset) { c.metadata = mask.Text(c.metadata) }),
-		mask.Keep[otherGroup](),
 	}
 }
 
@@ -31,9 +30,7 @@ func MaskStored(m *mask.Masks, key, value []byte) {
 	switch {
 	case kind == records.TypeMemberMetadata:
 		maskMember(m, value)
-	case records.IsConsumer(kind), records.IsShare(kind):
-	case otherKind(kind) != "":
-		clear(value)
+	case records.IsConsumer(kind), records.IsShare(kind), records.IsStreams(kind):
 	case kind == keyOffset0 || kind == keyOffset:
 		var v kmsg.OffsetCommitValue
 		if err := v.ReadFrom(value); err != nil || v.Metadata != "" {

@@ -72,7 +72,7 @@ type waiting struct {
 
 // state is the group's, also when nobody is in it.
 func (g *group) state() State {
-	if g.elsewhere() == shareType && len(g.shared.members) > 0 {
+	if g.elsewhere() == shareType && len(g.shared.members) > 0 || g.elsewhere() == streamsType && !g.streams.empty() {
 		return Stable
 	}
 	if g.consumer != nil && len(g.consumer.order) > 0 {

@@ -145,16 +145,16 @@ func sortedNames(names []string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(names)))
 }
 
-func sharePair(recordType int16, v records.Value, names ...string) coordinator.Pair {
+func recordPair(recordType int16, v records.Value, names ...string) coordinator.Pair {
 	return coordinator.Pair{Key: records.Key(recordType, names...), Value: records.Encode(v)}
 }
 
 func shareEpochPair(id string, epoch int32, hash int64) coordinator.Pair {
-	return sharePair(records.TypeShareGroup, &records.ShareGroup{Epoch: epoch, Hash: hash}, id)
+	return recordPair(records.TypeShareGroup, &records.ShareGroup{Epoch: epoch, Hash: hash}, id)
 }
 
 func shareTargetEpochPair(id string, epoch int32) coordinator.Pair {
-	return sharePair(records.TypeShareTargetMetadata, &records.TargetMetadata{Epoch: epoch}, id)
+	return recordPair(records.TypeShareTargetMetadata, &records.TargetMetadata{Epoch: epoch}, id)
 }
 
 // shareMemberTombstones are in the order that Kafka requires when it loads them, as are shareTombstones.
@@ -169,8 +169,8 @@ func shareTombstones(id string) []coordinator.Pair {
 		{Key: records.Key(records.TypeSharePartitions, id)}, {Key: records.Key(records.TypeShareGroup, id)}}
 }
 
-// writeShare appends one batch for a group, unless the log rejects it.
-func writeShare(in *coordinator.In, id string, out *coordinator.Out, pairs ...coordinator.Pair) *refusal {
+// writeBatch appends one batch for a group, unless the log rejects it.
+func writeBatch(in *coordinator.In, id string, out *coordinator.Out, pairs ...coordinator.Pair) *refusal {
 	switch code := in.Refusal(pairs...); code {
 	case errcode.None:
 	case errcode.UnknownServerError:

@@ -167,7 +167,7 @@ func (s *Shard) shareOffsetsDeleted(in *coordinator.In, op *shareOperation, resp
 		for i, t := range op.tasks {
 			set[i] = t.place
 		}
-		why = writeShare(in, op.group, out, s.groups[op.group].shared.endDeleting(set).pair(in.Image, op.group))
+		why = writeBatch(in, op.group, out, s.groups[op.group].shared.endDeleting(set).pair(in.Image, op.group))
 	}
 	if resp.ErrorCode, resp.ErrorMessage = why.fields(); why != nil {
 		resp.Topics = nil
@@ -192,7 +192,7 @@ func (s *Shard) deleteNextShareGroup(in *coordinator.In, c *shareClient, out *co
 			sg, why = g.shared, removeShareMembers(in, g, slices.Clone(g.shared.members), out)
 		}
 		if why == nil && len(sg.topics()) == 0 {
-			why = writeShare(in, a.Group, out, shareTombstones(a.Group)...)
+			why = writeBatch(in, a.Group, out, shareTombstones(a.Group)...)
 		} else if why == nil {
 			if why = s.deleteShareState(in, a.Group, sg.topics(), c, out); why == nil {
 				return
@@ -207,7 +207,7 @@ func (s *Shard) shareGroupDeleted(in *coordinator.In, op *shareOperation, resp *
 	out *coordinator.Out) {
 	why := op.firstFailure()
 	if why == nil {
-		why = writeShare(in, op.group, out, shareTombstones(op.group)...)
+		why = writeBatch(in, op.group, out, shareTombstones(op.group)...)
 	}
 	a := &resp.Groups[op.client.at]
 	a.ErrorCode, a.ErrorMessage = why.fields()

@@ -159,7 +159,7 @@ func (s *Shard) storeShareMember(in *coordinator.In, r *coordinator.Request, m *
 		text(next.RackID) == text(m.RackID) {
 		return nil
 	}
-	pairs := []coordinator.Pair{sharePair(records.TypeShareMember, &next, q.GroupID, q.MemberID)}
+	pairs := []coordinator.Pair{recordPair(records.TypeShareMember, &next, q.GroupID, q.MemberID)}
 	if !sameTopics {
 		epoch, members := int32(firstShareEpoch), []*shareMember{{ShareMember: next}}
 		if g := s.groups[q.GroupID]; g != nil {
@@ -168,7 +168,7 @@ func (s *Shard) storeShareMember(in *coordinator.In, r *coordinator.Request, m *
 		_, hash := subscribedShareTopics(in.Image, members)
 		pairs = append(pairs, shareEpochPair(q.GroupID, epoch+1, hash))
 	}
-	return writeShare(in, q.GroupID, out, pairs...)
+	return writeBatch(in, q.GroupID, out, pairs...)
 }
 
 func (sg *shareGroup) without(gone ...*shareMember) []*shareMember {
@@ -190,7 +190,7 @@ func (m *shareMember) reconcile(in *coordinator.In, g *group, out *coordinator.O
 	})
 	if next.Epoch != m.epoch || !slices.Equal(assigned, m.assigned) {
 		next.Assigned = storedTopics(assigned, nil)
-		writeShare(in, g.id, out, sharePair(records.TypeShareAssignment, &next, g.id, m.id))
+		writeBatch(in, g.id, out, recordPair(records.TypeShareAssignment, &next, g.id, m.id))
 	}
 }
 
@@ -216,7 +216,7 @@ func removeShareMembers(in *coordinator.In, g *group, gone []*shareMember, out *
 			pairs = append(pairs, shareTargetEpochPair(g.id, sg.epoch+1))
 			sg.waitingSince, sg.assignedAt = 0, 0
 		}
-		if why := writeShare(in, g.id, out, pairs...); why != nil {
+		if why := writeBatch(in, g.id, out, pairs...); why != nil {
 			return why
 		}
 		sg.unusedEpoch = sg.epoch

@@ -106,7 +106,7 @@ func (s *Shard) changeShareState(in *coordinator.In, op *shareOperation, out *co
 	if len(s.operations) >= maxShareOperations {
 		return shareBusy()
 	}
-	if why := writeShare(in, op.group, out, intent...); why != nil {
+	if why := writeBatch(in, op.group, out, intent...); why != nil {
 		return why
 	}
 	s.addShareOperation(in, op)
@@ -144,6 +144,10 @@ func (s *Shard) shareRound(in *coordinator.In, op *shareOperation, out *coordina
 
 // Answered takes a response. After the last one of a round, it ends the operation or schedules a retry.
 func (s *Shard) Answered(in *coordinator.In, id uint64, resp kmsg.Response, out *coordinator.Out) {
+	if _, creates := s.creations[id]; creates {
+		s.internalTopicsCreated(in, id, resp)
+		return
+	}
 	op := s.operations[id]
 	in.Whose = op.group
 	op.receive(in.Image, resp)

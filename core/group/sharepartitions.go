@@ -51,7 +51,7 @@ func (p sharePartitions) pair(img *image.Image, group string) coordinator.Pair {
 	for _, id := range p.deleting {
 		add(&r.Deleting, id, nil)
 	}
-	return sharePair(records.TypeSharePartitions, &r, group)
+	return recordPair(records.TypeSharePartitions, &r, group)
 }
 
 // topics returns the topics of all three lists. It can repeat some.
@@ -117,7 +117,7 @@ func allPlaces(img *image.Image, ids []record.UUID) (set []place) {
 func dropDeletedTopics(in *coordinator.In, g *group, out *coordinator.Out) {
 	for _, id := range g.shared.topics() {
 		if _, exists := in.Image.TopicByID(id); !exists && !g.shared.unreadable {
-			writeShare(in, g.id, out, g.shared.pair(in.Image, g.id))
+			writeBatch(in, g.id, out, g.shared.pair(in.Image, g.id))
 			return
 		}
 	}

@@ -68,7 +68,7 @@ func (s *Shard) rebalanceShare(in *coordinator.In, g *group, intervalMs int32, o
 	sg := g.shared
 	v := sg.viewAt(in.Image)
 	if v.hash != sg.hash || !v.covered && sg.targetEpoch >= sg.epoch {
-		writeShare(in, g.id, out, shareEpochPair(g.id, sg.epoch+1, v.hash))
+		writeBatch(in, g.id, out, shareEpochPair(g.id, sg.epoch+1, v.hash))
 	}
 	urgent := v.idle && len(sg.members) <= s.config.LargeAbove
 	if sg.targetEpoch >= sg.epoch || !urgent && sg.batches(in.Mono, intervalMs) {
@@ -77,7 +77,7 @@ func (s *Shard) rebalanceShare(in *coordinator.In, g *group, intervalMs int32, o
 	var pairs []coordinator.Pair
 	for i, target := range assignShares(in.Image, sg.members, v.ready) {
 		if m := sg.members[i]; !slices.Equal(target, m.target) {
-			p := sharePair(records.TypeShareTarget, &records.TargetAssignment{Topics: storedTopics(target, nil)}, g.id,
+			p := recordPair(records.TypeShareTarget, &records.TargetAssignment{Topics: storedTopics(target, nil)}, g.id,
 				m.id)
 			if pairs = append(pairs, p); in.Refusal(p) != errcode.None {
 				return
@@ -124,10 +124,10 @@ func (s *Shard) shareInitialized(in *coordinator.In, op *shareOperation, out *co
 		}
 	}
 	if fenced { // a Kafka broker has state of an earlier group of this name, and only a higher epoch replaces it
-		writeShare(in, op.group, out, shareEpochPair(op.group, sg.epoch+1, sg.hash))
+		writeBatch(in, op.group, out, shareEpochPair(op.group, sg.epoch+1, sg.hash))
 	}
 	if len(done) == 0 {
 		return nil
 	}
-	return writeShare(in, op.group, out, sg.endInitializing(done).pair(in.Image, op.group))
+	return writeBatch(in, op.group, out, sg.endInitializing(done).pair(in.Image, op.group))
 }

@@ -60,8 +60,8 @@ func (s *Shard) Replay(at record.Offset, p coordinator.Producer, key, value []by
 		s.replayShare(kind, key, value)
 		return nil
 	}
-	if otherKind(kind) != "" {
-		s.replayOther(kind, key, value)
+	if records.IsStreams(kind) {
+		s.replayStreams(kind, key, value)
 		return nil
 	}
 	if kind < keyOffset0 || kind > keyGroup {

@@ -17,6 +17,10 @@ func (s *Shard) groupDue(in *coordinator.In, g *group, out *coordinator.Out) {
 		s.shareDue(in, g, late, out)
 		return
 	}
+	if g.elsewhere() == streamsType {
+		s.streamsDue(in, g, late, out)
+		return
+	}
 	if g.members == nil {
 		return
 	}

@@ -7,7 +7,7 @@ import "slices"
 // never finalized, so every controller stores them and ignores them.
 
 // marked lists the features that have a marker.
-var marked = []string{ShareVersion}
+var marked = []string{ShareVersion, StreamsVersion}
 
 // HasMarker reports whether the registration of a feature counts only together with its marker.
 func HasMarker(feature string) bool { return slices.Contains(marked, feature) }

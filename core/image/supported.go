@@ -17,7 +17,8 @@ const TransactionRaises int16 = 2
 func Supported() []FeatureRange {
 	return []FeatureRange{{Name: EligibleLeaders, Min: 0, Max: 1}, {Name: GroupVersion, Min: 0, Max: 1},
 		{Name: KRaftFeature, Min: 0, Max: KRaftDynamic}, {Name: MetadataVersion, Min: MetadataVersionMin, Max: MetadataVersionLatest},
-		{Name: ShareVersion, Min: 0, Max: ShareDeadLetters}, {Name: TransactionVersion, Min: 0, Max: TransactionRaises}}
+		{Name: ShareVersion, Min: 0, Max: ShareDeadLetters}, {Name: StreamsVersion, Min: 0, Max: 1},
+		{Name: TransactionVersion, Min: 0, Max: TransactionRaises}}
 }
 
 // FlushesEach is a feature by which a broker tells, in its registration, whether it flushes each message
@@ -36,3 +37,6 @@ const ShareVersion = "share.version"
 
 // ShareDeadLetters is the level of ShareVersion that adds dead-letter topics (KIP-1191).
 const ShareDeadLetters int16 = 2
+
+// StreamsVersion is the feature that enables streams groups (KIP-1071).
+const StreamsVersion = "streams.version"

@@ -49,7 +49,8 @@ const memberLightBytes = 4 << 10
 
 // specs is indexed by key.
 var specs = makeIndex(partitionSpecs, topicSpecs, configSpecs, groupSpecs, offsetSpecs, transactionSpecs,
-	clusterSpecs, securitySpecs, quorumSpecs, shareFetchSpecs, shareGroupSpecs, shareStateSpecs, telemetrySpecs)
+	clusterSpecs, securitySpecs, quorumSpecs, shareFetchSpecs, shareGroupSpecs, shareStateSpecs, telemetrySpecs,
+	streamsGroupSpecs)
 
 func makeIndex(families ...[]*Spec) (index []*Spec) {
 	for _, s := range slices.Concat(families...) {

@@ -10,7 +10,7 @@ import (
 	"odradek/core/lifecycle"
 )
 
-// groupCall is a request of a group coordinator to a share coordinator or a partition leader.
+// groupCall is a request of a group coordinator to a share coordinator, a partition leader or the controller.
 type groupCall struct {
 	of   *Shard
 	call uint64
@@ -22,6 +22,10 @@ const createAgainMs = 2000
 // sendGroupCall sends a call to the leader of its partition. Without a leader there is no response, and the machine
 // retries.
 func (h *Host) sendGroupCall(s *Shard, call *coordinator.Call) {
+	if call.For != nil {
+		h.createForClient(s, call)
+		return
+	}
 	leader, ok := h.ReachableLeader(call.Topic, call.Partition)
 	if !ok {
 		if _, exists := h.Committed.Topic(call.Topic); !exists && call.Topic == config.ShareStateTopic {

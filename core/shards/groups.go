@@ -44,6 +44,8 @@ type groupState struct {
 
 	creating   bool  // __share_group_state
 	createAtMs int64 // the earliest time for the next attempt
+
+	streamsShards int // that store a streams group
 }
 
 func (h *Host) groupConfig() group.Config {
@@ -82,6 +84,12 @@ func (h *Host) interceptGroupRequest(r *contract.Request) bool {
 	if request.RouteOf(r.Key).Protocol == request.ShareProtocol && h.Committed.Feature(image.ShareVersion) == 0 {
 		h.Answer(r, request.CoordinatorError(r.Body, errcode.UnsupportedVersion))
 		return true
+	}
+	if request.RouteOf(r.Key).Protocol == request.StreamsProtocol {
+		if refusal := h.refuseStreamsRequest(r); refusal != nil {
+			h.Answer(r, refusal)
+			return true
+		}
 	}
 	if r.Key != api.TxnOffsetCommit {
 		return false

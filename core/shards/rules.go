@@ -17,6 +17,15 @@ type aclRules struct {
 }
 
 func (r *coordinatorRules) MayDescribe(s *access.Subject, topic string) bool {
+	return r.allows(s, kmsg.ACLOperationDescribe, kmsg.ACLResourceTypeTopic, topic)
+}
+
+func (r *coordinatorRules) MayCreate(s *access.Subject, topic string) bool {
+	return r.allows(s, kmsg.ACLOperationCreate, kmsg.ACLResourceTypeCluster, access.ClusterName) ||
+		r.allows(s, kmsg.ACLOperationCreate, kmsg.ACLResourceTypeTopic, topic)
+}
+
+func (r *coordinatorRules) allows(s *access.Subject, op kmsg.ACLOperation, on kmsg.ACLResourceType, name string) bool {
 	if r.acls.rules == nil || !r.acls.of.SameACLs(r.Committed) {
 		settings, _ := access.SettingsOf(r.Config)
 		if settings == nil {
@@ -24,5 +33,5 @@ func (r *coordinatorRules) MayDescribe(s *access.Subject, topic string) bool {
 		}
 		r.acls = aclRules{access.NewRules(settings, r.Committed, true), r.Committed}
 	}
-	return r.acls.rules.Allows(s, kmsg.ACLOperationDescribe, kmsg.ACLResourceTypeTopic, topic)
+	return r.acls.rules.Allows(s, op, on, name)
 }

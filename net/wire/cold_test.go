@@ -38,7 +38,7 @@ func coldRequests() []kmsg.Request {
 	all := []kmsg.Request{list, metadata, find, versions, create, drop, trim, kmsg.NewPtrInitProducerIDRequest(), kmsg.NewPtrDescribeClusterRequest()}
 	all = append(all, &kmsg.GetTelemetrySubscriptionsRequest{}, &kmsg.PushTelemetryRequest{Metrics: []byte("otlp")})
 	return slices.Concat(all, adminRequests(), aclRequests(), groupRequests(), quorumRequests(), brokerRequests(),
-		shareRequests())
+		shareRequests(), streamsRequests())
 }
 
 // aclRequests are those of coldRequests about access rules.

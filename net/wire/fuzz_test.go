@@ -43,6 +43,10 @@ var fuzzed = map[api.Key]func(*testing.F){
 	api.AlterShareGroupOffsets:     FuzzAlterShareGroupOffsets,
 	api.DeleteShareGroupOffsets:    FuzzDeleteShareGroupOffsets,
 
+	api.StreamsGroupHeartbeat:                 FuzzStreamsGroupHeartbeat,
+	api.StreamsGroupDescribe:                  FuzzStreamsGroupDescribe,
+	api.StreamsGroupTopologyDescriptionUpdate: FuzzStreamsGroupTopologyDescriptionUpdate,
+
 	api.WriteTxnMarkers: FuzzWriteTxnMarkers,
 	api.Vote:            FuzzVote, api.BeginQuorumEpoch: FuzzBeginQuorumEpoch, api.EndQuorumEpoch: FuzzEndQuorumEpoch, api.DescribeQuorum: FuzzDescribeQuorum,
 	api.AddPartitionsToTxn: FuzzAddPartitionsToTxn, api.AddOffsetsToTxn: FuzzAddOffsetsToTxn, api.EndTxn: FuzzEndTxn, api.TxnOffsetCommit: FuzzTxnOffsetCommit, api.DescribeTransactions: FuzzDescribeTransactions, api.ListTransactions: FuzzListTransactions,

@@ -52,7 +52,8 @@ func ParseKey(key []byte) (group, name string, err error) {
 	c.KeyString(&group)
 	switch recordType {
 	case TypeMemberMetadata, TypeTargetAssignment, TypeCurrentAssignment, TypeRegularExpression,
-		TypeShareMember, TypeShareTarget, TypeShareAssignment:
+		TypeShareMember, TypeShareTarget, TypeShareAssignment,
+		TypeStreamsMember, TypeStreamsTarget, TypeStreamsAssignment:
 		c.KeyString(&name)
 	}
 	return group, name, c.Err()

@@ -12,7 +12,7 @@ import (
 	"odradek/core/group/records"
 )
 
-// othersOfKafka is what Apache Kafka stores of a share group and of a streams group.
+// othersOfKafka has the keys of a share group and of a streams group, with values in an unknown format.
 func othersOfKafka(share, streams string) (log []logged) {
 	for _, kind := range []int16{10, 11, 12, 13, 14, 15, 19, 17, 20, 21, 22, 23} {
 		names := []string{share, "member"}
@@ -120,8 +120,8 @@ func TestStreamsGroupGoesOnAsAClassicOne(t *testing.T) {
 			ended = append(ended, int16(l.key[1]))
 		}
 	}
-	if want := []int16{22, 21, 20, 19, 17, 23}; !slices.Equal(ended, want) {
-		t.Errorf("the streams group ended with records of the kinds %v, Kafka's are %v", ended, want)
+	if want := []int16{22, 21, 19, 20, 17, 23}; !slices.Equal(ended, want) {
+		t.Errorf("the streams group ended with records of the kinds %v, want %v", ended, want)
 	}
 	if want, got := b.shard.AppendStored(nil), b.load().AppendStored(nil); !bytes.Equal(want, got) ||
 		bytes.Contains(want, []byte("streams group")) {

@@ -1,0 +1,27 @@
+package group
+
+import "odradek/core/errcode"
+
+// elsewhere is the type of a share group or a streams group. It is "" for classic and consumer groups.
+func (g *group) elsewhere() string {
+	switch {
+	case g == nil || g.consumer != nil || g.metadata.known:
+	case g.shared != nil:
+		return shareType
+	case g.streams != nil:
+		return streamsType
+	}
+	return ""
+}
+
+func (g *group) notConsumer() *refusal {
+	return refuse(groupIDNotFound, "Group %s is not a consumer group.", g.id)
+}
+
+// checkOther refuses who wants offsets of a share group: it has none.
+func (g *group) checkOther() errcode.Code {
+	if g.elsewhere() == shareType {
+		return groupIDNotFound
+	}
+	return errcode.None
+}

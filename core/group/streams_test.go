@@ -1,0 +1,353 @@
+package group
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/config"
+	"odradek/core/coordinator"
+	"odradek/core/errcode"
+	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/core/streams"
+)
+
+type (
+	streamsRequest  = kmsg.StreamsGroupHeartbeatRequest
+	streamsResponse = kmsg.StreamsGroupHeartbeatResponse
+)
+
+// newStreamsBroker returns a broker whose streams groups have one standby and no initial delay.
+func newStreamsBroker(t testing.TB, more ...config.Entry) *broker {
+	b := newBroker(t, Defaults())
+	b.in.Config, _ = config.ParseNode(append([]config.Entry{{Key: "group.streams.num.standby.replicas", Value: "1"},
+		{Key: "group.streams.initial.rebalance.delay.ms", Value: "0"}}, more...))
+	return b
+}
+
+// change applies metadata records to the broker's image.
+func (b *broker) change(records ...image.Record) {
+	img, err := b.in.Image.Replay(records, image.At{Offset: b.in.Image.Offset() + 10, Epoch: 1})
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	b.in.Image = img
+}
+
+func topicRecords(name string, id record.UUID, partitions int32) []image.Record {
+	list := []image.Record{&image.TopicRecord{Name: name, ID: id}}
+	for p := range partitions {
+		list = append(list, &image.PartitionRecord{PartitionID: p, TopicID: id, Replicas: nodes(1), Isr: nodes(1), Leader: 1})
+	}
+	return list
+}
+
+// streamThread is a member of the group "app". Its topology reads alpha, which has four partitions.
+type streamThread struct {
+	b           *broker
+	id, process string
+	changelog   string
+	instance    *string
+	epoch       int32
+	runs        streams.Assignment
+}
+
+func (b *broker) thread(id, process string) *streamThread {
+	return &streamThread{b: b, id: id, process: process, changelog: "beta"}
+}
+
+func (m *streamThread) request() *streamsRequest {
+	q := &streamsRequest{Version: 1, Group: "app", MemberID: m.id, MemberEpoch: m.epoch, InstanceID: m.instance,
+		RebalanceTimeoutMillis: 10_000, ProcessID: &m.process, ActiveTasks: m.runs.Active.IDs(),
+		StandbyTasks: m.runs.Standby.IDs(), WarmupTasks: m.runs.Warmup.IDs()}
+	if m.epoch == 0 {
+		q.Topology = &kmsg.StreamsGroupHeartbeatRequestTopology{
+			Subtopologies: []kmsg.StreamsGroupHeartbeatRequestTopologySubtopology{{SubtopologyID: "0",
+				SourceTopics: []string{"alpha"}, StateChangelogTopics: []kmsg.TopicInfo{{Topic: m.changelog}}}}}
+	}
+	return q
+}
+
+// beat sends a heartbeat after the given changes, and obeys the response at once.
+func (m *streamThread) beat(changes ...func(*streamsRequest)) *streamsResponse {
+	q := m.request()
+	for _, change := range changes {
+		change(q)
+	}
+	r := ask[*streamsResponse](m.b, q)
+	if r.ErrorCode == 0 {
+		m.epoch = r.MemberEpoch
+	}
+	if r.ActiveTasks != nil {
+		m.runs = streams.Assignment{Active: streams.TasksOf(r.ActiveTasks), Standby: streams.TasksOf(r.StandbyTasks)}
+	}
+	return r
+}
+
+func (m *streamThread) wantTasks(want string) {
+	m.b.t.Helper()
+	var active, standby []int32
+	for _, t := range m.runs.Active {
+		active = append(active, t.Partition)
+	}
+	for _, t := range m.runs.Standby {
+		standby = append(standby, t.Partition)
+	}
+	if got := fmt.Sprint(active, standby); got != want {
+		m.b.t.Fatalf("%s has the active and standby tasks %s, want %s", m.id, got, want)
+	}
+}
+
+func (b *broker) streamsState() string {
+	return ask[*kmsg.StreamsGroupDescribeResponse](b,
+		&kmsg.StreamsGroupDescribeRequest{Groups: []string{"app"}}).Groups[0].State
+}
+
+func (b *broker) wantCode(what string, q kmsg.Request, want errcode.Code) {
+	b.t.Helper()
+	if got := b.code(b.send(q)); got != want {
+		b.t.Errorf("%s: %v, want %v", what, got, want)
+	}
+}
+
+func wantStatus(t *testing.T, r *streamsResponse, code streams.StatusCode, detail string) {
+	t.Helper()
+	for _, s := range r.Status {
+		if s.StatusCode == int8(code) && strings.Contains(s.StatusDetail, detail) {
+			return
+		}
+	}
+	t.Fatalf("the statuses are %+v (error %d), want %v with %q", r.Status, r.ErrorCode, code, detail)
+}
+
+func TestStreamsTasksMoveAfterTheirRevocation(t *testing.T) {
+	b := newStreamsBroker(t)
+	one, two := b.thread("one", "p"), b.thread("two", "q")
+	one.beat()
+	one.wantTasks("[0 1 2 3] []")
+	first := one.epoch
+	if r := two.beat(); r.HeartbeatIntervalMillis != soonMs {
+		t.Errorf("a member that waits for tasks has the heartbeat interval %d", r.HeartbeatIntervalMillis)
+	}
+	two.wantTasks("[] [0 1]")
+	one.beat()
+	one.wantTasks("[0 1] [2 3]")
+	b.wantCode("a commit during the revocation", commit("app", "one", first, "alpha", 3, 1), errcode.None)
+	b.failover()
+	two.beat()
+	two.wantTasks("[] [0 1]")
+	one.beat()
+	two.beat()
+	two.wantTasks("[2 3] [0 1]")
+	if state := b.streamsState(); state != "Stable" {
+		t.Errorf("the group is %s", state)
+	}
+	b.wantCode("an old epoch for a kept task", commit("app", "one", first, "alpha", 0, 1), errcode.None)
+	b.wantCode("an old epoch for a lost task", commit("app", "one", first, "alpha", 3, 2), staleMemberEpoch)
+	b.wantCode("another member's task", commit("app", "one", one.epoch, "alpha", 3, 2), staleMemberEpoch)
+	b.wantCode("a future epoch", commit("app", "one", one.epoch+1, "alpha", 0, 2), staleMemberEpoch)
+	b.wantCode("a client outside the group", commit("app", "", -1, "alpha", 0, 2), unknownMemberID)
+
+	for range 10 { // the session of the second member expires, and its standbys become active without a gap
+		b.pass(5_000)
+		one.beat()
+	}
+	one.wantTasks("[0 1 2 3] []")
+	b.wantCode("an old epoch for a regained task", commit("app", "one", first, "alpha", 3, 2), staleMemberEpoch)
+}
+
+func TestStreamsMemberThatDoesNotRevokeIsRemoved(t *testing.T) {
+	b := newStreamsBroker(t)
+	one, two := b.thread("one", "p"), b.thread("two", "p")
+	one.beat()
+	two.beat()
+	stubborn := one.request()
+	ask[*streamsResponse](b, stubborn)
+	b.pass(9_000)
+	if r := ask[*streamsResponse](b, stubborn); r.ErrorCode != 0 || r.ActiveTasks == nil {
+		t.Fatalf("a member that missed its assignment gets %+v", r)
+	}
+	b.pass(1_001)
+	two.beat()
+	two.wantTasks("[0 1 2 3] []")
+	if code := errcode.Code(one.beat().ErrorCode); code != unknownMemberID {
+		t.Errorf("the removed member gets %v", code)
+	}
+}
+
+func TestStreamsGroupCreatesInternalTopics(t *testing.T) {
+	b := newStreamsBroker(t)
+	var calls []coordinator.Call
+	b.after = func() { calls = append(calls, b.out.Calls...) }
+	m := b.thread("one", "p")
+	m.changelog, b.secret = "log", "log"
+	wantStatus(t, m.beat(), streams.MissingInternalTopics, "Unauthorized to CREATE on topics log.")
+	b.secret = ""
+	m.beat()
+	m.beat()
+	if len(calls) != 1 || calls[0].For.ID != "client" || b.streamsState() != "NotReady" {
+		t.Fatalf("the group is %s after the calls %+v", b.streamsState(), calls)
+	}
+	if c := calls[0].Body.(*kmsg.CreateTopicsRequest).Topics[0]; c.NumPartitions != 4 || c.ReplicationFactor != -1 {
+		t.Errorf("the group creates %+v", c)
+	}
+	failed := &kmsg.CreateTopicsResponse{Topics: []kmsg.CreateTopicsResponseTopic{{Topic: "log", ErrorCode: 38}}}
+	b.do(func() { b.shard.Answered(&b.in, calls[0].ID, failed, b.out) })
+	b.pass(9_000)
+	wantStatus(t, m.beat(), streams.MissingInternalTopics, "Creation failed: log (INVALID_REPLICATION_FACTOR).")
+	b.pass(1_000)
+	if m.beat(); len(calls) != 2 {
+		t.Fatalf("%d calls after the back-off", len(calls))
+	}
+	b.change(topicRecords("log", topicID("log"), 4)...)
+	m.beat()
+	m.wantTasks("[0 1 2 3] []")
+	b.change(&image.RemoveTopicRecord{TopicID: topicID("alpha")})
+	wantStatus(t, m.beat(), streams.MissingSourceTopics, "alpha")
+	m.wantTasks("[] []")
+}
+
+func TestStreamsStatuses(t *testing.T) {
+	b := newStreamsBroker(t, config.Entry{Key: "group.streams.rack.aware.assignment.tags", Value: "zone"})
+	b.change(&image.ConfigRecord{ResourceType: image.ResourceGroup, ResourceName: "app",
+		Name: config.StreamsInitialDelay, Value: new("3000")})
+	one, two := b.thread("one", "p"), b.thread("two", "q")
+	r := one.beat(func(q *streamsRequest) { q.Topology.Epoch = 2 })
+	wantStatus(t, r, streams.AssignmentDelayed, "initial")
+	wantStatus(t, r, streams.MissingClientTags, "[zone]")
+	b.pass(int64(r.HeartbeatIntervalMillis))
+	if r = one.beat(func(q *streamsRequest) { q.Version = 0 }); len(r.Status) > 0 || len(one.runs.Active) != 4 {
+		t.Errorf("after the delay, version 0 gets %+v", r)
+	}
+	wantStatus(t, two.beat(), streams.StaleTopology, "epoch 0")
+	two.beat(func(q *streamsRequest) { q.MemberEpoch, q.ShutdownApplication = -1, true })
+	wantStatus(t, one.beat(), streams.ShutdownApplication, "two")
+	one.beat(func(q *streamsRequest) { q.MemberEpoch = -1 })
+	if r = b.thread("three", "p").beat(); len(r.Status) != 3 {
+		t.Errorf("a restarted application gets %+v, want the delay, the topology and the tags", r.Status)
+	}
+}
+
+func TestStreamsEndpointsSurviveAFailover(t *testing.T) {
+	b := newStreamsBroker(t)
+	one, two := b.thread("one", "p"), b.thread("two", "q")
+	r := one.beat(func(q *streamsRequest) { q.UserEndpoint = &kmsg.StreamsGroupHeartbeatRequestUserEndpoint{Host: "h"} })
+	if e := r.PartitionsByUserEndpoint; len(e) != 1 || len(e[0].ActivePartitions[0].Partitions) != 4 {
+		t.Fatalf("the endpoints are %+v", e)
+	}
+	knows := func(q *streamsRequest) { q.EndpointInformationEpoch = r.EndpointInformationEpoch }
+	if e := two.beat(knows).PartitionsByUserEndpoint; e != nil {
+		t.Errorf("unchanged endpoints are sent again: %+v", e)
+	}
+	one.beat(func(q *streamsRequest) { q.MemberEpoch = -1 })
+	b.failover()
+	if e := two.beat(knows).PartitionsByUserEndpoint; e == nil || len(e) > 0 {
+		t.Errorf("after the only endpoint has left, the endpoints are %#v", e)
+	}
+}
+
+func TestStaticStreamsMemberKeepsItsTasks(t *testing.T) {
+	b := newStreamsBroker(t)
+	old, next, other := b.thread("old", "p"), b.thread("next", "p"), b.thread("other", "q")
+	old.instance, next.instance = new("i"), new("i")
+	for range 3 {
+		old.beat()
+		other.beat()
+	}
+	if code := errcode.Code(next.beat().ErrorCode); code != unreleasedInstanceID {
+		t.Errorf("a second use of the instance ID: %v", code)
+	}
+	zombie, epoch := old.request(), other.epoch
+	old.beat(func(q *streamsRequest) { q.MemberEpoch = epochAway })
+	next.beat()
+	next.wantTasks("[0 1] [2 3]")
+	if other.beat(); other.epoch != epoch {
+		t.Errorf("the restart has moved another member from epoch %d to %d", epoch, other.epoch)
+	}
+	if code := errcode.Code(ask[*streamsResponse](b, zombie).ErrorCode); code != fencedInstanceID {
+		t.Errorf("the replaced member gets %v", code)
+	}
+}
+
+func TestStreamsGroupConvertsOnlyWhileEmpty(t *testing.T) {
+	b := newStreamsBroker(t)
+	b.wantCode("a commit", commit("app", "", -1, "alpha", 0, 7), errcode.None)
+	b.stable("app", 1)
+	m := b.thread("one", "p")
+	if code := errcode.Code(m.beat().ErrorCode); code != groupIDNotFound {
+		t.Fatalf("joining a classic group with a member: %v", code)
+	}
+	b.pass(11_000)
+	m.beat()
+	b.wantCode("a classic join", join("app", ""), inconsistentGroupProtocol)
+	b.wantCode("a deletion", &kmsg.DeleteGroupsRequest{Groups: []string{"app"}}, nonEmptyGroup)
+	m.beat(func(q *streamsRequest) { q.MemberEpoch = -1 })
+	b.stable("app", 1)
+	if got := b.committed("app", "alpha", 0); got != 7 || b.shard.HasStreamsGroups() {
+		t.Errorf("after both conversions the offset is %d, and the state is\n%s", got, b.shard.AppendStored(nil))
+	}
+}
+
+func TestEmptyStreamsGroupExpires(t *testing.T) {
+	b := newStreamsBroker(t)
+	m := b.thread("one", "p")
+	m.beat()
+	b.wantCode("a commit", commit("app", "one", m.epoch, "alpha", 0, 7), errcode.None)
+	b.in.Wall += record.UnixMillis(b.config.RetentionMs)
+	for range b.config.RetentionCheckMs/40_000 + 1 {
+		b.pass(40_000)
+		m.beat()
+	}
+	if got := b.committed("app", "alpha", 0); got != 7 {
+		t.Errorf("a running application has the offset %d", got)
+	}
+	if b.pass(2 * b.config.RetentionCheckMs); len(b.load().AppendStored(nil)) > 0 {
+		t.Errorf("after the retention the log holds\n%s", b.load().AppendStored(nil))
+	}
+}
+
+func TestInvalidStreamsHeartbeatsChangeNothing(t *testing.T) {
+	b := newStreamsBroker(t, config.Entry{Key: "group.streams.max.size", Value: "1"})
+	m := b.thread("one", "p")
+	m.beat()
+	before := b.shard.AppendStored(nil)
+	sub := func(q *streamsRequest) *kmsg.StreamsGroupHeartbeatRequestTopologySubtopology {
+		return &q.Topology.Subtopologies[0]
+	}
+	for want, change := range map[string]func(*streamsRequest){
+		"internal topic":         func(q *streamsRequest) { sub(q).SourceTopics[0] = config.GroupsTopic },
+		"invalid topic name":     func(q *streamsRequest) { sub(q).RepartitionSinkTopics = []string{"a b"} },
+		"Regular expressions":    func(q *streamsRequest) { sub(q).SourceTopicRegex = []string{".*"} },
+		"Topology updates":       func(q *streamsRequest) { sub(q).SourceTopics[0] = "beta" },
+		"undefined partition":    func(q *streamsRequest) { q.Group, sub(q).StateChangelogTopics[0].NumPartitions = "g", 1 },
+		"must be empty":          func(q *streamsRequest) { q.WarmupTasks = nil },
+		"Topology must be":       func(q *streamsRequest) { q.Topology = nil },
+		"group.streams.max.size": func(q *streamsRequest) { q.MemberID = "two" },
+		"100 client tags":        func(q *streamsRequest) { q.ClientTags = make([]kmsg.StreamsGroupHeartbeatRequestClientTag, 101) },
+		"all must be non-null":   func(q *streamsRequest) { *q = *m.request(); q.StandbyTasks = nil },
+		"has no task 4":          func(q *streamsRequest) { *q = *m.request(); q.ActiveTasks[0].Partitions[0] = 4 },
+		"greater member epoch":   func(q *streamsRequest) { *q = *m.request(); q.MemberEpoch++ },
+	} {
+		r := b.thread("one", "p").beat(change)
+		if r.ErrorCode == 0 || !strings.Contains(text(r.ErrorMessage), want) {
+			t.Errorf("got error %d %q, want one with %q", r.ErrorCode, text(r.ErrorMessage), want)
+		}
+	}
+	if after := b.shard.AppendStored(nil); !bytes.Equal(before, after) {
+		t.Errorf("the state was\n%s\nand is\n%s", before, after)
+	}
+}
+
+func TestNoStreamsGroupWhileABrokerLacksTheMarker(t *testing.T) {
+	b := newStreamsBroker(t)
+	b.change(&image.RegisterBrokerRecord{BrokerID: 3, Features: []image.FeatureRange{{Name: image.FlushesEach},
+		{Name: image.StreamsVersion, Max: 1}}})
+	r := b.thread("one", "p").beat()
+	if errcode.Code(r.ErrorCode) != errcode.UnsupportedVersion || !strings.Contains(text(r.ErrorMessage), "Broker 3") {
+		t.Errorf("got error %d %q", r.ErrorCode, text(r.ErrorMessage))
+	}
+}

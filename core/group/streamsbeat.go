@@ -1,0 +1,205 @@
+package group
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/config"
+	"odradek/core/coordinator"
+	"odradek/core/errcode"
+	"odradek/core/group/records"
+	"odradek/core/streams"
+)
+
+// streamsBeat is one heartbeat of a member of a streams group.
+type streamsBeat struct {
+	*kmsg.StreamsGroupHeartbeatRequest
+	from     *coordinator.Request
+	reported *streams.Assignment // nil if the heartbeat has no task lists
+	settings config.StreamsGroup
+	group    *streamsGroup
+	view     *streamsView
+	sender   *streamsMember // see streamsGroup.admit
+}
+
+func (s *Shard) streamsHeartbeat(in *coordinator.In, r *coordinator.Request, q *kmsg.StreamsGroupHeartbeatRequest,
+	out *coordinator.Out) {
+	resp := kmsg.NewPtrStreamsGroupHeartbeatResponse()
+	resp.Version, resp.Status = q.Version, []kmsg.StreamsGroupHeartbeatResponseStatus{}
+	b, why := s.admitStreamsBeat(in, r, q)
+	switch {
+	case why != nil:
+	case q.MemberEpoch < 0:
+		if why = b.leave(in, out); why == nil {
+			resp.MemberID, resp.MemberEpoch = q.MemberID, q.MemberEpoch
+		}
+	default:
+		why = s.beatStreamsMember(in, b, resp, out)
+	}
+	resp.ErrorCode, resp.ErrorMessage = why.fields()
+	reply(out, r.Token, coordinator.ScopeOf(q.Group), resp)
+}
+
+// admitStreamsBeat makes all checks of a heartbeat, and writes nothing.
+func (s *Shard) admitStreamsBeat(in *coordinator.In, r *coordinator.Request,
+	q *kmsg.StreamsGroupHeartbeatRequest) (b *streamsBeat, why *refusal) {
+	if why = checkStreamsHeartbeat(q); why != nil {
+		return nil, why
+	}
+	b = &streamsBeat{StreamsGroupHeartbeatRequest: q, from: r,
+		settings: config.StreamsGroupOf(in.Config, in.Image, q.Group)}
+	if q.ActiveTasks != nil {
+		b.reported = &streams.Assignment{Active: streams.TasksOf(q.ActiveTasks),
+			Standby: streams.TasksOf(q.StandbyTasks), Warmup: streams.TasksOf(q.WarmupTasks)}
+	}
+	if b.group, why = s.admitStreamsGroup(in, q); why != nil {
+		return nil, why
+	}
+	if b.sender, why = b.group.admit(q, in.Config.Streams.MaxSize); why != nil || q.MemberEpoch < 0 {
+		return b, why
+	}
+	if q.MemberEpoch > 0 {
+		why = b.sender.checkEpoch(q.MemberEpoch, b.reported)
+	}
+	b.view = b.group.viewAt(in.Image)
+	return b, cmp.Or(why, checkTasks(b.view.layout, b.reported))
+}
+
+// beatStreamsMember keeps a member's session alive even while the log takes no writes.
+func (s *Shard) beatStreamsMember(in *coordinator.In, b *streamsBeat, resp *kmsg.StreamsGroupHeartbeatResponse,
+	out *coordinator.Out) *refusal {
+	first := b.group.empty()
+	if why := s.storeStreamsMember(in, b, out); why != nil {
+		return why
+	}
+	g := s.groups[b.Group]
+	sg := g.streams
+	m := sg.member(b.MemberID)
+	if first {
+		sg.view, sg.shutdownBy, g.members = b.view, "", nil
+		sg.delayUntil = in.Mono + int64(b.settings.InitialDelayMs)*millisecond
+	}
+	if b.ShutdownApplication {
+		sg.shutdownBy = cmp.Or(sg.shutdownBy, m.id)
+	}
+	m.offsets, m.endOffsets = taskOffsets(b.TaskOffsets, m.offsets), taskOffsets(b.TaskEndOffsets, m.endOffsets)
+	before := m.Assigned
+	if in.Refused == errcode.None {
+		s.rebalanceStreams(in, g, &b.settings, out)
+		m.reconcile(in, g, b.reported, out)
+	}
+	s.createInternalTopics(in, g, b.from, out)
+	m.deadline = in.Mono + int64(b.settings.SessionMs)*millisecond
+	s.wake(g, m.nextDeadline(), out)
+
+	resp.MemberID, resp.MemberEpoch = m.id, m.Epoch
+	resp.HeartbeatIntervalMillis = sg.nextBeat(in, m, b.settings.HeartbeatMs)
+	resp.TaskOffsetIntervalMillis, resp.AcceptableRecoveryLag = b.settings.TaskOffsetMs, b.settings.RecoveryLag
+	resp.Status = sg.statuses(in, []*streamsMember{m}, b.settings.RackTags, b.Version)
+	// Kafka sends an assignment only once, but a response can be lost without the member noticing: the heartbeat may
+	// have come over a connection that the member has already closed.
+	if b.reported != nil {
+		m.confirmed = b.reported.Equal(m.Assigned)
+	}
+	if a := &m.Assigned; !m.confirmed || b.MemberEpoch == 0 || !a.Equal(before) {
+		resp.ActiveTasks, resp.StandbyTasks, resp.WarmupTasks = a.Active.IDs(), a.Standby.IDs(), a.Warmup.IDs()
+	}
+	resp.EndpointInformationEpoch = sg.endpointsEpoch(in.Image)
+	if resp.EndpointInformationEpoch != b.EndpointInformationEpoch {
+		resp.PartitionsByUserEndpoint = sg.endpoints(in.Image)
+	}
+	return nil
+}
+
+// taskOffsets returns the offsets of a heartbeat, sorted by task, or the last ones if it has none.
+func taskOffsets(reported []kmsg.TaskOffset, last []streams.Offset) (list []streams.Offset) {
+	if reported == nil {
+		return last
+	}
+	for _, o := range reported {
+		task := streams.Task{Subtopology: strings.Clone(o.SubtopologyID), Partition: o.Partition}
+		list = append(list, streams.Offset{Task: task, Sum: o.Offset})
+	}
+	slices.SortStableFunc(list, func(a, b streams.Offset) int { return a.Compare(b.Task) })
+	return slices.CompactFunc(list, func(a, b streams.Offset) bool { return a.Task == b.Task })
+}
+
+// metadata returns the member's metadata after the heartbeat. A null field is unchanged.
+func (b *streamsBeat) metadata(m records.StreamsMember) *records.StreamsMember {
+	m.ClientID, m.ClientHost = b.from.ClientID, b.from.ClientHost()
+	m.InstanceID, m.RackID = cmp.Or(b.InstanceID, m.InstanceID), cmp.Or(b.RackID, m.RackID)
+	m.ProcessID = *cmp.Or(b.ProcessID, &m.ProcessID)
+	if b.RebalanceTimeoutMillis != -1 {
+		m.RebalanceTimeoutMs = b.RebalanceTimeoutMillis
+	}
+	if b.Topology != nil { // the member joins, and may no longer have an endpoint
+		m.TopologyEpoch, m.Endpoint = b.Topology.Epoch, nil
+	}
+	if e := b.UserEndpoint; e != nil {
+		m.Endpoint = &records.Endpoint{Host: e.Host, Port: e.Port}
+	}
+	if b.ClientTags != nil {
+		m.Tags = nil
+		for _, tag := range b.ClientTags {
+			m.Tags = append(m.Tags, streams.KeyValue{Key: tag.Key, Value: tag.Value})
+		}
+		m.Tags = sortedTags(m.Tags)
+	}
+	return &m
+}
+
+// storeStreamsMember writes what the heartbeat changes about its sender, together with the group if that is new. It is
+// one batch, because Kafka cannot load a member without an assignment record or a group without a topology.
+func (s *Shard) storeStreamsMember(in *coordinator.In, b *streamsBeat, out *coordinator.Out) *refusal {
+	sg, was := b.group, b.sender
+	if was == nil {
+		was = newStreamsMember(b.MemberID)
+	}
+	next, replaces := b.metadata(was.StreamsMember), was.id != b.MemberID
+	member := recordPair(records.TypeStreamsMember, next, b.Group, b.MemberID)
+	if b.sender != nil && !replaces && bytes.Equal(member.Value, records.Encode(&was.StreamsMember)) {
+		return nil
+	}
+	var pairs []coordinator.Pair
+	if g := s.groups[b.Group]; g.elsewhere() != streamsType {
+		if g != nil { // an empty classic group changes its type, and keeps its offsets
+			pairs = append(pairs, coordinator.Pair{Key: groupKey(b.Group)})
+		}
+		pairs = append(pairs, recordPair(records.TypeStreamsTopology,
+			&records.StreamsTopology{Topology: *sg.topology}, b.Group))
+	}
+	if replaces {
+		pairs = append(pairs, streamsMemberTombstones(b.Group, was.id)...)
+	}
+	pairs = append(pairs, member)
+	if replaces {
+		pairs = append(pairs, streamsTargetPair(b.Group, b.MemberID, was.target))
+	}
+	if b.MemberEpoch == 0 {
+		pairs = append(pairs, streamsAssignmentPair(b.Group, b.MemberID, sg.resumed(was, next.ProcessID, replaces)))
+	}
+	// A static member restarts without a rebalance, unless something changed that an assignor could use.
+	if b.sender == nil || next.InstanceID == nil || next.ProcessID != was.ProcessID ||
+		next.TopologyEpoch != was.TopologyEpoch || text(next.RackID) != text(was.RackID) ||
+		!slices.Equal(next.Tags, was.Tags) {
+		pairs = append(pairs, recordPair(records.TypeStreamsGroup, sg.nextEpochAt(b.view, &b.settings), b.Group))
+	}
+	return writeBatch(in, b.Group, out, pairs...)
+}
+
+// resumed returns the tasks with which a member joins: those that it held, except any that another member of its
+// process holds, which is possible if the process is a different one now.
+func (sg *streamsGroup) resumed(m *streamsMember, process string, replaced bool) streams.Current {
+	c := m.Current
+	if replaced {
+		c.Epoch, c.PreviousEpoch = 0, 0
+	}
+	for _, tasks := range []*streams.Tasks{&c.Assigned.Active, &c.Assigned.Standby, &c.Assigned.Warmup} {
+		_, *tasks = tasks.Split(func(t streams.Task) bool { return sg.heldInProcess(t, process, m) })
+	}
+	return c
+}

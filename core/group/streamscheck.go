@@ -1,0 +1,153 @@
+package group
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/config"
+	"odradek/core/coordinator"
+	"odradek/core/errcode"
+	"odradek/core/image"
+	"odradek/core/request"
+	"odradek/core/streams"
+)
+
+// maxClientTags limits the tags of a member. Kafka Streams itself allows five for rack awareness.
+const maxClientTags = 100
+
+// checkStreamsHeartbeat finds the errors that do not depend on the group.
+func checkStreamsHeartbeat(q *kmsg.StreamsGroupHeartbeatRequest) *refusal {
+	if q.Topology != nil {
+		if why := request.ForbiddenTopics(streams.TopologyOf(q.Topology).Topics()); why != "" {
+			return refuse(errcode.StreamsInvalidTopology, "%s", why)
+		}
+	}
+	blank := func(s *string) bool { return s != nil && strings.TrimSpace(*s) == "" }
+	lists, joins := [][]kmsg.TaskIDs{q.ActiveTasks, q.StandbyTasks, q.WarmupTasks}, q.MemberEpoch == 0
+	someNull := slices.ContainsFunc(lists, func(l []kmsg.TaskIDs) bool { return l == nil })
+	somePresent := slices.ContainsFunc(lists, func(l []kmsg.TaskIDs) bool { return l != nil })
+	tasks := 0
+	for _, id := range slices.Concat(lists...) {
+		tasks += max(len(id.Partitions), 1)
+	}
+	for _, rule := range []struct {
+		broken bool
+		why    string
+	}{
+		{q.Topology != nil && slices.ContainsFunc(q.Topology.Subtopologies, hasSourcePattern),
+			"Regular expressions for source topics are not supported yet."},
+		{blank(&q.MemberID), "MemberId can't be empty."},
+		{blank(&q.Group), "GroupId can't be empty."},
+		{blank(q.InstanceID), "InstanceId can't be empty."},
+		{blank(q.RackID), "RackId can't be empty."},
+		{joins && q.RebalanceTimeoutMillis == -1, "RebalanceTimeoutMs must be provided in first request."},
+		{joins && (someNull || tasks > 0), "The three task lists must be empty when (re-)joining."},
+		{joins && q.Topology == nil, "Topology must be non-null when (re-)joining."},
+		{q.MemberEpoch == epochAway && q.InstanceID == nil, "InstanceId can't be null."},
+		{q.MemberEpoch < epochAway, "MemberEpoch must be -2 or greater."},
+		{someNull && somePresent, "If one task-type is non-null, all must be non-null."},
+		{!joins && q.Topology != nil, "Topology can only be provided when (re-)joining."},
+	} {
+		if rule.broken {
+			return refuse(errcode.InvalidRequest, "%s", rule.why)
+		}
+	}
+	if max(tasks, len(q.TaskOffsets), len(q.TaskEndOffsets)) > streams.MaxTasks || len(q.ClientTags) > maxClientTags {
+		return refuse(errcode.InvalidRequest, "A member can report at most %d tasks and %d client tags.",
+			streams.MaxTasks, maxClientTags)
+	}
+	return nil
+}
+
+func hasSourcePattern(s kmsg.StreamsGroupHeartbeatRequestTopologySubtopology) bool {
+	return len(s.SourceTopicRegex) > 0
+}
+
+// admitStreamsGroup returns the group of a heartbeat. A new group is not yet part of the shard.
+func (s *Shard) admitStreamsGroup(in *coordinator.In, q *kmsg.StreamsGroupHeartbeatRequest) (*streamsGroup, *refusal) {
+	g := s.groups[q.Group]
+	vacant := g == nil || g.elsewhere() == "" && g.consumer == nil && g.state() == Empty
+	if q.MemberEpoch == 0 && vacant {
+		if why := config.FeatureBlocked(in.Image, image.StreamsVersion, 1); why != "" {
+			return nil, refuse(errcode.UnsupportedVersion, "%s", why)
+		}
+		sg := newStreamsGroup()
+		sg.topology = streams.TopologyOf(q.Topology)
+		return sg, nil
+	}
+	g, why := s.findStreams(q.Group)
+	if why != nil {
+		return nil, why
+	}
+	sg := g.streams
+	if q.Topology != nil && q.Topology.Epoch >= sg.topology.Epoch && !sg.topology.Equal(streams.TopologyOf(q.Topology)) {
+		return nil, refuse(errcode.InvalidRequest, "Topology updates are not supported yet. Stop the application "+
+			"and delete the streams group, or use a new application.id.")
+	}
+	return sg, nil
+}
+
+// admit returns the sender of a heartbeat. It returns nil for a new member, and the previous holder of the instance ID
+// for a static member that comes back.
+func (sg *streamsGroup) admit(q *kmsg.StreamsGroupHeartbeatRequest, maxSize int) (*streamsMember, *refusal) {
+	m, joins := sg.member(q.MemberID), q.MemberEpoch == 0
+	if q.InstanceID != nil && (m == nil || text(m.InstanceID) != *q.InstanceID) {
+		i := slices.IndexFunc(sg.members, func(m *streamsMember) bool { return text(m.InstanceID) == *q.InstanceID })
+		switch {
+		case i < 0 && !joins:
+			return nil, refuse(unknownMemberID, "Instance id %s is unknown.", *q.InstanceID)
+		case i < 0:
+		case !joins:
+			return nil, refuse(fencedInstanceID, "Member %s has replaced member %s as instance %s.", sg.members[i].id,
+				q.MemberID, *q.InstanceID)
+		case sg.members[i].Epoch != epochAway || m != nil:
+			return nil, refuse(unreleasedInstanceID, "Member %s still uses the instance id %s. Stop that instance, "+
+				"or wait until its session expires.", sg.members[i].id, *q.InstanceID)
+		default:
+			return sg.members[i], nil
+		}
+	}
+	switch {
+	case m == nil && !joins:
+		return nil, refuse(unknownMemberID, "Member %s is not a member of group %s.", q.MemberID, q.Group)
+	case m == nil && len(sg.members) >= maxSize:
+		return nil, refuse(groupMaxSizeReached, "The streams group has reached group.streams.max.size, which is %d.",
+			maxSize)
+	}
+	return m, nil
+}
+
+// checkEpoch fences a member that is out of step. A member that only missed the response with its last epoch goes on,
+// unless it runs a task that is no longer assigned to it.
+func (m *streamsMember) checkEpoch(epoch int32, reported *streams.Assignment) *refusal {
+	if epoch == m.Epoch || epoch < m.Epoch && epoch == m.PreviousEpoch && reported != nil && reported.Within(m.Assigned) {
+		return nil
+	}
+	relation := "smaller"
+	if epoch > m.Epoch {
+		relation = "greater"
+	}
+	return refuse(fencedMemberEpoch, "The streams group member has a %s member epoch (%d) than the one known by the "+
+		"group coordinator (%d). The member must abandon all its partitions and rejoin.", relation, epoch, m.Epoch)
+}
+
+// checkTasks rejects a topology that cannot run, and reported tasks that the topology does not have.
+func checkTasks(l *streams.Layout, reported *streams.Assignment) *refusal {
+	if l.Invalid != "" {
+		return refuse(errcode.StreamsInvalidTopology, "%s", l.Invalid)
+	}
+	if reported == nil || !l.Ready() {
+		return nil
+	}
+	for _, t := range reported.All() {
+		if sub := l.Subtopology(t.Subtopology); sub == nil {
+			return refuse(errcode.InvalidRequest, "Subtopology %s does not exist in the topology.", t.Subtopology)
+		} else if t.Partition < 0 || t.Partition >= sub.Tasks {
+			return refuse(errcode.InvalidRequest, "Subtopology %s has %d tasks, so it has no task %d.", t.Subtopology,
+				sub.Tasks, t.Partition)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,79 @@
+package group
+
+import (
+	"cmp"
+	"slices"
+
+	"odradek/core/config"
+	"odradek/core/coordinator"
+	"odradek/core/group/records"
+	"odradek/core/streams"
+)
+
+const missedTaskRevoke = "the member did not revoke its tasks within max.poll.interval.ms"
+
+// leave removes the sender. A static member can instead keep its assigned tasks until its session expires.
+func (b *streamsBeat) leave(in *coordinator.In, out *coordinator.Out) (why *refusal) {
+	sg, m := b.group, b.sender
+	if b.MemberEpoch == epochAway {
+		// The assignment epochs become 0, which is the epoch that the member has when it comes back.
+		away := streams.Current{Epoch: epochAway, PreviousEpoch: m.Epoch, State: streams.Stable, Assigned: m.Assigned}
+		why = writeBatch(in, b.Group, out, streamsAssignmentPair(b.Group, m.id, away))
+	} else {
+		why = sg.remove(in, b.Group, m, out)
+	}
+	if why != nil {
+		return why
+	}
+	if m.revokeUntil = 0; b.ShutdownApplication {
+		sg.shutdownBy = cmp.Or(sg.shutdownBy, m.id)
+	}
+	return nil
+}
+
+func (sg *streamsGroup) remove(in *coordinator.In, id string, m *streamsMember, out *coordinator.Out) *refusal {
+	r := sg.nextEpoch()
+	pairs := append(streamsMemberTombstones(id, m.id), recordPair(records.TypeStreamsGroup, r, id))
+	if len(sg.members) == 1 {
+		pairs, sg.assignedAt = append(pairs, streamsTargetEpochPair(id, r.Epoch)), 0
+	}
+	return writeBatch(in, id, out, pairs...)
+}
+
+// startRevocation sets the time by which the member must have given up its revoked tasks, if it has any.
+func (m *streamsMember) startRevocation(now int64) {
+	if m.revokeUntil = 0; m.State == streams.Unrevoked {
+		m.revokeUntil = now + int64(max(m.RebalanceTimeoutMs, 1))*millisecond
+	}
+}
+
+func (m *streamsMember) nextDeadline() int64 {
+	return min(m.deadline, cmp.Or(m.revokeUntil, m.deadline))
+}
+
+// streamsDue removes the members that have missed a deadline. It restarts the deadlines of members that were just
+// loaded, and of all members if the timer is so late that the node must have been paused.
+func (s *Shard) streamsDue(in *coordinator.In, g *group, late int64, out *coordinator.Out) {
+	sg := g.streams
+	if sg.empty() {
+		return
+	}
+	sessionMs := config.StreamsGroupOf(in.Config, in.Image, g.id).SessionMs
+	session := int64(sessionMs) * millisecond
+	for _, m := range slices.Clone(sg.members) {
+		if m.deadline == 0 || late > session/2 {
+			m.deadline = in.Mono + session
+			m.startRevocation(in.Mono)
+		}
+		switch {
+		case m.nextDeadline() > in.Mono:
+			s.wake(g, m.nextDeadline(), out)
+		case sg.remove(in, g.id, m, out) != nil:
+			s.wake(g, in.Mono+retryMs*millisecond, out)
+		case m.deadline <= in.Mono:
+			g.explainRemoval(in, m.id, missedSession, sessionMs)
+		default:
+			g.explainRemoval(in, m.id, missedTaskRevoke, m.RebalanceTimeoutMs)
+		}
+	}
+}

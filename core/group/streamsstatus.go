@@ -1,0 +1,58 @@
+package group
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/coordinator"
+	"odradek/core/streams"
+)
+
+// statuses returns the conditions of the group, and each condition of a member for the first of the given members that
+// has it. Version 0 of the heartbeat does not know the status for missing tags.
+func (sg *streamsGroup) statuses(in *coordinator.In, members []*streamsMember, rackTags []string,
+	version int16) []kmsg.StreamsGroupHeartbeatResponseStatus {
+	list := []kmsg.StreamsGroupHeartbeatResponseStatus{}
+	add := func(code streams.StatusCode, format string, args ...any) {
+		list = append(list, kmsg.StreamsGroupHeartbeatResponseStatus{StatusCode: int8(code),
+			StatusDetail: fmt.Sprintf(format, args...)})
+	}
+	if i := slices.IndexFunc(members, func(m *streamsMember) bool { return m.TopologyEpoch < sg.topology.Epoch }); i >= 0 {
+		add(streams.StaleTopology, "The member has topology epoch %d, but the group has %d.", members[i].TopologyEpoch,
+			sg.topology.Epoch)
+	}
+	if in.Mono < sg.delayUntil {
+		add(streams.AssignmentDelayed, "Assignment delayed due to the configured initial rebalance delay.")
+	} else if sg.Epoch > sg.targetEpoch {
+		add(streams.AssignmentDelayed, "Assignment delayed due to the configured assignment interval.")
+	}
+	switch w := sg.viewAt(in.Image).layout.Waits; {
+	case w == nil:
+	case w.Code == streams.MissingInternalTopics && sg.creation.failure != "":
+		add(w.Code, "%s; %s", w.Detail, sg.creation.failure)
+	default:
+		add(w.Code, "%s", w.Detail)
+	}
+	if sg.shutdownBy != "" {
+		add(streams.ShutdownApplication, "Member %.100s had a fatal error and asked the whole application to shut down.",
+			sg.shutdownBy)
+	}
+	for _, m := range members {
+		if missing := m.missingTags(rackTags); len(missing) > 0 && version >= 1 {
+			add(streams.MissingClientTags, "The member lacks the client tags [%.1000s] that "+
+				"streams.rack.aware.assignment.tags names. Set client.tag.<key> in the application.",
+				strings.Join(missing, ", "))
+			break
+		}
+	}
+	return list
+}
+
+func (m *streamsMember) missingTags(required []string) []string {
+	return slices.DeleteFunc(slices.Clone(required), func(key string) bool {
+		return slices.ContainsFunc(m.Tags, func(tag streams.KeyValue) bool { return tag.Key == key })
+	})
+}

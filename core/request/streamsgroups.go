@@ -1,0 +1,198 @@
+package request
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/api"
+	"odradek/core/config"
+	"odradek/core/streams"
+)
+
+// streamsGroupSpecs are the requests of streams groups (KIP-1071).
+var streamsGroupSpecs = []*Spec{&streamsHeartbeatSpec, &streamsDescribeSpec, &topologyDescriptionSpec}
+
+// StreamsProtocol is the Route.Protocol of those requests.
+const StreamsProtocol = "streams"
+
+var (
+	keyValues      = Array(Text(), Text())
+	internalTopics = Array(Text(), Fixed(4), Fixed(2), keyValues)
+	taskIDs        = Array(Text(), List(Fixed(4))).OrNull(0)
+	taskOffsets    = Array(Text(), Fixed(4), Fixed(8)).OrNull(0)
+	subtopologies  = Array(Text(), List(Text()), List(Text()), internalTopics, List(Text()), internalTopics,
+		Array(List(Fixed(2)), List(Fixed(2)), List(Fixed(2))))
+	processorNode = Shape{Text(), Fixed(1), List(Text()), Text().OrNull(0), List(Text()), List(Text())}
+)
+
+var streamsHeartbeatSpec = Spec{
+	Key: api.StreamsGroupHeartbeat,
+	Shape: Shape{Text(), Text(), Fixed(4), Fixed(4), Text().OrNull(0), Text().OrNull(0), Fixed(4),
+		NullableStruct(Fixed(4), subtopologies), taskIDs, taskIDs, taskIDs, Text().OrNull(0),
+		NullableStruct(Text(), Fixed(2)), keyValues.OrNull(0), taskOffsets, taskOffsets, Fixed(1)},
+	Needs: []Need{
+		{Always, []Right{{read, group}}, Whole, noGroup},
+		{Always, []Right{{describe, topic}}, Whole, noTopic},
+	},
+	Authorize:  authorizeStreamsHeartbeat,
+	LightBytes: memberLightBytes,
+	Errors: one(func(r *kmsg.StreamsGroupHeartbeatResponse, v Visit) {
+		if v(&r.ErrorCode, nil); r.Status == nil { // Kafka's errors have an empty list
+			r.Status = []kmsg.StreamsGroupHeartbeatResponseStatus{}
+		}
+	}),
+	Route: &Route{
+		Kind:      config.GroupCoordinator,
+		Split:     byName(func(q *kmsg.StreamsGroupHeartbeatRequest) string { return q.Group }),
+		Protocol:  StreamsProtocol,
+		Oversized: predicate(oversizedStreamsHeartbeat),
+	},
+}
+
+func oversizedStreamsHeartbeat(q *kmsg.StreamsGroupHeartbeatRequest) bool {
+	texts := []string{q.Group, q.MemberID, orEmpty(q.InstanceID), orEmpty(q.RackID), orEmpty(q.ProcessID)}
+	if q.UserEndpoint != nil {
+		texts = append(texts, q.UserEndpoint.Host)
+	}
+	for _, tag := range q.ClientTags {
+		texts = append(texts, tag.Key, tag.Value)
+	}
+	for _, o := range slices.Concat(q.TaskOffsets, q.TaskEndOffsets) {
+		texts = append(texts, o.SubtopologyID)
+	}
+	for i := 0; q.Topology != nil && i < len(q.Topology.Subtopologies); i++ {
+		s := &q.Topology.Subtopologies[i]
+		texts = append(texts, s.SubtopologyID)
+		for _, t := range slices.Concat(s.StateChangelogTopics, s.RepartitionSourceTopics) {
+			for _, c := range t.Configs {
+				texts = append(texts, c.Key, c.Value)
+			}
+		}
+	}
+	return tooLong(texts...)
+}
+
+// ForbiddenTopics returns why a topology cannot use one of its topics, or "".
+func ForbiddenTopics(names []string) string {
+	for _, name := range names {
+		if config.InternalTopic(name) {
+			return fmt.Sprintf("A topology cannot use the internal topic %s.", name)
+		}
+		if config.CheckTopicName(name) != nil {
+			return fmt.Sprintf("The topology has the invalid topic name %.300q. A name has 1 to 249 letters, digits, "+
+				"periods, underscores and hyphens.", name)
+		}
+	}
+	return ""
+}
+
+// authorizeStreamsHeartbeat leaves forbidden topics to the coordinator, which rejects them for every principal. The
+// coordinator also checks the permission to create internal topics, because only it knows which are missing.
+func authorizeStreamsHeartbeat(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
+	req := r.(*kmsg.StreamsGroupHeartbeatRequest)
+	if refused := j.whole(s, s.Needs[:1], req, req.Group); refused != nil || req.Topology == nil {
+		return refused, nil
+	}
+	names := streams.TopologyOf(req.Topology).Topics()
+	if ForbiddenTopics(names) == "" && !j.hasEach(&s.Needs[1], names) {
+		return s.refuse(req, noTopic), nil
+	}
+	return nil, nil
+}
+
+func (j *Judge) hasEach(n *Need, names []string) bool {
+	return !slices.ContainsFunc(names, func(name string) bool { return !j.has(n, name) })
+}
+
+// EmptyStreamsGroup returns the description of a group without any details.
+func EmptyStreamsGroup(id string) kmsg.StreamsGroupDescribeResponseGroup {
+	return kmsg.StreamsGroupDescribeResponseGroup{Group: id, AuthorizedOperations: notAsked}
+}
+
+var streamsDescribeSpec = Spec{
+	Key:   api.StreamsGroupDescribe,
+	Shape: Shape{List(Text()), Fixed(1), Fixed(1).Since(1)},
+	Needs: []Need{
+		{Always, []Right{{describe, group}}, Each, noGroup},
+		{Always, []Right{{describe, topic}}, Each, noTopic},
+	},
+	Authorize: authorizeStreamsDescribe,
+	Errors: several(
+		func(q *kmsg.StreamsGroupDescribeRequest, r *kmsg.StreamsGroupDescribeResponse) {
+			for _, id := range q.Groups {
+				r.Groups = append(r.Groups, EmptyStreamsGroup(id))
+			}
+		},
+		func(r *kmsg.StreamsGroupDescribeResponse, visit Visit) {
+			for i := range r.Groups {
+				visit(&r.Groups[i].ErrorCode, nil)
+			}
+		},
+		func(r *kmsg.StreamsGroupDescribeResponse) {
+			for i, g := range r.Groups {
+				r.Groups[i] = EmptyStreamsGroup(g.Group)
+			}
+		}),
+	Route: &Route{
+		Kind:  config.GroupCoordinator,
+		Split: byGroups(func(q *kmsg.StreamsGroupDescribeRequest) *[]string { return &q.Groups }),
+		Merge: merger(func(all, part *kmsg.StreamsGroupDescribeResponse) {
+			all.Groups = append(all.Groups, part.Groups...)
+		}),
+		Protocol: StreamsProtocol,
+		ReadOnly: true,
+	},
+}
+
+// authorizeStreamsDescribe hides a group whose topology has a topic that the client may not describe.
+func authorizeStreamsDescribe(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
+	req := r.(*kmsg.StreamsGroupDescribeRequest)
+	ofGroup, ofTopic := s.need(Always, group), s.need(Always, topic)
+	denied := *req
+	req.Groups, denied.Groups = split(req.Groups, func(id *string) bool { return j.has(ofGroup, *id) })
+	return nil, func(r kmsg.Response) {
+		resp := r.(*kmsg.StreamsGroupDescribeResponse)
+		all := s.refuse(&denied, ofGroup.Code).(*kmsg.StreamsGroupDescribeResponse).Groups
+		for _, g := range resp.Groups {
+			if !j.hasEach(ofTopic, describedTopics(g.Topology)) {
+				g = EmptyStreamsGroup(g.Group)
+				g.ErrorCode, g.ErrorMessage = denial(ofTopic)
+			} else if g.AuthorizedOperations != notAsked {
+				g.AuthorizedOperations = j.operations(group, g.Group)
+			}
+			all = append(all, g)
+		}
+		resp.Groups = all
+	}
+}
+
+func describedTopics(t *kmsg.StreamsGroupDescribeResponseGroupTopology) (names []string) {
+	if t == nil {
+		return nil
+	}
+	for _, s := range t.Subtopologies {
+		names = append(append(names, s.SourceTopics...), s.RepartitionSinkTopics...)
+		for _, info := range slices.Concat(s.StateChangelogTopics, s.RepartitionSourceTopics) {
+			names = append(names, info.Topic)
+		}
+	}
+	return names
+}
+
+// topologyDescriptionSpec is the request with which a member feeds Kafka's topology description plugin (KIP-1331).
+var topologyDescriptionSpec = Spec{
+	Key: api.StreamsGroupTopologyDescriptionUpdate,
+	Shape: Shape{Text(), Text(), Fixed(4), Struct(Array(Text(), Array(processorNode...)),
+		Array(Struct(processorNode...), Struct(processorNode...)))},
+	Needs:     []Need{{Always, []Right{{read, group}}, Whole, noGroup}},
+	Authorize: onResource(describedGroup),
+	Errors: one(func(r *kmsg.StreamsGroupTopologyDescriptionUpdateResponse, v Visit) {
+		v(&r.ErrorCode, &r.ErrorMessage)
+	}),
+	Route: &Route{Kind: config.GroupCoordinator, Split: byName(describedGroup), Protocol: StreamsProtocol,
+		ReadOnly: true},
+}
+
+func describedGroup(q *kmsg.StreamsGroupTopologyDescriptionUpdateRequest) string { return q.Group }
