@@ -67,13 +67,13 @@ func TestOutsideJoinKafka(t *testing.T) {
 		t.Fatalf("of a fresh cluster it says %+v, exit code %d", wrong, code)
 	}
 	for check, want := range map[string]string{"features": "metadata.version 33", "directories": brokers.ClusterID,
-		"node.id": kafka.Address, "groups": "streams.version"} {
+		"node.id": kafka.Address} {
 		if !strings.Contains(all[check].Found, want) {
 			t.Errorf("%s: %q is not in %+v", check, want, all[check])
 		}
 	}
-	if !strings.Contains(all["groups"].Do, "downgrade --feature streams.version=0") {
-		t.Errorf("%+v", all["groups"])
+	if !strings.Contains(all["features"].Found, "streams.version 1") {
+		t.Errorf("%+v", all["features"])
 	}
 
 	client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Address))

@@ -2,9 +2,7 @@ package join
 
 import (
 	"context"
-	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -16,37 +14,14 @@ const (
 	ownKey              = "admin.listener" // which only nodes of this make have
 )
 
-// foreignGroups are the types of groups that this release does not coordinate.
-var foreignGroups = []string{"streams"}
-
-// broker asks a broker of which make it is, which groups it coordinates, and how it is configured.
+// broker asks a broker of which make it is and how it is configured.
 func (c *Client) broker(ctx context.Context, b *Broker) error {
 	l, err := c.connect(ctx, b.Address)
 	if err != nil {
 		return err
 	}
 	defer l.close()
-	if err := l.patiently(b.groups); err != nil {
-		return err
-	}
 	return b.settings(l)
-}
-
-func (b *Broker) groups(l *link) error {
-	answer, err := l.ask(kmsg.NewPtrListGroupsRequest())
-	if err != nil {
-		return err
-	}
-	resp := answer.(*kmsg.ListGroupsResponse)
-	if err := refused(l, "ListGroups", resp.ErrorCode, nil); err != nil {
-		return err
-	}
-	for i := range resp.Groups {
-		if g := &resp.Groups[i]; slices.Contains(foreignGroups, strings.ToLower(g.GroupType)) {
-			b.Groups = append(b.Groups, Group{strings.ToLower(g.GroupType), g.Group})
-		}
-	}
-	return nil
 }
 
 func (b *Broker) settings(l *link) error {

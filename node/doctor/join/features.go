@@ -64,45 +64,6 @@ func (r *Running) lower(name string, level int16) string {
 		"Odradek release that supports the version", name, level))
 }
 
-// coordinated are the kinds of groups that this release does not coordinate, and the features that allow them.
-var coordinated = []struct{ kind, feature string }{{"streams", "streams.version"}}
-
-// groups looks for groups whose coordinator could come to lie with a node that has none for them. At level
-// 0 of its feature nobody can use a group, on any node.
-func (r *Running) groups() (out []doctor.Finding) {
-	var unused []string
-	for _, of := range coordinated {
-		var there []string
-		for i := range r.Brokers {
-			for _, g := range r.Brokers[i].Groups {
-				if g.Kind == of.kind {
-					there = append(there, g.Name)
-				}
-			}
-		}
-		slices.Sort(there)
-		switch {
-		case len(there) > 0 && r.Levels[of.feature] > 0:
-			out = append(out, wrong("groups", r.tool("kafka-features", "downgrade --feature "+of.feature+
-				"=0    # after you have stopped their applications"), "%s groups are in use (%s), but Odradek does "+
-				"not support them and this node could become their coordinator", of.kind, some(there)))
-		case len(there) > 0:
-			out = append(out, well("groups", "%s groups still exist (%s), but are disabled because %s is 0", of.kind,
-				some(there),
-				of.feature))
-		case r.Levels[of.feature] > 0:
-			unused = append(unused, of.feature)
-		}
-	}
-	if len(unused) == 0 {
-		return out
-	}
-	f := well("groups", "no groups of the types enabled by %s are in use; disable these types so that no client "+
-		"starts one in the mixed cluster", strings.Join(unused, " or "))
-	f.Do = r.tool("kafka-features", "downgrade --feature "+strings.Join(unused, "=0 --feature ")+"=0")
-	return append(out, f)
-}
-
 // tiered looks for segments that lie elsewhere.
 func (r *Running) tiered() []doctor.Finding {
 	const topic = "__remote_log_metadata"

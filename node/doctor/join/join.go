@@ -21,7 +21,6 @@ func wrong(check, do, format string, args ...any) doctor.Finding {
 // Compare says of everything that could stand in the way whether it does.
 func (c *Client) Compare(ctx context.Context, r *Running, n *Node) []doctor.Finding {
 	out := append(r.levels(), r.quorumOf(ctx, n)...)
-	out = append(out, r.groups()...)
 	out = append(out, r.tiered()...)
 	out = append(out, n.settings()...)
 	if n.Config != nil {

@@ -111,8 +111,6 @@ func TestTroubles(t *testing.T) {
 			w.lines["process.roles"], w.lines["listeners"], w.meta = "broker", "PLAINTEXT://127.0.0.1:9094", ""
 			delete(w.lines, votersKey)
 		}, "quorum", "lists none of the quorum's voters", serversKey + "=127.0.0.1:"},
-		"streams": {func(w *world) { w.r.Levels["streams.version"] = 1; w.r.Brokers[0].Groups = []Group{{"streams", "app"}} },
-			"groups", "streams groups are in use (app)", "downgrade --feature streams.version=0"},
 		"state": {func(w *world) {
 			w.r.Levels["share.version"] = 1
 			w.r.Partitions = append(w.r.Partitions, Partition{"__share_group_state", 0, 1, []int32{1, 2}, []int32{1, 2}})
@@ -220,8 +218,7 @@ func TestBesideTroubles(t *testing.T) {
 	}
 	w = newWorld(t)
 	w.r.Levels["share.version"], w.r.Levels["streams.version"] = 2, 1
-	list := w.compare(t)
-	if i := slices.IndexFunc(list, func(f doctor.Finding) bool { return f.Check == "groups" }); i < 0 || !list[i].Well || !strings.HasSuffix(list[i].Do, "downgrade --feature streams.version=0") {
+	if list := inTheWay(w.compare(t)); len(list) > 0 {
 		t.Errorf("it says %+v", list)
 	}
 	w = newWorld(t)

@@ -35,14 +35,10 @@ type Broker struct {
 	ID       int32
 	Address  string // as clients of the listener are told
 	Fenced   bool
-	Silent   string // why it cannot be asked; empty: it can
-	Ours     bool   // of this release's make
-	Groups   []Group
+	Silent   string            // why it cannot be asked; empty: it can
+	Ours     bool              // of this release's make
 	Settings map[string]string // static ones, as far as they matter
 }
-
-// Group is a group whose type this release does not coordinate.
-type Group struct{ Kind, Name string }
 
 // Voter is a controller of the quorum.
 type Voter struct {
