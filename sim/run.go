@@ -12,6 +12,7 @@ import (
 	"odradek/sim/workload"
 	"odradek/sim/workload/registry"
 	"odradek/sim/workload/share"
+	"odradek/sim/workload/streamsapp"
 )
 
 // Result is what a run tells.
@@ -63,7 +64,7 @@ type run struct {
 // workloads lists the constructors of all workloads. The order determines the sequence numbers of events,
 // and so the outcome of every seed: only append.
 var workloads = []func(*workload.Driver) workload.Workload{workload.VoterChanges, workload.Clients,
-	workload.Transactions, workload.Admins, workload.Recovery, registry.New, share.New}
+	workload.Transactions, workload.Admins, workload.Recovery, registry.New, share.New, streamsapp.New}
 
 // newRun connects the layers of a run.
 func newRun(cfg cluster.Config) *run {

@@ -56,10 +56,10 @@ func replayInto(m coordinator.Machine, b *record.Batch) error {
 	return records.Err()
 }
 
-// withoutShareGroups removes the lines of share groups, which only the reload checks.
+// withoutShareGroups removes the lines of share groups and streams groups, which only the reload checks.
 func withoutShareGroups(state []byte) (rest []byte) {
 	for line := range bytes.Lines(state) {
-		if !bytes.HasPrefix(line, []byte("share ")) {
+		if !bytes.HasPrefix(line, []byte("share ")) && !bytes.HasPrefix(line, []byte("streams ")) {
 			rest = append(rest, line...)
 		}
 	}

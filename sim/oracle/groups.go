@@ -26,6 +26,8 @@ import (
 // and of what a leader has said to be committed, the state of groups at every moment. Times are
 // numbers of events.
 type Groups struct {
+	OnCommitted func(*record.Batch) // optional: receives each committed batch once
+
 	deleted []string // groups whose offsets a client has asked to delete
 
 	findings
@@ -202,7 +204,9 @@ func (l *Groups) commit(s *Step, p *groupLog, id stream.ID) {
 				id.Partition, b.BaseOffset, err)
 			return
 		}
-		p.folded = b.NextOffset()
+		if p.folded = b.NextOffset(); l.OnCommitted != nil {
+			l.OnCommitted(b)
+		}
 	}
 }
 

@@ -172,6 +172,9 @@ func (o *Options) FirstLevels() (levels []Level) {
 	if o.Txns.Version > 0 {
 		levels = append(levels, Level{Name: image.TransactionVersion, From: o.Txns.Version})
 	}
+	if len(o.Streams.Threads) > 0 {
+		levels = append(levels, Level{Name: image.StreamsVersion, From: 1})
+	}
 	if o.Eligible {
 		levels = append(levels, Level{Name: image.EligibleLeaders, From: 1})
 	}

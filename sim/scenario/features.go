@@ -37,6 +37,7 @@ var Features = []Feature{
 	{"voter changes", func(o *Options) bool { return o.Voters.First > 0 }},
 	{"small limits", func(o *Options) bool { return o.Limits > 0 }},
 	{"schema registry", func(o *Options) bool { return o.Registry.Nodes > 0 }},
+	{"streams groups", func(o *Options) bool { return len(o.Streams.Threads) > 0 }},
 	{"share groups", func(o *Options) bool { return len(o.Shares.Groups) > 0 }},
 	{"drill", (*Options).Drills},
 }

@@ -112,6 +112,7 @@ type Options struct {
 	Disks       DiskOptions
 	Registry    RegistryOptions
 	Shares      ShareOptions
+	Streams     StreamsOptions
 	Hardships   Hardships
 	Upgrade     UpgradeOptions
 	Operated    bool   // the run has the faults of operators and hostile environments
@@ -264,6 +265,7 @@ func Draw(seed uint64, p Profile) Options {
 		drawSettings(&o)
 		drawLimits(&o)
 		drawExtras(&o)
+		drawStreams(&o)
 	}
 	return o
 }
@@ -509,6 +511,7 @@ func (o *Options) Lines() []string {
 	out = append(out, o.Disks.lines()...)
 	out = append(out, o.Registry.lines()...)
 	out = append(out, o.Shares.lines()...)
+	out = append(out, o.Streams.lines()...)
 	out = append(out, o.upgradeLines()...)
 	out = append(out, o.Hardships.lines()...)
 	for _, t := range o.Topics {

@@ -1,0 +1,202 @@
+// Package streamscheck checks the invariants W1, W2 and W4 of one streams group. It sees the committed records of
+// __consumer_offsets, and the tasks that the members run.
+package streamscheck
+
+import (
+	"encoding/binary"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/coordinator"
+	"odradek/core/group/records"
+	"odradek/core/record"
+	"odradek/core/streams"
+	"odradek/sim/oracle"
+)
+
+// Checker is the oracle.
+type Checker struct {
+	run     oracle.Run
+	group   string
+	readers map[string]string // the subtopology of each input topic
+
+	log       []logged
+	members   map[string]*stored
+	removedAt map[string]int64 // the event that committed the last removal of a member
+}
+
+type logged struct {
+	offset       record.Offset
+	key, value   []byte
+	firstOfBatch bool
+}
+
+// stored is a member according to the log.
+type stored struct {
+	process string
+	epoch   int32
+	held    []streams.Task         // in any role
+	owned   map[streams.Task]int32 // the active ones, with the first epoch of an unbroken ownership
+}
+
+// New returns a checker for a group.
+func New(run oracle.Run, group string, readers map[string]string) *Checker {
+	return &Checker{run: run, group: group, readers: readers, members: map[string]*stored{},
+		removedAt: map[string]int64{}}
+}
+
+func (c *Checker) broken(name, format string, args ...any) {
+	c.run.Broken(name, "streams group "+c.group+": "+fmt.Sprintf(format, args...))
+}
+
+// Committed takes the next committed batch of a partition of __consumer_offsets.
+func (c *Checker) Committed(b *record.Batch) {
+	before := len(c.log)
+	for it := b.Records(nil, nil); it.Next(); {
+		if r := &it.Record; string(coordinator.Owner(r.Key)) == c.group {
+			l := logged{b.BaseOffset + record.Offset(r.OffsetDelta), slices.Clone(r.Key), slices.Clone(r.Value),
+				len(c.log) == before}
+			if c.log = append(c.log, l); c.read(l) != nil {
+				c.broken("W4", "cannot decode the record at offset %d", l.offset)
+			}
+		}
+	}
+	if len(c.log) > before {
+		c.checkHolders(b.BaseOffset)
+	}
+}
+
+func (c *Checker) read(l logged) error {
+	recordType := binary.BigEndian.Uint16(l.key)
+	if recordType <= 1 {
+		return c.checkOffset(l)
+	}
+	if recordType != records.TypeStreamsMember && recordType != records.TypeStreamsAssignment {
+		return nil
+	}
+	_, id, err := records.ParseKey(l.key)
+	if l.value == nil || err != nil {
+		delete(c.members, id)
+		c.removedAt[id] = c.run.Event()
+		return err
+	}
+	if c.members[id] == nil {
+		c.members[id] = &stored{}
+	}
+	if recordType == records.TypeStreamsAssignment {
+		return c.members[id].assign(l.value)
+	}
+	var r records.StreamsMember
+	err = records.Decode(l.value, &r)
+	c.members[id].process = r.ProcessID
+	return err
+}
+
+// assign derives the epochs of ownership from the history, and does not trust the stored ones.
+func (m *stored) assign(value []byte) error {
+	var r records.StreamsAssignment
+	err := records.Decode(value, &r)
+	owned := map[streams.Task]int32{}
+	for _, t := range slices.Concat(r.Assigned.Active, r.Revoking.Active) {
+		if owned[t] = r.Epoch; m.owns(t) {
+			owned[t] = min(m.owned[t], r.Epoch)
+		}
+	}
+	m.epoch, m.owned, m.held = r.Epoch, owned, r.Held()
+	return err
+}
+
+func (m *stored) owns(t streams.Task) bool {
+	_, ok := m.owned[t]
+	return ok
+}
+
+// checkHolders is W1 for the stored state.
+func (c *Checker) checkHolders(at record.Offset) {
+	ids := slices.Sorted(maps.Keys(c.members))
+	for i, a := range ids {
+		for _, b := range ids[:i] {
+			x, y := c.members[a], c.members[b]
+			for _, t := range x.held {
+				if x.owns(t) && y.owns(t) {
+					c.broken("W1", "at offset %d, task %v is active at both %s and %s", at, t, a, b)
+				} else if x.process == y.process && slices.Contains(y.held, t) {
+					c.broken("W1", "at offset %d, %s and %s of process %s both hold task %v", at, a, b, x.process, t)
+				}
+			}
+		}
+	}
+}
+
+// Runner is a member as it sees itself.
+type Runner struct {
+	ID       string
+	JoinedAt int64 // the event in which it sent its last heartbeat with epoch 0
+	// InDoubt is set if one of its heartbeats got no response. That heartbeat can still arrive, and report that the
+	// member does not run a task that it has started since.
+	InDoubt bool
+	Running streams.Assignment
+}
+
+// Started is W1 for the members themselves: a member has just changed its tasks. One that was removed from the group
+// may run its tasks until it finds out, and W2 keeps it from committing.
+func (c *Checker) Started(r *Runner, all []*Runner) {
+	excused := func(r *Runner) bool { return r.InDoubt || c.removedAt[r.ID] >= r.JoinedAt }
+	for _, other := range all {
+		i := slices.IndexFunc(r.Running.Active, other.Running.Active.Has)
+		if other != r && i >= 0 && !excused(r) && !excused(other) {
+			c.broken("W1", "%s starts task %v, which %s still runs", r.ID, r.Running.Active[i], other.ID)
+		}
+	}
+}
+
+// CommitMetadata is what a member attaches to an offset, so that the log shows who committed it.
+func CommitMetadata(member string, epoch int32) string { return fmt.Sprint(member, " ", epoch) }
+
+// checkOffset is W2.
+func (c *Checker) checkOffset(l logged) error {
+	var key kmsg.OffsetCommitKey
+	var value kmsg.OffsetCommitValue
+	if err := key.ReadFrom(l.key); err != nil || l.value == nil {
+		if len(c.members) > 0 {
+			c.broken("W2", "the offset of %s-%d was deleted while the group had members", key.Topic, key.Partition)
+		}
+		return err
+	}
+	if err := value.ReadFrom(l.value); err != nil || value.Metadata == "" {
+		if len(c.members) > 0 {
+			c.broken("W2", "a client that is no member committed %s-%d", key.Topic, key.Partition)
+		}
+		return err
+	}
+	var id string
+	var epoch int32
+	if _, err := fmt.Sscan(value.Metadata, &id, &epoch); err != nil {
+		return err
+	}
+	if t := (streams.Task{Subtopology: c.readers[key.Topic], Partition: key.Partition}); !c.mayCommit(id, epoch, t) {
+		c.broken("W2", "at offset %d, %s committed for task %v with epoch %d, although it had lost the task", l.offset,
+			id, t, epoch)
+	}
+	return nil
+}
+
+// mayCommit allows the owner to commit. As in Kafka, a member's current epoch also suffices for a task without one.
+func (c *Checker) mayCommit(id string, epoch int32, t streams.Task) bool {
+	m := c.members[id]
+	if m == nil || epoch > m.epoch {
+		return false
+	}
+	if m.owns(t) {
+		return m.owned[t] <= epoch
+	}
+	for _, other := range c.members { // any order: one owner is enough
+		if other.owns(t) {
+			return false
+		}
+	}
+	return epoch == m.epoch
+}

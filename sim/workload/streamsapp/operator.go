@@ -1,0 +1,58 @@
+package streamsapp
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/clientlib/proto"
+	"odradek/core/errcode"
+	"odradek/sim/clock"
+	"odradek/sim/scenario"
+)
+
+// operator creates the source topics. During the faults it also does what turns an empty streams group into a classic
+// group, or gives the group offsets before it has any other record.
+type operator struct{ actor }
+
+func (a *application) startOperator() *operator {
+	o := &operator{}
+	o.launch(a, "app-operator", scenario.Source(a.w.Opt.Seed, scenario.ForStreams+1))
+	o.after(o.upTo(300*clock.Millisecond), o.createSources)
+	return o
+}
+
+func (o *operator) createSources() {
+	q := &kmsg.CreateTopicsRequest{TimeoutMillis: 400}
+	for i, sub := range o.app.o.Subtopologies {
+		if sub.Partitions > 0 {
+			q.Topics = append(q.Topics, kmsg.CreateTopicsRequestTopic{Topic: sourceTopic(i),
+				NumPartitions: sub.Partitions, ReplicationFactor: int16(o.app.w.Opt.BrokerCount())})
+		}
+	}
+	o.onResponse = func(resp kmsg.Response) {
+		r, ok := resp.(*kmsg.CreateTopicsResponse)
+		if ok && !slices.ContainsFunc(r.Topics, func(t kmsg.CreateTopicsResponseTopic) bool {
+			return t.ErrorCode != 0 && errcode.Code(t.ErrorCode) != errcode.TopicAlreadyExists
+		}) {
+			o.meddle()
+		} else {
+			o.after(o.upTo(200*clock.Millisecond), o.createSources)
+		}
+	}
+	o.p.Do(proto.Operation{Request: q, Target: proto.Any(), MaxVersion: -1, Timeout: int64(2 * requestTimeout)})
+}
+
+func (o *operator) meddle() {
+	again := func() { o.after(o.upTo(600*clock.Millisecond), o.meddle) }
+	switch {
+	case !o.app.faulty():
+	case o.oneIn(2):
+		o.commit("", -1, "", sourceTopic(0), 0, again)
+	default: // the coordinator stores the classic group before it hands out a member ID, which stays unused
+		q := &kmsg.JoinGroupRequest{Group: groupID, SessionTimeoutMillis: 300, RebalanceTimeoutMillis: 300,
+			ProtocolType: "consumer", Protocols: []kmsg.JoinGroupRequestProtocol{{Name: "stream"}}}
+		askCoordinator(&o.actor, q, -1, func(r *kmsg.JoinGroupResponse) int16 { return r.ErrorCode },
+			func(*kmsg.JoinGroupResponse) { again() })
+	}
+}
