@@ -100,12 +100,14 @@ func askCoordinator[R kmsg.Response](ctx context.Context, a *Admin, group string
 type DescribedGroup struct {
 	ID           string
 	State        string
-	Type         string // classic, consumer or share
+	Type         string // classic, consumer, share or streams
 	ProtocolType string
 	Assignor     string
 	Coordinator  string // host:port
 	Members      []DescribedMember
 	Progress     *progress.Progress // why it is or was in a rebalance; nil: the coordinator does not tell, as Kafka's
+
+	Statuses []StreamsStatus // of a streams group; only Odradek's coordinators report them
 }
 
 // DescribedMember is a member of a group.
@@ -115,6 +117,8 @@ type DescribedMember struct {
 	ClientID   string
 	Host       string
 	Assignment []TopicPartition
+
+	Streams *StreamsMember // nil unless the group is a streams group
 }
 
 // DescribeGroups describes groups, in the order given. One that does not exist is an error.
@@ -139,7 +143,10 @@ func (a *Admin) DescribeGroups(ctx context.Context, ids ...string) ([]DescribedG
 			if err := a.describeNextGen(ctx, others, to, out); err != nil {
 				return nil, err
 			}
-			return out, a.describeMissingAsShare(ctx, others, to, out)
+			if err := describeMissing(ctx, others, to, out, a.describeShare); err != nil {
+				return nil, err
+			}
+			return out, describeMissing(ctx, others, to, out, a.describeStreams)
 		})
 	return inOrder(ids, described)
 }

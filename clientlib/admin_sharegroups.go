@@ -17,9 +17,16 @@ const ShareGroupType = "share"
 // DescribeShareGroups describes share groups in the given order. A missing group, or one of another
 // type, is an error. DescribeGroups accepts groups of every type, but needs more requests.
 func (a *Admin) DescribeShareGroups(ctx context.Context, ids ...string) ([]DescribedGroup, error) {
+	return describeWith(ctx, a, ids, a.describeShare)
+}
+
+// describer describes the groups of one type that a coordinator has.
+type describer func(ctx context.Context, ids []string, to proto.Target) (map[string]outcomeOf[DescribedGroup], error)
+
+func describeWith(ctx context.Context, a *Admin, ids []string, describe describer) ([]DescribedGroup, error) {
 	return inOrder(ids, perCoordinator(ctx, a, proto.GroupCoordinator, ids,
 		func(ids []string, to proto.Target) (map[string]outcomeOf[DescribedGroup], error) {
-			return a.describeShare(ctx, ids, to)
+			return describe(ctx, ids, to)
 		}))
 }
 
@@ -48,14 +55,14 @@ func (a *Admin) describeShare(ctx context.Context, ids []string, to proto.Target
 	return out, nil
 }
 
-// describeMissingAsShare replaces the outcomes of groups that were not found because they are share groups.
-func (a *Admin) describeMissingAsShare(ctx context.Context, ids []string, to proto.Target,
-	out map[string]outcomeOf[DescribedGroup]) error {
+// describeMissing replaces the outcomes of groups that were not found because they have the describer's type.
+func describeMissing(ctx context.Context, ids []string, to proto.Target, out map[string]outcomeOf[DescribedGroup],
+	describe describer) error {
 	ids = slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return Code(out[id].err) != groupIDNotFound })
 	if len(ids) == 0 {
 		return nil
 	}
-	described, err := a.describeShare(ctx, ids, to)
+	described, err := describe(ctx, ids, to)
 	if errors.Is(err, proto.ErrUnsupported) {
 		return nil
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 func groupCommand() *cobra.Command {
-	return also(group("group", "Manage consumer groups, share groups and their offsets",
+	return also(group("group", "Manage consumer, share and streams groups and their offsets",
 		groupList(), groupDescribe(), groupReset(), groupDelete(), groupDeleteOffsets(), groupRedrive()), "groups")
 }
 
@@ -79,7 +79,7 @@ func groupList() *cobra.Command {
 	var states, types []string
 	var behind bool
 	cmd := onCluster(&cobra.Command{
-		Use: "list", Short: "List consumer groups and share groups",
+		Use: "list", Short: "List consumer, share and streams groups",
 		Long: "List the name, type, state and coordinator of each group. On a terminal, or with --lag, also " +
 			"print the total consumer lag in records. The lag includes assigned partitions that have no committed " +
 			"offset yet. If the lag of a group is unknown, the command prints - and exits with a non-zero code.",
@@ -121,7 +121,7 @@ func groupList() *cobra.Command {
 	})
 	cmd.Flags().BoolVar(&behind, "lag", false, "add the total consumer lag as the last column (- if unknown)")
 	cmd.Flags().StringSliceVar(&states, "state", nil, "list only groups in these states, such as Stable or Empty")
-	cmd.Flags().StringSliceVar(&types, "type", nil, "list only groups of these types: classic, consumer, share")
+	cmd.Flags().StringSliceVar(&types, "type", nil, "list only groups of these types: classic, consumer, share, streams")
 	return cmd
 }
 

@@ -24,6 +24,8 @@ type describedGroupJSON struct {
 	Offsets     []groupOffsetJSON `json:"offsets"`
 
 	Rebalance *groupRebalanceJSON `json:"rebalance"` // null: the coordinator does not tell, or there was none
+
+	Statuses []streamsStatusJSON `json:"statuses,omitempty"`
 }
 
 type groupMemberJSON struct {
@@ -32,6 +34,8 @@ type groupMemberJSON struct {
 	Host       string              `json:"host"`
 	ClientID   string              `json:"clientId"`
 	Partitions []groupAssignedJSON `json:"partitions"`
+
+	Streams *streamsMemberJSON `json:"streams,omitempty"`
 }
 
 type groupAssignedJSON struct {
@@ -70,6 +74,8 @@ func groupDescribe() *cobra.Command {
 			"is unknown. It requires the READ permission on the topic.\n\n" +
 			"For share groups, print the start offset, the lag, the acquired and delayed records, and the age and " +
 			"holder of the oldest unfinished record.\n\n" +
+			"For streams groups, --members prints the active and standby tasks. The command also prints the statuses " +
+			"that the members receive, such as a missing topic.\n\n" +
 			"Use --members to list the members and --state to summarize the group. JSON output includes all " +
 			"three views.\n\n" +
 			"During a rebalance, the command also prints the cause, the members that the group is waiting for and " +
@@ -104,9 +110,12 @@ func groupDescribe() *cobra.Command {
 			}
 			if !s.json() {
 				s.sayRebalance(&groups[i], state)
+				s.sayStatuses(&groups[i])
 			}
 		}
 		switch {
+		case members && !all && onlyStreams(list):
+			return s.showTasks(list, verbose, err)
 		case members:
 			return s.showMembers(list, verbose, err)
 		case state:
@@ -117,7 +126,7 @@ func groupDescribe() *cobra.Command {
 		return s.showOffsets(list, err)
 	}))
 	flags := cmd.Flags()
-	flags.BoolVar(&all, "all-groups", false, "describe all consumer groups and share groups")
+	flags.BoolVar(&all, "all-groups", false, "describe all consumer, share and streams groups")
 	flags.BoolVar(&members, "members", false, "show the members and their partition counts")
 	flags.BoolVar(&state, "state", false, "show the state, coordinator and assignor")
 	flags.BoolVar(&offsets, "offsets", false, "show the offsets and lag (the default view)")
@@ -135,7 +144,7 @@ func (s *session) describable(ctx context.Context, given []string, all bool) (id
 		s.noteHidden(ctx, kmsg.ACLResourceTypeGroup)
 	}
 	for _, g := range groups {
-		if g.Type == "" || g.Type == "classic" || g.Type == "consumer" || g.Type == clientlib.ShareGroupType {
+		if slices.Contains([]string{"", "classic", "consumer", clientlib.ShareGroupType, clientlib.StreamsGroupType}, g.Type) {
 			ids = append(ids, g.ID)
 		}
 	}
@@ -145,8 +154,11 @@ func (s *session) describable(ctx context.Context, given []string, all bool) (id
 func describedGroup(g *clientlib.DescribedGroup) describedGroupJSON {
 	d := describedGroupJSON{Group: g.ID, State: g.State, Type: g.Type, Assignor: g.Assignor, Coordinator: g.Coordinator,
 		Members: []groupMemberJSON{}, Offsets: []groupOffsetJSON{}, Rebalance: groupRebalance(g.Progress)}
+	for _, status := range g.Statuses {
+		d.Statuses = append(d.Statuses, streamsStatusJSON(status))
+	}
 	for _, m := range g.Members {
-		out := groupMemberJSON{m.ID, m.InstanceID, m.Host, m.ClientID, []groupAssignedJSON{}}
+		out := groupMemberJSON{m.ID, m.InstanceID, m.Host, m.ClientID, []groupAssignedJSON{}, streamsMember(m.Streams)}
 		for _, tp := range m.Assignment {
 			out.Partitions = append(out.Partitions, groupAssignedJSON(tp))
 		}

@@ -119,7 +119,8 @@ func (r *Reader) look(ctx context.Context) ([]Group, error) {
 	listed, err := r.admin.Groups(ctx)
 	shares, sharesErr := r.shareGroups(ctx, listed)
 	listed = slices.DeleteFunc(listed, func(g clientlib.ListedGroup) bool {
-		return g.Type != "" && g.Type != "classic" && g.Type != "consumer" || r.only != nil && !r.only(&g)
+		commits := slices.Contains([]string{"", "classic", "consumer", clientlib.StreamsGroupType}, g.Type)
+		return !commits || r.only != nil && !r.only(&g)
 	})
 	groups, committed, read, failed := r.describe(ctx, listed)
 	var parts []clientlib.TopicPartition
