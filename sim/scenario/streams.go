@@ -1,6 +1,9 @@
 package scenario
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // ForStreams selects the options of the streams application. ForStreams+1 is for its operator, ForStreams+2 for its
 // oracle, and ForStreams+3+i for the choices of its thread i.
@@ -28,10 +31,11 @@ type SubtopologyOptions struct {
 const StreamsSession = Second
 
 // drawStreams adds a streams application to half of the seeds of the profile Groups. Its oracle needs every committed
-// record of __consumer_offsets to survive.
+// record of __consumer_offsets to survive, so it leaves out the runs that can lose some.
 func drawStreams(o *Options) {
 	rng := Source(o.Seed, ForStreams)
-	if o.Profile.spec().name != Groups || o.Profile.Own != nil || o.LosesGroups() || rng.IntN(2) == 0 {
+	loses := o.LosesGroups() || slices.ContainsFunc(LastFaults, func(k FaultKind) bool { return o.Faults[k] > 0 })
+	if o.Profile.spec().name != Groups || o.Profile.Own != nil || loses || rng.IntN(2) == 0 {
 		return
 	}
 	s := StreamsOptions{Standbys: Pick(&rng, 0, 1, 1, 2), Static: rng.IntN(4) == 0,

@@ -1,4 +1,4 @@
-// Package streamscheck checks the invariants W1, W2 and W4 of one streams group. It sees the committed records of
+// Package streamscheck checks the invariants W1 to W3 of one streams group. It sees the committed records of
 // __consumer_offsets, and the tasks that the members run.
 package streamscheck
 
@@ -60,7 +60,7 @@ func (c *Checker) Committed(b *record.Batch) {
 			l := logged{b.BaseOffset + record.Offset(r.OffsetDelta), slices.Clone(r.Key), slices.Clone(r.Value),
 				len(c.log) == before}
 			if c.log = append(c.log, l); c.read(l) != nil {
-				c.broken("W4", "cannot decode the record at offset %d", l.offset)
+				c.broken("W3", "cannot decode the record at offset %d", l.offset)
 			}
 		}
 	}

@@ -9,7 +9,7 @@ import (
 // compactions is the number of random forms of the log that one check loads.
 const compactions = 8
 
-// CheckCompaction is W4: each compacted form of the group's records loads to the same state as all of them.
+// CheckCompaction is W3: each compacted form of the group's records loads to the same state as all of them.
 func (c *Checker) CheckCompaction(rng *prng.Source) {
 	for range compactions {
 		log := c.log[:len(c.log)-rng.IntN(2)*rng.IntN(len(c.log)+1)]
@@ -17,7 +17,7 @@ func (c *Checker) CheckCompaction(rng *prng.Source) {
 			log = log[:len(log)-1]
 		}
 		if want, got := load(log), load(compact(log, rng)); got != want {
-			c.broken("W4", "a compacted form of its first %d records loads to\n%s\nbut all of them load to\n%s", len(log),
+			c.broken("W3", "a compacted form of its first %d records loads to\n%s\nbut all of them load to\n%s", len(log),
 				got, want)
 		}
 	}

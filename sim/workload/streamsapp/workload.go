@@ -88,7 +88,7 @@ func (a *application) Start() {
 
 func (a *application) faulty() bool { return a.w.Phase == cluster.PhaseSafety }
 
-// Pending is W3: after the faults, each task runs at one member and has its standbys. It counts the tasks without the
+// Pending requires that each task runs at one member and has its standbys. It counts the tasks without the
 // coordinator's code.
 func (a *application) Pending() string {
 	if a.check == nil {
