@@ -19,8 +19,12 @@ func TestOutsideStreamsOnce(t *testing.T) {
 	if os.Getenv("STREAMS_CHECK") == "" {
 		t.Skip("scripts/e2e streams-check runs it")
 	}
+	withBothProtocols(t, countOnce)
+}
+
+func countOnce(t *testing.T, properties string) {
 	program := javaProgram(t, "JavaOnce")
-	n := start(t, "group.initial.rebalance.delay.ms=0", "group.min.session.timeout.ms=1000")
+	n := start(t, append(quickStreamsGroups(), "group.initial.rebalance.delay.ms=0", "group.min.session.timeout.ms=1000")...)
 	c := client(t, n)
 	createTopic(t, c, "numbers", 2)
 	createTopic(t, c, "out", 2)
@@ -40,7 +44,7 @@ func TestOutsideStreamsOnce(t *testing.T) {
 	}
 	var said bytes.Buffer
 	run := func() *exec.Cmd {
-		cmd := program.command(t, n.address, state)
+		cmd := program.command(t, n.address, state, properties)
 		cmd.Stderr = &said
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)

@@ -23,13 +23,22 @@ func TestOutsideStreamsCluster(t *testing.T) {
 	if err != nil {
 		t.Skip("scripts/e2e streams-check runs it")
 	}
+	withBothProtocols(t, func(t *testing.T, properties string) { countInCluster(t, properties, length) })
+}
+
+func countInCluster(t *testing.T, properties string, length time.Duration) {
 	program := javaProgram(t, "JavaOnce")
 	path, err := binary()
 	if err != nil {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	c, err := brokers.StartCluster(path, dir, brokers.Loopback(3, dir), map[string]string{"default.replication.factor": "3", "min.insync.replicas": "2", "group.initial.rebalance.delay.ms": "0"})
+	set := map[string]string{"default.replication.factor": "3", "min.insync.replicas": "2", "group.initial.rebalance.delay.ms": "0"}
+	for _, setting := range quickStreamsGroups() {
+		key, value, _ := strings.Cut(setting, "=")
+		set[key] = value
+	}
+	c, err := brokers.StartCluster(path, dir, brokers.Loopback(3, dir), set)
 	t.Cleanup(func() {
 		c.End()
 		if t.Failed() {
@@ -52,7 +61,7 @@ func TestOutsideStreamsCluster(t *testing.T) {
 	var said testcluster.Output
 	apps := make([]*exec.Cmd, 2)
 	run := func(i int) {
-		apps[i] = program.command(t, strings.Join(c.Bootstrap(), ","), fmt.Sprintf("%s/state%d", dir, i))
+		apps[i] = program.command(t, strings.Join(c.Bootstrap(), ","), fmt.Sprintf("%s/state%d", dir, i), properties)
 		apps[i].Stderr = &said
 		if err := apps[i].Start(); err != nil {
 			t.Fatal(err)

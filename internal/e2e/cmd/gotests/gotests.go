@@ -35,21 +35,28 @@ Exit code 3: no test failed, but a prerequisite of some test is missing.`,
 // Streams is scripts/e2e streams-check.
 var Streams = harness.Command{
 	Name:    "streams-check",
-	Usage:   "[DURATION]",
+	Usage:   "[FLAG...] [DURATION]",
 	Summary: "Kill an exactly-once Kafka Streams application while it counts",
 	Help: `Runs Kafka Streams with processing.guarantee=exactly_once_v2 and kills it while it counts. It runs
-first on one node, then for DURATION (default 1m) on three nodes that are killed as well. It needs
-Java and Kafka's jars.`,
+first on one node, then for DURATION (default 1m) on three nodes that are killed as well, each with
+the classic protocol and with a streams group. Then a running streams group moves between Apache
+Kafka and Odradek with its data directory, and the check prints how soon a new instance runs tasks
+on each. It needs Java and Kafka's jars.`,
 	Run:   streams,
 	Grace: harness.Grace,
 }
 
 func streams(ctx context.Context, env *harness.Env) error {
+	quick := env.Flags.Bool("quick", false, "run only the streams group on one node")
 	args, err := env.Parse(0, 1)
 	if err != nil {
 		return err
 	}
-	cmd := goTest(ctx, env, "2h", "^TestOutsideStreams(Once|Cluster)$", "STREAMS_CHECK="+append(args, "1m")[0])
+	pattern := "^TestOutsideStreams(Once|Cluster|Directory|Start)$"
+	if *quick {
+		pattern = "^TestOutsideStreamsOnce$/^streams$"
+	}
+	cmd := goTest(ctx, env, "2h", pattern, "STREAMS_CHECK="+append(args, "1m")[0])
 	return harness.Forward(cmd.Run())
 }
 
