@@ -95,7 +95,8 @@ func streamsGroup(r *kmsg.StreamsGroupDescribeResponseGroup, broker string) Desc
 		var beat kmsg.StreamsGroupHeartbeatResponse
 		if tag == api.TagStreamsStatus && beat.ReadFrom(value) == nil {
 			for _, s := range beat.Status {
-				g.Statuses = append(g.Statuses, StreamsStatus{streams.StatusCode(s.StatusCode).String(), s.StatusDetail})
+				name := streams.StatusCode(s.StatusCode).String()
+				g.Statuses = append(g.Statuses, StreamsStatus{name, s.StatusDetail})
 			}
 		}
 	})

@@ -121,7 +121,8 @@ func groupList() *cobra.Command {
 	})
 	cmd.Flags().BoolVar(&behind, "lag", false, "add the total consumer lag as the last column (- if unknown)")
 	cmd.Flags().StringSliceVar(&states, "state", nil, "list only groups in these states, such as Stable or Empty")
-	cmd.Flags().StringSliceVar(&types, "type", nil, "list only groups of these types: classic, consumer, share, streams")
+	cmd.Flags().StringSliceVar(&types, "type", nil,
+		"list only groups of these types: classic, consumer, share, streams")
 	return cmd
 }
 

@@ -143,8 +143,9 @@ func (s *session) describable(ctx context.Context, given []string, all bool) (id
 	if err == nil && len(groups) == 0 {
 		s.noteHidden(ctx, kmsg.ACLResourceTypeGroup)
 	}
+	types := []string{"", "classic", "consumer", clientlib.ShareGroupType, clientlib.StreamsGroupType}
 	for _, g := range groups {
-		if slices.Contains([]string{"", "classic", "consumer", clientlib.ShareGroupType, clientlib.StreamsGroupType}, g.Type) {
+		if slices.Contains(types, g.Type) {
 			ids = append(ids, g.ID)
 		}
 	}

@@ -13,7 +13,8 @@ func TestStreamsGroupPage(t *testing.T) {
 	p := open(t, Options{Cluster: clientlib.Config{Bootstrap: broker.Addr()}})
 	streamstest.Join(t, broker.Addr(), "app", "one", "orders")
 	streamstest.Join(t, broker.Addr(), "app", "two", "orders")
-	p.wants(p.get("/group", "id", "app"), "Streams group", "Reconciling", "process-one 0_0, 0_1 –", "process-two – 0_0")
+	p.wants(p.get("/group", "id", "app"), "Streams group", "Reconciling",
+		"process-one 0_0, 0_1 –", "process-two – 0_0")
 
 	streamstest.Join(t, broker.Addr(), hostile[0], hostile[0], "absent")
 	page := p.get("/group", "id", hostile[0])

@@ -14,7 +14,8 @@ import (
 )
 
 // kafkaFeatures are the features that Kafka has besides metadata.version. A directory of Kafka's may have any of them finalized: what this release does not run can be turned off.
-var kafkaFeatures = []string{image.EligibleLeaders, image.GroupVersion, kraftVersion, image.ShareVersion, image.StreamsVersion, image.TransactionVersion}
+var kafkaFeatures = []string{image.EligibleLeaders, image.GroupVersion, kraftVersion, image.ShareVersion,
+	image.StreamsVersion, image.TransactionVersion}
 
 // kraftVersion is the level of the quorum's own protocol. The quorum keeps it, not the image.
 const kraftVersion = image.KRaftFeature

@@ -41,7 +41,8 @@ func (b *broker) change(records ...image.Record) {
 func topicRecords(name string, id record.UUID, partitions int32) []image.Record {
 	list := []image.Record{&image.TopicRecord{Name: name, ID: id}}
 	for p := range partitions {
-		list = append(list, &image.PartitionRecord{PartitionID: p, TopicID: id, Replicas: nodes(1), Isr: nodes(1), Leader: 1})
+		list = append(list,
+			&image.PartitionRecord{PartitionID: p, TopicID: id, Replicas: nodes(1), Isr: nodes(1), Leader: 1})
 	}
 	return list
 }
@@ -235,7 +236,9 @@ func TestStreamsStatuses(t *testing.T) {
 func TestStreamsEndpointsSurviveAFailover(t *testing.T) {
 	b := newStreamsBroker(t)
 	one, two := b.thread("one", "p"), b.thread("two", "q")
-	r := one.beat(func(q *streamsRequest) { q.UserEndpoint = &kmsg.StreamsGroupHeartbeatRequestUserEndpoint{Host: "h"} })
+	r := one.beat(func(q *streamsRequest) {
+		q.UserEndpoint = &kmsg.StreamsGroupHeartbeatRequestUserEndpoint{Host: "h"}
+	})
 	if e := r.PartitionsByUserEndpoint; len(e) != 1 || len(e[0].ActivePartitions[0].Partitions) != 4 {
 		t.Fatalf("the endpoints are %+v", e)
 	}
@@ -319,18 +322,22 @@ func TestInvalidStreamsHeartbeatsChangeNothing(t *testing.T) {
 		return &q.Topology.Subtopologies[0]
 	}
 	for want, change := range map[string]func(*streamsRequest){
-		"internal topic":         func(q *streamsRequest) { sub(q).SourceTopics[0] = config.GroupsTopic },
-		"invalid topic name":     func(q *streamsRequest) { sub(q).RepartitionSinkTopics = []string{"a b"} },
-		"Regular expressions":    func(q *streamsRequest) { sub(q).SourceTopicRegex = []string{".*"} },
-		"Topology updates":       func(q *streamsRequest) { sub(q).SourceTopics[0] = "beta" },
-		"undefined partition":    func(q *streamsRequest) { q.Group, sub(q).StateChangelogTopics[0].NumPartitions = "g", 1 },
+		"internal topic":      func(q *streamsRequest) { sub(q).SourceTopics[0] = config.GroupsTopic },
+		"invalid topic name":  func(q *streamsRequest) { sub(q).RepartitionSinkTopics = []string{"a b"} },
+		"Regular expressions": func(q *streamsRequest) { sub(q).SourceTopicRegex = []string{".*"} },
+		"Topology updates":    func(q *streamsRequest) { sub(q).SourceTopics[0] = "beta" },
+		"undefined partition": func(q *streamsRequest) {
+			q.Group, sub(q).StateChangelogTopics[0].NumPartitions = "g", 1
+		},
 		"must be empty":          func(q *streamsRequest) { q.WarmupTasks = nil },
 		"Topology must be":       func(q *streamsRequest) { q.Topology = nil },
 		"group.streams.max.size": func(q *streamsRequest) { q.MemberID = "two" },
-		"100 client tags":        func(q *streamsRequest) { q.ClientTags = make([]kmsg.StreamsGroupHeartbeatRequestClientTag, 101) },
-		"all must be non-null":   func(q *streamsRequest) { *q = *m.request(); q.StandbyTasks = nil },
-		"has no task 4":          func(q *streamsRequest) { *q = *m.request(); q.ActiveTasks[0].Partitions[0] = 4 },
-		"greater member epoch":   func(q *streamsRequest) { *q = *m.request(); q.MemberEpoch++ },
+		"100 client tags": func(q *streamsRequest) {
+			q.ClientTags = make([]kmsg.StreamsGroupHeartbeatRequestClientTag, 101)
+		},
+		"all must be non-null": func(q *streamsRequest) { *q = *m.request(); q.StandbyTasks = nil },
+		"has no task 4":        func(q *streamsRequest) { *q = *m.request(); q.ActiveTasks[0].Partitions[0] = 4 },
+		"greater member epoch": func(q *streamsRequest) { *q = *m.request(); q.MemberEpoch++ },
 	} {
 		r := b.thread("one", "p").beat(change)
 		if r.ErrorCode == 0 || !strings.Contains(text(r.ErrorMessage), want) {

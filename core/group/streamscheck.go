@@ -82,9 +82,10 @@ func (s *Shard) admitStreamsGroup(in *coordinator.In, q *kmsg.StreamsGroupHeartb
 		return nil, why
 	}
 	sg := g.streams
-	if q.Topology != nil && q.Topology.Epoch >= sg.topology.Epoch && !sg.topology.Equal(streams.TopologyOf(q.Topology)) {
-		return nil, refuse(errcode.InvalidRequest, "Topology updates are not supported yet. Stop the application "+
-			"and delete the streams group, or use a new application.id.")
+	if q.Topology != nil && q.Topology.Epoch >= sg.topology.Epoch &&
+		!sg.topology.Equal(streams.TopologyOf(q.Topology)) {
+		return nil, refuse(errcode.InvalidRequest, "Topology updates are not supported yet. Use a new application.id, "+
+			"or stop all instances and run the new topology once with group.protocol=classic.")
 	}
 	return sg, nil
 }
@@ -122,7 +123,8 @@ func (sg *streamsGroup) admit(q *kmsg.StreamsGroupHeartbeatRequest, maxSize int)
 // checkEpoch fences a member that is out of step. A member that only missed the response with its last epoch goes on,
 // unless it runs a task that is no longer assigned to it.
 func (m *streamsMember) checkEpoch(epoch int32, reported *streams.Assignment) *refusal {
-	if epoch == m.Epoch || epoch < m.Epoch && epoch == m.PreviousEpoch && reported != nil && reported.Within(m.Assigned) {
+	missed := epoch < m.Epoch && epoch == m.PreviousEpoch
+	if epoch == m.Epoch || missed && reported != nil && reported.Within(m.Assigned) {
 		return nil
 	}
 	relation := "smaller"

@@ -40,7 +40,8 @@ func (s *Shard) describeStreamsGroups(in *coordinator.In, token uint64, q *kmsg.
 			}
 			if withStatus && !sg.empty() {
 				list := sg.statuses(in, sg.members, config.StreamsGroupOf(in.Config, in.Image, id).RackTags, 1)
-				d.UnknownTags.Set(api.TagStreamsStatus, (&kmsg.StreamsGroupHeartbeatResponse{Status: list}).AppendTo(nil))
+				beat := kmsg.StreamsGroupHeartbeatResponse{Status: list}
+				d.UnknownTags.Set(api.TagStreamsStatus, beat.AppendTo(nil))
 			}
 		}
 		resp.Groups = append(resp.Groups, d)
@@ -60,7 +61,8 @@ func (sg *streamsGroup) describe(in *coordinator.In, d *kmsg.StreamsGroupDescrib
 		}
 		d.Topology.Subtopologies = append(d.Topology.Subtopologies, describedSubtopology{SubtopologyID: sub.ID,
 			SourceTopics: sortedNames(sub.Sources), RepartitionSinkTopics: sortedNames(sub.RepartitionSinks),
-			StateChangelogTopics: topicInfos(sub.Changelogs), RepartitionSourceTopics: topicInfos(sub.RepartitionSources)})
+			StateChangelogTopics:    topicInfos(sub.Changelogs),
+			RepartitionSourceTopics: topicInfos(sub.RepartitionSources)})
 	}
 	slices.SortFunc(d.Topology.Subtopologies, func(a, b describedSubtopology) int {
 		return strings.Compare(a.SubtopologyID, b.SubtopologyID)

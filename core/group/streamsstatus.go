@@ -20,7 +20,8 @@ func (sg *streamsGroup) statuses(in *coordinator.In, members []*streamsMember, r
 		list = append(list, kmsg.StreamsGroupHeartbeatResponseStatus{StatusCode: int8(code),
 			StatusDetail: fmt.Sprintf(format, args...)})
 	}
-	if i := slices.IndexFunc(members, func(m *streamsMember) bool { return m.TopologyEpoch < sg.topology.Epoch }); i >= 0 {
+	stale := func(m *streamsMember) bool { return m.TopologyEpoch < sg.topology.Epoch }
+	if i := slices.IndexFunc(members, stale); i >= 0 {
 		add(streams.StaleTopology, "The member has topology epoch %d, but the group has %d.", members[i].TopologyEpoch,
 			sg.topology.Epoch)
 	}
@@ -37,7 +38,7 @@ func (sg *streamsGroup) statuses(in *coordinator.In, members []*streamsMember, r
 		add(w.Code, "%s", w.Detail)
 	}
 	if sg.shutdownBy != "" {
-		add(streams.ShutdownApplication, "Member %.100s had a fatal error and asked the whole application to shut down.",
+		add(streams.ShutdownApplication, "Member %.100s had a fatal error and asked the application to shut down.",
 			sg.shutdownBy)
 	}
 	for _, m := range members {

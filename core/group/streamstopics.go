@@ -115,7 +115,8 @@ func (s *Shard) internalTopicsCreated(in *coordinator.In, call uint64, resp kmsg
 	if r, ok := resp.(*kmsg.CreateTopicsResponse); ok {
 		for _, t := range r.Topics {
 			if code := errcode.Code(t.ErrorCode); code != errcode.None && code != errcode.TopicAlreadyExists {
-				failed = append(failed, fmt.Sprintf("%s (%.500s)", t.Topic, cmp.Or(text(t.ErrorMessage), code.String())))
+				why := cmp.Or(text(t.ErrorMessage), code.String())
+				failed = append(failed, fmt.Sprintf("%s (%.500s)", t.Topic, why))
 			}
 		}
 	}

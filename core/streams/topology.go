@@ -3,7 +3,6 @@ package streams
 import (
 	"cmp"
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 
@@ -54,25 +53,17 @@ type Copartition struct{ Sources, SourcePatterns, RepartitionSources []int16 }
 func TopologyOf(q *kmsg.StreamsGroupHeartbeatRequestTopology) *Topology {
 	t := &Topology{Epoch: q.Epoch}
 	for _, s := range q.Subtopologies {
-		sub := Subtopology{ID: s.SubtopologyID, Sources: orNil(s.SourceTopics),
-			SourcePatterns: orNil(s.SourceTopicRegex), Changelogs: internalTopics(s.StateChangelogTopics),
-			RepartitionSinks:   orNil(s.RepartitionSinkTopics),
+		sub := Subtopology{ID: s.SubtopologyID, Sources: s.SourceTopics,
+			SourcePatterns: s.SourceTopicRegex, Changelogs: internalTopics(s.StateChangelogTopics),
+			RepartitionSinks:   s.RepartitionSinkTopics,
 			RepartitionSources: internalTopics(s.RepartitionSourceTopics)}
 		for _, c := range s.CopartitionGroups {
 			sub.Copartitions = append(sub.Copartitions,
-				Copartition{orNil(c.SourceTopics), orNil(c.SourceTopicRegex), orNil(c.RepartitionSourceTopics)})
+				Copartition{c.SourceTopics, c.SourceTopicRegex, c.RepartitionSourceTopics})
 		}
 		t.Subtopologies = append(t.Subtopologies, sub)
 	}
 	return t
-}
-
-// orNil gives an empty list the form that it has in a decoded record, so that Equal can compare the two.
-func orNil[T any](list []T) []T {
-	if len(list) == 0 {
-		return nil
-	}
-	return list
 }
 
 func internalTopics(infos []kmsg.TopicInfo) (list []InternalTopic) {
@@ -88,7 +79,25 @@ func internalTopics(infos []kmsg.TopicInfo) (list []InternalTopic) {
 
 // Equal reports whether two topologies differ at most in the order of their subtopologies.
 func (t *Topology) Equal(other *Topology) bool {
-	return t.Epoch == other.Epoch && reflect.DeepEqual(t.inOrder(), other.inOrder())
+	return t.Epoch == other.Epoch && slices.EqualFunc(t.inOrder(), other.inOrder(), Subtopology.equal)
+}
+
+func (s Subtopology) equal(o Subtopology) bool {
+	return s.ID == o.ID && slices.Equal(s.Sources, o.Sources) && slices.Equal(s.SourcePatterns, o.SourcePatterns) &&
+		slices.Equal(s.RepartitionSinks, o.RepartitionSinks) &&
+		slices.EqualFunc(s.Changelogs, o.Changelogs, InternalTopic.equal) &&
+		slices.EqualFunc(s.RepartitionSources, o.RepartitionSources, InternalTopic.equal) &&
+		slices.EqualFunc(s.Copartitions, o.Copartitions, Copartition.equal)
+}
+
+func (t InternalTopic) equal(o InternalTopic) bool {
+	return t.Name == o.Name && t.Partitions == o.Partitions && t.Replicas == o.Replicas &&
+		slices.Equal(t.Configs, o.Configs)
+}
+
+func (c Copartition) equal(o Copartition) bool {
+	return slices.Equal(c.Sources, o.Sources) && slices.Equal(c.SourcePatterns, o.SourcePatterns) &&
+		slices.Equal(c.RepartitionSources, o.RepartitionSources)
 }
 
 // inOrder returns the subtopologies in the order in which Kafka Streams numbers them.

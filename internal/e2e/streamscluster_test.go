@@ -33,7 +33,8 @@ func countInCluster(t *testing.T, properties string, length time.Duration) {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	set := map[string]string{"default.replication.factor": "3", "min.insync.replicas": "2", "group.initial.rebalance.delay.ms": "0"}
+	set := map[string]string{"default.replication.factor": "3", "min.insync.replicas": "2",
+		"group.initial.rebalance.delay.ms": "0"}
 	for _, setting := range quickStreamsGroups() {
 		key, value, _ := strings.Cut(setting, "=")
 		set[key] = value

@@ -156,7 +156,8 @@ func codeTasks(c *coder.Coder, tasks *streams.Tasks, owner *streams.Current) {
 	for _, id := range tasks.IDs() {
 		s := storedTasks{subtopology: id.SubtopologyID, partitions: id.Partitions}
 		for i := 0; owner != nil && i < len(s.partitions); i++ {
-			s.epochs = append(s.epochs, owner.Since[streams.Task{Subtopology: s.subtopology, Partition: s.partitions[i]}])
+			t := streams.Task{Subtopology: s.subtopology, Partition: s.partitions[i]}
+			s.epochs = append(s.epochs, owner.Since[t])
 		}
 		stored = append(stored, s)
 	}

@@ -5,7 +5,6 @@ package streamscheck
 import (
 	"encoding/binary"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -116,7 +115,11 @@ func (m *stored) owns(t streams.Task) bool {
 
 // checkHolders is W1 for the stored state.
 func (c *Checker) checkHolders(at record.Offset) {
-	ids := slices.Sorted(maps.Keys(c.members))
+	var ids []string
+	for id := range c.members { // any order: they are sorted below
+		ids = append(ids, id)
+	}
+	slices.Sort(ids)
 	for i, a := range ids {
 		for _, b := range ids[:i] {
 			x, y := c.members[a], c.members[b]

@@ -97,7 +97,7 @@ func (a *application) Pending() string {
 	active, standbys, processes := map[streams.Task]int{}, map[streams.Task]int{}, map[string]bool{}
 	for _, t := range a.threads {
 		if t.epoch == 0 || t.epoch != a.threads[0].epoch {
-			return fmt.Sprintf("%s has not caught up with its streams group (epoch %d, status %q)", t.ID, t.epoch, t.status)
+			return fmt.Sprintf("%s lags behind its streams group (epoch %d, status %q)", t.ID, t.epoch, t.status)
 		}
 		for _, task := range t.Running.Active {
 			active[task]++
@@ -113,9 +113,10 @@ func (a *application) Pending() string {
 			want = min(a.o.Standbys, len(processes)-1)
 		}
 		for p := range n {
-			if task := (streams.Task{Subtopology: fmt.Sprint(i), Partition: p}); active[task] != 1 || standbys[task] != want {
-				return fmt.Sprintf("streams task %v runs %d times and has %d of %d standbys (status %q)", task, active[task],
-					standbys[task], want, a.threads[0].status)
+			task := streams.Task{Subtopology: fmt.Sprint(i), Partition: p}
+			if active[task] != 1 || standbys[task] != want {
+				return fmt.Sprintf("streams task %v runs %d times and has %d of %d standbys (status %q)", task,
+					active[task], standbys[task], want, a.threads[0].status)
 			}
 		}
 	}
