@@ -18,9 +18,6 @@ type rule struct {
 }
 
 var rules = []rule{
-	{name: "apis", holds: func(o *op, d *difference, _ kmsg.Response) bool {
-		return d.plain == "ApiKeys" && d.ours == absent{} || d.plain == "ApiKeys.MaxVersion" && less(d.ours, d.kafka)
-	}},
 	{name: "client-telemetry", rare: true, holds: func(_ *op, d *difference, _ kmsg.Response) bool {
 		return d.plain == "ApiKeys" && d.kafka == absent{} &&
 			(strings.Contains(d.path, "ApiKey=71") || strings.Contains(d.path, "ApiKey=72"))

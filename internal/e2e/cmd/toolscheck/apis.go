@@ -18,7 +18,6 @@ const (
 
 // apiReasons say why a request is not served as Kafka serves it, by a part of its name.
 var apiReasons = [][2]string{
-	{"Streams", "no streams groups (KIP-1071)"},
 	{"Telemetry", "Kafka needs a plugin for client telemetry (KIP-714)"},
 }
 

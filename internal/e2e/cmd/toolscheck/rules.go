@@ -3,7 +3,6 @@ package toolscheck
 import (
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -27,7 +26,6 @@ func re(found, as string) rewrite { return rewrite{regexp.MustCompile(found), as
 func gone(line string) rewrite { return re("^(stderr: )?("+line+")$", "") }
 
 var rules = []rule{
-	{name: "apis", drop: fewerAPIs},
 	{name: "client-telemetry",
 		ours: []rewrite{re(`^(\t\w*Telemetry\w*\(7[12]\): )0 \[usable: 0\]`, "${1}UNSUPPORTED")}},
 	{name: "features",
@@ -36,7 +34,6 @@ var rules = []rule{
 	{name: "durable-default",
 		kafka: []rewrite{re(`((flush\.messages|log\.flush\.interval\.messages)=)9223372036854775807`, "${1}1"), re(`((file|log\.segment)\.delete\.delay\.ms=)60000`, "${1}0")}},
 	{name: "broker-configs", drop: brokerConfigs},
-	{name: "group-configs", kafka: []rewrite{gone(`  streams\..*`)}},
 	{name: "share-start-offset", kafka: []rewrite{re(`^(workers +single +0 +)[0-2]( +0 *)$`, "${1}3$2")}},
 	{name: "group-heartbeats", kafka: []rewrite{re(`(group\.consumer\.heartbeat\.interval\.ms=)5000`, "${1}2000"), re(`(group\.consumer\.min\.heartbeat\.interval\.ms=)5000`, "${1}1000")}},
 	{name: "unknown-broker-key", kafka: []rewrite{gone(`Completed updating config for broker 1\.`), gone(`exit status 0`)},
@@ -80,37 +77,6 @@ func rewritten(lines []string, all []rewrite) []string {
 		}
 	}
 	return out
-}
-
-// fewerAPIs: of an API that both name, ours goes to a lower version, or is not served.
-func fewerAPIs(d *difference) {
-	api := regexp.MustCompile(`^\t(\w+\(\d+\)): (?:UNSUPPORTED|(\d+)(?: to (\d+))? \[usable: \d+\]),?$`)
-	highest := func(l string) (name string, first, last int) {
-		m := api.FindStringSubmatch(l)
-		if m == nil {
-			return "", 0, 0
-		}
-		if m[2] == "" {
-			return m[1], -1, -1
-		}
-		if m[3] == "" {
-			m[3] = m[2]
-		}
-		first, _ = strconv.Atoi(m[2])
-		last, _ = strconv.Atoi(m[3])
-		return m[1], first, last
-	}
-	d.kafka = slices.DeleteFunc(d.kafka, func(k string) bool {
-		name, first, last := highest(k)
-		at := slices.IndexFunc(d.ours, func(o string) bool {
-			ours, from, to := highest(o)
-			return name != "" && ours == name && to < last && (to < 0 || from == first)
-		})
-		if at >= 0 {
-			d.ours = slices.Delete(d.ours, at, at+1)
-		}
-		return at >= 0
-	})
 }
 
 // placed are the keys of a broker that say where it is and what it is, or have another default here.
