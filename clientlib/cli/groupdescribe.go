@@ -12,6 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
+	"odradek/clientlib/internal/queues"
+	"odradek/clientlib/internal/streamsview"
 )
 
 type describedGroupJSON struct {
@@ -23,9 +25,8 @@ type describedGroupJSON struct {
 	Members     []groupMemberJSON `json:"members"`
 	Offsets     []groupOffsetJSON `json:"offsets"`
 
-	Rebalance *groupRebalanceJSON `json:"rebalance"` // null: the coordinator does not tell, or there was none
-
-	Statuses []streamsStatusJSON `json:"statuses,omitempty"`
+	Rebalance *groupRebalanceJSON  `json:"rebalance"` // null: the coordinator does not tell, or there was none
+	Statuses  []streamsview.Status `json:"statuses,omitempty"`
 }
 
 type groupMemberJSON struct {
@@ -34,8 +35,7 @@ type groupMemberJSON struct {
 	Host       string              `json:"host"`
 	ClientID   string              `json:"clientId"`
 	Partitions []groupAssignedJSON `json:"partitions"`
-
-	Streams *streamsMemberJSON `json:"streams,omitempty"`
+	Streams    *streamsview.Member `json:"streams,omitempty"`
 }
 
 type groupAssignedJSON struct {
@@ -55,7 +55,7 @@ type groupOffsetJSON struct {
 	Host       string   `json:"host"`
 	ClientID   string   `json:"clientId"`
 
-	Share *shareDetailJSON `json:"share,omitempty"`
+	Share *queues.DetailJSON `json:"share,omitempty"`
 }
 
 func (o *groupOffsetJSON) age() string {
@@ -74,8 +74,7 @@ func groupDescribe() *cobra.Command {
 			"is unknown. It requires the READ permission on the topic.\n\n" +
 			"For share groups, print the start offset, the lag, the acquired and delayed records, and the age and " +
 			"holder of the oldest unfinished record.\n\n" +
-			"For streams groups, --members prints the active and standby tasks. The command also prints the statuses " +
-			"that the members receive, such as a missing topic.\n\n" +
+			"For streams groups, also print statuses such as a missing topic, and with --members the tasks.\n\n" +
 			"Use --members to list the members and --state to summarize the group. JSON output includes all " +
 			"three views.\n\n" +
 			"During a rebalance, the command also prints the cause, the members that the group is waiting for and " +
@@ -110,12 +109,15 @@ func groupDescribe() *cobra.Command {
 			}
 			if !s.json() {
 				s.sayRebalance(&groups[i], state)
-				s.sayStatuses(&groups[i])
+				for _, status := range groups[i].Statuses {
+					s.say("odradek: group %s has the status %s: %s", groups[i].ID, status.Name, status.Detail)
+				}
 			}
 		}
 		switch {
-		case members && !all && onlyStreams(list):
-			return s.showTasks(list, verbose, err)
+		case members && !all && streamsview.Only(groups):
+			headings, lines := streamsview.Table(groups, verbose)
+			return s.show(list, headings, lines, err)
 		case members:
 			return s.showMembers(list, verbose, err)
 		case state:
@@ -155,11 +157,10 @@ func (s *session) describable(ctx context.Context, given []string, all bool) (id
 func describedGroup(g *clientlib.DescribedGroup) describedGroupJSON {
 	d := describedGroupJSON{Group: g.ID, State: g.State, Type: g.Type, Assignor: g.Assignor, Coordinator: g.Coordinator,
 		Members: []groupMemberJSON{}, Offsets: []groupOffsetJSON{}, Rebalance: groupRebalance(g.Progress)}
-	for _, status := range g.Statuses {
-		d.Statuses = append(d.Statuses, streamsStatusJSON(status))
-	}
+	d.Statuses = streamsview.Statuses(g)
 	for _, m := range g.Members {
-		out := groupMemberJSON{m.ID, m.InstanceID, m.Host, m.ClientID, []groupAssignedJSON{}, streamsMember(m.Streams)}
+		out := groupMemberJSON{m.ID, m.InstanceID, m.Host, m.ClientID, []groupAssignedJSON{},
+			streamsview.MemberOf(m.Streams)}
 		for _, tp := range m.Assignment {
 			out.Partitions = append(out.Partitions, groupAssignedJSON(tp))
 		}

@@ -8,16 +8,6 @@ import (
 	"odradek/clientlib/internal/queues"
 )
 
-// shareDetailJSON is the state of a share partition on its leader.
-type shareDetailJSON struct {
-	Acquired           int64  `json:"acquired"`
-	Delayed            int64  `json:"delayed"`
-	WindowFull         bool   `json:"windowFull"`
-	DeadLettersPending int64  `json:"deadLettersPending"`
-	DeadLettersLost    int64  `json:"deadLettersLost"`
-	DeadLetterError    string `json:"deadLetterError"`
-}
-
 // addShareOffsets adds the rows of the share groups. Their offset is the start offset, and their member is the holder
 // of the oldest unfinished record.
 func (s *session) addShareOffsets(ctx context.Context, ids []string, groups []clientlib.DescribedGroup,
@@ -32,8 +22,7 @@ func (s *session) addShareOffsets(ctx context.Context, ids []string, groups []cl
 				row.LagSeconds = &age
 			}
 			if d := p.Detail; d != nil {
-				row.Share = &shareDetailJSON{d.Acquired, d.Delayed, d.WindowFull, d.DeadLettersPending,
-					d.DeadLettersLost, d.DeadLetterError}
+				row.Share = queues.JSONOf(d)
 				if d.DeadLetterError != "" {
 					s.say("odradek: cannot write the dead letters of %s-%d: %s", p.Topic, p.Partition,
 						d.DeadLetterError)

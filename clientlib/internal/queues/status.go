@@ -86,3 +86,18 @@ func Config(ctx context.Context, admin *clientlib.Admin, group, key string) (str
 func timedOut(ctx context.Context, err error) bool {
 	return errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil
 }
+
+// DetailJSON is the state of a share partition on its leader.
+type DetailJSON struct {
+	Acquired           int64  `json:"acquired"`
+	Delayed            int64  `json:"delayed"`
+	WindowFull         bool   `json:"windowFull"`
+	DeadLettersPending int64  `json:"deadLettersPending"`
+	DeadLettersLost    int64  `json:"deadLettersLost"`
+	DeadLetterError    string `json:"deadLetterError"`
+}
+
+// JSONOf returns the form in which the CLI prints a detail.
+func JSONOf(d *clientlib.ShareDetail) *DetailJSON {
+	return &DetailJSON{d.Acquired, d.Delayed, d.WindowFull, d.DeadLettersPending, d.DeadLettersLost, d.DeadLetterError}
+}
