@@ -25,6 +25,7 @@ type profileSpec struct {
 	minFaults     int // at the usual rate, extra faults are injected until a run has this many
 
 	replicated   bool // partitions have several replicas
+	streams      bool // some runs have a Kafka Streams application
 	metadataOnly bool // clients change metadata and produce no records
 	rotsTails    bool // a follower's uncommitted batches may be corrupted at a power loss
 	needsRelease bool // it runs only in a simulator that has a released version built in
@@ -63,7 +64,7 @@ func profileTable() []profileSpec {
 			draw: drawDuel, clients: 1, faultPhase: shortest, batches: fewBatches,
 			fetchWaitMs: shortWait, fetchMinBytes: anyBytes, replicated: true, hardships: drawControllerHardships},
 		{name: Groups, summary: "test consumer groups and committed offsets",
-			draw: drawGroupWorld, clients: 1, faultPhase: short, batches: fewBatches,
+			draw: drawGroupWorld, streams: true, clients: 1, faultPhase: short, batches: fewBatches,
 			fetchWaitMs: shortWait, fetchMinBytes: anyBytes, replicated: true, hardships: drawCoordinatorHardships},
 		{name: Txns, summary: "transactional read-process-write applications",
 			draw: drawTxnWorld, clients: 1, faultPhase: short, batches: fewBatches,

@@ -35,7 +35,7 @@ const StreamsSession = Second
 func drawStreams(o *Options) {
 	rng := Source(o.Seed, ForStreams)
 	loses := o.LosesGroups() || slices.ContainsFunc(LastFaults, func(k FaultKind) bool { return o.Faults[k] > 0 })
-	if o.Profile.spec().name != Groups || o.Profile.Own != nil || loses || rng.IntN(2) == 0 {
+	if !o.Profile.spec().streams || o.Profile.Own != nil || loses || rng.IntN(2) == 0 {
 		return
 	}
 	s := StreamsOptions{Standbys: Pick(&rng, 0, 1, 1, 2), Static: rng.IntN(4) == 0,
