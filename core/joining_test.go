@@ -34,7 +34,7 @@ func TestInternalTopicsAreCompared(t *testing.T) {
 		name string
 		most int16
 	}{{"metadata.version", 30}, {"eligible.leader.replicas.version", 1}, {"group.version", 1},
-		{"transaction.version", 2}, {"share.version", 2}} {
+		{"transaction.version", 2}, {"share.version", 2}, {"streams.version", 1}} {
 		has := kmsg.NewBrokerRegistrationRequestFeature()
 		has.Name, has.MaxSupportedVersion = f.name, f.most
 		req.Features = append(req.Features, has)
