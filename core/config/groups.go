@@ -72,6 +72,7 @@ func (n *Node) group(v *values) {
 		Replicas:            int16(v.long(replicas)),
 		ReplicasAreDefaults: !slices.ContainsFunc(n.given, func(e Entry) bool { return e.Key == replicas }),
 	}
+	n.readStreams(v)
 }
 
 func (n *Node) transactions(v *values) {

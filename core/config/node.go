@@ -221,7 +221,6 @@ func ParseNode(entries []Entry) (*Node, error) {
 	n.group(&v)
 	n.transactions(&v)
 	n.readShares(&v)
-	n.readStreams(&v)
 	for _, read := range []func(*values) error{n.identify, n.listen, n.readRegistry, n.readTelemetry} {
 		if err := read(&v); err != nil {
 			return nil, err

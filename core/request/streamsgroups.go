@@ -17,21 +17,22 @@ var streamsGroupSpecs = []*Spec{&streamsHeartbeatSpec, &streamsDescribeSpec, &to
 // StreamsProtocol is the Route.Protocol of those requests.
 const StreamsProtocol = "streams"
 
-var (
-	keyValues      = Array(Text(), Text())
-	internalTopics = Array(Text(), Fixed(4), Fixed(2), keyValues)
-	taskIDs        = Array(Text(), List(Fixed(4))).OrNull(0)
-	taskOffsets    = Array(Text(), Fixed(4), Fixed(8)).OrNull(0)
-	subtopologies  = Array(Text(), List(Text()), List(Text()), internalTopics, List(Text()), internalTopics,
+var processorNode = Shape{Text(), Fixed(1), List(Text()), Text().OrNull(0), List(Text()), List(Text())}
+
+func streamsHeartbeatShape() Shape {
+	keyValues := Array(Text(), Text())
+	topics := Array(Text(), Fixed(4), Fixed(2), keyValues)
+	subtopologies := Array(Text(), List(Text()), List(Text()), topics, List(Text()), topics,
 		Array(List(Fixed(2)), List(Fixed(2)), List(Fixed(2))))
-	processorNode = Shape{Text(), Fixed(1), List(Text()), Text().OrNull(0), List(Text()), List(Text())}
-)
+	tasks, offsets := Array(Text(), List(Fixed(4))).OrNull(0), Array(Text(), Fixed(4), Fixed(8)).OrNull(0)
+	return Shape{Text(), Text(), Fixed(4), Fixed(4), Text().OrNull(0), Text().OrNull(0), Fixed(4),
+		NullableStruct(Fixed(4), subtopologies), tasks, tasks, tasks, Text().OrNull(0),
+		NullableStruct(Text(), Fixed(2)), keyValues.OrNull(0), offsets, offsets, Fixed(1)}
+}
 
 var streamsHeartbeatSpec = Spec{
-	Key: api.StreamsGroupHeartbeat,
-	Shape: Shape{Text(), Text(), Fixed(4), Fixed(4), Text().OrNull(0), Text().OrNull(0), Fixed(4),
-		NullableStruct(Fixed(4), subtopologies), taskIDs, taskIDs, taskIDs, Text().OrNull(0),
-		NullableStruct(Text(), Fixed(2)), keyValues.OrNull(0), taskOffsets, taskOffsets, Fixed(1)},
+	Key:   api.StreamsGroupHeartbeat,
+	Shape: streamsHeartbeatShape(),
 	Needs: []Need{
 		{Always, []Right{{read, group}}, Whole, noGroup},
 		{Always, []Right{{describe, topic}}, Whole, noTopic},

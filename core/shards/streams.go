@@ -50,5 +50,5 @@ func (h *Host) countStreamsShards(s *Shard) {
 	} else {
 		h.groups.streamsShards--
 	}
-	h.lifecycle.HasStreamsGroups = h.groups.streamsShards > 0
+	h.lifecycle.SetStreamsGroups(h.groups.streamsShards > 0)
 }
