@@ -12,6 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
+	"odradek/clientlib/internal/queues"
+	"odradek/clientlib/internal/streamsview"
 )
 
 type describedGroupJSON struct {
@@ -23,7 +25,8 @@ type describedGroupJSON struct {
 	Members     []groupMemberJSON `json:"members"`
 	Offsets     []groupOffsetJSON `json:"offsets"`
 
-	Rebalance *groupRebalanceJSON `json:"rebalance"` // null: the coordinator does not tell, or there was none
+	Rebalance *groupRebalanceJSON  `json:"rebalance"` // null: the coordinator does not tell, or there was none
+	Statuses  []streamsview.Status `json:"statuses,omitempty"`
 }
 
 type groupMemberJSON struct {
@@ -32,6 +35,7 @@ type groupMemberJSON struct {
 	Host       string              `json:"host"`
 	ClientID   string              `json:"clientId"`
 	Partitions []groupAssignedJSON `json:"partitions"`
+	Streams    *streamsview.Member `json:"streams,omitempty"`
 }
 
 type groupAssignedJSON struct {
@@ -51,7 +55,7 @@ type groupOffsetJSON struct {
 	Host       string   `json:"host"`
 	ClientID   string   `json:"clientId"`
 
-	Share *shareDetailJSON `json:"share,omitempty"`
+	Share *queues.DetailJSON `json:"share,omitempty"`
 }
 
 func (o *groupOffsetJSON) age() string {
@@ -70,6 +74,7 @@ func groupDescribe() *cobra.Command {
 			"is unknown. It requires the READ permission on the topic.\n\n" +
 			"For share groups, print the start offset, the lag, the acquired and delayed records, and the age and " +
 			"holder of the oldest unfinished record.\n\n" +
+			"For streams groups, also print statuses such as a missing topic, and with --members the tasks.\n\n" +
 			"Use --members to list the members and --state to summarize the group. JSON output includes all " +
 			"three views.\n\n" +
 			"During a rebalance, the command also prints the cause, the members that the group is waiting for and " +
@@ -104,9 +109,15 @@ func groupDescribe() *cobra.Command {
 			}
 			if !s.json() {
 				s.sayRebalance(&groups[i], state)
+				for _, status := range groups[i].Statuses {
+					s.say("odradek: group %s has the status %s: %s", groups[i].ID, status.Name, status.Detail)
+				}
 			}
 		}
 		switch {
+		case members && !all && streamsview.Only(groups):
+			headings, lines := streamsview.Table(groups, verbose)
+			return s.show(list, headings, lines, err)
 		case members:
 			return s.showMembers(list, verbose, err)
 		case state:
@@ -117,7 +128,7 @@ func groupDescribe() *cobra.Command {
 		return s.showOffsets(list, err)
 	}))
 	flags := cmd.Flags()
-	flags.BoolVar(&all, "all-groups", false, "describe all consumer groups and share groups")
+	flags.BoolVar(&all, "all-groups", false, "describe all consumer, share and streams groups")
 	flags.BoolVar(&members, "members", false, "show the members and their partition counts")
 	flags.BoolVar(&state, "state", false, "show the state, coordinator and assignor")
 	flags.BoolVar(&offsets, "offsets", false, "show the offsets and lag (the default view)")
@@ -134,8 +145,9 @@ func (s *session) describable(ctx context.Context, given []string, all bool) (id
 	if err == nil && len(groups) == 0 {
 		s.noteHidden(ctx, kmsg.ACLResourceTypeGroup)
 	}
+	types := []string{"", "classic", "consumer", clientlib.ShareGroupType, clientlib.StreamsGroupType}
 	for _, g := range groups {
-		if g.Type == "" || g.Type == "classic" || g.Type == "consumer" || g.Type == clientlib.ShareGroupType {
+		if slices.Contains(types, g.Type) {
 			ids = append(ids, g.ID)
 		}
 	}
@@ -145,8 +157,10 @@ func (s *session) describable(ctx context.Context, given []string, all bool) (id
 func describedGroup(g *clientlib.DescribedGroup) describedGroupJSON {
 	d := describedGroupJSON{Group: g.ID, State: g.State, Type: g.Type, Assignor: g.Assignor, Coordinator: g.Coordinator,
 		Members: []groupMemberJSON{}, Offsets: []groupOffsetJSON{}, Rebalance: groupRebalance(g.Progress)}
+	d.Statuses = streamsview.Statuses(g)
 	for _, m := range g.Members {
-		out := groupMemberJSON{m.ID, m.InstanceID, m.Host, m.ClientID, []groupAssignedJSON{}}
+		out := groupMemberJSON{m.ID, m.InstanceID, m.Host, m.ClientID, []groupAssignedJSON{},
+			streamsview.MemberOf(m.Streams)}
 		for _, tp := range m.Assignment {
 			out.Partitions = append(out.Partitions, groupAssignedJSON(tp))
 		}

@@ -139,6 +139,7 @@ type Node struct {
 	Groups               Groups
 	Transactions         Transactions
 	Shares               Shares
+	Streams              Streams
 	RetentionCheckMs     int64
 	ScrubMs              int64 // log.scrub.days; 0: nothing is scrubbed
 	RecoveryPointMs      int64 // log.flush.offset.checkpoint.interval.ms
