@@ -94,6 +94,8 @@ func (c *Core) forwarded(f *lifecycle.Forwarded, answer kmsg.Response) {
 		topic := f.Then.Whose.(string)
 		c.shards.CoordinatorsMade(topic, answer)
 		c.lifecycle.AwaitTopics(f.Request, []string{topic})
+	case env.ForwardGroupCall:
+		c.shards.OnGroupCallAnswered(f.Then.Whose, answer)
 	case env.ForwardShareTopic:
 		c.shards.OnShareTopicMade(answer)
 	case env.ForwardGroupsTopic:

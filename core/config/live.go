@@ -13,6 +13,7 @@ var liveKeys = [...]string{
 	CordonedLogDirs, LeaderThrottledRate, FollowerThrottledRate, AlterLogDirsRate,
 	"group.share.assignment.interval.ms", "errors.deadletterqueue.auto.create.topics.enable",
 	"errors.deadletterqueue.topic.name.prefix", PerIPOverrides, verificationKey, consumerAssignKey,
+	"group.streams.assignment.interval.ms",
 }
 
 // PerIPOverrides is the property that sets Node.PerIP.
@@ -30,7 +31,7 @@ var idleKeys = [...]string{
 	"num.replica.fetchers", "log.cleaner.io.buffer.load.factor", "log.cleaner.io.buffer.size", "log.cleaner.threads",
 	"group.coordinator.cached.buffer.max.bytes", "share.coordinator.cached.buffer.max.bytes",
 	"group.consumer.assignor.offload.enable", "group.share.assignor.offload.enable",
-	"group.streams.assignor.offload.enable", "group.streams.assignment.interval.ms", "metric.reporters",
+	"group.streams.assignor.offload.enable", "metric.reporters",
 	"sasl.kerberos.kinit.cmd", "sasl.kerberos.min.time.before.relogin", "sasl.kerberos.ticket.renew.jitter",
 	"sasl.kerberos.ticket.renew.window.factor", "sasl.login.refresh.buffer.seconds",
 	"sasl.login.refresh.min.period.seconds", "sasl.login.refresh.window.factor", "sasl.login.refresh.window.jitter",
@@ -45,6 +46,7 @@ type Live struct {
 	ConnectionRate       int // max.connection.creation.rate
 	ProducerExpirationMs int64
 	ShareAssignMs        int32 // group.share.assignment.interval.ms
+	StreamsAssignMs      int32 // group.streams.assignment.interval.ms
 	DeadLetterPrefix     string
 	DeadLetterAutoCreate bool
 }
@@ -60,6 +62,7 @@ func readLive(v *values) Live {
 		ConnectionRate:       int(v.long("max.connection.creation.rate")),
 		ProducerExpirationMs: v.long("producer.id.expiration.ms"),
 		ShareAssignMs:        int32(v.long("group.share.assignment.interval.ms")),
+		StreamsAssignMs:      int32(v.long("group.streams.assignment.interval.ms")),
 		DeadLetterPrefix:     v.text("errors.deadletterqueue.topic.name.prefix"),
 		DeadLetterAutoCreate: v.flag("errors.deadletterqueue.auto.create.topics.enable"),
 	}

@@ -57,6 +57,7 @@ const (
 	ForwardShareTopic                    // __share_group_state is created for a group coordinator
 
 	ForwardDeadLetterTopic // the dead-letter topic of a share group, by group ID
+	ForwardGroupCall       // the internal topics of a streams group, as for CallOfGroup
 )
 
 // Call is a request to another node, or to this one.

@@ -131,6 +131,7 @@ const (
 	VoterNotFound                Code = 127
 	InvalidRegularExpression     Code = 128
 	RebootstrapRequired          Code = 129
+	StreamsInvalidTopology       Code = 130
 	ShareSessionLimitReached     Code = 133
 	ControllerIDNotRegistered    Code = 136
 )
@@ -205,6 +206,7 @@ var codeNames = map[Code]string{
 	ShareSessionNotFound:      "SHARE_SESSION_NOT_FOUND",
 	InvalidShareSessionEpoch:  "INVALID_SHARE_SESSION_EPOCH",
 	FencedStateEpoch:          "FENCED_STATE_EPOCH",
+	StreamsInvalidTopology:    "STREAMS_INVALID_TOPOLOGY",
 	ShareSessionLimitReached:  "SHARE_SESSION_LIMIT_REACHED",
 }
 

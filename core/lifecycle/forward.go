@@ -109,7 +109,8 @@ func (l *Lifecycle) SendAgain(id uint64) (*Forwarded, kmsg.Response) {
 		delete(l.forwards, id)
 		return f, l.Refusal(f.body, errcode.RequestTimedOut)
 	}
-	body, named := f.body, f.Then.Kind == env.ForwardReply && l.needsAsker(f.Request)
+	forClient := f.Then.Kind == env.ForwardReply || f.Then.Kind == env.ForwardGroupCall
+	body, named := f.body, forClient && l.needsAsker(f.Request)
 	toSelf := l.metadata.Quorum.LeaderID() == l.Self
 	if named && !toSelf {
 		body = wrap(f.Request, body)

@@ -43,6 +43,8 @@ type Lifecycle struct {
 	full             fullDirs
 
 	reports evidence.EncodedReports // of replicas, for heartbeats
+
+	hasStreamsGroups bool // this broker coordinates one
 }
 
 // New returns a Lifecycle on the parts below it.
@@ -97,12 +99,18 @@ func (l *Lifecycle) Communicate() {
 	}
 }
 
+// SetStreamsGroups sets whether heartbeats report that this broker coordinates a streams group.
+func (l *Lifecycle) SetStreamsGroups(has bool) { l.hasStreamsGroups = has }
+
 func (l *Lifecycle) brokerHeartbeat() kmsg.Request {
 	req := kmsg.NewPtrBrokerHeartbeatRequest()
 	req.Version = 2
 	req.CordonedLogDirs = l.cordoned()
 	l.ownFullDirs().Tag(&req.UnknownTags)
 	l.reports.AddTo(req)
+	if l.hasStreamsGroups {
+		controller.ReportStreamsGroups(req)
+	}
 	req.BrokerID, req.BrokerEpoch = int32(l.Self), l.Epoch
 	req.CurrentMetadataOffset = int64(l.Committed.Offset())
 	req.WantFence, req.WantShutdown = l.Stage < env.StageUnfencing, l.shuttingDown

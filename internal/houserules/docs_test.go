@@ -20,7 +20,7 @@ var pages = []string{
 	"operations/schema-registry.md", "reference/schema-registry-api.md",
 	"operations/schema-validation.md", "develop/http-api.md",
 	"internals/architecture.md", "internals/cluster.md", "internals/fault-model.md",
-	"operations/apply.md", "develop/share-groups.md",
+	"operations/apply.md", "develop/share-groups.md", "develop/streams-groups.md",
 	"operations/client-telemetry.md", "operations/kerberos.md", "operations/log-levels.md",
 	"develop/schemas.md", "reference/schema-compatibility.md",
 	"operations/backup.md", "operations/configuration.md", "operations/consumer-groups.md",
