@@ -96,7 +96,7 @@ func (n *Node) observe(ev *contract.Event) {
 		n.Logs.Observe(n.lastStep(), w.Newest)
 	}
 	if !w.Cfg.BlackBox && !n.P.Core.Released() {
-		n.checkTruncations(ev)
+		checkTruncations(n, ev)
 	}
 	if slices.ContainsFunc(n.P.Fx.Stores, func(s contract.Store) bool {
 		return strings.HasPrefix(s.Slot.Name, stream.MetadataName) && strings.HasSuffix(s.Slot.Name, ".checkpoint")

@@ -8,7 +8,7 @@ import (
 
 // checkTruncations remembers a log's producers when the core truncates it, and shows them to the oracle with the
 // result.
-func (n *Node) checkTruncations(ev *contract.Event) {
+func checkTruncations(n *Node, ev *contract.Event) {
 	p := n.P
 	if before, ok := p.Watched.truncated[ev.Stream]; ok && ev.Kind == contract.EvTruncated {
 		delete(p.Watched.truncated, ev.Stream)

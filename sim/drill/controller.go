@@ -27,10 +27,12 @@ func checkBrokerRejections(d *Drill) {
 	}
 	b, _ := d.image().Broker(d.anyBroker().Self())
 	id, stale := int32(b.ID), b.Epoch-1+2*int64(d.rng.IntN(2))
-	register := func(cluster string, id int32) kmsg.Request {
+	register := func(cluster string, id int32, features ...kmsg.BrokerRegistrationRequestFeature) kmsg.Request {
 		return &kmsg.BrokerRegistrationRequest{Version: 3, BrokerID: id, ClusterID: cluster, IncarnationID: [16]byte{1},
-			PreviousBrokerEpoch: -1, LogDirs: [][16]byte{{1}}}
+			PreviousBrokerEpoch: -1, LogDirs: [][16]byte{{1}}, Features: features}
 	}
+	tooOld := kmsg.BrokerRegistrationRequestFeature{Name: image.MetadataVersion, MinSupportedVersion: 1,
+		MaxSupportedVersion: 1}
 	const wrongEpoch = "a wrong broker epoch"
 	d.rejectsAll(d.w.QuorumLeader, []step{
 		{why: wrongEpoch, want: errcode.StaleBrokerEpoch,
@@ -44,7 +46,9 @@ func checkBrokerRejections(d *Drill) {
 		{why: "an unknown broker", want: errcode.BrokerIDNotRegistered,
 			req: &kmsg.BrokerHeartbeatRequest{BrokerID: 99}},
 		{why: "another cluster's ID", want: errcode.InconsistentClusterID, req: register("other", 99)},
-		{why: "no supported metadata.version", want: errcode.UnsupportedVersion, req: register(d.w.Cluster, 99)},
+		{why: "no supported metadata.version", want: errcode.UnsupportedVersion,
+			req: register(d.w.Cluster, 99, tooOld)},
+		{why: "no metadata.version at all", want: errcode.InvalidRegistration, req: register(d.w.Cluster, 99)},
 		{why: "the ID of a live broker", want: errcode.DuplicateBrokerRegistration, req: register(d.w.Cluster, id)},
 	})
 }

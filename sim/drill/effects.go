@@ -3,7 +3,6 @@ package drill
 import (
 	"bytes"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -69,7 +68,11 @@ func (w *idleWork) complain(n *cluster.Node, fx *contract.Effects) (complaint st
 		} else {
 			count(2, "disk operation ", op.Kind, " on ", op.Stream, " at ", op.Base, op.To)
 			if op.Kind == contract.DiskDelete { // retention has changed a log, so checkpoints are due again
-				maps.DeleteFunc(w.done[n], func(work string, _ int) bool { return strings.HasPrefix(work, "storing ") })
+				for work := range w.done[n] { // any order: each by itself
+					if strings.HasPrefix(work, "storing ") {
+						delete(w.done[n], work)
+					}
+				}
 			}
 		}
 	}
