@@ -135,10 +135,11 @@ func (e *election) verified(d *draft, candidates []record.NodeID, unclean bool) 
 	if !ready {
 		return record.NoNode
 	}
+	candidate := e.logOf(d, best)
 	for _, id := range d.replicas {
-		r := e.logOf(d, id)
+		r, rival := e.logOf(d, id), e.logOf(d, best)
 		if r != nil && !r.Damaged && e.serves(d, id) && !slices.Contains(d.adding, id) &&
-			r.Replaces(&e.logOf(d, best).Report) {
+			r.Replaces(&candidate.Report) && (rival == candidate || r.Outranks(&rival.Report)) {
 			best = id
 		}
 	}

@@ -62,6 +62,25 @@ func (r *Report) MoreComplete(other *Report) bool {
 		cmp.Compare(r.End, other.End)) > 0
 }
 
+// Outranks chooses between two logs that both extend a third one. If they have diverged, the log that knows its
+// side to be committed wins. Without that proof the later epoch wins, whose leader had all committed records.
+func (r *Report) Outranks(other *Report) bool {
+	if ours, theirs := other.lacksCommitted(r), r.lacksCommitted(other); ours != theirs {
+		return ours
+	}
+	return r.Ahead(other)
+}
+
+// lacksCommitted reports whether the log lacks the last record below another log's high watermark.
+func (r *Report) lacksCommitted(other *Report) bool {
+	if other.HighWatermark > r.End {
+		return true
+	}
+	ours, theirs := stream.NewEpochs(r.Epochs), stream.NewEpochs(other.Epochs)
+	a, b := ours.At(other.HighWatermark-1), theirs.At(other.HighWatermark-1)
+	return a != b && a != record.NoEpoch && b != record.NoEpoch
+}
+
 // Replaces reports whether the log has all records of another one, and more of them. Being Ahead is not
 // enough: a leader commits records of earlier epochs without writing any of its own.
 func (r *Report) Replaces(other *Report) bool {
