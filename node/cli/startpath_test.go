@@ -31,7 +31,7 @@ var serveOnly = map[string]struct {
 	"cli.launch":              {2, "needs the running node; runtime.CheckOwnDoor predicts the result"},
 	"cli.openDirs":            {2, "creates directories; probeDir predicts the result"},
 	"cli.openDir":             {7, "creates a directory; probeDir predicts the result"},
-	"runtime.Start":           {8, "passes on the errors of the others"},
+	"runtime.Start":           {7, "passes on the errors of the others"},
 	"runtime.listen":          {2, "binds ports; probeAddress predicts the result"},
 	"runtime.claimDirs":       {6, "writes to the directories"},
 	"runtime.claim":           {12, "writes to a directory"},
@@ -39,7 +39,12 @@ var serveOnly = map[string]struct {
 	"runtime.resolveConflict": {7, "writes to a directory"},
 	"runtime.recover":         {8, "recovers the logs, which a running node still changes"},
 	"runtime.readQuorum":      {4, "reads quorum state, which a running node still changes"},
-	"runtime.boot":            {4, "replays the metadata log and waits for the quorum"},
+	"runtime.boot":            {6, "replays the metadata log, waits for the quorum and opens the listeners"},
+	"runtime.start":           {2, "passes on the error of apply"},
+	"runtime.apply":           {3, "fails only if a static listener cannot open"},
+	"runtime.open":            {3, "binds a port and uses its stores; probeAddress and validate predict the result"},
+	"runtime.applyPerIP":      {2, "applies a dynamic value; its error is logged, and the node starts"},
+	"runtime.resolve":         {2, "passes its error to applyPerIP; validate resolves the static value"},
 }
 
 // fallible returns the functions of a package whose last result is an error, by name.
