@@ -54,7 +54,7 @@ func (l *Leader) updateFollowerFetchState(req *api.FetchRequest) (ignored bool) 
 		}
 		// A fetch may come late, on a connection that the follower has left. Its present session would
 		// not name an idle partition again.
-		if p.Offset < rep.Claimed(req.ReplicaID) {
+		if p.Offset < rep.Claimed(req.ReplicaID) || rep.HeardLaterProcess(req.ReplicaID, req.ReplicaEpoch) {
 			l.replica.Followers.Sessions.Doubt(rep.ID)
 		}
 		l.configureEarly(rep)

@@ -56,6 +56,12 @@ func (p *Partition) Claimed(id record.NodeID) record.Offset {
 	return record.NoOffset
 }
 
+// HeardLaterProcess reports whether a follower has last fetched with a higher broker epoch than the given one.
+func (p *Partition) HeardLaterProcess(id record.NodeID, broker int64) bool {
+	f := p.followerOf(id)
+	return f != nil && f.broker > broker
+}
+
 // Registered enters the claims that waited for their broker epochs to be known, and reports whether there were any, and whether some wait on.
 func (p *Partition) Registered(epochOf func(record.NodeID) int64, facts *Facts) (entered, waits bool) {
 	for i := range p.followers {
