@@ -31,11 +31,12 @@ type SubtopologyOptions struct {
 const StreamsSession = Second
 
 // drawStreams adds a streams application to half of the seeds of the profile Groups. Its oracle needs every committed
-// record of __consumer_offsets to survive, so it leaves out the runs that can lose some.
+// record of __consumer_offsets to survive, so it leaves out the runs that can lose some. The previous release has no
+// streams groups.
 func drawStreams(o *Options) {
 	rng := Source(o.Seed, ForStreams)
 	loses := o.LosesGroups() || slices.ContainsFunc(LastFaults, func(k FaultKind) bool { return o.Faults[k] > 0 })
-	if !o.Profile.spec().streams || o.Profile.Own != nil || loses || rng.IntN(2) == 0 {
+	if !o.Profile.spec().streams || o.Profile.Own != nil || o.Profile.Release != nil || loses || rng.IntN(2) == 0 {
 		return
 	}
 	s := StreamsOptions{Standbys: Pick(&rng, 0, 1, 1, 2), Static: rng.IntN(4) == 0,
