@@ -161,7 +161,7 @@ var remarks = map[Key]string{
 		"return no offset.",
 	FindCoordinator:    "Supports groups, transactional IDs and, in version 6, share partitions.",
 	AddPartitionsToTxn: "Versions 4 and 5 are for inter-broker use.",
-	SASLHandshake: "Supports PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER. Version 0, which sends" +
+	SASLHandshake: "Supports PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER and GSSAPI. Version 0, which sends" +
 		" tokens without a request header, closes the connection.",
 	CreateDelegationToken: "A cluster holds at most 100,000 tokens, each with at most 100 renewers. Beyond that," +
 		" the request returns POLICY_VIOLATION.",
@@ -169,8 +169,8 @@ var remarks = map[Key]string{
 		"metrics and broker loggers.",
 	AlterConfigs:    "Has the same limits as IncrementalAlterConfigs.",
 	WriteTxnMarkers: "For inter-broker use, and for administrators who abort a hanging transaction.",
-	IncrementalAlterConfigs: "Supports topics, groups, and the broker properties that are dynamic in Kafka, except" +
-		" security properties. Topic defaults, compaction, producer expiration and connection" +
+	IncrementalAlterConfigs: "Supports topics, groups, and the broker properties that are dynamic in Kafka." +
+		" Listeners, keystores, topic defaults, compaction, producer expiration and connection" +
 		" limits apply immediately. Other dynamic broker properties have no effect. Read-only" +
 		" properties and other resource types return INVALID_REQUEST. A value that enables an" +
 		" unsupported feature returns INVALID_CONFIG.",

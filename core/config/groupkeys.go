@@ -64,6 +64,9 @@ func GroupSettings(node *Node, entries []Entry) []Setting {
 		case k.inheritsFromBroker():
 			nodeKey, _ := Find(NodeKeys, nodesKey("", k.Name))
 			s.Synonyms = append(s.Synonyms, node.synonyms(nodeKey)...)
+		case k.Name == StreamsAssignor: // Kafka takes the first of the broker's assignors
+			s.Synonyms = append(s.Synonyms, Synonym{Name: "group.streams.assignors", Value: k.Default,
+				Source: FromDefault})
 		default:
 			s.Synonyms = append(s.Synonyms, Synonym{Name: k.Name, Value: k.Default, Source: FromDefault})
 		}

@@ -28,9 +28,6 @@ func gone(line string) rewrite { return re("^(stderr: )?("+line+")$", "") }
 var rules = []rule{
 	{name: "client-telemetry",
 		ours: []rewrite{re(`^(\t\w*Telemetry\w*\(7[12]\): )0 \[usable: 0\]`, "${1}UNSUPPORTED")}},
-	{name: "features",
-		kafka: []rewrite{gone(`Feature: (group|kraft|streams|transaction)\.version .*`), gone(`[a-z.]+\.version (was|can be) upgraded to \d+\.`), gone(`exit status 0`)},
-		ours:  []rewrite{gone(`(Could|Can) not upgrade .* does not support this feature\.`), gone(`\d out of \d operation\(s\) failed\.`), gone(`exit status 1`)}},
 	{name: "durable-default",
 		kafka: []rewrite{re(`((flush\.messages|log\.flush\.interval\.messages)=)9223372036854775807`, "${1}1"), re(`((file|log\.segment)\.delete\.delay\.ms=)60000`, "${1}0")}},
 	{name: "broker-configs", drop: brokerConfigs},
