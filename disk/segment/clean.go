@@ -248,7 +248,7 @@ func (c *Cleaning) piece(s *source) ([]byte, error) {
 		if whole > 0 {
 			return p[:whole], nil
 		}
-		if want < record.LogOverhead || int64(len(c.buf)) >= want {
+		if int64(len(p)) >= want { // otherwise, the first batch is larger than this piece
 			return p, nil
 		}
 	}
