@@ -154,6 +154,8 @@ type Node struct {
 	Metadata             Metadata
 	Topic                Topic // what a topic without entries of its own gets
 
+	Tier Tier
+
 	topicDefaults   values              // read once: every topic begins with them
 	ownDefaults     values              // what they are without the metadata log
 	ownLive         Live                // likewise

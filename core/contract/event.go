@@ -63,6 +63,7 @@ const (
 	EvScrubbed                          // Stream, Scrubbed
 	EvMended                            // Stream, Mended
 	EvReceiving                         // Call: its answer is arriving slowly; only on LaneQuorum
+	EvTier                              // Job, Tier
 )
 
 // Event is one input of the core: plain data, printed by Append as one stable line. Two events are equal when their lines are.
@@ -92,6 +93,7 @@ type Event struct {
 	Answer     kmsg.Response  // of Call; nil: none will come. The core owns it and what it aliases, but for what lies in Frame
 	Frame      record.FrameID // pooled buffer that the records in Answer alias
 	Sound      bool           // the lane has checked the CRCs of the batches in Answer, and all are right
+	Tier       *TierDone
 }
 
 // Pooled returns the buffer that an event's batches alias, of which whoever brings the event has a reference; NoFrame: there is none. The core keeps nothing of it but

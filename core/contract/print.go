@@ -163,6 +163,8 @@ func (ev *Event) Append(dst []byte) []byte {
 		if ev.Answer != nil {
 			l.encoded("body", ev.Answer)
 		}
+	case EvTier:
+		ev.Tier.print(&l, ev.Job)
 	case EvReceiving:
 		ev.receiving(&l)
 	case EvCompacted:

@@ -20,6 +20,7 @@ type Log struct {
 	Ends
 	Epochs Epochs
 	Ring   Ring
+	Tier   Tier
 
 	segments []Segment         // Invariant: rising bases; the last is active
 	first    record.UnixMillis // max timestamp of the active segment's first batch, NoTimestamp if it has none or there is no batch

@@ -1,0 +1,261 @@
+package contract
+
+import (
+	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/core/tier"
+)
+
+// TierKind says which fields of a TierJob and of its TierDone count. The comments name the job's fields, then the
+// result's. Store always counts. A job that names a Pointer also names its Stream.
+type TierKind uint8
+
+// The jobs that use the object store or the read cache. Recordings store these numbers: a new kind comes last.
+//
+// A job that returns a Pointer has written a manifest, and the result is the job's Pointer with the next Sequence. Such
+// a job also takes Epoch and Random, from which it names its objects, and drops the objects that lie wholly below
+// Pointer.LogStart. The new manifest lists what it supersedes, including the previous manifest, as pending deletions.
+// The core runs at most one job that writes or deletes for each partition, and none while a proposal is unresolved.
+const (
+	// TierCheck reads the owner and conflict objects: Token (zero if there is no owner object), Conflict.
+	TierCheck TierKind = iota + 1
+	// TierOwn writes Token to the owner object. With All, it then removes the conflict object.
+	TierOwn
+	// TierConflict writes the conflict object.
+	TierConflict
+
+	// TierUpload stores each of Ranges as one object, and adds them to the manifest with Epochs. Now is their time if
+	// they have no timestamps. With All, they replace all earlier objects, and the first range begins the log. Offsets
+	// between Pointer.End and the first range count as damaged. Result: Pointer, Bytes.
+	TierUpload
+	// TierExpire drops objects from the first on, while one is older than Before, or while their sizes add up to at
+	// most Excess. The log start moves to the end of the last dropped object. With All, it drops all of them.
+	// Result: Pointer.
+	TierExpire
+	// TierPurge deletes the pending deletions of a manifest and of all its predecessors, oldest first. That manifest is
+	// Pointer's or, if Point is not 0, the one that this restore point has for the partition. It does nothing if the
+	// point lacks the partition, or if the Sequence of that pointer is not above Purged. It never deletes a borrowed
+	// object. Result: Purged.
+	TierPurge
+	// TierAudit compares the partition's prefix with its manifest. It reads the whole object that holds Offset, unless
+	// that is NoOffset. It uploads missing and corrupt objects again if Ranges, which the local log has, cover them,
+	// and otherwise records them as damaged. It rebuilds a lost manifest from the objects that agree with Epochs. With
+	// All, it deletes the objects of Epoch and earlier epochs that neither the manifest nor pending deletions name.
+	// Result: Pointer (zero if nothing has changed), Lost, and Count, the number of deleted objects.
+	TierAudit
+	// TierDropTopic deletes the objects of the topic Stream.Topic. Result: Count.
+	TierDropTopic
+
+	// TierRead downloads the chunk of Pointer that holds Offset, verifies it, and stores it as the cache file File.
+	// Result: Chunk.
+	TierRead
+	// TierEvict removes the cache file File. Pinned extents stay readable.
+	TierEvict
+	// TierFindTime finds the first record from Pointer.LogStart on and below Offset whose timestamp is not below
+	// Before. Result: Found, whose Offset is NoOffset if there is none.
+	TierFindTime
+	// TierLoadState reads the leader epochs below the end of the object that holds Offset, and the producers at that
+	// end. Objects that came from a restore have no producers. With All, it reads only the epochs, all of them.
+	// Result: State, Offset (that end).
+	TierLoadState
+
+	// TierPack uploads the pack Pack with Cuts. Result: Bytes.
+	TierPack
+	// TierWritePoint writes the object of the point Backup.Number, and the catalog of Image if that has changed. Each
+	// of Streams that no pack has keeps its cut of the point Backup.Newest, which makes the point partial.
+	// Result: Stored.
+	TierWritePoint
+	// TierExpirePoints deletes the points that are older than Before and whose number is below Point. It then deletes
+	// the packs and catalogs that neither the remaining points nor points from Backup.Number on can need.
+	// Result: Point, the oldest remaining one, or 0.
+	TierExpirePoints
+	// TierAdopt writes a manifest that borrows the objects which Restore.Source has for the partition. Result: Pointer.
+	TierAdopt
+	// TierCopy replaces some of the oldest borrowed objects with server-side copies. Result: Pointer, Bytes.
+	TierCopy
+	// TierRestore reads about one chunk of the partition of Restore.Source from Offset on. Result: Batches.
+	TierRestore
+)
+
+var tierKindNames = [...]string{"?", "check", "own", "conflict", "upload", "expire", "purge", "audit", "drop-topic",
+	"read", "evict", "find-time", "load-state", "pack", "write-point", "expire-points", "adopt", "copy", "restore"}
+
+// String returns the kind's name.
+func (k TierKind) String() string { return tierKindNames[k] }
+
+// TierJob is the work of a JobTier. It completes with exactly one EvTier event. The job never retries a request that
+// has failed: the core decides when to try again. The job must not modify what it refers to.
+type TierJob struct {
+	Kind    TierKind
+	Store   record.UUID // tier.Store.ID
+	Stream  stream.ID
+	Pointer tier.Pointer // as committed
+	Epoch   record.Epoch // the leader epoch
+	Random  uint64
+
+	All    bool
+	Token  record.UUID
+	Ranges []OffsetRange // ascending. Each ends at the end of a local segment
+	Epochs []stream.EpochStart
+	Now    record.UnixMillis
+	Before record.UnixMillis
+	Excess int64
+	Offset record.Offset
+	File   uint32 // has the bit stream.CachedFile, and is never reused
+	Point  int64
+	Purged int64
+
+	Pack    tier.Pack
+	Cuts    []Cut
+	Backup  *tier.Backup
+	Image   *image.Image // as of the point's time
+	Streams []stream.ID  // the partitions that the point should have
+	Restore *tier.Restore
+}
+
+// Cut is one partition of a pack. The point has the partition's offsets from LogStart up to End: those below
+// Pointer.End in the manifest's objects, those from From on in this pack, and the rest in earlier packs.
+type Cut struct {
+	Stream   stream.ID
+	Pointer  tier.Pointer
+	Epoch    record.Epoch // the leader epoch
+	LogStart record.Offset
+	From     record.Offset
+	End      record.Offset
+
+	// Previous is the latest earlier pack with batches of the partition, which end at From. It is zero if this pack
+	// needs none. Since is the earliest point whose pack this cut needs.
+	Previous tier.Pack
+	Since    int64
+}
+
+// TierFailure says why a job has failed.
+type TierFailure uint8
+
+// The failures of a TierJob.
+const (
+	TierOK TierFailure = iota
+	// TierUnavailable: the store has failed or refused a request, or an object needs a key that is not configured.
+	TierUnavailable
+	// TierMissing: an object is missing or corrupt. Lost has its offsets, and is empty if it is not a segment object.
+	TierMissing
+	// TierLocalDamage: the local log of Stream is corrupt at Lost[0].
+	TierLocalDamage
+	// TierLocalError: the local log no longer has the offsets, or a local file cannot be read or written.
+	TierLocalError
+)
+
+// TierDone is the result of a TierJob. If the job has failed, only Reason, Stream and Lost count.
+type TierDone struct {
+	Failure TierFailure
+	Reason  string // for operators: the request, the object and the cause. It contains no secrets
+	Stream  stream.ID
+	Lost    []OffsetRange
+
+	Token    record.UUID
+	Conflict bool
+	Pointer  tier.Pointer
+	Bytes    int64
+	Count    int64
+	Purged   int64
+	Chunk    Chunk
+	Found    LocatedPartition
+	State    *LogState
+	Offset   record.Offset
+	Point    int64
+	Stored   tier.Stored
+
+	// Batches are consecutive and begin exactly at the job's Offset, or below it if that is the log start. They have
+	// no producer IDs: committed transactions have become plain batches, and batches without records stand for
+	// aborted transactions, markers and offsets that compaction has removed. The core owns them, and decides nothing
+	// by their records, which recordings omit.
+	Batches []byte
+}
+
+// Chunk describes a cache file. It serves the offsets from Base up to, but not including, Next. The chunks of
+// consecutive objects have no gaps between them.
+type Chunk struct {
+	Base, Next record.Offset
+	Bytes      int64
+}
+
+// ReadsCache reports whether a JobLocate, JobListBatches or JobDeadLetters needs a file of the read cache. Its other
+// partitions are in local logs. A JobDeadLetters names the file in Locate, and asks only for offsets that it has.
+func (j *Job) ReadsCache() bool {
+	for i := range j.Locate {
+		if j.Locate[i].Cached != 0 {
+			return true
+		}
+	}
+	return false
+}
+
+func (j *Job) printTier(l *line) bool {
+	if j.Kind != JobTier {
+		return false
+	}
+	t := j.Tier
+	l.word("Tier ")
+	l.word(t.Kind.String())
+	l.num("job", int64(j.ID))
+	if t.Stream != (stream.ID{}) {
+		l.stream(t.Stream)
+		printPointer(l, &t.Pointer)
+		l.num("offset", int64(t.Offset))
+	}
+	printRanges(l, t.Ranges)
+	if t.File != 0 {
+		l.num("file", int64(t.File&^stream.CachedFile))
+	}
+	if t.Point != 0 {
+		l.num("point", t.Point)
+	}
+	if t.All {
+		l.word(" all")
+	}
+	for i := range t.Cuts {
+		l.stream(t.Cuts[i].Stream)
+		printRanges(l, []OffsetRange{{From: t.Cuts[i].From, To: t.Cuts[i].End}})
+	}
+	return true
+}
+
+func printPointer(l *line, p *tier.Pointer) {
+	l.num("pointer", p.Sequence)
+	l.num("start", int64(p.LogStart))
+	l.num("end", int64(p.End))
+}
+
+func printRanges(l *line, ranges []OffsetRange) {
+	for _, r := range ranges {
+		l.num("from", int64(r.From))
+		l.num("to", int64(r.To))
+	}
+}
+
+func (d *TierDone) print(l *line, job JobID) {
+	l.word("TierDone")
+	l.num("job", int64(job))
+	if d.Failure != TierOK {
+		l.num("failure", int64(d.Failure))
+		l.quoted("reason", d.Reason)
+	}
+	printRanges(l, d.Lost)
+	if d.Pointer.Sequence != 0 {
+		printPointer(l, &d.Pointer)
+	}
+	if d.Chunk.Bytes != 0 {
+		printRanges(l, []OffsetRange{{From: d.Chunk.Base, To: d.Chunk.Next}})
+	}
+	if d.Conflict {
+		l.word(" conflict")
+	}
+	if d.Count != 0 {
+		l.num("count", d.Count)
+	}
+	d.State.print(l)
+	if len(d.Batches) > 0 {
+		l.num("batches", int64(len(d.Batches)))
+	}
+}

@@ -1,0 +1,22 @@
+package stream
+
+import "odradek/core/record"
+
+// CachedFile is set in the File of an Extent that names a file of the tiered storage read cache instead of a segment.
+// Such a number identifies the file by itself.
+const CachedFile uint32 = 1 << 31
+
+// Cached reports whether an extent names a file of the read cache.
+func (x Extent) Cached() bool { return x.File&CachedFile != 0 }
+
+// Tier is the range of offsets that a tiered log has in the object store, by the committed metadata. It is zero for a
+// log that is not tiered.
+type Tier struct{ Start, End record.Offset }
+
+// LogStart returns the first offset that clients can read. Ends.Start is the first one that is on the local disk.
+func (l *Log) LogStart() record.Offset {
+	if l.Tier.Start < l.Tier.End {
+		return l.Tier.Start
+	}
+	return max(l.Start, min(l.Tier.Start, l.Log))
+}
