@@ -55,6 +55,8 @@ func (c *Core) onAnswered(ev *contract.Event) {
 		c.sharing.OnStateAnswered(whose.(uint64), resp)
 	case env.CallDeadLetters:
 		c.sharing.OnProduced(whose.(uint64), resp)
+	case env.CallAlterTier:
+		c.remote.OnAltered(resp)
 	case env.CallVerify:
 		c.leader.OnVerified(whose.(uint64), resp)
 	case env.CallMarkers:

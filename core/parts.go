@@ -2,6 +2,7 @@ package core
 
 import (
 	"odradek/core/assignment"
+	"odradek/core/backup"
 	"odradek/core/env"
 	"odradek/core/follower"
 	"odradek/core/joining"
@@ -9,6 +10,7 @@ import (
 	"odradek/core/lifecycle"
 	"odradek/core/logdir"
 	"odradek/core/metadata"
+	"odradek/core/remote"
 	"odradek/core/replica"
 	"odradek/core/shards"
 	"odradek/core/sharing"
@@ -23,10 +25,16 @@ func newParts() *Core {
 	c.metadata = metadata.New(env, c.logdir, c.joining)
 	c.lifecycle = lifecycle.New(env, c.logdir, c.joining, c.metadata)
 	c.replica = replica.New(env, c.logdir, c.metadata)
+	c.remote = remote.New(env, c.logdir, c.lifecycle, c.replica)
 	c.leader = leader.New(env, c.logdir, c.lifecycle, c.replica)
 	c.follower = follower.New(env, c.logdir, c.lifecycle, c.replica, c.leader)
 	c.assignment = assignment.New(env, c.logdir, c.replica, c.leader, c.follower)
 	c.shards = shards.New(env, c.logdir, c.lifecycle, c.replica, c.leader)
 	c.sharing = sharing.New(env, c.lifecycle, c.replica)
+	c.backup = backup.New(env, c.replica, c.remote, c.shards)
+	c.leader.UseRemote(c.remote)
+	c.follower.UseRemote(c.remote)
+	c.assignment.UseRemote(c.remote)
+	c.sharing.UseRemote(c.remote)
 	return c
 }

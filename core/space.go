@@ -12,6 +12,7 @@ import (
 func (c *Core) onSpace(dir stream.DirID, free int64) {
 	c.logdir.OnSpace(&c.logdir.Dirs[dir], free)
 	c.replica.SpaceMeasured(dir)
+	c.remote.Trim()
 	if dir == contract.MetadataDir && free == 0 && c.Stop == env.Serving {
 		c.metadata.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.Yield(now, f) })
 	}

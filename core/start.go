@@ -68,6 +68,8 @@ func (c *Core) ready() {
 		c.replica.StartExpiry()
 		c.replica.StartCleaning()
 		c.replica.StartScrub()
+		c.remote.Start()
+		c.backup.Start()
 		c.tellTakenOver()
 		c.assignment.NoteUnverified()
 		c.joining.ComparePartitions()

@@ -13,6 +13,7 @@ import (
 	"odradek/core/logdir"
 	"odradek/core/partition"
 	"odradek/core/record"
+	"odradek/core/remote"
 	"odradek/core/replica"
 	"odradek/core/stream"
 )
@@ -24,6 +25,7 @@ type Assigner struct {
 	replica  *replica.Logs
 	leader   *leader.Leader
 	follower *follower.Follower
+	remote   *remote.Host
 
 	placed  map[stream.ID]stream.DirID // partitions that have a directory and are not made yet
 	removed map[record.UUID]bool       // topics that a committed record deletes, until their partitions are gone
@@ -42,6 +44,9 @@ func New(env *env.Env, logdir *logdir.Dirs, replica *replica.Logs, leader *leade
 	follower *follower.Follower) *Assigner {
 	return &Assigner{Env: env, logdir: logdir, replica: replica, leader: leader, follower: follower}
 }
+
+// UseRemote gives the assigner access to the object store.
+func (a *Assigner) UseRemote(host *remote.Host) { a.remote = host }
 
 // TopicChanged queues the partitions of a topic that a committed record touched, before and after.
 func (a *Assigner) TopicChanged(old *image.Image, id record.UUID) {
@@ -129,6 +134,7 @@ func (a *Assigner) applyChange(id stream.ID) {
 		return
 	}
 	a.leader.Configure(rep)
+	a.remote.Follow(rep)
 	if rep.Cutting() {
 		a.follower.ReapplyAfterTruncation(id)
 		return
@@ -139,11 +145,22 @@ func (a *Assigner) applyChange(id stream.ID) {
 		a.replica.QueueChanges(id)
 		return
 	}
+	a.assign(rep, p)
+}
+
+// assign gives a replica its role. One that must first restart from the object store neither leads nor fetches.
+func (a *Assigner) assign(rep *replica.Replica, p *image.Partition) {
+	id, leader := rep.ID, p.Leader
+	restarts := a.remote.MustRestart(rep, leader)
+	if restarts && leader == a.Self {
+		leader = record.NoNode
+	}
 	var facts partition.Facts
-	role := rep.Assign(partition.Assignment{Leader: p.Leader, LeaderEpoch: p.LeaderEpoch,
+	role := rep.Assign(partition.Assignment{Leader: leader, LeaderEpoch: p.LeaderEpoch,
 		PartitionEpoch: p.PartitionEpoch, Replicas: p.Replicas, ISR: p.Isr, Adding: p.Adding,
 		Leaves: slices.Contains(p.Removing, a.Self), Eligible: len(p.Elr) > 0, Unflushed: len(p.Unflushed) > 0},
 		a.NowMs(), &facts)
+	a.remote.Assigned(rep)
 	if role != partition.Unchanged {
 		a.beginRole(rep)
 		a.leader.TryCompleteDeletes()
@@ -155,7 +172,7 @@ func (a *Assigner) applyChange(id stream.ID) {
 	a.leader.CompleteDelayed(rep, &facts)
 	a.replica.RoleChanged(rep)
 	switch {
-	case !rep.Following():
+	case !rep.Following() || restarts:
 		a.replica.Fetchers.Remove(id)
 		a.leader.MaybeAlterISR(rep)
 	case role != partition.Unchanged || !a.replica.Fetchers.Copies(id):
@@ -195,6 +212,7 @@ func (a *Assigner) dropReplica(id stream.ID, why errcode.Code) {
 	a.replica.RoleChanged(rep)
 	a.replica.Remove(rep)
 	a.follower.Forget(id)
+	a.remote.Forget(id)
 	if _, known := a.Committed.TopicByID(id.Topic); known { // it is made anew, or elsewhere
 		a.dropped = max(a.dropped, rep.Generation)
 		a.Disk(contract.DiskOp{Kind: contract.DiskDelete, Stream: id, Dir: rep.Dir, All: true, Returns: true})

@@ -20,6 +20,10 @@ type Compaction struct {
 	Rate        int64           // most bytes to read and write in a second; 0: no bound
 	Segment     int32           // size up to which neighbouring segments become one
 	Index       stream.IndexLimits
+
+	// If Keeps is set, tombstones and transaction markers from KeepFrom on stay: the backup does not have them yet.
+	Keeps    bool
+	KeepFrom record.Offset
 }
 
 // Compacted is one file that a cleaner has written, or the end of its work.

@@ -37,6 +37,7 @@ const (
 
 	CallSharePartitions // reads and writes of share partition state, by bundle
 	CallDeadLetters     // a batch of dead letters, by bundle
+	CallAlterTier       // tier pointers and the steps of restore points
 )
 
 // Bytes that were loaded.

@@ -47,6 +47,9 @@ const (
 
 	TimerShareRequest   // a ShareFetch or ShareAcknowledge has waited long enough
 	TimerSharePartition // a lock, delay or retry of a share partition
+
+	TimerTier   // work on the object store
+	TimerBackup // a restore point
 )
 
 // OfOne reports whether a deadline is that of one request, log or client. The others come again and

@@ -112,6 +112,7 @@ const (
 	FetchSessionTopicIDError     Code = 106
 	IneligibleReplica            Code = 107
 	NewLeaderElected             Code = 108
+	OffsetMovedToTieredStorage   Code = 109
 	FencedMemberEpoch            Code = 110
 	UnreleasedInstanceID         Code = 111
 	UnsupportedAssignor          Code = 112
@@ -155,6 +156,7 @@ var codeNames = map[Code]string{
 	ListenerNotFound:         "LISTENER_NOT_FOUND",
 	FetchSessionTopicIDError: "FETCH_SESSION_TOPIC_ID_ERROR",
 	TopicDeletionDisabled:    "TOPIC_DELETION_DISABLED", FencedLeaderEpoch: "FENCED_LEADER_EPOCH", UnknownLeaderEpoch: "UNKNOWN_LEADER_EPOCH",
+	OffsetMovedToTieredStorage: "OFFSET_MOVED_TO_TIERED_STORAGE",
 	UnsupportedCompressionType: "UNSUPPORTED_COMPRESSION_TYPE", OffsetNotAvailable: "OFFSET_NOT_AVAILABLE", InvalidRecord: "INVALID_RECORD",
 	StaleBrokerEpoch: "STALE_BROKER_EPOCH", InconsistentVoterSet: "INCONSISTENT_VOTER_SET", InvalidUpdateVersion: "INVALID_UPDATE_VERSION", SnapshotNotFound: "SNAPSHOT_NOT_FOUND", PositionOutOfRange: "POSITION_OUT_OF_RANGE", DuplicateBrokerRegistration: "DUPLICATE_BROKER_REGISTRATION", BrokerIDNotRegistered: "BROKER_ID_NOT_REGISTERED", InconsistentClusterID: "INCONSISTENT_CLUSTER_ID", IneligibleReplica: "INELIGIBLE_REPLICA", NewLeaderElected: "NEW_LEADER_ELECTED", InvalidRegistration: "INVALID_REGISTRATION", InvalidVoterKey: "INVALID_VOTER_KEY", ReplicaNotAvailable: "REPLICA_NOT_AVAILABLE",
 	PreferredLeaderNotAvailable: "PREFERRED_LEADER_NOT_AVAILABLE", EligibleLeadersNotAvailable: "ELIGIBLE_LEADERS_NOT_AVAILABLE", ElectionNotNeeded: "ELECTION_NOT_NEEDED",

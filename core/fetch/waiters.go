@@ -21,6 +21,7 @@ type Waiter struct {
 	Session     *Session    // of an incremental fetch: it has the streams, and Streams is empty
 	Epoch       int32       // of Session: with another one, the session has gone on without this fetch
 	Have, Want  int64       // bytes readable so far; bytes that end the wait
+	Remote      bool        // a partition waits for a download from the object store
 }
 
 // Waiters holds the parked fetches. A connection has at most one, so their number is bounded by max.connections.

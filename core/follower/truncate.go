@@ -2,6 +2,7 @@ package follower
 
 import (
 	"bytes"
+	"slices"
 
 	"odradek/core/checkpoint"
 	"odradek/core/contract"
@@ -20,6 +21,7 @@ type truncation struct {
 	base  record.Offset
 	aside []contract.OffsetRange // damaged: the files of their segments are kept
 	first *record.Batch          // what the log then begins with, below its start
+	state *contract.LogState     // of the records below base, from the object store
 	needs checkpoint.Versions    // versions of the directory's files that say no more than what is left
 }
 
@@ -27,6 +29,7 @@ type truncation struct {
 // point or a stored high watermark; so the directory's files must say less before anything goes.
 func (f *Follower) truncate(rep *replica.Replica, x truncation) {
 	f.replica.Fetchers.Leave(rep.ID)
+	f.emptyTiered(rep, &x)
 	to := x.to
 	if x.all {
 		to = 0
@@ -95,8 +98,11 @@ func (f *Follower) issueTruncate(rep *replica.Replica) {
 	s := f.state(rep.ID)
 	x := s.waits
 	s.waits, s.first, s.all = nil, x.first, x.all
+	if s.epochs = nil; x.state != nil {
+		s.epochs = slices.Clone(x.state.Epochs)
+	}
 	f.Disk(contract.DiskOp{Kind: contract.DiskTruncate, Stream: rep.ID,
-		Generation: rep.NewGeneration(), To: x.to, All: x.all, Base: x.base, Aside: x.aside})
+		Generation: rep.NewGeneration(), To: x.to, All: x.all, Base: x.base, Aside: x.aside, State: x.state})
 }
 
 // truncateWithin has an empty log begin with a batch in whose middle its start lies: DeleteRecords
@@ -142,9 +148,10 @@ func (f *Follower) OnTruncated(id stream.ID, g stream.Generation, o *contract.Op
 		return
 	}
 	epochs := rep.Epochs
-	if epochs.TruncateTo(o.LogEnd); o.LogStart >= o.LogEnd {
+	if epochs.TruncateTo(o.LogEnd); o.LogStart >= o.LogEnd &&
+		(f.state(id).all || rep.LogStart() >= o.LogStart) {
 		// An epoch of which nothing is left would part this log from its leader's again, and again.
-		epochs = stream.NewEpochs(nil)
+		epochs = stream.NewEpochs(f.state(id).epochs)
 	}
 	log := stream.NewLog(id, o.Dir, o.LogStart, o.LogEnd, o.LogEnd, o.Segments, epochs.Entries())
 	start := rep.Start

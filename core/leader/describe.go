@@ -121,7 +121,7 @@ func (l *Leader) OnOffsetForLeaderEpoch(r *contract.Request) {
 				epoch, end := rep.EpochEnd(asked)
 				// Where an epoch ended that was deleted is nobody's business, and no batch vouches
 				// for it: who stands there shall hear that the records are deleted, not cut.
-				out.LeaderEpoch, out.EndOffset = int32(epoch), int64(max(end, rep.Start))
+				out.LeaderEpoch, out.EndOffset = int32(epoch), int64(max(end, rep.LogStart()))
 			}
 			topic.Partitions = append(topic.Partitions, out)
 		}

@@ -11,6 +11,7 @@ import (
 	"odradek/core/partition"
 	"odradek/core/quota"
 	"odradek/core/record"
+	"odradek/core/remote"
 	"odradek/core/replica"
 	"odradek/core/stream"
 )
@@ -21,6 +22,7 @@ type Leader struct {
 	logdir    *logdir.Dirs
 	lifecycle *lifecycle.Lifecycle
 	replica   *replica.Logs
+	remote    *remote.Host
 
 	// What waits, by its number.
 	delayedProduces map[uint64]*delayedProduce
@@ -30,6 +32,7 @@ type Leader struct {
 	reads           map[contract.JobID]*pendingRead // for the disk
 	verifying       verifications                   // for coordinators of transactions
 	early           []earlyFetch                    // for the metadata
+	timeLookups     map[uint64]timeLookup           // for the object store
 
 	alterPartition altering
 	newLeaderUntil map[record.NodeID]contract.Instant // followers whose fetches wait briefly, until then
@@ -49,6 +52,9 @@ func New(env *env.Env, logdir *logdir.Dirs, lifecycle *lifecycle.Lifecycle, repl
 		delayedProduces: map[uint64]*delayedProduce{}, reads: map[contract.JobID]*pendingRead{},
 		alterPartition: newAltering(), throttled: quota.Replicas{Key: config.LeaderThrottledReplicas}}
 }
+
+// UseRemote gives the leader access to the object store.
+func (l *Leader) UseRemote(host *remote.Host) { l.remote = host }
 
 // TakeUnreadable returns the damage that reads have found since that was asked last.
 func (l *Leader) TakeUnreadable() []Damage {

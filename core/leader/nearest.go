@@ -64,7 +64,7 @@ func (l *Leader) followerCode(req *api.FetchRequest, rep *replica.Replica, p *ap
 		return errcode.FencedLeaderEpoch
 	case otherEpoch:
 		return errcode.UnknownLeaderEpoch
-	case p.Offset < rep.Start || p.Offset > rep.Ends.Log || rep.IsLost(p.Offset) ||
+	case p.Offset < max(rep.Start, rep.LogStart()) || p.Offset > rep.Ends.Log || rep.IsLost(p.Offset) ||
 		p.LastFetchedEpoch > rep.Epochs.Latest() || diverges(req, rep, p):
 		return errcode.NotLeaderOrFollower
 	}

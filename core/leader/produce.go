@@ -87,6 +87,9 @@ func (l *Leader) producePartition(pending *delayedProduce, p *api.ProducePartiti
 	if code == errcode.None {
 		l.configureEarly(rep)
 	}
+	if code == errcode.None && rep.Restoring {
+		code, result.Message = errcode.NotLeaderOrFollower, "the topic is being restored"
+	}
 	if code == errcode.None && p.Err != errcode.None {
 		code, result.Message, result.Errors = p.Err, p.Message, p.Errors
 	}
@@ -153,7 +156,7 @@ func (l *Leader) tryAppend(rep *replica.Replica, pending *delayedProduce, b *rec
 		l.refuseProduce(rep, v.Code, false, result)
 		return false
 	}
-	result.LogStart = rep.Start
+	result.LogStart = rep.LogStart()
 	if b.Attributes&record.AttrLogAppendTime != 0 {
 		result.LogAppendTime = appendTime
 	}
@@ -174,7 +177,7 @@ func (l *Leader) refuseProduce(rep *replica.Replica, code errcode.Code, noBatch 
 		errcode.MessageTooLarge, errcode.CorruptMessage, errcode.KafkaStorageError:
 	default:
 		if rep != nil && !noBatch {
-			result.LogStart = rep.Start
+			result.LogStart = rep.LogStart()
 		}
 	}
 }

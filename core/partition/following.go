@@ -51,6 +51,9 @@ func (p *Partition) Learn(hw record.Offset, facts *Facts) {
 	}
 }
 
+// KnowCommitted raises the high watermark to an offset that is known to be committed from another source.
+func (p *Partition) KnowCommitted(offset record.Offset) { p.hw = max(p.hw, min(offset, p.Ends.Log)) }
+
 // Parting returns where a follower must cut its log, when its leader says that the epoch of its last batch, or the largest below that, ends at end: there, or where
 // its own epochs up to that one end (KIP-279).
 func (p *Partition) Parting(epoch record.Epoch, end record.Offset) record.Offset {
@@ -79,7 +82,7 @@ func (p *Partition) NotCut() { p.cutting = false }
 
 // Reopened takes the log over as it is after a cut. What it begins with is kept as far as it is there still.
 func (p *Partition) Reopened(log stream.Log) {
-	log.Generation = p.Generation
+	log.Generation, log.Tier = p.Generation, p.Tier
 	log.Start = max(log.Start, min(p.Start, log.Ends.Log))
 	p.Log, p.cutting, p.unsynced = log, false, 0
 	p.hw = max(min(p.hw, log.Ends.Log), log.Start)

@@ -44,6 +44,7 @@ func (l *Logs) Roll(rep *Replica, base record.Offset) {
 		CatchesUp: l.catchesUp(rep)}
 	if len(rep.Segments()) > 1 {
 		op.State = rep.state()
+		l.storedChanged(rep)
 	}
 	l.Effects.Disk = append(l.Effects.Disk, op)
 }

@@ -21,6 +21,8 @@ func (l *Logs) Open(id stream.ID, t *image.Topic, o *contract.Opened, found bool
 	if id.Partition == 0 {
 		l.tellIgnored(t.Name, ignored)
 	}
+	var inStore stored
+	inStore.configureStored(l.NodeConfig(), t.Name, &cfg)
 	log := stream.NewLog(id, o.Dir, o.LogStart, o.LogEnd, o.Durable, o.Segments, o.Epochs)
 	committed, superseded := o.HighWatermark, found && l.superseded(id, o)
 	if superseded {
@@ -28,7 +30,7 @@ func (l *Logs) Open(id stream.ID, t *image.Topic, o *contract.Opened, found bool
 	}
 	rep := &Replica{Partition: partition.New(l.Self, t.Name, log, committed, settingsOf(t.Name, &cfg)),
 		settings: settings{cfg.Policy.MaxMessageBytes, l.Committed.Config(image.ResourceTopic, t.Name), l.NodeConfig()},
-		hangs:    record.NoOffset, Superseded: superseded}
+		hangs:    record.NoOffset, Superseded: superseded, stored: inStore}
 	rep.Cleaned = min(o.Cleaned, o.LogEnd)
 	if found {
 		rep.listed = checkpoint.All // as the last incarnation may have left them

@@ -38,7 +38,7 @@ func (l *Logs) DeleteOldSegmentsSlice(n int) {
 // segment at the log end takes its place first, with the state of all that was before: the file's
 // name is all that then says where the log stands.
 func (l *Logs) deleteOldSegments(rep *Replica) {
-	if rep.Failed() != errcode.None || rep.Cutting() {
+	if rep.Failed() != errcode.None || rep.Cutting() || rep.Held || rep.Restoring || rep.Leading() && rep.StartInTier {
 		return
 	}
 	start, rest, ok := rep.Expires(l.Now.Wall)

@@ -45,6 +45,7 @@ func (l *Logs) Configure(rep *Replica, facts *partition.Facts) (changed bool) {
 	rep.configs, rep.defaults = set, defaults
 	cfg, _ := config.StoredTopic(defaults, config.Entries(l.Committed, image.ResourceTopic, rep.Topic))
 	rep.MaxBatch = cfg.Policy.MaxMessageBytes
+	rep.configureStored(defaults, rep.Topic, &cfg)
 	settings := settingsOf(rep.Topic, &cfg)
 	if settings == rep.Settings {
 		return false

@@ -28,6 +28,7 @@ type batchCache struct {
 
 	job     contract.JobID // 0: none is running
 	jobFrom record.Offset
+	jobFile uint32 // of the read cache; 0: the job reads the local log
 }
 
 func search(list []stream.BatchInfo, offset record.Offset) (int, bool) {
@@ -36,14 +37,15 @@ func search(list []stream.BatchInfo, offset record.Offset) (int, bool) {
 }
 
 // cachedBatch describes the batch that holds an offset, if that needs no disk job.
-func (q *queue) cachedBatch(offset record.Offset) (stream.BatchInfo, bool) {
+func (h *Host) cachedBatch(q *queue, offset record.Offset) (stream.BatchInfo, bool) {
 	b, inRing := q.rep.Ring.BatchAt(offset)
+	inRing = inRing && offset >= q.rep.Start
 	if inRing && !q.group.config.ReadCommitted {
 		return b, true
 	}
 	for _, list := range [...][]stream.BatchInfo{q.batches.backlog, q.batches.redelivery} {
 		if i, ok := search(list, offset); ok && q.batches.generation == q.rep.Generation &&
-			(list[i].Size == 0 || q.rep.Names(list[i].Extent(q.id))) {
+			(list[i].Size == 0 || h.names(q, &list[i])) {
 			return list[i], true
 		}
 	}
@@ -60,7 +62,7 @@ func (h *Host) batchAt(q *queue, offset record.Offset) (stream.BatchInfo, bool) 
 	if c.generation != q.rep.Generation {
 		*c = batchCache{generation: q.rep.Generation}
 	}
-	b, ok := q.cachedBatch(offset)
+	b, ok := h.cachedBatch(q, offset)
 	switch {
 	case c.job != 0:
 	case !ok:
@@ -85,10 +87,15 @@ func (h *Host) list(q *queue, from record.Offset) {
 	if q.batches.isRedelivery(from) || q.group.sessions == 0 {
 		bytes = redeliveryBytes
 	}
-	q.batches.jobFrom = from
+	file, next, ok := h.cachedFile(q, from)
+	if !ok {
+		return
+	}
+	q.batches.jobFrom, q.batches.jobFile = from, file
 	q.batches.job = h.startJob(q, contract.Job{Kind: contract.JobListBatches,
 		Budget: int64(h.Config.Limits.Of(listedBatches)),
-		Locate: []contract.LocatePartition{{Stream: q.id, From: from, Limit: q.rep.Whole(from, q.end()),
+		Locate: []contract.LocatePartition{{Stream: q.id, From: from, Limit: q.rep.Whole(from, min(next, q.end())),
+			Cached:   file,
 			MaxBytes: int32(h.Config.Limits.Bytes(bytes)), Committed: q.group.config.ReadCommitted}}})
 }
 
@@ -97,7 +104,9 @@ func (h *Host) onListed(q *queue, found *contract.Located) *leader.Damage {
 	c.job = 0
 	h.retryParked(q)
 	switch {
-	case c.generation != q.rep.Generation || c.jobFrom < q.rep.Start:
+	case c.generation != q.rep.Generation || c.jobFile == 0 && c.jobFrom < q.rep.Start:
+	case c.jobFile != 0 && len(list) == 0:
+		h.remote.Discard(q.id, c.jobFile)
 	case found.Partitions[0].Err == errcode.CorruptMessage:
 		h.failParked(q, errcode.CorruptMessage)
 		return &leader.Damage{Rep: q.rep, At: c.jobFrom}

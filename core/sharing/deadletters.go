@@ -94,14 +94,17 @@ func (h *Host) advanceLetters(q *queue) (due int64) {
 	if g.lettering >= h.Config.Limits.Of(maxLettering) {
 		return h.now() + letterTurn
 	}
-	job := &contract.DeadLetters{Group: g.name, Topic: q.rep.Topic, LogStart: q.rep.Start,
+	job := &contract.DeadLetters{Group: g.name, Topic: q.rep.Topic, LogStart: q.rep.LogStart(),
 		Copy: g.config.DeadLetterCopy, MaxBytes: l.target.maxBytes, Timestamp: h.Now.Wall}
 	for _, r := range l.ranges {
 		job.Ranges = append(job.Ranges,
 			contract.DeadLetterRange{First: r.First, Next: r.Next, Count: r.Count, Message: r.Message()})
 	}
-	g.lettering++
-	l.active, l.job = true, h.startJob(q, contract.Job{Kind: contract.JobDeadLetters, DeadLetters: job})
+	letters := contract.Job{Kind: contract.JobDeadLetters, DeadLetters: job}
+	if h.lettersFromCache(q, &letters) {
+		g.lettering++
+		l.active, l.job = true, h.startJob(q, letters)
+	}
 	return share.Never
 }
 

@@ -146,15 +146,15 @@ func (h *Host) fetchFrom(q *queue, part *share.Part, member string, a *attempt) 
 // acquire locks records batch by batch, and collects the extents of those batches.
 func (h *Host) acquire(q *queue, t *share.Take, a *attempt, f *fetched) errcode.Code {
 	rules, end := &q.group.rules, q.end()
-	if start := q.records.Start(); start < q.rep.Start {
-		q.records.Skip(share.Range{First: start, Next: q.rep.Start}, share.Deleted)
+	if start := q.records.Start(); start < q.rep.LogStart() {
+		q.records.Skip(share.Range{First: start, Next: q.rep.LogStart()}, share.Deleted)
 	}
 	for {
 		from, ok := q.records.Next(t, rules)
 		if !ok || from >= end {
 			return errcode.None
 		}
-		if q.rep.IsLost(from) {
+		if q.rep.IsLost(from) || h.remoteError(q, from) != errcode.None {
 			return errcode.CorruptMessage
 		}
 		b, known := h.batchAt(q, from)

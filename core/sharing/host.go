@@ -12,6 +12,7 @@ import (
 	"odradek/core/fault"
 	"odradek/core/leader"
 	"odradek/core/lifecycle"
+	"odradek/core/remote"
 	"odradek/core/replica"
 	"odradek/core/share"
 	"odradek/core/stream"
@@ -24,12 +25,15 @@ type Host struct {
 	*env.Env
 	lifecycle *lifecycle.Lifecycle
 	replica   *replica.Logs
+	remote    *remote.Host
 
 	sessions share.Sessions
 	groups   map[string]*group
 	queues   []*queue // by ascending number
 	byStream map[stream.ID][]*queue
 	jobs     map[contract.JobID]*queue
+
+	downloading map[stream.ID]bool // share partitions wait for the object store
 
 	requests map[uint64]*request // without a response, by number
 	byConn   map[contract.ConnID]*request

@@ -83,7 +83,7 @@ func (h *Host) Inspect(from uint64, n int, out []PartitionState) (_ []PartitionS
 }
 
 // oldest returns the offset of the oldest unfinished record that still exists.
-func (q *queue) oldest() record.Offset { return max(q.records.Start(), q.rep.Start) }
+func (q *queue) oldest() record.Offset { return max(q.records.Start(), q.rep.LogStart()) }
 
 func (h *Host) stateOf(q *queue) PartitionState {
 	sum, start, l := q.records.Summary(), q.records.Start(), &q.letters
@@ -98,7 +98,7 @@ func (h *Host) stateOf(q *queue) PartitionState {
 		s.DeadLetterError = l.lostBecause
 	}
 	stamp := sum.OldestStamp
-	if b, ok := q.cachedBatch(q.oldest()); ok && b.Size > 0 {
+	if b, ok := h.cachedBatch(q, q.oldest()); ok && b.Size > 0 {
 		stamp = b.MaxTimestamp
 	}
 	if stamp > 0 && s.Lag > 0 {

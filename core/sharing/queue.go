@@ -113,7 +113,7 @@ func (h *Host) lookUp(r *request, id stream.ID) (*queue, *replica.Replica, errco
 		return nil, nil, errcode.TopicAuthorizationFailed
 	}
 	rep, code := h.replica.ReplicaFor(t.Name, id.Topic, id.Partition)
-	if code == errcode.None && !rep.Leading() {
+	if code == errcode.None && (!rep.Leading() || rep.Restoring) {
 		code = cmp.Or(rep.Failed(), errcode.NotLeaderOrFollower)
 	}
 	return nil, rep, code

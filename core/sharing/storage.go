@@ -34,10 +34,12 @@ type storage struct {
 	wantsRead  bool
 	confirmed  bool // the state was read after the group last had no session here
 
-	resolving bool // the stored start offset is -1, and share.auto.offset.reset is being applied
-	resetJob  contract.JobID
-	resetEnd  record.Offset // the result if that job finds no record
-	unstarted bool          // the resolved start offset is not stored yet
+	resolving  bool // the stored start offset is -1, and share.auto.offset.reset is being applied
+	resetJob   contract.JobID
+	resetEnd   record.Offset // the result if that job finds no record
+	resetFrom  record.Offset // the first local offset when that job began
+	searchedTo record.Offset // the object store has no such record below it
+	unstarted  bool          // the resolved start offset is not stored yet
 
 	calling bool // a read or write is waiting to be sent, or for its response
 	reading bool // it is a read
@@ -205,12 +207,13 @@ func (h *Host) resolveStart(q *queue) {
 	c, rep := &q.group.config, q.rep
 	switch {
 	case c.Reset == config.ResetEarliest:
-		q.startAt(rep.Start)
+		q.startAt(rep.LogStart())
 	case !rep.Ready(): // the high watermark may still be below that of the previous leader
-	case c.Reset == config.ResetLatest || rep.Start >= rep.ReadEnd():
-		q.startAt(max(rep.Start, rep.ReadEnd()))
+	case c.Reset == config.ResetLatest || rep.LogStart() >= rep.ReadEnd():
+		q.startAt(max(rep.LogStart(), rep.ReadEnd()))
+	case h.findRemoteReset(q, max(h.Now.Wall-record.UnixMillis(c.ResetMs), 0)):
 	default:
-		q.store.resetEnd = rep.ReadEnd()
+		q.store.resetFrom, q.store.resetEnd = rep.Start, rep.ReadEnd()
 		q.store.resetJob = h.startJob(q, contract.Job{Kind: contract.JobLocate, Locate: []contract.LocatePartition{{
 			Stream: q.id, From: rep.Start, Limit: rep.ReadEnd(), ByTime: true,
 			Timestamp: max(h.Now.Wall-record.UnixMillis(c.ResetMs), 0)}}})
@@ -221,6 +224,10 @@ func (h *Host) onResetLocated(q *queue, found *contract.LocatedPartition) {
 	switch q.store.resetJob = 0; {
 	case found.Err != errcode.None:
 		h.drop(q, errcode.KafkaStorageError)
+	case found.Offset != record.NoOffset && found.Offset < q.rep.Start && q.rep.LogStart() < q.rep.Start:
+		q.startAt(found.Offset)
+	case q.rep.Start != q.store.resetFrom && q.rep.LogStart() < q.rep.Start:
+		// Local retention has deleted records that the job should have searched, so both searches are repeated.
 	case found.Offset == record.NoOffset:
 		q.startAt(q.store.resetEnd)
 	default:

@@ -58,6 +58,6 @@ func (l *Log) DeleteBelow(start record.Offset) (gone bool) {
 		n++
 	}
 	l.segments = append(l.segments[:0], l.segments[n:]...)
-	l.Epochs.StartAt(start)
+	l.Epochs.StartAt(min(start, l.LogStart()))
 	return n > 0
 }

@@ -20,3 +20,6 @@ func (l *Log) LogStart() record.Offset {
 	}
 	return max(l.Start, min(l.Tier.Start, l.Log))
 }
+
+// Age returns the time since a segment's newest record, in milliseconds.
+func (s *Segment) Age(now record.UnixMillis) int64 { return int64(now - s.youngest()) }

@@ -1,0 +1,233 @@
+package backup
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/core/config"
+	"odradek/core/contract"
+	"odradek/core/env"
+	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/core/tier"
+	"odradek/core/tier/tiermsg"
+)
+
+const (
+	// cuttingMs is how long the coordinator waits for the cuts. Brokers that have paused give up earlier.
+	cuttingMs = 3 * pauseMs
+	// packingMs is how long it waits for the packs of brokers that are alive.
+	packingMs = 30 * 60 * 1000
+	// pollMs is the wait for a check of the store's owner.
+	pollMs = 50
+	// retryMs is the first delay after an abandoned point. It doubles up to the interval.
+	retryMs = 500
+)
+
+// coordinator is the state of the store coordinator.
+type coordinator struct {
+	leads    bool
+	wanted   int64 // an operator waits for a point of at least this number
+	begun    int64 // the point that it has asked for last
+	begunAt  int64
+	failures int // points in a row that were not stored
+	retryAt  int64
+
+	number  int64 // of the point in progress
+	phase   tier.Phase
+	phaseAt int64
+	ended   bool // it has sent Finish or Abandon
+
+	job       contract.JobID
+	writes    bool  // the job writes a point
+	jobPoint  int64 // tier.Backup.Number at the job's start
+	attempts  int
+	expiredAt int64 // 0: expiry is due
+}
+
+func (h *Host) wake(ms int64) { h.After(env.Key(env.TimerBackup, timerCoordinator), max(ms, 1)) }
+
+// coordinate does the store coordinator's next step.
+func (h *Host) coordinate(b *tier.Backup) {
+	c, cfg := &h.coordinator, &h.Config.Tier
+	if !cfg.Backup && b.Oldest == 0 && b.Phase == tier.Idle || h.remote.Coordinator() != h.Self {
+		*c = coordinator{job: c.job, writes: c.writes}
+		return
+	}
+	if !c.leads { // continue the predecessor's schedule
+		c.leads, c.begunAt = true, h.NowMs()-min(max(int64(h.Now.Wall-b.Newest.Time), 0), cfg.BackupIntervalMs)
+	}
+	if c.number != b.Number || c.phase != b.Phase {
+		h.phaseChanged(b)
+	}
+	switch {
+	case b.Phase == tier.Idle:
+		if !h.expirePoints(b) && cfg.Backup {
+			h.beginIfDue(b)
+		}
+	case c.ended:
+	case b.Phase == tier.Writing:
+		h.writePoint(b)
+	default:
+		h.watchBrokers(b)
+	}
+}
+
+func (h *Host) phaseChanged(b *tier.Backup) {
+	c := &h.coordinator
+	if b.Phase == tier.Idle && b.Number > 0 && (c.phase != tier.Idle || c.begun == b.Number) {
+		if b.Newest.Number == b.Number {
+			c.failures, c.retryAt, c.expiredAt, h.blocked = 0, 0, 0, ""
+		} else {
+			c.retryAt = h.NowMs() + min(int64(retryMs)<<min(c.failures, 20), h.Config.Tier.BackupIntervalMs)
+			if c.failures++; h.blocked == "" {
+				h.block("the latest point was abandoned: a leader has changed, or another broker could not take part")
+			}
+		}
+		if b.Newest.Number == b.Number && b.Newest.Partial {
+			h.block("the latest point is partial, because some partitions have no leader")
+		}
+	}
+	if !c.phase.Cutting() || !b.Phase.Cutting() || c.number != b.Number {
+		c.phaseAt = h.NowMs()
+	}
+	c.number, c.phase, c.ended, c.attempts = b.Number, b.Phase, false, 0
+}
+
+func (h *Host) beginIfDue(b *tier.Backup) {
+	c, interval := &h.coordinator, h.Config.Tier.BackupIntervalMs
+	at := c.begunAt + interval
+	if c.failures > 0 || c.wanted > b.Newest.Number {
+		at = c.retryAt
+	}
+	if c.begun > b.Number { // the controller has yet to commit it
+		at = c.begunAt + cuttingMs
+	}
+	if wait := at - h.NowMs(); wait > 0 {
+		h.wake(wait)
+		return
+	}
+	why := h.remote.Refusal()
+	if other := h.Committed.BrokerWithoutBackup(); other != nil {
+		why = fmt.Sprintf("broker %d does not have backup.enable", other.ID)
+	} else if h.Committed.TierStore().ID.IsZero() {
+		h.remote.SendStep(tiermsg.Step{}) // the first request enables the feature
+	} else if why = h.remote.Probe(); why == "" && h.remote.Owns(false) {
+		c.begun, c.begunAt, h.blocked = b.Number+1, h.NowMs(), ""
+		h.remote.SendStep(tiermsg.Step{Kind: tiermsg.Begin, Number: c.begun})
+		h.wake(cuttingMs)
+		return
+	}
+	if why == "" {
+		h.wake(pollMs)
+		return
+	}
+	h.block(why)
+	h.wake(min(interval, 2*retryMs))
+}
+
+// watchBrokers abandons a point whose brokers do not report.
+func (h *Host) watchBrokers(b *tier.Backup) {
+	limit := int64(cuttingMs)
+	if b.Phase == tier.Packing {
+		limit = packingMs
+	}
+	wait := h.coordinator.phaseAt + limit - h.NowMs()
+	for _, id := range b.Brokers {
+		broker, ok := h.Committed.Broker(id)
+		if !slices.Contains(b.Reported, id) && (wait <= 0 || !ok || broker.Fenced) {
+			h.giveUp(b, fmt.Sprintf("broker %d has not finished its part of the point", id))
+			return
+		}
+	}
+	h.wake(wait)
+}
+
+func (h *Host) giveUp(b *tier.Backup, why string) {
+	h.coordinator.ended = true
+	h.block(why)
+	h.remote.SendStep(tiermsg.Step{Kind: tiermsg.Abandon, Number: b.Number})
+}
+
+func (h *Host) writePoint(b *tier.Backup) {
+	c := &h.coordinator
+	switch wait := c.retryAt - h.NowMs(); {
+	case c.job != 0:
+	case h.closed == nil || h.closedPoint != b.Number || c.begun != b.Number:
+		h.giveUp(b, "the store coordinator has changed during the point")
+	case wait > 0:
+		h.wake(wait)
+	default:
+		c.attempts, c.writes, c.jobPoint = c.attempts+1, true, b.Number
+		c.job = h.remote.StartForeign(&contract.TierJob{Kind: contract.TierWritePoint, Backup: b, Image: h.closed,
+			Streams: h.expected(h.closed)})
+	}
+}
+
+// expected returns the partitions that a complete point has.
+func (h *Host) expected(img *image.Image) (ids []stream.ID) {
+	for t := range img.Topics() {
+		cfg, _ := config.StoredTopic(h.NodeConfig(), config.Entries(img, image.ResourceTopic, t.Name))
+		if !h.Config.Tier.BacksUp(t.Name) || cfg.Tiering.CopyDisabled || img.Restoring(t.ID) != nil {
+			continue
+		}
+		for i := range t.Partitions {
+			ids = append(ids, stream.ID{Topic: t.ID, Partition: int32(i)})
+		}
+	}
+	return ids
+}
+
+// expirePoints starts the deletion of old points if that is due. It reports whether the next point must wait.
+func (h *Host) expirePoints(b *tier.Backup) (busy bool) {
+	c, cfg := &h.coordinator, &h.Config.Tier
+	if c.job != 0 {
+		return true
+	}
+	if wait := c.expiredAt + cfg.BackupIntervalMs - h.NowMs(); c.expiredAt != 0 && (cfg.Backup || wait > 0) {
+		h.wake(wait)
+		return false
+	}
+	// The newest complete point stays while backup is enabled, and so does the newest point of all.
+	keep := b.Number + 1
+	if cfg.Backup {
+		if keep = b.Complete.Number; keep == 0 {
+			keep = b.Newest.Number
+		}
+	}
+	if b.Oldest == 0 || b.Oldest >= keep || h.Committed.Borrows() || h.remote.Failing() != "" {
+		c.expiredAt = h.NowMs() + 1
+		h.wake(cfg.BackupIntervalMs)
+		return false
+	}
+	if !h.remote.Owns(true) {
+		h.wake(pollMs)
+		return false
+	}
+	c.writes, c.jobPoint, c.expiredAt = false, b.Number, h.NowMs()+1
+	c.job = h.remote.StartForeign(&contract.TierJob{Kind: contract.TierExpirePoints, Backup: b, Point: keep,
+		Before: h.Now.Wall - record.UnixMillis(min(cfg.BackupRetentionMs, int64(h.Now.Wall)))})
+	return true
+}
+
+func (h *Host) onCoordinatorJob(done *contract.TierDone) {
+	c, b := &h.coordinator, h.Committed.Backup()
+	c.job = 0
+	switch ok := done.Failure == contract.TierOK; {
+	case !c.leads:
+	case !c.writes:
+		// A stale listing can hide points, and the newest one certainly exists while backup is enabled.
+		if ok && done.Point != b.Oldest && (done.Point != 0 || !h.Config.Tier.Backup) {
+			h.remote.SendOldest(done.Point, c.jobPoint)
+		}
+	case b.Number != c.jobPoint || b.Phase != tier.Writing:
+	case ok:
+		c.ended = true
+		h.remote.SendStep(tiermsg.Step{Kind: tiermsg.Finish, Number: b.Number, Partial: done.Stored.Partial})
+	case done.Failure == contract.TierUnavailable && c.attempts < packAttempts:
+		c.retryAt = h.NowMs() + h.Config.Tier.BackoffMs*int64(c.attempts)
+	default:
+		h.giveUp(b, "cannot write the point: "+done.Reason)
+	}
+}

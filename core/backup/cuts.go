@@ -1,0 +1,275 @@
+package backup
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/core/config"
+	"odradek/core/contract"
+	"odradek/core/env"
+	"odradek/core/record"
+	"odradek/core/replica"
+	"odradek/core/stream"
+	"odradek/core/tier"
+	"odradek/core/tier/tiermsg"
+)
+
+const (
+	// pauseMs is the longest time for which a point holds back the transaction coordinators.
+	pauseMs = 1000
+	// packAttempts is how often a broker tries to upload a pack.
+	packAttempts = 4
+	// packMs is how long a broker keeps its logs unchanged for a pack that it cannot begin to upload.
+	packMs = 60_000
+)
+
+// point is this broker's progress with one restore point.
+type point struct {
+	number int64
+	phase  tier.Phase // that it has begun
+	failed bool       // it has abandoned the point
+
+	paused   bool
+	pausedAt int64
+	uncut    []stream.ID // of the phase; the report leaves when there are none
+	cuts     []contract.Cut
+
+	pack      tier.Pack
+	packingAt int64
+	job       contract.JobID
+	attempts  int
+	retryAt   int64
+	packed    bool
+}
+
+// chain is the packs that hold a partition's batches above its tier end. It has only packs of stored points.
+type chain struct {
+	epoch  record.Epoch
+	pieces []piece // oldest first
+}
+
+type piece struct {
+	pack tier.Pack
+	end  record.Offset
+}
+
+// phaseOf returns the phase in which a topic's partitions are cut.
+func phaseOf(topic string) tier.Phase {
+	switch topic {
+	case config.Coordinators[config.TransactionCoordinator].Topic:
+		return tier.Transactions
+	case config.GroupsTopic:
+		return tier.Offsets
+	}
+	return tier.Data
+}
+
+// followPoint does this broker's part of the point that the image has.
+func (h *Host) followPoint(b *tier.Backup) {
+	p := &h.point
+	if p.number != 0 && (b.Number != p.number || b.Phase == tier.Idle) {
+		h.endPoint(b)
+	}
+	if p.paused && b.Phase.Cutting() && h.NowMs()-p.pausedAt >= pauseMs {
+		h.abandon("taking the cuts has lasted longer than one second: a broker or the controller is slow or down")
+	}
+	if b.Phase == tier.Idle || p.failed || !slices.Contains(b.Brokers, h.Self) ||
+		len(h.replica.LocalChanges) > 0 && b.Phase.Cutting() {
+		return
+	}
+	if p.number == 0 {
+		if p.number = b.Number; !h.beginPoint(b) {
+			return
+		}
+	}
+	switch {
+	case b.Phase.Cutting():
+		h.cut(b.Phase)
+	case b.Phase == tier.Packing:
+		h.resume()
+		h.uploadPack()
+	}
+}
+
+func (h *Host) beginPoint(b *tier.Backup) bool {
+	why := h.remote.Probe()
+	if !h.Config.Tier.Backup {
+		why = fmt.Sprintf("broker %d does not have backup.enable", h.Self)
+	}
+	for _, id := range h.replica.SortedReplicas() {
+		if rep := h.replica.Replicas[id]; why == "" && backsUp(rep) {
+			if why = h.remote.BehindWithUploads(rep); why != "" {
+				why = fmt.Sprintf("partition %s-%d is not ready: %s", rep.Topic, id.Partition, why)
+			}
+		}
+	}
+	switch {
+	case slices.Contains(b.Reported, h.Self) && b.Phase == tier.Packing || b.Phase == tier.Writing:
+		h.point.failed = true // an earlier process has done everything
+		return false
+	case b.Phase != tier.Transactions || slices.Contains(b.Reported, h.Self):
+		why = fmt.Sprintf("broker %d has restarted during the point", h.Self)
+	}
+	if why != "" {
+		h.abandon(why)
+		return false
+	}
+	h.blocked, h.point.paused, h.point.pausedAt = "", true, h.NowMs()
+	h.shards.PauseTransactions()
+	h.After(env.Key(env.TimerBackup, timerPause), pauseMs)
+	return true
+}
+
+func backsUp(rep *replica.Replica) bool { return rep.Leading() && rep.BackedUp && !rep.Restoring }
+
+// cut records the cuts of a phase, and reports the phase when it has all of them.
+func (h *Host) cut(phase tier.Phase) {
+	p := &h.point
+	first := p.phase != phase
+	if first {
+		p.phase, p.uncut = phase, slices.DeleteFunc(h.replica.SortedReplicas(), func(id stream.ID) bool {
+			rep := h.replica.Replicas[id]
+			return !backsUp(rep) || phaseOf(rep.Topic) != phase
+		})
+	}
+	if len(p.uncut) == 0 && !first {
+		return
+	}
+	for ; len(p.uncut) > 0; p.uncut = p.uncut[1:] {
+		rep := h.replica.Replicas[p.uncut[0]]
+		if rep == nil || !rep.Leading() {
+			h.abandon(fmt.Sprintf("broker %d has stopped leading a partition", h.Self))
+			return
+		}
+		// A new leader's high watermark may be below what its predecessor has acknowledged.
+		end := rep.ReadEnd()
+		if phase == tier.Transactions {
+			end = h.shards.PausedAt(rep)
+		}
+		if !rep.Ready() || rep.ReadEnd() < max(end, rep.HighWatermark()) {
+			return
+		}
+		rep.Held, p.cuts = true, append(p.cuts, h.cutOf(rep, end))
+	}
+	h.remote.SendStep(tiermsg.Step{Kind: tiermsg.Report, Number: p.number, Phase: phase})
+}
+
+func (h *Host) cutOf(rep *replica.Replica, end record.Offset) contract.Cut {
+	c := contract.Cut{Stream: rep.ID, Pointer: rep.Pointer, Epoch: rep.Assigned().LeaderEpoch,
+		LogStart: min(max(rep.LogStart(), rep.Pointer.LogStart), end), End: end, Since: h.point.number}
+	c.From = min(max(c.LogStart, rep.Pointer.End), end)
+	if earlier := h.piecesOf(&c); len(earlier) > 0 {
+		last := earlier[len(earlier)-1]
+		c.From, c.Previous, c.Since = last.end, last.pack, earlier[0].pack.Point
+	}
+	return c
+}
+
+// piecesOf returns the earlier packs that a cut needs.
+func (h *Host) piecesOf(c *contract.Cut) []piece {
+	x, stored := h.chains[c.Stream], max(c.LogStart, c.Pointer.End)
+	if x.epoch != c.Epoch {
+		return nil
+	}
+	for len(x.pieces) > 0 && x.pieces[0].end <= stored {
+		x.pieces = x.pieces[1:]
+	}
+	return x.pieces
+}
+
+func (h *Host) resume() {
+	if p := &h.point; p.paused {
+		p.paused, p.uncut = false, nil
+		h.LongestPauseMs = max(h.LongestPauseMs, h.NowMs()-p.pausedAt)
+		h.Timers.Cancel(env.Key(env.TimerBackup, timerPause))
+		h.shards.ResumeTransactions()
+	}
+}
+
+// release lets retention and compaction change the logs again.
+func (h *Host) release() {
+	for i := range h.point.cuts {
+		if rep := h.replica.Replicas[h.point.cuts[i].Stream]; rep != nil {
+			rep.Held = false
+		}
+	}
+}
+
+func (h *Host) abandon(why string) {
+	p := &h.point
+	p.failed, p.uncut = true, nil
+	h.resume()
+	h.release()
+	h.block(why)
+	h.remote.SendStep(tiermsg.Step{Kind: tiermsg.Abandon, Number: p.number})
+}
+
+// endPoint forgets a point. If it was stored, the next one continues its packs.
+func (h *Host) endPoint(b *tier.Backup) {
+	p := &h.point
+	h.resume()
+	h.release()
+	if p.packed && b.Newest.Number == p.number {
+		chains := make(map[stream.ID]chain, len(p.cuts))
+		for i := range p.cuts {
+			c := &p.cuts[i]
+			pieces := h.piecesOf(c)
+			if c.From < c.End {
+				pieces = append(pieces, piece{p.pack, c.End})
+			}
+			if len(pieces) > 0 {
+				chains[c.Stream] = chain{c.Epoch, pieces}
+			}
+		}
+		h.chains = chains
+	}
+	*p = point{}
+}
+
+func (h *Host) uploadPack() {
+	p := &h.point
+	if p.phase != tier.Packing {
+		p.phase, p.packingAt = tier.Packing, h.NowMs()
+	}
+	switch wait := p.retryAt - h.NowMs(); {
+	case p.packed || p.job != 0:
+	case wait > 0:
+		h.After(env.Key(env.TimerBackup, timerPack), wait)
+	case h.remote.Owns(false):
+		p.pack = tier.Pack{Point: p.number, Broker: h.Self, Random: h.Random.Uint64()}
+		p.attempts++
+		p.job = h.remote.StartForeign(&contract.TierJob{Kind: contract.TierPack, Pack: p.pack, Cuts: p.cuts})
+	case h.remote.Failing() != "" || h.NowMs()-p.packingAt >= packMs:
+		h.abandon("the broker cannot check the owner of the store: " + h.remote.Failing())
+	default:
+		h.After(env.Key(env.TimerBackup, timerPack), pollMs)
+	}
+}
+
+func (h *Host) onPacked(done *contract.TierDone) {
+	p := &h.point
+	p.job = 0
+	switch {
+	case p.failed:
+	case done.Failure == contract.TierOK && !h.cutsStand():
+		h.abandon(fmt.Sprintf("a log of broker %d has changed while it was being packed", h.Self))
+	case done.Failure == contract.TierOK:
+		p.packed = true
+		h.release()
+		h.remote.SendStep(tiermsg.Step{Kind: tiermsg.Report, Number: p.number, Phase: tier.Packing, Pack: p.pack})
+	case done.Failure == contract.TierUnavailable && p.attempts < packAttempts:
+		p.retryAt = h.NowMs() + h.Config.Tier.BackoffMs*int64(p.attempts)
+	default:
+		h.abandon("cannot upload the pack: " + done.Reason)
+	}
+}
+
+// cutsStand reports whether the logs still have the records that were cut. A replica that has become a follower may
+// have been truncated after an unclean election, or been removed and created again.
+func (h *Host) cutsStand() bool {
+	return !slices.ContainsFunc(h.point.cuts, func(c contract.Cut) bool {
+		rep := h.replica.Replicas[c.Stream]
+		return c.From < c.End && (rep == nil || !rep.Held || rep.Cutting() || rep.Ends.Log < c.End ||
+			rep.Epochs.At(c.End-1) > c.Epoch)
+	})
+}

@@ -1,0 +1,106 @@
+package remote
+
+import (
+	"slices"
+
+	"odradek/core/contract"
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+// deletions is the removal of the objects of deleted topics.
+type deletions struct {
+	changed bool
+	busy    bool
+	retry   backoff
+	// topics has the tombstones that this broker works on as the store coordinator.
+	topics map[record.UUID]*deletion
+	// late are deleted topics without a tombstone, of which one of this broker's jobs may have written objects.
+	late []record.UUID
+}
+
+// deletion is the progress of one tombstone. It stays until a second pass, one grace period after the first, finds
+// nothing: a former leader may still be uploading, and a listing may be stale.
+type deletion struct {
+	passed bool
+	nextAt int64
+}
+
+func (h *Host) graceMs() int64 { return 2 * h.Config.Tier.TimeoutMs }
+
+func (h *Host) tendDeletions() {
+	d := &h.deletions
+	if !d.changed || d.busy {
+		return
+	}
+	d.changed = false
+	topic, at, ok := h.nextDeletion()
+	if !ok {
+		return
+	}
+	if wait := max(at, d.retry.until) - h.NowMs(); wait > 0 {
+		h.after(timerDeletions, wait)
+	} else if d.busy = h.Owns(true); d.busy {
+		h.start(&contract.TierJob{Kind: contract.TierDropTopic, Stream: stream.ID{Topic: topic}}, &running{})
+	}
+}
+
+// nextDeletion returns the topic whose objects are to be deleted next, and when.
+func (h *Host) nextDeletion() (topic record.UUID, at int64, ok bool) {
+	d, b := &h.deletions, h.Committed.Backup()
+	if len(d.late) > 0 {
+		return d.late[0], 0, true
+	}
+	// A restored topic may borrow the objects of a deleted one.
+	if h.Coordinator() != h.Self || b.Number > 0 && h.Committed.Borrows() {
+		d.topics = nil
+		return topic, 0, false
+	}
+	current := map[record.UUID]*deletion{}
+	for t := range h.Committed.Tombstones() {
+		if !pointsAreLater(b, t.Point) {
+			continue
+		}
+		x := d.topics[t.Topic]
+		if x == nil {
+			x = &deletion{}
+		}
+		if current[t.Topic] = x; !ok || x.nextAt < at {
+			topic, at, ok = t.Topic, x.nextAt, true
+		}
+	}
+	d.topics = current
+	return topic, at, ok
+}
+
+func (h *Host) onDropped(r *running, done *contract.TierDone) {
+	d, topic := &h.deletions, r.stream.Topic
+	if d.busy, d.changed = false, true; done.Failure != contract.TierOK {
+		h.fail(&d.retry)
+		return
+	}
+	d.retry = backoff{}
+	d.late = slices.DeleteFunc(d.late, func(t record.UUID) bool { return t == topic })
+	if x := d.topics[topic]; x != nil {
+		if x.passed && done.Count == 0 {
+			h.change().Dropped = append(h.outbox.next.Dropped, topic)
+		}
+		x.passed, x.nextAt = true, h.NowMs()+h.graceMs()
+	}
+}
+
+// afterRemoval cleans up after a job that has outlasted both its topic and the topic's tombstone.
+func (h *Host) afterRemoval(r *running) {
+	d, topic := &h.deletions, r.stream.Topic
+	if _, exists := h.Committed.TopicByID(topic); exists || slices.Contains(d.late, topic) {
+		return
+	}
+	for t := range h.Committed.Tombstones() {
+		if t.Topic == topic {
+			return
+		}
+	}
+	if r.sequence > 0 {
+		d.late, d.changed = append(d.late, topic), true
+	}
+}

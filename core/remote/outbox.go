@@ -1,0 +1,153 @@
+package remote
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/env"
+	"odradek/core/errcode"
+	"odradek/core/record"
+	"odradek/core/tier"
+	"odradek/core/tier/tiermsg"
+)
+
+// maxProposals bounds the pointers of one request.
+const maxProposals = 1000
+
+// The delays before a request is sent again, in milliseconds.
+const (
+	resendMs    = 50
+	resendMaxMs = 2000
+)
+
+// outbox holds what the controller has yet to accept. One request is in flight at a time.
+//
+// A leader never gives up a pointer within its leader epoch, because an earlier request may still arrive. It sends the
+// same pointer until the image shows that sequence.
+type outbox struct {
+	parts []*part
+	next  tiermsg.AlterTierRequest // everything but pointers
+	dirty bool                     // next is not empty
+	sent  *tiermsg.AlterTierRequest
+	retry backoff
+	// refusal is why the controller has refused the latest request.
+	refusal string
+}
+
+func (h *Host) propose(p *part, next tier.Pointer) {
+	p.lead.proposal, p.lead.accepted = &next, false
+	markStartOwner(p)
+	h.outbox.parts = append(h.outbox.parts, p)
+}
+
+// change returns the request that is sent next, for the caller to modify.
+func (h *Host) change() *tiermsg.AlterTierRequest {
+	h.outbox.dirty = true
+	return &h.outbox.next
+}
+
+// SendStep sends a step of a restore point. It replaces a step that has not been sent yet.
+func (h *Host) SendStep(step tiermsg.Step) { h.change().Step = step }
+
+// SendOldest tells the controller which restore point is the oldest.
+func (h *Host) SendOldest(oldest, at int64) {
+	r := h.change()
+	r.SetOldest, r.Oldest, r.OldestAt = true, oldest, at
+}
+
+// Flush sends what other components have added after Work.
+func (h *Host) Flush() {
+	if h.active() {
+		h.tendOwner()
+		h.sendOutbox()
+	}
+}
+
+func (h *Host) sendOutbox() {
+	o := &h.outbox
+	if !o.dirty && len(o.parts) == 0 || o.sent != nil || h.NowMs() < o.retry.until {
+		return
+	}
+	req := o.next
+	req.BrokerID, req.BrokerEpoch = h.Self, h.lifecycle.Epoch
+	n := min(len(o.parts), h.Config.Limits.Of(maxProposals))
+	for _, p := range o.parts[:n] {
+		if p.lead.proposal != nil && !p.lead.accepted && !slices.ContainsFunc(req.Pointers,
+			func(x tiermsg.Proposal) bool { return x.Stream == p.rep.ID }) {
+			req.Pointers = append(req.Pointers,
+				tiermsg.Proposal{Stream: p.rep.ID, LeaderEpoch: p.epoch, Pointer: *p.lead.proposal})
+		}
+	}
+	if o.parts = o.parts[n:]; !o.dirty && len(req.Pointers) == 0 {
+		h.sendOutbox()
+		return
+	}
+	body := req // the call owns its body
+	o.sent, o.next, o.dirty = &req, tiermsg.AlterTierRequest{}, false
+	if req.BrokerEpoch == 0 || !h.lifecycle.AskController(&body, env.Continuation{Kind: env.CallAlterTier}) {
+		h.OnAltered(nil)
+	}
+}
+
+// OnAltered takes the controller's response, or nil if none came.
+func (h *Host) OnAltered(resp kmsg.Response) {
+	o := &h.outbox
+	sent := o.sent
+	o.sent = nil
+	r, _ := resp.(*tiermsg.AlterTierResponse)
+	ok := r != nil && r.ErrorCode == errcode.None && len(r.Results) == len(sent.Pointers)
+	if o.refusal = ""; r != nil && !ok {
+		o.refusal = "the controller has refused the change: " + r.ErrorCode.String() + " " + r.Message
+	}
+	again := !ok
+	for i := range sent.Pointers {
+		x := &sent.Pointers[i]
+		p := h.parts[x.Stream]
+		switch {
+		case p == nil || p.epoch != x.LeaderEpoch || p.lead.proposal == nil || *p.lead.proposal != x.Pointer:
+		case ok && r.Results[i] == errcode.None:
+			p.lead.accepted, p.problem = true, ""
+		default:
+			p.problem, o.parts, again = o.refusal, append(o.parts, p), true
+		}
+	}
+	if ok && sent.Verify {
+		h.onVerified(r.Tokens)
+	}
+	if !ok {
+		h.restoreUnsent(sent)
+	}
+	if !again {
+		o.retry = backoff{}
+		return
+	}
+	wait := min(int64(resendMs)<<min(o.retry.failures, 10), resendMaxMs)
+	o.retry = backoff{o.retry.failures + 1, h.NowMs() + wait}
+	h.after(timerOutbox, wait)
+}
+
+// restoreUnsent puts the changes of a failed request back, unless later ones have replaced them.
+func (h *Host) restoreUnsent(sent *tiermsg.AlterTierRequest) {
+	if !sent.Token.IsZero() && h.outbox.next.Token == (record.UUID{}) {
+		h.change().Token = sent.Token
+	}
+	if sent.Claimed {
+		h.change().Claimed = true
+	}
+	if sent.Verify {
+		h.change().Verify = true
+	}
+	if len(sent.Dropped) > 0 {
+		h.change().Dropped = slices.Concat(sent.Dropped, h.outbox.next.Dropped)
+	}
+	if sent.Step.Kind != tiermsg.NoStep && h.outbox.next.Step.Kind == tiermsg.NoStep {
+		h.SendStep(sent.Step)
+	}
+	if sent.SetOldest && !h.outbox.next.SetOldest {
+		h.SendOldest(sent.Oldest, sent.OldestAt)
+	}
+}
+
+// Refusal returns why the controller has refused this broker's latest change, or "".
+func (h *Host) Refusal() string { return h.outbox.refusal }

@@ -1,0 +1,130 @@
+package remote
+
+import (
+	"slices"
+	"strings"
+
+	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/core/replica"
+	"odradek/core/stream"
+	"odradek/core/tier"
+)
+
+// Follow gives a replica the pointer and the restore that the committed image has for it. It is called before the
+// replica takes a role.
+func (h *Host) Follow(rep *replica.Replica) {
+	if !h.Enabled() {
+		return
+	}
+	pointer := h.Committed.TierPointer(rep.ID.Topic, rep.ID.Partition)
+	rep.SetPointer(pointer, h.Committed.Restoring(rep.ID.Topic) != nil)
+	p := h.parts[rep.ID]
+	if p == nil && (pointer.InUse() || rep.Stored() || rep.Restoring) {
+		p = &part{rep: rep, number: timerPartitions + h.NewID(), epoch: record.NoEpoch}
+		h.parts[rep.ID], h.byNumber[p.number] = p, p
+	}
+	if p == nil {
+		return
+	}
+	if proposal := p.lead.proposal; proposal != nil && pointer.Sequence >= proposal.Sequence {
+		p.lead.proposal, p.lead.accepted = nil, false
+	}
+	if pointer.Damaged == 0 && !p.lead.audit && p.job == 0 && p.lead.proposal == nil {
+		p.lead.missing = nil
+	}
+	markStartOwner(p)
+	h.queue(p)
+}
+
+// Assigned is called when a replica has taken its role.
+func (h *Host) Assigned(rep *replica.Replica) {
+	p := h.parts[rep.ID]
+	if p == nil {
+		return
+	}
+	epoch := record.NoEpoch
+	if rep.Leading() {
+		epoch = rep.Assigned().LeaderEpoch
+	}
+	if epoch != p.epoch {
+		p.epoch, p.retry, p.problem = epoch, backoff{}, ""
+		p.lead = leadership{expires: true, suspect: record.NoOffset,
+			auditAt: h.NowMs() + auditMs/24 + int64(h.Random.N(auditMs-auditMs/24))}
+		p.lead.diverged = rep.Leading() && !rep.Pointer.Tiered && !rep.HasTierEnd()
+		markStartOwner(p)
+	}
+	if rep.Leading() && h.replica.FollowTierStart(rep) {
+		h.results.Started = append(h.results.Started, rep.ID)
+	}
+}
+
+// PointerChanged is called when a partition's pointer was committed. It returns false if the replica must be assigned
+// again instead: it may have to restart at the tier end, or it is not in its role yet.
+func (h *Host) PointerChanged(id stream.ID) bool {
+	rep := h.replica.Replicas[id]
+	if rep == nil || !h.Enabled() {
+		return true
+	}
+	was := rep.LogStart()
+	h.Follow(rep)
+	if c := h.replica.CommittedPartition(rep); c == nil || c.LeaderEpoch != rep.Assigned().LeaderEpoch ||
+		rep.Cutting() || rep.Pointer.Tiered && !rep.HasTierEnd() {
+		return false
+	}
+	if h.Assigned(rep); rep.Leading() && rep.LogStart() != was {
+		h.replica.StartMoved(rep)
+		h.results.Started = append(h.results.Started, id)
+	}
+	h.results.Readable = append(h.results.Readable, id) // a read may have waited for a repair
+	return true
+}
+
+// markStartOwner decides whether only a pointer may move the log start. A proposal counts too: if it makes a backup
+// readable, it would bring back the records that were deleted locally in the meantime.
+func markStartOwner(p *part) {
+	next := p.lead.proposal
+	p.rep.StartInTier = p.rep.Pointer.Tiered || next != nil && next.Tiered && !next.Empty()
+}
+
+// DeleteBelow starts to move the log start of a partition for which StartInTier is set.
+func (h *Host) DeleteBelow(rep *replica.Replica, start record.Offset) {
+	if p := h.parts[rep.ID]; p != nil && start > p.lead.wantStart {
+		p.lead.wantStart = start
+		h.queue(p)
+	}
+}
+
+// startingAt returns a pointer with a higher log start. If that leaves nothing in the store, it keeps the epoch before
+// the start, by which a later leader sees whether its log agrees.
+func startingAt(rep *replica.Replica, pointer tier.Pointer, start record.Offset) tier.Pointer {
+	moved := pointer.StartingAt(start)
+	if moved.End != pointer.End {
+		moved.LastEpoch = rep.Epochs.At(moved.End - 1)
+	}
+	return moved
+}
+
+// localStart returns the first local offset that no DeleteRecords is about to remove.
+func (h *Host) localStart(rep *replica.Replica) record.Offset {
+	return max(rep.Start, min(h.replica.LogStartCheckpoints[rep.ID], rep.Ends.Log))
+}
+
+// current returns the committed pointer with the log start that the next manifest should have.
+func (h *Host) current(rep *replica.Replica) tier.Pointer {
+	if rep.Pointer.Tiered && !rep.Pointer.Empty() {
+		return rep.Pointer
+	}
+	return startingAt(rep, rep.Pointer, h.localStart(rep))
+}
+
+// wantsTier reports whether a topic's records are to be read from the store. It looks at the stored property as well,
+// because a broker that ignores it for its own configuration must not discard the topic's history.
+func (h *Host) wantsTier(rep *replica.Replica) bool {
+	if rep.Tiering.On || !rep.Pointer.Tiered {
+		return rep.Tiering.On
+	}
+	return slices.ContainsFunc(h.Committed.Config(image.ResourceTopic, rep.Topic), func(e image.ConfigEntry) bool {
+		return e.Name == "remote.storage.enable" && strings.EqualFold(strings.TrimSpace(e.Value), "true")
+	})
+}

@@ -1,0 +1,115 @@
+package remote
+
+import (
+	"odradek/core/contract"
+	"odradek/core/env"
+	"odradek/core/errcode"
+	"odradek/core/record"
+	"odradek/core/replica"
+	"odradek/core/stream"
+)
+
+// Restart says that a replica is to discard its log, and to begin again at Base with State.
+type Restart struct {
+	Stream stream.ID
+	Base   record.Offset
+	State  *contract.LogState // nil if the store has nothing below Base
+}
+
+// restarting is the state of a replica that waits for its leader epochs and producers from the store.
+type restarting struct {
+	wanted bool
+	// moved is the leader's first local offset, after it has responded with OFFSET_MOVED_TO_TIERED_STORAGE.
+	moved record.Offset
+	// copies is set while an empty replica copies the leader's whole log, because the store is down and the partition
+	// has too few in-sync replicas.
+	copies bool
+}
+
+// MustRestart reports whether a replica must restart from the store before it takes its role, and begins with that.
+//
+// A leader must if its log does not reach the tier end or disagrees with it, after an unclean election or a power loss.
+// A follower must if it is empty, or if the leader no longer has its next offset.
+func (h *Host) MustRestart(rep *replica.Replica, leader record.NodeID) bool {
+	p := h.parts[rep.ID]
+	if p == nil {
+		return false
+	}
+	r, pointer := &p.restart, &rep.Pointer
+	behind := pointer.Tiered && rep.Ends.Log < pointer.End
+	if !behind {
+		*r = restarting{}
+	}
+	switch {
+	case !pointer.Tiered || leader == record.NoNode || rep.Failed() != errcode.None:
+		r.wanted = false
+	case leader == h.Self:
+		r.wanted, r.moved = !rep.HasTierEnd(), 0
+	case !behind || pointer.Empty():
+		r.wanted = false
+	default:
+		r.wanted = rep.Ends.Log < r.moved && r.moved <= pointer.End ||
+			rep.Start == rep.Ends.Log && h.Config.Tier.FollowFromTierEnd && !r.copies
+	}
+	if r.wanted {
+		h.queue(p)
+	}
+	return r.wanted
+}
+
+// Moved takes OFFSET_MOVED_TO_TIERED_STORAGE. localStart is the leader's first local offset.
+func (h *Host) Moved(rep *replica.Replica, localStart record.Offset) {
+	if p := h.parts[rep.ID]; p != nil {
+		p.restart.moved = min(max(localStart, rep.Ends.Log+1), rep.Pointer.End)
+		h.replica.QueueChanges(rep.ID)
+	}
+}
+
+func (h *Host) loadRestart(p *part) {
+	pointer := p.rep.Pointer
+	if pointer.Empty() {
+		h.restartAt(p, pointer.End, nil)
+		return
+	}
+	if p.job != 0 || !h.retryDue(p) {
+		return
+	}
+	end := pointer.End
+	if moved := p.restart.moved; !h.Config.Tier.FollowFromTierEnd && moved > pointer.LogStart && p.retry.failures == 0 {
+		end = moved
+	}
+	h.startFor(p, &contract.TierJob{Kind: contract.TierLoadState, Pointer: pointer, Offset: end - 1})
+}
+
+func (h *Host) onRestartLoaded(p *part, done *contract.TierDone) {
+	rep := p.rep
+	switch {
+	case !p.restart.wanted || rep.Cutting() || rep.Failed() != errcode.None:
+	case done.Failure == contract.TierOK:
+		p.retry, p.problem = backoff{}, ""
+		h.restartAt(p, done.Offset, done.State)
+	case done.Failure == contract.TierMissing && rep.Pointer.Damaged > 0 && len(done.Lost) > 0 &&
+		done.Lost[0].To >= rep.Pointer.End:
+		// The last object is lost for good. The replica starts without producers, as after DeleteRecords.
+		h.restartAt(p, rep.Pointer.End, &contract.LogState{
+			Epochs: []stream.EpochStart{{Epoch: max(rep.Pointer.LastEpoch, 0), Start: rep.Pointer.End - 1}}})
+	default:
+		h.fail(&p.retry)
+		p.problem = "the replica waits for the object store: " + done.Reason
+		if a := rep.Assigned(); len(a.ISR) < rep.MinISR() && !p.restart.copies {
+			p.restart.copies = true
+			h.replica.QueueChanges(rep.ID)
+		}
+	}
+}
+
+func (h *Host) restartAt(p *part, base record.Offset, state *contract.LogState) {
+	rep := p.rep
+	p.restart = restarting{}
+	h.results.Restarts = append(h.results.Restarts, Restart{rep.ID, base, state})
+	if rep.Start < rep.Ends.Log {
+		h.Note(contract.NoteReplicaRestarted, env.Text("topic", rep.Topic), env.Number("partition", rep.ID.Partition),
+			env.Number("logEnd", rep.Ends.Log), env.Number("offset", base), env.Text("meaning",
+				"the local log did not continue the records in the object store, so the replica starts after them"))
+	}
+}

@@ -1,0 +1,85 @@
+package remote
+
+import (
+	"fmt"
+
+	"odradek/core/contract"
+	"odradek/core/record"
+	"odradek/core/replica"
+	"odradek/core/tier"
+)
+
+// restorePlan returns what a partition restores, or nil.
+func (h *Host) restorePlan(rep *replica.Replica) (*tier.Restore, *tier.RestoredPartition) {
+	r := h.Committed.Restoring(rep.ID.Topic)
+	if r == nil || int(rep.ID.Partition) >= len(r.Partitions) {
+		return nil, nil
+	}
+	return r, &r.Partitions[rep.ID.Partition]
+}
+
+// restore does a leader's next step. It first commits a pointer to the borrowed objects, if there are any, after which
+// all replicas restart at the tier end. It then appends the rest, one piece ahead of the high watermark.
+func (h *Host) restore(p *part) {
+	rep := p.rep
+	r, plan := h.restorePlan(rep)
+	if plan == nil || p.job != 0 || p.lead.proposal != nil || !h.retryDue(p) {
+		return
+	}
+	switch {
+	case plan.Start > plan.LogStart && rep.Pointer.Sequence == 0:
+		h.startFor(p, &contract.TierJob{Kind: contract.TierAdopt, Restore: r})
+	case rep.Ends.Log < plan.End && rep.HighWatermark() < p.lead.restored:
+		rep.AwaitStable(p.lead.restored)
+	case rep.Ends.Log < plan.End && plan.Start == plan.End:
+		h.appendGap(rep, plan.End)
+		h.queue(p)
+	case rep.Ends.Log < plan.End:
+		h.startFor(p, &contract.TierJob{Kind: contract.TierRestore, Restore: r, Offset: max(rep.Ends.Log, plan.Start)})
+	case rep.HighWatermark() < plan.End:
+		rep.AwaitStable(plan.End)
+	case rep.LogStart() < plan.LogStart:
+		h.replica.MoveStart(rep, plan.LogStart)
+		h.results.Started = append(h.results.Started, rep.ID)
+	}
+}
+
+// restored reports whether all of a partition's offsets are committed.
+func (h *Host) restored(rep *replica.Replica) bool {
+	_, plan := h.restorePlan(rep)
+	return plan != nil && rep.HighWatermark() >= plan.End && rep.LogStart() >= plan.LogStart
+}
+
+// appendGap fills the log up to an offset with batches that have no records.
+func (h *Host) appendGap(rep *replica.Replica, next record.Offset) {
+	for rep.Ends.Log < next {
+		gap := record.Gap(rep.Ends.Log, next, rep.Assigned().LeaderEpoch)
+		h.replica.AppendTo(rep, &gap)
+	}
+}
+
+func (h *Host) appendRestored(p *part, r *running, done *contract.TierDone) {
+	rep := p.rep
+	_, plan := h.restorePlan(rep)
+	if plan == nil || r.offset != max(rep.Ends.Log, plan.Start) {
+		return
+	}
+	if !h.logdir.Fits(&h.logdir.Dirs[rep.Dir], int32(min(len(done.Batches), 1<<31-1))) {
+		h.fail(&p.retry)
+		p.problem = "the log directory is nearly full: delete topics or add space"
+		return
+	}
+	p.lead.restored = rep.Ends.Log
+	for it := record.Batches(done.Batches); it.Next(); {
+		b := it.Batch
+		if b.BaseOffset < rep.Ends.Log || b.BaseOffset > max(rep.Ends.Log, plan.Start) || b.NextOffset() > plan.End {
+			break
+		}
+		h.appendGap(rep, b.BaseOffset) // only below the log start
+		h.replica.AppendTo(rep, &b)
+	}
+	if rep.Ends.Log == p.lead.restored {
+		h.fail(&p.retry)
+		p.problem = fmt.Sprintf("the restore point has no batch that begins at offset %d", r.offset)
+	}
+}

@@ -1,0 +1,145 @@
+package remote
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"odradek/core/contract"
+	"odradek/core/record"
+	"odradek/core/replica"
+	"odradek/core/tier/tiermsg"
+)
+
+// Counters are a topic's jobs since the broker started. A request is one segment, chunk or job.
+type Counters struct {
+	CopyBytes, CopyRequests, CopyErrors    int64
+	FetchBytes, FetchRequests, FetchErrors int64
+	DeleteRequests, DeleteErrors           int64
+	BuildStateRequests, BuildStateErrors   int64 // of replicas that restart at the tier end
+}
+
+// TopicStats are the figures of one topic on this broker. The gauges cover the partitions that it leads.
+type TopicStats struct {
+	Topic string
+	Counters
+	CopyLagBytes, CopyLagSegments int64
+	StoredBytes, BorrowedBytes    int64
+	DamagedOffsets                int64
+}
+
+func (h *Host) count(r *running, done *contract.TierDone) {
+	if r.part == nil {
+		return
+	}
+	c := h.counters[r.stream.Topic]
+	if c == nil {
+		c = &Counters{}
+		h.counters[r.stream.Topic] = c
+	}
+	var failed int64
+	if done.Failure != contract.TierOK {
+		failed = 1
+	}
+	switch r.kind {
+	case contract.TierUpload:
+		c.CopyBytes, c.CopyRequests, c.CopyErrors = c.CopyBytes+done.Bytes, c.CopyRequests+r.ranges, c.CopyErrors+failed
+	case contract.TierRead:
+		c.FetchBytes += done.Chunk.Bytes
+		c.FetchRequests, c.FetchErrors = c.FetchRequests+1, c.FetchErrors+failed
+	case contract.TierPurge:
+		c.DeleteRequests, c.DeleteErrors = c.DeleteRequests+1, c.DeleteErrors+failed
+	case contract.TierLoadState:
+		c.BuildStateRequests, c.BuildStateErrors = c.BuildStateRequests+1, c.BuildStateErrors+failed
+	}
+}
+
+// Topics returns the figures of the topics that use the store, by name.
+func (h *Host) Topics() (list []TopicStats) {
+	var last record.UUID
+	for _, id := range replica.SortedIDs(h.parts) {
+		rep := h.parts[id].rep
+		if len(list) == 0 || id.Topic != last {
+			list, last = append(list, TopicStats{Topic: rep.Topic}), id.Topic
+			if c := h.counters[id.Topic]; c != nil {
+				list[len(list)-1].Counters = *c
+			}
+		}
+		if t := &list[len(list)-1]; rep.Leading() {
+			if closed, _, segments := unstored(rep); uploads(rep) {
+				t.CopyLagBytes, t.CopyLagSegments = t.CopyLagBytes+closed, t.CopyLagSegments+int64(segments)
+			}
+			t.StoredBytes, t.BorrowedBytes = t.StoredBytes+rep.Pointer.Bytes, t.BorrowedBytes+rep.Pointer.Borrowed
+			t.DamagedOffsets += rep.Pointer.Damaged
+		}
+	}
+	slices.SortStableFunc(list, func(a, b TopicStats) int { return strings.Compare(a.Topic, b.Topic) })
+	return list
+}
+
+// CacheBytes returns the size of the read cache.
+func (h *Host) CacheBytes() int64 { return h.reads.cache.Bytes() }
+
+// Manage does the action of a request, apart from CreatePoint, and fills in the status.
+func (h *Host) Manage(req *tiermsg.ManageTierRequest, resp *tiermsg.ManageTierResponse) {
+	if req.Action == tiermsg.Claim {
+		h.Claim()
+	}
+	named := map[string]bool{}
+	for _, topic := range req.Topics {
+		named[topic] = true
+	}
+	for _, id := range replica.SortedIDs(h.parts) {
+		p := h.parts[id]
+		rep := p.rep
+		if !req.AllTopics && !named[rep.Topic] || !rep.Stored() && !rep.Pointer.InUse() && !rep.Restoring {
+			continue
+		}
+		if req.Action == tiermsg.Verify && rep.Leading() && !rep.Restoring {
+			p.lead.audit, p.retry = true, backoff{}
+			h.queue(p)
+		}
+		if rep.Leading() {
+			resp.Partitions = append(resp.Partitions, h.statusOf(p))
+		}
+	}
+	slices.SortFunc(resp.Partitions, func(a, b tiermsg.PartitionStatus) int {
+		return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+	})
+	resp.URL, resp.Store, resp.Coordinator = h.Config.Tier.URL, h.Committed.TierStore().ID, h.Coordinator()
+	resp.StoreError, resp.Conflict, resp.Claiming = h.Failing(), h.owner.conflict, h.owner.claiming
+	if h.gate.failure != "" {
+		resp.FailingMs = h.NowMs() - h.gate.failingSince
+	}
+}
+
+func (h *Host) statusOf(p *part) tiermsg.PartitionStatus {
+	rep, pointer := p.rep, &p.rep.Pointer
+	s := tiermsg.PartitionStatus{Topic: rep.Topic, Partition: rep.ID.Partition, Tiered: pointer.Tiered || rep.Tiering.On,
+		LogStart: rep.LogStart(), LocalStart: rep.Start, TierEnd: pointer.End, LogEnd: rep.Ends.Log,
+		LocalBytes: rep.Bytes(), StoredBytes: pointer.Bytes, BorrowedBytes: pointer.Borrowed, CopyBytes: rep.Bytes(),
+		Auditing:       p.lead.audit || p.lead.proposal != nil && p.lead.proposal.Damaged != pointer.Damaged,
+		DamagedOffsets: pointer.Damaged, Error: p.problem, Restoring: rep.Restoring, Restored: h.restored(rep)}
+	closed, all, _ := unstored(rep)
+	if uploads(rep) {
+		s.PendingBytes = closed
+	}
+	if pointer.Tiered && h.Config.Tier.FollowFromTierEnd {
+		s.CopyBytes = all
+	}
+	if s.Error == "" && p.waiting {
+		s.Error = h.Failing()
+	}
+	for _, r := range p.lead.missing {
+		if r.To > rep.Pointer.LogStart {
+			s.Missing = append(s.Missing, tiermsg.Range{From: max(r.From, pointer.LogStart), To: r.To})
+		}
+	}
+	return s
+}
+
+// Busy reports whether a job is running, or the controller has yet to accept a change.
+func (h *Host) Busy() bool {
+	o := &h.outbox
+	return len(h.jobs) > 0 || o.dirty || o.sent != nil || len(o.parts) > 0
+}

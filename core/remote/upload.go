@@ -1,0 +1,142 @@
+package remote
+
+import (
+	"odradek/core/contract"
+	"odradek/core/record"
+	"odradek/core/replica"
+	"odradek/core/stream"
+)
+
+// segmentsPerUpload bounds the objects of one job. More would save manifests, and fewer lose less at a failure.
+const segmentsPerUpload = 8
+
+// rollIfDue closes the active segment of an idle partition, so that it can be uploaded.
+func (h *Host) rollIfDue(p *part) {
+	rep, lead := p.rep, &p.lead
+	segments := rep.Segments()
+	if !uploads(rep) || len(segments) == 0 || segments[len(segments)-1].Size == 0 {
+		return
+	}
+	if base := segments[len(segments)-1].Base; lead.activeSince == 0 || base != lead.activeBase {
+		lead.activeBase, lead.activeSince = base, h.NowMs()+1
+	}
+	old := h.NowMs()-lead.activeSince >= h.Config.Tier.SegmentMs
+	if old || rep.Tiering.On && rep.Expired(rep.LocalRetention(), h.Now.Wall, rep.Ends.Log) == rep.Ends.Log {
+		rep.Rest(h.Now.Wall, rep.Roll.Index)
+		h.replica.Roll(rep, rep.Ends.Log)
+	}
+}
+
+func uploads(rep *replica.Replica) bool { return rep.Stored() && !rep.Tiering.CopyDisabled }
+
+// uploadJob returns the upload of the next closed segments. Each ends at or below the last stable offset, so the
+// outcome of all its transactions is known.
+func (h *Host) uploadJob(p *part) *contract.TierJob {
+	rep := p.rep
+	if !uploads(rep) || p.lead.diverged || rep.Compacting() {
+		return nil
+	}
+	job := &contract.TierJob{Kind: contract.TierUpload, Pointer: h.current(rep), Epochs: rep.Epochs.Entries(),
+		Now: h.Now.Wall}
+	if start := h.localStart(rep); replaces(rep) {
+		// The objects must reach the old tier end: other replicas have removed tombstones up to there.
+		ranges := h.closedRanges(rep, start, len(rep.Segments()))
+		if len(ranges) > 0 && ranges[len(ranges)-1].To >= job.Pointer.End {
+			job.All, job.Ranges = true, ranges
+			return job
+		}
+	}
+	job.Ranges = h.closedRanges(rep, max(job.Pointer.End, rep.Start), h.Config.Limits.Of(segmentsPerUpload))
+	if len(job.Ranges) == 0 {
+		return nil
+	}
+	return job
+}
+
+// replaces reports whether a backup should be uploaded again: compaction has made the log much smaller, or some of
+// its objects are lost.
+func replaces(rep *replica.Replica) bool {
+	pointer := &rep.Pointer
+	return !pointer.Tiered && (pointer.Damaged > 0 || rep.Compaction.On && pointer.Bytes > 2*rep.Bytes())
+}
+
+// closedRanges returns up to n closed segments from an offset on that may be uploaded now.
+func (h *Host) closedRanges(rep *replica.Replica, from record.Offset, n int) (ranges []contract.OffsetRange) {
+	segments, after := rep.Segments(), rep.Bytes()
+	for i := 0; i+1 < len(segments) && len(ranges) < n; i++ {
+		s, end := &segments[i], segments[i+1].Base
+		if after -= int64(s.Size); end <= from {
+			continue
+		}
+		if end > rep.LastStable() {
+			rep.AwaitStable(end)
+			break
+		}
+		if rep.Tiering.On && !rep.BackedUp && !rep.Tiering.MayCopy(s.Age(h.Now.Wall), after) {
+			break
+		}
+		if rep.LostWithin(from, end) {
+			if len(ranges) == 0 && !repairable(rep) {
+				if intact := firstIntact(rep, from, end); intact.From < intact.To {
+					return []contract.OffsetRange{intact}
+				}
+				from = end
+				continue
+			}
+			break
+		}
+		ranges, from = append(ranges, contract.OffsetRange{From: from, To: end}), end
+	}
+	return ranges
+}
+
+// repairable reports whether another replica may still supply what a leader has lost.
+func repairable(rep *replica.Replica) bool { return len(rep.Assigned().Replicas) > 1 }
+
+// firstIntact returns the first intact offsets of a segment. The manifest records those before them as damaged, so a
+// corrupt batch in the only replica does not stop the partition's uploads for good.
+func firstIntact(rep *replica.Replica, from, end record.Offset) contract.OffsetRange {
+	for _, lost := range rep.Lost {
+		if lost.From <= from && from < lost.To {
+			from = lost.To
+		}
+	}
+	return contract.OffsetRange{From: from, To: rep.Whole(from, end)}
+}
+
+// unstored returns the size of the segments that have offsets from the tier end on: of the closed ones, and of all.
+func unstored(rep *replica.Replica) (closed, all int64, count int) {
+	segments := rep.Segments()
+	for i := len(segments) - 1; i >= 0; i-- {
+		if segmentEnd(segments, i, rep.Ends.Log) <= rep.Pointer.End {
+			break
+		}
+		if all += int64(segments[i].Size); i+1 < len(segments) {
+			closed, count = closed+int64(segments[i].Size), count+1
+		}
+	}
+	return closed, all, count
+}
+
+func segmentEnd(segments []stream.Segment, i int, logEnd record.Offset) record.Offset {
+	if i+1 < len(segments) {
+		return segments[i+1].Base
+	}
+	return logEnd
+}
+
+// BehindWithUploads returns why a restore point cannot include a partition yet, or "".
+func (h *Host) BehindWithUploads(rep *replica.Replica) string {
+	p := h.parts[rep.ID]
+	if p == nil {
+		return ""
+	}
+	if p.lead.diverged || !rep.Pointer.Tiered && !rep.HasTierEnd() {
+		return "its backup has records that the leader lacks, and is being replaced"
+	}
+	if closed, _, _ := unstored(rep); closed > segmentsPerUpload*int64(h.Config.Tier.SegmentBytes) &&
+		len(h.closedRanges(rep, max(rep.Pointer.End, rep.Start), 1)) > 0 {
+		return "its closed segments are still being uploaded"
+	}
+	return ""
+}

@@ -1,0 +1,175 @@
+package replica
+
+import (
+	"odradek/core/config"
+	"odradek/core/contract"
+	"odradek/core/env"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/core/tier"
+)
+
+// stored is a replica's relation to the object store. core/remote and core/backup maintain it.
+type stored struct {
+	Tiering  config.Tiering
+	BackedUp bool
+	Pointer  tier.Pointer // as committed
+
+	StartInTier bool // only a pointer moves the log start offset
+	Restoring   bool // the partition serves no clients yet
+	Uploading   bool // a job is reading closed segments, so no compaction starts
+	Held        bool // a restore point needs the local log as it is: no compaction starts and no segment expires
+
+	awaited record.Offset // see AwaitStable; 0: nothing
+}
+
+// Stored reports whether the configuration asks for the partition to be in the object store.
+func (s *stored) Stored() bool { return s.Tiering.On || s.BackedUp }
+
+// LocalRetention returns local.retention.ms and local.retention.bytes.
+func (s *stored) LocalRetention() stream.Retention {
+	return stream.Retention{Ms: s.Tiering.LocalMs, Bytes: s.Tiering.LocalBytes}
+}
+
+// configureStored takes over a topic's configuration, and limits the size of segments that will be uploaded.
+func (s *stored) configureStored(node *config.Node, topic string, cfg *config.Topic) {
+	s.Tiering, s.BackedUp = cfg.Tiering, node.Tier.BacksUp(topic) && !cfg.Tiering.CopyDisabled
+	if s.Stored() {
+		cfg.SegmentBytes = min(cfg.SegmentBytes, node.Tier.SegmentBytes)
+	}
+}
+
+// SetPointer takes over what the committed image says about the store.
+func (r *Replica) SetPointer(p tier.Pointer, restoring bool) {
+	was := r.Pointer.Tiered
+	r.Pointer, r.Restoring, r.Tier = p, restoring, stream.Tier{}
+	if p.Tiered {
+		r.Tier = stream.Tier{Start: p.LogStart, End: p.End}
+	}
+	if (was || p.Tiered) && !r.Cutting() {
+		r.Epochs.StartAt(min(r.LogStart(), r.Start))
+	}
+}
+
+// HasTierEnd reports whether the log reaches the tier end and agrees with the stored records.
+func (r *Replica) HasTierEnd() bool {
+	p := &r.Pointer
+	if r.Ends.Log < p.End {
+		return false
+	}
+	return r.Start >= p.End || p.LastEpoch == record.NoEpoch || r.Epochs.At(p.End-1) == p.LastEpoch
+}
+
+// PrependEpochs adds the leader epochs that the store has for the offsets below the local log.
+func (r *Replica) PrependEpochs(earlier []stream.EpochStart) {
+	all := stream.NewEpochs(earlier)
+	all.TruncateTo(r.Start)
+	for _, e := range r.Epochs.Entries() {
+		all.Assign(e.Epoch, e.Start)
+	}
+	r.Epochs = all
+}
+
+// AwaitStable makes TakeStoredChanges report the replica when its last stable offset has reached an offset.
+func (r *Replica) AwaitStable(offset record.Offset) { r.awaited = offset }
+
+// StableMoved is called with a leader's last stable offset when that may have changed.
+func (l *Logs) StableMoved(rep *Replica, stable record.Offset) {
+	if rep.awaited != 0 && stable >= rep.awaited {
+		rep.awaited = 0
+		l.storedChanges = append(l.storedChanges, rep.ID)
+	}
+}
+
+// storedChanged records that a replica may have something new to upload or delete.
+func (l *Logs) storedChanged(rep *Replica) {
+	if rep.Stored() {
+		l.storedChanges = append(l.storedChanges, rep.ID)
+	}
+}
+
+// HasStoredChanges reports whether TakeStoredChanges would return any.
+func (l *Logs) HasStoredChanges() bool { return len(l.storedChanges) > 0 }
+
+// TakeStoredChanges returns the replicas that were recorded since the last call. The result is valid until the next
+// change.
+func (l *Logs) TakeStoredChanges() []stream.ID {
+	changed := l.storedChanges
+	l.storedChanges = l.storedChanges[:0]
+	return changed
+}
+
+// FollowTierStart deletes a leader's local records below the pointer's log start, and reports whether there were any.
+func (l *Logs) FollowTierStart(rep *Replica) bool {
+	start := min(rep.Tier.Start, rep.Ends.Log)
+	if start <= rep.Start {
+		return false
+	}
+	rep.KnowCommitted(start)
+	l.MoveStart(rep, start)
+	return true
+}
+
+// MoveStart deletes the local records below a committed offset, and stores the new start.
+func (l *Logs) MoveStart(rep *Replica, start record.Offset) {
+	l.deleteLocally(rep, start)
+	if !rep.BeginsDurably(start) {
+		l.CheckpointLogStart(rep.ID, start)
+		l.WantLogStart(rep)
+	}
+}
+
+// DeleteStoredSegments deletes the local segments that the store has and that are past local retention, or corrupt.
+func (l *Logs) DeleteStoredSegments(rep *Replica) {
+	if !rep.Pointer.Tiered || rep.Pointer.Empty() || rep.Held || !rep.HasTierEnd() {
+		return
+	}
+	limit, start := min(rep.Pointer.End, rep.ReadEnd()), rep.Start
+	if rep.Tiering.On {
+		start = rep.Expired(rep.LocalRetention(), l.Now.Wall, limit)
+	}
+	damaged := len(rep.Lost) > 0
+	if damaged && rep.Pointer.Damaged == 0 && (!rep.Incomplete || len(rep.Assigned().Replicas) == 1) {
+		for _, s := range rep.Segments() {
+			if s.Base <= limit && s.Base >= rep.Lost[0].To {
+				start = max(start, s.Base)
+				break
+			}
+		}
+	}
+	if start <= rep.Start {
+		return
+	}
+	l.deleteLocally(rep, start)
+	if l.Fetchers.Copies(rep.ID) {
+		l.Fetchers.Advance(rep.Position()) // the leader sends consumers only to a replica that has their offset
+	}
+	if damaged {
+		rep.Incomplete = rep.Incomplete && len(rep.Lost) > 0
+		l.QueueChanges(rep.ID) // the controller may have recorded the damage
+	}
+}
+
+// deleteLocally moves the local start. An active segment that goes is first replaced by an empty one.
+func (l *Logs) deleteLocally(rep *Replica, start record.Offset) {
+	if segments := rep.Segments(); start == rep.Ends.Log && len(segments) > 0 && segments[len(segments)-1].Size > 0 {
+		rep.Rest(l.Now.Wall, rep.Roll.Index)
+		l.Roll(rep, start)
+	}
+	gone := rep.Retain(start)
+	l.StartMoved(rep)
+	if gone {
+		l.Note(contract.NoteSegmentsDeleted, env.Text("topic", rep.Topic), env.Number("partition", rep.ID.Partition),
+			env.Number("logStart", rep.LogStart()), env.Number("localStart", start))
+		l.DeleteFiles(rep, start)
+	}
+}
+
+// keepFrom returns the offset from which compaction must keep tombstones and markers, because the store does not have
+// them yet: an older stored value would reappear in a restore. ok is false for a log without a backup.
+func (r *Replica) keepFrom() (offset record.Offset, ok bool) {
+	if !r.HasTierEnd() {
+		return 0, true
+	}
+	return r.Pointer.End, r.BackedUp || r.Pointer.Manifest != tier.Name{}
+}

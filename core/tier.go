@@ -1,0 +1,116 @@
+package core
+
+import (
+	"odradek/core/contract"
+	"odradek/core/env"
+	"odradek/core/errcode"
+	"odradek/core/image"
+	"odradek/core/metadata"
+	"odradek/core/remote"
+	"odradek/core/stream"
+	"odradek/core/tier/tiermsg"
+)
+
+// tierCommitted passes on what a committed batch has changed about the object store.
+func (c *Core) tierCommitted(old *image.Image, t *metadata.TailBatch) {
+	if !c.remote.Enabled() || c.Stop != env.Serving {
+		return
+	}
+	for _, id := range t.Pointers {
+		if !c.remote.PointerChanged(id) {
+			c.replica.QueueChanges(id)
+		}
+	}
+	if t.Tier || t.Brokers || t.Levels || len(t.Topics) > 0 {
+		c.remote.MetadataChanged()
+		c.backup.BatchCommitted(old)
+	}
+	if !t.Tier || !old.Borrows() {
+		return
+	}
+	for topic := range c.Committed.Topics() {
+		if old.Restoring(topic.ID) != nil && c.Committed.Restoring(topic.ID) == nil {
+			c.assignment.TopicChanged(old, topic.ID)
+		}
+	}
+}
+
+// onTierDone takes the result of a job on the object store.
+func (c *Core) onTierDone(job contract.JobID, done *contract.TierDone) {
+	if c.remote.OnDone(job, done) {
+		c.backup.OnDone(job, done)
+	}
+}
+
+// serveTier does the step's work on the object store, and passes the results to the components above.
+func (c *Core) serveTier(budget int) {
+	if !c.remote.Enabled() {
+		return
+	}
+	c.remote.Work(budget)
+	c.backup.Work()
+	for r, ok := c.remote.TakeResults(); ok && c.Stop == env.Serving; r, ok = c.remote.TakeResults() {
+		for _, x := range r.Restarts {
+			c.follower.Restart(x)
+		}
+		for _, d := range r.Damaged {
+			if rep := c.replica.Replicas[d.Stream]; rep != nil {
+				c.follower.Damaged(rep, d.Lost)
+			}
+		}
+		for _, id := range r.Started {
+			c.leader.TierStartMoved(id)
+		}
+		for _, id := range r.Readable {
+			c.leader.RemoteReadable(id)
+			c.sharing.RemoteReadable(id)
+		}
+		for i := range r.Found {
+			c.leader.OnTimeFound(&r.Found[i])
+			c.sharing.OnTimeFound(&r.Found[i])
+		}
+	}
+}
+
+func (c *Core) onManageTier(r *contract.Request) {
+	req := r.Body.(*tiermsg.ManageTierRequest)
+	resp := req.ResponseKind().(*tiermsg.ManageTierResponse)
+	switch {
+	case !c.remote.Enabled():
+		resp.ErrorCode, resp.Message = errcode.InvalidConfig, "this node has no object store: set tier.url"
+	case c.Stage != env.StageReady:
+		resp.ErrorCode, resp.Message = errcode.CoordinatorLoadInProgress, "the broker is starting"
+	default:
+		c.remote.Manage(req, resp)
+		c.backup.Manage(req, resp)
+	}
+	c.Answer(r, resp)
+}
+
+// TierStats are a broker's figures of tiered storage and backup.
+type TierStats struct {
+	Topics     []remote.TopicStats
+	CacheBytes int64
+	Failing    bool // the latest request to the store has failed, or the broker may not write to it
+
+	BackupEnabled  bool
+	BackupAgeMs    int64 // of the latest complete restore point; without one, the time since the broker became ready
+	LongestPauseMs int64 // for which a restore point has held back this broker's transaction coordinators
+}
+
+// TierStats returns the figures as of the latest step. It is called between steps.
+func (c *Core) TierStats() TierStats {
+	if c.Config == nil || !c.remote.Enabled() {
+		return TierStats{}
+	}
+	return TierStats{Topics: c.remote.Topics(), CacheBytes: c.remote.CacheBytes(), Failing: c.remote.Failing() != "",
+		BackupEnabled: c.Config.Tier.Backup, BackupAgeMs: c.backup.AgeMs(), LongestPauseMs: c.backup.LongestPauseMs}
+}
+
+// Epochs returns a replica's leader epochs. It is called between steps.
+func (c *Core) Epochs(id stream.ID) []stream.EpochStart {
+	if rep, ok := c.replica.Replicas[id]; ok {
+		return rep.Epochs.Entries()
+	}
+	return nil
+}
