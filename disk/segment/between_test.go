@@ -241,6 +241,7 @@ func TestLeapBelowTheRecoveryPoint(t *testing.T) {
 		testFolder + "/" + formats.EpochsFile:       []byte("0\n1\n0 0\n"),
 		testFolder + "/" + formats.SnapshotName(14): formats.FormatSnapshot(nil),
 	} {
+		_ = fs.Remove(name) // recovery has written the leader epochs
 		f, err := fs.Create(name)
 		check(t, err)
 		_, err = f.WriteAt([][]byte{text}, 0)

@@ -100,7 +100,7 @@ func (r *recovery) span(sc *batchscan.Scanner, pos int64) (record.Offset, error)
 		n := max(1, record.Offset(int32(be.Uint32(w[23:])))+1, record.Offset(int32(be.Uint32(w[57:]))))
 		b, err := batchscan.ParseHeader(w, sc.End-pos)
 		if err != nil {
-			end, _ := extent(w, pos, sc.End)
+			end, _ := batchscan.Extent(w, pos, sc.End)
 			if unwritten, err := r.zeroSector(sc, pos, end); unwritten || err != nil {
 				return total + n, err // most of it, at least, was never written
 			}
@@ -208,22 +208,12 @@ func (r *recovery) endsInside(sc *batchscan.Scanner, pos int64) (short bool, end
 	if err != nil || sc.End-pos < record.HeaderSize {
 		return true, 0, err
 	}
-	end, fits := extent(w, pos, sc.End)
+	end, fits := batchscan.Extent(w, pos, sc.End)
 	whole, at, err := sc.WholeBut(pos, binary.BigEndian.Uint32(w[17:]))
 	if whole || err != nil {
 		return false, at, err
 	}
 	return !fits, end, nil
-}
-
-// extent returns where the batch at pos ends, by the length in its header: a write that was interrupted left that, or zeros in its place. What lies behind is of
-// another write, and says nothing of this one. It is the file's end if the length cannot be right.
-func extent(header []byte, pos, fileEnd int64) (end int64, fits bool) {
-	size := int64(int32(binary.BigEndian.Uint32(header[8:]))) + record.LogOverhead
-	if size < record.HeaderSize || size > fileEnd-pos {
-		return fileEnd, false
-	}
-	return pos + size, true
 }
 
 // zeroSector reports whether some sector's part of [from, to) is all zeros though it was not written so: a batch of the offset that is due begins with zeros itself,
@@ -274,28 +264,14 @@ func (r *recovery) behind(sc *batchscan.Scanner, pos int64) (int64, *record.Batc
 			return at, b, err
 		}
 		// Between two damaged batches a good one is no chain. What is left of the one behind it says whether it follows.
-		if follows, err := startsAt(sc, end, b.NextOffset()); follows || err != nil {
+		if follows, err := batchscan.StartsAt(sc, end, b.NextOffset()); follows || err != nil {
 			return at, b, err
 		}
-		if torn, err := beforeLostWrite(sc, end); torn || err != nil {
+		if torn, err := batchscan.BeforeLostWrite(sc, end); torn || err != nil {
 			return at, b, err
 		}
 	}
 	return first, firstBatch, err
-}
-
-// beforeLostWrite reports whether the rest of the sector at pos is zeros, where a header would stand: a
-// power loss has taken that write, and the log ends there, whatever was written back of later ones.
-func beforeLostWrite(sc *batchscan.Scanner, pos int64) (bool, error) {
-	rest := int(batchscan.Sector - pos%batchscan.Sector)
-	w, err := sc.Window(pos, rest)
-	return err == nil && rest >= lengthEnd && len(w) >= rest && len(bytes.TrimLeft(w[:rest], "\x00")) == 0, err
-}
-
-// startsAt reports whether what stands at pos begins with the base offset next.
-func startsAt(sc *batchscan.Scanner, pos int64, next record.Offset) (bool, error) {
-	w, err := sc.Window(pos, record.HeaderSize)
-	return err == nil && len(w) >= record.HeaderSize && record.Offset(binary.BigEndian.Uint64(w)) == next, err
 }
 
 // candidate returns the batch at pos if it is valid and may continue the log, else nil.

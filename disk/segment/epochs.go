@@ -29,11 +29,7 @@ func (d *Dir) writeEpochs(l *Log, epochs []stream.EpochStart, end record.Offset)
 	if lacksOnlyEmptyEpoch(file, epochs, end) {
 		return nil
 	}
-	if err := d.replace(l, formats.EpochsFile, formats.FormatEpochs(epochs)); err != nil {
-		return err
-	}
-	l.epochs = epochs
-	return nil
+	return d.replaceEpochs(l, epochs)
 }
 
 // lacksOnlyEmptyEpoch reports whether a file has all epochs but the last, which has no records. An

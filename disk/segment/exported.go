@@ -1,11 +1,13 @@
 package segment
 
 import (
+	"odradek/core/contract"
 	"odradek/core/producer"
 	"odradek/disk/segment/formats"
+	"odradek/disk/segment/routing"
 )
 
-// These names of package formats are also part of this package's API.
+// These names of the subpackages are also part of this package's API.
 
 // The list of streams in a log directory.
 const (
@@ -18,7 +20,12 @@ type (
 	Properties = formats.Properties
 	// ListedStream is one entry of StreamsFile.
 	ListedStream = formats.ListedStream
+	// Router finds the log directory of each disk operation.
+	Router = routing.Router
 )
+
+// Holds reports whether a Router holds back the operations that follow op.
+func Holds(op *contract.DiskOp) bool { return routing.Holds(op) }
 
 // ParseProperties parses meta.properties.
 func ParseProperties(text []byte) (Properties, error) { return formats.ParseProperties(text) }

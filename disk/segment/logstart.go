@@ -10,6 +10,11 @@ import (
 // Kafka's does: an offset below it was deleted, and is never given to another record.
 func (r *recovery) startAt(start record.Offset) error {
 	l := r.log
+	if len(l.segs) > 0 {
+		if err := r.dir.removeEpochs(l); err != nil {
+			return err
+		}
+	}
 	for n := len(l.segs); n > 0; n-- {
 		s := &l.segs[n-1]
 		r.cut += int64(s.size)

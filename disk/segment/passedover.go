@@ -1,8 +1,6 @@
 package segment
 
 import (
-	"errors"
-
 	"odradek/core/record"
 	"odradek/disk/segment/batchscan"
 )
@@ -24,11 +22,11 @@ func (r *recovery) passedOver(sc *batchscan.Scanner, pos, at int64, bad, next *r
 		if first == nil || err != nil {
 			return at, next, err
 		}
-		end, last, err := chain(small, start, first)
+		end, last, err := batchscan.Chain(small, start, first)
 		if err != nil {
 			return at, next, err
 		}
-		follows, err := startsAt(small, end, last)
+		follows, err := batchscan.StartsAt(small, end, last)
 		if err != nil {
 			return at, next, err
 		}
@@ -41,21 +39,4 @@ func (r *recovery) passedOver(sc *batchscan.Scanner, pos, at int64, bad, next *r
 		}
 		from = end // from within the chain it is the same
 	}
-}
-
-// chain walks from b, the good batch at pos, over good batches of which each begins behind the one before. It returns where they end and the offset behind them.
-func chain(sc *batchscan.Scanner, pos int64, b *record.Batch) (end int64, next record.Offset, err error) {
-	end, next = pos+int64(b.Size), b.NextOffset()
-	for end < sc.End {
-		b, err := sc.Batch(end)
-		var f batchscan.Flaw
-		if errors.As(err, &f) || err == nil && b.BaseOffset < next {
-			break
-		}
-		if err != nil {
-			return end, next, err
-		}
-		end, next = end+int64(b.Size), b.NextOffset()
-	}
-	return end, next, nil
 }

@@ -95,6 +95,7 @@ type recovery struct {
 	from      record.Offset // batches below are known by the files of the log's state
 	epoch     record.Epoch  // of the last batch from there on
 	epochs    []stream.EpochStart
+	filed     []stream.EpochStart // in the leader epoch file
 	producers formats.ProducerWindows
 	txns      producer.Transactions
 	aborted   []stream.AbortedTxn // read in the segment that is taken in
@@ -154,6 +155,9 @@ func (r *recovery) run(names []string) error {
 		}
 	}
 	if err = r.reconcileState(names); err != nil {
+		return err
+	}
+	if err = r.settleEpochs(); err != nil {
 		return err
 	}
 	if err = r.settleIndexes(names); err != nil {

@@ -98,7 +98,7 @@ func (r *recovery) headers(s *segment) error {
 
 // empty drops all batches, durably. The log begins at base from here on: an empty segment says so. It goes from the last segment backwards, so that what a crash
 // leaves is a beginning of what was. The files of segments that are damaged, at the offsets aside, are kept for who wants to know what happened.
-func (d *Dir) empty(l *Log, base record.Offset, aside []contract.OffsetRange) error {
+func (d *Dir) empty(l *Log, base record.Offset, aside []contract.OffsetRange, state *contract.LogState) error {
 	if err := d.dropStateAbove(l, record.NoOffset); err != nil {
 		return err
 	}
@@ -123,6 +123,9 @@ func (d *Dir) empty(l *Log, base record.Offset, aside []contract.OffsetRange) er
 		d.retire(l, s)
 	}
 	l.segs, l.next = nil, base
+	if err := d.writeStartState(l, state); err != nil {
+		return err
+	}
 	if err := d.beginSegment(l, base); err != nil {
 		return err
 	}
@@ -138,7 +141,7 @@ func (d *Dir) truncated(l *Log, op *contract.DiskOp) (contract.Event, error) {
 		return contract.Event{}, err
 	}
 	if op.All {
-		err = d.empty(l, op.Base, op.Aside)
+		err = d.empty(l, op.Base, op.Aside, op.State)
 	} else {
 		var lost []contract.OffsetRange
 		if lost, err = d.damagedBelow(l, op.To); len(lost) > 0 {
@@ -164,13 +167,12 @@ func (d *Dir) cutEpochs(l *Log, to record.Offset) error {
 	kept := stream.NewEpochs(l.epochs)
 	kept.TruncateTo(to)
 	if entries := kept.Entries(); len(entries) < len(l.epochs) {
-		if err := d.replace(l, formats.EpochsFile, formats.FormatEpochs(entries)); err != nil {
+		if err := d.replaceEpochs(l, entries); err != nil {
 			return err
 		}
 		if err := syncPath(d.fs, l.folder+"/"+formats.EpochsFile); err != nil {
 			return err
 		}
-		l.epochs = entries
 		l.forgetUnsynced(func(name string) bool { return name == formats.EpochsFile })
 	}
 	return nil

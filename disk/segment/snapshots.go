@@ -3,21 +3,18 @@ package segment
 import (
 	"errors"
 	"fmt"
-	"io"
-	"strconv"
 	"strings"
 
 	"odradek/core/contract"
 	"odradek/core/errcode"
-	"odradek/core/image"
-	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/segment/formats"
+	"odradek/disk/segment/imagefile"
 	"odradek/disk/vfs"
 )
 
 const (
-	imageSuffix = ".checkpoint"
+	imageSuffix = imagefile.Suffix
 	partSuffix  = ".part" // a snapshot that Kafka never finished
 )
 
@@ -40,13 +37,13 @@ func (d *Dir) Snapshots() (found []contract.Snapshot, bootstrap bool, err error)
 	identified := false
 	for _, name := range names { // sorted: by end, for the digits have a fixed number
 		path := contract.SnapshotFolder + "/" + name
-		s, ok := parseSnapshot(name)
+		s, ok := imagefile.ParseName(name)
 		switch {
 		case strings.HasSuffix(name, imageSuffix+partSuffix), strings.HasSuffix(name,
 			imageSuffix+formats.DeletedSuffix), strings.HasSuffix(name, imageSuffix+formats.TmpSuffix):
 			err = d.fs.Remove(path)
 		case ok:
-			if s.Bytes, s.Last, err = d.settleSnapshot(path); err == nil {
+			if s.Bytes, s.Last, err = imagefile.Settle(d.fs, path); err == nil {
 				found = append(found, s)
 			}
 		}
@@ -66,93 +63,14 @@ func (d *Dir) Snapshots() (found []contract.Snapshot, bootstrap bool, err error)
 	return found, bootstrap, d.fs.SyncDir(contract.SnapshotFolder)
 }
 
-// parseSnapshot reads <20-digit end offset>-<10-digit epoch>.checkpoint.
-func parseSnapshot(name string) (s contract.Snapshot, ok bool) {
-	digits, found := strings.CutSuffix(name, imageSuffix)
-	if !found || len(digits) != 31 || digits[20] != '-' {
-		return s, false
-	}
-	end, err1 := strconv.ParseInt(digits[:20], 10, 64)
-	epoch, err2 := strconv.ParseInt(digits[21:], 10, 32)
-	return contract.Snapshot{End: record.Offset(end), Epoch: record.Epoch(epoch)}, err1 == nil && err2 == nil && end >= 0 && epoch >= 0
-}
-
-// settleSnapshot makes a snapshot's bytes durable and reads from its header what its age is; NoTimestamp if that cannot be read: the core will find out why.
-func (d *Dir) settleSnapshot(path string) (size int64, last record.UnixMillis, err error) {
-	file, err := d.fs.Open(path)
-	if err != nil {
-		return 0, 0, err
-	}
-	defer file.Close()
-	if size, err = file.Size(); err == nil {
-		err = file.SyncData()
-	}
-	if err != nil {
-		return 0, 0, err
-	}
-	last = record.NoTimestamp
-	buf := make([]byte, min(size, 4<<10)) // the header's batch is small
-	if n, err := file.ReadAt(buf, 0); err != nil && !(err == io.EOF && n == len(buf)) {
-		return size, last, nil
-	}
-	it := record.Batches(buf)
-	if !it.Next() || it.Batch.CheckCRC() != nil || !it.Batch.Control() {
-		return size, last, nil
-	}
-	if records := it.Batch.Records(nil, nil); records.Next() {
-		if header, err := image.ParseControl(record.ControlSnapshotHeader, records.Record.Value); err == nil {
-			last = header.(*image.SnapshotHeader).LastContainedTimestamp
-		}
-	}
-	return size, last, nil
-}
-
 // LoadSlot answers a Load of a slot: whole batches from a position on, at most contract.LoadBytes unless the first is larger; empty at the end. Bytes that are no
 // whole batch come as they are, for the core to refuse. It may run beside anything else.
 func (d *Dir) LoadSlot(job *contract.Job) contract.Event {
 	ev := contract.Event{Kind: contract.EvLoaded, Job: job.ID, Loaded: &contract.Loaded{}}
 	var err error
-	if ev.Loaded.Bytes, err = d.loadSlot(job.Slot.Name, job.Pos); err != nil {
+	limit := d.options.Limits.Bytes(contract.LoadBytes)
+	if ev.Loaded.Bytes, err = imagefile.Load(d.fs, job.Slot.Name, job.Pos, limit); err != nil {
 		ev.Loaded = &contract.Loaded{Err: errcode.KafkaStorageError}
 	}
 	return ev
-}
-
-func (d *Dir) loadSlot(name string, pos int64) ([]byte, error) {
-	file, err := d.fs.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	size, err := file.Size()
-	if err != nil {
-		return nil, err
-	}
-	read := func(n int64) ([]byte, error) {
-		buf := make([]byte, min(n, max(size-pos, 0)))
-		if len(buf) == 0 {
-			return nil, nil
-		}
-		if n, err := file.ReadAt(buf, pos); err != nil && !(err == io.EOF && n == len(buf)) {
-			return nil, err
-		}
-		return buf, nil
-	}
-	bytes, err := read(d.options.Limits.Bytes(contract.LoadBytes))
-	if err != nil || int64(len(bytes)) == size-pos {
-		return bytes, err
-	}
-	whole := 0
-	it := record.Batches(bytes)
-	for it.Next() {
-		whole += int(it.Batch.Size)
-	}
-	if whole > 0 {
-		return bytes[:whole], nil
-	}
-	first, err := record.ParseHeader(bytes)
-	if err != nil || int64(first.Size) > size-pos {
-		return bytes, nil
-	}
-	return read(int64(first.Size))
 }

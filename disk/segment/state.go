@@ -32,12 +32,20 @@ func (d *Dir) writeState(l *Log, at record.Offset, s *contract.LogState) error {
 
 // replace makes a small file of a log anew, in place of one of that name, unsynced.
 func (d *Dir) replace(l *Log, name string, text []byte) error {
+	return d.replaceWith(l, name, text, false)
+}
+
+// replaceWith is replace. With sync, a crash leaves the old or the new content, and never a part of it.
+func (d *Dir) replaceWith(l *Log, name string, text []byte, sync bool) error {
 	aside := l.folder + "/" + name + formats.TmpSuffix
 	file, err := d.createNew(aside)
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(writeWhole(file, text, 0), file.Close()); err != nil {
+	if err = writeWhole(file, text, 0); err == nil && sync {
+		err = file.SyncData()
+	}
+	if err := errors.Join(err, file.Close()); err != nil {
 		return err
 	}
 	l.names = true

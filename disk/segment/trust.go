@@ -22,12 +22,15 @@ func (r *recovery) readState(names []string, bases []record.Offset) error {
 	}
 	r.from = bases[0]
 	l := r.log
-	if !r.distrusts && slices.Contains(names, formats.EpochsFile) {
+	if slices.Contains(names, formats.EpochsFile) {
 		text, err := readSmall(r.dir.fs, l.folder+"/"+formats.EpochsFile, false)
 		if err != nil {
 			return err
 		}
-		l.epochs, _ = formats.ParseEpochs(text) // as good as none
+		r.filed, _ = formats.ParseEpochs(text) // as good as none
+	}
+	if !r.distrusts {
+		l.epochs = r.filed
 	}
 	limit := max(bases[0], r.point)
 	if l.epochs == nil {

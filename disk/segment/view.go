@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"sort"
 
 	"odradek/core/contract"
@@ -21,6 +20,7 @@ import (
 type View struct {
 	id     stream.ID
 	dir    stream.DirID
+	fs     vfs.FS
 	folder string
 	sealed []segment // all but the last
 	last   segment   // if any
@@ -37,7 +37,7 @@ func (d *Dir) View(id stream.ID) (v View, ok bool) {
 	if l == nil {
 		return View{}, false
 	}
-	v = View{id: id, dir: d.id, folder: l.folder, next: l.next, replaced: l.replaced,
+	v = View{id: id, dir: d.id, fs: d.fs, folder: l.folder, next: l.next, replaced: l.replaced,
 		load: d.options.Limits.Bytes(contract.LoadBytes)}
 	if n := len(l.segs); n > 0 {
 		v.sealed, v.last, v.any = l.segs[:n-1:n-1], l.segs[n-1], true
@@ -233,7 +233,7 @@ const extentMax = 1 << 30
 func find(sc *batchscan.Scanner, s *segment, pos int64, from record.Offset, is func(*record.Batch) bool) (at int64,
 	b record.Batch, leapt bool, err error) {
 	last := s.base - 1
-	walked := behind{-1, last} // the batch before pos
+	walked := batchscan.Place{Pos: -1, Last: last} // the batch before pos
 	end, vouched := s.index.end(stream.Pos(pos), s.next), false
 	for {
 		b, err := sc.Header(pos)
@@ -241,7 +241,7 @@ func find(sc *batchscan.Scanner, s *segment, pos int64, from record.Offset, is f
 			end, vouched = s.index.end(stream.Pos(pos), s.next), false
 		}
 		if err == nil && b.BaseOffset > last+1 {
-			err = gap(sc, s, walked.pos, pos, &b)
+			err = gap(sc, s, walked.Pos, pos, &b)
 		}
 		if err == nil && (b.BaseOffset <= last || b.LastOffset() > end.last || stream.Pos(pos)+stream.Pos(b.Size) > end.pos) {
 			err = batchscan.Flaw(fmt.Sprintf("the batch with base offset %d and length %d does not fit between offset %d and "+
@@ -259,14 +259,15 @@ func find(sc *batchscan.Scanner, s *segment, pos int64, from record.Offset, is f
 			continue
 		}
 		if errors.As(err, &f) {
-			next, more := resync(sc, walked, behind{pos, last}, end)
+			next, more := batchscan.Resync(sc, walked, batchscan.Place{Pos: pos, Last: last},
+				batchscan.Place{Pos: int64(end.pos), Last: end.last})
 			if more != nil {
 				return pos, b, leapt, more
 			}
 			if next == 0 {
 				return pos, b, leapt, locate(sc.Path, pos, err)
 			}
-			pos, leapt, walked = next, true, behind{-1, last}
+			pos, leapt, walked = next, true, batchscan.Place{Pos: -1, Last: last}
 			continue
 		}
 		if err != nil {
@@ -275,69 +276,11 @@ func find(sc *batchscan.Scanner, s *segment, pos int64, from record.Offset, is f
 		if is(&b) {
 			return pos, b, leapt, nil
 		}
-		walked = behind{pos, last}
+		walked = batchscan.Place{Pos: pos, Last: last}
 		last = b.LastOffset()
 		pos += int64(b.Size)
 	}
 }
-
-// behind is the place of a batch and the offset before it.
-type behind struct {
-	pos  int64
-	last record.Offset
-}
-
-// resync finds where the log goes on behind a header that is none, at or before what the index knows: at the first batch there whose CRC holds and which another
-// follows, else where the index says; 0 if it says nothing. Without it, one bad header would hide all good batches up to the next entry. walked is the batch before,
-// -1 if there is none: where its CRC fails it may be its length that is wrong.
-func resync(sc *batchscan.Scanner, walked, at behind, end indexEnd) (int64, error) {
-	if walked.pos >= 0 {
-		var f batchscan.Flaw
-		if _, err := sc.Batch(walked.pos); errors.As(err, &f) {
-			at = walked
-		} else if err != nil {
-			return 0, err
-		}
-	}
-	pos, last := at.pos, at.last
-	known := int64(0)
-	if end.pos != math.MaxInt64 {
-		known = int64(end.pos)
-	}
-	limit := min(int64(end.pos), sc.End, pos+resyncMax)
-	for at := pos + 1; limit-at >= record.HeaderSize; at++ {
-		w, err := sc.Window(at, record.HeaderSize)
-		if err != nil {
-			return 0, err
-		}
-		if w[16] != 2 {
-			continue
-		}
-		if b, err := batchscan.ParseHeader(w, limit-at); err != nil || b.BaseOffset <= last ||
-			b.LastOffset() > end.last {
-			continue
-		}
-		b, err := sc.Batch(at)
-		var f batchscan.Flaw
-		if errors.As(err, &f) {
-			continue
-		}
-		if err != nil {
-			return 0, err
-		}
-		next := at + int64(b.Size)
-		if next == known || next == sc.End {
-			return at, nil
-		}
-		if follows, err := startsAt(sc, next, b.NextOffset()); follows || err != nil {
-			return at, err
-		}
-	}
-	return known, nil
-}
-
-// resyncMax bounds the bytes that are searched behind a bad header.
-const resyncMax = 4 << 20
 
 // gap checks a batch before which offsets are missing, as compaction leaves them or damage does: no CRC covers its offset. What follows must begin behind it; and the
 // batch before, from which the walk came, must be good: a bad length may lead to a batch, too. walked is -1 if there is none.

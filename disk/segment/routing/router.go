@@ -1,4 +1,5 @@
-package segment
+// Package routing assigns disk operations to log directories.
+package routing
 
 import (
 	"odradek/core/contract"

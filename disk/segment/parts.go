@@ -1,0 +1,114 @@
+package segment
+
+import (
+	"errors"
+	"fmt"
+	"io"
+
+	"odradek/core/contract"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/disk/segment/formats"
+	"odradek/disk/vfs"
+)
+
+// Part is the bytes from Pos to End of one segment file: its batches that end at an offset from From up to, but not
+// including, To. A Part can outlive its View.
+type Part struct {
+	From, To record.Offset
+	Base     record.Offset // of the segment
+	Pos, End int64
+
+	file vfs.File
+	cuts uint32
+}
+
+// Parts divides a range of offsets by segment.
+func (v *View) Parts(from, to record.Offset) (parts []Part, err error) {
+	if from < to && (v.count() == 0 || from < v.segment(0).base || to > v.next) {
+		return nil, fmt.Errorf("%s no longer has the offsets from %d to %d", v.folder, from, to)
+	}
+	for i := 0; from < to; i++ {
+		s, end := v.segment(i), to
+		if i+1 < v.count() {
+			end = min(to, v.segment(i+1).base)
+		}
+		if end <= from {
+			continue
+		}
+		p := Part{From: from, To: end, Base: s.base, file: s.file, cuts: s.cuts}
+		if p.Pos, err = v.position(s, from); err == nil {
+			p.End, err = v.position(s, end)
+		}
+		if err != nil {
+			return nil, err
+		}
+		parts, from = append(parts, p), end
+	}
+	return parts, nil
+}
+
+// position returns where the first batch begins that ends at or after an offset.
+func (v *View) position(s *segment, offset record.Offset) (int64, error) {
+	if offset <= s.base {
+		return 0, nil
+	}
+	if offset >= s.next {
+		return int64(s.size), nil
+	}
+	x, err := v.within(s, offset, s.next, 0, true)
+	if err == io.EOF {
+		return int64(s.size), nil
+	} else if err == nil && x.Len == 0 {
+		err = fmt.Errorf("%s: the batch at offset %d extends beyond the segment", v.path(s), offset)
+	}
+	return int64(x.Pos), err
+}
+
+// Open returns the file of a part. It fails if the segment has been deleted, replaced or truncated since.
+func (v *View) Open(p *Part) (vfs.File, error) {
+	for i := range v.count() {
+		if s := v.segment(i); s.base == p.Base && s.file == p.file && s.cuts == p.cuts {
+			return s.file, nil
+		}
+	}
+	return nil, fmt.Errorf("%s/%s has been deleted, replaced or truncated", v.folder, formats.LogName(p.Base))
+}
+
+// Aborted returns the aborted transactions that overlap a range of offsets, by first offset.
+func (v *View) Aborted(from, to record.Offset) ([]stream.AbortedTxn, error) {
+	return v.aborted(from, to)
+}
+
+// Damage reads the segments of a range of offsets as a scrub does, and returns the first damage that touches it.
+func (v *View) Damage(from, to record.Offset) (lost contract.OffsetRange, found bool) {
+	for i := range v.count() {
+		s := v.segment(i)
+		w := walk{s: s, path: v.path(s), next: s.base, buf: new([]byte)}
+		for s.next > from && s.base < to && !w.ended() && w.next <= to {
+			_, h, err := w.piece(walkPiece)
+			if err != nil {
+				return lost, false
+			} else if h != nil && h.lost().To > from {
+				return h.lost(), h.From <= to
+			} else if h != nil {
+				w.skip(h)
+			}
+		}
+	}
+	return lost, false
+}
+
+// Snapshot returns the newest valid producer snapshot at or below an offset, and its own offset. If there is none, it
+// returns no producers and the base of the first segment. The log must have a segment.
+func (v *View) Snapshot(limit record.Offset) (formats.ProducerWindows, record.Offset, error) {
+	r := recovery{producers: formats.ProducerWindows{}, dir: &Dir{fs: v.fs}, log: &Log{folder: v.folder}}
+	at, err := r.readSnapshot([]string{formats.SnapshotName(limit)}, limit)
+	if at != limit || errors.Is(err, vfs.ErrNotExist) {
+		var names []string
+		if names, err = v.fs.List(v.folder); err == nil {
+			at, err = r.readSnapshot(names, limit)
+		}
+	}
+	return r.producers, max(at, v.segment(0).base), err
+}

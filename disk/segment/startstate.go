@@ -1,0 +1,97 @@
+package segment
+
+import (
+	"errors"
+	"slices"
+
+	"odradek/core/contract"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/disk/segment/formats"
+	"odradek/disk/vfs"
+)
+
+// Recovery cannot rebuild the producers and leader epochs below the first segment. This file keeps them durable.
+
+// writeStartState durably writes the state below the end of a log that has no segments. It may be nil.
+func (d *Dir) writeStartState(l *Log, state *contract.LogState) error {
+	if state == nil {
+		if l.epochs != nil { // the file is empty already
+			return nil
+		}
+		return d.removeEpochs(l)
+	}
+	epochs, name := epochsBelow(state.Epochs, l.next), formats.SnapshotName(l.next)
+	if err := d.replaceWith(l, formats.EpochsFile, formats.FormatEpochs(epochs), true); err != nil {
+		return err
+	}
+	if err := d.replaceWith(l, name, formats.FormatSnapshot(state.Producers), true); err != nil {
+		return err
+	}
+	l.epochs, l.snapshots, l.stateAt, l.stateEnd = epochs, []record.Offset{l.next}, l.next, l.next
+	return d.fs.SyncDir(l.folder)
+}
+
+// removeEpochs durably removes a leader epoch file that does not describe the offsets below the next segment.
+func (d *Dir) removeEpochs(l *Log) error {
+	l.epochs = nil
+	l.forgetUnsynced(func(name string) bool { return name == formats.EpochsFile })
+	if err := d.fs.Remove(l.folder + "/" + formats.EpochsFile); errors.Is(err, vfs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	return d.fs.SyncDir(l.folder)
+}
+
+// replaceEpochs replaces the leader epoch file. It syncs the content first if the file describes offsets that only
+// the object store has. Other logs keep at most the epoch of the offset before their first segment.
+func (d *Dir) replaceEpochs(l *Log, epochs []stream.EpochStart) error {
+	tiered := false
+	if len(epochs) > 0 && len(l.segs) > 0 {
+		base := l.segs[0].base
+		tiered = epochs[0].Start < max(base-1, min(base, 1))
+	}
+	if err := d.replaceWith(l, formats.EpochsFile, formats.FormatEpochs(epochs), tiered); err != nil {
+		return err
+	}
+	l.epochs = epochs
+	return nil
+}
+
+// syncEpochs makes the leader epoch file durable. An earlier process may have written it without a sync.
+func (d *Dir) syncEpochs(l *Log) error {
+	if len(l.epochs) == 0 {
+		return nil
+	}
+	if err := syncPath(d.fs, l.folder+"/"+formats.EpochsFile); errors.Is(err, vfs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	return d.fs.SyncDir(l.folder)
+}
+
+// settleEpochs adds the epochs below the first segment to those that recovery has read. It rewrites a file that lacks
+// epochs of closed segments, because these may be deleted before the next roll.
+func (r *recovery) settleEpochs() error {
+	l := r.log
+	if len(l.segs) == 0 || l.id == stream.Metadata {
+		return nil
+	}
+	if base := l.segs[0].base; r.from <= base {
+		all := stream.NewEpochs(slices.Concat(epochsBelow(r.filed, base), r.epochs))
+		r.epochs = all.Entries()
+	}
+	closed := epochsBelow(r.epochs, l.last().base)
+	if len(closed) == 0 || slices.Equal(closed, epochsBelow(l.epochs, l.last().base)) {
+		return nil
+	}
+	return r.dir.replaceEpochs(l, slices.Clone(r.epochs))
+}
+
+func epochsBelow(epochs []stream.EpochStart, end record.Offset) []stream.EpochStart {
+	below := stream.NewEpochs(epochs)
+	below.TruncateTo(end)
+	return below.Entries()
+}
