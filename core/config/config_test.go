@@ -122,7 +122,7 @@ func TestTopicConfigsThatDoNotActAreRefused(t *testing.T) {
 		{"preallocate", "False", ""},
 		{"segment.bytes", "1048575", "must be between 1048576 and"},
 		{"internal.segment.bytes", "100", ""},
-		{"remote.storage.enable", "true", "tiered storage is not supported"},
+		{"remote.storage.enable", "true", ""},
 		{"leader.replication.throttled.replicas", "0:1,2", `"2" is neither`},
 		{"flush.message", "1", `did you mean "flush.messages"?`},
 		{"cleanup.policy", "compact", ""},

@@ -204,10 +204,6 @@ func defaultOf(name string) string {
 
 // topicDefault is the default of a key that no key of the node acts for.
 func topicDefault(k *Key) Synonym {
-	// Of tiered storage: Kafka's broker has keys for them.
-	if strings.HasPrefix(k.Name, "local.retention.") || strings.HasPrefix(k.Name, "remote.copy.lag.") {
-		return Synonym{Name: "log." + k.Name, Value: k.Default, Source: FromDefault}
-	}
 	return Synonym{Name: k.Name, Value: k.Default, Source: FromDefault, Unlisted: true}
 }
 

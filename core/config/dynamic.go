@@ -165,7 +165,7 @@ func CheckTopicChange(node *Node, before, after []Entry) error {
 			acting = append(acting, e)
 		}
 	}
-	return CheckTopic(node, acting)
+	return cmp.Or(CheckTopic(node, acting), checkTieringChange(before, after))
 }
 
 // CheckBrokerChange is CheckTopicChange for what the metadata log says of a broker, or of all.

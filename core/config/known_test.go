@@ -52,6 +52,8 @@ func TestKeysAreKafkas(t *testing.T) {
 		"log.retention.ms": "log.retention.hours' default", "log.roll.ms": "log.roll.hours' default", "log.roll.jitter.ms": "log.roll.jitter.hours' default",
 		"log.flush.interval.ms": "log.flush.scheduler.interval.ms' default", "listener.security.protocol.map": "the order of a map",
 	}
+	differ["follower.fetch.last.tiered.offset.enable"] = "a new replica copies about one segment"
+	ourFamilies := []string{"backup.", "http.proxy.", "schema.registry.", "tier."}
 	kafkas := map[string][]string{}
 	for line := range strings.Lines(kafkaKeys) {
 		if fields := strings.Fields(line); len(fields) > 1 {
@@ -65,7 +67,7 @@ func TestKeysAreKafkas(t *testing.T) {
 		k := &NodeKeys[i]
 		kafka, ok := kafkas[k.Name]
 		if !ok {
-			if !slices.Contains(ours, k.Name) && !inList([]string{"http.proxy.", "schema.registry."}, k.Name) {
+			if !slices.Contains(ours, k.Name) && !inList(ourFamilies, k.Name) {
 				t.Errorf("%s is no key of Kafka's", k.Name)
 			}
 			continue

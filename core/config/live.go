@@ -14,6 +14,7 @@ var liveKeys = [...]string{
 	"group.share.assignment.interval.ms", "errors.deadletterqueue.auto.create.topics.enable",
 	"errors.deadletterqueue.topic.name.prefix", PerIPOverrides, verificationKey, consumerAssignKey,
 	"group.streams.assignment.interval.ms",
+	tierFetchWaitKey, tierListKey, tierReadersKey, tierCopyRateKey, tierFetchRateKey, tierFollowKey,
 }
 
 // PerIPOverrides is the property that sets Node.PerIP.
@@ -35,6 +36,8 @@ var idleKeys = [...]string{
 	"sasl.kerberos.kinit.cmd", "sasl.kerberos.min.time.before.relogin", "sasl.kerberos.ticket.renew.jitter",
 	"sasl.kerberos.ticket.renew.window.factor", "sasl.login.refresh.buffer.seconds",
 	"sasl.login.refresh.min.period.seconds", "sasl.login.refresh.window.factor", "sasl.login.refresh.window.jitter",
+	"remote.log.index.file.cache.total.size.bytes", "remote.log.manager.copier.thread.pool.size",
+	"remote.log.manager.expiration.thread.pool.size", "remote.log.manager.follower.thread.pool.size",
 }
 
 // Live is what the metadata log may change while the node runs, beside topics' defaults.
@@ -80,9 +83,10 @@ func (n *Node) relive() {
 
 // rereadOthers updates the dynamic settings that are not part of Live. previous is what the metadata log held before.
 func (n *Node) rereadOthers(previous *dynamic) {
-	others := []string{PerIPOverrides, verificationKey, consumerAssignKey}
+	others := append([]string{PerIPOverrides, verificationKey, consumerAssignKey}, tierLiveKeys...)
 	if slices.ContainsFunc(others, n.dynamic.names) || slices.ContainsFunc(others, previous.names) {
 		v := n.liveValues()
+		n.Tier.readLive(&v)
 		n.VerifiesTransactions = v.flag(verificationKey)
 		n.Groups.ConsumerAssignMs = int32(v.long(consumerAssignKey))
 		if limits, err := parseHostLimits(v.text(PerIPOverrides)); err == nil {

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"math"
 	"strings"
 
@@ -223,14 +224,14 @@ func ParseNode(entries []Entry) (*Node, error) {
 	n.group(&v)
 	n.transactions(&v)
 	n.readShares(&v)
-	for _, read := range []func(*values) error{n.identify, n.listen, n.readRegistry, n.readTelemetry} {
+	for _, read := range []func(*values) error{n.identify, n.listen, n.readRegistry, n.readTelemetry, n.readTier} {
 		if err := read(&v); err != nil {
 			return nil, err
 		}
 	}
 	if n.ownDefaults, err = n.defaults(); err == nil {
 		n.topicDefaults = n.ownDefaults
-		err = CheckTopic(n, nil)
+		err = cmp.Or(CheckTopic(n, nil), n.checkTierDefaults())
 	}
 	if err != nil {
 		return nil, err

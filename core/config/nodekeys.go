@@ -1,11 +1,14 @@
 package config
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // NodeKeys are the keys of a node that act: Kafka's own, and ours at the end. Those of Kafka's that would change what is promised and are not done are here
 // too, with the one value they may have (Fixed); the others that Kafka knows have no effect (Known).
 // Why some times are not Kafka's: docs/decisions/0008-failover-times.md.
-var NodeKeys = []Key{
+var NodeKeys = slices.Concat([]Key{
 	{Name: "advertised.listeners", Type: List, Default: "",
 		Doc: "Addresses that clients and other brokers use to connect to this node, as NAME://HOST:PORT. If empty, " +
 			"each client receives the address that it connected to."},
@@ -434,8 +437,6 @@ var NodeKeys = []Key{
 	{Name: "quota.window.size.seconds", Type: Int, Default: "1", Min: 1, Max: math.MaxInt32,
 		Doc: "Seconds of unused quota that a client can accumulate for a burst. Does not apply to " +
 			"controller_mutation_rate."},
-	{Name: "remote.log.storage.system.enable", Type: Bool, Default: "false", Fixed: tiersMissing,
-		Doc: "Whether tiered storage is enabled on the broker. Not supported."},
 	{Name: AlterLogDirsRate, Type: Long, Default: "9223372036854775807", Max: math.MaxInt64, Internal: true,
 		Doc: "Maximum bytes per second that this broker copies when it moves replicas between its log directories."},
 	{Name: "replica.fetch.backoff.ms", Type: Int, Default: "1000", Min: 0, Max: math.MaxInt32,
@@ -676,7 +677,7 @@ var NodeKeys = []Key{
 	{Name: "schema.registry.yield.group", Type: String, Default: "schema-registry", Internal: true,
 		Doc: "Leader election group of another schema registry that uses the same topic. While this group has " +
 			"members, the built-in registry is read-only. An empty value disables the check."},
-}
+}, tierKeys)
 
 // StandardAuthorizer is the one class that authorizer.class.name may name: what it does is done here.
 const StandardAuthorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
@@ -695,6 +696,8 @@ var topicSynonyms = [][2]string{
 	{"flush.messages", "log.flush.interval.messages"},
 	{"flush.ms", "log.flush.interval.ms"},
 	{"index.interval.bytes", "log.index.interval.bytes"},
+	{"local.retention.bytes", "log.local.retention.bytes"},
+	{"local.retention.ms", "log.local.retention.ms"},
 	{"max.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms"},
 	{"max.decompressed.message.bytes", "max.decompressed.message.bytes"},
 	{"max.message.bytes", "message.max.bytes"},
@@ -705,6 +708,8 @@ var topicSynonyms = [][2]string{
 	{"min.compaction.lag.ms", "log.cleaner.min.compaction.lag.ms"},
 	{"min.insync.replicas", "min.insync.replicas"},
 	{"preallocate", "log.preallocate"},
+	{"remote.copy.lag.bytes", "log.remote.copy.lag.bytes"},
+	{"remote.copy.lag.ms", "log.remote.copy.lag.ms"},
 	{"retention.bytes", "log.retention.bytes"},
 	{"retention.ms", "log.retention.ms"},
 	{"segment.bytes", "log.segment.bytes"},

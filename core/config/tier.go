@@ -1,5 +1,10 @@
 package config
 
+import (
+	"math"
+	"regexp"
+)
+
 // Tier is a broker's configuration of tiered storage and backup.
 type Tier struct {
 	URL     string // tier.url; empty: the broker uses no object store
@@ -24,24 +29,80 @@ type Tier struct {
 	Backup            bool  // backup.enable
 	BackupIntervalMs  int64 // backup.interval.ms
 	BackupRetentionMs int64 // backup.retention.ms
-}
 
-// Tiering is what a topic's configuration says about the object store. It is comparable.
-type Tiering struct {
-	On           bool // remote.storage.enable, on a broker with a tier.url
-	CopyDisabled bool // remote.log.copy.disable
-
-	// The limits of local data, with -2 resolved to the topic's retention. Negative: none.
-	LocalMs, LocalBytes int64
-	// LagMs and LagBytes are remote.copy.lag.ms and remote.copy.lag.bytes, with Kafka's special values resolved.
-	LagMs, LagBytes int64
-}
-
-// MayCopy reports whether the copy lag allows the upload of a closed segment, given the age of its newest record and
-// the size of the segments after it.
-func (t *Tiering) MayCopy(ageMs, bytesAfter int64) bool {
-	return ageMs >= t.LagMs || bytesAfter >= t.LagBytes
+	exclude *regexp.Regexp // backup.exclude.topics; nil: no topic
 }
 
 // BacksUp reports whether backup.enable is set and backup.exclude.topics does not match a topic.
-func (t *Tier) BacksUp(topic string) bool { return t.Backup }
+func (t *Tier) BacksUp(topic string) bool {
+	return t.Backup && (t.exclude == nil || InternalTopic(topic) || !t.exclude.MatchString(topic))
+}
+
+// longestTierMs is about a century. Longer times would overflow when they are converted to nanoseconds.
+const longestTierMs = 3_200_000_000_000
+
+// readTier reads the keys of tiered storage and backup. A controller checks them, and then ignores them.
+func (n *Node) readTier(v *values) error {
+	ms := func(key string) int64 { return min(v.long(key), longestTierMs) }
+	t := Tier{
+		URL: v.text(TierURLKey), Enabled: v.flag(TierSystemKey), KeyFile: v.text(TierKeyFileKey),
+		SegmentBytes: int32(v.long("tier.segment.bytes")), SegmentMs: ms("tier.segment.ms"),
+		CacheBytes: v.long("tier.cache.bytes"), TimeoutMs: ms("tier.request.timeout.ms"),
+		IntervalMs: ms("remote.log.manager.task.interval.ms"),
+		BackoffMs:  ms(tierBackoffKey), BackoffMaxMs: max(ms(tierBackoffKey), ms(tierBackoffMaxKey)),
+		Backup: v.flag(BackupKey), BackupIntervalMs: ms("backup.interval.ms"),
+		BackupRetentionMs: ms("backup.retention.ms"),
+	}
+	t.readLive(v)
+	if _, err := ParseTierURL(t.URL); err != nil && t.URL != "" {
+		return wrong(TierURLKey, "invalid %s: %v", TierURLKey, err)
+	}
+	if pattern := v.text(backupExcludeKey); pattern != "" {
+		_, err := regexp.Compile(pattern) // by itself, so that the error quotes what was written
+		if err == nil {
+			t.exclude, err = regexp.Compile("^(?:" + pattern + ")$")
+		}
+		if err != nil {
+			return wrong(backupExcludeKey, "%s must be a regular expression in RE2 syntax, such as tmp-.*|test: %v",
+				backupExcludeKey, err)
+		}
+	}
+	if !n.Broker {
+		t.URL, t.KeyFile, t.Enabled, t.Backup = "", "", false, false
+	}
+	for _, key := range []string{TierSystemKey, BackupKey} {
+		if n.Broker && v.flag(key) && t.URL == "" {
+			return wrong(key, "%s=true requires an object store, but %s is not set: %s", key, TierURLKey, tierURLForms)
+		}
+	}
+	n.Tier = t
+	return nil
+}
+
+// readLive reads tierLiveKeys.
+func (t *Tier) readLive(v *values) {
+	rate := func(key string) int64 {
+		if n := v.long(key); n < math.MaxInt64 {
+			return n
+		}
+		return 0
+	}
+	t.FetchWaitMs, t.ListOffsetsMs = v.long(tierFetchWaitKey), min(v.long(tierListKey), longestTierMs)
+	t.Readers, t.FollowFromTierEnd = int(v.long(tierReadersKey)), v.flag(tierFollowKey)
+	t.CopyRate, t.FetchRate = rate(tierCopyRateKey), rate(tierFetchRateKey)
+}
+
+// checkTierDefaults checks that the broker's own defaults suit a tiered topic.
+func (n *Node) checkTierDefaults() error {
+	if !n.Tier.Enabled {
+		return nil
+	}
+	for _, unit := range []string{"bytes", "ms"} {
+		if err := checkLocalRetention(&n.ownDefaults, unit); err != nil {
+			return wrong("log.local.retention."+unit, "log.local.retention.%s=%d exceeds the default retention of "+
+				"%d (log.retention.%[1]s): lower it, or set it to -2", unit,
+				n.ownDefaults.long("local.retention."+unit), n.ownDefaults.long("retention."+unit))
+		}
+	}
+	return nil
+}
