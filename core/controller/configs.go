@@ -55,7 +55,7 @@ func (s *State) IncrementalAlterConfigs(img *image.Image, req *kmsg.IncrementalA
 		}
 		response.Resources = append(response.Resources, out)
 	}
-	return s.harden(img, s.settleConfigs(img, records)), response
+	return s.withTier(img, s.harden(img, s.settleConfigs(img, records))), response
 }
 
 // AlterConfigs is the older request: what it names is all that a resource has from then on.
@@ -79,7 +79,7 @@ func (s *State) AlterConfigs(img *image.Image, req *kmsg.AlterConfigsRequest) ([
 		}
 		response.Resources = append(response.Resources, out)
 	}
-	return s.harden(img, s.settleConfigs(img, records)), response
+	return s.withTier(img, s.harden(img, s.settleConfigs(img, records))), response
 }
 
 // replacing returns the changes of the older request, which deletes every config that it does not name.
@@ -164,6 +164,8 @@ func (s *State) alter(img *image.Image, of resource, seen map[resource]int, chan
 	} else if err := config.CheckTopicChange(s.Config, before, after); err != nil {
 		return nil, problem(errcode.InvalidConfig, "%s", config.KafkaText(err))
 	} else if p := checkValidationSupport(img, before, after); p != nil {
+		return nil, p
+	} else if p := s.checkTiering(img, of.name, before, after); p != nil {
 		return nil, p
 	}
 	if _, ok := img.Topic(of.name); !ok && of.kind == kmsg.ConfigResourceTypeTopic { // as in Kafka, the values are looked at first

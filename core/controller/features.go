@@ -11,6 +11,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/core/tier"
 )
 
 // kafkaFeatures are the features that Kafka has besides metadata.version. A directory of Kafka's may have any of them finalized: what this release does not run can be turned off.
@@ -67,6 +68,9 @@ func (s *State) UpdateFeatures(img *image.Image, req *kmsg.UpdateFeaturesRequest
 // updateFeature returns the records that finalize one level, or why it cannot be.
 func (s *State) updateFeature(img *image.Image, u *kmsg.UpdateFeaturesRequestFeatureUpdate, proposed map[string]int16) (records []image.Record, why string) {
 	name, level, current := u.Feature, u.MaxVersionLevel, img.Feature(u.Feature)
+	if name == tier.Feature {
+		return updateTierFeature(img, u)
+	}
 	if name == kraftVersion {
 		current = s.KRaftVersion
 	}

@@ -48,6 +48,9 @@ func (s *State) createPartitions(img *image.Image, asked *kmsg.CreatePartitionsR
 	}
 	now := int32(len(t.Partitions))
 	switch {
+	case img.Restoring(t.ID) != nil:
+		return nil, problem(errcode.PolicyViolation, "cannot add partitions while topic %s is being restored: wait "+
+			"until the restore has finished", t.Name)
 	case asked.Count == now:
 		return nil, problem(errcode.InvalidPartitions, "Topic already has %d partition(s).", now)
 	case asked.Count < now:

@@ -3,6 +3,7 @@
 package controller
 
 import (
+	"cmp"
 	"fmt"
 	"sort"
 	"strings"
@@ -76,7 +77,7 @@ func (s *State) CreateTopics(img *image.Image, req *kmsg.CreateTopicsRequest) ([
 		response.Topics = append(response.Topics, out)
 	}
 	s.avoidFullInNew(img, records)
-	return records, response
+	return s.withTier(img, records), response
 }
 
 // Problem says why a topic cannot be made.
@@ -131,7 +132,7 @@ func (s *State) createTopic(img *image.Image, t *kmsg.CreateTopicsRequestTopic, 
 	if err := config.CheckTopic(s.Config, entries); err != nil {
 		return nil, problem(errcode.InvalidConfig, "%s", config.KafkaText(err))
 	}
-	if p := checkValidationSupport(img, nil, entries); p != nil {
+	if p := cmp.Or(checkValidationSupport(img, nil, entries), s.checkTiering(img, t.Topic, nil, entries)); p != nil {
 		return nil, p
 	}
 	id := s.NewID()

@@ -26,6 +26,7 @@ type Draft struct {
 	fresh map[record.UUID]*Topic // topics of this draft that no image holds: they may be changed in place
 	own   struct {
 		topics, topicIDs, brokers, controllers, configs, features, quotas, acls, credentials, tokens owner
+		pointers, tombstones, restores                                                               owner
 	}
 }
 
@@ -153,7 +154,7 @@ func (d *Draft) replayAccess(r Record) error {
 		d.img.tokens.remove(&d.own.tokens, nameKey(r.TokenID))
 	case *NoOpRecord, *ZkMigrationStateRecord, *BeginTransactionRecord, *EndTransactionRecord, *AbortTransactionRecord:
 	default:
-		return inconsistent("this record type cannot be applied")
+		return d.replayTier(r)
 	}
 	return nil
 }
@@ -166,6 +167,7 @@ func (d *Draft) topic(r *TopicRecord) error {
 		return inconsistent("ID %s of topic %q is already used by topic %q", r.ID, r.Name, t.Name)
 	}
 	d.setTopic(&Topic{Name: r.Name, ID: r.ID})
+	d.abandonPoint()
 	return nil
 }
 
@@ -202,6 +204,8 @@ func (d *Draft) removeTopic(r *RemoveTopicRecord) error {
 	d.img.topicIDs.remove(&d.own.topicIDs, uuidKey(t.ID))
 	d.img.configs.remove(&d.own.configs, resourceKey{ResourceTopic, t.Name})
 	delete(d.fresh, t.ID)
+	d.removeFromTier(t)
+	d.abandonPoint()
 	return nil
 }
 
@@ -236,6 +240,9 @@ func (d *Draft) feature(r *FeatureLevelRecord) error {
 		return inconsistent("metadata.version cannot be removed")
 	case r.Level == 0:
 		d.img.features.remove(&d.own.features, nameKey(r.Name))
+		if EndsTier(r) {
+			d.img.tier = tierState{}
+		}
 	default:
 		d.img.features.put(&d.own.features, nameKey(r.Name), r.Level)
 	}

@@ -37,6 +37,7 @@ type Image struct {
 	tokens         table[nameKey, *DelegationTokenRecord]
 	nextProducerID record.ProducerID
 	kraft          int16 // level of kraft.version
+	tier           tierState
 }
 
 // Empty returns the image before the first record.

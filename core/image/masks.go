@@ -1,6 +1,10 @@
 package image
 
-import "odradek/core/mask"
+import (
+	"slices"
+
+	"odradek/core/mask"
+)
 
 // Mask replaces what a recording must not hold of a record. secret says which configs are passwords.
 // The record is the caller's own.
@@ -81,7 +85,7 @@ func (img *Image) Restored() {
 // Examples has a value of each kind of Record and Control.
 func Examples() []any {
 	all := []any{&LeaderChange{}, &SnapshotHeader{}, &SnapshotFooter{}, &KRaftVersion{}, &Voters{}}
-	for _, kind := range kinds {
+	for _, kind := range slices.Concat(kinds[:], tierKinds[:]) {
 		if kind.make != nil {
 			all = append(all, kind.make())
 		}

@@ -61,12 +61,25 @@ type Record interface {
 	code(c *coder.Coder, version int16)
 }
 
-// kinds holds, by type, Kafka's name, the highest version, and how to make one with defaults.
-var kinds = [...]struct {
+type kind struct {
 	name string
 	max  int16
 	make func() Record
-}{
+}
+
+// kindOf returns the row of a type, which is zero if the type is unknown.
+func kindOf(t uint32) kind {
+	if t < uint32(len(kinds)) {
+		return kinds[t]
+	}
+	if i := t - uint32(TypeTierStore); i < uint32(len(tierKinds)) {
+		return tierKinds[i]
+	}
+	return kind{}
+}
+
+// kinds holds, by type, Kafka's name, the highest version, and how to make one with defaults.
+var kinds = [...]kind{
 	TypeRegisterBroker:            {"RegisterBroker", 4, func() Record { return &RegisterBrokerRecord{Fenced: true} }},
 	TypeUnregisterBroker:          {"UnregisterBroker", 0, func() Record { return &UnregisterBrokerRecord{} }},
 	TypeTopic:                     {"Topic", 0, func() Record { return &TopicRecord{} }},
@@ -98,8 +111,8 @@ var kinds = [...]struct {
 
 // String returns Kafka's name of t, without "Record".
 func (t Type) String() string {
-	if int(t) < len(kinds) && kinds[t].name != "" {
-		return kinds[t].name
+	if name := kindOf(uint32(t)).name; name != "" {
+		return name
 	}
 	return "type " + strconv.Itoa(int(t))
 }
@@ -168,7 +181,7 @@ const frameVersion = 1
 // an unsigned varint, and the body. It fails with ErrUnsupported if r holds something that version
 // Lacks, and with ErrMalformed for a string that is too long.
 func AppendRecord(dst []byte, r Record, version int16) ([]byte, error) {
-	if version < 0 || version > kinds[r.Type()].max {
+	if version < 0 || version > kindOf(uint32(r.Type())).max {
 		return dst, fmt.Errorf("%w: %s version %d", ErrUnsupported, r.Type(), version)
 	}
 	head := binary.AppendUvarint(dst, frameVersion)
@@ -182,7 +195,7 @@ func AppendRecord(dst []byte, r Record, version int16) ([]byte, error) {
 }
 
 // ParseRecord reads the value of a metadata record; the result does not alias value. Errors: ErrUnknown for a type or version that
-// Kafka 4.4 does not know, ErrMalformed for everything else, bytes left over included.
+// this release does not know, ErrMalformed for everything else, bytes left over included.
 func ParseRecord(value []byte) (Record, int16, error) {
 	c := format.Reader(value)
 	var frame, kind, version uint32
@@ -194,12 +207,12 @@ func ParseRecord(value []byte) (Record, int16, error) {
 		return nil, 0, c.Err()
 	case frame != frameVersion:
 		return nil, 0, fmt.Errorf("%w: frame version %d", ErrUnknown, frame)
-	case kind >= uint32(len(kinds)) || kinds[kind].make == nil:
+	case kindOf(kind).make == nil:
 		return nil, 0, fmt.Errorf("%w: type %d", ErrUnknown, kind)
-	case version > uint32(kinds[kind].max):
+	case version > uint32(kindOf(kind).max):
 		return nil, 0, fmt.Errorf("%w: %s version %d", ErrUnknown, Type(kind), version)
 	}
-	r := kinds[kind].make()
+	r := kindOf(kind).make()
 	r.code(c, int16(version))
 	if err := c.Finish(); err != nil {
 		return nil, 0, fmt.Errorf("%s: %w", Type(kind), err)

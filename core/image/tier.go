@@ -1,30 +1,132 @@
 package image
 
 import (
+	"cmp"
 	"iter"
+	"slices"
 
 	"odradek/core/record"
 	"odradek/core/tier"
 )
 
+// Features that only appear in the registrations of brokers, and are never finalized.
+const (
+	TieringMarker = "odradek.tier.system.enable" // the broker has remote.log.storage.system.enable
+	BackupMarker  = "odradek.backup.enable"      // the broker has backup.enable
+)
+
+// tierState is the part of an image that describes the object store. It is zero in a cluster that uses none.
+type tierState struct {
+	store      *tier.Store
+	backup     *tier.Backup
+	pointers   table[partitionKey, *tier.Pointer]
+	tombstones table[uuidKey, tier.Tombstone]
+	restores   table[uuidKey, *tier.Restore]
+	borrowers  int // pointers with borrowed objects
+}
+
+type partitionKey struct {
+	topic     uuidKey
+	partition int32
+}
+
+func (k partitionKey) bucket() uint8 { return k.topic.bucket() + uint8(k.partition) }
+func (k partitionKey) compare(o partitionKey) int {
+	return cmp.Or(k.topic.compare(o.topic), cmp.Compare(k.partition, o.partition))
+}
+
+// What images without such state return.
+var (
+	noStore  tier.Store
+	noBackup tier.Backup
+)
+
 // TierStore returns the state of the cluster's object store. The caller must not modify it.
-func (img *Image) TierStore() *tier.Store { return &tier.Store{} }
+func (img *Image) TierStore() *tier.Store { return cmp.Or(img.tier.store, &noStore) }
 
 // TierPointer returns a partition's pointer, which is zero if it has none.
-func (img *Image) TierPointer(topic record.UUID, partition int32) tier.Pointer { return tier.Pointer{} }
+func (img *Image) TierPointer(topic record.UUID, partition int32) tier.Pointer {
+	if p, ok := img.tier.pointers.get(partitionKey{uuidKey(topic), partition}); ok {
+		return *p
+	}
+	return tier.Pointer{}
+}
 
 // Tombstones yields the deleted topics that may still have objects, in a fixed order.
-func (img *Image) Tombstones() iter.Seq[tier.Tombstone] { return func(func(tier.Tombstone) bool) {} }
+func (img *Image) Tombstones() iter.Seq[tier.Tombstone] { return values(&img.tier.tombstones) }
+
+// HasTombstone reports whether a deleted topic may still have objects.
+func (img *Image) HasTombstone(topic record.UUID) bool {
+	_, ok := img.tier.tombstones.get(uuidKey(topic))
+	return ok
+}
 
 // Backup returns the state of restore points. The caller must not modify it. Images between which it has not changed
 // return the same pointer.
-func (img *Image) Backup() *tier.Backup { return &tier.Backup{} }
+func (img *Image) Backup() *tier.Backup { return cmp.Or(img.tier.backup, &noBackup) }
 
 // Restoring returns the restore of a topic, or nil. The caller must not modify it.
-func (img *Image) Restoring(topic record.UUID) *tier.Restore { return nil }
+func (img *Image) Restoring(topic record.UUID) *tier.Restore {
+	r, _ := img.tier.restores.get(uuidKey(topic))
+	return r
+}
+
+// Restores yields the topics that are being restored, by ID.
+func (img *Image) Restores() iter.Seq2[*Topic, *tier.Restore] {
+	return func(yield func(*Topic, *tier.Restore) bool) {
+		for id, r := range img.tier.restores.all() {
+			if t, _ := img.topicIDs.get(id); !yield(t, r) {
+				return
+			}
+		}
+	}
+}
 
 // Borrows reports whether a topic is being restored or has borrowed objects.
-func (img *Image) Borrows() bool { return false }
+func (img *Image) Borrows() bool { return img.tier.restores.n > 0 || img.tier.borrowers > 0 }
+
+// SameTier reports whether two images share all state of the object store, apart from the pointers.
+func (img *Image) SameTier(other *Image) bool {
+	a, b := &img.tier, &other.tier
+	return a.store == b.store && a.backup == b.backup && a.tombstones.same(&b.tombstones) &&
+		a.restores.same(&b.restores)
+}
 
 // BrokerWithoutBackup returns an unfenced broker that has registered without backup.enable, or nil.
-func (img *Image) BrokerWithoutBackup() *Broker { return nil }
+func (img *Image) BrokerWithoutBackup() *Broker {
+	for b := range img.Brokers() {
+		if !b.Fenced && !Offers(b.Features, BackupMarker) {
+			return b
+		}
+	}
+	return nil
+}
+
+// Offers reports whether the features of a registration include level 1 of a feature.
+func Offers(features []FeatureRange, name string) bool {
+	return slices.ContainsFunc(features, func(f FeatureRange) bool { return f.Name == name && f.Min <= 1 && f.Max >= 1 })
+}
+
+// tierRecords yields the records of tierState. They follow the topics, whose creation would abandon a restore point.
+func (img *Image) tierRecords(yield func(Record) bool) bool {
+	s := &img.tier
+	if s.store != nil && !yield(&TierStoreRecord{*s.store}) || s.backup != nil && !yield(&BackupRecord{*s.backup}) {
+		return false
+	}
+	for k, p := range s.pointers.all() {
+		if !yield(&TierPointerRecord{record.UUID(k.topic), k.partition, *p}) {
+			return false
+		}
+	}
+	for t := range img.Tombstones() {
+		if !yield(&TierTombstoneRecord{Tombstone: t}) {
+			return false
+		}
+	}
+	for id, r := range s.restores.all() {
+		if !yield(&RestoreRecord{record.UUID(id), *r}) {
+			return false
+		}
+	}
+	return true
+}

@@ -74,6 +74,10 @@ type TailBatch struct {
 	Brokers bool
 	// Levels says that it finalizes other levels of features.
 	Levels bool
+	// Pointers are the partitions whose tier pointers it changes.
+	Pointers []stream.ID
+	// Tier says that it changes other state of the object store: tier.Store, tier.Backup, tombstones or restores.
+	Tier bool
 
 	controls []image.Control // of a control batch
 }
@@ -116,14 +120,16 @@ func (l *Log) decodeBatch(b *record.Batch, from record.Offset) (TailBatch, error
 // holds takes the image after the batch, and notes what the batch changes for those who act on it
 // when it is committed.
 func (t *TailBatch) holds(img *image.Image) {
-	t.img, t.Topics, t.Configs = img, nil, nil
+	t.img, t.Topics, t.Configs, t.Pointers = img, nil, nil, nil
 	for i := range t.Records {
-		switch t.Records[i].Record.(type) {
+		switch r := t.Records[i].Record.(type) {
 		case *image.RegisterBrokerRecord, *image.BrokerRegistrationChangeRecord, *image.FenceBrokerRecord,
 			*image.UnfenceBrokerRecord:
 			t.Brokers = true
 		case *image.FeatureLevelRecord:
 			t.Levels = true
+		case *image.TierPointerRecord:
+			t.Pointers = append(t.Pointers, stream.ID{Topic: r.TopicID, Partition: r.PartitionID})
 		}
 		if id, ok := touchedTopic(t.Records[i].Record); ok && !slices.Contains(t.Topics, id) {
 			t.Topics = append(t.Topics, id)
@@ -201,7 +207,7 @@ func (l *Log) CommitNext() (old *image.Image, t *TailBatch) {
 	}
 	old, t = l.Committed, &l.Tail[l.committed]
 	l.committed++
-	l.Committed = t.img
+	l.Committed, t.Tier = t.img, !old.SameTier(t.img)
 	l.noteOpen(t)
 	if !t.Back {
 		l.snaps.bytes += t.bytes

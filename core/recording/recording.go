@@ -13,10 +13,12 @@ package recording
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/recording/values"
+	"odradek/core/tier/tiermsg"
 )
 
 // Magic begins a piece. Its digit is the format: 1 has no repeats, 2 no tagProduce.
@@ -83,6 +85,10 @@ func Examples() []any {
 		if r := kmsg.RequestForKey(key); r != nil {
 			all = append(all, r, r.ResponseKind())
 		}
+	}
+	for _, key := range []api.Key{api.AlterTier, api.ManageTier, api.RestoreBackup} {
+		r := tiermsg.RequestForKey(key)
+		all = append(all, r, r.ResponseKind())
 	}
 	return all
 }

@@ -53,6 +53,8 @@ type Audit struct {
 	Resources func(*Act, kmsg.Request)
 	// Outcome notes the error codes of the response. If it is nil, all codes of Spec.Errors count.
 	Outcome func(*Act, kmsg.Response)
+	// Skips reports whether a request of this key only reads. Optional.
+	Skips func(kmsg.Request) bool
 }
 
 func resources[Q kmsg.Request](add func(*Act, Q)) func(*Act, kmsg.Request) {
@@ -66,7 +68,7 @@ func outcome[A kmsg.Response](note func(*Act, A)) func(*Act, kmsg.Response) {
 // ActOf starts the audit entry of a request. It returns nil for a request that is not audited.
 func ActOf(who *access.Subject, req kmsg.Request) *Act {
 	s := Lookup(api.Key(req.Key()))
-	if s == nil || s.Audit == nil {
+	if s == nil || s.Audit == nil || s.Audit.Skips != nil && s.Audit.Skips(req) {
 		return nil
 	}
 	a := &Act{Who: *who, What: s.Key, Changes: true}

@@ -50,7 +50,7 @@ const memberLightBytes = 4 << 10
 // specs is indexed by key.
 var specs = makeIndex(partitionSpecs, topicSpecs, configSpecs, groupSpecs, offsetSpecs, transactionSpecs,
 	clusterSpecs, securitySpecs, quorumSpecs, shareFetchSpecs, shareGroupSpecs, shareStateSpecs, telemetrySpecs,
-	streamsGroupSpecs)
+	streamsGroupSpecs, tierSpecs)
 
 func makeIndex(families ...[]*Spec) (index []*Spec) {
 	for _, s := range slices.Concat(families...) {

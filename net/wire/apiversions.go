@@ -68,6 +68,9 @@ func (c *Conn) apiVersions(version int16, body []byte, env *Env) (*kmsg.ApiVersi
 		}
 		resp.ApiKeys = append(resp.ApiKeys, rangeOf(r))
 	}
+	for _, r := range api.TierTable(control, env.Tier) {
+		resp.ApiKeys = append(resp.ApiKeys, rangeOf(r))
+	}
 	if _, ok := api.Tagged(&asked.UnknownTags, api.TagConditionalAppend); ok && !control {
 		resp.UnknownTags.Set(api.TagConditionalAppend, nil)
 	}

@@ -17,6 +17,9 @@ func DecodeRequest(frame []byte) (correlation int32, clientID string, req kmsg.R
 	c := cursor{b: frame}
 	key, version, correlation := api.Key(c.i16()), c.i16(), c.i32()
 	served, ok := api.Lookup(key)
+	if !ok {
+		served, ok = api.Find(api.TierServed, key)
+	}
 	if c.err != nil || !ok || version < max(served.Min, served.Refused) || version > served.Max {
 		return 0, "", nil, NotServedError(fmt.Sprintf("API %v version %d is not supported", key, version))
 	}

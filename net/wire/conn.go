@@ -61,6 +61,7 @@ type Env struct {
 	Creates    bool               // Metadata makes topics that do not exist
 	Local      Local              // may be nil
 	Telemetry  bool               // Local serves the telemetry requests
+	Tier       bool               // the broker has a tier.url
 }
 
 // Verdict is what became of a frame. Batches of its Produce alias the frame; it is 0 for frames in ordinary memory.
@@ -171,7 +172,7 @@ func (c *Conn) Frame(env *Env, f Frame) (Verdict, error) {
 // Decode makes a request of a frame: a Produce's batches are prepared, and what the image can answer is answered. After an error the connection
 // must be closed; its text says what was wrong and who sent it.
 func (c *Conn) Decode(env *Env, f Frame) (Verdict, error) {
-	served, ok := api.Find(api.Table(c.info.Control), f.Key)
+	served, ok := c.served(env, f.Key)
 	switch {
 	case !ok:
 		return Verdict{}, c.errorf(f, NotServedError("this listener does not support that API key"))

@@ -34,6 +34,7 @@ func NewEnv(committed *query.View, prepare PrepareBatch, light PrepareLight) *En
 		Creates:    view.Config.AutoCreateTopics,
 		Self:       strconv.Itoa(int(view.Self)),
 		ClusterID:  view.ClusterID,
+		Tier:       view.Config.Tier.URL != "",
 		Query: func(r *contract.Request) (kmsg.Response, bool) {
 			query.ImplyExtensions(r.Body, r.ClientID)
 			return query.Answer(view, r.Body, r.Reached())
@@ -137,5 +138,6 @@ func featuresOf(img *image.Image) Features {
 			f.Finalized = append(f.Finalized, finalized)
 		}
 	}
+	f.addTierFeature(img)
 	return f
 }

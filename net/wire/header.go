@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/api"
 	"odradek/core/request"
+	"odradek/core/tier/tiermsg"
 )
 
 // The first versions of the hot keys that are flexible (KIP-482): compact lengths, and tagged fields behind each structure.
@@ -23,7 +24,7 @@ func flexible(key api.Key, version int16) bool {
 	case api.Fetch:
 		return version >= fetchFlexible
 	}
-	req := kmsg.RequestForKey(int16(key))
+	req := tiermsg.RequestForKey(key)
 	if req == nil {
 		return false
 	}
@@ -112,7 +113,7 @@ func Split(stream []byte, max int) (frame, rest []byte, ok bool, err error) {
 // decodeBody decodes the body of a cold request that has a Spec. The request may alias body.
 func decodeBody(key api.Key, version int16, body []byte) (kmsg.Request, error) {
 	spec := request.Lookup(key)
-	req := kmsg.RequestForKey(int16(key))
+	req := tiermsg.RequestForKey(key)
 	if spec == nil || spec.OwnDecoder || req == nil || version > req.MaxVersion() {
 		return nil, fmt.Errorf("%w: no decoder for this API key and version", ErrMalformed)
 	}

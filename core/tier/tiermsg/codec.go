@@ -1,45 +1,209 @@
 package tiermsg
 
-import "github.com/twmb/franz-go/pkg/kmsg"
+import (
+	"errors"
+	"fmt"
 
-func (*AlterTierRequest) Key() int16                 { return 10000 }
-func (*AlterTierRequest) MaxVersion() int16          { return 0 }
-func (m *AlterTierRequest) SetVersion(v int16)       { m.Version = v }
-func (m *AlterTierRequest) GetVersion() int16        { return m.Version }
-func (*AlterTierRequest) IsFlexible() bool           { return true }
-func (m *AlterTierRequest) AppendTo(b []byte) []byte { panic("not implemented") }
-func (m *AlterTierRequest) ReadFrom(b []byte) error  { panic("not implemented") }
-func (m *AlterTierRequest) ResponseKind() kmsg.Response {
-	return &AlterTierResponse{Version: m.Version}
+	"odradek/core/coder"
+	"odradek/core/errcode"
+	"odradek/core/image"
+	"odradek/core/tier"
+)
+
+// ErrMalformed is wrapped by the errors of ReadFrom.
+var ErrMalformed = errors.New("malformed message")
+
+// format is Kafka's flexible encoding. A reader checks the length of each array against the remaining bytes before it
+// allocates.
+var format = coder.Format{Malformed: ErrMalformed, Unsupported: ErrMalformed, Lenient: true}
+
+// message states its layout once, for reading and writing.
+type message interface{ code(*coder.Coder) }
+
+func write(dst []byte, m message) []byte {
+	c := format.Writer(dst)
+	m.code(c)
+	return c.Written()
 }
 
-func (*AlterTierResponse) Key() int16                  { return 10000 }
-func (*AlterTierResponse) MaxVersion() int16           { return 0 }
-func (m *AlterTierResponse) SetVersion(v int16)        { m.Version = v }
-func (m *AlterTierResponse) GetVersion() int16         { return m.Version }
-func (*AlterTierResponse) IsFlexible() bool            { return true }
-func (m *AlterTierResponse) AppendTo(b []byte) []byte  { panic("not implemented") }
-func (m *AlterTierResponse) ReadFrom(b []byte) error   { panic("not implemented") }
-func (m *AlterTierResponse) RequestKind() kmsg.Request { return &AlterTierRequest{Version: m.Version} }
-
-func (*ManageTierRequest) Key() int16                 { return 10001 }
-func (*ManageTierRequest) MaxVersion() int16          { return 0 }
-func (m *ManageTierRequest) SetVersion(v int16)       { m.Version = v }
-func (m *ManageTierRequest) GetVersion() int16        { return m.Version }
-func (*ManageTierRequest) IsFlexible() bool           { return true }
-func (m *ManageTierRequest) AppendTo(b []byte) []byte { panic("not implemented") }
-func (m *ManageTierRequest) ReadFrom(b []byte) error  { panic("not implemented") }
-func (m *ManageTierRequest) ResponseKind() kmsg.Response {
-	return &ManageTierResponse{Version: m.Version}
+func read(b []byte, m message) error {
+	c := format.Reader(b)
+	m.code(c)
+	return c.Finish()
 }
 
-func (*ManageTierResponse) Key() int16                 { return 10001 }
-func (*ManageTierResponse) MaxVersion() int16          { return 0 }
-func (m *ManageTierResponse) SetVersion(v int16)       { m.Version = v }
-func (m *ManageTierResponse) GetVersion() int16        { return m.Version }
-func (*ManageTierResponse) IsFlexible() bool           { return true }
-func (m *ManageTierResponse) AppendTo(b []byte) []byte { panic("not implemented") }
-func (m *ManageTierResponse) ReadFrom(b []byte) error  { panic("not implemented") }
-func (m *ManageTierResponse) RequestKind() kmsg.Request {
-	return &ManageTierRequest{Version: m.Version}
+func codeError(c *coder.Coder, code *errcode.Code) { c.Int16((*int16)(code)) }
+
+func (m *AlterTierRequest) code(c *coder.Coder) {
+	coder.Int32(c, &m.BrokerID)
+	coder.Int64(c, &m.BrokerEpoch)
+	coder.Array(c, &m.Pointers, tier.PointerBytes, func(c *coder.Coder, p *Proposal) {
+		c.UUID(&p.Stream.Topic)
+		coder.Int32(c, &p.Stream.Partition)
+		coder.Int32(c, &p.LeaderEpoch)
+		tier.CodePointer(c, &p.Pointer)
+		c.End()
+	})
+	c.UUID(&m.Token)
+	c.Bool(&m.Claimed)
+	c.Bool(&m.Verify)
+	c.UUIDs(&m.Dropped)
+	tier.CodeEnum(c, &m.Step.Kind)
+	coder.Int64(c, &m.Step.Number)
+	tier.CodeEnum(c, &m.Step.Phase)
+	tier.CodePack(c, &m.Step.Pack)
+	c.Bool(&m.Step.Partial)
+	c.Bool(&m.SetOldest)
+	coder.Int64(c, &m.Oldest)
+	coder.Int64(c, &m.OldestAt)
+	c.End()
+}
+
+func (m *AlterTierResponse) code(c *coder.Coder) {
+	codeError(c, &m.ErrorCode)
+	c.String(&m.Message)
+	coder.Array(c, &m.Results, 2, codeError)
+	c.UUIDs(&m.Tokens)
+	c.End()
+}
+
+func (m *ManageTierRequest) code(c *coder.Coder) {
+	tier.CodeEnum(c, &m.Action)
+	c.Bool(&m.AllTopics)
+	c.Strings(&m.Topics)
+	c.End()
+}
+
+func (m *ManageTierResponse) code(c *coder.Coder) {
+	codeError(c, &m.ErrorCode)
+	c.String(&m.Message)
+	c.String(&m.URL)
+	c.UUID(&m.Store)
+	coder.Int32(c, &m.Coordinator)
+	c.String(&m.StoreError)
+	coder.Int64(c, &m.FailingMs)
+	c.Bool(&m.Conflict)
+	c.Bool(&m.Claiming)
+	c.Bool(&m.BackupEnabled)
+	coder.Int64(c, &m.BackupIntervalMs)
+	coder.Int64(c, &m.BackupAgeMs)
+	c.String(&m.BackupBlocked)
+	tier.CodeBackup(c, &m.Backup)
+	coder.Array(c, &m.Partitions, 80, codePartitionStatus)
+	c.End()
+}
+
+func codePartitionStatus(c *coder.Coder, p *PartitionStatus) {
+	c.String(&p.Topic)
+	coder.Int32(c, &p.Partition)
+	c.Bool(&p.Tiered)
+	coder.Int64(c, &p.LogStart)
+	coder.Int64(c, &p.LocalStart)
+	coder.Int64(c, &p.TierEnd)
+	coder.Int64(c, &p.LogEnd)
+	coder.Int64(c, &p.LocalBytes)
+	coder.Int64(c, &p.StoredBytes)
+	coder.Int64(c, &p.PendingBytes)
+	coder.Int64(c, &p.BorrowedBytes)
+	coder.Int64(c, &p.CopyBytes)
+	c.Bool(&p.Auditing)
+	coder.Int64(c, &p.DamagedOffsets)
+	coder.Array(c, &p.Missing, 16, func(c *coder.Coder, r *Range) {
+		coder.Int64(c, &r.From)
+		coder.Int64(c, &r.To)
+		c.End()
+	})
+	c.String(&p.Error)
+	c.Bool(&p.Restoring)
+	c.Bool(&p.Restored)
+	c.End()
+}
+
+// codeWith takes the settings as encoded metadata records.
+func (m *RestoreBackupRequest) codeWith(c *coder.Coder, settings *[][]byte) {
+	tier.CodeEnum(c, &m.Action)
+	c.Bool(&m.ValidateOnly)
+	coder.Array(c, &m.Topics, 48, func(c *coder.Coder, t *RestoreTopic) {
+		c.String(&t.Name)
+		c.Int16(&t.ReplicationFactor)
+		coder.Int32(c, &t.LeaderEpoch)
+		coder.Array(c, &t.Configs, 3, func(c *coder.Coder, e *image.ConfigEntry) {
+			c.String(&e.Name)
+			c.String(&e.Value)
+			c.End()
+		})
+		tier.CodeRestore(c, &t.Restore)
+		c.End()
+	})
+	coder.Array(c, settings, 5, (*coder.Coder).SharedBytes)
+	coder.Int64(c, &m.NextProducerID)
+	c.UUIDs(&m.Finish)
+	c.End()
+}
+
+// AppendTo appends the request's body. A setting that cannot be encoded is sent empty, and the receiver rejects it.
+func (m *RestoreBackupRequest) AppendTo(b []byte) []byte {
+	settings := make([][]byte, len(m.Settings))
+	for i, r := range m.Settings {
+		settings[i], _ = image.AppendRecord(nil, r, 0)
+	}
+	c := format.Writer(b)
+	m.codeWith(c, &settings)
+	return c.Written()
+}
+
+// ReadFrom decodes the request's body.
+func (m *RestoreBackupRequest) ReadFrom(b []byte) error {
+	var settings [][]byte
+	c := format.Reader(b)
+	m.codeWith(c, &settings)
+	if err := c.Finish(); err != nil {
+		return err
+	}
+	m.Settings = nil
+	for i, value := range settings {
+		r, _, err := image.ParseRecord(value)
+		if err != nil {
+			return fmt.Errorf("%w: setting %d: %v", ErrMalformed, i, err)
+		}
+		if !IsSetting(r) {
+			return fmt.Errorf("%w: setting %d is a %s record", ErrMalformed, i, r.Type())
+		}
+		m.Settings = append(m.Settings, r)
+	}
+	return nil
+}
+
+// IsSetting reports whether a record can be one of RestoreBackupRequest.Settings.
+func IsSetting(r image.Record) bool {
+	switch r := r.(type) {
+	case *image.UserScramCredentialRecord, *image.AccessControlEntryRecord:
+		return true
+	case *image.ClientQuotaRecord:
+		return !r.Remove
+	case *image.ConfigRecord:
+		return r.Value != nil && (r.ResourceType == image.ResourceGroup && r.ResourceName != "" ||
+			r.ResourceType == image.ResourceBroker && r.ResourceName == "")
+	}
+	return false
+}
+
+func (m *RestoreBackupResponse) code(c *coder.Coder) {
+	codeError(c, &m.ErrorCode)
+	c.String(&m.Message)
+	coder.Array(c, &m.Topics, 60, func(c *coder.Coder, t *RestoreResult) {
+		c.String(&t.Name)
+		codeError(c, &t.ErrorCode)
+		c.String(&t.Message)
+		c.UUID(&t.ID)
+		tier.CodeSource(c, &t.Source)
+		c.Bool(&t.Continued)
+		c.End()
+	})
+	coder.Array(c, &m.Settings, 3, func(c *coder.Coder, s *SettingResult) {
+		tier.CodeEnum(c, &s.Outcome)
+		c.String(&s.Message)
+		c.End()
+	})
+	c.End()
 }

@@ -1,0 +1,92 @@
+package controller
+
+import (
+	"slices"
+
+	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/core/tier"
+	"odradek/core/tier/tiermsg"
+)
+
+// The functions here change a copy of an image's tier.Backup. The image shares its slices, so they replace those.
+
+// stepPoint applies a broker's step, and reports whether it has changed anything.
+func (s *State) stepPoint(img *image.Image, b *tier.Backup, from record.NodeID, step *tiermsg.Step) bool {
+	current := step.Number == b.Number && b.Phase != tier.Idle
+	switch {
+	case step.Kind == tiermsg.Begin && step.Number == b.Number+1:
+		b.Number, b.Brokers, b.Packs = step.Number, leaders(img), nil
+		if s.enterPhase(b, tier.Transactions); len(b.Brokers) == 0 {
+			s.enterPhase(b, tier.Packing)
+			s.enterPhase(b, tier.Writing)
+		}
+	case step.Kind == tiermsg.Report && current && step.Phase == b.Phase && b.Phase != tier.Writing:
+		return s.takeReport(b, from, step.Pack)
+	case step.Kind == tiermsg.Finish && current && b.Phase == tier.Writing:
+		b.Phase, b.Newest = tier.Idle, tier.Stored{Number: b.Number, Time: b.Time, Partial: step.Partial}
+		if !step.Partial {
+			b.Complete = b.Newest
+		}
+	case step.Kind == tiermsg.Abandon && current:
+		b.Phase = tier.Idle
+	default:
+		return false
+	}
+	return true
+}
+
+func (s *State) takeReport(b *tier.Backup, from record.NodeID, pack tier.Pack) bool {
+	if !slices.Contains(b.Brokers, from) || slices.Contains(b.Reported, from) {
+		return false
+	}
+	b.Reported = append(slices.Clone(b.Reported), from)
+	slices.Sort(b.Reported)
+	if b.Phase == tier.Packing && pack != (tier.Pack{}) {
+		b.Packs = append(slices.Clone(b.Packs), pack)
+	}
+	if len(b.Reported) == len(b.Brokers) {
+		s.enterPhase(b, b.Phase+1)
+	}
+	return true
+}
+
+func (s *State) enterPhase(b *tier.Backup, phase tier.Phase) {
+	b.Phase, b.Reported = phase, nil
+	if phase == tier.Packing {
+		b.Time = max(b.Time, s.Wall) // b.Time is still that of an earlier point
+	}
+	if phase == tier.Writing && b.Oldest == 0 {
+		b.Oldest = b.Number
+	}
+}
+
+// leaders returns the brokers that lead a partition, in ascending order.
+func leaders(img *image.Image) (ids []record.NodeID) {
+	for t := range img.Topics() {
+		for _, p := range t.Partitions {
+			if i, found := slices.BinarySearch(ids, p.Leader); !found && p.Leader != record.NoNode {
+				ids = slices.Insert(ids, i, p.Leader)
+			}
+		}
+	}
+	return ids
+}
+
+// setOldest records that earlier points have expired, and reports whether that has changed anything.
+func setOldest(b *tier.Backup, req *tiermsg.AlterTierRequest) bool {
+	if !req.SetOldest || req.OldestAt != b.Number || b.Phase == tier.Writing || req.Oldest == b.Oldest ||
+		req.Oldest > b.Number || req.Oldest < 0 {
+		return false
+	}
+	if req.Oldest != 0 && (req.Oldest < b.Oldest || b.Oldest == 0) {
+		return false // a delayed request: partitions may already have deleted what that point needed
+	}
+	b.Oldest = req.Oldest
+	for _, stored := range []*tier.Stored{&b.Newest, &b.Complete} {
+		if b.Oldest == 0 || stored.Number < b.Oldest {
+			*stored = tier.Stored{}
+		}
+	}
+	return true
+}

@@ -1,0 +1,176 @@
+package controller
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/config"
+	"odradek/core/errcode"
+	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/core/tier"
+	"odradek/core/tier/tiermsg"
+)
+
+// RestoreBackup returns the records that create the topics and settings of a restore point, or that end a restore.
+func (s *State) RestoreBackup(img *image.Image,
+	req *tiermsg.RestoreBackupRequest) ([]image.Record, *tiermsg.RestoreBackupResponse) {
+	response := req.ResponseKind().(*tiermsg.RestoreBackupResponse)
+	var records []image.Record
+	var p *Problem
+	switch req.Action {
+	case tiermsg.RestoreDescribe:
+		for t, r := range img.Restores() {
+			response.Topics = append(response.Topics,
+				tiermsg.RestoreResult{Name: t.Name, ID: t.ID, Source: r.Source, Continued: true})
+		}
+	case tiermsg.RestoreCreate:
+		records, p = s.beginRestore(img, req, response)
+	case tiermsg.RestoreFinish:
+		records, p = finishRestore(img, req.Finish)
+	default:
+		p = problem(errcode.InvalidRequest, "unknown restore action %d", req.Action)
+	}
+	if p != nil {
+		response.ErrorCode, response.Message = p.Code, p.Message
+	}
+	if p != nil || req.ValidateOnly {
+		for i := range response.Topics {
+			if t := &response.Topics[i]; !t.Continued {
+				t.ID = record.UUID{}
+			}
+		}
+		return nil, response
+	}
+	return records, response
+}
+
+func (s *State) beginRestore(img *image.Image, req *tiermsg.RestoreBackupRequest,
+	response *tiermsg.RestoreBackupResponse) ([]image.Record, *Problem) {
+	weight := len(req.Settings)
+	for i := range req.Topics {
+		weight += req.Topics[i].Weight()
+	}
+	if weight > tiermsg.MaxRestoreWeight {
+		return nil, problem(errcode.PolicyViolation, "a request can restore at most %d partitions and settings, but "+
+			"this one has about %d", tiermsg.MaxRestoreWeight, weight)
+	}
+	if req.NextProducerID > math.MaxInt64/2 {
+		return nil, problem(errcode.InvalidRequest, "the next producer ID %d is too large", req.NextProducerID)
+	}
+	records, why := s.enableTier(img)
+	if why != "" {
+		return nil, problem(errcode.UnsupportedVersion, "%s", why)
+	}
+	settings, first := s.restoreSettings(img, req.Settings, response)
+	if next := req.NextProducerID + lostProducerIDs; req.NextProducerID > 0 && next > img.NextProducerID() {
+		records = append(records, &image.ProducerIDsRecord{BrokerID: record.NoNode, BrokerEpoch: -1,
+			NextProducerID: next})
+	}
+	var topics []image.Record
+	names := map[string]bool{}
+	for i := range req.Topics {
+		t := &req.Topics[i]
+		out := tiermsg.RestoreResult{Name: t.Name, Source: t.Restore.Source}
+		made, p := s.restoreTopic(img, t, &out, topics)
+		if flat := strings.ReplaceAll(t.Name, ".", "_"); !names[flat] {
+			names[flat] = true
+		} else if p == nil {
+			p = problem(errcode.InvalidRequest, "Duplicate topic name.")
+		}
+		if p != nil {
+			out.ErrorCode, out.Message = p.Code, p.Message
+			first = cmp.Or(first, problem(p.Code, "cannot restore topic %.249s: %s", t.Name, p.Message))
+		}
+		topics, response.Topics = append(topics, made...), append(response.Topics, out)
+	}
+	s.avoidFullInNew(img, topics)
+	// The topics come first, so that they are in one batch: a config can cause any number of partition changes.
+	return slices.Concat(records, topics, settings), first
+}
+
+// restoreTopic returns the records of one topic. earlier are those of the request's previous topics.
+func (s *State) restoreTopic(img *image.Image, t *tiermsg.RestoreTopic, out *tiermsg.RestoreResult,
+	earlier []image.Record) ([]image.Record, *Problem) {
+	if old, ok := img.Topic(t.Name); ok {
+		if r := img.Restoring(old.ID); r != nil && r.Source == t.Restore.Source {
+			out.ID, out.Continued = old.ID, true
+			return nil, nil
+		}
+	}
+	create := kmsg.CreateTopicsRequestTopic{Topic: t.Name, NumPartitions: int32(len(t.Restore.Partitions)),
+		ReplicationFactor: t.ReplicationFactor}
+	for i := range t.Configs {
+		create.Configs = append(create.Configs,
+			kmsg.CreateTopicsRequestTopicConfig{Name: t.Configs[i].Name, Value: &t.Configs[i].Value})
+	}
+	var created kmsg.CreateTopicsResponseTopic
+	records, p := s.createTopic(img, &create, &created, 0)
+	if p == nil && s.Config.IgnoreCase {
+		p = checkCase(img, earlier, t.Name)
+	}
+	if p = cmp.Or(p, checkRestore(t)); p != nil {
+		return nil, p
+	}
+	for _, r := range records {
+		if partition, ok := r.(*image.PartitionRecord); ok {
+			partition.LeaderEpoch = t.LeaderEpoch
+		}
+	}
+	out.ID = created.TopicID
+	return append(records, &image.RestoreRecord{TopicID: out.ID, Restore: t.Restore}), nil
+}
+
+func checkRestore(t *tiermsg.RestoreTopic) *Problem {
+	invalid := func(format string, args ...any) *Problem { return problem(errcode.InvalidRequest, format, args...) }
+	var entries []config.Entry
+	for _, c := range t.Configs {
+		if entries = append(entries, config.Entry{Key: c.Name, Value: c.Value}); len(c.Value) > maxConfigValue {
+			return invalid("the value of %.249s has more than %d bytes", c.Name, maxConfigValue)
+		}
+	}
+	source := &t.Restore.Source
+	switch err := config.CheckTierPrefix(source.Prefix); {
+	case config.InternalTopic(t.Name):
+		return problem(errcode.InvalidTopicException, "an internal topic cannot be the target of a restore")
+	case err != nil:
+		return invalid("invalid source: %v", err)
+	case source.Point <= 0 || source.Store == record.UUID{} || source.Topic == record.UUID{}:
+		return invalid("the source must name a store, a restore point and a topic")
+	case t.LeaderEpoch < 0 || t.LeaderEpoch > math.MaxInt32/2:
+		return invalid("invalid leader epoch %d", t.LeaderEpoch)
+	case !slices.IsSorted(t.Restore.Committed):
+		return invalid("the producer IDs must be in ascending order")
+	}
+	tiered := config.EnablesTiering(entries)
+	wrong := slices.IndexFunc(t.Restore.Partitions, func(p tier.RestoredPartition) bool {
+		return p.LogStart < 0 || p.Start < p.LogStart || p.End < p.Start || p.Start > p.LogStart && !tiered
+	})
+	if wrong >= 0 {
+		return invalid("invalid offsets for partition %d: %+v", wrong, t.Restore.Partitions[wrong])
+	}
+	return nil
+}
+
+func finishRestore(img *image.Image, ids []record.UUID) ([]image.Record, *Problem) {
+	if len(ids) > tiermsg.MaxFinish {
+		return nil, problem(errcode.PolicyViolation, "a restore can have at most %d topics", tiermsg.MaxFinish)
+	}
+	end, seen := &image.EndRestoreRecord{}, map[record.UUID]bool{}
+	for _, id := range ids {
+		if _, ok := img.TopicByID(id); !ok {
+			return nil, problem(errcode.UnknownTopicID, "the topic with ID %s was deleted during the restore", id)
+		}
+		if img.Restoring(id) != nil && !seen[id] {
+			end.TopicIDs, seen[id] = append(end.TopicIDs, id), true
+		}
+	}
+	if len(end.TopicIDs) == 0 {
+		return nil, nil
+	}
+	return []image.Record{end}, nil
+}

@@ -1,0 +1,178 @@
+package controller
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/config"
+	"odradek/core/errcode"
+	"odradek/core/image"
+	"odradek/core/tier"
+)
+
+// tierSupport is the range of tier.Feature that this release implements. It is not in image.Supported, because only its
+// first use finalizes it, and because a broker without a tier.url lacks it.
+var tierSupport = image.FeatureRange{Name: tier.Feature, Max: 1}
+
+// tierFeatures returns what a broker registers about its object store.
+func tierFeatures(t *config.Tier) (list []image.FeatureRange) {
+	if t.URL != "" {
+		list = append(list, tierSupport)
+	}
+	if t.Enabled {
+		list = append(list, image.FeatureRange{Name: image.TieringMarker, Max: 1})
+	}
+	if t.Backup {
+		list = append(list, image.FeatureRange{Name: image.BackupMarker, Max: 1})
+	}
+	return list
+}
+
+// enableTier returns the records that finalize tier.Feature and create the store ID, or why a node prevents that. It
+// returns neither if the feature is already finalized.
+func (s *State) enableTier(img *image.Image) (records []image.Record, why string) {
+	if img.Feature(tier.Feature) > 0 {
+		return nil, ""
+	}
+	if why = s.whoLacksTier(img); why != "" {
+		return nil, why
+	}
+	return []image.Record{&image.FeatureLevelRecord{Name: tier.Feature, Level: 1},
+		&image.TierStoreRecord{Store: tier.Store{ID: s.NewID()}}}, ""
+}
+
+func (s *State) whoLacksTier(img *image.Image) string {
+	const needs = "Tiered storage and backup require the feature " + tier.Feature + " on all nodes, but "
+	for b := range img.Brokers() {
+		if !image.Offers(b.Features, tier.Feature) {
+			return fmt.Sprintf(needs+"broker %d lacks it. Run this release of Odradek with %s on that broker, or "+
+				"unregister the broker if you have removed it.", b.ID, config.TierURLKey)
+		}
+	}
+	for c := range img.Controllers() {
+		if c.ControllerID != s.Self && !image.Offers(c.Features, tier.Feature) {
+			return fmt.Sprintf(needs+"controller %d lacks it. Run this release of Odradek on that controller, or "+
+				"unregister the controller if you have removed it.", c.ControllerID)
+		}
+	}
+	for _, id := range s.voters() {
+		if id == s.Self || img.HasController(id) {
+			continue
+		}
+		fix := "Start that controller."
+		if img.Feature(image.MetadataVersion) < image.MetadataVersionControllers {
+			fix = "Raise metadata.version with: odradek cluster features upgrade"
+		}
+		return fmt.Sprintf(needs+"controller %d has not registered, and may lack it. %s", id, fix)
+	}
+	return ""
+}
+
+// checkTiering rejects a topic config change that enables tiered storage while a node cannot support it.
+func (s *State) checkTiering(img *image.Image, name string, before, after []config.Entry) *Problem {
+	was, is := config.EnablesTiering(before), config.EnablesTiering(after)
+	if t, ok := img.Topic(name); ok && was != is && img.Restoring(t.ID) != nil {
+		return problem(errcode.InvalidConfig, "cannot change %s while topic %s is being restored: wait until the "+
+			"restore has finished", config.RemoteStorageKey, name)
+	}
+	if was || !is {
+		return nil
+	}
+	if config.InternalTopic(name) {
+		return problem(errcode.InvalidConfig, "Remote log storage is unsupported for the internal topic %s.", name)
+	}
+	for b := range img.Brokers() {
+		if !image.Offers(b.Features, image.TieringMarker) {
+			return problem(errcode.InvalidConfig, "Tiered Storage functionality is disabled in the broker. Topic "+
+				"cannot be configured with remote log storage. Broker %d must run this release of Odradek with "+
+				"%s=true and %s.", b.ID, config.TierSystemKey, config.TierURLKey)
+		}
+	}
+	if img.Feature(tier.Feature) > 0 {
+		return nil
+	}
+	if why := s.whoLacksTier(img); why != "" {
+		return problem(errcode.InvalidConfig, "%s", why)
+	}
+	return nil
+}
+
+// withTier puts the records of enableTier before records that enable tiered storage for a topic.
+func (s *State) withTier(img *image.Image, records []image.Record) []image.Record {
+	enables := func(r image.Record) bool {
+		c, ok := r.(*image.ConfigRecord)
+		return ok && c.ResourceType == image.ResourceTopic && c.Value != nil &&
+			config.EnablesTiering([]config.Entry{{Key: c.Name, Value: *c.Value}})
+	}
+	if !slices.ContainsFunc(records, enables) {
+		return records
+	}
+	first, _ := s.enableTier(img) // checkTiering has reported any obstacle
+	return append(first, records...)
+}
+
+// updateTierFeature is updateFeature for tier.Feature, which can only be lowered this way.
+func updateTierFeature(img *image.Image, u *kmsg.UpdateFeaturesRequestFeatureUpdate) ([]image.Record, string) {
+	level, why := u.MaxVersionLevel, ""
+	switch current := img.Feature(tier.Feature); {
+	case level == current:
+		return nil, ""
+	case level != 0:
+		why = "The controller sets this feature to 1 when you first use tiered storage or backup. You can only " +
+			"lower it to 0."
+	case u.UpgradeType != safeDowngrade && u.UpgradeType != unsafeDowngrade:
+		why = "Can't downgrade the version of this feature without setting the upgrade type to either safe or " +
+			"unsafe downgrade."
+	default:
+		why = whyTierIsInUse(img)
+	}
+	if why != "" {
+		return nil, fmt.Sprintf("Invalid update version %d for feature %s. %s", level, tier.Feature, why)
+	}
+	return []image.Record{&image.FeatureLevelRecord{Name: tier.Feature}}, ""
+}
+
+// whyTierIsInUse returns the next step that the operator must take before tier.Feature can be lowered, or "".
+func whyTierIsInUse(img *image.Image) string {
+	for b := range img.Brokers() {
+		if image.Offers(b.Features, image.BackupMarker) {
+			return fmt.Sprintf("Broker %d has %s=true. Restart all brokers without it, but keep %s.", b.ID,
+				config.BackupKey, config.TierURLKey)
+		}
+	}
+	for t := range img.Restores() {
+		return fmt.Sprintf("Topic %s is being restored. Finish the restore, or delete the topic.", t.Name)
+	}
+	if name := tieredTopic(img); name != "" {
+		return fmt.Sprintf("Topic %s uses tiered storage. Set %s=false and remote.log.delete.on.disable=true, "+
+			"which deletes its tiered data, or delete the topic.", name, config.RemoteStorageKey)
+	}
+	if img.Backup().Oldest != 0 {
+		return "Restore points still exist. Wait until they have expired, or lower backup.retention.ms."
+	}
+	for t := range img.Topics() {
+		for i := range t.Partitions {
+			if p := img.TierPointer(t.ID, int32(i)); p.InUse() {
+				return fmt.Sprintf("Partition %s-%d still has objects in the store. Wait until its leader has "+
+					"deleted them: odradek tier status shows the progress.", t.Name, i)
+			}
+		}
+	}
+	for t := range img.Tombstones() {
+		return fmt.Sprintf("The deleted topic %s still has objects in the store. Wait until the brokers have "+
+			"deleted them.", t.Topic)
+	}
+	return ""
+}
+
+// tieredTopic returns the first topic with remote.storage.enable, or "".
+func tieredTopic(img *image.Image) string {
+	for _, name := range img.Configured(image.ResourceTopic) {
+		if config.EnablesTiering(config.Entries(img, image.ResourceTopic, name)) {
+			return name
+		}
+	}
+	return ""
+}

@@ -1,0 +1,103 @@
+package request
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/api"
+	"odradek/core/errcode"
+	"odradek/core/tier"
+	"odradek/core/tier/tiermsg"
+)
+
+// tierSpecs are the requests that Odradek adds for tiered storage and backup.
+var tierSpecs = []*Spec{&alterTierSpec, &manageTierSpec, &restoreBackupSpec}
+
+var alterTierSpec = Spec{
+	Key: api.AlterTier,
+	Shape: Shape{Fixed(12), Array(Fixed(24), Struct(Fixed(tier.PointerBytes))), Fixed(18), List(Fixed(16)), Fixed(10),
+		Struct(Fixed(tier.PackBytes)), Fixed(18)},
+	Needs:  ofNodes,
+	Errors: tierErrors(func(r *tiermsg.AlterTierResponse) (*errcode.Code, *string) { return &r.ErrorCode, &r.Message }),
+}
+
+var manageTierSpec = Spec{
+	Key:   api.ManageTier,
+	Shape: Shape{Fixed(2), List(Text())},
+	Needs: []Need{
+		{Always, []Right{{describe, cluster}}, Whole, noCluster},
+		{Others, []Right{{alter, cluster}}, Whole, noCluster},
+	},
+	Authorize: authorizeManageTier,
+	Errors: tierErrors(func(r *tiermsg.ManageTierResponse) (*errcode.Code, *string) {
+		return &r.ErrorCode, &r.Message
+	}),
+	Audit: &Audit{
+		Skips: func(q kmsg.Request) bool { return q.(*tiermsg.ManageTierRequest).Action == tiermsg.Status },
+		Resources: resources(func(a *Act, q *tiermsg.ManageTierRequest) {
+			a.on([...]string{"status", "verify", "claim", "create-point", "unknown"}[min(q.Action, 4)])
+		}),
+	},
+}
+
+func authorizeManageTier(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, After) {
+	n := s.need(Others, cluster)
+	if r.(*tiermsg.ManageTierRequest).Action == tiermsg.Status {
+		n = s.need(Always, cluster)
+	}
+	if j.has(n, "") {
+		return nil, nil
+	}
+	return s.refuse(r, n.Code), nil
+}
+
+var restoreBackupSpec = Spec{
+	Key: api.RestoreBackup,
+	Shape: Shape{Fixed(2),
+		Array(Text(), Fixed(6), Array(Text(), Text()),
+			Struct(Struct(Text(), Fixed(40)), List(Fixed(8)), Array(Fixed(tier.RestoredPartitionBytes)))),
+		List(Bytes()), Fixed(8), List(Fixed(16))},
+	Needs: altersCluster,
+	Errors: tierErrors(func(r *tiermsg.RestoreBackupResponse) (*errcode.Code, *string) {
+		return &r.ErrorCode, &r.Message
+	}),
+	Audit: &Audit{
+		Skips: func(r kmsg.Request) bool {
+			q := r.(*tiermsg.RestoreBackupRequest)
+			return q.ValidateOnly || q.Action == tiermsg.RestoreDescribe
+		},
+		Resources: resources(func(a *Act, q *tiermsg.RestoreBackupRequest) {
+			if len(q.Settings) > 0 || q.NextProducerID > 0 {
+				a.on("cluster settings")
+			}
+			for i := range q.Topics {
+				a.on(q.Topics[i].Name)
+			}
+			for _, id := range q.Finish {
+				a.on(id.String())
+			}
+		}),
+	},
+}
+
+// tierErrors is the form of a response with one code and a message that is never null.
+func tierErrors[T any, A interface {
+	*T
+	kmsg.Response
+}](fields func(A) (*errcode.Code, *string)) *ErrorForm {
+	return &ErrorForm{
+		parts: func(r kmsg.Response, visit Visit) {
+			code, text := fields(r.(A))
+			message := text
+			if visit((*int16)(code), &message); message == nil {
+				*text = ""
+			} else if message != text {
+				*text = *message
+			}
+		},
+		clear: func(r kmsg.Response) {
+			version := r.GetVersion()
+			*r.(A) = *new(T)
+			r.SetVersion(version)
+		},
+	}
+}

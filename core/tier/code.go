@@ -1,0 +1,88 @@
+package tier
+
+import "odradek/core/coder"
+
+// The layouts that metadata records and requests share. Each ends with tagged fields, where later releases can add more.
+
+// Sizes in bytes, without the tagged fields.
+const (
+	PointerBytes           = 106
+	PackBytes              = 20
+	RestoredPartitionBytes = 24
+)
+
+// CodePointer reads or writes a Pointer.
+func CodePointer(c *coder.Coder, p *Pointer) {
+	coder.Int64(c, &p.Sequence)
+	coder.Int32(c, &p.Manifest.Epoch)
+	coder.Int64(c, &p.Manifest.Sequence)
+	c.Uint64(&p.Manifest.Random)
+	c.Bool(&p.Tiered)
+	coder.Int64(c, &p.LogStart)
+	coder.Int64(c, &p.End)
+	coder.Int32(c, &p.LastEpoch)
+	coder.Int64(c, &p.Bytes)
+	coder.Int64(c, &p.Borrowed)
+	coder.Int64(c, &p.Damaged)
+	coder.Int64(c, &p.MaxTimestamp)
+	coder.Int64(c, &p.Oldest.End)
+	coder.Int64(c, &p.Oldest.Bytes)
+	coder.Int64(c, &p.Oldest.Time)
+	c.Bool(&p.Leftovers)
+	c.End()
+}
+
+// CodePack reads or writes a Pack.
+func CodePack(c *coder.Coder, p *Pack) {
+	coder.Int64(c, &p.Point)
+	coder.Int32(c, &p.Broker)
+	c.Uint64(&p.Random)
+	c.End()
+}
+
+// CodeEnum reads or writes an enumerated value in one byte.
+func CodeEnum[T ~uint8](c *coder.Coder, v *T) {
+	b := int8(*v)
+	if c.Int8(&b); c.Reading() {
+		*v = T(b)
+	}
+}
+
+// CodeBackup reads or writes a Backup.
+func CodeBackup(c *coder.Coder, b *Backup) {
+	coder.Int64(c, &b.Number)
+	CodeEnum(c, &b.Phase)
+	coder.Int64(c, &b.Time)
+	c.Nodes(&b.Brokers)
+	c.Nodes(&b.Reported)
+	coder.Array(c, &b.Packs, PackBytes, CodePack)
+	coder.Int64(c, &b.Oldest)
+	for _, s := range []*Stored{&b.Newest, &b.Complete} {
+		coder.Int64(c, &s.Number)
+		coder.Int64(c, &s.Time)
+		c.Bool(&s.Partial)
+	}
+	c.End()
+}
+
+// CodeSource reads or writes a Source.
+func CodeSource(c *coder.Coder, s *Source) {
+	c.String(&s.Prefix)
+	c.UUID(&s.Store)
+	coder.Int64(c, &s.Point)
+	c.UUID(&s.Topic)
+	c.End()
+}
+
+// CodeRestore reads or writes a Restore.
+func CodeRestore(c *coder.Coder, r *Restore) {
+	CodeSource(c, &r.Source)
+	coder.Array(c, &r.Committed, 8, coder.Int64)
+	coder.Array(c, &r.Partitions, RestoredPartitionBytes, func(c *coder.Coder, p *RestoredPartition) {
+		coder.Int64(c, &p.LogStart)
+		coder.Int64(c, &p.Start)
+		coder.Int64(c, &p.End)
+		c.End()
+	})
+	c.End()
+}
