@@ -11,6 +11,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/request"
+	"odradek/core/tier/tiermsg"
 )
 
 // elsewhere are the keys that no controller decides: the broker, the quorum or the committed image answers.
@@ -56,7 +57,7 @@ func TestOperationsAreWhole(t *testing.T) {
 func TestRefusalsHaveEveryPart(t *testing.T) {
 	img := image.Empty()
 	for key, o := range Operations { // any order: each by itself
-		req := kmsg.RequestForKey(int16(key))
+		req := tiermsg.RequestForKey(key)
 		req.SetVersion(req.MaxVersion())
 		parts := 1
 		switch r := req.(type) {

@@ -14,7 +14,7 @@ import (
 // Whatever is asked, each part of the answer says why it is refused, and can be sent. Taken back,
 // it says something else.
 func TestForms(t *testing.T) {
-	forms := collect(func(s *Spec) (*ErrorForm, bool) { return s.Errors, s.Errors != nil })
+	forms := collect(func(s *Spec) (*ErrorForm, bool) { return s.Errors, s.Errors != nil && s.Key < api.AlterTier })
 	var keys []api.Range
 	for _, r := range slices.Concat(api.Served, api.ByController) {
 		if _, ok := forms[r.Key]; ok && !slices.ContainsFunc(keys, func(k api.Range) bool { return k.Key == r.Key }) {

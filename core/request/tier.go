@@ -87,7 +87,10 @@ func tierErrors[T any, A interface {
 	return &ErrorForm{
 		parts: func(r kmsg.Response, visit Visit) {
 			code, text := fields(r.(A))
-			message := text
+			var message *string
+			if *text != "" {
+				message = text
+			}
 			if visit((*int16)(code), &message); message == nil {
 				*text = ""
 			} else if message != text {

@@ -21,7 +21,8 @@ func TestListenerKinds(t *testing.T) {
 		}
 		out, _ := c.Next()
 		_, resp, err := DecodeResponse(versions, gather(out)[4:])
-		if err != nil || len(resp.(*kmsg.ApiVersionsResponse).ApiKeys) != len(api.Table(control)) {
+		keys := len(api.Table(control)) + len(api.TierTable(control, false))
+		if err != nil || len(resp.(*kmsg.ApiVersionsResponse).ApiKeys) != keys {
 			t.Fatalf("control %t: %v %+v", control, err, resp)
 		}
 		for _, req := range coldRequests() {
