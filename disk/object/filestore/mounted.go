@@ -1,0 +1,73 @@
+package filestore
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"odradek/disk/object"
+)
+
+// A file system that is not mounted looks like one from which all objects were deleted. The store directory,
+// PREFIX/STORE-ID, distinguishes the two: it exists from the first upload on, and Delete never removes it.
+
+// The objects that a broker reads before anything else. They may be reported as missing without a store directory,
+// which a new cluster needs. A cluster that has used the store stops uploading and deleting if it finds no owner.
+const (
+	ownerName    = "owner"
+	conflictName = "conflict"
+)
+
+// storeDirectory returns the first directory below the base that contains path, or else path's own directory.
+func (s *Store) storeDirectory(path string) string {
+	if first, _, ok := strings.Cut(s.relative(path), string(filepath.Separator)); ok {
+		return filepath.Join(s.base, first)
+	}
+	return filepath.Dir(path)
+}
+
+// relative returns the part of path below the base, or "" if path is elsewhere.
+func (s *Store) relative(path string) string {
+	const separator = string(filepath.Separator)
+	if rest, ok := strings.CutPrefix(path, strings.TrimSuffix(s.base, separator)+separator); ok {
+		return rest
+	}
+	return ""
+}
+
+// whyMissing returns the error for a file that does not exist.
+func (s *Store) whyMissing(path string) error {
+	if name := filepath.Base(path); name != ownerName && name != conflictName {
+		if err := s.checkMounted(path); err != nil {
+			return err
+		}
+	}
+	return object.ErrNotFound
+}
+
+// checkMounted returns an error unless the store directory of path exists. Outside the base, where a restore reads,
+// a store directory is recognized by its owner object.
+func (s *Store) checkMounted(path string) error {
+	dir := s.storeDirectory(path)
+	_, err := os.Stat(dir)
+	if !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	for above := dir; s.relative(path) == "" && above != filepath.Dir(above); above = filepath.Dir(above) {
+		if _, err := os.Stat(filepath.Join(above, ownerName)); err == nil {
+			return nil
+		}
+	}
+	return fmt.Errorf("the directory %s does not exist: check the URL, and that the file system is mounted", dir)
+}
+
+// checkWritable keeps Put from filling the mount point of a file system that has been unmounted.
+func (s *Store) checkWritable(path string) error {
+	if _, seen := s.seen.Load(s.storeDirectory(path)); seen && filepath.Base(path) != ownerName {
+		return s.checkMounted(path)
+	}
+	return nil
+}

@@ -1,0 +1,116 @@
+package s3
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"odradek/disk/object/progress"
+)
+
+// newTransport returns a transport without timeouts of its own: each request has a progress.Watch.
+func newTransport(proxy func(*http.Request) (*url.URL, error)) *http.Transport {
+	return &http.Transport{
+		Proxy:               proxy,
+		DialContext:         (&net.Dialer{Timeout: time.Minute, KeepAlive: 15 * time.Second}).DialContext,
+		TLSHandshakeTimeout: time.Minute, // a connection attempt can outlive its request
+		MaxIdleConnsPerHost: 32,
+		IdleConnTimeout:     15 * time.Second, // S3 closes idle connections after 20 seconds
+		DisableCompression:  true,
+	}
+}
+
+// request is one call of the Store. It has its own client, for which it is the transport: minio.Core takes no context
+// for a listing, and reports every 404 without an error code as a missing object.
+type request struct {
+	store  *Store
+	ctx    context.Context
+	watch  *progress.Watch
+	client *minio.Core
+	body   *progress.Body // of an upload
+
+	status    int
+	noSuchKey bool // the service itself has reported that the object does not exist
+}
+
+func (s *Store) newClient(c *credentials.Credentials, transport http.RoundTripper) (*minio.Core, error) {
+	options := &minio.Options{Creds: c, Secure: s.endpoint.Scheme == "https", Transport: transport, Region: s.Region,
+		MaxRetries: 1} // the number of attempts
+	if s.Endpoint != "" {
+		options.BucketLookup = minio.BucketLookupPath
+	}
+	client, err := minio.NewCore(s.endpoint.Host, options)
+	if err == nil {
+		client.SetS3EnableDualstack(false) // VPC endpoints and firewalls expect the standard host name
+	}
+	return client, err
+}
+
+// do runs one call with its timeout and the current credentials, and explains its error.
+func (s *Store) do(ctx context.Context, verb, key string, call func(*request) error) error {
+	r := &request{store: s}
+	r.ctx, r.watch = progress.Start(ctx, s.Timeout)
+	defer r.watch.End()
+	value, err := s.credentials.get(r.ctx)
+	if err != nil {
+		if r.ctx.Err() != nil {
+			err = context.Cause(r.ctx)
+		}
+		return fmt.Errorf("%s s3://%s/%s: cannot load the credentials (%s): %w", verb, s.Bucket, key, s.mode(), err)
+	}
+	r.watch.Touch()
+	static := credentials.NewStaticV4(value.AccessKeyID, value.SecretAccessKey, value.SessionToken)
+	if r.client, err = s.newClient(static, r); err == nil {
+		err = call(r)
+	}
+	if err == nil {
+		return nil
+	}
+	if r.status == http.StatusForbidden || rejectsCredentials(minio.ToErrorResponse(err).Code) {
+		s.credentials.expire()
+	}
+	return fmt.Errorf("%s s3://%s/%s: %w", verb, s.Bucket, key, r.explain(err, &value))
+}
+
+// RoundTrip implements http.RoundTripper.
+func (r *request) RoundTrip(req *http.Request) (*http.Response, error) {
+	response, err := r.store.transport.RoundTrip(req.WithContext(r.ctx))
+	if err != nil {
+		return nil, err
+	}
+	r.watch.Touch()
+	r.status = response.StatusCode
+	response.Body = watchedBody{response.Body, r.watch}
+	if r.status == http.StatusNotFound {
+		defer response.Body.Close()
+		text, err := io.ReadAll(io.LimitReader(response.Body, 64<<10))
+		if err != nil {
+			return nil, err
+		}
+		r.noSuchKey = bytes.Contains(text, []byte("<Code>NoSuchKey</Code>"))
+		response.Body = io.NopCloser(bytes.NewReader(text))
+	}
+	return response, nil
+}
+
+// watchedBody reports the progress of a response.
+type watchedBody struct {
+	io.ReadCloser
+	watch *progress.Watch
+}
+
+func (b watchedBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	if n > 0 {
+		b.watch.Touch()
+	}
+	return n, err
+}

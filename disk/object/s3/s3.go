@@ -1,0 +1,253 @@
+// Package s3 implements object.Store for Amazon S3 and compatible services.
+package s3
+
+import (
+	"bytes"
+	"context"
+	"crypto/md5"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/encrypt"
+	"github.com/minio/minio-go/v7/pkg/s3utils"
+
+	"odradek/disk/object"
+)
+
+// pageSize is the largest number of keys that List returns.
+const pageSize = 1000
+
+// Options are the parts of tier.url, and the request timeout.
+type Options struct {
+	Bucket      string
+	Region      string
+	Endpoint    string // an HTTP or HTTPS URL; empty: Amazon S3
+	Credentials string // env (also if empty), file:PATH, web-identity, container or instance
+	KMSKey      string // requests SSE-KMS
+	Timeout     time.Duration
+}
+
+// Store is one bucket.
+type Store struct {
+	Options
+	endpoint    *url.URL
+	transport   http.RoundTripper
+	credentials *cachedCredentials
+	sse         encrypt.ServerSide
+}
+
+// New checks the options and the environment variables that the credentials need. It makes no request.
+func New(o Options) (*Store, error) {
+	if err := s3utils.CheckValidBucketName(o.Bucket); err != nil {
+		return nil, fmt.Errorf("%q is not a valid bucket name: %w", o.Bucket, err)
+	}
+	s := &Store{Options: o, transport: newTransport(http.ProxyFromEnvironment)}
+	var err error
+	s.endpoint = &url.URL{Scheme: "https", Host: amazonHost("s3", o.Region)}
+	if o.Endpoint != "" {
+		s.endpoint, err = url.Parse(o.Endpoint)
+		if err != nil || s.endpoint.Scheme != "http" && s.endpoint.Scheme != "https" || s.endpoint.Host == "" ||
+			s.endpoint.User != nil || strings.Trim(s.endpoint.Path, "/") != "" {
+			return nil, errors.New("the endpoint must have the form http://HOST:PORT or https://HOST:PORT, without " +
+				"a user or a path")
+		}
+	}
+	if o.KMSKey != "" {
+		if s.sse, err = encrypt.NewSSEKMS(o.KMSKey, nil); err != nil {
+			return nil, fmt.Errorf("kms-key: %w", err)
+		}
+	}
+	if _, err := s.newClient(nil, s.transport); err != nil {
+		return nil, fmt.Errorf("the endpoint %s is not valid: %w", s.endpoint, err)
+	}
+	provider, err := newProvider(o.Credentials, o.Region)
+	if err != nil {
+		return nil, err
+	}
+	s.credentials = newCachedCredentials(provider)
+	return s, nil
+}
+
+func amazonHost(service, region string) string {
+	if strings.HasPrefix(region, "cn-") {
+		return service + "." + region + ".amazonaws.com.cn"
+	}
+	return service + "." + region + ".amazonaws.com"
+}
+
+// Put implements object.Store. It reads body twice, because the checksum precedes the data.
+func (s *Store) Put(ctx context.Context, key string, body io.ReaderAt, size int64) error {
+	return s.do(ctx, "PUT", key, func(r *request) error {
+		// Amazon S3 verifies CRC-32C, which is much cheaper. Other services accept that header without checking it.
+		sum := md5.New()
+		if s.Endpoint == "" {
+			sum = crc32.New(crc32.MakeTable(crc32.Castagnoli))
+		}
+		r.body = r.watch.Body(body, size)
+		if _, err := r.body.WriteTo(cancelable{r.ctx, sum}); err != nil {
+			return err
+		}
+		options := minio.PutObjectOptions{DisableContentSha256: true, ServerSideEncryption: s.sse}
+		contentMD5 := base64.StdEncoding.EncodeToString(sum.Sum(nil))
+		if s.Endpoint == "" {
+			options.UserMetadata, contentMD5 = map[string]string{"x-amz-checksum-crc32c": contentMD5}, ""
+		}
+		r.body = r.watch.Body(body, size)
+		_, err := r.client.PutObject(r.ctx, s.Bucket, key, r.body, size, contentMD5, "", options)
+		return err
+	})
+}
+
+// cancelable is a writer that fails once its context has ended.
+type cancelable struct {
+	ctx context.Context
+	w   io.Writer
+}
+
+func (c cancelable) Write(p []byte) (int, error) {
+	if err := c.ctx.Err(); err != nil {
+		return 0, err
+	}
+	return c.w.Write(p)
+}
+
+// Get implements object.Store.
+func (s *Store) Get(ctx context.Context, key string, offset, length int64, dst []byte) ([]byte, error) {
+	out := dst
+	err := s.do(ctx, "GET", key, func(r *request) error {
+		var options minio.GetObjectOptions
+		if length >= 0 {
+			options.Set("Range", fmt.Sprintf("bytes=%d-%d", offset, offset+max(length, 1)-1))
+		} else if offset > 0 {
+			options.Set("Range", fmt.Sprintf("bytes=%d-", offset))
+		}
+		body, info, _, err := r.client.GetObject(r.ctx, s.Bucket, key, options)
+		if r.status == http.StatusRequestedRangeNotSatisfiable {
+			return nil // the object ends at or before offset
+		}
+		if err != nil {
+			return err
+		}
+		defer body.Close()
+		if offset > 0 && r.status != http.StatusPartialContent && info.Size != 0 {
+			return errors.New("the endpoint ignored the Range header: use a service that supports ranged reads")
+		}
+		out, err = appendBody(dst, body, info.Size, length)
+		return err
+	})
+	if err != nil {
+		return dst, err
+	}
+	return out, nil
+}
+
+// appendBody appends a response body to dst. size is its Content-Length, and limit bounds it. Either may be -1.
+func appendBody(dst []byte, body io.Reader, size, limit int64) ([]byte, error) {
+	const trusted = 256 << 20 // a larger Content-Length allocates memory only as the data arrives
+	if limit >= 0 {
+		size, body = min(size, limit), io.LimitReader(body, limit)
+	}
+	if size < 0 || size > trusted {
+		buffer := bytes.NewBuffer(dst)
+		_, err := buffer.ReadFrom(body)
+		return buffer.Bytes(), err
+	}
+	out := slices.Grow(dst, int(size))[:len(dst)+int(size)]
+	_, err := io.ReadFull(body, out[len(dst):])
+	return out, err
+}
+
+// List implements object.Store.
+func (s *Store) List(ctx context.Context, prefix, after string, folders bool) ([]object.Info, bool, error) {
+	delimiter, start := "", after
+	if folders {
+		delimiter = "/"
+		if strings.HasSuffix(after, "/") && len(after) > len(prefix) {
+			start += "\U0010FFFF" // skips the objects below that folder
+		}
+	}
+	var page []object.Info
+	var more bool
+	err := s.do(ctx, "LIST", prefix, func(r *request) error {
+		// A truncated page can be empty, for example in a versioned bucket with many delete markers.
+		for token := ""; ; {
+			result, err := r.client.ListObjectsV2(s.Bucket, prefix, start, token, delimiter, pageSize)
+			if err != nil {
+				return err
+			}
+			if result.Name == "" {
+				return errNotS3
+			}
+			page, more = entriesOf(&result, after), result.IsTruncated
+			if len(page) > 0 || !more {
+				return nil
+			}
+			if result.NextContinuationToken == token {
+				return errors.New("the endpoint repeats a page of the listing")
+			}
+			token = result.NextContinuationToken
+		}
+	})
+	return page, more, err
+}
+
+func entriesOf(result *minio.ListBucketV2Result, after string) (page []object.Info) {
+	for i := range result.Contents {
+		// Consoles and some services store an empty object for each folder.
+		if o := &result.Contents[i]; o.Key > after && !strings.HasSuffix(o.Key, "/") {
+			page = append(page, object.Info{Key: o.Key, Size: o.Size})
+		}
+	}
+	for _, p := range result.CommonPrefixes {
+		if p.Prefix > after {
+			page = append(page, object.Info{Key: p.Prefix})
+		}
+	}
+	slices.SortFunc(page, func(a, b object.Info) int { return strings.Compare(a.Key, b.Key) })
+	return page
+}
+
+// Delete implements object.Store.
+func (s *Store) Delete(ctx context.Context, key string) error {
+	return s.do(ctx, "DELETE", key, func(r *request) error {
+		err := r.client.RemoveObject(r.ctx, s.Bucket, key, minio.RemoveObjectOptions{})
+		if r.noSuchKey {
+			return nil
+		}
+		return err
+	})
+}
+
+// Copy implements object.Store.
+func (s *Store) Copy(ctx context.Context, from, to string) error {
+	return s.do(ctx, "COPY", from, func(r *request) error {
+		headers := map[string]string{}
+		if s.sse != nil {
+			h := http.Header{}
+			s.sse.Marshal(h)
+			for name := range h {
+				headers[name] = h.Get(name)
+			}
+		}
+		info, err := r.client.CopyObject(r.ctx, s.Bucket, from, s.Bucket, to, headers, minio.CopySrcOptions{},
+			minio.PutObjectOptions{})
+		if minio.ToErrorResponse(err).Code == "InvalidArgument" { // how SeaweedFS reports a missing source
+			_, get := s.Get(r.ctx, from, 0, 0, nil)
+			r.noSuchKey = errors.Is(get, object.ErrNotFound)
+		}
+		if err == nil && info.ETag == "" {
+			// S3 sends status 200 when it starts copying, and reports a later failure in the body.
+			return fmt.Errorf("the service started the copy to %s but did not complete it", to)
+		}
+		return err
+	})
+}
