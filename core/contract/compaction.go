@@ -45,3 +45,6 @@ type Swapped struct {
 	Segment stream.Segment
 	Last    record.Offset // base of the last segment that it replaces
 }
+
+// Protects reports whether a tombstone or transaction marker at an offset must stay, even after its delete horizon.
+func (c *Compaction) Protects(offset record.Offset) bool { return c.Keeps && offset >= c.KeepFrom }

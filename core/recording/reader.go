@@ -106,7 +106,7 @@ func (r *Reader) Next(s *Step) (bool, error) {
 	}
 	*s = Step{Now: t.Now, Event: t.Event, Gap: tag == tagGap}
 	if !r.Lean {
-		if err := unpackAnswer(t.Event.Answer); err != nil {
+		if err := errors.Join(unpackAnswer(t.Event.Answer), unpackRestored(t.Event.Tier)); err != nil {
 			return false, fmt.Errorf("%w: %w", values.ErrMalformed, err)
 		}
 	}
@@ -167,8 +167,17 @@ func complete(ev *contract.Event) bool {
 		return ev.Scrubbed != nil
 	case contract.EvMended:
 		return ev.Mended != nil
+	case contract.EvTier:
+		return ev.Tier != nil
 	}
 	return true
+}
+
+func unpackRestored(done *contract.TierDone) (err error) {
+	if left := unpackedMost; done != nil && len(done.Batches) > 0 {
+		done.Batches, err = unpack(done.Batches, &left)
+	}
+	return err
 }
 
 func unpackAnswer(answer kmsg.Response) (err error) {

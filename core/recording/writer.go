@@ -69,6 +69,7 @@ func NewWriter(m *mask.Masks) *Writer {
 			w.metadata = t.Topic == stream.MetadataName || t.TopicID == stream.MetadataTopic
 		}),
 		mask.Of(func(p *kmsg.FetchResponseTopicPartition) { p.RecordBatches = w.maskFetched(p.RecordBatches) }),
+		mask.Of(func(d *contract.TierDone) { d.Batches = w.maskRestored(d.Batches) }),
 		mask.Of(func(p *kmsg.FetchSnapshotResponseTopicPartition) { p.Bytes = w.maskSnapshot(p.Bytes) }),
 		mask.Of(func(e *kmsg.EnvelopeResponse) { e.ResponseData = w.maskWrapped(e.ResponseData) }))
 	return w
@@ -218,6 +219,12 @@ func (w *Writer) maskFetched(data []byte) []byte {
 	}
 	w.packed = pack(w.packed[:0], data, w.event.Sound)
 	return w.packed
+}
+
+// maskRestored keeps the headers of the batches that a restore has read.
+func (w *Writer) maskRestored(data []byte) []byte {
+	w.metadata = false
+	return w.maskFetched(data)
 }
 
 func (w *Writer) maskSnapshot(data []byte) []byte {

@@ -49,7 +49,7 @@ func (h *Host) MustRestart(rep *replica.Replica, leader record.NodeID) bool {
 		r.wanted = false
 	default:
 		r.wanted = rep.Ends.Log < r.moved && r.moved <= pointer.End ||
-			rep.Start == rep.Ends.Log && h.Config.Tier.FollowFromTierEnd && !r.copies
+			rep.Start == rep.Ends.Log && h.NodeConfig().Tier.FollowFromTierEnd && !r.copies
 	}
 	if r.wanted {
 		h.queue(p)
@@ -75,7 +75,7 @@ func (h *Host) loadRestart(p *part) {
 		return
 	}
 	end := pointer.End
-	if moved := p.restart.moved; !h.Config.Tier.FollowFromTierEnd && moved > pointer.LogStart && p.retry.failures == 0 {
+	if moved := p.restart.moved; !h.NodeConfig().Tier.FollowFromTierEnd && moved > pointer.LogStart && p.retry.failures == 0 {
 		end = moved
 	}
 	h.startFor(p, &contract.TierJob{Kind: contract.TierLoadState, Pointer: pointer, Offset: end - 1})

@@ -124,7 +124,7 @@ func (h *Host) statusOf(p *part) tiermsg.PartitionStatus {
 	if uploads(rep) {
 		s.PendingBytes = closed
 	}
-	if pointer.Tiered && h.Config.Tier.FollowFromTierEnd {
+	if pointer.Tiered && h.NodeConfig().Tier.FollowFromTierEnd {
 		s.CopyBytes = all
 	}
 	if s.Error == "" && p.waiting {

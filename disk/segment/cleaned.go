@@ -26,6 +26,7 @@ func (c *Cleaning) copyBatch(b *record.Batch, last bool) error {
 	}
 	from := len(out.text)
 	horizon, has := b.Horizon()
+	idle = idle && !c.plan.Protects(b.BaseOffset)
 	needed, err := c.markers.Keeps(b, idle && has && horizon <= c.plan.Now)
 	if err != nil {
 		return err
@@ -106,7 +107,7 @@ func (c *Cleaning) stays(b *record.Batch, r *record.KeyIter, k *compaction.KeySu
 		return false
 	}
 	horizon, has := b.Horizon()
-	return r.HasValue || !has || c.plan.Now < horizon
+	return r.HasValue || !has || c.plan.Now < horizon || c.plan.Protects(b.LastOffset())
 }
 
 // lastOf reports whether a batch is all that tells of its producer.

@@ -22,7 +22,7 @@ type Event struct {
 	Action      string // Markdown; empty if the operator has nothing to do
 }
 
-var events = slices.Concat(stateEvents, nodeEvents, configEvents, storageEvents, securityEvents, registryEvents,
+var events = slices.Concat(stateEvents, tierEvents, nodeEvents, configEvents, storageEvents, securityEvents, registryEvents,
 	debugEvents)
 
 // Find returns the event of a msg value.

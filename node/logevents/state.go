@@ -33,7 +33,7 @@ var stateEvents = []Event{
 			"cluster health`."},
 	{Msg: "config-changed", Level: slog.LevelInfo, Fields: "resource name set removed",
 		Description: "a dynamic configuration was altered"},
-	{Msg: "segments-deleted", Level: slog.LevelInfo, Fields: "topic partition logStart",
+	{Msg: "segments-deleted", Level: slog.LevelInfo, Fields: "topic partition logStart localStart",
 		Description: "retention removed the oldest segments of a partition"},
 	{Msg: "compacted", Level: slog.LevelInfo, Fields: "topic partition upTo removed bytesRead bytesWritten withoutKey",
 		Description: "log compaction of a partition finished"},

@@ -1,0 +1,26 @@
+package logevents
+
+import "log/slog"
+
+// tierEvents are the events of tiered storage and backup.
+var tierEvents = []Event{
+	{Msg: "store-failing", Level: slog.LevelWarn, Fields: "reason meaning",
+		Description: "requests to the object store have been failing for ten seconds; uploads and reads of tiered " +
+			"data are retried",
+		Action: "Correct the cause in the `reason` field, and check the result with `odradek doctor`."},
+	{Msg: "store-recovered", Level: slog.LevelInfo, Fields: "seconds",
+		Description: "requests to the object store succeed again"},
+	{Msg: "store-blocked", Level: slog.LevelError, Fields: "reason",
+		Description: "the broker has stopped uploads and deletions, because the location in `tier.url` may not " +
+			"belong to this cluster",
+		Action: "Follow the advice in the `reason` field."},
+	{Msg: "objects-missing", Level: slog.LevelError, Fields: "topic partition from to reason remedy",
+		Description: "an audit has found that objects are missing or corrupt, and the leader does not have their " +
+			"records; fetches of these offsets fail with CORRUPT_MESSAGE",
+		Action: "Follow the advice in the `remedy` field, and check the bucket's lifecycle rules."},
+	{Msg: "replica-restarted", Level: slog.LevelInfo, Fields: "topic partition logEnd offset meaning",
+		Description: "a replica has discarded its local log and continues after the records in the object store"},
+	{Msg: "backup-delayed", Level: slog.LevelWarn, Fields: "reason ageSeconds",
+		Description: "no complete restore point has been stored for three backup intervals",
+		Action:      "Correct the cause in the `reason` field. `odradek cluster health` shows the present state."},
+}
