@@ -13,6 +13,7 @@ import (
 	"odradek/sim/workload/registry"
 	"odradek/sim/workload/share"
 	"odradek/sim/workload/streamsapp"
+	"odradek/sim/workload/tiered"
 )
 
 // Result is what a run tells.
@@ -64,7 +65,7 @@ type run struct {
 // workloads lists the constructors of all workloads. The order determines the sequence numbers of events,
 // and so the outcome of every seed: only append.
 var workloads = []func(*workload.Driver) workload.Workload{workload.VoterChanges, workload.Clients,
-	workload.Transactions, workload.Admins, workload.Recovery, registry.New, share.New, streamsapp.New}
+	workload.Transactions, workload.Admins, workload.Recovery, registry.New, share.New, streamsapp.New, tiered.New}
 
 // newRun connects the layers of a run.
 func newRun(cfg cluster.Config) *run {
@@ -81,6 +82,7 @@ func Run(cfg cluster.Config) (result Result) {
 	w := newRun(cfg)
 	defer func() {
 		w.drill.Close()
+		w.Close()
 		if !cfg.Panic {
 			if r := recover(); r != nil {
 				w.Failure = &cluster.Failure{Outcome: cluster.Crash, Oracle: "panic", Found: fmt.Sprint(r)}

@@ -45,6 +45,7 @@ const (
 	EvHandover                    // life: the next step of a copy that takes over from its log
 	EvCutShort                    // life: the process ends between two of them
 	EvWatch                       // running processes are looked at
+	EvObject                      // life, n: a job on the object store continues
 )
 
 // Event is one entry of the heap.

@@ -239,6 +239,10 @@ func (n *Node) readExtents() [][][]byte {
 			continue
 		}
 		for x := range replies[i].Extents {
+			if x.Cached() {
+				out[i] = append(out[i], readCached(n, x))
+				continue
+			}
 			view, ok := n.view(x.Stream)
 			file, found := view.File(x)
 			if !ok || !found {

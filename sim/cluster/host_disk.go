@@ -359,7 +359,13 @@ func (n *Node) job(id contract.JobID) {
 			n.upkeep(&job)
 			return
 		}
-		if job.Slot.Name != "" {
+		if job.Kind == contract.JobTier {
+			n.W.Objects.Start(n, &job)
+			return
+		}
+		if job.ReadsCache() {
+			ev = n.W.Objects.Answer(n, &job)
+		} else if job.Slot.Name != "" {
 			ev = p.Dirs[job.Slot.Dir].Dir.LoadSlot(&job)
 		} else {
 			ev = sharejobs.Answer(&job, n.viewed, n.codec())

@@ -217,6 +217,8 @@ func (n *Node) handle(e *Event) {
 		n.handoverStep()
 	case EvCutShort:
 		n.W.FaultHooks.InterruptHandover(n)
+	case EvObject:
+		n.W.Objects.Resume(n, contract.JobID(e.N))
 	case EvJob:
 		n.job(contract.JobID(e.N))
 	default:

@@ -139,7 +139,9 @@ type World struct {
 	Phases      Phases
 	Membership  Membership                     // nil if the voters never change
 	OnStep      func(*Node, *contract.Effects) // sees the effects of every step; may be nil
+	Objects     Objects                        // nil if the run has no object store
 	actors      []Actor
+	closers     []func()
 }
 
 // NewWorld returns a cluster without nodes. The layers above it set the hooks before it is used.

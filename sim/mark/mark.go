@@ -167,6 +167,22 @@ const (
 	ExemptCompactedBatch
 	ExemptShareDeposedLeader
 	ExemptShareDeposedCoordinator
+	StoreResponseLost
+	StoreAppliedLate
+	TierLocalDeleted
+	TierExpired
+	TierReplicaRestarted
+	TierLeaderLacked
+	TierObjectLost
+	TierLossReported
+	TierConflict
+	PointStored
+	PointPartial
+	PointAbandoned
+	PointExpired
+	PointDecidedOpen
+	PointRestored
+	PointBorrowed
 	Kinds
 )
 
@@ -346,4 +362,21 @@ var Names = [Kinds]string{
 	ExemptCompactedBatch:          "exemption from durable: compaction may have changed an acknowledged batch",
 	ExemptShareDeposedLeader:      "exemption from H2 and H3: a deposed leader delivered a record",
 	ExemptShareDeposedCoordinator: "exemption from H5: a deposed share coordinator returned earlier state",
+
+	StoreResponseLost:    "the object store applied a request whose response was lost",
+	StoreAppliedLate:     "the object store applied a request after its timeout",
+	TierLocalDeleted:     "a replica deleted local segments that the object store has",
+	TierExpired:          "retention moved the log start offset in a run with an object store",
+	TierReplicaRestarted: "a replica started at the tier end, with state from the object store",
+	TierLeaderLacked:     "a leader lacked committed records above the tier end",
+	TierObjectLost:       "the simulator removed an object that a manifest needs",
+	TierLossReported:     "a fetch of a lost object failed with CORRUPT_MESSAGE",
+	TierConflict:         "another cluster took over the owner object",
+	PointStored:          "a restore point was stored",
+	PointPartial:         "a partial restore point was stored",
+	PointAbandoned:       "a restore point was abandoned",
+	PointExpired:         "a restore point expired",
+	PointDecidedOpen:     "a restore point had an open transaction that was decided as committed",
+	PointRestored:        "a topic was restored from a restore point",
+	PointBorrowed:        "a restored topic borrowed objects",
 }

@@ -11,7 +11,8 @@ const drillOneIn = 4
 // Registry and share runs have none either, because it would repeat the drill of the duel profile.
 func (o *Options) Drills() bool {
 	rng := Source(o.Seed, ForDrill)
-	return rng.IntN(drillOneIn) == 0 && o.Profile.generated() && o.Registry.Nodes == 0 && len(o.Shares.Groups) == 0
+	return rng.IntN(drillOneIn) == 0 && o.Profile.generated() && o.Registry.Nodes == 0 && len(o.Shares.Groups) == 0 &&
+		!o.Tier.Enabled
 }
 
 // generated reports whether the seed alone determines the cluster, and all its nodes run the current code.

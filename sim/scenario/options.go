@@ -113,6 +113,7 @@ type Options struct {
 	Registry    RegistryOptions
 	Shares      ShareOptions
 	Streams     StreamsOptions
+	Tier        TierOptions
 	Hardships   Hardships
 	Upgrade     UpgradeOptions
 	Operated    bool   // the run has the faults of operators and hostile environments
@@ -512,6 +513,7 @@ func (o *Options) Lines() []string {
 	out = append(out, o.Registry.lines()...)
 	out = append(out, o.Shares.lines()...)
 	out = append(out, o.Streams.lines()...)
+	out = append(out, o.Tier.lines()...)
 	out = append(out, o.upgradeLines()...)
 	out = append(out, o.Hardships.lines()...)
 	for _, t := range o.Topics {

@@ -84,6 +84,9 @@ func profileTable() []profileSpec {
 		{name: Share, summary: "test share groups and dead-letter topics",
 			draw: drawShare, clients: 1, faultPhase: shortest, batches: fewBatches,
 			fetchWaitMs: longWait, fetchMinBytes: []int32{1}, replicated: true, notInAll: true},
+		{name: Tier, summary: "test tiered storage, backup and restore",
+			draw: drawTier, clients: 1, faultPhase: shortest, batches: fewBatches,
+			fetchWaitMs: longWait, fetchMinBytes: []int32{1}, replicated: true, notInAll: true},
 		{name: Upgrade, summary: "test a rolling upgrade and rollback (run with scripts/releases)",
 			derive: drawUpgrade, replicated: true, needsRelease: true},
 		{name: Rehearse, summary: "test a rolling restart and feature upgrade on a model of your cluster",
@@ -120,7 +123,7 @@ func DescribeProfiles() (text string) {
 		text += fmt.Sprintf(format+"\n", row.name, row.summary)
 	}
 	return text + fmt.Sprintf(format, All,
-		"choose a random profile per seed, except registry, share, upgrade and rehearsal")
+		"choose a random profile per seed, except registry, share, tier, upgrade and rehearsal")
 }
 
 // spec returns the row of the profile. Options that a test builds by hand have no profile, and get an

@@ -1,0 +1,278 @@
+package tiercheck
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"odradek/core/contract"
+	"odradek/core/image"
+	"odradek/core/producer"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/sim/mark"
+	"odradek/sim/oracle"
+)
+
+// Replica is what a core tells of a log.
+type Replica struct {
+	LogStart, LocalStart, HighWatermark, LogEnd record.Offset
+	Leading                                     bool
+}
+
+// Core is a node's core between two steps.
+type Core interface {
+	Replica(stream.ID) (Replica, bool)
+	Epochs(stream.ID) []stream.EpochStart
+}
+
+// Checker follows the topics of the workload.
+type Checker struct {
+	run    oracle.Run
+	codec  record.Codec
+	topics []string
+	lossy  bool // leaders may lack committed records above the tier end
+
+	// Image is the newest committed metadata.
+	Image *image.Image
+	logs  []*Log
+	byID  map[stream.ID]*Log
+	seen  map[replicaKey]Replica
+	// restarts are the truncations under way that begin a log with state from the store.
+	restarts map[replicaKey]stream.Generation
+}
+
+type replicaKey struct {
+	node record.NodeID
+	life uint32
+	id   stream.ID
+}
+
+// New returns a Checker of the named topics.
+func New(run oracle.Run, codec record.Codec, topics []string, lossy bool) *Checker {
+	return &Checker{run: run, codec: codec, topics: topics, lossy: lossy, Image: image.Empty(),
+		byID: map[stream.ID]*Log{}, seen: map[replicaKey]Replica{}, restarts: map[replicaKey]stream.Generation{}}
+}
+
+func (c *Checker) broken(oracle string, l *Log, format string, args ...any) {
+	c.run.Broken(oracle, fmt.Sprintf("%s-%d: ", l.Topic, l.ID.Partition)+fmt.Sprintf(format, args...))
+}
+
+// ByID returns the log of a partition, also of a deleted one, or nil.
+func (c *Checker) ByID(id stream.ID) *Log { return c.byID[id] }
+
+// Logs returns the logs of a topic as it exists now.
+func (c *Checker) Logs(topic string) (list []*Log) {
+	t, ok := c.Image.Topic(topic)
+	for i := 0; ok && i < len(t.Partitions); i++ {
+		list = append(list, c.byID[stream.ID{Topic: t.ID, Partition: int32(i)}])
+	}
+	return list
+}
+
+// Observe takes one step of a node.
+func (c *Checker) Observe(s *oracle.Step, core Core) {
+	if img := s.Effects.Publish; img != nil && img.Offset() > c.Image.Offset() {
+		c.published(img)
+	}
+	for i := range s.Effects.Disk {
+		op := &s.Effects.Disk[i]
+		switch l := c.byID[op.Stream]; {
+		case l == nil:
+		case op.Kind == contract.DiskAppend && !op.Copied:
+			c.appended(l, &op.Batch)
+		case op.Kind == contract.DiskTruncate && op.State != nil:
+			c.restarts[replicaKey{s.Node, s.Life, l.ID}] = op.Generation
+		}
+	}
+	if ev := s.Event; ev.Kind == contract.EvTruncated {
+		if g, ok := c.restarts[replicaKey{s.Node, s.Life, ev.Stream}]; ok && g == ev.Generation {
+			c.checkRestart(c.byID[ev.Stream], ev.Opened, core.Epochs(ev.Stream))
+		}
+	}
+	for _, l := range c.logs {
+		key := replicaKey{s.Node, s.Life, l.ID}
+		now, here := core.Replica(l.ID)
+		if was, known := c.seen[key]; here && (now != was || !known) {
+			c.seen[key] = now
+			c.look(l, now, core, s.Wall)
+		}
+	}
+}
+
+func (c *Checker) published(img *image.Image) {
+	c.Image = img
+	for _, name := range c.topics {
+		t, ok := img.Topic(name)
+		for i := 0; ok && i < len(t.Partitions); i++ {
+			id := stream.ID{Topic: t.ID, Partition: int32(i)}
+			l := c.byID[id]
+			if l == nil {
+				l = &Log{ID: id, Topic: name, appended: map[place]*batch{}, epoch: record.NoEpoch,
+					compacted: oracle.Compacts(img, name)}
+				c.byID[id], c.logs = l, append(c.logs, l)
+			}
+			p := img.TierPointer(t.ID, id.Partition)
+			if !p.Tiered {
+				l.Stored = 0
+				continue
+			}
+			if p.End > l.End && p.End > l.Stored && !p.Empty() {
+				c.broken("O1", l, "the tier end is %d, but only offsets below %d are committed", p.End, l.End)
+			}
+			if p.End < l.Stored {
+				c.broken("O1", l, "the tier end has gone back from %d to %d", l.Stored, p.End)
+			}
+			l.Stored = p.End
+		}
+	}
+}
+
+func (c *Checker) appended(l *Log, b *record.Batch) {
+	x := &batch{Batch: *b, next: b.NextOffset(), records: Records(b, c.codec), outcome: committed}
+	if b.Attributes&record.AttrTransactional != 0 {
+		x.outcome = open
+	}
+	if m, ok := b.Marker(); b.Control() && ok {
+		if x.marks = aborted; m.Commit {
+			x.marks = committed
+		}
+	}
+	x.Data = nil
+	l.appended[place{b.LeaderEpoch, b.BaseOffset}], l.all = x, append(l.all, x)
+}
+
+// look checks a replica whose state has changed.
+func (c *Checker) look(l *Log, r Replica, core Core, now record.UnixMillis) {
+	if r.Leading {
+		epochs := stream.NewEpochs(core.Epochs(l.ID))
+		if epoch := epochs.Latest(); epoch > l.epoch {
+			l.epoch = epoch
+			c.checkLeader(l, r, &epochs)
+		}
+		if epochs.Latest() == l.epoch {
+			c.extend(l, r, &epochs)
+		}
+		c.checkLogStart(l, r.LogStart, now)
+	}
+	if _, exists := c.Image.TopicByID(l.ID.Topic); !exists || l.Untiered || r.LocalStart == r.LogEnd && !r.Leading {
+		return
+	}
+	if r.LocalStart > max(l.Stored, l.Start) {
+		c.broken("O2", l, "a replica's local log begins at offset %d, but the committed tier end is %d and the log "+
+			"start offset is %d", r.LocalStart, l.Stored, l.Start)
+	}
+	if r.LocalStart > r.LogStart {
+		c.run.Reach(mark.TierLocalDeleted)
+	}
+}
+
+// checkLeader compares a new leader's log with what was committed.
+func (c *Checker) checkLeader(l *Log, r Replica, epochs *stream.Epochs) {
+	at := slices.IndexFunc(l.batches, func(b *batch) bool {
+		return b.next > r.LogEnd || b.BaseOffset >= r.LocalStart && epochs.At(b.BaseOffset) != b.LeaderEpoch
+	})
+	if at < 0 {
+		return
+	}
+	if base := l.batches[at].BaseOffset; !c.lossy || base < l.Stored && max(base, l.Start) < l.Stored {
+		c.broken("O1", l, "the leader of epoch %d lacks the committed batch at offset %d (tier end %d, its log end %d)",
+			l.epoch, base, l.Stored, r.LogEnd)
+	}
+	c.run.Reach(mark.TierLeaderLacked)
+	l.truncate(at)
+	l.Start = min(l.Start, max(l.End, r.LogStart))
+}
+
+// extend commits the batches below a leader's high watermark.
+func (c *Checker) extend(l *Log, r Replica, epochs *stream.Epochs) {
+	for l.End < r.HighWatermark {
+		b := l.appended[place{epochs.At(l.End), l.End}]
+		switch {
+		case b != nil:
+			l.commit(b)
+		case c.lossy && l.End < r.LocalStart:
+			l.End = r.LocalStart // an unclean leader has deleted what it alone had
+		default:
+			c.broken("O1", l, "no leader has appended a batch of epoch %d at offset %d", epochs.At(l.End), l.End)
+			return
+		}
+	}
+}
+
+func (c *Checker) setting(l *Log, key string) int64 {
+	text, _ := c.Image.ConfigValue(image.ResourceTopic, l.Topic, key)
+	n, err := strconv.ParseInt(text, 10, 64)
+	if err != nil {
+		return -1
+	}
+	return n
+}
+
+// checkLogStart demands a reason for each batch that a leader gives up.
+func (c *Checker) checkLogStart(l *Log, start record.Offset, now record.UnixMillis) {
+	from := max(l.Start, l.Asked)
+	l.Start = max(l.Start, start)
+	if t, ok := c.Image.Topic(l.Topic); !ok || t.ID != l.ID.Topic || l.Untiered || start <= from {
+		return
+	}
+	ms, bytes := c.setting(l, "retention.ms"), c.setting(l, "retention.bytes")
+	for _, b := range l.batches[l.search(from):] {
+		if b.next > start {
+			break
+		}
+		var after int64
+		for _, later := range l.all {
+			if later.BaseOffset >= b.next {
+				after += int64(later.Size)
+			}
+		}
+		if (ms < 0 || int64(now-b.MaxTimestamp) <= ms) && (bytes < 0 || after < bytes) {
+			c.broken("O2", l, "the log start offset has moved to %d, but the batch at offset %d is %d ms old and has "+
+				"%d bytes after it", start, b.BaseOffset, now-b.MaxTimestamp, after)
+			return
+		}
+	}
+	c.run.Reach(mark.TierExpired)
+}
+
+// checkRestart compares the state of a replica that has started at the tier end with the committed log.
+func (c *Checker) checkRestart(l *Log, o *contract.Opened, entries []stream.EpochStart) {
+	c.run.Reach(mark.TierReplicaRestarted)
+	if l.isLost(0, o.LogEnd) || l.Untiered {
+		return
+	}
+	epochs, want := stream.NewEpochs(entries), map[record.ProducerID]*producer.Entry{}
+	var ids []record.ProducerID
+	for _, b := range l.batches[l.search(l.Start):max(l.search(o.LogEnd), l.search(l.Start))] {
+		if at := max(b.BaseOffset, l.Start); epochs.At(at) != b.LeaderEpoch {
+			c.broken("O6", l, "a replica that starts at offset %d has epoch %d for offset %d, expected %d", o.LogEnd,
+				epochs.At(at), at, b.LeaderEpoch)
+		}
+		if !b.Idempotent() {
+			continue
+		}
+		e := want[b.ProducerID]
+		if e == nil {
+			e, ids = &producer.Entry{ID: b.ProducerID}, append(ids, b.ProducerID)
+			want[b.ProducerID] = e
+		}
+		if e.Epoch, e.Open = b.ProducerEpoch, !b.Control() && b.Attributes&record.AttrTransactional != 0; b.Control() {
+			e.Count = 0
+		} else {
+			e.Count, e.Batches[0].LastSequence = 1, b.LastSequence()
+		}
+	}
+	for _, id := range ids {
+		at, e := slices.IndexFunc(o.Producers, func(e producer.Entry) bool { return e.ID == id }), want[id]
+		if at < 0 {
+			c.broken("O6", l, "a replica that starts at offset %d does not know producer %d", o.LogEnd, id)
+			continue
+		}
+		got := &o.Producers[at]
+		if got.Epoch != e.Epoch || got.Open != e.Open ||
+			e.Count > 0 && (got.Count == 0 || got.Batches[got.Count-1].LastSequence != e.Batches[0].LastSequence) {
+			c.broken("O6", l, "a replica that starts at offset %d has %+v, expected %+v", o.LogEnd, *got, *e)
+		}
+	}
+}

@@ -1,0 +1,147 @@
+// Package tiercheck has the oracles of tiered storage (O1 to O6) and of backup (B1 and B2). They compare what brokers
+// serve, store and restore with a copy of each committed log, which they build from the leaders' appends.
+package tiercheck
+
+import (
+	"sort"
+
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+// Record is one record of a log.
+type Record struct {
+	Offset     record.Offset
+	Time       record.UnixMillis
+	Key, Value string
+	Tombstone  bool
+}
+
+// outcome is how the transaction of a batch has ended.
+type outcome uint8
+
+const (
+	open outcome = iota
+	committed
+	aborted
+)
+
+// batch is a batch that a leader has appended.
+type batch struct {
+	record.Batch // without its data
+	next         record.Offset
+	records      []Record
+	marks        outcome // of a marker
+
+	wasCommitted bool
+	outcome      outcome       // of data; a batch outside a transaction is committed
+	endedAt      record.Offset // the offset of its marker
+}
+
+type place struct {
+	epoch record.Epoch
+	base  record.Offset
+}
+
+// Log is one partition as its leaders have committed it.
+type Log struct {
+	ID    stream.ID
+	Topic string
+
+	// Start is the highest log start offset that a leader has had. Stored is the highest committed tier end.
+	Start, Stored, End record.Offset
+	// Asked is the highest offset that a client has sent in DeleteRecords.
+	Asked record.Offset
+	// Untiered is set once an operator has disabled tiering, which deletes the records below the local log.
+	Untiered bool
+
+	compacted bool
+	batches   []*batch // committed, ascending
+	appended  map[place]*batch
+	all       []*batch     // appended, in that order
+	epoch     record.Epoch // of the latest leader
+	rewrites  int          // how often a leader has lacked committed batches
+	lost      []lostRange  // whose objects the simulator has removed
+}
+
+type lostRange struct{ from, to record.Offset }
+
+// search returns the position of the first committed batch that ends above an offset.
+func (l *Log) search(offset record.Offset) int {
+	return sort.Search(len(l.batches), func(i int) bool { return l.batches[i].next > offset })
+}
+
+// EpochAt returns the leader epoch of a committed offset, or NoEpoch.
+func (l *Log) EpochAt(offset record.Offset) record.Epoch {
+	if i := l.search(offset); i < len(l.batches) && l.batches[i].BaseOffset <= offset {
+		return l.batches[i].LeaderEpoch
+	}
+	return record.NoEpoch
+}
+
+// Rewrites returns how often the log has lost committed batches.
+func (l *Log) Rewrites() int { return l.rewrites }
+
+// commit appends a batch, and ends the transaction of a marker.
+func (l *Log) commit(b *batch) {
+	b.wasCommitted, l.End = true, b.next
+	for i := len(l.batches) - 1; i >= 0 && b.marks != open; i-- {
+		if earlier := l.batches[i]; earlier.ProducerID == b.ProducerID {
+			if earlier.Control() || earlier.outcome != open {
+				break
+			}
+			earlier.outcome, earlier.endedAt = b.marks, b.BaseOffset
+		}
+	}
+	l.batches = append(l.batches, b)
+}
+
+// truncate drops the batches from a position on. Transactions above the tier end whose markers go are open again.
+func (l *Log) truncate(at int) {
+	kept := l.batches[:at]
+	l.End, l.batches = l.batches[at].BaseOffset, nil
+	l.rewrites++
+	for _, b := range l.all {
+		if b.Attributes&record.AttrTransactional != 0 && b.next > l.Stored {
+			b.outcome = open
+		}
+	}
+	end := l.End
+	for _, b := range kept {
+		l.commit(b)
+	}
+	l.End = end
+}
+
+// Visible returns the records from one offset up to another that a read_committed consumer gets.
+func (l *Log) Visible(from, to record.Offset) (list []Record) {
+	for _, b := range l.batches[l.search(from):] {
+		for _, r := range b.records {
+			if b.outcome == committed && r.Offset >= from && r.Offset < to {
+				list = append(list, r)
+			}
+		}
+	}
+	return list
+}
+
+// isLost reports whether the simulator has removed an object with any of the offsets.
+func (l *Log) isLost(from, to record.Offset) bool {
+	for _, r := range l.lost {
+		if r.from < to && from < r.to {
+			return true
+		}
+	}
+	return false
+}
+
+// Records decodes the records of a data batch.
+func Records(b *record.Batch, codec record.Codec) (list []Record) {
+	for it := b.Records(codec, nil); !b.Control() && it.Next(); {
+		r := &it.Record
+		list = append(list, Record{Offset: b.BaseOffset + record.Offset(r.OffsetDelta),
+			Time: b.BaseTimestamp + record.UnixMillis(r.TimestampDelta), Key: string(r.Key), Value: string(r.Value),
+			Tombstone: r.Value == nil})
+	}
+	return list
+}

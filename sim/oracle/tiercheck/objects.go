@@ -1,0 +1,155 @@
+package tiercheck
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"odradek/core/stream"
+	"odradek/core/tier"
+	"odradek/disk/object"
+	"odradek/disk/object/memstore"
+	"odradek/sim/mark"
+)
+
+// Objects checks what the cluster deletes from the store, and what it leaves there.
+type Objects struct {
+	*Checker
+	store  *memstore.Store
+	bucket *object.Bucket
+	prefix string
+	// removed are the keys of the objects that the simulator has removed.
+	removed map[string]bool
+	// needs caches the keys that a manifest needs, by its key.
+	needs map[string][]need
+}
+
+// need is an object that a manifest names. Only a segment object has offsets.
+type need struct {
+	key string
+	object.Range
+}
+
+// NewObjects returns the oracle of a store.
+func NewObjects(c *Checker, store *memstore.Store, prefix string, keys object.Keyring) *Objects {
+	return &Objects{Checker: c, store: store, bucket: object.NewBucket(store, keys), prefix: prefix,
+		removed: map[string]bool{}, needs: map[string][]need{}}
+}
+
+// Root returns the cluster's part of the store.
+func (o *Objects) Root() object.Root {
+	return object.Root{Prefix: o.prefix, Store: o.Image.TierStore().ID}
+}
+
+// Removed reports whether the simulator has removed any object.
+func (o *Objects) Removed() bool { return len(o.removed) > 0 }
+
+// needed returns the objects that a pointer's manifest names, itself first. ok is false if it cannot be read.
+func (o *Objects) needed(id stream.ID, pointer *tier.Pointer) (list []need, ok bool) {
+	if pointer.Manifest == (tier.Name{}) {
+		return nil, true
+	}
+	part := o.Root().Partition(id)
+	key := part.Key(object.ManifestName(pointer.Manifest))
+	if list, ok = o.needs[key]; ok {
+		return list, true
+	}
+	list = []need{{key: key}}
+	x, err := o.bucket.Index(context.Background(), part, pointer)
+	if err != nil {
+		return list, false
+	}
+	var entries []object.Entry
+	for i := range x.Pages {
+		page, err := x.Page(context.Background(), &x.Pages[i])
+		if list = append(list, need{key: x.PageKey(&x.Pages[i])}); err != nil {
+			return list, false
+		}
+		entries = append(entries, page...)
+	}
+	for _, e := range append(entries, x.Entries...) {
+		list = append(list, need{part.At(e.Source).Key(e.Name()), e.Range()})
+	}
+	o.needs[key] = list
+	return list, true
+}
+
+// pointers yields the committed pointers of all partitions.
+func (o *Objects) pointers(yield func(stream.ID, *tier.Pointer) bool) {
+	for t := range o.Image.Topics() {
+		for i := range t.Partitions {
+			p := o.Image.TierPointer(t.ID, int32(i))
+			if p.Sequence > 0 && !yield(stream.ID{Topic: t.ID, Partition: int32(i)}, &p) {
+				return
+			}
+		}
+	}
+}
+
+// CheckDelete is called before the cluster deletes an object (O3).
+func (o *Objects) CheckDelete(key string) {
+	if !strings.HasPrefix(key, o.Root().Key()) {
+		o.run.Broken("O3", "the cluster has deleted "+key+", which belongs to another cluster")
+	}
+	for id, p := range o.pointers {
+		list, _ := o.needed(id, p)
+		if slices.ContainsFunc(list, func(n need) bool { return n.key == key && (n.To == 0 || n.To > p.LogStart) }) {
+			o.run.Broken("O3", "the cluster has deleted "+key+", which the committed manifest of "+id.String()+" needs")
+		}
+	}
+}
+
+// CheckPointers demands that the objects of all committed manifests exist (O3).
+func (o *Objects) CheckPointers() {
+	for id, p := range o.pointers {
+		list, _ := o.needed(id, p)
+		for _, n := range list {
+			if _, exists := o.store.Bytes(n.key); !exists && !o.removed[n.key] && (n.To == 0 || n.To > p.LogStart) {
+				o.run.Broken("O3", "the committed manifest of "+id.String()+" needs "+n.key+", which does not exist")
+			}
+		}
+	}
+}
+
+// Lose removes one of the objects that a partition's manifest needs, as a lifecycle rule would.
+func (o *Objects) Lose(l *Log, choose func(n int) int) {
+	pointer := o.Image.TierPointer(l.ID.Topic, l.ID.Partition)
+	list, ok := o.needed(l.ID, &pointer)
+	if !ok || len(list) == 0 {
+		return
+	}
+	n := list[choose(len(list))]
+	o.store.Remove(n.key)
+	o.removed[n.key], l.lost = true, append(l.lost, lostRange{n.From, n.To})
+	o.run.Reach(mark.TierObjectLost)
+}
+
+// Orphan returns an object below topics/ that nothing needs, or "" (O4). With backups, the objects that earlier
+// manifests have superseded may stay while the chain of manifests reaches them.
+func (o *Objects) Orphan(backups bool) string {
+	keep := map[string]bool{}
+	for id, p := range o.pointers {
+		list, _ := o.needed(id, p)
+		for _, n := range list {
+			keep[n.key] = n.To == 0 || n.To > p.LogStart
+		}
+		part := o.Root().Partition(id)
+		for name := p.Manifest; backups && name != (tier.Name{}); {
+			key := part.Key(object.ManifestName(name))
+			m, _, err := object.Fetch[object.Manifest](context.Background(), o.bucket, key)
+			if err != nil {
+				break
+			}
+			for _, pending := range m.Pending {
+				keep[part.Key(pending)] = true
+			}
+			keep[key], name = true, m.Previous
+		}
+	}
+	for _, key := range o.store.Keys() {
+		if strings.HasPrefix(key, o.Root().Key()+"topics/") && !keep[key] {
+			return key
+		}
+	}
+	return ""
+}

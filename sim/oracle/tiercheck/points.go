@@ -1,0 +1,250 @@
+package tiercheck
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"odradek/clientlib/restore/plan"
+	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/core/tier"
+	"odradek/disk/object"
+	"odradek/disk/object/points"
+	"odradek/sim/mark"
+)
+
+// Points checks each restore point when it is stored (B1, B2), and that it stays intact until it expires (O3).
+type Points struct {
+	*Objects
+	retainsMs int64
+
+	// Stored has the points that the metadata has reported as stored, oldest first.
+	Stored       []*Point
+	began        beginning // of the point in progress
+	transactions []*Transaction
+	acknowledged int // transactions whose commit has been acknowledged
+	deletions    int // objects deleted since the points were last verified
+}
+
+// beginning is what was committed when a point began.
+type beginning struct {
+	ends         map[stream.ID]record.Offset
+	acknowledged int
+}
+
+// Point is a stored restore point.
+type Point struct {
+	tier.Stored
+	// Records are what each followed partition restores. It is nil if the point could not be read.
+	Records map[stream.ID][]Record
+	Expired bool
+
+	decided []*batch // were open at their cut, and are restored
+}
+
+// NewPoints returns the oracle of restore points.
+func NewPoints(o *Objects, retainsMs int64) *Points { return &Points{Objects: o, retainsMs: retainsMs} }
+
+// Open reads a point with an empty cache.
+func (p *Points) Open(number int64) (*points.Point, error) {
+	return points.New(p.store, p.prefix, p.bucket.Keys).Open(context.Background(), p.Root().Store, number)
+}
+
+// Published is called when Image has replaced before.
+func (p *Points) Published(before *image.Image) {
+	was, is := before.Backup(), p.Image.Backup()
+	if is.Newest != was.Newest && is.Newest.Number > 0 {
+		point := &Point{Stored: is.Newest}
+		if p.run.Reach(mark.PointStored); point.Partial {
+			p.run.Reach(mark.PointPartial)
+		}
+		p.Stored = append(p.Stored, point)
+		p.checkPoint(point)
+		p.VerifyRetained()
+	} else if was.Phase != tier.Idle && (is.Phase == tier.Idle || is.Number != was.Number) {
+		p.run.Reach(mark.PointAbandoned)
+	}
+	if is.Number != was.Number {
+		p.began = beginning{map[stream.ID]record.Offset{}, p.acknowledged}
+		for _, l := range p.logs {
+			p.began.ends[l.ID] = l.End
+		}
+	}
+}
+
+// CheckDelete is called before the cluster deletes an object.
+func (p *Points) CheckDelete(key string, now record.UnixMillis) {
+	p.deletions++
+	number, kind, ok := p.Root().ParsePointKey(key)
+	at := slices.IndexFunc(p.Stored, func(x *Point) bool { return x.Number == number })
+	if !ok || kind != object.KindPoint || at < 0 {
+		return
+	}
+	point := p.Stored[at]
+	point.Expired = true
+	p.run.Reach(mark.PointExpired)
+	if age := int64(now - point.Time); age < p.retainsMs || number == p.Image.Backup().Complete.Number {
+		p.run.Broken("O3", fmt.Sprintf("the cluster has deleted point %d, which is %d ms old; the newest complete "+
+			"point is %d", number, age, p.Image.Backup().Complete.Number))
+	}
+}
+
+// VerifyRetained demands that the oldest and the newest retained point have all their objects.
+func (p *Points) VerifyRetained() {
+	oldest := slices.IndexFunc(p.Stored, func(x *Point) bool { return !x.Expired })
+	if oldest < 0 || p.Removed() || p.deletions == 0 {
+		return
+	}
+	p.deletions = 0
+	for _, x := range slices.Compact([]*Point{p.Stored[oldest], p.Stored[len(p.Stored)-1]}) {
+		point, err := p.Open(x.Number)
+		if err == nil {
+			err = point.Verify(context.Background(), point.Streams())
+		}
+		if err != nil {
+			p.run.Broken("O3", fmt.Sprintf("the retained point %d is incomplete: %v", x.Number, err))
+		}
+	}
+}
+
+func (p *Points) unreadable(x *Point, err error) {
+	if x.Records = nil; !p.Removed() || !object.IsMissing(err) {
+		p.run.Broken("B1", fmt.Sprintf("point %d cannot be restored: %v", x.Number, err))
+	}
+}
+
+func (p *Points) checkPoint(x *Point) {
+	point, err := p.Open(x.Number)
+	var whole *plan.Plan
+	if err == nil {
+		whole, err = plan.Build(context.Background(), point, plan.Options{Codec: p.codec})
+	}
+	if err != nil {
+		p.unreadable(x, err)
+		return
+	}
+	x.Records = map[stream.ID][]Record{}
+	consistent := !x.Partial
+	for i := range whole.Topics {
+		t := &whole.Topics[i]
+		for _, id := range t.Streams {
+			l := p.byID[id]
+			if l == nil {
+				continue
+			}
+			part, _ := point.Partition(id)
+			if x.Records[id], err = p.read(point, id, &part, t.Restore.Committed); err != nil {
+				p.unreadable(x, err)
+				return
+			}
+			consistent = consistent && l.rewrites == 0
+			p.checkPartition(x, l, &part, t.Restore.Committed)
+		}
+	}
+	if consistent {
+		p.checkOffsets(x, point, whole)
+		p.checkTransactions(x, point, whole)
+	}
+}
+
+// read returns the records that a restore of a partition yields.
+func (p *Points) read(point *points.Point, id stream.ID, part *points.Partition,
+	committed []record.ProducerID) (list []Record, err error) {
+	for offset := part.LogStart; offset < part.End; {
+		var data []byte
+		if data, offset, err = point.Read(context.Background(), id, offset, committed); err != nil {
+			return nil, err
+		}
+		for it := record.Batches(data); it.Next(); {
+			list = append(list, Records(&it.Batch, p.codec)...)
+		}
+	}
+	return slices.DeleteFunc(list, func(r Record) bool { return r.Offset < part.LogStart }), nil
+}
+
+// checkPartition compares what a partition restores with its committed log.
+func (p *Points) checkPartition(x *Point, l *Log, part *points.Partition, decided []record.ProducerID) {
+	got := x.Records[l.ID]
+	if l.rewrites > 0 {
+		p.checkAppended(x, l, got)
+		return
+	}
+	if began := p.began.ends[l.ID]; part.End < began && !part.Carried || part.End > l.End || part.LogStart > l.Start &&
+		!l.Untiered {
+		p.broken("B1", l, "point %d has offsets %d to %d, but the log had reached %d when the point began, and has "+
+			"offsets %d to %d now", x.Number, part.LogStart, part.End, began, l.Start, l.End)
+	}
+	var want []Record
+	for _, b := range l.batches[l.search(part.LogStart):l.search(part.End)] {
+		restored := b.outcome == committed
+		if b.Attributes&record.AttrTransactional != 0 && !b.Control() && (b.outcome == open || b.endedAt >= part.End) {
+			if restored = slices.Contains(decided, b.ProducerID); restored && !x.Partial {
+				x.decided = append(x.decided, b)
+				p.run.Reach(mark.PointDecidedOpen)
+			}
+		}
+		for _, r := range b.records {
+			if restored && r.Offset >= part.LogStart {
+				want = append(want, r)
+			}
+		}
+	}
+	switch {
+	case l.compacted && !slices.Equal(LastValues(got), LastValues(want)):
+		p.broken("B2", l, "point %d restores %v, expected %v as of offset %d", x.Number, LastValues(got),
+			LastValues(want), part.End)
+	case !l.compacted && !slices.Equal(got, want):
+		p.broken("B1", l, "point %d restores %v, expected %v", x.Number, got, want)
+	}
+}
+
+// checkAppended demands only that a leader has appended each record. It is for logs that have lost committed records.
+func (p *Points) checkAppended(x *Point, l *Log, got []Record) {
+	for _, r := range got {
+		if !slices.ContainsFunc(l.all, func(b *batch) bool { return slices.Contains(b.records, r) }) {
+			p.broken("B1", l, "point %d restores %v, which no leader has appended", x.Number, r)
+		}
+	}
+}
+
+// LastValues returns the latest record of each key that is not deleted, by offset.
+func LastValues(records []Record) (list []Record) {
+	for i, r := range records {
+		if !r.Tombstone && !slices.ContainsFunc(records[i+1:], func(later Record) bool { return later.Key == r.Key }) {
+			list = append(list, r)
+		}
+	}
+	return list
+}
+
+// AckedGroup commits the offset after an acknowledged record, and repeats it in the metadata.
+const AckedGroup = "reader"
+
+// checkOffsets demands that no committed offset exceeds its log end. So the output before a commit is there too.
+func (p *Points) checkOffsets(x *Point, point *points.Point, whole *plan.Plan) {
+	for _, g := range whole.Groups {
+		for _, o := range g.Offsets {
+			at := slices.IndexFunc(whole.Topics, func(t plan.Topic) bool { return t.Name == o.Topic })
+			part, _ := point.Partition(whole.Topics[at].Streams[o.Partition])
+			if n, _ := strconv.ParseInt(o.Metadata, 10, 64); g.ID == AckedGroup && (n > int64(part.End) || n != o.Offset) {
+				p.run.Broken("B1", fmt.Sprintf("point %d restores offset %d (committed as %d) for %s-%d, whose log "+
+					"ends at %d", x.Number, o.Offset, n, o.Topic, o.Partition, part.End))
+			}
+		}
+	}
+}
+
+// CheckDecisions demands that no transaction which a point has restored was aborted in the end.
+func (p *Points) CheckDecisions() {
+	for _, x := range p.Stored {
+		for _, b := range x.decided {
+			if b.outcome == aborted && !p.lossy {
+				p.run.Broken("B1", fmt.Sprintf("point %d restores %v, whose transaction was aborted", x.Number,
+					b.records))
+			}
+		}
+	}
+}

@@ -1,0 +1,133 @@
+package tiercheck
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
+	"odradek/core/record"
+	"odradek/sim/mark"
+)
+
+// Read is a request of a reader, with what the log was when it left.
+type Read struct {
+	Log       *Log
+	Offset    record.Offset
+	Committed bool
+
+	start, stored, end record.Offset
+	rewrites           int
+}
+
+// BeginRead is called when a request leaves. The request must name the current leader epoch.
+func (c *Checker) BeginRead(l *Log, offset record.Offset, committed bool) Read {
+	return Read{l, offset, committed, l.Start, l.Stored, l.End, l.rewrites}
+}
+
+// settled reports whether every leader must have agreed with the committed log up to an offset during a read. After an
+// unclean election, a deposed leader may still serve its own version.
+func (c *Checker) settled(r *Read, to record.Offset) bool {
+	return !c.lossy || to <= r.stored && r.Log.rewrites == 0
+}
+
+// CheckFetch checks a fetch response (O1), and returns the offset after its last batch.
+func (c *Checker) CheckFetch(r *Read, p *kmsg.FetchResponseTopicPartition) (next record.Offset) {
+	l, code := r.Log, errcode.Code(p.ErrorCode)
+	switch {
+	case code == errcode.OffsetOutOfRange && r.Offset >= l.Start && r.Offset <= r.end && c.settled(r, r.Offset+1):
+		c.broken("O1", l, "a fetch at offset %d failed with OFFSET_OUT_OF_RANGE, but the log has offsets %d to %d",
+			r.Offset, l.Start, l.End)
+	case code == errcode.CorruptMessage && !l.isLost(r.Offset, r.Offset+1):
+		c.broken("O1", l, "a fetch at offset %d failed with CORRUPT_MESSAGE, but its object was never lost", r.Offset)
+	case code == errcode.CorruptMessage:
+		c.run.Reach(mark.TierLossReported)
+	case code == errcode.None && p.DivergingEpoch.EndOffset >= 0 && c.settled(r, r.Offset):
+		c.broken("O1", l, "a fetch at offset %d was told that the log diverges at offset %d", r.Offset,
+			p.DivergingEpoch.EndOffset)
+	}
+	next = r.Offset
+	aborts, abortedNow := slices.Clone(p.AbortedTransactions), map[record.ProducerID]bool{}
+	for it := record.Batches(p.RecordBatches); it.Next(); {
+		got := &it.Batch
+		b := l.appended[place{got.LeaderEpoch, got.BaseOffset}]
+		switch {
+		case b == nil || b.CRC != got.CRC || got.CheckCRC() != nil || !b.wasCommitted && !c.lossy:
+			c.broken("O1", l, "a fetch returned a batch at offset %d that was never committed", got.BaseOffset)
+			return next
+		case got.BaseOffset > next || got.NextOffset() <= next:
+			c.broken("O1", l, "a fetch returned the batch at offset %d where offset %d was due", got.BaseOffset, next)
+		case c.settled(r, b.next) && l.EpochAt(b.BaseOffset) != b.LeaderEpoch:
+			c.broken("O1", l, "the batch at offset %d has changed", got.BaseOffset)
+		}
+		next = b.next
+		// This is how clients use the list.
+		aborts = slices.DeleteFunc(aborts, func(a kmsg.FetchResponseTopicPartitionAbortedTransaction) bool {
+			if a.FirstOffset < int64(b.next) {
+				abortedNow[record.ProducerID(a.ProducerID)] = true
+			}
+			return a.FirstOffset < int64(b.next)
+		})
+		if b.marks == aborted {
+			delete(abortedNow, b.ProducerID)
+		}
+		hidden := b.Attributes&record.AttrTransactional != 0 && abortedNow[b.ProducerID]
+		if r.Committed && !b.Control() && c.settled(r, b.next) && (b.outcome == open || hidden != (b.outcome == aborted)) {
+			c.broken("O1", l, "a read_committed fetch at offset %d treats the batch at offset %d as aborted=%t, but "+
+				"its outcome is %d (0 open, 1 committed, 2 aborted)", r.Offset, b.BaseOffset, hidden, b.outcome)
+		}
+	}
+	return next
+}
+
+// CheckTime checks the result of a ListOffsets request for a timestamp.
+func (c *Checker) CheckTime(r *Read, time record.UnixMillis, p *kmsg.ListOffsetsResponseTopicPartition) {
+	l, got := r.Log, record.Offset(p.Offset)
+	if code := errcode.Code(p.ErrorCode); code == errcode.CorruptMessage && !l.isLost(0, l.End) {
+		c.broken("O1", l, "a lookup by time failed with CORRUPT_MESSAGE, but no object was lost")
+	}
+	if p.ErrorCode != 0 || c.lossy {
+		return
+	}
+	for _, b := range l.batches[l.search(r.start):] {
+		for _, x := range b.records {
+			switch {
+			case x.Offset == got && x.Time >= time:
+				return
+			case x.Time >= time && x.Offset >= l.Start && x.Offset < r.end && (got < 0 || x.Offset < got):
+				c.broken("O1", l, "a lookup of time %d returned offset %d, expected %d", time, got, x.Offset)
+				return
+			}
+		}
+		if b.Control() && b.BaseOffset == got && b.MaxTimestamp >= time {
+			return
+		}
+	}
+	if got >= r.start {
+		c.broken("O1", l, "a lookup of time %d returned offset %d, whose record is earlier", time, got)
+	}
+}
+
+// CheckEpochEnd checks the response to OffsetForLeaderEpoch for the epoch of a committed offset, on a healthy cluster.
+func (c *Checker) CheckEpochEnd(r *Read, p *kmsg.OffsetForLeaderEpochResponseTopicPartition) {
+	l := r.Log
+	epoch, want := l.EpochAt(r.Offset), l.End
+	for _, b := range l.batches[l.search(r.Offset):] {
+		if b.LeaderEpoch != epoch {
+			want = b.BaseOffset
+			break
+		}
+	}
+	if r.Offset >= l.Start && want < l.End && (record.Epoch(p.LeaderEpoch) != epoch || p.EndOffset != int64(want)) {
+		c.broken("O1", l, "OffsetForLeaderEpoch says that epoch %d ends at offset %d, expected epoch %d and offset %d",
+			p.LeaderEpoch, p.EndOffset, epoch, want)
+	}
+}
+
+// TimeAt returns the timestamp of a committed offset's batch.
+func (l *Log) TimeAt(offset record.Offset) record.UnixMillis {
+	if i := l.search(offset); i < len(l.batches) {
+		return l.batches[i].MaxTimestamp
+	}
+	return 0
+}

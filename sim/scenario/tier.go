@@ -1,0 +1,180 @@
+package scenario
+
+import (
+	"fmt"
+
+	"odradek/core/config"
+	"odradek/core/limit"
+	"odradek/core/prng"
+)
+
+// Tier is the profile of tiered storage, backup and restore.
+const Tier = "tier"
+
+// ForTier selects the options of the object store. ForTier+1 is for its faults, and ForTier+2 for the clients.
+const ForTier Purpose = 0x7a00
+
+// TierURL is the tier.url of all simulated clusters, and TierPrefix the prefix of their keys.
+const (
+	TierURL    = "s3://simulated/" + TierPrefix + "?region=simulated"
+	TierPrefix = "cluster/"
+)
+
+// TierOptions describe the object store of a run, and the topics and clients that use it. Most runs have none.
+type TierOptions struct {
+	Enabled, Backup, Encrypted bool
+	TimeoutMs, RetainsPointsMs int
+
+	FailOneIn    int  // requests that fail by themselves; 0: none
+	Spell        Time // the mean time between two periods in which the store is down, slow or refuses; 0: none
+	LosesObjects bool
+	Cloned       bool // another cluster overwrites the owner object
+	Outage       bool // the store is down for a while after all other faults have stopped
+
+	Partitions              int32
+	Replicas, MinInsync     int
+	SegmentBytes            int
+	LocalBytes, LocalMs     int
+	RetentionBytes          int
+	RetentionMs             int
+	Relaxed, Unclean        bool
+	Batches, Transactional  int
+	Deletes, Moves, Scratch bool // DeleteRecords; reassignments; a topic is deleted, or stops and resumes tiering
+
+	RestoresHere      bool // a topic is restored under another name during the faults
+	RestoresElsewhere bool // points are restored into a new cluster at the end
+}
+
+// Lossy reports whether the topics may lose committed records that are not in the store yet.
+func (t *TierOptions) Lossy() bool { return t.Relaxed || t.Unclean }
+
+func drawTier(seed uint64, p Profile) Options {
+	rng := Source(seed, ForTier)
+	o := tierCluster(&rng, seed, p, Pick(&rng, 1, 2, 2, 3, 3))
+	brokers := o.BrokerCount()
+	t := drawTopic(&rng, 0)
+	t.Partitions, t.Inherits, t.Replicas, t.FlushMessages, t.FlushMs = 1, false, brokers, 1, 0
+	c := drawClient(&rng, 0, p)
+	c.Churn, c.Batches, c.Acks = 0, 2, -1
+	o.Topics, o.Clients = []TopicOptions{t}, []ClientOptions{c}
+	o.Safety = o.Settles + p.safety(&rng)
+	o.Tier = drawTierOptions(&rng, brokers)
+	o.drawTierSettings(&rng)
+	period := (o.Safety - o.Settles) * p.rare()
+	for _, k := range append([]FaultKind{HalfOpen, ConnStall, WipeNode}, backgroundKinds...) {
+		oneIn := 6
+		if o.Tier.Lossy() && (k == PowerLoss || k == IsolateNode || k == Darkness) {
+			oneIn = 2
+		}
+		if mean := period / Pick[Time](&rng, 1, 2, 3); rng.IntN(oneIn) == 0 && k.strikes(&o) {
+			o.Faults[k] = mean
+		}
+	}
+	if o.Operated = rng.IntN(6) == 0; o.Operated {
+		if k := Pick(&rng, FilledDisk, LimitedBandwidth); k.suits(&o) {
+			o.Faults[k] = period / 3
+		}
+	}
+	return o
+}
+
+// tierCluster returns the options of a cluster without topics, clients or faults.
+func tierCluster(rng *prng.Source, seed uint64, p Profile, brokers int) Options {
+	o := Options{Seed: seed, Profile: p, Dirs: 1, SyncAll: Pick(rng, 16, 1), Seal: drawSeal(seed), Fill: drawFill(seed),
+		Journal: drawJournal(seed), Eligible: true, Index: Indexing{Bytes: 1000, Interval: Pick[int32](rng, 300, 1)}}
+	voters := Pick(rng, 0, 0, 1, brokers)
+	for i := range brokers {
+		o.Nodes = append(o.Nodes, NodeOptions{Voter: i < voters || brokers == 1, Broker: true})
+	}
+	if o.VoterCount() == 0 {
+		o.Nodes = append(o.Nodes, NodeOptions{Voter: true})
+	}
+	drawPatience(rng, &o)
+	drawDelays(rng, &o)
+	o.Downtime, o.Settles = Pick(rng, 20*Millisecond, 200*Millisecond, Second), 1500*Millisecond
+	return o
+}
+
+func drawTierOptions(rng *prng.Source, brokers int) TierOptions {
+	oneIn := func(n int) bool { return rng.IntN(n) == 0 }
+	t := TierOptions{Enabled: true, Backup: oneIn(2), Encrypted: oneIn(4), TimeoutMs: Pick(rng, 200, 500),
+		RetainsPointsMs: Pick(rng, 500, 1500, 3000), FailOneIn: Pick(rng, 0, 8, 30, 100),
+		Spell: Pick(rng, 0, 0, Second, 3*Second), LosesObjects: oneIn(8), Cloned: oneIn(12), Outage: oneIn(4),
+		Partitions: Pick[int32](rng, 1, 1, 2), Replicas: Between(rng, min(2, brokers), brokers),
+		SegmentBytes: Pick(rng, 300, 300, 1000), LocalBytes: Pick(rng, 1, 1, 600, -2), LocalMs: Pick(rng, -2, -2, 200),
+		RetentionBytes: Pick(rng, -1, -1, 1500, 4000), RetentionMs: Pick(rng, -1, -1, -1, 2500),
+		Batches: Between(rng, 10, 30), Transactional: Pick(rng, 0, 1, 1, 2), Deletes: oneIn(3), Scratch: oneIn(4)}
+	if t.Moves = brokers > 1 && oneIn(2); t.Moves {
+		t.Replicas = Between(rng, 1, brokers-1)
+	}
+	if t.LocalBytes == -2 {
+		t.LocalMs = 200
+	}
+	t.MinInsync = Between(rng, 1, min(t.Replicas, 2))
+	t.Relaxed, t.Unclean = oneIn(8), t.Replicas > 1 && oneIn(5)
+	if t.Unclean {
+		t.MinInsync = 1
+	}
+	if t.Backup {
+		t.Transactional = max(t.Transactional, 1)
+		t.RestoresHere, t.RestoresElsewhere = oneIn(3), oneIn(2)
+	}
+	return t
+}
+
+func (o *Options) drawTierSettings(rng *prng.Source) {
+	t, replicas := &o.Tier, fmt.Sprint(o.BrokerCount())
+	o.set("tier.url", TierURL)
+	o.set("remote.log.storage.system.enable", "true")
+	o.set("tier.segment.bytes", Pick(rng, "700", "2000"))
+	o.set("tier.segment.ms", Pick(rng, "700", "3000", "21600000"))
+	o.set("tier.cache.bytes", Pick(rng, "0", "2000", "1073741824", "1073741824"))
+	o.set("tier.request.timeout.ms", fmt.Sprint(t.TimeoutMs))
+	o.set("remote.fetch.max.wait.ms", Pick(rng, "100", "300"))
+	o.set("remote.log.reader.threads", Pick(rng, "1", "2", "10"))
+	o.set("remote.log.manager.task.interval.ms", Pick(rng, "200", "500"))
+	o.set("remote.log.manager.task.retry.backoff.ms", Pick(rng, "20", "100"))
+	o.set("remote.log.manager.task.retry.backoff.max.ms", "400")
+	o.set("follower.fetch.last.tiered.offset.enable", Pick(rng, "true", "true", "false"))
+	if rng.IntN(8) == 0 {
+		o.set("remote.log.manager.copy.max.bytes.per.second", "20000")
+		o.set("remote.log.manager.fetch.max.bytes.per.second", "50000")
+	}
+	if t.Backup {
+		o.set("backup.enable", "true")
+		o.set("backup.interval.ms", Pick(rng, "200", "400", "800"))
+		o.set("backup.retention.ms", fmt.Sprint(t.RetainsPointsMs))
+	}
+	o.set("offsets.topic.replication.factor", replicas)
+	o.set("transaction.state.log.replication.factor", replicas)
+	o.set("offsets.topic.num.partitions", Pick(rng, "1", "2"))
+	o.set("transaction.state.log.num.partitions", Pick(rng, "1", "2"))
+	o.set("transaction.state.log.min.isr", "1")
+	o.set("log.cleaner.backoff.ms", Pick(rng, "100", "300"))
+	o.set("log.cleaner.dedupe.buffer.size", "65536")
+	o.set("log.retention.check.interval.ms", "500")
+	o.Deletes = true // keeps drawExtras from setting a second retention interval
+	if o.Limits = Pick[limit.Scale](rng, 0, 0, 7, 9, 14); o.Limits > 0 {
+		o.set(config.LimitScale, fmt.Sprint(o.Limits))
+	}
+}
+
+// RestoreTarget returns the options of the empty cluster into which a run restores its points. Its size is
+// independent of the source's.
+func (o *Options) RestoreTarget() Options {
+	seed := o.Seed ^ 0x5eed<<40
+	rng := Source(seed, ForTier)
+	target := tierCluster(&rng, seed, o.Profile, Pick(&rng, 1, 1, 2, 3))
+	target.Calm()
+	target.Downtime, target.Settles, target.Tier = 50*Millisecond, 0, o.Tier
+	target.Tier.Backup, target.Tier.Spell = false, 0
+	target.drawTierSettings(&rng)
+	return target
+}
+
+func (t TierOptions) lines() []string {
+	if !t.Enabled {
+		return nil
+	}
+	return []string{fmt.Sprintf("object store %+v", t)}
+}

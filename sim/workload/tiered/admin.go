@@ -1,0 +1,157 @@
+package tiered
+
+import (
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/clientlib/proto"
+	"odradek/core/errcode"
+	"odradek/core/record"
+	"odradek/core/tier/tiermsg"
+	"odradek/sim/oracle/tiercheck"
+	"odradek/sim/scenario"
+)
+
+type setting struct {
+	name  string
+	value any
+}
+
+func (r *run) settingsOf(topic string) []setting {
+	o := r.opt
+	list := []setting{{"internal.segment.bytes", o.SegmentBytes}, {"min.insync.replicas", o.MinInsync},
+		{"unclean.leader.election.enable", o.Unclean}, {"flush.messages", 1}}
+	if o.Relaxed {
+		list[3].value = 1 << 40
+	}
+	if topic == table {
+		return append(list, setting{"cleanup.policy", "compact"}, setting{"min.cleanable.dirty.ratio", "0.01"},
+			setting{"delete.retention.ms", 0})
+	}
+	list = append(list, setting{"retention.bytes", o.RetentionBytes}, setting{"retention.ms", o.RetentionMs})
+	if topic == plain {
+		return list
+	}
+	return append(list, setting{"remote.storage.enable", true}, setting{"local.retention.bytes", o.LocalBytes},
+		setting{"local.retention.ms", o.LocalMs})
+}
+
+func (r *run) createTopic(s *script, name string) {
+	topic := kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: 1, ReplicationFactor: int16(r.opt.Replicas)}
+	if name == events {
+		topic.NumPartitions = r.opt.Partitions
+	}
+	for _, x := range r.settingsOf(name) {
+		topic.Configs = append(topic.Configs,
+			kmsg.CreateTopicsRequestTopicConfig{Name: x.name, Value: new(fmt.Sprint(x.value))})
+	}
+	s.insist(func() bool {
+		req := &kmsg.CreateTopicsRequest{Topics: []kmsg.CreateTopicsRequestTopic{topic}, TimeoutMillis: 1000}
+		s.call(proto.Any(), req)
+		return len(r.check.Logs(name)) > 0
+	})
+}
+
+func (r *run) deleteTopic(s *script, l *tiercheck.Log) {
+	s.insist(func() bool {
+		s.call(proto.Any(), &kmsg.DeleteTopicsRequest{Topics: []kmsg.DeleteTopicsRequestTopic{{TopicID: l.ID.Topic}},
+			TimeoutMillis: 1000})
+		_, exists := r.check.Image.TopicByID(l.ID.Topic)
+		return !exists
+	})
+}
+
+func (r *run) setTiering(s *script, l *tiercheck.Log, on bool) {
+	l.Untiered = true
+	s.call(proto.Any(), &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
+		ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: l.Topic,
+		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
+			{Name: "remote.storage.enable", Value: new(fmt.Sprint(on))},
+			{Name: "remote.log.delete.on.disable", Value: new("true")}}}}})
+}
+
+// leaderOf returns a partition's leader and epoch by the newest metadata. ok is false if it has none.
+func (r *run) leaderOf(l *tiercheck.Log) (target proto.Target, epoch int32, ok bool) {
+	t, exists := r.check.Image.TopicByID(l.ID.Topic)
+	if !exists {
+		return target, 0, false
+	}
+	p := t.Partitions[l.ID.Partition]
+	return proto.Broker(int32(p.Leader)), int32(p.LeaderEpoch), p.Leader != record.NoNode
+}
+
+// deleteRecords reports whether the broker has confirmed the deletion.
+func (r *run) deleteRecords(s *script, l *tiercheck.Log, offset record.Offset) bool {
+	target, _, ok := r.leaderOf(l)
+	if !ok {
+		return false
+	}
+	l.Asked = max(l.Asked, offset)
+	resp, _ := s.call(target, &kmsg.DeleteRecordsRequest{TimeoutMillis: 1000, Topics: []kmsg.DeleteRecordsRequestTopic{{
+		Topic: l.Topic, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{
+			{Partition: l.ID.Partition, Offset: int64(offset)}}}}}).(*kmsg.DeleteRecordsResponse)
+	if resp == nil || resp.Topics[0].Partitions[0].ErrorCode != 0 {
+		return false
+	}
+	if !r.opt.Lossy() && !l.Untiered {
+		r.deleted[l.ID] = max(r.deleted[l.ID], offset)
+	}
+	return true
+}
+
+// move reassigns a partition to random brokers.
+func (r *run) move(s *script, l *tiercheck.Log) {
+	var brokers []int32
+	for i := range r.w.Opt.BrokerCount() {
+		brokers = append(brokers, int32(i+1))
+		j := s.rng.IntN(i + 1)
+		brokers[i], brokers[j] = brokers[j], brokers[i]
+	}
+	req := kmsg.NewPtrAlterPartitionAssignmentsRequest()
+	req.TimeoutMillis, req.Topics = 1000, []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: l.Topic,
+		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{
+			{Partition: l.ID.Partition, Replicas: brokers[:r.opt.Replicas]}}}}
+	s.call(proto.Any(), req)
+}
+
+// manage sends a ManageTier request to one broker, and returns its response if that has no error.
+func (s *script) manage(broker int, action tiermsg.Action) *tiermsg.ManageTierResponse {
+	resp, _ := s.call(proto.Broker(int32(broker)),
+		&tiermsg.ManageTierRequest{Action: action, AllTopics: true}).(*tiermsg.ManageTierResponse)
+	if resp == nil || resp.ErrorCode != errcode.None {
+		return nil
+	}
+	return resp
+}
+
+// everyBroker reports whether the status of each broker, after an action, meets a condition.
+func (s *script) everyBroker(action tiermsg.Action, holds func(*tiermsg.ManageTierResponse) bool) bool {
+	for broker := 1; broker <= s.w.Opt.BrokerCount(); broker++ {
+		if resp := s.manage(broker, action); resp == nil || !holds(resp) {
+			return false
+		}
+	}
+	return true
+}
+
+// topics returns the topics that exist throughout a run.
+func (r *run) topics() []string {
+	if r.opt.Backup {
+		return []string{events, plain, table}
+	}
+	return []string{events}
+}
+
+// anyLog returns a random partition of one of some topics, or nil.
+func (r *run) anyLog(s *script, topics ...string) *tiercheck.Log {
+	if logs := r.check.Logs(scenario.Pick(s.rng, topics...)); len(logs) > 0 {
+		return scenario.Pick(s.rng, logs...)
+	}
+	return nil
+}
+
+// between returns a random offset from one up to another, both included.
+func (s *script) between(from, to record.Offset) record.Offset {
+	return from + record.Offset(s.rng.N(uint64(max(to-from, 0)+1)))
+}

@@ -1,0 +1,124 @@
+package tiered
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/clientlib/proto"
+	"odradek/core/record"
+	"odradek/sim/clock"
+	"odradek/sim/oracle/tiercheck"
+	"odradek/sim/scenario"
+)
+
+// message returns a record. A compacted topic gets few keys, and tombstones.
+func (r *run) message(s *script, l *tiercheck.Log, value string) *proto.Message {
+	m := &proto.Message{Key: fmt.Append(nil, s.rng.IntN(6)), Value: []byte(value),
+		Timestamp: s.wall() - record.UnixMillis(s.rng.IntN(50))}
+	if l.Topic == table && s.oneIn(3) {
+		m.Value = nil
+	}
+	return m
+}
+
+// produce sends one batch without a producer ID, and returns the offset after it if it was acknowledged.
+func (r *run) produce(s *script, l *tiercheck.Log) (next record.Offset, ok bool) {
+	target, _, ok := r.leaderOf(l)
+	if !ok {
+		return 0, false
+	}
+	var build record.Builder
+	build.Reset(record.PlainSpec(0))
+	count := scenario.Between(s.rng, 1, 4)
+	for i := range count {
+		m := r.message(s, l, fmt.Sprintf("%s-%d-%d", s.name, s.w.Now, i))
+		build.Append(m.Timestamp, m.Key, m.Value, nil)
+	}
+	b, _ := build.Build(nil)
+	resp, _ := s.call(target, &kmsg.ProduceRequest{Acks: -1, TimeoutMillis: 800, Topics: []kmsg.ProduceRequestTopic{{
+		Topic: l.Topic, TopicID: l.ID.Topic, Partitions: []kmsg.ProduceRequestTopicPartition{
+			{Partition: l.ID.Partition, Records: slices.Clone(b.Data)}}}}}).(*kmsg.ProduceResponse)
+	if resp == nil || resp.Topics[0].Partitions[0].ErrorCode != 0 {
+		return 0, false
+	}
+	return record.Offset(resp.Topics[0].Partitions[0].BaseOffset) + record.Offset(count), true
+}
+
+// pace returns the longest pause of a client that spreads n steps over the time of faults.
+func (r *run) pace(n int) clock.Time { return 3 * (r.w.Opt.Safety - r.w.Opt.Settles) / clock.Time(2*n) }
+
+// produceAndCommit writes without transactions. With backup, it commits an offset after each acknowledgement.
+func (r *run) produceAndCommit(s *script) {
+	topics := append(r.topics(), events, scratch)
+	if r.opt.Backup {
+		topics = append(topics, table, table)
+	}
+	steps := r.opt.Batches * len(topics) / 3
+	for i := 0; i < steps && (r.faulty() || i < 5); i++ {
+		l := r.anyLog(s, topics...)
+		if l == nil {
+			continue
+		}
+		if next, ok := r.produce(s, l); ok && r.opt.Backup && l.Topic != scratch {
+			partition := kmsg.NewOffsetCommitRequestTopicPartition()
+			partition.Partition, partition.Offset, partition.Metadata = l.ID.Partition, int64(next), new(fmt.Sprint(int64(next)))
+			s.call(proto.Coordinator(proto.GroupCoordinator, tiercheck.AckedGroup), &kmsg.OffsetCommitRequest{Group: tiercheck.AckedGroup,
+				Generation: -1, Topics: []kmsg.OffsetCommitRequestTopic{{Topic: l.Topic, TopicID: l.ID.Topic,
+					Partitions: []kmsg.OffsetCommitRequestTopicPartition{partition}}}})
+		}
+		s.pause(r.pace(steps))
+	}
+}
+
+// transact runs transactions that write to several partitions, and commit their own number as an offset's metadata.
+func (r *run) transact(s *script) {
+	out := s.Client().NewProducer(proto.ProducerConfig{TransactionalID: s.name, BatchSize: 800,
+		Compression:        scenario.Pick(s.rng, record.CodecNone, record.CodecSnappy),
+		TransactionTimeout: int64(3 * second)})
+	for n := 1; n <= r.opt.Batches && (r.faulty() || n == 1); n++ {
+		out.Begin(s.Client(), s.now())
+		begun := s.await()
+		if begun.Err != nil {
+			return
+		}
+		txn := r.points.Begin(s.name, n)
+		r.write(s, out, txn)
+		commits := !s.oneIn(3)
+		if r.opt.Backup {
+			out.SendOffsets(s.Client(), s.now(), begun.ID, proto.GroupMember{Group: s.name, Generation: -1},
+				[]proto.GroupOffset{{TopicPartition: proto.TopicPartition{Topic: events}, LeaderEpoch: record.NoEpoch,
+					Metadata: fmt.Sprint(n)}})
+			commits = s.await().Err == nil && commits
+		}
+		if txn.Commits = commits; commits {
+			out.Commit(s.Client(), s.now(), begun.ID)
+		} else {
+			out.Abort(s.Client(), s.now(), begun.ID)
+		}
+		ended := s.await()
+		if ended.Err != nil && !errors.Is(ended.Err, proto.ErrAborted) {
+			return
+		}
+		if commits && ended.Err == nil {
+			r.points.Committed(txn)
+		}
+		s.pause(r.pace(r.opt.Batches) / 4)
+	}
+}
+
+func (r *run) write(s *script, out *proto.Producer, txn *tiercheck.Transaction) {
+	for i := range scenario.Between(s.rng, 2, 4) {
+		l := r.anyLog(s, r.topics()...)
+		m := r.message(s, l, txn.Value(i))
+		if _, err := out.Send(s.Client(), s.now(), 0, l.Topic, l.ID.Partition, m); err == nil && l.Topic != table {
+			txn.Wrote(l, txn.Value(i))
+		}
+		if s.oneIn(2) {
+			out.Flush(s.Client(), s.now())
+			s.pause(r.pace(r.opt.Batches) / 2)
+		}
+	}
+}

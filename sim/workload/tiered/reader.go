@@ -1,0 +1,137 @@
+package tiered
+
+import (
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
+	"odradek/core/record"
+	"odradek/sim/cluster"
+	"odradek/sim/oracle/tiercheck"
+	"odradek/sim/scenario"
+)
+
+// fetchWaitMs is not below remote.fetch.max.wait.ms, so the general check of fetch times applies (O5).
+const fetchWaitMs = 300
+
+func fetchRequest(topic record.UUID, partition int32, offset record.Offset, committed bool) *kmsg.FetchRequest {
+	p := kmsg.NewFetchRequestTopicPartition()
+	p.Partition, p.FetchOffset, p.PartitionMaxBytes = partition, int64(offset), 1<<20
+	req := kmsg.NewPtrFetchRequest()
+	req.MaxWaitMillis, req.MinBytes, req.MaxBytes, req.SessionEpoch = fetchWaitMs, 1, 1<<20, -1
+	req.Topics = []kmsg.FetchRequestTopic{{TopicID: topic, Partitions: []kmsg.FetchRequestTopicPartition{p}}}
+	if committed {
+		req.IsolationLevel = 1
+	}
+	return req
+}
+
+// fetch reads once, and returns the offset after the batches. The error is NETWORK_EXCEPTION without a response.
+func (r *run) fetch(s *script, l *tiercheck.Log, offset record.Offset, committed bool) (record.Offset, errcode.Code) {
+	target, epoch, ok := r.leaderOf(l)
+	if !ok {
+		return offset, errcode.LeaderNotAvailable
+	}
+	req := fetchRequest(l.ID.Topic, l.ID.Partition, offset, committed)
+	p := &req.Topics[0].Partitions[0]
+	p.CurrentLeaderEpoch, p.PartitionMaxBytes = epoch, scenario.Pick[int32](s.rng, 1, 300, 1<<20, 1<<20)
+	if s.oneIn(2) && !r.opt.Lossy() {
+		p.LastFetchedEpoch = int32(l.EpochAt(offset - 1))
+	}
+	read, deleted := r.check.BeginRead(l, offset, committed), r.deleted[l.ID]
+	resp, _ := s.call(target, req).(*kmsg.FetchResponse)
+	if resp == nil || len(resp.Topics) == 0 {
+		return offset, errcode.NetworkException
+	}
+	result := &resp.Topics[0].Partitions[0]
+	next := r.check.CheckFetch(&read, result)
+	if offset < deleted && next > offset {
+		r.w.Fail(cluster.Correctness, "O1", fmt.Sprintf("%s-%d: a fetch returned offset %d after DeleteRecords had "+
+			"confirmed the deletion up to %d", l.Topic, l.ID.Partition, offset, deleted))
+	}
+	return next, errcode.Code(result.ErrorCode)
+}
+
+// findTime looks up the timestamp of a random offset, and reports whether the broker has answered without an error.
+func (r *run) findTime(s *script, l *tiercheck.Log) bool {
+	target, epoch, ok := r.leaderOf(l)
+	if !ok {
+		return false
+	}
+	time := l.TimeAt(s.between(l.Start, l.End-1))
+	req := kmsg.NewPtrListOffsetsRequest()
+	req.TimeoutMillis, req.Topics = 700, []kmsg.ListOffsetsRequestTopic{{Topic: l.Topic,
+		Partitions: []kmsg.ListOffsetsRequestTopicPartition{
+			{Partition: l.ID.Partition, CurrentLeaderEpoch: epoch, Timestamp: int64(time)}}}}
+	read := r.check.BeginRead(l, 0, false)
+	resp, _ := s.call(target, req).(*kmsg.ListOffsetsResponse)
+	if resp == nil {
+		return false
+	}
+	p := &resp.Topics[0].Partitions[0]
+	r.check.CheckTime(&read, time, p)
+	return p.ErrorCode == 0 || errcode.Code(p.ErrorCode) == errcode.CorruptMessage
+}
+
+// findEpochEnd asks where the leader epoch of an offset ends, as a consumer does after a leader change.
+func (r *run) findEpochEnd(s *script, l *tiercheck.Log, offset record.Offset) bool {
+	target, epoch, ok := r.leaderOf(l)
+	if !ok {
+		return false
+	}
+	read := r.check.BeginRead(l, offset, false)
+	resp, _ := s.call(target, &kmsg.OffsetForLeaderEpochRequest{ReplicaID: -1,
+		Topics: []kmsg.OffsetForLeaderEpochRequestTopic{{Topic: l.Topic,
+			Partitions: []kmsg.OffsetForLeaderEpochRequestTopicPartition{{Partition: l.ID.Partition,
+				CurrentLeaderEpoch: epoch, LeaderEpoch: int32(l.EpochAt(offset))}}}},
+	}).(*kmsg.OffsetForLeaderEpochResponse)
+	if resp == nil || resp.Topics[0].Partitions[0].ErrorCode != 0 {
+		return false
+	}
+	r.check.CheckEpochEnd(&read, &resp.Topics[0].Partitions[0])
+	return true
+}
+
+// readAround reads short sequences at random offsets while there are faults.
+func (r *run) readAround(s *script) {
+	for r.faulty() {
+		s.pause(400 * millisecond)
+		l := r.anyLog(s, events, events, scratch)
+		if l == nil || l.End == 0 {
+			continue
+		}
+		if s.oneIn(4) && l.Topic == events {
+			r.findTime(s, l)
+			continue
+		}
+		offset, committed := s.between(max(l.Start-2, 0), l.End-1), s.oneIn(2)
+		for i, code := 0, errcode.None; i < 3 && code == errcode.None && offset < l.End; i++ {
+			offset, code = r.fetch(s, l, offset, committed)
+		}
+	}
+}
+
+// readAll reads a partition from its start to its end on a healthy cluster.
+func (r *run) readAll(s *script, l *tiercheck.Log, committed bool) {
+	offset := l.Start
+	for stalled := s.w.Now; offset < l.End; {
+		next, code := r.fetch(s, l, offset, committed)
+		switch {
+		case code == errcode.CorruptMessage:
+			next++
+		case code != errcode.None:
+			s.sleep(50 * millisecond)
+		}
+		if next = max(next, l.Start); next > offset {
+			offset, stalled = next, s.w.Now
+		}
+		if committed && r.opt.Lossy() && s.w.Now-stalled > second {
+			return // an unclean election may have lost a marker
+		}
+		if s.w.Now-stalled > catchUpBound {
+			r.stuck("O4", "%s-%d: offset %d cannot be read: %s", l.Topic, l.ID.Partition, offset, code)
+			return
+		}
+	}
+}

@@ -1,0 +1,225 @@
+package tiered
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/clientlib/proto"
+	"odradek/clientlib/restore/plan"
+	"odradek/core/config"
+	"odradek/core/errcode"
+	"odradek/core/record"
+	"odradek/core/tier/tiermsg"
+	"odradek/sim/cluster"
+	"odradek/sim/mark"
+	"odradek/sim/oracle/tiercheck"
+	"odradek/sim/scenario"
+)
+
+// restoreBound is how long a restore may take on a healthy cluster.
+const restoreBound = 30 * second
+
+// restoration restores some topics of a point into the cluster of a script.
+type restoration struct {
+	*script
+	source *run
+	point  *tiercheck.Point
+	plan   *plan.Plan
+	ids    []record.UUID // of the new topics
+}
+
+// newRestoration plans a restore under new names, or returns nil if the point cannot be read any more.
+func (r *run) newRestoration(s *script, x *tiercheck.Point, topics ...string) *restoration {
+	if x.Expired || x.Records == nil || r.objects.Removed() {
+		return nil
+	}
+	// The topics keep their records, so that they can be compared.
+	o := plan.Options{Brokers: s.w.Opt.BrokerCount(), Codec: s.w.Codec, Configs: []config.Entry{
+		{Key: "retention.ms", Value: "-1"}, {Key: "retention.bytes", Value: "-1"}, {Key: "flush.messages", Value: "1"},
+		{Key: "unclean.leader.election.enable", Value: "false"}}}
+	if s.oneIn(4) {
+		o.Configs = append(o.Configs, config.Entry{Key: "remote.storage.enable", Value: "false"})
+	}
+	point, err := r.points.Open(x.Number)
+	if err != nil {
+		panic("invariant: " + err.Error())
+	}
+	catalog, _ := point.Catalog(context.Background())
+	for _, topic := range topics {
+		if _, ok := catalog.Topic(topic); ok && !x.Partial {
+			o.Topics = append(o.Topics, plan.Selection{From: topic, To: fmt.Sprint(topic, "-", x.Number)})
+		}
+	}
+	if len(o.Topics) == 0 {
+		return nil
+	}
+	p, err := plan.Build(context.Background(), point, o)
+	if err != nil {
+		r.w.Fail(cluster.Correctness, "O3", fmt.Sprintf("the retained point %d cannot be restored: %v", x.Number, err))
+		return nil
+	}
+	return &restoration{script: s, source: r, point: x, plan: p}
+}
+
+func (t *restoration) send(req *tiermsg.RestoreBackupRequest) (resp *tiermsg.RestoreBackupResponse) {
+	t.insist(func() bool {
+		resp, _ = t.call(proto.Any(), req).(*tiermsg.RestoreBackupResponse)
+		return resp != nil && resp.ErrorCode == errcode.None
+	})
+	return resp
+}
+
+// run does what odradek restore does, and compares the result with what the oracle has read from the point. It returns
+// false if the point has expired before the restore began.
+func (t *restoration) run(healthy func() bool) bool {
+	partitions := 0
+	for _, req := range t.plan.Requests() {
+		for i, topic := range t.send(req).Topics {
+			t.ids, partitions = append(t.ids, topic.ID), partitions+len(req.Topics[i].Restore.Partitions)
+		}
+	}
+	var last tiermsg.PartitionStatus
+	restored := func() bool {
+		n := 0
+		for broker := 1; broker <= t.w.Opt.BrokerCount(); broker++ {
+			resp := t.manage(broker, tiermsg.Status)
+			for i := 0; resp != nil && i < len(resp.Partitions); i++ {
+				if p := resp.Partitions[i]; p.Restored {
+					n++
+				} else if p.Restoring {
+					last = p
+				}
+			}
+		}
+		return n == partitions || t.point.Expired
+	}
+	t.insist(func() bool { return healthy() || restored() })
+	if !t.within(restoreBound, restored) {
+		t.w.Fail(cluster.Liveness, "B1", fmt.Sprintf("the restore of point %d does not finish: %+v", t.point.Number, last))
+	}
+	if t.point.Expired {
+		t.deleteTopics()
+		return false
+	}
+	t.send(plan.Finish(t.ids))
+	t.source.w.Reach(mark.PointRestored)
+	for i := range t.plan.Topics {
+		t.compare(i)
+	}
+	return true
+}
+
+func (t *restoration) deleteTopics() {
+	for _, id := range t.ids {
+		t.insist(func() bool {
+			resp, _ := t.call(proto.Any(), &kmsg.DeleteTopicsRequest{TimeoutMillis: 1000,
+				Topics: []kmsg.DeleteTopicsRequestTopic{{TopicID: id}}}).(*kmsg.DeleteTopicsResponse)
+			return resp != nil && errcode.Code(resp.Topics[0].ErrorCode) == errcode.UnknownTopicID
+		})
+	}
+}
+
+// compare reads a restored topic with read_committed.
+func (t *restoration) compare(i int) {
+	topic := &t.plan.Topics[i]
+	if topic.Borrowed > 0 {
+		t.source.w.Reach(mark.PointBorrowed)
+	}
+	for index, id := range topic.Streams {
+		span, want := topic.Restore.Partitions[index], t.point.Records[id]
+		var got []tiercheck.Record
+		for offset := span.LogStart; offset < span.End; {
+			got, offset = t.readRestored(i, int32(index), offset, got)
+		}
+		deleted := func(r tiercheck.Record) bool { return r.Offset < span.LogStart }
+		got, want = slices.DeleteFunc(got, deleted), slices.DeleteFunc(slices.Clone(want), deleted)
+		if topic.From == table {
+			got, want = tiercheck.LastValues(got), tiercheck.LastValues(want)
+		}
+		if !slices.Equal(got, want) {
+			t.w.Fail(cluster.Correctness, "B1", fmt.Sprintf("%s-%d has %v, but its point has %v", topic.Name, index, got,
+				want))
+		}
+	}
+}
+
+// leader returns the broker that leads a partition now, or any broker.
+func (t *restoration) leader(topic string, index int32) proto.Target {
+	if n, _, ok := t.w.Leads(topic, index); ok {
+		return proto.Broker(int32(n.Self()))
+	}
+	return proto.Any()
+}
+
+// readRestored appends the records of one fetch, and returns the next offset.
+func (t *restoration) readRestored(i int, index int32, offset record.Offset,
+	got []tiercheck.Record) ([]tiercheck.Record, record.Offset) {
+	topic := &t.plan.Topics[i]
+	resp, _ := t.call(t.leader(topic.Name, index), fetchRequest(t.ids[i], index, offset, true)).(*kmsg.FetchResponse)
+	if resp == nil || len(resp.Topics) == 0 {
+		t.sleep(50 * millisecond)
+		return got, offset
+	}
+	p, span := &resp.Topics[0].Partitions[0], topic.Restore.Partitions[index]
+	switch code := errcode.Code(p.ErrorCode); {
+	case code == errcode.CorruptMessage || code == errcode.OffsetOutOfRange,
+		code == errcode.None && (p.HighWatermark > int64(span.End) || p.LogStartOffset > int64(span.LogStart)):
+		t.w.Fail(cluster.Correctness, "B1", fmt.Sprintf("%s-%d: a fetch at offset %d returned %s with offsets %d to "+
+			"%d, but the point has offsets %d to %d", topic.Name, index, offset, code, p.LogStartOffset,
+			p.HighWatermark, span.LogStart, span.End))
+		fallthrough
+	case code != errcode.None:
+		t.sleep(50 * millisecond)
+	}
+	aborts, hidden := p.AbortedTransactions, map[int64]bool{}
+	for it := record.Batches(p.RecordBatches); it.Next(); {
+		b := &it.Batch
+		for offset = b.NextOffset(); len(aborts) > 0 && aborts[0].FirstOffset < int64(offset); aborts = aborts[1:] {
+			hidden[aborts[0].ProducerID] = true
+		}
+		if b.Control() {
+			delete(hidden, int64(b.ProducerID))
+		} else if b.Attributes&record.AttrTransactional == 0 || !hidden[int64(b.ProducerID)] {
+			got = append(got, tiercheck.Records(b, t.w.Codec)...)
+		}
+	}
+	return got, offset
+}
+
+// restoreHere restores a topic into the same cluster, while the faults go on. The topic may have been deleted.
+func (r *run) restoreHere(s *script) {
+	s.sleep(second)
+	s.pause(r.w.Opt.Safety - min(s.w.Now, r.w.Opt.Safety))
+	if r.opt.LosesObjects || len(r.points.Stored) == 0 {
+		return
+	}
+	stored := r.points.Stored
+	x := stored[max(len(stored)-1-s.rng.IntN(3), 0)]
+	t := r.newRestoration(s, x, scenario.Pick(s.rng, events, events, scratch, table, plain))
+	if t != nil && t.run(func() bool { return !r.faulty() && r.clonedAt == 0 }) && s.oneIn(2) {
+		t.deleteTopics()
+	}
+}
+
+// finishBackup demands a new complete point, and restores points into a new cluster.
+func (r *run) finishBackup(s *script) {
+	number, last := r.check.Image.Backup().Number, ""
+	if !s.within(catchUpBound, func() bool {
+		for broker := 1; broker <= s.w.Opt.BrokerCount(); broker++ {
+			if resp := s.manage(broker, tiermsg.Status); resp != nil && resp.BackupBlocked != "" {
+				last = resp.BackupBlocked
+			}
+		}
+		return r.check.Image.Backup().Complete.Number > number
+	}) {
+		r.stuck("B1", "no complete point is stored although the cluster is healthy: %s", last)
+	}
+	r.points.VerifyRetained()
+	r.points.CheckDecisions()
+	if r.opt.RestoresElsewhere && !r.objects.Removed() {
+		r.restoreElsewhere()
+	}
+}

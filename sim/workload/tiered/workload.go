@@ -1,0 +1,113 @@
+// Package tiered simulates the clients and the operator of tiered storage, backup and restore. Package tiercheck has
+// the oracles.
+package tiered
+
+import (
+	"fmt"
+
+	"odradek/core/contract"
+	"odradek/core/prng"
+	"odradek/core/stream"
+	"odradek/disk/object/memstore"
+	"odradek/sim/cluster"
+	"odradek/sim/objectstore"
+	"odradek/sim/oracle/tiercheck"
+	"odradek/sim/scenario"
+	"odradek/sim/workload"
+)
+
+// The topics. Only runs with backup have the last two.
+const (
+	events  = "events"  // tiered
+	scratch = "scratch" // tiered; the operator deletes it, or disables its tiering
+	plain   = "plain"
+	table   = "table" // compacted
+)
+
+// New returns the workload.
+func New(w *workload.Driver) workload.Workload { return &run{w: w, opt: &w.Opt.Tier} }
+
+type run struct {
+	workload.Defaults
+	w   *workload.Driver
+	opt *scenario.TierOptions
+	rng prng.Source
+
+	store   *objectstore.Store
+	check   *tiercheck.Checker
+	objects *tiercheck.Objects
+	points  *tiercheck.Points
+
+	deleted  map[stream.ID]record.Offset // confirmed by DeleteRecords
+	clonedAt cluster.Time
+	busy     int    // scripts that the final checks wait for
+	step     string // of the operator, for the message of a run that does not end
+	finished bool
+}
+
+func (r *run) Prepare() {
+	if !r.opt.Enabled {
+		return
+	}
+	w := r.w
+	r.deleted = map[stream.ID]record.Offset{}
+	r.rng, r.store = scenario.Source(w.Opt.Seed, scenario.ForTier+2), objectstore.New(w.World, memstore.New())
+	r.check = tiercheck.New(w.Findings(), w.Codec, []string{events, scratch, plain, table}, r.opt.Lossy())
+	r.objects = tiercheck.NewObjects(r.check, r.store.Objects, scenario.TierPrefix, objectstore.Keys(r.opt))
+	r.points = tiercheck.NewPoints(r.objects, int64(r.opt.RetainsPointsMs))
+	r.store.OnDelete = func(key string) {
+		r.objects.CheckDelete(key)
+		r.points.CheckDelete(key, scenario.WallBase+contract.UnixMillis(w.Now/millisecond))
+	}
+	w.OnStep = func(n *cluster.Node, fx *contract.Effects) {
+		before := r.check.Image
+		if r.check.Observe(cluster.LastStep(n), coreOf{n}); r.check.Image != before {
+			r.objects.CheckPointers()
+			r.points.Published(before)
+		}
+	}
+}
+
+func (r *run) Start() {
+	if r.opt.Enabled {
+		r.step = "creating the topics"
+		r.launch("tier-operator", r.operate)
+	}
+}
+
+func (r *run) launch(name string, body func(*script)) { launch(r.w, &r.rng, name, body) }
+
+// background starts a script that must end before the final checks.
+func (r *run) background(name string, body func(*script)) {
+	r.busy++
+	r.launch(name, func(s *script) {
+		body(s)
+		r.busy--
+	})
+}
+
+func (r *run) Pending() string {
+	if !r.opt.Enabled || r.finished {
+		return ""
+	}
+	return fmt.Sprintf("the operator of the object store is still %s (%d clients are running)", r.step, r.busy)
+}
+
+func (r *run) Enter(p cluster.Phase) {
+	if r.opt.Enabled && p == cluster.PhaseDrain {
+		r.store.Faulty, r.store.Condition = false, objectstore.Healthy
+	}
+}
+
+func (r *run) faulty() bool { return r.w.Phase == cluster.PhaseSafety }
+
+// coreOf is a node as the oracles see it.
+type coreOf struct{ n *cluster.Node }
+
+func (c coreOf) Replica(id stream.ID) (tiercheck.Replica, bool) {
+	s, ok := c.n.P.Core.LookAtLog(id)
+	return tiercheck.Replica{LogStart: s.LogStart, LocalStart: s.LocalStart, HighWatermark: s.HighWatermark,
+		LogEnd: s.LogEnd, Leading: s.Leading}, ok && !s.Failed
+}
+
+func (c coreOf) Epochs(id stream.ID) []stream.EpochStart { return c.n.P.Core.Epochs(id) }
