@@ -21,9 +21,8 @@ func (d *Draft) replayTier(r Record) error {
 			return inconsistent("topic %s has no tombstone", r.Topic)
 		}
 	case *RestoreRecord:
-		t, found := d.img.topicIDs.get(uuidKey(r.TopicID))
-		if !found || len(t.Partitions) != len(r.Restore.Partitions) {
-			return inconsistent("no topic with ID %s and %d partitions exists", r.TopicID, len(r.Restore.Partitions))
+		if _, found := d.img.topicIDs.get(uuidKey(r.TopicID)); !found {
+			return inconsistent("no topic with ID %s exists", r.TopicID)
 		}
 		s.restores.put(&d.own.restores, uuidKey(r.TopicID), &r.Restore)
 	case *EndRestoreRecord:
@@ -40,7 +39,7 @@ func (d *Draft) replayTier(r Record) error {
 
 func (d *Draft) tierPointer(r *TierPointerRecord) error {
 	t, found := d.img.topicIDs.get(uuidKey(r.TopicID))
-	if !found || r.PartitionID < 0 || int(r.PartitionID) >= len(t.Partitions) {
+	if !found || r.PartitionID < 0 || int(r.PartitionID) >= len(t.Partitions) || t.Partitions[r.PartitionID] == nil {
 		return inconsistent("no topic with ID %s and partition %d exists", r.TopicID, r.PartitionID)
 	}
 	s, k := &d.img.tier, partitionKey{uuidKey(r.TopicID), r.PartitionID}

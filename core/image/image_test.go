@@ -56,7 +56,9 @@ func (w world) topicID(t *rapid.T) record.UUID {
 
 func (w world) draw(t *rapid.T) []Record {
 	name := rapid.SampledFrom([]string{"a", "b", "c", "dd"})
-	switch rapid.IntRange(0, 13).Draw(t, "what") {
+	switch rapid.IntRange(0, 19).Draw(t, "what") {
+	case 14, 15, 16, 17, 18, 19:
+		return []Record{w.drawTier(t)}
 	case 0, 1:
 		return w.drawTopic(t, name)
 	case 2, 3, 4:

@@ -1,12 +1,14 @@
 package image
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"odradek/core/record"
+	"odradek/core/tier"
 )
 
 // naive is the second implementation: plain maps, copied whole, written from Kafka's schemas of the
@@ -17,6 +19,7 @@ type naive struct {
 	lines      map[string]string // everything that is a key and a value
 	brokers    map[record.NodeID]Broker
 	producerID record.ProducerID
+	backup     tier.Backup
 }
 
 func newNaive() *naive {
@@ -26,7 +29,7 @@ func newNaive() *naive {
 
 func (n *naive) clone() *naive {
 	c := newNaive()
-	c.producerID = n.producerID
+	c.producerID, c.backup = n.producerID, n.backup
 	for k, v := range n.ids { // any order: a copy
 		c.ids[k] = v
 	}
@@ -49,7 +52,7 @@ var errNaive = errors.New("no")
 
 func (n *naive) replay(records []Record) error {
 	for _, r := range records {
-		if err := n.one(r); err != nil {
+		if err := cmp.Or(n.tier(r), n.one(r)); err != nil {
 			return err
 		}
 	}
@@ -278,6 +281,7 @@ func (n *naive) dump() string {
 	for _, b := range n.brokers { // any order: sorted below
 		out = append(out, brokerText(&b))
 	}
+	out = append(out, n.tierLines()...)
 	slices.Sort(out)
 	return strings.Join(out, "\n") + fmt.Sprintf("\nnext producer %d", n.producerID)
 }
@@ -328,6 +332,7 @@ func dump(img *Image) string {
 	for r := range img.Tokens() {
 		out = append(out, fmt.Sprintf("token %s = %+v", r.TokenID, *r))
 	}
+	out = append(out, tierLines(img)...)
 	slices.Sort(out)
 	return strings.Join(out, "\n") + fmt.Sprintf("\nnext producer %d", img.NextProducerID())
 }

@@ -7,13 +7,19 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/config"
 	"odradek/core/controller"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/core/tier"
 )
 
 // levelsRemedy says which finalized levels this release lacks, and what to do about each.
 func (j *Joining) levelsRemedy(kraft int16) string {
+	if j.Committed.Feature(tier.Feature) > 0 && j.Config.Tier.URL == "" {
+		return "the cluster uses tiered storage or backup: set " + config.TierURLKey + " to the same value as on the " +
+			"other brokers"
+	}
 	offered := controller.BrokerRegistration(j.Config, j.ClusterID, record.UUID{}, nil, -1).Features
 	var lacks, has []string
 	look := func(name string, level int16) {

@@ -144,6 +144,7 @@ func (l *Log) acceptMetadata(bytes []byte) {
 		}
 		var rolled bool
 		if err == nil {
+			l.Quorum.RollNext = t.endsTier()
 			rolled, err = l.Quorum.Accept(&b)
 		}
 		if err != nil {

@@ -37,6 +37,8 @@ type snapshots struct {
 	since    contract.Instant // when the last one was begun, or the node
 
 	held map[record.Offset]contract.Instant // until when each snapshot in transfer is kept, by its end
+
+	tierEnd record.Offset // where tier.Feature was lowered, until everything before it is deleted; otherwise 0
 }
 
 // snapshotReader is a file of a snapshot's layout on its way into memory.

@@ -34,7 +34,7 @@ const (
 func (l *Log) MaybeSnapshot(timeUp bool) {
 	s, at := &l.snaps, l.Committed.At()
 	if l.Stage != env.StageReady || l.Stop != env.Serving || s.writing != nil || s.fetching != nil ||
-		!timeUp && s.bytes < l.Config.Metadata.SnapshotBytes {
+		!timeUp && s.bytes < l.Config.Metadata.SnapshotBytes && !s.owesSnapshot() {
 		return
 	}
 	end := at.Offset + 1
@@ -146,6 +146,9 @@ func (l *Log) SnapshotStored(slot contract.Slot) {
 	}
 	s.bad = nil
 	l.DeleteOld()
+	if s.owesSnapshot() {
+		l.MaybeSnapshot(false)
+	}
 }
 
 // The versions of a snapshot's slot.
@@ -176,8 +179,8 @@ func (l *Log) DeleteOld() {
 		}
 		bySize := limits.RetentionBytes >= 0 && total > limits.RetentionBytes
 		byTime := limits.RetentionMs >= 0 && int64(l.Now.Wall)-int64(s.kept[0].Last) > limits.RetentionMs
-		if !bySize && !byTime || !l.releaseSnapshot(s.kept[0].End) {
-			return
+		if !bySize && !byTime && s.kept[0].End >= s.tierEnd || !l.releaseSnapshot(s.kept[0].End) {
+			break
 		}
 		l.removeSnapshot(s.kept[0])
 		s.kept = slices.Delete(s.kept, 0, 1)
@@ -185,4 +188,5 @@ func (l *Log) DeleteOld() {
 			l.Disk(contract.DiskOp{Kind: contract.DiskDelete, Stream: stream.Metadata, To: start})
 		}
 	}
+	l.trimTier()
 }

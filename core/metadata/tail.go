@@ -209,6 +209,9 @@ func (l *Log) CommitNext() (old *image.Image, t *TailBatch) {
 	l.committed++
 	l.Committed, t.Tier = t.img, !old.SameTier(t.img)
 	l.noteOpen(t)
+	if t.endsTier() {
+		l.snaps.tierEnd = t.end
+	}
 	if !t.Back {
 		l.snaps.bytes += t.bytes
 	}
@@ -297,6 +300,7 @@ func (l *Log) appendMetadataBatch(records []image.Record) record.Offset {
 		panic("invariant: cannot build a metadata batch: " + err.Error())
 	}
 	b.Data = slices.Clone(b.Data)
+	l.Quorum.RollNext = slices.ContainsFunc(records, image.EndsTier)
 	l.storeMetadata(&b, l.Quorum.Append(&b))
 	t := TailBatch{end: b.NextOffset(), bytes: int64(b.Size),
 		at: image.At{Offset: b.LastOffset(), Epoch: b.LeaderEpoch, Timestamp: b.BaseTimestamp}}

@@ -189,7 +189,7 @@ func (q *Quorum) Accept(b *record.Batch) (rolled bool, err error) {
 		return false, fmt.Errorf("the leader sent a batch with epoch %d at offset %d, but the log's latest epoch is "+
 			"%d and the leader's epoch is %d", b.LeaderEpoch, b.BaseOffset, q.Epochs.Latest(), q.epoch)
 	}
-	return q.Log.Accept(b, q.cfg.Limits, b.MaxTimestamp), nil
+	return q.Log.Accept(b, q.rollLimits(), b.MaxTimestamp), nil
 }
 
 // Abandoned ends a wish for a snapshot that could not be had: the log stays as it is.

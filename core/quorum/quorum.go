@@ -68,6 +68,8 @@ func (r Role) String() string {
 // Quorum is the metadata log's replica on this node.
 type Quorum struct {
 	stream.Log
+	RollNext bool // the next batch of Append or Accept begins a segment
+
 	cfg    Config
 	sets   []voterSet // by rising offset; never empty
 	voter  bool       // by the last of them
@@ -284,5 +286,14 @@ func (q *Quorum) Append(b *record.Batch) (rolled bool) {
 	if !q.Active() {
 		panic("invariant: metadata appended by a node that is not the active controller")
 	}
-	return q.Log.Append(b, q.epoch, q.cfg.Limits, b.MaxTimestamp)
+	return q.Log.Append(b, q.epoch, q.rollLimits(), b.MaxTimestamp)
+}
+
+// rollLimits returns the limits for the next batch, and resets RollNext.
+func (q *Quorum) rollLimits() stream.RollLimits {
+	limits := q.cfg.Limits
+	if q.RollNext {
+		limits.Bytes, q.RollNext = 0, false
+	}
+	return limits
 }
