@@ -1,0 +1,211 @@
+package object
+
+import (
+	"cmp"
+	"slices"
+
+	"odradek/core/contract"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/core/tier"
+	"odradek/disk/segment/formats"
+)
+
+// Marker is the end of a transaction.
+type Marker struct {
+	Offset   record.Offset
+	Producer record.ProducerID
+	Commit   bool
+}
+
+// MarkerOf returns the marker that a whole batch holds, if any.
+func MarkerOf(b *record.Batch) (Marker, bool) {
+	if !b.Control() || !b.Idempotent() {
+		return Marker{}, false
+	}
+	m, ok := b.Marker()
+	return Marker{b.LastOffset(), b.ProducerID, m.Commit}, ok
+}
+
+// Run is consecutive offsets of one partition in one object of a pack.
+type Run struct {
+	Range
+	Part   int // 0 for the object that has the index, or else an index of Pack.Parts plus 1
+	Chunks []Chunk
+}
+
+// PackedCut is one partition of a pack. Its runs cover the offsets from From to End.
+type PackedCut struct {
+	contract.Cut
+	Runs    []Run
+	Markers []Marker // ascending
+}
+
+// Part describes an object with batches of a large pack.
+type Part struct {
+	ID     uint64
+	Size   int64
+	Header Header
+}
+
+// PartFooter is the empty footer of a part. The pack's index describes its chunks.
+type PartFooter struct{}
+
+func (*PartFooter) kind() Kind  { return KindPart }
+func (*PartFooter) code(*coder) {}
+
+// Pack is the index of what one broker has uploaded for one point.
+type Pack struct {
+	Parts []Part
+	Cuts  []PackedCut // by stream
+}
+
+func (*Pack) kind() Kind { return KindPack }
+
+func (p *Pack) code(c *coder) {
+	list(c, &p.Parts, func(part *Part) {
+		c.random(&part.ID)
+		amount(c, &part.Size)
+		c.fixed(part.Header[:])
+	})
+	list(c, &p.Cuts, func(k *PackedCut) {
+		c.cut(&k.Cut)
+		end := k.From
+		list(c, &k.Runs, func(r *Run) {
+			from := end
+			c.span(&r.From, &r.To, &end)
+			amount(c, &r.Part)
+			c.chunks(&r.Chunks, r.From, r.To)
+			c.require(r.From == from && r.Part <= len(p.Parts))
+		})
+		c.require(end == max(k.From, k.End))
+		list(c, &k.Markers, func(m *Marker) {
+			number(c, &m.Offset)
+			number(c, &m.Producer)
+			c.flag(&m.Commit)
+		})
+	})
+}
+
+// Cut returns a partition of the pack, or nil.
+func (p *Pack) Cut(id stream.ID) *PackedCut {
+	i, ok := slices.BinarySearchFunc(p.Cuts, id, func(c PackedCut, id stream.ID) int {
+		return formats.CompareIDs(c.Stream, id)
+	})
+	if !ok {
+		return nil
+	}
+	return &p.Cuts[i]
+}
+
+// CatalogRef names a catalog by the point that uploaded it and the SHA-256 of its content.
+type CatalogRef struct {
+	Point int64
+	Hash  [32]byte
+}
+
+// Catalog holds the metadata records of a point.
+type Catalog struct{ Records [][]byte }
+
+func (*Catalog) kind() Kind      { return KindCatalog }
+func (v *Catalog) code(c *coder) { list(c, &v.Records, c.bytes) }
+
+// PointCut is one partition of a point.
+type PointCut struct {
+	contract.Cut
+	Pack  tier.Pack // that has the cut. It belongs to an earlier point if the cut was carried over
+	Bytes int64     // an estimate of the batches that the cut needs from packs
+}
+
+// PointInfo describes a point and what it needs.
+type PointInfo struct {
+	tier.Stored
+	Packs    int64 // the earliest point whose packs it needs
+	Catalogs int64 // the point that has its catalog
+}
+
+// Point is the content of a point object.
+type Point struct {
+	PointInfo
+	Catalog [32]byte    // the hash of the catalog
+	Cuts    []PointCut  // by stream
+	Earlier []PointInfo // the points that were retained when it was written, oldest first
+}
+
+func (*Point) kind() Kind { return KindPoint }
+
+func (p *Point) code(c *coder) {
+	c.pointInfo(&p.PointInfo)
+	c.fixed(p.Catalog[:])
+	list(c, &p.Cuts, func(k *PointCut) {
+		c.cut(&k.Cut)
+		c.pack(&k.Pack)
+		amount(c, &k.Bytes)
+	})
+	list(c, &p.Earlier, c.pointInfo)
+}
+
+// CatalogRef returns the name of the point's catalog.
+func (p *Point) CatalogRef() CatalogRef { return CatalogRef{p.Catalogs, p.Catalog} }
+
+// Cut returns a partition of the point, or nil.
+func (p *Point) Cut(id stream.ID) *PointCut {
+	i, ok := slices.BinarySearchFunc(p.Cuts, id, func(c PointCut, id stream.ID) int {
+		return formats.CompareIDs(c.Stream, id)
+	})
+	if !ok {
+		return nil
+	}
+	return &p.Cuts[i]
+}
+
+// Info describes this point or an earlier one.
+func (p *Point) Info(number int64) (PointInfo, bool) {
+	i, ok := slices.BinarySearchFunc(p.Earlier, number, func(e PointInfo, n int64) int {
+		return cmp.Compare(e.Number, n)
+	})
+	if ok {
+		return p.Earlier[i], true
+	}
+	return p.PointInfo, p.Number == number
+}
+
+func (c *coder) pointInfo(p *PointInfo) {
+	amount(c, &p.Number)
+	number(c, &p.Time)
+	c.flag(&p.Partial)
+	amount(c, &p.Packs)
+	amount(c, &p.Catalogs)
+}
+
+func (c *coder) pack(p *tier.Pack) {
+	number(c, &p.Point)
+	number(c, &p.Broker)
+	c.random(&p.Random)
+}
+
+func (c *coder) cut(k *contract.Cut) {
+	c.stream(&k.Stream)
+	c.pointer(&k.Pointer)
+	number(c, &k.Epoch)
+	amount(c, &k.LogStart)
+	amount(c, &k.From)
+	amount(c, &k.End)
+	c.pack(&k.Previous)
+	number(c, &k.Since)
+}
+
+func (c *coder) pointer(p *tier.Pointer) {
+	number(c, &p.Sequence)
+	c.manifestName(&p.Manifest)
+	c.flag(&p.Tiered)
+	number(c, &p.LogStart)
+	number(c, &p.End)
+	number(c, &p.LastEpoch)
+	number(c, &p.Bytes)
+	number(c, &p.Borrowed)
+	number(c, &p.Damaged)
+	number(c, &p.MaxTimestamp)
+	c.oldest(&p.Oldest)
+	c.flag(&p.Leftovers)
+}

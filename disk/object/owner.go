@@ -1,0 +1,15 @@
+package object
+
+import "odradek/core/record"
+
+// Owner is the content of the owner object.
+type Owner struct{ Token record.UUID }
+
+func (*Owner) kind() Kind      { return KindOwner }
+func (o *Owner) code(c *coder) { c.fixed(o.Token[:]) }
+
+// Conflict is the content of the conflict object, which matters only by its existence.
+type Conflict struct{}
+
+func (*Conflict) kind() Kind  { return KindConflict }
+func (*Conflict) code(*coder) {}
