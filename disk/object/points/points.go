@@ -1,0 +1,147 @@
+// Package points reads the restore points of a backup. It never writes to the store. See design record 72.
+//
+// An error for which object.IsMissing is true means that the backup is damaged or incomplete, and names what it lacks.
+package points
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/core/tier"
+	"odradek/disk/object"
+)
+
+// Reader reads the points below one prefix. It is safe for concurrent use, and so are its points.
+type Reader struct {
+	Bucket *object.Bucket
+	Prefix string // empty, or it ends with a slash
+
+	// Decompress is needed only for compressed messages of formats 0 and 1.
+	Decompress record.Decompress
+}
+
+// New returns a Reader with a cache of its own.
+func New(store object.Store, prefix string, keys object.Keyring) *Reader {
+	return &Reader{Bucket: object.NewBucket(store, keys), Prefix: prefix}
+}
+
+// Stores returns the IDs of the stores below the prefix.
+func (r *Reader) Stores(ctx context.Context) (ids []record.UUID, err error) {
+	err = r.Bucket.Each(ctx, r.Prefix, true, func(info object.Info) (bool, error) {
+		id, err := record.ParseUUID(path.Base(info.Key))
+		if err == nil && info.Key == (object.Root{Prefix: r.Prefix, Store: id}).Key() {
+			ids = append(ids, id)
+		}
+		return true, nil
+	})
+	return ids, err
+}
+
+// List returns the points of a store, oldest first. It downloads only those that no later point describes. A corrupt
+// one of these is listed as partial, with the time NoTimestamp.
+func (r *Reader) List(ctx context.Context, store record.UUID) (list []tier.Stored, err error) {
+	root := object.Root{Prefix: r.Prefix, Store: store}
+	var numbers []int64
+	err = r.Bucket.Each(ctx, root.PointsKey(), false, func(info object.Info) (bool, error) {
+		if number, kind, ok := root.ParsePointKey(info.Key); ok && kind == object.KindPoint {
+			numbers = append(numbers, number)
+		}
+		return true, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	known := map[int64]tier.Stored{}
+	for _, number := range slices.Backward(numbers) {
+		if stored, ok := known[number]; ok {
+			list = append(list, stored)
+			continue
+		}
+		switch p, err := r.Open(ctx, store, number); {
+		case errors.Is(err, object.ErrNotFound): // it has just expired
+		case object.IsMissing(err):
+			list = append(list, tier.Stored{Number: number, Time: record.NoTimestamp, Partial: true})
+		case err != nil:
+			return nil, err
+		default:
+			list = append(list, p.Stored)
+			for _, earlier := range p.content.Earlier {
+				known[earlier.Number] = earlier.Stored
+			}
+		}
+	}
+	slices.Reverse(list)
+	return list, nil
+}
+
+// Point is one restore point.
+type Point struct {
+	tier.Stored
+	Root object.Root
+
+	reader  *Reader
+	content *object.Point
+}
+
+// Open reads a point object. If the point does not exist, the error wraps object.ErrNotFound.
+func (r *Reader) Open(ctx context.Context, store record.UUID, number int64) (*Point, error) {
+	root := object.Root{Prefix: r.Prefix, Store: store}
+	key := root.PointKey(number)
+	content, err := object.Load[object.Point](ctx, r.Bucket, key)
+	if err == nil && content.Number != number {
+		err = &object.Missing{Key: key, Err: object.Corrupt(fmt.Sprintf("it describes point %d", content.Number))}
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cannot open restore point %d: %w", number, err)
+	}
+	return &Point{Stored: content.Stored, Root: root, reader: r, content: content}, nil
+}
+
+// Partition is what a point has of one partition: the offsets from LogStart up to, but not including, End.
+type Partition struct {
+	LogStart, End record.Offset
+	Pointer       tier.Pointer
+	Epoch         record.Epoch // the leader epoch at the cut
+	Bytes         int64        // an estimate, including Pointer.Bytes
+	Carried       bool         // the cut is that of an earlier point
+}
+
+// Streams returns the partitions that the point has, by topic ID and index.
+func (p *Point) Streams() []stream.ID {
+	ids := make([]stream.ID, len(p.content.Cuts))
+	for i := range ids {
+		ids[i] = p.content.Cuts[i].Stream
+	}
+	return ids
+}
+
+// Partition describes a partition. A partial point may lack some partitions of the topics in its catalog.
+func (p *Point) Partition(id stream.ID) (Partition, bool) {
+	c := p.content.Cut(id)
+	if c == nil {
+		return Partition{}, false
+	}
+	return Partition{LogStart: c.LogStart, End: c.End, Pointer: c.Pointer, Epoch: c.Epoch,
+		Bytes: c.Pointer.Bytes + c.Bytes, Carried: c.Pack.Point != p.Number}, true
+}
+
+func (p *Point) cut(id stream.ID) (*object.PointCut, error) {
+	if c := p.content.Cut(id); c != nil {
+		return c, nil
+	}
+	return nil, &object.Missing{Key: "its cut", Err: object.ErrNotFound}
+}
+
+// describe adds the point and the partition to an error.
+func (p *Point) describe(id stream.ID, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("restore point %d, partition %d of the topic with ID %s: %w", p.Number, id.Partition, id.Topic,
+		err)
+}
