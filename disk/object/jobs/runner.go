@@ -4,10 +4,14 @@ package jobs
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"io"
+	"sync"
 
 	"odradek/core/contract"
 	"odradek/core/limit"
+	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/object"
 	"odradek/disk/segment"
@@ -32,22 +36,106 @@ type Config struct {
 	Limits limit.Scale // scales the sizes of chunks, pages and packs
 }
 
+// Production sizes, which Config.Limits scales.
+const (
+	chunkBytes  = 4 << 20
+	partBytes   = 128 << 20
+	pageEntries = 1000
+)
+
 // Runner executes jobs. It is safe for concurrent use.
-type Runner struct{ Config }
-
-// New returns a Runner with an empty read cache. It makes no request.
-func New(c Config) *Runner { return &Runner{c} }
-
-// Do executes a JobTier and returns its EvTier event.
-func (r *Runner) Do(ctx context.Context, job *contract.Job) contract.Event { panic("not implemented") }
-
-// Answer executes a job for which contract.Job.ReadsCache is true, and returns its event. It makes no request.
-func (r *Runner) Answer(job *contract.Job) contract.Event { panic("not implemented") }
-
-// Pin returns the open cache file that an extent names. The file stays readable until release is called.
-func (r *Runner) Pin(x stream.Extent) (file vfs.File, release func(), err error) {
-	panic("not implemented")
+type Runner struct {
+	Config
+	bucket  *object.Bucket
+	files   fileCache
+	buffers sync.Pool // of *[]byte, for chunks
 }
 
-// Close closes the cache files. No job may be running.
-func (r *Runner) Close() {}
+// New returns a Runner with an empty read cache. It makes no request.
+func New(c Config) *Runner {
+	return &Runner{Config: c, bucket: object.NewBucket(c.Store, c.Keys),
+		files:   fileCache{fs: c.Cache, files: map[uint32]*cacheFile{}},
+		buffers: sync.Pool{New: func() any { return new([]byte) }}}
+}
+
+// task is one execution of a job.
+type task struct {
+	*Runner
+	ctx       context.Context
+	job       *contract.TierJob
+	root      object.Root
+	partition object.Partition
+	done      contract.TierDone
+}
+
+var handlers = [...]func(*task) error{
+	contract.TierCheck: (*task).check, contract.TierOwn: (*task).own, contract.TierConflict: (*task).conflict,
+	contract.TierUpload: (*task).upload, contract.TierExpire: (*task).expire, contract.TierPurge: (*task).purge,
+	contract.TierAudit: (*task).audit, contract.TierDropTopic: (*task).dropTopic,
+	contract.TierRead: (*task).read, contract.TierEvict: (*task).evict, contract.TierFindTime: (*task).findTime,
+	contract.TierLoadState: (*task).loadState,
+	contract.TierPack:      (*task).pack, contract.TierWritePoint: (*task).writePoint,
+	contract.TierExpirePoints: (*task).expirePoints,
+	contract.TierAdopt:        (*task).adopt, contract.TierCopy: (*task).copyBorrowed,
+	contract.TierRestore: (*task).restore,
+}
+
+// Do executes a JobTier and returns its EvTier event.
+func (r *Runner) Do(ctx context.Context, job *contract.Job) contract.Event {
+	t := task{Runner: r, ctx: ctx, job: job.Tier, root: object.Root{Prefix: r.Prefix, Store: job.Tier.Store}}
+	t.partition = t.root.Partition(t.job.Stream)
+	done := contract.TierDone{Stream: t.job.Stream}
+	if err := handlers[t.job.Kind](&t); err != nil {
+		fail(&done, err)
+	} else {
+		done, done.Stream = t.done, t.job.Stream
+	}
+	return contract.Event{Kind: contract.EvTier, Job: job.ID, Tier: &done}
+}
+
+// localError is a failure of a local log or of the read cache.
+type localError struct {
+	error
+	stream stream.ID
+	damage []contract.OffsetRange
+}
+
+func fail(done *contract.TierDone, err error) {
+	var local *localError
+	var missing *object.Missing
+	done.Failure, done.Reason = contract.TierUnavailable, err.Error()
+	switch {
+	case errors.As(err, &local):
+		if done.Failure, done.Stream, done.Lost = contract.TierLocalError, local.stream, local.damage; done.Lost != nil {
+			done.Failure = contract.TierLocalDamage
+		}
+	case errors.As(err, &missing):
+		if done.Failure = contract.TierMissing; missing.Lost.From < missing.Lost.To {
+			done.Lost = []contract.OffsetRange{{From: missing.Lost.From, To: missing.Lost.To, Why: done.Reason}}
+		}
+	}
+}
+
+// index loads the manifest of the job's pointer.
+func (t *task) index() (*object.Index, error) {
+	return t.bucket.Index(t.ctx, t.partition, &t.job.Pointer)
+}
+
+// save uploads an object without chunks.
+func (t *task) save(key string, v object.Content) error {
+	_, err := t.bucket.Save(t.ctx, key, v, t.Random)
+	return err
+}
+
+// random returns the random part of the name of the job's nth object of a kind.
+func (t *task) random(n int) uint64 {
+	const odd = 0x9e3779b97f4a7c15
+	return t.job.Random + uint64(t.job.Pointer.Sequence+1)*odd + uint64(n)
+}
+
+func (r *Runner) decompress(dst, src []byte, id record.CodecID, limit int) ([]byte, error) {
+	if r.Codec == nil {
+		return nil, fmt.Errorf("no codec is available to decompress %s", id)
+	}
+	return r.Codec.Decompress(dst, src, id, limit)
+}

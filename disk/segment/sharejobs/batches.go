@@ -13,6 +13,7 @@ import (
 	"odradek/core/stream"
 	"odradek/disk/segment"
 	"odradek/disk/segment/batchscan"
+	"odradek/disk/vfs"
 )
 
 // Answer executes a job of a share partition, and passes any other to segment.Answer.
@@ -21,17 +22,31 @@ func Answer(job *contract.Job, views segment.Views, codec segment.Decompressor) 
 		return segment.Answer(job, views, codec)
 	}
 	v, done, ok := views(job.Stream)
-	if ok {
-		defer done()
+	if !ok {
+		return AnswerFrom(job, nil, codec)
 	}
+	defer done()
+	return AnswerFrom(job, &v, codec)
+}
+
+// Log is a segment.View, or a file of the tiered storage read cache.
+type Log interface {
+	Locate(q contract.LocatePartition, budget int64, whole bool, codec segment.Decompressor) contract.LocatedPartition
+	Load(from record.Offset, maxBytes int64) contract.Loaded
+	File(x stream.Extent) (vfs.File, bool)
+	Next() record.Offset
+}
+
+// AnswerFrom executes a job of a share partition on a log, which is nil if it is unavailable.
+func AnswerFrom(job *contract.Job, log Log, codec segment.Decompressor) contract.Event {
 	out := new(contract.Located)
 	switch {
-	case job.Kind == contract.JobDeadLetters && ok:
-		out.DeadLetters = buildDeadLetters(&v, job.Stream.Partition, job.DeadLetters, codec)
+	case job.Kind == contract.JobDeadLetters && log != nil:
+		out.DeadLetters = buildDeadLetters(log, job.Stream.Partition, job.DeadLetters, codec)
 	case job.Kind == contract.JobDeadLetters:
 		out.DeadLetters = &contract.DeadLetterBatch{Err: errcode.KafkaStorageError}
-	case ok:
-		l := lister{view: &v, rest: job.Locate[0], left: job.Budget}
+	case log != nil:
+		l := lister{view: log, rest: job.Locate[0], left: job.Budget}
 		code := l.run()
 		out.Batches, out.Partitions = l.batches, []contract.LocatedPartition{{Err: code}}
 	default:
@@ -46,7 +61,7 @@ const scanChunk = 64 << 10
 // lister describes consecutive offsets of a log. It verifies every CRC, because a client rejects
 // the records of a corrupt batch, which archives them although another replica has them intact.
 type lister struct {
-	view    *segment.View
+	view    Log
 	rest    contract.LocatePartition // the offsets and bytes that remain
 	left    int64                    // batches that remain
 	batches []stream.BatchInfo

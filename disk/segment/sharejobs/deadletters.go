@@ -20,7 +20,7 @@ const (
 )
 
 // buildDeadLetters builds one batch for as many of the requested offsets as fit.
-func buildDeadLetters(v *segment.View, partition int32, q *contract.DeadLetters,
+func buildDeadLetters(v Log, partition int32, q *contract.DeadLetters,
 	codec segment.Decompressor) *contract.DeadLetterBatch {
 	w := letterWriter{DeadLetters: q, partition: partition, out: new(contract.DeadLetterBatch),
 		source: source{view: v, codec: codec, job: q}}
@@ -98,7 +98,7 @@ func (w *letterWriter) add(r *contract.DeadLetterRange, offset record.Offset, or
 
 // source reads records at ascending offsets.
 type source struct {
-	view  *segment.View
+	view  Log
 	codec segment.Decompressor
 	job   *contract.DeadLetters
 

@@ -1,0 +1,94 @@
+package jobs
+
+import (
+	"errors"
+	"slices"
+
+	"odradek/core/tier"
+	"odradek/disk/object"
+)
+
+func (t *task) expire() error {
+	e, err := t.edit()
+	if err != nil {
+		return err
+	}
+	p, dropped := &e.pointer, int64(0)
+	if t.job.All {
+		p.LogStart = p.End
+	}
+	if err := e.dropWhile(func(o tier.Oldest) bool {
+		if o.End > p.LogStart && o.Time >= t.job.Before && dropped+o.Bytes > t.job.Excess {
+			return false
+		}
+		p.LogStart, dropped = max(p.LogStart, o.End), dropped+o.Bytes
+		return true
+	}); err != nil {
+		return err
+	}
+	if dropped == 0 && p.LogStart == t.job.Pointer.LogStart && countOffsets(within(e.damaged, p)) == p.Damaged {
+		return nil
+	}
+	return e.commit()
+}
+
+func (t *task) purge() error {
+	t.done.Purged = t.job.Purged
+	pointer := t.job.Pointer
+	if t.job.Point != 0 {
+		point, err := t.points(t.Prefix).Open(t.ctx, t.job.Store, t.job.Point)
+		if errors.Is(err, object.ErrNotFound) { // it has expired, and the next one will be named
+			return nil
+		} else if err != nil {
+			return err
+		}
+		partition, _ := point.Partition(t.job.Stream)
+		pointer = partition.Pointer
+	}
+	if pointer.Sequence <= t.job.Purged {
+		return nil
+	}
+	names, err := t.superseded(pointer.Manifest, t.job.Purged)
+	if err != nil {
+		return err
+	}
+	for _, name := range slices.Backward(names) {
+		if err := t.bucket.Delete(t.ctx, t.partition.Key(name)); err != nil {
+			return err
+		}
+	}
+	t.done.Purged = pointer.Sequence
+	return nil
+}
+
+// superseded returns the pending deletions of a manifest and of its predecessors above a sequence number, newest first.
+// A manifest thus follows the manifest that names it, and precedes its own pending deletions: after a purge from the
+// end has been interrupted, the chain still leads to the rest.
+func (t *task) superseded(name tier.Name, above int64) (names []object.Name, err error) {
+	for name != (tier.Name{}) && name.Sequence > above {
+		key := t.partition.Key(object.ManifestName(name))
+		m, cached := t.bucket.Cache.Get(key).(*object.Manifest)
+		if !cached { // old manifests would only displace the current ones
+			if m, _, err = object.Fetch[object.Manifest](t.ctx, t.bucket, key); object.IsMissing(err) {
+				break
+			} else if err != nil {
+				return nil, err
+			}
+		}
+		if m.Previous != (tier.Name{}) {
+			names = append(names, object.ManifestName(m.Previous))
+		}
+		if names = append(names, m.Pending...); m.Previous.Sequence >= name.Sequence {
+			break
+		}
+		name = m.Previous
+	}
+	return names, nil
+}
+
+func (t *task) dropTopic() error {
+	return t.bucket.Each(t.ctx, t.root.TopicKey(t.job.Stream.Topic), false, func(info object.Info) (bool, error) {
+		t.done.Count++
+		return true, t.bucket.Delete(t.ctx, info.Key)
+	})
+}

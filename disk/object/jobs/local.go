@@ -1,0 +1,189 @@
+package jobs
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"odradek/core/contract"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/disk/object"
+	"odradek/disk/segment"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/formats"
+	"odradek/disk/vfs"
+)
+
+// withView reads a range of a local log. After a failure, it checks whether the log is damaged there.
+func (r *Runner) withView(id stream.ID, offsets object.Range, read func(*segment.View) error) error {
+	v, done, ok := r.Logs(id)
+	if !ok {
+		return &localError{error: errors.New("this broker no longer has the partition's log"), stream: id}
+	}
+	defer done()
+	err := read(&v)
+	if err == nil {
+		return nil
+	}
+	if lost, found := v.Damage(offsets.From, offsets.To); found {
+		return &localError{errors.New(lost.Why), id, []contract.OffsetRange{lost}}
+	}
+	return &localError{error: err, stream: id}
+}
+
+// piece is the part of one segment file that goes into an object. Its number of chunks is fixed before its batches are
+// read, because the size of an upload must be known in advance. A chunk is empty if a large batch takes its place.
+type piece struct {
+	segment.Part
+	stream  stream.ID
+	chunks  []object.Chunk
+	known   int // chunks that have been read once
+	markers []object.Marker
+}
+
+func (p *piece) bytes() int64 { return p.End - p.Pos }
+
+func (p *piece) offsets() object.Range { return object.Range{From: p.From, To: p.To} }
+
+// pieces divides a range of a local log.
+func (r *Runner) pieces(v *segment.View, id stream.ID, offsets object.Range) (pieces []*piece, err error) {
+	parts, err := v.Parts(offsets.From, offsets.To)
+	size := r.Limits.Bytes(chunkBytes)
+	for _, part := range parts {
+		count := max(1, (part.End-part.Pos+size-1)/size)
+		pieces = append(pieces, &piece{Part: part, stream: id, chunks: make([]object.Chunk, count)})
+	}
+	return pieces, err
+}
+
+func totalBytes(pieces []*piece) (bytes int64) {
+	for _, p := range pieces {
+		bytes += p.bytes()
+	}
+	return bytes
+}
+
+// fileWindow holds the bytes of a file from a position on.
+type fileWindow struct {
+	file vfs.File
+	pos  int64
+	data []byte
+}
+
+// need reads until the window has n bytes.
+func (w *fileWindow) need(n int64) error {
+	have := len(w.data)
+	if int64(have) >= n {
+		return nil
+	}
+	w.data = slices.Grow(w.data, int(n)-have)[:n]
+	if got, err := w.file.ReadAt(w.data[have:], w.pos+int64(have)); have+got < len(w.data) {
+		return fmt.Errorf("cannot read the segment file at byte %d: %w", w.pos+int64(have+got), err)
+	}
+	return nil
+}
+
+// readChunk reads chunk i, which begins where w does, into w. The first time, it verifies the batches and fills in the
+// chunk's entry. Later it insists on the same bytes, so that encryption never uses a nonce for different data.
+func (p *piece) readChunk(w *fileWindow, i int) error {
+	c := &p.chunks[i]
+	if i < p.known {
+		err := w.need(c.Bytes)
+		if err == nil && record.Checksum(w.data) != c.CRC {
+			err = fmt.Errorf("the batches from offset %d on have changed during the upload", c.Base)
+		}
+		return err
+	}
+	*c = object.Chunk{Base: p.From, Next: p.From, MaxTimestamp: record.NoTimestamp}
+	if i > 0 {
+		c.Base, c.Next = p.chunks[i-1].Next, p.chunks[i-1].Next
+	}
+	target := p.Pos + p.bytes()*int64(i+1)/int64(len(p.chunks)) - w.pos
+	if err := w.need(target); err != nil {
+		return err
+	}
+	for c.Bytes < target {
+		b, err := p.batchAt(w, c)
+		if err != nil {
+			return fmt.Errorf("the batch at byte %d of the segment %s is invalid: %w", w.pos+c.Bytes,
+				formats.LogName(p.Base), err)
+		}
+		if m, ok := object.MarkerOf(&b); ok {
+			p.markers = append(p.markers, m)
+		}
+		c.Bytes, c.Next, c.MaxTimestamp = c.Bytes+int64(b.Size), b.NextOffset(), max(c.MaxTimestamp, b.MaxTimestamp)
+	}
+	if w.pos+c.Bytes == p.End {
+		c.Next = p.To
+	}
+	w.data = w.data[:c.Bytes]
+	c.CRC, p.known = record.Checksum(w.data), i+1
+	return nil
+}
+
+// hugeBatch is the size from which a batch is verified before memory is allocated for it.
+const hugeBatch = 16 << 20
+
+// batchAt reads and verifies the batch that follows those of c.
+func (p *piece) batchAt(w *fileWindow, c *object.Chunk) (b record.Batch, err error) {
+	pos := w.pos + c.Bytes
+	if err := w.need(c.Bytes + min(record.HeaderSize, p.End-pos)); err != nil {
+		return b, err
+	}
+	if b, err = batchscan.ParseHeader(w.data[c.Bytes:], p.End-pos); err == nil && b.Size > hugeBatch {
+		_, err = batchscan.New(w.file, "", p.End, batchscan.RecoverChunk).Batch(pos)
+	}
+	if err == nil {
+		err = w.need(c.Bytes + int64(b.Size))
+	}
+	if err != nil {
+		return b, err
+	}
+	if b.Data = w.data[c.Bytes:][:b.Size]; batchscan.Checksum(b.Data, &b) != b.CRC {
+		return b, record.ErrCRC
+	}
+	floor := c.Next
+	if pos == p.Pos { // the range may begin inside its first batch
+		floor = p.Base
+	}
+	if b.BaseOffset < floor || b.LastOffset() < c.Next || b.LastOffset() >= p.To {
+		return b, fmt.Errorf("its base offset %d is not between %d and %d", b.BaseOffset, c.Next, p.To)
+	}
+	return b, nil
+}
+
+// producers returns the producer snapshot at an offset. Without a valid file there, it replays the log from the newest
+// earlier snapshot, or from the first segment.
+func producers(v *segment.View, at record.Offset) ([]byte, error) {
+	state, from, err := v.Snapshot(at)
+	if err != nil {
+		return nil, err
+	}
+	parts, err := v.Parts(from, at)
+	for i := 0; err == nil && i < len(parts); i++ {
+		err = replay(v, &parts[i], state)
+	}
+	return formats.FormatSnapshot(state.Entries()), err
+}
+
+func replay(v *segment.View, p *segment.Part, state formats.ProducerWindows) error {
+	file, err := v.Open(p)
+	if err != nil {
+		return err
+	}
+	sc := batchscan.New(file, formats.LogName(p.Base), p.End, batchscan.RecoverChunk)
+	for pos := p.Pos; pos < p.End; {
+		b, err := sc.Batch(pos)
+		if err == nil {
+			err = sc.ReadMarker(pos, &b)
+		}
+		if err != nil {
+			return fmt.Errorf("cannot rebuild the producer snapshot from %s at byte %d: %w", sc.Path, pos, err)
+		}
+		if pos += int64(b.Size); b.Idempotent() {
+			state.Enter(&b)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,87 @@
+package jobs
+
+import (
+	"bytes"
+	"slices"
+
+	"odradek/disk/object"
+	"odradek/disk/segment"
+	"odradek/disk/segment/formats"
+)
+
+// pack puts up to one chunk of batches into the object that has the index. It uploads more than that as parts first,
+// because the size of the index is unknown until all markers have been read.
+func (t *task) pack() error {
+	index := &object.Pack{Cuts: make([]object.PackedCut, len(t.job.Cuts))}
+	for i, c := range t.job.Cuts {
+		index.Cuts[i].Cut = c
+	}
+	slices.SortFunc(index.Cuts, func(a, b object.PackedCut) int { return formats.CompareIDs(a.Stream, b.Stream) })
+	var pieces []*piece
+	for i := range index.Cuts {
+		c := &index.Cuts[i]
+		if c.From >= c.End {
+			continue
+		}
+		r := object.Range{From: c.From, To: c.End}
+		if err := t.withView(c.Stream, r, func(v *segment.View) error {
+			more, err := t.pieces(v, c.Stream, r)
+			pieces = append(pieces, more...)
+			return err
+		}); err != nil {
+			return err
+		}
+	}
+	if t.done.Bytes = totalBytes(pieces); t.done.Bytes > t.Limits.Bytes(chunkBytes) {
+		if err := t.putParts(index, pieces); err != nil {
+			return err
+		}
+		pieces = nil
+	}
+	return t.putIndex(index, pieces)
+}
+
+func (t *task) putParts(index *object.Pack, pieces []*piece) error {
+	for len(pieces) > 0 {
+		n, size := 1, pieces[0].bytes()
+		for ; n < len(pieces) && size+pieces[n].bytes() <= t.Limits.Bytes(partBytes); n++ {
+			size += pieces[n].bytes()
+		}
+		part, err := object.Part{ID: t.random(len(index.Parts))}, error(nil)
+		part.Header, part.Size, err = t.stream(t.root.PartKey(t.job.Pack, part.ID), object.KindPart, pieces[:n],
+			func() []byte { return nil })
+		if err != nil {
+			return err
+		}
+		index.Parts = append(index.Parts, part)
+		addRuns(index, pieces[:n], len(index.Parts))
+		pieces = pieces[n:]
+	}
+	return nil
+}
+
+// addRuns enters pieces that have been read in the index.
+func addRuns(index *object.Pack, pieces []*piece, part int) {
+	for _, p := range pieces {
+		c := index.Cut(p.stream)
+		c.Runs = append(c.Runs, object.Run{Range: p.offsets(), Part: part, Chunks: p.chunks})
+		c.Markers = append(c.Markers, p.markers...)
+	}
+}
+
+func (t *task) putIndex(index *object.Pack, pieces []*piece) error {
+	b, err := t.newBody(object.KindPack, pieces)
+	if err != nil {
+		return err
+	}
+	data := make([]byte, b.envelope.Header.Tail())
+	_, _ = b.ReadAt(data, 0) // close returns the error
+	if err := b.close(); err != nil {
+		return err
+	}
+	addRuns(index, pieces, 0)
+	data = b.envelope.AppendTail(data, object.Encode(index))
+	key := t.root.PackKey(t.job.Pack)
+	t.bucket.Cache.Forget(key)
+	return t.Store.Put(t.ctx, key, bytes.NewReader(data), int64(len(data)))
+}

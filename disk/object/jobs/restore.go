@@ -1,0 +1,135 @@
+package jobs
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/disk/object"
+	"odradek/disk/object/points"
+)
+
+// copiesPerJob limits the work that is lost when a TierCopy fails.
+const copiesPerJob = 16
+
+func (t *task) points(prefix string) *points.Reader {
+	return &points.Reader{Bucket: t.bucket, Prefix: prefix, Decompress: t.decompress}
+}
+
+// source opens the point of the job's restore, and returns the partition's ID in it.
+func (t *task) source() (*points.Point, stream.ID, error) {
+	s := &t.job.Restore.Source
+	p, err := t.points(s.Prefix).Open(t.ctx, s.Store, s.Point)
+	return p, stream.ID{Topic: s.Topic, Partition: t.job.Stream.Partition}, err
+}
+
+func (t *task) restore() error {
+	p, id, err := t.source()
+	if err == nil {
+		t.done.Batches, _, err = p.Read(t.ctx, id, t.job.Offset, t.job.Restore.Committed)
+	}
+	return err
+}
+
+// adopt borrows the source's pages too, so its work does not grow with the partition's history.
+func (t *task) adopt() error {
+	p, id, err := t.source()
+	if err != nil {
+		return err
+	}
+	cut, ok := p.Partition(id)
+	if !ok || cut.Pointer.End > cut.End {
+		return &object.Missing{Err: object.ErrNotFound, Key: fmt.Sprintf(
+			"a cut at or after the tier end for partition %d in %s", id.Partition, p.Root.PointKey(p.Number))}
+	}
+	place := p.Root.Partition(id)
+	source, err := t.bucket.Index(t.ctx, place, &cut.Pointer)
+	if err != nil {
+		return err
+	}
+	e, err := t.edit()
+	if err == nil {
+		err = e.dropAll()
+	}
+	if err != nil {
+		return err
+	}
+	for _, ref := range source.Pages {
+		if !ref.Source.Borrowed() {
+			ref.Source = place.Origin
+		}
+		ref.Borrowed = ref.Bytes
+		e.pages = append(e.pages, page{ref: ref})
+	}
+	e.entries, e.damaged = object.Borrow(source.Entries, place.Origin), slices.Clone(source.Damaged)
+	end := cut.ObjectsEnd()
+	e.pointer.Tiered, e.pointer.LogStart, e.pointer.End, e.pointer.LastEpoch = true, cut.LogStart, end, record.NoEpoch
+	if e.epochs = (stream.Epochs{}); source.End == end {
+		e.epochs = stream.NewEpochs(source.Epochs)
+	}
+	e.damaged = append(e.damaged, object.Range{From: cut.LogStart, To: cut.Pointer.LogStart}) // normally empty
+	return e.commit()
+}
+
+func (t *task) copyBorrowed() error {
+	e, err := t.edit()
+	if err != nil {
+		return err
+	}
+	if err := e.dropDeleted(); err != nil {
+		return err
+	}
+	entries := &e.entries
+	i := slices.IndexFunc(e.pages, func(p page) bool { return p.borrows() })
+	if i >= 0 {
+		p := &e.pages[i]
+		if err := e.load(p); err != nil {
+			return err
+		}
+		p.entries, p.changed, entries = slices.Clone(p.entries), true, &p.entries
+	}
+	if err := e.copyEntries(entries); err != nil {
+		return err
+	}
+	if i >= 0 && len(*entries) == 0 {
+		e.supersede(e.pages[i].ref.Name, e.pages[i].ref.Source)
+		e.pages = slices.Delete(e.pages, i, i+1)
+	}
+	return e.commit()
+}
+
+func (p *page) borrows() bool {
+	if p.entries == nil {
+		return p.ref.Borrowed > 0
+	}
+	return object.Summarize(p.entries).Borrowed > 0
+}
+
+// copyEntries replaces the first borrowed objects of a list. It gives up one that the source has lost only after an
+// audit has marked it as damaged, and then leaves a gap.
+func (e *edit) copyEntries(entries *[]object.Entry) error {
+	for copied := 0; copied < max(2, e.Limits.Of(copiesPerJob)); copied++ {
+		i := slices.IndexFunc(*entries, func(x object.Entry) bool { return x.Source.Borrowed() })
+		if i < 0 {
+			break
+		}
+		own := (*entries)[i]
+		from := e.partition.At(own.Source).Key(own.Name())
+		own.Source, own.Epoch, own.Random = object.Origin{}, e.job.Epoch, e.random(0)
+		switch err := e.Store.Copy(e.ctx, from, e.partition.Key(own.Name())); {
+		case err == nil:
+			(*entries)[i], e.done.Bytes = own, e.done.Bytes+own.Bytes
+		case !errors.Is(err, object.ErrNotFound):
+			return err
+		case e.old.Intact(own.Range()) != nil:
+			*entries = slices.Delete(*entries, i, i+1)
+		case copied > 0:
+			return nil
+		default:
+			return &object.Missing{Key: from, Lost: own.Range(), Err: err}
+		}
+	}
+	return nil
+}

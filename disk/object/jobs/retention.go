@@ -1,0 +1,118 @@
+package jobs
+
+import (
+	"cmp"
+	"errors"
+	"math"
+	"slices"
+
+	"odradek/disk/object"
+)
+
+// expiry is one execution of TierExpirePoints.
+//
+// A listing may be stale, so the points are those that it has and those that the newest point describes. A call lists
+// the keys only up to the oldest point that remains.
+type expiry struct {
+	*task
+	points []object.PointInfo // ascending; the expired ones are removed
+	listed []pointObject      // packs, parts and catalogs
+}
+
+type pointObject struct {
+	key    string
+	number int64
+	kind   object.Kind
+}
+
+func ignoreNotFound(err error) error {
+	if errors.Is(err, object.ErrNotFound) {
+		return nil
+	}
+	return err
+}
+
+func (t *task) expirePoints() error {
+	x := expiry{task: t}
+	newest, err := t.loadPoint(t.job.Backup.Newest.Number)
+	if err != nil {
+		return err
+	}
+	if newest != nil {
+		x.points = slices.DeleteFunc(append(slices.Clone(newest.Earlier), newest.PointInfo),
+			func(p object.PointInfo) bool { return p.Number < t.job.Backup.Oldest })
+	}
+	if err := x.list(); err != nil {
+		return err
+	}
+	for len(x.points) > 0 && x.expired(&x.points[0]) {
+		if err := t.bucket.Delete(t.ctx, t.root.PointKey(x.points[0].Number)); err != nil {
+			return err
+		}
+		x.points = x.points[1:]
+	}
+	if len(x.points) > 0 {
+		t.done.Point = x.points[0].Number
+	}
+	packs, catalogs := x.needed()
+	for _, o := range x.listed {
+		if o.kind == object.KindCatalog && o.number < catalogs || o.kind != object.KindCatalog && o.number < packs {
+			if err := t.bucket.Delete(t.ctx, o.key); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// expired is also true for a point that the metadata has given up, because purges no longer spare its objects.
+func (x *expiry) expired(p *object.PointInfo) bool {
+	return p.Number < x.job.Point && (p.Time < x.job.Before || p.Number < x.job.Backup.Oldest)
+}
+
+// list stops at the first point that remains, unless the newest point is unknown, and with it what the others need.
+func (x *expiry) list() error {
+	described := len(x.points) > 0
+	return x.bucket.Each(x.ctx, x.root.PointsKey(), false, func(info object.Info) (bool, error) {
+		number, kind, ok := x.root.ParsePointKey(info.Key)
+		if !ok || kind != object.KindPoint {
+			if ok {
+				x.listed = append(x.listed, pointObject{info.Key, number, kind})
+			}
+			return true, nil
+		}
+		i, known := slices.BinarySearchFunc(x.points, number, func(p object.PointInfo, n int64) int {
+			return cmp.Compare(p.Number, n)
+		})
+		if !known {
+			p, err := object.Load[object.Point](x.ctx, x.bucket, info.Key)
+			switch {
+			case err == nil:
+				x.points = slices.Insert(x.points, i, p.PointInfo)
+			case object.IsMissing(err) && number < x.job.Point: // nothing can be restored from it
+				return true, x.bucket.Delete(x.ctx, info.Key)
+			case object.IsMissing(err):
+				return true, nil
+			default:
+				return false, err
+			}
+		}
+		return !described || x.expired(&x.points[i]), nil
+	})
+}
+
+// needed returns the earliest points whose packs and catalogs must stay.
+func (x *expiry) needed() (packs, catalogs int64) {
+	started := x.job.Backup.Number
+	switch {
+	case len(x.points) == 0 && x.job.Point > started: // backup is disabled
+		return math.MaxInt64, math.MaxInt64
+	case len(x.points) == 0: // the next point may continue the packs of any abandoned one
+		return 0, 0
+	}
+	packs, catalogs = started, started
+	for i := range x.points {
+		packs, catalogs = min(packs, x.points[i].Packs), min(catalogs, x.points[i].Catalogs)
+	}
+	return packs, catalogs
+}
