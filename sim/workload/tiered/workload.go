@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/prng"
+	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/object/memstore"
 	"odradek/sim/cluster"
