@@ -1,0 +1,158 @@
+// Package plan decides what a restore creates: the requests for the controller, and the offsets to commit. It is pure,
+// so the command and the simulator share it. See design record 72.
+package plan
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"odradek/core/config"
+	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/core/tier/tiermsg"
+	"odradek/disk/object/points"
+)
+
+// Options select and adapt what is restored. The zero value restores the whole cluster.
+type Options struct {
+	Topics  []Selection // none: all topics, with their offsets and the cluster's settings
+	Offsets bool        // with Topics: also restore the committed offsets of these topics
+
+	ReplicationFactor int16          // 0: that of the source, but at most Brokers
+	Brokers           int            // of the target; 0: unknown
+	Configs           []config.Entry // override the configs of each topic
+
+	Codec record.Codec // needed only if the coordinators' topics are compressed
+}
+
+// Selection is a topic of the point, and its name in the target.
+type Selection struct{ From, To string }
+
+// Errors of Build.
+var (
+	ErrNoTopic = errors.New("the restore point has no topic")
+	ErrOptions = errors.New("invalid topic selection")
+)
+
+// Plan is what a restore creates.
+type Plan struct {
+	Topics         []Topic // by name
+	Settings       []image.Record
+	NextProducerID record.ProducerID
+	Groups         []Group // by ID
+	Warnings       []string
+}
+
+// Topic is a topic to create.
+type Topic struct {
+	tiermsg.RestoreTopic
+	From     string      // its name in the point
+	Streams  []stream.ID // the partitions of the point that it reads
+	Bytes    int64       // an estimate of the size of one replica, including Borrowed
+	Borrowed int64       // what stays in the source until the brokers have copied it
+}
+
+// Group holds the offsets to commit for a consumer group, by topic and partition. They have no leader epoch, because
+// restored records get new ones.
+type Group struct {
+	ID      string
+	Offsets []Offset
+}
+
+// Offset is a committed offset. Topic is the name in the target.
+type Offset struct {
+	Topic     string
+	Partition int32
+	Offset    int64
+	Metadata  string
+}
+
+// Build reads a point's catalog and its coordinators' topics, and returns the plan.
+func Build(ctx context.Context, point *points.Point, o Options) (*Plan, error) {
+	catalog, err := point.Catalog(ctx)
+	if err != nil {
+		return nil, err
+	}
+	selected, err := selectTopics(catalog, o.Topics)
+	if err != nil {
+		return nil, err
+	}
+	b := &builder{point: point, catalog: catalog, options: &o, Plan: Plan{NextProducerID: catalog.NextProducerID()}}
+	if err := b.replayTransactions(ctx); err != nil {
+		return nil, err
+	}
+	for _, s := range selected {
+		if err := b.addTopic(s); err != nil {
+			return nil, err
+		}
+	}
+	b.warnOfReplicas()
+	whole := len(o.Topics) == 0
+	if whole {
+		b.addSettings()
+	}
+	if whole || o.Offsets {
+		err = b.replayOffsets(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &b.Plan, nil
+}
+
+type builder struct {
+	Plan
+	point   *points.Point
+	catalog *image.Image
+	options *Options
+
+	committed map[string][]record.ProducerID // by topic: the producers whose transactions were decided as committed
+	reduced   []string                       // topics that get fewer replicas than they had
+}
+
+func (b *builder) warn(format string, args ...any) {
+	b.Warnings = append(b.Warnings, fmt.Sprintf(format, args...))
+}
+
+func (b *builder) addSettings() {
+	for r := range b.catalog.Records() {
+		if tiermsg.IsSetting(r) {
+			b.Settings = append(b.Settings, r)
+		}
+	}
+	if _, ok := b.catalog.Topic(config.ShareStateTopic); ok {
+		b.warn("the progress of share groups is not restored: set their start offsets with odradek group reset-offsets")
+	}
+}
+
+// Requests returns the requests that create the settings and then the topics, in this order. They share the plan's slices.
+func (p *Plan) Requests() (list []*tiermsg.RestoreBackupRequest) {
+	// A setting is counted as one record whatever its size, so a request has fewer of them than it could.
+	const settingsPerRequest = 100
+	next := func() *tiermsg.RestoreBackupRequest {
+		list = append(list, &tiermsg.RestoreBackupRequest{Action: tiermsg.RestoreCreate,
+			NextProducerID: p.NextProducerID})
+		return list[len(list)-1]
+	}
+	for settings := range slices.Chunk(p.Settings, settingsPerRequest) {
+		next().Settings = settings
+	}
+	var req *tiermsg.RestoreBackupRequest
+	weight := 0
+	for i := range p.Topics {
+		t := &p.Topics[i].RestoreTopic
+		if weight += t.Weight(); req == nil || weight > tiermsg.MaxRestoreWeight {
+			req, weight = next(), t.Weight()
+		}
+		req.Topics = append(req.Topics, *t)
+	}
+	return list
+}
+
+// Finish returns the request that makes the restored topics available. Their IDs are in the responses to Requests.
+func Finish(topics []record.UUID) *tiermsg.RestoreBackupRequest {
+	return &tiermsg.RestoreBackupRequest{Action: tiermsg.RestoreFinish, Finish: topics}
+}
