@@ -87,11 +87,21 @@ func common(supported []map[string]Feature) (out []Feature) {
 
 // RaiseFeatures finalizes higher levels: those of all that are named, or of none. With validateOnly it is only said whether that can be done.
 func (a *Admin) RaiseFeatures(ctx context.Context, validateOnly bool, levels map[string]int16) error {
+	return a.updateFeatures(ctx, validateOnly, levels, 1)
+}
+
+// LowerFeatures is RaiseFeatures for lower levels. It makes only downgrades that lose no metadata. Level 0 disables a
+// feature.
+func (a *Admin) LowerFeatures(ctx context.Context, validateOnly bool, levels map[string]int16) error {
+	return a.updateFeatures(ctx, validateOnly, levels, 2)
+}
+
+func (a *Admin) updateFeatures(ctx context.Context, validateOnly bool, levels map[string]int16, kind int8) error {
 	req := kmsg.NewPtrUpdateFeaturesRequest()
 	req.TimeoutMillis, req.ValidateOnly = a.brokerTimeout(ctx), validateOnly
 	for name, level := range levels { // any order: Kafka's is one, too
 		u := kmsg.NewUpdateFeaturesRequestFeatureUpdate()
-		u.Feature, u.MaxVersionLevel, u.UpgradeType = name, level, 1
+		u.Feature, u.MaxVersionLevel, u.UpgradeType = name, level, kind
 		req.FeatureUpdates = append(req.FeatureUpdates, u)
 	}
 	slices.SortFunc(req.FeatureUpdates, func(a, b kmsg.UpdateFeaturesRequestFeatureUpdate) int { return cmp.Compare(a.Feature, b.Feature) })

@@ -263,6 +263,10 @@ func (c *Client) TransactionVersion() int16 { return c.transactionVersion }
 // unsupported is the error of a request that a broker serves in no version that we know.
 func (c *Client) unsupported(p *peer, op string, key api.Key, most int16) *Error {
 	hint := "this operation requires a newer broker version"
+	if _, ok := api.Find(api.TierServed, key); ok {
+		hint = "this broker has no object store: tiered storage and backup require a current release of Odradek " +
+			"with tier.url set on all brokers"
+	}
 	if served, ok := p.link.versions[int16(key)]; ok {
 		hint = fmt.Sprintf("the broker supports versions %d to %d, and this client supports up to version %d",
 			served[0], served[1], most)

@@ -40,6 +40,9 @@ var usualRights = map[errcode.Code]request.Right{
 	errcode.ClusterAuthorizationFailed: {Operation: kmsg.ACLOperationDescribe, On: kmsg.ACLResourceTypeCluster},
 }
 
+// ChangeTierOp is the Op of an error of a ManageTier request that starts work, which needs another permission.
+const ChangeTierOp = "ManageTier(change)"
+
 // groupOps are the prefixes of an Error's Op that are followed by a group ID but name no request.
 var groupOps = []string{"the coordinator of ", "consumer group "}
 
@@ -80,7 +83,10 @@ func (e *Error) MissingPermission() (Permission, bool) {
 
 // needsOf returns the permissions that the request with the given name requires.
 func needsOf(name string) []request.Need {
-	for _, r := range api.Served {
+	if name == ChangeTierOp {
+		return request.Lookup(api.ManageTier).Needs[1:]
+	}
+	for _, r := range slices.Concat(api.Served, api.TierServed) {
 		if spec := request.Lookup(r.Key); spec != nil && strings.EqualFold(r.Name, name) {
 			return spec.Needs
 		}

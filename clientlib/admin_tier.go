@@ -1,0 +1,175 @@
+package clientlib
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"odradek/clientlib/proto"
+	"odradek/core/record"
+	"odradek/core/tier"
+	"odradek/core/tier/tiermsg"
+)
+
+// TierStatus is one broker's view of tiered storage and backup.
+type TierStatus struct {
+	Broker      int32
+	URL         string // the broker's tier.url
+	StoreID     string // empty until the cluster first uses its object store
+	Coordinator int32  // the broker that creates restore points
+
+	StoreError string        // why the broker's latest request to the store failed; empty if it succeeded
+	FailingFor time.Duration // how long its requests have been failing
+	Conflict   bool          // another cluster uses the same store ID
+
+	Backup     BackupStatus
+	Partitions []TierPartition // that the broker leads and that use the store, by topic and partition
+}
+
+// BackupStatus is the state of continuous backup.
+type BackupStatus struct {
+	Enabled  bool
+	Interval time.Duration
+	Age      time.Duration // of Complete, or the broker's uptime if there is no complete point
+	Blocked  string        // on the coordinator: why no point can start, or why the last one was abandoned
+	Newest   RestorePoint  // zero if there is none
+	Complete RestorePoint  // the newest point that is not partial
+}
+
+// RestorePoint identifies a consistent backup of a cluster.
+type RestorePoint struct {
+	Number  int64     `json:"point"`
+	Time    time.Time `json:"time"`
+	Partial bool      `json:"partial"` // a partition had no leader, and has the records of an earlier point
+}
+
+// TierPartition is the state of a partition that is tiered, backed up or being restored.
+type TierPartition struct {
+	TopicPartition
+	Leader int32
+	Tiered bool // false if the objects are only a backup
+
+	// The offsets from LogStart up to TierEnd are in the store. Those from LocalStart up to LogEnd are on disk.
+	LogStart, LocalStart, TierEnd, LogEnd int64
+
+	LocalBytes    int64
+	StoredBytes   int64
+	PendingBytes  int64 // in closed segments that are not stored yet
+	BorrowedBytes int64 // of StoredBytes, those that are still in the source of a restore
+	CopyBytes     int64 // what a new replica copies from the leader
+
+	Verifying      bool
+	DamagedOffsets int64         // whose objects are missing or corrupt
+	Missing        []OffsetRange // the damaged offsets that this leader has found
+	Error          string        // why the latest job failed, or what the partition waits for
+
+	Restoring bool // the topic is being restored
+	Restored  bool // with Restoring: the partition has all its records
+}
+
+// OffsetRange is the offsets from From up to, but not including, To.
+type OffsetRange struct{ From, To int64 }
+
+// TierStatus asks every broker about its object store, and about the partitions of the given topics, or of all. If a
+// broker is Apache Kafka or has no tier.url, its error wraps proto.ErrUnsupported.
+func (a *Admin) TierStatus(ctx context.Context, topics ...string) ([]TierStatus, error) {
+	return a.manageAll(ctx, tiermsg.Status, topics)
+}
+
+// BrokerTierStatus is TierStatus for one broker.
+func (a *Admin) BrokerTierStatus(ctx context.Context, broker int32, topics ...string) (TierStatus, error) {
+	resp, err := a.manageTier(ctx, proto.Broker(broker),
+		tiermsg.ManageTierRequest{AllTopics: len(topics) == 0, Topics: topics})
+	if err != nil {
+		return TierStatus{}, err
+	}
+	return tierStatusOf(broker, resp), nil
+}
+
+func (a *Admin) manageAll(ctx context.Context, action tiermsg.Action, topics []string) ([]TierStatus, error) {
+	cluster, err := a.Cluster(ctx)
+	if err != nil {
+		return nil, err
+	}
+	responses, errs := make([]*tiermsg.ManageTierResponse, len(cluster.Brokers)), make([]error, len(cluster.Brokers))
+	var asking sync.WaitGroup
+	for i, b := range cluster.Brokers {
+		asking.Go(func() {
+			responses[i], errs[i] = a.manageTier(ctx, proto.Broker(b.ID),
+				tiermsg.ManageTierRequest{Action: action, AllTopics: len(topics) == 0, Topics: topics})
+		})
+	}
+	asking.Wait()
+	var out []TierStatus
+	for i, resp := range responses {
+		if errs[i] == nil {
+			out = append(out, tierStatusOf(cluster.Brokers[i].ID, resp))
+		}
+	}
+	if len(out) == 0 && len(errs) > 0 { // usually the same cause on all brokers
+		return nil, errs[0]
+	}
+	return out, errors.Join(errs...)
+}
+
+func (a *Admin) manageTier(ctx context.Context, to proto.Target,
+	req tiermsg.ManageTierRequest) (*tiermsg.ManageTierResponse, error) {
+	resp, broker, err := ask[*tiermsg.ManageTierResponse](ctx, a, &req, to, nil)
+	if err != nil {
+		return nil, err
+	}
+	op := "ManageTier"
+	if req.Action != tiermsg.Status {
+		op = proto.ChangeTierOp
+	}
+	return resp, refusal(op, "", -1, broker, int16(resp.ErrorCode), &resp.Message)
+}
+
+func tierStatusOf(broker int32, r *tiermsg.ManageTierResponse) TierStatus {
+	ms := func(n int64) time.Duration { return time.Duration(n) * time.Millisecond }
+	s := TierStatus{Broker: broker, URL: r.URL, Coordinator: int32(r.Coordinator), StoreError: r.StoreError,
+		FailingFor: ms(r.FailingMs), Conflict: r.Conflict,
+		Backup: BackupStatus{Enabled: r.BackupEnabled, Interval: ms(r.BackupIntervalMs), Age: ms(r.BackupAgeMs),
+			Blocked: r.BackupBlocked, Newest: restorePointOf(r.Backup.Newest),
+			Complete: restorePointOf(r.Backup.Complete)}}
+	if r.Store != (record.UUID{}) {
+		s.StoreID = r.Store.String()
+	}
+	for i := range r.Partitions {
+		p := &r.Partitions[i]
+		out := TierPartition{TopicPartition: TopicPartition{Topic: p.Topic, Partition: p.Partition}, Leader: broker,
+			Tiered: p.Tiered, LogStart: int64(p.LogStart), LocalStart: int64(p.LocalStart), TierEnd: int64(p.TierEnd),
+			LogEnd: int64(p.LogEnd), LocalBytes: p.LocalBytes, StoredBytes: p.StoredBytes,
+			PendingBytes: p.PendingBytes, BorrowedBytes: p.BorrowedBytes, CopyBytes: p.CopyBytes,
+			Verifying: p.Auditing, DamagedOffsets: p.DamagedOffsets, Error: p.Error, Restoring: p.Restoring,
+			Restored: p.Restored}
+		for _, m := range p.Missing {
+			out.Missing = append(out.Missing, OffsetRange{int64(m.From), int64(m.To)})
+		}
+		s.Partitions = append(s.Partitions, out)
+	}
+	return s
+}
+
+func restorePointOf(s tier.Stored) RestorePoint {
+	if s.Number == 0 {
+		return RestorePoint{}
+	}
+	return RestorePoint{Number: s.Number, Time: time.UnixMilli(int64(s.Time)).UTC(), Partial: s.Partial}
+}
+
+// TierPartitions returns the partitions of all brokers, by topic and partition. During a leader change, two brokers may
+// report a partition: the one with the longer log counts.
+func TierPartitions(brokers []TierStatus) []TierPartition {
+	var all []TierPartition
+	for i := range brokers {
+		all = append(all, brokers[i].Partitions...)
+	}
+	slices.SortFunc(all, func(a, b TierPartition) int {
+		return cmp.Or(a.compare(b.TopicPartition), cmp.Compare(b.LogEnd, a.LogEnd))
+	})
+	return slices.CompactFunc(all, func(a, b TierPartition) bool { return a.TopicPartition == b.TopicPartition })
+}
