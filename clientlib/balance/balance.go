@@ -42,6 +42,10 @@ type Partition struct {
 	Coming    []int32 // replicas that are being copied
 	// Unsettled is a partition that moves, or lacks a replica. Only a drain touches it.
 	Unsettled bool
+	// Skipped is the part of Bytes that a new replica does not copy, because the object store has it. The replica
+	// still grows to Bytes later.
+	Skipped int64
+	Remote  int64 // the size of a tiered partition's objects
 }
 
 // Plan is what should move.
@@ -57,6 +61,8 @@ type Move struct {
 	Partition int32
 	From, To  []int32
 	Bytes     int64 // that are copied, for all new replicas together
+	// Local and Remote are the partition's Bytes and Remote if it has tiered data, and otherwise 0.
+	Local, Remote int64
 }
 
 // Stuck is a replica that cannot leave.

@@ -238,11 +238,14 @@ func (s *state) plan() Plan {
 		}
 		p := &s.Partitions[i]
 		m := Move{Topic: p.Topic, Partition: p.Partition, From: slices.Clone(p.Replicas)}
+		if p.Remote > 0 {
+			m.Local, m.Remote = p.Bytes, p.Remote
+		}
 		for _, at := range s.is[i] {
 			m.To = append(m.To, s.nodes[at].id)
 			if !slices.Contains(s.was[i], at) {
-				m.Bytes += p.Bytes
-				out.After[at].In += p.Bytes
+				m.Bytes += p.Bytes - p.Skipped
+				out.After[at].In += p.Bytes - p.Skipped
 			}
 		}
 		if leader, ok := s.index[p.Leader]; ok {

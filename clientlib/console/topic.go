@@ -16,6 +16,8 @@ import (
 type partitionRow struct {
 	clientlib.Partition
 	Start, End int64 // -1: nobody could say
+
+	Tier *clientlib.TierPartition // nil unless it is tiered
 }
 
 type readerRow struct {
@@ -38,6 +40,8 @@ type topicPage struct {
 	In         rate
 	Active     []string // groups with members that read it
 	Returns    bool     // who goes on writing or reading makes the topic anew after it is deleted
+	Tiered     bool
+	Remote     int64 // bytes in the object store
 }
 
 func (p *topicPage) command() string { return "odradek topic describe " + shell(p.Name) }
@@ -98,6 +102,7 @@ func (c *Console) topic(w http.ResponseWriter, r *http.Request, s *session) erro
 	rows := []topicRow{rowOf(t)}
 	s.measure(ctx, rows, []clientlib.Topic{*t})
 	page.Size = rows[0].Size()
+	page.addTier(&rows[0])
 	page.Configs, err = s.admin().Configs(ctx, clientlib.TopicResource(t.Name))
 	if err != nil {
 		page.Denied = err.Error()

@@ -115,6 +115,9 @@ type topicRow struct {
 	In         rate
 	Out        float64 // records a second that groups read; -1: not known
 	Lag        int64   // of all groups that read it; -1: none is known
+	Remote     int64   // bytes of tiered partitions in the object store
+
+	tiered []clientlib.TierPartition
 }
 
 type topicsPage struct {
@@ -277,6 +280,7 @@ func (s *session) measure(ctx context.Context, rows []topicRow, all []clientlib.
 	}
 	var mu sync.Mutex
 	var asking sync.WaitGroup
+	asking.Go(func() { s.measureRemote(ctx, at) })
 	for id := range brokers { // any order: all are asked
 		if id < 0 {
 			continue

@@ -120,6 +120,8 @@ type State struct {
 
 	Transactions []clientlib.DescribedTransaction // that are open
 
+	Tier []clientlib.TierStatus // of the brokers that have an object store
+
 	QuorumDenied error // the principal may not describe the quorum
 
 	truncated map[int32]evidence.Truncations // by broker
@@ -142,6 +144,7 @@ func (s *State) Assess() *Report {
 	a.groups()
 	a.deadLetters()
 	a.transactions()
+	a.objectStore()
 	slices.SortStableFunc(a.report.Troubles, func(a, b Trouble) int { return cmp.Compare(a.Urgency, b.Urgency) })
 	return a.report
 }

@@ -24,6 +24,9 @@ type Entry struct {
 	// From and Bytes are ours; Kafka's tool passes over them.
 	From  []int32 `json:"from,omitempty"` // where it lay when the plan was made
 	Bytes int64   `json:"bytes,omitempty"`
+	// LocalBytes and RemoteBytes are the sizes of a tiered partition on its leader's disk and in the object store.
+	LocalBytes  int64 `json:"localBytes,omitempty"`
+	RemoteBytes int64 `json:"remoteBytes,omitempty"`
 }
 
 // anyDir leaves the directory to the broker.
@@ -116,7 +119,8 @@ func (c *Change) file(s *Survey, back bool) *File {
 	places := map[partition]int{}
 	for i := range c.Moves {
 		m := &c.Moves[i]
-		e := Entry{Topic: m.Topic, Partition: &m.Partition, Replicas: m.To, From: m.From, Bytes: m.Bytes}
+		e := Entry{Topic: m.Topic, Partition: &m.Partition, Replicas: m.To, From: m.From, Bytes: m.Bytes,
+			LocalBytes: m.Local, RemoteBytes: m.Remote}
 		if back {
 			e = Entry{Topic: m.Topic, Partition: &m.Partition, Replicas: m.From}
 		}

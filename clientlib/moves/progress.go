@@ -58,7 +58,7 @@ func (w *Watcher) note(s *Survey) (then, now sample) {
 	for _, r := range s.Moving {
 		for _, id := range r.Adding {
 			has := s.current[replica{r.TopicPartition, id}].bytes
-			lacks := max(0, s.size(r.TopicPartition)-has)
+			lacks := max(0, s.toCopy(r.TopicPartition)-has)
 			if p := s.parts[r.TopicPartition]; p != nil && slices.Contains(p.ISR, id) {
 				lacks = 0 // compaction makes replicas differ
 			}
@@ -200,7 +200,10 @@ func (j *judge) ails(r replica, p *clientlib.Partition) string {
 			return fmt.Sprintf("is out of disk space: in %s %s", d.Path, dir.Room())
 		}
 	}
-	return ""
+	if slices.Contains(p.ISR, r.broker) {
+		return ""
+	}
+	return j.storeObstacle(r)
 }
 
 // since says for how long the controller has not heard of a broker.

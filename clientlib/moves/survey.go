@@ -53,6 +53,7 @@ type Broker struct {
 	Dirs    []clientlib.LogDir
 	Silent  error // why it tells nothing, though it is not fenced
 	configs map[string]clientlib.ConfigEntry
+	tier    clientlib.TierStatus
 }
 
 // Away reports whether the broker is fenced, or does not answer.
@@ -69,6 +70,7 @@ type Survey struct {
 	moving          map[partition]*clientlib.Reassignment
 	current, future map[replica]stored
 	rates           map[partition]int64
+	tiered          map[partition]*clientlib.TierPartition
 }
 
 // brokerPatience is how long one broker may take to tell what it has.
@@ -105,6 +107,7 @@ func (m *Mover) Look(ctx context.Context) (*Survey, error) {
 		}
 	}
 	s.index(later)
+	s.indexTier()
 	return s, ctx.Err()
 }
 
@@ -130,6 +133,7 @@ func (m *Mover) describe(ctx context.Context, registered clientlib.Registered) B
 	if b.Dirs, b.Silent = m.Admin.LogDirs(ctx, b.ID); b.Silent != nil {
 		return b
 	}
+	b.tier, _ = m.Admin.BrokerTierStatus(ctx, b.ID) // without it, a plan counts all local bytes
 	// Who may not read configurations can still plan; Apply says what it needs.
 	entries, _ := m.Admin.Configs(ctx, clientlib.BrokerResource(b.ID), cordonKey, leaderRate, followerRate, dirRate)
 	b.configs = map[string]clientlib.ConfigEntry{}
@@ -227,7 +231,8 @@ func (s *Survey) Cluster() *balance.Cluster {
 		for _, p := range s.Topics[i].Partitions {
 			tp := partition{Topic: s.Topics[i].Name, Partition: p.Partition}
 			out := balance.Partition{Topic: tp.Topic, Partition: p.Partition, Replicas: p.Replicas, Leader: p.Leader,
-				Bytes: s.size(tp), Rate: s.rates[tp], Unsettled: !p.Healthy()}
+				Bytes: s.size(tp), Rate: s.rates[tp], Unsettled: !p.Healthy(),
+				Skipped: s.size(tp) - s.toCopy(tp), Remote: s.remote(tp)}
 			if r := s.moving[tp]; r != nil {
 				out.Replicas, out.Coming, out.Unsettled = r.Target(), without(r.Adding, p.ISR), true
 			}
@@ -282,6 +287,9 @@ func (m *Mover) LookBusy(ctx context.Context, apart time.Duration) (*Survey, err
 	}
 	s.rates = map[partition]int64{}
 	for tp, end := range last { // any order: each by itself
+		if p := s.tiered[tp]; p != nil {
+			starts[tp] = p.LocalStart // the size covers only the local log
+		}
 		if was, ok := first[tp]; ok && end > was && end > starts[tp] {
 			each := float64(s.size(tp)) / float64(end-starts[tp])
 			s.rates[tp] = int64(each * float64(end-was) / took.Seconds())

@@ -1,0 +1,46 @@
+package moves
+
+import (
+	"fmt"
+
+	"odradek/clientlib"
+	"odradek/clientlib/units"
+)
+
+// indexTier enters the tiered partitions that the brokers lead.
+func (s *Survey) indexTier() {
+	s.tiered = map[partition]*clientlib.TierPartition{}
+	for i := range s.Brokers {
+		for j := range s.Brokers[i].tier.Partitions {
+			if p := &s.Brokers[i].tier.Partitions[j]; p.Tiered {
+				s.tiered[p.TopicPartition] = p
+			}
+		}
+	}
+}
+
+// toCopy is what a new replica copies from the leader. That of a tiered partition starts at the tier end.
+func (s *Survey) toCopy(tp partition) int64 {
+	if p := s.tiered[tp]; p != nil {
+		return min(p.CopyBytes, s.size(tp))
+	}
+	return s.size(tp)
+}
+
+// remote is the size of a tiered partition's objects, and 0 for any other partition.
+func (s *Survey) remote(tp partition) int64 {
+	if p := s.tiered[tp]; p != nil {
+		return p.StoredBytes
+	}
+	return 0
+}
+
+// storeObstacle says why a new replica cannot load its starting state from the object store, or returns "".
+func (s *Survey) storeObstacle(r replica) string {
+	b := s.Broker(r.broker)
+	if s.remote(r.partition) == 0 || s.current[r].bytes > 0 || b.tier.StoreError == "" {
+		return ""
+	}
+	return fmt.Sprintf("cannot use the object store, for %s: %s", units.Seconds(b.tier.FailingFor.Seconds()),
+		b.tier.StoreError)
+}
