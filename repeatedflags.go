@@ -23,6 +23,7 @@ var (
 		"quorum add", "quorum remove", "quorum replace", "quorum unregister",
 		"quota delete", "quota set",
 		"schema config", "schema delete", "schema import", "schema register", "group redrive",
+		"restore", "tier claim", "cluster features downgrade",
 		"topic alter", "topic delete",
 		"txn abort",
 		"user add", "user delete", "user list",
@@ -34,6 +35,7 @@ var (
 		"group describe", "group list", "produce", "profile add", "profile list", "profile use",
 		"quorum status", "quota list", "recording save", "replay", "serve", "sim", "sim shrink", "test-broker",
 		"schema check", "schema export", "schema get", "schema list",
+		"backup create", "backup list", "tier status", "tier verify",
 		"topic create", "topic describe", "topic list", "txn describe", "txn find-hanging", "txn list", "version",
 	}
 )

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
+	"odradek/clientlib/internal/tiercmd"
 	"odradek/core/image"
 )
 
@@ -28,13 +29,13 @@ type featureJSON struct {
 
 func clusterFeatures() *cobra.Command {
 	cmd := onCluster(&cobra.Command{
-		Use: "features", Short: "List or upgrade cluster feature levels, such as metadata.version",
+		Use: "features", Short: "List, upgrade or downgrade cluster feature levels, such as metadata.version",
 		Long: "List each cluster feature with its finalized level (the level in effect on all nodes), the range of " +
 			"levels that all brokers support, and the epoch of the finalized levels.",
 		Example: `  odradek cluster features
   odradek cluster features -o json
   odradek cluster features upgrade --dry-run`,
-		Args: args(cobra.NoArgs, "no arguments, or upgrade"),
+		Args: args(cobra.NoArgs, "no arguments, or upgrade or downgrade"),
 	}, func(ctx context.Context, s *session, _ []string) error {
 		has, err := s.admin().Features(ctx)
 		if err != nil {
@@ -48,7 +49,7 @@ func clusterFeatures() *cobra.Command {
 		}
 		return s.show(told, []string{"FEATURE", "LEVEL", "SUPPORTED", "EPOCH"}, lines, nil)
 	})
-	cmd.AddCommand(featuresUpgrade(nil))
+	cmd.AddCommand(featuresUpgrade(nil), storeCommand(tiercmd.Downgrade()))
 	return cmd
 }
 
@@ -107,9 +108,9 @@ func featuresUpgrade(by Rehearser) *cobra.Command {
 		list := []Raised{}
 		for _, r := range raises(has.List, levels) {
 			if r.To < r.From {
-				return fmt.Errorf("feature %s is already at level %d, and this command cannot downgrade: use "+
-					"kafka-features "+
-					"downgrade, which works only if the metadata format is the same at both levels", r.Name, r.From)
+				return fmt.Errorf("feature %s is already at level %d, and this command cannot downgrade: use odradek "+
+					"cluster features downgrade, which works only if the metadata format is the same at both levels",
+					r.Name, r.From)
 			}
 			levels[r.Name] = r.To
 			list = append(list, r)

@@ -32,6 +32,7 @@ func clusterHealth() *cobra.Command {
 		Use: "health", Short: "Check the health of a cluster and list its problems",
 		Long: "Check that every broker responds, the controller quorum has a leader and its followers are connected, " +
 			"no partition is offline or under-replicated, and every log directory is online and has free disk space. " +
+			"With tiered storage or backup, also check the object store and the age of the backup. " +
 			"Problems are grouped by cause, most severe first.\n\n" +
 			"The command exits with code 10 if the cluster is not healthy, and with code 3 if no broker is " +
 			"reachable. It needs the DESCRIBE permission on the cluster and on all topics. Without that, it exits " +

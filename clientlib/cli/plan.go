@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib/balance"
+	"odradek/clientlib/internal/planview"
 	"odradek/clientlib/moves"
 	"odradek/clientlib/units"
 )
@@ -72,51 +73,6 @@ func (s *session) mover() *moves.Mover {
 	return &moves.Mover{Admin: s.admin(), Note: func(text string) { s.say("odradek: %s", text) }}
 }
 
-// planJSON is a file for --apply, and for kafka-reassign-partitions.
-type planJSON struct {
-	*moves.File
-	Bytes     int64       `json:"bytes"`
-	Seconds   int64       `json:"seconds"` // at the throttle; -1: there is none
-	Brokers   []loadsJSON `json:"brokers"`
-	Unmovable []stuckJSON `json:"unmovable"`
-}
-
-type loadsJSON struct {
-	ID     int32    `json:"id"`
-	Before loadJSON `json:"before"`
-	After  loadJSON `json:"after"`
-}
-
-type loadJSON struct {
-	Bytes    int64 `json:"bytes"`
-	Rate     int64 `json:"bytesPerSecond"`
-	Replicas int   `json:"replicas"`
-	Leaders  int   `json:"leaders"`
-}
-
-type stuckJSON struct {
-	Topic     string `json:"topic"`
-	Partition int32  `json:"partition"`
-	Broker    int32  `json:"broker"`
-	Why       string `json:"why"`
-}
-
-func planOf(look *moves.Survey, c *moves.Change, throttle int64) planJSON {
-	told := planJSON{c.File(look), c.Copied(), -1, []loadsJSON{}, []stuckJSON{}}
-	if throttle > 0 {
-		told.Seconds = c.Takes(throttle)
-	}
-	load := func(l balance.Load) loadJSON { return loadJSON{l.Bytes, l.Rate, l.Replicas, l.Leaders} }
-	for i := range c.Before {
-		told.Brokers = append(told.Brokers, loadsJSON{c.Before[i].Broker, load(c.Before[i]), load(c.After[i])})
-	}
-	for _, stuck := range c.Stuck {
-		told.Unmovable = append(told.Unmovable, stuckJSON{stuck.Topic, stuck.Partition, stuck.Broker,
-			stuck.Why.String()})
-	}
-	return told
-}
-
 // linesShown is how many moves a person is shown; a pipe gets all.
 const linesShown = 20
 
@@ -155,7 +111,7 @@ func (s *session) printPlan(ctx context.Context, f *moving, look *moves.Survey, 
 	}
 	throttle := f.rate
 	if s.json() {
-		err = writeJSON(s.cmd.OutOrStdout(), planOf(look, c, throttle))
+		err = writeJSON(s.cmd.OutOrStdout(), planview.JSON(look, c, throttle))
 	} else {
 		err = s.drawPlan(c)
 	}
@@ -185,22 +141,15 @@ func (s *session) sayStuck(list []balance.Stuck) {
 }
 
 func (s *session) drawPlan(c *moves.Change) error {
-	var lines [][]string
-	for _, m := range c.Moves {
-		lines = append(lines, []string{named(m.Topic, m.Partition), ids(m.From), ids(m.To), s.bytes(m.Bytes)})
-	}
-	for _, d := range c.Dirs {
-		lines = append(lines,
-			[]string{named(d.Topic, d.Partition), inDir(d.Broker, d.Dir), inDir(d.Broker, d.To), s.bytes(d.Bytes)})
-	}
+	headings, lines := planview.Moves(c, ids, inDir, s.bytes)
 	out := s.cmd.OutOrStdout()
-	if err := s.someOf([]string{"PARTITION", "FROM", "TO", "TO COPY"}, lines); err != nil || !terminal(out) {
+	if err := s.someOf(headings, lines); err != nil || !terminal(out) {
 		return err
 	}
 	if len(lines) > 0 {
 		fmt.Fprintln(out)
 	}
-	headings := []string{"BROKER", "SIZE", "REPLICAS", "LEADERS"}
+	headings = []string{"BROKER", "SIZE", "REPLICAS", "LEADERS"}
 	busy := slices.ContainsFunc(c.Before, func(l balance.Load) bool { return l.Rate > 0 })
 	if lines = nil; busy {
 		headings = append(headings, "BYTES IN")

@@ -1,0 +1,101 @@
+package tiercmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"odradek/clientlib"
+	"odradek/node/runtime/trouble"
+)
+
+type statusJSON struct {
+	Topic         string `json:"topic"`
+	Partition     int32  `json:"partition"`
+	LogStart      int64  `json:"logStart"`
+	LocalStart    int64  `json:"localStart"`
+	TierEnd       int64  `json:"tierEnd"`
+	LogEnd        int64  `json:"logEnd"`
+	StoredBytes   int64  `json:"storedBytes"`
+	PendingBytes  int64  `json:"pendingBytes"`
+	BorrowedBytes int64  `json:"borrowedBytes"`
+	LocalBytes    int64  `json:"localBytes"`
+	Tiered        bool   `json:"tiered"`
+	Error         string `json:"error,omitempty"`
+}
+
+// Status returns odradek tier status.
+func Status() Command {
+	cmd := &cobra.Command{
+		Use: "status [TOPIC...]", Short: "List the offsets and bytes of each partition in the object store",
+		Long: "List each partition that is tiered, backed up or being restored. The object store has the offsets " +
+			"from LOG-START up to TIER-END, and the leader's disk has those from LOCAL-START up to LOG-END.\n\n" +
+			"PENDING is the size of the closed segments that are not uploaded yet. BORROWED is the size of the " +
+			"objects that are still in the source of a restore.",
+		Example: "  odradek tier status\n  odradek tier status orders -o json", Args: cobra.ArbitraryArgs,
+	}
+	return Command{Command: cmd, Action: func(ctx context.Context, s *Session, names []string) error {
+		topics, err := s.Client.Admin().Topics(ctx, names...)
+		if err != nil {
+			return err
+		}
+		brokers, err := s.Client.Admin().TierStatus(ctx, names...)
+		if len(brokers) == 0 {
+			return err
+		}
+		partitions := clientlib.TierPartitions(brokers)
+		list, lines := []statusJSON{}, [][]string{}
+		for _, p := range partitions {
+			list = append(list, statusJSON{p.Topic, p.Partition, p.LogStart, p.LocalStart, p.TierEnd, p.LogEnd,
+				p.StoredBytes, p.PendingBytes, p.BorrowedBytes, p.LocalBytes, p.Tiered, p.Error})
+			lines = append(lines, []string{p.Topic, fmt.Sprint(p.Partition), fmt.Sprint(p.LogStart),
+				fmt.Sprint(p.LocalStart), fmt.Sprint(p.TierEnd), fmt.Sprint(p.LogEnd), s.Bytes(p.StoredBytes),
+				s.Bytes(p.PendingBytes), s.Bytes(p.BorrowedBytes)})
+		}
+		s.warnOfBrokers(brokers)
+		if n := offline(topics); n > 0 {
+			s.Log("odradek: the list omits %s without a leader", trouble.Plural(n, "partition"))
+		} else if err == nil {
+			s.explainAbsent(names, partitions)
+		}
+		return s.Show(list, []string{"TOPIC", "PARTITION", "LOG-START", "LOCAL-START", "TIER-END", "LOG-END", "STORED",
+			"PENDING", "BORROWED"}, lines, err)
+	}}
+}
+
+func (s *Session) warnOfBrokers(brokers []clientlib.TierStatus) {
+	for _, b := range brokers {
+		if b.Conflict {
+			s.Log("odradek: broker %d has stopped uploading, because another cluster uses the same store ID: stop "+
+				"that cluster, then run odradek tier claim", b.Broker)
+		} else if b.StoreError != "" {
+			s.Log("odradek: broker %d cannot use the object store: %s", b.Broker, b.StoreError)
+		}
+	}
+}
+
+// explainAbsent says why a list is empty, or lacks a topic that was named.
+func (s *Session) explainAbsent(names []string, partitions []clientlib.TierPartition) {
+	const enable = "set remote.storage.enable=true on the topic, or backup.enable=true on the brokers"
+	if len(names)+len(partitions) == 0 {
+		s.Log("no topic uses the object store: " + enable)
+	}
+	for _, name := range names {
+		if !slices.ContainsFunc(partitions, func(p clientlib.TierPartition) bool { return p.Topic == name }) {
+			s.Log("topic %s does not use the object store: "+enable, name)
+		}
+	}
+}
+
+func offline(topics []clientlib.Topic) (n int) {
+	for i := range topics {
+		for j := range topics[i].Partitions {
+			if topics[i].Partitions[j].Leader < 0 {
+				n++
+			}
+		}
+	}
+	return n
+}

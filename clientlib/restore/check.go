@@ -1,0 +1,183 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"odradek/clientlib"
+	"odradek/clientlib/proto"
+	"odradek/core/config"
+	"odradek/core/errcode"
+	"odradek/core/image"
+	"odradek/core/tier/tiermsg"
+	"odradek/disk/object"
+	"odradek/disk/object/points"
+)
+
+// workers is how many requests to the store or the cluster a restore has in flight.
+const workers = 8
+
+// checkBucket makes sure that the brokers can read the source, which they do through their own tier.url.
+func (r *run) checkBucket(brokers []clientlib.TierStatus) error {
+	if len(brokers) == 0 {
+		return errors.New("the cluster has no active broker")
+	}
+	for _, b := range brokers {
+		own, err := config.ParseTierURL(b.URL)
+		if err != nil {
+			return fmt.Errorf("this release cannot read the tier.url of broker %d: %w", b.Broker, err)
+		}
+		if !own.SameBucket(&r.backup.url) {
+			return errorOf(ErrOptions, "--from must be in the bucket of the cluster's tier.url, but broker %d uses "+
+				"%s: copy the backup into that bucket, or change tier.url", b.Broker, b.URL)
+		}
+	}
+	return nil
+}
+
+// verify checks that the point has all objects that the brokers will read.
+func (r *run) verify(ctx context.Context, point *points.Point) error {
+	streams := r.plan.Streams()
+	if r.Progress != nil {
+		r.Progress(fmt.Sprintf("verifying the objects of %d partitions", len(streams)))
+	}
+	parts := slices.Collect(slices.Chunk(streams, len(streams)/workers+1))
+	err := inParallel(len(parts), func(i int) error { return point.Verify(ctx, parts[i]) })
+	if !object.IsMissing(err) {
+		return err
+	}
+	var names []string // the point's errors have topic IDs
+	for _, t := range r.plan.Topics {
+		names = append(names, "the topic with ID "+t.Restore.Source.Topic.String(), "topic "+t.From)
+	}
+	return kindError{fmt.Errorf("restore point %d is damaged, so nothing was restored; select another point with "+
+		"--point, or other topics with --topic:\n%s", point.Number, strings.NewReplacer(names...).Replace(err.Error())), err}
+}
+
+func inParallel(n int, do func(i int) error) error {
+	errs := make([]error, n)
+	var running sync.WaitGroup
+	for first := range min(n, workers) {
+		running.Go(func() {
+			for i := first; i < n; i += workers {
+				if errs[i] = do(i); errs[i] != nil {
+					return
+				}
+			}
+		})
+	}
+	running.Wait()
+	return errors.Join(errs...)
+}
+
+// check has the controller validate every request, and looks for groups with members.
+func (r *run) check(ctx context.Context) error {
+	var rejected []error
+	for _, req := range r.plan.Requests() {
+		req.ValidateOnly = true
+		resp, err := r.send(ctx, req)
+		if resp == nil {
+			return err
+		}
+		r.noteSettings(req.Settings, resp.Settings)
+		before := len(rejected)
+		for i := range resp.Topics {
+			if t := &resp.Topics[i]; t.ErrorCode != errcode.None {
+				rejected = append(rejected, &proto.Error{Op: "cannot restore topic", Topic: t.Name, Partition: -1,
+					Code: t.ErrorCode, Message: t.Message, Hint: r.fixFor(t)})
+			}
+		}
+		if err != nil && len(rejected) == before {
+			return err
+		}
+	}
+	if len(rejected) > 0 {
+		return errors.Join(rejected...)
+	}
+	return r.checkGroups(ctx)
+}
+
+func (r *run) fixFor(t *tiermsg.RestoreResult) string {
+	if t.ErrorCode == errcode.InvalidConfig && strings.HasPrefix(t.Message, "Tiered Storage functionality") {
+		return "to restore it to local disks instead, use -c remote.storage.enable=false"
+	}
+	if t.ErrorCode != errcode.TopicAlreadyExists {
+		return ""
+	}
+	for _, other := range r.running {
+		if other.Name == t.Name {
+			return fmt.Sprintf("it is being restored from point %d of store %s: repeat that restore, or delete the "+
+				"topic", other.Source.Point, other.Source.Store)
+		}
+	}
+	return "a restore never overwrites: delete the topic, or choose another name with --topic NAME=NEW"
+}
+
+// noteSettings reports the settings that will not have the source's value.
+func (r *run) noteSettings(settings []image.Record, results []tiermsg.SettingResult) {
+	for i := range min(len(settings), len(results)) {
+		switch results[i].Outcome {
+		case tiermsg.SettingDifferent:
+			r.note("%s already exists with another value, and keeps that value", nameOf(settings[i]))
+		case tiermsg.SettingInvalid:
+			r.note("%s cannot be restored: %s", nameOf(settings[i]), results[i].Message)
+		}
+	}
+}
+
+func nameOf(setting image.Record) string {
+	switch s := setting.(type) {
+	case *image.UserScramCredentialRecord:
+		return "the password of user " + s.Name
+	case *image.AccessControlEntryRecord:
+		return fmt.Sprintf("an ACL of %s on %s", s.Principal, s.ResourceName)
+	case *image.ClientQuotaRecord:
+		text := "the quota " + s.Key + " of"
+		for _, e := range s.Entity {
+			if e.Name == nil {
+				text += " the default " + e.Type
+			} else {
+				text += " " + e.Type + " " + *e.Name
+			}
+		}
+		return text
+	case *image.ConfigRecord:
+		if s.ResourceType == image.ResourceGroup {
+			return fmt.Sprintf("the property %s of group %s", s.Name, s.ResourceName)
+		}
+		return "the cluster default " + s.Name
+	}
+	return setting.Type().String()
+}
+
+// checkGroups rejects groups with members, whose offsets only the members can commit.
+func (r *run) checkGroups(ctx context.Context) error {
+	if len(r.plan.Groups) == 0 {
+		return nil
+	}
+	listed, err := r.client.Admin().Groups(ctx)
+	if err != nil {
+		return err
+	}
+	wanted := map[string]bool{}
+	for _, g := range r.plan.Groups {
+		wanted[g.ID] = true
+	}
+	var problems []error
+	for _, g := range listed {
+		switch {
+		case !wanted[g.ID]:
+		case g.Type == clientlib.ShareGroupType:
+			problems = append(problems, fmt.Errorf("cannot restore the offsets of group %s, because a share group "+
+				"has that ID: delete the share group", g.ID))
+		case g.State != "Empty" && g.State != "Dead":
+			problems = append(problems, fmt.Errorf("cannot restore the offsets of group %s, because it has active "+
+				"members: stop them, and run the command again", g.ID))
+		}
+	}
+	return errors.Join(problems...)
+}

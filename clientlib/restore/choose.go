@@ -1,0 +1,113 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"odradek/clientlib/restore/plan"
+	"odradek/core/record"
+	"odradek/core/tier"
+	"odradek/core/tier/tiermsg"
+	"odradek/disk/object/points"
+)
+
+// choosePoint returns the point of an interrupted restore that the options describe, or else the one that they select.
+func (r *run) choosePoint(ctx context.Context, ownStore string) (*points.Point, error) {
+	point, err := r.interrupted(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if point != nil {
+		r.note("continuing the interrupted restore of point %d", point.Number)
+		return point, nil
+	}
+	list, err := r.backup.points(ctx, ownStore)
+	if err != nil {
+		return nil, err
+	}
+	chosen, err := pick(list, &r.Options)
+	if err != nil {
+		return nil, err
+	}
+	return r.backup.reader.Open(ctx, r.backup.store, chosen.Number)
+}
+
+func (o *Options) allows(point tier.Stored) bool {
+	return (o.Point == 0 || point.Number == o.Point) && (o.At.IsZero() || int64(point.Time) <= o.At.UnixMilli())
+}
+
+// pick returns the newest point that the options allow.
+func pick(list []tier.Stored, o *Options) (tier.Stored, error) {
+	if len(list) == 0 {
+		return tier.Stored{}, errorOf(ErrNotFound, "there is no restore point at --from: the source cluster needs "+
+			"backup.enable=true")
+	}
+	allowed := slices.DeleteFunc(slices.Clone(list), func(p tier.Stored) bool { return !o.allows(p) })
+	if len(allowed) == 0 {
+		first, last := list[0], list[len(list)-1]
+		return tier.Stored{}, errorOf(ErrNotFound, "no restore point matches: the backup has points %d (%s) to %d "+
+			"(%s); see odradek backup list", first.Number, timeOf(first), last.Number, timeOf(last))
+	}
+	chosen := allowed[len(allowed)-1]
+	if !chosen.Partial || o.AllowPartial {
+		return chosen, nil
+	}
+	problem, fix := "is partial, because a partition was offline", "use --allow-partial to restore it anyway"
+	if chosen.Time == record.NoTimestamp {
+		problem, fix = "is corrupt", "select another point with --point"
+	}
+	for _, p := range slices.Backward(list) {
+		if p.Number < chosen.Number && !p.Partial {
+			fix += fmt.Sprintf("; the newest complete point before it is --point %d (%s)", p.Number, timeOf(p))
+			break
+		}
+	}
+	return tier.Stored{}, fmt.Errorf("restore point %d %s: %s", chosen.Number, problem, fix)
+}
+
+// interrupted returns the point from which one of the wanted topics is already being restored, or nil. Newer points
+// may have appeared since, and so may the target's own store.
+func (r *run) interrupted(ctx context.Context) (*points.Point, error) {
+	rejected := map[tier.Source]bool{} // without the topic
+	for _, t := range r.running {
+		s := tier.Source{Store: t.Source.Store, Point: t.Source.Point}
+		if t.Source.Prefix != r.backup.url.Prefix || cmp.Or(r.backup.store, s.Store) != s.Store || rejected[s] ||
+			cmp.Or(r.Point, s.Point) != s.Point || len(r.Topics) > 0 && !r.selects(t.Name) {
+			continue
+		}
+		rejected[s] = true
+		point, err := r.backup.reader.Open(ctx, s.Store, s.Point)
+		if err != nil {
+			return nil, fmt.Errorf("cannot continue the restore of topic %s (delete the topic to start again): %w",
+				t.Name, err)
+		}
+		ours, err := r.continues(ctx, point)
+		if err != nil || ours {
+			return point, err
+		}
+	}
+	return nil, nil
+}
+
+func (r *run) selects(name string) bool {
+	return slices.ContainsFunc(r.Topics, func(s plan.Selection) bool { return cmp.Or(s.To, s.From) == name })
+}
+
+// continues reports whether the options would create a topic that is being restored from a point.
+func (r *run) continues(ctx context.Context, point *points.Point) (bool, error) {
+	catalog, err := point.Catalog(ctx)
+	if err != nil || !r.allows(point.Stored) {
+		return false, err
+	}
+	return slices.ContainsFunc(r.running, func(t tiermsg.RestoreResult) bool {
+		source, ok := catalog.TopicByID(t.Source.Topic)
+		if !ok || t.Source.Store != point.Root.Store || t.Source.Point != point.Number {
+			return false
+		}
+		return len(r.Topics) == 0 && source.Name == t.Name || slices.ContainsFunc(r.Topics, func(s plan.Selection) bool {
+			return s.From == source.Name && cmp.Or(s.To, s.From) == t.Name
+		})
+	}), nil
+}

@@ -1,0 +1,48 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"odradek/disk/object"
+)
+
+// retrying repeats failed reads. A restore makes thousands of requests, and stores reject a few in normal operation.
+type retrying struct{ object.Store }
+
+const (
+	attempts     = 4
+	firstBackoff = 100 * time.Millisecond
+)
+
+func retry(ctx context.Context, request func() error) error {
+	for attempt, pause := 1, firstBackoff; ; attempt, pause = attempt+1, 3*pause {
+		err := request()
+		if err == nil || errors.Is(err, object.ErrNotFound) || attempt == attempts {
+			return err
+		}
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return err
+		}
+	}
+}
+
+func (r retrying) Get(ctx context.Context, key string, offset, length int64, dst []byte) (data []byte, err error) {
+	err = retry(ctx, func() (err error) {
+		data, err = r.Store.Get(ctx, key, offset, length, dst)
+		return err
+	})
+	return data, err
+}
+
+func (r retrying) List(ctx context.Context, prefix, after string,
+	folders bool) (page []object.Info, more bool, err error) {
+	err = retry(ctx, func() (err error) {
+		page, more, err = r.Store.List(ctx, prefix, after, folders)
+		return err
+	})
+	return page, more, err
+}

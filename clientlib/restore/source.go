@@ -1,0 +1,140 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"odradek/clientlib"
+	"odradek/core/config"
+	"odradek/core/record"
+	"odradek/core/tier"
+	"odradek/disk/object/connect"
+	"odradek/disk/object/points"
+	"odradek/net/codec"
+)
+
+// Kinds of errors, for errors.Is.
+var (
+	ErrNotFound = errors.New("the backup, restore point or topic does not exist")
+	ErrOptions  = errors.New("the options are invalid or ambiguous")
+)
+
+// kindError has a kind without repeating it in its text.
+type kindError struct {
+	error
+	kind error
+}
+
+func (e kindError) Unwrap() []error { return []error{e.error, e.kind} }
+
+func errorOf(kind error, format string, args ...any) error {
+	return kindError{fmt.Errorf(format, args...), kind}
+}
+
+// Source is where a backup is.
+type Source struct {
+	URL     string // in the form of tier.url
+	KeyFile string // in the format of tier.encryption.key.file; empty if the backup is not encrypted
+	StoreID string // empty if only one cluster has restore points at the URL
+}
+
+// backup is an opened Source.
+type backup struct {
+	url    config.TierURL
+	reader *points.Reader
+	store  record.UUID // zero until it is chosen
+}
+
+func (s *Source) open() (b *backup, err error) {
+	b = &backup{}
+	if b.url, err = config.ParseTierURL(s.URL); err != nil {
+		return nil, errorOf(ErrOptions, "invalid --from: %w", err)
+	}
+	if s.StoreID != "" {
+		if b.store, err = record.ParseUUID(s.StoreID); err != nil || b.store == (record.UUID{}) {
+			return nil, errorOf(ErrOptions, "invalid --source %s: expected a store ID of 22 characters, which is "+
+				"the name of a directory below the URL", s.StoreID)
+		}
+	}
+	keys, err := connect.ReadKeys(s.KeyFile)
+	if err != nil {
+		return nil, errorOf(ErrOptions, "--key-file: %w", err)
+	}
+	store, prefix, err := connect.Open(s.URL, 0)
+	if err != nil {
+		return nil, err
+	}
+	b.reader = points.New(retrying{store}, prefix, keys)
+	b.reader.Decompress = new(codec.Codec).Decompress
+	return b, nil
+}
+
+// List returns the restore points of a backup, oldest first.
+func List(ctx context.Context, from Source) ([]clientlib.RestorePoint, error) {
+	b, err := from.open()
+	if err != nil {
+		return nil, err
+	}
+	stored, err := b.points(ctx, "")
+	list := make([]clientlib.RestorePoint, len(stored))
+	for i := range stored {
+		list[i] = pointOf(stored[i])
+	}
+	return list, err
+}
+
+func pointOf(s tier.Stored) clientlib.RestorePoint {
+	return clientlib.RestorePoint{Number: s.Number, Time: time.UnixMilli(max(int64(s.Time), 0)).UTC(),
+		Partial: s.Partial}
+}
+
+func timeOf(s tier.Stored) string { return pointOf(s).Time.Format(time.RFC3339Nano) }
+
+// points chooses the store, unless that has happened, and lists its points. own is the target cluster's store ID.
+func (b *backup) points(ctx context.Context, own string) (list []tier.Stored, err error) {
+	ids, err := b.reader.Stores(ctx)
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("cannot list the backups at --from: %w", err)
+	case len(ids) == 0:
+		return nil, errorOf(ErrNotFound, "there is no backup at --from: use the tier.url of the cluster that was "+
+			"backed up, without a store ID")
+	case b.store != record.UUID{} && !slices.Contains(ids, b.store):
+		return nil, errorOf(ErrNotFound, "there is no store %s at --from; the stores there are %v", b.store, ids)
+	case b.store != record.UUID{}:
+		ids = []record.UUID{b.store}
+	}
+	if len(ids) == 1 {
+		b.store = ids[0]
+		return b.reader.List(ctx, b.store)
+	}
+	var choices []string
+	for _, id := range ids {
+		has, unreadable := b.reader.List(ctx, id)
+		if unreadable == nil && len(has) == 0 {
+			continue
+		}
+		choices = append(choices, describeStore(id, own, has, unreadable))
+		b.store, list, err = id, has, unreadable
+	}
+	if len(choices) > 1 {
+		return nil, errorOf(ErrOptions, "several clusters have a backup at --from; select one with --source:\n%s",
+			strings.Join(choices, "\n"))
+	}
+	return list, err
+}
+
+func describeStore(id record.UUID, own string, has []tier.Stored, err error) string {
+	text := "  " + id.String()
+	if id.String() == own {
+		text += " (this cluster)"
+	}
+	if err != nil {
+		return fmt.Sprintf("%s: %v", text, err)
+	}
+	return fmt.Sprintf("%s: restore points from %s to %s", text, timeOf(has[0]), timeOf(has[len(has)-1]))
+}
