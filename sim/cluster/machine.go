@@ -24,7 +24,9 @@ func (m *machine) Released() bool { return m.today.Core == nil }
 // lookAtLog is Look, by the short way where the core has one.
 func (m *machine) lookAtLog(id stream.ID) (core.PartitionState, bool) {
 	if m.Released() {
-		return m.Look(id)
+		s, here := m.Look(id)
+		s.LocalStart = s.LogStart
+		return s, here
 	}
 	return m.LookAtLog(id)
 }

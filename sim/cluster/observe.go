@@ -22,9 +22,9 @@ type CoreView struct{ C *machine }
 
 func (v CoreView) Look(id stream.ID) (oracle.LogState, bool) {
 	s, here := v.C.lookAtLog(id)
-	return oracle.LogState{Topic: s.Topic, LogStart: max(s.LogStart, s.LocalStart), HighWatermark: s.HighWatermark,
+	return oracle.LogState{Topic: s.Topic, LogStart: s.LocalStart, HighWatermark: s.HighWatermark,
 		LogEnd: s.LogEnd, Written: s.Written, Durable: s.Durable, Bytes: s.Bytes, Leading: s.Leading, Failed: s.Failed,
-		Shortened: s.Shortened}, here
+		Shortened: s.Shortened, Remote: max(s.LocalStart-s.LogStart, 0)}, here
 }
 
 func (v CoreView) Quorum() oracle.QuorumState {

@@ -96,7 +96,7 @@ func (m *Moment) part(topic string, partition int32) partState {
 		return p
 	}
 	s, ok := m.look(topic, partition)
-	p.serves, p.start, p.epoch = ok && s.Leading && !s.Failed, s.LogStart, t.Partitions[partition].LeaderEpoch
+	p.serves, p.start, p.epoch = ok && s.Leading && !s.Failed, s.LogStart-s.Remote, t.Partitions[partition].LeaderEpoch
 	return p
 }
 

@@ -83,6 +83,7 @@ type Core interface {
 type LogState struct {
 	Topic                           string
 	LogStart, HighWatermark, LogEnd record.Offset
+	Remote                          record.Offset // so many offsets below LogStart are only in the object store
 	Written                         record.Offset // what is below it is in the file
 	Durable                         record.Offset // and below it survives a power loss
 	Bytes                           int64         // in its segments

@@ -8,6 +8,7 @@ import (
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/core/tier/tiermsg"
 	"odradek/sim/mark"
 	"odradek/sim/oracle/imagesum"
 )
@@ -25,6 +26,7 @@ type Quorum struct {
 	lostVotes  map[vote]record.NodeID // cast by a disk that was lost since; they still count for their candidate
 	images     map[record.Offset]imageSeen
 	controls   map[Batch]bool // batches that only say who leads, or where a snapshot begins
+	barriers   int            // AlterTier requests that ask for a commit without a change, and have not had one
 	latest     record.Offset  // in images
 	hasher     imagesum.Hasher
 	released   map[record.Epoch]bool           // in which a released main leads
@@ -112,6 +114,11 @@ func (q *Quorum) Recovered(id record.NodeID) {
 
 // Observe is shown each Step of a node that does not give up.
 func (q *Quorum) Observe(s *Step) {
+	if r := s.Event.Request; r != nil {
+		if alter, ok := r.Body.(*tiermsg.AlterTierRequest); ok && alter.Verify {
+			q.barriers++
+		}
+	}
 	n, now := q.node(s.Node), s.Core.Quorum()
 	for i := range s.Effects.Disk {
 		if op := &s.Effects.Disk[i]; op.Stream == stream.Metadata {
@@ -340,7 +347,9 @@ func (q *Quorum) checkChange(at record.Offset) {
 			changes++
 		}
 	}
-	if changes == 1 { // of two, the second may have taken back what the first did
+	if changes == 1 && q.barriers > 0 {
+		q.barriers--
+	} else if changes == 1 { // of two, the second may have taken back what the first did
 		q.broken("Q8", "the controller wrote a metadata batch that changed nothing: the cluster metadata at offset "+
 			"%d equals the metadata at offset %d", at,
 			before)

@@ -58,6 +58,7 @@ func drawTier(seed uint64, p Profile) Options {
 	c.Churn, c.Batches, c.Acks = 0, 2, -1
 	o.Topics, o.Clients = []TopicOptions{t}, []ClientOptions{c}
 	o.Safety = o.Settles + p.safety(&rng)
+	drawMachines(&o)
 	o.Tier = drawTierOptions(&rng, brokers)
 	o.drawTierSettings(&rng)
 	period := (o.Safety - o.Settles) * p.rare()

@@ -66,6 +66,7 @@ func (h *Hasher) Sum(img *image.Image) uint64 {
 		b.string(user.Name)
 		b.string(string(user.StoredKey))
 	}
+	b.tier(img)
 	h.text = b
 	return xxhash.Sum64(b)
 }
@@ -140,4 +141,31 @@ func (b *imageText) partition(p *image.Partition) {
 	b.number(int64(p.LeaderEpoch))
 	b.number(int64(p.PartitionEpoch))
 	b.number(int64(p.RecoveryState))
+}
+
+// tier adds the state of tiered storage and backup, if the cluster uses an object store.
+func (b *imageText) tier(img *image.Image) {
+	store, backup := img.TierStore(), img.Backup()
+	if store.ID.IsZero() {
+		return
+	}
+	b.ids(store.Tokens...)
+	b.bool(store.Claimed)
+	b.nodes(backup.Brokers, backup.Reported)
+	for _, n := range [...]int64{backup.Number, int64(backup.Phase), int64(backup.Time), backup.Oldest,
+		backup.Newest.Number, backup.Complete.Number} {
+		b.number(n)
+	}
+	for t := range img.Tombstones() {
+		b.ids(t.Topic)
+	}
+	for t := range img.Topics() {
+		b.bool(img.Restoring(t.ID) != nil)
+		for i := range t.Partitions {
+			p := img.TierPointer(t.ID, int32(i))
+			for _, n := range [...]int64{p.Sequence, int64(p.Manifest.Random), int64(p.LogStart), int64(p.End), p.Bytes} {
+				b.number(n)
+			}
+		}
+	}
 }

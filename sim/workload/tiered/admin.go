@@ -108,6 +108,11 @@ func (r *run) move(s *script, l *tiercheck.Log) {
 		j := s.rng.IntN(i + 1)
 		brokers[i], brokers[j] = brokers[j], brokers[i]
 	}
+	var target []record.NodeID
+	for _, id := range brokers[:r.opt.Replicas] {
+		target = append(target, record.NodeID(id))
+	}
+	r.w.Moves.Asked(l.ID, target)
 	req := kmsg.NewPtrAlterPartitionAssignmentsRequest()
 	req.TimeoutMillis, req.Topics = 1000, []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: l.Topic,
 		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{
