@@ -19,7 +19,7 @@ var pages = []string{
 	"get-started/migrate-schema-registry.md", "get-started/quick-start.md", "get-started/schema-registry.md",
 	"operations/schema-registry.md", "reference/schema-registry-api.md",
 	"operations/schema-validation.md", "develop/http-api.md",
-	"internals/architecture.md", "internals/cluster.md", "internals/fault-model.md",
+	"internals/architecture.md", "internals/cluster.md", "internals/fault-model.md", "internals/object-formats.md",
 	"operations/apply.md", "develop/share-groups.md", "develop/streams-groups.md",
 	"operations/client-telemetry.md", "operations/kerberos.md", "operations/log-levels.md",
 	"develop/schemas.md", "reference/schema-compatibility.md",

@@ -74,8 +74,11 @@ func (t *task) putIndex(index *object.Pack, pieces []*piece) error {
 	if err != nil {
 		return err
 	}
-	data := make([]byte, b.envelope.Header.Tail())
-	_, _ = b.ReadAt(data, 0) // close returns the error
+	data := append(make([]byte, 0, b.envelope.Header.Tail()), b.window...)
+	for b.err == nil && b.piece < len(pieces) {
+		b.err = b.advance()
+		data = append(data, b.window...)
+	}
 	if err := b.close(); err != nil {
 		return err
 	}

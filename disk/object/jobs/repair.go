@@ -38,6 +38,9 @@ func (a *auditor) fillGaps() error {
 	}
 	if a.orphans = slices.DeleteFunc(a.orphans, func(n object.Name) bool { return taken[n] }); a.rebuilt {
 		slices.SortStableFunc(epochs, func(x, y stream.EpochStart) int { return cmp.Compare(x.Start, y.Start) })
+		if local := a.job.Epochs; len(local) > 0 {
+			epochs = slices.DeleteFunc(epochs, func(x stream.EpochStart) bool { return x.Start >= local[0].Start })
+		}
 		a.epochs = stream.NewEpochs(append(epochs, a.job.Epochs...))
 	}
 	return nil
