@@ -170,7 +170,7 @@ func (h *Host) endPartitionJob(r *running, done *contract.TierDone) {
 	h.queue(p)
 	switch {
 	case r.kind == contract.TierLoadState && !r.all:
-		h.onRestartLoaded(p, done)
+		h.onRestartLoaded(p, r, done)
 	case r.epoch != p.epoch || !p.rep.Leading():
 	case done.Failure != contract.TierOK:
 		h.fail(&p.retry)

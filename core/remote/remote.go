@@ -87,6 +87,8 @@ type leadership struct {
 	audit   bool  // wanted now
 	suspect record.Offset
 	missing []contract.OffsetRange
+	moved   int       // responses with OFFSET_MOVED_TO_TIERED_STORAGE
+	movedIn tier.Name // since the partition got this manifest
 
 	activeBase  record.Offset // of the active segment
 	activeSince int64         // when it was first seen with records; 0: not yet

@@ -21,8 +21,9 @@ type restarting struct {
 	wanted bool
 	// moved is the leader's first local offset, after it has responded with OFFSET_MOVED_TO_TIERED_STORAGE.
 	moved record.Offset
-	// copies is set while an empty replica copies the leader's whole log, because the store is down and the partition
-	// has too few in-sync replicas.
+	leads bool // the replica is the elected leader
+	// copies is set while a follower tries the leader instead of the store: objects are missing, or the store is down
+	// and the partition has too few in-sync replicas.
 	copies bool
 }
 
@@ -40,10 +41,10 @@ func (h *Host) MustRestart(rep *replica.Replica, leader record.NodeID) bool {
 	if !behind {
 		*r = restarting{}
 	}
-	switch {
+	switch r.leads = leader == h.Self; {
 	case !pointer.Tiered || leader == record.NoNode || rep.Failed() != errcode.None:
 		r.wanted = false
-	case leader == h.Self:
+	case r.leads:
 		r.wanted, r.moved = !rep.HasTierEnd(), 0
 	case !behind || pointer.Empty():
 		r.wanted = false
@@ -81,25 +82,57 @@ func (h *Host) loadRestart(p *part) {
 	h.startFor(p, &contract.TierJob{Kind: contract.TierLoadState, Pointer: pointer, Offset: end - 1})
 }
 
-func (h *Host) onRestartLoaded(p *part, done *contract.TierDone) {
+func (h *Host) onRestartLoaded(p *part, r *running, done *contract.TierDone) {
 	rep := p.rep
 	switch {
 	case !p.restart.wanted || rep.Cutting() || rep.Failed() != errcode.None:
 	case done.Failure == contract.TierOK:
 		p.retry, p.problem = backoff{}, ""
 		h.restartAt(p, done.Offset, done.State)
-	case done.Failure == contract.TierMissing && rep.Pointer.Damaged > 0 && len(done.Lost) > 0 &&
-		done.Lost[0].To >= rep.Pointer.End:
-		// The last object is lost for good. The replica starts without producers, as after DeleteRecords.
+	case done.Failure == contract.TierMissing && h.lostForGood(p, r, done):
+		// The replica starts without producers, as after DeleteRecords.
 		h.restartAt(p, rep.Pointer.End, &contract.LogState{
 			Epochs: []stream.EpochStart{{Epoch: max(rep.Pointer.LastEpoch, 0), Start: rep.Pointer.End - 1}}})
 	default:
 		h.fail(&p.retry)
 		p.problem = "the replica waits for the object store: " + done.Reason
-		if a := rep.Assigned(); len(a.ISR) < rep.MinISR() && !p.restart.copies {
-			p.restart.copies = true
+		if done.Failure == contract.TierMissing || len(rep.Assigned().ISR) < rep.MinISR() {
+			p.restart.copies, p.restart.moved = true, 0
 			h.replica.QueueChanges(rep.ID)
 		}
+	}
+}
+
+// lostForGood reports whether nobody will repair an object that a restarting replica has missed. Only a leader can:
+// a follower waits until the leader's audit has confirmed the loss.
+func (h *Host) lostForGood(p *part, r *running, done *contract.TierDone) bool {
+	pointer := &p.rep.Pointer
+	if r.manifest != pointer.Manifest {
+		return false
+	}
+	if p.restart.leads {
+		return p.retry.failures >= missesBeforeAudit
+	}
+	return pointer.Damaged > 0 && len(done.Lost) > 0 && done.Lost[0].To >= pointer.End
+}
+
+// missesBeforeAudit is how often a replica fails to restart from one manifest before that counts as a lost object.
+const missesBeforeAudit = 3
+
+// SentMoved is called when a leader responds with OFFSET_MOVED_TO_TIERED_STORAGE. A follower that keeps coming back
+// has missed an object, which an audit can repair.
+func (h *Host) SentMoved(rep *replica.Replica) {
+	p := h.parts[rep.ID]
+	if p == nil {
+		return
+	}
+	lead := &p.lead
+	if lead.movedIn != rep.Pointer.Manifest {
+		lead.movedIn, lead.moved = rep.Pointer.Manifest, 0
+	}
+	// An audit lists the whole partition, so repeated ones become rarer.
+	if lead.moved++; lead.moved > missesBeforeAudit && lead.moved&(lead.moved-1) == 0 {
+		h.suspect(p, []contract.OffsetRange{{From: rep.Pointer.End - 1}})
 	}
 }
 
