@@ -75,6 +75,10 @@ func (s *Store) read() {
 			s.complete(s.upkeep.Do(&job))
 			continue
 		}
+		if job.ReadsCache() {
+			s.complete([]contract.Event{s.readCache(&job)})
+			continue
+		}
 		if job.Slot.Name != "" {
 			s.complete([]contract.Event{s.laneOfSlot(&job.Slot).dir.LoadSlot(&job)})
 			continue
@@ -82,6 +86,9 @@ func (s *Store) read() {
 		s.complete([]contract.Event{sharejobs.Answer(&job, s.viewed, s.codec)})
 	}
 }
+
+// View implements segment.Views. Holding a view delays no writer, only the closing of deleted segments.
+func (s *Store) View(id stream.ID) (v segment.View, done func(), ok bool) { return s.viewed(id) }
 
 // viewed gives a stream's view and holds its files until it is done with.
 func (s *Store) viewed(id stream.ID) (segment.View, func(), bool) {

@@ -44,6 +44,9 @@ type Options struct {
 	Complete func([]contract.Event)
 	Codec    record.Codec         // opens compressed batches for lookups by time, and compacts them
 	Release  func(record.FrameID) // takes back the frame of a batch that is written, or never will be; nil: batches have none
+
+	// ReadCache executes the jobs that need a file of the tiered storage read cache. It makes no network request.
+	ReadCache func(*contract.Job) contract.Event
 }
 
 // Recovered is a stream that was found on disk.
@@ -57,6 +60,8 @@ type Store struct {
 	complete func([]contract.Event)
 	codec    record.Codec
 	release  func(record.FrameID)
+
+	readCache func(*contract.Job) contract.Event
 
 	mu      sync.Mutex
 	streams map[stream.ID]*held
@@ -97,6 +102,7 @@ func (s *Store) Stats() Stats {
 // Complete is called by several goroutines, by Do's caller too; the slice is its only until it returns. After an error nothing runs.
 func Open(o Options) (*Store, []Recovered, error) {
 	s := &Store{complete: o.Complete, codec: o.Codec, release: o.Release, streams: map[stream.ID]*held{}, handles: map[vfs.File]*handle{}}
+	s.readCache = o.ReadCache
 	s.jobs.init()
 	for _, d := range o.Dirs {
 		d.FS().SyncsAll() // before the first write, so that SyncAll hears of every later write-back error

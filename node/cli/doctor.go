@@ -47,6 +47,9 @@ nothing and connects only to this node's own addresses. For each failed check, i
 or a setting. It also runs the startup validation of "odradek serve", so pass the same flags and
 environment variables, and run it as the user who runs the node.
 
+If tier.url is set, the command also connects to the object store, where it writes, reads and
+deletes a test object.
+
 With --join, the command checks whether this node can join a running Kafka or Odradek cluster. It
 compares feature versions, group types, quorum voters, internal topics, properties and log
 directories, looks for replicas that are out of sync, and runs the startup validation. It connects
@@ -125,6 +128,7 @@ func (f *doctorFlags) look(cmd *cobra.Command) ([]doctor.Finding, error) {
 			return nil, UsageError{err}
 		}
 		list := doctor.Look(&doctor.Patient{Config: cfg, Entries: given.Entries()})
+		list = append(list, doctor.ObjectStore(cmd.Context(), cfg)...)
 		return withRejections(list, f.dryRun(given, cfg)), nil
 	}
 	if _, _, err := net.SplitHostPort(f.join); err != nil {

@@ -1,4 +1,5 @@
 // Package doctor looks at the machine and the configuration of a node for what makes trouble later. It changes nothing, and connects to nothing but the node's own addresses.
+// The exception is ObjectStore, which writes and deletes a test object.
 package doctor
 
 import (

@@ -8,6 +8,7 @@ import (
 
 	"odradek/core/logdir"
 	"odradek/core/stream"
+	"odradek/disk/object/jobs"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/osfs"
 )
@@ -16,6 +17,9 @@ import (
 
 // isMetadata reports whether a path belongs to the metadata log, which includes the quorum state.
 func isMetadata(path string) bool { return strings.HasPrefix(path, stream.MetadataName+"-0") }
+
+// isCache reports whether a path belongs to the read cache of tiered storage.
+func isCache(path string) bool { return strings.HasPrefix(path+"/", jobs.CacheDir+"/") }
 
 // isTemporaryName reports whether path is the output of a compaction, a repair or a move between
 // directories. These get nothing of the reserve: they fail, and their files are deleted.

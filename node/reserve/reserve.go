@@ -180,6 +180,9 @@ func outOfSpace(err error) bool {
 
 // retry repeats an operation on path that has failed with err, while the cause is a lack of space.
 func (f *FS) retry(path string, err error, again func() error) error {
+	if isCache(path) {
+		return err // the reserve is for the logs, and the broker can download the data again
+	}
 	keep := int64(metadataShare)
 	if isMetadata(path) || !f.mayWait.Load() {
 		keep = 0

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"odradek/core/logdir"
+	"odradek/disk/object/jobs"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/osfs"
 )
@@ -72,7 +73,7 @@ func TestOnlyLogsUseTheReserve(t *testing.T) {
 		t.Errorf("%d bytes count as free", free)
 	}
 	future := create(t, f, "a-0.1-future", "0.log")
-	for _, file := range []vfs.File{create(t, f, "b-0", "0.log.cleaned"), future} {
+	for _, file := range []vfs.File{create(t, f, "b-0", "0.log.cleaned"), future, create(t, f, jobs.CacheDir, "1")} {
 		if err := <-writeAsync(file, 100); !errors.Is(err, vfs.ErrNoSpace) {
 			t.Errorf("a write to a temporary file: %v", err)
 		}

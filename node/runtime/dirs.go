@@ -265,7 +265,8 @@ func (n *Node) recover(boot *contract.Boot) ([]store.Recovered, error) {
 		if boot.Snapshots, boot.Bootstrap, err = dirs[0].Snapshots(); err != nil {
 			return nil, err
 		}
-		s, found, err := store.Open(store.Options{Dirs: dirs, Complete: n.complete, Codec: &n.codec, Release: n.frames.Release})
+		s, found, err := store.Open(store.Options{Dirs: dirs, Complete: n.complete, Codec: &n.codec,
+			Release: n.frames.Release, ReadCache: n.readCache})
 		var failed *store.DirError
 		switch {
 		case err == nil:

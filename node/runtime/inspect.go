@@ -44,6 +44,8 @@ type Look struct {
 	ShareStats        core.ShareStats
 	ShareCoordinators core.ShareCoordinatorState
 	SharePartitions   []core.SharePartitionState
+
+	Objects *ObjectTraffic // nil without tier.url
 }
 
 // Inspect looks at each replica, in slices of turns.
@@ -98,6 +100,7 @@ func (n *Node) inspect() {
 	if !more {
 		i.out.Quorum, i.out.ISR, i.out.Upkeep = n.core.Quorum(), n.core.ISRChanges(), n.core.Upkeep()
 		i.out.ShareCoordinators = n.core.InspectShareCoordinators()
+		i.out.Objects = n.objectTraffic()
 		i.done <- i.out
 		n.inspecting = nil
 	}

@@ -41,7 +41,8 @@ func (n *Node) validate(o Options) (*contract.Boot, []error) {
 	var errHosts error
 	n.perIP, errHosts = resolve(n.cfg.PerIP)
 	boot, errDirs := n.identifyDirs(o, config.Hide(given))
-	return boot, slices.DeleteFunc([]error{errSecurity, errHosts, errDirs}, func(err error) bool { return err == nil })
+	errs := []error{errSecurity, errHosts, n.configureTier(), errDirs}
+	return boot, slices.DeleteFunc(errs, func(err error) bool { return err == nil })
 }
 
 // checkDirSet rejects directories that are valid one by one, but not together.

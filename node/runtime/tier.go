@@ -1,0 +1,137 @@
+package runtime
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"odradek/core/contract"
+	"odradek/core/stream"
+	"odradek/disk/object/connect"
+	"odradek/disk/object/jobs"
+	"odradek/disk/vfs"
+	"odradek/net/tcp"
+)
+
+// tierHost runs the jobs of tiered storage and backup. A node without tier.url has none.
+//
+// Each JobTier has its own goroutine, and the core bounds their number. A job that waits for the object store
+// therefore delays nothing else. Reads of the cache make no request, so the store's readers run them.
+type tierHost struct {
+	config  jobs.Config
+	traffic objectCounters
+	runner  *jobs.Runner // nil until the log directories are open
+
+	ctx     context.Context
+	cancel  context.CancelFunc
+	running sync.WaitGroup
+}
+
+// configureTier checks tier.url and reads the encryption keys. It does not contact the object store.
+func (n *Node) configureTier() error {
+	c := &n.cfg.Tier
+	if !n.cfg.Broker || c.URL == "" {
+		return nil
+	}
+	objects, prefix, err := connect.Open(c.URL, time.Duration(c.TimeoutMs)*time.Millisecond)
+	if err != nil {
+		return fmt.Errorf("tier.url: %w", err)
+	}
+	keys, err := connect.ReadKeys(c.KeyFile)
+	if err != nil {
+		return fmt.Errorf("tier.encryption.key.file: %w", err)
+	}
+	t := new(tierHost)
+	t.config = jobs.Config{Store: countedStore{objects, &t.traffic}, Prefix: prefix, Keys: keys, Random: rand.Reader,
+		Codec: &n.codec}
+	n.tier = t
+	return nil
+}
+
+// startTier creates the read cache in the first directory that holds partitions.
+func (n *Node) startTier() {
+	t := n.tier
+	if t == nil {
+		return
+	}
+	first := slices.IndexFunc(n.dirs, func(d *logDir) bool { return !n.cfg.MetadataOnly(d.path) })
+	t.config.Logs, t.config.Cache = n.store.View, n.dirs[first].fs
+	t.runner = jobs.New(t.config)
+	t.ctx, t.cancel = context.WithCancel(context.Background())
+}
+
+// readCache executes a job for which ReadsCache is true.
+func (n *Node) readCache(job *contract.Job) contract.Event { return n.tier.runner.Answer(job) }
+
+// startTierJobs starts each JobTier, and returns the other jobs in the same array.
+func (n *Node) startTierJobs(all []contract.Job) []contract.Job {
+	others := all[:0]
+	for i := range all {
+		if all[i].Kind == contract.JobTier {
+			n.tier.start(all[i], n.complete)
+		} else {
+			others = append(others, all[i])
+		}
+	}
+	return others
+}
+
+func (t *tierHost) start(job contract.Job, complete func([]contract.Event)) {
+	t.running.Go(func() { complete([]contract.Event{t.runner.Do(t.ctx, &job)}) })
+}
+
+// interrupt makes all requests to the object store fail at once, including later ones.
+func (t *tierHost) interrupt() {
+	if t != nil && t.runner != nil {
+		t.cancel()
+	}
+}
+
+// closeStorage ends the tier jobs, which read the logs, then closes the logs, and then the read cache, which the
+// store's readers use. The mailbox must be closed.
+func (n *Node) closeStorage(ctx context.Context) error {
+	t := n.tier
+	if t == nil || t.runner == nil {
+		return n.store.Close(ctx)
+	}
+	t.interrupt()
+	idle := make(chan struct{})
+	go func() {
+		t.running.Wait()
+		close(idle)
+	}()
+	select {
+	case <-idle:
+	case <-ctx.Done(): // the store then closes no file either
+	}
+	err := n.store.Close(ctx)
+	if ctx.Err() == nil {
+		t.runner.Close()
+	}
+	return err
+}
+
+// pinExtent holds the segment or the cache file that an extent names.
+func (n *Node) pinExtent(x stream.Extent) (tcp.Pin, error) {
+	if x.Cached() {
+		file, release, err := n.tier.runner.Pin(x)
+		return &cachePin{file: file, off: int64(x.Pos), length: int64(x.Len), release: release}, err
+	}
+	pin, err := n.store.Pin(x)
+	return storePin{pin}, err
+}
+
+// cachePin is an extent of a file in the read cache.
+type cachePin struct {
+	file        vfs.File
+	off, length int64
+	release     func()
+}
+
+func (p *cachePin) File() vfs.File { return p.file }
+func (p *cachePin) Off() int64     { return p.off }
+func (p *cachePin) Len() int64     { return p.length }
+func (p *cachePin) Release()       { p.release() }
