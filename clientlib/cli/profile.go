@@ -54,7 +54,7 @@ func profileAdd() *cobra.Command {
 		Args: args(cobra.ExactArgs(1), "a profile name"),
 	}, func(s *session, args []string) error {
 		name := args[0]
-		if !profileName.MatchString(name) {
+		if !profileName().MatchString(name) {
 			return usagef("invalid profile name %q: use letters, digits, dots, underscores and hyphens", name)
 		}
 		if err := checkProfileRegistry(registry); err != nil {

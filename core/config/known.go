@@ -93,7 +93,7 @@ func typeBehind(name string) Type {
 
 // inertKeys is kafkaKeys as a table.
 var inertKeys = func() map[string]Key {
-	keys := map[string]Key{}
+	keys := make(map[string]Key, strings.Count(kafkaKeys, "\n"))
 	for line := range strings.Lines(kafkaKeys) {
 		fields := strings.Fields(line)
 		if len(fields) < 2 {

@@ -52,11 +52,11 @@ var specs = makeIndex(partitionSpecs, topicSpecs, configSpecs, groupSpecs, offse
 	clusterSpecs, securitySpecs, quorumSpecs, shareFetchSpecs, shareGroupSpecs, shareStateSpecs, telemetrySpecs,
 	streamsGroupSpecs, tierSpecs)
 
-func makeIndex(families ...[]*Spec) (index []*Spec) {
-	for _, s := range slices.Concat(families...) {
-		for int(s.Key) >= len(index) {
-			index = append(index, nil)
-		}
+func makeIndex(families ...[]*Spec) []*Spec {
+	all := slices.Concat(families...)
+	last := slices.MaxFunc(all, func(a, b *Spec) int { return int(a.Key) - int(b.Key) })
+	index := make([]*Spec, int(last.Key)+1)
+	for _, s := range all {
 		if index[s.Key] != nil {
 			panic("invariant: two Specs describe " + s.Key.String())
 		}

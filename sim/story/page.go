@@ -6,6 +6,7 @@ import (
 	"html/template"
 	"io"
 	"slices"
+	"sync"
 	"time"
 
 	"odradek/core/record"
@@ -14,7 +15,9 @@ import (
 //go:embed page.html
 var pageText string
 
-var pageTemplate = template.Must(template.New("page").Funcs(template.FuncMap{"clock": Clock}).Parse(pageText))
+var pageTemplate = sync.OnceValue(func() *template.Template {
+	return template.Must(template.New("page").Funcs(template.FuncMap{"clock": Clock}).Parse(pageText))
+})
 
 // Limits of a page.
 const (
@@ -111,5 +114,5 @@ func (s *Story) Page(w io.Writer, f Filter, q Question) error {
 			r.Causes = s.Why(r.H)[1:]
 		}
 	}
-	return pageTemplate.Execute(w, p)
+	return pageTemplate().Execute(w, p)
 }

@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/yuin/goldmark"
 	"github.com/yuin/goldmark/ast"
@@ -55,14 +56,16 @@ func Render(files fs.FS, name string) (*Page, error) {
 	return page, nil
 }
 
-var notInAnchor = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
+var notInAnchor = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`[^\p{L}\p{N} _-]`)
+})
 
 // addHeading returns the anchor of a heading. It follows GitHub's rules, which the links in the manual assume.
 func (p *Page) addHeading(title string) string {
 	if p.Title == "" {
 		p.Title = title
 	}
-	base := strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(title), ""), " ", "-")
+	base := strings.ReplaceAll(notInAnchor().ReplaceAllString(strings.ToLower(title), ""), " ", "-")
 	anchor := base
 	for n := 1; p.Headings[anchor] != ""; n++ {
 		anchor = base + "-" + strconv.Itoa(n)

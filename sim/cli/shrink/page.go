@@ -6,12 +6,15 @@ import (
 	"html/template"
 	"os"
 	"strings"
+	"sync"
 )
 
 //go:embed page.html
 var pageText string
 
-var pageTemplate = template.Must(template.New("page").Parse(pageText))
+var pageTemplate = sync.OnceValue(func() *template.Template {
+	return template.Must(template.New("page").Parse(pageText))
+})
 
 // pageData is what the page is filled with.
 type pageData struct {
@@ -58,5 +61,5 @@ func (t *Story) Page(path, again string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(pageTemplate.Execute(file, &d), file.Close())
+	return errors.Join(pageTemplate().Execute(file, &d), file.Close())
 }
