@@ -32,6 +32,7 @@ import (
 	"odradek/internal/e2e/cmd/sharecheck"
 	"odradek/internal/e2e/cmd/stalls"
 	"odradek/internal/e2e/cmd/suite"
+	"odradek/internal/e2e/cmd/tiercheck"
 	"odradek/internal/e2e/cmd/toolscheck"
 	"odradek/internal/e2e/cmd/torture"
 	"odradek/internal/e2e/harness"
@@ -44,7 +45,7 @@ var commands = []harness.Command{
 	dumpcheck.KafkaDirCommand, suite.Command, chart.KubernetesCommand, moves.Command, pictures.Command,
 	powerloss.Command, quotas.Command, recording.Command, sharecheck.Command, stalls.Command, gotests.Streams,
 	toolscheck.Command, torture.Command, beside.VotersCommand,
-	beside.ShareCommand,
+	beside.ShareCommand, tiercheck.Command, tiercheck.DrillCommand,
 
 	powerloss.Worker, sharecheck.Worker, torture.Worker, torture.Relay, // internal
 }

@@ -1,0 +1,112 @@
+package tiercheck
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"odradek/clientlib"
+	"odradek/core/errcode"
+	"odradek/core/record"
+	"odradek/disk/object"
+	"odradek/disk/object/connect"
+	"odradek/disk/object/storetest"
+	"odradek/node/freeport"
+)
+
+// checkOutageReport expects cluster health to name the cause while the store is stopped.
+func (c *check) checkOutageReport(ctx context.Context) error {
+	return await(ctx, func() error {
+		line, err := expectFailure(ctx, c.binary, []string{"cluster", "health", "--bootstrap", c.bootstrap},
+			c.store.outageCause())
+		if err == nil {
+			report("cluster health: %s", line)
+		}
+		return err
+	})
+}
+
+// checkConfigurationErrors runs serve and doctor with wrong values of tier.url.
+func (c *check) checkConfigurationErrors(ctx context.Context) error {
+	credentials := filepath.Join(c.dir, "credentials")
+	text := "[default]\naws_access_key_id=" + storetest.AccessKey + "\naws_secret_access_key=wrong-secret\n"
+	addresses, err := freeport.Addresses(2)
+	if err = errors.Join(err, os.WriteFile(credentials, []byte(text), 0o600)); err != nil {
+		return err
+	}
+	url := c.store.url("check")
+	cases := [][3]string{{"serve", "file://relative/path", "three slashes"},
+		{"doctor", "file://" + credentials + "/tier", "not a directory"}}
+	if c.store.server != nil {
+		cases = append(cases, [3]string{"doctor", url + "&credentials=file:" + credentials, "rejected the credentials"},
+			[3]string{"doctor", strings.Replace(url, storetest.Bucket, "absent", 1), "absent"})
+	}
+	for _, each := range cases {
+		line, err := expectFailure(ctx, c.binary, []string{each[0], "--data", filepath.Join(c.dir, "unused"),
+			"--set", "tier.url=" + each[1], "--set", "listeners=PLAINTEXT://" + addresses[0],
+			"--set", "admin.listener=" + addresses[1]}, each[2])
+		if err != nil {
+			return err
+		}
+		report("%s: %s", each[0], line)
+	}
+	return nil
+}
+
+// firstObject returns the store, and the key of the first segment object of the history's partition 0.
+func (c *check) firstObject(ctx context.Context) (object.Store, string, error) {
+	store, prefix, err := connect.Open(c.store.url("check"), patience)
+	if err != nil {
+		return nil, "", err
+	}
+	topics, err := c.client.Admin().Topics(ctx, c.history.topic)
+	if err != nil {
+		return nil, "", err
+	}
+	part := fmt.Sprintf("/%s/0/%020d-", record.UUID(topics[0].ID), 0)
+	page, _, err := store.List(ctx, prefix, "", false)
+	for _, o := range page {
+		if strings.Contains(o.Key, part) && strings.HasSuffix(o.Key, ".segment") {
+			return store, o.Key, nil
+		}
+	}
+	return nil, "", errors.Join(err, fmt.Errorf("none of the %d objects has %s in its key", len(page), part))
+}
+
+// checkObjects expects the first record's value in its object exactly if encryption is off.
+func (c *check) checkObjects(ctx context.Context, encrypted bool) error {
+	store, key, err := c.firstObject(ctx)
+	if err != nil {
+		return err
+	}
+	data, err := store.Get(ctx, key, 0, -1, nil)
+	if err == nil && bytes.Contains(data, []byte(c.history.expected(pass{})[0].value)) == encrypted {
+		err = fmt.Errorf("encryption is %v, but the plain text in %s says otherwise", encrypted, key)
+	}
+	return err
+}
+
+// checkMissingObject deletes an object whose records no broker has any more.
+func (c *check) checkMissingObject(ctx context.Context) error {
+	store, key, err := c.firstObject(ctx)
+	if err == nil {
+		err = store.Delete(ctx, key)
+	}
+	if err != nil {
+		return err
+	}
+	line, err := expectFailure(ctx, c.binary, []string{"tier", "verify", "--bootstrap", c.bootstrap}, c.history.topic)
+	if err != nil {
+		return err
+	}
+	report("tier verify: %s", line)
+	if _, err = c.read(ctx, c.history.topic, pass{}); clientlib.Code(err) != errcode.CorruptMessage {
+		return fmt.Errorf("reading a missing object returned %v, expected CORRUPT_MESSAGE", err)
+	}
+	report("consumer: %v", err)
+	return nil
+}
