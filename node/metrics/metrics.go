@@ -118,6 +118,7 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 	s.shareOutcomes(&look.ShareStats)
 	s.sharePartitions(look.SharePartitions, c.whole)
 	s.topics(c.whole)
+	s.tier(look.Objects, &look.Tier, c.whole)
 	s.quotas(c.whole)
 	s.clientTelemetry()
 }

@@ -18,6 +18,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/core/remote"
 	"odradek/core/stream"
 	"odradek/internal/golden"
 	"odradek/net/tcp"
@@ -54,6 +55,9 @@ func newComplete(t *testing.T) *complete {
 		Groups:     core.GroupsState{Shards: []core.ShardState{{State: "active"}}},
 
 		SharePartitions: []core.SharePartitionState{{Group: "workers", Topic: "orders"}},
+
+		Objects: new(runtime.ObjectTraffic),
+		Tier:    core.TierStats{BackupEnabled: true, Topics: []remote.TopicStats{{Topic: "orders"}}},
 	}}}
 }
 
@@ -146,6 +150,8 @@ configuration and recommended alerts, see [Monitoring](../operations/monitoring.
 - The ´kafka_server_brokertopicmetrics_´ metrics also have a series without a ´topic´ label: the broker's total.
 - In a label value, each byte that is not valid UTF-8 appears as U+FFFD followed by two hexadecimal digits. The bytes of
   U+FFFD itself are escaped in the same way, so different names always have different series.
+- The metrics of [tiered storage and backup](../operations/tiered-storage.md#monitoring) appear only on a broker with
+  ´tier.url´.
 - A broker that serves the schema registry has [more metrics](../operations/schema-registry.md#metrics).
 - The node also exports the standard ´go_´ and ´process_´ metrics of the Prometheus Go client.
 

@@ -46,6 +46,7 @@ type Look struct {
 	SharePartitions   []core.SharePartitionState
 
 	Objects *ObjectTraffic // nil without tier.url
+	Tier    core.TierStats
 }
 
 // Inspect looks at each replica, in slices of turns.
@@ -100,7 +101,7 @@ func (n *Node) inspect() {
 	if !more {
 		i.out.Quorum, i.out.ISR, i.out.Upkeep = n.core.Quorum(), n.core.ISRChanges(), n.core.Upkeep()
 		i.out.ShareCoordinators = n.core.InspectShareCoordinators()
-		i.out.Objects = n.objectTraffic()
+		i.out.Objects, i.out.Tier = n.objectTraffic(), n.core.TierStats()
 		i.done <- i.out
 		n.inspecting = nil
 	}

@@ -60,7 +60,20 @@ func (n *Node) startTier() {
 	first := slices.IndexFunc(n.dirs, func(d *logDir) bool { return !n.cfg.MetadataOnly(d.path) })
 	t.config.Logs, t.config.Cache = n.store.View, n.dirs[first].fs
 	t.runner = jobs.New(t.config)
+	n.emptyCache()
 	t.ctx, t.cancel = context.WithCancel(context.Background())
+}
+
+// emptyCache removes the cache files of all log directories: another one may have come first in an earlier run. It
+// ignores errors, because the cache has no data that matters, and writes to the logs detect a failing disk.
+func (n *Node) emptyCache() {
+	for _, d := range n.dirs {
+		names, _ := d.fs.List(jobs.CacheDir)
+		for _, name := range names {
+			_ = d.fs.Remove(jobs.CacheDir + "/" + name)
+		}
+		_ = d.fs.Remove(jobs.CacheDir)
+	}
 }
 
 // readCache executes a job for which ReadsCache is true.
@@ -110,6 +123,7 @@ func (n *Node) closeStorage(ctx context.Context) error {
 	err := n.store.Close(ctx)
 	if ctx.Err() == nil {
 		t.runner.Close()
+		n.emptyCache()
 	}
 	return err
 }

@@ -29,6 +29,7 @@ type dirCase struct {
 	unused    bool // formatted, and Kafka never ran on it
 	ours      bool // a node of ours made the directory, and Kafka only opens it
 	journal   bool // likewise, and ours was killed while its journal held records
+	tiered    bool // ours has used and disabled tiered storage and backup before Kafka opens the directory
 	orders    bool // ours, released mains and Kafka follow one another
 }
 
@@ -43,6 +44,7 @@ var dirCases = []dirCase{
 	{name: "formatted", unused: true},
 	{name: "standalone", unused: true, dynamic: true},
 	{name: "ours", ours: true},
+	{name: "tiered", ours: true, tiered: true},
 	{name: "journal", ours: true, journal: true},
 	{name: "compacted", compact: true, last: syscall.SIGTERM},
 	{name: "swap", compact: true, swap: true, last: syscall.SIGKILL},
@@ -126,6 +128,9 @@ func (c *dirCase) run(binary string, tool *tool, dir string) error {
 	}
 	if c.journal {
 		return overJournal(k, n, after)
+	}
+	if c.tiered {
+		return c.afterTiering(k, binary)
 	}
 	if err := verify(binary, k.data(), "our directory"); err != nil {
 		return err

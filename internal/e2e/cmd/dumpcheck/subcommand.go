@@ -54,6 +54,7 @@ CASES is a comma-separated list or "all"; the default is clean,kill,4.2. DIR kee
   standalone       the same, with --standalone
   ours             a node of BINARY creates the directory
   journal          the same, and the node is killed while its journal holds records
+  tiered           a node of BINARY enables and then disables tiered storage and backup
   compacted        Kafka's cleaner has compacted a topic
   swap             the same, and Kafka stops while it swaps in a compacted segment
   orders           BINARY, each release and Kafka write to one directory in every order of three,

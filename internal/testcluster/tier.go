@@ -1,0 +1,94 @@
+package testcluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+)
+
+// tierPatience only ends a wait that hangs.
+const tierPatience = 2 * time.Minute
+
+// TryTiering takes stopped nodes through the manual's procedures: it enables tiered storage and backup with a store in
+// dir, tiers a new topic, and disables both again. It leaves the nodes stopped and with their original settings. The
+// topic, "tiered", keeps the records that were still on disk.
+func (c Cluster) TryTiering(ctx context.Context, dir string) error {
+	const topic = "tiered"
+	settings := []string{"tier.url=file://" + dir, "remote.log.storage.system.enable=true",
+		"remote.log.manager.task.interval.ms=100", "backup.interval.ms=1000", "tier.segment.bytes=65536"}
+	lines := strings.Repeat(strings.Repeat("x", 999)+"\n", 500)
+	err := c.runWith(ctx, append(settings, "backup.enable=true"), func() error {
+		return errors.Join(c.retry(ctx, "", "topic", "create", topic, "-p", "1", "-c", "remote.storage.enable=true"),
+			c.retry(ctx, lines, "produce", topic), c.retry(ctx, "", "backup", "create"))
+	})
+	if err == nil && len(filesBelow(dir, ".segment")) == 0 {
+		err = fmt.Errorf("%s has no segment objects", dir)
+	}
+	if err != nil {
+		return fmt.Errorf("enabling tiered storage and backup: %w", err)
+	}
+	err = c.runWith(ctx, append(settings, "backup.retention.ms=1"), func() error {
+		return errors.Join(c.retry(ctx, "", "topic", "alter", topic, "-c", "remote.storage.enable=false", "-c",
+			"remote.log.delete.on.disable=true"),
+			c.retry(ctx, "", "cluster", "features", "downgrade", "odradek.tier.version=0"))
+	})
+	if left := filesBelow(dir, ""); err == nil && len(left) > 1 {
+		err = fmt.Errorf("the store has more than the owner object: %v", left)
+	}
+	if err != nil {
+		return fmt.Errorf("disabling tiered storage and backup: %w", err)
+	}
+	return nil
+}
+
+// runWith starts the nodes with further settings, calls do, and stops them gracefully.
+func (c Cluster) runWith(ctx context.Context, settings []string, do func() error) error {
+	defer c.Kill()
+	for _, n := range c {
+		defer func(original []string) { n.Settings = original }(n.Settings)
+		n.Settings = slices.Concat(n.Settings, settings)
+	}
+	err := c.Start(ctx, tierPatience)
+	if err == nil {
+		err = do()
+	}
+	stopped := make(chan error)
+	for _, n := range c {
+		go func() { stopped <- n.Stop(tierPatience) }()
+	}
+	for range c {
+		err = errors.Join(err, <-stopped)
+	}
+	return err
+}
+
+// retry repeats a command of the first node's binary until it succeeds.
+func (c Cluster) retry(ctx context.Context, stdin string, args ...string) error {
+	for end := time.Now().Add(tierPatience); ; time.Sleep(100 * time.Millisecond) {
+		cmd := exec.CommandContext(ctx, c[0].Binary, append(args, "--bootstrap", c[0].Clients)...)
+		cmd.Stdin = strings.NewReader(stdin)
+		out, err := cmd.CombinedOutput()
+		if err == nil {
+			return nil
+		}
+		if usage := cmd.ProcessState.ExitCode() == 2; usage || ctx.Err() != nil || time.Now().After(end) {
+			return fmt.Errorf("odradek %s: %w: %s", strings.Join(args, " "), err, out)
+		}
+	}
+}
+
+func filesBelow(dir, suffix string) (paths []string) {
+	_ = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && !entry.IsDir() && strings.HasSuffix(path, suffix) {
+			paths = append(paths, path)
+		}
+		return nil
+	})
+	return paths
+}

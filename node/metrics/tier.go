@@ -1,0 +1,107 @@
+package metrics
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"odradek/core"
+	"odradek/core/remote"
+	"odradek/node/runtime"
+)
+
+// tier reports tiered storage and backup, on a broker with tier.url.
+func (s *scrape) tier(objects *runtime.ObjectTraffic, t *core.TierStats, whole bool) {
+	if objects == nil {
+		return
+	}
+	for v, verb := range runtime.ObjectVerbs {
+		for r, result := range runtime.ObjectResults {
+			s.counter("odradek_tier_requests_total", "Requests to the object store, by verb (put, get, list, delete "+
+				"or copy) and result (ok, not_found or error).", objects.Requests[v][r], "verb", verb, "result", result)
+		}
+	}
+	for direction, n := range map[string]int64{"upload": objects.Uploaded, "download": objects.Downloaded} { // any order
+		s.counter("odradek_tier_bytes_total", "Bytes of successful requests to the object store, by direction "+
+			"(upload or download).", n, "direction", direction)
+	}
+	s.gauge("odradek_tier_store_failing", "1 if this broker's latest request to the object store has failed, or the "+
+		"broker has stopped writing to the store, otherwise 0.", flag(t.Failing))
+	s.gauge("odradek_tier_cache_bytes", "Size in bytes of the disk cache for data from the object store.", t.CacheBytes)
+	if t.BackupEnabled {
+		s.sample(prometheus.GaugeValue, "odradek_backup_age_seconds", "Age in seconds of the latest complete restore "+
+			"point. Without one, the time since the broker became ready.", float64(t.BackupAgeMs)/1e3)
+		s.sample(prometheus.GaugeValue, "odradek_backup_longest_pause_seconds", "Longest time in seconds for which a "+
+			"restore point has paused this broker's transaction coordinators.", float64(t.LongestPauseMs)/1e3)
+	}
+	s.tierTopics(t.Topics, whole)
+}
+
+// tierTopics reports each topic, or the largest ones and the sum of the rest, and the broker's total.
+func (s *scrape) tierTopics(topics []remote.TopicStats, whole bool) {
+	slices.SortStableFunc(topics, func(a, b remote.TopicStats) int { return cmp.Compare(b.StoredBytes, a.StoredBytes) })
+	var total, rest remote.TopicStats
+	for i := range topics {
+		if addTierStats(&total, &topics[i]); whole || i < TopicsMax {
+			s.tierTopic(&topics[i], "topic", topics[i].Topic)
+		} else {
+			addTierStats(&rest, &topics[i])
+		}
+	}
+	if !whole && len(topics) > TopicsMax {
+		s.tierTopic(&rest, "topic", others)
+	}
+	s.tierTopic(&total)
+	s.gauge("odradek_tier_borrowed_bytes", "Bytes of restored partitions that are still stored only in the source "+
+		"of the restore, for the partitions that this broker leads.", total.BorrowedBytes)
+	s.gauge("odradek_tier_damaged_offsets", "Number of offsets whose objects are missing or corrupt, in the "+
+		"partitions that this broker leads.", total.DamagedOffsets)
+}
+
+func addTierStats(sum, t *remote.TopicStats) {
+	sum.CopyBytes += t.CopyBytes
+	sum.CopyRequests += t.CopyRequests
+	sum.CopyErrors += t.CopyErrors
+	sum.FetchBytes += t.FetchBytes
+	sum.FetchRequests += t.FetchRequests
+	sum.FetchErrors += t.FetchErrors
+	sum.DeleteRequests += t.DeleteRequests
+	sum.DeleteErrors += t.DeleteErrors
+	sum.BuildStateRequests += t.BuildStateRequests
+	sum.BuildStateErrors += t.BuildStateErrors
+	sum.CopyLagBytes += t.CopyLagBytes
+	sum.CopyLagSegments += t.CopyLagSegments
+	sum.StoredBytes += t.StoredBytes
+	sum.BorrowedBytes += t.BorrowedBytes
+	sum.DamagedOffsets += t.DamagedOffsets
+}
+
+// tierTopic reports Kafka's Remote* metrics.
+func (s *scrape) tierTopic(t *remote.TopicStats, labels ...string) {
+	counter := func(name, help string, value int64) {
+		s.counter("kafka_server_brokertopicmetrics_"+name+"_total", help, value, labels...)
+	}
+	counter("remotecopybytes", "Bytes of segments that this broker has uploaded to the object store.", t.CopyBytes)
+	counter("remotecopyrequests", "Segments that this broker has tried to upload to the object store.", t.CopyRequests)
+	counter("remotecopyerrors", "Failed uploads of segments to the object store.", t.CopyErrors)
+	counter("remotefetchbytes", "Bytes that this broker has downloaded from the object store for consumers.",
+		t.FetchBytes)
+	counter("remotefetchrequests", "Chunks of about 4 MiB that this broker has tried to download for consumers.",
+		t.FetchRequests)
+	counter("remotefetcherrors", "Failed downloads of chunks from the object store.", t.FetchErrors)
+	counter("remotedeleterequests", "Attempts to delete a partition's expired and superseded objects.",
+		t.DeleteRequests)
+	counter("remotedeleteerrors", "Failed attempts to delete a partition's expired and superseded objects.",
+		t.DeleteErrors)
+	counter("buildremotelogauxstaterequests", "Attempts of replicas to load leader epochs and producer state from "+
+		"the object store.", t.BuildStateRequests)
+	counter("buildremotelogauxstateerrors", "Failed attempts of replicas to load leader epochs and producer state "+
+		"from the object store.", t.BuildStateErrors)
+	s.gauge("kafka_server_brokertopicmetrics_remotecopylagbytes", "Bytes of closed segments that are not uploaded "+
+		"yet, in the partitions that this broker leads.", t.CopyLagBytes, labels...)
+	s.gauge("kafka_server_brokertopicmetrics_remotecopylagsegments", "Number of closed segments that are not "+
+		"uploaded yet, in the partitions that this broker leads.", t.CopyLagSegments, labels...)
+	s.gauge("kafka_server_brokertopicmetrics_remotelogsizebytes", "Bytes of records in the object store, for the "+
+		"partitions that this broker leads.", t.StoredBytes, labels...)
+}
