@@ -47,7 +47,7 @@ type Spec struct {
 // memberLightBytes is the LightBytes of the requests that group members send all the time.
 const memberLightBytes = 4 << 10
 
-// specs is indexed by key.
+// specs is indexed by the slot of a key.
 var specs = makeIndex(partitionSpecs, topicSpecs, configSpecs, groupSpecs, offsetSpecs, transactionSpecs,
 	clusterSpecs, securitySpecs, quorumSpecs, shareFetchSpecs, shareGroupSpecs, shareStateSpecs, telemetrySpecs,
 	streamsGroupSpecs, tierSpecs)
@@ -55,22 +55,34 @@ var specs = makeIndex(partitionSpecs, topicSpecs, configSpecs, groupSpecs, offse
 func makeIndex(families ...[]*Spec) []*Spec {
 	all := slices.Concat(families...)
 	last := slices.MaxFunc(all, func(a, b *Spec) int { return int(a.Key) - int(b.Key) })
-	index := make([]*Spec, int(last.Key)+1)
+	index := make([]*Spec, slot(last.Key)+1)
 	for _, s := range all {
-		if index[s.Key] != nil {
+		if index[slot(s.Key)] != nil {
 			panic("invariant: two Specs describe " + s.Key.String())
 		}
-		index[s.Key] = s
+		index[slot(s.Key)] = s
 	}
 	return index
 }
 
+// slot closes the gap between Kafka's keys and Odradek's own. It is negative for a key in that gap.
+func slot(key api.Key) int {
+	const kafkaKeys = 256
+	switch {
+	case key < kafkaKeys:
+		return int(key)
+	case key < api.AlterTier:
+		return -1
+	}
+	return kafkaKeys + int(key-api.AlterTier)
+}
+
 // Lookup returns the Spec of a key, or nil if no listener serves the key.
 func Lookup(key api.Key) *Spec {
-	if key < 0 || int(key) >= len(specs) {
-		return nil
+	if i := slot(key); i >= 0 && i < len(specs) {
+		return specs[i]
 	}
-	return specs[key]
+	return nil
 }
 
 // Sender reports whether a request has a form that brokers send to each other, and returns the

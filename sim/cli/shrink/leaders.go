@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"odradek/sim"
 )
@@ -15,12 +16,15 @@ type led struct {
 	from, to string
 }
 
-var leaderChanged = regexp.MustCompile(`(?m)^Note leader-changed topic="([^"]*)" partitions="([^"]*)" from="([^"]*)" to="([^"]*)"`)
+var leaderChanged = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(
+		`(?m)^Note leader-changed topic="([^"]*)" partitions="([^"]*)" from="([^"]*)" to="([^"]*)"`)
+})
 
 // hearLeaders takes the effects of a Step, in which a node may say that partitions have other
 // leaders. Each node says so: the first counts.
 func (t *Story) hearLeaders(at sim.Time, effects string) {
-	for _, m := range leaderChanged.FindAllStringSubmatch(effects, -1) {
+	for _, m := range leaderChanged().FindAllStringSubmatch(effects, -1) {
 		for number := range strings.SplitSeq(m[2], ",") {
 			name := m[1] + "-" + number
 			if list := t.leaders[name]; len(list) == 0 || list[len(list)-1].to != m[4] {

@@ -24,6 +24,6 @@ func Picture(page []byte, clients int) []byte {
 	if err != nil {
 		return page
 	}
-	page = recordNumber.ReplaceAllFunc(page, func(digits []byte) []byte { return []byte(named(string(digits))) })
+	page = recordNumber().ReplaceAllFunc(page, func(digits []byte) []byte { return []byte(named(string(digits))) })
 	return bytes.Replace(page, []byte("</body>"), fmt.Appendf(nil, rows, list), 1)
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/charmbracelet/lipgloss"
 
@@ -240,11 +241,13 @@ func (t *Story) told(o *Op) []Line {
 	return nil
 }
 
-var recordNumber = regexp.MustCompile(`\b[0-9]{10,12}\b`)
+var recordNumber = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`\b[0-9]{10,12}\b`)
+})
 
 // Named puts the names of records into a finding, in place of their numbers in a history, and has its times in seconds.
 func Named(finding string) string {
-	return recordNumber.ReplaceAllStringFunc(Seconds(finding), named)
+	return recordNumber().ReplaceAllStringFunc(Seconds(finding), named)
 }
 
 // named is the name of a record by its number in a history.
