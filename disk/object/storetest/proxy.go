@@ -3,6 +3,7 @@ package storetest
 import (
 	"io"
 	"log"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/http/httputil"
@@ -23,7 +24,7 @@ const (
 	Stopped       // connections are refused, and open ones are closed
 	Slow          // each request is delayed by SlowDelay
 	Hanging       // no request gets a response
-	Failing       // of three requests, one gets status 503, and one takes effect but loses its response
+	Failing       // of eight requests, about one gets status 503, and one takes effect but loses its response
 )
 
 // SlowDelay is the latency that the fault Slow adds.
@@ -38,10 +39,9 @@ func (f Fault) String() string {
 type Proxy struct {
 	Endpoint string // an HTTP URL
 
-	address  string
-	forward  *httputil.ReverseProxy
-	fault    atomic.Int32
-	requests atomic.Int64
+	address string
+	forward *httputil.ReverseProxy
+	fault   atomic.Int32
 
 	mu       sync.Mutex
 	listener net.Listener
@@ -90,23 +90,19 @@ func (p *Proxy) Set(fault Fault) error {
 	return nil
 }
 
-// Requests returns how many requests have arrived.
-func (p *Proxy) Requests() int64 { return p.requests.Load() }
-
 func (p *Proxy) serve(w http.ResponseWriter, r *http.Request) {
-	n := p.requests.Add(1)
-	switch fault := Fault(p.fault.Load()); {
+	switch fault, n := Fault(p.fault.Load()), rand.IntN(8); {
 	case fault == Hanging:
 		_, _ = io.Copy(io.Discard, r.Body) // the server notices a closed connection only after the body
 		<-r.Context().Done()
 		return
 	case fault == Slow:
 		time.Sleep(SlowDelay)
-	case fault == Failing && n%3 == 0:
+	case fault == Failing && n == 0:
 		w.WriteHeader(http.StatusServiceUnavailable)
 		_, _ = io.WriteString(w, "<Error><Code>SlowDown</Code><Message>Reduce your request rate.</Message></Error>")
 		return
-	case fault == Failing && n%3 == 1:
+	case fault == Failing && n == 1:
 		p.forward.ServeHTTP(discardedResponse{}, r)
 		panic(http.ErrAbortHandler)
 	}

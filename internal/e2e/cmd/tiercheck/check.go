@@ -135,7 +135,7 @@ func (c *check) fill(ctx context.Context) error {
 		}
 		producers = append(producers, p)
 	}
-	first := time.Now().Add(-time.Hour)
+	first := time.Now().Add(30 * time.Minute) // so that no transaction marker is found by these timestamps
 	for step := range steps {
 		at, kind := first.Add(time.Duration(step)*time.Second), []string{"plain", "committed", abortedMark}[step%3]
 		values := make([]string, 21*partitions)

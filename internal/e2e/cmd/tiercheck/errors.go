@@ -30,7 +30,7 @@ func (c *check) checkOutageReport(ctx context.Context) error {
 	})
 }
 
-// checkConfigurationErrors runs serve and doctor with wrong values of tier.url.
+// checkConfigurationErrors runs commands with wrong values of tier.url.
 func (c *check) checkConfigurationErrors(ctx context.Context) error {
 	credentials := filepath.Join(c.dir, "credentials")
 	text := "[default]\naws_access_key_id=" + storetest.AccessKey + "\naws_secret_access_key=wrong-secret\n"
@@ -42,8 +42,14 @@ func (c *check) checkConfigurationErrors(ctx context.Context) error {
 	cases := [][3]string{{"serve", "file://relative/path", "three slashes"},
 		{"doctor", "file://" + credentials + "/tier", "not a directory"}}
 	if c.store.server != nil {
-		cases = append(cases, [3]string{"doctor", url + "&credentials=file:" + credentials, "rejected the credentials"},
-			[3]string{"doctor", strings.Replace(url, storetest.Bucket, "absent", 1), "absent"})
+		cases = append(cases, [3]string{"doctor", url + "&credentials=file:" + credentials, "rejected the credentials"})
+		// SeaweedFS creates a missing bucket at the first upload, so only a command that reads can report it.
+		line, err := expectFailure(ctx, c.binary, []string{"backup", "list", "--from",
+			strings.Replace(url, storetest.Bucket, "absent", 1)}, "the bucket absent does not exist")
+		if err != nil {
+			return err
+		}
+		report("backup list: %s", line)
 	}
 	for _, each := range cases {
 		line, err := expectFailure(ctx, c.binary, []string{each[0], "--data", filepath.Join(c.dir, "unused"),
