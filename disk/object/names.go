@@ -132,7 +132,7 @@ func (r Root) ParsePointKey(key string) (number int64, kind Kind, ok bool) {
 		return 0, 0, false
 	}
 	for kind = KindPack; kind <= KindCatalog; kind++ {
-		if kind == KindPoint && name == kind.String() || kind != KindPoint && strings.HasSuffix(name, "."+kind.String()) {
+		if name[strings.LastIndexByte(name, '.')+1:] == kind.String() && (kind != KindPoint || name == kind.String()) {
 			return number, kind, true
 		}
 	}

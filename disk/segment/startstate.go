@@ -21,7 +21,7 @@ func (d *Dir) writeStartState(l *Log, state *contract.LogState) error {
 		}
 		return d.removeEpochs(l)
 	}
-	epochs, name := epochsBelow(state.Epochs, l.next), formats.SnapshotName(l.next)
+	epochs, name := formats.EpochsBelow(state.Epochs, l.next), formats.SnapshotName(l.next)
 	if err := d.replaceWith(l, formats.EpochsFile, formats.FormatEpochs(epochs), true); err != nil {
 		return err
 	}
@@ -80,18 +80,12 @@ func (r *recovery) settleEpochs() error {
 		return nil
 	}
 	if base := l.segs[0].base; r.from <= base {
-		all := stream.NewEpochs(slices.Concat(epochsBelow(r.filed, base), r.epochs))
+		all := stream.NewEpochs(slices.Concat(formats.EpochsBelow(r.filed, base), r.epochs))
 		r.epochs = all.Entries()
 	}
-	closed := epochsBelow(r.epochs, l.last().base)
-	if len(closed) == 0 || slices.Equal(closed, epochsBelow(l.epochs, l.last().base)) {
+	closed := formats.EpochsBelow(r.epochs, l.last().base)
+	if len(closed) == 0 || slices.Equal(closed, formats.EpochsBelow(l.epochs, l.last().base)) {
 		return nil
 	}
 	return r.dir.replaceEpochs(l, slices.Clone(r.epochs))
-}
-
-func epochsBelow(epochs []stream.EpochStart, end record.Offset) []stream.EpochStart {
-	below := stream.NewEpochs(epochs)
-	below.TruncateTo(end)
-	return below.Entries()
 }

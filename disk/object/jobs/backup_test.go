@@ -343,7 +343,8 @@ func TestBorrowedHistory(t *testing.T) {
 	c.takePoint(source)
 	before := c.keys("")
 	var first *testLog
-	if requests := c.counted(func() { first = adoptFrom(source, 1, 'b') }); requests["PUT"] != 1 || requests["GET"] > 3 {
+	requests := c.counted(func() { first = adoptFrom(source, 1, 'b') })
+	if requests["PUT"] != 1 || requests["GET"] > 3 {
 		t.Errorf("adopting makes the requests %v", requests)
 	}
 	if p := first.pointer; !p.Tiered || p.LogStart != 13 || p.End != 94 || p.Borrowed != p.Bytes || p.LastEpoch != 1 {

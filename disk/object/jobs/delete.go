@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"odradek/core/stream"
 	"odradek/core/tier"
 	"odradek/disk/object"
 )
@@ -15,7 +16,7 @@ func (t *task) expire() error {
 	}
 	p, dropped := &e.pointer, int64(0)
 	if t.job.All {
-		p.LogStart = p.End
+		p.LogStart, e.epochs = p.End, stream.Epochs{} // the log may have diverged from these epochs
 	}
 	if err := e.dropWhile(func(o tier.Oldest) bool {
 		if o.End > p.LogStart && o.Time >= t.job.Before && dropped+o.Bytes > t.job.Excess {
@@ -61,24 +62,29 @@ func (t *task) purge() error {
 	return nil
 }
 
-// superseded returns the pending deletions of a manifest and of its predecessors above a sequence number, newest first.
-// A manifest thus follows the manifest that names it, and precedes its own pending deletions: after a purge from the
-// end has been interrupted, the chain still leads to the rest.
-func (t *task) superseded(name tier.Name, above int64) (names []object.Name, err error) {
-	for name != (tier.Name{}) && name.Sequence > above {
+// superseded returns the pending deletions of a manifest and of its predecessors, newest first. Each manifest precedes
+// the other deletions of its successor, so after an interrupted purge from the end, the chain still leads to the rest.
+//
+// It omits the deletions of the oldest manifest if an earlier purge has covered it. The sequence number alone does not
+// prove that, because the core may commit a manifest under a later number than the one in its name.
+func (t *task) superseded(name tier.Name, purged int64) (names []object.Name, err error) {
+	for unpurged := 0; name != (tier.Name{}); {
 		key := t.partition.Key(object.ManifestName(name))
 		m, cached := t.bucket.Cache.Get(key).(*object.Manifest)
 		if !cached { // old manifests would only displace the current ones
 			if m, _, err = object.Fetch[object.Manifest](t.ctx, t.bucket, key); object.IsMissing(err) {
-				break
+				return names[:unpurged], nil
 			} else if err != nil {
 				return nil, err
 			}
 		}
-		if m.Previous != (tier.Name{}) {
+		if unpurged = len(names); m.Previous != (tier.Name{}) {
 			names = append(names, object.ManifestName(m.Previous))
 		}
-		if names = append(names, m.Pending...); m.Previous.Sequence >= name.Sequence {
+		if names = append(names, m.Pending...); name.Sequence > purged {
+			unpurged = len(names)
+		}
+		if m.Previous.Sequence >= name.Sequence {
 			break
 		}
 		name = m.Previous

@@ -45,10 +45,10 @@ func (t *task) editOf(old *object.Index) *edit {
 	for _, ref := range old.Pages {
 		e.pages = append(e.pages, page{ref: ref})
 	}
-	if old.End < e.pointer.End { // there is no manifest, or the log start has passed its end
-		e.damaged = append(e.damaged, object.Range{From: old.End, To: e.pointer.End})
-	} else {
+	if old.End == e.pointer.End {
 		e.epochs = stream.NewEpochs(old.Epochs)
+	} else { // there is no manifest, or the core has moved the end of an empty pointer
+		e.damaged = append(e.damaged, object.Range{From: old.End, To: e.pointer.End})
 	}
 	return e
 }

@@ -90,7 +90,8 @@ func (m *model) cleanUp(t *rapid.T) {
 }
 
 func (m *model) entries() (entries []object.Entry) {
-	index, err := object.NewBucket(m.store, m.runner.Keys).Index(context.Background(), m.root.Partition(m.id), &m.pointer)
+	bucket := object.NewBucket(m.store, m.runner.Keys)
+	index, err := bucket.Index(context.Background(), m.root.Partition(m.id), &m.pointer)
 	for at := record.Offset(0); err == nil; at = entries[len(entries)-1].End {
 		var more []object.Entry
 		if more, err = index.From(context.Background(), at); len(more) == 0 && err == nil {

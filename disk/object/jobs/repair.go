@@ -95,11 +95,9 @@ func (a *auditor) repair() error {
 			if r = (object.Range{From: max(r.From, gap.From), To: min(r.To, gap.To)}); r.From >= r.To {
 				continue
 			}
-			entry, err := a.putSegment(r)
-			if err != nil {
+			if err := a.uploadGap(r); err != nil {
 				return err
 			}
-			a.insert(entry)
 			repaired = r.To
 		}
 	}
@@ -123,6 +121,25 @@ func (a *auditor) repair() error {
 		if err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// uploadGap uploads one object for each local segment in a range.
+func (a *auditor) uploadGap(r object.Range) error {
+	var parts []segment.Part
+	if err := a.withView(a.job.Stream, r, func(v *segment.View) (err error) {
+		parts, err = v.Parts(r.From, r.To)
+		return err
+	}); err != nil {
+		return err
+	}
+	for _, p := range parts {
+		entry, err := a.putSegment(object.Range{From: p.From, To: p.To})
+		if err != nil {
+			return err
+		}
+		a.insert(entry)
 	}
 	return nil
 }

@@ -106,7 +106,8 @@ func fail(done *contract.TierDone, err error) {
 	done.Failure, done.Reason = contract.TierUnavailable, err.Error()
 	switch {
 	case errors.As(err, &local):
-		if done.Failure, done.Stream, done.Lost = contract.TierLocalError, local.stream, local.damage; done.Lost != nil {
+		done.Failure, done.Stream, done.Lost = contract.TierLocalError, local.stream, local.damage
+		if done.Lost != nil {
 			done.Failure = contract.TierLocalDamage
 		}
 	case errors.As(err, &missing):

@@ -111,7 +111,8 @@ func TestUploadFindsAnyLocalDamage(t *testing.T) {
 		}
 		_ = l.disk.Flip(path, pos, 1)
 	}
-	if keys := strings.Join(l.store.Keys(), " "); strings.Contains(keys, "00010-") || strings.Contains(keys, "manifest") {
+	keys := strings.Join(l.store.Keys(), " ")
+	if strings.Contains(keys, "00010-") || strings.Contains(keys, "manifest") {
 		t.Errorf("the store has %s", keys)
 	}
 }
@@ -198,6 +199,56 @@ func TestExpireBySize(t *testing.T) {
 	if done := l.do(l.job(contract.TierDropTopic)); done.Count != 7 || len(l.keys("")) != 2 {
 		t.Errorf("deleted %d objects, and left %v", done.Count, l.keys(""))
 	}
+}
+
+// The core commits a manifest under a later number if the log start has moved during the job.
+func TestPurgeOfARenumberedManifest(t *testing.T) {
+	l := uploaded(t, 1)
+	l.fill(1)
+	job := l.job(contract.TierUpload)
+	job.Ranges = l.closed(10)
+	next := l.do(job).Pointer
+	l.pointer = l.pointer.Next()
+	l.purge(0)
+	l.pointer = next.Next()
+	if l.purge(0); len(l.keys(".manifest")) != 1 {
+		t.Fatalf("the store has %v", l.keys(".manifest"))
+	}
+	l.fill(1)
+	l.upload()
+	if requests := l.counted(func() { l.purge(0) }); !maps.Equal(requests, map[string]int{"GET": 1, "DELETE": 1}) {
+		t.Errorf("the next purge makes the requests %v", requests)
+	}
+}
+
+func TestBackupRestartsAfterDivergence(t *testing.T) {
+	for _, start := range []record.Offset{10, 20} {
+		l := newCluster(t, 0, nil).newLog('a', 0)
+		l.fill(3)
+		job := l.job(contract.TierUpload)
+		job.Ranges, job.Epochs = l.closed(0)[:2], []stream.EpochStart{{Epoch: 0}}
+		l.commit(job)
+		job = l.job(contract.TierExpire)
+		job.All = true
+		l.commit(job)
+		l.pointer.LogStart, l.pointer.End = start, start
+		l.upload()
+		(&model{testLog: l}).checkState(start)
+	}
+}
+
+func TestAuditUploadsAGapBySegment(t *testing.T) {
+	l := uploaded(t, 3)
+	for _, key := range l.keys("") {
+		l.store.Remove(key)
+	}
+	l.restart()
+	job := l.job(contract.TierAudit)
+	job.Ranges = []contract.OffsetRange{{To: 30}}
+	if l.commit(job); len(l.keys(".segment")) != 3 {
+		t.Errorf("the store has %v", l.keys(""))
+	}
+	l.consume(1000)
 }
 
 func TestReadRetriesCorruptDownloads(t *testing.T) {

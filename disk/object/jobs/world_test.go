@@ -376,7 +376,7 @@ func (l *testLog) consume(maxBytes int32) {
 				return a.Last < from || a.First >= at
 			})
 			if stream.SortAborted(aborted); !slices.Equal(aborted, found.Aborted) {
-				l.t.Fatalf("offsets %d to %d have the aborted transactions %v, want %v", from, at, found.Aborted, aborted)
+				l.t.Fatalf("from %d to %d, %v are aborted, want %v", from, at, found.Aborted, aborted)
 			}
 		}
 		l.do(contract.TierJob{Kind: contract.TierEvict, File: file})

@@ -181,3 +181,10 @@ func ParseEpochs(text []byte) ([]stream.EpochStart, error) {
 	}
 	return epochs, nil
 }
+
+// EpochsBelow returns the epochs that begin below an offset.
+func EpochsBelow(epochs []stream.EpochStart, end record.Offset) []stream.EpochStart {
+	below := stream.NewEpochs(epochs)
+	below.TruncateTo(end)
+	return below.Entries()
+}
