@@ -63,6 +63,9 @@ func textInputs(t *testing.T) map[string]textInput {
 	}
 	server := func(line string) textInput { return textInput{line, "num.partitions=zwölf\n", "FILE:1"} }
 	blank := func(line string) textInput { return textInput{line, "\n", "FILE is empty"} }
+	keys := func(command string) textInput {
+		return textInput{command + " --from file:///backup --key-file FILE", "# keys\nAAAA\n", "holds 3 bytes"}
+	}
 	json := func(line, field string) textInput {
 		return textInput{line, "\n{\n}\n", `line 2: field "` + field + `" is missing`}
 	}
@@ -73,6 +76,8 @@ func textInputs(t *testing.T) map[string]textInput {
 		"* --consumer.config":          client("consume t --consumer.config FILE"),
 		"* --password-file":            blank("topic list --password-file FILE" + sasl),
 		"apply --filename":             {"apply -f FILE", "kind: Topic\nzwölf: 1\n", `:2: unknown field "zwölf"`},
+		"backup list --key-file":       keys("backup list"),
+		"restore --key-file":           keys("restore"),
 		"check":                        json("check FILE", "op"),
 		"cluster balance":              json("cluster balance FILE", "partitions"),
 		"config show --config":         server("config show --config FILE"),

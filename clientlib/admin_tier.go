@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"odradek/clientlib/proto"
+	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/core/tier"
 	"odradek/core/tier/tiermsg"
@@ -117,7 +118,12 @@ func (a *Admin) manageAll(ctx context.Context, action tiermsg.Action, topics []s
 
 func (a *Admin) manageTier(ctx context.Context, to proto.Target,
 	req tiermsg.ManageTierRequest) (*tiermsg.ManageTierResponse, error) {
-	resp, broker, err := ask[*tiermsg.ManageTierResponse](ctx, a, &req, to, nil)
+	resp, broker, err := ask(ctx, a, &req, to, func(r *tiermsg.ManageTierResponse) errcode.Code {
+		if r.ErrorCode == errcode.CoordinatorLoadInProgress { // the broker is starting
+			return r.ErrorCode
+		}
+		return errcode.None
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -100,6 +100,10 @@ func (a *Admin) ClaimTier(ctx context.Context, progress func(string)) error {
 	})
 }
 
+// askAgainAfter is how long the coordinator may be idle before it is asked again, because it forgets the request if it
+// restarts or is replaced. Asking earlier would often create a second point.
+const askAgainAfter = 5 * time.Second
+
 // CreateRestorePoint returns a restore point that was started after the call, once it is stored. The brokers retry
 // a point that is abandoned.
 func (a *Admin) CreateRestorePoint(ctx context.Context, progress func(string)) (point RestorePoint, err error) {
@@ -108,6 +112,7 @@ func (a *Admin) CreateRestorePoint(ctx context.Context, progress func(string)) (
 		return point, err
 	}
 	to, action, after := proto.Broker(int32(resp.Coordinator)), tiermsg.CreatePoint, int64(-1)
+	var asked time.Time
 	err = poll.Until(ctx, progress, func() (string, error) {
 		resp, err := a.manageTier(ctx, to, tiermsg.ManageTierRequest{Action: action})
 		if poll.Passing(err) || Code(err) == errcode.NotCoordinator {
@@ -130,8 +135,9 @@ func (a *Admin) CreateRestorePoint(ctx context.Context, progress func(string)) (
 			point = restorePointOf(resp.Backup.Newest)
 			return "", nil
 		}
-		// A coordinator that restarts forgets the request.
-		if action = tiermsg.Status; resp.Backup.Phase == tier.Idle {
+		if action == tiermsg.CreatePoint {
+			action, asked = tiermsg.Status, time.Now()
+		} else if resp.Backup.Phase == tier.Idle && time.Since(asked) > askAgainAfter {
 			action = tiermsg.CreatePoint
 		}
 		return poll.Because("waiting for the restore point", cmp.Or(resp.BackupBlocked, resp.StoreError)), nil

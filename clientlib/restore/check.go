@@ -179,5 +179,14 @@ func (r *run) checkGroups(ctx context.Context) error {
 				"members: stop them, and run the command again", g.ID))
 		}
 	}
-	return errors.Join(problems...)
+	if len(problems) > 0 || r.DryRun {
+		return errors.Join(problems...)
+	}
+	// This creates __consumer_offsets if it does not exist, which a dry run must not do.
+	_, err = r.client.Admin().GroupOffsets(ctx, r.plan.Groups[0].ID)
+	if clientlib.Code(err) == errcode.CoordinatorNotAvailable {
+		return fmt.Errorf("the cluster cannot store committed offsets; check that it has at least "+
+			"offsets.topic.replication.factor brokers: %w", err)
+	}
+	return err
 }

@@ -75,7 +75,7 @@ func Run(ctx context.Context, client *clientlib.Client, o Options) (*Result, err
 
 // prepare chooses and verifies the point, and makes the plan.
 func (r *run) prepare(ctx context.Context) (_ *Result, err error) {
-	if r.backup, err = r.From.open(); err != nil {
+	if r.backup, err = r.From.parse(); err != nil {
 		return nil, err
 	}
 	described, err := r.send(ctx, &tiermsg.RestoreBackupRequest{Action: tiermsg.RestoreDescribe})
@@ -86,6 +86,9 @@ func (r *run) prepare(ctx context.Context) (_ *Result, err error) {
 	brokers, err := r.client.Admin().TierStatus(ctx)
 	if err == nil {
 		err = r.checkBucket(brokers)
+	}
+	if err == nil {
+		err = r.backup.connect()
 	}
 	if err != nil {
 		return nil, err

@@ -12,6 +12,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/record"
 	"odradek/core/tier"
+	"odradek/disk/object"
 	"odradek/disk/object/connect"
 	"odradek/disk/object/points"
 	"odradek/net/codec"
@@ -42,15 +43,17 @@ type Source struct {
 	StoreID string // empty if only one cluster has restore points at the URL
 }
 
-// backup is an opened Source.
+// backup is a parsed Source.
 type backup struct {
+	text   string
 	url    config.TierURL
+	keys   object.Keyring
 	reader *points.Reader
 	store  record.UUID // zero until it is chosen
 }
 
-func (s *Source) open() (b *backup, err error) {
-	b = &backup{}
+func (s *Source) parse() (b *backup, err error) {
+	b = &backup{text: s.URL}
 	if b.url, err = config.ParseTierURL(s.URL); err != nil {
 		return nil, errorOf(ErrOptions, "invalid --from: %w", err)
 	}
@@ -60,22 +63,29 @@ func (s *Source) open() (b *backup, err error) {
 				"the name of a directory below the URL", s.StoreID)
 		}
 	}
-	keys, err := connect.ReadKeys(s.KeyFile)
-	if err != nil {
+	if b.keys, err = connect.ReadKeys(s.KeyFile); err != nil {
 		return nil, errorOf(ErrOptions, "--key-file: %w", err)
 	}
-	store, prefix, err := connect.Open(s.URL, 0)
-	if err != nil {
-		return nil, err
-	}
-	b.reader = points.New(retrying{store}, prefix, keys)
-	b.reader.Decompress = new(codec.Codec).Decompress
 	return b, nil
+}
+
+// connect creates the reader. It needs the store's credentials.
+func (b *backup) connect() error {
+	store, prefix, err := connect.Open(b.text, 0)
+	if err != nil {
+		return fmt.Errorf("cannot use --from: %w", err)
+	}
+	b.reader = points.New(retrying{store}, prefix, b.keys)
+	b.reader.Decompress = new(codec.Codec).Decompress
+	return nil
 }
 
 // List returns the restore points of a backup, oldest first.
 func List(ctx context.Context, from Source) ([]clientlib.RestorePoint, error) {
-	b, err := from.open()
+	b, err := from.parse()
+	if err == nil {
+		err = b.connect()
+	}
 	if err != nil {
 		return nil, err
 	}

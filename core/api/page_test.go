@@ -157,7 +157,7 @@ var remarks = map[Key]string{
 	Produce: "Versions from 0 are advertised because librdkafka needs that. A request with version" +
 		" 0 to 2 closes the connection, as in Kafka. Versions 12 and 13 are advertised if " +
 		"`transaction.version` is 2, the default for new clusters.",
-	ListOffsets: "Without tiered storage, timestamp -4 returns the log start offset, and -5 and -6 " +
+	ListOffsets: "For a topic without tiered storage, timestamp -4 returns the log start offset, and -5 and -6 " +
 		"return no offset.",
 	FindCoordinator:    "Supports groups, transactional IDs and, in version 6, share partitions.",
 	AddPartitionsToTxn: "Versions 4 and 5 are for inter-broker use.",

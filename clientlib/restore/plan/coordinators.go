@@ -22,17 +22,20 @@ const (
 	newestOffsetKey, newestOffset     = 1, 4
 )
 
-// replay visits the records of a coordinator's topic that are committed at the cut. A tombstone has a nil value.
-func (b *builder) replay(ctx context.Context, name string, visit func(recordType uint16, key, value []byte) error) error {
+// visitor receives a record. A tombstone has a nil value.
+type visitor func(recordType uint16, key, value []byte) error
+
+// replay visits the records of a coordinator's topic that are committed at the cut.
+func (b *builder) replay(ctx context.Context, name string, visit visitor) error {
 	t, exists := b.catalog.Topic(name)
 	for i := 0; exists && i < len(t.Partitions); i++ {
 		id := stream.ID{Topic: t.ID, Partition: int32(i)}
-		p, ok := b.point.Partition(id)
+		p, ok := b.logs.Partition(id)
 		if !ok || p.Carried {
 			b.warn("%s-%d was offline, so some committed offsets or transactions may be outdated or missing", name, i)
 		}
 		for at := p.LogStart; at < p.End; {
-			batches, next, err := b.point.Read(ctx, id, at, b.committed[name])
+			batches, next, err := b.logs.Read(ctx, id, at, b.committed[name])
 			if err == nil {
 				err = b.visitRecords(batches, visit)
 			}
@@ -45,7 +48,7 @@ func (b *builder) replay(ctx context.Context, name string, visit func(recordType
 	return nil
 }
 
-func (b *builder) visitRecords(batches []byte, visit func(recordType uint16, key, value []byte) error) error {
+func (b *builder) visitRecords(batches []byte, visit visitor) error {
 	it := record.Batches(batches)
 	for it.Next() {
 		if it.Batch.Count == 0 {

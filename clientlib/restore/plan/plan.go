@@ -76,11 +76,16 @@ func Build(ctx context.Context, point *points.Point, o Options) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	selected, err := selectTopics(catalog, o.Topics)
+	return (&builder{point: point, logs: point, catalog: catalog, options: &o}).build(ctx)
+}
+
+func (b *builder) build(ctx context.Context) (*Plan, error) {
+	o := b.options
+	selected, err := selectTopics(b.catalog, o.Topics)
 	if err != nil {
 		return nil, err
 	}
-	b := &builder{point: point, catalog: catalog, options: &o, Plan: Plan{NextProducerID: catalog.NextProducerID()}}
+	b.NextProducerID = b.catalog.NextProducerID()
 	if err := b.replayTransactions(ctx); err != nil {
 		return nil, err
 	}
@@ -103,9 +108,16 @@ func Build(ctx context.Context, point *points.Point, o Options) (*Plan, error) {
 	return &b.Plan, nil
 }
 
+// logs are the partitions of a point.
+type logs interface {
+	Partition(stream.ID) (points.Partition, bool)
+	Read(context.Context, stream.ID, record.Offset, []record.ProducerID) ([]byte, record.Offset, error)
+}
+
 type builder struct {
 	Plan
 	point   *points.Point
+	logs    logs
 	catalog *image.Image
 	options *Options
 

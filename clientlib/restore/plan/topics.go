@@ -61,7 +61,7 @@ func (b *builder) addTopic(s Selection) error {
 	}
 	for i := range source.Partitions {
 		id := stream.ID{Topic: source.ID, Partition: int32(i)}
-		p, ok := b.point.Partition(id)
+		p, ok := b.logs.Partition(id)
 		switch {
 		case !ok:
 			b.warn("%s-%d is restored empty, because it was offline and has no earlier backup", s.From, i)
