@@ -28,6 +28,7 @@ import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.security.CredentialProvider;
 import org.apache.kafka.server.BrokerLifecycleManager;
+import org.apache.kafka.storage.internals.log.LogFileUtils;
 import org.apache.kafka.storage.internals.log.LogManager;
 import org.apache.kafka.storage.internals.log.LogOffsetMetadata;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
@@ -158,16 +159,25 @@ final class BrokerView {
     }
 
     private Optional<UnifiedLog> log(TopicPartition partition) throws IOException {
-        return directory(partition).map(File::getAbsoluteFile).map(dir -> Hollow.of(UnifiedLog.class, Map.of(
-            "dir", args -> dir,
-            "parentDir", args -> dir.getParent(),
-            "numberOfSegments", args -> !dir.exists() ? 1 : dir.list((d, name) -> name.endsWith(".log")).length,
-            "logStartOffset", args -> figure("kafka_log_log_logstartoffset", partition),
-            "logEndOffset", args -> figure("kafka_log_log_logendoffset", partition),
-            "logEndOffsetMetadata", args -> new LogOffsetMetadata(figure("kafka_log_log_logendoffset", partition)),
-            "appendAsLeaderWithRecordVersion", args -> plant(partition, dir, (MemoryRecords) args[0]),
-            "maybeIncrementHighWatermark", args -> Optional.empty(), // the node advances it
-            "size", args -> figure("kafka_log_log_size", partition))));
+        return directory(partition).map(File::getAbsoluteFile).map(dir -> Hollow.of(UnifiedLog.class, Map.ofEntries(
+            entry("dir", args -> dir),
+            entry("parentDir", args -> dir.getParent()),
+            entry("config", args -> DynamicConfigs.ofTopic(node, partition.topic())),
+            entry("numberOfSegments", args -> !dir.exists() ? 1 : segments(dir).size()),
+            entry("logStartOffset", args -> figure("kafka_log_log_logstartoffset", partition)),
+            entry("localLogStartOffset", args -> Math.max(figure("kafka_log_log_logstartoffset", partition),
+                segments(dir).stream().mapToLong(LogFileUtils::offsetFromFileName).min().orElse(-1))),
+            entry("logEndOffset", args -> figure("kafka_log_log_logendoffset", partition)),
+            entry("logEndOffsetMetadata", args ->
+                new LogOffsetMetadata(figure("kafka_log_log_logendoffset", partition))),
+            entry("appendAsLeaderWithRecordVersion", args -> plant(partition, dir, (MemoryRecords) args[0])),
+            entry("maybeIncrementHighWatermark", args -> Optional.empty()), // the node advances it
+            entry("size", args -> figure("kafka_log_log_size", partition)))));
+    }
+
+    private static List<String> segments(File dir) {
+        String[] names = dir.list((d, name) -> name.endsWith(".log"));
+        return names == null ? List.of() : List.of(names);
     }
 
     /** No request can write an old message format, so the records become the first segment during a restart. */

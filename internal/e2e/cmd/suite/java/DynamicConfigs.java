@@ -85,10 +85,14 @@ public final class DynamicConfigs {
 
     /** Replaces UnifiedLog.config. */
     public static LogConfig of(UnifiedLog log) throws Exception {
-        var topic = new ConfigResource(ConfigResource.Type.TOPIC, log.dir().getName().replaceAll("-\\d+$", ""));
+        return ofTopic(owner(log.dir().getParentFile()), log.dir().getName().replaceAll("-\\d+$", ""));
+    }
+
+    static LogConfig ofTopic(Node node, String name) throws Exception {
+        var topic = new ConfigResource(ConfigResource.Type.TOPIC, name);
         Map<String, String> values = new HashMap<>();
         Set<String> overridden = new HashSet<>();
-        for (var entry : describe(owner(log.dir().getParentFile()), topic)) {
+        for (var entry : describe(node, topic)) {
             values.put(entry.name(), entry.value());
             if (entry.configSource() == ConfigSource.TOPIC_CONFIG.id()) {
                 overridden.add(entry.name());

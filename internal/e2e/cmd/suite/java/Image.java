@@ -20,6 +20,7 @@ import org.apache.kafka.server.common.KRaftVersion;
 /** What a node knows: Kafka's own classes replay its metadata log as far as it has applied it. */
 final class Image {
     private static final String APPLIED = "kafka_server_broker_metadata_metrics_last_applied_record_offset";
+    private static final int FIRST_TIER_RECORD = 10_000; // image.TypeTierStore
 
     private final Node node;
     private MetadataImage image = MetadataImage.EMPTY;
@@ -50,7 +51,7 @@ final class Image {
                     throw new ReachesIntoKafka("metadata that only a snapshot holds");
                 }
                 for (var record : batch) {
-                    if (!batch.isControlBatch()) {
+                    if (!batch.isControlBatch() && isKafkas(record.value())) {
                         var bytes = new ByteBufferAccessor(record.value());
                         replay(delta, MetadataRecordSerde.INSTANCE.read(bytes, record.valueSize()).message());
                     }
@@ -60,6 +61,13 @@ final class Image {
         }
         image = delta.apply(new MetadataProvenance(next - 1, 0, 0, true));
         return image;
+    }
+
+    /** Whether Kafka's classes can read a record. They do not know those of tiered storage and backup. */
+    private static boolean isKafkas(ByteBuffer record) {
+        var header = new ByteBufferAccessor(record.duplicate());
+        header.readUnsignedVarint(); // the frame version
+        return header.readUnsignedVarint() < FIRST_TIER_RECORD;
     }
 
     /** Transactions of metadata begin and end in one batch here. */
