@@ -13,6 +13,7 @@ import (
 	"odradek/core/remote"
 	"odradek/core/replica"
 	"odradek/core/stream"
+	"odradek/core/tier"
 	"odradek/core/tier/chunks"
 )
 
@@ -155,6 +156,8 @@ func tieredOffset(rep *replica.Replica, timestamp int64, out *kmsg.ListOffsetsRe
 	case !pointer.Tiered && !rep.Tiering.On:
 	case timestamp == latestTiered && pointer.Tiered && !pointer.Empty():
 		offset = pointer.End - 1
+	case timestamp == latestTiered && pointer.Tiered && pointer.Manifest != tier.Name{}:
+		out.Offset = int64(pointer.End - 1) // as in Kafka, the offset outlasts its record, but its epoch does not
 	case timestamp == pendingUpload:
 		offset = max(rep.Tier.End, rep.LogStart())
 	}
