@@ -149,7 +149,8 @@ func (h *Host) cut(phase tier.Phase) {
 		if !rep.Ready() || rep.ReadEnd() < max(end, rep.HighWatermark()) {
 			return
 		}
-		rep.Held, p.cuts = true, append(p.cuts, h.cutOf(rep, end))
+		rep.Hold(true)
+		p.cuts = append(p.cuts, h.cutOf(rep, end))
 	}
 	h.remote.SendStep(tiermsg.Step{Kind: tiermsg.Report, Number: p.number, Phase: phase})
 }
@@ -190,7 +191,7 @@ func (h *Host) resume() {
 func (h *Host) release() {
 	for i := range h.point.cuts {
 		if rep := h.replica.Replicas[h.point.cuts[i].Stream]; rep != nil {
-			rep.Held = false
+			rep.Hold(false)
 		}
 	}
 }

@@ -103,6 +103,13 @@ func (ev *Event) answered(l *line) {
 	}
 }
 
+func (ev *Event) answeredWithBody(l *line) {
+	ev.answered(l)
+	if ev.Answer != nil {
+		l.encoded("body", ev.Answer)
+	}
+}
+
 func (x *Located) print(l *line, job JobID) {
 	l.word("Located")
 	l.num("job", int64(job))
@@ -159,10 +166,7 @@ func (ev *Event) Append(dst []byte) []byte {
 	case EvLeave:
 		l.word("Leave")
 	case EvAnswered:
-		ev.answered(&l)
-		if ev.Answer != nil {
-			l.encoded("body", ev.Answer)
-		}
+		ev.answeredWithBody(&l)
 	case EvTier:
 		ev.Tier.print(&l, ev.Job)
 	case EvReceiving:

@@ -18,7 +18,8 @@ func (f *Follower) Restart(r remote.Restart) {
 }
 
 // emptyTiered adjusts a truncation that empties a tiered log. A log that begins within the stored offsets must have
-// the producers of the records before it. So without them, it begins at the log start, and then restarts from the store.
+// the producers of the records before it. So without them, it begins at the log start, and then restarts from the
+// store.
 func (f *Follower) emptyTiered(rep *replica.Replica, x *truncation) {
 	if !x.all || !rep.Pointer.Tiered {
 		return

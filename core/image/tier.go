@@ -37,8 +37,8 @@ func (k partitionKey) compare(o partitionKey) int {
 
 // What images without such state return.
 var (
-	noStore  tier.Store
-	noBackup tier.Backup
+	noStore  = tier.Store{}
+	noBackup = tier.Backup{}
 )
 
 // TierStore returns the state of the cluster's object store. The caller must not modify it.

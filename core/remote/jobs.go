@@ -94,7 +94,8 @@ func (h *Host) startFor(p *part, job *contract.TierJob) {
 	default:
 		job.Stream, job.Epoch = p.rep.ID, p.epoch
 		g.writers++
-		p.job, p.rep.Uploading = h.start(job, &running{part: p}), kind == contract.TierUpload
+		p.job = h.start(job, &running{part: p})
+		p.rep.SetUploading(kind == contract.TierUpload)
 	}
 }
 
@@ -156,7 +157,8 @@ func (h *Host) localDamage(r *running, done *contract.TierDone) {
 func (h *Host) endPartitionJob(r *running, done *contract.TierDone) {
 	p, g := r.part, &h.gate
 	g.writers--
-	p.job, p.rep.Uploading = 0, false
+	p.job = 0
+	p.rep.SetUploading(false)
 	g.pace.Spend(h.NowMs(), h.NodeConfig().Tier.CopyRate, done.Bytes)
 	if done.Failure == contract.TierUnavailable {
 		h.after(timerGate, h.fail(&g.retry))

@@ -84,7 +84,7 @@ func (h *Host) PointerChanged(id stream.ID) bool {
 // readable, it would bring back the records that were deleted locally in the meantime.
 func markStartOwner(p *part) {
 	next := p.lead.proposal
-	p.rep.StartInTier = p.rep.Pointer.Tiered || next != nil && next.Tiered && !next.Empty()
+	p.rep.SetStartInTier(p.rep.Pointer.Tiered || next != nil && next.Tiered && !next.Empty())
 }
 
 // DeleteBelow starts to move the log start of a partition for which StartInTier is set.

@@ -241,8 +241,8 @@ func (h *Host) Trim() {
 	if cache.Len() == 0 || !h.active() {
 		return
 	}
-	limit := h.cacheLimit()
-	for c := cache.Victim(limit, maxCacheFiles, h.NowMs()); c != nil; c = cache.Victim(limit, maxCacheFiles, h.NowMs()) {
+	limit, now := h.cacheLimit(), h.NowMs()
+	for c := cache.Victim(limit, maxCacheFiles, now); c != nil; c = cache.Victim(limit, maxCacheFiles, now) {
 		cache.Remove(c)
 		h.evict(c.File)
 	}

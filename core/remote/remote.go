@@ -169,7 +169,8 @@ func (h *Host) queue(p *part) {
 
 // HasWork reports whether partitions are left to review.
 func (h *Host) HasWork() bool {
-	return h.active() && (len(h.due) > 0 || h.replica.HasStoredChanges() || h.results.any() || len(h.gate.waiting) > 0 && h.gateOpen())
+	return h.active() && (len(h.due) > 0 || h.replica.HasStoredChanges() || h.results.any() ||
+		len(h.gate.waiting) > 0 && h.gateOpen())
 }
 
 // Work reviews up to n partitions, and starts what is due.

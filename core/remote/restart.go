@@ -76,7 +76,8 @@ func (h *Host) loadRestart(p *part) {
 		return
 	}
 	end := pointer.End
-	if moved := p.restart.moved; !h.NodeConfig().Tier.FollowFromTierEnd && moved > pointer.LogStart && p.retry.failures == 0 {
+	if moved := p.restart.moved; !h.NodeConfig().Tier.FollowFromTierEnd && moved > pointer.LogStart &&
+		p.retry.failures == 0 {
 		end = moved
 	}
 	h.startFor(p, &contract.TierJob{Kind: contract.TierLoadState, Pointer: pointer, Offset: end - 1})

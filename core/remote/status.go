@@ -115,7 +115,8 @@ func (h *Host) Manage(req *tiermsg.ManageTierRequest, resp *tiermsg.ManageTierRe
 
 func (h *Host) statusOf(p *part) tiermsg.PartitionStatus {
 	rep, pointer := p.rep, &p.rep.Pointer
-	s := tiermsg.PartitionStatus{Topic: rep.Topic, Partition: rep.ID.Partition, Tiered: pointer.Tiered || rep.Tiering.On,
+	s := tiermsg.PartitionStatus{Topic: rep.Topic, Partition: rep.ID.Partition,
+		Tiered:   pointer.Tiered || rep.Tiering.On,
 		LogStart: rep.LogStart(), LocalStart: rep.Start, TierEnd: pointer.End, LogEnd: rep.Ends.Log,
 		LocalBytes: rep.Bytes(), StoredBytes: pointer.Bytes, BorrowedBytes: pointer.Borrowed, CopyBytes: rep.Bytes(),
 		Auditing:       p.lead.audit || p.lead.proposal != nil && p.lead.proposal.Damaged != pointer.Damaged,
@@ -136,10 +137,4 @@ func (h *Host) statusOf(p *part) tiermsg.PartitionStatus {
 		}
 	}
 	return s
-}
-
-// Busy reports whether a job is running, or the controller has yet to accept a change.
-func (h *Host) Busy() bool {
-	o := &h.outbox
-	return len(h.jobs) > 0 || o.dirty || o.sent != nil || len(o.parts) > 0
 }

@@ -26,6 +26,15 @@ type stored struct {
 // Stored reports whether the configuration asks for the partition to be in the object store.
 func (s *stored) Stored() bool { return s.Tiering.On || s.BackedUp }
 
+// SetStartInTier sets StartInTier.
+func (s *stored) SetStartInTier(on bool) { s.StartInTier = on }
+
+// SetUploading sets Uploading.
+func (s *stored) SetUploading(on bool) { s.Uploading = on }
+
+// Hold sets Held.
+func (s *stored) Hold(on bool) { s.Held = on }
+
 // LocalRetention returns local.retention.ms and local.retention.bytes.
 func (s *stored) LocalRetention() stream.Retention {
 	return stream.Retention{Ms: s.Tiering.LocalMs, Bytes: s.Tiering.LocalBytes}

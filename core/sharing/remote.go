@@ -105,6 +105,7 @@ func (h *Host) lettersFromCache(q *queue, job *contract.Job) bool {
 	for ; n < len(d.Ranges) && d.Ranges[n].First < next; n++ {
 		d.Ranges[n].Next = min(d.Ranges[n].Next, next)
 	}
-	d.Ranges, job.Locate = d.Ranges[:n], []contract.LocatePartition{{Stream: q.id, From: from, Limit: next, Cached: file}}
+	d.Ranges, job.Locate = d.Ranges[:n], []contract.LocatePartition{{Stream: q.id, From: from, Limit: next,
+		Cached: file}}
 	return true
 }

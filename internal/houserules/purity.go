@@ -90,7 +90,7 @@ func isTable(e ast.Expr) bool {
 		switch fn := e.Fun.(type) {
 		case *ast.SelectorExpr:
 			name := fn.Sel.Name
-			return name == "New" || name == "Errorf" || name == "MakeTable" || name == "MustCompile"
+			return name == "New" || name == "Errorf" || name == "MakeTable" || name == "MustCompile" || name == "Concat"
 		case *ast.FuncLit: // a table computed once
 			return true
 		case *ast.Ident:

@@ -22,8 +22,8 @@ type Event struct {
 	Action      string // Markdown; empty if the operator has nothing to do
 }
 
-var events = slices.Concat(stateEvents, tierEvents, nodeEvents, configEvents, storageEvents, securityEvents, registryEvents,
-	debugEvents)
+var events = slices.Concat(stateEvents, tierEvents, nodeEvents, configEvents, storageEvents, securityEvents,
+	registryEvents, debugEvents)
 
 // Find returns the event of a msg value.
 func Find(msg string) (Event, bool) {

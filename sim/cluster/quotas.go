@@ -8,14 +8,14 @@ import (
 	"odradek/core/contract"
 	"odradek/core/quota"
 	"odradek/net/wire"
-	"odradek/sim/oracle"
+	"odradek/sim/oracle/quotacheck"
 )
 
 // meter is a process's wire.Meter, and the judge of it.
 type meter struct {
 	n      *Node
 	counts quota.Meter
-	judge  *oracle.Quotas
+	judge  *quotacheck.Quotas
 }
 
 func (m *meter) now() int64 { return int64(m.n.W.Now / Millisecond) }
@@ -32,7 +32,7 @@ func (m *meter) Told(t *quota.Table, kind quota.Kind, who quota.Who, throttleMs 
 func (n *Node) meters(before *wire.Env) {
 	p := n.P
 	if p.meter == nil {
-		p.meter = &meter{n: n, judge: oracle.NewQuotas(findings{n.W}, n.Cfg.QuotaWindowMs)}
+		p.meter = &meter{n: n, judge: quotacheck.NewQuotas(findings{n.W}, n.Cfg.QuotaWindowMs)}
 	}
 	p.env.Limit(n.Cfg, p.meter, before)
 }
@@ -40,9 +40,9 @@ func (n *Node) meters(before *wire.Env) {
 // throttling is what a connection knows of quotas.
 type throttling struct {
 	mutedUntil Time
-	owed       oracle.Owed
-	uses       map[int32]oracle.Use // by the client's correlation id
-	last       int32                // of these
+	owed       quotacheck.Owed
+	uses       map[int32]quotacheck.Use // by the client's correlation id
+	last       int32                    // of these
 }
 
 // judged reports whether the oracle of quotas looks at a connection.
@@ -55,7 +55,7 @@ func (c *serverConn) begins(r *contract.Request, f *wire.Frame) {
 	}
 	m := c.n.P.meter
 	m.judge.Begins(&c.owed, c.ch.Name, m.now())
-	u := oracle.Use{User: r.Principal.Name, Client: r.ClientID, Image: c.n.P.env.Image}
+	u := quotacheck.Use{User: r.Principal.Name, Client: r.ClientID, Image: c.n.P.env.Image}
 	switch {
 	case r.Produce != nil:
 		u.Key, u.Least, u.Most = quota.Keys[quota.Produce], int64(len(f.Data)), int64(len(f.Data))+4
@@ -69,7 +69,7 @@ func (c *serverConn) begins(r *contract.Request, f *wire.Frame) {
 		return
 	}
 	if c.uses == nil {
-		c.uses = map[int32]oracle.Use{}
+		c.uses = map[int32]quotacheck.Use{}
 	}
 	c.uses[f.Correlation], c.last = u, f.Correlation
 }

@@ -41,7 +41,9 @@ func (c *Cache) Len() int { return len(c.all) }
 
 // search returns the position of the first chunk that ends above an offset.
 func search(list []*Chunk, offset record.Offset) int {
-	i, _ := slices.BinarySearchFunc(list, offset+1, func(x *Chunk, o record.Offset) int { return cmp.Compare(x.Next, o) })
+	i, _ := slices.BinarySearchFunc(list, offset+1, func(x *Chunk, o record.Offset) int {
+		return cmp.Compare(x.Next, o)
+	})
 	return i
 }
 

@@ -163,7 +163,8 @@ func (b *imageText) tier(img *image.Image) {
 		b.bool(img.Restoring(t.ID) != nil)
 		for i := range t.Partitions {
 			p := img.TierPointer(t.ID, int32(i))
-			for _, n := range [...]int64{p.Sequence, int64(p.Manifest.Random), int64(p.LogStart), int64(p.End), p.Bytes} {
+			for _, n := range [...]int64{p.Sequence, int64(p.Manifest.Random), int64(p.LogStart), int64(p.End),
+				p.Bytes} {
 				b.number(n)
 			}
 		}

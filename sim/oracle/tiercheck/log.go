@@ -79,9 +79,6 @@ func (l *Log) EpochAt(offset record.Offset) record.Epoch {
 	return record.NoEpoch
 }
 
-// Rewrites returns how often the log has lost committed batches.
-func (l *Log) Rewrites() int { return l.rewrites }
-
 // commit appends a batch, and ends the transaction of a marker.
 func (l *Log) commit(b *batch) {
 	b.wasCommitted, l.End = true, b.next

@@ -229,7 +229,8 @@ func (p *Points) checkOffsets(x *Point, point *points.Point, whole *plan.Plan) {
 		for _, o := range g.Offsets {
 			at := slices.IndexFunc(whole.Topics, func(t plan.Topic) bool { return t.Name == o.Topic })
 			part, _ := point.Partition(whole.Topics[at].Streams[o.Partition])
-			if n, _ := strconv.ParseInt(o.Metadata, 10, 64); g.ID == AckedGroup && (n > int64(part.End) || n != o.Offset) {
+			if n, _ := strconv.ParseInt(o.Metadata, 10, 64); g.ID == AckedGroup &&
+				(n > int64(part.End) || n != o.Offset) {
 				p.run.Broken("B1", fmt.Sprintf("point %d restores offset %d (committed as %d) for %s-%d, whose log "+
 					"ends at %d", x.Number, o.Offset, n, o.Topic, o.Partition, part.End))
 			}

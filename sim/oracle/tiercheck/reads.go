@@ -72,7 +72,8 @@ func (c *Checker) CheckFetch(r *Read, p *kmsg.FetchResponseTopicPartition) (next
 			delete(abortedNow, b.ProducerID)
 		}
 		hidden := b.Attributes&record.AttrTransactional != 0 && abortedNow[b.ProducerID]
-		if r.Committed && !b.Control() && c.settled(r, b.next) && (b.outcome == open || hidden != (b.outcome == aborted)) {
+		if r.Committed && !b.Control() && c.settled(r, b.next) &&
+			(b.outcome == open || hidden != (b.outcome == aborted)) {
 			c.broken("O1", l, "a read_committed fetch at offset %d treats the batch at offset %d as aborted=%t, but "+
 				"its outcome is %d (0 open, 1 committed, 2 aborted)", r.Offset, b.BaseOffset, hidden, b.outcome)
 		}

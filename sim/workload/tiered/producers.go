@@ -64,10 +64,12 @@ func (r *run) produceAndCommit(s *script) {
 		}
 		if next, ok := r.produce(s, l); ok && r.opt.Backup && l.Topic != scratch {
 			partition := kmsg.NewOffsetCommitRequestTopicPartition()
-			partition.Partition, partition.Offset, partition.Metadata = l.ID.Partition, int64(next), new(fmt.Sprint(int64(next)))
-			s.call(proto.Coordinator(proto.GroupCoordinator, tiercheck.AckedGroup), &kmsg.OffsetCommitRequest{Group: tiercheck.AckedGroup,
-				Generation: -1, Topics: []kmsg.OffsetCommitRequestTopic{{Topic: l.Topic, TopicID: l.ID.Topic,
-					Partitions: []kmsg.OffsetCommitRequestTopicPartition{partition}}}})
+			partition.Partition, partition.Offset, partition.Metadata = l.ID.Partition, int64(next),
+				new(fmt.Sprint(int64(next)))
+			s.call(proto.Coordinator(proto.GroupCoordinator, tiercheck.AckedGroup),
+				&kmsg.OffsetCommitRequest{Group: tiercheck.AckedGroup,
+					Generation: -1, Topics: []kmsg.OffsetCommitRequestTopic{{Topic: l.Topic, TopicID: l.ID.Topic,
+						Partitions: []kmsg.OffsetCommitRequestTopicPartition{partition}}}})
 		}
 		s.pause(r.pace(steps))
 	}

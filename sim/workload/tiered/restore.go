@@ -98,7 +98,8 @@ func (t *restoration) run(healthy func() bool) bool {
 	}
 	t.insist(func() bool { return healthy() || restored() })
 	if !t.within(restoreBound, restored) {
-		t.w.Fail(cluster.Liveness, "B1", fmt.Sprintf("the restore of point %d does not finish: %+v", t.point.Number, last))
+		t.w.Fail(cluster.Liveness, "B1", fmt.Sprintf("the restore of point %d does not finish: %+v", t.point.Number,
+			last))
 	}
 	if t.point.Expired {
 		t.deleteTopics()
@@ -140,8 +141,8 @@ func (t *restoration) compare(i int) {
 			got, want = tiercheck.LastValues(got), tiercheck.LastValues(want)
 		}
 		if !slices.Equal(got, want) {
-			t.w.Fail(cluster.Correctness, "B1", fmt.Sprintf("%s-%d has %v, but its point has %v", topic.Name, index, got,
-				want))
+			t.w.Fail(cluster.Correctness, "B1", fmt.Sprintf("%s-%d has %v, but its point has %v", topic.Name, index,
+				got, want))
 		}
 	}
 }

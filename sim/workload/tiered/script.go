@@ -101,11 +101,7 @@ func (s *script) await() *proto.Completion {
 
 // call sends a request once, and returns its response, or nil.
 func (s *script) call(target proto.Target, req kmsg.Request) kmsg.Response {
-	return s.callVersion(target, req, -1)
-}
-
-func (s *script) callVersion(target proto.Target, req kmsg.Request, version int16) kmsg.Response {
-	s.Do(proto.Operation{Request: req, Target: target, MaxVersion: version, OneTry: true, Timeout: int64(2 * second)})
+	s.Do(proto.Operation{Request: req, Target: target, MaxVersion: -1, OneTry: true, Timeout: int64(2 * second)})
 	return s.await().Response
 }
 

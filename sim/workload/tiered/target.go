@@ -96,7 +96,9 @@ func (r *run) restoreInto(s *script, objects *memstore.Store) {
 	// Once nothing is borrowed, the new cluster needs its source no more.
 	s.insist(func() bool {
 		return s.everyBroker(tiermsg.Status, func(resp *tiermsg.ManageTierResponse) bool {
-			return !slices.ContainsFunc(resp.Partitions, func(p tiermsg.PartitionStatus) bool { return p.BorrowedBytes > 0 })
+			return !slices.ContainsFunc(resp.Partitions, func(p tiermsg.PartitionStatus) bool {
+				return p.BorrowedBytes > 0
+			})
 		}) && !slices.ContainsFunc(s.w.Nodes, func(n *cluster.Node) bool {
 			return n.P == nil || n.P.View.Image == nil || n.P.View.Image.Borrows()
 		})

@@ -1,15 +1,19 @@
-package oracle
+// Package quotacheck has the oracles U1 to U3, which check the byte-rate quotas of clients.
+package quotacheck
 
 import (
+	"fmt"
+
 	"odradek/core/image"
 	"odradek/core/quota"
 	"odradek/sim/mark"
+	"odradek/sim/oracle"
 )
 
 // Quotas judges how one process holds its clients to their quotas of bytes. It keeps every answer,
 // and knows nothing of buckets.
 type Quotas struct {
-	findings
+	run      oracle.Run
 	windowMs int64
 	ledgers  map[payer]*ledger
 }
@@ -41,8 +45,12 @@ type Owed struct {
 }
 
 // NewQuotas returns the judge of a process.
-func NewQuotas(run Run, windowMs int64) *Quotas {
-	return &Quotas{findings: findings{run}, windowMs: windowMs, ledgers: map[payer]*ledger{}}
+func NewQuotas(run oracle.Run, windowMs int64) *Quotas {
+	return &Quotas{run: run, windowMs: windowMs, ledgers: map[payer]*ledger{}}
+}
+
+func (q *Quotas) broken(oracle, format string, args ...any) {
+	q.run.Broken(oracle, fmt.Sprintf(format, args...))
 }
 
 // payer returns who pays for a use, and the rate; 0: nobody does.
@@ -120,7 +128,7 @@ func (q *Quotas) Answered(conn *Owed, u Use, nowMs int64, throttleMs int32) {
 	}
 	conn.untilMs = max(conn.untilMs, earliest)
 	if throttleMs > 0 {
-		q.reach(mark.ClientThrottled)
+		q.run.Reach(mark.ClientThrottled)
 	}
 	if !l.partial && int64(throttleMs) > max(latest-nowMs, 0) {
 		q.broken("U3", "client %s of user %s was throttled for %d ms, but its quota %s=%d justifies at most %d ms",
