@@ -96,7 +96,8 @@ func (a *Admin) ClaimTier(ctx context.Context, progress func(string)) error {
 			return "", fmt.Errorf("broker %d still reports a conflict: stop the other cluster, and claim the store "+
 				"again", broker)
 		}
-		return poll.Because(fmt.Sprintf("waiting for broker %d to write the owner object", broker), resp.StoreError), nil
+		status := fmt.Sprintf("waiting for broker %d to write the owner object", broker)
+		return poll.Because(status, resp.StoreError), nil
 	})
 }
 

@@ -23,7 +23,7 @@ func TestTieredTopicShowsRemoteSize(t *testing.T) {
 	}
 	p := open(t, Options{Cluster: clientlib.Config{Bootstrap: at}})
 	p.post(http.StatusOK, "/produce", "topic", "tiered", "value", "hello")
-	for path, want := range map[string]string{"/topics": " B remote", "/topic": "High watermark Local size Remote size"} {
+	for path, want := range map[string]string{"/topics": " B remote", "/topic": "watermark Local size Remote size"} {
 		for end := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
 			page := words(p.get(path, "name", "tiered"))
 			if strings.Contains(page, want) {

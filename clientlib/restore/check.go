@@ -54,8 +54,9 @@ func (r *run) verify(ctx context.Context, point *points.Point) error {
 	for _, t := range r.plan.Topics {
 		names = append(names, "the topic with ID "+t.Restore.Source.Topic.String(), "topic "+t.From)
 	}
+	missing := strings.NewReplacer(names...).Replace(err.Error())
 	return kindError{fmt.Errorf("restore point %d is damaged, so nothing was restored; select another point with "+
-		"--point, or other topics with --topic:\n%s", point.Number, strings.NewReplacer(names...).Replace(err.Error())), err}
+		"--point, or other topics with --topic:\n%s", point.Number, missing), err}
 }
 
 func inParallel(n int, do func(i int) error) error {

@@ -106,7 +106,10 @@ func (r *run) continues(ctx context.Context, point *points.Point) (bool, error) 
 		if !ok || t.Source.Store != point.Root.Store || t.Source.Point != point.Number {
 			return false
 		}
-		return len(r.Topics) == 0 && source.Name == t.Name || slices.ContainsFunc(r.Topics, func(s plan.Selection) bool {
+		if len(r.Topics) == 0 {
+			return source.Name == t.Name
+		}
+		return slices.ContainsFunc(r.Topics, func(s plan.Selection) bool {
 			return s.From == source.Name && cmp.Or(s.To, s.From) == t.Name
 		})
 	}), nil

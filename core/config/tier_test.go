@@ -37,7 +37,8 @@ func TestParseTierURL(t *testing.T) {
 	for text, want := range map[string]string{
 		"/mnt/tier": "must start with", "gs://a": "must start with", "file://mnt/tier": "three slashes",
 		"file:///": "three slashes", "file:///a/../b": `".."`, "file:///a?x=1": "no parameters",
-		"file:///a%2": "percent", "s3://a/b": "region", "s3://?region=a": "bucket", "s3://h:9000/a?region=a": "endpoint",
+		"file:///a%2": "percent", "s3://a/b": "region", "s3://?region=a": "bucket",
+		"s3://h:9000/a?region=a":    "endpoint",
 		"s3://id:SECRET@a?region=a": "password", "s3://id:SEC/RET@a?region=a": "password",
 		"s3://a?region=a&endpoint=https://id:SECRET@h": "password", "s3://a?region=a&endpoint=h:1": "http://HOST",
 		"s3://a?region=a&region=b": "twice", "s3://a?region=a&key=SECRET": `unknown parameter "key"`,
@@ -58,7 +59,8 @@ func TestTierBrokerKeys(t *testing.T) {
 		"remote.log.storage.system.enable=true": "tier.url is not set",
 		"tier.url=s3://a":                       "invalid tier.url",
 		"backup.exclude.topics=a)(b":            "regular expression",
-		"process.roles=controller backup.enable=true listeners=CONTROLLER://:1 controller.listener.names=CONTROLLER": "",
+		"process.roles=controller backup.enable=true listeners=C://:1 controller.listener.names=C " +
+			"listener.security.protocol.map=C:PLAINTEXT": "",
 		"log.local.retention.ms=-1":                                "",
 		tieredBroker + "log.local.retention.ms=-1":                 "exceeds the default retention",
 		tieredBroker + "tier.segment.bytes=1 backup.interval.ms=1": "",
@@ -81,9 +83,9 @@ func TestTieringRules(t *testing.T) {
 	const on = "remote.storage.enable=true "
 	for text, want := range map[string]string{
 		on + "cleanup.policy=compact,delete":                       "only supports topics with cleanup.policy=delete",
-		on + "retention.ms=5 local.retention.ms=6":                 "must not be more than retention.ms property value: 5",
+		on + "retention.ms=5 local.retention.ms=6":                 "more than retention.ms property value: 5",
 		on + "retention.bytes=5 local.retention.bytes=-1":          "must not be -1 as retention.bytes",
-		on + "local.retention.ms=5 remote.copy.lag.ms=6":           "must not exceed local.retention.ms (effective value: 5)",
+		on + "local.retention.ms=5 remote.copy.lag.ms=6":           "local.retention.ms (effective value: 5)",
 		on + "remote.log.copy.disable=true local.retention.ms=5":   "must be set to the identical value",
 		on + "cleanup.policy= remote.copy.lag.bytes=9":             "",
 		"retention.ms=5 local.retention.ms=6 remote.copy.lag.ms=7": "",
@@ -95,7 +97,7 @@ func TestTieringRules(t *testing.T) {
 
 	for text, want := range map[string]Tiering{
 		"retention.ms=9 local.retention.ms=5":                                 {LocalMs: 9, LocalBytes: -1},
-		on + "retention.ms=9":                                                 {On: true, LocalMs: 9, LocalBytes: -1, LagBytes: -1},
+		on + "retention.ms=9":                                                 {true, false, 9, -1, 0, -1},
 		on + "local.retention.ms=5 remote.copy.lag.ms=-1":                     {true, false, 5, -1, 5, -1},
 		on + "retention.ms=3 local.retention.ms=5":                            {true, false, 3, -1, 0, -1},
 		on + "cleanup.policy= retention.ms=3":                                 {true, false, 3, -1, 0, -1},

@@ -12,7 +12,8 @@ import (
 )
 
 // AlterTier returns the records that apply a broker's changes to the metadata of tiered storage and backup.
-func (s *State) AlterTier(img *image.Image, req *tiermsg.AlterTierRequest) ([]image.Record, *tiermsg.AlterTierResponse) {
+func (s *State) AlterTier(img *image.Image,
+	req *tiermsg.AlterTierRequest) ([]image.Record, *tiermsg.AlterTierResponse) {
 	response := req.ResponseKind().(*tiermsg.AlterTierResponse)
 	b, code := checkEpoch(img, int32(req.BrokerID), req.BrokerEpoch)
 	if code != errcode.None {

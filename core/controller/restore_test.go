@@ -42,14 +42,16 @@ func TestRestoreContinuesAndFinishes(t *testing.T) {
 	first, _ := w.restore(restoreOf("a"))
 	both, _ := w.restore(restoreOf("a", "b"))
 	a, _ := w.img.Topic("a")
-	if !both.Topics[0].Continued || both.Topics[1].Continued || both.Topics[0].ID != a.ID || first.Topics[0].ID != a.ID ||
-		a.Partitions[1].LeaderEpoch != 8 || w.img.NextProducerID() <= 7000 || w.img.Feature(tier.Feature) != 1 {
+	if !both.Topics[0].Continued || both.Topics[1].Continued || both.Topics[0].ID != a.ID ||
+		first.Topics[0].ID != a.ID || a.Partitions[1].LeaderEpoch != 8 ||
+		w.img.NextProducerID() <= 7000 || w.img.Feature(tier.Feature) != 1 {
 		t.Fatalf("%+v, then %+v", first, both)
 	}
 	if _, n := w.restore(restoreOf("a", "b")); n > 0 {
 		t.Errorf("a repeated request writes %d records", n)
 	}
-	if resp, _ := w.restore(&tiermsg.RestoreBackupRequest{}); len(resp.Topics) != 2 || resp.Topics[0].Source.Point != 3 {
+	if resp, _ := w.restore(&tiermsg.RestoreBackupRequest{}); len(resp.Topics) != 2 ||
+		resp.Topics[0].Source.Point != 3 {
 		t.Errorf("described: %+v", resp)
 	}
 	later := restoreOf("c", "a")
@@ -86,7 +88,9 @@ func TestRestoreRejects(t *testing.T) {
 		"invalid offsets":      func(t *tiermsg.RestoreTopic) { t.Restore.Partitions[0].Start = 2 },
 		"invalid leader epoch": func(t *tiermsg.RestoreTopic) { t.LeaderEpoch = math.MaxInt32 },
 		"more than 32767":      func(t *tiermsg.RestoreTopic) { t.Configs[0].Value += strings.Repeat(" ", 40000) },
-		"at most":              func(t *tiermsg.RestoreTopic) { t.Restore.Committed = make([]record.ProducerID, 200_000) },
+		"at most": func(t *tiermsg.RestoreTopic) {
+			t.Restore.Committed = make([]record.ProducerID, 200_000)
+		},
 		"Tiered Storage functionality is disabled": func(t *tiermsg.RestoreTopic) {
 			t.Configs[0] = image.ConfigEntry{Name: config.RemoteStorageKey, Value: "true"}
 		},
@@ -110,8 +114,8 @@ func TestRestoreNeverOverwritesSettings(t *testing.T) {
 		return []image.Record{
 			&image.UserScramCredentialRecord{Name: user, Mechanism: 1, Salt: []byte{1}, StoredKey: []byte{n},
 				Iterations: 4096},
-			&image.ClientQuotaRecord{Entity: []image.QuotaEntity{{Type: "user", Name: &user}}, Key: "producer_byte_rate",
-				ValueBits: math.Float64bits(float64(n))},
+			&image.ClientQuotaRecord{Entity: []image.QuotaEntity{{Type: "user", Name: &user}},
+				Key: "producer_byte_rate", ValueBits: math.Float64bits(float64(n))},
 			&image.ConfigRecord{ResourceType: image.ResourceBroker, Name: "min.insync.replicas", Value: &value},
 			&image.AccessControlEntryRecord{ID: record.UUID{n}, ResourceType: 2, ResourceName: "a", PatternType: 3,
 				Principal: "User:alice", Host: "*", Operation: 3, PermissionType: 3},
@@ -122,7 +126,8 @@ func TestRestoreNeverOverwritesSettings(t *testing.T) {
 		tiermsg.SettingInvalid
 	for i, want := range [][]tiermsg.SettingOutcome{{added, added, added, added, invalid},
 		{present, present, present, present, invalid}, {different, different, different, present, invalid}} {
-		resp, n := w.restore(&tiermsg.RestoreBackupRequest{Action: tiermsg.RestoreCreate, Settings: settings(byte(1 + i/2))})
+		resp, n := w.restore(&tiermsg.RestoreBackupRequest{Action: tiermsg.RestoreCreate,
+			Settings: settings(byte(1 + i/2))})
 		var got []tiermsg.SettingOutcome
 		for _, s := range resp.Settings {
 			got = append(got, s.Outcome)

@@ -104,7 +104,9 @@ func (img *Image) BrokerWithoutBackup() *Broker {
 
 // Offers reports whether the features of a registration include level 1 of a feature.
 func Offers(features []FeatureRange, name string) bool {
-	return slices.ContainsFunc(features, func(f FeatureRange) bool { return f.Name == name && f.Min <= 1 && f.Max >= 1 })
+	return slices.ContainsFunc(features, func(f FeatureRange) bool {
+		return f.Name == name && f.Min <= 1 && f.Max >= 1
+	})
 }
 
 // tierRecords yields the records of tierState. They follow the topics, whose creation would abandon a restore point.

@@ -2,7 +2,7 @@ package tier
 
 import "odradek/core/coder"
 
-// The layouts that metadata records and requests share. Each ends with tagged fields, where later releases can add more.
+// The layouts that metadata records and requests share. Each ends with tagged fields, for later additions.
 
 // Sizes in bytes, without the tagged fields.
 const (

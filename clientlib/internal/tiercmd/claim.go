@@ -16,7 +16,7 @@ func Claim() Command {
 			"the other, followed by odradek tier verify.",
 		Example: "  odradek tier claim", Args: cobra.NoArgs,
 	}
-	return Command{Command: cmd, Arguments: "no arguments", Action: func(ctx context.Context, s *Session, _ []string) error {
+	action := func(ctx context.Context, s *Session, _ []string) error {
 		if err := s.Client.Admin().ClaimTier(ctx, s.progress()); err != nil {
 			return err
 		}
@@ -27,5 +27,6 @@ func Claim() Command {
 		id := brokers[0].StoreID
 		return s.Show(map[string]any{"store": id, "claimed": true}, []string{"STORE", "STATE"},
 			[][]string{{id, "claimed"}}, nil)
-	}}
+	}
+	return Command{Command: cmd, Arguments: "no arguments", Action: action}
 }

@@ -32,7 +32,7 @@ func Downgrade() Command {
 		Args: cobra.ExactArgs(1),
 	}
 	dry := cmd.Flags().Bool("dry-run", false, "validate the change without applying it")
-	return Command{Command: cmd, Arguments: "NAME=LEVEL", Action: func(ctx context.Context, s *Session, args []string) error {
+	action := func(ctx context.Context, s *Session, args []string) error {
 		name, text, _ := strings.Cut(args[0], "=")
 		level, err := strconv.ParseUint(text, 10, 15)
 		if name == "" || err != nil {
@@ -51,5 +51,6 @@ func Downgrade() Command {
 		}
 		return s.Show([]loweredJSON{change}, []string{"FEATURE", "FROM", "TO"},
 			[][]string{{name, fmt.Sprint(change.From), fmt.Sprint(change.To)}}, nil)
-	}}
+	}
+	return Command{Command: cmd, Arguments: "NAME=LEVEL", Action: action}
 }

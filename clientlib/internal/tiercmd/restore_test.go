@@ -61,7 +61,8 @@ func TestRestoreDeletedTopicAtATime(t *testing.T) {
 	c.want(5, "no restore point matches", "restore FROM --topic orders --at 2001-01-01T00:00:00Z")
 	c.want(2, "bucket", "restore --from s3://other?region=a&endpoint=http://127.0.0.1:1")
 
-	restore := "restore FROM --topic orders=old --offsets -c retention.ms=2d --at " + early.Time.Format(time.RFC3339Nano)
+	restore := "restore FROM --topic orders=old --offsets -c retention.ms=2d --at " +
+		early.Time.Format(time.RFC3339Nano)
 	c.want(0, "would restore 1 topic, the offsets of 1 group", restore+" --dry-run")
 	c.want(5, "", "topic describe old")
 	if got := decode[clientlib.RestorePoint](c, restore); got != early {
@@ -162,7 +163,8 @@ func TestRestoreChecksBeforeItChanges(t *testing.T) {
 
 	topics, _ := c.admin.Topics(t.Context(), "a")
 	folder := base64.RawURLEncoding.EncodeToString(topics[0].ID[:])
-	lost := slices.DeleteFunc(files(t, c.store, ".segment"), func(p string) bool { return !strings.Contains(p, folder) })[1]
+	lost := slices.DeleteFunc(files(t, c.store, ".segment"),
+		func(p string) bool { return !strings.Contains(p, folder) })[1]
 	if err := os.Remove(lost); err != nil {
 		t.Fatal(err)
 	}

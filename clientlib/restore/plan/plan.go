@@ -140,7 +140,8 @@ func (b *builder) addSettings() {
 	}
 }
 
-// Requests returns the requests that create the settings and then the topics, in this order. They share the plan's slices.
+// Requests returns the requests that create the settings and then the topics, in this order. They share the plan's
+// slices.
 func (p *Plan) Requests() (list []*tiermsg.RestoreBackupRequest) {
 	// A setting is counted as one record whatever its size, so a request has fewer of them than it could.
 	const settingsPerRequest = 100

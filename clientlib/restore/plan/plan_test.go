@@ -154,7 +154,8 @@ func TestRangesAndConfigs(t *testing.T) {
 	delete(f.cuts, stream.ID{Topic: id, Partition: 3})
 	p := f.plan(Options{Brokers: 2})
 	a, whole := p.Topics[0], tier.RestoredPartition{LogStart: 2, Start: 2, End: 9}
-	if !slices.Equal(a.Restore.Partitions, []tier.RestoredPartition{{LogStart: 2, Start: 7, End: 9}, whole, whole, {}}) ||
+	want := []tier.RestoredPartition{{LogStart: 2, Start: 7, End: 9}, whole, whole, {}}
+	if !slices.Equal(a.Restore.Partitions, want) ||
 		a.LeaderEpoch != 7 || a.ReplicationFactor != 2 || a.Borrowed != 70 || len(a.Configs) != 1 ||
 		len(p.Streams()) != 3 || len(p.Warnings) != 3 {
 		t.Errorf("%+v, warnings %q", a, p.Warnings)

@@ -53,7 +53,8 @@ func selectTopics(catalog *image.Image, wanted []Selection) ([]Selection, error)
 func (b *builder) addTopic(s Selection) error {
 	source, _ := b.catalog.Topic(s.From)
 	entries := b.configsOf(s.From)
-	t := Topic{From: s.From, RestoreTopic: tiermsg.RestoreTopic{Name: s.To, ReplicationFactor: b.replicasOf(source, s.To),
+	t := Topic{From: s.From, RestoreTopic: tiermsg.RestoreTopic{Name: s.To,
+		ReplicationFactor: b.replicasOf(source, s.To),
 		Restore: tier.Restore{Committed: b.committed[s.From], Source: tier.Source{Prefix: b.point.Root.Prefix,
 			Store: b.point.Root.Store, Point: b.point.Number, Topic: source.ID}}}}
 	for _, e := range entries {
