@@ -37,8 +37,8 @@ func (k partitionKey) compare(o partitionKey) int {
 
 // What images without such state return.
 var (
-	noStore  tier.Store
-	noBackup tier.Backup
+	noStore  = tier.Store{}
+	noBackup = tier.Backup{}
 )
 
 // TierStore returns the state of the cluster's object store. The caller must not modify it.
@@ -104,7 +104,9 @@ func (img *Image) BrokerWithoutBackup() *Broker {
 
 // Offers reports whether the features of a registration include level 1 of a feature.
 func Offers(features []FeatureRange, name string) bool {
-	return slices.ContainsFunc(features, func(f FeatureRange) bool { return f.Name == name && f.Min <= 1 && f.Max >= 1 })
+	return slices.ContainsFunc(features, func(f FeatureRange) bool {
+		return f.Name == name && f.Min <= 1 && f.Max >= 1
+	})
 }
 
 // tierRecords yields the records of tierState. They follow the topics, whose creation would abandon a restore point.
