@@ -63,6 +63,13 @@ func (c *fileCache) add(f *cacheFile, data ...[]byte) (err error) {
 	if f.size, err = f.file.WriteAt(data, 0); err != nil {
 		return errors.Join(err, f.file.Close(), c.fs.Remove(path))
 	}
+	// A file with unsynced writes keeps its descriptor. Reopened, it gives the descriptor up when they are scarce.
+	if err = f.file.Close(); err == nil {
+		f.file, err = c.fs.Open(path)
+	}
+	if err != nil {
+		return errors.Join(err, c.fs.Remove(path))
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	f.users, c.files[f.number] = 1, f
