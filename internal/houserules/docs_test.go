@@ -29,7 +29,7 @@ var pages = []string{
 	"operations/controller-quorum.md", "operations/flight-recorder.md", "operations/kubernetes.md",
 	"operations/monitoring.md", "operations/production.md", "operations/quotas.md", "operations/scaling.md",
 	"operations/security.md", "operations/sizing.md", "operations/topics.md", "operations/troubleshooting.md",
-	"operations/upgrade.md",
+	"operations/tiered-storage.md", "operations/upgrade.md",
 	"reference/glossary.md", "reference/kafka-differences.md", "reference/protocol.md",
 	"verification/benchmarks.md", "verification/history-checker.md", "verification/simulator.md",
 }
