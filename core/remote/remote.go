@@ -87,6 +87,8 @@ type leadership struct {
 	audit   bool  // wanted now
 	suspect record.Offset
 	missing []contract.OffsetRange
+	moved   int       // responses with OFFSET_MOVED_TO_TIERED_STORAGE
+	movedIn tier.Name // since the partition got this manifest
 
 	activeBase  record.Offset // of the active segment
 	activeSince int64         // when it was first seen with records; 0: not yet
@@ -167,7 +169,8 @@ func (h *Host) queue(p *part) {
 
 // HasWork reports whether partitions are left to review.
 func (h *Host) HasWork() bool {
-	return h.active() && (len(h.due) > 0 || h.replica.HasStoredChanges() || h.results.any() || len(h.gate.waiting) > 0 && h.gateOpen())
+	return h.active() && (len(h.due) > 0 || h.replica.HasStoredChanges() || h.results.any() ||
+		len(h.gate.waiting) > 0 && h.gateOpen())
 }
 
 // Work reviews up to n partitions, and starts what is due.
