@@ -66,6 +66,7 @@ final class BrokerView {
             entry("quotaManagers", args -> Quotas.managers(node)),
             entry("replicaManager", args -> view.replicas()),
             entry("logManager", args -> view.logs()),
+            entry("remoteLogManagerOpt", args -> Tiering.manager(node)),
             entry("credentialProvider", args -> view.credentials()),
             entry("tokenCache", args -> view.tokens()),
             entry("lifecycleManager", args -> Hollow.of(BrokerLifecycleManager.class,
@@ -167,6 +168,7 @@ final class BrokerView {
             entry("logStartOffset", args -> figure("kafka_log_log_logstartoffset", partition)),
             entry("localLogStartOffset", args -> Math.max(figure("kafka_log_log_logstartoffset", partition),
                 segments(dir).stream().mapToLong(LogFileUtils::offsetFromFileName).min().orElse(-1))),
+            entry("leaderEpochCache", args -> Tiering.earliestEpoch(node, partition)),
             entry("logEndOffset", args -> figure("kafka_log_log_logendoffset", partition)),
             entry("logEndOffsetMetadata", args ->
                 new LogOffsetMetadata(figure("kafka_log_log_logendoffset", partition))),

@@ -30,6 +30,7 @@ import org.apache.kafka.common.Reconfigurable;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
+import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.DescribeConfigsRequest;
 import org.apache.kafka.common.requests.DescribeConfigsResponse;
@@ -123,6 +124,10 @@ public final class DynamicConfigs {
         var request = new DescribeConfigsRequest.Builder(new DescribeConfigsRequestData().setResources(List.of(
             new DescribeConfigsRequestData.DescribeConfigsResource().setResourceType(resource.type().id())
                 .setResourceName(resource.name()).setConfigurationKeys(null)))).build();
+        return ((DescribeConfigsResponse) send(node, request)).data().results().get(0).configs();
+    }
+
+    static AbstractResponse send(Node node, AbstractRequest request) throws Exception {
         var header = new RequestHeader(request.apiKey(), request.version(), "suite", 1);
         byte[] bytes = Utils.toArray(request.serializeWithHeader(header));
         try (Socket socket = connect(node)) {
@@ -131,8 +136,7 @@ public final class DynamicConfigs {
             out.writeInt(bytes.length);
             out.write(bytes);
             var in = new DataInputStream(socket.getInputStream());
-            var response = AbstractResponse.parseResponse(ByteBuffer.wrap(in.readNBytes(in.readInt())), header);
-            return ((DescribeConfigsResponse) response).data().results().get(0).configs();
+            return AbstractResponse.parseResponse(ByteBuffer.wrap(in.readNBytes(in.readInt())), header);
         }
     }
 

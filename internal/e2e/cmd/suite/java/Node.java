@@ -190,6 +190,7 @@ final class Node {
             broker = controller = false;
             process.destroyForcibly().onExit().join();
         }
+        Tiering.end(this);
     }
 
     Path file(String ending) {

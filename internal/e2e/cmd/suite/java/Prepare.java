@@ -122,6 +122,9 @@ public final class Prepare {
         method("org.apache.kafka.clients.consumer.ShareConsumerTest", "verifyYammerMetricCount")
             .insertBefore("suite.Servers.copyAcknowledgements($1);");
 
+        method("org.apache.kafka.common.test.ClusterInstance", "producer", "java.util.Map")
+            .insertBefore("$1 = suite.Tiering.producerConfig($1);");
+
         // Cases that come in a new order each time could not be named in the list.
         method("org.apache.kafka.streams.integration.IQv2StoreIntegrationTest", "data").instrument(new ExprEditor() {
             @Override

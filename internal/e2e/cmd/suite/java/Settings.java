@@ -62,7 +62,7 @@ final class Settings {
         Stores.convert(keys, node);
         Logins.add(keys, node, broker, controller);
         Tokens.configure(keys, node);
-        Tiering.configure(keys, node);
+        Tiering.configure(keys, node, broker);
         KAFKAS_BEHAVIOR.forEach((tests, setting) -> {
             if (Servers.test().matches(tests)) {
                 keys.putIfAbsent(setting.getKey(), setting.getValue());
