@@ -65,6 +65,7 @@ var permissionCases = []permissionCase{
 	{line: "cluster health --wait"},
 	{line: "cluster features", first: public},
 	{line: "cluster features upgrade --dry-run transaction.version=2"},
+	{line: "cluster features downgrade --dry-run share.version=0"},
 	{line: "cluster balance --sample 0"},
 	{line: "cluster moves"},
 	{line: "cluster elect"},

@@ -76,7 +76,7 @@ var scaleChanges = []scaleCase{
 var unscaled = []string{"topic create", "topic alter", "topic delete", "produce", "consume", "txn abort",
 	"config alter", "broker move", "broker remove", "quorum add", "quorum remove", "quorum replace",
 	"quorum unregister", "user add", "user delete", "acl add", "acl delete", "quota set", "quota delete",
-	"recording save", "group redrive"}
+	"recording save", "group redrive", "cluster features downgrade"}
 
 // TestCommandsAtScale checks that no listing or planning command sends a request for each topic,
 // partition, group or transactional ID, and that none exits with code 0 after a partial result.

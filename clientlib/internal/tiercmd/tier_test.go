@@ -128,3 +128,13 @@ func TestDowngradeRemovesAllTierRecords(t *testing.T) {
 	c.produce("b", 0, 8)
 	c.untilTiered("b")
 }
+
+func TestCommandsNameMissingPermissions(t *testing.T) {
+	c := start(t, 1, t.TempDir(), backup, authorizer, "allow.everyone.if.no.acl.found=true")
+	c.point()
+	c.run("acl add --allow ANONYMOUS --operation describe --cluster")
+	c.run("tier status")
+	for _, line := range []string{"tier verify", "tier claim", "backup create", "restore FROM --dry-run"} {
+		c.want(4, "--operation alter --cluster", line)
+	}
+}
