@@ -17,6 +17,9 @@ func (s *State) stepPoint(img *image.Image, b *tier.Backup, from record.NodeID, 
 	switch {
 	case step.Kind == tiermsg.Begin && step.Number == b.Number+1:
 		b.Number, b.Brokers, b.Packs = step.Number, leaders(img), nil
+		if !img.Borrows() {
+			b.Sources = nil
+		}
 		if s.enterPhase(b, tier.Transactions); len(b.Brokers) == 0 {
 			s.enterPhase(b, tier.Packing)
 			s.enterPhase(b, tier.Writing)

@@ -118,7 +118,7 @@ func (s *State) restoreTopic(img *image.Image, t *tiermsg.RestoreTopic, out *tie
 	}
 	for _, r := range records {
 		if partition, ok := r.(*image.PartitionRecord); ok {
-			partition.LeaderEpoch = t.LeaderEpoch
+			partition.LeaderEpoch, partition.PartitionEpoch = t.LeaderEpoch, int32(t.LeaderEpoch)
 		}
 	}
 	out.ID = created.TopicID

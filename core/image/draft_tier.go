@@ -1,6 +1,8 @@
 package image
 
 import (
+	"slices"
+
 	"odradek/core/tier"
 )
 
@@ -25,6 +27,7 @@ func (d *Draft) replayTier(r Record) error {
 			return inconsistent("no topic with ID %s exists", r.TopicID)
 		}
 		s.restores.put(&d.own.restores, uuidKey(r.TopicID), &r.Restore)
+		d.addSource(r.Restore.Source)
 	case *EndRestoreRecord:
 		for _, id := range r.TopicIDs {
 			if !s.restores.remove(&d.own.restores, uuidKey(id)) {
@@ -35,6 +38,14 @@ func (d *Draft) replayTier(r Record) error {
 		return inconsistent("this record type cannot be applied")
 	}
 	return nil
+}
+
+// addSource records that a topic is restored from one of this cluster's own points.
+func (d *Draft) addSource(source tier.Source) {
+	if b := *d.img.Backup(); source.Store == d.img.TierStore().ID && !slices.Contains(b.Sources, source.Point) {
+		b.Sources = append(slices.Clone(b.Sources), source.Point)
+		d.img.tier.backup = &b
+	}
 }
 
 func (d *Draft) tierPointer(r *TierPointerRecord) error {

@@ -6,6 +6,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/record"
+	"odradek/core/replica"
 	"odradek/core/tier"
 )
 
@@ -47,8 +48,8 @@ func (h *Host) expireJob(p *part) *contract.TierJob {
 		return nil
 	case pointer.Tiered:
 		// Only committed objects count, and each offset counts once (KAFKA-17062).
-		if _, local, _ := unstored(rep); rep.Retention.Bytes >= 0 {
-			job.Excess = max(pointer.Bytes+local-rep.Retention.Bytes, 0)
+		if rep.Retention.Bytes >= 0 {
+			job.Excess = max(pointer.Bytes+bytesAboveTier(rep)-rep.Retention.Bytes, 0)
 		}
 		if oldest.End <= pointer.LogStart { // the sizes still include deleted records
 			job.Excess = 0
@@ -61,6 +62,16 @@ func (h *Host) expireJob(p *part) *contract.TierJob {
 		return nil
 	}
 	return job
+}
+
+// bytesAboveTier returns the size of the segments that begin at or above the tier end. It omits a segment that the
+// store has in part, so retention may keep too much until the next upload, but never too little.
+func bytesAboveTier(rep *replica.Replica) (bytes int64) {
+	segments := rep.Segments()
+	for i := len(segments) - 1; i >= 0 && segments[i].Base >= rep.Pointer.End; i-- {
+		bytes += int64(segments[i].Size)
+	}
+	return bytes
 }
 
 // purgeJob deletes the objects that neither the committed manifest nor a restore point needs.

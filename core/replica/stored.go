@@ -130,7 +130,14 @@ func (l *Logs) MoveStart(rep *Replica, start record.Offset) {
 
 // DeleteStoredSegments deletes the local segments that the store has and that are past local retention, or corrupt.
 func (l *Logs) DeleteStoredSegments(rep *Replica) {
-	if !rep.Pointer.Tiered || rep.Pointer.Empty() || rep.Held || !rep.HasTierEnd() {
+	if !rep.Pointer.Tiered || rep.Held || !rep.HasTierEnd() {
+		return
+	}
+	// A follower keeps its active segment when the log start passes it.
+	if s := rep.Segments(); len(s) > 1 && s[1].Base <= rep.Start || rep.Start == rep.Ends.Log && rep.Bytes() > 0 {
+		l.deleteLocally(rep, rep.Start)
+	}
+	if rep.Pointer.Empty() {
 		return
 	}
 	limit, start := min(rep.Pointer.End, rep.ReadEnd()), rep.Start

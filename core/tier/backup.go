@@ -46,6 +46,10 @@ type Backup struct {
 	Oldest   int64  // no earlier point exists; 0: there is no point, apart from one before Writing
 	Newest   Stored // the latest point
 	Complete Stored // the latest point that is not partial
+
+	// Sources are this cluster's own points that restored topics may still borrow objects from. A point that is taken
+	// meanwhile needs them for as long as it exists itself.
+	Sources []int64
 }
 
 // Source names a topic in a restore point. The point is in the bucket of the cluster's own tier.url.

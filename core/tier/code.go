@@ -57,6 +57,7 @@ func CodeBackup(c *coder.Coder, b *Backup) {
 	c.Nodes(&b.Reported)
 	coder.Array(c, &b.Packs, PackBytes, CodePack)
 	coder.Int64(c, &b.Oldest)
+	coder.Array(c, &b.Sources, 8, coder.Int64)
 	for _, s := range []*Stored{&b.Newest, &b.Complete} {
 		coder.Int64(c, &s.Number)
 		coder.Int64(c, &s.Time)

@@ -122,6 +122,8 @@ type PointInfo struct {
 	tier.Stored
 	Packs    int64 // the earliest point whose packs it needs
 	Catalogs int64 // the point that has its catalog
+	// Sources are the earlier points that its restored topics borrow objects from.
+	Sources []int64
 }
 
 // Point is the content of a point object.
@@ -176,6 +178,7 @@ func (c *coder) pointInfo(p *PointInfo) {
 	c.flag(&p.Partial)
 	amount(c, &p.Packs)
 	amount(c, &p.Catalogs)
+	list(c, &p.Sources, func(n *int64) { amount(c, n) })
 }
 
 func (c *coder) pack(p *tier.Pack) {

@@ -77,6 +77,7 @@ type partState struct {
 	partition int32
 	serves    bool // it is here, and led
 	start     record.Offset
+	local     record.Offset // where the local log begins
 	epoch     record.Epoch
 }
 
@@ -97,6 +98,7 @@ func (m *Moment) part(topic string, partition int32) partState {
 	}
 	s, ok := m.look(topic, partition)
 	p.serves, p.start, p.epoch = ok && s.Leading && !s.Failed, s.LogStart-s.Remote, t.Partitions[partition].LeaderEpoch
+	p.local = s.LogStart
 	return p
 }
 

@@ -37,7 +37,7 @@ func (t *task) writePoint() error {
 		return err
 	}
 	p := &object.Point{PointInfo: object.PointInfo{Stored: tier.Stored{Number: backup.Number, Time: backup.Time},
-		Packs: backup.Number}}
+		Packs: backup.Number, Sources: backup.Sources}}
 	for _, id := range slices.SortedFunc(slices.Values(t.job.Streams), formats.CompareIDs) {
 		c := cuts[id]
 		if c == nil {
@@ -46,6 +46,9 @@ func (t *task) writePoint() error {
 		if c != nil {
 			p.Cuts, p.Packs = append(p.Cuts, *c), min(p.Packs, earliestPack(c, p.Number))
 		}
+	}
+	if p.Partial { // the cuts that it keeps may borrow
+		p.Sources = slices.Compact(slices.Sorted(slices.Values(slices.Concat(p.Sources, previous.Sources))))
 	}
 	for _, info := range append(slices.Clip(previous.Earlier), previous.PointInfo) {
 		if info.Number > 0 && info.Number >= backup.Oldest && info.Number < p.Number {

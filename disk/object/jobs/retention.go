@@ -17,6 +17,7 @@ type expiry struct {
 	*task
 	points []object.PointInfo // ascending; the expired ones are removed
 	listed []pointObject      // packs, parts and catalogs
+	seen   map[int64]bool     // the points that the listing has
 }
 
 type pointObject struct {
@@ -33,7 +34,7 @@ func ignoreNotFound(err error) error {
 }
 
 func (t *task) expirePoints() error {
-	x := expiry{task: t}
+	x := expiry{task: t, seen: map[int64]bool{}}
 	newest, err := t.loadPoint(t.job.Backup.Newest.Number)
 	if err != nil {
 		return err
@@ -45,11 +46,8 @@ func (t *task) expirePoints() error {
 	if err := x.list(); err != nil {
 		return err
 	}
-	for len(x.points) > 0 && x.expired(&x.points[0]) {
-		if err := t.bucket.Delete(t.ctx, t.root.PointKey(x.points[0].Number)); err != nil {
-			return err
-		}
-		x.points = x.points[1:]
+	if err := x.deletePoints(); err != nil {
+		return err
 	}
 	if len(x.points) > 0 {
 		t.done.Point = x.points[0].Number
@@ -62,6 +60,30 @@ func (t *task) expirePoints() error {
 			}
 		}
 	}
+	return nil
+}
+
+// deletePoints deletes the expired points, oldest first, except the sources of those that remain.
+func (x *expiry) deletePoints() error {
+	sources := map[int64]bool{}
+	for _, p := range slices.Backward(x.points) {
+		if !x.expired(&p) || sources[p.Number] {
+			for _, number := range p.Sources {
+				sources[number] = number >= x.job.Backup.Oldest
+			}
+		}
+	}
+	var kept []object.PointInfo
+	for ; len(x.points) > 0 && x.expired(&x.points[0]); x.points = x.points[1:] {
+		if p := x.points[0]; sources[p.Number] {
+			kept = append(kept, p)
+		} else if len(kept) > 0 && !x.seen[p.Number] {
+			continue // later points describe it for as long as the source stays, so it is probably deleted already
+		} else if err := x.bucket.Delete(x.ctx, x.root.PointKey(p.Number)); err != nil {
+			return err
+		}
+	}
+	x.points = append(kept, x.points...)
 	return nil
 }
 
@@ -81,6 +103,7 @@ func (x *expiry) list() error {
 			}
 			return true, nil
 		}
+		x.seen[number] = true
 		i, known := slices.BinarySearchFunc(x.points, number, func(p object.PointInfo, n int64) int {
 			return cmp.Compare(p.Number, n)
 		})

@@ -244,8 +244,9 @@ func (c *Checker) checkRestart(l *Log, o *contract.Opened, entries []stream.Epoc
 	}
 	epochs, want := stream.NewEpochs(entries), map[record.ProducerID]*producer.Entry{}
 	var ids []record.ProducerID
-	for _, b := range l.batches[l.search(l.Start):max(l.search(o.LogEnd), l.search(l.Start))] {
-		if at := max(b.BaseOffset, l.Start); epochs.At(at) != b.LeaderEpoch {
+	start := max(l.Start, c.Image.TierPointer(l.ID.Topic, l.ID.Partition).LogStart) // the leader may not know it yet
+	for _, b := range l.batches[l.search(start):max(l.search(o.LogEnd), l.search(start))] {
+		if at := max(b.BaseOffset, start); epochs.At(at) != b.LeaderEpoch {
 			c.broken("O6", l, "a replica that starts at offset %d has epoch %d for offset %d, expected %d", o.LogEnd,
 				epochs.At(at), at, b.LeaderEpoch)
 		}
