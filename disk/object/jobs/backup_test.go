@@ -213,6 +213,23 @@ func TestPartialPointKeepsThePreviousCut(t *testing.T) {
 	}
 }
 
+func TestSourceStaysWithThePointsThatBorrowFromIt(t *testing.T) {
+	c := newCluster(t, 0, nil)
+	a := c.newLog('a', 0)
+	for _, sources := range [][]int64{nil, nil, nil, {2}, nil, {4}, nil} { // the points 1 to 7
+		a.fill(1)
+		c.backup.Sources = sources
+		c.takePoint(a)
+	}
+	for _, step := range []struct{ keep, oldest, points int64 }{{4, 2, 5}, {6, 2, 4}, {7, 7, 1}} {
+		c.expirePoints(step.keep)
+		if keys := c.keys("point"); c.backup.Oldest != step.oldest || int64(len(keys)) != step.points {
+			t.Fatalf("%+v: the oldest point is %d, and the store has %v", step, c.backup.Oldest, keys)
+		}
+		a.checkPoint(step.oldest, 0, record.Offset(10*step.oldest))
+	}
+}
+
 func TestCatalog(t *testing.T) {
 	c := newCluster(t, 0, object.Keyring{{1}})
 	a, excluded, value := c.newLog('a', 0), c.newLog('x', 0), "1"

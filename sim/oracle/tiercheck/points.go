@@ -72,6 +72,22 @@ func (p *Points) Published(before *image.Image) {
 		for _, l := range p.logs {
 			p.began.ends[l.ID] = l.End
 		}
+	} else if was.Phase.Cutting() && is.Phase.Cutting() {
+		p.checkLeaders(before)
+	}
+}
+
+// checkLeaders demands that a point takes all its cuts under the same leaders. A new transaction coordinator would not
+// be paused, but few runs commit a transaction in that short time.
+func (p *Points) checkLeaders(before *image.Image) {
+	for t := range before.Topics() {
+		now, ok := p.Image.TopicByID(t.ID)
+		for i, was := range t.Partitions {
+			if ok && now.Partitions[i].Leader != was.Leader {
+				p.run.Broken("B1", fmt.Sprintf("point %d continues although %s-%d has changed its leader during the cuts",
+					before.Backup().Number, t.Name, i))
+			}
+		}
 	}
 }
 
