@@ -112,6 +112,12 @@ func Offers(features []FeatureRange, name string) bool {
 // tierRecords yields the records of tierState. They follow the topics, whose creation would abandon a restore point.
 func (img *Image) tierRecords(yield func(Record) bool) bool {
 	s := &img.tier
+	// The restores come first, so that replaying them cannot add to Backup.Sources.
+	for id, r := range s.restores.all() {
+		if !yield(&RestoreRecord{record.UUID(id), *r}) {
+			return false
+		}
+	}
 	if s.store != nil && !yield(&TierStoreRecord{*s.store}) || s.backup != nil && !yield(&BackupRecord{*s.backup}) {
 		return false
 	}
@@ -122,11 +128,6 @@ func (img *Image) tierRecords(yield func(Record) bool) bool {
 	}
 	for t := range img.Tombstones() {
 		if !yield(&TierTombstoneRecord{Tombstone: t}) {
-			return false
-		}
-	}
-	for id, r := range s.restores.all() {
-		if !yield(&RestoreRecord{record.UUID(id), *r}) {
 			return false
 		}
 	}

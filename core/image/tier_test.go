@@ -3,6 +3,7 @@ package image
 import (
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -41,6 +42,10 @@ func (n *naive) tier(r Record) error {
 		set("tombstone "+r.Topic.String(), r.Point)
 	case *RestoreRecord:
 		set("restore "+r.TopicID.String(), r.Restore)
+		if s := r.Restore.Source; strings.Contains(n.lines["tier store"], "ID:"+s.Store.String()) &&
+			!slices.Contains(n.backup.Sources, s.Point) {
+			n.backup.Sources = slices.Concat(n.backup.Sources, []int64{s.Point})
+		}
 		_, ok := n.ids[r.TopicID]
 		return when(!ok)
 	case *EndRestoreRecord:
@@ -105,7 +110,7 @@ func (w world) drawTier(t *rapid.T) Record {
 	case 3:
 		return &TierTombstoneRecord{tier.Tombstone{Topic: uid(int(small())), Point: small()}, small() > 0}
 	case 4:
-		return &RestoreRecord{id, tier.Restore{Source: tier.Source{Point: small()}}}
+		return &RestoreRecord{id, tier.Restore{Source: tier.Source{Store: uid(int(small())), Point: small()}}}
 	case 5:
 		return &EndRestoreRecord{[]record.UUID{id}}
 	case 6:
