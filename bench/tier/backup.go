@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -14,7 +15,7 @@ import (
 // pause transactions.
 func (b *bench) points(ctx context.Context) error {
 	const brokers, points = 3, 3
-	c := b.start(ctx, brokers, withBackup...)
+	c := b.start(ctx, brokers, slices.Concat(withBackup, defaultIntervals)...)
 	var topics []string
 	for len(topics) < 10 {
 		topics = append(topics, fmt.Sprint("points", len(topics)))
@@ -117,8 +118,8 @@ func (b *bench) restore(ctx context.Context) error {
 // produce compares a broker without an object store with one that backs up a tiered topic.
 func (b *bench) produce(ctx context.Context) error {
 	const topic, requests, volume = "produce", 2000, 96 * mib
-	off := b.start(ctx, 1, "tier.url=", "remote.log.storage.system.enable=false")
-	on := b.start(ctx, 1, "backup.enable=true", "backup.interval.ms=86400000")
+	off := b.start(ctx, 1, append(defaultIntervals, "tier.url=", "remote.log.storage.system.enable=false")...)
+	on := b.start(ctx, 1, slices.Concat(withBackup, defaultIntervals)...)
 	off.create(ctx, topic, 1)
 	on.create(ctx, topic, 1, tiered)
 	var allocations [2]float64
@@ -126,8 +127,8 @@ func (b *bench) produce(ctx context.Context) error {
 		c.allocationsOf(ctx, topic, requests/10)
 		allocations[i] = c.allocationsOf(ctx, topic, requests) / requests
 	}
-	b.add("added allocations per produce request", allocations[1]-allocations[0], 0.5,
-		"%.2f and %.2f, including background work", allocations[1], allocations[0])
+	b.add("added allocations per produce request", max(0, math.Round(allocations[1]-allocations[0])), 0,
+		"rounded from %.2f and %.2f, which include timers", allocations[1], allocations[0])
 
 	on = b.start(ctx, 1, "backup.enable=true", "backup.interval.ms=1000", fmt.Sprint("tier.segment.bytes=", 32*mib))
 	on.create(ctx, topic, 1)

@@ -46,6 +46,9 @@ const (
 // withBackup takes points only on request.
 var withBackup = []string{"backup.enable=true", "backup.interval.ms=86400000"}
 
+// defaultIntervals keeps periodic work out of a count.
+var defaultIntervals = []string{"remote.log.manager.task.interval.ms=30000", "log.retention.check.interval.ms=300000"}
+
 // cluster is nodes with their own prefix in the store, and a client with a producer. Its methods do nothing after the
 // first failure, which err holds.
 type cluster struct {

@@ -74,6 +74,8 @@ func (b *bench) cpu(ctx context.Context) error {
 	for round := range b.Rounds {
 		topic := fmt.Sprint("cpu", round)
 		local, uploadCost, gib := c.fillAndUpload(ctx, topic)
+		// The read cache needs new pages, whose first use can cost a virtual machine more than the whole download.
+		c.do(func() error { return measure.TouchPages(c.dir, 2*cpuSegments*cpuSegment) })
 		before := c.cpu()
 		ratio := c.download(ctx, topic, 1)
 		upload, read = append(upload, uploadCost/gib), append(read, (c.cpu()-before-local)/gib)
