@@ -233,13 +233,19 @@ func (e *election) provenStale(d *draft, from record.NodeID, r *evidence.Report)
 	if r.Stale && !led && electable(d.p, from) || (r.Stale || r.Gone) && led && slices.Contains(d.p.Elr, from) {
 		return from
 	}
+	// A leader that has restarted at the tier end has its high watermark there before its followers do.
+	var stored record.Offset
+	if pointer := e.img.TierPointer(d.id.Topic, d.id.Partition); pointer.Tiered {
+		stored = pointer.End
+	}
 	for _, id := range slices.Concat(d.p.Isr, d.p.Elr) {
 		candidate := e.logOf(d, id)
 		if candidate == nil || !candidate.Unverified || candidate.Relaxed || slices.Contains(d.p.Unflushed, id) {
 			continue
 		}
 		for _, witness := range candidate.Witnesses {
-			if w := e.logOf(d, witness); w != nil && w.HighWatermark > candidate.End && w.Ahead(&candidate.Report) {
+			if w := e.logOf(d, witness); w != nil && w.HighWatermark > max(candidate.End, stored) &&
+				w.Ahead(&candidate.Report) {
 				return id
 			}
 		}

@@ -65,7 +65,8 @@ func (h *Host) nextWithoutStore(p *part) (next tier.Pointer, ok bool) {
 			LastEpoch: rep.Epochs.At(start - 1), MaxTimestamp: record.NoTimestamp}, true
 	case tiered != pointer.Tiered:
 		next = startingAt(rep, pointer.Next(), max(h.localStart(rep), p.lead.wantStart))
-		next.Tiered = tiered
+		// Without a manifest, this is the partition's last use of the store. An upload may have left objects.
+		next.Tiered, next.Leftovers = tiered, !tiered && !rep.Stored() && next.Manifest == tier.Name{}
 		return next, true
 	case tiered:
 		start := max(p.lead.wantStart, h.expiredLocally(p))

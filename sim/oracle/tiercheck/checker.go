@@ -10,6 +10,7 @@ import (
 	"odradek/core/producer"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/core/tier"
 	"odradek/sim/mark"
 	"odradek/sim/oracle"
 )
@@ -101,6 +102,7 @@ func (c *Checker) Observe(s *oracle.Step, core Core) {
 }
 
 func (c *Checker) published(img *image.Image) {
+	before := c.Image
 	c.Image = img
 	for _, name := range c.topics {
 		t, ok := img.Topic(name)
@@ -113,6 +115,7 @@ func (c *Checker) published(img *image.Image) {
 				c.byID[id], c.logs = l, append(c.logs, l)
 			}
 			p := img.TierPointer(t.ID, id.Partition)
+			c.checkFenced(l, before, p.Manifest)
 			if !p.Tiered {
 				l.Stored = 0
 				continue
@@ -125,6 +128,17 @@ func (c *Checker) published(img *image.Image) {
 			}
 			l.Stored = p.End
 		}
+	}
+}
+
+// checkFenced demands that a deposed leader commits no manifest: an audit of its successor may delete its objects.
+func (c *Checker) checkFenced(l *Log, before *image.Image, name tier.Name) {
+	t, ok := before.TopicByID(l.ID.Topic)
+	if !ok || name == (tier.Name{}) || name == before.TierPointer(l.ID.Topic, l.ID.Partition).Manifest {
+		return
+	}
+	if epoch := t.Partitions[l.ID.Partition].LeaderEpoch; name.Epoch < epoch {
+		c.broken("O3", l, "a manifest of leader epoch %d was committed in epoch %d", name.Epoch, epoch)
 	}
 }
 

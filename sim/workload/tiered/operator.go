@@ -40,6 +40,7 @@ func (r *run) operate(s *script) {
 	if r.opt.RestoresHere {
 		r.background("tier-restorer", r.restoreHere)
 	}
+	r.background("tier-auditor", r.audit)
 	r.step = "changing the partitions"
 	for s.pause(second); r.faulty(); s.pause(second) {
 		if l := r.anyLog(s, events, events, r.topics()[len(r.topics())-1]); r.opt.Moves && s.oneIn(2) {
@@ -54,6 +55,16 @@ func (r *run) operate(s *script) {
 	r.finish(s)
 	r.finished = true
 	r.w.Phases.Check()
+}
+
+// audit starts audits in a third of the runs, which race with uploads and leader changes.
+func (r *run) audit(s *script) {
+	if !s.oneIn(3) {
+		return
+	}
+	for ; r.faulty(); s.pause(200 * millisecond) {
+		s.manage(scenario.Between(s.rng, 1, s.w.Opt.BrokerCount()), tiermsg.Verify)
+	}
 }
 
 // disturbStore changes the store's condition, and removes objects.
