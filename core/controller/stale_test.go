@@ -12,6 +12,7 @@ import (
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/core/tier"
 )
 
 // restart describes how a broker that keeps histories comes back.
@@ -300,5 +301,24 @@ func TestLateRegistrationIsNoRestore(t *testing.T) {
 	}
 	if code := register(dead, successor, next); code != errcode.None || !electable(w.partition("t"), 1) {
 		t.Errorf("the next process gets %v, and its partition is %+v", code, w.partition("t"))
+	}
+}
+
+func TestReplicaIsNotStaleForRecordsInTheStore(t *testing.T) {
+	for end, leads := range map[record.Offset]bool{5: false, 6: true} {
+		w := offline(t, true, 1)
+		topic, _ := w.img.Topic("t")
+		w.take([]image.Record{&image.TierPointerRecord{TopicID: topic.ID,
+			Pointer: tier.Pointer{Sequence: 1, Tiered: true, End: end}}})
+		for _, id := range nodes(1, 2) {
+			w.reregister(id, restart{level: evidence.Unverified})
+		}
+		for range 2 {
+			w.report(1, doubted(logTo(0, 0), 2))
+			w.report(2, logTo(10, 6))
+		}
+		if leader := w.partition("t").Leader; (leader != record.NoNode) != leads {
+			t.Errorf("with the tier end at %d, %d leads", end, leader)
+		}
 	}
 }
