@@ -70,6 +70,10 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Share, 2066, "a producer's retry is acknowledged after compaction has changed its batch"},
 		{scenario.Share, 8173, "a leader's log begins after the deleted first records of an open transaction"},
 		{scenario.Share, 7088, "a deleted group's write is retried after the group is created again"},
+		{scenario.Tier, 230, "a follower's log start passes its active segment, and it then becomes the leader"},
+		{scenario.Tier, 366, "a restore point borrows objects from an earlier point that expires first"},
+		{scenario.Tier, 833, "tiering is disabled during a partition's first upload"},
+		{scenario.Tier, 2232, "a lookup by time would skip the offsets of a lost manifest"},
 	} {
 		if r := Run(cluster.Config{Options: scenario.Draw(c.seed,
 			scenario.Profile{Name: c.profile, Rate: scenario.Usual})}); r.Outcome != cluster.OK {

@@ -26,9 +26,10 @@ type lookup struct {
 	retry    backoff
 }
 
-// MayHaveTime reports whether the first record with a timestamp may lie below a replica's local log.
+// MayHaveTime reports whether the first record with a timestamp may lie below a replica's local log. The
+// timestamps of lost objects may be unknown.
 func MayHaveTime(rep *replica.Replica, time record.UnixMillis) bool {
-	return rep.LogStart() < rep.Start && time <= rep.Pointer.MaxTimestamp
+	return rep.LogStart() < rep.Start && (time <= rep.Pointer.MaxTimestamp || rep.Pointer.Damaged > 0)
 }
 
 // FindTime starts a search for which MayHaveTime is true. Its result appears in Results.Found within the timeout.

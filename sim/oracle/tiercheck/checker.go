@@ -87,7 +87,8 @@ func (c *Checker) Observe(s *oracle.Step, core Core) {
 		}
 	}
 	if ev := s.Event; ev.Kind == contract.EvTruncated {
-		if g, ok := c.restarts[replicaKey{s.Node, s.Life, ev.Stream}]; ok && g == ev.Generation {
+		_, here := core.Replica(ev.Stream)
+		if g, ok := c.restarts[replicaKey{s.Node, s.Life, ev.Stream}]; ok && here && g == ev.Generation {
 			c.checkRestart(c.byID[ev.Stream], ev.Opened, core.Epochs(ev.Stream))
 		}
 	}
