@@ -26,6 +26,8 @@ type moves struct {
 	asked   [][]record.NodeID // every target; nil: a cancel. A request may take effect long after it was sent
 	pending bool              // the last one has not been seen in the metadata
 	old     Batch             // of a relaxed topic: the last that was committed when the move began
+
+	contested bool // see AskedByAnother
 }
 
 // NewMoves returns a judge of moves.
@@ -48,9 +50,15 @@ func (m *Moves) Asked(id stream.ID, target []record.NodeID) {
 	k.pending = p != nil && !fulfils(p, target)
 }
 
+// AskedByAnother is Asked for a second operator. Its request may replace that of the first, so M3 no longer applies.
+func (m *Moves) AskedByAnother(id stream.ID, target []record.NodeID) {
+	m.Asked(id, target)
+	m.part(id).contested = true
+}
+
 // Granted is told that the last request was answered without an error: the metadata have said so (M3).
 func (m *Moves) Granted(id stream.ID) {
-	if k := m.part(id); k.pending {
+	if k := m.part(id); k.pending && !k.contested {
 		m.broken("M3", "%s: a reassignment to %v was accepted but is not in the metadata: %+v",
 			id, k.asked[len(k.asked)-1], partitionIn(m.newest, id))
 	}

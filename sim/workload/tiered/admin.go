@@ -112,7 +112,7 @@ func (r *run) move(s *script, l *tiercheck.Log) {
 	for _, id := range brokers[:r.opt.Replicas] {
 		target = append(target, record.NodeID(id))
 	}
-	r.w.Moves.Asked(l.ID, target)
+	r.w.Moves.AskedByAnother(l.ID, target)
 	req := kmsg.NewPtrAlterPartitionAssignmentsRequest()
 	req.TimeoutMillis, req.Topics = 1000, []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: l.Topic,
 		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{
