@@ -16,7 +16,8 @@ func TestUploadsMeetTheirTargets(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	results, err := Run(t.Context(), &Plan{Binary: binary, Dir: dir, Rounds: 1, Only: "uploads", Files: true}, io.Discard)
+	plan := &Plan{Binary: binary, Dir: dir, Rounds: 1, Only: "uploads", Files: true}
+	results, err := Run(t.Context(), plan, io.Discard)
 	if err != nil || len(results) != 4 {
 		t.Fatalf("got %d results, %v", len(results), err)
 	}

@@ -126,7 +126,8 @@ func (c *cluster) download(ctx context.Context, topic string, consumers int) flo
 		}
 		return err
 	})
-	return (c.sum(ctx, downloaded) - before) / c.sum(ctx, fmt.Sprintf("%sremotelogsizebytes{topic=%q}", perBroker, topic))
+	stored := c.sum(ctx, fmt.Sprintf("%sremotelogsizebytes{topic=%q}", perBroker, topic))
+	return (c.sum(ctx, downloaded) - before) / stored
 }
 
 // bareClient returns this process's CPU seconds per GiB for uploads from memory, and for reads in ranges of 4 MiB.

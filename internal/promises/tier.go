@@ -78,7 +78,8 @@ func (u *upgrade) readWith(ctx context.Context, program string, settings ...stri
 	return lines, errors.Join(err, endAll(syscall.SIGTERM, u.nodes...))
 }
 
-// returnToRelease expects the release to open the directories and to have the records of before. It returns all records.
+// returnToRelease expects the release to open the directories and to have the records of before. It returns all
+// records.
 func (u *upgrade) returnToRelease(ctx context.Context, when string, before []string) []string {
 	after, err := u.readWith(ctx, u.old)
 	if err != nil {

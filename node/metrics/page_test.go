@@ -23,6 +23,7 @@ import (
 	"odradek/internal/golden"
 	"odradek/net/tcp"
 	"odradek/node/runtime"
+	"odradek/node/runtime/objects"
 	"odradek/node/telemetry"
 )
 
@@ -56,7 +57,7 @@ func newComplete(t *testing.T) *complete {
 
 		SharePartitions: []core.SharePartitionState{{Group: "workers", Topic: "orders"}},
 
-		Objects: new(runtime.ObjectTraffic),
+		Objects: new(objects.Traffic),
 		Tier:    core.TierStats{BackupEnabled: true, Topics: []remote.TopicStats{{Topic: "orders"}}},
 	}}}
 }

@@ -8,21 +8,22 @@ import (
 
 	"odradek/core"
 	"odradek/core/remote"
-	"odradek/node/runtime"
+	"odradek/node/runtime/objects"
 )
 
 // tier reports tiered storage and backup, on a broker with tier.url.
-func (s *scrape) tier(objects *runtime.ObjectTraffic, t *core.TierStats, whole bool) {
-	if objects == nil {
+func (s *scrape) tier(traffic *objects.Traffic, t *core.TierStats, whole bool) {
+	if traffic == nil {
 		return
 	}
-	for v, verb := range runtime.ObjectVerbs {
-		for r, result := range runtime.ObjectResults {
+	for v, verb := range objects.Verbs {
+		for r, result := range objects.Results {
 			s.counter("odradek_tier_requests_total", "Requests to the object store, by verb (put, get, list, delete "+
-				"or copy) and result (ok, not_found or error).", objects.Requests[v][r], "verb", verb, "result", result)
+				"or copy) and result (ok, not_found or error).", traffic.Requests[v][r], "verb", verb, "result", result)
 		}
 	}
-	for direction, n := range map[string]int64{"upload": objects.Uploaded, "download": objects.Downloaded} { // any order
+	bytes := map[string]int64{"upload": traffic.Uploaded, "download": traffic.Downloaded}
+	for direction, n := range bytes { // any order: Prometheus sorts
 		s.counter("odradek_tier_bytes_total", "Bytes of successful requests to the object store, by direction "+
 			"(upload or download).", n, "direction", direction)
 	}

@@ -13,8 +13,8 @@ func TestTierTopicsAreSummed(t *testing.T) {
 	node := newComplete(t)
 	node.look.Tier.Topics = nil
 	for i := range TopicsMax + 2 {
-		node.look.Tier.Topics = append(node.look.Tier.Topics,
-			remote.TopicStats{Topic: fmt.Sprint("t", i), StoredBytes: int64(i), Counters: remote.Counters{CopyBytes: 1}})
+		node.look.Tier.Topics = append(node.look.Tier.Topics, remote.TopicStats{Topic: fmt.Sprint("t", i),
+			StoredBytes: int64(i), Counters: remote.Counters{CopyBytes: 1}})
 	}
 	small, _ := Handlers(node)
 	w := httptest.NewRecorder()

@@ -10,6 +10,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/image"
 	"odradek/net/tcp"
+	"odradek/node/runtime/objects"
 )
 
 // inspectedPerTurn bounds what one turn looks at: requests go on meanwhile.
@@ -45,7 +46,7 @@ type Look struct {
 	ShareCoordinators core.ShareCoordinatorState
 	SharePartitions   []core.SharePartitionState
 
-	Objects *ObjectTraffic // nil without tier.url
+	Objects *objects.Traffic // nil without tier.url
 	Tier    core.TierStats
 }
 

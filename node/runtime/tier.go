@@ -14,6 +14,7 @@ import (
 	"odradek/disk/object/jobs"
 	"odradek/disk/vfs"
 	"odradek/net/tcp"
+	"odradek/node/runtime/objects"
 )
 
 // tierHost runs the jobs of tiered storage and backup. A node without tier.url has none.
@@ -21,9 +22,9 @@ import (
 // Each JobTier has its own goroutine, and the core bounds their number. A job that waits for the object store
 // therefore delays nothing else. Reads of the cache make no request, so the store's readers run them.
 type tierHost struct {
-	config  jobs.Config
-	traffic objectCounters
-	runner  *jobs.Runner // nil until the log directories are open
+	config jobs.Config
+	store  *objects.Counter
+	runner *jobs.Runner // nil until the log directories are open
 
 	ctx     context.Context
 	cancel  context.CancelFunc
@@ -36,7 +37,7 @@ func (n *Node) configureTier() error {
 	if !n.cfg.Broker || c.URL == "" {
 		return nil
 	}
-	objects, prefix, err := connect.Open(c.URL, time.Duration(c.TimeoutMs)*time.Millisecond)
+	store, prefix, err := connect.Open(c.URL, time.Duration(c.TimeoutMs)*time.Millisecond)
 	if err != nil {
 		return fmt.Errorf("tier.url: %w", err)
 	}
@@ -44,9 +45,8 @@ func (n *Node) configureTier() error {
 	if err != nil {
 		return fmt.Errorf("tier.encryption.key.file: %w", err)
 	}
-	t := new(tierHost)
-	t.config = jobs.Config{Store: countedStore{objects, &t.traffic}, Prefix: prefix, Keys: keys, Random: rand.Reader,
-		Codec: &n.codec}
+	t := &tierHost{store: objects.Count(store)}
+	t.config = jobs.Config{Store: t.store, Prefix: prefix, Keys: keys, Random: rand.Reader, Codec: &n.codec}
 	n.tier = t
 	return nil
 }
@@ -74,6 +74,14 @@ func (n *Node) emptyCache() {
 		}
 		_ = d.fs.Remove(jobs.CacheDir)
 	}
+}
+
+// objectTraffic returns nil for a node without an object store.
+func (n *Node) objectTraffic() *objects.Traffic {
+	if n.tier == nil {
+		return nil
+	}
+	return n.tier.store.Traffic()
 }
 
 // readCache executes a job for which ReadsCache is true.

@@ -16,8 +16,9 @@ func TestTierStartupErrors(t *testing.T) {
 	t.Setenv("AWS_ACCESS_KEY_ID", "")
 	dir := filepath.ToSlash(t.TempDir())
 	for want, set := range map[string][]string{
-		"tier.url: credentials=env needs":       {"tier.url=s3://logs?region=r&endpoint=http://127.0.0.1:1"},
-		"tier.encryption.key.file: cannot read": {"tier.url=file://" + dir, "tier.encryption.key.file=" + dir + "/absent"},
+		"tier.url: credentials=env needs": {"tier.url=s3://logs?region=r&endpoint=http://127.0.0.1:1"},
+		"tier.encryption.key.file: cannot read": {"tier.url=file://" + dir,
+			"tier.encryption.key.file=" + dir + "/absent"},
 	} {
 		n, err := setup{fs: newPowerDisk().mount(), set: set}.start()
 		if err == nil {
@@ -38,8 +39,8 @@ func TestReadCache(t *testing.T) {
 	if _, err := data.Create(jobs.CacheDir + "/99.chunk"); err != nil {
 		t.Fatal(err)
 	}
-	o := Options{FS: []vfs.FS{metadata, data}, Paths: []string{"/metadata", "/data"}, Log: slog.New(slog.DiscardHandler),
-		Index: segment.Options{IndexBytes: 1 << 16}}
+	o := Options{FS: []vfs.FS{metadata, data}, Paths: []string{"/metadata", "/data"},
+		Log: slog.New(slog.DiscardHandler), Index: segment.Options{IndexBytes: 1 << 16}}
 	for _, setting := range []string{"listeners=PLAINTEXT://127.0.0.1:0", "log.index.size.max.bytes=65536",
 		"metadata.log.dir=/metadata", "log.dirs=/data", "tier.url=file://" + filepath.ToSlash(t.TempDir()),
 		"remote.log.storage.system.enable=true", "tier.segment.bytes=300", "log.retention.check.interval.ms=10",
@@ -72,7 +73,7 @@ func TestReadCache(t *testing.T) {
 	if cached(data) == 0 || cached(metadata) != 0 {
 		t.Errorf("the cache has %d files with the partitions, and %d with the metadata", cached(data), cached(metadata))
 	}
-	if traffic := n.objectTraffic(); traffic.Downloaded == 0 || traffic.Requests[verbPut][resultOK] == 0 {
+	if traffic := n.objectTraffic(); traffic.Downloaded == 0 || traffic.Uploaded == 0 {
 		t.Errorf("the counters are %+v", traffic)
 	}
 	stop(t, n)

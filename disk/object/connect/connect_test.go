@@ -30,7 +30,8 @@ func TestOpenBucket(t *testing.T) {
 		t.Errorf("got the prefix %q, %v", prefix, err)
 	}
 	t.Setenv("AWS_ACCESS_KEY_ID", "")
-	if store, _, err := Open(url, 0); store != nil || err == nil || !strings.Contains(err.Error(), "AWS_ACCESS_KEY_ID") {
+	store, _, err := Open(url, 0)
+	if store != nil || err == nil || !strings.Contains(err.Error(), "AWS_ACCESS_KEY_ID") {
 		t.Errorf("without credentials: got %v, %v", store, err)
 	}
 }

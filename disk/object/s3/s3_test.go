@@ -140,7 +140,8 @@ func TestUploadHeaders(t *testing.T) {
 		var seen []*http.Request
 		s.transport = roundTripper(func(r *http.Request) *http.Response {
 			seen = append(seen, r)
-			return &http.Response{StatusCode: 200, Body: io.NopCloser(strings.NewReader(errorBody("InternalError", "")))}
+			body := strings.NewReader(errorBody("InternalError", ""))
+			return &http.Response{StatusCode: 200, Body: io.NopCloser(body)}
 		})
 		want := map[string]string{"Content-Md5": "JfnnlDI7RTiF9RgfG2JNCw==", "X-Amz-Checksum-Crc32c": "",
 			"X-Amz-Content-Sha256": "UNSIGNED-PAYLOAD"}

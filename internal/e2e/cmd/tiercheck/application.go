@@ -104,7 +104,8 @@ func (a *application) process(ctx context.Context, client *clientlib.Client, p *
 	if err != nil {
 		return err
 	}
-	return group.Process(ctx, p, func(ctx context.Context, txn *clientlib.Txn, inputs []clientlib.Consumed) (err error) {
+	return group.Process(ctx, p, func(ctx context.Context, txn *clientlib.Txn, inputs []clientlib.Consumed) error {
+		var err error
 		for i := 0; err == nil && i < len(inputs); i++ {
 			in := &inputs[i]
 			err = errors.Join(a.output.send(ctx, txn, int32(in.Offset%partitions), time.Now(), string(in.Value)),

@@ -89,7 +89,9 @@ func (d *drill) destroyAndRestore(ctx context.Context) error {
 		return err
 	}
 	// The next restore must not depend on the cluster before this one.
-	_, err := d.awaitStatus(ctx, inputTopic, func(s *tierStatus) bool { return s.LocalStart > 0 && s.BorrowedBytes == 0 })
+	_, err := d.awaitStatus(ctx, inputTopic, func(s *tierStatus) bool {
+		return s.LocalStart > 0 && s.BorrowedBytes == 0
+	})
 	if err != nil {
 		return err
 	}

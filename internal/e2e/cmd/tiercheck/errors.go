@@ -15,7 +15,7 @@ import (
 	"odradek/disk/object"
 	"odradek/disk/object/connect"
 	"odradek/disk/object/storetest"
-	"odradek/node/freeport"
+	"odradek/internal/testcluster"
 )
 
 // checkOutageReport expects cluster health to name the cause while the store is stopped.
@@ -34,12 +34,12 @@ func (c *check) checkOutageReport(ctx context.Context) error {
 func (c *check) checkConfigurationErrors(ctx context.Context) error {
 	credentials := filepath.Join(c.dir, "credentials")
 	text := "[default]\naws_access_key_id=" + storetest.AccessKey + "\naws_secret_access_key=wrong-secret\n"
-	addresses, err := freeport.Addresses(2)
+	node, err := testcluster.Process(c.binary, testcluster.Config{Dir: filepath.Join(c.dir, "unused")})
 	if err = errors.Join(err, os.WriteFile(credentials, []byte(text), 0o600)); err != nil {
 		return err
 	}
 	url := c.store.url("check")
-	cases := [][3]string{{"serve", "file://relative/path", "three slashes"},
+	cases := [][3]string{{node.Args()[0], "file://relative/path", "three slashes"},
 		{"doctor", "file://" + credentials + "/tier", "not a directory"}}
 	if c.store.server != nil {
 		cases = append(cases, [3]string{"doctor", url + "&credentials=file:" + credentials, "rejected the credentials"})
@@ -52,9 +52,8 @@ func (c *check) checkConfigurationErrors(ctx context.Context) error {
 		report("backup list: %s", line)
 	}
 	for _, each := range cases {
-		line, err := expectFailure(ctx, c.binary, []string{each[0], "--data", filepath.Join(c.dir, "unused"),
-			"--set", "tier.url=" + each[1], "--set", "listeners=PLAINTEXT://" + addresses[0],
-			"--set", "admin.listener=" + addresses[1]}, each[2])
+		node.Settings = []string{"tier.url=" + each[1]}
+		line, err := expectFailure(ctx, c.binary, append([]string{each[0]}, node.Args()[1:]...), each[2])
 		if err != nil {
 			return err
 		}
