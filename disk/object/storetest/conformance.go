@@ -117,7 +117,7 @@ func (c *checker) failingBody() error {
 			return nil // the store reads the body only once
 		}
 		if !errors.Is(err, errBody) {
-			return fmt.Errorf("Put returned %v, expected the body's error", err)
+			return fmt.Errorf("the upload returned %v, expected the body's error", err)
 		}
 		if err := c.expectMissing("failed"); err != nil {
 			return err
@@ -129,7 +129,7 @@ func (c *checker) failingBody() error {
 func (c *checker) copying() error {
 	data := randomBytes(300_000)
 	if err := c.store.Copy(c.ctx, c.prefix+"absent", c.prefix+"copy"); !errors.Is(err, object.ErrNotFound) {
-		return fmt.Errorf("Copy of a missing object returned %v, expected ErrNotFound", err)
+		return fmt.Errorf("copying a missing object returned %v, expected ErrNotFound", err)
 	}
 	return errors.Join(c.put("from/A-_b+c", data), c.store.Copy(c.ctx, c.prefix+"from/A-_b+c", c.prefix+"to/x/y"),
 		c.store.Delete(c.ctx, c.prefix+"from/A-_b+c"), c.expect("to/x/y", 0, -1, data))
