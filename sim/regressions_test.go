@@ -74,6 +74,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Tier, 366, "a restore point borrows objects from an earlier point that expires first"},
 		{scenario.Tier, 833, "tiering is disabled during a partition's first upload"},
 		{scenario.Tier, 2232, "a lookup by time would skip the offsets of a lost manifest"},
+		{scenario.Tier, 5128, "a rebuilt manifest lists an object that an earlier manifest has as a pending deletion"},
 	} {
 		if r := Run(cluster.Config{Options: scenario.Draw(c.seed,
 			scenario.Profile{Name: c.profile, Rate: scenario.Usual})}); r.Outcome != cluster.OK {

@@ -84,6 +84,7 @@ func checkFloors(n *Node, ev *contract.Event) {
 		case op.Stream == stream.Metadata:
 		case config.InternalTopic(log.Topic) || op.Batch.Control():
 			n.W.Reach(mark.ReserveUsed)
+		case op.Copied && op.Batch.Count == 0: // it fills the gap before a marker in a compacted log
 		case !op.Copied || free < followerFloor:
 			n.W.Fail(Correctness, "space", fmt.Sprintf("%s appended a producer's batch to %s-%d, although the log "+
 				"directory has only %d bytes free", n.Name, log.Topic, op.Stream.Partition, free))

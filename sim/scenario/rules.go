@@ -8,7 +8,8 @@ import (
 
 // Rules are what oracles know of the world's topics.
 func (o *Options) Rules() oracle.Rules {
-	r := oracle.Rules{Eligible: o.Eligible, Deletes: o.Deletes, Fill: o.Fill, Moves: o.Moves.Every > 0}
+	r := oracle.Rules{Eligible: o.Eligible, Deletes: o.Deletes, Fill: o.Fill,
+		Moves: o.Moves.Every > 0 || o.Tier.Moves}
 	r.Nearest, r.Forgets = o.Moves.Racks > 0, o.Hardships.Forgets
 	for _, setting := range o.Node {
 		if setting.Key == "producer.id.expiration.ms" {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/core/tier"
 	"odradek/disk/object"
@@ -54,12 +55,35 @@ func (t *task) purge() error {
 		return err
 	}
 	for _, name := range slices.Backward(names) {
+		if listed, err := t.lists(name); err != nil {
+			return err
+		} else if listed {
+			continue
+		}
 		if err := t.bucket.Delete(t.ctx, t.partition.Key(name)); err != nil {
 			return err
 		}
 	}
 	t.done.Purged = pointer.Sequence
 	return nil
+}
+
+// lists reports whether the current manifest has a segment object. An audit that rebuilds a lost manifest cannot know
+// the pending deletions of the earlier ones, and may have entered such an object in place of a lost one.
+func (t *task) lists(name object.Name) (bool, error) {
+	offset := max(record.Offset(name.Number), t.job.Pointer.LogStart)
+	if name.Kind != object.KindSegment || offset >= t.job.Pointer.End {
+		return false, nil
+	}
+	var entry *object.Entry
+	index, err := t.index()
+	if err == nil {
+		entry, err = index.Find(t.ctx, offset)
+	}
+	if object.IsMissing(err) {
+		return false, nil
+	}
+	return err == nil && entry.Name() == name, err
 }
 
 // superseded returns the pending deletions of a manifest and of its predecessors, newest first. Each manifest precedes

@@ -142,3 +142,6 @@ func Records(b *record.Batch, codec record.Codec) (list []Record) {
 	}
 	return list
 }
+
+// Rewritten reports whether the log has lost committed batches.
+func (l *Log) Rewritten() bool { return l.rewrites > 0 }

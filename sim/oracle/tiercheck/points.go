@@ -84,7 +84,7 @@ func (p *Points) checkLeaders(before *image.Image) {
 		now, ok := p.Image.TopicByID(t.ID)
 		for i, was := range t.Partitions {
 			if ok && now.Partitions[i].Leader != was.Leader {
-				p.run.Broken("B1", fmt.Sprintf("point %d continues although %s-%d has changed its leader during the cuts",
+				p.run.Broken("B1", fmt.Sprintf("point %d continues although %s-%d changed its leader during the cuts",
 					before.Backup().Number, t.Name, i))
 			}
 		}

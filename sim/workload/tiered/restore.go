@@ -137,6 +137,12 @@ func (t *restoration) compare(i int) {
 		}
 		deleted := func(r tiercheck.Record) bool { return r.Offset < span.LogStart }
 		got, want = slices.DeleteFunc(got, deleted), slices.DeleteFunc(slices.Clone(want), deleted)
+		if l := t.source.check.ByID(id); l != nil && l.Rewritten() {
+			// A borrowed object may have a committed transaction whose marker the source has lost since.
+			got = slices.DeleteFunc(got, func(r tiercheck.Record) bool {
+				return r.Offset < span.Start && !slices.Contains(want, r)
+			})
+		}
 		if topic.From == table {
 			got, want = tiercheck.LastValues(got), tiercheck.LastValues(want)
 		}
