@@ -33,7 +33,7 @@ func samples() []Content {
 	cut := contract.Cut{Stream: testStream, Epoch: 1, LogStart: 2, From: 10, End: 20, Previous: pack, Since: 3,
 		Pointer: tier.Pointer{Sequence: 1, Manifest: manifest, Tiered: true, LogStart: 2, End: 3, LastEpoch: 4,
 			Bytes: 5, Borrowed: 6, Damaged: 7, MaxTimestamp: 8, Oldest: oldest, Leftovers: true}}
-	info := PointInfo{tier.Stored{Number: 1, Time: 2, Partial: true}, 3, 4}
+	info := PointInfo{tier.Stored{Number: 1, Time: 2, Partial: true}, 3, 4, []int64{5}}
 	return []Content{
 		&Footer{testStream, 1, 2, 10, 20, chunks, []stream.AbortedTxn{{Producer: 1, First: 2, Last: 3, Stable: 4}},
 			epochs, []byte{1, 2}},
