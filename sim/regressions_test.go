@@ -75,6 +75,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Tier, 833, "tiering is disabled during a partition's first upload"},
 		{scenario.Tier, 2232, "a lookup by time would skip the offsets of a lost manifest"},
 		{scenario.Tier, 5128, "a rebuilt manifest lists an object that an earlier manifest has as a pending deletion"},
+		{scenario.Tier, 6741, "the journal has entries of a deleted topic and of its successor at a power loss"},
 	} {
 		if r := Run(cluster.Config{Options: scenario.Draw(c.seed,
 			scenario.Profile{Name: c.profile, Rate: scenario.Usual})}); r.Outcome != cluster.OK {

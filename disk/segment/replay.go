@@ -152,18 +152,22 @@ func (t *journalTargets) each(entries []replayed, visit func(e *replayed, file v
 			void[e.id] = e.seq
 		}
 	}
-	files := map[string]vfs.File{} // nil: not there any more
+	type target struct {
+		id   stream.ID // a deleted topic and its successor have the same paths
+		path string
+	}
+	files := map[target]vfs.File{} // nil: not there any more
 	for _, e := range entries {
 		if e.void || e.seq < void[e.id] {
 			continue
 		}
-		file, known := files[e.path()]
+		file, known := files[target{e.id, e.path()}]
 		if !known {
 			var err error
 			if file, err = t.find(&e); err != nil {
 				return err
 			}
-			files[e.path()] = file
+			files[target{e.id, e.path()}] = file
 		}
 		if file == nil {
 			continue

@@ -2,50 +2,62 @@ package segment
 
 import (
 	"bytes"
-	"math/rand/v2"
+	"fmt"
 	"testing"
 
 	"odradek/core/contract"
 	"odradek/core/record"
-	"odradek/disk/segment/batchscan"
+	"odradek/core/stream"
 	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/memory"
 )
 
-// A power loss tears the first write over an old journal part. The part has an entry of a log in
-// its first block, and the entry that voids it in a later block.
-func TestTornReuseOfJournalPart(t *testing.T) {
-	for seed := range uint64(40) {
-		disk, options := memory.New(), Options{JournalPart: 64 << 10}
-		d := OpenDirWith(disk.Mount(), 0, options)
-		_, err := recoverAll(d)
-		check(t, err)
-		appendRound(d, 0, 1, "a", "b", "c")
-		appendRound(d, 1, 1, "a", "b", "c")
-		appendRound(d, 2, 300, "b", "c")
-		d.writeAll([]contract.DiskOp{{Kind: contract.DiskTruncate, Stream: sid("a"), To: 1}})
-		for offset := range record.Offset(5) {
-			appendRound(d, 1+2*offset, 2, "a")
-		}
-		want, _ := disk.Data("a-0/" + formats.LogName(0))
-		reused := false
-		disk.Before = func(op memory.Op) error {
-			if reused && op.Kind == memory.OpSyncData {
-				disk.Before = nil
-				disk.PowerLoss(rand.New(rand.NewPCG(seed, 38)).IntN)
-			}
-			reused = op.Kind == memory.OpWrite && op.Path == journalFile && op.Off == 0
-			return nil
-		}
-		for next := record.Offset(302); d.Err() == nil; next += 600 {
-			appendRound(d, next, 600, "b", "c")
-		}
-		_, err = recoverAll(OpenDirWith(disk.Mount(), 0, options))
-		check(t, err)
-		if got, _ := disk.Data("a-0/" + formats.LogName(0)); !bytes.Equal(trimmed(got), trimmed(want)) {
-			t.Errorf("seed %d: the log has changed: %d bytes, want %d", seed, len(got), len(want))
+// The journal can have entries of several logs that have used one directory name. Only those of the last one count.
+func TestReplayIntoAReusedDirectory(t *testing.T) {
+	for name, ids := range map[string][]stream.ID{ // any order: each by itself
+		"a recreated topic":             {sid("x"), sid("y")},
+		"a topic recreated twice":       {sid("x"), sid("y"), sid("z")},
+		"a replica that returns":        {sid("x"), sid("x")},
+		"both, one after the other":     {sid("x"), sid("x"), sid("y")},
+		"both, in the reverse order":    {sid("x"), sid("y"), sid("y")},
+		"a directory that is used once": {sid("x")},
+	} {
+		for _, growth := range []int{-1, 1} {
+			t.Run(fmt.Sprint(name, growth), func(t *testing.T) { replayReused(t, ids, growth) })
 		}
 	}
 }
 
-func trimmed(p []byte) []byte { return p[:batchscan.TrimZeros(p)] }
+// replayReused gives the directory a-0 to each of some logs in turn. growth is added to their batches' record counts.
+func replayReused(t *testing.T, ids []stream.ID, growth int) {
+	disk := memory.New()
+	d := OpenDirWith(disk.Mount(), 0, Options{JournalLeast: 1})
+	if _, err := recoverAll(d); err != nil {
+		t.Fatal(err)
+	}
+	for i, id := range ids {
+		if i > 0 {
+			d.writeAll([]contract.DiskOp{{Kind: contract.DiskDelete, Stream: ids[i-1], All: true,
+				Returns: id == ids[i-1]}})
+		}
+		d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "a"}})
+		for round, records := 0, 5+i*growth; round < 3; round++ { // only the first round syncs the segment
+			d.writeAll([]contract.DiskOp{{Kind: contract.DiskAppend, Stream: id, Sync: true,
+				Batch: build(spec{base: record.Offset(round * records), n: records, pid: -1})}})
+			d.syncAll()
+		}
+	}
+	path := "a-0/" + formats.LogName(0)
+	written, _ := disk.Data(path)
+	written = bytes.Clone(written)
+	disk.PowerLoss(func(int) int { return 0 })
+	if left, _ := disk.Data(path); bytes.Equal(left, written) {
+		t.Fatal("the power loss has removed nothing")
+	}
+	if _, err := OpenDir(disk.Mount(), 0).Replay(nil); err != nil {
+		t.Fatal(err)
+	}
+	if now, _ := disk.Data(path); !bytes.Equal(now, written) {
+		t.Errorf("%d bytes were acknowledged, but the segment has %d after the replay", len(written), len(now))
+	}
+}
