@@ -230,6 +230,23 @@ func TestSourceStaysWithThePointsThatBorrowFromIt(t *testing.T) {
 	}
 }
 
+func TestAbandonedPointNeverLimitsPurgesForAPartialOne(t *testing.T) {
+	c := newCluster(t, 0, nil)
+	a, b := c.newLog('a', 0), c.newLog('b', 0)
+	a.fill(1)
+	b.fill(1)
+	c.takePoint(a, b)
+	first := c.backup.Newest
+	c.takePoint(a, b)
+	c.backup.Newest = first // the controller has not heard of point 2
+	c.packAll(a)
+	c.writePoint(imageOf(t, []*testLog{a, b}), a, b)
+	if c.expirePoints(2); c.backup.Oldest != 3 || len(c.keys("point")) != 1 {
+		t.Fatalf("the oldest point is %d, and the store has %v", c.backup.Oldest, c.keys("point"))
+	}
+	b.checkPoint(3, 0, 10)
+}
+
 func TestCatalog(t *testing.T) {
 	c := newCluster(t, 0, object.Keyring{{1}})
 	a, excluded, value := c.newLog('a', 0), c.newLog('x', 0), "1"

@@ -49,6 +49,16 @@ func (t *task) expirePoints() error {
 	if err := x.deletePoints(); err != nil {
 		return err
 	}
+	// An abandoned point can have its object. A partial point after it keeps cuts that are older than its own, so it
+	// must not become the oldest point, which limits the purges.
+	if len(x.points) > 1 && newest != nil && x.points[1].Partial {
+		if _, described := newest.Info(x.points[0].Number); !described {
+			if err := t.bucket.Delete(t.ctx, t.root.PointKey(x.points[0].Number)); err != nil {
+				return err
+			}
+			x.points = x.points[1:]
+		}
+	}
 	if len(x.points) > 0 {
 		t.done.Point = x.points[0].Number
 	}
