@@ -149,7 +149,7 @@ func (f *Follower) OnTruncated(id stream.ID, g stream.Generation, o *contract.Op
 	}
 	epochs := rep.Epochs
 	if epochs.TruncateTo(o.LogEnd); o.LogStart >= o.LogEnd &&
-		(f.state(id).all || rep.LogStart() >= o.LogStart) {
+		(f.state(id).all || rep.Tier.Start >= min(rep.Tier.End, o.LogStart)) {
 		// An epoch of which nothing is left would part this log from its leader's again, and again.
 		epochs = stream.NewEpochs(f.state(id).epochs)
 	}

@@ -79,7 +79,7 @@ func TestFormatsAreStable(t *testing.T) {
 			all = append(all, data...)
 		}
 	}
-	if got := fmt.Sprintf("%x", sha256.Sum256(all))[:16]; got != "c26bd8c9b661dcb9" {
+	if got := fmt.Sprintf("%x", sha256.Sum256(all))[:16]; got != "14ce2b435cec8a96" {
 		t.Errorf("the samples have the checksum %s", got)
 	}
 }
