@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -138,10 +139,11 @@ func (t *restoration) compare(i int) {
 		deleted := func(r tiercheck.Record) bool { return r.Offset < span.LogStart }
 		got, want = slices.DeleteFunc(got, deleted), slices.DeleteFunc(slices.Clone(want), deleted)
 		if l := t.source.check.ByID(id); l != nil && l.Rewritten() {
-			// A borrowed object may have a committed transaction whose marker the source has lost since.
-			got = slices.DeleteFunc(got, func(r tiercheck.Record) bool {
-				return r.Offset < span.Start && !slices.Contains(want, r)
-			})
+			// A borrowed object keeps the outcome of a transaction whose marker the source has lost since.
+			unsure := func(r tiercheck.Record) bool {
+				return r.Offset < span.Start && strings.HasPrefix(r.Value, "tier-transactional")
+			}
+			got, want = slices.DeleteFunc(got, unsure), slices.DeleteFunc(want, unsure)
 		}
 		if topic.From == table {
 			got, want = tiercheck.LastValues(got), tiercheck.LastValues(want)
