@@ -52,7 +52,8 @@ func (t *task) expirePoints() error {
 	// An abandoned point can have its object. A partial point after it keeps cuts that are older than its own, so it
 	// must not become the oldest point, which limits the purges.
 	if len(x.points) > 1 && newest != nil && x.points[1].Partial {
-		if _, described := newest.Info(x.points[0].Number); !described {
+		isFirst := func(p object.PointInfo) bool { return p.Number == x.points[0].Number }
+		if !isFirst(newest.PointInfo) && !slices.ContainsFunc(newest.Earlier, isFirst) {
 			if err := t.bucket.Delete(t.ctx, t.root.PointKey(x.points[0].Number)); err != nil {
 				return err
 			}
