@@ -35,7 +35,7 @@ func (h *Host) expiredLocally(p *part) record.Offset {
 	return 0
 }
 
-// expireJob drops the objects that retention or DeleteRecords has given up.
+// expireJob drops the objects that retention or DeleteRecords has removed.
 func (h *Host) expireJob(p *part) *contract.TierJob {
 	rep := p.rep
 	job := &contract.TierJob{Kind: contract.TierExpire, Pointer: h.current(rep), Before: math.MinInt64}

@@ -98,7 +98,7 @@ func (x *expiry) deletePoints() error {
 	return nil
 }
 
-// expired is also true for a point that the metadata has given up, because purges no longer spare its objects.
+// expired is also true for a point that the metadata has dropped, because purges no longer spare its objects.
 func (x *expiry) expired(p *object.PointInfo) bool {
 	return p.Number < x.job.Point && (p.Time < x.job.Before || p.Number < x.job.Backup.Oldest)
 }

@@ -43,7 +43,7 @@ func (c *Checker) CheckFetch(r *Read, p *kmsg.FetchResponseTopicPartition) (next
 	case code == errcode.CorruptMessage:
 		c.run.Reach(mark.TierLossReported)
 	case code == errcode.None && p.DivergingEpoch.EndOffset >= 0 && c.settled(r, r.Offset):
-		c.broken("O1", l, "a fetch at offset %d was told that the log diverges at offset %d", r.Offset,
+		c.broken("O1", l, "a fetch at offset %d reported that the log diverges at offset %d", r.Offset,
 			p.DivergingEpoch.EndOffset)
 	}
 	next = r.Offset
