@@ -77,8 +77,9 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Tier, 5128, "a rebuilt manifest lists an object that an earlier manifest has as a pending deletion"},
 		{scenario.Tier, 6741, "the journal has entries of a deleted topic and of its successor at a power loss"},
 	} {
-		if r := Run(cluster.Config{Options: scenario.Draw(c.seed,
-			scenario.Profile{Name: c.profile, Rate: scenario.Usual})}); r.Outcome != cluster.OK {
+		o := scenario.Draw(c.seed, scenario.Profile{Name: c.profile, Rate: scenario.Usual})
+		o.ParallelWrites = o.ParallelWrites && c.seed >= 10_000_000 // the smaller seeds failed on the inline path
+		if r := Run(cluster.Config{Options: o}); r.Outcome != cluster.OK {
 			t.Errorf("%s %d, where %s: %s: %s", c.profile, c.seed, c.shows, r.Oracle, r.Found)
 		}
 	}

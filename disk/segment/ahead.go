@@ -163,8 +163,8 @@ func (d *Dir) Take(a *Ahead, events []contract.Event) []contract.Event {
 	}
 	for i := range a.placed {
 		p := &a.placed[i]
-		if p.err != nil {
-			return d.fence(p.log.id, p.err, events)
+		if p.Err != nil {
+			return d.fence(p.log.id, p.Err, events)
 		}
 		p.take(d)
 	}

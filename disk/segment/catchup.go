@@ -8,6 +8,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/segment/formats"
+	"odradek/disk/segment/prewrite"
 	"odradek/disk/vfs"
 )
 
@@ -21,14 +22,9 @@ import (
 
 // placing is the next batches of one log.
 type placing struct {
-	log      *Log
-	first    *firstSegment // that is to be made for them; nil: the log has a segment
-	file     vfs.File
-	bufs     [][]byte
-	from, to int64
-	room     int64 // to be set aside from from on; 0: none
-	gotRoom  bool
-	err      error
+	log   *Log
+	first *firstSegment // that is to be made for them; nil: the log has a segment
+	prewrite.Run
 }
 
 // firstSegment is what the Roll of a log without segments makes.
@@ -53,7 +49,7 @@ func (d *Dir) placings(ops []contract.DiskOp) (found []placing) {
 		l := d.logs[op.Stream]
 		if !seen && op.CatchesUp && l != nil && l.beginsLog(op) {
 			of[op.Stream] = len(found)
-			found = append(found, placing{log: l, first: &firstSegment{l.folder, op.Base, op.Index}})
+			found = append(found, placing{l, &firstSegment{l.folder, op.Base, op.Index}, prewrite.Run{Stream: l.id}})
 			continue
 		}
 		placeable := op.CatchesUp && op.Kind == contract.DiskAppend && l != nil && l.placed == 0
@@ -64,15 +60,13 @@ func (d *Dir) placings(ops []contract.DiskOp) (found []placing) {
 		if !seen {
 			s := l.last()
 			at, of[op.Stream] = len(found), len(found)
-			found = append(found, placing{log: l, file: s.file, from: int64(s.size), to: int64(s.size)})
+			found = append(found, placing{log: l, Run: prewrite.Run{Stream: l.id, File: s.file, From: int64(s.size)}})
 		}
-		op.Batch.Stamp()
-		found[at].bufs = append(found[at].bufs, op.Batch.Data)
-		found[at].to += int64(len(op.Batch.Data))
+		found[at].Add(op)
 	}
 	for i := range found {
 		if p := &found[i]; p.first == nil {
-			p.room = p.log.last().roomFor(p.to)
+			p.Room = p.log.last().roomFor(p.From + p.Size)
 		}
 	}
 	return found
@@ -81,18 +75,13 @@ func (d *Dir) placings(ops []contract.DiskOp) (found []placing) {
 // write puts the batches into the file. It touches nothing of the Dir.
 func (p *placing) write(d *Dir) {
 	if p.first != nil {
-		if p.file, p.err = p.first.create(d); p.err != nil || p.to == 0 {
+		if p.File, p.Err = p.first.create(d); p.Err != nil {
 			return
 		}
 	}
-	p.gotRoom = p.room > 0 && allocate(p.file, p.from, p.room)
-	n, err := p.file.WriteAt(p.bufs, p.from)
-	if p.err = err; err == nil && n != p.to-p.from {
-		p.err = fmt.Errorf("%s at byte %d: short write, %d of %d bytes written: %w", p.log.id, p.from, n, p.to-p.from,
-			vfs.ErrIO)
-	}
-	from, to := p.from/hastenStep*hastenStep, p.to/hastenStep*hastenStep
-	if h, ok := p.file.(vfs.Hastener); ok && p.err == nil && from < to {
+	p.Write()
+	from, to := p.From/hastenStep*hastenStep, (p.From+p.Size)/hastenStep*hastenStep
+	if h, ok := p.File.(vfs.Hastener); ok && p.Err == nil && from < to {
 		h.Hasten(from, to-from)
 	}
 }
@@ -114,10 +103,10 @@ func (p *placing) take(d *Dir) {
 	if s := p.first; s != nil {
 		p.log.setLimits(s.index)
 		p.log.next = s.base
-		d.addSegment(p.log, s.base, p.file)
+		d.addSegment(p.log, s.base, p.File)
 	}
-	if p.log.placed = p.to; p.room > 0 {
-		p.log.last().gotRoom(p.room, p.gotRoom)
+	if p.log.placed = p.From + p.Size; p.Room > 0 {
+		p.log.last().gotRoom(p.Room, p.GotRoom)
 	}
 }
 

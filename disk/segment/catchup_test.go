@@ -108,7 +108,7 @@ func TestFirstSegmentIsMadeAhead(t *testing.T) {
 func TestNothingIsPlacedBehindAnotherOperation(t *testing.T) {
 	d, ops, _ := catchingUp(t, memory.New())
 	roll := contract.DiskOp{Kind: contract.DiskRoll, Stream: sid("a"), Base: 2}
-	if found := d.placings([]contract.DiskOp{ops[0], roll, ops[1]}); len(found) != 1 || len(found[0].bufs) != 1 {
+	if found := d.placings([]contract.DiskOp{ops[0], roll, ops[1]}); len(found) != 1 || len(found[0].Bufs) != 1 {
 		t.Errorf("placed: %+v", found)
 	}
 }

@@ -3,12 +3,12 @@ package segment
 import (
 	"errors"
 	"fmt"
-	"io"
 	"path"
 
 	"odradek/core/contract"
 	"odradek/core/stream"
 	"odradek/disk/segment/formats"
+	"odradek/disk/segment/statefile"
 	"odradek/disk/vfs"
 )
 
@@ -88,28 +88,5 @@ func folderOf(name string) string {
 }
 
 func readSmall(fs vfs.FS, name string, sync bool) ([]byte, error) {
-	file, err := fs.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	size, err := file.Size()
-	if err != nil {
-		return nil, err
-	}
-	if size > slotBytesMax {
-		return nil, fmt.Errorf("%s: the file is %d bytes, which exceeds the limit of %d for a state file: move it "+
-			"out of the log directory", name, size, slotBytesMax)
-	}
-	text := make([]byte, size)
-	if n, err := file.ReadAt(text, 0); int64(n) < size {
-		if err == nil || err == io.EOF {
-			err = fmt.Errorf("%s: unexpected end of file at byte %d of %d", name, n, size)
-		}
-		return nil, err
-	}
-	if sync {
-		err = file.SyncData()
-	}
-	return text, err
+	return statefile.Read(fs, name, slotBytesMax, sync)
 }

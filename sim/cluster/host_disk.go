@@ -8,6 +8,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/segment"
+	"odradek/disk/segment/prewrite"
 	"odradek/disk/segment/sharejobs"
 )
 
@@ -48,6 +49,9 @@ type LogDir struct {
 	syncing  bool          // an evSyncBegin is coming
 	Swap     *segment.Swap // under way; an evSwap is coming
 	changes  []segment.FileChange
+
+	taken   int // operations at the front of queue whose batches are prewritten
+	appends prewrite.Set
 }
 
 // later schedules an event of the directory after a drawn delay.
@@ -114,8 +118,7 @@ func (n *Node) queueDisk() {
 // arm has the stages run that have something to do.
 func (d *LogDir) arm() {
 	if len(d.queue) > 0 && !d.blocked && !d.writing {
-		d.writing = true
-		d.later(EvWrite)
+		d.armWrite()
 	}
 	if len(d.stores) > 0 && !d.storing {
 		d.storing = true
@@ -126,9 +129,12 @@ func (d *LogDir) arm() {
 // write carries out a drawn part of the queue, in order for each stream.
 func (d *LogDir) write() {
 	n := d.n
+	if n.W.Opt.ParallelWrites && d.taken == 0 {
+		d.prewrite()
+		return
+	}
 	d.writing = false
-	ops := d.choose()
-	var events []contract.Event
+	ops, events := d.next()
 	if a := d.Dir.Ahead(ops); a != nil && n.W.Opt.Ahead() {
 		other := n.injected
 		n.injected = ""
@@ -138,7 +144,7 @@ func (d *LogDir) write() {
 			}
 		}
 		d.early, n.injected = d.early+n.injected, other
-		events = d.Dir.Take(a, nil)
+		events = d.Dir.Take(a, events)
 	}
 	n.Recovers = slices.ContainsFunc(ops, func(op contract.DiskOp) bool { return op.Kind == contract.DiskTruncate })
 	done, events := d.Dir.Write(ops, events)

@@ -118,6 +118,8 @@ type Options struct {
 	Upgrade     UpgradeOptions
 	Operated    bool   // the run has the faults of operators and hostile environments
 	FirstBoot   string // the flag that formats a dynamic quorum in such a run; "": the quorum is static
+
+	ParallelWrites bool // batches are prewritten, as on a node with four or more processors
 }
 
 // Ahead reports whether folders are made ahead of their Creates and removed behind their Deletes, as the production store has it; else these do it all.
@@ -255,6 +257,12 @@ func Between(rng *prng.Source, lo, hi int) int { return lo + rng.IntN(hi-lo+1) }
 
 // Draw returns the options of a seed.
 func Draw(seed uint64, p Profile) Options {
+	o := drawAll(seed, p)
+	o.ParallelWrites = seed%1000 >= 500
+	return o
+}
+
+func drawAll(seed uint64, p Profile) Options {
 	if derive := p.spec().derive; derive != nil {
 		return derive(seed, p)
 	}

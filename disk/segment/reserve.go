@@ -1,0 +1,31 @@
+package segment
+
+import (
+	"odradek/core/contract"
+	"odradek/disk/segment/prewrite"
+)
+
+// Reserve assigns each run the end of its log's active segment. It skips a log that has no segment, or that still
+// has prewritten batches.
+func (d *Dir) Reserve(runs []prewrite.Run) {
+	for i := range runs {
+		r := &runs[i]
+		if l := d.logs[r.Stream]; d.fenced == nil && l != nil && l.last() != nil && l.placed == 0 {
+			s := l.last()
+			l.placed = int64(s.size) + r.Size // from now on, Reclaim does not truncate the file
+			r.File, r.From, r.Room = s.file, int64(s.size), s.roomFor(l.placed)
+		}
+	}
+}
+
+// Confirm must follow the writes of reserved runs, before Write. A failed write takes the directory offline.
+func (d *Dir) Confirm(runs []prewrite.Run, events []contract.Event) []contract.Event {
+	for i := 0; i < len(runs) && d.fenced == nil; i++ {
+		if r := &runs[i]; r.Err != nil {
+			events = d.fence(r.Stream, r.Err, events)
+		} else if r.Room > 0 {
+			d.logs[r.Stream].last().gotRoom(r.Room, r.GotRoom)
+		}
+	}
+	return events
+}
