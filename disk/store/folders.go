@@ -86,7 +86,7 @@ func (l *lane) folderStage() {
 		}
 		if l.folders.len() == 0 {
 			l.foldersEnd = true
-			l.wake.Signal()
+			l.wakeWriters()
 			l.queueMu.Unlock()
 			return
 		}

@@ -22,20 +22,23 @@ type lane struct {
 	asked int64 // batches written that the next round will cover
 	flown int64 // batches of the round in flight
 
+	parallel bool      // the writers prewrite appends, and Do writes none itself
+	writers  []*writer // the write stage
+	resuming int       // writers that go before the next round; guarded by dirMu
+
 	journalDue bool // the journal is to be checked when no round is in flight
 
 	queueMu    sync.Mutex
-	wake       *sync.Cond // for the write stage
-	queue      []contract.DiskOp
 	folders    folderQueue
 	making     *sync.Cond // for the folder stage
 	ended      int        // rounds and swaps that have
 	slots      *sync.Cond // for the store stage
 	stores     []contract.Store
 	pending    map[stream.ID]int // operations of a stream in queue or being carried out
-	blocked    bool              // the first of queue waits for the round in flight to end, or a swap
 	closing    bool
 	foldersEnd bool // the folder stage has ended
+
+	writersEnded int
 
 	unreported int        // results of write with a Truncated event that is not delivered yet (order.go)
 	reported   *sync.Cond // signals that it has fallen
@@ -53,16 +56,20 @@ type lane struct {
 	inlined     []contract.Event
 
 	// Events are told and forgotten, so each stage uses one slice again and again.
-	written []contract.Event // of the write stage
-	synced  []contract.Event // of the sync stage
+	synced []contract.Event // of the sync stage
 }
 
-func newLane(s *Store, d *segment.Dir) *lane {
+func newLane(s *Store, d *segment.Dir, writers int) *lane {
 	d.RemoveLater()
-	d.SpreadWrites(2*spreadShare, spread)
 	l := &lane{store: s, dir: d, pending: map[stream.ID]int{}, rounds: make(chan *segment.Round, 1),
 		unwritten: make(chan Pin, behindMost)}
-	l.wake, l.slots, l.making = sync.NewCond(&l.queueMu), sync.NewCond(&l.queueMu), sync.NewCond(&l.queueMu)
+	if l.parallel = writers > 0; !l.parallel {
+		d.SpreadWrites(2*spreadShare, spread)
+	}
+	for range max(writers, 1) {
+		l.writers = append(l.writers, &writer{lane: l, wake: sync.NewCond(&l.queueMu)})
+	}
+	l.slots, l.making = sync.NewCond(&l.queueMu), sync.NewCond(&l.queueMu)
 	l.reported = sync.NewCond(&l.queueMu)
 	return l
 }
@@ -73,7 +80,8 @@ func (l *lane) submit() {
 	for i := range l.fresh {
 		op := &l.fresh[i]
 		// FIFO: nothing of the stream is queued or being carried out, so nothing can come after this that was asked before.
-		if op.Kind == contract.DiskAppend && !op.Sync && !op.CatchesUp && l.pending[op.Stream] == 0 && l.folders.of[op.Stream] == 0 {
+		if !l.parallel && op.Kind == contract.DiskAppend && !op.Sync && !op.CatchesUp && l.pending[op.Stream] == 0 &&
+			l.folders.of[op.Stream] == 0 {
 			l.inline = append(l.inline, *op)
 			continue
 		}
@@ -83,9 +91,7 @@ func (l *lane) submit() {
 		l.unshiftInline()
 	}
 	l.stores = append(l.stores, l.freshStores...)
-	if len(l.queue) > 0 { // a stage that wakes up for nothing costs as much as a small append
-		l.wake.Signal()
-	}
+	l.wakeWriters()
 	if l.folders.len() > 0 {
 		l.making.Signal()
 	}
@@ -110,45 +116,26 @@ func (l *lane) submit() {
 
 func (l *lane) push(op *contract.DiskOp) {
 	if !l.folders.push(op) {
-		l.queue = append(l.queue, *op)
+		w := l.writerOf(op.Stream)
+		w.queue = append(w.queue, *op)
 	}
 	l.pending[op.Stream]++
 }
 
 // unshiftInline queues the operations chosen to be written inline, in front: what is queued of their streams was asked after them, in this call.
 func (l *lane) unshiftInline() {
-	rest := l.queue
-	l.queue = make([]contract.DiskOp, 0, len(rest)+len(l.inline))
+	w := l.writers[0] // the only one
+	rest := w.queue
+	w.queue = make([]contract.DiskOp, 0, len(rest)+len(l.inline))
 	for i := range l.inline {
 		// Not push: it would put the append behind a later operation in the folder queue. The folder
 		// stage waits for pending operations of the write stage.
-		l.queue = append(l.queue, l.inline[i])
+		w.queue = append(w.queue, l.inline[i])
 		l.pending[l.inline[i].Stream]++
 	}
-	l.queue = append(l.queue, rest...)
+	w.queue = append(w.queue, rest...)
 	clear(l.inline)
 	l.inline = l.inline[:0]
-}
-
-// writeStage carries out what is queued until the lane closes, then has everything synced.
-func (l *lane) writeStage() {
-	defer l.store.lanesWG.Done()
-	var ops []contract.DiskOp
-	for {
-		l.queueMu.Lock()
-		for (len(l.queue) == 0 || l.blocked) && !(l.foldersEnd && len(l.queue) == 0) {
-			l.wake.Wait()
-		}
-		if len(l.queue) == 0 {
-			l.queueMu.Unlock()
-			l.lastRound()
-			return
-		}
-		ops, l.queue = l.queue, ops[:0]
-		l.queueMu.Unlock()
-		l.carryOut(ops)
-		clear(ops)
-	}
 }
 
 // storeStage replaces small files, one after another, until the lane closes. Each takes several syncs: appends do not wait for them.
@@ -181,23 +168,6 @@ func (l *lane) storeStage() {
 			l.store.complete([]contract.Event{ev})
 		}
 	}
-}
-
-// carryOut writes ops, starts a round over them if none is in flight, and reports.
-func (l *lane) carryOut(ops []contract.DiskOp) {
-	l.dirMu.Lock()
-	done, events := l.write(ops, l.written[:0])
-	l.queueMu.Lock()
-	if done < len(ops) { // the rest goes back in front, to be taken up when the round has ended
-		l.queue = append(append([]contract.DiskOp(nil), ops[done:]...), l.queue...)
-		l.blocked = true
-	}
-	l.queueMu.Unlock()
-	l.begin()
-	l.beginSwap()
-	l.dirMu.Unlock()
-	l.releaseFrames(ops[:done])
-	l.written = l.tellWritten(events)
 }
 
 // write has the directory do ops, as many as it can. Caller holds dirMu.
@@ -238,7 +208,7 @@ func (l *lane) releaseFrames(ops []contract.DiskOp) {
 
 // begin hands a round to the sync stage, if there is something to sync and none is in flight. Caller holds dirMu.
 func (l *lane) begin() {
-	if l.inFly {
+	if l.inFly || l.resuming > 0 {
 		return
 	}
 	r := l.dir.BeginSync()
@@ -269,38 +239,42 @@ func (l *lane) syncStage() {
 		for r != nil {
 			runSteps(r)
 			l.pinUnwritten(r)
-			l.dirMu.Lock()
-			events := l.dir.EndSync(r, l.synced[:0])
-			l.inFly = false
-			events = l.checkJournal(events)
-			if l.unblock() {
-				r = nil // what waited for this round goes first; the write stage begins the next one behind it
-			} else if r = l.dir.BeginSync(); r != nil {
-				l.take(r)
-			}
-			l.beginSwap()
-			l.publish(nil)
-			l.dirMu.Unlock()
+			var events []contract.Event
+			r, events = l.endRound(r)
 			l.synced = l.tell(events)
 			l.hasten()
 		}
 	}
 }
 
+// endRound ends a round, and returns its events and the next round, if one begins at once.
+func (l *lane) endRound(r *segment.Round) (next *segment.Round, events []contract.Event) {
+	l.dirMu.Lock()
+	defer l.dirMu.Unlock()
+	events = l.dir.EndSync(r, l.synced[:0])
+	l.inFly = false
+	events = l.checkJournal(events)
+	// What waited for this round goes first, and then begins the next one.
+	if !l.unblock() {
+		if next = l.dir.BeginSync(); next != nil {
+			l.take(next)
+		}
+	}
+	l.beginSwap()
+	l.publish(nil)
+	return next, events
+}
+
 // unblock lets the write stage go on with what waited for a round or a swap; it reports whether anything did.
 func (l *lane) unblock() bool {
 	l.queueMu.Lock()
 	defer l.queueMu.Unlock()
-	was := l.blocked || l.folders.blocked
-	l.blocked = false
+	l.resumeWriters()
 	l.ended++
 	if l.folders.waits {
 		l.making.Signal()
 	}
-	if was {
-		l.wake.Signal()
-	}
-	return was
+	return l.resuming > 0 || l.folders.blocked
 }
 
 // lastRound syncs what no round has covered and ends the sync stage.

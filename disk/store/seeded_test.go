@@ -24,7 +24,7 @@ const seededBound = 2 * time.Minute
 func TestSeeded(t *testing.T) {
 	seeded.Suite{Package: "./disk/store", Short: 10, Scenario: storeScenario,
 		Reaches: []string{"durable", "truncated", "swapped", "moved", "stored", "pinned reads", "recovered records",
-			"failed directories", "end: power loss", "end: close"},
+			"failed directories", "end: power loss", "end: close", "parallel: true", "parallel: false"},
 	}.Test(t)
 }
 
@@ -33,6 +33,7 @@ type storeWorld struct {
 	*seeded.Run
 	disks   []*seeded.Disk
 	options segment.Options
+	writers int
 	store   *Store
 	readers sync.WaitGroup // holders of pins
 
@@ -63,6 +64,8 @@ func storeScenario(r *seeded.Run) {
 	w := &storeWorld{Run: r, rng: r.Rand("workload"), frames: map[record.FrameID][]byte{},
 		jobs:  map[contract.JobID]func(*contract.Event) bool{},
 		disks: []*seeded.Disk{r.NewDisk("dir0"), r.NewDisk("dir1")}}
+	w.writers = seeded.Pick(r.Rand("writers"), 0, 0, 1, 3, 8)
+	r.Count(fmt.Sprint("parallel: ", w.writers > 0))
 	plan := r.Rand("plan")
 	w.options = segment.Options{IndexBytes: 1 << 14, SealAbove: seeded.Pick[int64](plan, 0, 500, 10_000),
 		SyncAllAbove: seeded.Pick(plan, 0, 2), JournalPart: seeded.Pick[int64](plan, 0, 0, 64<<10, -1)}
@@ -96,7 +99,7 @@ func (w *storeWorld) open() {
 	var found []Recovered
 	var err error
 	w.Within(seededBound, "Open", func() {
-		w.store, found, err = Open(Options{Dirs: dirs, Complete: w.complete, Release: w.release})
+		w.store, found, err = Open(Options{Dirs: dirs, Complete: w.complete, Release: w.release, Writers: w.writers})
 	})
 	w.Must("Open", err)
 	for _, s := range w.slots {

@@ -13,6 +13,8 @@
 //	   ├─ folders → folder stage, which makes them beside all this
 //	   └─ small files → store stage → Stored
 //
+// With Options.Writers, the write stage has that many goroutines, and nothing is written inline (writer.go).
+//
 // Locks, in the order they may be taken: lane.dirMu (a segment.Dir), Store.routeMu, lane.queueMu, Store.mu (files and views; never held over a system call but munmap).
 // Queues are not bounded here, because Do must not block: what bounds them is the bytes in flight and the requests that the connections admit
 // ; each queued append holds bytes of that budget.
@@ -47,6 +49,10 @@ type Options struct {
 
 	// ReadCache executes the jobs that need a file of the tiered storage read cache. It makes no network request.
 	ReadCache func(*contract.Job) contract.Event
+
+	// Writers is the number of goroutines that append to the partitions of each directory in parallel. With 0, one
+	// goroutine appends while it holds the directory's lock, and Do itself writes the appends that need no sync.
+	Writers int
 }
 
 // Recovered is a stream that was found on disk.
@@ -115,9 +121,9 @@ func Open(o Options) (*Store, []Recovered, error) {
 		return nil, nil, err
 	}
 	s.janitor = newJanitor()
-	s.metadata = newLane(s, o.Dirs[0].Part(stream.Metadata))
+	s.metadata = newLane(s, o.Dirs[0].Part(stream.Metadata), 0)
 	for _, d := range o.Dirs {
-		s.dirs = append(s.dirs, newLane(s, d))
+		s.dirs = append(s.dirs, newLane(s, d, o.Writers))
 		for _, id := range d.Streams() {
 			s.router.Found(id, d.ID())
 		}
@@ -126,8 +132,10 @@ func Open(o Options) (*Store, []Recovered, error) {
 	s.lanes = append([]*lane{s.metadata}, s.dirs...)
 	for _, l := range s.lanes {
 		l.publish(l.dir.Streams())
-		s.lanesWG.Add(5)
-		go l.writeStage()
+		for _, w := range l.writers {
+			s.lanesWG.Go(w.run)
+		}
+		s.lanesWG.Add(4)
 		go l.folderStage()
 		go l.syncStage()
 		go l.storeStage()

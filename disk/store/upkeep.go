@@ -80,7 +80,7 @@ func (s *Store) resume(id stream.ID) {
 		if l := s.laneOf(&ops[i]); l != nil {
 			l.queueMu.Lock()
 			l.push(&ops[i])
-			l.wake.Signal()
+			l.wakeWriters()
 			l.making.Signal()
 			l.queueMu.Unlock()
 		}

@@ -29,7 +29,8 @@ func TestSeeded(t *testing.T) {
 	secured := overTLS(t).Security
 	seeded.Suite{Package: "./net/tcp", Short: 30, Scenario: func(r *seeded.Run) { serverScenario(r, secured) },
 		Reaches: []string{"responses to Produce", "responses to Fetch", "responses to Metadata", "answered calls",
-			"unanswered calls", "shutdown: graceful", "shutdown: forced", "shutdown: idle"},
+			"unanswered calls", "shutdown: graceful", "shutdown: forced", "shutdown: idle",
+			"parallel: true", "parallel: false"},
 	}.Test(t)
 }
 
@@ -111,6 +112,8 @@ func newServerWorld(r *seeded.Run, plan *rand.Rand, secured map[string]*Security
 	cfg := Config{Listeners: []string{"PLAINTEXT://" + seededAddress}, Idle: seededIdle,
 		CreationRate: seeded.Pick(plan, 0, 0, 3), Log: slog.New(slog.NewTextHandler(r.LogWriter("server"), nil)),
 		Bind: func(address string) (net.Listener, error) { return w.network.Listen("server", address) }}
+	cfg.Responders = seeded.Pick(r.Rand("responders"), 0, 0, 1, 3)
+	r.Count(fmt.Sprint("parallel: ", cfg.Responders > 0))
 	if w.tls {
 		cfg.Security = secured
 	}

@@ -87,7 +87,7 @@ func (c *conn) sendItems(items []item) *fault {
 	for i := range items {
 		full := false
 		if !c.writing && (items[i].n == 0 || inFiles < inlineMax) {
-			rest, more, err := c.socket.write(items[i])
+			rest, more, err := c.write(items[i])
 			if err != nil {
 				unpin(items[i:])
 				return faultOf(rest, err)
@@ -105,6 +105,14 @@ func (c *conn) sendItems(items []item) *fault {
 	}
 	clear(c.items)
 	return nil
+}
+
+// write writes an item until it is done or the socket is full, and returns the rest.
+func (c *conn) write(it item) (rest item, full bool, err error) {
+	if before := c.s.cfg.BeforeWrite; before != nil {
+		before()
+	}
+	return c.socket.write(it)
 }
 
 func unpin(items []item) {
@@ -259,7 +267,7 @@ func (c *conn) writeQueue() {
 	for !c.closed && len(c.queue) > 0 {
 		it := c.next()
 		c.mu.Unlock()
-		rest, full, err := c.socket.write(it)
+		rest, full, err := c.write(it)
 		c.mu.Lock()
 		// A file without a descriptor leaves bytes in memory that were not there before.
 		taken := int64(len(it.b))

@@ -74,6 +74,11 @@ type Config struct {
 	Bind func(address string) (net.Listener, error)
 
 	RequestLevel slog.Leveler // at DEBUG or below, each request is logged; may be nil
+
+	// Responders is the number of goroutines that encode and write responses. With 0, the caller of Replies.Send does.
+	Responders int
+	// BeforeWrite, if set, is called before each write to a socket. Benchmarks use it to simulate slow writes.
+	BeforeWrite func()
 }
 
 const (
@@ -113,6 +118,9 @@ type Server struct {
 	files   int            // their descriptors
 	inside  int            // connections of nodes among themselves
 
+	responders []responder
+	responding sync.WaitGroup
+
 	poller
 	latencies [apiKeys]atomic.Pointer[Latency]
 }
@@ -146,6 +154,7 @@ func Listen(cfg Config, broker Broker) (*Server, error) {
 	s.lines.init(cfg.Log)
 	s.pace.rate, s.stallAfter = cfg.CreationRate, stallAfter
 	s.ended = make(chan struct{})
+	s.responders = make([]responder, cfg.Responders)
 	err := s.openLoops()
 	if err == nil {
 		s.listeners, err = s.bind(cfg.Listeners)
@@ -246,6 +255,7 @@ func (s *Server) Endpoints() []Endpoint {
 // Serve starts accepting and returns at once.
 func (s *Server) Serve() {
 	s.broker.Frames().onShort(s.relieve)
+	s.startResponders()
 	s.runLoops()
 	go s.watchIdle(s.ended)
 	s.acceptOn(s.bound())
@@ -281,10 +291,21 @@ func (s *Server) Connections() map[string]int {
 // Replies are answers of the core that are sent together: those to one connection in one piece. One goroutine at a time uses it.
 type Replies struct {
 	answered []*conn
+	server   *Server      // whose responders take outgoing
+	outgoing [][]delivery // by responder
 }
 
 // Add takes an answer. It takes over the pins, one for each extent of a Fetch in the order of the reply, and releases them, whatever happens.
 func (r *Replies) Add(s *Server, reply *contract.Reply, pins []Pin) {
+	if len(s.responders) > 0 {
+		r.handOver(s, reply, pins)
+	} else {
+		r.accept(s, reply, pins)
+	}
+}
+
+// accept gives a reply to its connection.
+func (r *Replies) accept(s *Server, reply *contract.Reply, pins []Pin) {
 	s.mu.RLock()
 	c := s.byID[reply.Conn]
 	s.mu.RUnlock()
@@ -297,6 +318,12 @@ func (r *Replies) Add(s *Server, reply *contract.Reply, pins []Pin) {
 
 // Send sends what was added, as far as the sockets take it at once; the rest follows by itself. It does not wait for the peers.
 func (r *Replies) Send() {
+	r.post()
+	r.write()
+}
+
+// write sends the replies of accept.
+func (r *Replies) write() {
 	for i, c := range r.answered {
 		c.answer()
 		r.answered[i] = nil
@@ -329,6 +356,7 @@ func (s *Server) Shutdown(ctx context.Context) (err error) {
 	defer s.lines.stop()
 	defer s.endOnce.Do(func() {
 		close(s.ended)
+		s.stopResponders()
 		s.closeLoops()
 	})
 	s.each((*conn).drain)

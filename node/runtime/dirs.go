@@ -266,7 +266,7 @@ func (n *Node) recover(boot *contract.Boot) ([]store.Recovered, error) {
 			return nil, err
 		}
 		s, found, err := store.Open(store.Options{Dirs: dirs, Complete: n.complete, Codec: &n.codec,
-			Release: n.frames.Release, ReadCache: n.readCache})
+			Release: n.frames.Release, ReadCache: n.readCache, Writers: n.workers})
 		var failed *store.DirError
 		switch {
 		case err == nil:

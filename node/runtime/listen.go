@@ -34,6 +34,7 @@ func (n *Node) listen(sockets int) (err error) {
 		MaxSockets: sockets, CreationRate: n.cfg.ConnectionRate,
 		SetupMax: time.Duration(n.cfg.Timeouts.Setup.MaxMs) * time.Millisecond,
 		Idle:     time.Duration(min(n.cfg.MaxIdleMs, maxIdleMs)) * time.Millisecond, Security: secured,
+		Responders: n.workers, BeforeWrite: n.around.BeforeSocketWrite,
 		Bind: n.around.Bind, Quotas: n, Log: n.log, RequestLevel: n.levels.Of(loglevel.Request)}, n)
 	return unbound(err)
 }

@@ -146,6 +146,7 @@ func (w *clusterWorld) start(n *seededNode) {
 		Surroundings: Surroundings{
 			Bind: func(at string) (net.Listener, error) { return w.network.Listen(n.name, at) },
 			Dial: func(ctx context.Context, to string) (net.Conn, error) { return w.network.Dial(ctx, n.name, to) }}}
+	o.Workers = seeded.Pick(w.Rand("workers of "+n.name), Inline, 3)
 	own := []string{fmt.Sprint("node.id=", n.id), fmt.Sprintf("listeners=PLAINTEXT://%s,BROKERS://%s,CONTROLLER://%s",
 		n.address(9092), n.address(9094), n.address(9093))}
 	for _, setting := range append(own, w.settings...) {

@@ -17,6 +17,8 @@ type Surroundings struct {
 	Dial func(ctx context.Context, address string) (net.Conn, error) // to other nodes, without TLS or tokens
 	// Ahead is how far the node's clock is ahead of the machine's, until SetAhead.
 	Ahead time.Duration
+	// BeforeSocketWrite is called before each write of responses. Benchmarks use it to simulate slow writes.
+	BeforeSocketWrite func()
 }
 
 // clock is the node's time.
