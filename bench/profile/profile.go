@@ -27,6 +27,13 @@ type Summary struct {
 	Below     []Share // in a function and all that it calls
 	Packages  []Share // of Functions
 	Calls     []Share // system calls, by name
+	Stacks    []Stack
+}
+
+// Stack is the time of the samples with one call stack.
+type Stack struct {
+	Time      time.Duration
+	Functions []string // innermost first
 }
 
 // Read has the Go toolchain print the stacks of a profile, and adds them up.
@@ -56,6 +63,7 @@ func Parse(text string) (*Summary, error) {
 			continue
 		}
 		s.Total += took
+		s.Stacks = append(s.Stacks, Stack{took, slices.Clone(stack)})
 		functions[stack[0]] += took
 		packages[packageOf(stack[0])] += took
 		if call := systemCall(stack); call != "" {

@@ -46,12 +46,28 @@ func InProcess(t TB, c Config, adjust ...func(id int, o *runtime.Options)) Local
 	if c.Dir == "" {
 		c.Dir = t.TempDir()
 	}
-	specs, err := c.specs()
+	nodes, err := StartInProcess(context.Background(), c, adjust...)
+	t.Cleanup(func() {
+		// The nodes of a cluster lose their quorum while they stop, so only a single node has to
+		// stop without an error.
+		if err := nodes.stop(); err != nil && len(nodes) == 1 {
+			t.Error(err)
+		}
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
+	return nodes
+}
+
+// StartInProcess is InProcess for programs other than tests. The caller stops the nodes, also after an error.
+func StartInProcess(ctx context.Context, c Config, adjust ...func(id int, o *runtime.Options)) (LocalCluster, error) {
+	specs, err := c.specs()
+	if err != nil {
+		return nil, err
+	}
 	nodes, errs := make(LocalCluster, len(specs)), make([]error, len(specs))
-	ctx, cancel := context.WithTimeout(context.Background(), hangTimeout)
+	ctx, cancel := context.WithTimeout(ctx, hangTimeout)
 	defer cancel()
 	var starts sync.WaitGroup // a voter is ready only when a majority runs
 	for i, s := range specs {
@@ -64,17 +80,7 @@ func InProcess(t TB, c Config, adjust ...func(id int, o *runtime.Options)) Local
 		})
 	}
 	starts.Wait()
-	t.Cleanup(func() {
-		// The nodes of a cluster lose their quorum while they stop, so only a single node has to
-		// stop without an error.
-		if err := nodes.stop(); err != nil && len(nodes) == 1 {
-			t.Error(err)
-		}
-	})
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-	return nodes
+	return nodes, errors.Join(errs...)
 }
 
 func (n *LocalNode) start(ctx context.Context, adjust []func(int, *runtime.Options)) (err error) {

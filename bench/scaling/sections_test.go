@@ -1,0 +1,57 @@
+package scaling
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"testing"
+	"time"
+
+	"odradek/bench/profile"
+)
+
+func TestSharesOf(t *testing.T) {
+	p := &profile.Summary{Total: 100}
+	if _, err := sharesOf(p); err == nil {
+		t.Error("a profile without the core was accepted")
+	}
+	add := func(percent time.Duration, stack ...string) {
+		p.Stacks = append(p.Stacks, profile.Stack{Time: percent, Functions: stack})
+	}
+	add(1, "work", stepFunc, attendFunc)
+	add(2, "write", attendFunc, syncFunc) // the sync stage runs the core
+	add(4, executeFunc)
+	add(8, "futex", "sync.(*Mutex).Lock", reserveFunc) // waits for the lock
+	add(16, "sync.(*Mutex).Lock", "publish", endFunc, syncFunc)
+	add(32, "fdatasync", syncFunc)
+	add(5, behindFunc)
+	got, err := sharesOf(p)
+	if want := (shares{turn: 3, step: 1, locked: 20, sync: 48, behind: 5}); got != want || err != nil {
+		t.Errorf("got %+v, %v; want %+v", got, err, want)
+	}
+}
+
+// After a function is renamed, its section would silently have no samples.
+func TestFunctionsExist(t *testing.T) {
+	for _, name := range []string{attendFunc, stepFunc, reserveFunc, executeFunc, endFunc, syncFunc, behindFunc} {
+		parts := regexp.MustCompile(`^odradek/(.*)\.\(\*(\w+)\)\.(\w+)$`).FindStringSubmatch(name)
+		declaration := regexp.MustCompile(`(?m)^func \(\w+ \*` + parts[2] + `\) ` + parts[3] + `\(`)
+		files, _ := filepath.Glob(filepath.Join("../..", parts[1], "*.go"))
+		if !slices.ContainsFunc(files, func(file string) bool {
+			text, _ := os.ReadFile(file)
+			return declaration.Match(text)
+		}) {
+			t.Errorf("the function %s does not exist", name)
+		}
+	}
+}
+
+func TestLoads(t *testing.T) {
+	if loads, err := Loads([]string{"unbatched"}); err != nil || len(loads) != 1 || loads[0].Cell.Batch != 0 {
+		t.Errorf("got %+v, %v", loads, err)
+	}
+	if _, err := Loads([]string{"16k"}); err == nil {
+		t.Error("an unknown load was accepted")
+	}
+}
