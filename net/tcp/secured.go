@@ -48,6 +48,7 @@ func (s *Server) secure(l listener, nc net.Conn, p place, by *Security) error {
 	if under.raw, err = nc.(syscall.Conn).SyscallConn(); err != nil {
 		return err
 	}
+	_ = under.raw.Control(func(fd uintptr) { s.cfg.sizeBuffers(int(fd)) }) // a closed socket fails at its next read
 	narrow := p.files
 	if err := s.widen(&p, securedFiles); err != nil {
 		return err
