@@ -21,6 +21,9 @@ type partLedger struct {
 	HurtBy   *Node  // on whose disk
 	WasHurt  bool   // some was mended: bytes of it may still be on their way to readers
 	MendedAt Time   // last
+
+	appended record.Offset // the highest end of a batch that a leader has appended
+	forked   bool          // a leader has appended elsewhere than at that offset
 }
 
 func (l *ledger) Init(w *World) {

@@ -333,6 +333,7 @@ func (n *Node) start() {
 		told: map[Lane]Time{}, Where: map[stream.ID]*LogDir{}}
 	p.pool, p.shadow = newPool(&n.RNG), n.newShadow(p.Core)
 	p.answers = oracle.NewAnswers(findings{n.W}, n.Logs, n.W.Replicas, n.W.Txns)
+	p.answers.Stable = n.W.Stable
 	p.prepare.Codec = n.W.Codec
 	p.upkeep = segment.NewUpkeep(upkeepHost{n})
 	n.P, p.comeback = p, n.W.newComeback()

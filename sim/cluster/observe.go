@@ -94,6 +94,7 @@ func (n *Node) observe(ev *contract.Event) {
 	}
 	if !w.Cfg.BlackBox {
 		n.Logs.Observe(n.lastStep(), w.Newest)
+		followAppends(n)
 	}
 	if !w.Cfg.BlackBox && !n.P.Core.Released() {
 		checkTruncations(n, ev)

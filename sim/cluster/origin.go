@@ -10,8 +10,12 @@ import (
 // checkOrigin fails the run if a node treats another node's request as a client's, because client
 // quotas would then throttle it.
 func (c *serverConn) checkOrigin(r *contract.Request) {
-	// Earlier releases neither mark their repair requests nor classify requests.
-	if r == nil || r.FromNode || c.ch.From == nil || len(c.n.W.Opt.Upgrade.Installs) > 0 {
+	if r == nil || r.FromNode || c.ch.From == nil {
+		return
+	}
+	// Earlier releases neither mark their repair requests nor classify requests. A sender that has exited may have
+	// run one.
+	if c.n.W.Mixed() && (c.n.P.Core.Released() || c.ch.orphaned() || c.ch.From.P.Core.Released()) {
 		return
 	}
 	if lane, ok := c.ch.End.(*PeerLane); ok && lane.Lane == contract.LaneDeadLetters {

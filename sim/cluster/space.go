@@ -84,12 +84,24 @@ func checkFloors(n *Node, ev *contract.Event) {
 		case op.Stream == stream.Metadata:
 		case config.InternalTopic(log.Topic) || op.Batch.Control():
 			n.W.Reach(mark.ReserveUsed)
-		case op.Copied && op.Batch.Count == 0: // it fills the gap before a marker in a compacted log
-		case !op.Copied || free < followerFloor:
+		case !op.Copied || free < followerFloor &&
+			!n.W.Exempt(fillsGapBeforeMarker(p.Fx.Disk[i:]), mark.ExemptGapBeforeMarker):
 			n.W.Fail(Correctness, "space", fmt.Sprintf("%s appended a producer's batch to %s-%d, although the log "+
 				"directory has only %d bytes free", n.Name, log.Topic, op.Stream.Partition, free))
 		}
 	}
+}
+
+// fillsGapBeforeMarker reports whether the first operation appends an empty batch, and the next batch with records in
+// that log is a marker. A follower fills the offsets that compaction has removed before it can copy the marker.
+func fillsGapBeforeMarker(ops []contract.DiskOp) bool {
+	for i := range ops {
+		op := &ops[i]
+		if op.Kind == contract.DiskAppend && op.Stream == ops[0].Stream && (op.Batch.Control() || op.Batch.Count > 0) {
+			return op.Batch.Control()
+		}
+	}
+	return false
 }
 
 // fullReplica is a replica in a full log directory.

@@ -7,6 +7,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/image"
 	"odradek/core/prng"
+	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/linearizability"
 	"odradek/net/codec"
@@ -142,6 +143,8 @@ type World struct {
 	Objects     Objects                        // nil if the run has no object store
 	actors      []Actor
 	closers     []func()
+
+	Stable func(stream.ID, record.Offset) record.Offset // see oracle.Answers
 }
 
 // NewWorld returns a cluster without nodes. The layers above it set the hooks before it is used.

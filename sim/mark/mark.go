@@ -123,6 +123,14 @@ const (
 	ExemptUncreatedPartition
 	ExemptDeadLetterOrigin
 	ExemptDeletedTransaction
+	ExemptLostMarker
+	ExemptForkedLog
+	ExemptRestartState
+	ExemptGapBeforeMarker
+	ExemptMergedChanges
+	ExemptLookupRace
+	ExemptBarrier
+	ExemptUnsyncedGroups
 	LoadedCompacted
 	RecordGivenUp
 	HandsCrossed
@@ -312,8 +320,17 @@ var Names = [Kinds]string{
 	ExemptUncreatedPartition: "exemption from watermark: a full disk had no space to create an empty partition",
 	ExemptDeadLetterOrigin:   "exemption from origin: dead letters count as client traffic",
 	ExemptDeletedTransaction: "exemption from H7: the earlier records of an open transaction were deleted",
-	LoadedCompacted:          "a coordinator loaded a compacted log",
-	RecordGivenUp:            "a transactional producer's record exceeded its delivery timeout",
+
+	ExemptLostMarker:      "exemption from B1: the source lost the marker of a restored transaction",
+	ExemptForkedLog:       "exemption from O1, B1 and B2: a partition has lost committed batches above the tier end",
+	ExemptRestartState:    "exemption from O6: an object was lost, tiering was disabled, or the replica was removed",
+	ExemptGapBeforeMarker: "exemption from space: a follower filled the gap before a transaction marker",
+	ExemptMergedChanges:   "exemption from epochs: one metadata update may hide the cause of a new leader epoch",
+	ExemptLookupRace:      "exemption from refused: local retention ran during a lookup by time",
+	ExemptBarrier:         "exemption from Q8: an AlterTier request asked for a commit without a change",
+	ExemptUnsyncedGroups:  "exemption from the group oracles: a power loss hit an offsets topic without fsync",
+	LoadedCompacted:       "a coordinator loaded a compacted log",
+	RecordGivenUp:         "a transactional producer's record exceeded its delivery timeout",
 	HandsCrossed: "a transaction committed after the consumer offset that it contained had been " +
 		"overwritten or deleted",
 	TxnIDExpired:      "a transactional ID expired",

@@ -12,6 +12,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/clock"
+	"odradek/sim/mark"
 )
 
 // answerLate is how much later than the client's timeout the core may answer, where it was not
@@ -31,6 +32,9 @@ type Answers struct {
 	replicas *Replicas
 	txns     *Txns // nil: the world is not about transactions
 	sessions map[sessionPart]ends
+
+	// Stable returns the last stable offset below an end, in runs that have transactions but no Txns. It may be nil.
+	Stable func(id stream.ID, end record.Offset) record.Offset
 }
 
 // NewAnswers returns a judge of what a process answers. It asks the judges of logs what they know.
@@ -249,8 +253,11 @@ func (a *Answers) checkRefusal(c *Conn, m *Moment, h *request, topic string, par
 		return
 	}
 	now := m.part(topic, partition)
+	asked, _ := h.request.Body.(*kmsg.ListOffsetsRequest)
+	lookup := asked != nil && code == errcode.NotLeaderOrFollower && readsRecords(timestampOf(asked, topic, partition))
 	for _, was := range h.parts {
-		if was == now && was.serves {
+		trimmed := was.local != now.local
+		if was.local = now.local; was == now && was.serves && !a.exempt(lookup && trimmed, mark.ExemptLookupRace) {
 			a.broken("refused",
 				"%s: %v for %s-%d returned %v although the partition was available during the whole request",
 				c.Name, h.request.Key, topic, partition, code)
@@ -285,6 +292,9 @@ func (a *Answers) checkLowWatermark(m *Moment, topic string, p *kmsg.DeleteRecor
 
 // latestOffset is the timestamp with which ListOffsets asks for the end of what is committed.
 const latestOffset = -1
+
+// readsRecords reports whether a ListOffsets timestamp is a time, or -3 for the record with the highest one.
+func readsRecords(timestamp int64) bool { return timestamp >= 0 || timestamp == -3 }
 
 // checkLatest looks at each latest offset that a leader tells.
 func (a *Answers) checkLatest(m *Moment, h *request, b *kmsg.ListOffsetsResponse) {

@@ -127,8 +127,8 @@ func (a *Answers) CheckParked(m *Moment, s *Step) {
 		end := min(now.HighWatermark, now.Written)
 		if q.Isolation == api.ReadCommitted && a.txns != nil {
 			end = a.txns.stable(s.Node, id, end)
-		} else if q.Isolation == api.ReadCommitted && !m.Image.TierStore().ID.IsZero() {
-			continue // no oracle of this run follows the last stable offset
+		} else if q.Isolation == api.ReadCommitted && a.Stable != nil {
+			end = a.Stable(id, end)
 		}
 		if b, ok := m.Image.Broker(q.ReplicaID); ok && !b.Ours() ||
 			q.ReplicaID >= 0 && configOf(m.Image, now.Topic, leaderThrottled) != "" {

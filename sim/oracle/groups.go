@@ -80,7 +80,7 @@ func (l *Groups) KeepsOffsets() bool {
 func (l *Groups) PowerLost() { l.forgetful = l.forgetful || l.rules.Relaxed }
 
 func (l *Groups) broken(oracle, format string, args ...any) {
-	if !l.forgetful {
+	if !l.exempt(l.forgetful, mark.ExemptUnsyncedGroups) {
 		l.findings.broken(oracle, format, args...)
 	}
 }

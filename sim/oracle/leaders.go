@@ -6,6 +6,8 @@ import (
 	"odradek/core/evidence"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/sim/mark"
 )
 
 // Configurations that oracles go by.
@@ -98,7 +100,7 @@ func (r *Replicas) checkEpochs(was, img *image.Image) {
 		of := r.rules.topic(t.Name)
 		// An operator makes a relaxed topic durable and relaxes it again: both may be published at
 		// once.
-		toggled := of != nil && !of.Durable
+		toggled := of != nil && !of.Durable && img.Offset() > was.Offset()+2
 		for i, p := range t.Partitions {
 			if i >= len(old.Partitions) || old.Partitions[i].Leader != p.Leader || p.Leader == record.NoNode {
 				continue
@@ -111,9 +113,10 @@ func (r *Replicas) checkEpochs(was, img *image.Image) {
 					"%s-%d: changing flush.messages to 1 should start a new leader epoch, but broker %d still leads "+
 						"in epoch %d",
 					t.Name, i, p.Leader, p.LeaderEpoch)
-			case epochs == 1 && from == to && before.Incarnation == after.Incarnation && !toggled &&
-				len(but(old.Partitions[i].Replicas, p.Replicas)) == 0 && !r.mayHaveDropped(old.Partitions[i], p) &&
-				!cameToBeLost(old.Partitions[i], p) && !r.recallsConsumers(old.Partitions[i], p):
+			case epochs == 1 && from == to && before.Incarnation == after.Incarnation &&
+				len(but(old.Partitions[i].Replicas, p.Replicas)) == 0 &&
+				!cameToBeLost(old.Partitions[i], p) && !r.recallsConsumers(old.Partitions[i], p) &&
+				!r.exempt(toggled || r.mayHaveDropped(t, i, old.Partitions[i]), mark.ExemptMergedChanges):
 				// Of two elections, the first may have had another one lead.
 				r.broken("epochs", "%s-%d: unnecessary leader epoch change: broker %d leads in epoch %d and also led "+
 					"in the previous epoch", t.Name, i, p.Leader,
@@ -124,13 +127,15 @@ func (r *Replicas) checkEpochs(was, img *image.Image) {
 }
 
 // mayHaveDropped reports whether a replica may have come and gone between two states of a partition.
-func (r *Replicas) mayHaveDropped(was, is *image.Partition) bool {
-	return r.rules.Moves && is.PartitionEpoch > was.PartitionEpoch+1
+func (r *Replicas) mayHaveDropped(t *image.Topic, i int, was *image.Partition) bool {
+	return r.rules.Moves && t.Partitions[i].PartitionEpoch > was.PartitionEpoch+1 &&
+		len(r.moves.part(stream.ID{Topic: t.ID, Partition: int32(i)}).open) > 0
 }
 
 // recallsConsumers reports whether a follower may have left the ISR, where consumers read from followers.
 func (r *Replicas) recallsConsumers(was, is *image.Partition) bool {
-	return r.rules.Nearest && (len(but(was.Isr, is.Isr)) > 0 || is.PartitionEpoch > was.PartitionEpoch+1)
+	return r.rules.Nearest && (len(but(was.Isr, is.Isr)) > 0 ||
+		r.exempt(is.PartitionEpoch > was.PartitionEpoch+1, mark.ExemptMergedChanges))
 }
 
 func flushMessages(img *image.Image, topic string) string { return configOf(img, topic, FlushMessages) }

@@ -23,16 +23,22 @@ type Moves struct {
 
 // moves is what is known of one partition.
 type moves struct {
-	asked   [][]record.NodeID // every target; nil: a cancel. A request may take effect long after it was sent
-	pending bool              // the last one has not been seen in the metadata
-	old     Batch             // of a relaxed topic: the last that was committed when the move began
+	asked [][]record.NodeID // every target; nil: a cancel. A request may take effect long after it was sent
+	open  []*Reassignment   // the requests that have not succeeded yet
+	old   Batch             // of a relaxed topic: the last that was committed when the move began
+}
 
-	contested bool // see AskedByAnother
+// Reassignment is one request for one partition.
+type Reassignment struct {
+	id     stream.ID
+	target []record.NodeID
+	seen   bool // the metadata may have shown its result
 }
 
 // NewMoves returns a judge of moves.
 func NewMoves(run Run, replicas *Replicas) *Moves {
-	return &Moves{findings: findings{run}, replicas: replicas, parts: map[stream.ID]*moves{}}
+	replicas.moves = &Moves{findings: findings{run}, replicas: replicas, parts: map[stream.ID]*moves{}}
+	return replicas.moves
 }
 
 func (m *Moves) part(id stream.ID) *moves {
@@ -43,24 +49,19 @@ func (m *Moves) part(id stream.ID) *moves {
 }
 
 // Asked is told that an operator asks for a target, or without one for a cancel.
-func (m *Moves) Asked(id stream.ID, target []record.NodeID) {
-	k := m.part(id)
-	k.asked = append(k.asked, target)
-	p := partitionIn(m.newest, id)
-	k.pending = p != nil && !fulfils(p, target)
+func (m *Moves) Asked(id stream.ID, target []record.NodeID) *Reassignment {
+	k, p := m.part(id), partitionIn(m.newest, id)
+	r := &Reassignment{id: id, target: target, seen: p == nil || fulfils(p, target)}
+	k.asked, k.open = append(k.asked, target), append(k.open, r)
+	return r
 }
 
-// AskedByAnother is Asked for a second operator. Its request may replace that of the first, so M3 no longer applies.
-func (m *Moves) AskedByAnother(id stream.ID, target []record.NodeID) {
-	m.Asked(id, target)
-	m.part(id).contested = true
-}
-
-// Granted is told that the last request was answered without an error: the metadata have said so (M3).
-func (m *Moves) Granted(id stream.ID) {
-	if k := m.part(id); k.pending && !k.contested {
+// Granted is called when a request has succeeded. The metadata must have shown its result (M3).
+func (m *Moves) Granted(r *Reassignment) {
+	k := m.part(r.id)
+	if k.open = slices.DeleteFunc(k.open, func(x *Reassignment) bool { return x == r }); !r.seen {
 		m.broken("M3", "%s: a reassignment to %v was accepted but is not in the metadata: %+v",
-			id, k.asked[len(k.asked)-1], partitionIn(m.newest, id))
+			r.id, r.target, partitionIn(m.newest, r.id))
 	}
 }
 
@@ -92,8 +93,8 @@ func (m *Moves) changed(name string, id stream.ID, was, is *image.Partition) {
 			name, is)
 	}
 	k, oneRecord := m.part(id), is.PartitionEpoch == was.PartitionEpoch+1
-	if k.pending && (!oneRecord || fulfils(is, k.asked[len(k.asked)-1])) {
-		k.pending = false
+	for _, r := range k.open {
+		r.seen = r.seen || !oneRecord || fulfils(is, r.target)
 	}
 	if len(but(was.Replicas, is.Replicas)) > 0 {
 		m.checkKept(name, id, is)

@@ -45,7 +45,7 @@ func (l *Logs) checkAppended(o *log, b *record.Batch, copied, leaps bool) {
 	case !known, b.ProducerEpoch == was.epoch && ahead == 0, b.ProducerEpoch > was.epoch && b.BaseSequence == 0:
 	case l.exempt(l.damaged(o) || o.part != nil && o.part.LedDamaged, mark.ExemptCorruptProducers):
 	case l.exempt(expired, mark.ExemptExpiredProducer):
-	case copied && l.rules.Forgets && !was.open: // the leader's clock decides, and its append was checked
+	case l.exempt(copied && l.rules.Forgets && !was.open, mark.ExemptExpiredProducer): // the leader's clock decides
 	case b.ProducerEpoch < was.epoch:
 		l.broken("P3", "%s: stale producer epoch: producer %d appended with epoch %d after epoch %d",
 			o.name, b.ProducerID, b.ProducerEpoch, was.epoch)

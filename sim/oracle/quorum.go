@@ -26,7 +26,7 @@ type Quorum struct {
 	lostVotes  map[vote]record.NodeID // cast by a disk that was lost since; they still count for their candidate
 	images     map[record.Offset]imageSeen
 	controls   map[Batch]bool // batches that only say who leads, or where a snapshot begins
-	barriers   int            // AlterTier requests that ask for a commit without a change, and have not had one
+	barriers   map[Batch]bool // appended while the leader had a request in verifying
 	latest     record.Offset  // in images
 	hasher     imagesum.Hasher
 	released   map[record.Epoch]bool           // in which a released main leads
@@ -49,6 +49,7 @@ type quorumNode struct {
 	epoch     record.Epoch
 	leads     bool
 	asked     map[voteRequest]candidacy // requests for votes without an answer
+	verifying []*contract.Request       // unanswered AlterTier requests that ask for a commit even without a change
 
 	lastState struct { // what quorum-state said when it was read last
 		text  []byte
@@ -68,7 +69,7 @@ const metadataFolder = stream.MetadataName + "-0"
 func NewQuorum(run Run, nodes []Node) *Quorum {
 	q := &Quorum{findings: findings{run}, leaders: map[record.Epoch]record.NodeID{},
 		votes: map[vote]record.NodeID{}, images: map[record.Offset]imageSeen{}, controls: map[Batch]bool{},
-		released: map[record.Epoch]bool{}, owed: map[record.NodeID]record.Offset{}}
+		released: map[record.Epoch]bool{}, owed: map[record.NodeID]record.Offset{}, barriers: map[Batch]bool{}}
 	for _, n := range nodes {
 		q.nodes = append(q.nodes, &quorumNode{Node: n})
 	}
@@ -114,17 +115,22 @@ func (q *Quorum) Recovered(id record.NodeID) {
 
 // Observe is shown each Step of a node that does not give up.
 func (q *Quorum) Observe(s *Step) {
+	n, now := q.node(s.Node), s.Core.Quorum()
 	if r := s.Event.Request; r != nil {
 		if alter, ok := r.Body.(*tiermsg.AlterTierRequest); ok && alter.Verify {
-			q.barriers++
+			n.verifying = append(n.verifying, &contract.Request{Conn: r.Conn, Correlation: r.Correlation})
 		}
 	}
-	n, now := q.node(s.Node), s.Core.Quorum()
 	for i := range s.Effects.Disk {
 		if op := &s.Effects.Disk[i]; op.Stream == stream.Metadata {
 			q.logChanged(n, op, now.Epoch)
 		}
 	}
+	n.verifying = slices.DeleteFunc(n.verifying, func(r *contract.Request) bool {
+		return slices.ContainsFunc(s.Effects.Replies, func(reply contract.Reply) bool {
+			return reply.Conn == r.Conn && reply.Correlation == r.Correlation
+		})
+	})
 	if s.Released && now.Leads {
 		q.released[now.Epoch] = true
 	}
@@ -150,7 +156,9 @@ func (q *Quorum) logChanged(n *quorumNode, op *contract.DiskOp, epoch record.Epo
 		if q.changing != nil {
 			q.checkChangeOfVoters(n, &op.Batch)
 		}
-		n.batches = append(n.batches, b)
+		if n.batches = append(n.batches, b); len(n.verifying) > 0 && !op.Copied {
+			q.barriers[b] = true
+		}
 		if op.Batch.Control() {
 			if !q.controls[b] && !op.Copied {
 				q.checkLeaderChange(n, &op.Batch)
@@ -341,15 +349,13 @@ func (q *Quorum) checkChange(at record.Offset) {
 	if was, seen := q.images[before]; !seen || was.sum != q.images[at].sum {
 		return
 	}
-	changes := 0
+	changes, barrier := 0, false
 	for i := len(q.committed) - 1; i >= 0 && q.committed[i].Next > before+1; i-- {
 		if b := q.committed[i]; b.Next <= at+1 && !q.controls[b] {
-			changes++
+			changes, barrier = changes+1, q.barriers[b]
 		}
 	}
-	if changes == 1 && q.barriers > 0 {
-		q.barriers--
-	} else if changes == 1 { // of two, the second may have taken back what the first did
+	if changes == 1 && !q.exempt(barrier, mark.ExemptBarrier) { // of two, the second may have undone the first
 		q.broken("Q8", "the controller wrote a metadata batch that changed nothing: the cluster metadata at offset "+
 			"%d equals the metadata at offset %d", at,
 			before)

@@ -46,7 +46,7 @@ func (l *Logs) Recovered(r *Recovery) {
 	if opened.Cut > 0 {
 		l.reach(mark.TornTail)
 	}
-	if o.part != nil && !l.damaged(o) && opened.LogEnd < o.promised {
+	if !l.damaged(o) && opened.LogEnd < o.promised {
 		l.broken("S1", "%s: the recovered log ends at %d, but all offsets below %d had been synced to disk and "+
 			"should have survived",
 			o.name, opened.LogEnd, o.promised)

@@ -19,6 +19,7 @@ import (
 // metadata.
 type Replicas struct {
 	findings
+	moves  *Moves
 	rules  Rules
 	damage Damage
 	nodes  []*replicaNode // by node.id, from 1

@@ -241,7 +241,8 @@ func (h *history) judge() {
 	// A leader that is cut off from the others, and has not heard that another one leads, answers with the latest offset that it knows: as Kafka's, it promises no more.
 	all := slices.DeleteFunc(h.SoFar(), func(op linearizability.Operation) bool {
 		return op.ID != "" && !h.w.chain.judges(op.ID) || op.Topic != "" && op.Group == "" &&
-			h.w.Exempt(!h.w.Keeps(op.Topic) || h.w.Ledger.LedHurt(op.Topic, op.Partition), mark.ExemptHistory) ||
+			h.w.Exempt(h.w.MayHaveLost(op.Topic, op.Partition) || h.w.Ledger.LedHurt(op.Topic, op.Partition),
+				mark.ExemptHistory) ||
 			op.Op == linearizability.Latest && !h.w.Alone()
 	})
 	v, err := linearizability.Check(withoutLost(all), linearizability.Options{Draw: h.w.Cfg.Draw})

@@ -15,6 +15,7 @@ import (
 	"odradek/sim/cluster"
 	"odradek/sim/inject"
 	"odradek/sim/mark"
+	"odradek/sim/oracle"
 	"odradek/sim/scenario"
 )
 
@@ -27,10 +28,12 @@ type mover struct {
 	again   Time
 	busy    bool
 	drained record.NodeID // the broker that is to be emptied; 0: none
+	asked   map[stream.ID]*oracle.Reassignment
 }
 
 func (c *Client) addMover() {
-	m := &mover{w: c.W, c: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForMover)}
+	m := &mover{w: c.W, c: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForMover),
+		asked: map[stream.ID]*oracle.Reassignment{}}
 	c.add("m", m).to = func() string { return scenario.Pick(&m.rng, m.w.Bootstrap()...) }
 }
 
@@ -144,7 +147,8 @@ func (m *mover) ask(req *kmsg.AlterPartitionAssignmentsRequest, t *image.Topic, 
 	}
 	req.Topics = append(req.Topics, kmsg.AlterPartitionAssignmentsRequestTopic{Topic: t.Name,
 		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{p}})
-	m.w.Moves.Asked(stream.ID{Topic: t.ID, Partition: int32(partition)}, target)
+	id := stream.ID{Topic: t.ID, Partition: int32(partition)}
+	m.asked[id] = m.w.Moves.Asked(id, target)
 }
 
 // throttle has throttles hold for all replicas of a topic, or for none.
@@ -171,7 +175,10 @@ func (m *mover) Answered(_ kmsg.Request, resp kmsg.Response) {
 		switch code := errcode.Code(max(r.ErrorCode, t.Partitions[0].ErrorCode)); {
 		case !known:
 		case code == errcode.None:
-			m.w.Moves.Granted(stream.ID{Topic: topic.ID, Partition: t.Partitions[0].Partition})
+			// The request names the topic, which may have been created again since.
+			if asked := m.asked[stream.ID{Topic: topic.ID, Partition: t.Partitions[0].Partition}]; asked != nil {
+				m.w.Moves.Granted(asked)
+			}
 		case code != errcode.NotController && code != errcode.RequestTimedOut &&
 			code != errcode.NoReassignmentInProgress && code != errcode.InvalidReplicaAssignment:
 			m.w.Fail(cluster.Correctness, "metadata", fmt.Sprintf("a reassignment of topic %s returned the "+

@@ -2,6 +2,7 @@ package tiercheck
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 
@@ -59,6 +60,23 @@ func (c *Checker) broken(oracle string, l *Log, format string, args ...any) {
 	c.run.Broken(oracle, fmt.Sprintf("%s-%d: ", l.Topic, l.ID.Partition)+fmt.Sprintf(format, args...))
 }
 
+// exempt returns applies, and counts the use of an exemption. Call it last, when the check would otherwise fail.
+func (c *Checker) exempt(applies bool, exemption mark.Mark) bool {
+	if applies {
+		c.run.Reach(exemption)
+	}
+	return applies
+}
+
+// Stable returns a lower bound of the last stable offset of a leader whose high watermark is end. Only the followed
+// topics have transactions.
+func (c *Checker) Stable(id stream.ID, end record.Offset) record.Offset {
+	if l := c.byID[id]; l != nil {
+		return l.stableBelow(end)
+	}
+	return end
+}
+
 // ByID returns the log of a partition, also of a deleted one, or nil.
 func (c *Checker) ByID(id stream.ID) *Log { return c.byID[id] }
 
@@ -88,8 +106,8 @@ func (c *Checker) Observe(s *oracle.Step, core Core) {
 	}
 	if ev := s.Event; ev.Kind == contract.EvTruncated {
 		_, here := core.Replica(ev.Stream)
-		if g, ok := c.restarts[replicaKey{s.Node, s.Life, ev.Stream}]; ok && here && g == ev.Generation {
-			c.checkRestart(c.byID[ev.Stream], ev.Opened, core.Epochs(ev.Stream))
+		if g, ok := c.restarts[replicaKey{s.Node, s.Life, ev.Stream}]; ok && g == ev.Generation {
+			c.checkRestart(c.byID[ev.Stream], ev.Opened, core.Epochs(ev.Stream), !here)
 		}
 	}
 	for _, l := range c.logs {
@@ -112,7 +130,8 @@ func (c *Checker) published(img *image.Image) {
 			l := c.byID[id]
 			if l == nil {
 				l = &Log{ID: id, Topic: name, appended: map[place]*batch{}, epoch: record.NoEpoch,
-					compacted: oracle.Compacts(img, name)}
+					compacted: oracle.Compacts(img, name), intact: math.MaxInt64,
+					handover: map[record.Epoch]record.Offset{}}
 				c.byID[id], c.logs = l, append(c.logs, l)
 			}
 			p := img.TierPointer(t.ID, id.Partition)
@@ -162,11 +181,13 @@ func (c *Checker) look(l *Log, r Replica, core Core, now record.UnixMillis) {
 	if r.Leading {
 		epochs := stream.NewEpochs(core.Epochs(l.ID))
 		if epoch := epochs.Latest(); epoch > l.epoch {
-			l.epoch = epoch
+			l.handover[l.epoch], l.epoch = l.End, epoch
 			c.checkLeader(l, r, &epochs)
 		}
 		if epochs.Latest() == l.epoch {
 			c.extend(l, r, &epochs)
+		} else if end := l.handover[epochs.Latest()]; c.lossy && r.HighWatermark > end {
+			l.intact, l.forked = min(l.intact, end), true // a deposed leader commits its own version
 		}
 		c.checkLogStart(l, r.LogStart, now)
 	}
@@ -252,17 +273,21 @@ func (c *Checker) checkLogStart(l *Log, start record.Offset, now record.UnixMill
 }
 
 // checkRestart compares the state of a replica that has started at the tier end with the committed log.
-func (c *Checker) checkRestart(l *Log, o *contract.Opened, entries []stream.EpochStart) {
+// A replica that was removed in the meantime has no leader epochs to compare, but its producers were loaded.
+func (c *Checker) checkRestart(l *Log, o *contract.Opened, entries []stream.EpochStart, removed bool) {
 	c.run.Reach(mark.TierReplicaRestarted)
-	if l.isLost(0, o.LogEnd) || l.Untiered {
-		return
+	differs := func(format string, args ...any) {
+		if !c.exempt(l.isLost(0, o.LogEnd) || l.Untiered, mark.ExemptRestartState) {
+			c.broken("O6", l, format, args...)
+		}
 	}
 	epochs, want := stream.NewEpochs(entries), map[record.ProducerID]*producer.Entry{}
 	var ids []record.ProducerID
 	start := max(l.Start, c.Image.TierPointer(l.ID.Topic, l.ID.Partition).LogStart) // the leader may not know it yet
 	for _, b := range l.batches[l.search(start):max(l.search(o.LogEnd), l.search(start))] {
-		if at := max(b.BaseOffset, start); epochs.At(at) != b.LeaderEpoch {
-			c.broken("O6", l, "a replica that starts at offset %d has epoch %d for offset %d, expected %d", o.LogEnd,
+		if at := max(b.BaseOffset, start); epochs.At(at) != b.LeaderEpoch &&
+			!c.exempt(removed, mark.ExemptRestartState) {
+			differs("a replica that starts at offset %d has epoch %d for offset %d, expected %d", o.LogEnd,
 				epochs.At(at), at, b.LeaderEpoch)
 		}
 		if !b.Idempotent() {
@@ -282,13 +307,13 @@ func (c *Checker) checkRestart(l *Log, o *contract.Opened, entries []stream.Epoc
 	for _, id := range ids {
 		at, e := slices.IndexFunc(o.Producers, func(e producer.Entry) bool { return e.ID == id }), want[id]
 		if at < 0 {
-			c.broken("O6", l, "a replica that starts at offset %d does not know producer %d", o.LogEnd, id)
+			differs("a replica that starts at offset %d does not know producer %d", o.LogEnd, id)
 			continue
 		}
 		got := &o.Producers[at]
 		if got.Epoch != e.Epoch || got.Open != e.Open ||
 			e.Count > 0 && (got.Count == 0 || got.Batches[got.Count-1].LastSequence != e.Batches[0].LastSequence) {
-			c.broken("O6", l, "a replica that starts at offset %d has %+v, expected %+v", o.LogEnd, *got, *e)
+			differs("a replica that starts at offset %d has %+v, expected %+v", o.LogEnd, *got, *e)
 		}
 	}
 }

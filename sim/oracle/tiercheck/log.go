@@ -3,6 +3,7 @@
 package tiercheck
 
 import (
+	"slices"
 	"sort"
 
 	"odradek/core/record"
@@ -36,6 +37,7 @@ type batch struct {
 	wasCommitted bool
 	outcome      outcome       // of data; a batch outside a transaction is committed
 	endedAt      record.Offset // the offset of its marker
+	markerLost   bool          // its transaction had a committed marker, which a later leader lacked
 }
 
 type place struct {
@@ -62,6 +64,10 @@ type Log struct {
 	epoch     record.Epoch // of the latest leader
 	rewrites  int          // how often a leader has lacked committed batches
 	lost      []lostRange  // whose objects the simulator has removed
+
+	intact   record.Offset                  // no leader has lacked a committed batch below it
+	forked   bool                           // a leader has lacked batches that another leader has committed
+	handover map[record.Epoch]record.Offset // End, when the successor of each leader took over
 }
 
 type lostRange struct{ from, to record.Offset }
@@ -98,7 +104,9 @@ func (l *Log) truncate(at int) {
 	kept := l.batches[:at]
 	l.End, l.batches = l.batches[at].BaseOffset, nil
 	l.rewrites++
+	l.intact, l.forked = min(l.intact, l.End), true
 	for _, b := range l.all {
+		b.markerLost = b.markerLost || b.outcome != open && b.endedAt > 0 && b.endedAt >= l.End
 		if b.Attributes&record.AttrTransactional != 0 && b.next > l.Stored {
 			b.outcome = open
 		}
@@ -143,5 +151,18 @@ func Records(b *record.Batch, codec record.Codec) (list []Record) {
 	return list
 }
 
-// Rewritten reports whether the log has lost committed batches.
-func (l *Log) Rewritten() bool { return l.rewrites > 0 }
+// LostMarker reports whether a record belongs to a transaction whose committed marker the log has lost.
+func (l *Log) LostMarker(r Record) bool {
+	return slices.ContainsFunc(l.all, func(b *batch) bool { return b.markerLost && slices.Contains(b.records, r) })
+}
+
+// stableBelow returns an offset that the last stable offset has reached on a leader whose high watermark is end.
+func (l *Log) stableBelow(end record.Offset) record.Offset {
+	end = min(end, l.End, l.intact)
+	for _, b := range l.batches[:l.search(end)] {
+		if !b.Control() && (b.outcome == open || b.endedAt >= end || b.markerLost) {
+			return b.BaseOffset
+		}
+	}
+	return end
+}

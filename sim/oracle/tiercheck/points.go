@@ -42,7 +42,13 @@ type Point struct {
 	Records map[stream.ID][]Record
 	Expired bool
 
-	decided []*batch // were open at their cut, and are restored
+	decided []decidedBatch
+}
+
+// decidedBatch is a batch whose transaction was open at its cut, and is restored.
+type decidedBatch struct {
+	*batch
+	log *Log
 }
 
 // NewPoints returns the oracle of restore points.
@@ -185,7 +191,7 @@ func (p *Points) read(point *points.Point, id stream.ID, part *points.Partition,
 func (p *Points) checkPartition(x *Point, l *Log, part *points.Partition, decided []record.ProducerID) {
 	got := x.Records[l.ID]
 	if l.rewrites > 0 {
-		p.checkAppended(x, l, got)
+		p.checkRewritten(x, l, part)
 		return
 	}
 	if began := p.began.ends[l.ID]; part.End < began && !part.Carried || part.End > l.End || part.LogStart > l.Start &&
@@ -198,7 +204,7 @@ func (p *Points) checkPartition(x *Point, l *Log, part *points.Partition, decide
 		restored := b.outcome == committed
 		if b.Attributes&record.AttrTransactional != 0 && !b.Control() && (b.outcome == open || b.endedAt >= part.End) {
 			if restored = slices.Contains(decided, b.ProducerID); restored && !x.Partial {
-				x.decided = append(x.decided, b)
+				x.decided = append(x.decided, decidedBatch{b, l})
 				p.run.Reach(mark.PointDecidedOpen)
 			}
 		}
@@ -217,8 +223,17 @@ func (p *Points) checkPartition(x *Point, l *Log, part *points.Partition, decide
 	}
 }
 
-// checkAppended demands only that a leader has appended each record. It is for logs that have lost committed records.
-func (p *Points) checkAppended(x *Point, l *Log, got []Record) {
+// checkRewritten is for logs that have lost committed batches. A leader must have appended each record. The records
+// below the loss must be there, unless compaction or the outcome of a transaction may have removed them.
+func (p *Points) checkRewritten(x *Point, l *Log, part *points.Partition) {
+	p.run.Reach(mark.ExemptForkedLog)
+	got, end := x.Records[l.ID], min(part.End, l.intact)
+	for _, b := range l.batches[:l.search(end)] {
+		if !l.compacted && b.Attributes&record.AttrTransactional == 0 && b.BaseOffset >= part.LogStart &&
+			!slices.Contains(got, b.records[0]) {
+			p.broken("B1", l, "point %d lacks offset %d, which every leader has had", x.Number, b.BaseOffset)
+		}
+	}
 	for _, r := range got {
 		if !slices.ContainsFunc(l.all, func(b *batch) bool { return slices.Contains(b.records, r) }) {
 			p.broken("B1", l, "point %d restores %v, which no leader has appended", x.Number, r)
@@ -258,7 +273,7 @@ func (p *Points) checkOffsets(x *Point, point *points.Point, whole *plan.Plan) {
 func (p *Points) CheckDecisions() {
 	for _, x := range p.Stored {
 		for _, b := range x.decided {
-			if b.outcome == aborted && !p.lossy {
+			if b.outcome == aborted && !p.exempt(b.log.forked, mark.ExemptForkedLog) {
 				p.run.Broken("B1", fmt.Sprintf("point %d restores %v, whose transaction was aborted", x.Number,
 					b.records))
 			}

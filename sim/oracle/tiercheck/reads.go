@@ -26,9 +26,9 @@ func (c *Checker) BeginRead(l *Log, offset record.Offset, committed bool) Read {
 }
 
 // settled reports whether every leader must have agreed with the committed log up to an offset during a read. After an
-// unclean election, a deposed leader may still serve its own version.
+// unclean election, a deposed leader may still serve its own version. Call it last, because it counts an exemption.
 func (c *Checker) settled(r *Read, to record.Offset) bool {
-	return !c.lossy || to <= r.stored && r.Log.rewrites == 0
+	return !c.exempt(r.Log.forked && (to > r.stored || r.Log.rewrites > 0), mark.ExemptForkedLog)
 }
 
 // CheckFetch checks a fetch response (O1), and returns the offset after its last batch.
@@ -52,12 +52,13 @@ func (c *Checker) CheckFetch(r *Read, p *kmsg.FetchResponseTopicPartition) (next
 		got := &it.Batch
 		b := l.appended[place{got.LeaderEpoch, got.BaseOffset}]
 		switch {
-		case b == nil || b.CRC != got.CRC || got.CheckCRC() != nil || !b.wasCommitted && !c.lossy:
+		case b == nil || b.CRC != got.CRC || got.CheckCRC() != nil ||
+			!b.wasCommitted && !c.exempt(l.forked, mark.ExemptForkedLog):
 			c.broken("O1", l, "a fetch returned a batch at offset %d that was never committed", got.BaseOffset)
 			return next
 		case got.BaseOffset > next || got.NextOffset() <= next:
 			c.broken("O1", l, "a fetch returned the batch at offset %d where offset %d was due", got.BaseOffset, next)
-		case c.settled(r, b.next) && l.EpochAt(b.BaseOffset) != b.LeaderEpoch:
+		case l.EpochAt(b.BaseOffset) != b.LeaderEpoch && (b.next <= l.intact || c.settled(r, b.next)):
 			c.broken("O1", l, "the batch at offset %d has changed", got.BaseOffset)
 		}
 		next = b.next
@@ -72,8 +73,8 @@ func (c *Checker) CheckFetch(r *Read, p *kmsg.FetchResponseTopicPartition) (next
 			delete(abortedNow, b.ProducerID)
 		}
 		hidden := b.Attributes&record.AttrTransactional != 0 && abortedNow[b.ProducerID]
-		if r.Committed && !b.Control() && c.settled(r, b.next) &&
-			(b.outcome == open || hidden != (b.outcome == aborted)) {
+		if r.Committed && !b.Control() && (b.outcome == open || hidden != (b.outcome == aborted)) &&
+			c.settled(r, b.next) {
 			c.broken("O1", l, "a read_committed fetch at offset %d treats the batch at offset %d as aborted=%t, but "+
 				"its outcome is %d (0 open, 1 committed, 2 aborted)", r.Offset, b.BaseOffset, hidden, b.outcome)
 		}
@@ -87,7 +88,7 @@ func (c *Checker) CheckTime(r *Read, time record.UnixMillis, p *kmsg.ListOffsets
 	if code := errcode.Code(p.ErrorCode); code == errcode.CorruptMessage && !l.isLost(0, l.End) {
 		c.broken("O1", l, "a lookup by time failed with CORRUPT_MESSAGE, but no object was lost")
 	}
-	if p.ErrorCode != 0 || c.lossy {
+	if p.ErrorCode != 0 || c.exempt(l.forked, mark.ExemptForkedLog) {
 		return
 	}
 	for _, b := range l.batches[l.search(r.start):] {

@@ -112,12 +112,15 @@ func (r *run) move(s *script, l *tiercheck.Log) {
 	for _, id := range brokers[:r.opt.Replicas] {
 		target = append(target, record.NodeID(id))
 	}
-	r.w.Moves.AskedByAnother(l.ID, target)
+	asked := r.w.Moves.Asked(l.ID, target)
 	req := kmsg.NewPtrAlterPartitionAssignmentsRequest()
 	req.TimeoutMillis, req.Topics = 1000, []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: l.Topic,
 		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{
 			{Partition: l.ID.Partition, Replicas: brokers[:r.opt.Replicas]}}}}
-	s.call(proto.Any(), req)
+	resp, _ := s.call(proto.Any(), req).(*kmsg.AlterPartitionAssignmentsResponse)
+	if resp != nil && resp.ErrorCode == 0 && resp.Topics[0].Partitions[0].ErrorCode == 0 {
+		r.w.Moves.Granted(asked)
+	}
 }
 
 // manage sends a ManageTier request to one broker, and returns its response if that has no error.

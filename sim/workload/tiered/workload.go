@@ -60,6 +60,7 @@ func (r *run) Prepare() {
 		r.objects.CheckDelete(key)
 		r.points.CheckDelete(key, scenario.WallBase+contract.UnixMillis(w.Now/millisecond))
 	}
+	w.Stable = r.check.Stable
 	w.OnStep = func(n *cluster.Node, fx *contract.Effects) {
 		before := r.check.Image
 		if r.check.Observe(cluster.LastStep(n), coreOf{n}); r.check.Image != before {
