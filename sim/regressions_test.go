@@ -76,6 +76,9 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Tier, 2232, "a lookup by time would skip the offsets of a lost manifest"},
 		{scenario.Tier, 5128, "a rebuilt manifest lists an object that an earlier manifest has as a pending deletion"},
 		{scenario.Tier, 6741, "the journal has entries of a deleted topic and of its successor at a power loss"},
+		{scenario.Tier, 4349, "two operators reassign one partition at the same time"},
+		{scenario.Tier, 4860, "a follower on a full disk fills the gap before a transaction marker"},
+		{scenario.Tier, 9946, "a power loss removes the marker of a transaction whose records are in the store"},
 	} {
 		if r := Run(cluster.Config{Options: scenario.Draw(c.seed,
 			scenario.Profile{Name: c.profile, Rate: scenario.Usual})}); r.Outcome != cluster.OK {

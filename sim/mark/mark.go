@@ -191,6 +191,9 @@ const (
 	PointDecidedOpen
 	PointRestored
 	PointBorrowed
+	PointExcludesTopic
+	TierLagged
+	RecreatedTopicCut
 	Kinds
 )
 
@@ -396,4 +399,7 @@ var Names = [Kinds]string{
 	PointDecidedOpen:     "a restore point had an open transaction that was decided as committed",
 	PointRestored:        "a topic was restored from a restore point",
 	PointBorrowed:        "a restored topic borrowed objects",
+	PointExcludesTopic:   "a restore point left out an excluded topic",
+	TierLagged:           "a segment was uploaded after its upload lag",
+	RecreatedTopicCut:    "the power failed just after appends to a topic that was created again",
 }

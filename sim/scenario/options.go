@@ -213,6 +213,7 @@ type ClientOptions struct {
 	MaxBytes      int32
 	MaxWaitMs     int32
 	Churn         int  // topics made and deleted besides
+	Recreates     bool // power losses follow the appends to those topics
 	Alters        int  // changes of the topic's configs and partitions
 	Trims         int  // deletions of the topic's first records, and looks at where it begins
 	Rights        int  // changes of what a guest may do with the topic
@@ -267,6 +268,7 @@ func Draw(seed uint64, p Profile) Options {
 		drawLimits(&o)
 		drawExtras(&o)
 		drawStreams(&o)
+		drawRecreation(&o)
 	}
 	return o
 }

@@ -43,6 +43,9 @@ type TierOptions struct {
 
 	RestoresHere      bool // a topic is restored under another name during the faults
 	RestoresElsewhere bool // points are restored into a new cluster at the end
+
+	LagMs, LagBytes int    // remote.copy.lag.ms and remote.copy.lag.bytes; 0: not set
+	Excluded        string // the topic that is not backed up, if any
 }
 
 // Lossy reports whether the topics may lose committed records that are not in the store yet.
@@ -76,7 +79,26 @@ func drawTier(seed uint64, p Profile) Options {
 			o.Faults[k] = period / 3
 		}
 	}
+	drawTierVariant(&o, period)
 	return o
+}
+
+// forTierVariant is the stream of drawTierVariant.
+const forTierVariant Purpose = 0x7c40
+
+// drawTierVariant gives some runs an upload lag, a topic without backup, or restores of disk snapshots.
+func drawTierVariant(o *Options, period Time) {
+	rng, t := Source(o.Seed, forTierVariant), &o.Tier
+	switch variant := rng.IntN(5); {
+	case variant == 0 && t.Backup:
+		t.Excluded = Pick(&rng, "plain", "table", "scratch")
+		o.set("backup.exclude.topics", "event|"+t.Excluded) // a pattern must match the whole name
+	case variant == 0: // a backup ignores the lag
+		t.LocalMs, t.LocalBytes = Pick(&rng, 600, 1000), Pick(&rng, 600, -2)
+		t.LagMs, t.LagBytes = Pick(&rng, -1, 400), Pick(&rng, -1, 400)
+	case variant == 1 && t.Replicas > 1 && !t.Moves && !t.Lossy():
+		o.Operated, o.Faults[RestoredSnapshot] = true, period/3
+	}
 }
 
 // tierCluster returns the options of a cluster without topics, clients or faults.

@@ -25,6 +25,8 @@ type churning struct {
 	rounds int
 	trim   trimming
 
+	recreation *recreation // nil in most runs
+
 	builder record.Builder
 	// A request whose answer was lost may still reach the core behind later ones of other connections, as long as the process lives that was to get it.
 	asked, doubt uint32 // lives of the process that the last request went to, and of the last whose answer was lost
@@ -75,6 +77,9 @@ func (r *churning) create() kmsg.Request {
 	t.Topic, t.NumPartitions, t.ReplicationFactor = cluster.ChurnTopic, 1, 1
 	size := "300"
 	t.Configs = append(t.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: "internal.segment.bytes", Value: &size})
+	if r.recreation != nil {
+		t.Configs = r.recreation.configs()
+	}
 	req.Topics = append(req.Topics, t)
 	return req
 }
@@ -103,7 +108,9 @@ func (r *churning) Answered(_ kmsg.Request, resp kmsg.Response) {
 	case *kmsg.ProduceResponse:
 		switch p := &a.Topics[0].Partitions[0]; errcode.Code(p.ErrorCode) {
 		case errcode.None:
-			r.left--
+			if r.left--; r.left == 0 && r.recreation != nil {
+				r.recreation.filled()
+			}
 			r.trim.end = max(r.trim.end, record.Offset(p.BaseOffset)+1)
 		case errcode.UnknownTopicOrPartition, errcode.NotLeaderOrFollower, errcode.RequestTimedOut, errcode.KafkaStorageError:
 			r.again = r.c.W.Now + 100*Millisecond

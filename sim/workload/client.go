@@ -70,6 +70,9 @@ func (c *Client) start() {
 	e := c.edit()
 	if c.opt.Churn > 0 && (e == nil || !e.NoChurn) {
 		t := &churning{c: c}
+		if c.opt.Recreates {
+			t.recreation = newRecreation(c.W)
+		}
 		t.line = c.add("t", t)
 	}
 	if c.opt.Alters > 0 && (e == nil || !e.NoAlters) {

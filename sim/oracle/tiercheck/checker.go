@@ -35,6 +35,8 @@ type Checker struct {
 	topics []string
 	lossy  bool // leaders may lack committed records above the tier end
 
+	// Lag applies to all uploads.
+	Lag Lag
 	// Image is the newest committed metadata.
 	Image *image.Image
 	logs  []*Log
@@ -118,6 +120,7 @@ func (c *Checker) Observe(s *oracle.Step, core Core) {
 			c.look(l, now, core, s.Wall)
 		}
 	}
+	c.checkLag(s)
 }
 
 func (c *Checker) published(img *image.Image) {

@@ -21,6 +21,8 @@ type Points struct {
 	*Objects
 	retainsMs int64
 
+	// Excluded is the topic that backup.exclude.topics matches, if any.
+	Excluded string
 	// Stored has the points that the metadata has reported as stored, oldest first.
 	Stored       []*Point
 	began        beginning // of the point in progress
@@ -33,6 +35,7 @@ type Points struct {
 type beginning struct {
 	ends         map[stream.ID]record.Offset
 	acknowledged int
+	image        *image.Image // the last one without the point
 }
 
 // Point is a stored restore point.
@@ -74,7 +77,7 @@ func (p *Points) Published(before *image.Image) {
 		p.run.Reach(mark.PointAbandoned)
 	}
 	if is.Number != was.Number {
-		p.began = beginning{map[stream.ID]record.Offset{}, p.acknowledged}
+		p.began = beginning{map[stream.ID]record.Offset{}, p.acknowledged, before}
 		for _, l := range p.logs {
 			p.began.ends[l.ID] = l.End
 		}
@@ -148,6 +151,7 @@ func (p *Points) checkPoint(x *Point) {
 		p.unreadable(x, err)
 		return
 	}
+	p.checkSelection(x, whole)
 	x.Records = map[stream.ID][]Record{}
 	consistent := !x.Partial
 	for i := range whole.Topics {

@@ -33,8 +33,27 @@ func (r *run) settingsOf(topic string) []setting {
 	if topic == plain {
 		return list
 	}
+	if o.LagMs != 0 {
+		list = append(list, setting{"remote.copy.lag.ms", o.LagMs}, setting{"remote.copy.lag.bytes", o.LagBytes})
+	}
 	return append(list, setting{"remote.storage.enable", true}, setting{"local.retention.bytes", o.LocalBytes},
 		setting{"local.retention.ms", o.LocalMs})
+}
+
+// lag returns the effective upload lag. A lag of -1 stands for the local limit, and a local limit of -2 for the total.
+func (r *run) lag() tiercheck.Lag {
+	effective := func(lag, local, total int) int64 {
+		switch {
+		case lag >= 0:
+			return int64(lag)
+		case local == -2:
+			return int64(total)
+		}
+		return int64(local)
+	}
+	o := r.opt
+	return tiercheck.Lag{Ms: effective(o.LagMs, o.LocalMs, o.RetentionMs),
+		Bytes: effective(o.LagBytes, o.LocalBytes, o.RetentionBytes)}
 }
 
 func (r *run) createTopic(s *script, name string) {

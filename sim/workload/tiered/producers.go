@@ -115,7 +115,8 @@ func (r *run) write(s *script, out *proto.Producer, txn *tiercheck.Transaction) 
 	for i := range scenario.Between(s.rng, 2, 4) {
 		l := r.anyLog(s, r.topics()...)
 		m := r.message(s, l, txn.Value(i))
-		if _, err := out.Send(s.Client(), s.now(), 0, l.Topic, l.ID.Partition, m); err == nil && l.Topic != table {
+		if _, err := out.Send(s.Client(), s.now(), 0, l.Topic, l.ID.Partition, m); err == nil &&
+			l.Topic != table && l.Topic != r.opt.Excluded {
 			txn.Wrote(l, txn.Value(i))
 		}
 		if s.oneIn(2) {

@@ -56,6 +56,7 @@ func (r *run) Prepare() {
 	r.check = tiercheck.New(w.Findings(), w.Codec, []string{events, scratch, plain, table}, r.opt.Lossy())
 	r.objects = tiercheck.NewObjects(r.check, r.store.Objects, scenario.TierPrefix, objectstore.Keys(r.opt))
 	r.points = tiercheck.NewPoints(r.objects, int64(r.opt.RetainsPointsMs))
+	r.check.Lag, r.points.Excluded = r.lag(), r.opt.Excluded
 	r.store.OnDelete = func(key string) {
 		r.objects.CheckDelete(key)
 		r.points.CheckDelete(key, scenario.WallBase+contract.UnixMillis(w.Now/millisecond))
