@@ -47,6 +47,9 @@ func (n *Node) observe(ev *contract.Event) {
 	w := n.W
 	n.P.did = oracle.Step{Node: n.Self(), Life: n.Life, Event: ev, Effects: &n.P.Fx, Core: CoreView{n.P.Core},
 		Image: n.P.View.Image, Released: n.P.Core.Released(), Wall: n.wall()}
+	if w.Opt.Operated && !w.Cfg.BlackBox {
+		checkFloors(n, ev)
+	}
 	if followFork(n); !w.Alone() && n.P.Booted && !w.Cfg.BlackBox && !n.Forked {
 		if !n.halts() {
 			w.Quorum.Observe(n.lastStep())
@@ -65,7 +68,6 @@ func (n *Node) observe(ev *contract.Event) {
 		w.OnStep(n, &n.P.Fx)
 	}
 	if w.Opt.Operated && !w.Cfg.BlackBox {
-		checkFloors(n, ev)
 		checkDeposed(n, ev)
 	}
 	if w.Groups != nil {

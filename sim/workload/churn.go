@@ -173,7 +173,9 @@ func (r *churning) settled(there bool, code, already errcode.Code) {
 // begin gives a new topic what it is to get.
 func (r *churning) begin() {
 	rng := &r.c.RNG
-	r.left = rng.IntN(5)
+	if r.left = rng.IntN(5); r.recreation != nil {
+		r.left += journaledBatches
+	}
 	r.trim = trimming{topic: cluster.ChurnTopic, steps: rng.IntN(5)}
 }
 

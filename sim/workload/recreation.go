@@ -18,6 +18,9 @@ type recreation struct {
 	written int // topics of this name that have received all their records since the last power loss
 }
 
+// journaledBatches is the least number of batches that each topic receives.
+const journaledBatches = 3
+
 func newRecreation(w *Driver) *recreation {
 	r := &recreation{w: w, rng: scenario.Source(w.Opt.Seed, scenario.ForRecreation)}
 	r.actor = w.AddActor(r)
@@ -32,7 +35,7 @@ func (*recreation) configs() []kmsg.CreateTopicsRequestTopicConfig {
 
 // filled is called when the last record of a topic has been acknowledged.
 func (r *recreation) filled() {
-	if r.written++; r.written > 1 && r.rng.IntN(2) == 0 {
+	if r.written++; r.written > 1 && r.rng.IntN(4) > 0 {
 		r.w.WakeAt(r.w.Now, r.actor)
 	}
 }

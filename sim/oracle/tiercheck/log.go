@@ -1,4 +1,4 @@
-// Package tiercheck has the oracles of tiered storage (O1 to O6) and of backup (B1 and B2). They compare what brokers
+// Package tiercheck has the oracles of tiered storage (O1 to O7) and of backup (B1 and B2). They compare what brokers
 // serve, store and restore with a copy of each committed log, which they build from the leaders' appends.
 package tiercheck
 
