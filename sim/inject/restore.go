@@ -282,8 +282,8 @@ func (w *Injector) replaceFiles(r *restore) {
 	}
 	for _, id := range w.Replicas.On(n.Self()) {
 		t, ok := w.Newest.TopicByID(id.Topic)
-		if ok && !slices.Contains(t.Partitions[id.Partition].Replicas, n.Self()) {
-			n.Logs.DirLost([]stream.ID{id}) // it was reassigned, and the node has not deleted it yet
+		if !ok || !slices.Contains(t.Partitions[id.Partition].Replicas, n.Self()) {
+			n.Logs.DirLost([]stream.ID{id}) // it was deleted or reassigned, and the node still has it
 		}
 	}
 	w.Struck(r.kind, n.Name)
