@@ -28,6 +28,7 @@ type profileSpec struct {
 	streams      bool // some runs have a Kafka Streams application
 	metadataOnly bool // clients change metadata and produce no records
 	rotsTails    bool // a follower's uncommitted batches may be corrupted at a power loss
+	recreates    bool // power losses may follow the recreation of a topic
 	needsRelease bool // it runs only in a simulator that has a released version built in
 	notInAll     bool // adding it to All would change the profile of every recorded seed
 }
@@ -53,7 +54,7 @@ func profileTable() []profileSpec {
 			fetchWaitMs: longWait, fetchMinBytes: someBytes, minFaults: 20},
 		{name: Brief, summary: "simulate one node and two clients for a few seconds",
 			draw: drawOneNode, clients: 2, faultPhase: short,
-			fetchWaitMs: shortWait, fetchMinBytes: anyBytes},
+			fetchWaitMs: shortWait, fetchMinBytes: anyBytes, recreates: true},
 		{name: Quorum, summary: "test controller elections and metadata replication",
 			draw: drawQuorum, clients: 4, faultPhase: []Time{10 * Second, 20 * Second, 30 * Second},
 			fetchWaitMs: shortWait, fetchMinBytes: anyBytes, metadataOnly: true},

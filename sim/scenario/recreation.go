@@ -6,7 +6,7 @@ const ForRecreation Purpose = 0x3550
 // drawRecreation aims power losses at a recreated topic, in the runs of the brief profile whose journal can hold
 // entries of both the deleted topic and its successor.
 func drawRecreation(o *Options) {
-	if o.Profile.Name == Brief && o.Journal.Part > 1000 && o.Journal.Least == 1 && o.Clients[0].Churn > 0 {
+	if o.Profile.spec().recreates && o.Journal.Part > 1000 && o.Journal.Least == 1 && o.Clients[0].Churn > 0 {
 		o.Clients[0].Recreates = true
 	}
 }
