@@ -15,7 +15,7 @@ func (c *Core) ISRChanges() ISRChanges { return c.isrChanges }
 func (n *ISRChanges) count(before, after *image.Topic, c *Core) {
 	for i, was := range before.Partitions {
 		switch is := after.Partitions[i]; {
-		case is.Leader != c.Self || was == is:
+		case was == is || is.Leader != c.Self:
 		case len(is.Isr) < len(was.Isr):
 			n.Shrinks++
 		case len(is.Isr) > len(was.Isr):

@@ -45,6 +45,9 @@ func (c *Core) noteLeaders(before, after *image.Topic) {
 	var moves []move
 	partitions := map[move][]string{}
 	for i := range before.Partitions {
+		if before.Partitions[i] == after.Partitions[i] { // avoids two cache misses for each unchanged partition
+			continue
+		}
 		m := move{before.Partitions[i].Leader, after.Partitions[i].Leader}
 		if m.from == m.to {
 			continue

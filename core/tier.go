@@ -30,7 +30,7 @@ func (c *Core) tierCommitted(old *image.Image, t *metadata.TailBatch) {
 	}
 	for topic := range c.Committed.Topics() {
 		if old.Restoring(topic.ID) != nil && c.Committed.Restoring(topic.ID) == nil {
-			c.assignment.TopicChanged(old, topic.ID)
+			c.assignment.ReviewTopic(old, topic.ID)
 		}
 	}
 }

@@ -48,24 +48,46 @@ func New(env *env.Env, logdir *logdir.Dirs, replica *replica.Logs, leader *leade
 // UseRemote gives the assigner access to the object store.
 func (a *Assigner) UseRemote(host *remote.Host) { a.remote = host }
 
-// TopicChanged queues the partitions of a topic that a committed record touched, before and after.
+// TopicChanged queues this node's replicas of a topic that a committed batch has changed: all of
+// them if the topic's configs differ from those in old, and else those whose partition differs.
 func (a *Assigner) TopicChanged(old *image.Image, id record.UUID) {
+	t, ok := a.Committed.TopicByID(id)
+	configured := ok &&
+		!slices.Equal(old.Config(image.ResourceTopic, t.Name), a.Committed.Config(image.ResourceTopic, t.Name))
+	a.queueTopic(old, id, configured)
+}
+
+// ReviewTopic queues all of this node's replicas of a topic, whether or not their partitions changed.
+func (a *Assigner) ReviewTopic(old *image.Image, id record.UUID) { a.queueTopic(old, id, true) }
+
+// queueTopic queues the partitions that old or the committed image assigns to this node. The node has
+// no state for any other partition, so its work does not grow with the size of the cluster.
+func (a *Assigner) queueTopic(old *image.Image, id record.UUID, evenUnchanged bool) {
 	if a.Stop != env.Serving {
 		return // the next incarnation looks at them
 	}
-	n := 0
-	if t, ok := old.TopicByID(id); ok {
-		n = len(t.Partitions)
-	}
-	if t, ok := a.Committed.TopicByID(id); ok {
-		n = max(n, len(t.Partitions))
-	}
-	for i := range n {
+	before, after := partitionsOf(old, id), partitionsOf(a.Committed, id)
+	for i := range max(len(before), len(after)) {
+		if !evenUnchanged && i < len(before) && i < len(after) && before[i].Equal(after[i]) ||
+			!a.hosts(before, i) && !a.hosts(after, i) {
+			continue
+		}
 		p := stream.ID{Topic: id, Partition: int32(i)}
 		a.replica.MarkSessions(p)
 		a.replica.QueueChanges(p)
 		a.noteLeft(old, p)
 	}
+}
+
+func (a *Assigner) hosts(partitions []*image.Partition, i int) bool {
+	return i < len(partitions) && slices.Contains(partitions[i].Replicas, a.Self)
+}
+
+func partitionsOf(img *image.Image, topic record.UUID) []*image.Partition {
+	if t, ok := img.TopicByID(topic); ok {
+		return t.Partitions
+	}
+	return nil
 }
 
 // noteLeft remembers a replica that was moved away: it may be back before it is looked at. Of a

@@ -68,6 +68,17 @@ type Partition struct {
 	RecoveryState  int8 // 1: recovering from an unclean election
 }
 
+// Equal reports whether two partitions have the same state. It is fast for one that two images share.
+func (p *Partition) Equal(q *Partition) bool { return p == q || p.sameFields(q) }
+
+func (p *Partition) sameFields(q *Partition) bool {
+	return p.PartitionEpoch == q.PartitionEpoch && p.Leader == q.Leader && p.LeaderEpoch == q.LeaderEpoch &&
+		p.RecoveryState == q.RecoveryState && slices.Equal(p.Replicas, q.Replicas) &&
+		slices.Equal(p.Directories, q.Directories) && slices.Equal(p.Isr, q.Isr) &&
+		slices.Equal(p.Removing, q.Removing) && slices.Equal(p.Adding, q.Adding) && slices.Equal(p.Elr, q.Elr) &&
+		slices.Equal(p.LastKnownElr, q.LastKnownElr) && slices.Equal(p.Unflushed, q.Unflushed)
+}
+
 // DirectoryOf returns the directory in which a broker keeps its replica; DirUnassigned if it has none or the image does not know.
 func (p *Partition) DirectoryOf(broker record.NodeID) record.UUID {
 	for i, r := range p.Replicas {

@@ -33,7 +33,7 @@ func (l *Log) AppendAll(records []image.Record) (end record.Offset) {
 
 // configured enters what an applied batch configures: the topics named, or what topics get by
 // default.
-func (tail *TailBatch) configured() {
+func (tail *TailBatch) configured(topics *topicSet) {
 	for i := range tail.Records {
 		set, ok := tail.Records[i].Record.(*image.ConfigRecord)
 		if !ok {
@@ -45,8 +45,8 @@ func (tail *TailBatch) configured() {
 		}
 		switch set.ResourceType {
 		case image.ResourceTopic:
-			if t, ok := tail.img.Topic(set.ResourceName); ok && !slices.Contains(tail.Topics, t.ID) {
-				tail.Topics = append(tail.Topics, t.ID)
+			if t, ok := tail.img.Topic(set.ResourceName); ok {
+				topics.add(t.ID)
 			}
 		case image.ResourceBroker:
 			tail.Defaults = true
@@ -120,7 +120,8 @@ func (l *Log) decodeBatch(b *record.Batch, from record.Offset) (TailBatch, error
 // holds takes the image after the batch, and notes what the batch changes for those who act on it
 // when it is committed.
 func (t *TailBatch) holds(img *image.Image) {
-	t.img, t.Topics, t.Configs, t.Pointers = img, nil, nil, nil
+	t.img, t.Configs, t.Pointers = img, nil, nil
+	var topics topicSet
 	for i := range t.Records {
 		switch r := t.Records[i].Record.(type) {
 		case *image.RegisterBrokerRecord, *image.BrokerRegistrationChangeRecord, *image.FenceBrokerRecord,
@@ -130,12 +131,15 @@ func (t *TailBatch) holds(img *image.Image) {
 			t.Levels = true
 		case *image.TierPointerRecord:
 			t.Pointers = append(t.Pointers, stream.ID{Topic: r.TopicID, Partition: r.PartitionID})
+		case *image.ClearElrRecord:
+			topics.addNamed(img, r.TopicName)
 		}
-		if id, ok := touchedTopic(t.Records[i].Record); ok && !slices.Contains(t.Topics, id) {
-			t.Topics = append(t.Topics, id)
+		if id, ok := touchedTopic(t.Records[i].Record); ok {
+			topics.add(id)
 		}
 	}
-	t.configured()
+	t.configured(&topics)
+	t.Topics = topics.ids
 }
 
 // touchedTopic returns the topic that a record makes, changes or removes.
