@@ -77,6 +77,7 @@ func (s *Fetchers) transfer(at Position, catchingUp bool) {
 func (s *Fetchers) CatchUp(f *Fetcher, by *Broker, position func(stream.ID) Position,
 	throttle Throttle) (req *kmsg.FetchRequest, held bool) {
 	var chosen []stream.ID
+	f.dropWithdrawn()
 	for _, id := range slices.Clone(f.changed) {
 		switch at := position(id); {
 		case at.InSync || s.partitions[id].rest == 0:
@@ -105,6 +106,7 @@ func (s *Fetchers) CatchUp(f *Fetcher, by *Broker, position func(stream.ID) Posi
 		}
 		s.name(req, position(id), int32(most))
 	}
+	f.dropWithdrawn()
 	f.changed = slices.DeleteFunc(f.changed, func(id stream.ID) bool { return !s.partitions[id].changed })
 	return req, held
 }

@@ -36,6 +36,7 @@ const partitionsPerFetch = 1000
 
 // Fetch begins a fetch and returns its request. It names what has changed since the last one.
 func (s *Fetchers) Fetch(f *Fetcher, by *Broker, position func(stream.ID) Position) *kmsg.FetchRequest {
+	f.dropWithdrawn()
 	f.fetching = true
 	req := by.request()
 	req.SessionID, req.SessionEpoch = f.session, f.epoch
