@@ -17,6 +17,7 @@ type election struct {
 	full  FullDirs
 	topic string // whose configs are read
 	cfg   config.Topic
+	set   []image.ConfigEntry // from which cfg was parsed
 
 	sessions *Sessions // nil on a node that is not the active controller
 	now      int64
@@ -49,10 +50,15 @@ func (s *State) newElection(img *image.Image, records ...image.Record) *election
 
 // configs returns what a topic is configured to.
 func (e *election) configs(t *image.Topic) *config.Topic {
-	if e.topic != t.Name {
-		e.topic = t.Name
+	if e.topic == t.Name {
+		return &e.cfg
+	}
+	// Most topics have the same entries as their neighbor, and parsing costs more than an election.
+	set := e.img.Config(image.ResourceTopic, t.Name)
+	if e.topic == "" || !slices.Equal(set, e.set) {
 		e.cfg, _ = config.StoredTopic(e.node, config.Entries(e.img, image.ResourceTopic, t.Name))
 	}
+	e.topic, e.set = t.Name, set
 	return &e.cfg
 }
 
