@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"odradek/bench/comparison"
 	"odradek/bench/measure"
@@ -41,6 +42,7 @@ const (
 	compareQuickLength = time.Second
 	compareWarmup      = 500 * time.Millisecond
 	compareWarm        = time.Minute
+	compareWarmLimit   = 4 * time.Minute
 	compareMessages    = 500_000
 	compareWithin      = time.Hour - time.Minute // cells of a minute are over within the hour
 	quickMessages      = 100_000
@@ -55,12 +57,13 @@ func compareCommand() *cobra.Command {
 benchmark case, and an aim is a numbered group of performance targets. Use --list to see both.
 
 The brokers alternate (A B, B A, A B, ...). Each starts once, with its data on the disk of --out,
-and is warmed up under load: Kafka for --warm, Odradek for at most six seconds. The idle broker is
-suspended with SIGSTOP.
+and runs under load until its rate and, for Kafka, its JIT compilation are stable, or until --warm
+has passed. The report names each side that did not become stable. The idle broker is suspended
+with SIGSTOP.
 
 For each metric, the command prints both values, the median ratio with its bootstrap confidence
-interval, and the target. It writes compare.json, compare.md and plots to --out. To resume an
-interrupted comparison, run the same command again.
+interval, and the target. It writes compare.json, compare.md and plots to --out. compare.md and the
+plots omit the targets. To resume an interrupted comparison, run the same command again.
 
 With --profiles, each cell that misses a target runs once more to record a CPU profile of Odradek.
 These extra runs are not part of the results.
@@ -74,10 +77,18 @@ Exit codes: 0 success (even if targets are missed), 1 failure, 2 invalid usage,
   go run ./bench compare --list`,
 		Args: oneOf(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if f.plan.Quick && !cmd.Flags().Changed("warm") {
+				f.plan.Warm = compareWarm
+			}
 			return compare(cmd.Context(), &f, cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
 	}
-	flags := cmd.Flags()
+	f.define(cmd.Flags())
+	return cmd
+}
+
+// define adds the flags of the compare command.
+func (f *compareFlags) define(flags *pflag.FlagSet) {
 	flags.StringVar(&f.kafka, "kafka", ".kafka",
 		"directory of the Apache Kafka installation to compare with (download it\nwith scripts/kafka-jars)")
 	flags.StringVar(&f.out, "out", "bench-compare", "directory for results and broker data")
@@ -95,7 +106,9 @@ Exit codes: 0 success (even if targets are missed), 1 failure, 2 invalid usage,
 		"how many times to measure each workload on each broker (default: as\nshown by --list, or 2 with --quick)")
 	flags.DurationVar(&f.within, "within", compareWithin,
 		"time limit after which no new workload is started and the remaining\nrounds are skipped; 0 means no limit")
-	flags.DurationVar(&f.plan.Warm, "warm", compareWarm, "how long to run a warm-up load on Kafka before measuring\nit")
+	flags.DurationVar(&f.plan.Warm, "warm", compareWarmLimit,
+		"time limit for warming up Kafka, for one node and again for three;\nOdradek gets at most 45s, and --quick "+
+			"uses 1m")
 	flags.DurationVar(&f.plan.Warmup, "warmup", compareWarmup,
 		"warm-up period at the start of each run, excluded from the\nresults")
 	flags.DurationVar(&f.plan.Length, "length", 0,
@@ -114,7 +127,6 @@ Exit codes: 0 success (even if targets are missed), 1 failure, 2 invalid usage,
 		"performance\ntarget, and write the profiles to this directory")
 	f.from(flags)
 	flags.Uint64Var(&f.plan.Seed, "seed", 1, "random seed for generating record payloads")
-	return cmd
 }
 
 // complete fills in what was not said and checks the rest.

@@ -91,6 +91,11 @@ const (
 	raceEnds   = "<!-- race: end -->\n"
 )
 
+// raceIntroduction precedes the report on its own page, which the page command writes entirely.
+const raceIntroduction = "# Comparison with Apache Kafka\n\n" +
+	"This page has the full results of `go run ./bench compare`. See " +
+	"[Benchmarks](../verification/benchmarks.md#method) for\nthe method.\n\n## Results\n\n"
+
 func pageCommand() *cobra.Command {
 	var f compareFlags
 	var file, pictures string
@@ -98,7 +103,7 @@ func pageCommand() *cobra.Command {
 		Use:   "page DIR",
 		Short: "Update the documentation with the benchmark results that the compare command wrote to DIR",
 		Long: "Replace the text between the two marker comments of a Markdown page with the comparison report. " +
-			"Each\nperformance goal gets a section with its table, plots, CPU profile summaries and the analysis " +
+			"Each\ngroup of workloads gets a section with its table, plots, CPU profile summaries and the analysis " +
 			"from\n--limits. The plots are written to the --pictures directory.",
 		Example: "  go run ./bench page /var/tmp/compare --profiles /var/tmp/compare/profiles",
 		Args:    oneOf(cobra.ExactArgs(1)),
@@ -114,7 +119,8 @@ func pageCommand() *cobra.Command {
 			dir := filepath.Join(filepath.Dir(file), pictures)
 			c.From, c.From.Profiles, c.From.Pictures = f.sources, f.profiles, pictures+"/"
 			if own := filepath.Join(dir, "race.md"); marked(own) {
-				file, c.From.Pictures = own, ""
+				c.From.Pictures = ""
+				return writePage(c, own, dir, []byte(raceIntroduction), nil)
 			}
 			return putPage(c, file, dir)
 		},
@@ -123,7 +129,7 @@ func pageCommand() *cobra.Command {
 	cmd.Flags().StringVar(&f.profiles, "profiles", "", "directory with the CPU profiles that compare --profiles wrote")
 	cmd.Flags().StringVar(&file, "page", "docs/BENCHMARKS.md",
 		"Markdown file to write the report into; if race.md in the --pictures\ndirectory contains the marker "+
-			"comments, that file is updated instead\n")
+			"comments, that whole file is rewritten instead\n")
 	cmd.Flags().StringVar(&pictures, "pictures", "bench",
 		"directory to write the plots to, relative to the --page\nfile")
 	return cmd
@@ -147,6 +153,11 @@ func putPage(c *verdict.Comparison, file, pictures string) error {
 		return usageError{errors.New(file + " lacks the marker comments for the report; add these two lines:\n" +
 			raceBegins + raceEnds)}
 	}
+	return writePage(c, file, pictures, before, after)
+}
+
+// writePage writes the report between the marker comments, with the given text around them.
+func writePage(c *verdict.Comparison, file, pictures string, before, after []byte) error {
 	var b bytes.Buffer
 	b.Write(before)
 	b.WriteString(raceBegins)

@@ -3,14 +3,12 @@ package comparison
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
-	"odradek/bench/cell"
 	"odradek/bench/kafka"
 	"odradek/bench/measure"
 	"odradek/bench/report"
@@ -36,6 +34,8 @@ type Arena struct {
 	teams map[team]*standing
 	stays map[string]bool // folders that have not left the disk
 	needs map[string]need // of the last run, by cell and entrant
+
+	warmed *Warmup // that the current run had to wait for
 }
 
 // team is so many brokers of a side.
@@ -107,7 +107,7 @@ func (a *Arena) on(ctx context.Context, side Side, nodes int) (target.Target, er
 		return nil, err
 	}
 	if err = a.awake(ctx, broker, nodes); err == nil {
-		err = a.warm(ctx, which, broker)
+		a.warmed, err = a.warm(ctx, which, broker)
 	}
 	if err != nil {
 		return nil, errors.Join(err, broker.Close())
@@ -178,55 +178,6 @@ func (a *Arena) Close() error {
 	return errors.Join(errs...)
 }
 
-// slice is how long a broker is warmed with one load before the next.
-const slice = 2 * time.Second
-
-// warm runs the loads that this team will be measured with, by turns, for as long as the plan says: a virtual machine compiles what it sees often.
-func (a *Arena) warm(ctx context.Context, which team, b target.Target) error {
-	loads := a.loads(which)
-	most := a.Plan.warm(which.side)
-	if most > 0 {
-		fmt.Fprintf(a.Says, "running a warm-up load on broker %s for %v\n", b.Name(), most)
-	}
-	long := min(slice, max(most/time.Duration(len(loads)), 500*time.Millisecond))
-	for i, done := 0, time.Duration(0); done < most && ctx.Err() == nil; i++ {
-		c := loads[i%len(loads)]
-		begun := time.Now()
-		r := run.One(ctx, &run.Options{Target: b, Plan: a.loadPlan(which.nodes, 0, long), Scratch: a.Dir, Configs: Entrant{which.side, false}.Configs()}, *c.Load, 0)
-		if r.Error != "" {
-			return fmt.Errorf("the warm-up with workload %s failed: %s", c.Name, r.Error)
-		}
-		done += min(long, time.Since(begun))
-	}
-	a.settle(b)
-	return nil
-}
-
-// loads are those of the generator that a team will be measured with.
-func (a *Arena) loads(which team) (out []*Cell) {
-	for _, c := range a.Cells {
-		if c.Load != nil && c.Nodes == which.nodes {
-			out = append(out, c)
-		}
-	}
-	if len(out) == 0 {
-		c := cell.Default()
-		out = append(out, &Cell{Name: "warm", Nodes: which.nodes, Load: &c})
-	}
-	return out
-}
-
-// nodeWarmMax is as long as a node needs load: it is compiled already, and its first second is like its hundredth.
-const nodeWarmMax = 10 * time.Second
-
-// warm is how long brokers of a side get load before they are measured.
-func (p *Plan) warm(side Side) time.Duration {
-	if side == Kafka {
-		return p.Warm
-	}
-	return min(p.Warm, nodeWarmMax)
-}
-
 func (a *Arena) loadPlan(nodes int, warmup, length time.Duration) run.Plan {
 	return run.Plan{Warmup: warmup, Length: length, Seed: a.Plan.Seed, Workers: 1, Replicas: max(1, nodes)}
 }
@@ -274,13 +225,7 @@ const settleMax = 5 * time.Second
 // settle waits until the folders of topics that were made for runs are gone from the disk of these brokers, so that their dirty pages are not written during the next
 // run. Brokers remove them some time after they have answered, and not while they are held: so this must be over before. What does not go is not waited for again.
 func (a *Arena) settle(b target.Target) {
-	brokers := []target.Target{b}
-	if several, ok := b.(*target.Several); ok {
-		brokers = nil
-		for _, one := range several.Brokers {
-			brokers = append(brokers, one)
-		}
-	}
+	brokers := members(b)
 	var left []string
 	for deadline := time.Now().Add(settleMax); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
 		left = nil

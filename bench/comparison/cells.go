@@ -18,10 +18,13 @@ var (
 	uneven      = pair{Durable, KafkaDefault}
 )
 
+// allPairs are the pairings in the order of the report.
+var allPairs = []pair{uneven, bothFlushed, bothRelaxed}
+
 // the four in the order in which they run: sides alternate.
 var four = []Entrant{Durable, KafkaFlushed, Relaxed, KafkaDefault}
 
-var flushedTwo, relaxedTwo = []Entrant{Durable, KafkaFlushed}, []Entrant{Relaxed, KafkaDefault}
+var relaxedTwo = []Entrant{Relaxed, KafkaDefault}
 
 // ratio asks how many times better ours is.
 func (p pair) ratio(aim int, metric, unit string, lower bool, want float64) Question {
@@ -100,7 +103,7 @@ func small() []*Cell {
 // The lengths of measurements. At 10 000 messages a second latencyLength leaves 60 messages beyond p99.9; segments are deleted many times in shapeLength.
 const (
 	rateLength    = 2500 * time.Millisecond
-	codecLength   = 1200 * time.Millisecond
+	codecLength   = time.Second
 	latencyLength = 6 * time.Second
 	shapeLength   = 6 * time.Second
 )
@@ -108,7 +111,7 @@ const (
 // paced is the fourth aim: end to end by a schedule.
 func paced() *Cell {
 	c := &Cell{Name: "e2e/10Kx1KB", About: "10 000 messages of 1 KB per second, one per request; latency from the " +
-		"scheduled send time to the consumer", Nodes: 1, Entrants: four, Rounds: 5, Length: latencyLength,
+		"scheduled send time to the consumer", Nodes: 1, Entrants: four, Rounds: 4, Length: latencyLength,
 		Around: 3 * time.Second, Quick: true,
 		Load: kilobyte(func(c *cell.Cell) { c.Batch, c.Rate = 0, 10_000 })}
 	c.Questions = []Question{{Aim: 4, Metric: "e2e_p50", Unit: "ms", Lower: true, Ours: Relaxed, Want: 0.150},
@@ -119,6 +122,9 @@ func paced() *Cell {
 			c.Questions = append(c.Questions, p.ratio(0, m, "ms", true, 0))
 		}
 	}
+	for _, m := range []string{"e2e_p50", "e2e_p99", "e2e_p999"} {
+		c.Questions = append(c.Questions, uneven.ratio(0, m, "ms", true, 0))
+	}
 	return c
 }
 
@@ -127,7 +133,7 @@ func paced() *Cell {
 func apart() []*Cell {
 	var out []*Cell
 	for _, c := range []*Cell{produce()[0], small()[0], paced()} {
-		c.Name, c.Pinned, c.Quick, c.Rounds = "pinned/"+c.Name, true, false, 3
+		c.Name, c.Pinned, c.Quick, c.Rounds = "pinned/"+c.Name, true, false, 2
 		c.About += "; brokers pinned to one CPU and the load generator to another"
 		for i := range c.Questions {
 			c.Questions[i].Aim, c.Questions[i].Want = 0, 0
@@ -145,9 +151,11 @@ func synchronous(partitions int) *Cell {
 		name = fmt.Sprintf("%d partitions", partitions)
 	}
 	return &Cell{Name: fmt.Sprintf("synchronous/p%d", partitions), About: "64 producers, each with one 1 KB record " +
-		"in flight, " + name, Nodes: 1, Entrants: flushedTwo, Rounds: 5, Length: rateLength, Quick: partitions == 1,
+		"in flight, " + name, Nodes: 1, Entrants: four, Rounds: 4, Length: rateLength, Quick: partitions == 1,
 		Load: kilobyte(func(c *cell.Cell) { c.Batch, c.Producers, c.InFlight, c.Partitions = 0, 64, 1, partitions }),
 		Questions: []Question{bothFlushed.ratio(5, "batches_rate", "requests/s", false, 20),
+			uneven.ratio(0, "batches_rate", "requests/s", false, 0),
+			bothRelaxed.ratio(0, "batches_rate", "requests/s", false, 0),
 			{Aim: 5, Metric: "ack_p99", Unit: "ms", Lower: true, Ours: Durable, Reference: "fdatasync_p99", Want: 2.5},
 			bothFlushed.ratio(0, "ack_p50", "ms", true, 0), bothFlushed.ratio(0, "ack_p99", "ms", true, 0)}}
 }
@@ -209,7 +217,7 @@ func codecs() []*Cell {
 			d := cell.Default()
 			d.Batch, d.Codec = batch, codec
 			out = append(out, &Cell{Name: "codec/" + cell.BatchName(batch) + "/" + codec, About: "100 B JSON records",
-				Nodes: 1, Entrants: relaxedTwo, Rounds: 4, Length: codecLength, Load: &d,
+				Nodes: 1, Entrants: relaxedTwo, Rounds: 3, Length: codecLength, Load: &d,
 				Questions: []Question{bothRelaxed.ratio(8, "records_rate", "records/s", false, 1), bothRelaxed.ratio(0, "cpu_per_gb", "s/GB", true, 0)}})
 		}
 	}

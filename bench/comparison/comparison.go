@@ -95,6 +95,7 @@ type Cell struct {
 	Nodes     int // brokers on each side
 	Entrants  []Entrant
 	Load      *cell.Cell    // of the generator; nil: Do measures otherwise
+	Rate      float64       // records per second that Do produces on a schedule; 0: it has none
 	Rounds    int           // how often each entrant is measured, if nothing else is said
 	Length    time.Duration // of each measurement; a longer one may be asked for, and a shorter one with --quick
 	Around    time.Duration // what a run takes besides, on two processors: starts, filling, cleaning up; for Expected
@@ -120,7 +121,7 @@ func (c *Cell) Aims() (out []int) {
 type Plan struct {
 	Kafka    string        `json:"kafka"` // its version
 	JVM      string        `json:"jvm_options"`
-	Warm     time.Duration `json:"warm_ns"`   // load on a broker before its first measured run
+	Warm     time.Duration `json:"warm_ns"`   // time limit of the load on a broker before its first measured run
 	Warmup   time.Duration `json:"warmup_ns"` // part of each run before it is measured
 	Length   time.Duration `json:"length_ns"` // of each measurement, at least; with Quick exactly
 	Quick    bool          `json:"quick"`
@@ -142,6 +143,7 @@ type Record struct {
 	Unable  string          `json:"unable,omitempty"` // why this cannot be run here; nothing else counts
 	Machine measure.Machine `json:"machine"`
 	Values  Values          `json:"values,omitempty"`
+	Warmup  *Warmup         `json:"warmup,omitempty"` // only in the first run on newly started brokers
 }
 
 // Key names the cell and the side.

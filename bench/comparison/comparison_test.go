@@ -18,6 +18,8 @@ import (
 	"odradek/bench/target"
 )
 
+var flushedTwo = []Entrant{Durable, KafkaFlushed}
+
 // Every cell can be run and asks only about what it runs; each aim of the issue is asked for.
 func TestCells(t *testing.T) {
 	names, asked := map[string]bool{}, map[int]bool{}
@@ -166,7 +168,7 @@ func TestLength(t *testing.T) {
 
 // The whole race is over in an hour; what is asked for is counted, and longer runs and more rounds take longer.
 func TestExpected(t *testing.T) {
-	p := Plan{Warm: time.Minute, Warmup: 500 * time.Millisecond}
+	p := Plan{Warm: 4 * time.Minute, Warmup: 500 * time.Millisecond}
 	all := func(p Plan, rounds int) time.Duration {
 		sum := p.Started(Cells())
 		for _, c := range Cells() {

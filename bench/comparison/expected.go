@@ -15,14 +15,14 @@ func (p *Plan) Expected(c *Cell, rounds int) time.Duration {
 	return run * time.Duration(len(c.Entrants)*c.repeated(rounds))
 }
 
-// Started is how long the brokers take that cells share, until they are started and warm.
+// Started is how long the brokers take that cells share, at most, until they are started and warm.
 func (p *Plan) Started(cells []*Cell) (sum time.Duration) {
 	seen := map[team]bool{}
 	for _, c := range cells {
 		for _, e := range c.Entrants {
 			if which := (team{e.Side, c.Nodes}); !c.Alone && !seen[which] {
 				seen[which] = true
-				sum += time.Duration(c.Nodes)*startOne + p.warm(e.Side)*5/4 // a quarter of the warm-up is between its loads
+				sum += time.Duration(c.Nodes)*startOne + p.warm(e.Side)
 			}
 		}
 	}

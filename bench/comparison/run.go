@@ -87,6 +87,7 @@ func (a *Arena) one(ctx context.Context, c *Cell, e Entrant, round int) *Record 
 		r.Error = err.Error()
 	}
 	r.Took = time.Since(r.Begun)
+	r.Warmup, a.warmed = a.warmed, nil
 	return r
 }
 

@@ -16,14 +16,14 @@ var retained = map[string]string{"retention.bytes": "67108864", "segment.bytes":
 // retention writes at a fixed rate to a topic that holds as much as it may, so that segments are deleted all the while.
 func retention(ctx context.Context, a *Arena, c *Cell, e Entrant) (_ Values, err error) {
 	w := cell.Default()
-	w.Record, w.Payload, w.Rate = 1000, "random", 50_000
+	w.Record, w.Payload, w.Rate = 1000, "random", c.Rate
 	return a.besides(ctx, c, e, w, retained, 4*(64<<20)+(64<<20), nil)
 }
 
 // drain writes at a fixed rate while readers take in what has piled up before.
 func drain(ctx context.Context, a *Arena, c *Cell, e Entrant) (Values, error) {
 	w := cell.Default()
-	w.Record, w.Payload, w.Rate = 1000, "random", 20_000
+	w.Record, w.Payload, w.Rate = 1000, "random", c.Rate
 	return a.besides(ctx, c, e, w, nil, a.Plan.Backlog, func(topic string, leaders []string) (float64, error) {
 		begun := time.Now()
 		n, err := read(topic, leaders, a.Plan.Warmup+a.length(c), 0)
@@ -54,6 +54,8 @@ func (a *Arena) besides(ctx context.Context, c *Cell, e Entrant, w cell.Cell, co
 			return nil, err
 		}
 		values := percentiles(r.Due, "ack", Values{"throughput": float64(r.Values) / 1e6 / r.Seconds()})
+		values["records_rate"] = float64(r.Records) / r.Seconds()
+		percentiles(r.Late, "late", values)
 		if meanwhile != nil {
 			values["drained"] = rate
 		}

@@ -29,10 +29,11 @@ type Sources struct {
 // Markdown writes the page.
 func (c *Comparison) Markdown(w io.Writer) error {
 	var b strings.Builder
+	c.summary(&b)
 	c.head(&b)
 	var missing error
 	for _, s := range c.sections() {
-		fmt.Fprintf(&b, "\n### %s\n\n%s\n\n", s.title, s.asked)
+		fmt.Fprintf(&b, "\n### %s\n\n%s\n\n", s.title, s.about)
 		if s.key == "8" {
 			c.grid(&b)
 		} else {
@@ -52,13 +53,14 @@ func (c *Comparison) Markdown(w io.Writer) error {
 	return errors.Join(missing, err)
 }
 
-// head says what ran where, and how much of it is met.
+// head describes what ran where.
 func (c *Comparison) head(b *strings.Builder) {
 	kernel, _, _ := strings.Cut(c.Machine.Kernel, "-") // what is behind it is its builder's
-	fmt.Fprintf(b, "This report compares Odradek %s with Apache Kafka %s on %d CPUs (`%s`) with %s of memory, Linux "+
-		"%s, %s and %s. Each run had a warm-up of %v, and Kafka's brokers first ran under load for %v. The machine "+
+	fmt.Fprintf(b, "\n### Test setup\n\nThis report compares Odradek %s with Apache Kafka %s on %d CPUs (`%s`) with "+
+		"%s of memory, Linux %s, %s and %s. The first %v of each run were not measured. The machine "+
 		"measured fdatasync p50 %v and p99 %v, sequential writes at %.0f MB/s, and loopback at %.0f MB/s.",
-		c.Machine.Revision, c.Plan.Kafka, c.Machine.CPUs, c.Machine.CPU, c.Machine.MemoryGB, kernel, c.Machine.FileSystem, c.Machine.Go, c.Plan.Warmup, c.Plan.Warm,
+		c.Machine.Revision, c.Plan.Kafka, c.Machine.CPUs, c.Machine.CPU, c.Machine.MemoryGB, kernel,
+		c.Machine.FileSystem, c.Machine.Go, c.Plan.Warmup,
 		c.Device.FsyncP50.Round(time.Microsecond), c.Device.FsyncP99.Round(time.Microsecond), c.Device.WriteMBs, c.Device.LoopMBs)
 	if took := c.took(); took > 0 {
 		fmt.Fprintf(b, " The runs took %v in total.", took.Round(time.Minute))
@@ -66,7 +68,12 @@ func (c *Comparison) head(b *strings.Builder) {
 	fmt.Fprintf(b, "\n\nKafka's JVM options were `%s`. Both brokers used `%s`. Kafka also used `%s`, because it "+
 		"otherwise keeps deleted topics on disk for a minute.\n\n",
 		c.Plan.JVM, strings.Join(c.Settings[:len(c.Settings)-1], " "), c.Settings[len(c.Settings)-1])
-	fmt.Fprintf(b, "**%s.**\n\n`%s`\n", c.tally(), c.Command)
+	fmt.Fprintf(b, "`%s`\n", c.Command)
+	if why := c.unable(); len(why) > 0 {
+		fmt.Fprintf(b, "\nNot run: %s.\n", strings.Join(why, ", "))
+	}
+	c.warmups(b)
+	legend(b)
 }
 
 // took is how long all runs took.
@@ -75,20 +82,6 @@ func (c *Comparison) took() (sum time.Duration) {
 		sum += c.Runs[i].Took
 	}
 	return sum
-}
-
-// table writes answers as a table, those of an aim first.
-func table(b *strings.Builder, rows []Row) {
-	b.WriteString("| cell | metric | Odradek | baseline | ratio | target | result |\n|" +
-		strings.Repeat("---|", len(head)-1) + "\n")
-	for _, asked := range []bool{true, false} {
-		for i := range rows {
-			if r := rows[i]; r.asked == asked {
-				r.Ours, r.Theirs = strings.TrimPrefix(reportName(r.Ours), "Odradek "), reportName(r.Theirs)
-				b.WriteString("| " + strings.Join(r.row()[1:], " | ") + " |\n")
-			}
-		}
-	}
 }
 
 // measured says how often and how long, cell by cell where they differ.
@@ -163,39 +156,34 @@ func (c *Comparison) stolen(rows []Row) string {
 	return "\nMedian CPU steal time during the runs: " + strings.Join(out, "; ") + ".\n"
 }
 
-// grid writes the ratios of batch sizes × codecs: records a second, and CPU in brackets.
+// grid writes the ratios of batch sizes × codecs: one table for the rate, and one for the CPU time.
 func (c *Comparison) grid(b *strings.Builder) {
 	won, all, median := c.Medians(codecAim)
-	fmt.Fprintf(b, "Odradek is faster in %d of %d cells, with a median speed-up of %.3g. The table shows Odradek's "+
-		"records per second divided by Kafka's, both without fsync. The value in parentheses is Kafka's CPU time per "+
-		"GB divided by Odradek's.\n\n", won, all, median)
-	b.WriteString("| batch | " + strings.Join(cell.Codecs(), " | ") + " |\n|" + strings.Repeat("---|", len(cell.Codecs())+1) + "\n")
-	for _, batch := range cell.Batches() {
-		fmt.Fprintf(b, "| %s |", cell.BatchName(batch))
-		for _, codec := range cell.Codecs() {
-			b.WriteString(" " + c.gridCell(codecCell(batch, codec)) + " |")
+	fmt.Fprintf(b, "Odradek is faster in %d of %d cells, with a median speed-up of %.3g. The first table shows "+
+		"Odradek's records per second divided by Kafka's, both without fsync. The second table shows Kafka's CPU "+
+		"time per GB divided by Odradek's.\n", won, all, median)
+	for _, metric := range []string{"records_rate", "cpu_per_gb"} {
+		b.WriteString("\n| batch | " + strings.Join(cell.Codecs(), " | ") + " |\n|" +
+			strings.Repeat("---|", len(cell.Codecs())+1) + "\n")
+		for _, batch := range cell.Batches() {
+			fmt.Fprintf(b, "| %s |", cell.BatchName(batch))
+			for _, codec := range cell.Codecs() {
+				b.WriteString(" " + c.gridCell(codecCell(batch, codec), metric) + " |")
+			}
+			b.WriteString("\n")
 		}
-		b.WriteString("\n")
 	}
 }
 
-func (c *Comparison) gridCell(name string) string {
-	text := map[string]string{}
-	for i := range c.Rows {
-		if r := &c.Rows[i]; r.Cell == name && r.against && !r.unavailable {
-			text[r.Metric] = fmt.Sprintf("%.3g×", r.Ratio.Median)
-			if r.Metric == "records_rate" && r.Ratio.Median < 1 {
-				text[r.Metric] = "**" + text[r.Metric] + "**"
-			}
-		}
-	}
-	if text["records_rate"] == "" {
+func (c *Comparison) gridCell(name, metric string) string {
+	i := slices.IndexFunc(c.Rows, func(r Row) bool { return r.Cell == name && r.Metric == metric && r.hasRatio() })
+	switch {
+	case i < 0:
 		return "–"
+	case c.Rows[i].Ratio.Median < 1:
+		return "**" + c.Rows[i].publishedRatio() + "**"
 	}
-	if text["cpu_per_gb"] == "" {
-		return text["records_rate"]
-	}
-	return text["records_rate"] + " (" + text["cpu_per_gb"] + ")"
+	return c.Rows[i].publishedRatio()
 }
 
 // profiles tells in a line each what profiles of ours say.

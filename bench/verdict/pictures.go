@@ -78,21 +78,12 @@ func (c *Comparison) draw(dir string) (names []string, err error) {
 	return names, nil
 }
 
-// ratios shows how many times better ours is, answer by answer, and what is asked.
+// ratios shows how many times better ours is, answer by answer.
 func ratios(s section) *chart.Forest {
 	f := &chart.Forest{Name: s.key, Title: s.title, XLabel: "Speed-up over Kafka (orange: Kafka is better)"}
-	for _, asked := range []bool{true, false} {
-		for i := range s.rows {
-			r := &s.rows[i]
-			if !r.against || r.unavailable || r.asked != asked {
-				continue
-			}
-			line := chart.Ratio{Name: r.words(), Value: r.Ratio}
-			if asked {
-				line.Asked = r.Want
-				f.XLabel = "Speed-up over Kafka (tick: target; orange: target missed)"
-			}
-			f.Rows = append(f.Rows, line)
+	for _, r := range published(s.rows) {
+		if r.against && r.hasRatio() {
+			f.Rows = append(f.Rows, chart.Ratio{Name: r.words(), Value: r.Ratio})
 		}
 	}
 	return f
@@ -163,6 +154,11 @@ func (c *Comparison) percentiles(t times) *chart.Chart {
 	p := &chart.Chart{Name: t.name, Title: t.title, YLabel: t.label, LogY: true, Categories: []string{"p50", "p99", "p99.9", "p99.99", "max"}}
 	for _, e := range entrants {
 		s := chart.Series{Name: short(e)}
+		if slices.ContainsFunc(c.cells, func(cell *comparison.Cell) bool {
+			return cell.Name == t.cell && len(overloaded(cell, t.of+"_p50", c.Runs, e)) > 0
+		}) {
+			s.Name += ", overloaded"
+		}
 		for i, m := range []string{"_p50", "_p99", "_p999", "_p9999", "_max"} {
 			s.Points = append(s.Points, c.point(float64(i), t.cell, t.of+m, e)...)
 		}

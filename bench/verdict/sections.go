@@ -11,27 +11,26 @@ import (
 type section struct {
 	key   string // in the names of files: the aim's number, or a word
 	title string
-	asked string
+	about string
 	rows  []Row
 }
 
 // further are the sections behind those of the aims, by the beginning of their cells' names.
 var further = []section{
-	{key: "pinned", title: "Pinned CPUs", asked: "These benchmark cases repeat earlier cases with the brokers " +
-		"pinned to one CPU and the load generator pinned to the other CPU. The cases with pinned CPUs have no " +
-		"performance targets."},
-	{key: "shape", title: "Demanding workloads", asked: "These benchmark cases measure three workloads: many " +
+	{key: "pinned", title: "Pinned CPUs", about: "These benchmark cases repeat earlier cases with the brokers " +
+		"pinned to one CPU and the load generator pinned to the other CPU."},
+	{key: "shape", title: "Demanding workloads", about: "These benchmark cases measure three workloads: many " +
 		"producers with keyed records, a topic at its retention limit, and producers that run while consumers read " +
-		"a backlog. These three workloads have no performance targets."},
-	{key: "tool", title: "Third-party load tools", asked: "These benchmark cases use the performance tools of Kafka " +
-		"and librdkafka. The cases with third-party tools have no performance targets."},
+		"a backlog."},
+	{key: "tool", title: "Third-party load tools", about: "These benchmark cases use the performance tools of Kafka " +
+		"and librdkafka."},
 }
 
 // sections are all that have an answer.
 func (c *Comparison) sections() (out []section) {
 	all := make([]section, len(comparison.Aims))
 	for i, a := range comparison.Aims {
-		all[i] = section{key: string(rune('1' + i)), title: string(rune('1'+i)) + ". " + a.Title, asked: a.Asked}
+		all[i] = section{key: string(rune('1' + i)), title: string(rune('1'+i)) + ". " + a.Title, about: a.About}
 	}
 	all = append(all, slices.Clone(further)...)
 	for _, r := range c.Rows {

@@ -106,6 +106,9 @@ func (c *Comparison) Table(w io.Writer) error {
 	for i := range c.Rows {
 		row := c.Rows[i].row()
 		row[len(row)-1] = strings.ReplaceAll(row[len(row)-1], "**", "")
+		if note := c.Rows[i].overloadNote(); note != "" {
+			row[len(row)-1] = strings.TrimSpace(row[len(row)-1] + " (" + note + ")")
+		}
 		rows = append(rows, row)
 	}
 	if err := report.Print(w, head, rows); err != nil {

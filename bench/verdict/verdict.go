@@ -34,7 +34,8 @@ type Row struct {
 	Want        float64          `json:"want,omitempty"`
 	Met         *bool            `json:"met,omitempty"` // by the median
 	Errors      []string         `json:"errors,omitempty"`
-	Unable      string           `json:"unable,omitempty"` // why one of them was not run
+	Unable      string           `json:"unable,omitempty"`     // why one of them was not run
+	Overloaded  []string         `json:"overloaded,omitempty"` // entrants whose latency is queueing time
 	against     bool             // there is another entrant
 	asked       bool             // of an aim
 	unavailable bool
@@ -49,6 +50,7 @@ type Comparison struct {
 	Device   measure.Machine
 	Rounds   int                 `json:"rounds"`
 	Rows     []Row               `json:"rows"`
+	Warmups  []comparison.Warmup `json:"warmups,omitempty"`
 	Runs     []comparison.Record `json:"runs"`
 	From     Sources             `json:"-"`
 	cells    []*comparison.Cell
@@ -59,10 +61,16 @@ func Judge(cells []*comparison.Cell, records []comparison.Record) *Comparison {
 	c := &Comparison{Runs: records, Settings: comparison.Settings(), Device: device(records), cells: cells}
 	for _, r := range records {
 		c.Rounds = max(c.Rounds, r.Round+1)
+		if r.Warmup != nil {
+			c.Warmups = append(c.Warmups, *r.Warmup)
+		}
 	}
 	for _, cell := range cells {
 		for _, q := range cell.Questions {
 			if row, ok := answer(cell.Name, q, records); ok {
+				if row.Overloaded = overloaded(cell, q.Metric, records, q.Ours); q.Theirs != nil {
+					row.Overloaded = append(row.Overloaded, overloaded(cell, q.Metric, records, *q.Theirs)...)
+				}
 				c.Rows = append(c.Rows, row)
 			}
 		}

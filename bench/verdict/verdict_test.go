@@ -55,6 +55,17 @@ func invented() []comparison.Record {
 			})
 		}
 	}
+	for i, e := range entrants { // only Kafka with fsync falls behind
+		at := func(f float64) comparison.Values {
+			return comparison.Values{"records_rate": []float64{10e3, 4e3, 10e3, 10e3}[i],
+				"e2e_p50": f * []float64{1, 7000, 0.25, 0.5}[i], "e2e_p99": f * []float64{4, 12000, 2, 8}[i]}
+		}
+		add("e2e/10Kx1KB", e, at(1), at(1.1))
+	}
+	out[0].Warmup = &comparison.Warmup{Side: comparison.Odradek, Nodes: 1, Took: 20 * time.Second, Stable: true,
+		Recorder: true}
+	out[3].Warmup = &comparison.Warmup{Side: comparison.Kafka, Nodes: 1, Took: time.Minute,
+		Reason: "the rate was still changing by +9 %"}
 	add("catchup/1M", comparison.Relaxed, comparison.Values{"copied_small": 1, "read": 4000, "read_cpu_per_gb": 0.3})
 	add("catchup/1M", comparison.KafkaDefault, comparison.Values{"read": 3000, "read_cpu_per_gb": 0.4})
 	add("start", comparison.Durable, comparison.Values{"start": 12, "start_formatted": 12})
@@ -186,7 +197,7 @@ func TestSections(t *testing.T) {
 func TestWrite(t *testing.T) {
 	c := Judge(comparison.Cells(), invented())
 	c.Machine = report.Machine{CPUs: 2, CPU: "a processor", MemoryGB: "8 GB", Kernel: "6.1", FileSystem: "ext4", Go: "go1.26", Revision: "abc"}
-	c.Plan = comparison.Plan{Kafka: "4.3.1", JVM: "-Xmx1G", Length: time.Second, Warm: time.Minute}
+	c.Plan = comparison.Plan{Kafka: "4.4.0", JVM: "-Xmx1G", Length: time.Second, Warm: time.Minute}
 	c.Command = "go run ./bench compare"
 	dir := t.TempDir()
 	c.From = sources(t)

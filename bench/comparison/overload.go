@@ -1,0 +1,29 @@
+package comparison
+
+import (
+	"strings"
+	"time"
+)
+
+// The overload rule for a load with a fixed rate.
+const (
+	// KeptUpShare is the least share of the scheduled records that the broker must acknowledge in time.
+	KeptUpShare = 0.95
+	// BacklogDelay is the longest that the median request may wait to be sent, in addition to linger.ms.
+	BacklogDelay = 10 * time.Millisecond
+)
+
+// Overloaded reports whether a metric of one run is a latency that mostly consists of queueing time.
+// Without a fixed rate, the load generator saturates the broker on purpose, so that is always so.
+func (c *Cell) Overloaded(metric string, run Values) bool {
+	if !strings.HasPrefix(metric, "ack_") && !strings.HasPrefix(metric, "e2e_") {
+		return false
+	}
+	rate, linger := c.Rate, time.Duration(0)
+	if c.Load != nil {
+		rate, linger = c.Load.Rate, c.Load.Linger
+	}
+	acknowledged, known := run["records_rate"]
+	return rate == 0 || known && acknowledged < KeptUpShare*rate ||
+		run["late_p50"] > (BacklogDelay+linger).Seconds()*1e3
+}
