@@ -31,6 +31,7 @@ func TestSeedsThatFailed(t *testing.T) {
 			"a directory's report is refused while the replica is away, and it comes back unnoticed"},
 		{scenario.Quorum, 5, "the sync of a metadata batch completes before its write, and the voters' fetches wait"},
 		{scenario.Quorum, 33, "a broker that is not a voter must find a new controller before its session ends"},
+		{scenario.Quorum, 150, "a connection for forwarded requests is still half-open when the drill begins"},
 		{scenario.Brief, 11666, "a whole batch has gone astray into a folder that an operator would copy"},
 		{scenario.Operator, 2263, "a wiped voter restarts before it has caught up, and is asked for its vote"},
 		{scenario.Operator, 2484, "a wiped controller meets the real leader just after it has begun a second log"},

@@ -36,6 +36,7 @@ type Channel struct {
 	Since      int64  // the event in which it was accepted
 	Taken      bool   // it was accepted
 	broken     bool   // it was reset, or refused
+	halfOpen   bool   // one side learns late that it is broken
 	LosesReply bool   // it breaks when the next answer is about to be sent
 	Requests   int    // that the node has read from it
 	throttled  bool   // it has had limited bandwidth
@@ -222,11 +223,20 @@ func (ch *Channel) HalfOpen(clientLate bool, d Time) {
 	if clientLate {
 		late = simnet.Client
 	}
-	ch.broken = true
+	ch.broken, ch.halfOpen = true, true
 	learned := ch.Net.Reset(int64(ch.w.Now), true, &ch.w.Opt.Network, &ch.w.network)
 	learned[late] += int64(d)
 	for side, at := range learned {
 		ch.w.At(Event{Kind: EvLearn, At: Time(at), Who: ch.ID, N: uint64(side)})
+	}
+}
+
+// EndHalfOpen ends the fault of a half-open connection: both sides now learn that it is broken.
+func (ch *Channel) EndHalfOpen() {
+	for _, side := range []simnet.Side{simnet.Client, simnet.Server} {
+		if ch.halfOpen && !ch.Net.Gone(side) {
+			ch.w.After(0, Event{Kind: EvLearn, Who: ch.ID, N: uint64(side)})
+		}
 	}
 }
 

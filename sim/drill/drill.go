@@ -70,6 +70,9 @@ func Start(w *inject.Injector) *Drill {
 	}
 	d := &Drill{w: w, rng: scenario.Source(w.Opt.Seed, scenario.ForDrill+1), idle: map[*cluster.Node][]*conn{}}
 	d.actor = w.AddActor(d)
+	for _, ch := range w.Links { // this fault can last longer than the phases between the faults and the drill
+		ch.EndHalfOpen()
+	}
 	d.resume, d.cancel = iter.Pull(func(yield func(struct{}) bool) {
 		defer func() {
 			if cause := recover(); cause != nil && cause != (stopped{}) {
