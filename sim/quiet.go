@@ -64,12 +64,16 @@ func (w *run) checkQuiet() {
 		if files := n.Logs.Strays(); files != "" && !w.Cfg.BlackBox {
 			waits += n.Name + " has leftover files: " + files + "; "
 		}
+		waits += n.P.Overdue()
 		// Where retention looks seldom nobody can tell.
 		looks := n.Cfg.RetentionCheckMs*int64(Millisecond) <= int64(quietBound)/4
 		looks = looks && !n.P.Core.Released() // which keeps a last segment without records
 		if looks && !w.Cfg.BlackBox && w.Newest != nil {
 			waits += n.Logs.DeletedKept(w.Newest, n.P.CoreView())
 		}
+	}
+	if w.Shares != nil && w.Opt.Shares.PrunesOften {
+		waits += w.Shares.Unpruned()
 	}
 	if waits == "" && !w.Alone() {
 		waits = w.unnamed()

@@ -1,12 +1,15 @@
 package cluster
 
 import (
+	"fmt"
+
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/segment"
 	"odradek/sim/mark"
+	"odradek/sim/oracle/cleancheck"
 	"odradek/sim/scenario"
 )
 
@@ -15,6 +18,8 @@ type cleaner struct {
 	job contract.JobID
 	dir *LogDir
 	c   *segment.Cleaning
+
+	check *cleancheck.Pass
 }
 
 // compact begins a compaction of a stream as it is now.
@@ -29,7 +34,11 @@ func (n *Node) compact(job *contract.Job) {
 			return
 		}
 		if err == nil {
-			n.P.Cleaner = &cleaner{job.ID, d, c}
+			n.P.Cleaner = &cleaner{job: job.ID, dir: d, c: c}
+			if t, ok := n.P.Core.lookAtLog(job.Stream); ok && !n.W.Cfg.BlackBox {
+				folder := fmt.Sprintf("%s%s-%d", d.root, t.Topic, job.Stream.Partition)
+				n.P.Cleaner.check = cleancheck.Begin(findings{n.W}, n.Disk, folder, job.Compact, n.codec())
+			}
 			n.later(EvClean, 0)
 			return
 		}
@@ -49,6 +58,9 @@ func (n *Node) cleanPiece() {
 	if tell {
 		events := x.dir.Dir.Keep(x.job, x.c, nil)
 		x.dir.checkPassedOver()
+		if !readsMayDiffer(n.W) {
+			x.check.Report(events[len(events)-1].Compacted)
+		}
 		for i := range events {
 			n.Tell(laneOf(&events[i]), events[i])
 		}
@@ -58,6 +70,12 @@ func (n *Node) cleanPiece() {
 		}
 	}
 	n.later(EvClean, 0)
+}
+
+// readsMayDiffer reports whether a fault may have given the cleaner other bytes than its oracle has copied.
+func readsMayDiffer(w *World) bool {
+	return w.Counts[scenario.BitRot]+w.Counts[scenario.MisdirectedWrite]+w.Counts[scenario.MisdirectedRead]+
+		w.Counts[scenario.StaleRead]+w.Counts[scenario.StateRot] > 0
 }
 
 // armSwap has the next compacted file take its place, if one is to, step by step with other events between them.

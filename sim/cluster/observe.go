@@ -29,7 +29,8 @@ func (v CoreView) Look(id stream.ID) (oracle.LogState, bool) {
 
 func (v CoreView) Quorum() oracle.QuorumState {
 	q := v.C.Quorum()
-	return oracle.QuorumState{Leads: Leads(&q), Active: q.Active, Epoch: q.Epoch, HighWatermark: q.HighWatermark}
+	return oracle.QuorumState{Leads: Leads(&q), Active: q.Active, Leader: q.Leader, Epoch: q.Epoch,
+		HighWatermark: q.HighWatermark}
 }
 
 func (v CoreView) Coordinates() (list []stream.ID) {
@@ -193,3 +194,11 @@ func (n *Node) checkCoordinators() {
 
 // CoreView returns the view that oracles have of the process's core.
 func (p *process) CoreView() CoreView { return CoreView{p.Core} }
+
+// Overdue describes background work that the process has not finished, or returns "".
+func (p *process) Overdue() string {
+	if p.local == nil || p.View.Image == nil {
+		return ""
+	}
+	return p.local.Overdue(p.View.Image, p.CoreView())
+}

@@ -16,9 +16,14 @@ func toController(req kmsg.Request) bool {
 	case kmsg.AlterPartition, kmsg.BrokerHeartbeat, kmsg.BrokerRegistration, kmsg.AllocateProducerIDs,
 		kmsg.AssignReplicasToDirs:
 		return true
+	case kmsg.DescribeCluster:
+		return req.(*kmsg.DescribeClusterRequest).EndpointType == controllerEndpoints
 	}
 	return false
 }
+
+// controllerEndpoints is the endpoint type with which DescribeCluster asks for the controllers.
+const controllerEndpoints = 2
 
 // checkBrokerRejections sends the requests of an outdated or foreign broker.
 func checkBrokerRejections(d *Drill) {

@@ -125,3 +125,22 @@ func checkFeatureUpdate(d *Drill) {
 		{why: "an unknown feature", want: errcode.InvalidUpdateVersion, req: update("no.such", 1)},
 	})
 }
+
+// checkControllers: the active controller lists each voter once, and names itself as the active one.
+func checkControllers(d *Drill) {
+	if d.w.Alone() {
+		return
+	}
+	d.settle()
+	var voters []string
+	for _, v := range d.describeQuorum().CurrentVoters {
+		voters = append(voters, fmt.Sprint(v.ReplicaID))
+	}
+	slices.Sort(voters)
+	resp := d.do(step{to: d.w.QuorumLeader, privileged: true, exact: true, req: &kmsg.DescribeClusterRequest{Version: 1,
+		EndpointType: controllerEndpoints}}).(*kmsg.DescribeClusterResponse)
+	d.equal("active controller in DescribeCluster", resp.ControllerID, d.w.QuorumLeader().Self())
+	d.equal("controllers in DescribeCluster", printed(resp.Brokers, func(b kmsg.DescribeClusterResponseBroker) string {
+		return fmt.Sprint(b.NodeID)
+	}), voters)
+}

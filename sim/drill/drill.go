@@ -114,6 +114,7 @@ func (d *Drill) run() {
 	if !d.planOutage() {
 		checkBackgroundWork(d)
 		d.watchIdle()
+		d.lastRound()
 		return
 	}
 	d.note("%s of %s", d.outage.kind, d.outage.node.Name)
@@ -134,6 +135,13 @@ func (d *Drill) run() {
 	}
 	checkRecords(d)
 	checkBackgroundWork(d)
+	d.lastRound()
+}
+
+// lastRound runs the checks that must not change the earlier part of a drill, on which recorded seeds depend.
+func (d *Drill) lastRound() {
+	checkControllers(d)
+	checkAssignors(d)
 }
 
 // round runs a random selection of the checks, and always those of the records.

@@ -10,6 +10,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/sim/cluster"
+	"odradek/sim/oracle/shape"
 	"odradek/sim/scenario"
 )
 
@@ -158,6 +159,9 @@ func (d *Drill) finish(c *conn, s step) (resp kmsg.Response, problem string) {
 	default:
 		d.fail("precondition", "%s returned %v, expected %v, for a %s with %s", c.node.Name, code, s.want,
 			describe(s.req), s.why)
+	}
+	if flaw := shape.Duplicate(c.resp) + shape.Mismatch(shape.Asked(s.req), c.resp); flaw != "" {
+		d.fail("content", "the response to a %s has %s", describe(s.req), flaw)
 	}
 	if took := d.w.Now - c.sent; c.sent >= d.settled && took > s.waits+latencyBound {
 		d.fail("waste", "%s took %s for a %s, and the limit is %s", c.node.Name, took, describe(s.req),

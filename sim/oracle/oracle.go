@@ -94,8 +94,9 @@ type LogState struct {
 
 // QuorumState is a node's part in the metadata quorum.
 type QuorumState struct {
-	Leads         bool // by its own word
-	Active        bool // it is the active controller
+	Leads         bool          // by its own word
+	Active        bool          // it is the active controller
+	Leader        record.NodeID // that it knows; NoNode: none
 	Epoch         record.Epoch
 	HighWatermark record.Offset
 }

@@ -95,19 +95,30 @@ func (s *mutantSweep) try(ctx context.Context, t *tree, id int, invalid bool) (m
 	}
 	t.env = []string{fmt.Sprint(mutantVariable, "=", id)}
 	ran, changed := 0, 0
+	var last seedRun // that the mutant has changed
 	err := t.runSeeds(ctx, seeds, s.f.limit(), func(run seedRun) bool {
 		if run.Oracle != "" {
 			r.fate, r.by, r.seed = fateDead, run.Oracle, run.String()
 			return false
 		}
 		if run.Digest != seeds[ran].Digest {
-			changed++
+			changed, last = changed+1, run
 		}
 		if ran++; changed == 0 {
 			return ran != s.f.unchanged
 		}
 		r.fate, r.by = fateSurvived, fmt.Sprintf("changed %d of %d runs", changed, ran)
 		return s.f.most == 0 || ran < s.f.most
+	})
+	if err != nil || r.fate != fateSurvived {
+		return r, err
+	}
+	// Like a sweep, repeat a seed to verify that the run is deterministic.
+	err = t.runSeeds(ctx, []seedRun{last}, s.f.limit(), func(run seedRun) bool {
+		if run.Digest != last.Digest {
+			r.fate, r.by, r.seed = fateDead, cmp.Or(run.Oracle, "determinism"), run.String()
+		}
+		return false
 	})
 	return r, err
 }

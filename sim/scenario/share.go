@@ -27,7 +27,8 @@ type ShareOptions struct {
 	RetentionBytes    int // -1: unlimited
 	MinInsync         int
 	StateReplicas     int
-	PoisonOneIn       int // workers always release one in this many records
+	PrunesOften       bool // the state log is pruned while the run lasts
+	PoisonOneIn       int  // workers always release one in this many records
 
 	DeletesRecords bool
 	Resets         bool // an operator resets and deletes offsets and groups
@@ -118,7 +119,9 @@ func drawShareSettings(rng *prng.Source, o *Options) {
 	o.set("share.coordinator.state.topic.min.isr", fmt.Sprint(min(o.Shares.MinInsync, o.Shares.StateReplicas)))
 	o.set("share.coordinator.snapshot.update.records.per.snapshot", Pick(rng, "0", "2", "5", "500"))
 	o.set("share.coordinator.cold.partition.snapshot.interval.ms", Pick(rng, "1500", "300000"))
-	o.set("share.coordinator.state.topic.prune.interval.ms", Pick(rng, "700", "700", "300000"))
+	pruneMs := Pick(rng, "700", "700", "300000")
+	o.Shares.PrunesOften = pruneMs == "700"
+	o.set("share.coordinator.state.topic.prune.interval.ms", pruneMs)
 	o.set("share.coordinator.write.timeout.ms", Pick(rng, "300", "1000", "5000"))
 	o.set("group.share.initialize.retry.interval.ms", Pick(rng, "1000", "5000"))
 	o.set("group.share.min.heartbeat.interval.ms", "100")

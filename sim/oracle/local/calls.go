@@ -53,6 +53,8 @@ func (c *Checker) checkCalls(s *oracle.Step) {
 			if want > 0 {
 				want = max(want, int(body.MaxWaitMillis)+500)
 			}
+		case *kmsg.AddPartitionsToTxnRequest:
+			c.checkVerifications(body)
 		case *kmsg.AllocateProducerIDsRequest:
 			if c.calls.allocating != 0 {
 				c.broken("calls", "the broker requested a block of producer IDs while an earlier request was pending")
@@ -63,5 +65,16 @@ func (c *Checker) checkCalls(s *oracle.Step) {
 			c.broken("calls", "a %v request has a timeout of %d ms, but %s requires %d ms", api.Key(call.Body.Key()),
 				call.TimeoutMs, timeoutKeys[lane], want)
 		}
+	}
+}
+
+// checkVerifications: results are keyed by transactional ID, so a request must not name one twice.
+func (c *Checker) checkVerifications(req *kmsg.AddPartitionsToTxnRequest) {
+	var ids []string
+	for i := range req.Transactions {
+		ids = append(ids, req.Transactions[i].TransactionalID)
+	}
+	if !distinct(ids) {
+		c.broken("calls", "an AddPartitionsToTxn request has the transactional IDs %v", ids)
 	}
 }

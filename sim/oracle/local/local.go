@@ -5,7 +5,9 @@ package local
 import (
 	"fmt"
 
+	"odradek/core/api"
 	"odradek/core/contract"
+	"odradek/core/image"
 	"odradek/sim/oracle"
 )
 
@@ -17,10 +19,20 @@ type Checker struct {
 	calls    calls
 	evidence restoreEvidence
 	repair   repair
+
+	leadership leadership
+	histories  histories
+	fetches    map[contract.ConnID]*api.FetchRequest // the latest one of each connection
+	listings   map[contract.JobID]listing
+	asked      map[requestID][]string // the partitions of pending requests
+	warned     bool                   // the process has logged that the object store fails
 }
 
 // New returns the checker for a new process of a node.
-func New(run oracle.Run, node oracle.Node) *Checker { return &Checker{run: run, node: node} }
+func New(run oracle.Run, node oracle.Node) *Checker {
+	return &Checker{run: run, node: node, fetches: map[contract.ConnID]*api.FetchRequest{},
+		listings: map[contract.JobID]listing{}, asked: map[requestID][]string{}}
+}
 
 func (c *Checker) broken(oracle, format string, args ...any) {
 	c.run.Broken(oracle, c.node.Name+": "+fmt.Sprintf(format, args...))
@@ -37,7 +49,19 @@ func (c *Checker) Observe(s *oracle.Step) {
 	c.checkEvidence(s)
 	c.checkRepair(s)
 	c.checkQuorumState(s)
+	c.checkLeadership(s)
+	c.checkFetches(s)
+	c.checkListings(s)
+	c.checkResults(s)
+	c.checkNotes(s)
+	c.checkBatches(s)
+	c.histories.observe(s)
 	if s.Effects.Publish != nil {
 		c.checkImage(s.Image, s.Effects.Publish)
 	}
+}
+
+// Overdue describes background work that the process must finish before the cluster counts as idle, or returns "".
+func (c *Checker) Overdue(img *image.Image, core oracle.Core) string {
+	return c.overdueHistory() + c.overdueSegment(img, core)
 }

@@ -18,6 +18,7 @@ func (c *Checker) checkImage(before, after *image.Image) {
 	if before == nil {
 		return
 	}
+	c.checkTransition(before, after)
 	for t := range before.Topics() {
 		if later, ok := after.TopicByID(t.ID); ok && later != t {
 			for i := range min(len(t.Partitions), len(later.Partitions)) {

@@ -37,6 +37,7 @@ func (c *Checker) Recovered(r *oracle.Recovery) {
 	}
 	if len(r.Opened.Lost) == 0 {
 		c.checkTimestamps(r)
+		c.checkTimeIndexes(r)
 	}
 }
 
@@ -51,6 +52,27 @@ func (c *Checker) checkTimestamps(r *oracle.Recovery) {
 				c.broken("recovered", "recovery reports %d as the largest timestamp of %s, but offset %d has %d",
 					s.MaxTimestamp, path, it.Batch.BaseOffset, it.Batch.MaxTimestamp)
 			}
+		}
+	}
+}
+
+// checkTimeIndexes: the time index of a closed segment ends with the segment's largest timestamp. Both Kafka and the
+// next recovery take that timestamp from there.
+func (c *Checker) checkTimeIndexes(r *oracle.Recovery) {
+	const entrySize = 12
+	segments := r.Opened.Segments
+	for _, s := range segments[:max(len(segments)-1, 0)] {
+		path := fmt.Sprintf("%s%020d.timeindex", r.Folder, s.Base)
+		data, err := c.node.Disk.Peek(path)
+		if err != nil || c.node.Disk.Rotten[path] || s.MaxTimestamp <= 0 {
+			continue // the oracle "indexed" reports a missing file
+		}
+		last := record.NoTimestamp
+		for ; len(data) >= entrySize; data = data[entrySize:] {
+			last = max(last, record.UnixMillis(binary.BigEndian.Uint64(data)))
+		}
+		if last != s.MaxTimestamp {
+			c.broken("recovered", "%s ends with the timestamp %d, but its segment has %d", path, last, s.MaxTimestamp)
 		}
 	}
 }

@@ -1,0 +1,146 @@
+// Package cleancheck compares the result of each log compaction with a model of Kafka's log cleaner. Clients notice
+// only a compaction that removes too much. The model also detects one that removes too little, changes a record, or
+// sets a wrong delete horizon.
+package cleancheck
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"odradek/core/contract"
+	"odradek/core/errcode"
+	"odradek/core/producer"
+	"odradek/core/record"
+	"odradek/disk/segment/formats"
+	"odradek/sim/oracle"
+)
+
+// Pass is one compaction of one log. A nil Pass checks nothing.
+type Pass struct {
+	run    oracle.Run
+	disk   *oracle.Disk
+	folder string
+	plan   *contract.Compaction
+	codec  record.Codec
+
+	log       []record.Batch // all batches when the pass began
+	segments  []file         // the same batches, by file
+	snapshots []snapshot     // the producer snapshots at its begin and its end
+	files     []file         // that the pass has written
+}
+
+// file is a segment.
+type file struct {
+	base    record.Offset
+	batches []record.Batch
+}
+
+// snapshot is a producer snapshot.
+type snapshot struct {
+	at        record.Offset
+	producers []producer.Entry
+	invalid   bool
+}
+
+// Begin copies the log in a directory.
+func Begin(run oracle.Run, disk *oracle.Disk, folder string, plan *contract.Compaction, codec record.Codec) *Pass {
+	p := &Pass{run: run, disk: disk, folder: folder, plan: plan, codec: codec}
+	names, _ := disk.Names(folder) // a missing directory has no batches
+	for _, path := range oracle.WrittenFiles(folder, names) {
+		batches := p.read(path)
+		p.log, p.segments = append(p.log, batches...), append(p.segments, file{oracle.BaseOffset(path), batches})
+	}
+	p.readSnapshots()
+	return p
+}
+
+func (p *Pass) readSnapshots() {
+	names, _ := p.disk.Names(p.folder) // a missing directory has no snapshots
+	for _, name := range names {
+		if at, ok := formats.ParseSnapshotName(name); ok && at <= p.plan.To {
+			data, _ := p.disk.Peek(p.folder + "/" + name) // it was just listed
+			producers, err := formats.ParseSnapshot(data)
+			p.snapshots = append(p.snapshots, snapshot{at, producers, err != nil})
+		}
+	}
+}
+
+// needs reports whether recovery from a snapshot would need the marker of a transaction that began at or after an
+// offset.
+func (p *Pass) needs(marker *record.Batch, begin record.Offset) bool {
+	open := func(e producer.Entry) bool { return e.ID == marker.ProducerID && e.Open }
+	return slices.ContainsFunc(p.snapshots, func(s snapshot) bool {
+		return begin <= s.at && s.at <= marker.BaseOffset && (s.invalid || slices.ContainsFunc(s.producers, open))
+	})
+}
+
+// checkUseful: a pass replaces a segment only if it changes the segment, or joins it with the next one.
+func (p *Pass) checkUseful(f *file) {
+	at := slices.IndexFunc(p.segments, func(s file) bool { return s.base == f.base })
+	if at < 0 || at+1 == len(p.segments) || len(p.segments[at+1].batches) == 0 {
+		return
+	}
+	same := func(a, b record.Batch) bool { return bytes.Equal(a.Data, b.Data) }
+	if slices.EqualFunc(f.batches, p.segments[at].batches, same) {
+		p.broken("the segment at offset %d is replaced with an identical copy", f.base)
+	}
+}
+
+// checkDurable: a compacted segment and its indexes are on the disk before they replace anything.
+func (p *Pass) checkDurable(base record.Offset) {
+	for _, kind := range []string{"log", "index", "timeindex", "txnindex"} {
+		path := fmt.Sprintf("%s/%020d.%s.cleaned", p.folder, base, kind)
+		data, err := p.disk.Peek(path)
+		if durable, ok := p.disk.DurableData(path); err == nil && (!ok || !bytes.Equal(durable, data)) {
+			p.broken("%s is ready to replace a file, but a power loss would change it", path)
+		}
+	}
+}
+
+func (p *Pass) read(path string) (batches []record.Batch) {
+	data, _ := p.disk.Peek(path) // a missing file has no batches
+	for it := record.Batches(slices.Clone(data)); it.Next(); {
+		batches = append(batches, it.Batch)
+	}
+	return batches
+}
+
+func (p *Pass) broken(format string, args ...any) {
+	p.run.Broken("cleaner", fmt.Sprintf("compaction of %s from offset %d to %d: ", p.folder, p.plan.From, p.plan.To)+
+		fmt.Sprintf(format, args...))
+}
+
+// Report takes a result of the cleaner, before the core can replace any segment with the file that it names.
+func (p *Pass) Report(result *contract.Compacted) {
+	switch {
+	case p == nil || result.Err != errcode.None:
+	case result.File != record.NoOffset:
+		path := fmt.Sprintf("%s/%020d.log.cleaned", p.folder, result.File)
+		p.files = append(p.files, file{result.File, p.read(path)})
+		p.checkDurable(result.File)
+		p.checkUseful(&p.files[len(p.files)-1])
+	case result.Done:
+		p.readSnapshots()
+		if m := newModel(p, result.End); m != nil {
+			m.check(result)
+		}
+	}
+}
+
+// outcome returns what the pass has made of a batch, or nil if it has removed it. last reports whether the batch ends
+// its file. A batch that no compacted segment covers is unchanged.
+func (p *Pass) outcome(b *record.Batch) (kept *record.Batch, last bool) {
+	for _, f := range p.files {
+		if n := len(f.batches); n == 0 || b.BaseOffset < f.base || b.BaseOffset > f.batches[n-1].LastOffset() {
+			continue
+		}
+		at, found := slices.BinarySearchFunc(f.batches, b.BaseOffset,
+			func(x record.Batch, base record.Offset) int { return int(x.BaseOffset - base) })
+		if !found {
+			return nil, false
+		}
+		return &f.batches[at], at == len(f.batches)-1
+	}
+	return b, true
+}

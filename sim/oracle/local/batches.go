@@ -1,0 +1,54 @@
+package local
+
+import (
+	"odradek/core/contract"
+	"odradek/core/image"
+	"odradek/core/stream"
+	"odradek/sim/oracle"
+)
+
+// checkBatches checks the metadata batches that this node writes as the active controller.
+func (c *Checker) checkBatches(s *oracle.Step) {
+	for i := range s.Effects.Disk {
+		op := &s.Effects.Disk[i]
+		if op.Stream != stream.Metadata || op.Kind != contract.DiskAppend || op.Copied || op.Batch.Control() ||
+			s.Image == nil {
+			continue
+		}
+		var records []image.Record
+		for it := op.Batch.Records(nil, nil); it.Next(); {
+			r, _, err := image.ParseRecord(it.Record.Value)
+			if err != nil {
+				c.broken("records", "the controller wrote a record at offset %d that cannot be parsed: %v",
+					op.Batch.BaseOffset, err)
+			}
+			records = append(records, r)
+		}
+		c.checkHardening(s.Image, records)
+	}
+}
+
+// checkHardening: a change of topic configs marks replicas as unflushed only in the topics that it makes durable.
+// Each such mark costs a leader epoch, and keeps the replica from leading after a power loss.
+func (c *Checker) checkHardening(img *image.Image, records []image.Record) {
+	var durable map[string]bool
+	for _, r := range records {
+		switch r := r.(type) {
+		case *image.ConfigRecord:
+			if r.ResourceType != image.ResourceTopic {
+				return // a broker's default can affect any topic
+			}
+			if durable == nil {
+				durable = map[string]bool{}
+			}
+			if r.Name == oracle.FlushMessages && (r.Value == nil || *r.Value == "1") {
+				durable[r.ResourceName] = true
+			}
+		case *image.PartitionChangeRecord:
+			if t, ok := img.TopicByID(r.TopicID); ok && durable != nil && len(r.Unflushed) > 0 && !durable[t.Name] {
+				c.broken("records", "a config change marks the replicas %v of %s-%d as unflushed, but does not set "+
+					"flush.messages=1 for that topic", r.Unflushed, t.Name, r.PartitionID)
+			}
+		}
+	}
+}

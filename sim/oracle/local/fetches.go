@@ -1,0 +1,93 @@
+package local
+
+import (
+	"cmp"
+
+	"odradek/core/api"
+	"odradek/core/contract"
+	"odradek/core/errcode"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/sim/oracle"
+)
+
+// checkFetches compares the fields of each Fetch response that no record depends on with the request and the log.
+func (c *Checker) checkFetches(s *oracle.Step) {
+	switch ev := s.Event; {
+	case ev.Kind == contract.EvRequest && ev.Request.Fetch != nil:
+		c.fetches[ev.Request.Conn] = ev.Request.Fetch // a connection has one fetch in flight
+	case ev.Kind == contract.EvConnClosed:
+		delete(c.fetches, ev.Conn)
+	}
+	for i := range s.Effects.Replies {
+		reply := &s.Effects.Replies[i]
+		if reply.Fetch == nil || reply.Conn == contract.LoopbackConn || c.fetches[reply.Conn] == nil {
+			continue
+		}
+		req := c.fetches[reply.Conn]
+		var bytes, withRecords int64
+		for j := range reply.Fetch.Partitions {
+			p := &reply.Fetch.Partitions[j]
+			if p.TopicID == stream.MetadataTopic {
+				c.checkQuorumEpoch(s, req.Partitions[0].CurrentEpoch, p)
+			}
+			if p.Err != errcode.None || p.TopicID == stream.MetadataTopic {
+				continue
+			}
+			if why := invalidResult(s, req, p); why != "" {
+				c.broken("fields", "the Fetch response for %s-%d (topic ID %v) is %+v: %s", p.Topic, p.Partition,
+					p.TopicID, *p, why)
+			}
+			if size := p.Size(); size > 0 {
+				bytes, withRecords = bytes+size, withRecords+1
+			}
+		}
+		if withRecords > 1 && bytes > int64(req.MaxBytes) { // only a first batch may exceed the limit
+			c.broken("fields", "a Fetch response has %d bytes of records, but the limit is %d", bytes, req.MaxBytes)
+		}
+	}
+}
+
+// checkQuorumEpoch: a node serves the metadata log only in its own epoch, and fences only earlier epochs.
+func (c *Checker) checkQuorumEpoch(s *oracle.Step, asked record.Epoch, p *api.FetchResult) {
+	if p.Err == errcode.None && asked != p.CurrentEpoch ||
+		p.Err == errcode.FencedLeaderEpoch && asked >= s.Core.Quorum().Epoch {
+		c.broken("fields", "a fetch of the metadata log in epoch %d returned %v from a node in epoch %d", asked, p.Err,
+			p.CurrentEpoch)
+	}
+}
+
+// invalidResult returns the rule that a successful result violates, or "".
+func invalidResult(s *oracle.Step, req *api.FetchRequest, p *api.FetchResult) string {
+	switch {
+	case len(p.Extents) > 0 && (p.Redirects || p.Diverges):
+		return "a redirect or a diverging epoch excludes records"
+	case p.Redirects:
+		return invalidRedirect(s, req, p)
+	case p.LastStable < 0 || p.LogStart < 0 || p.LastStable > p.HighWatermark:
+		return "the offsets must be set, and the last stable offset must not exceed the high watermark"
+	case len(p.Aborted) > 0 && req.Isolation != api.ReadCommitted:
+		return "only a read_committed consumer gets aborted transactions"
+	}
+	return ""
+}
+
+// invalidRedirect: a leader sends a consumer to its rack, and a follower sends it back to the leader.
+func invalidRedirect(s *oracle.Step, req *api.FetchRequest, p *api.FetchResult) string {
+	if req.Rack == "" || req.ReplicaID >= 0 || p.Preferred == s.Node || p.Preferred < 0 {
+		return "only a consumer with a rack is redirected, and to another broker"
+	}
+	img := cmp.Or(s.Effects.Publish, s.Image)
+	id := stream.ID{Topic: p.TopicID, Partition: p.Partition}
+	if t, ok := img.Topic(p.Topic); ok && !req.ByID {
+		id.Topic = t.ID
+	}
+	b, registered := img.Broker(p.Preferred)
+	state, _ := s.Core.Look(id)
+	// A request changes no leader, so the node had the same role when it built the response.
+	asked := s.Event.Kind == contract.EvRequest && s.Event.Request.Fetch == req && s.Effects.Publish == nil
+	if asked && state.Leading && registered && (b.Rack == nil || *b.Rack != req.Rack) {
+		return "the preferred replica is not in the consumer's rack " + req.Rack
+	}
+	return ""
+}

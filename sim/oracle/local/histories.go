@@ -1,0 +1,69 @@
+package local
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/core/contract"
+	"odradek/core/evidence"
+	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/sim/oracle"
+)
+
+// histories follows how recent the history of each log directory is. After a crash, a directory counts as no newer than
+// its history. If that lacks an ISR change, the controller waits for replicas that left the ISR long ago.
+type histories struct {
+	recorded []record.Offset // by directory: the metadata offset at which it was last in use
+	due      record.Offset   // a lower bound of the latest ISR change of this node's partitions
+	// incomplete is set when a directory has failed, or when a snapshot has hidden the changes from the node.
+	incomplete bool
+}
+
+func (h *histories) observe(s *oracle.Step) {
+	if s.Event.Kind == contract.EvBoot {
+		for _, dir := range s.Event.Boot.Dirs {
+			h.recorded = append(h.recorded, evidence.ParseHistory(dir.History).MetadataEnd)
+		}
+	}
+	if len(h.recorded) < 2 { // the metadata log proves the age of its own directory
+		return
+	}
+	for i := range s.Effects.Stores {
+		if store := &s.Effects.Stores[i]; store.Slot.Name == evidence.HistoryFile {
+			h.recorded[store.Slot.Dir] = evidence.ParseHistory(store.Bytes).MetadataEnd
+		}
+	}
+	fetched := func(n contract.Note) bool { return n.Kind == contract.NoteSnapshotFetched }
+	h.incomplete = h.incomplete || len(s.Effects.Halts) > 0 || slices.ContainsFunc(s.Effects.Notes, fetched)
+	if s.Image != nil && s.Effects.Publish != nil && changesISR(s.Image, s.Effects.Publish, s.Node) {
+		h.due = s.Image.Offset() + 1
+	}
+}
+
+func changesISR(before, after *image.Image, node record.NodeID) bool {
+	for was := range before.Topics() {
+		is, ok := after.TopicByID(was.ID)
+		for i := 0; ok && is != was && i < min(len(was.Partitions), len(is.Partitions)); i++ {
+			old, now := was.Partitions[i], is.Partitions[i]
+			if slices.Contains(old.Replicas, node) && slices.Contains(now.Replicas, node) &&
+				!slices.Equal(old.Isr, now.Isr) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// overdueHistory describes a log directory whose history lacks an ISR change, or returns "".
+func (c *Checker) overdueHistory() string {
+	h := &c.histories
+	for dir, recorded := range h.recorded {
+		if stream.DirID(dir) != contract.MetadataDir && recorded < h.due && !h.incomplete {
+			return fmt.Sprintf("the history of log directory %d on %s ends at metadata offset %d, before the ISR "+
+				"change at or after offset %d; ", dir, c.node.Name, recorded, h.due)
+		}
+	}
+	return ""
+}

@@ -1,0 +1,104 @@
+package local
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/contract"
+	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/sim/oracle"
+)
+
+// leadership follows a node's role in the metadata quorum.
+type leadership struct {
+	before           oracle.QuorumState // after the previous step
+	stored           image.QuorumState  // the latest quorum-state that this process has written
+	version, durable uint64             // of the latest one that it has written, and that is on the disk
+	fetch            *contract.Cancel   // the pending fetch of the metadata log; nil: none
+	stopping, halted bool
+}
+
+// checkLeadership: quorum-state follows the epoch and the leader, and a leader that resigns by choice names its
+// successors. Without that request, the quorum has no leader until a fetch times out.
+func (c *Checker) checkLeadership(s *oracle.Step) {
+	l, ev := &c.leadership, s.Event
+	halts := func(h contract.Halt) bool { return h.Scope == contract.HaltNode }
+	if l.halted = l.halted || slices.ContainsFunc(s.Effects.Halts, halts); l.halted {
+		return
+	}
+	l.stopping = l.stopping || ev.Kind == contract.EvStop
+	if ev.Kind == contract.EvStored && ev.Slot == contract.QuorumStateSlot {
+		l.durable = max(l.durable, ev.Version)
+	}
+	now := s.Core.Quorum()
+	c.checkCancels(s, now.Leader)
+	for i := range s.Effects.Stores {
+		if store := &s.Effects.Stores[i]; store.Slot == contract.QuorumStateSlot && !store.Remove {
+			state, err := image.ParseQuorumState(store.Bytes)
+			if l.stored, l.version = state, store.Version; err != nil {
+				c.broken("resign", "the node wrote a quorum-state file that cannot be parsed: %v", err)
+			}
+		}
+	}
+	if l.version > 0 && (l.stored.Epoch != now.Epoch || now.Leads && l.stored.Leader != s.Node) {
+		c.broken("resign", "quorum-state has leader %d and epoch %d, but the node is in epoch %d (leader: %t)",
+			l.stored.Leader, l.stored.Epoch, now.Epoch, now.Leads)
+	}
+	// A timer can also show a leader that it has lost its majority. Requests wait until quorum-state is on the disk.
+	byChoice := l.stopping && ev.Kind != contract.EvTimeout || ev.Kind == contract.EvSpace
+	resigns := l.before.Leads && !now.Leads && l.before.Epoch == now.Epoch
+	if l.before = now; resigns && byChoice && l.durable == l.version && !c.checkSuccessors(s) {
+		c.broken("resign", "the leader of quorum epoch %d resigned without an EndQuorumEpoch request", now.Epoch)
+	}
+}
+
+// checkSuccessors reports whether a step sends EndQuorumEpoch. Exactly the named successors must get the request.
+func (c *Checker) checkSuccessors(s *oracle.Step) bool {
+	var named, receivers []record.NodeID
+	for i := range s.Effects.Calls {
+		req, ok := s.Effects.Calls[i].Body.(*kmsg.EndQuorumEpochRequest)
+		if !ok {
+			continue
+		}
+		p := &req.Topics[0].Partitions[0]
+		if p.LeaderID != int32(s.Node) || p.LeaderEpoch != int32(c.leadership.before.Epoch) {
+			c.broken("resign", "EndQuorumEpoch names leader %d and epoch %d, expected this node and epoch %d",
+				p.LeaderID, p.LeaderEpoch, c.leadership.before.Epoch)
+		}
+		named, receivers = named[:0], append(receivers, s.Effects.Calls[i].Node)
+		for _, candidate := range p.PreferredCandidates {
+			named = append(named, record.NodeID(candidate.CandidateID))
+		}
+	}
+	slices.Sort(named)
+	if slices.Sort(receivers); !slices.Equal(named, receivers) || slices.Contains(named, s.Node) {
+		c.broken("resign", "EndQuorumEpoch names the successors %v, and goes to %v", named, receivers)
+	}
+	return len(receivers) > 0
+}
+
+// checkCancels: a node gives up its fetch of the metadata log exactly when it learns of another leader.
+func (c *Checker) checkCancels(s *oracle.Step, leader record.NodeID) {
+	l := &c.leadership
+	if l.fetch != nil && s.Event.Kind == contract.EvAnswered && s.Event.Call == l.fetch.ID {
+		l.fetch = nil
+	}
+	for i := range s.Effects.Calls {
+		if call := &s.Effects.Calls[i]; call.Lane == contract.LaneQuorum && call.Body.Key() == int16(kmsg.Fetch) {
+			l.fetch = &contract.Cancel{ID: call.ID, Node: call.Node, Lane: call.Lane}
+		}
+	}
+	if l.fetch == nil {
+		return
+	}
+	deposed := l.fetch.Node >= 0 && leader != record.NoNode && leader != l.fetch.Node
+	if cancelled := slices.Contains(s.Effects.Cancels, *l.fetch); cancelled && !deposed ||
+		!cancelled && deposed && leader != l.before.Leader && !l.stopping {
+		c.broken("deposed", "the node knows quorum leader %d, and its fetch from node %d has cancelled=%t", leader,
+			l.fetch.Node, cancelled)
+	} else if cancelled {
+		l.fetch = nil
+	}
+}

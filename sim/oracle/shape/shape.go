@@ -1,0 +1,97 @@
+// Package shape has the rules that hold for the responses to all request types.
+package shape
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// Asked returns the partitions for which the response to a request must have a result, or nil if the request names
+// none by topic name.
+func Asked(req kmsg.Request) []string {
+	switch kmsg.Key(req.Key()) {
+	case kmsg.ListPartitionReassignments, kmsg.Fetch: // these list only the partitions with something to report
+		return nil
+	}
+	return partitionsOf(reflect.ValueOf(req).Elem())
+}
+
+// Mismatch describes how the partitions of a response differ from those that were asked for, or returns "". A
+// response with a top-level error needs no partitions.
+func Mismatch(asked []string, resp kmsg.Response) string {
+	if len(asked) == 0 {
+		return ""
+	}
+	body := reflect.ValueOf(resp).Elem()
+	if code := body.FieldByName("ErrorCode"); code.IsValid() && code.Int() != 0 || !body.FieldByName("Topics").IsValid() {
+		return ""
+	}
+	if got := partitionsOf(body); !slices.Equal(got, asked) {
+		return fmt.Sprintf("results for the partitions %v, expected %v", got, asked)
+	}
+	return ""
+}
+
+// Duplicate describes a list in a response that has the same entry twice, or returns "".
+func Duplicate(resp kmsg.Response) string {
+	switch kmsg.Key(resp.Key()) {
+	case kmsg.CreateACLs, kmsg.DeleteACLs: // only their position identifies a result
+		return ""
+	}
+	if path := duplicateIn(reflect.ValueOf(resp)); path != "" {
+		return "the same entry twice in " + path
+	}
+	return ""
+}
+
+// duplicateIn returns the path of a list with two equal entries, or "".
+func duplicateIn(v reflect.Value) string {
+	switch v = reflect.Indirect(v); v.Kind() {
+	case reflect.Struct:
+		for i := range v.NumField() {
+			if field := v.Type().Field(i); field.IsExported() {
+				if path := duplicateIn(v.Field(i)); path != "" {
+					return "." + field.Name + path
+				}
+			}
+		}
+	case reflect.Slice:
+		for i := 0; i < v.Len() && v.Type().Elem().Kind() != reflect.Uint8; i++ {
+			for j := range i {
+				if reflect.DeepEqual(v.Index(j).Interface(), v.Index(i).Interface()) {
+					return fmt.Sprintf("[%d]", i)
+				}
+			}
+			if path := duplicateIn(v.Index(i)); path != "" {
+				return fmt.Sprintf("[%d]%s", i, path)
+			}
+		}
+	}
+	return ""
+}
+
+// partitionsOf returns the distinct, sorted topic names and partition numbers of a message that has Topics[].Partitions[].
+func partitionsOf(message reflect.Value) (list []string) {
+	topics := message.FieldByName("Topics")
+	if topics.Kind() != reflect.Slice || topics.Type().Elem().Kind() != reflect.Struct {
+		return nil
+	}
+	for i := range topics.Len() {
+		name, partitions := topics.Index(i).FieldByName("Topic"), topics.Index(i).FieldByName("Partitions")
+		if name.Kind() != reflect.String || name.Len() == 0 || partitions.Kind() != reflect.Slice {
+			return nil
+		}
+		for j := range partitions.Len() {
+			p := partitions.Index(j)
+			if p.Kind() == reflect.Struct {
+				p = p.FieldByName("Partition")
+			}
+			list = append(list, fmt.Sprint(name, "-", p))
+		}
+	}
+	slices.Sort(list)
+	return slices.Compact(list)
+}

@@ -1,0 +1,20 @@
+package sharecheck
+
+import "fmt"
+
+// Unpruned describes a state log that still has records before its oldest needed snapshot, or returns "".
+func (c *Checker) Unpruned() string {
+	for _, l := range c.logs {
+		needed, used := l.end, false
+		for _, p := range c.partitions {
+			if p.stateLog == l.id {
+				needed, used = min(needed, p.snapshotAt), true
+			}
+		}
+		if used && l.start < needed {
+			return fmt.Sprintf("%s-%d starts at offset %d, but needs no record below %d; ", l.topic, l.id.Partition,
+				l.start, needed)
+		}
+	}
+	return ""
+}
