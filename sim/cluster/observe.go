@@ -30,7 +30,7 @@ func (v CoreView) Look(id stream.ID) (oracle.LogState, bool) {
 func (v CoreView) Quorum() oracle.QuorumState {
 	q := v.C.Quorum()
 	return oracle.QuorumState{Leads: Leads(&q), Active: q.Active, Leader: q.Leader, Epoch: q.Epoch,
-		HighWatermark: q.HighWatermark}
+		HighWatermark: q.HighWatermark, Applied: q.Applied}
 }
 
 func (v CoreView) Coordinates() (list []stream.ID) {

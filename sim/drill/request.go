@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -160,7 +161,8 @@ func (d *Drill) finish(c *conn, s step) (resp kmsg.Response, problem string) {
 		d.fail("precondition", "%s returned %v, expected %v, for a %s with %s", c.node.Name, code, s.want,
 			describe(s.req), s.why)
 	}
-	if flaw := shape.Duplicate(c.resp) + shape.Mismatch(shape.Asked(s.req), c.resp); flaw != "" {
+	flaw := cmp.Or(shape.Duplicate(c.resp), shape.Mismatch(shape.Asked(s.req), c.resp), shape.Unexplained(c.resp))
+	if flaw != "" {
 		d.fail("content", "the response to a %s has %s", describe(s.req), flaw)
 	}
 	if took := d.w.Now - c.sent; c.sent >= d.settled && took > s.waits+latencyBound {

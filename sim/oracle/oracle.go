@@ -99,6 +99,7 @@ type QuorumState struct {
 	Leader        record.NodeID // that it knows; NoNode: none
 	Epoch         record.Epoch
 	HighWatermark record.Offset
+	Applied       record.Offset // the last record that it has applied, which it may not have published yet
 }
 
 // Batch is a batch as an oracle remembers it. Equal batches are the same one.

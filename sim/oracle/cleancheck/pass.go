@@ -75,6 +75,22 @@ func (p *Pass) needs(marker *record.Batch, begin record.Offset) bool {
 	})
 }
 
+// checkSize: a pass joins segments only if together they fit in one.
+func (p *Pass) checkSize(f *file) {
+	var joined, size int64
+	for _, s := range p.segments {
+		if n := len(f.batches); n > 0 && len(s.batches) > 0 && f.base <= s.base && s.base <= f.batches[n-1].LastOffset() {
+			joined++
+			for i := range s.batches {
+				size += int64(s.batches[i].Size)
+			}
+		}
+	}
+	if joined > 1 && size > int64(p.plan.Segment) {
+		p.broken("%d segments with %d bytes are joined, but the limit is %d bytes", joined, size, p.plan.Segment)
+	}
+}
+
 // checkUseful: a pass replaces a segment only if it changes the segment, or joins it with the next one.
 func (p *Pass) checkUseful(f *file) {
 	at := slices.IndexFunc(p.segments, func(s file) bool { return s.base == f.base })
@@ -119,6 +135,7 @@ func (p *Pass) Report(result *contract.Compacted) {
 		path := fmt.Sprintf("%s/%020d.log.cleaned", p.folder, result.File)
 		p.files = append(p.files, file{result.File, p.read(path)})
 		p.checkDurable(result.File)
+		p.checkSize(&p.files[len(p.files)-1])
 		p.checkUseful(&p.files[len(p.files)-1])
 	case result.Done:
 		p.readSnapshots()

@@ -1,6 +1,7 @@
 package local
 
 import (
+	"bytes"
 	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -24,6 +25,7 @@ var timeoutKeys = [contract.LaneFetch + 1]string{
 type calls struct {
 	timeoutMs  [len(timeoutKeys)]int // 0: the property is not set
 	allocating contract.CallID       // the pending AllocateProducerIds request; 0: none
+	tokens     bool                  // a client has authenticated with a delegation token
 }
 
 func (c *calls) configure(properties []contract.KeyValue) {
@@ -38,6 +40,7 @@ func (c *calls) configure(properties []contract.KeyValue) {
 
 // checkCalls: requests use the configured timeouts, and a broker requests one block of producer IDs at a time.
 func (c *Checker) checkCalls(s *oracle.Step) {
+	c.calls.tokens = c.calls.tokens || s.Event.Kind == contract.EvRequest && s.Event.Request.ByToken
 	if s.Event.Kind == contract.EvAnswered && s.Event.Call == c.calls.allocating {
 		c.calls.allocating = 0
 	}
@@ -53,6 +56,8 @@ func (c *Checker) checkCalls(s *oracle.Step) {
 			if want > 0 {
 				want = max(want, int(body.MaxWaitMillis)+500)
 			}
+		case *kmsg.EnvelopeRequest:
+			c.checkPrincipal(body.RequestPrincipal)
 		case *kmsg.AddPartitionsToTxnRequest:
 			c.checkVerifications(body)
 		case *kmsg.AllocateProducerIDsRequest:
@@ -76,5 +81,14 @@ func (c *Checker) checkVerifications(req *kmsg.AddPartitionsToTxnRequest) {
 	}
 	if !distinct(ids) {
 		c.broken("calls", "an AddPartitionsToTxn request has the transactional IDs %v", ids)
+	}
+}
+
+// checkPrincipal decodes the principal of a forwarded request as a Kafka controller would.
+func (c *Checker) checkPrincipal(encoded []byte) {
+	var p kmsg.DefaultPrincipalData
+	if err := p.ReadFrom(encoded); err != nil || p.Version != 0 || p.Type == "" || p.Name == "" ||
+		p.TokenAuthenticated && !c.calls.tokens || !bytes.Equal(p.AppendTo(nil), encoded) {
+		c.broken("calls", "a forwarded request has the wrong principal %x (%+v)", encoded, p)
 	}
 }

@@ -3,6 +3,7 @@ package local
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"odradek/core/contract"
 	"odradek/core/evidence"
@@ -16,9 +17,8 @@ import (
 // its history. If that lacks an ISR change, the controller waits for replicas that left the ISR long ago.
 type histories struct {
 	recorded []record.Offset // by directory: the metadata offset at which it was last in use
-	due      record.Offset   // a lower bound of the latest ISR change of this node's partitions
-	// incomplete is set when a directory has failed, or when a snapshot has hidden the changes from the node.
-	incomplete bool
+	due      record.Offset   // a lower bound of the latest snapshot, or ISR change of the node's partitions
+	failed   bool            // a directory has failed
 }
 
 func (h *histories) observe(s *oracle.Step) {
@@ -33,10 +33,12 @@ func (h *histories) observe(s *oracle.Step) {
 	for i := range s.Effects.Stores {
 		if store := &s.Effects.Stores[i]; store.Slot.Name == evidence.HistoryFile {
 			h.recorded[store.Slot.Dir] = evidence.ParseHistory(store.Bytes).MetadataEnd
+		} else if s.Image != nil && !store.Remove && strings.HasPrefix(store.Slot.Name, stream.MetadataName) &&
+			strings.HasSuffix(store.Slot.Name, ".checkpoint") { // a restart cannot replay the changes below a snapshot
+			h.due = s.Image.Offset() + 1
 		}
 	}
-	fetched := func(n contract.Note) bool { return n.Kind == contract.NoteSnapshotFetched }
-	h.incomplete = h.incomplete || len(s.Effects.Halts) > 0 || slices.ContainsFunc(s.Effects.Notes, fetched)
+	h.failed = h.failed || len(s.Effects.Halts) > 0
 	if s.Image != nil && s.Effects.Publish != nil && changesISR(s.Image, s.Effects.Publish, s.Node) {
 		h.due = s.Image.Offset() + 1
 	}
@@ -60,9 +62,9 @@ func changesISR(before, after *image.Image, node record.NodeID) bool {
 func (c *Checker) overdueHistory() string {
 	h := &c.histories
 	for dir, recorded := range h.recorded {
-		if stream.DirID(dir) != contract.MetadataDir && recorded < h.due && !h.incomplete {
+		if stream.DirID(dir) != contract.MetadataDir && recorded < h.due && !h.failed {
 			return fmt.Sprintf("the history of log directory %d on %s ends at metadata offset %d, before the ISR "+
-				"change at or after offset %d; ", dir, c.node.Name, recorded, h.due)
+				"change or snapshot at or after offset %d; ", dir, c.node.Name, recorded, h.due)
 		}
 	}
 	return ""

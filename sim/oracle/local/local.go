@@ -8,6 +8,8 @@ import (
 	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/core/stream"
 	"odradek/sim/oracle"
 )
 
@@ -24,14 +26,17 @@ type Checker struct {
 	histories  histories
 	fetches    map[contract.ConnID]*api.FetchRequest // the latest one of each connection
 	listings   map[contract.JobID]listing
-	asked      map[requestID][]string // the partitions of pending requests
-	warned     bool                   // the process has logged that the object store fails
+	asked      map[requestID]question // the pending requests
+	recovered  []recoveredLog
+	restarts   map[stream.ID]record.Offset // logs that are being restarted with a state, and their new start
+	warned     bool                        // the process has logged that the object store fails
 }
 
 // New returns the checker for a new process of a node.
 func New(run oracle.Run, node oracle.Node) *Checker {
 	return &Checker{run: run, node: node, fetches: map[contract.ConnID]*api.FetchRequest{},
-		listings: map[contract.JobID]listing{}, asked: map[requestID][]string{}}
+		listings: map[contract.JobID]listing{}, asked: map[requestID]question{},
+		restarts: map[stream.ID]record.Offset{}}
 }
 
 func (c *Checker) broken(oracle, format string, args ...any) {
@@ -54,6 +59,8 @@ func (c *Checker) Observe(s *oracle.Step) {
 	c.checkListings(s)
 	c.checkResults(s)
 	c.checkNotes(s)
+	c.checkStartState(s)
+	c.followSegments(s)
 	c.checkBatches(s)
 	c.histories.observe(s)
 	if s.Effects.Publish != nil {
@@ -63,5 +70,5 @@ func (c *Checker) Observe(s *oracle.Step) {
 
 // Overdue describes background work that the process must finish before the cluster counts as idle, or returns "".
 func (c *Checker) Overdue(img *image.Image, core oracle.Core) string {
-	return c.overdueHistory() + c.overdueSegment(img, core)
+	return c.overdueHistory() + c.overdueSegment(img, core) + c.overdueSnapshot(core)
 }

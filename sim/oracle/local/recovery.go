@@ -18,6 +18,7 @@ func (c *Checker) Recovered(r *oracle.Recovery) {
 	if r.Opened.Damage != "" {
 		return
 	}
+	c.rememberSegments(r)
 	names, _ := c.node.Disk.Names(strings.TrimSuffix(r.Folder, "/")) // S5 reports a missing directory
 	for _, name := range names {
 		digits, kind, _ := strings.Cut(name, ".")

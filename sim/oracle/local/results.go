@@ -1,6 +1,10 @@
 package local
 
 import (
+	"cmp"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/contract"
 	"odradek/sim/oracle"
 	"odradek/sim/oracle/shape"
@@ -11,20 +15,53 @@ type requestID struct {
 	correlation int32
 }
 
+// question is what the response to a request depends on.
+type question struct {
+	partitions []string
+	creates    bool // a client creates topics
+}
+
 // checkResults: a response of any type has a result for exactly the partitions of its request.
 func (c *Checker) checkResults(s *oracle.Step) {
 	if r := s.Event.Request; s.Event.Kind == contract.EvRequest && r.Body != nil {
-		if asked := shape.Asked(r.Body); asked != nil {
-			c.asked[requestID{r.Conn, r.Correlation}] = asked
+		create, ok := r.Body.(*kmsg.CreateTopicsRequest)
+		q := question{shape.Asked(r.Body), ok && !create.ValidateOnly && !r.Enveloped && r.Conn != contract.LoopbackConn}
+		if q.partitions != nil || q.creates {
+			c.asked[requestID{r.Conn, r.Correlation}] = q
 		}
 	}
 	for i := range s.Effects.Replies {
-		if r := &s.Effects.Replies[i]; r.Body != nil {
-			id := requestID{r.Conn, r.Correlation}
-			if flaw := shape.Mismatch(c.asked[id], r.Body); flaw != "" {
-				c.broken("fields", "a %v response has %s", r.Key, flaw)
-			}
-			delete(c.asked, id)
+		r := &s.Effects.Replies[i]
+		id := requestID{r.Conn, r.Correlation}
+		if r.Body == nil {
+			continue
+		}
+		if flaw := shape.Mismatch(c.asked[id].partitions, r.Body); flaw != "" {
+			c.broken("fields", "a %v response has %s", r.Key, flaw)
+		}
+		if created, ok := r.Body.(*kmsg.CreateTopicsResponse); ok && c.asked[id].creates {
+			c.checkCreated(s, created)
+		}
+		delete(c.asked, id)
+	}
+}
+
+// checkCreated: a broker holds the controller's response back until it knows the new topics, so that the client can
+// write to them at once.
+func (c *Checker) checkCreated(s *oracle.Step, resp *kmsg.CreateTopicsResponse) {
+	switch s.Event.Answer.(type) {
+	case *kmsg.EnvelopeResponse, *kmsg.CreateTopicsResponse:
+	default:
+		return // the broker has waited
+	}
+	img := cmp.Or(s.Effects.Publish, s.Image)
+	if img == nil || img.Offset() != s.Core.Quorum().Applied {
+		return
+	}
+	for i := range resp.Topics {
+		if _, known := img.Topic(resp.Topics[i].Topic); resp.Topics[i].ErrorCode == 0 && !known {
+			c.broken("fields", "the broker reports that topic %s was created, but does not know it yet",
+				resp.Topics[i].Topic)
 		}
 	}
 }

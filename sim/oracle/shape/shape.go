@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
 )
 
 // Asked returns the partitions for which the response to a request must have a result, or nil if the request names
@@ -43,6 +45,23 @@ func Duplicate(resp kmsg.Response) string {
 	}
 	if path := duplicateIn(reflect.ValueOf(resp)); path != "" {
 		return "the same entry twice in " + path
+	}
+	return ""
+}
+
+// Unexplained describes a top-level error that a user cannot understand without the message that it lacks, or returns
+// "".
+func Unexplained(resp kmsg.Response) string {
+	body := reflect.ValueOf(resp).Elem()
+	code, message := body.FieldByName("ErrorCode"), body.FieldByName("ErrorMessage")
+	if !code.IsValid() || message.Kind() != reflect.Pointer || !resp.IsFlexible() { // old versions have no message
+		return ""
+	}
+	switch c := errcode.Code(code.Int()); c {
+	case errcode.InvalidRequest, errcode.UnsupportedVersion, errcode.DuplicateVoter, errcode.VoterNotFound:
+		if message.IsNil() || message.Elem().Len() == 0 {
+			return fmt.Sprintf("the error %v without a message", c)
+		}
 	}
 	return ""
 }

@@ -1,0 +1,34 @@
+package local
+
+import (
+	"bytes"
+	"fmt"
+
+	"odradek/core/contract"
+	"odradek/disk/segment/formats"
+	"odradek/sim/oracle"
+)
+
+// checkStartState: when a log has restarted at the tier end, its producer snapshot is on the disk. No local batch
+// could rebuild it.
+func (c *Checker) checkStartState(s *oracle.Step) {
+	if ev := s.Event; ev.Kind == contract.EvTruncated {
+		base, restarted := c.restarts[ev.Stream]
+		delete(c.restarts, ev.Stream)
+		if state, here := s.Core.Look(ev.Stream); restarted && here && !state.Failed {
+			folder := c.node.Disk.FolderOf(fmt.Sprint(state.Topic, "-", ev.Stream.Partition))
+			path := folder + "/" + formats.SnapshotName(base)
+			data, err := c.node.Disk.Peek(path)
+			if durable, ok := c.node.Disk.DurableData(path); err == nil && ok && !bytes.Equal(data, durable) {
+				c.broken("durable", "the log has restarted at offset %d, but a power loss would change %s", base, path)
+			}
+		}
+	}
+	for i := range s.Effects.Disk {
+		if op := &s.Effects.Disk[i]; op.Kind == contract.DiskTruncate && op.All && op.State != nil {
+			c.restarts[op.Stream] = op.Base
+		} else if op.Kind == contract.DiskTruncate || op.All {
+			delete(c.restarts, op.Stream)
+		}
+	}
+}
