@@ -66,6 +66,7 @@ func TestTake(t *testing.T) {
 		why        string // it cannot be mended
 	}{
 		"the range, and no more": {resp: answer(0, 99, at(10), at(12), at(14)), taken: 2},
+		"above compaction":       {resp: answer(0, 14, at(10)), cleaned: 10, taken: 1},
 		"its beginning":          {resp: answer(0, 14, at(10)), taken: 1},
 		"no answer":              {waits: ErrNoAnswer},
 		"damaged there, too":     {resp: answer(errcode.CorruptMessage, -1), waits: ErrNoAnswer},

@@ -114,10 +114,13 @@ func (m *model) check(result *contract.Compacted) {
 	}
 }
 
+// awaitsBackup reports whether the backup still lacks an offset.
+func (m *model) awaitsBackup(offset record.Offset) bool { return m.plan.Keeps && offset >= m.plan.KeepFrom }
+
 // expired reports whether the tombstones or the marker of a batch are due for removal.
 func (m *model) expired(b *record.Batch) bool {
 	horizon, has := b.Horizon()
-	return has && horizon <= m.plan.Now && !m.plan.Protects(b.LastOffset())
+	return has && horizon <= m.plan.Now && !m.awaitsBackup(b.LastOffset())
 }
 
 func (m *model) checkRecords(i int, kept *record.Batch) {
@@ -181,7 +184,7 @@ func (m *model) checkMarker(i int, kept *record.Batch) {
 	switch stays := kept != nil && kept.Count > 0; {
 	case !stays && (records || !m.expired(b)):
 		m.broken("the marker at offset %d is gone before its transaction's records or its delete horizon", b.BaseOffset)
-	case !stays, batches, m.expired(b) && m.needs(b, begin), m.plan.Protects(b.BaseOffset):
+	case !stays, batches, m.expired(b) && m.needs(b, begin), m.awaitsBackup(b.BaseOffset):
 	case m.expired(b):
 		m.broken("the marker at offset %d remains after its delete horizon", b.BaseOffset)
 	default:

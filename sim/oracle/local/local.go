@@ -29,6 +29,7 @@ type Checker struct {
 	asked      map[requestID]question // the pending requests
 	recovered  []recoveredLog
 	restarts   map[stream.ID]record.Offset // logs that are being restarted with a state, and their new start
+	rolled     map[stream.ID]record.Offset // the base of the latest segment that this process has begun
 	warned     bool                        // the process has logged that the object store fails
 }
 
@@ -36,7 +37,7 @@ type Checker struct {
 func New(run oracle.Run, node oracle.Node) *Checker {
 	return &Checker{run: run, node: node, fetches: map[contract.ConnID]*api.FetchRequest{},
 		listings: map[contract.JobID]listing{}, asked: map[requestID]question{},
-		restarts: map[stream.ID]record.Offset{}}
+		restarts: map[stream.ID]record.Offset{}, rolled: map[stream.ID]record.Offset{}}
 }
 
 func (c *Checker) broken(oracle, format string, args ...any) {
@@ -70,5 +71,5 @@ func (c *Checker) Observe(s *oracle.Step) {
 
 // Overdue describes background work that the process must finish before the cluster counts as idle, or returns "".
 func (c *Checker) Overdue(img *image.Image, core oracle.Core) string {
-	return c.overdueHistory() + c.overdueSegment(img, core) + c.overdueSnapshot(core)
+	return c.overdueHistory() + c.overdueSegment(img, core) + c.overdueSnapshot(core) + c.overdueIndex(img, core)
 }

@@ -9,6 +9,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/record"
+	"odradek/disk/segment/formats"
 	"odradek/sim/oracle"
 )
 
@@ -19,6 +20,7 @@ func (c *Checker) Recovered(r *oracle.Recovery) {
 		return
 	}
 	c.rememberSegments(r)
+	c.checkListed(r)
 	names, _ := c.node.Disk.Names(strings.TrimSuffix(r.Folder, "/")) // S5 reports a missing directory
 	for _, name := range names {
 		digits, kind, _ := strings.Cut(name, ".")
@@ -39,6 +41,19 @@ func (c *Checker) Recovered(r *oracle.Recovery) {
 	if len(r.Opened.Lost) == 0 {
 		c.checkTimestamps(r)
 		c.checkTimeIndexes(r)
+	}
+}
+
+// checkListed: recovery adds each log to the directory's list of partitions. Otherwise, the next start would take a
+// removed partition directory for a new partition.
+func (c *Checker) checkListed(r *oracle.Recovery) {
+	path := r.Dir.Root + formats.StreamsFile
+	text, err := c.node.Disk.Peek(path)
+	if err != nil || c.node.Disk.Rotten[path] || r.Dir.Files.Err() != nil {
+		return
+	}
+	if listed, _, _, err := formats.ParseStreamMap(text); err == nil && listed[r.ID] == "" {
+		c.broken("recovered", "recovery found %s, but %s does not list it", r.Folder, path)
 	}
 }
 

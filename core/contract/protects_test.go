@@ -1,0 +1,17 @@
+package contract
+
+import (
+	"testing"
+
+	"odradek/core/record"
+)
+
+// KeepFrom is the first offset that the backup lacks.
+func TestProtectsFromKeepFrom(t *testing.T) {
+	plan := Compaction{Keeps: true, KeepFrom: 5}
+	for offset, want := range map[record.Offset]bool{4: false, 5: true, 6: true} {
+		if got := plan.Protects(offset); got != want {
+			t.Errorf("Protects(%d) = %t, want %t", offset, got, want)
+		}
+	}
+}

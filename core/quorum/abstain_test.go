@@ -1,0 +1,40 @@
+package quorum
+
+import (
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
+)
+
+// A voter that may have been restored denies a vote that it would otherwise grant.
+func TestAbstainDeniesTheVote(t *testing.T) {
+	q := machine(t, 1, follows)
+	var f Facts
+	q.Abstain(1, 7, machine(t, 3, follows).voteRequest(1, 5, false).(*kmsg.VoteRequest), &f)
+	q.Stored(2, f.Version, &f)
+	if len(f.Replies) != 1 || voteOf(f.Replies[0]).VoteGranted {
+		t.Errorf("got the replies %+v, want one that denies the vote", f.Replies)
+	}
+}
+
+// A restored voter ends its own election, but keeps following a leader, from which it must catch up.
+func TestDistrustKeepsTheLeader(t *testing.T) {
+	for role, want := range map[Role]Role{Follower: Follower, Prospective: Unattached, Candidate: Unattached} {
+		q := machine(t, 1, follows)
+		q.role = role
+		if q.Distrust(1, &Facts{}); q.role != want {
+			t.Errorf("a %v became %v, want %v", role, q.role, want)
+		}
+	}
+}
+
+// An addition is in progress from the moment at which the leader contacts the new voter.
+func TestChangeWaitsForPendingAddition(t *testing.T) {
+	d := leading(t, 1, 2, 3)
+	d.fetches(key(2), key(4))
+	d.wants("an addition", d.do(func(f *Facts) { d.AddVoter(d.now, 1, addition(4), "", f) }), unanswered)
+	d.wants("a removal", d.removes(key(3)), errcode.RequestTimedOut)
+	d.votersAre(1, 2, 3)
+}
