@@ -161,7 +161,8 @@ func (d *Drill) finish(c *conn, s step) (resp kmsg.Response, problem string) {
 		d.fail("precondition", "%s returned %v, expected %v, for a %s with %s", c.node.Name, code, s.want,
 			describe(s.req), s.why)
 	}
-	flaw := cmp.Or(shape.Duplicate(c.resp), shape.Mismatch(shape.Asked(s.req), c.resp), shape.Unexplained(c.resp))
+	flaw := cmp.Or(shape.Duplicate(c.resp), shape.Mismatch(shape.Asked(s.req), c.resp), shape.Unexplained(c.resp),
+		shape.Unnamed(s.req, c.resp))
 	if flaw != "" {
 		d.fail("content", "the response to a %s has %s", describe(s.req), flaw)
 	}

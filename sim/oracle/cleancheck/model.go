@@ -115,7 +115,9 @@ func (m *model) check(result *contract.Compacted) {
 }
 
 // awaitsBackup reports whether the backup still lacks an offset.
-func (m *model) awaitsBackup(offset record.Offset) bool { return m.plan.Keeps && offset >= m.plan.KeepFrom }
+func (m *model) awaitsBackup(offset record.Offset) bool {
+	return m.plan.Keeps && offset >= m.plan.KeepFrom
+}
 
 // expired reports whether the tombstones or the marker of a batch are due for removal.
 func (m *model) expired(b *record.Batch) bool {
@@ -132,7 +134,8 @@ func (m *model) checkRecords(i int, kept *record.Batch) {
 		left = m.decode(kept)
 	}
 	for _, e := range m.entries[i] {
-		obsolete := m.aborted[i] || e.key != nil && (m.mapped[string(e.key)] > e.offset || e.value == nil && m.expired(b))
+		obsolete := m.aborted[i] ||
+			e.key != nil && (m.mapped[string(e.key)] > e.offset || e.value == nil && m.expired(b))
 		stays := len(left) > 0 && left[0].offset == e.offset
 		switch {
 		case stays && obsolete:
@@ -161,7 +164,8 @@ func (m *model) checkHorizon(b, kept *record.Batch) {
 		want = m.plan.Now + record.UnixMillis(min(m.plan.RetentionMs, math.MaxInt64-int64(m.plan.Now)))
 	}
 	if got, has := kept.Horizon(); !has || got != want {
-		m.broken("the batch at offset %d has the delete horizon %d (set: %t), expected %d", b.BaseOffset, got, has, want)
+		m.broken("the batch at offset %d has the delete horizon %d (set: %t), expected %d", b.BaseOffset, got, has,
+			want)
 	}
 }
 

@@ -79,7 +79,8 @@ func (p *Pass) needs(marker *record.Batch, begin record.Offset) bool {
 func (p *Pass) checkSize(f *file) {
 	var joined, size int64
 	for _, s := range p.segments {
-		if n := len(f.batches); n > 0 && len(s.batches) > 0 && f.base <= s.base && s.base <= f.batches[n-1].LastOffset() {
+		if n := len(f.batches); n > 0 && len(s.batches) > 0 && f.base <= s.base &&
+			s.base <= f.batches[n-1].LastOffset() {
 			joined++
 			for i := range s.batches {
 				size += int64(s.batches[i].Size)

@@ -25,7 +25,8 @@ type question struct {
 func (c *Checker) checkResults(s *oracle.Step) {
 	if r := s.Event.Request; s.Event.Kind == contract.EvRequest && r.Body != nil {
 		create, ok := r.Body.(*kmsg.CreateTopicsRequest)
-		q := question{shape.Asked(r.Body), ok && !create.ValidateOnly && !r.Enveloped && r.Conn != contract.LoopbackConn}
+		creates := ok && !create.ValidateOnly && !r.Enveloped && r.Conn != contract.LoopbackConn
+		q := question{shape.Asked(r.Body), creates}
 		if q.partitions != nil || q.creates {
 			c.asked[requestID{r.Conn, r.Correlation}] = q
 		}

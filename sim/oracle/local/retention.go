@@ -34,7 +34,8 @@ func (c *Checker) overdueSegment(img *image.Image, core oracle.Core) string {
 			first, _ := c.node.Disk.Peek(files[0]) // it was just listed
 			if next := oracle.BaseOffset(files[1]); state.LogStart < next &&
 				next <= min(pointer.End, state.HighWatermark) && state.Bytes-int64(len(first)) >= limit {
-				return fmt.Sprintf("%s keeps the uploaded segment %s beyond local.retention.bytes; ", c.node.Name, files[0])
+				return fmt.Sprintf("%s keeps the uploaded segment %s beyond local.retention.bytes; ", c.node.Name,
+					files[0])
 			}
 		}
 	}

@@ -46,8 +46,8 @@ func (c *Checker) checkPointers(before, after *image.Image) {
 		for i := range int32(len(t.Partitions)) {
 			was, is := before.TierPointer(t.ID, i), after.TierPointer(t.ID, i)
 			if is.Tiered && (is.LogStart > is.End || is.End == 0 && is.LastEpoch != record.NoEpoch) {
-				c.broken("records", "the tier pointer of %s-%d changed from %+v to %+v: it cannot start after its end, "+
-					"and has no last epoch at offset 0", t.Name, i, was, is)
+				c.broken("records", "the tier pointer of %s-%d changed from %+v to %+v: it cannot start after "+
+					"its end, and has no last epoch at offset 0", t.Name, i, was, is)
 			}
 		}
 	}

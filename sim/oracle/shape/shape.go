@@ -2,6 +2,7 @@
 package shape
 
 import (
+	"encoding/json"
 	"fmt"
 	"reflect"
 	"slices"
@@ -28,13 +29,38 @@ func Mismatch(asked []string, resp kmsg.Response) string {
 		return ""
 	}
 	body := reflect.ValueOf(resp).Elem()
-	if code := body.FieldByName("ErrorCode"); code.IsValid() && code.Int() != 0 || !body.FieldByName("Topics").IsValid() {
+	code := body.FieldByName("ErrorCode")
+	if code.IsValid() && code.Int() != 0 || !body.FieldByName("Topics").IsValid() {
 		return ""
 	}
 	if got := partitionsOf(body); !slices.Equal(got, asked) {
 		return fmt.Sprintf("results for the partitions %v, expected %v", got, asked)
 	}
 	return ""
+}
+
+// Unnamed describes a response whose results do not name the entities or resources of its request, or returns "".
+func Unnamed(req kmsg.Request, resp kmsg.Response) string {
+	for _, path := range [][2]string{{"Entries", "Entity"}, {"Resources", "ResourceName"}} {
+		asked, got := namesIn(req, path), namesIn(resp, path)
+		if asked != nil && got != nil && !slices.Equal(got, asked) {
+			return fmt.Sprintf("results for %v, expected %v", got, asked)
+		}
+	}
+	return ""
+}
+
+// namesIn returns the sorted values of one field in the entries of a message's list.
+func namesIn(message any, path [2]string) (names []string) {
+	list := reflect.ValueOf(message).Elem().FieldByName(path[0])
+	for i := 0; list.Kind() == reflect.Slice && list.Type().Elem().Kind() == reflect.Struct && i < list.Len(); i++ {
+		if name := list.Index(i).FieldByName(path[1]); name.IsValid() {
+			text, _ := json.Marshal(name.Interface()) // a message has only strings, numbers and lists
+			names = append(names, string(text))
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 // Duplicate describes a list in a response that has the same entry twice, or returns "".
@@ -92,7 +118,7 @@ func duplicateIn(v reflect.Value) string {
 	return ""
 }
 
-// partitionsOf returns the distinct, sorted topic names and partition numbers of a message that has Topics[].Partitions[].
+// partitionsOf returns the distinct, sorted partitions of a message that has Topics[].Partitions[].
 func partitionsOf(message reflect.Value) (list []string) {
 	topics := message.FieldByName("Topics")
 	if topics.Kind() != reflect.Slice || topics.Type().Elem().Kind() != reflect.Struct {
