@@ -60,6 +60,7 @@ func (c *Checker) Observe(s *oracle.Step) {
 	c.checkListings(s)
 	c.checkResults(s)
 	c.checkNotes(s)
+	c.checkPurges(s)
 	c.checkStartState(s)
 	c.followSegments(s)
 	c.checkBatches(s)
