@@ -12,7 +12,8 @@ func TestEveryRecordTypeAcceptsAnUnknownTag(t *testing.T) {
 			continue
 		}
 		value, err := AppendRecord(nil, k.make(), 0)
-		if err != nil || value[len(value)-1] != 0 { // the empty record is invalid, or has tagged fields
+		if err != nil || value[len(value)-1] != 0 {
+			t.Errorf("%v ends without an empty tag section: %x (error %v)", Type(number), value, err)
 			continue
 		}
 		checked++
