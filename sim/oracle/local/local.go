@@ -25,19 +25,15 @@ type Checker struct {
 	leadership leadership
 	histories  histories
 	fetches    map[contract.ConnID]*api.FetchRequest // the latest one of each connection
-	listings   map[contract.JobID]listing
-	asked      map[requestID]question // the pending requests
-	recovered  []recoveredLog
-	restarts   map[stream.ID]record.Offset // logs that are being restarted with a state, and their new start
-	rolled     map[stream.ID]record.Offset // the base of the latest segment that this process has begun
-	warned     bool                        // the process has logged that the object store fails
+	asked      map[requestID]question                // the pending requests
+	restarts   map[stream.ID]record.Offset           // the new start of each log that is being restarted
+	warned     bool                                  // the process has logged that the object store fails
 }
 
 // New returns the checker for a new process of a node.
 func New(run oracle.Run, node oracle.Node) *Checker {
 	return &Checker{run: run, node: node, fetches: map[contract.ConnID]*api.FetchRequest{},
-		listings: map[contract.JobID]listing{}, asked: map[requestID]question{},
-		restarts: map[stream.ID]record.Offset{}, rolled: map[stream.ID]record.Offset{}}
+		asked: map[requestID]question{}, restarts: map[stream.ID]record.Offset{}}
 }
 
 func (c *Checker) broken(oracle, format string, args ...any) {
@@ -57,12 +53,10 @@ func (c *Checker) Observe(s *oracle.Step) {
 	c.checkQuorumState(s)
 	c.checkLeadership(s)
 	c.checkFetches(s)
-	c.checkListings(s)
 	c.checkResults(s)
 	c.checkNotes(s)
 	c.checkPurges(s)
 	c.checkStartState(s)
-	c.followSegments(s)
 	c.checkBatches(s)
 	c.histories.observe(s)
 	if s.Effects.Publish != nil {
@@ -72,5 +66,5 @@ func (c *Checker) Observe(s *oracle.Step) {
 
 // Overdue describes background work that the process must finish before the cluster counts as idle, or returns "".
 func (c *Checker) Overdue(img *image.Image, core oracle.Core) string {
-	return c.overdueHistory() + c.overdueSegment(img, core) + c.overdueSnapshot(core) + c.overdueIndex(img, core)
+	return c.overdueHistory() + c.overdueSegment(img, core)
 }

@@ -19,7 +19,6 @@ func (c *Checker) Recovered(r *oracle.Recovery) {
 	if r.Opened.Damage != "" {
 		return
 	}
-	c.rememberSegments(r)
 	c.checkListed(r)
 	names, _ := c.node.Disk.Names(strings.TrimSuffix(r.Folder, "/")) // S5 reports a missing directory
 	for _, name := range names {

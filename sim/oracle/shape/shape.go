@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -134,7 +135,9 @@ func partitionsOf(message reflect.Value) (list []string) {
 			if p.Kind() == reflect.Struct {
 				p = p.FieldByName("Partition")
 			}
-			list = append(list, fmt.Sprint(name, "-", p))
+			if p.CanInt() {
+				list = append(list, name.String()+"-"+strconv.FormatInt(p.Int(), 10))
+			}
 		}
 	}
 	slices.Sort(list)
