@@ -13,11 +13,11 @@ import (
 
 // leadership follows a node's role in the metadata quorum.
 type leadership struct {
-	before           oracle.QuorumState // after the previous step
-	stored           image.QuorumState  // the latest quorum-state that this process has written
-	version, durable uint64             // of the latest one that it has written, and that is on the disk
-	fetch            *contract.Cancel   // the pending fetch of the metadata log; nil: none
-	stopping, halted bool
+	before                   oracle.QuorumState // after the previous step
+	stored                   image.QuorumState  // the latest quorum-state that this process has written
+	version, durable         uint64             // of the latest one that it has written, and that is on the disk
+	fetch                    *contract.Cancel   // the pending fetch of the metadata log; nil: none
+	booted, stopping, halted bool
 }
 
 // checkLeadership: quorum-state follows the epoch and the leader, and a leader that resigns by choice names its
@@ -25,8 +25,9 @@ type leadership struct {
 func (c *Checker) checkLeadership(s *oracle.Step) {
 	l, ev := &c.leadership, s.Event
 	halts := func(h contract.Halt) bool { return h.Scope == contract.HaltNode }
-	if l.halted = l.halted || slices.ContainsFunc(s.Effects.Halts, halts); l.halted {
-		return
+	l.booted = l.booted || ev.Kind == contract.EvBoot
+	if l.halted = l.halted || slices.ContainsFunc(s.Effects.Halts, halts); l.halted || !l.booted {
+		return // the core has no quorum state
 	}
 	l.stopping = l.stopping || ev.Kind == contract.EvStop
 	if ev.Kind == contract.EvStored && ev.Slot == contract.QuorumStateSlot {
