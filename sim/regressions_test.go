@@ -59,6 +59,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Operator, 511052, "another replica has only a part of what a restored partition directory lacks"},
 		{scenario.Voters, 561687, "a broker learns of the topic that it has asked for from a snapshot"},
 		{scenario.Operator, 512428, "a new coordinator reads its log just before the last batch is written"},
+		{scenario.Operator, 2001966, "a reassignment is cancelled just before a replica with deleted records is wiped"},
 		{scenario.Groups, 1303235, "the fetch of a follower's dead process arrives after that of its successor"},
 		{scenario.Groups, 1307715, "the cleaner reads a batch that is larger than a piece, with an enlarged buffer"},
 		{scenario.Share, 0, "a group coordinator requests a log end from another broker, which must not throttle it"},

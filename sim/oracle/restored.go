@@ -51,6 +51,12 @@ func (r *Replicas) Restored(node record.NodeID, ids []stream.ID) {
 		for _, b := range r.node(node).log(id).batches {
 			r.node(node).rolledBack[hadBatch{id, b}] = true
 		}
+		// The replica had also confirmed the committed batches that it has since deleted from the start of its log.
+		if p, kept := r.part(id), r.node(node).log(id).batches; p != nil && len(kept) > 0 {
+			for i := 0; i < len(p.committed) && p.committed[i].Next <= kept[0].Base; i++ {
+				r.node(node).rolledBack[hadBatch{id, p.committed[i]}] = true
+			}
+		}
 	}
 }
 
