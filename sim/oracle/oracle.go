@@ -94,10 +94,12 @@ type LogState struct {
 
 // QuorumState is a node's part in the metadata quorum.
 type QuorumState struct {
-	Leads         bool // by its own word
-	Active        bool // it is the active controller
+	Leads         bool          // by its own word
+	Active        bool          // it is the active controller
+	Leader        record.NodeID // that it knows; NoNode: none
 	Epoch         record.Epoch
 	HighWatermark record.Offset
+	Applied       record.Offset // the last record that it has applied, which it may not have published yet
 }
 
 // Batch is a batch as an oracle remembers it. Equal batches are the same one.

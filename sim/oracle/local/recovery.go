@@ -9,6 +9,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/record"
+	"odradek/disk/segment/formats"
 	"odradek/sim/oracle"
 )
 
@@ -18,6 +19,7 @@ func (c *Checker) Recovered(r *oracle.Recovery) {
 	if r.Opened.Damage != "" {
 		return
 	}
+	c.checkListed(r)
 	names, _ := c.node.Disk.Names(strings.TrimSuffix(r.Folder, "/")) // S5 reports a missing directory
 	for _, name := range names {
 		digits, kind, _ := strings.Cut(name, ".")
@@ -37,6 +39,20 @@ func (c *Checker) Recovered(r *oracle.Recovery) {
 	}
 	if len(r.Opened.Lost) == 0 {
 		c.checkTimestamps(r)
+		c.checkTimeIndexes(r)
+	}
+}
+
+// checkListed: recovery adds each log to the directory's list of partitions. Otherwise, the next start would take a
+// removed partition directory for a new partition.
+func (c *Checker) checkListed(r *oracle.Recovery) {
+	path := r.Dir.Root + formats.StreamsFile
+	text, err := c.node.Disk.Peek(path)
+	if err != nil || c.node.Disk.Rotten[path] || r.Dir.Files.Err() != nil {
+		return
+	}
+	if listed, _, _, err := formats.ParseStreamMap(text); err == nil && listed[r.ID] == "" {
+		c.broken("recovered", "recovery found %s, but %s does not list it", r.Folder, path)
 	}
 }
 
@@ -51,6 +67,27 @@ func (c *Checker) checkTimestamps(r *oracle.Recovery) {
 				c.broken("recovered", "recovery reports %d as the largest timestamp of %s, but offset %d has %d",
 					s.MaxTimestamp, path, it.Batch.BaseOffset, it.Batch.MaxTimestamp)
 			}
+		}
+	}
+}
+
+// checkTimeIndexes: the time index of a closed segment ends with the segment's largest timestamp. Both Kafka and the
+// next recovery take that timestamp from there.
+func (c *Checker) checkTimeIndexes(r *oracle.Recovery) {
+	const entrySize = 12
+	segments := r.Opened.Segments
+	for _, s := range segments[:max(len(segments)-1, 0)] {
+		path := fmt.Sprintf("%s%020d.timeindex", r.Folder, s.Base)
+		data, err := c.node.Disk.Peek(path)
+		if err != nil || c.node.Disk.Rotten[path] || s.MaxTimestamp <= 0 {
+			continue // the oracle "indexed" reports a missing file
+		}
+		last := record.NoTimestamp
+		for ; len(data) >= entrySize; data = data[entrySize:] {
+			last = max(last, record.UnixMillis(binary.BigEndian.Uint64(data)))
+		}
+		if last != s.MaxTimestamp {
+			c.broken("recovered", "%s ends with the timestamp %d, but its segment has %d", path, last, s.MaxTimestamp)
 		}
 	}
 }
