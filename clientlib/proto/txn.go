@@ -50,6 +50,8 @@ type transactions struct {
 	unclear  bool   // a batch was given up that may be in the log: the next one of its sequence must be of another epoch
 	outcome  error  // of the last transaction that ended: what Commit is told
 
+	usedEpoch bool // a transaction of the first protocol has ended in the current epoch
+
 	begins  uint64       // who waits for the next transaction; 0: nobody
 	ends    []txnEnd     // who waits for the end of this one
 	offsets []*txnOffset // that are being committed in it

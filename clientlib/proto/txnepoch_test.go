@@ -98,3 +98,21 @@ func (y *txnPlay) until(so func() bool) {
 		}
 	}
 }
+
+// After an upgrade of transaction.version, the markers of the last transaction may still be on their way.
+func TestUpgradeOfTransactionVersionRaisesTheEpoch(t *testing.T) {
+	y := newTxnPlay(t, 1, ProducerConfig{TransactionalID: "t", Linger: -1})
+	y.finish()
+	y.until(func() bool { return y.open != 0 })
+	y.write(1)
+	y.until(y.p.settled)
+	had := y.p.txn.epoch
+	y.end(false)
+	y.until(func() bool { return y.waits == 0 })
+	y.x.version, y.c.transactionVersion = secondProtocol, secondProtocol
+	y.waits = y.p.Begin(y.c, y.now)
+	y.until(func() bool { return y.open != 0 })
+	if txn := y.p.txn; !txn.second || txn.epoch != had+1 {
+		t.Errorf("the next transaction has epoch %d after %d; second protocol: %t", txn.epoch, had, txn.second)
+	}
+}

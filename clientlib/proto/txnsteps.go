@@ -44,7 +44,9 @@ func (t *transactions) advance(c *Client) {
 	req, least, most := t.next(c)
 	if req == nil {
 		if t.phase == txnReady && t.begins != 0 { // the one before was over without a request
-			t.begin(c)
+			if t.begin(c); t.phase == txnNone {
+				t.advance(c)
+			}
 		}
 		return
 	}
@@ -67,6 +69,12 @@ func (t *transactions) advance(c *Client) {
 }
 
 func (t *transactions) begin(c *Client) {
+	if t.usedEpoch && c.transactionVersion >= secondProtocol {
+		// Without AddPartitionsToTxn, nothing waits for the markers of the previous transaction, which would then
+		// end this one's records, too. A new epoch separates the two, as in Kafka's client.
+		t.phase = txnNone
+		return
+	}
 	t.phase, t.number, t.begins = txnOpen, t.begins, 0
 	t.second = c.transactionVersion >= secondProtocol
 	t.outcome, t.why, t.failures = nil, nil, 0
@@ -194,6 +202,7 @@ func (t *transactions) initialised(c *Client, from *peer, resp *kmsg.InitProduce
 		return
 	}
 	t.producer, t.epoch, t.phase, t.unclear = record.ProducerID(resp.ProducerID), resp.ProducerEpoch, txnReady, false
+	t.usedEpoch = false
 }
 
 func (t *transactions) partitionsAdded(c *Client, from *peer, resp *kmsg.AddPartitionsToTxnResponse) {
@@ -245,6 +254,7 @@ func (t *transactions) ended(c *Client, from *peer, req *kmsg.EndTxnRequest, res
 		t.refusedBy(c, from, "EndTxn", code)
 		return
 	}
+	t.usedEpoch = !t.second
 	keeps := t.p.cfg.KeepsEpoch && t.failed == nil && !t.unclear
 	t.over(c, req.Commit)
 	if !t.second && !req.Commit && !keeps {
