@@ -7,10 +7,11 @@ import (
 	"odradek/core/stream"
 )
 
-// takeLastEpochs discards the last epochs if the directory has been in use since they were written, for example by
-// an earlier release, which may have truncated the logs.
+// takeLastEpochs discards the last epochs if another process has shut down cleanly since they were written, for
+// example an earlier release, which may have truncated the logs. Without a clean shutdown marker they still count: the
+// first start after a restore removes the marker, and may crash before it has recorded its findings.
 func (h *history) takeLastEpochs(dir *contract.Dir) {
-	if h.Stopped && (!dir.Clean || dir.Epoch != h.StoppedIn) {
+	if h.Stopped && dir.Clean && dir.Epoch != h.StoppedIn {
 		h.LastEpochs = nil
 	}
 	h.Stopped, h.lastEpochs = false, make(map[stream.ID]record.Epoch, len(h.LastEpochs))

@@ -22,7 +22,8 @@ func TestSupersededCopy(t *testing.T) {
 		{"the same log", contract.Dir{Clean: true, Epoch: stoppedIn}, lastEpoch, false},
 		{"an earlier copy", contract.Dir{Clean: true, Epoch: stoppedIn}, lastEpoch - 1, true},
 		{"another release has run and stopped", contract.Dir{Clean: true, Epoch: stoppedIn + 9}, 0, false},
-		{"another release has run and crashed", contract.Dir{}, 0, false},
+		{"the same log, and the first start has crashed", contract.Dir{}, lastEpoch, false},
+		{"an earlier copy, and the first start has crashed", contract.Dir{}, lastEpoch - 1, true},
 	} {
 		var files [2][]byte
 		l := start(1, files, 0)
