@@ -32,6 +32,9 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Quorum, 5, "the sync of a metadata batch completes before its write, and the voters' fetches wait"},
 		{scenario.Quorum, 33, "a broker that is not a voter must find a new controller before its session ends"},
 		{scenario.Quorum, 150, "a connection for forwarded requests is still half-open when the drill begins"},
+		{scenario.Operator, 9000644, "the first start after a partition's restore loses power before it registers"},
+		{scenario.Tier, 9000374, "a truncation makes the core abandon a compaction that is still running"},
+		{scenario.Rehearsal, 9000519, "a producer changes to transaction.version 2 while its markers are in flight"},
 		{scenario.Brief, 11666, "a whole batch has gone astray into a folder that an operator would copy"},
 		{scenario.Operator, 2263, "a wiped voter restarts before it has caught up, and is asked for its vote"},
 		{scenario.Operator, 2484, "a wiped controller meets the real leader just after it has begun a second log"},
@@ -83,7 +86,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Tier, 9946, "a power loss removes the marker of a transaction whose records are in the store"},
 	} {
 		o := scenario.Draw(c.seed, scenario.Profile{Name: c.profile, Rate: scenario.Usual})
-		o.ParallelWrites = o.ParallelWrites && c.seed >= 10_000_000 // the smaller seeds failed on the inline path
+		o.ParallelWrites = o.ParallelWrites && c.seed >= 9_000_000 // the smaller seeds failed on the inline path
 		if r := Run(cluster.Config{Options: o}); r.Outcome != cluster.OK {
 			t.Errorf("%s %d, where %s: %s: %s", c.profile, c.seed, c.shows, r.Oracle, r.Found)
 		}

@@ -97,6 +97,10 @@ func (n *Node) queueDisk() {
 			if !n.Forked {
 				n.W.Epochs.Appended(n.lastStep(), op)
 			}
+		case contract.DiskSwap:
+			if x := p.Cleaner; x != nil && op.All && x.c.ID() == op.Stream {
+				x.check = nil // the core has abandoned the pass, and its files are deleted while it runs
+			}
 		case contract.DiskCreate:
 			n.Logs.CheckCreated(p.Dirs[op.Dir].known(), op)
 		}

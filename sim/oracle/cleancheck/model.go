@@ -86,7 +86,7 @@ func (m *model) decode(b *record.Batch) (entries []entry) {
 
 func (m *model) check(result *contract.Compacted) {
 	if m.end > m.plan.To || m.end < m.plan.To && int64(len(m.latest)+2)*bytesPerKey <= m.plan.MapBytes {
-		m.broken("the pass ended at offset %d, although all %d keys fit in %d bytes", m.end, len(m.latest),
+		m.violates("the pass ended at offset %d, although all %d keys fit in %d bytes", m.end, len(m.latest),
 			m.plan.MapBytes)
 	}
 	var removed int64
@@ -99,7 +99,7 @@ func (m *model) check(result *contract.Compacted) {
 		switch {
 		case b.BaseOffset >= m.end:
 			if kept == nil || kept.CRC != b.CRC {
-				m.broken("the batch at offset %d has changed, but the pass ended at offset %d", b.BaseOffset, m.end)
+				m.violates("the batch at offset %d has changed, but the pass ended at offset %d", b.BaseOffset, m.end)
 			}
 			continue
 		case b.Control():
@@ -110,7 +110,7 @@ func (m *model) check(result *contract.Compacted) {
 		m.checkHeader(i, kept, last)
 	}
 	if result.Removed != removed {
-		m.broken("the cleaner reports %d removed records, but has removed %d", result.Removed, removed)
+		m.violates("the cleaner reports %d removed records, but has removed %d", result.Removed, removed)
 	}
 }
 
@@ -139,18 +139,18 @@ func (m *model) checkRecords(i int, kept *record.Batch) {
 		stays := len(left) > 0 && left[0].offset == e.offset
 		switch {
 		case stays && obsolete:
-			m.broken("the record at offset %d remains, although it is aborted, superseded or expired", e.offset)
+			m.violates("the record at offset %d remains, although it is aborted, superseded or expired", e.offset)
 		case stays && !e.equal(&left[0]):
-			m.broken("the record at offset %d has changed from %+v to %+v", e.offset, e, left[0])
+			m.violates("the record at offset %d has changed from %+v to %+v", e.offset, e, left[0])
 		case !stays && !obsolete && (e.key == nil || m.latest[string(e.key)] <= e.offset):
-			m.broken("the record at offset %d is gone, although it is the last one of its key", e.offset)
+			m.violates("the record at offset %d is gone, although it is the last one of its key", e.offset)
 		}
 		if stays {
 			left, tombstones = left[1:], tombstones || e.key != nil && e.value == nil
 		}
 	}
 	if len(left) > 0 {
-		m.broken("the compacted log has a record at offset %d, which the original log lacks", left[0].offset)
+		m.violates("the compacted log has a record at offset %d, which the original log lacks", left[0].offset)
 	}
 	if tombstones {
 		m.checkHorizon(b, kept)
@@ -164,7 +164,7 @@ func (m *model) checkHorizon(b, kept *record.Batch) {
 		want = m.plan.Now + record.UnixMillis(min(m.plan.RetentionMs, math.MaxInt64-int64(m.plan.Now)))
 	}
 	if got, has := kept.Horizon(); !has || got != want {
-		m.broken("the batch at offset %d has the delete horizon %d (set: %t), expected %d", b.BaseOffset, got, has,
+		m.violates("the batch at offset %d has the delete horizon %d (set: %t), expected %d", b.BaseOffset, got, has,
 			want)
 	}
 }
@@ -187,10 +187,10 @@ func (m *model) checkMarker(i int, kept *record.Batch) {
 	}
 	switch stays := kept != nil && kept.Count > 0; {
 	case !stays && (records || !m.expired(b)):
-		m.broken("the marker at offset %d is gone before its transaction's records or its delete horizon", b.BaseOffset)
+		m.violates("the marker at offset %d is gone before its transaction's records or its delete horizon", b.BaseOffset)
 	case !stays, batches, m.expired(b) && m.needs(b, begin), m.awaitsBackup(b.BaseOffset):
 	case m.expired(b):
-		m.broken("the marker at offset %d remains after its delete horizon", b.BaseOffset)
+		m.violates("the marker at offset %d remains after its delete horizon", b.BaseOffset)
 	default:
 		m.checkHorizon(b, kept)
 	}
@@ -207,14 +207,14 @@ func (m *model) checkHeader(i int, kept *record.Batch, last bool) {
 	})
 	switch {
 	case kept == nil && (beginsEpoch || ofProducer):
-		m.broken("the batch at offset %d is gone, but begins a leader epoch or is its producer's last", b.BaseOffset)
+		m.violates("the batch at offset %d is gone, but begins a leader epoch or is its producer's last", b.BaseOffset)
 	case kept == nil:
 	case kept.LastOffset() != b.LastOffset() || kept.LeaderEpoch != b.LeaderEpoch:
-		m.broken("the batch at offset %d has a different last offset or leader epoch", b.BaseOffset)
+		m.violates("the batch at offset %d has a different last offset or leader epoch", b.BaseOffset)
 	case kept.Count == 0 && !beginsEpoch && !ofProducer && !last:
-		m.broken("the empty batch at offset %d remains without a reason", b.BaseOffset)
+		m.violates("the empty batch at offset %d remains without a reason", b.BaseOffset)
 	case (kept.Count > 0 || ofProducer) && (kept.ProducerID != b.ProducerID || kept.ProducerEpoch != b.ProducerEpoch ||
 		kept.BaseSequence != b.BaseSequence || kept.Control() != b.Control()):
-		m.broken("the batch at offset %d has a different producer, sequence number or type", b.BaseOffset)
+		m.violates("the batch at offset %d has a different producer, sequence number or type", b.BaseOffset)
 	}
 }

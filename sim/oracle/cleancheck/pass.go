@@ -88,7 +88,7 @@ func (p *Pass) checkSize(f *file) {
 		}
 	}
 	if joined > 1 && size > int64(p.plan.Segment) {
-		p.broken("%d segments with %d bytes are joined, but the limit is %d bytes", joined, size, p.plan.Segment)
+		p.violates("%d segments with %d bytes are joined, but the limit is %d bytes", joined, size, p.plan.Segment)
 	}
 }
 
@@ -100,7 +100,7 @@ func (p *Pass) checkUseful(f *file) {
 	}
 	same := func(a, b record.Batch) bool { return bytes.Equal(a.Data, b.Data) }
 	if slices.EqualFunc(f.batches, p.segments[at].batches, same) {
-		p.broken("the segment at offset %d is replaced with an identical copy", f.base)
+		p.violates("the segment at offset %d is replaced with an identical copy", f.base)
 	}
 }
 
@@ -110,7 +110,7 @@ func (p *Pass) checkDurable(base record.Offset) {
 		path := fmt.Sprintf("%s/%020d.%s.cleaned", p.folder, base, kind)
 		data, err := p.disk.Peek(path)
 		if durable, ok := p.disk.DurableData(path); err == nil && (!ok || !bytes.Equal(durable, data)) {
-			p.broken("%s is ready to replace a file, but a power loss would change it", path)
+			p.violates("%s is ready to replace a file, but a power loss would change it", path)
 		}
 	}
 }
@@ -123,7 +123,7 @@ func (p *Pass) read(path string) (batches []record.Batch) {
 	return batches
 }
 
-func (p *Pass) broken(format string, args ...any) {
+func (p *Pass) violates(format string, args ...any) {
 	p.run.Broken("cleaner", fmt.Sprintf("compaction of %s from offset %d to %d: ", p.folder, p.plan.From, p.plan.To)+
 		fmt.Sprintf(format, args...))
 }

@@ -58,7 +58,8 @@ func (c *Checker) checkBrokerChange(was, is *image.Broker) {
 	switch {
 	case is.Epoch < was.Epoch || is.Epoch == was.Epoch && is.Incarnation != was.Incarnation:
 		why = "a new registration needs a higher broker epoch"
-	case is.Epoch == was.Epoch && !subset(is.LogDirs, was.LogDirs):
+	// A broker amends its registration once metadata.version supports log directories, as in Kafka.
+	case is.Epoch == was.Epoch && len(was.LogDirs) > 0 && !subset(is.LogDirs, was.LogDirs):
 		why = "only a new registration can add a log directory"
 	case is.Epoch == was.Epoch && !slices.Equal(is.Endpoints, was.Endpoints):
 		why = "only a new registration can change the endpoints"
