@@ -6,7 +6,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/contract"
+	"odradek/core/errcode"
 	"odradek/core/image"
+	"odradek/core/logdir"
 	"odradek/core/record"
 )
 
@@ -51,5 +53,17 @@ func TestControllerResignsOnlyWhenItCannotWrite(t *testing.T) {
 	v.step(control, contract.Event{Kind: contract.EvSpace, Free: 0})
 	if v.run(500); v.controller() == control {
 		t.Fatal("the controller that cannot write is still active")
+	}
+}
+
+// NOT_LEADER_OR_FOLLOWER would hide that the disk is full.
+func TestPartitionWithoutSpaceReportsStorageError(t *testing.T) {
+	c, _ := oneNode(t)
+	c.logdir.Dirs[0].Free = logdir.CreateFloor
+	id, self := record.UUID{9}, []record.NodeID{c.Self}
+	commitAndCount(c, &image.TopicRecord{Name: "late", ID: id}, &image.PartitionRecord{TopicID: id, Replicas: self,
+		Isr: self, Leader: c.Self, Directories: make([]record.UUID, 1)})
+	if _, code := c.replica.ReplicaFor("late", id, 0); code != errcode.KafkaStorageError {
+		t.Errorf("got %v, want KAFKA_STORAGE_ERROR", code)
 	}
 }

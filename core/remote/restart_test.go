@@ -1,0 +1,38 @@
+package remote
+
+import (
+	"testing"
+
+	"odradek/core/contract"
+	"odradek/core/partition"
+	"odradek/core/record"
+	"odradek/core/replica"
+	"odradek/internal/parts"
+)
+
+// A follower that cannot start from the store tries its leader if waiting cannot help, or blocks producers.
+func TestFailedRestartFallsBackToTheLeader(t *testing.T) {
+	for _, c := range []struct {
+		failure contract.TierFailure
+		isr     []record.NodeID
+		want    bool
+	}{
+		{contract.TierUnavailable, []record.NodeID{2, 3}, false},
+		{contract.TierUnavailable, []record.NodeID{2}, true},
+		{contract.TierMissing, []record.NodeID{2, 3}, true},
+		{contract.TierMissing, []record.NodeID{2}, true},
+	} {
+		node := parts.New(t)
+		logs := replica.New(node.Env, node.Dirs, node.Metadata)
+		rep := logs.Open(node.ID, node.Topic, node.Log, false)
+		rep.Assign(partition.Assignment{Leader: 2, Replicas: []record.NodeID{1, 2, 3}, ISR: c.isr}, 0,
+			&partition.Facts{})
+		rep.MinInsync = 2
+		p := &part{rep: rep, restart: restarting{wanted: true}}
+		New(node.Env, node.Dirs, node.Lifecycle, logs).onRestartLoaded(p, &running{},
+			&contract.TierDone{Failure: c.failure})
+		if p.restart.copies != c.want {
+			t.Errorf("failure %d with the ISR %v: copies from the leader: %t", c.failure, c.isr, p.restart.copies)
+		}
+	}
+}
