@@ -122,7 +122,7 @@ func (a *Assigner) doubt(id stream.ID, p *image.Partition) {
 		dir = rep.Dir
 	}
 	since, unverified := a.logdir.Unverified(dir)
-	superseded := rep != nil && rep.Superseded
+	superseded := rep != nil && (rep.Superseded || a.missing(rep) && len(p.Replicas) > 1)
 	if superseded || rep != nil && rep.Shortened() {
 		since = 0 // the log is shorter than it was: an earlier copy of the partition's directory, perhaps
 	} else if !unverified {
@@ -136,6 +136,13 @@ func (a *Assigner) doubt(id stream.ID, p *image.Partition) {
 		}
 		a.verification.unverified[id] = d
 	}
+}
+
+// missing reports whether a working log directory lists a replica without having its log. The source of a move does
+// that if the destination is wiped before the next start. As the leader, such a replica could serve nothing, and would
+// prevent an unclean election of another one.
+func (a *Assigner) missing(rep *replica.Replica) bool {
+	return rep.Failed() != errcode.None && !a.logdir.Dirs[rep.Dir].Failed && len(rep.Segments()) == 0
 }
 
 // gone reports whether the replica was in a directory that the operator has wiped or removed.
