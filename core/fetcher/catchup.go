@@ -42,6 +42,7 @@ func (s *Fetchers) Progress(at Position, committed record.Offset, bytes int64) {
 		return
 	}
 	p.rest, p.refusals = max(committed-at.End, 0), 0
+	p.stuck, p.answeredAt = bytes > 0 && at.End == p.answeredAt, at.End
 	if p.by.CatchingUp {
 		p.answers.enter(at, committed, bytes)
 		s.Count(at)
@@ -117,9 +118,14 @@ func (t *Throttle) holds(id stream.ID) bool { return t.Holds != nil && t.Holds(i
 // Of the throttled ones it takes no more than fill the portion: each further one is a file to be
 // found, written and synced, and producers feel that more than the bytes.
 func (s *Fetchers) nextToCopy(ids []stream.ID, throttle Throttle) []stream.ID {
-	slices.SortFunc(ids, func(a, b stream.ID) int {
+	byRest := func(a, b stream.ID) int {
 		return cmp.Or(cmp.Compare(s.partitions[a].rest, s.partitions[b].rest), a.Compare(b))
-	})
+	}
+	slices.SortFunc(ids, byRest)
+	// A partition that makes no progress goes last, or it would get every portion of the throttle.
+	stuck := func(id stream.ID) bool { return s.partitions[id].stuck && throttle.holds(id) }
+	last := slices.DeleteFunc(slices.Clone(ids), func(id stream.ID) bool { return !stuck(id) })
+	ids = append(slices.DeleteFunc(ids, stuck), last...)
 	left := throttle.Bytes
 	ids = slices.DeleteFunc(ids, func(id stream.ID) bool {
 		if !throttle.holds(id) {
@@ -131,6 +137,7 @@ func (s *Fetchers) nextToCopy(ids []stream.ID, throttle Throttle) []stream.ID {
 		left -= s.partitions[id].restBytes()
 		return false
 	})
+	slices.SortFunc(ids, byRest)
 	unknown := 0
 	for unknown < len(ids) && s.partitions[ids[unknown]].rest == unknownRest {
 		unknown++
