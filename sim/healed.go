@@ -2,8 +2,10 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 
 	"odradek/sim/cluster"
+	"odradek/sim/mark"
 	"odradek/sim/oracle"
 	"odradek/sim/scenario"
 	"odradek/sim/workload"
@@ -82,7 +84,9 @@ func (w *run) checkIdle() {
 	}
 	var processes []oracle.Process
 	for _, n := range w.Nodes {
-		p := oracle.Process{Serves: n.Serving() && !n.P.Ends()}
+		// A request on a half-open connection waits for its timeout, which can be longer than the oracle's bound.
+		deceived := slices.ContainsFunc(w.Links, func(ch *cluster.Channel) bool { return ch.Deceives(n) })
+		p := oracle.Process{Serves: n.Serving() && !n.P.Ends() && !w.Exempt(deceived, mark.ExemptHalfOpenLane)}
 		if p.Serves {
 			p.Core = n.P.CoreView()
 		}

@@ -240,6 +240,11 @@ func (ch *Channel) EndHalfOpen() {
 	}
 }
 
+// Deceives reports whether the node's running process takes this connection of its own for open, although it is broken.
+func (ch *Channel) Deceives(n *Node) bool {
+	return ch.halfOpen && ch.From == n && !ch.orphaned() && !ch.Net.Gone(simnet.Client)
+}
+
 // learn tells one side that the connection is broken.
 func (ch *Channel) learn(side simnet.Side) {
 	if ch.Net.Gone(side) {

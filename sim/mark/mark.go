@@ -121,6 +121,8 @@ const (
 	ExemptRestoredReplica
 	ExemptOutdatedReplica
 	ExemptUncreatedPartition
+	ExemptHalfOpenLane
+	ExemptCompactedAbort
 	ExemptDeadLetterOrigin
 	ExemptDeletedTransaction
 	ExemptLostMarker
@@ -321,6 +323,8 @@ var Names = [Kinds]string{
 
 	ExemptOutdatedReplica:    "exemption from watermark: a restored or wiped replica is not in sync yet",
 	ExemptUncreatedPartition: "exemption from watermark: a full disk had no space to create an empty partition",
+	ExemptHalfOpenLane:       "exemption from L5: a broker has not yet noticed that a connection of its own is broken",
+	ExemptCompactedAbort:     "exemption from P4: an aborted batch was compacted, and its marker was then lost",
 	ExemptDeadLetterOrigin:   "exemption from origin: dead letters count as client traffic",
 	ExemptDeletedTransaction: "exemption from H7: the earlier records of an open transaction were deleted",
 

@@ -55,7 +55,9 @@ func (c *Checker) checkQuorumState(s *oracle.Step) {
 	for i := range s.Effects.Stores {
 		if store := &s.Effects.Stores[i]; store.Slot == contract.QuorumStateSlot && !store.Remove {
 			state, err := image.ParseQuorumState(store.Bytes)
-			if err == nil && state.Version > 0 && state.Voted == s.Node && state.VotedDirectory.IsZero() {
+			// A follower may still hold a vote that it cast before the upgrade of kraft.version.
+			if err == nil && state.Version > 0 && state.Voted == s.Node && state.VotedDirectory.IsZero() &&
+				state.Leader == record.NoNode {
 				c.broken("Q2", "the stored vote of epoch %d names no directory", state.Epoch)
 			}
 		}

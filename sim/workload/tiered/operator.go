@@ -197,6 +197,7 @@ func (r *run) surviveOutage(s *script) {
 
 // settle waits until everything is uploaded, and until audits and deletions leave no orphans (O4).
 func (r *run) settle(s *script) {
+	r.deleteUnfinishedRestores(s)
 	var last tiermsg.PartitionStatus
 	done := func(resp *tiermsg.ManageTierResponse) bool {
 		return !slices.ContainsFunc(resp.Partitions, func(p tiermsg.PartitionStatus) bool {

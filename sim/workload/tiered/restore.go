@@ -123,6 +123,16 @@ func (t *restoration) deleteTopics() {
 	}
 }
 
+// deleteUnfinishedRestores runs when the operator has finished all its restores. A delayed copy of a request can begin
+// one again after the topic's deletion, and the store keeps that topic's objects until somebody ends it.
+func (r *run) deleteUnfinishedRestores(s *script) {
+	for t := range r.w.Newest.Topics() {
+		if r.w.Newest.Restoring(t.ID) != nil {
+			(&restoration{script: s, ids: []record.UUID{t.ID}}).deleteTopics()
+		}
+	}
+}
+
 // compare reads a restored topic with read_committed.
 func (t *restoration) compare(i int) {
 	topic := &t.plan.Topics[i]
