@@ -126,8 +126,15 @@ func (t *restoration) deleteTopics() {
 // deleteUnfinishedRestores runs when the operator has finished all its restores. A delayed copy of a request can begin
 // one again after the topic's deletion, and the store keeps that topic's objects until somebody ends it.
 func (r *run) deleteUnfinishedRestores(s *script) {
-	for t := range r.w.Newest.Topics() {
-		if r.w.Newest.Restoring(t.ID) != nil {
+	img := r.w.Newest
+	if n := r.w.Nodes[0]; img == nil && n.Serving() { // a single node
+		img = n.P.View.Image
+	}
+	if img == nil {
+		return
+	}
+	for t := range img.Topics() {
+		if img.Restoring(t.ID) != nil {
 			(&restoration{script: s, ids: []record.UUID{t.ID}}).deleteTopics()
 		}
 	}
