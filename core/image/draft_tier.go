@@ -64,7 +64,8 @@ func (d *Draft) tierPointer(r *TierPointerRecord) error {
 	return nil
 }
 
-// removeFromTier drops the pointers and the restore of a deleted topic, and leaves a tombstone if it had a pointer.
+// removeFromTier drops the pointers and the restore of a deleted topic, and leaves a tombstone if it had either. A
+// restore writes a partition's first manifest before it commits the pointer.
 func (d *Draft) removeFromTier(t *Topic) {
 	s, stored := &d.img.tier, false
 	for i := 0; i < len(t.Partitions) && s.pointers.n > 0; i++ {
@@ -78,10 +79,9 @@ func (d *Draft) removeFromTier(t *Topic) {
 		}
 		stored = s.pointers.remove(&d.own.pointers, k)
 	}
-	if stored {
+	if restoring := s.restores.remove(&d.own.restores, uuidKey(t.ID)); stored || restoring {
 		s.tombstones.put(&d.own.tombstones, uuidKey(t.ID), tier.Tombstone{Topic: t.ID, Point: d.img.Backup().Number})
 	}
-	s.restores.remove(&d.own.restores, uuidKey(t.ID))
 }
 
 // abandonPoint ends a restore point whose cuts are being taken. Cuts of different leaders of a partition, or of
