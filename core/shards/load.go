@@ -50,6 +50,9 @@ func (h *Host) replayShard(s *Shard, loaded *contract.Loaded) (more bool) {
 			s.loadedTo = lost.To
 			return true
 		}
+		if !s.complete { // the read may have overtaken the creation of the partition's directory
+			return s.Rep.Ends.Written >= s.from
+		}
 		h.breakShard(s, loaded.Err.String())
 		return false
 	}
