@@ -43,6 +43,8 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Tier, 10001786, "a log without fsync loses an abort marker after the aborted batch was compacted"},
 		{scenario.Tier, 10002694, "a topic is deleted between the first manifest of its restore and the pointer"},
 		{scenario.Groups, 10000883, "a new coordinator reads its log before the disk has created the partition"},
+		{scenario.Voters, 10001844, "a follower whose log names it as the only voter gets a fetch response as it stops"},
+		{scenario.Change, 10002888, "a replica is deleted and created again while the results of its swaps are delayed"},
 		{scenario.Brief, 11666, "a whole batch has gone astray into a folder that an operator would copy"},
 		{scenario.Operator, 2263, "a wiped voter restarts before it has caught up, and is asked for its vote"},
 		{scenario.Operator, 2484, "a wiped controller meets the real leader just after it has begun a second log"},

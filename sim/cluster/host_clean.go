@@ -149,3 +149,15 @@ func (n *Node) swapped(ev *contract.Event, by int) {
 	n.W.Reach(mark.Swapped)
 	n.W.Swaps++
 }
+
+// keepBehindSwaps makes the events of a log that is created again follow the Swapped events of the deleted one. The
+// production store reports a swap before it executes a deletion.
+func (p *process) keepBehindSwaps(op *contract.DiskOp) {
+	if op.Kind != contract.DiskDelete || !op.All || p.swapping[op.Stream] == 0 {
+		return
+	}
+	for _, kind := range []contract.EventKind{contract.EvWritten, contract.EvDurable} {
+		lane := Lane{Kind: kind, stream: op.Stream}
+		p.told[lane] = max(p.told[lane], p.told[Lane{Kind: contract.EvTruncated, stream: op.Stream}])
+	}
+}

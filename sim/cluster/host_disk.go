@@ -165,6 +165,7 @@ func (d *LogDir) write() {
 		if op := &ops[i]; op.Kind == contract.DiskCreate {
 			n.W.ClientHooks.OnLogCreated(op.Topic, op.Stream.Partition)
 		}
+		n.P.keepBehindSwaps(&ops[i])
 		if f := ops[i].Batch.Frame; f != record.NoFrame && !n.W.Cfg.Broken.ReleaseEarly &&
 			!n.W.Cfg.Broken.ReleaseNever {
 			n.P.pool.Release(f)
