@@ -38,7 +38,7 @@ file and responds, so it gives an upper bound for any broker that uses fsync.`,
 	f.StringVar(&kafkaDir, "kafka", ".kafka",
 		"directory of the Apache Kafka installation to compare with (download it with\nscripts/kafka-jars)")
 	f.IntVar(&rounds, "rounds", 7, "how many times to measure each workload on each server")
-	f.DurationVar(&plan.Warm, "warm", compareWarm, "how long to run a warm-up load on Kafka before measuring it")
+	f.DurationVar(&plan.Warm, "warm", compareWarm, "longest warm-up of each broker before it is measured")
 	return cmd
 }
 

@@ -60,6 +60,6 @@ func sinceCommand() *cobra.Command {
 		"run only the cells (workloads) whose names match this pattern, where *\nis a wildcard (repeatable)")
 	f.IntVar(&rounds, "rounds", 0,
 		"how many times to measure each workload on each build (default: as shown\nby compare --list)")
-	f.DurationVar(&plan.Warm, "warm", compareWarm, "how long to run a warm-up load on Kafka before measuring\nit")
+	f.DurationVar(&plan.Warm, "warm", compareWarm, "longest warm-up of each broker before it is measured")
 	return cmd
 }

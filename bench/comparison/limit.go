@@ -44,11 +44,20 @@ func (a *Arena) byTurns(ctx context.Context, c *Cell, entrants []Entrant, rounds
 				return nil, errors.Join(ctx.Err(), fmt.Errorf("%s, %s: %s%s", c.Name, e, r.Error, r.Unable))
 			}
 			runs[e] = append(runs[e], r.Values)
-			fmt.Fprintf(a.Says, "%s\t%s\t%.0f per second\n", c.Name, e, speed(r.Values))
+			fmt.Fprintf(a.Says, "%s\t%s\t%.0f per second%s\n", c.Name, e, speed(r.Values), perPartition(r.Values))
 		}
 		slices.Reverse(entrants)
 	}
 	return runs, nil
+}
+
+// perPartition describes the cost of a request to many partitions, or is empty.
+func perPartition(v Values) string {
+	if _, ok := v["cpu_per_partition"]; !ok {
+		return ""
+	}
+	return fmt.Sprintf("\t%.1f µs of CPU and %.3f reads, writes and syncs per partition", v["cpu_per_partition"],
+		v["calls_per_partition"])
 }
 
 // speed is records a second, or rounds where a cell times those.

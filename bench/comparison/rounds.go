@@ -29,10 +29,12 @@ func rounds(ctx context.Context, a *Arena, c *Cell, e Entrant) (Values, error) {
 		frame := kafka.Spread(s.topic, manyPartitions, -1, batch)
 		h := measure.NewHistogram()
 		profile := func() {}
+		var before measure.Usage
 		begun := time.Now()
 		for n, warm := 0, true; !enough(time.Since(begun)-a.Plan.Warmup, a.length(c), h.Count()); n++ {
 			if warm && n > 0 && time.Since(begun) >= a.Plan.Warmup {
 				warm = false
+				before, _ = s.broker.Usage() // a broker that has ended fails the exchange
 				profile = beside(func() { a.profiled(s.broker, c, e, a.length(c)) })
 			}
 			sent := time.Now()
@@ -47,8 +49,12 @@ func rounds(ctx context.Context, a *Arena, c *Cell, e Entrant) (Values, error) {
 				return nil, err
 			}
 		}
+		after, err := s.broker.Usage()
 		profile()
-		return percentiles(h, "round", nil), nil
+		values, used, appends := percentiles(h, "round", nil), after.Sub(before), float64(h.Count()*manyPartitions)
+		values["cpu_per_partition"] = float64(used.CPU.Microseconds()) / appends
+		values["calls_per_partition"] = float64(used.Reads+used.Writes+max(used.Fsyncs, 0)) / appends
+		return values, err
 	})
 }
 

@@ -22,6 +22,10 @@ const (
 	copyStep = 64 << 10
 	// sendfileStep bounds one call of sendfile.
 	sendfileStep = 1 << 20
+	// unsentMax limits the bytes that wait in a socket to be sent, but not those in flight, so a link with high latency
+	// stays full. It must be at least twice the largest segment, 64 KiB: the kernel wakes the writer below half of the
+	// limit, and holds a partial segment back until the writer continues.
+	unsentMax = 128 << 10
 )
 
 // poller is the loops of a server. It has none where its connections are streams.
@@ -118,6 +122,8 @@ func (cfg *Config) sizeBuffers(fd int) {
 	}
 	if cfg.SendBuffer > 0 {
 		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_SNDBUF, cfg.SendBuffer)
+	} else {
+		_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, unsentMax)
 	}
 }
 
