@@ -47,7 +47,8 @@ func Serial(ctx context.Context, o *Options, profiles string, out io.Writer) err
 func printSamples(out io.Writer, samples []sample) {
 	var columns [8][]float64
 	for _, s := range samples {
-		for i, v := range []float64{s.turn, s.step, s.locked, s.sync, s.behind, s.largest() / 100 * s.cpu, s.cpu, s.rate} {
+		largest := s.largest() / 100 * s.cpu
+		for i, v := range []float64{s.turn, s.step, s.locked, s.sync, s.behind, largest, s.cpu, s.rate} {
 			columns[i] = append(columns[i], v)
 		}
 	}

@@ -47,7 +47,9 @@ func NewMember(binary, dir string, set []string, place testcluster.Place, voters
 }
 
 // SetProcs sets the GOMAXPROCS with which the node starts.
-func (n *Node) SetProcs(procs int) { n.process.Prefix = []string{"env", fmt.Sprint("GOMAXPROCS=", procs)} }
+func (n *Node) SetProcs(procs int) {
+	n.process.Prefix = []string{"env", fmt.Sprint("GOMAXPROCS=", procs)}
+}
 
 // Name is what it is.
 func (n *Node) Name() string {

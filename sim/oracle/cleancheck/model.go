@@ -187,7 +187,8 @@ func (m *model) checkMarker(i int, kept *record.Batch) {
 	}
 	switch stays := kept != nil && kept.Count > 0; {
 	case !stays && (records || !m.expired(b)):
-		m.violates("the marker at offset %d is gone before its transaction's records or its delete horizon", b.BaseOffset)
+		m.violates("the marker at offset %d is gone before its transaction's records or its delete horizon",
+			b.BaseOffset)
 	case !stays, batches, m.expired(b) && m.needs(b, begin), m.awaitsBackup(b.BaseOffset):
 	case m.expired(b):
 		m.violates("the marker at offset %d remains after its delete horizon", b.BaseOffset)
