@@ -49,6 +49,7 @@ const (
 )
 
 func compareCommand() *cobra.Command {
+	var warmFull time.Duration
 	var f compareFlags
 	cmd := &cobra.Command{
 		Use:   "compare",
@@ -57,7 +58,7 @@ func compareCommand() *cobra.Command {
 benchmark case, and an aim is a numbered group of performance targets. Use --list to see both.
 
 The brokers alternate (A B, B A, A B, ...). Each starts once, with its data on the disk of --out,
-and runs under load until its rate and, for Kafka, its JIT compilation are stable, or until --warm
+and runs under load until its rate and, for Kafka, its JIT compilation are stable, or until --warm-full
 has passed. The report names each side that did not become stable. The idle broker is suspended
 with SIGSTOP.
 
@@ -77,8 +78,8 @@ Exit codes: 0 success (even if targets are missed), 1 failure, 2 invalid usage,
   go run ./bench compare --list`,
 		Args: oneOf(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if f.plan.Quick && !cmd.Flags().Changed("warm") {
-				f.plan.Warm = compareWarm
+			if !f.plan.Quick && !cmd.Flags().Changed("warm") {
+				f.plan.Warm = warmFull
 			}
 			return compare(cmd.Context(), &f, cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
@@ -106,9 +107,10 @@ func (f *compareFlags) define(flags *pflag.FlagSet) {
 		"how many times to measure each workload on each broker (default: as\nshown by --list, or 2 with --quick)")
 	flags.DurationVar(&f.within, "within", compareWithin,
 		"time limit after which no new workload is started and the remaining\nrounds are skipped; 0 means no limit")
-	flags.DurationVar(&f.plan.Warm, "warm", compareWarmLimit,
-		"time limit for warming up Kafka, for one node and again for three;\nOdradek gets at most 45s, and --quick "+
-			"uses 1m")
+	flags.DurationVar(&f.plan.Warm, "warm", compareWarm,
+		"time limit for warming up Kafka with --quick; if you set it, it also\nreplaces --warm-full")
+	flags.DurationVar(&warmFull, "warm-full", compareWarmLimit,
+		"time limit for warming up Kafka without --quick, for one node and again\nfor three; Odradek gets at most 45s")
 	flags.DurationVar(&f.plan.Warmup, "warmup", compareWarmup,
 		"warm-up period at the start of each run, excluded from the\nresults")
 	flags.DurationVar(&f.plan.Length, "length", 0,

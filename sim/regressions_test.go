@@ -34,7 +34,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Quorum, 150, "a connection for forwarded requests is still half-open when the drill begins"},
 		{scenario.Operator, 9000644, "the first start after a partition's restore loses power before it registers"},
 		{scenario.Tier, 9000374, "a truncation makes the core abandon a compaction that is still running"},
-		{scenario.Rehearsal, 9000519, "a producer changes to transaction.version 2 while its markers are in flight"},
+		{scenario.Rehearse, 9000519, "a producer changes to transaction.version 2 while its markers are in flight"},
 		{scenario.Operator, 10000873, "the only ISR member loses the log directory to which it had moved a replica"},
 		{scenario.Tier, 10001037, "an ISR proposal is sent on a half-open connection"},
 		{scenario.Tier, 10001032, "a delayed request restores a topic again after its deletion"},
