@@ -34,6 +34,8 @@ type compareFlags struct {
 	reread              string
 	sources             verdict.Sources
 	within              time.Duration
+
+	warmFull time.Duration
 }
 
 // What a comparison does where the flags say nothing.
@@ -49,7 +51,6 @@ const (
 )
 
 func compareCommand() *cobra.Command {
-	var warmFull time.Duration
 	var f compareFlags
 	cmd := &cobra.Command{
 		Use:   "compare",
@@ -79,7 +80,7 @@ Exit codes: 0 success (even if targets are missed), 1 failure, 2 invalid usage,
 		Args: oneOf(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !f.plan.Quick && !cmd.Flags().Changed("warm") {
-				f.plan.Warm = warmFull
+				f.plan.Warm = f.warmFull
 			}
 			return compare(cmd.Context(), &f, cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
@@ -109,7 +110,7 @@ func (f *compareFlags) define(flags *pflag.FlagSet) {
 		"time limit after which no new workload is started and the remaining\nrounds are skipped; 0 means no limit")
 	flags.DurationVar(&f.plan.Warm, "warm", compareWarm,
 		"time limit for warming up Kafka with --quick; if you set it, it also\nreplaces --warm-full")
-	flags.DurationVar(&warmFull, "warm-full", compareWarmLimit,
+	flags.DurationVar(&f.warmFull, "warm-full", compareWarmLimit,
 		"time limit for warming up Kafka without --quick, for one node and again\nfor three; Odradek gets at most 45s")
 	flags.DurationVar(&f.plan.Warmup, "warmup", compareWarmup,
 		"warm-up period at the start of each run, excluded from the\nresults")

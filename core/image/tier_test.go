@@ -56,10 +56,10 @@ func (n *naive) tier(r Record) error {
 			n.backup = tier.Backup{}
 		}
 	case *RemoveTopicRecord:
-		if abandons = true; drop("pointer " + r.TopicID.String()) {
+		stored, restoring := drop("pointer "+r.TopicID.String()), drop("restore "+r.TopicID.String())
+		if abandons = true; stored || restoring {
 			set("tombstone "+r.TopicID.String(), n.backup.Number)
 		}
-		drop("restore " + r.TopicID.String())
 	case *TopicRecord, *PartitionRecord:
 		abandons = true
 	case *PartitionChangeRecord:
