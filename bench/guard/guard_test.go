@@ -67,6 +67,7 @@ func TestCostOfARequest(t *testing.T) {
 				set = append(set, "log.flush.interval.messages=10000000")
 			}
 			n := target.NewNode(binary, t.TempDir(), set)
+			n.SetProcs(2) // the limits are those of the inline path, on every machine
 			defer n.Close()
 			got, err := measured(n, b.change)
 			if err != nil {
@@ -166,6 +167,7 @@ func TestCostOfAFetch(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := target.NewNode(binary, dir, append(withoutCheckpoints(), "log.flush.interval.messages=10000000"))
+	n.SetProcs(2) // the limits are those of the inline path, on every machine
 	defer n.Close()
 	if _, err := measured(n, func(c *cell.Cell) { c.Batch, c.Partitions = 16<<10, 1 }); err != nil {
 		t.Fatal(err)
