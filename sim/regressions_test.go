@@ -38,6 +38,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Operator, 10000873, "the only ISR member loses the log directory to which it had moved a replica"},
 		{scenario.Tier, 10001037, "an ISR proposal is sent on a half-open connection"},
 		{scenario.Tier, 10001032, "a delayed request restores a topic again after its deletion"},
+		{scenario.Voters, 11000588, "a leader that was elected before the upgrade of kraft.version resigns"},
 		{scenario.Voters, 10000047, "a vote from before the upgrade of kraft.version is stored in the new format"},
 		{scenario.Change, 10000628, "a corrupt batch on the leader starves another partition of the throttle"},
 		{scenario.Tier, 10001786, "a log without fsync loses an abort marker after the aborted batch was compacted"},

@@ -28,6 +28,8 @@ type Checker struct {
 	asked      map[requestID]question                // the pending requests
 	restarts   map[stream.ID]record.Offset           // the new start of each log that is being restarted
 	warned     bool                                  // the process has logged that the object store fails
+
+	storedEpoch record.Epoch // of the last quorum state that the node has stored
 }
 
 // New returns the checker for a new process of a node.

@@ -55,9 +55,10 @@ func (c *Checker) checkQuorumState(s *oracle.Step) {
 	for i := range s.Effects.Stores {
 		if store := &s.Effects.Stores[i]; store.Slot == contract.QuorumStateSlot && !store.Remove {
 			state, err := image.ParseQuorumState(store.Bytes)
-			// A follower may still hold a vote that it cast before the upgrade of kraft.version.
-			if err == nil && state.Version > 0 && state.Voted == s.Node && state.VotedDirectory.IsZero() &&
-				state.Leader == record.NoNode {
+			// A vote of an earlier step may have been cast before the upgrade of kraft.version.
+			fresh := c.storedEpoch > 0 && state.Epoch > c.storedEpoch
+			c.storedEpoch = state.Epoch
+			if err == nil && fresh && state.Version > 0 && state.Voted == s.Node && state.VotedDirectory.IsZero() {
 				c.broken("Q2", "the stored vote of epoch %d names no directory", state.Epoch)
 			}
 		}
