@@ -21,7 +21,7 @@ const (
 	delayedWidth = 128
 )
 
-// Delayed measures nodes in this process whose file and socket writes block for a fixed time. The wait stands in for
+// Delayed measures nodes in this process whose file and socket writes block for a fixed time. The wait simulates
 // work on other cores. It prints the throughput of eight workers relative to one, and relative to the inline path.
 func Delayed(ctx context.Context, o *Options, out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)

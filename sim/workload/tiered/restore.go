@@ -124,7 +124,7 @@ func (t *restoration) deleteTopics() {
 }
 
 // deleteUnfinishedRestores runs when the operator has finished all its restores. A delayed copy of a request can begin
-// one again after the topic's deletion, and the store keeps that topic's objects until somebody ends it.
+// one again after the topic's deletion, and the store keeps that topic's objects until the restore ends.
 func (r *run) deleteUnfinishedRestores(s *script) {
 	img := r.w.Newest
 	if n := r.w.Nodes[0]; img == nil && n.Serving() { // a single node
