@@ -55,7 +55,7 @@ final class TelemetryBridge {
                     e.printStackTrace();
                 }
             }
-        }, "executor-telemetry"); // it outlives the test, and Kafka's leak check ignores this prefix
+        }, "executor-telemetry"); // it outlives the test: only one of Kafka's two leak checks ignores this prefix
         thread.setDaemon(true);
         thread.start();
         return "http://127.0.0.1:" + server.getLocalPort() + "/v1/metrics";
