@@ -85,7 +85,8 @@ func retried(what string, ask func() (errcode.Code, error)) error {
 	}
 }
 
-// DeleteTopic removes a topic.
+// DeleteTopic removes a topic, and succeeds if it does not exist. If the controller fails over during the deletion,
+// the broker forwards the request again, and the next controller may find the topic already deleted.
 func (c *Conn) DeleteTopic(name string) error {
 	req := kmsg.NewPtrDeleteTopicsRequest()
 	req.SetVersion(3)
@@ -96,8 +97,8 @@ func (c *Conn) DeleteTopic(name string) error {
 			return errcode.None, err
 		}
 		for _, t := range resp.(*kmsg.DeleteTopicsResponse).Topics {
-			if t.ErrorCode != 0 {
-				return errcode.Code(t.ErrorCode), nil
+			if code := errcode.Code(t.ErrorCode); code != errcode.None && code != errcode.UnknownTopicOrPartition {
+				return code, nil
 			}
 		}
 		return errcode.None, nil
