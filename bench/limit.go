@@ -20,7 +20,7 @@ func limitCommand() *cobra.Command {
 		Short: "Measure the throughput limit of a broker that calls fsync before it acknowledges",
 		Long: `Run three workloads of the comparison benchmark against Odradek, Apache Kafka without fsync, and a
 minimal server. The minimal server only validates each batch, writes it to a single file, syncs the
-file and responds, so it gives an upper bound for any broker that uses fsync.`,
+file and responds, so with small batches it shows how much a broker that uses fsync could gain.`,
 		Args: oneOf(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if rounds < 1 || plan.Warm < 0 {

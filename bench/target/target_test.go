@@ -62,8 +62,10 @@ func TestNode(t *testing.T) {
 	if err := n.Pause(50 * time.Millisecond); err != nil || time.Since(begun) < 50*time.Millisecond {
 		t.Errorf("paused for %v: %v", time.Since(begun), err)
 	}
-	if err := c.DeleteTopic("t"); err != nil {
-		t.Error(err)
+	for attempt := range 2 { // a controller failover can repeat the deletion
+		if err := c.DeleteTopic("t"); err != nil {
+			t.Errorf("deletion %d: %v", attempt+1, err)
+		}
 	}
 	first := n.Process()
 	if err := n.Close(); err != nil || n.Process() != 0 {
