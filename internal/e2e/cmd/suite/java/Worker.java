@@ -51,7 +51,8 @@ public final class Worker implements TestExecutionListener, ExecutionCondition {
             Servers.forget();
             Thread.interrupted();
             say("done", "", Thread.getAllStackTraces().keySet().stream().map(Thread::getName)
-                .filter(thread -> thread.matches("(?i).*(kafka|consumer|producer|stream|admin|connect|qtp|executor-).*"))
+                .filter(thread ->
+                    thread.matches("(?i).*(kafka|consumer|producer|stream|admin|connect|qtp|executor-).*"))
                 .findAny().orElse(""));
         }
     }
