@@ -157,7 +157,8 @@ func (c *Comparison) percentiles(t times) *chart.Chart {
 		if slices.ContainsFunc(c.cells, func(cell *comparison.Cell) bool {
 			return cell.Name == t.cell && len(overloaded(cell, t.of+"_p50", c.Runs, e)) > 0
 		}) {
-			s.Name += ", overloaded"
+			s.Name += " *" // the margin has no room for the word
+			p.YLabel = t.label + " (* overloaded: mostly queueing time)"
 		}
 		for i, m := range []string{"_p50", "_p99", "_p999", "_p9999", "_max"} {
 			s.Points = append(s.Points, c.point(float64(i), t.cell, t.of+m, e)...)
