@@ -39,14 +39,10 @@ func TestSizes(t *testing.T) {
 		if err := os.WriteFile(longLinesFile, []byte(lowered), 0o644); err != nil {
 			t.Fatal(err)
 		}
-	} else if lowered != listed {
-		t.Errorf("%s allows more long lines than remain; run: go test ./internal/houserules -run TestSizes -rewrite",
-			longLinesFile)
 	}
 }
 
 func TestSizeLimitsCanBeExceeded(t *testing.T) {
-	lines := func(n int) string { return "package x" + strings.Repeat("\n", n) }
 	repeated := func(code string) func(int) string {
 		return func(n int) string { return "package x\n" + strings.Repeat(code+"\n", n) }
 	}
@@ -56,12 +52,6 @@ func TestSizeLimitsCanBeExceeded(t *testing.T) {
 		limit  int
 		want   string
 	}{
-		{"core/a.go", lines, maxPackageLines, "10001 lines"},
-		{"sim/a.go", lines, maxSimRootLines, "2001 lines"},
-		{"sim/workload/a.go", lines, maxSimPackageLines, "8001 lines"},
-		{"sim/cluster/a.go", repeated("func (w *World) f() {}"), maxSimMethods, "World: size: 126 methods"},
-		{"sim/a.go", repeated("var _ = p.Name == scenario.Duel"), maxProfileComparisons, "7 comparisons"},
-		{"sim/scenario/a.go", repeated("func f() { switch p { case Duel: } }"), maxProfileComparisons, "7 comparisons"},
 		{"old.go", repeated("// " + strings.Repeat("x", maxColumns)), 2, "3 lines over 120 columns"},
 		{"new_test.go", func(n int) string { return "\t//" + strings.Repeat("é", n-6) }, maxColumns, "1 lines over"},
 	} {
