@@ -6,6 +6,7 @@ import (
 	"crypto/hkdf"
 	"crypto/sha256"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 
@@ -114,9 +115,19 @@ func (k Keyring) Envelope(h Header) (*Envelope, error) {
 		aead, err := cipher.NewGCM(block)
 		return &Envelope{h, aead}, err
 	}
-	return nil, fmt.Errorf("it is encrypted with the key %x, which is not configured: add that key to the key file "+
-		"(tier.encryption.key.file or --key-file)", id)
+	return nil, UnknownKey(id)
 }
+
+// UnknownKey is the error for an object whose key is not configured. The object itself may be intact.
+type UnknownKey [8]byte
+
+func (k UnknownKey) Error() string {
+	return fmt.Sprintf("it is encrypted with the key %x, which is not configured: add that key to the key file "+
+		"(tier.encryption.key.file or --key-file)", k[:])
+}
+
+// IsUnknownKey reports whether err wraps an UnknownKey.
+func IsUnknownKey(err error) bool { return errors.As(err, new(UnknownKey)) }
 
 // Current reports whether an object is encrypted as a new one would be.
 func (k Keyring) Current(h *Header) bool {
