@@ -38,6 +38,7 @@ type request struct {
 	body   *progress.Body // of an upload
 
 	status    int
+	ranged    bool // the response has a Content-Range
 	noSuchKey bool // the service itself has reported that the object does not exist
 }
 
@@ -87,9 +88,12 @@ func (r *request) RoundTrip(req *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	r.watch.Touch()
-	r.status = response.StatusCode
+	r.status, r.ranged = response.StatusCode, response.Header.Get("Content-Range") != ""
 	response.Body = watchedBody{response.Body, r.watch}
-	if r.status == http.StatusNotFound {
+	if r.status/100 == 2 {
+		response.StatusCode = amazonStatus(req.Method)
+	}
+	if r.status == http.StatusNotFound || r.status/100 == 2 && req.Method == http.MethodDelete {
 		defer response.Body.Close()
 		text, err := io.ReadAll(io.LimitReader(response.Body, 64<<10))
 		if err != nil {
@@ -97,8 +101,20 @@ func (r *request) RoundTrip(req *http.Request) (*http.Response, error) {
 		}
 		r.noSuchKey = bytes.Contains(text, []byte("<Code>NoSuchKey</Code>"))
 		response.Body = io.NopCloser(bytes.NewReader(text))
+		if r.status/100 == 2 && bytes.Contains(text, []byte("<Error>")) {
+			response.StatusCode = http.StatusOK // the client library then reports the error in the body
+		}
 	}
 	return response, nil
+}
+
+// amazonStatus returns the status with which Amazon S3 confirms a request. The client library accepts only that one,
+// but compatible services use others from 200 to 299.
+func amazonStatus(method string) int {
+	if method == http.MethodDelete {
+		return http.StatusNoContent
+	}
+	return http.StatusOK
 }
 
 // watchedBody reports the progress of a response.

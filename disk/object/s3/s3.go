@@ -138,7 +138,7 @@ func (s *Store) Get(ctx context.Context, key string, offset, length int64, dst [
 			return err
 		}
 		defer body.Close()
-		if offset > 0 && r.status != http.StatusPartialContent && info.Size != 0 {
+		if offset > 0 && r.status != http.StatusPartialContent && !r.ranged && info.Size != 0 {
 			return errors.New("the endpoint ignored the Range header: use a service that supports ranged reads")
 		}
 		out, err = appendBody(dst, body, info.Size, length)
@@ -243,6 +243,13 @@ func (s *Store) Copy(ctx context.Context, from, to string) error {
 		if minio.ToErrorResponse(err).Code == "InvalidArgument" { // how SeaweedFS reports a missing source
 			_, get := s.Get(r.ctx, from, 0, 0, nil)
 			r.noSuchKey = errors.Is(get, object.ErrNotFound)
+		}
+		if r.status/100 == 2 && r.status != http.StatusOK && info.ETag == "" {
+			// A response such as 204 has no body, so only the new object shows that the copy is complete.
+			if _, err := s.Get(r.ctx, to, 0, 0, nil); !errors.Is(err, object.ErrNotFound) {
+				return err
+			}
+			err = nil
 		}
 		if err == nil && info.ETag == "" {
 			// S3 sends status 200 when it starts copying, and reports a later failure in the body.
