@@ -37,7 +37,7 @@ func (s *stored) Hold(on bool) { s.Held = on }
 
 // LocalRetention returns local.retention.ms and local.retention.bytes.
 func (s *stored) LocalRetention() stream.Retention {
-	return stream.Retention{Ms: s.Tiering.LocalMs, Bytes: s.Tiering.LocalBytes}
+	return stream.Retention{Ms: s.Tiering.LocalMs, Bytes: s.Tiering.LocalBytes, Local: true}
 }
 
 // configureStored takes over a topic's configuration, and limits the size of segments that will be uploaded.
