@@ -42,6 +42,8 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Voters, 10000047, "a vote from before the upgrade of kraft.version is stored in the new format"},
 		{scenario.Change, 10000628, "a corrupt batch on the leader starves another partition of the throttle"},
 		{scenario.Tier, 10001786, "a log without fsync loses an abort marker after the aborted batch was compacted"},
+		{scenario.Tier, 20006805, "an unclean election removes the marker of a transaction that is in the store"},
+		{scenario.Tier, 20001692, "a follower has deleted more records than the unclean leader ever had"},
 		{scenario.Tier, 10002694, "a topic is deleted between the first manifest of its restore and the pointer"},
 		{scenario.Groups, 10000883, "a new coordinator reads its log before the disk has created the partition"},
 		{scenario.Voters, 10001844,

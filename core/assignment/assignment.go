@@ -180,7 +180,7 @@ func (a *Assigner) assign(rep *replica.Replica, p *image.Partition) {
 	var facts partition.Facts
 	role := rep.Assign(partition.Assignment{Leader: leader, LeaderEpoch: p.LeaderEpoch,
 		PartitionEpoch: p.PartitionEpoch, Replicas: p.Replicas, ISR: p.Isr, Adding: p.Adding,
-		Leaves: slices.Contains(p.Removing, a.Self), Eligible: len(p.Elr) > 0, Unflushed: len(p.Unflushed) > 0},
+		Leaves: slices.Contains(p.Removing, a.Self), Eligible: len(p.Elr) > 0, Unflushed: unflushedInISR(p)},
 		a.NowMs(), &facts)
 	a.remote.Assigned(rep)
 	if role != partition.Unchanged {
@@ -203,6 +203,12 @@ func (a *Assigner) assign(rep *replica.Replica, p *image.Partition) {
 		a.replica.Fetchers.Count(rep.Position()) // when its move ends, what is written may count
 	}
 	a.follower.Repair(rep, p)
+}
+
+// unflushedInISR reports whether the leader has anything to confirm. A replica in the ELR stays marked until it rejoins
+// the ISR, so confirming for it would only repeat the same proposal.
+func unflushedInISR(p *image.Partition) bool {
+	return slices.ContainsFunc(p.Unflushed, func(id record.NodeID) bool { return slices.Contains(p.Isr, id) })
 }
 
 // beginRole syncs what a replica had before its present role: what recovery kept may lie in the

@@ -3,7 +3,6 @@ package controller
 import (
 	"slices"
 
-	"odradek/core/config"
 	"odradek/core/image"
 	"odradek/core/record"
 )
@@ -11,23 +10,27 @@ import (
 // harden adds to changes of configs what follows where a topic becomes durable: a new leader epoch for each of its partitions that has several replicas, in the same batch. What
 // followers claimed before was written only; what they claim in the new epoch is durable, because each one takes up the config with the epoch and syncs when it begins. Until the leader
 // has heard that of all, it is written down who may lead and may not have flushed what it has: any controller must know that when one of them comes back from a power loss.
+// The same applies to the transaction markers of a topic without fsync that becomes compacted or tiered.
 func (s *State) harden(img *image.Image, records []image.Record) []image.Record {
-	node, topics := false, map[string]bool{}
+	node, policy, topics := false, false, map[string]bool{}
 	for _, r := range records {
 		c, ok := r.(*image.ConfigRecord)
 		switch {
 		case ok && c.ResourceType == image.ResourceBroker && c.Name == "log.flush.interval.messages":
 			node = true // some broker's default: whose, and what it was, does not matter
-		case ok && c.ResourceType == image.ResourceTopic && c.Name == "flush.messages":
+		case ok && c.ResourceType == image.ResourceBroker && c.Name == "log.cleanup.policy":
+			policy = true
+		case ok && c.ResourceType == image.ResourceTopic && slices.Contains(hardeningKeys, c.Name):
 			topics[c.ResourceName] = true
 		}
 	}
-	if !node && len(topics) == 0 {
+	if !node && !policy && len(topics) == 0 {
 		return records
 	}
 	after := s.newElection(img, records...).img
+	levels := s.syncLevels(img, after)
 	for t := range after.Topics() {
-		hardens := topics[t.Name] && !s.durable(img, t.Name) && s.durable(after, t.Name)
+		hardens := (topics[t.Name] || policy) && levels.rise(t.Name)
 		if !hardens && !(node && !own(after, t.Name, "flush.messages")) {
 			continue
 		}
@@ -43,11 +46,6 @@ func (s *State) harden(img *image.Image, records []image.Record) []image.Record 
 		}
 	}
 	return records
-}
-
-func (s *State) durable(img *image.Image, topic string) bool {
-	cfg, _ := config.StoredTopic(s.Config.At(img), config.Entries(img, image.ResourceTopic, topic))
-	return cfg.Durable()
 }
 
 func own(img *image.Image, topic, key string) bool {

@@ -189,7 +189,10 @@ func (p *Partition) Propose(now, lagMs int64, eligible Eligible) []Member {
 }
 
 // Confirms reports whether the controller waits to hear that the ISR has flushed what was written before the topic became durable.
-func (p *Partition) Confirms() bool { return p.assigned.Unflushed && p.Durable() && p.Leading() }
+// The same applies to the transaction markers of a topic that has become compacted or tiered.
+func (p *Partition) Confirms() bool {
+	return p.assigned.Unflushed && (p.Durable() || p.SyncsMarkers) && p.Leading()
+}
 
 // Proposed notes that an AlterPartition with these members is under way. Until the committed image answers it, or it is known to be refused, the members that it
 // would add count for the high watermark.

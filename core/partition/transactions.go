@@ -18,8 +18,11 @@ func (p *Partition) OpenTransactions() (n int, oldest record.Offset) {
 
 // RestoreTransactions takes over the open transactions of a log that was taken up or cut.
 func (p *Partition) RestoreTransactions(entries []producer.Entry) {
-	p.txns, p.aborted = producer.Transactions{}, nil
+	p.txns, p.aborted, p.markers = producer.Transactions{}, nil, markers{}
 	for i := range entries {
+		if entries[i].Marked {
+			p.markers.end = p.Ends.Log // recovery does not report where the markers are
+		}
 		if entries[i].Open {
 			p.txns.Begin(entries[i].TxnFirst)
 		}

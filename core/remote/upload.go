@@ -29,8 +29,8 @@ func (h *Host) rollIfDue(p *part) {
 
 func uploads(rep *replica.Replica) bool { return rep.Stored() && !rep.Tiering.CopyDisabled }
 
-// uploadJob returns the upload of the next closed segments. Each ends at or below the last stable offset, so the
-// outcome of all its transactions is known.
+// uploadJob returns the upload of the next closed segments. Each ends at or below the decided offset, so the
+// outcome of all its transactions is final.
 func (h *Host) uploadJob(p *part) *contract.TierJob {
 	rep := p.rep
 	if !uploads(rep) || p.lead.diverged || rep.Compacting() {
@@ -68,7 +68,7 @@ func (h *Host) closedRanges(rep *replica.Replica, from record.Offset, n int) (ra
 		if after -= int64(s.Size); end <= from {
 			continue
 		}
-		if end > rep.LastStable() {
+		if end > h.replica.Decided(rep) {
 			rep.AwaitStable(end)
 			break
 		}

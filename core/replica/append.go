@@ -19,6 +19,9 @@ func (l *Logs) AppendTo(rep *Replica, b *record.Batch) {
 func (l *Logs) Appended(rep *Replica, b *record.Batch) {
 	l.expireProducers(rep)
 	aborted := rep.Transacted(rep.Producers.Appended(b, l.Now.Wall))
+	if b.Control() {
+		rep.MarkerAppended(b.BaseOffset)
+	}
 	l.debit(rep.Dir, int64(b.Size))
 	op := contract.DiskOp{Kind: contract.DiskAppend, Stream: rep.ID, Generation: rep.Generation, Batch: *b,
 		Index: rep.Indexing(), Copied: rep.Following(), CatchesUp: l.catchesUp(rep), Aborted: aborted}

@@ -28,7 +28,8 @@ func (l *Logs) Open(id stream.ID, t *image.Topic, o *contract.Opened, found bool
 	if superseded {
 		committed = o.LogStart // the checkpoint describes the log that this copy has replaced
 	}
-	rep := &Replica{Partition: partition.New(l.Self, t.Name, log, committed, settingsOf(t.Name, &cfg)),
+	part := partition.New(l.Self, t.Name, log, committed, settingsOf(l.NodeConfig(), t.Name, &cfg))
+	rep := &Replica{Partition: part,
 		settings: settings{cfg.Policy.MaxMessageBytes, l.Committed.Config(image.ResourceTopic, t.Name), l.NodeConfig()},
 		hangs:    record.NoOffset, Superseded: superseded, stored: inStore}
 	rep.Cleaned = min(o.Cleaned, o.LogEnd)

@@ -12,7 +12,7 @@ import (
 
 // settingsOf is what a topic's configuration says of its partitions. Nothing of an internal topic
 // goes by retention, whoever made it: a group may come back for its offsets at any time.
-func settingsOf(topic string, cfg *config.Topic) partition.Settings {
+func settingsOf(node *config.Node, topic string, cfg *config.Topic) partition.Settings {
 	if config.InternalTopic(topic) {
 		kept := *cfg
 		kept.RetentionMs, kept.RetentionSize = -1, -1
@@ -22,7 +22,8 @@ func settingsOf(topic string, cfg *config.Topic) partition.Settings {
 		Roll: stream.RollLimits{Bytes: cfg.SegmentBytes, Ms: cfg.SegmentMs,
 			Index: stream.IndexLimits{Interval: cfg.IndexInterval, Bytes: cfg.IndexBytes}},
 		JitterMs: cfg.SegmentJitterMs, DeleteDelayMs: cfg.DeleteDelayMs,
-		Retention: stream.Retention{Ms: cfg.RetentionMs, Bytes: cfg.RetentionSize}, Deletes: cfg.Deletes,
+		SyncsMarkers: cfg.Compacted || cfg.Tiering.On || node.Tier.BacksUp(topic),
+		Retention:    stream.Retention{Ms: cfg.RetentionMs, Bytes: cfg.RetentionSize}, Deletes: cfg.Deletes,
 		Compaction: stream.Compaction{On: cfg.Compacted, MinLagMs: cfg.MinLagMs, MaxLagMs: cfg.MaxLagMs,
 			DirtyRatio: cfg.DirtyRatio, TombstonesMs: cfg.TombstonesMs}}
 }
@@ -46,7 +47,7 @@ func (l *Logs) Configure(rep *Replica, facts *partition.Facts) (changed bool) {
 	cfg, _ := config.StoredTopic(defaults, config.Entries(l.Committed, image.ResourceTopic, rep.Topic))
 	rep.MaxBatch = cfg.Policy.MaxMessageBytes
 	rep.configureStored(defaults, rep.Topic, &cfg)
-	settings := settingsOf(rep.Topic, &cfg)
+	settings := settingsOf(defaults, rep.Topic, &cfg)
 	if settings == rep.Settings {
 		return false
 	}

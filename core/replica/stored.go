@@ -79,12 +79,12 @@ func (r *Replica) PrependEpochs(earlier []stream.EpochStart) {
 	r.Epochs = all
 }
 
-// AwaitStable makes TakeStoredChanges report the replica when its last stable offset has reached an offset.
+// AwaitStable makes TakeStoredChanges report the replica when its decided offset has reached an offset.
 func (r *Replica) AwaitStable(offset record.Offset) { r.awaited = offset }
 
-// StableMoved is called with a leader's last stable offset when that may have changed.
+// StableMoved is called with a leader's last stable offset when that or its decided offset may have changed.
 func (l *Logs) StableMoved(rep *Replica, stable record.Offset) {
-	if rep.awaited != 0 && stable >= rep.awaited {
+	if rep.awaited != 0 && stable >= rep.awaited && l.Decided(rep) >= rep.awaited {
 		rep.awaited = 0
 		l.storedChanges = append(l.storedChanges, rep.ID)
 	}

@@ -8,6 +8,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/image"
+	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/mark"
 	"odradek/sim/oracle"
@@ -101,12 +102,27 @@ func (n *Node) observe(ev *contract.Event) {
 	}
 	if !w.Cfg.BlackBox && !n.P.Core.Released() {
 		checkTruncations(n, ev)
+		checkOutcomes(n)
 	}
 	if slices.ContainsFunc(n.P.Fx.Stores, func(s contract.Store) bool {
 		return strings.HasPrefix(s.Slot.Name, stream.MetadataName) && strings.HasSuffix(s.Slot.Name, ".checkpoint")
 	}) {
 		w.Reach(mark.Snapshot)
 	}
+}
+
+// checkOutcomes shows oracle T8 the jobs of the last step. In a mixed cluster, it checks only the node's own disk.
+func checkOutcomes(n *Node) {
+	w := n.W
+	if len(n.P.Fx.Jobs) == 0 || w.Newest == nil {
+		return
+	}
+	oracle.Outcomes{Run: findings{w}, Newest: w.Newest, Disk: func(id record.NodeID) *oracle.Disk {
+		if id != n.Self() && w.Mixed() {
+			return nil
+		}
+		return w.Nodes[id-1].Disk
+	}}.Observe(n.lastStep())
 }
 
 // moment is how things stand with the process. The result is valid until the next call.

@@ -122,10 +122,8 @@ const (
 	ExemptOutdatedReplica
 	ExemptUncreatedPartition
 	ExemptHalfOpenLane
-	ExemptCompactedAbort
 	ExemptDeadLetterOrigin
 	ExemptDeletedTransaction
-	ExemptLostMarker
 	ExemptForkedLog
 	ExemptRestartState
 	ExemptGapBeforeMarker
@@ -324,11 +322,9 @@ var Names = [Kinds]string{
 	ExemptOutdatedReplica:    "exemption from watermark: a restored or wiped replica is not in sync yet",
 	ExemptUncreatedPartition: "exemption from watermark: a full disk had no space to create an empty partition",
 	ExemptHalfOpenLane:       "exemption from L5: a broker has not yet noticed that a connection of its own is broken",
-	ExemptCompactedAbort:     "exemption from P4: an aborted batch was compacted, and its marker was then lost",
 	ExemptDeadLetterOrigin:   "exemption from origin: dead letters count as client traffic",
 	ExemptDeletedTransaction: "exemption from H7: the earlier records of an open transaction were deleted",
 
-	ExemptLostMarker:      "exemption from B1: the source lost the marker of a restored transaction",
 	ExemptForkedLog:       "exemption from O1, B1 and B2: a partition has lost committed batches above the tier end",
 	ExemptRestartState:    "exemption from O6: an object was lost, tiering was disabled, or the replica was removed",
 	ExemptGapBeforeMarker: "exemption from space: a follower filled the gap before a transaction marker",

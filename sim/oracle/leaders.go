@@ -89,7 +89,7 @@ func (r *Replicas) checkISR(img *image.Image, t *image.Topic, i int) {
 // checkEpochs: a leader is elected anew where its topic becomes durable, since what followers claim
 // is durable from the next epoch on, or a replica leaves, or a follower that consumers may read from
 // leaves the ISR, and else never: each epoch has all followers ask where their logs part, and all
-// clients ask who leads.
+// clients ask who leads. A topic without fsync also gets a new epoch when it begins to sync its markers.
 func (r *Replicas) checkEpochs(was, img *image.Image) {
 	for t := range img.Topics() {
 		old, ok := was.TopicByID(t.ID)
@@ -97,6 +97,7 @@ func (r *Replicas) checkEpochs(was, img *image.Image) {
 			continue
 		}
 		from, to := flushMessages(was, t.Name), flushMessages(img, t.Name)
+		marks := to != "1" && !ActsOnOutcomes(was, t.Name) && ActsOnOutcomes(img, t.Name)
 		of := r.rules.topic(t.Name)
 		// An operator makes a relaxed topic durable and relaxes it again: both may be published at
 		// once.
@@ -113,7 +114,7 @@ func (r *Replicas) checkEpochs(was, img *image.Image) {
 					"%s-%d: changing flush.messages to 1 should start a new leader epoch, but broker %d still leads "+
 						"in epoch %d",
 					t.Name, i, p.Leader, p.LeaderEpoch)
-			case epochs == 1 && from == to && before.Incarnation == after.Incarnation &&
+			case epochs == 1 && from == to && !marks && before.Incarnation == after.Incarnation &&
 				len(but(old.Partitions[i].Replicas, p.Replicas)) == 0 &&
 				!cameToBeLost(old.Partitions[i], p) && !r.recallsConsumers(old.Partitions[i], p) &&
 				!r.exempt(toggled || r.mayHaveDropped(t, i, old.Partitions[i]), mark.ExemptMergedChanges):

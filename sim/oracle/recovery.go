@@ -198,11 +198,6 @@ func (l *Logs) checkProducers(r *Recovery, o *log, last map[record.ProducerID]re
 			continue // its batches were deleted
 		}
 		a := e.Batches[e.Count-1]
-		// Without fsync, a power loss can take an abort marker after compaction has removed the aborted batch.
-		if l.exempt(e.Open && b.LastOffset() < a.LastOffset && a.LastOffset < r.Opened.LogEnd &&
-			(o.topic == nil || !o.topic.Durable), mark.ExemptCompactedAbort) {
-			continue
-		}
 		if e.Epoch != b.ProducerEpoch || a.LastSequence != lastSequence(&b) || a.LastOffset != b.LastOffset() {
 			l.broken("P4", "%s: producer %d was recovered with epoch %d and sequence %d at offset %d, but the log "+
 				"has epoch %d and sequence %d at offset %d",

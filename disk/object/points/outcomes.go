@@ -49,6 +49,11 @@ func (p *Point) settle(ctx context.Context, c *object.PointCut, pl *plan) error 
 	if err != nil {
 		return err
 	}
+	if c.Pointer.End <= c.End {
+		// The leader had durable markers below the cut for all these objects. If an unclean election has removed one
+		// since, only the footer still has the right outcome.
+		return nil
+	}
 	entry, o, err := segmentAt(ctx, index, pl.start-1)
 	if err == nil && entry.End > c.End {
 		pl.settled = entry.Base

@@ -1,6 +1,8 @@
 package local
 
 import (
+	"strings"
+
 	"odradek/core/contract"
 	"odradek/core/image"
 	"odradek/core/stream"
@@ -28,8 +30,8 @@ func (c *Checker) checkBatches(s *oracle.Step) {
 	}
 }
 
-// checkHardening: a change of topic configs marks replicas as unflushed only in the topics that it makes durable.
-// Each such mark costs a leader epoch, and keeps the replica from leading after a power loss.
+// checkHardening: a change of topic configs marks replicas as unflushed only in the topics that it makes durable,
+// compacted or tiered. Each mark costs a leader epoch, and keeps the replica from leading after a power loss.
 func (c *Checker) checkHardening(img *image.Image, records []image.Record) {
 	var durable map[string]bool
 	for _, r := range records {
@@ -41,13 +43,15 @@ func (c *Checker) checkHardening(img *image.Image, records []image.Record) {
 			if durable == nil {
 				durable = map[string]bool{}
 			}
-			if r.Name == oracle.FlushMessages && (r.Value == nil || *r.Value == "1") {
+			if r.Name == oracle.FlushMessages && (r.Value == nil || *r.Value == "1") ||
+				r.Name == "cleanup.policy" && (r.Value == nil || strings.Contains(*r.Value, "compact")) ||
+				r.Name == "remote.storage.enable" && r.Value != nil && *r.Value == "true" {
 				durable[r.ResourceName] = true
 			}
 		case *image.PartitionChangeRecord:
 			if t, ok := img.TopicByID(r.TopicID); ok && durable != nil && len(r.Unflushed) > 0 && !durable[t.Name] {
-				c.broken("records", "a config change marks the replicas %v of %s-%d as unflushed, but does not set "+
-					"flush.messages=1 for that topic", r.Unflushed, t.Name, r.PartitionID)
+				c.broken("records", "a config change marks the replicas %v of %s-%d as unflushed, but does not make "+
+					"that topic durable, compacted or tiered", r.Unflushed, t.Name, r.PartitionID)
 			}
 		}
 	}

@@ -79,9 +79,6 @@ func (c *Checker) Stable(id stream.ID, end record.Offset) record.Offset {
 	return end
 }
 
-// ByID returns the log of a partition, also of a deleted one, or nil.
-func (c *Checker) ByID(id stream.ID) *Log { return c.byID[id] }
-
 // Logs returns the logs of a topic as it exists now.
 func (c *Checker) Logs(topic string) (list []*Log) {
 	t, ok := c.Image.Topic(topic)
@@ -197,7 +194,7 @@ func (c *Checker) look(l *Log, r Replica, core Core, now record.UnixMillis) {
 	if _, exists := c.Image.TopicByID(l.ID.Topic); !exists || l.Untiered || r.LocalStart == r.LogEnd && !r.Leading {
 		return
 	}
-	if r.LocalStart > max(l.Stored, l.Start) {
+	if r.LocalStart > max(l.Stored, l.Start) && (r.Leading || r.LocalStart > l.formerStart) {
 		c.broken("O2", l, "a replica's local log begins at offset %d, but the committed tier end is %d and the log "+
 			"start offset is %d", r.LocalStart, l.Stored, l.Start)
 	}
@@ -220,7 +217,7 @@ func (c *Checker) checkLeader(l *Log, r Replica, epochs *stream.Epochs) {
 	}
 	c.run.Reach(mark.TierLeaderLacked)
 	l.truncate(at)
-	l.Start = min(l.Start, max(l.End, r.LogStart))
+	l.formerStart, l.Start = max(l.formerStart, l.Start), min(l.Start, max(l.End, r.LogStart))
 }
 
 // extend commits the batches below a leader's high watermark.

@@ -3,7 +3,6 @@
 package tiercheck
 
 import (
-	"slices"
 	"sort"
 
 	"odradek/core/record"
@@ -56,6 +55,8 @@ type Log struct {
 	Asked record.Offset
 	// Untiered is set once an operator has disabled tiering, which deletes the records below the local log.
 	Untiered bool
+
+	formerStart record.Offset // the highest Start before a leader lacked batches; followers may still begin there
 
 	compacted bool
 	batches   []*batch // committed, ascending
@@ -149,11 +150,6 @@ func Records(b *record.Batch, codec record.Codec) (list []Record) {
 			Tombstone: r.Value == nil})
 	}
 	return list
-}
-
-// LostMarker reports whether a record belongs to a transaction whose committed marker the log has lost.
-func (l *Log) LostMarker(r Record) bool {
-	return slices.ContainsFunc(l.all, func(b *batch) bool { return b.markerLost && slices.Contains(b.records, r) })
 }
 
 // stableBelow returns an offset that the last stable offset has reached on a leader whose high watermark is end.

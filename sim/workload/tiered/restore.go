@@ -157,13 +157,6 @@ func (t *restoration) compare(i int) {
 		if topic.From == table {
 			got, want = tiercheck.LastValues(got), tiercheck.LastValues(want)
 		}
-		if l := t.source.check.ByID(id); l != nil && !slices.Equal(got, want) {
-			// A borrowed object keeps the outcome of a transaction whose marker the source has lost since.
-			unsure := func(r tiercheck.Record) bool {
-				return t.source.w.Exempt(r.Offset < span.Start && l.LostMarker(r), mark.ExemptLostMarker)
-			}
-			got, want = slices.DeleteFunc(got, unsure), slices.DeleteFunc(want, unsure)
-		}
 		if !slices.Equal(got, want) {
 			t.w.Fail(cluster.Correctness, "B1", fmt.Sprintf("%s-%d has %v, but its point has %v", topic.Name, index,
 				got, want))
