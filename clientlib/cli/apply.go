@@ -32,7 +32,7 @@ func applyCommand() *cobra.Command {
 			"odradek export, or Strimzi KafkaTopic and KafkaUser resources. If a change is impossible, such as " +
 			"fewer partitions, the command fails before it changes anything.\n\n" +
 			"The command deletes resources only with --prune, within --scope and after confirmation. It also asks " +
-			"before it resets a topic's retention or cleanup policy to the broker's default.\n\n" +
+			"before a config change that can delete records, such as a shorter retention.\n\n" +
 			"With --check, the exit code is 7 if the cluster differs from the files.",
 		Example: `  odradek apply -f kafka/ --dry-run
   odradek apply -f topics.yaml -f users.yaml --secrets /run/secrets
@@ -48,7 +48,8 @@ func applyCommand() *cobra.Command {
 	flags.BoolVar(&f.check, "check", false, "print the plan without changing anything; exit with 7 if it is not empty")
 	flags.BoolVar(&f.prune, "prune", false, "delete the resources in --scope that the input does not define")
 	flags.StringArrayVar(&f.scope, "scope", nil, "resources that --prune may delete, as "+scopeSyntax)
-	flags.BoolVarP(&f.yes, "yes", "y", false, "confirm deletions and retention resets without a prompt")
+	flags.BoolVarP(&f.yes, "yes", "y", false,
+		"confirm deletions and changes that can delete records without a prompt")
 	flags.StringVar(&f.secrets, "secrets", "",
 		"directory with passwords, as USER/password, or as NAME/KEY for a Strimzi secretKeyRef")
 	flags.StringArrayVar(&f.rotate, "rotate-password", nil,

@@ -143,7 +143,7 @@ func TestApplyRejectsImpossiblePlansWhole(t *testing.T) {
 			valid := writeManifest(t, "{kind: Topic, name: aaa}")
 			n.admin("apply --yes -f "+valid+" -f "+writeManifest(t, text), exitFailed, want, "nothing was changed")
 		}
-		n.admin("apply -f "+writeManifest(t, old), exitUsage, "resets the retention", "--yes")
+		n.admin("apply -f "+writeManifest(t, old), exitUsage, "from no limit to 7 days", "--yes")
 		n.admin("apply --check -f "+writeManifest(t, old+"partitions: 1"), exitDiffers, "cannot reduce")
 		n.admin("apply --dry-run -f "+writeManifest(t, "{kind: User, name: ann}"), 0, "would fail")
 		for flags, want := range map[string]string{

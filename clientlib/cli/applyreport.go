@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -13,7 +12,6 @@ import (
 	"odradek/clientlib/internal/apply"
 	"odradek/clientlib/internal/apply/plan"
 	"odradek/clientlib/internal/table"
-	"odradek/internal/input/textfile"
 )
 
 // warningsShown limits the warnings on standard error. The JSON output has all of them.
@@ -74,6 +72,9 @@ func (r *applyReport) print(job *apply.Job, errs []error) error {
 		if details := c.Details(); details != "" {
 			text.WriteString("\t" + details)
 		}
+		if converted := c.InUnits(); converted != "" {
+			text.WriteString("\t(" + converted + ")")
+		}
 		text.WriteString("\n")
 	}
 	var err error
@@ -99,12 +100,12 @@ func (r *applyReport) print(job *apply.Job, errs []error) error {
 // confirmPlan asks on the terminal before a plan with destructive changes is applied.
 func (s *session) confirmPlan(ctx context.Context, p plan.Plan, stdin io.Reader) error {
 	destructive := map[plan.Kind]int64{}
-	resets := int64(0)
+	topics := int64(0)
 	for _, c := range p.Changes {
 		if c.Action == plan.Delete {
 			destructive[c.Kind]++
 		} else if c.Destructive() {
-			resets++
+			topics++
 		}
 	}
 	var effects []string
@@ -113,23 +114,18 @@ func (s *session) confirmPlan(ctx context.Context, p plan.Plan, stdin io.Reader)
 			effects = append(effects, "deletes "+count(n, strings.ReplaceAll(string(kind), "acl", "ACL")))
 		}
 	}
-	if resets > 0 {
-		effects = append(effects, "resets the retention or cleanup policy of "+count(resets, "topic")+
-			" to the broker's default, which can delete records")
+	if topics > 0 {
+		effects = append(effects, "changes the config of "+count(topics, "topic")+" in a way that can delete records")
 	}
 	if len(effects) == 0 {
 		return nil
 	}
 	summary := "the plan " + strings.Join(effects, ", ")
-	if file, isFile := stdin.(io.Writer); !isFile || !terminal(file) {
+	if !isKeyboard(stdin) {
 		return usagef("%s; nothing was changed, because standard input is not a terminal: add --yes to confirm",
 			summary)
 	}
-	fmt.Fprintf(s.cmd.ErrOrStderr(), "%s\nType yes to apply it: ", summary)
-	reply, err := interruptible(ctx, func() (string, error) {
-		return bufio.NewReader(textfile.NewReader(stdin, nil)).ReadString('\n')
-	})
-	if err != nil || !strings.EqualFold(strings.TrimSpace(reply), "yes") {
+	if !confirmed(ctx, stdin, s.cmd.ErrOrStderr(), summary) {
 		return errors.New("the plan was not confirmed, and nothing was changed")
 	}
 	return nil

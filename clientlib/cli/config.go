@@ -146,10 +146,11 @@ func changesOf(set, remove, add, subtract []string) ([]clientlib.ConfigChange, e
 func configAlter() *cobra.Command {
 	var of resourceFlags
 	var remove, add, subtract []string
-	var dry bool
+	var flags alterFlags
 	cmd := onCluster(&cobra.Command{
 		Use: "alter [KEY=VALUE...]", Short: "Change the configuration of a topic, a broker or a group",
-		Long: "Change the named configs of a topic, a broker or a group. All other configs keep their values.",
+		Long: "Change the named configs of a topic, a broker or a group. All other configs keep their values." +
+			"\n\n" + deletionHelp,
 		Example: `  odradek config alter --topic orders retention.ms=3600000
   odradek config alter --topic orders --delete retention.ms
   odradek config alter --group workers share.auto.offset.reset=earliest
@@ -168,13 +169,13 @@ func configAlter() *cobra.Command {
 			return usagef("nothing to change: specify KEY=VALUE, --delete KEY, --append KEY=VALUE or " +
 				"--subtract KEY=VALUE")
 		}
-		return s.admin().AlterConfigs(ctx, resource, dry, changes...)
+		return s.alterConfigs(ctx, resource, flags, changes)
 	})
 	of.add(cmd)
 	cmd.Flags().StringArrayVar(&remove, "delete", nil, "config key to reset to its default (repeatable)")
 	cmd.Flags().StringArrayVar(&add, "append", nil, "add a value to a list config, as key=value (repeatable)")
 	cmd.Flags().StringArrayVar(&subtract, "subtract", nil,
 		"remove a value from a list config, as key=value (repeatable)")
-	cmd.Flags().BoolVar(&dry, "dry-run", false, "validate the change without applying it")
+	flags.add(cmd)
 	return cmd
 }

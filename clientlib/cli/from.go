@@ -44,6 +44,8 @@ func parseFrom(text string, now time.Time) (start proto.Start, atEnd bool, err e
 	if ago, ok := strings.CutPrefix(text, "-"); ok {
 		if d, err := parseSpan(ago); err == nil {
 			return at(now.Add(-d))
+		} else if err := units.CheckDuration(text); err != nil {
+			return start, false, usagef("invalid --from %s: %w", given, err)
 		}
 	}
 	for _, layout := range timeLayouts {

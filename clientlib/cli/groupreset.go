@@ -12,6 +12,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/internal/queues"
+	"odradek/clientlib/units"
 )
 
 // resetFlags are those of odradek group reset-offsets.
@@ -262,6 +263,9 @@ func parseDuration(text string) (time.Duration, error) {
 			return 0, wrong
 		}
 		return all, nil
+	}
+	if err := units.CheckDuration(text); err != nil {
+		return 0, usagef("invalid --by-duration %s: %w", text, err)
 	}
 	d, err := parseSpan(text)
 	if err != nil || d < 0 {

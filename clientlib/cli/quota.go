@@ -117,6 +117,9 @@ func typedQuotas(cmd *cobra.Command, of clientlib.QuotaEntity) (map[string]float
 		value, err := strconv.ParseFloat(strings.Trim(strings.TrimSuffix(f.Value.String(), "/s"), ` "'%`), 64)
 		ok := err == nil && value < math.MaxInt32 && (kind != quota.Connection || value == math.Trunc(value))
 		if kind == quota.Produce || kind == quota.Fetch {
+			if err := units.CheckRate(f.Value.String()); err != nil {
+				return nil, usagef("invalid --%s %q: %w", f.Name, f.Value, err)
+			}
 			var rate int64
 			rate, ok = units.Rate(f.Value.String())
 			value = float64(rate)

@@ -174,6 +174,7 @@ func TestWalk(t *testing.T) {
 	p.groups(at)
 
 	p.wants(p.post(http.StatusOK, "/topic/config", "name", "orders", "key", "retention.ms", "value", "7d"), "retention.ms 604800000 7 days topic")
+	p.shortensRetention()
 	p.wants(p.post(http.StatusOK, "/topic/grow", "name", "orders", "partitions", "3"), "Partitions 3")
 	p.wants(p.post(http.StatusBadRequest, "/topic/delete", "name", "orders", "typed", "order"), "nothing was deleted")
 	if page := p.post(http.StatusOK, "/topic/delete", "name", "orders", "typed", "orders"); strings.Contains(words(page), "orders") {

@@ -204,6 +204,9 @@ func (c *Console) createTopic(w http.ResponseWriter, r *http.Request, s *session
 		if !ok {
 			return wrong("invalid config %q: expected key=value, one per line", line)
 		}
+		if err := units.Check(strings.TrimSpace(key), value); err != nil {
+			return wrong("invalid config %q: %v", line, err)
+		}
 		topic.Configs = append(topic.Configs, clientlib.ConfigValue{Name: strings.TrimSpace(key),
 			Value: units.Read(strings.TrimSpace(key), strings.TrimSpace(value))})
 	}
@@ -212,19 +215,6 @@ func (c *Console) createTopic(w http.ResponseWriter, r *http.Request, s *session
 	}
 	s.changed()
 	return back(w, r, "/topic", "created", "name", topic.Name)
-}
-
-func (c *Console) configureTopic(w http.ResponseWriter, r *http.Request, s *session) error {
-	name := r.FormValue("name")
-	change := clientlib.ConfigChange{Name: strings.TrimSpace(r.FormValue("key"))}
-	change.Value = units.Read(change.Name, r.FormValue("value"))
-	if r.FormValue("default") != "" {
-		change.Op, change.Value = clientlib.ConfigDelete, ""
-	}
-	if err := s.admin().AlterConfigs(r.Context(), clientlib.TopicResource(name), false, change); err != nil {
-		return err
-	}
-	return back(w, r, "/topic", "configured", "name", name)
 }
 
 func (c *Console) growTopic(w http.ResponseWriter, r *http.Request, s *session) error {

@@ -41,6 +41,9 @@ func ReadThrottle(typed string) (int64, error) {
 	if text := strings.ToLower(strings.TrimSpace(typed)); text == "" || text == "off" {
 		return 0, nil
 	}
+	if err := units.CheckRate(typed); err != nil {
+		return 0, fmt.Errorf("throttle %q is invalid: %w", typed, err)
+	}
 	rate, ok := units.Rate(typed)
 	if !ok || rate > 0 && rate < leastThrottle {
 		return 0, fmt.Errorf("throttle %q is invalid: expected off, or at least 10KB in bytes per second, such as 50MB",

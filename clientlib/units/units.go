@@ -39,13 +39,13 @@ func of(key string) []unit {
 }
 
 // Read returns a value as Kafka takes it. What is no number with a unit stays as it is: the broker
-// says what is wrong with it.
+// says what is wrong with it. So does a value with an ambiguous unit, which Check explains.
 func Read(key, value string) string {
 	text := strings.ToLower(strings.Join(strings.Fields(value), ""))
 	number := strings.TrimRight(text, "abcdefghijklmnopqrstuvwxyz")
 	i := slices.IndexFunc(of(key), func(u unit) bool { return slices.Contains(u.typed, text[len(number):]) })
 	n, err := strconv.ParseFloat(number, 64)
-	if i < 0 || err != nil {
+	if i < 0 || err != nil || Check(key, value) != nil {
 		return value
 	}
 	product := n * float64(of(key)[i].of)
@@ -102,7 +102,8 @@ func Seconds(seconds float64) string {
 	return strconv.Itoa(int(seconds/86400)) + " days"
 }
 
-// Rate reads bytes a second, such as 50MB, 1.5 GiB/s or 1000000.
+// Rate reads bytes a second, such as 50MB, 1.5 GiB/s or 1000000. It rejects an ambiguous unit, which CheckRate
+// explains.
 func Rate(typed string) (perSecond int64, ok bool) {
 	text := strings.TrimSuffix(strings.ToLower(strings.Join(strings.Fields(strings.Trim(typed, `"' `)), "")), "/s")
 	number := strings.TrimRight(text, "abcdefghijklmnopqrstuvwxyz")
@@ -114,5 +115,5 @@ func Rate(typed string) (perSecond int64, ok bool) {
 		}
 		n *= float64(sizes[i].of)
 	}
-	return int64(n), err == nil && n >= 0 && n < 1<<50
+	return int64(n), err == nil && n >= 0 && n < 1<<50 && CheckRate(typed) == nil
 }

@@ -9,6 +9,8 @@ import (
 
 	"odradek/clientlib/internal/apply/manifest"
 	"odradek/clientlib/internal/apply/plan"
+	"odradek/clientlib/internal/retention"
+	"odradek/clientlib/internal/retention/live"
 	"odradek/clientlib/proto"
 )
 
@@ -36,6 +38,9 @@ func NewJob(ctx context.Context, c *Cluster, input *manifest.Manifest, options p
 		return nil, err
 	}
 	j := &Job{Plan: plan.Compute(actual, input.State, options), cluster: c, input: input, options: options}
+	if err := j.findLosses(ctx); err != nil {
+		return nil, err
+	}
 	for _, warning := range j.Plan.Warnings {
 		c.Warn(warning.ID.String() + ": " + warning.Text)
 	}
@@ -51,6 +56,26 @@ func NewJob(ctx context.Context, c *Cluster, input *manifest.Manifest, options p
 			"them; to set one again, use --rotate-password USER", kept))
 	}
 	return j, nil
+}
+
+// findLosses marks the config changes that can delete records, and warns about each.
+func (j *Job) findLosses(ctx context.Context) error {
+	edits := map[string][]retention.Edit{}
+	for _, change := range j.Plan.Changes {
+		if list := change.Edits(); list != nil {
+			edits[change.Name] = list
+		}
+	}
+	losses, err := live.TopicLosses(ctx, j.cluster.Client, edits)
+	for i, change := range j.Plan.Changes {
+		if change.Kind == plan.KindTopic {
+			j.Plan.Changes[i].Losses = losses[change.Name]
+			for _, loss := range losses[change.Name] {
+				j.cluster.Warn(change.ID.String() + ": " + loss.String())
+			}
+		}
+	}
+	return err
 }
 
 // UnknownUser returns a pattern that matches no user of the input, if there is one.

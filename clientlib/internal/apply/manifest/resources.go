@@ -60,6 +60,9 @@ func (r *reader) configValue(key string, n *yaml.Node) string {
 	if len(value) > maxTextBytes {
 		r.fail(n, "the list is longer than the limit of %d bytes", maxTextBytes)
 	}
+	if err := units.Check(key, value); err != nil {
+		r.fail(n, "invalid %s %.100q: %v", plan.Printable(key[:min(len(key), 100)]), value, err)
+	}
 	switch k, known := config.Find(config.TopicKeys, key); {
 	case known && (k.Type == config.Int || k.Type == config.Long):
 		return wholeNumber(units.Read(key, value))
@@ -143,7 +146,9 @@ func (r *reader) addQuota(at *yaml.Node, e plan.Entity, values *object, fields [
 			continue
 		}
 		number, want := quotaValue(quota.Kind(kind), text)
-		if want != "" {
+		if err := units.CheckRate(text); err != nil {
+			r.fail(values.values[field], "invalid %s %.100q: %v", field, text, err)
+		} else if want != "" {
 			r.fail(values.values[field], "invalid %s %.100q: expected %s; omit the field for no limit", field, text,
 				want)
 		} else if (e.IP != "") != (quota.Kind(kind) == quota.Connection) {

@@ -1,9 +1,10 @@
 package plan
 
 import (
-	"slices"
 	"strconv"
 	"strings"
+
+	"odradek/clientlib/internal/retention"
 )
 
 // Action is what a change does to its resource.
@@ -29,6 +30,8 @@ type Change struct {
 	Mechanisms []string // the SCRAM credentials to set or to delete
 	ACL        ACL
 	Entity     Entity
+
+	Losses []retention.Loss // why the update of a topic can delete records; Compute leaves it to the caller
 }
 
 // Field is a value that a change sets, replaces or removes. A nil value is not set.
@@ -38,24 +41,31 @@ type Field struct {
 	To   *string `json:"to"`
 }
 
-func (f Field) String() string {
-	show := func(value *string) string {
-		if value == nil {
-			return "(not set)"
-		}
-		return word(*value)
+func (f Field) String() string { return word(f.Name) + ": " + plain(f.From) + " -> " + plain(f.To) }
+
+func plain(value *string) string {
+	if value == nil {
+		return "(not set)"
 	}
-	return word(f.Name) + ": " + show(f.From) + " -> " + show(f.To)
+	return word(*value)
 }
 
-// retentionKeys are the topic configs whose default may delete records that an override retains.
-var retentionKeys = []string{"cleanup.policy", "retention.bytes", "retention.ms"}
+// Destructive reports whether a change can lose data or access.
+func (c Change) Destructive() bool { return c.Action == Delete || len(c.Losses) > 0 }
 
-// Destructive reports whether a change results from an omission and can lose data or access.
-func (c Change) Destructive() bool {
-	return c.Action == Delete || c.Kind == KindTopic && slices.ContainsFunc(c.Values, func(f Field) bool {
-		return f.To == nil && slices.Contains(retentionKeys, f.Name)
-	})
+// Edits returns the config changes of an existing topic.
+func (c Change) Edits() (edits []retention.Edit) {
+	if c.Kind != KindTopic || c.Action != Update {
+		return nil
+	}
+	for _, f := range c.Values {
+		if f.To == nil {
+			edits = append(edits, retention.Edit{Name: f.Name, Op: retention.Reset})
+		} else {
+			edits = append(edits, retention.Edit{Name: f.Name, Op: retention.Set, Value: *f.To})
+		}
+	}
+	return edits
 }
 
 // Fields returns everything that the change sets or removes, for display.

@@ -1,0 +1,46 @@
+package console
+
+import (
+	"net/http"
+	"strings"
+
+	"odradek/clientlib"
+	"odradek/clientlib/internal/retention/live"
+	"odradek/clientlib/units"
+)
+
+// configurePage asks for the confirmation of a config change that can delete records.
+type configurePage struct {
+	Name, Key, Value string
+	Reset            bool
+	Warnings         []string
+}
+
+func (c *Console) configureTopic(w http.ResponseWriter, r *http.Request, s *session) error {
+	page := &configurePage{Name: r.FormValue("name"), Key: strings.TrimSpace(r.FormValue("key")),
+		Value: r.FormValue("value"), Reset: r.FormValue("default") != ""}
+	change := clientlib.ConfigChange{Name: page.Key, Value: units.Read(page.Key, page.Value)}
+	if page.Reset {
+		change.Op, change.Value = clientlib.ConfigDelete, ""
+	} else if err := units.Check(page.Key, page.Value); err != nil {
+		return wrong("invalid %s=%s: %v", page.Key, page.Value, err)
+	}
+	topic := clientlib.TopicResource(page.Name)
+	if typed := r.FormValue("typed"); typed == "" {
+		warnings, err := live.Warnings(r.Context(), s.client, topic, []clientlib.ConfigChange{change})
+		if err != nil {
+			return err
+		}
+		page.Warnings = warnings
+	} else if typed != page.Name {
+		return wrong("nothing was changed: you typed %q, but the name is %q", typed, page.Name)
+	}
+	if len(page.Warnings) > 0 {
+		c.render(w, r, s, http.StatusConflict, "configure", "Confirm the change of "+page.Name, page)
+		return nil
+	}
+	if err := s.admin().AlterConfigs(r.Context(), topic, false, change); err != nil {
+		return err
+	}
+	return back(w, r, "/topic", "configured", "name", page.Name)
+}

@@ -1,0 +1,38 @@
+package plan
+
+import (
+	"cmp"
+	"strings"
+
+	"odradek/clientlib/units"
+)
+
+// InUnits repeats the times, sizes and rates of Details in units, such as "retention.ms: 7 days -> 1 hour". It
+// returns "" if the change has none.
+func (c Change) InUnits() string {
+	var parts []string
+	for _, f := range c.Values {
+		from, to := inUnits(f.Name, f.From), inUnits(f.Name, f.To)
+		switch {
+		case from+to == "":
+		case c.Action == Update:
+			parts = append(parts, word(f.Name)+": "+cmp.Or(from, plain(f.From))+" -> "+cmp.Or(to, plain(f.To)))
+		default:
+			parts = append(parts, word(f.Name)+": "+from+to)
+		}
+	}
+	return strings.Join(parts, "; ")
+}
+
+func inUnits(name string, value *string) string {
+	if value == nil {
+		return ""
+	}
+	if size := units.Tell(".bytes", *value); size != "" && strings.HasSuffix(name, "_byte_rate") {
+		return size + "/s"
+	}
+	if *value == "-1" && strings.Contains(name, "retention.") {
+		return "no limit"
+	}
+	return units.Tell(name, *value)
+}
