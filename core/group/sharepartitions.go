@@ -63,6 +63,21 @@ func (p sharePartitions) topics() []record.UUID {
 	return ids
 }
 
+// splitAdded separates uninitialized partitions into those of the group's first subscription to their topic, and the
+// others, which the group must read from offset 0. Callers leave the others out of the initializing list, so that a
+// retry after a failover distinguishes them too. Their topic is listed already, which is all that a deletion needs.
+func (p sharePartitions) splitAdded(missing []place) (first, added []place) {
+	for _, at := range missing {
+		known := len(placesOfTopic(p.initialized, at.topic))+len(placesOfTopic(p.initializing, at.topic)) > 0
+		if _, begun := slices.BinarySearchFunc(p.initializing, at, comparePlaces); known && !begun {
+			added = append(added, at)
+		} else {
+			first = append(first, at)
+		}
+	}
+	return first, added
+}
+
 func (p sharePartitions) beginInitializing(set []place) sharePartitions {
 	_, p.initializing = splitPlaces(joinPlaces(p.initializing, set), p.initialized)
 	return p.endDeleting(set) // the initialization replaces whatever an unfinished deletion has left

@@ -109,7 +109,11 @@ func (s *Shard) initializeShare(in *coordinator.In, g *group, out *coordinator.O
 	}
 	if sg.operation == nil {
 		op := newShareOperation(g.id, initializeState, missing, nil)
-		s.changeShareState(in, op, out, sg.beginInitializing(missing).pair(in.Image, g.id))
+		first, added := sg.splitAdded(missing)
+		for _, at := range added {
+			op.task(at.topic, at.partition).start = 0
+		}
+		s.changeShareState(in, op, out, sg.beginInitializing(first).pair(in.Image, g.id))
 	}
 }
 

@@ -77,6 +77,7 @@ func drawShare(seed uint64, p Profile) Options {
 		drawShareFaults(&rng, &o)
 	}
 	drawShareSettings(&rng, &o)
+	o.Shares.AddsPartition = o.Shares.Partitions > 1 && rng.IntN(2) == 0
 	return o
 }
 

@@ -46,6 +46,7 @@ type Rules struct {
 	Partitions           int32
 	DeadLetterPartitions int32
 	Compacted            bool
+	AddsPartition        bool // the source topic gets its last partition during the run
 }
 
 // Checker is the oracle. Event numbers order what it sees.
@@ -75,6 +76,8 @@ type partition struct {
 	generations []*generation
 	resets      int   // how often state with a start offset was discarded
 	newestEpoch int32 // the highest leader epoch that has requested the state
+
+	addedLate bool // the group had state of the topic before this partition was added
 
 	stateLog   stream.ID
 	snapshotAt record.Offset

@@ -35,6 +35,7 @@ type stateRecord struct {
 	snapshot   bool
 	stateEpoch int32
 	start      int64
+	created    int64 // of a snapshot: when the state was initialized
 	completed  int32
 	batches    []stateBatch
 }
@@ -70,7 +71,8 @@ func parseStateRecord(key, value fields) stateRecord {
 	}
 	value.take(4) // leader epoch
 	if r.start = value.int64(); r.snapshot {
-		value.take(8 + 8) // timestamps
+		r.created = value.int64()
+		value.take(8) // write timestamp
 	}
 	for range value.uvarint() - 1 {
 		first, last, state := value.int64(), value.int64(), value.take(1)

@@ -46,6 +46,7 @@ type generation struct {
 	*version    // the newest
 	versions    []*version
 	stateEpoch  int32
+	created     int64
 	loadedEpoch int32 // the highest leader epoch that has received the state
 	assigned    bool  // the group coordinator has assigned the partition to a member
 	histories   map[int64]*history
@@ -87,8 +88,7 @@ func (c *Checker) onStateRecord(log stream.ID, at record.Offset, raw *record.Rec
 	}
 	// The group coordinator repeats an initialization until it has recorded the success. Only a client that
 	// ignores its assignment can have fetched by then.
-	if g != nil && c.count(r.snapshot && r.start < 0 && g.start >= 0 && g.versions[0].start < 0 && !g.assigned,
-		mark.ExemptShareUnassigned) {
+	if g != nil && c.count(!g.assigned && g.repeatedBy(r), mark.ExemptShareUnassigned) {
 		g.until = c.run.Event()
 		g = nil
 	}
@@ -114,7 +114,8 @@ func (c *Checker) onStateRecord(log stream.ID, at record.Offset, raw *record.Rec
 		next.merge(b)
 	}
 	if g == nil {
-		g = &generation{stateEpoch: r.stateEpoch, histories: map[int64]*history{}}
+		c.checkFirstStart(p, r.start)
+		g = &generation{stateEpoch: r.stateEpoch, created: r.created, histories: map[int64]*history{}}
 		p.generations = append(p.generations, g)
 	} else {
 		c.checkChange(p, g, next)

@@ -9,7 +9,7 @@ import (
 	"odradek/sim/oracle/sharecheck"
 )
 
-// operator sets the groups up, watches their lag, resets and deletes them, and deletes records.
+// operator sets the groups up, watches their lag, resets and deletes them, adds a partition, and deletes records.
 type operator struct {
 	script
 	caughtUp int // after the faults: the groups that have reported no lag
@@ -32,6 +32,8 @@ func (o *operator) wait() {
 func (o *operator) step() {
 	group := o.Random().IntN(len(o.opt.Groups))
 	switch {
+	case o.existing < o.opt.Partitions && (!o.faulty() || o.oneIn(2)):
+		o.addPartition()
 	case !o.faulty():
 		o.verify()
 	case o.opt.Resets && o.oneIn(2):
@@ -42,6 +44,19 @@ func (o *operator) step() {
 	default:
 		o.describe(group, func(bool) { o.wait() })
 	}
+}
+
+func (o *operator) addPartition() {
+	o.w.Shares.AddingPartition()
+	req := &kmsg.CreatePartitionsRequest{TimeoutMillis: 1000,
+		Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: sharecheck.SourceTopic, Count: o.opt.Partitions}}}
+	o.insist(req, func(r kmsg.Response) bool {
+		code := errcode.Code(r.(*kmsg.CreatePartitionsResponse).Topics[0].ErrorCode)
+		return code == errcode.None || code == errcode.InvalidPartitions // an earlier attempt has succeeded
+	}, func() {
+		o.existing = o.opt.Partitions
+		o.wait()
+	})
 }
 
 // verify ends the workload when every record is finished and every group reports that.
@@ -115,7 +130,7 @@ func (o *operator) resetRequest(group string) kmsg.Request {
 			Topics: []kmsg.DeleteShareGroupOffsetsRequestTopic{{Topic: sharecheck.SourceTopic}}}
 	}
 	topic := kmsg.AlterShareGroupOffsetsRequestTopic{Topic: sharecheck.SourceTopic}
-	for p := range 1 + int32(o.Random().IntN(int(o.opt.Partitions))) {
+	for p := range 1 + int32(o.Random().IntN(int(o.existing))) {
 		topic.Partitions = append(topic.Partitions,
 			kmsg.AlterShareGroupOffsetsRequestTopicPartition{Partition: p, StartOffset: o.randomOffset(p)})
 	}
@@ -135,7 +150,7 @@ func (o *operator) reset(group int, req kmsg.Request) {
 }
 
 func (o *operator) deleteRecords() {
-	p := int32(o.Random().IntN(int(o.opt.Partitions)))
+	p := int32(o.Random().IntN(int(o.existing)))
 	req := &kmsg.DeleteRecordsRequest{TimeoutMillis: 500, Topics: []kmsg.DeleteRecordsRequestTopic{{
 		Topic:      sharecheck.SourceTopic,
 		Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Partition: p, Offset: o.randomOffset(p)}}}}}

@@ -51,7 +51,7 @@ func (p *producer) finish() {
 // compaction can remove them entirely.
 func (p *producer) sendBatch(then func()) {
 	rng := p.Random()
-	partition, keys := int32(rng.IntN(int(p.opt.Partitions))), scenario.Pick(rng, 2, 20, 1000)
+	partition, keys := int32(rng.IntN(int(p.existing))), scenario.Pick(rng, 2, 20, 1000)
 	for range scenario.Between(rng, 1, p.opt.BatchMax) {
 		p.sent++
 		_, _ = p.out.Send(p.Client(), p.now(), uint64(p.sent), sharecheck.SourceTopic, partition, &proto.Message{

@@ -41,7 +41,7 @@ func (r *rawWorker) step() {
 		r.Kill()
 		return
 	}
-	partition := int32(r.Random().IntN(int(r.opt.Partitions)))
+	partition := int32(r.Random().IntN(int(r.existing)))
 	if leader, _, ok := r.w.Leads(sharecheck.SourceTopic, partition); ok && r.epoch == 0 {
 		r.broker = int32(leader.Self())
 	}

@@ -28,7 +28,7 @@ func (o *operator) setUp() {
 	}
 	configure := func() {
 		o.configureGroups(func() {
-			o.createTopic(sharecheck.SourceTopic, o.opt.Partitions, o.awaitTopic, setting{"cleanup.policy", policy},
+			o.createTopic(sharecheck.SourceTopic, o.existing, o.awaitTopic, setting{"cleanup.policy", policy},
 				setting{"min.cleanable.dirty.ratio", "0.01"}, setting{"internal.segment.bytes", o.opt.SegmentBytes},
 				setting{"retention.bytes", o.opt.RetentionBytes})
 		})

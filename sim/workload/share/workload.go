@@ -28,6 +28,7 @@ type queues struct {
 	rng prng.Source
 
 	topicID   [16]byte
+	existing  int32        // partitions of the source topic
 	producing int          // producers that have not finished
 	stopped   map[int]bool // groups whose workers the operator has stopped
 	recent    []heldRange  // what any member has received
@@ -43,6 +44,9 @@ func (q *queues) Prepare() {
 func (q *queues) Start() {
 	if q.w.Shares != nil {
 		q.rng, q.stopped = scenario.Source(q.w.Opt.Seed, scenario.ForShare+1), map[int]bool{}
+		if q.existing = q.opt.Partitions; q.opt.AddsPartition {
+			q.existing--
+		}
 		q.startOperator()
 	}
 }

@@ -1,0 +1,71 @@
+package group
+
+import (
+	"slices"
+	"testing"
+
+	"odradek/core/errcode"
+	"odradek/core/image"
+	"odradek/core/sharestate"
+)
+
+// growAlpha adds a fifth partition.
+func (r *shareRig) growAlpha() {
+	added := &image.PartitionRecord{PartitionID: 4, TopicID: topicID("alpha"), Replicas: nodes(1), Isr: nodes(1),
+		Leader: 1}
+	img, err := r.in.Image.Replay([]image.Record{added}, image.At{Offset: r.in.Image.Offset() + 1, Epoch: 1})
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	r.in.Image = img
+}
+
+func (r *shareRig) joinAlpha() {
+	r.beat("a", 0, "alpha")
+	r.run(1000)
+}
+
+// joinAlphaAndFailOver leaves an initialization unfinished.
+func (r *shareRig) joinAlphaAndFailOver() {
+	r.lose = always
+	r.joinAlpha()
+	r.commits, r.calls, r.lose = nil, nil, never
+	r.in.Epoch++
+	r.failover()
+}
+
+func TestShareStartOffsets(t *testing.T) {
+	type step = func(*shareRig)
+	join, interrupted, grow := (*shareRig).joinAlpha, (*shareRig).joinAlphaAndFailOver, (*shareRig).growAlpha
+	leave := func(r *shareRig) { r.beat("a", -1) }
+	reset := func(r *shareRig) { r.expect(alterShare(30), errcode.None) }
+	deleteOffsets := func(r *shareRig) { r.expect(deleteAlpha, errcode.None) }
+	for _, c := range []struct {
+		name  string
+		steps []step
+		want  []int64 // -1 leaves the start to share.auto.offset.reset
+	}{
+		{"added before the first subscription", []step{grow}, []int64{-1, -1, -1, -1, -1}},
+		{"first subscription is retried", []step{interrupted}, []int64{-1, -1, -1, -1}},
+		{"added", []step{join, grow}, []int64{-1, -1, -1, -1, 0}},
+		{"added while the group is empty", []step{join, leave, grow}, []int64{-1, -1, -1, -1, 0}},
+		{"added and retried", []step{join, grow, interrupted}, []int64{-1, -1, -1, -1, 0}},
+		{"added during the first subscription", []step{interrupted, grow}, []int64{-1, -1, -1, -1, 0}},
+		{"added, then deleted", []step{join, grow, interrupted, leave, deleteOffsets}, []int64{-1, -1, -1, -1, -1}},
+		{"omitted from a reset", []step{reset}, []int64{30, 0, 0, 0}},
+	} {
+		r := newShareRig(t)
+		for _, do := range append(c.steps, join) {
+			do(r)
+		}
+		var got []int64
+		for p := range int32(5) {
+			if state, ok := r.state.State(sharestate.Key{Group: "g", Topic: topicID("alpha"), Partition: p}); ok {
+				got = append(got, state.Start)
+			}
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: the start offsets are %v, want %v", c.name, got, c.want)
+		}
+	}
+}
