@@ -23,21 +23,26 @@ func Command() *cobra.Command {
 	return cmd
 }
 
-// probe fails unless url returns 200. Like the kubelet's HTTP probe, it sends no credentials and does not verify the
-// certificate. The kubelet enforces the timeout.
+// probe fails unless url returns 200. The kubelet enforces the timeout.
 func probe(ctx context.Context, url string) error {
+	status, err := probeStatus(ctx, url)
+	if err == nil && status != http.StatusOK {
+		return fmt.Errorf("%s returned %d %s", url, status, http.StatusText(status))
+	}
+	return err
+}
+
+// probeStatus is like the kubelet's HTTP probe: it sends no credentials and does not verify the certificate.
+func probeStatus(ctx context.Context, url string) (int, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
-		return err
+		return 0, err
 	}
-	transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
+	transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}
 	response, err := transport.RoundTrip(request)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s returned %s", url, response.Status)
-	}
-	return nil
+	return response.StatusCode, nil
 }

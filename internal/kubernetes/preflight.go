@@ -23,18 +23,20 @@ type preflight struct {
 	replicas     int32
 	minISR       string // min.insync.replicas, if the values set it
 	timeout      time.Duration
+	allowUnready bool
 
 	// The values of the installed revision. Both are empty if its chart did not record them.
 	installedReplicas, installedMinISR string
 
 	resolves func(ctx context.Context, host string) bool
+	readyz   func(ctx context.Context, address string) (status int)
 }
 
 func preflightCommand() *cobra.Command {
-	p := preflight{resolves: resolves}
+	p := preflight{resolves: resolves, readyz: readyz}
 	cmd := &cobra.Command{
 		Use:   "preflight",
-		Short: "Check the configuration and the scale-down of a Helm upgrade",
+		Short: "Check the configuration, the pods and the scale-down of a Helm upgrade",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			p.installedReplicas = os.Getenv("INSTALLED_REPLICAS")
@@ -51,6 +53,7 @@ func preflightCommand() *cobra.Command {
 	f.StringVar(&p.domain, "domain", "", "DNS name of the headless Service")
 	f.Int32Var(&p.replicas, "replicas", 0, "number of pods after the upgrade")
 	f.StringVar(&p.minISR, "min-insync-replicas", "", "min.insync.replicas after the upgrade")
+	f.BoolVar(&p.allowUnready, "allow-unready-pods", false, "skip the check that the pods are ready")
 	f.DurationVar(&p.timeout, "timeout", 30*time.Second, "time limit for each request to the cluster")
 	return cmd
 }
@@ -62,8 +65,8 @@ func resolves(ctx context.Context, host string) bool {
 	return !errors.As(err, &dns) || !dns.IsNotFound
 }
 
-// run takes the environment of pod 0. It contacts the cluster only if a check needs it, so that an upgrade can repair
-// a cluster that is down.
+// run takes the environment of pod 0. It contacts the cluster only if a check needs it, so that an upgrade with
+// allowUnready can repair a cluster that is down.
 func (p *preflight) run(ctx context.Context, environ []string) error {
 	given, err := settings.Gather(settings.Sources{Environ: environ})
 	if err != nil {
@@ -73,12 +76,18 @@ func (p *preflight) run(ctx context.Context, environ []string) error {
 	if err != nil {
 		return fmt.Errorf("the nodes would not start with the new configuration: %w", err)
 	}
+	connect := func() (*clientlib.Client, error) { return connectAsNode(cfg, given.Entries(), p.domain, p.timeout) }
+	if !p.allowUnready {
+		if err := p.checkReadiness(ctx, cfg.AdminListener, connect); err != nil {
+			return err
+		}
+	}
 	end := p.podsEnd(ctx)
 	changesMinISR := p.minISR != "" && p.installedReplicas != "" && p.minISR != p.installedMinISR
 	if end <= p.replicas && !changesMinISR {
 		return nil
 	}
-	client, err := connectAsNode(cfg, given.Entries(), p.domain, p.timeout)
+	client, err := connect()
 	if err != nil {
 		return err
 	}
@@ -94,6 +103,8 @@ func (p *preflight) run(ctx context.Context, environ []string) error {
 	return p.checkScaleDown(ctx, client.Admin(), end)
 }
 
+func (p *preflight) host(pod int32) string { return fmt.Sprintf("%s-%d.%s", p.name, pod, p.domain) }
+
 // podsEnd returns the ordinal after the last pod that may exist. The installed values miss pods that kubectl scale has
 // added, and DNS misses pods that are pending, so it uses both. If the installed values are unknown and the cluster
 // exists, there is no bound.
@@ -104,7 +115,7 @@ func (p *preflight) podsEnd(ctx context.Context) int32 {
 	}
 	const maxProbes = 1000 // a wildcard record or a DNS outage makes every name resolve
 	end := max(int32(installed), p.replicas)
-	for limit := end + maxProbes; p.resolves(ctx, fmt.Sprintf("%s-%d.%s", p.name, end, p.domain)); end++ {
+	for limit := end + maxProbes; p.resolves(ctx, p.host(end)); end++ {
 		if end == limit {
 			return math.MaxInt32
 		}

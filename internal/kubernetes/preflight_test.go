@@ -47,7 +47,7 @@ func TestPodsEnd(t *testing.T) {
 	}
 }
 
-// While the cluster is down, an upgrade must remain possible, and a scale-down must not.
+// While the cluster is down, an upgrade that allows unready pods must remain possible, and a scale-down must not.
 func TestPreflightWithoutCluster(t *testing.T) {
 	for _, c := range []struct{ installed, minISR, variable, want string }{
 		{"3", "", "", ""},
@@ -56,7 +56,8 @@ func TestPreflightWithoutCluster(t *testing.T) {
 		{"3", "2", "", "cannot verify that min.insync.replicas=2"},
 	} {
 		p := preflight{name: "shop", domain: "127.0.0.1", replicas: 3, installedReplicas: c.installed, minISR: c.minISR,
-			timeout: 50 * time.Millisecond, resolves: func(context.Context, string) bool { return false }}
+			allowUnready: true, timeout: 50 * time.Millisecond,
+			resolves: func(context.Context, string) bool { return false }}
 		err := p.run(t.Context(), []string{"KAFKA_LISTENERS=PLAINTEXT://127.0.0.1:0", c.variable})
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%+v: %v", c, err)

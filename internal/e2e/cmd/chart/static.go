@@ -171,5 +171,26 @@ func (r *staticRelease) checkPreflight(ctx context.Context) error {
 		!strings.Contains(err.Error(), "2 is a voter") {
 		return fmt.Errorf("the preflight Job must reject the removal of node 2, got: %v", err)
 	}
+	return r.checkUnreadyPod(ctx, job)
+}
+
+// checkUnreadyPod stops pod 0, and expects the Job to reject an upgrade unless its check is overridden.
+func (r *staticRelease) checkUnreadyPod(ctx context.Context, job *pods.Running) error {
+	r.nodes[0].Close()
+	r.nodes = r.nodes[1:]
+	command := []string{"odradek", "kubernetes", "preflight", "--name=" + release, "--replicas=4", "--timeout=5s",
+		"--domain=" + release + "." + r.namespace + ".svc"}
+	if err := pods.Await(ctx, "the preflight Job rejects an upgrade without pod 0", func() error {
+		_, err := job.Exec("", command...)
+		if err == nil || !strings.Contains(err.Error(), release+"-0 is not ready") {
+			return fmt.Errorf("got: %v", err)
+		}
+		return nil
+	}); err != nil {
+		return err
+	}
+	if _, err := job.Exec("", append(command, "--allow-unready-pods")...); err != nil {
+		return fmt.Errorf("the preflight Job must accept unready pods if they are allowed: %w", err)
+	}
 	return nil
 }

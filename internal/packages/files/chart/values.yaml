@@ -120,9 +120,10 @@ serviceAccount:
 rbac:
   create: true # create the roles that external access and rack awareness need
 
-# Before each upgrade and rollback, a Job checks the new configuration and rejects an unsafe scale-down.
+# Before each upgrade and rollback, a Job checks the new configuration and rejects an unsafe restart or scale-down.
 preflight:
   enabled: true
+  allowUnreadyPods: false # upgrade even if a pod other than the highest is unready, which can stop the quorum
   podAnnotations: {}
   podLabels: {}
 

@@ -133,6 +133,10 @@
   lacks: ["kind: Job", prometheus.io] # as with --reuse-values
 - {values: "image: {tag: 1.10.0-corp}", has: ["kind: Job"]}
 
+# The override of the readiness check. --reuse-values omits the value.
+- {short: true, values: "preflight: {allowUnreadyPods: true}", has: [--allow-unready-pods]}
+- {values: "preflight: {allowUnreadyPods: null}", has: ["kind: Job"], lacks: [--allow-unready-pods]}
+
 # The notes.
 - notes: true
   has: ["bootstrap.servers=shop.prod.svc:9092", authentication is disabled]

@@ -79,6 +79,7 @@ rbac:
   create: true
 preflight:
   enabled: true
+  allowUnreadyPods: false
   podAnnotations: {}
   podLabels: {}
 scaleDownPolicy:

@@ -60,6 +60,9 @@ spec:
             - --domain={{ $m.domain }}
             - --replicas={{ $m.replicas }}
             - {{ get $m.user "min.insync.replicas" | trim | print "--min-insync-replicas=" | quote }}
+            {{- if $v.preflight.allowUnreadyPods }}
+            - --allow-unready-pods
+            {{- end }}
           env:
             - {name: POD, value: {{ print $m.name "-0" | quote }}}
             {{- range $env }}
