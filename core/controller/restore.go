@@ -27,6 +27,9 @@ func (s *State) RestoreBackup(img *image.Image,
 		for t, r := range img.Restores() {
 			response.Topics = append(response.Topics,
 				tiermsg.RestoreResult{Name: t.Name, ID: t.ID, Source: r.Source, Continued: true})
+			if len(r.Lost) > 0 {
+				response.Lost = append(response.Lost, tiermsg.TopicLoss{ID: t.ID, Ranges: r.Lost})
+			}
 		}
 	case tiermsg.RestoreCreate:
 		records, p = s.beginRestore(img, req, response)
@@ -99,7 +102,7 @@ func (s *State) restoreTopic(img *image.Image, t *tiermsg.RestoreTopic, out *tie
 	if old, ok := img.Topic(t.Name); ok {
 		if r := img.Restoring(old.ID); r != nil && r.Source == t.Restore.Source {
 			out.ID, out.Continued = old.ID, true
-			return nil, nil
+			return acceptLoss(old.ID, r, t)
 		}
 	}
 	create := kmsg.CreateTopicsRequestTopic{Topic: t.Name, NumPartitions: int32(len(t.Restore.Partitions)),
@@ -123,6 +126,32 @@ func (s *State) restoreTopic(img *image.Image, t *tiermsg.RestoreTopic, out *tie
 	}
 	out.ID = created.TopicID
 	return append(records, &image.RestoreRecord{TopicID: out.ID, Restore: t.Restore}), nil
+}
+
+// acceptLoss returns the record that adds the lost offsets of a request to a restore in progress, if any are new.
+func acceptLoss(id record.UUID, running *tier.Restore, t *tiermsg.RestoreTopic) ([]image.Record, *Problem) {
+	next := *running
+	next.Salvage, next.Lost = running.Salvage || t.Restore.Salvage, tier.MergeLost(running.Lost, t.Restore.Lost)
+	if p := checkLost(&next); p != nil || next.Salvage == running.Salvage && slices.Equal(next.Lost, running.Lost) {
+		return nil, p
+	}
+	if (&tiermsg.RestoreTopic{Restore: next}).Weight() > tiermsg.MaxRestoreWeight {
+		return nil, problem(errcode.PolicyViolation, "the topic has too many ranges of lost offsets: %d", len(next.Lost))
+	}
+	return []image.Record{&image.RestoreRecord{TopicID: id, Restore: next}}, nil
+}
+
+func checkLost(r *tier.Restore) *Problem {
+	for _, l := range r.Lost {
+		if !r.Salvage || l.Partition < 0 || int(l.Partition) >= len(r.Partitions) ||
+			l.From < r.Partitions[l.Partition].LogStart || l.To > r.Partitions[l.Partition].End {
+			return problem(errcode.InvalidRequest, "invalid lost offsets: %+v", l)
+		}
+	}
+	if !slices.Equal(r.Lost, tier.MergeLost(r.Lost)) {
+		return problem(errcode.InvalidRequest, "the lost offsets must be in ascending order, and must not overlap")
+	}
+	return nil
 }
 
 func checkRestore(t *tiermsg.RestoreTopic) *Problem {
@@ -153,7 +182,7 @@ func checkRestore(t *tiermsg.RestoreTopic) *Problem {
 	if wrong >= 0 {
 		return invalid("invalid offsets for partition %d: %+v", wrong, t.Restore.Partitions[wrong])
 	}
-	return nil
+	return checkLost(&t.Restore)
 }
 
 func finishRestore(img *image.Image, ids []record.UUID) ([]image.Record, *Problem) {

@@ -142,3 +142,28 @@ func TestRestoreNeverOverwritesSettings(t *testing.T) {
 		t.Errorf("an invalid ACL gives %d records and %+v", n, resp)
 	}
 }
+
+func TestRestoreAcceptsFurtherLosses(t *testing.T) {
+	w := tierWorld(t, withStore)
+	losing := func(lost ...tier.LostRange) (errcode.Code, int) {
+		req := restoreOf("a")
+		req.Topics[0].Restore.Salvage, req.Topics[0].Restore.Lost = true, lost
+		resp, n := w.restore(req)
+		return resp.ErrorCode, n
+	}
+	for _, started := range []bool{false, true} {
+		for _, invalid := range []tier.LostRange{{Partition: 2, To: 1}, {Partition: -1, To: 1}, {From: -1, To: 1}, {To: 5}} {
+			if code, n := losing(invalid); code != errcode.InvalidRequest || n > 0 {
+				t.Errorf("%+v, started %t: %s and %d records", invalid, started, code, n)
+			}
+		}
+		w.restore(restoreOf("a"))
+	}
+	losing(tier.LostRange{From: 1, To: 2})
+	losing(tier.LostRange{From: 2, To: 4})
+	_, repeated := losing(tier.LostRange{From: 1, To: 2})
+	resp, _ := w.restore(&tiermsg.RestoreBackupRequest{})
+	if repeated > 0 || len(resp.Lost) != 1 || !slices.Equal(resp.Lost[0].Ranges, []tier.LostRange{{From: 1, To: 4}}) {
+		t.Errorf("a repetition writes %d records, and the restore skips %+v", repeated, resp.Lost)
+	}
+}

@@ -65,6 +65,11 @@ type Restore struct {
 	Source     Source
 	Committed  []record.ProducerID // whose open transactions had been decided as committed, ascending
 	Partitions []RestoredPartition
+
+	// Salvage is set if the operator accepts that the point is damaged. The offsets of Lost then become gaps. Any
+	// other unreadable offset still stops its partition, so Lost is exact.
+	Salvage bool
+	Lost    []LostRange // as MergeLost returns them
 }
 
 // RestoredPartition is the range of offsets that a partition restores.

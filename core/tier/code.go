@@ -85,5 +85,14 @@ func CodeRestore(c *coder.Coder, r *Restore) {
 		coder.Int64(c, &p.End)
 		c.End()
 	})
-	c.End()
+	c.Tags(2, func(tag uint32) bool {
+		if tag == 0 {
+			c.OmitIf(!r.Salvage)
+			c.Bool(&r.Salvage)
+		} else {
+			CodeLost(c, &r.Lost)
+			c.OmitIf(len(r.Lost) == 0)
+		}
+		return true
+	})
 }

@@ -4,7 +4,11 @@ import "sync"
 
 // Cache keeps the most recently used decoded objects, which nobody may modify. It is safe for concurrent use.
 type Cache struct {
+	// Parallel makes Lock wait. The simulator leaves it unset, because its jobs are coroutines of one thread.
+	Parallel bool
+
 	mu          sync.Mutex
+	loading     map[string]*loader
 	limit, used int64
 	items       map[string]*cached
 	ring        cached // ring.next is the most recently used
@@ -17,10 +21,16 @@ type cached struct {
 	prev, next *cached
 }
 
+// loader is the callers of Lock for one key.
+type loader struct {
+	turn    sync.Mutex
+	callers int // guarded by Cache.mu
+}
+
 // NewCache returns a cache of about limit bytes. An item counts as a quarter of the limit at most, so that the point
 // of a very large cluster is not downloaded again for each partition.
 func NewCache(limit int64) *Cache {
-	c := &Cache{limit: limit, items: map[string]*cached{}}
+	c := &Cache{limit: limit, items: map[string]*cached{}, loading: map[string]*loader{}}
 	c.ring.prev, c.ring.next = &c.ring, &c.ring
 	return c
 }
@@ -56,6 +66,38 @@ func (c *Cache) Forget(key string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.drop(key)
+}
+
+// Clear removes all items.
+func (c *Cache) Clear() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.items, c.used, c.ring.prev, c.ring.next = map[string]*cached{}, 0, &c.ring, &c.ring
+}
+
+// Lock lets one caller at a time load an item, so that the others find it and download nothing. It waits until the
+// earlier callers have unlocked the key.
+func (c *Cache) Lock(key string) (unlock func()) {
+	if !c.Parallel {
+		return func() {}
+	}
+	c.mu.Lock()
+	l := c.loading[key]
+	if l == nil {
+		l = new(loader)
+		c.loading[key] = l
+	}
+	l.callers++
+	c.mu.Unlock()
+	l.turn.Lock()
+	return func() {
+		l.turn.Unlock()
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if l.callers--; l.callers == 0 {
+			delete(c.loading, key)
+		}
+	}
 }
 
 func (c *Cache) drop(key string) {

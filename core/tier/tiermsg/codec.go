@@ -205,5 +205,13 @@ func (m *RestoreBackupResponse) code(c *coder.Coder) {
 		c.String(&s.Message)
 		c.End()
 	})
-	c.End()
+	c.Tags(1, func(uint32) bool {
+		coder.Array(c, &m.Lost, 18, func(c *coder.Coder, t *TopicLoss) {
+			c.UUID(&t.ID)
+			tier.CodeLost(c, &t.Ranges)
+			c.End()
+		})
+		c.OmitIf(len(m.Lost) == 0)
+		return true
+	})
 }

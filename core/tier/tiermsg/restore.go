@@ -15,7 +15,7 @@ const (
 	// RestoreDescribe lists the topics that are being restored, so that an interrupted restore can continue.
 	RestoreDescribe RestoreAction = iota
 	// RestoreCreate adds Settings, raises the next producer ID and creates Topics. If a topic or a setting other than a
-	// config is rejected, it changes nothing.
+	// config is rejected, it changes nothing. For a topic that is being restored, it adds to Restore.Lost.
 	RestoreCreate
 	// RestoreFinish ends the restore of all topics of Finish at once. It skips topics that have already finished.
 	RestoreFinish
@@ -59,7 +59,8 @@ type RestoreTopic struct {
 
 // Weight is about the number of metadata records that the topic needs. Long values count as several.
 func (t *RestoreTopic) Weight() int {
-	n := 2 + len(t.Restore.Partitions) + len(t.Restore.Committed)/16 + len(t.Restore.Source.Prefix)/128
+	n := 2 + len(t.Restore.Partitions) + len(t.Restore.Committed)/16 + len(t.Restore.Source.Prefix)/128 +
+		len(t.Restore.Lost)/6
 	for _, c := range t.Configs {
 		n += 1 + len(c.Value)/128
 	}
@@ -75,6 +76,15 @@ type RestoreBackupResponse struct {
 	// Topics has one element for each topic of the request or, for RestoreDescribe, each topic that is being restored.
 	Topics   []RestoreResult
 	Settings []SettingResult // one for each setting of the request
+
+	// Lost has, for RestoreDescribe, the topics whose restores skip offsets.
+	Lost []TopicLoss
+}
+
+// TopicLoss is tier.Restore.Lost of one topic.
+type TopicLoss struct {
+	ID     record.UUID
+	Ranges []tier.LostRange
 }
 
 // RestoreResult is the outcome for one topic.

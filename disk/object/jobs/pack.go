@@ -69,22 +69,39 @@ func addRuns(index *object.Pack, pieces []*piece, part int) {
 	}
 }
 
+// putIndex uploads the pack itself: the chunks of pieces, the links and the index.
 func (t *task) putIndex(index *object.Pack, pieces []*piece) error {
-	b, err := t.newBody(object.KindPack, pieces)
+	body := t.Keys.NewPackBody()
+	for _, p := range pieces {
+		if err := t.addChunks(body, p); err != nil {
+			return err
+		}
+	}
+	addRuns(index, pieces, 0)
+	summary, directory, err := t.addLinks(body, index)
 	if err != nil {
 		return err
 	}
-	data := append(make([]byte, 0, b.envelope.Header.Tail()), b.window...)
-	for b.err == nil && b.piece < len(pieces) {
-		b.err = b.advance()
-		data = append(data, b.window...)
-	}
-	if err := b.close(); err != nil {
+	data, err := body.Finish(summary, index, t.Random)
+	if err != nil {
 		return err
 	}
-	addRuns(index, pieces, 0)
-	data = b.envelope.AppendTail(data, object.Encode(index))
 	key := t.root.PackKey(t.job.Pack)
 	t.bucket.Cache.Forget(key)
+	t.cacheDirectory(t.job.Pack, directory)
 	return t.Store.Put(t.ctx, key, bytes.NewReader(data), int64(len(data)))
+}
+
+// addChunks reads a piece into the body of a pack.
+func (t *task) addChunks(body *object.PackBody, p *piece) error {
+	return t.withView(p.stream, p.offsets(), func(v *segment.View) error {
+		file, err := v.Open(&p.Part)
+		for i, pos := 0, p.Pos; err == nil && i < len(p.chunks); i++ {
+			w := fileWindow{file: file, pos: pos}
+			if err = p.readChunk(&w, i); err == nil {
+				p.chunks[i].Pos, pos = body.Add(w.data).Pos, pos+int64(len(w.data))
+			}
+		}
+		return err
+	})
 }

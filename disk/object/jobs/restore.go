@@ -14,6 +14,15 @@ import (
 // copiesPerJob limits the work that is lost when a TierCopy fails.
 const copiesPerJob = 16
 
+func newSourceCache(parallel bool) *object.Cache {
+	c := object.NewCache(points.CacheBytes)
+	c.Parallel = parallel
+	return c
+}
+
+// ForgetSources frees the memory that restores have used.
+func (r *Runner) ForgetSources() { r.sources.Clear() }
+
 func (t *task) points(prefix string) *points.Reader {
 	return &points.Reader{Bucket: t.bucket, Prefix: prefix, Decompress: t.decompress}
 }
@@ -21,16 +30,29 @@ func (t *task) points(prefix string) *points.Reader {
 // source opens the point of the job's restore, and returns the partition's ID in it.
 func (t *task) source() (*points.Point, stream.ID, error) {
 	s := &t.job.Restore.Source
-	p, err := t.points(s.Prefix).Open(t.ctx, s.Store, s.Point)
+	reader := t.points(s.Prefix)
+	reader.Cache, reader.Limits = t.sources, t.Limits
+	defer t.sources.Lock(object.Root{Prefix: s.Prefix, Store: s.Store}.PointKey(s.Point))()
+	p, err := reader.Open(t.ctx, s.Store, s.Point)
+	if err == nil && t.job.Restore.Salvage {
+		p = p.Salvaging()
+	}
 	return p, stream.ID{Topic: s.Topic, Partition: t.job.Stream.Partition}, err
 }
 
 func (t *task) restore() error {
 	p, id, err := t.source()
-	if err == nil {
-		t.done.Batches, _, err = p.Read(t.ctx, id, t.job.Offset, t.job.Restore.Committed)
+	if err != nil {
+		return err
 	}
-	return err
+	r := t.job.Restore
+	piece, err := p.ReadRest(t.ctx, id, t.job.Offset,
+		points.Salvage{Committed: r.Committed, Skip: points.Accepted(r, id.Partition)})
+	if err != nil {
+		return err
+	}
+	t.done.Batches = piece.Batches
+	return p.Unaccepted(id, piece.Lost)
 }
 
 // adopt borrows the source's pages too, so its work does not grow with the partition's history.
@@ -43,6 +65,9 @@ func (t *task) adopt() error {
 	if !ok || cut.Pointer.End > cut.End {
 		return &object.Missing{Err: object.ErrNotFound, Key: fmt.Sprintf(
 			"a cut at or after the tier end for partition %d in %s", id.Partition, p.Root.PointKey(p.Number))}
+	}
+	if t.job.Restore.Salvage {
+		return t.adoptRest(p, id, &cut)
 	}
 	place := p.Root.Partition(id)
 	source, err := t.bucket.Index(t.ctx, place, &cut.Pointer)

@@ -34,6 +34,10 @@ type Config struct {
 	Cache  vfs.FS // the log directory that holds CacheDir
 	Codec  segment.Decompressor
 	Limits limit.Scale // scales the sizes of chunks, pages and packs
+
+	// Parallel is set if each job has its own goroutine. A restore job then waits for another one that is downloading
+	// the same index.
+	Parallel bool
 }
 
 // Production sizes, which Config.Limits scales.
@@ -47,13 +51,14 @@ const (
 type Runner struct {
 	Config
 	bucket  *object.Bucket
+	sources *object.Cache // see points.Reader.Cache
 	files   fileCache
 	buffers sync.Pool // of *[]byte, for chunks
 }
 
 // New returns a Runner with an empty read cache. It makes no request.
 func New(c Config) *Runner {
-	return &Runner{Config: c, bucket: object.NewBucket(c.Store, c.Keys),
+	return &Runner{Config: c, bucket: object.NewBucket(c.Store, c.Keys), sources: newSourceCache(c.Parallel),
 		files:   fileCache{fs: c.Cache, files: map[uint32]*cacheFile{}},
 		buffers: sync.Pool{New: func() any { return new([]byte) }}}
 }

@@ -73,12 +73,7 @@ func cataloged(img *image.Image, r image.Record, included map[record.UUID]bool) 
 		keep = included[r.ID]
 	case *image.PartitionRecord:
 		if included[r.TopicID] {
-			replicas := make([]record.NodeID, max(1, len(r.Replicas)-len(r.AddingReplicas)))
-			for i := range replicas {
-				replicas[i] = record.NodeID(i)
-			}
-			return &image.PartitionRecord{TopicID: r.TopicID, PartitionID: r.PartitionID, Replicas: replicas,
-				Leader: record.NoNode}
+			return placeholder(r.TopicID, r.PartitionID, max(1, len(r.Replicas)-len(r.AddingReplicas)))
 		}
 	case *image.ConfigRecord:
 		keep = r.ResourceType != image.ResourceBroker || r.ResourceName == ""
@@ -92,6 +87,15 @@ func cataloged(img *image.Image, r image.Record, included map[record.UUID]bool) 
 	}
 	if !keep {
 		return nil
+	}
+	return r
+}
+
+// placeholder returns a partition that has only a replication factor.
+func placeholder(topic record.UUID, partition int32, replicas int) *image.PartitionRecord {
+	r := &image.PartitionRecord{TopicID: topic, PartitionID: partition, Leader: record.NoNode}
+	for i := range replicas {
+		r.Replicas = append(r.Replicas, record.NodeID(i))
 	}
 	return r
 }

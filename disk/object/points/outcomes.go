@@ -16,51 +16,57 @@ import (
 // markers from there to the cut.
 type plan struct {
 	*tail
-	settled record.Offset
-	open    map[record.ProducerID]record.Offset // the first offsets of the transactions that are open at settled
+	segments *Segments // nil unless the point is salvaged
+	settled  record.Offset
+	open     map[record.ProducerID]record.Offset // the first offsets of the transactions that are open at settled
+}
+
+func (p *Point) planKey(c *object.PointCut) string {
+	return fmt.Sprintf("%s#%s#%t", p.Root.PointKey(p.Number), c.Stream.Append(nil), p.salvage)
 }
 
 // plan returns the plan of a partition, from the cache if possible.
 func (p *Point) plan(ctx context.Context, c *object.PointCut) (*plan, error) {
-	const runBytes, markerBytes = 300, 32
-	cache, key := p.reader.Bucket.Cache, fmt.Sprintf("%s#%s", p.Root.PointKey(p.Number), c.Stream.Append(nil))
-	if cached, ok := cache.Get(key).(*plan); ok {
-		return cached, nil
-	}
-	t, err := p.tail(ctx, c)
-	if err != nil {
-		return nil, err
-	}
-	pl := &plan{tail: t, settled: t.start, open: map[record.ProducerID]record.Offset{}}
-	if t.start > c.LogStart {
-		if err := p.settle(ctx, c, pl); err != nil {
-			return nil, err
+	const runBytes, markerBytes, entryBytes = 100, 32, 150
+	return cached(p.reader, p.planKey(c), func() (*plan, int, error) {
+		t, err := p.tail(ctx, c)
+		if err != nil {
+			return nil, 0, err
 		}
-	}
-	pl.markers = slices.DeleteFunc(pl.markers, func(m object.Marker) bool { return m.Offset >= c.End })
-	slices.SortFunc(pl.markers, compareMarkers)
-	cache.Put(key, pl, int64(len(t.runs)*runBytes+(len(t.markers)+len(pl.open))*markerBytes))
-	return pl, nil
+		pl := &plan{tail: t, settled: t.start, open: map[record.ProducerID]record.Offset{}}
+		size := len(t.runs) * runBytes
+		if t.start > c.LogStart && p.salvage {
+			if pl.segments, err = p.Segments(ctx, c.Stream); err != nil {
+				return nil, 0, err
+			}
+			size += len(pl.segments.Entries) * entryBytes
+		}
+		// Without the open transactions, the footers decide all outcomes below settled.
+		if t.start > c.LogStart {
+			if err := p.settle(ctx, c, pl); err != nil && !(p.salvage && Damaged(err)) {
+				return nil, 0, err
+			}
+		}
+		pl.markers = slices.DeleteFunc(pl.markers, func(m object.Marker) bool { return m.Offset >= c.End })
+		slices.SortFunc(pl.markers, compareMarkers)
+		return pl, size + (len(pl.markers)+len(pl.open))*markerBytes, nil
+	})
 }
 
 // settle finds the transactions that are open at the end of the last segment object that lies wholly below the cut.
 func (p *Point) settle(ctx context.Context, c *object.PointCut, pl *plan) error {
-	index, err := p.reader.Bucket.Index(ctx, p.Root.Partition(c.Stream), &c.Pointer)
-	if err != nil {
-		return err
-	}
 	if c.Pointer.End <= c.End {
 		// The leader had durable markers below the cut for all these objects. If an unclean election has removed one
 		// since, only the footer still has the right outcome.
 		return nil
 	}
-	entry, o, err := segmentAt(ctx, index, pl.start-1)
+	entry, o, _, err := p.segmentAt(ctx, c, pl, pl.start-1)
 	if err == nil && entry.End > c.End {
 		pl.settled = entry.Base
-		if err = pl.addMarkers(ctx, index.Bucket, o); err != nil || pl.settled <= c.LogStart {
+		if err = p.addMarkers(ctx, pl, o); err != nil || pl.settled <= c.LogStart {
 			return err
 		}
-		entry, o, err = segmentAt(ctx, index, pl.settled-1)
+		entry, o, _, err = p.segmentAt(ctx, c, pl, pl.settled-1)
 	}
 	if err != nil || entry.Restored {
 		return err
@@ -77,22 +83,16 @@ func (p *Point) settle(ctx context.Context, c *object.PointCut, pl *plan) error 
 	return nil
 }
 
-func segmentAt(ctx context.Context, index *object.Index, offset record.Offset) (*object.Entry,
-	*object.Opened[object.Footer], error) {
-	entry, err := index.Find(ctx, offset)
-	if err != nil {
-		return nil, nil, err
-	}
-	o, err := index.Bucket.Segment(ctx, index.Partition, entry)
-	return entry, o, err
-}
-
 // addMarkers reads the markers of a segment object.
-func (pl *plan) addMarkers(ctx context.Context, b *object.Bucket, o *object.Opened[object.Footer]) (err error) {
+func (p *Point) addMarkers(ctx context.Context, pl *plan, o *object.Opened[object.Footer]) (err error) {
 	var data []byte
 	for i := range o.Footer.Chunks {
-		lost := object.Range{From: o.Footer.Base, To: o.Footer.End}
-		if data, err = b.Chunk(ctx, o.Key, o.Envelope, &o.Footer.Chunks[i], lost, data); err != nil {
+		c := &o.Footer.Chunks[i]
+		lost := object.Range{From: c.Base, To: c.Next}
+		if data, err = p.reader.Bucket.Chunk(ctx, o.Key, o.Envelope, c, lost, data); p.salvage && Damaged(err) {
+			pl.holes = append(pl.holes, Loss{lost, err})
+			continue
+		} else if err != nil {
 			return err
 		}
 		for it := record.StoredBatches(data); it.Next(); {
@@ -104,30 +104,46 @@ func (pl *plan) addMarkers(ctx context.Context, b *object.Bucket, o *object.Open
 	return nil
 }
 
+// outcome reports whether a transactional batch is committed. An error means that damage has made that unknown.
+type outcome func(*record.Batch) (bool, error)
+
 // committedInTail returns the outcome of a transaction that has no marker below settled.
-func (pl *plan) committedInTail(b *record.Batch, decided []record.ProducerID) bool {
-	i, _ := slices.BinarySearchFunc(pl.markers, object.Marker{Producer: b.ProducerID, Offset: b.NextOffset()},
+func (r *reading) committedInTail(b *record.Batch) (bool, error) {
+	markers, end := r.plan.markers, r.cut.End
+	i, _ := slices.BinarySearchFunc(markers, object.Marker{Producer: b.ProducerID, Offset: b.NextOffset()},
 		compareMarkers)
-	if i < len(pl.markers) && pl.markers[i].Producer == b.ProducerID {
-		return pl.markers[i].Commit
+	ended := i < len(markers) && markers[i].Producer == b.ProducerID
+	if ended {
+		end = markers[i].Offset
 	}
-	return slices.Contains(decided, b.ProducerID)
+	// If the transaction has ended in a hole, the next marker and the coordinator's decision belong to a later one.
+	for _, hole := range r.plan.holes {
+		if max(hole.From, b.NextOffset()) < min(hole.To, end) {
+			return false, fmt.Errorf("the outcome of their transaction is unknown: %w", hole.Err)
+		}
+	}
+	switch {
+	case ended:
+		return markers[i].Commit, nil
+	case slices.Contains(r.Committed, b.ProducerID):
+		return true, nil
+	}
+	return false, r.Undecided
 }
 
-// outcomes returns a function that reports whether a transactional batch in a chunk of a segment object is committed.
-func (pl *plan) outcomes(e *object.Entry, f *object.Footer, c *object.Chunk,
-	decided []record.ProducerID) func(*record.Batch) bool {
+// outcomes returns the outcomes of the batches in a chunk of a segment object.
+func (r *reading) outcomes(e *object.Entry, f *object.Footer, c *object.Chunk) outcome {
 	aborted := map[record.ProducerID][]object.Range{}
 	for _, a := range f.AbortedIn(c) {
 		aborted[a.Producer] = append(aborted[a.Producer], object.Range{From: a.First, To: a.Last})
 	}
-	return func(b *record.Batch) bool {
-		first, open := pl.open[b.ProducerID]
-		if !e.Restored && (e.Base >= pl.settled || open && first <= b.LastOffset()) {
-			return pl.committedInTail(b, decided)
+	return func(b *record.Batch) (bool, error) {
+		first, open := r.plan.open[b.ProducerID]
+		if !e.Restored && (e.Base >= r.plan.settled || open && first <= b.LastOffset()) {
+			return r.committedInTail(b)
 		}
 		return !slices.ContainsFunc(aborted[b.ProducerID], func(r object.Range) bool {
 			return r.From <= b.LastOffset() && b.BaseOffset < r.To
-		})
+		}), nil
 	}
 }

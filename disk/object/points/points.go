@@ -10,6 +10,7 @@ import (
 	"path"
 	"slices"
 
+	"odradek/core/limit"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/core/tier"
@@ -21,13 +22,17 @@ type Reader struct {
 	Bucket *object.Bucket
 	Prefix string // empty, or it ends with a slash
 
+	// Cache holds what the reader knows about packs and partitions. If it is nil, the reader uses that of Bucket.
+	Cache *object.Cache
+	// Limits scales how much one Read returns.
+	Limits limit.Scale
 	// Decompress is needed only for compressed messages of formats 0 and 1.
 	Decompress record.Decompress
 }
 
 // New returns a Reader with a cache of its own.
 func New(store object.Store, prefix string, keys object.Keyring) *Reader {
-	return &Reader{Bucket: object.NewBucket(store, keys), Prefix: prefix}
+	return &Reader{Bucket: object.NewBucket(store, keys), Prefix: prefix, Cache: object.NewCache(CacheBytes)}
 }
 
 // Stores returns the IDs of the stores below the prefix.
@@ -86,6 +91,7 @@ type Point struct {
 
 	reader  *Reader
 	content *object.Point
+	salvage bool // see Salvaging
 }
 
 // Open reads a point object. If the point does not exist, the error wraps object.ErrNotFound.

@@ -8,13 +8,14 @@ import (
 
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/core/tier"
 	"odradek/disk/object"
 )
 
 // A Read ends with the chunk that reaches one of these limits.
 const (
 	readBytes  = 1 << 20
-	readChunks = 4
+	readChunks = 512
 )
 
 // Read returns about one chunk of a partition from an offset on, and the offset that follows it. At the cut it returns
@@ -25,85 +26,196 @@ const (
 // removed. A transaction that has no marker below the cut counts as committed if its producer is in committed.
 func (p *Point) Read(ctx context.Context, id stream.ID, from record.Offset,
 	committed []record.ProducerID) (batches []byte, next record.Offset, err error) {
+	piece, err := p.ReadRest(ctx, id, from, Salvage{Committed: committed})
+	if err == nil {
+		err = p.Unaccepted(id, piece.Lost)
+	}
+	if err != nil {
+		return nil, from, err
+	}
+	return piece.Batches, piece.Next, nil
+}
+
+// Salvaging returns the same point for reading what is left of it. It replaces damaged manifests and pages with
+// listings, follows a chain of packs across a lost one, and reports what ReadRest cannot read instead of failing.
+func (p *Point) Salvaging() *Point {
+	salvaged := *p
+	salvaged.salvage = true
+	return &salvaged
+}
+
+// Salvage says how ReadRest treats a partition.
+type Salvage struct {
+	Committed []record.ProducerID // as for Read
+	Skip      []object.Range      // offsets that become gaps, whether they are readable or not; ascending
+	// Undecided is why Committed may be incomplete, or nil. The other open transactions then count as lost.
+	Undecided error
+}
+
+// Accepted returns the offsets of a partition whose loss a restore has accepted.
+func Accepted(r *tier.Restore, partition int32) (skip []object.Range) {
+	for _, l := range r.LostIn(partition) {
+		skip = append(skip, object.Range{From: l.From, To: l.To})
+	}
+	return skip
+}
+
+// Loss is offsets that cannot be restored, and the cause.
+type Loss struct {
+	object.Range
+	Err error
+}
+
+// Piece is the result of ReadRest.
+type Piece struct {
+	Batches []byte
+	Next    record.Offset
+	// Lost are the offsets outside Salvage.Skip that have become gaps, ascending. They include the batches of
+	// transactions whose outcome is unknown. No batch follows the offsets of a damaged object.
+	Lost []Loss
+}
+
+// ReadRest is Read for a point that may be damaged. See Salvaging.
+func (p *Point) ReadRest(ctx context.Context, id stream.ID, from record.Offset, s Salvage) (Piece, error) {
 	c, err := p.cut(id)
 	if err == nil && (from < c.LogStart || from > c.End) {
 		err = fmt.Errorf("offset %d is not between the log start %d and the cut %d", from, c.LogStart, c.End)
 	}
 	if err != nil || from == c.End {
-		return nil, from, p.describe(id, err)
+		return Piece{Next: from}, p.describe(id, err)
 	}
-	r := reading{Point: p, cut: c, committed: committed, next: from, written: from}
-	r.plan, err = p.plan(ctx, c)
-	for n := 0; err == nil && r.next < c.End && len(r.out) < readBytes && n < readChunks; n++ {
-		if r.next < r.plan.start {
-			err = r.fromSegment(ctx)
-		} else {
-			err = r.fromPack(ctx)
-		}
+	r := reading{Point: p, Salvage: s, cut: c, next: from, written: from}
+	if r.plan, err = p.plan(ctx, c); err == nil {
+		err = r.read(ctx)
+	}
+	if r.next == c.End || Damaged(err) {
+		p.reader.cache().Forget(p.planKey(c))
 	}
 	if err != nil {
-		return nil, from, p.describe(id, err)
+		return Piece{Next: from}, p.describe(id, err)
 	}
 	r.fillTo(r.next)
-	return r.out, r.next, nil
+	return Piece{r.out, r.next, r.lost}, nil
 }
 
-// reading is one call of Read.
+// Unaccepted returns an error for the first of some losses, or nil if there is none. The next read then examines the
+// partition's objects again, because the operator may put them back.
+func (p *Point) Unaccepted(id stream.ID, lost []Loss) error {
+	if len(lost) == 0 {
+		return nil
+	}
+	p.reader.cache().Forget(p.planKey(p.content.Cut(id)))
+	return p.describe(id, fmt.Errorf("cannot read offsets %d to %d: %w", lost[0].From, lost[0].To-1, lost[0].Err))
+}
+
+// reading is one call of ReadRest.
 type reading struct {
 	*Point
-	cut       *object.PointCut
-	plan      *plan
-	committed []record.ProducerID
+	Salvage
+	cut  *object.PointCut
+	plan *plan
 
 	next    record.Offset // the first offset that has not been read
 	written record.Offset // the first offset that out lacks
 	out     []byte
 	buffer  []byte
+	lost    []Loss
 }
 
-func (r *reading) fromSegment(ctx context.Context) error {
-	bucket := r.reader.Bucket
-	index, err := bucket.Index(ctx, r.Root.Partition(r.cut.Stream), &r.cut.Pointer)
-	if err != nil {
-		return err
+func (r *reading) read(ctx context.Context) (err error) {
+	chunks := max(4, r.reader.Limits.Of(readChunks))
+	for n := 0; r.next < r.cut.End && len(r.out) < readBytes && n < chunks; n++ {
+		skip, end := r.skipFrom(r.next), record.Offset(0)
+		switch {
+		case skip.From <= r.next:
+			r.next = min(skip.To, r.cut.End)
+		case r.next < r.plan.start:
+			end, err = r.fromSegment(ctx)
+		default:
+			end, err = r.fromPack(ctx)
+		}
+		if r.salvage && Damaged(err) {
+			end = min(max(end, r.next+1), skip.From, r.cut.End)
+			r.lost, r.next = append(r.lost, Loss{object.Range{From: r.next, To: end}, err}), end
+			return nil
+		}
+		if n += len(r.buffer) * readChunks / (4 * readBytes); err != nil { // large chunks without records count too
+			return err
+		}
 	}
-	entry, o, err := segmentAt(ctx, index, r.next)
+	return nil
+}
+
+// skipFrom returns the first range to skip that ends after an offset, or else an empty range at the cut.
+func (r *reading) skipFrom(offset record.Offset) object.Range {
+	if i := sort.Search(len(r.Skip), func(i int) bool { return r.Skip[i].To > offset }); i < len(r.Skip) {
+		return r.Skip[i]
+	}
+	return object.Range{From: r.cut.End, To: r.cut.End}
+}
+
+// fromSegment reads one chunk. After an error, the offsets up to end are unreadable.
+func (r *reading) fromSegment(ctx context.Context) (end record.Offset, err error) {
+	entry, o, end, err := r.segmentAt(ctx, r.cut, r.plan, r.next)
 	if err != nil {
-		return err
+		return end, err
 	}
 	chunk := &o.Footer.Chunks[object.FindChunk(o.Footer.Chunks, r.next)]
-	if r.buffer, err = bucket.Chunk(ctx, o.Key, o.Envelope, chunk, entry.Range(), r.buffer); err != nil {
-		return err
+	lost := object.Range{From: chunk.Base, To: chunk.Next}
+	if r.buffer, err = r.reader.Bucket.Chunk(ctx, o.Key, o.Envelope, chunk, lost, r.buffer); err != nil {
+		return chunk.Next, err
 	}
-	return r.rewrite(chunk, r.plan.outcomes(entry, o.Footer, chunk, r.committed))
+	return chunk.Next, r.rewrite(chunk, r.outcomes(entry, o.Footer, chunk))
 }
 
-func (r *reading) fromPack(ctx context.Context) error {
+// fromPack is fromSegment for the offsets in packs.
+func (r *reading) fromPack(ctx context.Context) (end record.Offset, err error) {
 	bucket, runs := r.reader.Bucket, r.plan.runs
 	i := sort.Search(len(runs), func(i int) bool { return runs[i].To > r.next })
 	if i == len(runs) || runs[i].From > r.next {
-		return &object.Missing{Key: "their pack", Lost: object.Range{From: r.next, To: r.cut.End},
+		for _, hole := range r.plan.holes {
+			if hole.From <= r.next && r.next < hole.To {
+				return hole.To, hole.Err
+			}
+		}
+		return r.cut.End, &object.Missing{Key: "their pack", Lost: object.Range{From: r.next, To: r.cut.End},
 			Err: object.ErrNotFound}
 	}
 	run := &runs[i]
 	envelope, err := bucket.Keys.Envelope(run.header)
 	if err != nil {
-		return fmt.Errorf("cannot read %s: %w", run.key, err)
+		return run.To, fmt.Errorf("cannot read %s: %w", run.key, err)
 	}
 	chunk := &run.chunks[object.FindChunk(run.chunks, r.next)]
-	if r.buffer, err = bucket.Chunk(ctx, run.key, envelope, chunk, run.Range, r.buffer); err != nil {
-		return err
+	lost := object.Range{From: chunk.Base, To: chunk.Next}
+	if r.buffer, err = bucket.Chunk(ctx, run.key, envelope, chunk, lost, r.buffer); err != nil {
+		return chunk.Next, err
 	}
-	return r.rewrite(chunk, func(b *record.Batch) bool { return r.plan.committedInTail(b, r.committed) })
+	return chunk.Next, r.rewrite(chunk, r.committedInTail)
+}
+
+// keeps reports whether a restore keeps a batch.
+func (r *reading) keeps(b *record.Batch, committed outcome) bool {
+	last := b.LastOffset()
+	if last < r.next || b.Count == 0 || b.Control() || last < r.cut.End && r.skipFrom(last).From <= last {
+		return false
+	}
+	if b.Attributes&record.AttrTransactional == 0 {
+		return true
+	}
+	keep, unknown := committed(b)
+	if unknown != nil && last < r.cut.End {
+		r.lost = append(r.lost, Loss{object.Range{From: max(b.BaseOffset, r.next), To: last + 1}, unknown})
+	}
+	return keep
 }
 
 // rewrite appends the batches of the chunk in the buffer that a restore keeps.
-func (r *reading) rewrite(chunk *object.Chunk, committed func(*record.Batch) bool) error {
+func (r *reading) rewrite(chunk *object.Chunk, committed outcome) error {
 	it := record.StoredBatches(r.buffer)
 	for it.Next() {
 		b := it.Batch
-		if b.LastOffset() < r.next || b.Count == 0 || b.Control() ||
-			b.Attributes&record.AttrTransactional != 0 && !committed(&b) {
+		if !r.keeps(&b, committed) {
 			continue
 		}
 		if err := r.upgrade(&b); err != nil {

@@ -14,9 +14,7 @@ import (
 // run is consecutive offsets in one object of a pack.
 type run struct {
 	object.Range
-	key    string
-	size   int64 // of the object
-	header object.Header
+	*file
 	chunks []object.Chunk
 }
 
@@ -24,7 +22,10 @@ type run struct {
 type tail struct {
 	start   record.Offset // the lower offsets are in segment objects
 	runs    []run         // ascending; they may overlap
+	packs   []*file       // whose runs are all in parts
 	markers []object.Marker
+	holes   []Loss            // the offsets whose runs and markers are unknown; none unless the point is salvaged
+	oldest  record.UnixMillis // see linked
 }
 
 // ObjectsEnd returns the offset from which on the partition's batches are in packs, and not in segment objects.
@@ -37,41 +38,92 @@ func objectsEnd(pointer *tier.Pointer, logStart, end record.Offset) record.Offse
 	return max(logStart, min(pointer.End, end))
 }
 
+// newestPack returns the pack that has the last batches of a cut.
+func newestPack(c *object.PointCut) tier.Pack {
+	if c.From >= c.End {
+		return c.Previous
+	}
+	return c.Pack
+}
+
 // tail follows the chain of packs back to the end of the segment objects.
 func (p *Point) tail(ctx context.Context, c *object.PointCut) (*tail, error) {
-	t := &tail{start: objectsEnd(&c.Pointer, c.LogStart, c.End)}
-	pack, end := c.Pack, c.End
-	if c.From >= c.End {
-		pack = c.Previous
+	t := &tail{start: objectsEnd(&c.Pointer, c.LogStart, c.End), oldest: record.NoTimestamp}
+	pack, end := newestPack(c), c.End
+	if end <= t.start {
+		return t, nil
 	}
-	for end > t.start {
-		lost := object.Range{From: t.start, To: end}
-		if pack == (tier.Pack{}) {
-			return nil, &object.Missing{Key: "their pack", Lost: lost, Err: object.ErrNotFound}
+	head, err := p.head(ctx, c.Pack, c.Stream, pack.Point)
+	for at := head.Link; err == nil && end > t.start; {
+		var l linked
+		if l, err = p.checkedLink(ctx, pack, c, at, object.Range{From: t.start, To: end}); err == nil {
+			t.add(l, end)
+			pack, at, end = l.Previous, l.Before, min(end, l.From)
+		} else if p.salvage && Damaged(err) {
+			hole := Loss{object.Range{To: end}, err}
+			pack, hole.From, err = p.packBefore(ctx, pack, c)
+			hole.From = min(max(hole.From, t.start), end)
+			t.holes, at, end = append(t.holes, hole), object.Span{}, hole.From
+		} else {
+			err = fmt.Errorf("cannot read offsets %d to %d: %w", t.start, end-1, err)
 		}
-		index, err := p.reader.Bucket.Pack(ctx, p.Root.PackKey(pack))
-		if err != nil {
-			return nil, fmt.Errorf("cannot read offsets %d to %d: %w", lost.From, lost.To-1, err)
-		}
-		cut := index.Footer.Cut(c.Stream)
-		if cut == nil || cut.End < end || cut.Previous.Point >= pack.Point {
-			return nil, &object.Missing{Key: index.Key, Lost: lost, Err: object.Corrupt("it lacks these offsets")}
-		}
-		for _, r := range slices.Backward(cut.Runs) {
-			next := run{r.Range, index.Key, index.Size, index.Envelope.Header, r.Chunks}
-			if r.Part > 0 {
-				part := &index.Footer.Parts[r.Part-1]
-				next.key, next.size, next.header = p.Root.PartKey(pack, part.ID), part.Size, part.Header
-			}
-			if r.To > t.start && r.From < end {
-				t.runs = append(t.runs, next)
-			}
-		}
-		t.markers = append(t.markers, cut.Markers...)
-		pack, end = cut.Previous, min(end, cut.From)
 	}
 	slices.Reverse(t.runs)
-	return t, nil
+	return t, err
+}
+
+// checkedLink returns a partition's link in a pack, which must have the end of the wanted offsets.
+func (p *Point) checkedLink(ctx context.Context, pack tier.Pack, c *object.PointCut, at object.Span,
+	wanted object.Range) (linked, error) {
+	if pack == (tier.Pack{}) {
+		return linked{}, &object.Missing{Key: "their pack", Err: object.ErrNotFound}
+	}
+	l, err := p.link(ctx, pack, c.Stream, at)
+	if err == nil && (l.To < wanted.To || l.Previous.Point >= pack.Point ||
+		slices.ContainsFunc(l.Runs, func(r object.Run) bool { return r.Part >= len(l.files) })) {
+		err = &object.Missing{Key: p.Root.PackKey(pack), Err: object.Corrupt("it lacks these offsets")}
+	}
+	return l, err
+}
+
+// add enters the offsets of a link that lie below end.
+func (t *tail) add(l linked, end record.Offset) {
+	for _, r := range slices.Backward(l.Runs) {
+		if r.To > t.start && r.From < end {
+			t.runs = append(t.runs, run{r.Range, &l.files[r.Part], r.Chunks})
+		}
+	}
+	if len(l.files) > 1 {
+		t.packs = append(t.packs, &l.files[0])
+	}
+	if t.markers = append(t.markers, l.Markers...); l.oldest >= 0 && (t.oldest < 0 || l.oldest < t.oldest) {
+		t.oldest = l.oldest
+	}
+}
+
+// packBefore finds the pack that continues a chain below a lost one, and the offset at which its batches end. That is 0
+// if there is none. One leader writes a whole chain, so every pack of that broker with the same leader epoch has the
+// same records, even if its point was abandoned.
+func (p *Point) packBefore(ctx context.Context, lost tier.Pack, c *object.PointCut) (tier.Pack, record.Offset, error) {
+	l, err := p.listing(ctx)
+	if err != nil {
+		return tier.Pack{}, 0, err
+	}
+	for _, pack := range slices.Backward(l.packs) {
+		if pack.Broker != lost.Broker || pack.Point >= lost.Point || pack.Point < c.Since {
+			continue
+		}
+		index, err := p.reader.Bucket.Pack(ctx, p.Root.PackKey(pack))
+		if Damaged(err) {
+			continue
+		} else if err != nil {
+			return tier.Pack{}, 0, err
+		}
+		if cut := index.Footer.Cut(c.Stream); cut != nil && cut.Epoch == c.Epoch && cut.Previous.Point < pack.Point {
+			return newestPack(&object.PointCut{Cut: cut.Cut, Pack: pack}), cut.End, nil
+		}
+	}
+	return tier.Pack{}, 0, nil
 }
 
 func compareMarkers(a, b object.Marker) int {

@@ -7,13 +7,15 @@ import (
 
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/core/tier"
 	"odradek/disk/object"
 )
 
 // Verify checks that the catalog is readable, and that every object which the partitions need exists with the right
-// size. It does not verify their content. The error names everything that is missing, one per line.
+// size and has a key that the reader knows. It does not read the batches. The error names every damaged object, one
+// per line, and Damaged is true for it.
 func (p *Point) Verify(ctx context.Context, streams []stream.ID) error {
-	v := verifier{Point: p, parts: map[string]error{}}
+	v := verifier{Point: p, parts: map[string]error{}, chains: map[tier.Pack]*chain{}}
 	if _, err := p.Catalog(ctx); !v.note(err) {
 		return err
 	}
@@ -29,19 +31,20 @@ func (p *Point) Verify(ctx context.Context, streams []stream.ID) error {
 type verifier struct {
 	*Point
 	problems []error
-	parts    map[string]error // the results for the objects of packs, by key
+	parts    map[string]error     // the results for the objects of packs, by key
+	chains   map[tier.Pack]*chain // by their newest pack
 
 	id     stream.ID
 	listed map[string]bool // by folder
 	sizes  map[string]int64
 }
 
-// note records a missing object. It returns false for any other error, which ends the verification.
+// note records a damaged object. It returns false for any other error, which ends the verification.
 func (v *verifier) note(err error) bool {
-	if object.IsMissing(err) {
+	if Damaged(err) {
 		v.problems = append(v.problems, err)
 	}
-	return err == nil || object.IsMissing(err)
+	return err == nil || Damaged(err)
 }
 
 func (v *verifier) partition(ctx context.Context) error {
@@ -52,12 +55,18 @@ func (v *verifier) partition(ctx context.Context) error {
 	if err := v.segments(ctx, c); !v.note(v.describe(v.id, err)) {
 		return err
 	}
+	if intact, err := v.packsIntact(ctx, c); intact || err != nil {
+		return err
+	}
 	t, err := v.tail(ctx, c)
 	if err != nil {
 		return err
 	}
+	for _, f := range t.packs {
+		t.runs = append(t.runs, run{file: f})
+	}
 	for i := range t.runs {
-		if err := v.run(ctx, &t.runs[i]); !v.note(v.describe(v.id, err)) {
+		if err := v.file(ctx, t.runs[i].file, t.runs[i].Range); !v.note(v.describe(v.id, err)) {
 			return err
 		}
 	}
@@ -117,24 +126,59 @@ func (v *verifier) segment(ctx context.Context, index *object.Index, e *object.E
 	}
 	damaged := index.Intact(e.Range()) != nil
 	if !damaged && v.sizes[place.Key(e.Name())] == e.Size {
-		return nil
+		_, err := index.Bucket.Header(ctx, place.Key(e.Name()), object.KindSegment, e.Range())
+		if !object.IsMissing(err) { // a restore needs only the header's copy in the tail
+			return err
+		}
 	}
 	return index.Bucket.Check(ctx, index.Partition, e, damaged)
 }
 
-// run checks that an object of a pack has its last byte.
-func (v *verifier) run(ctx context.Context, r *run) error {
-	err, checked := v.parts[r.key]
+// chain is the progress of checking one broker's packs, newest first.
+type chain struct {
+	since int64     // all packs from this point on are intact
+	next  tier.Pack // zero if the chain has ended, or is broken
+}
+
+// packsIntact reports whether all of the leader's packs since the first that a cut needs are intact. That takes a few
+// small requests for each pack, however many partitions it has.
+func (v *verifier) packsIntact(ctx context.Context, c *object.PointCut) (bool, error) {
+	if objectsEnd(&c.Pointer, c.LogStart, c.End) >= c.End {
+		return true, nil
+	}
+	x := v.chains[c.Pack]
+	if x == nil {
+		x = &chain{since: c.Pack.Point + 1, next: c.Pack}
+		v.chains[c.Pack] = x
+	}
+	for x.since > c.Since && x.next != (tier.Pack{}) {
+		k, err := v.pack(ctx, x.next)
+		for i := 0; err == nil && i < len(k.files); i++ {
+			err = v.file(ctx, &k.files[i], object.Range{})
+		}
+		if x.next = (tier.Pack{}); err != nil || k.summary == nil {
+			return false, ignoreDamage(err)
+		}
+		if x.since = k.name.Point; k.summary.Previous.Point < x.since {
+			x.next = k.summary.Previous
+		}
+	}
+	return x.since <= c.Since && newestPack(c) != tier.Pack{}, nil
+}
+
+// file checks that an object of a pack has its last byte.
+func (v *verifier) file(ctx context.Context, f *file, offsets object.Range) error {
+	err, checked := v.parts[f.key]
 	if !checked {
 		var last []byte
-		if last, err = v.reader.Bucket.Store.Get(ctx, r.key, r.size-1, 2, nil); err == nil && len(last) != 1 {
-			err = object.Corrupt(fmt.Sprintf("its size is not %d bytes", r.size))
+		if last, err = v.reader.Bucket.Store.Get(ctx, f.key, f.size-1, 2, nil); err == nil && len(last) != 1 {
+			err = object.Corrupt(fmt.Sprintf("its size is not %d bytes", f.size))
 		}
-		v.parts[r.key] = err
+		v.parts[f.key] = err
 	}
 	var corrupt object.Corrupt
 	if errors.Is(err, object.ErrNotFound) || errors.As(err, &corrupt) {
-		return &object.Missing{Key: r.key, Lost: r.Range, Err: err}
+		return &object.Missing{Key: f.key, Lost: offsets, Err: err}
 	}
 	return err
 }

@@ -1,0 +1,114 @@
+package jobs
+
+import (
+	"bytes"
+	"slices"
+
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/disk/object"
+	"odradek/disk/object/points"
+	"odradek/disk/segment/formats"
+)
+
+// salvage builds the manifest of a partition that borrows from a damaged point.
+type salvage struct {
+	*edit
+	source object.Partition
+	id     stream.ID      // in the source
+	lost   []object.Range // that the restore has accepted
+	next   record.Offset  // the first offset that the entries lack
+}
+
+// adoptRest is adopt for a damaged point. It borrows the intact objects, stores each intact chunk of a damaged object
+// as an object of its own, and covers the lost offsets with objects without batches, which consumers skip.
+func (t *task) adoptRest(p *points.Point, id stream.ID, cut *points.Partition) error {
+	segments, err := p.Segments(t.ctx, id)
+	if err != nil {
+		return err
+	}
+	e, err := t.edit()
+	if err == nil {
+		err = e.dropAll()
+	}
+	if err != nil {
+		return err
+	}
+	end := cut.ObjectsEnd()
+	e.pointer.Tiered, e.pointer.LogStart, e.pointer.End, e.pointer.LastEpoch = true, cut.LogStart, end, record.NoEpoch
+	e.epochs, e.damaged = stream.NewEpochs(segments.Epochs), nil
+	s := &salvage{edit: e, source: p.Root.Partition(id), id: id, lost: points.Accepted(t.job.Restore, id.Partition),
+		next: cut.LogStart}
+	for i := range segments.Entries {
+		if err := s.add(&segments.Entries[i]); err != nil {
+			return err
+		}
+	}
+	if err := s.fillTo(end); err != nil {
+		return err
+	}
+	return e.commit()
+}
+
+// covered reports whether all offsets of a range from next on are lost.
+func (s *salvage) covered(r object.Range) bool {
+	from := max(r.From, s.next)
+	return from >= r.To || slices.ContainsFunc(s.lost, func(l object.Range) bool { return l.From <= from && r.To <= l.To })
+}
+
+func (s *salvage) add(entry *object.Entry) error {
+	if s.covered(entry.Range()) {
+		return nil
+	}
+	if !slices.ContainsFunc(s.lost, func(l object.Range) bool { return l.From < entry.End && entry.Base < l.To }) {
+		err := s.fillTo(entry.Base)
+		s.entries, s.next = append(s.entries, object.Borrow([]object.Entry{*entry}, s.source.Origin)...), entry.End
+		return err
+	}
+	o, err := s.bucket.Segment(s.ctx, s.source, entry)
+	for i := 0; err == nil && i < len(o.Footer.Chunks); i++ {
+		c := &o.Footer.Chunks[i]
+		offsets := object.Range{From: c.Base, To: c.Next}
+		if s.covered(offsets) {
+			continue
+		}
+		var batches []byte
+		if batches, err = s.bucket.Chunk(s.ctx, o.Key, o.Envelope, c, offsets, nil); err == nil {
+			err = s.fillTo(c.Base)
+		}
+		if err == nil {
+			err = s.put(*c, batches, o.Footer.AbortedIn(c), entry.Time)
+		}
+	}
+	return err
+}
+
+// fillTo covers the offsets up to end, which must be lost.
+func (s *salvage) fillTo(end record.Offset) error {
+	gap := object.Range{From: s.next, To: end}
+	if gap.From >= gap.To {
+		return nil
+	}
+	if !s.covered(gap) {
+		return &object.Missing{Key: "their segment object in " + s.source.Folder(), Lost: gap, Err: object.ErrNotFound}
+	}
+	return s.put(object.Chunk{Base: gap.From, Next: gap.To, MaxTimestamp: record.NoTimestamp}, nil, nil, 0)
+}
+
+// put uploads one chunk as a segment object. Its age counts from uploaded if it has no timestamp.
+func (s *salvage) put(c object.Chunk, batches []byte, aborted []stream.AbortedTxn, uploaded record.UnixMillis) error {
+	c.Pos = object.HeaderSize
+	tail := c.Pos + c.Bytes + s.Keys.Overhead()
+	envelope, err := s.Keys.NewEnvelope(object.KindSegment, tail, s.Random)
+	if err != nil {
+		return err
+	}
+	footer := &object.Footer{Stream: s.id, Uploaded: uploaded, Base: c.Base, End: c.Next, Chunks: []object.Chunk{c},
+		Aborted: aborted, Epochs: s.epochs.Entries(), Producers: formats.FormatSnapshot(nil)}
+	data := envelope.AppendTail(slices.Concat(envelope.Header[:], envelope.Seal(batches, c.Pos)), object.Encode(footer))
+	name := object.Name{Kind: object.KindSegment, Epoch: s.job.Epoch, Number: int64(c.Base), Random: s.random(0)}
+	entry := footer.Entry(name, tail, int64(len(data)))
+	entry.Restored = true
+	s.entries, s.next = append(s.entries, entry), c.Next
+	return s.Store.Put(s.ctx, s.partition.Key(name), bytes.NewReader(data), int64(len(data)))
+}

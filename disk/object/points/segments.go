@@ -1,0 +1,142 @@
+package points
+
+import (
+	"cmp"
+	"context"
+	"path"
+	"slices"
+	"sort"
+
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/disk/object"
+)
+
+// Segments is the segment objects of a partition, as far as they can be found.
+type Segments struct {
+	Entries []object.Entry      // ascending. Their objects may be damaged too
+	Epochs  []stream.EpochStart // none if the manifest is lost
+	gaps    []Loss              // the offsets of lost manifests and pages
+}
+
+// Segments lists a partition's segment objects. It replaces a damaged manifest or page with the objects that a listing
+// finds.
+func (p *Point) Segments(ctx context.Context, id stream.ID) (*Segments, error) {
+	c, err := p.cut(id)
+	if err != nil {
+		return nil, err
+	}
+	s, place := new(Segments), p.Root.Partition(id)
+	manifest, err := p.reader.Bucket.Index(ctx, place, &c.Pointer)
+	if Damaged(err) {
+		return s, p.recoverEntries(ctx, s, c, object.Origin{}, Loss{object.Range{From: c.LogStart, To: c.Pointer.End},
+			err})
+	} else if err != nil {
+		return nil, err
+	}
+	for i := range manifest.Pages {
+		ref := &manifest.Pages[i]
+		entries, err := manifest.Page(ctx, ref)
+		if s.Entries = append(s.Entries, entries...); Damaged(err) {
+			err = p.recoverEntries(ctx, s, c, ref.Source, Loss{object.Range{From: ref.Base, To: ref.End}, err})
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	if s.Entries = append(s.Entries, manifest.Entries...); manifest.End == objectsEnd(&c.Pointer, c.LogStart, c.End) {
+		s.Epochs = manifest.Epochs
+	}
+	return s, nil
+}
+
+// recoverEntries appends the objects of a source that lie in a gap. It ignores uploads after the cut, whose records
+// compaction may have removed. Where objects overlap, the latest upload wins.
+func (p *Point) recoverEntries(ctx context.Context, s *Segments, c *object.PointCut, source object.Origin,
+	gap Loss) error {
+	type candidate struct {
+		object.Entry
+		sequence int64
+	}
+	var found []candidate
+	place, bucket := p.Root.Partition(c.Stream).At(source), p.reader.Bucket
+	err := bucket.Each(ctx, place.Folder(), false, func(info object.Info) (bool, error) {
+		name, ok := object.ParseName(path.Base(info.Key))
+		if base := record.Offset(name.Number); !ok || name.Kind != object.KindSegment || base >= gap.To ||
+			base < gap.From && gap.From > c.LogStart {
+			return true, nil
+		}
+		o, err := object.Probe[object.Footer](ctx, bucket, info.Key)
+		if err != nil {
+			return true, ignoreDamage(err)
+		}
+		f := o.Footer
+		x := candidate{f.Entry(name, o.Envelope.Header.Tail(), o.Size), f.Sequence}
+		if x.Source, x.Restored = source, source.Borrowed() || f.Stream.Topic != place.Topic; x.Restored &&
+			!source.Borrowed() {
+			x.sequence = 0 // a copy has the sequence number of its source
+		}
+		if x.Name() == name && f.Stream.Partition == place.Index && f.End > gap.From && f.End <= gap.To &&
+			(source.Borrowed() || x.sequence <= c.Pointer.Sequence) {
+			found = append(found, x)
+		}
+		return true, nil
+	})
+	slices.SortStableFunc(found, func(x, y candidate) int {
+		return cmp.Or(cmp.Compare(y.sequence, x.sequence), cmp.Compare(y.Epoch, x.Epoch))
+	})
+	for _, x := range found {
+		if i := s.after(x.Base); i == len(s.Entries) || s.Entries[i].Base >= x.End {
+			s.Entries = slices.Insert(s.Entries, i, x.Entry)
+		}
+	}
+	s.gaps = append(s.gaps, gap)
+	return err
+}
+
+func ignoreDamage(err error) error {
+	if Damaged(err) {
+		return nil
+	}
+	return err
+}
+
+// after returns the index of the first entry that ends after an offset.
+func (s *Segments) after(offset record.Offset) int {
+	return sort.Search(len(s.Entries), func(i int) bool { return s.Entries[i].End > offset })
+}
+
+// find returns the entry that holds an offset. Otherwise it returns why there is none, and the offset of the next
+// entry, which is at most end.
+func (s *Segments) find(offset, end record.Offset) (*object.Entry, record.Offset, error) {
+	if i := s.after(offset); i < len(s.Entries) && s.Entries[i].Base <= offset {
+		return &s.Entries[i], s.Entries[i].End, nil
+	} else if i < len(s.Entries) {
+		end = min(end, s.Entries[i].Base)
+	}
+	for _, gap := range s.gaps {
+		if gap.From <= offset && offset < gap.To {
+			return nil, end, gap.Err
+		}
+	}
+	return nil, end, &object.Missing{Key: "their segment object", Lost: object.Range{From: offset, To: end},
+		Err: object.ErrNotFound}
+}
+
+// segmentAt returns the object that holds an offset. After an error, the offsets up to end are unreadable.
+func (p *Point) segmentAt(ctx context.Context, c *object.PointCut, pl *plan, offset record.Offset) (entry *object.Entry,
+	o *object.Opened[object.Footer], end record.Offset, err error) {
+	bucket, place := p.reader.Bucket, p.Root.Partition(c.Stream)
+	if pl.segments != nil {
+		entry, end, err = pl.segments.find(offset, pl.start)
+	} else {
+		var manifest *object.Index
+		if manifest, err = bucket.Index(ctx, place, &c.Pointer); err == nil {
+			entry, err = manifest.Find(ctx, offset)
+		}
+	}
+	if err == nil {
+		o, err = bucket.Segment(ctx, place, entry)
+	}
+	return entry, o, end, err
+}
