@@ -79,7 +79,7 @@ func (h *Host) gateOpen() bool {
 func (h *Host) startFor(p *part, job *contract.TierJob) {
 	g, kind := &h.gate, job.Kind
 	reads := kind == contract.TierLoadState || kind == contract.TierRestore
-	copies := kind == contract.TierUpload || kind == contract.TierCopy
+	copies := kind == contract.TierCopy // the host limits all traffic that passes through the broker
 	switch wait := g.pace.Wait(h.NowMs(), h.NodeConfig().Tier.CopyRate); {
 	case !reads && !h.Owns(kind == contract.TierPurge || kind == contract.TierAudit):
 		if p.problem = h.owner.problem; !p.waiting {
@@ -159,7 +159,9 @@ func (h *Host) endPartitionJob(r *running, done *contract.TierDone) {
 	g.writers--
 	p.job = 0
 	p.rep.SetUploading(false)
-	g.pace.Spend(h.NowMs(), h.NodeConfig().Tier.CopyRate, done.Bytes)
+	if r.kind == contract.TierCopy {
+		g.pace.Spend(h.NowMs(), h.NodeConfig().Tier.CopyRate, done.Bytes)
+	}
 	if done.Failure == contract.TierUnavailable {
 		h.after(timerGate, h.fail(&g.retry))
 	} else {

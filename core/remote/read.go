@@ -6,7 +6,6 @@ import (
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/logdir"
-	"odradek/core/quota"
 	"odradek/core/record"
 	"odradek/core/replica"
 	"odradek/core/stream"
@@ -31,7 +30,6 @@ type reads struct {
 	active   int         // downloads and lookups
 	starved  []stream.ID // their readers wait for a free slot
 	lookups  []*lookup
-	pace     quota.Pace
 }
 
 // reading is the state of one partition's downloads.
@@ -82,7 +80,7 @@ func (h *Host) download(p *part, offset record.Offset) *download {
 			return d
 		}
 	}
-	wait := max(x.retry.until-h.NowMs(), r.pace.Wait(h.NowMs(), h.NodeConfig().Tier.FetchRate))
+	wait := x.retry.until - h.NowMs()
 	if wait > 0 {
 		h.wakeReads(wait)
 		return nil
@@ -135,7 +133,6 @@ func (h *Host) onDownloaded(r *running, done *contract.TierDone) {
 		h.readFailed(p, r, done)
 		return
 	}
-	h.reads.pace.Spend(h.NowMs(), h.NodeConfig().Tier.FetchRate, done.Chunk.Bytes)
 	c := &chunks.Chunk{Stream: p.rep.ID, Base: done.Chunk.Base, Next: done.Chunk.Next, Bytes: done.Chunk.Bytes,
 		File: d.file}
 	x.retry, x.span = backoff{}, c.Next-c.Base

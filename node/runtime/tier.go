@@ -8,7 +8,9 @@ import (
 	"sync"
 	"time"
 
+	"odradek/core/config"
 	"odradek/core/contract"
+	"odradek/core/image"
 	"odradek/core/stream"
 	"odradek/disk/object/connect"
 	"odradek/disk/object/jobs"
@@ -25,6 +27,10 @@ type tierHost struct {
 	config jobs.Config
 	store  *objects.Counter
 	runner *jobs.Runner // nil until the log directories are open
+
+	throttle *objects.Throttle
+	node     *config.Node // with the dynamic properties of the latest image
+	forget   *time.Timer  // frees the memory of restores; nil before the first one
 
 	ctx     context.Context
 	cancel  context.CancelFunc
@@ -45,8 +51,11 @@ func (n *Node) configureTier() error {
 	if err != nil {
 		return fmt.Errorf("tier.encryption.key.file: %w", err)
 	}
-	t := &tierHost{store: objects.Count(store)}
-	t.config = jobs.Config{Store: t.store, Prefix: prefix, Keys: keys, Random: rand.Reader, Codec: &n.codec}
+	t := &tierHost{store: objects.Count(store), node: n.cfg}
+	t.throttle = objects.Limit(t.store)
+	t.throttle.SetRates(c.CopyRate, c.FetchRate)
+	t.config = jobs.Config{Store: t.throttle, Prefix: prefix, Keys: keys, Random: rand.Reader, Codec: &n.codec,
+		Parallel: true}
 	n.tier = t
 	return nil
 }
@@ -87,6 +96,14 @@ func (n *Node) objectTraffic() *objects.Traffic {
 // readCache executes a job for which ReadsCache is true.
 func (n *Node) readCache(job *contract.Job) contract.Event { return n.tier.runner.Answer(job) }
 
+// follow applies the rate limits of an image, also to the jobs that are running.
+func (t *tierHost) follow(img *image.Image) {
+	if t != nil {
+		t.node = t.node.At(img)
+		t.throttle.SetRates(t.node.Tier.CopyRate, t.node.Tier.FetchRate)
+	}
+}
+
 // startTierJobs starts each JobTier, and returns the other jobs in the same array.
 func (n *Node) startTierJobs(all []contract.Job) []contract.Job {
 	others := all[:0]
@@ -100,7 +117,15 @@ func (n *Node) startTierJobs(all []contract.Job) []contract.Job {
 	return others
 }
 
+// restoreMemory is how long after its last restore job a broker keeps what it knows about the source.
+const restoreMemory = 10 * time.Minute
+
 func (t *tierHost) start(job contract.Job, complete func([]contract.Event)) {
+	if job.Tier.Restore != nil && t.forget == nil {
+		t.forget = time.AfterFunc(restoreMemory, t.runner.ForgetSources)
+	} else if job.Tier.Restore != nil {
+		t.forget.Reset(restoreMemory)
+	}
 	t.running.Go(func() { complete([]contract.Event{t.runner.Do(t.ctx, &job)}) })
 }
 

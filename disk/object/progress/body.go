@@ -1,6 +1,7 @@
 package progress
 
 import (
+	"context"
 	"io"
 	"sync"
 )
@@ -15,12 +16,31 @@ var Buffers = sync.Pool{New: func() any { return new([BufferSize]byte) }}
 type Body struct {
 	watch     *Watch
 	source    io.ReaderAt
+	pace      Pace // nil: no limit
 	pos, size int64
 	err       error
 }
 
-// Body returns a reader of the first size bytes of source.
+// Pace waits until an upload may send some of the bytes that it wants to, and returns their number, at least 1.
+type Pace func(ctx context.Context, want int) (int, error)
+
+type paceKey struct{}
+
+// WithPace returns a context whose uploads follow a rate limit.
+func WithPace(ctx context.Context, pace Pace) context.Context {
+	return context.WithValue(ctx, paceKey{}, pace)
+}
+
+// Body returns a reader of the first size bytes of source, for sending them. It follows the Pace of the request's
+// context. The timeout does not run while it waits for that.
 func (w *Watch) Body(source io.ReaderAt, size int64) *Body {
+	b := w.LocalBody(source, size)
+	b.pace, _ = w.ctx.Value(paceKey{}).(Pace)
+	return b
+}
+
+// LocalBody is Body without a rate limit, for bytes that do not leave the process.
+func (w *Watch) LocalBody(source io.ReaderAt, size int64) *Body {
 	return &Body{watch: w, source: source, size: size}
 }
 
@@ -30,6 +50,15 @@ func (b *Body) Read(p []byte) (n int, err error) {
 		return 0, io.EOF
 	}
 	p = p[:min(int64(len(p)), b.size-b.pos)]
+	if b.pace != nil && len(p) > 0 {
+		b.watch.timer.Stop()
+		allowed, err := b.pace(b.watch.ctx, len(p))
+		if err != nil {
+			return 0, err
+		}
+		b.watch.Touch()
+		p = p[:allowed]
+	}
 	ended := b.watch.Use(func() {
 		n, err = b.source.ReadAt(p, b.pos)
 		if err == io.EOF {

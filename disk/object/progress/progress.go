@@ -19,6 +19,7 @@ var errEnded = errors.New("the request has ended")
 type Watch struct {
 	timeout time.Duration
 	timer   *time.Timer
+	ctx     context.Context
 	cancel  context.CancelCauseFunc
 
 	mu    sync.Mutex
@@ -28,7 +29,7 @@ type Watch struct {
 // Start returns a context that ends with ctx, or when the timeout passes without a call of Touch. Call End afterwards.
 func Start(ctx context.Context, timeout time.Duration) (context.Context, *Watch) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	w := &Watch{timeout: timeout, cancel: cancel}
+	w := &Watch{timeout: timeout, ctx: ctx, cancel: cancel}
 	w.timer = time.AfterFunc(timeout, func() {
 		cancel(fmt.Errorf("%w for %v (tier.request.timeout.ms)", ErrStalled, timeout))
 	})

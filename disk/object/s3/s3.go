@@ -92,7 +92,7 @@ func (s *Store) Put(ctx context.Context, key string, body io.ReaderAt, size int6
 		if s.Endpoint == "" {
 			sum = crc32.New(crc32.MakeTable(crc32.Castagnoli))
 		}
-		r.body = r.watch.Body(body, size)
+		r.body = r.watch.LocalBody(body, size)
 		if _, err := r.body.WriteTo(cancelable{r.ctx, sum}); err != nil {
 			return err
 		}

@@ -1,4 +1,4 @@
-// Package objects counts the requests of a broker to its object store.
+// Package objects counts and limits the requests of a broker to its object store.
 package objects
 
 import (
