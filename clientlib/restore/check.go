@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 
@@ -14,8 +13,6 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/tier/tiermsg"
-	"odradek/disk/object"
-	"odradek/disk/object/points"
 )
 
 // workers is how many requests to the store or the cluster a restore has in flight.
@@ -31,32 +28,12 @@ func (r *run) checkBucket(brokers []clientlib.TierStatus) error {
 		if err != nil {
 			return fmt.Errorf("this release cannot read the tier.url of broker %d: %w", b.Broker, err)
 		}
-		if !own.SameBucket(&r.backup.url) {
+		if !r.SecurityOnly && !own.SameBucket(&r.backup.url) {
 			return errorOf(ErrOptions, "--from must be in the bucket of the cluster's tier.url, but broker %d uses "+
 				"%s: copy the backup into that bucket, or change tier.url", b.Broker, b.URL)
 		}
 	}
 	return nil
-}
-
-// verify checks that the point has all objects that the brokers will read.
-func (r *run) verify(ctx context.Context, point *points.Point) error {
-	streams := r.plan.Streams()
-	if r.Progress != nil {
-		r.Progress(fmt.Sprintf("verifying the objects of %d partitions", len(streams)))
-	}
-	parts := slices.Collect(slices.Chunk(streams, len(streams)/workers+1))
-	err := inParallel(len(parts), func(i int) error { return point.Verify(ctx, parts[i]) })
-	if !object.IsMissing(err) {
-		return err
-	}
-	var names []string // the point's errors have topic IDs
-	for _, t := range r.plan.Topics {
-		names = append(names, "the topic with ID "+t.Restore.Source.Topic.String(), "topic "+t.From)
-	}
-	missing := strings.NewReplacer(names...).Replace(err.Error())
-	return kindError{fmt.Errorf("restore point %d is damaged, so nothing was restored; select another point with "+
-		"--point, or other topics with --topic:\n%s", point.Number, missing), err}
 }
 
 func inParallel(n int, do func(i int) error) error {
@@ -123,9 +100,9 @@ func (r *run) noteSettings(settings []image.Record, results []tiermsg.SettingRes
 	for i := range min(len(settings), len(results)) {
 		switch results[i].Outcome {
 		case tiermsg.SettingDifferent:
-			r.note("%s already exists with another value, and keeps that value", nameOf(settings[i]))
+			r.warn("%s already exists with another value, and keeps that value", nameOf(settings[i]))
 		case tiermsg.SettingInvalid:
-			r.note("%s cannot be restored: %s", nameOf(settings[i]), results[i].Message)
+			r.warn("%s cannot be restored: %s", nameOf(settings[i]), results[i].Message)
 		}
 	}
 }

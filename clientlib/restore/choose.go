@@ -71,7 +71,8 @@ func pick(list []tier.Stored, o *Options) (tier.Stored, error) {
 // may have appeared since, and so may the target's own store.
 func (r *run) interrupted(ctx context.Context) (*points.Point, error) {
 	rejected := map[tier.Source]bool{} // without the topic
-	for _, t := range r.running {
+	for i := 0; i < len(r.running) && !r.SecurityOnly; i++ {
+		t := &r.running[i]
 		s := tier.Source{Store: t.Source.Store, Point: t.Source.Point}
 		if t.Source.Prefix != r.backup.url.Prefix || cmp.Or(r.backup.store, s.Store) != s.Store || rejected[s] ||
 			cmp.Or(r.Point, s.Point) != s.Point || len(r.Topics) > 0 && !r.selects(t.Name) {
@@ -98,6 +99,9 @@ func (r *run) selects(name string) bool {
 // continues reports whether the options would create a topic that is being restored from a point.
 func (r *run) continues(ctx context.Context, point *points.Point) (bool, error) {
 	catalog, err := point.Catalog(ctx)
+	if points.Damaged(err) {
+		catalog, err = point.RecoverCatalog(ctx)
+	}
 	if err != nil || !r.allows(point.Stored) {
 		return false, err
 	}

@@ -76,7 +76,7 @@ func (b *backup) connect() error {
 		return fmt.Errorf("cannot use --from: %w", err)
 	}
 	b.reader = points.New(retrying{store}, prefix, b.keys)
-	b.reader.Decompress = new(codec.Codec).Decompress
+	b.reader.Decompress, b.reader.Cache.Parallel = new(codec.Codec).Decompress, true
 	return nil
 }
 

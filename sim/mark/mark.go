@@ -191,6 +191,7 @@ const (
 	PointDecidedOpen
 	PointRestored
 	PointBorrowed
+	PointSalvaged
 	PointExcludesTopic
 	TierLagged
 	RecreatedTopicCut
@@ -399,6 +400,7 @@ var Names = [Kinds]string{
 	PointDecidedOpen:     "a restore point had an open transaction that was decided as committed",
 	PointRestored:        "a topic was restored from a restore point",
 	PointBorrowed:        "a restored topic borrowed objects",
+	PointSalvaged:        "a restore skipped the lost offsets of a damaged point",
 	PointExcludesTopic:   "a restore point left out an excluded topic",
 	TierLagged:           "a segment was uploaded after its upload lag",
 	RecreatedTopicCut:    "the power failed just after appends to a topic that was created again",

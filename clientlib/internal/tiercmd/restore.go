@@ -24,11 +24,14 @@ const restoreHelp = "Restore topics from a restore point into a running cluster,
 	"those topics, and their committed offsets only with --offsets.\n\n" +
 	"A restore never overwrites: if a topic exists, the command exits with code 6 before it changes anything. To " +
 	"continue an interrupted restore, run the same command again. --from must be in the bucket of the cluster's " +
-	"tier.url. --timeout limits each request, but not the restore."
+	"tier.url. --timeout limits each request, and --stall-timeout ends a restore that makes no progress.\n\n" +
+	"If objects of the restore point are missing, corrupt or encrypted with an unknown key, the command fails. With " +
+	"--allow-loss it restores the rest, and lists the lost offsets."
 
 const restoreExamples = `  odradek restore --from 's3://logs/prod?region=eu-central-1' --dry-run
   odradek restore --from 's3://logs/prod?region=eu-central-1'
-  odradek restore --from file:///mnt/backup --topic orders=orders-old --at 2026-01-31T12:00:00Z`
+  odradek restore --from file:///mnt/backup --topic orders=orders-old --at 2026-01-31T12:00:00Z
+  odradek restore --from file:///mnt/backup --dry-run --read-data`
 
 type restoreFlags struct {
 	restore.Options
@@ -53,6 +56,12 @@ func Restore() Command {
 	flags.BoolVar(&f.AllowPartial, "allow-partial", false,
 		"accept a restore point during which a partition was offline, which may split transactions")
 	flags.BoolVar(&f.DryRun, "dry-run", false, "verify the restore point and print the topics without restoring them")
+	flags.BoolVar(&f.ReadData, "read-data", false, "before restoring, download all records and verify their checksums")
+	flags.BoolVar(&f.AllowLoss, "allow-loss", false,
+		"restore what is left of a damaged restore point, and list the lost offsets (reads all records first)")
+	flags.BoolVar(&f.SecurityOnly, "security-only", false, "restore only the SCRAM users, ACLs and quotas")
+	flags.DurationVar(&f.StallTimeout, "stall-timeout", restore.DefaultStallTimeout,
+		"fail after this long without progress if the cluster reports a problem, or else after ten times as long")
 	action := func(ctx context.Context, s *Session, _ []string) error {
 		o, err := f.options(cmd)
 		if err != nil {
@@ -78,6 +87,10 @@ func (f *restoreFlags) options(cmd *cobra.Command) (o restore.Options, err error
 		return o, usagef("--point and --at exclude each other: use one of them")
 	case given("point") && o.Point < 1:
 		return o, usagef("invalid --point %d: odradek backup list shows the numbers, which start at 1", o.Point)
+	case o.StallTimeout <= 0:
+		return o, usagef("invalid --stall-timeout %v: expected a positive duration, such as 5m", o.StallTimeout)
+	case o.SecurityOnly && (slices.ContainsFunc([]string{"topic", "offsets", "replicas"}, given) || len(f.configs) > 0):
+		return o, usagef("--security-only restores no topics: remove --topic, --offsets, --replicas and -c")
 	case given("replicas") && o.ReplicationFactor < 1:
 		return o, usagef("invalid --replicas %d: expected at least 1", o.ReplicationFactor)
 	}
@@ -124,6 +137,16 @@ type restoredJSON struct {
 	Topics   []restoredTopicJSON `json:"topics"`
 	Groups   []string            `json:"groups"`
 	Settings int                 `json:"settings"`
+	Lost     []lostJSON          `json:"lost"`
+	Warnings []string            `json:"warnings"`
+}
+
+type lostJSON struct {
+	Topic       string `json:"topic"`
+	Partition   int32  `json:"partition"`
+	FirstOffset int64  `json:"firstOffset"`
+	LastOffset  int64  `json:"lastOffset"`
+	Cause       string `json:"cause"`
 }
 
 type restoredTopicJSON struct {
@@ -136,7 +159,11 @@ type restoredTopicJSON struct {
 }
 
 func (s *Session) showRestore(r *restore.Result, dry bool) error {
-	out := restoredJSON{r.Point, r.StoreID, dry, []restoredTopicJSON{}, []string{}, len(r.Plan.Settings)}
+	out := restoredJSON{r.Point, r.StoreID, dry, []restoredTopicJSON{}, []string{}, len(r.Plan.Settings),
+		[]lostJSON{}, append([]string{}, r.Plan.Warnings...)}
+	for _, l := range r.Plan.Lost {
+		out.Lost = append(out.Lost, lostJSON{l.Topic, l.Partition, int64(l.From), int64(l.To) - 1, l.Cause})
+	}
 	var lines [][]string
 	var borrowed int64
 	for _, t := range r.Plan.Topics {
@@ -157,9 +184,23 @@ func (s *Session) showRestore(r *restore.Result, dry bool) error {
 	s.Log("%s %s, the offsets of %s, and %s from point %d (%s)", verb, trouble.Plural(len(out.Topics), "topic"),
 		trouble.Plural(len(out.Groups), "group"), trouble.Plural(out.Settings, "setting"), r.Point.Number,
 		r.Point.Time.Format(time.RFC3339Nano))
+	s.logLosses(r.Plan.Lost)
 	if borrowed > 0 && !dry {
 		s.Log("keep the source until odradek tier status shows no borrowed bytes: the brokers are copying %s from it",
 			units.Size(borrowed))
 	}
 	return err
+}
+
+func (s *Session) logLosses(losses []plan.Loss) {
+	total := 0
+	for _, l := range losses {
+		total += int(l.To - l.From)
+	}
+	if total > 0 {
+		s.Log("lost %s, which consumers skip:", trouble.Plural(total, "offset"))
+	}
+	for _, l := range losses {
+		s.Log("  %s", restore.DescribeLoss(l))
+	}
 }

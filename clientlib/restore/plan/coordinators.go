@@ -14,6 +14,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/object/points"
 )
 
 // The record types, with which keys begin, and the newest known versions of their values.
@@ -25,8 +26,9 @@ const (
 // visitor receives a record. A tombstone has a nil value.
 type visitor func(recordType uint16, key, value []byte) error
 
-// replay visits the records of a coordinator's topic that are committed at the cut.
-func (b *builder) replay(ctx context.Context, name string, visit visitor) error {
+// replay visits the records of a coordinator's topic that are committed at the cut. It calls lose, which may be nil,
+// in the place of lost records, with the keys that their partition has had so far.
+func (b *builder) replay(ctx context.Context, name string, visit visitor, lose func(keys []string, cause error)) error {
 	t, exists := b.catalog.Topic(name)
 	for i := 0; exists && i < len(t.Partitions); i++ {
 		id := stream.ID{Topic: t.ID, Partition: int32(i)}
@@ -34,18 +36,41 @@ func (b *builder) replay(ctx context.Context, name string, visit visitor) error 
 		if !ok || p.Carried {
 			b.warn("%s-%d was offline, so some committed offsets or transactions may be outdated or missing", name, i)
 		}
+		keys, losses := map[string]bool{}, len(b.Lost)
 		for at := p.LogStart; at < p.End; {
-			batches, next, err := b.logs.Read(ctx, id, at, b.committed[name])
+			piece, err := b.read(ctx, name, id, at)
 			if err == nil {
-				err = b.visitRecords(batches, visit)
+				err = b.visitRecords(piece.Batches, func(recordType uint16, key, value []byte) error {
+					if lose != nil && b.options.AllowLoss {
+						keys[string(key)] = true
+					}
+					return visit(recordType, key, value)
+				})
 			}
 			if err != nil {
 				return fmt.Errorf("cannot read %s-%d from offset %d: %w", name, i, at, err)
 			}
-			at = next
+			for j := range piece.Lost {
+				if b.Lost = append(b.Lost, lossOf(name, id.Partition, &piece.Lost[j])); lose != nil {
+					lose(slices.Sorted(maps.Keys(keys)), piece.Lost[j].Err)
+				}
+			}
+			at = piece.Next
+		}
+		if len(b.Lost) > losses {
+			b.warn("%s-%d is damaged, so some committed offsets or transactions may be outdated or missing", name, i)
 		}
 	}
 	return nil
+}
+
+func (b *builder) read(ctx context.Context, name string, id stream.ID, at record.Offset) (p points.Piece, err error) {
+	if b.options.AllowLoss {
+		return b.point.Salvaging().ReadRest(ctx, id, at,
+			points.Salvage{Committed: b.committed[name], Undecided: b.undecided})
+	}
+	p.Batches, p.Next, err = b.logs.Read(ctx, id, at, b.committed[name])
+	return p, err
 }
 
 func (b *builder) visitRecords(batches []byte, visit visitor) error {
@@ -91,6 +116,13 @@ func (b *builder) replayTransactions(ctx context.Context) error {
 			decided[string(key)] = v
 		}
 		return err
+	}, func(keys []string, cause error) {
+		// A lost record may have completed a decided transaction, and the producer may have begun another one.
+		for _, key := range keys {
+			delete(decided, key)
+		}
+		b.undecided = fmt.Errorf("the outcome of their transaction is unknown, because %s is damaged: %w",
+			config.TransactionsTopic, cause)
 	})
 	b.committed = map[string][]record.ProducerID{}
 	for _, key := range slices.Sorted(maps.Keys(decided)) {
@@ -133,7 +165,7 @@ func (b *builder) replayOffsets(ctx context.Context) error {
 			}
 		}
 		return err
-	})
+	}, nil)
 	for _, k := range slices.SortedFunc(maps.Keys(latest), func(a, b offsetKey) int {
 		return cmp.Or(strings.Compare(a.group, b.group), strings.Compare(a.topic, b.topic),
 			cmp.Compare(a.partition, b.partition))

@@ -25,6 +25,10 @@ type Options struct {
 	Brokers           int            // of the target; 0: unknown
 	Configs           []config.Entry // override the configs of each topic
 
+	SecurityOnly bool // restore only the SCRAM users, ACLs and quotas
+	// AllowLoss accepts a damaged catalog and damage in the coordinators' topics. For the other topics, see Survey.
+	AllowLoss bool
+
 	Codec record.Codec // needed only if the coordinators' topics are compressed
 }
 
@@ -44,6 +48,9 @@ type Plan struct {
 	NextProducerID record.ProducerID
 	Groups         []Group // by ID
 	Warnings       []string
+	Lost           []Loss // by topic, partition and offset
+
+	undecided error // why the outcome of a transaction that is open at the cut may be unknown
 }
 
 // Topic is a topic to create.
@@ -72,15 +79,40 @@ type Offset struct {
 
 // Build reads a point's catalog and its coordinators' topics, and returns the plan.
 func Build(ctx context.Context, point *points.Point, o Options) (*Plan, error) {
-	catalog, err := point.Catalog(ctx)
+	b := &builder{point: point, logs: point, options: &o}
+	var err error
+	if b.catalog, err = point.Catalog(ctx); points.Damaged(err) && o.AllowLoss && !o.SecurityOnly {
+		err = b.recoverCatalog(ctx, err)
+	}
 	if err != nil {
 		return nil, err
 	}
-	return (&builder{point: point, logs: point, catalog: catalog, options: &o}).build(ctx)
+	return b.build(ctx)
+}
+
+func (b *builder) recoverCatalog(ctx context.Context, cause error) (err error) {
+	if b.catalog, err = b.point.RecoverCatalog(ctx); err != nil {
+		return err
+	}
+	b.warn("%v; topics get their names and configurations from other restore points, and no users, ACLs, quotas or "+
+		"defaults are restored: restore the first three from another point with --security-only", cause)
+	for t := range b.catalog.Topics() {
+		if t.Name == points.RecoveredPrefix+t.ID.String() {
+			b.warn("no catalog has the topic with ID %s, so its name is %s", t.ID, t.Name)
+			if _, known := b.catalog.Topic(config.TransactionsTopic); !known {
+				b.undecided = fmt.Errorf("the outcome of their transaction is unknown: %w", cause)
+			}
+		}
+	}
+	return nil
 }
 
 func (b *builder) build(ctx context.Context) (*Plan, error) {
 	o := b.options
+	if o.SecurityOnly {
+		b.addSecurity()
+		return &b.Plan, nil
+	}
 	selected, err := selectTopics(b.catalog, o.Topics)
 	if err != nil {
 		return nil, err
@@ -105,6 +137,7 @@ func (b *builder) build(ctx context.Context) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	b.Lost = MergeLosses(b.Lost)
 	return &b.Plan, nil
 }
 
@@ -127,6 +160,14 @@ type builder struct {
 
 func (b *builder) warn(format string, args ...any) {
 	b.Warnings = append(b.Warnings, fmt.Sprintf(format, args...))
+}
+
+func (b *builder) addSecurity() {
+	for r := range b.catalog.Records() {
+		if _, isConfig := r.(*image.ConfigRecord); tiermsg.IsSetting(r) && !isConfig {
+			b.Settings = append(b.Settings, r)
+		}
+	}
 }
 
 func (b *builder) addSettings() {

@@ -55,8 +55,9 @@ func (b *builder) addTopic(s Selection) error {
 	entries := b.configsOf(s.From)
 	t := Topic{From: s.From, RestoreTopic: tiermsg.RestoreTopic{Name: s.To,
 		ReplicationFactor: b.replicasOf(source, s.To),
-		Restore: tier.Restore{Committed: b.committed[s.From], Source: tier.Source{Prefix: b.point.Root.Prefix,
-			Store: b.point.Root.Store, Point: b.point.Number, Topic: source.ID}}}}
+		Restore: tier.Restore{Committed: b.committed[s.From], Salvage: b.options.AllowLoss,
+			Source: tier.Source{Prefix: b.point.Root.Prefix, Store: b.point.Root.Store, Point: b.point.Number,
+				Topic: source.ID}}}}
 	for _, e := range entries {
 		t.Configs = append(t.Configs, image.ConfigEntry{Name: e.Key, Value: e.Value})
 	}

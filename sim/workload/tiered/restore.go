@@ -29,10 +29,12 @@ type restoration struct {
 	point  *tiercheck.Point
 	plan   *plan.Plan
 	ids    []record.UUID // of the new topics
+
+	damaged *damagedBackup // nil if the backup is intact
 }
 
 // newRestoration plans a restore under new names, or returns nil if the point cannot be read any more.
-func (r *run) newRestoration(s *script, x *tiercheck.Point, topics ...string) *restoration {
+func (r *run) newRestoration(s *script, x *tiercheck.Point, damaged *damagedBackup, topics ...string) *restoration {
 	if x.Expired || x.Records == nil || r.objects.Removed() {
 		return nil
 	}
@@ -43,7 +45,11 @@ func (r *run) newRestoration(s *script, x *tiercheck.Point, topics ...string) *r
 	if s.oneIn(4) {
 		o.Configs = append(o.Configs, config.Entry{Key: "remote.storage.enable", Value: "false"})
 	}
-	point, err := r.points.Open(x.Number)
+	open := r.points.Open
+	if o.AllowLoss = damaged != nil; o.AllowLoss {
+		open = damaged.open
+	}
+	point, err := open(x.Number)
 	if err != nil {
 		panic("invariant: " + err.Error())
 	}
@@ -61,7 +67,7 @@ func (r *run) newRestoration(s *script, x *tiercheck.Point, topics ...string) *r
 		r.w.Fail(cluster.Correctness, "O3", fmt.Sprintf("the retained point %d cannot be restored: %v", x.Number, err))
 		return nil
 	}
-	return &restoration{script: s, source: r, point: x, plan: p}
+	return &restoration{script: s, source: r, point: x, plan: p, damaged: damaged}
 }
 
 func (t *restoration) send(req *tiermsg.RestoreBackupRequest) (resp *tiermsg.RestoreBackupResponse) {
@@ -75,6 +81,9 @@ func (t *restoration) send(req *tiermsg.RestoreBackupRequest) (resp *tiermsg.Res
 // run does what odradek restore does, and compares the result with what the oracle has read from the point. It returns
 // false if the point has expired before the restore began.
 func (t *restoration) run(healthy func() bool) bool {
+	if t.damaged != nil {
+		t.surveyAll()
+	}
 	partitions := 0
 	for _, req := range t.plan.Requests() {
 		for i, topic := range t.send(req).Topics {
@@ -91,6 +100,7 @@ func (t *restoration) run(healthy func() bool) bool {
 					n++
 				} else if p.Restoring {
 					last = p
+					t.examine(&p)
 				}
 			}
 		}
@@ -147,13 +157,13 @@ func (t *restoration) compare(i int) {
 		t.source.w.Reach(mark.PointBorrowed)
 	}
 	for index, id := range topic.Streams {
-		span, want := topic.Restore.Partitions[index], t.point.Records[id]
+		span, want := topic.Restore.Partitions[index], withoutLost(t.point.Records[id], &topic.Restore, id.Partition)
 		var got []tiercheck.Record
 		for offset := span.LogStart; offset < span.End; {
 			got, offset = t.readRestored(i, int32(index), offset, got)
 		}
 		deleted := func(r tiercheck.Record) bool { return r.Offset < span.LogStart }
-		got, want = slices.DeleteFunc(got, deleted), slices.DeleteFunc(slices.Clone(want), deleted)
+		got, want = slices.DeleteFunc(got, deleted), slices.DeleteFunc(want, deleted)
 		if topic.From == table {
 			got, want = tiercheck.LastValues(got), tiercheck.LastValues(want)
 		}
@@ -216,7 +226,7 @@ func (r *run) restoreHere(s *script) {
 	}
 	stored := r.points.Stored
 	x := stored[max(len(stored)-1-s.rng.IntN(3), 0)]
-	t := r.newRestoration(s, x, scenario.Pick(s.rng, events, events, scratch, table, plain))
+	t := r.newRestoration(s, x, nil, scenario.Pick(s.rng, events, events, scratch, table, plain))
 	if t != nil && t.run(func() bool { return !r.faulty() && r.clonedAt == 0 }) && s.oneIn(2) {
 		t.deleteTopics()
 	}

@@ -86,9 +86,15 @@ func (r *run) restoreInto(s *script, objects *memstore.Store) {
 			scenario.Pick(s.rng, s.w.Nodes...).Strike(scenario.ProcessCrash)
 		})
 	}
+	var damaged *damagedBackup
+	if s.oneIn(2) {
+		damaged = &damagedBackup{r, objects}
+		damaged.damage(s, ".segment", ".segment", ".manifest", ".page", ".pack", ".part")
+	}
 	var done []*restoration
 	for _, x := range slices.Compact([]*tiercheck.Point{retained[0], retained[len(retained)-1]}) {
-		if t := r.newRestoration(s, x, events, plain, table); t != nil && t.run(func() bool { return true }) {
+		t := r.newRestoration(s, x, damaged, events, plain, table)
+		if t != nil && t.run(func() bool { return true }) {
 			done = append(done, t)
 			t.trimStart()
 		}
