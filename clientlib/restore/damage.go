@@ -11,6 +11,7 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/restore/plan"
 	"odradek/core/record"
+	"odradek/core/stream"
 	"odradek/disk/object/points"
 )
 
@@ -201,9 +202,19 @@ func (r *run) examine(ctx context.Context, partitions []clientlib.TierPartition)
 	r.backup.reader.Cache.Clear()
 	r.backup.reader.Bucket.Cache.Clear()
 	losses, err := r.survey(ctx, places)
-	if err != nil || len(losses) == 0 {
+	switch {
+	case err != nil || len(losses) == 0 && r.AllowLoss:
 		return err
-	} else if !r.AllowLoss {
+	case len(losses) == 0: // a lost manifest or page costs no offsets, but leaders replace it only with AllowLoss
+		var streams []stream.ID
+		for _, at := range places {
+			streams = append(streams, stream.ID{Topic: at.topic.Restore.Source.Topic, Partition: at.partition})
+		}
+		if err = r.point.Verify(ctx, streams); points.Damaged(err) {
+			return r.damaged("the restore has stopped", err)
+		}
+		return err
+	case !r.AllowLoss:
 		return r.damaged("the restore has stopped", lossError(losses))
 	}
 	if err := r.plan.Accept(losses); err != nil {

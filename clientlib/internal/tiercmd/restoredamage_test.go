@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -131,6 +132,28 @@ func TestObjectIsLostDuringARestore(t *testing.T) {
 		t.Fatalf("exit code %d\n%s%s", code, out.String(), log.String())
 	}
 	c.wantRecords("a", done.remaining(records))
+}
+
+func TestManifestIsLostDuringARestore(t *testing.T) {
+	old := start(t, 1, t.TempDir(), backup)
+	old.run("topic create a" + tiered)
+	old.produce("a", 0, 8)
+	old.untilTiered("a")
+	old.point()
+	records, manifests := old.records("a"), old.objects("a", ".manifest")
+	old.stop()
+	c := start(t, 1, old.store, "log.retention.hours=1")
+	log := &saboteur{damage: func() {
+		for _, path := range manifests {
+			_ = os.Remove(path) // the source may have purged an earlier one
+		}
+	}}
+	if code := c.exec(t.Context(), "restore FROM", "", io.Discard, log); code != 1 ||
+		!strings.Contains(log.String(), "the restore has stopped") {
+		t.Fatalf("exit code %d\n%s", code, log.String())
+	}
+	c.want(0, "continuing the interrupted restore", "restore FROM --allow-loss")
+	c.wantRecords("a", records)
 }
 
 func TestRestoreWithoutCatalog(t *testing.T) {
