@@ -136,7 +136,8 @@ func acceptLoss(id record.UUID, running *tier.Restore, t *tiermsg.RestoreTopic) 
 		return nil, p
 	}
 	if (&tiermsg.RestoreTopic{Restore: next}).Weight() > tiermsg.MaxRestoreWeight {
-		return nil, problem(errcode.PolicyViolation, "the topic has too many ranges of lost offsets: %d", len(next.Lost))
+		return nil, problem(errcode.PolicyViolation, "the topic has too many ranges of lost offsets: %d",
+			len(next.Lost))
 	}
 	return []image.Record{&image.RestoreRecord{TopicID: id, Restore: next}}, nil
 }

@@ -152,7 +152,8 @@ func TestRestoreAcceptsFurtherLosses(t *testing.T) {
 		return resp.ErrorCode, n
 	}
 	for _, started := range []bool{false, true} {
-		for _, invalid := range []tier.LostRange{{Partition: 2, To: 1}, {Partition: -1, To: 1}, {From: -1, To: 1}, {To: 5}} {
+		for _, invalid := range []tier.LostRange{{Partition: 2, To: 1}, {Partition: -1, To: 1},
+			{From: -1, To: 1}, {To: 5}} {
 			if code, n := losing(invalid); code != errcode.InvalidRequest || n > 0 {
 				t.Errorf("%+v, started %t: %s and %d records", invalid, started, code, n)
 			}

@@ -27,7 +27,8 @@ type Loss struct {
 func lossOf(topic string, partition int32, l *points.Loss) Loss {
 	cause := l.Err.Error()
 	if missing, ok := errors.AsType[*object.Missing](l.Err); ok { // without offsets, which may be those of the object
-		cause = strings.Replace(cause, missing.Error(), (&object.Missing{Key: missing.Key, Err: missing.Err}).Error(), 1)
+		short := &object.Missing{Key: missing.Key, Err: missing.Err}
+		cause = strings.Replace(cause, missing.Error(), short.Error(), 1)
 	}
 	return Loss{topic, tier.LostRange{Partition: partition, From: l.From, To: l.To}, cause}
 }

@@ -88,9 +88,9 @@ func (p *Plan) DeletionWarnings(ctx context.Context, point Ages, d Defaults, now
 		}
 	}
 	if minutes := number(d[offsetsRetention]); len(p.Groups) > 0 && minutes > 0 && minutes*minuteMs <= soonMs {
-		warnings = append(warnings, fmt.Sprintf("the target deletes the restored offsets of a group that has no members "+
-			"after %s (%s=%d): start the consumers in time, or raise that retention first", span(minutes*minuteMs),
-			offsetsRetention, minutes))
+		warnings = append(warnings, fmt.Sprintf("the target deletes the restored offsets of a group that has no "+
+			"members after %s (%s=%d): start the consumers in time, or raise that retention first",
+			span(minutes*minuteMs), offsetsRetention, minutes))
 	}
 	return warnings, nil
 }
@@ -111,8 +111,8 @@ func (t *Topic) deletionWarnings(d Defaults, ageMs, bytes int64) (warnings []str
 	policy, own := t.config("cleanup.policy")
 	if !own {
 		if policy = d[cleanupPolicy]; strings.Contains(policy, "compact") {
-			warn("has no cleanup.policy, so the target's %s=%s compacts it and keeps only the last record of each key: "+
-				"if the source did not compact it, add -c cleanup.policy=delete", cleanupPolicy, policy)
+			warn("has no cleanup.policy, so the target's %s=%s compacts it and keeps only the last record of each "+
+				"key: if the source did not compact it, add -c cleanup.policy=delete", cleanupPolicy, policy)
 		}
 	}
 	if !strings.Contains(policy, "delete") {

@@ -34,7 +34,8 @@ func (c *cluster) removeLinks() {
 		}
 		data, _ := c.store.Bytes(key)
 		e, _ := object.Keyring{}.NewEnvelope(object.KindPack, tail, nil)
-		c.store.Set(key, e.AppendTail(slices.Concat(e.Header[:], data[object.HeaderSize:tail]), object.Encode(o.Footer)))
+		body := slices.Concat(e.Header[:], data[object.HeaderSize:tail])
+		c.store.Set(key, e.AppendTail(body, object.Encode(o.Footer)))
 	}
 	c.restart()
 }

@@ -53,7 +53,8 @@ func (t *task) adoptRest(p *points.Point, id stream.ID, cut *points.Partition) e
 // covered reports whether all offsets of a range from next on are lost.
 func (s *salvage) covered(r object.Range) bool {
 	from := max(r.From, s.next)
-	return from >= r.To || slices.ContainsFunc(s.lost, func(l object.Range) bool { return l.From <= from && r.To <= l.To })
+	return from >= r.To ||
+		slices.ContainsFunc(s.lost, func(l object.Range) bool { return l.From <= from && r.To <= l.To })
 }
 
 func (s *salvage) add(entry *object.Entry) error {

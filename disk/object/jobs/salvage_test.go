@@ -70,7 +70,8 @@ func (l *testLog) offsetsIn(key string) object.Range {
 		return object.Range{From: o.Footer.Base, To: o.Footer.End}
 	}
 	if number, kind, _ := l.root.ParsePointKey(key); kind == object.KindPack || kind == object.KindPart {
-		o, _ := l.runner.bucket.Pack(context.Background(), l.root.PackKey(tier.Pack{Point: number, Broker: 1, Random: 9}))
+		pack := tier.Pack{Point: number, Broker: 1, Random: 9}
+		o, _ := l.runner.bucket.Pack(context.Background(), l.root.PackKey(pack))
 		return object.Range{From: o.Footer.Cuts[0].From, To: o.Footer.Cuts[0].End}
 	}
 	return object.Range{}
@@ -217,7 +218,7 @@ func TestVerifyFindsEveryObjectWithAnUnknownKey(t *testing.T) {
 		}
 		c.store.Set(key, foreign)
 		p, _ := c.reader().Open(context.Background(), c.root.Store, point)
-		if err := p.Verify(context.Background(), p.Streams()); !object.IsUnknownKey(err) || !strings.Contains(err.Error(), key) {
+		if err := p.Verify(t.Context(), p.Streams()); !object.IsUnknownKey(err) || !strings.Contains(err.Error(), key) {
 			t.Errorf("%s: Verify returns %v", key, err)
 		}
 		c.store.Set(key, intact)

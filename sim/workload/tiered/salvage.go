@@ -21,33 +21,41 @@ import (
 
 // damagedBackup is the new cluster's copy of the store, in which objects of the source go missing or become corrupt.
 type damagedBackup struct {
-	source  *run
-	objects *memstore.Store
+	*memstore.Store
+	source *run
+	read   []string // the objects that surveys have read
+	began  bool     // a restore may have borrowed objects, so only packs are still damaged
 }
 
-// damage removes or corrupts up to three objects whose keys end with one of the suffixes.
+// Get records the objects that a restore needs.
+func (d *damagedBackup) Get(ctx context.Context, key string, offset, length int64, dst []byte) ([]byte, error) {
+	d.read = append(d.read, key)
+	return d.Store.Get(ctx, key, offset, length, dst)
+}
+
+// damage removes or corrupts up to three needed objects whose keys end with one of the suffixes.
 func (d *damagedBackup) damage(s *script, suffixes ...string) {
 	for range 1 + s.rng.IntN(3) {
 		suffix := scenario.Pick(s.rng, suffixes...)
-		keys := slices.DeleteFunc(d.objects.Keys(), func(key string) bool {
-			return !strings.HasPrefix(key, d.source.objects.Root().Key()) || !strings.HasSuffix(key, suffix)
+		keys := slices.DeleteFunc(d.Keys(), func(key string) bool {
+			return !strings.HasSuffix(key, suffix) || !slices.Contains(d.read, key)
 		})
 		if len(keys) == 0 {
 			continue
 		}
 		key := scenario.Pick(s.rng, keys...)
-		data, _ := d.objects.Bytes(key)
-		if d.objects.Remove(key); s.oneIn(2) {
+		data, _ := d.Bytes(key)
+		if d.Remove(key); s.oneIn(2) {
 			data = slices.Clone(data)
 			data[s.rng.IntN(len(data))]++
-			d.objects.Set(key, data)
+			d.Set(key, data)
 		}
 	}
 }
 
 // open reads a point with an empty cache.
 func (d *damagedBackup) open(number int64) (*points.Point, error) {
-	reader := points.New(d.objects, scenario.TierPrefix, objectstore.Keys(d.source.opt))
+	reader := points.New(d, scenario.TierPrefix, objectstore.Keys(d.source.opt))
 	return reader.Open(context.Background(), d.source.objects.Root().Store, number)
 }
 
@@ -72,15 +80,24 @@ func (t *restoration) survey(topic *plan.Topic, partition int32, from record.Off
 	return len(losses) > 0
 }
 
-// surveyAll accepts the damage that exists before the restore. Packs may be lost just after that.
+// surveyAll damages the backup, and accepts the losses. More packs may be damaged just after that.
 func (t *restoration) surveyAll() {
-	for i := range t.plan.Topics {
-		for _, id := range t.plan.Topics[i].Streams {
-			t.survey(&t.plan.Topics[i], id.Partition, 0)
+	all := func() {
+		for i := range t.plan.Topics {
+			for _, id := range t.plan.Topics[i].Streams {
+				t.survey(&t.plan.Topics[i], id.Partition, 0)
+			}
 		}
 	}
+	d := t.damaged
+	d.read = nil
+	if all(); !d.began {
+		d.began = true
+		d.damage(t.script, ".segment", ".segment", ".manifest", ".page", ".pack", ".part")
+		all()
+	}
 	if t.oneIn(2) {
-		t.damaged.damage(t.script, ".pack", ".part")
+		d.damage(t.script, ".pack", ".part")
 	}
 }
 

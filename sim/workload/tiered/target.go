@@ -88,8 +88,7 @@ func (r *run) restoreInto(s *script, objects *memstore.Store) {
 	}
 	var damaged *damagedBackup
 	if s.oneIn(2) {
-		damaged = &damagedBackup{r, objects}
-		damaged.damage(s, ".segment", ".segment", ".manifest", ".page", ".pack", ".part")
+		damaged = &damagedBackup{Store: objects, source: r}
 	}
 	var done []*restoration
 	for _, x := range slices.Compact([]*tiercheck.Point{retained[0], retained[len(retained)-1]}) {
