@@ -18,6 +18,8 @@ type salvage struct {
 	id     stream.ID      // in the source
 	lost   []object.Range // that the restore has accepted
 	next   record.Offset  // the first offset that the entries lack
+	// oldest dates the objects without batches. Retention would otherwise move the log start under the first consumers.
+	oldest record.UnixMillis
 }
 
 // adoptRest is adopt for a damaged point. It borrows the intact objects, stores each intact chunk of a damaged object
@@ -38,7 +40,7 @@ func (t *task) adoptRest(p *points.Point, id stream.ID, cut *points.Partition) e
 	e.pointer.Tiered, e.pointer.LogStart, e.pointer.End, e.pointer.LastEpoch = true, cut.LogStart, end, record.NoEpoch
 	e.epochs, e.damaged = stream.NewEpochs(segments.Epochs), nil
 	s := &salvage{edit: e, source: p.Root.Partition(id), id: id, lost: points.Accepted(t.job.Restore, id.Partition),
-		next: cut.LogStart}
+		next: cut.LogStart, oldest: cut.Pointer.Oldest.Time}
 	for i := range segments.Entries {
 		if err := s.add(&segments.Entries[i]); err != nil {
 			return err
@@ -93,7 +95,7 @@ func (s *salvage) fillTo(end record.Offset) error {
 	if !s.covered(gap) {
 		return &object.Missing{Key: "their segment object in " + s.source.Folder(), Lost: gap, Err: object.ErrNotFound}
 	}
-	return s.put(object.Chunk{Base: gap.From, Next: gap.To, MaxTimestamp: record.NoTimestamp}, nil, nil, 0)
+	return s.put(object.Chunk{Base: gap.From, Next: gap.To, MaxTimestamp: record.NoTimestamp}, nil, nil, s.oldest)
 }
 
 // put uploads one chunk as a segment object. Its age counts from uploaded if it has no timestamp.

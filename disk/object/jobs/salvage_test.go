@@ -171,7 +171,8 @@ func (l *testLog) checkBorrowed(r *tier.Restore) {
 	target.epoch, target.pointer = l.epoch+1, tier.Pointer{}
 	job := target.job(contract.TierAdopt)
 	job.Restore = r
-	if target.commit(job); target.pointer.End != l.pointer.End || target.pointer.Damaged != 0 {
+	if target.commit(job); target.pointer.End != l.pointer.End || target.pointer.Damaged != 0 ||
+		target.pointer.Oldest.Time < 1000 {
 		l.t.Fatalf("adopted %+v", target.pointer)
 	}
 	var got, want []string
