@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -22,12 +23,33 @@ type TierStatus struct {
 	StoreID     string // empty until the cluster first uses its object store
 	Coordinator int32  // the broker that creates restore points
 
-	StoreError string        // why the broker's latest request to the store failed; empty if it succeeded
-	FailingFor time.Duration // how long its requests have been failing
-	Conflict   bool          // another cluster uses the same store ID
+	// StoreError is why the broker may not write to the store, in which case FailingFor is 0. Otherwise these two
+	// describe the oldest of Failures.
+	StoreError string
+	FailingFor time.Duration
+	Failures   []StoreFailure // oldest first
+	Conflict   bool           // another cluster uses the same store ID
+
+	// Keys are the encryption keys that are configured or needed, as the coordinator counted them KeysAge ago.
+	Keys    []EncryptionKey
+	KeysAge time.Duration
 
 	Backup     BackupStatus
 	Partitions []TierPartition // that the broker leads and that use the store, by topic and partition
+}
+
+// StoreFailure is a kind of operation on the object store whose latest attempt has failed.
+type StoreFailure struct {
+	Operation string // audit, copy, delete, download, owner, point, restore, retention or upload
+	Reason    string
+	For       time.Duration
+}
+
+// EncryptionKey says how many objects need a key.
+type EncryptionKey struct {
+	ID      string `json:"id"`   // empty for the objects that are not encrypted
+	Line    int    `json:"line"` // the key's position in the key file, from 1; 0 if it is not configured
+	Objects int64  `json:"objects"`
 }
 
 // BackupStatus is the state of continuous backup.
@@ -38,6 +60,8 @@ type BackupStatus struct {
 	Blocked  string        // on the coordinator: why no point can start, or why the last one was abandoned
 	Newest   RestorePoint  // zero if there is none
 	Complete RestorePoint  // the newest point that is not partial
+
+	Verifying bool // on the coordinator: a verification of Newest has not finished
 }
 
 // RestorePoint identifies a consistent backup of a cluster.
@@ -45,6 +69,11 @@ type RestorePoint struct {
 	Number  int64     `json:"point"`
 	Time    time.Time `json:"time"`
 	Partial bool      `json:"partial"` // a partition had no leader, and has the records of an earlier point
+
+	// Damaged is set if the cluster knows that the point lacks an object.
+	Damaged bool `json:"damaged,omitempty"`
+	// Abandoned is set in a listing if the point belongs to a history that the cluster has left.
+	Abandoned bool `json:"abandoned,omitempty"`
 }
 
 // TierPartition is the state of a partition that is tiered, backed up or being restored.
@@ -69,6 +98,11 @@ type TierPartition struct {
 
 	Restoring bool // the topic is being restored
 	Restored  bool // with Restoring: the partition has all its records
+
+	Adopted        OffsetRange // the offsets that this leader has taken from the store after the latest claim
+	UnknownObjects int64       // segment objects that no manifest names
+	UnknownFrom    int64       // the lowest offset among them
+	Kept           bool        // they may hold another history of the log, so they stay until you delete them
 }
 
 // OffsetRange is the offsets from From up to, but not including, To.
@@ -77,7 +111,7 @@ type OffsetRange struct{ From, To int64 }
 // TierStatus asks every broker about its object store, and about the partitions of the given topics, or of all. If a
 // broker is Apache Kafka or has no tier.url, its error wraps proto.ErrUnsupported.
 func (a *Admin) TierStatus(ctx context.Context, topics ...string) ([]TierStatus, error) {
-	return a.manageAll(ctx, tiermsg.Status, topics)
+	return a.manageAll(ctx, tiermsg.ManageTierRequest{AllTopics: len(topics) == 0, Topics: topics})
 }
 
 // BrokerTierStatus is TierStatus for one broker.
@@ -90,7 +124,7 @@ func (a *Admin) BrokerTierStatus(ctx context.Context, broker int32, topics ...st
 	return tierStatusOf(broker, resp), nil
 }
 
-func (a *Admin) manageAll(ctx context.Context, action tiermsg.Action, topics []string) ([]TierStatus, error) {
+func (a *Admin) manageAll(ctx context.Context, req tiermsg.ManageTierRequest) ([]TierStatus, error) {
 	cluster, err := a.Cluster(ctx)
 	if err != nil {
 		return nil, err
@@ -99,8 +133,7 @@ func (a *Admin) manageAll(ctx context.Context, action tiermsg.Action, topics []s
 	var asking sync.WaitGroup
 	for i, b := range cluster.Brokers {
 		asking.Go(func() {
-			responses[i], errs[i] = a.manageTier(ctx, proto.Broker(b.ID),
-				tiermsg.ManageTierRequest{Action: action, AllTopics: len(topics) == 0, Topics: topics})
+			responses[i], errs[i] = a.manageTier(ctx, proto.Broker(b.ID), req)
 		})
 	}
 	asking.Wait()
@@ -139,8 +172,21 @@ func tierStatusOf(broker int32, r *tiermsg.ManageTierResponse) TierStatus {
 	s := TierStatus{Broker: broker, URL: r.URL, Coordinator: int32(r.Coordinator), StoreError: r.StoreError,
 		FailingFor: ms(r.FailingMs), Conflict: r.Conflict,
 		Backup: BackupStatus{Enabled: r.BackupEnabled, Interval: ms(r.BackupIntervalMs), Age: ms(r.BackupAgeMs),
-			Blocked: r.BackupBlocked, Newest: restorePointOf(r.Backup.Newest),
-			Complete: restorePointOf(r.Backup.Complete)}}
+			Blocked: r.BackupBlocked, Newest: restorePointOf(r.Backup.Newest, &r.Backup),
+			Complete: restorePointOf(r.Backup.Complete, &r.Backup), Verifying: r.Checking}}
+	for _, f := range r.Failures {
+		s.Failures = append(s.Failures, StoreFailure{f.Operation, f.Reason, ms(f.Ms)})
+	}
+	for i, k := range r.Keys {
+		key := EncryptionKey{Objects: k.Objects}
+		if s.KeysAge = ms(r.KeysMs); k.ID != 0 {
+			key.ID = fmt.Sprintf("%016x", k.ID)
+		}
+		if k.Configured {
+			key.Line = i + 1
+		}
+		s.Keys = append(s.Keys, key)
+	}
 	if r.Store != (record.UUID{}) {
 		s.StoreID = r.Store.String()
 	}
@@ -151,7 +197,8 @@ func tierStatusOf(broker int32, r *tiermsg.ManageTierResponse) TierStatus {
 			LogEnd: int64(p.LogEnd), LocalBytes: p.LocalBytes, StoredBytes: p.StoredBytes,
 			PendingBytes: p.PendingBytes, BorrowedBytes: p.BorrowedBytes, CopyBytes: p.CopyBytes,
 			Verifying: p.Auditing, DamagedOffsets: p.DamagedOffsets, Error: p.Error, Restoring: p.Restoring,
-			Restored: p.Restored}
+			Restored: p.Restored, Adopted: OffsetRange{int64(p.Adopted.From), int64(p.Adopted.To)},
+			UnknownObjects: p.Unknown, UnknownFrom: int64(p.UnknownFrom), Kept: p.Kept}
 		for _, m := range p.Missing {
 			out.Missing = append(out.Missing, OffsetRange{int64(m.From), int64(m.To)})
 		}
@@ -160,11 +207,12 @@ func tierStatusOf(broker int32, r *tiermsg.ManageTierResponse) TierStatus {
 	return s
 }
 
-func restorePointOf(s tier.Stored) RestorePoint {
+func restorePointOf(s tier.Stored, b *tier.Backup) RestorePoint {
 	if s.Number == 0 {
 		return RestorePoint{}
 	}
-	return RestorePoint{Number: s.Number, Time: time.UnixMilli(int64(s.Time)).UTC(), Partial: s.Partial}
+	return RestorePoint{Number: s.Number, Time: time.UnixMilli(int64(s.Time)).UTC(), Partial: s.Partial,
+		Damaged: s.Number <= b.Damaged}
 }
 
 // TierPartitions returns the partitions of all brokers, by topic and partition. During a leader change, two brokers may

@@ -11,45 +11,133 @@ import (
 	"odradek/clientlib/internal/poll"
 	"odradek/clientlib/proto"
 	"odradek/core/errcode"
-	"odradek/core/record"
 	"odradek/core/tier"
 	"odradek/core/tier/tiermsg"
 )
 
-// The methods here start work on the brokers and wait for it. Config.Timeout limits each request, but only ctx limits
-// the wait. Their progress function, which may be nil, receives the current reason for waiting after each poll.
+// The methods here start work on the brokers and wait for it. They wait for as long as the work makes progress, and
+// return an error once it has failed for Config.Timeout. The brokers then keep trying. The progress function, which may
+// be nil, receives the current reason for waiting after each poll.
+
+// patience ends a wait for work that is stuck.
+type patience struct {
+	limit time.Duration
+	since time.Time // zero while the work is not stuck
+	least int64     // the least remaining work so far; negative before the first check
+}
+
+func (a *Admin) newPatience() *patience { return &patience{limit: a.c.timeout, least: -1} }
+
+// check returns status, or an error if the work has been stuck for the limit without a decrease of what remains.
+func (p *patience) check(status string, stuck bool, remaining int64) (string, error) {
+	if p.least < 0 || remaining < p.least {
+		p.least, p.since = remaining, time.Time{}
+	}
+	switch {
+	case !stuck:
+		p.since = time.Time{}
+	case p.since.IsZero():
+		p.since = time.Now()
+	case time.Since(p.since) > p.limit:
+		return "", fmt.Errorf("no progress for %s: %s", p.limit, status)
+	}
+	return status, nil
+}
+
+// failureOf returns the reason why one of some operations fails, or "".
+func failureOf(failures []tiermsg.Failure, operations ...string) string {
+	for _, f := range failures {
+		if slices.Contains(operations, f.Operation) {
+			return f.Reason
+		}
+	}
+	return ""
+}
+
+// VerifyOptions modify a verification.
+type VerifyOptions struct {
+	Topics   []string // none: all
+	ReadData bool     // download and check all content, and not only that each object exists
+	// DeleteUnknown deletes the objects that no manifest names, even if they hold the only copy of some records.
+	DeleteUnknown bool
+}
+
+// VerifyReport is the state after a verification.
+type VerifyReport struct {
+	Partitions []TierPartition // DamagedOffsets is not 0 if records are lost
+	// Replacement is the point that was created because the newest one lacked an object. It is zero if none was needed.
+	Replacement RestorePoint
+}
 
 // VerifyTier has the leaders compare the object store with the manifests of the given topics, or of all, and repair
 // what they can. It returns the partitions as they are afterwards: DamagedOffsets is not 0 if records are lost.
 func (a *Admin) VerifyTier(ctx context.Context, progress func(string), topics ...string) ([]TierPartition, error) {
-	started, err := a.manageAll(ctx, tiermsg.Verify, topics)
-	if err != nil {
-		return nil, err
+	report, err := a.VerifyTierWith(ctx, VerifyOptions{Topics: topics}, progress)
+	return report.Partitions, err
+}
+
+// VerifyTierWith is VerifyTier with options. Both also check the newest restore point, and replace it if it is damaged.
+func (a *Admin) VerifyTierWith(ctx context.Context, o VerifyOptions, progress func(string)) (r VerifyReport,
+	err error) {
+	var backup BackupStatus
+	r.Partitions, backup, err = a.auditTier(ctx, tiermsg.ManageTierRequest{Action: tiermsg.Verify, Topics: o.Topics,
+		AllTopics: len(o.Topics) == 0, Options: tiermsg.Options{ReadData: o.ReadData, DeleteUnknown: o.DeleteUnknown}},
+		progress)
+	if err == nil && backup.Enabled && backup.Newest.Damaged {
+		r.Replacement, err = a.CreateRestorePoint(ctx, progress)
 	}
-	results := TierPartitions(started)
-	lastSeen := time.Now()
+	return r, err
+}
+
+// auditTier sends a Verify or a Compare to all brokers, and returns the partitions and the backup once it has finished.
+func (a *Admin) auditTier(ctx context.Context, req tiermsg.ManageTierRequest,
+	progress func(string)) (results []TierPartition, backup BackupStatus, err error) {
+	started, err := a.manageAll(ctx, req)
+	if err != nil {
+		return nil, backup, err
+	}
+	results, status, wait := TierPartitions(started), req, a.newPatience()
+	status.Action = tiermsg.Status
 	err = poll.Until(ctx, progress, func() (string, error) {
-		brokers, err := a.TierStatus(ctx, topics...)
+		brokers, err := a.manageAll(ctx, status)
 		if err != nil && !poll.Passing(err) {
 			return "", err
 		}
-		waiting, absent := a.followAudits(ctx, results, TierPartitions(brokers))
-		if absent == nil {
-			lastSeen = time.Now()
-		} else if time.Since(lastSeen) > a.c.timeout {
-			return "", cmp.Or(err, fmt.Errorf("the verification of %s-%d has not finished: the partition is offline "+
-				"or was deleted", absent.Topic, absent.Partition))
+		left, cause := a.followAudits(ctx, req, results, TierPartitions(brokers))
+		waiting := fmt.Sprintf("verified %d of %d partitions", len(results)-left, len(results))
+		for i := range brokers {
+			if b := &brokers[i]; b.Broker == b.Coordinator {
+				if backup = b.Backup; left == 0 && backup.Verifying {
+					return wait.check(poll.Because("verifying the newest restore point", b.obstacle("audit")),
+						b.obstacle("audit") != "", 0)
+				}
+			}
 		}
-		return waiting, nil
+		if left == 0 {
+			return "", nil
+		}
+		return wait.check(poll.Because(waiting, cause), cause != "", int64(left))
 	})
-	return results, err
+	return results, backup, err
+}
+
+// obstacle returns why the broker may not use the store, or why one of some operations fails, or "".
+func (s *TierStatus) obstacle(operations ...string) string {
+	if s.FailingFor == 0 || len(s.Failures) == 0 {
+		return s.StoreError
+	}
+	for _, f := range s.Failures {
+		if f.Operation == "owner" || slices.Contains(operations, f.Operation) {
+			return f.Reason
+		}
+	}
+	return ""
 }
 
 // followAudits updates the partitions that are being verified, and starts again where the leader has changed. It
-// returns what remains to wait for, and a partition that no broker reports.
-func (a *Admin) followAudits(ctx context.Context, results, now []TierPartition) (waiting string,
-	absent *TierPartition) {
-	left, cause := 0, ""
+// returns how many remain, and what keeps one of them from finishing.
+func (a *Admin) followAudits(ctx context.Context, req tiermsg.ManageTierRequest, results,
+	now []TierPartition) (left int, cause string) {
 	for i := range results {
 		p := &results[i]
 		if !p.Verifying {
@@ -58,70 +146,65 @@ func (a *Admin) followAudits(ctx context.Context, results, now []TierPartition) 
 		at, found := slices.BinarySearchFunc(now, p, func(a TierPartition, b *TierPartition) int {
 			return a.compare(b.TopicPartition)
 		})
+		req.AllTopics, req.Topics = false, []string{p.Topic}
 		if !found {
-			absent = p
+			p.Error = fmt.Sprintf("partition %s-%d is offline or was deleted", p.Topic, p.Partition)
 		} else if leader := now[at].Leader; leader == p.Leader {
 			*p = now[at]
-		} else if _, err := a.manageTier(ctx, proto.Broker(leader),
-			tiermsg.ManageTierRequest{Action: tiermsg.Verify, Topics: []string{p.Topic}}); err == nil {
+		} else if _, err := a.manageTier(ctx, proto.Broker(leader), req); err == nil {
 			p.Leader = leader
 		}
 		if p.Verifying {
 			left, cause = left+1, cmp.Or(cause, p.Error)
 		}
 	}
-	if left == 0 {
-		return "", nil
-	}
-	return poll.Because(fmt.Sprintf("verified %d of %d partitions", len(results)-left, len(results)), cause), absent
+	return left, cause
 }
 
-// ClaimTier declares this cluster the owner of its store ID, which ends a conflict with a cloned cluster. Stop the
-// other cluster first.
-func (a *Admin) ClaimTier(ctx context.Context, progress func(string)) error {
-	resp, err := a.manageTier(ctx, proto.Any(), tiermsg.ManageTierRequest{})
-	if err != nil {
-		return err
-	}
-	if resp.Store == (record.UUID{}) {
-		return errors.New("there is nothing to claim: the cluster has not used its object store yet")
-	}
-	broker, action := int32(resp.Coordinator), tiermsg.Claim
-	return poll.Until(ctx, progress, func() (string, error) {
-		resp, err := a.manageTier(ctx, proto.Broker(broker), tiermsg.ManageTierRequest{Action: action})
-		if err != nil || !resp.Claiming && !resp.Conflict {
-			return "", err
-		}
-		if action = tiermsg.Status; !resp.Claiming {
-			return "", fmt.Errorf("broker %d still reports a conflict: stop the other cluster, and claim the store "+
-				"again", broker)
-		}
-		status := fmt.Sprintf("waiting for broker %d to write the owner object", broker)
-		return poll.Because(status, resp.StoreError), nil
-	})
-}
+const (
+	// askAgainAfter is how long the coordinator may be idle before it is asked again, because it forgets the request if
+	// it restarts or is replaced. Asking earlier would often create a second point.
+	askAgainAfter = 5 * time.Second
+	// delayedFactor multiplies the timeout while points are delayed without an error, such as by one long upload.
+	delayedFactor = 20
+	// pointAttempts bounds the points of one call. A repair can mark a point as damaged that has just been stored.
+	pointAttempts = 3
+)
 
-// askAgainAfter is how long the coordinator may be idle before it is asked again, because it forgets the request if it
-// restarts or is replaced. Asking earlier would often create a second point.
-const askAgainAfter = 5 * time.Second
-
-// CreateRestorePoint returns a restore point that was started after the call, once it is stored. The brokers retry
-// a point that is abandoned.
+// CreateRestorePoint returns a restore point that was started after the call, once it is stored. The brokers check that
+// all its objects exist, repair what they can, and retry a point that is abandoned. The point is Damaged if records
+// have no copy left.
 func (a *Admin) CreateRestorePoint(ctx context.Context, progress func(string)) (point RestorePoint, err error) {
+	for range pointAttempts {
+		if point, err = a.createPoint(ctx, progress); err != nil || !point.Damaged {
+			break
+		}
+		brokers, _ := a.TierStatus(ctx)
+		if slices.ContainsFunc(TierPartitions(brokers), func(p TierPartition) bool { return p.DamagedOffsets > 0 }) {
+			break
+		}
+	}
+	return point, err
+}
+
+func (a *Admin) createPoint(ctx context.Context, progress func(string)) (point RestorePoint, err error) {
 	resp, err := a.manageTier(ctx, proto.Any(), tiermsg.ManageTierRequest{})
 	if err != nil {
 		return point, err
 	}
 	to, action, after := proto.Broker(int32(resp.Coordinator)), tiermsg.CreatePoint, int64(-1)
 	var asked time.Time
+	wait := pointWait{failing: a.newPatience(), delayed: a.newPatience()}
+	wait.delayed.limit *= delayedFactor
 	err = poll.Until(ctx, progress, func() (string, error) {
 		resp, err := a.manageTier(ctx, to, tiermsg.ManageTierRequest{Action: action})
 		if poll.Passing(err) || Code(err) == errcode.NotCoordinator {
-			other, lookup := a.manageTier(ctx, proto.Any(), tiermsg.ManageTierRequest{})
-			if lookup == nil {
-				to, action = proto.Broker(int32(other.Coordinator)), tiermsg.CreatePoint
+			other, err := a.manageTier(ctx, proto.Any(), tiermsg.ManageTierRequest{})
+			if err != nil {
+				return "", err
 			}
-			return "waiting for the store coordinator", lookup
+			to, action = proto.Broker(int32(other.Coordinator)), tiermsg.CreatePoint
+			return wait.delayed.check("waiting for the store coordinator", true, wait.remaining)
 		}
 		if resp != nil && !resp.BackupEnabled && Code(err) != errcode.ClusterAuthorizationFailed {
 			return "", errors.New("backup is disabled: set backup.enable=true on all brokers and restart them")
@@ -133,7 +216,7 @@ func (a *Admin) CreateRestorePoint(ctx context.Context, progress func(string)) (
 			after = resp.Backup.Number
 		}
 		if resp.Backup.Newest.Number > after {
-			point = restorePointOf(resp.Backup.Newest)
+			point = restorePointOf(resp.Backup.Newest, &resp.Backup)
 			return "", nil
 		}
 		if action == tiermsg.CreatePoint {
@@ -141,7 +224,43 @@ func (a *Admin) CreateRestorePoint(ctx context.Context, progress func(string)) (
 		} else if resp.Backup.Phase == tier.Idle && time.Since(asked) > askAgainAfter {
 			action = tiermsg.CreatePoint
 		}
-		return poll.Because("waiting for the restore point", cmp.Or(resp.BackupBlocked, resp.StoreError)), nil
+		return wait.check(ctx, a, resp.BackupBlocked)
 	})
 	return point, err
+}
+
+// pointWait decides how long to wait for a restore point. Any broker can hold it up, so it asks all of them.
+type pointWait struct {
+	failing, delayed *patience
+	askedAt          time.Time
+	cause            string
+	remaining        int64 // bytes to upload, and partitions to audit
+}
+
+func (w *pointWait) check(ctx context.Context, a *Admin, blocked string) (string, error) {
+	if w.askedAt.IsZero() {
+		w.askedAt = time.Now()
+	} else if time.Since(w.askedAt) >= min(time.Second, a.c.timeout/4) {
+		brokers, _ := a.TierStatus(ctx) // a broker that is down abandons the point
+		w.askedAt, w.cause, w.remaining = time.Now(), "", 0
+		for i := range brokers {
+			b := &brokers[i]
+			if w.cause = cmp.Or(w.cause, b.obstacle("point", "upload", "audit")); !b.Backup.Enabled {
+				w.cause = fmt.Sprintf("broker %d does not have backup.enable", b.Broker)
+			}
+			for j := range b.Partitions {
+				if w.remaining += b.Partitions[j].PendingBytes; b.Partitions[j].Verifying {
+					w.remaining++
+				}
+			}
+		}
+		if w.delayed.least == 0 { // the checks before this one knew nothing
+			w.failing.least, w.delayed.least = w.remaining, w.remaining
+		}
+	}
+	status := poll.Because("waiting for the restore point", cmp.Or(w.cause, blocked))
+	if _, err := w.delayed.check(status, blocked != "", w.remaining); err != nil {
+		return "", err
+	}
+	return w.failing.check(status, w.cause != "", w.remaining)
 }

@@ -91,9 +91,11 @@ func (c *Core) onManageTier(r *contract.Request) {
 type TierStats struct {
 	Topics     []remote.TopicStats
 	CacheBytes int64
-	Failing    bool // the latest request to the store has failed, or the broker may not write to it
+	Failing    bool     // an operation on the store is failing, or the broker may not write to it
+	Failures   []string // those of remote.Operations that are failing
 
 	BackupEnabled  bool
+	Restorable     bool
 	BackupAgeMs    int64 // of the latest complete restore point; without one, the time since the broker became ready
 	LongestPauseMs int64 // for which a restore point has held back this broker's transaction coordinators
 }
@@ -103,8 +105,14 @@ func (c *Core) TierStats() TierStats {
 	if c.Config == nil || !c.remote.Enabled() {
 		return TierStats{}
 	}
-	return TierStats{Topics: c.remote.Topics(), CacheBytes: c.remote.CacheBytes(), Failing: c.remote.Failing() != "",
-		BackupEnabled: c.Config.Tier.Backup, BackupAgeMs: c.backup.AgeMs(), LongestPauseMs: c.backup.LongestPauseMs}
+	s := TierStats{Topics: c.remote.Topics(), CacheBytes: c.remote.CacheBytes(), BackupEnabled: c.Config.Tier.Backup,
+		Restorable: c.backup.Restorable(), BackupAgeMs: c.backup.AgeMs(), LongestPauseMs: c.backup.LongestPauseMs}
+	for _, f := range c.remote.Failures() {
+		s.Failures = append(s.Failures, f.Operation)
+	}
+	blocked, _ := c.remote.Blocked()
+	s.Failing = blocked || len(s.Failures) > 0
+	return s
 }
 
 // Epochs returns a replica's leader epochs. It is called between steps.

@@ -42,32 +42,57 @@ func (a *assessment) objectStore() {
 	a.backup()
 }
 
+// storeTrouble is one cause on any number of brokers.
+type storeTrouble struct {
+	clientlib.StoreFailure // the oldest
+	brokers                []int32
+	pending                int64
+}
+
+// storeFailures returns a broker's failures, and why it may not write to the store as one without an operation.
+func storeFailures(b *clientlib.TierStatus) []clientlib.StoreFailure {
+	if b.StoreError == "" || b.Conflict || b.FailingFor > 0 && len(b.Failures) > 0 {
+		return b.Failures
+	}
+	return append([]clientlib.StoreFailure{{Reason: b.StoreError, For: b.FailingFor}}, b.Failures...)
+}
+
+// storeErrors reports each kind of operation by itself.
 func (a *assessment) storeErrors() {
-	var failing []int32
-	var longest *clientlib.TierStatus
-	var pending int64
+	var all []*storeTrouble
 	for i := range a.Tier {
 		b := &a.Tier[i]
-		if b.StoreError == "" || b.Conflict {
-			continue
-		}
-		if failing = append(failing, b.Broker); longest == nil || b.FailingFor > longest.FailingFor {
-			longest = b
-		}
-		for j := range b.Partitions {
-			pending += b.Partitions[j].PendingBytes
+		for _, f := range storeFailures(b) {
+			at := slices.IndexFunc(all, func(t *storeTrouble) bool { return t.Operation == f.Operation })
+			if at < 0 {
+				at, all = len(all), append(all, &storeTrouble{StoreFailure: f})
+			}
+			t := all[at]
+			if t.brokers = append(t.brokers, b.Broker); f.For > t.For {
+				t.StoreFailure = f
+			}
+			for j := range b.Partitions {
+				t.pending += b.Partitions[j].PendingBytes
+			}
 		}
 	}
-	if longest == nil {
-		return
+	for i, s := range all {
+		t := Trouble{Urgency: Soon, Broker: -1, Key: "store", Next: tierPage, Since: a.At.Add(-s.For),
+			Text:   fmt.Sprintf("%s cannot use the object store: %s", trouble.Brokers(s.brokers), s.Reason),
+			Effect: "pending uploads: " + units.Size(s.pending)}
+		if i > 0 {
+			t.Key += " " + s.Operation
+		}
+		if s.Operation == "delete" {
+			t.Effect = "expired records and restore points stay in the store"
+		} else if s.Operation != "" {
+			t.Effect = "the operation " + s.Operation + " fails; " + t.Effect
+		}
+		if s.For > 0 && s.For < storePatience {
+			t.Urgency = Watch
+		}
+		a.tell(t)
 	}
-	t := Trouble{Urgency: Soon, Broker: -1, Key: "store", Next: tierPage, Since: a.At.Add(-longest.FailingFor),
-		Text:   fmt.Sprintf("%s cannot use the object store: %s", trouble.Brokers(failing), longest.StoreError),
-		Effect: "pending uploads: " + units.Size(pending)}
-	if longest.FailingFor < storePatience {
-		t.Urgency = Watch
-	}
-	a.tell(t)
 }
 
 // storedPartitions reports lost objects by topic, and restores.
@@ -79,9 +104,17 @@ func (a *assessment) storedPartitions() {
 		if partitions[i].Restoring {
 			restoring++
 		}
-		var damaged int
+		var damaged, kept int
 		for ; i < len(partitions) && partitions[i].Topic == topic; i++ {
-			damaged += int(partitions[i].DamagedOffsets)
+			if damaged += int(partitions[i].DamagedOffsets); partitions[i].Kept {
+				kept += int(partitions[i].UnknownObjects)
+			}
+		}
+		if kept > 0 {
+			a.tell(Trouble{Urgency: Watch, Broker: -1, Key: "store-kept " + topic, Next: tierPage + "#kept-objects",
+				Text: fmt.Sprintf("the object store keeps %s of topic %s that the log does not use",
+					trouble.Plural(kept, "object"), topic),
+				Effect: "they may have records that the topic lost in a restore, and retention does not delete them"})
 		}
 		if damaged == 0 {
 			continue
@@ -101,13 +134,18 @@ func (a *assessment) storedPartitions() {
 	}
 }
 
-// backup reports a backup that has fallen behind. The coordinator knows the cause.
+// backup reports a backup that is damaged or has fallen behind. The coordinator knows the cause.
 func (a *assessment) backup() {
 	var b *clientlib.BackupStatus
 	for i := range a.Tier {
 		if s := &a.Tier[i]; s.Backup.Enabled && (b == nil || s.Broker == s.Coordinator) {
 			b = &s.Backup
 		}
+	}
+	if b != nil && b.Newest.Damaged {
+		a.tell(Trouble{Urgency: Soon, Broker: -1, Key: "backup-damaged", Next: "odradek tier verify",
+			Text:   fmt.Sprintf("the newest restore point, %d, lacks objects in the store", b.Newest.Number),
+			Effect: "a restore would fail, or lack records"})
 	}
 	if b == nil || (b.Age-backupGrace)/3 <= b.Interval {
 		return

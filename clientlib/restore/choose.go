@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 
 	"odradek/clientlib/restore/plan"
@@ -23,14 +24,25 @@ func (r *run) choosePoint(ctx context.Context, ownStore string) (*points.Point, 
 		r.note("continuing the interrupted restore of point %d", point.Number)
 		return point, nil
 	}
-	list, err := r.backup.points(ctx, ownStore)
+	history, err := r.backup.history(ctx, ownStore)
 	if err != nil {
 		return nil, err
 	}
-	chosen, err := pick(list, &r.Options)
+	// Only --at and the errors need more than one point, and each download is as large as the cluster's metadata.
+	list, err := history.Describe(ctx, cmp.Or(r.Point, math.MaxInt64), func(p tier.Stored) bool {
+		return r.At.IsZero() && r.allows(p) && !p.Partial && (r.Point != 0 || !history.Abandoned(p.Number))
+	})
+	if err == nil && r.Point != 0 && !slices.ContainsFunc(list, r.allows) {
+		list, err = history.Describe(ctx, math.MaxInt64, nil)
+	}
 	if err != nil {
 		return nil, err
 	}
+	chosen, err := pick(list, history, &r.Options)
+	if err != nil {
+		return nil, err
+	}
+	r.noteForks(history, chosen)
 	return r.backup.reader.Open(ctx, r.backup.store, chosen.Number)
 }
 
@@ -38,8 +50,50 @@ func (o *Options) allows(point tier.Stored) bool {
 	return (o.Point == 0 || point.Number == o.Point) && (o.At.IsZero() || int64(point.Time) <= o.At.UnixMilli())
 }
 
+// noteForks names the histories that the chosen point is not part of.
+func (r *run) noteForks(history *points.History, chosen tier.Stored) {
+	for _, f := range history.Forks {
+		i, _ := slices.BinarySearch(history.Numbers, f.Last+1)
+		if i == 0 || history.Numbers[i-1] <= f.After {
+			continue
+		}
+		if f.After < chosen.Number && chosen.Number <= f.Last {
+			r.note("point %d belongs to a history that the cluster has left; the current history continues after "+
+				"point %d", chosen.Number, f.Last)
+		} else if chosen.Number > f.Last {
+			r.note("the backup has two histories after point %d: the current one ends with point %d, and the one "+
+				"that the cluster has left ends with point %d", f.After, history.Numbers[len(history.Numbers)-1],
+				history.Numbers[i-1])
+		}
+	}
+}
+
+// latest returns the last of some points or, for --at, the one with the latest time. A wrong clock makes them differ.
+func (o *Options) latest(list []tier.Stored) tier.Stored {
+	chosen := list[len(list)-1]
+	for _, p := range slices.Backward(list) {
+		if !o.At.IsZero() && p.Time > chosen.Time {
+			chosen = p
+		}
+	}
+	return chosen
+}
+
+// ambiguous is the error for options that select a point of an abandoned history without naming it.
+func ambiguous(chosen tier.Stored, allowed []tier.Stored, history *points.History, o *Options) error {
+	current := "  the current history has no such point"
+	others := slices.DeleteFunc(allowed, func(p tier.Stored) bool { return history.Abandoned(p.Number) })
+	if len(others) > 0 {
+		p := o.latest(others)
+		current = fmt.Sprintf("  --point %d (%s) is in the current history", p.Number, timeOf(p))
+	}
+	return errorOf(ErrOptions, "the backup has two histories, because the cluster's metadata was restored or a clone "+
+		"has used the store; select a point:\n  --point %d (%s) is in the history that the cluster has left\n%s",
+		chosen.Number, timeOf(chosen), current)
+}
+
 // pick returns the newest point that the options allow.
-func pick(list []tier.Stored, o *Options) (tier.Stored, error) {
+func pick(list []tier.Stored, history *points.History, o *Options) (tier.Stored, error) {
 	if len(list) == 0 {
 		return tier.Stored{}, errorOf(ErrNotFound, "there is no restore point at --from: the source cluster needs "+
 			"backup.enable=true")
@@ -50,13 +104,16 @@ func pick(list []tier.Stored, o *Options) (tier.Stored, error) {
 		return tier.Stored{}, errorOf(ErrNotFound, "no restore point matches: the backup has points %d (%s) to %d "+
 			"(%s); see odradek backup list", first.Number, timeOf(first), last.Number, timeOf(last))
 	}
-	chosen := allowed[len(allowed)-1]
+	chosen := o.latest(allowed)
+	if o.Point == 0 && history.Abandoned(chosen.Number) {
+		return tier.Stored{}, ambiguous(chosen, allowed, history, o)
+	}
 	if !chosen.Partial || o.AllowPartial {
 		return chosen, nil
 	}
 	problem, fix := "is partial, because a partition was offline", "use --allow-partial to restore it anyway"
 	if chosen.Time == record.NoTimestamp {
-		problem, fix = "is corrupt", "select another point with --point"
+		problem, fix = "is corrupt, or its encryption key is missing", "select another point with --point"
 	}
 	for _, p := range slices.Backward(list) {
 		if p.Number < chosen.Number && !p.Partial {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -89,10 +90,15 @@ func List(ctx context.Context, from Source) ([]clientlib.RestorePoint, error) {
 	if err != nil {
 		return nil, err
 	}
-	stored, err := b.points(ctx, "")
+	history, err := b.history(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	stored, err := history.Describe(ctx, math.MaxInt64, nil)
 	list := make([]clientlib.RestorePoint, len(stored))
 	for i := range stored {
 		list[i] = pointOf(stored[i])
+		list[i].Abandoned = history.Abandoned(stored[i].Number)
 	}
 	return list, err
 }
@@ -104,8 +110,8 @@ func pointOf(s tier.Stored) clientlib.RestorePoint {
 
 func timeOf(s tier.Stored) string { return pointOf(s).Time.Format(time.RFC3339Nano) }
 
-// points chooses the store, unless that has happened, and lists its points. own is the target cluster's store ID.
-func (b *backup) points(ctx context.Context, own string) (list []tier.Stored, err error) {
+// history chooses the store, unless that has happened, and lists its points. own is the target cluster's store ID.
+func (b *backup) history(ctx context.Context, own string) (*points.History, error) {
 	ids, err := b.reader.Stores(ctx)
 	switch {
 	case err != nil:
@@ -118,24 +124,24 @@ func (b *backup) points(ctx context.Context, own string) (list []tier.Stored, er
 	case b.store != record.UUID{}:
 		ids = []record.UUID{b.store}
 	}
-	if len(ids) == 1 {
-		b.store = ids[0]
-		return b.reader.List(ctx, b.store)
+	var withPoints []record.UUID
+	var failure error
+	chosen := &points.History{}
+	for _, id := range ids {
+		if h, err := b.reader.History(ctx, id); err != nil || len(h.Numbers) > 0 {
+			b.store, chosen, failure, withPoints = id, h, err, append(withPoints, id)
+		}
+	}
+	if len(withPoints) <= 1 {
+		return chosen, failure
 	}
 	var choices []string
-	for _, id := range ids {
+	for _, id := range withPoints {
 		has, unreadable := b.reader.List(ctx, id)
-		if unreadable == nil && len(has) == 0 {
-			continue
-		}
 		choices = append(choices, describeStore(id, own, has, unreadable))
-		b.store, list, err = id, has, unreadable
 	}
-	if len(choices) > 1 {
-		return nil, errorOf(ErrOptions, "several clusters have a backup at --from; select one with --source:\n%s",
-			strings.Join(choices, "\n"))
-	}
-	return list, err
+	return nil, errorOf(ErrOptions, "several clusters have a backup at --from; select one with --source:\n%s",
+		strings.Join(choices, "\n"))
 }
 
 func describeStore(id record.UUID, own string, has []tier.Stored, err error) string {
@@ -145,6 +151,8 @@ func describeStore(id record.UUID, own string, has []tier.Stored, err error) str
 	}
 	if err != nil {
 		return fmt.Sprintf("%s: %v", text, err)
+	} else if len(has) == 0 {
+		return text + ": its restore points have just expired"
 	}
 	return fmt.Sprintf("%s: restore points from %s to %s", text, timeOf(has[0]), timeOf(has[len(has)-1]))
 }

@@ -24,6 +24,7 @@ type Host struct {
 
 	point       point
 	chains      map[stream.ID]chain
+	review      uint64 // tier.Store.Review when the chains began
 	coordinator coordinator
 
 	started   bool
@@ -31,6 +32,10 @@ type Host struct {
 	readyAt   int64 // in milliseconds, like all times here
 	blocked   string
 	blockedAt int64 // when that was last logged
+
+	// completeAt is when the latest complete point was taken, by this process's monotonic clock. cutAt is that time for
+	// the point closedPoint.
+	completeAt, cutAt int64
 
 	// closed is the image at the time of the point closedPoint.
 	closed      *image.Image
@@ -44,6 +49,8 @@ const (
 	timerPause uint64 = iota
 	timerPack
 	timerCoordinator
+	timerTick
+	timerExpiry
 )
 
 // New returns a Host on the components below it.
@@ -52,7 +59,18 @@ func New(env *env.Env, replica *replica.Logs, remote *remote.Host, shards *shard
 }
 
 // Start is called when the broker is ready.
-func (h *Host) Start() { h.started, h.changed, h.readyAt = h.remote.Enabled(), true, h.NowMs() }
+func (h *Host) Start() {
+	h.started, h.changed, h.readyAt = h.remote.Enabled(), true, h.NowMs()
+	h.dateComplete()
+}
+
+// dateComplete uses the wall clock only for a point that this process has not seen in progress.
+func (h *Host) dateComplete() {
+	complete := h.Committed.Backup().Complete
+	if h.completeAt = h.cutAt; complete.Number != h.closedPoint || !h.started {
+		h.completeAt = h.NowMs() - max(int64(h.Now.Wall-complete.Time), 0)
+	}
+}
 
 // Changed is called when a timer has fired, or the image has changed.
 func (h *Host) Changed() { h.changed = true }
@@ -60,9 +78,19 @@ func (h *Host) Changed() { h.changed = true }
 // BatchCommitted is called for each committed batch that changes the state of the store.
 func (h *Host) BatchCommitted(old *image.Image) {
 	h.changed = true
-	if was, is := old.Backup(), h.Committed.Backup(); is.Phase >= tier.Packing &&
-		(was.Phase < tier.Packing || was.Number != is.Number) {
-		h.closed, h.closedPoint = h.Committed, is.Number
+	was, is := old.Backup(), h.Committed.Backup()
+	if is.Complete != was.Complete {
+		h.dateComplete()
+	}
+	if is.Newest != was.Newest {
+		h.remote.Resolve(contract.TierPack)
+		h.remote.Resolve(contract.TierWritePoint)
+	}
+	if is.Fork != was.Fork && is.Fork != 0 && h.started {
+		h.remote.NoteFork(is.Newest.Number, is.Fork)
+	}
+	if is.Phase >= tier.Packing && (was.Phase < tier.Packing || was.Number != is.Number) {
+		h.closed, h.closedPoint, h.cutAt = h.Committed, is.Number, h.NowMs()
 	} else if is.Phase < tier.Packing {
 		h.closed = nil
 	}
@@ -110,13 +138,22 @@ func (h *Host) block(why string) {
 
 // AgeMs returns the age of the latest complete point or, if there is none, the time since the broker became ready.
 func (h *Host) AgeMs() int64 {
-	if complete := h.Committed.Backup().Complete; complete.Number > 0 {
+	switch complete := h.Committed.Backup().Complete; {
+	case complete.Number > 0 && h.started:
+		return h.NowMs() - h.completeAt
+	case complete.Number > 0:
 		return max(int64(h.Now.Wall-complete.Time), 0)
+	case h.started:
+		return h.NowMs() - h.readyAt
 	}
-	if !h.started {
-		return 0
-	}
-	return h.NowMs() - h.readyAt
+	return 0
+}
+
+// Restorable reports whether there is a restore point, and nothing is known that would make the newest one fail.
+func (h *Host) Restorable() bool {
+	_, unusable := h.remote.Blocked()
+	b := h.Committed.Backup()
+	return b.Newest.Number != 0 && !b.NewestIsDamaged() && !unusable
 }
 
 // Manage does the action CreatePoint, and fills in the status of the backup.

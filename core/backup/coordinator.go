@@ -8,7 +8,6 @@ import (
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/image"
-	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/core/tier"
 	"odradek/core/tier/tiermsg"
@@ -18,7 +17,7 @@ const (
 	// cuttingMs is how long the coordinator waits for the cuts. Brokers that have paused give up earlier.
 	cuttingMs = 3 * pauseMs
 	// packingMs is how long it waits for the packs of brokers that are alive.
-	packingMs = 30 * 60 * 1000
+	packingMs, throttledPackingMs = 30 * 60 * 1000, 24 * 3600 * 1000
 	// pollMs is the wait for a check of the store's owner.
 	pollMs = 50
 	// retryMs is the first delay after an abandoned point. It doubles up to the interval.
@@ -39,11 +38,14 @@ type coordinator struct {
 	phaseAt int64
 	ended   bool // it has sent Finish or Abandon
 
-	job       contract.JobID
-	writes    bool  // the job writes a point
-	jobPoint  int64 // tier.Backup.Number at the job's start
-	attempts  int
-	expiredAt int64 // 0: expiry is due
+	job      contract.JobID
+	writes   bool  // the job writes a point
+	jobPoint int64 // tier.Backup.Number at the job's start
+	attempts int
+	cursor   string // see contract.TierWritePoint
+	retaken  int64  // the latest point that was stored although it is damaged
+
+	expiry expiry
 }
 
 func (h *Host) wake(ms int64) { h.After(env.Key(env.TimerBackup, timerCoordinator), max(ms, 1)) }
@@ -53,6 +55,7 @@ func (h *Host) coordinate(b *tier.Backup) {
 	c, cfg := &h.coordinator, &h.Config.Tier
 	if !cfg.Backup && b.Oldest == 0 && b.Phase == tier.Idle || h.remote.Coordinator() != h.Self {
 		*c = coordinator{job: c.job, writes: c.writes}
+		h.remote.Resolve(contract.TierExpirePoints)
 		return
 	}
 	if !c.leads { // continue the predecessor's schedule
@@ -61,6 +64,7 @@ func (h *Host) coordinate(b *tier.Backup) {
 	if c.number != b.Number || c.phase != b.Phase {
 		h.phaseChanged(b)
 	}
+	h.tick(b)
 	switch {
 	case b.Phase == tier.Idle:
 		if !h.expirePoints(b) && cfg.Backup {
@@ -78,7 +82,7 @@ func (h *Host) phaseChanged(b *tier.Backup) {
 	c := &h.coordinator
 	if b.Phase == tier.Idle && b.Number > 0 && (c.phase != tier.Idle || c.begun == b.Number) {
 		if b.Newest.Number == b.Number {
-			c.failures, c.retryAt, c.expiredAt, h.blocked = 0, 0, 0, ""
+			c.failures, c.retryAt, h.blocked = 0, 0, ""
 		} else {
 			c.retryAt = h.NowMs() + min(int64(retryMs)<<min(c.failures, 20), h.Config.Tier.BackupIntervalMs)
 			if c.failures++; h.blocked == "" {
@@ -98,7 +102,7 @@ func (h *Host) phaseChanged(b *tier.Backup) {
 func (h *Host) beginIfDue(b *tier.Backup) {
 	c, interval := &h.coordinator, h.Config.Tier.BackupIntervalMs
 	at := c.begunAt + interval
-	if c.failures > 0 || c.wanted > b.Newest.Number {
+	if c.failures > 0 || c.wanted > b.Newest.Number || b.NewestIsDamaged() && b.Damaged != c.retaken {
 		at = c.retryAt
 	}
 	if c.begun > b.Number { // the controller has yet to commit it
@@ -114,6 +118,10 @@ func (h *Host) beginIfDue(b *tier.Backup) {
 	} else if h.Committed.TierStore().ID.IsZero() {
 		h.remote.SendStep(tiermsg.Step{}) // the first request enables the feature
 	} else if why = h.remote.Probe(); why == "" && h.remote.Owns(false) {
+		if wait := h.readyAt + interval - h.NowMs(); wait > 0 && c.wanted == 0 && h.nothingToBackUp(b) {
+			h.wake(wait)
+			return
+		}
 		c.begun, c.begunAt, h.blocked = b.Number+1, h.NowMs(), ""
 		h.remote.SendStep(tiermsg.Step{Kind: tiermsg.Begin, Number: c.begun})
 		h.wake(cuttingMs)
@@ -127,11 +135,21 @@ func (h *Host) beginIfDue(b *tier.Backup) {
 	h.wake(min(interval, 2*retryMs))
 }
 
+// nothingToBackUp reports whether a new cluster has no topic yet. Its first point then waits up to an interval.
+func (h *Host) nothingToBackUp(b *tier.Backup) bool {
+	for range h.Committed.Topics() {
+		return false
+	}
+	return b.Number == 0
+}
+
 // watchBrokers abandons a point whose brokers do not report.
 func (h *Host) watchBrokers(b *tier.Backup) {
 	limit := int64(cuttingMs)
 	if b.Phase == tier.Packing {
-		limit = packingMs
+		if limit = packingMs; h.NodeConfig().Tier.CopyRate != 0 {
+			limit = throttledPackingMs
+		}
 	}
 	wait := h.coordinator.phaseAt + limit - h.NowMs()
 	for _, id := range b.Brokers {
@@ -161,7 +179,8 @@ func (h *Host) writePoint(b *tier.Backup) {
 	default:
 		c.attempts, c.writes, c.jobPoint = c.attempts+1, true, b.Number
 		c.job = h.remote.StartForeign(&contract.TierJob{Kind: contract.TierWritePoint, Backup: b, Image: h.closed,
-			Streams: h.expected(h.closed)})
+			Streams: h.expected(h.closed), All: c.wanted > b.Newest.Number, Cursor: c.cursor,
+			Tokens: h.Committed.TierStore().Tokens})
 	}
 }
 
@@ -179,52 +198,23 @@ func (h *Host) expected(img *image.Image) (ids []stream.ID) {
 	return ids
 }
 
-// expirePoints starts the deletion of old points if that is due. It reports whether the next point must wait.
-func (h *Host) expirePoints(b *tier.Backup) (busy bool) {
-	c, cfg := &h.coordinator, &h.Config.Tier
-	if c.job != 0 {
-		return true
-	}
-	if wait := c.expiredAt + cfg.BackupIntervalMs - h.NowMs(); c.expiredAt != 0 && (cfg.Backup || wait > 0) {
-		h.wake(wait)
-		return false
-	}
-	// The newest complete point stays while backup is enabled, and so does the newest point of all.
-	keep := b.Number + 1
-	if cfg.Backup {
-		if keep = b.Complete.Number; keep == 0 {
-			keep = b.Newest.Number
-		}
-	}
-	if b.Oldest == 0 || b.Oldest >= keep || h.Committed.Borrows() || h.remote.Failing() != "" {
-		c.expiredAt = h.NowMs() + 1
-		h.wake(cfg.BackupIntervalMs)
-		return false
-	}
-	if !h.remote.Owns(true) {
-		h.wake(pollMs)
-		return false
-	}
-	c.writes, c.jobPoint, c.expiredAt = false, b.Number, h.NowMs()+1
-	c.job = h.remote.StartForeign(&contract.TierJob{Kind: contract.TierExpirePoints, Backup: b, Point: keep,
-		Before: h.Now.Wall - record.UnixMillis(min(cfg.BackupRetentionMs, int64(h.Now.Wall)))})
-	return true
-}
-
 func (h *Host) onCoordinatorJob(done *contract.TierDone) {
 	c, b := &h.coordinator, h.Committed.Backup()
 	c.job = 0
 	switch ok := done.Failure == contract.TierOK; {
 	case !c.leads:
 	case !c.writes:
-		// A stale listing can hide points, and the newest one certainly exists while backup is enabled.
-		if ok && done.Point != b.Oldest && (done.Point != 0 || !h.Config.Tier.Backup) {
-			h.remote.SendOldest(done.Point, c.jobPoint)
-		}
+		h.onExpired(done)
 	case b.Number != c.jobPoint || b.Phase != tier.Writing:
 	case ok:
-		c.ended = true
+		if c.ended, c.cursor = true, done.Cursor; done.Count > 0 {
+			c.retaken = b.Number
+			h.remote.ReportDamage(b.Number, false)
+		}
 		h.remote.SendStep(tiermsg.Step{Kind: tiermsg.Finish, Number: b.Number, Partial: done.Stored.Partial})
+	case done.Failure == contract.TierMissing:
+		h.remote.ReportDamage(b.Number, true)
+		h.giveUp(b, "the brokers are repairing the backup: "+done.Reason)
 	case done.Failure == contract.TierUnavailable && c.attempts < packAttempts:
 		c.retryAt = h.NowMs() + h.Config.Tier.BackoffMs*int64(c.attempts)
 	default:

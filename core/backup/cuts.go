@@ -70,6 +70,9 @@ func (h *Host) followPoint(b *tier.Backup) {
 	if p.number != 0 && (b.Number != p.number || b.Phase == tier.Idle) {
 		h.endPoint(b)
 	}
+	if review := h.Committed.TierStore().Review; review != h.review { // the store may have lost the packs
+		h.chains, h.review = nil, review
+	}
 	if p.paused && b.Phase.Cutting() && h.NowMs()-p.pausedAt >= pauseMs {
 		h.abandon("taking the cuts has lasted longer than one second: a broker or the controller is slow or down")
 	}
@@ -158,6 +161,7 @@ func (h *Host) cut(phase tier.Phase) {
 func (h *Host) cutOf(rep *replica.Replica, end record.Offset) contract.Cut {
 	c := contract.Cut{Stream: rep.ID, Pointer: rep.Pointer, Epoch: rep.Assigned().LeaderEpoch,
 		LogStart: min(max(rep.LogStart(), rep.Pointer.LogStart), end), End: end, Since: h.point.number}
+	c.Pointer.Evidence = tier.Evidence{}
 	c.From = min(max(c.LogStart, rep.Pointer.End), end)
 	if earlier := h.piecesOf(&c); len(earlier) > 0 {
 		last := earlier[len(earlier)-1]

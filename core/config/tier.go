@@ -15,6 +15,8 @@ type Tier struct {
 	SegmentMs    int64 // tier.segment.ms
 	CacheBytes   int64 // tier.cache.bytes
 	TimeoutMs    int64 // tier.request.timeout.ms
+	ScrubMs      int64 // tier.scrub.interval.ms
+	ScrubRate    int64 // tier.scrub.bytes.per.second; 0: no background scrub
 
 	FetchWaitMs       int64 // remote.fetch.max.wait.ms
 	ListOffsetsMs     int64 // remote.list.offsets.request.timeout.ms
@@ -48,6 +50,7 @@ func (n *Node) readTier(v *values) error {
 		URL: v.text(TierURLKey), Enabled: v.flag(TierSystemKey), KeyFile: v.text(TierKeyFileKey),
 		SegmentBytes: int32(v.long("tier.segment.bytes")), SegmentMs: ms("tier.segment.ms"),
 		CacheBytes: v.long("tier.cache.bytes"), TimeoutMs: ms("tier.request.timeout.ms"),
+		ScrubMs: ms("tier.scrub.interval.ms"), ScrubRate: v.long("tier.scrub.bytes.per.second"),
 		IntervalMs: ms("remote.log.manager.task.interval.ms"),
 		BackoffMs:  ms(tierBackoffKey), BackoffMaxMs: max(ms(tierBackoffKey), ms(tierBackoffMaxKey)),
 		Backup: v.flag(BackupKey), BackupIntervalMs: ms("backup.interval.ms"),

@@ -36,8 +36,8 @@ var tierKeys = []Key{
 	{Name: "backup.interval.ms", Type: Long, Default: "60000", Min: 1, Max: math.MaxInt64, Internal: true,
 		Doc: "Interval in milliseconds between restore points."},
 	{Name: "backup.retention.ms", Type: Long, Default: "86400000", Min: 1, Max: math.MaxInt64, Internal: true,
-		Doc: "Time in milliseconds for which restore points are kept. The newest complete point never expires " +
-			"while backup is enabled."},
+		Doc: "Time in milliseconds for which a restore point is kept after a later complete point has replaced it. " +
+			"Time during which the cluster is down does not count."},
 	{Name: tierFollowKey, Type: Bool, Default: "true",
 		Doc: "Whether an empty replica of a tiered partition starts after the last offset in the object store, " +
 			"instead of copying the leader's whole local log."},
@@ -80,6 +80,12 @@ var tierKeys = []Key{
 			"decrypts with any of them. If empty, the broker does not encrypt objects."},
 	{Name: "tier.request.timeout.ms", Type: Long, Default: "30000", Min: 1, Max: math.MaxInt64, Internal: true,
 		Doc: "Time in milliseconds without progress after which a request to the object store fails."},
+	{Name: "tier.scrub.bytes.per.second", Type: Long, Default: "4194304", Max: math.MaxInt64, Internal: true,
+		Doc: "Average bytes per second that this broker downloads to verify its objects in the background. 0 " +
+			"disables these checks."},
+	{Name: "tier.scrub.interval.ms", Type: Long, Default: "604800000", Min: 1, Max: math.MaxInt64, Internal: true,
+		Doc: "Interval in milliseconds at which the broker downloads and verifies each of its objects, if " +
+			"tier.scrub.bytes.per.second allows."},
 	{Name: "tier.segment.bytes", Type: Int, Default: "134217728", Min: 1, Max: math.MaxInt32, Internal: true,
 		Doc: "Upper limit in bytes on segment.bytes for partitions that are tiered or backed up."},
 	{Name: "tier.segment.ms", Type: Long, Default: "21600000", Min: 1, Max: math.MaxInt64, Internal: true,

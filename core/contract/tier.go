@@ -18,7 +18,8 @@ type TierKind uint8
 // Pointer.LogStart. The new manifest lists what it supersedes, including the previous manifest, as pending deletions.
 // The core runs at most one job that writes or deletes for each partition, and none while a proposal is unresolved.
 const (
-	// TierCheck reads the owner and conflict objects: Token (zero if there is no owner object), Conflict.
+	// TierCheck reads the owner and conflict objects: Token (zero if there is no owner object), Conflict, and Keys, the
+	// configured ones. With All, it also returns Point, the highest point number in the store from the job's Point on.
 	TierCheck TierKind = iota + 1
 	// TierOwn writes Token to the owner object. With All, it then removes the conflict object.
 	TierOwn
@@ -35,14 +36,14 @@ const (
 	TierExpire
 	// TierPurge deletes the pending deletions of a manifest and of all its predecessors, oldest first. That manifest is
 	// Pointer's or, if Point is not 0, the one that this restore point has for the partition. It does nothing if the
-	// point lacks the partition, or if the Sequence of that pointer is not above Purged. It never deletes a borrowed
-	// object. Result: Purged.
+	// point lacks the partition or cannot be read, or if the Sequence of that pointer is not above Purged. It never
+	// deletes a borrowed object. Result: Purged.
 	TierPurge
 	// TierAudit compares the partition's prefix with its manifest. It reads the whole object that holds Offset, unless
 	// that is NoOffset. It uploads missing and corrupt objects again if Ranges, which the local log has, cover them,
 	// and otherwise records them as damaged. It rebuilds a lost manifest from the objects that agree with Epochs. With
-	// All, it deletes the objects of Epoch and earlier epochs that neither the manifest nor pending deletions name.
-	// Result: Pointer (zero if nothing has changed), Lost, and Count, the number of deleted objects.
+	// Review, it first adopts the objects that continue the log. It deletes nothing.
+	// Result: Pointer (zero if the manifest has not changed), Lost, Audit.
 	TierAudit
 	// TierDropTopic deletes the objects of the topic Stream.Topic. Result: Count.
 	TierDropTopic
@@ -63,11 +64,13 @@ const (
 	// TierPack uploads the pack Pack with Cuts. Result: Bytes.
 	TierPack
 	// TierWritePoint writes the object of the point Backup.Number, and the catalog of Image if that has changed. Each
-	// of Streams that no pack has keeps its cut of the point Backup.Newest, which makes the point partial.
-	// Result: Stored.
+	// of Streams that no pack has keeps its cut of the point Backup.Newest, which makes the point partial. It fails
+	// with TierMissing if an object that the point would name does not exist. It checks all packs, and the segment
+	// objects of some partitions from Cursor on or, with All, of all. The owner object must have one of Tokens.
+	// Result: Stored; Cursor, for the next point; Count, the offsets that audits have found to be lost.
 	TierWritePoint
-	// TierExpirePoints deletes the points that are older than Before and whose number is below Point. It then deletes
-	// the packs and catalogs that neither the remaining points nor points from Backup.Number on can need.
+	// TierExpirePoints deletes the points whose number is below Point. It then deletes the packs and catalogs that
+	// neither the remaining points nor points from Backup.Number on can need.
 	// Result: Point, the oldest remaining one, or 0.
 	TierExpirePoints
 	// TierAdopt writes a manifest that borrows the objects which Restore.Source has for the partition. Result: Pointer.
@@ -76,10 +79,34 @@ const (
 	TierCopy
 	// TierRestore reads about one chunk of the partition of Restore.Source from Offset on. Result: Batches.
 	TierRestore
+
+	// TierSurvey compares the store as a whole with the metadata. Result: Count, which is 0 if the store has nothing of
+	// this cluster; Point, the highest point number from the job's Point on; Topics; Keys, as for TierCheck; and
+	// UnknownKey, if the owner object cannot be decrypted.
+	TierSurvey
+	// TierSweep deletes the objects of Epoch and earlier epochs that no manifest names, where it has evidence that they
+	// do not hold the last copy of a record: Pointer's objects or the local log (Ranges) have the same batches, or the
+	// log start has passed them and they are not below Pointer.Fence. With All, it needs no evidence. It deletes nothing
+	// that the restore points from Point on may need. Result: Audit, and Count, the number of deleted objects.
+	TierSweep
+	// TierConfirm checks that the store has Pointer's objects for Ranges[0]. Result: Offset, below which it has them.
+	// With All, it instead uploads the damaged offsets within Ranges[0], for the leader's audit to find.
+	TierConfirm
+	// TierScrub reads and verifies some of Pointer's objects from Offset on. Result: Offset, where to continue; Bytes.
+	TierScrub
+	// TierCheckPoint checks the point Point with its catalog and packs. With All, it also reads some of the packs from
+	// the point Purged on. Result: Purged, where to continue, or 0; Bytes.
+	TierCheckPoint
+	// TierCountKeys reads the headers of some objects whose keys follow Cursor. Result: Keys; Cursor, or "" at the end.
+	TierCountKeys
+	// TierTrim replaces the first object with a copy that lacks the batches below the log start. Result: Pointer (zero
+	// if the object has no such batches), Bytes.
+	TierTrim
 )
 
 var tierKindNames = [...]string{"?", "check", "own", "conflict", "upload", "expire", "purge", "audit", "drop-topic",
-	"read", "evict", "find-time", "load-state", "pack", "write-point", "expire-points", "adopt", "copy", "restore"}
+	"read", "evict", "find-time", "load-state", "pack", "write-point", "expire-points", "adopt", "copy", "restore",
+	"survey", "sweep", "confirm", "scrub", "check-point", "count-keys", "trim"}
 
 // String returns the kind's name.
 func (k TierKind) String() string { return tierKindNames[k] }
@@ -105,6 +132,9 @@ type TierJob struct {
 	File   uint32 // has the bit stream.CachedFile, and is never reused
 	Point  int64
 	Purged int64
+	Cursor string
+	Tokens []record.UUID
+	Review *Review
 
 	Pack    tier.Pack
 	Cuts    []Cut
@@ -112,6 +142,32 @@ type TierJob struct {
 	Image   *image.Image // as of the point's time
 	Streams []stream.ID  // the partitions that the point should have
 	Restore *tier.Restore
+}
+
+// Review makes an audit look for objects that were stored after the metadata's state.
+type Review struct {
+	Scope  tier.Scope
+	DryRun bool // change nothing in the store
+	// The local log has the offsets from Start up to End. Those below Stable are committed and decided.
+	Start, Stable, End record.Offset
+}
+
+// Audit is what an audit or a sweep has found.
+type Audit struct {
+	Adopted  OffsetRange
+	Repaired bool // an object that restore points may name was lost
+
+	Unknown     int64         // segment objects that no manifest names
+	UnknownFrom record.Offset // the lowest base offset among them
+	Fence       record.Epoch  // above their leader epochs
+	Leftovers   bool          // they, or manifests and pages that nothing names, exist
+	Deferred    bool          // restore points may need them, so the sweep has not looked at them
+}
+
+// KeyUse counts the objects of an encryption key.
+type KeyUse struct {
+	ID      uint64 // 0: no encryption
+	Objects int64
 }
 
 // Cut is one partition of a pack. The point has the partition's offsets from LogStart up to End: those below
@@ -146,12 +202,14 @@ const (
 	TierLocalError
 )
 
-// TierDone is the result of a TierJob. If the job has failed, only Reason, Stream and Lost count.
+// TierDone is the result of a TierJob. If the job has failed, only Reason, Stream, Lost and UnknownKey count.
 type TierDone struct {
 	Failure TierFailure
 	Reason  string // for operators: the request, the object and the cause. It contains no secrets
 	Stream  stream.ID
 	Lost    []OffsetRange
+	// UnknownKey is set if an object needs an encryption key that is not configured.
+	UnknownKey bool
 
 	Token    record.UUID
 	Conflict bool
@@ -165,6 +223,10 @@ type TierDone struct {
 	Offset   record.Offset
 	Point    int64
 	Stored   tier.Stored
+	Audit    Audit
+	Keys     []KeyUse
+	Topics   []record.UUID
+	Cursor   string
 
 	// Batches are consecutive and begin exactly at the job's Offset, or below it if that is the log start. They have
 	// no producer IDs: committed transactions have become plain batches, and batches without records stand for

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"encoding/binary"
 	"slices"
 
 	"odradek/core/errcode"
@@ -33,7 +34,10 @@ func (s *State) AlterTier(img *image.Image,
 	if len(records) > 0 {
 		store = records[len(records)-1].(*image.TierStoreRecord).Store
 	}
-	if alterStore(&store, req) {
+	backup := *img.Backup()
+	forked := fork(&backup, req.Ahead)
+	reviewed := s.startReview(&store, &backup, req, forked)
+	if alterStore(&store, req) || reviewed {
 		records = append(records, &image.TierStoreRecord{Store: store})
 	}
 	response.Tokens = store.Tokens
@@ -45,9 +49,9 @@ func (s *State) AlterTier(img *image.Image,
 			records = append(records, &image.TierTombstoneRecord{Tombstone: tier.Tombstone{Topic: id}, Remove: true})
 		}
 	}
-	backup := *img.Backup()
-	expired := setOldest(&backup, req)
-	if stepped := s.stepPoint(img, &backup, b.ID, &req.Step); stepped || expired {
+	changes := []bool{forked, reviewed && backup.Number > 0, setOldest(&backup, req), setDamaged(&backup, req.Damaged),
+		s.stepPoint(img, &backup, b.ID, &req.Step), backup.Advance(req.Tick)}
+	if slices.Contains(changes, true) {
 		records = append(records, &image.BackupRecord{Backup: backup})
 	}
 	if req.Verify && len(records) == 0 {
@@ -56,11 +60,39 @@ func (s *State) AlterTier(img *image.Image,
 	return records, response
 }
 
-// alterStore applies the owner token and the claim, and reports whether they have changed anything.
+// startReview starts the review that a broker asks for or that a fork needs, and reports whether it did. The point in
+// progress may name objects that the store lacks, and after a claim so may all points.
+func (s *State) startReview(store *tier.Store, b *tier.Backup, req *tiermsg.AlterTierRequest, forked bool) bool {
+	switch {
+	case req.Review != 0 && req.Review != store.Review:
+		store.Review, store.Scope = req.Review, req.Scope
+	case forked:
+		id := s.NewID()
+		store.Review, store.Scope = binary.BigEndian.Uint64(id[:])|1, tier.Behind|store.Scope&tier.Rekeyed
+	default:
+		return false
+	}
+	if b.Phase = tier.Idle; req.Claim {
+		b.Damaged = b.Number
+	}
+	return true
+}
+
+// alterStore applies the owner token, the claim and the keys, and reports whether they have changed anything.
 func alterStore(store *tier.Store, req *tiermsg.AlterTierRequest) (changed bool) {
-	if req.Token != (record.UUID{}) && !slices.Contains(store.Tokens, req.Token) {
+	if req.Token != (record.UUID{}) && !slices.Contains(store.Tokens, req.Token) &&
+		(req.After.IsZero() || req.After == store.Newest()) {
 		kept := store.Tokens[max(len(store.Tokens)-tier.MaxTokens+1, 0):]
+		if req.Fresh {
+			kept = nil
+		}
+		if req.Claim {
+			store.Claim = req.Token
+		}
 		store.Tokens, changed = append(slices.Clone(kept), req.Token), true
+	}
+	if req.SetKeys && !slices.Equal(req.Keys, store.Keys) {
+		store.Keys, changed = req.Keys, true
 	}
 	if req.Claimed && !store.Claimed {
 		store.Claimed, changed = true, true
@@ -79,15 +111,32 @@ func appendPointers(records []image.Record, img *image.Image,
 		}
 		code := errcode.None
 		if p.Pointer != current || current.Sequence == 0 { // otherwise it is a retry
-			if code = checkProposal(img, req.BrokerID, p, current.Sequence); code == errcode.None {
+			code = checkProposal(img, req.BrokerID, p, current.Sequence)
+			if code == errcode.None && p.Extends && len(records)+int(p.Pointer.LastEpoch-p.LeaderEpoch) > MaxRecords {
+				code = errcode.PolicyViolation // the broker sends it again without the pointers that fit
+			}
+			if code == errcode.None {
 				accepted[p.Stream] = p.Pointer
 				records = append(records, &image.TierPointerRecord{TopicID: p.Stream.Topic,
 					PartitionID: p.Stream.Partition, Pointer: p.Pointer})
+				records = appendEpochs(records, img, p)
 			}
 		}
 		results = append(results, code)
 	}
 	return records, results
+}
+
+// appendEpochs starts a leader epoch above those of the objects with which a proposal extends a log. Each change of the
+// leader raises the epoch by one, even if it names the same broker.
+func appendEpochs(records []image.Record, img *image.Image, p *tiermsg.Proposal) []image.Record {
+	for epoch := p.LeaderEpoch; p.Extends && epoch <= max(p.Pointer.LastEpoch, p.LeaderEpoch); epoch++ {
+		t, _ := img.TopicByID(p.Stream.Topic)
+		c := image.NewPartitionChange()
+		c.TopicID, c.PartitionID, c.Leader = t.ID, p.Stream.Partition, t.Partitions[p.Stream.Partition].Leader
+		records = append(records, c)
+	}
+	return records
 }
 
 func checkProposal(img *image.Image, from record.NodeID, p *tiermsg.Proposal, sequence int64) errcode.Code {

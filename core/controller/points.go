@@ -17,6 +17,8 @@ func (s *State) stepPoint(img *image.Image, b *tier.Backup, from record.NodeID, 
 	switch {
 	case step.Kind == tiermsg.Begin && step.Number == b.Number+1:
 		b.Number, b.Brokers, b.Packs = step.Number, leaders(img), nil
+		// Such a mark was made while backup was disabled, when no point replaced the newest one.
+		b.Marks = slices.DeleteFunc(slices.Clone(b.Marks), func(m tier.Mark) bool { return m.Point >= b.Number })
 		if !img.Borrows() {
 			b.Sources = nil
 		}
@@ -57,7 +59,7 @@ func (s *State) takeReport(b *tier.Backup, from record.NodeID, pack tier.Pack) b
 func (s *State) enterPhase(b *tier.Backup, phase tier.Phase) {
 	b.Phase, b.Reported = phase, nil
 	if phase == tier.Packing {
-		b.Time = max(b.Time, s.Wall) // b.Time is still that of an earlier point
+		b.Time = s.Wall
 	}
 	if phase == tier.Writing && b.Oldest == 0 {
 		b.Oldest = b.Number
@@ -92,4 +94,23 @@ func setOldest(b *tier.Backup, req *tiermsg.AlterTierRequest) bool {
 		}
 	}
 	return true
+}
+
+// fork continues the numbering after the points that another history has stored, and reports whether there are any.
+func fork(b *tier.Backup, ahead int64) bool {
+	if ahead <= b.Number {
+		return false
+	}
+	if b.Oldest == 0 {
+		b.Oldest = b.Number + 1
+	}
+	b.Number, b.Fork, b.Damaged, b.Phase = ahead, ahead, ahead, tier.Idle
+	return true
+}
+
+// setDamaged records that a point lacks an object, and reports whether that is new.
+func setDamaged(b *tier.Backup, point int64) bool {
+	was := b.Damaged
+	b.Damaged = max(was, min(point, b.Number))
+	return b.Damaged != was
 }

@@ -198,7 +198,7 @@ func TestPointPhases(t *testing.T) {
 	w.alterTier(1, tiermsg.AlterTierRequest{SetOldest: true, OldestAt: 2})
 	b := w.step(1, tiermsg.Step{Kind: tiermsg.Finish, Number: 2, Partial: true})
 	if b.Phase != tier.Idle || len(b.Packs) != 2 || b.Oldest != 1 || b.Complete.Number != 1 ||
-		b.Newest != (tier.Stored{Number: 2, Time: 50, Partial: true}) {
+		b.Newest != (tier.Stored{Number: 2, Time: 40, Partial: true}) {
 		t.Fatalf("finished: %+v", b)
 	}
 	w.alterTier(1, tiermsg.AlterTierRequest{SetOldest: true, Oldest: 2, OldestAt: 2})

@@ -33,12 +33,7 @@ type TierStoreRecord struct{ tier.Store }
 // Type returns TypeTierStore.
 func (*TierStoreRecord) Type() Type { return TypeTierStore }
 
-func (r *TierStoreRecord) code(c *coder.Coder, _ int16) {
-	c.UUID(&r.ID)
-	c.UUIDs(&r.Tokens)
-	c.Bool(&r.Claimed)
-	c.End()
-}
+func (r *TierStoreRecord) code(c *coder.Coder, _ int16) { tier.CodeStore(c, &r.Store) }
 
 // TierPointerRecord replaces the pointer of a partition.
 type TierPointerRecord struct {

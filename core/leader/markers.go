@@ -92,6 +92,9 @@ func (l *Leader) writeMarker(m *kmsg.WriteTxnMarkersRequestMarker, topic string,
 	if code == errcode.None && topic == config.GroupsTopic && (rep.Listener == nil || !rep.Listener.TakesMarkers()) {
 		code = errcode.NotLeaderOrFollower // what it commits is not replayed yet: the coordinator sends it again
 	}
+	if code == errcode.None && rep.Extending {
+		code = errcode.NotLeaderOrFollower
+	}
 	if code != errcode.None {
 		return code, false
 	}

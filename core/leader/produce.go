@@ -135,6 +135,9 @@ func (l *Leader) tryAppend(rep *replica.Replica, pending *delayedProduce, b *rec
 		code, result.Message = errcode.InvalidTxnState,
 			"the partition has too many open transactions: commit or abort some of them first"
 	}
+	if code == errcode.None && rep.Extending {
+		code, result.Message = errcode.NotLeaderOrFollower, "the partition is adopting records from the object store"
+	}
 	if code != errcode.None {
 		l.refuseProduce(rep, code, false, result)
 		return false

@@ -36,6 +36,7 @@ func (h *Host) tendDeletions() {
 	d.changed = false
 	topic, at, ok := h.nextDeletion()
 	if !ok {
+		h.Resolve(contract.TierDropTopic)
 		return
 	}
 	if wait := max(at, d.retry.until) - h.NowMs(); wait > 0 {
@@ -51,8 +52,8 @@ func (h *Host) nextDeletion() (topic record.UUID, at int64, ok bool) {
 	if len(d.late) > 0 {
 		return d.late[0], 0, true
 	}
-	// A restored topic may borrow the objects of a deleted one.
-	if h.Coordinator() != h.Self || b.Number > 0 && h.Committed.Borrows() {
+	// A restored topic may borrow the objects of a deleted one, and the points of another history may have it.
+	if h.Coordinator() != h.Self || b.Forked() || b.Number > 0 && h.Committed.Borrows() {
 		d.topics = nil
 		return topic, 0, false
 	}

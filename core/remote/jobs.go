@@ -1,8 +1,9 @@
 package remote
 
 import (
+	"cmp"
+
 	"odradek/core/contract"
-	"odradek/core/env"
 	"odradek/core/quota"
 	"odradek/core/record"
 	"odradek/core/stream"
@@ -27,6 +28,13 @@ type running struct {
 	offset   record.Offset
 	token    record.UUID
 	ranges   int64
+	purged   int64
+
+	scrub     bool // a job of the scrub
+	leftovers bool // of the job's pointer
+	review    *contract.Review
+	reviewID  uint64 // tier.Store.Review at the start
+	dryRun    bool
 
 	download *download
 	lookup   *lookup
@@ -40,9 +48,7 @@ type gate struct {
 	retry   backoff
 	pace    quota.Pace
 
-	failure      string // of the latest job; empty if it has succeeded
-	failingSince int64
-	logged       bool
+	failure string // of the latest job; empty if it has succeeded. Operators see troubles instead
 }
 
 // backoff delays the next attempt after a failure. Times are in milliseconds.
@@ -61,12 +67,34 @@ func (h *Host) fail(b *backoff) int64 {
 }
 
 // retryDue reports whether a partition may start a job now. Otherwise its timer is set.
-func (h *Host) retryDue(p *part) bool {
-	wait := p.retry.until - h.NowMs()
+func (h *Host) retryDue(p *part) bool { return h.due(p, &p.retry) }
+
+// due is retryDue for any of a partition's delays.
+func (h *Host) due(p *part, b *backoff) bool {
+	wait := b.until - h.NowMs()
 	if wait > 0 {
-		h.after(p.number, wait)
+		h.wake(p, wait)
 	}
 	return wait <= 0
+}
+
+// wake makes a partition's timer fire within ms.
+func (h *Host) wake(p *part, ms int64) {
+	if at := h.NowMs() + ms; p.wakeAt <= h.NowMs() || at < p.wakeAt {
+		p.wakeAt = at
+		h.after(p.number, ms)
+	}
+}
+
+// mayUse reports whether this broker may write or delete for a partition. Otherwise the next check queues it again.
+func (h *Host) mayUse(p *part, deletes bool) bool {
+	if h.Owns(deletes) {
+		return true
+	}
+	if p.problem = cmp.Or(h.owner.problem, p.problem); !p.waiting {
+		p.waiting, h.gate.unowned = true, append(h.gate.unowned, p)
+	}
+	return false
 }
 
 // gateOpen reports whether another job may start. While the store fails, one job at a time probes it.
@@ -78,21 +106,20 @@ func (h *Host) gateOpen() bool {
 // startFor starts a partition's job, or queues the partition until it may.
 func (h *Host) startFor(p *part, job *contract.TierJob) {
 	g, kind := &h.gate, job.Kind
-	reads := kind == contract.TierLoadState || kind == contract.TierRestore
+	reads := kind == contract.TierLoadState || kind == contract.TierRestore || job.Review != nil && job.Review.DryRun
 	copies := kind == contract.TierCopy // the host limits all traffic that passes through the broker
 	switch wait := g.pace.Wait(h.NowMs(), h.NodeConfig().Tier.CopyRate); {
-	case !reads && !h.Owns(kind == contract.TierPurge || kind == contract.TierAudit):
-		if p.problem = h.owner.problem; !p.waiting {
-			p.waiting, g.unowned = true, append(g.unowned, p)
-		}
+	case !reads && !h.mayUse(p, deletes(kind)):
 	case !h.gateOpen():
 		if !p.waiting {
 			p.waiting, g.waiting = true, append(g.waiting, p)
 		}
 	case copies && wait > 0:
-		h.after(p.number, wait)
+		h.wake(p, wait)
 	default:
-		job.Stream, job.Epoch = p.rep.ID, p.epoch
+		if job.Stream, job.Epoch = p.rep.ID, p.epoch; kind == contract.TierConfirm {
+			job.Epoch, job.Epochs, job.Now = p.rep.Assigned().LeaderEpoch, p.rep.Epochs.Entries(), h.Now.Wall
+		}
 		g.writers++
 		p.job = h.start(job, &running{part: p})
 		p.rep.SetUploading(kind == contract.TierUpload)
@@ -104,7 +131,8 @@ func (h *Host) start(job *contract.TierJob, r *running) contract.JobID {
 	job.Store, job.Random = h.Committed.TierStore().ID, h.Random.Uint64()
 	r.kind, r.stream, r.epoch, r.all, r.point = job.Kind, job.Stream, job.Epoch, job.All, job.Point
 	r.sequence, r.manifest, r.offset, r.token = job.Pointer.Sequence, job.Pointer.Manifest, job.Offset, job.Token
-	r.ranges = int64(len(job.Ranges))
+	r.ranges, r.purged, r.leftovers = int64(len(job.Ranges)), job.Purged, job.Pointer.Leftovers
+	r.review, r.reviewID, r.dryRun = job.Review, h.Committed.TierStore().Review, job.Review != nil && job.Review.DryRun
 	h.jobs[id] = r
 	h.Effects.Jobs = append(h.Effects.Jobs, contract.Job{Kind: contract.JobTier, ID: id, Stream: job.Stream, Tier: job})
 	return id
@@ -122,6 +150,7 @@ func (h *Host) OnDone(id contract.JobID, done *contract.TierDone) (foreign bool)
 		return false
 	}
 	h.noteStore(r, done)
+	h.noteOutcome(r.part, r, done)
 	h.count(r, done)
 	if done.Failure == contract.TierLocalDamage && len(done.Lost) > 0 {
 		h.localDamage(r, done)
@@ -129,6 +158,8 @@ func (h *Host) OnDone(id contract.JobID, done *contract.TierDone) (foreign bool)
 	switch {
 	case r.foreign:
 		return true
+	case r.scrub:
+		h.onScrubbed(r, done)
 	case r.download != nil:
 		h.onDownloaded(r, done)
 	case r.lookup != nil:
@@ -162,9 +193,9 @@ func (h *Host) endPartitionJob(r *running, done *contract.TierDone) {
 	if r.kind == contract.TierCopy {
 		g.pace.Spend(h.NowMs(), h.NodeConfig().Tier.CopyRate, done.Bytes)
 	}
-	if done.Failure == contract.TierUnavailable {
+	if storeIsDown(r, done) {
 		h.after(timerGate, h.fail(&g.retry))
-	} else {
+	} else if done.Failure != contract.TierUnavailable {
 		g.retry = backoff{}
 	}
 	if p.gone {
@@ -175,45 +206,54 @@ func (h *Host) endPartitionJob(r *running, done *contract.TierDone) {
 	switch {
 	case r.kind == contract.TierLoadState && !r.all:
 		h.onRestartLoaded(p, r, done)
+	case r.kind == contract.TierConfirm:
+		h.onConfirmed(p, r, done)
 	case r.epoch != p.epoch || !p.rep.Leading():
+		h.resolve(p, r.kind)
 	case done.Failure != contract.TierOK:
-		h.fail(&p.retry)
-		p.problem = done.Reason
-		// A failed deletion or copy must not keep the uploads waiting.
-		p.lead.purges = p.lead.purges && r.kind != contract.TierPurge
-		if done.Failure == contract.TierMissing && r.kind != contract.TierPurge && !p.rep.Restoring {
-			h.suspect(p, done.Lost)
-		}
+		h.onLeaderFailure(p, r, done)
 	default:
-		p.retry, p.problem = backoff{}, ""
+		if p.retry, p.problem = (backoff{}), ""; deletes(r.kind) {
+			p.lead.deleting = backoff{}
+		}
 		h.onPartitionJob(p, r, done)
 	}
 }
 
-// failingLogMs is how long the store fails before the broker logs it. Single failures are normal.
-const failingLogMs = 10_000
+func (h *Host) onLeaderFailure(p *part, r *running, done *contract.TierDone) {
+	if !deletes(r.kind) || p.lead.consent {
+		p.problem = done.Reason
+	}
+	if deletes(r.kind) { // a failed deletion must not keep the uploads waiting
+		h.fail(&p.lead.deleting)
+	} else if h.fail(&p.retry); p.rep.Restoring {
+		return
+	}
+	if done.Failure == contract.TierMissing && r.kind != contract.TierPurge {
+		h.suspect(p, done.Lost)
+	}
+	if b := h.Committed.Backup(); done.UnknownKey {
+		if p.problem = done.Reason + lostKeyAdvice; p.rep.BackedUp && b.Damaged < b.Newest.Number {
+			h.ReportDamage(b.Number, false)
+		}
+	}
+}
+
+// storeIsDown reports whether a failure suggests that other jobs would fail too. A bucket may deny only deletions.
+func storeIsDown(r *running, done *contract.TierDone) bool {
+	return done.Failure == contract.TierUnavailable && !done.UnknownKey && !deletes(r.kind)
+}
 
 // noteStore tracks whether the store works.
 func (h *Host) noteStore(r *running, done *contract.TierDone) {
-	g := &h.gate
-	switch {
-	case done.Failure == contract.TierUnavailable:
-		if g.failure == "" {
-			g.failingSince = h.NowMs()
-		}
-		if g.failure = done.Reason; !g.logged && h.NowMs()-g.failingSince >= failingLogMs {
-			g.logged = true
-			h.Note(contract.NoteStoreFailing, env.Text("reason", done.Reason), env.Text("meaning",
-				"local data stays on disk until the store works again, and consumers of tiered data wait"))
-		}
-	case done.Failure != contract.TierOK || g.failure == "":
-	case r.kind == contract.TierPurge || r.kind == contract.TierFindTime: // these may make no request
+	switch g := &h.gate; {
+	case storeIsDown(r, done):
+		g.failure = done.Reason
+	case done.Failure != contract.TierOK:
+	case deletes(r.kind) || r.kind == contract.TierFindTime: // these may make no request
 	case r.kind == contract.TierCheck && g.retry.failures > 0: // the store may refuse only writes
 	default:
-		if g.logged {
-			h.Note(contract.NoteStoreRecovered, env.Number("seconds", (h.NowMs()-g.failingSince)/1000))
-		}
-		g.failure, g.logged = "", false
+		g.failure = ""
 	}
 }
 

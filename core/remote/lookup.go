@@ -89,6 +89,7 @@ func (h *Host) onLookedUp(r *running, done *contract.TierDone) {
 	case missing && len(done.Lost) > 0 && p.rep.Pointer.Damaged > 0:
 		h.endLookup(l, errcode.CorruptMessage)
 	default:
+		h.queue(p) // see retryDownload
 		if h.fail(&l.retry); missing && p.rep.Leading() {
 			h.suspect(p, done.Lost)
 		}

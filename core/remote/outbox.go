@@ -1,13 +1,13 @@
 package remote
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/env"
 	"odradek/core/errcode"
-	"odradek/core/record"
 	"odradek/core/tier"
 	"odradek/core/tier/tiermsg"
 )
@@ -56,6 +56,9 @@ func (h *Host) SendOldest(oldest, at int64) {
 	r.SetOldest, r.Oldest, r.OldestAt = true, oldest, at
 }
 
+// SendTick advances the clock by which restore points expire. A tick that is lost is not repeated.
+func (h *Host) SendTick(t tier.Tick) { h.change().Tick = t }
+
 // Flush sends what other components have added after Work.
 func (h *Host) Flush() {
 	if h.active() {
@@ -75,8 +78,8 @@ func (h *Host) sendOutbox() {
 	for _, p := range o.parts[:n] {
 		if p.lead.proposal != nil && !p.lead.accepted && !slices.ContainsFunc(req.Pointers,
 			func(x tiermsg.Proposal) bool { return x.Stream == p.rep.ID }) {
-			req.Pointers = append(req.Pointers,
-				tiermsg.Proposal{Stream: p.rep.ID, LeaderEpoch: p.epoch, Pointer: *p.lead.proposal})
+			req.Pointers = append(req.Pointers, tiermsg.Proposal{Stream: p.rep.ID, LeaderEpoch: p.epoch,
+				Pointer: *p.lead.proposal, Extends: p.rep.Extending})
 		}
 	}
 	if o.parts = o.parts[n:]; !o.dirty && len(req.Pointers) == 0 {
@@ -129,8 +132,22 @@ func (h *Host) OnAltered(resp kmsg.Response) {
 
 // restoreUnsent puts the changes of a failed request back, unless later ones have replaced them.
 func (h *Host) restoreUnsent(sent *tiermsg.AlterTierRequest) {
-	if !sent.Token.IsZero() && h.outbox.next.Token == (record.UUID{}) {
-		h.change().Token = sent.Token
+	next := &h.outbox.next
+	if !sent.Token.IsZero() && (next.Token.IsZero() || sent.Claim && !next.Claim) {
+		h.change()
+		next.Token, next.After, next.Claim, next.Fresh = sent.Token, sent.After, sent.Claim, sent.Fresh
+	}
+	if sent.Review != 0 {
+		h.change()
+		next.Review, next.Scope = cmp.Or(next.Review, sent.Review), next.Scope|sent.Scope
+	}
+	if sent.SetKeys && !next.SetKeys {
+		h.change()
+		next.SetKeys, next.Keys = true, sent.Keys
+	}
+	if sent.Ahead != 0 || sent.Damaged != 0 {
+		h.change()
+		next.Ahead, next.Damaged = max(next.Ahead, sent.Ahead), max(next.Damaged, sent.Damaged)
 	}
 	if sent.Claimed {
 		h.change().Claimed = true

@@ -6,12 +6,13 @@ import (
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/record"
+	"odradek/core/tier"
 )
 
-// A cluster that was cloned or restored from disk images has the store ID of its original. To detect that, the store
-// coordinator commits a random token when it takes over and every ten minutes, and writes it to the owner object. A
-// broker that reads a token which its cluster never committed writes the conflict object. That stops the uploads and
-// deletions of both clusters.
+// A cluster that was cloned or restored from disk images has the store ID of its original. To detect that, the cluster
+// commits a random token whenever a broker starts and every ten minutes, and the store coordinator writes it to the
+// owner object. A broker that reads a token which its cluster never committed writes the conflict object. That stops
+// the uploads and deletions of both clusters. See tenure.go for how long a new owner waits.
 
 const (
 	tokenMs = 10 * 60 * 1000
@@ -23,7 +24,9 @@ const (
 	conflictProblem = "another cluster uses the same store ID, or this cluster's metadata was restored from an " +
 		"earlier copy. Uploads and deletions have stopped: stop the other cluster, then run: odradek tier claim"
 	ownerlessProblem = "the store has no owner object, so tier.url does not name the location that this cluster " +
-		"has used. Uploads and deletions have stopped: correct tier.url or, if it is right, run: odradek tier claim"
+		"has used. Uploads and deletions have stopped: mount the store or correct tier.url or, if it is right, run: " +
+		"odradek tier claim"
+	lostKeyAdvice = ". If the key is lost, start a new backup with: odradek tier claim"
 )
 
 // owner is what this broker knows about the ownership of the store.
@@ -33,7 +36,9 @@ type owner struct {
 	busy    bool // a job is running, or the controller is verifying a token
 	retry   backoff
 
+	tried     bool // a check has ended, whatever its result
 	checked   bool // the latest check has found this cluster to be the owner
+	startedAt int64
 	checkedAt int64
 	claimed   bool        // tier.Store.Claimed when that check began
 	seen      record.UUID // the token that it has read
@@ -42,16 +47,20 @@ type owner struct {
 	foreign   bool // the conflict object is to be written
 	problem   string
 
-	proposed  record.UUID // a token that is on its way to the image
-	rotatedAt int64       // 0: not since this broker became the coordinator
-	claiming  bool
-	claim     record.UUID
+	proposedAfter *record.UUID // the newest token when this broker proposed one that is not in the image yet
+	rotatedAt     int64        // 0: not since this broker became the coordinator
+	keysSent      bool
+
+	tenure tenure
+	claim  claim
 }
 
 // Owns reports whether this broker may write to the store, or delete from it. If it cannot tell, it starts a check.
-func (h *Host) Owns(deletes bool) bool {
+func (h *Host) Owns(deletes bool) bool { return h.recentlyChecked(deletes) && h.settled(deletes) }
+
+func (h *Host) recentlyChecked(deletes bool) bool {
 	o, valid := &h.owner, int64(tokenMs)
-	if deletes {
+	if h.followClaim(); deletes {
 		valid = min(max(h.Config.Tier.IntervalMs, minCheckMs), tokenMs)
 	}
 	if o.checked && h.NowMs()-o.checkedAt <= valid {
@@ -59,13 +68,6 @@ func (h *Host) Owns(deletes bool) bool {
 	}
 	o.wanted, o.changed = true, true
 	return false
-}
-
-// Claim makes this cluster the owner of its store ID.
-func (h *Host) Claim() {
-	o := &h.owner
-	o.claiming, o.claim, o.changed, o.retry = true, h.NewUUID(), true, backoff{}
-	h.change().Token = o.claim
 }
 
 func (h *Host) tendOwner() {
@@ -76,30 +78,26 @@ func (h *Host) tendOwner() {
 	o.changed = false
 	store := h.Committed.TierStore()
 	if store.ID.IsZero() {
-		*o = owner{wanted: o.wanted, claiming: o.claiming, claim: o.claim}
+		*o = owner{wanted: o.wanted, tenure: tenure{first: true}}
 		return
 	}
-	if o.absent && store.Claimed {
+	if h.followClaim(); o.absent && store.Claimed {
 		o.absent, o.retry = false, backoff{}
 	}
 	if wait := o.retry.until - h.NowMs(); wait > 0 {
 		h.after(timerOwner, wait)
 		return
 	}
-	var job *contract.TierJob
+	job, exclusive := h.claimJob()
 	switch {
-	case o.claiming && slices.Contains(store.Tokens, o.claim):
-		job = &contract.TierJob{Kind: contract.TierOwn, Token: o.claim, All: true}
-	case o.claiming:
+	case exclusive:
 	case o.foreign:
 		job = &contract.TierJob{Kind: contract.TierConflict}
-	case h.Coordinator() == h.Self:
-		job = h.rotateToken()
 	default:
-		o.rotatedAt = 0
-	}
-	if job == nil && !o.claiming && (o.wanted && !o.absent || o.problem != "") {
-		job, o.claimed = &contract.TierJob{Kind: contract.TierCheck}, store.Claimed
+		if job = h.rotateToken(); job == nil && h.checkDue() {
+			o.claimed, o.startedAt = store.Claimed, h.NowMs()
+			job = &contract.TierJob{Kind: contract.TierCheck, All: h.needsSurvey(), Point: h.Committed.Backup().Number}
+		}
 	}
 	if job != nil {
 		o.busy = true
@@ -107,28 +105,54 @@ func (h *Host) tendOwner() {
 	}
 }
 
-// rotateToken does the coordinator's next step. It commits a new token only after the store has the previous one, and
+// checkDue reports whether to read the owner object now. The coordinator does so regularly, to notice a clone.
+func (h *Host) checkDue() bool {
+	o, period := &h.owner, h.watchMs()
+	switch {
+	case o.absent:
+		return false
+	case o.wanted || o.problem != "":
+		return true
+	case h.Coordinator() != h.Self && h.settled(true) && !h.fails(contract.TierCheck):
+		return false
+	case !o.tenure.first && o.tenure.since == 0:
+		period = min(period, minCheckMs)
+	}
+	wait := o.startedAt + period - h.NowMs()
+	if wait > 0 && o.tried {
+		h.after(timerOwner, wait)
+	}
+	return wait <= 0 || !o.tried
+}
+
+// rotateToken proposes a token when one is due, but only after the store has the previous one. The coordinator
 // overwrites the owner object only after it has checked it.
 func (h *Host) rotateToken() *contract.TierJob {
 	o, store := &h.owner, h.Committed.TierStore()
-	var newest record.UUID
-	if n := len(store.Tokens); n > 0 {
-		newest = store.Tokens[n-1]
-	}
-	if slices.Contains(store.Tokens, o.proposed) {
-		o.proposed = record.UUID{}
+	newest, leads := store.Newest(), h.Coordinator() == h.Self
+	if o.proposedAfter != nil && *o.proposedAfter != newest {
+		o.proposedAfter = nil
 	}
 	written := o.checked && o.seen == newest
+	if h.Resolve(contract.TierConflict); written || !leads {
+		h.Resolve(contract.TierOwn)
+	}
+	if !leads {
+		o.rotatedAt = 0
+	}
+	due := leads && (o.rotatedAt == 0 || h.NowMs()-o.rotatedAt >= tokenMs) || !h.isFresh(newest)
 	switch {
-	case !o.proposed.IsZero():
-	case newest.IsZero(), written && (o.rotatedAt == 0 || h.NowMs()-o.rotatedAt >= tokenMs):
-		o.proposed, o.rotatedAt = h.NewUUID(), h.NowMs()+1
-		h.change().Token = o.proposed
+	case o.proposedAfter != nil:
+	case leads && newest.IsZero(), written && due:
+		o.proposedAfter, o.rotatedAt = &newest, h.NowMs()+1
+		req := h.change()
+		req.Token, req.After = h.NewUUID(), newest
+	case !leads:
 	case written:
 		if !store.Claimed {
 			h.change().Claimed = true
 		}
-	case o.absent || h.Owns(true):
+	case o.absent || h.recentlyChecked(true):
 		return &contract.TierJob{Kind: contract.TierOwn, Token: newest}
 	}
 	return nil
@@ -136,24 +160,37 @@ func (h *Host) rotateToken() *contract.TierJob {
 
 func (h *Host) onOwnerJob(r *running, done *contract.TierDone) {
 	o := &h.owner
-	o.busy, o.changed = false, true
+	o.busy, o.changed, o.tried = false, true, true
+	h.followClaim()
 	switch {
+	case r.kind == contract.TierSurvey:
+		h.onSurveyed(done)
 	case done.Failure == contract.TierMissing && r.kind == contract.TierCheck:
 		h.disown("the owner object is corrupt. Uploads and deletions have stopped: run odradek tier claim")
+	case done.UnknownKey:
+		h.disown(done.Reason + lostKeyAdvice)
 	case done.Failure != contract.TierOK:
-		h.fail(&o.retry)
+		h.retryOwner()
 	case r.kind == contract.TierOwn:
-		if r.all && r.token == o.claim {
-			o.claiming = false
+		if r.all && r.token == o.claim.token {
+			o.claim.stage = confirming
 		}
-		o.seen, o.foreign = r.token, false
+		o.seen, o.foreign, o.startedAt = r.token, false, h.NowMs()
 		h.own()
 		if !h.Committed.TierStore().Claimed {
 			h.change().Claimed = true
 		}
 	case r.kind == contract.TierConflict:
 		o.foreign = false
-		h.fail(&o.retry)
+		h.retryOwner()
+	default:
+		h.onChecked(r, done)
+	}
+}
+
+func (h *Host) onChecked(r *running, done *contract.TierDone) {
+	o := &h.owner
+	switch {
 	case done.Conflict:
 		o.conflict = true
 		h.disown(conflictProblem)
@@ -161,8 +198,10 @@ func (h *Host) onOwnerJob(r *running, done *contract.TierDone) {
 		h.disown(ownerlessProblem)
 	case done.Token.IsZero():
 		o.absent, o.checked = true, false
-	case slices.Contains(h.Committed.TierStore().Tokens, done.Token):
+	case h.Committed.TierStore().Has(done.Token):
 		o.seen = done.Token
+		h.observe(r, done)
+		h.reportKeys(done.Keys)
 		h.own()
 	default: // this broker's metadata may only be late
 		o.seen, o.busy, o.checked = done.Token, true, false
@@ -174,10 +213,11 @@ func (h *Host) onOwnerJob(r *running, done *contract.TierDone) {
 func (h *Host) onVerified(tokens []record.UUID) {
 	o := &h.owner
 	if o.busy, o.changed = false, true; slices.Contains(tokens, o.seen) {
-		h.own()
+		o.wanted = true // it may be a claim's token, so the image must have it first
+		h.retryOwner()
 		return
 	}
-	o.conflict, o.foreign = true, !o.claiming
+	o.conflict, o.foreign = true, o.claim.stage != surveying && o.claim.stage != committing
 	h.disown(conflictProblem)
 	o.retry = backoff{}
 }
@@ -185,7 +225,13 @@ func (h *Host) onVerified(tokens []record.UUID) {
 func (h *Host) own() {
 	o, g := &h.owner, &h.gate
 	o.checked, o.checkedAt, o.wanted, o.absent, o.conflict, o.problem = true, h.NowMs(), false, false, false, ""
-	o.retry, h.deletions.changed = backoff{}, true
+	if t := &o.tenure; t.since == 0 && h.isFresh(o.seen) {
+		t.since = h.NowMs() + 1
+	}
+	if o.claim.stage == confirming && h.settled(false) {
+		o.claim.stage = unclaimed
+	}
+	o.retry, h.deletions.changed, h.scrubs.changed = backoff{}, true, true
 	g.waiting, g.unowned = append(g.waiting, g.unowned...), nil
 }
 
@@ -195,5 +241,41 @@ func (h *Host) disown(problem string) {
 		o.problem = problem
 		h.Note(contract.NoteStoreBlocked, env.Text("reason", problem))
 	}
-	h.fail(&o.retry)
+	if o.claim.stage == confirming {
+		o.claim.stage = unclaimed
+	}
+	h.retryOwner()
+}
+
+// retryOwner never waits longer than a new owner expects this cluster to need.
+func (h *Host) retryOwner() {
+	retry := &h.owner.retry
+	h.fail(retry)
+	retry.until = min(retry.until, h.NowMs()+h.watchMs())
+}
+
+// reportKeys records the coordinator's encryption keys in the metadata. If one has gone, all objects are checked.
+func (h *Host) reportKeys(keys []contract.KeyUse) {
+	o, ids := &h.owner, keyIDs(keys)
+	if h.scrubs.configured = ids; o.keysSent || h.Coordinator() != h.Self {
+		return
+	}
+	if o.keysSent = true; slices.Equal(ids, h.Committed.TierStore().Keys) {
+		return
+	}
+	req := h.change()
+	if req.SetKeys, req.Keys = true, ids; h.dropsKey(ids) {
+		h.startReview(tier.Rekeyed)
+	}
+}
+
+func (h *Host) dropsKey(ids []uint64) bool {
+	return slices.ContainsFunc(h.Committed.TierStore().Keys, func(id uint64) bool { return !slices.Contains(ids, id) })
+}
+
+func keyIDs(keys []contract.KeyUse) (ids []uint64) {
+	for _, k := range keys {
+		ids = append(ids, k.ID)
+	}
+	return ids
 }

@@ -28,7 +28,7 @@ func (h *Host) Follow(rep *replica.Replica) {
 		return
 	}
 	if proposal := p.lead.proposal; proposal != nil && pointer.Sequence >= proposal.Sequence {
-		p.lead.proposal, p.lead.accepted = nil, false
+		p.lead.proposal, p.lead.accepted, p.lead.repaired = nil, false, false
 	}
 	if pointer.Damaged == 0 && !p.lead.audit && p.job == 0 && p.lead.proposal == nil {
 		p.lead.missing = nil
@@ -49,14 +49,26 @@ func (h *Host) Assigned(rep *replica.Replica) {
 	}
 	if epoch != p.epoch {
 		p.epoch, p.retry, p.problem = epoch, backoff{}, ""
-		p.lead = leadership{expires: true, suspect: record.NoOffset,
-			auditAt: h.NowMs() + auditMs/24 + int64(h.Random.N(auditMs-auditMs/24))}
+		p.lead = h.newLeadership(rep)
+		rep.SetExtending(false)
+		h.resolveAll(p)
 		p.lead.diverged = rep.Leading() && !rep.Pointer.Tiered && !rep.HasTierEnd()
 		markStartOwner(p)
 	}
 	if rep.Leading() && h.replica.FollowTierStart(rep) {
 		h.results.Started = append(h.results.Started, rep.ID)
 	}
+}
+
+// newLeadership spreads the periodic work of the partitions over its intervals.
+func (h *Host) newLeadership(rep *replica.Replica) leadership {
+	within := func(ms int64) int64 { return h.NowMs() + int64(h.Random.N(uint64(ms))) }
+	return leadership{expires: true,
+		// The previous leader may have lacked a copy of the lost objects.
+		auditing: auditing{suspect: record.NoOffset, auditAt: auditMs/24 + within(auditMs-auditMs/24),
+			audit: rep.Leading() && rep.Pointer.Damaged > 0},
+		tidying: tidying{tidyAt: within(h.tidyMs()), tidies: int(h.Random.N(tidiesPerRetention))},
+		scrub:   pass{dueAt: within(h.Config.Tier.ScrubMs)}}
 }
 
 // PointerChanged is called when a partition's pointer was committed. It returns false if the replica must be assigned

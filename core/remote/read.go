@@ -154,6 +154,7 @@ func (h *Host) readFailed(p *part, r *running, done *contract.TierDone) {
 		return
 	}
 	h.fail(&p.reading.retry)
+	h.queue(p) // see retryDownload
 	if done.Failure != contract.TierMissing || p.gone || !p.rep.Leading() {
 		return
 	}

@@ -20,18 +20,21 @@ type Host struct {
 	lifecycle *lifecycle.Lifecycle
 	replica   *replica.Logs
 
-	parts    map[stream.ID]*part
-	byNumber map[uint64]*part // for timers
-	due      []*part          // to be reviewed
-	jobs     map[contract.JobID]*running
-	started  bool
-	readsAt  int64 // when timerReads fires
+	parts     map[stream.ID]*part
+	byNumber  map[uint64]*part // for timers
+	queued    []*part          // to be reviewed
+	jobs      map[contract.JobID]*running
+	started   bool
+	reviewing uint64 // tier.Store.Review
+	readsAt   int64  // when timerReads fires
 
 	gate      gate
 	owner     owner
 	outbox    outbox
 	reads     reads
 	deletions deletions
+	scrubs    scrubs
+	troubles  troubles
 	counters  map[record.UUID]*Counters // by topic
 
 	results Results
@@ -58,15 +61,23 @@ type part struct {
 	number uint64
 	gone   bool // the replica was removed
 
-	queued, waiting bool           // in Host.due; in a list of the gate
+	queued, waiting bool           // in Host.queued; in a list of the gate
 	job             contract.JobID // the job that is running, apart from reads; 0: none
 	retry           backoff
+	wakeAt          int64  // when its timer fires
 	problem         string // for operators
+	failures        failures
 
 	epoch   record.Epoch // the leadership that lead belongs to; NoEpoch: the replica does not lead
 	lead    leadership
 	restart restarting
 	reading reading
+
+	confirmation confirmation
+	// found is what the latest audits on this broker have found, and foundIn is the latest review among them. They
+	// outlast the leader epoch, which a review may end.
+	found   contract.Audit
+	foundIn uint64
 }
 
 // leadership is what a leader knows only within one leader epoch.
@@ -82,11 +93,12 @@ type leadership struct {
 	purged       int64
 	purgedPoint  int64 // tier.Backup.Oldest at that purge
 	unusedSince  int64 // one above tier.Backup.Number when the partition stopped using the store; 0: it uses it
+	deleting     backoff
+	stamped      [2]bool // it has proposed to clear, and to set, tier.Pointer.Excluded
 
-	auditAt int64 // in milliseconds
-	audit   bool  // wanted now
-	suspect record.Offset
-	missing []contract.OffsetRange
+	auditing
+	tidying
+	scrub   pass
 	moved   int       // responses with OFFSET_MOVED_TO_TIERED_STORAGE
 	movedIn tier.Name // since the partition got this manifest
 
@@ -103,13 +115,15 @@ const (
 	timerOwner
 	timerReads
 	timerDeletions
+	timerScrub
 	timerPartitions
 )
 
 // New returns a Host on the components below it.
 func New(env *env.Env, logdir *logdir.Dirs, lifecycle *lifecycle.Lifecycle, replica *replica.Logs) *Host {
 	return &Host{Env: env, logdir: logdir, lifecycle: lifecycle, replica: replica, parts: map[stream.ID]*part{},
-		byNumber: map[uint64]*part{}, jobs: map[contract.JobID]*running{}, counters: map[record.UUID]*Counters{}}
+		byNumber: map[uint64]*part{}, jobs: map[contract.JobID]*running{}, counters: map[record.UUID]*Counters{},
+		troubles: troubles{counts: map[string]int{}, logged: map[string]int64{}, parts: map[stream.ID]*part{}}}
 }
 
 // Enabled reports whether this node is a broker with a tier.url.
@@ -123,6 +137,7 @@ func (h *Host) after(timer uint64, ms int64) { h.After(env.Key(env.TimerTier, ti
 func (h *Host) Start() {
 	if h.started = h.Enabled(); h.started {
 		h.after(timerInterval, h.Config.Tier.IntervalMs)
+		h.beginTenure()
 		h.MetadataChanged()
 	}
 }
@@ -132,8 +147,8 @@ func (h *Host) Due(timer uint64) {
 	switch timer {
 	case timerInterval:
 		h.intervalDue()
-	case timerGate, timerOwner, timerOutbox, timerDeletions:
-		h.owner.changed, h.deletions.changed = true, true // Work compares the times
+	case timerGate, timerOwner, timerOutbox, timerDeletions, timerScrub:
+		h.MetadataChanged() // Work compares the times
 	case timerReads:
 		h.readsDue()
 	default:
@@ -159,17 +174,27 @@ func (h *Host) intervalDue() {
 }
 
 // MetadataChanged is called when the store's state, the tombstones or the brokers may have changed.
-func (h *Host) MetadataChanged() { h.owner.changed, h.deletions.changed = true, true }
+func (h *Host) MetadataChanged() {
+	h.owner.changed, h.deletions.changed, h.scrubs.changed = true, true, true
+	if review := h.Committed.TierStore().Review; review != h.reviewing {
+		h.reviewing = review
+		for _, id := range replica.SortedIDs(h.parts) {
+			p := h.parts[id]
+			p.retry = backoff{}
+			h.queue(p)
+		}
+	}
+}
 
 func (h *Host) queue(p *part) {
 	if !p.queued && !p.gone {
-		p.queued, h.due = true, append(h.due, p)
+		p.queued, h.queued = true, append(h.queued, p)
 	}
 }
 
 // HasWork reports whether partitions are left to review.
 func (h *Host) HasWork() bool {
-	return h.active() && (len(h.due) > 0 || h.replica.HasStoredChanges() || h.results.any() ||
+	return h.active() && (len(h.queued) > 0 || h.replica.HasStoredChanges() || h.results.any() ||
 		len(h.gate.waiting) > 0 && h.gateOpen())
 }
 
@@ -189,12 +214,13 @@ func (h *Host) Work(n int) {
 		h.gate.waiting, p.waiting = h.gate.waiting[1:], false
 		h.review(p)
 	}
-	for ; n > 0 && len(h.due) > 0; n-- {
-		p := h.due[0]
-		h.due, p.queued = h.due[1:], false
+	for ; n > 0 && len(h.queued) > 0; n-- {
+		p := h.queued[0]
+		h.queued, p.queued = h.queued[1:], false
 		h.review(p)
 	}
 	h.tendDeletions()
+	h.tendScrubs()
 	h.tendOwner()
 	h.sendOutbox()
 }
@@ -218,6 +244,7 @@ func (h *Host) Forget(id stream.ID) {
 		return
 	}
 	p.gone, p.lead = true, leadership{}
+	h.resolveAll(p)
 	delete(h.parts, id)
 	delete(h.byNumber, p.number)
 	h.Timers.Cancel(env.Key(env.TimerTier, p.number))

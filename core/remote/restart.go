@@ -108,7 +108,7 @@ func (h *Host) onRestartLoaded(p *part, r *running, done *contract.TierDone) {
 // a follower waits until the leader's audit has confirmed the loss.
 func (h *Host) lostForGood(p *part, r *running, done *contract.TierDone) bool {
 	pointer := &p.rep.Pointer
-	if r.manifest != pointer.Manifest {
+	if r.manifest != pointer.Manifest || !h.Owns(false) { // the object may be in the real store
 		return false
 	}
 	if p.restart.leads {

@@ -4,7 +4,6 @@ import (
 	"math"
 
 	"odradek/core/contract"
-	"odradek/core/env"
 	"odradek/core/record"
 	"odradek/core/replica"
 	"odradek/core/tier"
@@ -22,7 +21,8 @@ func (h *Host) cutoff(p *part) record.UnixMillis {
 // store has expired. Otherwise it returns 0. Retention thus frees the disk during an outage of the store.
 func (h *Host) expiredLocally(p *part) record.Offset {
 	rep, pointer := p.rep, &p.rep.Pointer
-	if rep.Held {
+	// Metadata that was restored may have a shorter retention than the objects were stored for.
+	if o := &h.owner; rep.Held || o.conflict || !o.tried && !o.tenure.first {
 		return 0
 	}
 	limits := rep.Retention
@@ -74,34 +74,41 @@ func bytesAboveTier(rep *replica.Replica) (bytes int64) {
 	return bytes
 }
 
+// oldestPointOf returns the oldest restore point that may need objects of a partition, or 0. ok is false while it is
+// not known what the points need.
+func (h *Host) oldestPointOf(p *part) (point int64, ok bool) {
+	b, excluded := h.Committed.Backup(), p.rep.Pointer.Excluded
+	switch {
+	case b.Forked():
+		return 0, false
+	case excluded != 0 && !p.rep.BackedUp && pointsAreLater(b, excluded-1):
+		return 0, true
+	}
+	return b.Oldest, b.Oldest != 0 || b.Phase == tier.Idle
+}
+
 // purgeJob deletes the objects that neither the committed manifest nor a restore point needs.
 func (h *Host) purgeJob(p *part) *contract.TierJob {
-	pointer, lead, b := &p.rep.Pointer, &p.lead, h.Committed.Backup()
-	if !lead.purges || pointer.Manifest == (tier.Name{}) || lead.purged >= pointer.Sequence ||
-		b.Oldest == 0 && b.Phase != tier.Idle || b.Oldest != 0 && b.Oldest == lead.purgedPoint {
+	pointer, lead := &p.rep.Pointer, &p.lead
+	point, ok := h.oldestPointOf(p)
+	if !ok || !lead.purges || pointer.Manifest == (tier.Name{}) || lead.purged >= pointer.Sequence ||
+		point != 0 && point == lead.purgedPoint {
 		return nil
 	}
-	return &contract.TierJob{Kind: contract.TierPurge, Pointer: *pointer, Point: b.Oldest, Purged: lead.purged}
+	return &contract.TierJob{Kind: contract.TierPurge, Pointer: *pointer, Point: point, Purged: lead.purged}
 }
 
-// audited takes the findings of an audit.
-func (h *Host) audited(p *part, done *contract.TierDone) {
-	lead := &p.lead
-	lead.audit, lead.suspect, lead.auditAt, lead.missing = false, record.NoOffset, h.NowMs()+auditMs, done.Lost
-	p.reading.failed = nil
-	h.results.Readable = append(h.results.Readable, p.rep.ID)
-	for _, lost := range done.Lost {
-		h.Note(contract.NoteObjectsMissing, env.Text("topic", p.rep.Topic), env.Number("partition", p.rep.ID.Partition),
-			env.Number("from", lost.From), env.Number("to", lost.To), env.Text("reason", lost.Why),
-			env.Text("remedy", "restore the objects and run odradek tier verify, or accept the loss by deleting the "+
-				"records up to there"))
+// stampExclusion returns a pointer that records a change of whether the partition is backed up. A leader proposes each
+// once, because a controller of format version 2 drops the field.
+func (h *Host) stampExclusion(p *part) (next tier.Pointer, ok bool) {
+	rep, stamped, b := p.rep, &p.lead.stamped, h.Committed.Backup()
+	switch next = rep.Pointer.Next(); {
+	case rep.BackedUp && next.Excluded != 0 && !stamped[0]:
+		next.Excluded, *stamped = 0, [2]bool{true, false}
+	case !rep.BackedUp && next.Excluded == 0 && next.Manifest != tier.Name{} && b.Oldest != 0 && !stamped[1]:
+		next.Excluded, *stamped = b.Number+1, [2]bool{false, true}
+	default:
+		return next, false
 	}
-}
-
-// suspect makes the leader audit a partition in which a job has missed an object.
-func (h *Host) suspect(p *part, lost []contract.OffsetRange) {
-	if p.lead.audit = true; len(lost) > 0 {
-		p.lead.suspect = lost[0].From
-	}
-	h.queue(p)
+	return next, true
 }

@@ -7,23 +7,21 @@ import (
 	"odradek/core/tier"
 )
 
-// auditMs is the time between two audits of a partition.
-const auditMs = 24 * 3600 * 1000
-
 // review does the next thing that a partition needs. Whatever it waits for queues the partition again.
 func (h *Host) review(p *part) {
 	rep := p.rep
 	if p.gone || rep.Failed() != errcode.None || rep.Cutting() {
 		return
 	}
-	if !rep.Restoring {
-		h.replica.DeleteStoredSegments(rep)
-	}
 	if p.restart.wanted {
 		h.loadRestart(p)
 		return
 	}
-	if !rep.Leading() || p.epoch != rep.Assigned().LeaderEpoch {
+	if !rep.Restoring {
+		h.releaseLocal(p)
+	}
+	if h.retryDownload(p); !rep.Leading() || p.epoch != rep.Assigned().LeaderEpoch || rep.Extending {
+		h.resolve(p, contract.TierLoadState)
 		return
 	}
 	if rep.Restoring {
@@ -31,6 +29,8 @@ func (h *Host) review(p *part) {
 		return
 	}
 	h.rollIfDue(p)
+	h.noteGap(p)
+	h.scrubIfDue(p)
 	if h.withdrawUnwanted(p); p.lead.proposal != nil {
 		return
 	}
@@ -54,15 +54,15 @@ func (h *Host) withdrawUnwanted(p *part) {
 // nextWithoutStore returns the next pointer if that keeps the manifest, or drops it.
 func (h *Host) nextWithoutStore(p *part) (next tier.Pointer, ok bool) {
 	rep, pointer := p.rep, p.rep.Pointer
+	if next, ok = h.stampExclusion(p); ok {
+		return next, true
+	}
 	tiered := h.wantsTier(rep)
 	switch {
 	case pointer.Leftovers || p.lead.diverged && pointer.Manifest != tier.Name{}:
 		return next, false
 	case p.lead.diverged, !pointer.InUse() && (tiered || pointer.Sequence == 0 && rep.Stored()):
-		start := h.localStart(rep)
-		p.lead.diverged = false
-		return tier.Pointer{Sequence: pointer.Sequence + 1, Tiered: tiered, LogStart: start, End: start,
-			LastEpoch: rep.Epochs.At(start - 1), MaxTimestamp: record.NoTimestamp}, true
+		return h.emptyPointer(p, tiered), true
 	case tiered != pointer.Tiered:
 		next = startingAt(rep, pointer.Next(), max(h.localStart(rep), p.lead.wantStart))
 		// Without a manifest, this is the partition's last use of the store. An upload may have left objects.
@@ -81,7 +81,24 @@ func (h *Host) nextWithoutStore(p *part) (next tier.Pointer, ok bool) {
 		p.lead.unusedSince = b.Number + 1
 	}
 	return tier.Pointer{Sequence: pointer.Sequence + 1, Leftovers: true, LastEpoch: record.NoEpoch,
-		MaxTimestamp: record.NoTimestamp}, pointsAreLater(b, p.lead.unusedSince-1)
+			MaxTimestamp: record.NoTimestamp, Evidence: pointer.Evidence},
+		pointsAreLater(b, p.lead.unusedSince-1) && !pointer.Keeps() && !h.needsReview(p) && h.mayUse(p, false)
+}
+
+// emptyPointer returns the pointer with which a partition begins to use the store.
+func (h *Host) emptyPointer(p *part, tiered bool) tier.Pointer {
+	rep, start := p.rep, h.localStart(p.rep)
+	next := tier.Pointer{Sequence: rep.Pointer.Sequence + 1, Tiered: tiered, LogStart: start, End: start,
+		LastEpoch: rep.Epochs.At(start - 1), MaxTimestamp: record.NoTimestamp, Evidence: rep.Pointer.Evidence}
+	if p.lead.diverged = false; next.Sequence > 1 {
+		return next
+	}
+	// If the metadata was restored, the store may have the records that the local log has passed.
+	next.Review, p.lead.behind = h.Committed.TierStore().Review, start > 0
+	if !rep.BackedUp && h.Committed.Backup().Oldest != 0 {
+		next.Excluded = 1
+	}
+	return next
 }
 
 // pointsAreLater reports whether no restore point up to a number exists or is being taken.
@@ -89,47 +106,54 @@ func pointsAreLater(b *tier.Backup, number int64) bool {
 	return (b.Oldest == 0 || b.Oldest > number) && (b.Phase == tier.Idle || b.Number > number)
 }
 
-// startNextJob starts the most urgent job of a leader.
+// leaderJobs are the jobs of a leader, the most urgent first. Each function returns nil if its job is not needed.
+var leaderJobs = [...]struct {
+	kind contract.TierKind
+	next func(*Host, *part) *contract.TierJob
+}{
+	{contract.TierLoadState, (*Host).epochsJob}, {contract.TierAudit, (*Host).auditJob},
+	{contract.TierExpire, (*Host).expireJob}, {contract.TierPurge, (*Host).purgeJob},
+	{contract.TierSweep, (*Host).sweepJob}, {contract.TierUpload, (*Host).uploadJob},
+	{contract.TierCopy, (*Host).copyJob}, {contract.TierTrim, (*Host).trimJob},
+}
+
+// startNextJob starts the most urgent job of a leader. A deletion that has to wait delays no other job.
 func (h *Host) startNextJob(p *part) {
 	rep, lead := p.rep, &p.lead
 	if !rep.Pointer.InUse() && !rep.Stored() || rep.Pointer.Sequence == 0 {
-		lead.audit = false
+		lead.audit, lead.compare, lead.consent = false, nil, false
+		h.resolveAll(p)
 		return
 	}
-	lead.audit = lead.audit || rep.Pointer.Leftovers || h.NowMs() >= lead.auditAt
-	for _, next := range [...]func(*Host, *part) *contract.TierJob{(*Host).epochsJob, (*Host).auditJob,
-		(*Host).expireJob, (*Host).purgeJob, (*Host).uploadJob, (*Host).copyJob} {
-		if job := next(h, p); job != nil {
+	h.resolve(p, contract.TierAdopt)
+	h.resolve(p, contract.TierRestore)
+	lead.audit = lead.audit || h.NowMs() >= lead.auditAt
+	h.tidyIfDue(p)
+	waits := false
+	for _, x := range leaderJobs {
+		job := x.next(h, p)
+		if job == nil {
+			h.resolve(p, x.kind)
+		} else if !deletes(x.kind) || h.due(p, &lead.deleting) && h.mayUse(p, true) {
 			h.startFor(p, job)
 			return
 		}
+		waits = waits || job != nil
 	}
-	p.problem = ""
+	if !waits && len(p.failures) == 0 {
+		p.problem = ""
+	}
 }
 
 // epochsJob loads the leader epochs below the local log, if the replica has lost them or never had them.
 func (h *Host) epochsJob(p *part) *contract.TierJob {
 	rep := p.rep
-	if p.lead.epochsLoaded || p.lead.audit || rep.LogStart() >= rep.Start ||
+	if p.lead.epochsLoaded || p.lead.audit || p.lead.compare != nil || h.needsReview(p) ||
+		rep.LogStart() >= rep.Start ||
 		rep.Epochs.At(rep.LogStart()) != record.NoEpoch {
 		return nil
 	}
 	return &contract.TierJob{Kind: contract.TierLoadState, Pointer: rep.Pointer, Offset: rep.Pointer.End - 1, All: true}
-}
-
-func (h *Host) auditJob(p *part) *contract.TierJob {
-	rep := p.rep
-	if !p.lead.audit {
-		return nil
-	}
-	job := &contract.TierJob{Kind: contract.TierAudit, Pointer: rep.Pointer, All: true, Offset: p.lead.suspect,
-		Epochs: rep.Epochs.Entries(), Now: h.Now.Wall}
-	// Compaction may have removed a tombstone whose value an earlier object still has. See uploadJob.
-	if end := rep.Whole(rep.Start, rep.ReadEnd()); !p.lead.diverged && !rep.Compaction.On && !rep.IsLost(rep.Start) &&
-		rep.Start < end {
-		job.Ranges = []contract.OffsetRange{{From: rep.Start, To: end}}
-	}
-	return job
 }
 
 func (h *Host) copyJob(p *part) *contract.TierJob {
@@ -160,23 +184,36 @@ func (h *Host) onPartitionJob(p *part, r *running, done *contract.TierDone) {
 			next.LogStart, next.End, next.LastEpoch = start, start, rep.Epochs.At(start-1)
 		}
 	case contract.TierAudit:
-		h.audited(p, done)
-		if rep.Pointer.Leftovers {
-			next = rep.Pointer.Next()
-			next.Leftovers = false
+		h.onAudited(p, r, done)
+		return
+	case contract.TierSweep:
+		h.onSwept(p, r, done)
+	case contract.TierTrim:
+		lead.trims, lead.trimmed = false, r.offset
+	case contract.TierUpload:
+		lead.audit = lead.audit || next.Damaged > rep.Pointer.Damaged // unknown objects may have these offsets
+		if r.all {
+			lead.refresh, lead.surplus = false, surplusOf(rep, &next)
 		}
 	}
-	if next.Sequence == 0 || lead.proposal != nil {
+	if next.Sequence == 0 {
 		return
 	}
-	if r.sequence != rep.Pointer.Sequence {
-		// Only the log start or the mode has changed in the meantime, and the manifest is still the job's.
-		if r.manifest != rep.Pointer.Manifest || r.all || rep.Pointer.LogStart >= next.End || rep.Pointer.Leftovers ||
-			rep.Pointer.Tiered != next.Tiered {
-			return // the next audit deletes the objects
-		}
-		next.Sequence, next.LogStart = rep.Pointer.Sequence+1, max(next.LogStart, rep.Pointer.LogStart)
+	if next, ok := h.rebase(p, r, next); ok {
+		lead.diverged = lead.diverged && r.kind != contract.TierExpire
+		h.propose(p, next)
 	}
-	lead.diverged = lead.diverged && r.kind != contract.TierExpire
-	h.propose(p, next)
+}
+
+// rebase returns the pointer to propose for one that a job has returned. If ok is false, the job's objects are left for
+// a sweep.
+func (h *Host) rebase(p *part, r *running, next tier.Pointer) (_ tier.Pointer, ok bool) {
+	now := &p.rep.Pointer
+	if p.lead.proposal != nil || r.sequence == now.Sequence {
+		return next, p.lead.proposal == nil
+	}
+	// Only the log start, the mode or the evidence has changed in the meantime, and the manifest is still the job's.
+	next.Sequence, next.LogStart, next.Evidence = now.Sequence+1, max(next.LogStart, now.LogStart), now.Evidence
+	return next, r.manifest == now.Manifest && !r.all && now.LogStart < next.End && !now.Leftovers &&
+		now.Tiered == next.Tiered
 }

@@ -82,8 +82,14 @@ func (h *Host) CacheBytes() int64 { return h.reads.cache.Bytes() }
 
 // Manage does the action of a request, apart from CreatePoint, and fills in the status.
 func (h *Host) Manage(req *tiermsg.ManageTierRequest, resp *tiermsg.ManageTierResponse) {
-	if req.Action == tiermsg.Claim {
-		h.Claim()
+	o, leads := &h.owner, h.Coordinator() == h.Self
+	switch {
+	case req.Action == tiermsg.Claim:
+		h.beginClaim(req.Options, false)
+	case req.Action == tiermsg.Compare && leads:
+		h.beginClaim(req.Options, true)
+	case req.Action == tiermsg.Verify && leads:
+		h.verifyPoint(req.ReadData)
 	}
 	named := map[string]bool{}
 	for _, topic := range req.Topics {
@@ -92,34 +98,55 @@ func (h *Host) Manage(req *tiermsg.ManageTierRequest, resp *tiermsg.ManageTierRe
 	for _, id := range replica.SortedIDs(h.parts) {
 		p := h.parts[id]
 		rep := p.rep
-		if !req.AllTopics && !named[rep.Topic] || !rep.Stored() && !rep.Pointer.InUse() && !rep.Restoring {
+		if !req.AllTopics && !named[rep.Topic] || !rep.Stored() && !rep.Pointer.InUse() && !rep.Restoring ||
+			!rep.Leading() {
 			continue
 		}
-		if req.Action == tiermsg.Verify && rep.Leading() && !rep.Restoring {
-			p.lead.audit, p.retry = true, backoff{}
-			h.queue(p)
+		if !rep.Restoring {
+			h.managePartition(p, req)
 		}
-		if rep.Leading() {
-			resp.Partitions = append(resp.Partitions, h.statusOf(p))
-		}
+		resp.Partitions = append(resp.Partitions, h.statusOf(p, req.Compared))
 	}
 	slices.SortFunc(resp.Partitions, func(a, b tiermsg.PartitionStatus) int {
 		return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
 	resp.URL, resp.Store, resp.Coordinator = h.Config.Tier.URL, h.Committed.TierStore().ID, h.Coordinator()
-	resp.StoreError, resp.Conflict, resp.Claiming = h.Failing(), h.owner.conflict, h.owner.claiming
-	if h.gate.failure != "" {
-		resp.FailingMs = h.NowMs() - h.gate.failingSince
+	resp.StoreError, resp.Conflict, resp.Claiming = o.problem, o.conflict, o.claim.stage != unclaimed
+	if resp.Failures = h.Failures(); o.problem == "" && len(resp.Failures) > 0 {
+		resp.StoreError, resp.FailingMs = resp.Failures[0].Reason, resp.Failures[0].Ms
 	}
+	resp.Survey, resp.Checking = o.claim.survey, h.scrubs.point.urgent && h.Committed.Backup().Newest.Number != 0
+	resp.Keys, resp.KeysMs = h.keyUses(), h.NowMs()-h.scrubs.countedAt
 }
 
-func (h *Host) statusOf(p *part) tiermsg.PartitionStatus {
+func (h *Host) managePartition(p *part, req *tiermsg.ManageTierRequest) {
+	switch lead := &p.lead; req.Action {
+	case tiermsg.Verify:
+		if lead.audit, lead.consent = true, req.DeleteUnknown; req.ReadData {
+			h.beginPass(p, true)
+		}
+	case tiermsg.Compare:
+		lead.compare = &contract.Review{Scope: scopeOf(req.Options), DryRun: true}
+	default:
+		return
+	}
+	p.retry, p.lead.deleting, p.confirmation.retry, h.scrubs.retry = backoff{}, backoff{}, backoff{}, backoff{}
+	h.queue(p)
+}
+
+// Blocked reports whether the broker has stopped writing, and whether that is because the store lacks the cluster's
+// objects or cannot be decrypted.
+func (h *Host) Blocked() (blocked, unusable bool) {
+	return h.owner.problem != "", h.owner.problem != "" && !h.owner.conflict
+}
+
+func (h *Host) statusOf(p *part, compared bool) tiermsg.PartitionStatus {
 	rep, pointer := p.rep, &p.rep.Pointer
 	s := tiermsg.PartitionStatus{Topic: rep.Topic, Partition: rep.ID.Partition,
 		Tiered:   pointer.Tiered || rep.Tiering.On,
 		LogStart: rep.LogStart(), LocalStart: rep.Start, TierEnd: pointer.End, LogEnd: rep.Ends.Log,
 		LocalBytes: rep.Bytes(), StoredBytes: pointer.Bytes, BorrowedBytes: pointer.Borrowed, CopyBytes: rep.Bytes(),
-		Auditing:       p.lead.audit || p.lead.proposal != nil && p.lead.proposal.Damaged != pointer.Damaged,
+		Auditing:       h.verifying(p) || rep.Extending,
 		DamagedOffsets: pointer.Damaged, Error: p.problem, Restoring: rep.Restoring, Restored: h.restored(rep)}
 	closed, all, _ := unstored(rep)
 	if uploads(rep) {
@@ -128,13 +155,9 @@ func (h *Host) statusOf(p *part) tiermsg.PartitionStatus {
 	if pointer.Tiered && h.NodeConfig().Tier.FollowFromTierEnd {
 		s.CopyBytes = all
 	}
-	if s.Error == "" && p.waiting {
+	if s.Error == "" && (p.waiting || p.lead.scrub.urgent) {
 		s.Error = h.Failing()
 	}
-	for _, r := range p.lead.missing {
-		if r.To > rep.Pointer.LogStart {
-			s.Missing = append(s.Missing, tiermsg.Range{From: max(r.From, pointer.LogStart), To: r.To})
-		}
-	}
+	describeFindings(p, &s, compared)
 	return s
 }

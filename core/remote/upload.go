@@ -1,6 +1,8 @@
 package remote
 
 import (
+	"strings"
+
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/core/replica"
@@ -20,7 +22,9 @@ func (h *Host) rollIfDue(p *part) {
 	if base := segments[len(segments)-1].Base; lead.activeSince == 0 || base != lead.activeBase {
 		lead.activeBase, lead.activeSince = base, h.NowMs()+1
 	}
-	old := h.NowMs()-lead.activeSince >= h.Config.Tier.SegmentMs
+	// Until then the segment's batches are in packs, which also have records that other partitions have deleted.
+	age := h.NowMs() - lead.activeSince
+	old := age >= h.Config.Tier.SegmentMs || rep.BackedUp && age >= h.tidyMs()
 	if old || rep.Tiering.On && rep.Expired(rep.LocalRetention(), h.Now.Wall, rep.Ends.Log) == rep.Ends.Log {
 		rep.Rest(h.Now.Wall, rep.Roll.Index)
 		h.replica.Roll(rep, rep.Ends.Log)
@@ -38,7 +42,7 @@ func (h *Host) uploadJob(p *part) *contract.TierJob {
 	}
 	job := &contract.TierJob{Kind: contract.TierUpload, Pointer: h.current(rep), Epochs: rep.Epochs.Entries(),
 		Now: h.Now.Wall}
-	if start := h.localStart(rep); replaces(rep) {
+	if start := h.localStart(rep); replaces(p) {
 		// The objects must reach the old tier end: other replicas have removed tombstones up to there.
 		ranges := h.closedRanges(rep, start, len(rep.Segments()))
 		if len(ranges) > 0 && ranges[len(ranges)-1].To >= job.Pointer.End {
@@ -53,11 +57,22 @@ func (h *Host) uploadJob(p *part) *contract.TierJob {
 	return job
 }
 
-// replaces reports whether a backup should be uploaded again: compaction has made the log much smaller, or some of
-// its objects are lost.
-func replaces(rep *replica.Replica) bool {
-	pointer := &rep.Pointer
-	return !pointer.Tiered && (pointer.Damaged > 0 || rep.Compaction.On && pointer.Bytes > 2*rep.Bytes())
+// replaces reports whether a backup should be uploaded again: compaction has changed the log, or some of its objects
+// are lost.
+func replaces(p *part) bool {
+	rep, pointer := p.rep, &p.rep.Pointer
+	return !pointer.Tiered &&
+		(pointer.Damaged > 0 || rep.Compaction.On && (p.lead.refresh || pointer.Bytes > 2*rep.Bytes()))
+}
+
+// replacesDamaged reports whether an upload is about to replace a backup that has lost objects.
+func (h *Host) replacesDamaged(p *part) bool {
+	rep := p.rep
+	if rep.Pointer.Tiered || rep.Pointer.Damaged == 0 || len(rep.Lost) > 0 {
+		return false
+	}
+	job := h.uploadJob(p)
+	return rep.Compacting() || job != nil && job.All
 }
 
 // closedRanges returns up to n closed segments from an offset on that may be uploaded now.
@@ -133,6 +148,9 @@ func (h *Host) BehindWithUploads(rep *replica.Replica) string {
 	}
 	if p.lead.diverged || !rep.Pointer.Tiered && !rep.HasTierEnd() {
 		return "its backup has records that the leader lacks, and is being replaced"
+	}
+	if h.needsReview(p) || p.lead.repaired || h.replacesDamaged(p) || rep.Pointer.Excluded != 0 {
+		return strings.TrimSuffix("its objects are being checked: "+p.problem, ": ")
 	}
 	if closed, _, _ := unstored(rep); closed > segmentsPerUpload*int64(h.Config.Tier.SegmentBytes) &&
 		len(h.closedRanges(rep, max(rep.Pointer.End, rep.Start), 1)) > 0 {

@@ -19,6 +19,9 @@ type stored struct {
 	Restoring   bool // the partition serves no clients yet
 	Uploading   bool // a job is reading closed segments, so no compaction starts
 	Held        bool // a restore point needs the local log as it is: no compaction starts and no segment expires
+	// Extending is set while a pointer that ends beyond the log may be committed. The replica would then discard
+	// anything that it had appended.
+	Extending bool
 
 	awaited record.Offset // see AwaitStable; 0: nothing
 }
@@ -31,6 +34,9 @@ func (s *stored) SetStartInTier(on bool) { s.StartInTier = on }
 
 // SetUploading sets Uploading.
 func (s *stored) SetUploading(on bool) { s.Uploading = on }
+
+// SetExtending sets Extending.
+func (s *stored) SetExtending(on bool) { s.Extending = on }
 
 // Hold sets Held.
 func (s *stored) Hold(on bool) { s.Held = on }
@@ -129,16 +135,17 @@ func (l *Logs) MoveStart(rep *Replica, start record.Offset) {
 }
 
 // DeleteStoredSegments deletes the local segments that the store has and that are past local retention, or corrupt.
-func (l *Logs) DeleteStoredSegments(rep *Replica) {
+// It keeps those from confirmed on, and returns the offset up to which their objects have yet to be confirmed, or 0.
+func (l *Logs) DeleteStoredSegments(rep *Replica, confirmed record.Offset) (unconfirmed record.Offset) {
 	if !rep.Pointer.Tiered || rep.Held || !rep.HasTierEnd() {
-		return
+		return 0
 	}
 	// A follower keeps its active segment when the log start passes it.
 	if s := rep.Segments(); len(s) > 1 && s[1].Base <= rep.Start || rep.Start == rep.Ends.Log && rep.Bytes() > 0 {
 		l.deleteLocally(rep, rep.Start)
 	}
 	if rep.Pointer.Empty() {
-		return
+		return 0
 	}
 	limit, start := min(rep.Pointer.End, rep.ReadEnd()), rep.Start
 	if rep.Tiering.On {
@@ -153,8 +160,16 @@ func (l *Logs) DeleteStoredSegments(rep *Replica) {
 			}
 		}
 	}
+	if confirmed = max(confirmed, rep.Pointer.LogStart, rep.Start); start > confirmed {
+		unconfirmed, start = start, rep.Start
+		for _, s := range rep.Segments() {
+			if s.Base <= confirmed {
+				start = s.Base
+			}
+		}
+	}
 	if start <= rep.Start {
-		return
+		return unconfirmed
 	}
 	l.deleteLocally(rep, start)
 	if l.Fetchers.Copies(rep.ID) {
@@ -164,6 +179,7 @@ func (l *Logs) DeleteStoredSegments(rep *Replica) {
 		rep.Incomplete = rep.Incomplete && len(rep.Lost) > 0
 		l.QueueChanges(rep.ID) // the controller may have recorded the damage
 	}
+	return unconfirmed
 }
 
 // deleteLocally moves the local start. An active segment that goes is first replaced by an empty one.

@@ -34,7 +34,7 @@ var manageTierSpec = Spec{
 	Audit: &Audit{
 		Skips: func(q kmsg.Request) bool { return q.(*tiermsg.ManageTierRequest).Action == tiermsg.Status },
 		Resources: resources(func(a *Act, q *tiermsg.ManageTierRequest) {
-			a.on([...]string{"status", "verify", "claim", "create-point", "unknown"}[min(q.Action, 4)])
+			a.on([...]string{"status", "verify", "claim", "create-point", "compare", "unknown"}[min(q.Action, 5)])
 		}),
 	},
 }

@@ -50,7 +50,20 @@ type Backup struct {
 	// Sources are this cluster's own points that restored topics may still borrow objects from. A point that is taken
 	// meanwhile needs them for as long as it exists itself.
 	Sources []int64
+
+	// Fork is the last point of a history that the cluster has left, because its metadata was restored.
+	Fork int64
+	// Damaged is the latest point that is known to lack an object. Earlier ones may lack it too.
+	Damaged int64
+	Clock   int64  // in milliseconds; see Tick
+	Marks   []Mark // ascending
 }
+
+// Forked reports whether points of another history exist. They need objects that the metadata does not know.
+func (b *Backup) Forked() bool { return b.Oldest != 0 && b.Oldest <= b.Fork }
+
+// NewestIsDamaged reports whether the newest point cannot be restored whole.
+func (b *Backup) NewestIsDamaged() bool { return b.Newest.Number != 0 && b.Newest.Number <= b.Damaged }
 
 // Source names a topic in a restore point. The point is in the bucket of the cluster's own tier.url.
 type Source struct {

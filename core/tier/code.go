@@ -29,7 +29,35 @@ func CodePointer(c *coder.Coder, p *Pointer) {
 	coder.Int64(c, &p.Oldest.Bytes)
 	coder.Int64(c, &p.Oldest.Time)
 	c.Bool(&p.Leftovers)
-	c.End()
+	Tagged(c, p.Evidence == Evidence{}, func() {
+		c.Uint64(&p.Review)
+		coder.Int64(c, &p.Unknown)
+		coder.Int32(c, &p.Fence)
+		coder.Int64(c, &p.Excluded)
+	})
+}
+
+// Tagged ends a struct with one tagged field, which has the fields that format version 2 lacks. Nodes that know only
+// that version skip it.
+func Tagged(c *coder.Coder, omit bool, fields func()) {
+	c.Tags(1, func(uint32) bool {
+		fields()
+		c.OmitIf(omit)
+		return true
+	})
+}
+
+// CodeStore reads or writes a Store.
+func CodeStore(c *coder.Coder, s *Store) {
+	c.UUID(&s.ID)
+	c.UUIDs(&s.Tokens)
+	c.Bool(&s.Claimed)
+	Tagged(c, s.Claim.IsZero() && s.Review == 0 && s.Scope == 0 && len(s.Keys) == 0, func() {
+		c.UUID(&s.Claim)
+		c.Uint64(&s.Review)
+		CodeEnum(c, &s.Scope)
+		coder.Array(c, &s.Keys, 8, (*coder.Coder).Uint64)
+	})
 }
 
 // CodePack reads or writes a Pack.
@@ -63,7 +91,15 @@ func CodeBackup(c *coder.Coder, b *Backup) {
 		coder.Int64(c, &s.Time)
 		c.Bool(&s.Partial)
 	}
-	c.End()
+	Tagged(c, b.Fork == 0 && b.Damaged == 0 && b.Clock == 0 && len(b.Marks) == 0, func() {
+		coder.Int64(c, &b.Fork)
+		coder.Int64(c, &b.Damaged)
+		coder.Int64(c, &b.Clock)
+		coder.Array(c, &b.Marks, 16, func(c *coder.Coder, m *Mark) {
+			coder.Int64(c, &m.Point)
+			coder.Int64(c, &m.At)
+		})
+	})
 }
 
 // CodeSource reads or writes a Source.

@@ -38,7 +38,25 @@ type Pointer struct {
 
 	// Leftovers is set while the partition has no manifest any more, but its prefix may still hold objects.
 	Leftovers bool
+
+	Evidence
 }
+
+// Evidence is what a partition must remember to delete objects safely. It outlasts manifests, and is not stored in
+// restore points.
+type Evidence struct {
+	Review uint64 // the Store.Review of the latest review
+	// Unknown counts the segment objects that the latest audit or sweep has found, and that no manifest names.
+	Unknown int64
+	// Fence is above the leader epochs of the unknown objects that a review has found. They may belong to another
+	// history of the log, to which this history's log start offset does not apply.
+	Fence record.Epoch
+	// Excluded is 0 while the partition is backed up. Otherwise no point from this number on has the partition.
+	Excluded int64
+}
+
+// Keeps reports whether the store has objects of another history, which only the operator can give up.
+func (e Evidence) Keeps() bool { return e.Unknown > 0 && e.Fence > 0 }
 
 // Oldest describes the first object of a manifest, so that retention needs no request to find that nothing expires.
 type Oldest struct {

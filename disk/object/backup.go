@@ -131,7 +131,7 @@ type Point struct {
 	PointInfo
 	Catalog [32]byte    // the hash of the catalog
 	Cuts    []PointCut  // by stream
-	Earlier []PointInfo // the points that were retained when it was written, oldest first
+	Earlier []PointInfo // some of the points before it, oldest first
 }
 
 func (*Point) kind() Kind { return KindPoint }

@@ -132,7 +132,13 @@ func (b *Bucket) Delete(ctx context.Context, key string) error {
 
 // Each lists the objects below a prefix in ascending order, until visit returns false or an error.
 func (b *Bucket) Each(ctx context.Context, prefix string, folders bool, visit func(Info) (bool, error)) error {
-	for after := ""; ; {
+	return b.EachAfter(ctx, prefix, "", folders, visit)
+}
+
+// EachAfter is Each for the objects whose keys sort after the given one.
+func (b *Bucket) EachAfter(ctx context.Context, prefix, after string, folders bool,
+	visit func(Info) (bool, error)) error {
+	for {
 		page, more, err := b.Store.List(ctx, prefix, after, folders)
 		if err != nil {
 			return err

@@ -137,6 +137,25 @@ func (k Keyring) Current(h *Header) bool {
 	return h[posEncrypted] != 0 && keyID(&k[0]) == [8]byte(h[posKeyID:])
 }
 
+// IDs returns the IDs of the keys.
+func (k Keyring) IDs() (ids []uint64) {
+	for i := range k {
+		id := keyID(&k[i])
+		ids = append(ids, binary.BigEndian.Uint64(id[:]))
+	}
+	return ids
+}
+
+// KeyOf returns the ID of the key of the object that begins with data, or 0 if the object is not encrypted. ok is
+// false if data is not a valid header.
+func KeyOf(data []byte) (id uint64, ok bool) {
+	if len(data) < HeaderSize {
+		return 0, false
+	}
+	h, err := ParseHeader(data, Kind(data[posKind]))
+	return binary.BigEndian.Uint64(h[posKeyID:]), err == nil
+}
+
 func keyID(key *[32]byte) [8]byte {
 	sum := sha256.Sum256(append([]byte("odradek key ID"), key[:]...))
 	return [8]byte(sum[:])

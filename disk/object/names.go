@@ -2,6 +2,7 @@ package object
 
 import (
 	"fmt"
+	"path"
 	"strconv"
 	"strings"
 
@@ -24,9 +25,11 @@ const (
 	KindPart
 	KindPoint
 	KindCatalog
+	KindFork
 )
 
-var kindNames = [...]string{"?", "segment", "manifest", "page", "owner", "conflict", "pack", "part", "point", "catalog"}
+var kindNames = [...]string{"?", "segment", "manifest", "page", "owner", "conflict", "pack", "part", "point", "catalog",
+	"fork"}
 
 // String returns the word with which the keys of this kind end.
 func (k Kind) String() string {
@@ -98,29 +101,45 @@ func (r Root) OwnerKey() string { return r.Key() + KindOwner.String() }
 func (r Root) ConflictKey() string { return r.Key() + KindConflict.String() }
 
 // TopicKey returns the prefix of a topic's keys.
-func (r Root) TopicKey(topic record.UUID) string { return r.Key() + "topics/" + topic.String() + "/" }
+func (r Root) TopicKey(topic record.UUID) string { return r.TopicsKey() + topic.String() + "/" }
+
+// TopicsKey returns the prefix of the keys of all topics.
+func (r Root) TopicsKey() string { return r.Key() + "topics/" }
 
 // PointsKey returns the prefix of the keys of all points, packs and catalogs.
 func (r Root) PointsKey() string { return r.Key() + "points/" }
 
-func (r Root) pointFolder(number int64) string { return fmt.Sprintf("%s%020d/", r.PointsKey(), number) }
+// PointFolder returns the prefix of the keys that were written for a point.
+func (r Root) PointFolder(number int64) string { return fmt.Sprintf("%s%020d/", r.PointsKey(), number) }
 
 // PointKey returns the key of a point object.
-func (r Root) PointKey(number int64) string { return r.pointFolder(number) + KindPoint.String() }
+func (r Root) PointKey(number int64) string { return r.PointFolder(number) + KindPoint.String() }
 
 // PackKey returns the key of the object that has a pack's index.
 func (r Root) PackKey(p tier.Pack) string {
-	return fmt.Sprintf("%s%d-%016x.%s", r.pointFolder(p.Point), p.Broker, p.Random, KindPack)
+	return fmt.Sprintf("%s%d-%016x.%s", r.PointFolder(p.Point), p.Broker, p.Random, KindPack)
 }
 
 // PartKey returns the key of a part of a large pack.
 func (r Root) PartKey(p tier.Pack, part uint64) string {
-	return fmt.Sprintf("%s%d-%016x-%016x.%s", r.pointFolder(p.Point), p.Broker, p.Random, part, KindPart)
+	return fmt.Sprintf("%s%d-%016x-%016x.%s", r.PointFolder(p.Point), p.Broker, p.Random, part, KindPart)
 }
 
 // CatalogKey returns the key of a catalog.
 func (r Root) CatalogKey(c CatalogRef) string {
-	return fmt.Sprintf("%s%x.%s", r.pointFolder(c.Point), c.Hash[:8], KindCatalog)
+	return fmt.Sprintf("%s%x.%s", r.PointFolder(c.Point), c.Hash[:8], KindCatalog)
+}
+
+// ForkKey returns the key of the object which says that the points above one number, up to another, belong to a history
+// that the cluster has left. The numbers are in the key, so that a listing shows them.
+func (r Root) ForkKey(after, last int64) string {
+	return fmt.Sprintf("%s%d.%s", r.PointFolder(last), after, KindFork)
+}
+
+// ParseForkKey returns the number after which the points of a ForkKey begin.
+func ParseForkKey(key string) (after int64, ok bool) {
+	after, err := strconv.ParseInt(strings.TrimSuffix(path.Base(key), "."+KindFork.String()), 10, 64)
+	return after, err == nil
 }
 
 // ParsePointKey returns the point number and the kind of an object below PointsKey.
@@ -131,7 +150,7 @@ func (r Root) ParsePointKey(key string) (number int64, kind Kind, ok bool) {
 	if !ok || err != nil || len(digits) != 20 {
 		return 0, 0, false
 	}
-	for kind = KindPack; kind <= KindCatalog; kind++ {
+	for kind = KindPack; kind <= KindFork; kind++ {
 		if name[strings.LastIndexByte(name, '.')+1:] == kind.String() && (kind != KindPoint || name == kind.String()) {
 			return number, kind, true
 		}

@@ -13,3 +13,9 @@ type Conflict struct{}
 
 func (*Conflict) kind() Kind  { return KindConflict }
 func (*Conflict) code(*coder) {}
+
+// Fork is the content of a fork object, which matters only by its key.
+type Fork struct{}
+
+func (*Fork) kind() Kind  { return KindFork }
+func (*Fork) code(*coder) {}

@@ -4,12 +4,20 @@ import "log/slog"
 
 // tierEvents are the events of tiered storage and backup.
 var tierEvents = []Event{
-	{Msg: "store-failing", Level: slog.LevelWarn, Fields: "reason meaning",
-		Description: "requests to the object store have been failing for ten seconds; uploads and reads of tiered " +
-			"data are retried",
+	{Msg: "store-failing", Level: slog.LevelWarn, Fields: "reason meaning operation",
+		Description: "one kind of operation on the object store has been failing for ten seconds; the broker " +
+			"retries it",
 		Action: "Correct the cause in the `reason` field, and check the result with `odradek doctor`."},
-	{Msg: "store-recovered", Level: slog.LevelInfo, Fields: "seconds",
-		Description: "requests to the object store succeed again"},
+	{Msg: "store-recovered", Level: slog.LevelInfo, Fields: "seconds operation",
+		Description: "an operation on the object store succeeds again"},
+	{Msg: "store-differed", Level: slog.LevelWarn, Fields: "topic partition from to keptObjects",
+		Description: "the object store had objects that the metadata did not know; the partition has adopted the " +
+			"offsets from `from` up to `to`, and keeps the other objects in the store",
+		Action: "If you have restored the cluster, run `odradek tier claim` before you start the producers."},
+	{Msg: "backup-forked", Level: slog.LevelWarn, Fields: "after last meaning",
+		Description: "the store has restore points that the metadata does not know, because the metadata was " +
+			"restored or a clone has written them; new points continue after `last`",
+		Action: "To recover records from these points, restore one with `--point` before it expires."},
 	{Msg: "store-blocked", Level: slog.LevelError, Fields: "reason",
 		Description: "the broker has stopped uploads and deletions, because the location in `tier.url` may not " +
 			"belong to this cluster",

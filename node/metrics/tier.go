@@ -27,10 +27,17 @@ func (s *scrape) tier(traffic *objects.Traffic, t *core.TierStats, whole bool) {
 		s.counter("odradek_tier_bytes_total", "Bytes of successful requests to the object store, by direction "+
 			"(upload or download).", n, "direction", direction)
 	}
-	s.gauge("odradek_tier_store_failing", "1 if this broker's latest request to the object store has failed, or the "+
-		"broker has stopped writing to the store, otherwise 0.", flag(t.Failing))
+	s.gauge("odradek_tier_store_failing", "1 if any of this broker's operations on the object store is failing, or "+
+		"the broker has stopped writing to the store, otherwise 0.", flag(t.Failing))
+	for _, operation := range remote.Operations {
+		s.gauge("odradek_tier_operation_failing", "1 from a failed attempt of an operation on the object store "+
+			"(audit, copy, delete, download, owner, point, restore, retention or upload) until that attempt has been "+
+			"repeated successfully, otherwise 0.", flag(slices.Contains(t.Failures, operation)), "operation", operation)
+	}
 	s.gauge("odradek_tier_cache_bytes", "Size in bytes of the disk cache for data from the object store.", t.CacheBytes)
 	if t.BackupEnabled {
+		s.gauge("odradek_backup_restorable", "0 if there is no restore point, or if the newest one is known to lack "+
+			"an object or an encryption key, otherwise 1.", flag(t.Restorable))
 		s.sample(prometheus.GaugeValue, "odradek_backup_age_seconds", "Age in seconds of the latest complete restore "+
 			"point. Without one, the time since the broker became ready.", float64(t.BackupAgeMs)/1e3)
 		s.sample(prometheus.GaugeValue, "odradek_backup_longest_pause_seconds", "Longest time in seconds for which a "+

@@ -24,7 +24,9 @@ func Create() Command {
 		Use: "create", Short: "Create a restore point now",
 		Long: "Start a restore point, wait until it is stored, and print its number and time. The point contains " +
 			"everything that was committed before you ran the command. The brokers need backup.enable=true.\n\n" +
-			"--timeout limits each request, but not the wait.",
+			"The brokers first check that all objects of the point exist, and repair what they can. The command " +
+			"exits with code 10 if the point lacks records anyway. It fails if an error stops the brokers for " +
+			"--timeout.",
 		Example: "  odradek backup create\n  odradek backup create -o json", Args: cobra.NoArgs,
 	}
 	action := func(ctx context.Context, s *Session, _ []string) error {
@@ -35,7 +37,10 @@ func Create() Command {
 		if point.Partial {
 			s.Log("odradek: the point is partial, because a partition is offline: see odradek cluster health")
 		}
-		return s.Show(point, pointHeadings, [][]string{pointLine(point)}, nil)
+		if point.Damaged {
+			err = damagedPoint(point)
+		}
+		return s.Show(point, pointHeadings, [][]string{pointLine(point)}, err)
 	}
 	return Command{Command: cmd, Arguments: "no arguments", Action: action}
 }
@@ -61,8 +66,13 @@ func List() Command {
 			return withExitCode(err)
 		}
 		var lines [][]string
-		for _, p := range list {
-			lines = append(lines, pointLine(p))
+		for i, first := 0, 0; i < len(list); i++ {
+			if lines = append(lines, pointLine(list[i])); !list[i].Abandoned {
+				first = i + 1
+			} else if i+1 == len(list) || !list[i+1].Abandoned {
+				s.Log("points %d to %d belong to a history that the cluster has left after a restore of its metadata, "+
+					"or that a clone has written", list[first].Number, list[i].Number)
+			}
 		}
 		if len(list) == 0 {
 			s.Log("no restore points: the cluster needs backup.enable=true")

@@ -2,31 +2,125 @@ package tiercmd
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
+
+	"odradek/clientlib"
+	"odradek/node/runtime/trouble"
 )
+
+type claimJSON struct {
+	Store         string           `json:"store"`
+	Claimed       bool             `json:"claimed"`
+	Partitions    []differenceJSON `json:"partitions"`
+	LaterPoints   *rangeJSON       `json:"laterPoints,omitempty"`
+	UnknownTopics []string         `json:"unknownTopics,omitempty"`
+}
+
+// differenceJSON is a partition whose objects differed from the metadata.
+type differenceJSON struct {
+	Topic       string      `json:"topic"`
+	Partition   int32       `json:"partition"`
+	Adopted     *rangeJSON  `json:"adopted,omitempty"`
+	KeptObjects int64       `json:"keptObjects"`
+	Missing     []rangeJSON `json:"missing"`
+}
 
 // Claim returns odradek tier claim.
 func Claim() Command {
 	cmd := &cobra.Command{
-		Use: "claim", Short: "Resume uploads after a conflict with a cloned cluster",
-		Long: "Declare this cluster the owner of its part of the object store.\n\n" +
-			"A cluster that was cloned from disk images has the store ID of the original. When the brokers detect " +
-			"this, both clusters stop uploading and deleting. Stop one cluster for good, then run this command on " +
-			"the other, followed by odradek tier verify.",
-		Example: "  odradek tier claim", Args: cobra.NoArgs,
+		Use: "claim", Short: "Resume the use of the object store after a restore, a clone or a lost key",
+		Long: "Compare the object store with the metadata, print the difference, and declare this cluster the owner " +
+			"of its part of the store. Run it after you have restored the metadata or the whole cluster, before you " +
+			"start the producers. If a clone uses the store too, first stop the clone for good.\n\n" +
+			"Each partition adopts the objects that continue its log, and uploads again what the store lacks. " +
+			"Objects that conflict with the log stay in the store. The command deletes nothing.\n\n" +
+			"It exits with code 10 if records are neither in the store nor on the leader's disk.",
+		Example: "  odradek tier claim --dry-run\n  odradek tier claim\n  odradek tier claim --allow-empty",
+		Args:    cobra.NoArgs,
 	}
+	var o clientlib.ClaimOptions
+	cmd.Flags().BoolVar(&o.DryRun, "dry-run", false, "print the difference, and change nothing")
+	cmd.Flags().BoolVar(&o.AllowEmpty, "allow-empty", false,
+		"accept a store that has no object of this cluster, such as a new location for the backup")
+	cmd.Flags().BoolVar(&o.KeepLogEnd, "keep-log-end", false,
+		"do not adopt records that are newer than the restored logs")
 	action := func(ctx context.Context, s *Session, _ []string) error {
-		if err := s.Client.Admin().ClaimTier(ctx, s.progress()); err != nil {
+		report, err := s.Client.Admin().ClaimTierWith(ctx, o, s.progress())
+		if errors.Is(err, clientlib.ErrEmptyStore) && !o.AllowEmpty {
+			return fmt.Errorf("%w\nIf tier.url names a new, empty location, add --allow-empty. Records that are only "+
+				"in the old location then stay unreadable", err)
+		} else if err != nil {
 			return err
 		}
-		brokers, err := s.Client.Admin().TierStatus(ctx)
-		if len(brokers) == 0 {
-			return err
+		out, state := s.describeClaim(report, o.DryRun), "claimed"
+		if o.DryRun {
+			state = "unchanged"
+		} else {
+			err = s.finishClaim(ctx, report)
 		}
-		id := brokers[0].StoreID
-		return s.Show(map[string]any{"store": id, "claimed": true}, []string{"STORE", "STATE"},
-			[][]string{{id, "claimed"}}, nil)
+		return s.Show(out, []string{"STORE", "STATE"}, [][]string{{report.StoreID, state}}, err)
 	}
 	return Command{Command: cmd, Arguments: "no arguments", Action: action}
+}
+
+// describeClaim prints the difference, and returns it for JSON output.
+func (s *Session) describeClaim(r *clientlib.ClaimReport, dryRun bool) claimJSON {
+	out := claimJSON{Store: r.StoreID, Claimed: !dryRun, Partitions: []differenceJSON{}, UnknownTopics: r.UnknownTopics}
+	adopted, kept := "adopted", "kept"
+	if dryRun {
+		adopted, kept = "would adopt", "would keep"
+	}
+	for i := range r.Partitions {
+		p := &r.Partitions[i]
+		missing, text := missingOf(p)
+		d := differenceJSON{Topic: p.Topic, Partition: p.Partition, KeptObjects: p.UnknownObjects, Missing: missing}
+		if p.Adopted.From < p.Adopted.To {
+			d.Adopted = &rangeJSON{p.Adopted.From, p.Adopted.To - 1}
+			s.Log("%s-%d: %s offsets %d-%d from the store", p.Topic, p.Partition, adopted, p.Adopted.From,
+				p.Adopted.To-1)
+		}
+		if p.UnknownObjects > 0 {
+			s.Log("%s-%d: %s %s from offset %d on that the log does not use", p.Topic, p.Partition, kept,
+				trouble.Plural(int(p.UnknownObjects), "object"), p.UnknownFrom)
+		}
+		if len(missing) > 0 {
+			s.Log("%s-%d: the store lacks offsets %s, and so does the leader's disk", p.Topic, p.Partition, text)
+		}
+		if d.Adopted != nil || d.KeptObjects > 0 || len(missing) > 0 {
+			out.Partitions = append(out.Partitions, d)
+		}
+	}
+	for _, id := range r.UnknownTopics {
+		s.Log("%s the objects of the topic with ID %s, which the metadata does not have", kept, id)
+	}
+	if r.LastLaterPoint > 0 {
+		out.LaterPoints = &rangeJSON{r.FirstLaterPoint, r.LastLaterPoint}
+		s.Log("%s restore points %d-%d, which the metadata does not have, for backup.retention.ms", kept,
+			r.FirstLaterPoint, r.LastLaterPoint)
+	}
+	if len(out.Partitions)+len(out.UnknownTopics) == 0 && out.LaterPoints == nil {
+		s.Log("the store has nothing that the metadata lacks, and no record is missing")
+	}
+	return out
+}
+
+// finishClaim creates a point that is known to be in this store, and reports what the claim could not repair.
+func (s *Session) finishClaim(ctx context.Context, r *clientlib.ClaimReport) error {
+	admin := s.Client.Admin()
+	brokers, _ := admin.TierStatus(ctx)
+	disabled := func(b clientlib.TierStatus) bool { return !b.Backup.Enabled }
+	if len(brokers) > 0 && !slices.ContainsFunc(brokers, disabled) {
+		if _, err := admin.CreateRestorePoint(ctx, s.progress()); err != nil {
+			return fmt.Errorf("the store is claimed, but there is no new restore point yet: %w", err)
+		}
+	}
+	if topics, err := admin.Topics(ctx); err == nil && offline(topics) > 0 {
+		s.Log("odradek: %s without a leader will be compared with the store after an election",
+			trouble.Plural(offline(topics), "partition"))
+	}
+	return lossOf(r.Partitions)
 }

@@ -61,7 +61,10 @@ func startIn(t *testing.T, dir string, nodes int, store string, settings ...stri
 func (c *cluster) exec(ctx context.Context, line, stdin string, stdout, stderr io.Writer) int {
 	args := strings.Fields(strings.ReplaceAll(line, "FROM", "--from file://"+c.store))
 	if !strings.HasPrefix(line, "backup list") {
-		args = append(args, "--bootstrap", c.nodes.Node(1).Address(), "--timeout", "60s")
+		args = append(args, "--bootstrap", c.nodes.Node(1).Address())
+		if !slices.Contains(args, "--timeout") {
+			args = append(args, "--timeout", "60s")
+		}
 	}
 	root := &cobra.Command{Use: "odradek", SilenceUsage: true, SilenceErrors: true}
 	root.AddCommand(append(cli.Commands(), cli.Storage()...)...)

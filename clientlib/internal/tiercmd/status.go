@@ -12,18 +12,19 @@ import (
 )
 
 type statusJSON struct {
-	Topic         string `json:"topic"`
-	Partition     int32  `json:"partition"`
-	LogStart      int64  `json:"logStart"`
-	LocalStart    int64  `json:"localStart"`
-	TierEnd       int64  `json:"tierEnd"`
-	LogEnd        int64  `json:"logEnd"`
-	StoredBytes   int64  `json:"storedBytes"`
-	PendingBytes  int64  `json:"pendingBytes"`
-	BorrowedBytes int64  `json:"borrowedBytes"`
-	LocalBytes    int64  `json:"localBytes"`
-	Tiered        bool   `json:"tiered"`
-	Error         string `json:"error,omitempty"`
+	Topic          string `json:"topic"`
+	Partition      int32  `json:"partition"`
+	LogStart       int64  `json:"logStart"`
+	LocalStart     int64  `json:"localStart"`
+	TierEnd        int64  `json:"tierEnd"`
+	LogEnd         int64  `json:"logEnd"`
+	StoredBytes    int64  `json:"storedBytes"`
+	PendingBytes   int64  `json:"pendingBytes"`
+	BorrowedBytes  int64  `json:"borrowedBytes"`
+	LocalBytes     int64  `json:"localBytes"`
+	Tiered         bool   `json:"tiered"`
+	Error          string `json:"error,omitempty"`
+	UnknownObjects int64  `json:"unknownObjects,omitempty"`
 }
 
 // Status returns odradek tier status.
@@ -34,8 +35,10 @@ func Status() Command {
 			"from LOG-START up to TIER-END, and the leader's disk has those from LOCAL-START up to LOG-END.\n\n" +
 			"PENDING is the size of the closed segments that are not uploaded yet. BORROWED is the size of the " +
 			"objects that are still in the source of a restore.",
-		Example: "  odradek tier status\n  odradek tier status orders -o json", Args: cobra.ArbitraryArgs,
+		Example: "  odradek tier status\n  odradek tier status orders -o json\n  odradek tier status --keys",
+		Args:    cobra.ArbitraryArgs,
 	}
+	keys := cmd.Flags().Bool("keys", false, "instead list the encryption keys, and how many objects need each")
 	return Command{Command: cmd, Action: func(ctx context.Context, s *Session, names []string) error {
 		topics, err := s.Client.Admin().Topics(ctx, names...)
 		if err != nil {
@@ -45,16 +48,20 @@ func Status() Command {
 		if len(brokers) == 0 {
 			return err
 		}
+		if *keys {
+			return s.showKeys(brokers, err)
+		}
 		partitions := clientlib.TierPartitions(brokers)
 		list, lines := []statusJSON{}, [][]string{}
 		for _, p := range partitions {
 			list = append(list, statusJSON{p.Topic, p.Partition, p.LogStart, p.LocalStart, p.TierEnd, p.LogEnd,
-				p.StoredBytes, p.PendingBytes, p.BorrowedBytes, p.LocalBytes, p.Tiered, p.Error})
+				p.StoredBytes, p.PendingBytes, p.BorrowedBytes, p.LocalBytes, p.Tiered, p.Error, p.UnknownObjects})
 			lines = append(lines, []string{p.Topic, fmt.Sprint(p.Partition), fmt.Sprint(p.LogStart),
 				fmt.Sprint(p.LocalStart), fmt.Sprint(p.TierEnd), fmt.Sprint(p.LogEnd), s.Bytes(p.StoredBytes),
 				s.Bytes(p.PendingBytes), s.Bytes(p.BorrowedBytes)})
 		}
 		s.warnOfBrokers(brokers)
+		s.noteKeys(brokers)
 		if n := offline(topics); n > 0 {
 			s.Log("odradek: the list omits %s without a leader", trouble.Plural(n, "partition"))
 		} else if err == nil {
@@ -70,8 +77,11 @@ func (s *Session) warnOfBrokers(brokers []clientlib.TierStatus) {
 		if b.Conflict {
 			s.Log("odradek: broker %d has stopped uploading, because another cluster uses the same store ID: stop "+
 				"that cluster, then run odradek tier claim", b.Broker)
-		} else if b.StoreError != "" {
+		} else if b.StoreError != "" && (b.FailingFor == 0 || len(b.Failures) == 0) {
 			s.Log("odradek: broker %d cannot use the object store: %s", b.Broker, b.StoreError)
+		}
+		for _, f := range b.Failures {
+			s.Log("odradek: broker %d cannot use the object store (%s): %s", b.Broker, f.Operation, f.Reason)
 		}
 	}
 }

@@ -16,6 +16,7 @@ type verifiedJSON struct {
 	Partition      int32       `json:"partition"`
 	DamagedOffsets int64       `json:"damagedOffsets"`
 	Missing        []rangeJSON `json:"missing"`
+	UnknownObjects int64       `json:"unknownObjects"`
 }
 
 // rangeJSON includes both ends.
@@ -28,44 +29,86 @@ type rangeJSON struct {
 func Verify() Command {
 	cmd := &cobra.Command{
 		Use: "verify [TOPIC...]", Short: "Check that the object store has all objects of each partition",
-		Long: "Run the daily audit now. Each leader compares the object store with its manifest, uploads missing " +
-			"objects again if it still has their records, and deletes unused objects.\n\n" +
+		Long: "Run the daily audit now. Each leader compares the object store with its manifest, and uploads missing " +
+			"objects again if it still has their records. The command also checks the newest restore point, and " +
+			"creates a new one if that lacked an object.\n\n" +
 			"The command lists each partition with the offsets that are lost, and exits with code 10 if there are " +
-			"any. --timeout limits each request, but not the audit.",
-		Example: "  odradek tier verify\n  odradek tier verify orders -o json", Args: cobra.ArbitraryArgs,
+			"any. It fails if the audit makes no progress for --timeout because of an error.",
+		Example: "  odradek tier verify\n  odradek tier verify orders --read-data -o json", Args: cobra.ArbitraryArgs,
 	}
+	var o clientlib.VerifyOptions
+	cmd.Flags().BoolVar(&o.ReadData, "read-data", false, "also download all objects, and verify their content")
+	cmd.Flags().BoolVar(&o.DeleteUnknown, "delete-unknown", false,
+		"delete the objects that tier claim has kept, although they may have the only copy of some records")
 	return Command{Command: cmd, Action: func(ctx context.Context, s *Session, names []string) error {
 		topics, err := s.Client.Admin().Topics(ctx, names...)
 		if err != nil {
 			return err
 		}
-		partitions, err := s.Client.Admin().VerifyTier(ctx, s.progress(), names...)
+		o.Topics = names
+		report, err := s.Client.Admin().VerifyTierWith(ctx, o, s.progress())
 		if err != nil {
 			return err
 		}
-		list, lines := []verifiedJSON{}, [][]string{}
-		var losses []string
-		for _, p := range partitions {
-			ranges, text := missingOf(&p)
-			list = append(list, verifiedJSON{p.Topic, p.Partition, p.DamagedOffsets, ranges})
-			state := "ok"
-			if p.DamagedOffsets > 0 {
-				state = "damaged"
-				losses = append(losses, fmt.Sprintf("topic %s, partition %d: offsets %s", p.Topic, p.Partition, text))
-			}
-			lines = append(lines, []string{p.Topic, fmt.Sprint(p.Partition), state, text})
+		list, lines := s.describeVerified(report.Partitions, o.DeleteUnknown)
+		point := report.Replacement
+		if point.Number != 0 && !point.Damaged {
+			s.Log("the newest restore point lacked objects, so point %d has replaced it; earlier points may be "+
+				"incomplete", point.Number)
 		}
-		if len(losses) > 0 {
-			err = exitError{fmt.Errorf("objects are missing or corrupt; restore them in the store and verify again, "+
-				"or accept the loss by deleting these records:\n%s", strings.Join(losses, "\n")), exitDamaged}
-		} else if n := offline(topics); n > 0 {
+		switch err = lossOf(report.Partitions); {
+		case err != nil:
+		case point.Damaged:
+			err = damagedPoint(point)
+		case offline(topics) > 0:
 			err = fmt.Errorf("%s without a leader could not be verified: see odradek cluster health",
-				trouble.Plural(n, "partition"))
-		} else {
-			s.explainAbsent(names, partitions)
+				trouble.Plural(offline(topics), "partition"))
+		default:
+			s.explainAbsent(names, report.Partitions)
 		}
 		return s.Show(list, []string{"TOPIC", "PARTITION", "STATE", "MISSING"}, lines, err)
 	}}
+}
+
+func (s *Session) describeVerified(partitions []clientlib.TierPartition, deleted bool) ([]verifiedJSON, [][]string) {
+	list, lines := []verifiedJSON{}, [][]string{}
+	for _, p := range partitions {
+		ranges, text := missingOf(&p)
+		list = append(list, verifiedJSON{p.Topic, p.Partition, p.DamagedOffsets, ranges, p.UnknownObjects})
+		state := "ok"
+		if p.DamagedOffsets > 0 {
+			state = "damaged"
+		}
+		lines = append(lines, []string{p.Topic, fmt.Sprint(p.Partition), state, text})
+		if objects := trouble.Plural(int(p.UnknownObjects), "unknown object"); deleted && p.UnknownObjects > 0 {
+			s.Log("odradek: %s-%d keeps %s, which restore points may need: run the command again after "+
+				"backup.retention.ms", p.Topic, p.Partition, objects)
+		} else if p.Kept {
+			s.Log("%s-%d keeps %s from offset %d on; --delete-unknown deletes them", p.Topic, p.Partition, objects,
+				p.UnknownFrom)
+		}
+	}
+	return list, lines
+}
+
+// lossOf returns the error for the partitions whose objects are lost, or nil.
+func lossOf(partitions []clientlib.TierPartition) error {
+	var losses []string
+	for _, p := range partitions {
+		if _, text := missingOf(&p); p.DamagedOffsets > 0 {
+			losses = append(losses, fmt.Sprintf("topic %s, partition %d: offsets %s", p.Topic, p.Partition, text))
+		}
+	}
+	if len(losses) == 0 {
+		return nil
+	}
+	return exitError{fmt.Errorf("objects are missing or corrupt; restore them in the store and run odradek tier "+
+		"verify, or accept the loss by deleting these records:\n%s", strings.Join(losses, "\n")), exitDamaged}
+}
+
+func damagedPoint(p clientlib.RestorePoint) error {
+	return exitError{fmt.Errorf("restore point %d lacks records whose objects are lost: odradek tier verify lists them",
+		p.Number), exitDamaged}
 }
 
 func missingOf(p *clientlib.TierPartition) (ranges []rangeJSON, text string) {

@@ -30,6 +30,22 @@ type AlterTierRequest struct {
 	// Backup.Phase is not Writing, because a point that was started later may exist by now.
 	SetOldest        bool
 	Oldest, OldestAt int64
+
+	// After, unless it is zero, makes the controller ignore Token if the newest token is another one.
+	After record.UUID
+	// Claim makes Token the store's Claim. With Fresh, the store is empty, and all earlier tokens become invalid.
+	Claim, Fresh bool
+	// Review, unless it is zero, starts a review with Scope.
+	Review uint64
+	Scope  tier.Scope
+	// Keys, if SetKeys, become tier.Store.Keys.
+	SetKeys bool
+	Keys    []uint64
+
+	// Ahead is the highest point number in the store. If the metadata has not reached it, the histories have forked.
+	Ahead   int64
+	Damaged int64 // raises tier.Backup.Damaged
+	Tick    tier.Tick
 }
 
 // Proposal is a partition's next pointer.
@@ -37,6 +53,9 @@ type Proposal struct {
 	Stream      stream.ID
 	LeaderEpoch record.Epoch
 	Pointer     tier.Pointer
+	// Extends is set if the pointer ends beyond the leader's log. The controller then starts a leader epoch above
+	// Pointer.LastEpoch, in which all replicas restart at the tier end.
+	Extends bool
 }
 
 // StepKind says what a Step does to a restore point.

@@ -42,7 +42,7 @@ func (m *AlterTierRequest) code(c *coder.Coder) {
 		coder.Int32(c, &p.Stream.Partition)
 		coder.Int32(c, &p.LeaderEpoch)
 		tier.CodePointer(c, &p.Pointer)
-		c.End()
+		tier.Tagged(c, !p.Extends, func() { c.Bool(&p.Extends) })
 	})
 	c.UUID(&m.Token)
 	c.Bool(&m.Claimed)
@@ -56,7 +56,21 @@ func (m *AlterTierRequest) code(c *coder.Coder) {
 	c.Bool(&m.SetOldest)
 	coder.Int64(c, &m.Oldest)
 	coder.Int64(c, &m.OldestAt)
-	c.End()
+	tier.Tagged(c, false, func() {
+		c.UUID(&m.After)
+		c.Bool(&m.Claim)
+		c.Bool(&m.Fresh)
+		c.Uint64(&m.Review)
+		tier.CodeEnum(c, &m.Scope)
+		c.Bool(&m.SetKeys)
+		coder.Array(c, &m.Keys, 8, (*coder.Coder).Uint64)
+		coder.Int64(c, &m.Ahead)
+		coder.Int64(c, &m.Damaged)
+		coder.Int64(c, &m.Tick.From)
+		coder.Int64(c, &m.Tick.ElapsedMs)
+		coder.Int64(c, &m.Tick.RetentionMs)
+		c.Bool(&m.Tick.Disabled)
+	})
 }
 
 func (m *AlterTierResponse) code(c *coder.Coder) {
@@ -71,7 +85,13 @@ func (m *ManageTierRequest) code(c *coder.Coder) {
 	tier.CodeEnum(c, &m.Action)
 	c.Bool(&m.AllTopics)
 	c.Strings(&m.Topics)
-	c.End()
+	tier.Tagged(c, m.Options == Options{}, func() {
+		c.Bool(&m.ReadData)
+		c.Bool(&m.DeleteUnknown)
+		c.Bool(&m.AllowEmpty)
+		c.Bool(&m.KeepLogEnd)
+		c.Bool(&m.Compared)
+	})
 }
 
 func (m *ManageTierResponse) code(c *coder.Coder) {
@@ -90,7 +110,25 @@ func (m *ManageTierResponse) code(c *coder.Coder) {
 	c.String(&m.BackupBlocked)
 	tier.CodeBackup(c, &m.Backup)
 	coder.Array(c, &m.Partitions, 80, codePartitionStatus)
-	c.End()
+	tier.Tagged(c, false, func() {
+		coder.Array(c, &m.Failures, 10, func(c *coder.Coder, f *Failure) {
+			c.String(&f.Operation)
+			c.String(&f.Reason)
+			coder.Int64(c, &f.Ms)
+		})
+		c.String(&m.Survey.Error)
+		c.Bool(&m.Survey.Empty)
+		coder.Int64(c, &m.Survey.LaterPoints.First)
+		coder.Int64(c, &m.Survey.LaterPoints.Last)
+		c.UUIDs(&m.Survey.UnknownTopics)
+		c.Bool(&m.Checking)
+		coder.Array(c, &m.Keys, 17, func(c *coder.Coder, k *KeyUse) {
+			c.Uint64(&k.ID)
+			coder.Int64(c, &k.Objects)
+			c.Bool(&k.Configured)
+		})
+		coder.Int64(c, &m.KeysMs)
+	})
 }
 
 func codePartitionStatus(c *coder.Coder, p *PartitionStatus) {
@@ -116,7 +154,13 @@ func codePartitionStatus(c *coder.Coder, p *PartitionStatus) {
 	c.String(&p.Error)
 	c.Bool(&p.Restoring)
 	c.Bool(&p.Restored)
-	c.End()
+	tier.Tagged(c, p.Adopted == Range{} && p.Unknown == 0, func() {
+		coder.Int64(c, &p.Adopted.From)
+		coder.Int64(c, &p.Adopted.To)
+		coder.Int64(c, &p.Unknown)
+		coder.Int64(c, &p.UnknownFrom)
+		c.Bool(&p.Kept)
+	})
 }
 
 // codeWith takes the settings as encoded metadata records.

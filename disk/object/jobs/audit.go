@@ -14,7 +14,7 @@ import (
 // auditor compares a partition's objects with its manifest.
 type auditor struct {
 	*edit
-	listed  []object.Name    // the partition's objects of the job's epoch and earlier ones
+	listed  []object.Name    // the partition's objects
 	folders map[string]bool  // those that have been listed
 	sizes   map[string]int64 // by key
 
@@ -23,30 +23,52 @@ type auditor struct {
 	bad       map[record.Offset]bool
 	orphans   []object.Name // listed objects that neither the manifest nor a pending deletion names
 	lostPages bool
+
+	adopted bool          // all has entries of a later manifest
+	expired record.Offset // a later manifest shows that the offsets below it were deleted on purpose
+}
+
+func (t *task) newAuditor() *auditor {
+	return &auditor{edit: t.editOf(&object.Index{Manifest: new(object.Manifest), Bucket: t.bucket,
+		Partition: t.partition}), folders: map[string]bool{}, sizes: map[string]int64{}, bad: map[record.Offset]bool{}}
 }
 
 func (t *task) audit() error {
-	a := &auditor{edit: t.editOf(&object.Index{Manifest: new(object.Manifest), Bucket: t.bucket,
-		Partition: t.partition}), folders: map[string]bool{}, sizes: map[string]int64{}, bad: map[record.Offset]bool{}}
-	if err := a.list(t.partition); err != nil {
-		return err
+	a := t.newAuditor()
+	err := run(a.listOwn, a.readManifest, a.readPages, a.adopt, a.findOrphans)
+	if err == nil && (t.job.Pointer.Manifest != tier.Name{} || a.adopted) {
+		err = run(a.checkEntries, a.fillGaps, a.repair, a.conclude)
 	}
-	a.orphans = a.listed
-	if t.job.Pointer.Manifest != (tier.Name{}) {
-		for _, step := range []func() error{a.readManifest, a.readPages, a.findOrphans, a.checkEntries, a.fillGaps,
-			a.repair, a.conclude} {
-			if err := step(); err != nil {
-				return err
-			}
+	a.countOrphans()
+	return err
+}
+
+func (t *task) reviews(scope tier.Scope) bool {
+	return t.job.Review != nil && t.job.Review.Scope&scope != 0
+}
+
+func (t *task) dryRun() bool { return t.job.Review != nil && t.job.Review.DryRun }
+
+// isLost reports whether an error means that an object cannot be used. A key that is not configured may be a mistake
+// in the configuration, so only a claim gives such an object up.
+func (a *auditor) isLost(err error) bool {
+	return object.IsMissing(err) || object.IsUnknownKey(err) && a.reviews(tier.ByClaim)
+}
+
+func (a *auditor) listOwn() error { return a.list(a.partition) }
+
+func (a *auditor) countOrphans() {
+	found := &a.done.Audit
+	found.Leftovers = len(a.orphans) > 0
+	for _, name := range a.orphans {
+		if name.Kind != object.KindSegment {
+			continue
 		}
-	}
-	for i := 0; t.job.All && i < len(a.orphans); i++ {
-		if err := t.bucket.Delete(t.ctx, t.partition.Key(a.orphans[i])); err != nil {
-			return err
+		if base := record.Offset(name.Number); found.Unknown == 0 || base < found.UnknownFrom {
+			found.UnknownFrom = base
 		}
-		t.done.Count++
+		found.Unknown, found.Fence = found.Unknown+1, max(found.Fence, name.Epoch+1)
 	}
-	return nil
 }
 
 // list lists the job's partition or a source of borrowed objects, once.
@@ -58,7 +80,7 @@ func (a *auditor) list(p object.Partition) error {
 	a.folders[folder] = true
 	return a.bucket.Each(a.ctx, folder, false, func(info object.Info) (bool, error) {
 		a.sizes[info.Key] = info.Size
-		if name, ok := object.ParseName(info.Key[len(folder):]); ok && p == a.partition && name.Epoch <= a.job.Epoch {
+		if name, ok := object.ParseName(info.Key[len(folder):]); ok && p == a.partition {
 			a.listed = append(a.listed, name)
 		}
 		return true, nil
@@ -75,15 +97,18 @@ func refresh[T any, P interface {
 	if !object.IsMissing(err) {
 		return v, err
 	}
-	if cached, ok := t.bucket.Cache.Get(key).(P); ok && own {
+	if cached, ok := t.bucket.Cache.Get(key).(P); ok && own && !t.dryRun() {
 		return cached, t.save(key, cached)
 	}
 	return nil, err
 }
 
 func (a *auditor) readManifest() error {
+	if a.job.Pointer.Manifest == (tier.Name{}) {
+		return nil
+	}
 	m, err := refresh[object.Manifest](a.task, a.partition.Key(object.ManifestName(a.job.Pointer.Manifest)), true)
-	if a.rebuilt = object.IsMissing(err); a.rebuilt {
+	if a.rebuilt = a.isLost(err); a.rebuilt {
 		return nil
 	} else if err == nil {
 		a.edit = a.editOf(&object.Index{Manifest: m, Bucket: a.bucket, Partition: a.partition})
@@ -100,7 +125,7 @@ func (a *auditor) readPages() error {
 		if err == nil {
 			p.entries, err = content.Live(key, &p.ref)
 		}
-		if object.IsMissing(err) {
+		if a.isLost(err) {
 			a.lostPages = true
 		} else if err != nil {
 			return err
@@ -142,11 +167,12 @@ func (a *auditor) checkEntries() error {
 		if err := a.list(place); err != nil {
 			return err
 		}
-		whole := e.Base <= a.job.Offset && a.job.Offset < e.End || a.old.Intact(e.Range()) != nil
-		if !whole && a.sizes[place.Key(e.Name())] == e.Size {
+		damaged := a.old.Intact(e.Range()) != nil
+		whole := damaged || e.Base <= a.job.Offset && a.job.Offset < e.End
+		if !whole && a.sizes[place.Key(e.Name())] == e.Size && !a.reviews(tier.Rekeyed) {
 			continue
 		}
-		if err := a.bucket.Check(a.ctx, a.partition, e, whole); object.IsMissing(err) {
+		if err := a.bucket.Check(a.ctx, a.partition, e, whole); a.isLost(err) || damaged && unreadable(err) {
 			a.bad[e.Base] = true
 		} else if err != nil {
 			return err
@@ -171,15 +197,27 @@ func (a *auditor) insert(e object.Entry) {
 	a.all = slices.Insert(a.all, i, e)
 }
 
-// conclude reports the damage, and writes a manifest if anything has changed.
-func (a *auditor) conclude() error {
+// damage returns the offsets that no intact entry has.
+func (a *auditor) damage() []object.Range {
 	damaged := a.gaps()
 	for i := range a.all {
 		if a.bad[a.all[i].Base] {
 			damaged = append(damaged, a.all[i].Range())
 		}
 	}
-	damaged = within(damaged, &a.pointer)
+	return within(damaged, &a.pointer)
+}
+
+// conclude reports the damage, and writes a manifest if anything has changed.
+func (a *auditor) conclude() error {
+	damaged := a.damage()
+	if p := &a.pointer; len(damaged) > 0 && damaged[0].From == p.LogStart && a.expired > p.LogStart {
+		p.LogStart = min(damaged[0].To, a.expired)
+		damaged = within(damaged, p)
+	}
+	if a.dryRun() { // the local log can replace the others
+		damaged = within(damaged, &tier.Pointer{End: a.job.Review.Start})
+	}
 	for _, r := range damaged {
 		a.done.Lost = append(a.done.Lost, contract.OffsetRange{From: r.From, To: r.To, Why: fmt.Sprintf(
 			"the segment objects in %s for offsets %d to %d are missing or corrupt", a.partition.Folder(), r.From,
@@ -192,15 +230,14 @@ func (a *auditor) conclude() error {
 		}
 		rest, kept = rest[len(p.entries):], kept+1
 	}
-	if !a.rebuilt && kept == len(a.pages) && slices.Equal(rest, a.entries) &&
-		slices.Equal(damaged, within(a.damaged, &a.pointer)) && countOffsets(damaged) == a.pointer.Damaged {
+	if a.dryRun() || !a.rebuilt && kept == len(a.pages) && slices.Equal(rest, a.entries) &&
+		slices.Equal(damaged, within(a.damaged, &a.pointer)) && countOffsets(damaged) == a.pointer.Damaged &&
+		a.pointer.LogStart == a.job.Pointer.LogStart {
 		return nil
 	}
+	a.done.Audit.Repaired = true
 	for _, p := range a.pages[kept:] {
 		a.supersede(p.ref.Name, p.ref.Source)
-	}
-	if a.rebuilt || a.lostPages { // restore points may need what the lost object named
-		a.pending, a.orphans = append(a.pending, a.orphans...), nil
 	}
 	a.pages, a.entries, a.damaged = a.pages[:kept], rest, damaged
 	return a.commit()

@@ -1,7 +1,6 @@
 package jobs
 
 import (
-	"errors"
 	"slices"
 
 	"odradek/core/record"
@@ -39,10 +38,8 @@ func (t *task) purge() error {
 	pointer := t.job.Pointer
 	if t.job.Point != 0 {
 		point, err := t.points(t.Prefix).Open(t.ctx, t.job.Store, t.job.Point)
-		if errors.Is(err, object.ErrNotFound) { // it has expired, and the next one will be named
-			return nil
-		} else if err != nil {
-			return err
+		if err != nil { // it has expired or will expire, and the next one will be named
+			return ignoreUnreadable(err)
 		}
 		partition, _ := point.Partition(t.job.Stream)
 		pointer = partition.Pointer
@@ -93,14 +90,11 @@ func (t *task) lists(name object.Name) (bool, error) {
 // prove that, because the core may commit a manifest under a later number than the one in its name.
 func (t *task) superseded(name tier.Name, purged int64) (names []object.Name, err error) {
 	for unpurged := 0; name != (tier.Name{}); {
-		key := t.partition.Key(object.ManifestName(name))
-		m, cached := t.bucket.Cache.Get(key).(*object.Manifest)
-		if !cached { // old manifests would only displace the current ones
-			if m, _, err = object.Fetch[object.Manifest](t.ctx, t.bucket, key); object.IsMissing(err) {
-				return names[:unpurged], nil
-			} else if err != nil {
-				return nil, err
-			}
+		m, err := t.oldManifest(name)
+		if unreadable(err) {
+			return names[:unpurged], nil
+		} else if err != nil {
+			return nil, err
 		}
 		if unpurged = len(names); m.Previous != (tier.Name{}) {
 			names = append(names, object.ManifestName(m.Previous))
@@ -114,6 +108,16 @@ func (t *task) superseded(name tier.Name, purged int64) (names []object.Name, er
 		name = m.Previous
 	}
 	return names, nil
+}
+
+// oldManifest does not add to the cache, where old manifests would only displace the current ones.
+func (t *task) oldManifest(name tier.Name) (*object.Manifest, error) {
+	key := t.partition.Key(object.ManifestName(name))
+	if m, cached := t.bucket.Cache.Get(key).(*object.Manifest); cached {
+		return m, nil
+	}
+	m, _, err := object.Fetch[object.Manifest](t.ctx, t.bucket, key)
+	return m, err
 }
 
 func (t *task) dropTopic() error {

@@ -59,6 +59,16 @@ func (m *model) deleteRecords(t *rapid.T) {
 	m.pointer = m.pointer.Next().StartingAt(record.Offset(rapid.Int64Range(0, int64(m.stable())).Draw(t, "start")))
 }
 
+// trim must leave no batch below the log start in the manifest's objects.
+func (m *model) trim(t *rapid.T) {
+	m.commit(m.job(contract.TierTrim))
+	for _, e := range m.entries() {
+		if e.Base < m.pointer.LogStart && e.End > m.pointer.LogStart {
+			t.Fatalf("the object %+v begins below the log start %d", e, m.pointer.LogStart)
+		}
+	}
+}
+
 func (m *model) replace(*rapid.T) {
 	job := m.job(contract.TierUpload)
 	if job.All, job.Ranges = true, m.closed(m.pointer.LogStart); len(job.Ranges) > 0 {
@@ -159,7 +169,7 @@ func TestJobsAgreeWithTheModel(t *testing.T) {
 		faulty := rapid.Bool().Draw(t, "faulty")
 		upload := func(*rapid.T) { m.upload() }
 		steps := []func(*rapid.T){m.write, m.write, m.write, upload, upload, m.point, m.point, m.cleanUp, m.expire,
-			m.deleteRecords, m.replace, m.check, func(*rapid.T) { m.restart() }}
+			m.deleteRecords, m.trim, m.replace, m.check, func(*rapid.T) { m.restart() }}
 		for range rapid.IntRange(5, 40).Draw(t, "steps") {
 			c.faulty = faulty
 			steps[rapid.IntRange(0, len(steps)-1).Draw(t, "step")](t)
@@ -171,7 +181,7 @@ func TestJobsAgreeWithTheModel(t *testing.T) {
 		job.All = true
 		m.commit(job)
 		m.purge(0)
-		if done := m.audit(false, record.NoOffset); len(c.keys("")) > 1 || !faulty && done.Count > 0 {
+		if done := m.audit(false, record.NoOffset); len(c.keys("")) > 2 || !faulty && done.Count > 0 {
 			t.Fatalf("the audit deletes %d objects, and leaves %v", done.Count, c.keys(""))
 		}
 	})

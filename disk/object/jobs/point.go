@@ -2,6 +2,7 @@ package jobs
 
 import (
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -12,16 +13,13 @@ import (
 	"odradek/disk/segment/formats"
 )
 
-// loadPoint returns one of the cluster's points. That is nil if it does not exist or is corrupt.
+// loadPoint returns one of the cluster's points. That is nil if it does not exist or cannot be read.
 func (t *task) loadPoint(number int64) (*object.Point, error) {
 	if number == 0 {
 		return nil, nil
 	}
 	p, err := object.Load[object.Point](t.ctx, t.bucket, t.root.PointKey(number))
-	if object.IsMissing(err) {
-		return nil, nil
-	}
-	return p, err
+	return p, ignoreUnreadable(err)
 }
 
 func (t *task) writePoint() error {
@@ -50,16 +48,32 @@ func (t *task) writePoint() error {
 	if p.Partial { // the cuts that it keeps may borrow
 		p.Sources = slices.Compact(slices.Sorted(slices.Values(slices.Concat(p.Sources, previous.Sources))))
 	}
-	for _, info := range append(slices.Clip(previous.Earlier), previous.PointInfo) {
-		if info.Number > 0 && info.Number >= backup.Oldest && info.Number < p.Number {
-			p.Earlier = append(p.Earlier, info)
-		}
-	}
-	if err := t.writeCatalog(p, previous); err != nil {
+	if p.Earlier, err = t.describeEarlier(p.Number, backup.Newest.Number); err != nil {
 		return err
 	}
 	t.done.Stored = p.Stored
-	return t.save(t.root.PointKey(p.Number), p)
+	return run(func() error { return t.checkBeforeWriting(p) }, func() error { return t.writeCatalog(p, previous) },
+		t.markFork, t.checkToken, func() error { return t.save(t.root.PointKey(p.Number), p) })
+}
+
+// markFork records that the points since the newest one of this history belong to another.
+func (t *task) markFork() error {
+	if b := t.job.Backup; b.Forked() && b.Fork > b.Newest.Number {
+		return t.save(t.root.ForkKey(b.Newest.Number, b.Fork), &object.Fork{})
+	}
+	return nil
+}
+
+// checkToken keeps two clusters from writing the same point. A new owner writes its token and then looks for packs.
+// This cluster has written its packs and now reads the token, so at least one of the two notices the other.
+func (t *task) checkToken() error {
+	owner, _, err := object.Fetch[object.Owner](t.ctx, t.bucket, t.root.OwnerKey())
+	if err == nil && !slices.Contains(t.job.Tokens, owner.Token) {
+		err = errors.New("the owner of the store has changed")
+	} else if object.IsMissing(err) {
+		err = errors.New(err.Error()) // the point lacks nothing, so this is no reason for a review
+	}
+	return err
 }
 
 // packedCuts reads the indexes of the point's packs.
@@ -73,6 +87,7 @@ func (t *task) packedCuts(previous *object.Point) (map[stream.ID]*object.PointCu
 		if err != nil {
 			return nil, err
 		}
+		t.summarizePack(index)
 		for i := range index.Footer.Cuts {
 			packed := &index.Footer.Cuts[i]
 			c := &object.PointCut{Cut: packed.Cut, Pack: pack}
@@ -113,7 +128,8 @@ func (t *task) writeCatalog(p, previous *object.Point) error {
 	if err != nil {
 		return fmt.Errorf("cannot encode the catalog of restore point %d: %w", p.Number, err)
 	}
-	if p.Catalog = sha256.Sum256(object.Encode(catalog)); p.Catalog == previous.Catalog {
+	if p.Catalog = sha256.Sum256(object.Encode(catalog)); p.Catalog == previous.Catalog &&
+		previous.Number > t.job.Backup.Damaged {
 		p.Catalogs = previous.Catalogs
 		if usable, err := t.current(t.root.CatalogKey(p.CatalogRef())); usable || err != nil {
 			return err

@@ -3,6 +3,7 @@ package jobs
 import (
 	"cmp"
 	"slices"
+	"sort"
 
 	"odradek/core/record"
 	"odradek/core/stream"
@@ -17,7 +18,7 @@ type candidate struct {
 	epochs   []stream.EpochStart
 }
 
-// fillGaps enters unnamed objects in the gaps that they fit. Where they overlap, the latest upload wins.
+// fillGaps enters unnamed objects for offsets that are damaged. Where they overlap, the latest upload wins.
 func (a *auditor) fillGaps() error {
 	candidates, err := a.candidates()
 	if err != nil {
@@ -27,16 +28,14 @@ func (a *auditor) fillGaps() error {
 		return cmp.Or(cmp.Compare(y.sequence, x.sequence), cmp.Compare(y.entry.Epoch, x.entry.Epoch))
 	})
 	var epochs []stream.EpochStart
-	taken := map[object.Name]bool{}
 	for _, c := range candidates {
-		if !slices.ContainsFunc(a.all, func(e object.Entry) bool {
-			return e.Base < c.entry.End && c.entry.Base < e.End
-		}) {
-			a.insert(c.entry)
-			epochs, taken[c.entry.Name()] = append(epochs, c.epochs...), true
+		if taken, err := a.take(&c.entry); err != nil {
+			return err
+		} else if taken {
+			epochs = append(epochs, c.epochs...)
 		}
 	}
-	if a.orphans = slices.DeleteFunc(a.orphans, func(n object.Name) bool { return taken[n] }); a.rebuilt {
+	if a.rebuilt && a.epochs.Latest() == record.NoEpoch {
 		slices.SortStableFunc(epochs, func(x, y stream.EpochStart) int { return cmp.Compare(x.Start, y.Start) })
 		if local := a.job.Epochs; len(local) > 0 {
 			epochs = slices.DeleteFunc(epochs, func(x stream.EpochStart) bool { return x.Start >= local[0].Start })
@@ -46,16 +45,58 @@ func (a *auditor) fillGaps() error {
 	return nil
 }
 
+func overlap(a, b object.Range) bool { return max(a.From, b.From) < min(a.To, b.To) }
+
+func covers(a, b object.Range) bool { return a.From <= b.From && b.To <= a.To }
+
+// take enters an object in place of the bad ones that it overlaps. In a tiered log, which compaction has not changed,
+// it may also replace intact ones that lie within it.
+func (a *auditor) take(c *object.Entry) (bool, error) {
+	r := c.Range()
+	first := sort.Search(len(a.all), func(i int) bool { return a.all[i].End > r.From })
+	last := sort.Search(len(a.all), func(i int) bool { return a.all[i].Base >= r.To })
+	displaced, intact := a.all[first:last], record.Offset(0)
+	for i := range displaced {
+		if e := &displaced[i]; !a.bad[e.Base] {
+			if !a.pointer.Tiered || !covers(r, e.Range()) {
+				return false, nil
+			}
+			intact += max(e.End-max(e.Base, a.pointer.LogStart), 0)
+		}
+	}
+	if intact >= r.To-max(r.From, a.pointer.LogStart) {
+		return false, nil
+	}
+	if len(displaced) > 0 || a.pointer.Damaged > 0 { // it may be the very object that was found to be corrupt
+		if err := a.bucket.Check(a.ctx, a.partition, c, true); err != nil {
+			return false, ignoreUnreadable(err)
+		}
+	}
+	for i := range displaced {
+		a.drop(&displaced[i], covers(r, displaced[i].Range()))
+	}
+	a.all = slices.Replace(a.all, first, last, *c)
+	a.orphans = slices.DeleteFunc(a.orphans, func(n object.Name) bool { return n == c.Name() })
+	return true, nil
+}
+
+// drop is called for an entry that leaves the manifest. Its object is deleted only if another one replaces all of it.
+func (a *auditor) drop(e *object.Entry, replaced bool) {
+	if delete(a.bad, e.Base); replaced {
+		a.supersede(e.Name(), e.Source)
+	}
+}
+
 func (a *auditor) candidates() (candidates []candidate, err error) {
-	gaps, p := a.gaps(), &a.job.Pointer
+	damaged, p := a.damage(), &a.pointer
 	for _, name := range a.orphans {
 		base := max(record.Offset(name.Number), p.LogStart)
 		if name.Kind != object.KindSegment ||
-			!slices.ContainsFunc(gaps, func(g object.Range) bool { return g.From <= base && base < g.To }) {
+			!slices.ContainsFunc(damaged, func(g object.Range) bool { return g.From <= base && base < g.To }) {
 			continue
 		}
 		o, err := object.Probe[object.Footer](a.ctx, a.bucket, a.partition.Key(name))
-		if object.IsMissing(err) {
+		if unreadable(err) {
 			continue
 		} else if err != nil {
 			return nil, err
@@ -65,22 +106,13 @@ func (a *auditor) candidates() (candidates []candidate, err error) {
 		if f.Stream.Topic != a.job.Stream.Topic {
 			c.entry.Restored, c.sequence = true, 0
 		}
-		if c.entry.Name() == name && f.Stream.Partition == a.job.Stream.Partition && f.End > p.LogStart &&
-			f.End <= p.End && agrees(f, a.job.Epochs) && agrees(f, a.old.Epochs) {
+		if r := c.entry.Range(); c.entry.Name() == name && f.Stream.Partition == a.job.Stream.Partition &&
+			f.End > p.LogStart && f.End <= p.End && sameEpochs(f.Epochs, a.old.Epochs, r) &&
+			sameEpochs(f.Epochs, a.job.Epochs, object.Range{From: r.From, To: min(r.To, a.job.Pointer.End)}) {
 			candidates = append(candidates, c)
 		}
 	}
 	return candidates, nil
-}
-
-// agrees reports whether an object has the given leader epochs wherever both are known.
-func agrees(f *object.Footer, epochs []stream.EpochStart) bool {
-	stored, wanted := stream.NewEpochs(f.Epochs), stream.NewEpochs(epochs)
-	return !slices.ContainsFunc(slices.Concat(f.Epochs, epochs), func(e stream.EpochStart) bool {
-		at := max(e.Start, f.Base)
-		x, y := stored.At(at), wanted.At(at)
-		return at < f.End && x != y && x != record.NoEpoch && y != record.NoEpoch
-	})
 }
 
 // repair uploads the bad objects and the gaps that the local log has.
@@ -89,14 +121,30 @@ func (a *auditor) repair() error {
 	for _, r := range a.job.Ranges {
 		local = append(local, object.Range{From: r.From, To: r.To})
 	}
+	if a.dryRun() {
+		return nil
+	}
+	// A bad object of which the local log has only a part becomes a gap.
+	a.all = slices.DeleteFunc(a.all, func(e object.Entry) bool {
+		r := object.Range{From: max(e.Base, a.pointer.LogStart), To: e.End}
+		partly := a.bad[e.Base] && len(local) == 1 && overlap(local[0], r) && !covers(local[0], r)
+		if partly {
+			a.drop(&e, false)
+		}
+		return partly
+	})
 	var repaired record.Offset
 	for _, gap := range a.gaps() {
 		for _, r := range local {
 			if r = (object.Range{From: max(r.From, gap.From), To: min(r.To, gap.To)}); r.From >= r.To {
 				continue
 			}
-			if err := a.uploadGap(r); err != nil {
+			entries, err := a.putBySegment(r)
+			if err != nil {
 				return err
+			}
+			for _, e := range entries {
+				a.insert(e)
 			}
 			repaired = r.To
 		}
@@ -104,8 +152,7 @@ func (a *auditor) repair() error {
 	local = within(local, &a.pointer)
 	for i, e := range slices.Backward(a.all) {
 		r := object.Range{From: max(e.Base, a.pointer.LogStart), To: e.End}
-		if r.From >= r.To ||
-			!slices.ContainsFunc(local, func(l object.Range) bool { return l.From <= r.From && r.To <= l.To }) {
+		if r.From >= r.To || !slices.ContainsFunc(local, func(l object.Range) bool { return covers(l, r) }) {
 			continue
 		}
 		again, err := a.bad[e.Base], error(nil)
@@ -114,8 +161,7 @@ func (a *auditor) repair() error {
 		}
 		if again && err == nil {
 			a.all[i], err = a.putSegment(r)
-			a.supersede(e.Name(), e.Source)
-			delete(a.bad, e.Base)
+			a.drop(&e, true)
 			repaired = max(repaired, r.To)
 		}
 		if err != nil {
@@ -125,23 +171,19 @@ func (a *auditor) repair() error {
 	return nil
 }
 
-// uploadGap uploads one object for each local segment in a range.
-func (a *auditor) uploadGap(r object.Range) error {
+// putBySegment uploads one object for each local segment in a range.
+func (t *task) putBySegment(r object.Range) (entries []object.Entry, err error) {
 	var parts []segment.Part
-	if err := a.withView(a.job.Stream, r, func(v *segment.View) (err error) {
+	err = t.withView(t.job.Stream, r, func(v *segment.View) (err error) {
 		parts, err = v.Parts(r.From, r.To)
 		return err
-	}); err != nil {
-		return err
+	})
+	for i := 0; err == nil && i < len(parts); i++ {
+		var entry object.Entry
+		entry, err = t.putSegment(object.Range{From: parts[i].From, To: parts[i].To})
+		entries = append(entries, entry)
 	}
-	for _, p := range parts {
-		entry, err := a.putSegment(object.Range{From: p.From, To: p.To})
-		if err != nil {
-			return err
-		}
-		a.insert(entry)
-	}
-	return nil
+	return entries, err
 }
 
 // compactedSince reports whether the local log has changed since an object was uploaded. Such an object must be

@@ -1,7 +1,6 @@
 package jobs
 
 import (
-	"cmp"
 	"errors"
 	"math"
 	"slices"
@@ -11,12 +10,11 @@ import (
 
 // expiry is one execution of TierExpirePoints.
 //
-// A listing may be stale, so the points are those that it has and those that the newest point describes. A call lists
-// the keys only up to the oldest point that remains.
+// A listing may be stale, so the points are those that it has and those that later points describe.
 type expiry struct {
 	*task
 	points []object.PointInfo // ascending; the expired ones are removed
-	listed []pointObject      // packs, parts and catalogs
+	listed []pointObject      // everything but the point objects
 	seen   map[int64]bool     // the points that the listing has
 }
 
@@ -35,33 +33,13 @@ func ignoreNotFound(err error) error {
 
 func (t *task) expirePoints() error {
 	x := expiry{task: t, seen: map[int64]bool{}}
-	newest, err := t.loadPoint(t.job.Backup.Newest.Number)
-	if err != nil {
+	if err := run(x.list, x.deletePoints); err != nil {
 		return err
 	}
-	if newest != nil {
-		x.points = slices.DeleteFunc(append(slices.Clone(newest.Earlier), newest.PointInfo),
-			func(p object.PointInfo) bool { return p.Number < t.job.Backup.Oldest })
-	}
-	if err := x.list(); err != nil {
-		return err
-	}
-	if err := x.deletePoints(); err != nil {
-		return err
-	}
-	// An abandoned point can have its object. A partial point after it keeps cuts that are older than its own, so it
-	// must not become the oldest point, which limits the purges.
-	if len(x.points) > 1 && newest != nil && x.points[1].Partial {
-		isFirst := func(p object.PointInfo) bool { return p.Number == x.points[0].Number }
-		if !isFirst(newest.PointInfo) && !slices.ContainsFunc(newest.Earlier, isFirst) {
-			if err := t.bucket.Delete(t.ctx, t.root.PointKey(x.points[0].Number)); err != nil {
-				return err
-			}
-			x.points = x.points[1:]
-		}
-	}
+	// The job's Point was stored and confirmed. A later one may have been abandoned, and then does not tell which
+	// objects the partial points after it need.
 	if len(x.points) > 0 {
-		t.done.Point = x.points[0].Number
+		t.done.Point = min(x.points[0].Number, t.job.Point)
 	}
 	packs, catalogs := x.needed()
 	for _, o := range x.listed {
@@ -98,41 +76,64 @@ func (x *expiry) deletePoints() error {
 	return nil
 }
 
-// expired is also true for a point that the metadata has dropped, because purges no longer spare its objects.
-func (x *expiry) expired(p *object.PointInfo) bool {
-	return p.Number < x.job.Point && (p.Time < x.job.Before || p.Number < x.job.Backup.Oldest)
+func (x *expiry) expired(p *object.PointInfo) bool { return p.Number < x.job.Point }
+
+func (x *expiry) list() error {
+	var numbers []int64
+	if err := x.bucket.Each(x.ctx, x.root.PointsKey(), false, func(info object.Info) (bool, error) {
+		if number, kind, ok := x.root.ParsePointKey(info.Key); ok && kind == object.KindPoint {
+			x.seen[number], numbers = true, append(numbers, number)
+		} else if ok {
+			x.listed = append(x.listed, pointObject{info.Key, number, kind})
+		}
+		return true, nil
+	}); err != nil {
+		return err
+	}
+	return x.describe(insertNumber(numbers, x.job.Backup.Newest.Number))
 }
 
-// list stops at the first point that remains, unless the newest point is unknown, and with it what the others need.
-func (x *expiry) list() error {
-	described := len(x.points) > 0
-	return x.bucket.Each(x.ctx, x.root.PointsKey(), false, func(info object.Info) (bool, error) {
-		number, kind, ok := x.root.ParsePointKey(info.Key)
-		if !ok || kind != object.KindPoint {
-			if ok {
-				x.listed = append(x.listed, pointObject{info.Key, number, kind})
-			}
-			return true, nil
+func insertNumber(numbers []int64, n int64) []int64 {
+	if i, found := slices.BinarySearch(numbers, n); !found && n > 0 {
+		return slices.Insert(numbers, i, n)
+	}
+	return numbers
+}
+
+// describe fills in x.points, from the newest on. It reads a point if no later one describes it, or if it is the
+// earliest that later ones describe.
+func (x *expiry) describe(numbers []int64) error {
+	known := map[int64]object.PointInfo{}
+	for len(numbers) > 0 {
+		number := numbers[len(numbers)-1]
+		numbers = numbers[:len(numbers)-1]
+		info, described := known[number]
+		continued := false
+		if n := len(numbers); n > 0 {
+			_, continued = known[numbers[n-1]]
 		}
-		x.seen[number] = true
-		i, known := slices.BinarySearchFunc(x.points, number, func(p object.PointInfo, n int64) int {
-			return cmp.Compare(p.Number, n)
-		})
-		if !known {
-			p, err := object.Load[object.Point](x.ctx, x.bucket, info.Key)
-			switch {
+		if !described || !continued && number > x.job.Backup.Oldest {
+			switch l, err := x.linksOf(number); {
 			case err == nil:
-				x.points = slices.Insert(x.points, i, p.PointInfo)
-			case object.IsMissing(err) && number < x.job.Point: // nothing can be restored from it
-				return true, x.bucket.Delete(x.ctx, info.Key)
-			case object.IsMissing(err):
-				return true, nil
-			default:
-				return false, err
+				info, described = l.PointInfo, true
+				for _, e := range l.earlier {
+					if e.Number >= x.job.Backup.Oldest && e.Number < number {
+						known[e.Number], numbers = e, insertNumber(numbers, e.Number)
+					}
+				}
+			case !unreadable(err):
+				return err
+			case !described && x.seen[number]: // until it expires, it may need all packs and catalogs
+				info, described = object.PointInfo{}, true
+				info.Number = number
 			}
 		}
-		return !described || x.expired(&x.points[i]), nil
-	})
+		if described {
+			x.points = append(x.points, info)
+		}
+	}
+	slices.Reverse(x.points)
+	return nil
 }
 
 // needed returns the earliest points whose packs and catalogs must stay.

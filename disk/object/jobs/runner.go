@@ -47,20 +47,26 @@ const (
 	pageEntries = 1000
 )
 
+// summaryBytes holds the packs of about 100 brokers at the default intervals.
+const summaryBytes = 16 << 20
+
 // Runner executes jobs. It is safe for concurrent use.
 type Runner struct {
 	Config
 	bucket  *object.Bucket
 	sources *object.Cache // see points.Reader.Cache
-	files   fileCache
-	buffers sync.Pool // of *[]byte, for chunks
+	// summaries has what the store coordinator must know about each retained point and pack, by the object's key.
+	summaries *object.Cache
+	files     fileCache
+	buffers   sync.Pool // of *[]byte, for chunks
 }
 
 // New returns a Runner with an empty read cache. It makes no request.
 func New(c Config) *Runner {
 	return &Runner{Config: c, bucket: object.NewBucket(c.Store, c.Keys), sources: newSourceCache(c.Parallel),
-		files:   fileCache{fs: c.Cache, files: map[uint32]*cacheFile{}},
-		buffers: sync.Pool{New: func() any { return new([]byte) }}}
+		summaries: object.NewCache(summaryBytes),
+		files:     fileCache{fs: c.Cache, files: map[uint32]*cacheFile{}},
+		buffers:   sync.Pool{New: func() any { return new([]byte) }}}
 }
 
 // task is one execution of a job.
@@ -83,6 +89,9 @@ var handlers = [...]func(*task) error{
 	contract.TierExpirePoints: (*task).expirePoints,
 	contract.TierAdopt:        (*task).adopt, contract.TierCopy: (*task).copyBorrowed,
 	contract.TierRestore: (*task).restore,
+	contract.TierSurvey:  (*task).survey, contract.TierSweep: (*task).sweep, contract.TierConfirm: (*task).confirm,
+	contract.TierScrub: (*task).scrub, contract.TierCheckPoint: (*task).checkPoint,
+	contract.TierCountKeys: (*task).countKeys, contract.TierTrim: (*task).trim,
 }
 
 // Do executes a JobTier and returns its EvTier event.
@@ -108,7 +117,7 @@ type localError struct {
 func fail(done *contract.TierDone, err error) {
 	var local *localError
 	var missing *object.Missing
-	done.Failure, done.Reason = contract.TierUnavailable, err.Error()
+	done.Failure, done.Reason, done.UnknownKey = contract.TierUnavailable, err.Error(), object.IsUnknownKey(err)
 	switch {
 	case errors.As(err, &local):
 		done.Failure, done.Stream, done.Lost = contract.TierLocalError, local.stream, local.damage
@@ -120,6 +129,16 @@ func fail(done *contract.TierDone, err error) {
 			done.Lost = []contract.OffsetRange{{From: missing.Lost.From, To: missing.Lost.To, Why: done.Reason}}
 		}
 	}
+}
+
+// run calls the steps of a job until one fails.
+func run(steps ...func() error) error {
+	for _, step := range steps {
+		if err := step(); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // index loads the manifest of the job's pointer.

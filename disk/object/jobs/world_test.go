@@ -321,10 +321,16 @@ func (l *testLog) purge(point int64) {
 func (l *testLog) audit(local bool, offset record.Offset) *contract.TierDone {
 	l.t.Helper()
 	job := l.job(contract.TierAudit)
-	if job.All, job.Offset = true, offset; local {
+	if job.Offset = offset; local {
 		job.Ranges = l.closed(0)
 	}
-	return l.commit(job)
+	done := l.commit(job)
+	if done.Audit.Leftovers {
+		job = l.job(contract.TierSweep)
+		job.Point, job.All = l.backup.Oldest, l.pointer.Leftovers
+		done.Count = l.do(job).Count
+	}
+	return done
 }
 
 func (l *testLog) read(offset record.Offset) (uint32, *contract.TierDone) {

@@ -5,10 +5,9 @@ package points
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"math"
 	"path"
-	"slices"
 
 	"odradek/core/limit"
 	"odradek/core/record"
@@ -47,41 +46,13 @@ func (r *Reader) Stores(ctx context.Context) (ids []record.UUID, err error) {
 	return ids, err
 }
 
-// List returns the points of a store, oldest first. It downloads only those that no later point describes. A corrupt
-// one of these is listed as partial, with the time NoTimestamp.
-func (r *Reader) List(ctx context.Context, store record.UUID) (list []tier.Stored, err error) {
-	root := object.Root{Prefix: r.Prefix, Store: store}
-	var numbers []int64
-	err = r.Bucket.Each(ctx, root.PointsKey(), false, func(info object.Info) (bool, error) {
-		if number, kind, ok := root.ParsePointKey(info.Key); ok && kind == object.KindPoint {
-			numbers = append(numbers, number)
-		}
-		return true, nil
-	})
+// List returns all points of a store, as History.Describe does.
+func (r *Reader) List(ctx context.Context, store record.UUID) ([]tier.Stored, error) {
+	h, err := r.History(ctx, store)
 	if err != nil {
 		return nil, err
 	}
-	known := map[int64]tier.Stored{}
-	for _, number := range slices.Backward(numbers) {
-		if stored, ok := known[number]; ok {
-			list = append(list, stored)
-			continue
-		}
-		switch p, err := r.Open(ctx, store, number); {
-		case errors.Is(err, object.ErrNotFound): // it has just expired
-		case object.IsMissing(err):
-			list = append(list, tier.Stored{Number: number, Time: record.NoTimestamp, Partial: true})
-		case err != nil:
-			return nil, err
-		default:
-			list = append(list, p.Stored)
-			for _, earlier := range p.content.Earlier {
-				known[earlier.Number] = earlier.Stored
-			}
-		}
-	}
-	slices.Reverse(list)
-	return list, nil
+	return h.Describe(ctx, math.MaxInt64, nil)
 }
 
 // Point is one restore point.

@@ -153,7 +153,8 @@ func (b *imageText) tier(img *image.Image) {
 	b.bool(store.Claimed)
 	b.nodes(backup.Brokers, backup.Reported)
 	for _, n := range [...]int64{backup.Number, int64(backup.Phase), int64(backup.Time), backup.Oldest,
-		backup.Newest.Number, backup.Complete.Number, int64(len(backup.Sources))} {
+		backup.Newest.Number, backup.Complete.Number, int64(len(backup.Sources)), backup.Fork, backup.Damaged,
+		backup.Clock, int64(store.Review), int64(len(store.Keys))} {
 		b.number(n)
 	}
 	for t := range img.Tombstones() {

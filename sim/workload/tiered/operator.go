@@ -124,10 +124,11 @@ func (r *run) resolveConflict(s *script) {
 		if s.manage(1, tiermsg.Claim) == nil {
 			return false
 		}
-		s.sleep(second)
-		_, conflict := r.store.Objects.Bytes(r.objects.Root().ConflictKey())
-		return !conflict && s.everyBroker(tiermsg.Status, func(resp *tiermsg.ManageTierResponse) bool {
-			return !resp.Conflict && !resp.Claiming
+		return s.within(5*second, func() bool {
+			_, conflict := r.store.Objects.Bytes(r.objects.Root().ConflictKey())
+			return !conflict && s.everyBroker(tiermsg.Status, func(resp *tiermsg.ManageTierResponse) bool {
+				return !resp.Conflict && !resp.Claiming
+			})
 		})
 	})
 }

@@ -1,0 +1,97 @@
+package clientlib
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"odradek/clientlib/internal/poll"
+	"odradek/clientlib/proto"
+	"odradek/core/record"
+	"odradek/core/tier/tiermsg"
+)
+
+// ErrEmptyStore is wrapped by the error of a claim that has found nothing of the cluster in the store, or could not
+// read the store.
+var ErrEmptyStore = errors.New("nothing was claimed")
+
+// ClaimOptions modify a claim.
+type ClaimOptions struct {
+	DryRun     bool // only compare the store with the metadata
+	AllowEmpty bool // accept a store that has nothing of this cluster
+	KeepLogEnd bool // do not adopt records beyond the ends of the local logs
+}
+
+// ClaimReport is how the store differed from the metadata.
+type ClaimReport struct {
+	StoreID string
+	// FirstLaterPoint and LastLaterPoint are the restore points that the metadata did not know, or 0.
+	FirstLaterPoint, LastLaterPoint int64
+	// UnknownTopics are the IDs of topics that have objects, but that the metadata does not know.
+	UnknownTopics []string
+	Partitions    []TierPartition
+}
+
+// ClaimTier is ClaimTierWith without options.
+func (a *Admin) ClaimTier(ctx context.Context, progress func(string)) error {
+	_, err := a.ClaimTierWith(ctx, ClaimOptions{}, progress)
+	return err
+}
+
+// ClaimTierWith declares this cluster the owner of its store ID, which ends a conflict with a clone or with the
+// cluster's own past. Stop any other cluster first. Each partition then adopts the objects that continue its log,
+// leaves the other unknown ones in the store, and uploads what the store lacks.
+func (a *Admin) ClaimTierWith(ctx context.Context, o ClaimOptions, progress func(string)) (*ClaimReport, error) {
+	resp, err := a.manageTier(ctx, proto.Any(), tiermsg.ManageTierRequest{})
+	if err != nil {
+		return nil, err
+	}
+	if resp.Store == (record.UUID{}) {
+		return nil, errors.New("there is nothing to claim: the cluster has not used its object store yet")
+	}
+	options := tiermsg.Options{AllowEmpty: o.AllowEmpty, KeepLogEnd: o.KeepLogEnd, Compared: o.DryRun}
+	first := tiermsg.ManageTierRequest{Action: tiermsg.Claim, Options: options}
+	then := tiermsg.ManageTierRequest{Action: tiermsg.Verify, AllTopics: true}
+	if o.DryRun {
+		first.Action, then.Action, then.Options = tiermsg.Compare, tiermsg.Compare, options
+	}
+	survey, err := a.surveyStore(ctx, int32(resp.Coordinator), first, progress)
+	if err != nil {
+		return nil, err
+	}
+	report := &ClaimReport{StoreID: resp.Store.String(), FirstLaterPoint: survey.LaterPoints.First,
+		LastLaterPoint: survey.LaterPoints.Last}
+	for _, id := range survey.UnknownTopics {
+		report.UnknownTopics = append(report.UnknownTopics, id.String())
+	}
+	report.Partitions, _, err = a.auditTier(ctx, then, progress)
+	return report, err
+}
+
+// surveyStore sends a Claim or a Compare to one broker, and waits until that broker has done its part.
+func (a *Admin) surveyStore(ctx context.Context, broker int32, req tiermsg.ManageTierRequest,
+	progress func(string)) (survey tiermsg.Survey, err error) {
+	claims, wait := req.Action == tiermsg.Claim, a.newPatience()
+	err = poll.Until(ctx, progress, func() (string, error) {
+		resp, err := a.manageTier(ctx, proto.Broker(broker), req)
+		if req.Action = tiermsg.Status; err != nil {
+			return "", err
+		}
+		switch survey = resp.Survey; {
+		case resp.Claiming:
+			cause := failureOf(resp.Failures, "owner")
+			return wait.check(poll.Because(fmt.Sprintf("broker %d is checking the store and its owner", broker), cause),
+				cause != "", 0)
+		case survey.Error != "":
+			return "", fmt.Errorf("%w, because broker %d cannot read the store: %s", ErrEmptyStore, broker, survey.Error)
+		case survey.Empty && (claims || !req.AllowEmpty):
+			return "", fmt.Errorf("%w, because %s has no object of this cluster (store ID %s): check the URL, and that "+
+				"the store is mounted", ErrEmptyStore, resp.URL, resp.Store)
+		case claims && resp.Conflict:
+			return "", fmt.Errorf("broker %d reports a conflict again, so another cluster still uses the store: stop "+
+				"it, and claim the store again", broker)
+		}
+		return "", nil
+	})
+	return survey, err
+}

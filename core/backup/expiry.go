@@ -1,0 +1,81 @@
+package backup
+
+import (
+	"odradek/core/contract"
+	"odradek/core/env"
+	"odradek/core/tier"
+)
+
+// The bounds of the time between two ticks. A coordinator that is replaced loses the time since its latest one.
+const minTickMs, maxTickMs = 50, 60_000
+
+// expiry is the coordinator's state of the expiry of points. See tier.Tick.
+type expiry struct {
+	seen          bool
+	clock, seenAt int64 // tier.Backup.Clock, and when it was first seen
+	sentAt        int64 // of a tick that the image does not show yet; 0: there is none
+
+	horizon  int64 // of the latest job
+	nextAt   int64 // before which no job repeats that horizon
+	failures int
+}
+
+// tick advances the clock while some point has been replaced.
+func (h *Host) tick(b *tier.Backup) {
+	x, cfg, now := &h.coordinator.expiry, &h.Config.Tier, h.NowMs()
+	if !x.seen || x.clock != b.Clock {
+		x.seen, x.clock, x.seenAt, x.sentAt = true, b.Clock, now, 0
+	}
+	if b.Oldest == 0 || b.Oldest >= b.Current(!cfg.Backup) {
+		return
+	}
+	period := min(max(min(cfg.BackupIntervalMs, cfg.BackupRetentionMs/4), minTickMs), maxTickMs)
+	// The clock counts whole milliseconds, so one of them may not have passed.
+	elapsed, at := now-x.seenAt-1, max(x.seenAt, x.sentAt)+period
+	if x.sentAt == 0 && b.NeedsMark(b.Clock+elapsed, cfg.BackupRetentionMs, !cfg.Backup) {
+		at = x.seenAt + 2
+	}
+	if now >= at {
+		x.sentAt, at = now, now+period
+		h.remote.SendTick(tier.Tick{From: b.Clock, ElapsedMs: elapsed, RetentionMs: cfg.BackupRetentionMs,
+			Disabled: !cfg.Backup})
+	}
+	h.After(env.Key(env.TimerBackup, timerTick), at-now)
+}
+
+// expirePoints starts the deletion of old points if that is due. It reports whether the next point must wait.
+func (h *Host) expirePoints(b *tier.Backup) (busy bool) {
+	c, cfg := &h.coordinator, &h.Config.Tier
+	if c.job != 0 {
+		return true
+	}
+	x, horizon := &c.expiry, min(b.Horizon(cfg.BackupRetentionMs), b.Current(!cfg.Backup))
+	if b.Oldest == 0 || b.Oldest >= horizon || h.Committed.Borrows() {
+		h.remote.Resolve(contract.TierExpirePoints)
+		return false
+	}
+	// The timer of the ticks brings the next attempt.
+	if (horizon == x.horizon || x.failures > 0) && h.NowMs() < x.nextAt || h.remote.Failing() != "" {
+		return false
+	}
+	if !h.remote.Owns(true) {
+		h.After(env.Key(env.TimerBackup, timerExpiry), retryMs/5)
+		return false
+	}
+	c.writes, c.jobPoint, x.horizon = false, b.Number, horizon
+	c.job = h.remote.StartForeign(&contract.TierJob{Kind: contract.TierExpirePoints, Backup: b, Point: horizon})
+	return true
+}
+
+func (h *Host) onExpired(done *contract.TierDone) {
+	c, cfg := &h.coordinator, &h.Config.Tier
+	x, wait := &c.expiry, cfg.BackupIntervalMs
+	if x.failures++; done.Failure != contract.TierOK {
+		wait = min(cfg.BackoffMs<<min(x.failures-1, 20), cfg.BackoffMaxMs)
+	} else if x.failures = 0; done.Point != h.Committed.Backup().Oldest && (done.Point != 0 || !cfg.Backup) {
+		// A stale listing can hide points, and the newest one certainly exists while backup is enabled.
+		h.remote.SendOldest(done.Point, c.jobPoint)
+	}
+	x.nextAt = h.NowMs() + wait
+	h.After(env.Key(env.TimerBackup, timerExpiry), wait)
+}

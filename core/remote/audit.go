@@ -1,0 +1,231 @@
+package remote
+
+import (
+	"slices"
+
+	"odradek/core/contract"
+	"odradek/core/env"
+	"odradek/core/record"
+	"odradek/core/tier"
+	"odradek/core/tier/tiermsg"
+)
+
+const (
+	// auditMs is the time between two audits of a partition.
+	auditMs = 24 * 3600 * 1000
+	// damagedAuditMs is the longest such time while objects are lost. A follower or the operator may supply them.
+	damagedAuditMs = 3600 * 1000
+)
+
+// auditing is a leader's state of audits and sweeps.
+type auditing struct {
+	auditAt  int64 // in milliseconds
+	audit    bool  // wanted now
+	suspect  record.Offset
+	missing  []contract.OffsetRange
+	repeats  int  // audits in a row that have found damage
+	repaired bool // the proposal is an audit's
+
+	reviewed uint64 // the Store.Review for which this leader has proposed a pointer
+	// behind is set if the local log has passed offsets that the pointer lacks, so the metadata may be old.
+	behind     bool
+	behindSeen bool
+
+	compare      *contract.Review // a dry run that is wanted
+	compared     contract.Audit   // the result of the latest one
+	comparedLost []contract.OffsetRange
+
+	sweep      bool
+	sweepAfter int64 // tier.Backup.Oldest when restore points last deferred the sweep
+	consent    bool  // the operator has asked to delete all unknown objects
+}
+
+// needsReview reports whether a partition must be compared with the store before it uses the store again.
+func (h *Host) needsReview(p *part) bool {
+	pointer, review := &p.rep.Pointer, h.Committed.TierStore().Review
+	if pointer.Sequence == 0 || !pointer.InUse() && !p.rep.Stored() || p.rep.Restoring {
+		return false
+	}
+	return p.lead.behind || review != 0 && review != pointer.Review && review != p.lead.reviewed
+}
+
+// noteGap starts a review, once, if a tiered log has deleted local records that the pointer does not have.
+func (h *Host) noteGap(p *part) {
+	if rep, lead := p.rep, &p.lead; rep.Pointer.Tiered && rep.Start > rep.Pointer.End && !lead.behindSeen {
+		lead.behind, lead.behindSeen = true, true
+	}
+}
+
+func (h *Host) auditJob(p *part) *contract.TierJob {
+	rep, lead := p.rep, &p.lead
+	job := &contract.TierJob{Kind: contract.TierAudit, Pointer: rep.Pointer, Offset: lead.suspect,
+		Epochs: rep.Epochs.Entries(), Now: h.Now.Wall}
+	switch {
+	case lead.compare != nil:
+		job.Review = lead.compare
+	case h.needsReview(p):
+		job.Review = &contract.Review{}
+		if store := h.Committed.TierStore(); store.Review != rep.Pointer.Review {
+			job.Review.Scope = store.Scope
+		}
+		if lead.behind {
+			job.Review.Scope |= tier.Behind
+		}
+	case !lead.audit:
+		return nil
+	}
+	if job.Review != nil {
+		job.Review = &contract.Review{Scope: job.Review.Scope, DryRun: job.Review.DryRun, Start: rep.Start,
+			Stable: min(h.replica.Decided(rep), rep.ReadEnd()), End: rep.Ends.Log}
+	}
+	// Compaction may have removed a tombstone whose value an earlier object still has. See uploadJob.
+	if !lead.diverged && !rep.Compaction.On {
+		job.Ranges = intactRanges(p)
+	}
+	return job
+}
+
+// intactRanges returns the committed offsets with which a local log begins, up to its first corruption.
+func intactRanges(p *part) []contract.OffsetRange {
+	rep := p.rep
+	if end := rep.Whole(rep.Start, rep.ReadEnd()); !rep.IsLost(rep.Start) && rep.Start < end {
+		return []contract.OffsetRange{{From: rep.Start, To: end}}
+	}
+	return nil
+}
+
+func (h *Host) onAudited(p *part, r *running, done *contract.TierDone) {
+	rep, lead := p.rep, &p.lead
+	if r.dryRun {
+		lead.compare, lead.compared, lead.comparedLost = nil, done.Audit, done.Lost
+		return
+	}
+	next, ok := rep.Pointer.Next(), lead.proposal == nil
+	if done.Pointer.Sequence != 0 {
+		next, ok = h.rebase(p, r, done.Pointer)
+	}
+	extends := r.review != nil && done.Audit.Adopted.To > r.review.End
+	if !ok || extends && rep.Ends.Log != r.review.End {
+		lead.audit = true
+		return
+	}
+	h.noteFindings(p, r, done)
+	if done.Audit.Repaired && rep.BackedUp {
+		h.ReportDamage(h.Committed.Backup().Number, false)
+	}
+	if r.review != nil {
+		lead.behind, lead.reviewed, next.Review = false, r.reviewID, r.reviewID
+		if r.review.Scope&tier.Behind != 0 {
+			next.Fence = max(next.Fence, done.Audit.Fence)
+		}
+	}
+	lead.sweep, lead.consent = done.Audit.Leftovers, lead.consent && done.Audit.Leftovers
+	if countUnknown(&next, &done.Audit); next != rep.Pointer.Next() {
+		rep.SetExtending(extends)
+		h.propose(p, next)
+		lead.repaired = true
+	}
+}
+
+func countUnknown(next *tier.Pointer, found *contract.Audit) {
+	if next.Unknown = found.Unknown; next.Unknown == 0 {
+		next.Fence = 0
+	}
+}
+
+// noteFindings schedules the next audit, and reports what is new.
+func (h *Host) noteFindings(p *part, r *running, done *contract.TierDone) {
+	lead, found := &p.lead, &done.Audit
+	topic, partition := env.Text("topic", p.rep.Topic), env.Number("partition", p.rep.ID.Partition)
+	for _, lost := range done.Lost {
+		if !slices.Contains(lead.missing, lost) {
+			h.Note(contract.NoteObjectsMissing, topic, partition, env.Number("from", lost.From),
+				env.Number("to", lost.To), env.Text("reason", lost.Why), env.Text("remedy", "restore the objects and "+
+					"run odradek tier verify, or accept the loss by deleting the records up to there"))
+		}
+	}
+	keeps := r.review != nil && r.review.Scope&tier.Behind != 0 && found.Unknown > 0
+	if keeps || found.Adopted.From < found.Adopted.To {
+		h.Note(contract.NoteStoreDiffered, topic, partition, env.Number("from", found.Adopted.From),
+			env.Number("to", found.Adopted.To), env.Number("keptObjects", found.Unknown))
+	}
+	if r.review != nil && r.reviewID != p.foundIn || found.Adopted.From < found.Adopted.To {
+		p.found.Adopted, p.foundIn = found.Adopted, r.reviewID
+	}
+	p.found.UnknownFrom, p.reading.failed = found.UnknownFrom, nil
+	h.results.Readable = append(h.results.Readable, p.rep.ID)
+	wait := int64(auditMs)
+	if lead.repeats++; len(done.Lost) == 0 {
+		lead.repeats = 0
+	} else {
+		wait = min(max(h.Config.Tier.IntervalMs, minCheckMs)<<min(lead.repeats-1, 12), damagedAuditMs)
+	}
+	lead.audit, lead.auditAt, lead.missing = lead.suspect != r.offset, h.NowMs()+wait, done.Lost
+	if !lead.audit {
+		lead.suspect = record.NoOffset
+	}
+}
+
+// suspect makes the leader audit a partition in which a job has missed an object.
+func (h *Host) suspect(p *part, lost []contract.OffsetRange) {
+	if p.lead.audit = true; len(lost) > 0 {
+		p.lead.suspect = lost[0].From
+	}
+	h.queue(p)
+}
+
+// sweepJob deletes the objects that an audit has found no use for, where there is evidence that they are not needed.
+func (h *Host) sweepJob(p *part) *contract.TierJob {
+	rep, lead := p.rep, &p.lead
+	job := &contract.TierJob{Kind: contract.TierSweep, Pointer: rep.Pointer, Ranges: intactRanges(p)}
+	if rep.Pointer.Leftovers { // the operator has ended the partition's use of the store, and its points have expired
+		job.All = !rep.Pointer.Keeps()
+		return job
+	}
+	var ok bool
+	if job.Point, ok = h.oldestPointOf(p); !ok || job.Point != 0 && job.Point == lead.sweepAfter {
+		lead.consent = lead.consent && !h.Committed.Backup().Forked() && !ok
+		return nil
+	}
+	// A compacted log is never tiered, so an object that no restore point needs is only an expired backup.
+	if job.All = lead.consent || rep.Compaction.On; !lead.sweep {
+		return nil
+	}
+	return job
+}
+
+func (h *Host) onSwept(p *part, r *running, done *contract.TierDone) {
+	rep, lead := p.rep, &p.lead
+	lead.sweep, lead.consent = done.Audit.Deferred, lead.consent && !r.all
+	if done.Audit.Deferred {
+		lead.sweepAfter = r.point
+	}
+	p.found.UnknownFrom = done.Audit.UnknownFrom
+	next := rep.Pointer.Next()
+	next.Leftovers = next.Leftovers && !r.leftovers
+	if countUnknown(&next, &done.Audit); lead.proposal == nil && next != rep.Pointer.Next() {
+		h.propose(p, next)
+	}
+}
+
+// verifying reports whether the result of a Verify, Claim or Compare is still to come.
+func (h *Host) verifying(p *part) bool {
+	lead := &p.lead
+	return lead.audit || lead.repaired || lead.compare != nil || lead.consent || lead.scrub.urgent ||
+		h.needsReview(p) || h.replacesDamaged(p)
+}
+
+// describeFindings reports the latest dry run if compared is set, and otherwise the latest audit.
+func describeFindings(p *part, s *tiermsg.PartitionStatus, compared bool) {
+	f, missing, unknown := &p.found, p.lead.missing, p.rep.Pointer.Unknown
+	if compared {
+		f, missing, unknown = &p.lead.compared, p.lead.comparedLost, p.lead.compared.Unknown
+	}
+	s.Adopted = tiermsg.Range{From: f.Adopted.From, To: f.Adopted.To}
+	s.Unknown, s.UnknownFrom, s.Kept = unknown, f.UnknownFrom, p.rep.Pointer.Keeps()
+	for _, r := range missing {
+		if start := p.rep.Pointer.LogStart; r.To > start {
+			s.Missing = append(s.Missing, tiermsg.Range{From: max(r.From, start), To: r.To})
+		}
+	}
+}

@@ -1,0 +1,109 @@
+package remote
+
+import (
+	"odradek/core/contract"
+	"odradek/core/record"
+	"odradek/core/tier"
+	"odradek/core/tier/tiermsg"
+)
+
+// claimStage is how far a claim has come.
+type claimStage uint8
+
+const (
+	unclaimed  claimStage = iota // none is in progress
+	surveying                    // the store is being compared with the metadata
+	committing                   // the token is on its way to the image, and then to the store
+	confirming                   // another cluster that still runs would now write the conflict object again
+)
+
+// surveyAttempts is how often a claim tries to read the store.
+const surveyAttempts = 3
+
+// claim is the state of the latest Claim or Compare on this broker.
+type claim struct {
+	stage    claimStage
+	options  tiermsg.Options
+	dryRun   bool
+	attempts int
+	token    record.UUID
+	survey   tiermsg.Survey
+}
+
+// beginClaim makes this cluster the owner of its store ID or, in a dry run, only surveys the store.
+func (h *Host) beginClaim(options tiermsg.Options, dryRun bool) {
+	o := &h.owner
+	if dryRun && o.claim.stage != unclaimed || h.Committed.TierStore().ID.IsZero() {
+		return
+	}
+	o.claim, o.changed, o.retry = claim{stage: surveying, options: options, dryRun: dryRun}, true, backoff{}
+}
+
+// claimJob returns the next job of a claim. exclusive is set while no other job may use the owner object.
+func (h *Host) claimJob() (job *contract.TierJob, exclusive bool) {
+	switch c := &h.owner.claim; {
+	case c.stage == surveying:
+		return &contract.TierJob{Kind: contract.TierSurvey, Point: h.Committed.Backup().Number}, true
+	case c.stage == committing && h.Committed.TierStore().Has(c.token):
+		return &contract.TierJob{Kind: contract.TierOwn, Token: c.token, All: true}, true
+	default:
+		return nil, c.stage == committing
+	}
+}
+
+func (h *Host) onSurveyed(done *contract.TierDone) {
+	c, store, b := &h.owner.claim, h.Committed.TierStore(), h.Committed.Backup()
+	failed := done.Failure != contract.TierOK
+	if c.attempts++; failed && c.attempts < surveyAttempts {
+		h.retryOwner()
+		return
+	}
+	c.stage, c.survey = unclaimed, tiermsg.Survey{Empty: !failed && done.Count == 0 && store.Claimed}
+	// A directory that does not exist yet looks like one that is not mounted. Only the operator knows which it is.
+	if failed && (c.dryRun || !c.options.AllowEmpty) {
+		c.survey.Error = done.Reason
+		return
+	}
+	if done.Point > b.Number {
+		c.survey.LaterPoints = tiermsg.Points{First: b.Number + 1, Last: done.Point}
+	}
+	for _, id := range done.Topics {
+		if _, exists := h.Committed.TopicByID(id); !exists && !h.Committed.HasTombstone(id) {
+			c.survey.UnknownTopics = append(c.survey.UnknownTopics, id)
+		}
+	}
+	if c.dryRun || c.survey.Empty && !c.options.AllowEmpty {
+		return
+	}
+	c.stage, c.token, c.survey.Empty = committing, h.NewUUID(), false
+	req, scope := h.change(), scopeOf(c.options)
+	req.Token, req.After, req.Claim, req.Ahead = c.token, record.UUID{}, true, done.Point
+	req.Fresh, req.SetKeys, req.Keys = done.Count == 0, !failed, keyIDs(done.Keys)
+	if done.UnknownKey || !failed && h.dropsKey(req.Keys) {
+		scope |= tier.Rekeyed
+	}
+	h.startReview(scope)
+}
+
+func scopeOf(o tiermsg.Options) tier.Scope {
+	if o.KeepLogEnd {
+		return tier.ByClaim | tier.Behind
+	}
+	return tier.ByClaim | tier.Behind | tier.Extends
+}
+
+// startReview has all partitions audited before they use the store again. It replaces a review that may not have
+// finished, so it keeps the flags that only make a review more careful.
+func (h *Host) startReview(scope tier.Scope) {
+	req := h.change()
+	req.Review = h.Random.Uint64() | 1
+	req.Scope |= scope | h.Committed.TierStore().Scope&(tier.Rekeyed|tier.Behind)
+}
+
+// ReportDamage records that a restore point lacks an object. With review, it is not known which partition has lost it.
+func (h *Host) ReportDamage(point int64, review bool) {
+	req := h.change()
+	if req.Damaged = max(req.Damaged, point); review {
+		h.startReview(0)
+	}
+}

@@ -1,0 +1,62 @@
+package remote
+
+import (
+	"slices"
+
+	"odradek/core/contract"
+	"odradek/core/record"
+	"odradek/core/tier"
+)
+
+// The metadata only says that a segment was uploaded. Its object may have been lost since, or tier.url may name another
+// place now. Each replica therefore finds the objects in the store before it deletes its own copy.
+
+// confirmation is a replica's progress with that.
+type confirmation struct {
+	upTo    record.Offset // the objects below it were found a moment ago
+	retry   backoff
+	donated tier.Name // the latest manifest whose damaged offsets this replica has uploaded
+}
+
+// releaseLocal deletes the local segments that are due and confirmed, and starts the confirmation of the others.
+func (h *Host) releaseLocal(p *part) {
+	rep, c := p.rep, &p.confirmation
+	pointer := &rep.Pointer
+	unconfirmed := h.replica.DeleteStoredSegments(rep, c.upTo)
+	job := &contract.TierJob{Kind: contract.TierConfirm, Pointer: *pointer}
+	from := max(rep.Start, pointer.LogStart)
+	switch end := rep.Whole(from, min(pointer.End, rep.ReadEnd())); {
+	case pointer.Tiered && pointer.Damaged > 0 && c.donated != pointer.Manifest && rep.Following() &&
+		rep.HasTierEnd() && from < end && !rep.IsLost(from):
+		job.All, job.Ranges = true, []contract.OffsetRange{{From: from, To: end}}
+	case unconfirmed != 0:
+		job.Ranges = []contract.OffsetRange{{From: max(from, c.upTo), To: unconfirmed}}
+	default:
+		if h.resolve(p, contract.TierConfirm); !rep.Held {
+			c.upTo = 0
+		}
+		return
+	}
+	if p.job == 0 && h.due(p, &c.retry) {
+		h.startFor(p, job)
+	}
+}
+
+func (h *Host) onConfirmed(p *part, r *running, done *contract.TierDone) {
+	c := &p.confirmation
+	switch {
+	case done.Failure != contract.TierOK:
+		c.upTo = 0
+		h.fail(&c.retry)
+		known := len(done.Lost) > 0 && slices.ContainsFunc(p.lead.missing, func(m contract.OffsetRange) bool {
+			return m.From <= done.Lost[0].From && done.Lost[0].To <= m.To
+		})
+		if done.Failure == contract.TierMissing && p.rep.Leading() && !known && r.manifest == p.rep.Pointer.Manifest {
+			h.suspect(p, done.Lost)
+		}
+	case r.all:
+		c.donated, c.retry = r.manifest, backoff{}
+	default:
+		c.upTo, c.retry = done.Offset, backoff{}
+	}
+}

@@ -1,0 +1,252 @@
+package remote
+
+import (
+	"cmp"
+	"slices"
+
+	"odradek/core/contract"
+	"odradek/core/record"
+	"odradek/core/tier/tiermsg"
+)
+
+// The scrub reads what is in the store, one job at a time: each leader its segment objects, and the coordinator the
+// packs of the newest point and the key IDs of all objects. Only work that an operator has asked for exceeds its rate.
+
+// scrubs is the state of a broker's scrub.
+type scrubs struct {
+	changed, busy bool
+	retry         backoff
+	nextAt        int64   // of the next job that is not urgent
+	parts         []*part // whose pass has begun
+
+	leads   bool // as the coordinator
+	point   pointScrub
+	pointAt int64 // when to read the packs next
+
+	configured []uint64 // this broker's keys
+	counting   bool
+	cursor     string
+	counts     []contract.KeyUse // so far
+	keys       []contract.KeyUse // of the latest complete count
+	countedAt  int64
+	countAt    int64 // 0: never
+}
+
+// pass is a leader's progress through its objects. It begins at a random offset and wraps around, so that frequent
+// leader changes do not keep it from the end of a long log.
+type pass struct {
+	dueAt          int64
+	active, urgent bool
+	at, stop       record.Offset
+	then           record.Offset // where to stop after wrapping around
+}
+
+// pointScrub is a check of the newest point.
+type pointScrub struct {
+	wanted, reads, urgent bool
+	from                  int64
+}
+
+// beginPass starts to read a partition's objects.
+func (h *Host) beginPass(p *part, urgent bool) {
+	x, pointer, s := &p.lead.scrub, &p.rep.Pointer, &h.scrubs
+	*x = pass{dueAt: h.NowMs() + h.Config.Tier.ScrubMs}
+	if pointer.Empty() || pointer.Bytes == 0 {
+		return
+	}
+	p.lead.audit = true // it reads the manifest and the pages
+	x.active, x.urgent, x.at, x.stop = true, urgent, pointer.LogStart, pointer.End
+	if !urgent {
+		x.at += record.Offset(h.Random.N(uint64(x.stop - x.at)))
+		x.then = x.at
+	}
+	if s.changed = true; !slices.Contains(s.parts, p) {
+		s.parts = append(s.parts, p)
+	}
+}
+
+// scrubIfDue is called for a leader at least once in each interval.
+func (h *Host) scrubIfDue(p *part) {
+	if x, c := &p.lead.scrub, &h.Config.Tier; c.ScrubRate > 0 && !x.active && h.NowMs() >= x.dueAt {
+		h.beginPass(p, false)
+	} else if x.active {
+		h.scrubs.changed = true
+	}
+}
+
+// verifyPoint makes the coordinator check the newest point and count the keys.
+func (h *Host) verifyPoint(reads bool) {
+	s := &h.scrubs
+	s.point, s.changed, s.retry = pointScrub{wanted: true, reads: reads, urgent: true}, true, backoff{}
+	s.countAt = h.NowMs() + 1
+}
+
+func (h *Host) tendScrubs() {
+	s := &h.scrubs
+	if !s.changed || s.busy || h.Committed.TierStore().ID.IsZero() {
+		return
+	}
+	s.changed = false
+	h.scheduleCoordinator()
+	job, p, urgent := h.nextScrub()
+	if job == nil {
+		return
+	}
+	at := s.retry.until
+	if !urgent {
+		at = max(at, s.nextAt)
+	}
+	if wait := at - h.NowMs(); wait > 0 {
+		h.after(timerScrub, wait)
+	} else if s.busy = h.Owns(false); s.busy {
+		h.start(job, &running{part: p, scrub: true})
+	}
+}
+
+// scheduleCoordinator begins the coordinator's work that is due. It checks the newest point at once, because the store
+// or the keys may have changed while no broker was running.
+func (h *Host) scheduleCoordinator() {
+	s, c, now := &h.scrubs, &h.Config.Tier, h.NowMs()
+	switch leads := h.Coordinator() == h.Self; {
+	case !leads:
+		s.leads, s.point, s.counting, s.keys = false, pointScrub{}, false, nil
+		h.Resolve(contract.TierCountKeys)
+	case !s.leads:
+		s.leads, s.point.wanted, s.countAt = true, true, now+1
+		s.pointAt = now + int64(h.Random.N(uint64(c.ScrubMs)))
+	case c.ScrubRate > 0 && now >= s.pointAt && !s.point.wanted:
+		s.point, s.pointAt = pointScrub{wanted: true, reads: true}, now+c.ScrubMs
+	}
+	if b := h.Committed.Backup(); b.Newest.Number == 0 || b.NewestIsDamaged() || !s.leads {
+		s.point = pointScrub{}
+		h.Resolve(contract.TierCheckPoint)
+	}
+	if s.leads && !s.counting && s.countAt != 0 && now+1 >= s.countAt && len(s.configured) > 0 {
+		s.counting, s.cursor, s.counts, s.countAt = true, "", nil, 0
+	}
+}
+
+// nextScrub returns the most urgent job. p is nil for a job of the coordinator.
+func (h *Host) nextScrub() (job *contract.TierJob, p *part, urgent bool) {
+	s := &h.scrubs
+	s.parts = slices.DeleteFunc(s.parts, func(p *part) bool { return !p.lead.scrub.active })
+	// An audit repairs one suspect object at a time.
+	ready := func(p *part) bool { return !p.lead.audit && !p.lead.repaired && !h.needsReview(p) }
+	i := slices.IndexFunc(s.parts, func(p *part) bool { return p.lead.scrub.urgent && ready(p) })
+	if urgent = i >= 0; !urgent {
+		i = slices.IndexFunc(s.parts, ready)
+	}
+	switch x := &s.point; {
+	case x.wanted && (x.urgent || !x.reads || !urgent):
+		return &contract.TierJob{Kind: contract.TierCheckPoint, Point: h.Committed.Backup().Newest.Number, All: x.reads,
+			Purged: x.from}, nil, x.urgent || !x.reads
+	case s.counting && !urgent:
+		return &contract.TierJob{Kind: contract.TierCountKeys, Cursor: s.cursor}, nil, true
+	case i < 0:
+		return nil, nil, false
+	}
+	p = s.parts[i]
+	return &contract.TierJob{Kind: contract.TierScrub, Stream: p.rep.ID, Pointer: p.rep.Pointer, Epoch: p.epoch,
+		Offset: p.lead.scrub.at}, p, urgent
+}
+
+func (h *Host) onScrubbed(r *running, done *contract.TierDone) {
+	s, p := &h.scrubs, r.part
+	s.busy, s.changed = false, true
+	s.nextAt = h.NowMs() + done.Bytes*1000/max(h.Config.Tier.ScrubRate, 1)
+	lost := done.Failure == contract.TierMissing || done.UnknownKey
+	if p != nil && (p.epoch != r.epoch || !p.lead.scrub.active) {
+		h.resolve(p, r.kind)
+		return
+	}
+	if done.Failure != contract.TierOK && !lost {
+		if h.fail(&s.retry); p != nil {
+			p.problem = done.Reason
+		}
+		return
+	}
+	switch s.retry = (backoff{}); {
+	case r.kind == contract.TierCountKeys:
+		h.onCounted(done)
+	case p != nil:
+		h.advancePass(p, r, done)
+	case lost && r.point == h.Committed.Backup().Newest.Number:
+		h.ReportDamage(r.point, true)
+		s.point.wanted = s.point.urgent // until the image shows the damage
+		h.fail(&s.retry)
+	case lost || r.all != s.point.reads || r.purged != s.point.from: // the point or the request has changed
+	case done.Purged == 0:
+		s.point = pointScrub{}
+	default:
+		s.point.from = done.Purged
+	}
+}
+
+func (h *Host) advancePass(p *part, r *running, done *contract.TierDone) {
+	x := &p.lead.scrub
+	switch {
+	case r.offset != x.at: // another pass has begun
+		return
+	case done.Failure == contract.TierOK:
+		x.at = done.Offset
+	case r.manifest != p.rep.Pointer.Manifest:
+		return
+	default:
+		if h.suspect(p, done.Lost); len(done.Lost) > 0 {
+			x.at = done.Lost[0].To
+		} else {
+			h.fail(&h.scrubs.retry)
+		}
+	}
+	if x.at >= min(x.stop, p.rep.Pointer.End) {
+		x.at, x.stop, x.then = p.rep.Pointer.LogStart, x.then, 0
+		x.active = x.at < x.stop
+		x.urgent = x.urgent && x.active
+	}
+}
+
+// onCounted repeats the count while several keys are in use, at about one request per second on average.
+func (h *Host) onCounted(done *contract.TierDone) {
+	s := &h.scrubs
+	if !s.counting {
+		return
+	}
+	for _, k := range done.Keys {
+		if i := slices.IndexFunc(s.counts, func(x contract.KeyUse) bool { return x.ID == k.ID }); i >= 0 {
+			s.counts[i].Objects += k.Objects
+		} else {
+			s.counts = append(s.counts, k)
+		}
+	}
+	if s.cursor = done.Cursor; s.cursor != "" {
+		return
+	}
+	s.counting, s.keys, s.countedAt = false, s.counts, h.NowMs()
+	var objects int64
+	for _, k := range s.keys {
+		objects += k.Objects
+	}
+	if s.countAt == 0 && (len(s.keys) > 1 || len(s.configured) > 1) {
+		s.countAt = h.NowMs() + max(h.Config.Tier.IntervalMs, 1000*objects)
+	}
+}
+
+// keyUses returns the configured keys in their order, and then the others that objects need.
+func (h *Host) keyUses() (list []tiermsg.KeyUse) {
+	s := &h.scrubs
+	if s.keys == nil {
+		return nil
+	}
+	for _, id := range s.configured {
+		list = append(list, tiermsg.KeyUse{ID: id, Configured: true})
+	}
+	byID := func(a, b contract.KeyUse) int { return cmp.Compare(a.ID, b.ID) }
+	for _, k := range slices.SortedFunc(slices.Values(s.keys), byID) {
+		if i := slices.Index(s.configured, k.ID); i >= 0 {
+			list[i].Objects = k.Objects
+		} else {
+			list = append(list, tiermsg.KeyUse{ID: k.ID, Objects: k.Objects})
+		}
+	}
+	return list
+}

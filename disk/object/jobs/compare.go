@@ -1,0 +1,124 @@
+package jobs
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"hash"
+	"slices"
+
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/disk/object"
+	"odradek/disk/segment"
+)
+
+// Two histories of a log can use the same offsets and even the same leader epochs, so only their batches show whether
+// they are equal. An unreadable object is equal to nothing.
+
+// unreadable reports whether an error concerns one object, so that a retry would not help.
+func unreadable(err error) bool { return object.IsMissing(err) || object.IsUnknownKey(err) }
+
+// sameEpochs reports whether two lists of leader epochs agree within a range, wherever both are known.
+func sameEpochs(a, b []stream.EpochStart, r object.Range) bool {
+	first, second := stream.NewEpochs(a), stream.NewEpochs(b)
+	return !slices.ContainsFunc(slices.Concat(a, b), func(e stream.EpochStart) bool {
+		at := max(e.Start, r.From)
+		x, y := first.At(at), second.At(at)
+		return at < r.To && x != y && x != record.NoEpoch && y != record.NoEpoch
+	})
+}
+
+// digest summarizes the batches that end within a range.
+type digest struct {
+	hash.Hash
+	object.Range
+}
+
+func newDigest(r object.Range) digest { return digest{sha256.New(), r} }
+
+func (d digest) add(batches []byte) {
+	var scratch [16]byte
+	for it := record.StoredBatches(batches); it.Next(); {
+		if b := &it.Batch; d.From <= b.LastOffset() && b.LastOffset() < d.To {
+			binary.BigEndian.PutUint64(scratch[:], uint64(b.BaseOffset))
+			binary.BigEndian.PutUint32(scratch[8:], uint32(b.LeaderEpoch))
+			binary.BigEndian.PutUint32(scratch[12:], b.CRC)
+			d.Write(scratch[:])
+		}
+	}
+}
+
+func (d digest) equal(other digest) bool { return slices.Equal(d.Sum(nil), other.Sum(nil)) }
+
+// storedDigest downloads the chunks of some objects that overlap a range.
+func (t *task) storedDigest(entries []object.Entry, r object.Range) (digest, error) {
+	d, buffer := newDigest(r), t.buffers.Get().(*[]byte)
+	defer t.buffers.Put(buffer)
+	for i := range entries {
+		if entries[i].End <= r.From || entries[i].Base >= r.To {
+			continue
+		}
+		o, err := t.bucket.Segment(t.ctx, t.partition, &entries[i])
+		for j := 0; err == nil && j < len(o.Footer.Chunks); j++ {
+			if c := &o.Footer.Chunks[j]; c.Next > r.From && c.Base < r.To {
+				if err = t.download(o, c, buffer); err == nil {
+					d.add(*buffer)
+				}
+			}
+		}
+		if err != nil {
+			return d, err
+		}
+	}
+	return d, nil
+}
+
+// localDigest reads a range of the local log, one chunk at a time.
+func (t *task) localDigest(r object.Range) (digest, error) {
+	d := newDigest(r)
+	var pieces []*piece
+	err := t.withView(t.job.Stream, r, func(v *segment.View) (err error) {
+		pieces, err = t.pieces(v, t.job.Stream, r)
+		return err
+	})
+	for _, p := range pieces {
+		w := fileWindow{pos: p.Pos}
+		for i := 0; err == nil && i < len(p.chunks); i++ {
+			err = t.withView(p.stream, p.offsets(), func(v *segment.View) (err error) {
+				if w.file, err = v.Open(&p.Part); err != nil {
+					return err
+				}
+				return p.readChunk(&w, i)
+			})
+			d.add(w.data)
+			w.pos, w.data = w.pos+int64(len(w.data)), w.data[:0]
+		}
+	}
+	return d, err
+}
+
+// sameInStore reports whether other objects have the batches that an object has in a range.
+func (t *task) sameInStore(e *object.Entry, others []object.Entry, r object.Range) (bool, error) {
+	return t.same(e, r, func() (digest, error) { return t.storedDigest(others, r) })
+}
+
+// sameInLog reports whether the local log has the batches that an object has in a range.
+func (t *task) sameInLog(e *object.Entry, r object.Range) (bool, error) {
+	return t.same(e, r, func() (digest, error) { return t.localDigest(r) })
+}
+
+func (t *task) same(e *object.Entry, r object.Range, other func() (digest, error)) (bool, error) {
+	if r.From >= r.To {
+		return true, nil
+	}
+	var second digest
+	first, err := t.storedDigest([]object.Entry{*e}, r)
+	if err == nil {
+		second, err = other()
+	}
+	if local, ok := errors.AsType[*localError](err); unreadable(err) || ok && local.damage != nil {
+		return false, nil
+	}
+	return err == nil && first.equal(second), err
+}

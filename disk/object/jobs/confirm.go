@@ -1,0 +1,50 @@
+package jobs
+
+import (
+	"odradek/disk/object"
+)
+
+// confirm reads the footers of the objects for local segments that are about to be deleted. That shows that they are
+// in the store which this broker uses now, and that it can decrypt them.
+func (t *task) confirm() error {
+	index, err := t.index()
+	if err != nil {
+		return err
+	}
+	r := t.job.Ranges[0]
+	if t.job.All {
+		return t.donate(index, object.Range{From: r.From, To: r.To})
+	}
+	at := r.From
+	for n := 0; at < r.To && n < objectsPerJob; n++ {
+		e, err := index.Find(t.ctx, at)
+		if err == nil {
+			err = index.Intact(object.Range{From: at, To: e.End})
+		}
+		if err == nil {
+			err = t.bucket.Check(t.ctx, t.partition, e, false)
+		}
+		if err != nil && at == r.From {
+			return err
+		} else if err != nil {
+			break
+		}
+		at = e.End
+	}
+	t.done.Offset = at
+	return nil
+}
+
+// donate uploads a follower's copy of damaged offsets. Only the leader can enter them in the manifest.
+func (t *task) donate(index *object.Index, local object.Range) error {
+	for _, d := range index.Damaged {
+		d.From, d.To = max(d.From, local.From), min(d.To, local.To)
+		if d.From >= d.To {
+			continue
+		}
+		if _, err := t.putBySegment(d); err != nil {
+			return err
+		}
+	}
+	return nil
+}

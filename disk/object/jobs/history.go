@@ -1,0 +1,69 @@
+package jobs
+
+import (
+	"slices"
+
+	"odradek/disk/object"
+)
+
+// Each point describes its predecessor. The first point of each block of numbers also describes the previous block, so
+// that a reader finds all points with few downloads, and each point is described three times at most.
+var blockSizes = []int64{256, 16}
+
+// links is what a point object says about itself and about earlier points.
+type links struct {
+	object.PointInfo
+	earlier []object.PointInfo
+}
+
+// linksOf fails for a point that does not exist or cannot be read.
+func (t *task) linksOf(number int64) (*links, error) {
+	const infoBytes = 80
+	key := t.root.PointKey(number)
+	if l, ok := t.summaries.Get(key).(*links); ok {
+		return l, nil
+	}
+	p, err := object.Load[object.Point](t.ctx, t.bucket, key)
+	if err != nil {
+		return nil, err
+	}
+	l := &links{p.PointInfo, p.Earlier}
+	t.summaries.Put(key, l, int64(len(l.earlier)+1)*infoBytes)
+	return l, nil
+}
+
+// describeEarlier returns the retained points that a new point describes, oldest first.
+func (t *task) describeEarlier(number, previous int64) (infos []object.PointInfo, err error) {
+	floor := previous
+	for _, size := range blockSizes {
+		if number/size != previous/size {
+			floor = previous / size * size
+			break
+		}
+	}
+	floor = max(floor, t.job.Backup.Oldest, 1)
+	for at := previous; at >= floor; {
+		l, err := t.linksOf(at)
+		if err != nil {
+			if err = ignoreUnreadable(err); err != nil {
+				return nil, err
+			}
+			break
+		}
+		if len(infos) == 0 {
+			infos = append(infos, l.PointInfo)
+		}
+		for _, info := range slices.Backward(l.earlier) {
+			if info.Number >= floor && info.Number < infos[len(infos)-1].Number {
+				infos = append(infos, info)
+			}
+		}
+		if oldest := infos[len(infos)-1].Number; oldest == at || oldest == floor {
+			break
+		} else {
+			at = oldest
+		}
+	}
+	slices.Reverse(infos)
+	return infos, nil
+}

@@ -1,0 +1,249 @@
+package jobs
+
+import (
+	"slices"
+	"testing"
+
+	"odradek/core/contract"
+	"odradek/core/record"
+	"odradek/core/tier"
+	"odradek/disk/object"
+)
+
+// lostHistory is a log whose store has 50 offsets in five objects. Its metadata was copied after the first two.
+func lostHistory(t *testing.T) (l *testLog, copied tier.Pointer) {
+	l = uploaded(t, 2)
+	copied = l.pointer
+	l.epoch++
+	l.fill(3)
+	l.upload()
+	l.purge(0)
+	return l, copied
+}
+
+// restoredFrom returns a broker that has a log's batches below an offset, and an earlier pointer.
+func restoredFrom(old *testLog, pointer tier.Pointer, end record.Offset) *testLog {
+	l := clusterOn(old.t, old.store, old.root, 13, old.runner.Keys).newLog('a', 0)
+	for _, b := range old.batches {
+		if b.BaseOffset < end {
+			if l.epoch = b.LeaderEpoch; l.next%10 == 0 {
+				l.roll()
+			}
+			b.Data = slices.Clone(b.Data)
+			l.append(b)
+		}
+	}
+	l.pointer, l.count = pointer, old.count+100
+	return l
+}
+
+func (l *testLog) review(scope tier.Scope, start record.Offset) *contract.TierDone {
+	job := l.job(contract.TierAudit)
+	job.Review = &contract.Review{Scope: scope, Start: start, Stable: l.next, End: l.next}
+	job.Ranges = []contract.OffsetRange{{From: start, To: l.next}}
+	done := l.commit(job)
+	l.pointer.Fence = done.Audit.Fence
+	return done
+}
+
+func (l *testLog) sweep(point int64) *contract.TierDone {
+	job := l.job(contract.TierSweep)
+	job.Point, job.Ranges = point, []contract.OffsetRange{{To: l.next}}
+	return l.do(job)
+}
+
+func TestReviewAdoptsWhatContinuesTheLog(t *testing.T) {
+	const claim = tier.ByClaim | tier.Behind | tier.Extends
+	for name, c := range map[string]struct {
+		start, end record.Offset // of the local log
+		diverge    record.Epoch  // if not 0, the log then gets other records in this epoch
+		scope      tier.Scope
+		tierEnd    record.Offset
+		kept       int64
+	}{
+		"only the metadata is old":        {start: 50, end: 50, tierEnd: 50},
+		"the log overlaps the objects":    {start: 40, end: 50, tierEnd: 50},
+		"the log is old, without a claim": {start: 20, end: 34, tierEnd: 30, kept: 2},
+		"the log is old":                  {start: 20, end: 34, scope: claim, tierEnd: 50},
+		"the log ends at the tier end":    {start: 20, end: 20, scope: claim, tierEnd: 50},
+		"other records in a later epoch":  {start: 20, end: 34, diverge: 7, scope: claim, tierEnd: 30, kept: 2},
+		"other records in the same epoch": {start: 20, end: 34, diverge: 2, scope: claim, tierEnd: 30, kept: 2},
+		"other records from the tier end": {start: 20, end: 20, diverge: 2, scope: claim, tierEnd: 20, kept: 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			old, copied := lostHistory(t)
+			l, objects := restoredFrom(old, copied, c.end), old.keys(".segment")
+			if c.diverge != 0 {
+				l.epoch = c.diverge
+				l.produce(record.NoProducer, 8)
+			}
+			l.faulty = true
+			done := l.review(c.scope, c.start)
+			if l.faulty = false; l.pointer.End != c.tierEnd || done.Audit.Unknown != c.kept || done.Lost != nil {
+				t.Fatalf("got %+v and %+v", l.pointer, done)
+			}
+			l.batches, l.next = old.batches, max(l.next, c.tierEnd)
+			l.consume(1000)
+			// Neither the log start nor any other deletion reaches the objects that were kept.
+			l.pointer = l.pointer.Next().StartingAt(100)
+			l.epoch = 9
+			l.commit(l.job(contract.TierExpire))
+			l.purge(0)
+			job := l.job(contract.TierSweep)
+			l.do(job)
+			if left := l.keys(".segment"); !slices.Equal(left, objects[5-c.kept:]) {
+				t.Errorf("the store has %v", left)
+			}
+			if job.All = true; l.do(job).Audit.Leftovers {
+				t.Errorf("with consent, the store keeps %v", l.keys(""))
+			}
+		})
+	}
+}
+
+func TestReviewFollowsTheRetentionOfTheLostHistory(t *testing.T) {
+	old, copied := lostHistory(t)
+	old.pointer = old.pointer.Next().StartingAt(30)
+	old.commit(old.job(contract.TierExpire))
+	old.purge(0)
+	l := restoredFrom(old, copied, 50)
+	if done := l.review(tier.Behind, 50); done.Lost != nil || l.pointer.LogStart != 30 || l.pointer.End != 50 {
+		t.Fatalf("got %+v and %+v", l.pointer, done)
+	}
+	l.consume(1000)
+}
+
+func TestReviewOfABackupSparesWhatWasTieredLater(t *testing.T) {
+	old, copied := lostHistory(t)
+	copied.Tiered = false
+	l := restoredFrom(old, copied, 50)
+	l.review(tier.Behind, 40)
+	l.commit(l.job(contract.TierExpire))
+	l.purge(0)
+	job := l.job(contract.TierSweep)
+	job.Ranges = []contract.OffsetRange{{From: 40, To: 50}}
+	if l.do(job); len(l.keys(".segment")) != 4 {
+		t.Errorf("the store has %v", l.keys(".segment"))
+	}
+}
+
+func TestDryRunChangesNothing(t *testing.T) {
+	old, copied := lostHistory(t)
+	l, before := restoredFrom(old, copied, 34), old.keys("")
+	job := l.job(contract.TierAudit)
+	job.Review = &contract.Review{Scope: tier.Extends, DryRun: true, Start: 20, Stable: 34, End: 34}
+	done := l.do(job)
+	if done.Audit.Adopted.To != 50 || done.Pointer.Sequence != 0 || !slices.Equal(before, l.keys("")) {
+		t.Errorf("got %+v and %v", done, l.keys(""))
+	}
+}
+
+// TestSweepNeedsEvidence leaves an object for the offsets 10 to 19 that no manifest names.
+func TestSweepNeedsEvidence(t *testing.T) {
+	for name, c := range map[string]struct {
+		other, stored, local bool // the log has other records there; they are uploaded; the sweep can read the log
+		logStart             record.Offset
+		fence, epoch         record.Epoch
+		corrupt, deleted     bool
+	}{
+		"no other copy":                      {},
+		"a copy in the log":                  {local: true, deleted: true},
+		"a copy in the store":                {stored: true, deleted: true},
+		"a copy in the store, fenced":        {stored: true, fence: 2, deleted: true},
+		"a corrupt copy in the store":        {stored: true, corrupt: true},
+		"other records in the log":           {other: true, local: true},
+		"other records in the store":         {other: true, stored: true},
+		"partly below the log start":         {other: true, stored: true, logStart: 14},
+		"below the log start":                {other: true, stored: true, logStart: 20, deleted: true},
+		"below the log start, but fenced":    {other: true, stored: true, logStart: 20, fence: 2},
+		"a later leader may still commit it": {stored: true, local: true, epoch: 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			old := uploaded(t, 1)
+			old.fill(1)
+			failed := old.job(contract.TierUpload)
+			failed.Ranges, failed.Epoch = old.closed(10), max(c.epoch, 1)
+			old.do(failed)
+			orphan, l := old.keys(".segment")[1], restoredFrom(old, old.pointer, 10)
+			for range 5 {
+				l.produce(record.NoProducer, map[bool]int{false: 100, true: 8}[c.other])
+			}
+			if l.roll(); c.stored {
+				l.upload()
+			}
+			for _, key := range l.keys(".segment")[1:] {
+				if data, _ := l.store.Bytes(key); c.corrupt && key != orphan {
+					l.store.Set(key, slices.Concat(data[:100], []byte{^data[100]}, data[101:]))
+				}
+			}
+			l.pointer = l.pointer.StartingAt(c.logStart)
+			l.pointer.Fence, l.faulty = c.fence, true
+			job := l.job(contract.TierSweep)
+			if c.local {
+				job.Ranges = []contract.OffsetRange{{To: 20}}
+			}
+			if l.do(job); slices.Contains(l.keys(""), orphan) == c.deleted {
+				t.Errorf("the store has %v", l.keys(""))
+			}
+		})
+	}
+}
+
+// Without the manifests between them, nothing says which objects the oldest point needs.
+func TestSweepWaitsForPointsAfterAManifestIsLost(t *testing.T) {
+	l := uploaded(t, 2)
+	point := l.takePoint(l)
+	l.pointer = l.pointer.Next().StartingAt(10)
+	l.commit(l.job(contract.TierExpire))
+	l.store.Remove(l.root.Partition(l.id).Key(object.ManifestName(l.pointer.Manifest)))
+	l.restart()
+	l.commit(l.job(contract.TierAudit))
+	if done := l.sweep(point); !done.Audit.Deferred {
+		t.Errorf("got %+v", done)
+	}
+	l.checkPoint(point, 0, 20)
+	if l.sweep(l.takePoint(l)); len(l.keys(".segment")) != 1 {
+		t.Errorf("the store has %v", l.keys(""))
+	}
+}
+
+func TestFollowerSuppliesWhatTheLeaderLacks(t *testing.T) {
+	for _, from := range []record.Offset{0, 14} { // where the follower's log begins
+		l := uploaded(t, 3)
+		l.store.Remove(l.keys(".segment")[1])
+		confirm := l.job(contract.TierConfirm)
+		confirm.Ranges = []contract.OffsetRange{{To: 30}}
+		if done := l.do(confirm); done.Offset != 10 {
+			t.Fatalf("the offsets below %d are confirmed", done.Offset)
+		}
+		expect(t, l.audit(false, record.NoOffset), contract.TierOK, 10, 20)
+		confirm.Pointer, confirm.All, confirm.Ranges[0].From = l.pointer, true, from
+		l.do(confirm)
+		if done := l.audit(false, record.NoOffset); from == 0 {
+			expect(t, done, contract.TierOK)
+			l.consume(1000)
+		} else {
+			expect(t, done, contract.TierOK, 10, 14)
+		}
+	}
+}
+
+func TestOnlyAClaimGivesUpObjectsOfALostKey(t *testing.T) {
+	old := newCluster(t, 13, object.Keyring{{1}}).newLog('a', 0)
+	old.fill(3)
+	old.upload()
+	objects := old.keys(".segment")
+	old.runner.Keys = object.Keyring{{2}}
+	l := restoredFrom(old, old.pointer, 30)
+	if done := l.try(l.job(contract.TierAudit)); !done.UnknownKey {
+		t.Fatalf("got %+v", done)
+	}
+	expect(t, l.review(tier.ByClaim|tier.Rekeyed, 20), contract.TierOK, 0, 20)
+	l.sweep(0)
+	l.runner.Keys = object.Keyring{{2}, {1}} // the key has turned up again
+	l.restart()
+	expect(t, l.audit(false, record.NoOffset), contract.TierOK)
+	if l.consume(1000); !slices.Contains(l.keys(""), objects[0]) {
+		t.Errorf("the store has %v", l.keys(""))
+	}
+}

@@ -1,0 +1,64 @@
+package jobs
+
+import (
+	"errors"
+	"slices"
+
+	"odradek/core/contract"
+	"odradek/disk/object"
+)
+
+// A job that reads many objects ends after this many objects or bytes, so that the core can pace it.
+const (
+	objectsPerJob = 64
+	bytesPerJob   = 64 << 20
+)
+
+// scrub skips the objects that are known to be damaged, which each audit reads anyway.
+func (t *task) scrub() error {
+	index, err := t.index()
+	if err != nil {
+		return err
+	}
+	entries, err := index.From(t.ctx, max(t.job.Offset, t.job.Pointer.LogStart))
+	if t.done.Offset = t.job.Pointer.End; err != nil {
+		return err
+	}
+	for i := 0; i < min(len(entries), objectsPerJob) && t.done.Bytes < t.Limits.Bytes(bytesPerJob); i++ {
+		e := &entries[i]
+		if t.done.Offset = e.End; index.Intact(e.Range()) != nil {
+			continue
+		}
+		if err := t.bucket.Check(t.ctx, t.partition, e, true); err != nil {
+			return err
+		}
+		t.done.Bytes += e.Size
+	}
+	return nil
+}
+
+// countKeys reads the headers of one page of the listing.
+func (t *task) countKeys() error {
+	page, more, err := t.Store.List(t.ctx, t.root.Key(), t.job.Cursor, false)
+	for i := 0; err == nil && i < len(page); i++ {
+		var data []byte
+		if data, err = t.Store.Get(t.ctx, page[i].Key, 0, object.HeaderSize, nil); errors.Is(err, object.ErrNotFound) {
+			err = nil // it has just expired
+		} else if id, ok := object.KeyOf(data); ok {
+			t.done.Keys = addKey(t.done.Keys, id)
+		}
+		if more {
+			t.done.Cursor = page[i].Key
+		}
+	}
+	return err
+}
+
+func addKey(keys []contract.KeyUse, id uint64) []contract.KeyUse {
+	i := slices.IndexFunc(keys, func(k contract.KeyUse) bool { return k.ID == id })
+	if i < 0 {
+		i, keys = len(keys), append(keys, contract.KeyUse{ID: id})
+	}
+	keys[i].Objects++
+	return keys
+}
