@@ -87,7 +87,7 @@ func (c *cluster) createTopic(topic string, replicas ...int32) {
 // produce writes each value to partition 0 with acks=all and waits for its acknowledgement.
 func (c *cluster) produce(topic string, values ...string) {
 	c.t.Helper()
-	client := c.client(kgo.UnknownTopicRetries(-1))
+	client := c.client(kgo.UnknownTopicRetries(-1), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(c.t.Context(), patience)
 	defer cancel()
