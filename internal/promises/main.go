@@ -56,7 +56,7 @@ type check struct {
 
 var checks = []check{
 	{"packages", checkPackages}, {"examples", checkExamples}, {"flags", checkFlags}, {"commands", checkCommands}, {"node", checkNode}, {"data", checkData},
-	{"tier", checkTier},
+	{"tier", checkTier}, {"store", checkStore},
 }
 
 func main() {

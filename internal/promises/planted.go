@@ -41,6 +41,8 @@ var plants = []plant{
 			`values["node.id"]`, `values["node.number"]`}}},
 	{"a field of the producer snapshot is moved", "data", "gone: producer", []edit{{"disk/segment/state.go",
 		"Timestamp: record.UnixMillis(be.Uint64(p[26:]))", "Timestamp: record.UnixMillis(be.Uint64(p[34:]))"}}},
+	{"a field is added to restore points", "store", "cannot use the objects of the previous release",
+		[]edit{{"disk/object/backup.go", "\tc.fixed(p.Catalog[:])", "\tc.flag(&p.Partial)\n\tc.fixed(p.Catalog[:])"}}},
 }
 
 // plantAll makes each break in a copy of the tree and demands that its check finds it.

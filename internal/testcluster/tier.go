@@ -23,7 +23,7 @@ func (c Cluster) TryTiering(ctx context.Context, dir string) error {
 	settings := []string{"tier.url=file://" + dir, "remote.log.storage.system.enable=true",
 		"remote.log.manager.task.interval.ms=100", "backup.interval.ms=1000", "tier.segment.bytes=65536"}
 	lines := strings.Repeat(strings.Repeat("x", 999)+"\n", 500)
-	err := c.runWith(ctx, append(settings, "backup.enable=true"), func() error {
+	err := c.RunWith(ctx, append(settings, "backup.enable=true"), func() error {
 		return errors.Join(c.retry(ctx, "", "topic", "create", topic, "-p", "1", "-c", "remote.storage.enable=true"),
 			c.retry(ctx, lines, "produce", topic), c.retry(ctx, "", "backup", "create"))
 	})
@@ -33,7 +33,7 @@ func (c Cluster) TryTiering(ctx context.Context, dir string) error {
 	if err != nil {
 		return fmt.Errorf("enabling tiered storage and backup: %w", err)
 	}
-	err = c.runWith(ctx, append(settings, "backup.retention.ms=1"), func() error {
+	err = c.RunWith(ctx, append(settings, "backup.retention.ms=1"), func() error {
 		return errors.Join(c.retry(ctx, "", "topic", "alter", topic, "-c", "remote.storage.enable=false", "-c",
 			"remote.log.delete.on.disable=true"),
 			c.retry(ctx, "", "cluster", "features", "downgrade", "odradek.tier.version=0"))
@@ -47,8 +47,8 @@ func (c Cluster) TryTiering(ctx context.Context, dir string) error {
 	return nil
 }
 
-// runWith starts the nodes with further settings, calls do, and stops them gracefully.
-func (c Cluster) runWith(ctx context.Context, settings []string, do func() error) error {
+// RunWith starts the nodes with further settings, calls do, and stops them gracefully.
+func (c Cluster) RunWith(ctx context.Context, settings []string, do func() error) error {
 	defer c.Kill()
 	for _, n := range c {
 		defer func(original []string) { n.Settings = original }(n.Settings)
@@ -71,16 +71,26 @@ func (c Cluster) runWith(ctx context.Context, settings []string, do func() error
 // retry repeats a command of the first node's binary until it succeeds.
 func (c Cluster) retry(ctx context.Context, stdin string, args ...string) error {
 	for end := time.Now().Add(tierPatience); ; time.Sleep(100 * time.Millisecond) {
-		cmd := exec.CommandContext(ctx, c[0].Binary, append(args, "--bootstrap", c[0].Clients)...)
-		cmd.Stdin = strings.NewReader(stdin)
-		out, err := cmd.CombinedOutput()
-		if err == nil {
-			return nil
-		}
-		if usage := cmd.ProcessState.ExitCode() == 2; usage || ctx.Err() != nil || time.Now().After(end) {
-			return fmt.Errorf("odradek %s: %w: %s", strings.Join(args, " "), err, out)
+		_, err := c.Command(ctx, stdin, args...)
+		exit, exited := errors.AsType[*exec.ExitError](err)
+		if usage := exited && exit.ExitCode() == 2; err == nil || usage || ctx.Err() != nil || time.Now().After(end) {
+			return err
 		}
 	}
+}
+
+// Command runs a command of the first node's binary against that node, and returns its standard output.
+func (c Cluster) Command(ctx context.Context, stdin string, args ...string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, tierPatience)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, c[0].Binary, slices.Concat(args, []string{"--bootstrap", c[0].Clients})...)
+	var stderr strings.Builder
+	cmd.Stdin, cmd.Stderr = strings.NewReader(stdin), &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		err = fmt.Errorf("odradek %s: %w: %s%s", strings.Join(args, " "), err, out, stderr.String())
+	}
+	return string(out), err
 }
 
 func filesBelow(dir, suffix string) (paths []string) {

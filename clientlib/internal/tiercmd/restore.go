@@ -120,6 +120,9 @@ func topicConfigs(given []string) (entries []config.Entry, err error) {
 		if !known {
 			return nil, usagef("invalid -c %s: %s is not a topic property; see odradek config explain", text, key)
 		}
+		if err := units.Check(key, value); err != nil {
+			return nil, usagef("invalid -c %s: %w", text, err)
+		}
 		value = units.Read(key, strings.TrimSpace(value))
 		if err := k.Check(value); err != nil {
 			return nil, usagef("invalid -c %s: %w", text, err)

@@ -29,7 +29,7 @@ func TestWithoutAStore(t *testing.T) {
 		"restore FROM -c x=1": "not a topic property", "restore FROM -r 0": "invalid --replicas",
 		"restore FROM a": "--topic", "backup list FROM --source x": "invalid --source",
 		"backup list FROM --key-file /none": "--key-file", "backup list FROM -o xml": "invalid -o",
-		"cluster features downgrade x": "NAME=LEVEL",
+		"cluster features downgrade x": "NAME=LEVEL", "restore FROM -c retention.ms=6M": "months",
 	} {
 		c.want(2, text, line)
 	}

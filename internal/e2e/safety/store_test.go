@@ -133,9 +133,11 @@ func restoreMetadata(r *storeRun) {
 	r.restartWith()
 	r.advance()
 	r.rememberPoints()
-	r.stop(1, 2, 3, 100)
+	controller.stop()
 	controller.restore(older)
 	controller.startOnceWith("--accept-data-loss")
+	r.each(three, func(n *node) { n.awaitLog("msg=metadata-conflict") })
+	r.stop(three...)
 	r.each(three, func(n *node) { n.startOnceWith("--discard-metadata") })
 	r.each(three, (*node).awaitServing)
 	eventually(r.t, "all partitions have leaders", func() bool {

@@ -21,13 +21,13 @@ import (
 )
 
 // Kinds are translated as numbers. If the last one of the release has another number today, one was put in
-// before it: then this does not compile, and the kind needs a Special as lanes have.
+// before it: then this does not compile, and the kind needs a Special.
 var (
 	_ = [1]int{}[int(contract.EvLeave)-int(oldcontract.EvLeave)]
 	_ = [1]int{}[int(contract.DiskCheckpoint)-int(oldcontract.DiskCheckpoint)]
 	_ = [1]int{}[int(contract.JobCompact)-int(oldcontract.JobCompact)]
 	_ = [1]int{}[int(contract.HaltNode)-int(oldcontract.HaltNode)]
-	_ = [1]int{}[int(contract.LaneMarkers)-int(oldcontract.LaneMarkers)]
+	_ = [1]int{}[int(contract.LaneFetch)-int(oldcontract.LaneFetch)]
 	_ = [1]int{}[int(quorum.Resigned)-int(oldquorum.Resigned)]
 )
 
@@ -44,11 +44,7 @@ type releasedMain struct {
 
 func newRelease() *releasedMain {
 	r := &releasedMain{}
-	translate.Special(&r.types, todaysLane)
 	translate.Special(&r.types, refold)
-	// The host of the release reads neither the incarnation history nor the committed metadata offset.
-	translate.Omit[contract.Dir](&r.types, "History")
-	translate.Omit[contract.Opened](&r.types, "Committed")
 	return r
 }
 
@@ -64,13 +60,6 @@ func (r *releasedMain) Start(wall func() record.UnixMillis) (scenario.Core, scen
 	p := &process{types: &r.types, core: oldcore.New(), wall: wall}
 	p.preparer.Codec = &r.codec
 	return p, p
-}
-
-func todaysLane(l oldcontract.Lane) contract.Lane {
-	if l >= oldcontract.LaneFetch {
-		return contract.LaneFetch + contract.Lane(l-oldcontract.LaneFetch)
-	}
-	return contract.Lane(l)
 }
 
 // refold makes today's image of a released one, for oracles: the release writes its records as into a

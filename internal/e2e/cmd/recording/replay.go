@@ -126,14 +126,10 @@ func (c *check) reproduce(ctx context.Context, broken, recording string) error {
 	return err
 }
 
-// released checks that this build replays a recording of the latest release, and reports where the
+// released checks that this build replays a recording of an early release, and reports where the
 // two diverge.
 func (c *check) released(ctx context.Context) error {
-	commits, err := c.Releases()
-	if err != nil {
-		return err
-	}
-	tree, err := c.Extract(ctx, commits[len(commits)-1])
+	tree, err := c.Extract(ctx, "331ee23") // the release that the recorder can be added to
 	if err != nil {
 		return err
 	}
