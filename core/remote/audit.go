@@ -19,12 +19,13 @@ const (
 
 // auditing is a leader's state of audits and sweeps.
 type auditing struct {
-	auditAt  int64 // in milliseconds
-	audit    bool  // wanted now
-	suspect  record.Offset
-	missing  []contract.OffsetRange
-	repeats  int  // audits in a row that have found damage
-	repaired bool // the proposal is an audit's
+	auditAt    int64 // in milliseconds
+	audit      bool  // wanted now
+	suspect    record.Offset
+	missing    []contract.OffsetRange
+	auditRetry backoff
+	repeats    int  // audits in a row that have found damage
+	repaired   bool // the proposal is an audit's
 
 	reviewed uint64 // the Store.Review for which this leader has proposed a pointer
 	// behind is set if the local log has passed offsets that the pointer lacks, so the metadata may be old.
@@ -188,7 +189,7 @@ func (h *Host) sweepJob(p *part) *contract.TierJob {
 		return nil
 	}
 	// A compacted log is never tiered, so an object that no restore point needs is only an expired backup.
-	if job.All = lead.consent || rep.Compaction.On; !lead.sweep {
+	if job.All = lead.consent || rep.Compaction.On; !lead.sweep || lead.audit {
 		return nil
 	}
 	return job

@@ -213,8 +213,9 @@ func (h *Host) endPartitionJob(r *running, done *contract.TierDone) {
 	case done.Failure != contract.TierOK:
 		h.onLeaderFailure(p, r, done)
 	default:
-		if p.retry, p.problem = (backoff{}), ""; deletes(r.kind) {
-			p.lead.deleting = backoff{}
+		p.retry, p.problem = backoff{}, ""
+		if b := p.lead.ownDelay(r.kind, r.review); b != nil {
+			*b = backoff{}
 		}
 		h.onPartitionJob(p, r, done)
 	}
@@ -224,9 +225,7 @@ func (h *Host) onLeaderFailure(p *part, r *running, done *contract.TierDone) {
 	if !deletes(r.kind) || p.lead.consent {
 		p.problem = done.Reason
 	}
-	if deletes(r.kind) { // a failed deletion must not keep the uploads waiting
-		h.fail(&p.lead.deleting)
-	} else if h.fail(&p.retry); p.rep.Restoring {
+	if h.fail(cmp.Or(p.lead.ownDelay(r.kind, r.review), &p.retry)); p.rep.Restoring {
 		return
 	}
 	if done.Failure == contract.TierMissing && r.kind != contract.TierPurge {

@@ -117,7 +117,19 @@ var leaderJobs = [...]struct {
 	{contract.TierCopy, (*Host).copyJob}, {contract.TierTrim, (*Host).trimJob},
 }
 
-// startNextJob starts the most urgent job of a leader. A deletion that has to wait delays no other job.
+// ownDelay returns the delay of a job that no other job has to wait for, or nil. A bucket may deny deletions or
+// listings for a long time.
+func (lead *leadership) ownDelay(kind contract.TierKind, review *contract.Review) *backoff {
+	switch {
+	case deletes(kind):
+		return &lead.deleting
+	case kind == contract.TierAudit && review == nil:
+		return &lead.auditRetry
+	}
+	return nil
+}
+
+// startNextJob starts the most urgent job of a leader.
 func (h *Host) startNextJob(p *part) {
 	rep, lead := p.rep, &p.lead
 	if !rep.Pointer.InUse() && !rep.Stored() || rep.Pointer.Sequence == 0 {
@@ -134,7 +146,7 @@ func (h *Host) startNextJob(p *part) {
 		job := x.next(h, p)
 		if job == nil {
 			h.resolve(p, x.kind)
-		} else if !deletes(x.kind) || h.due(p, &lead.deleting) && h.mayUse(p, true) {
+		} else if b := lead.ownDelay(x.kind, job.Review); b == nil || h.due(p, b) && h.mayUse(p, deletes(x.kind)) {
 			h.startFor(p, job)
 			return
 		}

@@ -130,7 +130,10 @@ func (h *Host) managePartition(p *part, req *tiermsg.ManageTierRequest) {
 	default:
 		return
 	}
-	p.retry, p.lead.deleting, p.confirmation.retry, h.scrubs.retry = backoff{}, backoff{}, backoff{}, backoff{}
+	h.scrubs.retry = backoff{}
+	for _, b := range []*backoff{&p.retry, &p.lead.deleting, &p.lead.auditRetry, &p.confirmation.retry} {
+		*b = backoff{}
+	}
 	h.queue(p)
 }
 
@@ -154,6 +157,9 @@ func (h *Host) statusOf(p *part, compared bool) tiermsg.PartitionStatus {
 	}
 	if pointer.Tiered && h.NodeConfig().Tier.FollowFromTierEnd {
 		s.CopyBytes = all
+	}
+	if f := p.failures.of(contract.TierAudit); f != nil && s.Error == "" {
+		s.Error = f.reason
 	}
 	if s.Error == "" && (p.waiting || p.lead.scrub.urgent) {
 		s.Error = h.Failing()

@@ -161,7 +161,12 @@ func TestRemovedRecordsLeaveTheStore(t *testing.T) {
 			c.run("topic alter " + topic + " -c remote.log.copy.disable=true -c local.retention.bytes=-2")
 			expire(topic)
 		}},
-		{"compacted", compact, func(topic string) { write(topic, "key:new") }},
+		{"compacted", compact, func(topic string) {
+			write(topic, "key:new")
+			for i := range 3 { // compaction leaves the newest segments alone
+				write(topic, fmt.Sprintf("later%d:%02000d", i, 0))
+			}
+		}},
 	}
 	c.run("topic create idle")
 	write("idle", "key:stays")

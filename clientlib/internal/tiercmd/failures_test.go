@@ -1,0 +1,123 @@
+package tiercmd_test
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"odradek/clientlib"
+	"odradek/disk/object/memstore"
+	"odradek/disk/object/storetest"
+)
+
+// bucket is an S3 server that denies the requests whose verb and key match a pattern.
+type bucket struct {
+	*memstore.Store
+	denied atomic.Pointer[regexp.Regexp]
+}
+
+func (b *bucket) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	verb, query := r.Method, r.URL.Query()
+	_, key, _ := strings.Cut(r.URL.Path[1:], "/")
+	source, _ := url.PathUnescape(r.Header.Get("X-Amz-Copy-Source")) // the client has escaped it
+	if query.Has("list-type") {
+		verb, key = "LIST", query.Get("prefix")
+	} else if _, source, _ = strings.Cut(strings.TrimPrefix(source, "/"), "/"); source != "" {
+		verb = "COPY"
+	}
+	body, _ := io.ReadAll(r.Body) // a short body fails the reader's checksum
+	data, exists := b.Bytes(key)
+	switch denied := b.denied.Load(); {
+	case denied != nil && denied.MatchString(verb+" "+key):
+		http.Error(w, "<Error><Code>AccessDenied</Code></Error>", http.StatusForbidden)
+	case verb == "LIST":
+		b.list(w, r, key)
+	case verb == "COPY":
+		data, _ = b.Bytes(source)
+		b.Set(key, data)
+		fmt.Fprint(w, `<CopyObjectResult><ETag>"0"</ETag></CopyObjectResult>`)
+	case verb == http.MethodPut:
+		b.Set(key, body)
+	case verb == http.MethodDelete:
+		b.Remove(key)
+	case exists:
+		http.ServeContent(w, r, "", time.Now(), strings.NewReader(string(data)))
+	default:
+		http.Error(w, "<Error><Code>NoSuchKey</Code></Error>", http.StatusNotFound)
+	}
+}
+
+func (b *bucket) list(w io.Writer, r *http.Request, prefix string) {
+	page, _, _ := b.List(r.Context(), prefix, r.URL.Query().Get("start-after"), r.URL.Query().Get("delimiter") != "")
+	fmt.Fprint(w, "<ListBucketResult><Name>odradek</Name>")
+	for _, o := range page {
+		if strings.HasSuffix(o.Key, "/") {
+			fmt.Fprintf(w, "<CommonPrefixes><Prefix>%s</Prefix></CommonPrefixes>", o.Key)
+		} else {
+			fmt.Fprintf(w, "<Contents><Key>%s</Key><Size>%d</Size></Contents>", o.Key, o.Size)
+		}
+	}
+	fmt.Fprint(w, "</ListBucketResult>")
+}
+
+// TestEachOperationHasItsOwnFailure denies one kind of request at a time, while the others succeed.
+func TestEachOperationHasItsOwnFailure(t *testing.T) {
+	b := &bucket{Store: memstore.New()}
+	server := httptest.NewServer(b)
+	t.Cleanup(server.Close)
+	storetest.UseCredentials(t.Setenv)
+	from := storetest.URL(server.URL, "prod")
+	c := start(t, 1, t.TempDir(), "tier.url="+from, backup, "backup.interval.ms=100", "backup.retention.ms=60000",
+		"backup.exclude.topics=short", "tier.cache.bytes=0")
+	for _, topic := range []string{"a", "short"} {
+		c.run("topic create " + topic + tiered)
+		c.produce(topic, 0, 8)
+		c.untilTiered(topic)
+	}
+	failure := func(operation string) (f clientlib.StoreFailure) {
+		brokers, _ := c.admin.TierStatus(t.Context())
+		all := brokers[0].Failures
+		if i := slices.IndexFunc(all, func(f clientlib.StoreFailure) bool { return f.Operation == operation }); i >= 0 {
+			f = all[i]
+		}
+		return f
+	}
+	giveUp := func(line string) func() { return func() { c.want(1, "access denied", line+" --timeout 1s") } }
+	for _, x := range []struct {
+		operation, denied string
+		cause             func()
+	}{
+		{"upload", `PUT .*\.segment`, func() { c.produce("a", 0, 3) }},
+		{"download", `GET .*\.segment`, func() {
+			c.try("consume a --from 2001-01-01T00:00:00Z -n 1 --timeout 1s")
+		}},
+		{"audit", `LIST .*/topics/.`, func() {
+			giveUp("tier verify")()
+			c.produce("a", 0, 3)
+			c.untilUploaded("a")
+		}},
+		{"point", `PUT .*\.pack`, giveUp("backup create")},
+		{"owner", `GET .*/owner`, func() {}},
+		{"retention", `PUT .*\.manifest`, func() { c.deleteRecords("short", 25) }},
+		{"delete", `DELETE`, func() { c.deleteRecords("short", 45) }},
+		{"copy", `COPY`, func() { c.run("restore --topic a=copy --from " + from) }},
+	} {
+		b.denied.Store(regexp.MustCompile("^" + x.denied))
+		x.cause()
+		// The owner checks and the points succeed several times in between.
+		c.until("a lasting failure of "+x.operation, func() bool { return failure(x.operation).For > time.Second })
+		if _, out, _ := c.try("cluster health -o json"); !strings.Contains(out, "access denied") {
+			t.Errorf("while %s fails, health prints %q", x.operation, out)
+		}
+		b.denied.Store(nil)
+		c.until("the recovery of "+x.operation, func() bool { return failure(x.operation).Operation == "" })
+	}
+}
