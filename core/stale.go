@@ -49,8 +49,24 @@ func (c *Core) noteElections(old *image.Image, t *metadata.TailBatch) {
 				topic.Partitions[change.PartitionID].LeaderEpoch)
 		}
 	}
+	if !c.assignment.RecoveryApplied {
+		c.notePredecessor(old)
+	}
 	if c.Stage <= env.StageRegistering && c.logdir.AnyUnverified() {
 		c.assignment.MetadataReplayed(old, t.Back, changes)
+	}
+}
+
+// notePredecessor looks at the registration that this process replaces. If an operator has removed it, the controller
+// cannot detect a restore, so the replicas must be compared with their peers even after a clean shutdown.
+func (c *Core) notePredecessor(old *image.Image) {
+	was, known := old.Broker(c.Self)
+	is, registered := c.Committed.Broker(c.Self)
+	switch {
+	case known && was.Incarnation != c.Incarnation:
+		c.logdir.SetRanKafka(!was.Ours())
+	case !known && registered && is.Incarnation == c.Incarnation:
+		c.logdir.DoubtAll()
 	}
 }
 
@@ -59,7 +75,8 @@ func (c *Core) reviewEvidence() {
 	if c.Stop != env.Serving || c.Stage <= env.StageRegistering || len(c.replica.LocalChanges) > 0 {
 		return
 	}
-	changed := c.assignment.ReportsOutdated() && c.lifecycle.SetReports(c.assignment.Reports())
+	defer c.logdir.StoreRoles() // last, because any other write of a history includes the roles
+	changed := c.assignment.ReportsOutdated() && c.updateReports()
 	if changed && c.Stage > env.StageRegistered {
 		c.lifecycle.Communicate()
 	}
@@ -80,6 +97,12 @@ func (c *Core) reviewEvidence() {
 	c.history = stage
 	verified := stage == historyVerified && c.Config.Broker // a node without that role has not looked at its replicas
 	c.logdir.UpdateHistories(c.durablyCommitted(), verified)
+}
+
+// updateReports sets what the next heartbeats report about replicas. It returns true if that has changed.
+func (c *Core) updateReports() bool {
+	c.lifecycle.SetStandings(c.assignment.Standings())
+	return c.lifecycle.SetReports(c.assignment.Reports())
 }
 
 // durablyCommitted returns the offset below which the metadata log is committed and on this node's disk.

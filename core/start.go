@@ -97,6 +97,6 @@ func (c *Core) maybeUnfence() {
 		return
 	}
 	c.Stage = env.StageUnfencing
-	c.lifecycle.SetReports(c.assignment.Reports())
+	c.updateReports()
 	c.lifecycle.Communicate()
 }

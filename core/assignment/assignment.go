@@ -177,11 +177,12 @@ func (a *Assigner) assign(rep *replica.Replica, p *image.Partition) {
 	if restarts && leader == a.Self {
 		leader = record.NoNode
 	}
+	a.replica.RecordRole(rep, leader, p.LeaderEpoch, len(p.Replicas))
 	var facts partition.Facts
 	role := rep.Assign(partition.Assignment{Leader: leader, LeaderEpoch: p.LeaderEpoch,
 		PartitionEpoch: p.PartitionEpoch, Replicas: p.Replicas, ISR: p.Isr, Adding: p.Adding,
-		Leaves: slices.Contains(p.Removing, a.Self), Eligible: len(p.Elr) > 0, Unflushed: unflushedInISR(p)},
-		a.NowMs(), &facts)
+		Leaves: slices.Contains(p.Removing, a.Self), Eligible: len(p.Elr) > 0, Unflushed: unflushedInISR(p),
+		Removes: p.AwaitsRemoval()}, a.NowMs(), &facts)
 	a.remote.Assigned(rep)
 	if role != partition.Unchanged {
 		a.beginRole(rep)
@@ -255,6 +256,9 @@ func (a *Assigner) dropReplica(id stream.ID, why errcode.Code) {
 func (a *Assigner) FinishRecovery() {
 	a.RecoveryApplied = true
 	a.dropStrays()
+	a.replica.AdoptRoles(func(id stream.ID) bool {
+		return a.hosts(partitionsOf(a.Committed, id.Topic), int(id.Partition))
+	})
 	a.logdir.Files.WantFirst()
 	a.follower.BeginReports()
 }

@@ -171,6 +171,23 @@ func (a *Assigner) Reports() (encoded []byte) {
 	return encoded
 }
 
+// Standings returns the encoded standings of the replicas that Reports describes.
+func (a *Assigner) Standings() (encoded []byte) {
+	for _, id := range replica.SortedIDs(a.verification.reported) {
+		if rep := a.replica.Replicas[id]; rep != nil && a.RecoveryApplied {
+			encoded = evidence.AppendStanding(encoded, id, a.replica.Standing(rep))
+		}
+	}
+	return encoded
+}
+
+// HistoryStored lets the replicas continue whose roles are now on the disk.
+func (a *Assigner) HistoryStored(dir stream.DirID, version uint64) {
+	for _, rep := range a.replica.TakeRecorded(dir, version) {
+		a.leader.RoleRecorded(rep)
+	}
+}
+
 func (a *Assigner) report(id stream.ID, p *image.Partition) evidence.Report {
 	d, unverified := a.verification.unverified[id]
 	r := evidence.Report{ID: id, LeaderEpoch: record.NoEpoch, Unverified: unverified, Witnesses: d.witnesses,

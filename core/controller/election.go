@@ -110,7 +110,7 @@ func (e *election) change(t *image.Topic, partition int, a ask) *image.Partition
 	}
 	e.elect(t, d, a)
 	recall := e.shrinkFull(t, d)
-	if d.leader != record.NoNode && e.finish(t, d) {
+	if e.settleMove(t, d, a) {
 		e.elect(t, d, a) // the leader may be one that goes
 	}
 	if e.settleElr(t, d, a); a.stale {
@@ -221,7 +221,8 @@ func (e *election) settleElr(t *image.Topic, d *draft, a ask) {
 	}
 	var elr []record.NodeID
 	for _, id := range common(slices.Concat(d.p.Elr, d.p.Isr), common(d.replicas, d.p.Replicas)) {
-		if lost := a.lost && id == *a.leaves; !lost && !slices.Contains(d.isr, id) && !slices.Contains(elr, id) {
+		lost := a.lost && id == *a.leaves || e.losesWitness(d, id)
+		if !lost && !slices.Contains(d.isr, id) && !slices.Contains(elr, id) {
 			elr = append(elr, id)
 		}
 	}
@@ -275,6 +276,8 @@ func (e *election) leaderless() (records []image.Record) {
 			if p.Leader == record.NoNode || p.Moving() {
 				if c := e.change(t, i, ask{}); c != nil && (c.Leader != image.LeaderSame || c.AddingReplicas != nil) {
 					records = append(records, c)
+				} else {
+					records = append(records, e.prompt(t, i)...)
 				}
 			}
 		}
@@ -327,6 +330,8 @@ func (s *State) settleConfigs(img *image.Image, records []image.Record) []image.
 			}
 			if c := e.change(t, i, ask{}); c != nil {
 				records = append(records, c)
+			} else {
+				records = append(records, e.prompt(t, i)...)
 			}
 		}
 	}

@@ -14,7 +14,7 @@ func (s *State) ListPartitionReassignments(img *image.Image,
 	req *kmsg.ListPartitionReassignmentsRequest) ([]image.Record, *kmsg.ListPartitionReassignmentsResponse) {
 	response := req.ResponseKind().(*kmsg.ListPartitionReassignmentsResponse)
 	list := func(t *image.Topic, i int32) {
-		if i < 0 || int(i) >= len(t.Partitions) || !t.Partitions[i].Moving() {
+		if i < 0 || int(i) >= len(t.Partitions) || !listed(t.Partitions[i]) {
 			return
 		}
 		if n := len(response.Topics); n == 0 || response.Topics[n-1].Topic != t.Name {
@@ -22,7 +22,8 @@ func (s *State) ListPartitionReassignments(img *image.Image,
 		}
 		p, topic := t.Partitions[i], &response.Topics[len(response.Topics)-1]
 		topic.Partitions = append(topic.Partitions, kmsg.ListPartitionReassignmentsResponseTopicPartition{Partition: i,
-			Replicas: numbers(p.Replicas), AddingReplicas: numbers(p.Adding), RemovingReplicas: numbers(p.Removing)})
+			Replicas: numbers(p.Replicas), AddingReplicas: numbers(except(p.Adding, p.Removing)),
+			RemovingReplicas: numbers(p.Removing)})
 	}
 	if req.Topics == nil {
 		for t := range img.Topics() {
@@ -39,6 +40,13 @@ func (s *State) ListPartitionReassignments(img *image.Image,
 		}
 	}
 	return nil, response
+}
+
+// listed reports whether a partition moves. A cancellation that waits only for its leader counts as complete, because
+// tools expect it to take effect at once.
+func listed(p *image.Partition) bool {
+	withdrawn := len(p.Withdrawn())
+	return p.Moving() && !(withdrawn == len(p.Adding) && withdrawn == len(p.Removing) && p.AwaitsRemoval())
 }
 
 func numbers(ids []record.NodeID) []int32 {

@@ -117,15 +117,21 @@ func holders(p *image.Partition) []record.NodeID {
 // So a cancel leads back to them, however often the target has changed.
 func (e *election) retarget(d *draft, target []record.NodeID) {
 	former := d.p.Former()
-	d.adding, d.removing = slices.Sorted(slices.Values(except(target, former))),
-		slices.Sorted(slices.Values(except(former, target)))
+	// Added replicas that are no longer wanted stay until withdraw removes them. If they are the only holders, the
+	// request accepts an unclean election, and there is nothing to wait for.
+	withdrawn := except(d.p.Adding, target)
+	if have := holders(d.p); len(have) > 0 && len(common(have, slices.Concat(target, former))) == 0 {
+		withdrawn = nil
+	}
+	d.adding, d.removing = slices.Sorted(slices.Values(append(except(target, former), withdrawn...))),
+		slices.Sorted(slices.Values(append(except(former, target), withdrawn...)))
 	e.setReplicas(d, slices.Concat(target, d.removing))
 }
 
-// finish ends a move whose target can do without the replicas that go, and reports whether it did.
+// canFinish reports whether the target of a move can do without the replicas that go.
 // One that stays and is behind holds nothing up, unless the target needs it for min.insync.replicas
 // or is smaller than the former set.
-func (e *election) finish(t *image.Topic, d *draft) bool {
+func (e *election) canFinish(t *image.Topic, d *draft) bool {
 	if len(d.adding)+len(d.removing) == 0 {
 		return false
 	}
@@ -135,12 +141,13 @@ func (e *election) finish(t *image.Topic, d *draft) bool {
 		need = len(target)
 	}
 	inSync := common(d.isr, target)
-	if len(inSync) < max(need, 1) || len(except(common(d.adding, target), inSync)) > 0 {
-		return false
-	}
+	return len(inSync) >= max(need, 1) && len(except(common(d.adding, target), inSync)) == 0
+}
+
+// finish ends a move.
+func (e *election) finish(d *draft) {
+	e.setReplicas(d, except(d.replicas, d.removing))
 	d.adding, d.removing = nil, nil
-	e.setReplicas(d, target)
-	return true
 }
 
 // setReplicas gives a partition other replicas. Who is none, or was none until now, is on no list of

@@ -134,6 +134,7 @@ func TestLowerMinInsyncEndsAMove(t *testing.T) {
 	one := "1"
 	w.take(w.s.settleConfigs(w.img, []image.Record{&image.ConfigRecord{ResourceType: image.ResourceTopic,
 		ResourceName: "t", Name: config.MinInsync, Value: &one}}))
+	w.proposeISR()
 	w.wantReplicas("[4 2] +[] -[]")
 }
 
@@ -221,6 +222,7 @@ func TestNewControllerEndsWhatKafkaLeftStanding(t *testing.T) {
 	c.TopicID, c.AddingReplicas, c.RemovingReplicas = topic.ID, nodes(4, 5), nodes(4, 5)
 	w.take([]image.Record{c})
 	w.take(w.s.Elect(w.img))
+	w.proposeISR()
 	w.wantReplicas("[1 2 3] +[] -[]")
 }
 

@@ -87,9 +87,10 @@ func (e *election) returned(id record.NodeID, stale func(*image.Partition) bool,
 }
 
 // doubtUnknownDirectories registers a broker as unverified if its previous incarnation ran on other
-// disks. These may be the right ones coming back, or a backup, even after a clean shutdown.
+// disks. These may be the right ones coming back, or a backup, even after a clean shutdown. The same applies
+// if the broker was unregistered.
 func doubtUnknownDirectories(r *image.RegisterBrokerRecord, old *image.Broker, req *kmsg.BrokerRegistrationRequest) {
-	if old == nil || slices.ContainsFunc(evidence.Directories(req), func(d evidence.Directory) bool {
+	if old != nil && slices.ContainsFunc(evidence.Directories(req), func(d evidence.Directory) bool {
 		return slices.Contains(old.LogDirs, d.ID) || len(old.LogDirs) == 0
 	}) {
 		return

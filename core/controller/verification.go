@@ -116,7 +116,8 @@ func (e *election) witnessed(d *draft, r *heardReport, unclean bool) bool {
 }
 
 // verified returns the replica that leads in place of unverified candidates, or NoNode if the
-// election must wait. It is a candidate, or a replica whose log extends the best candidate's.
+// election must wait. It is a candidate, or a replica whose log extends or supersedes the best
+// candidate's.
 func (e *election) verified(d *draft, candidates []record.NodeID, unclean bool) record.NodeID {
 	best, ready := record.NoNode, false
 	for _, id := range candidates {
@@ -135,14 +136,13 @@ func (e *election) verified(d *draft, candidates []record.NodeID, unclean bool) 
 	if !ready {
 		return record.NoNode
 	}
-	candidate := e.logOf(d, best)
-	for _, id := range d.replicas {
-		r, rival := e.logOf(d, id), e.logOf(d, best)
-		if r != nil && !r.Damaged && e.serves(d, id) && !slices.Contains(d.adding, id) &&
-			r.Replaces(&candidate.Report) && (rival == candidate || r.Outranks(&rival.Report)) {
-			best = id
-		}
+	if candidate := best; !slices.Contains(d.p.Unflushed, candidate) {
+		best = e.bestRival(d, candidate, func(r, other *evidence.Report) bool {
+			// A role from beyond the metadata belongs to a history that the cluster has lost.
+			return r.Replaces(other) || r.Standing.Matched <= d.p.LeaderEpoch && r.Supersedes(other)
+		})
 	}
+	best = e.bestRival(d, best, (*evidence.Report).Replaces)
 	if other := e.mostComplete(d); e.logOf(d, best).Shortened && other != record.NoNode && !e.logOf(d, other).Damaged {
 		// The other log has records where this one has lost its own, but does not know that they are
 		// committed. Under this leader it could truncate their only copy, so the operator must decide.
@@ -150,6 +150,20 @@ func (e *election) verified(d *draft, candidates []record.NodeID, unclean bool) 
 			return other
 		}
 		return record.NoNode
+	}
+	return best
+}
+
+// bestRival returns the best replica whose log can lead in place of a candidate's, or else the candidate.
+func (e *election) bestRival(d *draft, candidate record.NodeID,
+	can func(r, other *evidence.Report) bool) record.NodeID {
+	best := candidate
+	for _, id := range d.replicas {
+		r := e.logOf(d, id)
+		if r != nil && !r.Damaged && e.serves(d, id) && can(&r.Report, &e.logOf(d, candidate).Report) &&
+			(best == candidate || r.Outranks(&e.logOf(d, best).Report)) {
+			best = id
+		}
 	}
 	return best
 }

@@ -12,9 +12,11 @@ import (
 const Tag = 10_002
 
 // tagged returns the value of Tag, or nil.
-func tagged(tags *kmsg.Tags) (value []byte) {
+func tagged(tags *kmsg.Tags) []byte { return taggedAs(tags, Tag) }
+
+func taggedAs(tags *kmsg.Tags, wanted uint32) (value []byte) {
 	tags.Each(func(tag uint32, data []byte) {
-		if tag == Tag {
+		if tag == wanted {
 			value = data
 		}
 	})

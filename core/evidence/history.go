@@ -7,6 +7,7 @@ package evidence
 
 import (
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"strconv"
 	"strings"
@@ -36,11 +37,15 @@ type History struct {
 	LastEpochs []LastEpoch
 	Stopped    bool
 	StoppedIn  int64
+	// Roles is complete if TracksRoles is set. An earlier release drops both when it writes the file.
+	Roles       Roles
+	TracksRoles bool
 }
 
 // ParseHistory reads a history file. It skips lines that it cannot read: a lost line makes a
 // directory look older than it is, which is the safe error.
 func ParseHistory(text []byte) (h History) {
+	roles, sum := Roles{}, uint32(0)
 	for line := range strings.Lines(string(text)) {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
 		offset, err := strconv.ParseUint(value, 10, 63)
@@ -56,6 +61,13 @@ func ParseHistory(text []byte) (h History) {
 		case key == "last.epoch":
 			if e, err := parseLastEpoch(value); err == nil {
 				h.LastEpochs = append(h.LastEpochs, e)
+			}
+		case key == "role":
+			roles.parse(value)
+			sum = crc32.Update(sum, crc32.IEEETable, []byte(line))
+		case key == "roles.crc" && err == nil && offset == uint64(sum):
+			if h.TracksRoles = true; len(roles) > 0 {
+				h.Roles = roles
 			}
 		case key == "incarnation":
 			if id, err := record.ParseUUID(value); err == nil {
@@ -80,6 +92,9 @@ func (h *History) Append(dst []byte) []byte {
 	}
 	for _, e := range h.LastEpochs {
 		dst = e.append(dst)
+	}
+	if h.TracksRoles {
+		dst = h.Roles.append(dst)
 	}
 	return dst
 }

@@ -34,6 +34,7 @@ type Report struct {
 	Shortened  bool // the records at the end of the log are missing, and its Epochs may not cover them
 
 	LostFrom record.Offset // if the log is Shortened: the first of the missing offsets
+	Standing Standing      // travels in a tagged field of its own
 }
 
 // LastEpoch returns the log's latest leader epoch, or NoEpoch.
@@ -68,7 +69,7 @@ func (r *Report) Outranks(other *Report) bool {
 	if ours, theirs := other.lacksCommitted(r), r.lacksCommitted(other); ours != theirs {
 		return ours
 	}
-	return r.Ahead(other)
+	return cmp.Or(cmp.Compare(r.epochAgainst(other), other.epochAgainst(r)), cmp.Compare(r.End, other.End)) > 0
 }
 
 // lacksCommitted reports whether the log lacks the last record below another log's high watermark.
@@ -148,5 +149,9 @@ func Reports(req *kmsg.BrokerHeartbeatRequest) (reports []Report, ok bool) {
 		return nil, false
 	}
 	slices.SortFunc(reports, func(a, b Report) int { return a.ID.Compare(b.ID) })
-	return slices.CompactFunc(reports, func(a, b Report) bool { return a.ID == b.ID }), true
+	reports = slices.CompactFunc(reports, func(a, b Report) bool { return a.ID == b.ID })
+	if !addStandings(reports, &req.UnknownTags) {
+		return nil, false
+	}
+	return reports, true
 }

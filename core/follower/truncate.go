@@ -22,6 +22,7 @@ type truncation struct {
 	aside []contract.OffsetRange // damaged: the files of their segments are kept
 	first *record.Batch          // what the log then begins with, below its start
 	state *contract.LogState     // of the records below base, from the object store
+	copy  contract.OffsetRange   // removed records that may have been acknowledged
 	needs checkpoint.Versions    // versions of the directory's files that say no more than what is left
 }
 
@@ -102,7 +103,8 @@ func (f *Follower) issueTruncate(rep *replica.Replica) {
 		s.epochs = slices.Clone(x.state.Epochs)
 	}
 	f.Disk(contract.DiskOp{Kind: contract.DiskTruncate, Stream: rep.ID,
-		Generation: rep.NewGeneration(), To: x.to, All: x.all, Base: x.base, Aside: x.aside, State: x.state})
+		Generation: rep.NewGeneration(), To: x.to, All: x.all, Base: x.base, Aside: x.aside, State: x.state,
+		CopyFrom: x.copy.From, CopyBytes: f.copyDiverged(rep, x.copy)})
 }
 
 // truncateWithin has an empty log begin with a batch in whose middle its start lies: DeleteRecords

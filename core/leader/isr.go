@@ -257,11 +257,11 @@ func (l *Leader) OnAlterPartition(resp kmsg.Response) {
 	for i := range asked {
 		for j := range asked[i].Partitions {
 			id := stream.ID{Topic: asked[i].TopicID, Partition: asked[i].Partitions[j].Partition}
-			code := errcode.Code(r.ErrorCode)
+			code, result := errcode.Code(r.ErrorCode), alterResult(r, id)
 			if code == errcode.None {
-				code = alterCode(r, id)
+				code = errcode.Code(result.ErrorCode)
 			}
-			if refuses(code) {
+			if refuses(code) || code == errcode.None && l.ignored(id, &asked[i].Partitions[j], result) {
 				l.refused(id)
 				l.alterLater()
 			}
@@ -270,18 +270,30 @@ func (l *Leader) OnAlterPartition(resp kmsg.Response) {
 	a.unsure = false
 }
 
-// alterCode finds what an answer says of a partition.
-func alterCode(r *kmsg.AlterPartitionResponse, id stream.ID) errcode.Code {
+// ignored records that the controller has accepted a proposal. It returns true if the proposal only confirmed a removal
+// and no metadata record will follow, as with Kafka's controller.
+func (l *Leader) ignored(id stream.ID, asked *kmsg.AlterPartitionRequestTopicPartition,
+	result *kmsg.AlterPartitionResponseTopicPartition) bool {
+	rep, ok := l.replica.Replicas[id]
+	if !ok {
+		return false
+	}
+	rep.ProposalAccepted(result.PartitionEpoch)
+	return rep.Assigned().Removes && result.PartitionEpoch == asked.PartitionEpoch
+}
+
+// alterResult finds what an answer says of a partition.
+func alterResult(r *kmsg.AlterPartitionResponse, id stream.ID) *kmsg.AlterPartitionResponseTopicPartition {
 	for i := range r.Topics {
 		if t := &r.Topics[i]; t.TopidID == id.Topic {
 			for j := range t.Partitions {
 				if p := &t.Partitions[j]; p.Partition == id.Partition {
-					return errcode.Code(p.ErrorCode)
+					return p
 				}
 			}
 		}
 	}
-	return errcode.UnknownServerError
+	return &kmsg.AlterPartitionResponseTopicPartition{ErrorCode: int16(errcode.UnknownServerError)}
 }
 
 // refuses reports whether a proposal will never be committed. Of another partition epoch or leader

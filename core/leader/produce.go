@@ -226,6 +226,15 @@ func (l *Leader) OnDurable(id stream.ID, g stream.Generation, upTo record.Offset
 	}
 }
 
+// RoleRecorded continues when a replica's leader epoch is recorded on its disk.
+func (l *Leader) RoleRecorded(rep *replica.Replica) {
+	l.Guard(rep, func() {
+		l.configureEarly(rep)
+		rep.RoleRecorded(l.freshFacts())
+		l.appendEnded(rep)
+	})
+}
+
 // appendEnded carries on that an end of a log has moved.
 func (l *Leader) appendEnded(rep *replica.Replica) {
 	l.CompleteDelayed(rep, &l.facts)

@@ -42,6 +42,9 @@ func (l *Lifecycle) controllerRegistration() kmsg.Request {
 	return req
 }
 
+// SetStandings sets the encoded standings that heartbeats carry with the reports.
+func (l *Lifecycle) SetStandings(standings []byte) { l.standings.Bytes = standings }
+
 // SetReports sets the encoded reports that heartbeats carry. It returns true if they have changed.
 func (l *Lifecycle) SetReports(reports []byte) (changed bool) {
 	changed = !bytes.Equal(l.reports.Bytes, reports)

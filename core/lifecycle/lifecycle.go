@@ -42,7 +42,8 @@ type Lifecycle struct {
 	ShutdownGranted  bool  // they do, or were waited for long enough
 	full             fullDirs
 
-	reports evidence.EncodedReports // of replicas, for heartbeats
+	reports   evidence.EncodedReports // of replicas, for heartbeats
+	standings evidence.EncodedStandings
 
 	hasStreamsGroups bool // this broker coordinates one
 }
@@ -108,6 +109,7 @@ func (l *Lifecycle) brokerHeartbeat() kmsg.Request {
 	req.CordonedLogDirs = l.cordoned()
 	l.ownFullDirs().Tag(&req.UnknownTags)
 	l.reports.AddTo(req)
+	l.standings.AddTo(req)
 	if l.hasStreamsGroups {
 		controller.ReportStreamsGroups(req)
 	}

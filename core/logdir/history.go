@@ -16,6 +16,8 @@ type history struct {
 	version uint64 // of the latest Store
 	stored  uint64 // the latest version that is on the disk; 0: the file lacks this incarnation
 
+	rolesDue bool // a role has changed that a replica needs on the disk
+
 	lastEpochs map[stream.ID]record.Epoch // LastEpochs at the start
 	superseded []evidence.LastEpoch       // those that the log does not reach
 }
@@ -33,6 +35,7 @@ func (l *Dirs) BootHistories(dirs []contract.Dir, metadataEnd record.Offset) (co
 	for i := range l.histories {
 		h := &l.histories[i]
 		h.missed = len(h.Incarnations) > 0 && h.Last() != previous
+		h.TracksRoles = h.TracksRoles && !h.missed
 		switch {
 		case committed > metadataEnd || h.missed || anyClean && !dirs[i].Clean:
 			h.Doubt(0) // the metadata log does not tell how old this directory is
@@ -60,6 +63,7 @@ func (l *Dirs) StoreHistories() {
 func (l *Dirs) storeHistory(dir stream.DirID) {
 	h := &l.histories[dir]
 	h.version++
+	h.rolesDue = false
 	l.Effects.Stores = append(l.Effects.Stores, contract.Store{
 		Slot: contract.Slot{Dir: dir, Name: evidence.HistoryFile}, Version: h.version, Bytes: h.Append(nil)})
 }

@@ -22,6 +22,7 @@ type Dirs struct {
 
 	fullChanged bool      // see TakeFullChanged
 	histories   []history // of Dirs
+	ranKafka    bool      // see SetRanKafka
 }
 
 // New returns the directories of a node before its Boot.

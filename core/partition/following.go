@@ -9,7 +9,9 @@ import (
 )
 
 // Settled reports whether everything that the log was given counts: a follower fetches only then, for the offset that it asks for is its claim.
-func (p *Partition) Settled() bool { return !p.cutting && p.ownEnd() == p.Ends.Log }
+func (p *Partition) Settled() bool {
+	return !p.cutting && p.ownEnd() == p.Ends.Log && !(p.awaitsRole && p.Following())
+}
 
 // Counted returns how far that is so.
 func (p *Partition) Counted() record.Offset { return p.ownEnd() }

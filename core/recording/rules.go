@@ -25,7 +25,7 @@ func Rules(m *mask.Masks) []mask.Rule {
 			mask.Keep[kmsg.Tags](),
 			// Their bytes are evidence of restores: ids and offsets, no payload.
 			mask.Keep[contract.Dir](), mask.Keep[contract.QuorumStart](), mask.Keep[api.FetchRequest](),
-			mask.Keep[evidence.EncodedReports](),
+			mask.Keep[evidence.EncodedReports](), mask.Keep[evidence.EncodedStandings](),
 		})
 }
 

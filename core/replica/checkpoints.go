@@ -23,6 +23,8 @@ func (l *Logs) add(rep *Replica) {
 func (l *Logs) Remove(rep *Replica) {
 	delete(l.Replicas, rep.ID)
 	delete(l.LogStartCheckpoints, rep.ID)
+	delete(l.roleWaits, rep.ID)
+	l.logdir.ForgetRole(rep.ID)
 	if m := l.Moves.Of(rep.ID); m != nil {
 		l.WithdrawMove(m)
 	}

@@ -65,6 +65,7 @@ func (l *Logs) Arrive(rep *Replica, dir stream.DirID) {
 	rep.Dir, rep.listed = dir, 0
 	rep.listed.Add(checkpoint.LogStarts)
 	l.add(rep)
+	l.moveRole(rep)
 	if rep.Start > 0 { // the file may say it: a cut below has to know
 		l.CheckpointLogStart(rep.ID, max(rep.Start, l.LogStartCheckpoints[rep.ID]))
 	}

@@ -140,6 +140,11 @@ func (d *Dir) truncated(l *Log, op *contract.DiskOp) (contract.Event, error) {
 	if err != nil {
 		return contract.Event{}, err
 	}
+	if op.CopyBytes > 0 {
+		if err := d.copyTruncated(l, op.CopyFrom, op.CopyBytes); err != nil {
+			return contract.Event{}, err
+		}
+	}
 	if op.All {
 		err = d.empty(l, op.Base, op.Aside, op.State)
 	} else {

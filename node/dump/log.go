@@ -16,6 +16,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/disk/segment/formats"
 )
 
 // tail is where a log has come to after some of its segments.
@@ -126,6 +127,8 @@ func (j *job) log() error {
 	t := j.folders[folder]
 	if snapshot { // its offsets are its own
 		t, base = &tail{epoch: record.NoEpoch}, 0
+	} else if strings.HasSuffix(j.path, formats.TruncatedSuffix) { // it does not continue the log's segments
+		t = &tail{epoch: record.NoEpoch}
 	} else if t == nil || base <= t.base { // the second: files in no order
 		t = &tail{epoch: record.NoEpoch}
 		j.folders[folder] = t

@@ -12,7 +12,7 @@ import (
 var changes = []string{
 	"topic-created", "topic-deleted", "partitions-created", "config-changed", "leader-changed", "unclean-election",
 	"segments-deleted", "compacted", "move-begun", "moved", "mended", "committed-cut", "fenced", "voters",
-	"disk-full", "disk-room", "given up", "node connected", "node not reached",
+	"log-diverged", "disk-full", "disk-room", "given up", "node connected", "node not reached",
 	"new certificates are in use", "log-level-changed",
 }
 

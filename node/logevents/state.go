@@ -88,6 +88,10 @@ var stateEvents = []Event{
 		Action:      "If the event repeats, check the leader's log and disk."},
 	{Msg: "snapshot-fetched", Level: slog.LevelInfo, Fields: "leader end from",
 		Description: "this node is too far behind the metadata log and is copying a snapshot from the leader"},
+	{Msg: "log-diverged", Level: slog.LevelInfo, Fields: "topic partition from offsets leader copyLimit",
+		Description: "this replica is truncating records that its leader lacks, which is normal after a failover",
+		Action: "If a broker was restored, see " +
+			"[Recover truncated records](../operations/backup.md#recover-truncated-records)."},
 	{Msg: "committed-cut", Level: slog.LevelError, Fields: "topic partition from offsets leader",
 		Description: "this replica truncated committed records that its leader lacks; acknowledged data is lost",
 		Action:      "See [Node has outdated data](../operations/troubleshooting.md#node-has-outdated-data)."},

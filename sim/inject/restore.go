@@ -93,11 +93,25 @@ func (w *Injector) beginRestore(k scenario.FaultKind, b *cluster.Strike) {
 	case scenario.RestoredBackup, scenario.RestoredPartition:
 		r.n.Strike(scenario.CleanRestart) // BeforeRecovery takes the backup
 	case scenario.RestoredSnapshot:
-		w.copied(r, r.n.Disk.Snapshot(r.path()), "a snapshot is taken")
+		w.takeSnapshot(r, b.Small%2 == 0)
 	default:
 		r.copied, r.due = true, w.Now+pollEvery
 	}
 	w.poll(func() bool { return w.advanceRestore(r) })
+}
+
+// takeSnapshot copies a running node. An isolated node first gets records that its successors will make it truncate.
+// It is restored soon after it has rejoined the ISR, as its last member.
+func (w *Injector) takeSnapshot(r *restore, isolated bool) {
+	var delay Time
+	if session := w.Opt.Session(); isolated && w.Isolate(r.n, session+Second/4) {
+		delay, r.age, r.order = session/2, session/2+Second/2+r.age/4, leadsLastAlone
+	}
+	w.later(delay, func() {
+		if !r.copied { // by a restart in the meantime
+			w.copied(r, r.n.Disk.Snapshot(r.path()), "a snapshot is taken")
+		}
+	})
 }
 
 // choosePartition selects a partition of a client's topic on the node, and reports whether there is one.
@@ -126,6 +140,10 @@ func (w *Injector) hitsVoter(r *restore) bool { return r.hitsMetadata() && w.Opt
 func (w *Injector) whileStopped(n *cluster.Node) {
 	r := w.restoring
 	if r == nil || r.n != n || w.Phase != cluster.PhaseSafety {
+		return
+	}
+	if _, err := n.Disk.Peek(r.folder + "/partition.metadata"); !r.copied && r.folder != "" && err != nil {
+		w.restoring = nil // a reassignment has removed the directory, so there is nothing to copy
 		return
 	}
 	if !r.copied {
@@ -166,7 +184,7 @@ func (r *restore) missedBy(incarnation record.UUID) bool {
 // advanceRestore takes the next step of a restore. It returns true if there is none left.
 func (w *Injector) advanceRestore(r *restore) bool {
 	if !r.copied || w.Newest == nil {
-		return false
+		return w.restoring != r
 	}
 	if c := w.Newest.Controller(r.n.Self()); r.registeredAt == 0 && c != nil && r.missedBy(c.IncarnationID) {
 		r.registeredAt = w.Newest.Offset()
@@ -231,20 +249,22 @@ func (w *Injector) restorable(r *restore) bool {
 		if !registered || !r.missedBy(b.Incarnation) || r.folder != "" {
 			// The restore looks like a crash, so only replicas that were in sync are compared.
 			others = slices.Concat(p.Isr, r.inSync[p.ID])
-			// If the copy has diverged, only their high watermarks prove the restore, and a crash loses those.
-			if last, ok := r.tails[p.ID]; ok && r.folder == "" && !w.Replicas.Holds(r.n.Self(), p.ID, last) {
-				return false
-			}
 		}
-		// A reassignment that ends before the cluster has noticed the restore may delete these replicas.
 		others = slices.DeleteFunc(slices.Clone(others), func(id record.NodeID) bool {
-			return slices.Contains(p.Adding, id) || slices.Contains(p.Removing, id)
+			return !slices.Contains(p.Replicas, id) || w.released(r.n, p, id)
 		})
 		if !w.Replicas.Replaceable(r.n.Self(), p.ID, fmt.Sprintf("%s-%d", p.Topic, p.ID.Partition), others) {
 			return false
 		}
 	}
 	return true
+}
+
+// released reports whether a leader has already sent its consent to the removal of a replica, which is therefore no
+// longer a copy: no controller can tell a restore just before its decision from one just after it.
+func (w *Injector) released(leader *cluster.Node, p cluster.Place, replica record.NodeID) bool {
+	return slices.Contains(p.Removing, replica) && !slices.Contains(p.Removing, leader.Self()) &&
+		w.Replicas.Proposed(leader.Self(), p.ID, p.PartitionEpoch)
 }
 
 func (w *Injector) otherVoters(n *cluster.Node) []*cluster.Node {
@@ -279,8 +299,14 @@ func (w *Injector) replaceFiles(r *restore) {
 		if slices.Contains(p.Isr, n.Self()) && len(p.Isr) == 1 || slices.Contains(p.Elr, n.Self()) {
 			w.Reach(mark.LastReplicaRestored)
 		}
+		if p.Moving() {
+			w.Reach(mark.RestoredWhileMoving)
+		}
 	}
 	for _, id := range w.Replicas.On(n.Self()) {
+		if last, ok := r.tails[id]; ok && slices.Contains(ids, id) && !w.Replicas.Holds(n.Self(), id, last) {
+			w.Reach(mark.TruncatedTailRestored)
+		}
 		t, ok := w.Newest.TopicByID(id.Topic)
 		if !ok || !slices.Contains(t.Partitions[id.Partition].Replicas, n.Self()) {
 			n.Logs.DirLost([]stream.ID{id}) // it was deleted or reassigned, and the node still has it
@@ -319,11 +345,6 @@ func (w *Injector) removeDuplicates(r *restore) {
 			asAnotherProcess(r.n, func() error { return disk.Unlink(disk.Root(r.dir) + name) })
 		}
 	}
-}
-
-// Restoring reports whether a node is about to be restored, or has not caught up since.
-func (w *Injector) Restoring() bool {
-	return w.restoring != nil && w.restoring.copied && w.Now > w.restoring.due-Second/4
 }
 
 // orderStarts makes all nodes lose power if the restored node is to start first or last. The other

@@ -146,6 +146,8 @@ const (
 	LeadReturned
 	AskedAfterSuccessor
 	LastReplicaRestored
+	TruncatedTailRestored
+	RestoredWhileMoving
 	OperatorElected
 	ReserveUsed
 	JournalRestored
@@ -351,7 +353,11 @@ var Names = [Kinds]string{
 	LeadReturned: "a coordinator moved to another node and back within one second",
 	AskedAfterSuccessor: "a request reached a former coordinator after the new coordinator had responded to the " +
 		"same client",
-	LastReplicaRestored:  "a replica was restored or wiped while it was the last in its ISR, or in the ELR",
+	LastReplicaRestored: "a replica was restored or wiped while it was the last in its ISR, or in the ELR",
+
+	TruncatedTailRestored: "a restore brought back records that the replica had truncated",
+	RestoredWhileMoving:   "a replica was restored or wiped during a reassignment of its partition",
+
 	OperatorElected:      "a partition stayed offline after a restore until the operator elected a leader",
 	ReserveUsed:          "a node with a full disk wrote a transaction marker or a record of an internal topic",
 	JournalRestored:      "a node did not start until the operator restored the journal that a cleanup job had removed",

@@ -21,6 +21,7 @@ func (r *Replicas) checkProposals(n *replicaNode, s *Step) {
 		for _, t := range req.Topics {
 			for _, p := range t.Partitions {
 				id := stream.ID{Topic: t.TopicID, Partition: p.Partition}
+				n.proposedIn[id] = p.PartitionEpoch
 				if epoch, _ := leaderEpoch(s.image(), id); record.Epoch(p.LeaderEpoch) < epoch {
 					continue // it waited for a controller since an earlier leader epoch, so it will be rejected
 				}

@@ -67,7 +67,7 @@ func (m *Moves) Granted(r *Reassignment) {
 
 func fulfils(p *image.Partition, target []record.NodeID) bool {
 	if target == nil {
-		return len(p.Adding)+len(p.Removing) == 0
+		return sameSet(p.Adding, p.Removing) // a withdrawn replica is in both until its removal is confirmed
 	}
 	return slices.Equal(but(p.Replicas, p.Removing), target)
 }
@@ -88,7 +88,7 @@ func (m *Moves) Published(img *image.Image) {
 
 func (m *Moves) changed(name string, id stream.ID, was, is *image.Partition) {
 	named := slices.Concat(is.Isr, is.Elr, is.LastKnownElr, is.Adding, is.Removing)
-	if others := but(named, is.Replicas); len(others) > 0 || len(but(is.Adding, is.Removing)) < len(is.Adding) {
+	if others := but(named, is.Replicas); len(others) > 0 {
 		m.broken("M2", "%s: the ISR, ELR, adding or removing replicas are inconsistent with the replica list: %+v",
 			name, is)
 	}
@@ -119,7 +119,7 @@ func (m *Moves) checkStep(name string, id stream.ID, was, is *image.Partition) {
 		return slices.ContainsFunc(k.asked, func(t []record.NodeID) bool { return slices.Equal(t, target) })
 	}
 	now := but(is.Replicas, is.Removing)
-	back := sameSet(is.Replicas, former)
+	back := sameSet(now, former)
 	switch {
 	case moves && !sameSet(but(is.Replicas, is.Adding), former):
 		m.broken("M3", "%s: a reassignment in progress must keep the original replicas %v, but the partition state "+

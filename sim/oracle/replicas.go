@@ -71,9 +71,10 @@ type replicaNode struct {
 	dropped    map[stream.ID][]Batch // what replicas had that have moved away
 	rolledBack map[hadBatch]bool     // what it had when it was restored or wiped
 
-	had      map[hadBatch]bool
-	anew     map[stream.ID]record.Offset // where a log last began anew: an earlier leader had deleted the rest
-	proposal *kmsg.AlterPartitionRequest // its last one
+	had        map[hadBatch]bool
+	anew       map[stream.ID]record.Offset // where a log last began anew: an earlier leader had deleted the rest
+	proposal   *kmsg.AlterPartitionRequest // its last one
+	proposedIn map[stream.ID]int32         // the partition epoch of its last proposal
 }
 
 // replica is a replica on one node.
@@ -112,7 +113,7 @@ func NewReplicas(run Run, nodes []Node, rules Rules, damage Damage) *Replicas {
 	r := &Replicas{findings: findings{run}, rules: rules, damage: damage, parts: map[stream.ID]*partition{}}
 	for _, n := range nodes {
 		r.nodes = append(r.nodes, &replicaNode{Node: n, had: map[hadBatch]bool{}, anew: map[stream.ID]record.Offset{},
-			rolledBack: map[hadBatch]bool{}})
+			rolledBack: map[hadBatch]bool{}, proposedIn: map[stream.ID]int32{}})
 	}
 	return r
 }

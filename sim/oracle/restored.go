@@ -29,6 +29,12 @@ func (r *Replicas) Replaceable(node record.NodeID, id stream.ID, name string, ot
 	})
 }
 
+// Proposed reports whether a node has proposed an ISR for a partition in a partition epoch.
+func (r *Replicas) Proposed(node record.NodeID, id stream.ID, partitionEpoch int32) bool {
+	epoch, ok := r.node(node).proposedIn[id]
+	return ok && epoch == partitionEpoch
+}
+
 // LastBatches returns the last batch of each replica on a node that has one.
 func (r *Replicas) LastBatches(node record.NodeID) map[stream.ID]Batch {
 	last := map[stream.ID]Batch{}

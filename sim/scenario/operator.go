@@ -13,6 +13,8 @@ const (
 	forOperatorWorld Purpose = 0x2300
 	// ForRecovery is the stream of the operator who brings offline partitions back.
 	ForRecovery Purpose = 0x2301
+	// forOperatorMoves decides whether partitions are reassigned during the faults.
+	forOperatorMoves Purpose = 0x23f0
 )
 
 // The flags with which the controllers of a dynamic quorum first start.
@@ -87,6 +89,9 @@ func drawOperatedCluster(rng *prng.Source, seed uint64, p Profile) Options {
 	drawMachines(&o)
 	drawGroups(&o)
 	o.Moves.Racks = Pick(rng, 0, 0, brokers) // for a rolling change that enables fetching from followers
+	if moves := Source(seed, forOperatorMoves); moves.IntN(4) == 0 {
+		o.Moves.Every = Pick(&moves, 100*Millisecond, 400*Millisecond)
+	}
 	return o
 }
 

@@ -96,7 +96,7 @@ func drawTierVariant(o *Options, period Time) {
 	case variant == 0: // a backup ignores the lag
 		t.LocalMs, t.LocalBytes = Pick(&rng, 600, 1000), Pick(&rng, 600, -2)
 		t.LagMs, t.LagBytes = Pick(&rng, -1, 400), Pick(&rng, -1, 400)
-	case variant == 1 && t.Replicas > 1 && !t.Moves && !t.Lossy():
+	case variant == 1 && t.Replicas > 1 && !t.Lossy():
 		o.Operated, o.Faults[RestoredSnapshot] = true, period/3
 	}
 }

@@ -42,7 +42,7 @@ func (m *mover) Poll(now Time) kmsg.Request {
 		return nil
 	}
 	m.again = now + 1 + Time(m.rng.N(uint64(m.w.Opt.Moves.Every)))
-	if !m.c.known || m.w.Newest == nil || m.w.Newest.TopicCount() == 0 || m.w.Restoring() {
+	if !m.c.known || m.w.Newest == nil || m.w.Newest.TopicCount() == 0 {
 		return nil
 	}
 	req := m.next()

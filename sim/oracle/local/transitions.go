@@ -84,7 +84,7 @@ func invalidChange(was, is *image.Partition) string {
 		slices.Equal(was.Directories, is.Directories)):
 		return "each change needs a new partition epoch"
 	case !distinct(is.Replicas) || !distinct(slices.Concat(is.Isr, is.Elr)) ||
-		!distinct(slices.Concat(is.Adding, is.Removing)) || !distinct(is.LastKnownElr) || !distinct(is.Unflushed):
+		!distinct(is.Adding) || !distinct(is.Removing) || !distinct(is.LastKnownElr) || !distinct(is.Unflushed):
 		return "a replica is listed twice, or in two lists that exclude each other"
 	case is.Leader != record.NoNode && !slices.Contains(is.Isr, is.Leader):
 		return "the leader must be in the ISR"

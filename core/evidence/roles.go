@@ -1,0 +1,125 @@
+package evidence
+
+import (
+	"fmt"
+	"hash/crc32"
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+// RolesTag is the tagged field of a heartbeat that has the Standing of each reported replica.
+const RolesTag = 10_005
+
+// Role is what a log directory records about a replica's part in leader epochs. A leader commits records of earlier
+// epochs without writing one of its own, so the log alone does not show that part. See design record 77.
+type Role struct {
+	// Epoch is the latest leader epoch in which the replica may have confirmed or committed records. It does neither
+	// before the Role is durable.
+	Epoch record.Epoch
+	// Matched is the latest epoch in which the log is known to have matched its leader's, or NoEpoch. The log then
+	// ended at End, with a record of the epoch Tail.
+	Matched record.Epoch
+	End     record.Offset
+	Tail    record.Epoch
+}
+
+// Roles has the Role of each replica in a log directory. A replica without one has confirmed records only in the
+// epochs that its log has.
+type Roles map[stream.ID]Role
+
+const roleFormat = "%v %d %d %d %d %d"
+
+// append formats the roles, followed by their checksum: a lost line would make a replica look older than it is, and
+// another log could then replace committed records.
+func (roles Roles) append(dst []byte) []byte {
+	begin := len(dst)
+	for _, id := range slices.SortedFunc(maps.Keys(roles), stream.ID.Compare) {
+		r := roles[id]
+		dst = fmt.Appendf(dst, "role="+roleFormat+"\n", id.Topic, id.Partition, r.Epoch, r.Matched, r.End, r.Tail)
+	}
+	return fmt.Appendf(dst, "roles.crc=%d\n", crc32.ChecksumIEEE(dst[begin:]))
+}
+
+// parse adds the role of one line. The checksum reveals a line that it cannot read.
+func (roles Roles) parse(value string) {
+	var topic string
+	var id stream.ID
+	var r Role
+	_, err := fmt.Sscanf(value, roleFormat, &topic, &id.Partition, &r.Epoch, &r.Matched, &r.End, &r.Tail)
+	if err == nil {
+		id.Topic, err = record.ParseUUID(topic)
+	}
+	if err == nil {
+		roles[id] = r
+	}
+}
+
+// Standing is a replica's Role as the controller uses it. The zero value says nothing.
+type Standing struct {
+	// Bounded says that the replica has confirmed and committed nothing after the epoch Latest.
+	Bounded bool
+	Latest  record.Epoch
+	// The records below MatchedEnd were in the log of the leader of the epoch Matched.
+	Matched    record.Epoch
+	MatchedEnd record.Offset
+}
+
+// AppendStanding encodes the standing of a reported replica.
+func AppendStanding(dst []byte, id stream.ID, s Standing) []byte {
+	return appendInts(append(dst, id.Topic[:]...), int64(id.Partition), flags(s.Bounded), int64(s.Latest),
+		int64(s.Matched), int64(s.MatchedEnd))
+}
+
+// EncodedStandings holds standings as AppendStanding has encoded them.
+type EncodedStandings struct{ Bytes []byte }
+
+// AddTo adds the standings to a heartbeat.
+func (s EncodedStandings) AddTo(req *kmsg.BrokerHeartbeatRequest) {
+	if len(s.Bytes) > 0 {
+		req.UnknownTags.Set(RolesTag, s.Bytes)
+	}
+}
+
+// addStandings completes the reports of a heartbeat, which are sorted. It returns false if the field is malformed.
+func addStandings(reports []Report, tags *kmsg.Tags) bool {
+	r := reader{rest: taggedAs(tags, RolesTag)}
+	for r.more() {
+		id := stream.ID{Topic: r.uuid(), Partition: int32(r.int())}
+		var s Standing
+		r.flags(&s.Bounded)
+		s.Latest, s.Matched, s.MatchedEnd = record.Epoch(r.int()), record.Epoch(r.int()), record.Offset(r.int())
+		if i, ok := slices.BinarySearchFunc(reports, id, func(x Report, id stream.ID) int {
+			return x.ID.Compare(id)
+		}); ok {
+			reports[i].Standing = s
+		}
+	}
+	return !r.bad
+}
+
+// Supersedes reports whether the log has every record that another replica can have helped to commit, although it may
+// lack some of that log. A leader had this log in an epoch after which the other replica has confirmed nothing. If
+// that replica has only crashed, either log can lead. If it is an earlier snapshot, only this one can.
+func (r *Report) Supersedes(other *Report) bool {
+	if !other.Standing.Bounded || other.Damaged || r.Start < other.Start {
+		return false
+	}
+	latest := max(other.Standing.Latest, other.LastEpoch())
+	epoch := r.epochAgainst(other)
+	return epoch > latest || epoch == latest && epoch > other.epochAgainst(r)
+}
+
+// epochAgainst returns the latest epoch whose leader is known to have had this log where it differs from another one.
+func (r *Report) epochAgainst(other *Report) record.Epoch {
+	ours, theirs := stream.NewEpochs(r.Epochs), stream.NewEpochs(other.Epochs)
+	at := min(r.Standing.MatchedEnd, other.End) - 1
+	if a, b := ours.At(at), theirs.At(at); a != b && a != record.NoEpoch && b != record.NoEpoch {
+		return max(r.LastEpoch(), r.Standing.Matched)
+	}
+	return r.LastEpoch()
+}

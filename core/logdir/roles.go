@@ -1,0 +1,77 @@
+package logdir
+
+import (
+	"maps"
+
+	"odradek/core/evidence"
+	"odradek/core/stream"
+)
+
+// The history of each directory has the roles of its replicas. See design record 77.
+
+// RoleOf returns the latest role of a replica. After a move, that may still be in the directory that it has left.
+func (l *Dirs) RoleOf(dir stream.DirID, id stream.ID) (role evidence.Role, ok bool) {
+	for i := range l.histories {
+		r, has := l.histories[i].Roles[id]
+		if has && (!ok || r.Epoch > role.Epoch || r.Epoch == role.Epoch && stream.DirID(i) == dir) {
+			role, ok = r, true
+		}
+	}
+	return role, ok
+}
+
+// SetRole changes the role of a replica. The next write of the directory's history includes it.
+func (l *Dirs) SetRole(dir stream.DirID, id stream.ID, role evidence.Role) {
+	if int(dir) >= len(l.histories) {
+		return
+	}
+	h := &l.histories[dir]
+	if h.Roles == nil {
+		h.Roles = evidence.Roles{}
+	}
+	h.Roles[id] = role
+}
+
+// WantRoles makes StoreRoles write the history of a directory, and returns the version that will have its roles.
+func (l *Dirs) WantRoles(dir stream.DirID) (version uint64) {
+	if int(dir) >= len(l.histories) {
+		return 0
+	}
+	l.histories[dir].rolesDue = true
+	return l.histories[dir].version + 1
+}
+
+// StoreRoles writes the histories that WantRoles has asked for, with at most one write of each in flight.
+func (l *Dirs) StoreRoles() {
+	for i := range l.histories {
+		if h := &l.histories[i]; h.rolesDue && h.stored == h.version && !l.Dirs[i].Failed {
+			l.storeHistory(stream.DirID(i))
+		}
+	}
+}
+
+// ForgetRole removes the role of a replica that has left this node.
+func (l *Dirs) ForgetRole(id stream.ID) {
+	for i := range l.histories {
+		delete(l.histories[i].Roles, id)
+	}
+}
+
+// TracksRoles reports whether a directory has recorded every role of its replicas.
+func (l *Dirs) TracksRoles(dir stream.DirID) bool {
+	return int(dir) < len(l.histories) && l.histories[dir].TracksRoles && !l.ranKafka
+}
+
+// SetRanKafka records whether the previous process on these directories was Apache Kafka, which leaves the roles in
+// place without updating them.
+func (l *Dirs) SetRanKafka(ran bool) { l.ranKafka = ran }
+
+// TrackRoles is called when every recovered replica has a role that is not too early. It keeps the roles of the
+// partitions that are still assigned to this node.
+func (l *Dirs) TrackRoles(assigned func(stream.ID) bool) {
+	for i := range l.histories {
+		h := &l.histories[i]
+		h.TracksRoles = true
+		maps.DeleteFunc(h.Roles, func(id stream.ID, _ evidence.Role) bool { return !assigned(id) })
+	}
+}

@@ -1,0 +1,115 @@
+package replica
+
+import (
+	"odradek/core/evidence"
+	"odradek/core/record"
+	"odradek/core/stream"
+)
+
+// A replica records each leader epoch on its disk before it confirms or commits anything in it. After a crash, the
+// controller can then tell whether a log's uncertain end can have been committed. See design record 77.
+
+// roleWait is the write of a history for which a replica waits.
+type roleWait struct {
+	dir     stream.DirID
+	version uint64
+}
+
+func (l *Logs) roleOf(rep *Replica) (role evidence.Role, ok bool) {
+	if role, ok = l.logdir.RoleOf(rep.Dir, rep.ID); !ok {
+		role.Matched = record.NoEpoch
+	}
+	return role, ok
+}
+
+// RecordRole is called before a replica takes an assignment. If the assignment has a leader in an epoch that the
+// replica has not recorded, the replica waits for that. Epoch 0 has no earlier records that it could commit.
+func (l *Logs) RecordRole(rep *Replica, leader record.NodeID, epoch record.Epoch, replicas int) {
+	role, has := l.roleOf(rep)
+	needed := has || replicas > 1 && rep.Durable()
+	if !needed || leader == record.NoNode || epoch == role.Epoch && epoch == rep.roleIn {
+		return
+	}
+	if role.Matched > epoch { // the cluster has lost metadata
+		role.Matched = record.NoEpoch
+	}
+	role.Epoch, rep.roleIn = epoch, epoch
+	if leader == l.Self {
+		role = matched(role, rep)
+	}
+	l.logdir.SetRole(rep.Dir, rep.ID, role)
+	rep.AwaitRole()
+	l.awaitRole(rep)
+}
+
+func (l *Logs) awaitRole(rep *Replica) {
+	if l.roleWaits == nil {
+		l.roleWaits = map[stream.ID]roleWait{}
+	}
+	l.roleWaits[rep.ID] = roleWait{rep.Dir, l.logdir.WantRoles(rep.Dir)}
+}
+
+// matched returns a role with the log as it is now.
+func matched(role evidence.Role, rep *Replica) evidence.Role {
+	role.Matched, role.End, role.Tail = role.Epoch, rep.Ends.Log, rep.Epochs.At(rep.Ends.Log-1)
+	return role
+}
+
+// MatchesLeader is called when the leader has accepted a follower's log. A record of the leader's epoch proves that by
+// itself. Otherwise the role does, and is written at once if the follower has records that may be uncommitted.
+func (l *Logs) MatchesLeader(rep *Replica) {
+	if rep.Epochs.Latest() >= rep.Assigned().LeaderEpoch {
+		return
+	}
+	role, ok := l.roleOf(rep)
+	if !ok || role.Epoch != rep.Assigned().LeaderEpoch || role == matched(role, rep) {
+		return
+	}
+	l.logdir.SetRole(rep.Dir, rep.ID, matched(role, rep))
+	if rep.HighWatermark() < rep.Ends.Log {
+		l.logdir.WantRoles(rep.Dir)
+	}
+}
+
+// moveRole copies the role of a replica to the directory in which it has arrived.
+func (l *Logs) moveRole(rep *Replica) {
+	if role, ok := l.roleOf(rep); ok {
+		l.logdir.SetRole(rep.Dir, rep.ID, role)
+		l.awaitRole(rep)
+	}
+}
+
+// TakeRecorded returns the replicas whose roles are in a version of a directory's history that has become durable.
+func (l *Logs) TakeRecorded(dir stream.DirID, version uint64) (recorded []*Replica) {
+	for _, id := range SortedIDs(l.roleWaits) {
+		if w := l.roleWaits[id]; w.dir == dir && w.version <= version {
+			delete(l.roleWaits, id)
+			recorded = append(recorded, l.Replicas[id])
+		}
+	}
+	return recorded
+}
+
+// AdoptRoles is called at the end of recovery. A replica whose directory has not tracked roles may have taken part in
+// any epoch so far.
+func (l *Logs) AdoptRoles(assigned func(stream.ID) bool) {
+	for _, id := range l.SortedReplicas() {
+		rep := l.Replicas[id]
+		p := l.CommittedPartition(rep)
+		if p != nil && len(p.Replicas) > 1 && rep.Durable() && !l.logdir.TracksRoles(rep.Dir) {
+			l.logdir.SetRole(rep.Dir, id, evidence.Role{Epoch: p.LeaderEpoch, Matched: record.NoEpoch})
+		}
+	}
+	l.logdir.TrackRoles(assigned)
+}
+
+// Standing returns what the controller needs of a replica's role.
+func (l *Logs) Standing(rep *Replica) evidence.Standing {
+	role, _ := l.roleOf(rep)
+	s := evidence.Standing{Bounded: rep.Durable(), Latest: role.Epoch}
+	// The log may have been truncated since, or its directory replaced by an earlier copy.
+	if end := min(role.End, rep.Ends.Log); role.Matched != record.NoEpoch && rep.Epochs.At(end-1) == role.Tail {
+		s.Matched, s.MatchedEnd = role.Matched, end
+	}
+	return s
+}

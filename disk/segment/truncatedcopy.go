@@ -1,0 +1,153 @@
+package segment
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"odradek/core/record"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/formats"
+	"odradek/disk/vfs"
+)
+
+// A follower cannot always know whether the batches that it truncates were acknowledged, so it copies them to a file
+// that odradek dump can read. See design record 77.
+
+// truncatedFiles is how many such files a partition keeps.
+const truncatedFiles = 4
+
+// copyTruncated durably copies the batches from an offset on, up to a number of bytes or the first corrupt batch. A
+// full disk does not hold up the truncation.
+func (d *Dir) copyTruncated(l *Log, from record.Offset, limit int64) error {
+	spans, first, size, err := l.spansFrom(from, limit)
+	if err != nil || size == 0 {
+		return err
+	}
+	path := l.folder + "/" + formats.TruncatedName(first.BaseOffset, first.LeaderEpoch)
+	// A truncation that a crash has interrupted is repeated with fewer batches.
+	if had, err := d.sizeOf(path); err != nil || had >= size {
+		return err
+	}
+	err = d.writeSpans(path+formats.TmpSuffix, spans)
+	if errors.Is(err, vfs.ErrNoSpace) {
+		if err = d.fs.Remove(path + formats.TmpSuffix); errors.Is(err, vfs.ErrNotExist) {
+			return nil
+		}
+		return err
+	}
+	if err == nil {
+		err = d.pruneTruncated(l, record.NoOffset, truncatedFiles-1)
+	}
+	if err == nil {
+		err = d.fs.Rename(path+formats.TmpSuffix, path)
+	}
+	if err != nil {
+		return err
+	}
+	return d.fs.SyncDir(l.folder)
+}
+
+// fileSpan is a range of bytes in a segment file.
+type fileSpan struct {
+	file     vfs.File
+	from, to int64
+}
+
+// spansFrom finds the whole batches from an offset on that fit in a number of bytes.
+func (l *Log) spansFrom(from record.Offset, limit int64) (spans []fileSpan, first record.Batch, size int64, _ error) {
+	for i := range l.segs {
+		s := &l.segs[i]
+		if s.next <= from {
+			continue
+		}
+		sc := batchscan.New(s.file, l.path(s.base), int64(s.size), batchscan.ReaderChunk)
+		spans = append(spans, fileSpan{file: s.file})
+		for span := &spans[len(spans)-1]; span.to < int64(s.size); {
+			b, err := sc.Header(span.to)
+			var flaw batchscan.Flaw
+			switch {
+			case errors.As(err, &flaw):
+				return spans, first, size, nil
+			case err != nil:
+				return nil, first, 0, locate(l.path(s.base), span.to, err)
+			case size == 0 && b.LastOffset() < from:
+				span.from += int64(b.Size)
+			case size+int64(b.Size) > limit:
+				return spans, first, size, nil
+			case size == 0:
+				first = b
+				fallthrough
+			default:
+				size += int64(b.Size)
+			}
+			span.to += int64(b.Size)
+		}
+	}
+	return spans, first, size, nil
+}
+
+// sizeOf returns the size of a file, or 0 if it does not exist.
+func (d *Dir) sizeOf(path string) (int64, error) {
+	file, err := d.fs.Open(path)
+	if errors.Is(err, vfs.ErrNotExist) {
+		return 0, nil
+	}
+	if err != nil {
+		return 0, err
+	}
+	size, err := file.Size()
+	return size, errors.Join(err, file.Close())
+}
+
+func (d *Dir) writeSpans(path string, spans []fileSpan) (err error) {
+	file, err := d.fs.Create(path)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, file.Close()) }()
+	var written int64
+	for _, span := range spans {
+		buffer := make([]byte, min(span.to-span.from, 1<<20))
+		for at := span.from; at < span.to; {
+			chunk := buffer[:min(int64(len(buffer)), span.to-at)]
+			if _, err := span.file.ReadAt(chunk, at); err != nil {
+				return err
+			}
+			if _, err := file.WriteAt([][]byte{chunk}, written); err != nil {
+				return err
+			}
+			at, written = at+int64(len(chunk)), written+int64(len(chunk))
+		}
+	}
+	return file.SyncData()
+}
+
+// pruneTruncated removes the copies that begin below an offset, and all but a number of those with the latest epochs.
+func (d *Dir) pruneTruncated(l *Log, below record.Offset, keep int) error {
+	names, err := d.fs.List(l.folder)
+	if err != nil {
+		return err
+	}
+	type copied struct {
+		name  string
+		base  record.Offset
+		epoch record.Epoch
+	}
+	var copies []copied
+	for _, name := range names {
+		if base, epoch, ok := formats.ParseTruncated(name); ok {
+			copies = append(copies, copied{name, base, epoch})
+		}
+	}
+	slices.SortStableFunc(copies, func(a, b copied) int { return cmp.Compare(a.epoch, b.epoch) })
+	for i, c := range copies {
+		if c.base >= below && i >= len(copies)-keep {
+			continue
+		}
+		if err := d.fs.Remove(l.folder + "/" + c.name); err != nil && !errors.Is(err, vfs.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
+}
