@@ -38,6 +38,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Operator, 20000299, "a restored broker is unregistered while it is in the ELR"},
 		{scenario.Operator, 20000333, "a reassignment is cancelled while a restore keeps its partition offline"},
 		{scenario.Operator, 20000344, "a cancellation removes a witness of a restored replica in the ELR"},
+		{scenario.Operator, 20003051, "a replica is reassigned while its broker stops for the directory's restore"},
 		{scenario.Operator, 10000873, "the only ISR member loses the log directory to which it had moved a replica"},
 		{scenario.Tier, 10001037, "an ISR proposal is sent on a half-open connection"},
 		{scenario.Tier, 10001032, "a delayed request restores a topic again after its deletion"},

@@ -152,7 +152,8 @@ func (w *Injector) whileStopped(n *cluster.Node) {
 	}
 	if r.stopping {
 		_, unclean := n.Disk.Peek(path.Join(path.Dir(r.folder), contract.CleanMark))
-		if _, gone := n.Disk.Peek(r.folder); unclean == nil && gone == nil && w.restorable(r) {
+		assigned := len(w.placesOn(r)) > 0 // a reassignment may have removed the replica during the shutdown
+		if _, gone := n.Disk.Peek(r.folder); unclean == nil && gone == nil && assigned && w.restorable(r) {
 			asAnotherProcess(n, n.Disk.Mount().SyncAll)
 			w.replaceFiles(r)
 		}
