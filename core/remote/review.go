@@ -93,8 +93,10 @@ func (h *Host) emptyPointer(p *part, tiered bool) tier.Pointer {
 	if p.lead.diverged = false; next.Sequence > 1 {
 		return next
 	}
-	// If the metadata was restored, the store may have the records that the local log has passed.
-	next.Review, p.lead.behind = h.Committed.TierStore().Review, start > 0
+	// If the metadata was restored, the store may have the records that the local log has passed, or those of a
+	// partition that had this number.
+	store := h.Committed.TierStore()
+	next.Review, p.lead.behind = store.Review, start > 0 || store.Scope&tier.Behind != 0
 	if !rep.BackedUp && h.Committed.Backup().Oldest != 0 {
 		next.Excluded = 1
 	}

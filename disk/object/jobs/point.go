@@ -142,6 +142,11 @@ func (t *task) writeCatalog(p, previous *object.Point) error {
 // current reports whether a catalog exists and is encrypted as a new one would be. Otherwise it would keep a retired
 // key in use, or stay unencrypted, for as long as the metadata does not change.
 func (t *task) current(key string) (bool, error) {
+	if t.job.All {
+		if _, _, err := object.Fetch[object.Catalog](t.ctx, t.bucket, key); err != nil {
+			return false, ignoreUnreadable(err)
+		}
+	}
 	data, err := t.Store.Get(t.ctx, key, 0, object.HeaderSize, nil)
 	if err != nil {
 		return false, ignoreNotFound(err)
