@@ -29,6 +29,8 @@ type TierStatus struct {
 	FailingFor time.Duration
 	Failures   []StoreFailure // oldest first
 	Conflict   bool           // another cluster uses the same store ID
+	Stalled    string         // why the controller does not commit the broker's changes to the store's metadata
+	Reviews    bool           // the broker's release can compare the store with the metadata, and read its content
 
 	// Keys are the encryption keys that are configured or needed, as the coordinator counted them KeysAge ago.
 	Keys    []EncryptionKey
@@ -100,6 +102,7 @@ type TierPartition struct {
 	Restored  bool // with Restoring: the partition has all its records
 
 	Adopted        OffsetRange // the offsets that this leader has taken from the store after the latest claim
+	Expiring       int64       // the topic's retention deletes the adopted offsets below it at once
 	UnknownObjects int64       // segment objects that no manifest names
 	UnknownFrom    int64       // the lowest offset among them
 	Kept           bool        // they may hold another history of the log, so they stay until you delete them
@@ -170,7 +173,7 @@ func (a *Admin) manageTier(ctx context.Context, to proto.Target,
 func tierStatusOf(broker int32, r *tiermsg.ManageTierResponse) TierStatus {
 	ms := func(n int64) time.Duration { return time.Duration(n) * time.Millisecond }
 	s := TierStatus{Broker: broker, URL: r.URL, Coordinator: int32(r.Coordinator), StoreError: r.StoreError,
-		FailingFor: ms(r.FailingMs), Conflict: r.Conflict,
+		FailingFor: ms(r.FailingMs), Conflict: r.Conflict, Stalled: r.Stalled, Reviews: r.Reviews,
 		Backup: BackupStatus{Enabled: r.BackupEnabled, Interval: ms(r.BackupIntervalMs), Age: ms(r.BackupAgeMs),
 			Blocked: r.BackupBlocked, Newest: restorePointOf(r.Backup.Newest, &r.Backup),
 			Complete: restorePointOf(r.Backup.Complete, &r.Backup), Verifying: r.Checking}}
@@ -198,7 +201,7 @@ func tierStatusOf(broker int32, r *tiermsg.ManageTierResponse) TierStatus {
 			PendingBytes: p.PendingBytes, BorrowedBytes: p.BorrowedBytes, CopyBytes: p.CopyBytes,
 			Verifying: p.Auditing, DamagedOffsets: p.DamagedOffsets, Error: p.Error, Restoring: p.Restoring,
 			Restored: p.Restored, Adopted: OffsetRange{int64(p.Adopted.From), int64(p.Adopted.To)},
-			UnknownObjects: p.Unknown, UnknownFrom: int64(p.UnknownFrom), Kept: p.Kept}
+			Expiring: int64(p.Expiring), UnknownObjects: p.Unknown, UnknownFrom: int64(p.UnknownFrom), Kept: p.Kept}
 		for _, m := range p.Missing {
 			out.Missing = append(out.Missing, OffsetRange{int64(m.From), int64(m.To)})
 		}

@@ -1,6 +1,7 @@
 package clientlib
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,7 +30,10 @@ type ClaimReport struct {
 	FirstLaterPoint, LastLaterPoint int64
 	// UnknownTopics are the IDs of topics that have objects, but that the metadata does not know.
 	UnknownTopics []string
-	Partitions    []TierPartition
+	// UnknownPartitions, as TOPIC-N, have objects too, but do not exist or do not use the store.
+	UnknownPartitions []string
+	Empty             bool // a dry run has found nothing of the cluster in the store
+	Partitions        []TierPartition
 }
 
 // ClaimTier is ClaimTierWith without options.
@@ -49,6 +53,10 @@ func (a *Admin) ClaimTierWith(ctx context.Context, o ClaimOptions, progress func
 	if resp.Store == (record.UUID{}) {
 		return nil, errors.New("there is nothing to claim: the cluster has not used its object store yet")
 	}
+	before, err := a.requireReviews(ctx)
+	if err != nil {
+		return nil, err
+	}
 	options := tiermsg.Options{AllowEmpty: o.AllowEmpty, KeepLogEnd: o.KeepLogEnd, Compared: o.DryRun}
 	first := tiermsg.ManageTierRequest{Action: tiermsg.Claim, Options: options}
 	then := tiermsg.ManageTierRequest{Action: tiermsg.Verify, AllTopics: true}
@@ -60,12 +68,26 @@ func (a *Admin) ClaimTierWith(ctx context.Context, o ClaimOptions, progress func
 		return nil, err
 	}
 	report := &ClaimReport{StoreID: resp.Store.String(), FirstLaterPoint: survey.LaterPoints.First,
-		LastLaterPoint: survey.LaterPoints.Last}
+		LastLaterPoint: survey.LaterPoints.Last, UnknownPartitions: survey.UnknownPartitions, Empty: survey.Empty}
 	for _, id := range survey.UnknownTopics {
 		report.UnknownTopics = append(report.UnknownTopics, id.String())
 	}
-	report.Partitions, _, err = a.auditTier(ctx, then, progress)
+	if !survey.Empty {
+		report.Partitions, _, err = a.auditTier(ctx, then, TierPartitions(before), progress)
+	}
 	return report, err
+}
+
+// requireReviews returns the status of all brokers, or an error if one would ignore the options of a request.
+func (a *Admin) requireReviews(ctx context.Context) ([]TierStatus, error) {
+	brokers, err := a.TierStatus(ctx)
+	for i := range brokers {
+		if !brokers[i].Reviews {
+			return nil, fmt.Errorf("broker %d runs an earlier release, which reads no content and deletes the objects "+
+				"that the metadata does not know: upgrade all nodes first", brokers[i].Broker)
+		}
+	}
+	return brokers, err
 }
 
 // surveyStore sends a Claim or a Compare to one broker, and waits until that broker has done its part.
@@ -79,17 +101,17 @@ func (a *Admin) surveyStore(ctx context.Context, broker int32, req tiermsg.Manag
 		}
 		switch survey = resp.Survey; {
 		case resp.Claiming:
-			cause := failureOf(resp.Failures, "owner")
+			cause := cmp.Or(failureOf(resp.Failures, "owner"), resp.Stalled)
 			return wait.check(poll.Because(fmt.Sprintf("broker %d is checking the store and its owner", broker), cause),
 				cause != "", 0)
 		case survey.Error != "":
-			return "", fmt.Errorf("%w, because broker %d cannot read the store: %s", ErrEmptyStore, broker, survey.Error)
-		case survey.Empty && (claims || !req.AllowEmpty):
-			return "", fmt.Errorf("%w, because %s has no object of this cluster (store ID %s): check the URL, and that "+
-				"the store is mounted", ErrEmptyStore, resp.URL, resp.Store)
+			return "", fmt.Errorf("%w, because of an error on broker %d: %s", ErrEmptyStore, broker, survey.Error)
+		case survey.Empty && !req.AllowEmpty:
+			return "", fmt.Errorf("%w, because %s has no object of this cluster (store ID %s): check the URL, and "+
+				"that the store is mounted", ErrEmptyStore, resp.URL, resp.Store)
 		case claims && resp.Conflict:
-			return "", fmt.Errorf("broker %d reports a conflict again, so another cluster still uses the store: stop "+
-				"it, and claim the store again", broker)
+			return "", fmt.Errorf("broker %d reports a conflict again, so another cluster still uses the store: "+
+				"stop it, and claim the store again", broker)
 		}
 		return "", nil
 	})

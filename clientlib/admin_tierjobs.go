@@ -79,10 +79,15 @@ func (a *Admin) VerifyTier(ctx context.Context, progress func(string), topics ..
 // VerifyTierWith is VerifyTier with options. Both also check the newest restore point, and replace it if it is damaged.
 func (a *Admin) VerifyTierWith(ctx context.Context, o VerifyOptions, progress func(string)) (r VerifyReport,
 	err error) {
+	if o.ReadData || o.DeleteUnknown {
+		if _, err := a.requireReviews(ctx); err != nil {
+			return r, err
+		}
+	}
 	var backup BackupStatus
 	r.Partitions, backup, err = a.auditTier(ctx, tiermsg.ManageTierRequest{Action: tiermsg.Verify, Topics: o.Topics,
 		AllTopics: len(o.Topics) == 0, Options: tiermsg.Options{ReadData: o.ReadData, DeleteUnknown: o.DeleteUnknown}},
-		progress)
+		nil, progress)
 	if err == nil && backup.Enabled && backup.Newest.Damaged {
 		r.Replacement, err = a.CreateRestorePoint(ctx, progress)
 	}
@@ -90,13 +95,19 @@ func (a *Admin) VerifyTierWith(ctx context.Context, o VerifyOptions, progress fu
 }
 
 // auditTier sends a Verify or a Compare to all brokers, and returns the partitions and the backup once it has finished.
-func (a *Admin) auditTier(ctx context.Context, req tiermsg.ManageTierRequest,
+// It also waits for those of the expected partitions that have no leader at the moment.
+func (a *Admin) auditTier(ctx context.Context, req tiermsg.ManageTierRequest, expected []TierPartition,
 	progress func(string)) (results []TierPartition, backup BackupStatus, err error) {
 	started, err := a.manageAll(ctx, req)
 	if err != nil {
 		return nil, backup, err
 	}
-	results, status, wait := TierPartitions(started), req, a.newPatience()
+	var absent TierStatus
+	for _, p := range expected {
+		absent.Partitions = append(absent.Partitions,
+			TierPartition{TopicPartition: p.TopicPartition, Leader: -1, LogEnd: -1, Verifying: true})
+	}
+	results, status, wait := TierPartitions(append(started, absent)), req, a.newPatience()
 	status.Action = tiermsg.Status
 	err = poll.Until(ctx, progress, func() (string, error) {
 		brokers, err := a.manageAll(ctx, status)
@@ -106,7 +117,8 @@ func (a *Admin) auditTier(ctx context.Context, req tiermsg.ManageTierRequest,
 		left, cause := a.followAudits(ctx, req, results, TierPartitions(brokers))
 		waiting := fmt.Sprintf("verified %d of %d partitions", len(results)-left, len(results))
 		for i := range brokers {
-			if b := &brokers[i]; b.Broker == b.Coordinator {
+			b := &brokers[i]
+			if cause = cmp.Or(cause, b.Stalled); b.Broker == b.Coordinator {
 				if backup = b.Backup; left == 0 && backup.Verifying {
 					return wait.check(poll.Because("verifying the newest restore point", b.obstacle("audit")),
 						b.obstacle("audit") != "", 0)
@@ -124,14 +136,14 @@ func (a *Admin) auditTier(ctx context.Context, req tiermsg.ManageTierRequest,
 // obstacle returns why the broker may not use the store, or why one of some operations fails, or "".
 func (s *TierStatus) obstacle(operations ...string) string {
 	if s.FailingFor == 0 || len(s.Failures) == 0 {
-		return s.StoreError
+		return cmp.Or(s.StoreError, s.Stalled)
 	}
 	for _, f := range s.Failures {
 		if f.Operation == "owner" || slices.Contains(operations, f.Operation) {
 			return f.Reason
 		}
 	}
-	return ""
+	return s.Stalled
 }
 
 // followAudits updates the partitions that are being verified, and starts again where the leader has changed. It
@@ -224,7 +236,7 @@ func (a *Admin) createPoint(ctx context.Context, progress func(string)) (point R
 		} else if resp.Backup.Phase == tier.Idle && time.Since(asked) > askAgainAfter {
 			action = tiermsg.CreatePoint
 		}
-		return wait.check(ctx, a, resp.BackupBlocked)
+		return wait.check(ctx, a, resp.BackupBlocked, resp.Backup.Number)
 	})
 	return point, err
 }
@@ -233,11 +245,12 @@ func (a *Admin) createPoint(ctx context.Context, progress func(string)) (point R
 type pointWait struct {
 	failing, delayed *patience
 	askedAt          time.Time
-	cause            string
+	cause, blocked   string
+	number           int64 // of the latest attempt
 	remaining        int64 // bytes to upload, and partitions to audit
 }
 
-func (w *pointWait) check(ctx context.Context, a *Admin, blocked string) (string, error) {
+func (w *pointWait) check(ctx context.Context, a *Admin, blocked string, number int64) (string, error) {
 	if w.askedAt.IsZero() {
 		w.askedAt = time.Now()
 	} else if time.Since(w.askedAt) >= min(time.Second, a.c.timeout/4) {
@@ -258,9 +271,13 @@ func (w *pointWait) check(ctx context.Context, a *Admin, blocked string) (string
 			w.failing.least, w.delayed.least = w.remaining, w.remaining
 		}
 	}
-	status := poll.Because("waiting for the restore point", cmp.Or(w.cause, blocked))
-	if _, err := w.delayed.check(status, blocked != "", w.remaining); err != nil {
-		return "", err
+	w.blocked = cmp.Or(blocked, w.blocked) // the coordinator forgets it at each attempt
+	status := poll.Because("waiting for the restore point", cmp.Or(w.cause, w.blocked))
+	if blocked != "" || number != w.number { // a single attempt may take long without being stuck
+		w.number = number
+		if _, err := w.delayed.check(status, w.blocked != "", w.remaining); err != nil {
+			return "", err
+		}
 	}
 	return w.failing.check(status, w.cause != "", w.remaining)
 }

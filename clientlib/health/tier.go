@@ -34,9 +34,9 @@ func (a *assessment) objectStore() {
 	a.storeErrors()
 	if slices.ContainsFunc(a.Tier, func(b clientlib.TierStatus) bool { return b.Conflict }) {
 		a.tell(Trouble{Urgency: Soon, Broker: -1, Key: "store-conflict",
-			Text:   "another cluster, probably a clone, uses this cluster's part of the object store",
+			Text:   "this cluster was restored, or a clone uses its part of the object store",
 			Effect: "uploads and deletions have stopped",
-			Next:   "stop the other cluster, then run odradek tier claim"})
+			Next:   "after a restore, run odradek tier claim; after a clone, stop it and add --keep-log-end"})
 	}
 	a.storedPartitions()
 	a.backup()
@@ -55,6 +55,17 @@ func storeFailures(b *clientlib.TierStatus) []clientlib.StoreFailure {
 		return b.Failures
 	}
 	return append([]clientlib.StoreFailure{{Reason: b.StoreError, For: b.FailingFor}}, b.Failures...)
+}
+
+// failureEffects has the operations whose failure does more than delay uploads.
+var failureEffects = map[string]string{
+	"audit":     "the brokers cannot check their objects, and keep uploaded segments on disk",
+	"copy":      "restored topics still depend on the objects of their source",
+	"delete":    "expired records and restore points stay in the store",
+	"download":  "consumers of tiered records and new replicas wait",
+	"point":     "the brokers cannot create restore points",
+	"restore":   "a restore makes no progress",
+	"retention": "expired records stay in the store",
 }
 
 // storeErrors reports each kind of operation by itself.
@@ -83,10 +94,8 @@ func (a *assessment) storeErrors() {
 		if i > 0 {
 			t.Key += " " + s.Operation
 		}
-		if s.Operation == "delete" {
-			t.Effect = "expired records and restore points stay in the store"
-		} else if s.Operation != "" {
-			t.Effect = "the operation " + s.Operation + " fails; " + t.Effect
+		if effect := failureEffects[s.Operation]; effect != "" {
+			t.Effect = effect
 		}
 		if s.For > 0 && s.For < storePatience {
 			t.Urgency = Watch
@@ -114,7 +123,7 @@ func (a *assessment) storedPartitions() {
 			a.tell(Trouble{Urgency: Watch, Broker: -1, Key: "store-kept " + topic, Next: tierPage + "#kept-objects",
 				Text: fmt.Sprintf("the object store keeps %s of topic %s that the log does not use",
 					trouble.Plural(kept, "object"), topic),
-				Effect: "they may have records that the topic lost in a restore, and retention does not delete them"})
+				Effect: "they may be the only copy of some records, so retention does not delete them"})
 		}
 		if damaged == 0 {
 			continue
@@ -144,8 +153,8 @@ func (a *assessment) backup() {
 	}
 	if b != nil && b.Newest.Damaged {
 		a.tell(Trouble{Urgency: Soon, Broker: -1, Key: "backup-damaged", Next: "odradek tier verify",
-			Text:   fmt.Sprintf("the newest restore point, %d, lacks objects in the store", b.Newest.Number),
-			Effect: "a restore would fail, or lack records"})
+			Text:   fmt.Sprintf("the newest restore point, %d, may lack objects in the store", b.Newest.Number),
+			Effect: "a restore may fail, or lack records"})
 	}
 	if b == nil || (b.Age-backupGrace)/3 <= b.Interval {
 		return

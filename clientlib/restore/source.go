@@ -99,6 +99,7 @@ func List(ctx context.Context, from Source) ([]clientlib.RestorePoint, error) {
 	for i := range stored {
 		list[i] = pointOf(stored[i])
 		list[i].Abandoned = history.Abandoned(stored[i].Number)
+		_, list[i].Damaged = slices.BinarySearch(history.Damaged, stored[i].Number)
 	}
 	return list, err
 }

@@ -55,7 +55,7 @@ func (h *Host) expirePoints(b *tier.Backup) (busy bool) {
 		return false
 	}
 	// The timer of the ticks brings the next attempt.
-	if (horizon == x.horizon || x.failures > 0) && h.NowMs() < x.nextAt || h.remote.Failing() != "" {
+	if (horizon == x.horizon || x.failures > 0) && h.NowMs() < x.nextAt {
 		return false
 	}
 	if !h.remote.Owns(true) {

@@ -81,13 +81,13 @@ const (
 	TierRestore
 
 	// TierSurvey compares the store as a whole with the metadata. Result: Count, which is 0 if the store has nothing of
-	// this cluster; Point, the highest point number from the job's Point on; Topics; Keys, as for TierCheck; and
+	// this cluster; Point, the highest point number from the job's Point on; Streams; Keys, as for TierCheck; and
 	// UnknownKey, if the owner object cannot be decrypted.
 	TierSurvey
 	// TierSweep deletes the objects of Epoch and earlier epochs that no manifest names, where it has evidence that they
 	// do not hold the last copy of a record: Pointer's objects or the local log (Ranges) have the same batches, or the
-	// log start has passed them and they are not below Pointer.Fence. With All, it needs no evidence. It deletes nothing
-	// that the restore points from Point on may need. Result: Audit, and Count, the number of deleted objects.
+	// log start has passed them and they are not below Pointer.Fence. With All, it needs no evidence. It deletes
+	// nothing that the restore points from Point on may need. Result: Audit, and Count, the number of deleted objects.
 	TierSweep
 	// TierConfirm checks that the store has Pointer's objects for Ranges[0]. Result: Offset, below which it has them.
 	// With All, it instead uploads the damaged offsets within Ranges[0], for the leader's audit to find.
@@ -150,16 +150,19 @@ type Review struct {
 	DryRun bool // change nothing in the store
 	// The local log has the offsets from Start up to End. Those below Stable are committed and decided.
 	Start, Stable, End record.Offset
+	RetentionBytes     int64 // the job's Before is the topic's other limit
 }
 
 // Audit is what an audit or a sweep has found.
 type Audit struct {
 	Adopted  OffsetRange
-	Repaired bool // an object that restore points may name was lost
+	Expiring record.Offset // the topic's retention would delete the adopted offsets below it at once
+	Repaired bool          // an object that restore points may name was lost
 
 	Unknown     int64         // segment objects that no manifest names
 	UnknownFrom record.Offset // the lowest base offset among them
 	Fence       record.Epoch  // above their leader epochs
+	FenceFrom   record.Offset // see tier.Evidence; set only by a review with tier.Behind
 	Leftovers   bool          // they, or manifests and pages that nothing names, exist
 	Deferred    bool          // restore points may need them, so the sweep has not looked at them
 }
@@ -225,7 +228,7 @@ type TierDone struct {
 	Stored   tier.Stored
 	Audit    Audit
 	Keys     []KeyUse
-	Topics   []record.UUID
+	Streams  []stream.ID
 	Cursor   string
 
 	// Batches are consecutive and begin exactly at the job's Offset, or below it if that is the log start. They have

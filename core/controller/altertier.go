@@ -112,7 +112,7 @@ func appendPointers(records []image.Record, img *image.Image,
 		code := errcode.None
 		if p.Pointer != current || current.Sequence == 0 { // otherwise it is a retry
 			code = checkProposal(img, req.BrokerID, p, current.Sequence)
-			if code == errcode.None && p.Extends && len(records)+int(p.Pointer.LastEpoch-p.LeaderEpoch) > MaxRecords {
+			if n := newEpochs(p); code == errcode.None && n > 0 && len(records)+n > MaxRecords {
 				code = errcode.PolicyViolation // the broker sends it again without the pointers that fit
 			}
 			if code == errcode.None {
@@ -127,10 +127,19 @@ func appendPointers(records []image.Record, img *image.Image,
 	return records, results
 }
 
-// appendEpochs starts a leader epoch above those of the objects with which a proposal extends a log. Each change of the
-// leader raises the epoch by one, even if it names the same broker.
+// newEpochs returns by how much a proposal raises the leader epoch: above the epochs of the objects that it fences, and
+// of those with which it extends the log.
+func newEpochs(p *tiermsg.Proposal) int {
+	epoch := max(p.LeaderEpoch, p.Pointer.Fence)
+	if p.Extends {
+		epoch = max(epoch, p.LeaderEpoch+1, p.Pointer.LastEpoch+1)
+	}
+	return int(epoch - p.LeaderEpoch)
+}
+
+// appendEpochs uses that each change of the leader raises the epoch by one, even if it names the same broker.
 func appendEpochs(records []image.Record, img *image.Image, p *tiermsg.Proposal) []image.Record {
-	for epoch := p.LeaderEpoch; p.Extends && epoch <= max(p.Pointer.LastEpoch, p.LeaderEpoch); epoch++ {
+	for range newEpochs(p) {
 		t, _ := img.TopicByID(p.Stream.Topic)
 		c := image.NewPartitionChange()
 		c.TopicID, c.PartitionID, c.Leader = t.ID, p.Stream.Partition, t.Partitions[p.Stream.Partition].Leader

@@ -49,6 +49,16 @@ func TestOnlyOneTokenFollowsAnother(t *testing.T) {
 	}
 }
 
+func TestFenceRaisesTheLeaderEpoch(t *testing.T) {
+	w := tierWorld(t, withStore)
+	w.topic("a", on(1, 2), tiered)
+	w.propose(1, "a", 0, tier.Pointer{Sequence: 1, Evidence: tier.Evidence{Fence: 4}})
+	w.propose(1, "a", 4, tier.Pointer{Sequence: 2, Evidence: tier.Evidence{Fence: 4}})
+	if a, _ := w.img.Topic("a"); a.Partitions[0].LeaderEpoch != 4 || w.img.TierPointer(a.ID, 0).Sequence != 2 {
+		t.Errorf("got %+v", a.Partitions[0])
+	}
+}
+
 func TestExtendingALogStartsAHigherLeaderEpoch(t *testing.T) {
 	for last, want := range map[record.Epoch]record.Epoch{record.NoEpoch: 1, 0: 1, 9: 10, MaxRecords + 1: 0} {
 		w := tierWorld(t, withStore)

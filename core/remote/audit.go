@@ -3,6 +3,7 @@ package remote
 import (
 	"slices"
 
+	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/record"
@@ -25,7 +26,7 @@ type auditing struct {
 	missing    []contract.OffsetRange
 	auditRetry backoff
 	repeats    int  // audits in a row that have found damage
-	repaired   bool // the proposal is an audit's
+	repaired   bool // the proposal is the result of an audit, or of a sweep without evidence
 
 	reviewed uint64 // the Store.Review for which this leader has proposed a pointer
 	// behind is set if the local log has passed offsets that the pointer lacks, so the metadata may be old.
@@ -77,7 +78,8 @@ func (h *Host) auditJob(p *part) *contract.TierJob {
 	}
 	if job.Review != nil {
 		job.Review = &contract.Review{Scope: job.Review.Scope, DryRun: job.Review.DryRun, Start: rep.Start,
-			Stable: min(h.replica.Decided(rep), rep.ReadEnd()), End: rep.Ends.Log}
+			Stable: min(h.replica.Decided(rep), rep.ReadEnd()), End: rep.Ends.Log, RetentionBytes: rep.Retention.Bytes}
+		job.Before = h.cutoff(p)
 	}
 	// Compaction may have removed a tombstone whose value an earlier object still has. See uploadJob.
 	if !lead.diverged && !rep.Compaction.On {
@@ -116,21 +118,18 @@ func (h *Host) onAudited(p *part, r *running, done *contract.TierDone) {
 	}
 	if r.review != nil {
 		lead.behind, lead.reviewed, next.Review = false, r.reviewID, r.reviewID
-		if r.review.Scope&tier.Behind != 0 {
-			next.Fence = max(next.Fence, done.Audit.Fence)
+		if found := &done.Audit; r.review.Scope&tier.Behind != 0 && found.Unknown > 0 {
+			if next.Fence == 0 || found.FenceFrom < next.FenceFrom {
+				next.FenceFrom = found.FenceFrom
+			}
+			next.Fence = max(next.Fence, found.Fence)
 		}
 	}
 	lead.sweep, lead.consent = done.Audit.Leftovers, lead.consent && done.Audit.Leftovers
-	if countUnknown(&next, &done.Audit); next != rep.Pointer.Next() {
+	if next.Unknown = done.Audit.Unknown; next != rep.Pointer.Next() {
 		rep.SetExtending(extends)
 		h.propose(p, next)
 		lead.repaired = true
-	}
-}
-
-func countUnknown(next *tier.Pointer, found *contract.Audit) {
-	if next.Unknown = found.Unknown; next.Unknown == 0 {
-		next.Fence = 0
 	}
 }
 
@@ -150,8 +149,8 @@ func (h *Host) noteFindings(p *part, r *running, done *contract.TierDone) {
 		h.Note(contract.NoteStoreDiffered, topic, partition, env.Number("from", found.Adopted.From),
 			env.Number("to", found.Adopted.To), env.Number("keptObjects", found.Unknown))
 	}
-	if r.review != nil && r.reviewID != p.foundIn || found.Adopted.From < found.Adopted.To {
-		p.found.Adopted, p.foundIn = found.Adopted, r.reviewID
+	if claim := h.Committed.TierStore().Claim; claim != p.foundIn || found.Adopted.From < found.Adopted.To {
+		p.found.Adopted, p.found.Expiring, p.foundIn = found.Adopted, found.Expiring, claim
 	}
 	p.found.UnknownFrom, p.reading.failed = found.UnknownFrom, nil
 	h.results.Readable = append(h.results.Readable, p.rep.ID)
@@ -188,8 +187,10 @@ func (h *Host) sweepJob(p *part) *contract.TierJob {
 		lead.consent = lead.consent && !h.Committed.Backup().Forked() && !ok
 		return nil
 	}
-	// A compacted log is never tiered, so an object that no restore point needs is only an expired backup.
-	if job.All = lead.consent || rep.Compaction.On; !lead.sweep || lead.audit {
+	// A compacted log is not tiered, so an object that no restore point needs is only an expired backup. But the topic
+	// may have had another policy in another history.
+	expired := rep.Compaction.On && (!rep.Pointer.Keeps() || config.InternalTopic(rep.Topic))
+	if job.All = lead.consent || expired; !lead.sweep || lead.audit {
 		return nil
 	}
 	return job
@@ -204,8 +205,13 @@ func (h *Host) onSwept(p *part, r *running, done *contract.TierDone) {
 	p.found.UnknownFrom = done.Audit.UnknownFrom
 	next := rep.Pointer.Next()
 	next.Leftovers = next.Leftovers && !r.leftovers
-	if countUnknown(&next, &done.Audit); lead.proposal == nil && next != rep.Pointer.Next() {
+	// An empty listing alone does not lift the fence: the objects may only be out of sight.
+	if next.Unknown = done.Audit.Unknown; next.Unknown == 0 && done.Count > 0 {
+		next.Fence, next.FenceFrom = 0, 0
+	}
+	if lead.proposal == nil && next != rep.Pointer.Next() {
 		h.propose(p, next)
+		lead.repaired = r.all
 	}
 }
 
@@ -221,8 +227,9 @@ func describeFindings(p *part, s *tiermsg.PartitionStatus, compared bool) {
 	f, missing, unknown := &p.found, p.lead.missing, p.rep.Pointer.Unknown
 	if compared {
 		f, missing, unknown = &p.lead.compared, p.lead.comparedLost, p.lead.compared.Unknown
+		s.Auditing = p.lead.compare != nil // a review may wait for the claim
 	}
-	s.Adopted = tiermsg.Range{From: f.Adopted.From, To: f.Adopted.To}
+	s.Adopted, s.Expiring = tiermsg.Range{From: f.Adopted.From, To: f.Adopted.To}, f.Expiring
 	s.Unknown, s.UnknownFrom, s.Kept = unknown, f.UnknownFrom, p.rep.Pointer.Keeps()
 	for _, r := range missing {
 		if start := p.rep.Pointer.LogStart; r.To > start {

@@ -1,8 +1,12 @@
 package remote
 
 import (
+	"fmt"
+	"slices"
+
 	"odradek/core/contract"
 	"odradek/core/record"
+	"odradek/core/stream"
 	"odradek/core/tier"
 	"odradek/core/tier/tiermsg"
 )
@@ -41,10 +45,13 @@ func (h *Host) beginClaim(options tiermsg.Options, dryRun bool) {
 
 // claimJob returns the next job of a claim. exclusive is set while no other job may use the owner object.
 func (h *Host) claimJob() (job *contract.TierJob, exclusive bool) {
-	switch c := &h.owner.claim; {
+	switch c, store := &h.owner.claim, h.Committed.TierStore(); {
 	case c.stage == surveying:
 		return &contract.TierJob{Kind: contract.TierSurvey, Point: h.Committed.Backup().Number}, true
-	case c.stage == committing && h.Committed.TierStore().Has(c.token):
+	case c.stage == committing && store.Has(c.token) && store.Claim.IsZero():
+		c.stage, c.survey.Error = unclaimed, "the active controller runs an earlier release: upgrade it first"
+		return nil, false
+	case c.stage == committing && store.Has(c.token):
 		return &contract.TierJob{Kind: contract.TierOwn, Token: c.token, All: true}, true
 	default:
 		return nil, c.stage == committing
@@ -60,18 +67,14 @@ func (h *Host) onSurveyed(done *contract.TierDone) {
 	}
 	c.stage, c.survey = unclaimed, tiermsg.Survey{Empty: !failed && done.Count == 0 && store.Claimed}
 	// A directory that does not exist yet looks like one that is not mounted. Only the operator knows which it is.
-	if failed && (c.dryRun || !c.options.AllowEmpty) {
+	if failed && !c.options.AllowEmpty {
 		c.survey.Error = done.Reason
 		return
 	}
-	if done.Point > b.Number {
+	if c.survey.Empty = c.survey.Empty || failed; done.Point > b.Number {
 		c.survey.LaterPoints = tiermsg.Points{First: b.Number + 1, Last: done.Point}
 	}
-	for _, id := range done.Topics {
-		if _, exists := h.Committed.TopicByID(id); !exists && !h.Committed.HasTombstone(id) {
-			c.survey.UnknownTopics = append(c.survey.UnknownTopics, id)
-		}
-	}
+	h.findUnknown(&c.survey, done.Streams)
 	if c.dryRun || c.survey.Empty && !c.options.AllowEmpty {
 		return
 	}
@@ -85,6 +88,19 @@ func (h *Host) onSurveyed(done *contract.TierDone) {
 	h.startReview(scope)
 }
 
+// findUnknown reports the partitions with objects that no leader will review.
+func (h *Host) findUnknown(s *tiermsg.Survey, stored []stream.ID) {
+	for _, id := range stored {
+		t, exists := h.Committed.TopicByID(id.Topic)
+		switch pointer := h.Committed.TierPointer(id.Topic, id.Partition); {
+		case exists && (pointer.Sequence == 0 || !pointer.InUse() && !h.Config.Tier.BacksUp(t.Name)):
+			s.UnknownPartitions = append(s.UnknownPartitions, fmt.Sprint(t.Name, "-", id.Partition))
+		case !exists && !h.Committed.HasTombstone(id.Topic) && !slices.Contains(s.UnknownTopics, id.Topic):
+			s.UnknownTopics = append(s.UnknownTopics, id.Topic)
+		}
+	}
+}
+
 func scopeOf(o tiermsg.Options) tier.Scope {
 	if o.KeepLogEnd {
 		return tier.ByClaim | tier.Behind
@@ -92,12 +108,27 @@ func scopeOf(o tiermsg.Options) tier.Scope {
 	return tier.ByClaim | tier.Behind | tier.Extends
 }
 
-// startReview has all partitions audited before they use the store again. It replaces a review that may not have
-// finished, so it keeps the flags that only make a review more careful.
+// startReview has all partitions audited before they use the store again. If it replaces a review that has not
+// finished, it takes over that one's scope, except that only the operator decides whether logs are extended.
 func (h *Host) startReview(scope tier.Scope) {
-	req := h.change()
-	req.Review = h.Random.Uint64() | 1
-	req.Scope |= scope | h.Committed.TierStore().Scope&(tier.Rekeyed|tier.Behind)
+	req, store := h.change(), h.Committed.TierStore()
+	if h.reviewIsPending() && scope&tier.ByClaim != 0 {
+		scope |= store.Scope &^ tier.Extends
+	} else if h.reviewIsPending() {
+		scope |= store.Scope
+	}
+	req.Review, req.Scope = h.Random.Uint64()|1, req.Scope|scope
+}
+
+func (h *Host) reviewIsPending() bool {
+	for t := range h.Committed.Topics() {
+		for i := range t.Partitions {
+			if p := h.Committed.TierPointer(t.ID, int32(i)); p.InUse() && p.Review != h.Committed.TierStore().Review {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // ReportDamage records that a restore point lacks an object. With review, it is not known which partition has lost it.

@@ -51,6 +51,12 @@ type gate struct {
 	failure string // of the latest job; empty if it has succeeded. Operators see troubles instead
 }
 
+func (g *gate) enqueue(p *part) {
+	if !p.waiting {
+		p.waiting, g.waiting = true, append(g.waiting, p)
+	}
+}
+
 // backoff delays the next attempt after a failure. Times are in milliseconds.
 type backoff struct {
 	failures int
@@ -91,8 +97,8 @@ func (h *Host) mayUse(p *part, deletes bool) bool {
 	if h.Owns(deletes) {
 		return true
 	}
-	if p.problem = cmp.Or(h.owner.problem, p.problem); !p.waiting {
-		p.waiting, h.gate.unowned = true, append(h.gate.unowned, p)
+	if !p.unowned {
+		p.unowned, h.gate.unowned = true, append(h.gate.unowned, p)
 	}
 	return false
 }
@@ -111,9 +117,7 @@ func (h *Host) startFor(p *part, job *contract.TierJob) {
 	switch wait := g.pace.Wait(h.NowMs(), h.NodeConfig().Tier.CopyRate); {
 	case !reads && !h.mayUse(p, deletes(kind)):
 	case !h.gateOpen():
-		if !p.waiting {
-			p.waiting, g.waiting = true, append(g.waiting, p)
-		}
+		g.enqueue(p)
 	case copies && wait > 0:
 		h.wake(p, wait)
 	default:

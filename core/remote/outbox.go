@@ -33,6 +33,7 @@ type outbox struct {
 	retry backoff
 	// refusal is why the controller has refused the latest request.
 	refusal string
+	since   int64 // when the oldest request left that the controller has not committed; 0: there is none
 }
 
 func (h *Host) propose(p *part, next tier.Pointer) {
@@ -69,6 +70,9 @@ func (h *Host) Flush() {
 
 func (h *Host) sendOutbox() {
 	o := &h.outbox
+	if !o.dirty && len(o.parts) == 0 && o.sent == nil {
+		o.since = 0
+	}
 	if !o.dirty && len(o.parts) == 0 || o.sent != nil || h.NowMs() < o.retry.until {
 		return
 	}
@@ -86,6 +90,7 @@ func (h *Host) sendOutbox() {
 		h.sendOutbox()
 		return
 	}
+	o.since = cmp.Or(o.since, h.NowMs()+1)
 	body := req // the call owns its body
 	o.sent, o.next, o.dirty = &req, tiermsg.AlterTierRequest{}, false
 	if req.BrokerEpoch == 0 || !h.lifecycle.AskController(&body, env.Continuation{Kind: env.CallAlterTier}) {
@@ -102,6 +107,9 @@ func (h *Host) OnAltered(resp kmsg.Response) {
 	ok := r != nil && r.ErrorCode == errcode.None && len(r.Results) == len(sent.Pointers)
 	if o.refusal = ""; r != nil && !ok {
 		o.refusal = "the controller has refused the change: " + r.ErrorCode.String() + " " + r.Message
+	}
+	if ok {
+		o.since = 0
 	}
 	again := !ok
 	for i := range sent.Pointers {
@@ -164,6 +172,17 @@ func (h *Host) restoreUnsent(sent *tiermsg.AlterTierRequest) {
 	if sent.SetOldest && !h.outbox.next.SetOldest {
 		h.SendOldest(sent.Oldest, sent.OldestAt)
 	}
+}
+
+// stalledMs is how long a change may take before an operator's command counts it as an obstacle.
+const stalledMs = 2000
+
+// stalled returns why this broker's changes are not committed, or "".
+func (h *Host) stalled() string {
+	if o := &h.outbox; o.since != 0 && h.NowMs()-o.since > stalledMs {
+		return cmp.Or(o.refusal, "the controller does not respond: see odradek cluster health")
+	}
+	return ""
 }
 
 // Refusal returns why the controller has refused this broker's latest change, or "".

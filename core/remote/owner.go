@@ -22,7 +22,8 @@ const (
 
 const (
 	conflictProblem = "another cluster uses the same store ID, or this cluster's metadata was restored from an " +
-		"earlier copy. Uploads and deletions have stopped: stop the other cluster, then run: odradek tier claim"
+		"earlier copy. Uploads and deletions have stopped. After a restore, run odradek tier claim. After a clone, " +
+		"stop it, then run odradek tier claim --keep-log-end"
 	ownerlessProblem = "the store has no owner object, so tier.url does not name the location that this cluster " +
 		"has used. Uploads and deletions have stopped: mount the store or correct tier.url or, if it is right, run: " +
 		"odradek tier claim"
@@ -232,7 +233,11 @@ func (h *Host) own() {
 		o.claim.stage = unclaimed
 	}
 	o.retry, h.deletions.changed, h.scrubs.changed = backoff{}, true, true
-	g.waiting, g.unowned = append(g.waiting, g.unowned...), nil
+	for _, p := range g.unowned {
+		p.unowned = false
+		g.enqueue(p)
+	}
+	g.unowned = nil
 }
 
 func (h *Host) disown(problem string) {

@@ -64,9 +64,9 @@ func (h *Host) Assigned(rep *replica.Replica) {
 func (h *Host) newLeadership(rep *replica.Replica) leadership {
 	within := func(ms int64) int64 { return h.NowMs() + int64(h.Random.N(uint64(ms))) }
 	return leadership{expires: true,
-		// The previous leader may have lacked a copy of the lost objects.
+		// The previous leader may have lacked a copy of the lost objects, or not have finished its sweep.
 		auditing: auditing{suspect: record.NoOffset, auditAt: auditMs/24 + within(auditMs-auditMs/24),
-			audit: rep.Leading() && rep.Pointer.Damaged > 0},
+			audit: rep.Leading() && (rep.Pointer.Damaged > 0 || rep.Pointer.Unknown > 0)},
 		tidying: tidying{tidyAt: within(h.tidyMs()), tidies: int(h.Random.N(tidiesPerRetention))},
 		scrub:   pass{dueAt: within(h.Config.Tier.ScrubMs)}}
 }

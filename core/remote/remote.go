@@ -61,7 +61,8 @@ type part struct {
 	number uint64
 	gone   bool // the replica was removed
 
-	queued, waiting bool           // in Host.queued; in a list of the gate
+	queued, waiting bool           // in Host.queued; in gate.waiting
+	unowned         bool           // in gate.unowned
 	job             contract.JobID // the job that is running, apart from reads; 0: none
 	retry           backoff
 	wakeAt          int64  // when its timer fires
@@ -74,10 +75,10 @@ type part struct {
 	reading reading
 
 	confirmation confirmation
-	// found is what the latest audits on this broker have found, and foundIn is the latest review among them. They
+	// found is what the latest audits on this broker have found, and foundIn is the claim that they followed. They
 	// outlast the leader epoch, which a review may end.
 	found   contract.Audit
-	foundIn uint64
+	foundIn record.UUID
 }
 
 // leadership is what a leader knows only within one leader epoch.

@@ -96,7 +96,8 @@ func (h *Host) emptyPointer(p *part, tiered bool) tier.Pointer {
 	// If the metadata was restored, the store may have the records that the local log has passed, or those of a
 	// partition that had this number.
 	store := h.Committed.TierStore()
-	next.Review, p.lead.behind = store.Review, start > 0 || store.Scope&tier.Behind != 0
+	next.Review = store.Review
+	p.lead.behind = start > 0 || store.Scope&tier.Behind != 0 || !store.Claim.IsZero()
 	if !rep.BackedUp && h.Committed.Backup().Oldest != 0 {
 		next.Excluded = 1
 	}

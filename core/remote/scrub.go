@@ -121,7 +121,10 @@ func (h *Host) scheduleCoordinator() {
 		s.point = pointScrub{}
 		h.Resolve(contract.TierCheckPoint)
 	}
-	if s.leads && !s.counting && s.countAt != 0 && now+1 >= s.countAt && len(s.configured) > 0 {
+	if h.Committed.Borrows() { // the count would miss the objects in the source
+		s.counting, s.keys, s.countAt = false, nil, now+1
+		h.Resolve(contract.TierCountKeys)
+	} else if s.leads && !s.counting && s.countAt != 0 && now+1 >= s.countAt && len(s.configured) > 0 {
 		s.counting, s.cursor, s.counts, s.countAt = true, "", nil, 0
 	}
 }

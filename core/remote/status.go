@@ -116,6 +116,7 @@ func (h *Host) Manage(req *tiermsg.ManageTierRequest, resp *tiermsg.ManageTierRe
 		resp.StoreError, resp.FailingMs = resp.Failures[0].Reason, resp.Failures[0].Ms
 	}
 	resp.Survey, resp.Checking = o.claim.survey, h.scrubs.point.urgent && h.Committed.Backup().Newest.Number != 0
+	resp.Reviews, resp.Stalled = true, h.stalled()
 	resp.Keys, resp.KeysMs = h.keyUses(), h.NowMs()-h.scrubs.countedAt
 }
 
@@ -161,8 +162,10 @@ func (h *Host) statusOf(p *part, compared bool) tiermsg.PartitionStatus {
 	if f := p.failures.of(contract.TierAudit); f != nil && s.Error == "" {
 		s.Error = f.reason
 	}
-	if s.Error == "" && (p.waiting || p.lead.scrub.urgent) {
-		s.Error = h.Failing()
+	if !compared && (p.unowned || p.lead.scrub.urgent) {
+		s.Error = cmp.Or(h.owner.problem, s.Error, h.gate.failure)
+	} else if p.waiting {
+		s.Error = cmp.Or(s.Error, h.gate.failure)
 	}
 	describeFindings(p, &s, compared)
 	return s

@@ -33,6 +33,7 @@ func CodePointer(c *coder.Coder, p *Pointer) {
 		c.Uint64(&p.Review)
 		coder.Int64(c, &p.Unknown)
 		coder.Int32(c, &p.Fence)
+		coder.Int64(c, &p.FenceFrom)
 		coder.Int64(c, &p.Excluded)
 	})
 }

@@ -50,7 +50,10 @@ type Evidence struct {
 	Unknown int64
 	// Fence is above the leader epochs of the unknown objects that a review has found. They may belong to another
 	// history of the log, to which this history's log start offset does not apply.
+	// The controller raises the partition's leader epoch to it, so that later objects are never taken for them.
 	Fence record.Epoch
+	// FenceFrom is the lowest offset within the log at which these objects begin. They repair nothing above it.
+	FenceFrom record.Offset
 	// Excluded is 0 while the partition is backed up. Otherwise no point from this number on has the partition.
 	Excluded int64
 }

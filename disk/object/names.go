@@ -26,10 +26,11 @@ const (
 	KindPoint
 	KindCatalog
 	KindFork
+	KindDamage
 )
 
 var kindNames = [...]string{"?", "segment", "manifest", "page", "owner", "conflict", "pack", "part", "point", "catalog",
-	"fork"}
+	"fork", "damage"}
 
 // String returns the word with which the keys of this kind end.
 func (k Kind) String() string {
@@ -136,6 +137,9 @@ func (r Root) ForkKey(after, last int64) string {
 	return fmt.Sprintf("%s%d.%s", r.PointFolder(last), after, KindFork)
 }
 
+// DamageKey returns the key of the object which says that a point was stored although it lacks records.
+func (r Root) DamageKey(number int64) string { return r.PointFolder(number) + KindDamage.String() }
+
 // ParseForkKey returns the number after which the points of a ForkKey begin.
 func ParseForkKey(key string) (after int64, ok bool) {
 	after, err := strconv.ParseInt(strings.TrimSuffix(path.Base(key), "."+KindFork.String()), 10, 64)
@@ -150,7 +154,7 @@ func (r Root) ParsePointKey(key string) (number int64, kind Kind, ok bool) {
 	if !ok || err != nil || len(digits) != 20 {
 		return 0, 0, false
 	}
-	for kind = KindPack; kind <= KindFork; kind++ {
+	for kind = KindPack; kind <= KindDamage; kind++ {
 		if name[strings.LastIndexByte(name, '.')+1:] == kind.String() && (kind != KindPoint || name == kind.String()) {
 			return number, kind, true
 		}

@@ -19,3 +19,9 @@ type Fork struct{}
 
 func (*Fork) kind() Kind  { return KindFork }
 func (*Fork) code(*coder) {}
+
+// Damage is the content of a damage object, which matters only by its key.
+type Damage struct{}
+
+func (*Damage) kind() Kind  { return KindDamage }
+func (*Damage) code(*coder) {}

@@ -66,20 +66,32 @@ func List() Command {
 			return withExitCode(err)
 		}
 		var lines [][]string
-		for i, first := 0, 0; i < len(list); i++ {
-			if lines = append(lines, pointLine(list[i])); !list[i].Abandoned {
-				first = i + 1
-			} else if i+1 == len(list) || !list[i+1].Abandoned {
-				s.Log("points %d to %d belong to a history that the cluster has left after a restore of its metadata, "+
-					"or that a clone has written", list[first].Number, list[i].Number)
-			}
+		for _, p := range list {
+			lines = append(lines, pointLine(p))
 		}
+		s.noteRuns(list, "belong to a history that the cluster has left after a restore of its metadata, or that a "+
+			"clone has written", func(p clientlib.RestorePoint) bool { return p.Abandoned })
+		s.noteRuns(list, "are damaged: they lack records whose objects were lost",
+			func(p clientlib.RestorePoint) bool { return p.Damaged })
+		s.noteRuns(list, "are corrupt, or need an encryption key that --key-file does not have",
+			func(p clientlib.RestorePoint) bool { return p.Time.UnixMilli() == 0 })
 		if len(list) == 0 {
 			s.Log("no restore points: the cluster needs backup.enable=true")
 		}
 		return s.Show(list, pointHeadings, lines, nil)
 	}
 	return Command{Command: cmd, Arguments: "no arguments", Offline: true, Action: action}
+}
+
+// noteRuns prints one line for each run of points that meet a condition.
+func (s *Session) noteRuns(list []clientlib.RestorePoint, text string, holds func(clientlib.RestorePoint) bool) {
+	for i, first := 0, 0; i < len(list); i++ {
+		if !holds(list[i]) {
+			first = i + 1
+		} else if i+1 == len(list) || !holds(list[i+1]) {
+			s.Log("points %d to %d %s", list[first].Number, list[i].Number, text)
+		}
+	}
 }
 
 func sourceFlags(cmd *cobra.Command, from *restore.Source) {

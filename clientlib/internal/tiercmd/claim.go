@@ -13,11 +13,12 @@ import (
 )
 
 type claimJSON struct {
-	Store         string           `json:"store"`
-	Claimed       bool             `json:"claimed"`
-	Partitions    []differenceJSON `json:"partitions"`
-	LaterPoints   *rangeJSON       `json:"laterPoints,omitempty"`
-	UnknownTopics []string         `json:"unknownTopics,omitempty"`
+	Store             string           `json:"store"`
+	Claimed           bool             `json:"claimed"`
+	Partitions        []differenceJSON `json:"partitions"`
+	LaterPoints       *rangeJSON       `json:"laterPoints,omitempty"`
+	UnknownTopics     []string         `json:"unknownTopics,omitempty"`
+	UnknownPartitions []string         `json:"unknownPartitions,omitempty"`
 }
 
 // differenceJSON is a partition whose objects differed from the metadata.
@@ -25,6 +26,7 @@ type differenceJSON struct {
 	Topic       string      `json:"topic"`
 	Partition   int32       `json:"partition"`
 	Adopted     *rangeJSON  `json:"adopted,omitempty"`
+	Expiring    *rangeJSON  `json:"expiring,omitempty"` // of the adopted offsets
 	KeptObjects int64       `json:"keptObjects"`
 	Missing     []rangeJSON `json:"missing"`
 }
@@ -35,9 +37,11 @@ func Claim() Command {
 		Use: "claim", Short: "Resume the use of the object store after a restore, a clone or a lost key",
 		Long: "Compare the object store with the metadata, print the difference, and declare this cluster the owner " +
 			"of its part of the store. Run it after you have restored the metadata or the whole cluster, before you " +
-			"start the producers. If a clone uses the store too, first stop the clone for good.\n\n" +
+			"start the producers. If a clone uses the store too, first stop the clone for good, and add " +
+			"--keep-log-end, so that the original does not adopt the clone's records.\n\n" +
 			"Each partition adopts the objects that continue its log, and uploads again what the store lacks. " +
-			"Objects that conflict with the log stay in the store. The command deletes nothing.\n\n" +
+			"Objects that conflict with the log stay in the store. The topic's retention applies to adopted " +
+			"records, and --dry-run warns if it would delete some at once.\n\n" +
 			"It exits with code 10 if records are neither in the store nor on the leader's disk.",
 		Example: "  odradek tier claim --dry-run\n  odradek tier claim\n  odradek tier claim --allow-empty",
 		Args:    cobra.NoArgs,
@@ -47,7 +51,7 @@ func Claim() Command {
 	cmd.Flags().BoolVar(&o.AllowEmpty, "allow-empty", false,
 		"accept a store that has no object of this cluster, such as a new location for the backup")
 	cmd.Flags().BoolVar(&o.KeepLogEnd, "keep-log-end", false,
-		"do not adopt records that are newer than the restored logs")
+		"do not adopt records beyond the ends of the local logs")
 	action := func(ctx context.Context, s *Session, _ []string) error {
 		report, err := s.Client.Admin().ClaimTierWith(ctx, o, s.progress())
 		if errors.Is(err, clientlib.ErrEmptyStore) && !o.AllowEmpty {
@@ -69,7 +73,8 @@ func Claim() Command {
 
 // describeClaim prints the difference, and returns it for JSON output.
 func (s *Session) describeClaim(r *clientlib.ClaimReport, dryRun bool) claimJSON {
-	out := claimJSON{Store: r.StoreID, Claimed: !dryRun, Partitions: []differenceJSON{}, UnknownTopics: r.UnknownTopics}
+	out := claimJSON{Store: r.StoreID, Claimed: !dryRun, Partitions: []differenceJSON{}, UnknownTopics: r.UnknownTopics,
+		UnknownPartitions: r.UnknownPartitions}
 	adopted, kept := "adopted", "kept"
 	if dryRun {
 		adopted, kept = "would adopt", "would keep"
@@ -82,6 +87,16 @@ func (s *Session) describeClaim(r *clientlib.ClaimReport, dryRun bool) claimJSON
 			d.Adopted = &rangeJSON{p.Adopted.From, p.Adopted.To - 1}
 			s.Log("%s-%d: %s offsets %d-%d from the store", p.Topic, p.Partition, adopted, p.Adopted.From,
 				p.Adopted.To-1)
+		}
+		if p.Expiring > p.Adopted.From && d.Adopted != nil {
+			d.Expiring = &rangeJSON{p.Adopted.From, min(p.Expiring, p.Adopted.To) - 1}
+			s.Log("odradek: %s-%d: the topic's retention deletes offsets %d-%d as soon as they are adopted; if the "+
+				"restore has shortened it, raise it before you claim", p.Topic, p.Partition, d.Expiring.First,
+				d.Expiring.Last)
+		}
+		if p.UnknownObjects > 0 && !p.Tiered && p.UnknownFrom < p.LocalStart {
+			s.Log("odradek: %s-%d: the store has records below the log start; if the topic was tiered, enable "+
+				"remote.storage.enable and claim again", p.Topic, p.Partition)
 		}
 		if p.UnknownObjects > 0 {
 			s.Log("%s-%d: %s %s from offset %d on that the log does not use", p.Topic, p.Partition, kept,
@@ -97,12 +112,18 @@ func (s *Session) describeClaim(r *clientlib.ClaimReport, dryRun bool) claimJSON
 	for _, id := range r.UnknownTopics {
 		s.Log("%s the objects of the topic with ID %s, which the metadata does not have", kept, id)
 	}
+	for _, name := range r.UnknownPartitions {
+		s.Log("%s: %s its objects; to adopt them, add the partition or enable remote.storage.enable, and claim again",
+			name, kept)
+	}
 	if r.LastLaterPoint > 0 {
 		out.LaterPoints = &rangeJSON{r.FirstLaterPoint, r.LastLaterPoint}
-		s.Log("%s restore points %d-%d, which the metadata does not have, for backup.retention.ms", kept,
-			r.FirstLaterPoint, r.LastLaterPoint)
+		s.Log("%s restore points up to number %d, which are later than the metadata, for backup.retention.ms", kept,
+			r.LastLaterPoint)
 	}
-	if len(out.Partitions)+len(out.UnknownTopics) == 0 && out.LaterPoints == nil {
+	if r.Empty {
+		s.Log("the store is empty: the brokers would upload what they have on disk")
+	} else if len(out.Partitions)+len(out.UnknownTopics)+len(out.UnknownPartitions) == 0 && out.LaterPoints == nil {
 		s.Log("the store has nothing that the metadata lacks, and no record is missing")
 	}
 	return out

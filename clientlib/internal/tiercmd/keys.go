@@ -24,7 +24,7 @@ func (s *Session) showKeys(brokers []clientlib.TierStatus, err error) error {
 	if b == nil {
 		s.warnOfBrokers(brokers)
 		return cmp.Or(err, errors.New("there is no count of the keys: the brokers have no tier.encryption.key.file, "+
-			"or have not finished counting since they started"))
+			"have not finished counting, or still borrow objects from the source of a restore"))
 	}
 	var lines [][]string
 	for _, k := range b.Keys {

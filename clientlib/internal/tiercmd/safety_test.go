@@ -69,7 +69,8 @@ func TestDamageIsRepaired(t *testing.T) {
 				if kind != ".segment" && kind != ".pack" {
 					paths = paths[len(paths)-1:]
 				} else if kind == ".pack" {
-					paths = files(t, filepath.Dir(files(t, c.store, "/point")[len(files(t, c.store, "/point"))-1]), kind)
+					points := files(t, c.store, "/point")
+					paths = files(t, filepath.Dir(points[len(points)-1]), kind)
 				}
 				path, data := largest(t, paths)
 				err := os.Remove(path)
@@ -110,6 +111,7 @@ func TestLossWithoutACopyIsReportedEverywhere(t *testing.T) {
 		t.Errorf("health printed %q", out)
 	}
 	c.want(10, "topic a, partition 0: offsets 0-", "tier verify")
+	c.want(0, "are damaged", "backup list FROM")
 	c.deleteRecords("a", 40)
 	c.until("a good point", func() bool { code, _, _ := c.try("tier verify"); return code == 0 })
 	c.run("cluster health")
@@ -241,6 +243,7 @@ func TestNewLocation(t *testing.T) {
 	c.store = filepath.Join(t.TempDir(), "new")
 	c = c.restart(backup)
 	c.want(1, "--allow-empty", "tier claim")
+	c.want(0, "the store is empty", "tier claim --allow-empty --dry-run")
 	c.want(1, "no owner object", "backup create --timeout 1s")
 	c.want(10, "not healthy", "cluster health")
 	if _, err := os.Stat(c.store); err == nil {
@@ -262,6 +265,7 @@ func TestNewLocation(t *testing.T) {
 func TestRestoreShowsBothHistories(t *testing.T) {
 	c := start(t, 1, t.TempDir(), backup)
 	c.run("topic create a")
+	c.run("topic create many -p 12") // more than a broker compares at once
 	c.produce("a", 0, 1)
 	c.point()
 	copied := t.TempDir()
@@ -272,8 +276,8 @@ func TestRestoreShowsBothHistories(t *testing.T) {
 	c.produce("a", 0, 5)
 	left := c.point()
 	c.dir = copied
-	c = c.restart(backup)
-	c.want(0, "would keep restore points", "tier claim --dry-run")
+	c = c.restart(backup, "remote.log.manager.task.interval.ms=1000")
+	c.want(0, "would keep restore points", "tier claim --dry-run --timeout 2s")
 	c.want(0, "kept restore points", "tier claim")
 	c.produce("a", 0, 1)
 	if next := c.point(); next.Number <= left.Number {

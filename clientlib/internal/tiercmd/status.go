@@ -75,8 +75,8 @@ func Status() Command {
 func (s *Session) warnOfBrokers(brokers []clientlib.TierStatus) {
 	for _, b := range brokers {
 		if b.Conflict {
-			s.Log("odradek: broker %d has stopped uploading, because another cluster uses the same store ID: stop "+
-				"that cluster, then run odradek tier claim", b.Broker)
+			s.Log("odradek: broker %d has stopped uploading, because the cluster was restored or another one uses "+
+				"the same store ID: see odradek tier claim --help", b.Broker)
 		} else if b.StoreError != "" && (b.FailingFor == 0 || len(b.Failures) == 0) {
 			s.Log("odradek: broker %d cannot use the object store: %s", b.Broker, b.StoreError)
 		}

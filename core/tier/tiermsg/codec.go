@@ -111,6 +111,8 @@ func (m *ManageTierResponse) code(c *coder.Coder) {
 	tier.CodeBackup(c, &m.Backup)
 	coder.Array(c, &m.Partitions, 80, codePartitionStatus)
 	tier.Tagged(c, false, func() {
+		c.Bool(&m.Reviews)
+		c.String(&m.Stalled)
 		coder.Array(c, &m.Failures, 10, func(c *coder.Coder, f *Failure) {
 			c.String(&f.Operation)
 			c.String(&f.Reason)
@@ -121,6 +123,7 @@ func (m *ManageTierResponse) code(c *coder.Coder) {
 		coder.Int64(c, &m.Survey.LaterPoints.First)
 		coder.Int64(c, &m.Survey.LaterPoints.Last)
 		c.UUIDs(&m.Survey.UnknownTopics)
+		c.Strings(&m.Survey.UnknownPartitions)
 		c.Bool(&m.Checking)
 		coder.Array(c, &m.Keys, 17, func(c *coder.Coder, k *KeyUse) {
 			c.Uint64(&k.ID)
@@ -157,6 +160,7 @@ func codePartitionStatus(c *coder.Coder, p *PartitionStatus) {
 	tier.Tagged(c, p.Adopted == Range{} && p.Unknown == 0, func() {
 		coder.Int64(c, &p.Adopted.From)
 		coder.Int64(c, &p.Adopted.To)
+		coder.Int64(c, &p.Expiring)
 		coder.Int64(c, &p.Unknown)
 		coder.Int64(c, &p.UnknownFrom)
 		c.Bool(&p.Kept)

@@ -67,6 +67,9 @@ type ManageTierResponse struct {
 
 	Partitions []PartitionStatus // those that the broker leads and that use the store, sorted by topic and number
 
+	// Reviews is set by the brokers that know these fields, Options and Compare. The others delete unknown objects.
+	Reviews  bool
+	Stalled  string    // why the controller has not committed this broker's changes for some time
 	Failures []Failure // oldest first
 	Survey   Survey    // of the latest Claim or Compare on this broker
 	Checking bool      // on the coordinator: a Verify of the newest restore point has not finished
@@ -87,6 +90,8 @@ type Survey struct {
 	LaterPoints Points // that the metadata does not know
 	// UnknownTopics have objects in the store, but neither exist nor were deleted according to the metadata.
 	UnknownTopics []record.UUID
+	// UnknownPartitions, as TOPIC-N, have objects too, but do not exist or do not use the store.
+	UnknownPartitions []string
 }
 
 // Points is the restore points from First to Last. The zero value has none.
@@ -123,6 +128,7 @@ type PartitionStatus struct {
 	Restored  bool // with Restoring: all of the partition's offsets are committed
 
 	Adopted     Range         // the offsets that this leader's latest review has taken from the store
+	Expiring    record.Offset // the topic's retention deletes those below it at once
 	Unknown     int64         // segment objects that no manifest names
 	UnknownFrom record.Offset // the lowest base offset among those that this leader has seen
 	Kept        bool          // they may belong to another history of the log

@@ -10,7 +10,7 @@ import (
 	"odradek/disk/object"
 )
 
-// After the metadata was restored, the store has manifests that are later than the pointer's. A review takes over their
+// After the metadata was restored, the store has manifests that the metadata does not know. A review takes over their
 // objects as far as these continue the log. The others stay in the store as unknown objects.
 
 // maxLaterManifests bounds the manifests that a review reads. Each lists all objects of its history.
@@ -34,14 +34,27 @@ func (m *later) start() record.Offset {
 	return start
 }
 
+// after returns the index of the first entry that ends after an offset.
+func (m *later) after(offset record.Offset) int {
+	i, _ := slices.BinarySearchFunc(m.entries, offset+1, func(e object.Entry, end record.Offset) int {
+		return cmp.Compare(e.End, end)
+	})
+	return i
+}
+
+// adopt tries the manifests from the latest on. A review raises the leader epoch above those of the objects that it
+// keeps, so the highest epoch belongs to the history that the cluster had last.
 func (a *auditor) adopt() error {
 	if a.job.Review == nil {
 		return nil
 	}
-	names := slices.DeleteFunc(slices.Clone(a.listed), func(n object.Name) bool {
-		return n.Kind != object.KindManifest || n.Number <= a.job.Pointer.Manifest.Sequence
+	p := &a.job.Pointer
+	names := slices.DeleteFunc(slices.Clone(a.orphans), func(n object.Name) bool {
+		return n.Kind != object.KindManifest || n.Number <= p.Manifest.Sequence && n.Epoch >= p.Fence
 	})
-	slices.SortStableFunc(names, func(x, y object.Name) int { return cmp.Compare(y.Number, x.Number) })
+	slices.SortStableFunc(names, func(x, y object.Name) int {
+		return cmp.Or(cmp.Compare(y.Epoch, x.Epoch), cmp.Compare(y.Number, x.Number))
+	})
 	for _, name := range names[:min(len(names), maxLaterManifests)] {
 		m, err := a.readLater(name)
 		switch {
@@ -51,13 +64,15 @@ func (a *auditor) adopt() error {
 			return err
 		case !a.pointer.Tiered:
 			a.release(m)
-			return nil
+			return a.findOrphans()
 		}
-		if err := a.continueWith(m); err != nil || a.pointer.End > max(a.job.Review.End, a.job.Pointer.End) {
+		if whole, err := a.continueWith(m); err != nil {
 			return err
+		} else if whole {
+			break
 		}
 	}
-	return nil
+	return a.findOrphans()
 }
 
 func (a *auditor) readLater(name object.Name) (*later, error) {
@@ -88,33 +103,93 @@ func (a *auditor) release(m *later) {
 	a.pointer.LogStart = max(a.pointer.LogStart, min(start, a.pointer.End))
 }
 
-// continueWith appends the entries of a manifest that follow the last known one.
-func (a *auditor) continueWith(m *later) error {
+// continueWith takes the entries of a manifest that follow the last known one, and those that precede the log. whole is
+// set if no other manifest can have more to adopt.
+func (a *auditor) continueWith(m *later) (whole bool, err error) {
 	have := a.pointer.LogStart
 	if n := len(a.all); n > 0 {
 		have = max(have, a.all[n-1].End)
 	}
-	next, _ := slices.BinarySearchFunc(m.entries, have+1, func(e object.Entry, end record.Offset) int {
-		return cmp.Compare(e.End, end)
-	})
+	next, hadNone := m.after(have), len(a.all) == 0
 	if joins, err := a.joins(m, next, have); !joins || err != nil {
-		return err
+		return false, err
 	}
 	a.expired = max(a.expired, m.start())
-	taken, err := a.continuation(m, m.entries[next:])
-	if err != nil || len(taken) == 0 {
-		return err
+	taken, whole, err := a.continuation(m, m.entries[next:])
+	if err != nil {
+		return false, err
 	}
-	end := taken[len(taken)-1].End
-	a.all, a.adopted = append(a.all, taken...), true
+	if len(taken) > 0 {
+		a.take(m, taken)
+	}
+	if hadNone || a.all[0].Base == a.pointer.LogStart {
+		a.prepend(m)
+	}
+	return whole, nil
+}
+
+func (a *auditor) take(m *later, entries []object.Entry) {
+	end := entries[len(entries)-1].End
+	a.all, a.adopted = append(a.all, entries...), true
 	if end >= a.pointer.End {
-		a.epochs = stream.NewEpochs(m.Epochs)
+		a.epochs = joinEpochs(a.old.Epochs, a.job.Epochs, m.Epochs)
 	}
 	if end > a.pointer.End {
-		a.done.Audit.Adopted.From, a.done.Audit.Adopted.To = a.job.Pointer.End, end
+		a.noteAdopted(a.job.Pointer.End, end)
 		a.pointer.End, a.pointer.LastEpoch = end, record.NoEpoch
 	}
-	return nil
+}
+
+func (a *auditor) noteAdopted(from, to record.Offset) {
+	if adopted := &a.done.Audit.Adopted; adopted.From < adopted.To {
+		from, to = min(from, adopted.From), max(to, adopted.To)
+	}
+	a.done.Audit.Adopted.From, a.done.Audit.Adopted.To = from, to
+}
+
+// joinEpochs returns the leader epochs of lists that agree. Each list counts up to the start of the next.
+func joinEpochs(lists ...[]stream.EpochStart) (all stream.Epochs) {
+	for _, list := range lists {
+		if len(list) > 0 {
+			all.TruncateTo(list[0].Start)
+		}
+		for _, e := range list {
+			all.Assign(e.Epoch, e.Start)
+		}
+	}
+	return all
+}
+
+// prepend lowers the log start over unknown objects that end where the log begins. They are the records of a topic that
+// became tiered after the metadata was copied. This history has never deleted them, or they would not be unknown.
+func (a *auditor) prepend(m *later) {
+	r, p, start := a.job.Review, &a.pointer, a.pointer.LogStart
+	if len(a.all) > 0 {
+		start = min(start, a.all[0].Base)
+	}
+	last := m.after(start - 1)
+	if !a.reviews(tier.ByClaim) || last == len(m.entries) || m.entries[last].End != start {
+		return
+	}
+	// The records that follow must be from before the first claim, or the histories may have parted below them.
+	local := stream.NewEpochs(a.job.Epochs)
+	if r.End > start && p.Fence > 0 && local.At(start) >= p.Fence {
+		return
+	}
+	orphans := map[object.Name]bool{}
+	for _, name := range a.orphans {
+		orphans[name] = true
+	}
+	first := last + 1
+	for ; first > 0 && m.entries[first-1].End == start && orphans[m.entries[first-1].Name()]; first-- {
+		start = m.entries[first-1].Base
+	}
+	if first > last {
+		return
+	}
+	a.noteAdopted(start, p.LogStart)
+	a.epochs = joinEpochs(m.Epochs, a.epochs.Entries())
+	a.all, a.adopted, p.LogStart = slices.Concat(m.entries[first:last+1], a.all), true, start
 }
 
 // joins reports whether a manifest has the same records as this log just below an offset, where its entry next begins.
@@ -138,30 +213,71 @@ func (a *auditor) joins(m *later, next int, have record.Offset) (bool, error) {
 }
 
 // continuation returns the first of some entries that agree with the local log. They end either within its stable
-// offsets, or beyond its end.
-func (a *auditor) continuation(m *later, entries []object.Entry) (taken []object.Entry, err error) {
-	r := a.job.Review
-	stable, reached := 0, max(a.pointer.End, r.Start)
-	for _, e := range entries {
-		shared := object.Range{From: max(e.Base, r.Start, a.pointer.End), To: min(e.End, r.End)}
-		beyond := e.End > max(r.End, a.pointer.End)
-		ok := e.Base <= reached && (!beyond || r.Scope&tier.Extends != 0) &&
-			sameEpochs(m.Epochs, a.job.Epochs, object.Range{From: e.Base, To: shared.To})
-		if ok && beyond {
-			err = a.bucket.Check(a.ctx, a.partition, &e, false)
-			ok, e.Restored = err == nil, true // the restored controller assigns its producer IDs again
+// offsets, or beyond its end. whole is set unless the local log has other records.
+func (a *auditor) continuation(m *later, entries []object.Entry) (taken []object.Entry, whole bool, err error) {
+	if len(entries) == 0 {
+		return nil, true, nil
+	}
+	r, extends := a.job.Review, a.reviews(tier.Extends)
+	// The restored coordinator aborts the transactions that were open. The store has their real outcome.
+	compared, stable, reached := r.End, 0, max(a.pointer.End, r.Start)
+	if extends && m.End > r.End {
+		if compared, err = a.endOfRecords(object.Range{From: reached, To: r.End}); err != nil {
+			return nil, false, err
 		}
+	}
+	if first := &entries[0]; first.Base > reached && first.Base == m.start() && a.bridges(m, first.Base) {
+		reached = first.Base
+	}
+	for _, e := range entries {
+		shared := object.Range{From: max(e.Base, r.Start, a.pointer.End), To: min(e.End, compared)}
+		beyond := e.End > max(r.End, a.pointer.End)
+		if e.Base > reached || beyond && !extends {
+			break
+		}
+		ok := sameEpochs(m.Epochs, a.job.Epochs, object.Range{From: e.Base, To: shared.To})
 		if ok && shared.From < shared.To {
 			ok, err = a.sameInLog(&e, shared)
 		}
-		if err != nil && !unreadable(err) {
-			return nil, err
-		} else if !ok {
-			break
+		if !ok || err != nil {
+			return taken[:stable], false, err
 		}
-		if taken, reached = append(taken, e), max(reached, e.End); beyond || e.End <= max(r.Stable, a.pointer.End) {
+		if beyond {
+			if err := a.bucket.Check(a.ctx, a.partition, &e, false); unreadable(err) {
+				break
+			} else if err != nil {
+				return nil, false, err
+			}
+			e.Restored = true // the restored controller assigns its producer IDs again
+		}
+		taken, reached = append(taken, e), max(reached, e.End)
+		if beyond || e.End <= max(min(r.Stable, compared), a.pointer.End) {
 			stable = len(taken)
 		}
 	}
-	return taken[:stable], nil
+	if stable > 0 && taken[0].Base > max(r.End, a.pointer.End) {
+		gap, err := a.putGap(object.Range{From: max(r.End, a.pointer.End), To: taken[0].Base}, taken[0].Time)
+		return append([]object.Entry{gap}, taken[:stable]...), true, err
+	}
+	return taken[:stable], true, nil
+}
+
+// bridges reports whether the log can continue with a history whose retention has passed the tier end, up to start. The
+// repair then uploads the local records below start, and an object without records covers what remains.
+func (a *auditor) bridges(m *later, start record.Offset) bool {
+	r, local := a.job.Review, stream.NewEpochs(a.job.Epochs)
+	end := min(start, r.End)
+	intact := end <= max(r.Start, a.pointer.End) || len(a.job.Ranges) > 0 && a.job.Ranges[0].To >= end
+	return intact && r.Stable >= end && (len(m.Epochs) == 0 || local.At(end-1) <= m.Epochs[0].Epoch)
+}
+
+// putGap uploads an object for offsets that no history has any more. It expires with the object after it.
+func (a *auditor) putGap(r object.Range, time record.UnixMillis) (object.Entry, error) {
+	c := object.Chunk{Base: r.From, Next: r.To, MaxTimestamp: record.NoTimestamp}
+	if a.dryRun() {
+		return object.Entry{Base: r.From, End: r.To, Time: time}, nil
+	}
+	epochs := stream.NewEpochs(a.job.Epochs)
+	epochs.TruncateTo(r.From)
+	return a.putChunk(&object.Footer{Stream: a.job.Stream, Uploaded: time, Epochs: epochs.Entries()}, c, nil)
 }

@@ -3,6 +3,7 @@ package jobs
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
 	"odradek/core/contract"
@@ -35,12 +36,34 @@ func (t *task) newAuditor() *auditor {
 
 func (t *task) audit() error {
 	a := t.newAuditor()
-	err := run(a.listOwn, a.readManifest, a.readPages, a.adopt, a.findOrphans)
+	err := run(a.listOwn, a.readManifest, a.readPages, a.findOrphans, a.adopt)
 	if err == nil && (t.job.Pointer.Manifest != tier.Name{} || a.adopted) {
 		err = run(a.checkEntries, a.fillGaps, a.repair, a.conclude)
 	}
-	a.countOrphans()
+	if a.countOrphans(); err == nil && a.reviews(tier.Behind) {
+		err = a.findFence()
+	}
 	return err
+}
+
+// findFence reports the offset from which unknown objects may belong to another history. An object whose key is lost
+// says nothing about that, and may be wanted again when the key turns up.
+func (a *auditor) findFence() error {
+	found := &a.done.Audit
+	found.FenceFrom = math.MaxInt64
+	for _, name := range a.orphans {
+		base := record.Offset(name.Number)
+		if name.Kind != object.KindSegment || base < a.pointer.LogStart || base >= found.FenceFrom {
+			continue
+		}
+		_, err := object.Probe[object.Footer](a.ctx, a.bucket, a.partition.Key(name))
+		if err == nil {
+			found.FenceFrom = base
+		} else if !unreadable(err) {
+			return err
+		}
+	}
+	return nil
 }
 
 func (t *task) reviews(scope tier.Scope) bool {
@@ -160,7 +183,7 @@ func (a *auditor) findOrphans() error {
 func (a *auditor) checkEntries() error {
 	for i := range a.all {
 		e := &a.all[i]
-		if e.End <= a.pointer.LogStart {
+		if e.End <= a.pointer.LogStart || e.Size == 0 { // a dry run has not uploaded its gap
 			continue
 		}
 		place := a.partition.At(e.Source)
@@ -208,6 +231,22 @@ func (a *auditor) damage() []object.Range {
 	return within(damaged, &a.pointer)
 }
 
+// findExpiring reports the offset up to which the topic's retention would delete the adopted objects at once.
+func (a *auditor) findExpiring() {
+	var bytes int64
+	for i := range a.all {
+		bytes += a.all[i].Bytes
+	}
+	for i := 0; a.adopted && i < len(a.all); i++ {
+		e := &a.all[i]
+		if bytes -= e.Bytes; e.Time >= a.job.Before && (a.job.Review.RetentionBytes < 0 ||
+			bytes < a.job.Review.RetentionBytes) {
+			break
+		}
+		a.done.Audit.Expiring = e.End
+	}
+}
+
 // conclude reports the damage, and writes a manifest if anything has changed.
 func (a *auditor) conclude() error {
 	damaged := a.damage()
@@ -215,6 +254,7 @@ func (a *auditor) conclude() error {
 		p.LogStart = min(damaged[0].To, a.expired)
 		damaged = within(damaged, p)
 	}
+	a.findExpiring()
 	if a.dryRun() { // the local log can replace the others
 		damaged = within(damaged, &tier.Pointer{End: a.job.Review.Start})
 	}

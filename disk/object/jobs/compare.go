@@ -74,9 +74,31 @@ func (t *task) storedDigest(entries []object.Entry, r object.Range) (digest, err
 	return d, nil
 }
 
-// localDigest reads a range of the local log, one chunk at a time.
 func (t *task) localDigest(r object.Range) (digest, error) {
 	d := newDigest(r)
+	return d, t.readLocal(r, d.add)
+}
+
+// endOfRecords returns the offset from which a range of the local log has only transaction markers.
+func (t *task) endOfRecords(r object.Range) (end record.Offset, err error) {
+	if end = r.From; r.From >= r.To {
+		return r.To, nil
+	}
+	err = t.readLocal(r, func(batches []byte) {
+		for it := record.StoredBatches(batches); it.Next(); {
+			if !it.Batch.Control() {
+				end = it.Batch.NextOffset()
+			}
+		}
+	})
+	if local, ok := errors.AsType[*localError](err); ok && local.damage != nil {
+		return r.To, nil
+	}
+	return end, err
+}
+
+// readLocal passes on a range of the local log, one chunk at a time.
+func (t *task) readLocal(r object.Range, visit func(batches []byte)) error {
 	var pieces []*piece
 	err := t.withView(t.job.Stream, r, func(v *segment.View) (err error) {
 		pieces, err = t.pieces(v, t.job.Stream, r)
@@ -91,11 +113,11 @@ func (t *task) localDigest(r object.Range) (digest, error) {
 				}
 				return p.readChunk(&w, i)
 			})
-			d.add(w.data)
+			visit(w.data)
 			w.pos, w.data = w.pos+int64(len(w.data)), w.data[:0]
 		}
 	}
-	return d, err
+	return err
 }
 
 // sameInStore reports whether other objects have the batches that an object has in a range.

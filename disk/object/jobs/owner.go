@@ -1,11 +1,14 @@
 package jobs
 
 import (
+	"bytes"
 	"errors"
 	"path"
+	"strconv"
 
 	"odradek/core/contract"
 	"odradek/core/record"
+	"odradek/core/stream"
 	"odradek/disk/object"
 )
 
@@ -18,15 +21,16 @@ func (t *task) check() error {
 		return err
 	}
 	t.reportKeys()
-	if t.done.Conflict, err = t.exists(t.root.ConflictKey()); err != nil || !t.job.All || owner == nil {
+	if t.done.Conflict, err = t.inConflict(); err != nil || !t.job.All || owner == nil {
 		return err
 	}
 	return t.findLastPoint()
 }
 
-func (t *task) exists(key string) (bool, error) {
-	_, err := t.Store.Get(t.ctx, key, 0, 1, nil)
-	return err == nil, ignoreNotFound(err)
+// inConflict takes an empty conflict object for none.
+func (t *task) inConflict() (bool, error) {
+	data, err := t.Store.Get(t.ctx, t.root.ConflictKey(), 0, 1, nil)
+	return err == nil && len(data) > 0, ignoreNotFound(err)
 }
 
 func (t *task) reportKeys() {
@@ -57,29 +61,42 @@ func (t *task) survey() error {
 		return err
 	}
 	if err = t.bucket.Each(t.ctx, t.root.TopicsKey(), true, func(info object.Info) (bool, error) {
-		if id, err := record.ParseUUID(path.Base(info.Key)); err == nil {
-			t.done.Topics = append(t.done.Topics, id)
+		topic, err := record.ParseUUID(path.Base(info.Key))
+		if err != nil {
+			return true, nil
 		}
-		return true, nil
+		return true, t.bucket.Each(t.ctx, info.Key, true, func(info object.Info) (bool, error) {
+			if n, err := strconv.ParseInt(path.Base(info.Key), 10, 32); err == nil {
+				t.done.Streams = append(t.done.Streams, stream.ID{Topic: topic, Partition: int32(n)})
+			}
+			return true, nil
+		})
 	}); err != nil {
 		return err
 	}
 	page, _, err := t.Store.List(t.ctx, t.root.PointsKey(), "", true)
-	if t.done.Count += int64(len(t.done.Topics) + len(page)); err != nil {
+	if t.done.Count += int64(len(t.done.Streams) + len(page)); err != nil {
 		return err
 	}
 	return t.findLastPoint()
 }
 
-// own deletes the conflict object only if it exists, because the bucket may deny deletions.
+// own does not encrypt the token, so that a clone with another key and its original notice each other.
 func (t *task) own() error {
-	if err := t.save(t.root.OwnerKey(), &object.Owner{Token: t.job.Token}); err != nil || !t.job.All {
+	data, err := object.Keyring{}.Marshal(&object.Owner{Token: t.job.Token}, nil)
+	if err == nil {
+		err = t.Store.Put(t.ctx, t.root.OwnerKey(), bytes.NewReader(data), int64(len(data)))
+	}
+	if err != nil || !t.job.All {
 		return err
 	}
-	if conflict, err := t.exists(t.root.ConflictKey()); !conflict {
+	if conflict, err := t.inConflict(); !conflict {
 		return err
 	}
-	return t.bucket.Delete(t.ctx, t.root.ConflictKey())
+	if t.bucket.Delete(t.ctx, t.root.ConflictKey()) == nil {
+		return nil
+	}
+	return t.Store.Put(t.ctx, t.root.ConflictKey(), bytes.NewReader(nil), 0) // the bucket may deny deletions
 }
 
 func (t *task) conflict() error { return t.save(t.root.ConflictKey(), &object.Conflict{}) }

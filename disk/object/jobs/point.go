@@ -53,7 +53,7 @@ func (t *task) writePoint() error {
 	}
 	t.done.Stored = p.Stored
 	return run(func() error { return t.checkBeforeWriting(p) }, func() error { return t.writeCatalog(p, previous) },
-		t.markFork, t.checkToken, func() error { return t.save(t.root.PointKey(p.Number), p) })
+		t.markFork, t.markDamage, t.checkToken, func() error { return t.save(t.root.PointKey(p.Number), p) })
 }
 
 // markFork records that the points since the newest one of this history belong to another.
@@ -62,6 +62,14 @@ func (t *task) markFork() error {
 		return t.save(t.root.ForkKey(b.Newest.Number, b.Fork), &object.Fork{})
 	}
 	return nil
+}
+
+// markDamage lets a listing show that the point lacks records.
+func (t *task) markDamage() error {
+	if t.done.Count == 0 {
+		return nil
+	}
+	return t.save(t.root.DamageKey(t.job.Backup.Number), &object.Damage{})
 }
 
 // checkToken keeps two clusters from writing the same point. A new owner writes its token and then looks for packs.

@@ -29,7 +29,7 @@ func (a *auditor) fillGaps() error {
 	})
 	var epochs []stream.EpochStart
 	for _, c := range candidates {
-		if taken, err := a.take(&c.entry); err != nil {
+		if taken, err := a.fillWith(&c.entry); err != nil {
 			return err
 		} else if taken {
 			epochs = append(epochs, c.epochs...)
@@ -49,9 +49,9 @@ func overlap(a, b object.Range) bool { return max(a.From, b.From) < min(a.To, b.
 
 func covers(a, b object.Range) bool { return a.From <= b.From && b.To <= a.To }
 
-// take enters an object in place of the bad ones that it overlaps. In a tiered log, which compaction has not changed,
-// it may also replace intact ones that lie within it.
-func (a *auditor) take(c *object.Entry) (bool, error) {
+// fillWith enters an object in place of the bad ones that it overlaps. In a tiered log, which compaction has not
+// changed, it may also replace intact ones that lie within it.
+func (a *auditor) fillWith(c *object.Entry) (bool, error) {
 	r := c.Range()
 	first := sort.Search(len(a.all), func(i int) bool { return a.all[i].End > r.From })
 	last := sort.Search(len(a.all), func(i int) bool { return a.all[i].Base >= r.To })
@@ -67,6 +67,9 @@ func (a *auditor) take(c *object.Entry) (bool, error) {
 	if intact >= r.To-max(r.From, a.pointer.LogStart) {
 		return false, nil
 	}
+	if ours, err := a.belongs(c); !ours {
+		return false, err
+	}
 	if len(displaced) > 0 || a.pointer.Damaged > 0 { // it may be the very object that was found to be corrupt
 		if err := a.bucket.Check(a.ctx, a.partition, c, true); err != nil {
 			return false, ignoreUnreadable(err)
@@ -78,6 +81,21 @@ func (a *auditor) take(c *object.Entry) (bool, error) {
 	a.all = slices.Replace(a.all, first, last, *c)
 	a.orphans = slices.DeleteFunc(a.orphans, func(n object.Name) bool { return n == c.Name() })
 	return true, nil
+}
+
+// belongs reports whether an object is of this history. It must agree with the local log, and one that a review has
+// kept must lie wholly within it.
+func (a *auditor) belongs(c *object.Entry) (bool, error) {
+	p, r := &a.job.Pointer, c.Range()
+	r.From = max(r.From, p.LogStart)
+	shared := object.Range{}
+	if local := a.job.Ranges; len(local) > 0 {
+		shared = object.Range{From: max(r.From, local[0].From), To: min(r.To, local[len(local)-1].To)}
+	}
+	if c.Epoch < p.Fence && c.End > p.FenceFrom && shared != r {
+		return false, nil
+	}
+	return a.sameInLog(c, shared)
 }
 
 // drop is called for an entry that leaves the manifest. Its object is deleted only if another one replaces all of it.

@@ -39,10 +39,13 @@ func restoredFrom(old *testLog, pointer tier.Pointer, end record.Offset) *testLo
 
 func (l *testLog) review(scope tier.Scope, start record.Offset) *contract.TierDone {
 	job := l.job(contract.TierAudit)
-	job.Review = &contract.Review{Scope: scope, Start: start, Stable: l.next, End: l.next}
+	job.Review = &contract.Review{Scope: scope, Start: start, Stable: l.next, End: l.next, RetentionBytes: -1}
 	job.Ranges = []contract.OffsetRange{{From: start, To: l.next}}
 	done := l.commit(job)
-	l.pointer.Fence = done.Audit.Fence
+	if done.Audit.Unknown > 0 { // as the leader and the controller do
+		l.pointer.Fence, l.pointer.FenceFrom = done.Audit.Fence, done.Audit.FenceFrom
+		l.epoch = max(l.epoch, l.pointer.Fence)
+	}
 	return done
 }
 
@@ -52,8 +55,9 @@ func (l *testLog) sweep(point int64) *contract.TierDone {
 	return l.do(job)
 }
 
+const claim = tier.ByClaim | tier.Behind | tier.Extends
+
 func TestReviewAdoptsWhatContinuesTheLog(t *testing.T) {
-	const claim = tier.ByClaim | tier.Behind | tier.Extends
 	for name, c := range map[string]struct {
 		start, end record.Offset // of the local log
 		diverge    record.Epoch  // if not 0, the log then gets other records in this epoch
@@ -116,13 +120,13 @@ func TestReviewFollowsTheRetentionOfTheLostHistory(t *testing.T) {
 func TestReviewOfABackupSparesWhatWasTieredLater(t *testing.T) {
 	old, copied := lostHistory(t)
 	copied.Tiered = false
-	l := restoredFrom(old, copied, 50)
+	l, tiered := restoredFrom(old, copied, 50), old.keys(".segment")[:4]
 	l.review(tier.Behind, 40)
 	l.commit(l.job(contract.TierExpire))
 	l.purge(0)
 	job := l.job(contract.TierSweep)
 	job.Ranges = []contract.OffsetRange{{From: 40, To: 50}}
-	if l.do(job); len(l.keys(".segment")) != 4 {
+	if l.do(job); !slices.Equal(l.keys(".segment")[:4], tiered) {
 		t.Errorf("the store has %v", l.keys(".segment"))
 	}
 }
@@ -238,7 +242,7 @@ func TestOnlyAClaimGivesUpObjectsOfALostKey(t *testing.T) {
 	if done := l.try(l.job(contract.TierAudit)); !done.UnknownKey {
 		t.Fatalf("got %+v", done)
 	}
-	expect(t, l.review(tier.ByClaim|tier.Rekeyed, 20), contract.TierOK, 0, 20)
+	expect(t, l.review(claim|tier.Rekeyed, 20), contract.TierOK, 0, 20)
 	l.sweep(0)
 	l.runner.Keys = object.Keyring{{2}, {1}} // the key has turned up again
 	l.restart()
@@ -246,4 +250,106 @@ func TestOnlyAClaimGivesUpObjectsOfALostKey(t *testing.T) {
 	if l.consume(1000); !slices.Contains(l.keys(""), objects[0]) {
 		t.Errorf("the store has %v", l.keys(""))
 	}
+}
+
+// diverged returns a restored log that has stored other records for the offsets 20 to 49, in the same leader epoch.
+func diverged(t *testing.T) (l *testLog, own []string) {
+	old, copied := lostHistory(t)
+	l, before := restoredFrom(old, copied, 20), old.keys(".segment")
+	for l.epoch = 2; l.next < 50; {
+		if l.produce(record.NoProducer, 8); l.next%10 == 0 {
+			l.roll()
+		}
+	}
+	l.review(claim, 0)
+	l.upload()
+	return l, slices.DeleteFunc(l.keys(".segment"), func(key string) bool { return slices.Contains(before, key) })
+}
+
+func TestKeptObjectsRepairNothing(t *testing.T) {
+	for _, c := range []struct {
+		manifest, segment, local bool // the first two are lost; the local log has all records
+		lost                     []record.Offset
+	}{
+		{segment: true, local: true}, {segment: true, lost: []record.Offset{30, 40}},
+		{manifest: true, local: true}, {manifest: true},
+		{manifest: true, segment: true, local: true}, {manifest: true, segment: true, lost: []record.Offset{30, 40}},
+	} {
+		l, own := diverged(t)
+		point := l.takePoint(l)
+		if c.segment {
+			l.store.Remove(own[1])
+		}
+		for _, key := range l.keys(".manifest") {
+			if c.manifest {
+				l.store.Remove(key)
+			}
+		}
+		l.restart()
+		p, _ := l.reader().Open(t.Context(), l.root.Store, point)
+		found, err := p.Segments(t.Context(), l.id)
+		if err != nil || slices.ContainsFunc(found.Entries, func(e object.Entry) bool {
+			return e.Base >= 20 && !slices.Contains(own, l.root.Partition(l.id).Key(e.Name()))
+		}) {
+			t.Errorf("%+v: a restore would use %+v, %v", c, found, err)
+		}
+		if expect(t, l.audit(c.local, record.NoOffset), contract.TierOK, c.lost...); c.lost == nil {
+			l.consume(1000)
+		}
+	}
+}
+
+func TestSecondRestoreAdoptsTheLatestHistory(t *testing.T) {
+	old, copied := lostHistory(t)
+	old.fill(3)
+	old.upload() // the rejected history is the longer one
+	good := restoredFrom(old, copied, 20)
+	good.review(tier.ByClaim|tier.Behind, 20)
+	good.fill(1)
+	good.upload()
+	l := restoredFrom(good, copied, 20)
+	if l.review(claim, 20); l.pointer.End != 30 {
+		t.Fatalf("got %+v", l.pointer)
+	}
+	l.batches, l.next = good.batches, 30
+	l.consume(1000)
+}
+
+func TestClaimIgnoresTheAbortOfARestoredCoordinator(t *testing.T) {
+	old := uploaded(t, 1)
+	copied := old.pointer
+	old.produce(1, 10)
+	old.end(1, true)
+	old.fill(1)
+	old.upload()
+	l := restoredFrom(old, copied, 12)
+	l.end(1, false)
+	if l.review(claim, 10); l.pointer.End != old.pointer.End {
+		t.Fatalf("got %+v", l.pointer)
+	}
+	l.batches, l.aborted, l.next = old.batches, nil, old.next
+	l.consume(1000)
+}
+
+// The lost history has deleted the offsets below 40. The snapshot's records stay, and the offsets in between are empty.
+func TestClaimBridgesWhatRetentionHasDeleted(t *testing.T) {
+	old, copied := lostHistory(t)
+	old.pointer = old.pointer.Next().StartingAt(40)
+	old.commit(old.job(contract.TierExpire))
+	old.purge(0)
+	l := restoredFrom(old, copied, 24)
+	if done := l.review(claim, 20); done.Lost != nil || l.pointer.LogStart != 20 || l.pointer.End != 50 {
+		t.Fatalf("got %+v and %+v", l.pointer, done)
+	}
+	l.batches, l.next = slices.Concat(l.batches, old.batches[20:]), 50
+	l.consume(1000)
+}
+
+func TestClaimAdoptsWhatWasTieredAfterTheCopy(t *testing.T) {
+	old, _ := lostHistory(t)
+	l := restoredFrom(old, tier.Pointer{Sequence: 1, Tiered: true, LogStart: 40, End: 40}, 50)
+	if done := l.review(claim, 40); done.Audit.Unknown != 0 || l.pointer.LogStart != 0 || l.pointer.End != 50 {
+		t.Fatalf("got %+v and %+v", l.pointer, done)
+	}
+	l.consume(1000)
 }

@@ -100,18 +100,25 @@ func (s *salvage) fillTo(end record.Offset) error {
 
 // put uploads one chunk as a segment object. Its age counts from uploaded if it has no timestamp.
 func (s *salvage) put(c object.Chunk, batches []byte, aborted []stream.AbortedTxn, uploaded record.UnixMillis) error {
+	entry, err := s.putChunk(&object.Footer{Stream: s.id, Uploaded: uploaded, Aborted: aborted,
+		Epochs: s.epochs.Entries()}, c, batches)
+	s.entries, s.next = append(s.entries, entry), c.Next
+	return err
+}
+
+// putChunk uploads a segment object with one chunk and no producers, and completes its footer.
+func (t *task) putChunk(footer *object.Footer, c object.Chunk, batches []byte) (object.Entry, error) {
 	c.Pos = object.HeaderSize
-	tail := c.Pos + c.Bytes + s.Keys.Overhead()
-	envelope, err := s.Keys.NewEnvelope(object.KindSegment, tail, s.Random)
+	tail := c.Pos + c.Bytes + t.Keys.Overhead()
+	envelope, err := t.Keys.NewEnvelope(object.KindSegment, tail, t.Random)
 	if err != nil {
-		return err
+		return object.Entry{}, err
 	}
-	footer := &object.Footer{Stream: s.id, Uploaded: uploaded, Base: c.Base, End: c.Next, Chunks: []object.Chunk{c},
-		Aborted: aborted, Epochs: s.epochs.Entries(), Producers: formats.FormatSnapshot(nil)}
+	footer.Base, footer.End, footer.Chunks = c.Base, c.Next, []object.Chunk{c}
+	footer.Producers = formats.FormatSnapshot(nil)
 	data := envelope.AppendTail(slices.Concat(envelope.Header[:], envelope.Seal(batches, c.Pos)), object.Encode(footer))
-	name := object.Name{Kind: object.KindSegment, Epoch: s.job.Epoch, Number: int64(c.Base), Random: s.random(0)}
+	name := object.Name{Kind: object.KindSegment, Epoch: t.job.Epoch, Number: int64(c.Base), Random: t.random(0)}
 	entry := footer.Entry(name, tail, int64(len(data)))
 	entry.Restored = true
-	s.entries, s.next = append(s.entries, entry), c.Next
-	return s.Store.Put(s.ctx, s.partition.Key(name), bytes.NewReader(data), int64(len(data)))
+	return entry, t.Store.Put(t.ctx, t.partition.Key(name), bytes.NewReader(data), int64(len(data)))
 }

@@ -44,7 +44,7 @@ func (t *task) countKeys() error {
 		var data []byte
 		if data, err = t.Store.Get(t.ctx, page[i].Key, 0, object.HeaderSize, nil); errors.Is(err, object.ErrNotFound) {
 			err = nil // it has just expired
-		} else if id, ok := object.KeyOf(data); ok {
+		} else if id, ok := object.KeyOf(data); ok && (id != 0 || page[i].Key != t.root.OwnerKey()) {
 			t.done.Keys = addKey(t.done.Keys, id)
 		}
 		if more {

@@ -3,6 +3,7 @@ package jobs
 import (
 	"slices"
 
+	"odradek/core/record"
 	"odradek/core/tier"
 	"odradek/disk/object"
 )
@@ -35,12 +36,14 @@ func (t *task) sweep() error {
 }
 
 func (a *auditor) deleteSegments(names []object.Name) error {
+	parted := false // the histories have, so the kept objects that follow need no download
 	for _, name := range names {
-		if name.Kind != object.KindSegment {
+		kept := name.Epoch < a.job.Pointer.Fence && record.Offset(name.Number) >= a.job.Pointer.LogStart
+		if name.Kind != object.KindSegment || kept && parted {
 			continue
 		}
 		dispensable, err := a.dispensable(name)
-		if dispensable {
+		if parted = parted || kept && !dispensable; dispensable {
 			err = a.deleteOrphan(name)
 		}
 		if err != nil {

@@ -45,7 +45,6 @@ func expect(t *testing.T, done *contract.TierDone, failure contract.TierFailure,
 
 func TestOwnerAndConflict(t *testing.T) {
 	c := newCluster(t, 0, object.Keyring{{1}})
-	c.faulty = true
 	for _, step := range []struct {
 		job      contract.TierJob
 		token    byte
@@ -56,7 +55,16 @@ func TestOwnerAndConflict(t *testing.T) {
 		{contract.TierJob{Kind: contract.TierOwn, Token: record.UUID{1}}, 1, true},
 		{contract.TierJob{Kind: contract.TierOwn, Token: record.UUID{2}, All: true}, 2, false},
 	} {
-		c.do(step.job)
+		c.faulty = !step.job.All // a claim survives a failed deletion
+		if c.do(step.job); step.job.All {
+			c.do(contract.TierJob{Kind: contract.TierConflict})
+			c.store.during = func(verb string) {
+				if verb == "DELETE" {
+					c.store.failAt = 1
+				}
+			}
+			c.do(step.job)
+		}
 		if got := c.do(contract.TierJob{Kind: contract.TierCheck}); got.Token[0] != step.token ||
 			got.Conflict != step.conflict {
 			t.Errorf("after %s: %+v", step.job.Kind, got)

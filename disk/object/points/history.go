@@ -13,6 +13,7 @@ import (
 // History is the listing of a store's points.
 type History struct {
 	Numbers []int64 // ascending
+	Damaged []int64 // ascending: the points that lacked records when they were stored
 	// Forks are the ranges of points that are not ancestors of the newest history, latest first. The cluster has left
 	// them because its metadata was restored, or a clone has written them.
 	Forks []Fork
@@ -32,6 +33,8 @@ func (r *Reader) History(ctx context.Context, store record.UUID) (*History, erro
 		switch number, kind, _ := root.ParsePointKey(info.Key); kind {
 		case object.KindPoint:
 			h.Numbers = append(h.Numbers, number)
+		case object.KindDamage:
+			h.Damaged = append(h.Damaged, number)
 		case object.KindFork:
 			if after, ok := object.ParseForkKey(info.Key); ok {
 				forks = append(forks, Fork{after, number})

@@ -51,13 +51,10 @@ func (p *Point) Segments(ctx context.Context, id stream.ID) (*Segments, error) {
 }
 
 // recoverEntries appends the objects of a source that lie in a gap. It ignores uploads after the cut, whose records
-// compaction may have removed. Where objects overlap, the latest upload wins.
+// compaction may have removed. Where objects overlap, the latest upload wins. If an earlier leader has stored other
+// records there, its later objects may belong to another history too, so they are not used.
 func (p *Point) recoverEntries(ctx context.Context, s *Segments, c *object.PointCut, source object.Origin,
 	gap Loss) error {
-	type candidate struct {
-		object.Entry
-		sequence int64
-	}
 	var found []candidate
 	place, bucket := p.Root.Partition(c.Stream).At(source), p.reader.Bucket
 	err := bucket.Each(ctx, place.Folder(), false, func(info object.Info) (bool, error) {
@@ -71,27 +68,61 @@ func (p *Point) recoverEntries(ctx context.Context, s *Segments, c *object.Point
 			return true, ignoreDamage(err)
 		}
 		f := o.Footer
-		x := candidate{f.Entry(name, o.Envelope.Header.Tail(), o.Size), f.Sequence}
+		x := candidate{f.Entry(name, o.Envelope.Header.Tail(), o.Size), f.Sequence, f}
 		if x.Source, x.Restored = source, source.Borrowed() || f.Stream.Topic != place.Topic; x.Restored &&
 			!source.Borrowed() {
 			x.sequence = 0 // a copy has the sequence number of its source
 		}
 		if x.Name() == name && f.Stream.Partition == place.Index && f.End > gap.From && f.End <= gap.To &&
-			(source.Borrowed() || x.sequence <= c.Pointer.Sequence) {
+			(source.Borrowed() || x.sequence <= c.Pointer.Sequence && x.Epoch <= c.Epoch) {
 			found = append(found, x)
 		}
 		return true, nil
 	})
 	slices.SortStableFunc(found, func(x, y candidate) int {
-		return cmp.Or(cmp.Compare(y.sequence, x.sequence), cmp.Compare(y.Epoch, x.Epoch))
+		return cmp.Or(cmp.Compare(y.Epoch, x.Epoch), cmp.Compare(y.sequence, x.sequence), cmp.Compare(x.Base, y.Base))
 	})
+	var replaced []candidate
+	for i, x := range found {
+		if slices.ContainsFunc(found[:i], x.differsFrom) {
+			replaced = append(replaced, x)
+		}
+	}
 	for _, x := range found {
-		if i := s.after(x.Base); i == len(s.Entries) || s.Entries[i].Base >= x.End {
+		parted := slices.ContainsFunc(replaced, func(y candidate) bool {
+			return x.Epoch == y.Epoch && x.Base >= y.Base
+		})
+		if i := s.after(x.Base); !parted && (i == len(s.Entries) || s.Entries[i].Base >= x.End) {
 			s.Entries = slices.Insert(s.Entries, i, x.Entry)
 		}
 	}
 	s.gaps = append(s.gaps, gap)
 	return err
+}
+
+// candidate is an object that a listing has found.
+type candidate struct {
+	object.Entry
+	sequence int64
+	footer   *object.Footer
+}
+
+// differsFrom reports whether the footers show that a later leader has stored other batches at the same offsets.
+func (x candidate) differsFrom(later candidate) bool {
+	at := max(x.Base, later.Base)
+	if later.Epoch <= x.Epoch || at >= min(x.End, later.End) {
+		return false
+	}
+	if x.Range() == later.Range() && x.Bytes != later.Bytes {
+		return true
+	}
+	ours, theirs := stream.NewEpochs(x.footer.Epochs), stream.NewEpochs(later.footer.Epochs)
+	at = min(x.End, later.End) - 1
+	return ours.At(at) != theirs.At(at) || slices.ContainsFunc(x.footer.Chunks, func(c object.Chunk) bool {
+		i := object.FindChunk(later.footer.Chunks, c.Base)
+		return i < len(later.footer.Chunks) && later.footer.Chunks[i].Base == c.Base &&
+			later.footer.Chunks[i].Next == c.Next && later.footer.Chunks[i].CRC != c.CRC
+	})
 }
 
 func ignoreDamage(err error) error {

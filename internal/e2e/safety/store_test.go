@@ -262,6 +262,7 @@ func (r *storeRun) operations(resumes bool, claimed string) []storeOperation {
 	return []storeOperation{
 		{"start", cli("tier status"), 0, "orders"},
 		{"consume", r.fetchEach, 0, ""},
+		{"dry run", cli("tier claim --dry-run"), -1, ""},
 		{"claim", cli("tier claim"), blocked, claimed},
 		{"verify", cli("tier verify --read-data"), blocked, ""},
 		{"audit", cli("tier verify"), blocked, ""},
@@ -294,7 +295,7 @@ func (r *storeRun) recover(resumed bool) {
 	case r.cluster != r.owner:
 		r.kill(r.ids()...)
 		r.cluster = r.owner
-		r.nodes[1].mustCLI("tier", "claim")
+		r.nodes[1].mustCLI("tier", "claim", "--keep-log-end")
 	case !resumed:
 		r.stop(three...)
 		if path := strings.TrimPrefix(r.url, "file://"); path != r.store {
