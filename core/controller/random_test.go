@@ -32,7 +32,7 @@ func sound(before, after *image.Image) error {
 				}
 			}
 			if len(except(slices.Concat(p.Adding, p.Removing, p.LastKnownElr, p.Unflushed), p.Replicas)) > 0 ||
-				len(common(p.Adding, p.Removing)) > 0 || len(p.Directories) != len(p.Replicas) {
+				len(p.Former()) == 0 || len(p.Target()) == 0 || len(p.Directories) != len(p.Replicas) {
 				return problem("its lists do not fit its replicas")
 			}
 			if len(p.Isr)+len(p.Elr)+len(p.LastKnownElr) == 0 {
@@ -67,7 +67,7 @@ func TestImagesStaySound(t *testing.T) {
 						r.Fatalf("%s of broker %d, record %d of %d: %v", what, id, i, len(records), err)
 					}
 				}
-				if missed := w.s.Elect(w.img); len(missed) > 0 {
+				if missed := slices.DeleteFunc(w.s.Elect(w.img), w.isPrompt); len(missed) > 0 {
 					r.Fatalf("%s of broker %d leaves a partition without a leader that could have one: %+v", what, id, missed[0])
 				}
 			}

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"reflect"
 	"slices"
 	"testing"
 
@@ -121,4 +122,15 @@ func TestPendingCancellationIsListedOnlyWhileOffline(t *testing.T) {
 		}
 		w.silence(1)
 	}
+}
+
+// isPrompt reports whether a record only asks the leader of a reassignment for a new proposal.
+func (w *world) isPrompt(r image.Record) bool {
+	c := r.(*image.PartitionChangeRecord)
+	for t := range w.img.Topics() {
+		if t.ID == c.TopicID {
+			return t.Partitions[c.PartitionID].AwaitsRemoval() && reflect.DeepEqual(c, repeat(t, c.PartitionID))
+		}
+	}
+	return false
 }
