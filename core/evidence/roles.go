@@ -3,7 +3,6 @@ package evidence
 import (
 	"fmt"
 	"hash/crc32"
-	"maps"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -34,11 +33,21 @@ type Roles map[stream.ID]Role
 
 const roleFormat = "%v %d %d %d %d %d"
 
+// Sorted returns the partitions that have a role.
+func (roles Roles) Sorted() []stream.ID {
+	ids := make([]stream.ID, 0, len(roles))
+	for id := range roles { // any order: sorted below
+		ids = append(ids, id)
+	}
+	slices.SortFunc(ids, stream.ID.Compare)
+	return ids
+}
+
 // append formats the roles, followed by their checksum: a lost line would make a replica look older than it is, and
 // another log could then replace committed records.
 func (roles Roles) append(dst []byte) []byte {
 	begin := len(dst)
-	for _, id := range slices.SortedFunc(maps.Keys(roles), stream.ID.Compare) {
+	for _, id := range roles.Sorted() {
 		r := roles[id]
 		dst = fmt.Appendf(dst, "role="+roleFormat+"\n", id.Topic, id.Partition, r.Epoch, r.Matched, r.End, r.Tail)
 	}

@@ -1,8 +1,6 @@
 package logdir
 
 import (
-	"maps"
-
 	"odradek/core/evidence"
 	"odradek/core/stream"
 )
@@ -72,6 +70,10 @@ func (l *Dirs) TrackRoles(assigned func(stream.ID) bool) {
 	for i := range l.histories {
 		h := &l.histories[i]
 		h.TracksRoles = true
-		maps.DeleteFunc(h.Roles, func(id stream.ID, _ evidence.Role) bool { return !assigned(id) })
+		for _, id := range h.Roles.Sorted() {
+			if !assigned(id) {
+				delete(h.Roles, id)
+			}
+		}
 	}
 }

@@ -26,7 +26,7 @@ var oddValues = []string{"K\xe4fka", "K\xf6fka", "K?fka", "K\uFFFDfka", "Kfka"}
 // fixedLabels have values that are numbers or constants in the source.
 var fixedLabels = []string{"area", "current_state", "gc", "goversion", "id", "kind", "lane", "le", "node", "partition",
 	"protocol", "quantile", "request", "revision", "state", "version", "acktype", "cause", "result",
-	"direction", "verb"}
+	"direction", "verb", "operation"}
 
 // odd is a node on which every name has each of oddValues.
 type odd struct{ *complete }

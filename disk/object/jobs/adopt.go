@@ -49,8 +49,10 @@ func (a *auditor) adopt() error {
 		return nil
 	}
 	p := &a.job.Pointer
+	// A broker that was restored from a snapshot of itself may have passed the sequence of a longer history.
+	passed := func(n object.Name) bool { return n.Number <= p.Manifest.Sequence && n.Epoch >= p.Fence }
 	names := slices.DeleteFunc(slices.Clone(a.orphans), func(n object.Name) bool {
-		return n.Kind != object.KindManifest || n.Number <= p.Manifest.Sequence && n.Epoch >= p.Fence
+		return n.Kind != object.KindManifest || passed(n) && !a.reviews(tier.ByClaim)
 	})
 	slices.SortStableFunc(names, func(x, y object.Name) int {
 		return cmp.Or(cmp.Compare(y.Epoch, x.Epoch), cmp.Compare(y.Number, x.Number))
@@ -62,6 +64,8 @@ func (a *auditor) adopt() error {
 			continue
 		case err != nil:
 			return err
+		case passed(name) && m.End <= p.End:
+			continue
 		case !a.pointer.Tiered:
 			a.release(m)
 			return a.findOrphans()
@@ -209,6 +213,9 @@ func (a *auditor) joins(m *later, next int, have record.Offset) (bool, error) {
 		return true, nil
 	}
 	theirs := &m.entries[next-1]
+	if !slices.Contains(a.listed, theirs.Name()) && !theirs.Source.Borrowed() {
+		return true, nil // a sweep has found its batches in this log
+	}
 	return a.sameInStore(theirs, []object.Entry{*last}, object.Range{From: max(last.Base, theirs.Base), To: have})
 }
 
@@ -219,10 +226,9 @@ func (a *auditor) continuation(m *later, entries []object.Entry) (taken []object
 		return nil, true, nil
 	}
 	r, extends := a.job.Review, a.reviews(tier.Extends)
-	// The restored coordinator aborts the transactions that were open. The store has their real outcome.
 	compared, stable, reached := r.End, 0, max(a.pointer.End, r.Start)
 	if extends && m.End > r.End {
-		if compared, err = a.endOfRecords(object.Range{From: reached, To: r.End}); err != nil {
+		if compared, err = a.comparedEnd(reached); err != nil {
 			return nil, false, err
 		}
 	}
@@ -260,6 +266,22 @@ func (a *auditor) continuation(m *later, entries []object.Entry) (taken []object
 		return append([]object.Entry{gap}, taken[:stable]...), true, err
 	}
 	return taken[:stable], true, nil
+}
+
+// comparedEnd returns the offset up to which a longer history must agree with the local log. The restored coordinator
+// aborts the transactions that were open, and the store has their real outcome. So the markers at the log's end do not
+// count, unless an object of this log already records such an abort: the transaction would be aborted only in part.
+func (a *auditor) comparedEnd(from record.Offset) (record.Offset, error) {
+	logEnd := a.job.Review.End
+	end, err := a.endOfRecords(object.Range{From: from, To: logEnd})
+	if err != nil || end == logEnd || len(a.all) == 0 {
+		return end, err
+	}
+	o, err := a.bucket.Segment(a.ctx, a.partition, &a.all[len(a.all)-1])
+	if err != nil || slices.ContainsFunc(o.Footer.Aborted, func(x stream.AbortedTxn) bool { return x.Last >= end }) {
+		return logEnd, ignoreUnreadable(err)
+	}
+	return end, nil
 }
 
 // bridges reports whether the log can continue with a history whose retention has passed the tier end, up to start. The

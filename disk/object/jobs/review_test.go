@@ -353,3 +353,54 @@ func TestClaimAdoptsWhatWasTieredAfterTheCopy(t *testing.T) {
 	}
 	l.consume(1000)
 }
+
+// A snapshot of a running broker has the owner's token, so the restored broker uploads and sweeps before the claim. The
+// snapshot has a transaction from offset 18 on, which the lost history has committed.
+func TestClaimAfterASnapshotOfARunningBroker(t *testing.T) {
+	for _, c := range []struct {
+		aborts, uploads bool
+		end             record.Offset
+	}{{end: 40}, {aborts: true, end: 40}, {aborts: true, uploads: true, end: 20}} {
+		old := uploaded(t, 1)
+		copied := old.pointer
+		for _, id := range []record.ProducerID{-1, -1, -1, -1, 1} {
+			old.produce(id, 100)
+		}
+		old.roll()
+		old.produce(1, 100)
+		l := restoredFrom(old, copied, 22)
+		old.end(1, true)
+		old.produce(2, 100)
+		old.end(2, true)
+		old.produce(record.NoProducer, 100)
+		old.produce(record.NoProducer, 100)
+		old.roll()
+		old.fill(1)
+		old.upload()
+		if l.epoch = 2; c.aborts {
+			l.end(1, false)
+		}
+		if c.uploads {
+			l.upload()
+		}
+		if l.review(claim, 0); l.pointer.End != c.end {
+			t.Errorf("%+v: the tier ends at %d", c, l.pointer.End)
+		}
+	}
+}
+
+func TestClaimAdoptsAfterASweep(t *testing.T) {
+	old := uploaded(t, 2)
+	copied := old.pointer
+	old.fill(3)
+	old.upload()
+	l := restoredFrom(old, copied, 34)
+	l.epoch = 2
+	l.upload()
+	if swept := l.sweep(0).Count; swept != 1 {
+		t.Fatalf("the sweep deletes %d objects: %v", swept, l.keys(""))
+	}
+	if adopted := l.review(claim, 20).Audit.Adopted; adopted.From != 30 || adopted.To != 50 {
+		t.Errorf("the claim adopts %+v", adopted)
+	}
+}
