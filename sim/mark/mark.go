@@ -197,6 +197,14 @@ const (
 	PointExcludesTopic
 	TierLagged
 	RecreatedTopicCut
+	TierObjectCorrupt
+	TierUnknownKept
+	TierClockJumped
+	TierCloneRan
+	TierMetadataRestored
+	TierAdopted
+	PointDamaged
+	PointRepaired
 	Kinds
 )
 
@@ -396,7 +404,7 @@ var Names = [Kinds]string{
 	TierExpired:          "retention moved the log start offset in a run with an object store",
 	TierReplicaRestarted: "a replica started at the tier end, with state from the object store",
 	TierLeaderLacked:     "a leader lacked committed records above the tier end",
-	TierObjectLost:       "the simulator removed an object that a manifest needs",
+	TierObjectLost:       "the simulator removed an object from the store",
 	TierLossReported:     "a fetch of a lost object failed with CORRUPT_MESSAGE",
 	TierConflict:         "another cluster took over the owner object",
 	PointStored:          "a restore point was stored",
@@ -410,4 +418,12 @@ var Names = [Kinds]string{
 	PointExcludesTopic:   "a restore point left out an excluded topic",
 	TierLagged:           "a segment was uploaded after its upload lag",
 	RecreatedTopicCut:    "the power failed just after appends to a topic that was created again",
+	TierObjectCorrupt:    "the simulator corrupted or truncated an object",
+	TierUnknownKept:      "an unknown object stayed because it may have the only copy of a batch",
+	TierClockJumped:      "a wall clock jumped by days in a run with an object store",
+	TierCloneRan:         "a clone ran on the same object store as its original",
+	TierMetadataRestored: "a majority of the controllers was restored, and the other nodes kept their records",
+	TierAdopted:          "a restored cluster adopted objects that its metadata did not know",
+	PointDamaged:         "the cluster reported its newest restore point as damaged",
+	PointRepaired:        "a restore point was restorable after objects had been damaged",
 }

@@ -38,11 +38,11 @@ func wrap(verb, key string, err error) error {
 	return fmt.Errorf("%s %s: %w", verb, key, err)
 }
 
-func (s *Store) set(key string, data []byte) {
-	if s.OnWrite != nil {
-		s.OnWrite(key)
+func (c client) set(key string, data []byte) {
+	if c.store.OnWrite != nil {
+		c.store.OnWrite(c.node.Self(), key, data)
 	}
-	s.Objects.Set(key, data)
+	c.store.Objects.Set(key, data)
 }
 
 func (c client) Put(_ context.Context, key string, body io.ReaderAt, size int64) error {
@@ -54,13 +54,13 @@ func (c client) Put(_ context.Context, key string, body io.ReaderAt, size int64)
 	if c.node.Cut {
 		return wrap("PUT", key, errReset)
 	}
-	return c.write("PUT", key, func() { c.store.set(key, data) })
+	return c.write("PUT", key, func() { c.set(key, data) })
 }
 
 func (c client) Delete(_ context.Context, key string) error {
 	return c.write("DELETE", key, func() {
 		if _, exists := c.store.Objects.Bytes(key); exists && c.store.OnDelete != nil {
-			c.store.OnDelete(key)
+			c.store.OnDelete(c.node.Self(), key)
 		}
 		c.store.Objects.Remove(key)
 	})
@@ -71,7 +71,7 @@ func (c client) Copy(_ context.Context, from, to string) error {
 	err := c.write("COPY", to, func() {
 		var data []byte
 		if data, found = c.store.Objects.Bytes(from); found {
-			c.store.set(to, data)
+			c.set(to, data)
 		}
 	})
 	if err == nil && !found {
@@ -99,6 +99,9 @@ func (c client) Get(ctx context.Context, key string, offset, length int64, dst [
 		return dst, wrap("GET", key, f.err)
 	}
 	out, err := c.store.Objects.Get(ctx, key, offset, length, dst)
+	if err == nil && c.store.OnRead != nil {
+		c.store.OnRead(c.node.Self(), key)
+	}
 	// A job takes three corrupt downloads in a row for a corrupt object, so those count as a lost object.
 	if n := len(out) - len(dst); f.garbled && n > 0 && c.garbled != key {
 		out[len(dst)+c.store.rng.IntN(n)] ^= 0x10

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"odradek/core/prng"
+	"odradek/core/record"
 	"odradek/disk/object/memstore"
 	"odradek/sim/clock"
 	"odradek/sim/cluster"
@@ -29,8 +30,11 @@ const (
 type Store struct {
 	// Objects is the present content. Oracles read it directly, without faults.
 	Objects *memstore.Store
-	// OnWrite and OnDelete, if set, are called before a request changes an object.
-	OnWrite, OnDelete func(key string)
+	// OnWrite and OnDelete, if set, are called before a node's request changes an object.
+	OnWrite  func(node record.NodeID, key string, data []byte)
+	OnDelete func(node record.NodeID, key string)
+	// OnRead, if set, is called when a node's request reads an object.
+	OnRead func(node record.NodeID, key string)
 	// Faulty enables the faults of single requests, and Condition applies to all of them.
 	Faulty    bool
 	Condition Condition

@@ -46,7 +46,22 @@ type TierOptions struct {
 
 	LagMs, LagBytes int    // remote.copy.lag.ms and remote.copy.lag.bytes; 0: not set
 	Excluded        string // the topic that is not backed up, if any
+
+	DamagesObjects bool // objects of every kind are removed, truncated or corrupted
+	ClockJumps     bool // wall clocks are wrong by days
+	RunsClone      bool // a second cluster starts from copies of the disks, on the same store
+	Rollback       Rollback
 }
+
+// Rollback is which disks return to an earlier snapshot at the end of a run.
+type Rollback uint8
+
+// The kinds of rollback.
+const (
+	NoRollback Rollback = iota
+	AllDisks
+	ControllerMajority // the other nodes keep their disks, and discard their metadata
+)
 
 // Lossy reports whether the topics may lose committed records that are not in the store yet.
 func (t *TierOptions) Lossy() bool { return t.Relaxed || t.Unclean }
@@ -80,7 +95,31 @@ func drawTier(seed uint64, p Profile) Options {
 		}
 	}
 	drawTierVariant(&o, period)
+	drawTierEvents(&o)
 	return o
+}
+
+// forTierEvents is the stream of drawTierEvents.
+const forTierEvents Purpose = 0x7c41
+
+// drawTierEvents adds the events after which the metadata, the store and the clocks disagree.
+func drawTierEvents(o *Options) {
+	rng, t := Source(o.Seed, forTierEvents), &o.Tier
+	t.DamagesObjects, t.ClockJumps, t.RunsClone = rng.IntN(5) == 0, rng.IntN(6) == 0, rng.IntN(8) == 0
+	if t.ClockJumps {
+		// As in Kafka, these limits follow the wall clock. The ordinary client expects neither deleted nor rejected
+		// records, and the oracles know only the producer expiry that a run sets.
+		o.set("log.retention.ms", "-1")
+		o.set("log.message.timestamp.after.max.ms", "31536000000")
+		o.set("producer.id.expiration.ms", "86400000")
+	}
+	if rng.IntN(4) == 0 {
+		t.Rollback = Pick(&rng, AllDisks, ControllerMajority)
+	}
+	if rng.IntN(4) == 0 {
+		o.set("tier.scrub.interval.ms", Pick(&rng, "700", "3000"))
+		o.set("tier.scrub.bytes.per.second", Pick(&rng, "0", "5000", "4194304"))
+	}
 }
 
 // forTierVariant is the stream of drawTierVariant.
@@ -193,6 +232,16 @@ func (o *Options) RestoreTarget() Options {
 	target.Tier.Backup, target.Tier.Spell = false, 0
 	target.drawTierSettings(&rng)
 	return target
+}
+
+// Copy returns the options of the nth cluster that starts from copies of this one's disks. It has the same nodes and
+// settings, but other random numbers, and neither clients nor faults.
+func (o *Options) Copy(n uint64) Options {
+	c := *o
+	c.Seed, c.Topics, c.Clients, c.Settles = o.Seed^(0xc0b0+n)<<40, nil, nil, 0
+	clear(c.Faults[:])
+	c.Calm()
+	return c
 }
 
 func (t TierOptions) lines() []string {

@@ -1,6 +1,7 @@
 package tiercheck
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -42,6 +43,11 @@ type Checker struct {
 	logs  []*Log
 	byID  map[stream.ID]*Log
 	seen  map[replicaKey]Replica
+	// previous is what seen was before a replica's latest deletion of segments.
+	previous map[replicaKey]Replica
+	// earliest and latest are the times that the nodes' clocks have shown. As in Kafka, retention and the expiry of
+	// producers follow the leader's clock.
+	earliest, latest record.UnixMillis
 	// restarts are the truncations under way that begin a log with state from the store.
 	restarts map[replicaKey]stream.Generation
 }
@@ -55,7 +61,8 @@ type replicaKey struct {
 // New returns a Checker of the named topics.
 func New(run oracle.Run, codec record.Codec, topics []string, lossy bool) *Checker {
 	return &Checker{run: run, codec: codec, topics: topics, lossy: lossy, Image: image.Empty(),
-		byID: map[stream.ID]*Log{}, seen: map[replicaKey]Replica{}, restarts: map[replicaKey]stream.Generation{}}
+		byID: map[stream.ID]*Log{}, seen: map[replicaKey]Replica{}, previous: map[replicaKey]Replica{},
+		restarts: map[replicaKey]stream.Generation{}}
 }
 
 func (c *Checker) broken(oracle string, l *Log, format string, args ...any) {
@@ -90,6 +97,7 @@ func (c *Checker) Logs(topic string) (list []*Log) {
 
 // Observe takes one step of a node.
 func (c *Checker) Observe(s *oracle.Step, core Core) {
+	c.earliest, c.latest = min(cmp.Or(c.earliest, s.Wall), s.Wall), max(c.latest, s.Wall)
 	if img := s.Effects.Publish; img != nil && img.Offset() > c.Image.Offset() {
 		c.published(img)
 	}
@@ -99,6 +107,8 @@ func (c *Checker) Observe(s *oracle.Step, core Core) {
 		case l == nil:
 		case op.Kind == contract.DiskAppend && !op.Copied:
 			c.appended(l, &op.Batch)
+		case op.Kind == contract.DiskDelete:
+			c.previous[replicaKey{s.Node, s.Life, l.ID}] = c.seen[replicaKey{s.Node, s.Life, l.ID}]
 		case op.Kind == contract.DiskTruncate && op.State != nil:
 			c.restarts[replicaKey{s.Node, s.Life, l.ID}] = op.Generation
 		}
@@ -114,7 +124,7 @@ func (c *Checker) Observe(s *oracle.Step, core Core) {
 		now, here := core.Replica(l.ID)
 		if was, known := c.seen[key]; here && (now != was || !known) {
 			c.seen[key] = now
-			c.look(l, now, core, s.Wall)
+			c.look(l, now, core, c.latest)
 		}
 	}
 	c.checkLag(s)
@@ -252,24 +262,23 @@ func (c *Checker) checkLogStart(l *Log, start record.Offset, now record.UnixMill
 	if t, ok := c.Image.Topic(l.Topic); !ok || t.ID != l.ID.Topic || l.Untiered || start <= from {
 		return
 	}
-	ms, bytes := c.setting(l, "retention.ms"), c.setting(l, "retention.bytes")
 	for _, b := range l.batches[l.search(from):] {
 		if b.next > start {
 			break
 		}
-		var after int64
-		for _, later := range l.all {
-			if later.BaseOffset >= b.next {
-				after += int64(later.Size)
-			}
-		}
-		if (ms < 0 || int64(now-b.MaxTimestamp) <= ms) && (bytes < 0 || after < bytes) {
+		if !c.expired(l, b, now, 0) {
 			c.broken("O2", l, "the log start offset has moved to %d, but the batch at offset %d is %d ms old and has "+
-				"%d bytes after it", start, b.BaseOffset, now-b.MaxTimestamp, after)
+				"%d bytes after it", start, b.BaseOffset, now-b.MaxTimestamp, l.bytesAfter(b))
 			return
 		}
 	}
 	c.run.Reach(mark.TierExpired)
+}
+
+// expired reports whether retention may delete a batch, if the log has grown by some more bytes.
+func (c *Checker) expired(l *Log, b *batch, now record.UnixMillis, more int64) bool {
+	ms, bytes := c.setting(l, "retention.ms"), c.setting(l, "retention.bytes")
+	return ms >= 0 && int64(now-b.MaxTimestamp) > ms || bytes >= 0 && l.bytesAfter(b)+more >= bytes
 }
 
 // checkRestart compares the state of a replica that has started at the tier end with the committed log.
@@ -306,8 +315,11 @@ func (c *Checker) checkRestart(l *Log, o *contract.Opened, entries []stream.Epoc
 	}
 	for _, id := range ids {
 		at, e := slices.IndexFunc(o.Producers, func(e producer.Entry) bool { return e.ID == id }), want[id]
+		expired := !e.Open && int64(c.latest-c.earliest) >= producer.DefaultExpiryMs
 		if at < 0 {
-			differs("a replica that starts at offset %d does not know producer %d", o.LogEnd, id)
+			if !c.exempt(expired, mark.ExemptExpiredProducer) {
+				differs("a replica that starts at offset %d does not know producer %d", o.LogEnd, id)
+			}
 			continue
 		}
 		got := &o.Producers[at]

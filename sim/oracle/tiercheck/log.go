@@ -1,4 +1,4 @@
-// Package tiercheck has the oracles of tiered storage (O1 to O7) and of backup (B1 and B2). They compare what brokers
+// Package tiercheck has the oracles of tiered storage (O1 to O8) and of backup (B1 to B3). They compare what brokers
 // serve, store and restore with a copy of each committed log, which they build from the leaders' appends.
 package tiercheck
 
@@ -64,7 +64,7 @@ type Log struct {
 	all       []*batch     // appended, in that order
 	epoch     record.Epoch // of the latest leader
 	rewrites  int          // how often a leader has lacked committed batches
-	lost      []lostRange  // whose objects the simulator has removed
+	lost      []lostRange  // whose objects the simulator has removed or corrupted
 
 	intact   record.Offset                  // no leader has lacked a committed batch below it
 	forked   bool                           // a leader has lacked batches that another leader has committed
@@ -131,7 +131,17 @@ func (l *Log) Visible(from, to record.Offset) (list []Record) {
 	return list
 }
 
-// isLost reports whether the simulator has removed an object with any of the offsets.
+// bytesAfter returns the size of the batches that leaders have appended at higher offsets.
+func (l *Log) bytesAfter(b *batch) (size int64) {
+	for _, later := range l.all {
+		if later.BaseOffset >= b.next {
+			size += int64(later.Size)
+		}
+	}
+	return size
+}
+
+// isLost reports whether the simulator has removed or corrupted an object with any of the offsets.
 func (l *Log) isLost(from, to record.Offset) bool {
 	for _, r := range l.lost {
 		if r.from < to && from < r.to {

@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/core/tier"
 	"odradek/disk/object"
 	"odradek/disk/object/memstore"
-	"odradek/sim/mark"
 )
 
 // Objects checks what the cluster deletes from the store, and what it leaves there.
@@ -18,8 +18,11 @@ type Objects struct {
 	store  *memstore.Store
 	bucket *object.Bucket
 	prefix string
-	// removed are the keys of the objects that the simulator has removed.
+	// removed are the keys of the objects that the simulator has removed or corrupted.
 	removed map[string]bool
+	damages []damage
+	readers map[string][]record.NodeID // by key
+	decoded map[string]decoded         // by key
 	// needs caches the keys that a manifest needs, by its key.
 	needs map[string][]need
 }
@@ -33,7 +36,8 @@ type need struct {
 // NewObjects returns the oracle of a store.
 func NewObjects(c *Checker, store *memstore.Store, prefix string, keys object.Keyring) *Objects {
 	return &Objects{Checker: c, store: store, bucket: object.NewBucket(store, keys), prefix: prefix,
-		removed: map[string]bool{}, needs: map[string][]need{}}
+		removed: map[string]bool{}, needs: map[string][]need{}, readers: map[string][]record.NodeID{},
+		decoded: map[string]decoded{}}
 }
 
 // Root returns the cluster's part of the store.
@@ -41,7 +45,7 @@ func (o *Objects) Root() object.Root {
 	return object.Root{Prefix: o.prefix, Store: o.Image.TierStore().ID}
 }
 
-// Removed reports whether the simulator has removed any object.
+// Removed reports whether the simulator has removed or corrupted any object.
 func (o *Objects) Removed() bool { return len(o.removed) > 0 }
 
 // needed returns the objects that a pointer's manifest names, itself first. ok is false if it cannot be read.
@@ -109,47 +113,4 @@ func (o *Objects) CheckPointers() {
 			}
 		}
 	}
-}
-
-// Lose removes one of the objects that a partition's manifest needs, as a lifecycle rule would.
-func (o *Objects) Lose(l *Log, choose func(n int) int) {
-	pointer := o.Image.TierPointer(l.ID.Topic, l.ID.Partition)
-	list, ok := o.needed(l.ID, &pointer)
-	if !ok || len(list) == 0 {
-		return
-	}
-	n := list[choose(len(list))]
-	o.store.Remove(n.key)
-	o.removed[n.key], l.lost = true, append(l.lost, lostRange{n.From, n.To})
-	o.run.Reach(mark.TierObjectLost)
-}
-
-// Orphan returns an object below topics/ that nothing needs, or "" (O4). With backups, the objects that earlier
-// manifests have superseded may stay while the chain of manifests reaches them.
-func (o *Objects) Orphan(backups bool) string {
-	keep := map[string]bool{}
-	for id, p := range o.pointers {
-		list, _ := o.needed(id, p)
-		for _, n := range list {
-			keep[n.key] = n.To == 0 || n.To > p.LogStart
-		}
-		part := o.Root().Partition(id)
-		for name := p.Manifest; backups && name != (tier.Name{}); {
-			key := part.Key(object.ManifestName(name))
-			m, _, err := object.Fetch[object.Manifest](context.Background(), o.bucket, key)
-			if err != nil {
-				break
-			}
-			for _, pending := range m.Pending {
-				keep[part.Key(pending)] = true
-			}
-			keep[key], name = true, m.Previous
-		}
-	}
-	for _, key := range o.store.Keys() {
-		if strings.HasPrefix(key, o.Root().Key()+"topics/") && !keep[key] {
-			return key
-		}
-	}
-	return ""
 }

@@ -2,9 +2,11 @@ package tiercheck
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"odradek/clientlib/restore/plan"
 	"odradek/core/image"
@@ -35,6 +37,7 @@ type Points struct {
 type beginning struct {
 	ends         map[stream.ID]record.Offset
 	acknowledged int
+	damages      int          // objects that the simulator had removed or corrupted
 	image        *image.Image // the last one without the point
 }
 
@@ -45,7 +48,8 @@ type Point struct {
 	Records map[stream.ID][]Record
 	Expired bool
 
-	decided []decidedBatch
+	storedAt record.UnixMillis // by the true time
+	decided  []decidedBatch
 }
 
 // decidedBatch is a batch whose transaction was open at its cut, and is restored.
@@ -63,10 +67,10 @@ func (p *Points) Open(number int64) (*points.Point, error) {
 }
 
 // Published is called when Image has replaced before.
-func (p *Points) Published(before *image.Image) {
+func (p *Points) Published(before *image.Image, now record.UnixMillis) {
 	was, is := before.Backup(), p.Image.Backup()
 	if is.Newest != was.Newest && is.Newest.Number > 0 {
-		point := &Point{Stored: is.Newest}
+		point := &Point{Stored: is.Newest, storedAt: now}
 		if p.run.Reach(mark.PointStored); point.Partial {
 			p.run.Reach(mark.PointPartial)
 		}
@@ -77,7 +81,7 @@ func (p *Points) Published(before *image.Image) {
 		p.run.Reach(mark.PointAbandoned)
 	}
 	if is.Number != was.Number {
-		p.began = beginning{map[stream.ID]record.Offset{}, p.acknowledged, before}
+		p.began = beginning{map[stream.ID]record.Offset{}, p.acknowledged, len(p.damages), before}
 		for _, l := range p.logs {
 			p.began.ends[l.ID] = l.End
 		}
@@ -100,23 +104,6 @@ func (p *Points) checkLeaders(before *image.Image) {
 	}
 }
 
-// CheckDelete is called before the cluster deletes an object.
-func (p *Points) CheckDelete(key string, now record.UnixMillis) {
-	p.deletions++
-	number, kind, ok := p.Root().ParsePointKey(key)
-	at := slices.IndexFunc(p.Stored, func(x *Point) bool { return x.Number == number })
-	if !ok || kind != object.KindPoint || at < 0 {
-		return
-	}
-	point := p.Stored[at]
-	point.Expired = true
-	p.run.Reach(mark.PointExpired)
-	if age := int64(now - point.Time); age < p.retainsMs || number == p.Image.Backup().Complete.Number {
-		p.run.Broken("O3", fmt.Sprintf("the cluster has deleted point %d, which is %d ms old; the newest complete "+
-			"point is %d", number, age, p.Image.Backup().Complete.Number))
-	}
-}
-
 // VerifyRetained demands that the oldest and the newest retained point have all their objects.
 func (p *Points) VerifyRetained() {
 	oldest := slices.IndexFunc(p.Stored, func(x *Point) bool { return !x.Expired })
@@ -135,9 +122,35 @@ func (p *Points) VerifyRetained() {
 	}
 }
 
+// CheckRestorable demands that every batch and every committed offset of the newest point can be read (B3).
+func (p *Points) CheckRestorable() {
+	x := p.Stored[len(p.Stored)-1]
+	point, err := p.Open(x.Number)
+	if err == nil {
+		_, err = plan.Build(context.Background(), point, plan.Options{Codec: p.codec})
+	}
+	for i := 0; err == nil && i < len(point.Streams()); i++ {
+		part, _ := point.Partition(point.Streams()[i])
+		_, err = p.read(point, point.Streams()[i], &part, nil)
+	}
+	if err != nil {
+		p.run.Broken("B3", fmt.Sprintf("point %d cannot be restored, but the cluster reports no damage after a "+
+			"verification of all data: %v", x.Number, err))
+	}
+	p.run.Reach(mark.PointRepaired)
+}
+
+// unreadable takes the error of a point that has just been stored. A fault may have damaged one of its objects, but a
+// complete point must not name a pack that was gone when the point began.
 func (p *Points) unreadable(x *Point, err error) {
-	if x.Records = nil; !p.Removed() || !object.IsMissing(err) {
+	var m *object.Missing
+	if x.Records = nil; !p.Removed() || !errors.As(err, &m) {
 		p.run.Broken("B1", fmt.Sprintf("point %d cannot be restored: %v", x.Number, err))
+		return
+	}
+	if !x.Partial && errors.Is(err, object.ErrNotFound) && strings.HasSuffix(packOf(m.Key), ".pack") &&
+		slices.ContainsFunc(p.damages[:p.began.damages], func(d damage) bool { return d.key == m.Key && d.gone }) {
+		p.run.Broken("B3", fmt.Sprintf("point %d was stored as complete, but %v", x.Number, err))
 	}
 }
 

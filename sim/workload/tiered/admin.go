@@ -144,8 +144,12 @@ func (r *run) move(s *script, l *tiercheck.Log) {
 
 // manage sends a ManageTier request to one broker, and returns its response if that has no error.
 func (s *script) manage(broker int, action tiermsg.Action) *tiermsg.ManageTierResponse {
+	return s.manageWith(broker, action, tiermsg.Options{})
+}
+
+func (s *script) manageWith(broker int, action tiermsg.Action, o tiermsg.Options) *tiermsg.ManageTierResponse {
 	resp, _ := s.call(proto.Broker(int32(broker)),
-		&tiermsg.ManageTierRequest{Action: action, AllTopics: true}).(*tiermsg.ManageTierResponse)
+		&tiermsg.ManageTierRequest{Action: action, AllTopics: true, Options: o}).(*tiermsg.ManageTierResponse)
 	if resp == nil || resp.ErrorCode != errcode.None {
 		return nil
 	}

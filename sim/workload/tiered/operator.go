@@ -41,6 +41,12 @@ func (r *run) operate(s *script) {
 		r.background("tier-restorer", r.restoreHere)
 	}
 	r.background("tier-auditor", r.audit)
+	if r.opt.ClockJumps {
+		r.background("tier-clocks", r.jumpClocks)
+	}
+	if r.opt.Rollback != scenario.NoRollback || r.opt.RunsClone {
+		r.background("tier-snapshot", r.takeSnapshot)
+	}
 	r.step = "changing the partitions"
 	for s.pause(second); r.faulty(); s.pause(second) {
 		if l := r.anyLog(s, events, events, r.topics()[len(r.topics())-1]); r.opt.Moves && s.oneIn(2) {
@@ -67,12 +73,15 @@ func (r *run) audit(s *script) {
 	}
 }
 
-// disturbStore changes the store's condition, and removes objects.
+// disturbStore changes the store's condition, and removes or corrupts objects.
 func (r *run) disturbStore(s *script) {
 	for r.faulty() {
 		s.pause(max(2*r.opt.Spell, second))
 		if r.opt.LosesObjects && r.faulty() {
 			r.objects.Lose(r.anyLog(s, events), s.rng.IntN)
+		}
+		for i := 0; r.opt.DamagesObjects && r.faulty() && i < 3 && !s.oneIn(3); i++ {
+			r.objects.Damage(s.rng.IntN)
 		}
 		if r.opt.Cloned && r.faulty() && s.oneIn(2) {
 			r.clone(s)
@@ -113,7 +122,7 @@ func (r *run) resolveConflict(s *script) {
 		err == nil && owner.Token == (record.UUID{1}) {
 		r.w.Reach(mark.TierConflict)
 		check := r.store.OnDelete
-		r.store.OnDelete = func(key string) {
+		r.store.OnDelete = func(_ record.NodeID, key string) {
 			r.w.Fail(cluster.Correctness, "O3", "the cluster has deleted "+key+" while another cluster owned the store")
 		}
 		s.everyBroker(tiermsg.Verify, func(*tiermsg.ManageTierResponse) bool { return true })
@@ -158,6 +167,11 @@ func (r *run) finish(s *script) {
 	}
 	r.step = "waiting for the uploads and the audit"
 	r.settle(s)
+	if r.opt.RunsClone {
+		r.step = "running a clone"
+		r.runClone(s)
+		r.settle(s)
+	}
 	r.step = "reading the tiered topic"
 	for _, l := range r.check.Logs(events) {
 		r.readAll(s, l, s.oneIn(2))
@@ -170,6 +184,9 @@ func (r *run) finish(s *script) {
 	if r.opt.Backup {
 		r.step = "checking the backup"
 		r.finishBackup(s)
+	}
+	if r.opt.Rollback != scenario.NoRollback {
+		r.rollBack()
 	}
 }
 

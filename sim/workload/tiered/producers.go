@@ -30,6 +30,10 @@ func (r *run) produce(s *script, l *tiercheck.Log) (next record.Offset, ok bool)
 	if !ok {
 		return 0, false
 	}
+	return r.produceTo(s, target, l)
+}
+
+func (r *run) produceTo(s *script, target proto.Target, l *tiercheck.Log) (next record.Offset, ok bool) {
 	var build record.Builder
 	build.Reset(record.PlainSpec(0))
 	count := scenario.Between(s.rng, 1, 4)

@@ -175,8 +175,8 @@ func (t *restoration) compare(i int) {
 }
 
 // leader returns the broker that leads a partition now, or any broker.
-func (t *restoration) leader(topic string, index int32) proto.Target {
-	if n, _, ok := t.w.Leads(topic, index); ok {
+func (s *script) leader(topic string, index int32) proto.Target {
+	if n, _, ok := s.w.Leads(topic, index); ok {
 		return proto.Broker(int32(n.Self()))
 	}
 	return proto.Any()
@@ -221,7 +221,7 @@ func (t *restoration) readRestored(i int, index int32, offset record.Offset,
 func (r *run) restoreHere(s *script) {
 	s.sleep(second)
 	s.pause(r.w.Opt.Safety - min(s.w.Now, r.w.Opt.Safety))
-	if r.opt.LosesObjects || len(r.points.Stored) == 0 {
+	if r.opt.LosesObjects || r.opt.DamagesObjects || len(r.points.Stored) == 0 {
 		return
 	}
 	stored := r.points.Stored
@@ -234,16 +234,11 @@ func (r *run) restoreHere(s *script) {
 
 // finishBackup demands a new complete point, and restores points into a new cluster.
 func (r *run) finishBackup(s *script) {
-	number, last := r.check.Image.Backup().Number, ""
-	if !s.within(catchUpBound, func() bool {
-		for broker := 1; broker <= s.w.Opt.BrokerCount(); broker++ {
-			if resp := s.manage(broker, tiermsg.Status); resp != nil && resp.BackupBlocked != "" {
-				last = resp.BackupBlocked
-			}
-		}
-		return r.check.Image.Backup().Complete.Number > number
-	}) {
-		r.stuck("B1", "no complete point is stored although the cluster is healthy: %s", last)
+	if r.awaitPoint(s); r.objects.Removed() {
+		r.repairBackup(s)
+	}
+	if r.opt.ClockJumps || s.oneIn(4) {
+		r.awaitExpiry(s)
 	}
 	r.points.VerifyRetained()
 	r.points.CheckDecisions()

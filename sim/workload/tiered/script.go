@@ -122,6 +122,4 @@ func (s *script) oneIn(n int) bool { return s.rng.IntN(n) == 0 }
 
 func (s *script) now() int64 { return int64(s.w.Now) }
 
-func (s *script) wall() record.UnixMillis {
-	return scenario.WallBase + record.UnixMillis(s.w.Now/millisecond)
-}
+func (s *script) wall() record.UnixMillis { return trueTime(s.w.World) }

@@ -1,82 +1,36 @@
 package tiered
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/record"
 	"odradek/core/tier/tiermsg"
 	"odradek/disk/object/memstore"
 	"odradek/sim/cluster"
-	"odradek/sim/inject"
-	"odradek/sim/objectstore"
 	"odradek/sim/oracle/tiercheck"
 	"odradek/sim/scenario"
-	"odradek/sim/workload"
 )
 
-// targetBound limits the virtual time of the new cluster.
-const targetBound = 120 * second
-
-// noPhases is the phases of the new cluster, which has only one.
-type noPhases struct{}
-
-func (noPhases) Enter(cluster.Phase) {}
-func (noPhases) Check()              {}
-
 // restoreElsewhere runs a second, empty cluster on a copy of the store, and restores the oldest and the newest point
-// into it. The first cluster stands still meanwhile.
+// into it.
 func (r *run) restoreElsewhere() {
-	cfg := cluster.Config{Options: r.w.Opt.RestoreTarget(), Codec: r.w.Codec, BlackBox: true, Shadow: r.w.Cfg.Shadow}
-	if trace := r.w.Cfg.Trace; trace != nil {
-		cfg.Trace = func(line []byte) { trace(append([]byte("target "), line...)) }
-	}
-	w := workload.NewDriver(inject.NewInjector(cluster.NewWorld(cfg)))
-	defer w.Close()
-	w.Phases = noPhases{}
-	w.BeginHistory()
-	w.Found()
-	objects := memstore.New()
-	for _, key := range r.store.Objects.Keys() {
-		data, _ := r.store.Objects.Bytes(key)
-		objects.Set(key, data)
-	}
-	store := objectstore.New(w.World, objects)
-	store.Faulty = true
-	store.OnWrite = func(key string) {
+	objects := r.copyOfStore()
+	c := r.newCluster("target", r.w.Opt.RestoreTarget(), objects, 0)
+	defer c.Close()
+	c.store.OnDelete = func(_ record.NodeID, key string) {
 		if strings.HasPrefix(key, r.objects.Root().Key()) {
-			w.Fail(cluster.Correctness, "O3", "a restore has changed "+key+" in its source")
+			c.Fail(cluster.Correctness, "O3", "a restore has changed "+key+" in its source")
 		}
 	}
-	store.OnDelete = store.OnWrite
-	for _, n := range w.Nodes {
-		w.After(0, cluster.Event{Kind: cluster.EvStart, Who: n.ID, Life: n.Life})
-	}
-	done := false
-	launch(w, &r.rng, "restorer", func(s *script) {
-		r.restoreInto(s, objects)
-		done = true
-	})
-	for !done && w.Failure == nil {
-		e, ok := w.Heap.Pop()
-		if w.Now, w.Events = e.At, w.Events+1; !ok || w.Now > targetBound {
-			w.Fail(cluster.Liveness, "B1", "the restore does not finish")
-			break
-		}
-		w.Dispatch(&e)
-	}
-	r.w.Note("world", fmt.Sprintf("the new cluster has ended after %d events", w.Events))
-	if f := w.Failure; f != nil {
-		r.w.Fail(f.Outcome, f.Oracle, "in the new cluster: "+f.Found)
-	}
+	c.store.OnWrite = func(node record.NodeID, key string, _ []byte) { c.store.OnDelete(node, key) }
+	c.run(func(s *script) { r.restoreInto(s, objects) })
 }
 
 func (r *run) restoreInto(s *script, objects *memstore.Store) {
-	s.insist(func() bool {
-		return s.everyBroker(tiermsg.Status, func(*tiermsg.ManageTierResponse) bool { return true })
-	})
+	s.awaitBrokers()
 	retained := slices.DeleteFunc(slices.Clone(r.points.Stored), func(x *tiercheck.Point) bool {
 		return x.Expired || x.Partial
 	})

@@ -10,6 +10,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/object/memstore"
+	"odradek/disk/vfs/memory"
 	"odradek/sim/cluster"
 	"odradek/sim/objectstore"
 	"odradek/sim/oracle/tiercheck"
@@ -38,8 +39,10 @@ type run struct {
 	check   *tiercheck.Checker
 	objects *tiercheck.Objects
 	points  *tiercheck.Points
+	copies  *tiercheck.Copies
 
 	deleted  map[stream.ID]record.Offset // confirmed by DeleteRecords
+	snapshot []memory.Backup             // of all disks, by node
 	clonedAt cluster.Time
 	busy     int    // scripts that the final checks wait for
 	step     string // of the operator, for the message of a run that does not end
@@ -57,17 +60,25 @@ func (r *run) Prepare() {
 	r.objects = tiercheck.NewObjects(r.check, r.store.Objects, scenario.TierPrefix, objectstore.Keys(r.opt))
 	r.points = tiercheck.NewPoints(r.objects, int64(r.opt.RetainsPointsMs))
 	r.check.Lag, r.points.Excluded = r.lag(), r.opt.Excluded
-	r.store.OnDelete = func(key string) {
+	r.copies = tiercheck.NewCopies(r.objects, disksOf(w.World))
+	r.store.OnRead = r.objects.NoteRead
+	r.store.OnDelete = func(node record.NodeID, key string) {
 		r.objects.CheckDelete(key)
-		r.points.CheckDelete(key, scenario.WallBase+contract.UnixMillis(w.Now/millisecond))
+		r.points.CheckDelete(key, trueTime(w.World))
+		r.copies.CheckRemoval(node, key)
+	}
+	r.store.OnWrite = func(node record.NodeID, key string, data []byte) {
+		r.points.CheckOverwrite(r.store.Objects, key, data)
+		r.copies.CheckOverwrite(node, key, data)
 	}
 	w.Stable = r.check.Stable
 	w.OnStep = func(n *cluster.Node, fx *contract.Effects) {
 		before := r.check.Image
 		if r.check.Observe(cluster.LastStep(n), coreOf{n}); r.check.Image != before {
 			r.objects.CheckPointers()
-			r.points.Published(before)
+			r.points.Published(before, trueTime(w.World))
 		}
+		r.copies.CheckLocal(cluster.LastStep(n))
 	}
 }
 

@@ -1,0 +1,110 @@
+package tiercheck
+
+import (
+	"slices"
+	"strings"
+
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/disk/object"
+	"odradek/sim/mark"
+)
+
+// damage is an object that the simulator has removed or corrupted.
+type damage struct {
+	key     string
+	batches []batchID       // that it had
+	readers []record.NodeID // that had read it by then
+	gone    bool            // it was removed
+	silent  bool            // its footer is intact, so only a download of its batches shows the damage
+}
+
+// NoteRead records that a node has read an object.
+func (o *Objects) NoteRead(node record.NodeID, key string) {
+	if !slices.Contains(o.readers[key], node) {
+		o.readers[key] = append(o.readers[key], node)
+	}
+}
+
+// Lose removes one of the objects that a partition's manifest needs, as a lifecycle rule would.
+func (o *Objects) Lose(l *Log, choose func(n int) int) {
+	pointer := o.Image.TierPointer(l.ID.Topic, l.ID.Partition)
+	if list, ok := o.needed(l.ID, &pointer); ok && len(list) > 0 {
+		o.replace(list[choose(len(list))].key, nil, false)
+	}
+}
+
+// Damage removes, truncates or corrupts an object of a random kind. It prefers the objects that are in use.
+func (o *Objects) Damage(choose func(n int) int) {
+	kinds := []string{".segment", ".segment", ".manifest", ".page", ".pack", ".pack", ".part", ".catalog", "/point"}
+	var keys []string
+	for try := 0; try < len(kinds) && len(keys) == 0; try++ {
+		kind := kinds[choose(len(kinds))]
+		keys = slices.DeleteFunc(o.store.Keys(), func(key string) bool { return !strings.HasSuffix(key, kind) })
+	}
+	if len(keys) == 0 {
+		return
+	}
+	if strings.HasPrefix(keys[0], o.Root().PointsKey()) {
+		keys = keys[choose(len(keys)):]
+	}
+	key := keys[choose(len(keys))]
+	data, _ := o.store.Bytes(key)
+	switch at := choose(len(data)); choose(4) {
+	case 0:
+		o.replace(key, nil, false)
+	case 1:
+		o.replace(key, data[:at:at], false)
+	default:
+		header, err := object.ParseHeader(data, object.KindSegment)
+		data = slices.Clone(data)
+		data[at]++
+		o.replace(key, data, err == nil && int64(at) < header.Tail())
+	}
+}
+
+// replace gives an object other bytes, or removes it if data is nil.
+func (o *Objects) replace(key string, data []byte, silent bool) {
+	d := damage{key, o.batchesIn(o.store, key), o.readers[key], data == nil, silent}
+	if id, _, ok := o.Root().ParseKey(key); ok && o.byID[id] != nil && len(d.batches) > 0 {
+		o.byID[id].lost = append(o.byID[id].lost, lostRange{d.batches[0].base, d.batches[len(d.batches)-1].next})
+	}
+	o.removed[key], o.damages = true, append(o.damages, d)
+	if delete(o.decoded, key); data == nil {
+		o.store.Remove(key)
+		o.run.Reach(mark.TierObjectLost)
+		return
+	}
+	o.store.Set(key, data)
+	o.run.Reach(mark.TierObjectCorrupt)
+}
+
+// Irreparable reports whether a batch of a backed-up topic is neither on a disk nor in a segment object that is intact.
+func (c *Copies) Irreparable(excluded string) bool {
+	for _, l := range c.logs {
+		if _, exists := c.Image.TopicByID(l.ID.Topic); !exists || l.compacted || l.Topic == excluded {
+			continue
+		}
+		var list []batchID
+		for _, b := range l.batches[l.search(c.Image.TierPointer(l.ID.Topic, l.ID.Partition).LogStart):] {
+			if l.isLost(b.BaseOffset, b.next) {
+				list = append(list, c.idOf(l.ID, &b.Batch))
+			}
+		}
+		if len(c.withoutLocal(without(list, c.intactBatches(l.ID)), l, c.Disks())) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// intactBatches returns the batches of those segment objects of a partition that no fault has touched.
+func (o *Objects) intactBatches(id stream.ID) (list []batchID) {
+	folder := o.Root().Partition(id).Folder()
+	for _, key := range o.store.Keys() {
+		if strings.HasPrefix(key, folder) && !o.removed[key] {
+			list = append(list, o.batchesIn(o.store, key)...)
+		}
+	}
+	return list
+}

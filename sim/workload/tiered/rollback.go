@@ -1,0 +1,181 @@
+package tiered
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/clientlib/proto"
+	"odradek/core/contract"
+	"odradek/core/evidence"
+	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/core/tier/tiermsg"
+	"odradek/disk/segment"
+	"odradek/disk/vfs/memory"
+	"odradek/sim/cluster"
+	"odradek/sim/mark"
+	"odradek/sim/oracle/tiercheck"
+	"odradek/sim/scenario"
+)
+
+// snapshotDisks copies what is synced on all disks at one moment.
+func (r *run) snapshotDisks() (disks []memory.Backup) {
+	for _, n := range r.w.Nodes {
+		disks = append(disks, n.Disk.Snapshot(""))
+	}
+	return disks
+}
+
+// takeSnapshot copies the disks at a random time during the faults, for a later restore or clone.
+func (r *run) takeSnapshot(s *script) {
+	s.pause(r.w.Opt.Safety - min(s.w.Now, r.w.Opt.Safety))
+	s.insist(func() bool { return !r.check.Image.TierStore().ID.IsZero() })
+	r.snapshot = r.snapshotDisks()
+	s.w.Note(s.name, "operator: a snapshot of all disks is taken")
+}
+
+// acceptsLoss starts each node of a static quorum with --accept-data-loss.
+type acceptsLoss struct{}
+
+func (acceptsLoss) Identity(_ *cluster.Node, voters []string) []contract.KeyValue {
+	return []contract.KeyValue{{Key: "controller.quorum.voters", Value: strings.Join(voters, ",")}}
+}
+
+func (acceptsLoss) Start(*cluster.Node) contract.QuorumStart {
+	return contract.QuorumStart{AcceptsLoss: true}
+}
+func (acceptsLoss) Swaps(*cluster.Node) bool { return false }
+
+func (c *secondCluster) install(n *cluster.Node, disk memory.Backup) {
+	if err := n.Disk.Restore("", disk); err != nil {
+		panic("invariant: " + err.Error())
+	}
+}
+
+// restoreDisks gives all nodes their snapshots, or only a majority of the controllers. In that case the other nodes
+// keep their present disks, and start with --discard-metadata.
+func (c *secondCluster) restoreDisks(all bool) {
+	current, majority := c.source.snapshotDisks(), c.Voters()[:len(c.Voters())/2+1]
+	for i, n := range c.Nodes {
+		if all || slices.Contains(majority, n) {
+			c.install(n, c.source.snapshot[i])
+			continue
+		}
+		c.install(n, current[i])
+		dir := segment.OpenDir(n.Disk.Mount(), contract.MetadataDir)
+		_, err := dir.DiscardMetadata()
+		conflict := contract.Store{Slot: contract.ConflictSlot, Bytes: evidence.Discarded.File("")}
+		if err = errors.Join(err, dir.WriteSlot(conflict)); err != nil {
+			panic("invariant: " + err.Error())
+		}
+		c.Membership = acceptsLoss{}
+		c.source.w.Reach(mark.TierMetadataRestored)
+	}
+}
+
+// rollback is the cluster after a restore of its earlier disks.
+type rollback struct {
+	*secondCluster
+	image    *image.Image // the newest that it has committed
+	appended map[stream.ID]int64
+}
+
+// rollBack stops the cluster, and continues with the earlier snapshot on a copy of the store. The store has records and
+// points that the restored metadata does not know, and O8 demands that they stay.
+func (r *run) rollBack() {
+	objects := r.copyOfStore()
+	b := &rollback{secondCluster: r.newCluster("restored", r.w.Opt.Copy(1), objects, r.w.Now), image: image.Empty(),
+		appended: map[stream.ID]int64{}}
+	defer b.Close()
+	b.restoreDisks(r.opt.Rollback == scenario.AllDisks)
+	history := tiercheck.LostHistory{Now: func() record.UnixMillis { return trueTime(b.World) },
+		Appended:    func(l *tiercheck.Log) int64 { return b.appended[l.ID] },
+		BackupUntil: trueTime(b.World) + record.UnixMillis(r.opt.RetainsPointsMs)}
+	copies := r.copies.After(history, objects, disksOf(b.World))
+	b.store.OnRead = r.objects.NoteRead
+	b.store.OnDelete = func(node record.NodeID, key string) {
+		copies.CheckRemoval(node, key)
+		r.points.CheckDeleteAfter(history, key)
+	}
+	b.store.OnWrite = func(node record.NodeID, key string, data []byte) {
+		copies.CheckOverwrite(node, key, data)
+		r.points.CheckOverwrite(objects, key, data)
+	}
+	b.OnStep = b.observe
+	b.run(b.operate)
+}
+
+func (b *rollback) observe(_ *cluster.Node, fx *contract.Effects) {
+	if img := fx.Publish; img != nil && img.Offset() > b.image.Offset() {
+		b.image = img
+	}
+	for i := range fx.Disk {
+		if op := &fx.Disk[i]; op.Kind == contract.DiskAppend && !op.Copied {
+			b.appended[op.Stream] += int64(op.Batch.Size)
+		}
+	}
+}
+
+// operate follows the manual, except that it sometimes starts the producers before the claim.
+func (b *rollback) operate(s *script) {
+	r := b.source
+	s.failStore(b.store)
+	s.awaitBrokers()
+	b.electLeaders(s)
+	if s.oneIn(3) {
+		b.produce(s)
+	}
+	s.pause(2 * second)
+	s.claim(tiermsg.Options{KeepLogEnd: s.oneIn(4)})
+	for range 2 {
+		b.electLeaders(s)
+		s.verify(s.oneIn(2), func(resp *tiermsg.ManageTierResponse) {
+			for _, p := range resp.Partitions {
+				if p.Adopted.From < p.Adopted.To {
+					r.w.Reach(mark.TierAdopted)
+				}
+			}
+		})
+		b.produce(s)
+		s.sleep(millisecond * cluster.Time(1500+r.opt.RetainsPointsMs) / 2) // until the brokers may delete
+	}
+	b.store.Faulty = false
+	number := max(b.image.Backup().Number, r.check.Image.Backup().Newest.Number)
+	if r.opt.Backup && !s.within(catchUpBound, func() bool { return b.image.Backup().Complete.Number > number }) {
+		b.Fail(cluster.Liveness, "B1", "no complete point is stored after the claim")
+	}
+	s.verify(false, nil)
+}
+
+// electLeaders does what odradek cluster elect --accept-data-loss does, until every partition has a leader.
+func (b *rollback) electLeaders(s *script) {
+	s.insist(func() bool {
+		req := &kmsg.ElectLeadersRequest{ElectionType: 1, TimeoutMillis: 1000}
+		for t := range b.image.Topics() {
+			for i, p := range t.Partitions {
+				if p.Leader == record.NoNode {
+					req.Topics = append(req.Topics,
+						kmsg.ElectLeadersRequestTopic{Topic: t.Name, Partitions: []int32{int32(i)}})
+				}
+			}
+		}
+		if len(req.Topics) > 0 {
+			s.call(proto.Any(), req)
+		}
+		return len(req.Topics) == 0
+	})
+}
+
+// produce gives the restored logs another history.
+func (b *rollback) produce(s *script) {
+	for range s.rng.IntN(10) {
+		l := b.source.anyLog(s, append(b.source.topics(), events)...)
+		if t, ok := b.image.TopicByID(l.ID.Topic); ok && t.Partitions[l.ID.Partition].Leader != record.NoNode {
+			b.source.produceTo(s, proto.Broker(int32(t.Partitions[l.ID.Partition].Leader)), l)
+		}
+	}
+}
