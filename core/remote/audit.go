@@ -187,6 +187,9 @@ func (h *Host) sweepJob(p *part) *contract.TierJob {
 		lead.consent = lead.consent && !h.Committed.Backup().Forked() && !ok
 		return nil
 	}
+	if !rep.Pointer.Tiered { // only an upload commits the log start of a backup, and an idle partition has none
+		job.Pointer = h.current(rep)
+	}
 	// A compacted log is not tiered, so an object that no restore point needs is only an expired backup. But the topic
 	// may have had another policy in another history.
 	expired := rep.Compaction.On && (!rep.Pointer.Keeps() || config.InternalTopic(rep.Topic))
