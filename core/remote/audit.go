@@ -40,6 +40,9 @@ type auditing struct {
 	sweep      bool
 	sweepAfter int64 // tier.Backup.Oldest when restore points last deferred the sweep
 	consent    bool  // the operator has asked to delete all unknown objects
+	// lastSweep delays the second of the two sweeps with which a partition leaves the store. No audit follows them, and
+	// an upload that has timed out may still create its object.
+	lastSweep backoff
 }
 
 // needsReview reports whether a partition must be compared with the store before it uses the store again.
@@ -179,7 +182,9 @@ func (h *Host) sweepJob(p *part) *contract.TierJob {
 	rep, lead := p.rep, &p.lead
 	job := &contract.TierJob{Kind: contract.TierSweep, Pointer: rep.Pointer, Ranges: intactRanges(p)}
 	if rep.Pointer.Leftovers { // the operator has ended the partition's use of the store, and its points have expired
-		job.All = !rep.Pointer.Keeps()
+		if job.All = !rep.Pointer.Keeps(); !rep.Stored() && !h.due(p, &lead.lastSweep) {
+			return nil
+		}
 		return job
 	}
 	var ok bool
@@ -207,7 +212,11 @@ func (h *Host) onSwept(p *part, r *running, done *contract.TierDone) {
 	}
 	p.found.UnknownFrom = done.Audit.UnknownFrom
 	next := rep.Pointer.Next()
-	next.Leftovers = next.Leftovers && !r.leftovers
+	if r.leftovers && !rep.Stored() && lead.lastSweep.until == 0 {
+		lead.lastSweep.until = h.NowMs() + h.graceMs()
+	} else if r.leftovers {
+		next.Leftovers, lead.lastSweep = false, backoff{}
+	}
 	// An empty listing alone does not lift the fence: the objects may only be out of sight.
 	if next.Unknown = done.Audit.Unknown; next.Unknown == 0 && done.Count > 0 {
 		next.Fence, next.FenceFrom = 0, 0
