@@ -98,6 +98,8 @@ func (h *Host) beginPoint(b *tier.Backup) bool {
 	why := h.remote.Probe()
 	if !h.Config.Tier.Backup {
 		why = fmt.Sprintf("broker %d does not have backup.enable", h.Self)
+	} else if why == "" && h.remote.IsNewOwner() { // its cuts would block compaction and retention meanwhile
+		why = fmt.Sprintf("broker %d is still checking that no other cluster uses the store", h.Self)
 	}
 	for _, id := range h.replica.SortedReplicas() {
 		if rep := h.replica.Replicas[id]; why == "" && backsUp(rep) {

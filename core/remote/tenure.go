@@ -60,6 +60,12 @@ func (h *Host) settled(deletes bool) bool {
 	return t.first || t.surveyed && t.observed >= wait
 }
 
+// IsNewOwner reports whether this broker must still wait before its first write.
+func (h *Host) IsNewOwner() bool {
+	h.followClaim()
+	return !h.settled(false)
+}
+
 // needsSurvey reports whether the next check also looks for later restore points. That must follow the new token, after
 // which a previous owner writes no point.
 func (h *Host) needsSurvey() bool {
