@@ -21,7 +21,8 @@ const tierPatience = 2 * time.Minute
 func (c Cluster) TryTiering(ctx context.Context, dir string) error {
 	const topic = "tiered"
 	settings := []string{"tier.url=file://" + dir, "remote.log.storage.system.enable=true",
-		"remote.log.manager.task.interval.ms=100", "backup.interval.ms=1000", "tier.segment.bytes=65536"}
+		"remote.log.manager.task.interval.ms=100", "backup.interval.ms=1000", "tier.segment.bytes=65536",
+		"tier.request.timeout.ms=5000"}
 	lines := strings.Repeat(strings.Repeat("x", 999)+"\n", 500)
 	err := c.RunWith(ctx, append(settings, "backup.enable=true"), func() error {
 		return errors.Join(c.retry(ctx, "", "topic", "create", topic, "-p", "1", "-c", "remote.storage.enable=true"),
