@@ -32,7 +32,9 @@ func (h *Host) restore(p *part) {
 	case rep.Ends.Log < plan.End && rep.HighWatermark() < p.lead.restored:
 		rep.AwaitStable(p.lead.restored)
 	case rep.Ends.Log < plan.End && plan.Start == plan.End:
-		h.appendGap(rep, plan.End)
+		if h.fits(p, 0) {
+			h.appendGap(rep, plan.End)
+		}
 		h.queue(p)
 	case rep.Ends.Log < plan.End:
 		h.startFor(p, &contract.TierJob{Kind: contract.TierRestore, Restore: r, Offset: max(rep.Ends.Log, plan.Start)})
@@ -58,15 +60,20 @@ func (h *Host) appendGap(rep *replica.Replica, next record.Offset) {
 	}
 }
 
+// fits reports whether the log directory has space for an append. Otherwise it delays the restore.
+func (h *Host) fits(p *part, bytes int) bool {
+	if h.logdir.Fits(&h.logdir.Dirs[p.rep.Dir], int32(min(bytes, 1<<31-1))) {
+		return true
+	}
+	h.fail(&p.retry)
+	p.problem = "the log directory is nearly full: delete topics or add space"
+	return false
+}
+
 func (h *Host) appendRestored(p *part, r *running, done *contract.TierDone) {
 	rep := p.rep
 	_, plan := h.restorePlan(rep)
-	if plan == nil || r.offset != max(rep.Ends.Log, plan.Start) {
-		return
-	}
-	if !h.logdir.Fits(&h.logdir.Dirs[rep.Dir], int32(min(len(done.Batches), 1<<31-1))) {
-		h.fail(&p.retry)
-		p.problem = "the log directory is nearly full: delete topics or add space"
+	if plan == nil || r.offset != max(rep.Ends.Log, plan.Start) || !h.fits(p, len(done.Batches)) {
 		return
 	}
 	p.lead.restored = rep.Ends.Log
