@@ -97,6 +97,8 @@ func (w *run) checkQuiet() {
 		w.Fail(cluster.Liveness, "L6", fmt.Sprintf(
 			"the cluster is still not idle %s after the last client disconnected: %s",
 			w.Now-w.quietSince, waits))
+	case w.Opt.Tier.Backup: // the checks must not all coincide with the commits of periodic restore points
+		w.After(quietLook+7*Millisecond, cluster.Event{Kind: cluster.EvQuiet})
 	default:
 		w.After(quietLook, cluster.Event{Kind: cluster.EvQuiet})
 	}
