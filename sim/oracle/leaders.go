@@ -114,6 +114,7 @@ func (r *Replicas) checkEpochs(was, img *image.Image) {
 					"%s-%d: changing flush.messages to 1 should start a new leader epoch, but broker %d still leads "+
 						"in epoch %d",
 					t.Name, i, p.Leader, p.LeaderEpoch)
+			case img.TierPointer(t.ID, int32(i)).Fence > old.Partitions[i].LeaderEpoch: // a review has fenced the epoch
 			case epochs == 1 && from == to && !marks && before.Incarnation == after.Incarnation &&
 				len(but(old.Partitions[i].Replicas, p.Replicas)) == 0 &&
 				!cameToBeLost(old.Partitions[i], p) && !r.recallsConsumers(old.Partitions[i], p) &&

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/core/config"
 	"odradek/core/stream"
 	"odradek/core/tier"
 	"odradek/disk/object"
@@ -14,7 +15,8 @@ import (
 
 // Orphan returns an object below topics/ that has no reason to stay, or "" (O4). An object may stay if the committed
 // manifest needs it, if retained points may need it, or if it may have the only copy of a batch. The last reason also
-// keeps the partition's unknown manifests and pages, without which a review could not adopt the object.
+// keeps the partition's unknown manifests and pages, without which a review could not adopt the object, and the later
+// objects of a fenced history.
 func (o *Objects) Orphan(backups bool) string {
 	keep := map[string]bool{}
 	for id, p := range o.pointers {
@@ -32,7 +34,8 @@ func (o *Objects) Orphan(backups bool) string {
 	unique := map[stream.ID]bool{}
 	for _, key := range unknown {
 		if id, name, _ := o.Root().ParseKey(key); name.Kind == object.KindSegment {
-			if !o.mayBeOnlyCopy(id, name, key) {
+			follows := unique[id] && name.Epoch < o.Image.TierPointer(id.Topic, id.Partition).Fence
+			if !follows && !o.mayBeOnlyCopy(id, name, key) {
 				return key
 			}
 			unique[id] = true
@@ -68,10 +71,12 @@ func (o *Objects) keepSuperseded(keep map[string]bool, id stream.ID, p *tier.Poi
 // leader epochs that a review has fenced, because those may belong to another history.
 func (o *Objects) mayBeOnlyCopy(id stream.ID, name object.Name, key string) bool {
 	p, l := o.Image.TierPointer(id.Topic, id.Partition), o.byID[id]
-	if t, exists := o.Image.TopicByID(id.Topic); !exists || oracle.Compacts(o.Image, t.Name) {
+	switch t, exists := o.Image.TopicByID(id.Topic); {
+	case !exists:
 		return false
-	}
-	if o.removed[key] {
+	case oracle.Compacts(o.Image, t.Name): // another history of a user's topic may not have been compacted
+		return name.Epoch < p.Fence && !config.InternalTopic(t.Name)
+	case o.removed[key]:
 		return true
 	}
 	start := p.LogStart
