@@ -53,6 +53,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Tier, 30001273, "a restore point begins while a restarted broker may not write to the store yet"},
 		{scenario.Tier, 30001950, "a partition without records is restored into a nearly full log directory"},
 		{scenario.Tier, 30002137, "restore points begin at the same interval as the checks for an idle cluster"},
+		{scenario.Tier, 327, "a node waits for an empty disk while the only other replica is a restored one"},
 		{scenario.Tier, 30000452, "retention empties an idle backed-up topic after an upload has failed"},
 		{scenario.Groups, 10000883, "a new coordinator reads its log before the disk has created the partition"},
 		{scenario.Voters, 10001844,

@@ -79,6 +79,10 @@ func (w *Injector) outOfSync(n *cluster.Node) bool {
 	if w.Newest == nil || w.undecided() || StillHeard(n) {
 		return false
 	}
+	// The metadata does not show which records a restored node lacks, so this disk may have their last copy.
+	if slices.ContainsFunc(w.Nodes, func(o *cluster.Node) bool { return o != n && len(o.Outdated) > 0 }) {
+		return false
+	}
 	if b, known := w.Newest.Broker(n.Self()); !known || !b.Fenced { // one that is not known may be about to be
 		return false
 	}
