@@ -17,6 +17,7 @@ type delayedPurge struct {
 // after file.delete.delay.ms.
 func (l *Logs) DeleteFiles(rep *Replica, below record.Offset) {
 	kept := rep.DeleteDelayMs > 0
+	rep.deletedAt = rep.Ends.Log
 	l.Disk(contract.DiskOp{Kind: contract.DiskDelete, Stream: rep.ID, To: below, Kept: kept})
 	if kept {
 		id := l.NewID()
@@ -24,6 +25,10 @@ func (l *Logs) DeleteFiles(rep *Replica, below record.Offset) {
 		l.After(env.Key(env.TimerPurge, id), rep.DeleteDelayMs)
 	}
 }
+
+// MayBeDeleting reports whether a crash could bring deleted segments back. The disk confirms no deletion, but it
+// completes one before any later append.
+func (r *Replica) MayBeDeleting() bool { return r.deletedAt > 0 && r.Ends.Durable <= r.deletedAt }
 
 // PurgeDue has the disk remove what a deletion has kept, unless the partition went before: the
 // files went with it.
