@@ -142,7 +142,8 @@ func (c *cluster) try(job contract.TierJob) *contract.TierDone {
 			c.store.failAt, c.store.applies = at/2, at%2 == 1
 		}
 		done := c.runner.Do(context.Background(), &contract.Job{Kind: contract.JobTier, Tier: &job}).Tier
-		if failed := c.faulty && c.store.failAt <= 0; !failed {
+		progress := job.Kind == contract.TierRestore && len(done.Batches) > 0 // the next job repeats the request
+		if failed := c.faulty && c.store.failAt <= 0; !failed || progress {
 			c.store.failAt = 0
 			return done
 		}

@@ -125,7 +125,7 @@ type reading struct {
 func (r *reading) read(ctx context.Context) (err error) {
 	chunks := max(4, r.reader.Limits.Of(readChunks))
 	for n := 0; r.next < r.cut.End && len(r.out) < readBytes && n < chunks; n++ {
-		skip, end := r.skipFrom(r.next), record.Offset(0)
+		skip, end, before := r.skipFrom(r.next), record.Offset(0), *r
 		switch {
 		case skip.From <= r.next:
 			r.next = min(skip.To, r.cut.End)
@@ -137,6 +137,10 @@ func (r *reading) read(ctx context.Context) (err error) {
 		if r.salvage && Damaged(err) {
 			end = min(max(end, r.next+1), skip.From, r.cut.End)
 			r.lost, r.next = append(r.lost, Loss{object.Range{From: r.next, To: end}, err}), end
+			return nil
+		}
+		if err != nil && !Damaged(err) && len(before.out) > 0 {
+			*r = before // the next call repeats the request, so a store that fails now and then still allows progress
 			return nil
 		}
 		if n += len(r.buffer) * readChunks / (4 * readBytes); err != nil { // large chunks without records count too
