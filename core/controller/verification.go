@@ -168,7 +168,8 @@ func (e *election) bestRival(d *draft, candidate record.NodeID,
 	return best
 }
 
-// mostComplete returns the serving replica that has reported the most complete log, or NoNode.
+// mostComplete returns the serving replica that has reported the most complete log, or NoNode. Of equal logs, it
+// prefers an intact one.
 func (e *election) mostComplete(d *draft) record.NodeID {
 	best := record.NoNode
 	for _, id := range d.replicas {
@@ -176,7 +177,8 @@ func (e *election) mostComplete(d *draft) record.NodeID {
 		if r == nil || !e.serves(d, id) {
 			continue
 		}
-		if b := e.logOf(d, best); b == nil || r.MoreComplete(&b.Report) {
+		if b := e.logOf(d, best); b == nil || r.MoreComplete(&b.Report) ||
+			b.Damaged && !r.Damaged && !b.MoreComplete(&r.Report) {
 			best = id
 		}
 	}
