@@ -30,6 +30,9 @@ func (w *run) watch() {
 	}
 	w.After(watchEvery, cluster.Event{Kind: cluster.EvWatch})
 	for _, n := range w.Nodes {
+		if n.P != nil && !n.P.Ready {
+			n.P.Watched.Cleans = 0 // the cleaner starts when the broker is ready
+		}
 		switch {
 		case n.P == nil || n.P.View.Image == nil || n.P.Ends() || !w.Opt.Nodes[n.ID].Broker:
 		case n.P.Ready && n.P.Core.Released(): // it cannot be asked these
@@ -38,7 +41,6 @@ func (w *run) watch() {
 			checkMemory(n)
 			checkCleaned(n)
 		default:
-			n.P.Watched.Cleans = 0 // the cleaner starts when the broker is ready
 			checkLetIn(n)
 		}
 	}

@@ -100,8 +100,9 @@ func (r *Replicas) checkEpochs(was, img *image.Image) {
 		marks := to != "1" && !ActsOnOutcomes(was, t.Name) && ActsOnOutcomes(img, t.Name)
 		of := r.rules.topic(t.Name)
 		// An operator makes a relaxed topic durable and relaxes it again: both may be published at
-		// once.
-		toggled := of != nil && !of.Durable && img.Offset() > was.Offset()+2
+		// once. The same applies to turning tiering off and on.
+		relaxed := of != nil && !of.Durable || to != "1" && ActsOnOutcomes(img, t.Name)
+		toggled := relaxed && img.Offset() > was.Offset()+2
 		for i, p := range t.Partitions {
 			if i >= len(old.Partitions) || old.Partitions[i].Leader != p.Leader || p.Leader == record.NoNode {
 				continue
