@@ -72,7 +72,7 @@ func checkExample(ctx context.Context, r *run, pkg, overlay string) error {
 	if err != nil {
 		return err
 	}
-	want, err := output(ctx, ".", before, "-bootstrap", old.Clients)
+	want, err := runExample(ctx, pkg, before, old)
 	if err != nil {
 		return err
 	}
@@ -81,7 +81,7 @@ func checkExample(ctx context.Context, r *run, pkg, overlay string) error {
 		r.broken("examples", "%s from the previous release does not compile: %v", pkg, err)
 		return nil
 	}
-	if got, err := output(ctx, ".", today, "-bootstrap", now.Clients); err != nil {
+	if got, err := runExample(ctx, pkg, today, now); err != nil {
 		r.broken("examples", "%s: %v", pkg, err)
 	} else if got != want {
 		r.broken("examples", "%s prints %q, but printed %q with the previous release", pkg, got, want)
