@@ -179,6 +179,8 @@ func (m *mover) Answered(_ kmsg.Request, resp kmsg.Response) {
 			if asked := m.asked[stream.ID{Topic: topic.ID, Partition: t.Partitions[0].Partition}]; asked != nil {
 				m.w.Moves.Granted(asked)
 			}
+		case code == errcode.UnknownTopicOrPartition &&
+			m.asked[stream.ID{Topic: topic.ID, Partition: t.Partitions[0].Partition}] == nil: // meant for its namesake
 		case code != errcode.NotController && code != errcode.RequestTimedOut &&
 			code != errcode.NoReassignmentInProgress && code != errcode.InvalidReplicaAssignment:
 			m.w.Fail(cluster.Correctness, "metadata", fmt.Sprintf("a reassignment of topic %s returned the "+
