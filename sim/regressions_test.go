@@ -60,6 +60,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Tier, 40001132, "one metadata image turns tiering off and on for a topic without fsync"},
 		{scenario.Operator, 41001446, "an unclean election chooses between empty logs, of which the first is missing"},
 		{scenario.Tier, 40001649, "a reassignment arrives between the deletion of a topic and its creation"},
+		{scenario.Tier, 40002123, "an object is damaged again after it was truncated to nothing"},
 		{scenario.Tier, 327, "a node waits for an empty disk while the only other replica is a restored one"},
 		{scenario.Tier, 30000452, "retention empties an idle backed-up topic after an upload has failed"},
 		{scenario.Groups, 10000883, "a new coordinator reads its log before the disk has created the partition"},

@@ -50,6 +50,10 @@ func (o *Objects) Damage(choose func(n int) int) {
 	}
 	key := keys[choose(len(keys))]
 	data, _ := o.store.Bytes(key)
+	if len(data) == 0 { // an earlier fault has truncated it
+		o.replace(key, nil, false)
+		return
+	}
 	switch at := choose(len(data)); choose(4) {
 	case 0:
 		o.replace(key, nil, false)
