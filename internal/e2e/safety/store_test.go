@@ -157,7 +157,7 @@ func (r *storeRun) snapshotAll() map[int]copyOf {
 	}, (*node).Release} {
 		r.each(r.ids(), func(n *node) {
 			if err := step(n); err != nil {
-				r.t.Skip(err)
+				r.t.Fatal(err)
 			}
 		})
 	}
