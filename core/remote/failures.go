@@ -76,7 +76,7 @@ type troubles struct {
 // noteOutcome records the result of a job of a partition or, if p is nil, of the broker.
 func (h *Host) noteOutcome(p *part, r *running, done *contract.TierDone) {
 	kind, offset, t := r.kind, r.offset, &h.troubles
-	if kind == contract.TierFindTime { // a download from the log start stands in for a lookup that has timed out
+	if kind == contract.TierFindTime { // a failed lookup is retried as a download from the log start
 		kind, offset = contract.TierRead, 0
 	}
 	operation := operationOf(kind)
@@ -162,7 +162,7 @@ func (h *Host) Failures() (list []tiermsg.Failure) {
 	return list
 }
 
-// retryDownload repeats a download that has failed, because its consumer may have given up.
+// retryDownload repeats a download that has failed, because its consumer may not fetch again.
 func (h *Host) retryDownload(p *part) {
 	f, rep := p.failures.of(contract.TierRead), p.rep
 	if f == nil || len(p.reading.downloads) > 0 {

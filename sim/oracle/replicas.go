@@ -72,7 +72,7 @@ type replicaNode struct {
 	rolledBack map[hadBatch]bool     // what it had when it was restored or wiped
 
 	had        map[hadBatch]bool
-	anew       map[stream.ID]record.Offset // where a log last began anew: an earlier leader had deleted the rest
+	anew       map[stream.ID]record.Offset // where a log last restarted, after an earlier leader deleted the rest
 	proposal   *kmsg.AlterPartitionRequest // its last one
 	proposedIn map[stream.ID]int32         // the partition epoch of its last proposal
 }

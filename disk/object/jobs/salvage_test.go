@@ -159,7 +159,7 @@ func (l *testLog) checkSalvage(point int64, held object.Range) {
 		fewer.Lost = slices.Delete(slices.Clone(r.Lost), i, i+1)
 		job := contract.TierJob{Kind: contract.TierRestore, Offset: lost.From, Restore: &fewer}
 		if l.try(job).Failure == contract.TierOK {
-			l.t.Fatalf("the broker skips %v although nobody has accepted that", lost)
+			l.t.Fatalf("the broker skips %v, but the restore has not accepted that loss", lost)
 		}
 	}
 }
