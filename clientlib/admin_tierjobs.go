@@ -58,7 +58,8 @@ func failureOf(failures []tiermsg.Failure, operations ...string) string {
 type VerifyOptions struct {
 	Topics   []string // none: all
 	ReadData bool     // download and check all content, and not only that each object exists
-	// DeleteUnknown deletes the objects that no manifest names, even if they hold the only copy of some records.
+	// DeleteUnknown deletes the objects that no manifest names, and the expired restore points that stay because of a
+	// lost object, even if they hold the only copy of some records.
 	DeleteUnknown bool
 }
 

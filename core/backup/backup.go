@@ -162,6 +162,8 @@ func (h *Host) Manage(req *tiermsg.ManageTierRequest, resp *tiermsg.ManageTierRe
 	resp.BackupEnabled, resp.BackupIntervalMs, resp.BackupAgeMs = c.Backup, c.BackupIntervalMs, h.AgeMs()
 	resp.BackupBlocked, resp.Backup = h.blocked, *b
 	switch {
+	case req.Action == tiermsg.Verify && req.DeleteUnknown:
+		h.giveUpRecords(req)
 	case req.Action != tiermsg.CreatePoint:
 	case !c.Backup:
 		resp.ErrorCode = errcode.InvalidConfig

@@ -71,6 +71,8 @@ const (
 	TierWritePoint
 	// TierExpirePoints deletes the points whose number is below Point. It then deletes the packs and catalogs that
 	// neither the remaining points nor points from Backup.Number on can need.
+	// It stops at a point that may have the last copy of records that a tiered partition of Image still has, unless
+	// Streams names that partition. It fails if that is the oldest point, and then names the partition in Stream.
 	// Result: Point, the oldest remaining one, or 0.
 	TierExpirePoints
 	// TierAdopt writes a manifest that borrows the objects which Restore.Source has for the partition. Result: Pointer.

@@ -205,6 +205,7 @@ const (
 	TierAdopted
 	PointDamaged
 	PointRepaired
+	PointGivenUp
 	Kinds
 )
 
@@ -426,4 +427,5 @@ var Names = [Kinds]string{
 	TierAdopted:          "a restored cluster adopted objects that its metadata did not know",
 	PointDamaged:         "the cluster reported its newest restore point as damaged",
 	PointRepaired:        "a restore point was restorable after objects had been damaged",
+	PointGivenUp:         "the operator gave up an expired point that a lost object had kept",
 }

@@ -39,7 +39,7 @@ type ManageTierRequest struct {
 // Options modify an action.
 type Options struct {
 	ReadData      bool // Verify: download and check all content
-	DeleteUnknown bool // Verify: delete the objects that no manifest names, whatever they contain
+	DeleteUnknown bool // Verify: delete unknown objects and expired points, whatever they contain
 	AllowEmpty    bool // Claim: accept a store that has nothing of this cluster
 	KeepLogEnd    bool // Claim and Compare: do not extend logs beyond their local ends
 	Compared      bool // Status: describe the partitions as the latest Compare has found them

@@ -87,7 +87,8 @@ func (c *cluster) takePoint(logs ...*testLog) int64 {
 
 // expirePoints keeps the points from a number on.
 func (c *cluster) expirePoints(keep int64) {
-	c.backup.Oldest = c.do(contract.TierJob{Kind: contract.TierExpirePoints, Backup: &c.backup, Point: keep}).Point
+	c.backup.Oldest = c.do(contract.TierJob{Kind: contract.TierExpirePoints, Backup: &c.backup, Point: keep,
+		Image: image.Empty()}).Point
 }
 
 func (c *cluster) reader() *points.Reader { return points.New(c.store, c.root.Prefix, c.runner.Keys) }

@@ -117,6 +117,7 @@ type localError struct {
 func fail(done *contract.TierDone, err error) {
 	var local *localError
 	var missing *object.Missing
+	var kept *keptPoint
 	done.Failure, done.Reason, done.UnknownKey = contract.TierUnavailable, err.Error(), object.IsUnknownKey(err)
 	switch {
 	case errors.As(err, &local):
@@ -124,6 +125,8 @@ func fail(done *contract.TierDone, err error) {
 		if done.Lost != nil {
 			done.Failure = contract.TierLocalDamage
 		}
+	case errors.As(err, &kept):
+		done.Stream = kept.stream
 	case errors.As(err, &missing):
 		if done.Failure = contract.TierMissing; missing.Lost.From < missing.Lost.To {
 			done.Lost = []contract.OffsetRange{{From: missing.Lost.From, To: missing.Lost.To, Why: done.Reason}}

@@ -6,6 +6,8 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/disk/object"
 	"odradek/disk/object/memstore"
 	"odradek/sim/oracle"
 )
@@ -17,6 +19,8 @@ type Copies struct {
 	// Store and Disks are all the places in which a copy can be.
 	Store *memstore.Store
 	Disks func() []*oracle.Disk
+	// GivenUp is set once the operator has asked for the deletion of the points that have the last copy of a batch.
+	GivenUp bool
 	// released, if set, reports whether a batch of a lost history need not stay in an object. See After.
 	released func(l *Log, b *batch, key string) bool
 }
@@ -48,9 +52,54 @@ func (o *Objects) covered(l *Log) (list []*batch) {
 
 // CheckRemoval is called before a node deletes an object.
 func (c *Copies) CheckRemoval(node record.NodeID, key string) {
-	if !c.removed[key] { // a corrupt object is no copy
-		c.checkHeld(node, key, c.batchesIn(c.Store, key))
+	if c.removed[key] { // a corrupt object is no copy
+		return
 	}
+	c.checkHeld(node, key, c.batchesIn(c.Store, key))
+	if number, kind, ok := c.Root().ParsePointKey(key); ok && kind == object.KindPoint && c.released == nil {
+		c.checkLastPoint(node, number)
+	}
+}
+
+// checkLastPoint is called before a node deletes a restore point. A restore can read a pack only through a point, so
+// the last point that has a batch in its packs is the last copy if the batch's segment object was destroyed.
+func (c *Copies) checkLastPoint(node record.NodeID, number int64) {
+	ranges := c.inPacks[number]
+	delete(c.inPacks, number)
+	for _, l := range c.logs {
+		var needed []batchID
+		for _, b := range c.covered(l) {
+			id := c.idOf(l.ID, &b.Batch)
+			destroyed := func(d damage) bool {
+				return strings.HasSuffix(d.key, ".segment") && slices.Contains(d.batches, id)
+			}
+			if ranges.have(id) && slices.ContainsFunc(c.damages, destroyed) && !c.pointHas(id) {
+				needed = append(needed, id)
+			}
+		}
+		needed = c.withoutLocal(c.withoutStored(needed, node, ""), l, c.Disks())
+		if len(needed) > 0 && !c.GivenUp {
+			c.broken("O8", l, "node %d removes point %d, which has the last copy of the committed offsets %d to %d",
+				node, number, needed[0].base, needed[0].next-1)
+		}
+	}
+}
+
+// packedRanges are the offsets that a restore point has in packs.
+type packedRanges map[stream.ID]object.Range
+
+func (p packedRanges) have(b batchID) bool {
+	return p[b.stream].From <= b.base && b.next <= p[b.stream].To
+}
+
+// pointHas reports whether a point that has not expired has a batch in its packs.
+func (c *Copies) pointHas(b batchID) bool {
+	for _, ranges := range c.inPacks { // any order
+		if ranges.have(b) {
+			return true
+		}
+	}
+	return false
 }
 
 // CheckOverwrite is called before a node writes an object.
@@ -74,7 +123,7 @@ func (c *Copies) checkHeld(node record.NodeID, key string, held []batchID) {
 		var needed []batchID
 		for _, b := range c.covered(l) {
 			id := c.idOf(l.ID, &b.Batch)
-			if slices.Contains(held, id) && (c.released == nil || !c.released(l, b, key)) {
+			if slices.Contains(held, id) && (c.released == nil || !c.released(l, b, key)) && !c.unreachable(id, key) {
 				needed = append(needed, id)
 			}
 		}
@@ -85,12 +134,18 @@ func (c *Copies) checkHeld(node record.NodeID, key string, held []batchID) {
 	}
 }
 
+// unreachable reports whether a pack is no longer a copy of a batch whose segment object was destroyed, because its
+// points have expired. checkLastPoint has judged their deletion.
+func (c *Copies) unreachable(b batchID, key string) bool {
+	return strings.HasPrefix(key, c.Root().PointsKey()) && (c.released != nil || !c.pointHas(b)) &&
+		slices.ContainsFunc(c.damages, func(d damage) bool { return d.key != key && slices.Contains(d.batches, b) })
+}
+
 // withoutStored removes the batches that another object than the given one has. A fault can destroy that object at any
-// moment, so it also counts if the node cannot know of the fault. The expiry of a pack never waits for a repair.
+// moment, so it also counts if the node cannot know of the fault.
 func (c *Copies) withoutStored(list []batchID, node record.NodeID, key string) []batchID {
-	expires := strings.HasPrefix(key, c.Root().PointsKey())
 	for _, d := range c.damages {
-		if d.key != key && (expires || d.silent || slices.Contains(d.readers, node)) {
+		if d.key != key && (d.silent || slices.Contains(d.readers, node)) {
 			list = without(list, d.batches)
 		}
 	}

@@ -158,6 +158,11 @@ func (p *Points) checkPoint(x *Point) {
 	point, err := p.Open(x.Number)
 	var whole *plan.Plan
 	if err == nil {
+		p.inPacks[x.Number] = packedRanges{}
+		for _, id := range point.Streams() {
+			part, _ := point.Partition(id)
+			p.inPacks[x.Number][id] = object.Range{From: part.ObjectsEnd(), To: part.End}
+		}
 		whole, err = plan.Build(context.Background(), point, plan.Options{Codec: p.codec})
 	}
 	if err != nil {

@@ -93,9 +93,21 @@ func (r *run) repairBackup(s *script) {
 }
 
 // awaitExpiry demands that the points which have been replaced leave the store, whatever the clocks have shown (O4).
+// If records are lost for good, the operator gives up the points that may still have them.
 func (r *run) awaitExpiry(s *script) {
 	number := r.check.Image.Backup().Complete.Number
-	if !s.within(catchUpBound, func() bool { return r.points.Unexpired(number) == "" }) {
+	expired := func() bool { return r.points.Unexpired(number) == "" }
+	if !s.within(catchUpBound, func() bool {
+		if s.within(second, expired) || !r.copies.Irreparable(r.opt.Excluded) {
+			return expired()
+		}
+		r.copies.GivenUp = true
+		r.w.Reach(mark.PointGivenUp)
+		for broker := 1; broker <= s.w.Opt.BrokerCount(); broker++ {
+			s.manageWith(broker, tiermsg.Verify, tiermsg.Options{DeleteUnknown: true})
+		}
+		return false
+	}) {
 		r.stuck("O4", "%s does not expire, although point %d has replaced it", r.points.Unexpired(number), number)
 	}
 }
