@@ -98,11 +98,7 @@ func (r *Replicas) checkEpochs(was, img *image.Image) {
 		}
 		from, to := flushMessages(was, t.Name), flushMessages(img, t.Name)
 		marks := to != "1" && !ActsOnOutcomes(was, t.Name) && ActsOnOutcomes(img, t.Name)
-		of := r.rules.topic(t.Name)
-		// An operator makes a relaxed topic durable and relaxes it again: both may be published at
-		// once. The same applies to turning tiering off and on.
-		relaxed := of != nil && !of.Durable || to != "1" && ActsOnOutcomes(img, t.Name)
-		toggled := relaxed && img.Offset() > was.Offset()+2
+		toggled := r.settings.toggled(t.Name, was.Offset(), img.Offset())
 		for i, p := range t.Partitions {
 			if i >= len(old.Partitions) || old.Partitions[i].Leader != p.Leader || p.Leader == record.NoNode {
 				continue
@@ -116,10 +112,10 @@ func (r *Replicas) checkEpochs(was, img *image.Image) {
 						"in epoch %d",
 					t.Name, i, p.Leader, p.LeaderEpoch)
 			case img.TierPointer(t.ID, int32(i)).Fence > old.Partitions[i].LeaderEpoch: // a review has fenced the epoch
-			case epochs == 1 && from == to && !marks && before.Incarnation == after.Incarnation &&
+			case epochs == 1 && from == to && !marks && !toggled && before.Incarnation == after.Incarnation &&
 				len(but(old.Partitions[i].Replicas, p.Replicas)) == 0 &&
 				!cameToBeLost(old.Partitions[i], p) && !r.recallsConsumers(old.Partitions[i], p) &&
-				!r.exempt(toggled || r.mayHaveDropped(t, i, old.Partitions[i]), mark.ExemptMergedChanges):
+				!r.exempt(r.mayHaveDropped(t, i, old.Partitions[i]), mark.ExemptMergedChanges):
 				// Of two elections, the first may have had another one lead.
 				r.broken("epochs", "%s-%d: unnecessary leader epoch change: broker %d leads in epoch %d and also led "+
 					"in the previous epoch", t.Name, i, p.Leader,

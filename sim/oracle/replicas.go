@@ -25,6 +25,8 @@ type Replicas struct {
 	nodes  []*replicaNode // by node.id, from 1
 	parts  map[stream.ID]*partition
 	newest *image.Image // that anybody has published
+
+	settings epochSettings
 }
 
 // Rules are what a run has of replicated topics.
@@ -240,6 +242,8 @@ func (r *Replicas) Observe(s *Step) {
 	for i := range s.Effects.Disk {
 		if op := &s.Effects.Disk[i]; op.Stream != stream.Metadata {
 			r.logChanged(n, op)
+		} else if op.Kind == contract.DiskAppend && !op.Copied {
+			r.settings.note(&op.Batch)
 		}
 	}
 	r.checkClaims(n, s)
