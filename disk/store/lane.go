@@ -27,6 +27,7 @@ type lane struct {
 	resuming int       // writers that go before the next round; guarded by dirMu
 
 	journalDue bool // the journal is to be checked when no round is in flight
+	swapping   bool // the swap goroutine runs, and only it begins the next swap; guarded by dirMu
 
 	queueMu    sync.Mutex
 	folders    folderQueue
@@ -213,6 +214,9 @@ func (l *lane) begin() {
 	}
 	r := l.dir.BeginSync()
 	if r == nil {
+		if l.dir.Err() != nil { // no round will end, so release the stages that wait for one
+			l.unblock()
+		}
 		return
 	}
 	l.take(r)

@@ -8,7 +8,11 @@ import (
 
 // beginSwap has the next compacted file take its place, beside all that is written meanwhile. Caller holds dirMu, and belongs to lanesWG.
 func (l *lane) beginSwap() {
+	if l.swapping { // BeginSwap would release the previous swap's log before that swap is reported
+		return
+	}
 	if s := l.dir.BeginSwap(); s != nil {
+		l.swapping = true
 		l.store.lanesWG.Go(func() { l.swap(s) })
 	}
 }
@@ -27,6 +31,7 @@ func (l *lane) swap(s *segment.Swap) {
 		events = l.tell(events)
 		l.dirMu.Lock()
 		s = l.dir.BeginSwap() // what waited for the one that has ended may go on only now
+		l.swapping = s != nil
 		l.unblock()
 		l.dirMu.Unlock()
 	}

@@ -1,0 +1,143 @@
+package store
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"odradek/core/contract"
+	"odradek/core/stream"
+	"odradek/disk/segment"
+	"odradek/disk/vfs"
+	"odradek/disk/vfs/osfs"
+)
+
+// settle submits operations, and returns when the store can do nothing more.
+func settle(s *Store, ops ...contract.DiskOp) {
+	s.Do(ops, nil, nil)
+	synctest.Wait()
+}
+
+// A swap that waits to be reported keeps its log from being truncated, whichever stage runs meanwhile.
+func TestSwapIsNotOvertaken(t *testing.T) {
+	id := sid(0)
+	catchingUp := appendOp(t, id, 3, 1, false)
+	catchingUp.CatchesUp = true
+	for stage, op := range map[string]contract.DiskOp{
+		"write":  appendOp(t, id, 3, 1, false),
+		"sync":   appendOp(t, id, 3, 1, true),
+		"folder": catchingUp,
+	} {
+		t.Run(stage, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { swapBefore(t, op) }) })
+	}
+}
+
+// swapBefore delays the report of a swap, and meanwhile submits an operation and a truncation.
+func swapBefore(t *testing.T, op contract.DiskOp) {
+	k, id := newSink(t), sid(0)
+	swapped := func(ev contract.Event) bool { return ev.Kind == contract.EvSwapped }
+	s, _, err := Open(Options{Dirs: []*segment.Dir{segment.OpenDir(osfs.New(t.TempDir()), 0)}, Writers: 2,
+		Complete: func(events []contract.Event) {
+			if slices.ContainsFunc(events, swapped) {
+				time.Sleep(time.Minute) // virtual: until everything else has happened
+			}
+			k.complete(events)
+		}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	compactTwoSegments(t, s, k)
+	settle(s, contract.DiskOp{Kind: contract.DiskSwap, Stream: id})
+	settle(s, op)
+	settle(s, contract.DiskOp{Kind: contract.DiskTruncate, Stream: id, To: 1, Generation: 1})
+	time.Sleep(2 * time.Minute)
+	closeStore(t, s)
+	order := slices.DeleteFunc(k.all, func(ev contract.Event) bool {
+		return ev.Kind != contract.EvTruncated && !swapped(ev)
+	})
+	if len(order) != 2 || !swapped(order[0]) {
+		t.Errorf("%d events, and the swap is not the first of them", len(order))
+	}
+}
+
+// gatedFS, once armed, delays the syncs of the topic "synced", and delays and then fails the writes of "failing".
+type gatedFS struct {
+	vfs.FS
+	armed        atomic.Bool
+	sync, writes chan struct{}
+}
+
+type gatedFile struct {
+	vfs.File
+	fs   *gatedFS
+	path string
+}
+
+func (g *gatedFS) Create(path string) (vfs.File, error) {
+	f, err := g.FS.Create(path)
+	if err != nil || !strings.HasSuffix(path, ".log") {
+		return f, err
+	}
+	return &gatedFile{f, g, path}, nil
+}
+
+func (f *gatedFile) SyncData() error {
+	if f.fs.armed.Load() && strings.HasPrefix(f.path, "synced") {
+		<-f.fs.sync
+	}
+	return f.File.SyncData()
+}
+
+func (f *gatedFile) WriteAt(bufs [][]byte, off int64) (int64, error) {
+	if f.fs.armed.Load() && strings.HasPrefix(f.path, "failing") {
+		<-f.fs.writes
+		return 0, vfs.ErrIO
+	}
+	return f.File.WriteAt(bufs, off)
+}
+
+// No group commit begins while a writer resumes. If that writer fails, each stage that waits for one must end.
+func TestFailureOfResumedWriterEndsAllWaiting(t *testing.T) {
+	for _, stage := range []string{"write", "folder"} {
+		t.Run(stage, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) { failWhileWaiting(t, stage == "folder") })
+		})
+	}
+}
+
+func failWhileWaiting(t *testing.T, catchesUp bool) {
+	fs := &gatedFS{FS: osfs.New(t.TempDir()), sync: make(chan struct{}), writes: make(chan struct{})}
+	dir := segment.OpenDirWith(fs, 0, segment.Options{SealAbove: 1, JournalPart: -1})
+	s, _, err := Open(Options{Dirs: []*segment.Dir{dir}, Writers: 2, Complete: func([]contract.Event) {}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	synced, waiting, failing := sid(0), sid(1), sid(2)
+	if l := s.dirs[0]; l.writerOf(synced) == l.writerOf(waiting) {
+		waiting.Partition++
+	}
+	for id, topic := range map[stream.ID]string{synced: "synced", waiting: "waiting", failing: "failing"} {
+		settle(s, createOp(id, topic), appendOp(t, id, 0, 1, true))
+	}
+	fs.armed.Store(true)
+	settle(s, appendOp(t, synced, 1, 1, true))
+	settle(s, contract.DiskOp{Kind: contract.DiskTruncate, Stream: synced, To: 1, Generation: 1})
+	settle(s, appendOp(t, failing, 1, 1, true))
+	close(fs.sync)
+	synctest.Wait()
+	first := appendOp(t, waiting, 1, 1, true)
+	first.CatchesUp = catchesUp
+	settle(s, first, contract.DiskOp{Kind: contract.DiskRoll, Stream: waiting, Base: 2},
+		appendOp(t, waiting, 2, 1, true),
+		contract.DiskOp{Kind: contract.DiskCheckpoint, Stream: waiting, State: &contract.LogState{}})
+	close(fs.writes)
+	ctx, cancel := context.WithTimeout(context.Background(), seededBound)
+	defer cancel()
+	if err := s.Close(ctx); err == nil || ctx.Err() != nil {
+		t.Errorf("Close returns %v, want the failed write", err)
+	}
+}
