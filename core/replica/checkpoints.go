@@ -165,7 +165,7 @@ func (l *Logs) checkpointed(rep *Replica, k checkpoint.Kind) (record.Offset, boo
 		return max(rep.Floor, min(rep.HighWatermark(), rep.Ends.Durable)), true
 	}
 	start, ok := l.LogStartCheckpoints[rep.ID]
-	if ok && rep.BeginsDurably(start) && !rep.MayBeDeleting() { // the first segment shows the start without an entry
+	if ok && rep.BeginsDurably(start) { // the first segment shows the start without an entry
 		delete(l.LogStartCheckpoints, rep.ID)
 		return 0, false
 	}

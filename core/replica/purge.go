@@ -26,9 +26,9 @@ func (l *Logs) DeleteFiles(rep *Replica, below record.Offset) {
 	}
 }
 
-// MayBeDeleting reports whether a crash could bring deleted segments back. The disk confirms no deletion, but it
+// mayBeDeleting reports whether a crash could bring deleted segments back. The disk confirms no deletion, but it
 // completes one before any later append.
-func (r *Replica) MayBeDeleting() bool { return r.deletedAt > 0 && r.Ends.Durable <= r.deletedAt }
+func (r *Replica) mayBeDeleting() bool { return r.deletedAt > 0 && r.Ends.Durable <= r.deletedAt }
 
 // PurgeDue has the disk remove what a deletion has kept, unless the partition went before: the
 // files went with it.
