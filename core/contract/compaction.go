@@ -21,7 +21,7 @@ type Compaction struct {
 	Segment     int32           // size up to which neighbouring segments become one
 	Index       stream.IndexLimits
 
-	// If Keeps is set, tombstones and transaction markers from KeepFrom on stay: the backup does not have them yet.
+	// If Keeps is set, tombstones and transaction markers from KeepFrom on stay: the backup or a replica may lack them.
 	Keeps    bool
 	KeepFrom record.Offset
 }

@@ -149,3 +149,26 @@ func TestRoomForACleaner(t *testing.T) {
 		}
 	}
 }
+
+// Leaders and followers keep all tombstones while any replica is outside the ISR, even one that is being added.
+func TestTombstonesWaitForReplicas(t *testing.T) {
+	for _, c := range []struct {
+		leader      record.NodeID
+		isr, adding []record.NodeID
+		keeps       bool
+	}{
+		{1, []record.NodeID{1, 2, 3}, nil, false},
+		{2, []record.NodeID{1, 2, 3}, nil, false},
+		{1, []record.NodeID{1, 2}, nil, true},
+		{2, []record.NodeID{1, 2}, nil, true},
+		{1, []record.NodeID{1, 2}, []record.NodeID{3}, true},
+	} {
+		l, rep := compacted(t)
+		rep.Assign(partition.Assignment{Leader: c.leader, LeaderEpoch: 9, Replicas: []record.NodeID{1, 2, 3}, ISR: c.isr,
+			Adding: c.adding}, 0, &partition.Facts{})
+		l.clean(rep, &stream.Dirty{To: 2})
+		if plan := l.Effects.Jobs[0].Compact; plan.Protects(0) != c.keeps {
+			t.Errorf("%+v: the plan keeps tombstones: %t", c, plan.Protects(0))
+		}
+	}
+}

@@ -197,10 +197,10 @@ func (l *Logs) deleteLocally(rep *Replica, start record.Offset) {
 	}
 }
 
-// keepFrom returns the offset from which compaction must keep tombstones and markers, because the store does not have
-// them yet: an older stored value would reappear in a restore. ok is false for a log without a backup.
+// keepFrom returns the offset from which compaction must keep tombstones and markers, because the store or a replica
+// outside the ISR may not have them yet. An older value or an aborted record would otherwise reappear from there.
 func (r *Replica) keepFrom() (offset record.Offset, ok bool) {
-	if !r.HasTierEnd() {
+	if p := r.Assigned(); !r.HasTierEnd() || len(p.ISR) < len(p.Replicas) {
 		return 0, true
 	}
 	return r.Pointer.End, r.BackedUp || r.Pointer.Manifest != tier.Name{}

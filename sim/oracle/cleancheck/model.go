@@ -114,7 +114,7 @@ func (m *model) check(result *contract.Compacted) {
 	}
 }
 
-// awaitsBackup reports whether the backup still lacks an offset.
+// awaitsBackup reports whether the backup or a replica may still lack an offset.
 func (m *model) awaitsBackup(offset record.Offset) bool {
 	return m.plan.Keeps && offset >= m.plan.KeepFrom
 }
