@@ -52,7 +52,8 @@ func (l *Lifecycle) answerWhenSeen(r *contract.Request, answer *kmsg.CreateTopic
 func (l *Lifecycle) AnswerAutoCreated() {
 	for i := 0; i < len(l.awaits); {
 		w := l.awaits[i]
-		if slices.ContainsFunc(w.topics, func(name string) bool { _, ok := l.Committed.Topic(name); return !ok }) {
+		if slices.ContainsFunc(w.topics, func(name string) bool { _, ok := l.Committed.Topic(name); return !ok }) ||
+			lacksACLs(l.Committed, w.request.Body, w.answer) {
 			i++
 			continue
 		}

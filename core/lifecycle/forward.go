@@ -77,6 +77,10 @@ func (l *Lifecycle) AnswerForwarded(f *Forwarded, resp kmsg.Response) {
 		l.answerWhenSeen(r, made, int64(f.until-l.Now.Mono)/1_000_000)
 		return
 	}
+	if lacksACLs(l.Committed, r.Body, resp) {
+		l.awaitACLs(r, resp, int64(f.until-l.Now.Mono)/1_000_000)
+		return
+	}
 	l.Answer(r, resp)
 }
 

@@ -1,0 +1,67 @@
+package lifecycle
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/contract"
+	"odradek/core/env"
+	"odradek/core/image"
+)
+
+// awaitACLs delays the controller's response to a change of ACLs until this broker enforces the change, for at most
+// seenMs. The client's next request would otherwise be authorized by the old ACLs.
+func (l *Lifecycle) awaitACLs(r *contract.Request, answer kmsg.Response, leftMs int64) {
+	id := l.NewID()
+	l.awaits = append(l.awaits, awaited{id: id, request: r, answer: answer})
+	l.After(env.Key(env.TimerAutoCreated, id), min(max(leftMs, 0), seenMs))
+}
+
+// lacksACLs reports whether a response confirms a change of ACLs that an image does not have.
+func lacksACLs(img *image.Image, req kmsg.Request, answer kmsg.Response) bool {
+	var acls []image.AccessControlEntryRecord
+	created, isCreation := answer.(*kmsg.CreateACLsResponse)
+	if isCreation {
+		acls = createdACLs(req.(*kmsg.CreateACLsRequest), created)
+	} else if deleted, ok := answer.(*kmsg.DeleteACLsResponse); ok {
+		acls = deletedACLs(deleted)
+	}
+	if len(acls) == 0 {
+		return false
+	}
+	present := map[image.AccessControlEntryRecord]bool{}
+	for a := range img.ACLs() {
+		key := *a
+		key.ID = [16]byte{}
+		present[key] = true
+	}
+	for _, a := range acls {
+		if present[a] != isCreation {
+			return true
+		}
+	}
+	return false
+}
+
+func createdACLs(req *kmsg.CreateACLsRequest, resp *kmsg.CreateACLsResponse) (acls []image.AccessControlEntryRecord) {
+	for i := range min(len(req.Creations), len(resp.Results)) {
+		if c := &req.Creations[i]; resp.Results[i].ErrorCode == 0 {
+			acls = append(acls, image.AccessControlEntryRecord{ResourceType: int8(c.ResourceType),
+				ResourceName: c.ResourceName, PatternType: int8(c.ResourcePatternType), Principal: c.Principal,
+				Host: c.Host, Operation: int8(c.Operation), PermissionType: int8(c.PermissionType)})
+		}
+	}
+	return acls
+}
+
+func deletedACLs(resp *kmsg.DeleteACLsResponse) (acls []image.AccessControlEntryRecord) {
+	for i := range resp.Results {
+		for _, m := range resp.Results[i].MatchingACLs {
+			if m.ErrorCode == 0 {
+				acls = append(acls, image.AccessControlEntryRecord{ResourceType: int8(m.ResourceType),
+					ResourceName: m.ResourceName, PatternType: int8(m.ResourcePatternType), Principal: m.Principal,
+					Host: m.Host, Operation: int8(m.Operation), PermissionType: int8(m.PermissionType)})
+			}
+		}
+	}
+	return acls
+}
