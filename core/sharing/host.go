@@ -37,6 +37,7 @@ type Host struct {
 
 	requests map[uint64]*request // without a response, by number
 	byConn   map[contract.ConnID]*request
+	excluded []*request // the fetches for which there is no free session, oldest first
 
 	// Work finishes these at the end of the Step.
 	woken []*queue
@@ -67,6 +68,9 @@ func (h *Host) ReplicaChanged(id stream.ID) {
 
 // Work serves the requests that can proceed, and sends the calls that the Step has prepared.
 func (h *Host) Work() {
+	if h.Stop == env.Serving {
+		h.admitExcluded()
+	}
 	for len(h.woken)+len(h.ready)+len(h.stateCalls.Called)+len(h.letterCalls.Called) > 0 && h.Stop == env.Serving {
 		// Parked fetches come first, so that a busy member cannot keep the records from an idle one.
 		for i := 0; i < len(h.woken); i++ {

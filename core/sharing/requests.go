@@ -1,6 +1,7 @@
 package sharing
 
 import (
+	"slices"
 	"unicode/utf8"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -90,14 +91,16 @@ func (h *Host) beginFetch(r *request, body *kmsg.ShareFetchRequest) {
 		h.refuse(r, errcode.InvalidRequest)
 		return
 	}
-	r.deadline = h.now() + int64(max(body.MaxWaitMillis, 0))*millisecond
+	if r.refusal == errcode.None {
+		r.deadline = h.now() + int64(max(body.MaxWaitMillis, 0))*millisecond
+	}
 	s, code := h.sessionFor(r, epoch)
 	if code == errcode.ShareSessionLimitReached { // the delay keeps the client from retrying in a loop
-		r.refusal = code
+		r.refusal, h.excluded = code, append(h.excluded, r)
 		h.Timers.Set(r.timer(), r.deadline)
 		return
 	}
-	if code != errcode.None {
+	if r.refusal = errcode.None; code != errcode.None {
 		h.refuse(r, code)
 		return
 	}
@@ -199,6 +202,20 @@ func (h *Host) closeSession(s *share.Session) {
 	h.forgetIfUnused(g)
 }
 
+// admitExcluded gives free sessions to the fetches that wait for SHARE_SESSION_LIMIT_REACHED, oldest first. A worker
+// that reconnects can be faster than the close of its old connection.
+func (h *Host) admitExcluded() {
+	for len(h.excluded) > 0 {
+		if sessions, _ := h.sessions.Len(); sessions >= h.Config.Shares.MaxSessions {
+			return
+		}
+		r := h.excluded[0]
+		h.excluded, r.group = slices.Delete(h.excluded, 0, 1), h.groupNamed(r.group.name)
+		h.Timers.Cancel(r.timer())
+		h.guard(r.group, func() { h.beginFetch(r, r.Body.(*kmsg.ShareFetchRequest)) })
+	}
+}
+
 // stopFetch makes a member's earlier fetch return without records.
 func (h *Host) stopFetch(g *group, member string) {
 	if r := g.fetches[member]; r != nil {
@@ -249,7 +266,9 @@ func (h *Host) proceed(r *request) {
 // finish unregisters a request.
 func (h *Host) finish(r *request) {
 	r.done = true
-	r.park(nil)
+	if r.park(nil); r.refusal != errcode.None {
+		h.excluded = slices.DeleteFunc(h.excluded, func(x *request) bool { return x == r })
+	}
 	h.Timers.Cancel(r.timer())
 	delete(h.requests, r.number)
 	delete(h.byConn, r.Conn)

@@ -43,6 +43,18 @@ func TestSessionErrors(t *testing.T) {
 	r.equal(a.fetched(), errcode.InvalidRequest)
 }
 
+// A fetch that finds all sessions taken gets the first one that is freed while it waits.
+func TestWaitingFetchGetsFreedSession(t *testing.T) {
+	r := newRig(t, 1, "group.share.max.share.sessions=1", "group.share.max.size=1")
+	a, b := r.member("a"), r.member("b")
+	a.park()
+	r.produce(3, 0)
+	r.equal(a.fetched(), "0-2#1")
+	b.park()
+	r.must(a.conn.Close())
+	r.equal(b.fetched(), "0-2#2")
+}
+
 // KAFKA-19567: a parked fetch must not outlive the leadership.
 func TestParkedFetchEndsWithLeadership(t *testing.T) {
 	r := newRig(t, 3)
