@@ -173,6 +173,11 @@ func (o *operations) try(c *Client, op *operation) {
 		o.end(c, op, Completion{Err: err})
 		return
 	}
+	if p != nil && op.Request.Key() == int16(api.DescribeQuorum) {
+		if own := c.peer(p.broker, forQuorum); own != nil {
+			p = own
+		}
+	}
 	op.aimed = p
 	if p == nil || !c.reach(p) {
 		if p != nil && op.OneTry && p.id == 0 && p.cause != nil { // it has just failed, and has a rest

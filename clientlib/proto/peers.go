@@ -20,6 +20,7 @@ const (
 	forGroup // a JoinGroup waits for the other members
 	forShareGroup
 	forShareSession
+	forQuorum // a broker holds DescribeQuorum for seconds if the cluster has no active controller
 )
 
 // peer is a broker as far as there is, was or will be a connection to it.

@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"context"
-	"strings"
 	"testing"
 	"time"
 
@@ -65,14 +64,8 @@ func TestConsoleTellsTrouble(t *testing.T) {
 		h.must(p.Visit(ctx, console+path))
 		h.sees("Some brokers are not responding")
 	}
-	for { // the page gives up on a slow broker after a few seconds, and does not refresh itself
-		h.must(p.Visit(ctx, console+"/cluster?broker=1"))
-		text, err := p.Ask(ctx, "document.body.innerText")
-		if h.must(err); strings.Contains(text, "num.partitions") {
-			return
-		}
-		t.Logf("the page lacks the broker's configuration: %s", text)
-	}
+	h.must(p.Visit(ctx, console+"/cluster?broker=1"))
+	h.sees("num.partitions")
 }
 
 // standStill leaves a group in a rebalance: one of its members has what it had, beats, and asks for
