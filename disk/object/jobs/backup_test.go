@@ -166,7 +166,7 @@ func TestRequestsOfPoints(t *testing.T) {
 		taking := c.counted(func() { c.takePoint(logs...) })
 		expiring := c.counted(func() { c.expirePoints(max(1, round-1)) })
 		if round > 2 && (!maps.Equal(taking, map[string]int{"PUT": 2, "GET": 3, "LIST": 1}) ||
-			!maps.Equal(expiring, map[string]int{"LIST": 1, "DELETE": 2})) {
+			!maps.Equal(expiring, map[string]int{"LIST": 1, "GET": 2, "DELETE": 2})) {
 			t.Fatalf("round %d makes the requests %v and %v", round, taking, expiring)
 		}
 	}

@@ -30,11 +30,11 @@ func (k *keptPoint) Error() string {
 // checkSuccessor returns a keptPoint if a point has records of a tiered topic that neither the next point's packs nor
 // intact segment objects have. It therefore reads the footer of each segment object about once. next may be 0.
 func (t *task) checkSuccessor(number, next int64) error {
-	p, err := t.loadPoint(number)
+	p, err := t.fetchPoint(number)
 	if p == nil {
 		return err
 	}
-	successor, err := t.loadPoint(next)
+	successor, err := t.fetchPoint(next)
 	if successor == nil {
 		successor = new(object.Point)
 	}
@@ -45,6 +45,12 @@ func (t *task) checkSuccessor(number, next int64) error {
 		}
 	}
 	return err
+}
+
+// fetchPoint is loadPoint without the cache, which would hide that a point is lost.
+func (t *task) fetchPoint(number int64) (*object.Point, error) {
+	t.bucket.Cache.Forget(t.root.PointKey(number))
+	return t.loadPoint(number)
 }
 
 // leavesPacks returns the offsets that a cut has in packs, and that the next cut does not have in the same packs.

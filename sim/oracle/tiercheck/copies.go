@@ -52,12 +52,10 @@ func (o *Objects) covered(l *Log) (list []*batch) {
 
 // CheckRemoval is called before a node deletes an object.
 func (c *Copies) CheckRemoval(node record.NodeID, key string) {
-	if c.removed[key] { // a corrupt object is no copy
-		return
-	}
-	c.checkHeld(node, key, c.batchesIn(c.Store, key))
 	if number, kind, ok := c.Root().ParsePointKey(key); ok && kind == object.KindPoint && c.released == nil {
 		c.checkLastPoint(node, number)
+	} else if !c.removed[key] { // a corrupt object is no copy
+		c.checkHeld(node, key, c.batchesIn(c.Store, key))
 	}
 }
 
@@ -65,7 +63,9 @@ func (c *Copies) CheckRemoval(node record.NodeID, key string) {
 // the last point that has a batch in its packs is the last copy if the batch's segment object was destroyed.
 func (c *Copies) checkLastPoint(node record.NodeID, number int64) {
 	ranges := c.inPacks[number]
-	delete(c.inPacks, number)
+	if delete(c.inPacks, number); c.removed[c.Root().PointKey(number)] || c.GivenUp {
+		return
+	}
 	for _, l := range c.logs {
 		var needed []batchID
 		for _, b := range c.covered(l) {
@@ -73,12 +73,12 @@ func (c *Copies) checkLastPoint(node record.NodeID, number int64) {
 			destroyed := func(d damage) bool {
 				return strings.HasSuffix(d.key, ".segment") && slices.Contains(d.batches, id)
 			}
-			if ranges.have(id) && slices.ContainsFunc(c.damages, destroyed) && !c.pointHas(id) {
+			if ranges.have(id) && slices.ContainsFunc(c.damages, destroyed) && !c.pointHas(id, false) {
 				needed = append(needed, id)
 			}
 		}
 		needed = c.withoutLocal(c.withoutStored(needed, node, ""), l, c.Disks())
-		if len(needed) > 0 && !c.GivenUp {
+		if len(needed) > 0 {
 			c.broken("O8", l, "node %d removes point %d, which has the last copy of the committed offsets %d to %d",
 				node, number, needed[0].base, needed[0].next-1)
 		}
@@ -92,10 +92,11 @@ func (p packedRanges) have(b batchID) bool {
 	return p[b.stream].From <= b.base && b.next <= p[b.stream].To
 }
 
-// pointHas reports whether a point that has not expired has a batch in its packs.
-func (c *Copies) pointHas(b batchID) bool {
-	for _, ranges := range c.inPacks { // any order
-		if ranges.have(b) {
+// pointHas reports whether a point that has not expired has a batch in its packs. With intact, the point object
+// must be readable too.
+func (c *Copies) pointHas(b batchID, intact bool) bool {
+	for number, ranges := range c.inPacks { // any order
+		if ranges.have(b) && !(intact && c.removed[c.Root().PointKey(number)]) {
 			return true
 		}
 	}
@@ -137,7 +138,7 @@ func (c *Copies) checkHeld(node record.NodeID, key string, held []batchID) {
 // unreachable reports whether a pack is no longer a copy of a batch whose segment object was destroyed, because its
 // points have expired. checkLastPoint has judged their deletion.
 func (c *Copies) unreachable(b batchID, key string) bool {
-	return strings.HasPrefix(key, c.Root().PointsKey()) && (c.released != nil || !c.pointHas(b)) &&
+	return strings.HasPrefix(key, c.Root().PointsKey()) && (c.released != nil || !c.pointHas(b, true)) &&
 		slices.ContainsFunc(c.damages, func(d damage) bool { return d.key != key && slices.Contains(d.batches, b) })
 }
 

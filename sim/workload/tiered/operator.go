@@ -231,6 +231,9 @@ func (r *run) settle(s *script) {
 		if !s.within(catchUpBound, func() bool { return s.everyBroker(tiermsg.Status, done) }) {
 			r.stuck("O4", "the uploads or the audit of a partition do not finish: %+v", last)
 		}
+		if orphan != "" {
+			r.giveUpKeptPoint(s)
+		}
 		return s.within(second, func() bool {
 			orphan = r.objects.Orphan(r.opt.Backup)
 			return orphan == ""

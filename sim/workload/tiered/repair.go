@@ -3,6 +3,7 @@ package tiered
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"odradek/core/tier/tiermsg"
 	"odradek/sim/cluster"
@@ -93,21 +94,25 @@ func (r *run) repairBackup(s *script) {
 }
 
 // awaitExpiry demands that the points which have been replaced leave the store, whatever the clocks have shown (O4).
-// If records are lost for good, the operator gives up the points that may still have them.
 func (r *run) awaitExpiry(s *script) {
 	number := r.check.Image.Backup().Complete.Number
-	expired := func() bool { return r.points.Unexpired(number) == "" }
 	if !s.within(catchUpBound, func() bool {
-		if s.within(second, expired) || !r.copies.Irreparable(r.opt.Excluded) {
-			return expired()
-		}
-		r.copies.GivenUp = true
-		r.w.Reach(mark.PointGivenUp)
-		for broker := 1; broker <= s.w.Opt.BrokerCount(); broker++ {
-			s.manageWith(broker, tiermsg.Verify, tiermsg.Options{DeleteUnknown: true})
-		}
-		return false
+		r.giveUpKeptPoint(s)
+		return s.within(second, func() bool { return r.points.Unexpired(number) == "" })
 	}) {
 		r.stuck("O4", "%s does not expire, although point %d has replaced it", r.points.Unexpired(number), number)
+	}
+}
+
+// giveUpKeptPoint follows the manual if the cluster reports a point that does not expire, and records are lost.
+func (r *run) giveUpKeptPoint(s *script) {
+	kept := func(f tiermsg.Failure) bool { return strings.Contains(f.Reason, "does not expire") }
+	for broker := 1; r.objects.Removed() && broker <= s.w.Opt.BrokerCount(); broker++ {
+		resp := s.manage(broker, tiermsg.Status)
+		if resp != nil && slices.ContainsFunc(resp.Failures, kept) && r.copies.Irreparable(r.opt.Excluded) {
+			r.copies.GivenUp = true
+			r.w.Reach(mark.PointGivenUp)
+			s.manageWith(broker, tiermsg.Verify, tiermsg.Options{DeleteUnknown: true})
+		}
 	}
 }
