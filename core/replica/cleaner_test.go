@@ -164,8 +164,8 @@ func TestTombstonesWaitForReplicas(t *testing.T) {
 		{1, []record.NodeID{1, 2}, []record.NodeID{3}, true},
 	} {
 		l, rep := compacted(t)
-		rep.Assign(partition.Assignment{Leader: c.leader, LeaderEpoch: 9, Replicas: []record.NodeID{1, 2, 3}, ISR: c.isr,
-			Adding: c.adding}, 0, &partition.Facts{})
+		rep.Assign(partition.Assignment{Leader: c.leader, LeaderEpoch: 9, Replicas: []record.NodeID{1, 2, 3},
+			ISR: c.isr, Adding: c.adding}, 0, &partition.Facts{})
 		l.clean(rep, &stream.Dirty{To: 2})
 		if plan := l.Effects.Jobs[0].Compact; plan.Protects(0) != c.keeps {
 			t.Errorf("%+v: the plan keeps tombstones: %t", c, plan.Protects(0))

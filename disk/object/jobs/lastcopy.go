@@ -22,8 +22,8 @@ type keptPoint struct {
 
 func (k *keptPoint) Error() string {
 	return fmt.Sprintf("restore point %d does not expire, because it may have the last copy of offsets %d to %d of "+
-		"%s-%d (%v): run odradek tier verify --read-data; if the offsets stay lost, restore the topic from that point, "+
-		"and then add --delete-unknown", k.point, k.offsets.From, k.offsets.To-1, k.topic, k.stream.Partition,
+		"%s-%d (%v): run odradek tier verify --read-data; if the offsets stay lost, restore the topic from that "+
+		"point, and then add --delete-unknown", k.point, k.offsets.From, k.offsets.To-1, k.topic, k.stream.Partition,
 		k.cause)
 }
 
