@@ -93,8 +93,8 @@ const (
 
 // raceIntroduction precedes the report on its own page, which the page command writes entirely.
 const raceIntroduction = "# Comparison with Apache Kafka\n\n" +
-	"This page has the full results of `go run ./bench compare`. See " +
-	"[Benchmarks](../verification/benchmarks.md#method) for\nthe method.\n\n## Results\n\n"
+	"This page summarizes the results of `go run ./bench compare`, whose own report has every measurement. See\n" +
+	"[Benchmarks](../verification/benchmarks.md#method) for the method.\n\n## Results\n\n"
 
 func pageCommand() *cobra.Command {
 	var f compareFlags
@@ -119,7 +119,7 @@ func pageCommand() *cobra.Command {
 			dir := filepath.Join(filepath.Dir(file), pictures)
 			c.From, c.From.Profiles, c.From.Pictures = f.sources, f.profiles, pictures+"/"
 			if own := filepath.Join(dir, "race.md"); marked(own) {
-				c.From.Pictures = ""
+				c.From.Pictures, c.From.Summary = "", true
 				return writePage(c, own, dir, []byte(raceIntroduction), nil)
 			}
 			return putPage(c, file, dir)

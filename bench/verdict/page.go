@@ -24,6 +24,8 @@ type Sources struct {
 	Profiles  string // directory that comparison.Profile filled
 	JetStream string // table that bench/jetstream wrote
 	Pictures  string // what stands before the names of pictures in the page
+	// Summary selects the short form for the manual: no profiles or steal times, and one row for each measurement.
+	Summary bool
 }
 
 // Markdown writes the page.
@@ -34,13 +36,17 @@ func (c *Comparison) Markdown(w io.Writer) error {
 	var missing error
 	for _, s := range c.sections() {
 		fmt.Fprintf(&b, "\n### %s\n\n%s\n\n", s.title, s.about)
-		if s.key == "8" {
+		switch rows := summarized(s.rows); {
+		case s.key == "8":
 			c.grid(&b)
-		} else {
+		case !c.From.Summary:
 			table(&b, s.rows)
+		case len(rows) > 0:
+			table(&b, rows)
 		}
-		b.WriteString(c.measured(s.rows))
-		b.WriteString(c.stolen(s.rows))
+		if b.WriteString(c.measured(s.rows)); !c.From.Summary {
+			b.WriteString(c.stolen(s.rows))
+		}
 		for _, p := range c.pictures(s) {
 			fmt.Fprintf(&b, "\n![%s](%s%s.svg)\n", p.title, c.From.Pictures, p.name)
 		}
@@ -190,7 +196,7 @@ func (c *Comparison) gridCell(name, metric string) string {
 func (c *Comparison) profiles(b *strings.Builder, rows []Row) error {
 	lines := map[string]string{}
 	for _, r := range rows {
-		if c.From.Profiles == "" || r.Met != nil && *r.Met {
+		if c.From.Profiles == "" || c.From.Summary || r.Met != nil && *r.Met {
 			continue
 		}
 		s := comparison.Suspect{Cell: r.Cell, Entrant: r.Ours}

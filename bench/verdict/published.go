@@ -73,6 +73,21 @@ func published(rows []Row) (out []Row) {
 	return out
 }
 
+// summarized returns the rows that compare with Kafka's default settings, and that the tables of headlines lack. It
+// uses Odradek's default settings too, if they were measured.
+func summarized(rows []Row) (out []Row) {
+	for _, r := range published(rows) {
+		if rank := r.pairingRank(); rank != defaults && rank != neitherFsync || !r.hasRatio() {
+			continue
+		}
+		if !slices.ContainsFunc(headlines, func(h headline) bool { return h.cell == r.Cell && h.metric == r.Metric }) &&
+			!slices.ContainsFunc(out, func(x Row) bool { return x.Cell == r.Cell && x.Metric == r.Metric }) {
+			out = append(out, r)
+		}
+	}
+	return out
+}
+
 // table writes the measurements of a section.
 func table(b *strings.Builder, rows []Row) {
 	b.WriteString("| cell | metric | Odradek | baseline | ratio | note |\n|---|---|---|---|---|---|\n")

@@ -69,3 +69,17 @@ func TestCompleteReport(t *testing.T) {
 		}
 	}
 }
+
+func TestSummaryHasOneRowPerMeasurement(t *testing.T) {
+	row := func(cell string, ours, theirs comparison.Entrant) Row {
+		r := Row{against: true}
+		r.Cell, r.Metric, r.Ours, r.Theirs = cell, "cpu_per_gb", ours.String(), theirs.String()
+		return r
+	}
+	got := summarized([]Row{
+		row("a", comparison.Relaxed, comparison.KafkaDefault), row("b", comparison.Relaxed, comparison.KafkaDefault),
+		row("a", comparison.Durable, comparison.KafkaFlushed), row("a", comparison.Durable, comparison.KafkaDefault)})
+	if len(got) != 2 || got[0].Cell != "a" || got[0].pairingRank() != defaults || got[1].Cell != "b" {
+		t.Errorf("got %+v, want a with the default settings, and b", got)
+	}
+}
