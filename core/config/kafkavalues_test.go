@@ -54,16 +54,16 @@ var alone = []Entry{{"process.roles", "broker,controller"}, {"node.id", "1"}, {"
 	{"listeners", "PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093"},
 	{"controller.listener.names", "CONTROLLER"}, {"controller.quorum.voters", "1@localhost:9093"}}
 
-// explained returns the names of keys that docs/reference/kafka-differences.md has under a heading, where the reason stands; * is any rest.
+// explained returns the names of keys that kafka-values.md has under a heading, where the reason stands; * is any rest.
 func explained(t *testing.T, heading string) map[string]bool {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/reference/kafka-differences.md")
+	text, err := os.ReadFile("kafka-values.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, section, ok := strings.Cut(string(text), "\n### "+heading+"\n")
 	if section, _, _ = strings.Cut(section, "\n#"); !ok {
-		t.Fatalf("docs/reference/kafka-differences.md has no heading %q", heading)
+		t.Fatalf("kafka-values.md has no heading %q", heading)
 	}
 	names := map[string]bool{}
 	for _, m := range regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(section, -1) {
@@ -82,7 +82,7 @@ func covers(names map[string]bool, key string) (found bool) {
 	return found
 }
 
-// Each value that Apache Kafka takes is taken, each that it refuses is refused, and what is taken is read in the same way; where not, docs/reference/kafka-differences.md says why.
+// Each value that Apache Kafka takes is taken, each that it refuses is refused, and what is taken is read in the same way; where not, kafka-values.md says why.
 func TestValuesAreKafkas(t *testing.T) {
 	topics, err := ParseNode(alone)
 	if err != nil {
@@ -119,7 +119,7 @@ func TestValuesAreKafkas(t *testing.T) {
 	for _, names := range []map[string]bool{refused, taken} {
 		for name, used := range names { // any order: each by itself
 			if !used {
-				t.Errorf("docs/reference/kafka-differences.md explains %s, which differs no more", name)
+				t.Errorf("kafka-values.md explains %s, which differs no more", name)
 			}
 		}
 	}

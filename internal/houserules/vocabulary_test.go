@@ -50,7 +50,7 @@ var oldVocabulary = []struct{ pattern, use string }{
 }
 
 // notProse matches the places where fixed names occur: code spans, link targets, and the bold names of the rules in
-// kafka-differences.md.
+// the comparison tests.
 var notProse = regexp.MustCompile("`[^`]*`|" + `\]\([^)]*\)|\*\*[a-z]+(-[a-z]+)+\*\*`)
 
 // oldWording returns a description of each use of the old vocabulary in a Markdown text.

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// rule explains a difference. docs/reference/kafka-differences.md has a section for each.
+// rule explains a difference. README.md has a section for each.
 type rule struct {
 	name  string
 	rare  bool // a short run may not meet it

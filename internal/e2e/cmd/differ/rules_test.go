@@ -11,14 +11,14 @@ import (
 )
 
 func TestRulesAreDocumented(t *testing.T) {
-	text, err := os.ReadFile("../../../../docs/reference/kafka-differences.md")
+	text, err := os.ReadFile("README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, headings, _ := strings.Cut(string(text), "\n## ")
 	for _, r := range rules {
 		if !strings.Contains(headings, "**"+r.name) && !strings.Contains(headings, ", "+r.name) {
-			t.Errorf("docs/reference/kafka-differences.md does not explain %s", r.name)
+			t.Errorf("README.md does not explain %s", r.name)
 		}
 	}
 }

@@ -51,13 +51,13 @@ func TestScript(t *testing.T) {
 }
 
 func TestRulesAreDocumented(t *testing.T) {
-	text, err := os.ReadFile("../../../../docs/reference/kafka-differences.md")
+	text, err := os.ReadFile("../differ/README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, r := range rules {
 		if !strings.Contains(string(text), "**"+r.name) {
-			t.Errorf("docs/reference/kafka-differences.md does not explain %s", r.name)
+			t.Errorf("../differ/README.md does not explain %s", r.name)
 		}
 	}
 }
