@@ -122,8 +122,10 @@ func TestPointsGrowLinearly(t *testing.T) {
 		}
 		return size
 	}
-	if small, large := sizeAfter(300), sizeAfter(1200); float64(large) > 4.2*float64(small) {
-		t.Errorf("300 points have %d bytes, and 1200 have %d", small, large)
+	small, large := sizeAfter(300), sizeAfter(1200)
+	t.Logf("300 points have %d bytes, and 1200 have %d", small, large)
+	if float64(large) > 4.2*float64(small) {
+		t.Error("four times as many points have more than 4.2 times the size")
 	}
 	var list []tier.Stored
 	requests := c.counted(func() { list, _ = c.reader().List(t.Context(), c.root.Store) })
