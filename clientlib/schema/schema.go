@@ -74,6 +74,24 @@ type Parsed interface {
 	Validate(payload []byte, index []int) error
 }
 
+// Matcher is implemented by a [Parsed] schema that a lookup can find under other spellings than its canonical text.
+type Matcher interface {
+	// LookupKeys returns texts that identify the schema. Two schemas match if they have a key in common.
+	LookupKeys(normalize bool) []string
+}
+
+// Formatter is implemented by a [Parsed] schema that has formats other than the canonical and the serialized one.
+type Formatter interface {
+	// Formatted returns the schema in a format of the REST API, or false if it has no such format.
+	Formatted(format string) (string, bool)
+}
+
+// KeyEncoder is implemented by a [Parsed] schema whose Encode method preserves the spelling of its input.
+type KeyEncoder interface {
+	// EncodeKey is like Encode, but returns equal payloads for equal values.
+	EncodeKey(json []byte) ([]byte, error)
+}
+
 // Policy is a registry's compatibilityPolicy. It affects only JSON Schema. The empty Policy means Strict.
 type Policy string
 

@@ -2,6 +2,7 @@ package protobuf
 
 import (
 	"strings"
+	"sync"
 
 	// These packages register the files in google/type.
 	_ "google.golang.org/genproto/googleapis/type/calendarperiod"
@@ -44,6 +45,26 @@ var confluentFiles = map[string]string{
 		message Variant { bytes metadata = 1; bytes value = 2; }`,
 	// Older Python and Go clients use this path.
 	"confluent/types/decimal.proto": `syntax = "proto3"; import public "confluent/type/decimal.proto";`,
+}
+
+// sharedConfluentFiles holds the result of compiling confluentFiles.
+var sharedConfluentFiles struct {
+	once   sync.Once
+	loader *loader
+}
+
+func sharedConfluentFile(path string) protoreflect.FileDescriptor {
+	shared := &sharedConfluentFiles
+	shared.once.Do(func() {
+		shared.loader = newLoader(nil)
+		shared.loader.texts = confluentFiles
+		for path := range confluentFiles {
+			if _, err := shared.loader.load(path); err != nil {
+				panic(err) // the texts are constant
+			}
+		}
+	})
+	return shared.loader.loaded[path].FileDescriptor
 }
 
 // googleFile returns a file in google/protobuf or google/type, or nil.

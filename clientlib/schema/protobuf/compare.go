@@ -15,7 +15,7 @@ func (s *parsed) Compare(writer schema.Parsed, _ schema.Policy) ([]schema.Differ
 	if !ok {
 		return walk.TypeChanged(s, writer)
 	}
-	c := comparison{queued: map[protoreflect.FullName]bool{}}
+	c := comparison{queued: map[messagePair]bool{}, reader: s, writer: other}
 	if s.file.Package() != other.file.Package() {
 		return c.Report(walk.Found("PACKAGE_CHANGED", nil, "the package is %q in the reader and %q in the writer",
 			s.file.Package(), other.file.Package()))
@@ -24,6 +24,7 @@ func (s *parsed) Compare(writer schema.Parsed, _ schema.Policy) ([]schema.Differ
 	for i := 0; i < len(c.queue) && c.Err == nil; i++ {
 		c.fields(c.queue[i].reader, c.queue[i].writer)
 		c.oneofs(c.queue[i].reader, c.queue[i].writer)
+		c.declarations(c.queue[i].reader.Messages(), c.queue[i].writer.Messages())
 	}
 	return c.Report(c.found)
 }
@@ -33,7 +34,9 @@ type comparison struct {
 	walk.Budget
 	found  walk.Findings
 	queue  []messagePair
-	queued map[protoreflect.FullName]bool
+	queued map[messagePair]bool
+
+	reader, writer *parsed
 }
 
 type messagePair struct {
@@ -52,8 +55,9 @@ func pathOf(d protoreflect.Descriptor) *walk.Path {
 }
 
 func (c *comparison) enqueue(reader, writer protoreflect.MessageDescriptor) {
-	if !c.queued[writer.FullName()] && c.Spend(1+reader.Fields().Len()+writer.Fields().Len()) {
-		c.queued[writer.FullName()], c.queue = true, append(c.queue, messagePair{reader, writer})
+	pair := messagePair{reader, writer}
+	if !c.queued[pair] && c.Spend(1+reader.Fields().Len()+writer.Fields().Len()+writer.Messages().Len()) {
+		c.queued[pair], c.queue = true, append(c.queue, pair)
 	}
 }
 
@@ -61,12 +65,11 @@ func (c *comparison) declarations(readers, writers protoreflect.MessageDescripto
 	for i := range writers.Len() {
 		writer := writers.Get(i)
 		switch reader := readers.ByName(writer.Name()); {
-		case writer.IsMapEntry(): // compared as the type of its field
-		case reader == nil:
+		case writer.IsMapEntry() || c.writer.isImplicit(writer): // compared as the type of its field
+		case reader == nil || c.reader.isImplicit(reader) && !isGroupOfField(writer):
 			c.report("MESSAGE_REMOVED", writer, "the writer's message %q is missing in the reader", writer.FullName())
 		default:
 			c.enqueue(reader, writer)
-			c.declarations(reader.Messages(), writer.Messages())
 		}
 	}
 }
@@ -88,7 +91,7 @@ func (c *comparison) fields(reader, writer protoreflect.MessageDescriptor) {
 	}
 	for i := range reader.RequiredNumbers().Len() {
 		read := reader.Fields().ByNumber(reader.RequiredNumbers().Get(i))
-		if writer.Fields().ByNumber(read.Number()) == nil {
+		if written := writer.Fields().ByNumber(read.Number()); written == nil || oneofOf(written) != "" {
 			c.report("REQUIRED_FIELD_ADDED", read, "the reader's required field %q (%d) is missing in the writer",
 				read.Name(), read.Number())
 		}
@@ -117,9 +120,9 @@ func (c *comparison) typeChange(read, written protoreflect.FieldDescriptor) stri
 		if wireGroup(read.Kind()) != wireGroup(written.Kind()) {
 			return "FIELD_SCALAR_KIND_CHANGED"
 		}
-	case read.Kind() != written.Kind():
+	case read.IsMap() != written.IsMap(), read.Kind() != written.Kind() && !(mayBeGroup(read) && mayBeGroup(written)):
 		return "FIELD_KIND_CHANGED"
-	case read.Message().FullName() != written.Message().FullName():
+	case localName(read.Message()) != localName(written.Message()):
 		return "FIELD_NAMED_TYPE_CHANGED"
 	default:
 		c.enqueue(read.Message(), written.Message())
@@ -127,28 +130,46 @@ func (c *comparison) typeChange(read, written protoreflect.FieldDescriptor) stri
 	return ""
 }
 
-// oneofs finds fields that the writer can set together, but of which the reader keeps only one.
+// oneofs finds fields that were in no oneof, and that now exclude other fields of the writer.
 func (c *comparison) oneofs(reader, writer protoreflect.MessageDescriptor) {
 	for i := range reader.Oneofs().Len() {
-		oneof, sources := reader.Oneofs().Get(i), map[protoreflect.Name]bool{}
+		oneof, existing := reader.Oneofs().Get(i), 0
 		var moved []string
 		for j := range oneof.Fields().Len() {
-			if written := writer.Fields().ByNumber(oneof.Fields().Get(j).Number()); written != nil {
-				sources[cmp.Or(oneofOf(written), written.Name())] = true
-				if oneofOf(written) != oneof.Name() {
-					moved = append(moved, string(written.Name()))
-				}
+			if written := writer.Fields().ByNumber(oneof.Fields().Get(j).Number()); oneofOf(written) != "" {
+				existing++
+			} else if written != nil {
+				moved = append(moved, string(written.Name()))
 			}
 		}
-		rule := "MULTIPLE_FIELDS_MOVED_TO_ONEOF"
-		if writer.Oneofs().ByName(oneof.Name()) != nil {
-			rule = "FIELD_MOVED_TO_EXISTING_ONEOF"
+		rule := "FIELD_MOVED_TO_EXISTING_ONEOF"
+		if len(moved) > 1 {
+			rule = "MULTIPLE_FIELDS_MOVED_TO_ONEOF"
 		}
-		if len(sources) > 1 {
+		if len(moved) > 1 || len(moved) == 1 && existing > 0 {
 			c.report(rule, oneof, "the reader's oneof %q contains fields that are outside it in the writer: %s",
 				oneof.Name(), strings.Join(moved, ", "))
 		}
 	}
+}
+
+// localName returns the name without the package, which a message can change without changing its encoding.
+func localName(message protoreflect.MessageDescriptor) string {
+	return strings.TrimPrefix(string(message.FullName()), string(message.ParentFile().Package())+".")
+}
+
+func (s *parsed) isImplicit(message protoreflect.MessageDescriptor) bool {
+	return s.file.implicit[message.FullName()] ||
+		s.loader.loaded[message.ParentFile().Path()].implicit[message.FullName()]
+}
+
+func isGroupOfField(message protoreflect.MessageDescriptor) bool {
+	parent, nested := message.Parent().(protoreflect.MessageDescriptor)
+	if !nested {
+		return false
+	}
+	field := parent.Fields().ByName(protoreflect.Name(strings.ToLower(string(message.Name()))))
+	return field != nil && field.Kind() == protoreflect.GroupKind
 }
 
 // oneofOf returns the name of the declared oneof that contains a field, or "".

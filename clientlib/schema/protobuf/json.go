@@ -2,6 +2,7 @@ package protobuf
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/dynamicpb"
 
 	"odradek/clientlib/schema/internal/jsontree"
@@ -28,8 +30,42 @@ func (s *parsed) Encode(text []byte, index []int) (payload []byte, err error) {
 	if err := (protojson.UnmarshalOptions{Resolver: s.types}).Unmarshal(text, message); err != nil {
 		return nil, nameField(err, text)
 	}
+	if err := checkClosedEnums(message); err != nil {
+		return nil, err
+	}
 	payload, err = proto.MarshalOptions{Deterministic: true}.Marshal(message)
 	return payload, plain(err)
+}
+
+// checkClosedEnums rejects a number that a closed enum lacks. Consumers would read the field's default instead.
+func checkClosedEnums(message protoreflect.Message) (err error) {
+	for field, value := range message.Range {
+		element := field
+		if field.IsMap() {
+			element = field.MapValue()
+		}
+		check := func(v protoreflect.Value) {
+			if element.Message() != nil {
+				err = cmp.Or(err, checkClosedEnums(v.Message()))
+			} else if enum := element.Enum(); enum.Values().ByNumber(v.Enum()) == nil {
+				err = fmt.Errorf("field %q: the enum %s has no value %d", field.Name(), enum.FullName(), v.Enum())
+			}
+		}
+		switch {
+		case element.Message() == nil && (element.Enum() == nil || !element.Enum().IsClosed()):
+		case field.IsMap():
+			for _, v := range value.Map().Range {
+				check(v)
+			}
+		case field.IsList():
+			for i := range value.List().Len() {
+				check(value.List().Get(i))
+			}
+		default:
+			check(value)
+		}
+	}
+	return err
 }
 
 // nameField adds the field to those errors of the JSON mapping that have only a position.
@@ -57,11 +93,15 @@ func nameField(err error, text []byte) error {
 func (s *parsed) Decode(payload []byte, index []int) (_ []byte, err error) {
 	defer walk.Recover(&err)
 	descriptor, err := s.message(index)
+	c := checker{types: s.types, decoding: true}
 	if err == nil {
-		err = (&checker{types: s.types, decoding: true}).message(descriptor, payload, 0)
+		err = c.message(descriptor, payload, 0)
 	}
 	if err != nil {
 		return nil, err
+	}
+	if c.undeclaredGroups {
+		payload = c.delimitGroups(descriptor, payload)
 	}
 	message := dynamicpb.NewMessage(descriptor)
 	options := proto.UnmarshalOptions{Resolver: s.types, DiscardUnknown: true}

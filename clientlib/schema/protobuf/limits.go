@@ -18,6 +18,8 @@ const (
 	maxMessageDepth = 31
 	maxBrackets     = 100  // also covers the values of options
 	maxOneofs       = 2000 // in one message, where the libraries take quadratic time
+
+	maxMissingImports = 100
 )
 
 var (

@@ -4,7 +4,6 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"maps"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -21,11 +20,15 @@ import (
 type loader struct {
 	texts   map[string]string
 	started map[string]bool
-	files   *protoregistry.Files // the imports that are compiled
+	loaded  map[string]compiledFile
+	files   *protoregistry.Files // the same files as in loaded
+	// missing holds the imports without a reference. They are empty files, which is enough if nothing uses them.
+	missing []string
 }
 
 func newLoader(imports []schema.Import) *loader {
-	l := &loader{texts: maps.Clone(confluentFiles), started: map[string]bool{}, files: new(protoregistry.Files)}
+	l := &loader{texts: map[string]string{}, started: map[string]bool{}, loaded: map[string]compiledFile{},
+		files: new(protoregistry.Files)}
 	for _, imported := range imports {
 		l.texts[imported.Name] = imported.Text
 	}
@@ -33,32 +36,64 @@ func newLoader(imports []schema.Import) *loader {
 }
 
 func (l *loader) load(path string) (protoreflect.FileDescriptor, error) {
-	if file, err := l.files.FindFileByPath(path); err == nil {
-		return file, nil
+	if file, ok := l.loaded[path]; ok {
+		return file.FileDescriptor, nil
 	}
 	if l.started[path] {
 		return nil, fmt.Errorf("%q imports itself, directly or indirectly", path)
 	}
 	l.started[path] = true
-	if file := googleFile(path); file != nil {
-		for i := range file.Imports().Len() {
-			if _, err := l.load(file.Imports().Get(i).Path()); err != nil {
-				return nil, err
-			}
-		}
-		return file, l.files.RegisterFile(file)
-	}
-	text, ok := l.texts[path]
-	if !ok {
-		return nil, fmt.Errorf(
-			"cannot resolve the import %.200q; register that file, and add a reference with this name",
-			path)
-	}
-	file, err := l.compile(path, text, true)
+	file, err := l.find(path)
 	if err != nil {
-		return nil, fmt.Errorf("reference %q: %w", path, err)
+		return nil, err
 	}
-	return file, plain(l.files.RegisterFile(file))
+	l.loaded[path] = file
+	return file.FileDescriptor, plain(l.files.RegisterFile(file.FileDescriptor))
+}
+
+func (l *loader) find(path string) (file compiledFile, err error) {
+	text, referenced := l.texts[path]
+	file.FileDescriptor = googleFile(path)
+	if file.FileDescriptor == nil && !referenced && confluentFiles[path] != "" {
+		// The shared files are linked to each other, so they cannot be used if a reference replaces one.
+		if text, referenced = confluentFiles[path], l.replacesConfluentFile(); !referenced {
+			file.FileDescriptor = sharedConfluentFile(path)
+		}
+	}
+	switch {
+	case file.FileDescriptor != nil:
+		for i := 0; i < file.Imports().Len() && err == nil; i++ {
+			_, err = l.load(file.Imports().Get(i).Path())
+		}
+	case referenced:
+		if file, err = l.compile(path, text, true); err != nil {
+			err = fmt.Errorf("reference %q: %w", path, err)
+		}
+	case len(l.missing) == maxMissingImports:
+		err = fmt.Errorf("more than %d imports have no reference", maxMissingImports)
+	default:
+		l.missing = append(l.missing, path)
+		file.FileDescriptor, err = protodesc.NewFile(&descriptorpb.FileDescriptorProto{Name: &path}, nil)
+	}
+	return file, plain(err)
+}
+
+func (l *loader) replacesConfluentFile() bool {
+	for path := range confluentFiles {
+		if _, ok := l.texts[path]; ok {
+			return true
+		}
+	}
+	return false
+}
+
+// blameMissing adds the likely cause to the error of a compilation.
+func (l *loader) blameMissing(err error) error {
+	if len(l.missing) == 0 {
+		return err
+	}
+	return fmt.Errorf("cannot resolve the import %.200q; register that file, and add a reference with this name (%w)",
+		l.missing[0], err)
 }
 
 // typesWith returns the types of a file and of all imports.
@@ -73,24 +108,25 @@ func (l *loader) typesWith(file protoreflect.FileDescriptor) (*dynamicpb.Types, 
 	return dynamicpb.NewTypes(all), plain(err)
 }
 
-func (l *loader) compile(path, text string, lenient bool) (protoreflect.FileDescriptor, error) {
+func (l *loader) compile(path, text string, lenient bool) (file compiledFile, err error) {
 	// Every .proto file with a declaration contains characters that base64 does not use.
 	data, err := base64.StdEncoding.DecodeString(strings.TrimSpace(text))
 	if err != nil {
-		if data, err = l.compileText(path, text, lenient); err != nil {
-			return nil, err
+		if data, file.implicit, err = l.compileText(path, text, lenient); err != nil {
+			return file, err
 		}
 	} else if len(data) == 0 && !lenient {
-		return nil, errors.New("the Protobuf schema is empty")
+		return file, errors.New("the Protobuf schema is empty")
 	}
-	file, hasCustomOptions, err := l.link(path, data, new(protoregistry.Types))
-	if err != nil || !hasCustomOptions {
+	var hasUnknownOptions bool
+	file.FileDescriptor, hasUnknownOptions, err = l.link(path, data, dynamicpb.NewTypes(l.files))
+	if err != nil || !hasUnknownOptions {
 		return file, err
 	}
 	// Custom options can be decoded only once their declarations are linked.
-	types, err := l.typesWith(file)
+	types, err := l.typesWith(file.FileDescriptor)
 	if err == nil {
-		file, _, err = l.link(path, data, types)
+		file.FileDescriptor, _, err = l.link(path, data, types)
 	}
 	return file, err
 }
@@ -113,6 +149,7 @@ func (l *loader) link(
 	if err := checkDeclarations(descriptor); err != nil {
 		return nil, false, err
 	}
+	eachScope(descriptor, renameEntries)
 	for _, dependency := range descriptor.Dependency {
 		if _, err := l.load(dependency); err != nil {
 			return nil, false, err

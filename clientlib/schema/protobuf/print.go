@@ -1,7 +1,6 @@
 package protobuf
 
 import (
-	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,31 +13,50 @@ import (
 	"odradek/clientlib/schema/internal/walk"
 )
 
-// The field numbers in descriptor.proto that make up a source location's path.
+// form selects a way to print a schema. The zero value is the canonical text.
+type form struct {
+	// normalize also removes map entries from the numbering, as Java's serializer expects with normalize.schemas.
+	normalize      bool
+	dropExtensions bool
+	groups         groupForm
+}
+
+// groupForm selects how to print the groups that have an index.
+type groupForm int
+
 const (
-	fileMessages   = 4
-	messageFields  = 2
-	nestedMessages = 3
+	markedGroups   groupForm = iota // as messages, with groupMark
+	unmarkedGroups                  // as messages
+	inlineGroups                    // as groups, if no message follows them
 )
 
-func (s *parsed) print(normalize bool) (_ string, err error) {
+func (s *parsed) print(f form) (_ string, err error) {
 	defer walk.Recover(&err)
-	descriptor := protodesc.ToFileDescriptorProto(s.file)
-	if normalize {
-		sortImports(descriptor)
+	descriptor := protodesc.ToFileDescriptorProto(s.file.FileDescriptor)
+	if f.dropExtensions {
+		dropExtensions(descriptor)
 	}
-	l := layout{sortFields: normalize}
-	for i, message := range descriptor.MessageType {
-		l.message(message, []int32{fileMessages, int32(i)})
-	}
+	orderImports(descriptor, f.normalize)
+	l := layout{form: f, implicit: s.file.implicit}
+	eachScope(descriptor, func(sc scope) {
+		orderDeclarations(sc, f.normalize, s.file.Syntax())
+		l.arrange(sc)
+	})
 	descriptor.SourceCodeInfo = &descriptorpb.SourceCodeInfo{Location: l.locations}
-	file, err := protodesc.NewFile(descriptor, s.imports)
+	file, err := protodesc.NewFile(descriptor, s.loader.files)
 	if err != nil {
 		return "", plain(err)
 	}
-	printer := protoprint.Printer{Compact: true, OmitComments: protoprint.CommentsAll, ForceFullyQualifiedNames: true}
+	printer := protoprint.Printer{Compact: true, ForceFullyQualifiedNames: true}
 	text, err := printer.PrintProtoToString(file)
 	return fixExtensionNames(text), err
+}
+
+// needsSecondCompile reports whether to compile the canonical text before a registry stores it. A descriptor has not
+// passed the compiler's checks yet, and the printer is not reliable for the values of custom options and features.
+func needsSecondCompile(file compiledFile, source, canonical string) bool {
+	return !strings.ContainsAny(source, ";{") || file.Syntax() == protoreflect.Editions ||
+		strings.Contains(canonical, "(.") || strings.Contains(canonical, "default = ")
 }
 
 // fixExtensionNames removes the leading dot that the printer gives an extension inside an option's value, where the
@@ -50,70 +68,83 @@ func fixExtensionNames(text string) string {
 	return regexp.MustCompile(`("(?:[^"\\]|\\.)*")|(\[)\.`).ReplaceAllString(text, "$1$2")
 }
 
-// layout assigns the source positions that determine the printer's order. A map or group field implicitly declares a
-// nested message, so printing all fields first would change the indexes by which records identify nested messages.
+// layout decides which messages the text declares, and assigns the source positions that determine the printer's
+// order. The declarations precede all map fields and groups, so that every way to count them gives the same indexes.
 type layout struct {
-	sortFields bool
-	locations  []*descriptorpb.SourceCodeInfo_Location
+	form
+	implicit  map[protoreflect.FullName]bool
+	locations []*descriptorpb.SourceCodeInfo_Location
 }
 
-func (l *layout) place(parent []int32, list int32, index int) {
+func (l *layout) place(list []int32, index int) *descriptorpb.SourceCodeInfo_Location {
 	l.locations = append(l.locations, &descriptorpb.SourceCodeInfo_Location{
-		Path: slices.Concat(parent, []int32{list, int32(index)}), Span: []int32{int32(len(l.locations) + 1), 1, 2},
+		Path: append(slices.Clone(list), int32(index)), Span: []int32{int32(len(l.locations) + 1), 1, 2},
 	})
+	return l.locations[len(l.locations)-1]
 }
 
-func (l *layout) message(message *descriptorpb.DescriptorProto, path []int32) {
-	if l.sortFields {
-		sortFields(message.Field)
+func (l *layout) arrange(s scope) {
+	var owners map[string]*fieldProto
+	if len(*s.messages) > 0 {
+		owners = s.fieldsByType()
 	}
-	implicit := map[string]bool{}
-	for i, nested := range message.NestedType {
-		implicit[nested.GetName()] = nested.GetOptions().GetMapEntry()
-		l.message(nested, slices.Concat(path, []int32{nestedMessages, int32(i)}))
-	}
-	for _, field := range message.Field {
-		if field.GetType() == descriptorpb.FieldDescriptorProto_TYPE_GROUP {
-			implicit[shortTypeName(field)] = true
+	declared, inline := l.split(s, owners)
+	marked := map[*messageProto]bool{}
+	for _, message := range declared {
+		if owner := owners[message.GetName()]; isGroup(owner) {
+			owner.Type, marked[message] = descriptorpb.FieldDescriptorProto_TYPE_MESSAGE.Enum(), l.groups != unmarkedGroups
+		} else if isEntry(message) {
+			spellOutEntry(message)
 		}
 	}
-	next := 0
-	for i, field := range message.Field {
-		for pending := implicit[shortTypeName(field)]; pending && next < len(message.NestedType); next++ {
-			pending = !implicit[message.NestedType[next].GetName()]
-			l.place(path, nestedMessages, next)
-		}
-		l.place(path, messageFields, i)
+	fields := s.message.GetField()
+	first := slices.IndexFunc(fields, func(field *fieldProto) bool { return inline[field] })
+	if first >= 0 && inOneof(fields[first]) {
+		first = slices.IndexFunc(fields, inOneof)
 	}
-}
-
-func shortTypeName(field *descriptorpb.FieldDescriptorProto) string {
-	return string(protoreflect.FullName(field.GetTypeName()).Name())
-}
-
-// sortFields sorts by number, and keeps each oneof together at the position of its lowest number.
-func sortFields(fields []*descriptorpb.FieldDescriptorProto) {
-	slices.SortFunc(fields, func(a, b *descriptorpb.FieldDescriptorProto) int {
-		return cmp.Compare(a.GetNumber(), b.GetNumber())
-	})
-	lowest, rank := map[int32]int32{}, map[*descriptorpb.FieldDescriptorProto]int32{}
-	for _, field := range fields {
-		rank[field] = field.GetNumber()
-		if oneof := field.OneofIndex; oneof != nil {
-			lowest[*oneof] = cmp.Or(lowest[*oneof], field.GetNumber())
-			rank[field] = lowest[*oneof]
+	placeDeclared := func() {
+		for i, message := range declared {
+			if location := l.place(s.path, i); marked[message] {
+				location.LeadingComments = new(" " + groupMark + "\n")
+			}
 		}
 	}
-	slices.SortStableFunc(fields, func(a, b *descriptorpb.FieldDescriptorProto) int {
-		return cmp.Compare(rank[a], rank[b])
-	})
+	for i := range fields {
+		if i == first {
+			placeDeclared()
+		}
+		l.place(append(slices.Clone(s.path[:len(s.path)-1]), messageFields), i)
+	}
+	if first < 0 && len(marked) > 0 {
+		placeDeclared()
+	}
 }
 
-func sortImports(file *descriptorpb.FileDescriptorProto) {
-	original := slices.Clone(file.Dependency)
-	slices.Sort(file.Dependency)
-	for i, position := range file.PublicDependency {
-		moved, _ := slices.BinarySearch(file.Dependency, original[position])
-		file.PublicDependency[i] = int32(moved)
+// split moves the messages that the text must declare to the front and returns them. It also returns the fields that
+// imply the other messages. A map entry needs a declaration only to keep the index of a later message.
+func (l *layout) split(s scope, owners map[string]*fieldProto) (declared []*messageProto, inline map[*fieldProto]bool) {
+	var implied []*messageProto
+	inline = map[*fieldProto]bool{}
+	for _, message := range slices.Backward(*s.messages) {
+		owner, entry := owners[message.GetName()], isEntry(message)
+		needsNoIndex := len(declared) == 0 && (entry || isGroup(owner) && l.groups == inlineGroups)
+		switch {
+		case !l.implicit[s.nameOf(message)] && !needsNoIndex && !(entry && l.normalize):
+			declared = append(declared, message)
+		case owner != nil:
+			implied, inline[owner] = append(implied, message), true
+		}
 	}
+	slices.Reverse(declared)
+	*s.messages = slices.Concat(declared, implied)
+	return declared, inline
+}
+
+// spellOutEntry makes the printer treat a map entry as an ordinary message that has the option map_entry.
+func spellOutEntry(entry *messageProto) {
+	entry.Options.MapEntry = nil
+	entry.Options.UninterpretedOption = []*descriptorpb.UninterpretedOption{{
+		Name:            []*descriptorpb.UninterpretedOption_NamePart{{NamePart: new("map_entry"), IsExtension: new(false)}},
+		IdentifierValue: new("true"),
+	}}
 }

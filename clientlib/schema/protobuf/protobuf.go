@@ -1,19 +1,16 @@
-// Package protobuf implements the Protocol Buffers schema format. It accepts .proto text and base64 file descriptors,
-// and gives both forms of a schema the same canonical text.
+// Package protobuf implements the Protocol Buffers schema format. It accepts .proto text and base64 file descriptors.
+// Both forms of a schema have the same canonical text, unless they give a message different indexes.
 package protobuf
 
 import (
 	"encoding/base64"
-	"errors"
-	"fmt"
 	"slices"
-	"strings"
 	"sync"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protodesc"
 	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/reflect/protoregistry"
+	"google.golang.org/protobuf/types/descriptorpb"
 	"google.golang.org/protobuf/types/dynamicpb"
 
 	"odradek/clientlib/schema"
@@ -29,30 +26,32 @@ func Parse(source schema.Source) (_ schema.Parsed, err error) {
 	l := newLoader(source.Imports)
 	file, err := l.compile(fileName, source.Text, source.Lenient)
 	if err != nil {
-		return nil, err
+		return nil, l.blameMissing(err)
 	}
-	s := &parsed{file: file, imports: l.files, source: source.Text}
-	s.canonical = sync.OnceValues(func() (string, error) { return s.print(false) })
+	s := &parsed{file: file, loader: l, source: source.Text, numbering: newNumbering(file)}
+	if path := reexported(file); path != "" {
+		s.numbering = newNumbering(l.loaded[path])
+	}
+	s.canonical = sync.OnceValues(func() (string, error) { return s.print(form{}) })
 	if !source.Lenient {
-		// A registry stores the canonical text, so that text must compile. For a descriptor, this step also runs
-		// the compiler's checks.
 		text, err := s.canonical()
-		if err == nil && text != source.Text {
+		if err == nil && text != source.Text && needsSecondCompile(file, source.Text, text) {
 			_, err = l.compile(fileName, text, false)
 		}
 		if err != nil {
 			return nil, err
 		}
 	}
-	if s.types, err = l.typesWith(file); err != nil {
+	if s.types, err = l.typesWith(file.FileDescriptor); err != nil {
 		return nil, err
 	}
 	return s, nil
 }
 
 type parsed struct {
-	file      protoreflect.FileDescriptor
-	imports   *protoregistry.Files
+	numbering
+	file      compiledFile
+	loader    *loader // not modified after Parse
 	types     *dynamicpb.Types
 	source    string
 	canonical func() (string, error)
@@ -60,7 +59,28 @@ type parsed struct {
 
 func (s *parsed) Type() schema.Type  { return schema.Protobuf }
 func (s *parsed) Canonical() string  { return s.orSource(s.canonical()) }
-func (s *parsed) Normalized() string { return s.orSource(s.print(true)) }
+func (s *parsed) Normalized() string { return s.orSource(s.print(form{normalize: true})) }
+
+// LookupKeys implements [schema.Matcher]. A schema with groups has two more spellings: Java's serializer declares a
+// group as an ordinary message, and a .proto file declares it together with its field.
+func (s *parsed) LookupKeys(normalize bool) []string {
+	switch {
+	case hasGroups(s.file.FileDescriptor):
+		return []string{s.orSource(s.print(form{normalize: normalize, groups: unmarkedGroups})),
+			s.orSource(s.print(form{normalize: normalize, groups: inlineGroups}))}
+	case normalize:
+		return []string{s.Normalized()}
+	}
+	return []string{s.Canonical()}
+}
+
+// Formatted implements [schema.Formatter].
+func (s *parsed) Formatted(format string) (string, bool) {
+	if format != "ignore_extensions" {
+		return "", false
+	}
+	return s.orSource(s.print(form{dropExtensions: true})), true
+}
 
 // orSource falls back to the original text for a stored schema that cannot be printed.
 func (s *parsed) orSource(text string, err error) string {
@@ -70,50 +90,17 @@ func (s *parsed) orSource(text string, err error) string {
 	return text
 }
 
+// Serialized puts the implicit messages last, so that a position in the descriptor is the index in a record.
 func (s *parsed) Serialized() string {
-	data, err := proto.MarshalOptions{Deterministic: true}.Marshal(protodesc.ToFileDescriptorProto(s.file))
+	file := protodesc.ToFileDescriptorProto(s.file.FileDescriptor)
+	eachScope(file, func(sc scope) {
+		stablePartition(*sc.messages, func(m *descriptorpb.DescriptorProto) bool {
+			return s.file.implicit[sc.name.Append(protoreflect.Name(m.GetName()))]
+		})
+	})
+	editImports(file, func(imports []fileImport) []fileImport { // a client could not link these
+		return slices.DeleteFunc(imports, func(i fileImport) bool { return slices.Contains(s.loader.missing, i.path) })
+	})
+	data, err := proto.MarshalOptions{Deterministic: true}.Marshal(file)
 	return s.orSource(base64.StdEncoding.EncodeToString(data), err)
-}
-
-func (s *parsed) RecordName(index []int) (string, error) {
-	message, err := s.message(index)
-	if err != nil {
-		return "", err
-	}
-	return string(message.FullName()), nil
-}
-
-func (s *parsed) message(index []int) (protoreflect.MessageDescriptor, error) {
-	messages := s.file.Messages()
-	if messages.Len() == 0 {
-		return nil, errors.New("the Protobuf schema defines no message")
-	}
-	message := messages.Get(0)
-	for _, i := range index {
-		if i < 0 || i >= messages.Len() {
-			return nil, fmt.Errorf("the Protobuf schema has no message at the index %v", index)
-		}
-		message = messages.Get(i)
-		messages = message.Messages()
-	}
-	return message, nil
-}
-
-func (s *parsed) MessageIndex(name string) (index []int, err error) {
-	message, err := s.message(nil)
-	if err != nil {
-		return nil, err
-	}
-	if name != "" {
-		found, err := s.types.FindMessageByName(protoreflect.FullName(strings.TrimPrefix(name, ".")))
-		if err != nil || found.Descriptor().ParentFile() != s.file {
-			return nil, fmt.Errorf("the schema has no message %q; use a full name such as %q", name, message.FullName())
-		}
-		message = found.Descriptor()
-	}
-	for d := protoreflect.Descriptor(message); d != s.file; d = d.Parent() {
-		index = append(index, d.Index())
-	}
-	slices.Reverse(index)
-	return index, nil
 }

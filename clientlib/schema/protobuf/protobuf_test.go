@@ -62,7 +62,7 @@ func encodeDescriptor(t *testing.T, descriptor proto.Message) string {
 
 func TestOneIdentityForAllForms(t *testing.T) {
 	text := format.Must(t, order)
-	descriptor := protodesc.ToFileDescriptorProto(text.(*parsed).file)
+	descriptor := protodesc.ToFileDescriptorProto(format.Must(t, text.Canonical()).(*parsed).file.FileDescriptor)
 	descriptor.Name = new("other/name.proto")
 	for _, field := range descriptor.MessageType[0].Field {
 		field.JsonName = nil
@@ -89,8 +89,13 @@ func TestOneIdentityForAllForms(t *testing.T) {
 func TestNormalize(t *testing.T) {
 	const anyFile, empty = `import public "google/protobuf/any.proto";`, `import "google/protobuf/empty.proto";`
 	unsorted := format.Must(t, fields("A c = 2; oneof o { A b = 3; A a = 1; }")+empty+anyFile)
-	sorted := format.Must(t, fields("oneof o { A a = 1; A b = 3; } A c = 2;")+anyFile+empty)
+	sorted := format.Must(t, fields("A c = 2; oneof o { A a = 1; A b = 3; }")+empty+anyFile)
 	if unsorted.Normalized() != sorted.Canonical() || unsorted.Canonical() == sorted.Canonical() {
+		t.Errorf("got\n%s\nwant\n%s", unsorted.Normalized(), sorted.Canonical())
+	}
+	unsorted = format.Must(t, proto3(`enum E { Z = 0; B = 2; A = -1; reserved 9, 7; } message M { reserved "b", "a"; }`))
+	sorted = format.Must(t, proto3(`enum E { Z = 0; A = -1; B = 2; reserved 7, 9; } message M { reserved "a", "b"; }`))
+	if unsorted.Normalized() != sorted.Canonical() {
 		t.Errorf("got\n%s\nwant\n%s", unsorted.Normalized(), sorted.Canonical())
 	}
 }
@@ -100,7 +105,7 @@ func TestPrintingKeepsMessageIndexes(t *testing.T) {
 	for _, text := range []string{order, original.Canonical(), original.Normalized()} {
 		s := format.Must(t, text)
 		for name, want := range map[string][]int{"shop.Order": {0}, "shop.Order.Line": {0, 0},
-			"shop.Order.Note": {0, 2}} {
+			"shop.Order.Note": {0, 1}} {
 			index, err := s.MessageIndex(name)
 			if back, _ := s.RecordName(index); !slices.Equal(index, want) || back != name {
 				t.Errorf("%s has the index %v (%v) in\n%s", name, index, err, text)
@@ -113,13 +118,13 @@ func TestPrintingKeepsMessageIndexes(t *testing.T) {
 
 func TestInvalid(t *testing.T) {
 	t.Chdir(t.TempDir())
-	if err := os.WriteFile("local.proto", []byte(proto3("")), 0o600); err != nil {
+	if err := os.WriteFile("local.proto", []byte(proto3("message Local {}")), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for text, want := range map[string]string{
 		"": "empty", "abcd": "neither .proto text nor", "message M {\n int32": "line 2",
 		fields("Missing m = 1;"): "unknown type Missing", fields("A a = 1; A b = 1;"): "same tag",
-		proto3(`import "local.proto";`): `cannot resolve the import "local.proto"`,
+		fields("Local l = 1;") + `import "local.proto";`: `cannot resolve the import "local.proto"`,
 	} {
 		ft.WantError(t, format.Error(text), want)
 	}

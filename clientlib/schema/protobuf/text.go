@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/bufbuild/protocompile/ast"
 	"github.com/bufbuild/protocompile/linker"
@@ -17,27 +18,56 @@ import (
 	"google.golang.org/protobuf/types/descriptorpb"
 )
 
-// compileText converts .proto text to a serialized descriptor.
-func (l *loader) compileText(path, text string, lenient bool) (data []byte, err error) {
+// compileText converts .proto text to a serialized descriptor. It also returns the implicit messages.
+func (l *loader) compileText(path, text string, lenient bool) ([]byte, map[protoreflect.FullName]bool, error) {
 	if err := checkNesting(text); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
+	var result parser.Result
 	tree, err := parser.Parse(path, strings.NewReader(text), reporter.NewHandler(nil))
 	if err == nil {
-		data, err = l.compileTree(tree, lenient, false)
+		result, err = l.compileTree(tree, lenient, false)
 		if _, inText := err.(reporter.ErrorWithPos); inText && lenient {
 			// Other registries accept options that are undeclared or have the wrong type.
-			data, err = l.compileTree(tree, true, true)
+			result, err = l.compileTree(tree, true, true)
 		}
 	}
 	if located, ok := err.(reporter.ErrorWithPos); ok {
 		at := located.GetPosition()
-		return nil, fmt.Errorf("line %d, column %d: %.500s", at.Line, at.Col, located.Unwrap())
+		err = fmt.Errorf("line %d, column %d: %.500s", at.Line, at.Col, located.Unwrap())
 	}
-	return data, err
+	if err != nil {
+		return nil, nil, err
+	}
+	implicit := readDeclarations(result)
+	data, err := proto.Marshal(result.FileDescriptorProto())
+	return data, implicit, err
 }
 
-func (l *loader) compileTree(tree *ast.FileNode, lenient, dropOptions bool) ([]byte, error) {
+// readDeclarations returns the implicit messages of a linked file, and applies each groupMark.
+func readDeclarations(result parser.Result) map[protoreflect.FullName]bool {
+	implicit, file := map[protoreflect.FullName]bool{}, result.FileDescriptorProto()
+	proto2 := file.GetSyntax() == "" || file.GetSyntax() == "proto2"
+	eachScope(file, func(s scope) {
+		owners := sync.OnceValue(s.fieldsByType)
+		for _, message := range *s.messages {
+			node, declared := result.MessageNode(message).(*ast.MessageNode)
+			if !declared {
+				implicit[s.nameOf(message)] = true
+				continue
+			}
+			comments := result.AST().NodeInfo(node).LeadingComments()
+			if proto2 && comments.Len() == 1 && strings.TrimSpace(comments.Index(0).RawText()) == "// "+groupMark {
+				if owner := owners()[message.GetName()]; owner != nil {
+					owner.Type = descriptorpb.FieldDescriptorProto_TYPE_GROUP.Enum()
+				}
+			}
+		}
+	})
+	return implicit
+}
+
+func (l *loader) compileTree(tree *ast.FileNode, lenient, dropOptions bool) (parser.Result, error) {
 	handler := reporter.NewHandler(nil)
 	result, err := parser.ResultFromAST(tree, false, handler)
 	if err != nil {
@@ -71,10 +101,7 @@ func (l *loader) compileTree(tree *ast.FileNode, lenient, dropOptions bool) ([]b
 	if _, err = options.InterpretOptions(linked, handler); err == nil && !lenient {
 		err = linked.ValidateOptions(handler, symbols)
 	}
-	if err != nil {
-		return nil, err
-	}
-	return proto.Marshal(descriptor)
+	return result, err
 }
 
 // validate runs the compiler's checks, but allows an explicit map_entry option. Java serializers print maps that way.

@@ -27,6 +27,8 @@ type checker struct {
 	types *dynamicpb.Types
 	// decoding skips unknown fields, as consumers do, and also counts what a conversion to JSON costs.
 	decoding bool
+	// undeclaredGroups is set if the payload has a group where the schema has a message. See mayBeGroup.
+	undeclaredGroups bool
 }
 
 func (c *checker) message(descriptor protoreflect.MessageDescriptor, data []byte, depth int) error {
@@ -111,6 +113,9 @@ func (c *checker) field(field protoreflect.FieldDescriptor, wireType protowire.T
 			c.countSymbol(field, data)
 			data = data[size:]
 		}
+	case wireType != expected && wireType == protowire.StartGroupType && mayBeGroup(field):
+		c.undeclaredGroups = true
+		return c.message(field.Message(), data, depth+1)
 	case wireType != expected:
 		return fmt.Errorf("the field %s is not encoded as %s", field.FullName(), typeName(field))
 	case field.Message() != nil:

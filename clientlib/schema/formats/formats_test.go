@@ -1,0 +1,50 @@
+package formats
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"odradek/clientlib/schema"
+	ft "odradek/clientlib/schema/internal/formattest"
+)
+
+// BenchmarkParse reports the time for a Protobuf schema as a multiple of the time for the same records in Avro. A
+// registration also prints the canonical text. A stored schema is only parsed.
+func BenchmarkParse(b *testing.B) {
+	avro := schema.Source{Type: schema.Avro, Text: "[" + ft.Series(5, `{"type":"record","name":"shop.RTHIS","fields":[`+
+		"FIELDS]}", ",") + "]"}
+	avro.Text = strings.ReplaceAll(avro.Text, "FIELDS", ft.Series(10, `{"name":"field_NEXT","type":"string"}`, ","))
+	text := strings.ReplaceAll(`syntax = "proto3"; package shop; `+ft.Series(5, "message RTHIS { FIELDS }", "\n"),
+		"FIELDS", ft.Series(10, "string field_NEXT = NEXT;", "\n"))
+	options := text + `import "confluent/meta.proto"; import "google/protobuf/timestamp.proto";
+		message T { google.protobuf.Timestamp at = 1 [(confluent.field_meta).tags = "PII"]; }`
+	for _, c := range []struct {
+		name, text string
+		stored     bool
+	}{
+		{"register-text", text, false}, {"register-descriptor", ft.Format(parseProtobuf).Must(b, text).Serialized(), false},
+		{"register-options", options, false}, {"stored-text", text, true}, {"stored-options", options, true},
+	} {
+		b.Run(c.name, func(b *testing.B) {
+			var spent [2]time.Duration
+			for b.Loop() {
+				for i, source := range []schema.Source{avro, {Type: schema.Protobuf, Text: c.text}} {
+					source.Lenient = c.stored
+					began := time.Now()
+					parsed, err := Parse(source)
+					if err != nil {
+						b.Fatal(err)
+					}
+					if !c.stored {
+						parsed.Canonical()
+					}
+					spent[i] += time.Since(began)
+				}
+			}
+			b.ReportMetric(float64(spent[1])/float64(spent[0]), "protobuf/avro")
+		})
+	}
+}
+
+var parseProtobuf = byType[schema.Protobuf]

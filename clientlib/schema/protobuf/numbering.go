@@ -1,0 +1,190 @@
+package protobuf
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	descriptors "github.com/bufbuild/protocompile/walk"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"odradek/clientlib/schema"
+)
+
+// A record identifies its message by position, and there are two ways to count. Java's deserializer counts the
+// message declarations in the schema's text. Generated code counts the messages of a descriptor, which include one
+// for each map and group. The text decides, and the canonical text of a descriptor declares whatever it must so that
+// both agree.
+
+// compiledFile is a file, and what its text adds to its descriptor.
+type compiledFile struct {
+	protoreflect.FileDescriptor
+	// implicit holds the messages of map fields and groups that the text does not declare with the keyword message.
+	implicit map[protoreflect.FullName]bool
+}
+
+// container is a file or a message.
+type container interface {
+	protoreflect.Descriptor
+	Messages() protoreflect.MessageDescriptors
+}
+
+// numbering maps message indexes to the messages of a file.
+type numbering struct {
+	root protoreflect.FileDescriptor
+	// declared holds the declared messages of each container that also has implicit ones.
+	declared map[protoreflect.Descriptor][]protoreflect.MessageDescriptor
+}
+
+func newNumbering(file compiledFile) numbering {
+	n := numbering{file.FileDescriptor, map[protoreflect.Descriptor][]protoreflect.MessageDescriptor{}}
+	if len(file.implicit) > 0 {
+		n.add(n.root, file.implicit)
+	}
+	return n
+}
+
+func (n numbering) add(parent container, implicit map[protoreflect.FullName]bool) {
+	var declared []protoreflect.MessageDescriptor
+	for i := range parent.Messages().Len() {
+		message := parent.Messages().Get(i)
+		if n.add(message, implicit); !implicit[message.FullName()] {
+			declared = append(declared, message)
+		}
+	}
+	if len(declared) < parent.Messages().Len() {
+		n.declared[parent] = declared
+	}
+}
+
+// reexported returns the path of the file whose messages a record's index refers to, if a file consists of nothing
+// but one public import. Otherwise it returns "".
+func reexported(file protoreflect.FileDescriptor) string {
+	declarations := file.Messages().Len() + file.Enums().Len() + file.Services().Len() + file.Extensions().Len()
+	if declarations > 0 || file.Imports().Len() != 1 || !file.Imports().Get(0).IsPublic {
+		return ""
+	}
+	return file.Imports().Get(0).Path()
+}
+
+// follow returns the message at an index, or nil. It counts as the text does, or else as generated code does.
+func (n numbering) follow(index []int, byText bool) (message protoreflect.MessageDescriptor) {
+	var parent container = n.root
+	for _, i := range index {
+		declared, differs := n.declared[parent]
+		switch differs = differs && byText; {
+		case i < 0 || i >= parent.Messages().Len() || differs && i >= len(declared):
+			return nil
+		case differs:
+			message = declared[i]
+		default:
+			message = parent.Messages().Get(i)
+		}
+		parent = message
+	}
+	return message
+}
+
+// message returns the message that an index selects. An index that the text leaves unused can only come from a
+// producer that counted as generated code does.
+func (n numbering) message(index []int) (protoreflect.MessageDescriptor, error) {
+	if n.root.Messages().Len() == 0 {
+		return nil, errors.New("the Protobuf schema defines no message")
+	}
+	if len(index) == 0 {
+		index = firstMessage
+	}
+	message := n.follow(index, true)
+	if message == nil {
+		message = n.follow(index, false)
+	}
+	if message == nil || message.IsMapEntry() {
+		return nil, fmt.Errorf("the Protobuf schema has no message at the index %v", index)
+	}
+	return message, nil
+}
+
+var firstMessage = []int{0}
+
+// indexOf returns the index of a message. It counts as the text does if it can, or else as generated code does.
+func (n numbering) indexOf(message protoreflect.MessageDescriptor, byText bool) (index []int) {
+	for d := message; d != nil; d, _ = d.Parent().(protoreflect.MessageDescriptor) {
+		i := d.Index()
+		if declared, differs := n.declared[d.Parent()]; differs && byText {
+			if i = slices.Index(declared, d); i < 0 {
+				return n.indexOf(message, false)
+			}
+		}
+		index = append(index, i)
+	}
+	slices.Reverse(index)
+	return index
+}
+
+func (s *parsed) RecordName(index []int) (string, error) {
+	message, err := s.message(index)
+	if err != nil {
+		return "", err
+	}
+	return string(message.FullName()), nil
+}
+
+func (s *parsed) MessageIndex(name string) ([]int, error) {
+	message, err := s.message(nil)
+	if err != nil {
+		return nil, err
+	}
+	if name != "" {
+		found, err := s.types.FindMessageByName(protoreflect.FullName(strings.TrimPrefix(name, ".")))
+		if err != nil || found.Descriptor().ParentFile() != s.root || found.Descriptor().IsMapEntry() {
+			return nil, fmt.Errorf("the schema has no message %q; use a full name such as %q", name, message.FullName())
+		}
+		message = found.Descriptor()
+	}
+	index := s.indexOf(message, true)
+	if selected, _ := s.message(index); selected != message {
+		return nil, fmt.Errorf("a record cannot identify %q, because it is part of a group; declare it as a message",
+			message.FullName())
+	}
+	return index, nil
+}
+
+// Renumbered is a message that code generated from a schema's text identifies by another index than Java does.
+type Renumbered struct {
+	// Message is the full name.
+	Message string
+	// ReadAs is the message that consumers take for it if a record has the index of generated code. It is empty if
+	// that index is unused in the text; Java then fails, and this package reads the right message.
+	ReadAs string
+}
+
+// FindRenumbered returns the messages that follow a map field or a group in a schema's text. It returns nil for a
+// schema of another type.
+func FindRenumbered(p schema.Parsed) (found []Renumbered) {
+	s, ok := p.(*parsed)
+	if !ok || len(s.declared) == 0 {
+		return nil
+	}
+	_ = descriptors.Descriptors(s.root, func(d protoreflect.Descriptor) error { // the function never fails
+		message, ok := d.(protoreflect.MessageDescriptor)
+		if !ok || message.IsMapEntry() {
+			return nil
+		}
+		generated := s.indexOf(message, false)
+		switch other := s.follow(generated, true); {
+		case other != nil && other != message:
+			found = append(found, Renumbered{string(message.FullName()), string(other.FullName())})
+		case !slices.Equal(generated, s.indexOf(message, true)):
+			found = append(found, Renumbered{Message: string(message.FullName())})
+		}
+		return nil
+	})
+	return found
+}
+
+// RenumberedByNormalizing reports whether the normalized text of a schema gives a message another index.
+func RenumberedByNormalizing(p schema.Parsed) bool {
+	s, ok := p.(*parsed)
+	return ok && strings.Contains(s.Canonical(), " option map_entry = true;\n")
+}
